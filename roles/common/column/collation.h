@@ -33,5 +33,7 @@ const char *sc_collation_base(uint32_t i, uint16_t *ret_id);
 
 /* Do equal texts have equal bytes? */
 static inline bool sc_collation_is_binary(uint16_t id) { return id <= SC_COLL_BINARY; }
+/* Do both compare alike? */
+static inline bool sc_collation_same(uint16_t x, uint16_t y) { return x == y || (sc_collation_is_binary(x) && sc_collation_is_binary(y)); }
 
 #endif

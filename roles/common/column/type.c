@@ -32,7 +32,7 @@ const struct sc_type *sc_type_decimal(struct sc_arena *a, unsigned precision, un
 bool sc_type_eq(const struct sc_type *a, const struct sc_type *b) {
     if (a == b) return true;
     if (a->id != b->id || a->precision != b->precision || a->scale != b->scale || a->from != b->from || a->to != b->to ||
-        (a->collation != b->collation && !(sc_collation_is_binary(a->collation) && sc_collation_is_binary(b->collation))) || a->length != b->length || a->n_fields != b->n_fields)
+        !sc_collation_same(a->collation, b->collation) || a->length != b->length || a->n_fields != b->n_fields)
         return false;
     for (uint32_t i = 0; i < a->n_fields; i++) {
         if (a->id == SC_T_STRUCT && !sc_str_eq(a->fields[i].name, b->fields[i].name)) return false;

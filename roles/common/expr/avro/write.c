@@ -1,5 +1,7 @@
 #include "write.h"
 
+#include "../calendar.h"
+
 struct planner {
     struct sc_arena *a;
     uint32_t nodes;
@@ -137,8 +139,6 @@ static struct sc_error *put(const struct sc_avro_out *o, struct sc_buf *out, con
 
 static struct sc_error *bad(const char *reason) { return SC_ERR(AVRO_VALUE, {"reason", reason}); }
 
-static int64_t floor_thousand(int64_t v) { return v / 1000 - (v % 1000 < 0); }
-
 /* Two's complement, the first byte first: in as few bytes as hold it, or in all of a fixed type. */
 static struct sc_error *put_decimal(const struct sc_avro_out *o, struct sc_buf *out, sc_i128 v) {
     uint32_t n = 1;
@@ -184,7 +184,7 @@ static struct sc_error *put_scalar(const struct sc_avro_out *o, struct sc_buf *o
         sc_put_u8(out, ((const uint8_t *)p)[i]);
     } else {
         int64_t x = (int64_t)sc_int_at(p, v->phys, i);
-        sc_put_svarint(out, o->millis ? floor_thousand(x) : x);
+        sc_put_svarint(out, o->millis ? sc_floor_div(x, 1000) : x);
     }
     return NULL;
 }

@@ -10,7 +10,6 @@ enum strength { NONE, IMPLICIT, EXPLICIT };
 
 static bool is_text(const struct sc_expr *e) { return sc_type_is_string(e->type); }
 static bool is_collated(const struct sc_type *t) { return sc_type_is_string(t) && !sc_collation_is_binary(t->collation); }
-static bool same_collation(uint16_t x, uint16_t y) { return x == y || (sc_collation_is_binary(x) && sc_collation_is_binary(y)); }
 
 static enum strength strength_of(const struct sc_expr *e) {
     enum strength most = NONE;
@@ -66,7 +65,7 @@ struct sc_error *sc_an_collate(struct sc_an *an, struct sc_typed *const *xs, uin
         if (!is_text(xs[i]->e)) continue;
         enum strength s = strength_of(xs[i]->e);
         const struct sc_type *t = xs[i]->e->type;
-        if (best && s == most && !same_collation(t->collation, best->collation)) {
+        if (best && s == most && !sc_collation_same(t->collation, best->collation)) {
             if (s == EXPLICIT) return mismatch(an, best, t, at);
             bool plain = s == NONE && !t->collation, other = s == NONE && !best->collation; /* next to a variable's text, say, a literal says nothing */
             if (other) best = t;
@@ -81,7 +80,7 @@ struct sc_error *sc_an_collate(struct sc_an *an, struct sc_typed *const *xs, uin
     const struct sc_type *t = string_of(an, *ret);
     SC_TRY_ALLOC(t);
     for (uint32_t i = 0; i < n; i++)
-        if (is_text(xs[i]->e) && !same_collation(xs[i]->e->type->collation, *ret)) SC_TRY(give(an, xs[i], t));
+        if (is_text(xs[i]->e) && !sc_collation_same(xs[i]->e->type->collation, *ret)) SC_TRY(give(an, xs[i], t));
     return NULL;
 }
 
@@ -205,7 +204,7 @@ const struct sc_type *sc_an_collated(const struct sc_call *c, const struct sc_ty
         return t->id == SC_T_MAP ? sc_an_map_type(c->f->an, part, part, t->fields[1].nullable) : sc_co_array(&c->f->an->types, part, t->fields[0].nullable);
     }
     if (c->fn == SC_F_ARRAY_JOIN && c->args[0].e->type->id == SC_T_ARRAY && is_collated(c->args[0].e->type->fields[0].type)) return c->args[0].e->type->fields[0].type;
-    if (c->n && c->collated && is_text(c->args[0].e) && same_collation(collation, c->args[0].e->type->collation)) collation = c->args[0].e->type->collation;
+    if (c->n && c->collated && is_text(c->args[0].e) && sc_collation_same(collation, c->args[0].e->type->collation)) collation = c->args[0].e->type->collation;
     if (t->id != SC_T_STRING || t->collation || makes_text(c->fn)) return t;
     uint32_t n = c->fn == SC_F_FORMAT_STRING || c->fn == SC_F_LISTAGG ? 1 : c->n; /* the template alone; not what it is ordered by */
     for (uint32_t i = 0; i < n && !c->collated && !collation; i++) /* calls that others were rewritten to */

@@ -260,10 +260,6 @@ struct sc_error *sc_an_subscript(struct sc_frame *f, const struct sc_ast_expr *x
     return NULL;
 }
 
-static bool same_collation(const struct sc_type *x, const struct sc_type *y) {
-    return x->collation == y->collation || (sc_collation_is_binary(x->collation) && sc_collation_is_binary(y->collation));
-}
-
 /* element_at */
 struct sc_error *sc_an_type_item(struct sc_call *c) {
     const struct sc_type *t = type(c, 0);
@@ -276,7 +272,7 @@ struct sc_error *sc_an_type_item(struct sc_call *c) {
     if (strict && t->id == SC_T_ARRAY && !(key->id >= SC_T_BYTE && key->id <= SC_T_INT))
         return sc_error_at(SC_ERR(DATATYPE_MISMATCH, {"sqlExpr", sc_an_sql(an, c->label)}, {"paramIndex", "second"}, {"requiredType", "\"INT\""},
                                   {"inputSql", sc_an_sql(an, c->args[1].label)}, {"inputType", sc_an_type(an, key)}), c->ast->at);
-    bool texts = sc_type_is_string(key) && sc_type_is_string(t->fields[0].type), apart = texts ? !same_collation(key, t->fields[0].type) : sc_type_is_string(key) != sc_type_is_string(t->fields[0].type);
+    bool texts = sc_type_is_string(key) && sc_type_is_string(t->fields[0].type), apart = texts ? !sc_collation_same(key->collation, t->fields[0].type->collation) : sc_type_is_string(key) != sc_type_is_string(t->fields[0].type);
     if (strict && t->id == SC_T_MAP && key->id != SC_T_VOID && apart)
         return sc_error_at(SC_ERR(MAP_FUNCTION_DIFF_TYPES, {"sqlExpr", sc_an_sql(an, c->label)}, {"functionName", "`element_at`"}, {"dataType", "\"MAP\""},
                                   {"leftType", sc_an_type(an, t)}, {"rightType", sc_an_type(an, key)}), c->ast->at);

@@ -185,7 +185,7 @@ static struct sc_error *listagg(struct sc_call *c, const uint8_t *order) {
     if (between->id != SC_T_VOID && (between->id == SC_T_BINARY) != binary && (between->id == SC_T_BINARY || binary))
         return sc_an_diff_types(c->f, (struct sc_typed *[]){&c->args[0], &c->args[1]}, 2, "listagg", c->label, c->ast->at);
     uint16_t shown_in = c->args[0].e->type->collation; /* a literal takes on no collation here */
-    if (sc_type_is_string(between) && between->collation != shown_in && !(sc_collation_is_binary(between->collation) && sc_collation_is_binary(shown_in)))
+    if (sc_type_is_string(between) && !sc_collation_same(between->collation, shown_in))
         return sc_an_diff_types(c->f, (struct sc_typed *[]){&c->args[0], &c->args[1]}, 2, "listagg", c->label, c->ast->at);
     SC_TRY(constant(c, 1, "delimiter"));
     for (uint32_t i = 0; c->ast->distinct && i < c->n_within; i++)

@@ -2,12 +2,6 @@
  * said of them is read over, and one word of it kept for the message. */
 #include "parser.h"
 
-static bool take_word(struct sc_parser *p, const char *word) {
-    if (!sc_p_is(p, SC_TK_WORD) || !sc_str_ieqc(sc_p_text(p, sc_p_tok(p)), word)) return false;
-    sc_p_next(p);
-    return true;
-}
-
 /* Anything in parentheses. */
 static struct sc_error *parentheses(struct sc_parser *p) {
     uint32_t depth = 0;
@@ -32,11 +26,11 @@ static struct sc_error *condition(struct sc_parser *p) {
 static struct sc_error *characteristics(struct sc_parser *p) {
     for (;;) {
         if (sc_p_take_kw2(p, SC_KW_NOT, SC_KW_ENFORCED) || sc_p_take_kw(p, SC_KW_ENFORCED) || sc_p_take_kw(p, SC_KW_RELY) || sc_p_take_kw(p, SC_KW_NORELY)) continue;
-        if (take_word(p, "match")) {
-            if (!take_word(p, "full")) return sc_p_unexpected(p);
+        if (sc_p_take_word(p, "match")) {
+            if (!sc_p_take_word(p, "full")) return sc_p_unexpected(p);
         } else if (sc_p_is_kw(p, SC_KW_ON) && (sc_p_ahead_kw(p, 1, SC_KW_UPDATE) || sc_p_ahead_kw(p, 1, SC_KW_DELETE))) {
             p->at += 2;
-            if (!take_word(p, "no") || !take_word(p, "action")) return sc_p_unexpected(p);
+            if (!sc_p_take_word(p, "no") || !sc_p_take_word(p, "action")) return sc_p_unexpected(p);
         } else {
             return NULL;
         }

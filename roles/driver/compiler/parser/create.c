@@ -145,12 +145,6 @@ struct sc_error *sc_p_view_mode(struct sc_parser *p, uint8_t *ret) {
     return NULL;
 }
 
-static bool take_word(struct sc_parser *p, const char *word) {
-    if (!sc_p_is(p, SC_TK_WORD) || !sc_str_ieqc(sc_p_text(p, sc_p_tok(p)), word)) return false;
-    sc_p_next(p);
-    return true;
-}
-
 /* WITH METRICS LANGUAGE YAML AS $$…$$: the text alone is kept. Clauses may stand between them. */
 static struct sc_error *metric_view(struct sc_parser *p, struct sc_ast_create *c) {
     struct sc_str language = {0};
@@ -158,7 +152,7 @@ static struct sc_error *metric_view(struct sc_parser *p, struct sc_ast_create *c
     p->at += 2;
     do {
         SC_TRY(clause(p, c, &more));
-        if (!more && take_word(p, "language")) {
+        if (!more && sc_p_take_word(p, "language")) {
             SC_TRY(sc_p_ident(p, &language));
             more = true;
         }

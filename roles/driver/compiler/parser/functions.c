@@ -26,34 +26,28 @@ static struct sc_error *columns(struct sc_parser *p, bool params, column_list *r
     return sc_p_expect(p, SC_TK_RPAREN);
 }
 
-static bool take_word(struct sc_parser *p, const char *word) {
-    if (!sc_p_is(p, SC_TK_WORD) || !sc_str_ieqc(sc_p_text(p, sc_p_tok(p)), word)) return false;
-    sc_p_next(p);
-    return true;
-}
-
 /* What may stand between the signature and RETURN; *ret false when none of it is at hand. */
 static struct sc_error *characteristic(struct sc_parser *p, struct sc_ast_function *f, bool *ret) {
     struct sc_str language;
     *ret = true;
     if (sc_p_take_kw(p, SC_KW_COMMENT)) return sc_p_string(p, &f->comment);
-    if (take_word(p, "language")) {
+    if (sc_p_take_word(p, "language")) {
         SC_TRY(sc_p_ident(p, &language));
         return sc_str_ieqc(language, "sql") ? NULL : SC_ERR(UNSUPPORTED_FEATURE, {"feature", "functions in other languages than SQL"});
     }
     if (sc_p_is_kw(p, SC_KW_NOT)) {
         sc_p_next(p);
-        if (!take_word(p, "deterministic")) return sc_p_unexpected(p);
+        if (!sc_p_take_word(p, "deterministic")) return sc_p_unexpected(p);
         f->volatile_said = true;
         return NULL;
     }
-    if (take_word(p, "deterministic")) return NULL;
-    if (take_word(p, "contains")) return take_word(p, "sql") ? NULL : sc_p_unexpected(p);
-    if (take_word(p, "reads")) return take_word(p, "sql") && take_word(p, "data") ? NULL : sc_p_unexpected(p);
+    if (sc_p_take_word(p, "deterministic")) return NULL;
+    if (sc_p_take_word(p, "contains")) return sc_p_take_word(p, "sql") ? NULL : sc_p_unexpected(p);
+    if (sc_p_take_word(p, "reads")) return sc_p_take_word(p, "sql") && sc_p_take_word(p, "data") ? NULL : sc_p_unexpected(p);
     if (sc_p_is(p, SC_TK_WORD) && sc_str_ieqc(sc_p_text(p, sc_p_tok(p)), "sql")) { /* SQL SECURITY DEFINER */
         p->at += 1;
-        if (!take_word(p, "security")) return sc_p_unexpected(p);
-        return take_word(p, "definer") || take_word(p, "invoker") ? NULL : sc_p_unexpected(p);
+        if (!sc_p_take_word(p, "security")) return sc_p_unexpected(p);
+        return sc_p_take_word(p, "definer") || sc_p_take_word(p, "invoker") ? NULL : sc_p_unexpected(p);
     }
     *ret = false;
     return NULL;
@@ -87,14 +81,14 @@ struct sc_error *sc_p_create_function(struct sc_parser *p, struct sc_ast_stateme
     SC_TRY(sc_p_name(p, &f->name));
     if (sc_p_is_kw(p, SC_KW_AS)) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "functions that are Java classes"});
     SC_TRY(columns(p, true, &params));
-    if (take_word(p, "returns")) {
+    if (sc_p_take_word(p, "returns")) {
         f->is_table = sc_p_is_kw(p, SC_KW_TABLE);
         if (f->is_table) sc_p_next(p);
         if (f->is_table && sc_p_is(p, SC_TK_LPAREN)) SC_TRY(columns(p, false, &returns));
         if (!f->is_table) SC_TRY(sc_p_type(p, &f->returns));
     }
     while (more) SC_TRY(characteristic(p, f, &more));
-    if (!take_word(p, "return")) return sc_p_unexpected(p);
+    if (!sc_p_take_word(p, "return")) return sc_p_unexpected(p);
     f->params = params.v;
     f->n_params = (uint32_t)params.n;
     f->columns = returns.v;

@@ -47,6 +47,7 @@ static inline bool sc_p_is_kw(const struct sc_parser *p, enum sc_kw k) { return 
 static inline bool sc_p_ahead_kw(const struct sc_parser *p, uint32_t i, enum sc_kw k) { return sc_p_ahead(p, i)->kw == k; }
 bool sc_p_take(struct sc_parser *p, enum sc_tk k);
 bool sc_p_take_kw(struct sc_parser *p, enum sc_kw k);
+bool sc_p_take_word(struct sc_parser *p, const char *word); /* one that means something only here */
 bool sc_p_take_kw2(struct sc_parser *p, enum sc_kw k, enum sc_kw then); /* both or neither */
 struct sc_error *sc_p_expect(struct sc_parser *p, enum sc_tk k);
 struct sc_error *sc_p_expect_kw(struct sc_parser *p, enum sc_kw k);

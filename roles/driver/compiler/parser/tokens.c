@@ -6,6 +6,12 @@ bool sc_p_take(struct sc_parser *p, enum sc_tk k) {
     return true;
 }
 
+bool sc_p_take_word(struct sc_parser *p, const char *word) {
+    if (!sc_p_is(p, SC_TK_WORD) || !sc_str_ieqc(sc_p_text(p, sc_p_tok(p)), word)) return false;
+    sc_p_next(p);
+    return true;
+}
+
 bool sc_p_take_kw(struct sc_parser *p, enum sc_kw k) {
     if (!sc_p_is_kw(p, k)) return false;
     sc_p_next(p);
