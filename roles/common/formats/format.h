@@ -106,6 +106,9 @@ struct sc_format {
      * after next gave the end; after an error only close may follow. */
     struct sc_error *(*reopen)(struct sc_scan_reader *r, const struct sc_split *split);
     void (*close)(struct sc_scan_reader *r);
+    /* Between which values an integer column of the scan lies in a split. False: unknown, also when the file cannot be read, which
+     * open will tell. May be NULL. */
+    bool (*bounds)(const struct sc_scan *scan, const struct sc_split *split, const struct sc_reader_env *env, uint32_t col, int64_t *ret_min, int64_t *ret_max);
 
     /* The rest is for writing: all NULL when the format cannot be written. Options are Spark's for the format (case ignored: "compression",
      * "header", …) and, for settings that have no option, the configuration's keys; unknown ones are ignored, wrong values are errors.

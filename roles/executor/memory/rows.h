@@ -87,6 +87,11 @@ uint32_t sc_rows_page(const struct sc_rows *r, uint64_t row); /* that has this r
 static inline unsigned char *sc_rows_first(const struct sc_rows *r, uint32_t page) { return r->pages[page].page->mem; }
 
 static inline bool sc_row_null(const struct sc_rowcol *c, const unsigned char *row) { return row[c->null_off] & c->null_mask; }
+/* Of a column of up to 64 bits. */
+static inline int64_t sc_row_integer(const struct sc_rowcol *c, const unsigned char *row) {
+    const void *p = row + c->off;
+    return c->phys == SC_P_I64 ? *(const int64_t *)p : c->phys == SC_P_I32 ? *(const int32_t *)p : c->phys == SC_P_I16 ? *(const int16_t *)p : *(const int8_t *)p;
+}
 
 /* Reads rows [at, end) in order, a page at a time. Zeroed but for rows, at and end. */
 struct sc_row_cursor {

@@ -78,6 +78,9 @@ struct sc_transform_fns {
     struct sc_error *(*push)(void *state, struct sc_batch *in, struct sc_batch **out,
                              enum sc_flow *flow); /* *out NULL or empty: nothing */
     void (*close)(void *state);
+    /* What it held back of morsel m, whose rows have all come: called with `first`, then without until *out is NULL or the rest is not
+     * wanted. May be NULL. */
+    struct sc_error *(*drain)(void *state, uint64_t m, bool first, struct sc_batch **out);
 };
 
 struct sc_sink_fns {
@@ -144,6 +147,10 @@ sc_node_new sc_sort_new;                                              /* sort/ *
 sc_node_new sc_write_new;                                             /* write/ */
 sc_node_new sc_window_new;                                            /* window/ */
 sc_node_new sc_script_new;                                            /* script/ */
+
+/* The splits that this task reads of a scan, a morsel each; and how it gets at files. While operators are built. */
+const struct sc_split *sc_scan_splits(const struct sc_exec *x, const struct sc_scan *scan, uint32_t *ret_n);
+struct sc_error *sc_scan_env(struct sc_exec *x, struct sc_reader_env *ret);
 
 /* Key k of a join, when rows of the probe side that have no match for it cannot matter and it is an integer: a filter for the
  * join to fill, else *ret = NULL. */

@@ -10,7 +10,7 @@ struct tail {
 enum wiring {
     LEAF,      /* a source */
     TRANSFORM, /* passes batches on */
-    BREAKER,   /* the sink of its child, then a source */
+    BREAKER,   /* the sink of its child (or, where it chooses, a transform for it), then a source */
     JOIN,      /* the sink of children[1], a transform for children[0], then a source of what is left */
     MERGE,     /* no operator: children feed the same tail */
 };
@@ -193,7 +193,7 @@ static struct sc_error *build_children(struct builder *b, const struct sc_plan *
         return build(b, p->children[0], child_used[0], with);
     case BREAKER:
         if (p->op == SC_OP_TOPN && p->sort.keys[0].expr->kind == SC_X_COLUMN) SC_TRY(hand_bound(b, p->children[0], p->sort.keys[0].expr->col, true, node));
-        SC_TRY(build(b, p->children[0], child_used[0], sink));
+        SC_TRY(build(b, p->children[0], child_used[0], node->sink ? sink : with));
         return pipe_add(b, node, to);
     case JOIN:
         SC_TRY(hand_down(b, p, node));

@@ -168,6 +168,19 @@ uint64_t sc_order_complete(struct sc_worker *w) {
     return to;
 }
 
+/* What transform i held back until the end of morsel m. */
+static struct sc_error *drain(struct chain *c, uint32_t i, uint64_t m, enum sc_flow *flow) {
+    for (bool first = true; *flow < SC_MORSEL_DONE; first = false) {
+        struct sc_batch *b;
+        SC_TRY(c->pipe->ops[i]->transform->drain(c->ops[i], m, first, &b));
+        charge(c, i + 1, b);
+        if (!b) break;
+        *flow = SC_NEED_INPUT;
+        SC_TRY(push(c, i + 1, b, flow));
+    }
+    return NULL;
+}
+
 static struct sc_error *run_morsel(struct chain *c, uint64_t m, enum sc_flow *flow) {
     struct sc_pipe *p = c->pipe;
     c->w.order = (uint64_t)p->rank << 40 | m;
@@ -181,6 +194,8 @@ static struct sc_error *run_morsel(struct chain *c, uint64_t m, enum sc_flow *fl
         *flow = SC_NEED_INPUT;
         if (sc_batch_count(b)) SC_TRY(push(c, 0, b, flow));
     }
+    for (uint32_t i = 0; i < p->n_ops; i++)
+        if (p->ops[i]->transform->drain) SC_TRY(drain(c, i, m, flow));
     set_place(c->run, c->w.thread, p, NONE);
     return p->sink->sink->morsel_end ? p->sink->sink->morsel_end(c->sink, flow) : NULL;
 }
@@ -297,7 +312,7 @@ static bool pipe_ready(const struct run *r, const struct sc_pipe *p) {
             return false;
     for (const struct sc_pipe *q = r->pipes.first; q && p->source->plan && p->source->plan->shared; q = q->next)
         if (q != p && q->source == p->source && (q->state == SC_PIPE_STARTING || q->state == SC_PIPE_RUNNING)) return false;
-    if (p->source->sink && (!p->source->run.complete || p->source->run.passes)) return false;
+    if (p->source->run.passes || (p->source->sink && !p->source->run.complete)) return false;
     for (uint32_t i = 0; i < p->n_ops; i++)
         if (p->ops[i]->sink && !p->ops[i]->run.complete) return false;
     for (const struct sc_key_filter *f = p->source->filters; f; f = f->next)

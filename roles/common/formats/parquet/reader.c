@@ -519,7 +519,35 @@ static struct sc_error *reader_next(struct sc_scan_reader *base, struct sc_batch
     return NULL;
 }
 
+/* Over the row groups that the split has rows of. */
+static bool split_bounds(struct reader *r, int64_t *min, int64_t *max) {
+    const struct column *c = &r->cols[0];
+    struct sc_col_stats s;
+    *min = INT64_MAX;
+    *max = INT64_MIN;
+    for (uint64_t rows = 0; rows < r->skip + r->wanted; rows += r->meta->groups[r->group++].rows) {
+        if (c->is_missing || c->nest || r->group == r->meta->n_groups) return false;
+        sc_pq_stats(&r->meta->groups[r->group].chunks[c->leaf], &r->meta->nodes[c->node], &c->file.conv, &s);
+        if (!s.has_minmax) return false;
+        *min = SC_MIN(*min, s.min.i);
+        *max = SC_MAX(*max, s.max.i);
+    }
+    return *min <= *max;
+}
+
+/* By a reader of that one column, which finds and converts it as the scan's will. */
+static bool reader_bounds(const struct sc_scan *scan, const struct sc_split *split, const struct sc_reader_env *env, uint32_t col, int64_t *ret_min,
+                          int64_t *ret_max) {
+    const struct sc_scan one = {.options = scan->options, .n_options = scan->n_options, .table = {1, &scan->table.fields[col]}, .columns = &scan->columns[col]};
+    const struct sc_reader_env small = {env->storage, env->files, env->cancel, env->time_zone, .batch_rows = 1};
+    struct sc_scan_reader *r = NULL;
+    sc_error_free(reader_open(&one, split, &small, &r));
+    bool known = r && split_bounds(reader_of(r), ret_min, ret_max);
+    reader_close(r);
+    return known;
+}
+
 const struct sc_format sc_format_parquet = {
     .name = "parquet", .inspect = sc_pq_inspect, .open = reader_open, .next = reader_next, .reopen = reader_reopen, .close = reader_close,
-    .suffix = sc_pq_suffix, .create = sc_pq_create, .put = sc_pq_put, .finish = sc_pq_finish, .discard = sc_pq_discard,
+    .bounds = reader_bounds, .suffix = sc_pq_suffix, .create = sc_pq_create, .put = sc_pq_put, .finish = sc_pq_finish, .discard = sc_pq_discard,
 };

@@ -23,6 +23,9 @@ struct agg_state {
     uint32_t *heads, *run;   /* of equal keys; or rows without a group yet, and combinations of codes */
     unsigned char **found;
     uint32_t no_runs;        /* batches for which it is not worth while to look for runs */
+    /* Streaming. */
+    void *result;            /* a state of sc_aggregate_source */
+    bool saved;              /* groups of this morsel were saved: none in the table is known to be complete */
 };
 
 static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **ret) {
@@ -52,6 +55,7 @@ static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **r
     }
     SC_TRY(sc_run_new(op->program, &s->run_exprs));
     sc_loose_new(&s->loose, s->table);
+    if (op->owned) SC_TRY(sc_aggregate_source.open(node, w, &s->result));
     return s->table->rows.layout ? NULL : sc_agg_table_init(op, s->table);
 }
 
@@ -61,6 +65,7 @@ static void close(void *state) {
         sc_run_free(s->filters[a]);
         sc_run_free(s->args[a]);
     }
+    if (s->result) sc_aggregate_source.close(s->result);
     sc_run_free(s->run_exprs);
     sc_error_free(s->mover.heap_error);
     free(s->codes.groups);
@@ -241,11 +246,17 @@ static struct sc_error *find_groups(struct agg_state *s, const uint32_t *look, u
     return NULL;
 }
 
-static struct sc_error *save(struct agg_state *s) {
-    SC_TRY(sc_agg_save(&s->mover, s->table, &s->op->spills[s->w->thread]));
+/* The table has been emptied. */
+static void forget(struct agg_state *s) {
     s->codes.n = 0;
     sc_numbers_clear(&s->numbers, &s->op->node.mem);
     sc_loose_new(&s->loose, s->table);
+}
+
+static struct sc_error *save(struct agg_state *s) {
+    SC_TRY(sc_agg_save(&s->mover, s->table, &s->op->spills[s->w->thread]));
+    forget(s);
+    s->saved = true;
     return NULL;
 }
 
@@ -294,7 +305,7 @@ static struct sc_error *push_batch(void *state, const struct sc_batch *in, enum 
     for (uint32_t c = 0; c < op->n_groups; c++) SC_TRY(sc_vec_fit(&s->vals[c], in->sel, n, true, s->key_buf[c], s->key_heap, &s->keys[c]));
     if (op->n_groups) {
         SC_TRY(sc_pairs_push(op, s->w->thread, m, s->keys, sel, n, &(struct sc_pairs_scratch){s->heads, s->run, s->found}, &done));
-        bool loose = !done && sc_loose_next(&s->loose, s->table, n);
+        bool loose = !done && !op->owned && sc_loose_next(&s->loose, s->table, n);
         if (loose) { /* they know the first group of a key, not the last: collect_list would mix up the order */
             s->codes.n = 0;
             sc_numbers_clear(&s->numbers, &op->node.mem);
@@ -325,6 +336,38 @@ static struct sc_error *push(void *state, const struct sc_batch *in, enum sc_flo
 
 static const struct sc_sink_fns sink = {
     .open = open, .push = push, .close = close, .finish = sc_aggregate_finish, .job = sc_aggregate_job};
+
+static struct sc_error *stream_push(void *state, struct sc_batch *in, struct sc_batch **out, enum sc_flow *flow) {
+    (void)out;
+    return push(state, in, flow);
+}
+
+static struct sc_error *stream_drain(void *state, uint64_t m, bool first, struct sc_batch **out) {
+    struct agg_state *s = state;
+    if (first) {
+        if (s->saved) SC_TRY(save(s));
+        SC_TRY(sc_aggregate_hand_over(s->result, s->table, m));
+        forget(s);
+        s->saved = false;
+    }
+    return sc_aggregate_source.next(s->result, out);
+}
+
+static const struct sc_transform_fns stream = {open, stream_push, close, stream_drain};
+
+/* Makes the operator a streaming one, when its input is stored by a key. */
+static struct sc_error *try_streaming(struct sc_exec *x, struct sc_aggregate *op, const struct sc_plan *p) {
+    for (uint32_t g = 0; g < op->n_groups && !op->owned && !p->shared; g++) {
+        op->owned_key = g;
+        if (p->agg.groups[g]->kind == SC_X_COLUMN) SC_TRY(sc_owned_find(x, p->children[0], p->agg.groups[g]->col, &op->owned));
+    }
+    if (!op->owned) return NULL;
+    op->node.sink = NULL;
+    op->node.transform = &stream;
+    op->node.copies = true;
+    op->how = SC_FROM_SPILLS;
+    return NULL;
+}
 
 static void release(struct sc_node *node) {
     struct sc_aggregate *op = (struct sc_aggregate *)node;
@@ -428,7 +471,8 @@ struct sc_error *sc_aggregate_new(struct sc_exec *x, const struct sc_plan *p, co
             sc_use_columns(p->agg.aggs[a]->args[i], child_used[0]);
     }
     SC_TRY(layouts_new(x, op, p, tail));
-    SC_TRY(sc_pairs_new(x, op));
+    SC_TRY(try_streaming(x, op, p));
+    if (!op->owned) SC_TRY(sc_pairs_new(x, op));
     op->first_columns = true;
     for (uint32_t g = 0; g < op->n_groups; g++) op->first_columns &= exprs[g]->kind == SC_X_COLUMN && exprs[g]->col == g;
     for (uint32_t i = 0; op->from_states && i < op->n_saved; i++) { /* the input's columns behind the keys */

@@ -11,7 +11,11 @@
  *                group is in two of them (lists.c). Those few are merged, and a morsel is a page of any table.
  *   FROM_PAIRS   nobody made groups: pairs.h.
  *   FROM_SPILLS  somebody saved groups: everybody does; a morsel groups one partition's saved rows anew. When that does not
- *                fit memory either, it saves them over finer partitions and goes on with those one by one. */
+ *                fit memory either, it saves them over finer partitions and goes on with those one by one.
+ *
+ * Streaming: over a table that is stored by one of the keys (scan/owned.h) the operator is a transform and no sink. At the end of each
+ * morsel the groups that no other one can have come out, and the table begins anew, still in the core's cache. The few others are
+ * saved, and come out last, FROM_SPILLS. */
 #ifndef SC_EXECUTOR_AGGREGATE_H
 #define SC_EXECUTOR_AGGREGATE_H
 
@@ -19,6 +23,7 @@
 #include "roles/common/expr/aggregate.h"
 #include "roles/executor/operators/frame.h"
 #include "roles/executor/operators/operator.h"
+#include "roles/executor/operators/scan/owned.h"
 
 #define SC_SPILL_WAYS 16u   /* partitions of one level: four bits of the hash */
 #define SC_SPILL_LEVELS 9u
@@ -53,6 +58,8 @@ struct sc_aggregate {
     const struct sc_type **saved_types; /* keys, state columns */
     uint8_t *saved_phys;
     unsigned char *fresh;           /* states as they begin */
+    const struct sc_owned *owned;   /* streaming: by morsel, of key `owned_key`; else NULL */
+    uint32_t owned_key;
     /* By thread number. */
     struct sc_groups *tables;
     struct sc_agg_spill *spills;
@@ -112,6 +119,9 @@ bool sc_agg_swells(const struct sc_groups *g);
 uint32_t sc_agg_few(const struct sc_rows *r, uint32_t most);
 /* Saves all groups of g and empties it. */
 struct sc_error *sc_agg_save(struct sc_agg_mover *m, struct sc_groups *g, struct sc_agg_spill *to);
+/* Saves n groups of g, at most sc_agg_few; they stay where they are. */
+struct sc_error *sc_agg_save_some(struct sc_agg_mover *m, const struct sc_groups *g, unsigned char *const *rows, uint32_t n, struct sc_agg_spill *to);
+void sc_agg_spill_seal(struct sc_agg_spill *s); /* nothing more is saved there */
 void sc_agg_spill_free(struct sc_agg_spill *s);
 
 /* lists.c: merges the groups that several tables have, when these are lists and have few in common; *ret = false: they are not. */
@@ -122,6 +132,8 @@ uint32_t sc_agg_lists_alive(const struct sc_aggregate *op, unsigned char **rows,
 void sc_agg_merged_free(struct sc_aggregate *op);
 
 extern const struct sc_source_fns sc_aggregate_source;
+/* Streaming: a state of that source takes the groups of g, which is empty then. It gives out those that morsel m owns, and saves the others. */
+struct sc_error *sc_aggregate_hand_over(void *state, struct sc_groups *g, uint64_t m);
 struct sc_error *sc_aggregate_finish(struct sc_node *node, uint32_t round, uint64_t *ret_jobs);
 struct sc_error *sc_aggregate_job(struct sc_node *node, struct sc_worker *w, uint32_t round, uint64_t i);
 

@@ -19,10 +19,7 @@ static unsigned char *row_at(const struct sc_rows *r, uint64_t i) {
     return sc_rows_first(r, (uint32_t)(i / r->per_page)) + (size_t)(i % r->per_page) * r->layout->row_bytes;
 }
 
-static int64_t key_at(const struct list *l, uint64_t i) {
-    const void *p = row_at(l->rows, i) + l->key->off;
-    return l->key->phys == SC_P_I32 ? *(const int32_t *)p : *(const int64_t *)p;
-}
+static int64_t key_at(const struct list *l, uint64_t i) { return sc_row_integer(l->key, row_at(l->rows, i)); }
 
 /* Moves on to the first key that is not below x: in steps that double, then by halves. */
 static void advance(struct list *l, int64_t x) {

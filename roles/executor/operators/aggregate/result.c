@@ -105,8 +105,7 @@ struct sc_error *sc_aggregate_job(struct sc_node *node, struct sc_worker *w, uin
     struct sc_error *e = sc_agg_mover_init(&m, op, &mem);
     if (!e) e = sc_agg_save(&m, &op->tables[i], &op->spills[i]);
     sc_groups_free(&op->tables[i]);
-    for (uint32_t k = 0; k < SC_SPILL_WAYS; k++)
-        if (op->spills[i].part[k].layout) sc_rows_seal(&op->spills[i].part[k]);
+    sc_agg_spill_seal(&op->spills[i]);
     sc_arena_free(&mem);
     return e;
 }
@@ -138,11 +137,13 @@ struct result_state {
     uint64_t *slots, n_slots; /* of the last partition's table, for the next one: new memory costs more than zeros */
     struct later *later;
     struct sc_pairs_out pairs;
+    const struct sc_owned *owned; /* streaming: only such groups of the cursor come out */
 };
 
 static struct sc_error *start(struct sc_node *node, uint64_t *ret_morsels) {
     struct sc_aggregate *op = (struct sc_aggregate *)node;
     *ret_morsels = op->how == SC_FROM_SPILLS ? SC_SPILL_WAYS : op->n_parts;
+    for (uint32_t i = 0; op->owned && i < node->exec->width; i++) sc_agg_spill_seal(&op->spills[i]);
     if (op->how != SC_FROM_TABLE && op->how != SC_FROM_LISTS) return NULL;
     *ret_morsels = 0;
     for (uint32_t i = 0; i < node->exec->width; i++)
@@ -399,6 +400,37 @@ static struct sc_error *morsel(void *state, uint64_t part) {
     return e ? e : next_saved(s);
 }
 
+/* Keeps those of the n groups that the morsel owns, or the others; returns their number. */
+static uint32_t pick_owned(const struct result_state *s, bool owned, unsigned char **rows, uint32_t n) {
+    const struct sc_rowcol *key = &s->op->layout->cols[s->op->owned_key];
+    const struct sc_owned o = *s->owned;
+    uint32_t k = 0;
+    for (uint32_t i = 0; i < n; i++) {
+        unsigned char *row = rows[k] = rows[i];
+        int64_t v = sc_row_integer(key, row);
+        k += (!sc_row_null(key, row) && v > o.above && v < o.below) == owned;
+    }
+    return k;
+}
+
+struct sc_error *sc_aggregate_hand_over(void *state, struct sc_groups *g, uint64_t m) {
+    struct result_state *s = state;
+    clear(s);
+    s->table = *g;
+    SC_TRY(sc_agg_table_init(s->op, g));
+    s->owned = &s->op->owned[m];
+    s->few = sc_agg_few(&s->table.rows, s->out.cap);
+    s->cursor = (struct sc_row_cursor){.rows = &s->table.rows, .end = s->table.rows.n};
+    for (uint32_t n;;) { /* first: who reads the groups may not want them all */
+        SC_TRY(sc_row_cursor_next(&s->cursor, s->few, s->mover.rows, &n));
+        if (!n) break;
+        n = pick_owned(s, false, s->mover.rows, n);
+        if (n) SC_TRY(sc_agg_save_some(&s->mover, &s->table, s->mover.rows, n, &s->op->spills[s->w->thread]));
+    }
+    s->cursor.at = 0;
+    return NULL;
+}
+
 static struct sc_error *put_key(struct result_state *s, uint32_t c, unsigned char *const *rows, uint32_t n) {
     struct sc_aggregate *op = s->op;
     bool nulls = op->how == SC_FROM_SPILLS ? s->table.rows.has_null[c] : op->has_null[c];
@@ -465,7 +497,7 @@ static struct sc_error *next_groups(struct result_state *s, uint32_t *ret_n) {
     if (!s->cursor.rows) return NULL;
     do
         SC_TRY(sc_row_cursor_next(&s->cursor, s->few, s->mover.rows, &n));
-    while (n && !(n = sc_agg_lists_alive(s->op, s->mover.rows, n)));
+    while (n && !(n = s->owned ? pick_owned(s, true, s->mover.rows, n) : sc_agg_lists_alive(s->op, s->mover.rows, n)));
     if (!n && s->op->how == SC_FROM_SPILLS) {
         SC_TRY(next_saved(s));
         if (s->cursor.rows) SC_TRY(sc_row_cursor_next(&s->cursor, s->few, s->mover.rows, &n));

@@ -107,18 +107,27 @@ static struct sc_error *spread(struct sc_agg_mover *m, unsigned char *const *row
     return NULL;
 }
 
+struct sc_error *sc_agg_save_some(struct sc_agg_mover *m, const struct sc_groups *g, unsigned char *const *rows, uint32_t n, struct sc_agg_spill *to) {
+    to->mem = g->rows.mem;
+    SC_TRY(sc_agg_load(m, rows, n, g->rows.has_null));
+    return spread(m, rows, n, to);
+}
+
 struct sc_error *sc_agg_save(struct sc_agg_mover *m, struct sc_groups *g, struct sc_agg_spill *to) {
     struct sc_row_cursor all = {.rows = &g->rows, .end = g->rows.n};
     to->used = true;
-    to->mem = g->rows.mem;
     for (uint32_t n, few = sc_agg_few(&g->rows, m->work.cap);;) {
         SC_TRY(sc_row_cursor_next(&all, few, m->rows, &n));
         if (!n) break;
-        SC_TRY(sc_agg_load(m, m->rows, n, g->rows.has_null));
-        SC_TRY(spread(m, m->rows, n, to));
+        SC_TRY(sc_agg_save_some(m, g, m->rows, n, to));
     }
     sc_groups_free(g);
     return sc_agg_table_init(m->op, g);
+}
+
+void sc_agg_spill_seal(struct sc_agg_spill *s) {
+    for (uint32_t w = 0; w < SC_SPILL_WAYS; w++)
+        if (s->part[w].layout) sc_rows_seal(&s->part[w]);
 }
 
 void sc_agg_spill_free(struct sc_agg_spill *s) {

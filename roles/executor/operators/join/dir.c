@@ -29,16 +29,6 @@ void sc_join_dir_free(struct sc_join_dir *d, struct sc_account *mem) {
     d->slots = NULL;
 }
 
-int64_t sc_join_integer(const struct sc_rowcol *c, const unsigned char *row) {
-    const void *p = row + c->off;
-    switch (c->phys) {
-    case SC_P_I8: return *(const int8_t *)p;
-    case SC_P_I16: return *(const int16_t *)p;
-    case SC_P_I32: return *(const int32_t *)p;
-    default: return *(const int64_t *)p;
-    }
-}
-
 /* A null in a key that is not null-safe: never found. */
 static bool never_found(const struct sc_join *j, const unsigned char *row) {
     for (uint32_t k = 0; k < j->n_keys; k++)
@@ -55,7 +45,7 @@ void sc_join_dir_insert(struct sc_join_dir *d, const struct sc_join *j, unsigned
         for (uint32_t i = 0; i < k; i++) {
             const unsigned char *r = row + (size_t)i * row_bytes;
             at[i] = never_found(j, r) ? UINT64_MAX
-                    : d->direct       ? (uint64_t)sc_join_integer(&j->layout->cols[0], r) - (uint64_t)d->min
+                    : d->direct       ? (uint64_t)sc_row_integer(&j->layout->cols[0], r) - (uint64_t)d->min
                                       : *(const uint64_t *)(const void *)r >> d->shift;
             if (at[i] != UINT64_MAX) __builtin_prefetch(&d->slots[at[i]], 1);
         }

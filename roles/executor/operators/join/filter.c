@@ -110,7 +110,7 @@ void sc_join_filters_fill(struct sc_join *j, unsigned char *const *rows, uint32_
         const struct sc_rowcol *c = &j->layout->cols[f->key];
         for (uint32_t i = 0; i < n && f->bits; i++) {
             if (j->has_null[f->key] && sc_row_null(c, rows[i])) continue;
-            uint64_t at = (uint64_t)sc_join_integer(c, rows[i]) - (uint64_t)f->min, *word = &f->bits[at >> 6],
+            uint64_t at = (uint64_t)sc_row_integer(c, rows[i]) - (uint64_t)f->min, *word = &f->bits[at >> 6],
                      bit = (uint64_t)1 << (at & 63);
             if (!(__atomic_load_n(word, __ATOMIC_RELAXED) & bit)) __atomic_fetch_or(word, bit, __ATOMIC_RELAXED);
         }

@@ -96,7 +96,6 @@ struct sc_error *sc_join_dir_init(struct sc_join_dir *d, struct sc_account *mem,
 void sc_join_dir_free(struct sc_join_dir *d, struct sc_account *mem);
 /* Inserts n rows that lie side by side. `shared`: other threads do so, too. */
 void sc_join_dir_insert(struct sc_join_dir *d, const struct sc_join *j, unsigned char *row, uint32_t n, bool shared);
-int64_t sc_join_integer(const struct sc_rowcol *c, const unsigned char *row);
 /* For each i < n whose slot may have the key: rows[k] = sel[i], heads[k] = its first row. Returns how many. */
 uint32_t sc_join_dir_look(const struct sc_join_dir *d, const struct sc_vec *key, const uint64_t *hash, const uint32_t *sel,
                           uint32_t n, uint32_t *rows, unsigned char **heads);

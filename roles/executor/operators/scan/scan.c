@@ -11,7 +11,7 @@ struct scan {
     const struct sc_format *format;
     const struct sc_split *splits;
     uint32_t n_splits;
-    bool *used; /* columns that leave the scan */
+    struct sc_reader_env env; /* without filters of rows */
     bool skips_corrupt, skips_missing; /* files: options of the table */
 };
 
@@ -32,14 +32,9 @@ static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **r
     struct scan_state *s = calloc(1, sizeof *s);
     SC_TRY_ALLOC(s);
     *ret = s;
-    const struct sc_exec *x = w->exec;
+    (void)w;
     s->op = (struct scan *)node;
-    s->env = (struct sc_reader_env){.storage = x->spec->storage,
-                                    .files = x->files,
-                                    .cancel = &x->cancel,
-                                    .time_zone = x->spec->time_zone,
-                                    .batch_rows = x->batch_rows,
-                                    .used = s->op->used};
+    s->env = s->op->env;
     uint32_t n = 0;
     for (const struct sc_key_filter *f = node->filters; f; f = f->next) n += f->bits != NULL;
     SC_TRY_ALLOC(s->filters = calloc(n + 2, sizeof *s->filters));
@@ -96,25 +91,37 @@ static bool is_on(const struct sc_scan *s, const char *key) {
     return o && sc_str_ieqc(o->value, "true");
 }
 
+const struct sc_split *sc_scan_splits(const struct sc_exec *x, const struct sc_scan *scan, uint32_t *ret_n) {
+    *ret_n = x->spec->splits ? x->spec->n_splits : scan->n_splits;
+    return x->spec->splits ? x->spec->splits : scan->splits;
+}
+
+struct sc_error *sc_scan_env(struct sc_exec *x, struct sc_reader_env *ret) {
+    if (!x->files) {
+        SC_TRY(sc_file_cache_new(FILES_OPEN, &x->own_files));
+        x->files = x->own_files;
+    }
+    *ret = (struct sc_reader_env){
+        .storage = x->spec->storage, .files = x->files, .cancel = &x->cancel, .time_zone = x->spec->time_zone, .batch_rows = x->batch_rows};
+    return NULL;
+}
+
 struct sc_error *sc_scan_new(struct sc_exec *x, const struct sc_plan *p, const bool *used, bool *const *child_used,
                              struct sc_node **ret) {
     (void)child_used;
     struct scan *n = SC_NEW(&x->arena, struct scan);
     SC_TRY_ALLOC(n);
-    n->used = SC_NEW_N(&x->arena, bool, p->out.n);
-    SC_TRY_ALLOC(n->used);
-    if (p->out.n) memcpy(n->used, used, p->out.n * sizeof *used);
+    bool *leave = SC_NEW_N(&x->arena, bool, p->out.n);
+    SC_TRY_ALLOC(leave);
+    if (p->out.n) memcpy(leave, used, p->out.n * sizeof *used);
+    SC_TRY(sc_scan_env(x, &n->env));
+    n->env.used = leave;
     n->node.source = &source;
     n->scan = &p->scan;
     n->skips_corrupt = is_on(&p->scan, "ignoreCorruptFiles");
     n->skips_missing = is_on(&p->scan, "ignoreMissingFiles");
-    n->splits = x->spec->splits ? x->spec->splits : p->scan.splits;
-    n->n_splits = x->spec->splits ? x->spec->n_splits : p->scan.n_splits;
+    n->splits = sc_scan_splits(x, &p->scan, &n->n_splits);
     n->format = sc_format_of_scan(&p->scan);
     *ret = &n->node;
-    if (!x->files) {
-        SC_TRY(sc_file_cache_new(FILES_OPEN, &x->own_files));
-        x->files = x->own_files;
-    }
     return n->format ? NULL : SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("the format " SC_STR_FMT, SC_STR_ARG(p->scan.format))});
 }
