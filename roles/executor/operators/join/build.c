@@ -1,5 +1,5 @@
 /* Building a join's operator and its right side. The protocol is in join.h. */
-#include "join.h"
+#include "range.h"
 #include "roles/executor/memory/each.h"
 
 #define JOB_PAGES 8u /* whose rows one job inserts */
@@ -136,14 +136,26 @@ static struct sc_error *push(void *state, const struct sc_batch *in, enum sc_flo
 /* Partitions that each fit a share of the memory there is; 0: all of it fits at once. */
 static uint32_t choose_ways(const struct sc_join *op, size_t bytes) {
     const struct sc_pool *pool = op->node.exec->pool;
-    size_t room = sc_mem_available(pool) / 2, need = bytes + op->rows * 16;
-    if (op->loop || need <= room || !sc_mem_can_spill(pool)) return 0;
+    size_t room = sc_mem_available(pool) / 2, need = bytes + sc_join_dir_bytes(op, op->rows);
+    if (need <= room || !sc_mem_can_spill(pool)) return 0;
+    if (!op->n_keys) return 1; /* which is built in pieces */
     size_t share = SC_MAX(room / op->node.exec->width / 2, 4 * SC_PAGE_BYTES);
     uint32_t ways = 2;
     while (ways < SC_JOIN_WAYS_MAX && need / ways > share) ways *= 2;
     /* Each partition being written holds a page, on either side. */
     while (ways > 2 && (size_t)ways * op->node.exec->width * SC_PAGE_BYTES > SC_MAX(room, SC_MEM_SLACK / 4)) ways /= 2;
     return ways;
+}
+
+static struct sc_error *try_range(struct sc_join *op) {
+    struct sc_arena mem = {0};
+    struct sc_join_pages pages = {0};
+    struct sc_error *e = NULL;
+    for (uint32_t t = 0; t < op->node.exec->width; t++)
+        for (uint32_t p = 0; p < op->sides[t].rows.n_pages && !e; p++) e = sc_join_pages_add(&mem, &pages, &op->sides[t].rows, p);
+    if (!e) e = sc_range_build(op, &pages, &op->dir);
+    sc_arena_free(&mem);
+    return e;
 }
 
 static struct sc_error *prepare(struct sc_join *op, uint64_t *ret_jobs) {
@@ -164,6 +176,7 @@ static struct sc_error *prepare(struct sc_join *op, uint64_t *ret_jobs) {
         for (uint32_t c = 0; c < op->layout->n; c++) op->has_null[c] |= s->rows.has_null[c];
     }
     SC_TRY(sc_join_filters_init(op));
+    if (op->bounds && op->rows >= SC_RANGE_ROWS_MIN) op->loop = false;
     if (op->loop || !op->rows) return NULL;
     op->ways = choose_ways(op, bytes);
     if (op->ways) {
@@ -177,6 +190,8 @@ static struct sc_error *prepare(struct sc_join *op, uint64_t *ret_jobs) {
         SC_TRY(sc_rows_pin_all(&op->sides[t].rows));
         *ret_jobs += (op->sides[t].rows.n_pages + JOB_PAGES - 1) / JOB_PAGES;
     }
+    if (op->bounds) SC_TRY(try_range(op));
+    if (op->dir.range) return NULL;
     bool direct = op->n_keys == 1 && op->integer[0] && !op->null_safe;
     return sc_join_dir_init(&op->dir, &op->node.mem, op->rows, direct ? min : 1, direct ? max : 0);
 }
@@ -233,7 +248,7 @@ static struct sc_error *job(struct sc_node *node, struct sc_worker *w, uint32_t 
         }
         for (uint32_t p = (uint32_t)i * JOB_PAGES; p < r->n_pages && p < (i + 1) * JOB_PAGES; p++) {
             if (op->filters) fill_filters(op, r, p);
-            sc_join_dir_insert(&op->dir, op, sc_rows_first(r, p), r->pages[p].n, node->exec->width > 1);
+            if (!op->dir.range) sc_join_dir_insert(&op->dir, op, sc_rows_first(r, p), r->pages[p].n, node->exec->width > 1);
         }
         return NULL;
     }
@@ -379,7 +394,9 @@ static struct sc_error *join_new(struct sc_exec *x, const struct sc_plan *p, con
         SC_TRY(sc_program_compile(&x->arena, p->join.left_keys, op->n_keys, &x->env, &op->left_keys));
         SC_TRY(sc_program_compile(&x->arena, p->join.right_keys, op->n_keys, &x->env, &op->right_keys));
     }
-    return p->join.condition ? sc_program_compile(&x->arena, &p->join.condition, 1, &x->env, &op->condition) : NULL;
+    if (!p->join.condition) return NULL;
+    SC_TRY(sc_range_bounds_find(x, op, p->join.condition));
+    return sc_program_compile(&x->arena, &p->join.condition, 1, &x->env, &op->condition);
 }
 
 struct sc_error *sc_hash_join_new(struct sc_exec *x, const struct sc_plan *p, const bool *used, bool *const *child_used,

@@ -1,5 +1,6 @@
 /* The directory of a join's build rows: see join.h. */
-#include "join.h"
+#include "base/vec.h"
+#include "range.h"
 #include "roles/executor/memory/each.h"
 
 #define PTR_BITS 48
@@ -8,6 +9,15 @@
 #define DIRECT_SPREAD 8u              /* slots per row that a direct directory may have */
 
 static uint64_t tag(uint64_t hash) { return (uint64_t)1 << (PTR_BITS + (hash >> 20 & 15)); }
+
+struct sc_error *sc_join_pages_add(struct sc_arena *a, struct sc_join_pages *to, const struct sc_rows *r, uint32_t page) {
+    const struct sc_join_page p = {sc_rows_first(r, page), r->pages[page].n};
+    SC_TRY_ALLOC(sc_vec_push(a, to, p));
+    to->rows += p.n;
+    return NULL;
+}
+
+size_t sc_join_dir_bytes(const struct sc_join *j, uint64_t rows) { return rows * (j->bounds ? SC_RANGE_ROW_BYTES : 2 * sizeof(uint64_t)); }
 
 struct sc_error *sc_join_dir_init(struct sc_join_dir *d, struct sc_account *mem, uint64_t rows, int64_t min, int64_t max) {
     uint64_t span = (uint64_t)max - (uint64_t)min;
@@ -26,7 +36,9 @@ struct sc_error *sc_join_dir_init(struct sc_join_dir *d, struct sc_account *mem,
 
 void sc_join_dir_free(struct sc_join_dir *d, struct sc_account *mem) {
     if (d->slots) sc_mem_free(mem, d->slots, d->n * sizeof *d->slots);
+    sc_range_free(d->range, mem);
     d->slots = NULL;
+    d->range = NULL;
 }
 
 /* A null in a key that is not null-safe: never found. */

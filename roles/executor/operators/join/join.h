@@ -19,7 +19,8 @@
  * on a directory: addresses by the top bits of the hash, the 16 bits that an address leaves free being a Bloom filter of the
  * chain's hashes; or, for one integer key in a dense range, addresses by the key itself, where all rows of a chain match.
  * A string key that comes as codes of a dictionary looks up each value once (codes.c).
- * A nested loop join has no directory: every build row is compared with every probe row, page by page. */
+ * A nested loop join has no directory: every build row is compared with every probe row, page by page.
+ * Where the condition compares the sides by order and keys are missing or shared by many rows, the directory is a sorted one: range.h. */
 #ifndef SC_EXECUTOR_JOIN_H
 #define SC_EXECUTOR_JOIN_H
 
@@ -46,6 +47,16 @@ struct sc_join_dir {
     bool direct;       /* slot = key - min */
     bool chained;      /* some slot has several rows */
     int64_t min;
+    struct sc_range *range; /* instead of all the above; or NULL */
+};
+
+struct sc_join_pages { /* pinned build rows */
+    struct sc_join_page {
+        unsigned char *first;
+        uint32_t n;
+    } *v;
+    size_t n, cap;
+    uint64_t rows;
 };
 
 struct sc_join_side { /* of a thread, while building */
@@ -57,13 +68,14 @@ struct sc_join_side { /* of a thread, while building */
 struct sc_join {
     struct sc_node node;
     uint8_t type;          /* enum sc_join_type */
-    bool loop, null_aware;
+    bool loop, null_aware; /* loop: no directory; a join without keys ceases to be one when it gets a sorted directory */
     bool met;              /* rows have the byte at SC_JOIN_MET */
     bool *integer;         /* per key */
     struct sc_key_filter *filters;
     uint32_t n_keys, n_left, n_right;
     const bool *null_safe; /* NULL: none */
     struct sc_program *left_keys, *right_keys, *condition;
+    const struct sc_range_bounds *bounds; /* of the condition; NULL: none */
     const struct sc_layout *layout; /* of build rows: keys, then other columns */
     uint32_t *stored;               /* right's column for each of the layout behind the keys */
     struct sc_join_cols out, early; /* columns that come out, without those that the condition needs before: `early` */
@@ -91,6 +103,8 @@ static inline bool sc_join_keeps_right(uint8_t t) {
 static inline uint32_t sc_join_way(const struct sc_join *j, uint64_t hash) { return (uint32_t)(hash >> 8) & (j->ways - 1); }
 
 /* ---- dir.c ---- */
+struct sc_error *sc_join_pages_add(struct sc_arena *a, struct sc_join_pages *to, const struct sc_rows *r, uint32_t page);
+size_t sc_join_dir_bytes(const struct sc_join *j, uint64_t rows); /* about */
 /* Room for the rows, by key when `min` and `max` allow it (min > max: unknown). */
 struct sc_error *sc_join_dir_init(struct sc_join_dir *d, struct sc_account *mem, uint64_t rows, int64_t min, int64_t max);
 void sc_join_dir_free(struct sc_join_dir *d, struct sc_account *mem);
@@ -129,6 +143,7 @@ void sc_join_filters_fill(struct sc_join *j, unsigned char *const *rows, uint32_
 void sc_join_filters_free(struct sc_join *j);
 
 /* ---- probe.c ---- */
+struct sc_error *sc_join_frame_init(const struct sc_join *j, struct sc_arena *mem, struct sc_frame *ret); /* left's columns, right's, the mark */
 struct sc_join_probe;
 struct sc_error *sc_join_probe_new(struct sc_join *j, struct sc_join_probe **ret);
 void sc_join_probe_free(struct sc_join_probe *p);

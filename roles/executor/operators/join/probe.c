@@ -2,7 +2,7 @@
  * order of the probe rows, keeps those that match, and puts them out. Where every probe row has at most one match the
  * columns of the probe side are passed on as they are, and build columns are written beside them; else both are gathered.
  * What depends on a row having no match, or any, comes out after the last round. */
-#include "join.h"
+#include "range.h"
 #include "roles/executor/memory/each.h"
 
 struct sc_join_probe {
@@ -20,6 +20,7 @@ struct sc_join_probe {
     uint32_t *open_rows, n_open, open_at, burst;
     unsigned char **open_heads;
     struct sc_join_codes codes;
+    struct sc_range_probe *range;
     bool exact;            /* open_heads match, and nothing else in their chains does */
     /* A nested loop's place: page, row in it, probe row. */
     uint32_t thread, page, page_row, outer;
@@ -36,19 +37,25 @@ struct sc_join_probe {
     uint32_t *out_sel;
 };
 
-struct sc_error *sc_join_probe_new(struct sc_join *op, struct sc_join_probe **ret) {
-    struct sc_join_probe *p = calloc(1, sizeof *p);
-    SC_TRY_ALLOC(p);
-    *ret = p;
-    uint32_t cap = op->node.exec->cap_rows, n = op->n_left + op->n_right;
+struct sc_error *sc_join_frame_init(const struct sc_join *op, struct sc_arena *mem, struct sc_frame *ret) {
+    uint32_t n = op->n_left + op->n_right;
     const struct sc_plan *plan = op->node.plan;
-    *p = (struct sc_join_probe){.op = op, .dir = &op->dir, .cap = cap, .own_found = true, .last = true};
-    const struct sc_type **types = SC_NEW_N(&p->mem, const struct sc_type *, n + 1);
+    const struct sc_type **types = SC_NEW_N(mem, const struct sc_type *, n + 1);
     SC_TRY_ALLOC(types);
     for (uint32_t c = 0; c < n; c++)
         types[c] = c < op->n_left ? plan->children[0]->out.fields[c].type : plan->children[1]->out.fields[c - op->n_left].type;
     types[n] = sc_type_of(SC_T_BOOLEAN);
-    SC_TRY(sc_frame_init(&p->frame, &p->mem, types, n + 1, cap));
+    return sc_frame_init(ret, mem, types, n + 1, op->node.exec->cap_rows);
+}
+
+struct sc_error *sc_join_probe_new(struct sc_join *op, struct sc_join_probe **ret) {
+    struct sc_join_probe *p = calloc(1, sizeof *p);
+    SC_TRY_ALLOC(p);
+    *ret = p;
+    uint32_t cap = op->node.exec->cap_rows;
+    *p = (struct sc_join_probe){.op = op, .dir = &op->dir, .cap = cap, .own_found = true, .last = true};
+    SC_TRY(sc_join_frame_init(op, &p->mem, &p->frame));
+    if (op->bounds) SC_TRY(sc_range_probe_new(op, &p->mem, &p->range));
     SC_TRY_ALLOC(p->vals = SC_NEW_N(&p->mem, struct sc_vec, op->n_keys));
     SC_TRY_ALLOC(p->keys = SC_NEW_N(&p->mem, struct sc_vec, op->n_keys));
     SC_TRY_ALLOC(p->key_heap = sc_arena_child(&p->mem));
@@ -74,6 +81,7 @@ void sc_join_probe_free(struct sc_join_probe *p) {
     if (!p) return;
     loop_unpin(p);
     sc_join_codes_free(&p->codes);
+    sc_range_probe_free(p->range);
     sc_run_free(p->keys_run);
     sc_run_free(p->condition_run);
     sc_arena_free(&p->mem);
@@ -114,6 +122,14 @@ static bool one_is_enough(uint8_t type) {
     return type == SC_JOIN_SEMI || type == SC_JOIN_ANTI || type == SC_JOIN_ANTI_NULL || type == SC_JOIN_MARK;
 }
 
+static struct sc_error *eval_keys(struct sc_join_probe *p, const struct sc_batch *in) {
+    if (p->op->n_keys) SC_TRY(sc_run_eval(p->keys_run, in, p->vals));
+    sc_arena_reset(p->key_heap);
+    for (uint32_t k = 0; k < p->op->n_keys; k++)
+        SC_TRY(sc_vec_fit(&p->vals[k], in->sel, sc_batch_count(in), true, p->key_buf[k], p->key_heap, &p->keys[k]));
+    return NULL;
+}
+
 static struct sc_error *begin(struct sc_join_probe *p, struct sc_batch *in) {
     const struct sc_join *op = p->op;
     const uint32_t *sel = in->sel ? in->sel : p->ident;
@@ -129,25 +145,30 @@ static struct sc_error *begin(struct sc_join_probe *p, struct sc_batch *in) {
         p->thread = p->page = p->page_row = p->outer = 0;
         return NULL;
     }
-    SC_TRY(sc_run_eval(p->keys_run, in, p->vals));
-    sc_arena_reset(p->key_heap);
-    for (uint32_t k = 0; k < op->n_keys; k++) SC_TRY(sc_vec_fit(&p->vals[k], in->sel, n, true, p->key_buf[k], p->key_heap, &p->keys[k]));
-    if (!p->dir->slots) return NULL;
+    SC_TRY(eval_keys(p, in));
+    if (!p->dir->slots && !p->dir->range) return NULL;
     n = with_keys(p, sel, n, p->idx);
-    if (op->n_keys == 1 && !op->null_safe && !p->dir->direct && sc_join_codes_begin(&p->codes, &p->keys[0])) {
+    if (op->n_keys == 1 && !op->null_safe && !p->dir->direct && !p->dir->range && sc_join_codes_begin(&p->codes, &p->keys[0])) {
         const struct sc_join_scratch s = {p->at, p->rows, p->ptrs, p->hash};
         p->n_open = sc_join_codes_look(&p->codes, p->dir, op, &p->keys[0], p->idx, n, &s, p->open_rows, p->open_heads, &p->exact);
         return NULL;
     }
     if (!p->dir->direct)
         for (uint32_t k = 0; k < op->n_keys; k++) sc_vec_hash(&p->keys[k], p->idx, n, k > 0, p->hash);
-    p->n_open = sc_join_dir_look(p->dir, &p->keys[0], p->hash, p->idx, n, p->open_rows, p->open_heads);
+    p->n_open = p->dir->range ? sc_range_look(p->range, p->dir->range, in, p->hash, p->idx, n, p->open_rows, p->open_heads)
+                              : sc_join_dir_look(p->dir, &p->keys[0], p->hash, p->idx, n, p->open_rows, p->open_heads);
     for (uint32_t i = 0; i < p->n_open; i++) __builtin_prefetch(p->open_heads[i]);
     return NULL;
 }
 
+/* The build row that comes after b for a probe row. */
+static inline unsigned char *follow(struct sc_join_probe *p, const struct sc_range *range, uint32_t row, const unsigned char *b) {
+    return range ? sc_range_next(p->range, range, row) : sc_join_next(b);
+}
+
 /* A few rows of every chain, and twice as many in the next round: most chains end with the first. */
 static void next_few_pairs(struct sc_join_probe *p) {
+    const struct sc_range *range = p->dir->range;
     uint32_t n = 0, open = 0;
     for (uint32_t i = 0; i < p->n_open; i++) {
         uint32_t row = p->open_rows[i];
@@ -156,7 +177,7 @@ static void next_few_pairs(struct sc_join_probe *p) {
         for (uint32_t k = 0; b && k < p->burst && n < p->cap; k++, n++) {
             p->rows[n] = row;
             p->ptrs[n] = b;
-            b = sc_join_next(b);
+            b = follow(p, range, row, b);
         }
         p->open_rows[open] = row;
         p->open_heads[open] = b;
@@ -169,10 +190,11 @@ static void next_few_pairs(struct sc_join_probe *p) {
 }
 
 static void next_pairs(struct sc_join_probe *p) {
+    const struct sc_range *range = p->dir->range;
     uint32_t n = 0, i = p->open_at;
     for (; i < p->n_open && n < p->cap; i++) {
         unsigned char *b = p->open_heads[i];
-        for (; b && n < p->cap; b = sc_join_next(b), n++) {
+        for (; b && n < p->cap; b = follow(p, range, p->open_rows[i], b), n++) {
             p->rows[n] = p->open_rows[i];
             p->ptrs[n] = b;
         }
@@ -453,12 +475,8 @@ static struct sc_error *wait(struct transform_state *s, const struct sc_batch *i
     const struct sc_join *op = p->op;
     const uint32_t *sel = in->sel ? in->sel : p->ident;
     uint32_t n = sc_batch_count(in);
-    SC_TRY(sc_run_eval(p->keys_run, in, p->vals));
-    sc_arena_reset(p->key_heap);
-    for (uint32_t k = 0; k < op->n_keys; k++) {
-        SC_TRY(sc_vec_fit(&p->vals[k], in->sel, n, true, p->key_buf[k], p->key_heap, &p->keys[k]));
-        sc_vec_hash(&p->keys[k], in->sel, n, k > 0, p->hash);
-    }
+    SC_TRY(eval_keys(p, in));
+    for (uint32_t k = 0; k < op->n_keys; k++) sc_vec_hash(&p->keys[k], in->sel, n, k > 0, p->hash);
     memset(s->ends, 0, (op->ways + 1) * sizeof *s->ends);
     for (uint32_t i = 0; i < n; i++) s->ends[sc_join_way(op, p->hash[i]) + 1]++;
     for (uint32_t w = 0; w < op->ways; w++) s->ends[w + 1] += s->ends[w];

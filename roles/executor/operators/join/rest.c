@@ -1,5 +1,5 @@
 /* What a join puts out after the last probe: see join.h, step 4. */
-#include "join.h"
+#include "range.h"
 
 struct rest_state {
     struct sc_join *op;
@@ -14,6 +14,7 @@ struct rest_state {
     struct sc_join_probe *probe;
     uint32_t part;
     struct piece { uint32_t thread, page; } from, to; /* pages pinned now: [from, to) */
+    struct sc_join_pages pages;                       /* the same, as a list */
     struct sc_join_dir dir;
     struct sc_row_cursor cursor; /* over probe rows */
     uint32_t probe_thread;
@@ -100,15 +101,16 @@ static struct sc_error *piece_next(struct rest_state *s) {
     struct sc_join *op = s->op;
     uint32_t width = op->node.exec->width;
     size_t room = sc_mem_available(op->node.exec->pool) / width / 2, bytes = 0;
-    uint64_t rows = 0;
+    struct sc_join_pages *pages = &s->pages;
+    pages->n = pages->rows = 0;
     piece_free(s);
     for (s->from = s->to; s->to.thread < width; s->to.thread++, s->to.page = 0) {
         struct sc_rows *r = build_part(s, s->to.thread);
-        for (; s->to.page < r->n_pages && (!rows || bytes < room); s->to.page++) {
+        while (s->to.page < r->n_pages && (!pages->rows || bytes < room)) {
             const struct sc_rowpage *p = &r->pages[s->to.page];
             SC_TRY(sc_rows_pin(r, s->to.page));
-            bytes += (1 + (size_t)(p->heap_to - p->heap_from)) * SC_PAGE_BYTES;
-            rows += p->n;
+            bytes += (1 + (size_t)(p->heap_to - p->heap_from)) * SC_PAGE_BYTES + sc_join_dir_bytes(op, p->n);
+            SC_TRY(sc_join_pages_add(&s->mem, pages, r, s->to.page++));
         }
         if (s->to.page < r->n_pages) break;
     }
@@ -119,18 +121,11 @@ static struct sc_error *piece_next(struct rest_state *s) {
     s->flow = SC_NEED_INPUT;
     bool last = s->to.thread == width;
     sc_join_probe_pass(s->probe, &s->dir, s->found, last);
-    if (!rows) return NULL;
-    SC_TRY(sc_join_dir_init(&s->dir, &op->node.mem, rows, 1, 0));
-    struct piece p = s->from;
-    while (p.thread < s->to.thread || p.page < s->to.page) {
-        struct sc_rows *r = build_part(s, p.thread);
-        if (p.page < r->n_pages) {
-            sc_join_dir_insert(&s->dir, op, sc_rows_first(r, p.page), r->pages[p.page].n, false);
-            p.page++;
-        } else {
-            p = (struct piece){p.thread + 1, 0};
-        }
-    }
+    if (!pages->rows) return NULL;
+    SC_TRY(sc_range_build(op, pages, &s->dir));
+    if (s->dir.range) return NULL;
+    SC_TRY(sc_join_dir_init(&s->dir, &op->node.mem, pages->rows, 1, 0));
+    for (size_t i = 0; i < pages->n; i++) sc_join_dir_insert(&s->dir, op, pages->v[i].first, pages->v[i].n, false);
     return NULL;
 }
 

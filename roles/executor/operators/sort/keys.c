@@ -35,7 +35,7 @@ static inline void put_be(unsigned char *to, uint64_t v, uint32_t bytes) {
     memcpy(to, &v, bytes);
 }
 
-static uint64_t float_bits(double d) {
+uint64_t sc_sort_float_word(double d) {
     uint64_t u;
     if (d != d) d = __builtin_nan(""); /* greatest, all alike */
     d += 0.0;                          /* -0.0 is 0.0 */
@@ -56,8 +56,8 @@ static void put_value(enum sc_phys phys, const void *v, uint32_t bytes, bool cut
         put_be(to, ((const uint64_t *)v)[1] ^ (uint64_t)1 << 63, 8);
         put_be(to + 8, ((const uint64_t *)v)[0], 8);
         break;
-    case SC_P_F32: put_be(to, float_bits(*(const float *)v), 8); break;
-    case SC_P_F64: put_be(to, float_bits(*(const double *)v), 8); break;
+    case SC_P_F32: put_be(to, sc_sort_float_word(*(const float *)v), 8); break;
+    case SC_P_F64: put_be(to, sc_sort_float_word(*(const double *)v), 8); break;
     case SC_P_INTERVAL:
         put_be(to, (uint64_t)(((const struct sc_interval *)v)->months + (int64_t)0x80000000), 4);
         put_be(to + 4, (uint64_t)(((const struct sc_interval *)v)->days + (int64_t)0x80000000), 4);

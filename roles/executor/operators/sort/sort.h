@@ -50,6 +50,7 @@ void sc_sort_encode(const struct sc_sort_form *f, unsigned char *const *rows, ui
 void sc_sort_first_words(const struct sc_sort_form *f, const struct sc_vec *v, const uint32_t *sel, uint32_t n, uint64_t *words);
 uint64_t sc_sort_value_word(const struct sc_sort_form *f, enum sc_phys phys, const struct sc_value *v); /* of one value, or null */
 uint64_t sc_sort_entry_word(const struct sc_sort_form *f, const uint64_t *entry);
+uint64_t sc_sort_float_word(double d); /* in SQL's order */
 bool sc_sort_word_exact(enum sc_phys phys, uint64_t word); /* do no two values have it? */
 /* Key k of rows sel[i], from a fitted vector, into zeroed entries that have nothing but the key's words; its bytes are in order of
  * memory until sc_sort_encoded has had them. */
