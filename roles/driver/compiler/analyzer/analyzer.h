@@ -418,6 +418,11 @@ struct sc_error *sc_an_select(struct sc_an *an, const struct sc_around *around, 
                               struct sc_source *ret);
 struct sc_error *sc_an_source_of(struct sc_an *an, const struct sc_logical *plan, struct sc_source *ret); /* columns without qualifiers */
 
+/* ---- asof.c ---- */
+/* Turns the right side and the condition (NULL: none) of an ASOF JOIN into those of an ordinary one. */
+struct sc_error *sc_an_asof(struct sc_frame *f, const struct sc_ast_expr *match, const struct sc_logical *left, const struct sc_logical **right,
+                            const struct sc_expr **on);
+
 /* ---- chars.c ---- */
 struct sc_error *sc_an_char_column(struct sc_an *an, uint32_t attr, const struct sc_type *t); /* notes a table's column when it is one */
 struct sc_error *sc_an_char_list(struct sc_an *an, struct sc_typed *v, uint32_t n); /* x IN (a, b …), x first */
@@ -543,6 +548,9 @@ struct sc_error *sc_an_grouping_value(struct sc_grouping *g, const struct sc_exp
 /* Makes a window function of c->e, a call that OVER follows. */
 struct sc_error *sc_an_over(struct sc_call *c);
 struct sc_error *sc_an_place_function(struct sc_call *c); /* the typing rule of rank, lag … */
+/* A call just made as call OVER (PARTITION BY keys [ORDER BY order] frame). NULL when memory is exhausted, or `call` is. */
+const struct sc_expr *sc_an_window_of(struct sc_an *an, struct sc_expr *call, const struct sc_expr *const *keys, uint32_t n, const struct sc_expr *order,
+                                      struct sc_frame_spec frame);
 bool sc_an_has_window(const struct sc_expr *e);
 /* Takes the window functions out of n expressions, which then refer to columns of *ret: `child` below as many Window nodes as needed. */
 struct sc_error *sc_an_windows(struct sc_an *an, const struct sc_logical *child, struct sc_typed *const *xs, size_t n, const struct sc_logical **ret);

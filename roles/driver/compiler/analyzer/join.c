@@ -220,6 +220,7 @@ struct sc_error *sc_an_join(struct sc_an *an, const struct sc_around *around, co
         SC_TRY(sc_an_no_aggregates(an, &on, SC_CL_ON));
         SC_TRY(check_on(an, subs, &left, &right, r->at));
     }
+    if (r->join.match) SC_TRY(sc_an_asof(&f, r->join.match, left.plan, &right.plan, &on.e));
     SC_TRY(sc_an_join_on(an, r->join.type, left.plan, right.plan, on.e, &ret->plan));
     shown(r->join.type, left.n, ret);
     return n_keys ? using_columns(&f, r, ret, keys, n_keys) : NULL;

@@ -216,6 +216,7 @@ static struct sc_error *walk_rel(const struct walk *w, const struct sc_ast_rel *
     case SC_R_JOIN:
         SC_TRY(walk_rel(w, r->join.left, around));
         SC_TRY(walk_rel(w, r->join.right, around));
+        SC_TRY(walk_expr(w, r->join.match, around));
         return walk_expr(w, r->join.on, around);
     case SC_R_VALUES:
         for (uint32_t i = 0; i < r->values.n; i++) SC_TRY(walk_expr(w, r->values.rows[i], around));

@@ -150,23 +150,9 @@ static struct sc_error *session_of(struct sc_frame *f, const struct sc_ast_expr 
 /* fn(arg) OVER (PARTITION BY keys [ORDER BY time ROWS from the first to `last`]) */
 static const struct sc_expr *over(struct sc_an *an, enum sc_fn fn, const struct sc_type *t, const struct sc_expr *arg, const struct sc_expr *const *keys, uint32_t n,
                                   const struct sc_expr *time, int64_t last) {
-    static const uint8_t ascending[1];
-    struct sc_window_spec *w = SC_NEW(an->a, struct sc_window_spec);
-    const struct sc_expr **args = SC_NEW_N(an->a, const struct sc_expr *, (size_t)n + 2);
-    struct sc_expr *e = sc_expr_call(an->a, fn, t, &arg, 1);
-    if (!w || !args || !e) return NULL;
-    *w = (struct sc_window_spec){.n_args = 1, .n_partition = n, .n_order = time != NULL, .order = ascending,
-                                 .frame = {.rows = time != NULL, .start = SC_BOUND_UNBOUNDED_PRECEDING,
-                                           .end = !time ? SC_BOUND_UNBOUNDED_FOLLOWING : last ? SC_BOUND_PRECEDING : SC_BOUND_CURRENT_ROW, .end_rows = last}};
-    args[0] = arg;
-    for (uint32_t i = 0; i < n; i++) args[i + 1] = keys[i];
-    if (time) args[n + 1] = time;
-    e->kind = SC_X_WINDOW;
-    e->args = args;
-    e->n_args = n + 1 + (time != NULL);
-    e->window = w;
-    e->nullable = true;
-    return e;
+    struct sc_frame_spec frame = {.rows = time != NULL, .start = SC_BOUND_UNBOUNDED_PRECEDING,
+                                  .end = !time ? SC_BOUND_UNBOUNDED_FOLLOWING : last ? SC_BOUND_PRECEDING : SC_BOUND_CURRENT_ROW, .end_rows = last};
+    return sc_an_window_of(an, sc_expr_call(an->a, fn, t, &arg, 1), keys, n, time, frame);
 }
 
 /* Rows of equal keys whose sessions meet have one: a session begins where all those before it have ended. */

@@ -487,3 +487,20 @@ struct sc_error *sc_an_windows(struct sc_an *an, const struct sc_logical *child,
     *ret = child;
     return w.more ? sc_an_windows(an, child, xs, n, ret) : NULL;
 }
+
+const struct sc_expr *sc_an_window_of(struct sc_an *an, struct sc_expr *call, const struct sc_expr *const *keys, uint32_t n, const struct sc_expr *order,
+                                      struct sc_frame_spec frame) {
+    static const uint8_t ascending[1];
+    struct sc_window_spec *w = SC_NEW(an->a, struct sc_window_spec);
+    const struct sc_expr **args = call ? SC_NEW_N(an->a, const struct sc_expr *, (size_t)call->n_args + n + 1) : NULL;
+    if (!w || !args) return NULL;
+    *w = (struct sc_window_spec){.n_args = call->n_args, .n_partition = n, .n_order = order != NULL, .order = ascending, .frame = frame};
+    for (uint32_t i = 0; i < call->n_args; i++) args[i] = call->args[i];
+    for (uint32_t i = 0; i < n; i++) args[call->n_args++] = keys[i];
+    if (order) args[call->n_args++] = order;
+    call->kind = SC_X_WINDOW;
+    call->args = args;
+    call->window = w;
+    call->nullable = true;
+    return call;
+}

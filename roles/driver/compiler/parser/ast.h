@@ -259,6 +259,7 @@ struct sc_ast_rel {
             bool natural;
             const struct sc_ast_rel *left, *right; /* right->lateral: LATERAL */
             const struct sc_ast_expr *on;     /* NULL: none */
+            const struct sc_ast_expr *match;  /* of an ASOF JOIN; else NULL */
             uint32_t n_using;
             const struct sc_str *using;
         } join;

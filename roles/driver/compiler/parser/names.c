@@ -176,6 +176,7 @@ bool sc_p_is_alias(const struct sc_parser *p, bool of_table) {
     const struct sc_tok *t = sc_p_tok(p);
     if (!sc_p_is_name(p, t)) return false;
     if (t->kind != SC_TK_WORD) return true;
+    if (of_table && (sc_p_begins_asof(p, 0) || sc_p_begins_match(p))) return false;
     return !(of_table && sc_kw_no_alias((enum sc_kw)t->kw)) && !begins_clause(p, of_table);
 }
 

@@ -20,7 +20,7 @@ static struct sc_error *with_text(struct sc_error *e, struct sc_str text) {
 
 static struct sc_parser parser_of(struct sc_arena *a, const struct sc_conf *conf, const struct sc_tokens *t) {
     const char *timestamp = conf ? sc_conf_get(conf, "spark.sql.timestampType") : NULL;
-    return (struct sc_parser){.a = a, .text = t->text, .v = t->v, .n = t->n, .conf = conf,
+    struct sc_parser p = {.a = a, .text = t->text, .v = t->v, .n = t->n, .conf = conf,
                           .timestamp_ntz = timestamp && sc_str_ieqc(sc_str_c(timestamp), "TIMESTAMP_NTZ"),
                           .double_quoted = flag(conf, "spark.sql.ansi.doubleQuotedIdentifiers"),
                           .raw_strings = flag(conf, "spark.sql.parser.escapedStringLiterals"),
@@ -31,6 +31,8 @@ static struct sc_parser parser_of(struct sc_arena *a, const struct sc_conf *conf
                           .legacy_setops = flag(conf, "spark.sql.legacy.setopsPrecedence.enabled"),
                           .char_as_varchar = flag(conf, "spark.sql.charAsVarchar"),
                           .legacy_interval = flag(conf, "spark.sql.legacy.interval.enabled")};
+    p.has_asof = sc_p_has_asof(&p);
+    return p;
 }
 
 static struct sc_error *parse(struct sc_arena *a, const struct sc_conf *conf, const struct sc_tokens *t, bool in_script, struct sc_ast_statement **ret) {

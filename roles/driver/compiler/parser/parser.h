@@ -27,6 +27,7 @@ struct sc_parser {
     bool raw_strings;     /* spark.sql.parser.escapedStringLiterals: backslashes stay */
     bool exact_exponents; /* spark.sql.legacy.exponentLiteralAsDecimal.enabled */
     bool name_patterns;   /* spark.sql.parser.quotedRegexColumnNames: `a.*` in a select list is a regular expression */
+    bool has_asof;        /* the text has an ASOF JOIN */
     bool in_items;        /* in a select list */
     const struct sc_conf *conf;
     bool in_script;       /* SET x = 1 sets a variable */
@@ -194,5 +195,11 @@ struct sc_error *sc_p_options(struct sc_parser *p, const struct sc_option **ret,
 struct sc_error *sc_p_keys(struct sc_parser *p, const struct sc_option **ret, uint32_t *ret_n);    /* (k, k2) */
 /* Options that become properties of a table or schema: some names are taken. */
 struct sc_error *sc_p_properties(struct sc_parser *p, bool of_table, const struct sc_option **ret, uint32_t *ret_n);
+
+/* ---- asof.c ---- */
+bool sc_p_has_asof(const struct sc_parser *p);                /* before the first token is taken */
+bool sc_p_begins_asof(const struct sc_parser *p, uint32_t i); /* ASOF JOIN, i tokens ahead */
+bool sc_p_begins_match(const struct sc_parser *p);
+struct sc_error *sc_p_match(struct sc_parser *p, struct sc_ast_rel *join); /* MATCH_CONDITION (…) */
 
 #endif

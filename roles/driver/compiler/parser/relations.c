@@ -189,6 +189,7 @@ static uint32_t join_words(const struct sc_parser *p, struct sc_ast_rel *j) {
         j->join.type = k == SC_KW_SEMI ? SC_JOIN_SEMI : SC_JOIN_ANTI;
         i++;
     }
+    if (!j->join.natural && !j->join.cross && (j->join.type == SC_JOIN_INNER || j->join.type == SC_JOIN_LEFT)) i += sc_p_begins_asof(p, i);
     return sc_p_ahead_kw(p, i, SC_KW_JOIN) ? i + 1 : 0;
 }
 
@@ -200,9 +201,10 @@ struct sc_error *sc_p_join(struct sc_parser *p, struct sc_ast_rel *left, struct 
     if (!n) return NULL;
     if (words.join.natural && words.join.cross)
         return sc_error_at(SC_ERR(NATURAL_CROSS, {"joinType1", "NATURAL"}, {"joinType2", "CROSS"}), sc_p_place(p, p->at));
+    bool asof = n > 1 && sc_p_begins_asof(p, n - 2);
     p->at += n;
     SC_TRY(sc_p_primary_relation(p, &right));
-    bool nearest = sc_p_begins_nearest(p);
+    bool nearest = !asof && sc_p_begins_nearest(p);
     if (nearest) SC_TRY(sc_p_nearest(p, &words, &right));
     SC_TRY(sc_p_rel(p, SC_R_JOIN, p->at, &j));
     j->join = words.join;
@@ -210,6 +212,7 @@ struct sc_error *sc_p_join(struct sc_parser *p, struct sc_ast_rel *left, struct 
     j->join.right = right;
     SC_TRY(sc_p_height(p, &j->depth, left->depth));
     SC_TRY(sc_p_height(p, &j->depth, right->depth));
+    if (asof) SC_TRY(sc_p_match(p, j));
     if (!nearest && !j->join.natural && sc_p_take_kw(p, SC_KW_ON)) {
         SC_TRY(sc_p_expr(p, &on));
         j->join.on = on;
