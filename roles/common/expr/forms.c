@@ -223,3 +223,8 @@ void sc_forms_put(const struct sc_forms *f, struct sc_buf *out, const struct sc_
         if (to) out->n += sc_value_text((char *)to, v, v->type, row, f->zone, true);
     }
 }
+
+bool sc_option_is_on(const struct sc_option *o, uint32_t n, const char *key) {
+    const struct sc_option *found = sc_option_find(o, n, key);
+    return found && sc_str_ieqc(found->value, "true");
+}

@@ -41,6 +41,7 @@ struct sc_error *sc_option_bool(const struct sc_option *o, bool *ret);
 struct sc_error *sc_option_number(const struct sc_option *o, int64_t min, int64_t max, int64_t *ret);
 /* The last option of that name, case ignored; NULL when there is none. */
 const struct sc_option *sc_option_find(const struct sc_option *o, uint32_t n, const char *key);
+bool sc_option_is_on(const struct sc_option *o, uint32_t n, const char *key); /* is it there, and "true"? */
 
 /* Dates, times, timestamps and intervals from text. False when it is none, or not such a type. *to: of the type's usual physical type. */
 bool sc_forms_parse(const struct sc_forms *f, const struct sc_type *t, struct sc_str s, struct sc_zone_cache *zones, void *to);

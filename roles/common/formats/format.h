@@ -57,10 +57,14 @@ struct sc_file_facts {
     struct sc_split *splits;   /* in file order */
     struct sc_col_stats *stats; /* per column, over the file; NULL: none */
     uint64_t *col_bytes;       /* uncompressed size per column; NULL: unknown */
+    int64_t *ids;              /* per column, which outlast its name, or SC_NO_ID; NULL: none has one */
 };
+#define SC_NO_ID INT64_MIN
 
 /* An option of scans: this and a column's name, for the value that the column has in files without it (a text, folders.h). */
 #define SC_MISSING_OPTION "sparkc.missing."
+/* Likewise, with a column's ordinal in the table: the id that it is found by in files, in place of its name. */
+#define SC_ID_OPTION "sparkc.id."
 /* Likewise: how many columns the table's records have, that of malformed ones aside. */
 #define SC_WIDTH_OPTION "sparkc.width"
 

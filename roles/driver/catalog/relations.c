@@ -3,6 +3,7 @@
 
 #include "base/buf.h"
 #include "folders.h"
+#include "ids.h"
 #include "roles/common/conf/packages.h"
 #include "roles/common/expr/forms.h"
 
@@ -117,7 +118,9 @@ static bool wants_merge(const struct sc_scope *s, const struct sc_table *t) {
 static const struct {
     const char *option, *key;
 } fallbacks[] = {{"ignoreCorruptFiles", "spark.sql.files.ignoreCorruptFiles"}, {"ignoreMissingFiles", "spark.sql.files.ignoreMissingFiles"},
-                 {"columnNameOfCorruptRecord", "spark.sql.columnNameOfCorruptRecord"}};
+                 {"columnNameOfCorruptRecord", "spark.sql.columnNameOfCorruptRecord"},
+                 {"datetimeRebaseMode", "spark.sql.parquet.datetimeRebaseModeInRead"}, {"int96RebaseMode", "spark.sql.parquet.int96RebaseModeInRead"},
+                 {SC_BY_IDS, SC_BY_IDS}, {SC_IDS_MAY_LACK, SC_IDS_MAY_LACK}};
 
 static const char *fallback(const struct sc_scope *s, const struct sc_table *t, size_t i) {
     const char *v = s->conf && !sc_option_find(t->options, t->n_options, fallbacks[i].option) ? sc_conf_get(s->conf, fallbacks[i].key) : NULL;
@@ -200,9 +203,8 @@ static struct sc_error *add_width(struct sc_arena *a, const struct sc_table *t, 
 /* Looks into a file; one that is damaged counts as empty where the table says so. */
 static struct sc_error *look(struct sc_arena *a, const struct sc_format *f, const struct sc_reader_env *env, const struct sc_file_info *file, const struct sc_relation *r,
                              struct sc_file_facts *ret) {
-    const struct sc_option *skip = sc_option_find(r->options, r->n_options, "ignoreCorruptFiles");
     struct sc_error *e = f->inspect(a, env, file, r->options, r->n_options, ret);
-    if (!e || e->cls != SC_E_FILE_CORRUPT || !skip || !sc_str_ieqc(skip->value, "true")) return e;
+    if (!e || e->cls != SC_E_FILE_CORRUPT || !sc_option_is_on(r->options, r->n_options, "ignoreCorruptFiles")) return e;
     sc_error_free(e);
     *ret = (struct sc_file_facts){0};
     return NULL;
@@ -233,6 +235,7 @@ static struct sc_error *inspect(struct entry *x, const struct sc_scope *s, const
     }
     SC_TRY(schema(a, s, t, r));
     if (sc_str_eqc(r->format, "csv")) SC_TRY(add_width(a, t, r));
+    if (!t->n_columns && !wants_merge(s, t)) SC_TRY(sc_match_ids(a, x->files, r));
     for (uint32_t i = 0; i < r->n_files; i++) SC_TRY(sc_folders_describe(a, s, folders, i, &r->files[i]));
     SC_TRY(sc_folders_add(a, t, folders, r));
     SC_TRY(add_comments(x, t));

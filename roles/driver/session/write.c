@@ -11,7 +11,7 @@ enum sc_durable sc_run_durable(const struct sc_run *x, const struct sc_table *t)
 static struct sc_error *all_options(struct sc_run *x, const struct sc_option *v, uint32_t n, struct sc_output *ret) {
     static const char *const keys[] = {"spark.sql.parquet.compression.codec", "spark.sql.parquet.outputTimestampType", "spark.sql.parquet.writeLegacyFormat",
                                        "spark.sql.parquet.datetimeRebaseModeInWrite", "parquet.block.size", "spark.sql.legacy.parquet.nanosAsLong",
-                                       "spark.sql.avro.compression.codec"};
+                                       "spark.sql.parquet.int96RebaseModeInWrite", "spark.sql.avro.compression.codec"};
     SC_TRY_ALLOC(ret->options = SC_NEW_N(x->a, struct sc_option, n + SC_COUNTOF(keys)));
     if (n) memcpy(ret->options, v, n * sizeof *v);
     ret->n_options = n;

@@ -40,7 +40,7 @@ static void convert_ints(uint8_t phys, const void *from, uint32_t size, void *to
     else TO(sc_i128)
 }
 
-void sc_pq_cells_get(enum sc_pq_cell c, const struct sc_vec *v, const uint32_t *rows, uint32_t n, int64_t div, void *tmp, void *to) {
+void sc_pq_cells_get(enum sc_pq_cell c, const struct sc_vec *v, const uint32_t *rows, uint32_t n, void *tmp, void *to) {
     uint32_t size = sc_pq_cell_size(c);
     if (sc_phys_size((enum sc_phys)v->phys) == size) {
         sc_vec_gather(v, rows, n, to, true);
@@ -48,9 +48,6 @@ void sc_pq_cells_get(enum sc_pq_cell c, const struct sc_vec *v, const uint32_t *
         sc_vec_gather(v, rows, n, tmp, true);
         convert_ints(v->phys, tmp, size, to, n);
     }
-    if (div == 1) return;
-    int64_t *x = to;
-    for (uint32_t i = 0; i < n; i++) x[i] = x[i] / div - (x[i] % div < 0);
 }
 
 /* ---- to bytes ---- */

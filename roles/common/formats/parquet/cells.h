@@ -28,9 +28,9 @@ struct sc_pq_range {
 enum sc_pq_cell sc_pq_cell_of(const struct sc_pq_node *leaf);
 uint32_t sc_pq_cell_size(enum sc_pq_cell c); /* bytes */
 
-/* The values of n rows (none null), each divided by `div`, rounding down. `tmp` has room for n values of 16 bytes, as `to` has. Strings
+/* The values of n rows (none null). `tmp` has room for n values of 16 bytes, as `to` has. Strings
  * refer to the vector's. */
-void sc_pq_cells_get(enum sc_pq_cell c, const struct sc_vec *v, const uint32_t *rows, uint32_t n, int64_t div, void *tmp, void *to);
+void sc_pq_cells_get(enum sc_pq_cell c, const struct sc_vec *v, const uint32_t *rows, uint32_t n, void *tmp, void *to);
 
 /* Appends n values plain-encoded; booleans as bytes. `width`: bytes of a FIXED value. */
 void sc_pq_cells_put(struct sc_buf *b, enum sc_pq_cell c, uint32_t width, const void *cells, uint32_t n);

@@ -5,7 +5,9 @@
 #include "bloom.h"
 #include "encodings.h"
 #include "pack.h"
+#include "calendar.h"
 #include "pages.h"
+#include "roles/common/expr/calendar.h"
 #include "thrift_out.h"
 
 #define PIECE 1024u /* slots between looks at the page's size */
@@ -67,6 +69,15 @@ static bool put_codes(struct sc_pq_chunk_out *c, const struct sc_vec *v, const u
     return ok && (c->cell != SC_PQ_C_STR || range_of_codes(c, codes, n));
 }
 
+/* Dates and times in the file's calendar and unit. */
+static struct sc_error *to_file_time(struct sc_pq_chunk_out *c, void *cells, uint32_t n) {
+    for (uint32_t i = 0; c->calendar && i < n; i++)
+        if (!sc_pq_rebase(c->calendar, c->leaf->type, (char *)cells + (size_t)i * c->dict.size))
+            return sc_pq_calendar_error(c->calendar, SC_ERR(INVALID_ARGUMENT, {"what", "A date"}, {"reason", "it is too early for the rebase mode LEGACY"}));
+    for (uint32_t i = 0; c->div != 1 && i < n; i++) ((int64_t *)cells)[i] = sc_floor_div(((int64_t *)cells)[i], c->div);
+    return NULL;
+}
+
 /* Values of n rows, none of them null. */
 static struct sc_error *put_values(struct sc_pq_chunk_out *c, const struct sc_vec *v, const uint32_t *rows, uint32_t n) {
     enum sc_pq_cell cell = (enum sc_pq_cell)c->cell;
@@ -76,7 +87,8 @@ static struct sc_error *put_values(struct sc_pq_chunk_out *c, const struct sc_ve
     unsigned char *to = sc_buf_reserve(&c->raw, (size_t)n * 32 + 16);
     SC_TRY_ALLOC(to);
     to += -(uintptr_t)to & 15;
-    sc_pq_cells_get(cell, v, rows, n, c->div, to + (size_t)n * 16, to);
+    sc_pq_cells_get(cell, v, rows, n, to + (size_t)n * 16, to);
+    SC_TRY(to_file_time(c, to, n));
     if (!(c->is_dict && cell == SC_PQ_C_STR) && !sc_pq_range_add(&c->range, cell, to, n, &c->mem)) return sc_error_no_memory();
     if (c->is_dict) return put_codes(c, v, rows, to, n) ? NULL : sc_error_no_memory();
     put_bloom(c, to, n);

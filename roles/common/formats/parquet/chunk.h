@@ -31,6 +31,7 @@ struct sc_pq_chunk_out {
 
     uint8_t cell;
     int64_t div;
+    struct sc_pq_calendar *calendar; /* that values are rebased to; NULL: they are not */
     struct sc_arena mem; /* pages, bounds and dictionary strings of this row group */
     SC_VEC(struct sc_pq_page_out) pages;
     struct sc_pq_dict_out dict;

@@ -43,7 +43,7 @@ static bool scale_numbers(const struct sc_pq_node *n, const struct sc_type *has,
     }
 }
 
-bool sc_pq_conv_choose(const struct sc_pq_node *n, const struct sc_type *has, const struct sc_type *want, struct sc_pq_conv *ret) {
+bool sc_pq_conv_choose(const struct sc_pq_node *n, const struct sc_type *has, const struct sc_type *want, struct sc_pq_calendar *calendar, struct sc_pq_conv *ret) {
     static const uint8_t widths[SC_PQ_TYPE_COUNT] = {0, 4, 8, 12, 4, 8, 0, 0};
     static const uint8_t same[SC_PQ_TYPE_COUNT] = {SC_P_NONE, SC_P_I32, SC_P_I64, SC_P_NONE, SC_P_F32, SC_P_F64, SC_P_NONE, SC_P_NONE};
     enum sc_phys phys = sc_phys_of(want);
@@ -56,7 +56,8 @@ bool sc_pq_conv_choose(const struct sc_pq_node *n, const struct sc_type *has, co
         return sc_type_is_string(has) || has->id == SC_T_BINARY;
     }
     if (!scale_numbers(n, has, want, ret)) return false;
-    ret->same = same[n->type] == phys && ret->mul == 1 && ret->div == 1;
+    ret->calendar = sc_pq_calendar_for(calendar, n, want);
+    ret->same = same[n->type] == phys && !ret->calendar && ret->mul == 1 && ret->div == 1;
     return true;
 }
 
@@ -119,6 +120,8 @@ static void real(const struct sc_pq_conv *c, const unsigned char *p, void *to) {
     else *(double *)to = d;
 }
 
+static bool rebase(const struct sc_pq_conv *c, void *value) { return !c->calendar || sc_pq_rebase(c->calendar, c->type, value); }
+
 static bool one(const struct sc_pq_conv *c, const unsigned char *p, void *to) {
     int32_t i;
     int64_t l;
@@ -127,14 +130,15 @@ static bool one(const struct sc_pq_conv *c, const unsigned char *p, void *to) {
     switch (c->type) {
     case SC_PQ_INT32:
         memcpy(&i, p, 4);
+        if (!rebase(c, &i)) return false;
         return store(c, c->is_unsigned ? (sc_i128)(uint32_t)i : i, to);
     case SC_PQ_INT64:
         memcpy(&l, p, 8);
-        return store(c, c->is_unsigned ? (sc_i128)(uint64_t)l : l, to);
+        return store(c, c->is_unsigned ? (sc_i128)(uint64_t)l : l, to) && rebase(c, to);
     case SC_PQ_INT96:
         memcpy(&l, p, 8);
         memcpy(&day, p + 8, 4);
-        return store(c, ((sc_i128)(int32_t)day - JULIAN_1970) * DAY_US + l / 1000, to);
+        return store(c, ((sc_i128)(int32_t)day - JULIAN_1970) * DAY_US + l / 1000, to) && rebase(c, to);
     case SC_PQ_FIXED:
         if (c->phys == SC_P_F32 || c->phys == SC_P_F64) break;
         return big_endian(p, c->width, &v) && store(c, v, to);
@@ -153,6 +157,17 @@ static void widen(const unsigned char *from, size_t n, int64_t *to) {
     }
 }
 
+/* Arrow writes all decimals as bytes, the most significant first. Returns how many it did: those that eight bytes can be read at. */
+static size_t swap_decimals(const unsigned char *from, size_t n, uint32_t width, int64_t *to) {
+    size_t i = 0;
+    for (; i * width + 8 <= n * width; i++) {
+        uint64_t v;
+        memcpy(&v, from + i * width, 8);
+        to[i] = (int64_t)__builtin_bswap64(v) >> (64 - 8 * width);
+    }
+    return i;
+}
+
 bool sc_pq_conv_fixed(const struct sc_pq_conv *c, const unsigned char *from, size_t n, void *to) {
     if (c->same) {
         if (n) memcpy(to, from, n * c->size);
@@ -167,7 +182,8 @@ bool sc_pq_conv_fixed(const struct sc_pq_conv *c, const unsigned char *from, siz
         return true;
     }
     bool ok = true;
-    for (size_t i = 0; i < n && ok; i++) ok = one(c, from + i * c->width, (char *)to + i * c->size);
+    size_t i = c->type == SC_PQ_FIXED && c->phys == SC_P_I64 && c->width <= 8 && c->mul == 1 ? swap_decimals(from, n, c->width, to) : 0;
+    for (; i < n && ok; i++) ok = one(c, from + i * c->width, (char *)to + i * c->size);
     return ok;
 }
 

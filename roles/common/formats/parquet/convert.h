@@ -3,7 +3,7 @@
 #ifndef SC_PARQUET_CONVERT_H
 #define SC_PARQUET_CONVERT_H
 
-#include "meta.h"
+#include "calendar.h"
 
 struct sc_pq_conv {
     uint8_t type;     /* enum sc_pq_type of the file */
@@ -15,10 +15,11 @@ struct sc_pq_conv {
     bool strings;     /* BYTE_ARRAY or FIXED to strings */
     sc_i128 mul;      /* whole numbers are multiplied by mul and divided by div, rounding down */
     int64_t div;
+    struct sc_pq_calendar *calendar; /* that values are rebased from, borrowed; NULL: they are not */
 };
 
 /* How to read leaf `n`, whose own type is `has`, as `want`. False when Spark would not. */
-bool sc_pq_conv_choose(const struct sc_pq_node *n, const struct sc_type *has, const struct sc_type *want, struct sc_pq_conv *ret);
+bool sc_pq_conv_choose(const struct sc_pq_node *n, const struct sc_type *has, const struct sc_type *want, struct sc_pq_calendar *calendar, struct sc_pq_conv *ret);
 /* n values of `width` bytes. Strings refer to `from`. False when a value does not fit. */
 bool sc_pq_conv_fixed(const struct sc_pq_conv *c, const unsigned char *from, size_t n, void *to);
 /* One BYTE_ARRAY that holds a decimal. */

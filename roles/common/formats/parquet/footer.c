@@ -282,7 +282,8 @@ static void put_key_value(struct sc_buf *b, const char *key, struct sc_str value
 }
 
 void sc_pq_footer_put(struct sc_buf *b, const struct sc_pq_tree *t, const struct sc_schema *schema, const struct sc_pq_done_group *groups, uint32_t n,
-                      uint8_t codec) {
+                      uint8_t codec, const struct sc_pq_calendar *calendar) {
+    const bool hybrid[] = {calendar->mode[0] == SC_REBASE_LEGACY, calendar->mode[1] == SC_REBASE_LEGACY};
     struct sc_buf json = {0};
     int last = 0;
     uint64_t rows = 0;
@@ -294,8 +295,11 @@ void sc_pq_footer_put(struct sc_buf *b, const struct sc_pq_tree *t, const struct
     sc_thrift_put_int(b, &last, 3, SC_THRIFT_I64, (int64_t)rows);
     sc_thrift_put_list(b, &last, 4, SC_THRIFT_STRUCT, n);
     for (uint32_t i = 0; i < n; i++) put_group(b, t, &groups[i], i, codec);
-    sc_thrift_put_list(b, &last, 5, SC_THRIFT_STRUCT, 2);
-    put_key_value(b, "org.apache.spark.version", SC_STR(VERSION));
+    sc_thrift_put_list(b, &last, 5, SC_THRIFT_STRUCT, 2u + hybrid[0] + hybrid[1] + (hybrid[0] || hybrid[1]));
+    if (hybrid[0]) put_key_value(b, SC_PQ_KEY_HYBRID, SC_STR(""));
+    if (hybrid[1]) put_key_value(b, SC_PQ_KEY_HYBRID_INT96, SC_STR(""));
+    if (hybrid[0] || hybrid[1]) put_key_value(b, SC_PQ_KEY_ZONE, sc_str_c(sc_zone_id(calendar->zone)));
+    put_key_value(b, SC_PQ_KEY_VERSION, SC_STR(VERSION));
     put_key_value(b, "org.apache.spark.sql.parquet.row.metadata", (struct sc_str){(char *)json.p, json.n});
     sc_thrift_put_binary(b, &last, 6, SC_STR("sparkc version " SC_VERSION " (build 0)"));
     sc_thrift_put_list(b, &last, 7, SC_THRIFT_STRUCT, t->n_leaves);

@@ -3,6 +3,7 @@
 #ifndef SC_PARQUET_FOOTER_H
 #define SC_PARQUET_FOOTER_H
 
+#include "calendar.h"
 #include "chunk.h"
 
 /* A column chunk that lies in the file. Bytes live as long as the file is written. */
@@ -26,6 +27,6 @@ struct sc_pq_done_group {
 struct sc_error *sc_pq_done_make(struct sc_arena *a, const struct sc_pq_chunk_out *c, const struct sc_pq_page_out *dict, uint64_t at, struct sc_pq_done *ret);
 /* FileMetaData. */
 void sc_pq_footer_put(struct sc_buf *b, const struct sc_pq_tree *t, const struct sc_schema *schema, const struct sc_pq_done_group *groups, uint32_t n,
-                      uint8_t codec);
+                      uint8_t codec, const struct sc_pq_calendar *calendar);
 
 #endif

@@ -26,7 +26,7 @@ static struct sc_error *load(struct sc_arena *a, const struct sc_pq_look *l, con
 static bool hash_number(const struct sc_pq_conv *c, sc_i128 v, uint64_t *ret) {
     unsigned char b[16];
     sc_i128 back = v;
-    if (c->strings || c->phys == SC_P_F32 || c->phys == SC_P_F64 || c->mul != 1 || c->div != 1 || c->width > 16 || c->type == SC_PQ_INT96 || !c->width) return false;
+    if (c->strings || c->calendar || c->phys == SC_P_F32 || c->phys == SC_P_F64 || c->mul != 1 || c->div != 1 || c->width > 16 || c->type == SC_PQ_INT96 || !c->width) return false;
     for (uint32_t i = 0; i < c->width; i++, back >>= 8) b[c->type == SC_PQ_FIXED ? c->width - 1 - i : i] = (unsigned char)back;
     *ret = sc_pq_bloom_hash(b, c->width);
     return c->width == 16 || (v >= -((sc_i128)1 << (c->width * 8 - 1)) && v < (sc_i128)1 << (c->width * 8 - 1));

@@ -27,6 +27,14 @@ static struct sc_error *copy_schema(struct sc_arena *a, const struct sc_schema *
     return NULL;
 }
 
+static struct sc_error *copy_ids(struct sc_arena *a, const struct sc_pq_meta *m, struct sc_file_facts *ret) {
+    bool any = false;
+    for (uint32_t i = 0; i < m->schema.n; i++) any |= m->nodes[m->columns[i]].has_id;
+    if (any) SC_TRY_ALLOC(ret->ids = SC_NEW_N(a, int64_t, m->schema.n));
+    for (uint32_t i = 0; any && i < m->schema.n; i++) ret->ids[i] = m->nodes[m->columns[i]].has_id ? m->nodes[m->columns[i]].id : SC_NO_ID;
+    return NULL;
+}
+
 /* Into how many pieces the rows of a group are cut. Each reads the group's dictionaries again: only large groups are cut, and only where
  * there are too few of them to keep all cores busy. */
 static uint64_t pieces_of(const struct sc_pq_meta *m, uint64_t rows) {
@@ -84,7 +92,8 @@ static uint64_t estimate_distinct(uint64_t first, uint64_t first_rows, uint64_t 
     return (uint64_t)SC_MIN((double)rows, (double)first * SC_MAX(factor, 1));
 }
 
-static struct sc_error *column_facts(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_table_file *f, uint32_t i, struct sc_file_facts *ret) {
+static struct sc_error *column_facts(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_table_file *f, struct sc_pq_calendar *calendar,
+                                     uint32_t i, struct sc_file_facts *ret) {
     const struct sc_pq_meta *m = f->meta;
     const struct sc_pq_node *n = &m->nodes[m->columns[i]];
     const struct sc_type *t = m->schema.fields[i].type;
@@ -92,7 +101,7 @@ static struct sc_error *column_facts(struct sc_arena *a, const struct sc_reader_
     struct sc_pq_conv conv;
     for (uint32_t g = 0; g < m->n_groups; g++)
         for (uint32_t leaf = n->leaf; leaf < m->n_leaves && m->leaves[leaf] < n->next; leaf++) ret->col_bytes[i] += m->groups[g].chunks[leaf].plain_bytes;
-    if (!n->is_leaf || n->max_rep || !t || t->id == SC_T_VOID || !sc_pq_conv_choose(n, t, t, &conv)) return NULL;
+    if (!n->is_leaf || n->max_rep || !t || t->id == SC_T_VOID || !sc_pq_conv_choose(n, t, t, calendar, &conv)) return NULL;
     enum sc_phys phys = sc_phys_of(t);
     bool any = false;
     uint32_t first_group = 0;
@@ -123,17 +132,18 @@ static struct sc_error *column_facts(struct sc_arena *a, const struct sc_reader_
 struct sc_error *sc_pq_inspect(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_file_info *file, const struct sc_option *options,
                                uint32_t n_options, struct sc_file_facts *ret) {
     struct sc_table_file *f;
-    (void)options; /* Spark's options for Parquet (mergeSchema, …) say how files are put together */
-    (void)n_options;
+    struct sc_pq_calendar calendar;
     *ret = (struct sc_file_facts){0};
     SC_TRY(sc_table_file_get(env, file->path, file->size, file->mtime_us, sc_pq_load_file, &f));
     const struct sc_pq_meta *m = f->meta;
     struct sc_error *e = copy_schema(a, &m->schema, &ret->schema);
+    if (!e) e = sc_pq_calendar_of(a, m, options, n_options, env->time_zone, &calendar);
+    if (!e) e = copy_ids(a, m, ret);
     if (!e) e = make_splits(a, m, file, ret);
     ret->stats = SC_NEW_N(a, struct sc_col_stats, m->schema.n);
     ret->col_bytes = SC_NEW_N(a, uint64_t, m->schema.n);
     if (!e && (!ret->stats || !ret->col_bytes)) e = sc_error_no_memory();
-    for (uint32_t i = 0; i < m->schema.n && !e; i++) e = column_facts(a, env, f, i, ret);
+    for (uint32_t i = 0; i < m->schema.n && !e; i++) e = column_facts(a, env, f, &calendar, i, ret);
     sc_table_file_put(f);
     return e;
 }

@@ -5,6 +5,7 @@
  * and "PAR1" at the start. Field numbers below are those of parquet.thrift. */
 #include "meta.h"
 
+#include "calendar.h"
 #include "thrift.h"
 
 #define TAIL 8u              /* length and magic */
@@ -83,6 +84,7 @@ static void read_node(struct sc_thrift *t, struct sc_pq_node *n) {
         case 6: converted = sc_thrift_int(t, &f); break;
         case 7: n->scale = (int32_t)sc_thrift_int(t, &f); break;
         case 8: n->precision = (int32_t)sc_thrift_int(t, &f); break;
+        case 9: n->id = (int32_t)sc_thrift_int(t, &f), n->has_id = true; break;
         case 10: read_logical(t, &f, n); break;
         default: sc_thrift_skip(t, &f);
         }
@@ -266,6 +268,10 @@ static void read_key_values(struct sc_thrift *t, const struct sc_thrift_field *i
             else sc_thrift_skip(t, &f);
         }
         if (sc_str_eqc(v[0], "org.apache.spark.sql.parquet.row.metadata")) m->spark = v[1];
+        if (sc_str_eqc(v[0], SC_PQ_KEY_VERSION)) m->spark_version = v[1];
+        if (sc_str_eqc(v[0], SC_PQ_KEY_ZONE)) m->spark_zone = v[1];
+        m->hybrid[0] |= sc_str_eqc(v[0], SC_PQ_KEY_HYBRID);
+        m->hybrid[1] |= sc_str_eqc(v[0], SC_PQ_KEY_HYBRID_INT96);
     }
 }
 

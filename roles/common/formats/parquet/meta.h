@@ -29,6 +29,8 @@ struct sc_pq_node {
     int32_t precision, scale;    /* DECIMAL */
     int32_t length;              /* FIXED: bytes of a value */
     uint8_t max_def, max_rep;    /* levels of a value that is there, and of its repetition: Dremel's, see levels in column.h */
+    bool has_id;
+    int32_t id;                  /* field_id: stays when a column is renamed */
     uint32_t n_children;
     uint32_t next;               /* node behind this one and all below it: the next sibling, if any */
     uint32_t leaf;               /* first leaf of this subtree: number of its column chunks */
@@ -72,6 +74,8 @@ struct sc_pq_meta {
     struct sc_schema schema;  /* Spark's types of the columns; a column of a type that Spark lacks has type NULL */
     uint32_t *columns;        /* node of each column */
     struct sc_str spark;      /* the schema as Spark wrote it, JSON; may be none */
+    struct sc_str spark_version, spark_zone; /* calendar.h */
+    bool hybrid[2];
 };
 
 /* Reads the footer at the end of a file of `size` bytes. */

@@ -22,7 +22,7 @@ static struct sc_error *add_leaf(struct maker *m, uint32_t node, const struct sc
     struct sc_pq_levels *l = &m->nest->leaves[m->nest->n_leaves];
     SC_TRY(sc_pq_type_of_leaf(&m->nest->mem, n, &has));
     *s = (struct sc_pq_shape){.kind = SC_PQ_LEAF, .type = want, .def = n->max_def, .leaf = m->nest->n_leaves};
-    if (!has || !sc_pq_conv_choose(n, has, want, &l->col.conv)) return mismatch(m, n, want);
+    if (!has || !sc_pq_conv_choose(n, has, want, m->env->calendar, &l->col.conv)) return mismatch(m, n, want);
     l->col.pages.env = m->env->env;
     l->col.pages.file = m->env->file;
     l->col.pages.codecs = m->env->codecs;

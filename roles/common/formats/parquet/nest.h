@@ -30,6 +30,7 @@ struct sc_pq_nest_env {
     struct sc_pq_codecs *codecs;
     const struct sc_table_file *file;
     uint32_t batch_rows;
+    struct sc_pq_calendar *calendar;
 };
 
 /* For column `node` of the file, read as `want`. *reason names what does not go together, and *ret stays NULL then. Free with

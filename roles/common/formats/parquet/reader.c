@@ -39,6 +39,8 @@ struct reader {
     struct sc_arena mem;
     struct sc_table_file *file;
     const struct sc_pq_meta *meta;
+    struct sc_pq_calendar calendar;
+    struct sc_arena file_mem;   /* the calendar's zone */
     uint32_t group;             /* the next row group */
     uint64_t skip, wanted;      /* rows to pass over in it, and those of the split from there on */
     uint64_t rows;              /* left of the current one */
@@ -90,8 +92,14 @@ static struct sc_error *find_column(const struct reader *r, struct sc_str name, 
     return NULL;
 }
 
+static uint32_t find_id(const struct sc_pq_meta *m, struct sc_str id) {
+    uint32_t i = 0;
+    while (i < m->schema.n && !(m->nodes[m->columns[i]].has_id && sc_str_eqc(id, SC_F("%d", m->nodes[m->columns[i]].id)))) i++;
+    return i;
+}
+
 static struct sc_error *bind_nested(struct reader *r, struct column *c, const struct sc_field *f) {
-    struct sc_pq_nest_env env = {&r->env, &r->codecs, r->file, r->batch_rows};
+    struct sc_pq_nest_env env = {&r->env, &r->codecs, r->file, r->batch_rows, &r->calendar};
     const char *reason = NULL;
     SC_TRY(sc_pq_nest_new(&env, c->node, f->type, &c->nest, &reason));
     r->has_nest = true;
@@ -102,7 +110,9 @@ static struct sc_error *bind_column(struct reader *r, uint32_t i) {
     struct column *c = &r->cols[i];
     const struct sc_field *f = &r->scan->table.fields[i];
     uint32_t at = 0;
-    SC_TRY(find_column(r, f->name, r->scan->columns ? r->scan->columns[i] : i, &at));
+    const struct sc_option *id = sc_option_find(r->scan->options, r->scan->n_options, SC_F(SC_ID_OPTION "%u", r->scan->columns ? r->scan->columns[i] : i));
+    if (id) at = find_id(r->meta, id->value);
+    else SC_TRY(find_column(r, f->name, r->scan->columns ? r->scan->columns[i] : i, &at));
     c->is_missing = at == r->meta->schema.n || (r->meta->schema.fields[at].type && r->meta->schema.fields[at].type->id == SC_T_VOID);
     r->window[i] = r->out[i] = r->missing[i];
     sc_pq_nest_free(c->nest);
@@ -119,7 +129,7 @@ static struct sc_error *bind_column(struct reader *r, uint32_t i) {
         sc_pq_dict_unref(c->file.dict);
         c->file.dict = NULL;
     }
-    if (!sc_pq_conv_choose(n, has, f->type, &c->file.conv))
+    if (!sc_pq_conv_choose(n, has, f->type, &r->calendar, &c->file.conv))
         return unsupported(r, SC_F("%s for column " SC_STR_FMT ", where the query expects %s", sc_type_name(&r->mem, has), SC_STR_ARG(f->name), sc_type_name(&r->mem, f->type)));
     return NULL;
 }
@@ -152,6 +162,8 @@ static struct sc_error *take_split(struct reader *r, const struct sc_split *spli
     r->rows = 0;
     for (r->group = 0; r->group < r->meta->n_groups && r->skip >= r->meta->groups[r->group].rows; r->group++) r->skip -= r->meta->groups[r->group].rows;
     if (same) return NULL;
+    sc_arena_reset(&r->file_mem);
+    SC_TRY(sc_pq_calendar_of(&r->file_mem, r->meta, r->scan->options, r->scan->n_options, r->env.time_zone, &r->calendar));
     for (uint32_t i = 0; i < r->scan->table.n; i++) {
         r->cols[i].file.pages.file = r->file;
         SC_TRY(bind_column(r, i));
@@ -223,6 +235,7 @@ static void reader_close(struct sc_scan_reader *base) {
     sc_stages_free(&r->stages);
     sc_pq_codecs_free(&r->codecs);
     sc_table_file_put(r->file);
+    sc_arena_free(&r->file_mem);
     sc_arena_free(&r->look_mem);
     sc_arena_free(&r->mem);
     free(r);
@@ -482,8 +495,7 @@ static bool is_full(const struct reader *r) {
     return false;
 }
 
-static struct sc_error *reader_next(struct sc_scan_reader *base, struct sc_batch **ret) {
-    struct reader *r = reader_of(base);
+static struct sc_error *next_batch(struct reader *r, struct sc_batch **ret) {
     uint32_t n_cols = r->scan->table.n;
     *ret = NULL;
     r->batch = (struct sc_batch){.n_cols = n_cols, .cols = r->out};
@@ -517,6 +529,11 @@ static struct sc_error *reader_next(struct sc_scan_reader *base, struct sc_batch
         if (!r->cols[i].is_missing && r->cols[i].is_used) set_vec(&r->out[i], &r->cols[i].out);
     *ret = &r->batch;
     return NULL;
+}
+
+static struct sc_error *reader_next(struct sc_scan_reader *base, struct sc_batch **ret) {
+    struct reader *r = reader_of(base);
+    return sc_pq_calendar_error(&r->calendar, next_batch(r, ret));
 }
 
 /* Over the row groups that the split has rows of. */

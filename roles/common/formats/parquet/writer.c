@@ -10,6 +10,7 @@ struct writer {
     const struct sc_writer_env *env;
     const struct sc_schema *schema;
     struct sc_pq_write_options o;
+    struct sc_pq_calendar calendar;
     struct sc_sink *sink;
     struct sc_arena mem, batch; /* the file's; one batch's */
     struct sc_pq_tree tree;
@@ -70,6 +71,7 @@ static struct sc_error *set_up_chunk(struct writer *w, uint32_t leaf) {
     }
     c->leaf = &w->tree.nodes[w->tree.leaves[leaf]];
     c->type = w->tree.types[w->tree.leaves[leaf]];
+    c->calendar = sc_pq_calendar_for(&w->calendar, c->leaf, c->type);
     c->o = &w->o;
     c->packer = &w->o.packer;
     c->may_dict = !sc_pq_option_for(&w->o, "parquet.enable.dictionary", path, &s) || !sc_str_ieqc(s, "false");
@@ -79,6 +81,7 @@ static struct sc_error *set_up_chunk(struct writer *w, uint32_t leaf) {
 
 static struct sc_error *set_up(struct writer *w, const struct sc_option *options, uint32_t n_options) {
     SC_TRY(sc_pq_write_options_read(options, n_options, &w->o));
+    SC_TRY(sc_pq_calendar_of(&w->mem, NULL, options, n_options, w->env->time_zone, &w->calendar));
     SC_TRY(sc_pq_tree_make(&w->mem, w->schema, &w->o, &w->tree));
     w->chunks = SC_NEW_N(&w->mem, struct sc_pq_chunk_out, w->tree.n_leaves);
     SC_TRY_ALLOC(w->chunks);
@@ -169,7 +172,7 @@ static struct sc_error *end_file(struct writer *w) {
     struct sc_buf b = {0};
     SC_TRY(end_group(w));
     SC_TRY(put_indexes(w));
-    sc_pq_footer_put(&b, &w->tree, w->schema, w->groups.v, (uint32_t)w->groups.n, w->o.packer.codec);
+    sc_pq_footer_put(&b, &w->tree, w->schema, w->groups.v, (uint32_t)w->groups.n, w->o.packer.codec, &w->calendar);
     sc_put_u32(&b, (uint32_t)b.n);
     sc_put_bytes(&b, "PAR1", 4);
     struct sc_error *e = b.failed ? sc_error_no_memory() : put_bytes(w, b.p, b.n);

@@ -86,11 +86,6 @@ static void close(void *state) {
 
 static const struct sc_source_fns source = {start, open, morsel, next, close};
 
-static bool is_on(const struct sc_scan *s, const char *key) {
-    const struct sc_option *o = sc_option_find(s->options, s->n_options, key);
-    return o && sc_str_ieqc(o->value, "true");
-}
-
 const struct sc_split *sc_scan_splits(const struct sc_exec *x, const struct sc_scan *scan, uint32_t *ret_n) {
     *ret_n = x->spec->splits ? x->spec->n_splits : scan->n_splits;
     return x->spec->splits ? x->spec->splits : scan->splits;
@@ -118,8 +113,8 @@ struct sc_error *sc_scan_new(struct sc_exec *x, const struct sc_plan *p, const b
     n->env.used = leave;
     n->node.source = &source;
     n->scan = &p->scan;
-    n->skips_corrupt = is_on(&p->scan, "ignoreCorruptFiles");
-    n->skips_missing = is_on(&p->scan, "ignoreMissingFiles");
+    n->skips_corrupt = sc_option_is_on(p->scan.options, p->scan.n_options, "ignoreCorruptFiles");
+    n->skips_missing = sc_option_is_on(p->scan.options, p->scan.n_options, "ignoreMissingFiles");
     n->splits = sc_scan_splits(x, &p->scan, &n->n_splits);
     n->format = sc_format_of_scan(&p->scan);
     *ret = &n->node;

@@ -167,7 +167,7 @@ static void write_lists(struct sc_arena *a, struct sc_pq_node *nodes, uint32_t n
     for (size_t i = 0; i < c.pages.n; i++) sc_put_bytes(file, c.pages.v[i].p, c.pages.v[i].n);
     done.offset_index = done.column_index = (struct sc_str){0};
     size_t at = file->n;
-    sc_pq_footer_put(file, &t, &(struct sc_schema){1, &f}, &(struct sc_pq_done_group){5, 4, &done}, 1, o.packer.codec);
+    sc_pq_footer_put(file, &t, &(struct sc_schema){1, &f}, &(struct sc_pq_done_group){5, 4, &done}, 1, o.packer.codec, &(struct sc_pq_calendar){0});
     sc_put_u32(file, (uint32_t)(file->n - at));
     sc_put_bytes(file, "PAR1", 4);
     sc_pq_chunk_free(&c);

@@ -1,0 +1,43 @@
+#include "ids.h"
+
+#include "roles/common/expr/forms.h"
+
+/* What the table calls column i of f; empty when its own name is another column's there. */
+static struct sc_str name_of(const struct sc_file_facts *first, const struct sc_file_facts *f, uint32_t i) {
+    struct sc_str name = f->schema.fields[i].name;
+    for (uint32_t k = 0; k < first->schema.n; k++) {
+        if (first->ids[k] == SC_NO_ID) continue;
+        if (f->ids && f->ids[i] == first->ids[k]) return first->schema.fields[k].name;
+        if (sc_str_ieq(name, first->schema.fields[k].name)) name = SC_STR("");
+    }
+    return name;
+}
+
+static struct sc_error *check(const struct sc_relation *r, const struct sc_file_facts *f, struct sc_str path) {
+    const char *reason = !f->ids && f->schema.n && !sc_option_is_on(r->options, r->n_options, SC_IDS_MAY_LACK) ? "its columns have no ids; set " SC_IDS_MAY_LACK " to read them as null" : NULL;
+    for (uint32_t i = 0; f->ids && i < f->schema.n; i++)
+        for (uint32_t k = 0; k < i; k++)
+            if (f->ids[i] != SC_NO_ID && f->ids[i] == f->ids[k]) reason = "two columns have the same id; unset " SC_BY_IDS " to read them by name";
+    return reason ? SC_ERR(INVALID_ARGUMENT, {"what", SC_F("The file " SC_STR_FMT, SC_STR_ARG(path))}, {"reason", reason}) : NULL;
+}
+
+struct sc_error *sc_match_ids(struct sc_arena *a, const struct sc_file_info *files, struct sc_relation *r) {
+    const struct sc_file_facts *first = r->files;
+    while (first + 1 < r->files + r->n_files && !first->schema.n) first++; /* skipped as damaged */
+    if (!sc_option_is_on(r->options, r->n_options, SC_BY_IDS) || !first->ids) return NULL;
+    for (uint32_t i = 0; i < r->n_files; i++) {
+        struct sc_file_facts *f = &r->files[i];
+        SC_TRY(check(r, f, files[i].path));
+        for (uint32_t c = 0; f != first && c < f->schema.n; c++) f->schema.fields[c].name = name_of(first, f, c);
+    }
+    struct sc_option *options = SC_NEW_N(a, struct sc_option, (size_t)r->n_options + first->schema.n);
+    SC_TRY_ALLOC(options);
+    r->options = memcpy(options, r->options, r->n_options * sizeof *options);
+    for (uint32_t c = 0; c < first->schema.n; c++) {
+        if (first->ids[c] == SC_NO_ID) continue;
+        const char *key = sc_arena_printf(a, SC_ID_OPTION "%u", c), *id = sc_arena_printf(a, "%" PRId64, first->ids[c]);
+        if (!key || !id) return sc_error_no_memory();
+        options[r->n_options++] = (struct sc_option){sc_str_c(key), sc_str_c(id)};
+    }
+    return NULL;
+}
