@@ -1,4 +1,5 @@
 #include "functions.h"
+#include "information.h"
 
 #include <pthread.h>
 
@@ -67,6 +68,8 @@ static struct schema *get(const struct sc_catalog *c, struct sc_str name) {
         if (sc_str_ieq(c->v[i]->info.name, name)) return c->v[i];
     return NULL;
 }
+
+static bool is_information(const struct sc_catalog *c, struct sc_str schema) { return sc_str_ieqc(schema, SC_INFORMATION_SCHEMA) && !get(c, schema); }
 
 static struct sc_error *copy_info(struct sc_arena *a, const struct sc_schema_info *from, struct sc_schema_info *ret) {
     *ret = (struct sc_schema_info){sc_arena_str(a, from->name), sc_arena_str(a, from->comment), sc_arena_str(a, from->location), from->n_properties,
@@ -243,7 +246,7 @@ struct sc_error *sc_catalog_tables(struct sc_catalog *c, struct sc_arena *a, str
                                    const struct sc_table ***ret, uint32_t *ret_n) {
     pthread_mutex_lock(&c->lock);
     struct sc_table_set *s = tables(c, schema);
-    struct sc_error *e = s ? NULL : schema_error(SC_E_SCHEMA_NOT_FOUND, schema);
+    struct sc_error *e = s ? NULL : is_information(c, schema) ? sc_information_views(a, hold, ret, ret_n) : schema_error(SC_E_SCHEMA_NOT_FOUND, schema);
     if (s) {
         *ret_n = s->n;
         *ret = SC_NEW_N(a, const struct sc_table *, s->n);
@@ -262,11 +265,15 @@ struct sc_error *sc_catalog_find(struct sc_catalog *c, const struct sc_scope *s,
     struct sc_str name = parts[n - 1], path = n > 1 ? parts[n - 2] : s->path.n ? s->path : s->schema, schema;
     pthread_mutex_lock(&c->lock);
     struct sc_table *t = n == 1 ? sc_table_set_get(s->temporary, name) : NULL;
-    while (!t && sc_path_next(&path, &schema)) t = sc_table_set_get(tables(c, schema), name);
+    bool information = false;
+    while (!t && sc_path_next(&path, &schema)) {
+        t = sc_table_set_get(tables(c, schema), name);
+        information |= is_information(c, schema);
+    }
     if (t) e = sc_hold_add(hold, sc_shared_ref(t));
     pthread_mutex_unlock(&c->lock);
     if (!e) *ret = t;
-    return e;
+    return !t && information ? sc_information_view(c, s, hold, name, ret) : e;
 }
 
 struct sc_error *sc_catalog_relation(struct sc_catalog *c, const struct sc_scope *s, struct sc_hold *hold, const struct sc_table *t,

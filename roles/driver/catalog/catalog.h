@@ -13,6 +13,7 @@
 #include "roles/driver/compiler/compile.h"
 
 #define SC_CATALOG_NAME "spark_catalog"
+#define SC_INFORMATION_SCHEMA "information_schema"
 #define SC_GLOBAL_TEMP "global_temp" /* the schema of global temporary views */
 
 /* First member of what is counted. The object lies in its own arena. */

@@ -80,7 +80,7 @@ struct sc_error *sc_run_schema(struct sc_run *x, const struct sc_ast_name *n, st
     struct sc_schema_info info;
     SC_TRY(check_catalog(x, n, 2));
     *ret = n->n ? n->parts[n->n - 1] : x->scope.schema;
-    if (sc_str_ieqc(*ret, SC_GLOBAL_TEMP)) return NULL;
+    if (sc_str_ieqc(*ret, SC_GLOBAL_TEMP) || sc_str_ieqc(*ret, SC_INFORMATION_SCHEMA)) return NULL;
     return sc_error_at(sc_catalog_schema(x->s->env.catalog, x->a, *ret, &info), n->at);
 }
 
