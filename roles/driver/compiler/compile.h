@@ -62,6 +62,7 @@ struct sc_routine {
     struct sc_str settings;     /* of the session that created it: "key=value", separated as schemas are; empty: today's */
 };
 #define SC_COLLATION_SETTING "spark.sparkc.collation" /* among those of a view: its DEFAULT COLLATION */
+#define SC_CACHED_SETTING "spark.sparkc.cached"       /* likewise, of CACHE TABLE … AS: "now_us seed" of that statement, which hold for good */
 
 /* Several schemas in one string, in the order in which they are searched. Views and functions keep such a string of their own. */
 #define SC_PATH_PART "\x1f"

@@ -159,7 +159,7 @@ static void view_settings(struct sc_buf *b, const struct sc_table *t) {
     struct sc_str all = t->view_settings, one;
     for (bool first = true; sc_path_next(&all, &one); first = false) {
         const char *eq = memchr(one.p, '=', one.n);
-        if (!eq || sc_str_starts(one, SC_STR(SC_COLLATION_SETTING))) continue;
+        if (!eq || sc_str_starts(one, SC_STR(SC_COLLATION_SETTING)) || sc_str_starts(one, SC_STR(SC_CACHED_SETTING))) continue;
         if (first) key(b, "view_creation_spark_configuration");
         sc_put_u8(b, first ? '{' : ',');
         sc_put_json(b, sc_str_sub(one, 0, (size_t)(eq - one.p)));

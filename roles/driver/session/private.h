@@ -62,6 +62,7 @@ struct sc_run {
     struct sc_scope scope;
     struct sc_str text;
     const struct sc_var *variable; /* that the query analysed last refers to */
+    bool caches;                   /* the view that it creates keeps its time and random numbers */
     SC_VEC(struct sc_fact) facts;
 };
 

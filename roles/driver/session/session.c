@@ -90,7 +90,8 @@ static struct sc_error *uncache(struct sc_run *x, const struct sc_ast_statement 
     return !s->cache.name.n || s->cache.if_exists ? NULL : sc_run_find(x, &s->cache.name, &t);
 }
 
-/* Nothing is cached: files are read again, which answers the same. CACHE TABLE t AS SELECT … makes a view of the session. */
+/* Nothing is cached: files are read again, which answers the same. CACHE TABLE t AS SELECT … makes a view of the session,
+ * in which now() and the seeds of rand() stay what they are. */
 static struct sc_error *cache(struct sc_run *x, const struct sc_ast_statement *s) {
     const struct sc_table *t;
     if (!s->cache.query) return sc_run_find(x, &s->cache.name, &t);
@@ -101,6 +102,7 @@ static struct sc_error *cache(struct sc_run *x, const struct sc_ast_statement *s
     view->text = s->text;
     view->at = s->at;
     view->create = (struct sc_ast_create){.name = s->cache.name, .temporary = true, .query = s->cache.query, .query_text = s->cache.query_text};
+    x->caches = true;
     return sc_run_create(x, view);
 }
 
@@ -131,7 +133,7 @@ static struct sc_error *answer(struct sc_run *x, const struct sc_ast_statement *
     case SC_S_ASSIGN: return sc_run_assign(x, s);
     case SC_S_EXECUTE: return sc_run_execute(x, s);
     case SC_S_SCRIPT: return sc_run_script(x, s);
-    default: return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "the statement CACHE TABLE"});
+    default: return SC_ERR(INTERNAL_ERROR, {"message", "A statement of no known kind."});
     }
 }
 

@@ -66,6 +66,7 @@ struct sc_error *sc_run_settings(struct sc_run *x, struct sc_str *ret) {
         if (v && !strchr(v, SC_PATH_PART[0])) text = sc_arena_printf(x->a, "%s" SC_PATH_PART SC_STR_FMT "=%s", text, SC_STR_ARG(keys.v[i]), v);
     }
     if (text && x->env.collation) text = sc_arena_printf(x->a, "%s" SC_PATH_PART SC_COLLATION_SETTING "=%s", text, sc_collation_name(x->a, x->env.collation));
+    if (text && x->caches) text = sc_arena_printf(x->a, "%s" SC_PATH_PART SC_CACHED_SETTING "=%" PRId64 " %" PRIu64, text, x->env.now_us, x->env.seed);
     SC_TRY_ALLOC(text);
     *ret = sc_str_c(text);
     return NULL;

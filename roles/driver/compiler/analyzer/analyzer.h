@@ -74,6 +74,7 @@ struct sc_an_mode { /* what a view's or a function's own settings change (settin
     struct sc_lattice types;
     const struct sc_zone *zone;
     bool has_zone;
+    uint64_t n_seeds;
 };
 struct sc_lattice sc_an_lattice(struct sc_arena *a, const struct sc_conf *conf);
 /* From here on these settings count; empty: nothing changes. Every call, a failed one too, is followed by sc_an_leave_settings. */

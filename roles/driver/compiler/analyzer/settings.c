@@ -22,7 +22,7 @@ struct sc_lattice sc_an_lattice(struct sc_arena *a, const struct sc_conf *conf) 
 }
 
 struct sc_error *sc_an_enter_settings(struct sc_an *an, struct sc_str settings, struct sc_an_mode *was) {
-    *was = (struct sc_an_mode){an->env, an->types, an->zone, an->has_zone};
+    *was = (struct sc_an_mode){an->env, an->types, an->zone, an->has_zone, an->n_seeds};
     if (!settings.n) return NULL;
     struct sc_conf *conf = SC_NEW(an->a, struct sc_conf);
     struct sc_compile_env *env = SC_NEW(an->a, struct sc_compile_env);
@@ -34,6 +34,13 @@ struct sc_error *sc_an_enter_settings(struct sc_an *an, struct sc_str settings, 
     if (zone) env->time_zone = zone;
     const char *collation = sc_conf_get(conf, SC_COLLATION_SETTING);
     if (!collation || !sc_collation_find(sc_str_c(collation), &env->collation)) env->collation = 0;
+    const char *cached = sc_conf_get(conf, SC_CACHED_SETTING);
+    if (cached) {
+        char *seed;
+        env->now_us = strtoll(cached, &seed, 10);
+        env->seed = strtoull(seed, NULL, 10);
+        an->n_seeds = 0;
+    }
     an->env = env;
     an->types = sc_an_lattice(an->a, conf);
     an->has_zone = false;
@@ -45,6 +52,7 @@ void sc_an_leave_settings(struct sc_an *an, const struct sc_an_mode *was) {
     an->env = was->env;
     an->types = was->types;
     an->types.no_memory |= no_memory;
+    an->n_seeds = SC_MAX(an->n_seeds, was->n_seeds);
     an->zone = was->zone;
     an->has_zone = was->has_zone;
 }
