@@ -253,15 +253,21 @@ bool sc_sort_less(const struct sc_sort_form *f, const uint64_t *a, const uint64_
     return r ? r < 0 : a[f->words] < b[f->words];
 }
 
+#define RADIX_BITS 8u
+#define RADIX_LEVELS 24u /* of 4 KiB of stack each */
+#define FEW_ENTRIES 24u  /* for sorting by insertion */
+
 /* One sort for each usual width, so that entries are moved and compared without loops. */
 #define WORDS 1
-#include "quick.inc"
+#include "entries.inc"
 #define WORDS 2
-#include "quick.inc"
+#include "entries.inc"
 #define WORDS 3
-#include "quick.inc"
+#include "entries.inc"
+#define WORDS 4
+#include "entries.inc"
 #define WORDS 0
-#include "quick.inc"
+#include "entries.inc"
 
 void sc_sort_entries(const struct sc_sort_form *f, uint64_t *entries, uint64_t n) {
     uint32_t words = f->cut ? 0 : f->words;
@@ -271,6 +277,8 @@ void sc_sort_entries(const struct sc_sort_form *f, uint64_t *entries, uint64_t n
         sort_2(f, entries, n);
     else if (words == 3)
         sort_3(f, entries, n);
+    else if (words == 4)
+        sort_4(f, entries, n);
     else
         sort_0(f, entries, n);
 }

@@ -1,5 +1,5 @@
-/* Introsort over entries of WORDS key words (0: any number, told by the form). Included by keys.c once for
- * each width. All entries differ, because the place in the input is part of the order. */
+/* Sorts entries of WORDS key words (0: any number, told by the form) in place: by radix from the first bits that differ, and by introsort
+ * what their words do not tell apart. Included by keys.c once for each width. */
 #define NAME_(f, w) f##_##w
 #define NAME__(f, w) NAME_(f, w)
 #define NAME(f) NAME__(f, WORDS)
@@ -61,7 +61,7 @@ static void NAME(pivot)(const struct sc_sort_form *f, uint64_t *e, uint64_t n) {
 }
 
 static void NAME(part)(const struct sc_sort_form *f, uint64_t *e, uint64_t n, uint32_t depth) {
-    while (n > 24) {
+    while (n > FEW_ENTRIES) {
         if (n > 65536 && sc_cancelled(f->cancel)) return;
         if (!depth--) {
             NAME(heap)(f, e, n);
@@ -90,10 +90,50 @@ static void NAME(part)(const struct sc_sort_form *f, uint64_t *e, uint64_t n, ui
     NAME(insertion)(f, e, n);
 }
 
+/* Puts entries in the order of `mask` bits of word w; ends[d] = where those with the digit d end. Each swap settles one entry, and none
+ * waits for the one before (Skarupke, "I wrote a faster sorting algorithm", 2016). */
+static void NAME(spread)(const struct sc_sort_form *f, uint64_t *e, uint64_t n, uint32_t w, uint32_t shift, uint32_t mask, uint64_t *ends) {
+    uint64_t next[1u << RADIX_BITS], sum = 0;
+    memset(ends, 0, (mask + 1) * sizeof *ends);
+    for (uint64_t i = 0; i < n; i++) ends[e[i * STRIDE + w] >> shift & mask]++;
+    for (uint32_t d = 0; d <= mask; d++) {
+        next[d] = sum;
+        ends[d] = sum += ends[d];
+    }
+    for (uint64_t left = n; left && !sc_cancelled(f->cancel);)
+        for (uint32_t d = 0; d <= mask; d++) {
+            uint64_t *p = e + next[d] * STRIDE, *end = e + ends[d] * STRIDE;
+            for (left -= ends[d] - next[d]; p < end; p += STRIDE) {
+                uint64_t *to = e + next[p[w] >> shift & mask]++ * STRIDE;
+                __builtin_prefetch((const void *)((uintptr_t)to + 128), 1);
+                NAME(swap)(f, p, to);
+            }
+        }
+}
+
+/* The entries agree in the words before w. */
+static void NAME(radix)(const struct sc_sort_form *f, uint64_t *e, uint64_t n, uint32_t w, uint32_t level) {
+    uint32_t log_n = 64 - (uint32_t)__builtin_clzll(n);
+    uint64_t differ = 0, ends[1u << RADIX_BITS];
+    for (; n > FEW_ENTRIES && level < RADIX_LEVELS && w < f->words + !f->cut; w++) {
+        for (uint64_t i = 1; i < n; i++) differ |= e[i * STRIDE + w] ^ e[w];
+        if (differ) break;
+    }
+    if (!differ) {
+        NAME(part)(f, e, n, 2 * log_n);
+        return;
+    }
+    uint32_t top = 64 - (uint32_t)__builtin_clzll(differ), bits = SC_MIN(SC_MIN(top, RADIX_BITS), log_n - 2);
+    NAME(spread)(f, e, n, w, top - bits, (1u << bits) - 1, ends);
+    if (sc_cancelled(f->cancel)) return;
+    for (uint64_t d = 0, from = 0; from < n; from = ends[d++])
+        if (ends[d] - from > 1) NAME(radix)(f, e + from * STRIDE, ends[d] - from, w, level + 1);
+}
+
 static void NAME(sort)(const struct sc_sort_form *f, uint64_t *e, uint64_t n) {
     bool sorted = true;
     for (uint64_t i = 1; i < n && sorted; i++) sorted = NAME(less)(f, e + (i - 1) * STRIDE, e + i * STRIDE);
-    if (!sorted) NAME(part)(f, e, n, 2 * (64 - (uint32_t)__builtin_clzll(n | 1)));
+    if (!sorted) NAME(radix)(f, e, n, 0, 0);
 }
 
 #undef WORDS
