@@ -103,9 +103,9 @@ struct sc_key_filter {
     uint32_t key;               /* of the join */
     struct sc_key_filter *next; /* of the same scan */
     struct sc_key_filter *next_of_join;
-    uint64_t *bits; /* by value - min; NULL: too wide, everything passes */
-    int64_t min;
-    uint64_t n;
+    uint64_t *bits, n; /* n of them, by value - min, or a Bloom filter; NULL: everything passes */
+    bool bloom;
+    int64_t min, max; /* of integers */
 };
 
 struct sc_node {
@@ -152,7 +152,7 @@ sc_node_new sc_script_new;                                            /* script/
 const struct sc_split *sc_scan_splits(const struct sc_exec *x, const struct sc_scan *scan, uint32_t *ret_n);
 struct sc_error *sc_scan_env(struct sc_exec *x, struct sc_reader_env *ret);
 
-/* Key k of a join, when rows of the probe side that have no match for it cannot matter and it is an integer: a filter for the
+/* Key k of a join, when rows of the probe side that have no match for it cannot matter and it is a whole number or a string: a filter for the
  * join to fill, else *ret = NULL. */
 struct sc_error *sc_join_key_filter(struct sc_node *join, uint32_t k, struct sc_key_filter **ret);
 

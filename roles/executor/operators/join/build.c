@@ -205,7 +205,7 @@ static struct sc_error *finish(struct sc_node *node, uint32_t round, uint64_t *r
 static struct sc_error *spread(struct sc_join *op, uint32_t t) {
     struct sc_rows *from = &op->sides[t].rows, *parts = op->build_parts + (size_t)t * op->ways;
     struct sc_row_cursor all = {.rows = from, .end = from->n};
-    unsigned char *rows[256], *one;
+    unsigned char *rows[SC_JOIN_FILTER_ROWS], *one;
     struct sc_error *e = NULL;
     for (uint32_t n; !e;) {
         e = sc_row_cursor_next(&all, SC_COUNTOF(rows), rows, &n);
@@ -226,7 +226,7 @@ static struct sc_error *spread(struct sc_join *op, uint32_t t) {
 }
 
 static void fill_filters(struct sc_join *op, const struct sc_rows *r, uint32_t page) {
-    unsigned char *rows[256], *row = sc_rows_first(r, page);
+    unsigned char *rows[SC_JOIN_FILTER_ROWS], *row = sc_rows_first(r, page);
     for (uint32_t left = r->pages[page].n, k; left; left -= k) {
         k = SC_MIN(left, (uint32_t)SC_COUNTOF(rows));
         for (uint32_t i = 0; i < k; i++, row += op->layout->row_bytes) rows[i] = row;

@@ -1,8 +1,29 @@
-/* What a join looks for, as bits by value: scans of the probe side leave out what is not there. */
+/* What a join looks for: scans of the probe side leave out what is not there. Exact bits by value for integers that lie close together;
+ * for others, and strings, a Bloom filter with four bits of one word for each key. */
 #include "join.h"
 #include "roles/executor/memory/each.h"
 
 #define BITS_MAX ((uint64_t)1 << 28) /* 32 MiB */
+#define BLOOM_BITS_MAX ((uint64_t)1 << 25) /* 4 MiB: a larger one misses the cache as the directory does */
+#define BLOOM_KEY_BITS 16u /* one stranger in 200 passes */
+
+static uint64_t *bloom_word(const struct sc_key_filter *f, uint64_t hash) { return &f->bits[(hash & (f->n - 1)) / 64]; }
+static uint64_t bloom_bits(uint64_t h) { return (uint64_t)1 << (h >> 58) | (uint64_t)1 << (h >> 52 & 63) | (uint64_t)1 << (h >> 46 & 63) | (uint64_t)1 << (h >> 40 & 63); }
+
+static uint32_t pick_bloom(const struct sc_key_filter *f, const struct sc_vec *v, const uint32_t *sel, uint32_t n, uint32_t *out) {
+    uint64_t hash[SC_JOIN_FILTER_ROWS];
+    uint32_t rows[SC_JOIN_FILTER_ROWS], m = 0;
+    for (uint32_t from = 0; from < n; from += SC_JOIN_FILTER_ROWS) {
+        uint32_t k = SC_MIN(n - from, SC_JOIN_FILTER_ROWS);
+        for (uint32_t i = 0; i < k; i++) rows[i] = sel ? sel[from + i] : from + i;
+        sc_vec_hash(v, rows, k, false, hash);
+        for (uint32_t i = 0; i < k; i++) {
+            out[m] = rows[i];
+            m += !(~*bloom_word(f, hash[i]) & bloom_bits(hash[i]));
+        }
+    }
+    return m;
+}
 
 /* For 64 rows at a time: which pass, as bits; then their numbers. What lies outside looks at bit n, which is never set. */
 #define PICK(T)                                                                             \
@@ -24,6 +45,7 @@ static uint32_t pick(const struct sc_row_filter *base, const struct sc_vec *v_, 
     const struct sc_key_filter *f = (const struct sc_key_filter *)base;
     uint32_t m = 0, k = 0;
     if (sc_vec_all_null(v_)) return 0;
+    if (f->bloom) return pick_bloom(f, v_, sel, n, out);
     switch (v_->phys) {
     case SC_P_I8: PICK(int8_t) break;
     case SC_P_I16: PICK(int16_t) break;
@@ -46,9 +68,9 @@ static bool may_pass(const struct sc_row_filter *base, const struct sc_col_stats
     const struct sc_key_filter *f = (const struct sc_key_filter *)base;
     if (!f->bits) return true;
     if (!f->n || (s->has_nulls && s->nulls >= rows)) return false;
-    if (!s->has_minmax) return true;
-    int64_t last = (int64_t)((uint64_t)f->min + f->n - 1), lo = SC_MAX(s->min.i, f->min), hi = SC_MIN(s->max.i, last);
-    if (lo > hi) return false;
+    if (!s->has_minmax || !((const struct sc_join *)f->join)->integer[f->key]) return true;
+    int64_t lo = SC_MAX(s->min.i, f->min), hi = SC_MIN(s->max.i, f->max);
+    if (lo > hi || f->bloom) return lo <= hi;
     uint64_t at = (uint64_t)lo - (uint64_t)f->min, end = (uint64_t)hi - (uint64_t)f->min;
     for (; at <= end && at % 64; at++)
         if (sc_bit(f->bits, (uint32_t)at)) return true;
@@ -62,7 +84,7 @@ static bool may_pass(const struct sc_row_filter *base, const struct sc_col_stats
 static uint32_t values(const struct sc_row_filter *base, int64_t *out, uint32_t most) {
     const struct sc_key_filter *f = (const struct sc_key_filter *)base;
     uint32_t k = 0;
-    if (!f->bits) return UINT32_MAX;
+    if (!f->bits || f->bloom) return UINT32_MAX;
     for (uint64_t word = 0; word < SC_BITS_WORDS(f->n); word++) {
         for (uint64_t bits = f->bits[word]; bits; bits &= bits - 1) {
             if (k == most) return UINT32_MAX;
@@ -77,7 +99,8 @@ struct sc_error *sc_join_key_filter(struct sc_node *join, uint32_t k, struct sc_
     *ret = NULL;
     bool idle = j->type != SC_JOIN_INNER && j->type != SC_JOIN_SEMI && j->type != SC_JOIN_RIGHT && j->type != SC_JOIN_RIGHT_SEMI &&
                 j->type != SC_JOIN_RIGHT_ANTI;
-    if (idle || !j->integer[k] || (j->null_safe && j->null_safe[k])) return NULL;
+    enum sc_phys phys = sc_phys_of(j->layout->cols[k].type);
+    if (idle || !(j->integer[k] || phys == SC_P_I128 || phys == SC_P_STR) || (j->null_safe && j->null_safe[k])) return NULL;
     struct sc_key_filter *f = SC_NEW(&join->exec->arena, struct sc_key_filter);
     SC_TRY_ALLOC(f);
     *f = (struct sc_key_filter){.base = {.pick = pick, .may_pass = may_pass, .values = values}, .join = join, .key = k, .next_of_join = j->filters};
@@ -96,23 +119,44 @@ struct sc_error *sc_join_filters_init(struct sc_join *j) {
             min = SC_MIN(min, j->sides[t].min[f->key]);
             max = SC_MAX(max, j->sides[t].max[f->key]);
         }
-        if (min <= max && (uint64_t)max - (uint64_t)min >= BITS_MAX) continue;
         f->min = min;
-        f->n = min <= max ? (uint64_t)max - (uint64_t)min + 1 : 0;
+        f->max = max;
+        f->bloom = !j->integer[f->key] || (min <= max && (uint64_t)max - (uint64_t)min >= BITS_MAX);
+        f->n = f->bloom ? 64 : min <= max ? (uint64_t)max - (uint64_t)min + 1 : 0;
+        while (f->bloom && f->n < j->rows * BLOOM_KEY_BITS) f->n *= 2;
+        if (f->bloom && f->n > BLOOM_BITS_MAX) continue;
         SC_TRY(sc_mem_try_alloc(&j->node.mem, bytes_of(f), &p));
         f->bits = p;
     }
     return NULL;
 }
 
+static void set_bits(uint64_t *word, uint64_t bits) {
+    if (~__atomic_load_n(word, __ATOMIC_RELAXED) & bits) __atomic_fetch_or(word, bits, __ATOMIC_RELAXED);
+}
+
+static void fill_bloom(struct sc_key_filter *f, const struct sc_rowcol *c, unsigned char *const *rows, uint32_t n) {
+    sc_i128 data[SC_JOIN_FILTER_ROWS];
+    uint64_t hash[SC_JOIN_FILTER_ROWS];
+    unsigned char *known[SC_JOIN_FILTER_ROWS];
+    struct sc_vec v = {.type = c->type, .phys = c->phys, .data = data};
+    uint32_t k = 0;
+    for (uint32_t i = 0; i < n; i++)
+        if (!sc_row_null(c, rows[i])) known[k++] = rows[i];
+    if (!k) return;
+    sc_rows_get(c, known, k, NULL, &v);
+    sc_vec_hash(&v, NULL, k, false, hash);
+    for (uint32_t i = 0; i < k; i++) set_bits(bloom_word(f, hash[i]), bloom_bits(hash[i]));
+}
+
 void sc_join_filters_fill(struct sc_join *j, unsigned char *const *rows, uint32_t n) {
     for (struct sc_key_filter *f = j->filters; f; f = f->next_of_join) {
         const struct sc_rowcol *c = &j->layout->cols[f->key];
-        for (uint32_t i = 0; i < n && f->bits; i++) {
+        if (f->bits && f->bloom) fill_bloom(f, c, rows, n);
+        for (uint32_t i = 0; i < n && f->bits && !f->bloom; i++) {
             if (j->has_null[f->key] && sc_row_null(c, rows[i])) continue;
-            uint64_t at = (uint64_t)sc_row_integer(c, rows[i]) - (uint64_t)f->min, *word = &f->bits[at >> 6],
-                     bit = (uint64_t)1 << (at & 63);
-            if (!(__atomic_load_n(word, __ATOMIC_RELAXED) & bit)) __atomic_fetch_or(word, bit, __ATOMIC_RELAXED);
+            uint64_t at = (uint64_t)sc_row_integer(c, rows[i]) - (uint64_t)f->min;
+            set_bits(&f->bits[at >> 6], (uint64_t)1 << (at & 63));
         }
     }
 }

@@ -6,7 +6,7 @@
  *     needs. Full pages are unpinned, so a build side larger than memory is on disk by the time it is complete.
  *  2. When all have come, one thread decides. Fits memory: pages are pinned, a directory is made and threads insert the
  *     rows of a few pages at a time into its chains, by compare-and-swap. Does not fit: threads spread the rows over
- *     partitions by hash, and no directory is made. Either way integer keys are noted as bits by value (filter.c): scans that
+ *     partitions by hash, and no directory is made. Either way keys are noted as bits by value or by hash (filter.c): scans that
  *     the probe side begins with wait for them, and leave out rows that look for nothing.
  *  3. Probe (probe.c). The table is read-only but for one byte a row, "has met a match", which joins that keep rows of the
  *     build side set. For a partitioned table every probe row is put into the partition of its hash instead.
@@ -137,7 +137,8 @@ uint32_t sc_join_codes_look(struct sc_join_codes *c, const struct sc_join_dir *d
                             uint32_t n, const struct sc_join_scratch *s, uint32_t *rows, unsigned char **heads, bool *ret_exact);
 
 /* ---- filter.c ---- */
-/* Room for the filters' bits, when the build side is complete; and the bits of n rows. */
+/* Room for the filters' bits, when the build side is complete; and the bits of up to SC_JOIN_FILTER_ROWS rows. */
+#define SC_JOIN_FILTER_ROWS 256u
 struct sc_error *sc_join_filters_init(struct sc_join *j);
 void sc_join_filters_fill(struct sc_join *j, unsigned char *const *rows, uint32_t n);
 void sc_join_filters_free(struct sc_join *j);
