@@ -161,16 +161,23 @@ static void relation(struct gen *m, const struct scope *outer, int depth) {
     fuzz_put(m->g, ")");
 }
 
+static void match_condition(struct gen *m, uint32_t a, uint32_t b) {
+    static const char *const orders[] = {"<", "<=", ">", ">="};
+    char text[64], type = "isdtba"[fuzz_pick(m->g, 6)];
+    snprintf(text, sizeof text, " MATCH_CONDITION (q%u.%c %s q%u.%c)", a, type, orders[fuzz_pick(m->g, 4)], b, type);
+    fuzz_put(m->g, text);
+}
+
 /* Relations of the scope, joined; an ON sees those before it. */
 static void from(struct gen *m, const struct scope *s, int depth) {
-    static const char *const joins[] = {" JOIN ", " LEFT JOIN ", " RIGHT JOIN ", " FULL JOIN ", " CROSS JOIN ", ", LATERAL ", " LEFT JOIN LATERAL "};
+    static const char *const joins[] = {" JOIN ", " LEFT JOIN ", " RIGHT JOIN ", " FULL JOIN ", " CROSS JOIN ", ", LATERAL ", " LEFT JOIN LATERAL ", " ASOF JOIN ", " LEFT ASOF JOIN "};
     static const char *const conditions[] = {"q%u.i = q%u.i", "q%u.s = q%u.s AND q%u.i < q%u.i", "q%u.t <= q%u.t", "q%u.i <=> q%u.i"};
     struct scope seen = {s->outer, s->first, 0, 0};
     fuzz_put(m->g, " FROM ");
     for (uint32_t k = 0; k < s->n; k++) {
         uint32_t kind = k ? fuzz_pick(m->g, SC_COUNTOF(joins)) : 0;
         if (k) fuzz_put(m->g, joins[kind]);
-        if (kind >= 5) {
+        if (kind == 5 || kind == 6) {
             fuzz_put(m->g, "(");
             query(m, &seen, "isdtba", depth - 1);
             fuzz_put(m->g, ")");
@@ -180,6 +187,7 @@ static void from(struct gen *m, const struct scope *s, int depth) {
         if (!k || kind == 4 || kind == 5) continue;
         char text[128];
         uint32_t a = s->first + fuzz_pick(m->g, k), b = s->first + k, c = fuzz_pick(m->g, SC_COUNTOF(conditions) + 1);
+        if (kind > 6) match_condition(m, a, b);
         fuzz_put(m->g, " ON ");
         if (c == SC_COUNTOF(conditions)) expression(m, &seen, 'b', 1);
         else {

@@ -21,8 +21,11 @@ static struct sc_error *run(struct sc_client *c, struct sc_str sql) {
 
 static void fail(struct sc_str sql, const struct sc_error *e) {
     char why[1024];
-    sc_error_message(e, why, sizeof why);
-    fprintf(stderr, "%.*s\n%s: %s %s\n", (int)sql.n, sql.p, sc_error_name(e), why, e->cause ? sc_error_name(e->cause) : "");
+    fprintf(stderr, "%.*s\n", (int)sql.n, sql.p);
+    for (; e; e = e->cause) {
+        sc_error_message(e, why, sizeof why);
+        fprintf(stderr, "%s: %s\n", sc_error_name(e), why);
+    }
     abort();
 }
 
@@ -38,7 +41,8 @@ static void stop(void) {
 
 static void start(struct sc_client *c, const char *setup) {
     if (sc_scratch_make(&arena, "/tmp", &scratch) || atexit(stop)) abort();
-    const char *const settings[][2] = {{"spark.master", "local[1]"}, {"spark.sql.shuffle.partitions", "2"}, {"spark.sql.warehouse.dir", scratch.path}};
+    const char *const settings[][2] = {{"spark.master", "local[1]"}, {"spark.sql.shuffle.partitions", "2"}, {"spark.sql.warehouse.dir", scratch.path},
+                                       {"spark.sql.join.asofJoin.enabled", "true"}};
     for (size_t i = 0; i < SC_COUNTOF(settings); i++)
         if (sc_conf_set(&c->conf, sc_str_c(settings[i][0]), sc_str_c(settings[i][1]), "fuzz")) abort();
     struct sc_error *e = sc_client_start(c, "fuzz");

@@ -240,6 +240,20 @@ static struct sc_error *leaf(struct sc_planner *p, const struct sc_logical *n, d
 
 /* ---- one input ---- */
 
+/* An inner join takes the conditions right above it, behind its own: they see the same pairs, and may let it search by ranges. */
+static struct sc_error *into_join(struct sc_planner *p, struct sc_plan *join, struct sc_exprs *preds) {
+    struct sc_exprs all = {0};
+    if ((join->op != SC_OP_JOIN && join->op != SC_OP_LOOP_JOIN) || join->join.type != SC_JOIN_INNER) return NULL;
+    if (join->join.condition) SC_TRY_ALLOC(sc_opt_split(p->o.a, join->join.condition, &all) ? p : NULL);
+    for (size_t i = 0; i < preds->n; i++) {
+        if (!sc_expr_is_deterministic(preds->v[i])) return NULL;
+        SC_TRY_ALLOC(sc_vec_push(p->o.a, &all, preds->v[i]));
+    }
+    SC_TRY_ALLOC(join->join.condition = sc_opt_join_bool(p->o.a, SC_F_AND, all.v, all.n));
+    preds->n = 0;
+    return NULL;
+}
+
 /* A scan takes the conditions that cannot fail: it may check them in any order and on any rows. */
 static struct sc_error *filter(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *f) {
     struct sc_exprs in_scan = {0}, rest = {0};
@@ -251,9 +265,12 @@ static struct sc_error *filter(struct sc_planner *p, const struct sc_logical *n,
     if (in_scan.n) {
         f->root->scan.filters = in_scan.v;
         f->root->scan.n_filters = (uint32_t)in_scan.n;
+        SC_TRY(drop_files(p, n, &f->root->scan));
+    }
+    SC_TRY(into_join(p, f->root, &rest));
+    if (rest.n < n->filter.n_preds) {
         f->bytes *= rows / SC_MAX(f->rows, 1);
         f->root->est_rows = f->rows = rows;
-        SC_TRY(drop_files(p, n, &f->root->scan));
     }
     if (rest.n == 0) return NULL;
     SC_TRY(over(p, SC_OP_FILTER, rows, f));
