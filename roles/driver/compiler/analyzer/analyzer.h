@@ -178,6 +178,7 @@ struct sc_frame {
     SC_VEC(const struct sc_expr *) outer_refs; /* columns of this block that subqueries in it refer to */
     const struct sc_an_args *args;             /* in the body of a function */
     const struct sc_ast_select *select;        /* with the named windows, or NULL */
+    size_t first_sub;                          /* of an->subs: those before may be of the same text, in another use of a view */
     const struct sc_ast_expr *shared;          /* the x of CASE x WHEN …, resolved once */
     struct sc_typed shared_typed;
     const struct sc_an_vars *vars;             /* parameters of the lambdas around the expression, innermost first */

@@ -339,3 +339,17 @@ bool sc_co_is_comparable(const struct sc_type *t) {
     if (t->id == SC_T_MAP || t->id == SC_T_VARIANT || sc_type_is_geo(t)) return false;
     return all_fields(t, sc_co_is_comparable);
 }
+
+const struct sc_type *sc_co_with_nulls(struct sc_arena *a, const struct sc_type *t) {
+    if (!t->n_fields) return t;
+    struct sc_type *r = SC_NEW(a, struct sc_type);
+    struct sc_field *f = SC_NEW_N(a, struct sc_field, t->n_fields);
+    if (!r || !f) return NULL;
+    *r = *t;
+    r->fields = f;
+    for (uint32_t i = 0; i < t->n_fields; i++) {
+        f[i] = (struct sc_field){t->fields[i].name, sc_co_with_nulls(a, t->fields[i].type), !(t->id == SC_T_MAP && i == 0)};
+        if (!f[i].type) return NULL;
+    }
+    return r;
+}

@@ -69,4 +69,7 @@ static inline bool sc_co_is_float(const struct sc_type *t) { return t->id == SC_
 /* Intervals of months, days and a time are not: strings never become one unasked. */
 static inline bool sc_co_is_atomic(const struct sc_type *t) { return t->id > SC_T_VOID && t->id < SC_T_ARRAY && t->id != SC_T_INTERVAL; }
 
+/* The type with nulls everywhere inside: for values that others will be merged into. NULL when memory is exhausted. */
+const struct sc_type *sc_co_with_nulls(struct sc_arena *a, const struct sc_type *t);
+
 #endif

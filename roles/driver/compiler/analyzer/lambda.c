@@ -56,21 +56,6 @@ static struct sc_error *resolve(struct sc_call *c, uint32_t i, const struct sc_f
     return c->args[i].e && c->args[i].label ? NULL : sc_error_no_memory();
 }
 
-/* The type with nulls everywhere: what is merged into a value may bring them. */
-static const struct sc_type *with_nulls(struct sc_arena *a, const struct sc_type *t) {
-    if (!t->n_fields) return t;
-    struct sc_type *r = SC_NEW(a, struct sc_type);
-    struct sc_field *f = SC_NEW_N(a, struct sc_field, t->n_fields);
-    if (!r || !f) return NULL;
-    *r = *t;
-    r->fields = f;
-    for (uint32_t i = 0; i < t->n_fields; i++) {
-        f[i] = (struct sc_field){t->fields[i].name, with_nulls(a, t->fields[i].type), !(t->id == SC_T_MAP && i == 0)};
-        if (!f[i].type) return NULL;
-    }
-    return r;
-}
-
 /* Equal but for the names of fields and what may be null. */
 static bool same_shape(const struct sc_type *x, const struct sc_type *y) {
     if (!x->n_fields || x->id != y->id || x->n_fields != y->n_fields) return sc_type_eq(x, y);
@@ -130,7 +115,7 @@ static struct sc_error *test(struct sc_call *c) {
 
 static struct sc_error *aggregate(struct sc_call *c) {
     SC_TRY(want_nested(c, 0, SC_T_ARRAY));
-    const struct sc_type *t = with_nulls(c->f->an->a, c->args[1].e->type);
+    const struct sc_type *t = sc_co_with_nulls(c->f->an->a, c->args[1].e->type);
     SC_TRY_ALLOC(t);
     SC_TRY(resolve(c, 2, (const struct sc_field[]){some(t, true), fields_of(c, 0)[0]}, 2));
     if (t->id == SC_T_VOID) { /* NULL takes the type of what is merged into it */

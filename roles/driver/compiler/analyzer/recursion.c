@@ -131,7 +131,7 @@ struct sc_error *sc_an_recursive(struct sc_an *an, const struct sc_cte_scope *c,
     SC_TRY_ALLOC(types);
     for (uint32_t i = 0; i < n; i++) {
         rows[i] = parts[0].plan->out[i];
-        types[i] = rows[i].type;
+        SC_TRY_ALLOC(types[i] = rows[i].type = sc_co_with_nulls(an->a, rows[i].type));
         out[i] = sc_an_attr(an, rows[i].name, types[i], true);
     }
     round->rows = rows;

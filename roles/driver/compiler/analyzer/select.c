@@ -16,6 +16,7 @@ struct block {
     struct sc_source grouped;
     struct sc_typed having, qualify; /* .e NULL: none */
     size_t outer_refs;              /* how many columns of the query around this one had been used before it */
+    size_t first_sub;               /* of an->subs */
     struct sc_order_key *keys;
     uint32_t n_keys;
     bool aggregated;
@@ -27,7 +28,8 @@ static size_t outer_refs(const struct block *b) { return b->around->outer ? b->a
 
 static struct sc_frame frame(const struct block *b, enum sc_clause clause) {
     return (struct sc_frame){.an = b->an, .around = *b->around, .from = &b->from, .clause = (uint8_t)clause,
-                             .n_items = (uint32_t)b->items.n, .items = b->items.v, .grouped = b->n_groups ? &b->grouped : NULL, .select = b->s};
+                             .n_items = (uint32_t)b->items.n, .items = b->items.v, .grouped = b->n_groups ? &b->grouped : NULL,
+                             .select = b->s, .first_sub = b->first_sub};
 }
 
 /* ---- resolving ---------------------------------------------------------------------------------------------------------------------------- */
@@ -452,7 +454,7 @@ static struct sc_error *project(struct block *b, struct sc_source *ret) {
 
 struct sc_error *sc_an_select(struct sc_an *an, const struct sc_around *around, const struct sc_ast_select *s, const struct sc_ast_query *q,
                               struct sc_source *ret) {
-    struct block b = {.an = an, .around = around, .s = s, .q = q};
+    struct block b = {.an = an, .around = around, .s = s, .q = q, .first_sub = an->subs.n};
     b.outer_refs = outer_refs(&b);
     size_t refs[5] = {b.outer_refs};
     SC_TRY(from(&b));

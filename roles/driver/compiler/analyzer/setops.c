@@ -63,8 +63,12 @@ struct sc_error *sc_an_unite(struct sc_an *an, const struct sc_source *in, uint3
     for (uint32_t i = 0; i < n; i++) children[i] = in[i].plan;
     for (uint32_t c = 0; c < in[0].n; c++) {
         bool nullable = false;
-        for (uint32_t i = 0; i < n; i++) nullable |= in[i].plan->out[c].nullable;
-        out[c] = sc_an_attr(an, in[0].plan->out[c].name, in[0].plan->out[c].type, nullable);
+        const struct sc_type *t = in[0].plan->out[c].type;
+        for (uint32_t i = 0; i < n; i++) {
+            nullable |= in[i].plan->out[c].nullable;
+            SC_TRY_ALLOC(t = sc_co_tightest(&an->types, t, in[i].plan->out[c].type)); /* equal, but for what may be null inside */
+        }
+        out[c] = sc_an_attr(an, in[0].plan->out[c].name, t, nullable);
         out[c].unnamed = in[0].plan->out[c].unnamed;
     }
     struct sc_logical *l = sc_an_node(an, SC_L_UNION, children, n, out, in[0].n);

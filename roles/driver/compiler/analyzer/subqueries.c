@@ -236,7 +236,7 @@ static const struct sc_typed *twin(const struct sc_frame *f, const struct sc_an_
     const struct sc_an *an = f->an;
     bool grouped = f->select && f->select->has_group && (f->clause == SC_CL_SELECT || f->clause == SC_CL_HAVING);
     if (note->is_volatile || (f->clause != SC_CL_GROUP && f->clause != SC_CL_ORDER && !grouped)) return NULL;
-    for (size_t i = 0; i < an->subs.n; i++) {
+    for (size_t i = f->first_sub; i < an->subs.n; i++) {
         const struct sc_an_sub *s = &an->subs.v[i];
         bool same = s->print == note->print && s->select == note->select && s->negated == note->negated && s->n_refs == note->n_refs && s->resolved && s->sub != note->sub;
         for (uint32_t k = 0; k < note->n_refs && same; k++) same = s->refs[k]->col == note->refs[k]->col;

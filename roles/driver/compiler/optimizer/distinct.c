@@ -223,9 +223,9 @@ static struct sc_error *whole(struct sc_opt *o, struct wide *w, const struct sc_
     SC_TRY_ALLOC(some = sc_expr_call(o->a, SC_F_ANY_VALUE, column->type, &column, 1));
     SC_TRY(is_set(o, w, 0, &some->filter));
     SC_TRY(add_new(o, &w->above, some, ret));
-    const struct sc_expr *either[] = {*ret, sc_opt_of_nothing(o->a, e)};
-    SC_TRY_ALLOC(either[1]);
-    if (either[1]->kind == SC_X_LITERAL && either[1]->value->null) return NULL;
+    const struct sc_expr *either[] = {*ret, NULL};
+    SC_TRY(sc_agg_fold_empty(o->a, e, &either[1]));
+    if (either[1]->value->null) return NULL;
     SC_TRY_ALLOC(*ret = sc_expr_call(o->a, SC_F_COALESCE, e->type, either, 2));
     return NULL;
 }

@@ -99,11 +99,6 @@ const struct sc_expr *sc_opt_attr(struct sc_arena *a, const struct sc_attr *t) {
 
 const struct sc_expr *sc_opt_null(struct sc_arena *a, const struct sc_type *t) { return sc_expr_literal(a, t, (struct sc_value){.null = true}); }
 
-const struct sc_expr *sc_opt_of_nothing(struct sc_arena *a, const struct sc_expr *agg) {
-    if (agg->fn == SC_F_COLLECT_LIST || agg->fn == SC_F_COLLECT_SET) return sc_expr_call(a, SC_F_ARRAY, agg->type, NULL, 0);
-    return sc_expr_literal(a, agg->type, (struct sc_value){.null = agg->fn != SC_F_COUNT && agg->fn != SC_F_APPROX_COUNT_DISTINCT});
-}
-
 const struct sc_expr *sc_opt_case(struct sc_arena *a, const struct sc_expr *when, const struct sc_expr *then, const struct sc_expr *otherwise) {
     return sc_expr_case(a, then->type, (const struct sc_expr *[]){when, then, otherwise}, 3);
 }

@@ -143,6 +143,18 @@ static struct sc_error *in_value(struct rewrite *w, const struct sc_subquery *s,
 
 /* ---- values ---- */
 
+/* Do equalities with the outer row leave at most one row of the subquery? */
+static struct sc_error *has_one_row_each(struct rewrite *w, const struct sc_unnested *r, bool *ret) {
+    struct sc_ids outer = {0}, inner = {0}, keys = {0};
+    ALLOC(sc_ids_add_out(w->o->a, &outer, w->from) && sc_ids_add_out(w->o->a, &inner, r->plan));
+    for (size_t i = 0; i < r->preds.n; i++) {
+        struct sc_equi k;
+        SC_TRY(sc_opt_equi(w->o, r->preds.v[i], &outer, &inner, &k));
+        if (k.left && k.right->kind == SC_X_COLUMN) ALLOC(sc_ids_add(w->o->a, &keys, k.right->col));
+    }
+    return sc_opt_is_unique(w->o, r->plan, &keys, ret);
+}
+
 static struct sc_error *value_of(struct rewrite *w, const struct sc_subquery *s, const struct sc_expr **ret) {
     struct sc_opt *o = w->o;
     struct sc_unnested r;
@@ -152,10 +164,8 @@ static struct sc_error *value_of(struct rewrite *w, const struct sc_subquery *s,
     SC_TRY_ALLOC(*ret = sc_opt_attr(o->a, &t));
     const struct sc_expr *on, *empty = NULL, *missing = NULL;
     if (r.empty) SC_TRY(sc_opt_simplify(o, r.empty[0], &empty));
-    struct sc_ids keys = {0};
-    for (size_t i = 0; i < r.preds.n; i++) SC_TRY(sc_opt_refs(o, r.preds.v[i], &keys, NULL));
     bool once = false;
-    if (r.preds.n > 0) SC_TRY(sc_opt_is_unique(o, r.plan, &keys, &once)); /* only equalities come out of an aggregate */
+    if (r.preds.n > 0) SC_TRY(has_one_row_each(w, &r, &once));
     if (empty && !(empty->kind == SC_X_LITERAL && empty->value->null)) { /* count() of nothing is 0, not null */
         const struct sc_expr *yes = sc_expr_bool(o->a, true);
         SC_TRY_ALLOC(yes);
@@ -358,8 +368,7 @@ static struct sc_error *rewrite_node(struct sc_opt *o, const struct sc_logical *
     *ret = n;
     if (n->op == SC_L_JOIN) {
         SC_TRY(sc_lateral_join(o, n, &lateral, &n));
-        *ret = n;
-        if (lateral) return NULL;
+        if (lateral) return decorrelate(o, n, ret); /* its condition may have subqueries */
     }
     SC_TRY(sc_opt_map_exprs(o, n, any_subquery, &any, &n));
     if (!any) return NULL;

@@ -271,9 +271,9 @@ static struct sc_error *keep_empty(struct sc_unnest *u, const struct sc_logical 
     struct list l = {0};
     for (uint32_t i = 0; i < n->n_out; i++) {
         const struct sc_expr *value = r->empty[i]; /* the aggregate's column until here: see pull_aggregate */
-        const struct sc_expr *nothing = sc_opt_of_nothing(o->a, n->exprs.exprs[i]);
-        SC_TRY_ALLOC(nothing);
-        if (!nothing->value || !nothing->value->null) SC_TRY_ALLOC(value = sc_opt_case(o->a, missing, nothing, value));
+        const struct sc_expr *nothing;
+        SC_TRY(sc_agg_fold_empty(o->a, n->exprs.exprs[i], &nothing));
+        if (!nothing->value->null) SC_TRY_ALLOC(value = sc_opt_case(o->a, missing, nothing, value));
         SC_TRY(add(u, &l, value, &n->out[i]));
     }
     SC_TRY(carry(u, &d, &l));
@@ -304,7 +304,8 @@ static struct sc_error *pull_aggregate(struct sc_unnest *u, const struct sc_logi
         if (global && !top) t.id = o->next_id++; /* the subquery's own attribute is made above, with the value for no rows */
         SC_TRY(add(u, &l, e, &t));
         t.nullable = true; /* above the outer join */
-        if (global) SC_TRY_ALLOC(r->empty[i] = top ? sc_opt_of_nothing(o->a, e) : sc_opt_attr(o->a, &t));
+        if (global && top) SC_TRY(sc_agg_fold_empty(o->a, e, &r->empty[i]));
+        else if (global) SC_TRY_ALLOC(r->empty[i] = sc_opt_attr(o->a, &t));
     }
     SC_TRY_ALLOC(r->plan = sc_opt_aggregate(o, r->plan, l.exprs.v, l.out.v, (uint32_t)l.out.n, n_groups));
     return global && !top ? keep_empty(u, n, need, r) : NULL;
