@@ -329,28 +329,37 @@ static struct sc_str last_char(struct sc_str s) {
     return sc_str_sub(s, at ? at - 1 : 0, s.n);
 }
 
-static struct sc_error *k_trim(struct sc_call *c) {
-    struct local *x;
-    SC_TRY(begin(c, &x));
-    SC_EACH(c, i) {
-        struct sc_str s = sc_arg_str(c, 0, i), set = c->n_args > 1 ? sc_arg_str(c, 1, i) : SC_STR(" ");
-        int64_t at = 0;
-        while (s.n && c->e->fn != SC_F_RTRIM) {
-            struct sc_str one = first_char(s);
+/* Cuts the characters of `set` off one end. Under UTF8_LCASE an i with a dot above it counts as one: it is the lower case of İ. */
+static struct sc_error *trim_end(struct local *x, bool lcase, struct sc_str set, bool front, struct sc_str *s) {
+    const struct sc_str dotted = SC_STR("i\xcc\x87");
+    while (s->n) {
+        size_t n = SC_MIN(s->n, dotted.n);
+        int64_t at = -1;
+        if (lcase && sc_str_ieq(front ? sc_str_sub(*s, 0, n) : sc_str_sub(*s, s->n - n, s->n), dotted)) SC_TRY(find_char(x, dotted, set, &at));
+        if (at < 0) {
+            struct sc_str one = front ? first_char(*s) : last_char(*s);
+            n = one.n;
             SC_TRY(find_char(x, one, set, &at));
-            if (at < 0) break;
-            s = sc_str_sub(s, one.n, s.n);
         }
-        while (s.n && c->e->fn != SC_F_LTRIM) {
-            struct sc_str one = last_char(s);
-            SC_TRY(find_char(x, one, set, &at));
-            if (at < 0) break;
-            s.n -= one.n;
-        }
-        ((struct sc_strv *)c->out)[i] = sc_strv_make(s.p, (uint32_t)s.n);
+        if (at < 0) break;
+        *s = front ? sc_str_sub(*s, n, s->n) : sc_str_sub(*s, 0, s->n - n);
     }
     return NULL;
 }
+
+static struct sc_error *trim(struct sc_call *c, uint32_t i, struct sc_buf *b) {
+    struct local *x;
+    struct sc_str s = sc_arg_str(c, 0, i), set = c->n_args > 1 ? sc_arg_str(c, 1, i) : SC_STR(" ");
+    bool lcase = (collation_of(c->e) & ~SC_COLL_RTRIM) == SC_COLL_LCASE;
+    SC_TRY(begin(c, &x));
+    if (c->e->fn != SC_F_RTRIM) SC_TRY(trim_end(x, lcase, set, true, &s));
+    struct sc_str text = memchr(set.p, ' ', set.n) ? s : cut(c, s), blanks = sc_str_sub(s, text.n, s.n); /* which RTRIM looks past, and keeps */
+    if (c->e->fn != SC_F_LTRIM) SC_TRY(trim_end(x, lcase, set, false, &text));
+    sc_put_bytes(b, text.p, text.n);
+    sc_put_bytes(b, blanks.p, blanks.n);
+    return NULL;
+}
+SC_TEXTS(k_trim, trim)
 
 /* ---- the table ---- */
 
