@@ -125,7 +125,7 @@ void member_die(struct members *t, struct member *m) {
         put_at(t, hole, t->order[--t->cursor]);
         hole = t->cursor;
     }
-    put_at(t, hole, t->order[--t->live]);
+    if (hole != --t->live) put_at(t, hole, t->order[t->live]); /* else what lies there is who has just moved, and must keep the new place */
     set_spread(t);
 }
 
