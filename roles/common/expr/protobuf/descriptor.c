@@ -4,6 +4,8 @@
 #include "base/vec.h"
 #include "wire.h"
 
+#define FIELD_NUMBERS (1u << 29) /* a tag has 32 bits, three of them the wire type */
+
 struct features { /* what editions made of proto2 and proto3 */
     bool implicit, required, closed, packed, groups, unchecked;
 };
@@ -150,7 +152,7 @@ static struct sc_error *take_field(struct loader *l, struct sc_str bytes, struct
     features = refine(features, part(options, 21));
     while (sc_pb_next(&r, &w)) {
         if (w.number == 1) f->name = w.bytes;
-        else if (w.number == 3) f->number = (uint32_t)w.value;
+        else if (w.number == 3) f->number = w.value < FIELD_NUMBERS ? (uint32_t)w.value : 0;
         else if (w.number == 4) label = w.value;
         else if (w.number == 5) f->type = (uint8_t)SC_MIN(w.value, UINT64_C(255));
         else if (w.number == 6) type = w.bytes;
@@ -196,6 +198,8 @@ static struct sc_error *define_message(struct loader *l, const struct pending *p
     SC_TRY_ALLOC(p->message->sorted = SC_NEW_N(l->a, const struct sc_pb_field *, SC_MAX(v.n, (size_t)1)));
     for (size_t i = 0; i < v.n; i++) p->message->sorted[i] = &v.v[i];
     if (v.n) qsort(p->message->sorted, v.n, sizeof *p->message->sorted, by_number);
+    for (size_t i = 1; i < v.n; i++)
+        if (p->message->sorted[i]->number == p->message->sorted[i - 1]->number) return bad(SC_F("two fields of a message have the number %u", p->message->sorted[i]->number));
     bool wraps = v.n == 1 && !v.v[0].repeated && !v.v[0].message;
     if (p->message->known == SC_PB_WRAPPER && !wraps) p->message->known = SC_PB_PLAIN; /* whoever unwraps one relies on it */
     bool entry = v.n == 2 && !v.v[0].repeated && !v.v[1].repeated && !v.v[0].message && v.v[0].number == 1 && v.v[1].number == 2;
