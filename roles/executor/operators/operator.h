@@ -122,6 +122,7 @@ struct sc_node {
     bool copies;                       /* a transform that keeps rows: it gets no more than SC_PUSH_BYTES of them at once, as sinks do */
     bool in_order;                     /* a sink whose pipelines begin one after another: order never falls within a thread */
     bool one_thread;                   /* a sink that wants rows in their order: one thread at a time fills it from a pipeline */
+    bool few_morsels;                  /* a source whose morsels may become files: one for each thread is best */
     struct sc_node *next;              /* all nodes of the run */
     struct {                           /* task/run.c's, guarded by its lock */
         uint32_t feeds;                /* pipelines that still fill this sink */
@@ -165,6 +166,9 @@ struct sc_error *sc_output_new(struct sc_exec *x, struct sc_node **ret);
 
 /* Every morsel below the order returned has been pushed whole into the sink that w works for. */
 uint64_t sc_order_complete(struct sc_worker *w);
+
+/* Do the rows of p come in the order of a sort? */
+bool sc_plan_is_sorted(const struct sc_plan *p);
 
 /* used[c] = true for every column c that e reads. */
 void sc_use_columns(const struct sc_expr *e, bool *used);

@@ -67,6 +67,11 @@ void sc_use_columns(const struct sc_expr *e, bool *used) {
     if (e) sc_expr_walk(e, use_column, used);
 }
 
+bool sc_plan_is_sorted(const struct sc_plan *p) {
+    while (p->op == SC_OP_FILTER || p->op == SC_OP_PROJECT || p->op == SC_OP_GENERATE || p->op == SC_OP_EXPAND || p->op == SC_OP_LIMIT) p = p->children[0];
+    return p->op == SC_OP_SORT || p->op == SC_OP_TOPN;
+}
+
 static struct sc_error *pipe_add(struct builder *b, struct sc_node *source, const struct tail *to) {
     struct sc_arena *a = &b->x->arena;
     struct sc_pipe *p = SC_NEW(a, struct sc_pipe);
@@ -81,6 +86,7 @@ static struct sc_error *pipe_add(struct builder *b, struct sc_node *source, cons
     }
     p->source = source;
     p->sink = to->node;
+    source->few_morsels = p->sink->plan && p->sink->plan->op == SC_OP_WRITE;
     source->run.users++;
     p->sink->run.users++;
     p->rank = p->sink->run.feeds++;

@@ -68,17 +68,23 @@ static struct sc_error *sort_by(struct sc_arena *a, const struct sc_schema *in, 
     return NULL;
 }
 
-/* Rows of a partition and bucket one after another, so that few files are open at a time, in the order that the table's buckets have. */
+/* Rows of a partition and bucket one after another, so that each has few files, in the order that the table's buckets have. */
 static struct sc_error *sorted(struct sc_arena *a, uint32_t id, uint32_t n_partition, const struct sc_buckets *b, struct sc_plan **root) {
     const struct sc_schema *in = &(*root)->out;
     struct sc_plan *p;
     SC_TRY(over(a, SC_OP_SORT, id, *root, &p));
     p->out = *in;
     SC_TRY_ALLOC(p->sort.keys = SC_NEW_N(a, struct sc_sort_key, n_partition + 1 + b->n_sort));
-    for (uint32_t i = in->n - 1 - n_partition; i < in->n; i++) SC_TRY(sort_by(a, in, i, p));
+    for (uint32_t i = in->n - (b->n > 0) - n_partition; i < in->n; i++) SC_TRY(sort_by(a, in, i, p));
     for (uint32_t i = 0; i < b->n_sort; i++) SC_TRY(sort_by(a, in, b->sort[i], p));
     *root = p;
     return NULL;
+}
+
+/* PARTITION (day = '2024-01-01'): are the last n columns the same in all rows? */
+static bool ends_in_literals(const struct sc_plan *p, uint32_t n) {
+    while (n && p->op == SC_OP_PROJECT && p->project.exprs[p->out.n - n]->kind == SC_X_LITERAL) n--;
+    return !n;
 }
 
 struct sc_error *sc_plan_write(struct sc_arena *a, const struct sc_write *w, const struct sc_buckets *b, struct sc_query *q) {
@@ -89,14 +95,15 @@ struct sc_error *sc_plan_write(struct sc_arena *a, const struct sc_write *w, con
         uint32_t most = highest_id(q->stages[i].root);
         id = SC_MAX(id, most);
     }
+    static const struct sc_buckets none;
+    if (!b || !b->n) b = &none;
+    bool one_place = !b->n && ends_in_literals(root, w->n_partition);
     if (w->n_partition) SC_TRY(as_text(a, ++id, w->n_partition, &root));
-    if (b && b->n) {
-        SC_TRY(with_bucket(a, ++id, b, &root));
-        SC_TRY(sorted(a, ++id, w->n_partition, b, &root));
-    }
+    if (b->n) SC_TRY(with_bucket(a, ++id, b, &root));
+    if (!one_place) SC_TRY(sorted(a, ++id, w->n_partition, b, &root));
     SC_TRY(over(a, SC_OP_WRITE, id + 1, root, &write));
     write->write = *w;
-    write->write.buckets = b && b->n;
+    write->write.buckets = b->n > 0;
     SC_TRY(sc_written_schema(a, &write->out));
     last->root = write;
     q->out = write->out;

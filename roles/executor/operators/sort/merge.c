@@ -25,6 +25,7 @@ struct sc_error *sc_sort_start(struct sc_node *node, uint64_t *ret_morsels) {
     for (uint32_t t = 1; t < node->exec->width; t++)
         if (op->parts[t].n > op->parts[op->longest].n) op->longest = t;
     if (op->rows > 2 * MORSEL_ROWS) *ret_morsels = op->morsels = SC_MIN(op->rows / MORSEL_ROWS, op->parts[op->longest].n);
+    if (node->few_morsels && node->plan->op == SC_OP_SORT) *ret_morsels = op->morsels = SC_MIN(op->morsels, (uint64_t)node->exec->width);
     return NULL;
 }
 

@@ -1,4 +1,5 @@
-/* Write: rows into files, one at a time for each partition and thread. The rows that come out tell of the files. */
+/* Write: rows into files. A thread has one open at a time, and begins another when the partition changes: the planner has sorted the rows
+ * by it. The rows that come out tell of the files. */
 #include <pthread.h>
 #include <sys/random.h>
 
@@ -7,8 +8,8 @@
 #include "roles/executor/operators/frame.h"
 #include "roles/executor/operators/operator.h"
 
-#define OPEN_MAX 32u                       /* files of one thread; to open another it finishes the oldest */
-#define PARTED_BYTES ((uint64_t)16 << 20)  /* what each of them may keep in memory */
+#define BUFFER_MIN ((size_t)1 << 20) /* what a file's writer may keep in memory */
+#define BUFFER_MAX ((size_t)512 << 20)
 
 struct done { /* a finished file */
     uint64_t order, rows, bytes;
@@ -19,30 +20,23 @@ struct write {
     struct sc_node node;
     const struct sc_format *format;
     struct sc_schema schema; /* without the columns that part the rows */
-    struct sc_writer_env env;
     pthread_mutex_t lock;    /* of what follows */
     struct sc_arena mem;
     SC_VEC(struct done) done;
 };
 
-struct file {
-    struct sc_str partition;
-    uint64_t order, rows;
-    uint64_t opened; /* by count */
-    char name[40];
-    struct sc_sink *sink; /* NULL: the place is free */
-    struct sc_file_writer *writer;
-    uint32_t n, *rows_here; /* of the batch at hand */
-};
-
 struct write_state {
     struct write *op;
     struct sc_worker *w;
-    struct sc_arena mem;  /* selections */
-    struct sc_arena names[OPEN_MAX];
-    struct file files[OPEN_MAX];
-    uint64_t opened;
-    struct sc_buf folder; /* scratch */
+    struct sc_writer_env env; /* memory_bytes are taken from the pool */
+    struct sc_arena mem;
+    uint32_t *all;            /* 0, 1, … */
+    struct sc_buf partition, folder; /* of the file; of the row at hand */
+    /* The open file. */
+    struct sc_sink *sink;     /* NULL: none */
+    struct sc_file_writer *writer;
+    uint64_t order, rows;
+    char name[40];
     struct sc_frame frame; /* as a source */
     size_t next;
 };
@@ -56,37 +50,55 @@ static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **r
     return NULL;
 }
 
-/* ---- files ---- */
-
-static struct sc_error *file_open(struct write_state *s, struct file *f, struct sc_str partition) {
-    struct write *op = s->op;
-    const struct sc_write *plan = &op->node.plan->write;
-    const struct sc_storage *storage = op->env.storage;
-    struct sc_arena *names = &s->names[f - s->files];
-    uint64_t id[2];
-    sc_arena_reset(names);
-    *f = (struct file){.rows_here = f->rows_here, .order = s->w->order, .opened = ++s->opened, .partition = sc_arena_str(names, partition)};
-    SC_TRY_ALLOC(f->partition.p);
-    if (getrandom(id, sizeof id, 0) != sizeof id) return SC_ERR(IO, {"action", "read"}, {"path", "the system's random numbers"}, {"reason", "there are none"});
-    snprintf(f->name, sizeof f->name, "%016" PRIx64 "%016" PRIx64, id[0], id[1]);
-    const char *path = sc_arena_printf(names, SC_STR_FMT "/%s", SC_STR_ARG(plan->folder), f->name);
-    SC_TRY_ALLOC(path);
-    SC_TRY(storage->create(storage->self, sc_str_c(path), &f->sink));
-    return op->format->create(&op->env, &op->schema, plan->options, plan->n_options, f->sink, &f->writer);
+/* A share of the memory there is decides how large row groups get. */
+static struct sc_error *sink_open(struct sc_node *node, struct sc_worker *w, void **ret) {
+    const struct sc_exec *x = w->exec;
+    SC_TRY(open(node, w, ret));
+    struct write_state *s = *ret;
+    size_t bytes = SC_MAX(SC_MIN(sc_mem_available(x->pool) / 4 / x->width, BUFFER_MAX), BUFFER_MIN);
+    while (!x->env.bank->take(x->env.bank, bytes)) {
+        if (bytes == BUFFER_MIN) return sc_error_no_memory();
+        bytes = SC_MAX(bytes / 2, BUFFER_MIN);
+    }
+    s->env = (struct sc_writer_env){x->spec->storage, &x->cancel, x->spec->time_zone, bytes};
+    SC_TRY_ALLOC(s->all = SC_NEW_N(&s->mem, uint32_t, x->cap_rows));
+    for (uint32_t i = 0; i < x->cap_rows; i++) s->all[i] = i;
+    return NULL;
 }
 
-static struct sc_error *file_finish(struct write_state *s, struct file *f) {
+/* ---- files ---- */
+
+static struct sc_str text_of(const struct sc_buf *b) { return b->n ? (struct sc_str){(const char *)b->p, b->n} : SC_STR(""); }
+
+static struct sc_error *file_open(struct write_state *s) {
+    const struct sc_write *plan = &s->op->node.plan->write;
+    const struct sc_storage *storage = s->env.storage;
+    uint64_t id[2];
+    s->order = s->w->order;
+    s->rows = 0;
+    SC_TRY(sc_cancel_check(s->env.cancel));
+    if (getrandom(id, sizeof id, 0) != sizeof id) return SC_ERR(IO, {"action", "read"}, {"path", "the system's random numbers"}, {"reason", "there are none"});
+    snprintf(s->name, sizeof s->name, "%016" PRIx64 "%016" PRIx64, id[0], id[1]);
+    const char *path = sc_arena_printf(&s->mem, SC_STR_FMT "/%s", SC_STR_ARG(plan->folder), s->name);
+    SC_TRY_ALLOC(path);
+    SC_TRY(storage->create(storage->self, sc_str_c(path), &s->sink));
+    return s->op->format->create(&s->env, &s->op->schema, plan->options, plan->n_options, s->sink, &s->writer);
+}
+
+static struct sc_error *file_finish(void *state) {
+    struct write_state *s = state;
     struct write *op = s->op;
-    const struct sc_storage *storage = op->env.storage;
+    const struct sc_storage *storage = s->env.storage;
     struct sc_written w = {0};
-    struct sc_file_writer *writer = f->writer;
-    struct sc_sink *sink = f->sink;
-    f->writer = NULL;
+    struct sc_file_writer *writer = s->writer;
+    struct sc_sink *sink = s->sink;
+    if (!sink) return NULL;
+    s->writer = NULL;
     SC_TRY(op->format->finish(writer, &w)); /* the sink is aborted at the end */
-    f->sink = NULL;
+    s->sink = NULL;
     SC_TRY(storage->commit(storage->self, sink, (enum sc_durable)op->node.plan->write.durable));
     pthread_mutex_lock(&op->lock);
-    struct done d = {f->order, w.rows, w.bytes, sc_arena_str(&op->mem, sc_str_c(f->name)), sc_arena_str(&op->mem, f->partition)};
+    struct done d = {s->order, w.rows, w.bytes, sc_arena_str(&op->mem, sc_str_c(s->name)), sc_arena_str(&op->mem, text_of(&s->partition))};
     bool ok = d.name.p && d.partition.p && sc_vec_push(&op->mem, &op->done, d);
     pthread_mutex_unlock(&op->lock);
     return ok ? NULL : sc_error_no_memory();
@@ -99,12 +111,9 @@ static struct sc_str text_at(const struct sc_vec *v, uint32_t row) {
     return sc_strv_str(&((const struct sc_strv *)sc_vec_values(v))[sc_vec_index(v, row)]);
 }
 
-/* The file of a row's partition; another one may have to be finished for it, with the rows gathered so far. */
-static struct sc_error *flush(struct write_state *s, struct file *f, const struct sc_batch *in);
-
-static struct sc_error *file_of(struct write_state *s, const struct sc_batch *in, uint32_t row, struct file **ret) {
+/* Finishes the open file unless it is of this row's partition and bucket. */
+static struct sc_error *turn_to(struct write_state *s, const struct sc_batch *in, uint32_t row) {
     const struct write *op = s->op;
-    struct file *at = NULL;
     uint32_t n_folders = op->schema.n + op->node.plan->write.n_partition;
     s->folder.n = 0;
     for (uint32_t c = op->schema.n; c < n_folders; c++) {
@@ -114,104 +123,59 @@ static struct sc_error *file_of(struct write_state *s, const struct sc_batch *in
     if (n_folders < in->n_cols)
         sc_put_fmt(&s->folder, "%s_%05" PRId32, s->folder.n ? "/" : "", ((const int32_t *)sc_vec_values(&in->cols[n_folders]))[sc_vec_index(&in->cols[n_folders], row)]);
     if (s->folder.failed) return sc_error_no_memory();
-    struct sc_str partition = {(const char *)s->folder.p, s->folder.n};
-    for (uint32_t i = 0; i < OPEN_MAX; i++) {
-        struct file *f = &s->files[i];
-        if (f->sink && sc_str_eq(f->partition, partition)) {
-            *ret = f;
-            return NULL;
-        }
-        if (!at || (at->sink && (!f->sink || f->opened < at->opened))) at = f;
-    }
-    if (at->sink) {
-        SC_TRY(flush(s, at, in));
-        SC_TRY(file_finish(s, at));
-    }
-    *ret = at;
-    return file_open(s, at, partition);
-}
-
-static struct sc_error *put(struct write_state *s, struct file *f, const struct sc_batch *b) {
-    uint64_t most = s->op->node.plan->write.max_rows;
-    struct sc_batch part = *b;
-    uint32_t n = sc_batch_count(b), *all = NULL;
-    if (most && f->rows + n > most && !b->sel) { /* to be cut: by a selection */
-        SC_TRY_ALLOC(all = SC_NEW_N(&s->mem, uint32_t, n));
-        for (uint32_t i = 0; i < n; i++) all[i] = i;
-    }
-    for (uint32_t done = 0; done < n;) {
-        if (most && f->rows == most) {
-            struct sc_arena name = {0};
-            struct sc_str partition = sc_arena_str(&name, f->partition);
-            struct sc_error *e = partition.p ? file_finish(s, f) : sc_error_no_memory();
-            if (!e) e = file_open(s, f, partition);
-            sc_arena_free(&name);
-            SC_TRY(e);
-        }
-        uint32_t fit = most ? (uint32_t)SC_MIN((uint64_t)(n - done), most - f->rows) : n;
-        if (fit < n) {
-            part.sel = (all ? all : b->sel) + done;
-            part.n_sel = fit;
-        }
-        SC_TRY(s->op->format->put(f->writer, &part));
-        f->rows += fit;
-        done += fit;
-    }
+    if (sc_str_eq(text_of(&s->folder), text_of(&s->partition))) return NULL;
+    SC_TRY(file_finish(s));
+    struct sc_buf old = s->partition;
+    s->partition = s->folder;
+    s->folder = old;
     return NULL;
 }
 
-static struct sc_error *flush(struct write_state *s, struct file *f, const struct sc_batch *in) {
-    struct sc_batch b = *in;
-    if (!f->n) return NULL;
-    b.n_cols = s->op->schema.n;
-    b.sel = f->rows_here;
-    b.n_sel = f->n;
-    f->n = 0;
-    return put(s, f, &b);
+/* How many of the n rows, from the first on, have its partition and bucket. */
+static uint32_t run_of(const struct write *op, const struct sc_batch *in, const uint32_t *sel, uint32_t n) {
+    for (uint32_t c = op->schema.n, k; c < in->n_cols; c++, n = k) {
+        const struct sc_vec *v = &in->cols[c];
+        bool null = sc_vec_is_null(v, sel[0]);
+        for (k = 1; k < n && null == sc_vec_is_null(v, sel[k]) && (null || !sc_vec_compare(v, sel[0], v, sel[k]));) k++;
+    }
+    return n;
 }
 
 static struct sc_error *push(void *state, const struct sc_batch *in, enum sc_flow *flow) {
     struct write_state *s = state;
-    struct file *f = &s->files[0];
+    uint64_t most = s->op->node.plan->write.max_rows;
+    const uint32_t *sel = in->sel ? in->sel : s->all;
     *flow = SC_NEED_INPUT;
-    if (!sc_batch_count(in)) return NULL;
-    sc_arena_reset(&s->mem);
-    if (s->op->schema.n == in->n_cols) {
-        if (!f->sink) SC_TRY(file_open(s, f, SC_STR("")));
-        return put(s, f, in);
+    for (uint32_t left = sc_batch_count(in), n; left; left -= n, sel += n) {
+        SC_TRY(turn_to(s, in, sel[0]));
+        if (!s->sink) SC_TRY(file_open(s));
+        n = run_of(s->op, in, sel, most ? (uint32_t)SC_MIN((uint64_t)left, most - s->rows) : left);
+        SC_TRY(s->op->format->put(s->writer, &(struct sc_batch){in->rows, s->op->schema.n, in->cols, n < in->rows ? sel : NULL, n}));
+        s->rows += n;
+        if (s->rows == most) SC_TRY(file_finish(s));
     }
-    for (uint32_t i = 0; i < OPEN_MAX; i++) s->files[i].rows_here = NULL;
-    for (uint32_t i = 0, n = sc_batch_count(in); i < n; i++) {
-        uint32_t row = sc_batch_row(in, i);
-        SC_TRY(file_of(s, in, row, &f));
-        if (!f->rows_here) SC_TRY_ALLOC(f->rows_here = SC_NEW_N(&s->mem, uint32_t, n));
-        f->rows_here[f->n++] = row;
-    }
-    for (uint32_t i = 0; i < OPEN_MAX; i++) SC_TRY(flush(s, &s->files[i], in));
     return NULL;
 }
 
-static struct sc_error *combine(void *state) {
-    struct write_state *s = state;
-    for (uint32_t i = 0; i < OPEN_MAX; i++)
-        if (s->files[i].sink) SC_TRY(file_finish(s, &s->files[i]));
-    return NULL;
+/* A range of sorted rows has files of its own: read one after another, they are in order. */
+static struct sc_error *morsel_end(void *state, enum sc_flow *flow) {
+    (void)flow;
+    return sc_plan_is_sorted(((struct write_state *)state)->op->node.plan->children[0]) ? file_finish(state) : NULL;
 }
 
 static void close(void *state) {
     struct write_state *s = state;
-    const struct sc_storage *storage = s->op->env.storage;
-    for (uint32_t i = 0; i < OPEN_MAX; i++) {
-        if (s->files[i].writer) s->op->format->discard(s->files[i].writer);
-        if (s->files[i].sink) storage->abort(storage->self, s->files[i].sink);
-        sc_arena_free(&s->names[i]);
-    }
+    struct sc_arena_bank *bank = s->w->exec->env.bank;
+    if (s->writer) s->op->format->discard(s->writer);
+    if (s->sink) s->env.storage->abort(s->env.storage->self, s->sink);
+    bank->give(bank, s->env.memory_bytes);
+    sc_buf_free(&s->partition);
     sc_buf_free(&s->folder);
     sc_arena_free(&s->mem);
     free(s);
 }
 
-static const struct sc_sink_fns sink = {.open = open, .push = push, .combine = combine, .close = close};
+static const struct sc_sink_fns sink = {.open = sink_open, .push = push, .morsel_end = morsel_end, .combine = file_finish, .close = close};
 
 /* ---- the list of files ---- */
 
@@ -269,8 +233,6 @@ struct sc_error *sc_write_new(struct sc_exec *x, const struct sc_plan *p, const 
     if (!n->format || !n->format->create)
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("writing files of the format " SC_STR_FMT, SC_STR_ARG(p->write.format))});
     n->schema = (struct sc_schema){in->n - p->write.n_partition - p->write.buckets, in->fields};
-    n->env = (struct sc_writer_env){.storage = x->spec->storage, .cancel = &x->cancel, .time_zone = x->spec->time_zone,
-                                    .memory_bytes = n->schema.n < in->n ? PARTED_BYTES : 0};
     if (pthread_mutex_init(&n->lock, NULL) != 0) return sc_error_no_memory();
     n->node.sink = &sink;
     n->node.source = &source;
