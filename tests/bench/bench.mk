@@ -8,6 +8,10 @@ $(BUILD)/bench_kernels: $(BUILD)/obj/tests/bench/bench_kernels.o $(LIB_A)
 bench-kernels: $(BUILD)/bench_kernels ## nanoseconds a row of the expression kernels; ONLY=part of a name
 	$(BUILD)/bench_kernels $(ONLY)
 
+.PHONY: bench-functions
+bench-functions: all ## nanoseconds a row of every SQL function, the slowest first; ONLY=part of a name
+	python3 tests/bench/bench_functions.py $(BIN) $(ONLY)
+
 .PHONY: bench-floor
 $(BUILD)/bench_floor: $(BUILD)/obj/tests/bench/bench_floor.o $(LIB_A)
 	$(call say,LINK,$@)

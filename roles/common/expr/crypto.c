@@ -6,11 +6,15 @@
 #include <openssl/rand.h>
 
 #define FUNCTIONS(F)                                                                                                                             \
-    F(EVP_get_digestbyname) F(EVP_Digest) F(HMAC) F(RAND_bytes) F(EVP_get_cipherbyname) F(EVP_CIPHER_CTX_new) F(EVP_CIPHER_CTX_free) F(EVP_CipherInit_ex) \
-    F(EVP_CIPHER_CTX_ctrl) F(EVP_CipherUpdate) F(EVP_CipherFinal_ex)
+    F(EVP_get_digestbyname) F(HMAC) F(RAND_bytes) F(EVP_get_cipherbyname) F(EVP_CIPHER_CTX_new) F(EVP_CIPHER_CTX_free) F(EVP_CipherInit_ex) \
+    F(EVP_CIPHER_CTX_ctrl) F(EVP_CipherUpdate) F(EVP_CipherFinal_ex) F(EVP_MD_fetch) F(EVP_MD_free) F(EVP_MD_CTX_new) F(EVP_MD_CTX_free) \
+    F(EVP_DigestInit_ex) F(EVP_DigestUpdate) F(EVP_DigestFinal_ex)
 
 struct sc_crypto {
     void *lib;
+    const char *name; /* of the last digest: looking one up takes longer than a short text does */
+    EVP_MD *md;
+    EVP_MD_CTX *digest;
 #define F(name) __typeof__(&name) name##_;
     FUNCTIONS(F)
 #undef F
@@ -33,13 +37,20 @@ struct sc_error *sc_crypto_open(struct sc_crypto **ret) {
 }
 
 void sc_crypto_close(struct sc_crypto *c) {
+    if (c && c->digest) c->EVP_MD_CTX_free_(c->digest);
+    if (c && c->md) c->EVP_MD_free_(c->md);
     free(c); /* the library stays: it has handlers for the end of the process */
 }
 
-unsigned sc_crypto_digest(const struct sc_crypto *c, const char *name, struct sc_str data, unsigned char *out) {
+unsigned sc_crypto_digest(struct sc_crypto *c, const char *name, struct sc_str data, unsigned char *out) {
     unsigned n = 0;
-    const EVP_MD *md = c->EVP_get_digestbyname_(name);
-    return md && c->EVP_Digest_(data.p, data.n, out, &n, md, NULL) == 1 ? n : 0;
+    if (!c->digest) c->digest = c->EVP_MD_CTX_new_();
+    if (c->name != name) {
+        c->EVP_MD_free_(c->md);
+        c->md = c->EVP_MD_fetch_(NULL, c->name = name, NULL);
+    }
+    if (!c->digest || !c->md || !c->EVP_DigestInit_ex_(c->digest, c->md, NULL) || !c->EVP_DigestUpdate_(c->digest, data.p, data.n)) return 0;
+    return c->EVP_DigestFinal_ex_(c->digest, out, &n) ? n : 0;
 }
 
 unsigned sc_crypto_hmac(const struct sc_crypto *c, const char *name, struct sc_str key, struct sc_str data, unsigned char *out) {

@@ -12,8 +12,8 @@ struct sc_error *sc_crypto_open(struct sc_crypto **ret);
 void sc_crypto_close(struct sc_crypto *c); /* NULL is fine */
 
 #define SC_DIGEST_MAX 64u
-/* name: MD5, SHA1, SHA224 … SHA512. Writes the digest and returns its bytes; 0 when OpenSSL refuses. */
-unsigned sc_crypto_digest(const struct sc_crypto *c, const char *name, struct sc_str data, unsigned char *out);
+/* name, a literal: MD5, SHA1, SHA224 … SHA512. Writes the digest and returns its bytes; 0 when OpenSSL refuses. */
+unsigned sc_crypto_digest(struct sc_crypto *c, const char *name, struct sc_str data, unsigned char *out);
 /* The message authentication code HMAC (RFC 2104), likewise. */
 unsigned sc_crypto_hmac(const struct sc_crypto *c, const char *name, struct sc_str key, struct sc_str data, unsigned char *out);
 

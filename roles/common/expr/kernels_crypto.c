@@ -27,7 +27,8 @@ static const char *function_name(const struct sc_call *c) { return sc_arena_prin
 /* ---- digests ---- */
 
 static void put_hex(struct sc_buf *b, const unsigned char *p, unsigned n) {
-    for (unsigned i = 0; i < n; i++) sc_put_fmt(b, "%02x", p[i]);
+    static const char digits[] = "0123456789abcdef";
+    for (unsigned i = 0; i < n; i++) sc_put_bytes(b, (const char[]){digits[p[i] >> 4], digits[p[i] & 15]}, 2);
 }
 
 static struct sc_error *digest(struct sc_call *c, uint32_t i, struct sc_buf *b) {
