@@ -92,6 +92,6 @@ static struct sc_error *finish(const struct sc_agg_fn *f, void *const *states, u
 bool sc_agg_distinct(const struct sc_expr *agg, struct sc_agg_fn *ret) {
     if (agg->fn != SC_F_APPROX_COUNT_DISTINCT || agg->type->id != SC_T_LONG || (agg->n_args > 1 && (agg->args[1]->kind != SC_X_LITERAL || agg->args[1]->phys != SC_P_F64))) return false;
     *ret = (struct sc_agg_fn){.state_size = sizeof(struct state), .n_cols = 1, .cols = {sc_type_of(SC_T_BINARY)}, .col_phys = {SC_P_STR}, .init = init, .update = update,
-                              .merge = merge, .save = save, .finish = finish, .agg = agg};
+                              .merge = merge, .save = save, .finish = finish, .large = true, .agg = agg};
     return true;
 }

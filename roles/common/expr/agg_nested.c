@@ -1,7 +1,5 @@
 /* Aggregates whose states grow, or hold arrays, maps and structs. Values are kept as strings of bytes (column/pack.h), whose order is
  * that of the values; outside an operator a state is such a string. */
-#include <xxhash.h>
-
 #include "agg.h"
 #include "roles/common/column/pack.h"
 
@@ -113,7 +111,7 @@ static struct sc_error *finish_packed(const struct sc_agg_fn *f, void *const *st
     return sc_build_end(&b, out);
 }
 
-/* ---- collect_list, collect_set: values in chunks, one after another ---- */
+/* ---- collect_list: values in chunks, one after another ---- */
 
 #define CHUNK_MIN 64u
 #define CHUNK_MAX 16384u
@@ -126,20 +124,14 @@ struct chunk { /* whole items only */
 
 struct list {
     struct chunk *first, *last;
-    uint64_t bytes, checked; /* collect_set: bytes there were when duplicates were last removed */
+    uint64_t bytes;
 };
 
 static void init_list(void *s) { memset(s, 0, sizeof(struct list)); }
 
 static struct sc_error *chunk_new(struct sc_agg_heap *heap, uint32_t cap, struct chunk **ret) {
-    static const char nothing[CHUNK_MAX + sizeof(struct chunk) + 8];
-    uint32_t size = cap + (uint32_t)sizeof(struct chunk) + 8;
-    char *big = size > sizeof nothing ? calloc(1, size) : NULL;
-    if (size > sizeof nothing) SC_TRY_ALLOC(big);
-    const char *p = heap->keep(heap, big ? big : nothing, size);
-    free(big);
-    SC_TRY_ALLOC(p);
-    struct chunk *c = (struct chunk *)(((uintptr_t)p + 7) & ~(uintptr_t)7);
+    struct chunk *c = sc_agg_room(heap, sizeof *c + cap);
+    SC_TRY_ALLOC(c);
     *c = (struct chunk){.cap = cap};
     *ret = c;
     return NULL;
@@ -164,11 +156,11 @@ static struct sc_error *append(struct list *l, const char *p, size_t n, struct s
 }
 
 /* Each value is its length and its bytes. */
-static struct sc_error *append_value(struct list *l, struct sc_buf *b, const struct sc_vec *v, uint32_t row, bool key, struct sc_agg_heap *heap) {
+static struct sc_error *append_value(struct list *l, struct sc_buf *b, const struct sc_vec *v, uint32_t row, struct sc_agg_heap *heap) {
     uint32_t n = 0;
     b->n = 0;
     sc_put_bytes(b, &n, sizeof n);
-    sc_pack(b, v, row, key);
+    sc_pack(b, v, row, false);
     if (b->failed) return sc_error_no_memory();
     n = (uint32_t)(b->n - sizeof n);
     memcpy(b->p, &n, sizeof n);
@@ -198,58 +190,15 @@ static bool next_item(struct item *i, struct sc_str *ret) {
     return true;
 }
 
-/* Different values, of which the first one counts. */
-struct seen {
-    struct sc_str *slots;
-    uint64_t size;
-};
-
-static struct sc_error *seen_init(struct seen *s, const struct list *l) {
-    struct sc_str v;
-    uint64_t n = 0;
-    for (struct item i = items_of(l); next_item(&i, &v);) n++;
-    for (s->size = 16; s->size < n * 2;) s->size *= 2;
-    SC_TRY_ALLOC(s->slots = calloc(s->size, sizeof *s->slots));
-    return NULL;
-}
-
-static bool is_new(struct seen *s, struct sc_str v) {
-    uint64_t k = XXH3_64bits(v.p, v.n) & (s->size - 1);
-    while (s->slots[k].p && !sc_str_eq(s->slots[k], v)) k = (k + 1) & (s->size - 1);
-    if (s->slots[k].p) return false;
-    s->slots[k] = v;
-    return true;
-}
-
-static bool is_set(const struct sc_agg_fn *f) { return f->agg->fn == SC_F_COLLECT_SET; }
-
-/* collect_set: writes the values anew, each once, when there are twice as many bytes as the last time. */
-static struct sc_error *check_doubles(const struct sc_agg_fn *f, struct list *l, struct sc_agg_heap *heap) {
-    struct seen seen;
-    struct sc_str v;
-    if (!is_set(f) || l->bytes <= 2 * l->checked + CHUNK_MAX) return NULL;
-    SC_TRY(seen_init(&seen, l));
-    struct list to = {0};
-    struct sc_error *e = NULL;
-    for (struct item i = items_of(l); !e && next_item(&i, &v);)
-        if (is_new(&seen, v)) e = append(&to, v.p - sizeof(uint32_t), v.n + sizeof(uint32_t), heap);
-    free(seen.slots);
-    if (e) return e;
-    to.checked = to.bytes;
-    *l = to;
-    return NULL;
-}
-
 static struct sc_error *update_list(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, const uint32_t *sel,
                                     uint32_t n, struct sc_agg_heap *heap) {
-    (void)n_args;
+    (void)f, (void)n_args;
     struct sc_buf b = {0};
     struct sc_error *e = NULL;
     for (uint32_t i = 0; i < n && !e; i++) {
         uint32_t row = sel ? sel[i] : i;
         if (sc_vec_is_null(&args[0], row)) continue;
-        e = append_value(states[i], &b, &args[0], row, is_set(f), heap);
-        if (!e) e = check_doubles(f, states[i], heap);
+        e = append_value(states[i], &b, &args[0], row, heap);
     }
     sc_buf_free(&b);
     return e;
@@ -257,13 +206,13 @@ static struct sc_error *update_list(const struct sc_agg_fn *f, void *const *stat
 
 static struct sc_error *merge_list(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *cols, const uint32_t *sel, uint32_t n,
                                    struct sc_agg_heap *heap) {
+    (void)f;
     const struct sc_strv *x = sc_vec_values(&cols[0]);
     for (uint32_t i = 0; i < n; i++) {
         uint32_t row = sel ? sel[i] : i;
         if (sc_vec_is_null(&cols[0], row)) continue;
         const struct sc_strv *v = &x[sc_vec_index(&cols[0], row)];
         if (v->n) SC_TRY(append(states[i], sc_strv_ptr(v), v->n, heap));
-        SC_TRY(check_doubles(f, states[i], heap));
     }
     return NULL;
 }
@@ -280,16 +229,6 @@ static void save_list(const struct sc_agg_fn *f, void *const *states, uint32_t n
     }
 }
 
-static struct sc_error *put_set(struct sc_build *to, const struct list *l) {
-    struct seen seen;
-    struct sc_str v;
-    SC_TRY(seen_init(&seen, l));
-    for (struct item i = items_of(l); next_item(&i, &v);)
-        if (is_new(&seen, v)) sc_unpack(to, v);
-    free(seen.slots);
-    return NULL;
-}
-
 static struct sc_error *finish_list(const struct sc_agg_fn *f, void *const *states, uint32_t n, struct sc_vec *out) {
     struct sc_build b;
     struct sc_str v;
@@ -300,10 +239,9 @@ static struct sc_error *finish_list(const struct sc_agg_fn *f, void *const *stat
         for (struct item at = items_of(states[i]); next_item(&at, &v);) items++;
     }
     SC_TRY(sc_agg_fits(f, bytes));
-    if (!is_set(f)) sc_build_reserve(&b.child[0], (uint32_t)SC_MIN(items, UINT32_MAX));
+    sc_build_reserve(&b.child[0], (uint32_t)SC_MIN(items, UINT32_MAX));
     for (uint32_t i = 0; i < n; i++) {
-        if (is_set(f)) SC_TRY(put_set(&b.child[0], states[i]));
-        for (struct item at = items_of(states[i]); !is_set(f) && next_item(&at, &v);) sc_unpack(&b.child[0], v);
+        for (struct item at = items_of(states[i]); next_item(&at, &v);) sc_unpack(&b.child[0], v);
         sc_build_close(&b);
     }
     return sc_build_end(&b, out);
@@ -313,7 +251,7 @@ static struct sc_error *finish_list(const struct sc_agg_fn *f, void *const *stat
 
 bool sc_agg_nested(const struct sc_expr *agg, struct sc_agg_fn *ret) {
     const struct sc_type *bytes = sc_type_of(SC_T_BINARY);
-    if (agg->fn == SC_F_COLLECT_LIST || agg->fn == SC_F_COLLECT_SET) {
+    if (agg->fn == SC_F_COLLECT_LIST) {
         *ret = (struct sc_agg_fn){.state_size = sizeof(struct list), .n_cols = 1, .cols = {bytes}, .col_phys = {SC_P_STR}, .init = init_list,
                                   .update = update_list, .merge = merge_list, .save = save_list, .finish = finish_list, .agg = agg};
         return true;

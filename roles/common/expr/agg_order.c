@@ -1,4 +1,4 @@
-/* Aggregates that need all values in the order of WITHIN GROUP: percentile_cont, percentile_disc, mode, listagg.
+/* Aggregates that need all values in the order of WITHIN GROUP: percentile_cont, percentile_disc, listagg.
  *
  * A state gathers rows as bytes, one behind the other, so that it is one BINARY column outside operators and merging is joining. A row:
  * for each gathered column a byte that tells whether it is null, then the value as it lies in memory; a string: u32 length, bytes. The
@@ -185,10 +185,12 @@ struct sorted {
     int64_t n;
 };
 
-static struct sc_error *sort(const struct sc_expr *e, const struct gathered *g, struct sorted *ret) {
+static struct sc_error *sort(const struct sc_agg_fn *f, const struct gathered *g, struct sorted *ret) {
+    const struct sc_expr *e = f->agg;
     uint32_t own = own_args(e), n_keys = e->n_args - own;
     const char *p = g->p;
-    ret->n = g->rows;
+    *ret = (struct sorted){.n = g->rows};
+    SC_TRY(sc_agg_fits(f, (uint64_t)g->rows * (sizeof *ret->v + n_keys * sizeof *ret->keys)));
     ret->v = calloc((size_t)SC_MAX(g->rows, 1), sizeof *ret->v);
     ret->keys = calloc((size_t)SC_MAX(g->rows, 1) * SC_MAX(n_keys, 1u), sizeof *ret->keys);
     if (!ret->v || !ret->keys) return sc_error_no_memory();
@@ -213,12 +215,6 @@ static void sorted_free(struct sorted *s) {
 }
 
 /* ---- results ----------------------------------------------------------------------------------------------------------------- */
-
-static void put(struct sc_vec *out, uint32_t i, const struct cell *c) {
-    uint32_t size = sc_phys_size(out->phys);
-    if (out->phys == SC_P_STR) ((struct sc_strv *)out->data)[i] = sc_strv_make(c->p, c->n);
-    else memcpy((char *)out->data + (size_t)i * size, c->p, size);
-}
 
 static double number(const struct cell *c, enum sc_phys phys) {
     return phys == SC_P_F64 || phys == SC_P_F32 ? real(c->p, phys == SC_P_F64) : (double)whole(c->p, c->n);
@@ -250,7 +246,7 @@ static struct sc_error *finish_percentile(const struct sc_agg_fn *f, void *const
     }
     for (uint32_t i = 0; i < n; i++) {
         struct sorted s;
-        SC_TRY(sort(e, states[i], &s));
+        SC_TRY(sort(f, states[i], &s));
         if (!s.n) {
             sc_bit_clear(out->valid, i);
             if (list) ((struct sc_listv *)out->data)[i] = (struct sc_listv){0};
@@ -263,33 +259,6 @@ static struct sc_error *finish_percentile(const struct sc_agg_fn *f, void *const
         sorted_free(&s);
     }
     if (list) out->child_rows = used;
-    return NULL;
-}
-
-/* The value that comes most often; of several the first in order. */
-static struct sc_error *finish_mode(const struct sc_agg_fn *f, void *const *states, uint32_t n, struct sc_vec *out) {
-    const struct sc_expr *e = f->agg;
-    for (uint32_t i = 0; i < n; i++) {
-        struct sorted s;
-        SC_TRY(sort(e, states[i], &s));
-        int64_t best = 0, run = 0, from = 0;
-        for (int64_t k = 0; k < s.n; k++) {
-            run = k && !compare(&s.v[k].keys[0], &s.v[k - 1].keys[0], (enum sc_phys)e->args[own_args(e)]->phys) ? run + 1 : 1;
-            if (run > best) best = run, from = k;
-        }
-        if (best) {
-            struct cell c = s.v[from].keys[0];
-            if (out->phys == SC_P_STR) c.p = sc_arena_strndup(f->heap, c.p, c.n);
-            if (!c.p) {
-                sorted_free(&s);
-                return sc_error_no_memory();
-            }
-            put(out, i, &c);
-        } else {
-            sc_bit_clear(out->valid, i);
-        }
-        sorted_free(&s);
-    }
     return NULL;
 }
 
@@ -321,7 +290,7 @@ static struct sc_error *finish_listagg(const struct sc_agg_fn *f, void *const *s
             sc_bit_clear(out->valid, i);
             continue;
         }
-        struct sc_error *x = sort(e, g, &s);
+        struct sc_error *x = sort(f, g, &s);
         if (!x) x = join(&s, between, f->heap, &((struct sc_strv *)out->data)[i]);
         sorted_free(&s);
         if (x) return x;
@@ -331,9 +300,9 @@ static struct sc_error *finish_listagg(const struct sc_agg_fn *f, void *const *s
 
 bool sc_agg_ordered(const struct sc_expr *agg, struct sc_agg_fn *ret) {
     bool percentile = agg->fn == SC_F_PERCENTILE_CONT || agg->fn == SC_F_PERCENTILE_DISC;
-    if (!percentile && !(agg->fn == SC_F_MODE && agg->window) && agg->fn != SC_F_LISTAGG) return false;
+    if (!percentile && agg->fn != SC_F_LISTAGG) return false;
     uint32_t own = own_args(agg);
-    if ((percentile || agg->fn == SC_F_MODE) && agg->n_args <= own) return false; /* what is ordered is their value */
+    if (percentile && agg->n_args <= own) return false; /* what is ordered is their value */
     for (uint32_t i = 0; i < agg->n_args; i++) {
         const struct sc_expr *x = agg->args[i];
         bool null = x->kind == SC_X_LITERAL && x->value->null;
@@ -343,6 +312,6 @@ bool sc_agg_ordered(const struct sc_expr *agg, struct sc_agg_fn *ret) {
     if (agg->fn == SC_F_LISTAGG && (!own || agg->args[0]->phys != SC_P_STR || (own > 1 && agg->args[1]->kind != SC_X_LITERAL))) return false;
     *ret = (struct sc_agg_fn){.state_size = sizeof(struct gathered), .n_cols = 2, .cols = {sc_type_of(SC_T_BINARY), sc_type_of(SC_T_LONG)},
                               .col_phys = {SC_P_STR, SC_P_I64}, .init = init, .update = update, .merge = merge, .save = save,
-                              .finish = percentile ? finish_percentile : agg->fn == SC_F_MODE ? finish_mode : finish_listagg, .agg = agg};
+                              .finish = percentile ? finish_percentile : finish_listagg, .agg = agg, .large = true};
     return true;
 }

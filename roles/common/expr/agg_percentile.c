@@ -1,4 +1,4 @@
-/* percentile, median: a group's values are kept as they come, and in the end those that are asked for are selected, not sorted.
+/* percentile, median, percentile_cont: a group's values are kept as they come, and in the end those that are asked for are selected, not sorted.
  *
  * Outside an operator a state is the bytes of its values. */
 #include <math.h>
@@ -22,6 +22,9 @@ struct values {
     uint64_t n;
 };
 
+/* percentile_cont(share) WITHIN GROUP (ORDER BY value) has its arguments the other way round. */
+static bool is_within(const struct sc_expr *agg) { return agg->fn == SC_F_PERCENTILE_CONT; }
+
 static void init(void *s) { memset(s, 0, sizeof(struct values)); }
 
 static struct sc_error *grow(struct values *s, struct sc_agg_heap *heap) {
@@ -40,8 +43,8 @@ static struct sc_error *grow(struct values *s, struct sc_agg_heap *heap) {
 
 static struct sc_error *update(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, const uint32_t *sel, uint32_t n,
                                struct sc_agg_heap *heap) {
-    (void)f;
     (void)n_args;
+    args += is_within(f->agg);
     bool nulls = sc_agg_has_nulls(&args[0]);
     double room[SC_AGG_CHUNK];
     if (args[0].phys == SC_P_NONE) return NULL;
@@ -79,7 +82,6 @@ static struct sc_error *merge(const struct sc_agg_fn *f, void *const *states, co
     return NULL;
 }
 
-/* A window keeps copies of states whose last part has grown since: n tells how many are this one's. */
 static void copy_values(const struct values *s, void *to) {
     char *at = to;
     uint64_t left = s->n, k;
@@ -104,21 +106,7 @@ static void save(const struct sc_agg_fn *f, void *const *states, uint32_t n, str
 /* ---- selection: numbers as integers of the same order, NaN last -------------------------------------------------------------- */
 
 static void to_keys(int64_t *x, uint64_t n) {
-    for (uint64_t i = 0; i < n; i++) {
-        double d;
-        int64_t k;
-        memcpy(&d, &x[i], sizeof d);
-        k = x[i] ^ (int64_t)((uint64_t)(x[i] >> 63) >> 1);
-        x[i] = d == d ? k : INT64_MAX;
-    }
-}
-
-static double from_key(int64_t k) {
-    double d;
-    if (k == INT64_MAX) return NAN;
-    k ^= (int64_t)((uint64_t)(k >> 63) >> 1);
-    memcpy(&d, &k, sizeof d);
-    return d;
+    for (uint64_t i = 0; i < n; i++) x[i] = sc_agg_real_key(((const double *)(const void *)x)[i]);
 }
 
 /* Those below `pivot` (or up to it) come first; how many. Without a branch that depends on the values. */
@@ -184,12 +172,12 @@ static double between(int64_t *x, uint64_t n, double p) {
         b = x[k + 1]; /* none behind the k-th is smaller */
         for (uint64_t i = k + 2; i < n; i++) b = SC_MIN(b, x[i]);
     }
-    double y = from_key(a), z = from_key(b);
+    double y = sc_agg_key_real(a), z = sc_agg_key_real(b);
     return a == b || y == z ? y : (high - at) * y + (at - low) * z;
 }
 
 static struct sc_error *finish(const struct sc_agg_fn *f, void *const *states, uint32_t n, struct sc_vec *out) {
-    const struct sc_value half = {.f = 0.5}, *p = f->agg->n_args > 1 ? f->agg->args[1]->value : &half;
+    const struct sc_value half = {.f = 0.5}, *p = f->agg->n_args > 1 ? f->agg->args[!is_within(f->agg)]->value : &half;
     struct sc_build b;
     struct sc_vec r = {0};
     uint64_t most = 0;
@@ -218,11 +206,12 @@ static struct sc_error *finish(const struct sc_agg_fn *f, void *const *states, u
 }
 
 bool sc_agg_percentile(const struct sc_expr *agg, struct sc_agg_fn *ret) {
-    bool shares = agg->fn == SC_F_PERCENTILE;
-    if ((!shares && agg->fn != SC_F_MEDIAN) || agg->n_args < 1u + shares || agg->args[0]->type->id != SC_T_DOUBLE) return false;
+    bool within = is_within(agg), shares = within || agg->fn == SC_F_PERCENTILE;
+    if (within && (agg->n_args != 2 || !agg->window || agg->window->n_order != 1 || agg->window->order[0] & 1)) return false;
+    if ((!shares && agg->fn != SC_F_MEDIAN) || agg->n_args < 1u + shares || agg->args[within]->type->id != SC_T_DOUBLE) return false;
     if (agg->n_args > 2 && (agg->args[2]->kind != SC_X_LITERAL || agg->args[2]->value->i != 1)) return false; /* how often each value comes */
-    if (shares && (agg->args[1]->kind != SC_X_LITERAL || !sc_agg_shares_ok(agg->args[1]))) return false;
+    if (shares && (agg->args[!within]->kind != SC_X_LITERAL || !sc_agg_shares_ok(agg->args[!within]))) return false;
     *ret = (struct sc_agg_fn){.state_size = sizeof(struct values), .n_cols = 1, .cols = {sc_type_of(SC_T_BINARY)}, .col_phys = {SC_P_STR},
-                              .init = init, .update = update, .merge = merge, .save = save, .finish = finish, .agg = agg};
+                              .init = init, .update = update, .merge = merge, .save = save, .finish = finish, .agg = agg, .large = true};
     return true;
 }

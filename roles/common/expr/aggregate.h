@@ -59,6 +59,7 @@ struct sc_agg_fn {
     /* Takes the rows of `less`, which `state` has, out again; false when it cannot tell. NULL: the function cannot. */
     bool (*subtract)(void *state, const void *less);
     const struct sc_expr *agg;
+    bool large; /* most of a state is in the heap and may change there: a copy of its bytes is no copy of it, and finishing takes time */
     /* For save and finish: whoever calls them sets both in a copy of this struct. `heap` has what the vectors refer to (arrays, states of
      * any length) until the caller resets it; *failed: memory was exhausted while saving. */
     struct sc_arena *heap;
@@ -82,6 +83,9 @@ static inline struct sc_error *sc_agg_finish_states(const struct sc_agg_fn *f, v
     with.room = room;
     return with.finish(&with, states, n, out);
 }
+
+/* The result of one state as a literal's value, all of it in `a`. */
+struct sc_error *sc_agg_value_of(struct sc_arena *a, const struct sc_agg_fn *f, void *state, struct sc_value *ret);
 
 /* Fills `ret` for an SC_X_AGG expression; INTERNAL_ERROR when the function has no kernel for these types. */
 struct sc_error *sc_agg_fn_get(const struct sc_expr *agg, struct sc_agg_fn *ret);

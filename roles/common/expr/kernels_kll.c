@@ -69,10 +69,11 @@ static struct sc_error *k_ask(struct sc_call *c) { /* quantiles and ranks; of an
 }
 
 static struct sc_error *merge(struct sc_call *c, uint32_t i, struct sc_buf *b) {
+    struct sc_agg_lent heap = {{sc_agg_lent_keep}, c->heap};
     struct sc_kll *x, *y;
     SC_TRY(sketch_at(c, 0, i, &x));
     SC_TRY(sketch_at(c, 1, i, &y));
-    SC_TRY(sc_kll_merge(x, y));
+    SC_TRY(sc_kll_merge(x, y, &heap.base));
     sc_kll_write(x, b);
     return NULL;
 }

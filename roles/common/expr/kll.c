@@ -29,15 +29,29 @@ static uint32_t total(uint32_t k, uint32_t levels) {
     return sum;
 }
 
-void sc_kll_init(struct sc_kll *s, struct sc_arena *a, enum sc_kll_kind kind, uint32_t k) {
-    *s = (struct sc_kll){.a = a, .kind = kind, .k = k, .levels = 1, .random = UINT64_C(0x9e3779b97f4a7c15)};
+static struct sc_error *raise_levels(struct sc_kll *s, uint32_t levels, struct sc_agg_heap *heap) {
+    if (levels <= s->levels) return NULL;
+    if (levels > SC_KLL_LEVELS) return SC_ERR(INTERNAL_ERROR, {"message", "A KLL sketch has too many levels."});
+    struct sc_kll_level *more = sc_agg_room(heap, levels * sizeof *more);
+    SC_TRY_ALLOC(more);
+    if (s->levels) memcpy(more, s->level, s->levels * sizeof *more);
+    s->level = more;
+    s->levels = levels;
+    s->first_room = capacity(s->k, levels, 0);
+    s->room = total(s->k, levels);
+    return NULL;
 }
 
-static struct sc_error *put(struct sc_kll *s, uint32_t level, union sc_kll_item v) {
+struct sc_error *sc_kll_init(struct sc_kll *s, enum sc_kll_kind kind, uint32_t k, struct sc_agg_heap *heap) {
+    *s = (struct sc_kll){.kind = kind, .k = k, .random = UINT64_C(0x9e3779b97f4a7c15)};
+    return raise_levels(s, 1, heap);
+}
+
+static struct sc_error *put(struct sc_kll *s, uint32_t level, union sc_kll_item v, struct sc_agg_heap *heap) {
     struct sc_kll_level *l = &s->level[level];
     if (l->n == l->cap) {
-        uint32_t cap = l->cap ? l->cap * 2 : 16;
-        union sc_kll_item *more = SC_NEW_N(s->a, union sc_kll_item, cap);
+        uint32_t cap = l->cap ? l->cap * 2 : 4;
+        union sc_kll_item *more = sc_agg_room(heap, cap * sizeof *more);
         SC_TRY_ALLOC(more);
         if (l->n) memcpy(more, l->v, l->n * sizeof *more);
         l->v = more;
@@ -54,18 +68,18 @@ static uint32_t retained(const struct sc_kll *s) {
 }
 
 /* While there are too many items, the lowest full level gives every other one to the next, beginning with the first or the second by chance. */
-static struct sc_error *compress(struct sc_kll *s) {
-    while (retained(s) > total(s->k, s->levels)) {
+static struct sc_error *compress(struct sc_kll *s, struct sc_agg_heap *heap) {
+    while (retained(s) > s->room) {
         uint32_t at = 0;
         while (at + 1 < s->levels && s->level[at].n < capacity(s->k, s->levels, at)) at++;
-        if (at + 1 == s->levels && ++s->levels > SC_KLL_LEVELS) return SC_ERR(INTERNAL_ERROR, {"message", "A KLL sketch has too many levels."});
+        if (at + 1 == s->levels) SC_TRY(raise_levels(s, s->levels + 1, heap));
         struct sc_kll_level *l = &s->level[at];
         sort(s, l->v, l->n);
         s->random ^= s->random << 13;
         s->random ^= s->random >> 7;
         s->random ^= s->random << 17;
         uint32_t odd = l->n & 1; /* one stays */
-        for (uint32_t i = odd + (s->random >> 40 & 1); i < l->n; i += 2) SC_TRY(put(s, at + 1, l->v[i]));
+        for (uint32_t i = odd + (s->random >> 40 & 1); i < l->n; i += 2) SC_TRY(put(s, at + 1, l->v[i], heap));
         l->n = odd;
     }
     return NULL;
@@ -76,22 +90,22 @@ static void note(struct sc_kll *s, union sc_kll_item min, union sc_kll_item max)
     if (!s->n || compare(s, max, s->max) > 0) s->max = max;
 }
 
-struct sc_error *sc_kll_add(struct sc_kll *s, union sc_kll_item v) {
+struct sc_error *sc_kll_add(struct sc_kll *s, union sc_kll_item v, struct sc_agg_heap *heap) {
     if (s->kind != SC_KLL_LONG && isnan(v.d)) return NULL;
     note(s, v, v);
     s->n++;
-    SC_TRY(put(s, 0, v));
-    return s->level[0].n > capacity(s->k, s->levels, 0) ? compress(s) : NULL;
+    SC_TRY(put(s, 0, v, heap));
+    return s->level[0].n > s->first_room ? compress(s, heap) : NULL;
 }
 
-struct sc_error *sc_kll_merge(struct sc_kll *s, const struct sc_kll *other) {
+struct sc_error *sc_kll_merge(struct sc_kll *s, const struct sc_kll *other, struct sc_agg_heap *heap) {
     if (!other->n) return NULL;
     note(s, other->min, other->max);
     s->n += other->n;
-    s->levels = SC_MAX(s->levels, other->levels);
+    SC_TRY(raise_levels(s, other->levels, heap));
     for (uint32_t l = 0; l < other->levels; l++)
-        for (uint32_t i = 0; i < other->level[l].n; i++) SC_TRY(put(s, l, other->level[l].v[i]));
-    return compress(s);
+        for (uint32_t i = 0; i < other->level[l].n; i++) SC_TRY(put(s, l, other->level[l].v[i], heap));
+    return compress(s, heap);
 }
 
 double sc_kll_rank(const struct sc_kll *s, union sc_kll_item v) {
@@ -104,7 +118,7 @@ double sc_kll_rank(const struct sc_kll *s, union sc_kll_item v) {
 
 struct sc_error *sc_kll_quantile(const struct sc_kll *s, double rank, union sc_kll_item *ret) {
     uint32_t n = 0;
-    union sc_kll_item *all = SC_NEW_N(s->a, union sc_kll_item, retained(s) + 1);
+    union sc_kll_item *all = calloc(retained(s), sizeof *all);
     SC_TRY_ALLOC(all);
     for (uint32_t l = 0; l < s->levels; l++)
         for (uint32_t i = 0; i < s->level[l].n; i++) all[n++] = s->level[l].v[i];
@@ -118,6 +132,7 @@ struct sc_error *sc_kll_quantile(const struct sc_kll *s, double rank, union sc_k
             low = middle + 1;
     }
     *ret = all[low];
+    free(all);
     return NULL;
 }
 
@@ -167,19 +182,19 @@ bool sc_kll_read(struct sc_arena *a, enum sc_kll_kind kind, struct sc_str s, str
     *ret_no_memory = false;
     if (!head || head[2] != 15 || (head[0] != 2 && head[0] != 5) || head[1] < 1 || head[1] > 2) return false;
     uint32_t k = head[4] | (uint32_t)head[5] << 8, from[SC_KLL_LEVELS + 1];
-    sc_kll_init(ret, a, kind, k);
-    if (k < SC_KLL_K_MIN) return false;
+    struct sc_agg_lent heap = {{sc_agg_lent_keep}, a};
+    if (k < SC_KLL_K_MIN || (*ret_no_memory = sc_kll_init(ret, kind, k, &heap.base) != NULL)) return false;
     if (head[3] & EMPTY) return true;
     if (head[3] & SINGLE) {
         union sc_kll_item v = get_item(kind, &r);
-        struct sc_error *e = r.failed ? NULL : sc_kll_add(ret, v);
+        struct sc_error *e = r.failed ? NULL : sc_kll_add(ret, v, &heap.base);
         *ret_no_memory = e != NULL;
         return !r.failed && !e;
     }
     uint64_t n = sc_get_u64(&r);
     const unsigned char *more = sc_get_bytes(&r, 4);
     if (!more || !more[2] || more[2] > SC_KLL_LEVELS || !n) return false;
-    ret->levels = more[2];
+    if ((*ret_no_memory = raise_levels(ret, more[2], &heap.base) != NULL)) return false;
     for (uint32_t l = 0; l < ret->levels; l++) from[l] = sc_get_u32(&r);
     from[ret->levels] = total(k, ret->levels);
     ret->min = get_item(kind, &r);
@@ -187,7 +202,7 @@ bool sc_kll_read(struct sc_arena *a, enum sc_kll_kind kind, struct sc_str s, str
     for (uint32_t l = 0; l < ret->levels; l++) {
         if (from[l + 1] < from[l] || from[l + 1] - from[l] > sc_get_left(&r)) return false;
         for (uint32_t i = from[l]; i < from[l + 1] && !r.failed; i++)
-            if ((*ret_no_memory = put(ret, l, get_item(kind, &r)) != NULL)) return false;
+            if ((*ret_no_memory = put(ret, l, get_item(kind, &r), &heap.base) != NULL)) return false;
     }
     unsigned __int128 weight = 0; /* items stand for all values: without one there would be no answer */
     for (uint32_t l = 0; l < ret->levels; l++) weight += (unsigned __int128)ret->level[l].n << l;

@@ -3,8 +3,8 @@
 #ifndef SC_EXPR_KLL_H
 #define SC_EXPR_KLL_H
 
+#include "aggregate.h"
 #include "base/buf.h"
-#include "base/error.h"
 
 enum sc_kll_kind { SC_KLL_LONG, SC_KLL_FLOAT, SC_KLL_DOUBLE };
 union sc_kll_item {
@@ -18,20 +18,20 @@ struct sc_kll_level {
     uint32_t n, cap;
 };
 struct sc_kll {
-    struct sc_arena *a;
     enum sc_kll_kind kind;
     uint32_t k, levels;
+    uint32_t first_room, room; /* items of level 0, and of all */
     uint64_t n, random;
     union sc_kll_item min, max;
-    struct sc_kll_level level[SC_KLL_LEVELS];
+    struct sc_kll_level *level; /* in the heap given */
 };
 #define SC_KLL_K 200u
 #define SC_KLL_K_MIN 8
 #define SC_KLL_K_MAX 65535
 
-void sc_kll_init(struct sc_kll *s, struct sc_arena *a, enum sc_kll_kind kind, uint32_t k);
-struct sc_error *sc_kll_add(struct sc_kll *s, union sc_kll_item v);
-struct sc_error *sc_kll_merge(struct sc_kll *s, const struct sc_kll *other);
+struct sc_error *sc_kll_init(struct sc_kll *s, enum sc_kll_kind kind, uint32_t k, struct sc_agg_heap *heap);
+struct sc_error *sc_kll_add(struct sc_kll *s, union sc_kll_item v, struct sc_agg_heap *heap);
+struct sc_error *sc_kll_merge(struct sc_kll *s, const struct sc_kll *other, struct sc_agg_heap *heap);
 /* The smallest item that this part of all, 0 … 1, is not greater than; and the part that is not greater than an item. s is not empty. */
 struct sc_error *sc_kll_quantile(const struct sc_kll *s, double rank, union sc_kll_item *ret);
 double sc_kll_rank(const struct sc_kll *s, union sc_kll_item v);

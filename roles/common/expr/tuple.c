@@ -102,6 +102,7 @@ struct sc_error *sc_tuple_add(struct sc_tuple *t, uint64_t hash, union sc_tuple_
 
 struct sc_error *sc_tuple_join(struct sc_tuple *t, enum sc_theta_op op, const struct sc_tuple *other, enum sc_tuple_mode mode, int lg, struct sc_agg_heap *heap) {
     bool empty = op == SC_THETA_UNION ? t->empty && other->empty : op == SC_THETA_DIFFERENCE ? t->empty : t->empty || other->empty;
+    bool drops = op != SC_THETA_UNION || other->theta < t->theta;
     t->theta = SC_MIN(t->theta, other->theta);
     for (uint64_t i = 0; op == SC_THETA_UNION && i < UINT64_C(1) << other->lg_places; i++)
         if (other->items[i].hash) SC_TRY(sc_tuple_add(t, other->items[i].hash, other->items[i].v, mode, lg, heap));
@@ -114,7 +115,7 @@ struct sc_error *sc_tuple_join(struct sc_tuple *t, enum sc_theta_op op, const st
             x->v = sc_tuple_combine(t->integer, mode, x->v, y->v);
     }
     t->empty = empty;
-    return settle(t, lg);
+    return drops ? settle(t, lg) : NULL;
 }
 
 double sc_tuple_estimate(const struct sc_tuple *t) { return t->theta == SC_THETA_ONE ? t->n : t->n / ((double)t->theta * 0x1p-63); }

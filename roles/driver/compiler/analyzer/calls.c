@@ -180,7 +180,7 @@ static struct sc_error *aggregate(struct sc_call *c, struct sc_str name) {
         if (!nothing) c->label = sc_label_call(c);
     }
     if (x->more && x->more->filter) c->filter = condition.e;
-    SC_TRY(ordered ? sc_an_ordered(c) : c->fn == SC_F_MODE && c->n == 2 ? sc_an_plain_mode(c) : sc_an_typing(c));
+    SC_TRY(ordered ? sc_an_ordered(c) : c->fn == SC_F_MODE ? sc_an_plain_mode(c) : sc_an_typing(c));
     if (c->filter) c->label = filtered(f->an, c->label, condition.label);
     return outer ? sc_an_outer_aggregate(c, before) : NULL;
 }

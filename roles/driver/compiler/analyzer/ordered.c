@@ -137,7 +137,11 @@ static struct sc_error *percentile(struct sc_call *c, uint8_t *order) {
 
 static struct sc_error *mode(struct sc_call *c, uint8_t *order) {
     if (!sc_co_is_orderable(c->within[0].e->type)) return sc_an_unsupported("the mode of maps", c->ast->at);
-    return build(c, c->within[0].e->type, order);
+    SC_TRY_ALLOC(c->args = SC_NEW(c->f->an->a, struct sc_typed));
+    c->args[0] = c->within[0];
+    SC_TRY(sc_an_key(c->f->an, &c->within[0].e));
+    c->n = c->within[0].e != c->args[0].e; /* under a collation keys are counted and ordered, and the value goes with them */
+    return build(c, c->args[0].e->type, order);
 }
 
 /* DISTINCT under a collation: the strings of one group as an array, each once and in order, joined; NULL when there is none. */
@@ -229,7 +233,7 @@ struct sc_error *sc_an_ordered(struct sc_call *c) {
 }
 
 /* mode(x, true) is the smallest of the most frequent values; mode(x, false) any of them. */
-struct sc_error *sc_an_plain_mode(struct sc_call *c) {
+static struct sc_error *check_deterministic(struct sc_call *c) {
     struct sc_an *an = c->f->an;
     const struct sc_typed *x = &c->args[1];
     if (x->e->type->id != SC_T_BOOLEAN && x->e->type->id != SC_T_VOID)
@@ -239,18 +243,26 @@ struct sc_error *sc_an_plain_mode(struct sc_call *c) {
         return sc_error_at(SC_ERR(NON_FOLDABLE_ARGUMENT, {"funcName", "`mode`"}, {"paramName", "`deterministic`"}, {"paramType", "\"BOOLEAN\""}), c->ast->at);
     SC_TRY(sc_an_fold(an, x->e, &c->args[1].e));
     if (x->e->value->null) return sc_error_at(SC_ERR(UNEXPECTED_NULL, {"sqlExpr", sc_an_sql(an, c->label)}, {"exprName", "`deterministic`"}), c->ast->at);
-    bool smallest = x->e->value->i;
+    return NULL;
+}
+
+struct sc_error *sc_an_plain_mode(struct sc_call *c) {
+    struct sc_an *an = c->f->an;
+    const struct sc_expr *key = c->args[0].e;
+    if (c->n == 2) SC_TRY(check_deterministic(c));
+    bool smallest = c->n == 2 && c->args[1].e->value->i;
     c->n = 1;
-    if (!smallest || !sc_co_is_orderable(c->args[0].e->type)) {
-        SC_TRY_ALLOC(c->label = sc_label_call(c));
-        return sc_an_typing(c);
-    }
+    SC_TRY_ALLOC(c->label = sc_label_call(c));
+    SC_TRY(sc_an_key(an, &key));
+    if ((!smallest && key == c->args[0].e) || !sc_co_is_orderable(c->args[0].e->type)) return sc_an_typing(c);
     uint8_t *order = SC_NEW(an->a, uint8_t);
     SC_TRY_ALLOC(order);
     c->within = c->args;
     c->n_within = 1;
     c->n = 0;
-    SC_TRY_ALLOC(c->label = sc_label_text(an->a, SC_STR("mode()")));
-    SC_TRY_ALLOC(c->label = label(c, order, true));
+    if (smallest) {
+        SC_TRY_ALLOC(c->label = sc_label_text(an->a, SC_STR("mode()")));
+        SC_TRY_ALLOC(c->label = label(c, order, true));
+    }
     return mode(c, order);
 }

@@ -433,12 +433,6 @@ static struct sc_error *layouts_new(struct sc_exec *x, struct sc_aggregate *op, 
     return NULL;
 }
 
-/* Do sorted rows come? The optimizer leaves a sort below an aggregate only for first(), collect_list() and their like, whose results it decides. */
-static bool is_sorted(const struct sc_plan *p) {
-    while (p->op == SC_OP_FILTER || p->op == SC_OP_PROJECT || p->op == SC_OP_GENERATE || p->op == SC_OP_EXPAND || p->op == SC_OP_LIMIT) p = p->children[0];
-    return p->op == SC_OP_SORT || p->op == SC_OP_TOPN;
-}
-
 struct sc_error *sc_aggregate_new(struct sc_exec *x, const struct sc_plan *p, const bool *used, bool *const *child_used,
                                   struct sc_node **ret) {
     (void)used;
@@ -450,7 +444,7 @@ struct sc_error *sc_aggregate_new(struct sc_exec *x, const struct sc_plan *p, co
     op->node.sink = &sink;
     op->node.source = &sc_aggregate_source;
     op->node.release = release;
-    op->node.one_thread = is_sorted(p->children[0]);
+    op->node.one_thread = sc_plan_is_sorted(p->children[0]); /* a sort is left below only for first(), collect_list() and their like */
     *ret = &op->node;
     op->from_states = p->agg.phase == SC_AGG_FINAL || p->agg.phase == SC_AGG_MERGE;
     op->to_states = p->agg.phase == SC_AGG_PARTIAL || p->agg.phase == SC_AGG_MERGE;

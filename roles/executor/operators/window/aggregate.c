@@ -74,6 +74,7 @@ struct sc_error *sc_win_agg_open(struct sc_winfn_state *s) {
         a->lesses[i] = a->less;
         a->ident[i] = i;
     }
+    SC_TRY_ALLOC(a->values = SC_NEW_N(s->mem, const struct sc_value *, s->cap));
     return sc_frame_init(&a->saved, s->mem, f->cols, f->n_cols, 64);
 }
 
@@ -89,13 +90,14 @@ void sc_win_agg_close(struct sc_winfn_state *s) {
     sc_win_hold_free(&s->agg->add.hold);
     sc_win_hold_free(&s->agg->del.hold);
     sc_arena_free(&s->agg->heap.mem);
+    sc_arena_free(&s->agg->value_mem);
 }
 
 /* The state alone into a new heap: what it grew out of goes. */
 static struct sc_error *clear_up(struct sc_winfn_state *s) {
     const struct sc_agg_fn *f = &s->fn->agg;
     struct sc_win_agg *a = s->agg;
-    if (a->heap.mem.total <= HEAP_BYTES || a->tree) return NULL;
+    if (a->heap.mem.total <= HEAP_BYTES + 2 * a->kept_bytes || a->tree) return NULL;
     struct sc_error *e = NULL;
     if (a->any) {
         for (uint32_t c = 0; c < f->n_cols && !e; c++) e = sc_frame_full(&a->saved, c);
@@ -108,6 +110,7 @@ static struct sc_error *clear_up(struct sc_winfn_state *s) {
         f->init(a->state);
         e = f->merge(f, a->states, a->saved.b.cols, NULL, 1, &a->heap.base);
     }
+    a->kept_bytes = a->heap.mem.total;
     sc_arena_free(&old);
     return e;
 }
@@ -148,10 +151,27 @@ static struct sc_error *move(struct sc_winfn_state *s, uint64_t from, uint64_t t
     return NULL;
 }
 
+/* A large state's result for row i, in `heap`. It is computed once for each frame, however many batches that serves. */
+static struct sc_error *take_value(struct sc_winfn_state *s, bool moved, struct sc_arena *heap, uint32_t i) {
+    const struct sc_agg_fn *f = &s->fn->agg;
+    struct sc_win_agg *a = s->agg;
+    struct sc_value *copy = SC_NEW(heap, struct sc_value);
+    if (moved) {
+        sc_arena_reset(&a->value_mem);
+        SC_TRY(sc_cancel_check(&s->range->op->sort.node.exec->cancel));
+        SC_TRY(sc_agg_value_of(&a->value_mem, f, a->state, &a->value));
+        SC_TRY(clear_up(s));
+    }
+    a->values[i] = copy;
+    return copy && sc_value_copy(heap, f->agg->type, &a->value, copy) ? NULL : sc_error_no_memory();
+}
+
 struct sc_error *sc_win_agg(struct sc_winfn_state *s, const struct sc_win_places *p, struct sc_frame *out, uint32_t c) {
     const struct sc_agg_fn *f = &s->fn->agg;
     struct sc_win_agg *a = s->agg;
     size_t size = (f->state_size + (size_t)7) & ~(size_t)7;
+    struct sc_arena *heap;
+    SC_TRY(sc_frame_heap(out, c, &heap));
     SC_TRY(sc_win_frames(s, p));
     SC_TRY(clear_up(s));
     for (uint32_t i = 0; i < p->n; i++) {
@@ -161,16 +181,18 @@ struct sc_error *sc_win_agg(struct sc_winfn_state *s, const struct sc_win_places
             a->any = false;
             sc_win_tree_free(s);
         }
-        if (i && a->any && from == a->from && to == a->to) {
+        bool moved = !a->any || from != a->from || to != a->to;
+        if (i && !moved) {
+            a->values[i] = a->values[i - 1];
             a->snap[i] = a->snap[i - 1];
             continue;
         }
-        if (!a->any || from != a->from || to != a->to) SC_TRY(move(s, from, to, p->part[i], p->part_end[i]));
+        if (moved) SC_TRY(move(s, from, to, p->part[i], p->part_end[i]));
+        if (f->large) SC_TRY(take_value(s, moved, heap, i));
         a->snap[i] = a->snaps + size * i;
         memcpy(a->snap[i], a->state, f->state_size);
     }
+    if (f->large) return sc_literal_vec(heap, f->agg->type, a->values, p->n, &out->b.cols[c]);
     SC_TRY(sc_frame_full(out, c));
-    struct sc_arena *heap;
-    SC_TRY(sc_frame_heap(out, c, &heap));
     return sc_agg_finish_states(f, a->snap, p->n, heap, 0, &out->b.cols[c]);
 }

@@ -133,6 +133,11 @@ struct sc_win_agg {
     struct sc_agg_arena heap;      /* of the state */
     struct sc_frame saved;         /* one state as columns */
     struct sc_win_tree *tree;
+    size_t kept_bytes;              /* of the heap, when it was last cleared up */
+    /* Of large states, whose copies would not last: results. */
+    struct sc_value value;          /* of the last frame, in value_mem */
+    struct sc_arena value_mem;
+    const struct sc_value **values; /* by row of the batch */
 };
 /* Adds rows [from, to) to the state that `states` repeats. */
 struct sc_error *sc_win_add(struct sc_winfn_state *s, struct sc_win_reader *r, void *const *states, uint64_t from, uint64_t to);

@@ -1,0 +1,155 @@
+/* collect_set and mode: each different value once, in the order in which they came, and how often it did.
+ *
+ * Values are kept as bytes (column/pack.h). Outside an operator a state is, for each, its count and its bytes. Under a collation
+ * mode has a key as its last argument: that is what is counted, and the first value which had it lies behind it. */
+#include <xxhash.h>
+
+#include "agg.h"
+#include "roles/common/column/pack.h"
+#include "spark_map.h"
+
+#define FEW 8u /* values that are compared one by one */
+
+struct entry {
+    struct entry *next;
+    uint64_t times;
+    uint32_t hash, n, n_shown;
+    char bytes[];
+};
+
+struct tally {
+    struct entry *first, *last;
+    struct entry **slots; /* beyond FEW: at most half full */
+    uint32_t n, n_slots;
+};
+
+static void init(void *s) { memset(s, 0, sizeof(struct tally)); }
+static struct sc_str bytes_of(const struct entry *e) { return (struct sc_str){e->bytes, e->n}; }
+static struct sc_str shown_of(const struct entry *e) { return (struct sc_str){e->bytes + e->n, e->n_shown}; }
+
+/* Where the value hangs, or would. */
+static struct entry **find(struct tally *t, uint32_t hash, struct sc_str v) {
+    uint32_t at = hash;
+    struct entry **e = t->slots ? &t->slots[at & (t->n_slots - 1)] : &t->first;
+    while (*e && ((*e)->hash != hash || !sc_str_eq(bytes_of(*e), v))) e = t->slots ? &t->slots[++at & (t->n_slots - 1)] : &(*e)->next;
+    return e;
+}
+
+static struct sc_error *add(struct tally *t, struct sc_str v, struct sc_str shown, uint64_t times, struct sc_agg_heap *heap) {
+    uint32_t hash = (uint32_t)XXH3_64bits(v.p, v.n);
+    struct entry **at = find(t, hash, v), *e = *at;
+    if (e) {
+        e->times += times;
+        return NULL;
+    }
+    SC_TRY_ALLOC(e = sc_agg_room(heap, sizeof *e + v.n + shown.n));
+    *e = (struct entry){NULL, times, hash, (uint32_t)v.n, (uint32_t)shown.n};
+    if (v.n) memcpy(e->bytes, v.p, v.n);
+    if (shown.n) memcpy(e->bytes + v.n, shown.p, shown.n);
+    if (t->last) t->last->next = e;
+    t->last = *at = e;
+    if (++t->n <= SC_MAX(FEW, t->n_slots / 2)) return NULL;
+    t->n_slots = 4 * (t->n - 1);
+    SC_TRY_ALLOC(t->slots = sc_agg_room(heap, t->n_slots * sizeof *t->slots));
+    for (e = t->first; e; e = e->next) *find(t, e->hash, bytes_of(e)) = e;
+    return NULL;
+}
+
+static struct sc_error *update(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, const uint32_t *sel, uint32_t n,
+                               struct sc_agg_heap *heap) {
+    const struct sc_vec *key = f->agg->fn == SC_F_MODE ? &args[n_args - 1] : args;
+    struct sc_buf b = {0};
+    struct sc_error *e = NULL;
+    for (uint32_t i = 0; i < n && !e; i++) {
+        if (sc_agg_is_null(args, sel, i) || sc_agg_is_null(key, sel, i)) continue;
+        b.n = 0;
+        sc_pack(&b, key, sel ? sel[i] : i, true);
+        size_t end = b.n;
+        if (key != args) sc_pack(&b, args, sel ? sel[i] : i, true);
+        e = b.failed ? sc_error_no_memory() : add(states[i], (struct sc_str){(const char *)b.p, end}, (struct sc_str){(const char *)b.p + end, b.n - end}, 1, heap);
+    }
+    sc_buf_free(&b);
+    return e;
+}
+
+static struct sc_error *merge(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *cols, const uint32_t *sel, uint32_t n, struct sc_agg_heap *heap) {
+    for (uint32_t i = 0; i < n; i++) {
+        if (sc_agg_is_null(cols, sel, i)) continue;
+        struct sc_str all = sc_agg_str(cols, sel ? sel[i] : i);
+        for (struct sc_reader r = sc_reader(all.p, all.n); sc_get_left(&r);) {
+            uint64_t times = sc_get_varint(&r);
+            struct sc_str v = sc_get_str(&r), shown = sc_get_str(&r);
+            SC_TRY(r.failed ? sc_agg_damaged(f) : add(states[i], v, shown, times, heap));
+        }
+    }
+    return NULL;
+}
+
+static void save(const struct sc_agg_fn *f, void *const *states, uint32_t n, struct sc_vec *cols) {
+    for (uint32_t i = 0; i < n; i++) {
+        struct sc_buf b = {.limit = INT32_MAX};
+        for (const struct entry *e = ((const struct tally *)states[i])->first; e; e = e->next) {
+            sc_put_varint(&b, e->times);
+            sc_put_str(&b, bytes_of(e));
+            sc_put_str(&b, shown_of(e));
+        }
+        struct sc_str s = sc_agg_take(f, &b);
+        *f->failed |= !s.p;
+        ((struct sc_strv *)cols[0].data)[i] = s.p ? sc_strv_make(s.p, (uint32_t)s.n) : (struct sc_strv){0};
+    }
+}
+
+static void put_all(const struct tally *t, struct sc_build *to) {
+    for (const struct entry *e = t->first; e; e = e->next) sc_unpack(to, e->n_shown ? shown_of(e) : bytes_of(e));
+}
+
+/* The most frequent value; of several the first one in the order of WITHIN GROUP, or else in Spark's hash table. */
+static struct sc_error *put_mode(const struct sc_agg_fn *f, const struct tally *t, struct sc_build *to) {
+    uint32_t *hashes = SC_NEW_N(f->heap, uint32_t, 2 * (size_t)t->n), i = 0, best = 0;
+    const struct sc_window_spec *within = f->agg->window;
+    const struct entry *most = t->first;
+    struct sc_build all;
+    struct sc_vec v;
+    SC_TRY_ALLOC(hashes);
+    SC_TRY(sc_build_init(&all, f->heap, f->agg->type));
+    put_all(t, &all);
+    SC_TRY(sc_build_end(&all, &v));
+    uint32_t *places = hashes + t->n;
+    for (uint32_t k = 0; k < t->n; k++) hashes[k] = sc_java_hash(&v, k);
+    if (!sc_spark_map_places(f->heap, hashes, t->n, places)) return sc_error_no_memory();
+    for (const struct entry *e = t->first; e; e = e->next, i++) {
+        if (e->times < most->times) continue;
+        bool before = !within ? places[i] < places[best] : (sc_str_cmp(bytes_of(e), bytes_of(most)) < 0) != (within->order[0] & 1);
+        if (e->times > most->times || before) best = i, most = e;
+    }
+    sc_build_copy(to, &v, best);
+    return NULL;
+}
+
+static struct sc_error *finish(const struct sc_agg_fn *f, void *const *states, uint32_t n, struct sc_vec *out) {
+    struct sc_build b;
+    struct sc_vec r;
+    SC_TRY(sc_build_init(&b, f->heap, f->agg->type));
+    for (uint32_t i = 0; i < n; i++) {
+        const struct tally *t = states[i];
+        SC_TRY(sc_agg_fits(f, (uint64_t)t->n * sizeof(struct sc_strv)));
+        if (f->agg->fn == SC_F_COLLECT_SET) {
+            put_all(t, &b.child[0]);
+            sc_build_close(&b);
+        } else if (t->n) {
+            SC_TRY(put_mode(f, t, &b));
+        } else {
+            sc_build_null(&b);
+        }
+    }
+    SC_TRY(sc_build_end(&b, &r));
+    return sc_agg_put(&r, n, out);
+}
+
+bool sc_agg_tally(const struct sc_expr *agg, struct sc_agg_fn *ret) {
+    const struct sc_type *item = agg->fn == SC_F_MODE ? agg->type : agg->fn == SC_F_COLLECT_SET && agg->type->id == SC_T_ARRAY ? agg->type->fields[0].type : NULL;
+    if (!item || !sc_type_eq(item, agg->args[0]->type)) return false;
+    *ret = (struct sc_agg_fn){.state_size = sizeof(struct tally), .n_cols = 1, .cols = {sc_type_of(SC_T_BINARY)}, .col_phys = {SC_P_STR}, .init = init,
+                              .update = update, .merge = merge, .save = save, .finish = finish, .agg = agg, .large = true};
+    return true;
+}
