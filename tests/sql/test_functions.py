@@ -1,19 +1,24 @@
 #!/usr/bin/env python3
-"""Spark's functions by name: how many of them SHOW FUNCTIONS lists. What is missing is told; that number must not fall: raise LEAST with it."""
+"""SHOW FUNCTIONS lists all of Spark's, and each that it lists has a call in tests/bench/functions.txt which runs over columns."""
 import os, subprocess, sys
 from pathlib import Path
 
-LEAST = 490
 ROOT = Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(ROOT / "tests/bench"))
+import bench_functions
+
 NAMES = Path(os.environ.get("SC_SHARED", ROOT.parent / "shared")) / "spark/functions.txt"
 SPARKC = Path(os.environ.get("SC_BUILD", "build")) / "sparkc"
+REFUSED = {"python_worker_logs"}  # there are no Python workers
 
-if not NAMES.exists():
-    print(f"skip spark's functions: {NAMES} is missing")
-    sys.exit(0)
-wanted = {line.strip() for line in NAMES.read_text().splitlines() if line.strip()}
-p = subprocess.run([SPARKC, "sql", "-S", "-e", "SHOW FUNCTIONS"], capture_output=True, text=True, timeout=60)
-missing = sorted(wanted - set(p.stdout.split()))
-ok = p.returncode == 0 and len(wanted) - len(missing) >= LEAST
-print(f"{'ok' if ok else 'not ok'} spark's functions: {len(wanted) - len(missing)} of {len(wanted)}, at least {LEAST} are wanted; missing: {' '.join(missing)}")
-sys.exit(not ok)
+listed = set(subprocess.run([SPARKC, "sql", "-S", "-e", "SHOW FUNCTIONS"], capture_output=True, text=True, timeout=60, check=True).stdout.splitlines())
+calls = bench_functions.calls()
+wrong = {"every function has a call": listed - set(calls),
+         "every call runs": {name for name, ns in bench_functions.measure(SPARKC, calls, 100) if isinstance(ns, str)} ^ REFUSED}
+if NAMES.exists():
+    wrong["spark's functions are listed"] = set(NAMES.read_text().split()) - listed
+else:
+    print(f"skip spark's functions are listed: {NAMES} is missing")
+for name, names in wrong.items():
+    print(f"not ok {name}: {' '.join(sorted(names))}" if names else f"ok {name}")
+sys.exit(any(wrong.values()))

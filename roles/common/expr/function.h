@@ -13,7 +13,6 @@ enum sc_fn_class {
     SC_FC_WINDOW,   /* only with OVER: rank, lag; the window operator has them */
     SC_FC_GENERATOR, /* gives rows: the analyzer makes a Generate of it */
     SC_FC_REWRITE,  /* the analyzer replaces it by other expressions: between, nvl, if, … ; it has no kernel */
-    SC_FC_ABSENT,   /* Spark has it, sparkc cannot: a call is UNSUPPORTED_FEATURE */
 };
 
 /* How nulls pass through. */

@@ -196,9 +196,20 @@ static struct sc_error *raise_error(struct sc_call *c, uint32_t i, struct sc_buf
 }
 SC_TEXTS(k_raise_error, raise_error)
 
+static struct sc_error *k_counter_error(struct sc_call *c) {
+    SC_EACH(c, i) {
+        struct sc_str now = sc_arg_str(c, 0, i), before = sc_arg_str(c, c->e->n_args - 1, i);
+        const char *text = SC_F(SC_STR_FMT, SC_STR_ARG(now));
+        if (c->e->fn == SC_F_COUNTER_NEGATIVE) return SC_ERR(COUNTER_NEGATIVE, {"function", "`counter_diff`"}, {"value", text});
+        return SC_ERR(COUNTER_EARLIER, {"function", "`counter_diff`"}, {"currentStartTime", text}, {"previousStartTime", SC_F(SC_STR_FMT, SC_STR_ARG(before))});
+    }
+    return NULL;
+}
+
 #define F(id, k) {.fn = SC_F_##id, .run = k, .flags = SC_K_ROWWISE | SC_K_NULLS}
 static const struct sc_kernel sc_kernels_random_table[] = {
     F(RAND, k_rand), F(RANDN, k_rand), F(RANDSTR, k_randstr), F(UUID, k_uuid), F(MONOTONICALLY_INCREASING_ID, k_row_id), F(SPARK_PARTITION_ID, k_part),
     F(RAISE_ERROR, k_raise_error),
+    {.fn = SC_F_COUNTER_NEGATIVE, .run = k_counter_error, .flags = SC_K_ROWWISE}, {.fn = SC_F_COUNTER_EARLIER, .run = k_counter_error, .flags = SC_K_ROWWISE},
 };
 SC_KERNELS(sc_kernels_random);

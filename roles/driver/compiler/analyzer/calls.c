@@ -278,7 +278,6 @@ static struct sc_error *scalar(struct sc_call *c, struct sc_str name, bool known
     case SC_FC_STABLE: return c->n ? sc_an_current_time(c) : sc_an_stable(c->f, c->fn, &c->e);
     case SC_FC_REWRITE: return sc_an_rewrite(c);
     case SC_FC_GENERATOR: return misplaced(c);
-    case SC_FC_ABSENT: return sc_an_unsupported(SC_F("the function %s", sc_fn_info(c->fn)->name), c->ast->at);
     default: break;
     }
     const struct sc_label *label = c->label;

@@ -312,6 +312,64 @@ static struct sc_error *build(struct over *o) {
     return NULL;
 }
 
+/* ---- counter_diff: a CASE over last ------------------------------------------------------------------------------------------ */
+
+/* What x was in the last row before this one that has a counter. */
+static struct sc_error *at_last_counter(const struct over *o, struct sc_typed x, struct sc_typed *ret) {
+    struct sc_arena *a = o->c->f->an->a;
+    struct sc_call last = *o->c;
+    struct over w = *o;
+    w.c = &last;
+    SC_TRY_ALLOC(w.win = SC_NEW(a, struct sc_window_spec));
+    *w.win = *o->win;
+    w.win->frame = (struct sc_frame_spec){.rows = true, .start = SC_BOUND_UNBOUNDED_PRECEDING, .end = SC_BOUND_PRECEDING, .end_rows = -1};
+    last.fn = SC_F_LAST;
+    SC_TRY_ALLOC(last.e = sc_expr_call(a, SC_F_LAST, x.e->type, &x.e, 1));
+    SC_TRY_ALLOC(last.filter = sc_expr_call(a, SC_F_IS_NOT_NULL, of(SC_T_BOOLEAN), &o->c->args[0].e, 1));
+    SC_TRY(filter(&w));
+    SC_TRY(build(&w));
+    *ret = x;
+    ret->e = last.e;
+    return NULL;
+}
+
+/* An arm of a CASE: when pair[0] is below pair[1], the error that tells them. */
+static struct sc_error *refuse_below(struct sc_call *c, const struct sc_typed pair[2], enum sc_fn error, const struct sc_type *t, const struct sc_expr *ret[2]) {
+    struct sc_typed below, texts[] = {pair[0], pair[1]};
+    SC_TRY(sc_an_apply(c, SC_F_LT, pair, 2, &below));
+    for (uint32_t i = 0; i < 2; i++) SC_TRY(sc_an_cast(c->f, &texts[i], of(SC_T_STRING)));
+    ret[0] = below.e;
+    SC_TRY_ALLOC(ret[1] = sc_expr_call(c->f->an->a, error, t, (const struct sc_expr *[]){texts[0].e, texts[1].e}, error == SC_F_COUNTER_NEGATIVE ? 1 : 2));
+    return NULL;
+}
+
+static struct sc_error *counter_diff(const struct over *o) {
+    struct sc_call *c = o->c;
+    struct sc_arena *a = c->f->an->a;
+    const struct sc_type *t = c->e->type;
+    const struct sc_expr *null = sc_expr_literal(a, t, (struct sc_value){.null = true}), *arms[10];
+    struct sc_typed value[] = {c->args[0], c->args[0]}, start[] = {c->args[c->n - 1], {0}}, x;
+    uint32_t n = 2;
+    SC_TRY_ALLOC(null);
+    SC_TRY_ALLOC(value[1].e = sc_expr_literal(a, t, (struct sc_value){0}));
+    SC_TRY(refuse_below(c, value, SC_F_COUNTER_NEGATIVE, t, arms));
+    if (c->n == 2) {
+        SC_TRY(at_last_counter(o, start[0], &start[1]));
+        SC_TRY(sc_an_apply(c, SC_F_IS_NULL, value, 1, &x));
+        arms[n++] = x.e, arms[n++] = null;
+        SC_TRY(sc_an_apply(c, SC_F_GT, start, 2, &x));
+        arms[n++] = x.e, arms[n++] = null;
+        SC_TRY(refuse_below(c, start, SC_F_COUNTER_EARLIER, t, arms + n));
+        n += 2;
+    }
+    SC_TRY(at_last_counter(o, value[0], &value[1]));
+    SC_TRY(sc_an_apply(c, SC_F_GE, value, 2, &x));
+    arms[n++] = x.e;
+    SC_TRY_ALLOC(arms[n++] = sc_expr_call(a, SC_F_SUB, t, (const struct sc_expr *[]){value[0].e, value[1].e}, 2)); /* neither is negative: it fits */
+    SC_TRY_ALLOC(c->e = sc_expr_case(a, t, arms, n));
+    return NULL;
+}
+
 static bool visit_no_window(const struct sc_expr *e, void *ctx) {
     (void)ctx;
     return e->kind != SC_X_WINDOW;
@@ -342,8 +400,7 @@ struct sc_error *sc_an_over(struct sc_call *c) {
     if (!whole && (c->fn == SC_F_PERCENTILE_CONT || c->fn == SC_F_PERCENTILE_DISC || c->fn == SC_F_MEDIAN || (c->fn == SC_F_LISTAGG && c->e->window)))
         return sc_error_at(SC_ERR(WINDOW_SPEC, {"aggFunc", SC_F("\"%s\"", sc_fn_info(c->fn)->name)}), c->ast->at);
     if (c->filter) SC_TRY(filter(&o));
-    SC_TRY(build(&o));
-    return NULL;
+    return c->fn == SC_F_COUNTER_DIFF ? counter_diff(&o) : build(&o);
 }
 
 /* ---- functions of places --------------------------------------------------------------------------------------------------- */
@@ -392,7 +449,7 @@ struct sc_error *sc_an_place_function(struct sc_call *c) {
     static const uint8_t args[] = {[SC_F_NTILE - SC_F_ROW_NUMBER] = 1, [SC_F_LAG - SC_F_ROW_NUMBER] = 3, [SC_F_LEAD - SC_F_ROW_NUMBER] = 3,
                                    [SC_F_NTH_VALUE - SC_F_ROW_NUMBER] = 2};
     if (sc_fn_is_rank(c->fn) || c->fn == SC_F_PERCENT_RANK) c->n = 0; /* they may name what the window is ordered by, which says nothing */
-    SC_TRY(fill(c, args[c->fn - SC_F_ROW_NUMBER]));
+    if (c->fn != SC_F_COUNTER_DIFF) SC_TRY(fill(c, args[c->fn - SC_F_ROW_NUMBER]));
     SC_TRY_ALLOC(c->label = sc_label_call(c));
     if (c->fn == SC_F_NTH_VALUE && c->ast->more && c->ast->more->nulls == SC_NULLS_IGNORE) SC_TRY_ALLOC(c->label = sc_label_of(c->f->an->a, "@ ignore nulls", c->label));
     if (c->fn == SC_F_RANK || c->fn == SC_F_DENSE_RANK || c->fn == SC_F_PERCENT_RANK) /* as Spark's classes say */
@@ -407,6 +464,10 @@ struct sc_error *sc_an_place_function(struct sc_call *c) {
     case SC_F_NTH_VALUE:
         SC_TRY(constant(c, 1, "offset"));
         if (c->args[1].e->value->null || c->args[1].e->value->i <= 0) return out_of_range(c, 1, "offset");
+        return sc_an_build(c, c->args[0].e->type);
+    case SC_F_COUNTER_DIFF:
+        SC_TRY(sc_an_want(c, 0, SC_WANT_NUMERIC, NULL));
+        if (c->n == 2 && c->args[1].e->type->id != SC_T_TIMESTAMP_NTZ) SC_TRY(sc_an_want(c, 1, SC_WANT_TYPE, of(SC_T_TIMESTAMP)));
         return sc_an_build(c, c->args[0].e->type);
     case SC_F_LAG:
     case SC_F_LEAD:
