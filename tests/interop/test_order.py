@@ -101,6 +101,8 @@ for how in JOINS[1:]:
     says(f"{how.lower()}_range_join_spills_and_answers_the_same", f"EXPLAIN ANALYZE {q}; {q}", rf"(?s)Join[^\n]*spill.*\n{re.escape(ask(q))}$", *LITTLE_MEMORY)
 agree("asof_join_larger_than_memory", [("SELECT count(*), sum(a.id % 97 * b.id) FROM a LEFT ASOF JOIN b MATCH_CONDITION (a.t >= b.t) USING (k)",
                                         "SELECT count(*), sum(a.id % 97 * b.id) FROM a ASOF LEFT JOIN b ON a.k = b.k AND a.t >= b.t")], *LITTLE_MEMORY)
+for name, condition in {"equality": "a.t = b.t", "one_side": "a.t >= a.k", "chance": "a.t >= b.t + rand()"}.items():
+    says(f"asof_join_refuses_{name}", f"SELECT * FROM a ASOF JOIN b MATCH_CONDITION ({condition})", r"^\[ASOF_JOIN_MATCH_CONDITION")
 
 table("a", 400000, "i // 7 rising, -i // 3 falling, CASE WHEN h % 99 > 0 THEN (i + h % 900) // 5 END::INT blurred, h % 1000 v, 'text that is long ' || h % 50000 s, h wide")
 GROUPED = [f"SELECT count(*), sum(n * n), sum(x % 1009), count(DISTINCT m) FROM (SELECT count(*) n, sum(v) x, max(s) m FROM a {where} GROUP BY {keys}) t"

@@ -10,8 +10,9 @@ BUILD = Path(os.environ.get("SC_BUILD", "build")).resolve()
 failed = 0
 
 
-def sql(statement):
-    return subprocess.run([BUILD / "sparkc", "sql", "-S", "--conf", "spark.sql.session.timeZone=UTC", "-e", statement], capture_output=True, text=True, timeout=60)
+def sql(statement, *settings):
+    return subprocess.run([BUILD / "sparkc", "sql", "-S", "--conf", "spark.sql.session.timeZone=UTC", *(w for s in settings for w in ("--conf", s)), "-e", statement],
+                          capture_output=True, text=True, timeout=60)
 
 
 def report(name, what):
@@ -37,6 +38,15 @@ for text in sorted(DATA.glob("*.txt")):
         values = sql(f"SELECT {', '.join(names)} FROM parquet.`{f}` WHERE str = 'a shared beginning, 20'").stdout.rstrip("\n").split("\t")
         if len(values) != len(names): report(f.name + " filtered", "no row")
         for n, v in zip(names, values): report(f"{f.name} where {n} is {v}", difference(sql(f"SELECT CAST(struct(*) AS STRING) FROM parquet.`{f}` WHERE {n} = '{v}'"), row))
+
+for f in sorted(DATA.glob("julian-*.parquet")):  # s is the text that the others were made of
+    got = sql(f"SELECT count(*) FROM parquet.`{f}` WHERE d = date(s) AND t = timestamp(s) AND a = array(d)", "spark.sql.session.timeZone=America/Los_Angeles")
+    report(f.name, difference(got, "7\n"))
+
+for by_ids, want in (("true", "1\t10\n2\t20\n"), ("false", "1\t10\n20\t2\n")):  # the second file has the names the other way round
+    for where in ("", "WHERE a = " + want.split()[2]):
+        got = sql(f"SELECT a, b FROM parquet.`{DATA}/renamed` {where} ORDER BY a", f"spark.sql.parquet.fieldId.read.enabled={by_ids}")
+        report(f"columns by ids: {by_ids} {where}", difference(got, want.split("\n", 1)[1] if where else want))
 
 for f in sorted(DATA.glob("encrypted*.parquet")):
     got = sql(f"SELECT * FROM parquet.`{f}`")

@@ -47,6 +47,35 @@ select a, d from p order by a | 3,NULL;9,2025-01-01
 insert overwrite p values (1, date'2024-01-01', 'one')
 select * from p | 1,2024-01-01,one
 drop table p
+create table many using parquet partitioned by (k) as select id, id % 300 k from range(600000)
+select count(*), sum(id), count_if(id % 300 <> k), count(distinct _metadata.file_path) < 3000 from many | 600000,179999700000,0,true
+drop table many
+set spark.sql.files.maxRecordsPerFile = 20000
+create table sorted using parquet as select id * 7919 % 300000 v from range(300000) order by v
+set spark.sql.files.maxRecordsPerFile = 0
+select count(*), count_if(v + 1 <> n), max(i) from (select v, _metadata.row_index i, row_number() over (order by _metadata.file_name, _metadata.row_index) n from sorted) | 300000,0,19999
+drop table sorted
+create schema told; create table told.t (a int, b decimal(4, 1) comment 'why'); create view told.v as select a from told.t; create function told.f(x int) returns int return x + 1
+select schema_name from information_schema.schemata where schema_name like 't%' | told
+select table_name, table_type = 'VIEW' from information_schema.tables where table_schema = 'told' order by 1 | t,false;v,true
+select column_name, numeric_scale, comment from information_schema.columns where table_schema = 'told' and table_name = 't' order by ordinal_position | a,NULL,NULL;b,1,why
+select view_definition from information_schema.views where table_schema = 'told' | select a from told.t
+select routine_name, parameter_name from information_schema.routines join information_schema.parameters using (specific_schema, specific_name) where routine_schema = 'told' | f,x
+select * from information_schema.nothing | !TABLE_OR_VIEW_NOT_FOUND
+drop schema told cascade
+select counter_diff(col2) over (order by col1) from values (1, 1.5), (2, 4.0), (3, null), (4, 9.9), (5, 2.0), (6, 2.0) | NULL;2.5;NULL;5.9;NULL;0.0
+select counter_diff(col1, timestamp(col2)) over (order by col1) from values (1, 0), (3, 0), (4, 7), (9, 7) | NULL;2;NULL;5
+select counter_diff(1 - id) over (order by id) from range(3) | !COUNTER_DIFF_NEGATIVE_COUNTER_VALUE
+select counter_diff(id, timestamp(-id)) over (order by id) from range(3) | !COUNTER_DIFF_START_TIME_DECREASED
+cache table pinned as select id, now() n from range(5); select count(*) from pinned where n < now() | 5
+select id, (select hll_sketch_estimate(hll_sketch_agg(b.id)) from range(1) b where b.id = a.id) from range(2) a order by 1 | 0,1;1,0
+set spark.sql.parquet.datetimeRebaseModeInWrite = EXCEPTION
+create table old using parquet as select date'1001-01-01' d | !INCONSISTENT_BEHAVIOR_CROSS_VERSION.WRITE_ANCIENT_DATETIME
+set spark.sql.parquet.datetimeRebaseModeInWrite = LEGACY
+create table old using parquet as select date'1001-01-01' d
+set spark.sql.parquet.datetimeRebaseModeInWrite = CORRECTED
+select d from old where d = date'1001-01-01' | 1001-01-01
+drop table old
 create table c (a char(3), v varchar(3))
 insert into c values ('a', 'abc  '), ('abc', 'ab')
 select concat(a, '|', v, '|') from c order by v | abc|ab|;a  |abc|

@@ -102,6 +102,9 @@ static void routines(struct rows *r, const struct sc_routine *f) {
     word(r, f->returns ? sc_type_name(&r->mem, f->returns) : "table");
     text(r, f->body);
     text(r, f->comment);
+    word(r, "spark_catalog");
+    text(r, f->schema);
+    text(r, f->name);
 }
 
 static void parameters(struct rows *r, const struct sc_routine *f) {
@@ -127,7 +130,8 @@ static const struct view {
                  "#character_maximum_length", "#numeric_precision", "#numeric_scale", "collation_name", "#partition_position", "comment"}, .of_table = columns},
     {"parameters", {"specific_catalog", "specific_schema", "specific_name", "#ordinal_position", "parameter_name", "data_type", "parameter_default", "comment"},
      .of_routine = parameters},
-    {"routines", {"routine_catalog", "routine_schema", "routine_name", "routine_type", "data_type", "routine_definition", "comment"}, .of_routine = routines},
+    {"routines", {"routine_catalog", "routine_schema", "routine_name", "routine_type", "data_type", "routine_definition", "comment",
+                  "specific_catalog", "specific_schema", "specific_name"}, .of_routine = routines},
     {"schemata", {"catalog_name", "schema_name", "comment"}, .of_schema = schemata},
     {"tables", {"table_catalog", "table_schema", "table_name", "table_type", "is_insertable_into", "data_source_format", "location", "comment"}, .of_table = tables},
     {"views", {"table_catalog", "table_schema", "table_name", "view_definition"}, .of_table = views},
