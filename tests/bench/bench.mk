@@ -36,6 +36,8 @@ $(BENCH_VENV)/ready: tests/bench/requirements.txt
 
 SUITE ?= tpch
 RUNS  ?= 3
+# The rows to sort take 1.6 GB.
+MEMORY ?= $(if $(filter sort,$(SUITE)),160m)
 ENGINES ?= sparkc,duckdb,polars,sail,spark
 BENCH_DATA = $(BUILD)/$(if $(filter tpch,$(SUITE)),tpch,bench-$(SUITE))-$(SCALE)/ready
 

@@ -33,7 +33,7 @@ def queries(suite, scratch):
                 (("number", "k"), ("text", "s"), ("several", "s DESC, d, k"))]
     return [("count", [], "SELECT count(*) FROM lineitem", []),
             ("three", [], "SELECT sum(l_quantity), max(l_shipdate), min(l_shipmode) FROM lineitem", []),
-            ("all", [], "SELECT " + ", ".join(f"max({c})" for c in LINEITEM) + " FROM lineitem", [])]
+            ("all", [], "SELECT " + ", ".join(f"max({c})" for c in LINEITEM) + " FROM lineitem WHERE l_linenumber % 9 > 0", [])]  # every row, but no footer tells
 
 
 LINEITEM = ("l_orderkey l_partkey l_suppkey l_linenumber l_quantity l_extendedprice l_discount l_tax l_returnflag l_linestatus l_shipdate "
