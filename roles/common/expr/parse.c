@@ -152,12 +152,17 @@ bool sc_parse_decimal(struct sc_str text, unsigned precision, unsigned scale, sc
     bool minus = take_sign(&s);
     const char *from = s.p;
     int64_t digits = 0, before = 0; /* all digits, and those before the point */
+    uint64_t few = 0;               /* their value, if they are */
     bool point = false;
     for (; at_digit(&s) || (!point && s.p < s.end && *s.p == '.'); s.p++) {
         if (*s.p == '.')
             point = true;
         else
-            digits++, before += !point;
+            digits++, before += !point, few = few * 10 + (uint64_t)(*s.p - '0');
+    }
+    if (s.p == s.end && digits && digits <= 18 && digits - before <= scale && before + scale <= precision) { /* nothing to round or check */
+        *ret = (minus ? -(int64_t)few : (int64_t)few) * sc_pow10[scale - (digits - before)];
+        return true;
     }
     const char *to = s.p;
     uint64_t e = 0;

@@ -252,6 +252,27 @@ static size_t take_field(struct sc_csv_scan *s, size_t i, struct sc_csv_field *f
     return stop;
 }
 
+/* Most fields have no quotes and end at a separator: takes those from i on, a bit of the mask each. Returns where another kind begins. */
+static size_t take_plain_fields(struct sc_csv_scan *s, size_t i) {
+    const struct sc_csv_options *o = s->options;
+    const char sep = o->sep.p[0], quote = o->quote, nl = o->line_end ? o->line_end : '\n', cr = o->line_end ? o->line_end : '\r';
+    char *buf = s->buf;
+    struct sc_csv_field *fields = s->fields;
+    uint32_t n = s->n_fields, room = SC_MIN(s->fields_cap, (uint32_t)o->max_columns);
+    uint64_t m = 0;
+    if (i >= s->n || buf[i] == quote) return i;
+    for (size_t block = i; !m && block + 64 <= s->n; block += 64) {
+        for (m = s->find(buf + block, sep, nl, cr); m; m &= m - 1) {
+            size_t stop = block + (size_t)__builtin_ctzll(m);
+            if (buf[stop] != sep || buf[i] == quote || n >= room) break;
+            fields[n++] = (struct sc_csv_field){.p = buf + i, .n = (uint32_t)(stop - i)};
+            i = stop + 1;
+        }
+    }
+    s->n_fields = n;
+    return i;
+}
+
 struct sc_error *sc_csv_scan_next(struct sc_csv_scan *s, enum sc_csv_next *ret) {
     *ret = SC_CSV_MORE;
     s->wrong = NULL;
@@ -260,8 +281,11 @@ struct sc_error *sc_csv_scan_next(struct sc_csv_scan *s, enum sc_csv_next *ret) 
     if (s->at == s->n) return NULL;
     *ret = SC_CSV_MORE;
     s->n_fields = 0;
+    const struct sc_csv_options *o = s->options;
+    bool plain = o->sep.n == 1 && !is_line_end(s, o->sep.p[0]) && !o->trim_left && !o->trim_right && o->max_chars < 0;
     for (size_t i = s->at;;) {
         struct sc_csv_field f;
+        if (plain) i = take_plain_fields(s, i);
         size_t stop = take_field(s, i, &f);
         if (stop + s->options->sep.n > s->n && !s->at_end) return NULL;
         if (s->n_fields <= s->options->max_columns) SC_TRY(add_field(s, f));
