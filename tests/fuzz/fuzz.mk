@@ -12,7 +12,8 @@ $(FUZZ_REPLAY): $(BUILD)/tests/fuzz/replay_%: $(BUILD)/obj/tests/fuzz/fuzz_%.o $
 	$(Q)$(CC) $(CFLAGS) -o $@ $(filter %.o,$^) $(LIB_A) $(LDFLAGS) -lcmocka $(LIBS) -lm
 
 .PHONY: fuzz fuzz-run
-fuzz: ## run the fuzz targets with clang: FUZZ="csv sql" picks some, FUZZ_SECONDS=30 each, FUZZ_JOBS= at once
+fuzz: DEPS += libclang-rt-dev
+fuzz: deps ## run the fuzz targets with clang: FUZZ="csv sql" picks some, FUZZ_SECONDS=30 each, FUZZ_JOBS= at once
 	$(MAKE) BUILD=$(BUILD)/fuzz CC='$(CLANG)' OPT='-O1 -g -fsanitize=fuzzer-no-link' SAN=address,undefined fuzz-run
 
 FUZZ_BIN := $(FUZZ:%=$(BUILD)/bin/fuzz_%)
