@@ -48,7 +48,7 @@ static inline bool sc_str_ends(struct sc_str a, struct sc_str suf) {
 static inline struct sc_str sc_str_sub(struct sc_str a, size_t from, size_t to) {
     if (to > a.n) to = a.n;
     if (from > to) from = to;
-    return (struct sc_str){a.p + from, to - from};
+    return (struct sc_str){from ? a.p + from : a.p, to - from}; /* an empty one may have no address */
 }
 static inline struct sc_str sc_str_trim(struct sc_str a) {
     while (a.n && (unsigned char)a.p[0] <= ' ') a.p++, a.n--;

@@ -3,8 +3,8 @@
 #include "function.h"
 #include "signature.h"
 
-#define DEPTH_MAX 256u
-#define ARGS_MAX 65536u
+#define DEPTH_MAX 4000u /* beyond what a statement may have, with its casts: what is too deep is told by program.c */
+#define ARGS_MAX (1u << 21) /* no fewer than the analyzer lets pass: programs write long IN lists */
 
 enum { NULLABLE = 1, DISTINCT = 2, FILTER = 4, PLACE = 8, NAME = 16, MODE_SHIFT = 5 };
 

@@ -61,7 +61,8 @@ static struct sc_error *stack(struct sc_call *c, struct sc_generated *g) {
     if (n->value->null || n->value->i < 1)
         return sc_error_at(SC_ERR(VALUE_OUT_OF_RANGE, {"sqlExpr", sc_an_sql(an, c->label)}, {"exprName", "`n`"}, {"valueRange", "(0, 2147483647]"},
                                   {"currentValue", n->value->null ? "null" : SC_F("%" PRId64, n->value->i)}), c->ast->at);
-    uint32_t values = c->n - 1, rows = (uint32_t)SC_MIN(n->value->i, SC_AN_NODES_MAX), cols = (values + rows - 1) / rows;
+    if (n->value->i > SC_AN_NODES_MAX) return sc_error_at(SC_ERR(PLAN_TOO_BIG, {"limit", SC_F("%u", SC_AN_NODES_MAX)}), c->ast->at);
+    uint32_t values = c->n - 1, rows = (uint32_t)n->value->i, cols = (values + rows - 1) / rows;
     struct sc_typed *cells = SC_NEW_N(an->a, struct sc_typed, (size_t)rows * cols), **xs = SC_NEW_N(an->a, struct sc_typed *, rows);
     struct sc_typed *structs = SC_NEW_N(an->a, struct sc_typed, rows);
     struct sc_str *names = SC_NEW_N(an->a, struct sc_str, cols);

@@ -65,7 +65,10 @@ static struct sc_error *merge(struct sc_opt *o, const struct sc_logical *n, cons
         const struct sc_expr **exprs = SC_NEW_N(o->a, const struct sc_expr *, SC_MAX(upper->n_out, 1u));
         SC_TRY_ALLOC(exprs);
         const struct sc_subst s = {lower->out, lower->exprs.exprs, lower->n_out, false};
-        for (uint32_t i = 0; i < upper->n_out; i++) SC_TRY(sc_opt_subst(o, upper->exprs.exprs[i], &s, &exprs[i]));
+        for (uint32_t i = 0; i < upper->n_out; i++) {
+            SC_TRY(sc_opt_subst(o, upper->exprs.exprs[i], &s, &exprs[i]));
+            if (sc_opt_outgrows(upper->exprs.exprs[i], exprs[i])) return NULL;
+        }
         *ret = upper->op == SC_L_PROJECT ? sc_opt_project(o, lower->children[0], exprs, upper->out, upper->n_out)
                                          : sc_opt_aggregate(o, lower->children[0], exprs, upper->out, upper->n_out, upper->exprs.n_groups);
         SC_TRY_ALLOC(*ret);

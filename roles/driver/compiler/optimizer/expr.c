@@ -87,6 +87,16 @@ bool sc_opt_contains(const struct sc_exprs *l, const struct sc_expr *e) {
     return false;
 }
 
+static bool spend_step(const struct sc_expr *e, void *ctx) { return (*(int64_t *)ctx -= e->n_args > 0) >= 0; }
+
+bool sc_opt_outgrows(const struct sc_expr *was, const struct sc_expr *now) {
+    enum { STEPS_MAX = 500 };
+    int64_t left = INT64_MAX;
+    sc_expr_walk(was, spend_step, &left);
+    left = SC_MAX(INT64_MAX - left, (int64_t)STEPS_MAX);
+    return !sc_expr_walk(now, spend_step, &left);
+}
+
 bool sc_opt_is_true(const struct sc_expr *e) {
     return e->kind == SC_X_LITERAL && e->type->id == SC_T_BOOLEAN && !e->value->null && e->value->i != 0;
 }

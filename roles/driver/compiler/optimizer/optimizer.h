@@ -63,6 +63,8 @@ SC_NODISCARD bool sc_opt_split_or(struct sc_arena *a, const struct sc_expr *e, s
 /* AND or OR over a list; of an empty one the neutral literal. */
 const struct sc_expr *sc_opt_join_bool(struct sc_arena *a, enum sc_fn fn, const struct sc_expr *const *v, size_t n);
 bool sc_opt_contains(const struct sc_exprs *l, const struct sc_expr *e);
+/* Has putting expressions in place of columns made one too large? Through a chain of projections it would double at each. */
+bool sc_opt_outgrows(const struct sc_expr *was, const struct sc_expr *now);
 bool sc_opt_is_true(const struct sc_expr *e);
 bool sc_opt_is_false(const struct sc_expr *e); /* or null: as a condition both drop the row */
 const struct sc_expr *sc_opt_attr(struct sc_arena *a, const struct sc_attr *t); /* a column expression */

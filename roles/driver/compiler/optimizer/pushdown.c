@@ -51,7 +51,7 @@ static struct sc_error *push_exprs(struct sc_opt *o, const struct sc_logical *n,
         bool ok;
         SC_TRY(passes(o, n, usable, e, &ok));
         if (ok) SC_TRY(sc_opt_subst(o, e, &subst, &e));
-        SC_TRY(add(o, ok ? &below : &above, e));
+        SC_TRY(ok && !sc_opt_outgrows(preds->v[i], e) ? add(o, &below, e) : add(o, &above, preds->v[i]));
     }
     return with_child(o, n, &below, &above, ret);
 }

@@ -3,6 +3,8 @@
  * row gets there. */
 #include "optimizer.h"
 
+#define TWINS_MAX 256u
+
 struct simplify {
     struct sc_opt *o;
     struct sc_error *err; /* out of memory inside folding */
@@ -43,14 +45,23 @@ static bool one_of(const struct sc_expr *e) {
     return e->kind == SC_X_CALL && e->fn == SC_F_EQ && e->args[0]->type->id < SC_T_ARRAY && is_literal(e->args[1]) && !is_literal(e->args[0]);
 }
 
-static const struct sc_expr *merge_in(struct sc_arena *a, const struct sc_expr *l, const struct sc_expr *r) {
+/* Looking for a twin costs the square of a list's length, and programs write long ones. */
+static bool has_twin(const struct sc_exprs *l, const struct sc_expr *e) { return l->n <= TWINS_MAX && sc_opt_contains(l, e); }
+
+/* The branch at `first` together with all later ones about the same value, which become NULL in the list. */
+static const struct sc_expr *merge_in(struct sc_arena *a, struct sc_exprs *all, size_t first) {
+    const struct sc_expr *x = all->v[first];
     struct sc_exprs args = {0};
-    if (!sc_vec_push(a, &args, l->args[0])) return NULL;
-    const struct sc_expr *both[] = {l, r};
-    for (int k = 0; k < 2; k++)
-        for (uint32_t i = 1; i < both[k]->n_args; i++)
-            if (!sc_opt_contains(&args, both[k]->args[i]) && !sc_vec_push(a, &args, both[k]->args[i])) return NULL;
-    return sc_expr_in(a, args.v, (uint32_t)args.n);
+    size_t last = first;
+    if (!sc_vec_push(a, &args, x->args[0])) return NULL;
+    for (size_t k = first; k < all->n; k++) {
+        const struct sc_expr *y = all->v[k];
+        if (!y || !one_of(y) || !sc_expr_eq(y->args[0], x->args[0])) continue;
+        for (uint32_t i = 1; i < y->n_args; i++)
+            if (!has_twin(&args, y->args[i]) && !sc_vec_push(a, &args, y->args[i])) return NULL;
+        all->v[last = k] = NULL;
+    }
+    return last == first || args.n == 2 ? x : sc_expr_in(a, args.v, (uint32_t)args.n);
 }
 
 static const struct sc_expr *and_or(struct sc_arena *a, const struct sc_expr *e) {
@@ -59,19 +70,14 @@ static const struct sc_expr *and_or(struct sc_arena *a, const struct sc_expr *e)
     if (!(is_and ? sc_opt_split(a, e, &all) : sc_opt_split_or(a, e, &all))) return NULL;
     for (size_t i = 0; i < all.n; i++) {
         const struct sc_expr *x = all.v[i];
+        if (!x) continue;
         if (is_literal(x) && !x->value->null) {
             if ((x->value->i != 0) == is_and) continue;
             return x;
         }
-        if (sc_expr_is_deterministic(x) && !sc_opt_has_subquery(x) && sc_opt_contains(&keep, x)) continue;
-        size_t same = keep.n;
-        if (!is_and && one_of(x) && sc_expr_is_safe(x->args[0]))
-            for (same = 0; same < keep.n && !(one_of(keep.v[same]) && sc_expr_eq(keep.v[same]->args[0], x->args[0]));) same++;
-        if (same < keep.n) {
-            if (!(keep.v[same] = merge_in(a, keep.v[same], x))) return NULL;
-        } else if (!sc_vec_push(a, &keep, x)) {
-            return NULL;
-        }
+        if (sc_expr_is_deterministic(x) && !sc_opt_has_subquery(x) && has_twin(&keep, x)) continue;
+        if (!is_and && one_of(x) && sc_expr_is_safe(x->args[0])) x = merge_in(a, &all, i);
+        if (!x || !sc_vec_push(a, &keep, x)) return NULL;
     }
     if (keep.n == e->n_args && all.n == keep.n && memcmp(keep.v, e->args, keep.n * sizeof *keep.v) == 0) return e;
     return sc_opt_join_bool(a, e->fn, keep.v, keep.n);
