@@ -28,6 +28,7 @@ CASES = {
     "aliases_that_double": (f"SELECT c50 FROM (SELECT id c0, {many('c{i} + c{i} c{next}', 50)} FROM range(1, 2))", "[STATEMENT_TOO_COMPLEX]"),
     "cases_in_steps": (f"FROM range(1) {many('|> SET id = if(id = {i}, id + 1, id) |> WHERE id > 0', 100, ' ')}", "100\n"),
     "nullifs": (f"SELECT {'nullif(' * 12}id{', 7)' * 12} FROM range(1)", "0\n"),
+    "nullifs_too_deep": (f"SELECT {'nullif(' * 40}id{', 7)' * 40} FROM range(1)", "[STATEMENT_TOO_COMPLEX]"),
     "windows": (f"SELECT {many('sum(id) OVER (ORDER BY id + {i})', 100, ' + ')} FROM range(1, 2)", "100\n"),
     "subqueries": (f"SELECT {many('(SELECT count(*) FROM range({next}) b WHERE b.id = a.id)', 100, ' + ')} FROM range(1) a", "100\n"),
     "distincts": (f"SELECT {many('count(DISTINCT id + {i})', 200, ' + ')} FROM range(3)", "600\n"),

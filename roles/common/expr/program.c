@@ -38,6 +38,8 @@ struct sc_error *sc_c_step(struct compile *c, struct step s, const uint32_t *arg
 
 /* ---- values that are there already ---- */
 
+static bool is_volatile(const struct sc_expr *e) { return e->kind == SC_X_CALL && sc_fn_info((enum sc_fn)e->fn)->cls == SC_FC_VOLATILE; }
+
 /* What distinguishes a node but for its arguments' values: those are told by their registers. */
 static void put_head(struct sc_buf *b, const struct sc_expr *e) {
     const uint8_t head[] = {e->kind, e->phys, e->mode, e->type->id, e->type->precision, e->type->scale, e->type->from, e->type->to};
@@ -47,6 +49,7 @@ static void put_head(struct sc_buf *b, const struct sc_expr *e) {
     sc_put_u32(b, e->type->length);
     if (e->type->n_fields || e->type->id == SC_T_STRUCT) sc_type_encode(b, e->type);
     sc_put_u8(b, e->distinct);
+    if (is_volatile(e)) sc_put_u32(b, e->at.start); /* written once, drawn once: rand() BETWEEN 0.4 AND 0.6 */
     if (e->kind != SC_X_LITERAL) return;
     const struct sc_value *v = e->value;
     sc_put_u8(b, v->null);
@@ -147,7 +150,7 @@ static struct sc_error *compile_call(struct compile *c, const struct sc_expr *e,
     SC_TRY_ALLOC(args);
     for (uint32_t i = 0; i < n; i++) SC_TRY(sc_c_expr(c, e->args[i], sel, &args[i]));
     struct sc_str key = {0};
-    bool shared = e->kind != SC_X_IN && !(e->kind == SC_X_CALL && sc_fn_info((enum sc_fn)e->fn)->cls == SC_FC_VOLATILE);
+    bool shared = e->kind != SC_X_IN && (!is_volatile(e) || e->at.set);
     if (shared) {
         SC_TRY(value_key(c, e, args, n, &key));
         if (find_value(c, key, sel, ret)) return NULL;
@@ -384,6 +387,12 @@ static struct sc_error *add_conjuncts(struct compile *c, const struct sc_expr *e
 static struct sc_error *compile_filter(struct compile *c, const struct sc_expr *const *exprs, uint32_t n, struct sc_program *p) {
     SC_VEC(const struct sc_expr *) list = {0};
     for (uint32_t i = 0; i < n; i++) SC_TRY(add_conjuncts(c, exprs[i], &list));
+    size_t first = 0; /* conjuncts share nothing, but those with a chance in them must: from there on they are one */
+    while (first < list.n && sc_expr_is_deterministic(list.v[first])) first++;
+    if (first + 1 < list.n) {
+        SC_TRY_ALLOC(list.v[first] = sc_expr_call(c->a, SC_F_AND, sc_type_of(SC_T_BOOLEAN), list.v + first, (uint32_t)(list.n - first)));
+        list.n = first + 1;
+    }
     p->conjuncts = SC_NEW_N(c->a, struct conjunct, list.n);
     SC_TRY_ALLOC(p->conjuncts);
     for (int safe = 1; safe >= 0; safe--)

@@ -341,6 +341,17 @@ static struct sc_error *dispatch(struct sc_frame *f, const struct sc_ast_expr *x
     }
 }
 
+static bool spend_node(const struct sc_expr *e, void *left) {
+    (void)e;
+    return --*(uint32_t *)left > 0;
+}
+
+/* Aliases, parameters and what BETWEEN or nullif test are written out where they are used, so a chain of them doubles at each link. */
+static bool is_too_large(const struct sc_typed *x) {
+    uint32_t left = SC_AN_EXPR_NODES_MAX;
+    return x->label->nodes > left || (x->e && !sc_expr_walk(x->e, spend_node, &left));
+}
+
 struct sc_error *sc_an_expr(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret) {
     if (x == f->shared) {
         *ret = f->shared_typed;
@@ -350,7 +361,7 @@ struct sc_error *sc_an_expr(struct sc_frame *f, const struct sc_ast_expr *x, str
     SC_TRY(dispatch(f, x, ret));
     if (f->an->types.no_memory || !ret->label) return sc_error_no_memory();
     ret->at = x->at;
-    if (ret->label->nodes > SC_AN_EXPR_NODES_MAX) return sc_error_at(SC_ERR(PLAN_TOO_BIG, {"limit", SC_F("%u", SC_AN_EXPR_NODES_MAX)}), x->at);
+    if (is_too_large(ret)) return sc_error_at(SC_ERR(PLAN_TOO_BIG, {"limit", SC_F("%u", SC_AN_EXPR_NODES_MAX)}), x->at);
     return NULL;
 }
 

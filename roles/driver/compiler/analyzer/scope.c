@@ -93,11 +93,6 @@ static struct sc_error *in_items(struct sc_frame *f, const struct sc_ast_expr *x
     return x->name.n > 1 ? sc_an_fields(f, x, 1, ret) : NULL;
 }
 
-static bool spend_node(const struct sc_expr *e, void *left) {
-    (void)e;
-    return --*(uint32_t *)left > 0;
-}
-
 /* x in SELECT a AS x, x + 1. Variables come before generated names: SELECT 'x', x */
 static struct sc_error *alias_before(struct sc_frame *f, const struct sc_ast_expr *x, bool written, struct sc_typed *ret, bool *found) {
     struct sc_an *an = f->an;
@@ -110,8 +105,6 @@ static struct sc_error *alias_before(struct sc_frame *f, const struct sc_ast_exp
         return sc_error_at(SC_ERR(AMBIGUOUS_ALIAS, {"name", name}, {"n", "2"}), x->at);
     }
     if (e || !*found) return e;
-    uint32_t left = SC_AN_NODES_MAX; /* an alias is written out, and a chain of them may double at each */
-    if (!sc_expr_walk(ret->e, spend_node, &left)) return sc_error_at(SC_ERR(PLAN_TOO_BIG, {"limit", SC_F("%u", SC_AN_NODES_MAX)}), x->at);
     if (f->in_window) return sc_error_at(SC_ERR(ALIAS_IN_WINDOW, {"lca", name}, {"windowExpr", name}), x->at);
     if (f->in_aggregate) return sc_error_at(SC_ERR(ALIAS_IN_AGGREGATE, {"lca", name}, {"aggFunc", name}), x->at);
     for (uint32_t i = 0; i < f->n_items; i++) /* of a generator: a column by now */
