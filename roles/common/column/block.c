@@ -126,6 +126,13 @@ static void put_strings(struct sc_buf *b, const struct sc_vec *v, const struct r
 
 static void put_vec(struct sc_buf *b, const struct sc_vec *v, const struct rows *r);
 
+/* Are the children written as one value each, whichever rows are asked for? A few bytes may stand for millions of such elements. */
+static bool has_uniform_children(const struct sc_vec *v) {
+    for (const struct sc_vec *c = v->child; v->n_child && c < v->child + v->n_child; c++)
+        if (c->phys != SC_P_NONE && c->form != SC_CONST && (c->phys != SC_P_STRUCT || c->valid || !has_uniform_children(c))) return false;
+    return true;
+}
+
 static void put_lists(struct sc_buf *b, const struct sc_vec *v, const struct rows *r) {
     const struct sc_listv *x = v->data;
     uint64_t total = 0;
@@ -134,10 +141,11 @@ static void put_lists(struct sc_buf *b, const struct sc_vec *v, const struct row
         lengths[i] = sc_vec_is_null(v, at(r, i)) ? 0 : x[sc_vec_index(v, at(r, i))].n;
         total += lengths[i];
     }
-    if (lengths && total < SC_BLOCK_MAX) sel = malloc(SC_MAX((size_t)total, 1) * sizeof *sel);
+    bool uniform = has_uniform_children(v);
+    if (lengths && total < SC_BLOCK_MAX) sel = malloc((uniform ? 1 : SC_MAX((size_t)total, 1)) * sizeof *sel);
     if (sel) {
         put_lengths(b, lengths, r->n);
-        for (uint32_t i = 0; i < r->n; i++)
+        for (uint32_t i = 0; i < r->n && !uniform; i++)
             for (uint32_t j = 0; j < lengths[i]; j++) sel[k++] = x[sc_vec_index(v, at(r, i))].off + j;
         for (uint32_t i = 0; i < v->n_child; i++) put_vec(b, &v->child[i], &(struct rows){sel, k});
     } else {
@@ -364,7 +372,7 @@ static bool get_values(struct load *l, struct sc_vec *v, uint32_t n) {
 static bool get_dict(struct load *l, struct sc_vec *v, uint32_t n) {
     uint32_t entries = sc_get_u32(&l->r);
     size_t size = sc_phys_size((enum sc_phys)v->phys);
-    if (!size || v->phys == SC_P_LIST || !get_values(l, v, entries)) return false;
+    if (!size || v->phys == SC_P_LIST || !get_values(l, v, entries) || n > sc_get_left(&l->r)) return false;
     const char *from = v->data;
     uint32_t *codes = alloc(l, n, sizeof *codes);
     char *to = v->data = alloc(l, n, size);
