@@ -38,7 +38,9 @@ static struct sc_error *survey(struct sc_opt *o, const struct sc_logical *n, uin
 
 static bool survey_subquery(const struct sc_expr *e, void *ctx) {
     struct survey *s = ctx;
-    if (e->kind == SC_X_SUBQUERY) s->err = survey(s->o, e->sub->plan, s->depth + 1);
+    if (e->kind != SC_X_SUBQUERY) return true;
+    s->err = survey(s->o, e->sub->plan, s->depth + 1);
+    for (uint32_t i = 0; i < e->sub->n_left && !s->err; i++) sc_expr_walk(e->sub->left[i], survey_subquery, s);
     return !s->err;
 }
 
