@@ -46,6 +46,14 @@ static struct sc_error *in_line(struct sc_call *c, struct sc_generated *g) {
     return NULL;
 }
 
+/* The array in args[0], and behind it n times the row of nulls: not an expression for each. */
+static struct sc_error *pad(struct sc_call *c, struct sc_typed nulls, int64_t n) {
+    struct sc_typed times = nulls, both[] = {c->args[0], {0}};
+    SC_TRY_ALLOC(times.e = sc_expr_literal(c->f->an->a, sc_type_of(SC_T_INT), (struct sc_value){.i = n}));
+    SC_TRY(sc_an_apply(c, SC_F_ARRAY_REPEAT, (struct sc_typed[]){nulls, times}, 2, &both[1]));
+    return sc_an_apply(c, SC_F_CONCAT, both, 2, &c->args[0]);
+}
+
 /* stack(n, …) is inline of an array of n structs. */
 static struct sc_error *stack(struct sc_call *c, struct sc_generated *g) {
     struct sc_an *an = c->f->an;
@@ -62,7 +70,7 @@ static struct sc_error *stack(struct sc_call *c, struct sc_generated *g) {
         return sc_error_at(SC_ERR(VALUE_OUT_OF_RANGE, {"sqlExpr", sc_an_sql(an, c->label)}, {"exprName", "`n`"}, {"valueRange", "(0, 2147483647]"},
                                   {"currentValue", n->value->null ? "null" : SC_F("%" PRId64, n->value->i)}), c->ast->at);
     if (n->value->i > SC_AN_NODES_MAX) return sc_error_at(SC_ERR(PLAN_TOO_BIG, {"limit", SC_F("%u", SC_AN_NODES_MAX)}), c->ast->at);
-    uint32_t values = c->n - 1, rows = (uint32_t)n->value->i, cols = (values + rows - 1) / rows;
+    uint32_t values = c->n - 1, rows = SC_MIN((uint32_t)n->value->i, values + 1), cols = (values + rows - 1) / rows;
     struct sc_typed *cells = SC_NEW_N(an->a, struct sc_typed, (size_t)rows * cols), **xs = SC_NEW_N(an->a, struct sc_typed *, rows);
     struct sc_typed *structs = SC_NEW_N(an->a, struct sc_typed, rows);
     struct sc_str *names = SC_NEW_N(an->a, struct sc_str, cols);
@@ -96,6 +104,7 @@ static struct sc_error *stack(struct sc_call *c, struct sc_generated *g) {
     struct sc_call array = {.f = c->f, .ast = c->ast, .fn = SC_F_ARRAY, .mode = c->mode, .n = rows, .args = structs, .label = c->label};
     SC_TRY(sc_an_type_array(&array));
     c->args[0].e = array.e;
+    if (n->value->i > rows) SC_TRY(pad(c, structs[rows - 1], n->value->i - rows));
     return in_line(c, g);
 }
 
