@@ -228,7 +228,7 @@ static void put_entry(struct ctx *x, const struct sc_pb_step *s, struct sc_str b
         uint32_t row = to->child[i].n;
         if (v->field->message) put_nested(x, v, there[i] ? found[i].bytes : (struct sc_str){"", 0}, &to->child[i]);
         else if (there[i]) put_scalar(x, v, &found[i], &to->child[i]);
-        if (to->child[i].n == row) put_default(x, v, &to->child[i]);
+        if (to->child[i].n == row && !v->field->message) put_default(x, v, &to->child[i]); /* a message adds no row only when it fails */
     }
 }
 
