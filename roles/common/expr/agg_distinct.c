@@ -52,7 +52,7 @@ static struct sc_error *merge(const struct sc_agg_fn *f, void *const *states, co
         uint32_t row = sel ? sel[i] : i;
         struct state *s = states[i];
         if (sc_vec_is_null(&cols[0], row)) continue;
-        struct sc_str v = sc_strv_str(&((const struct sc_strv *)sc_vec_values(&cols[0]))[sc_vec_index(&cols[0], row)]);
+        struct sc_str v = sc_agg_str(&cols[0], row);
         if (v.n != m) return SC_ERR(INTERNAL_ERROR, {"message", "The state of approx_count_distinct has another length."});
         SC_TRY(registers(s, m, heap));
         for (uint32_t k = 0; k < m; k++) s->registers[k] = SC_MAX(s->registers[k], v.p[k]);

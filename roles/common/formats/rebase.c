@@ -3,7 +3,6 @@
 #include "roles/common/expr/calendar.h"
 #include "roles/common/expr/forms.h"
 
-#define DAY_US INT64_C(86400000000)
 #define JULIAN_MARCH_0 719470 /* days from 0000-03-01 of the Julian calendar to 1970; years begin in March here, so leap days are last */
 #define SKIPPED_DAYS 10       /* in October 1582 */
 
@@ -25,10 +24,10 @@ int64_t sc_rebase_days(int32_t days, bool to_hybrid) {
 
 bool sc_rebase_us(const struct sc_zone *zone, bool to_hybrid, int64_t *us) {
     if (*us >= SC_REBASE_US) return true;
-    if (*us < INT64_MIN + 4000 * DAY_US) return false; /* the calendars are less far apart, even there */
+    if (*us < INT64_MIN + 4000 * SC_DAY_US) return false; /* the calendars are less far apart, even there */
     int64_t standard = (int64_t)sc_zone_name_at(zone, 0).std_s * 1000000;
-    int64_t local = to_hybrid ? sc_zone_to_local(zone, *us) : *us + standard, day = sc_floor_div(local, DAY_US);
-    local += (sc_rebase_days((int32_t)day, to_hybrid) - day) * DAY_US;
+    int64_t local = to_hybrid ? sc_zone_to_local(zone, *us) : *us + standard, day = sc_floor_div(local, SC_DAY_US);
+    local += (sc_rebase_days((int32_t)day, to_hybrid) - day) * SC_DAY_US;
     *us = to_hybrid ? local - standard : sc_zone_to_utc(zone, local);
     return true;
 }

@@ -102,7 +102,7 @@ static void routines(struct rows *r, const struct sc_routine *f) {
     word(r, f->returns ? sc_type_name(&r->mem, f->returns) : "table");
     text(r, f->body);
     text(r, f->comment);
-    word(r, "spark_catalog");
+    word(r, SC_CATALOG_NAME);
     text(r, f->schema);
     text(r, f->name);
 }

@@ -232,7 +232,6 @@ struct sc_error *sc_an_ordered(struct sc_call *c) {
     return c->fn == SC_F_MODE ? mode(c, order) : percentile(c, order);
 }
 
-/* mode(x, true) is the smallest of the most frequent values; mode(x, false) any of them. */
 static struct sc_error *check_deterministic(struct sc_call *c) {
     struct sc_an *an = c->f->an;
     const struct sc_typed *x = &c->args[1];
@@ -246,6 +245,7 @@ static struct sc_error *check_deterministic(struct sc_call *c) {
     return NULL;
 }
 
+/* mode(x, true) is the smallest of the most frequent values; mode(x, false) any of them. */
 struct sc_error *sc_an_plain_mode(struct sc_call *c) {
     struct sc_an *an = c->f->an;
     const struct sc_expr *key = c->args[0].e;

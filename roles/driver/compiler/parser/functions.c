@@ -44,8 +44,7 @@ static struct sc_error *characteristic(struct sc_parser *p, struct sc_ast_functi
     if (sc_p_take_word(p, "deterministic")) return NULL;
     if (sc_p_take_word(p, "contains")) return sc_p_take_word(p, "sql") ? NULL : sc_p_unexpected(p);
     if (sc_p_take_word(p, "reads")) return sc_p_take_word(p, "sql") && sc_p_take_word(p, "data") ? NULL : sc_p_unexpected(p);
-    if (sc_p_is(p, SC_TK_WORD) && sc_str_ieqc(sc_p_text(p, sc_p_tok(p)), "sql")) { /* SQL SECURITY DEFINER */
-        p->at += 1;
+    if (sc_p_take_word(p, "sql")) { /* SQL SECURITY DEFINER */
         if (!sc_p_take_word(p, "security")) return sc_p_unexpected(p);
         return sc_p_take_word(p, "definer") || sc_p_take_word(p, "invoker") ? NULL : sc_p_unexpected(p);
     }
