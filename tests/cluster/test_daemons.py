@@ -1,7 +1,10 @@
 #!/usr/bin/env python3
 """sparkc master and sparkc worker as processes: what an operator sees of them, and how they bear faults."""
-import json, os, secrets, shutil, signal, socket, subprocess, sys, tempfile, time, urllib.request
+import json, os, secrets, shutil, signal, subprocess, sys, tempfile, time, urllib.request
 from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from ports import reserved_port  # noqa: E402
 
 SPARKC = Path(os.environ.get("SC_BUILD", Path(__file__).resolve().parents[2] / "build")) / "sparkc"
 TMP = Path(tempfile.mkdtemp(prefix="sc-daemons-"))
@@ -16,12 +19,6 @@ def key(name):
 
 
 KEY = key("key")
-
-
-def free_port():
-    with socket.socket() as s:
-        s.bind(("127.0.0.1", 0))
-        return s.getsockname()[1]
 
 
 def until(what, seconds, check):
@@ -62,7 +59,7 @@ class Daemon:
 
 
 def master(port=None, *more, **kw):
-    return Daemon("master", "--port", port or free_port(), "--webui-port", 0, *more, **kw)
+    return Daemon("master", "--port", port or reserved_port(), "--webui-port", 0, *more, **kw)
 
 
 def url(m):
@@ -114,7 +111,7 @@ def a_killed_worker_is_dead_within_ten_seconds_and_a_paused_one_is_not():
 
 
 def workers_find_a_restarted_master():
-    port = free_port()
+    port = reserved_port()
     m = master(port)
     w = worker(m)
     until("a worker", 5, lambda: states(m) == ["ALIVE"])
@@ -156,7 +153,7 @@ def two_masters_do_not_lead_with_the_same_folder():
     opts = {"SPARK_DAEMON_JAVA_OPTS": f"-Xmx1g -Dspark.deploy.recoveryMode=FILESYSTEM -Dspark.deploy.recoveryDirectory={TMP}/recovery"}
     m = master(env=opts)
     url(m)
-    r = fails("master", "--port", free_port(), "--key-file", KEY, **opts)
+    r = fails("master", "--port", reserved_port(), "--key-file", KEY, **opts)
     assert r.returncode == 1 and "another master does" in r.stderr, r
     m.end(signal.SIGKILL)
     m = master(env=opts)

@@ -4,8 +4,9 @@ import contextlib, json, os, re, signal, socket, struct, subprocess, sys, thread
 from pathlib import Path
 
 ROOT, BUILD = Path(os.environ["SC_ROOT"]), Path(os.environ["SC_BUILD"])
-sys.path.insert(0, str(ROOT / "contrib/demo"))
+sys.path[:0] = str(ROOT / "contrib/demo"), str(ROOT / "tests/support")
 from cluster import Cluster  # noqa: E402
+from ports import reserved_port  # noqa: E402
 
 PUSH, PULL = 80, 81  # numbers of nanomsg's protocols
 
@@ -38,12 +39,6 @@ def seen(cluster, names, **states):
 def starved(cluster):
     """Seconds that the members could have run but had no CPU: time that they do not count, so neither do we."""
     return sum(int(Path(f"/proc/{cluster.processes[n].pid}/schedstat").read_text().split()[1]) / 1e9 for n in cluster.pages)
-
-
-def free_port():
-    with socket.socket() as s:
-        s.bind(("127.0.0.1", 0))
-        return s.getsockname()[1]
 
 
 def start_worker(cluster, name, ports, *more):
@@ -199,7 +194,7 @@ def a_worker_that_is_stopped_says_so(c, ports):
 def main():
     failed, c = 0, Cluster(BUILD / "sparkc", workers=0)
     try:
-        ports = {f"worker-{i}": (free_port(), free_port()) for i in (1, 2, 3)}
+        ports = {f"worker-{i}": (reserved_port(), reserved_port()) for i in (1, 2, 3)}
         for name, own in ports.items():
             start_worker(c, name, own)
         seen(c, c.pages, alive=4)

@@ -1,17 +1,14 @@
 #!/usr/bin/env python3
 """Metrics and status pages of a running cluster: promtool accepts them, a Prometheus server scrapes them, and an executor's figures grow with
 its work."""
-import html.parser, json, os, re, shutil, signal, socket, subprocess, sys, tempfile, time, urllib.error, urllib.parse, urllib.request
+import html.parser, json, os, re, shutil, signal, subprocess, sys, tempfile, time, urllib.error, urllib.parse, urllib.request
 from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from ports import reserved_port  # noqa: E402
 
 SPARKC = Path(os.environ["SC_BUILD"]) / "sparkc"
 VOID = {"meta", "br", "hr", "img", "input", "link"}
-
-
-def free_port():
-    with socket.socket() as s:
-        s.bind(("127.0.0.1", 0))
-        return s.getsockname()[1]
 
 
 def get(port, path, accept=None):
@@ -40,7 +37,7 @@ class Cluster:
     def __init__(self, folder):
         self.folder, self.running = Path(folder), []
         self.env = dict(os.environ, HOME=folder, XDG_STATE_HOME=folder, TMPDIR=folder)
-        self.driver = free_port()
+        self.driver = reserved_port()
 
     def start(self, name, *args):
         log = open(self.folder / f"{name}.log", "w")
@@ -136,7 +133,7 @@ def pages_are_whole_and_escaped(c):
 
 
 def a_prometheus_server_scrapes_the_cluster(c):
-    port = free_port()
+    port = reserved_port()
     targets = "".join(f"\n  - job_name: {role}\n    static_configs: [{{targets: ['127.0.0.1:{p}']}}]" for role, p in c.pages().items())
     (c.folder / "prometheus.yml").write_text(f"global: {{scrape_interval: 1s, scrape_timeout: 1s}}\nscrape_configs:{targets}\n")
     c.start("prometheus", "prometheus", f"--config.file={c.folder}/prometheus.yml", f"--storage.tsdb.path={c.folder}/tsdb",
