@@ -8,7 +8,7 @@
 #define FUNCTIONS(F)                                                                                                                             \
     F(EVP_get_digestbyname) F(HMAC) F(RAND_bytes) F(EVP_get_cipherbyname) F(EVP_CIPHER_CTX_new) F(EVP_CIPHER_CTX_free) F(EVP_CipherInit_ex) \
     F(EVP_CIPHER_CTX_ctrl) F(EVP_CipherUpdate) F(EVP_CipherFinal_ex) F(EVP_MD_fetch) F(EVP_MD_free) F(EVP_MD_CTX_new) F(EVP_MD_CTX_free) \
-    F(EVP_DigestInit_ex) F(EVP_DigestUpdate) F(EVP_DigestFinal_ex)
+    F(EVP_DigestInit_ex) F(EVP_DigestUpdate) F(EVP_DigestFinal_ex) F(OPENSSL_init_crypto)
 
 struct sc_crypto {
     void *lib;
@@ -28,7 +28,8 @@ struct sc_error *sc_crypto_open(struct sc_crypto **ret) {
 #define F(name) ok = ok && (c->name##_ = (__typeof__(&name))(uintptr_t)dlsym(c->lib, #name));
     FUNCTIONS(F)
 #undef F
-    if (ok) {
+    /* Its handler at exit would take the library apart under threads that still run tasks, or are yet to end. */
+    if (ok && c->OPENSSL_init_crypto_(OPENSSL_INIT_NO_ATEXIT, NULL)) {
         *ret = c;
         return NULL;
     }
@@ -39,7 +40,7 @@ struct sc_error *sc_crypto_open(struct sc_crypto **ret) {
 void sc_crypto_close(struct sc_crypto *c) {
     if (c && c->digest) c->EVP_MD_CTX_free_(c->digest);
     if (c && c->md) c->EVP_MD_free_(c->md);
-    free(c); /* the library stays: it has handlers for the end of the process */
+    free(c); /* the library stays: it has handlers for the end of threads */
 }
 
 unsigned sc_crypto_digest(struct sc_crypto *c, const char *name, struct sc_str data, unsigned char *out) {
