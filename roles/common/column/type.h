@@ -116,6 +116,19 @@ static inline struct sc_strv sc_strv_make(const char *p, uint32_t n) {
     }
     return s;
 }
+/* By bytes. Unused ones are zero, so whole words decide unless they are equal. */
+static inline bool sc_strv_less(const struct sc_strv *a, const struct sc_strv *b) {
+    uint32_t p, q;
+    uint64_t x, y;
+    memcpy(&p, a->prefix, 4);
+    memcpy(&q, b->prefix, 4);
+    p = __builtin_bswap32(p), q = __builtin_bswap32(q);
+    if (a->n > SC_STRV_INLINE || b->n > SC_STRV_INLINE) return p != q ? p < q : sc_str_cmp(sc_strv_str(a), sc_strv_str(b)) < 0;
+    memcpy(&x, &a->ptr, 8);
+    memcpy(&y, &b->ptr, 8);
+    x = __builtin_bswap64(x), y = __builtin_bswap64(y);
+    return (p < q) | ((p == q) & ((x < y) | ((x == y) & (a->n < b->n))));
+}
 static inline bool sc_strv_eq(const struct sc_strv *a, const struct sc_strv *b) {
     uint64_t x, y;
     memcpy(&x, a, 8); /* length and prefix */

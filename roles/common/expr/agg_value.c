@@ -78,8 +78,7 @@ static struct sc_error *update_str(const struct sc_agg_fn *f, void *const *state
             uint32_t row = sel ? sel[i] : i;
             if (sc_vec_is_null(&args[0], row)) continue;
             const struct sc_strv *v = &x[sc_vec_index(&args[0], row)];
-            int order = best ? sc_str_cmp(sc_strv_str(v), sc_strv_str(best)) : max ? 1 : -1;
-            if (max ? order > 0 : order < 0) best = v;
+            if (!best || (max ? sc_strv_less(best, v) : sc_strv_less(v, best))) best = v;
         }
         if (best && best != &s->s) SC_TRY(keep(heap, *best, &s->s));
         s->has = best != NULL;

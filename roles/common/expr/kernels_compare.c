@@ -25,13 +25,7 @@ ORDER(double)
 
 typedef struct sc_strv strv;
 static inline uint8_t eq_strv(strv x, strv y) { return sc_strv_eq(&x, &y); }
-static inline uint8_t lt_strv(strv x, strv y) {
-    uint32_t p, q; /* unused bytes of a prefix are zero, so whole prefixes decide unless they are equal */
-    memcpy(&p, x.prefix, 4);
-    memcpy(&q, y.prefix, 4);
-    if (p != q) return __builtin_bswap32(p) < __builtin_bswap32(q);
-    return sc_str_cmp(sc_strv_str(&x), sc_strv_str(&y)) < 0;
-}
+static inline uint8_t lt_strv(strv x, strv y) { return sc_strv_less(&x, &y); }
 
 /* ---- loops ---- */
 

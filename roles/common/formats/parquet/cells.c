@@ -123,14 +123,6 @@ void sc_pq_cells_put(struct sc_buf *b, enum sc_pq_cell c, uint32_t width, const 
         return true;                                           \
     }
 
-static bool less(const struct sc_strv *a, const struct sc_strv *b) {
-    uint32_t x, y;
-    memcpy(&x, a->prefix, 4);
-    memcpy(&y, b->prefix, 4);
-    if (x != y) return __builtin_bswap32(x) < __builtin_bswap32(y); /* shorter ones are filled up with zeros: they stay in order */
-    return sc_str_cmp(sc_strv_str(a), sc_strv_str(b)) < 0;
-}
-
 static bool keep_string(struct sc_arena *a, struct sc_strv *s) {
     if (!a || s->n <= SC_STRV_INLINE) return true;
     char *p = sc_arena_alloc(a, s->n);
@@ -143,8 +135,8 @@ static bool keep_string(struct sc_arena *a, struct sc_strv *s) {
 static bool range_strings(struct sc_pq_range *r, const struct sc_strv *x, uint32_t n, struct sc_arena *keep) {
     const struct sc_strv *lo = r->set ? &r->min.s : x, *hi = r->set ? &r->max.s : x;
     for (uint32_t i = 0; i < n; i++) {
-        if (less(&x[i], lo)) lo = &x[i];
-        if (less(hi, &x[i])) hi = &x[i];
+        if (sc_strv_less(&x[i], lo)) lo = &x[i];
+        if (sc_strv_less(hi, &x[i])) hi = &x[i];
     }
     bool new_lo = lo != &r->min.s, new_hi = hi != &r->max.s;
     r->set = true;
