@@ -14,6 +14,10 @@ struct sc_civil {
 
 static inline int64_t sc_days_of(int64_t year, unsigned month, unsigned day) {
     year -= month <= 2;
+    if ((uint64_t)year < 10000) { /* without a branch on the month, which nothing foresees (Neri and Schneider, see below) */
+        uint32_t y = (uint32_t)year, m = month + 12 * (month <= 2);
+        return (int64_t)(1461 * y / 4 - y / 100 + y / 400 + (979 * m - 2919) / 32 + day) - 719469;
+    }
     int64_t era = (year >= 0 ? year : year - 399) / 400;
     unsigned yoe = (unsigned)(year - era * 400), doy = (153 * (month > 2 ? month - 3 : month + 9) + 2) / 5 + day - 1;
     return era * 146097 + (int64_t)(yoe * 365 + yoe / 4 - yoe / 100 + doy) - 719468;

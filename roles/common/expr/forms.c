@@ -125,18 +125,17 @@ bool sc_forms_decimal(const struct sc_type *t, struct sc_str s, void *to) {
     return true;
 }
 
-static bool digits2(const char *p, unsigned *ret) {
+static inline bool digits2(const char *p, unsigned *ret) {
     unsigned a = (unsigned char)p[0] - (unsigned)'0', b = (unsigned char)p[1] - (unsigned)'0';
     *ret = a * 10 + b;
     return a <= 9 && b <= 9;
 }
 
-/* yyyy-MM-dd, which nearly every date is. */
-static bool plain_date(struct sc_str s, int32_t *ret) {
+bool sc_forms_plain_date(struct sc_str s, int32_t *ret) {
     unsigned c, y, m, d;
     if (s.n != 10 || s.p[4] != '-' || s.p[7] != '-' || !digits2(s.p, &c) || !digits2(s.p + 2, &y) || !digits2(s.p + 5, &m) || !digits2(s.p + 8, &d)) return false;
     y += c * 100;
-    if (m < 1 || m > 12 || d < 1 || d > sc_month_days(y, m)) return false;
+    if (m < 1 || m > 12 || d < 1 || (d > 28 && d > sc_month_days(y, m))) return false;
     *ret = (int32_t)sc_days_of(y, m, d);
     return true;
 }
@@ -153,7 +152,7 @@ bool sc_forms_parse(const struct sc_forms *f, const struct sc_type *t, struct sc
     bool done, ok;
     switch (t->id) {
     case SC_T_DATE:
-        if (!f->date) return plain_date(s, to) || sc_parse_date(s, to);
+        if (!f->date) return sc_forms_plain_date(s, to) || sc_parse_date(s, to);
         ok = by_pattern(f, f->date, s, SC_PATTERN_DATE, zones, &v, &done);
         if (!done) return sc_parse_date(s, to);
         if (ok) *(int32_t *)to = (int32_t)v;

@@ -2,30 +2,18 @@
 
 #include <stdlib.h>
 
-/* A bit for each of 64 bytes that equals a, b or c. */
-static uint64_t find_plain(const char *p, char a, char b, char c) {
-    uint64_t m = 0;
-    for (int i = 0; i < 64; i++) m |= (uint64_t)(p[i] == a || p[i] == b || p[i] == c) << i;
-    return m;
-}
+#include "../marks.h"
 
+/* A bit for each of 64 bytes that equals a, b or c. */
+static uint64_t find_plain(const char *p, char a, char b, char c) { return sc_marks_equal_plain(p, a) | sc_marks_equal_plain(p, b) | sc_marks_equal_plain(p, c); }
 #ifdef __x86_64__
-#include <immintrin.h>
-__attribute__((target("avx2"))) static uint64_t find_avx2(const char *p, char a, char b, char c) {
-    uint64_t m = 0;
-    for (int i = 0; i < 64; i += 32) {
-        __m256i v = _mm256_loadu_si256((const __m256i *)(const void *)(p + i));
-        __m256i eq = _mm256_or_si256(_mm256_cmpeq_epi8(v, _mm256_set1_epi8(a)), _mm256_or_si256(_mm256_cmpeq_epi8(v, _mm256_set1_epi8(b)), _mm256_cmpeq_epi8(v, _mm256_set1_epi8(c))));
-        m |= (uint64_t)(uint32_t)_mm256_movemask_epi8(eq) << i;
-    }
-    return m;
-}
+SC_MARKS_AVX2 static uint64_t find_avx2(const char *p, char a, char b, char c) { return sc_marks_equal_avx2(p, a) | sc_marks_equal_avx2(p, b) | sc_marks_equal_avx2(p, c); }
 #endif
 
 void sc_csv_scan_init(struct sc_csv_scan *s, const struct sc_csv_options *o) {
     *s = (struct sc_csv_scan){.options = o, .find = find_plain, .block = SIZE_MAX};
 #ifdef __x86_64__
-    if (__builtin_cpu_supports("avx2")) s->find = find_avx2;
+    if (sc_marks_have_avx2()) s->find = find_avx2;
 #endif
 }
 

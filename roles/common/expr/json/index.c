@@ -2,6 +2,8 @@
 
 #include <stdlib.h>
 
+#include "../marks.h"
+
 #define CHUNK ((size_t)64 << 10)
 
 struct marks {
@@ -34,24 +36,16 @@ static struct marks marks_plain(const char *p) {
 }
 
 #ifdef __x86_64__
-#include <immintrin.h>
-#define AVX2 __attribute__((target("avx2")))
-
-AVX2 static inline uint64_t bits_of(__m256i a, __m256i b) { return (uint32_t)_mm256_movemask_epi8(a) | (uint64_t)(uint32_t)_mm256_movemask_epi8(b) << 32; }
-AVX2 static inline uint64_t equal(__m256i a, __m256i b, char c) {
-    __m256i x = _mm256_set1_epi8(c);
-    return bits_of(_mm256_cmpeq_epi8(a, x), _mm256_cmpeq_epi8(b, x));
-}
-AVX2 static inline __m256i punct(__m256i v) { /* [ and ] are { and } without a bit */
+SC_MARKS_AVX2 static inline __m256i punct(__m256i v) { /* [ and ] are { and } without a bit */
     __m256i low = _mm256_or_si256(v, _mm256_set1_epi8(0x20));
     return _mm256_or_si256(_mm256_or_si256(_mm256_cmpeq_epi8(low, _mm256_set1_epi8('{')), _mm256_cmpeq_epi8(low, _mm256_set1_epi8('}'))),
                            _mm256_or_si256(_mm256_cmpeq_epi8(v, _mm256_set1_epi8(':')), _mm256_cmpeq_epi8(v, _mm256_set1_epi8(','))));
 }
 
-AVX2 static inline struct marks marks_avx2(const char *p) {
-    __m256i a = _mm256_loadu_si256((const __m256i *)(const void *)p), b = _mm256_loadu_si256((const __m256i *)(const void *)(p + 32)), last = _mm256_set1_epi8(0x1f);
-    return (struct marks){equal(a, b, '"'), equal(a, b, '\\'), bits_of(punct(a), punct(b)), equal(a, b, '\''),
-                          bits_of(_mm256_cmpeq_epi8(_mm256_max_epu8(a, last), last), _mm256_cmpeq_epi8(_mm256_max_epu8(b, last), last))};
+SC_MARKS_AVX2 static inline struct marks marks_avx2(const char *p) {
+    __m256i a = sc_marks_load(p), b = sc_marks_load(p + 32), last = _mm256_set1_epi8(0x1f);
+    return (struct marks){sc_marks_equal_avx2(p, '"'), sc_marks_equal_avx2(p, '\\'), sc_marks_of(punct(a), punct(b)), sc_marks_equal_avx2(p, '\''),
+                          sc_marks_of(_mm256_cmpeq_epi8(_mm256_max_epu8(a, last), last), _mm256_cmpeq_epi8(_mm256_max_epu8(b, last), last))};
 }
 #endif
 
@@ -76,19 +70,12 @@ static inline uint64_t escaped_by(uint64_t slash, struct carry *c) {
     return r;
 }
 
-static inline uint64_t prefix_xor(uint64_t x) {
-    for (unsigned k = 1; k < 64; k <<= 1) x ^= x << k;
-    return x;
-}
-
-static inline uint32_t *put_marks(uint32_t *to, struct marks m, uint64_t live, uint32_t from, bool control_chars, struct carry *c) {
-    uint64_t quotes = m.quote & ~escaped_by(m.slash, c) & live, inside = prefix_xor(quotes) ^ c->in_string;
+__attribute__((always_inline)) static inline uint32_t *put_marks(uint32_t *to, struct marks m, uint64_t live, uint32_t from, bool control_chars, struct carry *c) {
+    uint64_t quotes = m.quote & ~escaped_by(m.slash, c) & live, inside = sc_marks_inside(quotes, &c->in_string);
     uint64_t bits = (m.punct & ~inside & live) | quotes;
-    c->in_string = 0 - (inside >> 63);
     c->slashes |= m.slash;
     c->odd |= (m.apostrophe & ~inside & live) | (control_chars ? 0 : m.control & inside & live);
-    for (; bits; bits &= bits - 1) *to++ = from + (uint32_t)__builtin_ctzll(bits);
-    return to;
+    return sc_marks_put(to, bits, from);
 }
 
 /* Bytes from … end - 1 of n; `from` is a multiple of 64. */
@@ -103,13 +90,13 @@ static inline uint32_t *put_marks(uint32_t *to, struct marks m, uint64_t live, u
 
 PASS(pass_plain, marks_plain)
 #ifdef __x86_64__
-AVX2 PASS(pass_avx2, marks_avx2)
+SC_MARKS_AVX2 PASS(pass_avx2, marks_avx2)
 #endif
 
 void sc_json_index_init(struct sc_json_index *x) {
     *x = (struct sc_json_index){0};
 #ifdef __x86_64__
-    x->avx2 = __builtin_cpu_supports("avx2");
+    x->avx2 = sc_marks_have_avx2();
 #endif
 }
 
@@ -200,7 +187,7 @@ struct sc_error *sc_json_index_make(struct sc_json_index *x, const struct sc_jso
     x->n = 0;
     for (size_t from = 0; from < n || !from; from += CHUNK) {
         size_t end = SC_MIN(n, from + CHUNK);
-        SC_TRY(reserve(x, (uint32_t)(end - from)));
+        SC_TRY(reserve(x, (uint32_t)(end - from) + SC_MARKS_SPARE));
         uint32_t *to = x->at + x->n;
 #ifdef __x86_64__
         to = x->avx2 ? pass_avx2(to, *p, from, end, n, s->control_chars, &c) : pass_plain(to, *p, from, end, n, s->control_chars, &c);

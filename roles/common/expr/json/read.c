@@ -1,6 +1,7 @@
 #include "read.h"
 
 #include "../base64.h"
+#include "../numeral.h"
 #include "../variant/build.h"
 #include "write.h"
 
@@ -37,22 +38,72 @@ static struct sc_str text_of(struct ctx *x, const struct json_token *t) {
 
 /* ---- nested values ---- */
 
+/* Names are short: a call would take longer than comparing them. */
+static inline bool is_name(struct sc_str a, struct sc_str b) {
+    if (a.n != b.n) return false;
+    if (a.n > 16 || a.n < 4) return sc_str_eq(a, b);
+    if (a.n >= 8) return !memcmp(a.p, b.p, 8) && !memcmp(a.p + a.n - 8, b.p + a.n - 8, 8);
+    return !memcmp(a.p, b.p, 4) && !memcmp(a.p + a.n - 4, b.p + a.n - 4, 4);
+}
+
 /* The field of that name. Records mostly have the same members in the same order: *guess is where the next one is looked for first. */
-static uint32_t find_field(const struct sc_type *t, struct sc_str name, uint32_t *guess) {
+__attribute__((always_inline)) static inline uint32_t find_field(const struct sc_type *t, struct sc_str name, uint32_t *guess) {
     for (uint32_t k = 0, i = *guess; k < t->n_fields; k++, i++) {
         if (i >= t->n_fields) i = 0;
-        if (t->fields[i].name.n != name.n || memcmp(t->fields[i].name.p, name.p, name.n) != 0) continue;
+        if (!is_name(t->fields[i].name, name)) continue;
         *guess = i + 1;
         return i;
     }
     return UINT32_MAX;
 }
 
+/* A string without escapes, or a numeral, as the next value of a builder that has room. False leaves it to convert(). */
+static inline bool put_usual(const struct sc_forms *forms, struct sc_build *to, struct sc_str s, const struct sc_numeral *number) {
+    void *slot = (char *)to->data + (size_t)to->n * to->size;
+    enum sc_type_id id = to->type->id;
+    if (number) return sc_numeral_store(number, id, to->type, slot) && sc_build_slot(to);
+    if (id == SC_T_STRING) return sc_forms_string(s, slot), sc_build_slot(to);
+    return id == SC_T_DATE && !forms->date && sc_forms_plain_date(s, slot) && sc_build_slot(to);
+}
+
+/* Takes members while they are as programs write them, straight from the index: "name": "text" or "name": numeral, a comma behind, no
+ * escapes, and one blank or none behind the colon and the comma. Stops where the name of any other is due. */
+static void put_usual_members(struct ctx *x, struct sc_build *to, uint32_t *guess) {
+    const char *p = x->j.p;
+    const uint32_t *at = x->j.at, *end = x->r->index.at + x->r->index.n;
+    uint32_t pos = x->j.pos;
+    while (end - at >= 6 && at[0] == pos + (p[pos] == ' ') && p[at[0]] == '"' && at[2] == at[1] + 1 && p[at[2]] == ':') {
+        uint32_t from = at[2] + 1 + (p[at[2] + 1] == ' ');
+        const uint32_t *comma = at + 3;
+        struct sc_str s = {p + from, at[3] - from};
+        struct sc_numeral number = {0};
+        bool is_text = p[from] == '"';
+        if (is_text) {
+            s = (struct sc_str){p + from + 1, at[4] - from - 1};
+            comma = at + 5;
+            if (*comma != at[4] + 1) break;
+        } else if (!sc_numeral_read(s, &number) || (s.p[number.minus] == '0' && (unsigned)(s.p[number.minus + 1] - '0') <= 9)) {
+            break;
+        }
+        if (p[*comma] != ',' || (x->j.slashes && memchr(p + pos, '\\', *comma - pos))) break;
+        uint32_t next = *guess, f = find_field(to->type, (struct sc_str){p + at[0] + 1, at[1] - at[0] - 1}, &next);
+        struct sc_build *c = f == UINT32_MAX ? NULL : &to->child[f];
+        if (c && (c->n != to->n || c->n == c->cap || !put_usual(&x->r->options->forms, c, s, is_text ? NULL : &number))) break;
+        *guess = next;
+        pos = *comma + 1;
+        at = comma + 1;
+    }
+    x->j.at = at;
+    x->j.pos = pos;
+}
+
 static enum got put_struct(struct ctx *x, struct sc_build *to) {
     uint32_t row = to->n, guess = 0;
     bool whole = true, first = true;
     struct json_token name, t;
-    while (json_more(&x->j, '}', &first) && json_name(&x->j, &name)) {
+    while (json_more(&x->j, '}', &first)) {
+        put_usual_members(x, to, &guess);
+        if (!json_name(&x->j, &name)) break;
         uint32_t f = find_field(to->type, name.escaped ? text_of(x, &name) : name.text, &guess);
         json_read(&x->j, &t);
         if (x->j.broken) break;
@@ -235,7 +286,7 @@ static struct sc_error *start(struct sc_json_reader *r, struct sc_str text, enum
     bool ok;
     SC_TRY(sc_json_index_make(&r->index, &r->options->syntax, &text.p, text.n, &ok));
     if (text.p == r->index.copy) { /* strings refer to it */
-        text.p = sc_arena_strndup(r->heap, text.p, text.n);
+        text.p = sc_arena_str(r->heap, (struct sc_str){text.p, text.n + SC_JSON_SLACK}).p;
         SC_TRY_ALLOC(text.p);
     }
     r->j = json_start(&r->index, text.p, text.n, &r->options->syntax);

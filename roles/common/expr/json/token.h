@@ -37,6 +37,7 @@ static inline uint32_t json_skip_blank(const struct json *j, uint32_t i) {
 
 /* The mark that comes next, without anything but blanks before it; 0 when there is something, or the end. */
 static inline char json_peek(struct json *j) {
+    if (SC_LIKELY(j->pos == *j->at && j->pos < j->n)) return j->p[j->pos];
     j->pos = json_skip_blank(j, j->pos);
     return j->pos == *j->at && j->pos < j->n ? j->p[j->pos] : 0;
 }

@@ -1,6 +1,10 @@
 #include "reader.h"
 
+#include <ctype.h>
+
 #include "../stages.h"
+#include "roles/common/expr/csv/index.h"
+#include "roles/common/expr/numeral.h"
 
 #define NO_COLUMN UINT32_MAX
 
@@ -21,6 +25,9 @@ struct reader {
     struct sc_csv_options options;
     struct sc_zone_cache zones;
     struct sc_csv_records records;
+    struct sc_csv_index *index; /* NULL: not with these options */
+    uint32_t stride;            /* records to index next: few where the work for many was lost to a malformed one */
+    bool odd_doubles;           /* nanValue or an infinity may look like a number */
     uint32_t batch_rows;
     uint32_t n_fields; /* of a record that is whole; 0: whatever it has */
     uint32_t corrupt;  /* the column for malformed records, or NO_COLUMN */
@@ -79,6 +86,14 @@ static struct sc_error *count_fields(struct reader *r) {
     return NULL;
 }
 
+static struct sc_error *make_index(struct reader *r) {
+    const struct sc_str words[] = {r->options.nan, r->options.inf, r->options.minus_inf};
+    for (size_t i = 0; i < SC_COUNTOF(words); i++) r->odd_doubles |= words[i].n && isdigit((unsigned char)words[i].p[words[i].n - 1]);
+    r->stride = SC_CSV_INDEX_RECORDS;
+    if (sc_csv_index_suits(&r->options)) SC_TRY_ALLOC(r->index = sc_arena_alloc(&r->mem, sizeof *r->index));
+    return NULL;
+}
+
 static struct sc_error *take_split(struct reader *r, const struct sc_split *s) {
     bool found = false;
     sc_csv_records_close(&r->records);
@@ -110,6 +125,7 @@ static struct sc_error *reader_open(const struct sc_scan *scan, const struct sc_
     struct sc_error *e = sc_csv_options_read(&forms, scan->options, scan->n_options, &r->options);
     if (!e) e = make_columns(r);
     if (!e) e = count_fields(r);
+    if (!e) e = make_index(r);
     if (!e) e = sc_stages_init(&r->mem, scan, &r->env, r->batch_rows, &r->stages);
     if (!e) e = take_split(r, split);
     if (e) reader_close(&r->base);
@@ -131,17 +147,85 @@ static void put_null(struct column *c, uint32_t row) {
     c->has_nulls = true;
 }
 
+/* False when the field is no value of the column's type: it is null then. */
+static bool put_field(struct reader *r, struct column *c, uint32_t row, struct sc_csv_field *f) {
+    struct sc_str text;
+    bool present = sc_csv_present(&r->records.scan, f, &text);
+    bool is_set = present && sc_csv_value(&r->options, c->type, text, &r->zones, c->data + (size_t)row * c->size);
+    if (is_set) sc_bit_set(c->valid, row);
+    else put_null(c, row);
+    return is_set == present;
+}
+
+/* ---- regular records, column by column ---- */
+
+/* The usual spellings of the usual types; false leaves it to put_field. */
+__attribute__((always_inline)) static inline bool put_usual(enum sc_type_id id, const struct sc_type *t, struct sc_str s, void *to) {
+    struct sc_numeral x;
+    if (id == SC_T_STRING) return sc_forms_string(s, to), true;
+    if (id == SC_T_DATE) return sc_forms_plain_date(s, to);
+    return id != SC_T_VOID && sc_numeral_read(s, &x) && sc_numeral_store(&x, id, t, to);
+}
+
+/* Does a malformed record ask for more than nulls? */
+static bool is_strict(const struct reader *r) { return r->corrupt != NO_COLUMN || r->options.forms.mode != SC_PERMISSIVE; }
+
+__attribute__((always_inline)) static inline uint32_t put_column_of(enum sc_type_id id, struct reader *r, struct column *c, uint32_t row, uint32_t n) {
+    const struct sc_csv_index *x = r->index;
+    const struct sc_str null = r->options.null_value;
+    const struct column col = *c; /* which the values that are stored cannot change */
+    const char quote = r->options.quote;
+    for (uint32_t i = 0; i < n; i++) {
+        const struct sc_csv_field f = sc_csv_index_field(x, quote, i, col.at);
+        const struct sc_str s = {f.p, f.n};
+        if (SC_LIKELY(s.n && !sc_str_eq(s, null) && put_usual(id, col.type, s, col.data + (size_t)(row + i) * col.size))) continue;
+        if (!put_field(r, c, row + i, &(struct sc_csv_field){f.p, f.n, f.is_quoted}) && is_strict(r)) return i;
+    }
+    return n;
+}
+
+/* Of the first n records of the index, from `row` on. Returns how many of them need nothing more. */
+static uint32_t put_column(struct reader *r, struct column *c, uint32_t row, uint32_t n) {
+    for (uint32_t i = row; i < row + n; i = (i | 63) + 1) c->valid[i / 64] |= ~(uint64_t)0 << i % 64;
+    switch (c->type->id) {
+    case SC_T_BYTE:
+    case SC_T_SHORT:
+    case SC_T_INT: return put_column_of(c->type->id, r, c, row, n);
+    case SC_T_LONG: return put_column_of(SC_T_LONG, r, c, row, n);
+    case SC_T_DECIMAL: return put_column_of(SC_T_DECIMAL, r, c, row, n);
+    case SC_T_STRING: return put_column_of(SC_T_STRING, r, c, row, n);
+    case SC_T_DOUBLE: return put_column_of(r->odd_doubles ? SC_T_VOID : SC_T_DOUBLE, r, c, row, n);
+    case SC_T_DATE: return put_column_of(r->options.forms.date ? SC_T_VOID : SC_T_DATE, r, c, row, n);
+    default: return put_column_of(SC_T_VOID, r, c, row, n);
+    }
+}
+
+/* Takes regular records while there are some and the batch has room; returns its rows then. */
+static uint32_t put_regular(struct reader *r, uint32_t row) {
+    struct sc_csv_scan *s = &r->records.scan;
+    struct sc_window *w = &r->records.window;
+    for (bool more = true; more;) {
+        sc_csv_index_make(r->index, s, SC_MIN(r->stride, r->batch_rows - row), w->end - SC_MIN(w->end, w->base + s->at));
+        uint32_t n = r->index->n;
+        for (uint32_t i = 0; r->n_fields && is_strict(r) && i < n; i++)
+            if (sc_csv_index_fields(r->index, i) != r->n_fields) n = i;
+        for (uint32_t i = 0; i < r->scan->table.n && n; i++) n = put_column(r, &r->cols[i], row, n);
+        w->at = s->at += sc_csv_index_bytes(r->index, n);
+        row += n;
+        more = n == r->stride;
+        if (more || n < r->index->n) r->stride = SC_MIN(2 * n + 1, SC_CSV_INDEX_RECORDS);
+    }
+    return row;
+}
+
+/* ---- any record ---- */
+
 /* Converts the record's fields to row `row`. False when it is malformed: what could not be read is null. */
 static bool put_record(struct reader *r, uint32_t row) {
     struct sc_csv_scan *s = &r->records.scan;
     bool good = !r->n_fields || s->n_fields == r->n_fields;
-    for (uint32_t i = 0; i < r->scan->table.n; i++) {
-        struct column *c = &r->cols[i];
-        struct sc_str text;
-        if (i == r->corrupt) continue;
-        bool is_set = c->at < s->n_fields && sc_csv_present(s, &s->fields[c->at], &text);
-        if (is_set && !sc_csv_value(&r->options, c->type, text, &r->zones, c->data + (size_t)row * c->size)) is_set = good = false;
-        if (is_set) sc_bit_set(c->valid, row);
+    for (struct column *c = r->cols; c < r->cols + r->scan->table.n; c++) {
+        if (c->at < s->n_fields) good &= put_field(r, c, row, &s->fields[c->at]);
         else put_null(c, row);
     }
     return good;
@@ -157,7 +241,6 @@ static struct sc_error *put_both(struct reader *r, uint32_t row, bool *good) {
     if (copy) text = sc_arena_str(&r->heap, text);
     SC_TRY_ALLOC(text.p);
     *good = put_record(r, row);
-    put_null(c, row);
     if (*good) return NULL;
     ((struct sc_strv *)(void *)c->data)[row] = sc_strv_make(text.p, (uint32_t)text.n);
     sc_bit_set(c->valid, row);
@@ -171,6 +254,8 @@ static struct sc_error *fill_batch(struct reader *r, bool *at_end) {
     while (row < r->batch_rows) {
         enum sc_csv_next next;
         bool good = true;
+        if (r->index) row = put_regular(r, row);
+        if (row == r->batch_rows) break;
         SC_TRY(sc_csv_records_next(&r->records, &next));
         *at_end = next == SC_CSV_END;
         if (*at_end || (next == SC_CSV_MORE && row)) break;
