@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What makes use of order, against DuckDB: range and as-of joins, aggregates over tables stored by their key, filters that joins hand to scans, sorts."""
+"""What makes use of order, against DuckDB: range, as-of and merge joins, aggregates over tables stored by their key, filters that joins hand to scans, sorts."""
 import os, random, re, subprocess, sys, tempfile
 
 from peers import BUILD, need
@@ -103,6 +103,21 @@ agree("asof_join_larger_than_memory", [("SELECT count(*), sum(a.id % 97 * b.id) 
                                         "SELECT count(*), sum(a.id % 97 * b.id) FROM a ASOF LEFT JOIN b ON a.k = b.k AND a.t >= b.t")], *LITTLE_MEMORY)
 for name, condition in {"equality": "a.t = b.t", "one_side": "a.t >= a.k", "chance": "a.t >= b.t + rand()"}.items():
     says(f"asof_join_refuses_{name}", f"SELECT * FROM a ASOF JOIN b MATCH_CONDITION ({condition})", r"^\[ASOF_JOIN_MATCH_CONDITION")
+
+TEXT = "repeat('x', 20) || h % 3 s"
+table("a", 1200000, f"CASE WHEN h % 50 > 0 THEN i // 2 - 1000 END rising, 600000 - i // 2 falling, (i + h % 900) // 2 blurred, if(i < 300000, i, h % 700000) at_first, h % 3 k, {TEXT}")
+table("b", 500000, f"CASE WHEN i % 100000 > 9 THEN i // 3 * 4 END rising, h % 600000 mixed, i % 50000 * 9 again, i // 500 * 600 few, h % 3 k, {TEXT}")
+MERGES = {name: f"{keys} AND a.s <= b.s" for name, keys in {
+    "in_order": "a.rising = b.rising", "backwards": "a.falling = b.rising", "nearly_in_order": "a.blurred = b.rising", "by_the_second_key": "a.k = b.k AND a.rising = b.rising",
+    "whose_probe_side_loses_its_order": "a.at_first = b.rising", "whose_build_side_has_none": "a.rising = b.mixed", "whose_build_side_begins_again": "a.rising = b.again",
+    "of_few_keys": "a.rising = b.few"}.items()}
+for name, on in MERGES.items():
+    agree(f"merge_joins_{name}", [joined(how, on) for how in (JOINS if name == "in_order" else ("FULL", rng.choice(JOINS)))], *LITTLE_MEMORY)
+agree("merge_joins_in_small_batches", [joined("FULL", MERGES["in_order"])], *LITTLE_MEMORY, "--conf", "spark.sparkc.batchSize=7")
+agree("merge_joins_of_subqueries", [f"SELECT count(*), sum(id) FROM {x} WHERE {no} EXISTS (SELECT 1 FROM {y} WHERE {MERGES['in_order']})" for x, y in ("ab", "ba") for no in ("", "NOT", "k = 1 OR")] +
+      ["SELECT count(*), sum(id) FROM a WHERE rising NOT IN (SELECT id FROM b)", "SELECT count(*), sum(length(s) * x) FROM (SELECT a.id x, b.s FROM a LEFT JOIN b ON a.rising = b.id) t"], *LITTLE_MEMORY)
+merged, parted = (float(re.search(r"Join[^\n]*spill\D*([\d.]+) M", ask("EXPLAIN ANALYZE " + joined("LEFT", MERGES[name])[0], *LITTLE_MEMORY))[1]) for name in ("in_order", "whose_build_side_has_none"))
+tell("a_merge_join_writes_its_build_side_only", merged > parted / 3 and f"{merged} MB against {parted}")
 
 table("a", 400000, "i // 7 rising, -i // 3 falling, CASE WHEN h % 99 > 0 THEN (i + h % 900) // 5 END::INT blurred, h % 1000 v, 'text that is long ' || h % 50000 s, h wide")
 GROUPED = [f"SELECT count(*), sum(n * n), sum(x % 1009), count(DISTINCT m) FROM (SELECT count(*) n, sum(v) x, max(s) m FROM a {where} GROUP BY {keys}) t"

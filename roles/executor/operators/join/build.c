@@ -1,4 +1,5 @@
 /* Building a join's operator and its right side. The protocol is in join.h. */
+#include "merge.h"
 #include "range.h"
 #include "roles/executor/memory/each.h"
 
@@ -184,7 +185,7 @@ static struct sc_error *prepare(struct sc_join *op, uint64_t *ret_jobs) {
         SC_TRY_ALLOC(op->probe_parts = calloc((size_t)width * op->ways, sizeof *op->probe_parts));
         *ret_jobs = width;
         op->node.copies = true;
-        return NULL;
+        return sc_merge_try(op);
     }
     for (uint32_t t = 0; t < width; t++) {
         SC_TRY(sc_rows_pin_all(&op->sides[t].rows));
@@ -197,16 +198,21 @@ static struct sc_error *prepare(struct sc_join *op, uint64_t *ret_jobs) {
 }
 
 static struct sc_error *finish(struct sc_node *node, uint32_t round, uint64_t *ret_jobs) {
+    struct sc_join *op = (struct sc_join *)node;
     *ret_jobs = 0;
-    return round ? NULL : prepare((struct sc_join *)node, ret_jobs);
+    if (!round) return prepare(op, ret_jobs);
+    if (!op->dir.merge) return NULL;
+    SC_TRY(sc_merge_decide(op));
+    if (!op->dir.merge) *ret_jobs = node->exec->width; /* partitions after all */
+    return NULL;
 }
 
-/* Spreads a thread's rows over partitions. */
-static struct sc_error *spread(struct sc_join *op, uint32_t t) {
+struct sc_error *sc_join_spread(struct sc_join *op, uint32_t t) {
     struct sc_rows *from = &op->sides[t].rows, *parts = op->build_parts + (size_t)t * op->ways;
     struct sc_row_cursor all = {.rows = from, .end = from->n};
     unsigned char *rows[SC_JOIN_FILTER_ROWS], *one;
     struct sc_error *e = NULL;
+    if (!from->layout) return NULL;
     for (uint32_t n; !e;) {
         e = sc_row_cursor_next(&all, SC_COUNTOF(rows), rows, &n);
         if (e || !n) break;
@@ -225,20 +231,11 @@ static struct sc_error *spread(struct sc_join *op, uint32_t t) {
     return e;
 }
 
-static void fill_filters(struct sc_join *op, const struct sc_rows *r, uint32_t page) {
-    unsigned char *rows[SC_JOIN_FILTER_ROWS], *row = sc_rows_first(r, page);
-    for (uint32_t left = r->pages[page].n, k; left; left -= k) {
-        k = SC_MIN(left, (uint32_t)SC_COUNTOF(rows));
-        for (uint32_t i = 0; i < k; i++, row += op->layout->row_bytes) rows[i] = row;
-        sc_join_filters_fill(op, rows, k);
-    }
-}
-
 static struct sc_error *job(struct sc_node *node, struct sc_worker *w, uint32_t round, uint64_t i) {
     struct sc_join *op = (struct sc_join *)node;
     (void)w;
     (void)round;
-    if (op->ways) return op->sides[i].rows.layout ? spread(op, (uint32_t)i) : NULL;
+    if (op->ways) return op->dir.merge ? sc_merge_survey(op, (uint32_t)i) : sc_join_spread(op, (uint32_t)i);
     for (uint32_t t = 0;; t++) {
         struct sc_rows *r = &op->sides[t].rows;
         uint64_t jobs = (r->n_pages + JOB_PAGES - 1) / JOB_PAGES;
@@ -247,7 +244,7 @@ static struct sc_error *job(struct sc_node *node, struct sc_worker *w, uint32_t 
             continue;
         }
         for (uint32_t p = (uint32_t)i * JOB_PAGES; p < r->n_pages && p < (i + 1) * JOB_PAGES; p++) {
-            if (op->filters) fill_filters(op, r, p);
+            sc_join_filters_fill_page(op, r, p);
             if (!op->dir.range) sc_join_dir_insert(&op->dir, op, sc_rows_first(r, p), r->pages[p].n, node->exec->width > 1);
         }
         return NULL;

@@ -1,5 +1,6 @@
 /* The directory of a join's build rows: see join.h. */
 #include "base/vec.h"
+#include "merge.h"
 #include "range.h"
 #include "roles/executor/memory/each.h"
 
@@ -37,6 +38,8 @@ struct sc_error *sc_join_dir_init(struct sc_join_dir *d, struct sc_account *mem,
 void sc_join_dir_free(struct sc_join_dir *d, struct sc_account *mem) {
     if (d->slots) sc_mem_free(mem, d->slots, d->n * sizeof *d->slots);
     sc_range_free(d->range, mem);
+    sc_merge_free(d->merge);
+    d->merge = NULL;
     d->slots = NULL;
     d->range = NULL;
 }

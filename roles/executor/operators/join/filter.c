@@ -161,6 +161,15 @@ void sc_join_filters_fill(struct sc_join *j, unsigned char *const *rows, uint32_
     }
 }
 
+void sc_join_filters_fill_page(struct sc_join *j, const struct sc_rows *r, uint32_t page) {
+    unsigned char *rows[SC_JOIN_FILTER_ROWS], *row = sc_rows_first(r, page);
+    for (uint32_t left = r->pages[page].n, k; left && j->filters; left -= k) {
+        k = SC_MIN(left, (uint32_t)SC_COUNTOF(rows));
+        for (uint32_t i = 0; i < k; i++, row += j->layout->row_bytes) rows[i] = row;
+        sc_join_filters_fill(j, rows, k);
+    }
+}
+
 void sc_join_filters_free(struct sc_join *j) {
     for (struct sc_key_filter *f = j->filters; f; f = f->next_of_join) {
         if (f->bits) sc_mem_free(&j->node.mem, f->bits, bytes_of(f));

@@ -20,7 +20,8 @@
  * chain's hashes; or, for one integer key in a dense range, addresses by the key itself, where all rows of a chain match.
  * A string key that comes as codes of a dictionary looks up each value once (codes.c).
  * A nested loop join has no directory: every build row is compared with every probe row, page by page.
- * Where the condition compares the sides by order and keys are missing or shared by many rows, the directory is a sorted one: range.h. */
+ * Where the condition compares the sides by order and keys are missing or shared by many rows, the directory is a sorted one: range.h.
+ * Sides that do not fit but come in the order of a key need no partitions: merge.h. */
 #ifndef SC_EXECUTOR_JOIN_H
 #define SC_EXECUTOR_JOIN_H
 
@@ -48,6 +49,7 @@ struct sc_join_dir {
     bool chained;      /* some slot has several rows */
     int64_t min;
     struct sc_range *range; /* instead of all the above; or NULL */
+    struct sc_merge *merge; /* likewise */
 };
 
 struct sc_join_pages { /* pinned build rows */
@@ -102,6 +104,10 @@ static inline bool sc_join_keeps_right(uint8_t t) {
 }
 static inline uint32_t sc_join_way(const struct sc_join *j, uint64_t hash) { return (uint32_t)(hash >> 8) & (j->ways - 1); }
 
+/* ---- build.c ---- */
+/* Moves the build rows of one thread into partitions. */
+struct sc_error *sc_join_spread(struct sc_join *j, uint32_t thread);
+
 /* ---- dir.c ---- */
 struct sc_error *sc_join_pages_add(struct sc_arena *a, struct sc_join_pages *to, const struct sc_rows *r, uint32_t page);
 size_t sc_join_dir_bytes(const struct sc_join *j, uint64_t rows); /* about */
@@ -141,6 +147,7 @@ uint32_t sc_join_codes_look(struct sc_join_codes *c, const struct sc_join_dir *d
 #define SC_JOIN_FILTER_ROWS 256u
 struct sc_error *sc_join_filters_init(struct sc_join *j);
 void sc_join_filters_fill(struct sc_join *j, unsigned char *const *rows, uint32_t n);
+void sc_join_filters_fill_page(struct sc_join *j, const struct sc_rows *r, uint32_t page); /* which is pinned */
 void sc_join_filters_free(struct sc_join *j);
 
 /* ---- probe.c ---- */

@@ -2,6 +2,7 @@
  * order of the probe rows, keeps those that match, and puts them out. Where every probe row has at most one match the
  * columns of the probe side are passed on as they are, and build columns are written beside them; else both are gathered.
  * What depends on a row having no match, or any, comes out after the last round. */
+#include "merge.h"
 #include "range.h"
 #include "roles/executor/memory/each.h"
 
@@ -21,6 +22,8 @@ struct sc_join_probe {
     unsigned char **open_heads;
     struct sc_join_codes codes;
     struct sc_range_probe *range;
+    struct sc_merge_probe *merge;
+    bool refused;          /* the batch, by the merge: nothing has come of it */
     bool exact;            /* open_heads match, and nothing else in their chains does */
     /* A nested loop's place: page, row in it, probe row. */
     uint32_t thread, page, page_row, outer;
@@ -82,6 +85,7 @@ void sc_join_probe_free(struct sc_join_probe *p) {
     loop_unpin(p);
     sc_join_codes_free(&p->codes);
     sc_range_probe_free(p->range);
+    sc_merge_probe_free(p->merge);
     sc_run_free(p->keys_run);
     sc_run_free(p->condition_run);
     sc_arena_free(&p->mem);
@@ -146,8 +150,13 @@ static struct sc_error *begin(struct sc_join_probe *p, struct sc_batch *in) {
         return NULL;
     }
     SC_TRY(eval_keys(p, in));
-    if (!p->dir->slots && !p->dir->range) return NULL;
+    if (!p->dir->slots && !p->dir->range && !p->merge) return NULL;
     n = with_keys(p, sel, n, p->idx);
+    if (p->merge) {
+        p->over = p->refused = !sc_merge_begin(p->merge, p->keys, p->idx, n);
+        p->tail_due &= !p->refused;
+        return NULL;
+    }
     if (op->n_keys == 1 && !op->null_safe && !p->dir->direct && !p->dir->range && sc_join_codes_begin(&p->codes, &p->keys[0])) {
         const struct sc_join_scratch s = {p->at, p->rows, p->ptrs, p->hash};
         p->n_open = sc_join_codes_look(&p->codes, p->dir, op, &p->keys[0], p->idx, n, &s, p->open_rows, p->open_heads, &p->exact);
@@ -258,7 +267,7 @@ static struct sc_error *next_loop_pairs(struct sc_join_probe *p) {
 /* Drops the pairs whose keys differ. */
 static void match(struct sc_join_probe *p) {
     const struct sc_join *op = p->op;
-    if (op->loop || p->dir->direct || p->exact || !p->n) return;
+    if (op->loop || p->dir->direct || p->exact || (p->merge && op->n_keys == 1) || !p->n) return;
     memcpy(p->idx, p->ident, p->n * sizeof *p->idx);
     uint32_t n = p->n;
     for (uint32_t k = 0; k < op->n_keys; k++)
@@ -406,6 +415,8 @@ static struct sc_error *next_round(struct sc_join_probe *p, struct sc_batch **ou
     p->started = true;
     if (heads_suffice(p))
         next_heads(p);
+    else if (p->merge)
+        SC_TRY(sc_merge_next(p->merge, p->rows, p->ptrs, &p->n, &p->over));
     else if (op->loop)
         SC_TRY(next_loop_pairs(p));
     else if (one_is_enough(op->type))
@@ -467,7 +478,7 @@ static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **r
     s->parts = op->probe_parts + (size_t)w->thread * op->ways;
     SC_TRY_ALLOC(s->order = SC_NEW_N(&s->probe->mem, uint32_t, w->exec->cap_rows));
     SC_TRY_ALLOC(s->ends = SC_NEW_N(&s->probe->mem, uint32_t, op->ways + 1));
-    return NULL;
+    return op->dir.merge ? sc_merge_probe_new(op, &s->probe->mem, &s->probe->merge) : NULL;
 }
 
 static struct sc_error *wait(struct transform_state *s, const struct sc_batch *in) {
@@ -499,7 +510,9 @@ static struct sc_error *push(void *state, struct sc_batch *in, struct sc_batch *
         *flow = SC_DONE;
         return NULL;
     }
-    return s->parts ? wait(s, in) : sc_join_probe_push(s->probe, in, out, flow);
+    if (s->parts && !s->probe->merge) return wait(s, in);
+    SC_TRY(sc_join_probe_push(s->probe, in, out, flow));
+    return s->probe->refused ? wait(s, in) : NULL;
 }
 
 static void close(void *state) {

@@ -32,13 +32,24 @@ static struct sc_rows *probe_part(const struct rest_state *s, uint32_t t) {
     return &s->op->probe_parts[(size_t)t * s->op->ways + s->part];
 }
 
+/* A merge needs partitions only for probe rows that it has refused. Build rows take their "met" byte along. */
+static struct sc_error *end_merge(struct sc_join *op) {
+    uint32_t width = op->node.exec->width;
+    bool waiting = false;
+    for (uint32_t i = 0; i < op->ways * width; i++) waiting |= op->probe_parts[i].layout != NULL;
+    if (!waiting) op->ways = 0;
+    for (uint32_t t = 0; waiting && t < width; t++) SC_TRY(sc_join_spread(op, t));
+    return NULL;
+}
+
 static struct sc_error *start(struct sc_node *node, uint64_t *ret_morsels) {
     struct sc_join *op = (struct sc_join *)node;
+    for (uint32_t i = 0; i < op->ways * node->exec->width; i++)
+        if (op->probe_parts[i].layout) sc_rows_seal(&op->probe_parts[i]);
+    if (op->dir.merge) SC_TRY(end_merge(op));
     *ret_morsels = op->ways;
     if (!op->ways && sc_join_keeps_right(op->type))
         for (uint32_t t = 0; t < node->exec->width; t++) *ret_morsels += op->sides[t].rows.n_pages;
-    for (uint32_t i = 0; i < op->ways * node->exec->width; i++)
-        if (op->probe_parts[i].layout) sc_rows_seal(&op->probe_parts[i]);
     return NULL;
 }
 
@@ -242,7 +253,7 @@ static struct sc_error *morsel(void *state, uint64_t m) {
         m -= s->rows->n_pages;
     }
     s->page = (uint32_t)m;
-    if (!s->op->loop) return NULL;
+    if (!s->op->loop && !s->op->dir.merge) return NULL;
     SC_TRY(sc_rows_pin(s->rows, s->page));
     s->pinned = true;
     return NULL;

@@ -27,21 +27,52 @@ static bool share_out(struct span *v, uint32_t n, struct sc_owned *owned) {
     return good > n / 4 * 3;
 }
 
-static const struct sc_scan *scan_of(const struct sc_plan *p, uint32_t *col) {
-    for (; p->op == SC_OP_FILTER || p->op == SC_OP_PROJECT; p = p->children[0]) {
-        if (p->op == SC_OP_FILTER) continue;
-        if (p->project.exprs[*col]->kind != SC_X_COLUMN) return NULL;
-        *col = p->project.exprs[*col]->col;
+static bool passes_probe(const struct sc_plan *p, uint32_t col) {
+    return p->op == SC_OP_JOIN && p->join.type != SC_JOIN_RIGHT_SEMI && p->join.type != SC_JOIN_RIGHT_ANTI && col < p->children[0]->out.n;
+}
+
+/* The operator that makes the column, and its number there. */
+static const struct sc_plan *maker_of(const struct sc_plan *p, uint32_t *col, bool joins) {
+    for (;; p = p->children[0]) {
+        if (p->op == SC_OP_PROJECT && p->project.exprs[*col]->kind == SC_X_COLUMN) *col = p->project.exprs[*col]->col;
+        else if (p->op != SC_OP_FILTER && !(joins && passes_probe(p, *col))) return p;
     }
-    return p->op == SC_OP_SCAN && p->scan.columns[*col] != SC_COLUMN_IN_FOLDERS ? &p->scan : NULL;
+}
+
+/* NULL unless p is a scan whose footers have bounds of the column. */
+static const struct sc_format *format_of(const struct sc_plan *p, uint32_t col) {
+    enum sc_phys phys = sc_phys_of(p->out.fields[col].type);
+    if (p->op != SC_OP_SCAN || (phys != SC_P_I32 && phys != SC_P_I64) || p->scan.columns[col] == SC_COLUMN_IN_FOLDERS) return NULL;
+    const struct sc_format *format = sc_format_find(p->scan.format);
+    return format && format->bounds ? format : NULL;
+}
+
+struct sc_error *sc_seems_ordered(struct sc_exec *x, const struct sc_plan *p, uint32_t col, bool *ret) {
+    p = maker_of(p, &col, true);
+    const struct sc_format *format = format_of(p, col);
+    *ret = p->op == SC_OP_RANGE;
+    if (!format) return NULL;
+    struct span spans[SPLITS_MIN];
+    struct sc_owned owned[SPLITS_MIN];
+    struct sc_reader_env env;
+    uint32_t n;
+    const struct sc_split *splits = sc_scan_splits(x, &p->scan, &n);
+    SC_TRY(sc_scan_env(x, &env));
+    n = SC_MIN(n, SPLITS_MIN);
+    for (uint32_t i = 0; i < n; i++) {
+        spans[i].split = i;
+        if (!format->bounds(&p->scan, &splits[i], &env, col, &spans[i].min, &spans[i].max)) return NULL;
+    }
+    *ret = n > 1 && share_out(spans, n, owned);
+    return NULL;
 }
 
 struct sc_error *sc_owned_find(struct sc_exec *x, const struct sc_plan *p, uint32_t col, const struct sc_owned **ret) {
-    enum sc_phys phys = sc_phys_of(p->out.fields[col].type);
-    const struct sc_scan *scan = phys == SC_P_I32 || phys == SC_P_I64 ? scan_of(p, &col) : NULL;
-    const struct sc_format *format = scan ? sc_format_find(scan->format) : NULL;
+    p = maker_of(p, &col, false);
+    const struct sc_format *format = format_of(p, col);
     *ret = NULL;
-    if (!format || !format->bounds) return NULL;
+    if (!format) return NULL;
+    const struct sc_scan *scan = &p->scan;
     uint32_t n;
     uint64_t rows = 0;
     const struct sc_split *splits = sc_scan_splits(x, scan, &n);

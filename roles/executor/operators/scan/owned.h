@@ -13,4 +13,8 @@ struct sc_owned { /* no other split has a value v with above < v < below; nulls 
  * is an integer that comes from a scan through filters and projections alone, and most splits own most of their range. Reads footers. */
 struct sc_error *sc_owned_find(struct sc_exec *x, const struct sc_plan *p, uint32_t col, const struct sc_owned **ret);
 
+/* Is that column, an integer, likely to come in order? It may also pass the probe side of joins, or be a range's. By a few footers; any thread,
+ * once the operators are built. */
+struct sc_error *sc_seems_ordered(struct sc_exec *x, const struct sc_plan *p, uint32_t col, bool *ret);
+
 #endif
