@@ -41,6 +41,19 @@ struct sc_error *sc_an_project(struct sc_an *an, const struct sc_logical *child,
     return NULL;
 }
 
+struct sc_error *sc_an_add_column(struct sc_an *an, uint32_t n, const struct sc_attr *attr, const struct sc_expr *e, const struct sc_logical **plan) {
+    const struct sc_expr **exprs = SC_NEW_N(an->a, const struct sc_expr *, (size_t)n + 1);
+    struct sc_attr *out = SC_NEW_N(an->a, struct sc_attr, (size_t)n + 1);
+    if (!exprs || !out) return sc_error_no_memory();
+    for (uint32_t i = 0; i < n; i++) {
+        out[i] = (*plan)->out[i];
+        SC_TRY_ALLOC(exprs[i] = sc_an_column(an, &out[i]));
+    }
+    out[n] = *attr;
+    exprs[n] = e;
+    return sc_an_project(an, *plan, exprs, out, n + 1, plan);
+}
+
 struct sc_error *sc_an_filter(struct sc_an *an, const struct sc_logical *child, const struct sc_expr *condition, const struct sc_logical **ret) {
     bool chain = condition->kind == SC_X_CALL && condition->fn == SC_F_AND;
     uint32_t n = chain ? condition->n_args : 1;

@@ -199,6 +199,8 @@ struct sc_logical *sc_an_node(struct sc_an *an, enum sc_logical_op op, const str
 struct sc_error *sc_an_too_big(const struct sc_an *an);
 struct sc_error *sc_an_project(struct sc_an *an, const struct sc_logical *child, const struct sc_expr *const *exprs, const struct sc_attr *out,
                                uint32_t n, const struct sc_logical **ret);
+/* Projects the plan's first n columns, and e as `attr` behind them. */
+struct sc_error *sc_an_add_column(struct sc_an *an, uint32_t n, const struct sc_attr *attr, const struct sc_expr *e, const struct sc_logical **plan);
 /* One Filter for all conjuncts of a condition. */
 struct sc_error *sc_an_filter(struct sc_an *an, const struct sc_logical *child, const struct sc_expr *condition, const struct sc_logical **ret);
 /* Makes the plan put out exactly the columns shown, in order and under their names. */

@@ -331,6 +331,50 @@ static struct sc_error *check_outer(const struct block *b) {
 
 /* ---- building ------------------------------------------------------------------------------------------------------------------------------- */
 
+struct drawn {
+    const struct sc_expr *e, *column;
+};
+
+static bool is_other(const struct sc_expr *e, void *drawn) { return !sc_expr_eq(e, ((struct drawn *)drawn)->e); }
+
+static const struct sc_expr *as_drawn(struct sc_arena *a, const struct sc_expr *e, void *drawn) {
+    (void)a;
+    return is_other(e, drawn) ? e : ((struct drawn *)drawn)->column;
+}
+
+static struct sc_error *use_drawn(struct block *b, struct drawn *d, struct sc_typed *x) {
+    if (x->e) SC_TRY_ALLOC(x->e = sc_expr_map(b->an->a, x->e, as_drawn, d));
+    return NULL;
+}
+
+/* An alias is written out where it is used, but each copy of rand() would draw its own numbers. So such items become columns of the plan:
+ * those that the condition uses, or without one those that later items and sort keys do. */
+static struct sc_error *draw_once(struct block *b, const struct sc_typed *condition) {
+    for (size_t i = 0; i < b->items.n; i++) {
+        struct drawn d = {b->items.v[i].x.e};
+        if (!b->items.v[i].aliased || sc_expr_is_deterministic(d.e)) continue;
+        bool used = condition && !sc_expr_walk(condition->e, is_other, &d);
+        for (size_t k = i + 1; !condition && !used && k < b->items.n; k++) used = !sc_expr_walk(b->items.v[k].x.e, is_other, &d);
+        for (uint32_t k = 0; !condition && !used && k < b->n_keys; k++) used = !sc_expr_walk(b->keys[k].x.e, is_other, &d);
+        if (!used) continue;
+        struct sc_attr attr = sc_an_attr(b->an, b->items.v[i].name, d.e->type, d.e->nullable);
+        SC_TRY(sc_an_add_column(b->an, b->plan->n_out, &attr, d.e, &b->plan));
+        SC_TRY_ALLOC(d.column = sc_an_column(b->an, &attr));
+        for (size_t k = i; k < b->items.n; k++) SC_TRY(use_drawn(b, &d, &b->items.v[k].x));
+        for (uint32_t k = 0; k < b->n_keys; k++) SC_TRY(use_drawn(b, &d, &b->keys[k].x));
+        SC_TRY(use_drawn(b, &d, &b->having));
+        SC_TRY(use_drawn(b, &d, &b->qualify));
+    }
+    return NULL;
+}
+
+/* HAVING or QUALIFY. */
+static struct sc_error *keep_where(struct block *b, const struct sc_typed *condition) {
+    if (!condition->e) return NULL;
+    SC_TRY(draw_once(b, condition));
+    return sc_an_filter(b->an, b->plan, condition->e, &b->plan);
+}
+
 static struct sc_error *aggregate(struct block *b) {
     struct sc_grouping g = {.an = b->an, .above = b->made.v, .sets = b->sets.n ? &b->sets : NULL, .time = &b->time};
     if (!b->aggregated) return NULL;
@@ -360,7 +404,7 @@ static struct sc_error *aggregate(struct block *b) {
     if (b->having.e) SC_TRY(sc_an_regroup(&g, &b->having));
     for (uint32_t i = 0; i < b->n_keys; i++) SC_TRY(sc_an_regroup(&g, &b->keys[i].x));
     SC_TRY(sc_an_aggregate(&g, b->plan, &b->plan));
-    return b->having.e ? sc_an_filter(b->an, b->plan, b->having.e, &b->plan) : NULL;
+    return keep_where(b, &b->having);
 }
 
 static struct sc_error *windows(struct block *b) {
@@ -370,7 +414,7 @@ static struct sc_error *windows(struct block *b) {
     for (size_t i = 0; i < n; i++) xs[i] = i < b->items.n ? &b->items.v[i].x : &b->keys[i - b->items.n].x;
     if (b->qualify.e) xs[n++] = &b->qualify;
     SC_TRY(sc_an_windows(b->an, b->plan, xs, n, &b->plan));
-    return b->qualify.e ? sc_an_filter(b->an, b->plan, b->qualify.e, &b->plan) : NULL;
+    return keep_where(b, &b->qualify);
 }
 
 struct outputs { /* sort keys over the select list's columns */
@@ -477,6 +521,7 @@ struct sc_error *sc_an_select(struct sc_an *an, const struct sc_around *around, 
     SC_TRY(aggregate(&b));
     SC_TRY(windows(&b));
     for (size_t i = 0; i < b.made.n; i++) SC_TRY(sc_an_generate(an, b.plan, &b.made.v[i], &b.plan));
+    SC_TRY(draw_once(&b, NULL));
     SC_TRY(project(&b, ret));
     if (s->distinct) SC_TRY(sc_an_distinct(an, ret->plan, &ret->plan));
     return b.n_keys ? sc_an_sort(an, ret->plan, b.keys, b.n_keys, &ret->plan) : NULL;

@@ -180,16 +180,9 @@ static struct sc_error *merge(struct sc_an *an, const struct sc_expr **keys, uin
 /* The plan's columns, and behind them the session. */
 static struct sc_error *add_session(struct sc_an *an, uint32_t n, const struct sc_attr *session, const struct sc_expr *start, const struct sc_expr *end,
                                     const struct sc_logical **plan) {
-    const struct sc_expr **exprs = SC_NEW_N(an->a, const struct sc_expr *, (size_t)n + 1);
-    struct sc_attr *out = SC_NEW_N(an->a, struct sc_attr, (size_t)n + 1);
-    if (!exprs || !out) return sc_error_no_memory();
-    for (uint32_t i = 0; i < n; i++) {
-        out[i] = (*plan)->out[i];
-        SC_TRY_ALLOC(exprs[i] = sc_an_column(an, &out[i]));
-    }
-    out[n] = *session;
-    SC_TRY_ALLOC(exprs[n] = sc_expr_call2(an->a, SC_F_NAMED_STRUCT, session->type, start, end));
-    return sc_an_project(an, *plan, exprs, out, n + 1, plan);
+    const struct sc_expr *e = sc_expr_call2(an->a, SC_F_NAMED_STRUCT, session->type, start, end);
+    SC_TRY_ALLOC(e);
+    return sc_an_add_column(an, n, session, e, plan);
 }
 
 /* Every set must have the session among its groups: rows without one have nothing to be merged by. */
