@@ -139,6 +139,22 @@ static const struct sc_label *label(struct sc_an *an, const struct sc_routine *r
     return sc_label_of(an->a, "@)", l);
 }
 
+static bool is_other(const struct sc_expr *e, void *arg) { return e != ((struct sc_typed *)arg)->e; }
+static bool is_no_lambda_with(const struct sc_expr *e, void *arg) { return e->kind != SC_X_LAMBDA || sc_expr_walk(e, is_other, arg); }
+
+/* Arguments are written out in the body, whose lambdas would take the caller's variables for their own, and draw rand() for each element. */
+static struct sc_error *check_lambdas(const struct sc_frame *f, const struct sc_ast_expr *x, const struct sc_an_args *args, const struct sc_expr *body) {
+    for (uint32_t i = 0; i < args->routine->n_params; i++) {
+        struct sc_typed arg = args->v[i];
+        uint32_t kinds = 0;
+        if (f->vars) sc_expr_walk(arg.e, sc_an_visit_kind, &kinds);
+        if (kinds & 1u << SC_X_VAR) return sc_error_at(SC_ERR(ROUTINE_IN_LAMBDA, {"funcName", sc_an_sql(f->an, label(f->an, args->routine, x, args))}), x->at);
+        if (!sc_expr_is_deterministic(arg.e) && !sc_expr_walk(body, is_no_lambda_with, &arg))
+            return sc_an_unsupported("a random argument that a lambda in the function's body uses (select it in a subquery first)", arg.at);
+    }
+    return NULL;
+}
+
 struct sc_error *sc_an_routine_call(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret, bool *found) {
     struct sc_an *an = f->an;
     const struct sc_routine *r = sc_an_find_routine(an, &f->around, &x->name);
@@ -161,6 +177,7 @@ struct sc_error *sc_an_routine_call(struct sc_frame *f, const struct sc_ast_expr
     sc_an_leave_settings(an, &was);
     if (e && !e->fixed && !e->query) e->query = sc_arena_strndup(&e->mem, s->text.p, s->text.n);
     if (e) return e;
+    SC_TRY(check_lambdas(f, x, &args, ret->e));
     f->has_aggregate |= in.has_aggregate;
     ret->label = label(an, r, x, &args);
     ret->shown = NULL;
