@@ -325,6 +325,7 @@ static struct sc_page *page_get_large(size_t bytes) {
 
 struct sc_error *sc_page_new(struct sc_account *a, size_t bytes, struct sc_page **ret) {
     struct sc_memory *m = a->pool->m;
+    SC_TRY(sc_cancel_check(a->pool->cancel));
     if (bytes > (size_t)1 << 40) return sc_error_no_memory();
     bytes = bytes ? sc_round_up(bytes, SC_PAGE_BYTES) : SC_PAGE_BYTES;
     bool ok;
@@ -381,7 +382,7 @@ struct sc_error *sc_page_pin(struct sc_page *p) {
     if (p->state == IDLE) {
         if (pool->spill.n) lru_remove(m, p);
         p->state = PINNED;
-    } else if (p->state == ON_DISK) {
+    } else if (p->state == ON_DISK && !(e = sc_cancel_check(pool->cancel))) {
         bool ok;
         p->state = READING;
         e = take(pool, p->bytes, true, &ok);

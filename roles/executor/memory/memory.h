@@ -31,8 +31,9 @@ void sc_memory_free(struct sc_memory *m); /* all pools are gone */
 size_t sc_memory_used(const struct sc_memory *m);   /* bytes in memory now, free recycled pages left out */
 size_t sc_memory_limit(const struct sc_memory *m);
 
-/* dirs: folders for spill files, NULL-terminated, used in turn when one is full; NULL or none: nothing can spill. `cancel` ends
- * waiting for memory; may be NULL. Both are borrowed. */
+/* dirs: folders for spill files, NULL-terminated, used in turn when one is full; NULL or none: nothing can spill. Once `cancel`
+ * (may be NULL) is set, waiting for memory ends and no page is made or read back: so every loop that moves bulk data stops within a page,
+ * whether it looks at the token or not. Both are borrowed. */
 struct sc_error *sc_pool_new(struct sc_memory *m, const char *const *dirs, const struct sc_cancel *cancel, struct sc_pool **ret);
 void sc_pool_free(struct sc_pool *p); /* frees every page that is left; tables are their owners'; NULL is fine */
 

@@ -255,6 +255,28 @@ static void a_task_waits_for_the_memory_of_others(void **s) {
     sc_memory_free(m);
 }
 
+static void a_cancelled_task_moves_no_more_pages(void **s) {
+    (void)s;
+    struct sc_memory *m;
+    struct sc_pool *p;
+    struct sc_page *on_disk, *in_memory, *more;
+    struct sc_cancel cancel = {0};
+    ok(sc_memory_new(SC_PAGE_BYTES, &m));
+    ok(sc_pool_new(m, dirs, &cancel, &p));
+    struct sc_account a = {.pool = p};
+    ok(sc_page_new(&a, 1, &on_disk));
+    sc_page_unpin(on_disk, true);
+    ok(sc_page_new(&a, 1, &in_memory));
+    sc_page_unpin(in_memory, true);
+    sc_cancel_set(&cancel, SC_CANCEL_USER);
+    fails(sc_page_new(&a, 1, &more), SC_E_CANCELLED);
+    fails(sc_page_pin(on_disk), SC_E_CANCELLED);
+    assert_int_equal(atomic_load(&a.spilled), SC_PAGE_BYTES);
+    sc_pool_free(p);
+    assert_int_equal(sc_memory_used(m), 0);
+    sc_memory_free(m);
+}
+
 static int setup(void **s) {
     (void)s;
     snprintf(dir, sizeof dir, "/tmp/sparkc-test-XXXXXX");
@@ -272,6 +294,7 @@ int main(void) {
         cmocka_unit_test(threads_share_a_limit),
         cmocka_unit_test(rows_come_back_as_they_were),
         cmocka_unit_test(a_task_waits_for_the_memory_of_others),
+        cmocka_unit_test(a_cancelled_task_moves_no_more_pages),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }
