@@ -46,15 +46,14 @@ def start(scratch):
 def error_of(e):
     """The error's JSON as golden files have it: errorClass alone is what is compared."""
     condition = getattr(e, "getCondition", lambda: None)()
-    condition = condition or (re.match(r"\[([A-Z0-9_.]+)\]", str(e)) or [None, None])[1]  # a job that failed wraps it
+    java = getattr(e, "java_exception", None) or getattr(e, "_origin", None)
+    while java and java.getClass().getName() == "org.apache.spark.SparkException" and java.getCause():  # a job that failed wraps it
+        java = java.getCause()
+    message = (java.getMessage() or "") if java else str(e).partition("\n")[0]
+    condition = condition or (re.match(r"(?:\{LINE:\d+\} )?\[([A-Z0-9_.]+)\]", message) or [None, None])[1]
     if condition:
         return f'{{\n  "errorClass" : "{condition}"\n}}'
-    java = getattr(e, "java_exception", None) or getattr(e, "_origin", None)
-    if not java:
-        return f"{type(e).__name__}\n{str(e).splitlines()[0] if str(e) else ''}"
-    while java.getClass().getName() == "org.apache.spark.SparkException" and java.getCause():
-        java = java.getCause()
-    return f"{java.getClass().getName()}\n{java.getMessage()}"
+    return f"{java.getClass().getName() if java else type(e).__name__}\n{message}"
 
 
 def ask(spark, statement):
@@ -79,8 +78,10 @@ def session(spark, scratch):
     for (d,) in s.sql("SHOW DATABASES").collect():
         if d != "default":
             s.sql(f"DROP DATABASE `{d}` CASCADE")
+    for v in s.sql("SHOW VIEWS").collect():  # without looking into them: they may be broken
+        s.sql(f"DROP VIEW `{v.viewName}`")
     for t in s.sql("SHOW TABLES").collect():
-        s.sql(f"DROP {'VIEW' if s.catalog.getTable(t.tableName).tableType == 'VIEW' else 'TABLE'} `{t.tableName}`")
+        s.sql(f"DROP TABLE `{t.tableName}`")
     for (f,) in s.sql("SHOW USER FUNCTIONS").collect():
         s.sql(f"DROP FUNCTION IF EXISTS {f}")
     shutil.rmtree(os.path.join(scratch, "warehouse"), ignore_errors=True)  # a folder left behind makes CREATE TABLE of its name fail
