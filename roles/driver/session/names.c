@@ -28,8 +28,8 @@ struct sc_error *sc_run_not_found(struct sc_run *x, const struct sc_ast_name *n)
 /* Where a command's names stand; those that have none are queries or name nothing. */
 static uint32_t names_of(struct sc_ast_statement *s, struct sc_ast_name *ret[2]) {
     switch (s->kind) {
+    case SC_S_CREATE_TABLE: return ret[0] = &s->create.name, ret[1] = &s->create.like, 2;
     case SC_S_CREATE_VIEW:
-    case SC_S_CREATE_TABLE:
     case SC_S_CREATE_SCHEMA: return ret[0] = &s->create.name, 1;
     case SC_S_DROP: return ret[0] = &s->drop.name, 1;
     case SC_S_SHOW: return ret[0] = &s->show.name, ret[1] = &s->show.schema, 2;
@@ -38,8 +38,8 @@ static uint32_t names_of(struct sc_ast_statement *s, struct sc_ast_name *ret[2])
     case SC_S_USE: return ret[0] = &s->use.name, 1;
     case SC_S_INSERT: return ret[0] = &s->insert.name, 1;
     case SC_S_TRUNCATE: return ret[0] = &s->truncate.name, 1;
-    case SC_S_ALTER: return ret[0] = &s->alter.name, 1;
-    case SC_S_ANALYZE: return ret[0] = &s->analyze.name, 1;
+    case SC_S_ALTER: return ret[0] = &s->alter.name, ret[1] = &s->alter.to, 2;
+    case SC_S_ANALYZE: return ret[0] = &s->analyze.name, ret[1] = &s->analyze.schema, 2;
     case SC_S_MODIFY: return ret[0] = &s->modify.name, 1;
     case SC_S_CACHE:
     case SC_S_UNCACHE: return ret[0] = &s->cache.name, 1;

@@ -6,7 +6,7 @@ static struct sc_error *column_names(struct sc_parser *p, struct sc_ast_alter *s
     bool list = sc_p_take(p, SC_TK_LPAREN);
     do {
         struct sc_ast_name name;
-        SC_TRY(sc_p_name(p, &name));
+        SC_TRY(sc_p_dotted(p, &name));
         SC_TRY_ALLOC(sc_vec_push(p->a, &v, name));
     } while (sc_p_take(p, SC_TK_COMMA));
     s->column_names = v.v;
@@ -138,14 +138,14 @@ static struct sc_error *alter_column(struct sc_parser *p, struct sc_ast_alter *s
     SC_TRY_ALLOC(name);
     s->action = SC_ALTER_COLUMN;
     sc_p_take_kw(p, SC_KW_COLUMN);
-    SC_TRY(sc_p_name(p, name));
+    SC_TRY(sc_p_dotted(p, name));
     s->column_names = name;
     s->n_column_names = 1;
     SC_TRY(change(p, name->n ? name->parts[name->n - 1] : SC_STR(""), &s->change));
     while (sc_p_take(p, SC_TK_COMMA)) { /* several at once are not for tables of files: the first one is named */
         struct sc_ast_name more;
         struct sc_ast_change c = {0};
-        SC_TRY(sc_p_name(p, &more));
+        SC_TRY(sc_p_dotted(p, &more));
         SC_TRY(change(p, more.n ? more.parts[more.n - 1] : SC_STR(""), &c));
         s->change.several = true;
     }

@@ -29,7 +29,7 @@ struct sc_ast_name {
     uint32_t n;                            /* parts; 0: no name */
     uint32_t quoted;                       /* bit i: parts[i] stood in quotes, so it is no keyword (ALL, CURRENT_DATE …) */
     const struct sc_str *parts;
-    const struct sc_ast_expr *identifier;  /* IDENTIFIER(expr): the name is this constant string's value, then n is 0 */
+    const struct sc_ast_expr *identifier;  /* IDENTIFIER(expr), unless it is a literal: the name is this constant string's value, then n is 0 */
     struct sc_error_place at;
 };
 

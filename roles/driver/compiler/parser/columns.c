@@ -40,7 +40,7 @@ static struct sc_error *characteristics(struct sc_parser *p) {
 static struct sc_error *references(struct sc_parser *p) {
     struct sc_ast_name table;
     SC_TRY(sc_p_expect_kw(p, SC_KW_REFERENCES));
-    SC_TRY(sc_p_name(p, &table));
+    SC_TRY(sc_p_dotted(p, &table));
     return sc_p_is(p, SC_TK_LPAREN) ? parentheses(p) : NULL;
 }
 

@@ -11,7 +11,7 @@ static struct sc_error *provider(struct sc_parser *p, struct sc_ast_create *c) {
     struct sc_ast_name name;
     if (!sc_p_take_kw(p, SC_KW_USING)) return NULL;
     uint32_t from = p->at;
-    SC_TRY(sc_p_name(p, &name));
+    SC_TRY(sc_p_dotted(p, &name));
     c->format = name.n == 1 ? name.parts[0] : sc_p_source(p, from);
     return NULL;
 }
@@ -97,7 +97,7 @@ static struct sc_error *cluster_by(struct sc_parser *p, struct sc_ast_create *c)
     SC_TRY(sc_p_expect(p, SC_TK_LPAREN));
     do {
         struct sc_ast_name name;
-        SC_TRY(sc_p_name(p, &name));
+        SC_TRY(sc_p_dotted(p, &name));
         SC_TRY_ALLOC(sc_vec_push(p->a, &v, name));
     } while (sc_p_take(p, SC_TK_COMMA));
     c->cluster = v.v;

@@ -3,10 +3,15 @@
 #include "roles/common/column/collation.h"
 #include "roles/common/expr/geo.h"
 
+struct sc_str sc_p_collation_name(const struct sc_parser *p, const struct sc_ast_name *n) {
+    bool builtin = n->n == 3 && sc_str_ieqc(n->parts[0], "system") && sc_str_ieqc(n->parts[1], "builtin");
+    return n->n == 1 || builtin ? n->parts[n->n - 1] : sc_str_sub(p->text, n->at.start, n->at.stop);
+}
+
 struct sc_error *sc_p_collation(struct sc_parser *p, uint32_t from, uint16_t *ret) {
     struct sc_ast_name name;
-    SC_TRY(sc_p_name(p, &name));
-    if (name.n == 1 && sc_collation_find(name.parts[0], ret)) return NULL;
+    SC_TRY(sc_p_dotted(p, &name));
+    if (sc_collation_find(sc_p_collation_name(p, &name), ret)) return NULL;
     return sc_error_at(SC_ERR(COLLATION_NAME, {"collationName", SC_F(SC_STR_FMT, SC_STR_ARG(sc_p_source(p, from)))}, {"proposals", "UTF8_BINARY"}), sc_p_place(p, from));
 }
 

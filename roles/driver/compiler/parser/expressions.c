@@ -305,6 +305,7 @@ struct sc_error *sc_p_named(struct sc_parser *p, struct sc_ast_expr **ret) {
     if (as) sc_p_next(p);
     if (sc_p_is(p, SC_TK_LPAREN)) SC_TRY(sc_p_ident_list(p, &name.parts, &name.n));
     else SC_TRY(sc_p_push_part(p, &name));
+    SC_TRY(sc_p_no_dash(p, p->at - 1));
     SC_TRY(sc_p_node(p, SC_A_ALIAS, from, &(sc_expr_ref){e}, 1, ret));
     (*ret)->name = name;
     return NULL;

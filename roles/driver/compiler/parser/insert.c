@@ -45,7 +45,7 @@ static struct sc_error *columns(struct sc_parser *p, struct sc_ast_insert *s) {
     sc_p_next(p);
     do {
         struct sc_ast_name name;
-        SC_TRY(sc_p_name(p, &name));
+        SC_TRY(sc_p_dotted(p, &name));
         SC_TRY_ALLOC(sc_vec_push(p->a, &v, name));
     } while (sc_p_take(p, SC_TK_COMMA));
     s->columns = v.v;

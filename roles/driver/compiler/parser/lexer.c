@@ -242,10 +242,26 @@ static void count_blocks(struct lexer *x) {
     if (kw == SC_KW_END && x->blocks) x->blocks--;
 }
 
+/* At a closing parenthesis: makes one token of IDENTIFIER('…'), if that is what it ends. */
+static bool close_named(struct lexer *x, uint32_t stop) {
+    uint32_t open = x->open.n ? x->open.v[x->open.n - 1] : 0;
+    if (!open || x->out.v[open - 1].kw != SC_KW_IDENTIFIER || open + 1 == x->out.n) return false;
+    for (size_t i = open + 1; i < x->out.n; i++)
+        if (x->out.v[i].kind != SC_TK_STRING && x->out.v[i].kind != SC_TK_DSTRING) return false;
+    struct sc_tok *t = &x->out.v[open - 1];
+    t->kind = SC_TK_NAMED;
+    t->kw = SC_KW_NO_WORD;
+    t->stop = stop;
+    x->out.n = open;
+    x->open.n--;
+    return true;
+}
+
 static struct sc_error *emit(struct lexer *x, size_t from, enum sc_tk kind, size_t len) {
     struct sc_tok t = {.kind = (uint8_t)kind, .start = (uint32_t)(x->at - from), .stop = (uint32_t)(x->at - from + len),
                        .line = x->line, .column = (uint32_t)(x->at - x->line_start)};
     uint32_t i = (uint32_t)x->out.n;
+    if (kind == SC_TK_RPAREN && close_named(x, t.stop)) return NULL;
     if (kind == SC_TK_WORD) t.kw = (uint16_t)kw_find((struct sc_str){x->p + x->at, len});
     if (kind == SC_TK_LPAREN) SC_TRY_ALLOC(sc_vec_push(x->a, &x->open, i));
     if (kind == SC_TK_RPAREN && x->open.n) x->out.v[x->open.v[--x->open.n]].match = i;

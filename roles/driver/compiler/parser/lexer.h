@@ -16,6 +16,7 @@ enum sc_tk {
     SC_TK_END,        /* of the statement: a semicolon or the end of the text */
     SC_TK_WORD,       /* a bare name or keyword */
     SC_TK_QUOTED,     /* `a` */
+    SC_TK_NAMED,      /* IDENTIFIER('a.b') of nothing but strings: one token, so that it may stand wherever a name may */
     SC_TK_STRING,     /* 'a', r'a', r"a" */
     SC_TK_DSTRING,    /* "a": a string, or a name under spark.sql.ansi.doubleQuotedIdentifiers */
     SC_TK_CODE,       /* $$a$$, $tag$a$tag$: text in another language */

@@ -30,7 +30,7 @@ static struct sc_error *value(struct modify *m) {
 static struct sc_error *assignments(struct modify *m) {
     do {
         struct sc_ast_name name;
-        SC_TRY(sc_p_name(m->p, &name));
+        SC_TRY(sc_p_dotted(m->p, &name));
         SC_TRY_ALLOC(sc_vec_push(m->p->a, &m->targets, name));
         SC_TRY(sc_p_expect(m->p, SC_TK_EQ));
         SC_TRY(value(m));
@@ -84,7 +84,7 @@ static struct sc_error *insert(struct modify *m) {
     if (sc_p_take(p, SC_TK_LPAREN)) {
         do {
             struct sc_ast_name name;
-            SC_TRY(sc_p_name(p, &name));
+            SC_TRY(sc_p_dotted(p, &name));
             SC_TRY_ALLOC(sc_vec_push(p->a, &m->targets, name));
         } while (sc_p_take(p, SC_TK_COMMA));
         SC_TRY(sc_p_expect(p, SC_TK_RPAREN));

@@ -5,7 +5,7 @@
 bool sc_p_is_name(const struct sc_parser *p, const struct sc_tok *t) {
     if ((t->kw == SC_KW_LEFT || t->kw == SC_KW_RIGHT) && t[1].kind == SC_TK_LPAREN) return true; /* functions */
     if (t->kind == SC_TK_WORD) return !p->reserved || !sc_kw_reserved((enum sc_kw)t->kw);
-    return t->kind == SC_TK_QUOTED || (t->kind == SC_TK_DSTRING && p->double_quoted);
+    return t->kind == SC_TK_QUOTED || t->kind == SC_TK_NAMED || (t->kind == SC_TK_DSTRING && p->double_quoted);
 }
 
 bool sc_p_begins_operand(const struct sc_parser *p, const struct sc_tok *t) {
@@ -53,50 +53,106 @@ static struct sc_error *invalid(const struct sc_parser *p, uint32_t from) {
     return sc_error_at(SC_ERR(INVALID_IDENTIFIER, {"ident", SC_F(SC_STR_FMT, SC_STR_ARG(s))}), sc_p_place(p, from));
 }
 
+/* A parser of another text, one level deeper. */
+static struct sc_error *within(const struct sc_parser *p, struct sc_str text, struct sc_parser *ret) {
+    struct sc_tokens t = {0};
+    size_t end;
+    SC_TRY(sc_lex(p->a, text, 0, &t, &end));
+    if (end < text.n) return SC_ERR(PARSE_SYNTAX, {"error", "';'"}, {"hint", ""}); /* something stands behind it */
+    if (t.n == 1) return SC_ERR(PARSE_EMPTY);
+    *ret = *p;
+    ret->text = t.text;
+    ret->v = t.v;
+    ret->n = t.n;
+    ret->at = 0;
+    return sc_p_enter(ret);
+}
+
+struct sc_error *sc_p_name_in(const struct sc_parser *p, struct sc_str text, struct sc_ast_name *ret) {
+    struct sc_parser in;
+    SC_TRY(within(p, text, &in));
+    SC_TRY(sc_p_dotted(&in, ret));
+    return sc_p_expect(&in, SC_TK_END);
+}
+
+/* The name in the token IDENTIFIER('a.b'). */
+static struct sc_error *named(struct sc_parser *p, struct sc_ast_name *ret) {
+    struct sc_str all = sc_p_text(p, sc_p_tok(p)), text = {0};
+    struct sc_parser in;
+    sc_p_next(p);
+    struct sc_error *e = within(p, sc_str_sub(all, strlen("IDENTIFIER"), all.n), &in);
+    if (!e) e = sc_p_expect(&in, SC_TK_LPAREN);
+    if (!e) e = sc_p_string(&in, &text);
+    if (!e) e = sc_p_name_in(p, text, ret);
+    if (e && !e->fixed) e->at = sc_p_place(p, p->at - 1); /* its own counts in another text */
+    return e;
+}
+
 struct sc_error *sc_p_ident(struct sc_parser *p, struct sc_str *ret) {
     const struct sc_tok *t = sc_p_tok(p);
-    if (t->kw == SC_KW_IDENTIFIER && sc_p_ahead(p, 1)->kind == SC_TK_LPAREN && sc_p_is_string(p, sc_p_ahead(p, 2))) { /* IDENTIFIER('a') */
-        p->at += 2;
-        SC_TRY(sc_p_string(p, ret));
-        return sc_p_expect(p, SC_TK_RPAREN);
+    uint32_t from = p->at;
+    if (t->kind == SC_TK_NAMED) {
+        struct sc_ast_name n;
+        SC_TRY(named(p, &n));
+        *ret = n.parts[0];
+        if (n.n == 1) return NULL;
+        return sc_error_at(SC_ERR(NAME_TOO_LONG, {"identifier", SC_F(SC_STR_FMT, SC_STR_ARG(sc_p_source(p, from)))}, {"limit", "1"}), sc_p_place(p, from));
     }
     if (!sc_p_is_name(p, t)) return sc_p_unexpected(p);
-    uint32_t from = p->at;
     sc_p_next(p);
     if (t->kind != SC_TK_WORD) return unquote(p, t, ret);
     *ret = sc_p_text(p, t);
     return sc_p_is_plain(*ret) ? NULL : invalid(p, from);
 }
 
-struct sc_error *sc_p_push_part(struct sc_parser *p, struct sc_ast_name *n) {
+static struct sc_error *append(struct sc_parser *p, struct sc_ast_name *n, struct sc_str part, bool quoted) {
     struct sc_str *parts = SC_NEW_N(p->a, struct sc_str, (size_t)n->n + 1);
     SC_TRY_ALLOC(parts);
     if (n->n) memcpy(parts, n->parts, n->n * sizeof *parts);
-    if (sc_p_tok(p)->kind != SC_TK_WORD && n->n < 32) n->quoted |= (uint32_t)1 << n->n;
-    SC_TRY(sc_p_ident(p, &parts[n->n]));
+    if (quoted && n->n < 32) n->quoted |= (uint32_t)1 << n->n;
+    parts[n->n] = part;
     n->parts = parts;
     return n->n++ < 64 ? NULL : sc_p_too_deep(p);
 }
 
-struct sc_error *sc_p_name(struct sc_parser *p, struct sc_ast_name *ret) {
+struct sc_error *sc_p_push_part(struct sc_parser *p, struct sc_ast_name *n) {
+    struct sc_str part;
+    bool quoted = !sc_p_is(p, SC_TK_WORD);
+    SC_TRY(sc_p_ident(p, &part));
+    return append(p, n, part, quoted);
+}
+
+struct sc_error *sc_p_push_parts(struct sc_parser *p, struct sc_ast_name *n) {
+    struct sc_ast_name more;
+    if (!sc_p_is(p, SC_TK_NAMED)) return sc_p_push_part(p, n);
+    SC_TRY(named(p, &more));
+    for (uint32_t i = 0; i < more.n; i++) SC_TRY(append(p, n, more.parts[i], i < 32 && more.quoted >> i & 1));
+    return NULL;
+}
+
+struct sc_error *sc_p_no_dash(struct sc_parser *p, uint32_t from) {
+    if (!sc_p_is(p, SC_TK_MINUS) || !sc_p_is_name(p, sc_p_ahead(p, 1))) return NULL;
+    while (sc_p_take(p, SC_TK_MINUS)) sc_p_next(p);
+    return invalid(p, from);
+}
+
+struct sc_error *sc_p_dotted(struct sc_parser *p, struct sc_ast_name *ret) {
     uint32_t from = p->at;
     *ret = (struct sc_ast_name){0};
-    if (sc_p_is_kw(p, SC_KW_IDENTIFIER) && sc_p_ahead(p, 1)->kind == SC_TK_LPAREN) {
-        struct sc_ast_expr *e;
-        sc_p_next(p);
-        sc_p_next(p);
-        SC_TRY(sc_p_expr(p, &e));
-        SC_TRY(sc_p_expect(p, SC_TK_RPAREN));
-        ret->identifier = e;
-    } else {
-        do SC_TRY(sc_p_push_part(p, ret));
-        while (sc_p_take(p, SC_TK_DOT));
-        if (sc_p_is(p, SC_TK_MINUS) && sc_p_is_name(p, sc_p_ahead(p, 1))) { /* my-table: the error names all of it */
-            while (sc_p_take(p, SC_TK_MINUS)) sc_p_next(p);
-            return invalid(p, from);
-        }
-    }
+    do SC_TRY(sc_p_push_parts(p, ret));
+    while (sc_p_take(p, SC_TK_DOT));
     ret->at = sc_p_place(p, from);
+    return sc_p_no_dash(p, from);
+}
+
+struct sc_error *sc_p_name(struct sc_parser *p, struct sc_ast_name *ret) {
+    uint32_t from = p->at;
+    struct sc_ast_expr *e;
+    if (!sc_p_is_kw(p, SC_KW_IDENTIFIER) || sc_p_ahead(p, 1)->kind != SC_TK_LPAREN) return sc_p_dotted(p, ret);
+    p->at += 2;
+    SC_TRY(sc_p_expr(p, &e));
+    SC_TRY(sc_p_expect(p, SC_TK_RPAREN));
+    *ret = (struct sc_ast_name){.identifier = e, .at = sc_p_place(p, from)};
     return NULL;
 }
 
@@ -105,6 +161,7 @@ struct sc_error *sc_p_idents(struct sc_parser *p, const struct sc_str **ret, uin
     do {
         struct sc_str s;
         SC_TRY(sc_p_ident(p, &s));
+        SC_TRY(sc_p_no_dash(p, p->at - 1));
         SC_TRY_ALLOC(sc_vec_push(p->a, &v, s));
     } while (sc_p_take(p, SC_TK_COMMA));
     *ret = v.v;

@@ -66,14 +66,7 @@ struct sc_error *sc_p_inner(struct sc_parser *p, struct sc_str text, struct sc_a
 }
 
 struct sc_error *sc_parse_name(struct sc_arena *a, const struct sc_conf *conf, struct sc_str text, struct sc_ast_name *ret) {
-    struct sc_tokens t = {0};
-    size_t end;
-    SC_TRY(with_text(sc_lex(a, text, 0, &t, &end), text));
-    struct sc_parser p = {.a = a, .text = t.text, .v = t.v, .n = t.n, .conf = conf};
-    struct sc_error *e = sc_p_name(&p, ret);
-    if (!e) e = sc_p_expect(&p, SC_TK_END);
-    if (!e && end < text.n) e = SC_ERR(PARSE_SYNTAX, {"error", "';'"}, {"hint", ""}); /* something stands behind it */
-    return with_text(e, text);
+    return with_text(sc_p_name_in(&(struct sc_parser){.a = a, .conf = conf}, text, ret), text);
 }
 
 struct sc_error *sc_parse_check(struct sc_arena *a, const struct sc_conf *conf, struct sc_str text) {

@@ -72,9 +72,13 @@ bool sc_p_is_name(const struct sc_parser *p, const struct sc_tok *t);
 /* Could the token begin an expression? Every word can, so this only tells signs apart. */
 bool sc_p_begins_operand(const struct sc_parser *p, const struct sc_tok *t);
 struct sc_error *sc_p_ident(struct sc_parser *p, struct sc_str *ret);
-/* a.b.c, or IDENTIFIER(expr). */
+struct sc_error *sc_p_dotted(struct sc_parser *p, struct sc_ast_name *ret); /* a.b.c: at least one part */
+/* The same, or IDENTIFIER(expr), which has no parts: only for names that the analyzer or sc_run_names computes before they are read. */
 struct sc_error *sc_p_name(struct sc_parser *p, struct sc_ast_name *ret);
-struct sc_error *sc_p_push_part(struct sc_parser *p, struct sc_ast_name *n); /* one more part, without the dot */
+struct sc_error *sc_p_name_in(const struct sc_parser *p, struct sc_str text, struct sc_ast_name *ret); /* a.b.c is all of another text */
+struct sc_error *sc_p_push_part(struct sc_parser *p, struct sc_ast_name *n);  /* one more part, without the dot */
+struct sc_error *sc_p_push_parts(struct sc_parser *p, struct sc_ast_name *n); /* or those of IDENTIFIER('a.b') */
+struct sc_error *sc_p_no_dash(struct sc_parser *p, uint32_t from);            /* behind a name: the error for all of my-table */
 struct sc_error *sc_p_idents(struct sc_parser *p, const struct sc_str **ret, uint32_t *ret_n); /* a, b, c */
 struct sc_error *sc_p_ident_list(struct sc_parser *p, const struct sc_str **ret, uint32_t *ret_n); /* (a, b, c) */
 /* Is the word at hand an alias without AS, or does it begin the next clause? */
@@ -97,6 +101,7 @@ struct sc_error *sc_p_interval(struct sc_parser *p, struct sc_ast_expr **ret);
 /* ---- types (datatypes.c) ---- */
 struct sc_error *sc_p_type(struct sc_parser *p, const struct sc_type **ret);
 struct sc_error *sc_p_collation(struct sc_parser *p, uint32_t from, uint16_t *ret); /* its name; `from`: where errors begin */
+struct sc_str sc_p_collation_name(const struct sc_parser *p, const struct sc_ast_name *n); /* without system.builtin. */
 struct sc_error *sc_p_struct_fields(struct sc_parser *p, enum sc_tk end, const struct sc_type **ret); /* a INT, b: STRING, up to `end` */
 
 /* ---- expressions (expressions.c, primary.c, calls.c) ---- */

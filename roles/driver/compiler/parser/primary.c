@@ -154,12 +154,12 @@ static struct sc_error *name(struct sc_parser *p, struct sc_ast_expr **ret) {
     if (sc_p_is_kw(p, SC_KW_IDENTIFIER) && sc_p_ahead(p, 1)->kind == SC_TK_LPAREN) {
         SC_TRY(sc_p_name(p, &n));
     } else {
-        SC_TRY(sc_p_push_part(p, &n));
+        SC_TRY(sc_p_push_parts(p, &n));
         while (sc_p_is(p, SC_TK_DOT)) {
             sc_p_next(p);
             n.at = sc_p_place(p, from);
             if (sc_p_is(p, SC_TK_STAR)) return star(p, from, n, ret);
-            SC_TRY(sc_p_push_part(p, &n));
+            SC_TRY(sc_p_push_parts(p, &n));
         }
         n.at = sc_p_place(p, from);
     }
@@ -259,9 +259,8 @@ static struct sc_error *collate(struct sc_parser *p, uint32_t from, sc_expr_ref 
     uint32_t at = p->at;
     struct sc_ast_name collation;
     struct sc_ast_expr *text;
-    SC_TRY(sc_p_name(p, &collation));
-    if (!collation.n) return sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", "IDENTIFIER() behind COLLATE"}), collation.at);
-    SC_TRY(sc_p_str_literal(p, at, collation.parts[collation.n - 1], &text));
+    SC_TRY(sc_p_dotted(p, &collation));
+    SC_TRY(sc_p_str_literal(p, at, sc_p_collation_name(p, &collation), &text));
     return sc_p_fn(p, "collate", SC_FORM_KEYWORD, from, (sc_expr_ref[]){e, text}, 2, ret);
 }
 

@@ -231,7 +231,7 @@ struct sc_error *sc_p_join(struct sc_parser *p, struct sc_ast_rel *left, struct 
 static struct sc_error *column(struct sc_parser *p, struct sc_ast_expr **ret) {
     uint32_t from = p->at;
     struct sc_ast_name n;
-    SC_TRY(sc_p_name(p, &n));
+    SC_TRY(sc_p_dotted(p, &n));
     SC_TRY(sc_p_node(p, SC_A_COLUMN, from, NULL, 0, ret));
     (*ret)->name = n;
     return NULL;
@@ -348,7 +348,7 @@ static struct sc_error *lateral_view(struct sc_parser *p, struct sc_ast_rel *inp
     r->lateral_view.outer = sc_p_is_kw(p, SC_KW_OUTER) && sc_p_ahead(p, 1)->kind != SC_TK_LPAREN;
     if (r->lateral_view.outer) sc_p_next(p);
     uint32_t at = p->at;
-    SC_TRY(sc_p_name(p, &name));
+    SC_TRY(sc_p_dotted(p, &name));
     SC_TRY(sc_p_table_call(p, at, name, &call));
     r->lateral_view.generator = call;
     SC_TRY(sc_p_ident(p, &r->alias.name));

@@ -341,8 +341,8 @@ static struct sc_error *condition(struct sc_parser *p, struct sc_ast_condition *
         SC_TRY(sqlstate(p, &c->state));
     } else {
         struct sc_ast_name n;
-        SC_TRY(sc_p_name(p, &n)); /* DIVIDE_BY_ZERO, or a class and its subclass */
-        c->name = n.n ? sc_p_source(p, from) : SC_STR("");
+        SC_TRY(sc_p_dotted(p, &n)); /* DIVIDE_BY_ZERO, or a class and its subclass */
+        c->name = sc_p_source(p, from);
     }
     c->at = sc_p_place(p, from);
     return NULL;

@@ -27,7 +27,7 @@ static struct sc_error *show_functions(struct sc_parser *p, struct sc_ast_statem
     if (!s->show.has_pattern) return like ? sc_p_unexpected(p) : NULL;
     if (sc_p_is_string(p, sc_p_tok(p))) return sc_p_string(p, &s->show.pattern);
     struct sc_ast_name name; /* the old way: SHOW FUNCTIONS abs */
-    SC_TRY(sc_p_name(p, &name));
+    SC_TRY(sc_p_dotted(p, &name));
     s->show.pattern = name.n ? name.parts[name.n - 1] : sc_p_source(p, from);
     return NULL;
 }
@@ -42,7 +42,7 @@ static struct sc_error *show_properties(struct sc_parser *p, struct sc_ast_state
     if (sc_p_is_string(p, sc_p_tok(p))) {
         SC_TRY(sc_p_string(p, &s->show.pattern));
     } else {
-        SC_TRY(sc_p_name(p, &key));
+        SC_TRY(sc_p_dotted(p, &key));
         s->show.pattern = sc_p_source(p, from);
     }
     return sc_p_expect(p, SC_TK_RPAREN);
@@ -138,7 +138,7 @@ static struct sc_error *describe_table(struct sc_parser *p, struct sc_ast_statem
     if (s->describe.extended) sc_p_next(p);
     SC_TRY(sc_p_name(p, &s->describe.name));
     SC_TRY(sc_p_partition(p, &s->describe.partition, &s->describe.n_partition));
-    if (!sc_p_is(p, SC_TK_END) && !sc_p_is_kw(p, SC_KW_AS)) SC_TRY(sc_p_name(p, &s->describe.column));
+    if (!sc_p_is(p, SC_TK_END) && !sc_p_is_kw(p, SC_KW_AS)) SC_TRY(sc_p_dotted(p, &s->describe.column));
     s->describe.as_json = sc_p_take_kw2(p, SC_KW_AS, SC_KW_JSON);
     return NULL;
 }

@@ -195,7 +195,7 @@ static struct sc_error *call(struct sc_parser *p) {
     struct sc_ast_expr *e;
     uint32_t from = p->at + 1;
     sc_p_next(p);
-    SC_TRY(sc_p_name(p, &name));
+    SC_TRY(sc_p_dotted(p, &name));
     if (!sc_p_is(p, SC_TK_LPAREN)) return sc_p_unexpected(p);
     SC_TRY(sc_p_call(p, from, name, &e));
     if (!sc_p_is(p, SC_TK_END)) return sc_p_unexpected(p);
