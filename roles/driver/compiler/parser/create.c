@@ -190,8 +190,7 @@ static struct sc_error *create_view(struct sc_parser *p, struct sc_ast_create *c
     do SC_TRY(clause(p, c, &more));
     while (more);
     if (sc_p_is_kw(p, SC_KW_PARTITIONED)) return sc_error_at(SC_ERR(INVALID_STATEMENT, {"operation", "CREATE VIEW ... PARTITIONED ON"}), sc_p_place(p, p->at));
-    const struct sc_tok *metrics = sc_p_ahead(p, 1);
-    if (sc_p_is_kw(p, SC_KW_WITH) && metrics->kind == SC_TK_WORD && sc_str_ieqc(sc_p_text(p, metrics), "metrics")) return metric_view(p, c);
+    if (sc_p_is_kw(p, SC_KW_WITH) && sc_p_is_word(p, 1, "metrics")) return metric_view(p, c);
     SC_TRY(sc_p_view_mode(p, &c->view_mode));
     if (c->temporary && c->n_properties)
         return sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", "TBLPROPERTIES can't coexist with CREATE TEMPORARY VIEW"}), sc_p_place(p, from));

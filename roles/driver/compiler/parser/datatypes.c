@@ -26,6 +26,9 @@ static const struct {
     {SC_KW_BINARY, SC_T_BINARY}, {SC_KW_VOID, SC_T_VOID}, {SC_KW_VARIANT, SC_T_VARIANT}, {SC_KW_STRING, SC_T_STRING},
 };
 
+/* (11), behind a type that takes no size */
+static bool is_sized(const struct sc_parser *p) { return sc_p_is(p, SC_TK_LPAREN) && sc_p_ahead(p, 1)->kind == SC_TK_INT; }
+
 static struct sc_error *unknown(struct sc_parser *p, uint32_t from) {
     if (sc_p_take(p, SC_TK_LPAREN)) {
         uint64_t n;
@@ -109,11 +112,13 @@ static struct sc_error *geo_type(struct sc_parser *p, uint32_t from, enum sc_typ
 }
 
 /* TIMESTAMP and TIME [(p)], each maybe WITHOUT TIME ZONE */
-static struct sc_error *time_type(struct sc_parser *p, bool timestamp, const struct sc_type **ret) {
+static struct sc_error *time_type(struct sc_parser *p, uint32_t from, bool timestamp, const struct sc_type **ret) {
     uint64_t precision = 6;
+    if (timestamp && is_sized(p)) return unknown(p, from);
     if (!timestamp && sc_p_take(p, SC_TK_LPAREN)) {
-        SC_TRY(sc_p_uint(p, 9, &precision));
+        SC_TRY(sc_p_uint(p, INT32_MAX, &precision));
         SC_TRY(sc_p_expect(p, SC_TK_RPAREN));
+        if (precision > 6) return sc_error_at(SC_ERR(TIME_PRECISION, {"precision", SC_F("%" PRIu64, precision)}), sc_p_place(p, from));
     }
     bool without = sc_p_take_kw2(p, SC_KW_WITHOUT, SC_KW_TIME);
     if (without) SC_TRY(sc_p_expect_kw(p, SC_KW_ZONE));
@@ -207,12 +212,12 @@ static struct sc_error *any_type(struct sc_parser *p, const struct sc_type **ret
         return interval_type(p, ret);
     case SC_KW_TIMESTAMP:
     case SC_KW_TIME:
-        return time_type(p, t->kw == SC_KW_TIMESTAMP, ret);
+        return time_type(p, from, t->kw == SC_KW_TIMESTAMP, ret);
     default:
         break;
     }
     for (size_t i = 0; t->kw && i < SC_COUNTOF(simple); i++) {
-        if (simple[i].kw != t->kw) continue;
+        if (simple[i].kw != t->kw || is_sized(p)) continue;
         if (t->kw == SC_KW_STRING && sc_p_take_kw(p, SC_KW_COLLATE)) return collated(p, from, sc_type_of(SC_T_STRING), ret);
         *ret = sc_type_of(simple[i].type);
         return NULL;

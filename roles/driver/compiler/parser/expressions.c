@@ -168,8 +168,14 @@ static struct sc_error *like(struct sc_parser *p, uint32_t from, sc_expr_ref lef
     return sc_p_fn(p, ignore_case ? "ilike" : "like", SC_FORM_OPERATOR, from, (sc_expr_ref[]){left, pattern, esc}, esc ? 3 : 2, ret);
 }
 
+/* Where NOT is a part of a predicate. */
+static struct sc_error *no_bang(const struct sc_parser *p) {
+    return !sc_p_is(p, SC_TK_BANG) || p->bang_is_not ? NULL : sc_error_at(SC_ERR(BANG_FOR_NOT, {"clause", "!"}), sc_p_place(p, p->at));
+}
+
 /* x IS …; NOT is read here and told by *negated. */
 static struct sc_error *is(struct sc_parser *p, uint32_t from, sc_expr_ref left, bool *negated, struct sc_ast_expr **ret) {
+    SC_TRY(no_bang(p));
     *negated = sc_p_take_kw(p, SC_KW_NOT) || sc_p_take(p, SC_TK_BANG);
     uint32_t at = p->at;
     struct sc_ast_expr *right;
@@ -229,6 +235,7 @@ static struct sc_error *predicated(struct sc_parser *p, struct sc_ast_expr **ret
     bool negated = sc_p_is_kw(p, SC_KW_NOT) || sc_p_is(p, SC_TK_BANG);
     enum sc_kw k = predicate_word(p, negated);
     if (!k || (negated && k == SC_KW_IS)) return NULL;
+    SC_TRY(no_bang(p));
     p->at += negated + 1u;
     switch (k) {
     case SC_KW_BETWEEN:

@@ -13,7 +13,7 @@ static struct sc_error *columns(struct sc_parser *p, bool params, column_list *r
         SC_TRY(sc_p_ident(p, &c.name));
         if (params || (!sc_p_is(p, SC_TK_COMMA) && !sc_p_is(p, SC_TK_RPAREN))) SC_TRY(sc_p_type(p, &c.type));
         if (sc_p_take_kw2(p, SC_KW_NOT, SC_KW_NULL)) return sc_error_at(SC_ERR(FUNCTION_NOT_NULL, {"input", "NOT NULL"}), sc_p_place(p, from));
-        if (sc_p_is(p, SC_TK_WORD) && sc_str_ieqc(sc_p_text(p, sc_p_tok(p)), "generated")) return sc_error_at(SC_ERR(FUNCTION_GENERATED_PARAMETER), sc_p_place(p, from));
+        if (sc_p_is_word(p, 0, "generated")) return sc_error_at(SC_ERR(FUNCTION_GENERATED_PARAMETER), sc_p_place(p, from));
         if (params && sc_p_take_kw(p, SC_KW_DEFAULT)) {
             struct sc_ast_expr *e;
             SC_TRY(sc_p_expr(p, &e));

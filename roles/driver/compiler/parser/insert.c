@@ -12,6 +12,7 @@ struct sc_error *sc_p_partition(struct sc_parser *p, const struct sc_ast_partiti
         struct sc_ast_expr *e = NULL;
         uint32_t from = p->at;
         SC_TRY(sc_p_ident(p, &part.name));
+        if (sc_p_is(p, SC_TK_EQ) && sc_p_ahead_kw(p, 1, SC_KW_DEFAULT)) return sc_error_at(SC_ERR(PARTITION_DEFAULT), sc_p_place(p, from));
         if (sc_p_take(p, SC_TK_EQ)) SC_TRY(sc_p_value(p, &e));
         part.value = e;
         part.at = sc_p_place(p, from);

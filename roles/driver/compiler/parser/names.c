@@ -210,6 +210,7 @@ static bool begins_clause(const struct sc_parser *p, bool of_table) {
     case SC_KW_LATERAL:
         return next->kw == SC_KW_VIEW;
     case SC_KW_TABLESAMPLE:
+        return of_table && sc_p_begins_sample(p);
     case SC_KW_PIVOT:
         return of_table && next->kind == SC_TK_LPAREN;
     case SC_KW_UNPIVOT:

@@ -29,8 +29,11 @@ static struct sc_parser parser_of(struct sc_arena *a, const struct sc_conf *conf
                           .joins_first = flag(conf, "spark.sql.ansi.enabled") && flag(conf, "spark.sql.ansi.relationPrecedence"),
                           .name_patterns = flag(conf, "spark.sql.parser.quotedRegexColumnNames"),
                           .legacy_setops = flag(conf, "spark.sql.legacy.setopsPrecedence.enabled"),
+                          .bang_is_not = flag(conf, "spark.sql.legacy.bangEqualsNot"),
                           .char_as_varchar = flag(conf, "spark.sql.charAsVarchar"),
                           .legacy_interval = flag(conf, "spark.sql.legacy.interval.enabled")};
+    const char *short_pipes = conf ? sc_conf_get(conf, "spark.sql.parser.singleCharacterPipeOperator.enabled") : NULL;
+    if (!short_pipes || sc_str_ieqc(sc_str_c(short_pipes), "true")) sc_p_short_pipes(t->v, t->n);
     p.has_asof = sc_p_has_asof(&p);
     return p;
 }

@@ -27,6 +27,7 @@ struct sc_parser {
     bool raw_strings;     /* spark.sql.parser.escapedStringLiterals: backslashes stay */
     bool exact_exponents; /* spark.sql.legacy.exponentLiteralAsDecimal.enabled */
     bool name_patterns;   /* spark.sql.parser.quotedRegexColumnNames: `a.*` in a select list is a regular expression */
+    bool bang_is_not;     /* spark.sql.legacy.bangEqualsNot: a ! IN (1), a IS ! NULL */
     bool has_asof;        /* the text has an ASOF JOIN */
     bool in_items;        /* in a select list */
     const struct sc_conf *conf;
@@ -48,6 +49,7 @@ static inline bool sc_p_is_kw(const struct sc_parser *p, enum sc_kw k) { return 
 static inline bool sc_p_ahead_kw(const struct sc_parser *p, uint32_t i, enum sc_kw k) { return sc_p_ahead(p, i)->kw == k; }
 bool sc_p_take(struct sc_parser *p, enum sc_tk k);
 bool sc_p_take_kw(struct sc_parser *p, enum sc_kw k);
+bool sc_p_is_word(const struct sc_parser *p, uint32_t i, const char *word); /* i tokens ahead */
 bool sc_p_take_word(struct sc_parser *p, const char *word); /* one that means something only here */
 bool sc_p_take_kw2(struct sc_parser *p, enum sc_kw k, enum sc_kw then); /* both or neither */
 struct sc_error *sc_p_expect(struct sc_parser *p, enum sc_tk k);
@@ -145,6 +147,7 @@ struct sc_error *sc_p_join(struct sc_parser *p, struct sc_ast_rel *left, struct 
 bool sc_p_begins_nearest(const struct sc_parser *p);
 /* EXACT NEAREST 3 BY DISTANCE x, behind a join's right side, which becomes a lateral query (nearest.c). `join` says of what kind the join is. */
 struct sc_error *sc_p_nearest(struct sc_parser *p, const struct sc_ast_rel *join, struct sc_ast_rel **right);
+bool sc_p_begins_sample(const struct sc_parser *p);
 struct sc_error *sc_p_sample(struct sc_parser *p, struct sc_ast_rel *r); /* TABLESAMPLE (…), or nothing */
 struct sc_error *sc_p_extension(struct sc_parser *p, struct sc_ast_rel *left, struct sc_ast_rel **ret); /* PIVOT, UNPIVOT, JOIN; *ret NULL: nothing */
 /* Parts of SELECT and of a query that pipe operators have too. */
@@ -158,6 +161,7 @@ struct sc_error *sc_p_select_height(struct sc_parser *p, struct sc_ast_rel *r);
 struct sc_error *sc_p_organisation(struct sc_parser *p, struct sc_ast_query *q, struct sc_ast_rel *body); /* ORDER BY … LIMIT … */
 struct sc_error *sc_p_pipe_setop(struct sc_parser *p, struct sc_ast_rel *left, struct sc_ast_rel **ret);
 struct sc_error *sc_p_pipes(struct sc_parser *p, struct sc_ast_rel **rel); /* |> …, or nothing */
+void sc_p_short_pipes(struct sc_tok *v, uint32_t n);                       /* before parsing: a | that a step follows becomes |> */
 struct sc_error *sc_p_rel(struct sc_parser *p, enum sc_ast_rel_kind kind, uint32_t from, struct sc_ast_rel **ret);
 
 /* ---- statements (statements.c, create.c, alter.c, insert.c, show.c) ---- */
@@ -196,6 +200,7 @@ struct sc_error *sc_p_script(struct sc_parser *p, struct sc_ast_statement *ret);
 /* A statement of a script: parsed from its own text. */
 struct sc_error *sc_p_inner(struct sc_parser *p, struct sc_str text, struct sc_ast_statement **ret); /* parse.c */
 bool sc_p_begins_script(const struct sc_parser *p);
+struct sc_error *sc_p_no_cursor(const struct sc_parser *p); /* the error when a statement on a cursor begins here, outside of a script */
 struct sc_error *sc_p_options(struct sc_parser *p, const struct sc_option **ret, uint32_t *ret_n); /* (k = v, k2 v2), each key once */
 struct sc_error *sc_p_keys(struct sc_parser *p, const struct sc_option **ret, uint32_t *ret_n);    /* (k, k2) */
 /* Options that become properties of a table or schema: some names are taken. */

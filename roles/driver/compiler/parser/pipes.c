@@ -212,7 +212,7 @@ static struct sc_error *step(struct sc_parser *p, struct sc_ast_rel *left, struc
     if (sc_p_take_kw(p, SC_KW_DROP)) return drop(p, in, from, ret);
     if (sc_p_take_kw(p, SC_KW_WHERE)) return where(p, in, from, ret);
     if (sc_p_take_kw(p, SC_KW_AGGREGATE)) return aggregate(p, in, from, ret);
-    if (sc_p_is_kw(p, SC_KW_TABLESAMPLE)) {
+    if (sc_p_begins_sample(p)) {
         struct sc_ast_rel *copy = SC_NEW(p->a, struct sc_ast_rel); /* `in` may be a table with a sample of its own */
         SC_TRY_ALLOC(copy);
         *copy = *in;
@@ -222,6 +222,22 @@ static struct sc_error *step(struct sc_parser *p, struct sc_ast_rel *left, struc
     }
     SC_TRY(sc_p_extension(p, in, &r));
     return r ? all_of(p, r, from, ret) : organise(p, in, from, ret);
+}
+
+static bool begins_step(const struct sc_tok *t) {
+    static const uint16_t words[] = {SC_KW_SELECT, SC_KW_EXTEND, SC_KW_SET, SC_KW_DROP, SC_KW_AS, SC_KW_WHERE, SC_KW_AGGREGATE, SC_KW_PIVOT, SC_KW_UNPIVOT,
+                                     SC_KW_TABLESAMPLE, SC_KW_JOIN, SC_KW_INNER, SC_KW_CROSS, SC_KW_FULL, SC_KW_NATURAL, SC_KW_SEMI, SC_KW_ANTI, SC_KW_UNION,
+                                     SC_KW_INTERSECT, SC_KW_EXCEPT, SC_KW_MINUS, SC_KW_ORDER, SC_KW_SORT, SC_KW_CLUSTER, SC_KW_DISTRIBUTE, SC_KW_LIMIT,
+                                     SC_KW_OFFSET, SC_KW_WINDOW};
+    if (t->kw == SC_KW_LEFT || t->kw == SC_KW_RIGHT) return t[1].kind != SC_TK_LPAREN; /* also functions */
+    for (size_t i = 0; i < SC_COUNTOF(words); i++)
+        if (t->kw == words[i]) return true;
+    return false;
+}
+
+void sc_p_short_pipes(struct sc_tok *v, uint32_t n) {
+    for (uint32_t i = 0; i + 1 < n; i++)
+        if (v[i].kind == SC_TK_PIPE && begins_step(&v[i + 1])) v[i].kind = SC_TK_OP_PIPE;
 }
 
 struct sc_error *sc_p_pipes(struct sc_parser *p, struct sc_ast_rel **rel) {

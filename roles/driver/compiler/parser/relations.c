@@ -49,12 +49,28 @@ static struct sc_error *sample_size(struct sc_parser *p, struct sc_ast_sample *s
     return NULL;
 }
 
+bool sc_p_begins_sample(const struct sc_parser *p) {
+    bool method = sc_p_is_word(p, 1, "system") || sc_p_is_word(p, 1, "bernoulli");
+    return sc_p_is_kw(p, SC_KW_TABLESAMPLE) && sc_p_ahead(p, 1u + method)->kind == SC_TK_LPAREN;
+}
+
+/* SYSTEM leaves it to the source which blocks are taken, and none of ours has any. */
+static struct sc_error *no_system(const struct sc_ast_sample *s) {
+    if (s->kind != SC_SAMPLE_PERCENT) return SC_ERR(SAMPLE_SYSTEM_METHOD, {"sampleMethod", s->kind == SC_SAMPLE_ROWS ? "ROWS" : "BUCKET"});
+    return s->has_seed ? SC_ERR(SAMPLE_SYSTEM_SEED) : SC_ERR(SAMPLE_SYSTEM);
+}
+
 struct sc_error *sc_p_sample(struct sc_parser *p, struct sc_ast_rel *r) {
-    if (!sc_p_is_kw(p, SC_KW_TABLESAMPLE) || sc_p_ahead(p, 1)->kind != SC_TK_LPAREN) return NULL;
+    if (!sc_p_begins_sample(p)) return NULL;
+    uint32_t from = p->at;
     struct sc_ast_sample *s = SC_NEW(p->a, struct sc_ast_sample);
     uint64_t seed;
     SC_TRY_ALLOC(s);
-    p->at += 2;
+    sc_p_next(p);
+    bool system = sc_p_take_word(p, "system");
+    sc_p_take_word(p, "bernoulli"); /* row by row, as without a word */
+    sc_p_next(p);
+    if (sc_p_is(p, SC_TK_RPAREN)) return sc_error_at(SC_ERR(SAMPLE_EMPTY), sc_p_place(p, from));
     SC_TRY(sample_size(p, s));
     SC_TRY(sc_p_expect(p, SC_TK_RPAREN));
     if (sc_p_take_kw(p, SC_KW_REPEATABLE)) {
@@ -64,6 +80,7 @@ struct sc_error *sc_p_sample(struct sc_parser *p, struct sc_ast_rel *r) {
         s->has_seed = true;
         s->seed = (int64_t)seed;
     }
+    if (system) return sc_error_at(no_system(s), sc_p_place(p, from));
     r->sample = s;
     return s->rows ? sc_p_height(p, &r->depth, s->rows->depth) : NULL;
 }
@@ -105,7 +122,11 @@ static struct sc_error *table(struct sc_parser *p, uint32_t from, struct sc_ast_
 struct sc_error *sc_p_values(struct sc_parser *p, struct sc_ast_rel **ret) {
     uint32_t from = p->at - 1;
     sc_expr_list rows = {0};
-    SC_TRY(sc_p_exprs(p, &rows));
+    do { /* FROM VALUES (1), LATERAL (…): that comma is the FROM's */
+        struct sc_ast_expr *row;
+        SC_TRY(sc_p_expr(p, &row));
+        SC_TRY_ALLOC(sc_vec_push(p->a, &rows, row));
+    } while (!sc_p_ahead_kw(p, 1, SC_KW_LATERAL) && sc_p_take(p, SC_TK_COMMA));
     SC_TRY(sc_p_rel(p, SC_R_VALUES, from, ret));
     (*ret)->values.rows = rows.v;
     (*ret)->values.n = (uint32_t)rows.n;
@@ -165,6 +186,7 @@ struct sc_error *sc_p_primary_relation(struct sc_parser *p, struct sc_ast_rel **
         SC_TRY(sc_p_sample(p, *ret));
         if (!(*ret)->alias.name.n) SC_TRY(sc_p_table_alias(p, &(*ret)->alias));
     }
+    if (lateral && (*ret)->kind != SC_R_QUERY && (*ret)->kind != SC_R_FUNCTION) return sc_error_at(SC_ERR(LATERAL_TABLE), sc_p_place(p, from));
     (*ret)->lateral |= lateral;
     (*ret)->at = sc_p_place(p, from);
     sc_p_leave(p);

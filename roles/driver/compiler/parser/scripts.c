@@ -62,6 +62,16 @@ struct sc_error *sc_p_assign(struct sc_parser *p, struct sc_ast_statement *s) {
     return NULL;
 }
 
+/* USING a, b or USING (a, b), which is not the same as USING (a) + 1, b; or nothing. */
+static struct sc_error *arguments(struct sc_parser *p, sc_expr_list *ret) {
+    if (!sc_p_take_kw(p, SC_KW_USING)) return NULL;
+    uint32_t match = sc_p_tok(p)->match;
+    bool all = match && (p->v[match + 1].kind == SC_TK_END || p->v[match + 1].kind == SC_TK_SEMICOLON) && !sc_p_begins_query(p, 1);
+    if (all) sc_p_next(p);
+    SC_TRY(sc_p_named_exprs(p, ret));
+    return all ? sc_p_expect(p, SC_TK_RPAREN) : NULL;
+}
+
 struct sc_error *sc_p_execute(struct sc_parser *p, struct sc_ast_statement *s) {
     name_list into = {0};
     sc_expr_list args = {0};
@@ -71,13 +81,7 @@ struct sc_error *sc_p_execute(struct sc_parser *p, struct sc_ast_statement *s) {
     SC_TRY(sc_p_expect_kw(p, SC_KW_IMMEDIATE));
     SC_TRY(sc_p_expr(p, &text));
     if (sc_p_take_kw(p, SC_KW_INTO)) SC_TRY(names(p, &into));
-    if (sc_p_take_kw(p, SC_KW_USING)) {
-        const struct sc_tok *t = sc_p_tok(p); /* USING (a, b), which is not the same as USING (a) + 1, b */
-        bool all = t->kind == SC_TK_LPAREN && t->match == p->n - 2 && !sc_p_begins_query(p, 1);
-        if (all) sc_p_next(p);
-        SC_TRY(sc_p_named_exprs(p, &args));
-        if (all) SC_TRY(sc_p_expect(p, SC_TK_RPAREN));
-    }
+    SC_TRY(arguments(p, &args));
     s->execute.text = text;
     s->execute.into = into.v;
     s->execute.n_into = (uint32_t)into.n;
@@ -97,11 +101,6 @@ struct label { /* on the stack of the function that reads the statement */
 };
 
 static struct sc_error *step(struct sc_parser *p, const struct label *around, step_ref *ret);
-
-static bool is_word(const struct sc_parser *p, uint32_t i, const char *word) {
-    const struct sc_tok *t = sc_p_ahead(p, i);
-    return t->kind == SC_TK_WORD && sc_str_ieqc(sc_p_text(p, t), word);
-}
 
 static bool begins_labelled(const struct sc_parser *p) {
     static const uint16_t words[] = {SC_KW_BEGIN, SC_KW_WHILE, SC_KW_LOOP, SC_KW_REPEAT, SC_KW_FOR};
@@ -285,6 +284,16 @@ static struct sc_error *jump(struct sc_parser *p, const struct label *around, st
 
 /* ---- cursors ---- */
 
+static bool declares_cursor(const struct sc_parser *p) {
+    return sc_p_is_kw(p, SC_KW_DECLARE) && (sc_p_is_word(p, 2, "cursor") || sc_p_is_word(p, 3, "cursor"));
+}
+
+struct sc_error *sc_p_no_cursor(const struct sc_parser *p) {
+    bool uses = (sc_p_is_word(p, 0, "open") || sc_p_is_word(p, 0, "close") || sc_p_is_kw(p, SC_KW_FETCH)) && sc_p_is_name(p, sc_p_ahead(p, 1));
+    bool declares = declares_cursor(p) && (sc_p_ahead_kw(p, 3, SC_KW_FOR) || sc_p_ahead_kw(p, 4, SC_KW_FOR));
+    return uses || declares ? sc_error_at(SC_ERR(CURSOR_OUTSIDE_SCRIPT), sc_p_place(p, p->at)) : NULL;
+}
+
 /* c, or l.c of the block labelled l */
 static struct sc_error *cursor_name(struct sc_parser *p, struct sc_ast_step *s) {
     SC_TRY(sc_p_ident(p, &s->name));
@@ -298,7 +307,7 @@ static struct sc_error *open_cursor(struct sc_parser *p, struct sc_ast_step *s) 
     s->kind = SC_C_OPEN;
     sc_p_next(p);
     SC_TRY(cursor_name(p, s));
-    if (sc_p_take_kw(p, SC_KW_USING)) SC_TRY(sc_p_named_exprs(p, &args));
+    SC_TRY(arguments(p, &args));
     s->conditions = args.v;
     s->n_conditions = (uint32_t)args.n;
     return NULL;
@@ -309,7 +318,7 @@ static struct sc_error *fetch(struct sc_parser *p, struct sc_ast_step *s) {
     name_list into = {0};
     s->kind = SC_C_FETCH;
     sc_p_next(p);
-    if (is_word(p, 0, "next") && sc_p_ahead_kw(p, 1, SC_KW_FROM)) sc_p_next(p);
+    if (sc_p_is_word(p, 0, "next") && sc_p_ahead_kw(p, 1, SC_KW_FROM)) sc_p_next(p);
     sc_p_take_kw(p, SC_KW_FROM);
     SC_TRY(cursor_name(p, s));
     SC_TRY(sc_p_expect_kw(p, SC_KW_INTO));
@@ -323,7 +332,7 @@ static struct sc_error *fetch(struct sc_parser *p, struct sc_ast_step *s) {
 
 static struct sc_error *sqlstate(struct sc_parser *p, struct sc_str *ret) {
     uint32_t from = p->at;
-    if (is_word(p, 0, "value")) sc_p_next(p);
+    if (sc_p_is_word(p, 0, "value")) sc_p_next(p);
     SC_TRY(sc_p_string(p, ret));
     bool ok = ret->n == 5;
     for (size_t i = 0; i < ret->n; i++) ok = ok && ((ret->p[i] >= '0' && ret->p[i] <= '9') || (ret->p[i] >= 'A' && ret->p[i] <= 'Z'));
@@ -391,7 +400,7 @@ static struct sc_error *handler(struct sc_parser *p, const struct label *around,
     struct sc_ast_handler h = {.goes_on = sc_p_ahead_kw(p, 1, SC_KW_CONTINUE)};
     SC_VEC(struct sc_ast_condition) v = {0};
     sc_p_next(p);
-    if (!h.goes_on && !is_word(p, 0, "exit")) return sc_p_unexpected(p);
+    if (!h.goes_on && !sc_p_is_word(p, 0, "exit")) return sc_p_unexpected(p);
     p->at += 2;
     SC_TRY(sc_p_expect_kw(p, SC_KW_FOR));
     do {
@@ -413,6 +422,9 @@ static struct sc_error *declare_condition(struct sc_parser *p, struct block *b) 
     uint32_t from = p->at;
     sc_p_next(p);
     SC_TRY(sc_p_ident(p, &c.name));
+    const char *name = SC_F("`" SC_STR_FMT "`", SC_STR_ARG(c.name));
+    if (b->statements) return sc_error_at(SC_ERR(CONDITION_PLACE, {"conditionName", name}), sc_p_place(p, from));
+    if (!sc_p_is_plain(c.name)) return sc_error_at(SC_ERR(CONDITION_NAME, {"conditionName", name}), sc_p_place(p, from));
     sc_p_next(p);
     if (sc_p_take_kw(p, SC_KW_FOR)) {
         SC_TRY(sc_p_expect_kw(p, SC_KW_SQLSTATE));
@@ -420,7 +432,7 @@ static struct sc_error *declare_condition(struct sc_parser *p, struct block *b) 
     }
     c.at = sc_p_place(p, from);
     for (size_t i = 0; i < b->declared.n; i++)
-        if (sc_str_ieq(b->declared.v[i].name, c.name)) return sc_error_at(SC_ERR(CONDITION_TWICE, {"condition", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(c.name))}), c.at);
+        if (sc_str_ieq(b->declared.v[i].name, c.name)) return sc_error_at(SC_ERR(CONDITION_TWICE, {"condition", name}), c.at);
     SC_TRY_ALLOC(sc_vec_push(p->a, &b->declared, c));
     return NULL;
 }
@@ -434,8 +446,8 @@ static struct sc_error *declare_cursor(struct sc_parser *p, struct block *b) {
     if (b->statements || b->handlers.n) return sc_error_at(SC_ERR(CURSOR_PLACE), sc_p_place(p, from));
     sc_p_next(p);
     SC_TRY(sc_p_ident(p, &c.name));
-    if (is_word(p, 0, "asensitive") || is_word(p, 0, "insensitive")) sc_p_next(p);
-    if (!is_word(p, 0, "cursor")) return sc_p_unexpected(p);
+    if (sc_p_is_word(p, 0, "asensitive") || sc_p_is_word(p, 0, "insensitive")) sc_p_next(p);
+    if (!sc_p_is_word(p, 0, "cursor")) return sc_p_unexpected(p);
     sc_p_next(p);
     for (size_t i = 0; i < b->cursors.n; i++)
         if (sc_str_ieq(b->cursors.v[i].name, c.name)) return sc_error_at(SC_ERR(CURSOR_EXISTS, {"cursorName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(c.name))}), sc_p_place(p, from));
@@ -445,7 +457,7 @@ static struct sc_error *declare_cursor(struct sc_parser *p, struct block *b) {
     SC_TRY(sc_p_inner(p, sc_p_source(p, from), &query));
     c.query = query;
     if (sc_p_take_kw(p, SC_KW_FOR)) {
-        if (!is_word(p, 0, "read") || !is_word(p, 1, "only")) return sc_p_unexpected(p);
+        if (!sc_p_is_word(p, 0, "read") || !sc_p_is_word(p, 1, "only")) return sc_p_unexpected(p);
         p->at += 2;
     }
     SC_TRY_ALLOC(sc_vec_push(p->a, &b->cursors, c));
@@ -458,7 +470,7 @@ static struct sc_error *block_part(struct sc_parser *p, const struct label *arou
     step_ref s;
     if (declares && sc_p_ahead_kw(p, 2, SC_KW_HANDLER)) return b->statements ? sc_error_at(SC_ERR(HANDLER_PLACE), sc_p_place(p, from)) : handler(p, around, b);
     if (declares && sc_p_ahead_kw(p, 2, SC_KW_CONDITION)) return declare_condition(p, b);
-    if (declares && (is_word(p, 2, "cursor") || is_word(p, 3, "cursor"))) return declare_cursor(p, b);
+    if (declares_cursor(p)) return declare_cursor(p, b);
     if (declares && (b->statements || b->handlers.n || b->cursors.n)) {
         sc_p_next(p);
         struct sc_str name = sc_p_text(p, sc_p_tok(p));
@@ -506,8 +518,8 @@ static struct sc_error *unlabelled(struct sc_parser *p, const struct label *arou
     case SC_KW_FETCH: return fetch(p, s);
     default: break;
     }
-    if (is_word(p, 0, "open")) return open_cursor(p, s);
-    if (is_word(p, 0, "close")) {
+    if (sc_p_is_word(p, 0, "open")) return open_cursor(p, s);
+    if (sc_p_is_word(p, 0, "close")) {
         sc_p_next(p);
         s->kind = SC_C_CLOSE;
         return cursor_name(p, s);

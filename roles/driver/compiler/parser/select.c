@@ -155,11 +155,12 @@ static struct sc_error *clauses(struct sc_parser *p, struct sc_ast_select *s) {
         SC_TRY(sc_p_expr(p, &e));
         s->having = e;
     }
+    if (sc_p_take_kw(p, SC_KW_WINDOW)) SC_TRY(sc_p_window_clause(p, &s->windows, &s->n_windows));
     if (sc_p_take_kw(p, SC_KW_QUALIFY)) {
         SC_TRY(sc_p_expr(p, &e));
         s->qualify = e;
     }
-    return sc_p_take_kw(p, SC_KW_WINDOW) ? sc_p_window_clause(p, &s->windows, &s->n_windows) : NULL;
+    return !s->n_windows && sc_p_take_kw(p, SC_KW_WINDOW) ? sc_p_window_clause(p, &s->windows, &s->n_windows) : NULL;
 }
 
 /* FROM t alone is SELECT * FROM t. */

@@ -304,6 +304,7 @@ struct sc_error *sc_p_statement(struct sc_parser *p, struct sc_ast_statement *s)
     struct sc_ast_query *q;
     if (sc_p_begins_script(p)) return sc_p_script(p, s);
     SC_TRY(sc_p_native(p));
+    SC_TRY(sc_p_no_cursor(p));
     switch (sc_p_tok(p)->kw) {
     case SC_KW_DECLARE: return sc_p_declare(p, s);
     case SC_KW_EXECUTE: return sc_p_execute(p, s);

@@ -6,8 +6,13 @@ bool sc_p_take(struct sc_parser *p, enum sc_tk k) {
     return true;
 }
 
+bool sc_p_is_word(const struct sc_parser *p, uint32_t i, const char *word) {
+    const struct sc_tok *t = sc_p_ahead(p, i);
+    return t->kind == SC_TK_WORD && sc_str_ieqc(sc_p_text(p, t), word);
+}
+
 bool sc_p_take_word(struct sc_parser *p, const char *word) {
-    if (!sc_p_is(p, SC_TK_WORD) || !sc_str_ieqc(sc_p_text(p, sc_p_tok(p)), word)) return false;
+    if (!sc_p_is_word(p, 0, word)) return false;
     sc_p_next(p);
     return true;
 }
