@@ -137,6 +137,15 @@ struct sc_ast_name;
 /* a.`b c`: what IDENTIFIER() takes. */
 struct sc_error *sc_parse_name(struct sc_arena *a, const struct sc_conf *conf, struct sc_str text, struct sc_ast_name *ret);
 
+struct sc_bound {
+    struct sc_str text;
+    struct sc_vars left;    /* arguments for the markers that remain, as sc_compile_env.params takes them */
+    bool positional, named; /* the text had question marks; it had none, but the :name of an argument */
+};
+/* Writes the arguments into the markers of the text's first statement, as literals. Those that have none (nulls, floats, times, nested
+ * values) keep their marker, as do markers without an argument. Question marks take the arguments in order, whatever their names. */
+struct sc_error *sc_bind_markers(struct sc_arena *a, struct sc_str text, const struct sc_vars *args, struct sc_bound *ret);
+
 /* Is the text one expression, which may stand in parentheses within a statement? An error tells where it is none. */
 struct sc_error *sc_parse_check(struct sc_arena *a, const struct sc_conf *conf, struct sc_str text);
 

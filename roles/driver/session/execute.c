@@ -21,30 +21,40 @@ static struct sc_str name_of(const struct sc_ast_expr *e) {
     return named ? e->name.parts[e->name.n - 1] : SC_STR("");
 }
 
-static struct sc_error *params(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_ast_statement *inner, struct sc_vars *ret) {
+static struct sc_error *arguments(struct sc_run *x, const struct sc_ast_statement *s, struct sc_vars *ret) {
     const struct sc_schema *schema;
     struct sc_value *v;
     uint32_t n = s->execute.n_args;
     struct sc_var *vars = SC_NEW_N(x->a, struct sc_var, n);
     if (n) SC_TRY_ALLOC(vars);
-    if (inner->n_params && inner->n_named_params) return SC_ERR(MIXED_PARAMETERS);
     for (uint32_t i = 0; i < n; i++) {
         const struct sc_ast_expr *e = s->execute.args[i];
-        const char *sql = SC_F(SC_STR_FMT, SC_STR_ARG(sc_ast_text(s, e->at)));
-        if (sc_ast_has_query(e)) return sc_error_at(SC_ERR(PARAMETER_EXPR, {"invalidExprSql", SC_F("\"%s\"", sql)}), e->at);
-        vars[i].name = inner->n_params ? SC_STR("") : name_of(e);
-        if (inner->n_named_params && !vars[i].name.n) return sc_error_at(SC_ERR(ALL_PARAMETERS_MUST_BE_NAMED, {"exprs", SC_F("\"%s\"", sql)}), e->at);
-        for (uint32_t j = 0; j < i; j++)
-            if (vars[i].name.n && sc_str_eq(vars[i].name, vars[j].name))
-                return sc_error_at(SC_ERR(DUPLICATE_ARGUMENT_ALIASES, {"aliases", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(vars[i].name))}), e->at);
+        if (sc_ast_has_query(e)) return sc_error_at(SC_ERR(PARAMETER_EXPR, {"invalidExprSql", SC_F("\"" SC_STR_FMT "\"", SC_STR_ARG(sc_ast_text(s, e->at)))}), e->at);
     }
     if (n) SC_TRY(sc_run_values(x, s->execute.args, n, &schema, &v));
-    for (uint32_t i = 0; i < n; i++) {
-        vars[i].type = schema->fields[i].type;
-        vars[i].value = v[i];
-    }
+    for (uint32_t i = 0; i < n; i++) vars[i] = (struct sc_var){.name = name_of(s->execute.args[i]), .type = schema->fields[i].type, .value = v[i]};
     *ret = (struct sc_vars){.n = n, .v = vars};
     return NULL;
+}
+
+/* Is its text kept, to be read again when the arguments are gone? */
+static bool keeps_text(const struct sc_ast_statement *s) {
+    return s->kind == SC_S_CREATE_VIEW || s->kind == SC_S_CREATE_FUNCTION || (s->kind == SC_S_CACHE && s->cache.query) ||
+           (s->kind == SC_S_CREATE_TABLE && !s->create.query) || (s->kind == SC_S_ALTER && !s->alter.n_parts);
+}
+
+static struct sc_error *check_markers(const struct sc_ast_statement *s, const struct sc_vars *args, const struct sc_bound *b, const struct sc_ast_statement *inner) {
+    if (b->positional && inner->n_named_params) return SC_ERR(MIXED_PARAMETERS);
+    for (uint32_t i = 0; i < args->n && !b->positional; i++) {
+        struct sc_str name = args->v[i].name;
+        struct sc_error_place at = s->execute.args[i]->at;
+        if ((b->named || inner->n_named_params) && !name.n)
+            return sc_error_at(SC_ERR(ALL_PARAMETERS_MUST_BE_NAMED, {"exprs", SC_F("\"" SC_STR_FMT "\"", SC_STR_ARG(sc_ast_text(s, at)))}), at);
+        for (uint32_t j = 0; j < i; j++)
+            if (name.n && sc_str_eq(name, args->v[j].name)) return sc_error_at(SC_ERR(DUPLICATE_ARGUMENT_ALIASES, {"aliases", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(name))}), at);
+    }
+    if (!b->left.n || !(inner->n_params || inner->n_named_params) || !keeps_text(inner)) return NULL;
+    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "in a definition, arguments other than strings, integers, decimals, booleans and dates (pass a string and cast it)"});
 }
 
 static struct sc_error *into(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_ast_statement *inner) {
@@ -73,16 +83,20 @@ struct sc_error *sc_run_execute(struct sc_run *x, const struct sc_ast_statement 
     struct sc_str text;
     struct sc_ast_statement *inner;
     struct sc_vars args;
+    struct sc_bound bound;
     size_t end;
     SC_TRY(text_of(x, s->execute.text, &text));
+    SC_TRY(arguments(x, s, &args));
+    SC_TRY(sc_bind_markers(x->a, text, &args, &bound));
+    text = bound.text;
     SC_TRY(sc_parse(x->a, &x->s->conf, text, 0, &inner, &end));
     if (sc_str_trim(sc_str_sub(text, end, text.n)).n) return SC_ERR(PARSE_SYNTAX, {"error", "the second statement"}, {"hint", ": EXECUTE IMMEDIATE runs one"});
     const char *sql = SC_F(SC_STR_FMT, SC_STR_ARG(text));
     if (inner->kind == SC_S_SCRIPT) return SC_ERR(EXECUTE_SCRIPT, {"sqlString", sql});
     if (s->execute.n_into && inner->kind != SC_S_QUERY) return SC_ERR(EXECUTE_INTO, {"sqlString", sql});
-    SC_TRY(params(x, s, inner, &args));
+    SC_TRY(check_markers(s, &args, &bound, inner));
     const struct sc_vars *around = x->s->params;
-    x->s->params = &args;
+    x->s->params = &bound.left;
     struct sc_error *e = s->execute.n_into ? into(x, s, inner) : plain(x, inner);
     x->s->params = around;
     return e;
