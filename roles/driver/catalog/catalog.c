@@ -261,12 +261,13 @@ struct sc_error *sc_catalog_find(struct sc_catalog *c, const struct sc_scope *s,
                                  uint32_t n, const struct sc_table **ret) {
     struct sc_error *e = NULL;
     *ret = NULL;
-    if (!n || n > 3 || (n == 3 && !sc_str_ieqc(parts[0], SC_CATALOG_NAME))) return NULL;
+    bool session = sc_names_session(parts, n), ours = n < 3 || sc_str_ieqc(parts[0], SC_CATALOG_NAME);
+    if (!n || n > 3 || (!ours && !session)) return NULL;
     struct sc_str name = parts[n - 1], path = n > 1 ? parts[n - 2] : s->path.n ? s->path : s->schema, schema;
     pthread_mutex_lock(&c->lock);
-    struct sc_table *t = n == 1 ? sc_table_set_get(s->temporary, name) : NULL;
+    struct sc_table *t = n == 1 || session ? sc_table_set_get(s->temporary, name) : NULL;
     bool information = false;
-    while (!t && sc_path_next(&path, &schema)) {
+    while (!t && ours && sc_path_next(&path, &schema)) {
         t = sc_table_set_get(tables(c, schema), name);
         information |= is_information(c, schema);
     }
@@ -373,8 +374,8 @@ struct sc_error *sc_catalog_fact(struct sc_catalog *c, const struct sc_scope *s,
     if (what->lasting) scope.temporary = NULL;
     SC_TRY(sc_catalog_find(c, &scope, hold, parts, what->n_parts, &t));
     if (!t) return NULL;
-    if (t->is_view) return view_fact(a, t, ret);
-    return files_fact(c, s, a, hold, t, ret);
+    ret->of_session = !t->schema.n;
+    return t->is_view ? view_fact(a, t, ret) : files_fact(c, s, a, hold, t, ret);
 }
 
 /* ---- functions ---- */

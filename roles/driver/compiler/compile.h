@@ -22,6 +22,11 @@ struct sc_var {
 };
 #define SC_SESSION_SCOPE "session"
 
+/* Is it session.x or system.session.x: how temporary views and functions are told from others? */
+static inline bool sc_names_session(const struct sc_str *parts, uint32_t n) {
+    return (n == 2 || (n == 3 && sc_str_ieqc(parts[0], "system"))) && sc_str_ieqc(parts[n - 2], SC_SESSION_SCOPE);
+}
+
 struct sc_vars {
     const struct sc_vars *up; /* those around, which these hide */
     uint32_t n;
@@ -119,6 +124,7 @@ struct sc_fact {
     const struct sc_view_column *promise; /* in place of view_columns: what the view had when it was created; NULL: unknown */
     uint8_t view_mode;           /* enum sc_view_mode */
     bool lasting;                /* the view outlives the session */
+    bool of_session;             /* a temporary view that is not global: it is in no schema */
     bool is_metric;              /* a metric view: its query has the dimensions, by which it is grouped, and behind them the measures */
 };
 

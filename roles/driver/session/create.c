@@ -69,6 +69,7 @@ static struct sc_error *common(struct sc_run *x, const struct sc_ast_create *c, 
     *t = (struct sc_table){.comment = c->comment, .created_us = x->env.now_us, .format = c->format,
                            .properties = (struct sc_option *)(uintptr_t)c->properties, .n_properties = c->n_properties, /* copied, not written */
                            .temporary = c->temporary};
+    if (c->temporary && !c->global) return sc_run_temporary_name("VIEW", &c->name, &t->name);
     SC_TRY(sc_run_split(x, &c->name, &t->schema, &t->name));
     if (c->temporary || !sc_str_ieqc(t->schema, SC_GLOBAL_TEMP)) return NULL;
     return sc_error_at(SC_ERR(SCHEMA_NOT_FOUND, {"schemaName", "`" SC_CATALOG_NAME "`.`" SC_GLOBAL_TEMP "`"}), c->name.at);
@@ -320,8 +321,6 @@ struct sc_error *sc_run_check_lasting(struct sc_run *x, const char *obj, const c
 
 static struct sc_error *put_view(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
     if (c->temporary && !c->global) {
-        if (c->name.n > 1) return sc_error_at(SC_ERR(TEMP_VIEW_QUALIFIED, {"objectType", "VIEW"}, {"objectName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(t->name))},
-                                                     {"qualifier", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(c->name.parts[0]))}), c->name.at);
         t->schema = SC_STR("");
         return sc_table_set_put(&x->s->temporary, t, c->or_replace, c->if_not_exists);
     }
@@ -452,7 +451,7 @@ struct sc_error *sc_run_drop(struct sc_run *x, const struct sc_ast_statement *s)
         if (sc_str_ieqc(name, "default")) return sc_error_at(SC_ERR(DROP_DEFAULT_SCHEMA, {"database", "`" SC_CATALOG_NAME "`.`default`"}), n->at);
         return drop_schema(x, s, name);
     }
-    SC_TRY(sc_run_split(x, n, &schema, &name));
+    if (!sc_names_session(n->parts, n->n)) SC_TRY(sc_run_split(x, n, &schema, &name));
     SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, n->parts, n->n, &t));
     if (!t) return s->drop.if_exists ? NULL : sc_run_not_found(x, n);
     bool table = !t->is_view && !t->temporary;

@@ -42,7 +42,6 @@ static struct sc_error *check_defaults(struct sc_run *x, const struct sc_ast_fun
 static struct sc_error *check(const struct sc_ast_function *f, const char *name) {
     if (f->or_replace && f->if_not_exists) return sc_error_at(SC_ERR(ROUTINE_REPLACE_AND_EXISTS), f->name.at);
     if (f->temporary && f->if_not_exists) return sc_error_at(SC_ERR(TEMP_FUNCTION_IF_NOT_EXISTS), f->name.at);
-    if (f->temporary && f->name.n > 1) return sc_error_at(SC_ERR(TEMP_FUNCTION_WITH_SCHEMA, {"database", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(f->name.parts[0]))}), f->name.at);
     if (f->is_table && !f->body_is_query) return sc_error_at(SC_ERR(TABLE_FUNCTION_BODY, {"name", name}), f->body_at);
     for (uint32_t i = 0; i < f->n_columns; i++)
         if (!f->columns[i].type) return sc_error_at(SC_ERR(TABLE_FUNCTION_COLUMNS, {"functionName", name}), f->columns[i].at);
@@ -100,7 +99,7 @@ struct sc_error *sc_run_create_function(struct sc_run *x, const struct sc_ast_st
     const char *name = SC_F(SC_STR_FMT, SC_STR_ARG(sc_ast_text(s, f->name.at)));
     const struct sc_routine *there = NULL;
     SC_TRY(check(f, name));
-    SC_TRY(sc_run_split(x, &f->name, &r.schema, &r.name));
+    SC_TRY(f->temporary ? sc_run_temporary_name("FUNCTION", &f->name, &r.name) : sc_run_split(x, &f->name, &r.schema, &r.name));
     if (f->temporary) r.schema = SC_STR("");
     else SC_TRY(sc_run_schema(x, &(struct sc_ast_name){.n = 1, .parts = &r.schema, .at = f->name.at}, &r.schema));
     SC_TRY(sc_run_settings(x, &r.settings));
@@ -131,20 +130,23 @@ struct sc_error *sc_run_refresh_function(struct sc_run *x, const struct sc_ast_n
 struct sc_error *sc_run_drop_function(struct sc_run *x, const struct sc_ast_statement *s) {
     enum sc_fn fn;
     struct sc_str schema, name;
-    SC_TRY(sc_run_split(x, &s->drop.name, &schema, &name));
-    if (!s->drop.temporary && s->drop.name.n == 1 && sc_function_set_get(&x->s->functions, SC_STR(""), name))
-        return sc_error_at(SC_ERR(FUNCTION_IS_TEMPORARY, {"name", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(name))}), s->drop.name.at);
-    bool gone = s->drop.temporary && s->drop.name.n == 1 && sc_function_set_remove(&x->s->functions, SC_STR(""), name);
-    if (!gone && s->drop.name.n == 1 && sc_fn_find(name, &fn))
-        return sc_error_at(SC_ERR(PARTITION_OF_VIEW, {"statement", "DROP"}, {"objectType", "built-in function"}, {"objectName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(name))}), s->drop.name.at);
+    const struct sc_ast_name *n = &s->drop.name;
+    struct sc_ast_name own = {.n = 1, .parts = &n->parts[n->n - 1], .at = n->at};
+    if (s->drop.temporary && sc_names_session(n->parts, n->n)) n = &own;
+    SC_TRY(sc_run_split(x, n, &schema, &name));
+    if (!s->drop.temporary && n->n == 1 && sc_function_set_get(&x->s->functions, SC_STR(""), name))
+        return sc_error_at(SC_ERR(FUNCTION_IS_TEMPORARY, {"name", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(name))}), n->at);
+    bool gone = s->drop.temporary && n->n == 1 && sc_function_set_remove(&x->s->functions, SC_STR(""), name);
+    if (!gone && n->n == 1 && sc_fn_find(name, &fn))
+        return sc_error_at(SC_ERR(PARTITION_OF_VIEW, {"statement", "DROP"}, {"objectType", "built-in function"}, {"objectName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(name))}), n->at);
     if (!gone && !s->drop.temporary) SC_TRY(sc_catalog_remove_function(x->s->env.catalog, schema, name, &gone));
-    return gone || s->drop.if_exists ? NULL : not_found(schema, name, s->drop.name.at);
+    return gone || s->drop.if_exists ? NULL : not_found(schema, name, n->at);
 }
 
 struct sc_error *sc_run_routine_fact(struct sc_run *x, const struct sc_fact_request *what, struct sc_fact *ret) {
     struct sc_str schema = what->n_parts > 1 ? what->parts[1] : what->schema, name = what->parts[2];
     *ret = (struct sc_fact){.what = *what, .kind = SC_FACT_ABSENT};
-    bool session = !what->lasting && (what->n_parts == 1 || (sc_str_ieqc(what->parts[1], SC_SESSION_SCOPE) && (what->n_parts == 2 || sc_str_ieqc(what->parts[0], "system"))));
+    bool session = !what->lasting && (what->n_parts == 1 || sc_names_session(what->parts + 3 - what->n_parts, what->n_parts));
     const struct sc_function *own = session ? sc_function_set_get(&x->s->functions, SC_STR(""), name) : NULL;
     if (own) SC_TRY(sc_hold_add(&x->r->hold, sc_shared_ref((void *)(uintptr_t)own)));
     ret->routine = own ? &own->routine : NULL;

@@ -19,7 +19,7 @@ static struct sc_error *check_catalog(struct sc_run *x, const struct sc_ast_name
 }
 
 struct sc_error *sc_run_not_found(struct sc_run *x, const struct sc_ast_name *n) {
-    SC_TRY(check_catalog(x, n, 3));
+    if (!sc_names_session(n->parts, n->n)) SC_TRY(check_catalog(x, n, 3));
     const char *name = quoted(x->a, n);
     SC_TRY_ALLOC(name);
     return sc_error_at(SC_ERR(TABLE_NOT_FOUND, {"relationName", name}), n->at);
@@ -67,6 +67,13 @@ struct sc_error *sc_run_names(struct sc_run *x, const struct sc_ast_statement **
 struct sc_error *sc_run_find(struct sc_run *x, const struct sc_ast_name *n, const struct sc_table **ret) {
     SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, n->parts, n->n, ret));
     return *ret ? NULL : sc_run_not_found(x, n);
+}
+
+struct sc_error *sc_run_temporary_name(const char *kind, const struct sc_ast_name *n, struct sc_str *ret) {
+    *ret = n->parts[n->n - 1];
+    if (n->n == 1 || sc_names_session(n->parts, n->n)) return NULL;
+    return sc_error_at(SC_ERR(TEMP_VIEW_QUALIFIED, {"objectType", kind}, {"objectName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(*ret))},
+                              {"qualifier", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(n->parts[0]))}), n->at);
 }
 
 struct sc_error *sc_run_split(struct sc_run *x, const struct sc_ast_name *n, struct sc_str *schema, struct sc_str *name) {

@@ -133,6 +133,8 @@ struct sc_error *sc_run_check_name(struct sc_str name, struct sc_error_place at)
 /* DEFAULT e, as the catalog keeps it; an error unless it is constant and goes into the type. `statement`: for messages. */
 struct sc_error *sc_run_default(struct sc_run *x, const char *statement, struct sc_str column, const struct sc_type *type, const struct sc_ast_expr *e, struct sc_str *ret);
 /* Strings without a collation of their own get the default one; 0: none. */
+/* x, session.x or system.session.x, of a temporary VIEW or FUNCTION that is being made. */
+struct sc_error *sc_run_temporary_name(const char *kind, const struct sc_ast_name *n, struct sc_str *ret);
 struct sc_error *sc_run_collate(struct sc_arena *a, uint16_t collation, const struct sc_type **t); /* create.c */
 /* PARTITIONED BY (a, b) moves the columns of these names to the end; CLUSTERED BY is checked. */
 struct sc_error *sc_run_partition_by(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t);

@@ -18,6 +18,7 @@ struct sc_zone;
 #define SC_AN_NODES_MAX 100000u       /* plan nodes: common table expressions are expanded where they are used */
 #define SC_AN_EXPR_NODES_MAX 2000000u /* nodes of one expression: CASE x WHEN … shares x in the syntax tree */
 #define SC_AN_VIEW_DEPTH_MAX 100u
+#define SC_AN_NO_ALIAS "__auto_generated_subquery_name" /* what Spark calls a subquery in a FROM that has no name */
 
 struct sc_an_view { /* a view's text, parsed once */
     const struct sc_fact *fact;

@@ -88,13 +88,13 @@ static struct sc_error *view(struct sc_an *an, const struct sc_around *around, c
     return f->view_columns ? rename_columns(ret, f->view_columns, f->n_view_columns, (struct sc_error_place){0}) : NULL;
 }
 
-/* A table is known as catalog.schema.table, and by less of it. */
-static void qualify(const struct sc_fact_request *what, struct sc_source *s) {
+/* A table is known as catalog.schema.table, and by less of it; temporary views are in no catalog. */
+static void qualify(const struct sc_fact *f, const struct sc_fact_request *what, struct sc_source *s) {
     struct sc_str parts[3];
     memcpy(parts, what->parts, sizeof parts);
     if (what->n_parts == 1) parts[1] = what->schema;
     if (what->n_parts < 3) parts[0] = SC_STR("spark_catalog");
-    set_qualifier(s, parts, what->is_path ? 2 : 3);
+    set_qualifier(s, parts, f->of_session ? 1 : what->is_path || (f->kind == SC_FACT_VIEW && !f->lasting) ? 2 : 3);
 }
 
 static struct sc_error *cte(struct sc_an *an, const struct sc_cte_scope *c, struct sc_error_place at, struct sc_source *ret) {
@@ -139,12 +139,12 @@ static struct sc_error *table(struct sc_an *an, const struct sc_around *around, 
     SC_TRY(sc_an_request(an, around, r, &want));
     const struct sc_fact *f = sc_an_fact(an, &want);
     if (travels && (c || want.is_path || (f && f->kind != SC_FACT_ABSENT))) return sc_error_at(SC_ERR(TIME_TRAVEL, {"relationId", sc_an_quote(an, name->parts, name->n)}), r->at);
-    if ((!f || f->kind == SC_FACT_ABSENT) && name->n > 2 && (name->n > 3 || !sc_str_ieqc(name->parts[0], "spark_catalog")))
+    if ((!f || f->kind == SC_FACT_ABSENT) && name->n > 2 && !sc_names_session(name->parts, name->n) && (name->n > 3 || !sc_str_ieqc(name->parts[0], "spark_catalog")))
         return sc_error_at(SC_ERR(SINGLE_NAMESPACE, {"sessionCatalog", "spark_catalog"}, {"namespace", sc_an_quote(an, name->parts, name->n - 1)}), r->at);
     if (!f || f->kind == SC_FACT_ABSENT)
         return sc_error_at(SC_ERR(TABLE_NOT_FOUND, {"relationName", sc_an_quote(an, r->table.name.parts, r->table.name.n)}), r->at);
     SC_TRY(f->is_metric ? sc_an_metric_view(an, around, f, ret) : f->kind == SC_FACT_VIEW ? view(an, around, f, ret) : relation(an, f->relation, ret));
-    qualify(&want, ret);
+    qualify(f, &want, ret);
     return NULL;
 }
 
@@ -154,7 +154,7 @@ static struct sc_error *subquery(struct sc_an *an, const struct sc_around *aroun
     *ret = (struct sc_source){0};
     SC_TRY(sc_an_query(an, around, r->query, ret));
     drop_hidden(ret, true);
-    if (!r->see_through) set_qualifier(ret, (const struct sc_str[3]){0}, 0);
+    if (!r->see_through) set_qualifier(ret, (const struct sc_str[3]){{0}, {0}, SC_STR(SC_AN_NO_ALIAS)}, 1);
     return ret->n_origin ? sc_an_take_origin(an, ret) : NULL;
 }
 

@@ -226,5 +226,9 @@ struct sc_error *sc_an_routine_table(struct sc_an *an, const struct sc_around *a
     sc_an_leave_settings(an, &was);
     if (e && !e->fixed && !e->query) e->query = sc_arena_strndup(&e->mem, s->text.p, s->text.n);
     if (e) return e;
+    for (uint32_t i = 0; i < ret->n; i++) {
+        ret->cols[i].qualifier[2] = r->name;
+        ret->cols[i].n_qualifier = 1;
+    }
     return around->outer ? leave(around->outer, &in) : NULL;
 }

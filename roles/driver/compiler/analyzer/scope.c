@@ -14,7 +14,8 @@ static const char *full_name(struct sc_an *an, const struct sc_column *c) {
     struct sc_str parts[4];
     memcpy(parts, c->qualifier, sizeof c->qualifier);
     parts[3] = c->attr.name;
-    return sc_an_quote(an, parts + 3 - c->n_qualifier, c->n_qualifier + 1u);
+    uint32_t n = sc_str_eqc(c->qualifier[2], SC_AN_NO_ALIAS) ? 0 : c->n_qualifier;
+    return sc_an_quote(an, parts + 3 - n, n + 1);
 }
 
 static struct sc_error *ambiguous(struct sc_an *an, const struct sc_ast_expr *x, const char *first, const char *second) {

@@ -136,6 +136,7 @@ static const struct sc_label *shown(struct sc_arena *a, const struct sc_ast_expr
     bool field = t->e->kind == SC_X_CALL && (t->e->fn == SC_F_FIELD || t->e->fn == SC_F_ITEM);
     if (x->kind == SC_A_COLUMN && x->name.n && (t->e->kind == SC_X_COLUMN || t->e->kind == SC_X_OUTER || field))
         return sc_label_text(a, x->name.parts[x->name.n - 1]);
+    if (column && t->e->kind == SC_X_CAST && t->e->args[0]->kind == SC_X_OUTER) return sc_label_text(a, t->e->args[0]->name);
     return column ? t->label->parts[1].sub : t->label;
 }
 
