@@ -3,13 +3,22 @@
 
 static bool visit_no_aggregate(const struct sc_expr *e, void *ctx) {
     (void)ctx;
-    return e->kind != SC_X_AGG;
+    return e->kind != SC_X_AGG && (e->kind != SC_X_SUBQUERY || !e->sub->aggregates);
 }
 
 bool sc_an_has_aggregate(const struct sc_expr *e) { return !sc_expr_walk(e, visit_no_aggregate, NULL); }
 
+static bool visit_no_grouping(const struct sc_expr *e, void *ctx) {
+    (void)ctx;
+    return e->kind != SC_X_CALL || (e->fn != SC_F_GROUPING && e->fn != SC_F_GROUPING_ID);
+}
+
+bool sc_an_has_grouping(const struct sc_expr *e) { return !sc_expr_walk(e, visit_no_grouping, NULL); }
+
+struct sc_error *sc_an_no_grouping(const struct sc_typed *x) { return sc_an_has_grouping(x->e) ? sc_error_at(SC_ERR(UNSUPPORTED_GROUPING), x->at) : NULL; }
+
 struct sc_error *sc_an_no_aggregates(struct sc_an *an, const struct sc_typed *x, enum sc_clause clause) {
-    if (!sc_an_has_aggregate(x->e)) return NULL;
+    if (!sc_an_has_aggregate(x->e)) return sc_an_no_grouping(x);
     const char *sql = sc_an_sql(an, x->label);
     if (clause == SC_CL_WHERE) return sc_error_at(SC_ERR(AGGREGATE_IN_WHERE, {"condition", sql}, {"expressionList", sql}), x->at);
     if (clause == SC_CL_GROUP) return sc_error_at(SC_ERR(GROUP_BY_AGGREGATE, {"sqlExpr", sql}), x->at);
@@ -39,13 +48,20 @@ struct sc_error *sc_an_input_position(struct sc_frame *f, const struct sc_ast_ex
     return sc_error_at(SC_ERR(GROUP_BY_POS, {"index", SC_F("%" PRId64, x->value.i)}, {"size", SC_F("%u", n)}), x->at);
 }
 
+/* What grouping by a select item groups by. Generators run above the groups. */
+static struct sc_error *by_item(const struct sc_item *item, struct sc_typed *ret) {
+    *ret = item->x;
+    if (item->list) ret->e = item->list;
+    return item->lateral && !sc_an_has_aggregate(ret->e) ? sc_error_at(SC_ERR(ALIAS_IN_GROUP_BY), ret->at) : sc_an_no_grouping(ret);
+}
+
 static struct sc_error *ordinal(struct sc_frame *f, const struct sc_ast_select *s, const struct sc_ast_expr *x, struct sc_typed *ret) {
     int64_t i = x->value.i;
     if (s->pipe == SC_PIPE_AGGREGATE) return sc_an_input_position(f, x, ret);
     if (has_star(s)) return sc_error_at(SC_ERR(STAR_GROUP_BY_POS, {NULL, NULL}), x->at);
     if (i < 1 || i > f->n_items)
         return sc_error_at(SC_ERR(GROUP_BY_POS, {"index", SC_F("%" PRId64, i)}, {"size", SC_F("%u", f->n_items)}), x->at);
-    *ret = f->items[i - 1].x;
+    SC_TRY(by_item(&f->items[i - 1], ret));
     if (sc_an_has_aggregate(ret->e))
         return sc_error_at(SC_ERR(GROUP_BY_POS_AGGREGATE, {"index", SC_F("%" PRId64, i)}, {"aggExpr", sc_an_sql(f->an, ret->label)}), x->at);
     return NULL;
@@ -56,8 +72,10 @@ static struct sc_error *all_items(struct sc_frame *f, struct sc_typed **ret, uin
     struct sc_typed *v = SC_NEW_N(f->an->a, struct sc_typed, f->n_items);
     SC_TRY_ALLOC(v);
     uint32_t n = 0;
-    for (uint32_t i = 0; i < f->n_items; i++)
-        if (!sc_an_has_aggregate(f->items[i].x.e)) v[n++] = f->items[i].x;
+    for (uint32_t i = 0; i < f->n_items; i++) {
+        SC_TRY(by_item(&f->items[i], &v[n]));
+        n += !sc_an_has_aggregate(v[n].e);
+    }
     *ret = v;
     *ret_n = n;
     return NULL;
@@ -179,6 +197,8 @@ static bool of_function(const struct sc_an *an, const struct sc_expr *e) {
     return false;
 }
 
+static const struct sc_expr *regroup_left(const struct sc_expr *e, void *r) { return regroup(r, e); }
+
 /* What a subquery uses of this block must be grouped by; its own left side is an expression like any other. */
 static const struct sc_expr *subquery(struct regroup *r, const struct sc_expr *e) {
     struct sc_an *an = r->g->an;
@@ -197,18 +217,7 @@ static const struct sc_expr *subquery(struct regroup *r, const struct sc_expr *e
             while (k < r->g->n_groups && !sc_expr_eq(r->g->exprs.v[k], ref)) k++;
             if (k == r->g->n_groups) return not_grouped(r, ref);
         }
-    if (!e->sub->n_left) return e;
-    struct sc_expr *copy = SC_NEW(an->a, struct sc_expr);
-    struct sc_subquery *sub = SC_NEW(an->a, struct sc_subquery);
-    const struct sc_expr **left = SC_NEW_N(an->a, const struct sc_expr *, e->sub->n_left);
-    if (!copy || !sub || !left) return NULL;
-    for (uint32_t i = 0; i < e->sub->n_left; i++)
-        if (!(left[i] = regroup(r, e->sub->left[i]))) return NULL;
-    *sub = *e->sub;
-    sub->left = left;
-    *copy = *e;
-    copy->sub = sub;
-    return copy;
+    return sc_an_map_left(an->a, e, regroup_left, r);
 }
 
 /* Top down: a whole expression that is grouped by is a column, whatever stands in it. NULL: an error, or no memory. */
@@ -216,6 +225,8 @@ static const struct sc_expr *regroup(struct regroup *r, const struct sc_expr *e)
     if (e->kind == SC_X_LITERAL && !r->g->sets) return e; /* a set may lack it: then it is null */
     for (uint32_t i = 0; i < r->g->n_groups; i++)
         if (sc_expr_eq(r->g->exprs.v[i], e)) return output(r, i, e->at);
+    for (uint32_t i = 0; i < r->g->n_groups; i++)
+        if (sc_an_alike(r->g->exprs.v[i], e)) return output(r, i, e->at);
     if (e->kind == SC_X_LITERAL) return e;
     if (e->kind == SC_X_CALL && (e->fn == SC_F_GROUPING || e->fn == SC_F_GROUPING_ID)) {
         const struct sc_expr *x = NULL;

@@ -151,6 +151,8 @@ struct sc_item { /* of a select list */
     struct sc_str name;
     bool aliased; /* a column of its own, though it may be equal to another */
     bool unnamed; /* as an attribute's */
+    bool lateral; /* it names an item before it */
+    const struct sc_expr *list; /* a generator's column: what that goes through; else NULL */
 };
 
 enum sc_clause { SC_CL_NONE, SC_CL_SELECT, SC_CL_QUALIFY, SC_CL_WHERE, SC_CL_ON, SC_CL_GROUP, SC_CL_HAVING, SC_CL_ORDER, SC_CL_CONSTANT };
@@ -158,6 +160,13 @@ enum sc_clause { SC_CL_NONE, SC_CL_SELECT, SC_CL_QUALIFY, SC_CL_WHERE, SC_CL_ON,
 struct sc_an_args { /* what a function's parameters stand for */
     const struct sc_routine *routine;
     const struct sc_typed *v;
+    struct sc_frame *caller;
+    struct sc_an_fresh {
+        const struct sc_ast_expr *x; /* an argument with a subquery, whose plan can stand in one place only; else NULL */
+        bool used;                   /* v[i] has been handed out: from now on x is resolved anew */
+    } *fresh;
+    const struct sc_compile_env *env; /* the caller's settings, */
+    struct sc_lattice types;          /* under which that is done */
 };
 
 /* One query block as an expression of it sees it. */
@@ -173,6 +182,7 @@ struct sc_frame {
     bool in_filter;                /* of that aggregate */
     bool in_window;                /* in a call with OVER, or in its window */
     bool has_aggregate;            /* set when one was resolved */
+    bool has_lateral;              /* set when a select item named another */
     uint32_t n_items;              /* select list so far: aliases */
     const struct sc_item *items;
     const struct sc_source *grouped; /* HAVING, ORDER BY: those columns of the FROM that are grouped by, or NULL */
@@ -412,6 +422,7 @@ struct sc_error *sc_an_join_on(struct sc_an *an, uint8_t type, const struct sc_l
                                const struct sc_expr *condition, const struct sc_logical **ret); /* type: enum sc_join_type */
 struct sc_error *sc_an_values(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r, struct sc_source *ret);
 struct sc_error *sc_an_table_function(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r, struct sc_source *ret);
+bool sc_an_is_row(const struct sc_ast_expr *x); /* (a, b) and struct(a, b) are rows of two columns, in VALUES and before IN (query) */
 bool sc_an_gives_table(struct sc_str name); /* range and its like, which stand in a FROM only */
 struct sc_error *sc_an_setop(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r, struct sc_source *ret);
 struct sc_error *sc_an_unite(struct sc_an *an, const struct sc_source *in, uint32_t n, const struct sc_logical **ret); /* UNION ALL */
@@ -487,7 +498,12 @@ struct sc_error *sc_an_group_by(struct sc_grouping *g, const struct sc_typed *gr
 struct sc_error *sc_an_regroup(struct sc_grouping *g, struct sc_typed *x);
 struct sc_error *sc_an_aggregate(struct sc_grouping *g, const struct sc_logical *child, const struct sc_logical **ret);
 bool sc_an_has_aggregate(const struct sc_expr *e);
-struct sc_error *sc_an_no_aggregates(struct sc_an *an, const struct sc_typed *x, enum sc_clause clause);
+bool sc_an_has_grouping(const struct sc_expr *e); /* grouping() or grouping_id(), which have a value only over groups */
+struct sc_error *sc_an_no_grouping(const struct sc_typed *x);
+struct sc_error *sc_an_no_aggregates(struct sc_an *an, const struct sc_typed *x, enum sc_clause clause); /* nor grouping() */
+
+/* ---- alike.c ---- */
+bool sc_an_alike(const struct sc_expr *x, const struct sc_expr *y); /* equal, or but for the order of what commutes: a + 1 and 1 + a */
 
 /* ---- collation.c ---- */
 struct sc_error *sc_an_collate(struct sc_an *an, struct sc_typed *const *xs, uint32_t n, struct sc_error_place at, uint16_t *ret); /* to one collation */
@@ -566,6 +582,8 @@ struct sc_error *sc_an_subquery(struct sc_frame *f, const struct sc_ast_expr *x,
 struct sc_error *sc_an_no_outer(struct sc_an *an, const struct sc_typed *x);
 bool sc_an_visit_kind(const struct sc_expr *e, void *ctx); /* sets bit e->kind of a uint32_t */
 struct sc_error *sc_an_check_sort_key(struct sc_an *an, const struct sc_typed *x); /* nor subqueries that depend on the row */
+/* A subquery whose left side, if it is an IN, has passed through `map`; NULL where that gives NULL, or memory is exhausted. */
+const struct sc_expr *sc_an_map_left(struct sc_arena *a, const struct sc_expr *subquery, const struct sc_expr *(*map)(const struct sc_expr *e, void *ctx), void *ctx);
 bool sc_an_is_correlated(const struct sc_an *an, const struct sc_expr *subquery);
 /* `e` seen from a subquery in the block it belongs to: columns become SC_X_OUTER and are noted there. */
 struct sc_error *sc_an_outer(struct sc_frame *block, const struct sc_typed *x, struct sc_typed *ret);

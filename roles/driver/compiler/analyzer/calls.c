@@ -146,7 +146,7 @@ static struct sc_error *filter(struct sc_call *c, struct sc_typed *ret) {
     const char *sql = sc_an_sql(f->an, ret->label);
     enum sc_type_id t = (enum sc_type_id)ret->e->type->id;
     if (t != SC_T_BOOLEAN) return sc_error_at(SC_ERR(AGG_FILTER_TYPE, {"filterExpr", sql}), x->at);
-    return sc_expr_is_deterministic(ret->e) ? NULL : sc_error_at(SC_ERR(AGG_FILTER_RANDOM, {"filterExpr", sql}), x->at);
+    return sc_expr_is_deterministic(ret->e) ? sc_an_no_grouping(ret) : sc_error_at(SC_ERR(AGG_FILTER_RANDOM, {"filterExpr", sql}), x->at);
 }
 
 static struct sc_error *aggregate(struct sc_call *c, struct sc_str name) {
@@ -169,6 +169,10 @@ static struct sc_error *aggregate(struct sc_call *c, struct sc_str name) {
     if (!e && x->more && x->more->filter) e = filter(c, &condition);
     f->in_aggregate = false;
     if (e) return e;
+    for (uint32_t i = 0; i < c->n && !over; i++) {
+        SC_TRY(sc_an_no_grouping(&c->args[i]));
+        if (!sc_expr_is_deterministic(c->args[i].e)) return sc_error_at(SC_ERR(AGG_RANDOM, {"sqlExpr", sc_an_sql(f->an, c->args[i].label)}), c->args[i].at);
+    }
     bool outer = is_outer(c);
     f->has_aggregate |= !over && !outer;
     if (!star) {
@@ -271,8 +275,9 @@ static struct sc_error *scalar(struct sc_call *c, struct sc_str name, bool known
     SC_TRY(sc_an_rewrite_name(c, name, &done));
     if (done) return NULL;
     if (!known) return no_function(c->f->an, c->ast);
-    if (c->ast->distinct || (c->ast->more && c->ast->more->filter))
-        return sc_error_at(SC_ERR(FUNCTION_SYNTAX, {"prettyName", sc_an_quote(c->f->an, &name, 1)}, {"syntax", c->ast->distinct ? "DISTINCT" : "FILTER CLAUSE"}), c->ast->at);
+    const struct sc_ast_more *m = c->ast->more;
+    const char *syntax = c->ast->distinct ? "DISTINCT" : !m ? NULL : m->filter ? "FILTER CLAUSE" : m->n_within ? "WITHIN GROUP" : m->nulls == SC_NULLS_IGNORE ? "IGNORE NULLS" : NULL;
+    if (syntax) return sc_error_at(SC_ERR(FUNCTION_SYNTAX, {"prettyName", sc_an_quote(c->f->an, &name, 1)}, {"syntax", syntax}), c->ast->at);
     SC_TRY(check_count(c, name));
     switch (sc_fn_info(c->fn)->cls) {
     case SC_FC_STABLE: return c->n ? sc_an_current_time(c) : sc_an_stable(c->f, c->fn, &c->e);

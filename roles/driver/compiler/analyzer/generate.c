@@ -141,6 +141,7 @@ struct sc_error *sc_an_generator(struct sc_frame *f, const struct sc_ast_expr *x
 }
 
 struct sc_error *sc_an_generate(struct sc_an *an, const struct sc_logical *child, const struct sc_generated *g, const struct sc_logical **ret) {
+    SC_TRY(sc_an_no_grouping(&(struct sc_typed){.e = g->list, .at = g->at})); /* over groups it has its value by now */
     struct sc_attr *out = SC_NEW_N(an->a, struct sc_attr, (size_t)child->n_out + g->n_own);
     SC_TRY_ALLOC(out);
     if (child->n_out) memcpy(out, child->out, child->n_out * sizeof *out);

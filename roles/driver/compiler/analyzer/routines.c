@@ -76,12 +76,17 @@ static struct sc_error *named(struct sc_frame *f, const struct sc_routine *r, co
                                                 {"argumentName", sc_an_quote(f->an, &name, 1)}, {"proposal", ""}), x->args[i]->at);
 }
 
+static struct sc_error *as_parameter(struct sc_frame *f, const struct sc_routine *r, uint32_t i, struct sc_typed *x) {
+    return sc_an_explicit_cast(f, x, r->params[i].type, f->an->types.ansi ? SC_ANSI : SC_LEGACY, x->label);
+}
+
 /* The arguments in the order of the parameters, cast to their types. */
 static struct sc_error *bind(struct sc_frame *f, const struct sc_routine *r, const struct sc_ast_expr *x, struct sc_an_args *ret) {
     struct sc_an *an = f->an;
     struct sc_typed *v = SC_NEW_N(an->a, struct sc_typed, (size_t)r->n_params + 1);
     const char *name = sc_an_quote(an, x->name.parts, x->name.n);
-    SC_TRY_ALLOC(v);
+    struct sc_an_fresh *fresh = SC_NEW_N(an->a, struct sc_an_fresh, (size_t)r->n_params + 1);
+    if (!v || !fresh) return sc_error_no_memory();
     if (x->n_args > r->n_params)
         return sc_error_at(SC_ERR(WRONG_NUM_ARGS, {"functionName", name}, {"expectedNum", SC_F("%u", r->n_params)}, {"actualNum", SC_F("%u", x->n_args)}), x->at);
     bool by_name = false;
@@ -93,14 +98,32 @@ static struct sc_error *bind(struct sc_frame *f, const struct sc_routine *r, con
         if (is_named) SC_TRY(named(f, r, x, i, &k));
         const struct sc_param twice[] = {{"routineName", name}, {"parameterName", sc_an_quote(an, &r->params[k].name, 1)}};
         if (v[k].e) return sc_error_at(sc_error_new(x->args[k]->kind == SC_A_NAMED_ARG ? SC_E_PARAMETER_TWICE : SC_E_PARAMETER_BOTH_WAYS, twice, 2), x->args[i]->at);
-        SC_TRY(sc_an_expr(f, is_named ? x->args[i]->args[0] : x->args[i], &v[k]));
+        const struct sc_ast_expr *arg = is_named ? x->args[i]->args[0] : x->args[i];
+        size_t subs = an->subs.n;
+        uint32_t volatiles = an->n_volatile;
+        if (arg->kind == SC_A_TABLE_ARG) return sc_error_at(SC_ERR(FUNCTION_TABLE_ARGUMENT, {"action", "call"}, {"functionName", name}), arg->at);
+        SC_TRY(sc_an_expr(f, arg, &v[k]));
+        if (an->subs.n > subs && an->n_volatile > volatiles) return sc_an_unsupported("a random argument with a subquery (select it in a subquery of the FROM first)", arg->at);
+        if (an->subs.n > subs) fresh[k].x = arg;
     }
     for (uint32_t i = 0; i < r->n_params; i++) {
         if (!v[i].e) SC_TRY(default_of(f, r, i, x, &v[i]));
-        SC_TRY(sc_an_explicit_cast(f, &v[i], r->params[i].type, an->types.ansi ? SC_ANSI : SC_LEGACY, v[i].label));
+        SC_TRY(as_parameter(f, r, i, &v[i]));
     }
-    *ret = (struct sc_an_args){r, v};
+    *ret = (struct sc_an_args){r, v, f, fresh, an->env, an->types};
     return NULL;
+}
+
+static struct sc_error *resolve_anew(const struct sc_an_args *args, uint32_t i, struct sc_typed *ret) {
+    struct sc_an *an = args->caller->an;
+    struct sc_an_mode body = {an->env, an->types, an->zone, an->has_zone, an->n_seeds};
+    an->env = args->env;
+    an->types = args->types;
+    an->has_zone = false;
+    struct sc_error *e = sc_an_expr(args->caller, args->fresh[i].x, ret);
+    if (!e) e = as_parameter(args->caller, args->routine, i, ret);
+    sc_an_leave_settings(an, &body);
+    return e;
 }
 
 struct sc_error *sc_an_arg(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret, bool *found) {
@@ -112,6 +135,8 @@ struct sc_error *sc_an_arg(struct sc_frame *f, const struct sc_ast_expr *x, stru
         if (!sc_an_name_eq(f->an, args->routine->params[i].name, x->name.parts[skip])) continue;
         *found = true;
         *ret = args->v[i];
+        if (args->fresh[i].x && args->fresh[i].used) SC_TRY(resolve_anew(args, i, ret));
+        args->fresh[i].used = true;
         ret->label = sc_label_text(f->an->a, x->name.parts[skip]);
         return skip + 1 < x->name.n ? sc_an_fields(f, x, skip + 1, ret) : NULL;
     }

@@ -81,7 +81,7 @@ static struct sc_error *in_items(struct sc_frame *f, const struct sc_ast_expr *x
     for (uint32_t i = 0; i < f->n_items; i++) {
         const struct sc_item *t = &f->items[i];
         bool generated = !t->aliased && t->x.e->kind != SC_X_COLUMN;
-        if (!sc_an_name_eq(f->an, t->name, x->name.parts[0]) || (generated && written)) continue;
+        if (!sc_an_name_eq(f->an, t->name, x->name.parts[0]) || (generated && written) || (t->list && f->clause == SC_CL_GROUP)) continue;
         if (hit && !same_item(f, hit, t)) {
             if (lenient) return NULL;
             return ambiguous(f->an, x, sc_an_quote(f->an, &hit->name, 1), sc_an_quote(f->an, &t->name, 1));
@@ -89,6 +89,7 @@ static struct sc_error *in_items(struct sc_frame *f, const struct sc_ast_expr *x
         hit = t;
     }
     if (!hit) return NULL;
+    if (hit->lateral && f->clause == SC_CL_GROUP) return sc_error_at(SC_ERR(ALIAS_IN_GROUP_BY), x->at);
     *found = true;
     *ret = (struct sc_typed){hit->x.e, sc_label_text(f->an->a, x->name.parts[0]), x->at};
     return x->name.n > 1 ? sc_an_fields(f, x, 1, ret) : NULL;
@@ -110,6 +111,7 @@ static struct sc_error *alias_before(struct sc_frame *f, const struct sc_ast_exp
     if (f->in_aggregate) return sc_error_at(SC_ERR(ALIAS_IN_AGGREGATE, {"lca", name}, {"aggFunc", name}), x->at);
     for (uint32_t i = 0; i < f->n_items; i++) /* of a generator: a column by now */
         if (!f->items[i].aliased && f->items[i].x.e == ret->e && ret->e->kind == SC_X_COLUMN) return NULL;
+    f->has_lateral = true;
     ret->shown = sc_label_text(an->a, x->name.parts[x->name.n - 1]);
     SC_TRY_ALLOC(ret->shown);
     const char *s = sc_arena_printf(an->a, "lateralAliasReference(" SC_STR_FMT ")", SC_STR_ARG(x->name.parts[0]));

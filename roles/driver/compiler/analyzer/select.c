@@ -123,7 +123,10 @@ static struct sc_error *generator(struct block *b, struct sc_frame *f, const str
     struct sc_generated g;
     SC_TRY(sc_an_select_generator(f, x, &g));
     SC_TRY_ALLOC(sc_vec_push(b->an->a, &b->made, g));
-    for (size_t i = 0; i < g.cols.n; i++) SC_TRY_ALLOC(sc_vec_push(b->an->a, &b->items, g.cols.v[i]));
+    for (size_t i = 0; i < g.cols.n; i++) {
+        g.cols.v[i].list = g.list;
+        SC_TRY_ALLOC(sc_vec_push(b->an->a, &b->items, g.cols.v[i]));
+    }
     return NULL;
 }
 
@@ -184,6 +187,7 @@ static struct sc_error *items(struct block *b) {
         item.name = x->kind == SC_A_ALIAS ? x->name.parts[0] : sc_label_str(b->an->a, shown(b->an->a, x, &item.x));
         SC_TRY_ALLOC(item.name.p);
         item.aliased = x->kind == SC_A_ALIAS;
+        item.lateral = f.has_lateral;
         item.unnamed = is_unnamed(x, item.name);
         SC_TRY_ALLOC(sc_vec_push(b->an->a, &b->items, item));
         b->aggregated |= f.has_aggregate;
@@ -197,10 +201,16 @@ static bool any_window(const struct block *b) {
     return any;
 }
 
+/* HAVING and QUALIFY take numbers for truth values, as Spark's parser casts what is no predicate. */
+static struct sc_error *truth(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret) {
+    SC_TRY(sc_an_expr(f, x, ret));
+    return sc_an_explicit_cast(f, ret, sc_type_of(SC_T_BOOLEAN), f->an->types.ansi ? SC_ANSI : SC_LEGACY, ret->label);
+}
+
 static struct sc_error *qualify(struct block *b) {
     struct sc_frame f = frame(b, SC_CL_QUALIFY);
     if (!b->s->qualify) return NULL;
-    SC_TRY(sc_an_condition(&f, b->s->qualify, &b->qualify));
+    SC_TRY(truth(&f, b->s->qualify, &b->qualify));
     struct sc_error_place at = b->qualify.at;
     if (!any_window(b)) return sc_error_at(SC_ERR(QUALIFY_WITHOUT_WINDOW, {NULL, NULL}), at);
     return f.has_aggregate && !b->aggregated ? sc_error_at(SC_ERR(QUALIFY_AGGREGATE, {"aggregateExpr", sc_an_sql(b->an, b->qualify.label)}), at) : NULL;
@@ -242,12 +252,9 @@ static struct sc_error *groups(struct block *b) {
     return NULL;
 }
 
-/* HAVING takes numbers for truth values, as Spark's parser casts what is no predicate. */
 static struct sc_error *having(struct block *b) {
     struct sc_frame f = frame(b, SC_CL_HAVING);
-    if (!b->s->having) return NULL;
-    SC_TRY(sc_an_expr(&f, b->s->having, &b->having));
-    return sc_an_explicit_cast(&f, &b->having, sc_type_of(SC_T_BOOLEAN), b->an->types.ansi ? SC_ANSI : SC_LEGACY, b->having.label);
+    return b->s->having ? truth(&f, b->s->having, &b->having) : NULL;
 }
 
 /* Behind DISTINCT only what is selected can be sorted by: its columns under the names of their tables, the rest by its aliases. */
@@ -301,6 +308,7 @@ static struct sc_error *order(struct block *b) {
         f.grouped = NULL;
     }
     SC_TRY(sc_an_order_keys(&f, b->q, &b->keys, &b->n_keys));
+    for (uint32_t i = 0; i < b->n_keys && !b->sets.n; i++) SC_TRY(sc_an_no_grouping(&b->keys[i].x));
     if (f.has_aggregate && !b->aggregated)
         return sc_error_at(SC_ERR(NOT_IN_OPERATOR, {"invalidExprSqls", sc_an_sql(b->an, b->keys[0].x.label)}), b->keys[0].x.at);
     return f.has_aggregate ? check_behind_having(b) : NULL;

@@ -13,16 +13,48 @@ static const struct sc_expr *to_outer(struct sc_arena *a, const struct sc_expr *
     return o;
 }
 
-static bool visit_plain(const struct sc_expr *e, void *ctx) {
-    (void)ctx;
-    return e->kind != SC_X_AGG && e->kind != SC_X_SUBQUERY;
+/* An aggregate of the block as a subquery sees it: a column of its groups. The note is the aggregate, with that column's id as its col. */
+static const struct sc_expr *aggregate_as_outer(struct sc_frame *block, const struct sc_expr *e) {
+    struct sc_an *an = block->an;
+    const char *name = sc_expr_sql(an->a, e);
+    struct sc_expr *note = SC_NEW(an->a, struct sc_expr), *outer = SC_NEW(an->a, struct sc_expr);
+    if (!name || !note || !outer) return NULL;
+    *note = *e;
+    note->name = sc_str_c(name);
+    note->col = sc_an_attr(an, note->name, e->type, e->nullable).id;
+    *outer = (struct sc_expr){.kind = SC_X_OUTER, .phys = e->phys, .type = e->type, .nullable = e->nullable, .col = note->col, .name = note->name, .at = e->at};
+    block->has_aggregate = true;
+    return sc_vec_push(an->a, &block->outer_refs, (const struct sc_expr *)note) ? outer : NULL;
+}
+
+/* Top down, for an aggregate goes as a whole. NULL: no memory. */
+static const struct sc_expr *from_inside(struct sc_frame *block, const struct sc_expr *e) {
+    struct sc_arena *a = block->an->a;
+    if (e->kind == SC_X_AGG) return aggregate_as_outer(block, e);
+    if (!sc_an_has_aggregate(e)) return sc_expr_map(a, e, to_outer, block);
+    const struct sc_expr **args = SC_NEW_N(a, const struct sc_expr *, e->n_args);
+    struct sc_expr *copy = SC_NEW(a, struct sc_expr);
+    if (!args || !copy) return NULL;
+    for (uint32_t i = 0; i < e->n_args; i++)
+        if (!(args[i] = from_inside(block, e->args[i]))) return NULL;
+    *copy = *e;
+    copy->args = args;
+    return copy;
+}
+
+/* Can a subquery have it in place of a name? Other subqueries only as the argument of a function, which is resolved for each use, and
+ * only those that need nothing of the block. */
+static bool visit_movable(const struct sc_expr *e, void *ctx) {
+    const struct sc_frame *block = ctx;
+    if (e->kind == SC_X_SUBQUERY) return block->args && !e->sub->n_left && !sc_an_is_correlated(block->an, e);
+    return e->kind != SC_X_WINDOW;
 }
 
 struct sc_error *sc_an_outer(struct sc_frame *block, const struct sc_typed *x, struct sc_typed *ret) {
-    if (!sc_expr_walk(x->e, visit_plain, NULL)) return sc_an_unsupported("a subquery that refers to an outer aggregate or subquery", x->at);
+    if (!sc_expr_walk(x->e, visit_movable, block) || sc_an_has_grouping(x->e))
+        return sc_an_unsupported("a subquery that refers to an outer window function, grouping() or subquery (select that in a subquery of the FROM first)", x->at);
     *ret = *x;
-    ret->e = sc_expr_map(block->an->a, x->e, to_outer, block);
-    SC_TRY_ALLOC(ret->e);
+    SC_TRY_ALLOC(ret->e = from_inside(block, x->e));
     return NULL;
 }
 
@@ -49,17 +81,8 @@ struct sc_error *sc_an_outer_aggregate(struct sc_call *c, size_t before) {
     SC_TRY_ALLOC(e);
     if (block->in_aggregate || e->kind != SC_X_AGG || (c->ast->more && c->ast->more->over) || !sc_expr_walk(e, visit_inside, NULL))
         return sc_an_unsupported("this aggregate of an outer query inside a subquery", c->ast->at);
-    const char *name = sc_expr_sql(an->a, e);
-    struct sc_expr *note = SC_NEW(an->a, struct sc_expr), *outer = SC_NEW(an->a, struct sc_expr);
-    if (!name || !note || !outer) return sc_error_no_memory();
-    *note = *e;
-    note->name = sc_str_c(name);
-    note->col = sc_an_attr(an, note->name, e->type, e->nullable).id;
-    *outer = (struct sc_expr){.kind = SC_X_OUTER, .phys = e->phys, .type = e->type, .nullable = e->nullable, .col = note->col, .name = note->name, .at = e->at};
     block->outer_refs.n = before;
-    SC_TRY_ALLOC(sc_vec_push(an->a, &block->outer_refs, (const struct sc_expr *)note));
-    block->has_aggregate = true;
-    c->e = outer;
+    SC_TRY_ALLOC(c->e = aggregate_as_outer(block, e));
     return NULL;
 }
 
@@ -90,6 +113,25 @@ bool sc_an_is_correlated(const struct sc_an *an, const struct sc_expr *e) {
     for (size_t i = 0; i < an->subs.n; i++)
         if (an->subs.v[i].sub == e->sub) return an->subs.v[i].n_refs > 0;
     return false;
+}
+
+const struct sc_expr *sc_an_map_left(struct sc_arena *a, const struct sc_expr *e, const struct sc_expr *(*map)(const struct sc_expr *e, void *ctx), void *ctx) {
+    if (!e->sub->n_left) return e;
+    struct sc_expr *copy = SC_NEW(a, struct sc_expr);
+    struct sc_subquery *sub = SC_NEW(a, struct sc_subquery);
+    const struct sc_expr **left = SC_NEW_N(a, const struct sc_expr *, e->sub->n_left);
+    bool same = true;
+    if (!copy || !sub || !left) return NULL;
+    for (uint32_t i = 0; i < e->sub->n_left; i++) {
+        if (!(left[i] = map(e->sub->left[i], ctx))) return NULL;
+        same &= left[i] == e->sub->left[i];
+    }
+    if (same) return e;
+    *sub = *e->sub;
+    sub->left = left;
+    *copy = *e;
+    copy->sub = sub;
+    return copy;
 }
 
 struct sort_key {
@@ -203,14 +245,14 @@ static struct sc_error *in_query(struct sc_frame *f, const struct sc_ast_expr *x
                                  struct sc_typed *ret) {
     struct sc_an *an = f->an;
     const struct sc_ast_expr *l = x->args[0];
-    uint32_t n = l->kind == SC_A_ROW ? l->n_args : 1;
+    uint32_t n = sc_an_is_row(l) ? l->n_args : 1;
     struct sc_typed *left = SC_NEW_N(an->a, struct sc_typed, n);
     const struct sc_expr **exprs = SC_NEW_N(an->a, const struct sc_expr *, n);
     struct sc_label_part *parts = SC_NEW_N(an->a, struct sc_label_part, 2 * (size_t)n + 4);
     if (!left || !exprs || !parts) return sc_error_no_memory();
     uint32_t k = 0;
     bool nullable = false;
-    for (uint32_t i = 0; i < n; i++) SC_TRY(sc_an_expr(f, l->kind == SC_A_ROW ? l->args[i] : l, &left[i]));
+    for (uint32_t i = 0; i < n; i++) SC_TRY(sc_an_expr(f, sc_an_is_row(l) ? l->args[i] : l, &left[i]));
     struct sc_typed row = left[0];
     if (n > 1) SC_TRY_ALLOC(row.label = row_label(an, l, left));
     parts[k++].text = SC_STR("(");
@@ -223,6 +265,7 @@ static struct sc_error *in_query(struct sc_frame *f, const struct sc_ast_expr *x
     SC_TRY(meet(f, left, s, ret->label));
     for (uint32_t i = 0; i < n; i++) {
         exprs[i] = left[i].e;
+        sub->aggregates |= sc_an_has_aggregate(left[i].e);
         nullable |= left[i].e->nullable || s->plan->out[i].nullable;
     }
     sub->plan = s->plan;
@@ -282,6 +325,7 @@ static struct sc_error *resolve(struct sc_frame *f, const struct sc_ast_expr *x,
     sub->plan = s.plan;
     struct sc_an_sub note = {.sub = sub, .n_refs = (uint32_t)(f->outer_refs.n - before), .refs = f->outer_refs.n ? f->outer_refs.v + before : NULL,
                              .select = f->select, .print = x->print, .negated = negated, .is_volatile = an->n_volatile > volatiles, .of_function = f->args != NULL};
+    for (uint32_t i = 0; i < note.n_refs; i++) sub->aggregates |= note.refs[i]->kind == SC_X_AGG;
     *ret_note = note;
     SC_TRY_ALLOC(sc_vec_push(an->a, &an->subs, note));
     if (x->kind == SC_A_EXISTS) {

@@ -23,8 +23,7 @@ struct table {
     struct sc_typed *cells; /* row by row */
 };
 
-/* (a, b) and struct(a, b) are rows of two columns. */
-static bool is_row(const struct sc_ast_expr *x) {
+bool sc_an_is_row(const struct sc_ast_expr *x) {
     return x->kind == SC_A_ROW || (x->kind == SC_A_CALL && x->name.n == 1 && sc_str_ieqc(x->name.parts[0], "struct") && x->n_args);
 }
 
@@ -32,7 +31,7 @@ static struct sc_error *read_cells(struct sc_frame *f, const struct sc_ast_rel *
     t->rows = r->values.n;
     for (uint32_t i = 0; i < t->rows; i++) {
         const struct sc_ast_expr *x = r->values.rows[i];
-        uint32_t n = is_row(x) ? x->n_args : 1;
+        uint32_t n = sc_an_is_row(x) ? x->n_args : 1;
         if (i == 0) {
             size_t cells;
             if (!sc_size_mul(t->rows, n, &cells)) return sc_error_no_memory();
@@ -44,7 +43,7 @@ static struct sc_error *read_cells(struct sc_frame *f, const struct sc_ast_rel *
                                       {"rowIndex", SC_F("%u", i)}), x->at);
         for (uint32_t j = 0; j < n; j++) {
             struct sc_typed *cell = &t->cells[(size_t)i * n + j];
-            const struct sc_ast_expr *one = is_row(x) ? x->args[j] : x;
+            const struct sc_ast_expr *one = sc_an_is_row(x) ? x->args[j] : x;
             if (one->kind == SC_A_SUBQUERY) return sc_error_at(SC_ERR(SUBQUERY_IN_VALUES, {NULL, NULL}), one->at);
             SC_TRY(sc_an_expr(f, one, cell));
             if (!sc_an_is_constant(cell->e)) return no_reference(cell, f->an);

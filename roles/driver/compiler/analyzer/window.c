@@ -16,6 +16,7 @@ static struct sc_error *definition(struct sc_frame *f, const struct sc_ast_windo
         const struct sc_ast_window *next = NULL;
         for (uint32_t i = 0; f->select && i < f->select->n_windows && !next; i++)
             if (sc_an_name_eq(f->an, f->select->windows[i]->name, w->base)) next = f->select->windows[i];
+        if (!next && hops) return sc_error_at(SC_ERR(WINDOW_REFERENCE, {"windowName", sc_an_quote(f->an, &w->base, 1)}), w->at);
         if (!next || hops > f->select->n_windows)
             return sc_error_at(SC_ERR(MISSING_WINDOW, {"windowName", SC_F(SC_STR_FMT, SC_STR_ARG(w->base))}, {"docroot", "https://spark.apache.org/docs/latest"}),
                                (struct sc_error_place){0});
@@ -236,7 +237,8 @@ static struct sc_error *keys(struct over *o) {
     SC_TRY_ALLOC(o->order = SC_NEW_N(f->an->a, struct sc_typed, w->n_order));
     for (uint32_t i = 0; i < w->n_partition; i++) {
         SC_TRY(sc_an_expr(f, w->partition[i], &o->partition[i]));
-        if (!sc_co_is_comparable(o->partition[i].e->type)) return sc_an_unsupported("PARTITION BY of maps and variants", w->partition[i]->at);
+        if (!sc_co_is_comparable(o->partition[i].e->type))
+            return sc_error_at(SC_ERR(PARTITION_NOT_ORDERABLE, {"expr", sc_an_sql(f->an, o->partition[i].label)}, {"exprType", sc_an_type(f->an, o->partition[i].e->type)}), w->partition[i]->at);
     }
     for (uint32_t i = 0; i < w->n_order; i++) {
         SC_TRY(sc_an_expr(f, w->order[i].expr, &o->order[i]));
@@ -371,7 +373,8 @@ static struct sc_error *counter_diff(const struct over *o) {
 }
 
 static bool visit_no_window(const struct sc_expr *e, void *ctx) {
-    (void)ctx;
+    for (uint32_t i = 0; e->kind == SC_X_SUBQUERY && i < e->sub->n_left; i++)
+        if (!sc_expr_walk(e->sub->left[i], visit_no_window, ctx)) return false;
     return e->kind != SC_X_WINDOW;
 }
 
@@ -509,8 +512,12 @@ static bool visit_not_made(const struct sc_expr *e, void *ctx) {
     return true;
 }
 
+static const struct sc_expr *take_out(struct sc_arena *a, const struct sc_expr *e, void *ctx);
+static const struct sc_expr *take_out_of(const struct sc_expr *e, void *w) { return sc_expr_map(((struct sc_windows *)w)->an->a, e, take_out, w); }
+
 static const struct sc_expr *take_out(struct sc_arena *a, const struct sc_expr *e, void *ctx) {
     struct sc_windows *w = ctx;
+    if (e->kind == SC_X_SUBQUERY) return sc_an_map_left(a, e, take_out_of, w);
     if (e->kind != SC_X_WINDOW) return e;
     for (size_t i = 0; i < w->groups.n; i++) /* one of a window function's result needs a node above that one's */
         for (uint32_t j = 0; j < e->n_args; j++)
@@ -532,7 +539,7 @@ static const struct sc_expr *take_out(struct sc_arena *a, const struct sc_expr *
 
 struct sc_error *sc_an_windows(struct sc_an *an, const struct sc_logical *child, struct sc_typed *const *xs, size_t n, const struct sc_logical **ret) {
     struct sc_windows w = {.an = an};
-    for (size_t i = 0; i < n; i++) SC_TRY_ALLOC(xs[i]->e = sc_expr_map(an->a, xs[i]->e, take_out, &w));
+    for (size_t i = 0; i < n; i++) SC_TRY_ALLOC(xs[i]->e = take_out_of(xs[i]->e, &w));
     for (size_t i = 0; i < w.groups.n; i++) {
         const struct group *g = &w.groups.v[i];
         struct sc_attr *out = SC_NEW_N(an->a, struct sc_attr, child->n_out + g->out.n);
