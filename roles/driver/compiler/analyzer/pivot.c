@@ -114,14 +114,20 @@ struct sc_error *sc_an_unpivot(struct sc_an *an, const struct sc_around *around,
     return r->unpivot.include_nulls ? NULL : drop_nulls(&u, out + ids + 1, &ret->plan);
 }
 
-/* ---- PIVOT: grouped by the pivot's columns too, then each wanted value's result is one column ------------------------------------ */
+/* ---- PIVOT ----------------------------------------------------------------------------------------------------------------------- */
+
+/* Spark has two ways, and their answers differ for a value that a group has no rows of. Where all results are numbers or booleans, rows are
+ * grouped by the pivot's columns too, then each wanted value's result is one column: null without rows. Otherwise each column is the
+ * aggregate filtered by its value: count() is 0 and collect_list() empty. */
 
 struct pivot {
     struct sc_an *an;
     const struct sc_ast_rel *r;
     struct sc_source in;
     struct sc_typed *keys, *aggs; /* columns of FOR; aggregates */
-    struct sc_grouping inner, outer;
+    bool filtered;                /* the second way */
+    struct sc_grouping inner;     /* of the rows */
+    struct sc_grouping outer;     /* of the inner one's groups; when filtered only its columns count, as those of a Project */
 };
 
 struct used {
@@ -143,6 +149,7 @@ static struct sc_error *resolve_pivot(struct pivot *p, struct sc_frame *f) {
         SC_TRY(sc_an_expr(f, r->pivot.aggs[i], &p->aggs[i]));
         if (!sc_an_has_aggregate(p->aggs[i].e))
             return sc_error_at(SC_ERR(PIVOT_AGGREGATE, {"sql", sc_an_sql(p->an, p->aggs[i].label)}), r->pivot.aggs[i]->at);
+        p->filtered |= !sc_type_is_numeric(p->aggs[i].e->type) && p->aggs[i].e->type->id != SC_T_BOOLEAN;
     }
     for (uint32_t i = 0; i < r->pivot.n_columns; i++) {
         SC_TRY(sc_an_expr(f, r->pivot.columns[i], &p->keys[i]));
@@ -167,7 +174,7 @@ static struct sc_error *group_rest(struct pivot *p, uint32_t *ret_n) {
         SC_TRY_ALLOC(groups[n++].e = sc_an_column(p->an, &p->in.cols[i].attr));
     }
     *ret_n = n;
-    for (uint32_t i = 0; i < p->r->pivot.n_columns; i++) groups[n++] = p->keys[i];
+    for (uint32_t i = 0; i < p->r->pivot.n_columns && !p->filtered; i++) groups[n++] = p->keys[i];
     return sc_an_group_by(&p->inner, groups, n);
 }
 
@@ -197,7 +204,7 @@ static struct sc_error *is_value(struct pivot *p, struct sc_frame *f, const stru
         SC_TRY(sc_an_cast(f, &t, wanted));
         SC_TRY(sc_an_fold(an, t.e, &t.e));
         struct sc_typed key = p->keys[i];
-        SC_TRY(sc_an_regroup(&p->inner, &key));
+        if (!p->filtered) SC_TRY(sc_an_regroup(&p->inner, &key));
         SC_TRY(sc_an_key(an, &key.e));
         SC_TRY(sc_an_key(an, &t.e));
         SC_TRY_ALLOC(each[i] = sc_expr_call2(an->a, SC_F_EQ_NULL, boolean, key.e, t.e));
@@ -205,6 +212,35 @@ static struct sc_error *is_value(struct pivot *p, struct sc_frame *f, const stru
     if (n > 1) SC_TRY_ALLOC(name = sc_arena_printf(an->a, "{%s}", name)); /* as a struct is written */
     *ret_name = x->kind == SC_A_ALIAS ? x->name.parts[0] : sc_str_c(name);
     SC_TRY_ALLOC(*ret = n == 1 ? each[0] : sc_expr_call(an->a, SC_F_AND, boolean, each, n));
+    return NULL;
+}
+
+static const struct sc_expr *and_also(struct sc_arena *a, const struct sc_expr *x, const struct sc_expr *y) {
+    return x && y ? sc_expr_call2(a, SC_F_AND, sc_type_of(SC_T_BOOLEAN), x, y) : NULL;
+}
+
+static const struct sc_expr *only_where(struct sc_arena *a, const struct sc_expr *e, void *same) {
+    if (e->kind != SC_X_AGG) return e;
+    struct sc_expr *copy = SC_NEW(a, struct sc_expr);
+    const struct sc_expr *filter = *(const struct sc_expr **)same;
+    if (e->filter) filter = and_also(a, filter, e->filter);
+    if (e->fn == SC_F_FIRST || e->fn == SC_F_LAST) filter = and_also(a, filter, sc_expr_call(a, SC_F_IS_NOT_NULL, sc_type_of(SC_T_BOOLEAN), e->args, 1)); /* as in Spark */
+    if (!copy || !filter) return NULL;
+    *copy = *e;
+    copy->filter = filter;
+    return copy;
+}
+
+/* What aggregate `a` is for the rows where `same` holds. */
+static struct sc_error *cell(struct pivot *p, uint32_t a, const struct sc_expr *same, const struct sc_expr **ret) {
+    struct sc_typed x = p->aggs[a];
+    if (p->filtered) SC_TRY_ALLOC(x.e = sc_expr_map(p->an->a, x.e, only_where, &same));
+    SC_TRY(sc_an_regroup(&p->inner, &x));
+    *ret = x.e;
+    if (p->filtered) return NULL;
+    struct sc_expr *some = sc_expr_call(p->an->a, SC_F_ANY_VALUE, x.e->type, &x.e, 1);
+    SC_TRY_ALLOC(*ret = some);
+    some->filter = same;
     return NULL;
 }
 
@@ -216,9 +252,8 @@ static struct sc_error *columns(struct pivot *p, struct sc_frame *f) {
         SC_TRY(is_value(p, f, p->r->pivot.values[v], &same, &name));
         for (uint32_t a = 0; a < p->r->pivot.n_aggs; a++) {
             const struct sc_ast_expr *x = p->r->pivot.aggs[a];
-            struct sc_expr *some = sc_expr_call(an->a, SC_F_ANY_VALUE, p->aggs[a].e->type, &p->aggs[a].e, 1);
-            SC_TRY_ALLOC(some);
-            some->filter = same;
+            const struct sc_expr *some;
+            SC_TRY(cell(p, a, same, &some));
             struct sc_attr t = sc_an_attr(an, name, some->type, true);
             if (p->r->pivot.n_aggs > 1) {
                 struct sc_str own = x->kind == SC_A_ALIAS ? x->name.parts[0] : sc_label_str(an->a, p->aggs[a].label);
@@ -241,7 +276,6 @@ struct sc_error *sc_an_pivot(struct sc_an *an, const struct sc_around *around, c
     struct sc_frame f = {.an = an, .around = *around, .from = &p.in, .clause = SC_CL_SELECT};
     SC_TRY(resolve_pivot(&p, &f));
     SC_TRY(group_rest(&p, &groups));
-    for (uint32_t i = 0; i < r->pivot.n_aggs; i++) SC_TRY(sc_an_regroup(&p.inner, &p.aggs[i]));
     for (uint32_t i = 0; i < groups; i++) {
         const struct sc_expr *e = sc_an_column(an, &p.inner.out.v[i]);
         SC_TRY_ALLOC(e);
@@ -251,6 +285,6 @@ struct sc_error *sc_an_pivot(struct sc_an *an, const struct sc_around *around, c
     p.outer.n_groups = groups;
     SC_TRY(columns(&p, &f));
     SC_TRY(sc_an_aggregate(&p.inner, p.in.plan, &plan));
-    SC_TRY(sc_an_aggregate(&p.outer, plan, &plan));
+    SC_TRY(p.filtered ? sc_an_project(an, plan, p.outer.exprs.v, p.outer.out.v, (uint32_t)p.outer.out.n, &plan) : sc_an_aggregate(&p.outer, plan, &plan));
     return sc_an_source_of(an, plan, ret);
 }
