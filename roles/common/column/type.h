@@ -100,6 +100,12 @@ bool sc_schema_decode(struct sc_arena *a, struct sc_reader *r, struct sc_schema 
 
 static inline bool sc_type_is_integral(const struct sc_type *t) { return t->id >= SC_T_BYTE && t->id <= SC_T_LONG; }
 static inline bool sc_type_is_numeric(const struct sc_type *t) { return t->id >= SC_T_BYTE && t->id <= SC_T_DECIMAL; }
+/* Is it one of this id, or has it one inside? */
+static inline bool sc_type_has(const struct sc_type *t, enum sc_type_id id) {
+    bool any = t->id == id;
+    for (uint32_t i = 0; i < t->n_fields && !any; i++) any = sc_type_has(t->fields[i].type, id);
+    return any;
+}
 static inline bool sc_type_is_geo(const struct sc_type *t) { return t->id == SC_T_GEOMETRY || t->id == SC_T_GEOGRAPHY; }
 static inline bool sc_type_is_string(const struct sc_type *t) { return t->id >= SC_T_STRING && t->id <= SC_T_VARCHAR; }
 

@@ -109,17 +109,15 @@ static struct sc_error *k_hash(struct sc_call *c) {
     return NULL;
 }
 
-static bool has_map(const struct sc_type *t) {
-    bool any = t->id == SC_T_MAP;
-    for (uint32_t i = 0; i < t->n_fields && !any; i++) any = has_map(t->fields[i].type);
-    return any;
-}
 static struct sc_error *prepare_hash(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env, const void **ret) {
     (void)env;
     *ret = NULL;
-    for (uint32_t i = 0; i < e->n_args; i++)
-        if (has_map(e->args[i]->type)) /* equal maps may have their entries in another order */
-            return SC_ERR(HASH_MAP_TYPE, {"functionName", SC_F("`%s`", sc_fn_info((enum sc_fn)e->fn)->name)}, {"sqlExpr", sc_expr_sql(a, e)});
+    for (uint32_t i = 0; i < e->n_args; i++) { /* equal maps may have their entries in another order, equal variants other bytes */
+        bool map = sc_type_has(e->args[i]->type, SC_T_MAP);
+        if (!map && !sc_type_has(e->args[i]->type, SC_T_VARIANT)) continue;
+        const struct sc_param params[] = {{"functionName", SC_F("`%s`", sc_fn_info((enum sc_fn)e->fn)->name)}, {"sqlExpr", sc_expr_sql(a, e)}};
+        return sc_error_new(map ? SC_E_HASH_MAP_TYPE : SC_E_HASH_VARIANT_TYPE, params, SC_COUNTOF(params));
+    }
     return NULL;
 }
 

@@ -85,7 +85,7 @@ struct sc_error *sc_an_group(struct sc_frame *f, const struct sc_ast_select *s, 
     if (sc_an_is_position(f->an, x)) return ordinal(f, s, x, ret);
     SC_TRY(sc_an_expr(f, x, ret));
     SC_TRY(sc_an_no_aggregates(f->an, ret, SC_CL_GROUP));
-    if (!sc_an_has_map(ret->e->type) && !sc_co_is_comparable(ret->e->type))
+    if (!sc_type_has(ret->e->type, SC_T_MAP) && !sc_co_is_comparable(ret->e->type))
         return sc_error_at(SC_ERR(GROUP_NOT_ORDERABLE, {"sqlExpr", sc_an_sql(f->an, ret->label)}, {"dataType", sc_an_type(f->an, ret->e->type)}), x->at);
     return NULL;
 }

@@ -93,10 +93,19 @@ struct sc_error *sc_an_exact(struct sc_an *an, struct sc_source *s) {
     return sc_an_project(an, s->plan, exprs, out, n, &s->plan);
 }
 
+struct sc_error *sc_an_check_set(struct sc_an *an, const struct sc_logical *plan) {
+    for (uint32_t i = 0; i < plan->n_out; i++) {
+        const struct sc_attr *a = &plan->out[i];
+        bool map = sc_type_has(a->type, SC_T_MAP);
+        if (!map && !sc_type_has(a->type, SC_T_VARIANT)) continue;
+        const struct sc_param params[] = {{"colName", sc_an_quote(an, &a->name, 1)}, {"dataType", sc_an_type(an, a->type)}};
+        return sc_error_new(map ? SC_E_SET_OPERATION_ON_MAP : SC_E_SET_OPERATION_ON_VARIANT, params, SC_COUNTOF(params));
+    }
+    return NULL;
+}
+
 struct sc_error *sc_an_distinct(struct sc_an *an, const struct sc_logical *child, const struct sc_logical **ret) {
-    for (uint32_t i = 0; i < child->n_out; i++)
-        if (sc_an_has_map(child->out[i].type))
-            return SC_ERR(SET_OPERATION_ON_MAP, {"colName", sc_an_quote(an, &child->out[i].name, 1)}, {"dataType", sc_an_type(an, child->out[i].type)});
+    SC_TRY(sc_an_check_set(an, child));
     struct sc_logical *l = sc_an_node(an, SC_L_AGGREGATE, &child, 1, child->out, child->n_out);
     SC_TRY_ALLOC(l);
     l->exprs.n_groups = child->n_out;

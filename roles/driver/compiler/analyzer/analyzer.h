@@ -216,6 +216,7 @@ struct sc_error *sc_an_add_column(struct sc_an *an, uint32_t n, const struct sc_
 struct sc_error *sc_an_filter(struct sc_an *an, const struct sc_logical *child, const struct sc_expr *condition, const struct sc_logical **ret);
 /* Makes the plan put out exactly the columns shown, in order and under their names. */
 struct sc_error *sc_an_exact(struct sc_an *an, struct sc_source *s);
+struct sc_error *sc_an_check_set(struct sc_an *an, const struct sc_logical *plan); /* can its rows be compared, as sets do? */
 /* Removes duplicate rows; the columns keep their ids. */
 struct sc_error *sc_an_distinct(struct sc_an *an, const struct sc_logical *child, const struct sc_logical **ret);
 struct sc_attr sc_an_attr(struct sc_an *an, struct sc_str name, const struct sc_type *t, bool nullable); /* with a fresh id */
@@ -254,6 +255,7 @@ bool sc_an_qualified(const struct sc_an *an, const struct sc_column *c, const st
 struct sc_error *sc_an_except(struct sc_frame *f, const struct sc_ast_expr *x, const struct sc_column **cols, uint32_t *n);
 /* and lose these here: *e is column c. */
 struct sc_error *sc_an_except_fields(struct sc_frame *f, const struct sc_ast_expr *x, const struct sc_column *c, const struct sc_expr **e);
+struct sc_error *sc_an_except_of_struct(struct sc_frame *f, const struct sc_ast_expr *x, const struct sc_expr **e); /* s.* EXCEPT (a, b.c): *e is s */
 
 /* parts[from…] of a name as fields of what the parts before it mean. */
 struct sc_error *sc_an_fields(struct sc_frame *f, const struct sc_ast_expr *x, uint32_t from, struct sc_typed *base);
@@ -354,7 +356,6 @@ struct sc_error *sc_an_row(struct sc_frame *f, const struct sc_ast_expr *x, stru
 struct sc_error *sc_an_struct_call(struct sc_call *c);
 struct sc_error *sc_an_make_struct(struct sc_call *c, const struct sc_str *names); /* of c's arguments */
 const struct sc_type *sc_an_map_type(struct sc_an *an, const struct sc_type *key, const struct sc_type *value, bool nullable);
-bool sc_an_has_map(const struct sc_type *t); /* is one, or has one in it */
 struct sc_error *sc_an_check_map_key(struct sc_call *c, const struct sc_type *key);
 struct sc_error *sc_an_type_array(struct sc_call *c);
 struct sc_error *sc_an_type_map(struct sc_call *c);
@@ -441,6 +442,9 @@ struct sc_error *sc_an_asof(struct sc_frame *f, const struct sc_ast_expr *match,
 
 /* ---- chars.c ---- */
 struct sc_error *sc_an_char_column(struct sc_an *an, uint32_t attr, const struct sc_type *t); /* notes a table's column when it is one */
+/* char(n) and varchar(n) are what a table checks when it is written; queries see strings, however deep they lie. NULL: no memory. */
+const struct sc_type *sc_an_unsized(struct sc_arena *a, const struct sc_type *t);
+struct sc_error *sc_an_no_size(struct sc_an *an, const struct sc_type **t, struct sc_error_place at); /* where nothing would check them: an error, or strings */
 struct sc_error *sc_an_char_list(struct sc_an *an, struct sc_typed *v, uint32_t n); /* x IN (a, b …), x first */
 struct sc_error *sc_an_char_sides(struct sc_an *an, struct sc_typed *l, struct sc_typed *r);  /* of a comparison: fills up the shorter one */
 
@@ -544,7 +548,7 @@ struct sc_error *sc_an_recursive(struct sc_an *an, const struct sc_cte_scope *c,
 struct sc_error *sc_an_cast_columns(struct sc_an *an, const struct sc_around *around, struct sc_source *s, const struct sc_type *const *types,
                                     struct sc_error_place at); /* setops.c */
 
-/* Where the rows of the last round cannot be: below aggregates, sorts and the optional side of a join. */
+/* Where the rows of the last round cannot be: below aggregates, windows, sorts and the optional side of a join. */
 struct sc_error *sc_an_no_rounds(const struct sc_an *an, const struct sc_logical *plan, struct sc_error_place at);
 
 /* ---- sample.c ---- */

@@ -50,6 +50,7 @@ static struct sc_error *star_args(struct sc_frame *f, const struct sc_ast_expr *
     for (uint32_t i = 0; !is_struct && i < n; i++) {
         const struct sc_expr *e = sc_an_column(f->an, &cols[i]->attr);
         SC_TRY_ALLOC(e);
+        SC_TRY(sc_an_except_fields(f, x, cols[i], &e));
         c->args[c->n++] = (struct sc_typed){e, sc_label_text(a, cols[i]->attr.name), x->at};
     }
     return NULL;

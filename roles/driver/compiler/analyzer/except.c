@@ -64,11 +64,11 @@ struct cut { /* a path of fields that goes */
 /* The first path that leads nowhere in e: what is wrong with it as an expression. */
 static struct sc_error *no_field(struct sc_frame *f, const struct sc_expr *e, const struct cut *cuts, uint32_t n) {
     for (uint32_t i = 0; i < n; i++) {
-        struct sc_typed base = {.e = e, .label = sc_label_text(f->an->a, cuts[i].name->parts[cuts[i].from - 1])};
+        struct sc_typed base = {.e = e, .label = sc_label_text(f->an->a, cuts[i].from ? cuts[i].name->parts[cuts[i].from - 1] : e->name)};
         SC_TRY_ALLOC(base.label);
         SC_TRY(sc_an_field(f, &base, cuts[i].name->parts[cuts[i].from], cuts[i].name->at));
     }
-    return missing(f, cuts[0].name); /* a map's value, which cannot go */
+    return missing(f, cuts[0].name);
 }
 
 /* e as a new struct; `cuts` are paths in it. */
@@ -76,6 +76,8 @@ static struct sc_error *without(struct sc_frame *f, const struct sc_expr *e, con
     struct sc_an *an = f->an;
     const struct sc_type *t = e->type;
     uint32_t kept = 0, met = 0;
+    if (t->id != SC_T_STRUCT && t->n_fields)
+        return sc_error_at(SC_ERR(EXCEPT_NO_STRUCT, {"columnName", sc_an_quote(an, cuts[0].name->parts, cuts[0].from)}, {"dataType", sc_an_type(an, t)}), cuts[0].name->at);
     if (t->id != SC_T_STRUCT) return no_field(f, e, cuts, n);
     struct sc_field *fields = SC_NEW_N(an->a, struct sc_field, SC_MAX(t->n_fields, 1u));
     const struct sc_expr **args = SC_NEW_N(an->a, const struct sc_expr *, SC_MAX(t->n_fields, 1u));
@@ -116,4 +118,14 @@ struct sc_error *sc_an_except_fields(struct sc_frame *f, const struct sc_ast_exp
         if (parts && parts < names[i].n) cuts[n++] = (struct cut){&names[i], parts};
     }
     return n ? without(f, *e, cuts, n, e) : NULL;
+}
+
+struct sc_error *sc_an_except_of_struct(struct sc_frame *f, const struct sc_ast_expr *x, const struct sc_expr **e) {
+    struct sc_ast_name *names;
+    if (!x->more || !x->more->n_except) return NULL;
+    SC_TRY(names_of(f, x, &names));
+    struct cut *cuts = SC_NEW_N(f->an->a, struct cut, x->more->n_except);
+    SC_TRY_ALLOC(cuts);
+    for (uint32_t i = 0; i < x->more->n_except; i++) cuts[i] = (struct cut){&names[i], 0};
+    return without(f, *e, cuts, x->more->n_except, e);
 }

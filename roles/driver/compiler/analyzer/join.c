@@ -218,6 +218,7 @@ struct sc_error *sc_an_join(struct sc_an *an, const struct sc_around *around, co
     if (r->join.on) {
         SC_TRY(sc_an_condition(&f, r->join.on, &on));
         SC_TRY(sc_an_no_aggregates(an, &on, SC_CL_ON));
+        if (r->join.right->lateral && !sc_expr_is_deterministic(on.e)) return sc_error_at(SC_ERR(LATERAL_ON_RANDOM, {"condition", sc_an_sql(an, on.label)}), on.at);
         SC_TRY(check_on(an, subs, &left, &right, r->at));
     }
     if (r->join.match) SC_TRY(sc_an_asof(&f, r->join.match, left.plan, &right.plan, &on.e));

@@ -75,6 +75,7 @@ static struct sc_error *check_policy(const struct sc_an *an, const struct sc_aro
 
 struct sc_error *sc_an_with(struct sc_an *an, const struct sc_around *around, const struct sc_ast_query *q, struct sc_around *ret) {
     *ret = *around;
+    if (q->recursive && has_policy(an, "LEGACY")) return sc_error_at(SC_ERR(RECURSIVE_LEGACY), q->at);
     for (uint32_t i = 0; i < q->n_ctes; i++) {
         struct sc_cte_scope *c = SC_NEW(an->a, struct sc_cte_scope);
         SC_TRY_ALLOC(c);

@@ -43,14 +43,8 @@ static struct sc_error *pairs_wanted(struct sc_call *c) {
     return sc_error_at(SC_ERR(WRONG_NUM_ARGS, {"functionName", name}, {"expectedNum", "2n (n > 0)"}, {"actualNum", SC_F("%u", c->n)}), c->ast->at);
 }
 
-bool sc_an_has_map(const struct sc_type *t) {
-    for (uint32_t i = 0; i < t->n_fields; i++)
-        if (sc_an_has_map(t->fields[i].type)) return true;
-    return t->id == SC_T_MAP;
-}
-
 struct sc_error *sc_an_check_map_key(struct sc_call *c, const struct sc_type *key) {
-    if (!sc_an_has_map(key)) return NULL;
+    if (!sc_type_has(key, SC_T_MAP)) return NULL;
     struct sc_an *an = c->f->an;
     return sc_error_at(SC_ERR(INVALID_MAP_KEY_TYPE, {"sqlExpr", sc_an_sql(an, c->label)}, {"keyType", sc_an_type(an, key)}), c->ast->at);
 }
@@ -330,9 +324,9 @@ struct sc_error *sc_an_type_collect(struct sc_call *c) {
     if (c->fn == SC_F_COLLECT_UNION) return collect_union(c);
     const struct sc_expr *key = c->args[0].e;
     SC_TRY(sc_an_key(c->f->an, &key));
-    if (c->fn == SC_F_COLLECT_SET && (sc_an_has_map(type(c, 0)) || key != c->args[0].e))
+    if (c->fn == SC_F_COLLECT_SET && (sc_type_has(type(c, 0), SC_T_MAP) || key != c->args[0].e))
         return sc_error_at(SC_ERR(UNSUPPORTED_INPUT_TYPE, {"sqlExpr", sc_an_sql(c->f->an, c->label)}, {"functionName", "`collect_set`"},
-                                  {"dataType", sc_an_has_map(type(c, 0)) ? "\"MAP\"" : "COLLATED STRING"}), c->ast->at);
+                                  {"dataType", sc_type_has(type(c, 0), SC_T_MAP) ? "\"MAP\"" : "COLLATED STRING"}), c->ast->at);
     const struct sc_type *t = sc_co_array(&c->f->an->types, type(c, 0), false);
     SC_TRY_ALLOC(t);
     return key != c->args[0].e && c->ast->distinct && !(c->ast->more && c->ast->more->over) ? collect_by_key(c, t) : sc_an_build(c, t);

@@ -126,6 +126,7 @@ struct sc_error *sc_an_limit(struct sc_an *an, const struct sc_around *around, c
     if (!q->limit && !q->offset) return NULL;
     if (q->limit) SC_TRY(count(an, around, *plan, q->limit, "limit", &limit));
     if (q->offset) SC_TRY(count(an, around, *plan, q->offset, "offset", &offset));
+    if (q->limit && limit + offset > INT32_MAX) return sc_error_at(SC_ERR(LIMIT_SUM, {"limit", SC_F("%" PRIu64, limit)}, {"offset", SC_F("%" PRIu64, offset)}), q->limit->at);
     struct sc_logical *l = sc_an_node(an, SC_L_LIMIT, plan, 1, (*plan)->out, (*plan)->n_out);
     SC_TRY_ALLOC(l);
     l->limit.limit = limit;

@@ -40,15 +40,6 @@ static struct sc_error *apply_alias(struct sc_source *s, const struct sc_ast_ali
     return alias->n_columns ? rename_columns(s, alias->columns, alias->n_columns, at) : NULL;
 }
 
-/* char(n) and varchar(n) are what a table checks when it is written; queries see strings. */
-static const struct sc_type *seen_as(struct sc_arena *a, const struct sc_type *t) {
-    if (t->id != SC_T_CHAR && t->id != SC_T_VARCHAR) return t;
-    if (!t->collation) return sc_type_of(SC_T_STRING);
-    struct sc_type *text = SC_NEW(a, struct sc_type);
-    if (text) *text = (struct sc_type){.id = SC_T_STRING, .collation = t->collation};
-    return text;
-}
-
 /* ---- tables ------------------------------------------------------------------------------------------------------------------------- */
 
 static struct sc_error *relation(struct sc_an *an, const struct sc_relation *rel, struct sc_source *ret) {
@@ -60,7 +51,7 @@ static struct sc_error *relation(struct sc_an *an, const struct sc_relation *rel
     if (!out || !columns) return sc_error_no_memory();
     for (uint32_t i = 0; i < n; i++) {
         const struct sc_field *f = &rel->schema.fields[i];
-        const struct sc_type *t = seen_as(an->a, f->type);
+        const struct sc_type *t = sc_an_unsized(an->a, f->type);
         SC_TRY_ALLOC(t);
         out[i] = sc_an_attr(an, f->name, t, f->nullable);
         columns[i] = i;

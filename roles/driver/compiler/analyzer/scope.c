@@ -304,16 +304,13 @@ struct sc_error *sc_an_struct_star(struct sc_frame *f, const struct sc_ast_expr 
     SC_TRY(sc_an_var(f, x, &base, found));
     if (!*found) SC_TRY(sc_an_in_from(f, x, &base, found));
     if (!*found) return outer_star(f, x, ret_n, ret, found);
+    if (base.e->type->id != SC_T_STRUCT) return sc_error_at(SC_ERR(STAR_OF_NO_STRUCT, {"attributes", sc_an_sql(f->an, base.label)}), x->at);
+    SC_TRY(sc_an_except_of_struct(f, x, &base.e));
     const struct sc_type *t = base.e->type;
-    if (t->id != SC_T_STRUCT) return sc_error_at(SC_ERR(STAR_OF_NO_STRUCT, {"attributes", sc_an_sql(f->an, base.label)}), x->at);
     struct sc_typed *all = SC_NEW_N(f->an->a, struct sc_typed, t->n_fields);
     SC_TRY_ALLOC(all);
     *ret_n = 0;
     for (uint32_t i = 0; i < t->n_fields; i++) {
-        bool left_out = false;
-        for (uint32_t k = 0; x->more && k < x->more->n_except; k++)
-            left_out |= x->more->except[k].n == 1 && sc_an_name_eq(f->an, x->more->except[k].parts[0], t->fields[i].name);
-        if (left_out) continue;
         struct sc_expr *e = sc_expr_field(f->an->a, base.e, i);
         SC_TRY_ALLOC(e);
         all[(*ret_n)++] = (struct sc_typed){e, sc_label_text(f->an->a, t->fields[i].name), x->at};

@@ -44,8 +44,25 @@ static struct sc_error *from(struct block *b) {
     return NULL;
 }
 
+static bool is_one_of(struct sc_str name, const char *const *v) {
+    while (*v && !sc_str_ieqc(name, *v)) v++;
+    return *v != NULL;
+}
+
+static struct sc_error *check_join_hint(struct sc_frame *f, const struct sc_ast_hint *h) {
+    for (uint32_t k = 0; k < h->n_args; k++) {
+        struct sc_typed x;
+        if (h->args[k]->kind != SC_A_LITERAL || sc_type_is_string(h->args[k]->type)) continue;
+        SC_TRY(sc_an_expr(f, h->args[k], &x));
+        return sc_error_at(SC_ERR(HINT_TABLE, {"unsupported", sc_an_sql(f->an, x.label)}), x.at);
+    }
+    return NULL;
+}
+
 /* Hints on partitions change nothing, as rows are spread by need; what Spark finds wrong in one is an error here, too. */
 static struct sc_error *hints(struct block *b) {
+    static const char *const partitions[] = {"coalesce", "repartition", "repartition_by_range", "rebalance", NULL};
+    static const char *const joins[] = {"broadcast", "broadcastjoin", "mapjoin", "merge", "mergejoin", "shuffle_merge", "shuffle_hash", "shuffle_replicate_nl", NULL};
     struct sc_source out = {.n = (uint32_t)b->items.n, .cols = SC_NEW_N(b->an->a, struct sc_column, b->items.n + 1)};
     struct sc_frame f = {.an = b->an, .around = *b->around, .from = &out, .clause = SC_CL_WHERE};
     SC_TRY_ALLOC(out.cols);
@@ -54,13 +71,16 @@ static struct sc_error *hints(struct block *b) {
     for (uint32_t i = 0; i < b->s->n_hints; i++) {
         const struct sc_ast_hint *h = &b->s->hints[i];
         bool coalesce = sc_str_ieqc(h->name, "coalesce");
-        if (!coalesce && !sc_str_ieqc(h->name, "repartition") && !sc_str_ieqc(h->name, "repartition_by_range") && !sc_str_ieqc(h->name, "rebalance")) continue;
+        if (is_one_of(h->name, joins)) SC_TRY(check_join_hint(&f, h));
+        if (!is_one_of(h->name, partitions)) continue;
         if (coalesce && (h->n_args != 1 || h->args[0]->kind != SC_A_LITERAL || h->args[0]->type->id != SC_T_INT))
             return SC_ERR(HINT_PARTITIONS, {"hintName", "COALESCE"});
         for (uint32_t k = 0; k < h->n_args; k++) {
             const struct sc_ast_expr *x = h->args[k];
             struct sc_typed column;
-            if (x->kind == SC_A_LITERAL && x->type->id == SC_T_INT) continue;
+            bool number = x->kind == SC_A_LITERAL && x->type->id == SC_T_INT;
+            if (number && k) return sc_error_at(SC_ERR(HINT_COLUMN, {"hintName", sc_an_quote(b->an, &h->name, 1)}, {"invalidParams", SC_F("%" PRId64, x->value.i)}), x->at);
+            if (number) continue;
             if (x->kind == SC_A_LITERAL && sc_type_is_string(x->type)) { /* the name of a column */
                 struct sc_ast_expr named = {.kind = SC_A_COLUMN, .depth = 1, .at = x->at, .name = {.n = 1, .parts = &x->value.s, .at = x->at}};
                 SC_TRY(sc_an_expr(&f, &named, &column));
@@ -422,6 +442,7 @@ static struct sc_error *windows(struct block *b) {
     SC_TRY_ALLOC(xs);
     for (size_t i = 0; i < n; i++) xs[i] = i < b->items.n ? &b->items.v[i].x : &b->keys[i - b->items.n].x;
     if (b->qualify.e) xs[n++] = &b->qualify;
+    if (b->an->n_rounds && any_window(b)) SC_TRY(sc_an_no_rounds(b->an, b->plan, xs[0]->at));
     SC_TRY(sc_an_windows(b->an, b->plan, xs, n, &b->plan));
     return keep_where(b, &b->qualify);
 }

@@ -106,6 +106,7 @@ struct sc_error *sc_an_setop(struct sc_an *an, const struct sc_around *around, c
     SC_TRY(common_types(an, r, in, types));
     for (uint32_t i = 0; i < n; i++) SC_TRY(sc_an_cast_columns(an, around, &in[i], types, r->at));
     const struct sc_logical *plan;
+    if (r->setop.op != SC_SET_UNION) SC_TRY(sc_an_check_set(an, in[0].plan));
     if (r->setop.op == SC_SET_UNION)
         SC_TRY(sc_an_unite(an, in, n, &plan));
     else if (r->setop.all)

@@ -55,6 +55,23 @@ static struct sc_error *add_setting(struct sc_call *c, uint32_t at, const char *
     return !value || (usual && sc_str_ieqc(sc_str_c(value), usual)) ? NULL : add_option(c, at, key, value);
 }
 
+static bool has_text_keys(const struct sc_type *t) {
+    bool all = t->id != SC_T_MAP || sc_type_is_string(t->fields[0].type);
+    for (uint32_t i = 0; i < t->n_fields && all; i++) all = has_text_keys(t->fields[i].type);
+    return all;
+}
+
+/* Can the function give values of this type? */
+static struct sc_error *check_schema(struct sc_call *c, const struct sc_type *t) {
+    struct sc_an *an = c->f->an;
+    bool json = c->fn == SC_F_FROM_JSON;
+    bool fits = t->id == SC_T_STRUCT || (json && (t->id == SC_T_ARRAY || t->id == SC_T_MAP || t->id == SC_T_VARIANT));
+    if (c->fn == SC_F_FROM_CSV) return fits ? NULL : SC_ERR(SCHEMA_NO_STRUCT, {"inputSchema", sc_an_sql(an, c->args[1].label)}, {"dataType", sc_an_type(an, t)});
+    if (fits && has_text_keys(t)) return NULL;
+    const struct sc_param params[] = {{"sqlExpr", sc_an_sql(an, c->label)}, {"schema", sc_an_type(an, t)}};
+    return sc_error_new(fits ? (json ? SC_E_JSON_MAP_KEY : SC_E_XML_MAP_KEY) : json ? SC_E_INVALID_JSON_SCHEMA : SC_E_XML_SCHEMA, params, SC_COUNTOF(params));
+}
+
 /* from_json(text, schema [, options]) */
 static struct sc_error *from_text(struct sc_call *c) {
     struct sc_an *an = c->f->an;
@@ -65,10 +82,8 @@ static struct sc_error *from_text(struct sc_call *c) {
     if (schema->kind != SC_X_LITERAL || !sc_type_is_string(schema->type) || schema->value->null)
         return sc_error_at(SC_ERR(SCHEMA_NO_STRING, {"inputSchema", sc_an_sql(an, c->args[1].label)}), c->ast->at);
     SC_TRY(sc_parse_schema(an->a, an->env->conf, schema->value->s, &t));
-    bool fits = t->id == SC_T_STRUCT || (c->fn == SC_F_FROM_JSON && (t->id == SC_T_ARRAY || t->id == SC_T_MAP || t->id == SC_T_VARIANT));
-    if (!fits && c->fn == SC_F_FROM_JSON)
-        return sc_error_at(SC_ERR(INVALID_JSON_SCHEMA, {"sqlExpr", sc_an_sql(an, c->label)}, {"schema", sc_an_type(an, t)}), c->ast->at);
-    if (!fits) return sc_error_at(SC_ERR(SCHEMA_NO_STRUCT, {"inputSchema", sc_an_sql(an, c->args[1].label)}, {"dataType", sc_an_type(an, t)}), c->ast->at);
+    SC_TRY(sc_an_no_size(an, &t, c->ast->at));
+    SC_TRY(sc_error_at(check_schema(c, t), c->ast->at));
     if (t->id == SC_T_MAP) c->label = sc_label_text(an->a, SC_STR("entries"));
     SC_TRY(check_options(c, 2, true));
     SC_TRY(add_setting(c, 2, SC_FORMS_POLICY, "CORRECTED"));
