@@ -106,6 +106,7 @@ static inline bool sc_type_has(const struct sc_type *t, enum sc_type_id id) {
     for (uint32_t i = 0; i < t->n_fields && !any; i++) any = sc_type_has(t->fields[i].type, id);
     return any;
 }
+static inline bool sc_type_has_length(const struct sc_type *t) { return sc_type_has(t, SC_T_CHAR) || sc_type_has(t, SC_T_VARCHAR); }
 static inline bool sc_type_is_geo(const struct sc_type *t) { return t->id == SC_T_GEOMETRY || t->id == SC_T_GEOGRAPHY; }
 static inline bool sc_type_is_string(const struct sc_type *t) { return t->id >= SC_T_STRING && t->id <= SC_T_VARCHAR; }
 

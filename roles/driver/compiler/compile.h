@@ -158,6 +158,8 @@ struct sc_error *sc_parse_check(struct sc_arena *a, const struct sc_conf *conf, 
 /* The name itself, or what IDENTIFIER() makes of variables and parameters. `s`: whose it is. */
 struct sc_error *sc_analyze_name(struct sc_arena *a, const struct sc_ast_statement *s, const struct sc_ast_name *n, const struct sc_compile_env *env,
                                  struct sc_ast_name *ret);
+/* A type that is said where nothing checks lengths: char(n) and varchar(n) in it are an error, or what the settings make of them. */
+struct sc_error *sc_unchecked_type(struct sc_arena *a, const struct sc_conf *conf, const struct sc_type **t, struct sc_error_place at);
 /* The variable that a name says, and how many of its parts do; NULL: none. */
 const struct sc_var *sc_var_find(const struct sc_vars *vars, const struct sc_ast_name *n, uint32_t *ret_parts);
 

@@ -233,8 +233,8 @@ static struct sc_error *create_table(struct sc_run *x, const struct sc_ast_creat
     SC_TRY(common(x, c, &t));
     SC_TRY(check_beyond(x, c, &t));
     SC_TRY(sc_run_check_name(t.name, c->name.at));
-    struct sc_str parts[] = {t.schema, t.name};
-    SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, parts, 2, &old));
+    struct sc_str parts[] = {SC_STR(SC_CATALOG_NAME), t.schema, t.name};
+    SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, parts, 3, &old));
     if (old) return c->if_not_exists ? NULL : sc_catalog_put(x->s->env.catalog, &t, false, false); /* the error for it */
     SC_TRY(split_options(x, c, &t));
     SC_TRY(typed_columns(x, c, &t));
@@ -371,10 +371,10 @@ static struct sc_error *create_view(struct sc_run *x, const struct sc_ast_create
     SC_TRY(view_mode(x, c, &t));
     t.view_schema = sc_env_path(&x->env);
     SC_TRY(sc_run_settings(x, &t.view_settings));
-    struct sc_str parts[] = {c->global ? SC_STR(SC_GLOBAL_TEMP) : t.schema, t.name};
+    struct sc_str parts[] = {SC_STR(SC_CATALOG_NAME), c->global ? SC_STR(SC_GLOBAL_TEMP) : t.schema, t.name};
     bool local = c->temporary && !c->global;
     if (!c->temporary) SC_TRY(sc_run_check_name(t.name, c->name.at));
-    if (c->or_replace) SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, parts + local, local ? 1 : 2, &old));
+    if (c->or_replace) SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, local ? parts + 2 : parts, local ? 1 : 3, &old));
     if (old && !old->is_view && !c->temporary) return sc_error_at(SC_ERR(NOT_A_VIEW, {"operation", "CREATE OR REPLACE VIEW"}, {"tableName", sc_table_name(x->a, old)}), c->name.at);
     if (old && old->temporary == c->temporary) SC_TRY(sc_run_check_cycle(x, old, c->name.at));
     return put_view(x, c, &t);

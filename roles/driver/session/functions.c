@@ -2,6 +2,13 @@
 #include "private.h"
 #include "roles/common/expr/function.h"
 
+/* The type of a parameter or a result as the function has it; NULL: none was said. */
+static struct sc_error *declared(struct sc_run *x, struct sc_error_place at, const struct sc_type **t) {
+    if (!*t) return NULL;
+    SC_TRY(sc_unchecked_type(x->a, &x->s->conf, t, at));
+    return sc_run_collate(x->a, x->env.collation, t);
+}
+
 static struct sc_error *columns(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_ast_column *from, uint32_t n, const char *function,
                                 bool params, const struct sc_routine_column **ret) {
     struct sc_routine_column *v = SC_NEW_N(x->a, struct sc_routine_column, (size_t)n + 1);
@@ -9,6 +16,7 @@ static struct sc_error *columns(struct sc_run *x, const struct sc_ast_statement 
     *ret = v;
     for (uint32_t i = 0; i < n; i++) {
         v[i] = (struct sc_routine_column){from[i].name, from[i].type, from[i].default_value ? sc_ast_text(s, from[i].default_value->at) : (struct sc_str){0}, from[i].comment};
+        SC_TRY(declared(x, from[i].at, &v[i].type));
         if (params && i && v[i - 1].default_sql.n && !v[i].default_sql.n)
             return sc_error_at(SC_ERR(FUNCTION_DEFAULT_PLACE, {"functionName", function}, {"parameterName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(v[i - 1].name))},
                                       {"nextParameterName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(v[i].name))}), from[i].at);
@@ -57,9 +65,24 @@ static void put_call(struct sc_buf *text, const char *name, const struct sc_rout
     sc_put_fmt(text, ")");
 }
 
+/* Has the body come by the function that this one is to replace? */
+static bool calls_itself(const struct sc_run *x, const struct sc_routine *r) {
+    for (size_t i = 0; i < x->facts.n; i++) {
+        const struct sc_routine *used = x->facts.v[i].kind == SC_FACT_ROUTINE ? x->facts.v[i].routine : NULL;
+        if (used && used != r && sc_str_ieq(used->name, r->name) && sc_str_ieq(used->schema, r->schema)) return true;
+    }
+    return false;
+}
+
+static bool has_unnamed(const struct sc_logical *plan) {
+    for (uint32_t i = 0; i < plan->n_out; i++)
+        if (plan->out[i].unnamed) return true;
+    return false;
+}
+
 /* Analyses a call with columns for arguments: what is wrong in the body is told now, and the types that were left out are learnt. The function
  * has another name meanwhile: its body cannot call it. */
-static struct sc_error *try_out(struct sc_run *x, struct sc_routine *r, struct sc_error_place at) {
+static struct sc_error *try_out(struct sc_run *x, struct sc_routine *r, bool replaces, struct sc_error_place at) {
     const struct sc_logical *plan;
     struct sc_ast_statement *s;
     size_t end;
@@ -85,7 +108,10 @@ static struct sc_error *try_out(struct sc_run *x, struct sc_routine *r, struct s
     if (!e && !sc_vec_push(x->a, &x->facts, f)) e = sc_error_no_memory();
     if (!e) e = sc_run_analyze(x, s->query, &plan);
     if (!e && !r->is_table && is_complex(plan)) e = sc_error_at(SC_ERR(FUNCTION_TOO_COMPLEX, {"queryText", SC_F(SC_STR_FMT, SC_STR_ARG(r->body))}), at);
-    if (!e && r->schema.n) e = sc_run_check_lasting(x, "FUNCTION", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(r->name)), at);
+    const char *shown = SC_F("`" SC_STR_FMT "`", SC_STR_ARG(r->name));
+    if (!e && r->is_table && has_unnamed(plan)) e = sc_error_at(SC_ERR(TABLE_FUNCTION_COLUMNS, {"functionName", shown}), at);
+    if (!e && replaces && calls_itself(x, r)) e = sc_error_at(SC_ERR(FUNCTION_CYCLE, {"path", shown}), at);
+    if (!e && r->schema.n) e = sc_run_check_lasting(x, "FUNCTION", shown, at);
     x->facts.n = 0; /* the function is not what it was tried as */
     SC_TRY(e);
     if (!r->is_table && !r->returns) r->returns = plan->out[0].type;
@@ -102,13 +128,15 @@ struct sc_error *sc_run_create_function(struct sc_run *x, const struct sc_ast_st
     SC_TRY(f->temporary ? sc_run_temporary_name("FUNCTION", &f->name, &r.name) : sc_run_split(x, &f->name, &r.schema, &r.name));
     if (f->temporary) r.schema = SC_STR("");
     else SC_TRY(sc_run_schema(x, &(struct sc_ast_name){.n = 1, .parts = &r.schema, .at = f->name.at}, &r.schema));
+    x->env.collation = f->collation;
     SC_TRY(sc_run_settings(x, &r.settings));
+    SC_TRY(declared(x, f->name.at, &r.returns));
     SC_TRY(columns(x, s, f->params, f->n_params, name, true, &r.params));
     SC_TRY(columns(x, s, f->columns, f->n_columns, name, false, &r.columns));
     SC_TRY(check_defaults(x, f, name, r.params));
     if (!f->temporary && f->if_not_exists) SC_TRY(sc_catalog_function(x->s->env.catalog, &x->r->hold, r.schema, r.name, &there));
     if (there) return NULL;
-    SC_TRY(try_out(x, &r, f->name.at));
+    SC_TRY(try_out(x, &r, f->or_replace, f->name.at));
     if (f->temporary) return sc_error_at(sc_function_set_put(&x->s->functions, &r, f->or_replace), f->name.at);
     return sc_error_at(sc_catalog_put_function(x->s->env.catalog, &r, f->or_replace), f->name.at);
 }

@@ -109,7 +109,7 @@ const struct sc_type *sc_run_declared_type(const struct sc_logical *plan, uint32
     uint32_t c;
     const struct sc_relation *r = origin(plan, i, &c);
     const struct sc_type *t = r ? r->schema.fields[c].type : plan->out[i].type;
-    return t->id == SC_T_CHAR || t->id == SC_T_VARCHAR ? t : plan->out[i].type;
+    return sc_type_has_length(t) ? t : plan->out[i].type;
 }
 
 struct sc_error *sc_run_job(struct sc_run *x, const struct sc_logical *analyzed, const struct sc_write *to, const struct sc_buckets *buckets, struct sc_cursor **ret) {

@@ -444,7 +444,6 @@ struct sc_error *sc_an_asof(struct sc_frame *f, const struct sc_ast_expr *match,
 struct sc_error *sc_an_char_column(struct sc_an *an, uint32_t attr, const struct sc_type *t); /* notes a table's column when it is one */
 /* char(n) and varchar(n) are what a table checks when it is written; queries see strings, however deep they lie. NULL: no memory. */
 const struct sc_type *sc_an_unsized(struct sc_arena *a, const struct sc_type *t);
-struct sc_error *sc_an_no_size(struct sc_an *an, const struct sc_type **t, struct sc_error_place at); /* where nothing would check them: an error, or strings */
 struct sc_error *sc_an_char_list(struct sc_an *an, struct sc_typed *v, uint32_t n); /* x IN (a, b …), x first */
 struct sc_error *sc_an_char_sides(struct sc_an *an, struct sc_typed *l, struct sc_typed *r);  /* of a comparison: fills up the shorter one */
 

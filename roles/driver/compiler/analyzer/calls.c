@@ -150,6 +150,16 @@ static struct sc_error *filter(struct sc_call *c, struct sc_typed *ret) {
     return sc_expr_is_deterministic(ret->e) ? sc_an_no_grouping(ret) : sc_error_at(SC_ERR(AGG_FILTER_RANDOM, {"filterExpr", sql}), x->at);
 }
 
+/* What an aggregate of groups reads must be a matter of the row alone. */
+static struct sc_error *check_inputs(const struct sc_call *c) {
+    for (uint32_t i = 0; i < c->n + c->n_within; i++) {
+        const struct sc_typed *x = i < c->n ? &c->args[i] : &c->within[i - c->n];
+        if (sc_an_has_grouping(x->e)) return sc_an_unsupported("grouping() inside an aggregate function", x->at);
+        if (!sc_expr_is_deterministic(x->e)) return sc_error_at(SC_ERR(AGG_RANDOM, {"sqlExpr", sc_an_sql(c->f->an, x->label)}), x->at);
+    }
+    return NULL;
+}
+
 static struct sc_error *aggregate(struct sc_call *c, struct sc_str name) {
     struct sc_frame *f = c->f;
     const struct sc_ast_expr *x = c->ast;
@@ -170,10 +180,6 @@ static struct sc_error *aggregate(struct sc_call *c, struct sc_str name) {
     if (!e && x->more && x->more->filter) e = filter(c, &condition);
     f->in_aggregate = false;
     if (e) return e;
-    for (uint32_t i = 0; i < c->n && !over; i++) {
-        SC_TRY(sc_an_no_grouping(&c->args[i]));
-        if (!sc_expr_is_deterministic(c->args[i].e)) return sc_error_at(SC_ERR(AGG_RANDOM, {"sqlExpr", sc_an_sql(f->an, c->args[i].label)}), c->args[i].at);
-    }
     bool outer = is_outer(c);
     f->has_aggregate |= !over && !outer;
     if (!star) {
@@ -186,6 +192,7 @@ static struct sc_error *aggregate(struct sc_call *c, struct sc_str name) {
     }
     if (x->more && x->more->filter) c->filter = condition.e;
     SC_TRY(ordered ? sc_an_ordered(c) : c->fn == SC_F_MODE ? sc_an_plain_mode(c) : sc_an_typing(c));
+    if (!over) SC_TRY(check_inputs(c));
     if (c->filter) c->label = filtered(f->an, c->label, condition.label);
     return outer ? sc_an_outer_aggregate(c, before) : NULL;
 }

@@ -53,10 +53,8 @@ struct sc_error *sc_an_char_list(struct sc_an *an, struct sc_typed *v, uint32_t 
     return NULL;
 }
 
-static bool has_size(const struct sc_type *t) { return sc_type_has(t, SC_T_CHAR) || sc_type_has(t, SC_T_VARCHAR); }
-
 const struct sc_type *sc_an_unsized(struct sc_arena *a, const struct sc_type *t) {
-    if (!has_size(t)) return t;
+    if (!sc_type_has_length(t)) return t;
     struct sc_type *copy = SC_NEW(a, struct sc_type);
     struct sc_field *fields = SC_NEW_N(a, struct sc_field, t->n_fields);
     if (!copy || !fields) return NULL;
@@ -69,9 +67,9 @@ const struct sc_type *sc_an_unsized(struct sc_arena *a, const struct sc_type *t)
     return copy;
 }
 
-struct sc_error *sc_an_no_size(struct sc_an *an, const struct sc_type **t, struct sc_error_place at) {
-    if (!has_size(*t) || sc_an_setting(an, "spark.sql.preserveCharVarcharTypeInfo", false)) return NULL;
-    if (!sc_an_setting(an, "spark.sql.legacy.charVarcharAsString", false)) return sc_error_at(SC_ERR(CHAR_AS_STRING), at);
-    SC_TRY_ALLOC(*t = sc_an_unsized(an->a, *t));
+struct sc_error *sc_unchecked_type(struct sc_arena *a, const struct sc_conf *conf, const struct sc_type **t, struct sc_error_place at) {
+    if (!sc_type_has_length(*t) || sc_conf_bool(conf, SC_K_PRESERVE_CHAR)) return NULL;
+    if (!sc_conf_bool(conf, SC_K_CHAR_AS_STRING)) return sc_error_at(SC_ERR(CHAR_AS_STRING), at);
+    SC_TRY_ALLOC(*t = sc_an_unsized(a, *t));
     return NULL;
 }

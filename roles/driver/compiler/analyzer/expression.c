@@ -116,7 +116,7 @@ static struct sc_error *cast(struct sc_frame *f, const struct sc_ast_expr *x, st
     if (!an->variable) an->variable = before;
     const struct sc_type *to = x->type;
     bool sized = to->id == SC_T_CHAR || to->id == SC_T_VARCHAR; /* these are for columns, mostly */
-    if (!sc_an_setting(an, "spark.sql.preserveCharVarcharTypeInfo", false)) SC_TRY_ALLOC(to = sc_an_unsized(an->a, to));
+    if (!sc_conf_bool(an->env->conf, SC_K_PRESERVE_CHAR)) SC_TRY_ALLOC(to = sc_an_unsized(an->a, to));
     const char *name = sc_type_sql(an->a, to);
     SC_TRY_ALLOC(name);
     SC_TRY_ALLOC(to = sc_an_default_string(an, to));

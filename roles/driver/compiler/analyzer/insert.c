@@ -220,11 +220,6 @@ static struct sc_error *with_defaults(struct insert *x, const struct sc_ast_quer
 
 /* ---- types ---- */
 
-static bool as_string(const struct sc_conf *conf) {
-    const char *v = sc_conf_get(conf, "spark.sql.legacy.charVarcharAsString");
-    return v && sc_str_ieqc(sc_str_c(v), "true");
-}
-
 static struct sc_error *assign(struct insert *x, uint32_t column, const struct sc_expr *e, const struct sc_expr **ret) {
     const struct sc_target_column *c = &x->to->columns[column];
     const char *policy = sc_conf_get(x->an->env->conf, "spark.sql.storeAssignmentPolicy");
@@ -237,7 +232,7 @@ static struct sc_error *assign(struct insert *x, uint32_t column, const struct s
     if (!legacy && !(strict ? sc_up_casts(e->type, to) : sc_co_can_store(e->type, to)))
         return SC_ERR(INSERT_CANNOT_CAST, {"tableName", x->to->name}, {"colName", quote(x, c->name)}, {"srcType", sc_an_type(x->an, e->type)},
                       {"targetType", sc_an_type(x->an, to)});
-    if (limited && !as_string(x->an->env->conf)) SC_TRY_ALLOC(*ret = sc_expr_cast(x->an->a, *ret, c->type, mode));
+    if (limited && !sc_conf_bool(x->an->env->conf, SC_K_CHAR_AS_STRING)) SC_TRY_ALLOC(*ret = sc_expr_cast(x->an->a, *ret, c->type, mode));
     if (!sc_type_eq((*ret)->type, to)) SC_TRY_ALLOC(*ret = sc_expr_cast(x->an->a, *ret, to, mode));
     return NULL;
 }

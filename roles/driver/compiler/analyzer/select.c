@@ -216,7 +216,7 @@ static struct sc_error *items(struct block *b) {
 }
 
 static bool any_window(const struct block *b) {
-    bool any = sc_an_has_window(b->qualify.e);
+    bool any = b->qualify.e && sc_an_has_window(b->qualify.e);
     for (size_t i = 0; i < b->items.n; i++) any |= sc_an_has_window(b->items.v[i].x.e);
     return any;
 }

@@ -82,7 +82,7 @@ static struct sc_error *from_text(struct sc_call *c) {
     if (schema->kind != SC_X_LITERAL || !sc_type_is_string(schema->type) || schema->value->null)
         return sc_error_at(SC_ERR(SCHEMA_NO_STRING, {"inputSchema", sc_an_sql(an, c->args[1].label)}), c->ast->at);
     SC_TRY(sc_parse_schema(an->a, an->env->conf, schema->value->s, &t));
-    SC_TRY(sc_an_no_size(an, &t, c->ast->at));
+    SC_TRY(sc_unchecked_type(an->a, an->env->conf, &t, c->ast->at));
     SC_TRY(sc_error_at(check_schema(c, t), c->ast->at));
     if (t->id == SC_T_MAP) c->label = sc_label_text(an->a, SC_STR("entries"));
     SC_TRY(check_options(c, 2, true));

@@ -35,9 +35,9 @@ static struct sc_error *as_promised(struct sc_an *an, const struct sc_fact *f, u
     const struct sc_type *to = f->promise[i].type;
     bool any = f->view_mode == SC_VIEW_COMPENSATION || f->view_mode == SC_VIEW_PLAIN;
     *ret = e;
-    bool limited = to->id == SC_T_CHAR || to->id == SC_T_VARCHAR; /* told of the table's column: what comes is a string all the same */
-    if (f->view_mode == SC_VIEW_TYPE_EVOLUTION || sc_type_eq(e->type, to) || (limited && e->type->id == SC_T_STRING)) return NULL;
-    if (limited) to = sc_type_of(SC_T_STRING);
+    if (f->view_mode == SC_VIEW_TYPE_EVOLUTION || sc_type_eq(e->type, to)) return NULL;
+    SC_TRY_ALLOC(to = sc_an_unsized(an->a, to)); /* told of the table's column: what comes is a string all the same */
+    if (sc_type_eq(e->type, to)) return NULL;
     const char *name = SC_F("\"" SC_STR_FMT "\"", SC_STR_ARG(e->name)), *from = sc_an_type(an, e->type), *target = sc_an_type(an, to);
     if (any && !sc_cast_exists(e->type, to, SC_ANSI)) return SC_ERR(CAST_NOT_ALLOWED, {"sqlExpr", name}, {"srcType", from}, {"targetType", target});
     if (!any && !sc_up_casts(e->type, to)) return SC_ERR(CANNOT_UP_CAST, {"expression", name}, {"sourceType", from}, {"targetType", target}, {"details", ""});

@@ -507,6 +507,7 @@ struct sc_ast_function { /* CREATE FUNCTION */
     bool is_table;                       /* RETURNS TABLE */
     bool volatile_said;                  /* NOT DETERMINISTIC */
     bool body_is_query;
+    uint16_t collation;                  /* DEFAULT COLLATION; 0: none */
     uint32_t n_params, n_columns;
     const struct sc_ast_column *params, *columns; /* columns: of RETURNS TABLE (…) */
     const struct sc_type *returns;       /* NULL: the body's */

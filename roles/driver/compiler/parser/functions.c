@@ -26,30 +26,46 @@ static struct sc_error *columns(struct sc_parser *p, bool params, column_list *r
     return sc_p_expect(p, SC_TK_RPAREN);
 }
 
-/* What may stand between the signature and RETURN; *ret false when none of it is at hand. */
-static struct sc_error *characteristic(struct sc_parser *p, struct sc_ast_function *f, bool *ret) {
-    struct sc_str language;
-    *ret = true;
-    if (sc_p_take_kw(p, SC_KW_COMMENT)) return sc_p_string(p, &f->comment);
-    if (sc_p_take_word(p, "language")) {
-        SC_TRY(sc_p_ident(p, &language));
-        return sc_str_ieqc(language, "sql") ? NULL : SC_ERR(UNSUPPORTED_FEATURE, {"feature", "functions in other languages than SQL"});
+/* What may stand between the signature and RETURN: one of each kind. */
+enum kind { COMMENT, COLLATION, LANGUAGE, SPECIFIC, DETERMINISM, DATA_ACCESS, NULL_CALL, SECURITY };
+
+static const struct characteristic {
+    const char *words;
+    uint8_t kind;
+    bool refused; /* Spark knows it, and takes it for no function in SQL */
+} characteristics[] = {
+    {"COMMENT", COMMENT},
+    {"DEFAULT COLLATION", COLLATION},
+    {"LANGUAGE SQL", LANGUAGE},
+    {"LANGUAGE", LANGUAGE, true},
+    {"SPECIFIC", SPECIFIC, true},
+    {"DETERMINISTIC", DETERMINISM},
+    {"NOT DETERMINISTIC", DETERMINISM},
+    {"CONTAINS SQL", DATA_ACCESS},
+    {"READS SQL DATA", DATA_ACCESS},
+    {"NO SQL", DATA_ACCESS, true},
+    {"MODIFIES SQL DATA", DATA_ACCESS, true},
+    {"CALLED ON NULL INPUT", NULL_CALL},
+    {"RETURNS NULL ON NULL INPUT", NULL_CALL, true},
+    {"SQL SECURITY DEFINER", SECURITY},
+    {"SQL SECURITY INVOKER", SECURITY, true},
+};
+
+static struct sc_error *characteristic_list(struct sc_parser *p, struct sc_ast_function *f) {
+    for (uint32_t said = 0;;) {
+        const struct characteristic *c = characteristics, *end = c + SC_COUNTOF(characteristics);
+        uint32_t from = p->at, n = 0;
+        while (c < end && !(n = sc_p_words(p, c->words))) c++;
+        if (c == end) return NULL;
+        if (said >> c->kind & 1) return sc_error_at(SC_ERR(CLAUSE_TWICE, {"clauseName", c->words}), sc_p_place(p, from));
+        if (c->refused)
+            return sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", SC_F("%s … for a function that is written in SQL", c->words)}), sc_p_place(p, from));
+        said |= 1u << c->kind;
+        f->volatile_said |= c->kind == DETERMINISM && sc_p_is_kw(p, SC_KW_NOT);
+        p->at += n;
+        if (c->kind == COMMENT) SC_TRY(sc_p_string(p, &f->comment));
+        if (c->kind == COLLATION) SC_TRY(sc_p_collation(p, from, &f->collation));
     }
-    if (sc_p_is_kw(p, SC_KW_NOT)) {
-        sc_p_next(p);
-        if (!sc_p_take_word(p, "deterministic")) return sc_p_unexpected(p);
-        f->volatile_said = true;
-        return NULL;
-    }
-    if (sc_p_take_word(p, "deterministic")) return NULL;
-    if (sc_p_take_word(p, "contains")) return sc_p_take_word(p, "sql") ? NULL : sc_p_unexpected(p);
-    if (sc_p_take_word(p, "reads")) return sc_p_take_word(p, "sql") && sc_p_take_word(p, "data") ? NULL : sc_p_unexpected(p);
-    if (sc_p_take_word(p, "sql")) { /* SQL SECURITY DEFINER */
-        if (!sc_p_take_word(p, "security")) return sc_p_unexpected(p);
-        return sc_p_take_word(p, "definer") || sc_p_take_word(p, "invoker") ? NULL : sc_p_unexpected(p);
-    }
-    *ret = false;
-    return NULL;
 }
 
 static struct sc_error *body(struct sc_parser *p, struct sc_ast_function *f) {
@@ -67,7 +83,6 @@ static struct sc_error *body(struct sc_parser *p, struct sc_ast_function *f) {
 struct sc_error *sc_p_create_function(struct sc_parser *p, struct sc_ast_statement *s) {
     struct sc_ast_function *f = &s->function;
     column_list params = {0}, returns = {0};
-    bool more = true;
     s->kind = SC_S_CREATE_FUNCTION;
     sc_p_next(p); /* CREATE */
     f->or_replace = sc_p_take_kw2(p, SC_KW_OR, SC_KW_REPLACE);
@@ -80,13 +95,13 @@ struct sc_error *sc_p_create_function(struct sc_parser *p, struct sc_ast_stateme
     SC_TRY(sc_p_name(p, &f->name));
     if (sc_p_is_kw(p, SC_KW_AS)) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "functions that are Java classes"});
     SC_TRY(columns(p, true, &params));
-    if (sc_p_take_word(p, "returns")) {
+    if (!sc_p_words(p, "RETURNS NULL ON") && sc_p_take_word(p, "returns")) {
         f->is_table = sc_p_is_kw(p, SC_KW_TABLE);
         if (f->is_table) sc_p_next(p);
         if (f->is_table && sc_p_is(p, SC_TK_LPAREN)) SC_TRY(columns(p, false, &returns));
         if (!f->is_table) SC_TRY(sc_p_type(p, &f->returns));
     }
-    while (more) SC_TRY(characteristic(p, f, &more));
+    SC_TRY(characteristic_list(p, f));
     if (!sc_p_take_word(p, "return")) return sc_p_unexpected(p);
     f->params = params.v;
     f->n_params = (uint32_t)params.n;

@@ -1,19 +1,9 @@
 /* Statements that Hive has and Spark knows by their first words only. */
 #include "parser.h"
 
-static bool begins(const struct sc_parser *p, const char *words) {
-    for (uint32_t i = 0; *words; i++) {
-        size_t n = strcspn(words, " ");
-        const struct sc_tok *t = sc_p_ahead(p, i);
-        if (t->kind != SC_TK_WORD || !sc_str_ieq(sc_p_text(p, t), (struct sc_str){words, n})) return false;
-        words += n + (words[n] == ' ');
-    }
-    return true;
-}
-
 static struct sc_error *refuse(const struct sc_parser *p, const char *const *v, size_t n) {
     for (size_t i = 0; i < n; i++)
-        if (begins(p, v[i])) return sc_error_at(SC_ERR(INVALID_STATEMENT, {"operation", v[i]}), sc_p_place(p, p->at));
+        if (sc_p_words(p, v[i])) return sc_error_at(SC_ERR(INVALID_STATEMENT, {"operation", v[i]}), sc_p_place(p, p->at));
     return NULL;
 }
 

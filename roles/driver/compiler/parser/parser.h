@@ -50,6 +50,7 @@ static inline bool sc_p_ahead_kw(const struct sc_parser *p, uint32_t i, enum sc_
 bool sc_p_take(struct sc_parser *p, enum sc_tk k);
 bool sc_p_take_kw(struct sc_parser *p, enum sc_kw k);
 bool sc_p_is_word(const struct sc_parser *p, uint32_t i, const char *word); /* i tokens ahead */
+uint32_t sc_p_words(const struct sc_parser *p, const char *words); /* "NO SQL": how many they are when they are at hand; else 0 */
 bool sc_p_take_word(struct sc_parser *p, const char *word); /* one that means something only here */
 bool sc_p_take_kw2(struct sc_parser *p, enum sc_kw k, enum sc_kw then); /* both or neither */
 struct sc_error *sc_p_expect(struct sc_parser *p, enum sc_tk k);

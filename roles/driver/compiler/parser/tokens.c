@@ -11,6 +11,17 @@ bool sc_p_is_word(const struct sc_parser *p, uint32_t i, const char *word) {
     return t->kind == SC_TK_WORD && sc_str_ieqc(sc_p_text(p, t), word);
 }
 
+uint32_t sc_p_words(const struct sc_parser *p, const char *words) {
+    uint32_t i = 0;
+    for (; *words; i++) {
+        size_t n = strcspn(words, " ");
+        const struct sc_tok *t = sc_p_ahead(p, i);
+        if (t->kind != SC_TK_WORD || !sc_str_ieq(sc_p_text(p, t), (struct sc_str){words, n})) return 0;
+        words += n + (words[n] == ' ');
+    }
+    return i;
+}
+
 bool sc_p_take_word(struct sc_parser *p, const char *word) {
     if (!sc_p_is_word(p, 0, word)) return false;
     sc_p_next(p);
