@@ -84,7 +84,7 @@ enum sc_subquery_kind { SC_SUB_SCALAR, SC_SUB_EXISTS, SC_SUB_IN };
  * attribute id. NOT is outside, as SC_F_NOT. The optimiser turns all of them into joins. */
 struct sc_subquery {
     uint8_t kind;
-    bool aggregates; /* for the analyzer: its left side, or what it refers to, has an aggregate of the enclosing query */
+    bool aggregates; /* for the analyzer: it refers to an aggregate of the enclosing query */
     const struct sc_logical *plan;
     uint32_t n_left;
     const struct sc_expr **left; /* IN: as many as plan->n_out, of equal types */

@@ -6,14 +6,14 @@ static bool visit_no_aggregate(const struct sc_expr *e, void *ctx) {
     return e->kind != SC_X_AGG && (e->kind != SC_X_SUBQUERY || !e->sub->aggregates);
 }
 
-bool sc_an_has_aggregate(const struct sc_expr *e) { return !sc_expr_walk(e, visit_no_aggregate, NULL); }
+bool sc_an_has_aggregate(const struct sc_expr *e) { return !sc_an_walk(e, visit_no_aggregate, NULL); }
 
 static bool visit_no_grouping(const struct sc_expr *e, void *ctx) {
     (void)ctx;
     return e->kind != SC_X_CALL || (e->fn != SC_F_GROUPING && e->fn != SC_F_GROUPING_ID);
 }
 
-bool sc_an_has_grouping(const struct sc_expr *e) { return !sc_expr_walk(e, visit_no_grouping, NULL); }
+bool sc_an_has_grouping(const struct sc_expr *e) { return !sc_an_walk(e, visit_no_grouping, NULL); }
 
 struct sc_error *sc_an_no_grouping(const struct sc_typed *x) { return sc_an_has_grouping(x->e) ? sc_error_at(SC_ERR(UNSUPPORTED_GROUPING), x->at) : NULL; }
 
@@ -23,6 +23,19 @@ struct sc_error *sc_an_no_aggregates(struct sc_an *an, const struct sc_typed *x,
     if (clause == SC_CL_WHERE) return sc_error_at(SC_ERR(AGGREGATE_IN_WHERE, {"condition", sql}, {"expressionList", sql}), x->at);
     if (clause == SC_CL_GROUP) return sc_error_at(SC_ERR(GROUP_BY_AGGREGATE, {"sqlExpr", sql}), x->at);
     return sc_error_at(SC_ERR(NOT_IN_OPERATOR, {"invalidExprSqls", sql}), x->at);
+}
+
+static bool visit_of_row(const struct sc_expr *e, void *found) {
+    *(const struct sc_expr **)found = e;
+    return e->kind != SC_X_AGG && e->kind != SC_X_WINDOW && visit_no_grouping(e, NULL);
+}
+
+struct sc_error *sc_an_of_row(struct sc_an *an, const struct sc_expr *e) {
+    const struct sc_expr *found;
+    if (sc_an_walk(e, visit_of_row, &found)) return NULL;
+    if (found->kind == SC_X_CALL) return sc_error_at(SC_ERR(UNSUPPORTED_GROUPING), found->at);
+    const char *sql = sc_expr_sql(an->a, found);
+    return sql ? sc_error_at(SC_ERR(NOT_IN_OPERATOR, {"invalidExprSqls", SC_F("\"%s\"", sql)}), found->at) : sc_error_no_memory();
 }
 
 /* ---- the groups -------------------------------------------------------------------------------------------------------------------------- */
@@ -261,6 +274,11 @@ struct sc_error *sc_an_aggregate(struct sc_grouping *g, const struct sc_logical 
         const struct sc_type *t = sc_type_of(SC_T_LONG);
         const struct sc_expr *count = sc_expr_call(g->an->a, SC_F_COUNT, t, NULL, 0);
         if (!count || !sc_vec_push(g->an->a, &g->exprs, count) || !sc_vec_push(g->an->a, &g->out, sc_an_attr(g->an, SC_STR("count"), t, false))) return sc_error_no_memory();
+    }
+    for (size_t i = 0; i < g->exprs.n; i++) {
+        const struct sc_expr *e = g->exprs.v[i];
+        if (i < g->n_groups) SC_TRY(sc_an_of_row(g->an, e));
+        for (uint32_t k = 0; i >= g->n_groups && k < e->n_args; k++) SC_TRY(sc_an_of_row(g->an, e->args[k]));
     }
     if (g->sets && g->n_groups) SC_TRY(sc_an_expand(g, child, &child));
     if (g->sets && g->n_groups) SC_TRY(sc_an_sessions_of_sets(g, &child));

@@ -32,6 +32,7 @@ struct sc_error *sc_an_too_big(const struct sc_an *an) {
 
 struct sc_error *sc_an_project(struct sc_an *an, const struct sc_logical *child, const struct sc_expr *const *exprs, const struct sc_attr *out,
                                uint32_t n, const struct sc_logical **ret) {
+    for (uint32_t i = 0; i < n; i++) SC_TRY(sc_an_of_row(an, exprs[i]));
     struct sc_logical *l = sc_an_node(an, SC_L_PROJECT, &child, 1, out, n);
     SC_TRY_ALLOC(l);
     l->exprs.exprs = SC_NEW_N(an->a, const struct sc_expr *, n);
@@ -55,6 +56,7 @@ struct sc_error *sc_an_add_column(struct sc_an *an, uint32_t n, const struct sc_
 }
 
 struct sc_error *sc_an_filter(struct sc_an *an, const struct sc_logical *child, const struct sc_expr *condition, const struct sc_logical **ret) {
+    SC_TRY(sc_an_of_row(an, condition));
     bool chain = condition->kind == SC_X_CALL && condition->fn == SC_F_AND;
     uint32_t n = chain ? condition->n_args : 1;
     struct sc_logical *l = sc_an_node(an, SC_L_FILTER, &child, 1, child->out, child->n_out);

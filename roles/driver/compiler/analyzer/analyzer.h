@@ -371,6 +371,7 @@ struct sc_error *sc_an_text_rows(struct sc_call *c);  /* its first argument beco
 
 /* ---- lambda.c ---- */
 struct sc_error *sc_an_type_lambda(struct sc_call *c);
+struct sc_error *sc_an_no_vars(const struct sc_call *c); /* c->e is computed over rows, outside of the lambdas that it stands in */
 uint32_t sc_an_next_var(const struct sc_frame *f); /* the number of the next lambda's first parameter */
 struct sc_error *sc_an_var(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret, bool *ret_found); /* a lambda's parameter */
 
@@ -503,6 +504,9 @@ struct sc_error *sc_an_aggregate(struct sc_grouping *g, const struct sc_logical 
 bool sc_an_has_aggregate(const struct sc_expr *e);
 bool sc_an_has_grouping(const struct sc_expr *e); /* grouping() or grouping_id(), which have a value only over groups */
 struct sc_error *sc_an_no_grouping(const struct sc_typed *x);
+/* The error for an aggregate, a window function or grouping() that no clause has made a column of. Whoever puts an expression into a plan
+ * node asks, so that no placing that the clauses overlook reaches an executor. */
+struct sc_error *sc_an_of_row(struct sc_an *an, const struct sc_expr *e);
 struct sc_error *sc_an_no_aggregates(struct sc_an *an, const struct sc_typed *x, enum sc_clause clause); /* nor grouping() */
 
 /* ---- alike.c ---- */
@@ -583,6 +587,8 @@ struct sc_error *sc_an_windows(struct sc_an *an, const struct sc_logical *child,
 struct sc_error *sc_an_subquery(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret);
 /* The error for columns of the query around this one where a subquery can have none: among its groups, aggregates, windows and sort keys. */
 struct sc_error *sc_an_no_outer(struct sc_an *an, const struct sc_typed *x);
+/* As sc_expr_walk, and through the left sides of IN (query), which are expressions of the block like any other. */
+bool sc_an_walk(const struct sc_expr *e, bool (*visit)(const struct sc_expr *e, void *ctx), void *ctx);
 bool sc_an_visit_kind(const struct sc_expr *e, void *ctx); /* sets bit e->kind of a uint32_t */
 struct sc_error *sc_an_check_sort_key(struct sc_an *an, const struct sc_typed *x); /* nor subqueries that depend on the row */
 /* A subquery whose left side, if it is an IN, has passed through `map`; NULL where that gives NULL, or memory is exhausted. */

@@ -128,7 +128,7 @@ static const struct sc_label *filtered(struct sc_an *an, const struct sc_label *
 /* max(outer.x) in a subquery is an aggregate of the query outside. */
 static bool is_outer(const struct sc_call *c) {
     uint32_t kinds = 0;
-    for (uint32_t i = 0; i < c->n; i++) sc_expr_walk(c->args[i].e, sc_an_visit_kind, &kinds);
+    for (uint32_t i = 0; i < c->n; i++) sc_an_walk(c->args[i].e, sc_an_visit_kind, &kinds);
     return (kinds & 1u << SC_X_OUTER) && !(kinds & 1u << SC_X_COLUMN);
 }
 
@@ -157,7 +157,7 @@ static struct sc_error *check_inputs(const struct sc_call *c) {
         if (sc_an_has_grouping(x->e)) return sc_an_unsupported("grouping() inside an aggregate function", x->at);
         if (!sc_expr_is_deterministic(x->e)) return sc_error_at(SC_ERR(AGG_RANDOM, {"sqlExpr", sc_an_sql(c->f->an, x->label)}), x->at);
     }
-    return NULL;
+    return sc_an_no_vars(c);
 }
 
 static struct sc_error *aggregate(struct sc_call *c, struct sc_str name) {

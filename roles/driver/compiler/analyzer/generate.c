@@ -141,7 +141,7 @@ struct sc_error *sc_an_generator(struct sc_frame *f, const struct sc_ast_expr *x
 }
 
 struct sc_error *sc_an_generate(struct sc_an *an, const struct sc_logical *child, const struct sc_generated *g, const struct sc_logical **ret) {
-    SC_TRY(sc_an_no_grouping(&(struct sc_typed){.e = g->list, .at = g->at})); /* over groups it has its value by now */
+    SC_TRY(sc_an_of_row(an, g->list));
     struct sc_attr *out = SC_NEW_N(an->a, struct sc_attr, (size_t)child->n_out + g->n_own);
     SC_TRY_ALLOC(out);
     if (child->n_out) memcpy(out, child->out, child->n_out * sizeof *out);
@@ -212,6 +212,7 @@ struct sc_error *sc_an_lateral_view(struct sc_an *an, const struct sc_around *ar
         return sc_error_at(SC_ERR(NOT_GENERATOR, {"functionName", sc_an_quote(an, x->name.parts, x->name.n)}, {"classCanonicalName", "expression"}), x->at);
     }
     SC_TRY(sc_an_generator(&f, x, &g));
+    SC_TRY(sc_an_no_aggregates(an, &(struct sc_typed){g.list, g.label, g.at}, SC_CL_NONE));
     if (r->lateral_view.outer && !g.outer) {
         g.outer = true;
         for (uint32_t i = 0; i < g.n_own; i++) g.own[i].nullable = true;
@@ -243,5 +244,6 @@ struct sc_error *sc_an_table_generator(struct sc_an *an, const struct sc_around 
     struct sc_frame f = {.an = an, .around = *around, .clause = SC_CL_SELECT};
     SC_TRY(sc_an_one_row(an, &none));
     SC_TRY(sc_an_generator(&f, x, &g));
+    SC_TRY(sc_an_no_aggregates(an, &(struct sc_typed){g.list, g.label, g.at}, SC_CL_NONE));
     return apply(an, &none, &g, (struct sc_str){0}, ret);
 }

@@ -22,6 +22,7 @@ static struct sc_error *join_node(struct sc_an *an, uint8_t type, const struct s
 struct sc_error *sc_an_join_on(struct sc_an *an, uint8_t type, const struct sc_logical *left, const struct sc_logical *right,
                                const struct sc_expr *condition, const struct sc_logical **ret) {
     struct sc_logical *l;
+    if (condition) SC_TRY(sc_an_of_row(an, condition));
     SC_TRY(join_node(an, type, left, right, condition, &l));
     *ret = l;
     return NULL;

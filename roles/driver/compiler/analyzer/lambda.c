@@ -10,6 +10,14 @@ struct sc_an_vars {
 
 uint32_t sc_an_next_var(const struct sc_frame *f) { return f->vars ? f->vars->first + f->vars->n : 0; }
 
+static bool visit_bound(const struct sc_expr *e, void *first) { return e->kind != SC_X_VAR || e->col >= *(uint32_t *)first; }
+
+struct sc_error *sc_an_no_vars(const struct sc_call *c) {
+    uint32_t first = sc_an_next_var(c->f);
+    if (!first || sc_expr_walk(c->e, visit_bound, &first)) return NULL;
+    return sc_error_at(SC_ERR(NOT_IN_OPERATOR, {"invalidExprSqls", sc_an_sql(c->f->an, c->label)}), c->ast->at);
+}
+
 struct sc_error *sc_an_var(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret, bool *found) {
     *found = false;
     for (const struct sc_an_vars *v = f->vars; v; v = v->up)

@@ -118,8 +118,10 @@ static struct sc_error *walk_call(const struct walk *w, const struct sc_ast_expr
     struct sc_an *an = w->an;
     struct sc_fact_request r;
     const struct sc_ast_statement *s;
-    if (!x->name.n || x->name.n > 3 || x->form == SC_FORM_OPERATOR || (x->name.n == 1 && sc_an_is_builtin(x->name.parts[0]))) return NULL;
-    sc_an_routine_request(around, &x->name, &r);
+    struct sc_ast_name name = x->name;
+    if (name.identifier) SC_TRY(sc_an_identifier(an, around, &x->name, &name));
+    if (!name.n || name.n > 3 || x->form == SC_FORM_OPERATOR || (name.n == 1 && sc_an_is_builtin(name.parts[0]))) return NULL;
+    sc_an_routine_request(around, &name, &r);
     const struct sc_fact *f = sc_an_fact(an, &r);
     if (!f) return want(an, &r);
     if (f->kind != SC_FACT_ROUTINE) return NULL;
@@ -230,7 +232,10 @@ static struct sc_error *walk_rel(const struct walk *w, const struct sc_ast_rel *
     case SC_R_LATERAL_VIEW:
         SC_TRY(walk_rel(w, r->lateral_view.input, around));
         return walk_expr(w, r->lateral_view.generator, around);
-    case SC_R_PIVOT: return walk_rel(w, r->pivot.input, around);
+    case SC_R_PIVOT:
+        for (uint32_t i = 0; i < r->pivot.n_aggs; i++) SC_TRY(walk_expr(w, r->pivot.aggs[i], around));
+        for (uint32_t i = 0; i < r->pivot.n_values; i++) SC_TRY(walk_expr(w, r->pivot.values[i], around));
+        return walk_rel(w, r->pivot.input, around);
     case SC_R_UNPIVOT: return walk_rel(w, r->unpivot.input, around);
     case SC_R_TRANSFORM: return walk_rel(w, r->transform.input, around);
     default: return NULL; /* refused later */

@@ -91,6 +91,7 @@ struct sc_error *sc_an_order_keys(struct sc_frame *f, const struct sc_ast_query 
 struct sc_error *sc_an_sort(struct sc_an *an, const struct sc_logical *child, const struct sc_order_key *keys, uint32_t n,
                             const struct sc_logical **ret) {
     SC_TRY(sc_an_no_rounds(an, child, keys[0].x.at));
+    for (uint32_t i = 0; i < n; i++) SC_TRY(sc_an_of_row(an, keys[i].x.e));
     struct sc_logical *l = sc_an_node(an, SC_L_SORT, &child, 1, child->out, child->n_out);
     SC_TRY_ALLOC(l);
     l->sort.keys = SC_NEW_N(an->a, struct sc_sort_key, n);

@@ -160,13 +160,14 @@ static struct sc_error *resolve_pivot(struct pivot *p, struct sc_frame *f) {
 }
 
 /* Every column that is neither aggregated nor pivoted by is a group. */
-static struct sc_error *group_rest(struct pivot *p, uint32_t *ret_n) {
+static struct sc_error *group_rest(struct pivot *p, const struct sc_frame *f, uint32_t *ret_n) {
     struct used u = {&p->in, SC_NEW_N(p->an->a, bool, p->in.n)};
     struct sc_typed *groups = SC_NEW_N(p->an->a, struct sc_typed, (size_t)p->in.n + p->r->pivot.n_columns);
     uint32_t n = 0;
     SC_TRY_ALLOC(u.cols);
     SC_TRY_ALLOC(groups);
-    for (uint32_t i = 0; i < p->r->pivot.n_aggs; i++) sc_expr_walk(p->aggs[i].e, note_column, &u);
+    for (uint32_t i = 0; i < p->r->pivot.n_aggs; i++) sc_an_walk(p->aggs[i].e, note_column, &u);
+    for (size_t i = 0; i < f->outer_refs.n; i++) sc_expr_walk(f->outer_refs.v[i], note_column, &u); /* what their subqueries use */
     for (uint32_t i = 0; i < p->r->pivot.n_columns; i++) sc_expr_walk(p->keys[i].e, note_column, &u);
     for (uint32_t i = 0; i < p->in.n; i++) {
         if (u.cols[i] || p->in.cols[i].hidden || p->in.cols[i].measure) continue;
@@ -275,7 +276,7 @@ struct sc_error *sc_an_pivot(struct sc_an *an, const struct sc_around *around, c
     SC_TRY(sc_an_relation(an, around, r->pivot.input, &p.in));
     struct sc_frame f = {.an = an, .around = *around, .from = &p.in, .clause = SC_CL_SELECT};
     SC_TRY(resolve_pivot(&p, &f));
-    SC_TRY(group_rest(&p, &groups));
+    SC_TRY(group_rest(&p, &f, &groups));
     for (uint32_t i = 0; i < groups; i++) {
         const struct sc_expr *e = sc_an_column(an, &p.inner.out.v[i]);
         SC_TRY_ALLOC(e);

@@ -239,6 +239,7 @@ struct sc_error *sc_an_routine_table(struct sc_an *an, const struct sc_around *a
     if (!r) return NULL;
     if (!r->is_table) return sc_error_at(SC_ERR(NOT_A_TABLE_FUNCTION, {"functionName", sc_an_quote(an, x->name.parts, x->name.n)}), x->at);
     SC_TRY(bind(&f, r, x, &args));
+    for (uint32_t i = 0; i < r->n_params; i++) SC_TRY(sc_an_no_aggregates(an, &args.v[i], SC_CL_NONE));
     SC_TRY(enter(&f, r, &in, &args));
     SC_TRY(sc_an_routine_body(an, r, &s));
     struct sc_around body = in.around;

@@ -350,8 +350,11 @@ static struct sc_error *sort_outer(struct block *b, const size_t *parts, uint32_
 /* Of the query around this one, WHERE and a plain select list may use columns, but not groups, aggregates and windows. */
 static struct sc_error *check_outer(const struct block *b) {
     if (!b->around->outer) return NULL;
-    for (size_t i = 0; i < b->items.n; i++)
-        if (b->aggregated || sc_an_has_window(b->items.v[i].x.e)) SC_TRY(sc_an_no_outer(b->an, &b->items.v[i].x));
+    for (size_t i = 0; i < b->items.n; i++) {
+        struct sc_typed x = b->items.v[i].x;
+        if (b->items.v[i].list) x.e = b->items.v[i].list;
+        if (b->aggregated || sc_an_has_window(x.e)) SC_TRY(sc_an_no_outer(b->an, &x));
+    }
     for (uint32_t i = 0; i < b->n_groups; i++) SC_TRY(sc_an_no_outer(b->an, &b->groups[i]));
     if (b->sets.n > 1 && b->around->outer->outer_refs.n > b->outer_refs)
         return sc_error_at(SC_ERR(OUTER_NOT_ALLOWED, {"treeNode", "GROUPING SETS"}), b->groups[0].at);
@@ -397,9 +400,17 @@ static struct sc_error *draw_once(struct block *b, const struct sc_typed *condit
     return NULL;
 }
 
-/* HAVING or QUALIFY. */
-static struct sc_error *keep_where(struct block *b, const struct sc_typed *condition) {
-    if (!condition->e) return NULL;
+static bool visit_not_generated(const struct sc_expr *e, void *ctx) {
+    const struct block *b = ctx;
+    for (size_t i = 0; e->kind == SC_X_COLUMN && i < b->made.n; i++)
+        for (uint32_t k = 0; k < b->made.v[i].n_own; k++)
+            if (b->made.v[i].own[k].id == e->col) return false;
+    return true;
+}
+
+/* HAVING or QUALIFY. One that names what a generator makes waits until `generated`. */
+static struct sc_error *keep_where(struct block *b, const struct sc_typed *condition, bool generated) {
+    if (!condition->e || sc_an_walk(condition->e, visit_not_generated, b) == generated) return NULL;
     SC_TRY(draw_once(b, condition));
     return sc_an_filter(b->an, b->plan, condition->e, &b->plan);
 }
@@ -433,18 +444,20 @@ static struct sc_error *aggregate(struct block *b) {
     if (b->having.e) SC_TRY(sc_an_regroup(&g, &b->having));
     for (uint32_t i = 0; i < b->n_keys; i++) SC_TRY(sc_an_regroup(&g, &b->keys[i].x));
     SC_TRY(sc_an_aggregate(&g, b->plan, &b->plan));
-    return keep_where(b, &b->having);
+    return keep_where(b, &b->having, false);
 }
 
 static struct sc_error *windows(struct block *b) {
     size_t n = b->items.n + b->n_keys;
-    struct sc_typed **xs = SC_NEW_N(b->an->a, struct sc_typed *, n + 1);
-    SC_TRY_ALLOC(xs);
+    struct sc_typed **xs = SC_NEW_N(b->an->a, struct sc_typed *, n + b->made.n + 1), *lists = SC_NEW_N(b->an->a, struct sc_typed, b->made.n);
+    if (!xs || !lists) return sc_error_no_memory();
     for (size_t i = 0; i < n; i++) xs[i] = i < b->items.n ? &b->items.v[i].x : &b->keys[i - b->items.n].x;
     if (b->qualify.e) xs[n++] = &b->qualify;
+    for (size_t i = 0; i < b->made.n; i++) (xs[n++] = &lists[i])->e = b->made.v[i].list;
     if (b->an->n_rounds && any_window(b)) SC_TRY(sc_an_no_rounds(b->an, b->plan, xs[0]->at));
     SC_TRY(sc_an_windows(b->an, b->plan, xs, n, &b->plan));
-    return keep_where(b, &b->qualify);
+    for (size_t i = 0; i < b->made.n; i++) b->made.v[i].list = lists[i].e;
+    return keep_where(b, &b->qualify, false);
 }
 
 struct outputs { /* sort keys over the select list's columns */
@@ -551,6 +564,8 @@ struct sc_error *sc_an_select(struct sc_an *an, const struct sc_around *around, 
     SC_TRY(aggregate(&b));
     SC_TRY(windows(&b));
     for (size_t i = 0; i < b.made.n; i++) SC_TRY(sc_an_generate(an, b.plan, &b.made.v[i], &b.plan));
+    SC_TRY(keep_where(&b, &b.having, true));
+    SC_TRY(keep_where(&b, &b.qualify, true));
     SC_TRY(draw_once(&b, NULL));
     SC_TRY(project(&b, ret));
     if (s->distinct) SC_TRY(sc_an_distinct(an, ret->plan, &ret->plan));

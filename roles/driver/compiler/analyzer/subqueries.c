@@ -88,6 +88,22 @@ struct sc_error *sc_an_outer_aggregate(struct sc_call *c, size_t before) {
 
 /* ---- where there can be none ----------------------------------------------------------------------------------------------------- */
 
+struct visitor {
+    bool (*visit)(const struct sc_expr *e, void *ctx);
+    void *ctx;
+};
+
+static bool visit_with_left(const struct sc_expr *e, void *ctx) {
+    const struct visitor *v = ctx;
+    for (uint32_t i = 0; e->kind == SC_X_SUBQUERY && i < e->sub->n_left; i++)
+        if (!sc_expr_walk(e->sub->left[i], visit_with_left, ctx)) return false;
+    return v->visit(e, v->ctx);
+}
+
+bool sc_an_walk(const struct sc_expr *e, bool (*visit)(const struct sc_expr *e, void *ctx), void *ctx) {
+    return sc_expr_walk(e, visit_with_left, &(struct visitor){visit, ctx});
+}
+
 bool sc_an_visit_kind(const struct sc_expr *e, void *ctx) {
     *(uint32_t *)ctx |= 1u << e->kind;
     return true;
@@ -96,16 +112,16 @@ bool sc_an_visit_kind(const struct sc_expr *e, void *ctx) {
 static bool visit_mixed(const struct sc_expr *e, void *ctx) {
     (void)ctx;
     uint32_t kinds = 0;
-    if (e->kind == SC_X_AGG) sc_expr_walk(e, sc_an_visit_kind, &kinds);
+    if (e->kind == SC_X_AGG) sc_an_walk(e, sc_an_visit_kind, &kinds);
     return (kinds & (1u << SC_X_OUTER | 1u << SC_X_COLUMN)) != (1u << SC_X_OUTER | 1u << SC_X_COLUMN);
 }
 
 struct sc_error *sc_an_no_outer(struct sc_an *an, const struct sc_typed *x) {
     uint32_t kinds = 0;
-    sc_expr_walk(x->e, sc_an_visit_kind, &kinds);
+    sc_an_walk(x->e, sc_an_visit_kind, &kinds);
     if (!(kinds & 1u << SC_X_OUTER)) return NULL;
     const char *sql = sc_an_sql(an, x->label);
-    if (!sc_expr_walk(x->e, visit_mixed, NULL)) return sc_error_at(SC_ERR(MIXED_AGGREGATE, {"function", sql}), x->at);
+    if (!sc_an_walk(x->e, visit_mixed, NULL)) return sc_error_at(SC_ERR(MIXED_AGGREGATE, {"function", sql}), x->at);
     return sc_error_at(SC_ERR(CORRELATED_REFERENCE, {"sqlExprs", sql}), x->at);
 }
 
@@ -265,7 +281,6 @@ static struct sc_error *in_query(struct sc_frame *f, const struct sc_ast_expr *x
     SC_TRY(meet(f, left, s, ret->label));
     for (uint32_t i = 0; i < n; i++) {
         exprs[i] = left[i].e;
-        sub->aggregates |= sc_an_has_aggregate(left[i].e);
         nullable |= left[i].e->nullable || s->plan->out[i].nullable;
     }
     sub->plan = s->plan;

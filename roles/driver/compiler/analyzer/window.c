@@ -373,12 +373,11 @@ static struct sc_error *counter_diff(const struct over *o) {
 }
 
 static bool visit_no_window(const struct sc_expr *e, void *ctx) {
-    for (uint32_t i = 0; e->kind == SC_X_SUBQUERY && i < e->sub->n_left; i++)
-        if (!sc_expr_walk(e->sub->left[i], visit_no_window, ctx)) return false;
+    (void)ctx;
     return e->kind != SC_X_WINDOW;
 }
 
-bool sc_an_has_window(const struct sc_expr *e) { return !sc_expr_walk(e, visit_no_window, NULL); }
+bool sc_an_has_window(const struct sc_expr *e) { return !sc_an_walk(e, visit_no_window, NULL); }
 
 struct sc_error *sc_an_over(struct sc_call *c) {
     struct sc_frame *f = c->f;
@@ -403,7 +402,8 @@ struct sc_error *sc_an_over(struct sc_call *c) {
     if (!whole && (c->fn == SC_F_PERCENTILE_CONT || c->fn == SC_F_PERCENTILE_DISC || c->fn == SC_F_MEDIAN || (c->fn == SC_F_LISTAGG && c->e->window)))
         return sc_error_at(SC_ERR(WINDOW_SPEC, {"aggFunc", SC_F("\"%s\"", sc_fn_info(c->fn)->name)}), c->ast->at);
     if (c->filter) SC_TRY(filter(&o));
-    return c->fn == SC_F_COUNTER_DIFF ? counter_diff(&o) : build(&o);
+    SC_TRY(c->fn == SC_F_COUNTER_DIFF ? counter_diff(&o) : build(&o));
+    return sc_an_no_vars(c);
 }
 
 /* ---- functions of places --------------------------------------------------------------------------------------------------- */
@@ -521,7 +521,7 @@ static const struct sc_expr *take_out(struct sc_arena *a, const struct sc_expr *
     if (e->kind != SC_X_WINDOW) return e;
     for (size_t i = 0; i < w->groups.n; i++) /* one of a window function's result needs a node above that one's */
         for (uint32_t j = 0; j < e->n_args; j++)
-            if (!sc_expr_walk(e->args[j], visit_not_made, &w->groups.v[i])) {
+            if (!sc_an_walk(e->args[j], visit_not_made, &w->groups.v[i])) {
                 w->more = true;
                 return e;
             }

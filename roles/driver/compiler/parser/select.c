@@ -76,7 +76,7 @@ static struct sc_error *group(struct sc_parser *p, bool inside, struct sc_ast_gr
     } else if ((t->kw == SC_KW_ROLLUP || t->kw == SC_KW_CUBE) && next->kind == SC_TK_LPAREN) {
         ret->kind = t->kw == SC_KW_CUBE ? SC_G_CUBE : SC_G_ROLLUP;
         sc_p_next(p);
-    } else if (inside && t->match && (p->v[t->match + 1].kind == SC_TK_COMMA || p->v[t->match + 1].kind == SC_TK_RPAREN)) {
+    } else if (inside && t->match && !sc_p_begins_query(p, 1) && (p->v[t->match + 1].kind == SC_TK_COMMA || p->v[t->match + 1].kind == SC_TK_RPAREN)) {
         ret->kind = SC_G_SET;
     }
     if (ret->kind == SC_G_EXPR) {
