@@ -54,7 +54,7 @@ static const struct {
     {'s', {"max($s)", "min_by($s, $i)", "listagg($s, ',')", "max($s) FILTER (WHERE $b)", "any_value($s)"}},
     {'d', {"sum($d)", "avg($d)", "sum(DISTINCT $d)", "min($d)", "percentile_cont(0.5) WITHIN GROUP (ORDER BY $i)", "stddev($d)", "median($d)"}},
     {'t', {"max($t)", "min($t) FILTER (WHERE $b)", "last($t, true)"}},
-    {'b', {"bool_or($b)", "every($b)", "count(*) > 1"}},
+    {'b', {"bool_or($b)", "every($b)", "count(*) > 1", "max($i) IN $I"}},
     {'a', {"sort_array(collect_list($i))", "collect_set($i)", "max($a)", "array_agg(DISTINCT $i)"}},
 };
 
@@ -66,7 +66,7 @@ static const struct {
     {'s', {"lead($s) $w", "min($s) $f", "nth_value($s, 2) $f"}},
     {'d', {"avg($d) $f", "sum($d) $w", "percent_rank() $w", "cume_dist() $w"}},
     {'t', {"max($t) $f", "lag($t, 2) IGNORE NULLS $w"}},
-    {'b', {"bool_and($b) $f"}},
+    {'b', {"bool_and($b) $f", "rank() $w IN $I"}},
     {'a', {"collect_list($i) $f"}},
 };
 
