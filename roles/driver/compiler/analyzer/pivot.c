@@ -220,10 +220,24 @@ static const struct sc_expr *and_also(struct sc_arena *a, const struct sc_expr *
     return x && y ? sc_expr_call2(a, SC_F_AND, sc_type_of(SC_T_BOOLEAN), x, y) : NULL;
 }
 
-static const struct sc_expr *only_where(struct sc_arena *a, const struct sc_expr *e, void *same) {
+struct only { /* the rows that aggregates are to see */
+    struct sc_arena *a;
+    const struct sc_expr *where;
+    bool hidden; /* there is an aggregate that a subquery knows by a column, and that cannot be told so */
+};
+
+static const struct sc_expr *only_where(struct sc_arena *a, const struct sc_expr *e, void *ctx);
+static const struct sc_expr *all_only_where(const struct sc_expr *e, void *ctx) { return sc_expr_map(((struct only *)ctx)->a, e, only_where, ctx); }
+
+static const struct sc_expr *only_where(struct sc_arena *a, const struct sc_expr *e, void *ctx) {
+    struct only *o = ctx;
+    if (e->kind == SC_X_SUBQUERY) {
+        o->hidden |= e->sub->aggregates;
+        return sc_an_map_left(a, e, all_only_where, o);
+    }
     if (e->kind != SC_X_AGG) return e;
     struct sc_expr *copy = SC_NEW(a, struct sc_expr);
-    const struct sc_expr *filter = *(const struct sc_expr **)same;
+    const struct sc_expr *filter = o->where;
     if (e->filter) filter = and_also(a, filter, e->filter);
     if (e->fn == SC_F_FIRST || e->fn == SC_F_LAST) filter = and_also(a, filter, sc_expr_call(a, SC_F_IS_NOT_NULL, sc_type_of(SC_T_BOOLEAN), e->args, 1)); /* as in Spark */
     if (!copy || !filter) return NULL;
@@ -235,7 +249,9 @@ static const struct sc_expr *only_where(struct sc_arena *a, const struct sc_expr
 /* What aggregate `a` is for the rows where `same` holds. */
 static struct sc_error *cell(struct pivot *p, uint32_t a, const struct sc_expr *same, const struct sc_expr **ret) {
     struct sc_typed x = p->aggs[a];
-    if (p->filtered) SC_TRY_ALLOC(x.e = sc_expr_map(p->an->a, x.e, only_where, &same));
+    struct only only = {p->an->a, same};
+    if (p->filtered) SC_TRY_ALLOC(x.e = all_only_where(x.e, &only));
+    if (only.hidden) return sc_an_unsupported("in this PIVOT, an aggregate as the argument of a function with a subquery (call that on the result)", x.at);
     SC_TRY(sc_an_regroup(&p->inner, &x));
     *ret = x.e;
     if (p->filtered) return NULL;
@@ -253,7 +269,7 @@ static struct sc_error *columns(struct pivot *p, struct sc_frame *f) {
         SC_TRY(is_value(p, f, p->r->pivot.values[v], &same, &name));
         for (uint32_t a = 0; a < p->r->pivot.n_aggs; a++) {
             const struct sc_ast_expr *x = p->r->pivot.aggs[a];
-            const struct sc_expr *some;
+            const struct sc_expr *some = NULL;
             SC_TRY(cell(p, a, same, &some));
             struct sc_attr t = sc_an_attr(an, name, some->type, true);
             if (p->r->pivot.n_aggs > 1) {

@@ -229,6 +229,7 @@ static bool begins_step(const struct sc_tok *t) {
                                      SC_KW_TABLESAMPLE, SC_KW_JOIN, SC_KW_INNER, SC_KW_CROSS, SC_KW_FULL, SC_KW_NATURAL, SC_KW_SEMI, SC_KW_ANTI, SC_KW_UNION,
                                      SC_KW_INTERSECT, SC_KW_EXCEPT, SC_KW_MINUS, SC_KW_ORDER, SC_KW_SORT, SC_KW_CLUSTER, SC_KW_DISTRIBUTE, SC_KW_LIMIT,
                                      SC_KW_OFFSET, SC_KW_WINDOW};
+    if (!t->kw || t[1].kind == SC_TK_DOT) return false; /* a | window.start */
     if (t->kw == SC_KW_LEFT || t->kw == SC_KW_RIGHT) return t[1].kind != SC_TK_LPAREN; /* also functions */
     for (size_t i = 0; i < SC_COUNTOF(words); i++)
         if (t->kw == words[i]) return true;
