@@ -405,8 +405,13 @@ static bool visit_not_generated(const struct sc_expr *e, void *ctx) {
     for (size_t i = 0; e->kind == SC_X_COLUMN && i < b->made.n; i++)
         for (uint32_t k = 0; k < b->made.v[i].n_own; k++)
             if (b->made.v[i].own[k].id == e->col) return false;
+    for (size_t i = b->first_sub; e->kind == SC_X_SUBQUERY && b->made.n && i < b->an->subs.n; i++)
+        for (uint32_t k = 0; b->an->subs.v[i].sub->plan == e->sub->plan && k < b->an->subs.v[i].n_refs; k++)
+            if (!visit_not_generated(b->an->subs.v[i].refs[k], ctx)) return false;
     return true;
 }
+
+static bool visit_no_late_window(const struct sc_expr *e, void *ctx) { return e->kind != SC_X_WINDOW || sc_an_walk(e, visit_not_generated, ctx); }
 
 /* HAVING or QUALIFY. One that names what a generator makes waits until `generated`. */
 static struct sc_error *keep_where(struct block *b, const struct sc_typed *condition, bool generated) {
@@ -453,6 +458,8 @@ static struct sc_error *windows(struct block *b) {
     if (!xs || !lists) return sc_error_no_memory();
     for (size_t i = 0; i < n; i++) xs[i] = i < b->items.n ? &b->items.v[i].x : &b->keys[i - b->items.n].x;
     if (b->qualify.e) xs[n++] = &b->qualify;
+    if (b->qualify.e && !sc_an_walk(b->qualify.e, visit_no_late_window, b)) /* windows come before generators */
+        return sc_an_unsupported("a window function of what a generator of the same SELECT makes (generate in a subquery)", b->qualify.at);
     for (size_t i = 0; i < b->made.n; i++) (xs[n++] = &lists[i])->e = b->made.v[i].list;
     if (b->an->n_rounds && any_window(b)) SC_TRY(sc_an_no_rounds(b->an, b->plan, xs[0]->at));
     SC_TRY(sc_an_windows(b->an, b->plan, xs, n, &b->plan));
