@@ -8,8 +8,8 @@
 #include "cmd/interrupt.h"
 #include "cmd/options.h"
 #include "net/loop/loop.h"
-#include "roles/common/expr/print.h"
-#include "roles/common/expr/zone.h"
+#include "roles/common/serde/print.h"
+#include "roles/common/value/datetime/zone.h"
 #include "roles/common/formats/format.h"
 #include "roles/common/storage/storage.h"
 

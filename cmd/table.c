@@ -4,7 +4,7 @@
 #include <wchar.h>
 
 #include "base/vec.h"
-#include "roles/common/expr/print.h"
+#include "roles/common/serde/print.h"
 
 #define CHUNK_ROWS 1000u               /* columns are measured over so many rows at a time */
 #define CHUNK_BYTES ((size_t)16 << 20)

@@ -2,7 +2,7 @@
 #ifndef SC_CMD_TABLE_H
 #define SC_CMD_TABLE_H
 
-#include "roles/common/expr/zone.h"
+#include "roles/common/value/datetime/zone.h"
 #include "roles/driver/session/session.h"
 
 struct sc_table_style {

@@ -8,7 +8,7 @@ LIBS := -lnanomsg -lbpf -lsystemd -luv -lnghttp2 -lprotobuf-c -lmicrohttpd -lssl
   -lbrotlidec -lxxhash -lpcre2-8 -ledit -ljansson -lz -ldl -lm
 
 # Loaded when first needed, not linked; its headers include each other from here.
-CFLAGS_roles_common_expr_xml_dom := -isystem /usr/include/libxml2
+CFLAGS_roles_common_serde_xml_dom := -isystem /usr/include/libxml2
 
 SUDO := $(shell [ "$$(id -u)" = 0 ] || echo sudo)
 

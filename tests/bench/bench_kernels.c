@@ -4,8 +4,8 @@
 
 #include "base/rand.h"
 #include "roles/common/column/block.h"
-#include "roles/common/expr/aggregate.h"
-#include "roles/common/expr/program.h"
+#include "roles/common/functions/aggregate/aggregate.h"
+#include "roles/common/expr/eval/program.h"
 
 #define ROWS SC_BATCH_ROWS
 #define BATCHES 32u /* different ones, so that branches are not learnt by heart */

@@ -2,8 +2,8 @@
  * again. What was written once is written alike from then on. */
 #include <stdlib.h>
 
-#include "roles/common/expr/avro/read.h"
-#include "roles/common/expr/avro/write.h"
+#include "roles/common/serde/avro/read.h"
+#include "roles/common/serde/avro/write.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

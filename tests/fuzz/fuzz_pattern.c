@@ -1,7 +1,7 @@
 /* Any bytes as a date and time pattern, and as a text to read by it: what was read is written and read again alike. */
 #include <stdlib.h>
 
-#include "roles/common/expr/pattern.h"
+#include "roles/common/value/datetime/pattern.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -2,8 +2,8 @@
  * read again. What was written once is written alike from then on. */
 #include <stdlib.h>
 
-#include "roles/common/expr/protobuf/read.h"
-#include "roles/common/expr/protobuf/write.h"
+#include "roles/common/serde/protobuf/read.h"
+#include "roles/common/serde/protobuf/write.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,10 +1,10 @@
 /* Any bytes as each kind of sketch: those that are one are asked, joined with themselves and written again. The first byte picks the kind. */
 #include <stdlib.h>
 
-#include "roles/common/expr/hll.h"
-#include "roles/common/expr/kll.h"
-#include "roles/common/expr/top_k.h"
-#include "roles/common/expr/tuple.h"
+#include "roles/common/sketch/hll.h"
+#include "roles/common/sketch/kll.h"
+#include "roles/common/sketch/top_k.h"
+#include "roles/common/sketch/tuple.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

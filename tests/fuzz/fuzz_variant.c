@@ -1,8 +1,8 @@
 /* Any bytes as a variant: read, printed, its type told, cast, copied. A copy is the same as JSON. */
 #include <stdlib.h>
 
-#include "roles/common/expr/variant/cast.h"
-#include "roles/common/expr/variant/text.h"
+#include "roles/common/serde/variant/cast.h"
+#include "roles/common/serde/variant/text.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

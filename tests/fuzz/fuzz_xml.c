@@ -1,5 +1,5 @@
 /* Reads any bytes as XML, and evaluates a path over them. */
-#include "roles/common/expr/xml/dom.h"
+#include "roles/common/serde/xml/dom.h"
 #include "tests/support/scan_bytes.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

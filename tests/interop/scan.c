@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "base/vec.h"
-#include "roles/common/expr/text.h"
+#include "roles/common/value/text.h"
 #include "roles/common/formats/format.h"
 #include "roles/common/storage/storage.h"
 

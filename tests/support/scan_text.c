@@ -1,7 +1,7 @@
 #include "scan_text.h"
 
 #include "memory_file.h"
-#include "roles/common/expr/print.h"
+#include "roles/common/serde/print.h"
 
 
 static char out[1 << 16];

@@ -2,8 +2,8 @@
 
 #include <pthread.h>
 
-#include "roles/common/expr/print.h"
-#include "roles/common/expr/zone.h"
+#include "roles/common/serde/print.h"
+#include "roles/common/value/datetime/zone.h"
 #include "roles/executor/memory/memory.h"
 #include "roles/executor/task/task.h"
 

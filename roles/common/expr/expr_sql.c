@@ -1,7 +1,7 @@
 /* Expressions as text, the way Spark names the columns that they make. */
 #include "base/buf.h"
 #include "function.h"
-#include "text.h"
+#include "roles/common/value/text.h"
 
 static void put_c(struct sc_buf *b, const char *s) { sc_put_bytes(b, s, strlen(s)); }
 

@@ -1,8 +1,8 @@
 #include "folders.h"
 
-#include "roles/common/expr/forms.h"
-#include "roles/common/expr/text.h"
-#include "roles/common/expr/zone.h"
+#include "roles/common/serde/forms.h"
+#include "roles/common/value/text.h"
+#include "roles/common/value/datetime/zone.h"
 #include "origin.h"
 #include "roles/common/storage/partition.h"
 #include "stages.h"

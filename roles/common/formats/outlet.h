@@ -4,7 +4,7 @@
 
 #include "format.h"
 #include "pack.h"
-#include "roles/common/expr/forms.h"
+#include "roles/common/serde/forms.h"
 
 struct sc_outlet {
     const struct sc_writer_env *env;

@@ -4,8 +4,8 @@
 #ifndef SC_FORMATS_REBASE_H
 #define SC_FORMATS_REBASE_H
 
-#include "roles/common/expr/option.h"
-#include "roles/common/expr/zone.h"
+#include "roles/common/conf/option.h"
+#include "roles/common/value/datetime/zone.h"
 
 enum sc_rebase_mode { SC_REBASE_CORRECTED, SC_REBASE_LEGACY, SC_REBASE_EXCEPTION }; /* as it is; rebased; refused where they differ */
 

@@ -4,7 +4,7 @@
 #define SC_FORMATS_RECORDS_H
 
 #include "roles/common/column/build.h"
-#include "roles/common/expr/forms.h"
+#include "roles/common/serde/forms.h"
 #include "stages.h"
 #include "window.h"
 

@@ -5,7 +5,7 @@
 #define SC_FORMATS_STAGES_H
 
 #include "format.h"
-#include "roles/common/expr/program.h"
+#include "roles/common/expr/eval/program.h"
 
 struct sc_scan_stage {
     uint32_t *cols; /* of the scan's output, ascending */

@@ -1,7 +1,7 @@
 /* Is a stage consistent? Every ordinal names a column of its type, operators have what they need, outputs follow from inputs. */
 #include "base/storage.h"
 #include "code.h"
-#include "roles/common/expr/aggregate.h"
+#include "roles/common/functions/aggregate/aggregate.h"
 #include "roles/common/expr/function.h"
 
 int sc_op_children(enum sc_op op) {

@@ -8,7 +8,7 @@
 #define SC_PLAN_PLAN_H
 
 #include "roles/common/expr/expr.h"
-#include "roles/common/expr/option.h"
+#include "roles/common/conf/option.h"
 
 enum sc_op {
 #define SC_OP(id, name, children) SC_OP_##id,

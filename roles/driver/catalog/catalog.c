@@ -4,7 +4,7 @@
 #include <pthread.h>
 
 #include "base/vec.h"
-#include "roles/common/expr/forms.h"
+#include "roles/common/serde/forms.h"
 #include "roles/driver/commit/commit.h"
 #include "store.h"
 

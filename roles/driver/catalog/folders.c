@@ -1,9 +1,9 @@
 #include "folders.h"
 
 #include "base/buf.h"
-#include "roles/common/expr/forms.h"
-#include "roles/common/expr/text.h"
-#include "roles/common/expr/zone.h"
+#include "roles/common/serde/forms.h"
+#include "roles/common/value/text.h"
+#include "roles/common/value/datetime/zone.h"
 #include "roles/common/formats/folders.h"
 #include "roles/common/storage/glob.h"
 #include "roles/common/storage/partition.h"

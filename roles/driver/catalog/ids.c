@@ -1,6 +1,6 @@
 #include "ids.h"
 
-#include "roles/common/expr/forms.h"
+#include "roles/common/serde/forms.h"
 
 /* What the table calls column i of f; empty when its own name is another column's there. */
 static struct sc_str name_of(const struct sc_file_facts *first, const struct sc_file_facts *f, uint32_t i) {

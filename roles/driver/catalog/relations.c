@@ -5,7 +5,7 @@
 #include "folders.h"
 #include "ids.h"
 #include "roles/common/conf/packages.h"
-#include "roles/common/expr/forms.h"
+#include "roles/common/serde/forms.h"
 
 #define ENTRIES 256u
 

@@ -1,6 +1,6 @@
 /* CLUSTER BY: which columns rows should lie together by. Kept and shown as Spark does for tables of files, whose files are not arranged by it. */
 #include "base/json.h"
-#include "roles/common/expr/forms.h"
+#include "roles/common/serde/forms.h"
 #include "write.h"
 
 #define PROPERTY "clusteringColumns" /* [["a"],["s","x"]] */

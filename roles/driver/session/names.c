@@ -1,5 +1,5 @@
 #include "private.h"
-#include "roles/common/expr/regex.h"
+#include "roles/common/value/string/regex.h"
 #include "roles/common/storage/storage.h"
 
 /* `a`.`b`, as messages have it. */

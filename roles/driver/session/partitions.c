@@ -1,5 +1,5 @@
 /* Partitions in statements: PARTITION (a = 1, b = 'x') and the folders that hold them. */
-#include "roles/common/expr/program.h"
+#include "roles/common/expr/eval/program.h"
 #include "roles/common/storage/partition.h"
 #include "write.h"
 

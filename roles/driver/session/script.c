@@ -5,7 +5,7 @@
  * meanwhile; after an EXIT handler the block is left, after a CONTINUE handler the statement behind the one that failed is next.
  * The script answers with the rows of its last query. */
 #include "private.h"
-#include "roles/common/expr/program.h"
+#include "roles/common/expr/eval/program.h"
 
 struct cursor {
     struct sc_str name;

@@ -1,7 +1,7 @@
 /* SET and RESET. */
 #include "private.h"
 #include "roles/common/column/collation.h"
-#include "roles/common/expr/zone.h"
+#include "roles/common/value/datetime/zone.h"
 
 #define UNDEFINED "<undefined>"
 

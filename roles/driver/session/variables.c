@@ -1,7 +1,7 @@
 /* Variables of the session and of scripts: DECLARE, SET VARIABLE, DROP TEMPORARY VARIABLE. */
 #include "private.h"
 #include "roles/common/expr/cast.h"
-#include "roles/common/expr/program.h"
+#include "roles/common/expr/eval/program.h"
 
 /* ---- scopes ---- */
 

@@ -1,6 +1,6 @@
 #include "write.h"
 
-#include "roles/common/expr/forms.h"
+#include "roles/common/serde/forms.h"
 #include "roles/common/formats/format.h"
 
 enum sc_durable sc_run_durable(const struct sc_run *x, const struct sc_table *t) {

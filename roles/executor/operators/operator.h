@@ -22,7 +22,7 @@
 #ifndef SC_EXECUTOR_OPERATOR_H
 #define SC_EXECUTOR_OPERATOR_H
 
-#include "roles/common/expr/program.h"
+#include "roles/common/expr/eval/program.h"
 #include "roles/common/formats/format.h"
 #include "roles/executor/memory/memory.h"
 #include "roles/executor/task/task.h"

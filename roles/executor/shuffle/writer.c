@@ -10,7 +10,7 @@
 #include "base/vec.h"
 #include "roles/common/column/block.h"
 #include "roles/common/shuffle/files.h"
-#include "roles/common/expr/program.h"
+#include "roles/common/expr/eval/program.h"
 #include "roles/executor/memory/rows.h"
 #include "shuffle.h"
 

@@ -2,7 +2,7 @@
 #include "../window.h"
 #include "avro.h"
 #include "container.h"
-#include "roles/common/expr/avro/read.h"
+#include "roles/common/serde/avro/read.h"
 
 #define EMPTY_MAX 65536u                /* records without bytes in a block: else a few bytes could ask for years of rows */
 #define LOOK_BYTES ((size_t)64 << 10) /* read at once while a marker is looked for */

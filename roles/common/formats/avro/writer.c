@@ -2,9 +2,9 @@
 
 #include "avro.h"
 #include "container.h"
-#include "roles/common/expr/avro/text.h"
-#include "roles/common/expr/avro/write.h"
-#include "roles/common/expr/forms.h"
+#include "roles/common/serde/avro/text.h"
+#include "roles/common/serde/avro/write.h"
+#include "roles/common/serde/forms.h"
 
 #define BLOCK_BYTES ((size_t)64 << 10)
 

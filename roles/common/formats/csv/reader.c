@@ -3,8 +3,8 @@
 #include <ctype.h>
 
 #include "../stages.h"
-#include "roles/common/expr/csv/index.h"
-#include "roles/common/expr/numeral.h"
+#include "roles/common/serde/csv/index.h"
+#include "roles/common/value/numeral.h"
 
 #define NO_COLUMN UINT32_MAX
 

@@ -2,7 +2,7 @@
 #define SC_CSV_READER_H
 
 #include "../window.h"
-#include "roles/common/expr/csv/values.h"
+#include "roles/common/serde/csv/values.h"
 
 extern const struct sc_format sc_format_csv;
 

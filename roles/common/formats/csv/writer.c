@@ -1,6 +1,6 @@
 #include "../outlet.h"
 #include "reader.h"
-#include "roles/common/expr/csv/write.h"
+#include "roles/common/serde/csv/write.h"
 
 struct writer {
     struct sc_file_writer base;

@@ -2,7 +2,7 @@
 #include "../recode.h"
 #include "../window.h"
 #include "json.h"
-#include "roles/common/expr/json/infer.h"
+#include "roles/common/serde/json/infer.h"
 
 static struct sc_error *read_options(struct sc_arena *a, const char *zone, const struct sc_option *o, uint32_t n, struct sc_json_options *ret) {
     const struct sc_forms_env env = {.a = a, .zone_name = sc_str_c(zone)};

@@ -1,6 +1,6 @@
 #include "../records.h"
 #include "json.h"
-#include "roles/common/expr/json/read.h"
+#include "roles/common/serde/json/read.h"
 
 struct reader {
     struct sc_records records;

@@ -1,6 +1,6 @@
 #include "../outlet.h"
 #include "json.h"
-#include "roles/common/expr/json/write.h"
+#include "roles/common/serde/json/write.h"
 
 struct writer {
     struct sc_file_writer base;

@@ -1,6 +1,6 @@
 #include "calendar.h"
 
-#include "roles/common/expr/forms.h"
+#include "roles/common/serde/forms.h"
 
 static const struct {
     const char *option, *read_key, *write_key;

@@ -7,7 +7,7 @@
 #include "pack.h"
 #include "calendar.h"
 #include "pages.h"
-#include "roles/common/expr/calendar.h"
+#include "roles/common/value/datetime/calendar.h"
 #include "thrift_out.h"
 
 #define PIECE 1024u /* slots between looks at the page's size */

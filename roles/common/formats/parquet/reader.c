@@ -5,8 +5,8 @@
  * gathered, and several windows fill one dense batch: what comes after a selective filter sees full batches. */
 #include "reader.h"
 
-#include "roles/common/expr/forms.h"
-#include "roles/common/expr/zone.h"
+#include "roles/common/serde/forms.h"
+#include "roles/common/value/datetime/zone.h"
 
 #include "../folders.h"
 #include "../prune.h"

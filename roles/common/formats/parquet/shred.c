@@ -1,6 +1,6 @@
 #include "shred.h"
 
-#include "roles/common/expr/variant/value.h"
+#include "roles/common/serde/variant/value.h"
 
 struct shredder {
     struct sc_arena *a;

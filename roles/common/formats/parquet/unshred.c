@@ -3,7 +3,7 @@
  * https://github.com/apache/parquet-format/blob/master/VariantShredding.md */
 #include "nest.h"
 
-#include "roles/common/expr/variant/cast.h"
+#include "roles/common/serde/variant/cast.h"
 
 struct pair {
     const struct sc_vec *value, *typed; /* NULL: the file has none */

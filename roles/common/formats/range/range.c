@@ -4,7 +4,7 @@
 #include "range.h"
 
 #include "../stages.h"
-#include "roles/common/expr/forms.h"
+#include "roles/common/serde/forms.h"
 
 struct reader {
     struct sc_scan_reader base;

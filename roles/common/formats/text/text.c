@@ -3,7 +3,7 @@
 
 #include "../stages.h"
 #include "../window.h"
-#include "roles/common/expr/forms.h"
+#include "roles/common/serde/forms.h"
 
 struct options {
     struct sc_str line_sep, encoding;

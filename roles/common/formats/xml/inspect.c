@@ -1,5 +1,5 @@
 /* What planning learns of an XML file: the type that its rows share. */
-#include "roles/common/expr/xml/read.h"
+#include "roles/common/serde/xml/read.h"
 #include "xml.h"
 
 static struct sc_error *add_rows(struct sc_arena *a, struct sc_window *w, const struct sc_xml_options *o, struct sc_xml *xml, struct sc_zone_cache *zones, const struct sc_type **t) {

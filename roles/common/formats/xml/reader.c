@@ -1,5 +1,5 @@
 #include "../records.h"
-#include "roles/common/expr/xml/read.h"
+#include "roles/common/serde/xml/read.h"
 #include "xml.h"
 
 struct reader {

@@ -1,5 +1,5 @@
 #include "../outlet.h"
-#include "roles/common/expr/xml/write.h"
+#include "roles/common/serde/xml/write.h"
 #include "xml.h"
 
 struct writer {

@@ -2,7 +2,7 @@
 #include "analyzer.h"
 
 #include "roles/common/expr/cast.h"
-#include "roles/common/expr/program.h"
+#include "roles/common/expr/eval/program.h"
 
 /* ---- constants ------------------------------------------------------------------------------------------------------- */
 

@@ -1,6 +1,6 @@
 /* Typing of functions over shapes: a reference system that is constant is part of the type. */
 #include "analyzer.h"
-#include "roles/common/expr/geo.h"
+#include "roles/common/value/geo.h"
 
 static const struct sc_type *type(const struct sc_call *c, uint32_t i) { return c->args[i].e->type; }
 

@@ -1,9 +1,9 @@
 /* Literals that need the session: DATE '…' and kin, and functions with one value for a statement. */
 #include "analyzer.h"
 
-#include "roles/common/expr/calendar.h"
-#include "roles/common/expr/text.h"
-#include "roles/common/expr/zone.h"
+#include "roles/common/value/datetime/calendar.h"
+#include "roles/common/value/text.h"
+#include "roles/common/value/datetime/zone.h"
 
 struct sc_error *sc_an_zone(struct sc_an *an) {
     if (!an->has_zone) SC_TRY(sc_zone_load(an->a, sc_str_c(an->env->time_zone), &an->zone));

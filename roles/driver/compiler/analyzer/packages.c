@@ -2,10 +2,10 @@
  * options, which go with the call as literals. */
 #include "analyzer.h"
 #include "roles/common/conf/packages.h"
-#include "roles/common/expr/avro/type.h"
-#include "roles/common/expr/avro/write.h"
-#include "roles/common/expr/protobuf/type.h"
-#include "roles/common/expr/protobuf/write.h"
+#include "roles/common/serde/avro/type.h"
+#include "roles/common/serde/avro/write.h"
+#include "roles/common/serde/protobuf/type.h"
+#include "roles/common/serde/protobuf/write.h"
 
 static const struct sc_type *type(const struct sc_call *c, uint32_t i) { return c->args[i].e->type; }
 static bool is_null(const struct sc_call *c, uint32_t i) { return c->args[i].e->kind == SC_X_LITERAL && c->args[i].e->value->null; }

@@ -2,8 +2,8 @@
 #include "analyzer.h"
 
 #include "roles/common/expr/signature.h"
-#include "roles/common/expr/text.h"
-#include "roles/common/expr/tuple.h"
+#include "roles/common/value/text.h"
+#include "roles/common/sketch/tuple.h"
 
 static const struct sc_type *of_string(void) { return sc_type_of(SC_T_STRING); }
 

@@ -1,7 +1,7 @@
 /* to_number and to_char: the template, a constant, tells the type. */
 #include "analyzer.h"
 
-#include "roles/common/expr/template.h"
+#include "roles/common/value/template.h"
 
 struct sc_error *sc_an_type_template(struct sc_call *c) {
     struct sc_an *an = c->f->an;

@@ -1,8 +1,8 @@
 /* Functions over JSON, CSV and their kin: schemas that are given as text, options, and the names of their results. */
 #include "analyzer.h"
 #include "roles/common/expr/cast.h"
-#include "roles/common/expr/forms.h"
-#include "roles/common/expr/print.h"
+#include "roles/common/serde/forms.h"
+#include "roles/common/serde/print.h"
 
 static const struct sc_type *type(const struct sc_call *c, uint32_t i) { return c->args[i].e->type; }
 

@@ -2,7 +2,7 @@
 #include "base/json.h"
 #include "analyzer.h"
 #include "roles/common/column/collation.h"
-#include "roles/common/expr/decimal.h"
+#include "roles/common/value/decimal.h"
 
 static const struct sc_type *of(enum sc_type_id id) { return sc_type_of(id); }
 static const struct sc_type *type(const struct sc_call *c, uint32_t i) { return c->args[i].e->type; }

@@ -8,7 +8,7 @@
 
 #include "base/vec.h"
 #include "roles/common/expr/function.h"
-#include "roles/common/expr/program.h"
+#include "roles/common/expr/eval/program.h"
 #include "roles/driver/compiler/compile.h"
 
 struct sc_opt {

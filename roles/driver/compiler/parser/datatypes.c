@@ -1,7 +1,7 @@
 /* Data types: primitives with their parameters, ARRAY<T>, MAP<K, V>, STRUCT<a: T, b: U NOT NULL>. */
 #include "parser.h"
 #include "roles/common/column/collation.h"
-#include "roles/common/expr/geo.h"
+#include "roles/common/value/geo.h"
 
 struct sc_str sc_p_collation_name(const struct sc_parser *p, const struct sc_ast_name *n) {
     bool builtin = n->n == 3 && sc_str_ieqc(n->parts[0], "system") && sc_str_ieqc(n->parts[1], "builtin");

@@ -2,7 +2,7 @@
 #include <errno.h>
 
 #include "parser.h"
-#include "roles/common/expr/text.h"
+#include "roles/common/value/text.h"
 
 struct sc_error *sc_p_literal(struct sc_parser *p, uint32_t from, const struct sc_type *t, struct sc_value v, struct sc_ast_expr **ret) {
     SC_TRY(sc_p_node(p, SC_A_LITERAL, from, NULL, 0, ret));

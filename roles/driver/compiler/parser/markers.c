@@ -2,7 +2,7 @@
  * views and functions that keep the text keep them too. */
 #include "base/buf.h"
 #include "parser.h"
-#include "roles/common/expr/text.h"
+#include "roles/common/value/text.h"
 #include "roles/driver/compiler/compile.h"
 
 /* Raw strings side by side, cut where quotes begin and end: no setting gives a character of them a meaning, so no value can break out. */

@@ -1,7 +1,7 @@
 /* Aggregates: complete where all rows of a group are in one task; else partial, an exchange by group, and final. */
 #include "physical.h"
 
-#include "roles/common/expr/aggregate.h"
+#include "roles/common/functions/aggregate/aggregate.h"
 
 /* Grouping before the exchange is worth its work when it leaves at most so many of the rows. */
 #define PARTIAL_MOST 0.7

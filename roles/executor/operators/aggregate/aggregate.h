@@ -20,7 +20,7 @@
 #define SC_EXECUTOR_AGGREGATE_H
 
 #include "groups.h"
-#include "roles/common/expr/aggregate.h"
+#include "roles/common/functions/aggregate/aggregate.h"
 #include "roles/executor/operators/frame.h"
 #include "roles/executor/operators/operator.h"
 #include "roles/executor/operators/scan/owned.h"

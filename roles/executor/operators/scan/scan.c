@@ -1,5 +1,5 @@
 /* Scan: rows of files. A morsel is a split; the format's reader applies the filters. */
-#include "roles/common/expr/forms.h"
+#include "roles/common/serde/forms.h"
 #include "roles/common/formats/folders.h"
 #include "roles/executor/operators/operator.h"
 

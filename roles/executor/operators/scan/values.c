@@ -1,5 +1,5 @@
 /* Values: rows that stand in the plan. */
-#include "roles/common/expr/program.h"
+#include "roles/common/expr/eval/program.h"
 #include "roles/executor/operators/frame.h"
 #include "roles/executor/operators/operator.h"
 

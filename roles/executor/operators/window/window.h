@@ -14,7 +14,7 @@
 #ifndef SC_EXECUTOR_WINDOW_H
 #define SC_EXECUTOR_WINDOW_H
 
-#include "roles/common/expr/aggregate.h"
+#include "roles/common/functions/aggregate/aggregate.h"
 #include "roles/executor/operators/sort/sort.h"
 
 struct sc_winfn {

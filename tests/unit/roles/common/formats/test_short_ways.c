@@ -7,8 +7,8 @@
 #include <cmocka.h>
 
 #include "base/rand.h"
-#include "roles/common/expr/csv/index.h"
-#include "roles/common/expr/numeral.h"
+#include "roles/common/serde/csv/index.h"
+#include "roles/common/value/numeral.h"
 #include "tests/support/scan_text.h"
 
 static struct sc_rand dice;

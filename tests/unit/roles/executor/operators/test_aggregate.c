@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "roles/common/expr/aggregate.h"
+#include "roles/common/functions/aggregate/aggregate.h"
 #include "tests/support/run_plan.h"
 
 /* count(*), count(x), sum(x), min(s), max(x) over the last two columns: a bigint x and a string s. */

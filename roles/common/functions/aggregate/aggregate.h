@@ -1,0 +1,93 @@
+/* Aggregate functions: states and their kernels, one row of tables for each function and physical type.
+ *
+ * A state is a fixed number of bytes in a row page (executor/memory/rows.h), aligned to 8; min, max and first of strings
+ * keep the bytes in the page's heap through `keep`. Outside an operator a state is one to three ordinary columns, so that
+ * exchanges, spills and merges need nothing special. States that grow (collect_list) are strings there: agg_nested.c. */
+#ifndef SC_EXPR_AGGREGATE_H
+#define SC_EXPR_AGGREGATE_H
+
+#include "roles/common/expr/expr.h"
+
+#define SC_AGG_STATE_COLS 3u
+
+struct sc_agg_heap { /* where long strings of a state live; given by the operator */
+    const char *(*keep)(struct sc_agg_heap *h, const char *p, uint32_t n); /* p NULL: room to write to. NULL when memory is exhausted */
+};
+
+struct sc_agg_arena { /* one in an arena */
+    struct sc_agg_heap base;
+    struct sc_arena mem;
+};
+static inline const char *sc_agg_arena_keep(struct sc_agg_heap *h, const char *p, uint32_t n) {
+    char *to = sc_arena_alloc(&((struct sc_agg_arena *)h)->mem, n);
+    if (to && p && n) memcpy(to, p, n);
+    return to;
+}
+
+struct sc_agg_lent { /* one in an arena that lives elsewhere */
+    struct sc_agg_heap base;
+    struct sc_arena *a;
+};
+static inline const char *sc_agg_lent_keep(struct sc_agg_heap *h, const char *p, uint32_t n) {
+    char *to = sc_arena_alloc(((struct sc_agg_lent *)h)->a, n);
+    if (to && p && n) memcpy(to, p, n);
+    return to;
+}
+
+/* Zeros at an address for any type; NULL: exhausted, or more than a heap gives at once. */
+static inline void *sc_agg_room(struct sc_agg_heap *h, size_t n) {
+    const char *p = n <= INT32_MAX - 7 ? h->keep(h, NULL, (uint32_t)n + 7) : NULL;
+    return p ? memset((void *)(((uintptr_t)p + 7) & ~(uintptr_t)7), 0, n) : NULL;
+}
+
+struct sc_agg_fn {
+    uint16_t state_size; /* bytes */
+    uint8_t n_cols;      /* columns of the state */
+    const struct sc_type *cols[SC_AGG_STATE_COLS];
+    uint8_t col_phys[SC_AGG_STATE_COLS];
+    void (*init)(void *state);
+    /* states[i] belongs to the i-th selected row; args are evaluated vectors. All states may be the same (no groups). */
+    struct sc_error *(*update)(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, const uint32_t *sel,
+                               uint32_t n, struct sc_agg_heap *heap);
+    /* As update, from the state's columns. */
+    struct sc_error *(*merge)(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *cols, const uint32_t *sel, uint32_t n,
+                              struct sc_agg_heap *heap);
+    /* Writes n states as rows 0…n-1 of flat vectors that the caller allocated (data, and valid all set). */
+    void (*save)(const struct sc_agg_fn *f, void *const *states, uint32_t n, struct sc_vec *cols);
+    /* Results, likewise; what they refer to is the states', or in f->heap. */
+    struct sc_error *(*finish)(const struct sc_agg_fn *f, void *const *states, uint32_t n, struct sc_vec *out);
+    /* Takes the rows of `less`, which `state` has, out again; false when it cannot tell. NULL: the function cannot. */
+    bool (*subtract)(void *state, const void *less);
+    const struct sc_expr *agg;
+    bool large; /* most of a state is in the heap and may change there: a copy of its bytes is no copy of it, and finishing takes time */
+    /* For save and finish: whoever calls them sets both in a copy of this struct. `heap` has what the vectors refer to (arrays, states of
+     * any length) until the caller resets it; *failed: memory was exhausted while saving. */
+    struct sc_arena *heap;
+    bool *failed;
+    size_t room; /* bytes that results may take; 0: no bound */
+};
+
+/* save with memory, as an error. */
+static inline struct sc_error *sc_agg_save_states(const struct sc_agg_fn *f, void *const *states, uint32_t n, struct sc_arena *heap, struct sc_vec *cols) {
+    bool failed = false;
+    struct sc_agg_fn with = *f;
+    with.heap = heap;
+    with.failed = &failed;
+    with.save(&with, states, n, cols);
+    return failed ? sc_error_no_memory() : NULL;
+}
+static inline struct sc_error *sc_agg_finish_states(const struct sc_agg_fn *f, void *const *states, uint32_t n, struct sc_arena *heap, size_t room,
+                                                    struct sc_vec *out) {
+    struct sc_agg_fn with = *f;
+    with.heap = heap;
+    with.room = room;
+    return with.finish(&with, states, n, out);
+}
+
+/* The result of one state as a literal's value, all of it in `a`. */
+struct sc_error *sc_agg_value_of(struct sc_arena *a, const struct sc_agg_fn *f, void *state, struct sc_value *ret);
+
+/* Fills `ret` for an SC_X_AGG expression; INTERNAL_ERROR when the function has no kernel for these types. */
+struct sc_error *sc_agg_fn_get(const struct sc_expr *agg, struct sc_agg_fn *ret);
+
+#endif

@@ -1,0 +1,73 @@
+#include "spark_map.h"
+
+#include "roles/common/functions/misc/hash.h"
+
+#define FIRST_SIZE 64u
+#define FREE UINT32_MAX
+
+static uint32_t of_long(uint64_t v) { return (uint32_t)(v ^ v >> 32); }
+
+static uint32_t of_double(double x) {
+    uint64_t bits;
+    memcpy(&bits, &x, sizeof bits);
+    return of_long(bits);
+}
+
+/* Scala's BigDecimal: equal numbers of other types have equal hashes. */
+static uint32_t of_decimal(sc_i128 v, unsigned scale) {
+    sc_i128 ten = 1;
+    while (scale--) ten *= 10;
+    if (v % ten) return of_double((double)v / (double)ten);
+    v /= ten;
+    return v >= INT32_MIN && v <= INT32_MAX ? (uint32_t)(int32_t)v : of_long((uint64_t)v);
+}
+
+uint32_t sc_java_hash(const struct sc_vec *v, uint32_t row) {
+    const void *p = sc_vec_values(v);
+    uint32_t i = sc_vec_index(v, row);
+    uint32_t bits;
+    if (v->type->id == SC_T_DECIMAL) return of_decimal(sc_int_at(p, v->phys, i), v->type->scale);
+    switch (v->phys) {
+    case SC_P_BOOL: return ((const uint8_t *)p)[i] ? 1231 : 1237;
+    case SC_P_I8: return (uint32_t)((const int8_t *)p)[i];
+    case SC_P_I16: return (uint32_t)((const int16_t *)p)[i];
+    case SC_P_I32: return (uint32_t)((const int32_t *)p)[i];
+    case SC_P_I64: return of_long((uint64_t)((const int64_t *)p)[i]);
+    case SC_P_F32: memcpy(&bits, (const float *)p + i, sizeof bits); return bits;
+    case SC_P_F64: return of_double(((const double *)p)[i]);
+    case SC_P_STR: {
+        struct sc_str s = sc_strv_str(&((const struct sc_strv *)p)[i]);
+        return sc_hash_murmur(s.p, s.n, 42);
+    }
+    default: return (uint32_t)sc_hash_xx(v, row, 42); /* not Java's: any order will do */
+    }
+}
+
+static uint32_t spread(uint32_t h) { return sc_hash_murmur(&h, 4, 0); } /* MurmurHash3 of four bytes */
+
+/* Puts a key where it belongs; steps grow by one. */
+static void put(uint32_t *slots, uint32_t mask, uint32_t hash, uint32_t key) {
+    uint32_t at = spread(hash) & mask;
+    for (uint32_t step = 1; slots[at] != FREE; step++) at = (at + step) & mask;
+    slots[at] = key;
+}
+
+bool sc_spark_map_places(struct sc_arena *a, const uint32_t *hashes, uint32_t n, uint32_t *places) {
+    uint32_t size = FIRST_SIZE, *slots = SC_NEW_N(a, uint32_t, size);
+    if (!slots || n > UINT32_MAX / 4) return false;
+    memset(slots, 0xff, size * sizeof *slots);
+    for (uint32_t i = 0; i < n; i++) {
+        put(slots, size - 1, hashes[i], i);
+        if (i + 1 <= size / 10 * 7 + size % 10 * 7 / 10) continue; /* 0.7 of it */
+        uint32_t *more = SC_NEW_N(a, uint32_t, 2 * (size_t)size);
+        if (!more) return false;
+        memset(more, 0xff, 2 * (size_t)size * sizeof *more);
+        for (uint32_t k = 0; k < size; k++)
+            if (slots[k] != FREE) put(more, 2 * size - 1, hashes[slots[k]], slots[k]);
+        slots = more;
+        size *= 2;
+    }
+    for (uint32_t k = 0; k < size; k++)
+        if (slots[k] != FREE) places[slots[k]] = k;
+    return true;
+}

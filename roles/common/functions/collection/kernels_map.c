@@ -1,0 +1,224 @@
+/* Functions of maps, and those that split strings into arrays and maps. */
+#include "roles/common/value/string/chars.h"
+#include "roles/common/expr/eval/nested.h"
+#include "roles/common/value/string/regex.h"
+
+static struct sc_error *k_part(struct sc_call *c) { /* map_keys, map_values */
+    bool values = c->e->fn == SC_F_MAP_VALUES;
+    SC_EACH(c, i) {
+        struct sc_build *to = sc_call_open(c, i);
+        struct sc_items m = sc_call_items(c, 0, i);
+        sc_build_range(to, values ? m.values : m.v, m.off, m.n);
+    }
+    return NULL;
+}
+
+static struct sc_error *k_entries(struct sc_call *c) {
+    SC_EACH(c, i) {
+        struct sc_build *to = sc_call_open(c, i);
+        struct sc_items m = sc_call_items(c, 0, i);
+        for (uint32_t k = m.off; k < m.off + m.n; k++) {
+            sc_build_copy(&to->child[0], m.v, k);
+            sc_build_copy(&to->child[1], m.values, k);
+            sc_build_close(to);
+        }
+    }
+    return NULL;
+}
+
+static struct sc_error *k_from_arrays(struct sc_call *c) {
+    SC_EACH(c, i) {
+        struct sc_build *to = sc_call_open(c, i);
+        struct sc_items k = sc_call_items(c, 0, i), v = sc_call_items(c, 1, i);
+        if (k.n != v.n) return sc_error_at(SC_ERR(MAP_LENGTHS, {NULL, NULL}), c->e->at);
+        sc_build_range(&to[0], k.v, k.off, k.n);
+        sc_build_range(&to[1], v.v, v.off, v.n);
+        SC_TRY(sc_call_check_keys(c));
+    }
+    return NULL;
+}
+
+static struct sc_error *k_from_entries(struct sc_call *c) { /* null when an entry is */
+    SC_EACH(c, i) {
+        struct sc_items l = sc_call_items(c, 0, i);
+        bool null = false;
+        for (uint32_t k = l.off; k < l.off + l.n; k++) null |= sc_vec_is_null(l.v, k);
+        if (null) {
+            sc_call_null(c, i);
+            continue;
+        }
+        struct sc_build *to = sc_call_open(c, i);
+        for (uint32_t k = l.off; k < l.off + l.n; k++)
+            for (uint32_t f = 0; f < 2; f++) sc_build_copy(&to[f], &l.v->child[f], l.v->form == SC_CONST ? 0 : k);
+        SC_TRY(sc_call_check_keys(c));
+    }
+    return NULL;
+}
+
+static struct sc_error *k_concat(struct sc_call *c) {
+    SC_EACH(c, i) {
+        struct sc_build *to = sc_call_open(c, i);
+        for (uint32_t k = 0; k < c->n_args; k++) {
+            struct sc_items m = sc_call_items(c, k, i);
+            sc_build_range(&to[0], m.v, m.off, m.n);
+            sc_build_range(&to[1], m.values, m.off, m.n);
+        }
+        SC_TRY(sc_call_check_keys(c));
+    }
+    return NULL;
+}
+
+/* ---- regular expressions that give arrays ---- */
+
+struct regex_local {
+    struct sc_local base;
+    struct sc_arena mem;
+    struct sc_str pattern[2];
+    struct sc_regex *regex[2];
+};
+static void free_regex(struct sc_local *l) {
+    for (int k = 0; k < 2; k++) sc_regex_close(((struct regex_local *)l)->regex[k]);
+    sc_arena_free(&((struct regex_local *)l)->mem);
+    free(l);
+}
+
+/* The pattern of argument `arg`, compiled; `slot` keeps it. */
+static struct sc_error *regex_at(struct sc_call *c, uint32_t arg, uint32_t i, unsigned slot, struct sc_regex **ret) {
+    struct regex_local *l = (struct regex_local *)*c->local;
+    if (!l) {
+        l = calloc(1, sizeof *l);
+        SC_TRY_ALLOC(l);
+        l->base.free = free_regex;
+        *c->local = &l->base;
+    }
+    struct sc_str pattern = sc_arg_str(c, arg, i);
+    if (!l->regex[slot] || !sc_str_eq(pattern, l->pattern[slot])) {
+        sc_regex_close(l->regex[slot]);
+        l->regex[slot] = NULL;
+        l->pattern[slot] = sc_arena_str(&l->mem, pattern);
+        SC_TRY_ALLOC(l->pattern[slot].p);
+        const char *name = SC_F("`%s`", sc_fn_info((enum sc_fn)c->e->fn)->name);
+        SC_TRY(sc_error_at(sc_regex_open(pattern, name, &l->regex[slot]), c->e->at));
+    }
+    *ret = l->regex[slot];
+    return NULL;
+}
+
+/* Parts between matches, at most `limit` when it is positive. An empty match at the start parts nothing; the empty pattern parts
+ * characters, and nothing stands behind the last one. */
+static struct sc_error *split(struct sc_str s, struct sc_regex *r, bool chars, int64_t limit, struct sc_build *to) {
+    size_t begin = 0, from = 0;
+    for (int64_t n = 1; (limit <= 0 || n < limit) && from <= s.n;) {
+        bool found;
+        SC_TRY(sc_regex_next(r, s, from, &found));
+        if (!found) break;
+        struct sc_str hit = sc_regex_group(r, s, 0);
+        size_t at = s.n ? (size_t)(hit.p - s.p) : 0;
+        from = hit.n ? at + hit.n : at < s.n ? at + sc_char_bytes(s.p + at, s.p + s.n) : s.n + 1;
+        if (!hit.n && at == 0) continue;
+        if (chars && at == s.n) break;
+        sc_build_str(to, (struct sc_str){s.p + begin, at - begin});
+        begin = at + hit.n;
+        n++;
+    }
+    sc_build_str(to, (struct sc_str){s.p + begin, s.n - begin});
+    return NULL;
+}
+
+static struct sc_error *k_split(struct sc_call *c) {
+    SC_EACH(c, i) {
+        struct sc_regex *r;
+        SC_TRY(regex_at(c, 1, i, 0, &r));
+        SC_TRY(split(sc_arg_str(c, 0, i), r, !sc_arg_str(c, 1, i).n, SC_ARG(c, int32_t, 2, i), sc_call_open(c, i)));
+    }
+    return NULL;
+}
+
+static struct sc_error *k_extract_all(struct sc_call *c) {
+    SC_EACH(c, i) {
+        struct sc_regex *r;
+        struct sc_str s = sc_arg_str(c, 0, i);
+        int64_t group = SC_ARG(c, int32_t, 2, i);
+        SC_TRY(regex_at(c, 1, i, 0, &r));
+        struct sc_build *to = sc_call_open(c, i);
+        for (size_t from = 0; from <= s.n;) {
+            bool found;
+            SC_TRY(sc_regex_next(r, s, from, &found));
+            if (!found) break;
+            if (group < 0 || group > sc_regex_groups(r))
+                return sc_error_at(SC_ERR(REGEX_GROUP_INDEX, {"parameter", "`idx`"}, {"functionName", "`regexp_extract_all`"}, {"groupCount", SC_F("%u", sc_regex_groups(r))},
+                                          {"groupIndex", SC_F("%" PRId64, group)}), c->e->at);
+            struct sc_str hit = sc_regex_group(r, s, 0), part = sc_regex_group(r, s, (uint32_t)group);
+            size_t at = s.n ? (size_t)(hit.p - s.p) : 0;
+            sc_build_str(to, part.p ? part : SC_STR(""));
+            from = hit.n ? at + hit.n : at < s.n ? at + sc_char_bytes(s.p + at, s.p + s.n) : s.n + 1;
+        }
+    }
+    return NULL;
+}
+
+/* str_to_map(text, between pairs, between key and value). */
+static struct sc_error *k_str_to_map(struct sc_call *c) {
+    SC_EACH(c, i) {
+        struct sc_build *to = sc_call_open(c, i), pairs;
+        struct sc_regex *r, *kv;
+        struct sc_vec v;
+        SC_TRY(regex_at(c, 1, i, 0, &r));
+        SC_TRY(regex_at(c, 2, i, 1, &kv));
+        SC_TRY(sc_build_init(&pairs, c->heap, sc_type_of(SC_T_STRING)));
+        SC_TRY(split(sc_arg_str(c, 0, i), r, !sc_arg_str(c, 1, i).n, -1, &pairs));
+        SC_TRY(sc_build_end(&pairs, &v));
+        for (uint32_t k = 0; k < pairs.n; k++) {
+            struct sc_str pair = sc_strv_str(&((const struct sc_strv *)v.data)[k]);
+            bool found;
+            SC_TRY(sc_regex_find(kv, pair, &found));
+            struct sc_str hit = found ? sc_regex_group(kv, pair, 0) : (struct sc_str){0};
+            size_t at = found && pair.n ? (size_t)(hit.p - pair.p) : pair.n;
+            sc_build_str(&to[0], sc_str_sub(pair, 0, at));
+            if (found)
+                sc_build_str(&to[1], sc_str_sub(pair, at + hit.n, pair.n));
+            else
+                sc_build_null(&to[1]);
+        }
+        SC_TRY(sc_call_check_keys(c));
+    }
+    return NULL;
+}
+
+/* sentences: words of letters and digits, parted into sentences by . ! ? that stand before a blank or the end. */
+static struct sc_error *k_sentences(struct sc_call *c) {
+    SC_EACH(c, i) {
+        struct sc_build *to = sc_call_open(c, i), *words = &to->child[0];
+        struct sc_str s = sc_arg_str(c, 0, i);
+        uint32_t n = 0;
+        for (size_t k = 0; k <= s.n;) {
+            size_t begin = k;
+            while (k < s.n && ((s.p[k] & 0x80) || (s.p[k] >= '0' && s.p[k] <= '9') || (sc_upper(s.p[k]) >= 'A' && sc_upper(s.p[k]) <= 'Z') || s.p[k] == '_' ||
+                               (k > begin && k + 1 < s.n && strchr("'.", s.p[k]) && sc_upper(s.p[k + 1]) >= 'A' && sc_upper(s.p[k + 1]) <= 'Z')))
+                k++;
+            if (k > begin) {
+                sc_build_str(words, (struct sc_str){s.p + begin, k - begin});
+                n++;
+            }
+            bool end = k == s.n || (strchr(".!?", s.p[k]) && (k + 1 == s.n || (unsigned char)s.p[k + 1] <= ' '));
+            if (end && n) {
+                sc_build_close(to);
+                n = 0;
+            }
+            k++;
+        }
+    }
+    return NULL;
+}
+
+#define F(id, ...) {.fn = SC_F_##id, __VA_ARGS__}
+#define A SC_M(ARRAY)
+#define M SC_M(MAP)
+#define S SC_M_STR
+static const struct sc_kernel sc_kernels_map_table[] = {
+    {SC_F_MAP_KEYS, 0, {M}, A, k_part}, {SC_F_MAP_VALUES, 0, {M}, A, k_part}, {SC_F_MAP_ENTRIES, 0, {M}, A, k_entries},
+    {SC_F_MAP_FROM_ARRAYS, 0, {A, A}, M, k_from_arrays}, {SC_F_MAP_FROM_ENTRIES, 0, {A}, M, k_from_entries}, {SC_F_MAP_CONCAT, SC_K_VARIADIC, {M}, M, k_concat},
+    F(SPLIT, .run = k_split), F(REGEXP_EXTRACT_ALL, .run = k_extract_all), {SC_F_STR_TO_MAP, 0, {S, S, S}, M, k_str_to_map},
+    {SC_F_SENTENCES, 0, {S, S, S}, A, k_sentences},
+};
+SC_KERNELS(sc_kernels_map);

@@ -1,0 +1,94 @@
+/* Arrays, maps and structs: making them, their elements and sizes. */
+#include "roles/common/expr/eval/nested.h"
+
+static struct sc_error *k_array(struct sc_call *c) {
+    SC_EACH(c, i) {
+        struct sc_build *to = sc_call_open(c, i);
+        for (uint32_t k = 0; k < c->n_args; k++) sc_build_copy(to, &c->args[k], i);
+    }
+    return NULL;
+}
+
+static struct sc_error *k_map(struct sc_call *c) {
+    SC_EACH(c, i) {
+        struct sc_build *to = sc_call_open(c, i);
+        for (uint32_t k = 0; k < c->n_args; k++) sc_build_copy(&to[k & 1], &c->args[k], i);
+        SC_TRY(sc_call_check_keys(c));
+    }
+    return NULL;
+}
+
+struct sc_error *sc_kernel_struct(struct sc_call *c) {
+    uint32_t n = c->e->type->n_fields;
+    c->child = SC_NEW_N(c->heap, struct sc_vec, n);
+    SC_TRY_ALLOC(c->child);
+    if (c->n_args > n) SC_EACH(c, i) if (sc_arg_is_null(c, n, i)) sc_call_null(c, i);
+    for (uint32_t i = 0; i < n; i++) {
+        struct sc_vec *v = &c->child[i];
+        const struct sc_type *t = c->e->type->fields[i].type;
+        *v = c->args[i];
+        v->type = t;
+        if (v->phys == SC_P_NONE || v->phys == sc_phys_of(t)) continue;
+        struct sc_build wide; /* a decimal that came in fewer bits */
+        SC_TRY(sc_build_init(&wide, c->heap, t));
+        for (uint32_t k = 0; k < c->total; k++) sc_build_copy(&wide, &c->args[i], k);
+        SC_TRY(sc_build_end(&wide, v));
+    }
+    return NULL;
+}
+
+static struct sc_error *k_size(struct sc_call *c) {
+    int32_t *o = c->out;
+    SC_EACH(c, i) o[i] = (int32_t)sc_call_items(c, 0, i).n;
+    return NULL;
+}
+
+/* ---- elements ---- */
+
+static struct sc_error *outside(struct sc_call *c, int64_t index, uint32_t n) {
+    if (!c->raises) return NULL;
+    if (c->e->fn == SC_F_ITEM) return SC_ERR(INVALID_ARRAY_INDEX, {"indexValue", SC_F("%" PRId64, index)}, {"arraySize", SC_F("%u", n)});
+    return SC_ERR(INVALID_ARRAY_INDEX_IN_ELEMENT_AT, {"indexValue", SC_F("%" PRId64, index)}, {"arraySize", SC_F("%u", n)});
+}
+
+/* a[i] counts from 0; element_at from 1, or from the end. */
+static struct sc_error *k_element(struct sc_call *c) {
+    uint32_t *rows = SC_NEW_N(c->heap, uint32_t, c->total);
+    SC_TRY_ALLOC(rows);
+    SC_EACH(c, i) {
+        struct sc_items l = sc_call_items(c, 0, i);
+        int64_t index = (int64_t)sc_int_at(c->args[1].data, c->args[1].phys, i & c->mask[1]), at = index;
+        if (c->e->fn == SC_F_ELEMENT_AT) {
+            if (!index) return sc_error_at(SC_ERR(INVALID_INDEX_OF_ZERO, {NULL, NULL}), c->e->at);
+            at = index > 0 ? index - 1 : l.n + index;
+        }
+        rows[i] = at < 0 || at >= l.n ? SC_NO_ROW : l.off + (uint32_t)at;
+        if (rows[i] == SC_NO_ROW) SC_TRY(sc_call_fail(c, i, outside(c, index, l.n)));
+    }
+    return sc_call_pick(c, &c->args[0].child[0], rows);
+}
+
+static struct sc_error *k_value(struct sc_call *c) {
+    uint32_t *rows = SC_NEW_N(c->heap, uint32_t, c->total);
+    SC_TRY_ALLOC(rows);
+    SC_EACH(c, i) {
+        struct sc_items m = sc_call_items(c, 0, i);
+        rows[i] = SC_NO_ROW;
+        for (uint32_t k = 0; k < m.n && rows[i] == SC_NO_ROW; k++)
+            if (sc_vec_compare(m.v, m.off + k, &c->args[1], i) == 0) rows[i] = m.off + k;
+    }
+    return sc_call_pick(c, &c->args[0].child[1], rows);
+}
+
+#define SC_M_LIST (SC_M(ARRAY) | SC_M(MAP))
+static const struct sc_kernel sc_kernels_nested_table[] = {
+    {SC_F_ARRAY, SC_K_NULLS | SC_K_VARIADIC, {SC_M_ANY}, SC_M(ARRAY), k_array},
+    {SC_F_MAP, SC_K_NULLS | SC_K_VARIADIC, {SC_M_ANY, SC_M_ANY}, SC_M(MAP), k_map},
+    {SC_F_NAMED_STRUCT, SC_K_NULLS | SC_K_VARIADIC | SC_K_ANY_FORM, {SC_M_ANY}, SC_M(STRUCT), sc_kernel_struct},
+    {SC_F_SIZE, 0, {SC_M_LIST}, SC_M(INT), k_size},
+    {SC_F_ITEM, 0, {SC_M(ARRAY), SC_M_INT}, SC_M_ANY, k_element},
+    {SC_F_ITEM, 0, {SC_M(MAP), SC_M_ANY}, SC_M_ANY, k_value},
+    {SC_F_ELEMENT_AT, 0, {SC_M(ARRAY), SC_M_INT}, SC_M_ANY, k_element},
+    {SC_F_ELEMENT_AT, 0, {SC_M(MAP), SC_M_ANY}, SC_M_ANY, k_value},
+};
+SC_KERNELS(sc_kernels_nested);

@@ -1,0 +1,146 @@
+/* hash(), xxhash64() and crc32(), with the values that Spark gives: tables are bucketed and data is compared by them. */
+#include <math.h>
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
+#include "hash.h"
+#include "roles/common/expr/eval/kernel.h"
+
+typedef uint64_t (*hash_fn)(const void *p, size_t n, uint64_t seed);
+
+static uint32_t rotate(uint32_t x, unsigned n) { return x << n | x >> (32 - n); }
+
+static uint32_t mix(uint32_t h, uint32_t k) {
+    h ^= rotate(k * 0xcc9e2d51u, 15) * 0x1b873593u;
+    return rotate(h, 13) * 5 + 0xe6546b64u;
+}
+
+/* MurmurHash3 for x86, 32 bits, but for the last bytes: each of them counts as a word, with its sign. */
+static uint64_t murmur(const void *p, size_t n, uint64_t seed) {
+    const signed char *s = p;
+    uint32_t h = (uint32_t)seed, k;
+    size_t i = 0;
+    for (; i + 4 <= n; i += 4) {
+        memcpy(&k, s + i, 4);
+        h = mix(h, k);
+    }
+    for (; i < n; i++) h = mix(h, (uint32_t)s[i]);
+    h ^= (uint32_t)n;
+    h = (h ^ h >> 16) * 0x85ebca6bu;
+    h = (h ^ h >> 13) * 0xc2b2ae35u;
+    return h ^ h >> 16;
+}
+uint32_t sc_hash_murmur(const void *p, size_t n, uint32_t seed) { return (uint32_t)murmur(p, n, seed); }
+static uint64_t xxhash(const void *p, size_t n, uint64_t seed) { return XXH64(p, n, seed); }
+
+static uint64_t of_int(hash_fn f, int32_t v, uint64_t h) { return f(&v, 4, h); }
+static uint64_t of_long(hash_fn f, int64_t v, uint64_t h) { return f(&v, 8, h); }
+
+/* As BigInteger writes it: big-endian, no more bytes than the sign needs. */
+static uint64_t of_wide(hash_fn f, sc_i128 v, uint64_t h) {
+    unsigned char bytes[16];
+    size_t n = 16;
+    for (size_t i = 0; i < 16; i++) bytes[15 - i] = (unsigned char)((unsigned __int128)v >> (8 * i));
+    while (n > 1 && (bytes[16 - n] == (v < 0 ? 0xff : 0)) && (bytes[17 - n] >> 7) == (v < 0)) n--;
+    return f(bytes + 16 - n, n, h);
+}
+
+static uint64_t of_real(hash_fn f, const struct sc_vec *v, uint32_t at, uint64_t h) {
+    if (v->phys == SC_P_F32) {
+        float x = ((const float *)sc_vec_values(v))[at];
+        return x == 0 ? of_int(f, 0, h) : isnan(x) ? of_int(f, 0x7fc00000, h) : f(&x, 4, h);
+    }
+    double x = ((const double *)sc_vec_values(v))[at];
+    return x == 0 ? of_long(f, 0, h) : isnan(x) ? of_long(f, INT64_C(0x7ff8000000000000), h) : f(&x, 8, h);
+}
+
+/* A null changes nothing. */
+static uint64_t hash_value(hash_fn f, const struct sc_vec *v, uint32_t row, uint64_t h) {
+    if (sc_vec_is_null(v, row)) return h;
+    const void *p = sc_vec_values(v);
+    uint32_t at = sc_vec_index(v, row);
+    bool decimal = v->type->id == SC_T_DECIMAL;
+    switch (v->phys) {
+    case SC_P_BOOL: return of_int(f, ((const uint8_t *)p)[at], h);
+    case SC_P_I8: return of_int(f, ((const int8_t *)p)[at], h);
+    case SC_P_I16: return of_int(f, ((const int16_t *)p)[at], h);
+    case SC_P_I32: return decimal ? of_long(f, ((const int32_t *)p)[at], h) : of_int(f, ((const int32_t *)p)[at], h);
+    case SC_P_I64:
+        if (decimal && v->type->precision > 18) return of_wide(f, ((const int64_t *)p)[at], h);
+        return of_long(f, ((const int64_t *)p)[at], h);
+    case SC_P_I128: {
+        sc_i128 x = ((const sc_i128 *)p)[at];
+        return v->type->precision > 18 ? of_wide(f, x, h) : of_long(f, (int64_t)x, h);
+    }
+    case SC_P_F32:
+    case SC_P_F64: return of_real(f, v, at, h);
+    case SC_P_STR: {
+        struct sc_str s = sc_strv_str(&((const struct sc_strv *)p)[at]);
+        return f(s.p, s.n, h);
+    }
+    case SC_P_INTERVAL: {
+        struct sc_interval x = ((const struct sc_interval *)p)[at];
+        return of_int(f, x.months, of_int(f, x.days, of_long(f, x.micros, h)));
+    }
+    case SC_P_LIST: {
+        struct sc_listv l = ((const struct sc_listv *)p)[at];
+        for (uint32_t i = l.off; i < l.off + l.n; i++)
+            for (uint32_t k = 0; k < v->n_child; k++) h = hash_value(f, &v->child[k], i, h);
+        return h;
+    }
+    default:
+        for (uint32_t k = 0; k < v->n_child; k++) h = hash_value(f, &v->child[k], v->form == SC_CONST ? 0 : row, h);
+        return h;
+    }
+}
+
+uint64_t sc_hash_xx(const struct sc_vec *v, uint32_t row, uint64_t seed) { return hash_value(xxhash, v, row, seed); }
+
+static struct sc_error *k_hash(struct sc_call *c) {
+    bool wide = c->e->fn == SC_F_XXHASH64;
+    SC_EACH(c, i) {
+        uint64_t h = 42;
+        for (uint32_t k = 0; k < c->n_args; k++) h = hash_value(wide ? xxhash : murmur, &c->args[k], i, h);
+        if (wide)
+            ((int64_t *)c->out)[i] = (int64_t)h;
+        else
+            ((int32_t *)c->out)[i] = (int32_t)h;
+    }
+    return NULL;
+}
+
+static struct sc_error *prepare_hash(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env, const void **ret) {
+    (void)env;
+    *ret = NULL;
+    for (uint32_t i = 0; i < e->n_args; i++) { /* equal maps may have their entries in another order, equal variants other bytes */
+        bool map = sc_type_has(e->args[i]->type, SC_T_MAP);
+        if (!map && !sc_type_has(e->args[i]->type, SC_T_VARIANT)) continue;
+        const struct sc_param params[] = {{"functionName", SC_F("`%s`", sc_fn_info((enum sc_fn)e->fn)->name)}, {"sqlExpr", sc_expr_sql(a, e)}};
+        return sc_error_new(map ? SC_E_HASH_MAP_TYPE : SC_E_HASH_VARIANT_TYPE, params, SC_COUNTOF(params));
+    }
+    return NULL;
+}
+
+/* CRC-32 of zlib and Java, four bits at a time. */
+static struct sc_error *k_crc32(struct sc_call *c) {
+    static const uint32_t table[16] = {0,          0x1db71064, 0x3b6e20c8, 0x26d930ac, 0x76dc4190, 0x6b6b51f4, 0x4db26158, 0x5005713c,
+                                       0xedb88320, 0xf00f9344, 0xd6d6a3e8, 0xcb61b38c, 0x9b64c2b0, 0x86d3d2d4, 0xa00ae278, 0xbdbdf21c};
+    SC_EACH(c, i) {
+        struct sc_str s = sc_arg_str(c, 0, i);
+        uint32_t crc = UINT32_MAX;
+        for (size_t k = 0; k < s.n; k++) {
+            crc ^= (unsigned char)s.p[k];
+            crc = crc >> 4 ^ table[crc & 15];
+            crc = crc >> 4 ^ table[crc & 15];
+        }
+        ((int64_t *)c->out)[i] = crc ^ UINT32_MAX;
+    }
+    return NULL;
+}
+
+#define F(id, ...) {.fn = SC_F_##id, __VA_ARGS__}
+static const struct sc_kernel sc_kernels_hash_table[] = {
+    F(HASH, .run = k_hash, .flags = SC_K_NULLS, .prepare = prepare_hash), F(XXHASH64, .run = k_hash, .flags = SC_K_NULLS, .prepare = prepare_hash),
+    F(CRC32, .run = k_crc32),
+};
+SC_KERNELS(sc_kernels_hash);

@@ -1,0 +1,242 @@
+/* Functions of strings. Positions count characters; in a string of ASCII only they are bytes, which is looked at first.
+ * Parts of an argument are not copied: they refer to its bytes, which live as long as the batch. */
+#include "roles/common/value/string/chars.h"
+#include "roles/common/value/string/find.h"
+#include "roles/common/expr/eval/kernel.h"
+#include "roles/common/value/string/unicode.h"
+
+/* A part of an argument's bytes. */
+static void put(struct sc_call *c, uint32_t i, const char *p, size_t n) { ((struct sc_strv *)c->out)[i] = sc_strv_make(p, (uint32_t)n); }
+
+static bool is_binary(const struct sc_call *c) { return c->e->args[0]->type->id == SC_T_BINARY; }
+
+static struct sc_error *k_length(struct sc_call *c) {
+    int32_t *o = c->out;
+    bool bytes = is_binary(c);
+    SC_EACH(c, i) {
+        struct sc_str s = sc_arg_str(c, 0, i);
+        o[i] = (int32_t)(bytes ? s.n : sc_chars(s));
+    }
+    return NULL;
+}
+
+/* ---- parts ---- */
+
+static struct sc_error *k_substring(struct sc_call *c) {
+    bool bytes = is_binary(c);
+    SC_EACH(c, i) {
+        int64_t len = c->n_args > 2 ? SC_ARG(c, int32_t, 2, i) : INT32_MAX;
+        struct sc_str part = sc_substring(sc_arg_str(c, 0, i), SC_ARG(c, int32_t, 1, i), len, bytes);
+        put(c, i, part.p, part.n);
+    }
+    return NULL;
+}
+
+/* Is the character at p one of those in set? */
+static bool in_set(const char *p, size_t n, struct sc_str set) {
+    for (size_t i = 0; i < set.n;) {
+        size_t k = sc_char_bytes(set.p + i, set.p + set.n);
+        if (k == n && memcmp(set.p + i, p, n) == 0) return true;
+        i += k;
+    }
+    return false;
+}
+
+static struct sc_error *k_trim(struct sc_call *c) {
+    bool left = c->e->fn != SC_F_RTRIM, right = c->e->fn != SC_F_LTRIM;
+    SC_EACH(c, i) {
+        struct sc_str s = sc_arg_str(c, 0, i), set = c->n_args > 1 ? sc_arg_str(c, 1, i) : SC_STR(" ");
+        while (left && s.n) {
+            size_t k = sc_char_bytes(s.p, s.p + s.n);
+            if (!in_set(s.p, k, set)) break;
+            s.p += k;
+            s.n -= k;
+        }
+        while (right && s.n) {
+            size_t k = 1;
+            while (k < s.n && k < 4 && ((unsigned char)s.p[s.n - k] & 0xc0) == 0x80) k++;
+            if (!in_set(s.p + s.n - k, k, set)) break;
+            s.n -= k;
+        }
+        put(c, i, s.p, s.n);
+    }
+    return NULL;
+}
+
+/* ---- new strings ---- */
+
+/* Room for n bytes of a result; the caller fills them and calls put. */
+static char *room(struct sc_call *c, size_t n) { return n > INT32_MAX ? NULL : sc_arena_alloc(c->heap, n); }
+
+static struct sc_error *k_concat(struct sc_call *c) {
+    SC_EACH(c, i) {
+        size_t n = 0;
+        for (uint32_t k = 0; k < c->n_args; k++) n += ((const struct sc_strv *)c->args[k].data)[sc_vec_index(&c->args[k], i)].n;
+        char small[SC_STRV_INLINE], *to = n > SC_STRV_INLINE ? room(c, n) : small, *p = to;
+        SC_TRY_ALLOC(to);
+        for (uint32_t k = 0; k < c->n_args; k++) {
+            const struct sc_strv *s = &((const struct sc_strv *)c->args[k].data)[sc_vec_index(&c->args[k], i)];
+            memcpy(p, sc_strv_ptr(s), s->n);
+            p += s->n;
+        }
+        put(c, i, to, n);
+    }
+    return NULL;
+}
+
+/* ICU, once a string has needed it. */
+struct case_local {
+    struct sc_local base;
+    struct sc_case_map *map;
+};
+static void free_case(struct sc_local *l) {
+    sc_case_map_close(((struct case_local *)l)->map);
+    free(l);
+}
+static struct sc_error *map_case(struct sc_call *c, struct sc_str s, bool upper, char **ret, size_t *ret_n) {
+    if (!*c->local) {
+        struct case_local *l = calloc(1, sizeof *l);
+        SC_TRY_ALLOC(l);
+        l->base.free = free_case;
+        *c->local = &l->base;
+        SC_TRY(sc_case_map_open(upper, &l->map));
+    }
+    return sc_case_map(((struct case_local *)*c->local)->map, c->heap, s, ret, ret_n);
+}
+
+static struct sc_error *k_case(struct sc_call *c) {
+    bool upper = c->e->fn == SC_F_UPPER;
+    char from = upper ? 'a' : 'A', flip = 'a' ^ 'A';
+    SC_EACH(c, i) {
+        struct sc_str s = sc_arg_str(c, 0, i);
+        char small[SC_STRV_INLINE], *to = s.n > SC_STRV_INLINE ? room(c, s.n) : small, all = 0;
+        SC_TRY_ALLOC(to);
+        for (size_t k = 0; k < s.n; k++) {
+            char x = s.p[k];
+            all |= x;
+            to[k] = (unsigned char)(x - from) < 26 ? x ^ flip : x;
+        }
+        if (all & 0x80) {
+            size_t n;
+            SC_TRY(map_case(c, s, upper, &to, &n));
+            put(c, i, to, n);
+        } else {
+            put(c, i, to, s.n);
+        }
+    }
+    return NULL;
+}
+
+static struct sc_error *k_replace(struct sc_call *c) {
+    SC_EACH(c, i) {
+        struct sc_str s = sc_arg_str(c, 0, i), find = sc_arg_str(c, 1, i), with = c->n_args > 2 ? sc_arg_str(c, 2, i) : SC_STR("");
+        const char *p = s.p, *end = s.p + s.n, *hit;
+        size_t hits = 0;
+        while (find.n && (hit = sc_find((struct sc_str){p, (size_t)(end - p)}, find))) p = hit + find.n, hits++;
+        if (!hits) {
+            put(c, i, s.p, s.n);
+            continue;
+        }
+        size_t n = s.n - hits * find.n, grown;
+        if (!sc_size_mul(hits, with.n, &grown) || !sc_size_add(n, grown, &n)) return sc_error_no_memory();
+        char *to = room(c, n), *o = to;
+        SC_TRY_ALLOC(to);
+        for (p = s.p; (hit = sc_find((struct sc_str){p, (size_t)(end - p)}, find)); p = hit + find.n) {
+            memcpy(o, p, (size_t)(hit - p));
+            o += hit - p;
+            if (with.n) memcpy(o, with.p, with.n);
+            o += with.n;
+        }
+        memcpy(o, p, (size_t)(end - p));
+        put(c, i, to, n);
+    }
+    return NULL;
+}
+
+static struct sc_error *k_pad(struct sc_call *c) {
+    bool left = c->e->fn == SC_F_LPAD, bytes = is_binary(c);
+    SC_EACH(c, i) {
+        struct sc_str s = sc_arg_str(c, 0, i), pad = c->n_args > 2 ? sc_arg_str(c, 2, i) : SC_STR(" ");
+        int64_t want = SC_MAX(SC_ARG(c, int32_t, 1, i), 0), have = (int64_t)(bytes ? s.n : sc_chars(s)), pad_chars = (int64_t)(bytes ? pad.n : sc_chars(pad));
+        if (want <= have || !pad_chars) {
+            put(c, i, s.p, bytes ? (size_t)SC_MIN(want, have) : sc_skip_chars(s, want));
+            continue;
+        }
+        int64_t fill = want - have;
+        size_t whole = (size_t)(fill / pad_chars), rest = bytes ? (size_t)(fill % pad_chars) : sc_skip_chars(pad, fill % pad_chars), extra;
+        if (!sc_size_mul(whole, pad.n, &extra)) return sc_error_no_memory();
+        char *to = room(c, s.n + extra + rest), *o = to;
+        SC_TRY_ALLOC(to);
+        if (!left) o = mempcpy(o, s.p, s.n);
+        if (whole) o = sc_repeat(o, pad, whole * pad.n);
+        o = mempcpy(o, pad.p, rest);
+        if (left) o = mempcpy(o, s.p, s.n);
+        put(c, i, to, (size_t)(o - to));
+    }
+    return NULL;
+}
+
+static struct sc_error *k_reverse(struct sc_call *c) {
+    SC_EACH(c, i) {
+        struct sc_str s = sc_arg_str(c, 0, i);
+        char small[SC_STRV_INLINE], *to = s.n > SC_STRV_INLINE ? room(c, s.n) : small, *o = to + s.n;
+        SC_TRY_ALLOC(to);
+        for (size_t k = 0; k < s.n;) {
+            size_t n = is_binary(c) ? 1 : sc_char_bytes(s.p + k, s.p + s.n);
+            o -= n;
+            memcpy(o, s.p + k, n);
+            k += n;
+        }
+        put(c, i, to, s.n);
+    }
+    return NULL;
+}
+
+/* ---- searches ---- */
+
+static struct sc_error *k_affix(struct sc_call *c) {
+    uint8_t *o = c->out;
+    bool starts = c->e->fn == SC_F_STARTS_WITH;
+    SC_EACH(c, i) o[i] = starts ? sc_str_starts(sc_arg_str(c, 0, i), sc_arg_str(c, 1, i)) : sc_str_ends(sc_arg_str(c, 0, i), sc_arg_str(c, 1, i));
+    return NULL;
+}
+
+static struct sc_error *k_contains(struct sc_call *c) {
+    uint8_t *o = c->out;
+    SC_EACH(c, i) {
+        struct sc_str s = sc_arg_str(c, 0, i), find = sc_arg_str(c, 1, i);
+        o[i] = sc_find(s, find) != NULL;
+    }
+    return NULL;
+}
+
+static struct sc_error *k_instr(struct sc_call *c) {
+    int32_t *o = c->out;
+    SC_EACH(c, i) {
+        struct sc_str s = sc_arg_str(c, 0, i), find = sc_arg_str(c, 1, i);
+        const char *hit = find.n ? sc_find(s, find) : s.p;
+        o[i] = hit ? (int32_t)sc_chars((struct sc_str){s.p, (size_t)(hit - s.p)}) + 1 : 0;
+    }
+    return NULL;
+}
+
+#define S SC_M_STR
+#define SB (SC_M_STR | SC_M(BINARY))
+#define I SC_M(INT)
+static const struct sc_kernel sc_kernels_string_table[] = {
+    {SC_F_LENGTH, 0, {SB}, I, k_length},
+    {SC_F_SUBSTRING, 0, {SB, I}, SB, k_substring},
+    {SC_F_SUBSTRING, 0, {SB, I, I}, SB, k_substring},
+    {SC_F_TRIM, 0, {S}, S, k_trim}, {SC_F_TRIM, 0, {S, S}, S, k_trim},
+    {SC_F_LTRIM, 0, {S}, S, k_trim}, {SC_F_LTRIM, 0, {S, S}, S, k_trim},
+    {SC_F_RTRIM, 0, {S}, S, k_trim}, {SC_F_RTRIM, 0, {S, S}, S, k_trim},
+    {SC_F_UPPER, 0, {S}, S, k_case}, {SC_F_LOWER, 0, {S}, S, k_case},
+    {SC_F_CONCAT, SC_K_VARIADIC, {SB, SB}, SB, k_concat},
+    {SC_F_REPLACE, 0, {S, S}, S, k_replace}, {SC_F_REPLACE, 0, {S, S, S}, S, k_replace},
+    {SC_F_LPAD, 0, {SB, I}, SB, k_pad}, {SC_F_LPAD, 0, {SB, I, SB}, SB, k_pad},
+    {SC_F_RPAD, 0, {SB, I}, SB, k_pad}, {SC_F_RPAD, 0, {SB, I, SB}, SB, k_pad},
+    {SC_F_REVERSE, 0, {SB}, SB, k_reverse},
+    {SC_F_STARTS_WITH, 0, {SB, SB}, SC_M(BOOLEAN), k_affix}, {SC_F_ENDS_WITH, 0, {SB, SB}, SC_M(BOOLEAN), k_affix},
+    {SC_F_CONTAINS, 0, {SB, SB}, SC_M(BOOLEAN), k_contains}, {SC_F_INSTR, 0, {S, S}, I, k_instr},
+};
+SC_KERNELS(sc_kernels_string);

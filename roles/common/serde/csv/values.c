@@ -1,0 +1,87 @@
+#include "values.h"
+
+#include "roles/common/value/text.h"
+
+bool sc_csv_has_type(const struct sc_type *t) { return t->n_fields == 0 && t->id != SC_T_VARIANT && t->id != SC_T_VOID; }
+
+static bool parse_double(const struct sc_csv_options *o, struct sc_str s, double *ret) {
+    if (sc_str_eq(s, o->nan)) *ret = __builtin_nan("");
+    else if (sc_str_eq(s, o->inf)) *ret = __builtin_inf();
+    else if (sc_str_eq(s, o->minus_inf)) *ret = -__builtin_inf();
+    else return sc_parse_f64(s, ret);
+    return true;
+}
+
+bool sc_csv_value(const struct sc_csv_options *o, const struct sc_type *t, struct sc_str s, struct sc_zone_cache *zones, void *to) {
+    double d;
+    if (t->id != SC_T_FLOAT && t->id != SC_T_DOUBLE) return sc_forms_value(&o->forms, t, s, zones, to);
+    if (!parse_double(o, s, &d)) return false;
+    if (t->id == SC_T_FLOAT) *(float *)to = (float)d;
+    else *(double *)to = d;
+    return true;
+}
+
+bool sc_csv_present(const struct sc_csv_scan *s, struct sc_csv_field *f, struct sc_str *ret) {
+    *ret = sc_csv_text(s, f);
+    if (f->is_null || (!ret->n && !f->is_quoted)) return false;
+    if (!ret->n) *ret = s->options->empty_value;
+    return !sc_str_eq(*ret, s->options->null_value);
+}
+
+/* ---- inference ---- */
+
+/* Digits of a whole number, thousands' commas and a point at its end allowed; 0 when s is none or has more than a decimal holds. */
+static uint8_t whole_digits(struct sc_str s) {
+    size_t i = s.n && (s.p[0] == '-' || s.p[0] == '+'), n = 0;
+    bool any = false;
+    if (s.n > i + 1 && s.p[s.n - 1] == '.') s.n--;
+    for (; i < s.n; i++) {
+        if (s.p[i] == ',') continue;
+        if (s.p[i] < '0' || s.p[i] > '9') return 0;
+        any = true;
+        n += n || s.p[i] != '0'; /* zeros in front are none */
+    }
+    return any && n <= SC_DECIMAL_MAX ? (uint8_t)SC_MAX(n, (size_t)1) : 0;
+}
+
+/* yyyy-MM-dd exactly: what else CAST takes for a date is a timestamp here. */
+static bool is_date(const struct sc_csv_options *o, struct sc_str s, struct sc_zone_cache *zones) {
+    int32_t day;
+    if (!o->prefer_date || (!o->forms.date && (s.n != 10 || s.p[4] != '-' || s.p[7] != '-'))) return false;
+    return sc_forms_parse(&o->forms, sc_type_of(SC_T_DATE), s, zones, &day);
+}
+
+/* The type of one field by itself. */
+static uint8_t type_of(const struct sc_csv_options *o, struct sc_str s, struct sc_zone_cache *zones, uint8_t *digits) {
+    int64_t i;
+    double d;
+    *digits = 0;
+    if (sc_forms_int(s, &i)) return i >= INT32_MIN && i <= INT32_MAX ? SC_T_INT : SC_T_LONG;
+    if ((*digits = whole_digits(s))) return SC_T_DECIMAL;
+    if (parse_double(o, s, &d)) return SC_T_DOUBLE;
+    if (is_date(o, s, zones)) return SC_T_DATE;
+    bool clock = !o->forms.timestamp && memchr(s.p, ':', s.n) && sc_parse_time(s, &i); /* is one of today */
+    bool stamp = clock || (s.n && s.p[0] <= '9' && sc_forms_parse(&o->forms, sc_type_of(SC_T_TIMESTAMP), s, zones, &i));
+    return stamp ? SC_T_TIMESTAMP : sc_str_ieqc(s, "true") || sc_str_ieqc(s, "false") ? SC_T_BOOLEAN : SC_T_STRING;
+}
+
+static bool is_number(unsigned t) { return t == SC_T_INT || t == SC_T_LONG || t == SC_T_DECIMAL || t == SC_T_DOUBLE; }
+
+void sc_csv_infer(const struct sc_csv_options *o, struct sc_str s, struct sc_zone_cache *zones, struct sc_csv_guess *g) {
+    static const uint8_t rank[SC_T_COUNT] = {[SC_T_INT] = 1, [SC_T_LONG] = 2, [SC_T_DECIMAL] = 3, [SC_T_DOUBLE] = 4}, digits_of[] = {0, 10, 20, 0, 0};
+    uint8_t digits;
+    if (g->type == SC_T_STRING) return;
+    uint8_t t = type_of(o, s, zones, &digits);
+    if (!digits) digits = digits_of[rank[t]];
+    bool numbers = is_number(g->type) && is_number(t), days = (g->type == SC_T_DATE || g->type == SC_T_TIMESTAMP) && (t == SC_T_DATE || t == SC_T_TIMESTAMP);
+    if (g->type == SC_T_VOID) g->type = t;
+    else if (numbers) g->type = rank[t] > rank[g->type] ? t : g->type;
+    else if (days) g->type = t == g->type ? t : SC_T_TIMESTAMP;
+    else if (g->type != t) g->type = SC_T_STRING;
+    g->digits = SC_MAX(g->digits, digits);
+}
+
+const struct sc_type *sc_csv_guessed(struct sc_arena *a, const struct sc_csv_guess *g) {
+    if (g->type == SC_T_DECIMAL) return sc_type_decimal(a, g->digits, 0);
+    return sc_type_of(g->type == SC_T_VOID ? SC_T_STRING : (enum sc_type_id)g->type);
+}

@@ -1,0 +1,74 @@
+/* How values look in text formats: the options that CSV, JSON and XML have in common, for files and for functions alike.
+ * https://spark.apache.org/docs/latest/sql-data-sources-json.html and its neighbours. */
+#ifndef SC_EXPR_FORMS_H
+#define SC_EXPR_FORMS_H
+
+#include "base/buf.h"
+#include "roles/common/conf/option.h"
+#include "roles/common/value/datetime/pattern.h"
+#include "roles/common/column/vector.h"
+
+enum sc_mode { SC_PERMISSIVE, SC_DROPMALFORMED, SC_FAILFAST }; /* what becomes of malformed records */
+
+struct sc_forms {
+    const struct sc_zone *zone;
+    const struct sc_pattern *date, *timestamp, *ntz, *time; /* NULL: as CAST reads, and in ISO 8601 */
+    struct sc_str corrupt; /* the column that takes malformed records */
+    uint8_t mode;          /* enum sc_mode */
+    uint8_t binary;        /* enum sc_print_as: how bytes are written; SC_PRINT_CAST when no one has said it */
+    bool fallback;         /* texts that do not fit a pattern are read as CAST does */
+};
+
+struct sc_forms_env {
+    struct sc_arena *a;        /* what the options hold lives here; they refer to their texts */
+    struct sc_str zone_name;   /* the session's */
+    enum sc_pattern_policy policy;
+    bool writing;
+    const struct sc_type *type; /* what is read or written; NULL: any types */
+};
+
+#define SC_FORMS_POLICY "spark.sql.legacy.timeParserPolicy" /* taken among the options, as SC_PRINT_STYLE is: it has none of its own */
+
+/* The common options; unknown ones are left alone. `name` of the format is for messages. */
+struct sc_error *sc_forms_read(const struct sc_forms_env *env, const struct sc_option *o, uint32_t n, struct sc_forms *ret);
+
+/* Which of a file's columns that are read takes malformed records; UINT32_MAX: none. Alone it cannot be read: nothing would be parsed. */
+struct sc_error *sc_forms_corrupt(struct sc_arena *a, const struct sc_forms *f, const struct sc_schema *s, uint32_t *ret);
+
+/* Helpers for the formats' own options. */
+struct sc_error *sc_option_bad(const struct sc_option *o, const char *reason);
+struct sc_error *sc_option_bool(const struct sc_option *o, bool *ret);
+struct sc_error *sc_option_number(const struct sc_option *o, int64_t min, int64_t max, int64_t *ret);
+/* The last option of that name, case ignored; NULL when there is none. */
+const struct sc_option *sc_option_find(const struct sc_option *o, uint32_t n, const char *key);
+bool sc_option_is_on(const struct sc_option *o, uint32_t n, const char *key); /* is it there, and "true"? */
+
+/* Dates, times, timestamps and intervals from text. False when it is none, or not such a type. *to: of the type's usual physical type. */
+bool sc_forms_parse(const struct sc_forms *f, const struct sc_type *t, struct sc_str s, struct sc_zone_cache *zones, void *to);
+/* The same for every type that is not nested; strings refer to s. */
+bool sc_forms_value(const struct sc_forms *f, const struct sc_type *t, struct sc_str s, struct sc_zone_cache *zones, void *to);
+/* As sc_strv_make, without a branch or a call: SC_STRV_INLINE bytes from s.p on must be readable. */
+static inline void sc_forms_string(struct sc_str s, struct sc_strv *to) {
+    static const unsigned char keep[2 * SC_STRV_INLINE] = {255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255};
+    const unsigned char *mask = keep + SC_STRV_INLINE - SC_MIN(s.n, (size_t)SC_STRV_INLINE);
+    uint32_t head[2];
+    uint64_t rest[2], is_long = 0 - (uint64_t)(s.n > SC_STRV_INLINE);
+    memcpy(&head[0], s.p, 4), memcpy(&head[1], mask, 4);
+    memcpy(&rest[0], s.p + 4, 8), memcpy(&rest[1], mask + 4, 8);
+    const uint64_t words[2] = {s.n | (uint64_t)(head[0] & head[1]) << 32, (rest[0] & rest[1] & ~is_long) | ((uintptr_t)s.p & is_long)};
+    memcpy(to, &words[0], 8), memcpy(&to->ptr, &words[1], 8);
+}
+/* yyyy-MM-dd exactly, which nearly every date is. */
+bool sc_forms_plain_date(struct sc_str s, int32_t *ret_days);
+/* Whole numbers as Java reads them: a sign and digits, no blanks. */
+bool sc_forms_int(struct sc_str s, int64_t *ret);
+/* Stores v in the type's width; false when it does not fit. */
+bool sc_forms_store_int(const struct sc_type *t, int64_t v, void *to);
+/* Decimals may have commas, but no blanks around them. */
+static inline bool sc_forms_bare(struct sc_str s) { return s.n && (unsigned char)s.p[0] > ' ' && (unsigned char)s.p[s.n - 1] > ' '; }
+bool sc_forms_decimal(const struct sc_type *t, struct sc_str s, void *to);
+
+/* Appends the value of a row that is not null and not nested: numbers, dates, … as text formats write them. */
+void sc_forms_put(const struct sc_forms *f, struct sc_buf *out, const struct sc_vec *v, uint32_t row);
+
+#endif

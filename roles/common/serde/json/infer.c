@@ -1,0 +1,273 @@
+#include "infer.h"
+
+#include "roles/common/value/text.h"
+#include "token.h"
+
+enum kind { VOID, BOOL, LONG, DECIMAL, DOUBLE, STAMP_NTZ, STAMP, STRING, ARRAY, STRUCT };
+
+struct member {
+    struct sc_str name;
+    struct sc_json_node *node;
+};
+
+/* What is known of a place so far. Widened in place: records that are like the ones before cost no memory. */
+struct sc_json_node {
+    uint8_t kind, precision, scale;
+    uint32_t n, cap;      /* STRUCT: members, in the order of their first appearance */
+    struct member *members;
+    struct sc_json_node *item; /* ARRAY */
+};
+
+struct ctx {
+    struct sc_json_infer *x;
+    struct json j;
+    bool no_memory;
+};
+
+static struct sc_json_node *new_node(struct ctx *c) {
+    struct sc_json_node *n = SC_NEW(&c->x->mem, struct sc_json_node);
+    c->no_memory |= !n;
+    return n;
+}
+
+/* ---- widening ---- */
+
+static void set(struct sc_json_node *n, enum kind kind, unsigned precision, unsigned scale) {
+    n->kind = (uint8_t)kind;
+    n->precision = (uint8_t)precision;
+    n->scale = (uint8_t)scale;
+}
+
+/* Two kinds that are not the same, decimals included: Spark's JsonInferSchema.compatibleType. */
+static void widen(struct sc_json_node *n, enum kind kind, unsigned precision, unsigned scale) {
+    if (n->kind == VOID) {
+        set(n, kind, precision, scale);
+        return;
+    }
+    if (kind == VOID || n->kind == STRING || (n->kind == kind && kind != DECIMAL)) return;
+    bool numbers = n->kind >= LONG && n->kind <= DOUBLE && kind >= LONG && kind <= DOUBLE;
+    if (numbers && (n->kind == DOUBLE || kind == DOUBLE)) {
+        set(n, DOUBLE, 0, 0);
+    } else if (numbers) {
+        if (kind == LONG) precision = 20, scale = 0;
+        if (n->kind == LONG) set(n, DECIMAL, 20, 0);
+        unsigned s = SC_MAX(n->scale, scale), whole = SC_MAX((unsigned)n->precision - n->scale, precision - scale);
+        if (s + whole > SC_DECIMAL_MAX) set(n, DOUBLE, 0, 0);
+        else set(n, DECIMAL, s + whole, s);
+    } else if (n->kind >= STAMP_NTZ && n->kind <= STAMP && kind >= STAMP_NTZ && kind <= STAMP) {
+        set(n, STAMP, 0, 0);
+    } else {
+        set(n, STRING, 0, 0);
+    }
+}
+
+static struct sc_json_node *member(struct ctx *c, struct sc_json_node *n, struct sc_str name, uint32_t *guess) {
+    for (uint32_t k = 0, i = *guess; k < n->n; k++, i++) {
+        if (i >= n->n) i = 0;
+        if (!sc_str_eq(n->members[i].name, name)) continue;
+        *guess = i + 1;
+        return n->members[i].node;
+    }
+    if (n->n == n->cap) {
+        uint32_t cap = n->cap ? n->cap * 2 : 8;
+        struct member *more = SC_NEW_N(&c->x->mem, struct member, cap);
+        if (!more) return c->no_memory = true, NULL;
+        if (n->n) memcpy(more, n->members, n->n * sizeof *more);
+        n->members = more;
+        n->cap = cap;
+    }
+    struct member m = {sc_arena_str(&c->x->mem, name), new_node(c)};
+    if (!m.name.p || !m.node) return c->no_memory = true, NULL;
+    *guess = n->n + 1;
+    n->members[n->n++] = m;
+    return m.node;
+}
+
+/* ---- single values ---- */
+
+static void add_number(struct ctx *c, struct sc_json_node *n, const struct json_token *t) {
+    const struct sc_json_options *o = c->x->options;
+    int64_t v;
+    if (o->primitives_as_string) {
+        widen(n, STRING, 0, 0);
+        return;
+    }
+    if (t->kind == JK_NUMBER && t->integral && sc_forms_int(t->text, &v)) {
+        widen(n, LONG, 0, 0);
+        return;
+    }
+    unsigned digits = 0, scale = 0;
+    bool point = false, plain = !t->word;
+    for (size_t i = t->text.p[0] == '-'; i < t->text.n && plain; i++) {
+        char d = t->text.p[i];
+        plain = d == '.' || (d >= '0' && d <= '9');
+        digits += d != '.' && (digits || d != '0');
+        scale += point;
+        point |= d == '.';
+    }
+    digits = SC_MAX(digits, SC_MAX(scale, 1u));
+    if (plain && (t->integral || o->prefers_decimal) && digits <= SC_DECIMAL_MAX) widen(n, DECIMAL, digits, scale);
+    else widen(n, DOUBLE, 0, 0);
+}
+
+static void add_string(struct ctx *c, struct sc_json_node *n, const struct json_token *t) {
+    const struct sc_json_options *o = c->x->options;
+    struct json_token number = *t;
+    int64_t us;
+    if (!t->text.n) return; /* empty strings say nothing, as nulls */
+    if (o->prefers_decimal && !t->escaped) {
+        double d;
+        number.integral = !memchr(t->text.p, '.', t->text.n);
+        if ((t->text.p[0] <= '9' || t->text.p[0] == '.') && sc_parse_f64(t->text, &d)) {
+            add_number(c, n, &number);
+            return;
+        }
+    }
+    bool time = o->infer_timestamp && !t->escaped && t->text.n >= 8 && sc_forms_parse(&o->forms, sc_type_of(SC_T_TIMESTAMP), t->text, &c->x->zones, &us);
+    widen(n, time ? STAMP : STRING, 0, 0);
+}
+
+/* ---- nested values ---- */
+
+/* Recursion is as deep as the text's brackets, which json_next bounds. */
+static void add_value(struct ctx *c, struct sc_json_node *n, const struct json_token *t) {
+    bool first = true;
+    struct json_token next, name;
+    enum kind kind = t->kind == JK_OBJECT ? STRUCT : ARRAY;
+    if (t->kind == JK_STRING) {
+        add_string(c, n, t);
+    } else if (t->kind == JK_NUMBER) {
+        add_number(c, n, t);
+    } else if (t->kind == JK_TRUE || t->kind == JK_FALSE) {
+        widen(n, c->x->options->primitives_as_string ? STRING : BOOL, 0, 0);
+    } else if (t->kind != JK_NULL && n->kind != VOID && n->kind != kind) {
+        set(n, STRING, 0, 0);
+        json_skip(&c->j, t, NULL);
+    } else if (t->kind == JK_ARRAY) {
+        n->kind = ARRAY;
+        if (!n->item) n->item = new_node(c);
+        while (n->item && json_more(&c->j, ']', &first)) {
+            json_read(&c->j, &next);
+            if (c->j.broken) return;
+            add_value(c, n->item, &next);
+        }
+    } else if (t->kind == JK_OBJECT) {
+        uint32_t guess = 0;
+        n->kind = STRUCT;
+        while (json_more(&c->j, '}', &first) && json_name(&c->j, &name)) {
+            struct sc_json_node *m = member(c, n, json_text(&c->j, &name, &c->x->mem), &guess);
+            json_read(&c->j, &next);
+            if (c->j.broken || !m) return;
+            add_value(c, m, &next);
+        }
+    }
+}
+
+void sc_json_infer_init(struct sc_json_infer *x, const struct sc_json_options *o) {
+    memset(x, 0, sizeof *x);
+    x->options = o;
+    sc_json_index_init(&x->index);
+}
+
+void sc_json_infer_free(struct sc_json_infer *x) {
+    sc_json_index_free(&x->index);
+    sc_zone_cache_free(&x->zones);
+    sc_arena_free(&x->mem);
+}
+
+/* A record that is none must not have widened anything: it is gone through once before. */
+static bool is_sound(const struct json *from, bool records) {
+    struct json j = *from;
+    struct json_token t = json_next(&j);
+    bool rows = !records || t.kind == JK_OBJECT || t.kind == JK_ARRAY;
+    if (!j.broken) json_skip(&j, &t, NULL);
+    return !j.broken && rows;
+}
+
+struct sc_error *sc_json_infer_add(struct sc_json_infer *x, struct sc_str text, bool records, bool *ok) {
+    SC_TRY(sc_json_index_make(&x->index, &x->options->syntax, &text.p, text.n, ok));
+    struct ctx c = {.x = x, .j = json_start(&x->index, text.p, text.n, &x->options->syntax)};
+    if (!x->root) x->root = new_node(&c);
+    SC_TRY_ALLOC(x->root);
+    if (json_ends(&c.j)) return NULL; /* a blank text has no record */
+    c.j.pos = 0;
+    *ok = *ok && is_sound(&c.j, records);
+    x->corrupt |= !*ok;
+    if (!*ok) return NULL;
+    struct json_token t = json_next(&c.j);
+    bool first = true;
+    if (!records || t.kind == JK_OBJECT) add_value(&c, x->root, &t);
+    else
+        while (json_more(&c.j, ']', &first)) {
+            t = json_next(&c.j);
+            add_value(&c, x->root, &t);
+        }
+    return c.no_memory ? sc_error_no_memory() : NULL;
+}
+
+/* ---- from and to types ---- */
+
+static void add_type(struct ctx *c, struct sc_json_node *n, const struct sc_type *t) {
+    uint32_t guess = 0;
+    if (t->id == SC_T_STRUCT || t->id == SC_T_ARRAY) {
+        enum kind kind = t->id == SC_T_STRUCT ? STRUCT : ARRAY;
+        if (n->kind != VOID && n->kind != kind) {
+            set(n, STRING, 0, 0);
+            return;
+        }
+        n->kind = (uint8_t)kind;
+        if (kind == ARRAY && !n->item) n->item = new_node(c);
+        for (uint32_t i = 0; i < t->n_fields && !c->no_memory; i++) {
+            struct sc_json_node *m = kind == ARRAY ? n->item : member(c, n, t->fields[i].name, &guess);
+            if (m) add_type(c, m, t->fields[i].type);
+        }
+        return;
+    }
+    static const uint8_t kinds[SC_T_COUNT] = {[SC_T_BOOLEAN] = BOOL, [SC_T_LONG] = LONG, [SC_T_DECIMAL] = DECIMAL, [SC_T_DOUBLE] = DOUBLE,
+                                              [SC_T_TIMESTAMP_NTZ] = STAMP_NTZ, [SC_T_TIMESTAMP] = STAMP, [SC_T_STRING] = STRING};
+    widen(n, kinds[t->id], t->precision, t->scale);
+}
+
+struct sc_error *sc_json_infer_merge(struct sc_json_infer *x, const struct sc_type *t) {
+    struct ctx c = {.x = x};
+    if (!x->root) x->root = new_node(&c);
+    if (x->root) add_type(&c, x->root, t);
+    return c.no_memory ? sc_error_no_memory() : NULL;
+}
+
+static int by_name(const void *a, const void *b) { return sc_str_cmp(((const struct sc_field *)a)->name, ((const struct sc_field *)b)->name); }
+
+/* NULL with *gone: the place has no type worth a column. */
+static const struct sc_type *type_of(const struct sc_json_infer *x, struct sc_arena *a, const struct sc_json_node *n, bool loose, bool *gone) {
+    static const uint8_t ids[] = {[VOID] = SC_T_STRING, [BOOL] = SC_T_BOOLEAN, [LONG] = SC_T_LONG, [DOUBLE] = SC_T_DOUBLE,
+                                  [STAMP_NTZ] = SC_T_TIMESTAMP_NTZ, [STAMP] = SC_T_TIMESTAMP, [STRING] = SC_T_STRING};
+    *gone = !loose && n->kind == VOID && x->options->drop_all_null;
+    if (*gone) return NULL;
+    if (n->kind == VOID && loose) return sc_type_of(SC_T_VOID);
+    if (n->kind == DECIMAL) return sc_type_decimal(a, n->precision, n->scale);
+    if (n->kind != ARRAY && n->kind != STRUCT) return sc_type_of((enum sc_type_id)ids[n->kind]);
+    uint32_t most = n->kind == ARRAY ? 1 : n->n;
+    struct sc_type *t = SC_NEW(a, struct sc_type);
+    struct sc_field *f = SC_NEW_N(a, struct sc_field, most);
+    if (!t || !f) return NULL;
+    *t = (struct sc_type){.id = n->kind == ARRAY ? SC_T_ARRAY : SC_T_STRUCT, .fields = f};
+    for (uint32_t i = 0; i < most; i++) {
+        bool none;
+        struct sc_str name = n->kind == ARRAY ? SC_STR("element") : sc_arena_str(a, n->members[i].name);
+        const struct sc_type *item = type_of(x, a, n->kind == ARRAY ? n->item : n->members[i].node, loose, &none);
+        if (none || (!loose && !name.n)) continue;
+        if (!item || !name.p) return NULL;
+        f[t->n_fields++] = (struct sc_field){name, item, true};
+    }
+    if (n->kind == STRUCT) qsort(f, t->n_fields, sizeof *f, by_name);
+    *gone = !loose && !t->n_fields;
+    return t;
+}
+
+struct sc_error *sc_json_infer_end(struct sc_json_infer *x, struct sc_arena *a, bool loose, const struct sc_type **ret) {
+    static const struct sc_json_node nothing = {0};
+    bool gone;
+    *ret = type_of(x, a, x->root ? x->root : &nothing, loose, &gone);
+    if (gone) *ret = sc_type_of(SC_T_STRING);
+    return *ret ? NULL : sc_error_no_memory();
+}

@@ -1,0 +1,246 @@
+#include "write.h"
+
+#include <float.h>
+
+#include "roles/common/value/base64.h"
+#include "roles/common/value/text.h"
+#include "../variant/text.h"
+
+struct ctx {
+    const struct sc_json_options *o;
+    struct sc_buf *out;
+    uint32_t depth; /* for pretty */
+};
+
+static void put_value(struct ctx *c, const struct sc_vec *v, uint32_t row);
+
+void sc_json_put_string(struct sc_buf *out, struct sc_str s) {
+    static const char hex[] = "0123456789ABCDEF";
+    sc_put_u8(out, '"');
+    for (size_t i = 0, from = 0; i <= s.n; i++) {
+        unsigned char c = i < s.n ? (unsigned char)s.p[i] : 0;
+        if (i < s.n && c >= 0x20 && c != '"' && c != '\\') continue;
+        sc_put_bytes(out, s.p + from, i - from);
+        from = i + 1;
+        if (i == s.n) break;
+        const char *at = c ? strchr("\"\"\\\\\bb\ff\nn\rr\tt", c) : NULL;
+        char unicode[] = {'\\', 'u', '0', '0', hex[c >> 4], hex[c & 15]}, pair[] = {'\\', at ? at[1] : 0};
+        sc_put_bytes(out, at ? pair : unicode, at ? 2 : 6);
+    }
+    sc_put_u8(out, '"');
+}
+
+/* Between the parts of an object or array: commas, and new lines when it is to be pretty. */
+static void open_part(struct ctx *c, bool first) {
+    if (!first) sc_put_u8(c->out, ',');
+    if (!c->o->pretty) return;
+    sc_put_u8(c->out, '\n');
+    for (uint32_t i = 0; i < c->depth; i++) sc_put_bytes(c->out, "  ", 2);
+}
+
+static void put_name(struct ctx *c, struct sc_str name) {
+    sc_json_put_string(c->out, name);
+    if (c->o->pretty) sc_put_bytes(c->out, " : ", 3);
+    else sc_put_u8(c->out, ':');
+}
+
+static void close_parts(struct ctx *c, bool empty, char mark) {
+    c->depth--;
+    if (!empty) open_part(c, true);
+    else if (c->o->pretty) sc_put_u8(c->out, ' ');
+    sc_put_u8(c->out, (uint8_t)mark);
+}
+
+/* sortKeys: the field whose name follows that of field `last`; of equal names the one further on. n, to begin with, is before all others. */
+static uint32_t next_field(const struct sc_field *fields, uint32_t n, uint32_t last) {
+    uint32_t best = n;
+    for (uint32_t i = 0; i < n; i++) {
+        int behind = last == n ? 1 : sc_str_cmp(fields[i].name, fields[last].name);
+        if ((behind > 0 || (!behind && i > last)) && (best == n || sc_str_cmp(fields[i].name, fields[best].name) < 0)) best = i;
+    }
+    return best;
+}
+
+static void put_record(struct ctx *c, const struct sc_field *fields, uint32_t n, const struct sc_vec *cols, uint32_t row) {
+    bool first = true;
+    sc_put_u8(c->out, '{');
+    c->depth++;
+    for (uint32_t k = 0, i = n; k < n; k++) {
+        i = c->o->sort_keys ? next_field(fields, n, i) : k;
+        if (!c->o->keep_nulls && sc_vec_is_null(&cols[i], row)) continue;
+        open_part(c, first);
+        put_name(c, fields[i].name);
+        put_value(c, &cols[i], row);
+        first = false;
+    }
+    close_parts(c, first, '}');
+}
+
+static void put_list(struct ctx *c, const struct sc_vec *v, uint32_t row) {
+    struct sc_listv l = ((const struct sc_listv *)v->data)[sc_vec_index(v, row)];
+    sc_put_u8(c->out, '[');
+    for (uint32_t i = 0; i < l.n; i++) { /* arrays stay on a line, pretty or not */
+        if (i) sc_put_bytes(c->out, ", ", c->o->pretty ? 2 : 1);
+        else if (c->o->pretty) sc_put_u8(c->out, ' ');
+        put_value(c, &v->child[0], l.off + i);
+    }
+    if (c->o->pretty) sc_put_u8(c->out, ' ');
+    sc_put_u8(c->out, ']');
+}
+
+/* Keys that are no strings are written as Spark holds them: a date as its number of days, a struct as [1,2]. */
+static void put_key_text(struct sc_buf *text, const struct sc_vec *v, uint32_t row) {
+    static const uint8_t plain[SC_T_COUNT] = {[SC_T_DATE] = SC_T_INT, [SC_T_TIMESTAMP] = SC_T_LONG, [SC_T_TIMESTAMP_NTZ] = SC_T_LONG, [SC_T_TIME] = SC_T_LONG,
+                                              [SC_T_INTERVAL_YM] = SC_T_INT, [SC_T_INTERVAL_DT] = SC_T_LONG};
+    const struct sc_forms none = {0};
+    struct sc_vec as = *v;
+    if (sc_vec_is_null(v, row)) {
+        sc_put_bytes(text, "null", 4);
+    } else if (v->phys == SC_P_STRUCT || v->phys == SC_P_LIST) {
+        struct sc_listv l = v->phys == SC_P_LIST ? ((const struct sc_listv *)v->data)[sc_vec_index(v, row)] : (struct sc_listv){row, 1};
+        sc_put_u8(text, '[');
+        for (uint32_t i = 0; i < l.n; i++)
+            for (uint32_t c = 0; c < v->n_child; c++) {
+                if (i || c) sc_put_u8(text, ',');
+                put_key_text(text, &v->child[c], l.off + i);
+            }
+        sc_put_u8(text, ']');
+    } else {
+        if (plain[v->type->id]) as.type = sc_type_of((enum sc_type_id)plain[v->type->id]);
+        sc_forms_put(&none, text, &as, row);
+    }
+}
+
+static void put_key(struct ctx *c, const struct sc_vec *keys, uint32_t row) {
+    struct sc_buf text = {0};
+    put_key_text(&text, keys, row);
+    put_name(c, (struct sc_str){(const char *)text.p, text.n});
+    c->out->failed |= text.failed;
+    sc_buf_free(&text);
+}
+
+/* The places of a map's entries by their keys' texts; NULL when memory is exhausted. */
+struct entry {
+    struct sc_str key;
+    uint32_t at;
+};
+static int by_key(const void *a, const void *b) { return sc_str_cmp(((const struct entry *)a)->key, ((const struct entry *)b)->key); }
+
+static struct entry *sorted_entries(struct sc_buf *text, const struct sc_vec *keys, struct sc_listv l) {
+    struct entry *e = calloc(SC_MAX(l.n, 1u), sizeof *e);
+    for (uint32_t i = 0; i < l.n && e; i++) {
+        size_t from = text->n;
+        put_key_text(text, keys, l.off + i);
+        e[i] = (struct entry){{NULL, text->n - from}, l.off + i};
+    }
+    size_t at = 0;
+    for (uint32_t i = 0; i < l.n && e; at += e[i++].key.n) e[i].key.p = (const char *)text->p + at; /* it stays where it is from now on */
+    if (e && !text->failed) qsort(e, l.n, sizeof *e, by_key);
+    return e;
+}
+
+static void put_map(struct ctx *c, const struct sc_vec *v, uint32_t row) {
+    struct sc_listv l = ((const struct sc_listv *)v->data)[sc_vec_index(v, row)];
+    struct sc_buf text = {0};
+    struct entry *sorted = c->o->sort_keys ? sorted_entries(&text, &v->child[0], l) : NULL;
+    c->out->failed |= text.failed || (c->o->sort_keys && !sorted);
+    sc_put_u8(c->out, '{');
+    c->depth++;
+    for (uint32_t i = 0; i < l.n && !c->out->failed; i++) {
+        uint32_t at = sorted ? sorted[i].at : l.off + i;
+        open_part(c, i == 0);
+        put_key(c, &v->child[0], at);
+        put_value(c, &v->child[1], at);
+    }
+    free(sorted);
+    sc_buf_free(&text);
+    close_parts(c, l.n == 0, '}');
+}
+
+static void put_bytes(struct sc_buf *out, struct sc_str s) {
+    sc_put_u8(out, '"');
+    sc_put_base64(out, s, true);
+    sc_put_u8(out, '"');
+}
+
+/* Numbers stand for themselves but for those that JSON does not know. */
+static void put_real(struct ctx *c, const struct sc_vec *v, uint32_t row) {
+    const void *p = sc_vec_values(v);
+    double d = v->phys == SC_P_F32 ? (double)((const float *)p)[sc_vec_index(v, row)] : ((const double *)p)[sc_vec_index(v, row)];
+    bool word = !(d - d == 0);
+    if (word) sc_put_u8(c->out, '"');
+    sc_forms_put(&c->o->forms, c->out, v, row);
+    if (word) sc_put_u8(c->out, '"');
+}
+
+static void put_value(struct ctx *c, const struct sc_vec *v, uint32_t row) {
+    const struct sc_type *t = v->type;
+    if (v->form == SC_CONST) row = 0;
+    if (sc_vec_is_null(v, row)) {
+        sc_put_bytes(c->out, "null", 4);
+    } else if (t->id == SC_T_VARIANT) {
+        struct sc_variant x;
+        if (!sc_variant_open(sc_strv_str(&((const struct sc_strv *)sc_vec_values(v))[sc_vec_index(v, row)]), &x) || !sc_variant_json(&x, c->o->forms.zone, false, c->out))
+            sc_put_bytes(c->out, "null", 4);
+    } else if (v->phys == SC_P_STR) {
+        struct sc_str s = sc_strv_str(&((const struct sc_strv *)sc_vec_values(v))[sc_vec_index(v, row)]);
+        if (t->id == SC_T_BINARY) put_bytes(c->out, s);
+        else sc_json_put_string(c->out, s);
+    } else if (v->phys == SC_P_STRUCT) {
+        put_record(c, t->fields, t->n_fields, v->child, row);
+    } else if (v->phys == SC_P_LIST) {
+        if (t->id == SC_T_MAP) put_map(c, v, row);
+        else put_list(c, v, row);
+    } else if (t->id == SC_T_FLOAT || t->id == SC_T_DOUBLE) {
+        put_real(c, v, row);
+    } else {
+        bool quoted = !sc_type_is_numeric(t) && t->id != SC_T_BOOLEAN;
+        if (quoted) sc_put_u8(c->out, '"');
+        sc_forms_put(&c->o->forms, c->out, v, row);
+        if (quoted) sc_put_u8(c->out, '"');
+    }
+}
+
+void sc_json_put(const struct sc_json_options *o, struct sc_buf *out, const struct sc_vec *v, uint32_t row) {
+    struct ctx c = {o, out, 0};
+    put_value(&c, v, row);
+}
+
+void sc_json_put_record(const struct sc_json_options *o, struct sc_buf *out, const struct sc_schema *names, const struct sc_vec *cols, uint32_t row) {
+    struct ctx c = {o, out, 0};
+    put_record(&c, names->fields, names->n, cols, row);
+}
+
+/* Recursion is as deep as the text's brackets, which json_next bounds. */
+void sc_json_copy(struct json *j, const struct json_token *t, struct sc_arena *a, struct sc_buf *out) {
+    struct json_token next, name;
+    char number[SC_TEXT_MAX];
+    double d;
+    if (t->kind == JK_STRING) {
+        struct sc_str s = json_text(j, t, a);
+        if (s.p) sc_json_put_string(out, s);
+        else out->failed |= !j->broken;
+    } else if (t->kind == JK_NUMBER && !t->integral && json_number(t, &d)) {
+        bool quoted = t->word || d > DBL_MAX || d < -DBL_MAX; /* too great for a double: a word too */
+        if (quoted) sc_put_u8(out, '"');
+        sc_put_bytes(out, number, sc_text_f64(number, d));
+        if (quoted) sc_put_u8(out, '"');
+    } else if (t->kind >= JK_NUMBER) {
+        sc_put_bytes(out, t->text.p, t->text.n);
+    } else if (t->kind) {
+        bool object = t->kind == JK_OBJECT, first = true, begun = false;
+        sc_put_u8(out, object ? '{' : '[');
+        while (json_more(j, object ? '}' : ']', &first) && (!object || json_name(j, &name))) {
+            if (begun) sc_put_u8(out, ',');
+            begun = true;
+            if (object) {
+                sc_json_copy(j, &name, a, out);
+                sc_put_u8(out, ':');
+            }
+            next = json_next(j);
+            if (j->broken) return;
+            sc_json_copy(j, &next, a, out);
+        }
+        sc_put_u8(out, object ? '}' : ']');
+    }
+}

@@ -1,0 +1,31 @@
+#include "options.h"
+
+#include "roles/common/value/text.h"
+
+struct sc_error *sc_xml_options_read(const struct sc_forms_env *env, const struct sc_option *o, uint32_t n, struct sc_xml_options *ret) {
+    *ret = (struct sc_xml_options){.attribute_prefix = SC_STR("_"), .value_tag = SC_STR("_VALUE"), .row_tag = SC_STR("ROW"), .root_tag = SC_STR("ROWS"), .item_name = SC_STR("item"),
+                                   .declaration = SC_STR("version=\"1.0\" encoding=\"UTF-8\" standalone=\"yes\""), .indent = SC_STR("    "), .sampling = 1};
+    const struct {
+        const char *key;
+        struct sc_str *to;
+    } texts[] = {{"attributePrefix", &ret->attribute_prefix}, {"valueTag", &ret->value_tag}, {"rowTag", &ret->row_tag}, {"rootTag", &ret->root_tag},
+                 {"arrayElementName", &ret->item_name}, {"declaration", &ret->declaration}, {"encoding", &ret->encoding}, {"nullValue", &ret->null_value}, {"indent", &ret->indent}};
+    const struct sc_option *x;
+    SC_TRY(sc_forms_read(env, o, n, &ret->forms));
+    for (size_t i = 0; i < SC_COUNTOF(texts); i++)
+        if ((x = sc_option_find(o, n, texts[i].key))) *texts[i].to = x->value;
+    ret->has_null_value = sc_option_find(o, n, "nullValue") != NULL;
+    if (!ret->row_tag.n) return sc_option_bad(sc_option_find(o, n, "rowTag"), "it must not be empty");
+    if ((x = sc_option_find(o, n, "excludeAttribute"))) SC_TRY(sc_option_bool(x, &ret->exclude_attributes));
+    if ((x = sc_option_find(o, n, "ignoreSurroundingSpaces"))) {
+        SC_TRY(sc_option_bool(x, &ret->keep_blanks));
+        ret->keep_blanks = !ret->keep_blanks;
+    }
+    if ((x = sc_option_find(o, n, "inferSchema"))) {
+        SC_TRY(sc_option_bool(x, &ret->infer_strings));
+        ret->infer_strings = !ret->infer_strings;
+    }
+    if ((x = sc_option_find(o, n, "samplingRatio")) && (!sc_parse_f64(x->value, &ret->sampling) || !(ret->sampling > 0) || ret->sampling > 1))
+        return sc_option_bad(x, "it must be above 0 and at most 1");
+    return NULL;
+}

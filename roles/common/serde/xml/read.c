@@ -1,0 +1,220 @@
+#include "read.h"
+
+#include <stdlib.h>
+
+#include "../print.h"
+#include "roles/common/value/text.h"
+
+/* Is it the field of that name? Attributes have their prefix. */
+static bool is_field(const struct sc_xml_options *o, struct sc_str field, const struct sc_xml_node *n) {
+    if (!n->is_attribute) return sc_str_eq(field, n->name);
+    return field.n == o->attribute_prefix.n + n->name.n && sc_str_starts(field, o->attribute_prefix) && sc_str_ends(field, n->name);
+}
+
+static struct sc_str text_of(const struct sc_xml_options *o, struct sc_str s) { return o->keep_blanks ? s : sc_str_trim(s); }
+
+static bool has_elements(const struct sc_xml_node *n) {
+    const struct sc_xml_node *c = n->child;
+    while (c && c->is_attribute) c = c->next;
+    return c != NULL;
+}
+
+/* ---- reading ---- */
+
+static enum sc_xml_got put(const struct sc_xml_options *o, const struct sc_xml_node *n, struct sc_zone_cache *zones, struct sc_build *to);
+
+static enum sc_xml_got put_scalar(const struct sc_xml_options *o, struct sc_str s, struct sc_zone_cache *zones, struct sc_build *to) {
+    if ((!s.n && !sc_type_is_string(to->type)) || (o->has_null_value && sc_str_eq(s, o->null_value))) {
+        sc_build_null(to);
+        return SC_XML_WHOLE;
+    }
+    if (to->type->id == SC_T_BINARY) { /* as it is written here, or whatever stands there */
+        size_t n;
+        char *bytes = SC_NEW_N(to->a, char, SC_MAX(s.n, (size_t)1));
+        if (bytes && sc_read_bytes(s, (enum sc_print_as)o->forms.binary, bytes, &n)) s = (struct sc_str){bytes, n};
+    }
+    void *slot = sc_build_slot(to);
+    if (!slot || sc_forms_value(&o->forms, to->type, s, zones, slot)) return SC_XML_WHOLE;
+    to->n--;
+    sc_build_null(to);
+    return SC_XML_PART;
+}
+
+/* An element's inside as it would be written: for strings that stand where the text has elements. */
+static void put_markup(struct sc_buf *out, const struct sc_xml_node *n) {
+    for (const struct sc_xml_node *c = n->child; c; c = c->next) {
+        if (c->is_attribute) continue;
+        sc_put_fmt(out, "<" SC_STR_FMT ">", SC_STR_ARG(c->name));
+        if (has_elements(c)) put_markup(out, c);
+        else sc_put_bytes(out, c->text.p, c->text.n);
+        sc_put_fmt(out, "</" SC_STR_FMT ">", SC_STR_ARG(c->name));
+    }
+}
+
+static enum sc_xml_got put_text(const struct sc_xml_options *o, const struct sc_xml_node *n, struct sc_zone_cache *zones, struct sc_build *to) {
+    if (!has_elements(n)) return put_scalar(o, text_of(o, n->text), zones, to);
+    struct sc_buf text = {0};
+    put_markup(&text, n);
+    struct sc_str s = sc_arena_str(to->a, (struct sc_str){(const char *)text.p, text.n});
+    to->failed |= text.failed || !s.p;
+    sc_buf_free(&text);
+    sc_build_str(to, s);
+    return SC_XML_WHOLE;
+}
+
+static enum sc_xml_got put_map(const struct sc_xml_options *o, const struct sc_xml_node *n, struct sc_zone_cache *zones, struct sc_build *to) {
+    enum sc_xml_got got = SC_XML_WHOLE;
+    for (const struct sc_xml_node *c = n->child; c; c = c->next) {
+        if (c->is_attribute) continue;
+        sc_build_str(&to->child[0], c->name);
+        if (put(o, c, zones, &to->child[1]) == SC_XML_PART) got = SC_XML_PART;
+    }
+    sc_build_close(to);
+    return got;
+}
+
+enum sc_xml_got sc_xml_read(const struct sc_xml_options *o, const struct sc_xml_node *n, struct sc_zone_cache *zones, struct sc_build *to) {
+    enum sc_xml_got got = SC_XML_WHOLE;
+    uint32_t row = to->n;
+    for (const struct sc_xml_node *c = n->child; c; c = c->next) {
+        uint32_t f = 0;
+        while (f < to->n_child && !is_field(o, to->type->fields[f].name, c)) f++;
+        if (f == to->n_child) continue;
+        struct sc_build *b = &to->child[f];
+        if (b->type->id == SC_T_ARRAY) b = &b->child[0]; /* elements of one name make an array, closed below */
+        else if (b->n > row) sc_build_cut(b, row);
+        if (put(o, c, zones, b) == SC_XML_PART) got = SC_XML_PART;
+    }
+    for (uint32_t f = 0; f < to->n_child; f++) {
+        struct sc_build *b = &to->child[f];
+        if (b->type->id == SC_T_ARRAY && b->child[0].n > b->from) sc_build_close(b);
+        if (b->n > row) continue;
+        if (sc_str_eq(to->type->fields[f].name, o->value_tag) && text_of(o, n->text).n && !b->n_child) {
+            if (put_scalar(o, text_of(o, n->text), zones, b) == SC_XML_PART) got = SC_XML_PART;
+        } else {
+            sc_build_null(b);
+        }
+    }
+    sc_build_close(to);
+    return got;
+}
+
+/* Recursion is as deep as the type. */
+static enum sc_xml_got put(const struct sc_xml_options *o, const struct sc_xml_node *n, struct sc_zone_cache *zones, struct sc_build *to) {
+    switch (to->type->id) {
+    case SC_T_STRUCT: return sc_xml_read(o, n, zones, to);
+    case SC_T_MAP: return put_map(o, n, zones, to);
+    case SC_T_ARRAY: sc_build_null(to); return SC_XML_PART; /* arrays of arrays have no form in XML */
+    default: return put_text(o, n, zones, to);
+    }
+}
+
+/* ---- the type ---- */
+
+static const struct sc_type *scalar_type(const struct sc_xml_options *o, struct sc_str s, struct sc_zone_cache *zones) {
+    int64_t i;
+    double d;
+    int32_t day;
+    if (!s.n || (o->has_null_value && sc_str_eq(s, o->null_value))) return sc_type_of(SC_T_VOID);
+    if (o->infer_strings) return sc_type_of(SC_T_STRING);
+    if (sc_forms_int(s, &i)) return sc_type_of(SC_T_LONG);
+    if (((s.p[0] >= '0' && s.p[0] <= '9') || strchr("+-.", s.p[0])) && strchr("0123456789.", s.p[s.n - 1]) && sc_parse_f64(s, &d)) return sc_type_of(SC_T_DOUBLE);
+    if (sc_str_ieqc(s, "true") || sc_str_ieqc(s, "false")) return sc_type_of(SC_T_BOOLEAN);
+    if (s.n == 10 && s.p[4] == '-' && s.p[7] == '-' && sc_forms_parse(&o->forms, sc_type_of(SC_T_DATE), s, zones, &day)) return sc_type_of(SC_T_DATE);
+    if (s.n >= 8 && s.p[0] <= '9' && sc_forms_parse(&o->forms, sc_type_of(SC_T_TIMESTAMP), s, zones, &i)) return sc_type_of(SC_T_TIMESTAMP);
+    return sc_type_of(SC_T_STRING);
+}
+
+static const struct sc_type *nested(struct sc_arena *a, enum sc_type_id id, uint32_t n, const struct sc_field *f) {
+    struct sc_type *t = f ? SC_NEW(a, struct sc_type) : NULL;
+    if (t) *t = (struct sc_type){.id = (uint8_t)id, .n_fields = n, .fields = f};
+    return t;
+}
+
+static const struct sc_type *array_of(struct sc_arena *a, const struct sc_type *item) {
+    struct sc_field *f = item ? SC_NEW(a, struct sc_field) : NULL;
+    if (f) *f = (struct sc_field){SC_STR("element"), item, true};
+    return nested(a, SC_T_ARRAY, 1, f);
+}
+
+static int by_name(const void *a, const void *b) { return sc_str_cmp(((const struct sc_field *)a)->name, ((const struct sc_field *)b)->name); }
+
+/* Adds a field, or makes one of that name an array of both. */
+static bool add_field(const struct sc_xml_options *o, struct sc_arena *a, struct sc_field *f, uint32_t *n, struct sc_str name, const struct sc_type *t) {
+    uint32_t i = 0;
+    if (!t || !name.p) return false;
+    while (i < *n && !sc_str_eq(f[i].name, name)) i++;
+    if (i < *n) {
+        const struct sc_type *old = f[i].type;
+        f[i].type = array_of(a, sc_xml_merge(o, a, old->id == SC_T_ARRAY ? old->fields[0].type : old, t));
+    } else {
+        f[(*n)++] = (struct sc_field){name, t, true};
+    }
+    return f[i].type != NULL;
+}
+
+const struct sc_type *sc_xml_infer(const struct sc_xml_options *o, struct sc_arena *a, const struct sc_xml_node *n, struct sc_zone_cache *zones) {
+    struct sc_str text = text_of(o, n->text);
+    uint32_t most = 1, k = 0;
+    for (const struct sc_xml_node *c = n->child; c; c = c->next) most += !c->is_attribute || !o->exclude_attributes;
+    if (most == 1) return scalar_type(o, text, zones);
+    struct sc_field *f = SC_NEW_N(a, struct sc_field, most);
+    if (!f) return NULL;
+    for (const struct sc_xml_node *c = n->child; c; c = c->next) {
+        if (c->is_attribute && o->exclude_attributes) continue;
+        const char *name = c->is_attribute ? sc_arena_printf(a, SC_STR_FMT SC_STR_FMT, SC_STR_ARG(o->attribute_prefix), SC_STR_ARG(c->name)) : c->name.p;
+        if (!add_field(o, a, f, &k, c->is_attribute ? sc_str_c(name) : c->name, sc_xml_infer(o, a, c, zones))) return NULL;
+    }
+    if (text.n && !add_field(o, a, f, &k, o->value_tag, scalar_type(o, text, zones))) return NULL;
+    qsort(f, k, sizeof *f, by_name);
+    return nested(a, SC_T_STRUCT, k, f);
+}
+
+static const struct sc_type *merge_structs(const struct sc_xml_options *o, struct sc_arena *a, const struct sc_type *x, const struct sc_type *y) {
+    struct sc_field *f = SC_NEW_N(a, struct sc_field, (size_t)x->n_fields + y->n_fields);
+    uint32_t n = 0, i = 0, j = 0;
+    while (f && (i < x->n_fields || j < y->n_fields)) {
+        int c = i == x->n_fields ? 1 : j == y->n_fields ? -1 : sc_str_cmp(x->fields[i].name, y->fields[j].name);
+        f[n] = c <= 0 ? x->fields[i] : y->fields[j];
+        if (!c && !(f[n].type = sc_xml_merge(o, a, x->fields[i].type, y->fields[j].type))) return NULL;
+        i += c <= 0;
+        j += c >= 0;
+        n++;
+    }
+    return nested(a, SC_T_STRUCT, n, f);
+}
+
+/* A plain value is the text of elements that have attributes too. */
+static const struct sc_type *merge_text(const struct sc_xml_options *o, struct sc_arena *a, const struct sc_type *t, const struct sc_type *plain) {
+    uint32_t i = 0;
+    while (i < t->n_fields && !sc_str_eq(t->fields[i].name, o->value_tag)) i++;
+    if (i == t->n_fields) return sc_type_of(SC_T_STRING);
+    struct sc_field *f = SC_NEW_N(a, struct sc_field, t->n_fields);
+    if (!f) return NULL;
+    memcpy(f, t->fields, t->n_fields * sizeof *f);
+    f[i].type = sc_xml_merge(o, a, f[i].type, plain);
+    return f[i].type ? nested(a, SC_T_STRUCT, t->n_fields, f) : NULL;
+}
+
+const struct sc_type *sc_xml_merge(const struct sc_xml_options *o, struct sc_arena *a, const struct sc_type *x, const struct sc_type *y) {
+    bool numbers = sc_type_is_numeric(x) && sc_type_is_numeric(y), days = (x->id == SC_T_DATE || x->id == SC_T_TIMESTAMP) && (y->id == SC_T_DATE || y->id == SC_T_TIMESTAMP);
+    if (x->id == SC_T_VOID) return y;
+    if (y->id == SC_T_VOID) return x;
+    if (x->id == SC_T_STRUCT && y->id == SC_T_STRUCT) return merge_structs(o, a, x, y);
+    if (x->id == SC_T_ARRAY || y->id == SC_T_ARRAY) /* one element is an array of one */
+        return array_of(a, sc_xml_merge(o, a, x->id == SC_T_ARRAY ? x->fields[0].type : x, y->id == SC_T_ARRAY ? y->fields[0].type : y));
+    if (x->id == y->id) return x;
+    if (x->id == SC_T_STRUCT || y->id == SC_T_STRUCT) return merge_text(o, a, x->id == SC_T_STRUCT ? x : y, x->id == SC_T_STRUCT ? y : x);
+    return sc_type_of(numbers ? SC_T_DOUBLE : days ? SC_T_TIMESTAMP : SC_T_STRING);
+}
+
+const struct sc_type *sc_xml_settle(struct sc_arena *a, const struct sc_type *t) {
+    if (t->id == SC_T_VOID) return sc_type_of(SC_T_STRING);
+    if (!t->n_fields) return t;
+    struct sc_field *f = SC_NEW_N(a, struct sc_field, t->n_fields);
+    for (uint32_t i = 0; f && i < t->n_fields; i++) {
+        f[i] = t->fields[i];
+        if (!(f[i].type = sc_xml_settle(a, f[i].type))) return NULL;
+    }
+    return nested(a, (enum sc_type_id)t->id, t->n_fields, f);
+}

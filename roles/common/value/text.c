@@ -1,0 +1,222 @@
+#include "text.h"
+
+#include <math.h>
+
+#include "roles/common/value/datetime/calendar.h"
+#include "decimal.h"
+#include "float_text.h"
+#include "roles/common/value/datetime/zone.h"
+
+static size_t put_text(char *out, const char *s) {
+    size_t n = strlen(s);
+    memcpy(out, s, n);
+    return n;
+}
+
+/* At least `width` digits. */
+static size_t put_u64(char *out, uint64_t v, unsigned width) {
+    char d[20];
+    unsigned n = 0;
+    do d[n++] = (char)('0' + v % 10);
+    while (v /= 10);
+    while (n < width) d[n++] = '0';
+    for (unsigned i = 0; i < n; i++) out[i] = d[n - 1 - i];
+    return n;
+}
+
+size_t sc_text_i64(char *out, int64_t v) {
+    if (v >= 0) return put_u64(out, (uint64_t)v, 1);
+    out[0] = '-';
+    return 1 + put_u64(out + 1, -(uint64_t)v, 1);
+}
+
+size_t sc_text_decimal(char *out, sc_i128 unscaled, unsigned scale) {
+    char d[40];
+    size_t n = 0, k;
+    sc_u128 m = unscaled < 0 ? -(sc_u128)unscaled : (sc_u128)unscaled;
+    const uint64_t e18 = UINT64_C(1000000000000000000);
+    if (m < e18) {
+        k = put_u64(d, (uint64_t)m, scale + 1 <= 18 ? scale + 1 : 18);
+    } else {
+        sc_u128 top = m / e18;
+        k = top < e18 ? put_u64(d, (uint64_t)top, 1) : put_u64(d, (uint64_t)(top / e18), 1);
+        if (top >= e18) k += put_u64(d + k, (uint64_t)(top % e18), 18);
+        k += put_u64(d + k, (uint64_t)(m % e18), 18);
+    }
+    if (unscaled < 0) out[n++] = '-';
+    if (k <= scale) { /* leading zeros that the digits lack */
+        out[n++] = '0';
+        out[n++] = '.';
+        for (size_t i = k; i < scale; i++) out[n++] = '0';
+        memcpy(out + n, d, k);
+        return n + k;
+    }
+    memcpy(out + n, d, k - scale);
+    n += k - scale;
+    if (!scale) return n;
+    out[n++] = '.';
+    memcpy(out + n, d + k - scale, scale);
+    return n + scale;
+}
+
+/* ---- floating point ---- */
+
+/* Numbers written with few decimal places, such as prices: the first whole number m for which m / 10^k is v. Both are exact and
+ * the division rounds correctly, and of so few digits no two texts read back as the same number. */
+static bool find_short(double v, bool is_float, struct sc_float_digits *r) {
+    double most = is_float ? 1e6 : 1e15, p = 1;
+    for (int k = 0; k <= 15 && v * p < most; k++, p *= 10) {
+        double m = rint(v * p), back = m / p;
+        if ((is_float ? (double)(float)back : back) != v || m < 1) continue;
+        r->n = (int)put_u64(r->d, (uint64_t)m, 1);
+        r->exp = r->n - 1 - k;
+        return true;
+    }
+    return false;
+}
+
+static size_t put_float(char *out, double v, bool is_float) {
+    if (isnan(v)) return put_text(out, "NaN");
+    if (isinf(v)) return put_text(out, v < 0 ? "-Infinity" : "Infinity");
+    size_t n = 0;
+    if (signbit(v)) out[n++] = '-';
+    if (v == 0) return n + put_text(out + n, "0.0");
+    struct sc_float_digits r;
+    if (!find_short(fabs(v), is_float, &r)) r = sc_float_digits(fabs(v), is_float);
+    int before = r.exp >= -3 && r.exp < 7 ? r.exp + 1 : 1, i = 0; /* digits before the point */
+    if (before <= 0) {
+        out[n++] = '0';
+        out[n++] = '.';
+        for (; before < 0; before++) out[n++] = '0';
+    } else {
+        for (; i < before; i++) out[n++] = i < r.n ? r.d[i] : '0';
+        out[n++] = '.';
+    }
+    if (i >= r.n) out[n++] = '0';
+    for (; i < r.n; i++) out[n++] = r.d[i];
+    if (r.exp >= -3 && r.exp < 7) {
+        while (out[n - 1] == '0' && out[n - 2] != '.') n--;
+        return n;
+    }
+    while (out[n - 1] == '0' && out[n - 2] != '.') n--;
+    out[n++] = 'E';
+    return n + sc_text_i64(out + n, r.exp);
+}
+
+size_t sc_text_f64(char *out, double v) {
+    if (v > -1e7 && v < 1e7 && v == (double)(int64_t)v && (v != 0 || !signbit(v))) /* common and fast: whole numbers */
+        return sc_text_i64(out, (int64_t)v) + put_text(out + sc_text_i64(out, (int64_t)v), ".0");
+    return put_float(out, v, false);
+}
+size_t sc_text_f32(char *out, float v) { return put_float(out, (double)v, true); }
+
+/* ---- dates and times ---- */
+
+size_t sc_text_date(char *out, int32_t days) {
+    struct sc_civil c = sc_civil_of(days);
+    size_t n = 0;
+    if (c.year < 0 || c.year > 9999) out[n++] = c.year < 0 ? '-' : '+';
+    n += put_u64(out + n, (uint64_t)(c.year < 0 ? -(int64_t)c.year : c.year), 4);
+    out[n++] = '-';
+    n += put_u64(out + n, c.month, 2);
+    out[n++] = '-';
+    return n + put_u64(out + n, c.day, 2);
+}
+
+/* ".5", or nothing for 0: a fraction of `width` digits without its last zeros. */
+static size_t put_fraction(char *out, uint64_t v, unsigned width) {
+    if (!v) return 0;
+    out[0] = '.';
+    size_t n = 1 + put_u64(out + 1, v, width);
+    while (out[n - 1] == '0') n--;
+    return n;
+}
+
+static size_t put_clock(char *out, int64_t seconds) {
+    size_t n = put_u64(out, (uint64_t)(seconds / 3600), 2);
+    out[n++] = ':';
+    n += put_u64(out + n, (uint64_t)(seconds / 60 % 60), 2);
+    out[n++] = ':';
+    return n + put_u64(out + n, (uint64_t)(seconds % 60), 2);
+}
+
+size_t sc_text_timestamp(char *out, int64_t micros, const struct sc_zone *zone) {
+    int64_t local = sc_zone_to_local(zone, micros), us = sc_floor_mod(local, SC_DAY_US);
+    size_t n = sc_text_date(out, (int32_t)sc_floor_div(local, SC_DAY_US));
+    out[n++] = ' ';
+    n += put_clock(out + n, us / 1000000);
+    return n + put_fraction(out + n, (uint64_t)(us % 1000000), 6);
+}
+
+size_t sc_text_time(char *out, int64_t nanos) {
+    size_t n = put_clock(out, nanos / 1000000000);
+    return n + put_fraction(out + n, (uint64_t)(nanos % 1000000000), 9);
+}
+
+/* ---- intervals ---- */
+
+static size_t put_interval_words(char *out, const char *const *units, unsigned from, unsigned to) {
+    size_t n = put_text(out, "' ");
+    n += put_text(out + n, units[from]);
+    if (from == to) return n;
+    n += put_text(out + n, " TO ");
+    return n + put_text(out + n, units[to]);
+}
+
+size_t sc_text_interval_ym(char *out, int32_t months, unsigned from, unsigned to, bool ansi) {
+    static const char *const units[] = {"YEAR", "MONTH"};
+    uint64_t m = months < 0 ? -(uint64_t)months : (uint64_t)months;
+    size_t n = ansi ? put_text(out, "INTERVAL '") : 0;
+    if (months < 0) out[n++] = '-';
+    if (ansi && from == to) {
+        n += put_u64(out + n, from ? m : m / 12, 1);
+    } else {
+        n += put_u64(out + n, m / 12, 1);
+        out[n++] = '-';
+        n += put_u64(out + n, m % 12, 1);
+    }
+    return ansi ? n + put_interval_words(out + n, units, from, to) : n;
+}
+
+size_t sc_text_interval_dt(char *out, int64_t micros, unsigned from, unsigned to, bool ansi) {
+    static const char *const units[] = {"DAY", "HOUR", "MINUTE", "SECOND"};
+    static const uint64_t size[] = {86400000000, 3600000000, 60000000, 1000000};
+    uint64_t m = micros < 0 ? -(uint64_t)micros : (uint64_t)micros;
+    size_t n = ansi ? put_text(out, "INTERVAL '") : 0;
+    if (micros < 0) out[n++] = '-';
+    if (!ansi) from = 0, to = 3;
+    for (unsigned u = from; u <= to; u++) {
+        if (u > from) out[n++] = u == 1 ? ' ' : ':';
+        n += put_u64(out + n, m / size[u], u ? 2 : 1);
+        m %= size[u];
+    }
+    if (!ansi) {
+        out[n++] = '.';
+        return n + put_u64(out + n, m * 1000, 9);
+    }
+    if (to == 3) n += put_fraction(out + n, m, 6);
+    return n + put_interval_words(out + n, units, from, to);
+}
+
+static size_t put_unit(char *out, int64_t v, const char *unit) {
+    if (!v) return 0;
+    size_t n = sc_text_i64(out, v);
+    return n + put_text(out + n, unit);
+}
+
+size_t sc_text_interval(char *out, struct sc_interval v) {
+    size_t n = put_unit(out, v.months / 12, " years ");
+    n += put_unit(out + n, v.months % 12, " months ");
+    n += put_unit(out + n, v.days, " days ");
+    n += put_unit(out + n, v.micros / 3600000000, " hours ");
+    n += put_unit(out + n, v.micros / 60000000 % 60, " minutes ");
+    int64_t s = v.micros % 60000000;
+    if (s) {
+        if (s < 0) out[n++] = '-';
+        uint64_t m = (uint64_t)(s < 0 ? -s : s);
+        n += put_u64(out + n, m / 1000000, 1);
+        n += put_fraction(out + n, m % 1000000, 6);
+        n += put_text(out + n, " seconds ");
+    }
+    return n ? n - 1 : put_text(out, "0 seconds");
+}
