@@ -4,7 +4,7 @@
 
 #include "master.h"
 #include "metrics/registry/usage.h"
-#include "roles/common/proto/shuffle_files.h"
+#include "roles/common/shuffle/shuffle_files.h"
 
 enum { WORKERS_MAX = 10000, APPS_MAX = 10000, COMPLETED_MAX = 200, EXECUTOR_FAILURES_MAX = 10 };
 

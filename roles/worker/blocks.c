@@ -3,7 +3,7 @@
 #include <pthread.h>
 #include <sodium.h>
 
-#include "roles/common/proto/shuffle_files.h"
+#include "roles/common/shuffle/shuffle_files.h"
 
 struct admitted {
     struct admitted *next;

@@ -14,7 +14,7 @@
 #include "net/gossip/node.h"
 #include "net/rpc/rpc.h"
 #include "roles/common/proto/master_url.h"
-#include "roles/common/proto/shuffle_files.h"
+#include "roles/common/shuffle/shuffle_files.h"
 #include "storage.h"
 #include "worker.h"
 

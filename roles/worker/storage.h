@@ -3,7 +3,7 @@
  *     WORK_DIR/APP/EXECUTOR/       an executor's working folder: stdout and stderr, kept for people to read
  *     WORK_DIR/storage-N/          of the N-th worker that shares WORK_DIR, locked while it lives
  *         id                       its storage id: drivers find map output by it, also when the worker was started anew
- *         APP/…                    shuffle files (roles/common/proto/shuffle_files.h) and scratch folders; or, when local folders
+ *         APP/…                    shuffle files (roles/common/shuffle/shuffle_files.h) and scratch folders; or, when local folders
  *                                  are configured, in LOCAL_DIR/sparkc-ID/ for each of them
  *
  * Functions may block: not on a loop's thread. */

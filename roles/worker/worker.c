@@ -1,7 +1,7 @@
 #include <signal.h>
 
 #include "base/json.h"
-#include "roles/common/proto/shuffle_files.h"
+#include "roles/common/shuffle/shuffle_files.h"
 #include "roles/common/proto/usage.h"
 #include "state.h"
 

@@ -21,7 +21,7 @@ struct sc_worker_options {
     uint32_t cores;
     uint64_t memory; /* bytes */
     uint32_t n_masters;
-    const char *const *roots; /* of shuffle files (roles/common/proto/shuffle_files.h); executors get their scratch folders there */
+    const char *const *roots; /* of shuffle files (roles/common/shuffle/shuffle_files.h); executors get their scratch folders there */
     size_t n_roots;
     const char *const *apps_found; /* applications whose files an earlier process left: their drivers have a lease to claim them */
     size_t n_apps_found;

@@ -6,8 +6,8 @@
 #include <time.h>
 
 #include "roles/common/formats/format.h"
-#include "roles/common/formats/parquet/pages.h"
-#include "roles/common/formats/parquet/reader.h"
+#include "roles/common/formats/parquet/read/pages.h"
+#include "roles/common/formats/parquet/read/reader.h"
 #include "roles/common/storage/storage.h"
 #include "roles/driver/session/session.h"
 

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "roles/common/formats/parquet/snappy.h"
-#include "roles/common/formats/parquet/unpack.h"
+#include "roles/common/formats/parquet/codec/snappy.h"
+#include "roles/common/formats/parquet/codec/unpack.h"
 
 #define MOST ((size_t)1 << 20)
 

@@ -4,7 +4,7 @@
 #include "binary/binary.h"
 #include "csv/reader.h"
 #include "json/json.h"
-#include "parquet/reader.h"
+#include "roles/common/formats/parquet/read/reader.h"
 #include "range/range.h"
 #include "text/text.h"
 #include "xml/xml.h"

@@ -4,7 +4,7 @@
 #define SC_SHUFFLE_SEGMENT_H
 
 #include "base/cancel.h"
-#include "roles/common/proto/shuffle_files.h"
+#include "shuffle_files.h"
 
 /* Receives the next piece of a partition of `total` bytes. */
 typedef struct sc_error *(*sc_segment_piece)(void *arg, size_t i, uint64_t total, const void *p, size_t n);

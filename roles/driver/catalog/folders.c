@@ -4,7 +4,7 @@
 #include "roles/common/serde/forms.h"
 #include "roles/common/value/text.h"
 #include "roles/common/value/datetime/zone.h"
-#include "roles/common/formats/folders.h"
+#include "roles/common/formats/scan/folders.h"
 #include "roles/common/storage/glob.h"
 #include "roles/common/storage/partition.h"
 #include "roles/common/storage/storage.h"

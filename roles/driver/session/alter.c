@@ -1,6 +1,6 @@
 /* ALTER, COMMENT ON and MSCK REPAIR: a table changes by a new description of it in the place of the old one. */
 #include "roles/common/value/datetime/zone.h"
-#include "roles/common/formats/folders.h"
+#include "roles/common/formats/scan/folders.h"
 #include "write.h"
 
 struct alter {

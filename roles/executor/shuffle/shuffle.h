@@ -1,4 +1,4 @@
-/* Map output and results: where a task's rows go, and how a later task gets them (files: roles/common/proto/shuffle_files.h). */
+/* Map output and results: where a task's rows go, and how a later task gets them (files: roles/common/shuffle/shuffle_files.h). */
 #ifndef SC_EXECUTOR_SHUFFLE_H
 #define SC_EXECUTOR_SHUFFLE_H
 

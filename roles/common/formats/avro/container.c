@@ -2,9 +2,9 @@
 
 #include <zlib.h>
 
-#include "../pack.h"
-#include "../parquet/codec.h"
-#include "../parquet/snappy.h"
+#include "roles/common/formats/io/pack.h"
+#include "roles/common/formats/parquet/codec/codec.h"
+#include "roles/common/formats/parquet/codec/snappy.h"
 
 #define HEADER_MAX ((uint64_t)16 << 20)
 #define SLACK 128u /* bytes that snappy wants behind what it reads and writes */

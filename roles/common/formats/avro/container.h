@@ -2,7 +2,7 @@
 #ifndef SC_AVRO_CONTAINER_H
 #define SC_AVRO_CONTAINER_H
 
-#include "../files.h"
+#include "roles/common/formats/scan/files.h"
 #include "base/buf.h"
 
 #define SC_AVRO_SYNC 16u /* bytes of the marker between blocks */

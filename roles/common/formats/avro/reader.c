@@ -1,5 +1,5 @@
-#include "../stages.h"
-#include "../window.h"
+#include "roles/common/formats/scan/stages.h"
+#include "roles/common/formats/io/window.h"
 #include "avro.h"
 #include "container.h"
 #include "roles/common/serde/avro/read.h"

@@ -1,8 +1,8 @@
 /* https://spark.apache.org/docs/latest/sql-data-sources-binaryFile.html */
 #include "binary.h"
 
-#include "../files.h"
-#include "../stages.h"
+#include "roles/common/formats/scan/files.h"
+#include "roles/common/formats/scan/stages.h"
 
 #define CONTENT_MAX ((uint64_t)INT32_MAX) /* bytes, as spark.sql.sources.binaryFile.maxLength */
 

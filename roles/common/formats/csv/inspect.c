@@ -1,5 +1,5 @@
 /* What planning learns of a CSV file: names from the first record, types from its records with inferSchema, byte ranges as splits. */
-#include "../recode.h"
+#include "roles/common/formats/io/recode.h"
 #include "reader.h"
 
 /* Spark's makeSafeHeader: a missing name becomes _c<place>, one that comes twice (in any case) gets its place behind it. */

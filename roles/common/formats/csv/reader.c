@@ -2,7 +2,7 @@
 
 #include <ctype.h>
 
-#include "../stages.h"
+#include "roles/common/formats/scan/stages.h"
 #include "roles/common/serde/csv/index.h"
 #include "roles/common/value/numeral.h"
 

@@ -1,7 +1,7 @@
 #ifndef SC_CSV_READER_H
 #define SC_CSV_READER_H
 
-#include "../window.h"
+#include "roles/common/formats/io/window.h"
 #include "roles/common/serde/csv/values.h"
 
 extern const struct sc_format sc_format_csv;

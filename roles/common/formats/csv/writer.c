@@ -1,4 +1,4 @@
-#include "../outlet.h"
+#include "roles/common/formats/io/outlet.h"
 #include "reader.h"
 #include "roles/common/serde/csv/write.h"
 

@@ -1,6 +1,6 @@
 /* What planning learns of a JSON file: the type that its records share, byte ranges as splits. */
-#include "../recode.h"
-#include "../window.h"
+#include "roles/common/formats/io/recode.h"
+#include "roles/common/formats/io/window.h"
 #include "json.h"
 #include "roles/common/serde/json/infer.h"
 

@@ -1,4 +1,4 @@
-#include "../records.h"
+#include "roles/common/formats/io/records.h"
 #include "json.h"
 #include "roles/common/serde/json/read.h"
 

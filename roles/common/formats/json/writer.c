@@ -1,4 +1,4 @@
-#include "../outlet.h"
+#include "roles/common/formats/io/outlet.h"
 #include "json.h"
 #include "roles/common/serde/json/write.h"
 

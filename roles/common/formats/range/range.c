@@ -3,7 +3,7 @@
  * planner alone: no file has this format. */
 #include "range.h"
 
-#include "../stages.h"
+#include "roles/common/formats/scan/stages.h"
 #include "roles/common/serde/forms.h"
 
 struct reader {

@@ -1,8 +1,8 @@
 /* https://spark.apache.org/docs/latest/sql-data-sources-text.html */
 #include "text.h"
 
-#include "../stages.h"
-#include "../window.h"
+#include "roles/common/formats/scan/stages.h"
+#include "roles/common/formats/io/window.h"
 #include "roles/common/serde/forms.h"
 
 struct options {

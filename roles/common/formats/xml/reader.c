@@ -1,4 +1,4 @@
-#include "../records.h"
+#include "roles/common/formats/io/records.h"
 #include "roles/common/serde/xml/read.h"
 #include "xml.h"
 

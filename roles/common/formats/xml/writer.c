@@ -1,4 +1,4 @@
-#include "../outlet.h"
+#include "roles/common/formats/io/outlet.h"
 #include "roles/common/serde/xml/write.h"
 #include "xml.h"
 

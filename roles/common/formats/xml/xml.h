@@ -1,7 +1,7 @@
 #ifndef SC_FORMATS_XML_H
 #define SC_FORMATS_XML_H
 
-#include "../window.h"
+#include "roles/common/formats/io/window.h"
 
 extern const struct sc_format sc_format_xml;
 

@@ -1,6 +1,6 @@
 /* What a query asks of the files that its rows come from: the column _metadata, which tables over files have besides their own, and the functions
  * input_file_name(), …, which are fields of it. Only where a statement names one of them do tables get the column. */
-#include "roles/common/formats/origin.h"
+#include "roles/common/formats/scan/origin.h"
 
 #include "analyzer.h"
 

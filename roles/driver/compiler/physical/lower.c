@@ -1,6 +1,6 @@
 /* Operators with at most one input, unions, and the planner's entry. */
 #include "physical.h"
-#include "roles/common/formats/prune.h"
+#include "roles/common/formats/scan/prune.h"
 
 #include <math.h>
 

@@ -1,6 +1,6 @@
 /* Scan: rows of files. A morsel is a split; the format's reader applies the filters. */
 #include "roles/common/serde/forms.h"
-#include "roles/common/formats/folders.h"
+#include "roles/common/formats/scan/folders.h"
 #include "roles/executor/operators/operator.h"
 
 #define FILES_OPEN 64

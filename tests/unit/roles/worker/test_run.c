@@ -15,7 +15,7 @@
 #include "net/block/block.h"
 #include "net/gossip/wire.h"
 #include "net/rpc/rpc.h"
-#include "roles/common/proto/shuffle_files.h"
+#include "roles/common/shuffle/shuffle_files.h"
 #include "roles/common/proto/start.h"
 #include "roles/master/run.h"
 

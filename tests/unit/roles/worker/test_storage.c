@@ -1,5 +1,5 @@
 /* The worker's folders: an identity that stays, locked while in use, and files that go. */
-#include "roles/common/proto/shuffle_files.h"
+#include "roles/common/shuffle/shuffle_files.h"
 #include "roles/worker/storage.h"
 
 #include <fcntl.h>

@@ -1,0 +1,28 @@
+/* A file as a stream of plain UTF-8: decompressed by its suffix (pack.h), and from another encoding when one is given. For text
+ * formats. Owns its file; one thread. */
+#ifndef SC_FORMATS_STREAM_H
+#define SC_FORMATS_STREAM_H
+
+#include "roles/common/formats/scan/files.h"
+#include "pack.h"
+
+struct sc_recode; /* recode.h */
+
+struct sc_stream {
+    const struct sc_reader_env *env;
+    struct sc_table_file *file;
+    uint64_t off; /* in the file: next byte to read */
+    struct sc_unpack unpack;
+    unsigned char *in; /* compressed bytes [in_at, in_n) wait */
+    size_t in_at, in_n;
+    struct sc_recode *recode;
+};
+
+/* `encoding`: empty for UTF-8. `off` must be 0 for a compressed or recoded file. */
+struct sc_error *sc_stream_open(const struct sc_reader_env *env, struct sc_str path, uint64_t size, int64_t mtime_us, struct sc_str encoding, uint64_t off,
+                                struct sc_stream *ret);
+/* Fills buf as far as the stream has bytes: *got < n only at its end. */
+struct sc_error *sc_stream_read(struct sc_stream *s, void *buf, size_t n, size_t *got);
+void sc_stream_close(struct sc_stream *s); /* zeroed is fine */
+
+#endif

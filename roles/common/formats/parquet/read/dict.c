@@ -1,0 +1,72 @@
+#include "dict.h"
+
+#include "base/map.h"
+#include "roles/common/formats/parquet/codec/encodings.h"
+#include "strings.h"
+
+static void dict_free(struct sc_dict *d) {
+    struct sc_pq_dict *q = SC_CONTAINER_OF(d, struct sc_pq_dict, dict);
+    sc_pq_buf_free(&q->raw);
+    sc_pq_buf_free(&q->values);
+    free(q);
+}
+
+/* Are all n strings different? Writers see to it, but consumers rely on it. */
+static bool all_differ(const struct sc_strv *v, uint32_t n) {
+    uint32_t cap = 16;
+    while (cap < n * 2) cap *= 2;
+    uint32_t *slots = calloc(cap, sizeof *slots);
+    bool ok = slots != NULL;
+    for (uint32_t i = 0; ok && i < n; i++) {
+        uint32_t s = (uint32_t)sc_hash_bytes(sc_strv_ptr(&v[i]), v[i].n) & (cap - 1);
+        while (slots[s] && !sc_strv_eq(&v[slots[s] - 1], &v[i])) s = (s + 1) & (cap - 1);
+        ok = !slots[s];
+        slots[s] = i + 1;
+    }
+    free(slots);
+    return ok;
+}
+
+static bool convert(struct sc_pq_dict *d, const struct sc_pq_conv *c, uint32_t n) {
+    if (c->type != SC_PQ_BYTE_ARRAY) return (uint64_t)n * c->width <= d->raw_n && sc_pq_conv_fixed(c, d->raw.p, n, d->values.p);
+    const unsigned char *p = d->raw.p, *end = p + d->raw_n;
+    for (uint32_t i = 0; i < n; i++) {
+        struct sc_strv s;
+        if (!sc_pq_next_string(&p, end, &s)) return false;
+        if (c->strings) memcpy(d->values.p + (size_t)i * sizeof s, &s, sizeof s);
+        else if (!sc_pq_conv_bytes(c, (const unsigned char *)sc_strv_ptr(&s), s.n, d->values.p + (size_t)i * c->size)) return false;
+    }
+    return true;
+}
+
+struct sc_error *sc_pq_dict_read(struct sc_pq_pages *p, const struct sc_pq_header *h, const struct sc_pq_conv *conv, uint64_t rows,
+                                 struct sc_pq_buf *scratch, struct sc_pq_dict **dict) {
+    struct sc_pq_page page;
+    SC_TRY(sc_pq_pages_load(p, h, scratch, &page));
+    struct sc_pq_dict *d = *dict;
+    if (d && d->dict.n == h->values && d->raw_n == page.n && memcmp(d->raw.p, page.values, page.n) == 0) return NULL;
+    if ((h->encoding != SC_PQ_PLAIN && h->encoding != SC_PQ_PLAIN_DICT) || conv->type == SC_PQ_BOOLEAN || h->values > page.n)
+        return sc_pq_corrupt(p->file->path, h->at, "a dictionary is not valid");
+    if (!d || atomic_load(&d->dict.refs) > 1) { /* a consumer keeps it */
+        sc_pq_dict_unref(d);
+        *dict = d = calloc(1, sizeof *d);
+        SC_TRY_ALLOC(d);
+        d->dict.refs = 1;
+        d->dict.free = dict_free;
+    }
+    free(atomic_exchange(&d->dict.hashes, NULL));
+    struct sc_pq_buf old = d->raw;
+    d->raw = *scratch;
+    *scratch = old;
+    d->raw_n = page.n;
+    d->dict.n = 0;
+    bool in_place = conv->same && (uint64_t)h->values * conv->width <= d->raw_n;
+    if (!in_place && !sc_pq_buf_reserve(&d->values, (size_t)h->values * conv->size)) return sc_error_no_memory();
+    if (!in_place && !convert(d, conv, h->values)) return sc_pq_corrupt(p->file->path, h->at, "a dictionary's values are not valid");
+    d->dict.id = sc_dict_next_id();
+    d->dict.phys = conv->phys;
+    d->dict.data = in_place ? d->raw.p : d->values.p;
+    d->dict.n = h->values;
+    d->sharable = conv->strings && h->values && h->values <= SC_MAX(rows / 8, (uint64_t)256) && all_differ(d->dict.data, h->values);
+    return NULL;
+}
