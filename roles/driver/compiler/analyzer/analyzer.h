@@ -8,8 +8,8 @@
 #define SC_ANALYZER_ANALYZER_H
 
 #include "base/vec.h"
-#include "coerce.h"
-#include "label.h"
+#include "roles/driver/compiler/analyzer/types/coerce.h"
+#include "roles/driver/compiler/analyzer/expression/label.h"
 #include "roles/driver/compiler/compile.h"
 #include "roles/driver/compiler/parser/ast.h"
 

@@ -1,0 +1,361 @@
+/* ALTER, COMMENT ON and MSCK REPAIR: a table changes by a new description of it in the place of the old one. */
+#include "roles/common/value/datetime/zone.h"
+#include "roles/common/formats/scan/folders.h"
+#include "roles/driver/commands/dml/write.h"
+
+struct alter {
+    struct sc_run *x;
+    const struct sc_ast_alter *s;
+    const struct sc_table *old;
+    struct sc_table t; /* as it will be */
+};
+
+static struct sc_error *store(struct sc_run *x, const struct sc_table *t) {
+    return t->schema.n ? sc_catalog_put(x->s->env.catalog, t, true, false) : sc_table_set_put(&x->s->temporary, t, true, false);
+}
+
+static const char *quoted(struct sc_arena *a, struct sc_str name) { return sc_arena_printf(a, "`" SC_STR_FMT "`", SC_STR_ARG(name)); }
+
+static struct sc_error *cannot(const struct alter *c, const char *operation) {
+    return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(c->x->a, c->old)}, {"operation", operation});
+}
+
+/* ---- columns ---- */
+
+/* The columns, to be written, with room for more; of files that nobody declared as they are now. */
+static struct sc_error *own_columns(struct alter *c, uint32_t more) {
+    const struct sc_table_column *v;
+    uint32_t n;
+    SC_TRY(sc_run_table_columns(c->x, c->old, &v, &n));
+    SC_TRY_ALLOC(c->t.columns = SC_NEW_N(c->x->a, struct sc_table_column, (size_t)n + more));
+    if (n) memcpy(c->t.columns, v, n * sizeof *v);
+    c->t.n_columns = n;
+    return NULL;
+}
+
+static struct sc_error *find_column(struct alter *c, const struct sc_ast_name *name, struct sc_table_column **ret) {
+    const char *all = "";
+    for (uint32_t i = 0; i < c->t.n_columns; i++) {
+        *ret = &c->t.columns[i];
+        if (name->n == 1 && sc_str_ieq((*ret)->name, name->parts[0])) return NULL;
+        SC_TRY_ALLOC(all = sc_arena_printf(c->x->a, "%s%s`" SC_STR_FMT "`", all, i ? ", " : "", SC_STR_ARG((*ret)->name)));
+    }
+    return sc_error_at(SC_ERR(COLUMN_NOT_FOUND, {"objectName", quoted(c->x->a, name->n ? name->parts[name->n - 1] : SC_STR(""))}, {"proposal", all}), name->at);
+}
+
+/* What rows have that are there already: the default's value of today. */
+static struct sc_error *value_before(struct alter *c, const struct sc_ast_column *from, struct sc_str *ret) {
+    const struct sc_zone *zone;
+    uint64_t room[2];
+    SC_TRY(sc_zone_load(c->x->a, sc_str_c(c->x->env.time_zone), &zone));
+    SC_TRY(sc_run_value_text(c->x, from->default_value, from->type, ret));
+    return !ret->p || sc_folder_value(from->type, *ret, zone, room) ? NULL : SC_ERR(UNSUPPORTED_FEATURE, {"feature", "ADD COLUMN with a default of this type"});
+}
+
+/* Behind those that stand in files, before those that stand in the names of folders. */
+static struct sc_error *add_columns(struct alter *c) {
+    const struct sc_ast_alter *s = c->s;
+    struct sc_table_column *outer;
+    SC_TRY(own_columns(c, s->n_columns));
+    if (s->n_column_names) {
+        SC_TRY(find_column(c, s->column_names, &outer));
+        return cannot(c, "ADD COLUMN with a qualified name");
+    }
+    for (uint32_t i = 0; i < s->n_columns; i++) {
+        const struct sc_ast_column *from = &s->columns[i];
+        uint32_t at = c->t.n_columns - c->t.n_partition;
+        for (uint32_t k = 0; k < c->t.n_columns; k++)
+            if (sc_str_ieq(c->t.columns[k].name, from->name)) return sc_error_at(SC_ERR(COLUMN_EXISTS, {"columnName", quoted(c->x->a, from->name)}), from->at);
+        if (from->not_null) return sc_error_at(SC_ERR(NOT_NULL_ADDED), from->at);
+        if (from->beyond) return cannot(c, from->beyond);
+        memmove(&c->t.columns[at + 1], &c->t.columns[at], c->t.n_partition * sizeof *c->t.columns);
+        c->t.columns[at] = (struct sc_table_column){from->name, from->type, true, from->comment};
+        SC_TRY(sc_run_collate(c->x->a, c->old->collation, &c->t.columns[at].type));
+        if (from->default_value) {
+            SC_TRY(sc_run_default(c->x, "ALTER TABLE ADD COLUMNS", from->name, from->type, from->default_value, &c->t.columns[at].default_sql));
+            SC_TRY(value_before(c, from, &c->t.columns[at].missing));
+        }
+        c->t.n_columns++;
+    }
+    SC_TRY(sc_run_check_types(c->x, &c->t));
+    return store(c->x, &c->t);
+}
+
+static struct sc_error *change_column(struct alter *c, const struct sc_ast_statement *st) {
+    const struct sc_ast_change *to = &c->s->change;
+    struct sc_table_column *col = NULL;
+    if (!to->type && !to->comment.p && !to->set_not_null && !to->drop_not_null && !to->move && !to->drop_default && !to->default_value)
+        return sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", "ALTER TABLE table CHANGE COLUMN requires a TYPE, a SET/DROP, a COMMENT, or a FIRST/AFTER"}), st->at);
+    SC_TRY(own_columns(c, 0));
+    SC_TRY(find_column(c, &c->s->column_names[0], &col));
+    if (to->several) return cannot(c, "ALTER COLUMN of several columns");
+    if (to->move) return cannot(c, "ALTER COLUMN ... FIRST | AFTER");
+    if (to->set_not_null || to->drop_not_null) return cannot(c, to->set_not_null ? "ALTER COLUMN ... SET NOT NULL" : "ALTER COLUMN ... DROP NOT NULL");
+    if (col >= c->t.columns + c->t.n_columns - c->t.n_partition)
+        return sc_error_at(SC_ERR(ALTER_PARTITION_COLUMN, {"tableName", sc_table_name(c->x->a, c->old)}, {"columnName", quoted(c->x->a, col->name)}), st->at);
+    bool renamed = to->new_name.n && !sc_str_ieq(to->new_name, col->name);
+    bool text = to->type && to->type->id == SC_T_STRING && col->type->id == SC_T_STRING; /* another collation changes nothing in the files */
+    if (text && !renamed) col->type = to->type;
+    if (renamed || (to->type && !sc_type_eq(to->type, col->type))) {
+        const char *was = sc_type_sql(c->x->a, col->type), *is = sc_type_sql(c->x->a, to->type);
+        return sc_error_at(SC_ERR(CHANGE_COLUMN, {"table", sc_table_name(c->x->a, c->old)}, {"originName", quoted(c->x->a, col->name)}, {"originType", SC_F("\"%s\"", was ? was : "")},
+                                  {"newName", quoted(c->x->a, renamed ? to->new_name : col->name)}, {"newType", SC_F("\"%s\"", is ? is : "")}), st->at);
+    }
+    if (to->comment.p) col->comment = to->comment;
+    if (to->drop_default) col->default_sql = (struct sc_str){0};
+    if (to->default_value) SC_TRY(sc_run_default(c->x, "ALTER TABLE ALTER COLUMN", col->name, col->type, to->default_value, &col->default_sql));
+    return store(c->x, &c->t);
+}
+
+/* DROP COLUMN and RENAME COLUMN: a mistyped name is told first. */
+static struct sc_error *keeps_columns(struct alter *c, const char *operation) {
+    struct sc_table_column *col;
+    SC_TRY(own_columns(c, 0));
+    for (uint32_t i = 0; i < c->s->n_column_names && !c->s->if_exists; i++) SC_TRY(find_column(c, &c->s->column_names[i], &col));
+    return cannot(c, operation);
+}
+
+/* SET SERDEPROPERTIES changes the options that the files are read with. */
+static struct sc_error *set_options(struct alter *c) {
+    uint32_t n = c->old->n_options;
+    if (c->s->text.p) return SC_ERR(ALTER_SERDE, {"tableName", sc_table_name(c->x->a, c->old)});
+    SC_TRY_ALLOC(c->t.options = SC_NEW_N(c->x->a, struct sc_option, (size_t)n + c->s->n_options));
+    if (n) memcpy(c->t.options, c->old->options, n * sizeof *c->t.options);
+    for (uint32_t i = 0; i < c->s->n_options; i++) {
+        uint32_t k = 0;
+        while (k < n && !sc_str_eq(c->t.options[k].key, c->s->options[i].key)) k++;
+        c->t.options[k] = c->s->options[i];
+        if (k == n) n++;
+    }
+    c->t.n_options = n;
+    return store(c->x, &c->t);
+}
+
+/* ---- names and properties ---- */
+
+static struct sc_error *rename_table(struct alter *c) {
+    const struct sc_storage *fs = c->x->s->env.storage;
+    const struct sc_ast_name *to = &c->s->to;
+    const char *new = SC_F(SC_STR_FMT, SC_STR_ARG(sc_str_sub(c->x->text, to->at.start, to->at.stop)));
+    struct sc_str schema;
+    if (to->n > 2 && !sc_str_ieqc(to->parts[0], SC_CATALOG_NAME)) return sc_error_at(SC_ERR(NAME_TOO_LONG, {"identifier", new}, {"limit", "2"}), to->at);
+    SC_TRY(sc_run_split(c->x, to, &schema, &c->t.name));
+    if (!c->old->schema.n) {
+        if (to->n > 1) return sc_error_at(SC_ERR(RENAME_VIEW_ACROSS, {"oldName", quoted(c->x->a, c->old->name)}, {"newName", new}), to->at);
+        SC_TRY(sc_table_set_put(&c->x->s->temporary, &c->t, false, false));
+        sc_table_set_remove(&c->x->s->temporary, c->old->name);
+        return NULL;
+    }
+    if (to->n > 1 && !sc_str_ieq(schema, c->old->schema))
+        return sc_error_at(SC_ERR(RENAME_ACROSS, {"db", SC_F(SC_STR_FMT, SC_STR_ARG(c->old->schema))}, {"newDb", SC_F(SC_STR_FMT, SC_STR_ARG(schema))}), to->at);
+    bool moves = !c->old->is_view && !c->old->external && !c->old->temporary;
+    if (moves) SC_TRY(sc_run_managed_path(c->x, c->old->schema, c->t.name, &c->t.path));
+    SC_TRY(sc_catalog_put(c->x->s->env.catalog, &c->t, false, false));
+    struct sc_error *e = moves ? fs->move(fs->self, c->old->path, c->t.path) : NULL;
+    struct sc_error *gone = sc_catalog_remove(c->x->s->env.catalog, c->old->schema, e ? c->t.name : c->old->name, NULL);
+    if (!e) return gone;
+    sc_error_free(gone);
+    return e;
+}
+
+static bool is_comment(struct sc_str key) { return sc_str_eqc(key, "comment"); }
+
+static struct sc_error *properties(struct sc_run *x, const struct sc_ast_alter *s, struct sc_str *comment, struct sc_option **v, uint32_t *n) {
+    struct sc_option *out = SC_NEW_N(x->a, struct sc_option, (size_t)*n + s->n_options);
+    uint32_t m = 0;
+    SC_TRY_ALLOC(out);
+    for (uint32_t i = 0; i < *n; i++) { /* those that are neither set anew nor taken away */
+        bool named = false;
+        for (uint32_t k = 0; k < s->n_options && !named; k++) named = sc_str_eq((*v)[i].key, s->options[k].key);
+        if (!named) out[m++] = (*v)[i];
+    }
+    for (uint32_t i = 0; i < s->n_options; i++) {
+        bool sets = s->action == SC_ALTER_SET_PROPERTIES;
+        if (is_comment(s->options[i].key)) *comment = sets ? s->options[i].value : (struct sc_str){0};
+        else if (sets) out[m++] = s->options[i];
+    }
+    *v = out;
+    *n = m;
+    return NULL;
+}
+
+static struct sc_error *new_view_query(struct alter *c) {
+    const struct sc_logical *plan;
+    c->x->env.collation = c->old->collation;
+    SC_TRY(sc_run_analyze(c->x, c->s->query, &plan));
+    SC_TRY(sc_run_check_cycle(c->x, c->old, c->s->name.at));
+    if (!c->old->temporary) SC_TRY(sc_run_check_lasting(c->x, "VIEW", sc_table_name(c->x->a, c->old), c->s->name.at));
+    SC_TRY(sc_run_view_columns(c->x, NULL, plan, c->s->name.at, &c->t));
+    c->t.view_text = c->s->query_text;
+    c->t.metric_text = (struct sc_str){0};
+    c->t.view_schema = sc_env_path(&c->x->env);
+    SC_TRY(sc_run_settings(c->x, &c->t.view_settings));
+    return store(c->x, &c->t);
+}
+
+static const char *operation(const struct sc_ast_alter *s) {
+    static const char *const names[] = {
+        [SC_ALTER_RENAME] = "ALTER TABLE ... RENAME TO", [SC_ALTER_ADD_COLUMNS] = "ALTER TABLE ... ADD COLUMNS", [SC_ALTER_DROP_COLUMNS] = "ALTER TABLE ... DROP COLUMNS",
+        [SC_ALTER_RENAME_COLUMN] = "ALTER TABLE ... RENAME COLUMN", [SC_ALTER_REPLACE_COLUMNS] = "ALTER TABLE ... REPLACE COLUMNS", [SC_ALTER_COLUMN] = "ALTER TABLE ... CHANGE COLUMN",
+        [SC_ALTER_SET_PROPERTIES] = "ALTER TABLE ... SET TBLPROPERTIES", [SC_ALTER_UNSET_PROPERTIES] = "ALTER TABLE ... UNSET TBLPROPERTIES",
+        [SC_ALTER_SET_LOCATION] = "ALTER TABLE ... SET LOCATION ...", [SC_ALTER_ADD_PARTITIONS] = "ALTER TABLE ... ADD PARTITION ...",
+        [SC_ALTER_DROP_PARTITIONS] = "ALTER TABLE ... DROP PARTITION ...", [SC_ALTER_RENAME_PARTITION] = "ALTER TABLE ... RENAME TO PARTITION",
+        [SC_ALTER_RECOVER] = "ALTER TABLE ... RECOVER PARTITIONS", [SC_ALTER_QUERY] = "ALTER VIEW ... AS", [SC_ALTER_VIEW_MODE] = "ALTER VIEW ... WITH SCHEMA", [SC_ALTER_COMMENT] = "COMMENT ON TABLE", [SC_ALTER_COLLATION] = "ALTER TABLE ... DEFAULT COLLATION", [SC_ALTER_OTHER] = "ALTER", [SC_ALTER_SERDE] = "ALTER TABLE ... SET SERDEPROPERTIES", [SC_ALTER_CLUSTER] = "ALTER TABLE ... CLUSTER BY"};
+    return names[s->action];
+}
+
+/* ---- partitions ---- */
+
+static struct sc_error *whole_spec(struct alter *c, const struct sc_ast_parts *p, struct sc_str *ret_folder, const char **ret_path, uint32_t *ret_found) {
+    struct sc_target to;
+    struct sc_part *found;
+    const char *said = "", *names = "";
+    uint32_t values = 0;
+    for (uint32_t i = 0; i < p->n && said; i++) {
+        said = sc_arena_printf(c->x->a, "%s%s" SC_STR_FMT, said, i ? ", " : "", SC_STR_ARG(p->v[i].name));
+        values += p->v[i].value != NULL;
+    }
+    for (uint32_t i = c->old->n_columns - c->old->n_partition; i < c->old->n_columns && names; i++)
+        names = sc_arena_printf(c->x->a, "%s%s" SC_STR_FMT, names, *names ? ", " : "", SC_STR_ARG(c->old->columns[i].name));
+    if (!said || !names) return sc_error_no_memory();
+    SC_TRY(sc_run_partitions(c->x, c->old, p->v, p->n, &found, ret_found)); /* also checks the names */
+    for (uint32_t i = 0; i < p->n; i++)
+        if (!p->v[i].value) return sc_error_at(SC_ERR(PARTITION_VALUE, {"partKey", quoted(c->x->a, p->v[i].name)}), p->v[i].at);
+    if (values != c->old->n_partition || !values)
+        return SC_ERR(PARTITION_SPEC, {"specKeys", said}, {"partitionColumnNames", names}, {"tableName", sc_table_name(c->x->a, c->old)});
+    SC_TRY(sc_run_target(c->x, c->old, &to));
+    SC_TRY(sc_run_partition_folder(c->x, &to, c->old->n_partition, p->v, p->n, ret_folder));
+    SC_TRY_ALLOC(*ret_path = sc_arena_printf(c->x->a, SC_STR_FMT "/" SC_STR_FMT, SC_STR_ARG(c->old->path), SC_STR_ARG(*ret_folder)));
+    return NULL;
+}
+
+static struct sc_error *add_partitions(struct alter *c) {
+    const struct sc_storage *fs = c->x->s->env.storage;
+    for (uint32_t i = 0; i < c->s->n_parts; i++) {
+        const struct sc_ast_parts *p = &c->s->parts[i];
+        struct sc_str folder;
+        const char *path;
+        uint32_t there;
+        if (p->location.p) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "partitions outside of their table's folder"});
+        SC_TRY(whole_spec(c, p, &folder, &path, &there));
+        if (there && !c->s->if_not_exists) return sc_run_partition_error(c->x, SC_E_PARTITIONS_EXIST, c->old, p->v, p->n);
+        SC_TRY(fs->make_dir(fs->self, sc_str_c(path)));
+    }
+    return NULL;
+}
+
+static struct sc_error *drop_partitions(struct alter *c) {
+    const struct sc_storage *fs = c->x->s->env.storage;
+    for (uint32_t i = 0; i < c->s->n_parts; i++) {
+        const struct sc_ast_parts *p = &c->s->parts[i];
+        struct sc_part *v;
+        uint32_t n;
+        SC_TRY(sc_run_partitions(c->x, c->old, p->v, p->n, &v, &n));
+        if (!n && !c->s->if_exists) return sc_run_partition_error(c->x, SC_E_PARTITIONS_NOT_FOUND, c->old, p->v, p->n);
+        for (uint32_t k = 0; k < n; k++) {
+            const char *path = sc_arena_printf(c->x->a, SC_STR_FMT "/" SC_STR_FMT, SC_STR_ARG(c->old->path), SC_STR_ARG(v[k].folder));
+            SC_TRY_ALLOC(path);
+            SC_TRY(fs->remove(fs->self, sc_str_c(path)));
+        }
+    }
+    return NULL;
+}
+
+static struct sc_error *rename_partition(struct alter *c) {
+    const struct sc_storage *fs = c->x->s->env.storage;
+    const struct sc_ast_parts *p = c->s->parts;
+    struct sc_str folder[2];
+    const char *path[2];
+    uint32_t there[2];
+    for (int i = 0; i < 2; i++) SC_TRY(whole_spec(c, &p[i], &folder[i], &path[i], &there[i]));
+    if (!there[0]) return sc_run_partition_error(c->x, SC_E_PARTITIONS_NOT_FOUND, c->old, p[0].v, p[0].n);
+    if (there[1]) return sc_run_partition_error(c->x, SC_E_PARTITIONS_EXIST, c->old, p[1].v, p[1].n);
+    size_t above = strlen(path[1]);
+    while (above && path[1][above - 1] != '/') above--;
+    SC_TRY(fs->make_dir(fs->self, (struct sc_str){path[1], above - 1}));
+    return fs->move(fs->self, sc_str_c(path[0]), sc_str_c(path[1]));
+}
+
+static struct sc_error *partitions(struct alter *c) {
+    if (!c->old->n_partition)
+        return c->s->action == SC_ALTER_RECOVER ? SC_ERR(NOT_PARTITIONED, {"operation", operation(c->s)}, {"tableIdentWithDB", sc_table_name(c->x->a, c->old)})
+                                                : SC_ERR(PARTITIONS_UNKNOWN, {"action", operation(c->s)}, {"tableName", sc_table_name(c->x->a, c->old)});
+    switch (c->s->action) {
+    case SC_ALTER_ADD_PARTITIONS: return add_partitions(c);
+    case SC_ALTER_DROP_PARTITIONS: return drop_partitions(c);
+    case SC_ALTER_RENAME_PARTITION: return rename_partition(c);
+    default: return NULL; /* the folders are the partitions: there is nothing to recover */
+    }
+}
+
+/* ---- all ---- */
+
+static struct sc_error *alter_schema(struct sc_run *x, const struct sc_ast_alter *s) {
+    struct sc_schema_info info;
+    struct sc_str name;
+    SC_TRY(sc_run_schema(x, &s->name, &name));
+    SC_TRY(sc_catalog_schema(x->s->env.catalog, x->a, name, &info));
+    if (s->action == SC_ALTER_COLLATION) info.collation = s->collation;
+    else if (s->action == SC_ALTER_COMMENT) info.comment = s->text.p ? s->text : SC_STR("");
+    else if (s->action == SC_ALTER_SET_LOCATION) SC_TRY((info.location = s->text, sc_run_absolute(x, &info.location)));
+    else if (s->action == SC_ALTER_SET_PROPERTIES || s->action == SC_ALTER_UNSET_PROPERTIES) SC_TRY(properties(x, s, &info.comment, &info.properties, &info.n_properties));
+    else return SC_ERR(UNSUPPORTED_FEATURE, {"feature", s->action == SC_ALTER_OTHER ? s->text.p : "this ALTER SCHEMA"});
+    return sc_catalog_alter_schema(x->s->env.catalog, &info);
+}
+
+/* ALTER TABLE is for tables and ALTER VIEW for views. */
+static struct sc_error *check_kind(const struct alter *c) {
+    const struct sc_ast_alter *s = c->s;
+    bool view = c->old->is_view || c->old->temporary;
+    if (view == (s->what == SC_O_VIEW) || (s->action == SC_ALTER_COMMENT && !view)) return NULL;
+    if (s->action == SC_ALTER_RENAME && !c->old->schema.n) return NULL; /* the session's own are renamed either way */
+    const char *name = c->old->schema.n && !c->old->temporary ? sc_table_name(c->x->a, c->old)
+                       : c->old->schema.n ? sc_arena_printf(c->x->a, "`" SC_STR_FMT "`.`" SC_STR_FMT "`", SC_STR_ARG(c->old->schema), SC_STR_ARG(c->old->name))
+                                          : quoted(c->x->a, c->old->name);
+    bool same = s->action == SC_ALTER_RENAME || s->action == SC_ALTER_SET_PROPERTIES || s->action == SC_ALTER_UNSET_PROPERTIES;
+    if (!view)
+        return sc_error_at(same ? SC_ERR(USE_ALTER_TABLE, {"operation", operation(s)}, {"tableName", name}) : SC_ERR(NOT_A_VIEW, {"operation", operation(s)}, {"tableName", name}), s->name.at);
+    return sc_error_at(same ? SC_ERR(USE_ALTER_VIEW, {"operation", operation(s)}, {"viewName", name}) : SC_ERR(NOT_A_TABLE, {"operation", operation(s)}, {"viewName", name}), s->name.at);
+}
+
+struct sc_error *sc_run_alter(struct sc_run *x, const struct sc_ast_statement *st) {
+    const struct sc_ast_alter *s = &st->alter;
+    struct alter c = {.x = x, .s = s};
+    if (s->what == SC_O_SCHEMA) return alter_schema(x, s);
+    SC_TRY(sc_run_find(x, &s->name, &c.old));
+    SC_TRY(check_kind(&c));
+    c.t = *c.old;
+    switch (s->action) {
+    case SC_ALTER_RENAME: return rename_table(&c);
+    case SC_ALTER_ADD_COLUMNS: return add_columns(&c);
+    case SC_ALTER_COLUMN: return change_column(&c, st);
+    case SC_ALTER_DROP_COLUMNS: return keeps_columns(&c, "DROP COLUMN");
+    case SC_ALTER_RENAME_COLUMN: return keeps_columns(&c, "RENAME COLUMN");
+    case SC_ALTER_SERDE: return set_options(&c);
+    case SC_ALTER_REPLACE_COLUMNS: return cannot(&c, "REPLACE COLUMNS");
+    case SC_ALTER_QUERY: return new_view_query(&c);
+    case SC_ALTER_VIEW_MODE:
+        c.t.view_mode = s->view_mode;
+        return store(x, &c.t);
+    case SC_ALTER_COMMENT: c.t.comment = s->text; return store(x, &c.t);
+    case SC_ALTER_SET_PROPERTIES:
+    case SC_ALTER_UNSET_PROPERTIES:
+        if (c.old->temporary) return sc_error_at(SC_ERR(PERMANENT_VIEW_WANTED, {"operation", operation(s)}, {"viewName", sc_table_name(x->a, c.old)}), s->name.at);
+        SC_TRY(properties(x, s, &c.t.comment, &c.t.properties, &c.t.n_properties));
+        return store(x, &c.t);
+    case SC_ALTER_SET_LOCATION:
+        if (s->n_parts && !c.old->n_partition) return partitions(&c);
+        if (s->n_parts) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "partitions outside of their table's folder"});
+        c.t.path = s->text;
+        SC_TRY(sc_run_absolute(x, &c.t.path));
+        return store(x, &c.t);
+    case SC_ALTER_COLLATION: /* of columns to come */
+        c.t.collation = s->collation;
+        return store(x, &c.t);
+    case SC_ALTER_CLUSTER:
+        SC_TRY(sc_run_cluster_by(x, s->column_names, s->n_column_names, s->name.at, &c.t));
+        return store(x, &c.t);
+    case SC_ALTER_OTHER: return cannot(&c, s->text.p);
+    default: return partitions(&c);
+    }
+}

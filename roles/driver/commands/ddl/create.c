@@ -1,0 +1,470 @@
+/* CREATE and DROP of schemas, tables and views. */
+#include "roles/common/column/collation.h"
+#include "roles/common/formats/format.h"
+#include "roles/driver/commands/dml/write.h"
+
+#define DROPPED "_dropped" /* in a table's folder: its entry goes, or is gone */
+
+static bool is_path(struct sc_str key) { return sc_str_ieqc(key, "path"); }
+
+/* Options without the path, which is told apart. */
+static struct sc_error *split_options(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
+    t->options = SC_NEW_N(x->a, struct sc_option, c->n_options);
+    SC_TRY_ALLOC(t->options);
+    for (uint32_t i = 0; i < c->n_options; i++) {
+        if (is_path(c->options[i].key)) t->path = c->options[i].value;
+        else t->options[t->n_options++] = c->options[i];
+    }
+    if (c->location.p && t->path.n)
+        return SC_ERR(PATH_TWICE, {"pathOne", SC_F(SC_STR_FMT, SC_STR_ARG(t->path))}, {"pathTwo", SC_F(SC_STR_FMT, SC_STR_ARG(c->location))});
+    if (c->location.p) t->path = c->location;
+    t->external = t->path.n > 0;
+    return NULL;
+}
+
+struct sc_error *sc_run_collate(struct sc_arena *a, uint16_t collation, const struct sc_type **t) {
+    if (!collation || ((*t)->id != SC_T_STRING && !(*t)->n_fields) || (*t)->collation) return NULL;
+    struct sc_type *copy = SC_NEW(a, struct sc_type);
+    struct sc_field *fields = SC_NEW_N(a, struct sc_field, (*t)->n_fields);
+    if (!copy || !fields) return sc_error_no_memory();
+    *copy = **t;
+    if (copy->id == SC_T_STRING) copy->collation = collation;
+    for (uint32_t i = 0; i < copy->n_fields; i++) {
+        fields[i] = copy->fields[i];
+        SC_TRY(sc_run_collate(a, collation, &fields[i].type));
+    }
+    copy->fields = fields;
+    *t = copy;
+    return NULL;
+}
+
+static struct sc_error *default_collation(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
+    struct sc_schema_info info;
+    SC_TRY(sc_catalog_schema(x->s->env.catalog, x->a, t->schema, &info));
+    t->collation = c->collation ? c->collation : info.collation;
+    for (uint32_t i = 0; i < t->n_columns; i++) SC_TRY(sc_run_collate(x->a, t->collation, &t->columns[i].type));
+    return NULL;
+}
+
+static struct sc_error *add_column(struct sc_run *x, const struct sc_ast_column *from, struct sc_table *t) {
+    for (uint32_t i = 0; i < t->n_columns; i++)
+        if (sc_str_ieq(t->columns[i].name, from->name))
+            return sc_error_at(SC_ERR(COLUMN_EXISTS, {"columnName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(from->name))}), from->at);
+    struct sc_table_column col = {from->name, from->type, true, from->comment}; /* files do not promise NOT NULL */
+    if (from->default_value) SC_TRY(sc_run_default(x, "CREATE TABLE", from->name, from->type, from->default_value, &col.default_sql));
+    t->columns[t->n_columns++] = col;
+    return NULL;
+}
+
+/* Columns that the table is partitioned by come last, whatever their place in the list. */
+static struct sc_error *typed_columns(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
+    SC_TRY_ALLOC(t->columns = SC_NEW_N(x->a, struct sc_table_column, (size_t)c->n_columns + c->n_partition_columns));
+    for (uint32_t i = 0; i < c->n_columns; i++) SC_TRY(add_column(x, &c->columns[i], t));
+    for (uint32_t i = 0; i < c->n_partition_columns; i++) SC_TRY(add_column(x, &c->partition_columns[i], t));
+    t->n_partition = c->n_partition_columns;
+    return NULL;
+}
+
+static struct sc_error *common(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
+    *t = (struct sc_table){.comment = c->comment, .created_us = x->env.now_us, .format = c->format,
+                           .properties = (struct sc_option *)(uintptr_t)c->properties, .n_properties = c->n_properties, /* copied, not written */
+                           .temporary = c->temporary};
+    if (c->temporary && !c->global) return sc_run_temporary_name("VIEW", &c->name, &t->name);
+    SC_TRY(sc_run_split(x, &c->name, &t->schema, &t->name));
+    if (c->temporary || !sc_str_ieqc(t->schema, SC_GLOBAL_TEMP)) return NULL;
+    return sc_error_at(SC_ERR(SCHEMA_NOT_FOUND, {"schemaName", "`" SC_CATALOG_NAME "`.`" SC_GLOBAL_TEMP "`"}), c->name.at);
+}
+
+/* ---- tables ---- */
+
+/* STORED AS is Hive's word for USING. */
+static struct sc_error *provider(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
+    if (c->stored_as.n) t->format = sc_str_ieqc(c->stored_as, "textfile") ? SC_STR("text") : c->stored_as;
+    if (!t->format.n) t->format = sc_str_c(sc_conf_shown(&x->s->conf, SC_STR("spark.sql.sources.default")));
+    return sc_catalog_check_format(&x->s->conf, t->format);
+}
+
+/* The mark of a dropped table goes last: whoever finds half of its folder after a crash knows what to make of it. */
+static struct sc_error *remove_folder(struct sc_run *x, struct sc_str path) {
+    const struct sc_storage *s = x->s->env.storage;
+    struct sc_file_info *v;
+    size_t n = 0;
+    struct sc_error *e = s->list(s->self, x->a, path, &v, &n);
+    if (e && e->cls == SC_E_PATH_NOT_FOUND) {
+        sc_error_free(e);
+        return NULL;
+    }
+    SC_TRY(e);
+    for (size_t i = 0; i < n; i++)
+        if (!sc_str_ends(v[i].path, SC_STR("/" DROPPED))) SC_TRY(s->remove(s->self, v[i].path));
+    return s->remove(s->self, path);
+}
+
+/* A managed table lies below the warehouse, in a folder that nobody else uses. */
+static struct sc_error *managed_path(struct sc_run *x, struct sc_table *t) {
+    const struct sc_storage *s = x->s->env.storage;
+    struct sc_file_info *v;
+    size_t n = 0;
+    SC_TRY(sc_run_managed_path(x, t->schema, t->name, &t->path));
+    struct sc_error *e = s->list(s->self, x->a, t->path, &v, &n);
+    if (e && e->cls == SC_E_PATH_NOT_FOUND) {
+        sc_error_free(e);
+        return NULL;
+    }
+    SC_TRY(e);
+    bool left = true; /* by a crash: a table that was dropped, or one that never came to be */
+    for (size_t i = 0; i < n; i++) left &= sc_str_starts(sc_str_sub(v[i].path, t->path.n + 1, v[i].path.n), SC_STR("_temporary-"));
+    for (size_t i = 0; i < n; i++) left |= sc_str_ends(v[i].path, SC_STR("/" DROPPED));
+    if (n && left) return remove_folder(x, t->path);
+    return n ? SC_ERR(LOCATION_EXISTS, {"identifier", sc_table_name(x->a, t)}, {"location", SC_F("'" SC_STR_FMT "'", SC_STR_ARG(t->path))}) : NULL;
+}
+
+struct sc_error *sc_run_schema_path(struct sc_run *x, const struct sc_schema_info *info, struct sc_str *ret) {
+    const char *dir = sc_conf_str(&x->s->conf, SC_K_WAREHOUSE_DIR);
+    if (!info->location.n) *ret = sc_str_ieqc(info->name, "default") ? sc_str_c(dir) : sc_str_c(sc_arena_printf(x->a, "%s/" SC_STR_FMT ".db", dir, SC_STR_ARG(info->name)));
+    else *ret = info->location;
+    SC_TRY_ALLOC(ret->p);
+    return sc_run_absolute(x, ret);
+}
+
+struct sc_error *sc_run_managed_path(struct sc_run *x, struct sc_str schema, struct sc_str name, struct sc_str *ret) {
+    struct sc_schema_info info;
+    struct sc_str dir;
+    SC_TRY(sc_catalog_schema(x->s->env.catalog, x->a, schema, &info));
+    SC_TRY(sc_run_schema_path(x, &info, &dir));
+    char *path = sc_arena_printf(x->a, SC_STR_FMT "/" SC_STR_FMT, SC_STR_ARG(dir), SC_STR_ARG(name));
+    SC_TRY_ALLOC(path);
+    for (size_t i = dir.n; path[i]; i++) path[i] = sc_lower(path[i]);
+    *ret = sc_str_c(path);
+    return NULL;
+}
+
+/* CREATE TABLE … AS SELECT: the table is there when its rows are. */
+static struct sc_error *create_as(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
+    const struct sc_logical *plan;
+    struct sc_output o;
+    if (c->n_columns || c->n_partition_columns) return sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", "CREATE TABLE … AS SELECT takes its columns from the query"}), c->name.at);
+    x->env.collation = t->collation;
+    SC_TRY(sc_run_analyze(x, c->query, &plan));
+    SC_TRY_ALLOC(t->columns = SC_NEW_N(x->a, struct sc_table_column, plan->n_out));
+    for (uint32_t i = 0; i < plan->n_out; i++) {
+        const struct sc_ast_column col = {.name = plan->out[i].name, .type = sc_run_declared_type(plan, i), .at = c->query->at};
+        SC_TRY(add_column(x, &col, t));
+    }
+    if (c->n_cluster) SC_TRY(sc_run_cluster_by(x, c->cluster, c->n_cluster, c->name.at, t));
+    SC_TRY(sc_run_partition_by(x, c, t));
+    SC_TRY(sc_run_arrange(x, t, plan, &plan));
+    t->parts_counted = t->n_partition > 0;
+    SC_TRY(sc_run_output(x, t, &o));
+    o.create = t;
+    struct sc_error *e = sc_run_write(x, plan, &o);
+    bool mine = e && !t->external && e->cls != SC_E_TABLE_EXISTS; /* someone was faster: the folder is theirs */
+    if (mine) sc_error_free(x->s->env.storage->remove(x->s->env.storage->self, t->path));
+    return e;
+}
+
+/* Columns, partitions and buckets of another table or view; its format unless another is said; no rows. */
+static struct sc_error *create_like(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
+    const struct sc_storage *s = x->s->env.storage;
+    const struct sc_table_column *v;
+    const struct sc_table *from;
+    uint32_t n;
+    SC_TRY(sc_run_find(x, &c->like, &from));
+    SC_TRY(sc_run_table_columns(x, from, &v, &n));
+    t->columns = (struct sc_table_column *)(uintptr_t)v; /* copied, not written */
+    t->n_columns = n;
+    t->n_partition = from->n_partition;
+    t->n_buckets = from->n_buckets;
+    t->n_bucket_columns = from->n_bucket_columns;
+    t->n_sort_columns = from->n_sort_columns;
+    t->bucket_columns = from->bucket_columns;
+    t->sort_columns = from->sort_columns;
+    if (!t->format.n && !c->stored_as.n && !from->is_view) t->format = from->format;
+    SC_TRY(provider(x, c, t));
+    SC_TRY(t->path.n ? sc_run_absolute(x, &t->path) : managed_path(x, t));
+    if (!t->external) SC_TRY(s->make_dir(s->self, t->path));
+    return sc_catalog_put(x->s->env.catalog, t, false, c->if_not_exists);
+}
+
+/* Constraints, generated columns, REPLACE TABLE. */
+static struct sc_error *check_beyond(struct sc_run *x, const struct sc_ast_create *c, const struct sc_table *t) {
+    const char *what = c->beyond;
+    for (uint32_t i = 0; i < c->n_columns && !what; i++) what = c->columns[i].beyond;
+    if (what) return sc_error_at(SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", what}), c->name.at);
+    if (c->external && !c->location.p && !c->like.n) return sc_error_at(SC_ERR(EXTERNAL_WITHOUT_LOCATION), c->name.at);
+    if (c->n_cluster && (c->n_partition || c->n_partition_columns)) return sc_error_at(SC_ERR(CLUSTER_AND_PARTITION), c->name.at);
+    return c->n_cluster && c->n_bucket_columns ? sc_error_at(SC_ERR(CLUSTER_AND_BUCKETS), c->name.at) : NULL;
+}
+
+static struct sc_error *check_defaults(const struct sc_table *t) {
+    static const char *const able[] = {"csv", "json", "orc", "parquet"};
+    bool can = false;
+    for (size_t i = 0; i < SC_COUNTOF(able); i++) can |= sc_str_ieqc(t->format, able[i]);
+    for (uint32_t i = 0; i < t->n_columns && !can; i++)
+        if (t->columns[i].default_sql.p) return SC_ERR(DEFAULT_OF_FORMAT, {"statementType", "CREATE TABLE"}, {"dataSource", SC_F(SC_STR_FMT, SC_STR_ARG(t->format))});
+    return NULL;
+}
+
+/* What the files tell when the table is created stays; columns in the names of folders make it partitioned, if they are the last. */
+static struct sc_error *take_columns(struct sc_run *x, struct sc_table *t) {
+    const struct sc_relation *rel;
+    uint32_t n = 0, k;
+    struct sc_error *e = sc_catalog_relation(x->s->env.catalog, &x->scope, &x->r->hold, t, &rel);
+    if (e && e->cls == SC_E_PATH_NOT_FOUND) {
+        sc_error_free(e);
+        e = SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", SC_F(SC_STR_FMT, SC_STR_ARG(t->format))}, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(t->path))});
+    }
+    SC_TRY(e);
+    for (k = rel->schema.n; k && rel->in_folders && rel->in_folders[k - 1]; k--) n++;
+    while (k && !(rel->in_folders && rel->in_folders[k - 1])) k--;
+    if (!n || k) return NULL; /* asked anew by each query */
+    SC_TRY_ALLOC(t->columns = SC_NEW_N(x->a, struct sc_table_column, rel->schema.n));
+    for (; t->n_columns < rel->schema.n; t->n_columns++) {
+        const struct sc_field *f = &rel->schema.fields[t->n_columns];
+        t->columns[t->n_columns] = (struct sc_table_column){.name = f->name, .type = f->type, .nullable = true};
+    }
+    t->n_partition = n;
+    return NULL;
+}
+
+static struct sc_error *create_table(struct sc_run *x, const struct sc_ast_create *c) {
+    struct sc_table t;
+    const struct sc_table *old;
+    SC_TRY(common(x, c, &t));
+    SC_TRY(check_beyond(x, c, &t));
+    SC_TRY(sc_run_check_name(t.name, c->name.at));
+    struct sc_str parts[] = {SC_STR(SC_CATALOG_NAME), t.schema, t.name};
+    SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, parts, 3, &old));
+    if (old) return c->if_not_exists ? NULL : sc_catalog_put(x->s->env.catalog, &t, false, false); /* the error for it */
+    SC_TRY(split_options(x, c, &t));
+    SC_TRY(typed_columns(x, c, &t));
+    if (c->like.n) return create_like(x, c, &t);
+    SC_TRY(default_collation(x, c, &t));
+    SC_TRY(provider(x, c, &t));
+    t.n_buckets = c->n_buckets;
+    t.n_bucket_columns = c->n_bucket_columns;
+    t.n_sort_columns = c->n_sort_columns;
+    t.bucket_columns = (struct sc_str *)(uintptr_t)c->bucket_columns; /* copied, not written */
+    t.sort_columns = (struct sc_str *)(uintptr_t)c->sort_columns;
+    SC_TRY(t.path.n ? sc_run_absolute(x, &t.path) : managed_path(x, &t));
+    if (c->query) return create_as(x, c, &t);
+    if (c->n_cluster) SC_TRY(sc_run_cluster_by(x, c->cluster, c->n_cluster, c->name.at, &t));
+    SC_TRY(sc_run_partition_by(x, c, &t));
+    SC_TRY(check_defaults(&t));
+    SC_TRY(sc_run_check_types(x, &t));
+    if (!t.n_columns && !t.external) return SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", SC_F(SC_STR_FMT, SC_STR_ARG(t.format))}, {"path", "(none was given)"});
+    if (!t.n_columns) SC_TRY(take_columns(x, &t)); /* fails now, not at the first query */
+    if (t.external && sc_run_durable(x, &t) != SC_VOLATILE) SC_TRY(sc_commit_recover(x->s->env.storage, t.path));
+    if (!t.external) SC_TRY(x->s->env.storage->make_dir(x->s->env.storage->self, t.path));
+    return sc_catalog_put(x->s->env.catalog, &t, false, c->if_not_exists);
+}
+
+/* ---- views ---- */
+
+static struct sc_error *mismatch(struct sc_run *x, const struct sc_ast_create *c, const struct sc_logical *plan, const struct sc_table *t) {
+    const char *named = "", *given = "", *name = sc_table_name(x->a, t);
+    for (uint32_t i = 0; named && i < c->n_columns; i++)
+        named = sc_arena_printf(x->a, "%s%s`" SC_STR_FMT "`", named, i ? ", " : "", SC_STR_ARG(c->columns[i].name));
+    for (uint32_t i = 0; given && i < plan->n_out; i++)
+        given = sc_arena_printf(x->a, "%s%s`" SC_STR_FMT "`", given, i ? ", " : "", SC_STR_ARG(plan->out[i].name));
+    if (!named || !given || !name) return sc_error_no_memory();
+    const struct sc_param params[] = {{"viewName", name}, {"viewColumns", named}, {"dataColumns", given}};
+    return sc_error_at(sc_error_new(c->n_columns > plan->n_out ? SC_E_VIEW_TOO_FEW_COLUMNS : SC_E_VIEW_TOO_MANY_COLUMNS, params, 3), c->name.at);
+}
+
+struct sc_error *sc_run_view_columns(struct sc_run *x, const struct sc_ast_column *given, const struct sc_logical *plan, struct sc_error_place at, struct sc_table *t) {
+    bool (*same)(struct sc_str, struct sc_str) = sc_conf_bool(&x->s->conf, SC_K_CASE_SENSITIVE) ? sc_str_eq : sc_str_ieq;
+    t->columns = SC_NEW_N(x->a, struct sc_table_column, plan->n_out);
+    SC_TRY_ALLOC(t->columns);
+    t->names_given = given != NULL;
+    for (t->n_columns = 0; t->n_columns < plan->n_out; t->n_columns++) {
+        const struct sc_attr *o = &plan->out[t->n_columns];
+        const struct sc_ast_column *as = given ? &given[t->n_columns] : NULL;
+        struct sc_str name = as ? as->name : o->name;
+        if (o->unnamed && !t->temporary) return sc_error_at(SC_ERR(VIEW_COLUMN_UNNAMED, {"name", sc_table_name(x->a, t)}, {"attr", SC_F("\"" SC_STR_FMT "\"", SC_STR_ARG(o->name))}), at);
+        for (uint32_t i = 0; i < t->n_columns && !t->temporary; i++)
+            if (same(t->columns[i].name, name)) return sc_error_at(SC_ERR(COLUMN_EXISTS, {"columnName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(name))}), at);
+        t->columns[t->n_columns] = (struct sc_table_column){name, sc_run_declared_type(plan, t->n_columns), o->nullable,
+                                                            as && as->comment.p ? as->comment : sc_run_comment(plan, t->n_columns), {0}, o->name};
+    }
+    return NULL;
+}
+
+/* A view that would read itself, perhaps by way of others: its old text is among what the analyzer asked for. */
+struct sc_error *sc_run_check_cycle(struct sc_run *x, const struct sc_table *old, struct sc_error_place at) {
+    for (size_t i = 0; old && i < x->facts.n; i++)
+        if (x->facts.v[i].kind == SC_FACT_VIEW && x->facts.v[i].view_text.p == old->view_text.p) {
+            const char *name = sc_table_name(x->a, old);
+            return sc_error_at(SC_ERR(RECURSIVE_VIEW, {"viewIdent", name}), at);
+        }
+    return NULL;
+}
+
+static struct sc_error *temp_reference(const char *obj, const char *name, const char *kind, const char *other, struct sc_error_place at) {
+    return sc_error_at(SC_ERR(TEMP_OBJ_REFERENCE, {"obj", obj}, {"objName", name}, {"tempObj", kind}, {"tempObjName", other}), at);
+}
+
+struct sc_error *sc_run_check_lasting(struct sc_run *x, const char *obj, const char *name, struct sc_error_place at) {
+    if (x->variable) return temp_reference(obj, name, "VARIABLE", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(x->variable->name)), at);
+    for (size_t i = 0; i < x->facts.n; i++) {
+        const struct sc_fact_request *q = &x->facts.v[i].what;
+        const struct sc_table *t = NULL;
+        if (q->lasting) continue; /* in a view that is there already */
+        if (x->facts.v[i].kind == SC_FACT_ROUTINE && !x->facts.v[i].routine->schema.n)
+            return temp_reference(obj, name, "FUNCTION", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(x->facts.v[i].routine->name)), at);
+        if (!q->is_path && !q->is_routine && q->n_parts <= 3)
+            SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, q->parts + 3 - q->n_parts, q->n_parts, &t));
+        if (t && t->temporary) return temp_reference(obj, name, "VIEW", sc_table_name(x->a, t), at);
+    }
+    return NULL;
+}
+
+static struct sc_error *put_view(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
+    if (c->temporary && !c->global) {
+        t->schema = SC_STR("");
+        return sc_table_set_put(&x->s->temporary, t, c->or_replace, c->if_not_exists);
+    }
+    if (c->global) t->schema = SC_STR(SC_GLOBAL_TEMP);
+    return sc_catalog_put(x->s->env.catalog, t, c->or_replace, c->if_not_exists);
+}
+
+/* CREATE TEMPORARY VIEW … USING: files under a name. */
+static struct sc_error *create_view_of_files(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
+    const struct sc_relation *rel;
+    SC_TRY(split_options(x, c, t));
+    SC_TRY(typed_columns(x, c, t));
+    SC_TRY(sc_catalog_check_format(&x->s->conf, t->format));
+    SC_TRY(sc_run_check_types(x, t));
+    if (!t->path.n && !t->n_columns) return SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", SC_F(SC_STR_FMT, SC_STR_ARG(t->format))}, {"path", "(the option path is missing)"});
+    SC_TRY(sc_catalog_relation(x->s->env.catalog, &x->scope, &x->r->hold, t, &rel));
+    return put_view(x, c, t);
+}
+
+/* How it follows its tables. A metric view has the columns that it was created with. */
+static struct sc_error *view_mode(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
+    t->view_mode = c->view_mode;
+    if (c->is_metric) return NULL;
+    if (sc_conf_bool(&x->s->conf, SC_K_VIEW_BINDING)) {
+        if (!t->view_mode) t->view_mode = sc_conf_bool(&x->s->conf, SC_K_VIEW_COMPENSATION) ? SC_VIEW_COMPENSATION : SC_VIEW_BINDING;
+        return NULL;
+    }
+    return !t->view_mode ? NULL : SC_ERR(FEATURE_NOT_ENABLED, {"featureName", "VIEW ... WITH SCHEMA ..."}, {"configKey", "spark.sql.legacy.viewSchemaBindingMode"}, {"configValue", "true"});
+}
+
+static struct sc_error *create_view(struct sc_run *x, const struct sc_ast_create *c) {
+    const struct sc_ast_query *q = c->query;
+    const struct sc_logical *plan;
+    const struct sc_table *old = NULL;
+    struct sc_table t;
+    SC_TRY(common(x, c, &t));
+    if (!q && !c->is_metric) return create_view_of_files(x, c, &t);
+    if (c->temporary) t.collation = c->collation;
+    else SC_TRY(default_collation(x, c, &t));
+    x->env.collation = t.collation;
+    t.view_text = c->query_text;
+    if (c->is_metric) SC_TRY(sc_run_metric_view(x, c, &t, &q));
+    SC_TRY(sc_run_analyze(x, q, &plan));
+    if (!c->temporary) SC_TRY(sc_run_check_lasting(x, "VIEW", sc_table_name(x->a, &t), c->name.at));
+    if (c->n_columns && c->n_columns != plan->n_out) return mismatch(x, c, plan, &t);
+    SC_TRY(sc_run_view_columns(x, c->n_columns ? c->columns : NULL, plan, c->name.at, &t));
+    t.is_view = true;
+    SC_TRY(view_mode(x, c, &t));
+    t.view_schema = sc_env_path(&x->env);
+    SC_TRY(sc_run_settings(x, &t.view_settings));
+    struct sc_str parts[] = {SC_STR(SC_CATALOG_NAME), c->global ? SC_STR(SC_GLOBAL_TEMP) : t.schema, t.name};
+    bool local = c->temporary && !c->global;
+    if (!c->temporary) SC_TRY(sc_run_check_name(t.name, c->name.at));
+    if (c->or_replace) SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, local ? parts + 2 : parts, local ? 1 : 3, &old));
+    if (old && !old->is_view && !c->temporary) return sc_error_at(SC_ERR(NOT_A_VIEW, {"operation", "CREATE OR REPLACE VIEW"}, {"tableName", sc_table_name(x->a, old)}), c->name.at);
+    if (old && old->temporary == c->temporary) SC_TRY(sc_run_check_cycle(x, old, c->name.at));
+    return put_view(x, c, &t);
+}
+
+/* A schema has one name, behind the catalog's. */
+static struct sc_error *own_schema_name(struct sc_run *x, const struct sc_ast_name *n, enum sc_error_class cls, struct sc_str *ret) {
+    *ret = n->parts[n->n - 1];
+    if (n->n == 1 || (n->n == 2 && sc_str_ieqc(n->parts[0], SC_CATALOG_NAME))) return NULL;
+    const char *name = SC_F(SC_STR_FMT, SC_STR_ARG(sc_str_sub(x->text, n->at.start, n->at.stop)));
+    const struct sc_param params[] = {{"sessionCatalog", SC_CATALOG_NAME}, {"identifier", name}, {"catalog", name}};
+    return sc_error_at(sc_error_new(cls, params, SC_COUNTOF(params)), n->at);
+}
+
+struct sc_error *sc_run_create(struct sc_run *x, const struct sc_ast_statement *s) {
+    const struct sc_ast_create *c = &s->create;
+    if (s->kind == SC_S_CREATE_TABLE) return create_table(x, c);
+    if (s->kind == SC_S_CREATE_VIEW) return create_view(x, c);
+    struct sc_str name;
+    SC_TRY(own_schema_name(x, &c->name, SC_E_ONE_PART_SCHEMA, &name));
+    SC_TRY(sc_run_check_name(name, c->name.at));
+    if (sc_str_ieqc(name, SC_GLOBAL_TEMP)) return sc_error_at(SC_ERR(RESERVED_SCHEMA, {"database", SC_GLOBAL_TEMP}), c->name.at);
+    if (c->location.p && !c->location.n) return sc_error_at(SC_ERR(EMPTY_LOCATION, {"location", ""}), c->name.at);
+    struct sc_schema_info info = {name, c->comment, c->location, c->n_properties, (struct sc_option *)(uintptr_t)c->properties, c->collation};
+    return sc_error_at(sc_catalog_create_schema(x->s->env.catalog, &info, c->if_not_exists), c->name.at);
+}
+
+/* ---- DROP ---- */
+
+/* The entry first, then a managed table's files. */
+static struct sc_error *drop_table(struct sc_run *x, const struct sc_table *t) {
+    const struct sc_storage *s = x->s->env.storage;
+    bool managed = !t->is_view && !t->external && !t->temporary;
+    struct sc_sink *k;
+    if (managed && sc_catalog_lasts(x->s->env.catalog)) {
+        const char *mark = sc_arena_printf(x->a, SC_STR_FMT "/" DROPPED, SC_STR_ARG(t->path));
+        SC_TRY_ALLOC(mark);
+        SC_TRY(s->make_dir(s->self, t->path));
+        SC_TRY(s->create(s->self, sc_str_c(mark), &k));
+        SC_TRY(s->commit(s->self, k, SC_DURABLE));
+    }
+    SC_TRY(sc_catalog_remove(x->s->env.catalog, t->schema, t->name, NULL));
+    return managed ? remove_folder(x, t->path) : NULL;
+}
+
+/* With CASCADE its tables go one by one, files too, before it does. */
+static struct sc_error *drop_schema(struct sc_run *x, const struct sc_ast_statement *s, struct sc_str name) {
+    const struct sc_storage *fs = x->s->env.storage;
+    struct sc_schema_info info;
+    const struct sc_table **v;
+    struct sc_str folder = {0};
+    uint32_t n;
+    struct sc_error *e = sc_catalog_schema(x->s->env.catalog, x->a, name, &info);
+    if (!e) e = sc_run_schema_path(x, &info, &folder);
+    if (!e && s->drop.cascade && !sc_str_ieqc(name, "default")) {
+        e = sc_catalog_tables(x->s->env.catalog, x->a, &x->r->hold, name, &v, &n);
+        for (uint32_t i = 0; i < n && !e; i++) e = drop_table(x, v[i]);
+    }
+    if (e && e->cls == SC_E_SCHEMA_NOT_FOUND && s->drop.if_exists) {
+        sc_error_free(e);
+        return NULL;
+    }
+    if (!e) e = sc_catalog_drop_schema(x->s->env.catalog, name, s->drop.if_exists, s->drop.cascade);
+    SC_TRY(sc_error_at(e, s->drop.name.at));
+    return info.location.n ? NULL : fs->remove(fs->self, folder); /* a folder that the user named stays */
+}
+
+struct sc_error *sc_run_drop(struct sc_run *x, const struct sc_ast_statement *s) {
+    const struct sc_ast_name *n = &s->drop.name;
+    const struct sc_table *t;
+    struct sc_str schema, name;
+    if (s->drop.what == SC_O_SCHEMA) {
+        SC_TRY(own_schema_name(x, n, SC_E_DATABASE_NAME, &name));
+        if (sc_str_ieqc(name, "default")) return sc_error_at(SC_ERR(DROP_DEFAULT_SCHEMA, {"database", "`" SC_CATALOG_NAME "`.`default`"}), n->at);
+        return drop_schema(x, s, name);
+    }
+    if (!sc_names_session(n->parts, n->n)) SC_TRY(sc_run_split(x, n, &schema, &name));
+    SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, n->parts, n->n, &t));
+    if (!t) return s->drop.if_exists ? NULL : sc_run_not_found(x, n);
+    bool table = !t->is_view && !t->temporary;
+    const char *loose = sc_conf_get(&x->s->conf, "spark.sql.dropTableOnView.enabled");
+    if (s->drop.what == SC_O_TABLE && !table && loose && sc_str_ieqc(sc_str_c(loose), "false"))
+        return sc_error_at(SC_ERR(WRONG_COMMAND, {"operation", "DROP TABLE"}, {"requiredType", "EXTERNAL or MANAGED"}, {"objectName", sc_table_name(x->a, t)}, {"foundType", "VIEW"},
+                                  {"alternative", "DROP VIEW"}), n->at);
+    if (s->drop.what == SC_O_VIEW && table)
+        return sc_error_at(SC_ERR(WRONG_COMMAND, {"operation", "DROP VIEW"}, {"requiredType", "VIEW"}, {"objectName", sc_table_name(x->a, t)},
+                                  {"foundType", t->external ? "EXTERNAL" : "MANAGED"}, {"alternative", "DROP TABLE"}), n->at);
+    if (!t->schema.n) {
+        sc_table_set_remove(&x->s->temporary, t->name);
+        return NULL;
+    }
+    return drop_table(x, t);
+}

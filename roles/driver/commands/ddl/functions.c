@@ -1,0 +1,184 @@
+/* CREATE FUNCTION and DROP FUNCTION. */
+#include "roles/driver/session/private.h"
+#include "roles/common/expr/function.h"
+
+/* The type of a parameter or a result as the function has it; NULL: none was said. */
+static struct sc_error *declared(struct sc_run *x, struct sc_error_place at, const struct sc_type **t) {
+    if (!*t) return NULL;
+    SC_TRY(sc_unchecked_type(x->a, &x->s->conf, t, at));
+    return sc_run_collate(x->a, x->env.collation, t);
+}
+
+static struct sc_error *columns(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_ast_column *from, uint32_t n, const char *function,
+                                bool params, const struct sc_routine_column **ret) {
+    struct sc_routine_column *v = SC_NEW_N(x->a, struct sc_routine_column, (size_t)n + 1);
+    SC_TRY_ALLOC(v);
+    *ret = v;
+    for (uint32_t i = 0; i < n; i++) {
+        v[i] = (struct sc_routine_column){from[i].name, from[i].type, from[i].default_value ? sc_ast_text(s, from[i].default_value->at) : (struct sc_str){0}, from[i].comment};
+        SC_TRY(declared(x, from[i].at, &v[i].type));
+        if (params && i && v[i - 1].default_sql.n && !v[i].default_sql.n)
+            return sc_error_at(SC_ERR(FUNCTION_DEFAULT_PLACE, {"functionName", function}, {"parameterName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(v[i - 1].name))},
+                                      {"nextParameterName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(v[i].name))}), from[i].at);
+        for (uint32_t j = 0; j < i; j++) {
+            if (!sc_str_ieq(v[i].name, v[j].name)) continue;
+            const char *name = SC_F("`" SC_STR_FMT "`", SC_STR_ARG(v[i].name));
+            return sc_error_at(params ? SC_ERR(DUPLICATE_PARAMETERS, {"routineName", function}, {"names", name})
+                                      : SC_ERR(DUPLICATE_RETURNS, {"routineName", function}, {"columns", name}), from[i].at);
+        }
+    }
+    return NULL;
+}
+
+/* A default stands alone: no subquery, and nothing of the other parameters. */
+static struct sc_error *check_defaults(struct sc_run *x, const struct sc_ast_function *f, const char *name, const struct sc_routine_column *v) {
+    for (uint32_t i = 0; i < f->n_params; i++) {
+        const struct sc_logical *plan;
+        struct sc_ast_statement *s;
+        size_t end;
+        if (!v[i].default_sql.n) continue;
+        if (sc_ast_has_query(f->params[i].default_value))
+            return sc_error_at(SC_ERR(FUNCTION_DEFAULT, {"functionName", name}, {"parameterName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(v[i].name))}), f->params[i].at);
+        const char *sql = sc_arena_printf(x->a, "SELECT " SC_STR_FMT, SC_STR_ARG(v[i].default_sql));
+        SC_TRY_ALLOC(sql);
+        SC_TRY(sc_parse(x->a, &x->s->conf, sc_str_c(sql), 0, &s, &end));
+        SC_TRY(sc_run_analyze(x, s->query, &plan));
+    }
+    return NULL;
+}
+
+static struct sc_error *check(const struct sc_ast_function *f, const char *name) {
+    if (f->or_replace && f->if_not_exists) return sc_error_at(SC_ERR(ROUTINE_REPLACE_AND_EXISTS), f->name.at);
+    if (f->temporary && f->if_not_exists) return sc_error_at(SC_ERR(TEMP_FUNCTION_IF_NOT_EXISTS), f->name.at);
+    if (f->is_table && !f->body_is_query) return sc_error_at(SC_ERR(TABLE_FUNCTION_BODY, {"name", name}), f->body_at);
+    for (uint32_t i = 0; i < f->n_columns; i++)
+        if (!f->columns[i].type) return sc_error_at(SC_ERR(TABLE_FUNCTION_COLUMNS, {"functionName", name}), f->columns[i].at);
+    return NULL;
+}
+
+/* Does the plan aggregate, or look at other rows? */
+static bool is_complex(const struct sc_logical *l) { return l->op == SC_L_AGGREGATE || l->op == SC_L_WINDOW || (l->n_children && is_complex(l->children[0])); }
+
+static void put_call(struct sc_buf *text, const char *name, const struct sc_routine *r) {
+    sc_put_fmt(text, "`%s`(", name);
+    for (uint32_t i = 0; i < r->n_params; i++) sc_put_fmt(text, "%sp.`p%u`", i ? ", " : "", i);
+    sc_put_fmt(text, ")");
+}
+
+/* Has the body come by the function that this one is to replace? */
+static bool calls_itself(const struct sc_run *x, const struct sc_routine *r) {
+    for (size_t i = 0; i < x->facts.n; i++) {
+        const struct sc_routine *used = x->facts.v[i].kind == SC_FACT_ROUTINE ? x->facts.v[i].routine : NULL;
+        if (used && used != r && sc_str_ieq(used->name, r->name) && sc_str_ieq(used->schema, r->schema)) return true;
+    }
+    return false;
+}
+
+static bool has_unnamed(const struct sc_logical *plan) {
+    for (uint32_t i = 0; i < plan->n_out; i++)
+        if (plan->out[i].unnamed) return true;
+    return false;
+}
+
+/* Analyses a call with columns for arguments: what is wrong in the body is told now, and the types that were left out are learnt. The function
+ * has another name meanwhile: its body cannot call it. */
+static struct sc_error *try_out(struct sc_run *x, struct sc_routine *r, bool replaces, struct sc_error_place at) {
+    const struct sc_logical *plan;
+    struct sc_ast_statement *s;
+    size_t end;
+    struct sc_buf text = {0};
+    const char *name = sc_arena_printf(x->a, SC_STR_FMT " (new)", SC_STR_ARG(r->name));
+    SC_TRY_ALLOC(name);
+    sc_put_fmt(&text, "SELECT ");
+    if (r->is_table) sc_put_fmt(&text, "f.* FROM ");
+    else put_call(&text, name, r);
+    sc_put_fmt(&text, r->is_table ? "(SELECT 1" : " FROM (SELECT 1");
+    for (uint32_t i = 0; i < r->n_params; i++) sc_put_fmt(&text, ", CAST(NULL AS %s) AS `p%u`", sc_type_sql(x->a, r->params[i].type), i);
+    sc_put_fmt(&text, ") AS p");
+    if (r->is_table) {
+        sc_put_fmt(&text, ", LATERAL ");
+        put_call(&text, name, r);
+        sc_put_fmt(&text, " AS f");
+    }
+    const char *sql = text.failed ? NULL : sc_arena_strndup(x->a, (const char *)text.p, text.n);
+    sc_buf_free(&text);
+    SC_TRY_ALLOC(sql);
+    struct sc_error *e = sc_parse(x->a, &x->s->conf, sc_str_c(sql), 0, &s, &end);
+    struct sc_fact f = {.what = {.parts[2] = sc_str_c(name), .n_parts = 1, .schema = sc_env_path(&x->env), .is_routine = true}, .kind = SC_FACT_ROUTINE, .routine = r};
+    if (!e && !sc_vec_push(x->a, &x->facts, f)) e = sc_error_no_memory();
+    if (!e) e = sc_run_analyze(x, s->query, &plan);
+    if (!e && !r->is_table && is_complex(plan)) e = sc_error_at(SC_ERR(FUNCTION_TOO_COMPLEX, {"queryText", SC_F(SC_STR_FMT, SC_STR_ARG(r->body))}), at);
+    const char *shown = SC_F("`" SC_STR_FMT "`", SC_STR_ARG(r->name));
+    if (!e && r->is_table && has_unnamed(plan)) e = sc_error_at(SC_ERR(TABLE_FUNCTION_COLUMNS, {"functionName", shown}), at);
+    if (!e && replaces && calls_itself(x, r)) e = sc_error_at(SC_ERR(FUNCTION_CYCLE, {"path", shown}), at);
+    if (!e && r->schema.n) e = sc_run_check_lasting(x, "FUNCTION", shown, at);
+    x->facts.n = 0; /* the function is not what it was tried as */
+    SC_TRY(e);
+    if (!r->is_table && !r->returns) r->returns = plan->out[0].type;
+    return NULL;
+}
+
+struct sc_error *sc_run_create_function(struct sc_run *x, const struct sc_ast_statement *s) {
+    const struct sc_ast_function *f = &s->function;
+    struct sc_routine r = {.returns = f->returns, .is_table = f->is_table, .body_is_query = f->body_is_query, .body = f->body, .comment = f->comment,
+                           .at_schema = sc_env_path(&x->env), .n_params = f->n_params, .n_columns = f->n_columns};
+    const char *name = SC_F(SC_STR_FMT, SC_STR_ARG(sc_ast_text(s, f->name.at)));
+    const struct sc_routine *there = NULL;
+    SC_TRY(check(f, name));
+    SC_TRY(f->temporary ? sc_run_temporary_name("FUNCTION", &f->name, &r.name) : sc_run_split(x, &f->name, &r.schema, &r.name));
+    if (f->temporary) r.schema = SC_STR("");
+    else SC_TRY(sc_run_schema(x, &(struct sc_ast_name){.n = 1, .parts = &r.schema, .at = f->name.at}, &r.schema));
+    x->env.collation = f->collation;
+    SC_TRY(sc_run_settings(x, &r.settings));
+    SC_TRY(declared(x, f->name.at, &r.returns));
+    SC_TRY(columns(x, s, f->params, f->n_params, name, true, &r.params));
+    SC_TRY(columns(x, s, f->columns, f->n_columns, name, false, &r.columns));
+    SC_TRY(check_defaults(x, f, name, r.params));
+    if (!f->temporary && f->if_not_exists) SC_TRY(sc_catalog_function(x->s->env.catalog, &x->r->hold, r.schema, r.name, &there));
+    if (there) return NULL;
+    SC_TRY(try_out(x, &r, f->or_replace, f->name.at));
+    if (f->temporary) return sc_error_at(sc_function_set_put(&x->s->functions, &r, f->or_replace), f->name.at);
+    return sc_error_at(sc_catalog_put_function(x->s->env.catalog, &r, f->or_replace), f->name.at);
+}
+
+static struct sc_error *not_found(struct sc_str schema, struct sc_str name, struct sc_error_place at) {
+    return sc_error_at(SC_ERR(FUNCTION_NOT_FOUND, {"routineName", SC_F("`spark_catalog`.`" SC_STR_FMT "`.`" SC_STR_FMT "`", SC_STR_ARG(schema), SC_STR_ARG(name))}), at);
+}
+
+struct sc_error *sc_run_refresh_function(struct sc_run *x, const struct sc_ast_name *n) {
+    const struct sc_routine *there;
+    struct sc_str schema, name;
+    enum sc_fn fn;
+    SC_TRY(sc_run_split(x, n, &schema, &name));
+    if (n->n == 1 && sc_fn_find(name, &fn)) return sc_error_at(SC_ERR(REFRESH_BUILTIN, {"functionName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(name))}), n->at);
+    SC_TRY(sc_catalog_function(x->s->env.catalog, &x->r->hold, schema, name, &there));
+    return there ? NULL : not_found(schema, name, n->at);
+}
+
+struct sc_error *sc_run_drop_function(struct sc_run *x, const struct sc_ast_statement *s) {
+    enum sc_fn fn;
+    struct sc_str schema, name;
+    const struct sc_ast_name *n = &s->drop.name;
+    struct sc_ast_name own = {.n = 1, .parts = &n->parts[n->n - 1], .at = n->at};
+    if (s->drop.temporary && sc_names_session(n->parts, n->n)) n = &own;
+    SC_TRY(sc_run_split(x, n, &schema, &name));
+    if (!s->drop.temporary && n->n == 1 && sc_function_set_get(&x->s->functions, SC_STR(""), name))
+        return sc_error_at(SC_ERR(FUNCTION_IS_TEMPORARY, {"name", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(name))}), n->at);
+    bool gone = s->drop.temporary && n->n == 1 && sc_function_set_remove(&x->s->functions, SC_STR(""), name);
+    if (!gone && n->n == 1 && sc_fn_find(name, &fn))
+        return sc_error_at(SC_ERR(PARTITION_OF_VIEW, {"statement", "DROP"}, {"objectType", "built-in function"}, {"objectName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(name))}), n->at);
+    if (!gone && !s->drop.temporary) SC_TRY(sc_catalog_remove_function(x->s->env.catalog, schema, name, &gone));
+    return gone || s->drop.if_exists ? NULL : not_found(schema, name, n->at);
+}
+
+struct sc_error *sc_run_routine_fact(struct sc_run *x, const struct sc_fact_request *what, struct sc_fact *ret) {
+    struct sc_str schema = what->n_parts > 1 ? what->parts[1] : what->schema, name = what->parts[2];
+    *ret = (struct sc_fact){.what = *what, .kind = SC_FACT_ABSENT};
+    bool session = !what->lasting && (what->n_parts == 1 || sc_names_session(what->parts + 3 - what->n_parts, what->n_parts));
+    const struct sc_function *own = session ? sc_function_set_get(&x->s->functions, SC_STR(""), name) : NULL;
+    if (own) SC_TRY(sc_hold_add(&x->r->hold, sc_shared_ref((void *)(uintptr_t)own)));
+    ret->routine = own ? &own->routine : NULL;
+    if (!own) SC_TRY(sc_catalog_function(x->s->env.catalog, &x->r->hold, schema, name, &ret->routine));
+    if (ret->routine) ret->kind = SC_FACT_ROUTINE;
+    return NULL;
+}

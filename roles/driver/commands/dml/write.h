@@ -1,0 +1,71 @@
+/* Writing a query's rows to files: INSERT, CREATE TABLE … AS SELECT. Private to the folder. */
+#ifndef SC_SESSION_WRITE_H
+#define SC_SESSION_WRITE_H
+
+#include "roles/driver/session/private.h"
+#include "roles/driver/commit/commit.h"
+
+/* What is gone when the rows are there. */
+enum sc_replace {
+    SC_REPLACE_NOTHING,
+    SC_REPLACE_ALL,        /* below `under` */
+    SC_REPLACE_PARTITIONS, /* those that the rows fall into */
+};
+
+struct sc_output {
+    struct sc_str path, format;
+    struct sc_option *options;
+    uint32_t n_options;
+    uint32_t n_partition;   /* the last so many columns of the plan */
+    const struct sc_table *spread; /* by whose buckets the files are; NULL: it has none */
+    enum sc_replace replace;
+    struct sc_str under;    /* "a=1": of the partitions; empty: the whole table */
+    enum sc_durable durable;
+    const struct sc_table *create; /* a table that is put into the catalog with its rows; NULL: none */
+};
+
+/* Runs the plan; all of its rows are in the table when this returns NULL, else none. */
+struct sc_error *sc_run_write(struct sc_run *x, const struct sc_logical *plan, const struct sc_output *o);
+/* How a table's files are written: those of a managed table live as long as the catalog. */
+enum sc_durable sc_run_durable(const struct sc_run *x, const struct sc_table *t);
+/* What sc_run_write does about a table's place, format and options. */
+struct sc_error *sc_run_output(struct sc_run *x, const struct sc_table *t, struct sc_output *ret);
+/* The columns of a table as the analyzer wants them. */
+struct sc_error *sc_run_target(struct sc_run *x, const struct sc_table *t, struct sc_target *ret);
+/* Where a schema's managed tables lie, and one of that name. */
+struct sc_error *sc_run_schema_path(struct sc_run *x, const struct sc_schema_info *info, struct sc_str *ret);
+struct sc_error *sc_run_managed_path(struct sc_run *x, struct sc_str schema, struct sc_str name, struct sc_str *ret);
+/* The plan's columns in the order that the table has them, by name. */
+struct sc_error *sc_run_arrange(struct sc_run *x, const struct sc_table *t, const struct sc_logical *plan, const struct sc_logical **ret);
+
+/* ---- partitions.c ---- */
+/* A constant as the text that names a folder; .p NULL: null. */
+struct sc_error *sc_run_value_text(struct sc_run *x, const struct sc_ast_expr *value, const struct sc_type *type, struct sc_str *ret);
+/* The folder that PARTITION (a = 1, b) names as far as values are given: "a=1". Those must come first, in the table's order. */
+struct sc_error *sc_run_partition_folder(struct sc_run *x, const struct sc_target *to, uint32_t n_partition, const struct sc_ast_partition *v, uint32_t n,
+                                         struct sc_str *ret);
+
+struct sc_part {           /* a partition that there is: a folder */
+    struct sc_str folder;  /* "a=1/b=2" */
+    struct sc_str *values; /* one a column; .p NULL: null */
+};
+/* The partitions of a table that agree with PARTITION (…), sorted. A column that the table is not partitioned by is an error. */
+struct sc_error *sc_run_partitions(struct sc_run *x, const struct sc_table *t, const struct sc_ast_partition *v, uint32_t n, struct sc_part **ret, uint32_t *ret_n);
+/* What the catalog knows of one: its files, and what ANALYZE found, empty when it was not asked. */
+struct sc_error *sc_run_partition_parameters(struct sc_run *x, const struct sc_table *t, const struct sc_part *part, const struct sc_option **ret, uint32_t *ret_n);
+struct sc_str sc_run_partition_statistics(const struct sc_table *t, const struct sc_part *part);
+/* PARTITIONS_NOT_FOUND, PARTITIONS_ALREADY_EXIST with what was said. */
+struct sc_error *sc_run_partition_error(struct sc_run *x, enum sc_error_class cls, const struct sc_table *t, const struct sc_ast_partition *v, uint32_t n);
+
+/* ---- cluster.c ---- */
+/* CLUSTER BY v; n 0: by nothing. The table's columns are known. */
+struct sc_error *sc_run_cluster_by(struct sc_run *x, const struct sc_ast_name *v, uint32_t n, struct sc_error_place at, struct sc_table *t);
+bool sc_run_is_clustered(const struct sc_table *t); /* by nothing, too, once it was said */
+struct sc_error *sc_run_cluster_rows(struct sc_run *x, const struct sc_table *t); /* what DESCRIBE tells of it */
+void sc_run_put_name(struct sc_buf *b, struct sc_str s); /* a, `b c` (describe.c) */
+
+/* ---- describe_json.c ---- */
+/* `part` NULL: the whole table, with its columns v. */
+struct sc_error *sc_run_describe_json(struct sc_run *x, const struct sc_table *t, const struct sc_table_column *v, uint32_t n, const struct sc_part *part);
+
+#endif

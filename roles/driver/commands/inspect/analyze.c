@@ -1,0 +1,211 @@
+/* ANALYZE TABLE: counts rows and values once, for the optimiser. */
+#include "roles/common/storage/storage.h"
+#include "roles/driver/commands/dml/write.h"
+
+static struct sc_error *wanted_columns(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_table *t, bool *ret) {
+    for (uint32_t i = 0; i < t->n_columns; i++) ret[i] = s->analyze.all_columns && t->columns[i].type->n_fields == 0;
+    for (uint32_t i = 0; i < s->analyze.n_columns; i++) {
+        uint32_t c = 0;
+        while (c < t->n_columns && !sc_str_ieq(t->columns[c].name, s->analyze.columns[i])) c++;
+        if (c == t->n_columns)
+            return SC_ERR(DESCRIBED_COLUMN, {"colName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(s->analyze.columns[i]))}, {"caseSensitiveConfig", "\"spark.sql.caseSensitive\""});
+        if (t->columns[c].type->n_fields) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "statistics of arrays, maps and structs"});
+        ret[c] = true;
+    }
+    (void)x;
+    return NULL;
+}
+
+static bool has_length(const struct sc_type *t) { return sc_type_is_string(t) || t->id == SC_T_BINARY; }
+
+/* What is asked of each column, in this order. */
+enum { DISTINCT, PRESENT, MIN, MAX, AVERAGE, LONGEST, ANSWERS };
+
+static struct sc_error *question(struct sc_run *x, const struct sc_table *t, const bool *wanted, const struct sc_logical **ret) {
+    struct sc_ast_statement *s;
+    size_t end;
+    const char *sql = "SELECT count(1)", *name = sc_table_name(x->a, t);
+    for (uint32_t i = 0; i < t->n_columns && sql; i++) {
+        struct sc_str c = t->columns[i].name;
+        if (!wanted[i]) continue;
+        sql = sc_arena_printf(x->a, "%s, count(DISTINCT `" SC_STR_FMT "`), count(`" SC_STR_FMT "`)", sql, SC_STR_ARG(c), SC_STR_ARG(c));
+        if (!sql) break;
+        sql = has_length(t->columns[i].type)
+                  ? sc_arena_printf(x->a, "%s, NULL, NULL, CAST(ceil(avg(length(`" SC_STR_FMT "`))) AS BIGINT), CAST(max(length(`" SC_STR_FMT "`)) AS BIGINT)", sql, SC_STR_ARG(c), SC_STR_ARG(c))
+                  : sc_arena_printf(x->a, "%s, CAST(min(`" SC_STR_FMT "`) AS STRING), CAST(max(`" SC_STR_FMT "`) AS STRING), NULL, NULL", sql, SC_STR_ARG(c), SC_STR_ARG(c));
+    }
+    if (sql && name) sql = sc_arena_printf(x->a, "%s FROM %s", sql, name);
+    if (!sql || !name) return sc_error_no_memory();
+    SC_TRY(sc_parse(x->a, &x->s->conf, sc_str_c(sql), 0, &s, &end));
+    return sc_run_analyze(x, s->query, ret);
+}
+
+static uint64_t number(const struct sc_batch *b, uint32_t col) {
+    const struct sc_vec *v = &b->cols[col];
+    uint32_t row = sc_batch_row(b, 0);
+    if (sc_vec_is_null(v, row)) return 0;
+    uint32_t at = sc_vec_index(v, row);
+    return (uint64_t)(v->phys == SC_P_I32 ? ((const int32_t *)sc_vec_values(v))[at] : ((const int64_t *)sc_vec_values(v))[at]);
+}
+
+static struct sc_str text(struct sc_run *x, const struct sc_batch *b, uint32_t col) {
+    const struct sc_vec *v = &b->cols[col];
+    uint32_t row = sc_batch_row(b, 0);
+    if (sc_vec_is_null(v, row)) return (struct sc_str){0};
+    return sc_arena_str(x->a, sc_strv_str(&((const struct sc_strv *)sc_vec_values(v))[sc_vec_index(v, row)]));
+}
+
+static void answer(struct sc_run *x, const struct sc_batch *b, uint32_t from, uint64_t rows, struct sc_table_column *c) {
+    uint32_t size = sc_phys_size(sc_phys_of(c->type));
+    bool length = has_length(c->type);
+    c->facts = (struct sc_column_facts){.known = true, .distinct = number(b, from + DISTINCT), .nulls = rows - number(b, from + PRESENT),
+                                        .average_length = length ? number(b, from + AVERAGE) : size, .longest = length ? number(b, from + LONGEST) : size};
+    if (!length) c->facts.min = text(x, b, from + MIN);
+    if (!length) c->facts.max = text(x, b, from + MAX);
+}
+
+static struct sc_error *histogram(struct sc_run *x, const struct sc_table *t, struct sc_table_column *c) {
+    const char *sql = sc_run_histogram_query(x, t, c);
+    const struct sc_logical *plan;
+    const struct sc_batch *b;
+    struct sc_ast_statement *s;
+    struct sc_cursor *cursor;
+    size_t end;
+    if (!sql) return NULL;
+    SC_TRY(sc_parse(x->a, &x->s->conf, sc_str_c(sql), 0, &s, &end));
+    SC_TRY(sc_run_analyze(x, s->query, &plan));
+    SC_TRY(sc_run_job(x, plan, NULL, NULL, &cursor));
+    struct sc_error *e = cursor->next(cursor, &b);
+    if (!e && b && sc_batch_count(b)) c->facts.histogram = text(x, b, 0);
+    cursor->close(cursor);
+    return e;
+}
+
+static struct sc_error *count(struct sc_run *x, struct sc_table *t, const bool *wanted) {
+    const struct sc_logical *plan;
+    const struct sc_batch *b;
+    struct sc_cursor *cursor;
+    SC_TRY(question(x, t, wanted, &plan));
+    SC_TRY(sc_run_job(x, plan, NULL, NULL, &cursor));
+    struct sc_error *e = cursor->next(cursor, &b);
+    if (!e && b) {
+        t->n_rows = number(b, 0);
+        for (uint32_t i = 0, from = 1; i < t->n_columns; i++) {
+            if (!wanted[i]) continue;
+            answer(x, b, from, t->n_rows, &t->columns[i]);
+            from += ANSWERS;
+        }
+    }
+    cursor->close(cursor);
+    for (uint32_t i = 0; i < t->n_columns && !e; i++)
+        if (wanted[i]) e = histogram(x, t, &t->columns[i]);
+    return e;
+}
+
+static struct sc_error *analyze(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_table *old) {
+    struct sc_table t = *old;
+    const struct sc_table_column *v;
+    struct sc_file_info *files;
+    size_t n_files;
+    SC_TRY(sc_run_table_columns(x, old, &v, &t.n_columns));
+    bool *wanted = SC_NEW_N(x->a, bool, t.n_columns);
+    SC_TRY_ALLOC(wanted);
+    SC_TRY_ALLOC(t.columns = SC_NEW_N(x->a, struct sc_table_column, t.n_columns));
+    if (t.n_columns) memcpy(t.columns, v, t.n_columns * sizeof *v);
+    SC_TRY(wanted_columns(x, s, &t, wanted));
+    struct sc_error *e = sc_storage_expand(x->a, x->s->env.storage, t.path, &files, &n_files);
+    if (e && e->cls == SC_E_PATH_NOT_FOUND) {
+        sc_error_free(e);
+        e = NULL;
+        n_files = 0;
+    }
+    SC_TRY(e);
+    t.n_bytes = 0;
+    for (size_t i = 0; i < n_files; i++) t.n_bytes += files[i].size;
+    if (!s->analyze.noscan) SC_TRY(count(x, &t, wanted));
+    t.analyzed = !s->analyze.noscan || t.analyzed;
+    if (old->n_columns == 0) { /* what the files tell stays theirs to tell */
+        t.columns = NULL;
+        t.n_columns = 0;
+    }
+    return sc_catalog_put(x->s->env.catalog, &t, true, false);
+}
+
+/* ---- partitions ---- */
+
+/* SELECT count(1) FROM t WHERE the partition's values */
+static struct sc_error *count_partition(struct sc_run *x, const struct sc_table *t, const struct sc_part *part, uint64_t *ret) {
+    const struct sc_table_column *c = t->columns + t->n_columns - t->n_partition;
+    const struct sc_logical *plan;
+    const struct sc_batch *b;
+    struct sc_ast_statement *s;
+    struct sc_cursor *cursor;
+    struct sc_buf text = {0};
+    size_t end;
+    sc_put_fmt(&text, "SELECT count(1) FROM %s WHERE true", sc_table_name(x->a, t));
+    for (uint32_t i = 0; i < t->n_partition; i++) {
+        struct sc_str v = part->values[i];
+        sc_put_fmt(&text, " AND `" SC_STR_FMT "` <=> CAST(%s", SC_STR_ARG(c[i].name), v.p ? "'" : "NULL");
+        for (size_t k = 0; k < v.n; k++) sc_put_fmt(&text, v.p[k] == '\'' || v.p[k] == '\\' ? "\\%c" : "%c", v.p[k]);
+        sc_put_fmt(&text, "%s AS %s)", v.p ? "'" : "", sc_type_sql(x->a, c[i].type));
+    }
+    const char *sql = text.failed ? NULL : sc_arena_strndup(x->a, (const char *)text.p, text.n);
+    sc_buf_free(&text);
+    SC_TRY_ALLOC(sql);
+    SC_TRY(sc_parse(x->a, &x->s->conf, sc_str_c(sql), 0, &s, &end));
+    SC_TRY(sc_run_analyze(x, s->query, &plan));
+    SC_TRY(sc_run_job(x, plan, NULL, NULL, &cursor));
+    struct sc_error *e = cursor->next(cursor, &b);
+    if (!e && b) *ret = number(b, 0);
+    cursor->close(cursor);
+    return e;
+}
+
+/* "445 bytes, 1 rows" in the place of what was known of the partition. */
+static struct sc_error *analyze_partition(struct sc_run *x, const struct sc_ast_statement *s, struct sc_table *t, const struct sc_part *part) {
+    const char *folder = sc_arena_printf(x->a, SC_STR_FMT "/" SC_STR_FMT, SC_STR_ARG(t->path), SC_STR_ARG(part->folder));
+    struct sc_file_info *files;
+    size_t n_files;
+    uint64_t bytes = 0, rows = 0;
+    uint32_t at = 0;
+    SC_TRY_ALLOC(folder);
+    SC_TRY(sc_storage_expand(x->a, x->s->env.storage, sc_str_c(folder), &files, &n_files));
+    for (size_t i = 0; i < n_files; i++) bytes += files[i].size;
+    if (!s->analyze.noscan) SC_TRY(count_partition(x, t, part, &rows));
+    const char *text = s->analyze.noscan ? sc_arena_printf(x->a, "%" PRIu64 " bytes", bytes) : sc_arena_printf(x->a, "%" PRIu64 " bytes, %" PRIu64 " rows", bytes, rows);
+    SC_TRY_ALLOC(text);
+    while (at < t->n_part_facts && !sc_str_eq(t->part_facts[at].key, part->folder)) at++;
+    t->part_facts[at] = (struct sc_option){part->folder, sc_str_c(text)};
+    if (at == t->n_part_facts) t->n_part_facts++;
+    return NULL;
+}
+
+static struct sc_error *analyze_partitions(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_table *old) {
+    struct sc_table t = *old;
+    struct sc_part *found;
+    uint32_t n;
+    SC_TRY(sc_run_partitions(x, old, s->analyze.partition, s->analyze.n_partition, &found, &n));
+    if (!n) return sc_run_partition_error(x, SC_E_PARTITIONS_NOT_FOUND, old, s->analyze.partition, s->analyze.n_partition);
+    SC_TRY_ALLOC(t.part_facts = SC_NEW_N(x->a, struct sc_option, (size_t)old->n_part_facts + n));
+    if (old->n_part_facts) memcpy(t.part_facts, old->part_facts, old->n_part_facts * sizeof *t.part_facts);
+    for (uint32_t i = 0; i < n; i++) SC_TRY(analyze_partition(x, s, &t, &found[i]));
+    return sc_catalog_put(x->s->env.catalog, &t, true, false);
+}
+
+struct sc_error *sc_run_analyze_table(struct sc_run *x, const struct sc_ast_statement *s) {
+    const struct sc_table *t, **v;
+    struct sc_str schema;
+    uint32_t n;
+    if (s->analyze.name.n) {
+        SC_TRY(sc_run_find(x, &s->analyze.name, &t));
+        if (t->temporary && s->analyze.n_columns) return sc_error_at(SC_ERR(ANALYZE_TEMP_VIEW, {"viewName", sc_table_name(x->a, t)}), s->analyze.name.at);
+        if (t->temporary) return sc_error_at(SC_ERR(PERMANENT_VIEW_WANTED, {"operation", "ANALYZE TABLE"}, {"viewName", sc_table_name(x->a, t)}), s->analyze.name.at);
+        if (t->is_view) return sc_error_at(SC_ERR(ANALYZE_OF_VIEW), s->analyze.name.at);
+        return s->analyze.n_partition ? analyze_partitions(x, s, t) : analyze(x, s, t);
+    }
+    SC_TRY(sc_run_schema(x, &s->analyze.schema, &schema));
+    SC_TRY(sc_catalog_tables(x->s->env.catalog, x->a, &x->r->hold, schema, &v, &n));
+    for (uint32_t i = 0; i < n; i++)
+        if (!v[i]->is_view) SC_TRY(analyze(x, s, v[i]));
+    return NULL;
+}

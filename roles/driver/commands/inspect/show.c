@@ -1,0 +1,191 @@
+/* SHOW. */
+#include "roles/common/expr/function.h"
+#include "roles/driver/commands/dml/write.h"
+
+static bool wanted(const struct sc_ast_statement *s, struct sc_str name) { return !s->show.has_pattern || sc_pattern_match(s->show.pattern, name); }
+
+/* SHOW TABLE EXTENDED LIKE 't' PARTITION (…): the pattern is a name. */
+static struct sc_error *show_partition(struct sc_run *x, const struct sc_ast_statement *s) {
+    struct sc_str schema, information, parts[2];
+    const struct sc_table *t;
+    SC_TRY(sc_run_schema(x, &s->show.schema, &schema));
+    parts[0] = schema;
+    parts[1] = s->show.pattern;
+    SC_TRY(sc_run_find(x, &(struct sc_ast_name){.n = 2, .parts = parts}, &t));
+    SC_TRY(sc_run_columns(x, (const char *const[]){"namespace", "tableName", "?isTemporary", "information", NULL}));
+    SC_TRY(sc_run_partition_information(x, s, t, &information));
+    return sc_run_row(x, (struct sc_str[]){t->schema, t->name, SC_STR("false"), information});
+}
+
+/* Tables and views of a schema, then the session's temporary views, whose schema is empty. */
+static struct sc_error *show_tables(struct sc_run *x, const struct sc_ast_statement *s) {
+    const struct sc_table **v;
+    uint32_t n;
+    struct sc_str schema;
+    bool views = s->show.what == SC_O_VIEW;
+    if (s->show.n_partition) return show_partition(x, s);
+    SC_TRY(sc_run_columns(x, (const char *const[]){"namespace", views ? "viewName" : "tableName", "?isTemporary", s->show.extended ? "information" : NULL, NULL}));
+    x->r->style = s->show.extended ? SC_RESULT_ROWS : SC_RESULT_NAMES;
+    SC_TRY(sc_run_schema(x, &s->show.schema, &schema));
+    SC_TRY(sc_catalog_tables(x->s->env.catalog, x->a, &x->r->hold, schema, &v, &n));
+    for (uint32_t i = 0; i < n + x->s->temporary.n; i++) {
+        const struct sc_table *t = i < n ? v[i] : x->s->temporary.v[i - n];
+        if (!wanted(s, t->name) || (views && !t->is_view && !t->temporary)) continue;
+        struct sc_str information = {0};
+        if (s->show.extended) SC_TRY(sc_run_table_information(x, t, &information));
+        SC_TRY(sc_run_row(x, (struct sc_str[]){t->schema, t->name, t->temporary ? SC_STR("true") : SC_STR("false"), information}));
+    }
+    return NULL;
+}
+
+static struct sc_error *show_schemas(struct sc_run *x, const struct sc_ast_statement *s) {
+    struct sc_schema_info *v;
+    uint32_t n;
+    SC_TRY(sc_run_columns(x, (const char *const[]){"namespace", NULL}));
+    if (s->show.schema.n && !sc_str_ieqc(s->show.schema.parts[0], SC_CATALOG_NAME)) { /* schemas hold none */
+        struct sc_str schema;
+        return sc_run_schema(x, &s->show.schema, &schema);
+    }
+    SC_TRY(sc_catalog_schemas(x->s->env.catalog, x->a, &v, &n));
+    for (uint32_t i = 0; i < n; i++)
+        if (wanted(s, v[i].name)) SC_TRY(sc_run_row(x, &v[i].name));
+    return NULL;
+}
+
+static struct sc_error *show_columns(struct sc_run *x, const struct sc_ast_statement *s) {
+    const struct sc_table *t;
+    const struct sc_table_column *v;
+    uint32_t n;
+    struct sc_ast_name name = s->show.name;
+    const struct sc_ast_name *in = &s->show.schema;
+    if (in->n && name.n > 1 && !sc_str_ieq(name.parts[name.n - 2], in->parts[in->n - 1]))
+        return sc_error_at(SC_ERR(SHOW_COLUMNS_CONFLICT, {"namespaceA", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(in->parts[in->n - 1]))},
+                                  {"namespaceB", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(name.parts[name.n - 2]))}), in->at);
+    struct sc_str parts[2] = {in->n ? in->parts[in->n - 1] : (struct sc_str){0}, name.n ? name.parts[name.n - 1] : (struct sc_str){0}};
+    if (in->n) name = (struct sc_ast_name){.n = 2, .parts = parts, .at = name.at};
+    SC_TRY(sc_run_find(x, &name, &t));
+    SC_TRY(sc_run_table_columns(x, t, &v, &n));
+    SC_TRY(sc_run_columns(x, (const char *const[]){"col_name", NULL}));
+    for (uint32_t i = 0; i < n; i++) SC_TRY(sc_run_row(x, &v[i].name));
+    return NULL;
+}
+
+typedef SC_VEC(const char *) name_list;
+
+static int by_name(const void *a, const void *b) { return strcmp(*(const char *const *)a, *(const char *const *)b); }
+
+/* Those written in SQL: the schema's with their whole name, and the session's. */
+static struct sc_error *add_user_functions(struct sc_run *x, const struct sc_ast_statement *s, struct sc_str schema, name_list *to) {
+    struct sc_str *v;
+    uint32_t n;
+    SC_TRY(sc_catalog_functions(x->s->env.catalog, x->a, schema, &v, &n));
+    for (uint32_t i = 0; i < n + x->s->functions.n; i++) {
+        struct sc_str name = i < n ? v[i] : x->s->functions.v[i - n]->routine.name;
+        const char *shown = i < n ? sc_arena_printf(x->a, "%s." SC_STR_FMT "." SC_STR_FMT, SC_CATALOG_NAME, SC_STR_ARG(schema), SC_STR_ARG(name)) : sc_arena_strndup(x->a, name.p, name.n);
+        SC_TRY_ALLOC(shown);
+        if (wanted(s, name)) SC_TRY_ALLOC(sc_vec_push(x->a, to, shown));
+    }
+    return NULL;
+}
+
+static struct sc_error *show_functions(struct sc_run *x, const struct sc_ast_statement *s) {
+    static const char *const aliases[] = {
+#define SC_ALIAS(name, fn) name,
+#include "roles/common/expr/aliases.def"
+#undef SC_ALIAS
+#define SC_NAME(name, doc) name,
+#include "roles/common/expr/names.def"
+#undef SC_NAME
+    };
+    name_list names = {0};
+    struct sc_str schema;
+    SC_TRY(sc_run_schema(x, &s->show.schema, &schema));
+    SC_TRY(sc_run_columns(x, (const char *const[]){"function", NULL}));
+    for (unsigned f = 0; f < SC_FN_TOTAL && s->show.functions != SC_SHOW_USER; f++) {
+        const char *name = sc_fn_info((enum sc_fn)f)->name;
+        if (!strchr(name, ' ') && wanted(s, sc_str_c(name))) SC_TRY_ALLOC(sc_vec_push(x->a, &names, name)); /* others only stand behind syntax */
+    }
+    for (size_t i = 0; i < SC_COUNTOF(aliases) && s->show.functions != SC_SHOW_USER; i++)
+        if (wanted(s, sc_str_c(aliases[i]))) SC_TRY_ALLOC(sc_vec_push(x->a, &names, aliases[i]));
+    if (s->show.functions != SC_SHOW_SYSTEM) SC_TRY(add_user_functions(x, s, schema, &names));
+    if (names.n) qsort(names.v, names.n, sizeof *names.v, by_name);
+    for (size_t i = 0; i < names.n; i++)
+        if (!i || strcmp(names.v[i], names.v[i - 1]) != 0) SC_TRY(sc_run_row(x, &(struct sc_str){names.v[i], strlen(names.v[i])}));
+    return NULL;
+}
+
+static struct sc_error *show_properties(struct sc_run *x, const struct sc_ast_statement *s) {
+    const struct sc_table *t;
+    bool found = false;
+    SC_TRY(sc_run_find(x, &s->show.name, &t));
+    SC_TRY(sc_run_columns(x, (const char *const[]){"key", "value", NULL}));
+    for (uint32_t i = 0; i < t->n_properties; i++) {
+        const struct sc_option *o = &t->properties[i];
+        if (s->show.has_pattern && !sc_str_eq(o->key, s->show.pattern)) continue;
+        SC_TRY(sc_run_row(x, (struct sc_str[]){o->key, sc_redact(o->key, o->value)}));
+        found = true;
+    }
+    if (found || !s->show.has_pattern || t->temporary) return NULL;
+    const char *text = sc_arena_printf(x->a, "Table " SC_CATALOG_NAME "." SC_STR_FMT "." SC_STR_FMT " does not have property: " SC_STR_FMT, SC_STR_ARG(t->schema),
+                                       SC_STR_ARG(t->name), SC_STR_ARG(s->show.pattern));
+    SC_TRY_ALLOC(text);
+    return sc_run_row(x, (struct sc_str[]){s->show.pattern, sc_str_c(text)});
+}
+
+static struct sc_error *show_partitions(struct sc_run *x, const struct sc_ast_statement *s) {
+    const struct sc_table *t;
+    struct sc_part *v;
+    uint32_t n;
+    SC_TRY(sc_run_find(x, &s->show.name, &t));
+    if (t->is_view || t->temporary) return sc_error_at(SC_ERR(NOT_A_TABLE, {"operation", "SHOW PARTITIONS"}, {"viewName", sc_table_name(x->a, t)}), s->show.name.at);
+    if (!t->n_partition) return SC_ERR(PARTITION_SCHEMA_EMPTY, {"name", sc_table_name(x->a, t)});
+    SC_TRY(sc_run_partitions(x, t, s->show.partition, s->show.n_partition, &v, &n));
+    SC_TRY(sc_run_columns(x, (const char *const[]){"partition", NULL}));
+    for (uint32_t i = 0; i < n; i++) SC_TRY(sc_run_row(x, &v[i].folder));
+    return NULL;
+}
+
+/* Those of the function collations() whose names the pattern matches: * is any text, | parts patterns, and the rest is a regular expression, as in all SHOWs. */
+static struct sc_error *show_collations(struct sc_run *x, const struct sc_ast_statement *s) {
+    struct sc_buf b = {0};
+    struct sc_ast_statement *query;
+    size_t end;
+    sc_put_fmt(&b, "SELECT NAME, LANGUAGE, COUNTRY, ACCENT_SENSITIVITY, CASE_SENSITIVITY, PAD_ATTRIBUTE, ICU_VERSION FROM collations() WHERE NAME RLIKE r'(?i)^(");
+    for (size_t i = 0; i < s->show.pattern.n; i++) {
+        char c = s->show.pattern.p[i];
+        if (c == '*') sc_put_fmt(&b, ".*");
+        else if (c != '\'' && c != ' ') sc_put_u8(&b, (uint8_t)c); /* no name has one */
+    }
+    sc_put_fmt(&b, "%s", s->show.has_pattern ? ")$'" : ".*)$'");
+    struct sc_error *e = b.failed ? sc_error_no_memory() : sc_parse(x->a, NULL, (struct sc_str){(char *)b.p, b.n}, 0, &query, &end);
+    sc_buf_free(&b);
+    return e ? e : sc_run_query(x, query->query);
+}
+
+struct sc_error *sc_run_show(struct sc_run *x, const struct sc_ast_statement *s) {
+    const struct sc_table *t;
+    switch (s->show.what) {
+    case SC_O_TABLE:
+    case SC_O_VIEW: return show_tables(x, s);
+    case SC_O_SCHEMA: return show_schemas(x, s);
+    case SC_O_COLUMN: return show_columns(x, s);
+    case SC_O_FUNCTION: return show_functions(x, s);
+    case SC_O_PARTITION: return show_partitions(x, s);
+    case SC_O_PROPERTIES: return show_properties(x, s);
+    case SC_O_CREATE:
+        SC_TRY(sc_run_find(x, &s->show.name, &t));
+        if (t->temporary) return sc_error_at(SC_ERR(PERMANENT_VIEW_WANTED, {"operation", "SHOW CREATE TABLE"}, {"viewName", sc_table_name(x->a, t)}), s->show.name.at);
+        if (s->show.as_serde && !t->is_view) return sc_error_at(SC_ERR(SERDE_OF_DATA_SOURCE, {"tableName", sc_table_name(x->a, t)}), s->show.name.at);
+        if (t->metric_text.n) return sc_error_at(SC_ERR(METRIC_VIEW_CREATE, {"tableName", sc_table_name(x->a, t)}), s->show.name.at);
+        return sc_run_show_create(x, t);
+    case SC_O_COLLATION: return show_collations(x, s);
+    case SC_O_PROCEDURE: return SC_ERR(NO_PROCEDURES, {"plugin", SC_CATALOG_NAME});
+    case SC_O_RESOURCE: return sc_run_columns(x, (const char *const[]){"Results", NULL}); /* there is no ADD JAR */
+    case SC_O_CURRENT_SCHEMA:
+        SC_TRY(sc_run_columns(x, (const char *const[]){"catalog", "namespace", NULL}));
+        return sc_run_row(x, (struct sc_str[]){SC_STR(SC_CATALOG_NAME), x->scope.schema});
+    default:
+        SC_TRY(sc_run_columns(x, (const char *const[]){"catalog", NULL}));
+        return wanted(s, SC_STR(SC_CATALOG_NAME)) ? sc_run_row(x, &(struct sc_str){SC_CATALOG_NAME, strlen(SC_CATALOG_NAME)}) : NULL;
+    }
+}

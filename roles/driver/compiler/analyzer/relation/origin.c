@@ -1,0 +1,103 @@
+/* What a query asks of the files that its rows come from: the column _metadata, which tables over files have besides their own, and the functions
+ * input_file_name(), …, which are fields of it. Only where a statement names one of them do tables get the column. */
+#include "roles/common/formats/scan/origin.h"
+
+#include "roles/driver/compiler/analyzer/analyzer.h"
+
+static const struct {
+    enum sc_fn fn;
+    const char *field;
+    enum sc_type_id type;
+    struct sc_value none; /* for rows that come from no file */
+} functions[] = {{SC_F_INPUT_FILE_NAME, "file_path", SC_T_STRING, {.s = {"", 0}}},
+                 {SC_F_INPUT_FILE_BLOCK_START, "file_block_start", SC_T_LONG, {.i = -1}},
+                 {SC_F_INPUT_FILE_BLOCK_LENGTH, "file_block_length", SC_T_LONG, {.i = -1}}};
+
+bool sc_an_asks_origin(const struct sc_ast_expr *x) {
+    if (x->kind != SC_A_COLUMN && x->kind != SC_A_STAR && x->kind != SC_A_CALL) return false;
+    for (uint32_t i = 0; i < x->name.n; i++)
+        if (x->kind != SC_A_CALL && sc_str_ieq(x->name.parts[i], SC_ORIGIN_COLUMN)) return true;
+    for (size_t i = 0; x->kind == SC_A_CALL && x->name.n && i < SC_COUNTOF(functions); i++)
+        if (sc_str_ieqc(x->name.parts[x->name.n - 1], sc_fn_info(functions[i].fn)->name)) return true;
+    return false;
+}
+
+struct sc_error *sc_an_add_origin(struct sc_an *an, const struct sc_relation **rel) {
+    const struct sc_relation *r = *rel;
+    struct sc_relation *x = SC_NEW(an->a, struct sc_relation);
+    struct sc_field *fields = SC_NEW_N(an->a, struct sc_field, (size_t)r->schema.n + 1);
+    bool *in_folders = SC_NEW_N(an->a, bool, (size_t)r->schema.n + 1);
+    uint64_t *distinct = SC_NEW_N(an->a, uint64_t, (size_t)r->schema.n + 1);
+    const struct sc_type *type = sc_origin_type(an->a, sc_str_ieqc(r->format, "parquet"));
+    if (!x || !fields || !in_folders || !distinct || !type) return sc_error_no_memory();
+    for (uint32_t i = 0; i < r->schema.n; i++) {
+        if (sc_an_name_eq(an, r->schema.fields[i].name, SC_ORIGIN_COLUMN)) return NULL; /* a column of its own comes first */
+        fields[i] = r->schema.fields[i];
+        in_folders[i] = r->in_folders && r->in_folders[i];
+        distinct[i] = r->distinct ? r->distinct[i] : 0;
+    }
+    fields[r->schema.n] = (struct sc_field){SC_ORIGIN_COLUMN, type, false};
+    in_folders[r->schema.n] = true;
+    *x = *r;
+    x->schema = (struct sc_schema){r->schema.n + 1, fields};
+    x->in_folders = in_folders;
+    x->distinct = distinct;
+    *rel = x;
+    return NULL;
+}
+
+static struct sc_typed text(const struct sc_call *c, const char *s) {
+    return (struct sc_typed){.e = sc_expr_literal(c->f->an->a, sc_type_of(SC_T_STRING), (struct sc_value){.s = sc_str_c(s)}), .label = c->label, .at = c->ast->at};
+}
+
+struct sc_error *sc_an_origin_call(struct sc_call *c) {
+    const struct sc_source *from = c->f->from;
+    const struct sc_column *hit = NULL;
+    size_t i = 0;
+    while (functions[i].fn != c->fn) i++;
+    for (uint32_t k = 0; from && k < from->n; k++) {
+        if (!from->cols[k].origin) continue;
+        if (hit) return sc_error_at(SC_ERR(INPUT_FILE_OF_SEVERAL, {"expr", sc_an_sql(c->f->an, c->label)}), c->ast->at);
+        hit = &from->cols[k];
+    }
+    if (!hit) {
+        c->e = sc_expr_literal(c->f->an->a, sc_type_of(functions[i].type), functions[i].none);
+        return c->e ? NULL : sc_error_no_memory();
+    }
+    struct sc_typed t = {.e = sc_an_column(c->f->an, &hit->attr), .label = c->label, .at = c->ast->at};
+    SC_TRY_ALLOC(t.e);
+    SC_TRY(sc_an_field(c->f, &t, sc_str_c(functions[i].field), c->ast->at));
+    c->e = t.e;
+    if (c->fn != SC_F_INPUT_FILE_NAME) return NULL;
+    /* where _metadata says file:/a, this function says file:///a */
+    struct sc_typed args[] = {t, text(c, "^file:/"), text(c, "file:///"), {.e = sc_expr_literal(c->f->an->a, sc_type_of(SC_T_INT), (struct sc_value){.i = 1})}};
+    if (!args[1].e || !args[2].e || !args[3].e) return sc_error_no_memory();
+    SC_TRY(sc_an_apply(c, SC_F_REGEXP_REPLACE, args, 4, &t));
+    c->e = t.e;
+    return NULL;
+}
+
+struct sc_error *sc_an_pass_origin(struct sc_an *an, const struct sc_source *from, const struct sc_expr **exprs, struct sc_attr *out, uint32_t *n, struct sc_source *ret) {
+    SC_TRY_ALLOC(ret->origin = SC_NEW_N(an->a, struct sc_column, from->n));
+    for (uint32_t i = 0; i < from->n; i++) {
+        if (!from->cols[i].origin) continue;
+        out[*n] = sc_an_attr(an, from->cols[i].attr.name, from->cols[i].attr.type, from->cols[i].attr.nullable);
+        SC_TRY_ALLOC(exprs[*n] = sc_an_column(an, &from->cols[i].attr));
+        ret->origin[ret->n_origin++] = (struct sc_column){.attr = out[(*n)++], .same = from->cols[i].same, .hidden = true, .origin = true};
+    }
+    return NULL;
+}
+
+struct sc_error *sc_an_take_origin(struct sc_an *an, struct sc_source *s) {
+    struct sc_column *cols = SC_NEW_N(an->a, struct sc_column, (size_t)s->n + s->n_origin);
+    SC_TRY_ALLOC(cols);
+    if (s->n) memcpy(cols, s->cols, s->n * sizeof *cols);
+    s->cols = cols;
+    for (uint32_t i = 0; i < s->n_origin; i++) { /* a sort or a limit above the SELECT keeps its columns, other nodes may not */
+        bool there = false;
+        for (uint32_t k = 0; k < s->plan->n_out && !there; k++) there = s->plan->out[k].id == s->origin[i].attr.id;
+        if (there) cols[s->n++] = s->origin[i];
+    }
+    s->n_origin = 0;
+    return NULL;
+}

@@ -1,0 +1,179 @@
+/* Relations of a FROM: tables, views, common table expressions, table functions; aliases. */
+#include "roles/driver/compiler/analyzer/analyzer.h"
+
+/* ---- columns ---------------------------------------------------------------------------------------------------------------------- */
+
+struct sc_error *sc_an_source_of(struct sc_an *an, const struct sc_logical *plan, struct sc_source *ret) {
+    *ret = (struct sc_source){.plan = plan, .n = plan->n_out, .cols = SC_NEW_N(an->a, struct sc_column, plan->n_out)};
+    SC_TRY_ALLOC(ret->cols);
+    for (uint32_t i = 0; i < ret->n; i++) ret->cols[i] = (struct sc_column){.attr = plan->out[i], .same = plan->out[i].id};
+    return NULL;
+}
+
+static void drop_hidden(struct sc_source *s, bool origin) {
+    uint32_t n = 0;
+    for (uint32_t i = 0; i < s->n; i++)
+        if (!s->cols[i].hidden || (s->cols[i].origin && !origin)) s->cols[n++] = s->cols[i];
+    s->n = n;
+}
+
+static void set_qualifier(struct sc_source *s, const struct sc_str parts[3], uint8_t n) {
+    for (uint32_t i = 0; i < s->n; i++) {
+        memcpy(s->cols[i].qualifier, parts, 3 * sizeof *parts);
+        s->cols[i].n_qualifier = n;
+    }
+}
+
+static struct sc_error *rename_columns(struct sc_source *s, const struct sc_str *names, uint32_t n, struct sc_error_place at) {
+    uint32_t visible = 0;
+    for (uint32_t i = 0; i < s->n; i++) visible += !s->cols[i].hidden; /* which stand before the others */
+    if (n != visible) return sc_error_at(SC_ERR(ALIAS_COUNT, {"numTarget", SC_F("%u", n)}, {"numExpr", SC_F("%u", visible)}), at);
+    for (uint32_t i = 0; i < n; i++) s->cols[i].attr.name = names[i];
+    return NULL;
+}
+
+/* t AS name(columns): the names below are gone. */
+static struct sc_error *apply_alias(struct sc_source *s, const struct sc_ast_alias *alias, struct sc_error_place at) {
+    if (!alias->name.n && !alias->n_columns) return NULL;
+    drop_hidden(s, false);
+    if (alias->name.n) set_qualifier(s, (const struct sc_str[3]){{0}, {0}, alias->name}, 1);
+    return alias->n_columns ? rename_columns(s, alias->columns, alias->n_columns, at) : NULL;
+}
+
+/* ---- tables ------------------------------------------------------------------------------------------------------------------------- */
+
+static struct sc_error *relation(struct sc_an *an, const struct sc_relation *rel, struct sc_source *ret) {
+    uint32_t own = rel->schema.n;
+    if (an->asks_origin) SC_TRY(sc_an_add_origin(an, &rel));
+    uint32_t n = rel->schema.n;
+    struct sc_attr *out = SC_NEW_N(an->a, struct sc_attr, n);
+    uint32_t *columns = SC_NEW_N(an->a, uint32_t, n);
+    if (!out || !columns) return sc_error_no_memory();
+    for (uint32_t i = 0; i < n; i++) {
+        const struct sc_field *f = &rel->schema.fields[i];
+        const struct sc_type *t = sc_an_unsized(an->a, f->type);
+        SC_TRY_ALLOC(t);
+        out[i] = sc_an_attr(an, f->name, t, f->nullable);
+        columns[i] = i;
+        SC_TRY(sc_an_char_column(an, out[i].id, f->type));
+    }
+    struct sc_logical *l = sc_an_node(an, SC_L_RELATION, NULL, 0, out, n);
+    SC_TRY_ALLOC(l);
+    l->relation.rel = rel;
+    l->relation.columns = columns;
+    SC_TRY(sc_an_source_of(an, l, ret));
+    if (n > own) ret->cols[own].hidden = ret->cols[own].origin = true;
+    return NULL;
+}
+
+static struct sc_error *view(struct sc_an *an, const struct sc_around *around, const struct sc_fact *f, struct sc_source *ret) {
+    struct sc_around in = {.schema = f->view_schema, .lasting = f->lasting, .view_depth = around->view_depth + 1};
+    struct sc_an_mode was;
+    struct sc_error *e = sc_an_enter_settings(an, f->view_settings, &was);
+    if (!e) e = sc_an_query(an, &in, sc_an_view_query(an, f), ret);
+    sc_an_leave_settings(an, &was);
+    if (e && !e->fixed && !e->query) e->query = sc_arena_strndup(&e->mem, f->view_text.p, f->view_text.n); /* places are in it */
+    if (e) return e;
+    SC_TRY(sc_an_exact(an, ret));
+    if (f->promise) return sc_an_promise(an, f, ret);
+    return f->view_columns ? rename_columns(ret, f->view_columns, f->n_view_columns, (struct sc_error_place){0}) : NULL;
+}
+
+/* A table is known as catalog.schema.table, and by less of it; temporary views are in no catalog. */
+static void qualify(const struct sc_fact *f, const struct sc_fact_request *what, struct sc_source *s) {
+    struct sc_str parts[3];
+    memcpy(parts, what->parts, sizeof parts);
+    if (what->n_parts == 1) parts[1] = what->schema;
+    if (what->n_parts < 3) parts[0] = SC_STR("spark_catalog");
+    set_qualifier(s, parts, f->of_session ? 1 : what->is_path || (f->kind == SC_FACT_VIEW && !f->lasting) ? 2 : 3);
+}
+
+static struct sc_error *cte(struct sc_an *an, const struct sc_cte_scope *c, struct sc_error_place at, struct sc_source *ret) {
+    uint64_t seeds = an->n_seeds;
+    if (c->use->used) an->n_seeds = c->use->n_seeds;
+    *c->use = (struct sc_cte_use){true, an->n_seeds};
+    SC_TRY(c->round ? sc_an_recursive(an, c, at, ret) : sc_an_query(an, &c->around, c->cte->query, ret));
+    an->n_seeds = SC_MAX(an->n_seeds, seeds);
+    return apply_alias(ret, &c->cte->alias, c->cte->at);
+}
+
+/* t TIMESTAMP AS OF x: x must at least be a time. */
+static struct sc_error *check_time(struct sc_an *an, const struct sc_around *around, const struct sc_ast_expr *x) {
+    struct sc_frame f = {.an = an, .around = *around, .clause = SC_CL_CONSTANT};
+    struct sc_typed t;
+    struct sc_error *e = sc_an_expr(&f, x, &t);
+    if (e && (e->cls == SC_E_COLUMN_NOT_FOUND || e->cls == SC_E_COLUMN_NOT_FOUND_BARE)) {
+        sc_error_free(e);
+        return sc_error_at(SC_ERR(TIME_TRAVEL_COLUMNS), x->at);
+    }
+    if (e) return e;
+    const char *sql = sc_an_sql(an, t.label);
+    if (!sc_expr_is_deterministic(t.e)) return sc_error_at(SC_ERR(TIME_TRAVEL_VOLATILE, {"expr", sql}), x->at);
+    bool text = sc_type_is_string(t.e->type), time = t.e->type->id == SC_T_DATE || t.e->type->id == SC_T_TIMESTAMP || t.e->type->id == SC_T_TIMESTAMP_NTZ;
+    if (sc_an_is_constant(t.e) && text) {
+        struct sc_ast_expr cast = {.kind = SC_A_CAST, .try_cast = true, .type = sc_type_of(SC_T_TIMESTAMP), .n_args = 1, .args = &x, .depth = (uint16_t)(x->depth + 1), .at = x->at};
+        SC_TRY(sc_an_expr(&f, &cast, &t));
+        SC_TRY(sc_an_fold(an, t.e, &t.e));
+        text = !t.e->value->null;
+    }
+    return text || time || x->kind == SC_A_SUBQUERY ? NULL : sc_error_at(SC_ERR(TIME_TRAVEL_INPUT, {"expr", sql}), x->at);
+}
+
+static struct sc_error *table(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r, struct sc_source *ret) {
+    bool travels = r->table.version || r->table.timestamp;
+    if (r->table.timestamp) SC_TRY(check_time(an, around, r->table.timestamp));
+    SC_TRY(sc_an_named_table(an, around, &r));
+    const struct sc_cte_scope *c = sc_an_find_cte(an, around, &r->table.name);
+    const struct sc_ast_name *name = &r->table.name;
+    if (c && !travels) return cte(an, c, r->at, ret);
+    struct sc_fact_request want;
+    SC_TRY(sc_an_request(an, around, r, &want));
+    const struct sc_fact *f = sc_an_fact(an, &want);
+    if (travels && (c || want.is_path || (f && f->kind != SC_FACT_ABSENT))) return sc_error_at(SC_ERR(TIME_TRAVEL, {"relationId", sc_an_quote(an, name->parts, name->n)}), r->at);
+    if ((!f || f->kind == SC_FACT_ABSENT) && name->n > 2 && !sc_names_session(name->parts, name->n) && (name->n > 3 || !sc_str_ieqc(name->parts[0], "spark_catalog")))
+        return sc_error_at(SC_ERR(SINGLE_NAMESPACE, {"sessionCatalog", "spark_catalog"}, {"namespace", sc_an_quote(an, name->parts, name->n - 1)}), r->at);
+    if (!f || f->kind == SC_FACT_ABSENT)
+        return sc_error_at(SC_ERR(TABLE_NOT_FOUND, {"relationName", sc_an_quote(an, r->table.name.parts, r->table.name.n)}), r->at);
+    SC_TRY(f->is_metric ? sc_an_metric_view(an, around, f, ret) : f->kind == SC_FACT_VIEW ? view(an, around, f, ret) : relation(an, f->relation, ret));
+    qualify(f, &want, ret);
+    return NULL;
+}
+
+/* ---- all kinds ------------------------------------------------------------------------------------------------------------------------ */
+
+static struct sc_error *subquery(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r, struct sc_source *ret) {
+    *ret = (struct sc_source){0};
+    SC_TRY(sc_an_query(an, around, r->query, ret));
+    drop_hidden(ret, true);
+    if (!r->see_through) set_qualifier(ret, (const struct sc_str[3]){{0}, {0}, SC_STR(SC_AN_NO_ALIAS)}, 1);
+    return ret->n_origin ? sc_an_take_origin(an, ret) : NULL;
+}
+
+static struct sc_error *dispatch(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r, struct sc_source *ret) {
+    switch (r->kind) {
+    case SC_R_TABLE: return table(an, around, r, ret);
+    case SC_R_QUERY: return subquery(an, around, r, ret);
+    case SC_R_JOIN: return sc_an_join(an, around, r, ret);
+    case SC_R_VALUES: return sc_an_values(an, around, r, ret);
+    case SC_R_FUNCTION: return sc_an_table_function(an, around, r, ret);
+    case SC_R_SELECT: return sc_an_select(an, around, r->select, NULL, ret);
+    case SC_R_SETOP: return sc_an_setop(an, around, r, ret);
+    case SC_R_LATERAL_VIEW: return sc_an_lateral_view(an, around, r, ret);
+    case SC_R_PIVOT: return sc_an_pivot(an, around, r, ret);
+    case SC_R_UNPIVOT: return sc_an_unpivot(an, around, r, ret);
+    case SC_R_TRANSFORM: return sc_an_transform(an, around, r, ret);
+    default: return sc_an_unsupported("this kind of relation", r->at);
+    }
+}
+
+struct sc_error *sc_an_relation(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r, struct sc_source *ret) {
+    SC_TRY(dispatch(an, around, r, ret));
+    SC_TRY(sc_an_too_big(an));
+    if (r->kind == SC_R_FUNCTION && r->alias.n_columns && r->alias.n_columns != ret->n)
+        return sc_error_at(SC_ERR(NUM_TABLE_VALUE_ALIASES, {"funcName", sc_an_quote(an, r->function->name.parts, r->function->name.n)},
+                                  {"aliasesNum", SC_F("%u", r->alias.n_columns)}, {"outColsNum", SC_F("%u", ret->n)}), r->at);
+    if (r->kind == SC_R_VALUES && r->alias.n_columns && r->alias.n_columns != ret->n)
+        return sc_error_at(SC_ERR(INLINE_TABLE_COLUMNS, {"expectedNumCols", SC_F("%u", r->alias.n_columns)}, {"actualNumCols", SC_F("%u", ret->n)}, {"rowIndex", "0"}), r->at);
+    if (r->sample) SC_TRY(sc_an_sample(an, around, r->sample, r->at, ret));
+    return r->kind == SC_R_LATERAL_VIEW ? NULL : apply_alias(ret, &r->alias, r->at); /* a view's names are for what it adds */
+}

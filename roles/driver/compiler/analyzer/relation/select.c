@@ -1,0 +1,580 @@
+/* One SELECT block: FROM, WHERE, select list, GROUP BY, HAVING, DISTINCT and the ORDER BY that belongs to it. Everything is
+ * resolved over the FROM first; then, when there are aggregates, rewritten over the groups. */
+#include "roles/driver/compiler/analyzer/analyzer.h"
+
+struct block {
+    struct sc_an *an;
+    const struct sc_around *around;
+    const struct sc_ast_select *s;
+    const struct sc_ast_query *q;   /* with the ORDER BY, or NULL */
+    struct sc_source from;
+    const struct sc_logical *plan;
+    SC_VEC(struct sc_item) items;
+    struct sc_typed *groups;
+    uint32_t n_groups;
+    struct sc_sets sets;
+    struct sc_source grouped;
+    struct sc_typed having, qualify; /* .e NULL: none */
+    size_t outer_refs;              /* how many columns of the query around this one had been used before it */
+    size_t first_sub;               /* of an->subs */
+    struct sc_order_key *keys;
+    uint32_t n_keys;
+    bool aggregated;
+    struct sc_time_window time;     /* that rows are grouped by */
+    SC_VEC(struct sc_generated) made; /* the select list's generators */
+};
+
+static size_t outer_refs(const struct block *b) { return b->around->outer ? b->around->outer->outer_refs.n : 0; }
+
+static struct sc_frame frame(const struct block *b, enum sc_clause clause) {
+    return (struct sc_frame){.an = b->an, .around = *b->around, .from = &b->from, .clause = (uint8_t)clause,
+                             .n_items = (uint32_t)b->items.n, .items = b->items.v, .grouped = b->n_groups ? &b->grouped : NULL,
+                             .select = b->s, .first_sub = b->first_sub};
+}
+
+/* ---- resolving ---------------------------------------------------------------------------------------------------------------------------- */
+
+static struct sc_error *from(struct block *b) {
+    if (b->s->from) {
+        SC_TRY(sc_an_relation(b->an, b->around, b->s->from, &b->from));
+    } else { /* one row without columns */
+        SC_TRY(sc_an_one_row(b->an, &b->from));
+    }
+    b->plan = b->from.plan;
+    return NULL;
+}
+
+static bool is_one_of(struct sc_str name, const char *const *v) {
+    while (*v && !sc_str_ieqc(name, *v)) v++;
+    return *v != NULL;
+}
+
+static struct sc_error *check_join_hint(struct sc_frame *f, const struct sc_ast_hint *h) {
+    for (uint32_t k = 0; k < h->n_args; k++) {
+        struct sc_typed x;
+        if (h->args[k]->kind != SC_A_LITERAL || sc_type_is_string(h->args[k]->type)) continue;
+        SC_TRY(sc_an_expr(f, h->args[k], &x));
+        return sc_error_at(SC_ERR(HINT_TABLE, {"unsupported", sc_an_sql(f->an, x.label)}), x.at);
+    }
+    return NULL;
+}
+
+/* Hints on partitions change nothing, as rows are spread by need; what Spark finds wrong in one is an error here, too. */
+static struct sc_error *hints(struct block *b) {
+    static const char *const partitions[] = {"coalesce", "repartition", "repartition_by_range", "rebalance", NULL};
+    static const char *const joins[] = {"broadcast", "broadcastjoin", "mapjoin", "merge", "mergejoin", "shuffle_merge", "shuffle_hash", "shuffle_replicate_nl", NULL};
+    struct sc_source out = {.n = (uint32_t)b->items.n, .cols = SC_NEW_N(b->an->a, struct sc_column, b->items.n + 1)};
+    struct sc_frame f = {.an = b->an, .around = *b->around, .from = &out, .clause = SC_CL_WHERE};
+    SC_TRY_ALLOC(out.cols);
+    for (uint32_t i = 0; i < out.n; i++)
+        out.cols[i] = (struct sc_column){.attr = {.id = i + 1, .name = b->items.v[i].name, .type = b->items.v[i].x.e->type}, .same = i + 1};
+    for (uint32_t i = 0; i < b->s->n_hints; i++) {
+        const struct sc_ast_hint *h = &b->s->hints[i];
+        bool coalesce = sc_str_ieqc(h->name, "coalesce");
+        if (is_one_of(h->name, joins)) SC_TRY(check_join_hint(&f, h));
+        if (!is_one_of(h->name, partitions)) continue;
+        if (coalesce && (h->n_args != 1 || h->args[0]->kind != SC_A_LITERAL || h->args[0]->type->id != SC_T_INT))
+            return SC_ERR(HINT_PARTITIONS, {"hintName", "COALESCE"});
+        for (uint32_t k = 0; k < h->n_args; k++) {
+            const struct sc_ast_expr *x = h->args[k];
+            struct sc_typed column;
+            bool number = x->kind == SC_A_LITERAL && x->type->id == SC_T_INT;
+            if (number && k) return sc_error_at(SC_ERR(HINT_COLUMN, {"hintName", sc_an_quote(b->an, &h->name, 1)}, {"invalidParams", SC_F("%" PRId64, x->value.i)}), x->at);
+            if (number) continue;
+            if (x->kind == SC_A_LITERAL && sc_type_is_string(x->type)) { /* the name of a column */
+                struct sc_ast_expr named = {.kind = SC_A_COLUMN, .depth = 1, .at = x->at, .name = {.n = 1, .parts = &x->value.s, .at = x->at}};
+                SC_TRY(sc_an_expr(&f, &named, &column));
+            } else {
+                SC_TRY(sc_an_expr(&f, x, &column));
+            }
+        }
+    }
+    return NULL;
+}
+
+static struct sc_error *where(struct block *b) {
+    struct sc_frame f = frame(b, SC_CL_WHERE);
+    struct sc_typed x;
+    if (!b->s->where) return NULL;
+    SC_TRY(sc_an_condition(&f, b->s->where, &x));
+    SC_TRY(sc_an_no_aggregates(b->an, &x, SC_CL_WHERE));
+    return sc_an_filter(b->an, b->plan, x.e, &b->plan);
+}
+
+static struct sc_error *time_windows(struct block *b) {
+    struct sc_frame f = frame(b, SC_CL_WHERE);
+    return sc_an_time_windows(&f, b->s, &b->from, &b->plan, &b->time);
+}
+
+static struct sc_error *star(struct block *b, struct sc_frame *f, const struct sc_ast_expr *x) {
+    const struct sc_column **cols;
+    struct sc_typed *fields;
+    uint32_t n;
+    bool is_struct;
+    SC_TRY(sc_an_struct_star(f, x, &n, &fields, &is_struct));
+    for (uint32_t i = 0; is_struct && i < n; i++) {
+        struct sc_item item = {fields[i], sc_label_str(b->an->a, fields[i].label)};
+        SC_TRY_ALLOC(item.name.p);
+        SC_TRY_ALLOC(sc_vec_push(b->an->a, &b->items, item));
+    }
+    if (is_struct) return NULL;
+    SC_TRY(sc_an_star(f, x, &n, &cols));
+    const struct sc_ast_expr *other = x->n_args ? x->args[0] : NULL;
+    bool replaced = !other;
+    for (uint32_t i = 0; i < n; i++) {
+        const struct sc_attr *a = &cols[i]->attr;
+        if (other && sc_an_name_eq(b->an, a->name, other->name.parts[0])) {
+            struct sc_item item = {.name = other->name.parts[0]};
+            SC_TRY(sc_an_expr(f, other, &item.x));
+            SC_TRY_ALLOC(sc_vec_push(b->an->a, &b->items, item));
+            replaced = true;
+            continue;
+        }
+        struct sc_item item = {{.e = sc_an_column(b->an, a), .label = sc_label_text(b->an->a, a->name), .at = x->at}, a->name};
+        if (!item.x.e || !item.x.label) return sc_error_no_memory();
+        SC_TRY(sc_an_except_fields(f, x, cols[i], &item.x.e));
+        SC_TRY_ALLOC(sc_vec_push(b->an->a, &b->items, item));
+    }
+    if (!replaced) return sc_an_not_found(b->an, f->from, &(struct sc_ast_expr){.name = other->name, .at = other->at});
+    return NULL;
+}
+
+static struct sc_error *generator(struct block *b, struct sc_frame *f, const struct sc_ast_expr *x) {
+    struct sc_generated g;
+    SC_TRY(sc_an_select_generator(f, x, &g));
+    SC_TRY_ALLOC(sc_vec_push(b->an->a, &b->made, g));
+    for (size_t i = 0; i < g.cols.n; i++) {
+        g.cols.v[i].list = g.list;
+        SC_TRY_ALLOC(sc_vec_push(b->an->a, &b->items, g.cols.v[i]));
+    }
+    return NULL;
+}
+
+/* A cast of a column is named after the column, a field of a column after the field. */
+static const struct sc_label *shown(struct sc_arena *a, const struct sc_ast_expr *x, const struct sc_typed *t) {
+    bool column = x->kind == SC_A_CAST && x->args[0]->kind == SC_A_COLUMN;
+    if (t->shown) return t->shown;
+    struct sc_str path = sc_an_path_name(x);
+    if (path.n) return sc_label_text(a, path);
+    bool field = t->e->kind == SC_X_CALL && (t->e->fn == SC_F_FIELD || t->e->fn == SC_F_ITEM);
+    if (x->kind == SC_A_COLUMN && x->name.n && (t->e->kind == SC_X_COLUMN || t->e->kind == SC_X_OUTER || field))
+        return sc_label_text(a, x->name.parts[x->name.n - 1]);
+    if (column && t->e->kind == SC_X_CAST && t->e->args[0]->kind == SC_X_OUTER) return sc_label_text(a, t->e->args[0]->name);
+    return column ? t->label->parts[1].sub : t->label;
+}
+
+/* Does Spark make a name for it? Literals, columns, parts and casts of them have names of their own. */
+static bool is_unnamed(const struct sc_ast_expr *x, struct sc_str name) {
+    const struct sc_ast_expr *arg = x->kind == SC_A_CALL && x->n_args == 1 ? x->args[0] : NULL;
+    if (arg && arg->kind == SC_A_COLUMN && arg->name.n && sc_str_eq(name, arg->name.parts[arg->name.n - 1])) return false; /* decimal(a): a cast */
+    if (x->kind == SC_A_CAST) return x->args[0]->kind != SC_A_COLUMN;
+    while (x->kind == SC_A_FIELD || x->kind == SC_A_SUBSCRIPT) x = x->args[0];
+    bool word = x->kind == SC_A_CALL && x->form == SC_FORM_KEYWORD && !x->n_args; /* CURRENT_DATE */
+    return !word && x->kind != SC_A_COLUMN && x->kind != SC_A_LITERAL && x->kind != SC_A_TYPED_TEXT && x->kind != SC_A_ALIAS && x->kind != SC_A_PARAM;
+}
+
+/* SELECT a, FROM t: parsed as a column `from` that is called t. */
+static bool ends_in_comma(const struct sc_ast_select *s) {
+    const struct sc_ast_expr *x = s->n_items > 1 && !s->from ? s->items[s->n_items - 1] : NULL;
+    if (x && x->kind == SC_A_ALIAS) x = x->args[0];
+    return x && x->kind == SC_A_COLUMN && x->name.n == 1 && !x->name.quoted && sc_str_ieqc(x->name.parts[0], "from");
+}
+
+static struct sc_error *several_names(struct sc_frame *f, const struct sc_ast_expr *x) {
+    struct sc_typed t;
+    SC_TRY(sc_an_expr(f, x->args[0], &t));
+    return sc_error_at(SC_ERR(SEVERAL_ALIASES, {"names", sc_an_quote(f->an, x->name.parts, x->name.n)}, {"expr", sc_an_sql(f->an, t.label)}), x->at);
+}
+
+static struct sc_error *items(struct block *b) {
+    if (ends_in_comma(b->s)) return sc_error_at(SC_ERR(TRAILING_COMMA, {NULL, NULL}), b->s->items[b->s->n_items - 1]->at);
+    for (uint32_t i = 0; i < b->s->n_items; i++) {
+        const struct sc_ast_expr *x = b->s->items[i];
+        struct sc_frame f = frame(b, SC_CL_SELECT);
+        struct sc_item item = {0};
+        if (x->kind == SC_A_STAR) {
+            SC_TRY(star(b, &f, x));
+            continue;
+        }
+        if (sc_an_is_generator(x)) {
+            SC_TRY(generator(b, &f, x));
+            b->aggregated |= f.has_aggregate;
+            continue;
+        }
+        if (x->kind == SC_A_ALIAS && x->name.n != 1) return several_names(&f, x);
+        if (b->s->pipe == SC_PIPE_AGGREGATE && i < b->s->n_pipe_groups && sc_an_is_position(b->an, x)) SC_TRY(sc_an_input_position(&f, x, &item.x));
+        else SC_TRY(sc_an_expr(&f, x, &item.x));
+        item.name = x->kind == SC_A_ALIAS ? x->name.parts[0] : sc_label_str(b->an->a, shown(b->an->a, x, &item.x));
+        SC_TRY_ALLOC(item.name.p);
+        item.aliased = x->kind == SC_A_ALIAS;
+        item.lateral = f.has_lateral;
+        item.unnamed = is_unnamed(x, item.name);
+        SC_TRY_ALLOC(sc_vec_push(b->an->a, &b->items, item));
+        b->aggregated |= f.has_aggregate;
+    }
+    return NULL;
+}
+
+static bool any_window(const struct block *b) {
+    bool any = b->qualify.e && sc_an_has_window(b->qualify.e);
+    for (size_t i = 0; i < b->items.n; i++) any |= sc_an_has_window(b->items.v[i].x.e);
+    return any;
+}
+
+/* HAVING and QUALIFY take numbers for truth values, as Spark's parser casts what is no predicate. */
+static struct sc_error *truth(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret) {
+    SC_TRY(sc_an_expr(f, x, ret));
+    return sc_an_explicit_cast(f, ret, sc_type_of(SC_T_BOOLEAN), f->an->types.ansi ? SC_ANSI : SC_LEGACY, ret->label);
+}
+
+static struct sc_error *qualify(struct block *b) {
+    struct sc_frame f = frame(b, SC_CL_QUALIFY);
+    if (!b->s->qualify) return NULL;
+    SC_TRY(truth(&f, b->s->qualify, &b->qualify));
+    struct sc_error_place at = b->qualify.at;
+    if (!any_window(b)) return sc_error_at(SC_ERR(QUALIFY_WITHOUT_WINDOW, {NULL, NULL}), at);
+    return f.has_aggregate && !b->aggregated ? sc_error_at(SC_ERR(QUALIFY_AGGREGATE, {"aggregateExpr", sc_an_sql(b->an, b->qualify.label)}), at) : NULL;
+}
+
+/* |> EXTEND and SET compute row by row, |> AGGREGATE must aggregate. */
+static struct sc_error *check_pipe(struct block *b) {
+    static const char *const clauses[] = {[SC_PIPE_EXTEND] = "EXTEND", [SC_PIPE_SET] = "SET"};
+    bool aggregates = b->s->pipe == SC_PIPE_AGGREGATE;
+    for (size_t i = aggregates ? b->s->n_pipe_groups : 0; i < b->items.n && b->s->pipe && b->s->pipe != SC_PIPE_SELECT; i++) {
+        const struct sc_typed *x = &b->items.v[i].x;
+        if (aggregates && sc_an_has_window(x->e)) return sc_error_at(SC_ERR(PIPE_AGGREGATE_CASE, {"case", "window functions"}), x->at);
+        if (sc_an_has_aggregate(x->e) == aggregates) continue;
+        const char *sql = sc_an_sql(b->an, x->label);
+        if (aggregates) return sc_error_at(SC_ERR(PIPE_NO_AGGREGATE, {"expr", sql}), x->at);
+        return sc_error_at(SC_ERR(PIPE_AGGREGATE, {"expr", sql}, {"clause", clauses[b->s->pipe]}), x->at);
+    }
+    return NULL;
+}
+
+static struct sc_error *groups(struct block *b) {
+    struct sc_frame f = frame(b, SC_CL_GROUP);
+    b->aggregated |= b->s->has_group || b->s->having;
+    if (!b->s->has_group) return NULL;
+    SC_TRY(sc_an_groups(&f, b->s, &b->groups, &b->n_groups, &b->sets));
+    for (uint32_t i = 0; i < b->n_groups; i++) {
+        const struct sc_expr *e = b->groups[i].e;
+        bool shown = e->kind != SC_X_SUBQUERY || e->sub->kind != SC_SUB_SCALAR || !sc_an_is_correlated(b->an, e);
+        for (size_t k = 0; k < b->items.n && !shown; k++) shown = sc_expr_eq(b->items.v[k].x.e, e);
+        if (!shown) return sc_error_at(SC_ERR(SCALAR_SUBQUERY_GROUP, {"treeNode", sc_an_sql(b->an, b->groups[i].label)}), b->groups[i].at);
+    }
+    SC_TRY_ALLOC(b->grouped.cols = SC_NEW_N(b->an->a, struct sc_column, b->from.n));
+    for (uint32_t i = 0; i < b->from.n; i++)
+        for (uint32_t j = 0; j < b->n_groups; j++)
+            if (b->groups[j].e->kind == SC_X_COLUMN && b->groups[j].e->col == b->from.cols[i].attr.id) {
+                b->grouped.cols[b->grouped.n++] = b->from.cols[i];
+                break;
+            }
+    return NULL;
+}
+
+static struct sc_error *having(struct block *b) {
+    struct sc_frame f = frame(b, SC_CL_HAVING);
+    return b->s->having ? truth(&f, b->s->having, &b->having) : NULL;
+}
+
+/* Behind DISTINCT only what is selected can be sorted by: its columns under the names of their tables, the rest by its aliases. */
+static struct sc_error *distinct_only(const struct block *b, struct sc_source *ret) {
+    *ret = (struct sc_source){.cols = SC_NEW_N(b->an->a, struct sc_column, b->from.n)};
+    SC_TRY_ALLOC(ret->cols);
+    for (uint32_t i = 0; i < b->from.n; i++) {
+        const struct sc_column *c = &b->from.cols[i];
+        bool shown = false;
+        for (size_t k = 0; k < b->items.n && !shown; k++)
+            shown = b->items.v[k].x.e->kind == SC_X_COLUMN && b->items.v[k].x.e->col == c->attr.id && sc_str_eq(b->items.v[k].name, c->attr.name);
+        if (shown) ret->cols[ret->n++] = *c;
+    }
+    return NULL;
+}
+
+/* Does e have an aggregate or a column that the select list has not? */
+static bool takes_more(const struct block *b, const struct sc_expr *e) {
+    if (e->kind == SC_X_AGG || e->kind == SC_X_COLUMN) {
+        for (size_t i = 0; i < b->items.n; i++)
+            if (sc_expr_eq(b->items.v[i].x.e, e)) return false;
+        return true;
+    }
+    for (uint32_t i = 0; i < e->n_args; i++)
+        if (takes_more(b, e->args[i])) return true;
+    return false;
+}
+
+/* When HAVING takes more than the select list has, Spark's ORDER BY no longer sees what lies below: neither aggregates nor their columns.
+ * Behind DISTINCT it never does. */
+static struct sc_error *check_behind_having(const struct block *b) {
+    bool more = b->s->distinct || (b->having.e && takes_more(b, b->having.e));
+    for (uint32_t i = 0; more && i < b->n_keys; i++) {
+        const struct sc_typed *x = &b->keys[i].x;
+        uint32_t kinds = 0;
+        if (i >= b->q->n_order || b->q->order[i].expr->kind == SC_A_COLUMN || b->q->order[i].expr->kind == SC_A_LITERAL || !sc_an_has_aggregate(x->e)) continue;
+        sc_expr_walk(x->e, sc_an_visit_kind, &kinds);
+        if (!(kinds & 1u << SC_X_COLUMN)) return sc_error_at(SC_ERR(NOT_IN_OPERATOR, {"invalidExprSqls", sc_an_sql(b->an, x->label)}), x->at);
+        return sc_error_at(SC_ERR(COLUMN_NOT_FOUND, {"objectName", sc_an_sql(b->an, x->label)}, {"proposal", "the select list's columns"}), x->at);
+    }
+    return NULL;
+}
+
+static struct sc_error *order(struct block *b) {
+    struct sc_frame f = frame(b, SC_CL_ORDER);
+    struct sc_source shown;
+    if (!b->q || (!b->q->n_order && !b->q->order_all)) return NULL;
+    if (b->s->distinct) {
+        SC_TRY(distinct_only(b, &shown));
+        f.from = &shown;
+        f.grouped = NULL;
+    }
+    SC_TRY(sc_an_order_keys(&f, b->q, &b->keys, &b->n_keys));
+    for (uint32_t i = 0; i < b->n_keys && !b->sets.n; i++) SC_TRY(sc_an_no_grouping(&b->keys[i].x));
+    if (f.has_aggregate && !b->aggregated)
+        return sc_error_at(SC_ERR(NOT_IN_OPERATOR, {"invalidExprSqls", sc_an_sql(b->an, b->keys[0].x.label)}), b->keys[0].x.at);
+    return f.has_aggregate ? check_behind_having(b) : NULL;
+}
+
+/* Outer references count from the top of the plan down: those of HAVING first, then the select list's, WHERE's and the FROM's. */
+static struct sc_error *sort_outer(struct block *b, const size_t *parts, uint32_t n) {
+    struct sc_frame *o = b->around->outer;
+    if (!o || parts[n] == parts[0]) return NULL;
+    size_t total = parts[n] - parts[0], k = 0;
+    const struct sc_expr **copy = SC_NEW_N(b->an->a, const struct sc_expr *, total);
+    SC_TRY_ALLOC(copy);
+    for (uint32_t i = n; i-- > 0;)
+        for (size_t j = parts[i]; j < parts[i + 1]; j++) copy[k++] = o->outer_refs.v[j];
+    memcpy(o->outer_refs.v + parts[0], copy, total * sizeof *copy);
+    return NULL;
+}
+
+/* Of the query around this one, WHERE and a plain select list may use columns, but not groups, aggregates and windows. */
+static struct sc_error *check_outer(const struct block *b) {
+    if (!b->around->outer) return NULL;
+    for (size_t i = 0; i < b->items.n; i++) {
+        struct sc_typed x = b->items.v[i].x;
+        if (b->items.v[i].list) x.e = b->items.v[i].list;
+        if (b->aggregated || sc_an_has_window(x.e)) SC_TRY(sc_an_no_outer(b->an, &x));
+    }
+    for (uint32_t i = 0; i < b->n_groups; i++) SC_TRY(sc_an_no_outer(b->an, &b->groups[i]));
+    if (b->sets.n > 1 && b->around->outer->outer_refs.n > b->outer_refs)
+        return sc_error_at(SC_ERR(OUTER_NOT_ALLOWED, {"treeNode", "GROUPING SETS"}), b->groups[0].at);
+    return NULL;
+}
+
+/* ---- building ------------------------------------------------------------------------------------------------------------------------------- */
+
+struct drawn {
+    const struct sc_expr *e, *column;
+};
+
+static bool is_other(const struct sc_expr *e, void *drawn) { return !sc_expr_eq(e, ((struct drawn *)drawn)->e); }
+
+static const struct sc_expr *as_drawn(struct sc_arena *a, const struct sc_expr *e, void *drawn) {
+    (void)a;
+    return is_other(e, drawn) ? e : ((struct drawn *)drawn)->column;
+}
+
+static struct sc_error *use_drawn(struct block *b, struct drawn *d, struct sc_typed *x) {
+    if (x->e) SC_TRY_ALLOC(x->e = sc_expr_map(b->an->a, x->e, as_drawn, d));
+    return NULL;
+}
+
+/* An alias is written out where it is used, but each copy of rand() would draw its own numbers. So such items become columns of the plan:
+ * those that the condition uses, or without one those that later items and sort keys do. */
+static struct sc_error *draw_once(struct block *b, const struct sc_typed *condition) {
+    for (size_t i = 0; i < b->items.n; i++) {
+        struct drawn d = {b->items.v[i].x.e};
+        if (!b->items.v[i].aliased || sc_expr_is_deterministic(d.e)) continue;
+        bool used = condition && !sc_expr_walk(condition->e, is_other, &d);
+        for (size_t k = i + 1; !condition && !used && k < b->items.n; k++) used = !sc_expr_walk(b->items.v[k].x.e, is_other, &d);
+        for (uint32_t k = 0; !condition && !used && k < b->n_keys; k++) used = !sc_expr_walk(b->keys[k].x.e, is_other, &d);
+        if (!used) continue;
+        struct sc_attr attr = sc_an_attr(b->an, b->items.v[i].name, d.e->type, d.e->nullable);
+        SC_TRY(sc_an_add_column(b->an, b->plan->n_out, &attr, d.e, &b->plan));
+        SC_TRY_ALLOC(d.column = sc_an_column(b->an, &attr));
+        for (size_t k = i; k < b->items.n; k++) SC_TRY(use_drawn(b, &d, &b->items.v[k].x));
+        for (uint32_t k = 0; k < b->n_keys; k++) SC_TRY(use_drawn(b, &d, &b->keys[k].x));
+        SC_TRY(use_drawn(b, &d, &b->having));
+        SC_TRY(use_drawn(b, &d, &b->qualify));
+    }
+    return NULL;
+}
+
+static bool visit_not_generated(const struct sc_expr *e, void *ctx) {
+    const struct block *b = ctx;
+    for (size_t i = 0; e->kind == SC_X_COLUMN && i < b->made.n; i++)
+        for (uint32_t k = 0; k < b->made.v[i].n_own; k++)
+            if (b->made.v[i].own[k].id == e->col) return false;
+    for (size_t i = b->first_sub; e->kind == SC_X_SUBQUERY && b->made.n && i < b->an->subs.n; i++)
+        for (uint32_t k = 0; b->an->subs.v[i].sub->plan == e->sub->plan && k < b->an->subs.v[i].n_refs; k++)
+            if (!visit_not_generated(b->an->subs.v[i].refs[k], ctx)) return false;
+    return true;
+}
+
+static bool visit_no_late_window(const struct sc_expr *e, void *ctx) { return e->kind != SC_X_WINDOW || sc_an_walk(e, visit_not_generated, ctx); }
+
+/* HAVING or QUALIFY. One that names what a generator makes waits until `generated`. */
+static struct sc_error *keep_where(struct block *b, const struct sc_typed *condition, bool generated) {
+    if (!condition->e || sc_an_walk(condition->e, visit_not_generated, b) == generated) return NULL;
+    SC_TRY(draw_once(b, condition));
+    return sc_an_filter(b->an, b->plan, condition->e, &b->plan);
+}
+
+static struct sc_error *aggregate(struct block *b) {
+    struct sc_grouping g = {.an = b->an, .above = b->made.v, .sets = b->sets.n ? &b->sets : NULL, .time = &b->time};
+    if (!b->aggregated) return NULL;
+    SC_TRY(sc_an_no_rounds(b->an, b->plan, b->items.n ? b->items.v[0].x.at : (struct sc_error_place){0}));
+    SC_TRY(sc_an_group_by(&g, b->groups, b->n_groups));
+    for (size_t i = 0; i < b->items.n; i++) {
+        struct sc_error *e = sc_an_regroup(&g, &b->items.v[i].x);
+        if (e && (e->cls == SC_E_NO_GROUP_BY || e->cls == SC_E_SCALAR_SUBQUERY_UNGROUPED) && b->s->group_all && !b->n_groups) { /* a + sum(b): is a a group? */
+            sc_error_free(e);
+            return sc_error_at(SC_ERR(UNRESOLVED_ALL_IN_GROUP_BY, {NULL, NULL}), b->items.v[i].x.at);
+        }
+        if (e) return e;
+    }
+    if (b->made.n > 1) {
+        const char *both = sc_arena_printf(b->an->a, "%s, %s", sc_an_sql(b->an, b->made.v[0].label), sc_an_sql(b->an, b->made.v[1].label));
+        return sc_error_at(SC_ERR(GENERATOR_SEVERAL, {"num", SC_F("%zu", b->made.n)}, {"generators", both}), b->made.v[1].at);
+    }
+    if (b->made.n) {
+        struct sc_typed list = {.e = b->made.v[0].list, .label = b->made.v[0].label, .at = b->made.v[0].at};
+        SC_TRY(sc_an_regroup(&g, &list));
+        b->made.v[0].list = list.e;
+    }
+    for (uint32_t i = 0; i < b->n_groups; i++)
+        if (sc_an_has_window(b->groups[i].e)) return sc_error_at(SC_ERR(NOT_IN_OPERATOR, {"invalidExprSqls", sc_an_sql(b->an, b->groups[i].label)}), b->groups[i].at);
+    g.after = true;
+    if (b->qualify.e) SC_TRY(sc_an_regroup(&g, &b->qualify));
+    if (b->having.e) SC_TRY(sc_an_regroup(&g, &b->having));
+    for (uint32_t i = 0; i < b->n_keys; i++) SC_TRY(sc_an_regroup(&g, &b->keys[i].x));
+    SC_TRY(sc_an_aggregate(&g, b->plan, &b->plan));
+    return keep_where(b, &b->having, false);
+}
+
+static struct sc_error *windows(struct block *b) {
+    size_t n = b->items.n + b->n_keys;
+    struct sc_typed **xs = SC_NEW_N(b->an->a, struct sc_typed *, n + b->made.n + 1), *lists = SC_NEW_N(b->an->a, struct sc_typed, b->made.n);
+    if (!xs || !lists) return sc_error_no_memory();
+    for (size_t i = 0; i < n; i++) xs[i] = i < b->items.n ? &b->items.v[i].x : &b->keys[i - b->items.n].x;
+    if (b->qualify.e) xs[n++] = &b->qualify;
+    if (b->qualify.e && !sc_an_walk(b->qualify.e, visit_no_late_window, b)) /* windows come before generators */
+        return sc_an_unsupported("a window function of what a generator of the same SELECT makes (generate in a subquery)", b->qualify.at);
+    for (size_t i = 0; i < b->made.n; i++) (xs[n++] = &lists[i])->e = b->made.v[i].list;
+    if (b->an->n_rounds && any_window(b)) SC_TRY(sc_an_no_rounds(b->an, b->plan, xs[0]->at));
+    SC_TRY(sc_an_windows(b->an, b->plan, xs, n, &b->plan));
+    for (size_t i = 0; i < b->made.n; i++) b->made.v[i].list = lists[i].e;
+    return keep_where(b, &b->qualify, false);
+}
+
+struct outputs { /* sort keys over the select list's columns */
+    struct sc_arena *a;
+    const struct sc_expr *const *exprs;
+    const struct sc_attr *out;
+    uint32_t n;
+};
+
+/* The expression over the output; NULL when it needs more, or when memory is exhausted. */
+static const struct sc_expr *over_output(const struct outputs *o, const struct sc_expr *e) {
+    for (uint32_t i = 0; i < o->n && e->kind != SC_X_LITERAL; i++)
+        if (sc_expr_eq(o->exprs[i], e)) return sc_expr_column(o->a, o->out[i].id, e->type, e->nullable, o->out[i].name);
+    if (e->kind == SC_X_LITERAL || e->kind == SC_X_OUTER) return e;
+    if (e->kind == SC_X_COLUMN || e->kind == SC_X_SUBQUERY) return NULL;
+    const struct sc_expr **args = SC_NEW_N(o->a, const struct sc_expr *, e->n_args);
+    struct sc_expr *copy = SC_NEW(o->a, struct sc_expr);
+    if (!args || !copy) return NULL;
+    for (uint32_t i = 0; i < e->n_args; i++)
+        if (!(args[i] = over_output(o, e->args[i]))) return NULL;
+    *copy = *e;
+    copy->args = args;
+    return copy;
+}
+
+/* A column that is passed on under its name keeps that of its table. */
+static struct sc_column shown_column(const struct block *b, const struct sc_attr *out, const struct sc_expr *e) {
+    struct sc_column c = {.attr = *out, .same = e->kind == SC_X_COLUMN ? e->col : out->id};
+    for (uint32_t i = 0; i < b->from.n && e->kind == SC_X_COLUMN; i++) {
+        const struct sc_column *from = &b->from.cols[i];
+        if (from->attr.id != e->col || !sc_str_eq(from->attr.name, out->name)) continue;
+        c.attr.unnamed = from->attr.unnamed;
+        memcpy(c.qualifier, from->qualifier, sizeof c.qualifier);
+        c.n_qualifier = from->n_qualifier;
+        break;
+    }
+    return c;
+}
+
+/* The select list, and behind it sort keys that it does not have. */
+static struct sc_error *project(struct block *b, struct sc_source *ret) {
+    struct sc_an *an = b->an;
+    uint32_t n = (uint32_t)b->items.n, all = n;
+    size_t room = (size_t)n + b->n_keys + (an->asks_origin ? b->from.n : 0);
+    const struct sc_expr **exprs = SC_NEW_N(an->a, const struct sc_expr *, room);
+    struct sc_attr *out = SC_NEW_N(an->a, struct sc_attr, room);
+    ret->cols = SC_NEW_N(an->a, struct sc_column, n);
+    if (!exprs || !out || !ret->cols) return sc_error_no_memory();
+    for (uint32_t i = 0; i < n; i++) {
+        const struct sc_expr *e = exprs[i] = b->items.v[i].x.e;
+        bool passed = e->kind == SC_X_COLUMN;
+        for (uint32_t j = 0; j < i && passed; j++) passed = out[j].id != e->col; /* an id stands for one column */
+        out[i] = passed ? (struct sc_attr){e->col, b->items.v[i].name, e->type, e->nullable} : sc_an_attr(an, b->items.v[i].name, e->type, e->nullable);
+        out[i].unnamed = b->items.v[i].unnamed;
+        ret->cols[i] = shown_column(b, &out[i], e);
+        out[i].unnamed = ret->cols[i].attr.unnamed;
+    }
+    for (uint32_t i = 0; i < b->n_keys; i++) {
+        struct sc_typed *x = &b->keys[i].x;
+        bool shown = false;
+        for (uint32_t k = 0; k < n && !shown; k++) shown = sc_expr_eq(exprs[k], x->e);
+        if (!shown) SC_TRY(sc_an_check_sort_key(an, x));
+        const struct sc_expr *e = over_output(&(struct outputs){an->a, exprs, out, all}, x->e); /* earlier keys too */
+        if (!e && b->s->distinct)
+            return sc_error_at(SC_ERR(COLUMN_NOT_FOUND_BARE, {"objectName", sc_an_sql(an, x->label)}), x->at);
+        if (!e) {
+            exprs[all] = x->e;
+            out[all] = sc_an_attr(an, SC_STR("sort key"), x->e->type, x->e->nullable);
+            if (x->e->kind == SC_X_COLUMN) out[all] = (struct sc_attr){x->e->col, x->e->name, x->e->type, x->e->nullable};
+            SC_TRY_ALLOC(e = sc_an_column(an, &out[all]));
+            all++;
+        }
+        x->e = e;
+    }
+    ret->n = n;
+    ret->n_origin = 0;
+    ret->metrics = NULL;
+    if (an->asks_origin && !b->aggregated && !b->s->distinct) SC_TRY(sc_an_pass_origin(an, &b->from, exprs, out, &all, ret));
+    return sc_an_project(an, b->plan, exprs, out, all, &ret->plan);
+}
+
+struct sc_error *sc_an_select(struct sc_an *an, const struct sc_around *around, const struct sc_ast_select *s, const struct sc_ast_query *q,
+                              struct sc_source *ret) {
+    struct block b = {.an = an, .around = around, .s = s, .q = q, .first_sub = an->subs.n};
+    b.outer_refs = outer_refs(&b);
+    size_t refs[5] = {b.outer_refs};
+    SC_TRY(from(&b));
+    refs[1] = outer_refs(&b);
+    SC_TRY(where(&b));
+    SC_TRY(time_windows(&b));
+    refs[2] = outer_refs(&b);
+    SC_TRY(items(&b));
+    SC_TRY(hints(&b));
+    SC_TRY(check_pipe(&b));
+    SC_TRY(groups(&b));
+    refs[3] = outer_refs(&b);
+    SC_TRY(having(&b));
+    refs[4] = outer_refs(&b);
+    SC_TRY(sort_outer(&b, refs, 4));
+    SC_TRY(qualify(&b));
+    SC_TRY(order(&b));
+    SC_TRY(check_outer(&b));
+    SC_TRY(sc_an_sessions(an, &b.time, b.groups, b.n_groups, &b.sets, &b.plan));
+    SC_TRY(aggregate(&b));
+    SC_TRY(windows(&b));
+    for (size_t i = 0; i < b.made.n; i++) SC_TRY(sc_an_generate(an, b.plan, &b.made.v[i], &b.plan));
+    SC_TRY(keep_where(&b, &b.having, true));
+    SC_TRY(keep_where(&b, &b.qualify, true));
+    SC_TRY(draw_once(&b, NULL));
+    SC_TRY(project(&b, ret));
+    if (s->distinct) SC_TRY(sc_an_distinct(an, ret->plan, &ret->plan));
+    return b.n_keys ? sc_an_sort(an, ret->plan, b.keys, b.n_keys, &ret->plan) : NULL;
+}

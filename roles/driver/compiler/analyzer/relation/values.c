@@ -1,0 +1,248 @@
+/* Relations without a table: VALUES, range() and what tells of the language itself. */
+#include <stdlib.h>
+
+#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "roles/common/column/collation.h"
+#include "roles/common/value/string/collator.h"
+
+static struct sc_error *no_reference(const struct sc_typed *x, struct sc_an *an) {
+    return sc_error_at(SC_ERR(INLINE_TABLE_EXPR, {"expr", sc_an_sql(an, x->label)}), x->at);
+}
+
+/* The value of a constant cell. What goes wrong there is an error of the table, with the reason as its cause. */
+static struct sc_error *evaluate(struct sc_an *an, struct sc_typed *cell) {
+    struct sc_error *e = sc_an_fold(an, cell->e, &cell->e);
+    if (!e || e->fixed) return e; /* fixed: there is no memory */
+    return sc_error_because(sc_error_at(SC_ERR(INLINE_TABLE_EVALUATION, {"sqlExpr", sc_an_sql(an, cell->label)}), cell->at), e);
+}
+
+/* ---- VALUES --------------------------------------------------------------------------------------------------------------------------- */
+
+struct table {
+    uint32_t rows, cols;
+    struct sc_typed *cells; /* row by row */
+};
+
+bool sc_an_is_row(const struct sc_ast_expr *x) {
+    return x->kind == SC_A_ROW || (x->kind == SC_A_CALL && x->name.n == 1 && sc_str_ieqc(x->name.parts[0], "struct") && x->n_args);
+}
+
+static struct sc_error *read_cells(struct sc_frame *f, const struct sc_ast_rel *r, struct table *t) {
+    t->rows = r->values.n;
+    for (uint32_t i = 0; i < t->rows; i++) {
+        const struct sc_ast_expr *x = r->values.rows[i];
+        uint32_t n = sc_an_is_row(x) ? x->n_args : 1;
+        if (i == 0) {
+            size_t cells;
+            if (!sc_size_mul(t->rows, n, &cells)) return sc_error_no_memory();
+            t->cols = n;
+            SC_TRY_ALLOC(t->cells = SC_NEW_N(f->an->a, struct sc_typed, cells));
+        }
+        if (n != t->cols)
+            return sc_error_at(SC_ERR(INLINE_TABLE_COLUMNS, {"expectedNumCols", SC_F("%u", t->cols)}, {"actualNumCols", SC_F("%u", n)},
+                                      {"rowIndex", SC_F("%u", i)}), x->at);
+        for (uint32_t j = 0; j < n; j++) {
+            struct sc_typed *cell = &t->cells[(size_t)i * n + j];
+            const struct sc_ast_expr *one = sc_an_is_row(x) ? x->args[j] : x;
+            if (one->kind == SC_A_SUBQUERY) return sc_error_at(SC_ERR(SUBQUERY_IN_VALUES, {NULL, NULL}), one->at);
+            SC_TRY(sc_an_expr(f, one, cell));
+            if (!sc_an_is_constant(cell->e)) return no_reference(cell, f->an);
+        }
+    }
+    return NULL;
+}
+
+/* Gives a column one type; *nullable tells whether it has a null. */
+static struct sc_error *settle(struct sc_frame *f, struct table *t, uint32_t col, struct sc_attr *out) {
+    struct sc_typed **xs = SC_NEW_N(f->an->a, struct sc_typed *, t->rows);
+    SC_TRY_ALLOC(xs);
+    for (uint32_t i = 0; i < t->rows; i++) xs[i] = &t->cells[(size_t)i * t->cols + col];
+    const struct sc_type *type, *first = xs[0]->e->type;
+    bool turns = false;
+    for (uint32_t i = 1; i < t->rows; i++) {
+        turns |= sc_co_turns_string(first, xs[i]->e->type);
+        if (first->id == SC_T_VOID) first = xs[i]->e->type;
+    }
+    struct sc_str name = sc_str_c(sc_arena_printf(f->an->a, "col%u", col + 1));
+    SC_TRY_ALLOC(name.p);
+    SC_TRY(sc_an_unify(f, xs, t->rows, &type));
+    if (!type || turns) return sc_error_at(SC_ERR(INLINE_TABLE_TYPES, {"colName", sc_an_quote(f->an, &name, 1)}), xs[0]->at);
+    bool nullable = false;
+    for (uint32_t i = 0; i < t->rows; i++) {
+        SC_TRY(evaluate(f->an, xs[i]));
+        nullable |= xs[i]->e->value->null;
+    }
+    *out = sc_an_attr(f->an, name, type, nullable);
+    return NULL;
+}
+
+struct sc_error *sc_an_values(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r, struct sc_source *ret) {
+    struct sc_frame f = {.an = an, .around = *around, .clause = SC_CL_CONSTANT};
+    struct table t = {0};
+    SC_TRY(read_cells(&f, r, &t));
+    struct sc_attr *out = SC_NEW_N(an->a, struct sc_attr, t.cols);
+    const struct sc_value **rows = SC_NEW_N(an->a, const struct sc_value *, t.rows);
+    if (!out || !rows) return sc_error_no_memory();
+    for (uint32_t j = 0; j < t.cols; j++) SC_TRY(settle(&f, &t, j, &out[j]));
+    for (uint32_t i = 0; i < t.rows; i++) {
+        struct sc_value *row = SC_NEW_N(an->a, struct sc_value, t.cols);
+        SC_TRY_ALLOC(row);
+        for (uint32_t j = 0; j < t.cols; j++) row[j] = *t.cells[(size_t)i * t.cols + j].e->value;
+        rows[i] = row;
+    }
+    struct sc_logical *l = sc_an_node(an, SC_L_VALUES, NULL, 0, out, t.cols);
+    SC_TRY_ALLOC(l);
+    l->values.rows = rows;
+    l->values.n_rows = t.rows;
+    return sc_an_source_of(an, l, ret);
+}
+
+/* ---- range ------------------------------------------------------------------------------------------------------------------------------ */
+
+static const char *range_parameter(uint32_t n, uint32_t i) {
+    static const char *const names[] = {"`start`", "`end`", "`step`", "`numSlices`"};
+    return n == 1 ? names[1] : names[i];
+}
+
+static struct sc_error *not_a_number(struct sc_an *an, const struct sc_ast_expr *x, uint32_t i, const struct sc_typed *arg, const struct sc_type *t) {
+    return sc_error_at(SC_ERR(UNEXPECTED_INPUT_TYPE, {"paramIndex", sc_an_ordinal(i)}, {"functionName", "`range`"}, {"requiredType", "\"BIGINT\""},
+                              {"inputSql", sc_an_sql(an, arg->label)}, {"inputType", sc_an_type(an, t)}), x->at);
+}
+
+static struct sc_error *range(struct sc_an *an, const struct sc_around *around, const struct sc_ast_expr *x, struct sc_source *ret) {
+    struct sc_frame f = {.an = an, .around = *around, .clause = SC_CL_CONSTANT};
+    int64_t v[4] = {0, 0, 1, 0};
+    if (x->n_args < 1 || x->n_args > 4)
+        return sc_error_at(SC_ERR(WRONG_NUM_ARGS, {"functionName", "`range`"}, {"expectedNum", "[1, 2, 3, 4]"}, {"actualNum", SC_F("%u", x->n_args)}), x->at);
+    for (uint32_t i = 0; i < x->n_args; i++) {
+        struct sc_typed arg;
+        if (x->args[i]->kind == SC_A_NAMED_ARG) /* it has no names for them */
+            return sc_error_at(SC_ERR(NON_FOLDABLE_ARGUMENT, {"funcName", "`range`"}, {"paramName", range_parameter(x->n_args, i)}, {"paramType", "\"BIGINT\""}), x->args[i]->at);
+        SC_TRY(sc_an_expr(&f, x->args[i], &arg));
+        if (!sc_an_is_constant(arg.e))
+            return sc_error_at(SC_ERR(NON_FOLDABLE_ARGUMENT, {"funcName", "`range`"}, {"paramName", range_parameter(x->n_args, i)}, {"paramType", "\"BIGINT\""}), arg.at);
+        if (!sc_co_implicit(&an->types, arg.e->type, SC_WANT_TYPE, sc_type_of(SC_T_LONG))) return not_a_number(an, x, i, &arg, arg.e->type);
+        struct sc_call c = {.f = &f, .ast = x, .n = 1, .args = &arg, .label = arg.label};
+        SC_TRY(sc_an_want(&c, 0, SC_WANT_TYPE, sc_type_of(SC_T_LONG)));
+        SC_TRY(sc_an_fold(an, arg.e, &arg.e));
+        if (arg.e->value->null) return not_a_number(an, x, i, &arg, sc_type_of(SC_T_VOID));
+        v[x->n_args == 1 ? 1 : i] = arg.e->value->i;
+    }
+    if (v[2] == 0) return sc_error_at(SC_ERR(FAILED_FUNCTION_CALL, {"funcName", "`range`"}), x->at);
+    struct sc_attr id = sc_an_attr(an, SC_STR("id"), sc_type_of(SC_T_LONG), false);
+    struct sc_logical *l = sc_an_node(an, SC_L_RANGE, NULL, 0, &id, 1);
+    SC_TRY_ALLOC(l);
+    l->range.start = v[0];
+    l->range.end = v[1];
+    l->range.step = v[2];
+    return sc_an_source_of(an, l, ret);
+}
+
+/* ---- sql_keywords ------------------------------------------------------------------------------------------------------------------------ */
+
+/* Second spellings, which Spark's list does not have. */
+static bool is_listed(const char *word) {
+    static const char *const others[] = {"REGEXP", "RLIKE", "TEMP", "TEMPORARY"};
+    for (size_t i = 0; i < SC_COUNTOF(others); i++)
+        if (!strcmp(word, others[i])) return false;
+    return true;
+}
+
+/* Spark 4.2 calls none of them reserved, whatever spark.sql.ansi.enforceReservedKeywords says. */
+static struct sc_error *sql_keywords(struct sc_an *an, const struct sc_ast_expr *x, struct sc_source *ret) {
+    static const char *const words[] = {
+#define SC_KW(word, reserved, no_alias) #word,
+#include "roles/driver/compiler/parser/keywords.def"
+#undef SC_KW
+    };
+    if (x->n_args)
+        return sc_error_at(SC_ERR(WRONG_NUM_ARGS, {"functionName", "`sql_keywords`"}, {"expectedNum", "0"}, {"actualNum", SC_F("%u", x->n_args)}), x->at);
+    struct sc_attr out[] = {sc_an_attr(an, SC_STR("keyword"), sc_type_of(SC_T_STRING), false), sc_an_attr(an, SC_STR("reserved"), sc_type_of(SC_T_BOOLEAN), false)};
+    struct sc_value *cells = SC_NEW_N(an->a, struct sc_value, 2 * SC_COUNTOF(words));
+    const struct sc_value **rows = SC_NEW_N(an->a, const struct sc_value *, SC_COUNTOF(words));
+    struct sc_logical *l = sc_an_node(an, SC_L_VALUES, NULL, 0, out, 2);
+    if (!cells || !rows || !l) return sc_error_no_memory();
+    uint32_t n = 0;
+    for (size_t i = 0; i < SC_COUNTOF(words); i++) {
+        if (!is_listed(words[i])) continue;
+        cells[2 * n].s = sc_str_c(words[i]);
+        rows[n] = &cells[2 * n];
+        n++;
+    }
+    l->values.rows = rows;
+    l->values.n_rows = n;
+    return sc_an_source_of(an, l, ret);
+}
+
+/* ---- collations -------------------------------------------------------------------------------------------------------------------------- */
+
+static int by_name(const void *a, const void *b) { return strcmp(((const struct sc_value *)a)[2].s.p, ((const struct sc_value *)b)[2].s.p); }
+
+static struct sc_value text_or_null(const char *s) { return (struct sc_value){.s = sc_str_c(s), .null = !s}; }
+
+#define COLUMNS 9u
+static struct sc_error *put_collation(struct sc_an *an, uint16_t id, struct sc_value *row) {
+    const char *country, *language = sc_collation_language(id, &country), *name = sc_collation_name(an->a, id);
+    SC_TRY_ALLOC(name);
+    bool lower = (id & SC_COLL_BASE) == SC_COLL_LCASE;
+    const char *const cells[COLUMNS] = {"SYSTEM", "BUILTIN", name, language, country, id & SC_COLL_AI ? "ACCENT_INSENSITIVE" : "ACCENT_SENSITIVE",
+                                        id & SC_COLL_CI || lower ? "CASE_INSENSITIVE" : "CASE_SENSITIVE", id & SC_COLL_RTRIM ? "RTRIM" : "NO_PAD",
+                                        sc_collation_locale(id) ? sc_collator_version() : NULL};
+    for (uint32_t i = 0; i < COLUMNS; i++) row[i] = text_or_null(cells[i]);
+    return NULL;
+}
+
+/* Those of plain bytes first, then all others by name. */
+static struct sc_error *collations(struct sc_an *an, const struct sc_ast_expr *x, struct sc_source *ret) {
+    static const char *const names[COLUMNS] = {"CATALOG", "SCHEMA", "NAME", "LANGUAGE", "COUNTRY", "ACCENT_SENSITIVITY", "CASE_SENSITIVITY", "PAD_ATTRIBUTE", "ICU_VERSION"};
+    if (x->n_args)
+        return sc_error_at(SC_ERR(WRONG_NUM_ARGS, {"functionName", "`collations`"}, {"expectedNum", "0"}, {"actualNum", SC_F("%u", x->n_args)}), x->at);
+    struct sc_attr out[COLUMNS];
+    for (uint32_t i = 0; i < COLUMNS; i++) out[i] = sc_an_attr(an, sc_str_c(names[i]), sc_type_of(SC_T_STRING), i > 2 && (i < 5 || i == 8));
+    uint32_t n_bases = 0, n = 0;
+    uint16_t id;
+    while (sc_collation_base(n_bases, &id)) n_bases++;
+    struct sc_value *cells = SC_NEW_N(an->a, struct sc_value, (size_t)n_bases * 8 * COLUMNS);
+    const struct sc_value **rows = SC_NEW_N(an->a, const struct sc_value *, (size_t)n_bases * 8);
+    struct sc_logical *l = sc_an_node(an, SC_L_VALUES, NULL, 0, out, COLUMNS);
+    if (!cells || !rows || !l) return sc_error_no_memory();
+    for (uint16_t trim = 0; trim <= SC_COLL_RTRIM; trim += SC_COLL_RTRIM)
+        for (uint16_t base = SC_COLL_BINARY; base <= SC_COLL_LCASE; base++) SC_TRY(put_collation(an, base | trim, &cells[n++ * COLUMNS]));
+    uint32_t bytes = n;
+    for (uint32_t b = 0; b < n_bases; b++)
+        for (uint16_t more = 0; more < 8 && sc_collation_base(b, &id) && sc_collation_locale(id); more++)
+            SC_TRY(put_collation(an, (uint16_t)(id | (more & 1 ? SC_COLL_CI : 0) | (more & 2 ? SC_COLL_AI : 0) | (more & 4 ? SC_COLL_RTRIM : 0)), &cells[n++ * COLUMNS]));
+    qsort(cells + bytes * COLUMNS, n - bytes, COLUMNS * sizeof *cells, by_name);
+    for (uint32_t i = 0; i < n; i++) rows[i] = &cells[i * COLUMNS];
+    l->values.rows = rows;
+    l->values.n_rows = n;
+    return sc_an_source_of(an, l, ret);
+}
+
+bool sc_an_gives_table(struct sc_str name) {
+    static const char *const names[] = {"range", "sql_keywords", "collations"};
+    for (size_t i = 0; i < SC_COUNTOF(names); i++)
+        if (sc_str_ieqc(name, names[i])) return true;
+    return false;
+}
+
+struct sc_error *sc_an_table_function(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r, struct sc_source *ret) {
+    static const char *const later[] = {"python_worker_logs"};
+    const struct sc_ast_expr *x = r->function;
+    struct sc_ast_expr named = *x;
+    if (x->name.identifier) {
+        SC_TRY(sc_an_identifier(an, around, &x->name, &named.name));
+        x = &named;
+    }
+    if (x->name.n == 1 && sc_str_ieqc(x->name.parts[0], "range")) return range(an, around, x, ret);
+    if (x->name.n == 1 && sc_str_ieqc(x->name.parts[0], "sql_keywords")) return sql_keywords(an, x, ret);
+    if (x->name.n == 1 && sc_str_ieqc(x->name.parts[0], "collations")) return collations(an, x, ret);
+    if (sc_an_is_generator(x)) return sc_an_table_generator(an, around, x, ret);
+    for (size_t i = 0; i < SC_COUNTOF(later); i++)
+        if (x->name.n == 1 && sc_str_ieqc(x->name.parts[0], later[i])) return sc_an_unsupported(SC_F("the table function %s", later[i]), x->at);
+    bool found;
+    SC_TRY(sc_an_routine_table(an, around, x, ret, &found));
+    if (found) return NULL;
+    if (x->name.n == 1 && sc_an_is_builtin(x->name.parts[0])) return sc_error_at(SC_ERR(NOT_A_TABLE_FUNCTION, {"functionName", sc_an_quote(an, x->name.parts, 1)}), x->at);
+    return sc_error_at(SC_ERR(TABLE_FUNCTION_NOT_FOUND, {"name", sc_an_quote(an, x->name.parts, x->name.n)}), x->at);
+}
