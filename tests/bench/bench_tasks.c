@@ -4,7 +4,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cmd/engine.h"
+#include "cmd/api/engine.h"
 
 #define TASK_BYTES ((uint64_t)4 << 20) /* the least that a task is cut to */
 

@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "base/vec.h"
-#include "cmd/statements.h"
+#include "cmd/api/statements.h"
 #include "roles/common/storage/storage.h"
 
 #define STATEMENT_MS (20 * 1000)

@@ -2,8 +2,8 @@
 
 #include <stdlib.h>
 
-#include "cmd/scratch.h"
-#include "cmd/statements.h"
+#include "cmd/api/scratch.h"
+#include "cmd/api/statements.h"
 
 uint32_t fuzz_pick(struct fuzz_text *g, uint32_t n) { return g->at < g->end ? *g->at++ % n : 0; }
 void fuzz_put(struct fuzz_text *g, const char *s) { sc_put_bytes(&g->sql, s, strlen(s)); }

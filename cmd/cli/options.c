@@ -2,7 +2,7 @@
 
 #include <errno.h>
 
-#include "cmd.h"
+#include "cmd/cmd.h"
 
 static int print_help(const char *cmd, const char *usage, const struct sc_opt *opts, size_t n) {
     const char *about = sc_cmd_about(cmd);

@@ -1,5 +1,5 @@
 /* sparkc executor: started by workers only. */
-#include "cmd.h"
+#include "cmd/cmd.h"
 #include "roles/executor/run.h"
 
 int sc_cmd_executor(int argc, char **argv) {

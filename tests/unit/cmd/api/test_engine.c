@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "base/rand.h"
-#include "cmd/engine.h"
+#include "cmd/api/engine.h"
 
 static void ok(struct sc_error *e) {
     char text[500] = "";

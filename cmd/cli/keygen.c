@@ -1,7 +1,7 @@
 /* sparkc keygen: the key that all machines of a cluster share. */
 #include <limits.h>
 
-#include "cmd.h"
+#include "cmd/cmd.h"
 #include "net/secure/keys.h"
 #include "options.h"
 

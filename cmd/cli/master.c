@@ -1,5 +1,5 @@
 /* sparkc master */
-#include "cmd.h"
+#include "cmd/cmd.h"
 #include "daemons.h"
 #include "options.h"
 #include "roles/master/run.h"

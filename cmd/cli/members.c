@@ -1,6 +1,6 @@
 /* sparkc members: asks a master whom gossip knows. */
 #include "base/json.h"
-#include "cmd.h"
+#include "cmd/cmd.h"
 #include "net/rpc/rpc.h"
 #include "options.h"
 #include "roles/common/proto/master_url.h"

@@ -1,4 +1,4 @@
-#include "cmd/statements.h"
+#include "statements.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -6,7 +6,7 @@
 
 #include "cmd/cmd.h"
 #include "cmd/interrupt.h"
-#include "cmd/options.h"
+#include "cmd/cli/options.h"
 #include "net/loop/loop.h"
 #include "roles/common/serde/print.h"
 #include "roles/common/value/datetime/zone.h"

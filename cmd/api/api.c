@@ -2,7 +2,7 @@
 #include <errno.h>
 
 #include "application.h"
-#include "cmd/statements.h"
+#include "statements.h"
 #include "roles/common/column/arrow.h"
 
 /* ---- errors: the library's error value, with its texts made when they are asked for ---- */

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "cmd/table.h"
+#include "cmd/shell/table.h"
 
 #define CHECK(room, fits, w0, w1, w2, l0, l1, l2, g0, g1, g2)               \
     do {                                                                    \

@@ -1,11 +1,11 @@
 /* sparkc sql: the spark-sql command. */
 #include <unistd.h>
 
-#include "application.h"
-#include "cmd.h"
-#include "console.h"
-#include "editor.h"
-#include "interrupt.h"
+#include "cmd/api/application.h"
+#include "cmd/cmd.h"
+#include "cmd/shell/console.h"
+#include "cmd/shell/editor.h"
+#include "cmd/interrupt.h"
 
 struct options {
     struct sc_app_flags app;

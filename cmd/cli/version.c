@@ -1,7 +1,7 @@
 /* sparkc version */
 #include "sparkc.h"
 
-#include "cmd.h"
+#include "cmd/cmd.h"
 
 const char *sparkc_version(void) { return SC_VERSION; }
 

@@ -3,7 +3,7 @@
 #define SC_CMD_APPLICATION_H
 
 #include "base/cancel.h"
-#include "options.h"
+#include "cmd/cli/options.h"
 #include "sparkc.h"
 
 struct sc_app_flags {

@@ -13,7 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cmd/scratch.h"
+#include "cmd/api/scratch.h"
 
 static char dir[] = "/tmp/sc-scratch-XXXXXX";
 

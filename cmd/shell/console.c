@@ -5,9 +5,9 @@
 #include <unistd.h>
 
 #include "cmd/cmd.h"
-#include "cmd/editor.h"
+#include "editor.h"
 #include "cmd/interrupt.h"
-#include "cmd/options.h"
+#include "cmd/cli/options.h"
 #include "roles/common/expr/function.h"
 
 struct console {

@@ -1,10 +1,10 @@
 /* sparkc submit: runs an application with its driver in this process. */
 #include <dlfcn.h>
 
-#include "application.h"
-#include "cmd.h"
-#include "cmd/statements.h"
-#include "interrupt.h"
+#include "cmd/api/application.h"
+#include "cmd/cmd.h"
+#include "cmd/api/statements.h"
+#include "cmd/interrupt.h"
 
 static int run_sql(const char *path, struct sc_conf *conf) {
     struct sc_client c = {.conf = *conf};

@@ -1,5 +1,5 @@
 /* sparkc worker */
-#include "cmd.h"
+#include "cmd/cmd.h"
 #include "daemons.h"
 #include "options.h"
 #include "roles/worker/run.h"

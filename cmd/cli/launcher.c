@@ -2,7 +2,7 @@
 #include <pwd.h>
 #include <unistd.h>
 
-#include "cmd.h"
+#include "cmd/cmd.h"
 #include "daemons.h"
 #include "net/daemon/systemd.h"
 #include "options.h"

@@ -5,7 +5,7 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 
-#include "cmd.h"
+#include "cmd/cmd.h"
 #include "daemons.h"
 #include "net/gossip/wire.h"
 #include "options.h"

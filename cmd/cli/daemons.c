@@ -7,7 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cmd.h"
+#include "cmd/cmd.h"
 #include "net/daemon/systemd.h"
 
 void sc_cmd_say(void *arg, const char *text) {

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "base/buf.h"
-#include "interrupt.h"
+#include "cmd/interrupt.h"
 #include "net/lazy/lazy.h"
 
 #define HISTORY_MAX 5000 /* entries; the file may hold twice as many before it is cut */

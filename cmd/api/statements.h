@@ -2,9 +2,9 @@
 #ifndef SC_CMD_STATEMENTS_H
 #define SC_CMD_STATEMENTS_H
 
-#include "cmd/engine.h"
-#include "cmd/progress.h"
-#include "cmd/table.h"
+#include "engine.h"
+#include "cmd/shell/progress.h"
+#include "cmd/shell/table.h"
 #include "roles/driver/session/session.h"
 
 /* A session with all that it needs: engine, catalog, caches. */
