@@ -12,7 +12,7 @@
 
 #include "base/buf.h"
 #include "cmd/interrupt.h"
-#include "net/lazy/lazy.h"
+#include "base/lazy.h"
 
 #define HISTORY_MAX 5000 /* entries; the file may hold twice as many before it is cut */
 

@@ -12,7 +12,7 @@
 #pragma GCC diagnostic ignored "-Wunused-function" /* of the skeleton we take the program's bytes only: libbpf is not linked */
 #include "metrics/bpf/sched.skel.h"
 #pragma GCC diagnostic pop
-#include "net/lazy/lazy.h"
+#include "base/lazy.h"
 
 struct libbpf {
 #define SC_FN(name) __typeof__(&name) name;

@@ -8,7 +8,7 @@
 #include <systemd/sd-daemon.h>
 #include <systemd/sd-journal.h>
 
-#include "net/lazy/lazy.h"
+#include "base/lazy.h"
 
 struct sc_systemd {
 #define SC_FN(name) __typeof__(&name) name;

@@ -8,7 +8,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "net/lazy/lazy.h"
+#include "base/lazy.h"
 #include "net/loop/loop.h"
 #include "net/loop/socket.h"
 

@@ -5,7 +5,7 @@
 
 #include "net/http/gate.h"
 #include "net/http/http.h"
-#include "net/lazy/lazy.h"
+#include "base/lazy.h"
 
 enum { HEADERS_BYTES = 32768, IDLE_S = 30, HOSTS_MAX = 16 };
 

@@ -7,7 +7,7 @@
 #include <sodium.h>
 
 #include "base/buf.h"
-#include "net/lazy/lazy.h"
+#include "base/lazy.h"
 #include "net/loop/socket.h"
 
 /* A key update long before AES-GCM's limit of 2^24.5 records a key (RFC 8446, 5.5). */

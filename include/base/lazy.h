@@ -5,12 +5,25 @@
  * headers of the library are used as always, but its functions are called through the structure: `o->SSL_new(ctx)`; macros
  * that call functions by name (SSL_CTX_set_mode) are written out as what they stand for (SSL_CTX_ctrl). Once loaded a library
  * stays, and its table never changes: any thread may load and use it. */
-#ifndef SC_NET_LAZY_LAZY_H
-#define SC_NET_LAZY_LAZY_H
+#ifndef SC_BASE_LAZY_H
+#define SC_BASE_LAZY_H
+
+#include <dlfcn.h>
 
 #include "base/error.h"
 
+_Static_assert(sizeof(void *) == sizeof(void (*)(void)), "POSIX: dlsym gives functions as data pointers");
+
 /* Loads `soname` and writes the addresses of the functions named to ret_table, one pointer each. IO names what is missing. */
-struct sc_error *sc_lazy_load(const char *soname, const char *const *names, size_t n, void *ret_table);
+static inline struct sc_error *sc_lazy_load(const char *soname, const char *const *names, size_t n, void *ret_table) {
+    void *lib = dlopen(soname, RTLD_LAZY | RTLD_LOCAL); /* never closed: tables point into it */
+    if (!lib) return SC_ERR(IO, {"action", "load"}, {"path", soname}, {"reason", dlerror()});
+    for (size_t i = 0; i < n; i++) {
+        void *f = dlsym(lib, names[i]);
+        if (!f) return SC_ERR(IO, {"action", "load"}, {"path", soname}, {"reason", SC_F("it has no function %s", names[i])});
+        memcpy((char *)ret_table + i * sizeof f, &f, sizeof f);
+    }
+    return NULL;
+}
 
 #endif
