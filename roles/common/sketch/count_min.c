@@ -2,7 +2,7 @@
 
 #include <math.h>
 
-#include "roles/common/functions/misc/hash.h"
+#include "roles/common/value/murmur.h"
 
 enum { TOTAL = 4, ROWS = 12, COLUMNS = 16, FACTORS = 20 };
 #define BYTES_MAX (1u << 28)

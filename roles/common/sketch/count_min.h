@@ -3,7 +3,7 @@
 #ifndef SC_EXPR_COUNT_MIN_H
 #define SC_EXPR_COUNT_MIN_H
 
-#include "roles/common/functions/aggregate/aggregate.h"
+#include "heap.h"
 
 struct sc_count_min {
     unsigned char *p; /* in the heap given */

@@ -3,7 +3,7 @@
 #ifndef SC_EXPR_HLL_H
 #define SC_EXPR_HLL_H
 
-#include "roles/common/functions/aggregate/aggregate.h"
+#include "heap.h"
 
 struct sc_hll {
     unsigned char *p; /* in the heap given */

@@ -3,7 +3,7 @@
 #ifndef SC_EXPR_KLL_H
 #define SC_EXPR_KLL_H
 
-#include "roles/common/functions/aggregate/aggregate.h"
+#include "heap.h"
 #include "base/buf.h"
 
 enum sc_kll_kind { SC_KLL_LONG, SC_KLL_FLOAT, SC_KLL_DOUBLE };

@@ -4,7 +4,7 @@
 #ifndef SC_EXPR_TOP_K_H
 #define SC_EXPR_TOP_K_H
 
-#include "roles/common/functions/aggregate/aggregate.h"
+#include "heap.h"
 #include "roles/common/column/build.h"
 
 #define SC_TOP_K_MAX 1000000 /* values tracked */
@@ -31,8 +31,5 @@ struct sc_error *sc_top_merge(struct sc_top *t, struct sc_str other, struct sc_a
 void sc_top_write(const struct sc_top *t, struct sc_buf *b);
 /* Appends structs of a value and its count to `to`, the k most frequent ones first. Long strings are the sketch's. */
 struct sc_error *sc_top_put(const struct sc_top *t, int64_t k, struct sc_build *to);
-/* Has a call the types that these functions have? Plans come from elsewhere. */
-bool sc_top_fits(const struct sc_expr *e);
-struct sc_error *sc_top_unknown(const struct sc_expr *e); /* the error of bytes that are no sketch */
 
 #endif

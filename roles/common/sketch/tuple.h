@@ -3,7 +3,7 @@
 #ifndef SC_EXPR_TUPLE_H
 #define SC_EXPR_TUPLE_H
 
-#include "roles/common/functions/aggregate/aggregate.h"
+#include "heap.h"
 #include "theta.h"
 
 enum sc_tuple_mode { SC_TUPLE_SUM, SC_TUPLE_MIN, SC_TUPLE_MAX, SC_TUPLE_ONE, SC_TUPLE_MODES };

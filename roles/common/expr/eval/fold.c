@@ -1,4 +1,3 @@
-#include "roles/common/functions/aggregate/aggregate.h"
 #include "program.h"
 
 #define FOLD_BYTES ((size_t)16 << 20) /* larger values are not for plans: they are made where they are used */
@@ -94,24 +93,4 @@ struct sc_error *sc_expr_fold(struct sc_arena *a, const struct sc_expr *e, const
     struct sc_error *err = fold(a, &scratch, e, &one, ret);
     sc_arena_free(&scratch);
     return err;
-}
-
-struct sc_error *sc_agg_value_of(struct sc_arena *a, const struct sc_agg_fn *f, void *state, struct sc_value *ret) {
-    sc_i128 data = 0;
-    uint64_t valid = 1;
-    struct sc_vec out = {.type = f->agg->type, .phys = f->agg->phys, .data = &data, .valid = &valid};
-    SC_TRY(sc_agg_finish_states(f, &state, 1, a, 0, &out));
-    return sc_value_read(a, &out, 0, ret);
-}
-
-struct sc_error *sc_agg_fold_empty(struct sc_arena *a, const struct sc_expr *agg, const struct sc_expr **ret) {
-    struct sc_agg_fn fn;
-    struct sc_value v;
-    SC_TRY(sc_agg_fn_get(agg, &fn));
-    void *state = sc_arena_zalloc(a, 1, fn.state_size);
-    SC_TRY_ALLOC(state);
-    fn.init(state);
-    SC_TRY(sc_agg_value_of(a, &fn, state, &v));
-    SC_TRY_ALLOC(*ret = sc_expr_literal(a, agg->type, v));
-    return NULL;
 }

@@ -95,6 +95,8 @@ struct sc_kernel {
     /* Picks run by physical types and the like when the row covers several; NULL when nothing fits. May change flags. */
     sc_kernel_fn (*choose)(const struct sc_expr *e, uint8_t *flags);
     struct sc_error *(*prepare)(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env, const void **ret);
+    /* Optional: a fast path for filters, which selects rows without making booleans. Returns NULL when the types have none. */
+    sc_select_fn (*choose_select)(const struct sc_expr *e);
 };
 
 struct sc_kernels {
@@ -108,9 +110,6 @@ struct sc_kernels {
 
 /* The kernel for a call or cast, flags and run settled. False when there is none for these types. */
 bool sc_kernel_find(const struct sc_expr *e, struct sc_kernel *ret);
-
-/* For comparisons of two vectors (of equal physical type): a fast selection. NULL when there is none. */
-sc_select_fn sc_compare_select(const struct sc_expr *e);
 
 static inline void sc_call_null(struct sc_call *c, uint32_t row) {
     c->made_null = true;

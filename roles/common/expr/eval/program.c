@@ -405,7 +405,8 @@ static struct sc_error *compile_filter(struct compile *c, const struct sc_expr *
             SC_TRY(sc_c_expr(c, list.v[i], 0, &k->out));
             k->to = (uint32_t)c->steps.n;
             const struct step *last = &c->steps.v[k->to - 1];
-            if (last->kind == STEP_KERNEL && last->out == k->out) k->select = sc_compare_select(last->e);
+            if (last->kind == STEP_KERNEL && last->out == k->out && last->kernel.choose_select)
+                k->select = last->kernel.choose_select(last->e);
             p->n_safe += k->safe;
         }
     return NULL;

@@ -49,7 +49,5 @@ struct sc_error *sc_value_read(struct sc_arena *a, const struct sc_vec *v, uint3
 
 /* The value of an expression without columns: constant folding, options, inline tables. `e` may fail as it would on a row. */
 struct sc_error *sc_expr_fold(struct sc_arena *a, const struct sc_expr *e, const struct sc_eval_env *env, const struct sc_expr **ret);
-/* What an aggregate gives for no rows, as a literal: null, 0, an empty list or sketch. */
-struct sc_error *sc_agg_fold_empty(struct sc_arena *a, const struct sc_expr *agg, const struct sc_expr **ret);
 
 #endif

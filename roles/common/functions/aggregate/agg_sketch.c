@@ -379,3 +379,31 @@ bool sc_agg_sketch(const struct sc_expr *agg, struct sc_agg_fn *ret) {
                               .merge = merge, .save = save, .finish = finish, .agg = agg, .large = true};
     return true;
 }
+
+/* ---- calls of approx_top_k and its kin ---- */
+
+static bool is_pairs(const struct sc_type *t, const struct sc_type *item) {
+    const struct sc_type *pair = t->id == SC_T_ARRAY ? t->fields[0].type : NULL;
+    return pair && pair->id == SC_T_STRUCT && pair->n_fields == 2 && sc_type_eq(pair->fields[0].type, item) && pair->fields[1].type->id == SC_T_LONG;
+}
+static bool is_sketch(const struct sc_type *t) {
+    return t->id == SC_T_STRUCT && t->n_fields == 4 && t->fields[0].type->id == SC_T_BINARY && t->fields[1].type->id == SC_T_INT && t->fields[3].type->id == SC_T_STRING;
+}
+static bool is_item(const struct sc_type *t) { return t->id >= SC_T_BOOLEAN && t->id <= SC_T_TIMESTAMP_NTZ; }
+
+bool sc_top_fits(const struct sc_expr *e) {
+    const struct sc_type *of = e->n_args ? e->args[0]->type : NULL;
+    for (uint32_t i = 1; i < e->n_args; i++)
+        if (e->args[i]->kind != SC_X_LITERAL || e->args[i]->type->id != SC_T_INT || e->args[i]->value->null || e->args[i]->value->i <= 0 || e->args[i]->value->i > INT32_MAX) return false;
+    if (!of) return false;
+    switch (e->fn) {
+    case SC_F_APPROX_TOP_K: return e->n_args == 3 && e->args[2]->value->i <= SC_TOP_K_MAX && is_item(of) && is_pairs(e->type, of);
+    case SC_F_APPROX_TOP_K_ACCUMULATE: return e->n_args == 2 && e->args[1]->value->i <= SC_TOP_K_MAX && is_item(of) && is_sketch(e->type) && sc_type_eq(e->type->fields[2].type, of);
+    case SC_F_APPROX_TOP_K_COMBINE: return (e->n_args == 1 || (e->n_args == 2 && e->args[1]->value->i <= SC_TOP_K_MAX)) && is_sketch(of) && is_item(of->fields[2].type) && sc_type_eq(e->type, of);
+    default: return e->n_args == 2 && is_sketch(of) && is_item(of->fields[2].type) && is_pairs(e->type, of->fields[2].type);
+    }
+}
+
+struct sc_error *sc_top_unknown(const struct sc_expr *e) {
+    return sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", "a sketch of frequent values that approx_top_k_accumulate has not made"}), e->at);
+}

@@ -34,4 +34,8 @@ struct sc_sketch_fns {
 /* agg_summary.c. NULL: it is none of those, or has other types. Arguments behind the first are literals. */
 const struct sc_sketch_fns *sc_summary_of(const struct sc_expr *agg);
 
+/* Has a call the types that approx_top_k and its kin have? Plans come from elsewhere. */
+bool sc_top_fits(const struct sc_expr *e);
+struct sc_error *sc_top_unknown(const struct sc_expr *e); /* the error of bytes that are no sketch */
+
 #endif

@@ -1,4 +1,5 @@
 #include "agg.h"
+#include "roles/common/expr/eval/program.h"
 
 struct sc_error *sc_agg_fn_get(const struct sc_expr *agg, struct sc_agg_fn *ret) {
     *ret = (struct sc_agg_fn){.agg = agg};
@@ -9,4 +10,24 @@ struct sc_error *sc_agg_fn_get(const struct sc_expr *agg, struct sc_agg_fn *ret)
     struct sc_error *e = sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("the aggregate %s", text ? text : "")}), agg->at);
     sc_arena_free(&a);
     return e;
+}
+
+struct sc_error *sc_agg_value_of(struct sc_arena *a, const struct sc_agg_fn *f, void *state, struct sc_value *ret) {
+    sc_i128 data = 0;
+    uint64_t valid = 1;
+    struct sc_vec out = {.type = f->agg->type, .phys = f->agg->phys, .data = &data, .valid = &valid};
+    SC_TRY(sc_agg_finish_states(f, &state, 1, a, 0, &out));
+    return sc_value_read(a, &out, 0, ret);
+}
+
+struct sc_error *sc_agg_fold_empty(struct sc_arena *a, const struct sc_expr *agg, const struct sc_expr **ret) {
+    struct sc_agg_fn fn;
+    struct sc_value v;
+    SC_TRY(sc_agg_fn_get(agg, &fn));
+    void *state = sc_arena_zalloc(a, 1, fn.state_size);
+    SC_TRY_ALLOC(state);
+    fn.init(state);
+    SC_TRY(sc_agg_value_of(a, &fn, state, &v));
+    SC_TRY_ALLOC(*ret = sc_expr_literal(a, agg->type, v));
+    return NULL;
 }

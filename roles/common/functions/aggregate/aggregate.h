@@ -7,38 +7,9 @@
 #define SC_EXPR_AGGREGATE_H
 
 #include "roles/common/expr/expr.h"
+#include "roles/common/sketch/heap.h"
 
 #define SC_AGG_STATE_COLS 3u
-
-struct sc_agg_heap { /* where long strings of a state live; given by the operator */
-    const char *(*keep)(struct sc_agg_heap *h, const char *p, uint32_t n); /* p NULL: room to write to. NULL when memory is exhausted */
-};
-
-struct sc_agg_arena { /* one in an arena */
-    struct sc_agg_heap base;
-    struct sc_arena mem;
-};
-static inline const char *sc_agg_arena_keep(struct sc_agg_heap *h, const char *p, uint32_t n) {
-    char *to = sc_arena_alloc(&((struct sc_agg_arena *)h)->mem, n);
-    if (to && p && n) memcpy(to, p, n);
-    return to;
-}
-
-struct sc_agg_lent { /* one in an arena that lives elsewhere */
-    struct sc_agg_heap base;
-    struct sc_arena *a;
-};
-static inline const char *sc_agg_lent_keep(struct sc_agg_heap *h, const char *p, uint32_t n) {
-    char *to = sc_arena_alloc(((struct sc_agg_lent *)h)->a, n);
-    if (to && p && n) memcpy(to, p, n);
-    return to;
-}
-
-/* Zeros at an address for any type; NULL: exhausted, or more than a heap gives at once. */
-static inline void *sc_agg_room(struct sc_agg_heap *h, size_t n) {
-    const char *p = n <= INT32_MAX - 7 ? h->keep(h, NULL, (uint32_t)n + 7) : NULL;
-    return p ? memset((void *)(((uintptr_t)p + 7) & ~(uintptr_t)7), 0, n) : NULL;
-}
 
 struct sc_agg_fn {
     uint16_t state_size; /* bytes */
@@ -86,6 +57,9 @@ static inline struct sc_error *sc_agg_finish_states(const struct sc_agg_fn *f, v
 
 /* The result of one state as a literal's value, all of it in `a`. */
 struct sc_error *sc_agg_value_of(struct sc_arena *a, const struct sc_agg_fn *f, void *state, struct sc_value *ret);
+
+/* What an aggregate gives for no rows, as a literal: null, 0, an empty list or sketch. */
+struct sc_error *sc_agg_fold_empty(struct sc_arena *a, const struct sc_expr *agg, const struct sc_expr **ret);
 
 /* Fills `ret` for an SC_X_AGG expression; INTERNAL_ERROR when the function has no kernel for these types. */
 struct sc_error *sc_agg_fn_get(const struct sc_expr *agg, struct sc_agg_fn *ret);

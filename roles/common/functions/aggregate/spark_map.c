@@ -1,6 +1,7 @@
 #include "spark_map.h"
 
 #include "roles/common/functions/misc/hash.h"
+#include "roles/common/value/murmur.h"
 
 #define FIRST_SIZE 64u
 #define FREE UINT32_MAX

@@ -18,25 +18,6 @@ static struct sc_error *k_map(struct sc_call *c) {
     return NULL;
 }
 
-struct sc_error *sc_kernel_struct(struct sc_call *c) {
-    uint32_t n = c->e->type->n_fields;
-    c->child = SC_NEW_N(c->heap, struct sc_vec, n);
-    SC_TRY_ALLOC(c->child);
-    if (c->n_args > n) SC_EACH(c, i) if (sc_arg_is_null(c, n, i)) sc_call_null(c, i);
-    for (uint32_t i = 0; i < n; i++) {
-        struct sc_vec *v = &c->child[i];
-        const struct sc_type *t = c->e->type->fields[i].type;
-        *v = c->args[i];
-        v->type = t;
-        if (v->phys == SC_P_NONE || v->phys == sc_phys_of(t)) continue;
-        struct sc_build wide; /* a decimal that came in fewer bits */
-        SC_TRY(sc_build_init(&wide, c->heap, t));
-        for (uint32_t k = 0; k < c->total; k++) sc_build_copy(&wide, &c->args[i], k);
-        SC_TRY(sc_build_end(&wide, v));
-    }
-    return NULL;
-}
-
 static struct sc_error *k_size(struct sc_call *c) {
     int32_t *o = c->out;
     SC_EACH(c, i) o[i] = (int32_t)sc_call_items(c, 0, i).n;

@@ -155,8 +155,7 @@ static sc_kernel_fn choose_compare(const struct sc_expr *e, uint8_t *flags) {
     return a->type->id == SC_T_DECIMAL ? k_compare_scales : k_compare_any;
 }
 
-sc_select_fn sc_compare_select(const struct sc_expr *e) {
-    if (e->kind != SC_X_CALL || e->fn < SC_F_EQ || e->fn > SC_F_GE) return NULL;
+static sc_select_fn choose_select(const struct sc_expr *e) {
     return typed(e).select;
 }
 
@@ -229,7 +228,7 @@ static sc_kernel_fn choose_extreme(const struct sc_expr *e, uint8_t *flags) {
     return k_extreme;
 }
 
-#define CMP(fn) {SC_F_##fn, 0, {SC_M_ANY, SC_M_ANY}, SC_M(BOOLEAN), .choose = choose_compare}
+#define CMP(fn) {SC_F_##fn, 0, {SC_M_ANY, SC_M_ANY}, SC_M(BOOLEAN), .choose = choose_compare, .choose_select = choose_select}
 static const struct sc_kernel sc_kernels_compare_table[] = {
     CMP(EQ), CMP(NE), CMP(LT), CMP(LE), CMP(GT), CMP(GE),
     {SC_F_EQ_NULL, SC_K_NULLS, {SC_M_ANY, SC_M_ANY}, SC_M(BOOLEAN), .choose = choose_eq_null},

@@ -5,6 +5,5 @@
 #include "roles/common/column/vector.h"
 
 uint64_t sc_hash_xx(const struct sc_vec *v, uint32_t row, uint64_t seed);
-uint32_t sc_hash_murmur(const void *p, size_t n, uint32_t seed); /* of bytes, as hash() has it */
 
 #endif

@@ -4,33 +4,12 @@
 #include <xxhash.h>
 
 #include "hash.h"
+#include "roles/common/value/murmur.h"
 #include "roles/common/expr/eval/kernel.h"
 
 typedef uint64_t (*hash_fn)(const void *p, size_t n, uint64_t seed);
 
-static uint32_t rotate(uint32_t x, unsigned n) { return x << n | x >> (32 - n); }
-
-static uint32_t mix(uint32_t h, uint32_t k) {
-    h ^= rotate(k * 0xcc9e2d51u, 15) * 0x1b873593u;
-    return rotate(h, 13) * 5 + 0xe6546b64u;
-}
-
-/* MurmurHash3 for x86, 32 bits, but for the last bytes: each of them counts as a word, with its sign. */
-static uint64_t murmur(const void *p, size_t n, uint64_t seed) {
-    const signed char *s = p;
-    uint32_t h = (uint32_t)seed, k;
-    size_t i = 0;
-    for (; i + 4 <= n; i += 4) {
-        memcpy(&k, s + i, 4);
-        h = mix(h, k);
-    }
-    for (; i < n; i++) h = mix(h, (uint32_t)s[i]);
-    h ^= (uint32_t)n;
-    h = (h ^ h >> 16) * 0x85ebca6bu;
-    h = (h ^ h >> 13) * 0xc2b2ae35u;
-    return h ^ h >> 16;
-}
-uint32_t sc_hash_murmur(const void *p, size_t n, uint32_t seed) { return (uint32_t)murmur(p, n, seed); }
+static uint64_t murmur(const void *p, size_t n, uint64_t seed) { return sc_hash_murmur(p, n, (uint32_t)seed); }
 static uint64_t xxhash(const void *p, size_t n, uint64_t seed) { return XXH64(p, n, seed); }
 
 static uint64_t of_int(hash_fn f, int32_t v, uint64_t h) { return f(&v, 4, h); }

@@ -1,6 +1,6 @@
 /* approx_top_k_estimate: the frequent values of a sketch that an aggregate has made (agg_sketch.c). */
 #include "roles/common/expr/eval/nested.h"
-#include "roles/common/sketch/top_k.h"
+#include "roles/common/functions/aggregate/agg_sketch.h"
 
 static struct sc_error *k_estimate(struct sc_call *c) {
     const struct sc_vec *s = &c->args[0];

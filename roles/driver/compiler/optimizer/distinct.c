@@ -4,6 +4,7 @@
  *   several sets, or aggregates     each row once for each set and once for the others; then the same, in one pass
  *   that cannot be done in halves */
 #include "optimizer.h"
+#include "roles/common/functions/aggregate/aggregate.h"
 
 struct list {
     struct sc_exprs exprs;

@@ -5,6 +5,7 @@
  * equality often says which inner column has it; if none does, the plan is joined with the domain: the distinct outer values.
  * After Neumann and Kemper, "Unnesting Arbitrary Queries" (BTW 2015). */
 #include "unnest.h"
+#include "roles/common/functions/aggregate/aggregate.h"
 
 #define ALLOC(ok) SC_TRY_ALLOC((ok) ? (void *)u : NULL)
 
