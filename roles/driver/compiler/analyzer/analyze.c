@@ -1,5 +1,8 @@
 /* Entry, plan nodes, and what errors show. */
 #include "analyzer.h"
+#include "expression/expression.h"
+#include "relation/relation.h"
+#include "types/types.h"
 
 /* ---- attributes and nodes --------------------------------------------------------------------------------------------- */
 

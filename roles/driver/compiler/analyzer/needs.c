@@ -1,5 +1,8 @@
 /* Which tables a query names: all that are missing are asked for at once, views included as their texts arrive. */
 #include "analyzer.h"
+#include "expression/expression.h"
+#include "functions/functions.h"
+#include "relation/relation.h"
 
 /* ---- names of tables ------------------------------------------------------------------------------------------------------- */
 

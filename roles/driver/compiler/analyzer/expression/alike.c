@@ -1,5 +1,5 @@
 /* Expressions that are written differently and mean the same: GROUP BY a + 1 lets a query select 1 + a. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "expression.h"
 
 #define OPERANDS_MAX 64u /* of one chain; longer ones are alike only as they stand */
 

@@ -1,5 +1,6 @@
 /* What * EXCEPT (a, t.b, s.field) leaves: columns without those named, structs without their fields. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "expression.h"
+#include "roles/driver/compiler/analyzer/functions/functions.h"
 
 /* How many parts of a name say which column: with the column's tables before it, fields of it may follow. 0: another column. */
 static uint32_t column_parts(const struct sc_an *an, const struct sc_column *c, const struct sc_ast_name *name) {

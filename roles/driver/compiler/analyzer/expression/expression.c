@@ -1,5 +1,7 @@
 /* Expressions of the syntax tree, resolved and typed. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "expression.h"
+#include "roles/driver/compiler/analyzer/functions/functions.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 
 #include "roles/common/expr/cast.h"
 #include "roles/common/expr/eval/program.h"

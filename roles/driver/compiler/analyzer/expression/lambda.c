@@ -1,5 +1,7 @@
 /* Functions that take functions: x -> …, resolved once the types of the other arguments are known. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "expression.h"
+#include "roles/driver/compiler/analyzer/functions/functions.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 
 struct sc_an_vars {
     const struct sc_an_vars *up;

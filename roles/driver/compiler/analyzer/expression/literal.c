@@ -1,5 +1,5 @@
 /* Literals that need the session: DATE '…' and kin, and functions with one value for a statement. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "expression.h"
 
 #include "roles/common/value/datetime/calendar.h"
 #include "roles/common/value/text.h"

@@ -1,5 +1,7 @@
 /* What a column's name means: in the FROM, the select list, the enclosing blocks, in the order that each clause has. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "expression.h"
+#include "roles/driver/compiler/analyzer/functions/functions.h"
+#include "roles/driver/compiler/analyzer/relation/relation.h"
 
 /* ---- the FROM ------------------------------------------------------------------------------------------------------------ */
 

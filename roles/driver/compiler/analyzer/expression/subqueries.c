@@ -1,5 +1,7 @@
 /* Subqueries in expressions, and what they refer to outside. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "expression.h"
+#include "roles/driver/compiler/analyzer/relation/relation.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 
 /* ---- outer references ----------------------------------------------------------------------------------------------------------- */
 

@@ -1,5 +1,5 @@
 /* What a statement is given from outside: variables, arguments for its parameters, and names made of them by IDENTIFIER(). */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "expression.h"
 
 /* ---- variables ---- */
 

@@ -2,7 +2,8 @@
  *
  * A call with OVER is resolved like any other, then `sc_an_over` makes an SC_X_WINDOW of it; when the select list is complete,
  * `sc_an_windows` takes these out of its expressions into Window nodes below. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "expression.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 
 #include "roles/common/expr/function.h"
 

@@ -1,5 +1,8 @@
 /* Calls: which function a name means, its arguments and their number, aggregates. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "functions.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/relation/relation.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 
 struct sc_error *sc_an_niladic(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret, bool *found) {
     static const struct {

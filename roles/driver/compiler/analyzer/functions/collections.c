@@ -1,5 +1,7 @@
 /* Typing of functions over arrays and maps: what their elements have in common, and what comes out. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "functions.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 
 #include "roles/common/column/collation.h"
 

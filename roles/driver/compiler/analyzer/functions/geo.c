@@ -1,5 +1,7 @@
 /* Typing of functions over shapes: a reference system that is constant is part of the type. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "functions.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 #include "roles/common/value/geo.h"
 
 static const struct sc_type *type(const struct sc_call *c, uint32_t i) { return c->args[i].e->type; }

@@ -1,5 +1,7 @@
 /* Functions of dates and times that depend on the session or on what they are given: extract, to_date and kin, arithmetic of TIME. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "functions.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 
 #include "roles/common/expr/signature.h"
 

@@ -1,5 +1,6 @@
 /* Arguments by name: put where their parameters stand. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "functions.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 
 static const struct parameters {
     enum sc_fn fn;

@@ -1,5 +1,7 @@
 /* Arrays, maps and structs: typing of what makes them, fields and elements. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "functions.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 #include "roles/common/column/collation.h"
 
 static const struct sc_type *type(const struct sc_call *c, uint32_t i) { return c->args[i].e->type; }

@@ -2,7 +2,9 @@
  *
  * Own arguments come first, then ORDER BY keys (SC_X_AGG with `window`). Percentiles have the share or shares, and the value is the key, as it
  * is of mode; listagg has the string and the delimiter. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "functions.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 
 #include "roles/common/column/collation.h"
 #include "roles/common/expr/function.h"

@@ -1,6 +1,8 @@
 /* Functions that Spark has in packages of their own, for Avro and Protocol Buffers: their schemas are constant texts, descriptors and
  * options, which go with the call as literals. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "functions.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 #include "roles/common/conf/packages.h"
 #include "roles/common/serde/avro/type.h"
 #include "roles/common/serde/avro/write.h"

@@ -1,5 +1,7 @@
 /* reflect('java.lang.Math', 'max', 1, 2): static methods of Java, of which java.def has those that a function of ours stands in for. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "functions.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 
 static const struct {
     const char *class, *method, *args;

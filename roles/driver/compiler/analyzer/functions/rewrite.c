@@ -1,5 +1,8 @@
 /* Functions that are made of others. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "functions.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/relation/relation.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 #include "roles/common/column/collation.h"
 
 static const struct sc_type *of(enum sc_type_id id) { return sc_type_of(id); }

@@ -2,7 +2,9 @@
  *
  * The body is resolved in a frame of its own, in which the parameters' names stand for the arguments as the caller's frame typed them.
  * It sees no columns of the caller, but what its subqueries refer to outside is, by way of the arguments, the caller's. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "functions.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/relation/relation.h"
 
 #define BODY_DEPTH_MAX 100u /* functions that call functions */
 

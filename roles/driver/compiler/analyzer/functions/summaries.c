@@ -1,5 +1,7 @@
 /* Typing of aggregates that signatures cannot say, and of those that are others in disguise. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "functions.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 
 static const struct sc_type *of(enum sc_type_id id) { return sc_type_of(id); }
 

@@ -1,5 +1,7 @@
 /* to_number and to_char: the template, a constant, tells the type. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "functions.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 
 #include "roles/common/value/template.h"
 

@@ -1,5 +1,7 @@
 /* Functions over JSON, CSV and their kin: schemas that are given as text, options, and the names of their results. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "functions.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 #include "roles/common/expr/cast.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/serde/print.h"

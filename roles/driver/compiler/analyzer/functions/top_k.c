@@ -1,5 +1,7 @@
 /* approx_top_k and its kin: their results have the type of the values. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "functions.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 
 #define TRACKED_MAX 1000000
 

@@ -1,5 +1,7 @@
 /* GROUP BY and aggregate functions: what is grouped, and expressions over groups. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "relation.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 
 static bool visit_no_aggregate(const struct sc_expr *e, void *ctx) {
     (void)ctx;

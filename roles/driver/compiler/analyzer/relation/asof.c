@@ -7,7 +7,8 @@
  * Where ON says more of a pair than that keys are equal, "the next" depends on the left row. Then it is
  *
  *   l JOIN LATERAL (SELECT * FROM r WHERE … AND l.t >= t ORDER BY t DESC LIMIT 1) */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "relation.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
 
 enum { LEFT = 1, RIGHT = 2 };
 

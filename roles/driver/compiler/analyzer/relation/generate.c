@@ -1,5 +1,8 @@
 /* Generators: functions that make rows. Each becomes a Generate over one array or map, and expressions over its elements. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "relation.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/functions/functions.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 
 static struct sc_error *mismatch(struct sc_call *c, uint32_t i, const char *want) {
     struct sc_an *an = c->f->an;

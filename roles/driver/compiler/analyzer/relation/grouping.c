@@ -2,7 +2,7 @@
  *
  * An Expand node below the Aggregate gives each row once for each set, with the groups that the set lacks as null and the set's
  * number, which is one more group. A group's attribute stands for the nulled value above the Aggregate, as without sets. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "relation.h"
 
 #include "roles/common/expr/function.h"
 

@@ -1,5 +1,6 @@
 /* INSERT: from the columns of a query to those of a table. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "relation.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
 
 /* Where the values of the table's columns come from. */
 struct insert {

@@ -1,5 +1,7 @@
 /* Joins: conditions, USING and NATURAL. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "relation.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 
 static struct sc_error *join_node(struct sc_an *an, uint8_t type, const struct sc_logical *left, const struct sc_logical *right,
                                   const struct sc_expr *condition, struct sc_logical **ret) {

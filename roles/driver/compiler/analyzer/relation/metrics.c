@@ -1,6 +1,7 @@
 /* Metric views: their dimensions are columns of each row of the source, their measures aggregates that wait for the groups of the query that
  * asks. The view's query reads SELECT dimensions, measures FROM source WHERE filter GROUP BY dimensions, and is taken apart here. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "relation.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
 
 struct sc_an_metrics {
     const struct sc_fact *view;

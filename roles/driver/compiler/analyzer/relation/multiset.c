@@ -3,7 +3,7 @@
  * Copies are made by joins with short ranges, one for each digit of the number of copies (base 16, highest first): a row that
  * stands for n copies becomes up to 16 rows that stand for at most `unit` of them, until each stands for one. So a row that
  * comes once costs a few comparisons, and none can come more than 16^10 times. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "relation.h"
 
 #define BASE 16
 #define UNIT_MAX (INT64_C(1) << 36) /* 16^9 */

@@ -1,5 +1,7 @@
 /* ORDER BY, LIMIT and OFFSET. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "relation.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 
 /* ---- ORDER BY --------------------------------------------------------------------------------------------------------------------------- */
 

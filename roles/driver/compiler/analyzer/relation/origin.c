@@ -2,7 +2,9 @@
  * input_file_name(), …, which are fields of it. Only where a statement names one of them do tables get the column. */
 #include "roles/common/formats/scan/origin.h"
 
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "relation.h"
+#include "roles/driver/compiler/analyzer/functions/functions.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 
 static const struct {
     enum sc_fn fn;

@@ -1,5 +1,7 @@
 /* PIVOT and UNPIVOT. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "relation.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 
 /* ---- UNPIVOT: each row once for each group of columns, which become values ------------------------------------------------------- */
 

@@ -1,5 +1,5 @@
 /* A query: its common table expressions, body, order and limit. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "relation.h"
 
 /* Sorts what a body puts out: only its own columns can be named. */
 static struct sc_error *sort_output(struct sc_an *an, const struct sc_around *around, const struct sc_ast_query *q, struct sc_source *s) {

@@ -1,5 +1,6 @@
 /* WITH RECURSIVE: a union whose later parts read what the part before them gave, round after round. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "relation.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
 
 /* ---- does it refer to itself? ------------------------------------------------------------------------------------------------- */
 

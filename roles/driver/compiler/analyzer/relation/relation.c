@@ -1,5 +1,7 @@
 /* Relations of a FROM: tables, views, common table expressions, table functions; aliases. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "relation.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 
 /* ---- columns ---------------------------------------------------------------------------------------------------------------------- */
 

@@ -1,5 +1,6 @@
 /* TABLESAMPLE: so many rows from the start, or each row with a probability, as rand() with the same seed tells it. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "relation.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
 
 static struct sc_error *first_rows(struct sc_an *an, const struct sc_around *around, const struct sc_ast_sample *s, struct sc_source *ret) {
     const struct sc_ast_query q = {.limit = s->rows};

@@ -1,6 +1,8 @@
 /* One SELECT block: FROM, WHERE, select list, GROUP BY, HAVING, DISTINCT and the ORDER BY that belongs to it. Everything is
  * resolved over the FROM first; then, when there are aggregates, rewritten over the groups. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "relation.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/functions/functions.h"
 
 struct block {
     struct sc_an *an;

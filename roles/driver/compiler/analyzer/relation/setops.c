@@ -1,5 +1,7 @@
 /* UNION, INTERSECT and EXCEPT. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "relation.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 
 static const char *name_of(const struct sc_ast_rel *r) {
     static const char *const names[] = {[SC_SET_UNION] = "UNION", [SC_SET_INTERSECT] = "INTERSECT", [SC_SET_EXCEPT] = "EXCEPT"};

@@ -1,6 +1,8 @@
 /* window() and session_window(): rows are grouped by the spans of time in which they lie. The call stands for a column of that name, which
  * is put under the block's groups: a row comes once for each window that it lies in, and has the whole session that it belongs to. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "relation.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 
 #define OVERLAPS_MAX 100000 /* windows that one row may lie in */
 

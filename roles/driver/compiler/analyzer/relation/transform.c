@@ -1,6 +1,7 @@
 /* SELECT TRANSFORM … USING 'program': the rows' values as lines of text, a Script node that makes other lines of them, and columns out of
  * those. What is done to the texts is written as a query would write it, and analysed: the node knows nothing of columns. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "relation.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
 
 struct work {
     struct sc_an *an;

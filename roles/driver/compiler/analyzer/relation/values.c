@@ -1,7 +1,10 @@
 /* Relations without a table: VALUES, range() and what tells of the language itself. */
 #include <stdlib.h>
 
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "relation.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/functions/functions.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 #include "roles/common/column/collation.h"
 #include "roles/common/value/string/collator.h"
 

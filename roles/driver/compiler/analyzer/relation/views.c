@@ -1,5 +1,6 @@
 /* What a view promised when it was created, and what its query gives by now: tables change below it. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "relation.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 #include "roles/common/expr/cast.h"
 
 bool sc_up_casts(const struct sc_type *from, const struct sc_type *to) {

@@ -1,5 +1,7 @@
 /* The typing rule of + - * / div %: numbers, decimals, dates and intervals. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "types.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/functions/functions.h"
 
 static const struct sc_type *of(enum sc_type_id id) { return sc_type_of(id); }
 static const struct sc_type *type(const struct sc_call *c, uint32_t i) { return c->args[i].e->type; }

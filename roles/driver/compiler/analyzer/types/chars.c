@@ -1,6 +1,6 @@
 /* Columns of char(n) hold blanks up to their length, so what they are compared with is filled up alike: 'ab' equals a char(3) that was
  * given 'ab'. */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "types.h"
 
 struct sc_error *sc_an_char_column(struct sc_an *an, uint32_t attr, const struct sc_type *t) {
     if (t->id != SC_T_CHAR) return NULL;

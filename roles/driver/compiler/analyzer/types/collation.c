@@ -3,7 +3,9 @@
  * COLLATE is stronger than a column's collation, and that stronger than none (literals). Equals that differ make an error (COLLATE) or a
  * value that cannot be compared (columns). Nothing behind the analyzer knows of collations but the kernels that search: where strings are
  * compared, grouped or sorted, their keys are (SC_F_COLLATION_KEY). */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "types.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/functions/functions.h"
 #include "roles/common/column/collation.h"
 
 enum strength { NONE, IMPLICIT, EXPLICIT };

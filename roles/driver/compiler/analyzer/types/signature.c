@@ -1,5 +1,7 @@
 /* The typing rule of functions whose row in functions.def says what they take (roles/common/expr/signature.h). */
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "types.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/functions/functions.h"
 
 #include "roles/common/expr/signature.h"
 #include "roles/common/value/text.h"

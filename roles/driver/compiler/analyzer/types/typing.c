@@ -1,6 +1,8 @@
 /* Typing rules: one function for each of enum sc_fn_typing. Each casts the arguments and gives the call its type. */
 #include "base/json.h"
-#include "roles/driver/compiler/analyzer/analyzer.h"
+#include "types.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/functions/functions.h"
 #include "roles/common/column/collation.h"
 #include "roles/common/value/decimal.h"
 

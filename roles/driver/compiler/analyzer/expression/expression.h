@@ -1,0 +1,117 @@
+/* Private to the analyzer: names and expressions. Results live in the statement's arena (sc_an.a). */
+#ifndef SC_ANALYZER_EXPRESSION_H
+#define SC_ANALYZER_EXPRESSION_H
+
+#include "roles/driver/compiler/analyzer/analyzer.h"
+
+/* ---- scope.c ---- */
+struct sc_error *sc_an_name(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret);
+/* Looks only among the columns of the block's FROM. */
+struct sc_error *sc_an_in_from(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret, bool *ret_found);
+struct sc_error *sc_an_star(struct sc_frame *f, const struct sc_ast_expr *x, uint32_t *ret_n,
+                            const struct sc_column ***ret);
+struct sc_error *sc_an_not_found(struct sc_an *an, const struct sc_source *from, const struct sc_ast_expr *x);
+struct sc_error *sc_an_ambiguous(struct sc_an *an, const struct sc_ast_expr *x, const struct sc_column *first,
+                                 const struct sc_column *second);
+/* Do the last n parts of the column's qualifier read `parts`? */
+bool sc_an_qualified(const struct sc_an *an, const struct sc_column *c, const struct sc_str *parts, uint32_t n);
+/* parts[from…] of a name as fields of what the parts before it mean. */
+struct sc_error *sc_an_fields(struct sc_frame *f, const struct sc_ast_expr *x, uint32_t from, struct sc_typed *base);
+/* s.*, where s is a struct: its fields, each under its name; or t.*, where t is a table of a block around this one;
+ * *ret_found: it is either. */
+struct sc_error *sc_an_struct_star(struct sc_frame *f, const struct sc_ast_expr *x, uint32_t *ret_n,
+                                   struct sc_typed **ret, bool *ret_found);
+
+/* ---- except.c ---- */
+/* Takes the columns that EXCEPT names out of a star's; those of which it names fields stay, */
+struct sc_error *sc_an_except(struct sc_frame *f, const struct sc_ast_expr *x, const struct sc_column **cols,
+                              uint32_t *n);
+/* and lose these here: *e is column c. */
+struct sc_error *sc_an_except_fields(struct sc_frame *f, const struct sc_ast_expr *x, const struct sc_column *c,
+                                     const struct sc_expr **e);
+/* s.* EXCEPT (a, b.c): *e is s */
+struct sc_error *sc_an_except_of_struct(struct sc_frame *f, const struct sc_ast_expr *x, const struct sc_expr **e);
+
+/* ---- expression.c ---- */
+struct sc_error *sc_an_expr(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret);
+/* Resolved, and true or false: for WHERE, ON, FILTER. */
+struct sc_error *sc_an_condition(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret);
+struct sc_error *sc_an_in(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret);
+/* The x of CASE x WHEN …, which the syntax tree repeats in every condition; NULL for the other form. Nested ones make a
+ * tree whose paths grow exponentially: resolve or walk it once. */
+const struct sc_ast_expr *sc_an_case_operand(const struct sc_ast_expr *x);
+/* A constant of a clause like LIMIT or VALUES, evaluated: a literal. */
+struct sc_error *sc_an_fold(struct sc_an *an, const struct sc_expr *e, const struct sc_expr **ret);
+bool sc_an_is_constant(const struct sc_expr *e);
+/* An implicit cast; exact for whole-number literals, nothing when the type is right already. */
+struct sc_error *sc_an_cast(struct sc_frame *f, struct sc_typed *x, const struct sc_type *t);
+/* As CAST(x AS to) does; `label` is for its errors. */
+struct sc_error *sc_an_explicit_cast(struct sc_frame *f, struct sc_typed *x, const struct sc_type *to,
+                                     enum sc_expr_mode mode, const struct sc_label *label);
+
+/* ---- lambda.c ---- */
+struct sc_error *sc_an_type_lambda(struct sc_call *c);
+/* c->e is computed over rows, outside of the lambdas that it stands in */
+struct sc_error *sc_an_no_vars(const struct sc_call *c);
+uint32_t sc_an_next_var(const struct sc_frame *f); /* the number of the next lambda's first parameter */
+/* a lambda's parameter */
+struct sc_error *sc_an_var(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret, bool *ret_found);
+
+/* ---- literal.c ---- */
+struct sc_error *sc_an_zone(struct sc_an *an); /* loads an->zone */
+struct sc_error *sc_an_typed_text(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret);
+struct sc_error *sc_an_stable(struct sc_frame *f, enum sc_fn fn, const struct sc_expr **ret);
+const struct sc_label *sc_an_literal_label(struct sc_an *an, const struct sc_expr *e);
+/* 'now', 'today' … as a date or timestamp: *ret is the literal that they mean, or untouched when e is none of them. */
+struct sc_error *sc_an_special_time(struct sc_an *an, const struct sc_expr *e, const struct sc_type *t,
+                                    const struct sc_expr **ret);
+
+/* ---- alike.c ---- */
+/* equal, or but for the order of what commutes: a + 1 and 1 + a */
+bool sc_an_alike(const struct sc_expr *x, const struct sc_expr *y);
+
+/* ---- variables.c ---- */
+struct sc_error *sc_an_variable(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret, bool *ret_found);
+struct sc_error *sc_an_param(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret);
+struct sc_error *sc_an_identifier(struct sc_an *an, const struct sc_around *around, const struct sc_ast_name *n,
+                                  struct sc_ast_name *ret);
+/* resolves IDENTIFIER() */
+struct sc_error *sc_an_named_table(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel **r);
+
+/* ---- window.c ---- */
+/* Makes a window function of c->e, a call that OVER follows. */
+struct sc_error *sc_an_over(struct sc_call *c);
+struct sc_error *sc_an_place_function(struct sc_call *c); /* the typing rule of rank, lag … */
+/* A call just made as call OVER (PARTITION BY keys [ORDER BY order] frame). NULL when memory is exhausted, or `call`
+ * is. */
+const struct sc_expr *sc_an_window_of(struct sc_an *an, struct sc_expr *call, const struct sc_expr *const *keys,
+                                      uint32_t n, const struct sc_expr *order, struct sc_frame_spec frame);
+bool sc_an_has_window(const struct sc_expr *e);
+/* Takes the window functions out of n expressions, which then refer to columns of *ret: `child` below as many Window
+ * nodes as needed. */
+struct sc_error *sc_an_windows(struct sc_an *an, const struct sc_logical *child, struct sc_typed *const *xs, size_t n,
+                               const struct sc_logical **ret);
+
+/* ---- subqueries.c ---- */
+struct sc_error *sc_an_subquery(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret);
+/* The error for columns of the query around this one where a subquery can have none: among its groups, aggregates,
+ * windows and sort keys. */
+struct sc_error *sc_an_no_outer(struct sc_an *an, const struct sc_typed *x);
+/* As sc_expr_walk, and through the left sides of IN (query), which are expressions of the block like any other. */
+bool sc_an_walk(const struct sc_expr *e, bool (*visit)(const struct sc_expr *e, void *ctx), void *ctx);
+bool sc_an_visit_kind(const struct sc_expr *e, void *ctx); /* sets bit e->kind of a uint32_t */
+/* nor subqueries that depend on the row */
+struct sc_error *sc_an_check_sort_key(struct sc_an *an, const struct sc_typed *x);
+/* A subquery whose left side, if it is an IN, has passed through `map`; NULL where that gives NULL, or memory is
+ * exhausted. */
+const struct sc_expr *sc_an_map_left(struct sc_arena *a, const struct sc_expr *subquery,
+                                     const struct sc_expr *(*map)(const struct sc_expr *e, void *ctx), void *ctx);
+bool sc_an_is_correlated(const struct sc_an *an, const struct sc_expr *subquery);
+/* `e` seen from a subquery in the block it belongs to: columns become SC_X_OUTER and are noted there. */
+struct sc_error *sc_an_outer(struct sc_frame *block, const struct sc_typed *x, struct sc_typed *ret);
+/* c->e, an aggregate of nothing but columns of the block around c->f, as that block's: an SC_X_OUTER to a column of its
+ * groups. The block's notes from `before` on came from its arguments; one note of the aggregate, whose col is the
+ * column's id, replaces them. */
+struct sc_error *sc_an_outer_aggregate(struct sc_call *c, size_t before);
+
+#endif
