@@ -111,7 +111,7 @@ SPARKC_API int sparkc_application(sparkc_session *s, int argc, char **argv);
 
 /* ---- the program ---- */
 
-/* "0.1.0". Static. */
+/* The release, such as "0.1.0". Static. */
 SPARKC_API const char *sparkc_version(void);
 
 /* The whole command line (`sparkc …`): returns the process's exit status. Call it from main only: roles own the process's signals and

@@ -1,5 +1,5 @@
 # rpmbuild -bb --define "_sourcedir $PWD" --define "version_ $(cat VERSION)" packaging/rpm/sparkc.spec, with the source as sparkc-VERSION.tar.gz
-%{!?version_: %global version_ 0.1.0}
+%{!?version_: %global version_ 0.2.0}
 
 Name:           sparkc
 Version:        %{version_}
