@@ -1,6 +1,7 @@
 /* Is a stage consistent? Every ordinal names a column of its type, operators have what they need, outputs follow from inputs. */
 #include "base/storage.h"
 #include "code.h"
+#include "methods.h"
 #include "roles/common/functions/aggregate/aggregate.h"
 #include "roles/common/expr/function.h"
 
@@ -191,17 +192,14 @@ static const char *check_window(const struct sc_plan *n) {
     return NULL;
 }
 
-static const char *check_generate(const struct sc_plan *n, const struct sc_schema *in) {
-    const struct sc_type *t = n->generate.list->type;
-    uint32_t at = 0;
-    if ((t->id != SC_T_ARRAY && t->id != SC_T_MAP) || !expr_ok(n->generate.list, in, NULL)) return "rows are made of what is no list over the input";
-    if (!next_are(&n->out, &at, in, false) || n->out.n != at + 1 + t->n_fields || n->out.fields[at].type->id != SC_T_INT) return "a list's rows have other columns";
-    for (uint32_t i = 0; i < t->n_fields; i++)
-        if (!sc_type_eq(n->out.fields[at + 1 + i].type, t->fields[i].type)) return "a list's rows have columns of other types";
-    return NULL;
+bool sc_plan_expr_fits(const struct sc_expr *e, const struct sc_schema *in) {
+    return expr_ok(e, in, NULL);
 }
 
-static bool is_text(const struct sc_schema *s) { return s->n == 1 && sc_type_is_string(s->fields[0].type); }
+bool sc_plan_starts_with(const struct sc_schema *out, const struct sc_schema *in) {
+    uint32_t at = 0;
+    return next_are(out, &at, in, false);
+}
 
 static const char *check_one(const struct sc_plan *n, const struct sc_stage *s) {
     const struct sc_schema *in = n->n_children ? &n->children[0]->out : NULL;
@@ -238,10 +236,8 @@ static const char *check_one(const struct sc_plan *n, const struct sc_stage *s) 
         for (uint32_t i = 0; i < n->n_children; i++)
             if (!same(&n->out, &n->children[i]->out)) return "a union's branches differ";
         return NULL;
-    case SC_OP_GENERATE: return check_generate(n, in);
-    case SC_OP_SCRIPT: return n->script.n && is_text(&n->out) && is_text(in) ? NULL : "a program reads or writes what is no text";
     case SC_OP_WRITE: return check_write(n, in);
-    default: return NULL;
+    default: return sc_op_methods(n) ? sc_op_methods(n)->check(n) : NULL;
     }
 }
 

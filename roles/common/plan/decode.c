@@ -1,5 +1,6 @@
 /* Reads a stage from bytes that may be anything. Counts size memory only when so many things can follow. */
 #include "code.h"
+#include "methods.h"
 
 #include <xxhash.h>
 
@@ -48,15 +49,6 @@ static bool get_keys(struct decode *d, struct sc_sort_key **ret, uint32_t *ret_n
 static bool get_text(struct decode *d, struct sc_str *ret) {
     *ret = sc_arena_str(d->a, sc_get_str(&d->r));
     return got(d, (void *)ret->p) && !d->r.failed;
-}
-
-static bool get_texts(struct decode *d, const struct sc_str **ret, uint32_t *ret_n) {
-    size_t n = sc_get_count(&d->r, 1);
-    struct sc_str *v;
-    if (n > UINT16_MAX || !(*ret = v = got(d, SC_NEW_N(d->a, struct sc_str, n)))) return false;
-    for (*ret_n = 0; *ret_n < n; ++*ret_n)
-        if (!get_text(d, &v[*ret_n])) return false;
-    return true;
 }
 
 static bool get_options(struct decode *d, struct sc_option **ret, uint32_t *ret_n) {
@@ -202,12 +194,11 @@ static bool get_details(struct decode *d, struct sc_plan *x) {
         x->limit.limit = sc_get_varint(r);
         x->limit.offset = sc_get_varint(r);
         return !r->failed;
-    case SC_OP_GENERATE:
-        x->generate.outer = sc_get_u8(r) != 0;
-        return (x->generate.list = sc_expr_decode(d->a, r)) != NULL;
-    case SC_OP_SCRIPT: return get_texts(d, &x->script.words, &x->script.n);
     case SC_OP_WRITE: return get_write(d, &x->write);
-    default: return true;
+    default:
+        if (sc_op_methods(x) && !sc_op_methods(x)->decode(x, d->a, r))
+            d->no_memory = true;
+        return !d->no_memory && !r->failed;
     }
 }
 

@@ -1,4 +1,5 @@
 #include "code.h"
+#include "methods.h"
 
 #include <xxhash.h>
 
@@ -168,16 +169,10 @@ static void put_node(struct encode *to, const struct sc_plan *n) {
         sc_put_varint(b, n->limit.limit);
         sc_put_varint(b, n->limit.offset);
         break;
-    case SC_OP_GENERATE:
-        sc_put_u8(b, n->generate.outer);
-        sc_expr_encode(b, n->generate.list);
-        break;
-    case SC_OP_SCRIPT:
-        sc_put_varint(b, n->script.n);
-        for (uint32_t i = 0; i < n->script.n; i++) sc_put_str(b, n->script.words[i]);
-        break;
     case SC_OP_WRITE: put_write(b, &n->write); break;
-    default: break;
+    default:
+        if (sc_op_methods(n))
+            sc_op_methods(n)->encode(n, b);
     }
     for (uint32_t i = 0; i < n->n_children; i++) put_node(to, n->children[i]);
     if (!n->shared) return;

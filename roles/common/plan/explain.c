@@ -1,6 +1,7 @@
 /* EXPLAIN's physical plan: one tree over all stages, joined where a stage reads another. */
 #include "explain.h"
 #include "code.h"
+#include "methods.h"
 
 struct text {
     struct sc_arena *a;
@@ -152,14 +153,10 @@ static void put_details(struct text *t, const struct sc_plan *n) {
         if (n->limit.limit != UINT64_MAX) sc_put_fmt(&t->b, " %" PRIu64, n->limit.limit);
         if (n->limit.offset) sc_put_fmt(&t->b, " offset %" PRIu64, n->limit.offset);
         break;
-    case SC_OP_GENERATE:
-        sc_put_c(&t->b, n->generate.outer ? " explode_outer(" : " explode(");
-        put_expr(t, n->generate.list);
-        sc_put_c(&t->b, ")");
-        break;
-    case SC_OP_SCRIPT: sc_put_fmt(&t->b, " " SC_STR_FMT, SC_STR_ARG(n->script.words[0])); break;
     case SC_OP_WRITE: sc_put_fmt(&t->b, " " SC_STR_FMT, SC_STR_ARG(n->write.format)); break;
-    default: break;
+    default:
+        if (sc_op_methods(n))
+            sc_op_methods(n)->explain(n, t->a, &t->b);
     }
 }
 

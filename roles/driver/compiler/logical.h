@@ -9,23 +9,47 @@
 #include "roles/common/formats/format.h"
 
 enum sc_logical_op {
-    SC_L_RELATION,  /* a table of files */
-    SC_L_VALUES,    /* rows of literals */
-    SC_L_RANGE,
-    SC_L_FILTER,    /* preds: conjuncts */
-    SC_L_PROJECT,   /* exprs[i] gives out[i] */
-    SC_L_JOIN,      /* out: left's, then right's (SEMI, ANTI: left's; MARK: left's and the mark) */
-    SC_L_AGGREGATE, /* exprs: n_groups groups, then SC_X_AGG; exprs[i] gives out[i]. No groups: one row always */
-    SC_L_SORT,
-    SC_L_LIMIT,
-    SC_L_RECURSE,   /* children: what it begins with, and what each round makes of the rows before it; out[i] from column i of both */
-    SC_L_ROUND,     /* inside the second child of a Recurse: the rows of the last round */
-    SC_L_EXPAND,    /* each row n_sets times: exprs[s * n_out + i] gives out[i] of set s */
-    SC_L_WINDOW,    /* fns: SC_X_WINDOW over one partitioning and order; out: the child's, then the functions' */
-    SC_L_UNION,     /* UNION ALL: out[i] from column i of every child; types are equal */
-    SC_L_GENERATE,  /* a row for each element of a list: out has the child's columns, the place from 0, the element (a map: key, value) */
-    SC_L_SCRIPT,    /* lines of text, its one column, that a program makes of those of its child */
-    SC_L_OP_COUNT
+#define SC_LOGICAL(id, ...) SC_L_##id,
+#include "logical_ops.def"
+#undef SC_LOGICAL
+};
+
+/* Where an operator's output columns come from. */
+enum sc_logical_output {
+    SC_L_OUTPUT_OWN,      /* it lists them itself */
+    SC_L_OUTPUT_CHILD,    /* exactly its child's */
+    SC_L_OUTPUT_APPENDED, /* its child's, then its own */
+    SC_L_OUTPUT_JOINED,   /* its children's, by the join type */
+};
+
+/* How it reads its children. */
+enum sc_logical_input {
+    SC_L_INPUT_BY_ID,       /* through its expressions and the columns that it passes on */
+    SC_L_INPUT_BY_POSITION, /* every column, whole and in order */
+};
+
+/* What the order of its input rows means to it. */
+enum sc_logical_order {
+    SC_L_ORDER_PASSES,   /* matters only if the order of its output does */
+    SC_L_ORDER_NEEDS,    /* may change its result */
+    SC_L_ORDER_DISCARDS, /* never matters */
+};
+
+enum sc_logical_trait {
+    SC_L_SUBSET = 1,            /* returns some of its child's rows, unchanged and each at most once */
+    SC_L_KEEPS_EMPTY = 2,       /* returns no rows when all its children are empty */
+    SC_L_ROW_BY_ROW = 4,        /* treats each row on its own: a filter on the child's columns may run first */
+    SC_L_COPIES_ROWS = 8,       /* stores or repeats rows: unused columns are cut off below it */
+    SC_L_NONDETERMINISTIC = 16, /* may return other rows when it runs again, whatever its expressions are */
+};
+
+struct sc_logical_info { /* a row of logical_ops.def */
+    const char *name;
+    const char *sql;
+    enum sc_logical_output output;
+    enum sc_logical_input input;
+    enum sc_logical_order order;
+    unsigned traits; /* enum sc_logical_trait */
 };
 
 struct sc_attr {
@@ -74,6 +98,12 @@ struct sc_logical {
         struct { const struct sc_str *words; uint32_t n; } script;   /* the program and its arguments */
     };
 };
+
+/* Static; never NULL. */
+const struct sc_logical_info *sc_logical_info(const struct sc_logical *n);
+bool sc_logical_is(const struct sc_logical *n, enum sc_logical_trait trait);
+/* The position in n->out of the first column that is not simply its child's. Not for joins. */
+uint32_t sc_logical_first_own(const struct sc_logical *n);
 
 enum sc_subquery_kind { SC_SUB_SCALAR, SC_SUB_EXISTS, SC_SUB_IN };
 

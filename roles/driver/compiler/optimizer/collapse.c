@@ -93,16 +93,17 @@ static struct sc_error *restore(struct collapse *c, const struct sc_logical *n, 
 
 static struct sc_error *visit(struct collapse *c, const struct sc_logical *n, const struct sc_logical **ret) {
     struct sc_opt *o = c->o;
+    const struct sc_logical_info *info = sc_logical_info(n);
     const struct sc_logical **children = SC_NEW_N(o->a, const struct sc_logical *, SC_MAX(n->n_children, 1u));
     SC_TRY_ALLOC(children);
     for (uint32_t i = 0; i < n->n_children; i++) {
         SC_TRY(visit(c, n->children[i], &children[i]));
-        if (n->op == SC_L_UNION || n->op == SC_L_RECURSE) SC_TRY(restore(c, children[i], n->children[i], &children[i]));
+        if (info->input == SC_L_INPUT_BY_POSITION) SC_TRY(restore(c, children[i], n->children[i], &children[i]));
     }
     SC_TRY(sc_opt_map_exprs(o, n, resolve_expr, c, &n));
     SC_TRY_ALLOC(n = sc_opt_with_children(o, n, children));
     if (n->op == SC_L_PROJECT || n->op == SC_L_AGGREGATE) SC_TRY(merge(o, n, &n));
-    if (n->op == SC_L_PROJECT || n->op == SC_L_AGGREGATE || n->op == SC_L_EXPAND)
+    if (n->n_children && info->output == SC_L_OUTPUT_OWN && info->input == SC_L_INPUT_BY_ID)
         for (uint32_t i = 0; i < n->n_out; i++) c->origin[n->out[i].id] = NULL; /* from here on it is this node's, also one that it passes on */
     *ret = n;
     if (n->op != SC_L_PROJECT || !only_columns(n)) return NULL;

@@ -73,7 +73,7 @@ static void put_named(struct text *t, const struct sc_logical *n) {
 }
 
 static void put_join(struct text *t, const struct sc_logical *n) {
-    sc_put_fmt(&t->b, "Join %s%s", sc_join_name((enum sc_join_type)n->join.type), n->join.null_aware ? " (null-aware)" : "");
+    sc_put_fmt(&t->b, " %s%s", sc_join_name((enum sc_join_type)n->join.type), n->join.null_aware ? " (null-aware)" : "");
     if (n->join.condition) {
         sc_put_c(&t->b, ", ");
         put_expr(t, n->join.condition);
@@ -93,37 +93,38 @@ static void put_cost(struct text *t, const struct sc_logical *n) {
 
 static void put_line(struct text *t, const struct sc_logical *n) {
     struct sc_buf *b = &t->b;
+    if (n->op != SC_L_LIMIT) sc_put_c(b, sc_logical_info(n)->name); /* which may be an Offset */
     switch (n->op) {
     case SC_L_RELATION:
-        sc_put_fmt(b, "Relation " SC_STR_FMT, SC_STR_ARG(n->relation.rel->name));
+        sc_put_fmt(b, " " SC_STR_FMT, SC_STR_ARG(n->relation.rel->name));
         put_out(t, n->out, n->n_out);
         sc_put_fmt(b, " " SC_STR_FMT, SC_STR_ARG(n->relation.rel->format));
         break;
     case SC_L_VALUES:
-        sc_put_c(b, "LocalRelation ");
+        sc_put_c(b, " ");
         if (n->values.n_rows == 0) sc_put_c(b, "<empty>, ");
         put_out(t, n->out, n->n_out);
         break;
-    case SC_L_RANGE: sc_put_fmt(b, "Range (%" PRId64 ", %" PRId64 ", step=%" PRId64 ")", n->range.start, n->range.end, n->range.step); break;
+    case SC_L_RANGE: sc_put_fmt(b, " (%" PRId64 ", %" PRId64 ", step=%" PRId64 ")", n->range.start, n->range.end, n->range.step); break;
     case SC_L_FILTER:
-        sc_put_c(b, "Filter ");
+        sc_put_c(b, " ");
         if (n->filter.n_preds > 1) sc_put_c(b, "(");
         put_list(t, n->filter.preds, n->filter.n_preds, " AND ");
         if (n->filter.n_preds > 1) sc_put_c(b, ")");
         break;
     case SC_L_PROJECT:
-        sc_put_c(b, "Project ");
+        sc_put_c(b, " ");
         put_named(t, n);
         break;
     case SC_L_JOIN: put_join(t, n); break;
     case SC_L_AGGREGATE:
-        sc_put_c(b, "Aggregate [");
+        sc_put_c(b, " [");
         put_list(t, n->exprs.exprs, n->exprs.n_groups, ", ");
         sc_put_c(b, "], ");
         put_named(t, n);
         break;
     case SC_L_SORT:
-        sc_put_c(b, "Sort [");
+        sc_put_c(b, " [");
         for (uint32_t i = 0; i < n->sort.n_keys; i++) {
             if (i) sc_put_c(b, ", ");
             put_expr(t, n->sort.keys[i].expr);
@@ -132,10 +133,10 @@ static void put_line(struct text *t, const struct sc_logical *n) {
         }
         sc_put_c(b, "], true");
         break;
-    case SC_L_RECURSE: sc_put_fmt(b, "UnionLoop %u", n->recurse.number); break;
-    case SC_L_ROUND: sc_put_fmt(b, "UnionLoopRef %u", n->round.number); break;
+    case SC_L_RECURSE: sc_put_fmt(b, " %u", n->recurse.number); break;
+    case SC_L_ROUND: sc_put_fmt(b, " %u", n->round.number); break;
     case SC_L_EXPAND:
-        sc_put_c(b, "Expand [");
+        sc_put_c(b, " [");
         for (uint32_t s = 0; s < n->expand.n_sets; s++) {
             sc_put_c(b, s ? ", [" : "[");
             if (n->n_out) put_list(t, n->expand.exprs + (size_t)s * n->n_out, n->n_out, ", ");
@@ -145,7 +146,7 @@ static void put_line(struct text *t, const struct sc_logical *n) {
         put_out(t, n->out, n->n_out);
         break;
     case SC_L_WINDOW:
-        sc_put_c(b, "Window [");
+        sc_put_c(b, " [");
         for (uint32_t i = 0; i < n->window.n; i++) {
             const struct sc_attr *a = &n->out[n->n_out - n->window.n + i];
             if (i) sc_put_c(b, ", ");
@@ -159,13 +160,13 @@ static void put_line(struct text *t, const struct sc_logical *n) {
         if (n->limit.offset || n->limit.limit == UINT64_MAX) sc_put_fmt(b, "Offset %" PRIu64, n->limit.offset);
         break;
     case SC_L_GENERATE:
-        sc_put_fmt(b, "Generate %s(", n->generate.outer ? "explode_outer" : "explode");
+        sc_put_fmt(b, " %s(", n->generate.outer ? "explode_outer" : "explode");
         put_expr(t, n->generate.list);
         sc_put_c(b, "), ");
         put_out(t, n->out + n->children[0]->n_out, n->n_out - n->children[0]->n_out);
         break;
-    case SC_L_SCRIPT: sc_put_fmt(b, "ScriptTransformation " SC_STR_FMT, SC_STR_ARG(n->script.words[0])); break;
-    default: sc_put_c(b, "Union"); break;
+    case SC_L_SCRIPT: sc_put_fmt(b, " " SC_STR_FMT, SC_STR_ARG(n->script.words[0])); break;
+    default: break;
     }
     if (t->cost) put_cost(t, n);
     sc_put_c(b, "\n");

@@ -122,12 +122,11 @@ static struct sc_error *collect(struct pruner *p, const struct sc_logical *n) {
         }
         break;
     case SC_L_GENERATE: SC_TRY(use_list(p, n)); break;
-    case SC_L_UNION: /* the children's columns are of one type */
-    case SC_L_SCRIPT:
-    case SC_L_RECURSE:
-        for (uint32_t i = 0; i < n->n_children; i++) SC_TRY(use_out(p, n->children[i]));
-        break;
-    default: SC_TRY(sc_opt_map_exprs(p->o, n, use_all, p, &same));
+    default:
+        SC_TRY(sc_opt_map_exprs(p->o, n, use_all, p, &same));
+        if (sc_logical_info(n)->input != SC_L_INPUT_BY_POSITION) break;
+        for (uint32_t i = 0; i < n->n_children; i++)
+            SC_TRY(use_out(p, n->children[i]));
     }
     for (uint32_t i = 0; i < n->n_children; i++) SC_TRY(collect(p, n->children[i]));
     return NULL;

@@ -39,8 +39,6 @@ static struct sc_error *renamed_facts(struct sc_opt *o, const struct sc_logical 
 static struct sc_error *facts(struct sc_opt *o, const struct sc_logical *n, struct sc_exprs *ret) {
     switch (n->op) {
     case SC_L_FILTER: SC_TRY(own_facts(o, n, ret)); return facts(o, n->children[0], ret);
-    case SC_L_SORT:
-    case SC_L_LIMIT: return facts(o, n->children[0], ret);
     case SC_L_PROJECT:
     case SC_L_AGGREGATE: return renamed_facts(o, n, ret);
     case SC_L_JOIN:
@@ -49,7 +47,7 @@ static struct sc_error *facts(struct sc_opt *o, const struct sc_logical *n, stru
         if (n->join.type == SC_JOIN_INNER || n->join.type == SC_JOIN_RIGHT || n->join.type == SC_JOIN_RIGHT_SEMI || n->join.type == SC_JOIN_RIGHT_ANTI)
             SC_TRY(facts(o, n->children[1], ret));
         return NULL;
-    default: return NULL;
+    default: return sc_logical_is(n, SC_L_SUBSET) ? facts(o, n->children[0], ret) : NULL;
     }
 }
 

@@ -57,10 +57,9 @@ static bool depends_on_order(const struct sc_logical *agg) {
 
 static struct sc_error *unsorted(struct sc_opt *o, const struct sc_logical *n, bool seen, const struct sc_logical **ret) {
     if (n->op == SC_L_SORT && !seen) return unsorted(o, n->children[0], false, ret);
-    if (n->op == SC_L_LIMIT || n->op == SC_L_SCRIPT) seen = true;
-    if (n->op == SC_L_SORT || n->op == SC_L_JOIN) seen = false; /* a stable sort shows the order of equal rows: nobody may rely on it */
+    enum sc_logical_order order = sc_logical_info(n)->order;
+    if (order != SC_L_ORDER_PASSES) seen = order == SC_L_ORDER_NEEDS;
     if (n->op == SC_L_AGGREGATE) seen = depends_on_order(n);
-    if (n->op == SC_L_WINDOW) seen = true; /* of rows that are equal in its order, the first comes first */
     const struct sc_logical **children = SC_NEW_N(o->a, const struct sc_logical *, SC_MAX(n->n_children, 1u));
     SC_TRY_ALLOC(children);
     for (uint32_t i = 0; i < n->n_children; i++) SC_TRY(unsorted(o, n->children[i], seen, &children[i]));

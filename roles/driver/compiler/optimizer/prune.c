@@ -124,13 +124,31 @@ static struct sc_error *prune_union(struct sc_opt *o, const struct sc_logical *n
 }
 
 /* Its rounds read all of its columns. */
-static struct sc_error *prune_recurse(struct sc_opt *o, const struct sc_logical *n, const struct sc_logical **ret) {
-    const struct sc_logical *children[2];
-    for (int i = 0; i < 2; i++) {
-        struct sc_ids all = {0};
-        SC_TRY_ALLOC(sc_ids_add_out(o->a, &all, n->children[i]) ? n : NULL);
-        SC_TRY(prune(o, n->children[i], &all, &children[i]));
-        SC_TRY_ALLOC(children[i] = sc_opt_shape(o, children[i], n->children[i]));
+static struct sc_error *need_refs(struct sc_opt *o, const struct sc_expr *e, void *need, const struct sc_expr **ret) {
+    *ret = e;
+    return sc_opt_refs(o, e, need, NULL);
+}
+
+/* An operator that keeps its own columns and expressions: only its input shrinks, as far as its row in logical_ops.def allows. */
+static struct sc_error *prune_input(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need,
+                                    const struct sc_logical **ret) {
+    bool by_position = sc_logical_info(n)->input == SC_L_INPUT_BY_POSITION;
+    const struct sc_logical **children = SC_NEW_N(o->a, const struct sc_logical *, n->n_children);
+    const struct sc_logical *same;
+    SC_TRY_ALLOC(children);
+    for (uint32_t i = 0; i < n->n_children; i++) {
+        struct sc_ids below = {0};
+        if (by_position) {
+            SC_TRY_ALLOC(sc_ids_add_out(o->a, &below, n->children[i]) ? n : NULL);
+        } else {
+            SC_TRY_ALLOC(sc_ids_add_all(o->a, &below, need) ? n : NULL);
+            SC_TRY(sc_opt_map_exprs(o, n, need_refs, &below, &same));
+        }
+        SC_TRY(prune(o, n->children[i], &below, &children[i]));
+        if (by_position)
+            SC_TRY_ALLOC(children[i] = sc_opt_shape(o, children[i], n->children[i]));
+        else if (sc_logical_is(n, SC_L_COPIES_ROWS))
+            SC_TRY(narrow(o, children[i], &below, &children[i]));
     }
     SC_TRY_ALLOC(*ret = sc_opt_with_children(o, n, children));
     return NULL;
@@ -183,8 +201,6 @@ static struct sc_error *prune_window(struct sc_opt *o, const struct sc_logical *
 }
 
 static struct sc_error *prune(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need, const struct sc_logical **ret) {
-    struct sc_ids all = {0};
-    const struct sc_logical *child;
     *ret = n;
     switch (n->op) {
     case SC_L_RELATION: return prune_relation(o, n, need, ret);
@@ -192,33 +208,9 @@ static struct sc_error *prune(struct sc_opt *o, const struct sc_logical *n, cons
     case SC_L_AGGREGATE: return prune_exprs(o, n, need, ret);
     case SC_L_JOIN: return prune_join(o, n, need, ret);
     case SC_L_UNION: return prune_union(o, n, need, ret);
-    case SC_L_RECURSE: return prune_recurse(o, n, ret);
     case SC_L_EXPAND: return prune_expand(o, n, need, ret);
     case SC_L_WINDOW: return prune_window(o, n, need, ret);
-    case SC_L_SCRIPT:
-        SC_TRY_ALLOC(sc_ids_add_out(o->a, &all, n->children[0]) ? n : NULL);
-        SC_TRY(prune(o, n->children[0], &all, &child));
-        SC_TRY_ALLOC(child = sc_opt_shape(o, child, n->children[0]));
-        SC_TRY_ALLOC(*ret = sc_opt_with_children(o, n, &child));
-        return NULL;
-    case SC_L_GENERATE: /* it copies rows: the fewer columns the better */
-        SC_TRY_ALLOC(sc_ids_add_all(o->a, &all, need) ? n : NULL);
-        SC_TRY(sc_opt_refs(o, n->generate.list, &all, NULL));
-        SC_TRY(prune(o, n->children[0], &all, &child));
-        SC_TRY(narrow(o, child, &all, &child));
-        SC_TRY_ALLOC(*ret = sc_opt_with_children(o, n, &child));
-        return NULL;
-    case SC_L_FILTER:
-    case SC_L_SORT:
-    case SC_L_LIMIT:
-        SC_TRY_ALLOC(sc_ids_add_all(o->a, &all, need) ? n : NULL);
-        if (n->op == SC_L_FILTER) SC_TRY(need_all(o, n->filter.preds, n->filter.n_preds, &all));
-        for (uint32_t i = 0; n->op == SC_L_SORT && i < n->sort.n_keys; i++) SC_TRY(sc_opt_refs(o, n->sort.keys[i].expr, &all, NULL));
-        SC_TRY(prune(o, n->children[0], &all, &child));
-        if (n->op == SC_L_SORT) SC_TRY(narrow(o, child, &all, &child));
-        SC_TRY_ALLOC(*ret = sc_opt_with_children(o, n, &child));
-        return NULL;
-    default: return NULL;
+    default: return n->n_children ? prune_input(o, n, need, ret) : NULL;
     }
 }
 

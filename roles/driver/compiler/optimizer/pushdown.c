@@ -209,6 +209,34 @@ static struct sc_error *over_partition(struct sc_opt *o, const struct sc_logical
     return NULL;
 }
 
+/* Predicates on the child's columns run before an operator that treats each row on its own. */
+static struct sc_error *push_through(struct sc_opt *o, const struct sc_logical *n, const struct sc_exprs *preds,
+                                     const struct sc_logical **ret) {
+    struct sc_exprs below = {0}, above = {0};
+    struct sc_ids child = {0};
+    SC_TRY_ALLOC(sc_ids_add_out(o->a, &child, n->children[0]) ? n : NULL);
+    for (size_t i = 0; i < preds->n; i++) {
+        struct sc_ids refs = {0};
+        SC_TRY(sc_opt_refs(o, preds->v[i], &refs, NULL));
+        SC_TRY(add(o, sc_opt_is_movable(preds->v[i]) && sc_ids_within(&refs, &child) ? &below : &above, preds->v[i]));
+    }
+    return with_child(o, n, &below, &above, ret);
+}
+
+/* The predicates stay above n; those that its children have are pushed down on their own. */
+static struct sc_error *stop_above(struct sc_opt *o, const struct sc_logical *n, const struct sc_exprs *preds,
+                                   const struct sc_logical **ret) {
+    const struct sc_logical **children = SC_NEW_N(o->a, const struct sc_logical *, SC_MAX(n->n_children, 1u));
+    SC_TRY_ALLOC(children);
+    for (uint32_t i = 0; i < n->n_children; i++) {
+        SC_TRY(push(o, n->children[i], &(struct sc_exprs){0}, &children[i]));
+        if (sc_logical_info(n)->input == SC_L_INPUT_BY_POSITION)
+            SC_TRY_ALLOC(children[i] = sc_opt_shape(o, children[i], n->children[i]));
+    }
+    SC_TRY_ALLOC(n = sc_opt_with_children(o, n, children));
+    return filter(o, n, preds, ret);
+}
+
 static struct sc_error *push(struct sc_opt *o, const struct sc_logical *n, const struct sc_exprs *preds, const struct sc_logical **ret) {
     struct sc_exprs below = {0}, above = {0};
     switch (n->op) {
@@ -221,28 +249,6 @@ static struct sc_error *push(struct sc_opt *o, const struct sc_logical *n, const
     case SC_L_SORT:
         for (size_t i = 0; i < preds->n; i++) SC_TRY(add(o, sc_expr_is_deterministic(preds->v[i]) ? &below : &above, preds->v[i]));
         return with_child(o, n, &below, &above, ret);
-    case SC_L_GENERATE: {
-        struct sc_ids child = {0};
-        SC_TRY_ALLOC(sc_ids_add_out(o->a, &child, n->children[0]) ? n : NULL);
-        for (size_t i = 0; i < preds->n; i++) {
-            struct sc_ids refs = {0};
-            SC_TRY(sc_opt_refs(o, preds->v[i], &refs, NULL));
-            SC_TRY(add(o, sc_opt_is_movable(preds->v[i]) && sc_ids_within(&refs, &child) ? &below : &above, preds->v[i]));
-        }
-        return with_child(o, n, &below, &above, ret);
-    }
-    case SC_L_LIMIT: return with_child(o, n, &below, preds, ret);
-    case SC_L_EXPAND:
-    case SC_L_SCRIPT: return with_child(o, n, &below, preds, ret);
-    case SC_L_RECURSE: {
-        const struct sc_logical *children[2];
-        for (int i = 0; i < 2; i++) {
-            SC_TRY(push(o, n->children[i], &below, &children[i]));
-            SC_TRY_ALLOC(children[i] = sc_opt_shape(o, children[i], n->children[i]));
-        }
-        SC_TRY_ALLOC(n = sc_opt_with_children(o, n, children));
-        return filter(o, n, preds, ret);
-    }
     case SC_L_WINDOW:
         for (size_t i = 0; i < preds->n; i++) {
             bool whole; /* partitions are kept or dropped whole */
@@ -253,7 +259,7 @@ static struct sc_error *push(struct sc_opt *o, const struct sc_logical *n, const
         return with_child(o, n, &below, &above, ret);
     case SC_L_UNION: return push_union(o, n, preds, ret);
     case SC_L_JOIN: return push_join(o, n, preds, ret);
-    default: return filter(o, n, preds, ret);
+    default: return sc_logical_is(n, SC_L_ROW_BY_ROW) ? push_through(o, n, preds, ret) : stop_above(o, n, preds, ret);
     }
 }
 

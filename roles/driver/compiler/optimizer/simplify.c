@@ -290,17 +290,8 @@ static bool is_empty(const struct sc_logical *n) { return n->op == SC_L_VALUES &
 /* What is known to give no rows is replaced by nothing at all. */
 static bool gives_nothing(const struct sc_logical *n) {
     switch (n->op) {
-    case SC_L_PROJECT:
-    case SC_L_SORT:
-    case SC_L_EXPAND:
-    case SC_L_WINDOW:
-    case SC_L_FILTER: return is_empty(n->children[0]);
     case SC_L_LIMIT: return is_empty(n->children[0]) || n->limit.limit == 0;
     case SC_L_AGGREGATE: return n->exprs.n_groups > 0 && is_empty(n->children[0]);
-    case SC_L_UNION:
-        for (uint32_t i = 0; i < n->n_children; i++)
-            if (!is_empty(n->children[i])) return false;
-        return true;
     case SC_L_JOIN:
         switch (n->join.type) {
         case SC_JOIN_INNER:
@@ -311,7 +302,10 @@ static bool gives_nothing(const struct sc_logical *n) {
         case SC_JOIN_FULL: return is_empty(n->children[0]) && is_empty(n->children[1]);
         default: return is_empty(n->children[0]);
         }
-    default: return false;
+    default:
+        for (uint32_t i = 0; i < n->n_children; i++)
+            if (!is_empty(n->children[i])) return false;
+        return sc_logical_is(n, SC_L_KEEPS_EMPTY);
     }
 }
 

@@ -344,11 +344,8 @@ static struct sc_error *estimate(struct sc_opt *o, const struct sc_logical *n, d
     case SC_L_AGGREGATE: *ret = aggregate(o, n, in); return NULL;
     case SC_L_LIMIT: *ret = fmin(in, (double)n->limit.limit); return NULL;
     case SC_L_UNION: *ret = unite(o, n, total); return NULL;
-    case SC_L_RECURSE:
-    case SC_L_ROUND:
-        *ret = n->op == SC_L_ROUND ? 100 : total * 10;
-        for (uint32_t i = 0; i < n->n_out; i++) set(o, n->out[i].id, (struct sc_attr_stats){.distinct = *ret, .of_rows = *ret, .bytes = width(n->out[i].type)});
-        return NULL;
+    case SC_L_RECURSE: *ret = total * 10; break;
+    case SC_L_ROUND: *ret = 100; break;
     case SC_L_EXPAND:
         *ret = in * n->expand.n_sets;
         for (uint32_t i = 0; i < n->n_out; i++) {
@@ -360,19 +357,12 @@ static struct sc_error *estimate(struct sc_opt *o, const struct sc_logical *n, d
             set(o, n->out[i].id, a);
         }
         return NULL;
-    case SC_L_WINDOW:
-        for (uint32_t i = 0; i < n->window.n; i++) set(o, n->out[n->n_out - n->window.n + i].id, (struct sc_attr_stats){.distinct = in, .of_rows = in, .bytes = width(n->window.fns[i]->type)});
-        return NULL;
-    case SC_L_SCRIPT:
-        set(o, n->out[0].id, (struct sc_attr_stats){.distinct = in, .of_rows = in, .bytes = width(n->out[0].type)});
-        return NULL;
-    case SC_L_GENERATE:
-        *ret = in * 4; /* nothing is known of the lists' lengths */
-        for (uint32_t i = n->children[0]->n_out; i < n->n_out; i++)
-            set(o, n->out[i].id, (struct sc_attr_stats){.distinct = *ret, .of_rows = *ret, .bytes = width(n->out[i].type)});
-        return NULL;
-    default: return NULL;
+    case SC_L_GENERATE: *ret = in * 4; break; /* nothing is known of the lists' lengths */
+    default: break;
     }
+    for (uint32_t i = sc_logical_first_own(n); i < n->n_out; i++)
+        set(o, n->out[i].id, (struct sc_attr_stats){.distinct = *ret, .of_rows = *ret, .bytes = width(n->out[i].type)});
+    return NULL;
 }
 
 struct sc_error *sc_stats_rows(struct sc_opt *o, const struct sc_logical *n, double *ret) {

@@ -177,18 +177,17 @@ const struct sc_logical *sc_opt_with_children(struct sc_opt *o, const struct sc_
     x->children = SC_NEW_N(o->a, const struct sc_logical *, n->n_children);
     if (!x->children) return NULL;
     memcpy(x->children, children, n->n_children * sizeof *children);
-    if (n->op == SC_L_FILTER || n->op == SC_L_SORT || n->op == SC_L_LIMIT) {
+    enum sc_logical_output output = sc_logical_info(n)->output;
+    if (output == SC_L_OUTPUT_CHILD) {
         x->out = children[0]->out;
         x->n_out = children[0]->n_out;
-    } else if (n->op == SC_L_WINDOW) {
-        if (!window_out(o, x, n->out + (n->n_out - n->window.n))) return NULL;
-    } else if (n->op == SC_L_GENERATE) { /* its own columns come behind the child's */
+    } else if (output == SC_L_OUTPUT_APPENDED) {
         uint32_t had = n->children[0]->n_out, own = n->n_out - had;
         x->n_out = children[0]->n_out + own;
         if (!(x->out = SC_NEW_N(o->a, struct sc_attr, x->n_out))) return NULL;
         if (children[0]->n_out) memcpy(x->out, children[0]->out, children[0]->n_out * sizeof *x->out);
         memcpy(x->out + children[0]->n_out, n->out + had, own * sizeof *x->out);
-    } else if (n->op == SC_L_JOIN && !join_out(o, x, n->join.type == SC_JOIN_MARK ? &n->out[n->n_out - 1] : NULL)) {
+    } else if (output == SC_L_OUTPUT_JOINED && !join_out(o, x, n->join.type == SC_JOIN_MARK ? &n->out[n->n_out - 1] : NULL)) {
         return NULL;
     }
     return x;
@@ -253,14 +252,14 @@ static struct sc_error *map_list(struct sc_opt *o, const struct sc_expr **v, siz
     return NULL;
 }
 
-static struct sc_error *map_keys(struct sc_opt *o, struct sc_logical *x, sc_opt_expr_fn fn, void *ctx) {
-    struct sc_sort_key *keys = SC_NEW_N(o->a, struct sc_sort_key, x->sort.n_keys);
+static struct sc_error *map_keys(struct sc_opt *o, struct sc_sort_key **v, uint32_t n, sc_opt_expr_fn fn, void *ctx) {
+    struct sc_sort_key *keys = SC_NEW_N(o->a, struct sc_sort_key, n);
     SC_TRY_ALLOC(keys);
-    for (uint32_t i = 0; i < x->sort.n_keys; i++) {
-        keys[i] = x->sort.keys[i];
-        SC_TRY(fn(o, x->sort.keys[i].expr, ctx, &keys[i].expr));
+    for (uint32_t i = 0; i < n; i++) {
+        keys[i] = (*v)[i];
+        SC_TRY(fn(o, (*v)[i].expr, ctx, &keys[i].expr));
     }
-    x->sort.keys = keys;
+    *v = keys;
     return NULL;
 }
 
@@ -268,28 +267,16 @@ struct sc_error *sc_opt_map_exprs(struct sc_opt *o, const struct sc_logical *n, 
     *ret = n;
     struct sc_logical x = *n;
     switch (n->op) {
-    case SC_L_FILTER:
-        SC_TRY(map_list(o, n->filter.preds, n->filter.n_preds, fn, ctx, &x.filter.preds));
+#define MAP_NONE return NULL
+#define MAP_ONE(member) SC_TRY(x.member ? fn(o, x.member, ctx, &x.member) : NULL)
+#define MAP_LIST(member, count) SC_TRY(map_list(o, x.member, count, fn, ctx, &x.member))
+#define MAP_KEYS(member, count) SC_TRY(map_keys(o, &x.member, count, fn, ctx))
+#define SC_LOGICAL(id, name, sql, output, input, order, traits, expressions) \
+    case SC_L_##id:                                                          \
+        MAP_##expressions;                                                   \
         break;
-    case SC_L_PROJECT:
-    case SC_L_AGGREGATE:
-        SC_TRY(map_list(o, n->exprs.exprs, n->n_out, fn, ctx, &x.exprs.exprs));
-        break;
-    case SC_L_JOIN:
-        if (n->join.condition) SC_TRY(fn(o, n->join.condition, ctx, &x.join.condition));
-        break;
-    case SC_L_GENERATE: SC_TRY(fn(o, n->generate.list, ctx, &x.generate.list)); break;
-    case SC_L_SORT:
-        SC_TRY(map_keys(o, &x, fn, ctx));
-        break;
-    case SC_L_EXPAND:
-        SC_TRY(map_list(o, n->expand.exprs, (size_t)n->n_out * n->expand.n_sets, fn, ctx, &x.expand.exprs));
-        break;
-    case SC_L_WINDOW:
-        SC_TRY(map_list(o, n->window.fns, n->window.n, fn, ctx, &x.window.fns));
-        break;
-    default:
-        return NULL;
+#include "roles/driver/compiler/logical_ops.def"
+#undef SC_LOGICAL
     }
     struct sc_logical *copy = SC_NEW(o->a, struct sc_logical);
     SC_TRY_ALLOC(copy);
@@ -375,7 +362,7 @@ static struct sc_error *fresh_expr(struct sc_opt *o, const struct sc_expr *e, vo
 static struct sc_error *fresh_node(struct sc_opt *o, const struct sc_logical *n, void *ctx, const struct sc_logical **ret) {
     struct fresh *f = ctx;
     SC_TRY(sc_opt_map_exprs(o, n, fresh_expr, f, &n));
-    if (n->op == SC_L_FILTER || n->op == SC_L_SORT || n->op == SC_L_LIMIT) {
+    if (sc_logical_info(n)->output == SC_L_OUTPUT_CHILD) {
         *ret = n; /* its output is its child's, renamed already */
         return NULL;
     }
@@ -409,7 +396,7 @@ static struct sc_error *volatile_expr(struct sc_opt *o, const struct sc_expr *e,
 struct sc_error *sc_opt_is_repeatable(struct sc_opt *o, const struct sc_logical *n, bool *ret) {
     const struct sc_logical *from = n;
     while (from->op == SC_L_LIMIT || from->op == SC_L_PROJECT) from = from->children[0];
-    bool changes = n->op == SC_L_SCRIPT || (n->op == SC_L_LIMIT && from->op != SC_L_SORT); /* sorts are stable; who knows what a program does? */
+    bool changes = sc_logical_is(n, SC_L_NONDETERMINISTIC) || (n->op == SC_L_LIMIT && from->op != SC_L_SORT); /* sorts are stable */
     const struct sc_logical *same;
     SC_TRY(sc_opt_map_exprs(o, n, volatile_expr, &changes, &same));
     *ret = !changes;

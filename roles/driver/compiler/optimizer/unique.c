@@ -33,10 +33,8 @@ static struct sc_error *join_unique(struct sc_opt *o, const struct sc_logical *n
 struct sc_error *sc_opt_is_unique(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *ids, bool *ret) {
     *ret = sc_opt_is_one_row(n);
     if (*ret) return NULL;
+    if (sc_logical_is(n, SC_L_SUBSET)) return sc_opt_is_unique(o, n->children[0], ids, ret);
     switch (n->op) {
-    case SC_L_FILTER:
-    case SC_L_SORT:
-    case SC_L_LIMIT: return sc_opt_is_unique(o, n->children[0], ids, ret);
     case SC_L_AGGREGATE:
         *ret = true;
         for (uint32_t i = 0; i < n->exprs.n_groups; i++) *ret = *ret && sc_ids_has(ids, n->out[i].id);

@@ -583,12 +583,11 @@ static struct sc_error *pull(struct sc_unnest *u, const struct sc_logical *n, co
     case SC_L_LIMIT: return pull_limit(u, n, need, top, r);
     case SC_L_JOIN: return pull_join(u, n, need, grouped, r);
     case SC_L_UNION: return pull_union(u, n, need, r);
-    case SC_L_RECURSE: return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "WITH RECURSIVE in a subquery that refers to the outer query"});
-    case SC_L_SCRIPT: return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "TRANSFORM in a subquery that refers to the outer query"});
-    case SC_L_EXPAND: return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "grouping sets in a subquery that refers to the outer query"});
     case SC_L_WINDOW: return pull_window(u, n, need, r);
     case SC_L_GENERATE: return pull_generate(u, n, need, grouped, r);
-    default: return SC_ERR(INTERNAL_ERROR, {"message", "a plan leaf refers to an outer query"});
+    default:
+        if (!n->n_children) return SC_ERR(INTERNAL_ERROR, {"message", "a plan leaf refers to an outer query"});
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("%s in a correlated subquery", sc_logical_info(n)->sql)});
     }
 }
 

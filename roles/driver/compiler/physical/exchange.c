@@ -1,5 +1,6 @@
 /* Stages and what passes between them. */
 #include "physical.h"
+#include "roles/common/plan/methods.h"
 
 /* Partitions are counted generously: the scheduler joins neighbours that turn out small. */
 uint32_t sc_exchange_parts(const struct sc_planner *p, double bytes) {
@@ -37,12 +38,10 @@ static void look(const struct sc_plan *n, struct steady *s) {
     case SC_OP_PROJECT:
         for (uint32_t i = 0; i < n->out.n; i++) look_at(n->project.exprs[i], s);
         break;
-    case SC_OP_SCRIPT: s->changes = true; break; /* for all that is known of it */
-    case SC_OP_GENERATE: look_at(n->generate.list, s); break;
     case SC_OP_AGGREGATE:
         for (uint32_t i = 0; i < n->agg.n_aggs; i++) look_at(n->agg.aggs[i], s);
         break;
-    default: break;
+    default: s->changes |= sc_op_methods(n) && !sc_op_methods(n)->is_deterministic(n);
     }
     for (uint32_t i = 0; i < n->n_children; i++) look(n->children[i], s);
 }

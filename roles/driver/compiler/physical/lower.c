@@ -412,7 +412,10 @@ struct sc_error *sc_physical_lower(struct sc_planner *p, const struct sc_logical
     double rows;
     SC_TRY(sc_stats_rows(&p->o, n, &rows));
     *ret = (struct sc_frag){0};
-    switch (n->op) {
+    switch ((enum sc_logical_op)n->op) { /* no default: the compiler reports a missing operator */
+    case SC_L_RELATION:
+    case SC_L_VALUES:
+    case SC_L_RANGE: break;
     case SC_L_FILTER:
         SC_TRY(sc_physical_lower(p, n->children[0], ret));
         return filter(p, n, rows, ret);
@@ -438,8 +441,8 @@ struct sc_error *sc_physical_lower(struct sc_planner *p, const struct sc_logical
     case SC_L_SCRIPT:
         SC_TRY(sc_physical_lower(p, n->children[0], ret));
         return script(p, n, rows, ret);
-    default: return leaf(p, n, rows, ret);
     }
+    return leaf(p, n, rows, ret);
 }
 
 struct sc_error *sc_plan_physical(struct sc_arena *a, const struct sc_logical *plan, const struct sc_compile_env *env, const struct sc_topology *topology,
