@@ -1,5 +1,27 @@
 # What test_packaging.py asks; it skips what is missing.
 DEPS_TEST += systemd binutils pkg-config prometheus groff-base
 .PHONY: tidy
-tidy: $(GEN_H) ## layers, sizes, headers and forbidden calls
+tidy: $(OBJ) ## layers, sizes, headers and forbidden calls
 	SC_BUILD=$(abspath $(BUILD)) python3 tests/tidy/test_tidy.py
+	SC_BUILD=$(abspath $(BUILD)) python3 tests/tidy/test_layout.py
+
+# Linters, for the files that release 0.1.0 did not have. `make test` runs them through test_lint.py.
+DEPS_LINT := clang-format clang-tidy
+DEPS_TEST += $(DEPS_LINT)
+LINT_VENV := $(BUILD)/lint-venv
+TEST_NEEDS += $(LINT_VENV)/ready
+
+$(LINT_VENV)/ready: tests/tidy/requirements.txt
+	$(call say,VENV,$(LINT_VENV))
+	$(Q)rm -rf $(LINT_VENV) && python3 -m venv $(LINT_VENV)
+	$(Q)$(LINT_VENV)/bin/pip install -q --disable-pip-version-check -r $<
+	$(Q)touch $@
+
+.PHONY: lint format
+lint format: DEPS += $(DEPS_LINT)
+lint: deps ## clang-format, clang-tidy, ruff and mypy on new files; FILES= picks some
+	@$(MAKE) -s --no-print-directory $(LINT_VENV)/ready $(GEN_H) $(SKEL)
+	$(Q)SC_BUILD=$(abspath $(BUILD)) python3 tests/tidy/lint.py $(FILES)
+format: deps ## format new files; FILES= picks some
+	@$(MAKE) -s --no-print-directory $(LINT_VENV)/ready
+	$(Q)SC_BUILD=$(abspath $(BUILD)) python3 tests/tidy/lint.py --format $(FILES)

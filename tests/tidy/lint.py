@@ -1,0 +1,119 @@
+#!/usr/bin/env python3
+"""Lints, or with --format formats, every C and Python file that release 0.1.0 did not have.
+
+usage: lint.py [--format] [FILE ...]      (default: all such files; SC_BUILD names the build directory)
+"""
+
+import hashlib
+import os
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+BUILD = Path(os.environ.get("SC_BUILD", ROOT / "build"))
+OLDER_LIST = ROOT / "tests/tidy/older-files.txt"
+# Of the list's first column. It is a constant of history: this is what keeps the list from growing.
+OLDER_SHA256 = "842915e9b9d9d019924d69ed0e53e279bf66306ba3b4b086eef834ceb758f126"
+PYTHON_TOOLS = BUILD / "lint-venv/bin"
+DEADLINE_S = 1200
+C_FLAGS = [
+    *'-x c -std=c17 -D_GNU_SOURCE -DSC_VERSION="0" -Iinclude -I. -isystem /usr/include/libxml2'.split(),
+    *("-isystem", str(BUILD / "gen")),
+    # The analyzer's default depth takes several times as long, which the CI budget cannot bear as the code grows.
+    *"-Xclang -analyzer-config -Xclang mode=shallow".split(),
+]
+
+
+def older_rows(text):
+    """[(path in 0.1.0, path today or "-")]"""
+    rows = [line.split() for line in text.splitlines() if line and not line.startswith("#")]
+    return [(row[0], row[-1]) for row in rows]
+
+
+def check_older(rows):
+    """Yields what is wrong with the list of older files."""
+    if hashlib.sha256("\n".join(then for then, _ in rows).encode()).hexdigest() != OLDER_SHA256:
+        yield f"{OLDER_LIST.name}: the first column has changed; it must stay the files of release 0.1.0"
+    for _, now in rows:
+        if now != "-" and not (ROOT / now).is_file():
+            yield f"{OLDER_LIST.name}: {now} does not exist; put its new path, or -, in the second column"
+
+
+def new_files():
+    """Tracked or not: a file is linted before it is committed, and in a source archive."""
+    older = {now for _, now in older_rows(OLDER_LIST.read_text())}
+    found = []
+    for directory, subdirectories, names in os.walk(ROOT):
+        here = Path(directory)
+        if here.resolve() == BUILD.resolve() or "pyvenv.cfg" in names:
+            subdirectories.clear()
+            continue
+        subdirectories[:] = [d for d in subdirectories if d[0] != "." and not (here == ROOT and d.startswith("build"))]
+        found += [str((here / name).relative_to(ROOT)) for name in names if name.endswith((".c", ".h", ".py"))]
+    return sorted(set(found) - older)
+
+
+def commands(files, fix=False):
+    """[(tool, command line)] for these files."""
+    c = [f for f in files if f.endswith((".c", ".h"))]
+    python = [f for f in files if f.endswith(".py")]
+    typed = [f for f in python if not f.startswith("tests/")]
+    clang_format = ["clang-format", f"--style=file:{ROOT}/.clang-format"]
+    clang_tidy = ["clang-tidy", "--quiet", f"--config-file={ROOT}/.clang-tidy"]
+    ruff = [PYTHON_TOOLS / "ruff", "--config", ROOT / "ruff.toml"]
+    mypy = [PYTHON_TOOLS / "mypy", "--strict", "--explicit-package-bases", f"--cache-dir={BUILD}/mypy-cache"]
+    if fix:
+        jobs = [
+            ("clang-format", [*clang_format, "-i"], c),
+            ("ruff", [*ruff, "check", "--no-cache", "--select=I", "--fix"], python),
+            ("ruff", [*ruff, "format", "--no-cache"], python),
+        ]
+    else:
+        jobs = [
+            ("clang-format", [*clang_format, "--dry-run", "--Werror"], c),
+            ("ruff", [*ruff, "check", "--no-cache"], python),
+            ("ruff", [*ruff, "format", "--no-cache", "--diff"], python),
+            ("mypy", mypy, typed),
+        ]
+    result = [(tool, [*words, *paths]) for tool, words, paths in jobs if paths]
+    if not fix:  # eBPF programs are C for another target, with headers of their own
+        result += [("clang-tidy", [*clang_tidy, f, "--", *C_FLAGS]) for f in c if ".bpf." not in f]
+    return result
+
+
+def run(tool, command):
+    """The tool's complaint, or None."""
+    try:
+        r = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=DEADLINE_S, check=False)
+    except FileNotFoundError:
+        return f"{tool} is not installed: run `make lint`, which installs it"
+    return f"{r.stdout}{r.stderr}".strip() or f"exit status {r.returncode}" if r.returncode else None
+
+
+def lint(files, fix=False):
+    """[(tool, complaint)]"""
+    jobs = commands(files, fix)
+    with ThreadPoolExecutor(1 if fix else os.cpu_count()) as pool:
+        results = pool.map(lambda job: run(*job), jobs)
+    return [(tool, text) for (tool, _), text in zip(jobs, results, strict=True) if text]
+
+
+def main():
+    fix = "--format" in sys.argv
+    files = [a for a in sys.argv[1:] if a != "--format"] or new_files()
+    problems = [("list", text) for text in check_older(older_rows(OLDER_LIST.read_text()))]
+    # With a stale list, a moved file would be formatted as if it were new.
+    problems = problems or lint(files, fix)
+    for tool, text in problems:
+        print(f"---- {tool}\n{text}")
+    if problems:
+        print("`make format` corrects formatting and the order of imports.")
+    else:
+        print(f"{len(files)} files {'formatted' if fix else 'are clean'}")
+    return bool(problems)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

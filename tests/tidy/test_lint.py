@@ -1,0 +1,71 @@
+#!/usr/bin/env python3
+"""`make lint` passes on the tree, and each of its tools fails on a planted fault."""
+
+import sys
+import tempfile
+from pathlib import Path
+
+import lint
+
+CLEAN_C = "int twice(int x);\n\nint twice(int x) {\n    return 2 * x;\n}\n"
+CLEAN_PYTHON = "def twice(x: int) -> int:\n    return 2 * x\n"
+# (what is planted, file name, content, the one tool that must object)
+PLANTED = [
+    ("nothing in C", "a.c", CLEAN_C, None),
+    ("nothing in Python", "a.py", CLEAN_PYTHON, None),
+    ("two statements on a line", "a.c", CLEAN_C.replace("return", "x++; return"), "clang-format"),
+    (
+        "a body on the line of its if",
+        "a.c",
+        CLEAN_C.replace("    return", "    if (x) x++;\n    return"),
+        "clang-format",
+    ),
+    ("a line of 121 columns", "a.h", f"int f(int {'a' * 60}, int {'b' * 43});\n", "clang-format"),
+    ("a null dereference", "a.c", CLEAN_C.replace("return 2 * x", "int *p = 0;\n    return *p * x"), "clang-tidy"),
+    ("a macro without parentheses", "a.h", "#define TWICE(x) 2 * x\n", "clang-tidy"),
+    ("an unused import", "a.py", "import os\n\n\n" + CLEAN_PYTHON, "ruff"),
+    ("unformatted Python", "a.py", CLEAN_PYTHON.replace("2 * x", "2*x"), "ruff"),
+    ("a wrong return type", "a.py", CLEAN_PYTHON.replace("-> int", "-> str"), "mypy"),
+    ("a missing annotation", "a.py", CLEAN_PYTHON.replace("x: int", "x"), "mypy"),
+]
+
+
+def planted(name, content, tool):
+    with tempfile.TemporaryDirectory(prefix="sc-lint-") as tmp:
+        path = Path(tmp, name)
+        path.write_text(content)
+        found = lint.lint([str(path)])
+    objecting = {t for t, text in found if name in text}
+    if objecting != ({tool} if tool else set()) or (found and not tool):
+        yield f"expected an objection from {tool}, got {found}"
+
+
+def older_list():
+    rows = lint.older_rows(lint.OLDER_LIST.read_text())
+    yield from lint.check_older(rows)
+    if not list(lint.check_older([*rows, ("tests/tidy/lint.py", "tests/tidy/lint.py")])):
+        yield "a line could be added"
+    if not list(lint.check_older([(rows[0][0], "moved/away.c"), *rows[1:]])):
+        yield "a file could be moved without its line"
+
+
+def tree():
+    files = lint.new_files()
+    if "tests/tidy/lint.py" not in files or "tests/tidy/test_tidy.py" in files:
+        yield "new and older files are not told apart"
+    for tool, text in lint.lint(files):
+        yield f"{tool}: {text}"
+
+
+def main():
+    checks = [("the list of older files", older_list()), ("new files are clean", tree())]
+    checks += [(f"planted: {what}", planted(*rest)) for what, *rest in PLANTED]
+    failed = False
+    for name, check in checks:
+        problems = list(check)
+        failed |= bool(problems)
+        print(f"not ok {name}:" if problems else f"ok {name}", *problems, sep="\n  ")
+    return failed
+
+
+sys.exit(main())
