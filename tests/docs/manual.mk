@@ -1,0 +1,2 @@
+# The manual's examples use curl: test_manual.py.
+DEPS_TEST += curl
