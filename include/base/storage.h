@@ -1,8 +1,8 @@
-/* Storage: range reads and atomic commit behind one interface, so that local disk, HTTP, S3 and HDFS differ in one
- * folder only. roles/common/storage has the local backend and the table of schemes; net/store adds remote ones.
+/* Storage: range reads and atomic commit behind one interface, so that callers do not depend on where files
+ * are. roles/common/storage has the only backend, for local files.
  *
  * Every function may be called from any thread, may block (never on a loop thread), and takes the cancel token of the
- * work it is for. Paths are URIs without a fragment (`file:///x`, `/x`, `s3a://…`). */
+ * work it is for. Paths are URIs without a fragment (`file:///x`, `/x`). */
 #ifndef SC_BASE_STORAGE_H
 #define SC_BASE_STORAGE_H
 

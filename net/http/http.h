@@ -1,6 +1,6 @@
 /* An HTTP/1.1 server on a role's loop: metrics, status pages, JSON. libmicrohttpd underneath, with its epoll inside ours.
  *
- * Who may ask what (DESIGN 7), decided before a body is read:
+ * Who may ask what (docs/design.md, "Security"), decided before a body is read:
  * - a route that is `open` answers anybody on loopback;
  * - every other needs the token, or a peer on loopback that runs as our user or as root;
  * - what is not GET or HEAD needs the token, and an Origin that is our own where there is one; GET never changes anything;

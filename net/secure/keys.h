@@ -1,4 +1,4 @@
-/* The cluster key: files, rotation and everything derived from it (DESIGN 7).
+/* The cluster key: files, rotation and everything derived from it (docs/design.md, "Security").
  *
  * A key file has one key a line, 64 hexadecimal digits (# comments): the first one seals, all open. It must belong to its
  * reader (root may read anyone's) and have mode 0600 or stricter. Keys live in memory that is locked and wiped (libsodium). */

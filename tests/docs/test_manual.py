@@ -186,7 +186,7 @@ def run_examples(text):
             try:
                 run_block(shell, block)
             except Failure as failure:
-                logs = "".join(f"\n{p.name}:\n{p.read_text()}" for p in sorted(Path(directory).glob("*.log")))
+                logs = "".join(f"\n{p.name}:\n{p.read_text()[-1000:]}" for p in Path(directory).glob("*.log"))
                 yield block.line, f"{failure}{logs}"
                 return
             if block.language == "console":

@@ -1,4 +1,4 @@
-/* The local backend of base/storage.h and the table of schemes. */
+/* The local backend of base/storage.h and the expansion of paths. */
 #ifndef SC_STORAGE_STORAGE_H
 #define SC_STORAGE_STORAGE_H
 

@@ -3,7 +3,7 @@
  * A pure state machine: events in (the functions below), actions out (struct sc_sched_actions). It has no socket, thread,
  * clock or file, and iterates in order of creation only, so the simulator runs this very code. One thread.
  *
- * Faults (shared design, section 5): a failed task is tried again, elsewhere if it can be, up to max_failures times; map output
+ * Faults (docs/design.md, "Fault tolerance"): a failed task is tried again, elsewhere if it can be, up to max_failures times; map output
  * that is lost is made again by exactly the tasks that made it when their stage is determinate, else the stage and all that read
  * it start over; every status carries the attempt it speaks of, and older ones are dropped. A job ends exactly once: with all
  * rows or with a typed reason. */
