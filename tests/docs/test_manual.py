@@ -33,6 +33,7 @@ from ports import reserved_port  # noqa: E402
 
 MANUAL = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md"))]
 DOCUMENTS = [*MANUAL, ROOT / "ARCHITECTURE.md", ROOT / "CONTRIBUTING.md", ROOT / "CHANGELOG.md"]
+GENERATED_EXAMPLES = ROOT / "docs/functions.md"  # its examples are run with the table that it is generated from
 SOURCE_DIRECTORIES = ("cmd", "contrib", "docs", "include", "metrics", "net", "packaging", "roles", "tests")
 FENCE = re.compile(r"^(?:<!-- ([^\n]*) -->\n)?```(\w*)\n(.*?)^```$", re.M | re.S)
 SOURCE_FILE = re.compile(r"[a-z][\w/]*\.(c|h|def|inc|mk|proto)")
@@ -266,7 +267,7 @@ def results():
         name, text = page.relative_to(ROOT), page.read_text()
         yield f"{name} links", ", ".join(broken_links(page, text))
         yield f"{name} paths", ", ".join(missing_paths(text))
-        if page in MANUAL:
+        if page in MANUAL and page != GENERATED_EXAMPLES:
             for line, failure in run_examples(text):
                 yield f"{name} example at line {line}", failure
 
