@@ -64,6 +64,7 @@ the link library for programs that do so, and for applications that
 %{_sysusersdir}/sparkc.conf
 %{_tmpfilesdir}/sparkc.conf
 %{_mandir}/man1/sparkc.1*
+%{_datadir}/doc/sparkc/docs
 %{_datadir}/bash-completion/completions/sparkc
 %{_datadir}/zsh/site-functions/_sparkc
 
