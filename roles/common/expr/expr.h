@@ -28,7 +28,7 @@ enum sc_expr_kind {
 enum sc_expr_mode { SC_ANSI, SC_LEGACY, SC_TRY }; /* on overflow, division by zero and bad casts: error, wrap or null, null */
 
 enum sc_fn {
-#define SC_FN(id, name, class, typing, nulls, args_min, args_max, doc) SC_F_##id,
+#define SC_FN(id, name, class, typing, nulls, args_min, args_max) SC_F_##id,
 #include "functions.def"
 #undef SC_FN
     SC_FN_TOTAL

@@ -2,11 +2,11 @@
 
 const struct sc_fn_info *sc_fn_info(enum sc_fn fn) {
     static const struct sc_fn_info table[] = {
-#define SC_FN(id, name, class, typing, nulls, args_min, args_max, doc) \
-    {name, SC_FC_##class, SC_TY_##typing, SC_FN_##nulls, args_min, args_max, doc, NULL},
-#define SC_FS(id, name, class, sig, nulls, args_min, args_max, doc) {name, SC_FC_##class, SC_TY_SIG, SC_FN_##nulls, args_min, args_max, doc, sig},
-#define SC_FX(id, name, class, typing, sig, nulls, args_min, args_max, doc) \
-    {name, SC_FC_##class, SC_TY_##typing, SC_FN_##nulls, args_min, args_max, doc, sig},
+#define SC_FN(id, name, class, typing, nulls, args_min, args_max) \
+    {name, SC_FC_##class, SC_TY_##typing, SC_FN_##nulls, args_min, args_max, NULL},
+#define SC_FS(id, name, class, sig, nulls, args_min, args_max) {name, SC_FC_##class, SC_TY_SIG, SC_FN_##nulls, args_min, args_max, sig},
+#define SC_FX(id, name, class, typing, sig, nulls, args_min, args_max) \
+    {name, SC_FC_##class, SC_TY_##typing, SC_FN_##nulls, args_min, args_max, sig},
 #include "functions.def"
 #undef SC_FN
     };

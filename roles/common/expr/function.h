@@ -67,7 +67,6 @@ struct sc_fn_info {
     const char *name;  /* lower case; operators by their sign */
     uint8_t cls, typing, nulls;
     uint8_t args_min, args_max; /* 255: any number */
-    const char *doc;   /* one line, our own words */
     const char *sig;   /* SC_TY_SIG: what it takes and gives (signature.h); else NULL */
 };
 

@@ -2,23 +2,46 @@
 #include "roles/driver/session/private.h"
 #include "roles/common/expr/function.h"
 
-static const char *built_in(struct sc_str name, const char **ret_doc) {
-    static const struct {
-        const char *name, *doc;
-    } others[] = {
-#define SC_NAME(name, doc) {name, doc},
-#include "roles/common/expr/names.def"
-#undef SC_NAME
-    };
+/* The fields of usages.def, each ended by a NUL. One string, because a table of pointers would need thousands of
+ * relocations every time the library is loaded. */
+static const char usages[] =
+#define SC_GROUP(title)
+#define SC_USAGE(name, signature, description, example, result) name "\0" signature "\0" description "\0" example "\0" result "\0"
+#include "roles/common/expr/usages.def"
+#undef SC_USAGE
+#undef SC_GROUP
+    ;
+
+struct usage {
+    const char *name, *signature, *description, *example, *result;
+};
+
+static const char *next_field(const char **p) {
+    const char *field = *p;
+    *p += strlen(field) + 1;
+    return field;
+}
+
+static bool find_usage(struct sc_str name, struct usage *ret) {
+    for (const char *p = usages; *p;) {
+        ret->name = next_field(&p);
+        ret->signature = next_field(&p);
+        ret->description = next_field(&p);
+        ret->example = next_field(&p);
+        ret->result = next_field(&p);
+        if (sc_str_ieqc(name, ret->name)) return true;
+    }
+    return false;
+}
+
+/* An alias without a description has that of its function. */
+static bool built_in(struct sc_str name, struct usage *ret) {
+    struct usage function;
     enum sc_fn fn;
-    for (size_t k = 0; k < SC_COUNTOF(others); k++)
-        if (sc_str_ieqc(name, others[k].name)) {
-            *ret_doc = others[k].doc;
-            return others[k].name;
-        }
-    if (!sc_fn_find(name, &fn)) return NULL;
-    *ret_doc = sc_fn_info(fn)->doc;
-    return sc_fn_info(fn)->name;
+    if (!find_usage(name, ret)) return false;
+    if (!ret->description[0] && sc_fn_find(name, &fn) && find_usage(sc_str_c(sc_fn_info(fn)->name), &function))
+        ret->description = function.description;
+    return true;
 }
 
 /* Lines "Key: value", the values below each other; a line without a key goes on with the one before. */
@@ -90,9 +113,32 @@ static bool is_cast(const char *name) {
     return false;
 }
 
+/* Appends each line of `text` to `to`, after a line break and a prefix. NULL when out of memory, or if `to` is NULL. */
+static const char *append_lines(struct sc_arena *a, const char *to, const char *first_prefix, const char *prefix, const char *text) {
+    for (const char *before = first_prefix; to; before = prefix) {
+        int n = (int)strcspn(text, "\n");
+        to = sc_arena_printf(a, "%s\n%s%.*s", to, before, n, text);
+        if (!text[n]) break;
+        text += n + 1;
+    }
+    return to;
+}
+
+/* Spark's layout, without the lines about the Java class and the version. */
+static struct sc_error *built_in_function(struct sc_run *x, const struct usage *u, bool extended) {
+    const struct lines l = {x, 0};
+    SC_TRY(line(&l, "Function:", u->name));
+    SC_TRY(line(&l, "Usage:", sc_arena_printf(x->a, "%s - %s", u->signature, u->description)));
+    if (!extended) return NULL;
+    const char *text = append_lines(x->a, "Usage:\n    Examples:", "      > ", "        ", u->example);
+    if (text) text = sc_arena_printf(x->a, "%s;", text);
+    return line(&l, "Extended", append_lines(x->a, text, "       ", "       ", u->result));
+}
+
 struct sc_error *sc_run_describe_function(struct sc_run *x, const struct sc_ast_statement *s) {
     const struct sc_ast_name *n = &s->describe.name;
-    const char *doc, *name = n->n ? built_in(n->parts[n->n - 1], &doc) : NULL;
+    struct usage usage;
+    const char *name = n->n && built_in(n->parts[n->n - 1], &usage) ? usage.name : NULL;
     if (!name && n->n && n->n <= 3) {
         struct sc_fact_request what = {.n_parts = n->n, .schema = sc_env_path(&x->env), .is_routine = true};
         struct sc_fact f;
@@ -106,9 +152,7 @@ struct sc_error *sc_run_describe_function(struct sc_run *x, const struct sc_ast_
     if (!name)
         return sc_error_at(SC_ERR(ROUTINE_NOT_FOUND, {"routineName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(sc_ast_text(s, n->at)))},
                                   {"searchPath", SC_F("[`system`.`builtin`, `%s`.`" SC_STR_FMT "`]", SC_CATALOG_NAME, SC_STR_ARG(x->scope.schema))}), n->at);
-    const struct lines l = {x, 0};
     SC_TRY(sc_run_columns(x, (const char *const[]){"function_desc", NULL}));
     if (is_cast(name)) return cast_function(x, name, s->describe.extended);
-    SC_TRY(line(&l, "Function:", name));
-    return line(&l, "Usage:", doc);
+    return built_in_function(x, &usage, s->describe.extended);
 }

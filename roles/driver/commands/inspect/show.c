@@ -93,7 +93,7 @@ static struct sc_error *show_functions(struct sc_run *x, const struct sc_ast_sta
 #define SC_ALIAS(name, fn) name,
 #include "roles/common/expr/aliases.def"
 #undef SC_ALIAS
-#define SC_NAME(name, doc) name,
+#define SC_NAME(name) name,
 #include "roles/common/expr/names.def"
 #undef SC_NAME
     };

@@ -250,7 +250,7 @@ static const struct {
 
 bool sc_an_is_rewritten(struct sc_str name) {
     static const char *const names[] = {
-#define SC_NAME(name, doc) name,
+#define SC_NAME(name) name,
 #include "roles/common/expr/names.def"
 #undef SC_NAME
     };
