@@ -61,7 +61,7 @@ def command(name, what, told):
 def main():
     told = {}
     commands = [command(*re.match(r"  (\w+) +(.*)", line).groups(), told) for line in usage() if re.match(r"  \w", line)]
-    keys = re.findall(r'^SC_CONF\(\w+, "([^"]+)", \w+, (?:"([^"]*)"|NULL), "[^"]*", "((?:\\.|[^"\\])*)"', sys.stdin.read(), re.M)
+    keys = re.findall(r'^SC_CONF\(\w+, "([^"]+)", \w+, (?:"([^"]*)"|NULL), "[^"]*", \w+, "((?:\\.|[^"\\])*)"', sys.stdin.read(), re.M)
     settings = [f".TP\n\\fB{roff(key)}\\fR" + (f" ({roff(default)})" if default else "") + f"\n{roff(text)}" for key, default, text in keys]
     text = (Path(__file__).parent / "sparkc.1.in").read_text()
     text = re.sub(r'^\.\\".*\n', "", text, flags=re.M)

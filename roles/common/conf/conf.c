@@ -3,15 +3,17 @@
 #define MIB ((int64_t)1 << 20)
 
 static const struct sc_conf_info registry[] = {
-#define SC_CONF(id, key, type, default_value, since, doc) {key, SC_CONF_##type, default_value, since, doc},
+#define SC_CONF(id, key, type, default_value, since, effect, doc) {key, SC_CONF_##type, SC_CONF_##effect, default_value, since, doc},
 #include "keys.def"
 #undef SC_CONF
 };
 _Static_assert(SC_COUNTOF(registry) == SC_K_COUNT, "keys.def");
 
-#define SPARKS "As Spark documents it where it decides answers; how Spark's own engine works has no effect here."
+#define DOC_ACTS(doc) doc
+#define DOC_NO_MEANING(doc) "Has no meaning here: it tunes a part of Spark's engine that sparkc does not have."
+#define DOC_NOT_IMPLEMENTED(doc) "Not implemented: sparkc accepts this setting and ignores it."
 static const struct sc_conf_info sparks[] = {
-#define SC_SPARKS(key, type, default_value, since) {key, SC_CONF_##type, default_value, since, SPARKS},
+#define SC_SPARKS(key, type, default_value, since, effect, doc) {key, SC_CONF_##type, SC_CONF_##effect, default_value, since, DOC_##effect(doc)},
 #include "sparks.def"
 #undef SC_SPARKS
 };

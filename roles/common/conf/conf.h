@@ -12,8 +12,14 @@
 /* MIB and SEC are sizes and durations whose bare numbers count in MiB and seconds, as Spark has it for some keys. */
 enum sc_conf_type { SC_CONF_STRING, SC_CONF_BOOL, SC_CONF_INT, SC_CONF_DOUBLE, SC_CONF_BYTES, SC_CONF_MIB, SC_CONF_MS, SC_CONF_SEC };
 
+enum sc_conf_effect {
+    SC_CONF_ACTS,
+    SC_CONF_NO_MEANING,      /* tunes a part of Spark's JVM engine that sparkc does not have; could change no result or file */
+    SC_CONF_NOT_IMPLEMENTED, /* would matter, but is ignored */
+};
+
 enum sc_conf_key {
-#define SC_CONF(id, key, type, default_value, since, doc) SC_K_##id,
+#define SC_CONF(id, key, type, default_value, since, effect, doc) SC_K_##id,
 #include "keys.def"
 #undef SC_CONF
     SC_K_COUNT
@@ -22,6 +28,7 @@ enum sc_conf_key {
 struct sc_conf_info {
     const char *key;
     uint8_t type;
+    uint8_t effect;            /* enum sc_conf_effect */
     const char *default_value; /* NULL: none */
     const char *since;
     const char *doc;
