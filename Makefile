@@ -113,7 +113,7 @@ $(UNIT_BIN): $(BUILD)/%: $(BUILD)/obj/%.o $(TEST_OBJ) $(LIB_A)
 
 .SECONDARY:
 
-include $(sort $(wildcard tests/*/*.mk contrib/*/*.mk)) packaging/package.mk
+include $(sort $(wildcard tests/*/*.mk contrib/*/*.mk)) packaging/package.mk docs/docs.mk
 
 .PHONY: unit test tests-built
 tests-built: $(UNIT_BIN)

@@ -1,0 +1,80 @@
+#!/usr/bin/env python3
+"""The effect that the tables of roles/common/conf record for each setting agrees with the source code."""
+
+import re
+import sys
+
+from reference import ROOT, generate, report
+
+# These name keys only to validate a SET statement, which does not make a setting act.
+VALIDATION = re.compile(r"^static [^\n]*\b(check_changeable|check_word)\(.*?^}", re.M | re.S)
+# Strings that look like keys: prefixes, a property of Avro schemas, and entries stored with the settings of a view.
+NOT_SETTINGS = re.compile(r".*\.$|spark\.sql\.(hive\.convert|catalyst\.type)$|spark\.sparkc\.(cached|collation)$")
+
+
+def source_code():
+    """The product's code without comments, the tables of settings and the documentation tables."""
+    skipped = {generate.KEYS, generate.SPARK_KEYS, generate.UNREGISTERED_KEYS, generate.USAGES, generate.ERRORS}
+    for directory in "cmd", "include", "metrics", "net", "roles":
+        for path in sorted((ROOT / directory).rglob("*")):
+            if path.suffix in (".c", ".h", ".def", ".inc") and str(path.relative_to(ROOT)) not in skipped:
+                text = VALIDATION.sub("", path.read_text(encoding="utf-8"))
+                tokens = rf"/\*.*?\*/|//[^\n]*|('(?:\\.|[^'\\])'|{generate.STRING})"
+                yield re.sub(tokens, lambda m: m[1] or " ", text, flags=re.S)
+
+
+SOURCE = "\n".join(source_code())
+# A key is a whole string literal, or follows @ in a function's signature.
+NAMED = set(re.findall(r'(?<=")spark\.[\w.]+(?=")|(?<=@)spark\.[\w.]+', SOURCE))
+SETTINGS = generate.read_settings()
+
+
+def disagreement(key, effect, is_read):
+    if is_read != (effect == "ACTS"):
+        yield f"{key} is marked {effect}, but the source {'reads' if is_read else 'does not read'} it"
+
+
+def a_registry_key_acts_exactly_if_the_source_uses_it():
+    used = set(re.findall(r"\bSC_K_(\w+)", SOURCE))
+    for row in generate.read_table(generate.KEYS):
+        identifier, key, _, _, _, effect, _ = row.fields
+        yield from disagreement(key, effect, identifier in used or key in NAMED)
+
+
+def a_spark_key_acts_exactly_if_the_source_names_it():
+    for row in generate.read_table(generate.SPARK_KEYS):
+        key, _, _, _, effect, _ = row.fields
+        yield from disagreement(key, effect, key in NAMED)
+
+
+def every_key_that_the_source_names_is_in_a_table():
+    for key in sorted(NAMED - {setting.key for setting in SETTINGS}):
+        if not NOT_SETTINGS.match(key):
+            yield f"{key} needs a row in {generate.KEYS}"
+
+
+def the_source_names_every_unregistered_key():
+    for row in generate.read_table(generate.UNREGISTERED_KEYS):
+        key = row.fields[0].removesuffix("*")
+        if key not in NAMED and f'"{key}"' not in SOURCE:
+            yield f"{key} is not read any more"
+
+
+def every_key_has_one_row_and_a_description_if_it_acts():
+    keys = [setting.key for setting in SETTINGS]
+    for setting in SETTINGS:
+        if keys.count(setting.key) > 1:
+            yield f"{setting.key} has several rows"
+        if setting.effect == "ACTS" and not setting.description:
+            yield f"{setting.key} has no description"
+
+
+sys.exit(
+    report(
+        a_registry_key_acts_exactly_if_the_source_uses_it,
+        a_spark_key_acts_exactly_if_the_source_names_it,
+        every_key_that_the_source_names_is_in_a_table,
+        the_source_names_every_unregistered_key,
+        every_key_has_one_row_and_a_description_if_it_acts,
+    )
+)
