@@ -33,8 +33,8 @@ static inline bool sc_cancelled(const struct sc_cancel *c) { return sc_cancel_re
 static inline SC_NODISCARD struct sc_error *sc_cancel_check(const struct sc_cancel *c) {
     enum sc_cancel_why reason = sc_cancel_reason(c);
     if (SC_LIKELY(reason == SC_CANCEL_NONE)) return NULL;
-    static const char *const why[] = {"", "by the user", "its deadline has passed", "another part of it failed",
-                                      "the process is stopping"};
+    static const char *const why[] = {"", "requested by the user", "its deadline was exceeded", "another part of it failed",
+                                      "the process is shutting down"};
     return SC_ERR(CANCELLED, {"reason", why[reason]});
 }
 

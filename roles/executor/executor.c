@@ -89,9 +89,9 @@ static struct sc_error *fill_task(struct sc_executor *x, struct task *t, const S
     t->inline_bytes = d->inline_bytes;
     t->width = SC_MIN(SC_MAX(d->width, 1u), x->o.slots);
     name_status(t);
-    if (d->first_stage > d->stage) return protocol("a task's stage comes before its query");
+    if (d->first_stage > d->stage) return protocol("a task's stage arrived before its query");
     struct plan *p = find_plan(x, d);
-    if (!p) return protocol("a task names a plan that was not sent");
+    if (!p) return protocol("a task refers to a plan that was not sent");
     pthread_mutex_lock(&x->lock);
     p->refs++;
     pthread_mutex_unlock(&x->lock);
@@ -192,7 +192,7 @@ static void driver_message(struct sc_link *l, uint32_t type, const void *msg, si
         case SC_MSG_CancelTasks: take_cancel(x, (Sc__CancelTasks *)m); break;
         case SC_MSG_JobEnded: take_job_end(x, (Sc__JobEnded *)m); break;
         case SC_MSG_ExecutorShutdown: close_with(x, NULL); break;
-        default: e = protocol(SC_F("an executor has no use for message %u", type));
+        default: e = protocol(SC_F("an executor does not accept message type %u", type));
         }
     }
     sc_arena_free(&a);
@@ -273,7 +273,7 @@ void sc_executor_attach(struct sc_executor *x, struct sc_link *driver) {
     m.blocks = &blocks;
     m.host = (char *)(uintptr_t)x->o.host;
     if (!sc_msg_send(driver, SC_MSG_RegisterExecutor, &m.base))
-        close_with(x, SC_ERR(PEER_LOST, {"peer", "the driver"}, {"reason", "it took no registration"}));
+        close_with(x, SC_ERR(PEER_LOST, {"peer", "the driver"}, {"reason", "the registration could not be sent"}));
 }
 
 uint32_t sc_executor_running(const struct sc_executor *x) {

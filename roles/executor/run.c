@@ -74,7 +74,7 @@ static struct sc_error *make_scratch(const char *path) {
     char app[4096];
     snprintf(app, sizeof app, "%.*s", (int)(strrchr(path, '/') - path), path);
     if ((mkdir(app, 0770) && errno != EEXIST) || (mkdir(path, 0770) && errno != EEXIST))
-        return SC_ERR(IO, {"action", "create the folder"}, {"path", path}, {"reason", strerror(errno)});
+        return SC_ERR(IO, {"action", "create the directory"}, {"path", path}, {"reason", strerror(errno)});
     return NULL;
 }
 
@@ -103,11 +103,11 @@ static struct sc_error *connect_driver(struct process *p) {
 }
 
 static struct sc_error *start(struct process *p) {
-    if (sodium_init() < 0) return SC_ERR(IO, {"action", "start"}, {"path", "libsodium"}, {"reason", "it gives no randomness"});
+    if (sodium_init() < 0) return SC_ERR(IO, {"action", "start"}, {"path", "libsodium"}, {"reason", "initialization failed"});
     SC_TRY(sc_start_read(&p->mem, SC_START_MESSAGE_FD, &p->start));
     const Sc__LaunchExecutor *l = p->start->launch;
     if (!l || !l->resources || !l->driver || !p->start->blocks || l->app_key.len != SC_KEY_BYTES)
-        return SC_ERR(PROTOCOL, {"peer", "the worker"}, {"reason", "its orders are incomplete"});
+        return SC_ERR(PROTOCOL, {"peer", "the worker"}, {"reason", "the startup message is incomplete"});
     SC_TRY(sc_keyring_of(l->app_key.data, &p->keys));
     sodium_memzero(l->app_key.data, l->app_key.len);
     SC_TRY(sc_loop_new(&p->loop));

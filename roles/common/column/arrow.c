@@ -68,7 +68,7 @@ static struct sc_error *fill_children(struct sc_arena *a, const struct sc_type *
 
 static struct sc_error *fill_field(struct sc_arena *a, const struct sc_field *f, const char *zone, struct ArrowSchema *ret) {
     ret->format = format_of(a, f->type, zone);
-    if (!ret->format) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("columns of type %s as Arrow arrays", sc_type_name(a, f->type))});
+    if (!ret->format) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("converting columns of type %s to Arrow", sc_type_name(a, f->type))});
     ret->name = sc_arena_strndup(a, f->name.p, f->name.n);
     ret->flags = f->nullable ? ARROW_FLAG_NULLABLE : 0;
     if (f->type->n_fields) SC_TRY(fill_children(a, f->type, zone, ret));

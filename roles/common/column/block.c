@@ -199,7 +199,7 @@ static void put_vec(struct sc_buf *b, const struct sc_vec *v, const struct rows 
 }
 
 static struct sc_error *too_large(void) {
-    return SC_ERR(INVALID_ARGUMENT, {"what", "A batch that is to be exchanged"}, {"reason", "it has more than 256 MiB; set spark.sparkc.batchSize lower"});
+    return SC_ERR(INVALID_ARGUMENT, {"what", "Cannot serialize a batch"}, {"reason", "it is larger than 256 MiB; reduce spark.sparkc.batchSize"});
 }
 
 /* Compresses raw into out; *ret_codec is NONE when that did not pay. */
@@ -424,16 +424,16 @@ static const char *get_batch(struct sc_arena *a, const struct sc_schema *schema,
     for (uint32_t i = 0; !l.memory && i < schema->n; i++)
         if (!get_vec(&l, schema->fields[i].type, rows, &ret->cols[i])) {
             *ret_memory = l.memory;
-            return "a column does not have the form that its type needs";
+            return "the layout of a column does not match its type";
         }
     *ret_memory = l.memory;
-    return sc_get_left(&l.r) ? "there are bytes after the last column" : NULL;
+    return sc_get_left(&l.r) ? "there are trailing bytes after the last column" : NULL;
 }
 
 /* Why the block cannot be read, or NULL. `raw` is freed by the caller. */
 static const char *read_block(struct sc_arena *a, const struct sc_schema *schema, const void *p, size_t n, struct sc_batch *ret, bool *ret_memory,
                               char **raw) {
-    if (sc_block_size(p, n) != n) return "it is not a whole block";
+    if (sc_block_size(p, n) != n) return "the block is incomplete";
     struct sc_reader r = sc_reader((const char *)p + 8, SC_BLOCK_HEADER - 8);
     uint32_t raw_n = sc_get_u32(&r), codec = sc_get_u8(&r);
     sc_get_u8(&r);
@@ -442,10 +442,10 @@ static const char *read_block(struct sc_arena *a, const struct sc_schema *schema
     uint32_t rows = sc_get_u32(&r);
     sc_get_u32(&r);
     if (sc_get_u64(&r) != sc_block_checksum(p, n)) return "the checksum does not match";
-    if (cols != schema->n || rows > SC_BATCH_ROWS_MAX || raw_n > SC_BLOCK_MAX) return "its header does not fit the plan";
+    if (cols != schema->n || rows > SC_BATCH_ROWS_MAX || raw_n > SC_BLOCK_MAX) return "the block header does not match the plan";
     const char *body = (const char *)p + SC_BLOCK_HEADER;
     size_t body_n = n - SC_BLOCK_HEADER;
-    if (codec == SC_CODEC_NONE) return raw_n == body_n ? get_batch(a, schema, body, body_n, rows, ret, ret_memory) : "its lengths disagree";
+    if (codec == SC_CODEC_NONE) return raw_n == body_n ? get_batch(a, schema, body, body_n, rows, ret, ret_memory) : "the lengths in the block header are inconsistent";
     *raw = malloc(SC_MAX((size_t)raw_n, 1));
     if (!*raw) {
         *ret_memory = true;

@@ -88,7 +88,7 @@ static bool parse_int(uint8_t type, struct sc_str s, int64_t *ret) {
 static const char *check(const struct sc_conf_info *info, struct sc_str value, char *buf, size_t cap) {
     static const char *const wanted[] = {
         [SC_CONF_BOOL] = "it must be true or false",
-        [SC_CONF_INT] = "it must be a whole number",
+        [SC_CONF_INT] = "it must be an integer",
         [SC_CONF_DOUBLE] = "it must be a number",
         [SC_CONF_BYTES] = "it must be a size such as 512m, 4g or 65536",
         [SC_CONF_MIB] = "it must be a size such as 512m or 4g",

@@ -122,7 +122,7 @@ struct sc_error *sc_conf_load_properties(struct sc_conf *c, struct sc_str text, 
             err = sc_error_no_memory();
         else if (!ok)
             err = SC_ERR(CONFIG_INVALID, {"confValue", ""}, {"confName", SC_F(SC_STR_FMT, SC_STR_ARG(k))}, {"source", source},
-                         {"reason", "\\u must be followed by four hexadecimal digits of a character"});
+                         {"reason", "\\u must be followed by four hexadecimal digits that encode a character"});
         else
             err = sc_conf_set(c, k, sc_str_trim((struct sc_str){(char *)value.p, value.n}), source);
     }

@@ -254,9 +254,9 @@ struct sc_error *sc_stage_decode(struct sc_arena *a, const void *p, size_t n, st
     const unsigned char *magic = sc_get_bytes(&d.r, 4);
     uint32_t version = sc_get_u32(&d.r), length = sc_get_u32(&d.r);
     uint64_t sum = sc_get_u64(&d.r);
-    if (d.r.failed || memcmp(magic, SC_PLAN_MAGIC, 4) != 0) return bad("these bytes are no plan");
-    if (version != SC_PLAN_VERSION) return bad(SC_F("the plan's version is %u, this executor knows %u", version, SC_PLAN_VERSION));
-    if (length != sc_get_left(&d.r)) return bad("the plan is cut off, or more follows it");
+    if (d.r.failed || memcmp(magic, SC_PLAN_MAGIC, 4) != 0) return bad("the data is not a serialized plan");
+    if (version != SC_PLAN_VERSION) return bad(SC_F("the plan has version %u, but this executor supports version %u", version, SC_PLAN_VERSION));
+    if (length != sc_get_left(&d.r)) return bad("the plan is truncated or has trailing bytes");
     if (sum != XXH3_64bits(d.r.p, length)) return bad("the plan's checksum is wrong");
     struct sc_stage *s = SC_NEW(a, struct sc_stage);
     SC_TRY_ALLOC(s);

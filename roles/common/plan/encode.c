@@ -220,7 +220,7 @@ struct sc_error *sc_stage_encode(struct sc_buf *b, const struct sc_stage *s) {
     put_node(&(struct encode){.b = b, .splits = s->gang}, s->root);
     if (b->failed) return sc_error_no_memory();
     size_t n = b->n - start - SC_PLAN_HEAD;
-    if (n > UINT32_MAX) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "a plan of more than 4 GiB"});
+    if (n > UINT32_MAX) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "plans larger than 4 GiB"});
     struct sc_buf head = {0}; /* the places left above */
     sc_put_u32(&head, (uint32_t)n);
     sc_put_u64(&head, XXH3_64bits(b->p + start + SC_PLAN_HEAD, n));

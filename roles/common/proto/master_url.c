@@ -36,5 +36,5 @@ struct sc_error *sc_master_url_parse(const char *url, const char *source, struct
     *ret_n = n;
     return ok ? NULL
               : SC_ERR(CONFIG_INVALID, {"confValue", url}, {"confName", "spark.master"}, {"source", source},
-                       {"reason", "a cluster is spark://HOST:PORT[,HOST:PORT]"});
+                       {"reason", "a master URL must have the form spark://HOST:PORT[,HOST:PORT]"});
 }

@@ -81,12 +81,12 @@ static const char *scan(const ProtobufCMessageDescriptor *d, const unsigned char
         unsigned wire = tag & 7;
         size_t len;
         const unsigned char *value = skip_value(&r, wire, &len);
-        if (r.failed) return "a field is cut off or malformed";
+        if (r.failed) return "a field is truncated or malformed";
         memory += 64 + value_cost(f, wire, len);
-        if (memory > SC_MSG_MEMORY_MAX) return "it would take too much memory";
-        if (f && f->type == PROTOBUF_C_TYPE_STRING && len && memchr(value, 0, len)) return "a text holds a zero byte";
+        if (memory > SC_MSG_MEMORY_MAX) return "decoding it would use too much memory";
+        if (f && f->type == PROTOBUF_C_TYPE_STRING && len && memchr(value, 0, len)) return "a string contains a NUL byte";
         if (!f || f->type != PROTOBUF_C_TYPE_MESSAGE) continue;
-        if (wire != 2) return "a message is encoded as a number";
+        if (wire != 2) return "a nested message has a numeric wire type";
         if (depth == SC_MSG_DEPTH_MAX) return "it is nested too deeply";
         stack[depth++] = (struct frame){f->descriptor, value + len, 0};
         r.p = value;
@@ -99,23 +99,23 @@ static void arena_free(void *arena, void *p) { (void)arena, (void)p; }
 
 struct sc_error *sc_msg_decode(struct sc_arena *a, uint32_t type, const void *p, size_t n, const char *peer, ProtobufCMessage **ret) {
     const struct row *row = find_row(type);
-    if (!row) return SC_ERR(PROTOCOL, {"peer", peer}, {"reason", SC_F("there is no message number %" PRIu32, type)});
+    if (!row) return SC_ERR(PROTOCOL, {"peer", peer}, {"reason", SC_F("unknown message type %" PRIu32, type)});
     const char *bad = n > row->max_bytes ? "it is too large" : scan(row->descriptor, p, n);
     if (bad) return SC_ERR(PROTOCOL, {"peer", peer}, {"reason", SC_F("%s of %zu bytes: %s", row->name, n, bad)});
     ProtobufCAllocator alloc = {arena_alloc, arena_free, a};
     *ret = protobuf_c_message_unpack(row->descriptor, &alloc, n, p);
     if (*ret) return NULL;
-    return SC_ERR(PROTOCOL, {"peer", peer}, {"reason", SC_F("%s of %zu bytes cannot be unpacked", row->name, n)});
+    return SC_ERR(PROTOCOL, {"peer", peer}, {"reason", SC_F("%s of %zu bytes cannot be decoded", row->name, n)});
 }
 
 struct sc_error *sc_msg_encode(struct sc_buf *out, uint32_t type, const ProtobufCMessage *m) {
     const struct row *row = find_row(type);
     if (!row || m->descriptor != row->descriptor)
-        return SC_ERR(INTERNAL_ERROR, {"message", SC_F("Message number %" PRIu32 " is not a %s.", type, m->descriptor->name)});
+        return SC_ERR(INTERNAL_ERROR, {"message", SC_F("Message type %" PRIu32 " is not a %s.", type, m->descriptor->name)});
     size_t n = protobuf_c_message_get_packed_size(m);
     if (n > row->max_bytes)
         return SC_ERR(INVALID_ARGUMENT, {"what", row->name},
-                      {"reason", SC_F("the message would take %zu bytes, more than %zu", n, row->max_bytes)});
+                      {"reason", SC_F("the message size of %zu bytes exceeds the limit of %zu", n, row->max_bytes)});
     unsigned char *to = sc_buf_reserve(out, n);
     SC_TRY_ALLOC(to);
     out->n += protobuf_c_message_pack(m, to);
@@ -184,14 +184,14 @@ static struct sc_error *one_from_proto(const Sc__Error *p) {
         struct sc_error *e = sc_error_new(cls, params, n);
         return p->placed ? sc_error_at(e, (struct sc_error_place){true, p->start, p->stop, p->line, p->column}) : e;
     }
-    return SC_ERR(INTERNAL_ERROR, {"message", SC_F("A peer of another version reports %.100s (%.100s).", p->error_class, n ? params[0].value : "")});
+    return SC_ERR(INTERNAL_ERROR, {"message", SC_F("A peer running a different version reports %.100s (%.100s).", p->error_class, n ? params[0].value : "")});
 }
 
 struct sc_error *sc_error_from_proto(const Sc__Error *p) {
     const Sc__Error *chain[ERROR_DEPTH];
     size_t n = 0;
     for (; p && n < ERROR_DEPTH; p = p->cause) chain[n++] = p;
-    struct sc_error *e = n ? NULL : SC_ERR(INTERNAL_ERROR, {"message", "A peer reports a failure without saying which."});
+    struct sc_error *e = n ? NULL : SC_ERR(INTERNAL_ERROR, {"message", "A peer reports a failure without an error class."});
     while (n > 0) e = sc_error_because(one_from_proto(chain[--n]), e);
     return e;
 }

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 static struct sc_error *failed(const char *action) {
-    return SC_ERR(IO, {"action", action}, {"path", "the executor's orders"}, {"reason", strerror(errno)});
+    return SC_ERR(IO, {"action", action}, {"path", "the executor's startup message"}, {"reason", strerror(errno)});
 }
 
 struct sc_error *sc_start_write(const void *msg, size_t n, int *ret_fd) {
@@ -40,7 +40,7 @@ struct sc_error *sc_start_read(struct sc_arena *a, int fd, Sc__ExecutorStart **r
     if (fstat(fd, &st) != 0)
         e = failed("read");
     else if (!S_ISREG(st.st_mode) || st.st_size <= 0)
-        e = SC_ERR(INVALID_ARGUMENT, {"what", "sparkc executor"}, {"reason", "a worker starts it, nobody else can"});
+        e = SC_ERR(INVALID_ARGUMENT, {"what", "sparkc executor"}, {"reason", "this command is internal and can be started only by a worker"});
     else if ((p = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, fd, 0)) == MAP_FAILED)
         e = failed("read");
     else

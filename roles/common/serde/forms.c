@@ -8,7 +8,7 @@
 #define ISO_SECONDS "yyyy-MM-dd'T'HH:mm:ss[.SSS]"
 
 struct sc_error *sc_option_bad(const struct sc_option *o, const char *reason) {
-    return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("the option " SC_STR_FMT " = '" SC_STR_FMT "'", SC_STR_ARG(o->key), SC_STR_ARG(o->value))}, {"reason", reason});
+    return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Invalid option " SC_STR_FMT " = '" SC_STR_FMT "'", SC_STR_ARG(o->key), SC_STR_ARG(o->value))}, {"reason", reason});
 }
 
 struct sc_error *sc_option_bool(const struct sc_option *o, bool *ret) {
@@ -17,7 +17,7 @@ struct sc_error *sc_option_bool(const struct sc_option *o, bool *ret) {
 }
 
 struct sc_error *sc_option_number(const struct sc_option *o, int64_t min, int64_t max, int64_t *ret) {
-    return sc_forms_int(o->value, ret) && *ret >= min && *ret <= max ? NULL : sc_option_bad(o, SC_F("it must be a number from %" PRId64 " to %" PRId64, min, max));
+    return sc_forms_int(o->value, ret) && *ret >= min && *ret <= max ? NULL : sc_option_bad(o, SC_F("it must be an integer from %" PRId64 " to %" PRId64, min, max));
 }
 
 const struct sc_option *sc_option_find(const struct sc_option *o, uint32_t n, const char *key) {
@@ -59,7 +59,7 @@ struct sc_error *sc_forms_read(const struct sc_forms_env *given, const struct sc
     if ((x = sc_option_find(o, n, "mode"))) ret->mode = mode(x->value);
     if ((x = sc_option_find(o, n, "columnNameOfCorruptRecord"))) ret->corrupt = x->value;
     if ((x = sc_option_find(o, n, "locale")) && !sc_str_starts(x->value, SC_STR("en")))
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("names of months and days in the locale " SC_STR_FMT, SC_STR_ARG(x->value))});
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("month and day names in the locale " SC_STR_FMT, SC_STR_ARG(x->value))});
     if ((x = sc_option_find(o, n, SC_PRINT_STYLE))) ret->binary = (uint8_t)sc_print_style(sc_arena_strndup(env->a, x->value.p, x->value.n));
     ret->fallback = env->policy == SC_PATTERN_LEGACY;
     if ((x = sc_option_find(o, n, "enableDateTimeParsingFallback"))) SC_TRY(sc_option_bool(x, &ret->fallback));

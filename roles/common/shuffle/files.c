@@ -27,7 +27,7 @@ struct sc_error *sc_file_copy(int from, uint64_t off, uint64_t len, int to, cons
     while (len) {
         ssize_t got = pread(from, buf, (size_t)SC_MIN(len, sizeof buf), (off_t)off);
         if (got < 0 && errno == EINTR) continue;
-        if (got <= 0) return SC_ERR(IO, {"action", "read back"}, {"path", path}, {"reason", got ? strerror(errno) : "it is cut"});
+        if (got <= 0) return SC_ERR(IO, {"action", "read back"}, {"path", path}, {"reason", got ? strerror(errno) : "the file is truncated"});
         SC_TRY(sc_file_append(to, path, buf, (size_t)got));
         off += (uint64_t)got;
         len -= (uint64_t)got;

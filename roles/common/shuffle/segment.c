@@ -44,7 +44,7 @@ static struct sc_error *take_piece(void *arg, size_t i, uint64_t total, const vo
         SC_TRY_ALLOC(s->mem = malloc((size_t)total));
         s->cap = (size_t)total;
     }
-    if (n > s->cap - s->have) return damaged("it is longer than it said");
+    if (n > s->cap - s->have) return damaged("it is longer than its declared size");
     if (n) memcpy(s->mem + s->have, p, n);
     s->have += n;
     return NULL;
@@ -90,7 +90,7 @@ static struct sc_error *fill(struct sc_segment *s, size_t want) {
         size_t n = (size_t)SC_MIN((uint64_t)(s->cap - s->have), s->end - s->off);
         ssize_t got = pread(s->fd, s->mem + s->have, n, (off_t)s->off);
         if (got < 0 && errno == EINTR) continue;
-        if (got <= 0) return damaged(got ? strerror(errno) : "its file is cut");
+        if (got <= 0) return damaged(got ? strerror(errno) : "its file is truncated");
         s->have += (size_t)got;
         s->off += (uint64_t)got;
     }
@@ -103,7 +103,7 @@ struct sc_error *sc_segment_next(struct sc_segment *s, const void **ret, size_t 
     if (s->from == s->have && s->off == s->end) return NULL;
     SC_TRY(fill(s, SC_BLOCK_HEADER));
     size_t size = sc_block_size(s->mem + s->from, s->have - s->from);
-    if (!size) return damaged("it is no block");
+    if (!size) return damaged("it is not a valid block");
     SC_TRY(fill(s, size));
     uint64_t sum;
     memcpy(&sum, s->mem + s->from + SC_BLOCK_HEADER - sizeof sum, sizeof sum);

@@ -87,7 +87,7 @@ struct sc_error *sc_shuffle_create(struct sc_arena *a, const char *const *roots,
     for (char *slash = strchr(path + root + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
         *slash = 0;
         if (mkdir(path, 0770) != 0 && errno != EEXIST)
-            return SC_ERR(IO, {"action", "create the folder"}, {"path", path}, {"reason", strerror(errno)});
+            return SC_ERR(IO, {"action", "create the directory"}, {"path", path}, {"reason", strerror(errno)});
         *slash = '/';
     }
     *ret_path = path;
@@ -105,13 +105,13 @@ static struct sc_error *write_file(const char *path, const struct sc_buf *b) {
     }
     if (fd >= 0 && close(fd) != 0 && !failed) failed = errno;
     if (!failed) return NULL;
-    if (failed == ENOSPC || failed == EDQUOT) return SC_ERR(DISK_FULL, {"path", path}, {"what", "the index of map output"});
+    if (failed == ENOSPC || failed == EDQUOT) return SC_ERR(DISK_FULL, {"path", path}, {"what", "the map output index cannot be written"});
     return SC_ERR(IO, {"action", "write"}, {"path", path}, {"reason", strerror(failed)});
 }
 
 struct sc_error *sc_shuffle_commit(const char *data, const uint64_t *sizes, uint32_t n) {
     if (n > SC_SHUFFLE_PARTITIONS_MAX)
-        return SC_ERR(INVALID_ARGUMENT, {"what", "the number of shuffle partitions"}, {"reason", SC_F("%" PRIu32 " is more than %" PRIu32, n, SC_SHUFFLE_PARTITIONS_MAX)});
+        return SC_ERR(INVALID_ARGUMENT, {"what", "Too many shuffle partitions"}, {"reason", SC_F("%" PRIu32 " exceeds the limit of %" PRIu32, n, SC_SHUFFLE_PARTITIONS_MAX)});
     struct sc_arena arena = {0};
     struct sc_buf b = {0};
     unsigned char x[12] = {0};
@@ -121,7 +121,7 @@ struct sc_error *sc_shuffle_commit(const char *data, const uint64_t *sizes, uint
     for (int i = 0; i < 4; i++) x[i] = (unsigned char)(MAGIC >> (8 * i)), x[4 + i] = (unsigned char)(n >> (8 * i));
     put_entry(&b, x, (uint64_t)HEADER_NUMBER);
     for (uint32_t i = 0; !e && i < n; offset += sizes[i++]) {
-        if (offset > U48_MAX || sizes[i] > U48_MAX) e = SC_ERR(INVALID_ARGUMENT, {"what", data}, {"reason", "map output of more than 256 TiB"});
+        if (offset > U48_MAX || sizes[i] > U48_MAX) e = SC_ERR(INVALID_ARGUMENT, {"what", data}, {"reason", "the map output is larger than 256 TiB"});
         put_u48(x, offset);
         put_u48(x + 6, sizes[i]);
         put_entry(&b, x, i);
@@ -143,9 +143,9 @@ static const char *read_entry(int fd, off_t at, uint64_t number, unsigned char r
     do n = pread(fd, ret, ENTRY, at);
     while (n < 0 && errno == EINTR);
     if (n < 0) return strerrordesc_np(errno);
-    if (n < ENTRY) return "its index is cut off";
+    if (n < ENTRY) return "its index file is truncated";
     struct sc_reader r = sc_reader(ret + 12, 4);
-    return sc_get_u32(&r) == (uint32_t)XXH3_64bits_withSeed(ret, 12, number & UINT32_MAX) ? NULL : "its index is damaged";
+    return sc_get_u32(&r) == (uint32_t)XXH3_64bits_withSeed(ret, 12, number & UINT32_MAX) ? NULL : "its index file is corrupt";
 }
 
 static const char *find_range(int fd, uint32_t partition, uint64_t *ret_offset, uint64_t *ret_length) {
@@ -153,8 +153,8 @@ static const char *find_range(int fd, uint32_t partition, uint64_t *ret_offset, 
     const char *bad = read_entry(fd, 0, (uint64_t)HEADER_NUMBER, x);
     if (bad) return bad;
     struct sc_reader r = sc_reader(x, 8);
-    if (sc_get_u32(&r) != MAGIC) return "its index is of another version";
-    if (partition >= sc_get_u32(&r)) return "the map output has fewer partitions";
+    if (sc_get_u32(&r) != MAGIC) return "its index file has a different format version";
+    if (partition >= sc_get_u32(&r)) return "the partition is out of range for the map output";
     if ((bad = read_entry(fd, ENTRY * ((off_t)partition + 1), partition, x))) return bad;
     *ret_offset = get_u48(x);
     *ret_length = get_u48(x + 6);
@@ -168,13 +168,13 @@ const char *sc_shuffle_find(const char *const *roots, size_t n_roots, const stru
     int fd = index ? open(index, O_RDONLY | O_CLOEXEC) : -1, data_fd = -1;
     struct stat st;
     if (!index)
-        bad = "memory is exhausted";
+        bad = "out of memory";
     else if (fd < 0)
-        bad = errno == ENOENT ? "there is no such map output" : strerrordesc_np(errno);
+        bad = errno == ENOENT ? "the map output does not exist" : strerrordesc_np(errno);
     else if (!(bad = find_range(fd, id->partition, ret_offset, ret_length)) &&
              ((data_fd = open(data, O_RDONLY | O_CLOEXEC)) < 0 || fstat(data_fd, &st) != 0))
         bad = strerrordesc_np(errno);
-    if (!bad && !sc_range_ok(*ret_offset, *ret_length, (uint64_t)st.st_size)) bad = "its data file is cut off";
+    if (!bad && !sc_range_ok(*ret_offset, *ret_length, (uint64_t)st.st_size)) bad = "its data file is truncated";
     if (fd >= 0) close(fd);
     if (bad && data_fd >= 0) close(data_fd);
     sc_arena_free(&arena);

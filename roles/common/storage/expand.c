@@ -32,7 +32,7 @@ static struct sc_error *add_folder(struct expansion *x, struct sc_str path, int 
     struct sc_file_info *v;
     size_t n;
     if (depth > MAX_DEPTH)
-        return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("path " SC_STR_FMT, SC_STR_ARG(path))}, {"reason", "its folders are nested too deep"});
+        return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Invalid path " SC_STR_FMT, SC_STR_ARG(path))}, {"reason", "its directories are nested too deeply"});
     SC_TRY(x->storage->list(x->storage->self, x->arena, path, &v, &n));
     for (size_t i = 0; i < n; i++) {
         if (is_hidden(&v[i])) continue;

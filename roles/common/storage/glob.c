@@ -91,7 +91,7 @@ struct sc_error *sc_glob_braces(struct sc_arena *a, struct sc_str pattern, struc
             else if (s.p[close] == '}' && --d == 0) break;
         }
         if (close >= s.n)
-            return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("path " SC_STR_FMT, SC_STR_ARG(pattern))}, {"reason", "a { has no }"});
+            return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Invalid path " SC_STR_FMT, SC_STR_ARG(pattern))}, {"reason", "a { has no matching }"});
         for (; i <= close; i++) {
             char c = s.p[i];
             if (c == '\\') i++;
@@ -105,7 +105,7 @@ struct sc_error *sc_glob_braces(struct sc_arena *a, struct sc_str pattern, struc
             }
         }
         if (out.n > SC_GLOB_MAX)
-            return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("path " SC_STR_FMT, SC_STR_ARG(pattern))}, {"reason", "its braces stand for too many paths"});
+            return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Invalid path " SC_STR_FMT, SC_STR_ARG(pattern))}, {"reason", "its braces expand to too many paths"});
         /* The first alternative takes the place of the pattern; the order of patterns does not matter, files are sorted. */
         out.v[done] = out.v[first];
         out.v[first] = out.v[--out.n];

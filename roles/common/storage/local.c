@@ -41,14 +41,14 @@ static struct sc_error *local_name(struct sc_str path, char buf[PATH_MAX]) {
     while (colon < p.n && p.p[colon] != ':' && p.p[colon] != '/') colon++;
     if (colon && colon + 1 < p.n && p.p[colon] == ':' && p.p[colon + 1] == '/') {
         if (!sc_str_ieqc(sc_str_sub(p, 0, colon), "file"))
-            return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("files of the scheme " SC_STR_FMT, (int)colon, p.p)});
+            return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("the file system scheme " SC_STR_FMT, (int)colon, p.p)});
         p = sc_str_sub(p, colon + 1, p.n);
         if (sc_str_starts(p, SC_STR("///"))) p = sc_str_sub(p, 2, p.n);
         else if (sc_str_starts(p, SC_STR("//")))
-            return SC_ERR(INVALID_ARGUMENT, {"what", SC_F(SC_STR_FMT, SC_STR_ARG(path))}, {"reason", "a file URI names no host here: write file:///path"});
+            return SC_ERR(INVALID_ARGUMENT, {"what", SC_F(SC_STR_FMT, SC_STR_ARG(path))}, {"reason", "a file URI cannot specify a host; use file:///path"});
     }
     if (!p.n || memchr(p.p, 0, p.n))
-        return SC_ERR(INVALID_ARGUMENT, {"what", "path"}, {"reason", p.n ? "it has a zero byte" : "it is empty"});
+        return SC_ERR(INVALID_ARGUMENT, {"what", "Invalid path"}, {"reason", p.n ? "it contains a NUL byte" : "it is empty"});
     if (p.n >= PATH_MAX) return io_error("open", SC_F(SC_STR_FMT, SC_STR_ARG(path)), ENAMETOOLONG);
     memcpy(buf, p.p, p.n);
     buf[p.n] = 0;
@@ -157,7 +157,7 @@ static struct sc_error *local_read(void *self, struct sc_file *f, uint64_t off, 
         if (got < 0 && errno == EINTR) continue;
         if (got < 0) return io_error(SC_F("read at byte %" PRIu64 " of", off), f->path, errno);
         if (got == 0)
-            return SC_ERR(FILE_CORRUPT, {"path", f->path}, {"offset", SC_F("%" PRIu64, off)}, {"reason", SC_F("it ends here, %zu bytes too early", n)});
+            return SC_ERR(FILE_CORRUPT, {"path", f->path}, {"offset", SC_F("%" PRIu64, off)}, {"reason", SC_F("unexpected end of file, %zu more bytes were expected", n)});
         to += got;
         off += (uint64_t)got;
         n -= (size_t)got;
@@ -254,7 +254,7 @@ static struct sc_error *local_commit(void *self, struct sc_sink *s, enum sc_dura
         local_abort(self, s);
         return err;
     }
-    struct sc_error *err = how == SC_DURABLE && fsync(s->dir) != 0 ? io_error("sync the folder of", s->path, errno) : NULL;
+    struct sc_error *err = how == SC_DURABLE && fsync(s->dir) != 0 ? io_error("sync the directory of", s->path, errno) : NULL;
     sink_free(s);
     return err;
 }
@@ -276,8 +276,8 @@ static struct sc_error *local_make_dir(void *self, struct sc_str path) {
     if (e == ENOENT) e = mkdir(name, 0777) != 0 ? errno : 0;
     if (!e || (e == EEXIST && stat(name, &st) == 0 && S_ISDIR(st.st_mode))) return NULL;
     if (e == ENOENT || e == ENOTDIR || e == EEXIST) /* no path is missing: it cannot be */
-        return SC_ERR(IO, {"action", "create the folder"}, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(path))}, {"reason", strerror(e)});
-    return io_error("create the folder", SC_F(SC_STR_FMT, SC_STR_ARG(path)), e);
+        return SC_ERR(IO, {"action", "create the directory"}, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(path))}, {"reason", strerror(e)});
+    return io_error("create the directory", SC_F(SC_STR_FMT, SC_STR_ARG(path)), e);
 }
 
 static struct sc_error *local_move(void *self, struct sc_str from, struct sc_str to) {

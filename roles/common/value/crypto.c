@@ -34,7 +34,7 @@ struct sc_error *sc_crypto_open(struct sc_crypto **ret) {
         return NULL;
     }
     sc_crypto_close(c);
-    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "digests and AES without OpenSSL (package libssl3)"});
+    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "digests and AES without OpenSSL (install the package libssl3)"});
 }
 
 void sc_crypto_close(struct sc_crypto *c) {

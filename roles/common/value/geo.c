@@ -25,7 +25,7 @@ static bool fail(struct walk *w, const char *what, size_t at) {
 static bool take(struct walk *w, unsigned size, uint64_t *ret) {
     unsigned char *to = sc_buf_reserve(w->out, size);
     *ret = 0;
-    if (w->n - w->at < size) return fail(w, "it ends too early", w->at);
+    if (w->n - w->at < size) return fail(w, "the data is truncated", w->at);
     if (!to) return false;
     for (unsigned i = 0; i < size; i++) *ret |= (uint64_t)w->p[w->at + (w->big ? size - 1 - i : i)] << 8 * i;
     for (unsigned i = 0; i < size; i++) to[w->to_big ? size - 1 - i : i] = (unsigned char)(*ret >> 8 * i);
@@ -45,10 +45,10 @@ static bool point(struct walk *w, unsigned dims, bool may_be_empty, struct point
         uint64_t bits;
         if (!take(w, 8, &bits)) return false;
         memcpy(&v[i], &bits, sizeof bits);
-        if (isinf(v[i]) || (isnan(v[i]) && !may_be_empty)) return fail(w, "a coordinate is no number", w->at - 8);
+        if (isinf(v[i]) || (isnan(v[i]) && !may_be_empty)) return fail(w, "a coordinate is not a finite number", w->at - 8);
     }
     *ret = (struct point){v[0], v[1]};
-    if (w->globe && !isnan(v[0]) && !isnan(v[1]) && !(fabs(v[0]) <= 180 && fabs(v[1]) <= 90)) return fail(w, "a coordinate is out of the globe's range", from);
+    if (w->globe && !isnan(v[0]) && !isnan(v[1]) && !(fabs(v[0]) <= 180 && fabs(v[1]) <= 90)) return fail(w, "a longitude or latitude is out of range", from);
     return true;
 }
 
@@ -58,19 +58,19 @@ static bool points(struct walk *w, unsigned dims, bool ring) {
     uint64_t n;
     struct point first = {0}, last = {0};
     if (!take(w, 4, &n)) return false;
-    if (n == 1 && !ring) return fail(w, "a line has a single point", from);
+    if (n == 1 && !ring) return fail(w, "a linestring has only one point", from);
     for (uint64_t i = 0; i < n; i++) {
         if (!point(w, dims, false, &last)) return false;
         if (!i) first = last;
     }
-    if (ring && n < 4) return fail(w, "a ring has less than four points", from);
+    if (ring && n < 4) return fail(w, "a ring has fewer than four points", from);
     return !ring || (first.x == last.x && first.y == last.y) || fail(w, "a ring is not closed", from);
 }
 
 /* within: the type of the collection around it, 0 without one. */
 static bool shape(struct walk *w, unsigned within, unsigned depth) {
     static const uint8_t parts[] = {[POINTS] = POINT, [LINES] = LINE, [POLYGONS] = POLYGON};
-    if (w->at == w->n) return fail(w, "it ends too early", w->at);
+    if (w->at == w->n) return fail(w, "the data is truncated", w->at);
     uint8_t order = w->p[w->at];
     if (order > 1) return fail(w, "the byte order is neither 0 nor 1", w->at);
     w->big = !order;
@@ -79,8 +79,8 @@ static bool shape(struct walk *w, unsigned within, unsigned depth) {
     uint64_t code, n;
     if (!take(w, 4, &code)) return false;
     unsigned type = (unsigned)(code % 1000), more = (unsigned)(code / 1000), dims = 2 + (more + 1) / 2;
-    if (type < POINT || type > COLLECTION || code >= 4000) return fail(w, "there is no such type of shape", from);
-    if (within && (within / 1000 != more || (within % 1000 < COLLECTION && parts[within % 1000] != type))) return fail(w, "a part is of another type", from);
+    if (type < POINT || type > COLLECTION || code >= 4000) return fail(w, "the geometry type is unknown", from);
+    if (within && (within / 1000 != more || (within % 1000 < COLLECTION && parts[within % 1000] != type))) return fail(w, "a member of a collection has the wrong geometry type", from);
     if (depth == DEPTH_MAX) return fail(w, "collections are nested too deeply", from);
     struct point unused;
     if (type == POINT) return point(w, dims, true, &unused);

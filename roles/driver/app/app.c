@@ -154,7 +154,7 @@ static struct sc_error *start(struct sc_app *a) {
     } else {
         sc_timer_start(a->tick, 0, 1000);
     }
-    if (pthread_create(&a->thread, NULL, run_loop, a)) return SC_ERR(IO, {"action", "start"}, {"path", "the driver's thread"}, {"reason", "no more threads"});
+    if (pthread_create(&a->thread, NULL, run_loop, a)) return SC_ERR(IO, {"action", "start"}, {"path", "the driver's thread"}, {"reason", "the system cannot create another thread"});
     a->running = true;
     return NULL;
 }
@@ -223,7 +223,7 @@ static struct sc_error *run_topology(struct sc_runner *r, const struct sc_conf *
             if (!settle) settle = sc_now(clock);
             if (!a->execs_expected || sc_now(clock) - settle > 1000) break;
         } else if (!a->had_master && a->o.master && sc_now(clock) - start > patience) {
-            e = sc_error_because(SC_ERR(UNREACHABLE, {"peer", a->o.master}, {"reason", SC_F("no master answered within %" PRId64 " s", patience / 1000)}), a->master_error);
+            e = sc_error_because(SC_ERR(UNREACHABLE, {"peer", a->o.master}, {"reason", SC_F("no master responded within %" PRId64 " s", patience / 1000)}), a->master_error);
             a->master_error = NULL;
             break;
         }
@@ -275,7 +275,7 @@ static void submit_on_loop(void *arg) {
 
 static void cancel_on_loop(void *arg) {
     struct call *c = arg;
-    sc_sched_cancel(sc_core_sched(c->app->core), sc_now(sc_loop_clock(c->app->loop)), c->job, SC_ERR(CANCELLED, {"reason", "by the user"}));
+    sc_sched_cancel(sc_core_sched(c->app->core), sc_now(sc_loop_clock(c->app->loop)), c->job, SC_ERR(CANCELLED, {"reason", "requested by the user"}));
     sc_app_flush(c->app);
     free(c);
 }

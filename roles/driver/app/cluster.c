@@ -21,7 +21,7 @@ static const struct sc_link_events *executor_opened(void *arg, struct sc_link *l
 struct sc_error *sc_app_cluster_start(struct sc_app *a) {
     unsigned char instance[16];
     SC_TRY(sc_master_url_parse(a->o.master, "the application", a->masters, &a->n_masters));
-    if (sodium_init() < 0) return SC_ERR(IO, {"action", "start"}, {"path", "libsodium"}, {"reason", "it gives no randomness"});
+    if (sodium_init() < 0) return SC_ERR(IO, {"action", "start"}, {"path", "libsodium"}, {"reason", "initialization failed"});
     randombytes_buf(a->app_key, sizeof a->app_key);
     randombytes_buf(instance, sizeof instance);
     sodium_bin2hex(a->instance, sizeof a->instance, instance, sizeof instance);

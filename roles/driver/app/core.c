@@ -377,7 +377,7 @@ static void on_removed(struct sc_core *c, const Sc__ExecutorRemoved *m) {
     bool crashed = m->status == SC__EXECUTOR_STATUS__FAILED || (m->status == SC__EXECUTOR_STATUS__EXITED && m->exit_code);
     if (!x || m->epoch < c->epoch) return;
     if (x->phase != GONE)
-        exec_gone(c, x, m->reason[0] ? m->reason : "the master has removed it", crashed);
+        exec_gone(c, x, m->reason[0] ? m->reason : "the master removed it", crashed);
     else if (!crashed)
         forgive(c, x); /* its link's end alone did not tell */
 }
@@ -399,7 +399,7 @@ static void on_executor(struct sc_core *c, uint64_t peer, const Sc__RegisterExec
     if (!expects(c, x, m)) {
         Sc__ExecutorShutdown no = SC__EXECUTOR_SHUTDOWN__INIT;
         no.epoch = c->epoch;
-        no.reason = (char *)"the driver does not expect it";
+        no.reason = (char *)"the driver does not expect this executor";
         sc_outbox_send(&c->out, peer, SC_MSG_ExecutorShutdown, &no.base);
         sc_outbox_close(&c->out, peer);
         return;
@@ -415,7 +415,7 @@ static void on_executor(struct sc_core *c, uint64_t peer, const Sc__RegisterExec
     struct sc_error *err = sc_sched_executor_up(c->sched, c->now.ms, &e);
     if (err) {
         sc_error_free(err);
-        exec_gone(c, x, "memory is exhausted", false);
+        exec_gone(c, x, "out of memory", false);
     }
 }
 
@@ -467,7 +467,7 @@ void sc_core_closed(struct sc_core *c, struct sc_when now, uint64_t peer) {
         if (x->peer != peer || x->phase != UP) continue;
         const struct worker *w = find_worker(c, x->worker_id);
         x->peer = 0;
-        exec_gone(c, x, "its connection has ended", !w || w->peer);
+        exec_gone(c, x, "its connection was closed", !w || w->peer);
     }
 }
 
@@ -487,7 +487,7 @@ static void look_around(struct sc_core *c) {
     } else if (c->now.ms - c->company >= patience) {
         c->company = c->now.ms;
         sc_sched_abort(c->sched, c->now.ms, SC_ERR(UNREACHABLE, {"peer", "the cluster"},
-                                                   {"reason", SC_F("there has been no master and no executor for %" PRId64 " s", patience / 1000)}));
+                                                   {"reason", SC_F("no master or executor has been available for %" PRId64 " s", patience / 1000)}));
     }
 }
 

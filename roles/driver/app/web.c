@@ -59,7 +59,7 @@ struct sc_error *sc_app_web_start(struct sc_app *a) {
     SC_TRY_ALLOC(w);
     SC_TRY(sc_jobs_new(&w->jobs));
     if (!sc_bus_subscribe(&a->bus, sc_jobs_event, w->jobs))
-        return SC_ERR(INVALID_ARGUMENT, {"what", "the application's listeners"}, {"reason", SC_F("more than %u leave no place for its page", SC_BUS_MAX - 1)});
+        return SC_ERR(INVALID_ARGUMENT, {"what", "Too many event listeners"}, {"reason", SC_F("the web UI allows at most %u others", SC_BUS_MAX - 1)});
     if (a->o.master) {
         listen_now(a);
         return NULL;

@@ -137,7 +137,7 @@ struct sc_error *sc_catalog_drop_schema(struct sc_catalog *c, struct sc_str name
     if (!s) {
         if (!if_exists) e = schema_error(SC_E_SCHEMA_NOT_FOUND, name);
     } else if (sc_str_ieqc(name, "default")) {
-        e = SC_ERR(INVALID_ARGUMENT, {"what", "DROP SCHEMA"}, {"reason", "the schema `default` stays"});
+        e = SC_ERR(INVALID_ARGUMENT, {"what", "DROP SCHEMA"}, {"reason", "the schema `default` cannot be dropped"});
     } else if ((s->tables.n || first_function(c, name)) && !cascade) {
         e = schema_error(SC_E_SCHEMA_NOT_EMPTY, s->info.name);
     } else {

@@ -126,7 +126,7 @@ static struct sc_error *choose_times(struct sc_arena *a, const struct sc_scope *
         int64_t at;
         if (!o) continue;
         if (!zone) SC_TRY(sc_zone_load(a, zone_name.n ? zone_name : sc_str_c(s->env->time_zone ? s->env->time_zone : "UTC"), &zone));
-        if (!sc_parse_timestamp(o->value, zone, &at)) return sc_option_bad(o, "it must be a time such as 2024-01-31T12:00:00");
+        if (!sc_parse_timestamp(o->value, zone, &at)) return sc_option_bad(o, "it must be a timestamp such as 2024-01-31T12:00:00");
         for (uint32_t f = 0; f < *n; f++)
             if (i ? files[f].mtime_us < at : files[f].mtime_us > at) files[k++] = files[f];
         *n = k;
@@ -167,7 +167,7 @@ struct sc_error *sc_folders_list(struct sc_arena *a, const struct sc_scope *s, c
     } else {
         SC_TRY(e);
     }
-    if (n > UINT32_MAX) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "tables of more than 4 billion files"});
+    if (n > UINT32_MAX) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "tables with more than 4 billion files"});
     *n_files = (uint32_t)n;
     choose_files(t, root_depth, *files, n_files);
     SC_TRY(choose_times(a, s, t, *files, n_files));

@@ -14,11 +14,11 @@ static struct sc_str name_of(const struct sc_file_facts *first, const struct sc_
 }
 
 static struct sc_error *check(const struct sc_relation *r, const struct sc_file_facts *f, struct sc_str path) {
-    const char *reason = !f->ids && f->schema.n && !sc_option_is_on(r->options, r->n_options, SC_IDS_MAY_LACK) ? "its columns have no ids; set " SC_IDS_MAY_LACK " to read them as null" : NULL;
+    const char *reason = !f->ids && f->schema.n && !sc_option_is_on(r->options, r->n_options, SC_IDS_MAY_LACK) ? "its columns have no field IDs; set " SC_IDS_MAY_LACK " to read them as null" : NULL;
     for (uint32_t i = 0; f->ids && i < f->schema.n; i++)
         for (uint32_t k = 0; k < i; k++)
-            if (f->ids[i] != SC_NO_ID && f->ids[i] == f->ids[k]) reason = "two columns have the same id; unset " SC_BY_IDS " to read them by name";
-    return reason ? SC_ERR(INVALID_ARGUMENT, {"what", SC_F("The file " SC_STR_FMT, SC_STR_ARG(path))}, {"reason", reason}) : NULL;
+            if (f->ids[i] != SC_NO_ID && f->ids[i] == f->ids[k]) reason = "two columns have the same field ID; unset " SC_BY_IDS " to read them by name";
+    return reason ? SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Cannot read the file " SC_STR_FMT, SC_STR_ARG(path))}, {"reason", reason}) : NULL;
 }
 
 struct sc_error *sc_match_ids(struct sc_arena *a, const struct sc_file_info *files, struct sc_relation *r) {

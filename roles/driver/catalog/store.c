@@ -288,7 +288,7 @@ static struct sc_error *read_file(const struct sc_store *s, struct sc_arena *a, 
     uint32_t n = sc_get_u32(ret);
     uint64_t sum = sc_get_u64(ret);
     if (magic && memcmp(magic, MAGIC, 4) == 0 && !ret->failed && n == sc_get_left(ret) && sum == XXH3_64bits(ret->p, n)) return NULL;
-    return SC_ERR(FILE_CORRUPT, {"path", f->path.p}, {"offset", "0"}, {"reason", "it is no description of a table, or was damaged"});
+    return SC_ERR(FILE_CORRUPT, {"path", f->path.p}, {"offset", "0"}, {"reason", "it is not valid catalog metadata"});
 }
 
 static struct sc_error *load_one(const struct sc_store *s, struct sc_arena *a, const struct sc_file_info *f, enum sc_stored kind, const struct sc_store_reader *r) {
@@ -299,7 +299,7 @@ static struct sc_error *load_one(const struct sc_store *s, struct sc_arena *a, c
     SC_TRY(read_file(s, a, f, &body));
     bool memory = kind == SC_STORED_SCHEMA ? get_schema(a, &body, &info) : kind == SC_STORED_TABLE ? get_table(a, &body, &t) : get_function(a, &body, &fn);
     if (!memory) return sc_error_no_memory();
-    if (body.failed) return SC_ERR(FILE_CORRUPT, {"path", f->path.p}, {"offset", SC_F("%u", HEAD)}, {"reason", "another version of sparkc wrote it"});
+    if (body.failed) return SC_ERR(FILE_CORRUPT, {"path", f->path.p}, {"offset", SC_F("%u", HEAD)}, {"reason", "it was written by a different version of sparkc"});
     return kind == SC_STORED_SCHEMA ? r->schema(r->arg, &info) : kind == SC_STORED_TABLE ? r->table(r->arg, &t) : r->function(r->arg, &fn);
 }
 

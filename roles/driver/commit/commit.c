@@ -18,7 +18,7 @@ static struct sc_str join(struct sc_arena *a, struct sc_str folder, struct sc_st
 static struct sc_error *new_id(char ret[37]) {
     unsigned char b[16];
     struct timespec now;
-    if (getrandom(b, sizeof b, 0) != sizeof b) return SC_ERR(IO, {"action", "read"}, {"path", "the system's random numbers"}, {"reason", "there are none"});
+    if (getrandom(b, sizeof b, 0) != sizeof b) return SC_ERR(IO, {"action", "read"}, {"path", "the system's random number generator"}, {"reason", "it returned no data"});
     clock_gettime(CLOCK_REALTIME, &now);
     uint64_t ms = (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000, part = (uint64_t)now.tv_nsec % 1000000 * 4096 / 1000000;
     for (int i = 0; i < 6; i++) b[i] = (unsigned char)(ms >> (40 - 8 * i));
@@ -139,7 +139,7 @@ static struct sc_error *journal_read(struct sc_arena *a, const struct sc_storage
     }
     for (size_t i = 0, n = ok ? sc_get_count(&r, 1) : 0; i < n && !r.failed; i++) SC_TRY_ALLOC(sc_vec_push(a, &x->folders, sc_get_str(&r)));
     if (ok && !r.failed) return NULL;
-    return SC_ERR(FILE_CORRUPT, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(path))}, {"offset", "0"}, {"reason", "it is no list of a commit"});
+    return SC_ERR(FILE_CORRUPT, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(path))}, {"offset", "0"}, {"reason", "it is not a valid commit manifest"});
 }
 
 /* ---- doing it ---- */

@@ -265,7 +265,7 @@ static void recall(struct sc_sched *s, struct job *j, struct stage *st, uint32_t
         m.stage = st->wire;
         m.tasks = &i;
         m.n_tasks = 1;
-        m.reason = (char *)"another executor has nothing to do";
+        m.reason = (char *)"the task is reassigned to an idle executor";
         s->act.send(s->act.arg, s->execs.v[t->executor].id, SC_MSG_CancelTasks, &m.base);
         t->avoid = t->executor;
         sc_sched_unplace(s, st, t);

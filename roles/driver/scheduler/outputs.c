@@ -18,7 +18,7 @@ static void undo(struct stage *st, struct task *t) {
 
 /* Every task of the stage again, under a new attempt, so that what the old ones still say is not heard. */
 static void restart(struct sc_sched *s, struct job *j, struct stage *st) {
-    sc_sched_stop_stage(s, j, st, "the stage starts over");
+    sc_sched_stop_stage(s, j, st, "the stage is being retried");
     for (uint32_t i = 0; i < st->n_tasks; i++) undo(st, &st->tasks[i]);
     st->attempt++;
     st->generation++;
@@ -55,7 +55,7 @@ static void make_again(struct sc_sched *s, sc_ms now, struct job *j, struct stag
         if (!restart_downstream(s, j, index))
             sc_sched_end(s, now, j, sc_error_no_memory());
         else if (j->given && j->stages[j->n_stages - 1].attempt != j->result.stage_attempt)
-            sc_sched_end(s, now, j, SC_ERR(JOB_ABORTED, {"reason", "a part of the result was lost, and making it again could change rows that were already given"}));
+            sc_sched_end(s, now, j, SC_ERR(JOB_ABORTED, {"reason", "part of the result was lost, and recomputing it could change rows that were already returned"}));
         return;
     }
     for (uint32_t i = 0; i < n; i++) undo(st, &st->tasks[maps[i]]); /* of an indeterminate stage that was not complete nobody has read */
@@ -79,7 +79,7 @@ static void lose(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st,
     if (!maps)
         sc_sched_end(s, now, j, sc_error_no_memory());
     else if (n && is_hopeless(s, j, st))
-        sc_sched_end(s, now, j, SC_ERR(JOB_ABORTED, {"reason", SC_F("stage %u lost its output %u times, the last time on %s", st->wire, st->losses, where)}));
+        sc_sched_end(s, now, j, SC_ERR(JOB_ABORTED, {"reason", SC_F("stage %u lost its shuffle output %u times, most recently on %s", st->wire, st->losses, where)}));
     else if (n)
         make_again(s, now, j, st, maps, n);
     sc_arena_free(&scratch);
@@ -109,7 +109,7 @@ void sc_sched_lose_place(struct sc_sched *s, sc_ms now, uint32_t place) {
             if (st->state != STAGE_DONE || needed(j, i)) lose(s, now, j, st, place, SC_NO_PLACE);
             if (st->generation == was) continue;
             for (uint32_t r = i + 1; r < j->n_stages; r++) /* they would wait for a place that says nothing */
-                if (reads(&j->stages[r], i)) sc_sched_stop_stage(s, j, &j->stages[r], "its input is lost");
+                if (reads(&j->stages[r], i)) sc_sched_stop_stage(s, j, &j->stages[r], "its shuffle input was lost");
         }
     }
 }

@@ -54,7 +54,7 @@ static struct sc_error *check_markers(const struct sc_ast_statement *s, const st
             if (name.n && sc_str_eq(name, args->v[j].name)) return sc_error_at(SC_ERR(DUPLICATE_ARGUMENT_ALIASES, {"aliases", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(name))}), at);
     }
     if (!b->left.n || !(inner->n_params || inner->n_named_params) || !keeps_text(inner)) return NULL;
-    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "in a definition, arguments other than strings, integers, decimals, booleans and dates (pass a string and cast it)"});
+    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "parameters other than strings, integers, decimals, booleans and dates in a stored definition (pass a string and cast it)"});
 }
 
 static struct sc_error *into(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_ast_statement *inner) {
@@ -90,7 +90,7 @@ struct sc_error *sc_run_execute(struct sc_run *x, const struct sc_ast_statement 
     SC_TRY(sc_bind_markers(x->a, text, &args, &bound));
     text = bound.text;
     SC_TRY(sc_parse(x->a, &x->s->conf, text, 0, &inner, &end));
-    if (sc_str_trim(sc_str_sub(text, end, text.n)).n) return SC_ERR(PARSE_SYNTAX, {"error", "the second statement"}, {"hint", ": EXECUTE IMMEDIATE runs one"});
+    if (sc_str_trim(sc_str_sub(text, end, text.n)).n) return SC_ERR(PARSE_SYNTAX, {"error", "the second statement"}, {"hint", ": EXECUTE IMMEDIATE accepts only one"});
     const char *sql = SC_F(SC_STR_FMT, SC_STR_ARG(text));
     if (inner->kind == SC_S_SCRIPT) return SC_ERR(EXECUTE_SCRIPT, {"sqlString", sql});
     if (s->execute.n_into && inner->kind != SC_S_QUERY) return SC_ERR(EXECUTE_INTO, {"sqlString", sql});

@@ -95,7 +95,7 @@ struct sc_error *sc_run_check_path(struct sc_run *x, struct sc_str value) {
     if (!e || e->fixed) return e;
     sc_error_free(e);
     return SC_ERR(CONF_REQUIREMENT, {"confValue", SC_F(SC_STR_FMT, SC_STR_ARG(value))}, {"confName", "spark.sql.defaultPath"},
-                  {"confRequirement", "it must be a list as SET PATH takes, without PATH and DEFAULT_PATH"});
+                  {"confRequirement", "it must be a list in the syntax of SET PATH, without PATH or DEFAULT_PATH"});
 }
 
 /* The last part of an entry of the session catalog, without quotes; .p NULL: it has no tables. */

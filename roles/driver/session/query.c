@@ -51,10 +51,10 @@ static struct sc_error *analyze(struct sc_run *x, const struct sc_ast_statement 
             *ret = an.plan;
             return NULL;
         }
-        if (!an.n_needs) return SC_ERR(INTERNAL_ERROR, {"message", "The analyzer gave neither a plan nor a question."});
+        if (!an.n_needs) return SC_ERR(INTERNAL_ERROR, {"message", "The analyzer returned neither a plan nor a catalog request."});
         SC_TRY(answer(x, &an));
     }
-    return SC_ERR(INVALID_ARGUMENT, {"what", "The query"}, {"reason", SC_F("its views are nested deeper than %u", ROUNDS_MAX)});
+    return SC_ERR(INVALID_ARGUMENT, {"what", "Invalid query"}, {"reason", SC_F("its views are nested more than %u levels deep", ROUNDS_MAX)});
 }
 
 struct sc_error *sc_run_analyze(struct sc_run *x, const struct sc_ast_query *q, const struct sc_logical **ret) {

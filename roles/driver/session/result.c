@@ -35,7 +35,7 @@ static struct sc_error *column(struct sc_result *r, uint32_t c, uint32_t rows, s
     for (uint32_t i = 0; i < rows; i++) {
         struct sc_str s = r->cells.v[r->next_cell + (size_t)i * r->schema.n + c];
         if (!s.p) continue;
-        if (s.n > UINT32_MAX) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "strings over 4 GiB"});
+        if (s.n > UINT32_MAX) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "strings larger than 4 GiB"});
         if (boolean) bools[i] = sc_str_eqc(s, "true");
         else strings[i] = sc_strv_make(s.p, (uint32_t)s.n);
         sc_bit_set(v->valid, i);

@@ -133,7 +133,7 @@ static struct sc_error *answer(struct sc_run *x, const struct sc_ast_statement *
     case SC_S_ASSIGN: return sc_run_assign(x, s);
     case SC_S_EXECUTE: return sc_run_execute(x, s);
     case SC_S_SCRIPT: return sc_run_script(x, s);
-    default: return SC_ERR(INTERNAL_ERROR, {"message", "A statement of no known kind."});
+    default: return SC_ERR(INTERNAL_ERROR, {"message", "Unknown statement kind."});
     }
 }
 
@@ -189,7 +189,7 @@ static struct sc_error *parse(struct sc_session *s, struct sc_arena *a, struct s
     sc_error_free(e);
     SC_TRY(bad);
     SC_TRY(sc_parse(a, &s->conf, expanded, 0, ret, &end));
-    return end == expanded.n ? NULL : SC_ERR(INVALID_ARGUMENT, {"what", "The statement"}, {"reason", "the value of a variable ends it with a semicolon"});
+    return end == expanded.n ? NULL : SC_ERR(INVALID_ARGUMENT, {"what", "Invalid statement"}, {"reason", "a substituted variable contains a semicolon that ends the statement"});
 }
 
 struct sc_error *sc_session_run(struct sc_session *s, struct sc_str text, size_t from, const struct sc_cancel *cancel,

@@ -70,7 +70,7 @@ static struct sc_error *expand(const struct sc_conf *conf, struct sc_arena *a, s
         }
         for (const struct name *o = in; o; o = o->outer)
             if (sc_str_eq(o->text, n.text) || n.depth > DEPTH_MAX)
-                return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("The variable ${" SC_STR_FMT "}", SC_STR_ARG(n.text))}, {"reason", "its value names it again"});
+                return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Cannot substitute the variable ${" SC_STR_FMT "}", SC_STR_ARG(n.text))}, {"reason", "its value refers to itself"});
         SC_TRY(expand(conf, a, sc_str_c(value), &n, out));
         s = sc_str_sub(s, n.text.n + 3, s.n);
     }
@@ -81,7 +81,7 @@ struct sc_error *sc_text_expand(const struct sc_conf *conf, struct sc_arena *a, 
     if (!memmem(text->p, text->n, "${", 2) || !sc_conf_bool(conf, SC_K_VARIABLE_SUBSTITUTE)) return NULL;
     struct sc_buf out = {.limit = EXPANDED_MAX + text->n};
     struct sc_error *e = expand(conf, a, *text, NULL, &out);
-    if (!e && out.failed) e = SC_ERR(INVALID_ARGUMENT, {"what", "The statement"}, {"reason", "its variables make it too long"});
+    if (!e && out.failed) e = SC_ERR(INVALID_ARGUMENT, {"what", "Invalid statement"}, {"reason", "it is too long after variable substitution"});
     if (!e) *text = sc_arena_str(a, (struct sc_str){(char *)out.p, out.n});
     sc_buf_free(&out);
     return e ? e : text->p ? NULL : sc_error_no_memory();

@@ -36,7 +36,7 @@ struct sc_error *sc_layout_new(struct sc_arena *a, const struct sc_type *const *
     l->tail = (uint32_t)sc_round_up(off + l->null_bytes, 8);
     l->row_bytes = (uint32_t)sc_round_up((size_t)l->tail + tail, 8);
     if (!l->row_bytes) l->row_bytes = 8;
-    if (l->row_bytes > SC_PAGE_BYTES) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "rows of more than 256 KiB"});
+    if (l->row_bytes > SC_PAGE_BYTES) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "rows larger than 256 KiB"});
     *ret = l;
     return NULL;
 }

@@ -22,7 +22,7 @@ void sc_spill_free(struct sc_spill *s) {
 
 static struct sc_error *io_error(const char *action, const char *dir, int err) {
     if (err == ENOSPC || err == EDQUOT || err == EFBIG)
-        return SC_ERR(DISK_FULL, {"path", dir}, {"what", "query data that does not fit memory"});
+        return SC_ERR(DISK_FULL, {"path", dir}, {"what", "the query cannot spill to disk"});
     return SC_ERR(IO, {"action", action}, {"path", dir}, {"reason", strerror(err)});
 }
 
@@ -32,11 +32,11 @@ static struct sc_error *file_open(struct sc_spill *s, uint32_t i) {
     if (fd < 0 && (errno == EOPNOTSUPP || errno == EISDIR || errno == EINVAL)) { /* file systems without O_TMPFILE */
         char path[4096];
         if (snprintf(path, sizeof path, "%s/sparkc-spill-XXXXXX", dir) >= (int)sizeof path)
-            return io_error("write in", dir, ENAMETOOLONG);
+            return io_error("write spilled data in", dir, ENAMETOOLONG);
         fd = mkostemp(path, O_CLOEXEC);
         if (fd >= 0) unlink(path);
     }
-    if (fd < 0) return io_error("write in", dir, errno);
+    if (fd < 0) return io_error("write spilled data in", dir, errno);
     s->files[i].fd = fd;
     return NULL;
 }
@@ -73,7 +73,7 @@ struct sc_error *sc_spill_write(struct sc_spill *s, uint32_t i, uint64_t off, co
     for (const char *from = p; n;) {
         ssize_t r = pwrite(s->files[i].fd, from, n, (off_t)off);
         if (r < 0 && errno == EINTR) continue;
-        if (r <= 0) return io_error("write in", s->dirs[i], r ? errno : ENOSPC);
+        if (r <= 0) return io_error("write spilled data in", s->dirs[i], r ? errno : ENOSPC);
         from += r;
         off += (uint64_t)r;
         n -= (size_t)r;

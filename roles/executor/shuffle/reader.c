@@ -42,7 +42,7 @@ static struct sc_error *lost(struct sc_block_reader *r, struct sc_error *why) {
 static struct sc_error *reader_open(struct sc_block_source *b, uint32_t stage, uint32_t partition, const struct sc_cancel *cancel, struct sc_block_reader **ret) {
     struct sc_shuffle_source *s = SC_CONTAINER_OF(b, struct sc_shuffle_source, blocks);
     if (stage >= s->n_places || !s->places[stage])
-        return SC_ERR(INTERNAL_ERROR, {"message", SC_F("A task reads stage %u, whose output it was not told of.", stage)});
+        return SC_ERR(INTERNAL_ERROR, {"message", SC_F("A task reads stage %u but has no locations for its shuffle output.", stage)});
     struct sc_block_reader *r = calloc(1, sizeof *r);
     SC_TRY_ALLOC(r);
     r->source = s;

@@ -122,7 +122,7 @@ struct sc_error *sc_call_check_keys(struct sc_call *c) {
 struct sc_error *sc_call_pick(struct sc_call *c, const struct sc_vec *v, const uint32_t *rows) {
     uint32_t size = sc_phys_size((enum sc_phys)c->e->phys);
     const char *from = sc_vec_values(v);
-    if (v->phys != c->e->phys && v->phys != SC_P_NONE) return SC_ERR(INTERNAL_ERROR, {"message", "An element's physical type is not that of the result."});
+    if (v->phys != c->e->phys && v->phys != SC_P_NONE) return SC_ERR(INTERNAL_ERROR, {"message", "An element's physical type does not match that of the result."});
     SC_EACH(c, i) {
         if (rows[i] == SC_NO_ROW || sc_vec_is_null(v, rows[i]))
             sc_call_null(c, i);

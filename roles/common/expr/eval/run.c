@@ -102,7 +102,7 @@ static bool is_nested(unsigned phys) { return phys == SC_P_LIST || phys == SC_P_
 /* The column's integers in the width that the expression counts on. */
 static struct sc_error *change_width(struct sc_run *r, const struct sc_vec *from, unsigned phys, struct sc_vec *v) {
     if (from->phys < SC_P_I8 || from->phys > SC_P_I128 || phys < SC_P_I8 || phys > SC_P_I128)
-        return SC_ERR(INTERNAL_ERROR, {"message", SC_F("A column of type %u came in physical type %u.", from->type ? from->type->id : 0, from->phys)});
+        return SC_ERR(INTERNAL_ERROR, {"message", SC_F("A column of type %u has the unexpected physical type %u.", from->type ? from->type->id : 0, from->phys)});
     uint32_t n = from->form == SC_CONST ? 1 : r->sels[0].n;
     const uint32_t *sel = from->form == SC_CONST ? NULL : r->sels[0].rows;
     const void *p = sc_vec_values(from);
@@ -128,7 +128,7 @@ static struct sc_error *change_width(struct sc_run *r, const struct sc_vec *from
 
 static struct sc_error *run_column(struct sc_run *r, const struct step *s) {
     if (s->e->col >= r->in->n_cols)
-        return SC_ERR(INTERNAL_ERROR, {"message", SC_F("Column %" PRIu32 " of a batch with %" PRIu32 " was asked for.", s->e->col, r->in->n_cols)});
+        return SC_ERR(INTERNAL_ERROR, {"message", SC_F("Column %" PRIu32 " of a batch with %" PRIu32 " columns was requested.", s->e->col, r->in->n_cols)});
     const struct sc_vec *from = &r->in->cols[s->e->col];
     struct sc_vec *v = &r->regs[s->out];
     if (from->phys == SC_P_NONE || (from->form == SC_DICT && !from->dict->n)) {
@@ -541,7 +541,7 @@ static struct sc_error *run_step(struct sc_run *r, const struct step *s) {
 
 static struct sc_error *begin(struct sc_run *r, const struct sc_batch *in) {
     if (in->rows > r->p->batch_rows)
-        return SC_ERR(INTERNAL_ERROR, {"message", SC_F("A batch has %" PRIu32 " rows where %" PRIu32 " were announced.", in->rows, r->p->batch_rows)});
+        return SC_ERR(INTERNAL_ERROR, {"message", SC_F("A batch has %" PRIu32 " rows where %" PRIu32 " were expected.", in->rows, r->p->batch_rows)});
     if (!r->keeps) sc_arena_reset(&r->heap);
     if (r->bank.base.take) bank_open(r, sc_batch_count(in));
     r->turn++;

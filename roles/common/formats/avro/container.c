@@ -70,11 +70,11 @@ static struct sc_error *read_header(struct sc_table_file *f, const struct sc_can
         unsigned char *p = malloc(take + 1);
         SC_TRY_ALLOC(p);
         struct sc_error *e = take ? f->storage->read(f->storage->self, f->file, 0, p, take, cancel) : NULL;
-        if (!e && (take < strlen(SC_AVRO_MAGIC) || memcmp(p, SC_AVRO_MAGIC, strlen(SC_AVRO_MAGIC)) != 0)) e = corrupt(f, "it is no Avro file");
+        if (!e && (take < strlen(SC_AVRO_MAGIC) || memcmp(p, SC_AVRO_MAGIC, strlen(SC_AVRO_MAGIC)) != 0)) e = corrupt(f, "it is not an Avro file");
         if (!e) e = parse(f, p, take, h, &ok);
         free(p);
         SC_TRY(e);
-        if (!ok && (take == f->size || take == HEADER_MAX)) return corrupt(f, "its header ends too early");
+        if (!ok && (take == f->size || take == HEADER_MAX)) return corrupt(f, "its header is truncated");
     }
     return h->schema.p ? NULL : corrupt(f, "it has no schema");
 }

@@ -43,7 +43,7 @@ static struct sc_error *schemas(struct sc_arena *a, const struct sc_table_file *
     *wanted = *written;
     if (o->schema.n) SC_TRY(sc_avro_parse(a, o->schema, wanted));
     if ((*wanted)->kind == SC_AVRO_RECORD && (*written)->kind == SC_AVRO_RECORD) return NULL;
-    return SC_ERR(FORMAT_UNSUPPORTED, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(f->path))}, {"feature", "values that are no records"});
+    return SC_ERR(FORMAT_UNSUPPORTED, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(f->path))}, {"feature", "a top-level schema that is not a record"});
 }
 
 static struct sc_error *schema_of(struct sc_arena *a, const struct sc_table_file *f, const struct sc_avro_options *o, struct sc_schema *ret) {
@@ -98,7 +98,7 @@ static struct sc_error *plan(struct reader *r) {
             const struct sc_field *f = &r->row.fields[i];
             if (!sc_str_ieq(t->fields[k].name, f->name) || may_be(t->fields[k].type, f->type)) continue;
             return SC_ERR(FORMAT_UNSUPPORTED, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(r->file->path))},
-                          {"feature", SC_F("%s for the column " SC_STR_FMT " of the type %s", sc_type_sql(&r->plan, t->fields[k].type), SC_STR_ARG(f->name), sc_type_sql(&r->plan, f->type))});
+                          {"feature", SC_F("%s for the column " SC_STR_FMT ", where the query expects %s", sc_type_sql(&r->plan, t->fields[k].type), SC_STR_ARG(f->name), sc_type_sql(&r->plan, f->type))});
         }
     return sc_avro_resolve(&r->plan, written, wanted, &r->options, &r->row, &r->how);
 }
@@ -155,12 +155,12 @@ static struct sc_error *next_block(struct reader *r, bool *found) {
     struct sc_reader in = sc_reader(head, n);
     int64_t count = sc_get_svarint(&in), bytes = sc_get_svarint(&in);
     uint64_t from = r->at + (n - sc_get_left(&in));
-    if (in.failed || count < 0 || bytes < 0 || (uint64_t)bytes > SC_AVRO_BLOCK_MAX || (uint64_t)bytes + SC_AVRO_SYNC > r->file->size - from) return corrupt(r, "a block has no such size");
+    if (in.failed || count < 0 || bytes < 0 || (uint64_t)bytes > SC_AVRO_BLOCK_MAX || (uint64_t)bytes + SC_AVRO_SYNC > r->file->size - from) return corrupt(r, "a block has an invalid size");
     size_t all = (size_t)bytes + SC_AVRO_SYNC;
     if (!room(r, all + 128)) return sc_error_no_memory(); /* snappy reads behind the end */
     SC_TRY(read_at(r, from, r->packed, all));
-    if (memcmp(r->packed + bytes, header_of(r->file)->sync, SC_AVRO_SYNC) != 0) return corrupt(r, "the marker behind a block is missing");
-    if (!sc_avro_unpack(header_of(r->file)->codec, (struct sc_str){(const char *)r->packed, (size_t)bytes}, &r->plain, &r->rest)) return corrupt(r, "a block cannot be unpacked");
+    if (memcmp(r->packed + bytes, header_of(r->file)->sync, SC_AVRO_SYNC) != 0) return corrupt(r, "the sync marker after a block is missing");
+    if (!sc_avro_unpack(header_of(r->file)->codec, (struct sc_str){(const char *)r->packed, (size_t)bytes}, &r->plain, &r->rest)) return corrupt(r, "a block cannot be decompressed");
     if ((uint64_t)count > r->rest.n + EMPTY_MAX) return corrupt(r, "a block has more records than its bytes can hold");
     r->left = (uint64_t)count;
     r->at = from + all;

@@ -122,7 +122,7 @@ struct sc_error *sc_avro_create(const struct sc_writer_env *env, const struct sc
     *w = (struct writer){.base.format = &sc_format_avro, .env = env, .sink = sink, .row = {.id = SC_T_STRUCT, .n_fields = schema->n, .fields = schema->fields}};
     struct sc_error *e = choose_codec(options, n_options, &w->codec);
     if (!e) e = plan(&w->mem, &w->row, options, n_options, &text, &w->how);
-    if (!e && getrandom(w->sync, sizeof w->sync, 0) != sizeof w->sync) e = SC_ERR(INTERNAL_ERROR, {"message", "The system gave no random bytes."});
+    if (!e && getrandom(w->sync, sizeof w->sync, 0) != sizeof w->sync) e = SC_ERR(INTERNAL_ERROR, {"message", "The system's random number generator failed."});
     if (!e) e = put_header(w, (struct sc_str){(const char *)text.p, text.n});
     sc_buf_free(&text);
     if (e) sc_avro_discard(&w->base);

@@ -58,7 +58,7 @@ static struct sc_error *make_columns(struct reader *r) {
         uint32_t k = 0;
         while (k < SC_COUNTOF(columns) && !sc_str_ieqc(t->fields[i].name, columns[k].name)) k++;
         if (k == SC_COUNTOF(columns) || t->fields[i].type->id != columns[k].type)
-            return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("the column " SC_STR_FMT " of binaryFile", SC_STR_ARG(t->fields[i].name))});
+            return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("the column " SC_STR_FMT " in the binaryFile format", SC_STR_ARG(t->fields[i].name))});
         r->vecs[i] = (struct sc_vec){.type = t->fields[i].type, .phys = sc_phys_of(t->fields[i].type), .form = SC_FLAT, .data = &r->values[k]};
     }
     return NULL;
@@ -92,7 +92,7 @@ static bool wants_content(const struct reader *r) {
 static struct sc_error *read_content(struct reader *r) {
     const struct sc_split *s = r->split;
     if (s->file_size > CONTENT_MAX)
-        return SC_ERR(FORMAT_UNSUPPORTED, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(s->path))}, {"feature", "the content of a file of more than 2 GB as a value"});
+        return SC_ERR(FORMAT_UNSUPPORTED, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(s->path))}, {"feature", "more than 2 GB for a single binary value"});
     char *p = sc_arena_alloc(&r->row, (size_t)s->file_size);
     struct sc_table_file *f = NULL;
     SC_TRY_ALLOC(p);

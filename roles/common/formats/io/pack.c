@@ -60,7 +60,7 @@ static struct sc_error *bzip2_load(struct bzip2 **ret) {
 #undef LOAD
     if (b->lib) dlclose(b->lib);
     free(b);
-    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "bzip2 without its library (package libbz2-1.0)"});
+    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "bzip2 without its library (install the package libbz2-1.0)"});
 }
 
 static void bzip2_free(struct bzip2 *b, bool writing) {

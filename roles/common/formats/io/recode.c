@@ -22,7 +22,7 @@ bool sc_recode_is_utf8(struct sc_str e) {
 }
 
 static struct sc_error *unknown(struct sc_str e) {
-    return SC_ERR(INVALID_CHARSET, {"functionName", "`text files`"}, {"parameter", "`encoding`"}, {"charsets", "those of iconv"}, {"charset", SC_F("'" SC_STR_FMT "'", SC_STR_ARG(e))});
+    return SC_ERR(INVALID_CHARSET, {"functionName", "`text files`"}, {"parameter", "`encoding`"}, {"charsets", "the encodings that iconv supports"}, {"charset", SC_F("'" SC_STR_FMT "'", SC_STR_ARG(e))});
 }
 
 struct sc_error *sc_recode_open(struct sc_str encoding, struct sc_recode **ret) {

@@ -46,7 +46,7 @@ static struct sc_error *read_plain(struct sc_stream *s, void *buf, size_t n, siz
         bool ok = sc_unpack_step(&s->unpack, s->in + s->in_at, &took, to + *got, &k);
         if (!ok || (at_end && !k))
             return SC_ERR(FILE_CORRUPT, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(s->file->path))}, {"offset", SC_F("%" PRIu64, s->off - (s->in_n - s->in_at))},
-                          {"reason", ok ? "its compressed data ends too early" : "it does not decompress"});
+                          {"reason", ok ? "its compressed data is truncated" : "it cannot be decompressed"});
         s->in_at += took;
         *got += k;
     }

@@ -24,7 +24,7 @@ static struct reader *reader_of(struct sc_scan_reader *r) { return SC_CONTAINER_
 static struct sc_error *inspect(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_file_info *file, const struct sc_option *options,
                                 uint32_t n_options, struct sc_file_facts *ret) {
     (void)a, (void)env, (void)file, (void)options, (void)n_options, (void)ret;
-    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "files of the format range"});
+    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "reading files with the range format"});
 }
 
 static struct sc_error *read_option(const struct sc_scan *s, const char *name, uint64_t *ret) {
@@ -35,7 +35,7 @@ static struct sc_error *read_option(const struct sc_scan *s, const char *name, u
         text[o->value.n] = 0;
         *ret = (uint64_t)strtoll(text, &end, 10);
     }
-    return end != text && !*end ? NULL : SC_ERR(INTERNAL_ERROR, {"message", "A range without a beginning or a step."});
+    return end != text && !*end ? NULL : SC_ERR(INTERNAL_ERROR, {"message", "A range has no start or no step."});
 }
 
 static struct sc_error *reader_reopen(struct sc_scan_reader *base, const struct sc_split *split) {
@@ -60,7 +60,7 @@ static struct sc_error *init(struct reader *r) {
     SC_TRY_ALLOC(r->vecs = SC_NEW_N(&r->mem, struct sc_vec, SC_MAX(t->n, 1u)));
     SC_TRY_ALLOC(r->values = SC_NEW_N(&r->mem, int64_t, r->batch_rows));
     for (uint32_t i = 0; i < t->n; i++) {
-        if (t->fields[i].type->id != SC_T_LONG) return SC_ERR(INTERNAL_ERROR, {"message", "A range of something else than numbers."});
+        if (t->fields[i].type->id != SC_T_LONG) return SC_ERR(INTERNAL_ERROR, {"message", "A range has a non-numeric column."});
         r->vecs[i] = (struct sc_vec){.type = t->fields[i].type, .phys = SC_P_I64, .form = SC_FLAT, .data = r->values};
     }
     return sc_stages_init(&r->mem, r->scan, &r->env, r->batch_rows, &r->stages);

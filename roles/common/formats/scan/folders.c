@@ -254,7 +254,7 @@ static struct sc_error *find_text(struct reader *r, struct sc_str path, struct s
         if (no_memory) return sc_error_no_memory();
         end = from;
     }
-    return SC_ERR(INTERNAL_ERROR, {"message", SC_F("No folder of " SC_STR_FMT " tells the column " SC_STR_FMT ".", SC_STR_ARG(path), SC_STR_ARG(name))});
+    return SC_ERR(INTERNAL_ERROR, {"message", SC_F("No partition directory of " SC_STR_FMT " has a value for the column " SC_STR_FMT ".", SC_STR_ARG(path), SC_STR_ARG(name))});
 }
 
 static struct sc_error *set_constants(struct reader *r, const struct sc_split *split) {

@@ -50,7 +50,7 @@ struct sc_error *sc_origin_value(struct sc_arena *a, const struct sc_type *t, co
         void *v = sc_arena_zalloc(a, 1, 16);
         SC_TRY_ALLOC(v);
         while (k < N_FIELDS && !sc_str_eqc(t->fields[i].name, all[k].name)) k++;
-        if (k == N_FIELDS) return SC_ERR(INTERNAL_ERROR, {"message", "A scan asks for a part of _metadata that there is not."});
+        if (k == N_FIELDS) return SC_ERR(INTERNAL_ERROR, {"message", "A scan requests an unknown field of _metadata."});
         if (k == FILE_PATH || k == FILE_NAME) *(struct sc_strv *)v = sc_strv_make(k == FILE_PATH ? uri.p : name.p, (uint32_t)(k == FILE_PATH ? uri.n : name.n));
         else *(int64_t *)v = numbers[k];
         bool each = k == ROW_INDEX;

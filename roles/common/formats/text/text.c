@@ -67,7 +67,7 @@ static struct sc_error *make_columns(struct reader *r) {
     r->values = SC_NEW_N(&r->mem, struct sc_strv, r->batch_rows);
     if (!r->vecs || !r->values) return sc_error_no_memory();
     for (uint32_t i = 0; i < t->n; i++) {
-        if (!sc_type_is_string(t->fields[i].type)) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "columns in text files that are no strings"});
+        if (!sc_type_is_string(t->fields[i].type)) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "non-string columns in text files"});
         r->vecs[i] = (struct sc_vec){.type = t->fields[i].type, .phys = SC_P_STR, .form = SC_FLAT, .data = r->values};
     }
     return NULL;

@@ -32,7 +32,7 @@ static inline bool sc_agg_has_nulls(const struct sc_vec *v) { return v->valid ||
 
 #define SC_AGG_NAME(f) SC_F("`%s`", sc_fn_info((enum sc_fn)(f)->agg->fn)->name) /* lives as long as the block that it stands in */
 static inline struct sc_error *sc_agg_damaged(const struct sc_agg_fn *f) {
-    return SC_ERR(INTERNAL_ERROR, {"message", SC_F("The state of %s has another form.", sc_fn_info((enum sc_fn)f->agg->fn)->name)});
+    return SC_ERR(INTERNAL_ERROR, {"message", SC_F("The aggregation state of %s has an unexpected layout.", sc_fn_info((enum sc_fn)f->agg->fn)->name)});
 }
 static inline bool sc_agg_literals_from(const struct sc_expr *agg, uint32_t arg) {
     while (arg < agg->n_args && agg->args[arg]->kind == SC_X_LITERAL) arg++;

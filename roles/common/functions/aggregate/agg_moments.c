@@ -79,7 +79,7 @@ static struct sc_error *merge(const struct sc_agg_fn *f, void *const *states, co
         if (sc_vec_is_null(&cols[0], row)) continue;
         const struct sc_strv *s = &((const struct sc_strv *)sc_vec_values(&cols[0]))[sc_vec_index(&cols[0], row)];
         struct moments m;
-        if (s->n != sizeof m) return SC_ERR(INTERNAL_ERROR, {"message", "The state of an aggregate has another length."});
+        if (s->n != sizeof m) return SC_ERR(INTERNAL_ERROR, {"message", "An aggregation state has an unexpected length."});
         memcpy(&m, sc_strv_ptr(s), sizeof m);
         if (!m.n) continue;
         if (is_single(f->agg))

@@ -265,7 +265,7 @@ static struct sc_error *finish_percentile(const struct sc_agg_fn *f, void *const
 static struct sc_error *join(const struct sorted *s, struct sc_str between, struct sc_arena *a, struct sc_strv *ret) {
     size_t bytes = 0;
     for (int64_t k = 0; k < s->n; k++) bytes += s->v[k].value.n + (k ? between.n : 0);
-    if (bytes > BYTES_MAX) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "a string of more than 4 GiB"});
+    if (bytes > BYTES_MAX) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "strings larger than 4 GiB"});
     char *p = sc_arena_alloc(a, SC_MAX(bytes, (size_t)1)), *to = p;
     SC_TRY_ALLOC(p);
     for (int64_t k = 0; k < s->n; k++) {

@@ -405,5 +405,5 @@ bool sc_top_fits(const struct sc_expr *e) {
 }
 
 struct sc_error *sc_top_unknown(const struct sc_expr *e) {
-    return sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", "a sketch of frequent values that approx_top_k_accumulate has not made"}), e->at);
+    return sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", "a top-k sketch that was not produced by approx_top_k_accumulate"}), e->at);
 }

@@ -7,7 +7,7 @@ struct sc_error *sc_agg_fn_get(const struct sc_expr *agg, struct sc_agg_fn *ret)
                                     sc_agg_ordered(agg, ret) || sc_agg_tally(agg, ret) || sc_agg_distinct(agg, ret) || sc_agg_sketch(agg, ret) || sc_agg_whole(agg, ret))) return NULL;
     struct sc_arena a = {0};
     const char *text = sc_expr_sql(&a, agg);
-    struct sc_error *e = sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("the aggregate %s", text ? text : "")}), agg->at);
+    struct sc_error *e = sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("the aggregate function %s", text ? text : "")}), agg->at);
     sc_arena_free(&a);
     return e;
 }

@@ -269,7 +269,7 @@ static struct sc_error *k_moment(struct sc_call *c) {
         int64_t local = 0;
         if (from == SC_T_DATE) {
             if (__builtin_mul_overflow((int64_t)SC_ARG(c, int32_t, 0, i), SC_DAY_US, &local)) {
-                SC_TRY(sc_call_fail(c, i, SC_ERR(DATETIME_OVERFLOW, {"operation", "The cast of a date to a timestamp"})));
+                SC_TRY(sc_call_fail(c, i, SC_ERR(DATETIME_OVERFLOW, {"operation", "Casting the date to a timestamp"})));
                 continue;
             }
         } else {

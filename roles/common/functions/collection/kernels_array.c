@@ -396,9 +396,9 @@ static struct sc_error *k_sequence(struct sc_call *c) {
         struct sc_interval s = step_at(c, i, start > stop);
         int64_t way = s.months ? s.months : s.days ? s.days : s.micros;
         if (c->e->args[0]->type->id == SC_T_DATE && !s.months && !s.days && s.micros)
-            return sc_error_at(SC_ERR(INVALID_ARGUMENT, {"what", "The step of a sequence of dates"}, {"reason", "it must be at least a day long"}), c->e->at);
+            return sc_error_at(SC_ERR(INVALID_ARGUMENT, {"what", "Invalid step for a sequence of dates"}, {"reason", "it must be at least one day"}), c->e->at);
         if (start != stop && (!way || (way > 0) != (stop > start)))
-            return sc_error_at(SC_ERR(INVALID_ARGUMENT, {"what", "Illegal sequence boundaries"}, {"reason", SC_F("%" PRId64 " to %" PRId64 " cannot be reached by this step", start, stop)}), c->e->at);
+            return sc_error_at(SC_ERR(INVALID_ARGUMENT, {"what", "Illegal sequence boundaries"}, {"reason", SC_F("%" PRId64 " to %" PRId64 " cannot be generated with this step", start, stop)}), c->e->at);
         struct sc_build *to = sc_call_open(c, i);
         if (way && c->e->args[0]->type->id <= SC_T_LONG) { /* it is known how many there will be */
             uint64_t span = start < stop ? (uint64_t)stop - (uint64_t)start : (uint64_t)start - (uint64_t)stop, more = span / (way > 0 ? (uint64_t)way : -(uint64_t)way);

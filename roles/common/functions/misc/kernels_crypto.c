@@ -66,7 +66,7 @@ static struct sc_error *hmac(struct sc_call *c, uint32_t i, struct sc_buf *b) {
                            c->e->at);
     SC_TRY(crypto(c, &lib));
     unsigned n = sc_crypto_hmac(lib, name, sc_arg_str(c, 0, i), sc_arg_str(c, 1, i), out);
-    if (!n) return sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("HMAC with %s in this OpenSSL", name)}), c->e->at);
+    if (!n) return sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("HMAC with %s, which the installed OpenSSL does not provide", name)}), c->e->at);
     sc_put_bytes(b, out, n);
     return NULL;
 }
@@ -115,11 +115,11 @@ static struct sc_error *aes_row(struct sc_call *c, uint32_t i, struct sc_buf *b)
         iv = (struct sc_str){data.p, want};
         data = sc_str_sub(data, want, data.n);
     } else if (want) {
-        if (!iv.n && !sc_crypto_random(lib, random, want)) return aes_error(c, "no random numbers");
+        if (!iv.n && !sc_crypto_random(lib, random, want)) return aes_error(c, "the system's random number generator failed");
         if (!iv.n) iv = (struct sc_str){(const char *)random, want};
         sc_put_bytes(b, iv.p, iv.n);
     }
-    return sc_crypto_aes(lib, mode, encrypt, key, iv, aad, data, b) ? NULL : aes_error(c, encrypt ? "it cannot be encrypted" : "the key does not fit, or the text was changed");
+    return sc_crypto_aes(lib, mode, encrypt, key, iv, aad, data, b) ? NULL : aes_error(c, encrypt ? "encryption failed" : "decryption failed because the key is wrong or the ciphertext was modified");
 }
 
 static struct sc_error *aes(struct sc_call *c, uint32_t i, struct sc_buf *b) {

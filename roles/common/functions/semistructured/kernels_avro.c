@@ -24,7 +24,7 @@ static struct sc_error *prepare_read(struct sc_arena *a, const struct sc_expr *e
     wanted = written;
     if (r->options.schema.n) SC_TRY(sc_avro_parse(a, r->options.schema, &wanted));
     SC_TRY(sc_avro_sql_type(a, wanted, &r->options, &t, &nullable));
-    if (!sc_type_eq(t, e->type)) return SC_ERR(INTERNAL_ERROR, {"message", "An Avro schema has another type than the plan says."});
+    if (!sc_type_eq(t, e->type)) return SC_ERR(INTERNAL_ERROR, {"message", "The type of an Avro schema does not match the plan."});
     return sc_avro_resolve(a, written, wanted, &r->options, e->type, &r->how);
 }
 

@@ -20,7 +20,7 @@ static struct sc_error *prepare_read(struct sc_arena *a, const struct sc_expr *e
     SC_TRY(sc_pb_options_read(options, n, &r->options));
     SC_TRY(sc_pb_find(a, e->args[2]->value->s, e->args[1]->value->s, &m));
     SC_TRY(sc_pb_plan(a, m, &r->options, &r->how));
-    return sc_type_eq(r->how->type, e->type) ? NULL : SC_ERR(INTERNAL_ERROR, {"message", "A message has another type than the plan says."});
+    return sc_type_eq(r->how->type, e->type) ? NULL : SC_ERR(INTERNAL_ERROR, {"message", "The type of a Protobuf message does not match the plan."});
 }
 
 struct local {

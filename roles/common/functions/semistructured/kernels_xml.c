@@ -113,8 +113,8 @@ static void put_number(struct sc_call *c, uint32_t i, double v) {
 
 static struct sc_error *wrong(const struct sc_call *c, struct sc_str text, struct sc_str path, bool bad_path) {
     struct sc_str s = bad_path ? path : text;
-    return sc_error_at(SC_ERR(INVALID_ARGUMENT, {"what", SC_F("%s of %s", bad_path ? "The path" : "The text", sc_fn_info((enum sc_fn)c->e->fn)->name)},
-                              {"reason", SC_F("'%.*s' is no %s", (int)SC_MIN(s.n, (size_t)150), s.p, bad_path ? "XPath" : "XML")}), c->e->at);
+    return sc_error_at(SC_ERR(INVALID_ARGUMENT, {"what", SC_F("%s passed to %s", bad_path ? "The path" : "The string", sc_fn_info((enum sc_fn)c->e->fn)->name)},
+                              {"reason", SC_F("'%.*s' is not valid %s", (int)SC_MIN(s.n, (size_t)150), s.p, bad_path ? "XPath" : "XML")}), c->e->at);
 }
 
 static struct sc_error *k_xpath(struct sc_call *c) {

@@ -105,7 +105,7 @@ static struct sc_error *put_spec(struct sc_call *c, uint32_t row, struct sc_buf 
         if (v->phys == SC_P_STR)
             put_text(b, s, sc_strv_str(&((const struct sc_strv *)sc_vec_values(v))[sc_vec_index(v, row)]));
         else if (v->phys == SC_P_LIST || v->phys == SC_P_STRUCT)
-            return bad_format(c, shown, "cast arrays, maps and structs to string first");
+            return bad_format(c, shown, "arrays, maps and structs must be cast to string first");
         else
             put_text(b, s, (struct sc_str){text, sc_value_text(text, v, is_moment(v->type) ? sc_type_of(SC_T_LONG) : v->type, row, NULL, false)});
         return NULL;
@@ -142,9 +142,9 @@ static struct sc_error *put_spec(struct sc_call *c, uint32_t row, struct sc_buf 
                      fabs(real_at(v, row)) >= 1e-4 && fabs(real_at(v, row)) < pow(10, SC_MAX(precision, 1)) ? SC_MAX(precision, 1) : SC_MAX(precision, 1) - 1, real_at(v, row));
         put_number(b, s, text);
         return NULL;
-    default: return bad_format(c, shown, "there is no such conversion");
+    default: return bad_format(c, shown, "the conversion is unknown");
     }
-    return bad_format(c, shown, "the argument has another type");
+    return bad_format(c, shown, "it does not match the type of its argument");
 }
 
 static struct sc_error *format_string(struct sc_call *c, uint32_t i, struct sc_buf *b) {
@@ -194,7 +194,7 @@ static struct sc_error *format_string(struct sc_call *c, uint32_t i, struct sc_b
         s.arg = given ? index : previous ? last : next;
         if (!given && !previous) next++;
         last = s.arg;
-        if (!s.arg || s.arg >= c->n_args) return bad_format(c, shown, "there is no such argument");
+        if (!s.arg || s.arg >= c->n_args) return bad_format(c, shown, "its argument is missing");
         SC_TRY(put_spec(c, i, b, &s, shown));
     }
     return NULL;
@@ -284,7 +284,7 @@ static struct sc_error *prepare_template(struct sc_arena *a, const struct sc_exp
     struct sc_template *t = SC_NEW(a, struct sc_template);
     SC_TRY_ALLOC(t);
     *ret = t;
-    if (e->args[1]->kind != SC_X_LITERAL) return SC_ERR(INTERNAL_ERROR, {"message", "A template is no constant."});
+    if (e->args[1]->kind != SC_X_LITERAL) return SC_ERR(INTERNAL_ERROR, {"message", "A number format is not a constant."});
     return e->args[1]->value->null ? NULL : sc_template_read(e->args[1]->value->s, t);
 }
 

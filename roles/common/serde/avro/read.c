@@ -22,14 +22,14 @@ static void fail(struct ctx *x, const char *why) {
 
 static struct sc_str take(struct ctx *x, int64_t n) {
     const unsigned char *p = n < 0 || (uint64_t)n > sc_get_left(&x->in) ? NULL : sc_get_bytes(&x->in, (size_t)n);
-    if (!p) fail(x, "a text or some bytes are longer than what is left");
+    if (!p) fail(x, "a string or bytes value extends past the end of the data");
     return (struct sc_str){(const char *)p, p ? (size_t)n : 0};
 }
 
 /* The next block of an array or map: how many items it has; 0 at the end. */
 static uint64_t block(struct ctx *x) {
     int64_t n = sc_get_svarint(&x->in);
-    if (n == INT64_MIN) fail(x, "a block has no such number of items");
+    if (n == INT64_MIN) fail(x, "a block has an invalid item count");
     if (n < 0) {
         sc_get_svarint(&x->in); /* how many bytes it takes */
         n = x->in.failed ? 0 : -n;
@@ -39,7 +39,7 @@ static uint64_t block(struct ctx *x) {
 
 /* Ends the block where items cost nothing. */
 static void count_empty(struct ctx *x, const unsigned char *before) {
-    if (x->in.p == before && ++x->empty > EMPTY_MAX) fail(x, "it has too many elements without bytes");
+    if (x->in.p == before && ++x->empty > EMPTY_MAX) fail(x, "it has too many zero-length elements");
 }
 
 /* ---- what nobody wants ---- */
@@ -48,11 +48,11 @@ static void count_empty(struct ctx *x, const unsigned char *before) {
 static void count_idle(struct ctx *x) {
     if (x->in.p != x->skipped) x->idle = 0;
     x->skipped = x->in.p;
-    if (++x->idle > EMPTY_MAX) fail(x, "it has too many fields without bytes");
+    if (++x->idle > EMPTY_MAX) fail(x, "it has too many zero-length fields");
 }
 
 static void skip(struct ctx *x, const struct sc_avro *s, uint32_t depth) {
-    if (depth == NESTED_MAX) fail(x, "it has too many values inside each other");
+    if (depth == NESTED_MAX) fail(x, "its values are nested too deeply");
     count_idle(x);
     if (x->in.failed) return;
     switch (s->kind) {
@@ -69,7 +69,7 @@ static void skip(struct ctx *x, const struct sc_avro *s, uint32_t depth) {
         break;
     case SC_AVRO_UNION: {
         int64_t i = sc_get_svarint(&x->in);
-        if (i < 0 || i >= s->n) fail(x, "a union has no such branch");
+        if (i < 0 || i >= s->n) fail(x, "a union branch index is out of range");
         else skip(x, s->of[i], depth + 1);
         break;
     }
@@ -91,14 +91,14 @@ static void skip(struct ctx *x, const struct sc_avro *s, uint32_t depth) {
 
 static void put_whole(struct ctx *x, const struct sc_avro_step *s, struct sc_build *to) {
     int64_t v = sc_get_svarint(&x->in);
-    if (s->kind == SC_AVRO_INT && v != (int32_t)v) fail(x, "an int has more than 32 bits");
+    if (s->kind == SC_AVRO_INT && v != (int32_t)v) fail(x, "an int does not fit in 32 bits");
     if (s->as == SC_AVRO_AS_FLOAT) {
         SC_BUILD_PUT(to, float, (float)v);
     } else if (s->as == SC_AVRO_AS_DOUBLE) {
         SC_BUILD_PUT(to, double, (double)v);
     } else if (s->as == SC_AVRO_AS_THOUSANDS) {
         bool time = to->type->id == SC_T_TIME;
-        if (__builtin_mul_overflow(v, INT64_C(1000), &v) || (time && (v < 0 || v >= INT64_C(86400000000000)))) fail(x, "a time is out of range");
+        if (__builtin_mul_overflow(v, INT64_C(1000), &v) || (time && (v < 0 || v >= INT64_C(86400000000000)))) fail(x, "a time or timestamp is out of range");
         SC_BUILD_PUT(to, int64_t, v);
     } else if (to->phys == SC_P_I64) {
         SC_BUILD_PUT(to, int64_t, v);
@@ -132,7 +132,7 @@ static void put_decimal(struct ctx *x, struct sc_str s, struct sc_build *to) {
     unsigned __int128 v = s.n && (s.p[0] & 0x80) ? ~(unsigned __int128)0 : 0;
     for (size_t i = 0; i < s.n && i < 16; i++) v = v << 8 | (unsigned char)s.p[i];
     for (unsigned i = 0; i < to->type->precision; i++) limit *= 10;
-    if (!s.n) fail(x, "a decimal has no bytes");
+    if (!s.n) fail(x, "a decimal is empty");
     if (s.n > 16 || (sc_i128)v >= limit || (sc_i128)v <= -limit) {
         fail(x, "a decimal has too many digits");
     } else if (to->phys == SC_P_I64) {
@@ -151,8 +151,8 @@ static void put_text(struct ctx *x, const struct sc_avro_step *s, struct sc_buil
 
 static void put_symbol(struct ctx *x, const struct sc_avro_step *s, struct sc_build *to) {
     int64_t i = sc_get_svarint(&x->in);
-    if (i < 0 || i >= s->n) fail(x, "an enum has no such symbol");
-    else if (!s->symbols[i].p) fail(x, "a symbol is not among those that are wanted");
+    if (i < 0 || i >= s->n) fail(x, "an enum index is out of range");
+    else if (!s->symbols[i].p) fail(x, "an enum symbol is not in the reader schema");
     else sc_build_str(to, s->symbols[i]);
 }
 
@@ -167,7 +167,7 @@ static void put_record(struct ctx *x, const struct sc_avro_step *s, struct sc_bu
         const struct sc_avro_default *d = &s->defaults[i];
         struct ctx own = {.in = sc_reader(d->bytes.p, d->bytes.n), .empty = x->empty};
         get(&own, d->how, &to->child[d->child]);
-        if (own.in.failed) fail(x, own.fault ? own.fault : "a default cannot be read");
+        if (own.in.failed) fail(x, own.fault ? own.fault : "a default value cannot be decoded");
     }
     if (!x->in.failed) sc_build_close(to);
 }
@@ -188,7 +188,7 @@ static void put_items(struct ctx *x, const struct sc_avro_step *s, struct sc_bui
 
 static void put_branch(struct ctx *x, const struct sc_avro_step *s, struct sc_build *to) {
     int64_t i = sc_get_svarint(&x->in);
-    if (i < 0 || i >= s->n) fail(x, "a union has no such branch");
+    if (i < 0 || i >= s->n) fail(x, "a union branch index is out of range");
     else get(x, &s->of[i], to);
 }
 
@@ -231,7 +231,7 @@ struct sc_error *sc_avro_read(const struct sc_avro_step *how, struct sc_str *byt
         *bytes = (struct sc_str){(const char *)x.in.p, sc_get_left(&x.in)};
         return NULL;
     }
-    *fault = x.fault ? x.fault : "it ends too early";
+    *fault = x.fault ? x.fault : "the data is truncated";
     sc_build_cut(to, row);
     return NULL;
 }

@@ -17,12 +17,12 @@ static struct sc_error *none(struct resolver *r, struct sc_avro_step *s, const c
 
 static struct sc_error *unlike(struct resolver *r, const struct sc_avro *from, const struct sc_avro *to, struct sc_avro_step *s) {
     const struct sc_str x = sc_avro_short_name(from), y = sc_avro_short_name(to);
-    return none(r, s, SC_F("%.*s was written, but %.*s is wanted", (int)SC_MIN(x.n, (size_t)60), x.p, (int)SC_MIN(y.n, (size_t)60), y.p));
+    return none(r, s, SC_F("the writer schema has %.*s, but the reader schema expects %.*s", (int)SC_MIN(x.n, (size_t)60), x.p, (int)SC_MIN(y.n, (size_t)60), y.p));
 }
 
 static struct sc_error *room(struct resolver *r, uint32_t n, struct sc_avro_step **ret) {
     r->nodes += n;
-    if (r->nodes > SC_AVRO_NODES_MAX) return SC_ERR(AVRO_SCHEMA, {"reason", "it has too many types inside each other"});
+    if (r->nodes > SC_AVRO_NODES_MAX) return SC_ERR(AVRO_SCHEMA, {"reason", "it has too many nested types"});
     *ret = SC_NEW_N(r->a, struct sc_avro_step, SC_MAX(n, 1u));
     return *ret ? NULL : sc_error_no_memory();
 }
@@ -163,7 +163,7 @@ static struct sc_error *into_union(struct resolver *r, const struct sc_avro *fro
         s->wrap = i;
         return NULL;
     }
-    return none(r, s, "the record is too deep in itself");
+    return none(r, s, "a recursive record exceeds the maximum depth");
 }
 
 static struct sc_error *out_of_union(struct resolver *r, const struct sc_avro *from, const struct sc_avro *to, const struct sc_type *t, struct sc_avro_step *s) {

@@ -46,7 +46,7 @@ static struct sc_error *take_members(struct parser *p, struct json *j, struct me
         json_read(j, &t);
         if (!j->broken) json_skip(j, &t, NULL);
     }
-    return j->broken ? bad("it is no JSON") : NULL;
+    return j->broken ? bad("it is not well-formed JSON") : NULL;
 }
 
 /* A member that is a text; empty when it is none, or not there. In the arena. */
@@ -57,7 +57,7 @@ static struct sc_error *text_of(struct parser *p, const struct members *m, enum 
     struct json_token t = json_next(&j);
     if (t.kind != JK_STRING) return NULL;
     struct sc_str s = json_text(&j, &t, p->a);
-    if (j.broken) return bad("it has a broken escape");
+    if (j.broken) return bad("it has an invalid escape sequence");
     if (s.p) s = sc_arena_str(p->a, s);
     SC_TRY_ALLOC(s.p);
     *ret = s;
@@ -82,7 +82,7 @@ static struct sc_error *texts_of(struct parser *p, const struct members *m, enum
     if (!j.p || json_next(&j).kind != JK_ARRAY) return NULL;
     while (json_more(&j, ']', &first)) {
         struct json_token t = json_next(&j);
-        if (t.kind != JK_STRING) return bad("names must be texts");
+        if (t.kind != JK_STRING) return bad("names must be strings");
         struct sc_str s = json_text(&j, &t, p->a);
         if (s.p) s = sc_arena_str(p->a, s);
         if (!s.p || !sc_vec_push(p->a, &v, s)) return sc_error_no_memory();
@@ -139,7 +139,7 @@ static struct sc_error *schema(struct parser *p, struct json *j, struct sc_str s
 
 static struct sc_error *member_schema(struct parser *p, const struct members *m, enum key k, struct sc_str space, const struct sc_avro **ret) {
     struct json j = m->at[k];
-    return j.p ? schema(p, &j, space, ret) : bad(SC_F("a type lacks its %s", keys[k]));
+    return j.p ? schema(p, &j, space, ret) : bad(SC_F("a type is missing the attribute '%s'", keys[k]));
 }
 
 static struct sc_error *take_field(struct parser *p, struct json *j, struct sc_str space, struct sc_avro_field *f) {
@@ -147,7 +147,7 @@ static struct sc_error *take_field(struct parser *p, struct json *j, struct sc_s
     if (json_next(j).kind != JK_OBJECT) return bad("a field must be an object");
     SC_TRY(take_members(p, j, &m));
     SC_TRY(text_of(p, &m, NAME, &f->name));
-    if (!is_name(f->name)) return bad(SC_F("'%.*s' is no name of a field", (int)SC_MIN(f->name.n, (size_t)100), f->name.p));
+    if (!is_name(f->name)) return bad(SC_F("'%.*s' is not a valid field name", (int)SC_MIN(f->name.n, (size_t)100), f->name.p));
     SC_TRY(member_schema(p, &m, TYPE, space, &f->type));
     SC_TRY(texts_of(p, &m, ALIASES, &f->aliases, &f->n_aliases));
     if (m.at[DEFAULT].p) {
@@ -165,16 +165,16 @@ static struct sc_error *take_fields(struct parser *p, const struct members *m, s
     struct json j = m->at[FIELDS];
     struct sc_map names = {0};
     bool first = true;
-    if (!j.p || json_next(&j).kind != JK_ARRAY) return bad("a record lacks its fields");
+    if (!j.p || json_next(&j).kind != JK_ARRAY) return bad("a record is missing the attribute 'fields'");
     while (json_more(&j, ']', &first)) {
         struct sc_avro_field f = {0};
         SC_TRY(take_field(p, &j, space_of(s->name), &f));
-        if (sc_map_get(&names, f.name)) return bad(SC_F("the field '%.100s' is there twice", sc_arena_strndup(p->a, f.name.p, f.name.n)));
+        if (sc_map_get(&names, f.name)) return bad(SC_F("the field '%.100s' is defined twice", sc_arena_strndup(p->a, f.name.p, f.name.n)));
         if (!sc_map_put(p->a, &names, f.name, s) || !sc_vec_push(p->a, &v, f)) return sc_error_no_memory();
     }
     s->fields = v.v;
     s->n = (uint32_t)v.n;
-    return j.broken ? bad("it is no JSON") : NULL;
+    return j.broken ? bad("it is not well-formed JSON") : NULL;
 }
 
 /* RECORD, ENUM, FIXED: known by its name from here on, inside of itself too. */
@@ -183,17 +183,17 @@ static struct sc_error *take_named(struct parser *p, const struct members *m, st
     SC_TRY(text_of(p, m, NAME, &name));
     SC_TRY(text_of(p, m, SPACE, &own));
     SC_TRY(full_name(p, name, m->at[SPACE].p ? own : space, &s->name));
-    if (!is_name(sc_avro_short_name(s)) || !name.n) return bad(SC_F("'%.*s' is no name of a type", (int)SC_MIN(name.n, (size_t)100), name.p));
+    if (!is_name(sc_avro_short_name(s)) || !name.n) return bad(SC_F("'%.*s' is not a valid type name", (int)SC_MIN(name.n, (size_t)100), name.p));
     if (sc_map_get(&p->names, s->name)) return bad(SC_F("the type '%.*s' is defined twice", (int)SC_MIN(name.n, (size_t)100), name.p));
     if (!sc_map_put(p->a, &p->names, s->name, s)) return sc_error_no_memory();
     SC_TRY(texts_of(p, m, ALIASES, &s->aliases, &s->n_aliases));
     if (s->kind == SC_AVRO_RECORD) return take_fields(p, m, s);
-    if (s->kind == SC_AVRO_FIXED) return number_of(m, SIZE, &s->size) ? NULL : bad("a fixed type lacks its size");
+    if (s->kind == SC_AVRO_FIXED) return number_of(m, SIZE, &s->size) ? NULL : bad("a fixed type is missing the attribute 'size'");
     SC_TRY(texts_of(p, m, SYMBOLS, &s->symbols, &s->n));
     SC_TRY(text_of(p, m, DEFAULT, &s->otherwise));
     for (uint32_t i = 0; i < s->n; i++)
-        if (!is_name(s->symbols[i])) return bad("a symbol is no name");
-    return s->symbols || m->at[SYMBOLS].p ? NULL : bad("an enum lacks its symbols");
+        if (!is_name(s->symbols[i])) return bad("an enum symbol is not a valid name");
+    return s->symbols || m->at[SYMBOLS].p ? NULL : bad("an enum is missing the attribute 'symbols'");
 }
 
 static struct sc_error *take_one(struct parser *p, const struct members *m, enum key k, struct sc_str space, struct sc_avro *s) {
@@ -244,7 +244,7 @@ static struct sc_error *object(struct parser *p, struct json *j, struct sc_str s
     if (sc_str_eqc(type, "error")) k = SC_AVRO_RECORD;
     if (k == SC_AVRO_UNION) {
         SC_TRY(named(p, type, space, &s));
-        if (!s) return bad(SC_F("there is no type '%.*s'", (int)SC_MIN(type.n, (size_t)100), type.p));
+        if (!s) return bad(SC_F("the type '%.*s' is not defined", (int)SC_MIN(type.n, (size_t)100), type.p));
         *ret = s;
         return s->name.n ? NULL : take_logical(p, &m, s);
     }
@@ -267,22 +267,22 @@ static struct sc_error *take_union(struct parser *p, struct json *j, struct sc_s
     SC_TRY_ALLOC(s);
     while (json_more(j, ']', &first)) {
         SC_TRY(schema(p, j, space, &of));
-        if (of->kind == SC_AVRO_UNION) return bad("a union is in a union");
-        if (of->name.n ? sc_map_get(&names, of->name) != NULL : kinds_there >> of->kind & 1) return bad(SC_F("a union has %s twice", kinds[of->kind]));
+        if (of->kind == SC_AVRO_UNION) return bad("a union directly contains another union");
+        if (of->name.n ? sc_map_get(&names, of->name) != NULL : kinds_there >> of->kind & 1) return bad(SC_F("a union contains %s twice", kinds[of->kind]));
         if (of->name.n && !sc_map_put(p->a, &names, of->name, s)) return sc_error_no_memory();
         if (!of->name.n) kinds_there |= 1u << of->kind;
         if (!sc_vec_push(p->a, &v, of)) return sc_error_no_memory();
     }
     *s = (struct sc_avro){.kind = SC_AVRO_UNION, .n = (uint32_t)v.n, .of = v.v};
     *ret = s;
-    return j->broken ? bad("it is no JSON") : NULL;
+    return j->broken ? bad("it is not well-formed JSON") : NULL;
 }
 
 static struct sc_error *schema(struct parser *p, struct json *j, struct sc_str space, const struct sc_avro **ret) {
     struct json_token t = json_next(j);
     struct sc_avro *s = NULL;
     struct sc_error *e = NULL;
-    if (p->depth == SC_AVRO_DEPTH_MAX) return bad(SC_F("more than %u types are inside each other", SC_AVRO_DEPTH_MAX));
+    if (p->depth == SC_AVRO_DEPTH_MAX) return bad(SC_F("types are nested more than %u levels deep", SC_AVRO_DEPTH_MAX));
     p->depth++;
     if (t.kind == JK_OBJECT) {
         e = object(p, j, space, ret);
@@ -290,10 +290,10 @@ static struct sc_error *schema(struct parser *p, struct json *j, struct sc_str s
         e = take_union(p, j, space, ret);
     } else if (t.kind == JK_STRING) {
         e = named(p, json_text(j, &t, p->a), space, &s);
-        if (!e && !s) e = bad(SC_F("there is no type '%.*s'", (int)SC_MIN(t.text.n, (size_t)100), t.text.p));
+        if (!e && !s) e = bad(SC_F("the type '%.*s' is not defined", (int)SC_MIN(t.text.n, (size_t)100), t.text.p));
         *ret = s;
     } else {
-        e = bad(j->broken ? "it is no JSON" : "a type must be a text, an object or an array");
+        e = bad(j->broken ? "it is not well-formed JSON" : "a type must be a string, an object or an array");
     }
     p->depth--;
     return e;
@@ -311,11 +311,11 @@ struct sc_error *sc_avro_parse(struct sc_arena *a, struct sc_str text, const str
     const char *at = copy;
     sc_json_index_init(&index);
     struct sc_error *e = sc_json_index_make(&index, &syntax, &at, text.n, &ok);
-    if (!e && !ok) e = bad("it is no JSON");
+    if (!e && !ok) e = bad("it is not well-formed JSON");
     if (!e) {
         struct json j = json_start(&index, at, text.n, &syntax);
         e = schema(&p, &j, (struct sc_str){0}, ret);
-        if (!e && !json_ends(&j)) e = bad("something follows the schema");
+        if (!e && !json_ends(&j)) e = bad("there are trailing characters after the schema");
     }
     sc_json_index_free(&index);
     return e;

@@ -6,9 +6,9 @@
 static struct sc_error *refuse_others(const struct sc_option *o, uint32_t n) {
     const struct sc_option *url = sc_option_find(o, n, "avroSchemaUrl"), *by_place = sc_option_find(o, n, "positionalFieldMatching");
     bool places = false;
-    if (url) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "the option avroSchemaUrl (avroSchema takes the schema itself)"});
+    if (url) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "the option avroSchemaUrl (pass the schema itself in avroSchema)"});
     if (by_place) SC_TRY(sc_option_bool(by_place, &places));
-    return places ? SC_ERR(UNSUPPORTED_FEATURE, {"feature", "the option positionalFieldMatching: fields are matched by name"}) : NULL;
+    return places ? SC_ERR(UNSUPPORTED_FEATURE, {"feature", "the option positionalFieldMatching (fields are matched by name)"}) : NULL;
 }
 
 struct sc_error *sc_avro_options_read(const struct sc_option *o, uint32_t n, struct sc_avro_options *ret) {
@@ -103,7 +103,7 @@ static struct sc_error *record(struct maker *m, const struct sc_avro *s, const s
     uint32_t times = 0;
     for (const struct inside *i = in; i; i = i->up) times += i->record == s;
     if (times && !m->o->depth)
-        return SC_ERR(AVRO_SCHEMA, {"reason", SC_F("the record '%.*s' is inside itself. The option recursiveFieldMaxDepth, 1 to 15, tells how deep to read it", (int)SC_MIN(s->name.n, (size_t)100), s->name.p)});
+        return SC_ERR(AVRO_SCHEMA, {"reason", SC_F("the record '%.*s' is recursive. Set the option recursiveFieldMaxDepth (1 to 15) to the number of levels to read", (int)SC_MIN(s->name.n, (size_t)100), s->name.p)});
     *ret = NULL;
     if (times && times >= m->o->depth) return NULL;
     struct sc_field *f = SC_NEW_N(m->a, struct sc_field, SC_MAX(s->n, 1u));
@@ -165,7 +165,7 @@ static struct sc_error *choice(struct maker *m, const struct sc_avro *s, const s
         if (s->of[i]->kind == SC_AVRO_NULL) continue;
         SC_TRY(sc_avro_branch_name(m->a, m->o, s->of[i], k, &f[k].name));
         for (uint32_t j = 0; j < k; j++)
-            if (sc_str_ieq(f[j].name, f[k].name)) return SC_ERR(AVRO_SCHEMA, {"reason", SC_F("two types of a union are both called '%.*s'", (int)SC_MIN(f[k].name.n, (size_t)100), f[k].name.p)});
+            if (sc_str_ieq(f[j].name, f[k].name)) return SC_ERR(AVRO_SCHEMA, {"reason", SC_F("two branches of a union are both named '%.*s'", (int)SC_MIN(f[k].name.n, (size_t)100), f[k].name.p)});
         SC_TRY(make(m, s->of[i], in, &f[k].type, &ignored));
         f[k++].nullable = true;
     }
@@ -175,7 +175,7 @@ static struct sc_error *choice(struct maker *m, const struct sc_avro *s, const s
 /* *ret NULL: a record that is too deep in itself, which is left out. */
 static struct sc_error *make(struct maker *m, const struct sc_avro *s, const struct inside *in, const struct sc_type **ret, bool *nullable) {
     struct sc_error *e;
-    if (++m->nodes > SC_AVRO_NODES_MAX || m->depth == SC_AVRO_DEPTH_MAX) return SC_ERR(AVRO_SCHEMA, {"reason", "it has too many types inside each other"});
+    if (++m->nodes > SC_AVRO_NODES_MAX || m->depth == SC_AVRO_DEPTH_MAX) return SC_ERR(AVRO_SCHEMA, {"reason", "it has too many nested types"});
     m->depth++;
     *nullable = s->kind == SC_AVRO_NULL;
     switch (s->kind) {

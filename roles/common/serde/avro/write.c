@@ -16,7 +16,7 @@ static struct sc_error *unlike(struct planner *p, const struct sc_avro *s, const
 
 static struct sc_error *room(struct planner *p, uint32_t n, struct sc_avro_out **of, uint32_t **child) {
     p->nodes += n;
-    if (p->nodes > SC_AVRO_NODES_MAX) return SC_ERR(AVRO_SCHEMA, {"reason", "it has too many types inside each other"});
+    if (p->nodes > SC_AVRO_NODES_MAX) return SC_ERR(AVRO_SCHEMA, {"reason", "it has too many nested types"});
     *of = SC_NEW_N(p->a, struct sc_avro_out, SC_MAX(n, 1u));
     *child = SC_NEW_N(p->a, uint32_t, SC_MAX(n, 1u));
     return *of && *child ? NULL : sc_error_no_memory();
@@ -156,11 +156,11 @@ static struct sc_error *put_decimal(const struct sc_avro_out *o, struct sc_buf *
 static struct sc_error *put_text(const struct sc_avro_out *o, struct sc_buf *out, struct sc_str s) {
     uint32_t i = 0;
     if (o->to->kind == SC_AVRO_FIXED) {
-        if (s.n != o->to->size) return bad(SC_F("%zu bytes are no fixed type of %u", s.n, o->to->size));
+        if (s.n != o->to->size) return bad(SC_F("a value of %zu bytes does not match a fixed type of size %u", s.n, o->to->size));
         sc_put_bytes(out, s.p, s.n);
     } else if (o->to->kind == SC_AVRO_ENUM) {
         while (i < o->to->n && !sc_str_eq(o->to->symbols[i], s)) i++;
-        if (i == o->to->n) return bad(SC_F("'%.*s' is no symbol of its enum", (int)SC_MIN(s.n, (size_t)100), s.p));
+        if (i == o->to->n) return bad(SC_F("'%.*s' is not a symbol of the enum", (int)SC_MIN(s.n, (size_t)100), s.p));
         sc_put_svarint(out, i);
     } else {
         sc_put_svarint(out, (int64_t)s.n);
@@ -223,7 +223,7 @@ static struct sc_error *put_choice(const struct sc_avro_out *o, struct sc_buf *o
         sc_put_svarint(out, branch);
         return put(&o->of[branch], out, &v->child[o->child[branch]], row);
     }
-    if (o->null < 0) return bad("all fields of a union's struct are null");
+    if (o->null < 0) return bad("all fields of a struct that represents a union are null");
     sc_put_svarint(out, o->null);
     return NULL;
 }

@@ -17,7 +17,7 @@ static struct sc_error *unescape(const struct sc_forms_env *env, const struct sc
         char c = o->value.p[i];
         if (c == '\\' && i + 1 < o->value.n) {
             const char *at = o->value.p[++i] ? strchr(names, o->value.p[i]) : NULL;
-            if (!at) return sc_option_bad(o, "it has an unknown escape");
+            if (!at) return sc_option_bad(o, "it has an unknown escape sequence");
             c = values[at - names];
         }
         out[ret->n++] = c;
@@ -87,7 +87,7 @@ static struct sc_error *limits(const struct sc_option *o, uint32_t n, struct sc_
     if ((x = sc_option_find(o, n, "maxColumns"))) SC_TRY(sc_option_number(x, 1, 1 << 24, &r->max_columns));
     if ((x = sc_option_find(o, n, "maxCharsPerColumn"))) SC_TRY(sc_option_number(x, -1, INT32_MAX, &r->max_chars));
     if ((x = sc_option_find(o, n, "samplingRatio")) && (!sc_parse_f64(x->value, &r->sampling) || !(r->sampling > 0) || r->sampling > 1))
-        return sc_option_bad(x, "it must be above 0 and at most 1");
+        return sc_option_bad(x, "it must be greater than 0 and at most 1");
     if (!(x = sc_option_find(o, n, "unescapedQuoteHandling"))) return NULL;
     for (r->unescaped = 0; r->unescaped < SC_COUNTOF(names); r->unescaped++)
         if (sc_str_ieqc(x->value, names[r->unescaped])) return NULL;

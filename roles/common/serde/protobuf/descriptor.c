@@ -27,7 +27,7 @@ struct loader {
 };
 
 static struct sc_error *bad(const char *reason) { return SC_ERR(PROTOBUF_DESCRIPTOR, {"reason", reason}); }
-static struct sc_error *broken(const struct sc_reader *r) { return r->failed ? bad("its bytes are broken") : NULL; }
+static struct sc_error *broken(const struct sc_reader *r) { return r->failed ? bad("its encoding is malformed") : NULL; }
 
 /* The last field of that number which has bytes. */
 static struct sc_str part(struct sc_str message, uint32_t number) {
@@ -65,7 +65,7 @@ static struct features refine(struct features f, struct sc_str set) {
 /* ---- names, then what they stand for ---- */
 
 static struct sc_error *join(struct loader *l, struct sc_str space, struct sc_str name, struct sc_str *ret) {
-    if (!name.n) return bad("something has no name");
+    if (!name.n) return bad("a definition has no name");
     const char *s = space.n ? sc_arena_printf(l->a, SC_STR_FMT "." SC_STR_FMT, SC_STR_ARG(space), SC_STR_ARG(name)) : sc_arena_strndup(l->a, name.p, name.n);
     *ret = sc_str_c(s);
     return s ? NULL : sc_error_no_memory();
@@ -100,7 +100,7 @@ static struct sc_error *declare_message(struct loader *l, struct sc_str bytes, s
     struct pending p = {.bytes = bytes, .features = refine(f, part(options, 12)), .message = SC_NEW(l->a, struct sc_pb_message)};
     struct sc_reader r = sc_reader(bytes.p, bytes.n);
     struct sc_pb_wire w;
-    if (depth == SC_PB_DEPTH_MAX) return bad("messages are too deep in each other");
+    if (depth == SC_PB_DEPTH_MAX) return bad("messages are nested too deeply");
     SC_TRY_ALLOC(p.message);
     p.message->name = part(bytes, 1);
     p.message->entry = number(options, 7);
@@ -140,7 +140,7 @@ static struct sc_error *refer(struct loader *l, struct sc_str type, struct sc_pb
     if (f->type == SC_PB_ENUM) f->symbols = sc_map_get(&l->enums, type);
     else if (f->type == SC_PB_MESSAGE || f->type == SC_PB_GROUP_TYPE) f->message = sc_map_get(&l->messages, type);
     else return NULL;
-    return f->symbols || f->message ? NULL : bad(SC_F("there is no type %.200s", name));
+    return f->symbols || f->message ? NULL : bad(SC_F("the type %.200s is not defined", name));
 }
 
 static struct sc_error *take_field(struct loader *l, struct sc_str bytes, struct features features, struct sc_pb_field *f) {
@@ -161,7 +161,7 @@ static struct sc_error *take_field(struct loader *l, struct sc_str bytes, struct
         else if (w.number == 17) optional3 = w.value;
     }
     SC_TRY(broken(&r));
-    if (!f->name.n || !f->number || f->type < SC_PB_DOUBLE || f->type > SC_PB_SINT64) return bad("a field lacks its name, number or type");
+    if (!f->name.n || !f->number || f->type < SC_PB_DOUBLE || f->type > SC_PB_SINT64) return bad("a field is missing its name, number or type");
     if (optional3) f->oneof = 0; /* a oneof of its own is how proto3 tells that it is optional */
     SC_TRY(refer(l, type, f));
     if (f->type == SC_PB_MESSAGE && features.groups && !f->message->entry) f->type = SC_PB_GROUP_TYPE;
@@ -203,7 +203,7 @@ static struct sc_error *define_message(struct loader *l, const struct pending *p
     bool wraps = v.n == 1 && !v.v[0].repeated && !v.v[0].message;
     if (p->message->known == SC_PB_WRAPPER && !wraps) p->message->known = SC_PB_PLAIN; /* whoever unwraps one relies on it */
     bool entry = v.n == 2 && !v.v[0].repeated && !v.v[1].repeated && !v.v[0].message && v.v[0].number == 1 && v.v[1].number == 2;
-    return p->message->entry && !entry ? bad("a map is none") : broken(&r);
+    return p->message->entry && !entry ? bad("a map entry type is malformed") : broken(&r);
 }
 
 static struct sc_error *define_enum(struct loader *l, const struct pending *p) {

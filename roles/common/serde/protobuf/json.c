@@ -152,7 +152,7 @@ static bool put_repeated(struct ctx *x, const struct sc_pb_field *f, struct sc_s
             if (map) put_entry(x, f->message, w.bytes);
             else put_value(x, f, &w);
         }
-        if (in.failed) fail(x, "a list of numbers is broken");
+        if (in.failed) fail(x, "a packed repeated field is malformed");
     }
     if (any) word(x, map ? "}" : "]");
     return any;
@@ -297,11 +297,11 @@ static void put_wrapped(struct ctx *x, const struct sc_pb_message *m, struct sc_
 }
 
 static void put_message(struct ctx *x, const struct sc_pb_message *m, struct sc_str bytes) {
-    if (x->depth == SC_PB_DEPTH_MAX) fail(x, "messages are too deep in each other");
+    if (x->depth == SC_PB_DEPTH_MAX) fail(x, "messages are nested too deeply");
     struct sc_reader r = sc_reader(bytes.p, bytes.n);
     struct sc_pb_wire w;
     while (sc_pb_next(&r, &w)) {} /* what follows relies on it */
-    if (r.failed) fail(x, "a message is broken");
+    if (r.failed) fail(x, "the encoding of a message is invalid");
     if (x->fault || x->out->failed) return;
     x->depth++;
     bool has_one = m->n == 1;

@@ -74,7 +74,7 @@ static bool is_utf8(struct sc_str s) {
 
 static bool put_scalar(struct ctx *x, const struct sc_pb_step *s, const struct sc_pb_wire *w, struct sc_build *to) {
     if (is_number(s->field)) return put_number(x, s, w->value, to);
-    if (s->field->type == SC_PB_STRING && s->field->checked && !is_utf8(w->bytes)) fail(x, "a text is no UTF-8");
+    if (s->field->type == SC_PB_STRING && s->field->checked && !is_utf8(w->bytes)) fail(x, "a string is not valid UTF-8");
     sc_build_str(to, w->bytes);
     return true;
 }
@@ -121,7 +121,7 @@ static void put_default(struct ctx *x, const struct sc_pb_step *s, struct sc_bui
         if (sc_str_eqc(text, "-inf")) text = SC_STR("-Infinity");
         if (sc_str_eqc(text, "nan")) text = SC_STR("NaN");
         void *slot = sc_build_slot(to);
-        if (slot && !sc_forms_value(&forms, s->type, text, &zones, slot)) fail(x, "a default is no value of its type");
+        if (slot && !sc_forms_value(&forms, s->type, text, &zones, slot)) fail(x, "a default value does not match the type of its field");
     }
 }
 
@@ -149,8 +149,8 @@ static void put_time(struct ctx *x, struct sc_str bytes, struct sc_build *to) {
         if (w.number == 1 && w.type == SC_PB_VARINT) seconds = (int64_t)w.value;
         if (w.number == 2 && w.type == SC_PB_VARINT) nanos = (int32_t)w.value;
     }
-    if (r.failed) fail(x, "a message is broken");
-    if (__builtin_mul_overflow(seconds, INT64_C(1000000), &v) || __builtin_add_overflow(v, (int64_t)(nanos / 1000), &v)) fail(x, "a time is out of range");
+    if (r.failed) fail(x, "the encoding of a message is invalid");
+    if (__builtin_mul_overflow(seconds, INT64_C(1000000), &v) || __builtin_add_overflow(v, (int64_t)(nanos / 1000), &v)) fail(x, "a time or timestamp is out of range");
     SC_BUILD_PUT(to, int64_t, v);
 }
 
@@ -176,7 +176,7 @@ static void put_wrapped(struct ctx *x, const struct sc_pb_step *s, struct sc_str
         sc_build_cut(to, row);
         put_field(x, s, &w, to);
     }
-    if (r.failed) fail(x, "a message is broken");
+    if (r.failed) fail(x, "the encoding of a message is invalid");
     if (to->n == row) put_absent(x, s, to);
 }
 
@@ -211,7 +211,7 @@ static void put_elements(struct ctx *x, const struct sc_pb_step *s, const struct
         uint64_t v = wire == SC_PB_VARINT ? sc_get_varint(&r) : wire == SC_PB_FIXED64 ? sc_get_u64(&r) : sc_get_u32(&r);
         if (!r.failed) put_number(x, s, v, to);
     }
-    if (r.failed) fail(x, "a list of numbers is broken");
+    if (r.failed) fail(x, "a packed repeated field is malformed");
 }
 
 /* Key and value, either of which may have been left out. */
@@ -222,7 +222,7 @@ static void put_entry(struct ctx *x, const struct sc_pb_step *s, struct sc_str b
     while (sc_pb_next(&r, &w))
         for (uint32_t i = 0; i < 2; i++)
             if (w.number == s->of[i].field->number && w.type == wire_of(s->of[i].field)) found[i] = w, there[i] = true;
-    if (r.failed) fail(x, "an entry of a map is broken");
+    if (r.failed) fail(x, "a map entry is malformed");
     for (uint32_t i = 0; i < 2 && !x->fault; i++) {
         const struct sc_pb_step *v = &s->of[i];
         uint32_t row = to->child[i].n;
@@ -317,7 +317,7 @@ static void put_message(struct ctx *x, const struct sc_pb_step *s, struct sc_str
         uint32_t i = find(s, w.number, &guess);
         if (i < s->n) take(x, s, i, &w, x->r->marks + at, to);
     }
-    if (r.failed) fail(x, "it ends too early, or is no message");
+    if (r.failed) fail(x, "the data is truncated or is not a Protobuf message");
     for (uint32_t i = 0; i < s->n && !x->fault && !x->no_memory; i++) {
         const struct sc_pb_mark mark = x->r->marks[at + i];
         if (mark.times) put_nested(x, &s->of[i], gather(x, bytes, s->of[i].field, &mark), &to->child[i]);

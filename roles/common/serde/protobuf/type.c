@@ -39,7 +39,7 @@ static struct sc_error *make_field(struct maker *m, const struct sc_pb_field *f,
 
 static struct sc_error *room(struct maker *m, uint32_t n, struct sc_pb_step **ret) {
     m->nodes += n;
-    if (m->nodes > SC_PB_NODES_MAX) return SC_ERR(PROTOBUF_DESCRIPTOR, {"reason", "its messages have too many fields in each other"});
+    if (m->nodes > SC_PB_NODES_MAX) return SC_ERR(PROTOBUF_DESCRIPTOR, {"reason", "its messages have too many nested fields"});
     *ret = SC_NEW_N(m->a, struct sc_pb_step, SC_MAX(n, 1u));
     return *ret ? NULL : sc_error_no_memory();
 }
@@ -134,7 +134,7 @@ static struct sc_error *make_value(struct maker *m, const struct sc_pb_field *f,
 static struct sc_error *make_field(struct maker *m, const struct sc_pb_field *f, const struct inside *in, struct sc_pb_step *s) {
     struct sc_pb_step *of;
     struct sc_error *e;
-    if (m->depth == LEVELS_MAX) return SC_ERR(PROTOBUF_DESCRIPTOR, {"reason", "its messages are too deep in each other"});
+    if (m->depth == LEVELS_MAX) return SC_ERR(PROTOBUF_DESCRIPTOR, {"reason", "its messages are nested too deeply"});
     m->depth++;
     s->field = f;
     if (f->repeated && f->message && f->message->entry) {

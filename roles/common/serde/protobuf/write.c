@@ -19,7 +19,7 @@ static struct sc_error *unlike(struct planner *p, const char *reason) {
 
 static struct sc_error *room(struct planner *p, uint32_t n, struct sc_pb_out **ret) {
     p->nodes += n;
-    if (p->nodes > SC_PB_NODES_MAX) return unlike(p, "it has too many fields in each other");
+    if (p->nodes > SC_PB_NODES_MAX) return unlike(p, "it has too many nested fields");
     *ret = SC_NEW_N(p->a, struct sc_pb_out, SC_MAX(n, 1u));
     return *ret ? NULL : sc_error_no_memory();
 }
@@ -57,7 +57,7 @@ static uint32_t find(const struct sc_type *t, struct sc_str name) {
 static struct sc_error *plan_message(struct planner *p, const struct sc_pb_message *m, const struct sc_type *t, struct sc_pb_out *o) {
     struct sc_pb_out *of;
     uint32_t n = 0;
-    if (t->id != SC_T_STRUCT) return unlike(p, SC_F("%.*s is no struct", (int)SC_MIN(m->name.n, (size_t)100), m->name.p));
+    if (t->id != SC_T_STRUCT) return unlike(p, SC_F("%.*s requires a struct", (int)SC_MIN(m->name.n, (size_t)100), m->name.p));
     SC_TRY(room(p, m->n, &of));
     o->as = SC_PB_AS_STRUCT;
     o->of = of;
@@ -73,7 +73,7 @@ static struct sc_error *plan_message(struct planner *p, const struct sc_pb_messa
     for (uint32_t i = 0; i < t->n_fields; i++) {
         uint32_t k = 0;
         while (k < m->n && !sc_str_ieq(m->fields[k].name, t->fields[i].name)) k++;
-        if (k == m->n) return unlike(p, SC_F("there is no field %.*s", (int)SC_MIN(t->fields[i].name.n, (size_t)100), t->fields[i].name.p));
+        if (k == m->n) return unlike(p, SC_F("the message has no field %.*s", (int)SC_MIN(t->fields[i].name.n, (size_t)100), t->fields[i].name.p));
     }
     return NULL;
 }
@@ -97,7 +97,7 @@ static struct sc_error *plan_one(struct planner *p, const struct sc_pb_field *f,
     }
     if (f->message) return plan_message(p, f->message, t, o);
     o->as = SC_PB_AS_SCALAR;
-    return scalar_fits(f, t) ? NULL : unlike(p, SC_F("%.*s has another type", (int)SC_MIN(f->name.n, (size_t)100), f->name.p));
+    return scalar_fits(f, t) ? NULL : unlike(p, SC_F("the field %.*s has a different type", (int)SC_MIN(f->name.n, (size_t)100), f->name.p));
 }
 
 static struct sc_error *plan_value(struct planner *p, const struct sc_pb_field *f, const struct sc_type *t, struct sc_pb_out *o) {
@@ -105,7 +105,7 @@ static struct sc_error *plan_value(struct planner *p, const struct sc_pb_field *
     struct sc_pb_out *of;
     if (!f->repeated || t->id == SC_T_VOID) return plan_one(p, f, t, o);
     o->field = f;
-    if (t->id != (map ? SC_T_MAP : SC_T_ARRAY)) return unlike(p, SC_F("%.*s is no %s", (int)SC_MIN(f->name.n, (size_t)100), f->name.p, map ? "map" : "array"));
+    if (t->id != (map ? SC_T_MAP : SC_T_ARRAY)) return unlike(p, SC_F("the field %.*s requires a value of type %s", (int)SC_MIN(f->name.n, (size_t)100), f->name.p, map ? "map" : "array"));
     SC_TRY(room(p, t->n_fields, &of));
     o->as = map ? SC_PB_AS_MAP : SC_PB_AS_LIST;
     o->n = t->n_fields;
@@ -170,9 +170,9 @@ static struct sc_error *number_of(const struct sc_pb_field *f, const struct sc_v
     } else {
         sc_i128 x = sc_int_at(p, v->phys, i);
         if (f->type == SC_PB_ENUM) return put_symbol(f, (struct sc_str){0}, (int64_t)x, false, ret);
-        if (v->type->id == SC_T_DECIMAL && (x < 0 || x > (sc_i128)UINT64_MAX)) return bad("a decimal does not fit 64 bits");
+        if (v->type->id == SC_T_DECIMAL && (x < 0 || x > (sc_i128)UINT64_MAX)) return bad("a decimal does not fit in 64 bits");
         if (f->type == SC_PB_UINT32 && v->type->id != SC_T_LONG) x = (uint32_t)x;
-        if (f->type == SC_PB_UINT32 && (x < INT32_MIN || x > (sc_i128)UINT32_MAX)) return bad("a number does not fit 32 bits");
+        if (f->type == SC_PB_UINT32 && (x < INT32_MIN || x > (sc_i128)UINT32_MAX)) return bad("an integer does not fit in 32 bits");
         *ret = f->type == SC_PB_UINT32 ? (uint32_t)x : (uint64_t)x;
         if (f->type == SC_PB_SINT32 || f->type == SC_PB_SINT64) *ret = (*ret << 1) ^ (uint64_t)((int64_t)*ret >> 63);
     }
@@ -254,7 +254,7 @@ static struct sc_error *put_list(const struct sc_pb_out *o, struct sc_buf *out, 
         from = out->n;
     }
     for (uint32_t i = l.off; i < l.off + l.n; i++) {
-        if (sc_vec_is_null(&v->child[0], i)) return bad("an array has a null");
+        if (sc_vec_is_null(&v->child[0], i)) return bad("an array contains a null");
         if (!o->field->packed) {
             SC_TRY(put_one(o->of, out, &v->child[0], i, true));
             continue;

@@ -39,7 +39,7 @@ struct sc_error *sc_xml_open(struct sc_xml **ret) {
         return NULL;
     }
     sc_xml_close(x);
-    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "XML without libxml2 (package libxml2)"});
+    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "XML without libxml2 (install the package libxml2)"});
 }
 
 void sc_xml_close(struct sc_xml *x) {

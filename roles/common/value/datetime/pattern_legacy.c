@@ -68,7 +68,7 @@ struct sc_error *pattern_legacy_open(struct sc_arena *a, struct sc_str s, enum s
         }
         size_t n = 1;
         while (is_letter(s.p[i]) && i + n < s.n && s.p[i + n] == s.p[i]) n++;
-        if (use == SC_PATTERN_PARSE && strchr("YwWF", s.p[i])) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "texts with weeks under spark.sql.legacy.timeParserPolicy=LEGACY"});
+        if (use == SC_PATTERN_PARSE && strchr("YwWF", s.p[i])) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "parsing week-based patterns with spark.sql.legacy.timeParserPolicy=LEGACY"});
         if (is_letter(s.p[i]))
             put_field(p, s.p[i], (unsigned)SC_MIN(n, (size_t)100));
         else

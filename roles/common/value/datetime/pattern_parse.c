@@ -281,7 +281,7 @@ static bool parse_new(struct parse *x, enum sc_pattern_as as, int64_t *ret) {
     if (end < 0) return failed(x, true, " at index %" PRId64, ~end);
     if ((uint64_t)end < x->s.n) return failed(x, true, ", unparsed text found at index %" PRId64, end);
     if (!in_range(x, PF_OFFSET, true) || (as != SC_PATTERN_TIME && !date_of(x, &days)) || !time_of(x, &nanos)) return false;
-    if (as == SC_PATTERN_NTZ_STRICT && (x->has_zone || HAS(x, OFFSET))) return failed(x, false, "The text has a time zone, which the type has not");
+    if (as == SC_PATTERN_NTZ_STRICT && (x->has_zone || HAS(x, OFFSET))) return failed(x, false, "The string has a time zone, but the target type does not");
     int32_t offset = (int32_t)x->v[PF_OFFSET];
     if (pattern_value(as, days, nanos, x->has_zone ? x->zone : x->p->zone, !x->has_zone && HAS(x, OFFSET) ? &offset : NULL, ret)) return true;
     return failed(x, false, "long overflow");

@@ -260,7 +260,7 @@ static bool parse_tzif(struct sc_arena *a, const char *bytes, size_t n, struct s
 }
 
 static struct sc_error *no_zone(struct sc_str name, const char *why) {
-    return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("The time zone '" SC_STR_FMT "'", SC_STR_ARG(name))}, {"reason", why});
+    return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Cannot load the time zone '" SC_STR_FMT "'", SC_STR_ARG(name))}, {"reason", why});
 }
 
 static struct sc_error *load_file(struct sc_arena *a, struct sc_str name, struct sc_zone *z) {
@@ -269,7 +269,7 @@ static struct sc_error *load_file(struct sc_arena *a, struct sc_str name, struct
         char c = sc_lower(name.p[i]);
         ok = (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '/' || c == '_' || c == '-' || c == '+';
     }
-    if (!ok) return no_zone(name, "it is no zone of the IANA database and no offset like +05:30");
+    if (!ok) return no_zone(name, "it is neither an IANA time zone name nor an offset such as +05:30");
     const char *path = sc_arena_printf(a, ZONE_DIR SC_STR_FMT, SC_STR_ARG(name));
     SC_TRY_ALLOC(path);
     int fd = open(path, O_RDONLY | O_CLOEXEC);

@@ -74,7 +74,7 @@ struct sc_error *sc_collator_open(uint16_t id, struct sc_collator **ret) {
         return NULL;
     }
     sc_collator_close(c);
-    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "collations without ICU (package libicu" MAJOR ")"});
+    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "collations without the ICU library (install the package libicu" MAJOR ")"});
 }
 
 void sc_collator_close(struct sc_collator *c) {
@@ -149,7 +149,7 @@ static struct sc_error *utf16(struct sc_collator *c, struct sc_str s, const UCha
     SC_TRY_ALLOC(u);
     c->icu.from_utf8(u, (int32_t)s.n + 1, ret_n, s.p, (int32_t)s.n, 0xFFFD, NULL, &status); /* damaged bytes count as Java reads them */
     *ret = u;
-    return U_SUCCESS(status) ? NULL : SC_ERR(INVALID_UTF8_STRING, {"str", "damaged text under a collation"});
+    return U_SUCCESS(status) ? NULL : SC_ERR(INVALID_UTF8_STRING, {"str", "malformed bytes in a collated string"});
 }
 
 static struct sc_str without_blanks(const struct sc_collator *c, struct sc_str s) {

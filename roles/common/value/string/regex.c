@@ -47,7 +47,7 @@ static bool load(struct sc_regex *r) {
 static struct sc_error *compile(struct sc_regex *r, struct sc_str pattern, const char *function) {
     int code;
     PCRE2_SIZE at;
-    if (!load(r)) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "regular expressions without PCRE2 (package libpcre2-8-0)"});
+    if (!load(r)) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "regular expressions without PCRE2 (install the package libpcre2-8-0)"});
     struct sc_buf own = {0};
     sc_regex_from_java(pattern, &own);
     if (!own.failed) r->code = r->compile(own.p, own.n, PCRE2_UTF | PCRE2_MATCH_INVALID_UTF, &code, &at, NULL);
@@ -94,7 +94,7 @@ struct sc_error *sc_regex_next(struct sc_regex *r, struct sc_str s, size_t from,
     *ret = n >= 0;
     if (n >= 0 || n == PCRE2_ERROR_NOMATCH) return NULL;
     if (n == PCRE2_ERROR_NOMEMORY || n == PCRE2_ERROR_HEAPLIMIT) return sc_error_no_memory();
-    return SC_ERR(INVALID_ARGUMENT, {"what", "A regular expression"}, {"reason", "it takes too many steps on one of the values; make it simpler"});
+    return SC_ERR(INVALID_ARGUMENT, {"what", "Cannot evaluate a regular expression"}, {"reason", "it exceeds the backtracking limit on one of the values; simplify the pattern"});
 }
 
 struct sc_error *sc_regex_find(struct sc_regex *r, struct sc_str s, bool *ret) { return sc_regex_next(r, s, 0, ret); }

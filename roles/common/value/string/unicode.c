@@ -39,7 +39,7 @@ struct sc_error *sc_case_map_open(enum sc_case kind, struct sc_case_map **ret) {
         return NULL;
     }
     sc_case_map_close(m);
-    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "case mapping beyond ASCII without ICU (package libicu" MAJOR ")"});
+    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "non-ASCII case mapping without the ICU library (install the package libicu" MAJOR ")"});
 }
 
 void sc_case_map_close(struct sc_case_map *m) {

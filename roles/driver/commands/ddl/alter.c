@@ -85,7 +85,7 @@ static struct sc_error *change_column(struct alter *c, const struct sc_ast_state
     const struct sc_ast_change *to = &c->s->change;
     struct sc_table_column *col = NULL;
     if (!to->type && !to->comment.p && !to->set_not_null && !to->drop_not_null && !to->move && !to->drop_default && !to->default_value)
-        return sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", "ALTER TABLE table CHANGE COLUMN requires a TYPE, a SET/DROP, a COMMENT, or a FIRST/AFTER"}), st->at);
+        return sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", "ALTER TABLE … CHANGE COLUMN must specify TYPE, SET, DROP, COMMENT, FIRST or AFTER"}), st->at);
     SC_TRY(own_columns(c, 0));
     SC_TRY(find_column(c, &c->s->column_names[0], &col));
     if (to->several) return cannot(c, "ALTER COLUMN of several columns");
@@ -236,7 +236,7 @@ static struct sc_error *add_partitions(struct alter *c) {
         struct sc_str folder;
         const char *path;
         uint32_t there;
-        if (p->location.p) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "partitions outside of their table's folder"});
+        if (p->location.p) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "partition locations outside the table's directory"});
         SC_TRY(whole_spec(c, p, &folder, &path, &there));
         if (there && !c->s->if_not_exists) return sc_run_partition_error(c->x, SC_E_PARTITIONS_EXIST, c->old, p->v, p->n);
         SC_TRY(fs->make_dir(fs->self, sc_str_c(path)));
@@ -299,7 +299,7 @@ static struct sc_error *alter_schema(struct sc_run *x, const struct sc_ast_alter
     else if (s->action == SC_ALTER_COMMENT) info.comment = s->text.p ? s->text : SC_STR("");
     else if (s->action == SC_ALTER_SET_LOCATION) SC_TRY((info.location = s->text, sc_run_absolute(x, &info.location)));
     else if (s->action == SC_ALTER_SET_PROPERTIES || s->action == SC_ALTER_UNSET_PROPERTIES) SC_TRY(properties(x, s, &info.comment, &info.properties, &info.n_properties));
-    else return SC_ERR(UNSUPPORTED_FEATURE, {"feature", s->action == SC_ALTER_OTHER ? s->text.p : "this ALTER SCHEMA"});
+    else return SC_ERR(UNSUPPORTED_FEATURE, {"feature", s->action == SC_ALTER_OTHER ? s->text.p : "this form of ALTER SCHEMA"});
     return sc_catalog_alter_schema(x->s->env.catalog, &info);
 }
 
@@ -345,7 +345,7 @@ struct sc_error *sc_run_alter(struct sc_run *x, const struct sc_ast_statement *s
         return store(x, &c.t);
     case SC_ALTER_SET_LOCATION:
         if (s->n_parts && !c.old->n_partition) return partitions(&c);
-        if (s->n_parts) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "partitions outside of their table's folder"});
+        if (s->n_parts) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "partition locations outside the table's directory"});
         c.t.path = s->text;
         SC_TRY(sc_run_absolute(x, &c.t.path));
         return store(x, &c.t);

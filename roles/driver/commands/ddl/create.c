@@ -143,7 +143,7 @@ struct sc_error *sc_run_managed_path(struct sc_run *x, struct sc_str schema, str
 static struct sc_error *create_as(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
     const struct sc_logical *plan;
     struct sc_output o;
-    if (c->n_columns || c->n_partition_columns) return sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", "CREATE TABLE … AS SELECT takes its columns from the query"}), c->name.at);
+    if (c->n_columns || c->n_partition_columns) return sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", "CREATE TABLE … AS SELECT cannot have a column list: its columns come from the query"}), c->name.at);
     x->env.collation = t->collation;
     SC_TRY(sc_run_analyze(x, c->query, &plan));
     SC_TRY_ALLOC(t->columns = SC_NEW_N(x->a, struct sc_table_column, plan->n_out));
@@ -252,7 +252,7 @@ static struct sc_error *create_table(struct sc_run *x, const struct sc_ast_creat
     SC_TRY(sc_run_partition_by(x, c, &t));
     SC_TRY(check_defaults(&t));
     SC_TRY(sc_run_check_types(x, &t));
-    if (!t.n_columns && !t.external) return SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", SC_F(SC_STR_FMT, SC_STR_ARG(t.format))}, {"path", "(none was given)"});
+    if (!t.n_columns && !t.external) return SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", SC_F(SC_STR_FMT, SC_STR_ARG(t.format))}, {"path", "(no path specified)"});
     if (!t.n_columns) SC_TRY(take_columns(x, &t)); /* fails now, not at the first query */
     if (t.external && sc_run_durable(x, &t) != SC_VOLATILE) SC_TRY(sc_commit_recover(x->s->env.storage, t.path));
     if (!t.external) SC_TRY(x->s->env.storage->make_dir(x->s->env.storage->self, t.path));

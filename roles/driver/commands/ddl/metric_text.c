@@ -24,14 +24,14 @@ struct reader {
 };
 
 static struct sc_error *invalid(const struct reader *r, const char *what) {
-    return SC_ERR(METRIC_VIEW_YAML, {"message", SC_F("%s, in line %zu", what, r->event.start_mark.line + 1)});
+    return SC_ERR(METRIC_VIEW_YAML, {"message", SC_F("%s (line %zu)", what, r->event.start_mark.line + 1)});
 }
 
 static struct sc_error *next(struct reader *r) {
     r->drop(&r->event); /* which leaves it empty */
     if (r->parse(&r->parser, &r->event)) return NULL;
     if (r->parser.error == YAML_MEMORY_ERROR) return sc_error_no_memory();
-    return SC_ERR(METRIC_VIEW_YAML, {"message", SC_F("%s, in line %zu", r->parser.problem ? r->parser.problem : "it is no YAML", r->parser.problem_mark.line + 1)});
+    return SC_ERR(METRIC_VIEW_YAML, {"message", SC_F("%s (line %zu)", r->parser.problem ? r->parser.problem : "syntax error", r->parser.problem_mark.line + 1)});
 }
 
 static struct sc_error *expect(struct reader *r, yaml_event_type_t type, const char *what) {
@@ -48,38 +48,38 @@ static struct sc_error *take(struct reader *r, struct sc_str *ret) {
 
 /* A value that is a text and not empty, said once. */
 static struct sc_error *value(struct reader *r, struct sc_str *ret) {
-    if (ret->p) return invalid(r, "A key stands there twice");
-    SC_TRY(expect(r, YAML_SCALAR_EVENT, "A text is wanted"));
+    if (ret->p) return invalid(r, "duplicate key");
+    SC_TRY(expect(r, YAML_SCALAR_EVENT, "expected a string"));
     SC_TRY(take(r, ret));
-    return sc_str_trim(*ret).n ? NULL : invalid(r, "A value is empty");
+    return sc_str_trim(*ret).n ? NULL : invalid(r, "a value is empty");
 }
 
 /* - name: a
  *   expr: b */
 static struct sc_error *column(struct reader *r, struct sc_metric_column *ret) {
-    if (r->event.type != YAML_MAPPING_START_EVENT) return invalid(r, "Each dimension and measure has a name and an expr");
+    if (r->event.type != YAML_MAPPING_START_EVENT) return invalid(r, "each dimension and measure requires a name and an expr");
     for (;;) {
         struct sc_str key;
         SC_TRY(next(r));
         if (r->event.type == YAML_MAPPING_END_EVENT) break;
-        if (r->event.type != YAML_SCALAR_EVENT) return invalid(r, "A key is wanted");
+        if (r->event.type != YAML_SCALAR_EVENT) return invalid(r, "expected a key");
         SC_TRY(take(r, &key));
         if (sc_str_eqc(key, "name")) SC_TRY(value(r, &ret->name));
         else if (sc_str_eqc(key, "expr")) SC_TRY(value(r, &ret->expr));
-        else return invalid(r, SC_F("Dimensions and measures have no `" SC_STR_FMT "`", SC_STR_ARG(key)));
+        else return invalid(r, SC_F("a dimension or measure has the unknown key `" SC_STR_FMT "`", SC_STR_ARG(key)));
     }
-    return ret->name.p && ret->expr.p ? NULL : invalid(r, "Each dimension and measure has a name and an expr");
+    return ret->name.p && ret->expr.p ? NULL : invalid(r, "each dimension and measure requires a name and an expr");
 }
 
 static struct sc_error *columns(struct reader *r, struct sc_metric_column **ret, uint32_t *ret_n) {
     SC_VEC(struct sc_metric_column) v = {0};
-    if (*ret) return invalid(r, "A list stands there twice");
-    SC_TRY(expect(r, YAML_SEQUENCE_START_EVENT, "A list is wanted"));
+    if (*ret) return invalid(r, "duplicate list");
+    SC_TRY(expect(r, YAML_SEQUENCE_START_EVENT, "expected a list"));
     for (;;) {
         struct sc_metric_column c = {0};
         SC_TRY(next(r));
         if (r->event.type == YAML_SEQUENCE_END_EVENT) break;
-        if (v.n == SC_METRIC_COLUMNS_MAX) return invalid(r, "There are too many columns");
+        if (v.n == SC_METRIC_COLUMNS_MAX) return invalid(r, "too many columns");
         SC_TRY(column(r, &c));
         SC_TRY_ALLOC(sc_vec_push(r->a, &v, c));
     }
@@ -90,25 +90,25 @@ static struct sc_error *columns(struct reader *r, struct sc_metric_column **ret,
 
 static struct sc_error *document(struct reader *r, struct sc_metric_text *ret) {
     struct sc_str version = {0};
-    SC_TRY(expect(r, YAML_STREAM_START_EVENT, "Nothing is there"));
-    SC_TRY(expect(r, YAML_DOCUMENT_START_EVENT, "Nothing is there"));
-    SC_TRY(expect(r, YAML_MAPPING_START_EVENT, "Keys and their values are wanted"));
+    SC_TRY(expect(r, YAML_STREAM_START_EVENT, "the document is empty"));
+    SC_TRY(expect(r, YAML_DOCUMENT_START_EVENT, "the document is empty"));
+    SC_TRY(expect(r, YAML_MAPPING_START_EVENT, "expected a mapping"));
     for (;;) {
         struct sc_str key;
         SC_TRY(next(r));
         if (r->event.type == YAML_MAPPING_END_EVENT) break;
-        if (r->event.type != YAML_SCALAR_EVENT) return invalid(r, "A key is wanted");
+        if (r->event.type != YAML_SCALAR_EVENT) return invalid(r, "expected a key");
         SC_TRY(take(r, &key));
         if (sc_str_eqc(key, "version")) SC_TRY(value(r, &version));
         else if (sc_str_eqc(key, "source")) SC_TRY(value(r, &ret->source));
         else if (sc_str_eqc(key, "filter")) SC_TRY(value(r, &ret->filter));
         else if (sc_str_eqc(key, "dimensions")) SC_TRY(columns(r, &ret->dimensions, &ret->n_dimensions));
         else if (sc_str_eqc(key, "measures")) SC_TRY(columns(r, &ret->measures, &ret->n_measures));
-        else return invalid(r, SC_F("There is no key `" SC_STR_FMT "`", SC_STR_ARG(key)));
+        else return invalid(r, SC_F("unknown key `" SC_STR_FMT "`", SC_STR_ARG(key)));
     }
-    if (!sc_str_eqc(version, "0.1")) return invalid(r, version.p ? "Only version 0.1 is known" : "The version is missing");
-    if (!ret->source.p) return invalid(r, "The source is missing");
-    return ret->n_dimensions + ret->n_measures ? NULL : invalid(r, "There is neither a dimension nor a measure");
+    if (!sc_str_eqc(version, "0.1")) return invalid(r, version.p ? "only version 0.1 is supported" : "the version is missing");
+    if (!ret->source.p) return invalid(r, "the source is missing");
+    return ret->n_dimensions + ret->n_measures ? NULL : invalid(r, "at least one dimension or measure is required");
 }
 
 static bool load(struct reader *r) {
@@ -124,9 +124,9 @@ struct sc_error *sc_metric_text_read(struct sc_arena *a, struct sc_str text, str
     struct reader r = {.a = a};
     struct sc_error *e = NULL;
     *ret = (struct sc_metric_text){0};
-    if (text.n > SC_METRIC_TEXT_MAX) return SC_ERR(METRIC_VIEW_YAML, {"message", "It is longer than 1 MiB"});
+    if (text.n > SC_METRIC_TEXT_MAX) return SC_ERR(METRIC_VIEW_YAML, {"message", "it is longer than 1 MiB"});
     if (!load(&r)) {
-        e = SC_ERR(UNSUPPORTED_FEATURE, {"feature", "metric views without libyaml (package libyaml-0-2)"});
+        e = SC_ERR(UNSUPPORTED_FEATURE, {"feature", "metric views without libyaml (install the package libyaml-0-2)"});
     } else if (!r.begin(&r.parser)) {
         e = sc_error_no_memory();
     } else {

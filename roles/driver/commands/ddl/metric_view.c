@@ -47,7 +47,7 @@ static struct sc_error *put_source(struct sc_run *x, struct sc_buf *b, struct sc
     }
     if (*ret_named) return NULL;
     SC_TRY(sc_parse(x->a, &x->s->conf, source, 0, &s, &end));
-    if (s->kind != SC_S_QUERY || s->text.n != source.n) return SC_ERR(METRIC_VIEW_YAML, {"message", "The source is neither a table nor a query"});
+    if (s->kind != SC_S_QUERY || s->text.n != source.n) return SC_ERR(METRIC_VIEW_YAML, {"message", "the source is neither a table nor a query"});
     sc_put_fmt(b, " FROM (" SC_STR_FMT "\n)", SC_STR_ARG(source));
     return NULL;
 }

@@ -13,11 +13,11 @@ struct sc_error *sc_run_value_text(struct sc_run *x, const struct sc_ast_expr *v
     const struct sc_logical *plan;
     SC_TRY(sc_run_analyze(x, &q, &plan));
     const struct sc_expr *e = plan->op == SC_L_PROJECT ? plan->exprs.exprs[0] : NULL;
-    if (!e) return sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", "PARTITION with a value that is no constant"}), value->at);
+    if (!e) return sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", "a non-constant value in a PARTITION clause"}), value->at);
     if (!sc_type_eq(e->type, type)) SC_TRY_ALLOC(e = sc_expr_cast(x->a, e, type, SC_ANSI));
     if (!sc_type_is_string(type)) SC_TRY_ALLOC(e = sc_expr_cast(x->a, e, sc_type_of(SC_T_STRING), SC_ANSI));
     SC_TRY(sc_expr_fold(x->a, e, &env, &e));
-    if (e->kind != SC_X_LITERAL) return sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", "a value here that is no constant"}), value->at);
+    if (e->kind != SC_X_LITERAL) return sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", "a non-constant value in this position"}), value->at);
     *ret = e->value->null ? (struct sc_str){0} : e->value->s;
     return NULL;
 }
@@ -36,7 +36,7 @@ struct sc_error *sc_run_partition_folder(struct sc_run *x, const struct sc_targe
             continue;
         }
         struct sc_str value;
-        if (open) e = sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", "PARTITION with a value behind a column without one"}), p->at);
+        if (open) e = sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", "a PARTITION clause in which a column with a value follows one without a value"}), p->at);
         if (!e) e = sc_run_value_text(x, p->value, to->columns[c].type, &value);
         if (b.n) sc_put_u8(&b, '/');
         if (!e) sc_partition_put(&b, to->columns[c].name, value);

@@ -35,7 +35,7 @@ static struct sc_error *insert_directory(struct sc_run *x, const struct sc_ast_s
         if (sc_str_ieqc(s->insert.options[i].key, "path")) t.path = s->insert.options[i].value;
         else t.options[t.n_options++] = s->insert.options[i];
     }
-    if (!t.path.n) return SC_ERR(INVALID_ARGUMENT, {"what", "INSERT OVERWRITE DIRECTORY"}, {"reason", "it names no directory"});
+    if (!t.path.n) return SC_ERR(INVALID_ARGUMENT, {"what", "INSERT OVERWRITE DIRECTORY"}, {"reason", "no directory is specified"});
     SC_TRY(sc_run_absolute(x, &t.path));
     SC_TRY(sc_run_analyze(x, s->insert.query, &plan));
     SC_TRY(sc_run_output(x, &t, &o));

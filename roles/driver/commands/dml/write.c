@@ -276,7 +276,7 @@ struct sc_error *sc_run_write(struct sc_run *x, const struct sc_logical *plan, c
     SC_TRY(sc_catalog_check_format(&x->s->conf, o->format));
     SC_TRY(without_void(x, o, &plan));
     if (f && !f->create && sc_str_ieqc(o->format, "binaryFile")) return SC_ERR(BINARY_FILES_WRITTEN, {0});
-    if (!f || !f->create) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("writing files of the format " SC_STR_FMT, SC_STR_ARG(o->format))});
+    if (!f || !f->create) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("writing files in the format " SC_STR_FMT, SC_STR_ARG(o->format))});
     SC_TRY(schema_of(x, plan, plan->n_out - o->n_partition, &schema));
     SC_TRY(f->suffix(x->a, &schema, o->options, o->n_options, &suffix));
     if (o->durable != SC_VOLATILE) SC_TRY(sc_commit_recover(x->s->env.storage, o->path));

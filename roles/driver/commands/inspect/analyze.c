@@ -9,7 +9,7 @@ static struct sc_error *wanted_columns(struct sc_run *x, const struct sc_ast_sta
         while (c < t->n_columns && !sc_str_ieq(t->columns[c].name, s->analyze.columns[i])) c++;
         if (c == t->n_columns)
             return SC_ERR(DESCRIBED_COLUMN, {"colName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(s->analyze.columns[i]))}, {"caseSensitiveConfig", "\"spark.sql.caseSensitive\""});
-        if (t->columns[c].type->n_fields) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "statistics of arrays, maps and structs"});
+        if (t->columns[c].type->n_fields) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "column statistics for arrays, maps and structs"});
         ret[c] = true;
     }
     (void)x;

@@ -184,7 +184,7 @@ static struct sc_error *walk_view(const struct walk *w, const struct sc_fact *f)
     if (!e) e = sc_parse(an->a, an->env->conf, f->view_text, 0, &s, &end);
     sc_an_leave_settings(an, &was);
     SC_TRY(e);
-    if (s->kind != SC_S_QUERY) return SC_ERR(INTERNAL_ERROR, {"message", "The text of a view is no query."});
+    if (s->kind != SC_S_QUERY) return SC_ERR(INTERNAL_ERROR, {"message", "The stored definition of a view is not a query."});
     SC_TRY_ALLOC(sc_vec_push(an->a, &an->views, ((struct sc_an_view){f, s})));
     return walk_query(&(struct walk){an, w, f}, s->query, &(struct sc_around){.schema = f->view_schema, .lasting = f->lasting});
 }

@@ -55,7 +55,7 @@ static struct sc_error *survey(struct sc_opt *o, const struct sc_logical *n, uin
     const struct sc_logical *same;
     if (depth > SC_OPT_DEPTH_MAX) return SC_ERR(PARSE_DEPTH, {"limit", SC_F("%u", SC_OPT_DEPTH_MAX)});
     for (uint32_t i = 0; i < n->n_out; i++) {
-        if (n->out[i].id >= SC_OPT_IDS_MAX) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("a query of more than %u columns", SC_OPT_IDS_MAX)});
+        if (n->out[i].id >= SC_OPT_IDS_MAX) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("a query with more than %u columns", SC_OPT_IDS_MAX)});
         o->next_id = SC_MAX(o->next_id, n->out[i].id + 1);
     }
     SC_TRY(sc_opt_map_exprs(o, n, survey_expr, &depth, &same));

@@ -292,7 +292,7 @@ static struct sc_error *on_its_side(struct sc_opt *o, struct rewrite side[2], co
         struct sc_ids refs = {0};
         SC_TRY(sc_opt_refs(o, e, &refs, NULL));
         bool l = sc_ids_meet(&refs, left), r = sc_ids_meet(&refs, right);
-        if (l && r) return sc_error_at(SC_ERR(UNSUPPORTED_SUBQUERY, {"reason", "in the condition of an outer join it takes columns of both sides"}), e->at);
+        if (l && r) return sc_error_at(SC_ERR(UNSUPPORTED_SUBQUERY, {"reason", "it is in an outer join condition and refers to columns of both sides"}), e->at);
         return rewrite_expr(&side[r], e, false, ret);
     }
     struct sc_expr *x = SC_NEW(o->a, struct sc_expr);

@@ -63,7 +63,7 @@ static struct sc_error *domain(struct sc_unnest *u, const struct sc_ids *need, s
     struct sc_opt *o = u->o;
     bool same;
     SC_TRY(sc_opt_is_repeatable(o, u->outer, &same));
-    if (!same) return unsupported("it needs the outer query's rows twice, and they change from run to run");
+    if (!same) return unsupported("it would evaluate the outer query twice, and the outer query is non-deterministic");
     const struct sc_logical *copy;
     SC_TRY(sc_opt_fresh(o, u->outer, &copy));
     struct sc_exprs groups = {0};
@@ -412,7 +412,7 @@ static struct sc_error *pull_left(struct sc_unnest *u, const struct sc_logical *
     struct sc_exprs on = {0};
     SC_TRY(taken_by_plan(u, n->children[1], &below));
     /* A null-aware join takes no further condition; subquery.c only makes it over subqueries without correlation. */
-    if (!sc_ids_empty(&below) && (n->join.type == SC_JOIN_ANTI_NULL || n->join.null_aware)) return unsupported("a NOT IN inside it refers to two queries around it");
+    if (!sc_ids_empty(&below) && (n->join.type == SC_JOIN_ANTI_NULL || n->join.null_aware)) return unsupported("a NOT IN inside it refers to two enclosing queries");
     if (n->join.condition) SC_TRY(taken_by(u, n->join.condition, &below));
     ALLOC(sc_ids_add_all(o->a, &below, need));
     SC_TRY(pull(u, n->children[0], &below, grouped, false, r));
@@ -453,7 +453,7 @@ static struct sc_error *pull_join(struct sc_unnest *u, const struct sc_logical *
     case SC_JOIN_ANTI_NULL:
     case SC_JOIN_MARK:
     case SC_JOIN_SINGLE: return pull_left(u, n, need, grouped, r);
-    default: return unsupported("a FULL JOIN inside it refers to the query around it");
+    default: return unsupported("a FULL JOIN inside it refers to the outer query");
     }
 }
 
@@ -586,7 +586,7 @@ static struct sc_error *pull(struct sc_unnest *u, const struct sc_logical *n, co
     case SC_L_WINDOW: return pull_window(u, n, need, r);
     case SC_L_GENERATE: return pull_generate(u, n, need, grouped, r);
     default:
-        if (!n->n_children) return SC_ERR(INTERNAL_ERROR, {"message", "a plan leaf refers to an outer query"});
+        if (!n->n_children) return SC_ERR(INTERNAL_ERROR, {"message", "A plan leaf refers to an outer query."});
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("%s in a correlated subquery", sc_logical_info(n)->sql)});
     }
 }

@@ -123,7 +123,7 @@ static struct sc_error *change(struct sc_parser *p, struct sc_str name, struct s
     struct sc_ast_column col; /* Hive's way: CHANGE a a int COMMENT 'x' [FIRST] */
     uint32_t from = p->at;
     SC_TRY(sc_p_column(p, true, &col));
-    if (!sc_str_eq(col.name, name)) return sc_error_at(SC_ERR(HIVE_CHANGE, {"operation", "Renaming column"}), sc_p_place(p, from));
+    if (!sc_str_eq(col.name, name)) return sc_error_at(SC_ERR(HIVE_CHANGE, {"operation", "Renaming a column"}), sc_p_place(p, from));
     c->new_name = col.name;
     c->type = col.type;
     c->comment = col.comment;

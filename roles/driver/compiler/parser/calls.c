@@ -308,7 +308,7 @@ static struct sc_error *bound(struct sc_parser *p, struct sc_ast_bound *ret) {
         uint32_t from = p->at;
         SC_TRY(sc_p_expr(p, &e));
         if (!is_literal(e))
-            return sc_error_at(SC_ERR(INVALID_CLAUSE, {"msg", "a window frame is bounded by a literal"}), sc_p_place(p, from));
+            return sc_error_at(SC_ERR(INVALID_CLAUSE, {"msg", "A window frame bound must be a literal"}), sc_p_place(p, from));
         ret->offset = e;
         ret->kind = sc_p_is_kw(p, SC_KW_PRECEDING) ? SC_BOUND_PRECEDING : SC_BOUND_FOLLOWING;
         if (!sc_p_take_kw(p, SC_KW_PRECEDING)) return sc_p_expect_kw(p, SC_KW_FOLLOWING);

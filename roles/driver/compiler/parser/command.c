@@ -17,7 +17,7 @@ struct words {
 static bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\n'; }
 
 static void for_a_shell(struct words *w, char c) {
-    w->wrong = sc_arena_printf(w->p->a, "%s is for a shell, and none is started: write sh -c '…' around what it shall read", c == '\n' ? "a new line" : SC_F("%c", c));
+    w->wrong = sc_arena_printf(w->p->a, "%s is shell syntax, but the command is not run by a shell; wrap it in sh -c '…'", c == '\n' ? "a newline" : SC_F("%c", c));
 }
 
 /* Between double quotes a backslash is one, unless a sign follows that would mean something. */
@@ -48,7 +48,7 @@ static void word(struct words *w) {
         if (c == '"' || c == '\'') {
             if (c == '"') in_double_quotes(w);
             else in_quotes(w);
-            if (w->at == w->text.n && !w->wrong) w->wrong = "a quote has no end";
+            if (w->at == w->text.n && !w->wrong) w->wrong = "a quote is not terminated";
             continue;
         }
         if (memchr("|&;<>()$`*?[", c, 12) || (first && (c == '#' || c == '~')) || is_assignment(w, from)) for_a_shell(w, c);
@@ -56,7 +56,7 @@ static void word(struct words *w) {
         *w->to++ = c;
     }
     struct sc_str s = {from, (size_t)(w->to - from)};
-    if (!sc_vec_push(w->p->a, &w->v, s)) w->wrong = "memory is exhausted";
+    if (!sc_vec_push(w->p->a, &w->v, s)) w->wrong = "out of memory";
     *w->to++ = 0;
 }
 
@@ -66,12 +66,12 @@ struct sc_error *sc_p_command(struct sc_parser *p, const struct sc_str **ret, ui
     SC_TRY(sc_p_string(p, &w.text));
     w.text = sc_str_trim(w.text);
     SC_TRY_ALLOC(w.to = SC_NEW_N(p->a, char, 2 * w.text.n + 1));
-    if (w.text.n > BYTES_MAX || memchr(w.text.p, 0, w.text.n)) w.wrong = "it is too long, or has a byte of value 0";
+    if (w.text.n > BYTES_MAX || memchr(w.text.p, 0, w.text.n)) w.wrong = "it is too long or contains a NUL byte";
     while (w.at < w.text.n && !w.wrong) {
         if (w.text.p[w.at] == '\n') for_a_shell(&w, '\n');
         else if (is_blank(w.text.p[w.at])) w.at++;
         else word(&w);
-        if (w.v.n > WORDS_MAX) w.wrong = "it has too many words";
+        if (w.v.n > WORDS_MAX) w.wrong = "it has too many arguments";
     }
     if (!w.v.n && !w.wrong) w.wrong = "it is empty";
     if (w.wrong) return sc_error_at(SC_ERR(TRANSFORM_COMMAND, {"command", SC_F(SC_STR_FMT, SC_STR_ARG(w.text))}, {"reason", w.wrong}), sc_p_place(p, from));

@@ -77,7 +77,7 @@ static struct sc_error *clustered_by(struct sc_parser *p, struct sc_ast_create *
         do {
             struct sc_str name;
             SC_TRY(sc_p_ident(p, &name));
-            if (sc_p_is_kw(p, SC_KW_DESC)) return sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", "Column ordering must be ASC, was 'DESC'"}), sc_p_place(p, p->at));
+            if (sc_p_is_kw(p, SC_KW_DESC)) return sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", "SORTED BY supports only ASC, not DESC"}), sc_p_place(p, p->at));
             sc_p_take_kw(p, SC_KW_ASC);
             SC_TRY_ALLOC(sc_vec_push(p->a, &sorted, name));
         } while (sc_p_take(p, SC_TK_COMMA));
@@ -159,7 +159,7 @@ static struct sc_error *metric_view(struct sc_parser *p, struct sc_ast_create *c
     } while (more);
     if (!language.n) return sc_p_unexpected(p);
     if (!sc_str_ieqc(language, "yaml"))
-        return sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", "A metric view is written in the LANGUAGE YAML"}), sc_p_place(p, p->at));
+        return sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", "A metric view requires LANGUAGE YAML"}), sc_p_place(p, p->at));
     SC_TRY(sc_p_expect_kw(p, SC_KW_AS));
     if (!sc_p_is(p, SC_TK_CODE) || c->temporary) return sc_p_unexpected(p);
     struct sc_str text = sc_p_text(p, sc_p_tok(p));
@@ -193,7 +193,7 @@ static struct sc_error *create_view(struct sc_parser *p, struct sc_ast_create *c
     if (sc_p_is_kw(p, SC_KW_WITH) && sc_p_is_word(p, 1, "metrics")) return metric_view(p, c);
     SC_TRY(sc_p_view_mode(p, &c->view_mode));
     if (c->temporary && c->n_properties)
-        return sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", "TBLPROPERTIES can't coexist with CREATE TEMPORARY VIEW"}), sc_p_place(p, from));
+        return sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", "CREATE TEMPORARY VIEW does not support TBLPROPERTIES"}), sc_p_place(p, from));
     if (c->temporary && c->view_mode) return sc_error_at(SC_ERR(TEMP_VIEW_BINDING), sc_p_place(p, from));
     do SC_TRY(clause(p, c, &more));
     while (more);
@@ -217,9 +217,9 @@ static struct sc_error *create_schema(struct sc_parser *p, struct sc_ast_create 
 
 /* CREATE TEMPORARY TABLE t (…) USING csv: what is called a temporary view today. */
 static struct sc_error *temporary_table(struct sc_parser *p, uint32_t from, struct sc_ast_statement *s) {
-    const char *why = s->create.query           ? "CREATE TEMPORARY TABLE ... AS ..., use CREATE TEMPORARY VIEW instead"
-                      : s->create.if_not_exists ? "CREATE TEMPORARY TABLE IF NOT EXISTS"
-                      : !s->create.format.n     ? "CREATE TEMPORARY TABLE without a provider"
+    const char *why = s->create.query           ? "CREATE TEMPORARY TABLE … AS is not supported: use CREATE TEMPORARY VIEW"
+                      : s->create.if_not_exists ? "CREATE TEMPORARY TABLE does not support IF NOT EXISTS"
+                      : !s->create.format.n     ? "CREATE TEMPORARY TABLE requires a USING clause"
                                                 : NULL;
     s->kind = SC_S_CREATE_VIEW;
     return why ? sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", why}), sc_p_place(p, from)) : NULL;

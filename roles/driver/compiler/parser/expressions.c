@@ -136,7 +136,7 @@ static struct sc_error *like_many(struct sc_parser *p, uint32_t from, sc_expr_re
     sc_expr_list args = {0};
     sc_p_next(p);
     sc_p_next(p);
-    if (sc_p_is(p, SC_TK_RPAREN)) return sc_error_at(SC_ERR(INVALID_CLAUSE, {"msg", "LIKE ANY, SOME and ALL need at least one pattern"}), sc_p_place(p, from));
+    if (sc_p_is(p, SC_TK_RPAREN)) return sc_error_at(SC_ERR(INVALID_CLAUSE, {"msg", "LIKE ANY, SOME and ALL require at least one pattern"}), sc_p_place(p, from));
     SC_TRY_ALLOC(sc_vec_push(p->a, &args, left));
     SC_TRY(sc_p_exprs(p, &args));
     SC_TRY(sc_p_expect(p, SC_TK_RPAREN));

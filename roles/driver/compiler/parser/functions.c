@@ -59,7 +59,7 @@ static struct sc_error *characteristic_list(struct sc_parser *p, struct sc_ast_f
         if (c == end) return NULL;
         if (said >> c->kind & 1) return sc_error_at(SC_ERR(CLAUSE_TWICE, {"clauseName", c->words}), sc_p_place(p, from));
         if (c->refused)
-            return sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", SC_F("%s … for a function that is written in SQL", c->words)}), sc_p_place(p, from));
+            return sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", SC_F("%s is not allowed in the definition of a SQL function", c->words)}), sc_p_place(p, from));
         said |= 1u << c->kind;
         f->volatile_said |= c->kind == DETERMINISM && sc_p_is_kw(p, SC_KW_NOT);
         p->at += n;
@@ -93,7 +93,7 @@ struct sc_error *sc_p_create_function(struct sc_parser *p, struct sc_ast_stateme
         f->if_not_exists = true;
     }
     SC_TRY(sc_p_name(p, &f->name));
-    if (sc_p_is_kw(p, SC_KW_AS)) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "functions that are Java classes"});
+    if (sc_p_is_kw(p, SC_KW_AS)) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "functions implemented as Java classes"});
     SC_TRY(columns(p, true, &params));
     if (!sc_p_words(p, "RETURNS NULL ON") && sc_p_take_word(p, "returns")) {
         f->is_table = sc_p_is_kw(p, SC_KW_TABLE);

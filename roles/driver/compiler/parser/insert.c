@@ -69,7 +69,7 @@ static struct sc_error *table(struct sc_parser *p, struct sc_ast_insert *s) {
         if (!s->overwrite) return sc_error_at(SC_ERR(INVALID_STATEMENT, {"operation", "INSERT INTO ... IF NOT EXISTS"}), sc_p_place(p, p->at));
         for (uint32_t i = 0; i < s->n_partition; i++)
             if (!s->partition[i].value)
-                return sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", SC_F("IF NOT EXISTS with dynamic partitions: " SC_STR_FMT, SC_STR_ARG(s->partition[i].name))}), s->partition[i].at);
+                return sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", SC_F("IF NOT EXISTS cannot be used with the dynamic partition column " SC_STR_FMT, SC_STR_ARG(s->partition[i].name))}), s->partition[i].at);
         s->if_not_exists = true;
     }
     s->by_name = sc_p_take_kw2(p, SC_KW_BY, SC_KW_NAME);

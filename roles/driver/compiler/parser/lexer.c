@@ -289,7 +289,7 @@ struct sc_error *sc_lex(struct sc_arena *a, struct sc_str text, size_t from, str
         size_t len = scan(&x, &kind);
         if (x.at + len - from > (size_t)1 << 30) {
             *ret_end = resync(&x);
-            return SC_ERR(INVALID_ARGUMENT, {"what", "The statement"}, {"reason", "it is longer than 1 GiB"});
+            return SC_ERR(INVALID_ARGUMENT, {"what", "Invalid statement"}, {"reason", "it is longer than 1 GiB"});
         }
         SC_TRY(emit(&x, from, kind, len));
         step(&x, len);

@@ -71,7 +71,7 @@ static struct sc_error *set(struct sc_parser *p, struct sc_ast_rel *in, uint32_t
         uint32_t at = p->at;
         SC_TRY_ALLOC(s);
         SC_TRY(sc_p_push_part(p, &name));
-        if (sc_p_is(p, SC_TK_DOT)) return sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", "|> SET takes the plain name of a column"}), sc_p_place(p, at));
+        if (sc_p_is(p, SC_TK_DOT)) return sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", "|> SET requires an unqualified column name"}), sc_p_place(p, at));
         SC_TRY(sc_p_expect(p, SC_TK_EQ));
         SC_TRY(sc_p_expr(p, &value));
         SC_TRY(sc_p_node(p, SC_A_ALIAS, at, &(sc_expr_ref){value}, 1, &e));
@@ -136,7 +136,7 @@ static struct sc_error *aggregate(struct sc_parser *p, struct sc_ast_rel *in, ui
     s->from = in;
     s->pipe = SC_PIPE_AGGREGATE;
     bool nothing = sc_p_is(p, SC_TK_END) || sc_p_is(p, SC_TK_OP_PIPE) || sc_p_is(p, SC_TK_RPAREN);
-    if (nothing) return sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", "|> AGGREGATE wants aggregates, GROUP BY or both"}), sc_p_place(p, from));
+    if (nothing) return sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", "|> AGGREGATE requires aggregate expressions, GROUP BY or both"}), sc_p_place(p, from));
     bool grouped = sc_p_is_kw(p, SC_KW_GROUP) && sc_p_ahead_kw(p, 1, SC_KW_BY);
     if (!grouped) SC_TRY(sc_p_named_exprs(p, &aggs));
     if (sc_p_take_kw2(p, SC_KW_GROUP, SC_KW_BY)) {

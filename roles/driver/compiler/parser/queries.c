@@ -185,7 +185,7 @@ struct sc_error *sc_p_ctes(struct sc_parser *p, struct sc_ast_query *q) {
     do {
         struct sc_ast_cte c;
         SC_TRY(cte(p, &c));
-        if (c.max_recursion >= 0 && !q->recursive) return sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", "MAX RECURSION LEVEL needs WITH RECURSIVE"}), c.at);
+        if (c.max_recursion >= 0 && !q->recursive) return sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", "MAX RECURSION LEVEL requires WITH RECURSIVE"}), c.at);
         SC_TRY(sc_p_height(p, &q->depth, c.query->depth));
         if (sc_map_get(&seen, c.alias.name))
             return sc_error_at(SC_ERR(DUPLICATED_CTE, {"duplicateNames", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(c.alias.name))}), sc_p_place(p, from));

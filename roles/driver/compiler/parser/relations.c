@@ -36,7 +36,7 @@ static struct sc_error *sample_size(struct sc_parser *p, struct sc_ast_sample *s
         if (e->kind != SC_A_LITERAL || !sc_type_is_numeric(e->type)) return sc_p_unexpected(p);
         s->percent = strtod(z, NULL) * (p->v[from].kind == SC_TK_MINUS ? -1 : 1);
         if (s->percent < 0 || s->percent > 100)
-            return sc_error_at(SC_ERR(INVALID_CLAUSE, {"msg", "TABLESAMPLE takes 0 to 100 PERCENT"}), sc_p_place(p, from));
+            return sc_error_at(SC_ERR(INVALID_CLAUSE, {"msg", "The TABLESAMPLE percentage must be from 0 to 100"}), sc_p_place(p, from));
         return NULL;
     }
     if (!sc_p_is_kw(p, SC_KW_ROWS) && e->kind == SC_A_LITERAL && sc_type_is_numeric(e->type)) {

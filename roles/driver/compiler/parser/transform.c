@@ -42,7 +42,7 @@ static struct sc_error *lines(struct sc_parser *p, struct sc_ast_lines *ret) {
     SC_TRY(terminated_by(p, SC_KW_COLLECTION, SC_KW_ITEMS, &ignored));
     SC_TRY(terminated_by(p, SC_KW_MAP, SC_KW_KEYS, &ignored));
     SC_TRY(terminated_by(p, SC_KW_LINES, SC_KW_NO_WORD, &end));
-    if (!sc_str_eqc(end, "\n")) return sc_error_at(SC_ERR(INVALID_CLAUSE, {"msg", "LINES TERMINATED BY takes only a new line, '\\n'"}), sc_p_place(p, from));
+    if (!sc_str_eqc(end, "\n")) return sc_error_at(SC_ERR(INVALID_CLAUSE, {"msg", "LINES TERMINATED BY accepts only a newline, '\\n'"}), sc_p_place(p, from));
     if (!sc_p_take_kw(p, SC_KW_NULL)) return NULL;
     SC_TRY(sc_p_expect_kw(p, SC_KW_DEFINED));
     SC_TRY(sc_p_expect_kw(p, SC_KW_AS));

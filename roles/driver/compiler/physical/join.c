@@ -31,7 +31,7 @@ static struct sc_error *add_key(struct sc_planner *p, struct join *j, const stru
 static struct sc_error *find_compared(struct sc_planner *p, const struct sc_logical *n, struct join *j) {
     const struct sc_expr *e = n->join.condition;
     struct sc_ids right = {0}, refs = {0};
-    if (!e || e->kind != SC_X_CALL || e->fn != SC_F_EQ) return SC_ERR(INTERNAL_ERROR, {"message", "A null-aware join compares nothing."});
+    if (!e || e->kind != SC_X_CALL || e->fn != SC_F_EQ) return SC_ERR(INTERNAL_ERROR, {"message", "A null-aware join has no comparison."});
     SC_TRY_ALLOC(sc_ids_add_out(p->o.a, &right, n->children[1]) ? n : NULL);
     SC_TRY(sc_opt_refs(&p->o, e->args[1], &refs, NULL));
     int r = sc_ids_meet(&refs, &right);

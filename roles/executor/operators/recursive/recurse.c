@@ -93,7 +93,7 @@ static struct sc_error *blocks_open(struct sc_block_source *b, uint32_t stage, u
         return NULL;
     }
     r->outer = outer;
-    if (!outer) return SC_ERR(INTERNAL_ERROR, {"message", "A round reads rows that nobody gave."});
+    if (!outer) return SC_ERR(INTERNAL_ERROR, {"message", "An iteration of a recursive query has no input."});
     return outer->open(outer, stage, partition, cancel, &r->reader);
 }
 
@@ -174,7 +174,7 @@ static struct sc_error *next(void *state, struct sc_batch **ret) {
     }
     const struct sc_buf *b = &s->last.v[s->at++].bytes;
     sc_arena_reset(&s->batch_mem);
-    SC_TRY(sc_block_read(&s->batch_mem, &p->out, b->p, b->n, "a round of WITH RECURSIVE", &s->batch));
+    SC_TRY(sc_block_read(&s->batch_mem, &p->out, b->p, b->n, "an iteration of WITH RECURSIVE", &s->batch));
     *ret = &s->batch;
     return NULL;
 }

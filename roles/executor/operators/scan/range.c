@@ -71,7 +71,7 @@ struct sc_error *sc_range_new(struct sc_exec *x, const struct sc_plan *p, const 
     n->node.source = &source;
     n->start = p->range.start;
     n->step = p->range.step;
-    if (!n->step || p->out.n != 1) return SC_ERR(INVALID_ARGUMENT, {"what", "range"}, {"reason", "the step is 0"});
+    if (!n->step || p->out.n != 1) return SC_ERR(INVALID_ARGUMENT, {"what", "range"}, {"reason", "the step must not be 0"});
     sc_i128 span = (sc_i128)p->range.end - p->range.start, step = n->step;
     if ((span > 0) == (step > 0) && span) n->rows = (uint64_t)((span + step - (step > 0 ? 1 : -1)) / step);
     return NULL;

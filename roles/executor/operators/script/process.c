@@ -130,7 +130,7 @@ static void listen_to(struct sc_process *p) {
 struct sc_error *sc_process_wait(struct sc_process *p, bool writes, int wait_ms) {
     struct pollfd fds[] = {{.fd = writes ? p->in : -1, .events = POLLOUT}, {.fd = p->out, .events = POLLIN}, {.fd = p->err, .events = POLLIN}};
     int n = poll(fds, SC_COUNTOF(fds), wait_ms);
-    if (n < 0 && errno != EINTR) return SC_ERR(IO, {"action", "wait for"}, {"path", "the program of TRANSFORM"}, {"reason", strerror(errno)});
+    if (n < 0 && errno != EINTR) return SC_ERR(IO, {"action", "wait for"}, {"path", "the TRANSFORM program"}, {"reason", strerror(errno)});
     if (n > 0 && fds[2].revents) listen_to(p);
     return NULL;
 }
@@ -157,7 +157,7 @@ struct sc_error *sc_process_write(struct sc_process *p, const void *bytes, size_
     ssize_t done = write_quietly(p->in, bytes, n);
     *ret = done > 0 ? (size_t)done : 0;
     if (done >= 0 || errno == EAGAIN || errno == EINTR) return NULL;
-    if (errno != EPIPE) return SC_ERR(IO, {"action", "write to"}, {"path", "the program of TRANSFORM"}, {"reason", strerror(errno)});
+    if (errno != EPIPE) return SC_ERR(IO, {"action", "write to"}, {"path", "the TRANSFORM program"}, {"reason", strerror(errno)});
     shut(&p->in);
     *ret = n;
     return NULL;
@@ -168,14 +168,14 @@ struct sc_error *sc_process_read(struct sc_process *p, void *to, size_t room, si
     *ret = n > 0 ? (size_t)n : 0;
     if (n == 0) shut(&p->out);
     if (n >= 0 || errno == EAGAIN || errno == EINTR) return NULL;
-    return SC_ERR(IO, {"action", "read from"}, {"path", "the program of TRANSFORM"}, {"reason", strerror(errno)});
+    return SC_ERR(IO, {"action", "read from"}, {"path", "the TRANSFORM program"}, {"reason", strerror(errno)});
 }
 
 struct sc_error *sc_process_ended(struct sc_process *p, bool *ret, int *ret_status) {
     siginfo_t info = {0};
     *ret = false;
     while (waitid(P_PID, (id_t)p->pid, &info, WEXITED | WNOWAIT | WNOHANG) != 0)
-        if (errno != EINTR) return SC_ERR(IO, {"action", "wait for"}, {"path", "the program of TRANSFORM"}, {"reason", strerror(errno)});
+        if (errno != EINTR) return SC_ERR(IO, {"action", "wait for"}, {"path", "the TRANSFORM program"}, {"reason", strerror(errno)});
     if (info.si_pid != p->pid) return NULL;
     listen_to(p);
     kill(-p->pid, SIGKILL); /* what it left running; the number is its own until it is buried */

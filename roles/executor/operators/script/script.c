@@ -142,7 +142,7 @@ static struct sc_error *listen_to(struct script_state *s, size_t *ret) {
     if (s->program.out < 0) return NULL;
     if (t->n == t->cap) {
         if (x->env.value_bytes && t->cap > x->env.value_bytes)
-            return SC_ERR(VALUE_MEMORY, {"functionName", "a line that TRANSFORM reads"}, {"limitBytes", SC_F("%zu", x->env.value_bytes)});
+            return SC_ERR(VALUE_MEMORY, {"functionName", "an output line of the TRANSFORM program"}, {"limitBytes", SC_F("%zu", x->env.value_bytes)});
         SC_TRY(room(s, t, t->cap * 2));
     }
     SC_TRY(sc_process_read(&s->program, t->p + t->n, t->cap - t->n, ret));
@@ -184,7 +184,7 @@ static struct sc_error *finish(struct script_state *s) {
     sc_process_end(&s->program);
     if (!status) return NULL;
     struct sc_str said = sc_str_trim((struct sc_str){s->program.said, s->program.n_said});
-    const char *how = WIFSIGNALED(status) ? SC_F("was ended by signal %d", WTERMSIG(status)) : SC_F("ended with status %d", WEXITSTATUS(status));
+    const char *how = WIFSIGNALED(status) ? SC_F("was terminated by signal %d", WTERMSIG(status)) : SC_F("exited with status %d", WEXITSTATUS(status));
     return SC_ERR(TRANSFORM_FAILED, {"command", SC_F(SC_STR_FMT, SC_STR_ARG(p->script.words[0]))}, {"how", how}, {"said", sc_arena_strndup(&s->mem, said.p, said.n)});
 }
 

@@ -77,7 +77,7 @@ static struct sc_error *file_open(struct write_state *s) {
     s->order = s->w->order;
     s->rows = 0;
     SC_TRY(sc_cancel_check(s->env.cancel));
-    if (getrandom(id, sizeof id, 0) != sizeof id) return SC_ERR(IO, {"action", "read"}, {"path", "the system's random numbers"}, {"reason", "there are none"});
+    if (getrandom(id, sizeof id, 0) != sizeof id) return SC_ERR(IO, {"action", "read"}, {"path", "the system's random number generator"}, {"reason", "it returned no data"});
     snprintf(s->name, sizeof s->name, "%016" PRIx64 "%016" PRIx64, id[0], id[1]);
     const char *path = sc_arena_printf(&s->mem, SC_STR_FMT "/%s", SC_STR_ARG(plan->folder), s->name);
     SC_TRY_ALLOC(path);
@@ -231,7 +231,7 @@ struct sc_error *sc_write_new(struct sc_exec *x, const struct sc_plan *p, const 
     for (uint32_t i = 0; i < in->n; i++) child_used[0][i] = true;
     n->format = sc_format_find(p->write.format);
     if (!n->format || !n->format->create)
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("writing files of the format " SC_STR_FMT, SC_STR_ARG(p->write.format))});
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("writing files in the format " SC_STR_FMT, SC_STR_ARG(p->write.format))});
     n->schema = (struct sc_schema){in->n - p->write.n_partition - p->write.buckets, in->fields};
     if (pthread_mutex_init(&n->lock, NULL) != 0) return sc_error_no_memory();
     n->node.sink = &sink;

@@ -80,7 +80,7 @@ static size_t hadoop_lz4(const unsigned char *from, size_t n, unsigned char *to,
 static struct sc_error *load_brotli(struct sc_pq_packer *p) {
     if (!p->lib) p->lib = dlopen("libbrotlienc.so.1", RTLD_NOW | RTLD_LOCAL);
     if (!p->state && p->lib) p->state = dlsym(p->lib, "BrotliEncoderCompress");
-    return p->state ? NULL : SC_ERR(UNSUPPORTED_FEATURE, {"feature", "compression with brotli without its library (package libbrotli1)"});
+    return p->state ? NULL : SC_ERR(UNSUPPORTED_FEATURE, {"feature", "brotli compression without its library (install the package libbrotli1)"});
 }
 
 static size_t brotli(struct sc_pq_packer *p, const unsigned char *from, size_t n, unsigned char *to, size_t cap) {

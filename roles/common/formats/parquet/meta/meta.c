@@ -208,13 +208,13 @@ static struct sc_error *read_group(struct sc_thrift *t, struct sc_pq_meta *m, st
             rows = sc_thrift_int(t, &f);
         } else if (f.id == 1 && !g->chunks) {
             size_t n = sc_thrift_list(t, &f, SC_THRIFT_STRUCT);
-            if (n != m->n_leaves) return sc_pq_corrupt(path, size, "a row group has another number of columns than the schema");
+            if (n != m->n_leaves) return sc_pq_corrupt(path, size, "the number of columns in a row group does not match the schema");
             g->chunks = SC_NEW_N(&m->mem, struct sc_pq_chunk, n);
             SC_TRY_ALLOC(g->chunks);
             for (size_t i = 0; i < n && !t->r.failed; i++) {
                 bool meta = false;
                 for (struct sc_thrift_field c = {0}; sc_thrift_next(t, &c);) {
-                    if (c.id == 1) return SC_ERR(FORMAT_UNSUPPORTED, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(path))}, {"feature", "columns in other files"});
+                    if (c.id == 1) return SC_ERR(FORMAT_UNSUPPORTED, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(path))}, {"feature", "column chunks stored in other files"});
                     if (c.id == 3) read_chunk_meta(t, &c, &m->nodes[m->leaves[i]], &g->chunks[i]), meta = true;
                     else if (c.id >= 4 && c.id <= 7) read_piece(t, &c, size, &g->chunks[i]);
                     else sc_thrift_skip(t, &c);
@@ -303,7 +303,7 @@ static struct sc_error *parse(struct sc_pq_meta *m, struct sc_str footer, struct
 /* The footer's bytes, in the arena. */
 static struct sc_error *load(const struct sc_storage *s, struct sc_file *f, uint64_t size, struct sc_str path, const struct sc_cancel *cancel,
                              struct sc_arena *a, struct sc_str *ret) {
-    if (size < TAIL + 4) return sc_pq_corrupt(path, 0, "it is too short for a Parquet file");
+    if (size < TAIL + 4) return sc_pq_corrupt(path, 0, "it is too short to be a Parquet file");
     size_t n = (size_t)SC_MIN(size, FIRST_READ);
     unsigned char *p = sc_arena_alloc(a, n);
     SC_TRY_ALLOC(p);
@@ -312,7 +312,7 @@ static struct sc_error *load(const struct sc_storage *s, struct sc_file *f, uint
     uint32_t len = sc_get_u32(&tail);
     if (memcmp(p + n - 4, "PARE", 4) == 0)
         return SC_ERR(FORMAT_UNSUPPORTED, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(path))}, {"feature", "encryption"});
-    if (memcmp(p + n - 4, "PAR1", 4) != 0) return sc_pq_corrupt(path, size - 4, "it does not end as a Parquet file does");
+    if (memcmp(p + n - 4, "PAR1", 4) != 0) return sc_pq_corrupt(path, size - 4, "it does not end with the Parquet magic number PAR1");
     if (len > size - TAIL - 4 || len > MAX_FOOTER) return sc_pq_corrupt(path, size - TAIL, "the footer's length is wrong");
     if (len > n - TAIL) {
         unsigned char *whole = sc_arena_alloc(a, len);

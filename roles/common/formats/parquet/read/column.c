@@ -47,13 +47,13 @@ static struct sc_error *v1_levels(struct sc_pq_column *c, const struct sc_pq_hea
     size_t n = (h->values + 7u) / 8;
     unsigned char *p = (unsigned char *)(uintptr_t)page->values;
     if (h->def_encoding == SC_PQ_BIT_PACKED) {
-        if (n > page->n) return corrupt(c, "levels are longer than their page");
+        if (n > page->n) return corrupt(c, "the repetition or definition levels extend past the end of their page");
         for (size_t i = 0; i < n; i++) p[i] = (unsigned char)(((p[i] * UINT64_C(0x0202020202)) & UINT64_C(0x010884422010)) % 1023);
-        if (!sc_pq_runs_init_packed(&c->levels, p, n, 1, h->values, c->unpack)) return corrupt(c, "levels are not valid");
+        if (!sc_pq_runs_init_packed(&c->levels, p, n, 1, h->values, c->unpack)) return corrupt(c, "the repetition or definition levels are not valid");
     } else {
         struct sc_reader r = sc_reader(p, page->n);
         n = sc_get_u32(&r);
-        if (r.failed || n > page->n - 4 || h->def_encoding != SC_PQ_RLE) return corrupt(c, "levels are not valid");
+        if (r.failed || n > page->n - 4 || h->def_encoding != SC_PQ_RLE) return corrupt(c, "the repetition or definition levels are not valid");
         sc_pq_runs_init(&c->levels, p + 4, n, 1, c->unpack);
         n += 4;
     }
@@ -68,10 +68,10 @@ static struct sc_error *set_codes(struct sc_pq_column *c, const struct sc_pq_pag
         sc_pq_runs_init(&c->codes, page->values, 0, 0, c->unpack);
         return NULL;
     }
-    if (page->values[0] > 32) return corrupt(c, "the codes' width is not valid");
+    if (page->values[0] > 32) return corrupt(c, "the bit width of the dictionary indexes is not valid");
     sc_pq_runs_init(&c->codes, page->values + 1, page->n - 1, page->values[0], c->unpack);
     if (c->dict_ready) return NULL;
-    if (!c->dict_at.body) return corrupt(c, "a dictionary is missing");
+    if (!c->dict_at.body) return corrupt(c, "a dictionary page is missing");
     SC_TRY(sc_pq_dict_read(&c->pages, &c->dict_at, &c->conv, c->rows, &c->scratch, &c->dict));
     c->dict_ready = true;
     return NULL;
@@ -85,7 +85,7 @@ static struct sc_error *set_booleans(struct sc_pq_column *c, const struct sc_pq_
     }
     struct sc_reader r = sc_reader(page->values, page->n);
     uint32_t n = sc_get_u32(&r);
-    if (h->encoding != SC_PQ_RLE || r.failed || n > page->n - 4) return corrupt(c, "its booleans are not valid");
+    if (h->encoding != SC_PQ_RLE || r.failed || n > page->n - 4) return corrupt(c, "a page's boolean values are not valid");
     sc_pq_runs_init(&c->codes, page->values + 4, n, 1, c->unpack);
     return NULL;
 }
@@ -105,7 +105,7 @@ static struct sc_error *set_values(struct sc_pq_column *c, const struct sc_pq_he
         case SC_PQ_REWRITTEN: break;
         case SC_PQ_DAMAGED: return corrupt(c, "a page's values are not valid");
         case SC_PQ_NO_MEMORY: return sc_error_no_memory();
-        case SC_PQ_NO_SUCH: return corrupt(c, SC_F("encoding %d does not go with its type", h->encoding));
+        case SC_PQ_NO_SUCH: return corrupt(c, SC_F("encoding %d is not valid for the column's type", h->encoding));
         }
         page.values = to->p;
     }
@@ -119,7 +119,7 @@ static struct sc_error *load(struct sc_pq_column *c, const struct sc_pq_header *
     SC_TRY(sc_pq_pages_load(&c->pages, h, NULL, &page));
     c->has_levels = c->optional;
     if (c->nested) {
-        if (!sc_pq_levels_load(c->nested, h, c->unpack, &page)) return corrupt(c, "levels are not valid");
+        if (!sc_pq_levels_load(c->nested, h, c->unpack, &page)) return corrupt(c, "the repetition or definition levels are not valid");
     } else if (h->kind == SC_PQ_DATA_V2) {
         if (h->rep_len) return corrupt(c, "a flat column has repetition levels");
         sc_pq_runs_init(&c->levels, page.levels, h->def_len, 1, c->unpack);
@@ -137,13 +137,13 @@ static struct sc_error *next_page(struct sc_pq_column *c) {
     for (;;) {
         struct sc_pq_header h;
         c->at = c->pages.pos;
-        if (c->pages.pos >= c->pages.end || !c->rows) return corrupt(c, "a column ends before its row group");
+        if (c->pages.pos >= c->pages.end || !c->rows) return corrupt(c, "a column chunk has fewer values than its row group has rows");
         SC_TRY(sc_pq_pages_header(&c->pages, &h));
         if (h.kind == SC_PQ_DICTIONARY) {
-            if (c->dict_at.body) return corrupt(c, "a column has two dictionaries");
+            if (c->dict_at.body) return corrupt(c, "a column chunk has two dictionary pages");
             c->dict_at = h;
         } else if (h.kind != SC_PQ_INDEX) {
-            if (h.values > c->rows) return corrupt(c, "a column has more values than its row group has rows");
+            if (h.values > c->rows) return corrupt(c, "a column chunk has more values than its row group has rows");
             if (h.values > c->pending) return load(c, &h);
             c->pending -= h.values;
             c->rows -= h.values;
@@ -344,7 +344,7 @@ static bool pick_rows(struct sc_pq_column *c, uint32_t n, const uint32_t *sel, u
 static struct sc_error *settle(struct sc_pq_column *c) {
     while (c->pending || !c->left) {
         uint32_t k = (uint32_t)SC_MIN((uint64_t)c->left, c->pending);
-        if (k < c->left && !skip_rows(c, k)) return corrupt(c, "a page has fewer values than it says");
+        if (k < c->left && !skip_rows(c, k)) return corrupt(c, "a page has fewer values than its header specifies");
         c->left -= k;
         c->rows -= k;
         c->pending -= k;
@@ -401,11 +401,11 @@ struct sc_error *sc_pq_column_page(struct sc_pq_column *c) {
 struct sc_error *sc_pq_column_values(struct sc_pq_column *c, uint32_t n, struct sc_pq_out *out) {
     sc_pq_out_clear(out);
     set_form(c, out);
-    if (!read_values(c, n, out)) return corrupt(c, "a page has fewer values than it says");
+    if (!read_values(c, n, out)) return corrupt(c, "a page has fewer values than its header specifies");
     out->n = n;
     return NULL;
 }
 
 struct sc_error *sc_pq_column_skip_values(struct sc_pq_column *c, uint32_t n) {
-    return skip_values(c, n) ? NULL : corrupt(c, "a page has fewer values than it says");
+    return skip_values(c, n) ? NULL : corrupt(c, "a page has fewer values than its header specifies");
 }

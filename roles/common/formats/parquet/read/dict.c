@@ -46,7 +46,7 @@ struct sc_error *sc_pq_dict_read(struct sc_pq_pages *p, const struct sc_pq_heade
     struct sc_pq_dict *d = *dict;
     if (d && d->dict.n == h->values && d->raw_n == page.n && memcmp(d->raw.p, page.values, page.n) == 0) return NULL;
     if ((h->encoding != SC_PQ_PLAIN && h->encoding != SC_PQ_PLAIN_DICT) || conv->type == SC_PQ_BOOLEAN || h->values > page.n)
-        return sc_pq_corrupt(p->file->path, h->at, "a dictionary is not valid");
+        return sc_pq_corrupt(p->file->path, h->at, "a dictionary page is not valid");
     if (!d || atomic_load(&d->dict.refs) > 1) { /* a consumer keeps it */
         sc_pq_dict_unref(d);
         *dict = d = calloc(1, sizeof *d);

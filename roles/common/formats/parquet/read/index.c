@@ -69,7 +69,7 @@ static struct sc_error *ask_hash(const struct sc_pq_look *l, const struct sc_pq_
     struct sc_thrift t = {.r = sc_reader(head, have)};
     if (!parse_bloom(&t, &n)) return NULL; /* of another kind */
     uint64_t at = p->chunk->bloom.at + (uint64_t)(t.r.p - head);
-    if (!sc_range_ok(at, n, l->file->size)) return sc_pq_corrupt(l->file->path, p->chunk->bloom.at, "a Bloom filter is longer than the file");
+    if (!sc_range_ok(at, n, l->file->size)) return sc_pq_corrupt(l->file->path, p->chunk->bloom.at, "a Bloom filter extends past the end of the file");
     SC_TRY(fetch(l, at + (uint64_t)sc_pq_bloom_at(hash, n / SC_PQ_BLOOM_BLOCK) * SC_PQ_BLOOM_BLOCK, sizeof block, block));
     *ret = sc_pq_bloom_may_have(block, hash);
     return NULL;

@@ -175,7 +175,7 @@ void sc_pq_nest_skip(struct sc_pq_nest *n, uint64_t rows) {
  * level at least that of its items (def); at the top both are 0. */
 
 static struct sc_error *corrupt(const struct sc_pq_nest *n, const struct sc_pq_shape *s) {
-    return sc_pq_corrupt(n->path, n->leaves[s->leaf].col.at, "the levels of a nested column do not fit together");
+    return sc_pq_corrupt(n->path, n->leaves[s->leaf].col.at, "the repetition and definition levels of a nested column are inconsistent");
 }
 
 static uint8_t level(const struct sc_buf *b, uint8_t most, uint32_t i) { return most ? b->p[i] : 0; }

@@ -122,7 +122,7 @@ struct sc_error *sc_pq_pages_header(struct sc_pq_pages *p, struct sc_pq_header *
     }
     uint64_t levels = (uint64_t)ret->rep_len + ret->def_len;
     if (ret->size > p->end - ret->body || levels > ret->size || levels > ret->plain)
-        return sc_pq_corrupt(p->file->path, p->pos, "a page is longer than its column");
+        return sc_pq_corrupt(p->file->path, p->pos, "a page extends past the end of its column chunk");
     p->pos = ret->body + ret->size;
     return NULL;
 }
@@ -171,7 +171,7 @@ struct sc_error *sc_pq_pages_load(struct sc_pq_pages *p, const struct sc_pq_head
     if (levels) SC_TRY(fetch(p, h->body, levels, to->p + levels_at));
     if (!packed) SC_TRY(fetch(p, h->body + levels, size, to->p));
     else if (!sc_pq_decompress(p->codecs, p->codec, body + levels, size, to->p, plain))
-        return sc_pq_corrupt(p->file->path, h->at, "a page does not decompress");
+        return sc_pq_corrupt(p->file->path, h->at, "a page cannot be decompressed");
     *ret = (struct sc_pq_page){.levels = to->p + levels_at, .values = to->p, .n = plain};
     return NULL;
 }

@@ -85,7 +85,7 @@ static struct sc_error *find_column(const struct reader *r, struct sc_str name, 
             break;
         }
         if (!sc_str_ieq(s->fields[i].name, name)) continue;
-        if (found < s->n) return unsupported(r, SC_F("several columns named " SC_STR_FMT " that differ in case only", SC_STR_ARG(name)));
+        if (found < s->n) return unsupported(r, SC_F("several columns named " SC_STR_FMT " that differ only in case", SC_STR_ARG(name)));
         found = i;
     }
     *ret = found;
@@ -103,7 +103,7 @@ static struct sc_error *bind_nested(struct reader *r, struct column *c, const st
     const char *reason = NULL;
     SC_TRY(sc_pq_nest_new(&env, c->node, f->type, &c->nest, &reason));
     r->has_nest = true;
-    return reason ? unsupported(r, SC_F("in column " SC_STR_FMT " %s", SC_STR_ARG(f->name), reason)) : NULL;
+    return reason ? unsupported(r, SC_F("the nested column " SC_STR_FMT " with %s", SC_STR_ARG(f->name), reason)) : NULL;
 }
 
 static struct sc_error *bind_column(struct reader *r, uint32_t i) {
@@ -122,7 +122,7 @@ static struct sc_error *bind_column(struct reader *r, uint32_t i) {
     const struct sc_pq_node *n = &r->meta->nodes[c->node];
     const struct sc_type *has = r->meta->schema.fields[at].type;
     if (has && (!n->is_leaf || n->max_rep)) return bind_nested(r, c, f);
-    if (!has) return unsupported(r, SC_F("a type of column " SC_STR_FMT " that Spark does not have", SC_STR_ARG(f->name)));
+    if (!has) return unsupported(r, SC_F("a type for column " SC_STR_FMT " that has no Spark SQL equivalent", SC_STR_ARG(f->name)));
     c->leaf = n->leaf;
     c->file.optional = n->max_def > 0;
     if (c->file.conv.type != n->type || n->type != SC_PQ_BYTE_ARRAY) { /* the same bytes may mean other values in this file */
@@ -195,7 +195,7 @@ static struct sc_error *set_missing(struct reader *r, uint32_t i) {
     void *value = sc_arena_zalloc(&r->mem, 1, 16);
     SC_TRY_ALLOC(value);
     SC_TRY(sc_zone_load(&r->mem, sc_str_c(r->env.time_zone ? r->env.time_zone : "UTC"), &zone));
-    if (!sc_folder_value(f->type, o->value, zone, value)) return unsupported(r, SC_F("the default of column " SC_STR_FMT, SC_STR_ARG(f->name)));
+    if (!sc_folder_value(f->type, o->value, zone, value)) return unsupported(r, SC_F("an invalid default value for column " SC_STR_FMT, SC_STR_ARG(f->name)));
     r->missing[i] = (struct sc_vec){.type = f->type, .phys = (uint8_t)sc_phys_of(f->type), .form = SC_CONST, .data = value};
     r->cols[i].has_value = true;
     return NULL;
@@ -285,7 +285,7 @@ static bool may_pass(struct reader *r, const struct sc_pq_group *g) {
 static struct sc_error *check_codec(const struct reader *r, const struct sc_pq_chunk *k) {
     char name[32];
     const char *codec = sc_pq_codec_missing(k->codec, name);
-    return codec ? unsupported(r, SC_F("the compression %s", codec)) : NULL;
+    return codec ? unsupported(r, SC_F("the compression codec %s", codec)) : NULL;
 }
 
 static void skip_column(struct column *c, uint64_t rows) {
@@ -327,7 +327,7 @@ static struct sc_error *look_up(struct reader *r, const struct sc_pq_group *g) {
 static struct sc_error *next_group(struct reader *r) {
     while (r->wanted) {
         if (r->group == r->meta->n_groups)
-            return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("split of " SC_STR_FMT, SC_STR_ARG(r->file->path))}, {"reason", "the file has fewer rows"});
+            return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Invalid split of " SC_STR_FMT, SC_STR_ARG(r->file->path))}, {"reason", "the file has fewer rows than the split expects"});
         const struct sc_pq_group *g = &r->meta->groups[r->group++];
         uint64_t skip = r->skip, rows = SC_MIN(g->rows - skip, r->wanted);
         r->wanted -= rows;
@@ -345,7 +345,7 @@ static struct sc_error *next_group(struct reader *r) {
             }
             const struct sc_pq_chunk *k = &g->chunks[c->leaf];
             SC_TRY(check_codec(r, k));
-            if (k->values != g->rows) return sc_pq_corrupt(r->file->path, k->off, "a column has not as many values as its row group has rows");
+            if (k->values != g->rows) return sc_pq_corrupt(r->file->path, k->off, "the value count of a column chunk does not match the row count of its row group");
             sc_pq_column_start(&c->file, k);
             skip_column(c, skip);
             if (c->window.codes) memset(c->window.codes, 0, c->window.cap * sizeof *c->window.codes); /* old ones may be past the next dictionary */

@@ -73,7 +73,7 @@ static bool put_codes(struct sc_pq_chunk_out *c, const struct sc_vec *v, const u
 static struct sc_error *to_file_time(struct sc_pq_chunk_out *c, void *cells, uint32_t n) {
     for (uint32_t i = 0; c->calendar && i < n; i++)
         if (!sc_pq_rebase(c->calendar, c->leaf->type, (char *)cells + (size_t)i * c->dict.size))
-            return sc_pq_calendar_error(c->calendar, SC_ERR(INVALID_ARGUMENT, {"what", "A date"}, {"reason", "it is too early for the rebase mode LEGACY"}));
+            return sc_pq_calendar_error(c->calendar, SC_ERR(INVALID_ARGUMENT, {"what", "Cannot write a date"}, {"reason", "it is too far in the past for the rebase mode LEGACY"}));
     for (uint32_t i = 0; c->div != 1 && i < n; i++) ((int64_t *)cells)[i] = sc_floor_div(((int64_t *)cells)[i], c->div);
     return NULL;
 }

@@ -10,7 +10,7 @@ struct shredder {
 };
 
 static struct sc_error *make_slots(struct sc_arena *a, uint64_t n, struct sc_pq_slots *ret) {
-    if (n > UINT32_MAX / 16) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "writing more than 268 million list elements of one batch"});
+    if (n > UINT32_MAX / 16) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "writing more than 268 million array elements in one batch"});
     *ret = (struct sc_pq_slots){.n = (uint32_t)n, .row = sc_arena_alloc(a, (size_t)n * 4), .def = sc_arena_alloc(a, (size_t)n), .rep = sc_arena_alloc(a, (size_t)n)};
     return ret->row && ret->def && ret->rep ? NULL : sc_error_no_memory();
 }
@@ -23,7 +23,7 @@ static struct sc_error *settle_nulls(const struct sc_pq_node *node, const struct
     for (uint32_t i = 0; i < s->n; i++) {
         if (s->row[i] == SC_PQ_NO_ROW) continue;
         if (may && sc_vec_is_null(v, s->row[i])) {
-            if (!up) return SC_ERR(INTERNAL_ERROR, {"message", SC_F("A null came for the column " SC_STR_FMT ", which is said to have none.", SC_STR_ARG(node->name))});
+            if (!up) return SC_ERR(INTERNAL_ERROR, {"message", SC_F("A null was written to the column " SC_STR_FMT ", which is not nullable.", SC_STR_ARG(node->name))});
             s->row[i] = SC_PQ_NO_ROW;
         } else {
             s->def[i] = (uint8_t)(s->def[i] + up);
@@ -57,7 +57,7 @@ static struct sc_error *walk(const struct shredder *w, uint32_t node, const stru
 
 /* n children from node `first` on, each with slots of its own. */
 static struct sc_error *walk_children(const struct shredder *w, uint32_t first, const struct sc_vec *v, uint32_t n, const struct sc_pq_slots *in) {
-    if (v->n_child != n) return SC_ERR(INTERNAL_ERROR, {"message", "A nested vector does not fit its type."});
+    if (v->n_child != n) return SC_ERR(INTERNAL_ERROR, {"message", "A nested vector does not match its type."});
     for (uint32_t i = 0, c = first; i < n; i++, c = w->t->nodes[c].next) SC_TRY(walk(w, c, &v->child[i], in));
     return NULL;
 }
@@ -70,7 +70,7 @@ static struct sc_error *walk_variants(const struct shredder *w, uint32_t node, c
     for (uint32_t i = 0; i < s->n; i++) {
         struct sc_variant x;
         if (s->row[i] == SC_PQ_NO_ROW) continue;
-        if (!sc_variant_open(sc_strv_str(&from[sc_vec_index(v, s->row[i])]), &x)) return SC_ERR(INTERNAL_ERROR, {"message", "A variant that is to be written is damaged."});
+        if (!sc_variant_open(sc_strv_str(&from[sc_vec_index(v, s->row[i])]), &x)) return SC_ERR(INTERNAL_ERROR, {"message", "A variant to be written is corrupt."});
         bytes[i] = sc_strv_make((const char *)x.meta, x.n_meta);
         bytes[s->n + i] = sc_strv_make((const char *)x.v, x.n);
         s->row[i] = i;

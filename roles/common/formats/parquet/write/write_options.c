@@ -3,7 +3,7 @@
 #include "roles/common/conf/conf.h"
 
 static struct sc_error *bad(const struct sc_option *o, const char *reason) {
-    return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("the option " SC_STR_FMT " = '" SC_STR_FMT "'", SC_STR_ARG(o->key), SC_STR_ARG(o->value))}, {"reason", reason});
+    return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Invalid option " SC_STR_FMT " = '" SC_STR_FMT "'", SC_STR_ARG(o->key), SC_STR_ARG(o->value))}, {"reason", reason});
 }
 
 static struct sc_error *flag(const struct sc_option *o, bool *ret) {
@@ -13,7 +13,7 @@ static struct sc_error *flag(const struct sc_option *o, bool *ret) {
 
 static struct sc_error *size(const struct sc_option *o, uint64_t most, uint64_t *ret) {
     int64_t v;
-    if (!sc_parse_bytes(o->value, 1, &v) || v < 1) return bad(o, "it must be a number above 0");
+    if (!sc_parse_bytes(o->value, 1, &v) || v < 1) return bad(o, "it must be a number greater than 0");
     *ret = SC_MIN((uint64_t)v, most);
     return NULL;
 }

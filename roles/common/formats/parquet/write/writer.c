@@ -42,7 +42,7 @@ static struct sc_error *number(struct sc_str s, const char *key, double *ret) {
     snprintf(text, sizeof text, SC_STR_FMT, SC_STR_ARG(s));
     *ret = strtod(text, &end);
     if (s.n && s.n < sizeof text && !*end && *ret > 0 && isfinite(*ret)) return NULL;
-    return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("the option %s", key)}, {"reason", "it must be a number above 0"});
+    return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Invalid option %s", key)}, {"reason", "it must be a number greater than 0"});
 }
 
 /* The filter starts as large as it may become, or as the number of values that is expected wants it, and shrinks when it is written. */
@@ -143,7 +143,7 @@ struct sc_error *sc_pq_put(struct sc_file_writer *base, const struct sc_batch *b
     uint32_t n = sc_batch_count(b);
     uint64_t held = 0;
     SC_TRY(sc_cancel_check(w->env->cancel));
-    if (b->n_cols != w->schema->n) return SC_ERR(INTERNAL_ERROR, {"message", "A batch has other columns than the file it is written to."});
+    if (b->n_cols != w->schema->n) return SC_ERR(INTERNAL_ERROR, {"message", "The columns of a batch do not match the file it is written to."});
     for (uint32_t i = 0, node = 1; n && i < b->n_cols; i++, node = w->tree.nodes[node].next) {
         sc_arena_reset(&w->batch);
         SC_TRY(sc_pq_shred(&w->batch, &w->tree, node, &b->cols[i], b->sel, n, put_leaf, w));

@@ -201,7 +201,7 @@ static struct sc_error *find(struct sc_frame *f, const struct sc_ast_expr *x, st
 
 struct sc_error *sc_an_name(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret) {
     bool found = false;
-    if (x->plan_id) return sc_an_unsupported("columns by plan id", x->at);
+    if (x->plan_id) return sc_an_unsupported("column references by plan ID", x->at);
     SC_TRY(sc_an_var(f, x, ret, &found));
     if (!found) SC_TRY(find(f, x, ret, &found));
     if (!found) SC_TRY(sc_an_variable(f, x, ret, &found));

@@ -54,7 +54,7 @@ static bool visit_movable(const struct sc_expr *e, void *ctx) {
 
 struct sc_error *sc_an_outer(struct sc_frame *block, const struct sc_typed *x, struct sc_typed *ret) {
     if (!sc_expr_walk(x->e, visit_movable, block) || sc_an_has_grouping(x->e))
-        return sc_an_unsupported("a subquery that refers to an outer window function, grouping() or subquery (select that in a subquery of the FROM first)", x->at);
+        return sc_an_unsupported("a subquery that refers to an outer window function, grouping() or subquery (compute that in a subquery in the FROM clause first)", x->at);
     *ret = *x;
     SC_TRY_ALLOC(ret->e = from_inside(block, x->e));
     return NULL;

@@ -73,7 +73,7 @@ static struct sc_error *resolve_args(struct sc_call *c) {
             names[n_names++] = arg->name.parts[0];
             arg = arg->args[0];
         } else if (n_names) {
-            return sc_error_at(SC_ERR(POSITIONAL_AFTER_NAMED, {"routineName", sc_an_quote(c->f->an, x->name.parts, x->name.n)}, {"parameterName", "it"}), arg->at);
+            return sc_error_at(SC_ERR(POSITIONAL_AFTER_NAMED, {"routineName", sc_an_quote(c->f->an, x->name.parts, x->name.n)}, {"parameterName", "an argument"}), arg->at);
         }
         if (arg->kind == SC_A_LAMBDA) { /* resolved once the other arguments' types are known */
             if (!c->takes_lambda) return sc_error_at(SC_ERR(LAMBDA_NOT_HERE, {"class", SC_F(SC_STR_FMT, SC_STR_ARG(x->name.parts[x->name.n - 1]))}), arg->at);

@@ -138,7 +138,7 @@ static struct sc_error *percentile(struct sc_call *c, uint8_t *order) {
 /* ---- mode, listagg ------------------------------------------------------------------------------------------------------------ */
 
 static struct sc_error *mode(struct sc_call *c, uint8_t *order) {
-    if (!sc_co_is_orderable(c->within[0].e->type)) return sc_an_unsupported("the mode of maps", c->ast->at);
+    if (!sc_co_is_orderable(c->within[0].e->type)) return sc_an_unsupported("mode() on map values", c->ast->at);
     SC_TRY_ALLOC(c->args = SC_NEW(c->f->an->a, struct sc_typed));
     c->args[0] = c->within[0];
     SC_TRY(sc_an_key(c->f->an, &c->within[0].e));

@@ -114,7 +114,7 @@ static struct sc_error *avro(struct sc_call *c) {
     struct sc_typed r;
     uint32_t schema = c->fn == SC_F_SCHEMA_OF_AVRO ? 0 : 1;
     SC_TRY(complete(c, schema, c->fn == SC_F_FROM_AVRO ? 3 : 2));
-    if (!is_text(c, schema)) return refuse(c, "the schema must be a constant text in JSON");
+    if (!is_text(c, schema)) return refuse(c, "the schema must be a constant JSON string");
     if (c->fn != SC_F_TO_AVRO && !is_options(c, schema + 1)) return refuse(c, "the options must be a constant map of strings");
     if (!sc_conf_has_package(an->env->conf, "spark-avro")) return SC_ERR(AVRO_NOT_LOADED, {"functionName", SC_F("`%s`", sc_fn_info(c->fn)->name)});
     if (c->fn == SC_F_TO_AVRO) return to_avro(c);
@@ -171,7 +171,7 @@ static struct sc_error *protobuf(struct sc_call *c) {
     SC_TRY(complete(c, 1, 4));
     if (c->fn == SC_F_TO_PROTOBUF && t->id != SC_T_STRUCT)
         return sc_error_at(SC_ERR(NO_STRUCT, {"sqlExpr", sc_an_sql(an, c->label)}, {"inputType", sc_an_type(an, t)}, {"inputName", "`data`"}), c->ast->at);
-    if (!is_text(c, 1) || is_null(c, 1)) return refuse(c, "the name of the message must be a constant string");
+    if (!is_text(c, 1) || is_null(c, 1)) return refuse(c, "the message name must be a constant string");
     if (!is_options(c, 3)) return refuse(c, "the options must be a constant map of strings");
     if (!sc_conf_has_package(an->env->conf, "spark-protobuf"))
         return SC_ERR(PROTOBUF_NOT_LOADED, {"functionName", SC_F("`%s`", sc_fn_info(c->fn)->name)});

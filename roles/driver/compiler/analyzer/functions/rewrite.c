@@ -273,7 +273,7 @@ struct sc_error *sc_an_rewrite_name(struct sc_call *c, struct sc_str name, bool 
         return rewrites[i].make(c);
     }
     if (named && !sc_fn_find(name, &fn))
-        return sc_error_at(SC_ERR(WRONG_NUM_ARGS, {"functionName", sc_an_quote(c->f->an, &name, 1)}, {"expectedNum", "another number of"}, {"actualNum", SC_F("%u", c->n)}), c->ast->at);
+        return sc_error_at(SC_ERR(WRONG_NUM_ARGS, {"functionName", sc_an_quote(c->f->an, &name, 1)}, {"expectedNum", "a different number"}, {"actualNum", SC_F("%u", c->n)}), c->ast->at);
     if (c->n > 2 && sc_str_ieqc(name, "decode")) {
         *done = true;
         return decode(c);

@@ -105,7 +105,7 @@ static struct sc_error *bind(struct sc_frame *f, const struct sc_routine *r, con
         uint32_t volatiles = an->n_volatile;
         if (arg->kind == SC_A_TABLE_ARG) return sc_error_at(SC_ERR(FUNCTION_TABLE_ARGUMENT, {"action", "call"}, {"functionName", name}), arg->at);
         SC_TRY(sc_an_expr(f, arg, &v[k]));
-        if (an->subs.n > subs && an->n_volatile > volatiles) return sc_an_unsupported("a random argument with a subquery (select it in a subquery of the FROM first)", arg->at);
+        if (an->subs.n > subs && an->n_volatile > volatiles) return sc_an_unsupported("a non-deterministic argument that contains a subquery (compute it in a subquery in the FROM clause first)", arg->at);
         if (an->subs.n > subs) fresh[k].x = arg;
     }
     for (uint32_t i = 0; i < r->n_params; i++) {
@@ -177,7 +177,7 @@ static struct sc_error *check_lambdas(const struct sc_frame *f, const struct sc_
         if (f->vars) sc_expr_walk(arg.e, sc_an_visit_kind, &kinds);
         if (kinds & 1u << SC_X_VAR) return sc_error_at(SC_ERR(ROUTINE_IN_LAMBDA, {"funcName", sc_an_sql(f->an, label(f->an, args->routine, x, args))}), x->at);
         if (!sc_expr_is_deterministic(arg.e) && !sc_expr_walk(body, is_no_lambda_with, &arg))
-            return sc_an_unsupported("a random argument that a lambda in the function's body uses (select it in a subquery first)", arg.at);
+            return sc_an_unsupported("a non-deterministic argument used by a lambda in the function's body (compute it in a subquery first)", arg.at);
     }
     return NULL;
 }

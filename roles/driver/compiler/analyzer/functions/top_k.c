@@ -67,7 +67,7 @@ struct sc_error *sc_an_type_top_k(struct sc_call *c) {
     int64_t k = 1;
     if (reads && !is_sketch(of)) return mismatch(c, "\"STRUCT\"", true);
     if (!reads && (of->id < SC_T_BOOLEAN || of->id > SC_T_TIMESTAMP_NTZ || of->id == SC_T_BINARY)) return mismatch(c, "(\"BOOLEAN\" or \"NUMERIC\" or \"DATE\" or \"TIMESTAMP\" or \"STRING\")", false);
-    if (!reads && of->collation) return sc_an_unsupported("frequent values under a collation", c->ast->at);
+    if (!reads && of->collation) return sc_an_unsupported("approx_top_k on collated strings", c->ast->at);
     if (c->fn == SC_F_APPROX_TOP_K || c->fn == SC_F_APPROX_TOP_K_ESTIMATE) SC_TRY(number(c, 1, "k", &k));
     if (c->fn == SC_F_APPROX_TOP_K_ESTIMATE) return build_pairs(c, of->fields[2].type);
     SC_TRY(tracked(c, c->fn == SC_F_APPROX_TOP_K ? 2 : 1, k));

@@ -131,7 +131,7 @@ struct sc_error *sc_an_asof(struct sc_frame *f, const struct sc_ast_expr *match,
     SC_TRY(sc_an_no_rounds(f->an, *right, match->at));
     SC_TRY(sc_an_expr(f, match, &x));
     SC_TRY(read_match(&j, &x));
-    if (*on && !is_plain(*on)) return sc_an_unsupported("subqueries, outer columns and random values in ON of an ASOF JOIN", match->at);
+    if (*on && !is_plain(*on)) return sc_an_unsupported("subqueries, outer references and non-deterministic expressions in the ON clause of an ASOF JOIN", match->at);
     SC_TRY_ALLOC(sc_vec_push(f->an->a, &j.on, j.match));
     if (*on) SC_TRY(read_on(&j, *on));
     *on = NULL;

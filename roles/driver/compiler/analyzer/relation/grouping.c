@@ -21,7 +21,7 @@ struct collect {
 };
 
 static struct sc_error *add_mask(struct sc_an *an, struct masks *m, uint64_t mask) {
-    if (m->v.n >= SETS_MAX) return sc_an_unsupported(SC_F("a GROUP BY of more than %u sets", SETS_MAX), (struct sc_error_place){0});
+    if (m->v.n >= SETS_MAX) return sc_an_unsupported(SC_F("a GROUP BY with more than %u grouping sets", SETS_MAX), (struct sc_error_place){0});
     SC_TRY_ALLOC(sc_vec_push(an->a, &m->v, mask));
     return NULL;
 }
@@ -67,7 +67,7 @@ static struct sc_error *sets_of(struct collect *c, const struct sc_ast_group *g,
         mask |= parts[i];
     }
     if (g->kind == SC_G_CUBE) {
-        if (g->n_parts > 12) return sc_an_unsupported("CUBE of more than 12 elements", g->at);
+        if (g->n_parts > 12) return sc_an_unsupported("CUBE with more than 12 elements", g->at);
         for (uint32_t which = 1u << g->n_parts; which-- > 0;) {
             mask = 0;
             for (uint32_t i = 0; i < g->n_parts; i++) mask |= which >> (g->n_parts - 1 - i) & 1 ? parts[i] : 0;

@@ -55,7 +55,7 @@ static struct sc_error *read_partition(struct insert *x) {
         uint32_t c = find(x, p->name);
         if (c == NONE || c < first) return sc_error_at(SC_ERR(PARTITIONS_NOT_FOUND, {"partitionList", quote(x, p->name)}, {"tableName", x->to->name}), p->at);
         if (p->value && p->value->kind == SC_A_LITERAL && sc_type_is_string(p->value->type) && !p->value->value.s.n)
-            return sc_error_at(SC_ERR(PARTITION_VALUE_EMPTY, {"details", SC_F("The spec has an empty value for %s", quote(x, p->name))}), p->at);
+            return sc_error_at(SC_ERR(PARTITION_VALUE_EMPTY, {"details", SC_F("the PARTITION clause has an empty value for %s", quote(x, p->name))}), p->at);
         x->fixed[c] = p->value;
     }
     for (uint32_t c = first; c + 1 < x->to->n && x->s->n_partition; c++)
@@ -77,7 +77,7 @@ static struct sc_error *read_order(struct insert *x) {
         struct sc_str name = n->n ? n->parts[n->n - 1] : (struct sc_str){0};
         uint32_t c = find(x, name);
         if (c == NONE) return not_a_column(x, name, n->at);
-        if (x->fixed[c]) return partition_arity(x, "a column has its value from PARTITION", "");
+        if (x->fixed[c]) return partition_arity(x, "a listed column already has a value in the PARTITION clause", "");
         for (uint32_t k = 0; k < i; k++)
             if (x->order[k] == c) return sc_error_at(SC_ERR(COLUMN_EXISTS, {"columnName", quote(x, x->to->columns[c].name)}), n->at);
         x->order[x->n_order++] = c;

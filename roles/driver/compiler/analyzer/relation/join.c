@@ -173,7 +173,7 @@ static struct sc_error *check_on(struct sc_an *an, size_t before, const struct s
             sides[0] |= has(l, an->subs.v[i].refs[k]->col);
             sides[1] |= has(r, an->subs.v[i].refs[k]->col);
         }
-        if (sides[0] && sides[1]) return sc_error_at(SC_ERR(UNSUPPORTED_SUBQUERY, {"reason", "in a join condition it takes columns of both sides"}), at);
+        if (sides[0] && sides[1]) return sc_error_at(SC_ERR(UNSUPPORTED_SUBQUERY, {"reason", "it is in a join condition and refers to columns of both sides"}), at);
     }
     return NULL;
 }
@@ -183,7 +183,7 @@ static size_t refs_of(const struct sc_around *around) { return around->outer ? a
 /* Inside a correlated subquery the side of a join that may be missing cannot depend on the outer row. */
 static struct sc_error *check_side(bool optional, size_t before, const struct sc_around *around, struct sc_error_place at) {
     if (!optional || refs_of(around) == before) return NULL;
-    return sc_error_at(SC_ERR(OUTER_NOT_ALLOWED, {"treeNode", "the optional side of an outer join"}), at);
+    return sc_error_at(SC_ERR(OUTER_NOT_ALLOWED, {"treeNode", "the null-supplying side of an outer join"}), at);
 }
 
 /* ---- entry ------------------------------------------------------------------------------------------------------------------------------ */

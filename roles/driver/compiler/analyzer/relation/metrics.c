@@ -89,7 +89,7 @@ struct sc_error *sc_an_metric_view(struct sc_an *an, const struct sc_around *aro
     struct sc_an_mode was;
     SC_TRY_ALLOC(m);
     if (q->body->kind != SC_R_SELECT || q->body->select->n_items != f->n_view_columns || !f->promise)
-        return SC_ERR(INTERNAL_ERROR, {"message", "The text of a metric view is not what it was made as."});
+        return SC_ERR(INTERNAL_ERROR, {"message", "The stored definition of a metric view is not valid."});
     *m = (struct sc_an_metrics){.view = f, .select = q->body->select, .around = {.schema = f->view_schema, .lasting = f->lasting, .view_depth = around->view_depth + 1}};
     struct sc_error *e = sc_an_enter_settings(an, f->view_settings, &was);
     if (!e) e = rows(an, m, ret);
@@ -131,7 +131,7 @@ struct sc_error *sc_an_measure(struct sc_frame *f, const struct sc_ast_expr *x, 
     const struct sc_column *c = f->from ? find(f, x->args[0]) : NULL;
     if (!c) {
         SC_TRY(sc_an_expr(f, x->args[0], ret));
-        return sc_error_at(SC_ERR(INVALID_ARGUMENT, {"what", "measure()"}, {"reason", "it takes a measure of a metric view, which stands alone in the FROM"}), x->at);
+        return sc_error_at(SC_ERR(INVALID_ARGUMENT, {"what", "measure()"}, {"reason", "its argument must be a measure of a metric view that is the only relation in the FROM clause"}), x->at);
     }
     SC_TRY(compute(an, f->from->metrics, c, ret));
     f->has_aggregate = true;

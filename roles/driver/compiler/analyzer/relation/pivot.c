@@ -253,7 +253,7 @@ static struct sc_error *cell(struct pivot *p, uint32_t a, const struct sc_expr *
     struct sc_typed x = p->aggs[a];
     struct only only = {p->an->a, same};
     if (p->filtered) SC_TRY_ALLOC(x.e = all_only_where(x.e, &only));
-    if (only.hidden) return sc_an_unsupported("in this PIVOT, an aggregate as the argument of a function with a subquery (call that on the result)", x.at);
+    if (only.hidden) return sc_an_unsupported("in this PIVOT, an aggregate passed to a function that contains a subquery (apply the function to the result of PIVOT instead)", x.at);
     SC_TRY(sc_an_regroup(&p->inner, &x));
     *ret = x.e;
     if (p->filtered) return NULL;

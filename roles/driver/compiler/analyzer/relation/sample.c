@@ -10,7 +10,7 @@ static struct sc_error *first_rows(struct sc_an *an, const struct sc_around *aro
 struct sc_error *sc_an_sample(struct sc_an *an, const struct sc_around *around, const struct sc_ast_sample *s, struct sc_error_place at, struct sc_source *ret) {
     static const struct sc_str rand = {"rand", 4};
     if (s->kind == SC_SAMPLE_ROWS) return first_rows(an, around, s, ret);
-    if (s->kind == SC_SAMPLE_BUCKET && (!s->of || s->bucket > s->of)) return sc_error_at(SC_ERR(INVALID_CLAUSE, {"msg", "TABLESAMPLE takes a bucket from 1 to the number of buckets"}), at);
+    if (s->kind == SC_SAMPLE_BUCKET && (!s->of || s->bucket > s->of)) return sc_error_at(SC_ERR(INVALID_CLAUSE, {"msg", "The TABLESAMPLE bucket must be from 1 to the number of buckets"}), at);
     double share = s->kind == SC_SAMPLE_BUCKET ? (double)s->bucket / (double)s->of : s->percent / 100;
     int64_t seed = s->has_seed ? s->seed : (int64_t)(an->env->seed >> 1);
     struct sc_ast_expr number = {.kind = SC_A_LITERAL, .depth = 1, .at = at, .type = sc_type_of(SC_T_LONG), .value = {.i = seed}};

@@ -461,7 +461,7 @@ static struct sc_error *windows(struct block *b) {
     for (size_t i = 0; i < n; i++) xs[i] = i < b->items.n ? &b->items.v[i].x : &b->keys[i - b->items.n].x;
     if (b->qualify.e) xs[n++] = &b->qualify;
     if (b->qualify.e && !sc_an_walk(b->qualify.e, visit_no_late_window, b)) /* windows come before generators */
-        return sc_an_unsupported("a window function of what a generator of the same SELECT makes (generate in a subquery)", b->qualify.at);
+        return sc_an_unsupported("a window function over the output of a generator in the same SELECT (move the generator to a subquery)", b->qualify.at);
     for (size_t i = 0; i < b->made.n; i++) (xs[n++] = &lists[i])->e = b->made.v[i].list;
     if (b->an->n_rounds && any_window(b)) SC_TRY(sc_an_no_rounds(b->an, b->plan, xs[0]->at));
     SC_TRY(sc_an_windows(b->an, b->plan, xs, n, &b->plan));

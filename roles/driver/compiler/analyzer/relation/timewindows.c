@@ -190,7 +190,7 @@ static struct sc_error *add_session(struct sc_an *an, uint32_t n, const struct s
 /* Every set must have the session among its groups: rows without one have nothing to be merged by. */
 static struct sc_error *check_sets(const struct sc_sets *sets, uint32_t group, struct sc_error_place at) {
     for (uint32_t i = 0; i < sets->n; i++)
-        if (!(sets->v[i] >> group & 1)) return sc_an_unsupported("a session_window that some grouping sets lack", at);
+        if (!(sets->v[i] >> group & 1)) return sc_an_unsupported("a session_window that is missing from some grouping sets", at);
     return NULL;
 }
 

@@ -242,7 +242,7 @@ struct sc_error *sc_an_table_function(struct sc_an *an, const struct sc_around *
     if (x->name.n == 1 && sc_str_ieqc(x->name.parts[0], "collations")) return collations(an, x, ret);
     if (sc_an_is_generator(x)) return sc_an_table_generator(an, around, x, ret);
     for (size_t i = 0; i < SC_COUNTOF(later); i++)
-        if (x->name.n == 1 && sc_str_ieqc(x->name.parts[0], later[i])) return sc_an_unsupported(SC_F("the table function %s", later[i]), x->at);
+        if (x->name.n == 1 && sc_str_ieqc(x->name.parts[0], later[i])) return sc_an_unsupported(SC_F("the table-valued function %s", later[i]), x->at);
     bool found;
     SC_TRY(sc_an_routine_table(an, around, x, ret, &found));
     if (found) return NULL;

@@ -43,7 +43,7 @@ static struct sc_error *default_value(struct sc_an *an, const struct sc_sig_arg 
         if (!sc_parse_decimal(arg->value, sc_sig_type(letter)->precision, 6, &d, &overflow)) d = 0;
         v.i = (int64_t)d;
     } else if (!v.null && !sc_parse_i64(arg->value, false, &v.i)) {
-        return SC_ERR(INTERNAL_ERROR, {"message", SC_F("The default '%s' of a signature is no number.", text)});
+        return SC_ERR(INTERNAL_ERROR, {"message", SC_F("The default '%s' in a function signature is not a number.", text)});
     }
     ret->e = sc_expr_literal(an->a, sc_sig_type(letter), v);
     ret->label = sc_label_text(an->a, (struct sc_str){text, arg->value.n});
@@ -54,7 +54,7 @@ static struct sc_error *default_value(struct sc_an *an, const struct sc_sig_arg 
 struct sc_error *sc_an_default(struct sc_call *c, uint32_t i, struct sc_typed *ret) {
     struct sc_sig_arg arg;
     if (!sc_fn_info(c->fn)->sig || !sc_sig_arg(sc_fn_info(c->fn)->sig, i, &arg) || !arg.has_default)
-        return SC_ERR(INTERNAL_ERROR, {"message", "An argument that may be left out has no default."});
+        return SC_ERR(INTERNAL_ERROR, {"message", "An optional argument has no default."});
     ret->at = c->ast->at;
     return default_value(c->f->an, &arg, ret);
 }
@@ -214,7 +214,7 @@ struct sc_error *sc_an_by_signature(struct sc_call *c) {
     struct sc_sig_arg arg;
     if (!sc_sig_counts(sig, c->n)) {
         struct sc_str name = sc_str_c(sc_fn_info(c->fn)->name);
-        return sc_error_at(SC_ERR(WRONG_NUM_ARGS, {"functionName", sc_an_quote(c->f->an, &name, 1)}, {"expectedNum", "another number of"}, {"actualNum", SC_F("%u", c->n)}), c->ast->at);
+        return sc_error_at(SC_ERR(WRONG_NUM_ARGS, {"functionName", sc_an_quote(c->f->an, &name, 1)}, {"expectedNum", "a different number"}, {"actualNum", SC_F("%u", c->n)}), c->ast->at);
     }
     SC_TRY(add_settings(c, sig));
     for (uint32_t i = 0; i < c->n && sc_sig_arg(sig, i, &arg); i++) {
