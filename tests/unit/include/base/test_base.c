@@ -115,7 +115,7 @@ static void error_carries_class_parameters_place_and_cause(void **s) {
     struct sc_error *e = passes_on();
     char text[200], cut[10];
     size_t n = sc_error_message(e, text, sizeof text);
-    assert_string_equal(text, "The file /x.parquet is damaged at byte 42: the footer is cut.");
+    assert_string_equal(text, "The file /x.parquet is corrupt at byte 42: the footer is cut.");
     assert_int_equal(n, strlen(text));
     assert_int_equal(sc_error_message(e, cut, sizeof cut), n);
     assert_string_equal(cut, "The file ");
@@ -136,7 +136,7 @@ static void cancel_keeps_the_first_reason(void **s) {
     sc_cancel_set(&c, SC_CANCEL_USER);
     sc_cancel_set(&c, SC_CANCEL_DEADLINE);
     struct sc_error *e = sc_cancel_check(&c);
-    assert_string_equal(sc_error_param(e, SC_STR("reason")), "by the user");
+    assert_string_equal(sc_error_param(e, SC_STR("reason")), "requested by the user");
     sc_error_free(e);
 }
 

@@ -200,7 +200,7 @@ static void damage_is_found(void **state) {
     struct sc_query q = query(1);
     struct sc_buf b = {0};
     assert_null(sc_stage_encode(&b, &q.stages[0]));
-    for (size_t n = 0; n < b.n; n += 1 + n / 8) refuse(b.p, n, n < SC_PLAN_HEAD ? "no plan" : "cut off");
+    for (size_t n = 0; n < b.n; n += 1 + n / 8) refuse(b.p, n, n < SC_PLAN_HEAD ? "not a serialized plan" : "truncated");
     for (size_t i = SC_PLAN_HEAD; i < b.n; i += 13) {
         b.p[i] ^= 0x40;
         refuse(b.p, b.n, "checksum");
@@ -249,11 +249,11 @@ static void inconsistent_plans_are_named(void **state) {
     struct sc_sort_key key = sort->sort.keys[0], *keys = sort->sort.keys;
     key.expr = sc_expr_column(&t.a, 99, sc_type_of(SC_T_LONG), true, (struct sc_str){0});
     sort->sort.keys = &key;
-    assert_string_equal(sc_stage_check(&s), "a sort does not fit its input");
+    assert_string_equal(sc_stage_check(&s), "a sort does not match its input");
     sort->sort.keys = keys;
     assert_null(sc_stage_check(&s));
     s.output = SC_OUT_HASH;
-    assert_string_equal(sc_stage_check(&s), "a stage's output has keys and no hash, or a hash and no keys");
+    assert_string_equal(sc_stage_check(&s), "a stage has partition keys without hash partitioning, or hash partitioning without keys");
 }
 
 int main(void) {

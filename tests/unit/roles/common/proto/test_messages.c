@@ -44,14 +44,14 @@ static void bad_messages_are_refused(void **state) {
     (void)state;
     struct sc_arena a = {0};
     ProtobufCMessage *m;
-    fails_with(sc_msg_decode(&a, 9999, "", 0, "test", &m), "no message number 9999");
+    fails_with(sc_msg_decode(&a, 9999, "", 0, "test", &m), "unknown message type 9999");
     char *big = calloc(1, 5000);
     fails_with(sc_msg_decode(&a, SC_MSG_JobEnded, big, 5000, "test", &m), "too large");
     free(big);
     fails_with(sc_msg_decode(&a, SC_MSG_JobEnded, "\x00\x01", 2, "test", &m), "tag is malformed");
-    fails_with(sc_msg_decode(&a, SC_MSG_JobEnded, "\x0a\x7f", 2, "test", &m), "cut off");
-    fails_with(sc_msg_decode(&a, SC_MSG_ApplicationGone, "\x12\x03" "a\0b", 5, "test", &m), "zero byte");
-    fails_with(sc_msg_decode(&a, SC_MSG_RegisterWorker, "\x18\x01", 2, "test", &m), "encoded as a number");
+    fails_with(sc_msg_decode(&a, SC_MSG_JobEnded, "\x0a\x7f", 2, "test", &m), "truncated");
+    fails_with(sc_msg_decode(&a, SC_MSG_ApplicationGone, "\x12\x03" "a\0b", 5, "test", &m), "NUL byte");
+    fails_with(sc_msg_decode(&a, SC_MSG_RegisterWorker, "\x18\x01", 2, "test", &m), "numeric wire type");
     sc_arena_free(&a);
 }
 
@@ -149,7 +149,7 @@ static void errors_keep_their_type_place_and_causes(void **state) {
     Sc__Error newer = SC__ERROR__INIT;
     newer.error_class = (char *)"NOT_INVENTED_YET";
     fails_with(sc_error_from_proto(&newer), "NOT_INVENTED_YET");
-    fails_with(sc_error_from_proto(NULL), "without saying which");
+    fails_with(sc_error_from_proto(NULL), "without an error class");
     sc_arena_free(&a);
 }
 

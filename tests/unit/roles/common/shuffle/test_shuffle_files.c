@@ -42,13 +42,13 @@ static void a_partition_is_found_by_its_name_and_damage_is_noticed(void **state)
     const char *roots[] = {one, two}, *path;
     struct sc_arena a = {0};
     struct sc_shuffle_id id = {.app = "app-1", .stage = 3, .map = 5, .partition = 2};
-    fetch_fails(roots, &id, "no such map output");
+    fetch_fails(roots, &id, "map output does not exist");
     assert_null(sc_shuffle_create(&a, roots, 2, &id, &path));
     assert_true(sc_str_starts(sc_str_c(path), sc_str_c(two)));
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL, 0600);
     assert_int_equal(write(fd, "aaabbbbb", 8), 8);
     close(fd);
-    fetch_fails(roots, &id, "no such map output"); /* not before it is committed */
+    fetch_fails(roots, &id, "map output does not exist"); /* not before it is committed */
     assert_null(sc_shuffle_commit(path, (const uint64_t[]){3, 0, 5}, 3));
 
     uint64_t off, len;
@@ -63,18 +63,18 @@ static void a_partition_is_found_by_its_name_and_damage_is_noticed(void **state)
     assert_true(len == 0);
     close(fd);
     id.partition = 3;
-    fetch_fails(roots, &id, "fewer partitions");
+    fetch_fails(roots, &id, "partition is out of range");
 
     id.partition = 2;
     char *index = sc_arena_printf(&a, "%s/app-1/3-0/5-0.index", two);
     assert_int_equal(truncate(path, 7), 0);
-    fetch_fails(roots, &id, "data file is cut off");
+    fetch_fails(roots, &id, "data file is truncated");
     fd = open(index, O_WRONLY);
     assert_int_equal(pwrite(fd, "x", 1, 16 * 3 + 4), 1);
     close(fd);
-    fetch_fails(roots, &id, "damaged");
+    fetch_fails(roots, &id, "corrupt");
     assert_int_equal(truncate(index, 50), 0);
-    fetch_fails(roots, &id, "cut off");
+    fetch_fails(roots, &id, "truncated");
 
     unlink(index);
     unlink(path);
