@@ -18,7 +18,7 @@ import urllib.request
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-from ports import reserved_port  # noqa: E402
+from ports import reserved_port
 
 # The catalog and commit journals store absolute paths. This one names the working directory of whichever process
 # reads it, so the same bytes are valid in every copy of a sample.

@@ -29,7 +29,7 @@ from pathlib import Path
 ROOT = Path(os.environ["SC_ROOT"])
 BUILD = Path(os.environ["SC_BUILD"])
 sys.path.insert(0, str(ROOT / "tests/support"))
-from ports import reserved_port  # noqa: E402
+from ports import reserved_port
 
 MANUAL = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md"))]
 DOCUMENTS = [*MANUAL, ROOT / "ARCHITECTURE.md", ROOT / "CONTRIBUTING.md", ROOT / "CHANGELOG.md"]
