@@ -97,6 +97,10 @@ SPARKC_API sparkc_session *sparkc_open(const char *const *settings, sparkc_error
  * releases the stream before it closes the session. False: failed, and *rows is untouched. */
 SPARKC_API bool sparkc_sql(sparkc_session *s, const char *statement, struct ArrowArrayStream *rows, sparkc_error **error);
 
+/* The oldest warning that has not been returned yet, or NULL; valid until the session is closed. Each distinct warning comes once.
+ * Under `sparkc submit` warnings go to standard error instead. Since 0.2.0. */
+SPARKC_API const char *sparkc_next_warning(sparkc_session *s);
+
 /* Ends the statement that runs, or the next call that reads its rows, with OPERATION_CANCELED; the session can go on. */
 SPARKC_API void sparkc_cancel(sparkc_session *s);
 

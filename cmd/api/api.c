@@ -57,6 +57,7 @@ sparkc_session *sc_api_session(struct sc_conf *conf, const char *name, const str
     *ret_error = s ? NULL : sc_error_no_memory();
     if (!s) return NULL;
     s->client.conf = *conf;
+    s->client.keeps_warnings = !cancel; /* only `sparkc submit` passes a token, and it owns stderr */
     s->cancel.parent = cancel;
     *conf = (struct sc_conf){0};
     *ret_error = sc_client_start(&s->client, name);
@@ -79,6 +80,10 @@ sparkc_session *sparkc_open(const char *const *settings, sparkc_error **error) {
     sc_conf_free(&conf);
     if (e) give(error, e);
     return s;
+}
+
+const char *sparkc_next_warning(sparkc_session *s) {
+    return sc_warnings_next(s->client.warnings);
 }
 
 void sparkc_cancel(sparkc_session *s) { sc_cancel_set(&s->cancel, SC_CANCEL_USER); }

@@ -26,12 +26,14 @@ static struct sc_error *open_catalog(struct sc_client *c) {
 
 struct sc_error *sc_client_start(struct sc_client *c, const char *default_name) {
     const char *name = sc_conf_str(&c->conf, SC_K_APP_NAME), *user = getenv("USER");
+    SC_TRY(sc_warnings_new(c->keeps_warnings ? NULL : stderr, &c->warnings));
     SC_TRY(sc_engine_start(&c->conf, name ? name : default_name, &c->bus, &c->engine));
     SC_TRY(sc_catalog_new(&c->catalog));
     SC_TRY(open_catalog(c));
     SC_TRY(sc_file_cache_new(4096, &c->files));
     const struct sc_session_env env = {.catalog = c->catalog, .runner = sc_engine_runner(c->engine), .storage = sc_storage_local(),
-                                       .files = c->files, .clock = sc_system_clock(), .conf = &c->conf, .user = sc_str_c(user ? user : "root")};
+                                       .files = c->files, .clock = sc_system_clock(), .conf = &c->conf, .user = sc_str_c(user ? user : "root"),
+                                       .warner = sc_warnings_sink(c->warnings)};
     return sc_session_new(&env, &c->session);
 }
 
@@ -41,6 +43,7 @@ void sc_client_stop(struct sc_client *c, bool failed) {
     sc_catalog_free(c->catalog);
     sc_engine_stop(c->engine, failed);
     sc_progress_free(c->progress);
+    sc_warnings_free(c->warnings);
     sc_conf_free(&c->conf);
     *c = (struct sc_client){0};
 }

@@ -3,6 +3,7 @@
 #define SC_CMD_STATEMENTS_H
 
 #include "engine.h"
+#include "warnings.h"
 #include "cmd/shell/progress.h"
 #include "cmd/shell/table.h"
 #include "roles/driver/session/session.h"
@@ -11,6 +12,8 @@
 struct sc_client {
     struct sc_conf conf;     /* set before sc_client_start */
     struct sc_bus bus;       /* subscribe before sc_client_start */
+    bool keeps_warnings;     /* set before sc_client_start: they wait for sc_warnings_next instead of going to stderr */
+    struct sc_warnings *warnings;
     struct sc_engine *engine;
     struct sc_catalog *catalog;
     struct sc_file_cache *files;

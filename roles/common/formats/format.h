@@ -4,6 +4,7 @@
 #define SC_FORMATS_FORMAT_H
 
 #include "base/storage.h"
+#include "base/warn.h"
 #include "roles/common/plan/plan.h"
 
 /* Keeps files open and what was parsed of their footers, between the splits of a scan and between statements. A file that
@@ -46,6 +47,7 @@ struct sc_reader_env {
     const struct sc_row_filter *const *row_filters; /* for open */
     uint32_t n_row_filters;
     int64_t *row_numbers;   /* parquet: where to say of a batch's rows which of their file each is; room for SC_BATCH_ROWS_MAX. NULL: nobody asks */
+    const struct sc_warner *warner; /* on the driver, where files are inspected; else NULL */
 };
 
 /* What planning learns from a file without reading rows. In the arena given. */

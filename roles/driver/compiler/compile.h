@@ -45,6 +45,7 @@ struct sc_compile_env {
     uint16_t collation;           /* of strings that do not say theirs: a view's DEFAULT COLLATION; 0: none */
     const struct sc_vars *vars;   /* NULL: none */
     const struct sc_vars *params; /* for :name and ?, in order; NULL: none */
+    const struct sc_warner *warner; /* may be NULL */
 };
 
 struct sc_routine_column {

@@ -144,8 +144,9 @@ static struct sc_error *run(struct sc_session *s, const struct sc_ast_statement 
     const char *zone = sc_conf_str(&s->conf, SC_K_TIME_ZONE);
     struct sc_run x = {.s = s, .r = r, .a = &r->mem, .text = tree->text};
     x.env = (struct sc_compile_env){.conf = &s->conf, .now_us = now, .seed = sc_mix64((uint64_t)now + s->statements++), .time_zone = zone,
-                                    .schema = sc_arena_str(&r->mem, s->schema), .user = s->env.user};
-    x.reader = (struct sc_reader_env){.storage = s->env.storage, .files = s->env.files, .cancel = r->cancel, .time_zone = zone};
+                                    .schema = sc_arena_str(&r->mem, s->schema), .user = s->env.user, .warner = s->env.warner};
+    x.reader = (struct sc_reader_env){.storage = s->env.storage, .files = s->env.files, .cancel = r->cancel, .time_zone = zone,
+                                      .warner = s->env.warner};
     x.scope = (struct sc_scope){.temporary = &s->temporary, .schema = x.env.schema, .conf = &s->conf, .env = &x.reader};
     SC_TRY_ALLOC(x.env.schema.p);
     SC_TRY(sc_run_path(&x));

@@ -17,6 +17,7 @@ struct sc_session_env {
     const struct sc_clock *clock;
     const struct sc_conf *conf;  /* below the session's own settings; may be NULL */
     struct sc_str user;
+    const struct sc_warner *warner; /* may be NULL */
 };
 
 struct sc_session;
