@@ -1,0 +1,16 @@
+SPARK_VENV := $(BUILD)/spark-venv
+INTEROP = $(or $(ONLY),$(patsubst tests/external/check_%.py,%,$(sort $(wildcard tests/external/check_*.py))))
+
+$(SPARK_VENV)/ready: tests/external/requirements.txt
+	$(call say,VENV,$(SPARK_VENV))
+	$(Q)rm -rf $(SPARK_VENV) && python3 -m venv $(SPARK_VENV)
+	$(Q)$(SPARK_VENV)/bin/pip install -q --disable-pip-version-check -r $<
+	$(Q)touch $@
+
+.PHONY: interop
+interop: DEPS += $(if $(shell command -v javac),,default-jdk-headless)
+interop: deps ## compare with a real Spark and JVM; ONLY=name runs tests/external/check_name.py
+	@$(MAKE) --no-print-directory all $(SPARK_VENV)/ready
+	@failed=; for name in $(INTEROP); do echo "== $$name"; \
+	    SC_BUILD=$(abspath $(BUILD)) $(SPARK_VENV)/bin/python tests/external/check_$$name.py || failed="$$failed $$name"; \
+	done; [ -z "$$failed" ] || { echo "failed:$$failed"; exit 1; }
