@@ -23,7 +23,7 @@ static void print_help(FILE *to) {
     fputs("usage: sparkc COMMAND [OPTIONS]\n\n", to);
     for (size_t i = 0; i < SC_COUNTOF(commands); i++)
         if (!commands[i].hidden) fprintf(to, "  %-10s %s\n", commands[i].name, commands[i].help);
-    fputs("\n`sparkc COMMAND --help` tells the options of each.\n", to);
+    fputs("\nRun `sparkc COMMAND --help` for the options of a command.\n", to);
 }
 
 /* Without this the first files and sockets opened would take the places of what the caller had closed, and get our output. */
@@ -42,7 +42,7 @@ static int finish(int status) {
 static int dispatch(const char *name, int argc, char **argv) {
     for (size_t i = 0; i < SC_COUNTOF(commands); i++)
         if (!strcmp(commands[i].name, name)) return finish(commands[i].run(argc, argv));
-    fprintf(stderr, "sparkc: there is no command '%s'; `sparkc --help` lists them\n", name);
+    fprintf(stderr, "sparkc: unknown command '%s'; see `sparkc --help`\n", name);
     return 2;
 }
 
@@ -106,7 +106,7 @@ int sc_cmd_fail(struct sc_error *e) {
     char text[4096];
     for (const struct sc_error *c = e; c; c = c->cause) {
         sc_error_message(c, text, sizeof text);
-        fprintf(stderr, "%s[%s] %s SQLSTATE: %s\n", c == e ? "" : "  because of ", sc_error_name(c), text, sc_error_sqlstate(c));
+        fprintf(stderr, "%s[%s] %s SQLSTATE: %s\n", c == e ? "" : "  Caused by: ", sc_error_name(c), text, sc_error_sqlstate(c));
         if (c->at.set && c->query) print_place(c);
     }
     sc_error_free(e);

@@ -17,7 +17,7 @@ APT := -q -o Acquire::Retries=3 -o DPkg::Lock::Timeout=300
 INSTALLED = dpkg-query -W -f '$${db:Status-Status} $${Package}\n' $(DEPS) 2>/dev/null | sed -n 's/^installed //p'
 
 .PHONY: deps
-deps: ## install what is missing, with one apt call
+deps: ## install missing dependencies with apt
 	@missing=$$(printf '%s\n' $(DEPS) | grep -vxF "$$($(INSTALLED))"); \
 	if [ -n "$$missing" ]; then echo "installing:" $$missing; \
 	    $(SUDO) apt-get $(APT) update && $(SUDO) env DEBIAN_FRONTEND=noninteractive apt-get $(APT) install -y --no-install-recommends $$missing; fi

@@ -29,7 +29,7 @@ static void give(sparkc_error **to, struct sc_error *e) {
 
 const char *sparkc_error_class(const sparkc_error *e) { return e->e ? sc_error_name(e->e) : "OUT_OF_MEMORY"; }
 const char *sparkc_error_sqlstate(const sparkc_error *e) { return e->e ? sc_error_sqlstate(e->e) : "53200"; }
-const char *sparkc_error_message(const sparkc_error *e) { return e->message ? e->message : "Memory is exhausted."; }
+const char *sparkc_error_message(const sparkc_error *e) { return e->message ? e->message : "Out of memory."; }
 
 bool sparkc_error_place(const sparkc_error *e, size_t *start, size_t *stop) {
     if (!e->e || !e->e->at.set) return false;
@@ -71,7 +71,7 @@ sparkc_session *sparkc_open(const char *const *settings, sparkc_error **error) {
     struct sc_error *e = NULL;
     for (size_t i = 0; settings && settings[i] && !e; i += 2) {
         if (!settings[i + 1]) {
-            e = SC_ERR(INVALID_ARGUMENT, {"what", settings[i]}, {"reason", "this setting has no value"});
+            e = SC_ERR(INVALID_ARGUMENT, {"what", settings[i]}, {"reason", "the setting has no value"});
             break;
         }
         e = sc_conf_set(&conf, sc_str_c(settings[i]), sc_str_c(settings[i + 1]), "sparkc_open");
@@ -146,7 +146,7 @@ bool sparkc_sql(sparkc_session *s, const char *statement, struct ArrowArrayStrea
     if (!e) e = sc_session_run(s->client.session, (struct sc_str){statement, n}, 0, &s->cancel, &r->result, &end);
     if (!e && strspn(statement + end, " \t\r\n;") != n - end) {
         sc_result_free(r->result);
-        e = SC_ERR(INVALID_ARGUMENT, {"what", "sparkc_sql"}, {"reason", "it runs one statement at a time, and more text follows the first"});
+        e = SC_ERR(INVALID_ARGUMENT, {"what", "sparkc_sql"}, {"reason", "expected a single statement, but more text follows it"});
     }
     if (e) {
         free(r);

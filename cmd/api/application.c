@@ -31,7 +31,7 @@ struct sc_error *sc_app_flags_conf(const struct sc_app_flags *f, struct sc_conf 
         {f->key_file, "spark.sparkc.keyFile", "--key-file"},
     };
     if (f->deploy_mode && strcmp(f->deploy_mode, "client") != 0)
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("--deploy-mode %.60s (client is there)", f->deploy_mode)});
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("--deploy-mode %.60s (only client mode is supported)", f->deploy_mode)});
     SC_TRY(sc_cmd_defaults(c, f->properties));
     SC_TRY(environment(c));
     SC_TRY(sc_cmd_conf(c, "--conf", &f->conf));

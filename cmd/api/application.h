@@ -12,20 +12,20 @@ struct sc_app_flags {
 };
 
 #define SC_APP_OPTIONS(f)                                                                                                        \
-    {.help = "Where it runs, and with what:"},                                                                                    \
-    {"--master", NULL, "URL", NULL, "local, local[N], local[*] (the default) or spark://HOST:PORT", &(f).master},              \
-    {"--deploy-mode", NULL, "MODE", NULL, "client: the driver runs here", &(f).deploy_mode},                                       \
-    {"--name", NULL, "NAME", NULL, "name of the application", &(f).name},                                                          \
-    {"--conf", "-c", "KEY=VALUE", NULL, "a setting; any number of times", NULL, &(f).conf},                                        \
-    {"--properties-file", NULL, "FILE", NULL, "settings (conf/spark-defaults.conf)", &(f).properties},                             \
-    {"--packages", NULL, "LIST", NULL, "Spark's packages, by coordinates: spark-avro, spark-protobuf", &(f).packages},             \
-    {"--jars", NULL, "LIST", NULL, "the same, by files", &(f).jars},                                                               \
-    {"--driver-memory", NULL, "SIZE", NULL, "memory of this process (1g)", &(f).driver_memory},                                    \
-    {"--executor-memory", NULL, "SIZE", NULL, "memory of each executor (1g)", &(f).executor_memory},                               \
-    {"--executor-cores", NULL, "N", NULL, "cores of each executor (all that its worker has)", &(f).executor_cores},                \
-    {"--total-executor-cores", NULL, "N", NULL, "most cores of all executors together", &(f).total_cores},                         \
-    {"--num-executors", NULL, "N", NULL, "most executors", &(f).num_executors},                                 \
-    {"--key-file", NULL, "FILE", NULL, "the cluster's key (see sparkc keygen)", &(f).key_file}
+    {.help = "Application options:"},                                                                                    \
+    {"--master", NULL, "URL", NULL, "master URL: local, local[N], local[*] (default) or spark://HOST:PORT", &(f).master},              \
+    {"--deploy-mode", NULL, "MODE", NULL, "where the driver runs; only client is supported", &(f).deploy_mode},                                       \
+    {"--name", NULL, "NAME", NULL, "application name", &(f).name},                                                          \
+    {"--conf", "-c", "KEY=VALUE", NULL, "set a configuration property; repeatable", NULL, &(f).conf},                                        \
+    {"--properties-file", NULL, "FILE", NULL, "file of configuration properties (default: spark-defaults.conf)", &(f).properties},                             \
+    {"--packages", NULL, "LIST", NULL, "Maven coordinates of built-in packages: spark-avro, spark-protobuf", &(f).packages},             \
+    {"--jars", NULL, "LIST", NULL, "the same packages, by JAR file name", &(f).jars},                                                               \
+    {"--driver-memory", NULL, "SIZE", NULL, "driver memory (default: 1g)", &(f).driver_memory},                                    \
+    {"--executor-memory", NULL, "SIZE", NULL, "memory per executor (default: 1g)", &(f).executor_memory},                               \
+    {"--executor-cores", NULL, "N", NULL, "cores per executor (default: all available on the worker)", &(f).executor_cores},                \
+    {"--total-executor-cores", NULL, "N", NULL, "maximum total cores across all executors", &(f).total_cores},                         \
+    {"--num-executors", NULL, "N", NULL, "maximum number of executors", &(f).num_executors},                                 \
+    {"--key-file", NULL, "FILE", NULL, "cluster key file (see sparkc keygen)", &(f).key_file}
 
 /* Defaults file, environment, --conf, the other flags: the later one wins. */
 struct sc_error *sc_app_flags_conf(const struct sc_app_flags *f, struct sc_conf *c);

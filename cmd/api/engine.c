@@ -57,7 +57,7 @@ static struct sc_error *find_dirs(struct sc_engine *e, const struct sc_conf *con
         e->roots[e->n_dirs - 1] = mine->path;
     }
     return e->n_dirs ? NULL
-                     : SC_ERR(CONFIG_INVALID, {"confValue", ""}, {"confName", "spark.local.dir"}, {"source", "the settings"}, {"reason", "it names no folder"});
+                     : SC_ERR(CONFIG_INVALID, {"confValue", ""}, {"confName", "spark.local.dir"}, {"source", "configuration"}, {"reason", "expected at least one directory"});
 }
 
 static void driver_gone(void *arg, struct sc_error *why) {
@@ -88,8 +88,8 @@ static struct sc_error *start(struct sc_engine *e, const struct sc_conf *conf, c
     e->started = sc_now(sc_system_clock());
     e->slots = sc_engine_local_slots(master, &failures);
     if (!e->slots && strncmp(master, "spark://", strlen("spark://")) != 0)
-        return SC_ERR(CONFIG_INVALID, {"confValue", master}, {"confName", "spark.master"}, {"source", "the settings"},
-                      {"reason", "it must be local, local[N], local[*] or spark://HOST:PORT[,HOST:PORT]"});
+        return SC_ERR(CONFIG_INVALID, {"confValue", master}, {"confName", "spark.master"}, {"source", "configuration"},
+                      {"reason", "expected local, local[N], local[*] or spark://HOST:PORT[,HOST:PORT]"});
     SC_TRY(find_dirs(e, conf));
     o.shuffle = (struct sc_shuffle_env){.storage_id = "local", .roots = e->roots, .n_roots = e->n_dirs, .local_dirs = e->dirs};
     if (e->slots) {

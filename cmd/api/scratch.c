@@ -16,7 +16,7 @@ struct sc_error *sc_scratch_make(struct sc_arena *a, const char *parent, struct 
     char *path = sc_arena_printf(a, "%s/" PREFIX "XXXXXX", parent);
     SC_TRY_ALLOC(path);
     *ret = (struct sc_scratch){.parent = parent, .path = path, .lock = -1};
-    if (!mkdtemp(path)) return SC_ERR(IO, {"action", "create a folder in spark.local.dir:"}, {"path", parent}, {"reason", strerror(errno)});
+    if (!mkdtemp(path)) return SC_ERR(IO, {"action", "create a directory in spark.local.dir"}, {"path", parent}, {"reason", strerror(errno)});
     ret->lock = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (ret->lock < 0 || flock(ret->lock, LOCK_EX | LOCK_NB)) {
         struct sc_error *e = SC_ERR(IO, {"action", "lock"}, {"path", path}, {"reason", strerror(errno)});

@@ -188,10 +188,10 @@ static struct sc_error *run_file(struct script *s) {
 static struct sc_error *source(struct script *s, struct sc_str name) {
     char path[4096];
     struct script inner = *s;
-    if (!name.n) return SC_ERR(INVALID_ARGUMENT, {"what", "source"}, {"reason", "it wants the name of a file"});
-    if (name.n >= sizeof path) return SC_ERR(INVALID_ARGUMENT, {"what", "source"}, {"reason", "the name of the file is too long"});
+    if (!name.n) return SC_ERR(INVALID_ARGUMENT, {"what", "source"}, {"reason", "a file name is required"});
+    if (name.n >= sizeof path) return SC_ERR(INVALID_ARGUMENT, {"what", "source"}, {"reason", "the file name is too long"});
     if (++inner.depth > SOURCE_DEPTH_MAX)
-        return SC_ERR(INVALID_ARGUMENT, {"what", "source"}, {"reason", SC_F("files name each other more than %u deep", SOURCE_DEPTH_MAX)});
+        return SC_ERR(INVALID_ARGUMENT, {"what", "source"}, {"reason", SC_F("files are nested more than %u levels deep", SOURCE_DEPTH_MAX)});
     memcpy(path, name.p, name.n);
     path[name.n] = 0;
     inner.file = path;
@@ -225,7 +225,7 @@ static struct sc_error *own_command(struct script *s, struct sc_str text, size_t
     if (sc_str_ends(rest, SC_STR(";"))) rest.n--;
     rest = sc_str_trim(rest);
     *ret_own = shell || w == 2 || !rest.n;
-    if (shell) return SC_ERR(INVALID_ARGUMENT, {"what", "!"}, {"reason", "no shell is started from here: run the command in another terminal"});
+    if (shell) return SC_ERR(INVALID_ARGUMENT, {"what", "!"}, {"reason", "shell commands are not supported; run the command in another terminal"});
     if (w == 2) return source(s, rest);
     s->quit = *ret_own;
     return NULL;

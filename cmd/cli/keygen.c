@@ -14,22 +14,22 @@ static struct sc_error *make(const char *path, bool add) {
     while (sc_keyring_key(k, n)) n++;
     sc_key_id(sc_keyring_key(k, n - 1), id);
     sc_keyring_unref(k);
-    printf("%s: %s key %s\n", path, add ? "added" : "made", id);
+    printf("%s: %s key %s\n", path, add ? "added" : "created", id);
     if (add)
-        puts("Give the file to every machine and restart its daemons; then put the new key first in it, everywhere,\n"
-             "and restart them again; then the old one can go.");
+        puts("To finish the rotation: copy the file to every machine and restart the daemons; move the new key to the top\n"
+             "of the file everywhere and restart them again; then remove the old key.");
     else
-        puts("Give the file to every machine of the cluster (scp -p), and keep it from everybody else.");
+        puts("Copy the file to every machine in the cluster (scp -p) and keep it secret.");
     return NULL;
 }
 
 int sc_cmd_keygen(int argc, char **argv) {
     const char *add = NULL;
-    const struct sc_opt opts[] = {{"--add", NULL, NULL, NULL, "add a key to the file, to change a running cluster's key step by step", &add}};
+    const struct sc_opt opts[] = {{"--add", NULL, NULL, NULL, "append a new key to the file, to rotate the key of a running cluster", &add}};
     char path[PATH_MAX];
     int n, status = sc_cmd_options(argc, argv, "[--add] [FILE]", opts, SC_COUNTOF(opts), &n);
     if (status >= 0) return status;
-    if (n > 1) return sc_cmd_usage(argv[0], "takes one file, but '%s' is there too", argv[2]);
+    if (n > 1) return sc_cmd_usage(argv[0], "unexpected argument '%s' (expected at most one file)", argv[2]);
     struct sc_error *e = n ? NULL : sc_keyring_default_path(path, sizeof path);
     if (!e) e = make(n ? argv[1] : path, add != NULL);
     return e ? sc_cmd_fail(e) : 0;

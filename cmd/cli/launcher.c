@@ -10,7 +10,7 @@
 
 static struct sc_error *find_user(const char *name, const char *option, struct passwd *ret) {
     const struct passwd *p = getpwnam(name);
-    if (!p) return SC_ERR(INVALID_ARGUMENT, {"what", option}, {"reason", SC_F("there is no user %.60s", name)});
+    if (!p) return SC_ERR(INVALID_ARGUMENT, {"what", option}, {"reason", SC_F("user %.60s does not exist", name)});
     *ret = *p;
     return NULL;
 }
@@ -23,7 +23,7 @@ static struct sc_error *serve(const char *user, const char *worker) {
     SC_TRY(sc_systemd_open(&s));
     int fd = sc_systemd_take_socket(s, "connection");
     sc_systemd_close(s);
-    if (fd < 0) return SC_ERR(INVALID_ARGUMENT, {"what", "sparkc launcher"}, {"reason", "it serves a connection that systemd has accepted (sparkc-launcher.socket)"});
+    if (fd < 0) return SC_ERR(INVALID_ARGUMENT, {"what", "sparkc launcher"}, {"reason", "must be started by systemd socket activation (sparkc-launcher.socket)"});
     struct sc_error *e = sc_service_run(fd, asks.pw_uid, &(struct sc_forker_for){.uid = runs.pw_uid, .gid = runs.pw_gid});
     close(fd);
     return e;
@@ -32,12 +32,12 @@ static struct sc_error *serve(const char *user, const char *worker) {
 int sc_cmd_launcher(int argc, char **argv) {
     const char *user = "sparkc-exec", *worker = "sparkc";
     const struct sc_opt opts[] = {
-        {"--user", NULL, "NAME", NULL, "whom executors run as (sparkc-exec)", &user},
-        {"--worker", NULL, "NAME", NULL, "whom the worker runs as (sparkc)", &worker},
+        {"--user", NULL, "NAME", NULL, "user that executors run as (default: sparkc-exec)", &user},
+        {"--worker", NULL, "NAME", NULL, "user that the worker runs as (default: sparkc)", &worker},
     };
     int n, status = sc_cmd_options(argc, argv, "[OPTIONS]", opts, SC_COUNTOF(opts), &n);
     if (status >= 0) return status;
-    if (n) return sc_cmd_usage(argv[0], "takes no arguments, but '%s' is there", argv[1]);
+    if (n) return sc_cmd_usage(argv[0], "unexpected argument '%s'", argv[1]);
     sc_cmd_daemon_begin();
     return sc_cmd_daemon_end(serve(user, worker));
 }

@@ -11,9 +11,9 @@ static struct sc_error *recovery(const struct sc_conf *c, const char **ret_dir) 
     const char *mode = sc_conf_str(c, SC_K_DEPLOY_RECOVERY_MODE), *dir = sc_conf_str(c, SC_K_DEPLOY_RECOVERY_DIRECTORY);
     *ret_dir = NULL;
     if (!strcmp(mode, "NONE")) return NULL;
-    if (strcmp(mode, "FILESYSTEM") != 0) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("spark.deploy.recoveryMode = %.60s (only NONE and FILESYSTEM)", mode)});
+    if (strcmp(mode, "FILESYSTEM") != 0) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("spark.deploy.recoveryMode = %.60s (only NONE and FILESYSTEM are supported)", mode)});
     if (!dir || !*dir)
-        return SC_ERR(CONFIG_INVALID, {"confValue", ""}, {"confName", "spark.deploy.recoveryDirectory"}, {"source", "with FILESYSTEM"}, {"reason", "it must name a folder"});
+        return SC_ERR(CONFIG_INVALID, {"confValue", ""}, {"confName", "spark.deploy.recoveryDirectory"}, {"source", "recovery mode FILESYSTEM"}, {"reason", "a directory is required"});
     *ret_dir = dir;
     return NULL;
 }
@@ -35,16 +35,16 @@ int sc_cmd_master(int argc, char **argv) {
     struct sc_master_run o = {.port = 7077};
     const char *port = NULL, *web_port = NULL, *gossip_port = NULL, *properties = NULL;
     const struct sc_opt opts[] = {
-        {"--host", "-h", "HOST", "SPARK_MASTER_HOST", "address to listen on (127.0.0.1)", &o.host},
-        {"--port", "-p", "PORT", "SPARK_MASTER_PORT", "port to listen on (7077)", &port},
-        {"--webui-port", NULL, "PORT", "SPARK_MASTER_WEBUI_PORT", "port of the status page (8080)", &web_port},
-        {"--gossip-port", NULL, "PORT", NULL, "port of the membership protocol (7946)", &gossip_port},
-        {"--properties-file", NULL, "FILE", NULL, "settings (conf/spark-defaults.conf)", &properties},
-        {"--key-file", NULL, "FILE", NULL, "the cluster's key (see sparkc keygen)", &o.key_file},
+        {"--host", "-h", "HOST", "SPARK_MASTER_HOST", "address to listen on (default: 127.0.0.1)", &o.host},
+        {"--port", "-p", "PORT", "SPARK_MASTER_PORT", "port to listen on (default: 7077)", &port},
+        {"--webui-port", NULL, "PORT", "SPARK_MASTER_WEBUI_PORT", "web UI port (default: 8080)", &web_port},
+        {"--gossip-port", NULL, "PORT", NULL, "gossip (cluster membership) port (default: 7946)", &gossip_port},
+        {"--properties-file", NULL, "FILE", NULL, "file of configuration properties (default: spark-defaults.conf)", &properties},
+        {"--key-file", NULL, "FILE", NULL, "cluster key file (see sparkc keygen)", &o.key_file},
     };
     int n, status = sc_cmd_options(argc, argv, "[OPTIONS]", opts, SC_COUNTOF(opts), &n);
     if (status >= 0) return status;
-    if (n) return sc_cmd_usage(argv[0], "takes no arguments, but '%s' is there", argv[1]);
+    if (n) return sc_cmd_usage(argv[0], "unexpected argument '%s'", argv[1]);
     if (!sc_cmd_port(argv[0], "--port", port, &o.port) || !sc_cmd_port(argv[0], "--webui-port", web_port, &o.web_port) || !sc_cmd_port(argv[0], "--gossip-port", gossip_port, &o.gossip_port)) return 2;
     char name[256];
     o.public_host = sc_cmd_public_host(o.host, name);

@@ -23,7 +23,7 @@ static void end(struct question *q, struct sc_error *e) {
     if (q->answer || q->error)
         sc_error_free(e);
     else
-        q->error = e ? e : SC_ERR(PEER_LOST, {"peer", q->peer}, {"reason", "it closed the connection without an answer"});
+        q->error = e ? e : SC_ERR(PEER_LOST, {"peer", q->peer}, {"reason", "the peer closed the connection without responding"});
     sc_loop_stop(q->loop);
 }
 
@@ -45,7 +45,7 @@ static const struct sc_link_events *on_opened(void *arg, struct sc_link *l, cons
     query.members = true;
     l->user = q;
     if (strcmp(peer->role, "master") != 0) {
-        end(q, SC_ERR(PEER_REFUSED, {"peer", q->peer}, {"reason", SC_F("it is a %s, not a master", peer->role)}));
+        end(q, SC_ERR(PEER_REFUSED, {"peer", q->peer}, {"reason", SC_F("the peer's role is %s, not master", peer->role)}));
         return NULL;
     }
     if (!sc_msg_send(l, SC_MSG_ClusterQuery, &query.base)) end(q, sc_error_no_memory());
@@ -54,7 +54,7 @@ static const struct sc_link_events *on_opened(void *arg, struct sc_link *l, cons
 static void on_failed(void *arg, struct sc_error *why) { end(arg, why); }
 static void on_late(void *arg) {
     struct question *q = arg;
-    end(q, SC_ERR(DEADLINE, {"peer", q->peer}, {"timeout", SC_F("%d s", ANSWER_MS / 1000)}, {"what", "the question was who is in the cluster"}));
+    end(q, SC_ERR(DEADLINE, {"peer", q->peer}, {"timeout", SC_F("%d s", ANSWER_MS / 1000)}, {"what", "timed out listing the cluster's members"}));
 }
 
 static struct sc_error *ask(struct question *q, const struct sc_keyring *keys, const struct sc_master_address *m) {
@@ -146,7 +146,7 @@ static struct sc_error *show(const char *url, const char *key_file, bool json) {
         if (text.failed)
             e = sc_error_no_memory();
         else if (fwrite(text.p, 1, text.n, stdout) != text.n || fflush(stdout) != 0)
-            e = SC_ERR(IO, {"action", "write to"}, {"path", "standard output"}, {"reason", "it was closed or is full"});
+            e = SC_ERR(IO, {"action", "write to"}, {"path", "standard output"}, {"reason", "the stream is closed or the device is full"});
     }
     sc_buf_free(&text);
     sc_arena_free(&q.mem);
@@ -157,14 +157,14 @@ static struct sc_error *show(const char *url, const char *key_file, bool json) {
 int sc_cmd_members(int argc, char **argv) {
     const char *master = NULL, *json = NULL, *properties = NULL, *key_file = NULL;
     const struct sc_opt opts[] = {
-        {"--master", NULL, "URL", NULL, "whom to ask: spark://HOST:PORT (spark.master, else the one on this machine)", &master},
-        {"--json", NULL, NULL, NULL, "as JSON", &json},
-        {"--properties-file", NULL, "FILE", NULL, "settings (conf/spark-defaults.conf)", &properties},
-        {"--key-file", NULL, "FILE", NULL, "the cluster's key (see sparkc keygen)", &key_file},
+        {"--master", NULL, "URL", NULL, "master to query (default: spark.master, or spark://127.0.0.1:7077)", &master},
+        {"--json", NULL, NULL, NULL, "print JSON instead of a table", &json},
+        {"--properties-file", NULL, "FILE", NULL, "file of configuration properties (default: spark-defaults.conf)", &properties},
+        {"--key-file", NULL, "FILE", NULL, "cluster key file (see sparkc keygen)", &key_file},
     };
     int n, status = sc_cmd_options(argc, argv, "[OPTIONS]", opts, SC_COUNTOF(opts), &n);
     if (status >= 0) return status;
-    if (n) return sc_cmd_usage(argv[0], "takes no arguments, but '%s' is there", argv[1]);
+    if (n) return sc_cmd_usage(argv[0], "unexpected argument '%s'", argv[1]);
     struct sc_conf c = {0};
     struct sc_error *e = sc_cmd_defaults(&c, properties);
     if (!master && !e) {

@@ -38,16 +38,16 @@ static int take(int argc, char **argv, int *i, const char *usage, const struct s
     const struct sc_opt *o = find(arg, opts, n, &value);
     if (!o && (!strcmp(arg, "--help") || !strcmp(arg, "-h"))) return print_help(cmd, usage, opts, n);
     if (!o && !strcmp(arg, "--version")) return sc_cmd_version(0, NULL); /* spark-submit and spark-sql have it */
-    if (!o) return sc_cmd_usage(cmd, "there is no option '%s'", arg);
-    if (!o->value && value) return sc_cmd_usage(cmd, "nothing can follow '%s'", o->name);
-    if (o->value && !value && ++*i == argc) return sc_cmd_usage(cmd, "'%s' wants its %s", o->name, o->value);
+    if (!o) return sc_cmd_usage(cmd, "unknown option '%s'", arg);
+    if (!o->value && value) return sc_cmd_usage(cmd, "option '%s' does not take a value", o->name);
+    if (o->value && !value && ++*i == argc) return sc_cmd_usage(cmd, "option '%s' requires a value (%s)", o->name, o->value);
     value = !o->value ? "" : value ? value : argv[*i];
     if (!o->all)
         *o->to = value;
     else if (o->all->n < SC_COUNTOF(o->all->v))
         o->all->v[o->all->n++] = value;
     else
-        return sc_cmd_usage(cmd, "'%s' is there more than %zu times", o->name, SC_COUNTOF(o->all->v));
+        return sc_cmd_usage(cmd, "option '%s' is specified more than %zu times", o->name, SC_COUNTOF(o->all->v));
     return -1;
 }
 
@@ -98,14 +98,14 @@ static bool number(const char *text, uint64_t least, uint64_t most, uint64_t *re
 
 bool sc_cmd_port(const char *cmd, const char *name, const char *text, uint16_t *ret) {
     uint64_t v = *ret;
-    if (text && !number(text, 0, 65535, &v)) return sc_cmd_usage(cmd, "'%s' for %s is no port (0 to 65535)", text, name), false;
+    if (text && !number(text, 0, 65535, &v)) return sc_cmd_usage(cmd, "invalid value '%s' for %s: expected a port from 0 to 65535", text, name), false;
     *ret = (uint16_t)v;
     return true;
 }
 
 bool sc_cmd_count(const char *cmd, const char *name, const char *text, uint32_t *ret) {
     uint64_t v = *ret;
-    if (text && !number(text, 1, 65536, &v)) return sc_cmd_usage(cmd, "'%s' for %s is no number from 1 to 65536", text, name), false;
+    if (text && !number(text, 1, 65536, &v)) return sc_cmd_usage(cmd, "invalid value '%s' for %s: expected an integer from 1 to 65536", text, name), false;
     *ret = (uint32_t)v;
     return true;
 }
@@ -113,7 +113,7 @@ bool sc_cmd_count(const char *cmd, const char *name, const char *text, uint32_t 
 bool sc_cmd_size(const char *cmd, const char *name, const char *text, uint64_t *ret) {
     int64_t v = (int64_t)*ret;
     if (text && (!sc_parse_bytes(sc_str_c(text), 1 << 20, &v) || v < 1 << 20))
-        return sc_cmd_usage(cmd, "'%s' for %s is no size of 1m or more (512m, 2g)", text, name), false;
+        return sc_cmd_usage(cmd, "invalid value '%s' for %s: expected a size of at least 1m, such as 512m or 2g", text, name), false;
     *ret = (uint64_t)v;
     return true;
 }
@@ -137,7 +137,7 @@ struct sc_error *sc_cmd_read(const char *path, size_t limit, struct sc_buf *ret)
     }
     struct sc_error *e = NULL;
     if (ferror(f)) e = unreadable(path, strerror(errno));
-    else if (ret->failed) e = unreadable(path, SC_F("it is larger than %zu bytes", limit));
+    else if (ret->failed) e = unreadable(path, SC_F("the file is larger than %zu bytes", limit));
     if (f != stdin) fclose(f);
     return e;
 }
@@ -155,7 +155,7 @@ static struct sc_error *load(struct sc_conf *c, const char *path, bool must) {
 struct sc_error *sc_cmd_conf(struct sc_conf *c, const char *option, const struct sc_opt_list *settings) {
     for (uint32_t i = 0; i < settings->n; i++) {
         const char *s = settings->v[i], *eq = strchr(s, '=');
-        if (!eq || eq == s) return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("%s %s", option, s)}, {"reason", "KEY=VALUE is wanted"});
+        if (!eq || eq == s) return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("%s %s", option, s)}, {"reason", "expected KEY=VALUE"});
         SC_TRY(sc_conf_set(c, (struct sc_str){s, (size_t)(eq - s)}, sc_str_c(eq + 1), option));
     }
     return NULL;

@@ -51,14 +51,14 @@ static int run(struct sc_client *c, const struct options *o, struct sc_str text,
 int sc_cmd_sql(int argc, char **argv) {
     struct options o = {0};
     const struct sc_opt opts[] = {
-        {"--execute", "-e", "QUERY", NULL, "run these statements and leave", &o.query},
-        {"--file", "-f", "FILE", NULL, "run the statements of a file and leave; - is standard input", &o.file},
-        {"--init", "-i", "FILE", NULL, "run the statements of a file first; any number of times", NULL, &o.init},
-        {"--database", NULL, "NAME", NULL, "the current schema to begin with", &o.database},
-        {"--define", "-d", "KEY=VALUE", NULL, "the value of ${KEY} in statements; any number of times", NULL, &o.defines},
-        {"--hivevar", NULL, "KEY=VALUE", NULL, "the same", NULL, &o.defines},
-        {"--hiveconf", NULL, "KEY=VALUE", NULL, "a setting of the session", NULL, &o.hive_conf},
-        {"--silent", "-S", NULL, NULL, "print rows only", &o.silent},
+        {"--execute", "-e", "QUERY", NULL, "run these statements and exit", &o.query},
+        {"--file", "-f", "FILE", NULL, "run the statements in a file and exit; - means standard input", &o.file},
+        {"--init", "-i", "FILE", NULL, "run an initialization file first; repeatable", NULL, &o.init},
+        {"--database", NULL, "NAME", NULL, "initial database (schema)", &o.database},
+        {"--define", "-d", "KEY=VALUE", NULL, "define a variable to substitute for ${KEY}; repeatable", NULL, &o.defines},
+        {"--hivevar", NULL, "KEY=VALUE", NULL, "same as --define", NULL, &o.defines},
+        {"--hiveconf", NULL, "KEY=VALUE", NULL, "set a session configuration property", NULL, &o.hive_conf},
+        {"--silent", "-S", NULL, NULL, "print only result rows", &o.silent},
         {"--verbose", "-v", NULL, NULL, "print each statement before it runs", &o.verbose},
         SC_APP_OPTIONS(o.app),
     };
@@ -66,8 +66,8 @@ int sc_cmd_sql(int argc, char **argv) {
     struct sc_buf text = {0};
     int n, status = sc_cmd_options(argc, argv, "[OPTIONS]", opts, SC_COUNTOF(opts), &n);
     if (status >= 0) return status;
-    if (n) return sc_cmd_usage(argv[0], "takes no arguments, but '%s' is there", argv[1]);
-    if (o.query && o.file) return sc_cmd_usage(argv[0], "-e and -f do not go together");
+    if (n) return sc_cmd_usage(argv[0], "unexpected argument '%s'", argv[1]);
+    if (o.query && o.file) return sc_cmd_usage(argv[0], "-e and -f cannot be used together");
     bool interactive = !o.query && !o.file && isatty(STDIN_FILENO);
     struct sc_error *e = o.query || interactive ? NULL : sc_cmd_read(o.file ? o.file : "-", (size_t)256 << 20, &text);
     if (!e) e = settings(&o, &c.conf);

@@ -31,7 +31,7 @@ static int run_shared(int argc, char **argv, struct sc_conf *conf) {
     void *symbol = dlsym(lib, "sparkc_application");
     memcpy(&application, &symbol, sizeof symbol);
     struct sc_error *e = NULL;
-    if (!application) e = SC_ERR(IO, {"action", "run"}, {"path", argv[0]}, {"reason", "it does not define sparkc_application (see sparkc.h)"});
+    if (!application) e = SC_ERR(IO, {"action", "run"}, {"path", argv[0]}, {"reason", "the shared object does not export sparkc_application (see sparkc.h)"});
     sparkc_session *s = e ? NULL : sc_api_session(conf, argv[0], sc_interrupt_token(), &e);
     int status = 1;
     if (s) {
@@ -50,9 +50,9 @@ int sc_cmd_submit(int argc, char **argv) {
     struct sc_conf conf = {0};
     int first, status = sc_cmd_options_front(argc, argv, "[OPTIONS] APP.sql | APP.so [ARGUMENTS]", opts, SC_COUNTOF(opts), &first);
     if (status >= 0) return status;
-    if (first == argc) return sc_cmd_usage(argv[0], "names no application (a .sql file or a shared object)");
+    if (first == argc) return sc_cmd_usage(argv[0], "missing application (a .sql file or a shared object)");
     const char *app = argv[first];
-    if (!ends_with(app, ".sql") && !ends_with(app, ".so")) return sc_cmd_usage(argv[0], "'%s' is no .sql file and no shared object (.so)", app);
+    if (!ends_with(app, ".sql") && !ends_with(app, ".so")) return sc_cmd_usage(argv[0], "'%s' is not a .sql file or a shared object (.so)", app);
     struct sc_error *e = sc_app_flags_conf(&f, &conf);
     sc_interrupt_begin();
     status = e ? sc_cmd_fail(e) : ends_with(app, ".sql") ? run_sql(app, &conf) : run_shared(argc - first, argv + first, &conf);

@@ -12,15 +12,15 @@
 
 int sc_cmd_wire(int argc, char **argv) {
     const char *near = NULL;
-    const struct sc_opt opts[] = {{"--near", NULL, NULL, NULL, "take the next free port when this one is taken", &near}};
+    const struct sc_opt opts[] = {{"--near", NULL, NULL, NULL, "use the next free port if this one is in use", &near}};
     int n, status = sc_cmd_options(argc, argv, "HOST PORT [--near]", opts, SC_COUNTOF(opts), &n), kind = 0;
     socklen_t size = sizeof kind;
     uint16_t port = 0;
     if (status >= 0) return status;
-    if (n != 2) return sc_cmd_usage(argv[0], "needs an address and a port");
+    if (n != 2) return sc_cmd_usage(argv[0], "expected a host and a port");
     if (!sc_cmd_port(argv[0], "PORT", argv[2], &port)) return 2;
     if (getsockopt(SC_WIRE_FD, SOL_SOCKET, SO_TYPE, &kind, &size) != 0 || kind != SOCK_SEQPACKET)
-        return sc_cmd_usage(argv[0], "is started by masters and workers: there is no socket on descriptor %d", SC_WIRE_FD);
+        return sc_cmd_usage(argv[0], "internal command started by masters and workers; file descriptor %d is not a socket", SC_WIRE_FD);
     /* A signal to the whole group is for the parent, which has to say farewell first; its end is ours. */
     signal(SIGTERM, SIG_IGN);
     signal(SIGINT, SIG_IGN);

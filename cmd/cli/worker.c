@@ -49,20 +49,20 @@ int sc_cmd_worker(int argc, char **argv) {
     struct sc_worker_run o = {0};
     const char *port = NULL, *web_port = NULL, *gossip_port = NULL, *cores = NULL, *memory = NULL, *properties = NULL;
     const struct sc_opt opts[] = {
-        {"--host", "-h", "HOST", "SPARK_LOCAL_IP", "address to listen on (127.0.0.1)", &o.host},
-        {"--port", "-p", "PORT", "SPARK_WORKER_PORT", "port to listen on (any free one)", &port},
-        {"--webui-port", NULL, "PORT", "SPARK_WORKER_WEBUI_PORT", "port of the status page (8081)", &web_port},
-        {"--gossip-port", NULL, "PORT", NULL, "port of the membership protocol (7946)", &gossip_port},
-        {"--cores", "-c", "N", "SPARK_WORKER_CORES", "cores to offer (all)", &cores},
-        {"--memory", "-m", "SIZE", "SPARK_WORKER_MEMORY", "memory to offer (the machine's less 1g)", &memory},
-        {"--work-dir", "-d", "DIR", "SPARK_WORKER_DIR", "folder for executors and their files", &o.work_dir},
-        {"--launcher", NULL, "SOCKET", "SPARKC_LAUNCHER", "of the service that runs executors (this process does)", &o.launcher},
-        {"--properties-file", NULL, "FILE", NULL, "settings (conf/spark-defaults.conf)", &properties},
-        {"--key-file", NULL, "FILE", NULL, "the cluster's key (see sparkc keygen)", &o.key_file},
+        {"--host", "-h", "HOST", "SPARK_LOCAL_IP", "address to listen on (default: 127.0.0.1)", &o.host},
+        {"--port", "-p", "PORT", "SPARK_WORKER_PORT", "port to listen on (default: any free port)", &port},
+        {"--webui-port", NULL, "PORT", "SPARK_WORKER_WEBUI_PORT", "web UI port (default: 8081)", &web_port},
+        {"--gossip-port", NULL, "PORT", NULL, "gossip (cluster membership) port (default: 7946)", &gossip_port},
+        {"--cores", "-c", "N", "SPARK_WORKER_CORES", "cores to offer to applications (default: all)", &cores},
+        {"--memory", "-m", "SIZE", "SPARK_WORKER_MEMORY", "memory to offer to applications (default: total memory minus 1g)", &memory},
+        {"--work-dir", "-d", "DIR", "SPARK_WORKER_DIR", "directory for executor logs and scratch files", &o.work_dir},
+        {"--launcher", NULL, "SOCKET", "SPARKC_LAUNCHER", "socket of the launcher service (default: the worker launches executors itself)", &o.launcher},
+        {"--properties-file", NULL, "FILE", NULL, "file of configuration properties (default: spark-defaults.conf)", &properties},
+        {"--key-file", NULL, "FILE", NULL, "cluster key file (see sparkc keygen)", &o.key_file},
     };
     int n, status = sc_cmd_options(argc, argv, "[OPTIONS] spark://HOST:PORT[,HOST:PORT]", opts, SC_COUNTOF(opts), &n);
     if (status >= 0) return status;
-    if (n != 1) return sc_cmd_usage(argv[0], n ? "takes one master's address, but '%s' is there too" : "needs its master's address: spark://HOST:PORT", argv[2]);
+    if (n != 1) return sc_cmd_usage(argv[0], n ? "unexpected argument '%s' (expected one master URL)" : "missing master URL (spark://HOST:PORT)", argv[2]);
     if (!sc_cmd_port(argv[0], "--port", port, &o.port) || !sc_cmd_port(argv[0], "--webui-port", web_port, &o.web_port) || !sc_cmd_port(argv[0], "--gossip-port", gossip_port, &o.gossip_port) ||
         !sc_cmd_count(argv[0], "--cores", cores, &o.cores) || !sc_cmd_size(argv[0], "--memory", memory, &o.memory))
         return 2;

@@ -20,11 +20,11 @@ struct console {
 };
 
 static const char help[] =
-    "A statement ends with a semicolon and may have many lines. Besides SQL there are:\n"
-    "  quit; or exit;   leave (Ctrl-D too)\n"
-    "  source FILE;     run the statements of a file\n"
-    "  SET key=value;   a setting, or a variable for ${key}\n"
-    "Ctrl-C ends what runs, or the line being typed; Tab completes; Ctrl-R searches in the history.\n";
+    "End each statement with a semicolon; it can span several lines. Shell commands:\n"
+    "  quit; or exit;   exit the shell (also Ctrl-D)\n"
+    "  source FILE;     run the statements in a file\n"
+    "  SET key=value;   set a configuration property, or a variable to use as ${key}\n"
+    "Ctrl-C cancels the running statement or the current line; Tab completes; Ctrl-R searches the history.\n";
 
 /* ---- completion ---- */
 

@@ -200,7 +200,7 @@ const char *sc_editor_line(struct sc_editor *e, const char *text) {
 
 /* ---- history ---- */
 
-static struct sc_error *no_history(const char *path) { return SC_ERR(IO, {"action", "keep the history in"}, {"path", path}, {"reason", strerror(errno)}); }
+static struct sc_error *no_history(const char *path) { return SC_ERR(IO, {"action", "save the history to"}, {"path", path}, {"reason", strerror(errno)}); }
 
 struct sc_error *sc_editor_history(struct sc_editor *e, const char *path) {
     HistEvent ev;

@@ -101,7 +101,7 @@ static void draw(FILE *to, const struct sc_progress *now) {
 
 static bool complain(FILE *to, const struct sc_progress *now) {
     if (!now->executors)
-        fputs("The query waits for executors: no worker has the cores and memory free that it asks for, or no master answers. The master's page tells more.\n",
+        fputs("Waiting for executors: no worker has enough free cores and memory, or the master is not responding. Check the master's web UI.\n",
               to);
     return !now->executors;
 }
@@ -175,7 +175,7 @@ struct sc_error *sc_progress_new(struct sc_bus *bus, FILE *to, struct sc_progres
     if (!sc_bus_subscribe(bus, on_event, p) || pthread_create(&p->thread, NULL, run, p)) {
         bus->n -= bus->n && bus->to[bus->n - 1].arg == p;
         free(p);
-        return SC_ERR(IO, {"action", "start"}, {"path", "the progress line"}, {"reason", "no more threads"});
+        return SC_ERR(IO, {"action", "start"}, {"path", "the progress bar"}, {"reason", "thread creation failed"});
     }
     *ret = p;
     return NULL;

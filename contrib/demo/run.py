@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A cluster on this machine that answers SQL over Parquet, and leaves nothing behind: `make run`.
 
-usage: run.py SPARKC DATA-FOLDER
+usage: run.py SPARKC DATA-DIRECTORY
 """
 import os, re, sys, time, urllib.request
 from pathlib import Path
@@ -27,7 +27,7 @@ def main():
     started = time.monotonic()
     cluster = Cluster(SPARKC, workers=2)
     try:
-        print(f"{BOLD}A master at {cluster.url} with two workers{PLAIN}, up after {time.monotonic() - started:.2f} s\n")
+        print(f"{BOLD}Started a master at {cluster.url} and two workers{PLAIN} in {time.monotonic() - started:.2f} s\n")
         app = cluster.folder / "app.sql"
         app.write_text((Path(__file__).parent / "app.sql").read_text().replace("${DATA}", str(DATA)))
         begun = time.monotonic()
@@ -41,15 +41,15 @@ def main():
             print(f"{rows} rows in {seconds} s")
             table(answers[:int(rows) + 1])
             answers = answers[int(rows) + 1:]
-        print(f"{BOLD}The application took {took:.2f} s in all{PLAIN}\n", flush=True)
+        print(f"{BOLD}The application finished in {took:.2f} s{PLAIN}\n", flush=True)
         cluster.run("members", "--master", cluster.url)
         print()
         for name, page in cluster.pages.items():
             text = urllib.request.urlopen(f"{page}/metrics", timeout=10).read().decode()
-            print(f"{name}: {page}/metrics has {sum(not line.startswith('#') for line in text.splitlines())} figures")
+            print(f"{name}: {page}/metrics exports {sum(not line.startswith('#') for line in text.splitlines())} samples")
     finally:
         cluster.stop()
-    print(f"\nEverything is stopped. Try it yourself: {os.path.relpath(SPARKC)} sql")
+    print(f"\nThe cluster is stopped. To open a SQL shell, run: {os.path.relpath(SPARKC)} sql")
 
 
 main()

@@ -39,7 +39,7 @@ int sparkc_application(sparkc_session *s, int argc, char **argv) {
     char statement[4096];
     sparkc_error *e = NULL;
     if (argc < 2) {
-        fprintf(stderr, "usage: %s FOLDER [HOW_MANY]\n", argv[0]);
+        fprintf(stderr, "usage: %s DIRECTORY [COUNT]\n", argv[0]);
         return 2;
     }
     for (size_t i = 0; i < sizeof tables / sizeof *tables; i++) {

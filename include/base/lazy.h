@@ -20,7 +20,7 @@ static inline struct sc_error *sc_lazy_load(const char *soname, const char *cons
     if (!lib) return SC_ERR(IO, {"action", "load"}, {"path", soname}, {"reason", dlerror()});
     for (size_t i = 0; i < n; i++) {
         void *f = dlsym(lib, names[i]);
-        if (!f) return SC_ERR(IO, {"action", "load"}, {"path", soname}, {"reason", SC_F("it has no function %s", names[i])});
+        if (!f) return SC_ERR(IO, {"action", "load"}, {"path", soname}, {"reason", SC_F("undefined symbol %s", names[i])});
         memcpy((char *)ret_table + i * sizeof f, &f, sizeof f);
     }
     return NULL;

@@ -21,7 +21,7 @@ struct libbpf {
 };
 
 static struct sc_error *failure(const char *action, int e) {
-    return SC_ERR(IO, {"action", action}, {"path", "the eBPF programs"}, {"reason", e == EPERM ? "it needs CAP_BPF and CAP_PERFMON" : strerror(e)});
+    return SC_ERR(IO, {"action", action}, {"path", "the eBPF programs"}, {"reason", e == EPERM ? "CAP_BPF and CAP_PERFMON are required" : strerror(e)});
 }
 
 /* A map's memory, shared with the kernel. */
@@ -88,7 +88,7 @@ struct sc_error *bpf_load(struct bpf *b) {
     const void *program = sched_bpf__elf_bytes(&n);
     *b = (struct bpf)BPF_NONE;
     for (size_t i = 0; i < SC_BPF_PROGRAMS; i++) b->links[i] = -1;
-    if (!n) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "eBPF: this program was built without clang and bpftool"});
+    if (!n) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "eBPF (sparkc was built without clang and bpftool)"});
     SC_TRY(sc_lazy_load("libbpf.so.1", names, SC_COUNTOF(names), &l));
     l.libbpf_set_print(NULL); /* what it would write to stderr is in our error */
     struct bpf_object *o = l.bpf_object__open_mem(program, n, NULL);

@@ -226,7 +226,7 @@ void sc_jobs_collect(void *arg, struct sc_snapshot *s) {
 }
 
 static void put_jobs(const struct sc_jobs *j, sc_ms now, struct sc_buf *b) {
-    if (!sc_page_table(b, "Jobs", j->n_jobs, "No job has run yet.", "#Job|State|Stages|#Time|Statement")) return;
+    if (!sc_page_table(b, "Jobs", j->n_jobs, "No jobs yet.", "#Job|State|Stages|#Duration|Statement")) return;
     for (const struct job *x = j->jobs; x; x = x->next) {
         sc_page_row(b);
         sc_page_number(b, "%" PRIu32, x->id);
@@ -242,8 +242,8 @@ static void put_stages(const struct sc_jobs *j, sc_ms now, struct sc_buf *b) {
     static const struct {
         const char *name;
         enum sc_page_tone tone;
-    } states[] = {[STAGE_RUNS] = {"RUNNING", SC_TONE_PLAIN}, [STAGE_DONE] = {"COMPLETE", SC_TONE_GOOD}, [STAGE_GIVEN_UP] = {"GIVEN UP", SC_TONE_WARN}};
-    if (!sc_page_table(b, "Stages", j->n_stages, "No stage has run yet.", "#Stage|#Job|State|Tasks|#Running|#Failed|#Time|#Rows|#Written")) return;
+    } states[] = {[STAGE_RUNS] = {"RUNNING", SC_TONE_PLAIN}, [STAGE_DONE] = {"COMPLETE", SC_TONE_GOOD}, [STAGE_GIVEN_UP] = {"FAILED", SC_TONE_WARN}};
+    if (!sc_page_table(b, "Stages", j->n_stages, "No stages yet.", "#Stage|#Job|State|Tasks|#Running|#Failed|#Duration|#Rows|#Shuffle write")) return;
     for (const struct stage *x = j->stages; x; x = x->next) {
         sc_page_row(b);
         sc_page_number(b, "%s", x->attempt ? SC_F("%" PRIu32 ", attempt %" PRIu32, x->id, x->attempt + 1) : SC_F("%" PRIu32, x->id));
@@ -260,7 +260,7 @@ static void put_stages(const struct sc_jobs *j, sc_ms now, struct sc_buf *b) {
 }
 
 static void put_executors(const struct sc_jobs *j, struct sc_buf *b) {
-    if (!sc_page_table(b, "Executors", j->n_executors, "No executor yet.", "Executor|Host|Slots busy|#Tasks done|#Failed|#Time in tasks")) return;
+    if (!sc_page_table(b, "Executors", j->n_executors, "No executors yet.", "Executor|Host|Active tasks|#Completed tasks|#Failed tasks|#Task time")) return;
     for (const struct executor *x = j->executors; x; x = x->next) {
         sc_page_row(b);
         sc_page_cell(b, "%" PRIu32, x->id);
@@ -280,10 +280,10 @@ void sc_jobs_page(const struct sc_jobs *j, sc_ms now, const char *app_name, cons
     for (const struct executor *x = j->executors; x; x = x->next) slots += x->slots;
     sc_page_begin(b, "application", SC_F("%.120s (%.100s)", app_name, app_id), j->active ? SC_TONE_GOOD : SC_TONE_PLAIN, j->active ? "RUNNING" : "IDLE");
     sc_page_tiles(b);
-    sc_page_tile(b, "Jobs", -1, "%" PRIu32 " running, %" PRIu64 " done", j->active, j->jobs_done);
-    sc_page_tile(b, "Tasks of running stages", tasks ? (double)done / tasks : 0, "%" PRIu32 " of %" PRIu32, done, tasks);
-    sc_page_tile(b, "Slots busy", slots ? (double)running / slots : 0, "%" PRIu32 " of %" PRIu32, running, slots);
-    sc_page_tile(b, "Written for other stages", -1, "%s", SC_BYTES_TEXT(j->written));
+    sc_page_tile(b, "Jobs", -1, "%" PRIu32 " active, %" PRIu64 " completed", j->active, j->jobs_done);
+    sc_page_tile(b, "Tasks in active stages", tasks ? (double)done / tasks : 0, "%" PRIu32 " of %" PRIu32, done, tasks);
+    sc_page_tile(b, "Task slots in use", slots ? (double)running / slots : 0, "%" PRIu32 " of %" PRIu32, running, slots);
+    sc_page_tile(b, "Shuffle write", -1, "%s", SC_BYTES_TEXT(j->written));
     sc_page_tiles_end(b);
     put_executors(j, b);
     put_jobs(j, now, b);

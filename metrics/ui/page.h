@@ -34,7 +34,7 @@ void sc_page_link(struct sc_buf *b, const char *href, const char *fmt, ...) SC_P
 void sc_page_table_end(struct sc_buf *b);
 
 /* The columns of SC_PAGE_USAGE_COLUMNS for an executor with these resources. */
-#define SC_PAGE_USAGE_COLUMNS "CPU|#Waits for CPU|Memory|#Read|#Written"
+#define SC_PAGE_USAGE_COLUMNS "CPU|#Run queue|Memory|#Disk read|#Disk write"
 void sc_page_usage(struct sc_buf *b, const struct sc_usage_track *u, uint32_t cores, uint64_t memory_bytes);
 
 /* Short texts for people: "1.5 GiB", "3.2 s", "2 h 5 min". Cut to the buffer. */

@@ -52,7 +52,7 @@ static struct sc_error *wait_for(const struct call *call, int fd, short events, 
     int why = sc_wait_fd(fd, events, call->client->clock, SC_MIN(until, call->deadline), call->cancel);
     *ret_silent = why == ETIMEDOUT && until < call->deadline;
     if (why == ECANCELED) return sc_cancel_check(call->cancel);
-    if (why == ETIMEDOUT && !*ret_silent) return late(call, "blocks were being fetched");
+    if (why == ETIMEDOUT && !*ret_silent) return late(call, "timed out fetching blocks");
     return why && !*ret_silent ? SC_ERR(PEER_LOST, {"peer", call->peer}, {"reason", strerror(why)}) : NULL;
 }
 
@@ -72,7 +72,7 @@ static struct sc_error *flush(const struct call *call, struct conn *c) {
             sc_tls_sent(c->tls, (size_t)sent);
         } else if (errno == EAGAIN) {
             SC_TRY(wait_for(call, c->fd, POLLOUT, call->client->o.idle_ms, &silent));
-            if (silent) return lost(call, "it takes no more requests");
+            if (silent) return lost(call, "the peer stopped reading requests");
         } else if (errno != EINTR) {
             return lost(call, strerror(errno));
         }
@@ -89,10 +89,10 @@ static struct sc_error *receive(const struct call *call, struct conn *c, sc_ms l
             sc_tls_feed(c->tls, c->raw, (size_t)n);
             return NULL;
         }
-        if (n == 0) return lost(call, "it ended the connection");
+        if (n == 0) return lost(call, "the peer closed the connection");
         if (errno == EAGAIN) {
             SC_TRY(wait_for(call, c->fd, POLLIN, limit_ms, &silent));
-            if (silent) return lost(call, SC_F("it has been silent for %" PRId64 " ms", limit_ms));
+            if (silent) return lost(call, SC_F("no data received for %" PRId64 " ms", limit_ms));
         } else if (errno != EINTR) {
             return lost(call, strerror(errno));
         }
@@ -105,7 +105,7 @@ static struct sc_error *more(const struct call *call, struct conn *c) {
         c->at = 0;
         SC_TRY(sc_tls_read(c->tls, c->plain, sizeof c->plain, &c->n));
         if (c->n) return NULL;
-        if (sc_tls_ended(c->tls)) return lost(call, "it ended the connection");
+        if (sc_tls_ended(c->tls)) return lost(call, "the peer closed the connection");
         SC_TRY(receive(call, c, call->client->o.idle_ms));
     }
     return NULL;
@@ -223,7 +223,7 @@ static struct sc_error *get_turn(const struct call *call, bool fresh, struct con
         if ((evicted = take_idle(b, NULL))) break; /* its place is ours */
         if ((e = sc_cancel_check(call->cancel))) break;
         if (sc_now(b->clock) >= call->deadline) {
-            e = late(call, "all connections were busy");
+            e = late(call, "timed out waiting for a free connection");
             break;
         }
         wait_a_little(b);
@@ -268,7 +268,7 @@ static struct sc_error *read_answer(const struct call *call, struct conn *c, siz
     SC_TRY(take(call, c, head, sizeof head));
     c->answered = true;
     for (unsigned b = 0; b < 8; b++) total |= (uint64_t)head[1 + b] << 8 * b;
-    if (head[0] > 1 || (head[0] && total > REASON_MAX)) return SC_ERR(PROTOCOL, {"peer", call->peer}, {"reason", "no such answer"});
+    if (head[0] > 1 || (head[0] && total > REASON_MAX)) return SC_ERR(PROTOCOL, {"peer", call->peer}, {"reason", "invalid response header"});
     if (head[0]) {
         SC_TRY(take(call, c, (unsigned char *)reason, (size_t)total));
         reason[total] = 0;
@@ -328,7 +328,7 @@ struct sc_error *sc_block_fetch_all(struct sc_block_client *c, const char *host,
     call.deadline = left_ms < SC_NEVER - now ? now + left_ms : SC_NEVER;
     sc_peer_name(call.peer, host, port);
     for (size_t i = 0; i < n; i++)
-        if (ids[i].n > SC_BLOCK_ID_MAX) return SC_ERR(INVALID_ARGUMENT, {"what", "a block's id"}, {"reason", "it is too long"});
+        if (ids[i].n > SC_BLOCK_ID_MAX) return SC_ERR(INVALID_ARGUMENT, {"what", "block ID"}, {"reason", "the value is too long"});
     bool stale = false;
     do {
         struct conn *conn;

@@ -75,7 +75,7 @@ static void keys_loaded(void *arg) {
     d->reloading = false;
     if (!d->stopping) sc_systemd_notify(d->systemd, "READY=1");
     if (d->key_error) {
-        sc_daemon_say_error(d, "the key stays as it was", d->key_error);
+        sc_daemon_say_error(d, "failed to reload the cluster key, keeping the current one", d->key_error);
         d->key_error = NULL;
         return;
     }
@@ -84,7 +84,7 @@ static void keys_loaded(void *arg) {
     d->next_keys = NULL;
     if (!d->stopping) d->rekeyed(d->arg);
     sc_keyring_unref(before);
-    sc_daemon_say(d, "the key was read again");
+    sc_daemon_say(d, "reloaded the cluster key");
 }
 static void on_hangup(void *arg, int signum) {
     struct sc_daemon *d = arg;
@@ -99,7 +99,7 @@ static void on_hangup(void *arg, int signum) {
 
 static struct sc_error *begin(struct sc_daemon *d, const char *key_file) {
     unsigned char random[16];
-    if (sodium_init() < 0) return SC_ERR(IO, {"action", "start"}, {"path", "libsodium"}, {"reason", "it gives no randomness"});
+    if (sodium_init() < 0) return SC_ERR(IO, {"action", "start"}, {"path", "libsodium"}, {"reason", "initialization failed"});
     randombytes_buf(random, sizeof random);
     sodium_bin2hex(d->instance, sizeof d->instance, random, sizeof random);
     SC_TRY(sc_systemd_open(&d->systemd));

@@ -41,7 +41,7 @@ struct sc_error *sc_systemd_open(struct sc_systemd **ret) {
     s->journal = journal;
     if (!e) s->n_sockets = s->sd_listen_fds_with_names(false, &s->names);
     if (s->n_sockets < 0) {
-        e = SC_ERR(IO, {"action", "take"}, {"path", "the sockets that systemd passes"}, {"reason", strerror(-s->n_sockets)});
+        e = SC_ERR(IO, {"action", "receive"}, {"path", "the sockets passed by systemd"}, {"reason", strerror(-s->n_sockets)});
         s->n_sockets = 0;
     }
     if (e)

@@ -171,7 +171,7 @@ static struct sc_error *first_word(struct sc_carrier *c) {
         c->o.port = c->in.head.address.port;
         return NULL;
     }
-    const char *why = ready ? "it ended" : "it does not answer";
+    const char *why = ready ? "the process exited" : "the process is not responding";
     if (n > (ssize_t)sizeof c->in.head && c->in.head.what == SC_WIRE_FAILED) why = failure(c, (size_t)n);
     return SC_ERR(IO, {"action", "start"}, {"path", "sparkc wire"}, {"reason", why});
 }

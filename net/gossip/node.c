@@ -107,7 +107,7 @@ static struct sc_error *find_addresses(struct sc_node *n, char listen[64]) {
     char name[SC_PEER_CHARS];
     SC_TRY(sc_resolve(host, 1, false, &own));
     SC_TRY(sc_resolve(public_host, 1, false, &seen));
-    if (!own.n || !seen.n) return SC_ERR(UNREACHABLE, {"peer", own.n ? public_host : host}, {"reason", "it has no address"});
+    if (!own.n || !seen.n) return SC_ERR(UNREACHABLE, {"peer", own.n ? public_host : host}, {"reason", "the host name does not resolve to an address"});
     sc_address_name(name, &own.v[0]); /* "host:1", "[host]:1" */
     bool v6 = name[0] == '[';
     snprintf(listen, 64, "%.*s", (int)SC_MIN(strlen(name) - (v6 ? 4 : 2), (size_t)63), name + v6);
@@ -220,7 +220,7 @@ static void on_time(void *arg) {
 
 static void on_ended(void *arg, const char *why) {
     const struct sc_node *n = arg;
-    n->o.say(n->o.arg, SC_F("sparkc wire has ended (%s) and is started again", why));
+    n->o.say(n->o.arg, SC_F("sparkc wire exited (%s); restarting it", why));
 }
 
 static bool is_ipv4(const struct sc_gossip_address *a) {
@@ -329,7 +329,7 @@ static struct sc_error *begin(struct sc_node *n, uint16_t *ret_port) {
     struct sc_carrier_options wire = {.loop = n->o.loop, .program = n->o.program, .host = listen, .port = n->o.port, .frame = on_frame, .ended = on_ended, .arg = n};
     size_t size;
     if (sodium_hex2bin(n->instance, sizeof n->instance, n->o.instance, strlen(n->o.instance), NULL, &size, NULL) || size != sizeof n->instance)
-        return SC_ERR(INVALID_ARGUMENT, {"what", n->o.instance}, {"reason", "it is no instance"});
+        return SC_ERR(INVALID_ARGUMENT, {"what", n->o.instance}, {"reason", "not a valid instance ID"});
     memcpy(seal.instance, n->instance, sizeof seal.instance);
     randombytes_buf(seal.secret, sizeof seal.secret);
     SC_TRY(sc_sealer_new(&seal, &n->sealer));
@@ -342,7 +342,7 @@ static struct sc_error *begin(struct sc_node *n, uint16_t *ret_port) {
     }
     SC_TRY(sc_carrier_new(&wire, &n->carrier, ret_port));
     n->at.port = *ret_port;
-    if (n->o.port && *ret_port != n->o.port) n->o.say(n->o.arg, SC_F("port %u is taken: membership uses %u", n->o.port, *ret_port));
+    if (n->o.port && *ret_port != n->o.port) n->o.say(n->o.arg, SC_F("gossip port %u is in use; using port %u", n->o.port, *ret_port));
     return NULL;
 }
 

@@ -184,7 +184,7 @@ static struct sc_error *look(struct wire *w) {
     int free_one = dup(w->readable);
     if (free_one >= 0) close(free_one);
     if (free_one >= 0 && (getrlimit(RLIMIT_NOFILE, &most) != 0 || (rlim_t)free_one + DESCRIPTORS_SPARE < most.rlim_cur)) return NULL;
-    return SC_ERR(IO, {"action", "carry frames on"}, {"path", "the gossip port"}, {"reason", "connections have used up the descriptors"});
+    return SC_ERR(IO, {"action", "accept connections on"}, {"path", "the gossip port"}, {"reason", "too many open files"});
 }
 
 static unsigned wait_for_events(struct wire *w, sc_ms until) {
@@ -260,7 +260,7 @@ static struct sc_error *begin(struct wire *w, const char *host, uint16_t port, b
     }
     if (w->nn.nn_getsockopt(w->pull, NN_SOL_SOCKET, NN_RCVFD, &w->readable, &size) < 0) return failed(w, "listen on", host);
     w->io.head.what = SC_WIRE_READY;
-    if (send(w->parent, &w->io.head, sizeof w->io.head, MSG_NOSIGNAL) < 0) return SC_ERR(IO, {"action", "answer"}, {"path", "the parent"}, {"reason", strerror(errno)});
+    if (send(w->parent, &w->io.head, sizeof w->io.head, MSG_NOSIGNAL) < 0) return SC_ERR(IO, {"action", "reply to"}, {"path", "the parent process"}, {"reason", strerror(errno)});
     sc_wire_jail();
     return NULL;
 }

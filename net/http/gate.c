@@ -109,16 +109,16 @@ unsigned gate_check(const struct gate *g, const struct gate_request *r, const ch
     bool bearer = shows_bearer(g, r->authorization), token = bearer || shows_password(g, r->authorization);
     unsigned uid;
     if (!is_ours(g, r->host) && !(bearer && !r->writes)) {
-        *ret_why = "The Host is not one of this server's names: use its address.";
+        *ret_why = "The Host header does not match this server. Use the server's IP address.";
         return 403;
     }
     if (r->writes && !origin_fits(g, r)) {
-        *ret_why = "The request comes from another site's page.";
+        *ret_why = "Cross-origin requests are not allowed.";
         return 403;
     }
     if (token || (!r->writes && r->open && sc_address_is_loopback(&r->peer)) ||
         (!r->writes && gate_peer_uid(&r->peer, &r->own, &uid) && (uid == geteuid() || uid == 0)))
         return 0;
-    *ret_why = "This needs the server's token (Authorization: Bearer), or for reading a connection by its own user on the same machine.";
+    *ret_why = "Authentication required: send the server's token (Authorization: Bearer). Read-only requests need none if they come from the server's own user on the same machine.";
     return 401;
 }

@@ -146,7 +146,7 @@ static unsigned check(const struct sc_http_server *s, struct MHD_Connection *c, 
     const union MHD_ConnectionInfo *fd = lib.fn.MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD);
     if (!fd || getpeername(fd->connect_fd, (struct sockaddr *)&q.peer.addr, &q.peer.n) ||
         getsockname(fd->connect_fd, (struct sockaddr *)&q.own.addr, &q.own.n)) {
-        *ret_why = "The connection is gone.";
+        *ret_why = "The connection was closed.";
         return 403;
     }
     return gate_check(&s->gate, &q, ret_why);
@@ -159,10 +159,10 @@ static enum MHD_Result begin(struct sc_http_server *s, struct MHD_Connection *c,
     const struct sc_http_route *route = find(s, method, path, &arg, &allow);
     unsigned status = check(s, c, method, route && route->open, &why);
     if (status) return reply_text(c, status, why, NULL, NULL);
-    if (!route && allow) return reply_text(c, 405, "This cannot be done here.", "Allow", allow);
-    if (!route) return reply_text(c, 404, "There is no such page.", NULL, NULL);
+    if (!route && allow) return reply_text(c, 405, "Method not allowed.", "Allow", allow);
+    if (!route) return reply_text(c, 404, "Not found.", NULL, NULL);
     const char *length = sc_http_header(&(struct sc_http_request){.connection = c}, "Content-Length");
-    if (length && strtoull(length, NULL, 10) > route->body_max) return reply_text(c, 413, "The body is too large.", NULL, NULL);
+    if (length && strtoull(length, NULL, 10) > route->body_max) return reply_text(c, 413, "The request body is too large.", NULL, NULL);
     struct request *q = calloc(1, sizeof *q);
     if (!q) return MHD_NO;
     *q = (struct request){.route = route, .arg = arg, .body.limit = route->body_max + 1};
@@ -211,7 +211,7 @@ static void on_timer(void *arg) { run(arg); }
 static struct sc_error *copy_options(struct sc_http_server *s, const struct sc_http_options *o) {
     size_t n = 0;
     for (; o->hosts && o->hosts[n]; n++) {
-        if (n == HOSTS_MAX) return SC_ERR(INVALID_ARGUMENT, {"what", "the web server's names"}, {"reason", "there are more than 16"});
+        if (n == HOSTS_MAX) return SC_ERR(INVALID_ARGUMENT, {"what", "web server host names"}, {"reason", "at most 16 are allowed"});
         SC_TRY_ALLOC(s->hosts[n] = sc_arena_strdup(&s->mem, o->hosts[n]));
     }
     if (o->token) SC_TRY_ALLOC(s->gate.token = sc_arena_strdup(&s->mem, o->token));
@@ -224,8 +224,8 @@ static struct sc_error *check_reach(const struct sc_http_options *o, int fd, con
     struct sc_address own = {.n = sizeof own.addr};
     if (o->certificate || o->plain_anywhere) return NULL;
     if (getsockname(fd, (struct sockaddr *)&own.addr, &own.n) == 0 && sc_address_is_loopback(&own)) return NULL;
-    return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("the web address %s", name)},
-                  {"reason", "beyond loopback it needs a certificate, or the setting that allows plain HTTP"});
+    return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("web server address %s", name)},
+                  {"reason", "a non-loopback address requires a TLS certificate, unless plain HTTP is explicitly allowed"});
 }
 
 static struct sc_error *start(struct sc_http_server *s, const struct sc_http_options *o, int fd) {
@@ -239,8 +239,8 @@ static struct sc_error *start(struct sc_http_server *s, const struct sc_http_opt
                                     (unsigned)IDLE_S, MHD_OPTION_CONNECTION_LIMIT, o->connections_max ? o->connections_max : 256u,
                                     MHD_OPTION_ARRAY, o->certificate ? tls : &tls[2], MHD_OPTION_END);
     if (!s->daemon) /* which has closed fd */
-        return SC_ERR(INVALID_ARGUMENT, {"what", "the web server"},
-                      {"reason", o->certificate ? "it cannot use this certificate and key" : "it cannot be started"});
+        return SC_ERR(INVALID_ARGUMENT, {"what", "web server"},
+                      {"reason", o->certificate ? "failed to start with this TLS certificate and key" : "failed to start"});
     const union MHD_DaemonInfo *epoll = m->MHD_get_daemon_info(s->daemon, MHD_DAEMON_INFO_EPOLL_FD);
     s->timer = sc_timer_new(s->loop, on_timer, s);
     s->watch = epoll ? sc_watch_new(s->loop, epoll->epoll_fd, on_readable, s) : NULL;

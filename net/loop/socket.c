@@ -99,12 +99,12 @@ struct sc_error *sc_reserve(const char *host, int *ret_fd, uint16_t *ret_port) {
     char name[SC_PEER_CHARS];
     int on = 1;
     SC_TRY(sc_resolve(host, 0, true, &all));
-    if (!all.n) return SC_ERR(INVALID_ARGUMENT, {"what", host}, {"reason", "it is no numeric address"});
+    if (!all.n) return SC_ERR(INVALID_ARGUMENT, {"what", host}, {"reason", "not a numeric IP address"});
     struct sc_address got = {.n = sizeof got.addr};
     int fd = socket(all.v[0].addr.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) || bind(fd, (const struct sockaddr *)&all.v[0].addr, all.v[0].n) ||
         getsockname(fd, (struct sockaddr *)&got.addr, &got.n)) {
-        struct sc_error *e = SC_ERR(IO, {"action", "take a port at"}, {"path", sc_peer_name(name, host, 0)}, {"reason", strerror(errno)});
+        struct sc_error *e = SC_ERR(IO, {"action", "reserve a port on"}, {"path", sc_peer_name(name, host, 0)}, {"reason", strerror(errno)});
         if (fd >= 0) close(fd);
         return e;
     }
@@ -122,7 +122,7 @@ struct sc_error *sc_listening(int fd, uint16_t *ret_port) {
         *ret_port = port_of(&a);
         return NULL;
     }
-    const char *why = flags < 0 ? "it is not open" : "it is no TCP socket that listens";
+    const char *why = flags < 0 ? "the file descriptor is not open" : "not a listening TCP socket";
     if (flags >= 0) close(fd);
     return SC_ERR(IO, {"action", "listen on"}, {"path", SC_F("descriptor %d", fd)}, {"reason", why});
 }

@@ -64,7 +64,7 @@ static void on_gone(void *arg, struct link *l, bool was_open, struct sc_error *w
     if (a->over)
         sc_error_free(why);
     else
-        a->failed(a->arg, why ? why : SC_ERR(PEER_LOST, {"peer", a->peer}, {"reason", "it has not said hello"}));
+        a->failed(a->arg, why ? why : SC_ERR(PEER_LOST, {"peer", a->peer}, {"reason", "the RPC handshake did not complete"}));
     free_attempt(a);
 }
 
@@ -121,7 +121,7 @@ static void on_timer(void *arg) {
     a->why = ETIMEDOUT;
     stop_trying(a);
     if (a->resolving)
-        fail(a, SC_ERR(UNREACHABLE, {"peer", a->peer}, {"reason", "its name could not be looked up in time"}));
+        fail(a, SC_ERR(UNREACHABLE, {"peer", a->peer}, {"reason", "host name resolution timed out"}));
     else
         try_next(a);
 }
@@ -158,7 +158,7 @@ static void start(void *arg) {
     }
 }
 
-static void on_loop_free(void *arg) { fail(arg, SC_ERR(CANCELLED, {"reason", "the process is stopping"})); }
+static void on_loop_free(void *arg) { fail(arg, SC_ERR(CANCELLED, {"reason", "the process is shutting down"})); }
 
 struct sc_error *sc_rpc_connect(const struct sc_rpc_options *o, const char *host, uint16_t port, sc_rpc_opened opened,
                                 void (*failed)(void *arg, struct sc_error *why), void *arg) {
@@ -168,7 +168,7 @@ struct sc_error *sc_rpc_connect(const struct sc_rpc_options *o, const char *host
     sc_peer_name(a->peer, host, port);
     struct sc_error *e = NULL;
     if (snprintf(a->host, sizeof a->host, "%s", host) >= (int)sizeof a->host)
-        e = SC_ERR(UNREACHABLE, {"peer", a->peer}, {"reason", "the name is too long"});
+        e = SC_ERR(UNREACHABLE, {"peer", a->peer}, {"reason", "the host name is too long"});
     else if (!(a->timer = sc_timer_new(o->loop, on_timer, a)))
         e = sc_error_no_memory();
     if (e) {

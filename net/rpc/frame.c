@@ -43,8 +43,8 @@ bool sc_rpc_get_hello(const void *p, size_t n, struct sc_rpc_hello *ret) {
 static size_t length_of(const unsigned char *p) { return (size_t)p[1] << 24 | (size_t)p[2] << 16 | (size_t)p[3] << 8 | p[4]; }
 
 static const char *check_prefix(const struct sc_rpc_reader *r, const unsigned char *p) {
-    if (p[0]) return "a compressed message";
-    return length_of(p) > r->limit ? "a message that is too large" : NULL;
+    if (p[0]) return "compressed messages are not supported";
+    return length_of(p) > r->limit ? "the message exceeds the size limit" : NULL;
 }
 
 /* Moves bytes to the part until it has `want`; false: there were too few. */
@@ -60,7 +60,7 @@ static const char *deliver(const unsigned char *p, size_t n, bool *ret_go_on,
                            bool (*message)(void *arg, uint32_t type, const unsigned char *body, size_t n), void *arg) {
     struct sc_reader m = sc_reader(p, n);
     uint64_t type = sc_get_varint(&m);
-    if (m.failed || type > UINT32_MAX) return "a message without a type";
+    if (m.failed || type > UINT32_MAX) return "the message type is missing or invalid";
     *ret_go_on = message(arg, (uint32_t)type, m.p, sc_get_left(&m));
     return NULL;
 }
@@ -85,5 +85,5 @@ const char *sc_rpc_read(struct sc_rpc_reader *r, const unsigned char *p, size_t 
         r->part.n = 0;
         if (r->part.cap > KEPT_BYTES) sc_buf_free(&r->part);
     }
-    return r->part.failed ? "a message for which there is no memory" : bad;
+    return r->part.failed ? "out of memory while receiving the message" : bad;
 }

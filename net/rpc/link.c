@@ -65,7 +65,7 @@ static void on_timer(void *arg) {
         return;
     }
     struct sc_error *why = SC_ERR(DEADLINE, {"peer", l->peer}, {"timeout", SC_F("%" PRId64 " ms", limit)},
-                                  {"what", l->events ? "it is silent" : "it has not said hello"});
+                                  {"what", l->events ? "the peer stopped responding to pings" : "the RPC handshake did not complete"});
     sc_stream_free(l->stream);
     finish(l, why);
 }
@@ -81,16 +81,16 @@ static bool refuse(struct link *l, const char *reason, struct sc_error *why) {
 static bool on_hello(struct link *l, uint32_t type, const unsigned char *p, size_t n) {
     struct sc_rpc_hello h;
     if (type != SC_RPC_HELLO || !sc_rpc_get_hello(p, n, &h))
-        return refuse(l, "no valid hello", SC_ERR(PROTOCOL, {"peer", l->peer}, {"reason", "it does not begin with a hello"}));
+        return refuse(l, "invalid RPC handshake", SC_ERR(PROTOCOL, {"peer", l->peer}, {"reason", "the first message is not a valid RPC handshake"}));
     if (h.version + 1 < l->own.version || h.version > l->own.version + 1) {
-        const char *reason = SC_F("protocol version %u cannot talk to version %u", h.version, l->own.version);
+        const char *reason = SC_F("protocol version %u is incompatible with version %u", h.version, l->own.version);
         return refuse(l, reason, SC_ERR(PEER_REFUSED, {"peer", l->peer}, {"reason", reason}));
     }
     h.version = SC_MIN(h.version, l->own.version);
     snprintf(h.key_id, sizeof h.key_id, "%s", sc_stream_key_id(l->stream));
     sc_rpc_session_allow(l->session, SC_RPC_MESSAGE_MAX + 5); /* with its type */
     l->events = l->owner.opened(l->owner.arg, l, &h);
-    if (!l->events) return refuse(l, SC_F("a %s has no business here", h.role), NULL);
+    if (!l->events) return refuse(l, SC_F("role %s is not allowed on this port", h.role), NULL);
     if (l->server) sc_rpc_session_answer(l->session);
     l->awake = l->ticked = sc_now(sc_loop_clock(l->loop));
     sc_timer_start(l->timer, l->idle_ms / 3, SC_MAX(l->idle_ms / 3, 1));

@@ -84,7 +84,7 @@ static int on_data(nghttp2_session *h2, uint8_t flags, int32_t stream, const uin
 }
 
 static void given_up(struct sc_rpc_session *s, uint32_t code) {
-    over(s, SC_ERR(PEER_LOST, {"peer", s->peer}, {"reason", SC_F("it gave up the call: %s", nghttp2_http2_strerror(code))}));
+    over(s, SC_ERR(PEER_LOST, {"peer", s->peer}, {"reason", SC_F("the peer aborted the call: %s", nghttp2_http2_strerror(code))}));
 }
 
 static int on_frame(nghttp2_session *h2, const nghttp2_frame *f, void *arg) {
@@ -94,7 +94,7 @@ static int on_frame(nghttp2_session *h2, const nghttp2_frame *f, void *arg) {
     bool headers = f->hd.type == NGHTTP2_HEADERS;
     if ((!headers && f->hd.type != NGHTTP2_DATA) || f->hd.stream_id != s->stream) return 0;
     if (headers && !(s->server ? s->path_ok : s->status_ok)) {
-        s->bad = s->server ? "a call of something else than " PATH : "an answer that is not gRPC's";
+        s->bad = s->server ? "the request path is not " PATH : "the response is not a gRPC response";
         return NGHTTP2_ERR_CALLBACK_FAILURE;
     }
     if (!(f->hd.flags & NGHTTP2_FLAG_END_STREAM)) return 0;

@@ -114,7 +114,7 @@ static struct sc_error *parse(const char *path, struct sc_str text, struct sc_ke
         const char *comment = s.n ? memchr(s.p, '#', s.n) : NULL;
         s = sc_str_trim(comment ? sc_str_sub(s, 0, (size_t)(comment - s.p)) : s);
         if (!s.n) continue;
-        if (k->n == SC_KEYS_MAX) return bad_file(path, SC_F("it has more than %u keys", SC_KEYS_MAX));
+        if (k->n == SC_KEYS_MAX) return bad_file(path, SC_F("the file contains more than %u keys", SC_KEYS_MAX));
         size_t got = 0;
         const char *end = NULL;
         if (s.n != 2 * SC_KEY_BYTES || sodium_hex2bin(k->keys[k->n], SC_KEY_BYTES, s.p, s.n, NULL, &got, &end) ||
@@ -122,16 +122,16 @@ static struct sc_error *parse(const char *path, struct sc_str text, struct sc_ke
             return bad_file(path, SC_F("line %u is not a key of 64 hexadecimal digits", line));
         k->n++;
     }
-    return k->n ? NULL : bad_file(path, "it has no key; `sparkc keygen` makes one");
+    return k->n ? NULL : bad_file(path, "the file contains no key; generate one with `sparkc keygen`");
 }
 
 static struct sc_error *check_file(const char *path, int fd) {
     struct stat st;
     if (fstat(fd, &st)) return bad_file(path, strerror(errno));
-    if (!S_ISREG(st.st_mode)) return bad_file(path, "it is not a file");
-    if (geteuid() != 0 && st.st_uid != geteuid()) return bad_file(path, "it belongs to another user");
-    if (st.st_mode & 0177) return bad_file(path, SC_F("others may use it (mode %04o): chmod 600 it", st.st_mode & 07777));
-    return st.st_size > (off_t)KEY_FILE_MAX ? bad_file(path, "it is too large") : NULL;
+    if (!S_ISREG(st.st_mode)) return bad_file(path, "not a regular file");
+    if (geteuid() != 0 && st.st_uid != geteuid()) return bad_file(path, "the file is owned by another user");
+    if (st.st_mode & 0177) return bad_file(path, SC_F("permissions %04o are too open; run chmod 600 on it", st.st_mode & 07777));
+    return st.st_size > (off_t)KEY_FILE_MAX ? bad_file(path, "the file is too large") : NULL;
 }
 
 static struct sc_error *read_ring(const char *path, int fd, struct sc_keyring *k) {
@@ -179,7 +179,7 @@ static bool write_all(int fd, const char *p, size_t n) {
 }
 
 static bool write_head(int fd) {
-    static const char head[] = "# The key of a sparkc cluster: every machine of it needs this file, nobody else may see it.\n";
+    static const char head[] = "# sparkc cluster key. Every machine in the cluster needs this file. Keep it secret.\n";
     return write_all(fd, head, sizeof head - 1);
 }
 
@@ -198,7 +198,7 @@ static bool write_key(int fd) {
 /* The folders above a file. */
 static struct sc_error *make_parent(const char *file) {
     char path[PATH_MAX];
-    if (snprintf(path, sizeof path, "%s", file) >= (int)sizeof path) return bad_file(file, "its name is too long");
+    if (snprintf(path, sizeof path, "%s", file) >= (int)sizeof path) return bad_file(file, "the path is too long");
     for (char *p = path + 1; *path && (p = strchr(p, '/')); *p++ = '/') {
         *p = 0;
         if (mkdir(path, 0700) && errno != EEXIST) return bad_file(path, strerror(errno));
@@ -209,7 +209,7 @@ static struct sc_error *make_parent(const char *file) {
 /* A file beside `path`, mode 0600. */
 static struct sc_error *make_temporary(const char *path, char tmp[PATH_MAX], int *ret) {
     if (sodium_init() < 0) return sc_error_no_memory();
-    if (snprintf(tmp, PATH_MAX, "%s.XXXXXX", path) >= PATH_MAX) return bad_file(path, "its name is too long");
+    if (snprintf(tmp, PATH_MAX, "%s.XXXXXX", path) >= PATH_MAX) return bad_file(path, "the path is too long");
     *ret = mkostemp(tmp, O_CLOEXEC);
     return *ret < 0 ? bad_file(path, strerror(errno)) : NULL;
 }
@@ -231,7 +231,7 @@ struct sc_error *sc_keyring_create(const char *path) {
     bool exists = false;
     SC_TRY(make_parent(path));
     SC_TRY(create(path, &exists));
-    return exists ? bad_file(path, "it exists already") : NULL;
+    return exists ? bad_file(path, "the file already exists") : NULL;
 }
 
 /* Copies what is there to `to`, closed by a newline. */
@@ -253,7 +253,7 @@ struct sc_error *sc_keyring_add(const char *path) {
     SC_TRY(sc_keyring_load(path, &k));
     bool full = k->n == SC_KEYS_MAX;
     sc_keyring_unref(k);
-    if (full) return bad_file(path, SC_F("it has %u keys, and no more are allowed: take out those that no machine seals with", SC_KEYS_MAX));
+    if (full) return bad_file(path, SC_F("the file already contains the maximum of %u keys; remove those that no machine uses", SC_KEYS_MAX));
     SC_TRY(make_temporary(path, tmp, &fd));
     bool ok = copy_text(path, fd) && write_key(fd) && rename(tmp, path) == 0;
     struct sc_error *e = ok ? NULL : bad_file(path, strerror(errno));
@@ -282,17 +282,17 @@ static struct sc_error *state_folder(char *ret, size_t cap) {
             tail = "/.local/state/sparkc";
         }
         if ((!dir || *dir != '/') && getpwuid_r(geteuid(), &pw, text, sizeof text, &found) == 0 && found) dir = found->pw_dir;
-        if (!dir) return bad_file("cluster.key", "this user has no home folder: name the file with --key-file");
+        if (!dir) return bad_file("cluster.key", "the user has no home directory; specify the file with --key-file");
         n = strlen(dir);
     }
-    if (snprintf(ret, cap, "%.*s%s", (int)n, dir, tail) >= (int)cap) return bad_file(dir, "its name is too long");
+    if (snprintf(ret, cap, "%.*s%s", (int)n, dir, tail) >= (int)cap) return bad_file(dir, "the path is too long");
     return NULL;
 }
 
 struct sc_error *sc_keyring_default_path(char *ret, size_t cap) {
     char dir[PATH_MAX - 16];
     SC_TRY(state_folder(dir, sizeof dir));
-    return snprintf(ret, cap, "%s/cluster.key", dir) < (int)cap ? NULL : bad_file(dir, "its name is too long");
+    return snprintf(ret, cap, "%s/cluster.key", dir) < (int)cap ? NULL : bad_file(dir, "the path is too long");
 }
 
 struct sc_error *sc_keyring_default(const char *path_or_null, struct sc_keyring **ret) {

@@ -71,7 +71,7 @@ void sc_sealer_rekey(struct sc_sealer *s, const struct sc_keyring *keys) {
 struct sc_error *sc_sealer_new(const struct sc_seal_options *o, struct sc_sealer **ret) {
     size_t label = strlen(o->cluster);
     if (label > SC_CLUSTER_LABEL_MAX)
-        return SC_ERR(INVALID_ARGUMENT, {"what", "the cluster's label"}, {"reason", "it is longer than 255 bytes"});
+        return SC_ERR(INVALID_ARGUMENT, {"what", "cluster label"}, {"reason", "the value is longer than 255 bytes"});
     struct sc_sealer *s = calloc(1, sizeof *s);
     SC_TRY_ALLOC(s);
     s->slots = 64;

@@ -205,11 +205,11 @@ static void receive(struct sc_stream *s) {
         s->heard = sc_now(sc_loop_clock(s->loop));
         take(s, buf, (size_t)n);
     } else if (n == 0) {
-        lost(s, "it ended without a farewell");
+        lost(s, "the peer closed the connection unexpectedly");
     } else if (errno != EAGAIN && errno != EINTR) {
         lost(s, strerror(errno));
     } else if (s->send_failed) {
-        lost(s, "it takes no more");
+        lost(s, "the peer stopped accepting data");
     }
 }
 
@@ -226,14 +226,14 @@ static void on_timer(void *arg) {
     s->busy++;
     end(s, s->finishing ? NULL
                         : SC_ERR(DEADLINE, {"peer", s->peer}, {"timeout", SC_F("%" PRId64 " ms", s->handshake_ms)},
-                                 {"what", "it has not finished the handshake"}));
+                                 {"what", "the TLS handshake did not complete"}));
     leave(s);
 }
 
 static void on_loop_free(void *arg) {
     struct sc_stream *s = arg;
     s->busy++;
-    end(s, SC_ERR(CANCELLED, {"reason", "the process is stopping"}));
+    end(s, SC_ERR(CANCELLED, {"reason", "the process is shutting down"}));
     leave(s);
 }
 

@@ -3,7 +3,7 @@
 set -euo pipefail
 folder=$(realpath "$1")
 root=$folder/root
-[ "$(id -u)" = 0 ] || { echo "only root can run a system in a folder"; exit 1; }
+[ "$(id -u)" = 0 ] || { echo "this test uses a chroot and requires root"; exit 1; }
 end() {
     mountpoint -q "$root/proc" && umount "$root/proc"
     rm -rf --one-file-system "$root"
@@ -48,4 +48,4 @@ fails command -v sparkc
 fails test -e /var/lib/sparkc
 TRY
 chroot "$root" /bin/bash /tmp/try.sh
-echo "the packages install, work and go"
+echo "the packages install, run and uninstall cleanly"

@@ -27,7 +27,7 @@ def option(names, text):
     word, _, value = last.partition(" ")
     head = ", ".join(f"\\fB{roff(f)}\\fR" for f in [*flags, word]) + (f" \\fI{roff(value)}\\fR" if value else "")
     text, _, variable = text.partition(" [")
-    return f".TP\n{head}\n{roff(text)}." + (f"\nOr \\fB{roff(variable[:-1])}\\fR." if variable else "")
+    return f".TP\n{head}\n{roff(text)}." + (f"\nEnvironment variable: \\fB{roff(variable[:-1])}\\fR." if variable else "")
 
 
 def options(command, lines, told):
@@ -43,7 +43,7 @@ def options(command, lines, told):
         text = "\n".join(found)
         first = told.setdefault(text, command) if title else command
         if title:
-            yield f".PP\n{roff(title)}" + (f"\nas \\fBsparkc {first}\\fR." if first != command else "")
+            yield f".PP\n{roff(title)}" + (f"\nthe same as for \\fBsparkc {first}\\fR." if first != command else "")
         if text and first == command:
             yield text
 
@@ -62,7 +62,7 @@ def main():
     told = {}
     commands = [command(*re.match(r"  (\w+) +(.*)", line).groups(), told) for line in usage() if re.match(r"  \w", line)]
     keys = re.findall(r'^SC_CONF\(\w+, "([^"]+)", \w+, (?:"([^"]*)"|NULL), "[^"]*", \w+, "((?:\\.|[^"\\])*)"', sys.stdin.read(), re.M)
-    settings = [f".TP\n\\fB{roff(key)}\\fR" + (f" ({roff(default)})" if default else "") + f"\n{roff(text)}" for key, default, text in keys]
+    settings = [f".TP\n\\fB{roff(key)}\\fR" + (f" (default: {roff(default)})" if default else "") + f"\n{roff(text)}" for key, default, text in keys]
     text = (Path(__file__).parent / "sparkc.1.in").read_text()
     text = re.sub(r'^\.\\".*\n', "", text, flags=re.M)
     print(text.replace("@VERSION@", VERSION).replace("@COMMANDS@", "\n".join(commands)).replace("@SETTINGS@", "\n".join(settings)), end="")

@@ -1,4 +1,4 @@
-# Scrapes sparkc on the machine that Prometheus runs on: pages of metrics answer on loopback without a password.
+# Scrapes sparkc on the same machine as Prometheus. /metrics requires no authentication on loopback.
 global:
   scrape_interval: 15s
 
@@ -10,6 +10,6 @@ scrape_configs:
     static_configs:
       - targets: ['localhost:8080'] # the master
       - targets: ['localhost:8081'] # the worker
-  - job_name: sparkc-applications # each driver takes the next free port from 4040 on: most of these are down most of the time
+  - job_name: sparkc-applications # each driver uses the first free port from 4040, so these targets are often down
     static_configs:
       - targets: ['localhost:4040', 'localhost:4041', 'localhost:4042', 'localhost:4043']

@@ -14,16 +14,16 @@ tests:
         alertname: SparkcDown
         exp_alerts:
           - exp_labels: {severity: critical, job: sparkc, instance: a}
-            exp_annotations: {summary: a does not answer}
+            exp_annotations: {summary: a is down}
       - eval_time: 30m
         alertname: SparkcExecutorsFail
         exp_alerts:
           - exp_labels: {severity: warning, instance: a}
-            exp_annotations: {summary: Executors keep failing at a, description: The files stderr in its work folder tell why.}
+            exp_annotations: {summary: Executors are failing repeatedly on a, description: Check the executors' stderr files in the worker's work directory.}
       - eval_time: 30m
         alertname: SparkcExecutorsStarve
         exp_alerts:
           - exp_labels: {severity: warning, app_id: app-1, executor_id: "0"}
             exp_annotations:
-              summary: Executor app-1/0 waits for a CPU longer than it has one
-              description: The worker offers more cores than the machine has to spare.
+              summary: Executor app-1/0 spends more time waiting for a CPU than running
+              description: The machine's CPUs are oversubscribed. Reduce the worker's --cores or the other load on the machine.

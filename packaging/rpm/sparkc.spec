@@ -4,7 +4,7 @@
 Name:           sparkc
 Version:        %{version_}
 Release:        1%{?dist}
-Summary:        SQL over files, on one machine or a cluster, as Apache Spark does
+Summary:        Native Spark SQL engine for one machine or a cluster
 License:        Apache-2.0 AND (BSD-2-Clause OR GPL-2.0-only)
 Source0:        %{name}-%{version}.tar.gz
 
@@ -17,19 +17,20 @@ Requires:       openssl-libs libmicrohttpd libicu pcre2 libedit systemd-libs lib
 %{?systemd_requires}
 
 %description
-sparkc does what an Apache Spark cluster does, as one small native program:
-the same SQL, the same commands and settings, without a Java runtime. It has
-an SQL shell, a runner for applications, and the services of a cluster: a
-master that shares out cores and memory, and workers.
+sparkc implements Apache Spark's SQL engine and standalone cluster as one
+small native program. It uses Spark's SQL dialect, command-line options and
+configuration properties, and does not need a Java runtime. This package
+contains the SQL shell, the application launcher, and the master and worker
+daemons.
 
 %package devel
-Summary:        SQL engine of sparkc as a C library: development files
+Summary:        Development files for the sparkc C API
 Requires:       %{name}%{?_isa} = %{version}-%{release}
 
 %description devel
-Open a session, run SQL and read the rows as an Arrow C stream: the header and
-the link library for programs that do so, and for applications that
-"sparkc submit" runs.
+The sparkc C API opens a session, runs SQL and returns the results as an Arrow
+C stream. This package contains the header and the link library for programs
+that embed sparkc and for applications run by "sparkc submit".
 
 %prep
 %autosetup

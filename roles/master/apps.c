@@ -76,7 +76,7 @@ static void count_failure(struct sc_master *m, struct app *a, const struct execu
     if (++a->failures < EXECUTOR_FAILURES_MAX) return;
     for (const struct executor *o = a->executors; o; o = o->next)
         if (o != e && o->phase == EXECUTOR_RUNNING && m->now.ms - o->since >= STARTED_WELL_MS) return;
-    app_end(m, a, APP_FAILED, SC_ERR(JOB_ABORTED, {"reason", SC_F("%d executors in a row ended at their start, the last because %.150s", EXECUTOR_FAILURES_MAX, reason)}));
+    app_end(m, a, APP_FAILED, SC_ERR(JOB_ABORTED, {"reason", SC_F("%d consecutive executors failed at startup; last failure: %.150s", EXECUTOR_FAILURES_MAX, reason)}));
 }
 
 void executor_ended(struct sc_master *m, struct app *a, struct executor *e, Sc__ExecutorStatus status, int exit_code, const char *reason) {
@@ -208,18 +208,18 @@ static void reconcile(struct sc_master *m, struct app *a, const Sc__RegisterAppl
         }
         Sc__ExecutorRemoved gone = SC__EXECUTOR_REMOVED__INIT;
         gone.epoch = m->epoch, gone.executor_id = x->executor_id, gone.status = SC__EXECUTOR_STATUS__LOST;
-        gone.reason = (char *)"it ended while the driver was away";
+        gone.reason = (char *)"the executor exited while the driver was disconnected";
         sc_outbox_send(&m->out, a->peer, SC_MSG_ExecutorRemoved, &gone.base);
     }
 }
 
 static const char *refusal(struct sc_master *m, const Sc__RegisterApplication *r) {
     const struct app *a = r->app_id[0] ? app_find(m->apps, r->app_id) : NULL, *done = r->app_id[0] ? app_find(m->completed, r->app_id) : NULL;
-    if (r->app_id[0] && !sc_app_id_ok(r->app_id)) return "its id is malformed";
-    if (a && a->peer && r->driver && (a->driver.port != r->driver->port || strcmp(a->driver.host, r->driver->host) != 0)) return "another driver has its id";
-    if ((a && app_over(a)) || (!a && done && !done->deserted)) return "it is over";
-    if (!r->per_executor || r->per_executor->memory < 1u << 20 || r->per_executor->memory > INT64_MAX) return "an executor needs at least 1m of memory";
-    if (!r->driver || !r->driver->host[0]) return "it names no address of its driver";
+    if (r->app_id[0] && !sc_app_id_ok(r->app_id)) return "invalid application ID";
+    if (a && a->peer && r->driver && (a->driver.port != r->driver->port || strcmp(a->driver.host, r->driver->host) != 0)) return "the application ID is in use by another driver";
+    if ((a && app_over(a)) || (!a && done && !done->deserted)) return "the application has already finished";
+    if (!r->per_executor || r->per_executor->memory < 1u << 20 || r->per_executor->memory > INT64_MAX) return "executor memory must be at least 1m";
+    if (!r->driver || !r->driver->host[0]) return "the driver address is missing";
     return NULL;
 }
 

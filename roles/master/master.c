@@ -68,13 +68,13 @@ static void from_worker(struct sc_master *m, struct worker *w, uint32_t type, co
     w->heard = m->now.of_day;
     if (type == SC_MSG_ExecutorState) on_executor_state(m, w, (const Sc__ExecutorState *)msg);
     if (type == SC_MSG_WorkerFigures) on_figures(m, w, (const Sc__WorkerFigures *)msg);
-    if (type == SC_MSG_WorkerLeaving) worker_dead(m, w, SC_MEMBER_LEFT, "its worker was stopped");
+    if (type == SC_MSG_WorkerLeaving) worker_dead(m, w, SC_MEMBER_LEFT, "the worker was shut down");
 }
 
 static void on_release(struct sc_master *m, struct app *a, const Sc__ReleaseExecutors *r) {
     for (size_t i = 0; i < r->n_executor_ids; i++) {
         struct executor *e = executor_find(a, r->executor_ids[i]);
-        if (e && e->phase < EXECUTOR_ENDING) executor_kill(m, a, e, "its driver released it");
+        if (e && e->phase < EXECUTOR_ENDING) executor_kill(m, a, e, "released by the driver");
     }
 }
 
@@ -150,7 +150,7 @@ void sc_master_member(struct sc_master *m, struct sc_when now, const char *insta
     while (w && strcmp(w->instance, instance) != 0) w = w->next;
     if (state >= SC_MEMBER_DEAD) {
         await_no_more(m, instance);
-        if (w) worker_dead(m, w, state, "its worker is dead");
+        if (w) worker_dead(m, w, state, "the worker was declared dead");
     } else if (!w) {
         if (now.ms < m->recovery_until) await_worker(m, instance, "");
     } else if (!worker_gone(w)) { /* a dead one is alive again when it registers */
@@ -165,7 +165,7 @@ void sc_master_tick(struct sc_master *m, struct sc_when now) {
     await_no_more(m, NULL);
     for (struct worker **p = &m->workers, *w; (w = *p);) {
         if (w->state == SC_MEMBER_SUSPECT && !w->peer && now.ms - w->since >= m->o.worker_lost_ms)
-            worker_dead(m, w, SC_MEMBER_DEAD, "the connection to its worker was lost");
+            worker_dead(m, w, SC_MEMBER_DEAD, "the connection to the worker was lost");
         if (worker_gone(w) && now.ms - w->since >= DEAD_SHOWN_MS) {
             *p = w->next;
             worker_free(w);

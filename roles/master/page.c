@@ -4,9 +4,9 @@
 
 static void put_tiles(struct sc_buf *b, const struct sc_master_counts *c) {
     sc_page_tiles(b);
-    sc_page_tile(b, "Workers alive", -1, "%" PRIu32 "%s", c->workers_alive, c->workers_suspect ? SC_F(" (%" PRIu32 " suspect)", c->workers_suspect) : "");
-    sc_page_tile(b, "Cores granted", c->cores ? (double)c->cores_used / (double)c->cores : 0, "%" PRIu64 " of %" PRIu64, c->cores_used, c->cores);
-    sc_page_tile(b, "Memory granted", c->memory ? (double)c->memory_used / (double)c->memory : 0, "%s of %s", SC_BYTES_TEXT(c->memory_used),
+    sc_page_tile(b, "Alive workers", -1, "%" PRIu32 "%s", c->workers_alive, c->workers_suspect ? SC_F(" (%" PRIu32 " suspect)", c->workers_suspect) : "");
+    sc_page_tile(b, "Cores in use", c->cores ? (double)c->cores_used / (double)c->cores : 0, "%" PRIu64 " of %" PRIu64, c->cores_used, c->cores);
+    sc_page_tile(b, "Memory in use", c->memory ? (double)c->memory_used / (double)c->memory : 0, "%s of %s", SC_BYTES_TEXT(c->memory_used),
                  SC_BYTES_TEXT(c->memory));
     sc_page_tile(b, "Applications", -1, "%" PRIu32 " running%s", c->apps_running, c->apps_waiting ? SC_F(", %" PRIu32 " waiting", c->apps_waiting) : "");
     sc_page_tiles_end(b);
@@ -25,7 +25,7 @@ static void put_workers(struct sc_buf *b, const struct sc_master *m) {
     size_t n = 0;
     char url[300];
     for (const struct worker *w = m->workers; w; w = w->next) n++;
-    if (!sc_page_table(b, "Workers", n, SC_F("No worker yet: sparkc worker %s", m->o.url), "Worker|Address|State|Cores|Memory")) return;
+    if (!sc_page_table(b, "Workers", n, SC_F("No workers are registered. Start one with: sparkc worker %s", m->o.url), "Worker|Address|State|Cores|Memory")) return;
     for (const struct worker *w = m->workers; w; w = w->next) {
         sc_page_row(b);
         sc_page_link(b, worker_gone(w) ? NULL : href(&w->web, url), "%s", w->id);
@@ -55,7 +55,7 @@ static void put_app(struct sc_buf *b, const struct app *a, sc_us now) {
     sc_page_number(b, "%s", SC_TIME_TEXT(((app_over(a) ? a->ended : now) - a->started) / 1000));
 }
 
-#define APP_COLUMNS "Application|Name|User|State|#Executors|#Cores|#Memory each|#Time"
+#define APP_COLUMNS "Application|Name|User|State|#Executors|#Cores|#Memory per executor|#Duration"
 
 /* Those that are over but still hold something stand in m->apps. */
 static void put_apps(struct sc_buf *b, const struct sc_master *m, bool over, const char *heading, const char *none) {
@@ -69,14 +69,14 @@ static void put_apps(struct sc_buf *b, const struct sc_master *m, bool over, con
     sc_page_table_end(b);
 }
 
-static const char *const phases[] = {[EXECUTOR_STARTING] = "STARTING", [EXECUTOR_RUNNING] = "RUNNING", [EXECUTOR_ENDING] = "ENDING", [EXECUTOR_LOST] = "LOST",
-                                     [EXECUTOR_CONDEMNED] = "ENDING"};
+static const char *const phases[] = {[EXECUTOR_STARTING] = "STARTING", [EXECUTOR_RUNNING] = "RUNNING", [EXECUTOR_ENDING] = "STOPPING", [EXECUTOR_LOST] = "LOST",
+                                     [EXECUTOR_CONDEMNED] = "STOPPING"};
 
 static void put_executors(struct sc_buf *b, const struct sc_master *m) {
     size_t n = 0;
     for (const struct app *a = m->apps; a; a = a->next)
         for (const struct executor *e = a->executors; e; e = e->next) n += e->worker != NULL;
-    if (!sc_page_table(b, "Executors", n, "No application has executors.", "Application|#Executor|Worker|State|" SC_PAGE_USAGE_COLUMNS)) return;
+    if (!sc_page_table(b, "Executors", n, "No executors.", "Application|#Executor|Worker|State|" SC_PAGE_USAGE_COLUMNS)) return;
     for (const struct app *a = m->apps; a; a = a->next)
         for (const struct executor *e = a->executors; e; e = e->next) {
             if (!e->worker) continue;
@@ -98,9 +98,9 @@ void sc_master_page(const struct sc_master *m, struct sc_when now, struct sc_buf
     sc_page_begin(b, "master", m->o.url, recovering ? SC_TONE_WARN : SC_TONE_GOOD, recovering ? "RECOVERING" : "ALIVE");
     put_tiles(b, &c);
     put_workers(b, &at);
-    put_apps(b, &at, false, "Running applications", "No application runs.");
+    put_apps(b, &at, false, "Running applications", "No running applications.");
     put_executors(b, &at);
-    put_apps(b, &at, true, "Completed applications", "None yet.");
+    put_apps(b, &at, true, "Completed applications", "None.");
     sc_page_end(b, true);
 }
 

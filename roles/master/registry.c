@@ -161,7 +161,7 @@ static void supersede(struct sc_master *m, const Sc__RegisterWorker *r) {
         bool same_storage = r->storage_id[0] && !strcmp(w->storage_id, r->storage_id);
         bool same_address = w->rpc.port == r->rpc->port && !strcmp(w->rpc.host, r->rpc->host);
         if (!strcmp(w->id, r->worker_id) || !(same_storage || same_address)) continue;
-        worker_dead(m, w, SC_MEMBER_DEAD, "its worker was started anew");
+        worker_dead(m, w, SC_MEMBER_DEAD, "the worker was restarted");
         worker_drop(m, w);
     }
 }
@@ -207,7 +207,7 @@ static void adopt(struct sc_master *m, struct worker *w, const Sc__ExecutorInfo 
     if (app_over(a))
         tell_gone(m, w->peer, a->id);
     else if (e->phase >= EXECUTOR_ENDING)
-        executor_kill(m, a, e, "it was given up before");
+        executor_kill(m, a, e, "the executor was already removed");
 }
 
 static void reconcile(struct sc_master *m, struct worker *w, const Sc__RegisterWorker *r) {
@@ -215,7 +215,7 @@ static void reconcile(struct sc_master *m, struct worker *w, const Sc__RegisterW
         for (struct executor *e = a->executors, *next; e; e = next) {
             next = e->next;
             if (e->worker == w && !reported(r, a->id, e->id))
-                executor_ended(m, a, e, SC__EXECUTOR_STATUS__LOST, 0, "its worker no longer has it");
+                executor_ended(m, a, e, SC__EXECUTOR_STATUS__LOST, 0, "the worker no longer reports the executor");
         }
     for (size_t i = 0; i < r->n_executors; i++) adopt(m, w, r->executors[i]);
 }

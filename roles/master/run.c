@@ -51,11 +51,11 @@ static void on_message(void *arg, uint64_t peer, uint32_t type, const ProtobufCM
     if (type == SC_MSG_RegisterWorker) {
         const Sc__RegisterWorker *w = (const Sc__RegisterWorker *)msg;
         if (w->rpc && w->offered)
-            sc_daemon_say(&r->d, "worker %s:%" PRIu32 " registers with %" PRIu32 " cores, %.1f GiB RAM", w->rpc->host, w->rpc->port, w->offered->cores,
+            sc_daemon_say(&r->d, "registering worker %s:%" PRIu32 " with %" PRIu32 " cores, %.1f GiB RAM", w->rpc->host, w->rpc->port, w->offered->cores,
                           (double)w->offered->memory / (1 << 30));
     } else if (type == SC_MSG_RegisterApplication) {
         const Sc__RegisterApplication *a = (const Sc__RegisterApplication *)msg;
-        sc_daemon_say(&r->d, "application %s registers%s%s", a->name, a->app_id[0] ? " again as " : "", a->app_id);
+        sc_daemon_say(&r->d, "registering application %s%s%s", a->name, a->app_id[0] ? " again as " : "", a->app_id);
     }
     if (type == SC_MSG_ClusterQuery && ((const Sc__ClusterQuery *)msg)->members)
         sc_master_tell_members(r->node, sc_master_outbox(r->m), peer);
@@ -66,7 +66,7 @@ static void on_message(void *arg, uint64_t peer, uint32_t type, const ProtobufCM
 static void on_closed(void *arg, uint64_t peer, struct sc_error *why) {
     struct role *r = arg;
     const char *instance = sc_master_instance(r->m, peer);
-    if (why) sc_daemon_say_error(&r->d, "a link ended", why);
+    if (why) sc_daemon_say_error(&r->d, "connection closed", why);
     if (instance) sc_node_doubt(r->node, instance);
     sc_master_closed(r->m, now(r), peer);
 }
@@ -86,7 +86,7 @@ static void on_member(void *arg, const char *instance, const struct sc_swim_memb
     struct role *r = arg;
     if (!sc_str_eqc(m->record.role, "worker")) return;
     if (m->state != SC_MEMBER_ALIVE)
-        sc_daemon_say(&r->d, "%.*s is %s", (int)m->record.name.n, m->record.name.p, m->state == SC_MEMBER_SUSPECT ? "silent" : m->state == SC_MEMBER_DEAD ? "dead" : "gone");
+        sc_daemon_say(&r->d, "%.*s %s", (int)m->record.name.n, m->record.name.p, m->state == SC_MEMBER_SUSPECT ? "is suspected to be down" : m->state == SC_MEMBER_DEAD ? "is dead" : "left the cluster");
     sc_master_member(r->m, now(r), instance, m->state);
     sc_loop_soon(r->d.loop, &r->flush); /* what is sent now could end a link, and that come back to gossip */
 }

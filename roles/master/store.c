@@ -25,7 +25,7 @@ static struct sc_error *read_epoch(int dir, const char *path, uint64_t *ret) {
     errno = 0;
     *ret = strtoull(text, &end, 10);
     if (n > 0 && text[0] >= '0' && text[0] <= '9' && *end == '\n' && !end[1] && !errno && *ret < UINT64_MAX / 2) return NULL;
-    return SC_ERR(FILE_CORRUPT, {"path", path}, {"offset", "0"}, {"reason", "it holds no epoch"});
+    return SC_ERR(FILE_CORRUPT, {"path", path}, {"offset", "0"}, {"reason", "the file does not contain a valid epoch"});
 }
 
 static struct sc_error *write_epoch(int dir, const char *path, uint64_t epoch) {
@@ -38,7 +38,7 @@ static struct sc_error *write_epoch(int dir, const char *path, uint64_t epoch) {
 
 struct sc_error *sc_master_store_open(struct sc_master_store *s, const char *path, uint64_t *ret_epoch) {
     s->lock = -1;
-    if (mkdir(path, 0700) != 0 && errno != EEXIST) return failed("create the folder", path);
+    if (mkdir(path, 0700) != 0 && errno != EEXIST) return failed("create the directory", path);
     int dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (dir < 0) return failed("open", path);
     struct sc_error *e = NULL;
@@ -46,7 +46,7 @@ struct sc_error *sc_master_store_open(struct sc_master_store *s, const char *pat
     if (s->lock < 0)
         e = failed("lock", path);
     else if (flock(s->lock, LOCK_EX | LOCK_NB) != 0)
-        e = errno == EWOULDBLOCK ? SC_ERR(IO, {"action", "lead with"}, {"path", path}, {"reason", "another master does"}) : failed("lock", path);
+        e = errno == EWOULDBLOCK ? SC_ERR(IO, {"action", "lock the recovery directory"}, {"path", path}, {"reason", "another master is using it"}) : failed("lock", path);
     if (!e) e = read_epoch(dir, path, ret_epoch);
     if (!e) e = write_epoch(dir, path, ++*ret_epoch);
     close(dir);

@@ -43,8 +43,8 @@ static bool may_read(struct sc_shuffle_service *s, const char *key_id, const cha
 static const char *resolve(void *arg, const char *key_id, struct sc_str text, struct sc_block_range *ret) {
     struct sc_shuffle_service *s = arg;
     struct sc_shuffle_id id;
-    if (!sc_shuffle_id_parse(text, &id)) return "that is no block's name";
-    if (!may_read(s, key_id, id.app)) return "it belongs to another application";
+    if (!sc_shuffle_id_parse(text, &id)) return "invalid block ID";
+    if (!may_read(s, key_id, id.app)) return "the block belongs to another application";
     return sc_shuffle_find(s->roots, s->n_roots, &id, &ret->fd, &ret->off, &ret->len);
 }
 

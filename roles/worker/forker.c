@@ -147,7 +147,7 @@ static struct sc_error *connect_service(struct sc_forker *f) {
     struct sc_service_request q = {.what = SC_SERVICE_MARK, .pid = f->whom.worker};
     struct sc_service_reply r;
     int fd = sc_service_connect(f->path);
-    if (fd < 0) return SC_ERR(IO, {"action", "reach the launcher at"}, {"path", f->path}, {"reason", strerror(errno)});
+    if (fd < 0) return SC_ERR(IO, {"action", "connect to the launcher at"}, {"path", f->path}, {"reason", strerror(errno)});
     snprintf(q.mark, sizeof q.mark, "%s", f->mark);
     bool ok = sc_service_ask(fd, &q, NULL, 0, &r, NULL, 0) && r.result == 0;
     if (ok && f->service >= 0) {
@@ -158,7 +158,7 @@ static struct sc_error *connect_service(struct sc_forker *f) {
     } else {
         close(fd);
     }
-    return ok ? NULL : SC_ERR(IO, {"action", "use the launcher at"}, {"path", f->path}, {"reason", "it refuses us; its journal tells why"});
+    return ok ? NULL : SC_ERR(IO, {"action", "use the launcher at"}, {"path", f->path}, {"reason", "the launcher rejected the connection; see its journal for the reason"});
 }
 
 /* The child's folder, arguments and environment, as strings in memory. -1: errno tells. */

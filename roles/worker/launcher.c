@@ -87,7 +87,7 @@ static bool make_dir(const char *dir) {
 }
 
 static struct sc_error *prepare(struct child *c, struct sc_fork *s, int ends[2], int failure[2]) {
-    if (!make_dir(c->dir)) return SC_ERR(IO, {"action", "create the folder"}, {"path", c->dir}, {"reason", strerror(errno)});
+    if (!make_dir(c->dir)) return SC_ERR(IO, {"action", "create the directory"}, {"path", c->dir}, {"reason", strerror(errno)});
     if ((s->fds[1] = open_in(c->dir, "stdout")) < 0 || (s->fds[2] = open_in(c->dir, "stderr")) < 0)
         return SC_ERR(IO, {"action", "write to"}, {"path", c->dir}, {"reason", strerror(errno)});
     int start = -1;
@@ -125,7 +125,7 @@ static struct sc_error *run(struct child *c, const struct sc_fork *s, int lifeli
     sc_forker_signal(f, pid, SIGKILL);
     tell_process(c, 0);
     sc_forker_bury(f, pid);
-    return SC_ERR(IO, {"action", "run"}, {"path", c->argv[0]}, {"reason", e ? strerror(e) : "it was killed"});
+    return SC_ERR(IO, {"action", "run"}, {"path", c->argv[0]}, {"reason", e ? strerror(e) : "the process was killed"});
 }
 
 static void start(struct child *c) {
@@ -365,7 +365,7 @@ struct sc_error *sc_launcher_new(struct sc_loop *loop, const char *mark, const c
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     if (failed) {
         destroy(l);
-        return SC_ERR(IO, {"action", "start"}, {"path", "the launcher's thread"}, {"reason", strerror(failed)});
+        return SC_ERR(IO, {"action", "start"}, {"path", "the launcher thread"}, {"reason", strerror(failed)});
     }
     *ret = l;
     return NULL;

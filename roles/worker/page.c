@@ -17,9 +17,9 @@ static void put_children(struct sc_buf *b, const char *heading, const char *none
         if (ended) {
             sc_page_number(b, "%" PRIu32, c->cores);
             sc_page_number(b, "%s", c->usage.known ? SC_TIME_TEXT((sc_ms)(c->usage.now.cpu_us / 1000)) : "–");
-            sc_page_long(b, "%s", c->killed[0] ? c->killed : "it ended by itself");
+            sc_page_long(b, "%s", c->killed[0] ? c->killed : "the process exited");
         } else {
-            sc_page_badge(b, c->killed[0] ? SC_TONE_WARN : c->running ? SC_TONE_GOOD : SC_TONE_PLAIN, c->killed[0] ? "ENDING" : c->running ? "RUNNING" : "STARTING");
+            sc_page_badge(b, c->killed[0] ? SC_TONE_WARN : c->running ? SC_TONE_GOOD : SC_TONE_PLAIN, c->killed[0] ? "STOPPING" : c->running ? "RUNNING" : "STARTING");
             sc_page_usage(b, &c->usage, c->cores, c->memory);
         }
     }
@@ -28,15 +28,15 @@ static void put_children(struct sc_buf *b, const char *heading, const char *none
 
 void sc_worker_page(const struct sc_worker *w, const char *master_url, struct sc_buf *b) {
     struct sc_worker_counts c = sc_worker_count(w);
-    sc_page_begin(b, "worker", w->o.worker_id, c.registered ? SC_TONE_GOOD : SC_TONE_WARN, c.registered ? "REGISTERED" : "SEEKS A MASTER");
+    sc_page_begin(b, "worker", w->o.worker_id, c.registered ? SC_TONE_GOOD : SC_TONE_WARN, c.registered ? "REGISTERED" : "CONNECTING");
     sc_page_tiles(b);
     sc_page_tile(b, "Master", -1, "%s", master_url);
-    sc_page_tile(b, "Cores granted", c.cores ? (double)c.cores_used / c.cores : 0, "%" PRIu32 " of %" PRIu32, c.cores_used, c.cores);
-    sc_page_tile(b, "Memory granted", c.memory ? (double)c.memory_used / (double)c.memory : 0, "%s of %s", SC_BYTES_TEXT(c.memory_used), SC_BYTES_TEXT(c.memory));
+    sc_page_tile(b, "Cores in use", c.cores ? (double)c.cores_used / c.cores : 0, "%" PRIu32 " of %" PRIu32, c.cores_used, c.cores);
+    sc_page_tile(b, "Memory in use", c.memory ? (double)c.memory_used / (double)c.memory : 0, "%s of %s", SC_BYTES_TEXT(c.memory_used), SC_BYTES_TEXT(c.memory));
     sc_page_tile(b, "Executors launched", -1, "%" PRIu64 "%s", c.launched, c.failed ? SC_F(" (%" PRIu64 " failed)", c.failed) : "");
     sc_page_tiles_end(b);
-    put_children(b, "Executors", "No executor runs here.", w->children, false);
-    put_children(b, "Finished executors", "None yet.", w->finished, true);
+    put_children(b, "Executors", "No running executors.", w->children, false);
+    put_children(b, "Finished executors", "None.", w->finished, true);
     sc_page_end(b, true);
 }
 

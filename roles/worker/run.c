@@ -67,7 +67,7 @@ static const struct sc_link_events *master_opened(void *arg, struct sc_link *l, 
 static void master_failed(void *arg, struct sc_error *why) {
     struct role *r = arg;
     if (!r->complained) /* once: it goes on trying */
-        sc_daemon_say_error(&r->d, "there is no master yet", why);
+        sc_daemon_say_error(&r->d, "cannot connect to a master, retrying", why);
     else
         sc_error_free(why);
     r->complained = true;
@@ -110,7 +110,7 @@ static void launch(struct role *r, const struct sc_worker_order *o) {
 
 static void on_running(void *arg, uint64_t child, int pid) {
     struct role *r = arg;
-    sc_daemon_say(&r->d, "executor process %d runs", pid);
+    sc_daemon_say(&r->d, "started executor process %d", pid);
     sc_worker_running(r->w, now(r), child);
     sc_peers_flush(&r->peers);
 }
@@ -120,7 +120,7 @@ static void on_ended(void *arg, uint64_t child, int code, struct sc_error *why) 
     if (why) {
         char text[512];
         sc_error_message(why, text, sizeof text);
-        sc_daemon_say(&r->d, "an executor could not be started: %s", text);
+        sc_daemon_say(&r->d, "failed to start an executor: %s", text);
     }
     sc_worker_ended(r->w, now(r), child, code, why);
     sc_peers_flush(&r->peers);
@@ -139,7 +139,7 @@ static void on_measured(void *arg, const struct sc_metered *v, size_t n) {
     sc_peers_flush(&r->peers);
 }
 static void on_no_ebpf(void *arg, struct sc_error *why) {
-    sc_daemon_say_error(&((struct role *)arg)->d, "executors are metered by /proc, without latencies", why);
+    sc_daemon_say_error(&((struct role *)arg)->d, "eBPF is unavailable; reading executor metrics from /proc, without run queue latencies", why);
 }
 
 /* ---- files -------------------------------------------------------------------------------------------------------------- */
@@ -211,7 +211,7 @@ static void on_flush(void *arg) { sc_peers_flush(&((struct role *)arg)->peers); 
 static void on_message(void *arg, uint64_t peer, uint32_t type, const ProtobufCMessage *msg) { sc_worker_message(((struct role *)arg)->w, now(arg), peer, type, msg); }
 static void on_closed(void *arg, uint64_t peer, struct sc_error *why) {
     struct role *r = arg;
-    if (why) sc_daemon_say_error(&r->d, "a link ended", why);
+    if (why) sc_daemon_say_error(&r->d, "connection closed", why);
     sc_worker_closed(r->w, now(r), peer);
 }
 static const struct sc_link_events *on_opened(void *arg, struct sc_link *l, const struct sc_rpc_hello *peer) {
@@ -321,7 +321,7 @@ static struct sc_error *new_machine(struct role *r, const char *host, const char
     w.rpc.port = port, w.blocks.port = blocks_port;
     w.web.host = (char *)"127.0.0.1", w.web.port = web_port;
     SC_TRY(sc_worker_new(&w, now(r), &r->w));
-    sc_daemon_say(&r->d, "offers %" PRIu32 " cores, %.1f GiB RAM; files in %s", w.cores, (double)w.memory / (1 << 30), r->storage.work_dir);
+    sc_daemon_say(&r->d, "starting worker with %" PRIu32 " cores, %.1f GiB RAM; work directory %s", w.cores, (double)w.memory / (1 << 30), r->storage.work_dir);
     const struct sc_gossip_record self = {.name = sc_str_c(id), .role = SC_STR("worker"), .rpc_host = sc_str_c(public_host), .rpc_port = port,
                                           .web_host = SC_STR("127.0.0.1"), .web_port = web_port, .cores = w.cores, .memory = w.memory};
     return sc_node_begin(r->node, &self);
@@ -332,7 +332,7 @@ static bool loopback(const char *host) { return !strncmp(host, "127.", 4) || !st
 /* A master elsewhere would tell drivers to look for this worker's executors on their own machines. */
 static void warn_of_loopback(const struct role *r, const char *host) {
     if (loopback(host) && r->n_masters && !loopback(r->masters[0].host))
-        sc_daemon_say(&r->d, "listens on %s, where other machines cannot reach it; --host changes that", host);
+        sc_daemon_say(&r->d, "listening on %s, which other machines cannot reach; use --host to set another address", host);
 }
 
 static struct sc_error *begin(struct role *r, char address[300]) {

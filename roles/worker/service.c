@@ -104,9 +104,9 @@ static void hang_up(void *arg) { close((int)(intptr_t)arg); }
 
 struct sc_error *sc_service_meter(const char *path, struct sc_meter *m) {
     const struct sc_service_request q = {.what = SC_SERVICE_METER};
-    struct sc_service_reply r = {.why = "it does not answer"};
+    struct sc_service_reply r = {.why = "the process is not responding"};
     int maps[2] = {-1, -1}, fd = sc_service_connect(path);
-    if (fd < 0) return SC_ERR(IO, {"action", "reach the launcher at"}, {"path", path}, {"reason", strerror(errno)});
+    if (fd < 0) return SC_ERR(IO, {"action", "connect to the launcher at"}, {"path", path}, {"reason", strerror(errno)});
     if (sc_service_ask(fd, &q, NULL, 0, &r, maps, 2) && r.result == 0 && maps[1] >= 0)
         return sc_meter_adopt(m, &(struct sc_meter_remote){maps[0], maps[1], r.n_cpus, r.up, assign_there, hang_up, (void *)(intptr_t)fd});
     close_all(maps, 2);
@@ -207,7 +207,7 @@ struct sc_error *sc_service_run(int fd, uid_t peer, const struct sc_forker_for *
     struct ucred who;
     socklen_t n = sizeof who;
     if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &who, &n) != 0) return SC_ERR(IO, {"action", "serve"}, {"path", "the socket"}, {"reason", strerror(errno)});
-    if (who.uid != peer && who.uid != 0) return SC_ERR(INVALID_ARGUMENT, {"what", "the worker's end"}, {"reason", SC_F("user %u has no business here", who.uid)});
+    if (who.uid != peer && who.uid != 0) return SC_ERR(INVALID_ARGUMENT, {"what", "launcher client"}, {"reason", SC_F("user %u is not allowed to connect", who.uid)});
     for (bool go_on = true; go_on;) {
         int fds[SC_SERVICE_FDS];
         go_on = take(fd, &q, sizeof q, fds, SC_SERVICE_FDS) && serve(&s, &q, fds);

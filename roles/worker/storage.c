@@ -22,7 +22,7 @@ static struct sc_error *failed(const char *action, const char *path) {
 static struct sc_error *make_folder(char *path) {
     for (char *slash = strchr(path + 1, '/');; slash = strchr(slash + 1, '/')) {
         if (slash) *slash = 0;
-        if (mkdir(path, 0775) != 0 && errno != EEXIST) return failed("create the folder", path);
+        if (mkdir(path, 0775) != 0 && errno != EEXIST) return failed("create the directory", path);
         if (!slash) return NULL;
         *slash = '/';
     }
@@ -35,7 +35,7 @@ static struct sc_error *take_id(struct sc_storage *s, const char *path) {
     for (ssize_t i = 0; ok && i < n; i++) ok = strchr("0123456789abcdef", s->id[i]) != NULL;
     if (ok) return NULL;
     unsigned char r[16];
-    if (getrandom(r, sizeof r, 0) != (ssize_t)sizeof r) return failed("get randomness for", path);
+    if (getrandom(r, sizeof r, 0) != (ssize_t)sizeof r) return failed("generate a random ID for", path);
     for (size_t i = 0; i < sizeof r; i++) snprintf(s->id + 2 * i, 3, "%02x", r[i]);
     if (ftruncate(s->lock, 0) != 0 || pwrite(s->lock, s->id, 32, 0) != 32 || fsync(s->lock) != 0) return failed("write", path);
     return NULL;
@@ -57,7 +57,7 @@ static struct sc_error *take_storage(struct sc_storage *s, const char **ret_dir)
         s->lock = -1;
         if (errno != EWOULDBLOCK) return failed("lock", id);
     }
-    return SC_ERR(IO, {"action", "use"}, {"path", s->work_dir}, {"reason", "256 workers are there already"});
+    return SC_ERR(IO, {"action", "use"}, {"path", s->work_dir}, {"reason", "the directory is already in use by 256 workers"});
 }
 
 static struct sc_error *find_apps(struct sc_storage *s) {

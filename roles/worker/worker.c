@@ -156,10 +156,10 @@ static void report(struct sc_worker *w, const struct child *c, Sc__ExecutorStatu
 /* ---- executors --------------------------------------------------------------------------------------------------------- */
 
 static const char *refusal(const struct sc_worker *w, const Sc__LaunchExecutor *l) {
-    if (w->stopping) return "the worker is stopping";
-    if (!l->resources || !l->driver || !sc_app_id_ok(l->app_id)) return "the order is malformed";
+    if (w->stopping) return "the worker is shutting down";
+    if (!l->resources || !l->driver || !sc_app_id_ok(l->app_id)) return "the launch request is malformed";
     if (l->resources->cores > w->o.cores - SC_MIN(w->o.cores, w->cores_used) || l->resources->memory > w->o.memory - SC_MIN(w->o.memory, w->memory_used))
-        return "the worker has no room for it";
+        return "the worker does not have enough free cores or memory";
     return NULL;
 }
 
@@ -230,7 +230,7 @@ static const char *describe(const struct child *c, int code, const struct sc_err
         sc_error_message(why, buf, cap);
     } else if (code < 0) {
         const char *name = sigabbrev_np(-code);
-        snprintf(buf, cap, "Command was ended by signal %d (SIG%s)", -code, name ? name : "?");
+        snprintf(buf, cap, "Command terminated by signal %d (SIG%s)", -code, name ? name : "?");
     } else {
         snprintf(buf, cap, "Command exited with code %d", code);
     }
@@ -270,7 +270,7 @@ static void on_registered(struct sc_worker *w, const Sc__WorkerRegistered *r) {
 
 static void on_kill(struct sc_worker *w, const Sc__KillExecutor *k) {
     for (struct child *c = w->children; c; c = c->next)
-        if (c->executor_id == k->executor_id && !strcmp(c->app_id, k->app_id)) kill_child(w, c, k->reason[0] ? k->reason : "the master ended it");
+        if (c->executor_id == k->executor_id && !strcmp(c->app_id, k->app_id)) kill_child(w, c, k->reason[0] ? k->reason : "killed by the master");
 }
 
 /* False: the order is older than another master's. Registering anew tells it so. */
@@ -297,7 +297,7 @@ static void from_master(struct sc_worker *w, uint32_t type, const ProtobufCMessa
         break;
     case SC_MSG_ApplicationGone:
         if (fence(w, ((const Sc__ApplicationGone *)msg)->epoch) && (a = find_app(w, ((const Sc__ApplicationGone *)msg)->app_id)))
-            end_app(w, a, "its application is over");
+            end_app(w, a, "the application finished");
         break;
     default: sc_outbox_close(&w->out, w->master_peer);
     }
@@ -423,7 +423,7 @@ void sc_worker_tick(struct sc_worker *w, struct sc_when now) {
             sc_outbox_close(&w->out, w->master_peer), w->link_deadline = SC_NEVER; /* it did not answer */
     }
     for (struct app *a = w->apps; a; a = a->next)
-        if (!a->over && now.ms - a->heard >= w->o.lease_ms) end_app(w, a, "its driver has been silent for too long");
+        if (!a->over && now.ms - a->heard >= w->o.lease_ms) end_app(w, a, "the driver's heartbeat timed out");
     settle(w);
 }
 
@@ -435,7 +435,7 @@ void sc_worker_stop(struct sc_worker *w, struct sc_when now) {
     Sc__WorkerLeaving l = SC__WORKER_LEAVING__INIT;
     l.worker_id = (char *)(uintptr_t)w->o.worker_id;
     if (w->link == REGISTERED) sc_outbox_send(&w->out, w->master_peer, SC_MSG_WorkerLeaving, &l.base);
-    for (struct app *a = w->apps; a; a = a->next) end_app(w, a, "its worker is stopping");
+    for (struct app *a = w->apps; a; a = a->next) end_app(w, a, "the worker is shutting down");
     settle(w);
 }
 

@@ -126,7 +126,7 @@ def workers_find_a_restarted_master():
 def another_key_is_refused():
     m = master()
     w = worker(m, key=key("other"))
-    w.says("there is no master yet")
+    w.says("cannot connect to a master")
     time.sleep(0.3)
     assert states(m) == []
     for x in w, m:
@@ -139,12 +139,12 @@ def the_key_is_read_again_on_sighup():
     url(m)
     mine.write_text(old + mine.read_text())
     m.p.send_signal(signal.SIGHUP)
-    m.says("the key was read again")
+    m.says("reloaded the cluster key")
     w = worker(m)  # with the new one
     until("a worker", 5, lambda: states(m) == ["ALIVE"])
     mine.write_text("nonsense")
     m.p.send_signal(signal.SIGHUP)
-    m.says("the key stays as it was")
+    m.says("failed to reload the cluster key")
     for x in w, m:
         x.end()
 
@@ -154,7 +154,7 @@ def two_masters_do_not_lead_with_the_same_folder():
     m = master(env=opts)
     url(m)
     r = fails("master", "--port", reserved_port(), "--key-file", KEY, **opts)
-    assert r.returncode == 1 and "another master does" in r.stderr, r
+    assert r.returncode == 1 and "another master is using it" in r.stderr, r
     m.end(signal.SIGKILL)
     m = master(env=opts)
     url(m)
@@ -163,9 +163,9 @@ def two_masters_do_not_lead_with_the_same_folder():
 
 
 def mistakes_are_told_in_a_line():
-    for args, status, text in [(["master", "--prot", "1"], 2, "no option '--prot'"), (["master", "-p", "http"], 2, "'http' for --port is no port"),
-                               (["master", "-p"], 2, "'--port' wants its PORT"), (["worker"], 2, "needs its master's address"),
-                               (["worker", "spark://x:1", "-m", "10k"], 2, "no size"), (["worker", "nowhere"], 1, "spark://HOST:PORT"),
+    for args, status, text in [(["master", "--prot", "1"], 2, "unknown option '--prot'"), (["master", "-p", "http"], 2, "invalid value 'http' for --port"),
+                               (["master", "-p"], 2, "'--port' requires a value (PORT)"), (["worker"], 2, "missing master URL"),
+                               (["worker", "spark://x:1", "-m", "10k"], 2, "expected a size"), (["worker", "nowhere"], 1, "spark://HOST:PORT"),
                                (["master", "--properties-file", "/nowhere"], 1, "[PATH_NOT_FOUND]")]:
         r = fails(*args)
         assert r.returncode == status and text in r.stderr and len(r.stderr.splitlines()) == 1, (args, r)

@@ -73,7 +73,7 @@ def executors_run_as_another_user():
     assert seen == {NOBODY}, f"executors ran as {seen}"
     with urllib.request.urlopen(page + "/metrics", timeout=5) as r:
         ebpf = re.findall(r"^sparkc_ebpf_program_up\{.*\} (\d)", r.read().decode(), re.M)
-    assert "1" in ebpf or "metered by /proc" in (TMP / "worker.log").read_text(), ebpf
+    assert "1" in ebpf or "executor metrics from /proc" in (TMP / "worker.log").read_text(), ebpf
     for p in worker, master:
         p.send_signal(signal.SIGTERM)
         assert p.wait(10) == 0

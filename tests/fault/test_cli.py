@@ -63,7 +63,7 @@ def the_first_statement_that_fails_ends_a_file():
     expect("quit in standard input", (r.returncode, r.stdout), (0, "1\n"))
     (TMP / "loop.sql").write_text(f"source {TMP}/loop.sql;")
     fails(run("sql", "-f", TMP / "loop.sql"), 1, "deep")
-    fails(sql("!touch /tmp/x; SELECT 1"), 1, "no shell")
+    fails(sql("!touch /tmp/x; SELECT 1"), 1, "shell commands are not supported")
 
 
 def a_reader_that_has_enough_ends_it_quietly():
@@ -98,8 +98,8 @@ def interrupted_it_leaves_at_once_and_clean():
 # ---- bad input ----
 
 def wrong_use_is_one_line_and_a_hint():
-    for args, text in ((["sql", "--frob"], "no option '--frob'"), (["frob"], "no command 'frob'"), (["sql", "x"], "no arguments"), (["sql", "-e"], "wants its QUERY"),
-                       (["submit"], "names no application"), (["submit", "x.jar"], "x.jar"), (["master", "--port", "x"], "no port"), (["sql", "-e", "a", "-f", "b"], "together")):
+    for args, text in ((["sql", "--frob"], "unknown option '--frob'"), (["frob"], "unknown command 'frob'"), (["sql", "x"], "unexpected argument 'x'"), (["sql", "-e"], "requires a value (QUERY)"),
+                       (["submit"], "missing application"), (["submit", "x.jar"], "x.jar"), (["master", "--port", "x"], "expected a port"), (["sql", "-e", "a", "-f", "b"], "together")):
         r = run(*args, stdin=subprocess.DEVNULL)
         fails(r, 2, text, "--help")
         expect("lines", len(r.stderr.splitlines()), 1)
@@ -110,7 +110,7 @@ def help_and_version_are_where_users_look():
         x, y = run(*a.split()), run(*b.split())
         expect(a, (x.returncode, x.stdout), (0, y.stdout))
         assert y.stdout, b
-    fails(run("help", "frob"), 2, "no command 'frob'")
+    fails(run("help", "frob"), 2, "unknown command 'frob'")
 
 
 def settings_that_make_no_sense_are_named():
@@ -184,7 +184,7 @@ def keys_are_made_once_and_added():
     expect("made", run("keygen", path).returncode, 0)
     expect("mode", path.stat().st_mode & 0o777, 0o600)
     first = path.read_text()
-    fails(run("keygen", path), 1, "exists already")
+    fails(run("keygen", path), 1, "already exists")
     expect("added", run("keygen", "--add", path).returncode, 0)
     now = path.read_text()
     assert now.startswith(first) and len(now.splitlines()) == len(first.splitlines()) + 1, now
@@ -287,7 +287,7 @@ def errors_and_interrupts_keep_the_session_open():
     t.until(PROMPT)
     out = t.say("SELECT 1 +;\n")
     assert "[PARSE_SYNTAX_ERROR]" in out and "SELECT 1 +\n          ^" in out and "SQLSTATE: 42601" in out, out
-    assert "no shell" in t.say("!ls\n")
+    assert "shell commands are not supported" in t.say("!ls\n")
     out = t.say("SELECT never run\x03")
     assert "^C" in out, out
     out = t.say(f"{ENDLESS};\n", "[Stage ")  # after half a second

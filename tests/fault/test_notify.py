@@ -106,7 +106,7 @@ def writes_to_the_journal_with_fields():
         entries.append(dict(line.split("=", 1) for line in s.recv(65536).decode().splitlines() if "=" in line))
     p.send_signal(signal.SIGTERM)
     assert p.wait(10) == 0
-    info, error = [e for e in entries if e["MESSAGE"].startswith("offers ")], entries[-1]
+    info, error = [e for e in entries if e["MESSAGE"].startswith("starting worker ")], entries[-1]
     assert len(info) == 1 and info[0]["PRIORITY"] == "6" and info[0]["SPARKC_ROLE"] == "worker", entries
     assert error["PRIORITY"] == "4" and re.fullmatch(r"[A-Z_.]+", error["SPARKC_ERROR_CLASS"]) and len(error["SPARKC_SQLSTATE"]) == 5, error
     assert not re.match(r"\d\d/\d\d/", (TMP / "stream").read_text()), "the journal notes the time itself"

@@ -22,14 +22,14 @@ static void counters_and_infos_are_named_as_each_format_wants_it(void **state) {
     SC_SAMPLE(&s, BUILD, 1, "master", "1.2");
     SC_SAMPLE(&s, PROCESS_CPU, 0.1);
     SC_SAMPLE(&s, PROCESS_FDS, 12);
-    assert_string_equal(text(&b, &s, false), "# HELP sparkc_build_info The program.\n# TYPE sparkc_build_info gauge\n"
+    assert_string_equal(text(&b, &s, false), "# HELP sparkc_build_info Role and version of this process.\n# TYPE sparkc_build_info gauge\n"
                                              "sparkc_build_info{role=\"master\",version=\"1.2\"} 1\n"
-                                             "# HELP process_cpu_seconds_total User and system CPU time spent.\n# TYPE process_cpu_seconds_total counter\n"
+                                             "# HELP process_cpu_seconds_total Total user and system CPU time.\n# TYPE process_cpu_seconds_total counter\n"
                                              "process_cpu_seconds_total 0.1\n"
                                              "# HELP process_open_fds Open file descriptors.\n# TYPE process_open_fds gauge\nprocess_open_fds 12\n");
-    assert_string_equal(text(&b, &s, true), "# HELP sparkc_build The program.\n# TYPE sparkc_build info\n"
+    assert_string_equal(text(&b, &s, true), "# HELP sparkc_build Role and version of this process.\n# TYPE sparkc_build info\n"
                                             "sparkc_build_info{role=\"master\",version=\"1.2\"} 1\n"
-                                            "# HELP process_cpu_seconds User and system CPU time spent.\n# TYPE process_cpu_seconds counter\n"
+                                            "# HELP process_cpu_seconds Total user and system CPU time.\n# TYPE process_cpu_seconds counter\n"
                                             "# UNIT process_cpu_seconds seconds\nprocess_cpu_seconds_total 0.1\n"
                                             "# HELP process_open_fds Open file descriptors.\n# TYPE process_open_fds gauge\nprocess_open_fds 12\n# EOF\n");
     sc_buf_free(&b);

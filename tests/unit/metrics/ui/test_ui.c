@@ -76,7 +76,7 @@ static void an_application_is_followed_by_its_events(void **state) {
     (void)state;
     struct sc_jobs *j;
     assert_null(sc_jobs_new(&j));
-    assert_true(shows(j, "No job has run yet."));
+    assert_true(shows(j, "No jobs yet."));
     struct sc_error *why = SC_ERR(JOB_ABORTED, {"reason", "of <reasons>"});
     const struct sc_event events[] = {
         {.type = SC_EV_EXECUTOR_ADDED, .executor = 1, .count = 4, .text = "node-1"},
@@ -96,7 +96,7 @@ static void an_application_is_followed_by_its_events(void **state) {
     sc_jobs_event(j, &(struct sc_event){.type = SC_EV_TASK_END, .at = 1200, .job = 1, .stage = 5, .task = 1, .executor = 1, .ms = 200, .error = why});
     sc_jobs_event(j, &(struct sc_event){.type = SC_EV_JOB_END, .at = 1200, .job = 1, .ms = 200, .error = why});
     assert_true(shows(j, "of &#60;reasons&#62;"));
-    assert_true(shows(j, "GIVEN UP"));
+    assert_true(shows(j, "<span class=\"badge t2\">FAILED<")); /* the stage; the job's badge is t3 */
     assert_true(value(j, SC_M_DRIVER_TASKS, 1) == 1 && value(j, SC_M_DRIVER_JOBS, 1) == 1 && value(j, SC_M_DRIVER_JOBS_ACTIVE, 0) == 0);
     sc_jobs_event(j, &(struct sc_event){.type = SC_EV_EXECUTOR_REMOVED, .executor = 1});
     assert_true(value(j, SC_M_DRIVER_EXECUTORS, 0) == 0);

@@ -193,7 +193,7 @@ static void what_cannot_be_had_is_a_failed_fetch_with_the_reason(void **state) {
     struct sc_block_server *s = serve(&port);
     struct sc_block_client *c = client(w.cluster, 0);
     assert_fails(c, port, "nothing", SC_E_FETCH_FAILED, "there is no such block");
-    assert_fails(c, port, "beyond", SC_E_FETCH_FAILED, "it ended the connection");
+    assert_fails(c, port, "beyond", SC_E_FETCH_FAILED, "the peer closed the connection");
     assert_fails(c, port, "app:0-1", SC_E_FETCH_FAILED, "it belongs to another application");
     assert_null(fetch_many(c, port, 3)); /* none of that has harmed the next */
     struct sc_block_client *app = client(w.app, 0);

@@ -47,7 +47,7 @@ static void on_changed(void *arg, const char *instance, const struct sc_swim_mem
 }
 static void on_say(void *arg, const char *text) {
     ((struct fix *)arg)->ended += strstr(text, "signal 9") != NULL;
-    ((struct fix *)arg)->moved += strstr(text, "is taken") != NULL;
+    ((struct fix *)arg)->moved += strstr(text, "is in use") != NULL;
 }
 static void on_late(void *arg) {
     ((struct fix *)arg)->is_late = true;

@@ -85,7 +85,7 @@ static void a_message_beyond_the_limit_ends_the_call_on_both_sides(void **state)
     assert_true(sc_rpc_session_send(c.session, 1, body, 5000));
     struct sc_error *e = carry(c.session, s.session, 100000);
     assert_int_equal(e->cls, SC_E_PROTOCOL);
-    assert_string_equal(sc_error_param(e, SC_STR("reason")), "a message that is too large");
+    assert_string_equal(sc_error_param(e, SC_STR("reason")), "the message exceeds the size limit");
     sc_error_free(e);
     assert_int_equal(s.messages, 1);
     assert_null(carry(s.session, c.session, 100000));
@@ -132,10 +132,10 @@ static void frames_with_impossible_heads_are_named(void **state) {
         size_t n;
         const char *bad;
     } cases[] = {
-        {{1, 0, 0, 0, 2, 1, 1}, 7, "a compressed message"},
-        {{0, 0, 0, 0, 0}, 5, "a message without a type"},
-        {{0, 0, 0, 0, 1, 0x80}, 6, "a message without a type"},
-        {{0, 0xff, 0xff, 0xff, 0xff}, 5, "a message that is too large"},
+        {{1, 0, 0, 0, 2, 1, 1}, 7, "compressed messages are not supported"},
+        {{0, 0, 0, 0, 0}, 5, "the message type is missing or invalid"},
+        {{0, 0, 0, 0, 1, 0x80}, 6, "the message type is missing or invalid"},
+        {{0, 0xff, 0xff, 0xff, 0xff}, 5, "the message exceeds the size limit"},
         {{0, 0, 0, 0, 2, 3, 9, 0}, 8, NULL}, /* and the beginning of another */
     };
     for (size_t i = 0; i < SC_COUNTOF(cases); i++) {

@@ -80,7 +80,7 @@ static void bad_files_are_refused_with_the_reason(void **s) {
     assert_refused(B "\n" B "\n" B "\n" B "\n" B "\n" B "\n" B "\n" B "\n" B "\n", 0600, "more than 8");
     struct sc_keyring *k;
     struct sc_error *e = sc_keyring_load("/tmp", &k);
-    assert_string_equal(sc_error_param(e, SC_STR("reason")), "it is not a file");
+    assert_string_equal(sc_error_param(e, SC_STR("reason")), "not a regular file");
     sc_error_free(e);
     e = sc_keyring_default("/nowhere/at/all", &k);
     assert_int_equal(e->cls, SC_E_KEY_FILE); /* a file that was named is not made up */
@@ -114,7 +114,7 @@ static void a_new_file_never_replaces_one(void **s) {
     assert_int_equal(stat(path, &st), 0);
     assert_int_equal(st.st_mode & 07777, 0600);
     struct sc_error *e = sc_keyring_create(path);
-    assert_string_equal(sc_error_param(e, SC_STR("reason")), "it exists already");
+    assert_string_equal(sc_error_param(e, SC_STR("reason")), "the file already exists");
     sc_error_free(e);
     assert_null(sc_keyring_load(path, &k));
     sc_keyring_unref(k);

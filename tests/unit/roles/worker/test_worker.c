@@ -94,12 +94,12 @@ static void an_executor_gets_its_orders_and_its_end_is_told(void **state) {
     sc_worker_ended(f->w, f->now, 1, -SIGSEGV, NULL);
     Sc__ExecutorState *e = sent(f, MASTER, SC_MSG_ExecutorState);
     assert_int_equal(e->status, SC__EXECUTOR_STATUS__EXITED);
-    assert_string_equal(e->reason, "Command was ended by signal 11 (SIGSEGV)");
+    assert_string_equal(e->reason, "Command terminated by signal 11 (SIGSEGV)");
     launch(f, 3, 8, 1);
     sc_worker_ended(f->w, f->now, 2, 0, SC_ERR(IO, {"action", "start"}, {"path", "x"}, {"reason", "no"}));
     assert_int_equal(((Sc__ExecutorState *)sent(f, MASTER, SC_MSG_ExecutorState))->status, SC__EXECUTOR_STATUS__FAILED);
     launch(f, 3, 9, 5);
-    assert_non_null(strstr(((Sc__ExecutorState *)sent(f, MASTER, SC_MSG_ExecutorState))->reason, "no room"));
+    assert_non_null(strstr(((Sc__ExecutorState *)sent(f, MASTER, SC_MSG_ExecutorState))->reason, "not have enough free"));
     assert_int_equal(sc_worker_count(f->w).cores_used, 0);
 }
 
