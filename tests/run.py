@@ -5,14 +5,15 @@ usage: tests/run.py --build DIR [unit | NAME-PART …]
 
 Two kinds: cmocka programs, built from tests/{unit,sim}/**/test_*.c, and Python programs tests/*/test_*.py (TAP-like: a line
 'ok NAME', 'not ok NAME: why' or 'skip NAME: why' for each test; exit status 0 unless one failed). Each runs alone, in a process
-group of its own, with a deadline; what it leaves running is a failure.
+group of its own, with a deadline and the isolated environment of support/harness.py; what it leaves running is a failure.
 """
 import contextlib, os, re, signal, subprocess, sys, tempfile, time
 from pathlib import Path
 
+from support.harness import WAIT_S, environment
+
 ROOT = Path(__file__).resolve().parent.parent
-DEADLINE_S = int(os.environ.get("SC_TEST_DEADLINE", "900"))
-PATIENCE_S = 5  # for what a test has told to end
+DEADLINE_S = int(os.environ.get("SC_TEST_DEADLINE", "3600"))
 
 
 def left_behind(mark):
@@ -27,16 +28,18 @@ def left_behind(mark):
     return found
 
 
-def run(cmd, env):
+def run(cmd, variables):
     """Returns (exit status or None at the deadline, output)."""
     mark = f"SC_TEST={os.getpid()}.{time.monotonic_ns()}"
-    with tempfile.TemporaryFile() as out:  # not a pipe, which would stay open with what is left behind
+    # A file, not a pipe, which would stay open with what is left behind
+    with tempfile.TemporaryFile() as out, tempfile.TemporaryDirectory(prefix="sc-state-") as state:
+        env = environment(state) | variables
         p = subprocess.Popen(cmd, stdout=out, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL, env=dict(env, SC_TEST=mark[8:]), start_new_session=True, cwd=ROOT)
         try:
             status = p.wait(DEADLINE_S)
         except subprocess.TimeoutExpired:
             status = None
-        end = time.monotonic() + (PATIENCE_S if status is not None else 0)
+        end = time.monotonic() + (WAIT_S if status is not None else 0)
         while (left := left_behind(mark.encode())) and time.monotonic() < end:
             time.sleep(0.05)
         for pid in left:
@@ -80,7 +83,7 @@ def main():
     if not only_c:
         tests += [("py", p) for p in sorted((ROOT / "tests").glob("*/test_*.py"))]
         tests = [t for t in tests if not words or any(w in str(t[1]) for w in words)]
-    env = dict(os.environ, SC_BUILD=str(build), SC_ROOT=str(ROOT), CMOCKA_MESSAGE_OUTPUT="stdout")
+    env = dict(SC_BUILD=str(build), SC_ROOT=str(ROOT), CMOCKA_MESSAGE_OUTPUT="stdout")
     total = [0, 0, 0]
     for kind, path in tests:
         start = time.monotonic()

@@ -2,17 +2,19 @@
 import os, re, shutil, signal, subprocess, tempfile, time
 from pathlib import Path
 
+TIMEOUT_S = 300  # only for what hangs: a busy machine can be slow
+
 
 class Cluster:
     """One master and some workers, each a process of its own with free ports on loopback, files in a temporary folder."""
 
-    def __init__(self, sparkc, workers, cores=1, memory="1g"):
+    def __init__(self, sparkc, workers, cores=1, memory="1g", port=0):
         self.sparkc, self.cores, self.memory = Path(sparkc), cores, memory
         self.folder = Path(tempfile.mkdtemp(prefix="sparkc-demo-"))
-        self.env = dict(os.environ, XDG_STATE_HOME=str(self.folder))  # the cluster's key is made there at the first start
-        self.env.pop("SPARK_CONF_DIR", None)
+        self.env = dict(os.environ, STATE_DIRECTORY=str(self.folder), SPARK_CONF_DIR=str(self.folder))  # the cluster's key is made there at the first start
+        (self.folder / "spark-defaults.conf").write_text("spark.ui.port 0\n")
         self.processes, self.pages = {}, {}
-        self.url = self.start("master", "--port", "0", "--webui-port", "0", "--gossip-port", "0")
+        self.url = self.start("master", "--port", str(port), "--webui-port", "0", "--gossip-port", "0")
         for i in range(workers):
             self.start_worker(f"worker-{i + 1}")
 
@@ -25,7 +27,7 @@ class Cluster:
         log = open(self.folder / f"{name}.log", "w+")
         p = subprocess.Popen([self.sparkc, name.split("-")[0], *options], stdout=log, stderr=log, env=self.env, start_new_session=True)
         self.processes[name] = p
-        for _ in range(200):
+        for _ in range(TIMEOUT_S * 20):
             said = re.search(r"listening at (\S+), status at (\S+)", Path(log.name).read_text())
             if said:
                 self.pages[name] = said.group(2)
@@ -36,14 +38,14 @@ class Cluster:
         raise SystemExit(f"{name} did not start:\n{Path(log.name).read_text()}")
 
     def run(self, *words, **kw):
-        return subprocess.run([self.sparkc, *words], env=self.env, timeout=120, **kw)
+        return subprocess.run([self.sparkc, *words], env=self.env, timeout=TIMEOUT_S, **kw)
 
     def stop(self):
         for p in self.processes.values():
             p.send_signal(signal.SIGTERM)
         for p in self.processes.values():
             try:
-                p.wait(5)
+                p.wait(TIMEOUT_S)
             except subprocess.TimeoutExpired:
                 p.kill()
         shutil.rmtree(self.folder, ignore_errors=True)

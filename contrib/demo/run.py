@@ -6,7 +6,7 @@ usage: run.py SPARKC DATA-DIRECTORY
 import os, re, sys, time, urllib.request
 from pathlib import Path
 
-from cluster import Cluster
+from cluster import TIMEOUT_S, Cluster
 
 SPARKC, DATA = Path(sys.argv[1]).resolve(), Path(sys.argv[2]).resolve()
 BOLD, PLAIN = ("\033[1m", "\033[0m") if sys.stdout.isatty() else ("", "")
@@ -45,7 +45,7 @@ def main():
         cluster.run("members", "--master", cluster.url)
         print()
         for name, page in cluster.pages.items():
-            text = urllib.request.urlopen(f"{page}/metrics", timeout=10).read().decode()
+            text = urllib.request.urlopen(f"{page}/metrics", timeout=TIMEOUT_S).read().decode()
             print(f"{name}: {page}/metrics exports {sum(not line.startswith('#') for line in text.splitlines())} samples")
     finally:
         cluster.stop()

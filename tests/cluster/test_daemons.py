@@ -1,14 +1,15 @@
 #!/usr/bin/env python3
 """sparkc master and sparkc worker as processes: what an operator sees of them, and how they bear faults."""
-import json, os, secrets, shutil, signal, subprocess, sys, tempfile, time, urllib.request
+import json, os, secrets, shutil, signal, subprocess, sys, tempfile, urllib.request
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from harness import WAIT_S, environment, until  # noqa: E402
 from ports import reserved_port  # noqa: E402
 
 SPARKC = Path(os.environ.get("SC_BUILD", Path(__file__).resolve().parents[2] / "build")) / "sparkc"
 TMP = Path(tempfile.mkdtemp(prefix="sc-daemons-"))
-ENV = {k: v for k, v in os.environ.items() if not k.startswith("SPARK")}
+ENV = environment(TMP)
 
 
 def key(name):
@@ -21,16 +22,6 @@ def key(name):
 KEY = key("key")
 
 
-def until(what, seconds, check):
-    end = time.monotonic() + seconds
-    while time.monotonic() < end:
-        got = check()
-        if got:
-            return got
-        time.sleep(0.02)
-    raise AssertionError(f"not within {seconds} s: {what}")
-
-
 class Daemon:
     """A process of sparkc with its log in a file."""
     all = []
@@ -40,22 +31,21 @@ class Daemon:
         self.p = subprocess.Popen([SPARKC, *map(str, args), "--key-file", str(key)], stderr=open(self.log, "w"), env={**ENV, **env})
         Daemon.all.append(self)
 
-    def says(self, text, seconds=5):
-        until(f"{text!r} in {self.log.read_text()!r}", seconds, lambda: text in self.log.read_text())
+    def says(self, text):
+        until(f"{text!r} in the log", lambda: self.p.poll() is not None or text in self.log.read_text())
+        assert text in self.log.read_text(), f"it exited without {text!r}: {self.log.read_text()!r}"
 
     def web(self):
         self.says("status at ")
         return self.log.read_text().split("status at ")[1].split()[0]
 
     def state(self):
-        with urllib.request.urlopen(self.web() + "/json", timeout=5) as r:
+        with urllib.request.urlopen(self.web() + "/json", timeout=WAIT_S) as r:
             return json.load(r)
 
     def end(self, signum=signal.SIGTERM):
-        start = time.monotonic()
         self.p.send_signal(signum)
-        status = self.p.wait(10)
-        return status, time.monotonic() - start
+        return self.p.wait(WAIT_S)
 
 
 def master(port=None, *more, **kw):
@@ -75,37 +65,50 @@ def states(m):
     return [w["state"] for w in m.state()["workers"]]
 
 
+def members(m):
+    """The state of each member, by name, in the master's view of the gossip."""
+    r = subprocess.run([SPARKC, "members", "--master", url(m), "--key-file", KEY, "--json"], capture_output=True, check=True, timeout=WAIT_S, env=ENV)
+    return {x["name"]: x["state"] for x in json.loads(r.stdout)}
+
+
+def joined(m, *workers):
+    """Waits until they are registered and members of the gossip; returns their names."""
+    names = [w.state()["id"] for w in workers]
+    until("registered workers", lambda: states(m) == ["ALIVE"] * len(names))
+    until("gossip members", lambda: all(members(m).get(name) == "alive" for name in names))
+    return names
+
+
 def fails(*args, **kw):
-    return subprocess.run([SPARKC, *map(str, args)], capture_output=True, text=True, timeout=10, env={**ENV, **kw})
+    return subprocess.run([SPARKC, *map(str, args)], capture_output=True, text=True, timeout=WAIT_S, env={**ENV, **kw})
 
 
 def workers_register_and_stop_in_order():
     m = master()
     w = [worker(m), worker(m, "--cores", 5)]
-    until("two workers", 5, lambda: states(m) == ["ALIVE"] * 2)
+    names = joined(m, *w)
     assert m.state()["cores"] == 7 and m.state()["memory"] == 2048
     assert w[1].state()["cores"] == 5
     for x in w:
-        status, seconds = x.end()
-        assert status == 0 and seconds < 2, (status, seconds)
-    until("two that left", 1, lambda: states(m) == ["DEAD"] * 2)  # at once: they said so
-    status, seconds = m.end(signal.SIGINT)
-    assert status == 0 and seconds < 2, (status, seconds)
+        assert x.end() == 0
+    until("two that are gone", lambda: states(m) == ["DEAD"] * 2 and all(members(m)[name] in ("left", "dead") for name in names))
+    assert [members(m)[name] for name in names] == ["left"] * 2  # they said so: no timeout found it out
+    assert m.end(signal.SIGINT) == 0
 
 
-def a_killed_worker_is_dead_within_ten_seconds_and_a_paused_one_is_not():
+def a_killed_worker_is_dead_and_a_paused_one_is_not():
     m = master()
     a, b = worker(m), worker(m)
-    until("two workers", 5, lambda: states(m) == ["ALIVE"] * 2)
+    _, paused = joined(m, a, b)
     b.p.send_signal(signal.SIGSTOP)
     a.end(signal.SIGKILL)
-    time.sleep(3)  # no longer: a master whom nobody answers doubts itself first, and takes twice the time
+    m.says(f"{paused} is suspected")
     b.p.send_signal(signal.SIGCONT)
-    until("a dead worker", 7, lambda: "DEAD" in states(m))
-    time.sleep(0.2)
+    until("a dead worker, and one that refuted the suspicion", lambda: "DEAD" in states(m) and members(m)[paused] == "alive")
+    assert f"{paused} is dead" not in m.log.read_text()
     assert sorted(states(m)) == ["ALIVE", "DEAD"], states(m)
     again = worker(m)  # takes the storage of the killed one, and its place
-    until("a new worker", 5, lambda: states(m) == ["ALIVE"] * 2)
+    until("a new worker", lambda: states(m) == ["ALIVE"] * 2)
     for x in again, b, m:
         x.end()
 
@@ -114,11 +117,11 @@ def workers_find_a_restarted_master():
     port = reserved_port()
     m = master(port)
     w = worker(m)
-    until("a worker", 5, lambda: states(m) == ["ALIVE"])
+    until("a worker", lambda: states(m) == ["ALIVE"])
     m.end(signal.SIGKILL)
-    time.sleep(0.5)
+    w.says("connection closed")
     m = master(port)
-    until("the worker again", 5, lambda: states(m) == ["ALIVE"])
+    until("the worker again", lambda: states(m) == ["ALIVE"])
     for x in w, m:
         x.end()
 
@@ -127,10 +130,10 @@ def another_key_is_refused():
     m = master()
     w = worker(m, key=key("other"))
     w.says("cannot connect to a master")
-    time.sleep(0.3)
+    w.says("[CLUSTER_KEY_MISMATCH]")
     assert states(m) == []
     for x in w, m:
-        assert x.end()[0] == 0
+        assert x.end() == 0
 
 
 def the_key_is_read_again_on_sighup():
@@ -141,7 +144,7 @@ def the_key_is_read_again_on_sighup():
     m.p.send_signal(signal.SIGHUP)
     m.says("reloaded the cluster key")
     w = worker(m)  # with the new one
-    until("a worker", 5, lambda: states(m) == ["ALIVE"])
+    until("a worker", lambda: states(m) == ["ALIVE"])
     mine.write_text("nonsense")
     m.p.send_signal(signal.SIGHUP)
     m.says("failed to reload the cluster key")
@@ -178,7 +181,7 @@ def mistakes_are_told_in_a_line():
 
 def main():
     bad = 0
-    for test in (workers_register_and_stop_in_order, a_killed_worker_is_dead_within_ten_seconds_and_a_paused_one_is_not, workers_find_a_restarted_master,
+    for test in (workers_register_and_stop_in_order, a_killed_worker_is_dead_and_a_paused_one_is_not, workers_find_a_restarted_master,
                  another_key_is_refused, the_key_is_read_again_on_sighup, two_masters_do_not_lead_with_the_same_folder, mistakes_are_told_in_a_line):
         try:
             test()

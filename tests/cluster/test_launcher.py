@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 """A packaged worker: its executors are started by `sparkc launcher` as another user. This test is in systemd's place, and needs to be root."""
-import os, re, secrets, shutil, signal, socket, subprocess, sys, tempfile, threading, time, urllib.request
+import os, re, secrets, shutil, signal, socket, subprocess, sys, tempfile, threading, urllib.request
 from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from harness import WAIT_S, environment, until  # noqa: E402
+
 BUILD = Path(os.environ.get("SC_BUILD", Path(__file__).resolve().parents[2] / "build"))
-ENV = {k: v for k, v in os.environ.items() if not k.startswith(("SPARK", "NOTIFY", "WATCHDOG", "LISTEN", "JOURNAL"))}
 NOBODY = 65534
 running = []
 PASS_IT = "import os, sys; os.dup2(int(sys.argv[1]), 3); os.environ['LISTEN_PID'] = str(os.getpid()); os.execv(sys.argv[2], sys.argv[2:])"
@@ -22,7 +24,7 @@ def serve(listener, sparkc, log):
             services.append(subprocess.Popen([sys.executable, "-c", PASS_IT, str(connection.fileno()), sparkc, "launcher", "--user", "nobody", "--worker", "root"],
                                              env={**ENV, "LISTEN_FDS": "1", "LISTEN_FDNAMES": "connection"}, pass_fds=[connection.fileno()], stderr=log))
     for s in services:
-        assert s.wait(10) == 0, "a service ends with its connection"
+        assert s.wait(WAIT_S) == 0, "a service ends with its connection"
 
 
 def executors():
@@ -38,16 +40,29 @@ def executors():
     return found
 
 
+def release(fifo):
+    """Gives its reader an empty file. False while there is no reader."""
+    try:
+        os.close(os.open(fifo, os.O_WRONLY | os.O_NONBLOCK))
+        return True
+    except OSError:
+        return False
+
+
+def ebpf(page):
+    """Whether each program is up. They are loaded in the background."""
+    with urllib.request.urlopen(page + "/metrics", timeout=WAIT_S) as r:
+        return re.findall(r"^sparkc_ebpf_program_up\{.*\} (\d)", r.read().decode(), re.M)
+
+
 def start(log, *words):
     p = subprocess.Popen([SPARKC, *words, "--key-file", TMP / "key", "--webui-port", "0"], env={**ENV, "SPARKC_LAUNCHER": str(TMP / "socket")}, stderr=open(log, "w"),
                          umask=0o007)
     running.append(p)
-    for _ in range(200):
-        said = re.search(r"listening at (\S+), status at (\S+)", log.read_text())
-        if said:
-            return p, *said.groups()
-        time.sleep(0.05)
-    raise AssertionError(log.read_text())
+    until("its start", lambda: p.poll() is not None or "listening at" in log.read_text())
+    said = re.search(r"listening at (\S+), status at (\S+)", log.read_text())
+    assert said, log.read_text()
+    return p, *said.groups()
 
 
 def executors_run_as_another_user():
@@ -60,24 +75,24 @@ def executors_run_as_another_user():
     work.chmod(0o2770)
     master, url, _ = start(TMP / "master.log", "master", "--port", "0")
     worker, _, page = start(TMP / "worker.log", "worker", "--port", "0", "--work-dir", work, "--cores", "2", "--memory", "1g", url)
-    seen = set()
+    os.mkfifo(TMP / "hold.sql")  # the application, and so its executors, stay until this is opened for writing
     q = subprocess.Popen([SPARKC, "sql", "--master", url, "--conf", f"spark.sparkc.keyFile={TMP}/key", "--total-executor-cores", "2", "--executor-cores", "1", "--executor-memory", "512m", "-S", "-e",
-                          f"SELECT a._c0, count(*), sum(cast(a._c1 AS int)) FROM csv.`{TMP}/numbers.csv` a JOIN csv.`{TMP}/numbers.csv` b ON a._c1 = b._c1 GROUP BY 1 ORDER BY 1 LIMIT 2"],
+                          f"SELECT a._c0, count(*), sum(cast(a._c1 AS int)) FROM csv.`{TMP}/numbers.csv` a JOIN csv.`{TMP}/numbers.csv` b ON a._c1 = b._c1 GROUP BY 1 ORDER BY 1 LIMIT 2;"
+                          f"source {TMP}/hold.sql"],
                          env=ENV, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-    while q.poll() is None:
-        seen |= set(executors())
-        time.sleep(0.01)
-    out, err = q.communicate()
+    running.append(q)
+    until("two executors", lambda: q.poll() is not None or len(executors()) == 2)
+    seen = set(executors())
+    until("the end of the query", lambda: q.poll() is not None or release(TMP / "hold.sql"))
+    out, err = q.communicate(timeout=WAIT_S)
     expected = "".join(f"{k}\t{len(range(k, 20000, 7))}\t{sum(range(k, 20000, 7))}\n" for k in (0, 1))
     assert out == expected, out + err + (TMP / "worker.log").read_text()
     assert seen == {NOBODY}, f"executors ran as {seen}"
-    with urllib.request.urlopen(page + "/metrics", timeout=5) as r:
-        ebpf = re.findall(r"^sparkc_ebpf_program_up\{.*\} (\d)", r.read().decode(), re.M)
-    assert "1" in ebpf or "executor metrics from /proc" in (TMP / "worker.log").read_text(), ebpf
+    until("eBPF, or the reason why not", lambda: "1" in ebpf(page) or "executor metrics from /proc" in (TMP / "worker.log").read_text())
     for p in worker, master:
         p.send_signal(signal.SIGTERM)
-        assert p.wait(10) == 0
-    assert not executors()
+        assert p.wait(WAIT_S) == 0
+    until("the end of the executors", lambda: not executors())
     left = [str(p) for p in work.rglob("*") if "storage-" in str(p) and p.name != "id" and not p.name.startswith("storage-")]
     assert not left, f"the worker could not remove {left}"
 
@@ -106,12 +121,13 @@ def main():
                 p.kill()
                 p.wait()
             listener.shutdown(socket.SHUT_RDWR)
-            t.join(15)
+            t.join(WAIT_S)
 
 
 TMP = Path(tempfile.mkdtemp(prefix="sc-launcher-"))
 TMP.chmod(0o755)
 SPARKC = TMP / "sparkc"
+ENV = environment(TMP)
 try:
     status = main()
 finally:

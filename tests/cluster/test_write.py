@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Tables written by several executors, one of which is killed on the way: every row is there once, and nothing else is."""
-import os, signal, sys, tempfile, threading, time
+import glob, os, signal, sys, tempfile, threading, time
 from pathlib import Path
 
 ROOT, BUILD = Path(os.environ["SC_ROOT"]), Path(os.environ["SC_BUILD"])
@@ -25,13 +25,12 @@ def main():
     cluster, failed = Cluster(BUILD / "sparkc", workers=2), 0
     warehouse = tempfile.TemporaryDirectory(prefix="sc-write-")
     ours = {p.pid for p in cluster.processes.values()}
-    killed = []
+    killed, over = [], threading.Event()
 
     def kill_one():
         """The first executor of ours that has begun to write."""
-        until = time.time() + 60
-        while not killed and time.time() < until:
-            if list(Path(warehouse.name).glob("t/_temporary-*/.*")):
+        while not killed and not over.is_set():
+            if glob.glob(f"{warehouse.name}/t/_temporary-*/.*"):
                 for parent, pid in executors():
                     if parent in ours and not killed:
                         os.kill(pid, signal.SIGKILL)
@@ -44,14 +43,18 @@ def main():
 
     try:
         print(ask(f"CREATE TABLE s AS SELECT id, id % 4 k FROM range({ROWS})").stderr, end="")
-        thread = threading.Thread(target=kill_one)
+        thread = threading.Thread(target=kill_one, daemon=True)
         thread.start()
-        r = ask("CREATE TABLE t PARTITIONED BY (k) AS SELECT id, concat('row ', id) text, k FROM s")
+        for _ in range(20):  # again if it was written before the thread had a CPU
+            r = ask("DROP TABLE IF EXISTS t; CREATE TABLE t PARTITIONED BY (k) AS SELECT id, concat('row ', id) text, k FROM s")
+            if killed:
+                break
+        over.set()
         thread.join()
         got = ask("SELECT count(*), count(DISTINCT id), sum(id), count(DISTINCT k) FROM t").stdout.strip()
         want = f"{ROWS}\t{ROWS}\t{ROWS * (ROWS - 1) // 2}\t4"
         left = [str(p) for p in Path(warehouse.name).glob("*/_temporary-*")]
-        failed = got != want or bool(left) or r.returncode != 0
+        failed = got != want or bool(left) or r.returncode != 0 or not killed
         print(f"{'not ok' if failed else 'ok'} a table written by executors of which {len(killed)} was killed: {got!r}, left behind: {left}{r.stderr}")
     finally:
         cluster.stop()

@@ -3,17 +3,21 @@
 import fcntl, os, pty, re, select, shutil, signal, socket, struct, subprocess, sys, tempfile, termios, time
 from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from harness import WAIT_S, environment, until  # noqa: E402
+
 ROOT, BUILD = Path(os.environ["SC_ROOT"]), Path(os.environ["SC_BUILD"])
 SPARKC = str(BUILD / "sparkc")
 TMP = Path(tempfile.mkdtemp(prefix="sc-cli-"))
 LOCAL = TMP / "local"  # spark.local.dir of all that runs here
-ENV = {k: v for k, v in os.environ.items() if not k.startswith("SPARK") and k != "MASTER"}
+ENV = environment(TMP)
+del ENV["STATE_DIRECTORY"]  # as for a user; what needs a key is given --key-file
 ENV.update(XDG_STATE_HOME=str(TMP / "state"), HOME=str(TMP), TERM="xterm", TZ="UTC")
 ENDLESS = "SELECT count(*) FROM range(100000000000000) WHERE id * 3 % 7 = 9"
 
 
-def run(*args, timeout=30, **kw):
-    return subprocess.run([SPARKC, *map(str, args)], capture_output=True, text=True, timeout=timeout, env=ENV, **kw)
+def run(*args, **kw):
+    return subprocess.run([SPARKC, *map(str, args)], capture_output=True, text=True, timeout=WAIT_S, env=ENV, **kw)
 
 
 def sql(text, *more, **kw):
@@ -63,12 +67,12 @@ def the_first_statement_that_fails_ends_a_file():
     expect("quit in standard input", (r.returncode, r.stdout), (0, "1\n"))
     (TMP / "loop.sql").write_text(f"source {TMP}/loop.sql;")
     fails(run("sql", "-f", TMP / "loop.sql"), 1, "deep")
-    fails(sql("!touch /tmp/x; SELECT 1"), 1, "shell commands are not supported")
+    fails(sql(f"!touch {TMP}/x; SELECT 1"), 1, "shell commands are not supported")
 
 
 def a_reader_that_has_enough_ends_it_quietly():
     q = f"{SPARKC} sql -S --conf spark.local.dir={LOCAL} -e 'SELECT id FROM range(3000000)' | head -1; echo ${{PIPESTATUS[0]}}"
-    r = subprocess.run(["bash", "-c", q], capture_output=True, text=True, timeout=60, env=ENV)
+    r = subprocess.run(["bash", "-c", q], capture_output=True, text=True, timeout=WAIT_S, env=ENV)
     expect("output", (r.stdout, r.stderr), ("0\n141\n", ""))
     nothing_left()
 
@@ -76,20 +80,24 @@ def a_reader_that_has_enough_ends_it_quietly():
 def output_that_goes_nowhere_is_an_error():
     for to, why in (("/dev/full", "No space left"), ("&-", "Bad file descriptor")):
         for args in ("sql -S -e 'SELECT 1'", "version", "--help"):
-            r = subprocess.run(["sh", "-c", f"{SPARKC} {args} >{to}"], capture_output=True, text=True, timeout=30, env=ENV)
+            r = subprocess.run(["sh", "-c", f"{SPARKC} {args} >{to}"], capture_output=True, text=True, timeout=WAIT_S, env=ENV)
             fails(r, 1, why)
 
 
 # ---- signals ----
 
+def cpu_seconds(pid):
+    return sum(map(int, Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()[11:13])) / os.sysconf("SC_CLK_TCK")
+
+
 def interrupted_it_leaves_at_once_and_clean():
     for query in (ENDLESS, "SELECT id, count(*) FROM range(100000000000) GROUP BY id ORDER BY 2"):
         for signum in (signal.SIGINT, signal.SIGTERM):
             p = subprocess.Popen([SPARKC, "sql", "--conf", f"spark.local.dir={LOCAL}", "-e", query], env=ENV, stderr=subprocess.PIPE, text=True)
-            time.sleep(1)
+            until("the query to be at work", lambda: p.poll() is not None or cpu_seconds(p.pid) >= 1)
             assert p.poll() is None, "the query has ended by itself"
             p.send_signal(signum)
-            _, err = p.communicate(timeout=20)
+            _, err = p.communicate(timeout=WAIT_S)
             expect("ended by", p.returncode, -signum)  # for a shell: 128 + signum, and its loops end too
             assert "[OPERATION_CANCELED]" in err, err
             nothing_left()
@@ -140,13 +148,15 @@ def damaged_files_are_named_with_the_place():
 
 
 def a_master_that_does_not_answer_is_given_up():
+    key = ("--key-file", TMP / "unanswered.key")
+    expect("keygen", run("keygen", key[1]).returncode, 0)
     with socket.socket() as s:
         s.bind(("127.0.0.1", 0))
         port = s.getsockname()[1]
-        fails(run("sql", "--master", f"spark://127.0.0.1:{port}", "-e", "SELECT 1"), 1, "[CONNECTION_FAILED]", f"127.0.0.1:{port}", "refused")
+        fails(run("sql", *key, "--master", f"spark://127.0.0.1:{port}", "-e", "SELECT 1"), 1, "[CONNECTION_FAILED]", f"127.0.0.1:{port}", "refused")
         s.listen()  # takes connections and says nothing
-        fails(run("sql", "--master", f"spark://127.0.0.1:{port}", "-e", "SELECT 1"), 1, "[CONNECTION_FAILED]", f"127.0.0.1:{port}")
-        fails(run("master", "--port", port), 1, "[ADDRESS_IN_USE]", str(port))
+        fails(run("sql", *key, "--master", f"spark://127.0.0.1:{port}", "-e", "SELECT 1"), 1, "[CONNECTION_FAILED]", f"127.0.0.1:{port}")
+        fails(run("master", *key, "--port", port), 1, "[ADDRESS_IN_USE]", str(port))
 
 
 ROWS = "(SELECT id, lpad(CAST(id * 7919 % 600011 AS STRING), 40, 'x') AS s FROM range(600000))"
@@ -160,8 +170,8 @@ LARGE = {  # than 16 MB
 def what_is_larger_than_memory_goes_to_disk():
     small = ("-S", "--driver-memory", "16m")
     for name, query in LARGE.items():
-        expect(name, sql(query, *small, timeout=120).stdout, sql(query, "-S", timeout=120).stdout)
-        plan = sql("EXPLAIN ANALYZE " + query, *small, timeout=120).stdout
+        expect(name, sql(query, *small).stdout, sql(query, "-S").stdout)
+        plan = sql("EXPLAIN ANALYZE " + query, *small).stdout
         assert re.search(name + r"\b.*spill: [0-9.]+ MiB", plan), f"{name} does not tell what it spilled: {plan}"
         nothing_left()
 
@@ -173,7 +183,7 @@ def a_full_disk_is_named():
         return "mounting is not allowed here"
     try:
         for query in LARGE.values():
-            fails(run("sql", "--driver-memory", "16m", "--conf", f"spark.local.dir={disk}", "-e", query, timeout=120), 1, "[DISK_FULL]", str(disk))
+            fails(run("sql", "--driver-memory", "16m", "--conf", f"spark.local.dir={disk}", "-e", query), 1, "[DISK_FULL]", str(disk))
             expect("left", os.listdir(disk), [])
     finally:
         subprocess.run(["umount", disk], check=True)
@@ -206,7 +216,7 @@ class Terminal:
         Terminal.open.append(self)
         fcntl.ioctl(self.fd, termios.TIOCSWINSZ, struct.pack("HHHH", 24, columns, 0, 0))
 
-    def until(self, text, seconds=20):
+    def until(self, text, seconds=WAIT_S):
         """What comes up to the text, without colours and the editor's moves."""
         got, end = "", time.monotonic() + seconds
         while text not in got:
@@ -227,7 +237,7 @@ class Terminal:
     def end(self):
         """Its exit status. A ^D that came before the line editor had the terminal was for the kernel, and is typed again, on an empty line."""
         begun = again = time.monotonic()
-        while time.monotonic() - begun < 10:
+        while time.monotonic() - begun < WAIT_S:
             pid, status = os.waitpid(self.pid, os.WNOHANG)
             if pid:
                 os.close(self.fd)
@@ -318,7 +328,7 @@ def the_line_is_edited_completed_and_remembered():
 
 
 TESTS = [f for f in list(globals().values()) if callable(f) and getattr(f, "__module__", "") == "__main__" and f.__name__ not in
-         ("run", "sql", "expect", "fails", "nothing_left", "Terminal", "main")]
+         ("run", "sql", "expect", "fails", "nothing_left", "cpu_seconds", "Terminal", "main")]
 
 
 def main():

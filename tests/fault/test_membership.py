@@ -1,11 +1,14 @@
 #!/usr/bin/env python3
-"""Membership among real processes: what is dead is found out, what is only slow is left alone, and what does not belong is refused."""
+"""Membership among real processes: what is dead is found out, what is only slow is left alone, and what does not belong is refused.
+How quickly is asserted in tests/sim/test_failure_detection.c."""
 import contextlib, json, os, re, signal, socket, struct, subprocess, sys, threading, time, urllib.request
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 ROOT, BUILD = Path(os.environ["SC_ROOT"]), Path(os.environ["SC_BUILD"])
 sys.path[:0] = str(ROOT / "contrib/demo"), str(ROOT / "tests/support")
 from cluster import Cluster  # noqa: E402
+from harness import WAIT_S, until  # noqa: E402
 from ports import reserved_port  # noqa: E402
 
 PUSH, PULL = 80, 81  # numbers of nanomsg's protocols
@@ -13,7 +16,7 @@ PUSH, PULL = 80, 81  # numbers of nanomsg's protocols
 
 def figure(cluster, name, metric):
     """A sample of the process's metrics page."""
-    text = urllib.request.urlopen(f"{cluster.pages[name]}/metrics", timeout=10).read().decode()
+    text = urllib.request.urlopen(f"{cluster.pages[name]}/metrics", timeout=WAIT_S).read().decode()
     return int(float(re.search(rf"^{re.escape(metric)} (\S+)$", text, re.M).group(1)))
 
 
@@ -21,24 +24,10 @@ def members(cluster, name, state):
     return figure(cluster, name, f'sparkc_gossip_members{{state="{state}"}}')
 
 
-def until(what, seconds, why):
-    """Waits until what() is true; returns how long it took."""
-    begun = time.monotonic()
-    while not what():
-        assert time.monotonic() - begun < seconds, f"after {seconds} s: {why()}"
-        time.sleep(0.1)
-    return time.monotonic() - begun
-
-
 def seen(cluster, names, **states):
     """Waits until all of them see so many members in these states."""
     look = lambda: {n: {s: members(cluster, n, s) for s in states} for n in names}
-    return until(lambda: all(v == states for v in look().values()), 30, look)
-
-
-def starved(cluster):
-    """Seconds that the members could have run but had no CPU: time that they do not count, so neither do we."""
-    return sum(int(Path(f"/proc/{cluster.processes[n].pid}/schedstat").read_text().split()[1]) / 1e9 for n in cluster.pages)
+    until(lambda: f"{states}: {look()}", lambda: all(v == states for v in look().values()), 0.1)
 
 
 def start_worker(cluster, name, ports, *more):
@@ -90,28 +79,34 @@ def overhear(port, frames):
 
 
 def paused_members_and_a_broken_wire_are_borne(c, ports):
-    """One worker is stopped for 3 s; meanwhile another loses its wire and gets 600 connections that say nothing."""
+    """One worker is stopped until it is suspected; meanwhile another loses its wire and gets 600 connections that say nothing."""
     dead, over = [], threading.Event()
 
     def look():
         while not over.wait(0.2):
             dead.extend(n for n in ("master", "worker-2", "worker-3") if members(c, n, "dead"))
 
-    watcher = threading.Thread(target=look)
+    def resume():
+        try:
+            until("a suspicion", lambda: f"{paused} is suspected" in log.read_text()[logged:])
+        finally:
+            c.processes["worker-1"].send_signal(signal.SIGCONT)
+
+    log = c.folder / "master.log"
+    paused, logged = member(c, ports["worker-1"])["name"], len(log.read_text())
+    watcher = threading.Thread(target=look, daemon=True)
     watcher.start()
     c.processes["worker-1"].send_signal(signal.SIGSTOP)
-    begun = time.monotonic()
-    try:
+    with ThreadPoolExecutor() as pool:
+        resumed = pool.submit(resume)
         before = wire_of(c.processes["worker-2"].pid)
         os.kill(before, signal.SIGKILL)
-        until(lambda: wire_of(c.processes["worker-2"].pid) not in (None, before), 10, lambda: "no new wire")
+        until("a new wire", lambda: wire_of(c.processes["worker-2"].pid) not in (None, before))
         with contextlib.ExitStack() as open_ones:
-            until(lambda: not socket.socket().connect_ex(("127.0.0.1", ports["worker-2"][1])), 10, lambda: "it does not listen")
+            until("it to listen", lambda: not socket.socket().connect_ex(("127.0.0.1", ports["worker-2"][1])))
             for _ in range(600):
-                open_ones.enter_context(socket.create_connection(("127.0.0.1", ports["worker-2"][1]), 10))
-            time.sleep(max(0.0, begun + 3 - time.monotonic()))
-    finally:
-        c.processes["worker-1"].send_signal(signal.SIGCONT)
+                open_ones.enter_context(socket.create_connection(("127.0.0.1", ports["worker-2"][1]), WAIT_S))
+            resumed.result()
     seen(c, c.pages, alive=4, dead=0)
     over.set()
     watcher.join()
@@ -120,30 +115,30 @@ def paused_members_and_a_broken_wire_are_borne(c, ports):
 
 
 def frames_that_do_not_belong_are_refused_and_counted(c, ports, frames):
-    until(lambda: frames, 15, lambda: "nobody asked the dead member")
+    until("somebody to ask the dead member", lambda: frames)
     frame, to = frames[0], "worker-2" if frames[0][8:24].hex() != instance(c, ports["worker-2"]) else "worker-1"
     reasons = {"replayed": frame, "wrong_key": frame[:4] + b"\x00\x01\x02\x03" + frame[8:], "forged": frame[:-20] + bytes([frame[-20] ^ 1]) + frame[-19:],
                "malformed": b"GET / HTTP/1.1\r\n\r\n"}
     count = lambda: {r: figure(c, to, f'sparkc_gossip_refused_frames_total{{reason="{r}"}}') for r in reasons}
     before = count()
-    with socket.create_connection(("127.0.0.1", ports[to][1]), 10) as s:
+    with socket.create_connection(("127.0.0.1", ports[to][1]), WAIT_S) as s:
         greet(s, PUSH)
         for f in (frame, *reasons.values()):  # the first time it may be news
             s.sendall(struct.pack(">Q", len(f)) + f)
-        until(lambda: all(n > before[r] for r, n in count().items()), 10, lambda: f"{before}, then {count()}")
+        until(lambda: f"more than {before}: {count()}", lambda: all(n > before[r] for r, n in count().items()), 0.1)
 
 
 def a_node_with_another_key_stays_outside(c, ports):
     key = c.folder / "other.key"
     c.run("keygen", str(key), check=True, stdout=subprocess.DEVNULL)
     refused = lambda: sum(int(float(n)) for n in re.findall(r"^sparkc_rpc_refused_connections_total\{.*\} (\S+)$", urllib.request.urlopen(
-        f"{c.pages['master']}/metrics", timeout=10).read().decode(), re.M))
+        f"{c.pages['master']}/metrics", timeout=WAIT_S).read().decode(), re.M))
     before = refused()
     start_worker(c, "worker-9", (0, 0), "--key-file", str(key))
-    until(lambda: refused() > before, 10, lambda: "its connection was not refused")
+    until("its connection to be refused", lambda: refused() > before, 0.1)
     assert members(c, "worker-9", "alive") == 1 and len(listed(c)) == 4, listed(c)
     c.processes["worker-9"].terminate()
-    assert c.processes["worker-9"].wait(10) == 0
+    assert c.processes["worker-9"].wait(WAIT_S) == 0
     del c.pages["worker-9"]
 
 
@@ -151,33 +146,34 @@ def listed(c):
     return json.loads(c.run("members", "--master", c.url, "--json", check=True, capture_output=True).stdout)
 
 
+def member(c, ports):
+    return next(m for m in listed(c) if m["address"] == f"127.0.0.1:{ports[0]}")
+
+
 def instance(c, ports):
-    return next(m["instance"] for m in listed(c) if m["address"] == f"127.0.0.1:{ports[0]}")
+    return member(c, ports)["instance"]
 
 
-def a_killed_worker_is_dead_everywhere_within_ten_seconds(c, ports):
+def a_killed_worker_is_dead_everywhere(c, ports):
     """Meanwhile its place is taken by somebody who listens, and sends on what he hears."""
-    frames, begun = [], time.monotonic()
+    frames = []
     c.processes["worker-3"].kill()
     c.processes["worker-3"].wait()
     del c.pages["worker-3"]
-    waited = starved(c)
-    until(lambda: socket.socket().connect_ex(("127.0.0.1", ports["worker-3"][1])), 5, lambda: "its wire lives on")
+    until("its wire to end", lambda: socket.socket().connect_ex(("127.0.0.1", ports["worker-3"][1])))
     with overhear(ports["worker-3"][1], frames):
         seen(c, c.pages, alive=3, dead=1)
-        took, waited = time.monotonic() - begun, starved(c) - waited
-        assert took - waited < 10, f"{took:.1f} s, {waited:.1f} s of them without a CPU"
         frames_that_do_not_belong_are_refused_and_counted(c, ports, frames)
 
 
-def a_worker_started_anew_is_back_at_once(c, ports):
+def a_worker_started_anew_replaces_its_older_self(c, ports):
     before = instance(c, ports["worker-1"])
     c.processes["worker-1"].kill()
     c.processes["worker-1"].wait()
+    until("its wire to end", lambda: socket.socket().connect_ex(("127.0.0.1", ports["worker-1"][1])))
     start_worker(c, "worker-1", ports["worker-1"])
     views = lambda: {n: figure(c, n, "sparkc_gossip_view") for n in c.pages}
-    took = until(lambda: len(set(views().values())) == 1, 30, views)
-    assert took < 4, f"{took:.1f} s"
+    until(lambda: f"equal views: {views()}", lambda: len(set(views().values())) == 1, 0.1)
     assert instance(c, ports["worker-1"]) != before
     seen(c, c.pages, alive=3)
     seen(c, ("master", "worker-2"), dead=1)  # that is worker-3: the older self is replaced, not dead besides
@@ -185,10 +181,9 @@ def a_worker_started_anew_is_back_at_once(c, ports):
 
 def a_worker_that_is_stopped_says_so(c, ports):
     c.processes["worker-1"].terminate()
-    assert c.processes["worker-1"].wait(5) == 0
+    assert c.processes["worker-1"].wait(WAIT_S) == 0
     del c.pages["worker-1"]
-    took = seen(c, c.pages, alive=2, left=1)
-    assert took < 4, f"{took:.1f} s"
+    seen(c, c.pages, alive=2, left=1)
 
 
 def main():
@@ -198,8 +193,8 @@ def main():
         for name, own in ports.items():
             start_worker(c, name, own)
         seen(c, c.pages, alive=4)
-        for test in (paused_members_and_a_broken_wire_are_borne, a_node_with_another_key_stays_outside, a_killed_worker_is_dead_everywhere_within_ten_seconds,
-                     a_worker_started_anew_is_back_at_once, a_worker_that_is_stopped_says_so):
+        for test in (paused_members_and_a_broken_wire_are_borne, a_node_with_another_key_stays_outside, a_killed_worker_is_dead_everywhere,
+                     a_worker_started_anew_replaces_its_older_self, a_worker_that_is_stopped_says_so):
             name, begun = test.__name__.replace("_", " "), time.monotonic()
             try:
                 test(c, ports)

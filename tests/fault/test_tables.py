@@ -4,6 +4,9 @@ or not at all. What it wrote is read by DuckDB and pyarrow where they are instal
 import os, random, signal, subprocess, sys, tempfile, time
 from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from harness import WAIT_S  # noqa: E402
+
 BUILD = Path(os.environ.get("SC_BUILD", "build")).resolve()
 try:
     import duckdb, pyarrow.parquet as pq
@@ -30,7 +33,7 @@ def sparkc(folder, *args, **more):
 
 
 def ask(folder, sql):
-    out, err = sparkc(folder, "-e", sql).communicate(timeout=60)
+    out, err = sparkc(folder, "-e", sql).communicate(timeout=WAIT_S)
     return out.split("\n")[:-1] if not err else [err]
 
 
@@ -48,10 +51,11 @@ def killed_at_any_moment():
     rng, seen = random.Random(7), set()
     with tempfile.TemporaryDirectory(prefix="sc-tables-") as folder:
         assert ask(folder, "CREATE TABLE t (a bigint, b bigint)") == []
-        (Path(folder) / "changes.sql").write_text(CHANGES.format(rows=ROWS) * 200)
+        (Path(folder) / "changes.sql").write_text("SELECT 'started';\n" + CHANGES.format(rows=ROWS) * 200)
         for _ in range(ROUNDS):
             p = sparkc(folder, "-f", "changes.sql")
-            time.sleep(0.02 + rng.random() * 0.6)
+            p.stdout.readline()  # however long it takes to start
+            time.sleep(rng.random() * 0.6)
             p.send_signal(signal.SIGKILL)
             _, err = p.communicate()
             if err:

@@ -1,14 +1,16 @@
 #!/usr/bin/env python3
 """SELECT TRANSFORM with real programs: those that read little, say much, fail or hang. No side waits for the other for ever, and none is left."""
-import os, shutil, signal, subprocess, sys, tempfile, time
+import os, shutil, signal, subprocess, sys, tempfile
 from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from harness import WAIT_S, environment, until  # noqa: E402
 
 BUILD = Path(os.environ["SC_BUILD"])
 SPARKC = str(BUILD / "sparkc")
 TMP = Path(tempfile.mkdtemp(prefix="sc-transform-"))
-ENV = {k: v for k, v in os.environ.items() if not k.startswith("SPARK") and k != "MASTER"}
-ENV.update(XDG_STATE_HOME=str(TMP / "state"), HOME=str(TMP))
-MARK = "123456789"  # of sleeps: nobody else sleeps so long
+ENV = environment(TMP)
+MARK = f"123{os.getpid():07}"  # of sleeps: nobody else sleeps so long, not even another run of this test
 
 
 def start(text):
@@ -17,7 +19,7 @@ def start(text):
 
 def sql(text):
     p = start(text)
-    out, err = p.communicate(timeout=60)
+    out, err = p.communicate(timeout=WAIT_S)
     return p.returncode, out, err
 
 
@@ -34,13 +36,6 @@ def sleepers():
         except OSError:
             pass
     return found
-
-
-def within(seconds, what, true):
-    end = time.monotonic() + seconds
-    while not true():
-        assert time.monotonic() < end, f"{what}: not within {seconds} s"
-        time.sleep(0.01)
 
 
 def every_row_goes_through_in_order():
@@ -72,15 +67,15 @@ def a_program_that_fails_is_quoted():
 def one_that_hangs_ends_with_its_query():
     for signum in (signal.SIGINT, signal.SIGKILL):
         p = start(f"SELECT TRANSFORM(1) USING 'sh -c \"sleep {MARK} & sleep {MARK}\"' AS (a)" if signum == signal.SIGINT else f"SELECT TRANSFORM(1) USING 'sleep {MARK}' AS (a)")
-        within(30, "its start", lambda: len(sleepers()) >= (2 if signum == signal.SIGINT else 1))
+        until("its start", lambda: len(sleepers()) >= (2 if signum == signal.SIGINT else 1))
         p.send_signal(signum)
-        within(5, f"its end by signal {signum}", lambda: not sleepers())
-        p.communicate(timeout=30)
+        until(f"its end by signal {signum}", lambda: not sleepers())
+        p.communicate(timeout=WAIT_S)
 
 
 def what_it_leaves_running_ends_too():
     expect("rows", sql(f"SELECT TRANSFORM(1) USING 'sh -c \"sleep {MARK} >/dev/null 2>&1 & cat\"' AS (a)"), (0, "1\n", ""))
-    expect("left", sleepers(), [])
+    until("the end of what it left", lambda: not sleepers())
 
 
 TESTS = [every_row_goes_through_in_order, a_program_may_read_less_than_there_is, a_program_may_say_more_than_it_reads, a_program_that_fails_is_quoted,

@@ -2,6 +2,9 @@
 import importlib, os, subprocess, sys
 from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from harness import WAIT_S  # noqa: E402
+
 BUILD = Path(os.environ.get("SC_BUILD", "build"))
 
 
@@ -19,5 +22,5 @@ def need(what, *modules):
 
 def scan(*args):
     """What build/tests/interop/scan prints."""
-    p = subprocess.run([BUILD / "tests/interop/scan", *map(str, args)], capture_output=True, text=True, timeout=60)
+    p = subprocess.run([BUILD / "tests/interop/scan", *map(str, args)], capture_output=True, text=True, timeout=WAIT_S)
     return p.stdout if p.returncode == 0 else f"status {p.returncode}: {p.stderr}"

@@ -3,6 +3,9 @@
 import ctypes, datetime, decimal, os, subprocess, sys
 from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from harness import WAIT_S  # noqa: E402
+
 BUILD = Path(os.environ["SC_BUILD"])
 ROOT = Path(os.environ["SC_ROOT"])
 PYTHON = BUILD / "venv/bin/python"
@@ -19,7 +22,7 @@ class Session:
         self.lib.sparkc_sql.restype = ctypes.c_bool
         self.lib.sparkc_sql.argtypes = [ctypes.c_void_p, ctypes.c_char_p, ctypes.c_void_p, ctypes.c_void_p]
         self.lib.sparkc_close.argtypes = [ctypes.c_void_p]
-        words = [w.encode() for kv in settings.items() for w in (kv[0].replace("_", "."), kv[1])]
+        words = [w.encode() for kv in {"spark_ui_port": "0", **settings}.items() for w in (kv[0].replace("_", "."), kv[1])]
         self.error = ctypes.c_void_p()
         self.s = self.lib.sparkc_open((ctypes.c_char_p * (len(words) + 1))(*words, None), ctypes.byref(self.error))
         assert self.s, self.taken()
@@ -70,7 +73,7 @@ def an_application_is_built_and_submitted(s):
     app = BUILD / "examples/top_customers.so"
     app.parent.mkdir(exist_ok=True)
     subprocess.run(["gcc", "-Wall", "-Wextra", "-Werror", "-shared", "-fPIC", f"-I{ROOT}/include", "-o", app, ROOT / "contrib/examples/top_customers.c"], check=True)
-    r = subprocess.run([BUILD / "sparkc", "submit", "--master", "local[2]", app, BUILD / "tpch-0.1", "3"], capture_output=True, text=True, timeout=60)
+    r = subprocess.run([BUILD / "sparkc", "submit", "--master", "local[2]", app, BUILD / "tpch-0.1", "3"], capture_output=True, text=True, timeout=WAIT_S)
     assert r.returncode == 0 and len(r.stdout.splitlines()) == 3 and "orders" in r.stdout, r
 
 

@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 """Metrics and status pages of a running cluster: promtool accepts them, a Prometheus server scrapes them, and an executor's figures grow with
 its work."""
-import html.parser, json, os, re, shutil, signal, subprocess, sys, tempfile, time, urllib.error, urllib.parse, urllib.request
+import html.parser, json, os, re, shutil, signal, subprocess, sys, tempfile, urllib.error, urllib.parse, urllib.request
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+import harness  # noqa: E402
+from harness import WAIT_S  # noqa: E402
 from ports import reserved_port  # noqa: E402
 
 SPARKC = Path(os.environ["SC_BUILD"]) / "sparkc"
@@ -13,22 +15,21 @@ VOID = {"meta", "br", "hr", "img", "input", "link"}
 
 def get(port, path, accept=None):
     q = urllib.request.Request(f"http://127.0.0.1:{port}{path}", headers={"Accept": accept} if accept else {})
-    with urllib.request.urlopen(q, timeout=5) as r:
+    with urllib.request.urlopen(q, timeout=WAIT_S) as r:
         return r.read().decode(), r.headers["Content-Type"]
 
 
-def until(what, test, seconds=15):
+def until(what, test):
     """The first true answer. Errors of connecting count as not yet."""
-    end, last = time.monotonic() + seconds, None
-    while time.monotonic() < end:
+    errors = []
+
+    def attempt():
         try:
-            last = test()
-            if last:
-                return last
+            return test()
         except OSError as e:
-            last = e
-        time.sleep(0.1)
-    raise AssertionError(f"{what} not within {seconds} s: {last}")
+            errors[:] = [e]
+            return None
+    return harness.until(lambda: f"{what} {errors}", attempt, 0.1)
 
 
 class Cluster:
@@ -36,7 +37,7 @@ class Cluster:
 
     def __init__(self, folder):
         self.folder, self.running = Path(folder), []
-        self.env = dict(os.environ, HOME=folder, XDG_STATE_HOME=folder, TMPDIR=folder)
+        self.env = dict(harness.environment(folder), HOME=folder, TMPDIR=folder)
         self.driver = reserved_port()
 
     def start(self, name, *args):
@@ -53,8 +54,9 @@ class Cluster:
         self.start("worker", SPARKC, "worker", "-c", "2", "-m", "2g", "-d", str(self.folder / "work"), "--webui-port", "0", self.url)
         self.worker = int(self.said("worker", r"status at http://127.0.0.1:(\d+)")[1])
         (self.folder / "t.csv").write_text("".join(f"{i},{i * 7919 % 1000}\n" for i in range(200000)))
+        (self.folder / "queries.sql").write_text("SELECT b, count(*), sum(a) FROM t GROUP BY b ORDER BY 3 DESC LIMIT 3;\n" * 1000)
         text = f"""CREATE TEMPORARY VIEW t (a INT, b INT) USING csv OPTIONS (path '{self.folder}/t.csv');
-            """ + "SELECT b, count(*), sum(a) FROM t GROUP BY b ORDER BY 3 DESC LIMIT 3;\n" * 5000
+            """ + f"source {self.folder}/queries.sql;\n" * 1000
         (self.folder / "work.sql").write_text(text)
         self.start("driver", SPARKC, "sql", "-S", "--master", self.url, "--name", "<b>odd", "--conf", f"spark.ui.port={self.driver}", "-f",
                    str(self.folder / "work.sql"))
@@ -66,7 +68,7 @@ class Cluster:
         for p in reversed(self.running):
             p.send_signal(signal.SIGTERM)
             try:
-                p.wait(5)
+                p.wait(WAIT_S)
             except subprocess.TimeoutExpired:
                 p.kill()
                 p.wait()
@@ -81,7 +83,7 @@ def promtool_accepts_every_page(c):
     for role, port in c.pages().items():
         text, kind = get(port, "/metrics")
         assert kind.startswith("text/plain; version=0.0.4"), kind
-        r = subprocess.run(["promtool", "check", "metrics"], input=text, capture_output=True, text=True, timeout=20)
+        r = subprocess.run(["promtool", "check", "metrics"], input=text, capture_output=True, text=True, timeout=WAIT_S)
         assert r.returncode == 0 and not r.stdout and not r.stderr, f"{role}: {r.stdout}{r.stderr}"
 
 
@@ -91,9 +93,14 @@ def figures_of_an_executor_grow_with_its_work(c):
     until("more of it", lambda: cpu(c.worker, "sparkc_executor_cpu_seconds_total") > first)
     until("the master has it too", lambda: cpu(c.master, "sparkc_master_executor_cpu_seconds_total") > first)
     assert min(samples(c.worker, "sparkc_executor_resident_memory_bytes").values()) > 1 << 20
+    until("eBPF, or the reason why not", lambda: all(samples(c.worker, "sparkc_ebpf_program_up").values())
+          or "executor metrics from /proc" in (c.folder / "worker.log").read_text())
     up = samples(c.worker, "sparkc_ebpf_program_up")
     assert len(up) == 4 and set(up.values()) <= {0, 1}, up
-    waits = samples(c.worker, "sparkc_executor_run_queue_latency_seconds_count")
+    latencies = lambda: samples(c.worker, "sparkc_executor_run_queue_latency_seconds_count")
+    if all(up.values()):
+        until("a run queue latency", lambda: any(latencies().values()))
+    waits = latencies()
     assert bool(waits) == all(up.values()) and all(n > 0 for n in waits.values()), (up, waits)
 
 
@@ -143,8 +150,8 @@ def a_prometheus_server_scrapes_the_cluster(c):
         r = json.loads(get(port, "/api/v1/query?query=" + urllib.parse.quote(text))[0])
         return {x["metric"].get("job"): float(x["value"][1]) for x in r["data"]["result"]}
     until("all targets are up", lambda: query("up") == {"master": 1, "worker": 1, "driver": 1})
-    assert query('sparkc_master_workers{state="alive"}') == {"master": 1}
-    assert query("sum by (job) (sparkc_executor_cpu_seconds_total)")["worker"] > 0
+    until("the master's samples", lambda: query('sparkc_master_workers{state="alive"}') == {"master": 1})
+    until("the worker's samples", lambda: query("sum by (job) (sparkc_executor_cpu_seconds_total)").get("worker", 0) > 0)
 
 
 def main():

@@ -2,7 +2,7 @@
 """What makes use of order, against DuckDB: range, as-of and merge joins, aggregates over tables stored by their key, filters that joins hand to scans, sorts."""
 import os, random, re, subprocess, sys, tempfile
 
-from peers import BUILD, need
+from peers import BUILD, WAIT_S, need
 
 (duckdb,) = need("uses of order", "duckdb")
 
@@ -24,7 +24,7 @@ def table(name, rows, columns):
 
 def ask(query, *options):
     p = subprocess.run([BUILD / "sparkc", "sql", "-S", "--master", "local[3]", "--conf", "spark.sql.join.asofJoin.enabled=true", *options, "-e", "".join(views.values()) + query],
-                       capture_output=True, text=True, timeout=60)
+                       capture_output=True, text=True, timeout=WAIT_S)
     return p.stdout + p.stderr
 
 

@@ -3,7 +3,7 @@
 import datetime as dt, decimal, random, subprocess, sys, tempfile
 from pathlib import Path
 
-from peers import BUILD, need
+from peers import BUILD, WAIT_S, need
 
 pa, pq = need("Parquet files for pyarrow", "pyarrow", "pyarrow.parquet")
 try:
@@ -51,7 +51,7 @@ def report(ok, name, why=""):
 
 def write(source, target, *options):
     args = [x for o in options for x in ("-W", o)]
-    return subprocess.run([BUILD / "tests/interop/scan", "-w", target, *args, "parquet", source], capture_output=True, text=True, timeout=60)
+    return subprocess.run([BUILD / "tests/interop/scan", "-w", target, *args, "parquet", source], capture_output=True, text=True, timeout=WAIT_S)
 
 
 def in_micros(t):

@@ -7,7 +7,7 @@ long to go on."""
 import datetime, decimal, itertools, math, os, random, re, subprocess, sys, tempfile, threading, time
 from pathlib import Path
 
-from peers import BUILD, need
+from peers import BUILD, WAIT_S, need
 
 duckdb, _ = need("random queries", "duckdb", "pyarrow")
 
@@ -20,7 +20,7 @@ sys.path.insert(0, str(ROOT / "contrib/demo"))
 from cluster import Cluster  # noqa: E402
 
 SEED, SECONDS = int(os.environ.get("SC_SEED", 2)), float(os.environ.get("SC_SECONDS", 20))
-PER_ROUND, MOST_ROWS, PATIENCE_S = 60, 20000, 60
+PER_ROUND, MOST_ROWS = 60, 20000
 RULES = sorted(set(re.findall(r'^SC_RULE\("(\w+)", \w+, false', (ROOT / "roles/driver/compiler/optimizer/rules.def").read_text(), re.M)))
 MARK = "-- query "
 
@@ -123,10 +123,10 @@ class Round:
         text = self.views + "".join(f"{''.join(settings)}SELECT '{MARK}';\n{query.text(SPARK)};\nSELECT '{MARK}';\n" for query, settings in queries)
         command = [BUILD / "sparkc", "sql", "-S", *self.options, "-f", "-"]
         try:
-            p = subprocess.run(command, input=text, capture_output=True, text=True, timeout=PATIENCE_S, cwd=self.folder, env=self.env)
+            p = subprocess.run(command, input=text, capture_output=True, text=True, timeout=WAIT_S, cwd=self.folder, env=self.env)
             out, why = p.stdout, p.returncode and f"exit {p.returncode}: {p.stderr.strip()[:300]}"
         except subprocess.TimeoutExpired as e:
-            out, why = (e.stdout or b"").decode(), f"no answer within {PATIENCE_S} s"
+            out, why = (e.stdout or b"").decode(), f"no answer within {WAIT_S} s"
         return [a.split("\n")[:-1] for a in out.split(MARK + "\n")[1::2]], why  # every other part is what SET prints
 
     def wrong(self, query, settings):

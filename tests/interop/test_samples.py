@@ -5,6 +5,9 @@ indexes, Bloom filters and dictionaries, find the row they should."""
 import os, subprocess, sys
 from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from harness import WAIT_S  # noqa: E402
+
 DATA = Path(__file__).resolve().parent / "data"
 BUILD = Path(os.environ.get("SC_BUILD", "build")).resolve()
 failed = 0
@@ -12,7 +15,7 @@ failed = 0
 
 def sql(statement, *settings):
     return subprocess.run([BUILD / "sparkc", "sql", "-S", "--conf", "spark.sql.session.timeZone=UTC", *(w for s in settings for w in ("--conf", s)), "-e", statement],
-                          capture_output=True, text=True, timeout=60)
+                          capture_output=True, text=True, timeout=WAIT_S)
 
 
 def report(name, what):

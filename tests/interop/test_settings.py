@@ -3,6 +3,9 @@
 import os, subprocess, sys, tempfile
 from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from harness import WAIT_S  # noqa: E402
+
 SPARKC = Path(os.environ.get("SC_BUILD", "build")) / "sparkc"
 SMALL, LARGE = "spark.driver.memory=16m", "spark.driver.memory=4g"
 SETTINGS = [("local[1]", 8192, LARGE), ("local[4]", 8192, LARGE), ("local[1]", 1, LARGE), ("local[4]", 64, SMALL), ("local[1]", 8192, SMALL), ("local[3]", 7, LARGE)]
@@ -49,7 +52,7 @@ QUERIES = {
 def run(query, master, batch, memory):
     views = f"CREATE TEMP VIEW a AS {A}; CREATE TEMP VIEW b AS {B}; "
     p = subprocess.run([SPARKC, "sql", "-S", "--master", master, "--conf", f"spark.sparkc.batchSize={batch}", "--conf", memory, "-e", views + query],
-                       capture_output=True, text=True, timeout=300, cwd=folder)
+                       capture_output=True, text=True, timeout=WAIT_S, cwd=folder)
     return sorted(p.stdout.splitlines()), f"exit {p.returncode}: {p.stderr.strip()[-600:]}" if p.returncode else ""
 
 

@@ -3,6 +3,9 @@
 import os, subprocess, sys
 from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from harness import WAIT_S  # noqa: E402
+
 import tpch
 
 BUILD = Path(os.environ["SC_BUILD"])
@@ -18,7 +21,7 @@ def main():
         os.execv(PYTHON, [str(PYTHON), __file__])
     db, failed = tpch.duckdb_connection(DATA), 0
     for n in tpch.QUERIES:
-        r = subprocess.run([BUILD / "sparkc", "sql", "-S", "-e", tpch.views(DATA) + tpch.text(n)], capture_output=True, text=True, timeout=120)
+        r = subprocess.run([BUILD / "sparkc", "sql", "-S", "-e", tpch.views(DATA) + tpch.text(n)], capture_output=True, text=True, timeout=WAIT_S)
         why = f"exit {r.returncode}: {r.stderr.strip()[-500:]}" if r.returncode else \
             tpch.same([line.split("\t") for line in r.stdout.splitlines()], tpch.duckdb_rows(db, n))
         failed += bool(why)

@@ -3,7 +3,7 @@
 import os, random, subprocess, sys, tempfile
 from pathlib import Path
 
-from peers import BUILD, need
+from peers import BUILD, WAIT_S, need
 
 (duckdb,) = need("window functions", "duckdb")
 
@@ -84,7 +84,7 @@ def compare(folder, name, rows, partitions, n, *options, query=query):
         theirs = duckdb.sql(query(path, True)).fetchall()
         rng.setstate(state)
         text = query(path, False)
-        p = subprocess.run([BUILD / "sparkc", "sql", *options, "-e", text], capture_output=True, text=True, timeout=120)
+        p = subprocess.run([BUILD / "sparkc", "sql", *options, "-e", text], capture_output=True, text=True, timeout=WAIT_S)
         ours = [line.split("\t") for line in p.stdout.splitlines()]
         bad = next((k for k, (a, b) in enumerate(zip(ours, theirs)) if len(a) != len(b) or not all(map(same, a, b))), None)
         if p.returncode == 0 and len(ours) == len(theirs) and bad is None: continue

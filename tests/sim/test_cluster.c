@@ -308,10 +308,13 @@ static const char *restart_the_master(uint64_t seed) {
     sim_run(t->s, 5000);
     struct sc_master_counts before = sc_master_count(t->c.master.m);
     if (before.cores_used != 12 || before.apps_running != DRIVERS) sim_fail(t->s, "%" PRIu64 " cores are granted, not 12", before.cores_used);
-    sim_crash(t->c.master.node, sc_rand_below(sim_rand(t->s), 2));
+    bool silent = sc_rand_below(sim_rand(t->s), 2);
+    sim_crash(t->c.master.node, silent);
     sim_run(t->s, (sc_ms)sc_rand_below(sim_rand(t->s), 20000));
     sim_start(t->c.master.node);
-    sim_run(t->s, 45000);
+    sim_run(t->s, 5000);
+    if (!silent && sc_master_count(t->c.master.m).workers_alive != WORKERS) sim_fail(t->s, "the workers did not register again within 5 s");
+    sim_run(t->s, 40000);
     struct sc_master_counts after = sc_master_count(t->c.master.m);
     if (after.epoch <= before.epoch) sim_fail(t->s, "the epoch went from %" PRIu64 " to %" PRIu64, before.epoch, after.epoch);
     after.epoch = before.epoch;

@@ -5,20 +5,22 @@
  * DIR has sql-tests/{inputs,results} and test-data, laid out as conformance/README.md tells; GLOB matches names like window.sql or
  * the part of a path. -v prints each statement that fails. -x compares with a list of expected failures and names regressions; -w writes it.
  *
- * Every file runs in a process of its own with a session and a database of its own. A crash, or 20 s without an answer, is a failure of
+ * Every file runs in a process of its own with a session and a database of its own. A crash, or 20 s of CPU time without an answer, is a failure of
  * the statement: the file starts again in a new process, which runs what came before and leaves that statement out. */
 #include <fnmatch.h>
 #include <ftw.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/vec.h"
 #include "cmd/api/statements.h"
 #include "roles/common/storage/storage.h"
+#include "tests/support/wait.h"
 
-#define STATEMENT_MS (20 * 1000)
+#define STATEMENT_CPU_S 20 /* CPU time, so that a busy machine does not make a statement too slow */
 #define RESTARTS_MAX 30 /* a file that crashes more often has failed from there on */
 
 static struct {
@@ -102,6 +104,7 @@ static void start(struct sc_client *c, struct sc_arena *a, const char *name) {
     set(c, "spark.sql.session.timeZone", "America/Los_Angeles");
     set(c, "spark.sql.shuffle.partitions", "4");
     set(c, "spark.sql.warehouse.dir", g.warehouse);
+    set(c, "spark.ui.enabled", "false");
     set(c, "spark.sql.ansi.enabled", strncmp(name, "nonansi/", 8) == 0 ? "false" : "true");
     if (strncmp(name, "timestampNTZ/", 13) == 0) set(c, "spark.sql.timestampType", "TIMESTAMP_NTZ");
     if (strncmp(name, "postgreSQL/", 11) == 0) set(c, "spark.sql.legacy.interval.enabled", "true");
@@ -248,6 +251,21 @@ static void run_file(struct run *r, int to) {
     sc_arena_free(&a);
 }
 
+static time_t cpu_seconds(pid_t pid) {
+    clockid_t clock;
+    struct timespec t;
+    return clock_getcpuclockid(pid, &clock) == 0 && clock_gettime(clock, &t) == 0 ? t.tv_sec : 0;
+}
+
+/* As poll: 0 when the child has used up a statement's CPU time, or hangs. */
+static int await_answer(pid_t child, int from) {
+    struct pollfd p = {.fd = from, .events = POLLIN};
+    time_t limit = cpu_seconds(child) + STATEMENT_CPU_S;
+    int ready = 0;
+    for (int ms = 0; !ready && ms < WAIT_MS && cpu_seconds(child) <= limit; ms += 1000) ready = poll(&p, 1, 1000);
+    return ready;
+}
+
 /* Takes the child's answers until it ends or hangs; returns false when the file must start again. */
 static bool follow(struct run *r, pid_t child, int from) {
     uint32_t i = 0;
@@ -255,14 +273,12 @@ static bool follow(struct run *r, pid_t child, int from) {
     int status = 0, ready = 0;
     for (; i < r->sql.n; i++) {
         if (r->state[i] == CRASHED || r->state[i] == TOO_SLOW) continue;
-        struct pollfd p = {.fd = from, .events = POLLIN};
-        ready = poll(&p, 1, STATEMENT_MS);
+        ready = await_answer(child, from);
         if (ready <= 0 || read(from, &state, 1) != 1) break;
         r->state[i] = (unsigned char)state;
     }
     if (i == r->sql.n) { /* all answered: only the end can hang now */
-        struct pollfd p = {.fd = from, .events = POLLIN};
-        if (poll(&p, 1, STATEMENT_MS) <= 0) kill(child, SIGKILL);
+        if (await_answer(child, from) <= 0) kill(child, SIGKILL);
         waitpid(child, &status, 0);
         if (status) printf("%s did not end well: status %d\n", r->name, status);
         return true;

@@ -3,6 +3,9 @@
 import os, subprocess, sys
 from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from harness import WAIT_S  # noqa: E402
+
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/bench"))
 import bench_functions
@@ -11,7 +14,7 @@ NAMES = Path(os.environ.get("SC_SHARED", ROOT.parent / "shared")) / "spark/funct
 SPARKC = Path(os.environ.get("SC_BUILD", "build")) / "sparkc"
 REFUSED = {"python_worker_logs"}  # there are no Python workers
 
-listed = set(subprocess.run([SPARKC, "sql", "-S", "-e", "SHOW FUNCTIONS"], capture_output=True, text=True, timeout=60, check=True).stdout.splitlines())
+listed = set(subprocess.run([SPARKC, "sql", "-S", "-e", "SHOW FUNCTIONS"], capture_output=True, text=True, timeout=WAIT_S, check=True).stdout.splitlines())
 calls = bench_functions.calls()
 wrong = {"every function has a call": listed - set(calls),
          "every call runs": {name for name, ns in bench_functions.measure(SPARKC, calls, 100) if isinstance(ns, str)} ^ REFUSED}

@@ -1,7 +1,10 @@
 #!/usr/bin/env python3
-"""Statements as programs write them: very long, wide or deep. Each is answered, or refused by name, before the deadline."""
-import os, subprocess, sys, tempfile
+"""Statements as programs write them: very long, wide or deep. Each is answered, or refused by name, within a minute of CPU time."""
+import os, resource, subprocess, sys, tempfile
 from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from harness import WAIT_S  # noqa: E402
 
 SPARKC = Path(os.environ.get("SC_BUILD", "build")) / "sparkc"
 
@@ -35,12 +38,13 @@ CASES = {
     "stack": ("SELECT count(*) FROM (SELECT stack(70000, id, id) FROM range(2))", "140000\n"),
     "stack_too_high": ("SELECT stack(7000000, 1)", "[STATEMENT_TOO_COMPLEX]"),
 }
+resource.setrlimit(resource.RLIMIT_CPU, (60, 60))  # inherited: each sparkc has that much
 failed = 0
 for name, (statement, want) in CASES.items():
     with tempfile.NamedTemporaryFile("w", suffix=".sql") as f:
         print(statement, file=f, flush=True)
         try:
-            got = subprocess.run([SPARKC, "sql", "-S", "-f", f.name], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=60).stdout
+            got = subprocess.run([SPARKC, "sql", "-S", "-f", f.name], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=WAIT_S).stdout
         except subprocess.TimeoutExpired:
             got = "no answer"
     failed += not got.startswith(want)

@@ -4,6 +4,9 @@ that follow."""
 import os, subprocess, sys, tempfile
 from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from harness import WAIT_S  # noqa: E402
+
 BUILD = Path(os.environ.get("SC_BUILD", "build")).resolve()
 CASES = """
 create table t (a int, b string default 'x', c decimal(4, 1))
@@ -141,7 +144,7 @@ def main():
                 continue
             conf = {"spark.sql.catalogImplementation": "hive", "spark.sql.warehouse.dir": f"{folder}/w", "spark.ui.enabled": "false", **settings}
             p = subprocess.run([BUILD / "sparkc", "sql", "-S", *[w for k, v in conf.items() for w in ("--conf", f"{k}={v}")], "-e", sql],
-                               capture_output=True, text=True, cwd=folder, timeout=60)
+                               capture_output=True, text=True, cwd=folder, timeout=WAIT_S)
             error = p.stderr[1:p.stderr.find("]")] if p.stderr.startswith("[") else p.stderr
             answer = f"!{error}" if error else ";".join(p.stdout.rstrip("\n").split("\n")).replace("\t", ",")
             if answer != want:

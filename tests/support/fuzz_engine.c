@@ -42,7 +42,7 @@ static void stop(void) {
 static void start(struct sc_client *c, const char *setup) {
     if (sc_scratch_make(&arena, "/tmp", &scratch) || atexit(stop)) abort();
     const char *const settings[][2] = {{"spark.master", "local[1]"}, {"spark.sql.shuffle.partitions", "2"}, {"spark.sql.warehouse.dir", scratch.path},
-                                       {"spark.sql.join.asofJoin.enabled", "true"}};
+                                       {"spark.sql.join.asofJoin.enabled", "true"}, {"spark.ui.enabled", "false"}};
     for (size_t i = 0; i < SC_COUNTOF(settings); i++)
         if (sc_conf_set(&c->conf, sc_str_c(settings[i][0]), sc_str_c(settings[i][1]), "fuzz")) abort();
     struct sc_error *e = sc_client_start(c, "fuzz");

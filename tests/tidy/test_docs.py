@@ -3,12 +3,15 @@
 import os, re, shutil, subprocess, sys
 from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from harness import WAIT_S  # noqa: E402
+
 ROOT, BUILD = Path(__file__).resolve().parents[2], Path(os.environ.get("SC_BUILD", Path(__file__).resolve().parents[2] / "build"))
 SPARKC = str(BUILD / "sparkc")
 
 
 def ask(*words):
-    return subprocess.run([SPARKC, *words, "--help"], capture_output=True, text=True, check=True, timeout=20).stdout
+    return subprocess.run([SPARKC, *words, "--help"], capture_output=True, text=True, check=True, timeout=WAIT_S).stdout
 
 
 def options(command):
@@ -39,7 +42,7 @@ def bash_completes_commands_options_and_values():
     def complete(*words):
         script = ('source contrib/completion/sparkc.bash; compopt() { :; }; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1))\n'
                   '_sparkc "$1" "${@: -1}" "${COMP_WORDS[COMP_CWORD - 1]}"; printf "%s\\n" "${COMPREPLY[@]}"')
-        r = subprocess.run(["bash", "-c", script, "bash", SPARKC, *words], cwd=ROOT, capture_output=True, text=True, timeout=60)
+        r = subprocess.run(["bash", "-c", script, "bash", SPARKC, *words], cwd=ROOT, capture_output=True, text=True, timeout=WAIT_S)
         assert not r.stderr, r.stderr
         return r.stdout.split()
     assert set(COMMANDS) < set(complete("")), complete("")

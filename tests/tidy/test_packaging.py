@@ -3,6 +3,9 @@
 import os, re, shutil, subprocess, sys, tempfile
 from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from harness import WAIT_S  # noqa: E402
+
 ROOT = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ.get("SC_BUILD", ROOT / "build"))
 PACKAGING = ROOT / "packaging"
@@ -16,7 +19,7 @@ class Skip(Exception):
 def run(*words, **kw):
     if not shutil.which(words[0]):
         raise Skip(f"{words[0]} is not installed")
-    r = subprocess.run([str(w) for w in words], capture_output=True, text=True, timeout=300, env={**ENV, **kw.pop("env", {})}, **kw)
+    r = subprocess.run([str(w) for w in words], capture_output=True, text=True, timeout=WAIT_S, env={**ENV, **kw.pop("env", {})}, **kw)
     assert r.returncode == 0, f"{' '.join(map(str, words))}\n{r.stdout}{r.stderr}"
     return r.stdout + r.stderr
 

@@ -14,6 +14,7 @@
 
 #include "base/rand.h"
 #include "cmd/api/engine.h"
+#include "tests/support/wait.h"
 
 static void ok(struct sc_error *e) {
     char text[500] = "";
@@ -182,7 +183,7 @@ static void sessions_share_the_engine_and_are_cancelled_at_any_moment(void **s) 
     assert_int_equal(glob(path, 0, NULL, &ours), 0);
     snprintf(path, sizeof path, "%s", ours.gl_pathv[0]);
     globfree(&ours);
-    for (int i = 0; i < 500 && entries(path); i++) usleep(10000); /* results that were stored go with their cursors, a little later */
+    WAIT_UNTIL(!entries(path)); /* results that were stored go with their cursors, a little later */
     assert_int_equal(entries(path), 0);
     sc_engine_stop(e, false);
     free(clients);
@@ -205,6 +206,7 @@ static void masters_are_told_apart(void **s) {
 static int setup(void **s) {
     (void)s;
     ok(sc_conf_set(&conf, SC_STR("spark.master"), SC_STR("local[3]"), "the test"));
+    ok(sc_conf_set(&conf, SC_STR("spark.ui.port"), SC_STR("0"), "the test"));
     if (!mkdtemp(local_dir)) return -1;
     ok(sc_conf_set(&conf, SC_STR("spark.local.dir"), sc_str_c(local_dir), "the test"));
     return 0;

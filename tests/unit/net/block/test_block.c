@@ -15,6 +15,7 @@
 #include "net/block/block.h"
 #include "net/loop/loop.h"
 #include "net/loop/socket.h"
+#include "tests/support/wait.h"
 
 enum { FILE_BYTES = 5000000 };
 
@@ -22,7 +23,8 @@ static struct world {
     char path[32];
     struct sc_keyring *cluster, *app;
     char app_id[SC_KEY_ID_CHARS];
-    sem_t stuck; /* resolving "stuck" waits for it */
+    sem_t stuck;   /* resolving "stuck" waits for it */
+    sem_t arrived; /* and posts this first */
 } w;
 
 static unsigned char byte_at(uint64_t i) { return (unsigned char)(i * 2654435761u >> 13); }
@@ -45,13 +47,14 @@ static int set_up(void **state) {
     w.cluster = ring(1);
     w.app = ring(2);
     sc_key_id(sc_keyring_key(w.app, 0), w.app_id);
-    return n == FILE_BYTES ? sem_init(&w.stuck, 0, 0) : -1;
+    return n == FILE_BYTES ? sem_init(&w.stuck, 0, 0) | sem_init(&w.arrived, 0, 0) : -1;
 }
 static int tear_down(void **state) {
     (void)state;
     sc_keyring_unref(w.cluster);
     sc_keyring_unref(w.app);
     sem_destroy(&w.stuck);
+    sem_destroy(&w.arrived);
     return unlink(w.path);
 }
 
@@ -62,7 +65,10 @@ static const char *resolve(void *arg, const char *key_id, struct sc_str id, stru
     memcpy(text, id.p, id.n);
     text[id.n] = 0;
     char *p = text;
-    if (!strcmp(text, "stuck")) sem_wait(&w.stuck);
+    if (!strcmp(text, "stuck")) {
+        sem_post(&w.arrived);
+        sem_wait(&w.stuck);
+    }
     if (!strncmp(p, "app:", 4)) {
         if (strcmp(key_id, w.app_id) != 0) return "it belongs to another application";
         p += 4;
@@ -85,7 +91,8 @@ static struct sc_block_server *serve(uint16_t *port) {
 }
 static struct sc_block_client *client(struct sc_keyring *k, unsigned connections_max) {
     struct sc_block_client *c;
-    struct sc_block_client_options o = {.keys = k, .connections_max = connections_max};
+    struct sc_block_client_options o = {.keys = k, .connections_max = connections_max, .connect_ms = WAIT_MS,
+                                        .idle_ms = 86400000}; /* so that it never ends a wait that a test should end */
     assert_null(sc_block_client_new(&o, &c));
     return c;
 }
@@ -117,7 +124,7 @@ static struct sc_error *fetch_many(struct sc_block_client *c, uint16_t port, uns
         k.off[i] = (i * 7919 + seed * 101) % (FILE_BYTES - 800000);
         ids[i] = sc_str_c(sc_fmt_into(text[i], sizeof text[i], "%" PRIu64 "-%" PRIu64, k.off[i], k.len[i]));
     }
-    SC_TRY(sc_block_fetch_all(c, "127.0.0.1", port, ids, 600, NULL, 60000, check_piece, &k));
+    SC_TRY(sc_block_fetch_all(c, "127.0.0.1", port, ids, 600, NULL, WAIT_MS, check_piece, &k));
     return k.next == 600 ? NULL : SC_ERR(INTERNAL_ERROR, {"message", "count"});
 }
 
@@ -174,7 +181,7 @@ static void many_threads_share_few_connections(void **state) {
 
 static void assert_fails(struct sc_block_client *c, uint16_t port, const char *id, enum sc_error_class cls, const char *reason) {
     struct sc_buf b = {0};
-    struct sc_error *e = sc_block_fetch(c, "127.0.0.1", port, sc_str_c(id), NULL, 20000, &b);
+    struct sc_error *e = sc_block_fetch(c, "127.0.0.1", port, sc_str_c(id), NULL, WAIT_MS, &b);
     assert_non_null(e);
     assert_int_equal(e->cls, cls);
     if (reason) assert_string_equal(sc_error_param(e, SC_STR("reason")), reason);
@@ -183,7 +190,7 @@ static void assert_fails(struct sc_block_client *c, uint16_t port, const char *i
 }
 
 static void assert_refused_one(struct sc_block_server *s) { /* the client may know before it is counted */
-    for (int i = 0; i < 5000 && !sc_block_server_figures(s).refused; i++) usleep(1000);
+    WAIT_UNTIL(sc_block_server_figures(s).refused);
     assert_int_equal(sc_block_server_figures(s).refused, 1);
 }
 
@@ -220,6 +227,8 @@ static void what_cannot_be_had_is_a_failed_fetch_with_the_reason(void **state) {
 static void a_server_that_is_back_answers_and_one_that_is_gone_is_unreachable(void **state) {
     (void)state;
     uint16_t port = 0;
+    int held; /* so that no other process takes the port while the server is gone */
+    assert_null(sc_reserve("127.0.0.1", &held, &port));
     struct sc_block_server *s = serve(&port);
     struct sc_block_client *c = client(w.cluster, 0);
     assert_null(fetch_many(c, port, 5));
@@ -228,11 +237,12 @@ static void a_server_that_is_back_answers_and_one_that_is_gone_is_unreachable(vo
     assert_null(fetch_many(c, port, 6)); /* over a new connection */
     sc_block_server_free(s);
     assert_fails(c, port, "0-1", SC_E_UNREACHABLE, "Connection refused");
+    close(held);
     sc_block_client_free(c);
 }
 
 static void *cancel_soon(void *arg) {
-    usleep(30000);
+    sem_wait(&w.arrived);
     sc_cancel_set(arg, SC_CANCEL_USER);
     return NULL;
 }
@@ -242,15 +252,12 @@ static void waiting_ends_when_cancelled_and_at_the_deadline(void **state) {
     uint16_t port = 0;
     struct sc_block_server *s = serve(&port);
     struct sc_block_client *c = client(w.cluster, 0);
-    const struct sc_clock *clock = sc_system_clock();
     struct sc_buf b = {0};
     struct sc_cancel cancel = {0};
     pthread_t t;
     pthread_create(&t, NULL, cancel_soon, &cancel);
-    sc_ms start = sc_now(clock);
     struct sc_error *e = sc_block_fetch(c, "127.0.0.1", port, SC_STR("stuck"), &cancel, SC_NEVER, &b);
     assert_int_equal(e->cls, SC_E_CANCELLED);
-    assert_true(sc_now(clock) - start < 2000);
     sc_error_free(e);
     pthread_join(t, NULL);
     sem_post(&w.stuck);

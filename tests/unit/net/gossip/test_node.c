@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "net/gossip/wire.h"
+#include "tests/support/wait.h"
 
 enum { NODES = 3 };
 
@@ -77,7 +78,7 @@ static int begin(void **state) {
 }
 static void run(struct fix *f, void (*step)(struct fix *f)) {
     f->step = step;
-    sc_timer_start(f->late, 30000, 0);
+    sc_timer_start(f->late, WAIT_MS, 0);
     sc_timer_start(f->look, 20, 20);
     sc_loop_run(f->loop);
     assert_false(f->is_late);

@@ -14,6 +14,7 @@
 
 #include "net/loop/socket.h"
 #include "net/rpc/rpc.h"
+#include "tests/support/wait.h"
 
 struct end { /* what one side has seen */
     struct sc_loop *loop;
@@ -78,7 +79,7 @@ static unsigned char *pattern(size_t n) {
     return p;
 }
 
-/* Runs the loop until *what reaches `want`; fails after ten seconds. */
+/* Runs the loop until *what reaches `want`; fails after WAIT_MS. */
 struct until {
     struct sc_loop *l;
     const int *what;
@@ -86,7 +87,7 @@ struct until {
 };
 static void look(void *arg) {
     struct until *u = arg;
-    if (*u->what >= u->want || ++u->ticks > 5000) sc_loop_stop(u->l);
+    if (*u->what >= u->want || ++u->ticks > WAIT_MS / 2) sc_loop_stop(u->l);
 }
 static void run_until(struct sc_loop *l, const int *what, int want) {
     struct until u = {l, what, want, 0};
@@ -118,8 +119,9 @@ struct pair {
 static void pair_open(struct pair *p) {
     *p = (struct pair){.k = ring(1)};
     assert_null(sc_loop_new(&p->l));
-    p->server_o = (struct sc_rpc_options){.loop = p->l, .keys = p->k, .hello = {.role = "master", .name = "m", .instance = "00ff", .gossip_port = 7946}};
+    p->server_o = (struct sc_rpc_options){.loop = p->l, .keys = p->k, .hello = {.role = "master", .name = "m", .instance = "00ff", .gossip_port = 1234}};
     p->client_o = (struct sc_rpc_options){.loop = p->l, .keys = p->k, .hello = {.role = "worker", .name = "w-1"}};
+    p->server_o.connect_ms = p->client_o.connect_ms = WAIT_MS;
     p->s.loop = p->c.loop = p->l;
 }
 static void pair_listen(struct pair *p) { assert_null(sc_rpc_listen(&p->server_o, NULL, 0, on_opened, &p->s, &p->server, &p->port)); }
@@ -143,7 +145,7 @@ static void both_say_hello_then_talk_then_part(void **state) {
     run_until(p.l, &p.c.opened, 1);
     assert_string_equal(p.c.peer.role, "master");
     assert_string_equal(p.c.peer.instance, "00ff");
-    assert_int_equal(p.c.peer.gossip_port, 7946);
+    assert_int_equal(p.c.peer.gossip_port, 1234);
     assert_string_equal(p.s.peer.role, "worker");
     assert_string_equal(p.s.peer.name, "w-1");
     assert_int_equal(p.s.peer.version, SC_RPC_VERSION);
@@ -205,7 +207,7 @@ static void a_loop_that_ends_closes_what_is_left(void **state) {
 }
 
 static void assert_counted(struct pair *p, enum sc_rpc_refusal reason, uint64_t want) {
-    for (int i = 0; i < 2000 && sc_rpc_server_refused(p->server, reason) < want; i++) run_for(p->l, 2);
+    for (int i = 0; i < WAIT_MS / 2 && sc_rpc_server_refused(p->server, reason) < want; i++) run_for(p->l, 2);
     assert_int_equal(sc_rpc_server_refused(p->server, reason), want);
 }
 
@@ -288,25 +290,41 @@ static int dial(uint16_t port) {
     return fd;
 }
 
-static void garbage_and_silence_are_counted_and_harm_nobody(void **state) {
-    (void)state;
+static uint64_t refusals(const struct pair *p) {
+    uint64_t n = 0;
+    for (enum sc_rpc_refusal r = 0; r < SC_RPC_REFUSALS; r++) n += sc_rpc_server_refused(p->server, r);
+    return n;
+}
+
+/* False when the machine was too busy for connect_ms: more than the silent connection timed out. */
+static bool garbage_and_silence(sc_ms connect_ms) {
     struct pair p;
     pair_open(&p);
-    p.server_o.connect_ms = 150;
+    p.server_o.connect_ms = connect_ms;
     pair_listen(&p);
     int silent = dial(p.port), garbage = dial(p.port), gone = dial(p.port);
     assert_int_equal(send(garbage, "GET / HTTP/1.1\r\n\r\n", 18, 0), 18);
     close(gone);
     pair_connect(&p);
-    run_until(p.l, &p.c.opened, 1);
-    assert_counted(&p, SC_RPC_REFUSED_SLOW, 1);
-    assert_counted(&p, SC_RPC_REFUSED_PROTOCOL, 1);
-    assert_counted(&p, SC_RPC_REFUSED_LOST, 1);
-    assert_string_equal(sc_rpc_refusal_label(SC_RPC_REFUSED_SLOW), "slow");
-    assert_int_equal(p.c.closed, 0);
+    for (int i = 0; i < WAIT_MS / 2 && refusals(&p) < (p.c.opened ? 3u : 4u); i++) run_for(p.l, 2);
+    bool in_time = sc_rpc_server_refused(p.server, SC_RPC_REFUSED_SLOW) <= 1;
+    if (in_time) {
+        assert_int_equal(p.c.opened, 1);
+        assert_counted(&p, SC_RPC_REFUSED_SLOW, 1);
+        assert_counted(&p, SC_RPC_REFUSED_PROTOCOL, 1);
+        assert_counted(&p, SC_RPC_REFUSED_LOST, 1);
+        assert_int_equal(p.c.closed, 0);
+    }
     close(silent);
     close(garbage);
     pair_close(&p);
+    return in_time;
+}
+
+static void garbage_and_silence_are_counted_and_harm_nobody(void **state) {
+    (void)state;
+    for (sc_ms connect_ms = 150; !garbage_and_silence(connect_ms); connect_ms *= 4) assert_true(connect_ms < WAIT_MS / 4);
+    assert_string_equal(sc_rpc_refusal_label(SC_RPC_REFUSED_SLOW), "slow");
 }
 
 static void who_only_connects_keeps_nobody_out(void **state) {
@@ -327,14 +345,15 @@ static void what_cannot_be_reached_fails_with_the_reason(void **state) {
     (void)state;
     struct pair p;
     pair_open(&p);
-    pair_listen(&p);
-    sc_rpc_server_free(p.server);
-    p.server = NULL;
+    int held; /* a port on which nobody listens, and nobody else can */
+    assert_null(sc_reserve("127.0.0.1", &held, &p.port));
     pair_connect(&p);
     run_until(p.l, &p.c.failed, 1);
+    close(held);
     assert_int_equal(p.c.why->cls, SC_E_UNREACHABLE);
     assert_string_equal(sc_error_param(p.c.why, SC_STR("reason")), "Connection refused");
     forget(&p.c);
+    p.client_o.connect_ms = 0; /* the default: a lookup that times out fails in the same way */
     assert_null(sc_rpc_connect(&p.client_o, "no-such-host.invalid", 1, on_opened, on_failed, &p.c));
     run_until(p.l, &p.c.failed, 2);
     assert_int_equal(p.c.why->cls, SC_E_UNREACHABLE);
@@ -459,20 +478,25 @@ static void a_killed_peer_is_lost_at_once(void **state) {
     pair_close(&p);
 }
 
-static void a_silent_peer_is_given_up_after_idle_ms(void **state) {
-    (void)state;
+/* False when the machine was too busy for idle_ms: the peer did not get to answer. */
+static bool silent_peer(sc_ms idle_ms) {
     struct pair p;
-    pid_t pid = open_to_process(&p, 300);
-    run_for(p.l, 700); /* it answers pings: nothing happens */
-    assert_int_equal(p.s.closed, 0);
-    usleep(700000); /* we ourselves were stopped: that is not the peer's fault */
-    run_for(p.l, 50);
-    assert_int_equal(p.s.closed, 0);
+    pid_t pid = open_to_process(&p, idle_ms);
+    run_for(p.l, idle_ms * 7 / 3);                /* it answers pings: nothing happens */
+    usleep((useconds_t)(idle_ms * 7 / 3) * 1000); /* we ourselves were stopped: that is not the peer's fault */
+    run_for(p.l, idle_ms / 6);
+    bool in_time = !p.s.closed;
     kill(pid, SIGSTOP);
     run_until(p.l, &p.s.closed, 1);
     assert_int_equal(p.s.why->cls, SC_E_DEADLINE);
     end_process(pid);
     pair_close(&p);
+    return in_time;
+}
+
+static void a_silent_peer_is_given_up_after_idle_ms(void **state) {
+    (void)state;
+    for (sc_ms idle_ms = 300; !silent_peer(idle_ms); idle_ms *= 4) assert_true(idle_ms < WAIT_MS / 20);
 }
 
 static void a_peer_that_does_not_read_fills_the_queue_and_no_more(void **state) {

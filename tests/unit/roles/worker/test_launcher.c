@@ -17,6 +17,8 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
+#include "tests/support/wait.h"
+
 #define NOBODY 65534
 
 /* ---- the children ------------------------------------------------------------------------------------------------------- */
@@ -48,14 +50,13 @@ static int child_main(const char *role) {
         int fd = open("../../secret", O_RDONLY);
         return fd < 0 && errno == EACCES && getuid() == NOBODY && getgid() == NOBODY && getgroups(0, NULL) == 0 ? 7 : 8;
     }
+    signal(SIGTERM, SIG_IGN); /* before the file `daemon` tells the test to go on */
     leave_daemon();
-    if (!strcmp(role, "obey")) {
-        signal(SIGTERM, SIG_IGN); /* the lifeline is enough */
+    if (!strcmp(role, "obey")) { /* the lifeline is enough */
         struct pollfd p = {3, POLLIN, 0};
-        poll(&p, 1, 20000);
+        poll(&p, 1, -1);
         return 0;
     }
-    signal(SIGTERM, SIG_IGN);
     for (;;) pause();
 }
 
@@ -209,28 +210,29 @@ static void a_missing_program_is_an_error(void **state) {
     assert_non_null(strstr(f->why, "/nowhere/sparkc: No such file"));
 }
 
-static void on_time(void *arg) { sc_launcher_end(((struct fix *)arg)->l, 1, 500); }
-
-/* Asked to end 300 ms after its start. */
-static void end_soon(struct fix *f, const char *role) {
-    struct sc_timer *t = sc_timer_new(f->loop, on_time, f);
+/* Asked to end once it has left its daemon. */
+static void end_when_ready(struct fix *f, const char *role, sc_ms grace_ms) {
+    char path[128];
+    snprintf(path, sizeof path, "%s/app/1/daemon", f->dir);
+    f->stop_when_running = true;
     begin(f, "/proc/self/exe", role);
-    sc_timer_start(t, 300, 0);
     sc_loop_run(f->loop);
-    sc_timer_free(t);
+    WAIT_UNTIL(access(path, F_OK) == 0);
+    sc_launcher_end(f->l, 1, grace_ms);
+    sc_loop_run(f->loop);
     assert_int_equal(kill(daemon_pid(f), 0), -1);
     if (!f->systemd) assert_int_equal(waitpid(-1, NULL, WNOHANG), -1); /* no remains; a service's are not ours */
 }
 
 static void the_end_of_the_lifeline_stops_a_child_and_its_daemons(void **state) {
     struct fix *f = *state;
-    end_soon(f, "obey");
+    end_when_ready(f, "obey", WAIT_MS);
     assert_int_equal(f->code, 0);
 }
 
 static void a_deaf_child_is_killed_with_all_it_started(void **state) {
     struct fix *f = *state;
-    end_soon(f, "deaf");
+    end_when_ready(f, "deaf", 500);
     assert_int_equal(f->code, -SIGKILL);
 }
 
@@ -267,7 +269,7 @@ static void children_do_not_outlive_a_killed_worker(void **state) {
     int daemon = daemon_pid(f);
     kill(worker, SIGKILL);
     waitpid(worker, NULL, 0);
-    for (int i = 0; i < 200 && kill(pid, 0) == 0; i++) usleep(10000), waitpid(pid, NULL, WNOHANG);
+    WAIT_UNTIL((waitpid(pid, NULL, WNOHANG), kill(pid, 0) != 0));
     assert_int_equal(kill(pid, 0), -1);
     open_launcher(f); /* the next worker sweeps up what the kernel could not know of */
     assert_int_equal(kill(daemon, 0), -1);

@@ -18,6 +18,7 @@
 #include "roles/common/shuffle/shuffle_files.h"
 #include "roles/common/proto/start.h"
 #include "roles/master/run.h"
+#include "tests/support/wait.h"
 
 /* ---- the other roles ---------------------------------------------------------------------------------------------------- */
 
@@ -49,11 +50,11 @@ static int be_executor(const char *name) {
     int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC, 0600);
     int n = dprintf(fd, "%s %s", name, getenv("MOOD"));
     close(fd);
+    puts("written"); /* before the commit, after which the driver may end it at any time */
+    fflush(stdout);
     if (sc_shuffle_commit(path, (const uint64_t[]){(uint64_t)n}, 1)) return 5;
     sc_arena_free(&a);
-    puts("written");
-    fflush(stdout);
-    poll(&(struct pollfd){SC_START_LIFELINE_FD, POLLIN, 0}, 1, 30000);
+    poll(&(struct pollfd){SC_START_LIFELINE_FD, POLLIN, 0}, 1, WAIT_MS);
     return 0;
 }
 
@@ -81,11 +82,11 @@ static void fetch(void *arg) {
         struct sc_error *e = NULL;
         unsigned char key[32] = {1};
         if (!other) memcpy(key, d->key, sizeof key);
-        if (sc_keyring_of(key, &keys) || sc_block_client_new(&(struct sc_block_client_options){.keys = keys, .connect_ms = 2000}, &c)) abort();
-        for (int tries = 0; tries < 250; tries++) {
+        if (sc_keyring_of(key, &keys) || sc_block_client_new(&(struct sc_block_client_options){.keys = keys, .connect_ms = WAIT_MS}, &c)) abort();
+        for (int tries = 0; tries < WAIT_MS / 20; tries++) {
             struct sc_buf b = {0};
             sc_error_free(e);
-            e = sc_block_fetch(c, d->blocks_host, d->blocks_port, sc_str_c(id), NULL, 2000, &b);
+            e = sc_block_fetch(c, d->blocks_host, d->blocks_port, sc_str_c(id), NULL, WAIT_MS, &b);
             if (!e) snprintf(d->got, sizeof d->got, "%.*s", (int)b.n, (char *)b.p);
             sc_buf_free(&b);
             if (!e || other) break;
@@ -110,7 +111,7 @@ static void look(void *arg) {
     struct driver *d = arg;
     char path[256];
     snprintf(path, sizeof path, "%s/storage-0/%s", d->dir, d->app_id);
-    if (access(path, F_OK) != 0 || ++d->checks == 250) sc_loop_stop(d->loop);
+    if (access(path, F_OK) != 0 || ++d->checks == WAIT_MS / 20) sc_loop_stop(d->loop);
 }
 
 static void on_message(struct sc_link *l, uint32_t type, const void *msg, size_t n) {
@@ -215,7 +216,7 @@ static void an_executor_lives_as_long_as_its_application(void **state) {
     snprintf(text, sizeof text, "%s/0 merry", d.app_id);
     assert_string_equal(d.got, text);
     assert_string_equal(d.refused, "CLUSTER_KEY_MISMATCH");
-    assert_true(d.checks < 250); /* its files went with it */
+    assert_true(d.checks < WAIT_MS / 20); /* its files went with it */
     snprintf(path, sizeof path, "%s/%s/0/stdout", d.dir, d.app_id);
     int fd = open(path, O_RDONLY);
     assert_int_equal(read(fd, text, sizeof text), 8); /* its output did not */

@@ -1,0 +1,32 @@
+"""Keeps tests independent of the machine's load and of any other sparkc installation on it."""
+
+import os
+import time
+from pathlib import Path
+
+# The deadline of every wait. It only turns a hang into a failure, so it is far longer than any wait should take;
+# time bounds that are properties of the product are asserted in virtual time, in tests/sim. wait.h has the C twin.
+WAIT_S = 300
+
+# Variables through which the user's installation, or the systemd service that runs the tests, would reach sparkc.
+INHERITED = ("SPARK", "NOTIFY_SOCKET", "WATCHDOG_", "LISTEN_", "JOURNAL_STREAM")
+
+
+def environment(state_directory):
+    """Returns an environment in which sparkc uses no default port and none of the user's files."""
+    env = {k: v for k, v in os.environ.items() if not k.startswith(INHERITED) and k != "MASTER"}
+    env["SPARK_CONF_DIR"] = str(Path(__file__).resolve().parent / "conf")
+    env["SPARK_MASTER_PORT"] = "0"
+    # XDG_STATE_HOME is not enough: root keeps its cluster key in /var/lib/sparkc regardless of it.
+    env["STATE_DIRECTORY"] = str(state_directory)
+    return env
+
+
+def until(what, check, interval_s=0.02):
+    """Returns the first true result of check(). `what` describes it: a string, or a function called on failure."""
+    deadline = time.monotonic() + WAIT_S
+    while not (result := check()):
+        if time.monotonic() > deadline:
+            raise AssertionError(f"gave up after {WAIT_S} s waiting for {what() if callable(what) else what}")
+        time.sleep(interval_s)
+    return result
