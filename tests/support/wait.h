@@ -9,7 +9,8 @@
 enum { WAIT_MS = 300000 };
 
 /* Polls until the condition holds or the deadline passes. The caller asserts the outcome. */
-#define WAIT_UNTIL(condition) \
-    for (int waited_ms_ = 0; !(condition) && waited_ms_ < WAIT_MS; waited_ms_++) usleep(1000)
+#define WAIT_UNTIL(condition)                                                    \
+    for (int waited_ms_ = 0; !(condition) && waited_ms_ < WAIT_MS; waited_ms_++) \
+    usleep(1000)
 
 #endif
