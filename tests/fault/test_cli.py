@@ -11,7 +11,6 @@ SPARKC = str(BUILD / "sparkc")
 TMP = Path(tempfile.mkdtemp(prefix="sc-cli-"))
 LOCAL = TMP / "local"  # spark.local.dir of all that runs here
 ENV = environment(TMP)
-del ENV["STATE_DIRECTORY"]  # as for a user; what needs a key is given --key-file
 ENV.update(XDG_STATE_HOME=str(TMP / "state"), HOME=str(TMP), TERM="xterm", TZ="UTC")
 ENDLESS = "SELECT count(*) FROM range(100000000000000) WHERE id * 3 % 7 = 9"
 
@@ -148,15 +147,13 @@ def damaged_files_are_named_with_the_place():
 
 
 def a_master_that_does_not_answer_is_given_up():
-    key = ("--key-file", TMP / "unanswered.key")
-    expect("keygen", run("keygen", key[1]).returncode, 0)
     with socket.socket() as s:
         s.bind(("127.0.0.1", 0))
         port = s.getsockname()[1]
-        fails(run("sql", *key, "--master", f"spark://127.0.0.1:{port}", "-e", "SELECT 1"), 1, "[CONNECTION_FAILED]", f"127.0.0.1:{port}", "refused")
+        fails(run("sql", "--master", f"spark://127.0.0.1:{port}", "-e", "SELECT 1"), 1, "[CONNECTION_FAILED]", f"127.0.0.1:{port}", "refused")
         s.listen()  # takes connections and says nothing
-        fails(run("sql", *key, "--master", f"spark://127.0.0.1:{port}", "-e", "SELECT 1"), 1, "[CONNECTION_FAILED]", f"127.0.0.1:{port}")
-        fails(run("master", *key, "--port", port), 1, "[ADDRESS_IN_USE]", str(port))
+        fails(run("sql", "--master", f"spark://127.0.0.1:{port}", "-e", "SELECT 1"), 1, "[CONNECTION_FAILED]", f"127.0.0.1:{port}")
+        fails(run("master", "--port", port), 1, "[ADDRESS_IN_USE]", str(port))
 
 
 ROWS = "(SELECT id, lpad(CAST(id * 7919 % 600011 AS STRING), 40, 'x') AS s FROM range(600000))"
@@ -212,7 +209,7 @@ class Terminal:
     def __init__(self, *args, columns=80):
         self.pid, self.fd = pty.fork()
         if not self.pid:
-            os.execve(SPARKC, [SPARKC, "sql", "--conf", f"spark.local.dir={LOCAL}", *args], ENV)
+            os.execve(SPARKC, [SPARKC, "sql", "--conf", f"spark.local.dir={LOCAL}", *args], dict(ENV, STATE_DIRECTORY=""))  # history as for a user
         Terminal.open.append(self)
         fcntl.ioctl(self.fd, termios.TIOCSWINSZ, struct.pack("HHHH", 24, columns, 0, 0))
 
