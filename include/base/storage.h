@@ -25,6 +25,14 @@ enum sc_durable {
     SC_VOLATILE, /* nothing: for what does not outlive the process anyway */
 };
 
+struct sc_lock; /* advisory; it ends with its process */
+
+enum sc_lock_flag {
+    SC_LOCK_EXCLUSIVE = 1, /* else shared */
+    SC_LOCK_FILE = 2,      /* of a file, which NFS honours across hosts; else of a directory, which needs no write access */
+    SC_LOCK_CREATE = 4,    /* the file, if it is missing */
+};
+
 struct sc_storage {
     /* Files at `path`: itself when a file, else its entries (not recursive), sorted by name. PATH_NOT_FOUND if absent. */
     struct sc_error *(*list)(void *self, struct sc_arena *arena, struct sc_str path, struct sc_file_info **ret, size_t *ret_n);
@@ -43,6 +51,11 @@ struct sc_storage {
     struct sc_error *(*move)(void *self, struct sc_str from, struct sc_str to);  /* in place of a file of that name */
     struct sc_error *(*remove)(void *self, struct sc_str path);                  /* with all below it; fine when it is absent */
     struct sc_error *(*sync)(void *self, struct sc_str path);                    /* a folder's names survive a crash from now on */
+    struct sc_error *(*remove_empty)(void *self, struct sc_str path);            /* a directory; does nothing if it has entries or is absent */
+    /* Never waits: *ret is NULL while a conflicting lock is held, in this process too. PATH_NOT_FOUND if there is no such file or
+     * directory; UNSUPPORTED_FEATURE on a file system without locks. `flags`: enum sc_lock_flag. */
+    struct sc_error *(*try_lock)(void *self, struct sc_str path, unsigned flags, struct sc_lock **ret);
+    void (*unlock)(void *self, struct sc_lock *lock); /* NULL is fine */
     void *self;
 };
 

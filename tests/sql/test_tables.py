@@ -107,7 +107,7 @@ select a from parquet.`{dir}/ragged` | !FAILED_TO_CREATE_PLAN_FOR_DIRECT_QUERY
 insert overwrite directory '{dir}/none' using parquet select 1 a where false
 select typeof(any_value(a)), count(a) from parquet.`{dir}/none` | int,0
 insert overwrite directory '{dir}/parts/k=1' using json select 1 v
-create table parts using json location '{dir}/parts'
+create table parts using json location '{dir}/parts'; msck repair table parts
 insert into parts values (5, 7)
 select * from parts order by v | 1,1;5,7
 show partitions parts | k=1;k=7
@@ -145,7 +145,7 @@ def main():
             conf = {"spark.sql.catalogImplementation": "hive", "spark.sql.warehouse.dir": f"{folder}/w", "spark.ui.enabled": "false", **settings}
             p = subprocess.run([BUILD / "sparkc", "sql", "-S", *[w for k, v in conf.items() for w in ("--conf", f"{k}={v}")], "-e", sql],
                                capture_output=True, text=True, cwd=folder, timeout=WAIT_S)
-            error = p.stderr[1:p.stderr.find("]")] if p.stderr.startswith("[") else p.stderr
+            error = p.stderr[1:p.stderr.find("]")] if p.stderr.startswith("[") else "".join(x for x in p.stderr.splitlines() if not x.startswith("WARN: "))
             answer = f"!{error}" if error else ";".join(p.stdout.rstrip("\n").split("\n")).replace("\t", ",")
             if answer != want:
                 wrong.append(f"{sql}\n  want {want}\n  got  {answer}\n  {p.stderr.strip()[:300]}")

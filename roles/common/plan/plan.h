@@ -58,6 +58,7 @@ struct sc_split {
     uint64_t rows;         /* 0: unknown */
     struct sc_str *hosts;  /* where its bytes are local; may be none */
     uint32_t n_hosts;
+    struct sc_str partition; /* "a=1/b=2" where the path does not spell it; else empty */
 };
 
 #define SC_COLUMN_IN_FOLDERS UINT32_MAX

@@ -5,7 +5,9 @@
 #include <fcntl.h>
 #include <ftw.h>
 #include <limits.h>
+#include <sys/file.h>
 #include <sys/random.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -280,12 +282,36 @@ static struct sc_error *local_make_dir(void *self, struct sc_str path) {
     return io_error("create the directory", SC_F(SC_STR_FMT, SC_STR_ARG(path)), e);
 }
 
+/* Moves a regular file to another file system: it appears there whole and durable before the original goes. */
+static struct sc_error *move_across(const char *from, struct sc_str to) {
+    struct sc_sink *s = NULL;
+    struct stat st;
+    int fd = open(from, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return io_error("rename", from, errno);
+    struct sc_error *e = fstat(fd, &st) == 0 && S_ISREG(st.st_mode) ? local_create(NULL, to, &s) : io_error("rename", from, EXDEV);
+    for (ssize_t n = 1; !e && n;) {
+        n = sendfile(s->fd, fd, NULL, (size_t)1 << 30);
+        if (n < 0 && errno != EINTR)
+            e = io_error("write", s->path, errno);
+    }
+    close(fd);
+    if (e) {
+        local_abort(NULL, s);
+        return e;
+    }
+    SC_TRY(local_commit(NULL, s, SC_DURABLE));
+    return unlink(from) == 0 ? NULL : io_error("remove", from, errno);
+}
+
 static struct sc_error *local_move(void *self, struct sc_str from, struct sc_str to) {
     (void)self;
     char old[PATH_MAX], new[PATH_MAX];
     SC_TRY(local_name(from, old));
     SC_TRY(local_name(to, new));
-    return rename(old, new) == 0 ? NULL : io_error("rename", SC_F(SC_STR_FMT, SC_STR_ARG(from)), errno);
+    if (rename(old, new) == 0)
+        return NULL;
+    return errno == EXDEV ? move_across(old, to) : io_error("rename", SC_F(SC_STR_FMT, SC_STR_ARG(from)), errno);
 }
 
 /* Children come before their folder; links are removed, not followed. */
@@ -300,6 +326,8 @@ static struct sc_error *local_remove(void *self, struct sc_str path) {
     SC_TRY(local_name(path, name));
     if (unlink(name) == 0 || errno == ENOENT || errno == ENOTDIR) return NULL;
     int e = nftw(name, remove_one, 16, FTW_DEPTH | FTW_PHYS);
+    for (int tries = 0; e == ENOTEMPTY && tries < 16; tries++) /* tasks of another application may still be writing */
+        e = nftw(name, remove_one, 16, FTW_DEPTH | FTW_PHYS);
     if (e < 0) e = errno;
     return !e || e == ENOENT ? NULL : io_error("remove", SC_F(SC_STR_FMT, SC_STR_ARG(path)), e);
 }
@@ -314,11 +342,73 @@ static struct sc_error *local_sync(void *self, struct sc_str path) {
     return e ? io_error("sync", SC_F(SC_STR_FMT, SC_STR_ARG(path)), e) : NULL;
 }
 
+static struct sc_error *local_remove_empty(void *self, struct sc_str path) {
+    (void)self;
+    char name[PATH_MAX];
+    SC_TRY(local_name(path, name));
+    if (rmdir(name) == 0 || errno == ENOTEMPTY || errno == EEXIST || errno == ENOENT || errno == ENOTDIR)
+        return NULL;
+    return io_error("remove", name, errno);
+}
+
+/* ---- locks ---- */
+
+struct sc_lock {
+    int fd;
+};
+
+static int open_for_lock(const char *name, unsigned flags) {
+    if (!(flags & SC_LOCK_FILE))
+        return open(name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    /* NFS grants exclusive locks only to descriptors that can write. */
+    int fd = open(name, O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK | (flags & SC_LOCK_CREATE ? O_CREAT : 0), 0666);
+    if (fd < 0 && (errno == EACCES || errno == EROFS))
+        fd = open(name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    return fd;
+}
+
+/* The previous holder may have removed or renamed it. */
+static bool is_still_named(int fd, const char *name) {
+    struct stat opened, named;
+    return fstat(fd, &opened) == 0 && stat(name, &named) == 0 && opened.st_dev == named.st_dev && opened.st_ino == named.st_ino;
+}
+
+static struct sc_error *local_try_lock(void *self, struct sc_str path, unsigned flags, struct sc_lock **ret) {
+    (void)self;
+    char name[PATH_MAX];
+    *ret = NULL;
+    SC_TRY(local_name(path, name));
+    int fd = open_for_lock(name, flags);
+    if (fd < 0)
+        return io_error("lock", name, errno);
+    int e = flock(fd, (flags & SC_LOCK_EXCLUSIVE ? LOCK_EX : LOCK_SH) | LOCK_NB) != 0 ? errno : 0;
+    if (!e && !is_still_named(fd, name))
+        e = EWOULDBLOCK;
+    if (!e && (*ret = malloc(sizeof **ret))) {
+        (*ret)->fd = fd;
+        return NULL;
+    }
+    close(fd);
+    if (e == ENOLCK || e == ENOSYS || e == EOPNOTSUPP)
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("locks on the file system of %s", name)});
+    return e == EWOULDBLOCK || e == EINTR ? NULL : io_error("lock", name, e ? e : ENOMEM);
+}
+
+static void local_unlock(void *self, struct sc_lock *lock) {
+    (void)self;
+    if (!lock)
+        return;
+    flock(lock->fd, LOCK_UN); /* a child between fork and exec shares the descriptor */
+    close(lock->fd);
+    free(lock);
+}
+
 const struct sc_storage *sc_storage_local(void) {
     static const struct sc_storage local = {
         .list = local_list, .open = local_open, .read = local_read, .size = local_size, .close = local_close,
         .create = local_create, .write = local_write, .commit = local_commit, .abort = local_abort,
         .make_dir = local_make_dir, .move = local_move, .remove = local_remove, .sync = local_sync,
+        .remove_empty = local_remove_empty, .try_lock = local_try_lock, .unlock = local_unlock,
     };
     return &local;
 }

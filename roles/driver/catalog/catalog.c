@@ -5,8 +5,7 @@
 
 #include "base/vec.h"
 #include "roles/common/serde/forms.h"
-#include "roles/driver/commit/commit.h"
-#include "store.h"
+#include "warehouse.h"
 
 struct schema {
     struct sc_arena mem;
@@ -20,7 +19,7 @@ struct sc_catalog {
     uint32_t n, cap;
     struct sc_table_set global_temp;
     struct sc_relation_cache *relations;
-    struct sc_store store; /* folder NULL: only in memory */
+    struct sc_warehouse warehouse; /* has its own locks too */
     struct sc_function_set functions;
 };
 
@@ -31,7 +30,13 @@ struct sc_error *sc_catalog_new(struct sc_catalog **ret) {
         free(c);
         return sc_error_no_memory();
     }
-    struct sc_error *e = sc_relation_cache_new(&c->relations);
+    struct sc_error *e = sc_warehouse_init(&c->warehouse);
+    if (e) {
+        pthread_mutex_destroy(&c->lock);
+        free(c);
+        return e;
+    }
+    e = sc_relation_cache_new(&c->relations);
     if (!e) e = sc_catalog_create_schema(c, &(struct sc_schema_info){.name = SC_STR("default"), .comment = SC_STR("default database")}, false);
     if (e) sc_catalog_free(c);
     else *ret = c;
@@ -51,7 +56,7 @@ void sc_catalog_free(struct sc_catalog *c) {
     free(c->v);
     sc_table_set_free(&c->global_temp);
     sc_relation_cache_free(c->relations);
-    free(c->store.folder);
+    sc_warehouse_destroy(&c->warehouse);
     sc_function_set_free(&c->functions);
     pthread_mutex_destroy(&c->lock);
     free(c);
@@ -105,7 +110,6 @@ struct sc_error *sc_catalog_create_schema(struct sc_catalog *c, const struct sc_
     for (size_t i = 0; !e && i < s->info.name.n; i++) name[i] = sc_lower(name[i]);
     pthread_mutex_lock(&c->lock);
     if (!e) e = sc_str_eqc(s->info.name, SC_GLOBAL_TEMP) || get(c, s->info.name) ? schema_error(SC_E_SCHEMA_EXISTS, s->info.name) : NULL;
-    if (!e && c->store.folder) e = sc_store_put_schema(&c->store, &s->info);
     if (!e) e = insert(c, s);
     pthread_mutex_unlock(&c->lock);
     if (e) schema_free(s);
@@ -124,12 +128,6 @@ static struct sc_function *first_function(const struct sc_catalog *c, struct sc_
     return NULL;
 }
 
-static struct sc_error *remove_function(struct sc_catalog *c, const struct sc_function *f) {
-    if (c->store.folder) SC_TRY(sc_store_remove(&c->store, SC_STORED_FUNCTION, f->routine.schema, f->routine.name));
-    sc_function_set_remove(&c->functions, f->routine.schema, f->routine.name);
-    return NULL;
-}
-
 struct sc_error *sc_catalog_drop_schema(struct sc_catalog *c, struct sc_str name, bool if_exists, bool cascade) {
     struct sc_error *e = NULL;
     pthread_mutex_lock(&c->lock);
@@ -142,13 +140,8 @@ struct sc_error *sc_catalog_drop_schema(struct sc_catalog *c, struct sc_str name
         e = schema_error(SC_E_SCHEMA_NOT_EMPTY, s->info.name);
     } else {
         uint32_t at = 0;
-        for (struct sc_function *f; !e && (f = first_function(c, name));) e = remove_function(c, f);
-        for (uint32_t i = 0; i < s->tables.n && c->store.folder && !e; i++) e = sc_store_remove(&c->store, SC_STORED_TABLE, s->info.name, s->tables.v[i]->name);
-        if (!e && c->store.folder) e = sc_store_remove(&c->store, SC_STORED_SCHEMA, s->info.name, SC_STR(""));
-        if (e) {
-            pthread_mutex_unlock(&c->lock);
-            return e;
-        }
+        for (struct sc_function *f; (f = first_function(c, name));)
+            sc_function_set_remove(&c->functions, name, f->routine.name);
         while (c->v[at] != s) at++;
         memmove(&c->v[at], &c->v[at + 1], (c->n - at - 1) * sizeof *c->v);
         c->n--;
@@ -178,11 +171,10 @@ struct sc_error *sc_catalog_schema(struct sc_catalog *c, struct sc_arena *a, str
 }
 
 /* Takes over `mem`, which holds *info, when it succeeds. */
-static struct sc_error *replace_info(struct sc_catalog *c, struct schema *s, struct sc_schema_info *info, struct sc_arena *mem) {
+static struct sc_error *replace_info(struct schema *s, struct sc_schema_info *info, struct sc_arena *mem) {
     struct sc_arena old = s->mem;
     info->name = sc_arena_str(mem, s->info.name);
     SC_TRY_ALLOC(info->name.p);
-    if (c->store.folder) SC_TRY(sc_store_put_schema(&c->store, info));
     s->info = *info;
     s->mem = *mem;
     *mem = old;
@@ -195,7 +187,7 @@ struct sc_error *sc_catalog_alter_schema(struct sc_catalog *c, const struct sc_s
     struct sc_error *e = copy_info(&mem, info, &copy);
     pthread_mutex_lock(&c->lock);
     struct schema *s = get(c, info->name);
-    if (!e) e = s ? replace_info(c, s, &copy, &mem) : schema_error(SC_E_SCHEMA_NOT_FOUND, info->name);
+    if (!e) e = s ? replace_info(s, &copy, &mem) : schema_error(SC_E_SCHEMA_NOT_FOUND, info->name);
     pthread_mutex_unlock(&c->lock);
     sc_arena_free(&mem);
     return e;
@@ -209,24 +201,10 @@ static struct sc_table_set *tables(struct sc_catalog *c, struct sc_str schema) {
     return s ? &s->tables : NULL;
 }
 
-/* The set's new table as the disk has it; when that fails the set is as it was. */
-static struct sc_error *keep(struct sc_catalog *c, struct sc_table_set *s, const struct sc_table *t, struct sc_table *old) {
-    struct sc_table *now = sc_table_set_get(s, t->name);
-    if (!c->store.folder || s == &c->global_temp || now == old) return NULL;
-    struct sc_error *e = sc_store_put_table(&c->store, now);
-    if (e && old) sc_error_free(sc_table_set_put(s, old, true, false));
-    else if (e) sc_table_set_remove(s, t->name);
-    return e;
-}
-
 struct sc_error *sc_catalog_put(struct sc_catalog *c, const struct sc_table *t, bool or_replace, bool if_not_exists) {
     pthread_mutex_lock(&c->lock);
     struct sc_table_set *s = tables(c, t->schema);
-    struct sc_table *old = sc_table_set_get(s, t->name);
-    if (old) sc_shared_ref(old);
     struct sc_error *e = s ? sc_table_set_put(s, t, or_replace, if_not_exists) : schema_error(SC_E_SCHEMA_NOT_FOUND, t->schema);
-    if (!e) e = keep(c, s, t, old);
-    sc_shared_unref(old);
     pthread_mutex_unlock(&c->lock);
     return e;
 }
@@ -235,11 +213,10 @@ struct sc_error *sc_catalog_remove(struct sc_catalog *c, struct sc_str schema, s
     pthread_mutex_lock(&c->lock);
     struct sc_table_set *s = tables(c, schema);
     struct sc_table *t = sc_table_set_get(s, name);
-    struct sc_error *e = t && c->store.folder && s != &c->global_temp ? sc_store_remove(&c->store, SC_STORED_TABLE, t->schema, t->name) : NULL;
-    if (t && !e) sc_table_set_remove(s, name);
+    if (t) sc_table_set_remove(s, name);
     if (ret_there) *ret_there = t != NULL;
     pthread_mutex_unlock(&c->lock);
-    return e;
+    return NULL;
 }
 
 struct sc_error *sc_catalog_tables(struct sc_catalog *c, struct sc_arena *a, struct sc_hold *hold, struct sc_str schema,
@@ -264,6 +241,7 @@ struct sc_error *sc_catalog_find(struct sc_catalog *c, const struct sc_scope *s,
     bool session = sc_names_session(parts, n), ours = n < 3 || sc_str_ieqc(parts[0], SC_CATALOG_NAME);
     if (!n || n > 3 || (!ours && !session)) return NULL;
     struct sc_str name = parts[n - 1], path = n > 1 ? parts[n - 2] : s->path.n ? s->path : s->schema, schema;
+    struct sc_str searched = path;
     pthread_mutex_lock(&c->lock);
     struct sc_table *t = n == 1 || session ? sc_table_set_get(s->temporary, name) : NULL;
     bool information = false;
@@ -274,6 +252,8 @@ struct sc_error *sc_catalog_find(struct sc_catalog *c, const struct sc_scope *s,
     if (t) e = sc_hold_add(hold, sc_shared_ref(t));
     pthread_mutex_unlock(&c->lock);
     if (!e) *ret = t;
+    while (!t && ours && sc_path_next(&searched, &schema))
+        SC_TRY(sc_warehouse_check_missing(&c->warehouse, schema, name));
     return !t && information ? sc_information_view(c, s, hold, name, ret) : e;
 }
 
@@ -284,33 +264,47 @@ struct sc_error *sc_catalog_relation(struct sc_catalog *c, const struct sc_scope
 
 /* ---- on disk ---- */
 
-bool sc_catalog_lasts(const struct sc_catalog *c) { return c->store.folder != NULL; }
+bool sc_catalog_lasts(const struct sc_catalog *c) { return c->warehouse.store.folder != NULL; }
 
-static struct sc_error *load_schema(void *arg, const struct sc_schema_info *info) {
-    SC_TRY(sc_catalog_create_schema(arg, info, true));
-    return sc_catalog_alter_schema(arg, info); /* `default` was there already */
-}
-
-static struct sc_error *load_function(void *arg, const struct sc_routine *f) { return sc_catalog_put_function(arg, f, true); }
-
-static struct sc_error *load_table(void *arg, const struct sc_table *t) {
-    struct sc_catalog *c = arg;
-    SC_TRY(sc_catalog_put(c, t, true, false));
-    return t->is_view ? NULL : sc_commit_recover(c->store.storage, t->path);
+struct sc_warehouse *sc_catalog_warehouse(struct sc_catalog *c) {
+    return &c->warehouse;
 }
 
 struct sc_error *sc_catalog_open(struct sc_catalog *c, const struct sc_storage *storage, struct sc_str folder) {
-    struct sc_arena a = {0};
-    char *copy = strndup(folder.p, folder.n);
-    SC_TRY_ALLOC(copy);
-    c->store = (struct sc_store){.storage = storage};
-    const struct sc_store store = {storage, copy};
-    struct sc_error *e = storage->make_dir(storage->self, folder);
-    if (!e) e = sc_store_load(&store, &a, &(struct sc_store_reader){load_schema, load_table, load_function, c}); /* nothing is written back meanwhile */
-    sc_arena_free(&a);
-    if (e) free(copy);
-    else c->store = store;
-    return e;
+    SC_TRY(storage->make_dir(storage->self, folder));
+    c->warehouse.store = (struct sc_store){storage, strndup(folder.p, folder.n)};
+    return c->warehouse.store.folder ? NULL : sc_error_no_memory();
+}
+
+struct sc_error *sc_catalog_set(struct sc_catalog *c, const struct sc_entry *e) {
+    bool existed;
+    if (e->kind == SC_ENTRY_TABLE)
+        return e->value ? sc_catalog_put(c, e->value, true, false) : sc_catalog_remove(c, e->schema, e->name, NULL);
+    if (e->kind == SC_ENTRY_FUNCTION && e->value)
+        return sc_catalog_put_function(c, e->value, true);
+    if (e->kind == SC_ENTRY_FUNCTION)
+        return sc_catalog_remove_function(c, e->schema, e->name, &existed);
+    if (!e->value)
+        return sc_str_ieqc(e->schema, "default") ? NULL : sc_catalog_drop_schema(c, e->schema, true, true);
+    SC_TRY(sc_catalog_create_schema(c, e->value, true));
+    return sc_catalog_alter_schema(c, e->value);
+}
+
+void sc_catalog_swap(struct sc_catalog *c, struct sc_catalog *other) {
+    struct schema **v = other->v;
+    const uint32_t n = other->n;
+    const uint32_t cap = other->cap;
+    const struct sc_function_set functions = other->functions;
+    pthread_mutex_lock(&c->lock);
+    other->v = c->v;
+    other->n = c->n;
+    other->cap = c->cap;
+    other->functions = c->functions;
+    c->v = v;
+    c->n = n;
+    c->cap = cap;
+    c->functions = functions;
+    pthread_mutex_unlock(&c->lock);
 }
 
 /* ---- facts ---- */
@@ -372,10 +366,16 @@ struct sc_error *sc_catalog_fact(struct sc_catalog *c, const struct sc_scope *s,
     struct sc_scope scope = *s;
     if (what->schema.n) scope.path = what->schema; /* of the view that the name stands in */
     if (what->lasting) scope.temporary = NULL;
-    SC_TRY(sc_catalog_find(c, &scope, hold, parts, what->n_parts, &t));
-    if (!t) return NULL;
-    ret->of_session = !t->schema.n;
-    return t->is_view ? view_fact(a, t, ret) : files_fact(c, s, a, hold, t, ret);
+    SC_TRY(sc_txn_read_begin(s->txn)); /* ends as soon as the files are listed */
+    struct sc_error *e = sc_catalog_find(c, &scope, hold, parts, what->n_parts, &t);
+    if (!e && t) {
+        ret->of_session = !t->schema.n;
+        e = t->is_view ? view_fact(a, t, ret) : files_fact(c, s, a, hold, t, ret);
+    }
+    if (!e && t && t->is_view)
+        e = sc_txn_note_read(s->txn, t, 0);
+    sc_txn_read_end(s->txn);
+    return e;
 }
 
 /* ---- functions ---- */
@@ -383,19 +383,15 @@ struct sc_error *sc_catalog_fact(struct sc_catalog *c, const struct sc_scope *s,
 struct sc_error *sc_catalog_put_function(struct sc_catalog *c, const struct sc_routine *r, bool or_replace) {
     pthread_mutex_lock(&c->lock);
     struct sc_error *e = sc_function_set_put(&c->functions, r, or_replace);
-    struct sc_function *f = e || !c->store.folder ? NULL : sc_function_set_get(&c->functions, r->schema, r->name);
-    if (f && (e = sc_store_put_function(&c->store, &f->routine))) sc_function_set_remove(&c->functions, r->schema, r->name);
     pthread_mutex_unlock(&c->lock);
     return e;
 }
 
 struct sc_error *sc_catalog_remove_function(struct sc_catalog *c, struct sc_str schema, struct sc_str name, bool *ret) {
     pthread_mutex_lock(&c->lock);
-    struct sc_function *f = sc_function_set_get(&c->functions, schema, name);
-    struct sc_error *e = f ? remove_function(c, f) : NULL;
+    *ret = sc_function_set_remove(&c->functions, schema, name);
     pthread_mutex_unlock(&c->lock);
-    *ret = f != NULL;
-    return e;
+    return NULL;
 }
 
 struct sc_error *sc_catalog_functions(struct sc_catalog *c, struct sc_arena *a, struct sc_str schema, struct sc_str **ret, uint32_t *ret_n) {

@@ -1,6 +1,7 @@
 /* The catalog: which tables and views there are, and what a query has to know of the files behind them.
  *
- * One catalog (spark_catalog) serves all sessions of a driver; it lives in memory, and on disk too after sc_catalog_open. Temporary views belong to a session and are kept
+ * One catalog (spark_catalog) serves all sessions of a driver; it lives in memory, and on disk too after sc_catalog_open. The functions here
+ * change only the memory: statements change the catalog through transaction.h. Temporary views belong to a session and are kept
  * in a sc_table_set of its own. Names are told apart without regard to case and kept in lower case.
  *
  * Tables and relations are immutable and counted: what a statement was planned with stays until its sc_hold is released, whatever
@@ -56,6 +57,11 @@ struct sc_table_column {
     struct sc_str missing;     /* what rows of older files have, which lack the column: a text as a folder's name has it; .p NULL: null */
 };
 
+struct sc_partition {
+    struct sc_str name;     /* "a=1/b=2", escaped as a directory is */
+    struct sc_str location; /* of its files: absolute, or relative to the table's path; empty: the same as `name` */
+};
+
 /* A table over files, or a view. */
 struct sc_table {
     struct sc_shared shared;
@@ -78,6 +84,10 @@ struct sc_table {
     bool analyzed;              /* ANALYZE TABLE found this: */
     uint64_t n_rows, n_bytes;   /* of its files; it counts as long as they have this size */
     uint32_t n_partition;       /* the last so many columns stand in the names of folders */
+    bool tracks_partitions;     /* it has exactly those below; else, as in release 0.1.0, the directories under `path` decide */
+    uint32_t n_partitions;
+    struct sc_partition *partitions; /* sorted by name */
+    bool hive;                  /* a Hive-format table, whose INSERT OVERWRITE keeps the partitions that it does not write */
     bool parts_counted;         /* CREATE TABLE … AS SELECT counted the files of its partitions */
     uint32_t n_part_facts;
     struct sc_option *part_facts; /* what ANALYZE TABLE … PARTITION found: of a folder "445 bytes, 1 rows" */
@@ -112,8 +122,7 @@ bool sc_table_set_remove(struct sc_table_set *s, struct sc_str name);
 struct sc_catalog;
 struct sc_error *sc_catalog_new(struct sc_catalog **ret); /* with the schema `default` */
 void sc_catalog_free(struct sc_catalog *c);
-/* Keeps it in a folder: reads what is there, completes commits that a crash has interrupted, and from now on every change is on disk when
- * its call returns. Before other threads use the catalog. One process at a time writes to such a folder. */
+/* Keeps it in a directory, which any number of processes may share; the first transaction reads it. Before other threads use the catalog. */
 struct sc_error *sc_catalog_open(struct sc_catalog *c, const struct sc_storage *storage, struct sc_str folder);
 bool sc_catalog_lasts(const struct sc_catalog *c); /* does it outlive the process? */
 
@@ -139,6 +148,8 @@ struct sc_error *sc_catalog_remove(struct sc_catalog *c, struct sc_str schema, s
 struct sc_error *sc_catalog_tables(struct sc_catalog *c, struct sc_arena *a, struct sc_hold *hold, struct sc_str schema,
                                    const struct sc_table ***ret, uint32_t *ret_n);
 
+struct sc_txn;
+
 /* Whose names: a session's. */
 struct sc_scope {
     const struct sc_table_set *temporary;
@@ -146,6 +157,7 @@ struct sc_scope {
     struct sc_str path;              /* where names without a schema are looked up: sc_path_next. Empty: in the current one */
     const struct sc_conf *conf;
     const struct sc_reader_env *env; /* to look into files with */
+    struct sc_txn *txn;              /* the statement's; NULL: files are listed without locks */
 };
 
 /* Is there such a format, and is it switched on? Avro's files want the package that Spark has them in. */

@@ -1,12 +1,15 @@
 #include "folders.h"
 
 #include "base/buf.h"
+#include "base/vec.h"
+#include "partitions.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/value/text.h"
 #include "roles/common/value/datetime/zone.h"
 #include "roles/common/formats/scan/folders.h"
 #include "roles/common/storage/glob.h"
 #include "roles/common/storage/partition.h"
+#include "roles/common/storage/path.h"
 #include "roles/common/storage/storage.h"
 
 #define MAX_COLUMNS 64u
@@ -101,7 +104,8 @@ static struct sc_error *choose_types(struct sc_arena *a, const struct sc_scope *
         const struct sc_type *type = NULL;
         for (uint32_t i = 0; i < t->n_columns; i++)
             if (sc_str_ieq(t->columns[i].name, x->fields[c].name)) type = sc_type_copy(a, t->columns[i].type);
-        for (uint32_t i = 0; guess && !t->n_columns && i < n_files; i++) {
+        bool declared = type != NULL;
+        for (uint32_t i = 0; guess && !declared && i < n_files; i++) {
             struct sc_str text = x->texts[(size_t)i * x->n + c];
             if (!text.p || (type && type->id == SC_T_STRING)) continue;
             const struct sc_type *one = sc_folder_type(a, text, zone);
@@ -152,6 +156,46 @@ static void choose_files(const struct sc_table *t, uint32_t root_depth, struct s
     *n = k;
 }
 
+/* The files of the partitions that the table has registered, wherever they are. */
+static struct sc_error *list_tracked(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t,
+                                     struct sc_file_info **ret_files, uint32_t *ret_n, struct sc_folders *ret) {
+    SC_VEC(struct sc_file_info) files = {0};
+    SC_VEC(struct sc_str) texts = {0};
+    SC_VEC(struct sc_str) names = {0};
+    struct sc_str glob = option(t, "pathGlobFilter");
+    struct sc_str *values = SC_NEW_N(a, struct sc_str, t->n_partition);
+    SC_TRY_ALLOC(values);
+    SC_TRY(sc_partitions_warn_unregistered(a, s->env, t));
+    for (const struct sc_partition *p = t->partitions; p < t->partitions + t->n_partitions; p++) {
+        struct sc_file_info *v;
+        size_t listed;
+        SC_TRY(sc_cancel_check(s->env->cancel));
+        SC_TRY(sc_partition_values(a, t, p->name, values));
+        SC_TRY(sc_partition_files(a, s->env->storage, sc_partition_directory(a, t, p), &v, &listed));
+        if (files.n + listed > UINT32_MAX)
+            return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "tables of more than 4 billion files"});
+        uint32_t n = (uint32_t)listed;
+        SC_TRY(choose_times(a, s, t, v, &n));
+        for (uint32_t i = 0; i < n; i++) {
+            if (glob.n && !sc_glob_match(glob, sc_path_base(v[i].path)))
+                continue;
+            SC_TRY_ALLOC(sc_vec_push(a, &files, v[i]));
+            SC_TRY_ALLOC(sc_vec_push(a, &names, p->location.n ? p->name : SC_STR("")));
+            for (uint32_t c = 0; c < t->n_partition; c++)
+                SC_TRY_ALLOC(sc_vec_push(a, &texts, values[c]));
+        }
+    }
+    *ret = (struct sc_folders){t->n_partition, SC_NEW_N(a, struct sc_field, t->n_partition), texts.v, names.v};
+    SC_TRY_ALLOC(ret->fields);
+    for (uint32_t c = 0; c < t->n_partition; c++) {
+        const struct sc_table_column *column = &t->columns[t->n_columns - t->n_partition + c];
+        ret->fields[c] = (struct sc_field){column->name, column->type, true};
+    }
+    *ret_files = files.v;
+    *ret_n = (uint32_t)files.n;
+    return NULL;
+}
+
 struct sc_error *sc_folders_list(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t, struct sc_file_info **files, uint32_t *n_files,
                                  struct sc_folders *ret) {
     size_t n = 0;
@@ -159,6 +203,8 @@ struct sc_error *sc_folders_list(struct sc_arena *a, const struct sc_scope *s, c
     uint32_t root_depth = depth_of(base.n ? base : t->path);
     *ret = (struct sc_folders){0};
     *n_files = 0;
+    if (t->tracks_partitions)
+        return list_tracked(a, s, t, files, n_files, ret);
     if (!t->path.n && t->n_columns) return NULL; /* CREATE TEMPORARY VIEW v (a int) USING parquet */
     struct sc_error *e = sc_storage_expand(a, s->env->storage, t->path, files, &n);
     if (e && e->cls == SC_E_PATH_NOT_FOUND && t->n_columns && !t->temporary) { /* nothing was written to it yet */
@@ -202,6 +248,10 @@ struct sc_error *sc_folders_describe(struct sc_arena *a, const struct sc_scope *
         bytes[at] = 0;
         stats[at].has_minmax = text.p && sc_folder_stat(fields[at].type, text, zone, &stats[at].min);
         stats[at].max = stats[at].min;
+    }
+    for (uint32_t i = 0; x->partitions && x->partitions[number].n && i < f->n_splits; i++) {
+        f->splits[i].partition = i ? f->splits[0].partition : sc_arena_str(a, x->partitions[number]);
+        SC_TRY_ALLOC(f->splits[i].partition.p);
     }
     f->schema = (struct sc_schema){n, fields};
     f->stats = stats;

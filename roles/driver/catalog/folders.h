@@ -8,6 +8,7 @@ struct sc_folders {
     uint32_t n;            /* columns */
     struct sc_field *fields;
     struct sc_str *texts;  /* n a file; p NULL: null */
+    struct sc_str *partitions; /* a file: its partition's name where its path does not spell that, else empty. NULL: all are empty */
 };
 
 /* Lists a table's files in `a`, sorted by path, with absolute names, and takes their folders apart: options recursiveFileLookup, pathGlobFilter

@@ -4,8 +4,10 @@
 #include "base/buf.h"
 #include "folders.h"
 #include "ids.h"
+#include "partitions.h"
 #include "roles/common/conf/packages.h"
 #include "roles/common/serde/forms.h"
+#include "transaction.h"
 
 #define ENTRIES 256u
 
@@ -272,6 +274,13 @@ static struct sc_error *make_key(struct sc_arena *a, const struct sc_scope *s, c
         sc_put_u8(&b, t->columns[i].missing.p != NULL);
         sc_put_str(&b, t->columns[i].missing);
     }
+    sc_put_varint(&b, t->n_partition);
+    for (uint32_t i = 0; i < t->n_partitions; i++) { /* the same files may have become another partition's */
+        if (!t->partitions[i].location.n)
+            continue;
+        sc_put_str(&b, t->partitions[i].name);
+        sc_put_str(&b, t->partitions[i].location);
+    }
     bool failed = b.failed;
     if (!failed) *ret = sc_arena_str(a, (struct sc_str){(char *)b.p, b.n});
     sc_buf_free(&b);
@@ -328,12 +337,28 @@ static struct sc_error *fill(struct entry *x, const struct sc_scope *s, const st
     return inspect(x, s, t, folders);
 }
 
+/* All of a commit or none of it. Inspecting the files may take long, so the locks end here. */
+static struct sc_error *list(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t,
+                             struct sc_file_info **files, uint32_t *n, struct sc_folders *folders) {
+    const struct sc_storage *storage = s->env->storage;
+    struct sc_lock *lock = NULL;
+    if (s->txn && t->path.n)
+        SC_TRY(sc_directory_lock_to_read(&s->txn->locker, t->path, sc_table_recovery(t), &lock));
+    struct sc_error *e = sc_folders_list(a, s, t, files, n, folders);
+    if (lock)
+        storage->unlock(storage->self, lock);
+    if (!e)
+        e = sc_txn_note_read(s->txn, t, sc_files_hash(*files, *n));
+    sc_txn_read_end(s->txn);
+    return e;
+}
+
 static struct sc_error *get(struct sc_relation_cache *c, struct sc_arena *scratch, const struct sc_scope *s, const struct sc_table *t, struct entry **ret) {
     struct sc_file_info *files = NULL;
     struct sc_str key = {0};
     struct sc_folders folders;
     uint32_t n = 0;
-    SC_TRY(sc_folders_list(scratch, s, t, &files, &n, &folders));
+    SC_TRY(list(scratch, s, t, &files, &n, &folders));
     SC_TRY(make_key(scratch, s, t, &key));
     if ((*ret = cached(c, key, files, n))) return NULL;
     struct sc_arena a = {0};

@@ -2,50 +2,32 @@
 
 #include <xxhash.h>
 
-#include "base/buf.h"
+#include "roles/driver/commit/record.h"
 
-#define MAGIC "SCT1"
-#define HEAD 16u
+#define MARK "SCT1"
+#define TABLE_MARK "SCT2"
 
-static const char *const kinds[] = {[SC_STORED_SCHEMA] = ".schema", [SC_STORED_TABLE] = ".table", [SC_STORED_FUNCTION] = ".function"};
+static const char *const kinds[] = {[SC_ENTRY_SCHEMA] = ".schema", [SC_ENTRY_TABLE] = ".table", [SC_ENTRY_FUNCTION] = ".function"};
 
-static const char *path_of(struct sc_arena *a, const struct sc_store *s, enum sc_stored kind, struct sc_str schema, struct sc_str name) {
+struct sc_str sc_store_path(struct sc_arena *a, const struct sc_store *s, const struct sc_entry *e) {
+    const struct sc_str names[] = {e->schema, e->name};
     struct sc_buf b = {0};
-    sc_put_str(&b, schema);
-    sc_put_str(&b, name);
-    XXH128_hash_t h = XXH3_128bits(b.p, b.n);
-    const char *path = b.failed ? NULL : sc_arena_printf(a, "%s/%016" PRIx64 "%016" PRIx64 "%s", s->folder, (uint64_t)h.high64, (uint64_t)h.low64, kinds[kind]);
-    sc_buf_free(&b);
-    return path;
-}
-
-static struct sc_error *write_file(const struct sc_store *s, enum sc_stored kind, struct sc_str schema, struct sc_str name, const struct sc_buf *body) {
-    struct sc_arena a = {0};
-    struct sc_buf head = {0};
-    struct sc_sink *k;
-    const char *path = path_of(&a, s, kind, schema, name);
-    sc_put_bytes(&head, MAGIC, 4);
-    sc_put_u32(&head, (uint32_t)body->n);
-    sc_put_u64(&head, XXH3_64bits(body->p, body->n));
-    struct sc_error *e = !path || head.failed || body->failed || body->n > UINT32_MAX ? sc_error_no_memory() : s->storage->create(s->storage->self, sc_str_c(path), &k);
-    if (!e) {
-        e = s->storage->write(s->storage->self, k, head.p, head.n);
-        if (!e) e = s->storage->write(s->storage->self, k, body->p, body->n);
-        if (e) s->storage->abort(s->storage->self, k);
-        else e = s->storage->commit(s->storage->self, k, SC_DURABLE);
+    for (size_t i = 0; i < SC_COUNTOF(names); i++) {
+        sc_put_varint(&b, names[i].n);
+        for (size_t k = 0; k < names[i].n; k++)
+            sc_put_u8(&b, (uint8_t)sc_lower(names[i].p[k]));
     }
-    sc_buf_free(&head);
-    sc_arena_free(&a);
-    return e;
+    XXH128_hash_t h = XXH3_128bits(b.p, b.n);
+    const char *path = b.failed ? NULL : sc_arena_printf(a, "%s/%016" PRIx64 "%016" PRIx64 "%s", s->folder, (uint64_t)h.high64, (uint64_t)h.low64, kinds[e->kind]);
+    sc_buf_free(&b);
+    return sc_str_c(path);
 }
 
-struct sc_error *sc_store_remove(const struct sc_store *s, enum sc_stored kind, struct sc_str schema, struct sc_str name) {
-    struct sc_arena a = {0};
-    const char *path = path_of(&a, s, kind, schema, name);
-    struct sc_error *e = path ? s->storage->remove(s->storage->self, sc_str_c(path)) : sc_error_no_memory();
-    if (!e) e = s->storage->sync(s->storage->self, sc_str_c(s->folder));
-    sc_arena_free(&a);
-    return e;
+bool sc_store_kind_of(struct sc_str path, enum sc_entry_kind *ret) {
+    for (*ret = 0; *ret < SC_COUNTOF(kinds); ++*ret)
+        if (sc_str_ends(path, sc_str_c(kinds[*ret])))
+            return true;
+    return false;
 }
 
 /* ---- parts ---- */
@@ -114,16 +96,12 @@ static void get_facts(struct sc_reader *r, struct sc_column_facts *f) {
 
 /* ---- schemas and tables ---- */
 
-struct sc_error *sc_store_put_schema(const struct sc_store *s, const struct sc_schema_info *i) {
-    struct sc_buf b = {0};
-    put_text(&b, i->name);
-    put_text(&b, i->comment);
-    put_text(&b, i->location);
-    sc_put_varint(&b, i->collation);
-    put_options(&b, i->properties, i->n_properties);
-    struct sc_error *e = write_file(s, SC_STORED_SCHEMA, i->name, SC_STR(""), &b);
-    sc_buf_free(&b);
-    return e;
+static void put_schema(struct sc_buf *b, const struct sc_schema_info *i) {
+    put_text(b, i->name);
+    put_text(b, i->comment);
+    put_text(b, i->location);
+    sc_put_varint(b, i->collation);
+    put_options(b, i->properties, i->n_properties);
 }
 
 static bool get_schema(struct sc_arena *a, struct sc_reader *r, struct sc_schema_info *i) {
@@ -135,45 +113,66 @@ static bool get_schema(struct sc_arena *a, struct sc_reader *r, struct sc_schema
 }
 
 enum { IS_VIEW = 1, EXTERNAL = 2, NAMES_GIVEN = 4 };
+enum { TRACKS_PARTITIONS = 1, HIVE = 2 };
 
-struct sc_error *sc_store_put_table(const struct sc_store *s, const struct sc_table *t) {
+static void put_table(struct sc_buf *b, const struct sc_table *t) {
     const struct sc_str texts[] = {t->schema, t->name, t->comment, t->format, t->path, t->view_text, t->view_schema};
-    struct sc_buf b = {0};
-    sc_put_u8(&b, (uint8_t)((t->is_view ? IS_VIEW : 0) | (t->external ? EXTERNAL : 0) | (t->names_given ? NAMES_GIVEN : 0)));
-    sc_put_u8(&b, t->view_mode);
-    sc_put_varint(&b, t->collation);
-    sc_put_svarint(&b, t->created_us);
-    for (size_t i = 0; i < SC_COUNTOF(texts); i++) put_text(&b, texts[i]);
-    put_options(&b, t->properties, t->n_properties);
-    put_options(&b, t->options, t->n_options);
-    sc_put_varint(&b, t->n_columns);
+    sc_put_u8(b, (uint8_t)((t->is_view ? IS_VIEW : 0) | (t->external ? EXTERNAL : 0) | (t->names_given ? NAMES_GIVEN : 0)));
+    sc_put_u8(b, t->view_mode);
+    sc_put_varint(b, t->collation);
+    sc_put_svarint(b, t->created_us);
+    for (size_t i = 0; i < SC_COUNTOF(texts); i++) put_text(b, texts[i]);
+    put_options(b, t->properties, t->n_properties);
+    put_options(b, t->options, t->n_options);
+    sc_put_varint(b, t->n_columns);
     for (uint32_t i = 0; i < t->n_columns; i++) {
         const struct sc_table_column *c = &t->columns[i];
-        put_text(&b, c->name);
-        sc_type_encode(&b, c->type);
-        sc_put_u8(&b, c->nullable);
-        put_text(&b, c->comment);
-        put_text(&b, c->default_sql);
-        put_text(&b, c->source);
-        put_facts(&b, &c->facts);
+        put_text(b, c->name);
+        sc_type_encode(b, c->type);
+        sc_put_u8(b, c->nullable);
+        put_text(b, c->comment);
+        put_text(b, c->default_sql);
+        put_text(b, c->source);
+        put_facts(b, &c->facts);
     }
-    sc_put_u8(&b, t->analyzed);
-    sc_put_varint(&b, t->n_rows);
-    sc_put_varint(&b, t->n_bytes);
-    sc_put_varint(&b, t->n_partition);
-    sc_put_varint(&b, t->n_buckets);
-    put_names(&b, t->bucket_columns, t->n_bucket_columns);
-    put_names(&b, t->sort_columns, t->n_sort_columns);
-    put_text(&b, t->view_settings);
-    for (uint32_t i = 0; i < t->n_columns; i++) put_text(&b, t->columns[i].missing);
-    sc_put_u8(&b, t->parts_counted);
-    put_options(&b, t->part_facts, t->n_part_facts);
-    for (uint32_t i = 0; i < t->n_columns; i++) put_text(&b, t->columns[i].facts.histogram);
-    put_text(&b, t->metric_text);
-    put_names(&b, t->cluster, t->n_cluster);
-    struct sc_error *e = write_file(s, SC_STORED_TABLE, t->schema, t->name, &b);
-    sc_buf_free(&b);
-    return e;
+    sc_put_u8(b, t->analyzed);
+    sc_put_varint(b, t->n_rows);
+    sc_put_varint(b, t->n_bytes);
+    sc_put_varint(b, t->n_partition);
+    sc_put_varint(b, t->n_buckets);
+    put_names(b, t->bucket_columns, t->n_bucket_columns);
+    put_names(b, t->sort_columns, t->n_sort_columns);
+    put_text(b, t->view_settings);
+    for (uint32_t i = 0; i < t->n_columns; i++) put_text(b, t->columns[i].missing);
+    sc_put_u8(b, t->parts_counted);
+    put_options(b, t->part_facts, t->n_part_facts);
+    for (uint32_t i = 0; i < t->n_columns; i++) put_text(b, t->columns[i].facts.histogram);
+    put_text(b, t->metric_text);
+    put_names(b, t->cluster, t->n_cluster);
+    sc_put_u8(b, (uint8_t)((t->tracks_partitions ? TRACKS_PARTITIONS : 0) | (t->hive ? HIVE : 0)));
+    sc_put_varint(b, t->n_partitions);
+    for (uint32_t i = 0; i < t->n_partitions; i++) {
+        sc_put_str(b, t->partitions[i].name);
+        sc_put_str(b, t->partitions[i].location);
+    }
+}
+
+static bool get_partitions(struct sc_arena *a, struct sc_reader *r, struct sc_table *t) {
+    unsigned flags = sc_get_u8(r);
+    t->tracks_partitions = flags & TRACKS_PARTITIONS;
+    t->hive = flags & HIVE;
+    size_t n = sc_get_count(r, 2);
+    t->partitions = SC_NEW_N(a, struct sc_partition, n);
+    if (!t->partitions)
+        return false;
+    for (; t->n_partitions < n; t->n_partitions++) {
+        struct sc_partition *p = &t->partitions[t->n_partitions];
+        p->name = sc_get_str(r);
+        p->location = sc_get_str(r);
+        if (!p->name.n || (t->n_partitions && sc_str_cmp(p[-1].name, p->name) >= 0))
+            r->failed = true;
+    }
+    return true;
 }
 
 static bool get_table(struct sc_arena *a, struct sc_reader *r, struct sc_table *t) {
@@ -216,7 +215,9 @@ static bool get_table(struct sc_arena *a, struct sc_reader *r, struct sc_table *
     for (uint32_t i = 0; i < t->n_columns; i++) t->columns[i].facts.histogram = get_text(r);
     if (!sc_get_left(r)) return true;
     t->metric_text = get_text(r);
-    return get_names(a, r, &t->cluster, &t->n_cluster);
+    if (!get_names(a, r, &t->cluster, &t->n_cluster))
+        return false;
+    return !sc_get_left(r) || get_partitions(a, r, t);
 }
 
 /* ---- functions ---- */
@@ -247,18 +248,14 @@ static bool get_routine_columns(struct sc_arena *a, struct sc_reader *r, const s
 
 enum { IS_TABLE = 1, BODY_IS_QUERY = 2, HAS_TYPE = 4 };
 
-struct sc_error *sc_store_put_function(const struct sc_store *s, const struct sc_routine *f) {
+static void put_function(struct sc_buf *b, const struct sc_routine *f) {
     const struct sc_str texts[] = {f->schema, f->name, f->comment, f->body, f->at_schema};
-    struct sc_buf b = {0};
-    sc_put_u8(&b, (uint8_t)((f->is_table ? IS_TABLE : 0) | (f->body_is_query ? BODY_IS_QUERY : 0) | (f->returns ? HAS_TYPE : 0)));
-    for (size_t i = 0; i < SC_COUNTOF(texts); i++) put_text(&b, texts[i]);
-    if (f->returns) sc_type_encode(&b, f->returns);
-    put_routine_columns(&b, f->params, f->n_params);
-    put_routine_columns(&b, f->columns, f->n_columns);
-    put_text(&b, f->settings);
-    struct sc_error *e = write_file(s, SC_STORED_FUNCTION, f->schema, f->name, &b);
-    sc_buf_free(&b);
-    return e;
+    sc_put_u8(b, (uint8_t)((f->is_table ? IS_TABLE : 0) | (f->body_is_query ? BODY_IS_QUERY : 0) | (f->returns ? HAS_TYPE : 0)));
+    for (size_t i = 0; i < SC_COUNTOF(texts); i++) put_text(b, texts[i]);
+    if (f->returns) sc_type_encode(b, f->returns);
+    put_routine_columns(b, f->params, f->n_params);
+    put_routine_columns(b, f->columns, f->n_columns);
+    put_text(b, f->settings);
 }
 
 static bool get_function(struct sc_arena *a, struct sc_reader *r, struct sc_routine *f) {
@@ -273,42 +270,64 @@ static bool get_function(struct sc_arena *a, struct sc_reader *r, struct sc_rout
     return true;
 }
 
-/* ---- loading ---- */
+/* ---- entries ---- */
 
-static struct sc_error *read_file(const struct sc_store *s, struct sc_arena *a, const struct sc_file_info *f, struct sc_reader *ret) {
-    struct sc_file *file;
-    unsigned char *p = f->size <= UINT32_MAX ? sc_arena_alloc(a, (size_t)f->size) : NULL;
-    SC_TRY_ALLOC(p);
-    SC_TRY(s->storage->open(s->storage->self, f->path, NULL, &file));
-    struct sc_error *e = s->storage->read(s->storage->self, file, 0, p, (size_t)f->size, NULL);
-    s->storage->close(s->storage->self, file);
-    SC_TRY(e);
-    *ret = sc_reader(p, (size_t)f->size);
-    const unsigned char *magic = sc_get_bytes(ret, 4);
-    uint32_t n = sc_get_u32(ret);
-    uint64_t sum = sc_get_u64(ret);
-    if (magic && memcmp(magic, MAGIC, 4) == 0 && !ret->failed && n == sc_get_left(ret) && sum == XXH3_64bits(ret->p, n)) return NULL;
-    return SC_ERR(FILE_CORRUPT, {"path", f->path.p}, {"offset", "0"}, {"reason", "it is not valid catalog metadata"});
+void sc_store_encode(const struct sc_entry *e, struct sc_buf *body) {
+    if (e->kind == SC_ENTRY_SCHEMA)
+        put_schema(body, e->value);
+    else if (e->kind == SC_ENTRY_TABLE)
+        put_table(body, e->value);
+    else
+        put_function(body, e->value);
 }
 
-static struct sc_error *load_one(const struct sc_store *s, struct sc_arena *a, const struct sc_file_info *f, enum sc_stored kind, const struct sc_store_reader *r) {
+static struct sc_error *corrupt(struct sc_str path, unsigned offset, const char *reason) {
+    return SC_ERR(FILE_CORRUPT, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(path))}, {"offset", SC_F("%u", offset)}, {"reason", reason});
+}
+
+struct sc_error *sc_store_decode(struct sc_arena *a, struct sc_reader body, struct sc_str path, struct sc_entry *e) {
+    union value {
+        struct sc_schema_info schema;
+        struct sc_table table;
+        struct sc_routine function;
+    } *v = SC_NEW(a, union value);
+    SC_TRY_ALLOC(v);
+    if (e->kind == SC_ENTRY_SCHEMA) {
+        SC_TRY_ALLOC(get_schema(a, &body, &v->schema) ? v : NULL);
+        *e = sc_entry_of_schema(&v->schema);
+    } else if (e->kind == SC_ENTRY_TABLE) {
+        SC_TRY_ALLOC(get_table(a, &body, &v->table) ? v : NULL);
+        *e = sc_entry_of_table(&v->table);
+    } else {
+        SC_TRY_ALLOC(get_function(a, &body, &v->function) ? v : NULL);
+        *e = sc_entry_of_function(&v->function);
+    }
+    return body.failed ? corrupt(path, SC_RECORD_HEAD_BYTES, "it was written by an incompatible version of sparkc") : NULL;
+}
+
+struct sc_error *sc_store_write(const struct sc_store *s, const struct sc_entry *e) {
+    struct sc_arena a = {0};
+    struct sc_buf body = {0};
+    struct sc_str path = sc_store_path(&a, s, e);
+    struct sc_error *err = path.p ? NULL : sc_error_no_memory();
+    if (!err && e->value) {
+        sc_store_encode(e, &body);
+        err = sc_record_write(s->storage, path, e->kind == SC_ENTRY_TABLE ? TABLE_MARK : MARK, &body, SC_DURABLE);
+    } else if (!err) {
+        err = s->storage->remove(s->storage->self, path);
+        if (!err)
+            err = s->storage->sync(s->storage->self, sc_str_c(s->folder));
+    }
+    sc_buf_free(&body);
+    sc_arena_free(&a);
+    return err;
+}
+
+struct sc_error *sc_store_read(struct sc_arena *a, const struct sc_store *s, struct sc_str path, struct sc_entry *e) {
+    struct sc_str file;
     struct sc_reader body;
-    struct sc_schema_info info = {0};
-    struct sc_table t = {0};
-    struct sc_routine fn = {0};
-    SC_TRY(read_file(s, a, f, &body));
-    bool memory = kind == SC_STORED_SCHEMA ? get_schema(a, &body, &info) : kind == SC_STORED_TABLE ? get_table(a, &body, &t) : get_function(a, &body, &fn);
-    if (!memory) return sc_error_no_memory();
-    if (body.failed) return SC_ERR(FILE_CORRUPT, {"path", f->path.p}, {"offset", SC_F("%u", HEAD)}, {"reason", "it was written by a different version of sparkc"});
-    return kind == SC_STORED_SCHEMA ? r->schema(r->arg, &info) : kind == SC_STORED_TABLE ? r->table(r->arg, &t) : r->function(r->arg, &fn);
-}
-
-struct sc_error *sc_store_load(const struct sc_store *s, struct sc_arena *a, const struct sc_store_reader *r) {
-    struct sc_file_info *v;
-    size_t n;
-    SC_TRY(s->storage->list(s->storage->self, a, sc_str_c(s->folder), &v, &n));
-    for (unsigned kind = 0; kind < SC_COUNTOF(kinds); kind++)
-        for (size_t i = 0; i < n; i++)
-            if (sc_str_ends(v[i].path, sc_str_c(kinds[kind]))) SC_TRY(load_one(s, a, &v[i], (enum sc_stored)kind, r));
-    return NULL;
+    SC_TRY(sc_record_load(a, s->storage, path, &file));
+    if (!sc_record_open(file, MARK, &body) && !(e->kind == SC_ENTRY_TABLE && sc_record_open(file, TABLE_MARK, &body)))
+        return corrupt(path, 0, "it is not valid catalog metadata");
+    return sc_store_decode(a, body, path, e);
 }

@@ -1,33 +1,33 @@
 /* A catalog's description on disk: a file for each schema, table, view and function, replaced whole, so that a crash at any point leaves the old
  * or the new one. Private to the folder.
  *
- *   "SCT1" | u32 length of the body | u64 XXH3 of the body | body: a schema's or a table's members, in the order of catalog.h
+ * Each is a record (../commit/record.h) of the object's members; docs/compatibility.md has the layout. A table has the mark "SCT2", or "SCT1"
+ * without the members from `tracks_partitions` on; schemas and functions have "SCT1".
  *
  * Files are named by a hash of the names: those may hold anything. */
 #ifndef SC_CATALOG_STORE_H
 #define SC_CATALOG_STORE_H
 
-#include "catalog.h"
+#include "base/buf.h"
+#include "transaction.h"
 
 struct sc_store {
     const struct sc_storage *storage;
     char *folder;
 };
 
-enum sc_stored { SC_STORED_SCHEMA, SC_STORED_TABLE, SC_STORED_FUNCTION };
+/* Of the entry's file, in `a`; .p NULL: out of memory. */
+struct sc_str sc_store_path(struct sc_arena *a, const struct sc_store *s, const struct sc_entry *e);
+/* False if `path` is not that of an entry. */
+bool sc_store_kind_of(struct sc_str path, enum sc_entry_kind *ret);
 
-struct sc_error *sc_store_put_schema(const struct sc_store *s, const struct sc_schema_info *info);
-struct sc_error *sc_store_put_table(const struct sc_store *s, const struct sc_table *t);
-struct sc_error *sc_store_put_function(const struct sc_store *s, const struct sc_routine *f);
-/* A schema's own file has an empty `name`. */
-struct sc_error *sc_store_remove(const struct sc_store *s, enum sc_stored kind, struct sc_str schema, struct sc_str name);
+void sc_store_encode(const struct sc_entry *e, struct sc_buf *body);
+/* e->kind is set; the rest goes into `a` or refers to the body. FILE_CORRUPT names `path`. */
+struct sc_error *sc_store_decode(struct sc_arena *a, struct sc_reader body, struct sc_str path, struct sc_entry *e);
 
-struct sc_store_reader { /* what was found is in `a`; called for schemas first */
-    struct sc_error *(*schema)(void *arg, const struct sc_schema_info *info);
-    struct sc_error *(*table)(void *arg, const struct sc_table *t);
-    struct sc_error *(*function)(void *arg, const struct sc_routine *f);
-    void *arg;
-};
-struct sc_error *sc_store_load(const struct sc_store *s, struct sc_arena *a, const struct sc_store_reader *r);
+/* Durably; an entry without a value removes its file. */
+struct sc_error *sc_store_write(const struct sc_store *s, const struct sc_entry *e);
+/* As sc_store_decode. PATH_NOT_FOUND. */
+struct sc_error *sc_store_read(struct sc_arena *a, const struct sc_store *s, struct sc_str path, struct sc_entry *e);
 
 #endif

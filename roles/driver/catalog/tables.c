@@ -78,6 +78,19 @@ static bool copy_names(struct sc_arena *a, struct sc_str **v, uint32_t n) {
     return true;
 }
 
+static bool copy_partitions(struct sc_arena *a, struct sc_partition **v, uint32_t n) {
+    struct sc_partition *copy = SC_NEW_N(a, struct sc_partition, n);
+    if (!copy)
+        return false;
+    for (uint32_t i = 0; i < n; i++) {
+        copy[i] = (*v)[i];
+        if (!copy_str(a, &copy[i].name) || !copy_str(a, &copy[i].location))
+            return false;
+    }
+    *v = copy;
+    return true;
+}
+
 static bool lower(struct sc_arena *a, struct sc_str *s) {
     char *p = sc_arena_strndup(a, s->p, s->n);
     for (size_t i = 0; p && i < s->n; i++) p[i] = sc_lower(p[i]);
@@ -94,7 +107,7 @@ static struct sc_table *copy_table(const struct sc_table *from) {
         !copy_str(&a, &t->view_text) || !copy_str(&a, &t->view_schema) || !copy_str(&a, &t->view_settings) || !copy_str(&a, &t->metric_text) || !copy_options(&a, &t->options, t->n_options) ||
         !copy_options(&a, &t->properties, t->n_properties) || !copy_options(&a, &t->part_facts, t->n_part_facts) || !copy_columns(&a, &t->columns, t->n_columns) ||
         !copy_names(&a, &t->bucket_columns, t->n_bucket_columns) || !copy_names(&a, &t->sort_columns, t->n_sort_columns) ||
-        !copy_names(&a, &t->cluster, t->n_cluster)) {
+        !copy_names(&a, &t->cluster, t->n_cluster) || !copy_partitions(&a, &t->partitions, t->n_partitions)) {
         sc_arena_free(&a);
         return NULL;
     }

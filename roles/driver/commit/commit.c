@@ -3,15 +3,10 @@
 #include <sys/random.h>
 #include <time.h>
 
-#include "base/buf.h"
+#include "base/map.h"
+#include "roles/common/storage/path.h"
 
-#define PREFIX "_temporary-"
-#define JOURNAL "commit"
-#define MAGIC "SCC1"
-
-static struct sc_str join(struct sc_arena *a, struct sc_str folder, struct sc_str name) {
-    return sc_str_c(sc_arena_printf(a, SC_STR_FMT "%s" SC_STR_FMT, SC_STR_ARG(folder), folder.n && folder.p[folder.n - 1] == '/' ? "" : "/", SC_STR_ARG(name)));
-}
+#define BEGIN_ATTEMPTS 8
 
 /* A UUID that sorts by time (RFC 9562, version 7, with parts of a millisecond): files are read by name, so rows come in the order in
  * which they were inserted. */
@@ -29,37 +24,67 @@ static struct sc_error *new_id(char ret[37]) {
     return NULL;
 }
 
-struct sc_error *sc_commit_begin(struct sc_arena *a, const struct sc_storage *storage, struct sc_str path, enum sc_durable durable, struct sc_commit *ret) {
-    *ret = (struct sc_commit){.a = a, .storage = storage, .path = path, .durable = durable};
-    SC_TRY(new_id(ret->id));
-    const char *name = sc_arena_printf(a, PREFIX "%s", ret->id);
-    SC_TRY_ALLOC(name);
-    ret->folder = join(a, path, sc_str_c(name));
-    SC_TRY_ALLOC(ret->folder.p);
-    return storage->make_dir(storage->self, ret->folder);
+/* Under the directory's lock, so that no sweep sees the staging directory before it has an owner. */
+static struct sc_error *create_staging(struct sc_commit *c, struct sc_str owner) {
+    const struct sc_storage *s = c->storage;
+    SC_TRY(s->make_dir(s->self, c->path));
+    SC_TRY(sc_commit_lock(c));
+    struct sc_error *e = s->make_dir(s->self, c->folder);
+    if (!e)
+        e = sc_lock_acquire(&c->locker, owner, SC_LOCK_FILE | SC_LOCK_CREATE | SC_LOCK_EXCLUSIVE, &c->owner);
+    s->unlock(s->self, c->directory);
+    c->directory = NULL;
+    return e;
 }
 
-void sc_commit_abort(struct sc_commit *c) {
-    if (c->folder.p) sc_error_free(c->storage->remove(c->storage->self, c->folder)); /* hidden from readers if it stays */
+struct sc_error *sc_commit_begin(struct sc_arena *a, const struct sc_locker *l, struct sc_str path, enum sc_durable durable,
+                                 enum sc_recovery recovery, struct sc_commit *ret) {
+    *ret = (struct sc_commit){.a = a, .storage = l->storage, .path = path, .durable = durable, .locker = *l, .recovery = recovery};
+    SC_TRY(new_id(ret->id));
+    ret->folder = sc_path_join(a, path, sc_str_c(SC_F(SC_STAGING_PREFIX "%s", ret->id)));
+    SC_TRY_ALLOC(ret->folder.p);
+    struct sc_str owner = sc_path_join(a, ret->folder, SC_STR(SC_STAGING_OWNER));
+    SC_TRY_ALLOC(owner.p);
+    for (int attempt = 1;; attempt++) { /* others may remove the directories while they are empty */
+        struct sc_error *e = create_staging(ret, owner);
+        if (!e || e->cls != SC_E_PATH_NOT_FOUND || attempt == BEGIN_ATTEMPTS)
+            return e;
+        sc_error_free(e);
+    }
+}
+
+struct sc_error *sc_commit_lock(struct sc_commit *c) {
+    return sc_directory_lock_to_write(&c->locker, c->path, c->recovery, &c->directory);
+}
+
+/* The journal goes first and durably, since replaying it after a later commit would undo that one; the owner goes last,
+ * so that whatever a crash leaves is recognized as abandoned. */
+static struct sc_error *remove_staging(struct sc_commit *c) {
+    const struct sc_storage *s = c->storage;
+    struct sc_file_info *v;
+    size_t n;
+    if (c->journaled) {
+        SC_TRY(s->remove(s->self, c->evidence[0]));
+        SC_TRY(s->sync(s->self, c->folder));
+    }
+    SC_TRY(sc_list_if_exists(c->a, s, c->folder, &v, &n));
+    for (size_t i = 0; i < n; i++)
+        if (!sc_str_eqc(sc_path_base(v[i].path), SC_STAGING_OWNER))
+            SC_TRY(s->remove(s->self, v[i].path));
+    s->unlock(s->self, c->owner); /* NFS cannot remove a directory with an open file */
+    c->owner = NULL;
+    return s->remove(s->self, c->folder);
+}
+
+void sc_commit_end(struct sc_commit *c) {
+    if (c->folder.p && (c->applied || !c->journaled))
+        sc_error_free(remove_staging(c)); /* what stays is hidden from readers, and the next writer removes it */
+    c->storage->unlock(c->storage->self, c->owner);
+    c->storage->unlock(c->storage->self, c->directory);
+    c->owner = c->directory = NULL;
 }
 
 /* ---- what is to be done ---- */
-
-struct change {
-    struct sc_str from, to; /* .to.p NULL: remove */
-};
-
-struct changes {
-    SC_VEC(struct change) v;
-    SC_VEC(struct sc_str) folders; /* whose names change */
-};
-
-static struct sc_error *add_folder(struct sc_arena *a, struct changes *x, struct sc_str folder) {
-    for (size_t i = x->folders.n; i-- > 0;)
-        if (sc_str_eq(x->folders.v[i], folder)) return NULL;
-    SC_TRY_ALLOC(sc_vec_push(a, &x->folders, folder));
-    return NULL;
-}
 
 static int by_order(const void *p, const void *q) {
     const struct sc_commit_file *x = p, *y = q;
@@ -67,162 +92,100 @@ static int by_order(const void *p, const void *q) {
     return sc_str_cmp(x->partition, y->partition);
 }
 
-/* The folder and those above it up to the table's own. */
-static struct sc_error *add_folders(struct sc_commit *c, struct changes *x, struct sc_str partition) {
-    for (size_t n = partition.n; n; n--) {
-        if (n != partition.n && partition.p[n] != '/') continue;
-        struct sc_str folder = join(c->a, c->path, sc_str_sub(partition, 0, n));
-        SC_TRY_ALLOC(folder.p);
-        size_t had = x->folders.n;
-        SC_TRY(add_folder(c->a, x, folder));
-        if (x->folders.n == had) return NULL; /* then those above are there too */
-    }
-    return add_folder(c->a, x, c->path);
+/* A directory that takes no files must stop the write before the commit point, not after it. */
+static struct sc_error *check_writable(struct sc_commit *c, struct sc_str location) {
+    const struct sc_storage *s = c->storage;
+    struct sc_str directory = sc_path_join(c->a, c->path, location);
+    struct sc_str probe = directory.p ? sc_path_join(c->a, directory, SC_STR("_probe")) : directory;
+    struct sc_sink *sink = NULL;
+    SC_TRY_ALLOC(probe.p);
+    if (sc_path_is_absolute(location))
+        SC_TRY(s->make_dir(s->self, directory));
+    SC_TRY(sc_ignore_not_found(s->create(s->self, probe, &sink)));
+    s->abort(s->self, sink);
+    return NULL;
 }
 
-static struct sc_error *plan(struct sc_commit *c, const char *suffix, struct changes *x) {
-    if (c->files.n) qsort(c->files.v, c->files.n, sizeof *c->files.v, by_order);
-    for (size_t i = 0; i < c->removals.n; i++) SC_TRY_ALLOC(sc_vec_push(c->a, &x->v, ((struct change){c->removals.v[i], {0}})));
-    if (c->removals.n) SC_TRY(add_folder(c->a, x, c->path));
-    for (size_t i = 0; i < c->files.n; i++) {
-        const struct sc_commit_file *f = &c->files.v[i];
-        struct sc_str folder = f->partition.n ? join(c->a, c->path, f->partition) : c->path;
-        const char *name = sc_arena_printf(c->a, "part-%05zu-%s" SC_STR_FMT "%sc000%s", i, c->id, SC_STR_ARG(f->bucket), f->partition.n || f->bucket.n ? "." : "-", suffix);
-        SC_TRY_ALLOC(name);
-        SC_TRY_ALLOC(folder.p);
-        struct change move = {join(c->a, c->folder, f->name), join(c->a, folder, sc_str_c(name))};
-        if (!move.from.p || !move.to.p || !sc_vec_push(c->a, &x->v, move)) return sc_error_no_memory();
-        SC_TRY(add_folders(c, x, f->partition));
+/* With those above it in the table, whose new entries need a sync too. */
+static struct sc_error *add_directory(struct sc_commit *c, struct sc_map *seen, struct sc_str location) {
+    for (; location.n && !sc_map_get(seen, location); location = sc_path_parent(location)) {
+        SC_TRY_ALLOC(sc_map_put(c->a, seen, location, c) ? c : NULL);
+        SC_TRY_ALLOC(sc_vec_push(c->a, &c->journal.directories, location));
+        SC_TRY(check_writable(c, location));
+        if (sc_path_is_absolute(location))
+            break;
     }
     return NULL;
 }
 
-/* ---- the journal ---- */
-
-static struct sc_error *journal_write(struct sc_commit *c, const struct changes *x) {
-    const struct sc_storage *s = c->storage;
-    struct sc_str name = join(c->a, c->folder, SC_STR(JOURNAL));
-    struct sc_buf b = {0};
-    struct sc_sink *k;
-    SC_TRY_ALLOC(name.p);
-    sc_put_bytes(&b, MAGIC, 4);
-    sc_put_varint(&b, x->v.n);
-    for (size_t i = 0; i < x->v.n; i++) {
-        sc_put_str(&b, x->v.v[i].from);
-        sc_put_str(&b, x->v.v[i].to);
-    }
-    sc_put_varint(&b, x->folders.n);
-    for (size_t i = 0; i < x->folders.n; i++) sc_put_str(&b, x->folders.v[i]);
-    struct sc_error *e = b.failed ? sc_error_no_memory() : s->create(s->self, name, &k);
-    if (!e && (e = s->write(s->self, k, b.p, b.n))) s->abort(s->self, k);
-    else if (!e) e = s->commit(s->self, k, SC_DURABLE);
-    sc_buf_free(&b);
-    return e ? e : s->sync(s->self, c->path); /* the job's folder itself */
+static struct sc_error *check_staged(struct sc_commit *c) {
+    struct sc_map staged = {0};
+    struct sc_file_info *v;
+    size_t n;
+    SC_TRY(sc_list_if_exists(c->a, c->storage, c->folder, &v, &n));
+    for (size_t i = 0; i < n; i++)
+        SC_TRY_ALLOC(sc_map_put(c->a, &staged, sc_path_base(v[i].path), c) ? c : NULL);
+    bool complete = n > 0;
+    for (size_t i = 0; i < c->files.n; i++)
+        complete = complete && sc_map_get(&staged, c->files.v[i].name);
+    if (complete)
+        return NULL;
+    return SC_ERR(WRITE_CONFLICT, {"table", SC_F(SC_STR_FMT, SC_STR_ARG(c->path))},
+                  {"reason", "its staged files were removed, or its executors do not share this directory"});
 }
 
-static struct sc_error *journal_read(struct sc_arena *a, const struct sc_storage *s, struct sc_str path, struct changes *x) {
-    struct sc_file *f;
-    SC_TRY(s->open(s->self, path, NULL, &f));
-    uint64_t size = s->size(s->self, f);
-    void *p = size <= SIZE_MAX ? sc_arena_alloc(a, (size_t)size) : NULL;
-    struct sc_error *e = p ? s->read(s->self, f, 0, p, (size_t)size, NULL) : sc_error_no_memory();
-    s->close(s->self, f);
-    SC_TRY(e);
-    struct sc_reader r = sc_reader(p, (size_t)size);
-    const unsigned char *magic = sc_get_bytes(&r, 4);
-    bool ok = !r.failed && memcmp(magic, MAGIC, 4) == 0;
-    for (size_t i = 0, n = ok ? sc_get_count(&r, 2) : 0; i < n && !r.failed; i++) {
-        struct change c = {.from = sc_get_str(&r)};
-        c.to = sc_get_str(&r);
-        if (!c.to.n) c.to.p = NULL;
-        SC_TRY_ALLOC(sc_vec_push(a, &x->v, c));
+struct sc_error *sc_commit_plan(struct sc_commit *c, const char *suffix) {
+    struct sc_map seen = {0};
+    SC_TRY(check_staged(c));
+    if (c->files.n) qsort(c->files.v, c->files.n, sizeof *c->files.v, by_order);
+    for (size_t i = 0; i < c->removals.n; i++) {
+        struct sc_str path = c->removals.v[i];
+        sc_path_is_within(path, c->path, &path);
+        SC_TRY_ALLOC(sc_vec_push(c->a, &c->journal.removals, path));
     }
-    for (size_t i = 0, n = ok ? sc_get_count(&r, 1) : 0; i < n && !r.failed; i++) SC_TRY_ALLOC(sc_vec_push(a, &x->folders, sc_get_str(&r)));
-    if (ok && !r.failed) return NULL;
-    return SC_ERR(FILE_CORRUPT, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(path))}, {"offset", "0"}, {"reason", "it is not a valid commit manifest"});
+    for (size_t i = 0; i < c->directories.n; i++)
+        SC_TRY(add_directory(c, &seen, c->directories.v[i]));
+    for (size_t i = 0; i < c->files.n; i++) {
+        const struct sc_commit_file *f = &c->files.v[i];
+        struct sc_str location = f->location.n ? f->location : f->partition;
+        const char *name = sc_arena_printf(c->a, "part-%05zu-%s" SC_STR_FMT "%sc000%s", i, c->id, SC_STR_ARG(f->bucket), f->partition.n || f->bucket.n ? "." : "-", suffix);
+        SC_TRY_ALLOC(name);
+        struct sc_journal_move move = {sc_path_join(c->a, sc_path_base(c->folder), f->name),
+                                       location.n ? sc_path_join(c->a, location, sc_str_c(name)) : sc_str_c(name)};
+        if (!move.from.p || !move.to.p || !sc_vec_push(c->a, &c->journal.moves, move))
+            return sc_error_no_memory();
+        SC_TRY(add_directory(c, &seen, location));
+    }
+    c->evidence[0] = sc_path_join(c->a, c->folder, SC_STR(SC_STAGING_JOURNAL));
+    c->evidence[1] = c->files.n ? sc_path_join(c->a, c->path, c->journal.moves.v[0].to) : c->evidence[0];
+    return c->evidence[0].p && c->evidence[1].p ? NULL : sc_error_no_memory();
 }
 
 /* ---- doing it ---- */
 
-static struct sc_error *ignore_absent(struct sc_error *e) {
-    if (!e || e->cls != SC_E_PATH_NOT_FOUND) return e;
-    sc_error_free(e);
-    return NULL;
+struct sc_error *sc_commit_decide(struct sc_commit *c, bool always) {
+    const struct sc_storage *s = c->storage;
+    if (c->durable == SC_VOLATILE || (!always && c->journal.removals.n + c->journal.moves.n <= 1))
+        return NULL;
+    struct sc_error *e = s->sync(s->self, c->path); /* the staging directory itself */
+    if (!e)
+        e = sc_journal_write(s, c->evidence[0], &c->journal);
+    if (e)
+        sc_error_free(s->remove(s->self, c->evidence[0]));
+    c->journaled = !e;
+    return e;
 }
 
-static struct sc_error *mark_success(struct sc_arena *a, const struct sc_storage *s, struct sc_str path) {
-    struct sc_sink *k;
-    struct sc_str name = join(a, path, SC_STR("_SUCCESS"));
-    SC_TRY_ALLOC(name.p);
-    SC_TRY(s->create(s->self, name, &k));
-    return s->commit(s->self, k, SC_VOLATILE);
-}
-
-/* A file that is not there was moved already: before a crash (`again`), or just now by someone who found the journal. */
-static struct sc_error *move(struct sc_arena *a, const struct sc_storage *s, const struct change *c, bool again) {
-    struct sc_file_info *v;
-    size_t n;
-    struct sc_error *e = s->move(s->self, c->from, c->to);
-    if (!e || e->cls != SC_E_PATH_NOT_FOUND) return e;
-    struct sc_error *absent = again ? NULL : s->list(s->self, a, c->to, &v, &n);
-    if (absent) {
-        sc_error_free(absent);
-        return e;
+struct sc_error *sc_commit_apply(struct sc_commit *c) {
+    struct sc_error *e = sc_journal_apply(c->a, c->storage, c->path, &c->journal, c->durable != SC_VOLATILE, false);
+    c->applied = !e;
+    if (e && c->journaled)
+        return sc_error_because(SC_ERR(INCOMPLETE_COMMIT, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(c->path))},
+                                       {"remedy", "correct the cause, and the next statement on it completes the write"}), e);
+    for (size_t i = 0; i < c->journal.moves.n && e; i++) { /* nothing rather than a part */
+        struct sc_str path = sc_path_join(c->a, c->path, c->journal.moves.v[i].to);
+        if (path.p)
+            sc_error_free(c->storage->remove(c->storage->self, path));
     }
-    sc_error_free(e);
-    return NULL;
-}
-
-static struct sc_error *apply(struct sc_arena *a, const struct sc_storage *s, struct sc_str path, const struct changes *x, enum sc_durable durable, bool again) {
-    for (size_t i = 0; i < x->v.n; i++)
-        if (!x->v.v[i].to.p) SC_TRY(s->remove(s->self, x->v.v[i].from));
-    for (size_t i = x->folders.n; i-- > 0;)
-        if (x->folders.v[i].n > path.n) SC_TRY(s->make_dir(s->self, x->folders.v[i]));
-    for (size_t i = 0; i < x->v.n; i++)
-        if (x->v.v[i].to.p) SC_TRY(move(a, s, &x->v.v[i], again));
-    SC_TRY(mark_success(a, s, path));
-    for (size_t i = 0; i < x->folders.n && durable != SC_VOLATILE; i++) SC_TRY(s->sync(s->self, x->folders.v[i]));
-    return NULL;
-}
-
-struct sc_error *sc_commit_finish(struct sc_commit *c, const char *suffix) {
-    struct changes x = {0};
-    SC_TRY(plan(c, suffix, &x));
-    bool journal = c->durable != SC_VOLATILE && (x.v.n > 1 || c->hold);
-    if (journal) SC_TRY(journal_write(c, &x));
-    if (c->hold) SC_TRY(c->hold(c->hold_arg));
-    struct sc_error *e = apply(c->a, c->storage, c->path, &x, c->durable, false);
-    if (e && journal) { /* it holds: what stopped us may have passed for the next who comes */
-        c->folder.p = NULL;
-        return e;
-    }
-    for (size_t i = 0; i < x.v.n && e; i++) /* nothing rather than a part */
-        if (x.v.v[i].to.p) sc_error_free(c->storage->remove(c->storage->self, x.v.v[i].to));
-    SC_TRY(e);
-    return c->storage->remove(c->storage->self, c->folder);
-}
-
-struct sc_error *sc_commit_recover(const struct sc_storage *s, struct sc_str path) {
-    struct sc_arena a = {0};
-    struct sc_file_info *v, *inner;
-    size_t n = 0, m;
-    struct sc_error *e = ignore_absent(s->list(s->self, &a, path, &v, &n));
-    for (size_t i = 0; i < n && !e; i++) {
-        struct sc_str name = sc_str_sub(v[i].path, SC_MIN(path.n + (path.n && path.p[path.n - 1] != '/'), v[i].path.n), v[i].path.n);
-        if (!v[i].is_dir || !sc_str_starts(name, SC_STR(PREFIX))) continue;
-        struct changes x = {0};
-        struct sc_str journal = join(&a, v[i].path, SC_STR(JOURNAL));
-        if (!journal.p) e = sc_error_no_memory();
-        if (!e) e = s->list(s->self, &a, journal, &inner, &m);
-        if (e && e->cls == SC_E_PATH_NOT_FOUND) { /* another job is at work there, or was */
-            sc_error_free(e);
-            e = NULL;
-            continue;
-        }
-        if (!e) e = journal_read(&a, s, journal, &x);
-        if (!e) e = apply(&a, s, path, &x, SC_DURABLE, true);
-        if (!e) e = s->remove(s->self, v[i].path);
-    }
-    sc_arena_free(&a);
     return e;
 }

@@ -1,18 +1,19 @@
-/* Commits.
+/* A write to a table's directory: all of its files appear, or none. One thread at a time.
  *
- *   begin    makes <path>/_temporary-<id>, into which tasks write files under names that no other attempt uses
- *   finish   1. journal: the list of all that is to be moved and removed, made durable in that folder; then `hold`. From here on the commit holds
- *            2. removals, moves; 3. _SUCCESS, the last thing to appear; 4. the folder goes, and the journal with it
- *   abort    the folder goes
+ *   begin    creates <path>/_temporary-<id>, into which tasks write files under names that no other attempt uses
+ *   lock     takes the directory's lock (directory.h); the caller then validates the write and chooses what it replaces
+ *   plan     names the files and checks that they can be moved
+ *   decide   makes the journal durable. This is the commit point: after a crash, whoever finds the journal completes it
+ *   apply    removals, then moves, then _SUCCESS
+ *   end      removes the staging directory and releases the locks; always called
  *
- * Every step may be repeated, so whoever finds a journal completes the commit (sc_commit_recover): the next writer to the table, or the
- * catalog when it opens one. A commit that changes one name needs no journal: that is atomic by itself. What does not outlive the process
- * (SC_VOLATILE) needs neither a journal nor the disk's word. */
+ * A commit that changes one name is atomic without a journal. What does not outlive the process (SC_VOLATILE) has neither a
+ * journal nor fsyncs. */
 #ifndef SC_DRIVER_COMMIT_H
 #define SC_DRIVER_COMMIT_H
 
-#include "base/storage.h"
-#include "base/vec.h"
+#include "directory.h"
+#include "journal.h"
 
 struct sc_commit_file {
     struct sc_str name;      /* in the job's folder */
@@ -20,6 +21,7 @@ struct sc_commit_file {
     struct sc_str bucket;    /* "_00003", or empty: part of the file's name, by which Spark knows it */
     uint64_t order;          /* files are numbered in this order */
     uint64_t rows, bytes;
+    struct sc_str location;  /* of its partition, relative to the table or absolute; empty: `partition` is */
 };
 
 struct sc_commit {
@@ -29,18 +31,30 @@ struct sc_commit {
     struct sc_str folder;    /* of the job */
     char id[37];             /* a UUID: part of the files' names */
     enum sc_durable durable;
+    /* Filled in by the caller before sc_commit_plan. */
     SC_VEC(struct sc_commit_file) files;
-    SC_VEC(struct sc_str) removals; /* whole paths */
-    struct sc_error *(*hold)(void *arg); /* what the commit depends on, done when nothing else can fail: a new table's entry; NULL: nothing */
-    void *hold_arg;
+    SC_VEC(struct sc_str) removals;    /* whole paths */
+    SC_VEC(struct sc_str) directories; /* of partitions that exist afterwards even without files; as `location` */
+    /* After sc_commit_plan: once the write has committed, at least one of these paths exists. */
+    struct sc_str evidence[2];
+    /* Private. */
+    struct sc_locker locker;
+    enum sc_recovery recovery;
+    struct sc_lock *owner, *directory;
+    struct sc_journal journal;
+    bool journaled, applied;
 };
 
-struct sc_error *sc_commit_begin(struct sc_arena *a, const struct sc_storage *storage, struct sc_str path, enum sc_durable durable, struct sc_commit *ret);
-/* `suffix`: ".snappy.parquet". Removes what `removals` names and puts `files` in their places; on error before the journal the table is
- * as it was. Call abort afterwards in any case but success. */
-struct sc_error *sc_commit_finish(struct sc_commit *c, const char *suffix);
-void sc_commit_abort(struct sc_commit *c);
-/* Completes what a crash has interrupted. */
-struct sc_error *sc_commit_recover(const struct sc_storage *storage, struct sc_str path);
+/* Call sc_commit_end even if this fails. */
+struct sc_error *sc_commit_begin(struct sc_arena *a, const struct sc_locker *l, struct sc_str path, enum sc_durable durable,
+                                 enum sc_recovery recovery, struct sc_commit *ret);
+struct sc_error *sc_commit_lock(struct sc_commit *c);
+/* `suffix`: ".snappy.parquet". WRITE_CONFLICT if somebody has removed staged files. */
+struct sc_error *sc_commit_plan(struct sc_commit *c, const char *suffix);
+/* `always`: something else depends on the commit point, so even a single step needs a journal. On error nothing has changed. */
+struct sc_error *sc_commit_decide(struct sc_commit *c, bool always);
+/* INCOMPLETE_COMMIT if it fails with a journal, which then stays for the next statement on the table. */
+struct sc_error *sc_commit_apply(struct sc_commit *c);
+void sc_commit_end(struct sc_commit *c);
 
 #endif

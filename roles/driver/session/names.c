@@ -154,3 +154,33 @@ struct sc_str sc_redact(struct sc_str key, struct sc_str value) {
             if (sc_str_ieqc(sc_str_sub(key, i, i + n), words[w])) return SC_STR("*********(redacted)");
     return value;
 }
+
+/* ---- changing tables ---- */
+
+struct sc_error *sc_run_find_locked(struct sc_run *x, const struct sc_ast_name *n, const struct sc_table **ret) {
+    SC_TRY(sc_run_find(x, n, ret));
+    if ((*ret)->temporary)
+        return NULL;
+    SC_TRY(sc_txn_lock(&x->txn));
+    return sc_run_find(x, n, ret);
+}
+
+struct sc_error *sc_run_current(struct sc_run *x, const struct sc_table *t, const struct sc_table **ret) {
+    const struct sc_str parts[] = {SC_STR(SC_CATALOG_NAME), t->schema, t->name};
+    SC_TRY(sc_txn_lock(&x->txn));
+    return sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, parts, 3, ret);
+}
+
+struct sc_error *sc_run_store(struct sc_run *x, const struct sc_table *t, bool or_replace, bool if_not_exists) {
+    struct sc_schema_info schema;
+    const struct sc_table *old;
+    if (!t->schema.n)
+        return sc_table_set_put(&x->s->temporary, t, or_replace, if_not_exists);
+    if (t->temporary)
+        return sc_catalog_put(x->s->env.catalog, t, or_replace, if_not_exists);
+    SC_TRY(sc_run_current(x, t, &old));
+    SC_TRY(sc_catalog_schema(x->s->env.catalog, x->a, t->schema, &schema));
+    if (old && !or_replace)
+        return if_not_exists ? NULL : SC_ERR(TABLE_EXISTS, {"relationName", sc_table_name(x->a, old)});
+    return sc_txn_put(&x->txn, sc_entry_of_table(t));
+}

@@ -4,6 +4,7 @@
 
 #include "base/vec.h"
 #include "roles/driver/catalog/functions.h"
+#include "roles/driver/catalog/transaction.h"
 #include "roles/driver/compiler/parser/ast.h"
 #include "session.h"
 
@@ -60,6 +61,7 @@ struct sc_run {
     struct sc_compile_env env;
     struct sc_reader_env reader;
     struct sc_scope scope;
+    struct sc_txn txn; /* its lock ends with the statement at the latest */
     struct sc_str text;
     const struct sc_var *variable; /* that the query analysed last refers to */
     bool caches;                   /* the view that it creates keeps its time and random numbers */
@@ -116,6 +118,12 @@ struct sc_error *sc_run_check_path(struct sc_run *x, struct sc_str value); /* of
 struct sc_error *sc_run_names(struct sc_run *x, const struct sc_ast_statement **s);
 /* The table or view of a name in a statement; TABLE_NOT_FOUND. */
 struct sc_error *sc_run_find(struct sc_run *x, const struct sc_ast_name *n, const struct sc_table **ret);
+/* The same for changing it: unless it is temporary, the catalog is locked first. */
+struct sc_error *sc_run_find_locked(struct sc_run *x, const struct sc_ast_name *n, const struct sc_table **ret);
+/* Locks the catalog, and gives what it has under t's name now; NULL if nothing. */
+struct sc_error *sc_run_current(struct sc_run *x, const struct sc_table *t, const struct sc_table **ret);
+/* Stores a table or view under its name, in the session or in the catalog. TABLE_EXISTS unless a flag says otherwise. */
+struct sc_error *sc_run_store(struct sc_run *x, const struct sc_table *t, bool or_replace, bool if_not_exists);
 /* Takes a name apart: schema (the current one when not said) and last part. CATALOG_NOT_FOUND for another catalog. */
 struct sc_error *sc_run_split(struct sc_run *x, const struct sc_ast_name *n, struct sc_str *schema, struct sc_str *name);
 /* The name of a schema: its last part; the current one when n is 0. Checks that it exists. */
@@ -158,7 +166,9 @@ struct sc_error *sc_run_analyze_whole(struct sc_run *x, const struct sc_table *t
 
 /* ---- commands ---- */
 struct sc_error *sc_run_create(struct sc_run *x, const struct sc_ast_statement *s);   /* create.c */
-struct sc_error *sc_run_drop(struct sc_run *x, const struct sc_ast_statement *s);     /* create.c */
+struct sc_error *sc_run_drop(struct sc_run *x, const struct sc_ast_statement *s);     /* drop.c */
+/* The last part of a schema's name; an error of class `cls` if more than the catalog precedes it. */
+struct sc_error *sc_run_schema_name(struct sc_run *x, const struct sc_ast_name *n, enum sc_error_class cls, struct sc_str *ret); /* create.c */
 struct sc_error *sc_run_insert(struct sc_run *x, const struct sc_ast_statement *s);   /* insert.c */
 struct sc_error *sc_run_truncate(struct sc_run *x, const struct sc_ast_statement *s); /* insert.c */
 struct sc_error *sc_run_alter(struct sc_run *x, const struct sc_ast_statement *s);    /* alter.c */

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "private.h"
+#include "roles/driver/commit/directory.h"
 
 /* The system's zone by name, for spark.sql.session.timeZone without a value: all executors have to use the same one. */
 static struct sc_error *set_time_zone(struct sc_session *s) {
@@ -79,7 +80,13 @@ struct sc_error *sc_run_use(struct sc_run *x, const struct sc_ast_statement *s) 
 static struct sc_error *refresh(struct sc_run *x, const struct sc_ast_statement *s) {
     const struct sc_logical *plan;
     const struct sc_table *t;
-    if (s->refresh.what == SC_O_PATH) return NULL;
+    if (s->refresh.what == SC_O_PATH) { /* completes a commit that was interrupted there */
+        struct sc_lock *lock = NULL;
+        if (s->refresh.path.n)
+            SC_TRY(sc_directory_lock_to_read(&x->txn.locker, s->refresh.path, SC_RECOVER_INSIDE, &lock));
+        x->s->env.storage->unlock(x->s->env.storage->self, lock);
+        return NULL;
+    }
     if (s->refresh.what == SC_O_FUNCTION) return sc_run_refresh_function(x, &s->refresh.name);
     SC_TRY(sc_run_find(x, &s->refresh.name, &t));
     return t->is_view ? sc_run_analyze_whole(x, t, &plan) : NULL;
@@ -147,13 +154,17 @@ static struct sc_error *run(struct sc_session *s, const struct sc_ast_statement 
                                     .schema = sc_arena_str(&r->mem, s->schema), .user = s->env.user, .warner = s->env.warner};
     x.reader = (struct sc_reader_env){.storage = s->env.storage, .files = s->env.files, .cancel = r->cancel, .time_zone = zone,
                                       .warner = s->env.warner};
-    x.scope = (struct sc_scope){.temporary = &s->temporary, .schema = x.env.schema, .conf = &s->conf, .env = &x.reader};
+    x.scope = (struct sc_scope){.temporary = &s->temporary, .schema = x.env.schema, .conf = &s->conf, .env = &x.reader, .txn = &x.txn};
+    x.txn = (struct sc_txn){.catalog = s->env.catalog, .a = &r->mem,
+                            .locker = {s->env.storage, r->cancel, s->env.warner, sc_conf_int(&s->conf, SC_K_LOCK_TIMEOUT)}};
     SC_TRY_ALLOC(x.env.schema.p);
+    SC_TRY(sc_txn_begin(&x.txn));
     SC_TRY(sc_run_path(&x));
     x.env.params = s->params;
     SC_TRY(sc_vars_of(&r->mem, s->scope, &x.env.vars));
     SC_TRY(sc_cancel_check(r->cancel));
     struct sc_error *e = answer(&x, tree);
+    sc_txn_unlock(&x.txn);
     if (e && !e->fixed && !e->query && tree->text.p) e->query = sc_arena_strndup(&e->mem, tree->text.p, tree->text.n);
     return e;
 }

@@ -59,17 +59,63 @@ bool sc_folder_stat(const struct sc_type *t, struct sc_str s, const struct sc_zo
     }
 }
 
+/* `form` has 9 for a digit, and other characters as they are. */
+static bool has_form(struct sc_str s, const char *form) {
+    bool same = s.n == strlen(form);
+    for (size_t i = 0; same && i < s.n; i++)
+        same = form[i] == '9' ? s.p[i] >= '0' && s.p[i] <= '9' : s.p[i] == form[i];
+    return same;
+}
+
+static size_t skip_digits(struct sc_str s, size_t i) {
+    while (i < s.n && s.p[i] >= '0' && s.p[i] <= '9')
+        i++;
+    return i;
+}
+
+/* The precision of a number whose spelling leaves no digits after the point (12, 12., 1.2e3); else 0. */
+static int64_t integral_precision(struct sc_str s) {
+    size_t start = s.n && (s.p[0] == '-' || s.p[0] == '+');
+    size_t point = skip_digits(s, start);
+    size_t end = point < s.n && s.p[point] == '.' ? skip_digits(s, point + 1) : point;
+    int64_t fraction = end > point ? (int64_t)(end - point - 1) : 0;
+    int64_t exponent = 0;
+    int64_t digits = 0;
+    if (point == start && !fraction)
+        return 0;
+    if (end < s.n && (sc_lower(s.p[end]) != 'e' || !sc_forms_int(sc_str_sub(s, end + 1, s.n), &exponent)))
+        return 0;
+    for (size_t i = start; i < end; i++)
+        digits += s.p[i] != '.' && (digits || s.p[i] != '0');
+    return exponent < fraction || exponent > INT32_MAX ? 0 : SC_MAX(digits, 1) + exponent - fraction;
+}
+
+/* A cast also takes "inf" and "nan" in any case. */
+static bool is_double(struct sc_str s) {
+    double d;
+    struct sc_str word = sc_str_trim(s);
+    if (word.n && (word.p[0] == '-' || word.p[0] == '+'))
+        word = sc_str_sub(word, 1, word.n);
+    bool spelled = word.n && (word.p[0] == '.' || skip_digits(word, 0) || sc_str_eqc(word, "NaN") || sc_str_eqc(word, "Infinity"));
+    return spelled && sc_parse_f64(s, &d);
+}
+
 const struct sc_type *sc_folder_type(struct sc_arena *a, struct sc_str s, const struct sc_zone *zone) {
     int64_t i;
     int32_t day;
-    double d;
-    size_t digits = s.n && (s.p[0] == '-' || s.p[0] == '+'), n = digits;
-    if (sc_forms_int(s, &i)) return sc_type_of(i >= INT32_MIN && i <= INT32_MAX ? SC_T_INT : SC_T_LONG);
-    while (n < s.n && s.p[n] >= '0' && s.p[n] <= '9') n++;
-    if (n == s.n && n > digits && n - digits <= SC_DECIMAL_MAX) return sc_type_decimal(a, (unsigned)(n - digits), 0);
-    if (sc_parse_f64(s, &d)) return sc_type_of(SC_T_DOUBLE);
-    if (s.n > 10 && memchr(s.p, ':', s.n) && sc_parse_timestamp(s, zone, &i)) return sc_type_of(SC_T_TIMESTAMP);
-    return sc_type_of(s.n >= 8 && sc_parse_date(s, &day) ? SC_T_DATE : SC_T_STRING);
+    if (sc_str_trim(s).n == s.n && sc_forms_int(s, &i)) return sc_type_of(i >= INT32_MIN && i <= INT32_MAX ? SC_T_INT : SC_T_LONG);
+    int64_t precision = integral_precision(s);
+    if (precision && precision <= SC_DECIMAL_MAX)
+        return sc_type_decimal(a, (unsigned)precision, 0);
+    if (is_double(s))
+        return sc_type_of(SC_T_DOUBLE);
+    if (has_form(s, "9999-99-99") && sc_parse_date(s, &day))
+        return sc_type_of(SC_T_DATE);
+    if ((has_form(s, "9999-99-99 99:99:99") || has_form(s, "9999-99-99 99:99:99.9")) && sc_parse_timestamp(s, zone, &i))
+        return sc_type_of(SC_T_TIMESTAMP);
+    if ((has_form(s, "99:99:99") || has_form(s, "99:99:99.9")) && sc_folder_value(sc_type_of(SC_T_TIME), s, zone, &i))
+        return sc_type_of(SC_T_TIME);
+    return sc_type_of(SC_T_STRING);
 }
 
 const struct sc_type *sc_folder_wider(struct sc_arena *a, const struct sc_type *x, const struct sc_type *y) {
@@ -103,6 +149,7 @@ struct reader {
     uint32_t *outer;            /* of each column of `files`: its number in the scan */
     uint32_t *number;           /* and the other way round; UINT32_MAX: in folders */
     struct sc_str path;         /* of the split whose values stand in cols; the split's own */
+    struct sc_str partition;
     uint64_t off;
     struct sc_scan_stages stages;
     struct sc_vec *cols;
@@ -239,9 +286,10 @@ static struct sc_error *set_up(struct reader *r, const struct sc_reader_env *env
 }
 
 /* The text of column `name` in the folders above the file: the nearest one counts. */
-static struct sc_error *find_text(struct reader *r, struct sc_str path, struct sc_str name, struct sc_str *ret) {
-    size_t end = path.n;
-    while (end && path.p[end - 1] != '/') end--;
+static struct sc_error *find_text(struct reader *r, const struct sc_split *split, struct sc_str name, struct sc_str *ret) {
+    struct sc_str path = split->partition.n ? split->partition : split->path;
+    size_t end = path.n + (split->partition.n > 0); /* which ends without a slash */
+    while (!split->partition.n && end && path.p[end - 1] != '/') end--;
     while (end) {
         size_t from = --end; /* at a slash */
         while (from && path.p[from - 1] != '/') from--;
@@ -258,9 +306,10 @@ static struct sc_error *find_text(struct reader *r, struct sc_str path, struct s
 }
 
 static struct sc_error *set_constants(struct reader *r, const struct sc_split *split) {
-    if (r->path.p && sc_str_eq(r->path, split->path) && r->off == split->off) return NULL;
+    if (r->path.p && sc_str_eq(r->path, split->path) && r->off == split->off && sc_str_eq(r->partition, split->partition)) return NULL;
     sc_arena_reset(&r->folder);
     r->path = split->path;
+    r->partition = split->partition;
     r->off = split->off;
     for (uint32_t i = 0; i < r->scan->table.n; i++) {
         const struct sc_field *f = &r->scan->table.fields[i];
@@ -270,7 +319,7 @@ static struct sc_error *set_constants(struct reader *r, const struct sc_split *s
             SC_TRY(sc_origin_value(&r->folder, f->type, split, r->format == sc_format_find(SC_STR("parquet")), r->env.row_numbers, &r->cols[i]));
             continue;
         }
-        SC_TRY(find_text(r, split->path, f->name, &text));
+        SC_TRY(find_text(r, split, f->name, &text));
         if (!text.p) {
             SC_TRY(sc_vec_null(&r->folder, f->type, &r->cols[i]));
             continue;

@@ -11,7 +11,7 @@ struct alter {
 };
 
 static struct sc_error *store(struct sc_run *x, const struct sc_table *t) {
-    return t->schema.n ? sc_catalog_put(x->s->env.catalog, t, true, false) : sc_table_set_put(&x->s->temporary, t, true, false);
+    return sc_run_store(x, t, true, false);
 }
 
 static const char *quoted(struct sc_arena *a, struct sc_str name) { return sc_arena_printf(a, "`" SC_STR_FMT "`", SC_STR_ARG(name)); }
@@ -133,8 +133,40 @@ static struct sc_error *set_options(struct alter *c) {
 
 /* ---- names and properties ---- */
 
+static struct sc_error *move_table(void *arg) {
+    const struct alter *c = arg;
+    return sc_run_move_directory(c->x, c->old->path, c->t.path);
+}
+
+/* A managed table's directory moves with it. */
+static struct sc_error *rename_in_catalog(struct alter *c) {
+    struct sc_entry entries[] = {sc_entry_of_table(&c->t), {SC_ENTRY_TABLE, c->old->schema, c->old->name}};
+    struct sc_change change = {.entries = {.v = entries, .n = SC_COUNTOF(entries)}};
+    const struct sc_table *other;
+    struct sc_lock *lock;
+    bool occupied;
+    SC_TRY(sc_run_check_name(c->t.name, c->s->to.at));
+    SC_TRY(sc_run_current(c->x, &c->t, &other));
+    if (other)
+        return SC_ERR(TABLE_EXISTS, {"relationName", sc_table_name(c->x->a, other)});
+    if (c->old->is_view || c->old->external)
+        return sc_txn_commit(&c->x->txn, &change);
+    SC_TRY(sc_run_managed_path(c->x, c->old->schema, c->t.name, &c->t.path));
+    SC_TRY(sc_run_vacate(c->x, c->t.path, &occupied));
+    if (occupied) {
+        SC_TRY(sc_run_check_empty(c->x, &c->t));
+        return SC_ERR(WRITE_CONFLICT, {"table", sc_table_name(c->x->a, c->old)}, {"reason", "a table of the new name is being written"});
+    }
+    change.decide = move_table;
+    change.decide_arg = c;
+    change.evidence[0] = c->t.path;
+    SC_TRY(sc_directory_lock_to_write(&c->x->txn.locker, c->old->path, sc_table_recovery(c->old), &lock));
+    struct sc_error *e = sc_txn_commit(&c->x->txn, &change);
+    c->x->s->env.storage->unlock(c->x->s->env.storage->self, lock);
+    return e;
+}
+
 static struct sc_error *rename_table(struct alter *c) {
-    const struct sc_storage *fs = c->x->s->env.storage;
     const struct sc_ast_name *to = &c->s->to;
     const char *new = SC_F(SC_STR_FMT, SC_STR_ARG(sc_str_sub(c->x->text, to->at.start, to->at.stop)));
     struct sc_str schema;
@@ -148,14 +180,10 @@ static struct sc_error *rename_table(struct alter *c) {
     }
     if (to->n > 1 && !sc_str_ieq(schema, c->old->schema))
         return sc_error_at(SC_ERR(RENAME_ACROSS, {"db", SC_F(SC_STR_FMT, SC_STR_ARG(c->old->schema))}, {"newDb", SC_F(SC_STR_FMT, SC_STR_ARG(schema))}), to->at);
-    bool moves = !c->old->is_view && !c->old->external && !c->old->temporary;
-    if (moves) SC_TRY(sc_run_managed_path(c->x, c->old->schema, c->t.name, &c->t.path));
+    if (!c->old->temporary)
+        return rename_in_catalog(c);
     SC_TRY(sc_catalog_put(c->x->s->env.catalog, &c->t, false, false));
-    struct sc_error *e = moves ? fs->move(fs->self, c->old->path, c->t.path) : NULL;
-    struct sc_error *gone = sc_catalog_remove(c->x->s->env.catalog, c->old->schema, e ? c->t.name : c->old->name, NULL);
-    if (!e) return gone;
-    sc_error_free(gone);
-    return e;
+    return sc_catalog_remove(c->x->s->env.catalog, c->old->schema, c->old->name, NULL);
 }
 
 static bool is_comment(struct sc_str key) { return sc_str_eqc(key, "comment"); }
@@ -204,88 +232,23 @@ static const char *operation(const struct sc_ast_alter *s) {
     return names[s->action];
 }
 
-/* ---- partitions ---- */
-
-static struct sc_error *whole_spec(struct alter *c, const struct sc_ast_parts *p, struct sc_str *ret_folder, const char **ret_path, uint32_t *ret_found) {
-    struct sc_target to;
-    struct sc_part *found;
-    const char *said = "", *names = "";
-    uint32_t values = 0;
-    for (uint32_t i = 0; i < p->n && said; i++) {
-        said = sc_arena_printf(c->x->a, "%s%s" SC_STR_FMT, said, i ? ", " : "", SC_STR_ARG(p->v[i].name));
-        values += p->v[i].value != NULL;
+/* As in Spark, registered partitions stay where they are. */
+static struct sc_error *set_location(struct alter *c) {
+    struct sc_lock *lock;
+    SC_TRY(sc_directory_lock_to_write(&c->x->txn.locker, c->old->path, sc_table_recovery(c->old), &lock));
+    c->x->s->env.storage->unlock(c->x->s->env.storage->self, lock);
+    c->t.path = c->s->text;
+    if (!c->t.path.n)
+        return SC_ERR(EMPTY_LOCATION, {"location", ""});
+    SC_TRY(sc_run_absolute(c->x, &c->t.path));
+    c->t.partitions = SC_NEW_N(c->x->a, struct sc_partition, c->t.n_partitions);
+    SC_TRY_ALLOC(c->t.partitions);
+    for (uint32_t i = 0; i < c->t.n_partitions; i++) {
+        struct sc_str directory = sc_partition_directory(c->x->a, c->old, &c->old->partitions[i]);
+        SC_TRY_ALLOC(directory.p);
+        c->t.partitions[i] = sc_partition_at(&c->t, c->old->partitions[i].name, directory);
     }
-    for (uint32_t i = c->old->n_columns - c->old->n_partition; i < c->old->n_columns && names; i++)
-        names = sc_arena_printf(c->x->a, "%s%s" SC_STR_FMT, names, *names ? ", " : "", SC_STR_ARG(c->old->columns[i].name));
-    if (!said || !names) return sc_error_no_memory();
-    SC_TRY(sc_run_partitions(c->x, c->old, p->v, p->n, &found, ret_found)); /* also checks the names */
-    for (uint32_t i = 0; i < p->n; i++)
-        if (!p->v[i].value) return sc_error_at(SC_ERR(PARTITION_VALUE, {"partKey", quoted(c->x->a, p->v[i].name)}), p->v[i].at);
-    if (values != c->old->n_partition || !values)
-        return SC_ERR(PARTITION_SPEC, {"specKeys", said}, {"partitionColumnNames", names}, {"tableName", sc_table_name(c->x->a, c->old)});
-    SC_TRY(sc_run_target(c->x, c->old, &to));
-    SC_TRY(sc_run_partition_folder(c->x, &to, c->old->n_partition, p->v, p->n, ret_folder));
-    SC_TRY_ALLOC(*ret_path = sc_arena_printf(c->x->a, SC_STR_FMT "/" SC_STR_FMT, SC_STR_ARG(c->old->path), SC_STR_ARG(*ret_folder)));
-    return NULL;
-}
-
-static struct sc_error *add_partitions(struct alter *c) {
-    const struct sc_storage *fs = c->x->s->env.storage;
-    for (uint32_t i = 0; i < c->s->n_parts; i++) {
-        const struct sc_ast_parts *p = &c->s->parts[i];
-        struct sc_str folder;
-        const char *path;
-        uint32_t there;
-        if (p->location.p) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "partition locations outside the table's directory"});
-        SC_TRY(whole_spec(c, p, &folder, &path, &there));
-        if (there && !c->s->if_not_exists) return sc_run_partition_error(c->x, SC_E_PARTITIONS_EXIST, c->old, p->v, p->n);
-        SC_TRY(fs->make_dir(fs->self, sc_str_c(path)));
-    }
-    return NULL;
-}
-
-static struct sc_error *drop_partitions(struct alter *c) {
-    const struct sc_storage *fs = c->x->s->env.storage;
-    for (uint32_t i = 0; i < c->s->n_parts; i++) {
-        const struct sc_ast_parts *p = &c->s->parts[i];
-        struct sc_part *v;
-        uint32_t n;
-        SC_TRY(sc_run_partitions(c->x, c->old, p->v, p->n, &v, &n));
-        if (!n && !c->s->if_exists) return sc_run_partition_error(c->x, SC_E_PARTITIONS_NOT_FOUND, c->old, p->v, p->n);
-        for (uint32_t k = 0; k < n; k++) {
-            const char *path = sc_arena_printf(c->x->a, SC_STR_FMT "/" SC_STR_FMT, SC_STR_ARG(c->old->path), SC_STR_ARG(v[k].folder));
-            SC_TRY_ALLOC(path);
-            SC_TRY(fs->remove(fs->self, sc_str_c(path)));
-        }
-    }
-    return NULL;
-}
-
-static struct sc_error *rename_partition(struct alter *c) {
-    const struct sc_storage *fs = c->x->s->env.storage;
-    const struct sc_ast_parts *p = c->s->parts;
-    struct sc_str folder[2];
-    const char *path[2];
-    uint32_t there[2];
-    for (int i = 0; i < 2; i++) SC_TRY(whole_spec(c, &p[i], &folder[i], &path[i], &there[i]));
-    if (!there[0]) return sc_run_partition_error(c->x, SC_E_PARTITIONS_NOT_FOUND, c->old, p[0].v, p[0].n);
-    if (there[1]) return sc_run_partition_error(c->x, SC_E_PARTITIONS_EXIST, c->old, p[1].v, p[1].n);
-    size_t above = strlen(path[1]);
-    while (above && path[1][above - 1] != '/') above--;
-    SC_TRY(fs->make_dir(fs->self, (struct sc_str){path[1], above - 1}));
-    return fs->move(fs->self, sc_str_c(path[0]), sc_str_c(path[1]));
-}
-
-static struct sc_error *partitions(struct alter *c) {
-    if (!c->old->n_partition)
-        return c->s->action == SC_ALTER_RECOVER ? SC_ERR(NOT_PARTITIONED, {"operation", operation(c->s)}, {"tableIdentWithDB", sc_table_name(c->x->a, c->old)})
-                                                : SC_ERR(PARTITIONS_UNKNOWN, {"action", operation(c->s)}, {"tableName", sc_table_name(c->x->a, c->old)});
-    switch (c->s->action) {
-    case SC_ALTER_ADD_PARTITIONS: return add_partitions(c);
-    case SC_ALTER_DROP_PARTITIONS: return drop_partitions(c);
-    case SC_ALTER_RENAME_PARTITION: return rename_partition(c);
-    default: return NULL; /* the folders are the partitions: there is nothing to recover */
-    }
+    return store(c->x, &c->t);
 }
 
 /* ---- all ---- */
@@ -293,6 +256,7 @@ static struct sc_error *partitions(struct alter *c) {
 static struct sc_error *alter_schema(struct sc_run *x, const struct sc_ast_alter *s) {
     struct sc_schema_info info;
     struct sc_str name;
+    SC_TRY(sc_txn_lock(&x->txn));
     SC_TRY(sc_run_schema(x, &s->name, &name));
     SC_TRY(sc_catalog_schema(x->s->env.catalog, x->a, name, &info));
     if (s->action == SC_ALTER_COLLATION) info.collation = s->collation;
@@ -300,7 +264,7 @@ static struct sc_error *alter_schema(struct sc_run *x, const struct sc_ast_alter
     else if (s->action == SC_ALTER_SET_LOCATION) SC_TRY((info.location = s->text, sc_run_absolute(x, &info.location)));
     else if (s->action == SC_ALTER_SET_PROPERTIES || s->action == SC_ALTER_UNSET_PROPERTIES) SC_TRY(properties(x, s, &info.comment, &info.properties, &info.n_properties));
     else return SC_ERR(UNSUPPORTED_FEATURE, {"feature", s->action == SC_ALTER_OTHER ? s->text.p : "this form of ALTER SCHEMA"});
-    return sc_catalog_alter_schema(x->s->env.catalog, &info);
+    return sc_txn_put(&x->txn, sc_entry_of_schema(&info));
 }
 
 /* ALTER TABLE is for tables and ALTER VIEW for views. */
@@ -322,7 +286,7 @@ struct sc_error *sc_run_alter(struct sc_run *x, const struct sc_ast_statement *s
     const struct sc_ast_alter *s = &st->alter;
     struct alter c = {.x = x, .s = s};
     if (s->what == SC_O_SCHEMA) return alter_schema(x, s);
-    SC_TRY(sc_run_find(x, &s->name, &c.old));
+    SC_TRY(sc_run_find_locked(x, &s->name, &c.old));
     SC_TRY(check_kind(&c));
     c.t = *c.old;
     switch (s->action) {
@@ -344,11 +308,7 @@ struct sc_error *sc_run_alter(struct sc_run *x, const struct sc_ast_statement *s
         SC_TRY(properties(x, s, &c.t.comment, &c.t.properties, &c.t.n_properties));
         return store(x, &c.t);
     case SC_ALTER_SET_LOCATION:
-        if (s->n_parts && !c.old->n_partition) return partitions(&c);
-        if (s->n_parts) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "partition locations outside the table's directory"});
-        c.t.path = s->text;
-        SC_TRY(sc_run_absolute(x, &c.t.path));
-        return store(x, &c.t);
+        return s->n_parts ? sc_run_alter_partitions(x, s, c.old, operation(s)) : set_location(&c);
     case SC_ALTER_COLLATION: /* of columns to come */
         c.t.collation = s->collation;
         return store(x, &c.t);
@@ -356,6 +316,6 @@ struct sc_error *sc_run_alter(struct sc_run *x, const struct sc_ast_statement *s
         SC_TRY(sc_run_cluster_by(x, s->column_names, s->n_column_names, s->name.at, &c.t));
         return store(x, &c.t);
     case SC_ALTER_OTHER: return cannot(&c, s->text.p);
-    default: return partitions(&c);
+    default: return sc_run_alter_partitions(x, s, c.old, operation(s));
     }
 }

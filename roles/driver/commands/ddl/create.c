@@ -1,9 +1,12 @@
-/* CREATE and DROP of schemas, tables and views. */
+/* CREATE of schemas, tables and views. */
 #include "roles/common/column/collation.h"
 #include "roles/common/formats/format.h"
+#include "roles/common/serde/forms.h"
+#include "roles/common/storage/glob.h"
+#include "roles/common/storage/path.h"
 #include "roles/driver/commands/dml/write.h"
 
-#define DROPPED "_dropped" /* in a table's folder: its entry goes, or is gone */
+#define DROPPED "_dropped" /* in a table's folder: release 0.1.0 was dropping the table */
 
 static bool is_path(struct sc_str key) { return sc_str_ieqc(key, "path"); }
 
@@ -79,6 +82,7 @@ static struct sc_error *common(struct sc_run *x, const struct sc_ast_create *c, 
 
 /* STORED AS is Hive's word for USING. */
 static struct sc_error *provider(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
+    t->hive |= c->stored_as.n > 0;
     if (c->stored_as.n) t->format = sc_str_ieqc(c->stored_as, "textfile") ? SC_STR("text") : c->stored_as;
     if (!t->format.n) t->format = sc_str_c(sc_conf_shown(&x->s->conf, SC_STR("spark.sql.sources.default")));
     return sc_catalog_check_format(&x->s->conf, t->format);
@@ -100,23 +104,66 @@ static struct sc_error *remove_folder(struct sc_run *x, struct sc_str path) {
     return s->remove(s->self, path);
 }
 
-/* A managed table lies below the warehouse, in a folder that nobody else uses. */
-static struct sc_error *managed_path(struct sc_run *x, struct sc_table *t) {
+/* Removes what a crash has left of a table that was being dropped, or that never came to be. */
+static struct sc_error *remove_leftovers(struct sc_run *x, struct sc_str directory) {
     const struct sc_storage *s = x->s->env.storage;
     struct sc_file_info *v;
-    size_t n = 0;
-    SC_TRY(sc_run_managed_path(x, t->schema, t->name, &t->path));
-    struct sc_error *e = s->list(s->self, x->a, t->path, &v, &n);
-    if (e && e->cls == SC_E_PATH_NOT_FOUND) {
-        sc_error_free(e);
-        return NULL;
+    struct sc_lock *lock;
+    size_t n;
+    bool only_staging = true;
+    SC_TRY(sc_list_if_exists(x->a, s, directory, &v, &n));
+    for (size_t i = 0; i < n; i++) {
+        if (sc_str_ends(v[i].path, SC_STR("/" DROPPED)))
+            return remove_folder(x, directory);
+        only_staging &= sc_directory_is_staging(&v[i]);
     }
-    SC_TRY(e);
-    bool left = true; /* by a crash: a table that was dropped, or one that never came to be */
-    for (size_t i = 0; i < n; i++) left &= sc_str_starts(sc_str_sub(v[i].path, t->path.n + 1, v[i].path.n), SC_STR("_temporary-"));
-    for (size_t i = 0; i < n; i++) left |= sc_str_ends(v[i].path, SC_STR("/" DROPPED));
-    if (n && left) return remove_folder(x, t->path);
-    return n ? SC_ERR(LOCATION_EXISTS, {"identifier", sc_table_name(x->a, t)}, {"location", SC_F("'" SC_STR_FMT "'", SC_STR_ARG(t->path))}) : NULL;
+    if (!n || !only_staging)
+        return NULL;
+    SC_TRY(sc_directory_lock_to_write(&x->txn.locker, directory, SC_RECOVER_DISCARDED, &lock));
+    s->unlock(s->self, lock);
+    return NULL;
+}
+
+struct sc_error *sc_run_vacate(struct sc_run *x, struct sc_str directory, bool *ret_occupied) {
+    const struct sc_storage *s = x->s->env.storage;
+    SC_TRY(remove_leftovers(x, directory));
+    SC_TRY(s->remove_empty(s->self, directory));
+    return sc_path_exists(s, directory, ret_occupied);
+}
+
+struct sc_error *sc_run_move_directory(struct sc_run *x, struct sc_str from, struct sc_str to) {
+    const struct sc_storage *s = x->s->env.storage;
+    SC_TRY(s->make_dir(s->self, from));
+    SC_TRY(s->make_dir(s->self, sc_path_parent(to)));
+    SC_TRY(s->move(s->self, from, to));
+    sc_error_free(s->sync(s->self, sc_path_parent(to))); /* it has happened, so the catalog must follow whatever this says */
+    return NULL;
+}
+
+/* Locks the catalog and settles the table's path. A managed table lies below the warehouse, in a directory that nobody else
+ * uses. *ret_exists: the name has been taken meanwhile, which IF NOT EXISTS accepts. */
+static struct sc_error *claim(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t, bool *ret_exists) {
+    const struct sc_table *other;
+    SC_TRY(sc_run_current(x, t, &other));
+    *ret_exists = other != NULL;
+    if (other)
+        return sc_run_store(x, t, false, c->if_not_exists);
+    if (t->external)
+        return NULL;
+    SC_TRY(sc_run_managed_path(x, t->schema, t->name, &t->path));
+    SC_TRY(remove_leftovers(x, t->path));
+    return sc_run_check_empty(x, t);
+}
+
+/* The end of CREATE TABLE without a query. */
+static struct sc_error *register_table(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
+    const struct sc_storage *s = x->s->env.storage;
+    bool exists;
+    SC_TRY(claim(x, c, t, &exists));
+    if (exists)
+        return NULL;
+    SC_TRY(t->external ? sc_partitions_warn_unregistered(x->a, &x->reader, t) : s->make_dir(s->self, t->path));
+    return sc_run_store(x, t, false, false);
 }
 
 struct sc_error *sc_run_schema_path(struct sc_run *x, const struct sc_schema_info *info, struct sc_str *ret) {
@@ -155,21 +202,30 @@ static struct sc_error *create_as(struct sc_run *x, const struct sc_ast_create *
     SC_TRY(sc_run_partition_by(x, c, t));
     SC_TRY(sc_run_arrange(x, t, plan, &plan));
     t->parts_counted = t->n_partition > 0;
+    t->tracks_partitions = t->n_partition > 0;
+    bool exists;
+    bool overwrites = t->external && sc_conf_bool(&x->s->conf, SC_K_CTAS_NON_EMPTY);
+    SC_TRY(claim(x, c, t, &exists));
+    if (exists)
+        return NULL;
+    if (t->external && !overwrites)
+        SC_TRY(sc_run_check_empty(x, t));
     SC_TRY(sc_run_output(x, t, &o));
-    o.create = t;
+    o.creates = true;
+    o.if_not_exists = c->if_not_exists;
+    o.replace = overwrites ? SC_REPLACE_ALL : SC_REPLACE_NOTHING;
     struct sc_error *e = sc_run_write(x, plan, &o);
-    bool mine = e && !t->external && e->cls != SC_E_TABLE_EXISTS; /* someone was faster: the folder is theirs */
-    if (mine) sc_error_free(x->s->env.storage->remove(x->s->env.storage->self, t->path));
+    if (e && !t->external) /* files in it are another statement's */
+        sc_error_free(x->s->env.storage->remove_empty(x->s->env.storage->self, t->path));
     return e;
 }
 
 /* Columns, partitions and buckets of another table or view; its format unless another is said; no rows. */
 static struct sc_error *create_like(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
-    const struct sc_storage *s = x->s->env.storage;
     const struct sc_table_column *v;
     const struct sc_table *from;
     uint32_t n;
-    SC_TRY(sc_run_find(x, &c->like, &from));
+    SC_TRY(sc_run_find_locked(x, &c->like, &from));
     SC_TRY(sc_run_table_columns(x, from, &v, &n));
     t->columns = (struct sc_table_column *)(uintptr_t)v; /* copied, not written */
     t->n_columns = n;
@@ -179,11 +235,14 @@ static struct sc_error *create_like(struct sc_run *x, const struct sc_ast_create
     t->n_sort_columns = from->n_sort_columns;
     t->bucket_columns = from->bucket_columns;
     t->sort_columns = from->sort_columns;
-    if (!t->format.n && !c->stored_as.n && !from->is_view) t->format = from->format;
+    t->tracks_partitions = t->n_partition > 0;
+    if (!t->format.n && !c->stored_as.n && !from->is_view) {
+        t->format = from->format;
+        t->hive = from->hive;
+    }
     SC_TRY(provider(x, c, t));
-    SC_TRY(t->path.n ? sc_run_absolute(x, &t->path) : managed_path(x, t));
-    if (!t->external) SC_TRY(s->make_dir(s->self, t->path));
-    return sc_catalog_put(x->s->env.catalog, t, false, c->if_not_exists);
+    SC_TRY(sc_run_absolute(x, &t->path));
+    return register_table(x, c, t);
 }
 
 /* Constraints, generated columns, REPLACE TABLE. */
@@ -227,6 +286,37 @@ static struct sc_error *take_columns(struct sc_run *x, struct sc_table *t) {
     return NULL;
 }
 
+struct sc_error *sc_run_discover_partitioning(struct sc_run *x, struct sc_table *t) {
+    struct sc_file_info *files;
+    struct sc_schema named = {0};
+    uint32_t n = 0;
+    if (!t->n_columns)
+        return take_columns(x, t);
+    SC_TRY(sc_ignore_not_found(sc_table_files(x->a, &x->scope, t, &files, &n, &named)));
+    struct sc_table_column *v = SC_NEW_N(x->a, struct sc_table_column, (size_t)t->n_columns + named.n);
+    SC_TRY_ALLOC(v);
+    struct sc_table_column *last = v + t->n_columns;
+    for (uint32_t k = 0; k < named.n; k++)
+        last[k] = (struct sc_table_column){.name = named.fields[k].name, .type = named.fields[k].type, .nullable = true};
+    n = 0;
+    for (uint32_t i = 0; i < t->n_columns; i++) {
+        uint32_t k = 0;
+        while (k < named.n && !sc_str_ieq(named.fields[k].name, t->columns[i].name))
+            k++;
+        *(k < named.n ? &last[k] : &v[n++]) = t->columns[i];
+    }
+    memmove(v + n, last, named.n * sizeof *v);
+    t->columns = v;
+    t->n_columns = n + named.n;
+    t->n_partition = named.n;
+    return NULL;
+}
+
+/* A partition list cannot describe a pattern, or a part of a larger table. */
+static bool can_track_partitions(const struct sc_table *t) {
+    return !sc_glob_has(t->path) && !sc_option_find(t->options, t->n_options, "basePath");
+}
+
 static struct sc_error *create_table(struct sc_run *x, const struct sc_ast_create *c) {
     struct sc_table t;
     const struct sc_table *old;
@@ -235,7 +325,7 @@ static struct sc_error *create_table(struct sc_run *x, const struct sc_ast_creat
     SC_TRY(sc_run_check_name(t.name, c->name.at));
     struct sc_str parts[] = {SC_STR(SC_CATALOG_NAME), t.schema, t.name};
     SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, parts, 3, &old));
-    if (old) return c->if_not_exists ? NULL : sc_catalog_put(x->s->env.catalog, &t, false, false); /* the error for it */
+    if (old) return c->if_not_exists ? NULL : SC_ERR(TABLE_EXISTS, {"relationName", sc_table_name(x->a, old)});
     SC_TRY(split_options(x, c, &t));
     SC_TRY(typed_columns(x, c, &t));
     if (c->like.n) return create_like(x, c, &t);
@@ -246,17 +336,21 @@ static struct sc_error *create_table(struct sc_run *x, const struct sc_ast_creat
     t.n_sort_columns = c->n_sort_columns;
     t.bucket_columns = (struct sc_str *)(uintptr_t)c->bucket_columns; /* copied, not written */
     t.sort_columns = (struct sc_str *)(uintptr_t)c->sort_columns;
-    SC_TRY(t.path.n ? sc_run_absolute(x, &t.path) : managed_path(x, &t));
+    SC_TRY(sc_run_absolute(x, &t.path));
     if (c->query) return create_as(x, c, &t);
     if (c->n_cluster) SC_TRY(sc_run_cluster_by(x, c->cluster, c->n_cluster, c->name.at, &t));
     SC_TRY(sc_run_partition_by(x, c, &t));
     SC_TRY(check_defaults(&t));
     SC_TRY(sc_run_check_types(x, &t));
     if (!t.n_columns && !t.external) return SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", SC_F(SC_STR_FMT, SC_STR_ARG(t.format))}, {"path", "(no path specified)"});
-    if (!t.n_columns) SC_TRY(take_columns(x, &t)); /* fails now, not at the first query */
-    if (t.external && sc_run_durable(x, &t) != SC_VOLATILE) SC_TRY(sc_commit_recover(x->s->env.storage, t.path));
-    if (!t.external) SC_TRY(x->s->env.storage->make_dir(x->s->env.storage->self, t.path));
-    return sc_catalog_put(x->s->env.catalog, &t, false, c->if_not_exists);
+    /* As in Spark, declared columns without PARTITIONED BY leave the partitions to the directories. */
+    bool follows_directories = t.n_columns && !t.n_partition;
+    if (t.external && !t.n_partition && !t.hive)
+        SC_TRY(sc_run_discover_partitioning(x, &t)); /* fails now, not at the first query */
+    else if (!t.n_columns)
+        SC_TRY(take_columns(x, &t));
+    t.tracks_partitions = t.n_partition && !follows_directories && can_track_partitions(&t);
+    return register_table(x, c, &t);
 }
 
 /* ---- views ---- */
@@ -325,7 +419,7 @@ static struct sc_error *put_view(struct sc_run *x, const struct sc_ast_create *c
         return sc_table_set_put(&x->s->temporary, t, c->or_replace, c->if_not_exists);
     }
     if (c->global) t->schema = SC_STR(SC_GLOBAL_TEMP);
-    return sc_catalog_put(x->s->env.catalog, t, c->or_replace, c->if_not_exists);
+    return sc_run_store(x, t, c->or_replace, c->if_not_exists);
 }
 
 /* CREATE TEMPORARY VIEW … USING: files under a name. */
@@ -336,6 +430,8 @@ static struct sc_error *create_view_of_files(struct sc_run *x, const struct sc_a
     SC_TRY(sc_catalog_check_format(&x->s->conf, t->format));
     SC_TRY(sc_run_check_types(x, t));
     if (!t->path.n && !t->n_columns) return SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", SC_F(SC_STR_FMT, SC_STR_ARG(t->format))}, {"path", "(the option path is missing)"});
+    if (t->n_columns && t->path.n && !t->n_partition)
+        SC_TRY(sc_run_discover_partitioning(x, t));
     SC_TRY(sc_catalog_relation(x->s->env.catalog, &x->scope, &x->r->hold, t, &rel));
     return put_view(x, c, t);
 }
@@ -374,6 +470,7 @@ static struct sc_error *create_view(struct sc_run *x, const struct sc_ast_create
     struct sc_str parts[] = {SC_STR(SC_CATALOG_NAME), c->global ? SC_STR(SC_GLOBAL_TEMP) : t.schema, t.name};
     bool local = c->temporary && !c->global;
     if (!c->temporary) SC_TRY(sc_run_check_name(t.name, c->name.at));
+    if (!c->temporary) SC_TRY(sc_txn_lock(&x->txn));
     if (c->or_replace) SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, local ? parts + 2 : parts, local ? 1 : 3, &old));
     if (old && !old->is_view && !c->temporary) return sc_error_at(SC_ERR(NOT_A_VIEW, {"operation", "CREATE OR REPLACE VIEW"}, {"tableName", sc_table_name(x->a, old)}), c->name.at);
     if (old && old->temporary == c->temporary) SC_TRY(sc_run_check_cycle(x, old, c->name.at));
@@ -381,7 +478,7 @@ static struct sc_error *create_view(struct sc_run *x, const struct sc_ast_create
 }
 
 /* A schema has one name, behind the catalog's. */
-static struct sc_error *own_schema_name(struct sc_run *x, const struct sc_ast_name *n, enum sc_error_class cls, struct sc_str *ret) {
+struct sc_error *sc_run_schema_name(struct sc_run *x, const struct sc_ast_name *n, enum sc_error_class cls, struct sc_str *ret) {
     *ret = n->parts[n->n - 1];
     if (n->n == 1 || (n->n == 2 && sc_str_ieqc(n->parts[0], SC_CATALOG_NAME))) return NULL;
     const char *name = SC_F(SC_STR_FMT, SC_STR_ARG(sc_str_sub(x->text, n->at.start, n->at.stop)));
@@ -389,82 +486,27 @@ static struct sc_error *own_schema_name(struct sc_run *x, const struct sc_ast_na
     return sc_error_at(sc_error_new(cls, params, SC_COUNTOF(params)), n->at);
 }
 
+static struct sc_error *create_schema(struct sc_run *x, const struct sc_schema_info *info, bool if_not_exists) {
+    struct sc_schema_info existing;
+    SC_TRY(sc_txn_lock(&x->txn));
+    struct sc_error *e = sc_catalog_schema(x->s->env.catalog, x->a, info->name, &existing);
+    if (!e)
+        return sc_catalog_create_schema(x->s->env.catalog, info, if_not_exists); /* the error for it */
+    if (e->cls != SC_E_SCHEMA_NOT_FOUND)
+        return e;
+    sc_error_free(e);
+    return sc_txn_put(&x->txn, sc_entry_of_schema(info));
+}
+
 struct sc_error *sc_run_create(struct sc_run *x, const struct sc_ast_statement *s) {
     const struct sc_ast_create *c = &s->create;
     if (s->kind == SC_S_CREATE_TABLE) return create_table(x, c);
     if (s->kind == SC_S_CREATE_VIEW) return create_view(x, c);
     struct sc_str name;
-    SC_TRY(own_schema_name(x, &c->name, SC_E_ONE_PART_SCHEMA, &name));
+    SC_TRY(sc_run_schema_name(x, &c->name, SC_E_ONE_PART_SCHEMA, &name));
     SC_TRY(sc_run_check_name(name, c->name.at));
     if (sc_str_ieqc(name, SC_GLOBAL_TEMP)) return sc_error_at(SC_ERR(RESERVED_SCHEMA, {"database", SC_GLOBAL_TEMP}), c->name.at);
     if (c->location.p && !c->location.n) return sc_error_at(SC_ERR(EMPTY_LOCATION, {"location", ""}), c->name.at);
     struct sc_schema_info info = {name, c->comment, c->location, c->n_properties, (struct sc_option *)(uintptr_t)c->properties, c->collation};
-    return sc_error_at(sc_catalog_create_schema(x->s->env.catalog, &info, c->if_not_exists), c->name.at);
-}
-
-/* ---- DROP ---- */
-
-/* The entry first, then a managed table's files. */
-static struct sc_error *drop_table(struct sc_run *x, const struct sc_table *t) {
-    const struct sc_storage *s = x->s->env.storage;
-    bool managed = !t->is_view && !t->external && !t->temporary;
-    struct sc_sink *k;
-    if (managed && sc_catalog_lasts(x->s->env.catalog)) {
-        const char *mark = sc_arena_printf(x->a, SC_STR_FMT "/" DROPPED, SC_STR_ARG(t->path));
-        SC_TRY_ALLOC(mark);
-        SC_TRY(s->make_dir(s->self, t->path));
-        SC_TRY(s->create(s->self, sc_str_c(mark), &k));
-        SC_TRY(s->commit(s->self, k, SC_DURABLE));
-    }
-    SC_TRY(sc_catalog_remove(x->s->env.catalog, t->schema, t->name, NULL));
-    return managed ? remove_folder(x, t->path) : NULL;
-}
-
-/* With CASCADE its tables go one by one, files too, before it does. */
-static struct sc_error *drop_schema(struct sc_run *x, const struct sc_ast_statement *s, struct sc_str name) {
-    const struct sc_storage *fs = x->s->env.storage;
-    struct sc_schema_info info;
-    const struct sc_table **v;
-    struct sc_str folder = {0};
-    uint32_t n;
-    struct sc_error *e = sc_catalog_schema(x->s->env.catalog, x->a, name, &info);
-    if (!e) e = sc_run_schema_path(x, &info, &folder);
-    if (!e && s->drop.cascade && !sc_str_ieqc(name, "default")) {
-        e = sc_catalog_tables(x->s->env.catalog, x->a, &x->r->hold, name, &v, &n);
-        for (uint32_t i = 0; i < n && !e; i++) e = drop_table(x, v[i]);
-    }
-    if (e && e->cls == SC_E_SCHEMA_NOT_FOUND && s->drop.if_exists) {
-        sc_error_free(e);
-        return NULL;
-    }
-    if (!e) e = sc_catalog_drop_schema(x->s->env.catalog, name, s->drop.if_exists, s->drop.cascade);
-    SC_TRY(sc_error_at(e, s->drop.name.at));
-    return info.location.n ? NULL : fs->remove(fs->self, folder); /* a folder that the user named stays */
-}
-
-struct sc_error *sc_run_drop(struct sc_run *x, const struct sc_ast_statement *s) {
-    const struct sc_ast_name *n = &s->drop.name;
-    const struct sc_table *t;
-    struct sc_str schema, name;
-    if (s->drop.what == SC_O_SCHEMA) {
-        SC_TRY(own_schema_name(x, n, SC_E_DATABASE_NAME, &name));
-        if (sc_str_ieqc(name, "default")) return sc_error_at(SC_ERR(DROP_DEFAULT_SCHEMA, {"database", "`" SC_CATALOG_NAME "`.`default`"}), n->at);
-        return drop_schema(x, s, name);
-    }
-    if (!sc_names_session(n->parts, n->n)) SC_TRY(sc_run_split(x, n, &schema, &name));
-    SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, n->parts, n->n, &t));
-    if (!t) return s->drop.if_exists ? NULL : sc_run_not_found(x, n);
-    bool table = !t->is_view && !t->temporary;
-    const char *loose = sc_conf_get(&x->s->conf, "spark.sql.dropTableOnView.enabled");
-    if (s->drop.what == SC_O_TABLE && !table && loose && sc_str_ieqc(sc_str_c(loose), "false"))
-        return sc_error_at(SC_ERR(WRONG_COMMAND, {"operation", "DROP TABLE"}, {"requiredType", "EXTERNAL or MANAGED"}, {"objectName", sc_table_name(x->a, t)}, {"foundType", "VIEW"},
-                                  {"alternative", "DROP VIEW"}), n->at);
-    if (s->drop.what == SC_O_VIEW && table)
-        return sc_error_at(SC_ERR(WRONG_COMMAND, {"operation", "DROP VIEW"}, {"requiredType", "VIEW"}, {"objectName", sc_table_name(x->a, t)},
-                                  {"foundType", t->external ? "EXTERNAL" : "MANAGED"}, {"alternative", "DROP TABLE"}), n->at);
-    if (!t->schema.n) {
-        sc_table_set_remove(&x->s->temporary, t->name);
-        return NULL;
-    }
-    return drop_table(x, t);
+    return sc_error_at(create_schema(x, &info, c->if_not_exists), c->name.at);
 }

@@ -138,7 +138,12 @@ struct sc_error *sc_run_create_function(struct sc_run *x, const struct sc_ast_st
     if (there) return NULL;
     SC_TRY(try_out(x, &r, f->or_replace, f->name.at));
     if (f->temporary) return sc_error_at(sc_function_set_put(&x->s->functions, &r, f->or_replace), f->name.at);
-    return sc_error_at(sc_catalog_put_function(x->s->env.catalog, &r, f->or_replace), f->name.at);
+    SC_TRY(sc_txn_lock(&x->txn)); /* what was checked above may have changed */
+    SC_TRY(sc_run_schema(x, &(struct sc_ast_name){.n = 1, .parts = &r.schema, .at = f->name.at}, &r.schema));
+    SC_TRY(sc_catalog_function(x->s->env.catalog, &x->r->hold, r.schema, r.name, &there));
+    if (there && !f->or_replace) /* the error for it */
+        return f->if_not_exists ? NULL : sc_error_at(sc_catalog_put_function(x->s->env.catalog, &r, false), f->name.at);
+    return sc_txn_put(&x->txn, sc_entry_of_function(&r));
 }
 
 static struct sc_error *not_found(struct sc_str schema, struct sc_str name, struct sc_error_place at) {
@@ -167,7 +172,13 @@ struct sc_error *sc_run_drop_function(struct sc_run *x, const struct sc_ast_stat
     bool gone = s->drop.temporary && n->n == 1 && sc_function_set_remove(&x->s->functions, SC_STR(""), name);
     if (!gone && n->n == 1 && sc_fn_find(name, &fn))
         return sc_error_at(SC_ERR(PARTITION_OF_VIEW, {"statement", "DROP"}, {"objectType", "built-in function"}, {"objectName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(name))}), n->at);
-    if (!gone && !s->drop.temporary) SC_TRY(sc_catalog_remove_function(x->s->env.catalog, schema, name, &gone));
+    if (!gone && !s->drop.temporary) {
+        const struct sc_routine *there;
+        SC_TRY(sc_txn_lock(&x->txn));
+        SC_TRY(sc_catalog_function(x->s->env.catalog, &x->r->hold, schema, name, &there));
+        if (there)
+            return sc_txn_put(&x->txn, (struct sc_entry){SC_ENTRY_FUNCTION, there->schema, there->name});
+    }
     return gone || s->drop.if_exists ? NULL : not_found(schema, name, n->at);
 }
 

@@ -1,6 +1,7 @@
 /* Partitions in statements: PARTITION (a = 1, b = 'x') and the folders that hold them. */
 #include "roles/common/expr/eval/program.h"
 #include "roles/common/storage/partition.h"
+#include "roles/common/storage/path.h"
 #include "roles/driver/commands/dml/write.h"
 
 /* A constant as the text that names a folder; .p NULL: null. */
@@ -50,68 +51,79 @@ struct sc_error *sc_run_partition_folder(struct sc_run *x, const struct sc_targe
 
 /* ---- those that there are ---- */
 
-struct search {
-    struct sc_run *x;
-    const struct sc_table *t;
-    const struct sc_table_column *columns; /* that it is partitioned by */
-    const bool *said;                      /* a value for each is wanted */
-    const struct sc_str *wanted;
-    SC_VEC(struct sc_part) found;
-};
+static uint32_t partition_column(const struct sc_table *t, struct sc_str name) {
+    uint32_t c = 0;
+    while (c < t->n_partition && !sc_str_ieq(t->columns[t->n_columns - t->n_partition + c].name, name)) c++;
+    return c;
+}
 
-static bool same_value(struct sc_str a, struct sc_str b) { return (a.n == 0) == (b.n == 0) && sc_str_eq(a, b); }
-
-static struct sc_error *descend(struct search *s, struct sc_str folder, uint32_t depth, const struct sc_str *values) {
-    const struct sc_storage *fs = s->x->s->env.storage;
-    struct sc_arena *a = s->x->a;
-    struct sc_file_info *v;
-    size_t n;
-    if (depth == s->t->n_partition) {
-        struct sc_str *copy = SC_NEW_N(a, struct sc_str, depth);
-        SC_TRY_ALLOC(copy);
-        memcpy(copy, values, depth * sizeof *copy);
-        SC_TRY_ALLOC(sc_vec_push(a, &s->found, ((struct sc_part){folder, copy})));
-        return NULL;
-    }
-    const char *path = sc_arena_printf(a, SC_STR_FMT "%s" SC_STR_FMT, SC_STR_ARG(s->t->path), folder.n ? "/" : "", SC_STR_ARG(folder));
-    SC_TRY_ALLOC(path);
-    SC_TRY(sc_cancel_check(s->x->r->cancel));
-    SC_TRY(fs->list(fs->self, a, sc_str_c(path), &v, &n));
-    for (size_t i = 0; i < n; i++) {
-        struct sc_str own = sc_str_sub(v[i].path, strlen(path) + 1, v[i].path.n), name, value;
-        bool no_memory, is = v[i].is_dir && sc_partition_parse(a, own, &name, &value, &no_memory);
-        if (v[i].is_dir && !is && no_memory) return sc_error_no_memory();
-        if (!is || !sc_str_ieq(name, s->columns[depth].name) || (s->said[depth] && !same_value(value, s->wanted[depth]))) continue;
-        struct sc_str below[64], next = folder.n ? sc_str_c(sc_arena_printf(a, SC_STR_FMT "/" SC_STR_FMT, SC_STR_ARG(folder), SC_STR_ARG(own))) : own;
-        SC_TRY_ALLOC(next.p);
-        if (depth) memcpy(below, values, depth * sizeof *below);
-        below[depth] = value;
-        SC_TRY(descend(s, next, depth + 1, below));
-    }
+struct sc_error *sc_run_check_partition_columns(struct sc_run *x, const struct sc_table *t, const struct sc_ast_partition *v, uint32_t n) {
+    if (t->n_partition > SC_PARTITION_COLUMNS_MAX) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "tables partitioned by more than 64 columns"});
+    for (uint32_t i = 0; i < n; i++)
+        if (partition_column(t, v[i].name) == t->n_partition)
+            return sc_error_at(SC_ERR(PARTITIONS_NOT_FOUND, {"partitionList", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(v[i].name))}, {"tableName", sc_table_name(x->a, t)}), v[i].at);
     return NULL;
 }
 
+/* Where directories decide, an interrupted commit is completed before they are looked at. */
+static struct sc_error *all_partitions(struct sc_run *x, const struct sc_table *t, struct sc_partition **ret, uint32_t *ret_n) {
+    struct sc_lock *lock = NULL;
+    if (!t->tracks_partitions)
+        SC_TRY(sc_directory_lock_to_read(&x->txn.locker, t->path, sc_table_recovery(t), &lock));
+    struct sc_error *e = sc_partitions_of(x->a, &x->reader, t, ret, ret_n);
+    x->s->env.storage->unlock(x->s->env.storage->self, lock);
+    return e;
+}
+
 struct sc_error *sc_run_partitions(struct sc_run *x, const struct sc_table *t, const struct sc_ast_partition *v, uint32_t n, struct sc_part **ret, uint32_t *ret_n) {
-    bool said[64] = {0};
-    struct sc_str wanted[64];
-    struct search s = {.x = x, .t = t, .columns = t->columns + t->n_columns - t->n_partition, .said = said, .wanted = wanted};
-    if (t->n_partition > 64) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "tables partitioned by more than 64 columns"});
+    bool said[SC_PARTITION_COLUMNS_MAX] = {0};
+    struct sc_str wanted[SC_PARTITION_COLUMNS_MAX];
+    SC_VEC(struct sc_part) found = {0};
+    struct sc_partition *all;
+    uint32_t n_all;
+    SC_TRY(sc_run_check_partition_columns(x, t, v, n));
     for (uint32_t i = 0; i < n; i++) {
-        uint32_t c = 0;
-        while (c < t->n_partition && !sc_str_ieq(s.columns[c].name, v[i].name)) c++;
-        if (c == t->n_partition)
-            return sc_error_at(SC_ERR(PARTITIONS_NOT_FOUND, {"partitionList", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(v[i].name))}, {"tableName", sc_table_name(x->a, t)}), v[i].at);
-        if (v[i].value) SC_TRY(sc_run_value_text(x, v[i].value, s.columns[c].type, &wanted[c]));
+        uint32_t c = partition_column(t, v[i].name);
+        if (v[i].value) SC_TRY(sc_run_value_text(x, v[i].value, t->columns[t->n_columns - t->n_partition + c].type, &wanted[c]));
         said[c] = v[i].value != NULL;
     }
-    struct sc_error *e = descend(&s, SC_STR(""), 0, NULL);
-    if (e && e->cls == SC_E_PATH_NOT_FOUND) { /* nothing was written yet */
-        sc_error_free(e);
-        e = NULL;
+    SC_TRY(all_partitions(x, t, &all, &n_all));
+    struct sc_arena scratch = {0};
+    struct sc_error *e = NULL;
+    for (uint32_t i = 0; i < n_all && !e; i++) {
+        struct sc_str values[SC_PARTITION_COLUMNS_MAX];
+        sc_arena_reset(&scratch);
+        e = sc_partition_values(&scratch, t, all[i].name, values);
+        bool matches = !e;
+        for (uint32_t c = 0; c < t->n_partition && matches; c++)
+            matches = !said[c] || sc_str_eq(values[c], wanted[c]);
+        if (!matches)
+            continue;
+        struct sc_part p = {all[i].name, sc_partition_directory(x->a, t, &all[i]), SC_NEW_N(x->a, struct sc_str, t->n_partition)};
+        bool added = p.directory.p && p.values && sc_vec_push(x->a, &found, p);
+        e = added ? sc_partition_values(x->a, t, p.folder, p.values) : sc_error_no_memory();
     }
-    *ret = s.found.v;
-    *ret_n = (uint32_t)s.found.n;
+    sc_arena_free(&scratch);
+    *ret = found.v;
+    *ret_n = (uint32_t)found.n;
     return e;
+}
+
+struct sc_error *sc_run_set_partitions(struct sc_run *x, struct sc_table *t, struct sc_partition *v, size_t n) {
+    struct sc_option *facts = SC_NEW_N(x->a, struct sc_option, t->n_part_facts);
+    uint32_t kept = 0;
+    SC_TRY_ALLOC(facts);
+    if (n > UINT32_MAX)
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "tables of more than 4 billion partitions"});
+    sc_partitions_sort(v, (uint32_t)n);
+    for (uint32_t i = 0; i < t->n_part_facts; i++)
+        if (sc_partition_find(v, (uint32_t)n, t->part_facts[i].key))
+            facts[kept++] = t->part_facts[i];
+    t->part_facts = facts;
+    t->n_part_facts = kept;
+    t->partitions = t->tracks_partitions ? v : NULL;
+    t->n_partitions = t->tracks_partitions ? (uint32_t)n : 0;
+    return NULL;
 }
 
 struct sc_error *sc_run_partition_error(struct sc_run *x, enum sc_error_class cls, const struct sc_table *t, const struct sc_ast_partition *v, uint32_t n) {

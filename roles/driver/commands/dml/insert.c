@@ -1,18 +1,58 @@
 /* INSERT and TRUNCATE. */
 #include "write.h"
 
+#include "roles/common/serde/forms.h"
+
 static struct sc_error *writable(struct sc_run *x, const struct sc_ast_name *name, const char *what, const struct sc_table **ret) {
     SC_TRY(sc_run_find(x, name, ret));
     if (!(*ret)->is_view) return NULL;
     return sc_error_at(SC_ERR(NOT_A_TABLE, {"operation", what}, {"viewName", sc_table_name(x->a, *ret)}), name->at);
 }
 
-static struct sc_error *overwrite(struct sc_run *x, const struct sc_ast_insert *s, const struct sc_target *to, struct sc_output *o) {
-    const char *mode = sc_conf_get(&x->s->conf, "spark.sql.sources.partitionOverwriteMode");
-    bool partial = s->n_partition < o->n_partition;
-    for (uint32_t i = 0; i < s->n_partition; i++) partial |= !s->partition[i].value;
-    o->replace = partial && o->n_partition && mode && sc_str_ieqc(sc_str_c(mode), "dynamic") ? SC_REPLACE_PARTITIONS : SC_REPLACE_ALL;
+/* The table's option comes before the session's setting. A Hive-format table always keeps the partitions that are not written. */
+static struct sc_error *overwrite_mode(struct sc_run *x, const struct sc_table *t, bool *ret_dynamic) {
+    const struct sc_option *own = sc_option_find(t->options, t->n_options, "partitionOverwriteMode");
+    struct sc_str mode = own ? own->value : sc_str_c(sc_conf_get(&x->s->conf, "spark.sql.sources.partitionOverwriteMode"));
+    *ret_dynamic = t->hive || sc_str_ieqc(mode, "dynamic");
+    if (!mode.p || sc_str_ieqc(mode, "dynamic") || sc_str_ieqc(mode, "static"))
+        return NULL;
+    return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("partitionOverwriteMode '" SC_STR_FMT "'", SC_STR_ARG(mode))},
+                  {"reason", "it must be STATIC or DYNAMIC"});
+}
+
+static struct sc_error *choose_partitions(struct sc_run *x, const struct sc_ast_insert *s, const struct sc_target *to, struct sc_output *o) {
+    const struct sc_table *t = o->table;
+    uint32_t n_static = 0;
+    bool dynamic = false;
+    for (uint32_t i = 0; i < s->n_partition; i++)
+        n_static += s->partition[i].value != NULL;
+    bool strict = sc_str_ieqc(sc_str_c(sc_conf_str(&x->s->conf, SC_K_HIVE_PARTITION_MODE)), "strict");
+    if (strict && t->hive && t->n_partition && !n_static && !sc_str_ieqc(t->format, "parquet"))
+        return SC_ERR(INVALID_ARGUMENT, {"what", "INSERT with only dynamic partition columns"},
+                      {"reason", "hive.exec.dynamic.partition.mode is strict; specify the first column's value, or set it to nonstrict"});
+    o->is_static = o->n_partition && n_static == o->n_partition;
+    o->if_not_exists = s->if_not_exists && o->is_static;
+    if (s->overwrite && o->n_partition && !o->is_static)
+        SC_TRY(overwrite_mode(x, t, &dynamic));
+    if (s->overwrite)
+        o->replace = dynamic ? SC_REPLACE_PARTITIONS : SC_REPLACE_ALL;
+    if (o->replace != SC_REPLACE_ALL && !o->is_static)
+        return NULL;
     return sc_run_partition_folder(x, to, o->n_partition, s->partition, s->n_partition, &o->under);
+}
+
+/* A view over files is partitioned as its directories are now. */
+static struct sc_error *as_written(struct sc_run *x, const struct sc_table **t) {
+    if (!(*t)->temporary)
+        return NULL;
+    struct sc_table *copy = SC_NEW(x->a, struct sc_table);
+    SC_TRY_ALLOC(copy);
+    *copy = **t;
+    *t = copy;
+    if (!copy->path.n)
+        return SC_ERR(INVALID_ARGUMENT, {"what", sc_table_name(x->a, copy)}, {"reason", "INSERT requires a view with the option path"});
+    SC_TRY(sc_run_absolute(x, &copy->path));
+    return copy->n_partition ? NULL : sc_run_discover_partitioning(x, copy);
 }
 
 /* Spark refuses to replace what it reads. */
@@ -53,7 +93,10 @@ static struct sc_error *insert(struct sc_run *x, const struct sc_ast_statement *
     SC_TRY(writable(x, &in->name, "INSERT", &t));
     if (in->replace_where)
         return sc_error_at(SC_ERR(REPLACE_WHERE, {"tableName", sc_table_name(x->a, t)}), in->name.at);
+    size_t reads = x->txn.reads.n;
+    SC_TRY(as_written(x, &t));
     SC_TRY(sc_run_target(x, t, &to));
+    x->txn.reads.n = reads; /* learning the target's columns does not make the rows depend on its files */
     SC_TRY(sc_run_analyze_insert(x, s, &to, &plan));
     if (in->if_not_exists) { /* of the partition */
         struct sc_part *there;
@@ -62,7 +105,7 @@ static struct sc_error *insert(struct sc_run *x, const struct sc_ast_statement *
         if (n) return NULL;
     }
     SC_TRY(sc_run_output(x, t, &o));
-    if (in->overwrite) SC_TRY(overwrite(x, in, &to, &o));
+    SC_TRY(choose_partitions(x, in, &to, &o));
     if (o.replace == SC_REPLACE_ALL) SC_TRY(check_unread(x, t));
     return sc_run_write(x, plan, &o);
 }
@@ -79,39 +122,28 @@ struct sc_error *sc_run_insert(struct sc_run *x, const struct sc_ast_statement *
     return NULL;
 }
 
-static struct sc_error *truncate(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_table *t) {
-    struct sc_target to;
+/* Partitions stay when their rows go. */
+static struct sc_error *truncate(struct sc_run *x, const struct sc_table *t, const struct sc_part *v, uint32_t n) {
+    struct sc_output o;
     struct sc_commit c;
-    struct sc_file_info *v;
-    struct sc_str folder;
-    size_t n = 0;
-    SC_TRY(sc_run_target(x, t, &to));
-    SC_TRY(sc_run_partition_folder(x, &to, t->n_partition, s->truncate.partition, s->truncate.n_partition, &folder));
-    SC_TRY(sc_commit_begin(x->a, x->s->env.storage, t->path, sc_run_durable(x, t), &c));
-    struct sc_str below = folder.n ? sc_str_c(sc_arena_printf(x->a, SC_STR_FMT "/" SC_STR_FMT, SC_STR_ARG(t->path), SC_STR_ARG(folder))) : t->path;
-    struct sc_error *e = below.p ? c.storage->list(c.storage->self, x->a, below, &v, &n) : sc_error_no_memory();
-    for (size_t i = 0; i < n && !e; i++)
-        if (!sc_str_eq(v[i].path, c.folder) && !sc_vec_push(x->a, &c.removals, v[i].path)) e = sc_error_no_memory();
-    if (!e) e = sc_commit_finish(&c, "");
-    if (e) sc_commit_abort(&c);
+    SC_TRY(sc_run_output(x, t, &o));
+    o.replace = SC_REPLACE_REMOVALS;
+    struct sc_error *e = sc_run_write_begin(x, &o, &c);
+    if (!e && !t->n_partition)
+        e = sc_run_clear(x, &c, t->path);
+    for (uint32_t i = 0; i < n && !e; i++)
+        e = sc_run_clear(x, &c, v[i].directory);
+    if (!e)
+        e = sc_run_write_commit(x, &o, &c, "");
+    sc_commit_end(&c);
     return e;
-}
-
-/* Partitions stay when their rows go. After a crash before this they are gone too, and nothing else. */
-static struct sc_error *make_again(struct sc_run *x, const struct sc_table *t, const struct sc_part *v, uint32_t n) {
-    const struct sc_storage *fs = x->s->env.storage;
-    for (uint32_t i = 0; i < n; i++) {
-        const char *path = sc_arena_printf(x->a, SC_STR_FMT "/" SC_STR_FMT, SC_STR_ARG(t->path), SC_STR_ARG(v[i].folder));
-        SC_TRY_ALLOC(path);
-        SC_TRY(fs->make_dir(fs->self, sc_str_c(path)));
-    }
-    return NULL;
 }
 
 struct sc_error *sc_run_truncate(struct sc_run *x, const struct sc_ast_statement *s) {
     const struct sc_table *t;
     struct sc_part *there = NULL;
     uint32_t n = 0;
+    SC_TRY(sc_txn_lock(&x->txn));
     SC_TRY(writable(x, &s->truncate.name, "TRUNCATE TABLE", &t));
     if (t->external) return sc_error_at(SC_ERR(TRUNCATE_EXTERNAL, {"tableName", sc_table_name(x->a, t)}), s->truncate.name.at);
     if (s->truncate.n_partition && !t->n_partition) return sc_error_at(SC_ERR(TRUNCATE_NOT_PARTITIONED, {"tableName", sc_table_name(x->a, t)}), s->truncate.name.at);
@@ -121,8 +153,7 @@ struct sc_error *sc_run_truncate(struct sc_run *x, const struct sc_ast_statement
         for (uint32_t i = 0; i < s->truncate.n_partition; i++) n_said += s->truncate.partition[i].value != NULL;
         return n_said == t->n_partition ? sc_run_partition_error(x, SC_E_PARTITIONS_NOT_FOUND, t, s->truncate.partition, s->truncate.n_partition) : NULL;
     }
-    SC_TRY(truncate(x, s, t));
-    return make_again(x, t, there, n);
+    return truncate(x, t, there, n);
 }
 
 /* Files are written once; what is mistyped is told before that. */

@@ -23,7 +23,7 @@ static struct sc_error *all_options(struct sc_run *x, const struct sc_option *v,
 }
 
 struct sc_error *sc_run_output(struct sc_run *x, const struct sc_table *t, struct sc_output *ret) {
-    *ret = (struct sc_output){.path = t->path, .format = t->format, .n_partition = t->n_partition, .durable = sc_run_durable(x, t)};
+    *ret = (struct sc_output){.path = t->path, .format = t->format, .n_partition = t->n_partition, .durable = sc_run_durable(x, t), .table = t};
     ret->spread = t->n_buckets ? t : NULL;
     return all_options(x, t->options, t->n_options, ret);
 }
@@ -211,61 +211,10 @@ static struct sc_error *write_nothing(struct sc_run *x, const struct sc_format *
     return NULL;
 }
 
-/* ---- what goes ---- */
-
-static struct sc_str last_name(struct sc_str path) {
-    size_t i = path.n;
-    while (i && path.p[i - 1] != '/') i--;
-    return sc_str_sub(path, i, path.n);
-}
-
-static struct sc_error *remove_below(struct sc_run *x, struct sc_commit *c, struct sc_str folder) {
-    const struct sc_storage *s = c->storage;
-    struct sc_file_info *v;
-    size_t n;
-    struct sc_error *e = s->list(s->self, x->a, folder, &v, &n);
-    if (e && e->cls == SC_E_PATH_NOT_FOUND) {
-        sc_error_free(e);
-        return NULL;
-    }
-    SC_TRY(e);
-    for (size_t i = 0; i < n; i++) /* other jobs' folders stay: they are at work */
-        if (!sc_str_starts(last_name(v[i].path), SC_STR("_temporary-"))) SC_TRY_ALLOC(sc_vec_push(x->a, &c->removals, v[i].path));
-    return NULL;
-}
-
-static struct sc_error *plan_removals(struct sc_run *x, const struct sc_output *o, struct sc_commit *c) {
-    if (o->replace == SC_REPLACE_ALL) {
-        struct sc_str folder = o->under.n ? sc_str_c(sc_arena_printf(x->a, SC_STR_FMT "/" SC_STR_FMT, SC_STR_ARG(o->path), SC_STR_ARG(o->under))) : o->path;
-        SC_TRY_ALLOC(folder.p);
-        return remove_below(x, c, folder);
-    }
-    for (size_t i = 0; i < c->files.n && o->replace == SC_REPLACE_PARTITIONS; i++) {
-        struct sc_str partition = c->files.v[i].partition;
-        bool again = false;
-        for (size_t k = 0; k < i && !again; k++) again = sc_str_eq(c->files.v[k].partition, partition);
-        if (again) continue;
-        const char *folder = sc_arena_printf(x->a, SC_STR_FMT "/" SC_STR_FMT, SC_STR_ARG(o->path), SC_STR_ARG(partition));
-        SC_TRY_ALLOC(folder);
-        SC_TRY(remove_below(x, c, sc_str_c(folder)));
-    }
-    return NULL;
-}
-
 static struct sc_error *schema_of(struct sc_run *x, const struct sc_logical *plan, uint32_t n, struct sc_schema *ret) {
     SC_TRY_ALLOC(ret->fields = SC_NEW_N(x->a, struct sc_field, plan->n_out));
     for (ret->n = 0; ret->n < n; ret->n++) ret->fields[ret->n] = (struct sc_field){plan->out[ret->n].name, plan->out[ret->n].type, true};
     return NULL;
-}
-
-struct entry {
-    struct sc_catalog *catalog;
-    const struct sc_table *table;
-};
-
-static struct sc_error *put_entry(void *arg) {
-    const struct entry *e = arg;
-    return sc_catalog_put(e->catalog, e->table, false, false);
 }
 
 struct sc_error *sc_run_write(struct sc_run *x, const struct sc_logical *plan, const struct sc_output *o) {
@@ -279,15 +228,12 @@ struct sc_error *sc_run_write(struct sc_run *x, const struct sc_logical *plan, c
     if (!f || !f->create) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("writing files in the format " SC_STR_FMT, SC_STR_ARG(o->format))});
     SC_TRY(schema_of(x, plan, plan->n_out - o->n_partition, &schema));
     SC_TRY(f->suffix(x->a, &schema, o->options, o->n_options, &suffix));
-    if (o->durable != SC_VOLATILE) SC_TRY(sc_commit_recover(x->s->env.storage, o->path));
-    SC_TRY(sc_commit_begin(x->a, x->s->env.storage, o->path, o->durable, &c));
-    struct entry entry = {x->s->env.catalog, o->create};
-    if (o->create) c.hold = put_entry, c.hold_arg = &entry;
-    struct sc_error *e = explain_overflow(plan, run_job(x, plan, o, &c));
-    bool whole = o->create || (o->replace == SC_REPLACE_ALL && !o->under.n);
+    struct sc_error *e = sc_run_write_begin(x, o, &c);
+    if (!e) e = explain_overflow(plan, run_job(x, plan, o, &c));
+    bool whole = o->creates || (o->replace == SC_REPLACE_ALL && !o->under.n);
     if (!e && whole && !c.files.n && !o->n_partition) e = write_nothing(x, f, &schema, o, &c);
-    if (!e) e = plan_removals(x, o, &c);
-    if (!e) e = sc_commit_finish(&c, suffix);
-    if (e) sc_commit_abort(&c);
+    e = e ? sc_run_write_failure(x, o, e) : sc_run_write_commit(x, o, &c, suffix);
+    sc_commit_end(&c);
+    sc_txn_unlock(&x->txn);
     return e;
 }

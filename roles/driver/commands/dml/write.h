@@ -3,6 +3,7 @@
 #define SC_SESSION_WRITE_H
 
 #include "roles/driver/session/private.h"
+#include "roles/driver/catalog/partitions.h"
 #include "roles/driver/commit/commit.h"
 
 /* What is gone when the rows are there. */
@@ -10,6 +11,7 @@ enum sc_replace {
     SC_REPLACE_NOTHING,
     SC_REPLACE_ALL,        /* below `under` */
     SC_REPLACE_PARTITIONS, /* those that the rows fall into */
+    SC_REPLACE_REMOVALS,   /* what the caller has put into the commit's `removals` */
 };
 
 struct sc_output {
@@ -21,11 +23,32 @@ struct sc_output {
     enum sc_replace replace;
     struct sc_str under;    /* "a=1": of the partitions; empty: the whole table */
     enum sc_durable durable;
-    const struct sc_table *create; /* a table that is put into the catalog with its rows; NULL: none */
+    const struct sc_table *table; /* the target as the statement saw it; without a name for a directory */
+    bool creates;           /* it is put into the catalog with its rows */
+    bool if_not_exists;     /* of that table, or else of the partition `under`: nothing happens if it exists */
+    bool is_static;         /* `under` names one whole partition, which exists afterwards even without rows */
 };
 
 /* Runs the plan; all of its rows are in the table when this returns NULL, else none. */
 struct sc_error *sc_run_write(struct sc_run *x, const struct sc_logical *plan, const struct sc_output *o);
+/* The frame around staging files in c->folder and listing them in c->files (publish.c). Call sc_commit_end in every case. */
+struct sc_error *sc_run_write_begin(struct sc_run *x, const struct sc_output *o, struct sc_commit *c);
+/* Commits the files with the table's partition list. WRITE_CONFLICT if concurrent statements leave no place for it. */
+struct sc_error *sc_run_write_commit(struct sc_run *x, const struct sc_output *o, struct sc_commit *c, const char *suffix);
+/* WRITE_CONFLICT in place of e if a concurrent statement is why the job failed; else e. */
+struct sc_error *sc_run_write_failure(struct sc_run *x, const struct sc_output *o, struct sc_error *e);
+/* Locks the catalog and gives the table's current entry; WRITE_CONFLICT if it is gone, or its files are to be written otherwise. */
+struct sc_error *sc_run_unchanged(struct sc_run *x, const struct sc_table *t, const struct sc_table **ret);
+/* Adds the entries of a directory to c->removals. */
+struct sc_error *sc_run_clear(struct sc_run *x, struct sc_commit *c, struct sc_str directory);
+/* Removes the directory if it holds nothing but what dead writers left; *ret_occupied if it stays (create.c). */
+struct sc_error *sc_run_vacate(struct sc_run *x, struct sc_str directory, bool *ret_occupied);
+/* Durably; `to` does not exist, `from` need not (create.c). */
+struct sc_error *sc_run_move_directory(struct sc_run *x, struct sc_str from, struct sc_str to);
+/* The error for a new table whose directory has files. */
+struct sc_error *sc_run_check_empty(struct sc_run *x, const struct sc_table *t);
+/* Appends the columns that the directories of t's files name to its declared ones, and makes them its partition columns (create.c). */
+struct sc_error *sc_run_discover_partitioning(struct sc_run *x, struct sc_table *t);
 /* How a table's files are written: those of a managed table live as long as the catalog. */
 enum sc_durable sc_run_durable(const struct sc_run *x, const struct sc_table *t);
 /* What sc_run_write does about a table's place, format and options. */
@@ -45,12 +68,19 @@ struct sc_error *sc_run_value_text(struct sc_run *x, const struct sc_ast_expr *v
 struct sc_error *sc_run_partition_folder(struct sc_run *x, const struct sc_target *to, uint32_t n_partition, const struct sc_ast_partition *v, uint32_t n,
                                          struct sc_str *ret);
 
-struct sc_part {           /* a partition that there is: a folder */
-    struct sc_str folder;  /* "a=1/b=2" */
+struct sc_part {           /* a partition that there is */
+    struct sc_str folder;  /* its name: "a=1/b=2" */
+    struct sc_str directory; /* of its files; absolute */
     struct sc_str *values; /* one a column; .p NULL: null */
 };
 /* The partitions of a table that agree with PARTITION (…), sorted. A column that the table is not partitioned by is an error. */
 struct sc_error *sc_run_partitions(struct sc_run *x, const struct sc_table *t, const struct sc_ast_partition *v, uint32_t n, struct sc_part **ret, uint32_t *ret_n);
+/* Only that error. */
+struct sc_error *sc_run_check_partition_columns(struct sc_run *x, const struct sc_table *t, const struct sc_ast_partition *v, uint32_t n);
+/* Gives t these partitions, which are sorted here; the statistics of others go. */
+struct sc_error *sc_run_set_partitions(struct sc_run *x, struct sc_table *t, struct sc_partition *v, size_t n);
+/* ADD, DROP, RENAME, SET LOCATION and RECOVER, with the catalog locked (alter_partitions.c). */
+struct sc_error *sc_run_alter_partitions(struct sc_run *x, const struct sc_ast_alter *s, const struct sc_table *t, const char *operation);
 /* What the catalog knows of one: its files, and what ANALYZE found, empty when it was not asked. */
 struct sc_error *sc_run_partition_parameters(struct sc_run *x, const struct sc_table *t, const struct sc_part *part, const struct sc_option **ret, uint32_t *ret_n);
 struct sc_str sc_run_partition_statistics(const struct sc_table *t, const struct sc_part *part);

@@ -1,5 +1,5 @@
 /* ANALYZE TABLE: counts rows and values once, for the optimiser. */
-#include "roles/common/storage/storage.h"
+#include "roles/common/storage/path.h"
 #include "roles/driver/commands/dml/write.h"
 
 static struct sc_error *wanted_columns(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_table *t, bool *ret) {
@@ -106,29 +106,32 @@ static struct sc_error *analyze(struct sc_run *x, const struct sc_ast_statement 
     struct sc_table t = *old;
     const struct sc_table_column *v;
     struct sc_file_info *files;
-    size_t n_files;
+    uint32_t n_files = 0;
     SC_TRY(sc_run_table_columns(x, old, &v, &t.n_columns));
     bool *wanted = SC_NEW_N(x->a, bool, t.n_columns);
     SC_TRY_ALLOC(wanted);
     SC_TRY_ALLOC(t.columns = SC_NEW_N(x->a, struct sc_table_column, t.n_columns));
     if (t.n_columns) memcpy(t.columns, v, t.n_columns * sizeof *v);
     SC_TRY(wanted_columns(x, s, &t, wanted));
-    struct sc_error *e = sc_storage_expand(x->a, x->s->env.storage, t.path, &files, &n_files);
-    if (e && e->cls == SC_E_PATH_NOT_FOUND) {
-        sc_error_free(e);
-        e = NULL;
-        n_files = 0;
-    }
-    SC_TRY(e);
+    SC_TRY(sc_ignore_not_found(sc_table_files(x->a, &x->scope, old, &files, &n_files, NULL)));
     t.n_bytes = 0;
     for (size_t i = 0; i < n_files; i++) t.n_bytes += files[i].size;
     if (!s->analyze.noscan) SC_TRY(count(x, &t, wanted));
-    t.analyzed = !s->analyze.noscan || t.analyzed;
-    if (old->n_columns == 0) { /* what the files tell stays theirs to tell */
-        t.columns = NULL;
-        t.n_columns = 0;
+    const struct sc_table *now;
+    SC_TRY(sc_run_unchanged(x, old, &now)); /* only the statistics are this statement's to change */
+    struct sc_table next = *now;
+    next.n_bytes = t.n_bytes;
+    next.n_rows = s->analyze.noscan ? now->n_rows : t.n_rows;
+    next.analyzed |= !s->analyze.noscan;
+    SC_TRY_ALLOC(next.columns = SC_NEW_N(x->a, struct sc_table_column, now->n_columns));
+    for (uint32_t i = 0; i < now->n_columns; i++) { /* none if the files tell them */
+        next.columns[i] = now->columns[i];
+        if (wanted[i])
+            next.columns[i].facts = t.columns[i].facts;
     }
-    return sc_catalog_put(x->s->env.catalog, &t, true, false);
+    SC_TRY(sc_run_store(x, &next, true, false));
+    sc_txn_unlock(&x->txn);
+    return NULL;
 }
 
 /* ---- partitions ---- */
@@ -161,35 +164,40 @@ static struct sc_error *count_partition(struct sc_run *x, const struct sc_table 
     return e;
 }
 
-/* "445 bytes, 1 rows" in the place of what was known of the partition. */
-static struct sc_error *analyze_partition(struct sc_run *x, const struct sc_ast_statement *s, struct sc_table *t, const struct sc_part *part) {
-    const char *folder = sc_arena_printf(x->a, SC_STR_FMT "/" SC_STR_FMT, SC_STR_ARG(t->path), SC_STR_ARG(part->folder));
+/* "445 bytes, 1 rows" */
+static struct sc_error *analyze_partition(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_table *t, const struct sc_part *part, struct sc_option *ret) {
     struct sc_file_info *files;
     size_t n_files;
     uint64_t bytes = 0, rows = 0;
-    uint32_t at = 0;
-    SC_TRY_ALLOC(folder);
-    SC_TRY(sc_storage_expand(x->a, x->s->env.storage, sc_str_c(folder), &files, &n_files));
+    SC_TRY(sc_partition_files(x->a, x->s->env.storage, part->directory, &files, &n_files));
     for (size_t i = 0; i < n_files; i++) bytes += files[i].size;
     if (!s->analyze.noscan) SC_TRY(count_partition(x, t, part, &rows));
     const char *text = s->analyze.noscan ? sc_arena_printf(x->a, "%" PRIu64 " bytes", bytes) : sc_arena_printf(x->a, "%" PRIu64 " bytes, %" PRIu64 " rows", bytes, rows);
     SC_TRY_ALLOC(text);
-    while (at < t->n_part_facts && !sc_str_eq(t->part_facts[at].key, part->folder)) at++;
-    t->part_facts[at] = (struct sc_option){part->folder, sc_str_c(text)};
-    if (at == t->n_part_facts) t->n_part_facts++;
+    *ret = (struct sc_option){part->folder, sc_str_c(text)};
     return NULL;
 }
 
 static struct sc_error *analyze_partitions(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_table *old) {
-    struct sc_table t = *old;
+    const struct sc_table *now;
     struct sc_part *found;
     uint32_t n;
     SC_TRY(sc_run_partitions(x, old, s->analyze.partition, s->analyze.n_partition, &found, &n));
     if (!n) return sc_run_partition_error(x, SC_E_PARTITIONS_NOT_FOUND, old, s->analyze.partition, s->analyze.n_partition);
-    SC_TRY_ALLOC(t.part_facts = SC_NEW_N(x->a, struct sc_option, (size_t)old->n_part_facts + n));
-    if (old->n_part_facts) memcpy(t.part_facts, old->part_facts, old->n_part_facts * sizeof *t.part_facts);
-    for (uint32_t i = 0; i < n; i++) SC_TRY(analyze_partition(x, s, &t, &found[i]));
-    return sc_catalog_put(x->s->env.catalog, &t, true, false);
+    struct sc_option *facts = SC_NEW_N(x->a, struct sc_option, n);
+    SC_TRY_ALLOC(facts);
+    for (uint32_t i = 0; i < n; i++) SC_TRY(analyze_partition(x, s, old, &found[i], &facts[i]));
+    SC_TRY(sc_run_unchanged(x, old, &now));
+    struct sc_table t = *now;
+    SC_TRY_ALLOC(t.part_facts = SC_NEW_N(x->a, struct sc_option, (size_t)now->n_part_facts + n));
+    if (now->n_part_facts) memcpy(t.part_facts, now->part_facts, now->n_part_facts * sizeof *t.part_facts);
+    for (uint32_t i = 0; i < n; i++) {
+        uint32_t at = 0;
+        while (at < t.n_part_facts && !sc_str_eq(t.part_facts[at].key, facts[i].key)) at++;
+        t.part_facts[at] = facts[i];
+        if (at == t.n_part_facts) t.n_part_facts++;
+    }
+    return sc_run_store(x, &t, true, false);
 }
 
 struct sc_error *sc_run_analyze_table(struct sc_run *x, const struct sc_ast_statement *s) {

@@ -211,15 +211,14 @@ static struct sc_error *details(struct sc_run *x, const struct sc_table *t) {
 /* What is known since CREATE TABLE … AS SELECT; nothing of partitions that were written later. */
 struct sc_error *sc_run_partition_parameters(struct sc_run *x, const struct sc_table *t, const struct sc_part *part, const struct sc_option **ret, uint32_t *ret_n) {
     struct sc_option *v = SC_NEW_N(x->a, struct sc_option, 3);
-    const char *folder = sc_arena_printf(x->a, SC_STR_FMT "/" SC_STR_FMT, SC_STR_ARG(t->path), SC_STR_ARG(part->folder));
     struct sc_file_info *files;
     size_t n = 0;
     uint64_t bytes = 0;
     *ret = v;
     *ret_n = 0;
-    if (!v || !folder) return sc_error_no_memory();
+    if (!v) return sc_error_no_memory();
     if (!t->parts_counted) return NULL;
-    SC_TRY(sc_storage_expand(x->a, x->s->env.storage, sc_str_c(folder), &files, &n));
+    SC_TRY(sc_partition_files(x->a, x->s->env.storage, part->directory, &files, &n));
     for (size_t i = 0; i < n; i++) bytes += files[i].size;
     v[0] = (struct sc_option){SC_STR("numFiles"), sc_str_c(sc_arena_printf(x->a, "%zu", n))};
     v[1] = (struct sc_option){SC_STR("totalSize"), sc_str_c(sc_arena_printf(x->a, "%" PRIu64, bytes))};
@@ -236,7 +235,7 @@ struct sc_str sc_run_partition_statistics(const struct sc_table *t, const struct
 
 static struct sc_error *partition_details(struct sc_run *x, const struct sc_table *t, const struct sc_part *part) {
     const struct sc_table_column *columns = t->columns + t->n_columns - t->n_partition;
-    const char *values = "[", *folder = sc_arena_printf(x->a, SC_STR_FMT "/" SC_STR_FMT, SC_STR_ARG(t->path), SC_STR_ARG(part->folder));
+    const char *values = "[";
     const struct sc_option *parameters;
     uint32_t n_parameters;
     struct sc_str path;
@@ -244,13 +243,13 @@ static struct sc_error *partition_details(struct sc_run *x, const struct sc_tabl
         struct sc_str v = part->values[i].p ? part->values[i] : SC_STR("null");
         values = sc_arena_printf(x->a, "%s%s" SC_STR_FMT "=" SC_STR_FMT, values, i ? ", " : "", SC_STR_ARG(columns[i].name), SC_STR_ARG(v));
     }
-    if (!values || !folder) return sc_error_no_memory();
+    if (!values) return sc_error_no_memory();
     SC_TRY(detail(x, "", SC_STR("")));
     SC_TRY(detail(x, "# Detailed Partition Information", SC_STR("")));
     SC_TRY(detail(x, "Database", t->schema));
     SC_TRY(detail(x, "Table", t->name));
     SC_TRY(detail(x, "Partition Values", sc_str_c(SC_F("%s]", values))));
-    SC_TRY(sc_run_location(x, sc_str_c(folder), &path));
+    SC_TRY(sc_run_location(x, part->directory, &path));
     SC_TRY(detail(x, "Location", path));
     SC_TRY(options_detail(x, "Storage Properties", t->options, t->n_options, true));
     SC_TRY(sc_run_partition_parameters(x, t, part, &parameters, &n_parameters));

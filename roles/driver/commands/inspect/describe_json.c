@@ -181,7 +181,7 @@ static struct sc_error *partition(struct sc_run *x, struct sc_buf *b, const stru
         sc_put_json(b, part->values[i].p ? part->values[i] : SC_STR("null"));
     }
     sc_put_u8(b, '}');
-    SC_TRY(place(x, b, sc_str_c(SC_F(SC_STR_FMT "/" SC_STR_FMT, SC_STR_ARG(t->path), SC_STR_ARG(part->folder)))));
+    SC_TRY(place(x, b, part->directory));
     SC_TRY(options(x, b, "storage_properties", t->options, t->n_options, true));
     SC_TRY(sc_run_partition_parameters(x, t, part, &parameters, &n));
     return options(x, b, "partition_parameters", parameters, n, false);

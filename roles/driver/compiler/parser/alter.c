@@ -282,7 +282,7 @@ struct sc_error *sc_p_comment_on(struct sc_parser *p, struct sc_ast_statement *s
     return sc_p_take_kw(p, SC_KW_NULL) ? NULL : sc_p_string(p, &s->text);
 }
 
-/* [MSCK] REPAIR TABLE t [{ADD | DROP | SYNC} PARTITIONS]: folders are the partitions, so there is nothing to bring together */
+/* [MSCK] REPAIR TABLE t [{ADD | DROP | SYNC} PARTITIONS] */
 struct sc_error *sc_p_repair(struct sc_parser *p, struct sc_ast_statement *st) {
     struct sc_ast_alter *s = &st->alter;
     st->kind = SC_S_ALTER;
@@ -292,7 +292,9 @@ struct sc_error *sc_p_repair(struct sc_parser *p, struct sc_ast_statement *st) {
     SC_TRY(sc_p_expect_kw(p, SC_KW_REPAIR));
     SC_TRY(sc_p_expect_kw(p, SC_KW_TABLE));
     SC_TRY(sc_p_name(p, &s->name));
-    if (sc_p_take_kw(p, SC_KW_ADD) || sc_p_take_kw(p, SC_KW_DROP) || sc_p_take_kw(p, SC_KW_SYNC)) return sc_p_expect_kw(p, SC_KW_PARTITIONS);
+    s->repair_only_drops = sc_p_take_kw(p, SC_KW_DROP);
+    s->repair_drops = s->repair_only_drops || sc_p_take_kw(p, SC_KW_SYNC);
+    if (s->repair_drops || sc_p_take_kw(p, SC_KW_ADD)) return sc_p_expect_kw(p, SC_KW_PARTITIONS);
     return NULL;
 }
 

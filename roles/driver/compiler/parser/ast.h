@@ -408,6 +408,7 @@ struct sc_ast_alter {
     uint8_t view_mode;
     uint16_t collation;
     bool if_exists, if_not_exists;
+    bool repair_drops, repair_only_drops; /* MSCK REPAIR TABLE … SYNC or DROP PARTITIONS; … DROP PARTITIONS */
     struct sc_ast_name name, to;
     uint32_t n_columns, n_column_names, n_options, n_parts;
     const struct sc_ast_column *columns;

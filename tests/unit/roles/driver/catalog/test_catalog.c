@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "roles/common/storage/storage.h"
-#include "roles/driver/catalog/catalog.h"
+#include "roles/driver/catalog/transaction.h"
 #include "tests/support/broken_disk.h"
 
 static char dir[] = "/tmp/sc-catalog-XXXXXX";
@@ -201,6 +201,7 @@ static const char *found(struct sc_arena *a, struct sc_str folder) {
     const char *text = "";
     assert_null(sc_catalog_new(&c));
     assert_null(sc_catalog_open(c, sc_storage_local(), folder));
+    assert_null(sc_txn_begin(&(struct sc_txn){.catalog = c, .a = a, .locker = {sc_storage_local()}}));
     struct sc_error *e = sc_catalog_tables(c, a, &hold, SC_STR("s"), &v, &n);
     if (e) text = "no schema";
     sc_error_free(e);
@@ -234,11 +235,14 @@ static void a_catalog_on_disk_survives_a_crash_at_any_step(void **state) {
         assert_null(sc_catalog_new(&c));
         d.fail_at = UINT32_MAX;
         assert_null(sc_catalog_open(c, &d.fs, folder));
+        struct sc_txn txn = {.catalog = c, .a = &a, .locker = {&d.fs}};
+        assert_null(sc_txn_lock(&txn));
         d.calls = 0;
         d.fail_at = at;
         struct sc_table t[] = {lasting("t", "one"), lasting("t", "two"), lasting("u", "three")};
-        struct sc_error *e = sc_catalog_create_schema(c, &(struct sc_schema_info){.name = SC_STR("s")}, false);
-        for (stage = 1; !e && stage < 5; stage++) e = stage < 4 ? sc_catalog_put(c, &t[stage - 1], true, false) : sc_catalog_remove(c, SC_STR("s"), SC_STR("t"), NULL);
+        struct sc_error *e = sc_txn_put(&txn, sc_entry_of_schema(&(struct sc_schema_info){.name = SC_STR("s")}));
+        for (stage = 1; !e && stage < 5; stage++) e = sc_txn_put(&txn, stage < 4 ? sc_entry_of_table(&t[stage - 1]) : (struct sc_entry){SC_ENTRY_TABLE, SC_STR("s"), SC_STR("t")});
+        sc_txn_unlock(&txn);
         done = !e;
         const char *got = found(&a, folder), *before = stages[stage - (e != NULL)], *after = stages[stage];
         if (strcmp(got, done ? after : before) != 0 && strcmp(got, after) != 0) fail_msg("step %u: %s", at, got);

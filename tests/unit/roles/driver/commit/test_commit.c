@@ -14,6 +14,21 @@
 static struct sc_broken_disk w;
 
 static char root[64];
+static const struct sc_locker locker = {.storage = &w.fs, .timeout_ms = 0};
+
+static struct sc_error *finish(struct sc_commit *c) {
+    SC_TRY(sc_commit_lock(c));
+    SC_TRY(sc_commit_plan(c, ".parquet"));
+    SC_TRY(sc_commit_decide(c, false));
+    return sc_commit_apply(c);
+}
+
+static struct sc_error *recover(void) {
+    struct sc_lock *lock;
+    SC_TRY(sc_directory_lock_to_write(&locker, sc_str_c(root), SC_RECOVER_INSIDE, &lock));
+    REAL->unlock(NULL, lock);
+    return NULL;
+}
 
 static void put(struct sc_arena *a, struct sc_str folder, const char *name, const char *text) {
     struct sc_sink *s;
@@ -48,14 +63,15 @@ static const char *visible(struct sc_arena *a) {
 
 static struct sc_error *job(struct sc_arena *a, enum sc_durable durable, bool overwrite, struct sc_commit *c) {
     static const struct { const char *name, *partition; uint64_t order; } files[] = {{"y", "a=2", 7}, {"x", "a=1", 3}, {"w", "a=2", 1}};
-    SC_TRY(sc_commit_begin(a, &w.fs, sc_str_c(root), durable, c));
+    SC_TRY(sc_commit_begin(a, &locker, sc_str_c(root), durable, SC_RECOVER_INSIDE, c));
     for (size_t i = 0; i < SC_COUNTOF(files); i++) {
         put(a, c->folder, files[i].name, files[i].name);
         SC_TRY_ALLOC(sc_vec_push(a, &c->files, ((struct sc_commit_file){sc_str_c(files[i].name), sc_str_c(files[i].partition), SC_STR(""), files[i].order, 1, 1})));
     }
     put(a, c->folder, "of-an-attempt-that-failed", "!");
     if (overwrite) SC_TRY_ALLOC(sc_vec_push(a, &c->removals, sc_str_c(sc_arena_printf(a, "%s/old.parquet", root))));
-    return sc_commit_finish(c, ".parquet");
+    if (overwrite) SC_TRY_ALLOC(sc_vec_push(a, &c->removals, sc_str_c(sc_arena_printf(a, "%s/a=2", root)))); /* which new files go into */
+    return finish(c);
 }
 
 static void start(struct sc_arena *a) {
@@ -73,15 +89,21 @@ static void all_or_nothing(enum sc_durable durable, bool crash) {
         start(&a);
         struct sc_error *e = job(&a, durable, true, &c);
         done = !e;
+        if (crash) sc_commit_end(&c); /* with the disk gone it only releases the locks, as death does */
         w.calls = 0;
         unsigned at = w.fail_at;
         w.fail_at = UINT32_MAX; /* the disk is back */
-        if (e && !crash) sc_commit_abort(&c);
-        assert_null(sc_commit_recover(&w.fs, sc_str_c(root)));
+        if (!crash) sc_commit_end(&c);
+        assert_null(recover());
         const char *got = visible(&a);
         if (strcmp(got, done ? after : before) != 0 && strcmp(got, after) != 0) fail_msg("step %u: %s", at, got);
-        assert_null(sc_commit_recover(&w.fs, sc_str_c(root)));
+        assert_null(recover());
         assert_string_equal(visible(&a), got);
+        struct sc_file_info *v;
+        size_t n;
+        assert_null(REAL->list(NULL, &a, sc_str_c(root), &v, &n));
+        for (size_t i = 0; i < n; i++)
+            assert_false(sc_directory_is_staging(&v[i]));
         w.fail_at = at;
         assert_true(at < 100);
         sc_error_free(e);
@@ -102,6 +124,7 @@ static void files_are_numbered_in_the_order_of_their_rows(void **state) {
     w.fail_at = UINT32_MAX;
     start(&a);
     assert_null(job(&a, SC_VOLATILE, false, &c));
+    sc_commit_end(&c);
     assert_string_equal(visible(&a), "a=1/x a=2/w a=2/y o");
     assert_null(sc_storage_expand(&a, REAL, sc_str_c(root), &v, &n));
     const char *want = sc_arena_printf(&a, "%s/a=2/part-00000-%s.c000.parquet", root, c.id);
@@ -117,11 +140,13 @@ static void two_jobs_do_not_disturb_each_other(void **state) {
     struct sc_commit slow, quick;
     w.fail_at = UINT32_MAX;
     start(&a);
-    assert_null(sc_commit_begin(&a, &w.fs, sc_str_c(root), SC_CONTENTS, &slow));
+    assert_null(sc_commit_begin(&a, &locker, sc_str_c(root), SC_CONTENTS, SC_RECOVER_INSIDE, &slow));
     put(&a, slow.folder, "s", "s");
     assert_null(job(&a, SC_CONTENTS, false, &quick));
+    sc_commit_end(&quick);
     assert_non_null(sc_vec_push(&a, &slow.files, ((struct sc_commit_file){.name = SC_STR("s"), .partition = SC_STR("")})));
-    assert_null(sc_commit_finish(&slow, ".parquet"));
+    assert_null(finish(&slow));
+    sc_commit_end(&slow);
     assert_string_equal(visible(&a), "a=1/x a=2/w a=2/y o s");
     sc_arena_free(&a);
 }

@@ -1,0 +1,185 @@
+#include "partitions.h"
+
+#include "base/map.h"
+#include "base/vec.h"
+#include "folders.h"
+#include "roles/common/storage/partition.h"
+#include "roles/common/storage/path.h"
+#include "roles/common/storage/storage.h"
+
+static int by_name(const void *p, const void *q) {
+    return sc_str_cmp(((const struct sc_partition *)p)->name, ((const struct sc_partition *)q)->name);
+}
+
+static int by_name_and_location(const void *p, const void *q) {
+    int order = by_name(p, q);
+    return order ? order
+                 : sc_str_cmp(((const struct sc_partition *)p)->location, ((const struct sc_partition *)q)->location);
+}
+
+const struct sc_partition *sc_partition_find(const struct sc_partition *v, uint32_t n, struct sc_str name) {
+    return n ? bsearch(&(struct sc_partition){name}, v, n, sizeof *v, by_name) : NULL;
+}
+
+void sc_partitions_sort(struct sc_partition *v, uint32_t n) {
+    if (n)
+        qsort(v, n, sizeof *v, by_name_and_location);
+}
+
+struct sc_str sc_partition_directory(struct sc_arena *a, const struct sc_table *t, const struct sc_partition *p) {
+    return sc_path_join(a, t->path, p->location.n ? p->location : p->name);
+}
+
+struct sc_partition sc_partition_at(const struct sc_table *t, struct sc_str name, struct sc_str directory) {
+    struct sc_str rest;
+    if (sc_path_is_within(directory, t->path, &rest) && rest.n && !sc_path_is_absolute(rest))
+        directory = rest;
+    return (struct sc_partition){name, sc_str_eq(directory, name) ? SC_STR("") : directory};
+}
+
+struct sc_error *sc_partition_values(struct sc_arena *a, const struct sc_table *t, struct sc_str name,
+                                     struct sc_str *ret) {
+    for (uint32_t c = t->n_partition; c-- > 0; name = sc_path_parent(name)) {
+        struct sc_str column;
+        bool no_memory;
+        if (sc_partition_parse(a, sc_path_base(name), &column, &ret[c], &no_memory))
+            continue;
+        return no_memory ? sc_error_no_memory()
+                         : SC_ERR(INTERNAL_ERROR, {"message", "A partition's name lacks a column."});
+    }
+    return NULL;
+}
+
+struct sc_error *sc_partition_files(struct sc_arena *a, const struct sc_storage *s, struct sc_str directory,
+                                    struct sc_file_info **ret, size_t *ret_n) {
+    size_t n = 0;
+    *ret = NULL;
+    *ret_n = 0;
+    SC_TRY_ALLOC(directory.p);
+    SC_TRY(sc_ignore_not_found(sc_storage_expand(a, s, directory, ret, &n)));
+    for (size_t i = 0; i < n; i++) {
+        struct sc_str rest;
+        if (sc_path_is_within((*ret)[i].path, directory, &rest) && !memchr(rest.p, '/', rest.n))
+            (*ret)[(*ret_n)++] = (*ret)[i];
+    }
+    return NULL;
+}
+
+/* ---- discovery ---- */
+
+struct discovery {
+    struct sc_arena *a;
+    const struct sc_reader_env *env;
+    const struct sc_table *t;
+    size_t limit;
+    SC_VEC(struct sc_partition) found;
+};
+
+/* `above` and one more column; a directory may spell the column's name in another case, or escape its value otherwise.
+ */
+static struct sc_error *extend_name(struct sc_arena *a, struct sc_str above, struct sc_str column, struct sc_str value,
+                                    struct sc_str *ret) {
+    struct sc_buf b = {0};
+    sc_put_bytes(&b, above.p, above.n);
+    if (above.n)
+        sc_put_u8(&b, '/');
+    sc_partition_put(&b, column, value);
+    *ret = b.failed ? (struct sc_str){0} : sc_arena_str(a, (struct sc_str){(const char *)b.p, b.n});
+    sc_buf_free(&b);
+    return ret->p ? NULL : sc_error_no_memory();
+}
+
+static struct sc_error *descend(struct discovery *d, struct sc_str directory, struct sc_str name, uint32_t depth) {
+    struct sc_file_info *v;
+    size_t n;
+    if (depth == d->t->n_partition) {
+        SC_TRY_ALLOC(sc_vec_push(d->a, &d->found, sc_partition_at(d->t, name, directory)));
+        return NULL;
+    }
+    struct sc_str column = d->t->columns[d->t->n_columns - d->t->n_partition + depth].name;
+    SC_TRY(sc_cancel_check(d->env->cancel));
+    SC_TRY(sc_list_if_exists(d->a, d->env->storage, directory, &v, &n));
+    for (size_t i = 0; i < n && d->found.n < d->limit; i++) {
+        struct sc_str spelled, value, below;
+        bool no_memory = false;
+        bool is_partition =
+            v[i].is_dir && sc_partition_parse(d->a, sc_path_base(v[i].path), &spelled, &value, &no_memory);
+        if (no_memory)
+            return sc_error_no_memory();
+        if (!is_partition || !sc_str_ieq(spelled, column))
+            continue;
+        SC_TRY(extend_name(d->a, name, column, value, &below));
+        SC_TRY(descend(d, v[i].path, below, depth + 1));
+    }
+    return NULL;
+}
+
+static struct sc_error *discover(struct discovery *d) {
+    if (d->t->n_partition > SC_PARTITION_COLUMNS_MAX)
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "tables partitioned by more than 64 columns"});
+    return d->t->n_partition ? descend(d, d->t->path, SC_STR(""), 0) : NULL;
+}
+
+struct sc_error *sc_partitions_discover(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_table *t,
+                                        struct sc_partition **ret, uint32_t *ret_n) {
+    struct discovery d = {a, env, t, UINT32_MAX};
+    SC_TRY(discover(&d));
+    *ret = d.found.v;
+    *ret_n = (uint32_t)d.found.n;
+    sc_partitions_sort(*ret, *ret_n);
+    return NULL;
+}
+
+struct sc_error *sc_partitions_of(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_table *t,
+                                  struct sc_partition **ret, uint32_t *ret_n) {
+    *ret = t->partitions;
+    *ret_n = t->n_partitions;
+    return t->tracks_partitions ? NULL : sc_partitions_discover(a, env, t, ret, ret_n);
+}
+
+struct sc_error *sc_partitions_warn_unregistered(struct sc_arena *a, const struct sc_reader_env *env,
+                                                 const struct sc_table *t) {
+    struct discovery d = {a, env, t, 1};
+    if (!t->tracks_partitions || t->n_partitions)
+        return NULL;
+    SC_TRY(discover(&d));
+    if (!d.found.n)
+        return NULL;
+    const char *name = sc_table_name(a, t);
+    SC_TRY_ALLOC(name);
+    sc_warn(env->warner,
+            "The table %s has partition directories, but none is registered, so it reads as empty. Run MSCK REPAIR "
+            "TABLE %s.",
+            name, name);
+    return NULL;
+}
+
+/* ---- files ---- */
+
+struct sc_error *sc_table_files(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t,
+                                struct sc_file_info **ret, uint32_t *ret_n, struct sc_schema *ret_columns) {
+    struct sc_folders folders;
+    *ret = NULL;
+    SC_TRY(sc_folders_list(a, s, t, ret, ret_n, &folders));
+    if (ret_columns)
+        *ret_columns = (struct sc_schema){folders.n, folders.fields};
+    return NULL;
+}
+
+uint64_t sc_files_hash(const struct sc_file_info *v, uint32_t n) {
+    uint64_t h = n;
+    for (uint32_t i = 0; i < n; i++) {
+        h = sc_mix64(h ^ sc_hash_bytes(v[i].path.p, v[i].path.n));
+        h = sc_mix64(sc_mix64(h ^ v[i].size) ^ (uint64_t)v[i].mtime_us);
+    }
+    return h;
+}
+
+enum sc_recovery sc_table_recovery(const struct sc_table *t) {
+    if (!t->schema.n || t->temporary)
+        return SC_RECOVER_NEVER;
+    for (uint32_t i = 0; i < t->n_partitions; i++)
+        if (sc_path_is_absolute(t->partitions[i].location))
+            return SC_RECOVER_ANYWHERE;
+    return SC_RECOVER_INSIDE;
+}

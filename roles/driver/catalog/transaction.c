@@ -1,0 +1,229 @@
+#include "transaction.h"
+
+#include "intent.h"
+#include "roles/common/storage/path.h"
+
+#define LOCK_FILE "lock"
+
+/* ---- locking ---- */
+
+static struct sc_error *lock_in_process(struct sc_txn *t, struct sc_warehouse *w, enum sc_txn_hold how) {
+    struct sc_lock_wait wait = {0};
+    while ((how == SC_TXN_EXCLUSIVE ? pthread_rwlock_trywrlock(&w->access) : pthread_rwlock_tryrdlock(&w->access)) != 0)
+        SC_TRY(sc_lock_pause(&t->locker, &wait, SC_STR("the catalog")));
+    t->hold = how;
+    return NULL;
+}
+
+static struct sc_error *take(struct sc_txn *t, struct sc_warehouse *w, enum sc_txn_hold how) {
+    SC_TRY(lock_in_process(t, w, how));
+    if (!w->store.folder)
+        return NULL;
+    struct sc_str path = sc_warehouse_file(t->a, w, LOCK_FILE);
+    unsigned flags = SC_LOCK_FILE | SC_LOCK_CREATE | (how == SC_TXN_EXCLUSIVE ? SC_LOCK_EXCLUSIVE : 0);
+    SC_TRY_ALLOC(path.p);
+    /* Not found: the directory is read-only and has no lock file, so nobody who takes the lock has written to it. */
+    return sc_ignore_not_found(sc_lock_acquire(&t->locker, path, flags, &t->lock));
+}
+
+void sc_txn_unlock(struct sc_txn *t) {
+    if (t->hold == SC_TXN_FREE)
+        return;
+    t->locker.storage->unlock(t->locker.storage->self, t->lock);
+    pthread_rwlock_unlock(&sc_catalog_warehouse(t->catalog)->access);
+    t->lock = NULL;
+    t->hold = SC_TXN_FREE;
+    t->reading = false;
+}
+
+/* A reader that cannot complete a dead writer's change, for want of write access for instance, goes on with what is
+ * stored. */
+static struct sc_error *recover_and_refresh(struct sc_txn *t, struct sc_warehouse *w, enum sc_txn_hold how) {
+    struct sc_str intent = sc_warehouse_file(t->a, w, SC_INTENT_FILE);
+    bool interrupted;
+    char reason[512];
+    SC_TRY_ALLOC(intent.p);
+    SC_TRY(sc_path_exists(w->store.storage, intent, &interrupted));
+    if (interrupted && how == SC_TXN_SHARED) {
+        sc_txn_unlock(t);
+        SC_TRY(take(t, w, SC_TXN_EXCLUSIVE));
+    }
+    struct sc_error *e = interrupted ? sc_intent_recover(w, &t->locker) : NULL;
+    if (!e)
+        return sc_warehouse_refresh(t->catalog, t->locker.warner);
+    if (how == SC_TXN_EXCLUSIVE)
+        return e;
+    sc_error_message(e, reason, sizeof reason);
+    sc_error_free(e);
+    sc_warn(t->locker.warner,
+            "An interrupted change of the catalog cannot be completed, so its tables may be incomplete. %s", reason);
+    e = sc_warehouse_refresh(t->catalog, t->locker.warner);
+    sc_warehouse_invalidate(w);
+    return e;
+}
+
+static struct sc_error *acquire(struct sc_txn *t, enum sc_txn_hold how) {
+    struct sc_warehouse *w = sc_catalog_warehouse(t->catalog);
+    struct sc_error *e = take(t, w, how);
+    if (!e && w->store.folder)
+        e = recover_and_refresh(t, w, how);
+    if (e)
+        sc_txn_unlock(t);
+    return e;
+}
+
+struct sc_error *sc_txn_lock(struct sc_txn *t) {
+    return t->hold == SC_TXN_EXCLUSIVE ? NULL : acquire(t, SC_TXN_EXCLUSIVE);
+}
+
+struct sc_error *sc_txn_begin(struct sc_txn *t) {
+    struct sc_warehouse *w = sc_catalog_warehouse(t->catalog);
+    bool current = true;
+    if (w->store.folder)
+        SC_TRY(sc_warehouse_is_current(w, &current));
+    if (current)
+        return NULL;
+    SC_TRY(acquire(t, SC_TXN_SHARED));
+    sc_txn_unlock(t);
+    return NULL;
+}
+
+/* ---- reading ---- */
+
+struct sc_error *sc_txn_read_begin(struct sc_txn *t) {
+    if (!t || t->hold != SC_TXN_FREE)
+        return NULL;
+    SC_TRY(acquire(t, SC_TXN_SHARED));
+    t->reading = true;
+    return NULL;
+}
+
+void sc_txn_read_end(struct sc_txn *t) {
+    if (t && t->reading)
+        sc_txn_unlock(t);
+}
+
+static bool is_in_catalog(const struct sc_table *table) {
+    return table->schema.n && !table->temporary;
+}
+
+struct sc_error *sc_txn_note_read(struct sc_txn *t, const struct sc_table *table, uint64_t files) {
+    if (!t)
+        return NULL;
+    struct sc_warehouse *w = sc_catalog_warehouse(t->catalog);
+    pthread_mutex_lock(&w->mutex);
+    if (!t->reads.n) {
+        t->epoch = w->changes.epoch;
+        t->snapshot = w->changes.last;
+    }
+    const struct sc_txn_read read = {*table, w->changes.last, files};
+    t->torn |=
+        is_in_catalog(table) && sc_changes_stamp(&w->changes, sc_entry_of_table(table), SC_STAMP_CHANGED) > t->snapshot;
+    pthread_mutex_unlock(&w->mutex);
+    SC_TRY_ALLOC(sc_vec_push(t->a, &t->reads, read));
+    return NULL;
+}
+
+/* ---- validating; under the exclusive lock nobody else changes the stamps ---- */
+
+/* Epoch 0 is the time before the first commit, which the first epoch continues. */
+static bool has_lost_history(const struct sc_txn *t, const struct sc_changes *c) {
+    return t->epoch && t->epoch != c->epoch;
+}
+
+static const struct sc_txn_read *find_stamped(const struct sc_txn *t, enum sc_stamp which) {
+    const struct sc_changes *c = &sc_catalog_warehouse(t->catalog)->changes;
+    for (size_t i = 0; i < t->reads.n; i++) {
+        const struct sc_txn_read *r = &t->reads.v[i];
+        if (is_in_catalog(&r->table) &&
+            (has_lost_history(t, c) || sc_changes_stamp(c, sc_entry_of_table(&r->table), which) > r->commit))
+            return r;
+    }
+    return NULL;
+}
+
+bool sc_txn_is_stale(struct sc_txn *t) {
+    return find_stamped(t, SC_STAMP_CHANGED) != NULL;
+}
+
+/* If its sources are unchanged, the write takes its place at the end of the order. Otherwise it can still be placed
+ * where it read them ("time-warp" commit: Diegues and Romano, 2014), provided that no commit since then would have come
+ * out differently, and that none of those has been placed earlier itself. So loading from a table that others keep
+ * appending to does not fail. */
+struct sc_error *sc_txn_validate(struct sc_txn *t, const struct sc_table *target, bool only_appends) {
+    const struct sc_changes *c = &sc_catalog_warehouse(t->catalog)->changes;
+    const struct sc_txn_read *source = find_stamped(t, SC_STAMP_CHANGED);
+    const struct sc_entry entry = sc_entry_of_table(target);
+    const struct sc_entry schema = {SC_ENTRY_SCHEMA, target->schema, SC_STR("")};
+    t->stale = source != NULL;
+    if (!source || !is_in_catalog(target))
+        return NULL;
+    uint64_t latest = sc_changes_stamp(c, entry, only_appends ? SC_STAMP_REPLACED : SC_STAMP_CHANGED);
+    latest = SC_MAX(latest, sc_changes_stamp(c, entry, SC_STAMP_READ));
+    latest = SC_MAX(latest, sc_changes_stamp(c, schema, SC_STAMP_CHANGED));
+    if (latest <= t->snapshot && !t->torn && !find_stamped(t, SC_STAMP_BACKDATED))
+        return NULL;
+    const char *name = sc_table_name(t->a, &source->table);
+    SC_TRY_ALLOC(name);
+    return SC_ERR(WRITE_CONFLICT, {"table", sc_table_name(t->a, target)},
+                  {"reason", SC_F("%s was changed after this statement read it", name)});
+}
+
+/* ---- committing ---- */
+
+static struct sc_error *stamp(const struct sc_txn *t, struct sc_changes *c, const struct sc_change *change) {
+    const struct sc_table *written = change->written && is_in_catalog(change->written) ? change->written : NULL;
+    c->last++;
+    for (size_t i = 0; i < change->entries.n; i++) {
+        SC_TRY(sc_changes_touch(c, change->entries.v[i], SC_STAMP_STORED));
+        SC_TRY(sc_changes_touch(c, change->entries.v[i], SC_STAMP_CHANGED));
+        if (!change->only_appends)
+            SC_TRY(sc_changes_touch(c, change->entries.v[i], SC_STAMP_REPLACED));
+    }
+    if (!written)
+        return NULL;
+    SC_TRY(sc_changes_touch(c, sc_entry_of_table(written), SC_STAMP_CHANGED));
+    if (!change->only_appends)
+        SC_TRY(sc_changes_touch(c, sc_entry_of_table(written), SC_STAMP_REPLACED));
+    if (t->stale)
+        SC_TRY(sc_changes_touch(c, sc_entry_of_table(written), SC_STAMP_BACKDATED));
+    for (size_t i = 0; i < t->reads.n; i++)
+        if (is_in_catalog(&t->reads.v[i].table))
+            SC_TRY(sc_changes_touch(c, sc_entry_of_table(&t->reads.v[i].table), SC_STAMP_READ));
+    return NULL;
+}
+
+/* Before the change itself, so that whoever comes after a crash takes the lock and looks. */
+static struct sc_error *announce(struct sc_txn *t, struct sc_warehouse *w, const struct sc_change *change) {
+    pthread_mutex_lock(&w->mutex);
+    bool undisturbed = w->changes.last == t->snapshot;
+    struct sc_error *e = stamp(t, &w->changes, change);
+    if (!e && w->store.folder)
+        e = sc_warehouse_save_changes(w);
+    if (undisturbed) { /* the inserts of one statement do not conflict with each other */
+        t->snapshot = w->changes.last;
+        for (size_t i = 0; i < t->reads.n; i++)
+            t->reads.v[i].commit = t->snapshot;
+    }
+    pthread_mutex_unlock(&w->mutex);
+    return e;
+}
+
+struct sc_error *sc_txn_commit(struct sc_txn *t, const struct sc_change *change) {
+    struct sc_warehouse *w = sc_catalog_warehouse(t->catalog);
+    if (t->hold != SC_TXN_EXCLUSIVE)
+        return SC_ERR(INTERNAL_ERROR, {"message", "The catalog was changed without its lock."});
+    struct sc_error *e = announce(t, w, change);
+    if (!e)
+        e = sc_intent_run(w, change, &t->locker);
+    for (size_t i = 0; i < change->entries.n && !e; i++)
+        e = sc_catalog_set(t->catalog, &change->entries.v[i]);
+    if (e)
+        sc_warehouse_invalidate(w);
+    t->has_committed |= !e;
+    return e;
+}
+
+struct sc_error *sc_txn_put(struct sc_txn *t, struct sc_entry entry) {
+    return sc_txn_commit(t, &(struct sc_change){.entries = {.v = &entry, .n = 1}});
+}

@@ -1,0 +1,328 @@
+/* ALTER TABLE … ADD, DROP and RENAME PARTITION, SET LOCATION of a partition, and MSCK REPAIR TABLE. The files of an
+ * external table are never removed or moved. A table without a partition list has its directories changed instead,
+ * where they are its own. */
+#include "base/map.h"
+#include "roles/common/storage/path.h"
+#include "roles/driver/commands/dml/write.h"
+
+struct alter {
+    struct sc_run *x;
+    const struct sc_ast_alter *s;
+    const char *operation;
+    const struct sc_table *old;
+    struct sc_partition *had; /* sorted */
+    uint32_t n_had;
+    struct sc_map removed; /* names of those that go or change */
+    struct sc_map added;
+    SC_VEC(struct sc_partition) partitions; /* the new and changed ones */
+    struct sc_change change;
+    bool converts;
+    struct sc_str move_from, move_to;
+};
+
+static struct sc_error *remember(struct alter *c, struct sc_map *set, struct sc_str name) {
+    return sc_map_put(c->x->a, set, name, c) ? NULL : sc_error_no_memory();
+}
+
+static struct sc_error *add(struct alter *c, struct sc_partition p) {
+    SC_TRY_ALLOC(sc_vec_push(c->x->a, &c->partitions, p));
+    return remember(c, &c->added, p.name);
+}
+
+static struct sc_error *require_list(const struct alter *c) {
+    if (c->old->tracks_partitions)
+        return NULL;
+    return SC_ERR(PARTITIONS_NOT_TRACKED, {"action", c->operation}, {"tableName", sc_table_name(c->x->a, c->old)});
+}
+
+static struct sc_error *incomplete_spec(struct alter *c, const struct sc_ast_parts *p) {
+    const struct sc_table *t = c->old;
+    const char *given = "";
+    const char *columns = "";
+    for (uint32_t i = 0; i < p->n && given; i++)
+        given = sc_arena_printf(c->x->a, "%s%s" SC_STR_FMT, given, i ? ", " : "", SC_STR_ARG(p->v[i].name));
+    for (uint32_t i = t->n_columns - t->n_partition; i < t->n_columns && columns; i++)
+        columns =
+            sc_arena_printf(c->x->a, "%s%s" SC_STR_FMT, columns, *columns ? ", " : "", SC_STR_ARG(t->columns[i].name));
+    if (!given || !columns)
+        return sc_error_no_memory();
+    return SC_ERR(PARTITION_SPEC, {"specKeys", given}, {"partitionColumnNames", columns},
+                  {"tableName", sc_table_name(c->x->a, t)});
+}
+
+/* A specification with a value for every column. *ret_existing is NULL if the table has no such partition. */
+static struct sc_error *resolve(struct alter *c, const struct sc_ast_parts *p, struct sc_str *ret_name,
+                                const struct sc_partition **ret_existing) {
+    struct sc_target target;
+    SC_TRY(sc_run_check_partition_columns(c->x, c->old, p->v, p->n));
+    for (uint32_t i = 0; i < p->n; i++)
+        if (!p->v[i].value)
+            return sc_error_at(SC_ERR(PARTITION_VALUE, {"partKey", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(p->v[i].name))}),
+                               p->v[i].at);
+    if (p->n != c->old->n_partition)
+        return incomplete_spec(c, p);
+    SC_TRY(sc_run_target(c->x, c->old, &target));
+    SC_TRY(sc_run_partition_folder(c->x, &target, c->old->n_partition, p->v, p->n, ret_name));
+    uint32_t levels = 1;
+    for (size_t i = 0; i < ret_name->n; i++)
+        levels += ret_name->p[i] == '/';
+    if (levels != p->n)
+        return incomplete_spec(c, p); /* a column was given twice */
+    *ret_existing = sc_partition_find(c->had, c->n_had, *ret_name);
+    return NULL;
+}
+
+static struct sc_error *bad_location(struct alter *c, struct sc_str name, struct sc_str directory, const char *reason) {
+    return SC_ERR(PARTITION_LOCATION, {"partition", SC_F(SC_STR_FMT, SC_STR_ARG(name))},
+                  {"tableName", sc_table_name(c->x->a, c->old)}, {"location", SC_F(SC_STR_FMT, SC_STR_ARG(directory))},
+                  {"reason", reason});
+}
+
+/* A relative location is in the table's directory, as in Spark, unless it exists only in the working directory, where
+ * other relative paths are. */
+static struct sc_error *locate(struct alter *c, struct sc_str name, struct sc_str location, struct sc_partition *ret) {
+    const struct sc_storage *fs = c->x->s->env.storage;
+    bool in_table = true;
+    bool here = false;
+    SC_TRY(require_list(c));
+    if (!location.n)
+        return SC_ERR(EMPTY_LOCATION, {"location", ""});
+    struct sc_str directory = sc_path_join(c->x->a, c->old->path, location);
+    SC_TRY_ALLOC(directory.p);
+    SC_TRY(sc_path_exists(fs, directory, &in_table));
+    if (!in_table)
+        SC_TRY(sc_path_exists(fs, location, &here));
+    if (here)
+        directory = location;
+    SC_TRY(sc_run_absolute(c->x, &directory));
+    SC_TRY(sc_path_normalize(c->x->a, &directory));
+    if (sc_path_is_within(c->old->path, directory, NULL))
+        return bad_location(c, name, directory, "it contains the whole table");
+    *ret = sc_partition_at(c->old, name, directory);
+    return NULL;
+}
+
+static struct sc_error *add_partitions(struct alter *c) {
+    const struct sc_storage *fs = c->x->s->env.storage;
+    for (uint32_t i = 0; i < c->s->n_parts; i++) {
+        const struct sc_ast_parts *spec = &c->s->parts[i];
+        const struct sc_partition *existing;
+        struct sc_partition p = {0};
+        SC_TRY(resolve(c, spec, &p.name, &existing));
+        bool exists = existing || sc_map_get(&c->added, p.name);
+        if (exists && !c->s->if_not_exists)
+            return sc_run_partition_error(c->x, SC_E_PARTITIONS_EXIST, c->old, spec->v, spec->n);
+        if (exists)
+            continue;
+        if (spec->location.p)
+            SC_TRY(locate(c, p.name, spec->location, &p));
+        SC_TRY(add(c, p));
+    }
+    for (size_t i = 0; i < c->partitions.n; i++) {
+        struct sc_str directory = sc_partition_directory(c->x->a, c->old, &c->partitions.v[i]);
+        SC_TRY_ALLOC(directory.p);
+        SC_TRY(fs->make_dir(fs->self, directory));
+    }
+    return NULL;
+}
+
+static struct sc_error *mark_dropped(struct alter *c, const struct sc_ast_parts *spec) {
+    struct sc_table listed = *c->old; /* the directory is locked already */
+    const struct sc_partition *existing = NULL;
+    struct sc_part *v = NULL;
+    struct sc_str name;
+    uint32_t n = 0;
+    listed.tracks_partitions = true;
+    listed.partitions = c->had;
+    listed.n_partitions = c->n_had;
+    bool whole = spec->n == c->old->n_partition;
+    SC_TRY(whole ? resolve(c, spec, &name, &existing) : sc_run_partitions(c->x, &listed, spec->v, spec->n, &v, &n));
+    if (existing)
+        return remember(c, &c->removed, existing->name);
+    for (uint32_t i = 0; i < n; i++)
+        SC_TRY(remember(c, &c->removed, v[i].folder));
+    return n || c->s->if_exists ? NULL
+                                : sc_run_partition_error(c->x, SC_E_PARTITIONS_NOT_FOUND, c->old, spec->v, spec->n);
+}
+
+/* The directories of the partitions that stay, with all those above them. */
+static struct sc_error *directories_in_use(struct alter *c, struct sc_map *ret) {
+    for (uint32_t i = 0; i < c->n_had; i++) {
+        if (sc_map_get(&c->removed, c->had[i].name))
+            continue;
+        struct sc_str directory = sc_partition_directory(c->x->a, c->old, &c->had[i]);
+        SC_TRY_ALLOC(directory.p);
+        for (; directory.n > 1 && !sc_map_get(ret, directory); directory = sc_path_parent(directory))
+            SC_TRY(remember(c, ret, directory));
+    }
+    return NULL;
+}
+
+static struct sc_error *drop_partitions(struct alter *c) {
+    struct sc_map in_use = {0};
+    if (c->old->external)
+        SC_TRY(require_list(c));
+    for (uint32_t i = 0; i < c->s->n_parts; i++)
+        SC_TRY(mark_dropped(c, &c->s->parts[i]));
+    if (c->old->external)
+        return NULL;
+    SC_TRY(directories_in_use(c, &in_use));
+    for (uint32_t i = 0; i < c->n_had; i++) {
+        struct sc_str directory = sc_partition_directory(c->x->a, c->old, &c->had[i]);
+        SC_TRY_ALLOC(directory.p);
+        if (!sc_map_get(&in_use, directory))
+            SC_TRY_ALLOC(sc_vec_push(c->x->a, &c->change.obsolete, directory));
+    }
+    return NULL;
+}
+
+static struct sc_error *move_directory(void *arg) {
+    const struct alter *c = arg;
+    return sc_run_move_directory(c->x, c->move_from, c->move_to);
+}
+
+static struct sc_error *rename_partition(struct alter *c) {
+    const struct sc_ast_parts *spec = c->s->parts;
+    const struct sc_partition *from, *other;
+    struct sc_map in_use = {0};
+    struct sc_str name;
+    bool occupied;
+    if (c->old->external)
+        SC_TRY(require_list(c));
+    SC_TRY(resolve(c, &spec[0], &name, &from));
+    SC_TRY(resolve(c, &spec[1], &name, &other));
+    if (!from)
+        return sc_run_partition_error(c->x, SC_E_PARTITIONS_NOT_FOUND, c->old, spec[0].v, spec[0].n);
+    if (other)
+        return sc_run_partition_error(c->x, SC_E_PARTITIONS_EXIST, c->old, spec[1].v, spec[1].n);
+    SC_TRY(remember(c, &c->removed, from->name));
+    SC_TRY(directories_in_use(c, &in_use));
+    c->move_from = sc_partition_directory(c->x->a, c->old, from);
+    c->move_to = sc_path_join(c->x->a, c->old->path, name);
+    if (!c->move_from.p || !c->move_to.p)
+        return sc_error_no_memory();
+    if (c->old->external || sc_map_get(&in_use, c->move_from) || sc_str_eq(c->move_from, c->move_to))
+        return add(c, sc_partition_at(c->old, name, c->move_from));
+    SC_TRY(sc_run_vacate(c->x, c->move_to, &occupied));
+    if (occupied || sc_map_get(&in_use, c->move_to))
+        return bad_location(c, name, c->move_to, "it is in use");
+    c->change.decide = move_directory;
+    c->change.decide_arg = c;
+    c->change.evidence[0] = c->move_to;
+    return add(c, (struct sc_partition){name, SC_STR("")});
+}
+
+static struct sc_error *set_location(struct alter *c) {
+    const struct sc_ast_parts *spec = c->s->parts;
+    const struct sc_partition *existing;
+    struct sc_partition p;
+    SC_TRY(resolve(c, spec, &p.name, &existing));
+    if (!existing)
+        return sc_run_partition_error(c->x, SC_E_PARTITIONS_NOT_FOUND, c->old, spec->v, spec->n);
+    SC_TRY(locate(c, p.name, c->s->text, &p));
+    SC_TRY(remember(c, &c->removed, p.name));
+    return add(c, p);
+}
+
+static struct sc_error *drop_missing(struct alter *c) {
+    for (uint32_t i = 0; i < c->n_had; i++) {
+        struct sc_str directory = sc_partition_directory(c->x->a, c->old, &c->had[i]);
+        bool exists;
+        SC_TRY_ALLOC(directory.p);
+        SC_TRY(sc_path_exists(c->x->s->env.storage, directory, &exists));
+        if (!exists)
+            SC_TRY(remember(c, &c->removed, c->had[i].name));
+    }
+    return NULL;
+}
+
+/* A directory that is a partition's already is not added again under the name that it spells. */
+static struct sc_error *repair(struct alter *c) {
+    struct sc_map in_use = {0};
+    struct sc_partition *found = c->had;
+    uint32_t n = c->n_had;
+    c->converts = !c->old->tracks_partitions;
+    if (c->converts)
+        c->n_had = 0;
+    if (c->s->repair_drops)
+        SC_TRY(drop_missing(c));
+    if (c->s->repair_only_drops && !c->converts)
+        return NULL;
+    if (!c->converts)
+        SC_TRY(sc_partitions_discover(c->x->a, &c->x->reader, c->old, &found, &n));
+    SC_TRY(directories_in_use(c, &in_use));
+    for (uint32_t i = 0; i < n; i++) {
+        struct sc_str directory = sc_partition_directory(c->x->a, c->old, &found[i]);
+        SC_TRY_ALLOC(directory.p);
+        if (sc_map_get(&in_use, directory))
+            continue;
+        if (sc_map_get(&c->added, found[i].name))
+            return bad_location(c, found[i].name, directory,
+                                "another directory spells the same partition, so merge the two first");
+        if (!sc_partition_find(c->had, c->n_had, found[i].name) || sc_map_get(&c->removed, found[i].name))
+            SC_TRY(add(c, found[i]));
+    }
+    return NULL;
+}
+
+/* The directory a=1 goes with the last partition a=1/b=…. */
+static void remove_empty_parents(struct alter *c, struct sc_str directory) {
+    const struct sc_storage *fs = c->x->s->env.storage;
+    struct sc_str rest;
+    for (directory = sc_path_parent(directory); sc_path_is_within(directory, c->old->path, &rest) && rest.n;
+         directory = sc_path_parent(directory))
+        sc_error_free(fs->remove_empty(fs->self, directory));
+}
+
+static struct sc_error *commit(struct alter *c) {
+    struct sc_table t = *c->old;
+    if (!c->partitions.n && !c->removed.n && !c->converts)
+        return NULL;
+    for (uint32_t i = 0; i < c->n_had; i++)
+        if (!sc_map_get(&c->removed, c->had[i].name))
+            SC_TRY_ALLOC(sc_vec_push(c->x->a, &c->partitions, c->had[i]));
+    t.tracks_partitions |= c->converts;
+    SC_TRY(sc_run_set_partitions(c->x, &t, c->partitions.v, c->partitions.n));
+    SC_TRY_ALLOC(sc_vec_push(c->x->a, &c->change.entries, sc_entry_of_table(&t)));
+    SC_TRY(sc_txn_commit(&c->x->txn, &c->change));
+    for (size_t i = 0; i < c->change.obsolete.n; i++)
+        remove_empty_parents(c, c->change.obsolete.v[i]);
+    if (c->change.decide)
+        remove_empty_parents(c, c->move_from);
+    return NULL;
+}
+
+static struct sc_error *alter(struct alter *c) {
+    SC_TRY(sc_partitions_of(c->x->a, &c->x->reader, c->old, &c->had, &c->n_had));
+    switch (c->s->action) {
+    case SC_ALTER_ADD_PARTITIONS:
+        SC_TRY(add_partitions(c));
+        break;
+    case SC_ALTER_DROP_PARTITIONS:
+        SC_TRY(drop_partitions(c));
+        break;
+    case SC_ALTER_RENAME_PARTITION:
+        SC_TRY(rename_partition(c));
+        break;
+    case SC_ALTER_SET_LOCATION:
+        SC_TRY(set_location(c));
+        break;
+    default:
+        SC_TRY(repair(c));
+    }
+    return commit(c);
+}
+
+struct sc_error *sc_run_alter_partitions(struct sc_run *x, const struct sc_ast_alter *s, const struct sc_table *t,
+                                         const char *operation) {
+    struct alter c = {.x = x, .s = s, .operation = operation, .old = t};
+    struct sc_lock *lock;
+    if (!t->n_partition && s->action == SC_ALTER_RECOVER)
+        return SC_ERR(NOT_PARTITIONED, {"operation", operation}, {"tableIdentWithDB", sc_table_name(x->a, t)});
+    if (!t->n_partition)
+        return SC_ERR(PARTITIONS_UNKNOWN, {"action", operation}, {"tableName", sc_table_name(x->a, t)});
+    SC_TRY(sc_directory_lock_to_write(&x->txn.locker, t->path, sc_table_recovery(t), &lock));
+    struct sc_error *e = alter(&c);
+    x->s->env.storage->unlock(x->s->env.storage->self, lock);
+    return e;
+}

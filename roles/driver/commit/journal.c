@@ -1,0 +1,175 @@
+#include "journal.h"
+
+#include "base/map.h"
+#include "record.h"
+#include "roles/common/storage/path.h"
+
+#define MARK "SCC2"
+#define MARK_V1 "SCC1"
+
+struct sc_error *sc_journal_write(const struct sc_storage *s, struct sc_str path, const struct sc_journal *j) {
+    struct sc_buf b = {0};
+    sc_put_varint(&b, j->removals.n);
+    for (size_t i = 0; i < j->removals.n; i++)
+        sc_put_str(&b, j->removals.v[i]);
+    sc_put_varint(&b, j->moves.n);
+    for (size_t i = 0; i < j->moves.n; i++) {
+        sc_put_str(&b, j->moves.v[i].from);
+        sc_put_str(&b, j->moves.v[i].to);
+    }
+    sc_put_varint(&b, j->directories.n);
+    for (size_t i = 0; i < j->directories.n; i++)
+        sc_put_str(&b, j->directories.v[i]);
+    struct sc_error *e = sc_record_write(s, path, MARK, &b, SC_DURABLE);
+    sc_buf_free(&b);
+    return e;
+}
+
+/* In version 1 the list of moves holds the removals too. */
+static struct sc_error *read_steps(struct sc_arena *a, struct sc_reader *r, bool v1, struct sc_journal *j) {
+    for (size_t n = v1 ? 0 : sc_get_count(r, 1); n; n--)
+        SC_TRY_ALLOC(sc_vec_push(a, &j->removals, sc_get_str(r)));
+    for (size_t n = sc_get_count(r, 2); n; n--) {
+        struct sc_journal_move move = {.from = sc_get_str(r)};
+        move.to = sc_get_str(r);
+        if (v1 && !move.to.n)
+            SC_TRY_ALLOC(sc_vec_push(a, &j->removals, move.from));
+        else
+            SC_TRY_ALLOC(sc_vec_push(a, &j->moves, move));
+    }
+    for (size_t n = sc_get_count(r, 1); n; n--)
+        SC_TRY_ALLOC(sc_vec_push(a, &j->directories, sc_get_str(r)));
+    return NULL;
+}
+
+/* The shortest directory of a version 1 journal is the table's. */
+static bool make_relative(struct sc_journal *j) {
+    struct sc_str table = j->directories.n ? j->directories.v[0] : SC_STR("");
+    bool ok = true;
+    for (size_t i = 0; i < j->directories.n; i++)
+        if (j->directories.v[i].n < table.n)
+            table = j->directories.v[i];
+    for (size_t i = 0; i < j->removals.n; i++)
+        ok = ok && sc_path_is_within(j->removals.v[i], table, &j->removals.v[i]);
+    for (size_t i = 0; i < j->moves.n; i++) {
+        struct sc_journal_move *m = &j->moves.v[i];
+        ok = ok && sc_path_is_within(m->from, table, &m->from) && sc_path_is_within(m->to, table, &m->to);
+    }
+    for (size_t i = 0; i < j->directories.n; i++)
+        ok = ok && sc_path_is_within(j->directories.v[i], table, &j->directories.v[i]);
+    return ok;
+}
+
+struct sc_error *sc_journal_read(struct sc_arena *a, const struct sc_storage *s, struct sc_str path,
+                                 struct sc_journal *ret) {
+    struct sc_str file;
+    struct sc_reader r;
+    *ret = (struct sc_journal){0};
+    SC_TRY(sc_record_load(a, s, path, &file));
+    bool v1 = sc_str_starts(file, SC_STR(MARK_V1));
+    if (v1)
+        r = sc_reader(file.p + 4, file.n - 4);
+    bool ok = v1 || sc_record_open(file, MARK, &r);
+    if (ok)
+        SC_TRY(read_steps(a, &r, v1, ret));
+    ok = ok && !r.failed && (!v1 || make_relative(ret));
+    for (size_t i = 0; i < ret->removals.n; i++)
+        ok = ok && ret->removals.v[i].n; /* never the table itself */
+    if (ok)
+        return NULL;
+    return SC_ERR(FILE_CORRUPT, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(path))}, {"offset", "0"},
+                  {"reason", "it is not a valid commit journal"});
+}
+
+static bool leaves(struct sc_str path) {
+    return sc_path_is_absolute(path) || sc_str_eqc(path, "..") || sc_str_starts(path, SC_STR("../")) ||
+           sc_str_ends(path, SC_STR("/..")) || (path.n && memmem(path.p, path.n, "/../", 4));
+}
+
+bool sc_journal_leaves_table(const struct sc_journal *j) {
+    bool found = false;
+    for (size_t i = 0; i < j->removals.n; i++)
+        found |= leaves(j->removals.v[i]);
+    for (size_t i = 0; i < j->moves.n; i++)
+        found |= leaves(j->moves.v[i].from) || leaves(j->moves.v[i].to);
+    for (size_t i = 0; i < j->directories.n; i++)
+        found |= leaves(j->directories.v[i]);
+    return found;
+}
+
+/* ---- applying ---- */
+
+struct applier {
+    struct sc_arena *a;
+    const struct sc_storage *s;
+    struct sc_str table;
+    struct sc_map changed; /* directories whose entries have changed since the last sync */
+};
+
+static struct sc_error *resolve(struct applier *x, struct sc_str path, struct sc_str *ret) {
+    *ret = sc_path_join(x->a, x->table, path);
+    return ret->p ? NULL : sc_error_no_memory();
+}
+
+static struct sc_error *note_parent(struct applier *x, struct sc_str path) {
+    return sc_map_put(x->a, &x->changed, sc_path_parent(path), x) ? NULL : sc_error_no_memory();
+}
+
+static struct sc_error *sync_changed(struct applier *x, bool durable) {
+    for (uint32_t i = 0; durable && i < x->changed.n; i++)
+        SC_TRY(sc_ignore_not_found(x->s->sync(x->s->self, x->changed.entries[i].key)));
+    x->changed = (struct sc_map){0};
+    return NULL;
+}
+
+/* Moves start when every removal is durable. After that, removing a directory again would take the new files with it.
+ */
+static struct sc_error *has_started_moving(struct applier *x, const struct sc_journal *j, bool *ret) {
+    bool staged = true;
+    for (size_t i = 0; i < j->moves.n && staged; i++) {
+        struct sc_str from;
+        SC_TRY(resolve(x, j->moves.v[i].from, &from));
+        SC_TRY(sc_path_exists(x->s, from, &staged));
+    }
+    *ret = !staged;
+    return NULL;
+}
+
+static struct sc_error *mark_success(struct applier *x) {
+    struct sc_sink *sink;
+    struct sc_str path;
+    SC_TRY(resolve(x, SC_STR("_SUCCESS"), &path));
+    SC_TRY(x->s->create(x->s->self, path, &sink));
+    return x->s->commit(x->s->self, sink, SC_VOLATILE);
+}
+
+struct sc_error *sc_journal_apply(struct sc_arena *a, const struct sc_storage *s, struct sc_str table,
+                                  const struct sc_journal *j, bool durable, bool replay) {
+    struct applier x = {a, s, table};
+    struct sc_str from, to;
+    bool removed = false;
+    if (replay)
+        SC_TRY(has_started_moving(&x, j, &removed));
+    for (size_t i = 0; i < j->removals.n && !removed; i++) {
+        SC_TRY(resolve(&x, j->removals.v[i], &from));
+        SC_TRY(s->remove(s->self, from));
+        SC_TRY(note_parent(&x, from));
+    }
+    SC_TRY(sync_changed(&x, durable));
+    for (size_t i = 0; i < j->directories.n; i++) {
+        if (!j->directories.v[i].n)
+            continue;
+        SC_TRY(resolve(&x, j->directories.v[i], &to));
+        SC_TRY(s->make_dir(s->self, to));
+        SC_TRY(note_parent(&x, to));
+    }
+    for (size_t i = 0; i < j->moves.n; i++) {
+        SC_TRY(resolve(&x, j->moves.v[i].from, &from));
+        SC_TRY(resolve(&x, j->moves.v[i].to, &to));
+        struct sc_error *e = s->move(s->self, from, to);
+        SC_TRY(replay ? sc_ignore_not_found(e) : e);
+        SC_TRY(note_parent(&x, to));
+    }
+    SC_TRY(mark_success(&x));
+    return sync_changed(&x, durable);
+}

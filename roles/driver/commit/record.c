@@ -1,0 +1,47 @@
+#include "record.h"
+
+#include <xxhash.h>
+
+struct sc_error *sc_record_write(const struct sc_storage *s, struct sc_str path, const char *mark,
+                                 const struct sc_buf *body, enum sc_durable how) {
+    struct sc_buf head = {0};
+    struct sc_sink *sink = NULL;
+    sc_put_bytes(&head, mark, 4);
+    sc_put_u32(&head, (uint32_t)body->n);
+    sc_put_u64(&head, XXH3_64bits(body->p, body->n));
+    bool failed = !path.p || head.failed || body->failed || body->n > UINT32_MAX;
+    struct sc_error *e = failed ? sc_error_no_memory() : s->create(s->self, path, &sink);
+    if (!e)
+        e = s->write(s->self, sink, head.p, head.n);
+    if (!e)
+        e = s->write(s->self, sink, body->p, body->n);
+    sc_buf_free(&head);
+    if (!e)
+        return s->commit(s->self, sink, how);
+    s->abort(s->self, sink);
+    return e;
+}
+
+struct sc_error *sc_record_load(struct sc_arena *a, const struct sc_storage *s, struct sc_str path,
+                                struct sc_str *ret) {
+    struct sc_file *f;
+    SC_TRY_ALLOC(path.p);
+    SC_TRY(s->open(s->self, path, NULL, &f));
+    uint64_t size = s->size(s->self, f);
+    if (size > UINT32_MAX)
+        size = 0; /* no record is that long, and an empty file is not valid either */
+    char *p = sc_arena_alloc(a, (size_t)size + 1);
+    struct sc_error *e = p ? s->read(s->self, f, 0, p, (size_t)size, NULL) : sc_error_no_memory();
+    s->close(s->self, f);
+    *ret = (struct sc_str){p, (size_t)size};
+    return e;
+}
+
+bool sc_record_open(struct sc_str file, const char *mark, struct sc_reader *ret_body) {
+    *ret_body = sc_reader(file.p, file.n);
+    const unsigned char *found = sc_get_bytes(ret_body, 4);
+    uint32_t n = sc_get_u32(ret_body);
+    uint64_t checksum = sc_get_u64(ret_body);
+    return found && !ret_body->failed && memcmp(found, mark, 4) == 0 && n == sc_get_left(ret_body) &&
+           checksum == XXH3_64bits(ret_body->p, n);
+}
