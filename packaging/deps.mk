@@ -2,7 +2,7 @@
 DEPS_BUILD := gcc make pkg-config python3 python3-venv protobuf-c-compiler clang bpftool \
   libnanomsg-dev libbpf-dev libsystemd-dev libuv1-dev libnghttp2-dev libprotobuf-c-dev libmicrohttpd-dev libssl-dev \
   libsodium-dev libsnappy-dev liblz4-dev libzstd-dev libbrotli-dev zlib1g-dev libxxhash-dev libpcre2-dev libicu-dev \
-  libedit-dev libjansson-dev libcmocka-dev libxml2-dev libbz2-dev libyaml-dev tzdata
+  libedit-dev libjansson-dev libcmocka-dev libxml2-dev libbz2-dev liblzma-dev libyaml-dev tzdata
 
 LIBS := -lnanomsg -lbpf -lsystemd -luv -lnghttp2 -lprotobuf-c -lmicrohttpd -lssl -lcrypto -lsodium -lsnappy -llz4 -lzstd \
   -lbrotlidec -lxxhash -lpcre2-8 -ledit -ljansson -lz -ldl -lm

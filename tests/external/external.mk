@@ -9,6 +9,7 @@ $(SPARK_VENV)/ready: tests/external/requirements.txt
 
 .PHONY: interop
 interop: DEPS += $(if $(shell command -v javac),,default-jdk-headless)
+interop: DEPS += $(if $(shell command -v mvn),,maven)
 interop: deps ## compare with a real Spark and JVM; ONLY=name runs tests/external/check_name.py
 	@$(MAKE) --no-print-directory all $(SPARK_VENV)/ready
 	@failed=; for name in $(INTEROP); do echo "== $$name"; \

@@ -92,7 +92,8 @@ def check_statistics(table, folder):
             meta = f.metadata.row_group(g).column(c)
             values = [v for v in group.column(c).to_pylist() if v is not None and v == v]
             s = meta.statistics
-            if s.null_count != group.column(c).null_count or not meta.has_column_index or not meta.has_offset_index: wrong.append((g, meta.path_in_schema))
+            has_nan = any(v != v for v in group.column(c).to_pylist())
+            if s.null_count != group.column(c).null_count or meta.has_column_index == has_nan or not meta.has_offset_index: wrong.append((g, meta.path_in_schema))
             if values and s.has_min_max and isinstance(values[0], (int, float, str, bytes, dt.date)) and not (s.min <= min(values) and max(values) <= s.max):
                 wrong.append((g, meta.path_in_schema, s.min, min(values)))
     report(f.num_row_groups > 1 and not wrong, "statistics", wrong or f.num_row_groups)

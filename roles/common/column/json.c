@@ -1,8 +1,47 @@
 #include "json.h"
 
 #include "base/json.h"
+#include "collation.h"
 
 static void put_flag(struct sc_buf *b, const char *name, bool v) { sc_put_fmt(b, ",\"%s\":%s", name, v ? "true" : "false"); }
+
+struct collation_writer {
+    struct sc_buf *out;
+    struct sc_arena scratch;
+    bool follows_member; /* of the metadata */
+    uint32_t n;          /* written so far */
+};
+
+/* `path` is the field's name and the steps into arrays and maps. A struct's fields have their own metadata. */
+static void put_collations(struct collation_writer *w, const struct sc_type *t, const char *path) {
+    static const char *const steps[2][2] = {{"element"}, {"key", "value"}};
+    if (!path) {
+        w->out->failed = true;
+        return;
+    }
+    for (uint32_t i = 0; t->id != SC_T_STRUCT && i < t->n_fields && i < 2; i++)
+        put_collations(w, t->fields[i].type, sc_arena_printf(&w->scratch, "%s.%s", path, steps[t->id == SC_T_MAP][i]));
+    if (sc_collation_is_binary(t->collation) || t->collation == SC_COLL_NONE)
+        return;
+    const char *name = sc_collation_name(&w->scratch, t->collation);
+    w->out->failed |= !name;
+    sc_put_fmt(w->out, "%s%s", w->n || w->follows_member ? "," : "", w->n ? "" : "\"__COLLATIONS\":{");
+    sc_put_json(w->out, sc_str_c(path));
+    sc_put_fmt(w->out, ":\"%s.%s\"", (t->collation & SC_COLL_BASE) < SC_COLL_UNICODE ? "spark" : "icu", name ? name : "");
+    w->n++;
+}
+
+static void put_metadata(struct sc_buf *b, const struct sc_field *f) {
+    const struct sc_type *t = f->type;
+    struct collation_writer w = {.out = b, .follows_member = t->id == SC_T_CHAR || t->id == SC_T_VARCHAR};
+    sc_put_fmt(b, ",\"metadata\":{");
+    if (w.follows_member)
+        sc_put_fmt(b, "\"__CHAR_VARCHAR_TYPE_STRING\":\"%s(%u)\"", t->id == SC_T_CHAR ? "char" : "varchar", t->length);
+    if (t->collation || t->id == SC_T_ARRAY || t->id == SC_T_MAP)
+        put_collations(&w, t, sc_arena_strndup(&w.scratch, f->name.p, f->name.n));
+    sc_put_fmt(b, "%s", w.n ? "}}" : "}");
+    sc_arena_free(&w.scratch);
+}
 
 /* CHAR and VARCHAR are strings there; what they really are is told by the field's metadata. */
 static void put_fields(struct sc_buf *b, const struct sc_field *f, uint32_t n) {
@@ -13,10 +52,8 @@ static void put_fields(struct sc_buf *b, const struct sc_field *f, uint32_t n) {
         sc_put_fmt(b, ",\"type\":");
         sc_type_json(b, f[i].type);
         put_flag(b, "nullable", f[i].nullable);
-        if (f[i].type->id == SC_T_CHAR || f[i].type->id == SC_T_VARCHAR)
-            sc_put_fmt(b, ",\"metadata\":{\"__CHAR_VARCHAR_TYPE_STRING\":\"%s(%u)\"}}", f[i].type->id == SC_T_CHAR ? "char" : "varchar", f[i].type->length);
-        else
-            sc_put_fmt(b, ",\"metadata\":{}}");
+        put_metadata(b, &f[i]);
+        sc_put_u8(b, '}');
     }
     sc_put_fmt(b, "]}");
 }

@@ -8,7 +8,8 @@
 void sc_schema_json(struct sc_buf *b, const struct sc_schema *s);
 void sc_type_json(struct sc_buf *b, const struct sc_type *t);
 
-/* The schema in such a text, in `a`. False when it is none, has a type that is not known here, or memory is exhausted. Metadata is left out. */
+/* The schema in such a text, in `a`. False when it is none, has a type that is not known here, or memory is exhausted. Of the metadata only
+ * collations are read. A user-defined type becomes the type that stores it. */
 bool sc_schema_from_json(struct sc_arena *a, struct sc_str json, struct sc_schema *ret);
 
 #endif

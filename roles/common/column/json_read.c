@@ -2,6 +2,7 @@
 #include "json.h"
 
 #include "base/vec.h"
+#include "collation.h"
 
 #define MAX_DEPTH 64
 
@@ -40,7 +41,10 @@ static bool put_code(struct cursor *c, char *to, size_t *n) {
 static bool string(struct cursor *c, struct sc_str *ret) {
     static const char names[] = "\"\\/bfnrt", values[] = "\"\\/\b\f\n\r\t";
     if (!take(c, '"')) return false;
-    char *to = sc_arena_alloc(c->a, (size_t)(c->end - c->p) + 1);
+    const char *close = c->p;
+    while (close < c->end && *close != '"')
+        close += *close == '\\' && c->end - close > 1 ? 2 : 1;
+    char *to = sc_arena_alloc(c->a, (size_t)(close - c->p) + 1);
     size_t n = 0;
     if (!to) return false;
     for (; c->p < c->end && *c->p != '"';) {
@@ -92,6 +96,67 @@ static bool truth(struct cursor *c, bool *ret) {
     return true;
 }
 
+/* A copy of the string type t with that collation; NULL when either is something else. */
+static const struct sc_type *collated(struct sc_arena *a, const struct sc_type *t, struct sc_str collation) {
+    struct sc_type *copy = SC_NEW(a, struct sc_type);
+    if (!copy || !sc_type_is_string(t))
+        return NULL;
+    *copy = *t;
+    return sc_collation_find(collation, &copy->collation) ? copy : NULL;
+}
+
+/* The same for the string that a path such as ".value.element" leads to. */
+static const struct sc_type *collated_at(struct sc_arena *a, const struct sc_type *t, struct sc_str path,
+                                         struct sc_str collation) {
+    static const char *const steps[2][2] = {{".element"}, {".key", ".value"}};
+    if (!path.n)
+        return collated(a, t, collation);
+    for (uint32_t i = 0; t->id != SC_T_STRUCT && i < t->n_fields && i < 2; i++) {
+        struct sc_str step = sc_str_c(steps[t->id == SC_T_MAP][i]);
+        if (!sc_str_starts(path, step))
+            continue;
+        struct sc_type *copy = SC_NEW(a, struct sc_type);
+        struct sc_field *children = SC_NEW_N(a, struct sc_field, t->n_fields);
+        if (!copy || !children)
+            return NULL;
+        *copy = *t;
+        copy->fields = memcpy(children, t->fields, t->n_fields * sizeof *children);
+        children[i].type = collated_at(a, children[i].type, sc_str_sub(path, step.n, path.n), collation);
+        return children[i].type ? copy : NULL;
+    }
+    return NULL;
+}
+
+/* {"name.element": "provider.COLLATION", …} */
+static bool collations(struct cursor *c, struct sc_field *f) {
+    struct sc_str path, value;
+    if (!take(c, '{'))
+        return false;
+    if (take(c, '}'))
+        return true;
+    do {
+        if (!string(c, &path) || !take(c, ':') || !string(c, &value) || !sc_str_starts(path, f->name))
+            return false;
+        const char *dot = memchr(value.p, '.', value.n);
+        if (!dot)
+            return false;
+        value = sc_str_sub(value, (size_t)(dot - value.p) + 1, value.n);
+        f->type = collated_at(c->a, f->type, sc_str_sub(path, f->name.n, path.n), value);
+    } while (f->type && take(c, ','));
+    return f->type && take(c, '}');
+}
+
+static bool metadata(struct cursor *c, struct sc_field *f) {
+    struct sc_str key;
+    if (!take(c, '{') || take(c, '}'))
+        return true;
+    do {
+        if (!string(c, &key) || !take(c, ':') || !(sc_str_eqc(key, "__COLLATIONS") ? collations(c, f) : skip(c)))
+            return false;
+    } while (take(c, ','));
+    return take(c, '}');
+}
+
 static const struct sc_type *named(struct cursor *c, struct sc_str s) {
     static const struct { const char *name; uint8_t id; } names[] = {
         {"void", SC_T_VOID}, {"boolean", SC_T_BOOLEAN}, {"byte", SC_T_BYTE}, {"short", SC_T_SHORT}, {"integer", SC_T_INT}, {"long", SC_T_LONG}, {"float", SC_T_FLOAT},
@@ -102,6 +167,8 @@ static const struct sc_type *named(struct cursor *c, struct sc_str s) {
     unsigned p, q;
     for (size_t i = 0; i < SC_COUNTOF(names); i++)
         if (sc_str_eqc(s, names[i].name)) return sc_type_of((enum sc_type_id)names[i].id);
+    if (sc_str_starts(s, SC_STR("string collate ")))
+        return collated(c->a, sc_type_of(SC_T_STRING), sc_str_sub(s, strlen("string collate "), s.n));
     if (s.n >= sizeof text) return NULL;
     memcpy(text, s.p, s.n);
     text[s.n] = 0;
@@ -130,14 +197,17 @@ static const struct sc_type *type(struct cursor *c);
 /* One of a struct's fields. */
 static bool field(struct cursor *c, struct sc_field *f) {
     struct sc_str key;
+    struct cursor at_metadata = {0}; /* read last: it refers to the name and the type */
     *f = (struct sc_field){.nullable = true};
     if (!take(c, '{')) return false;
     do {
         if (!string(c, &key) || !take(c, ':')) return false;
+        if (sc_str_eqc(key, "metadata"))
+            at_metadata = *c;
         bool ok = sc_str_eqc(key, "name") ? string(c, &f->name) : sc_str_eqc(key, "type") ? (f->type = type(c)) != NULL : sc_str_eqc(key, "nullable") ? truth(c, &f->nullable) : skip(c);
         if (!ok) return false;
     } while (take(c, ','));
-    return take(c, '}') && f->name.p && f->type;
+    return take(c, '}') && f->name.p && f->type && (!at_metadata.p || metadata(&at_metadata, f));
 }
 
 static bool fields(struct cursor *c, struct sc_type *t) {
@@ -168,7 +238,7 @@ static const struct sc_type *object(struct cursor *c) {
         if (!string(c, &key) || !take(c, ':')) return NULL;
         if (sc_str_eqc(key, "type")) ok = string(c, &kind);
         else if (sc_str_eqc(key, "fields")) ok = fields(c, t);
-        else if (sc_str_eqc(key, "elementType") || sc_str_eqc(key, "keyType")) ok = (f[0].type = type(c)) != NULL;
+        else if (sc_str_eqc(key, "elementType") || sc_str_eqc(key, "keyType") || sc_str_eqc(key, "sqlType")) ok = (f[0].type = type(c)) != NULL;
         else if (sc_str_eqc(key, "valueType")) ok = (f[1].type = type(c)) != NULL;
         else if (sc_str_eqc(key, "containsNull")) ok = truth(c, &f[0].nullable);
         else if (sc_str_eqc(key, "valueContainsNull")) ok = truth(c, &f[1].nullable);
@@ -180,6 +250,8 @@ static const struct sc_type *object(struct cursor *c) {
         t->id = SC_T_STRUCT;
         return t;
     }
+    if (sc_str_eqc(kind, "udt"))
+        return f[0].type;
     bool map = sc_str_eqc(kind, "map");
     if (!f[0].type || (map && !f[1].type) || (!map && !sc_str_eqc(kind, "array"))) return NULL;
     if (!map) f[0].name = SC_STR("element");

@@ -4,6 +4,7 @@
 #include "base/buf.h"
 #include "folders.h"
 #include "ids.h"
+#include "merge.h"
 #include "partitions.h"
 #include "roles/common/conf/packages.h"
 #include "roles/common/serde/forms.h"
@@ -75,26 +76,11 @@ static struct sc_error *schema_of_file(struct sc_arena *a, const struct sc_schem
     return NULL;
 }
 
-/* Adds the columns of `more` that `s` lacks; those of one name must be of one type. */
-static struct sc_error *merge(struct sc_arena *a, struct sc_schema *s, const struct sc_schema *more) {
-    struct sc_schema next, out = {0, SC_NEW_N(a, struct sc_field, (size_t)s->n + more->n)};
-    SC_TRY_ALLOC(out.fields);
+static struct sc_error *merge(struct sc_arena *a, const struct sc_scope *scope, struct sc_schema *s,
+                              const struct sc_schema *more) {
+    struct sc_schema next;
     SC_TRY(schema_of_file(a, more, &next));
-    if (s->n) memcpy(out.fields, s->fields, s->n * sizeof *out.fields);
-    out.n = s->n;
-    for (uint32_t i = 0; i < next.n; i++) {
-        uint32_t k = 0;
-        while (k < s->n && !sc_str_ieq(s->fields[k].name, next.fields[i].name)) k++;
-        if (k == s->n) {
-            out.fields[out.n++] = next.fields[i];
-        } else if (!sc_type_eq(s->fields[k].type, next.fields[i].type)) {
-            const char *l = sc_type_sql(a, s->fields[k].type), *r = sc_type_sql(a, next.fields[i].type);
-            return SC_ERR(CANNOT_MERGE_SCHEMAS, {"left", SC_F(SC_STR_FMT " %s", SC_STR_ARG(s->fields[k].name), l ? l : "")},
-                          {"right", SC_F(SC_STR_FMT " %s", SC_STR_ARG(next.fields[i].name), r ? r : "")});
-        }
-    }
-    *s = out;
-    return NULL;
+    return sc_merge_schemas(a, scope->conf && sc_conf_bool(scope->conf, SC_K_CASE_SENSITIVE), s, &next);
 }
 
 static struct sc_error *declared(struct sc_arena *a, const struct sc_table *t, struct sc_schema *ret) {
@@ -116,17 +102,34 @@ static bool wants_merge(const struct sc_scope *s, const struct sc_table *t) {
     return v && sc_str_ieqc(sc_str_c(v), "true") && sc_str_ieqc(t->format, "parquet");
 }
 
+#define PARQUET_SETTING(key, is_on_by_default) {key, key, "parquet", is_on_by_default}
+
 /* Settings that tables without the option of that name take. */
 static const struct {
     const char *option, *key;
+    const char *format;       /* the only one that it is for; NULL: any */
+    bool is_on_by_default;
 } fallbacks[] = {{"ignoreCorruptFiles", "spark.sql.files.ignoreCorruptFiles"}, {"ignoreMissingFiles", "spark.sql.files.ignoreMissingFiles"},
                  {"columnNameOfCorruptRecord", "spark.sql.columnNameOfCorruptRecord"},
-                 {"datetimeRebaseMode", "spark.sql.parquet.datetimeRebaseModeInRead"}, {"int96RebaseMode", "spark.sql.parquet.int96RebaseModeInRead"},
+                 {"datetimeRebaseMode", "spark.sql.parquet.datetimeRebaseModeInRead", "parquet"}, {"int96RebaseMode", "spark.sql.parquet.int96RebaseModeInRead", "parquet"},
+                 {"datetimeRebaseMode", "spark.sql.avro.datetimeRebaseModeInRead", "avro"},
+                 PARQUET_SETTING("spark.sql.parquet.filterPushdown", true),
+                 PARQUET_SETTING("spark.sql.parquet.inferTimestampNTZ.enabled", true),
+                 PARQUET_SETTING("spark.sql.parquet.int96AsTimestamp", true),
+                 PARQUET_SETTING("spark.sql.parquet.binaryAsString", false),
+                 PARQUET_SETTING("spark.sql.parquet.int96TimestampConversion", false),
+                 PARQUET_SETTING("spark.sql.parquet.ignoreVariantAnnotation", false),
+                 PARQUET_SETTING("spark.sql.parquet.reader.respectUnknownTypeAnnotation.enabled", false),
+                 PARQUET_SETTING("spark.sql.legacy.parquet.nanosAsLong", false),
+                 PARQUET_SETTING("spark.sql.legacy.parquet.returnNullStructIfAllFieldsMissing", false),
                  {SC_BY_IDS, SC_BY_IDS}, {SC_IDS_MAY_LACK, SC_IDS_MAY_LACK}};
 
 static const char *fallback(const struct sc_scope *s, const struct sc_table *t, size_t i) {
+    const struct sc_format *format = sc_format_find(t->format);
+    if (fallbacks[i].format && (!format || strcmp(format->name, fallbacks[i].format) != 0))
+        return NULL;
     const char *v = s->conf && !sc_option_find(t->options, t->n_options, fallbacks[i].option) ? sc_conf_get(s->conf, fallbacks[i].key) : NULL;
-    return v && !sc_str_ieqc(sc_str_c(v), "false") ? v : NULL;
+    return v && !sc_str_ieqc(sc_str_c(v), fallbacks[i].is_on_by_default ? "true" : "false") ? v : NULL;
 }
 
 /* Names that differ in case alone are one name, unless the session tells them apart. */
@@ -152,7 +155,7 @@ static struct sc_error *schema(struct sc_arena *a, const struct sc_scope *s, con
     uint32_t first = 0;
     while (first + 1 < r->n_files && !r->files[first].schema.n) first++; /* of those that were skipped nothing is known */
     SC_TRY(schema_of_file(a, &r->files[first].schema, &r->schema));
-    for (uint32_t i = first + 1; wants_merge(s, t) && i < r->n_files; i++) SC_TRY(merge(a, &r->schema, &r->files[i].schema));
+    for (uint32_t i = first + 1; wants_merge(s, t) && i < r->n_files; i++) SC_TRY(merge(a, s, &r->schema, &r->files[i].schema));
     return NULL;
 }
 

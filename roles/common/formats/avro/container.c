@@ -1,15 +1,17 @@
 #include "container.h"
 
 #include <zlib.h>
+#include <zstd.h>
 
 #include "roles/common/formats/io/pack.h"
 #include "roles/common/formats/parquet/codec/codec.h"
 #include "roles/common/formats/parquet/codec/snappy.h"
+#include "xz.h"
 
 #define HEADER_MAX ((uint64_t)16 << 20)
 #define SLACK 128u /* bytes that snappy wants behind what it reads and writes */
 
-static const char *const names[SC_AVRO_CODECS] = {"null", "deflate", "snappy", "zstandard", "bzip2"};
+static const char *const names[SC_AVRO_CODECS] = {"null", "deflate", "snappy", "zstandard", "bzip2", "xz"};
 
 const char *sc_avro_codec_name(unsigned codec) { return names[codec]; }
 
@@ -20,13 +22,18 @@ static struct sc_error *corrupt(const struct sc_table_file *f, const char *reaso
 }
 
 static struct sc_error *take_meta(const struct sc_table_file *f, struct sc_avro_header *h, struct sc_str key, struct sc_str value) {
-    if (sc_str_eqc(key, "avro.schema")) {
-        h->schema = sc_arena_str(&h->mem, value);
-        return h->schema.p ? NULL : sc_error_no_memory();
+    struct sc_str *kept = sc_str_eqc(key, "avro.schema")         ? &h->schema
+                          : sc_str_eqc(key, SC_AVRO_KEY_VERSION) ? &h->origin.spark_version
+                          : sc_str_eqc(key, SC_AVRO_KEY_ZONE)    ? &h->origin.zone
+                                                                 : NULL;
+    if (kept) {
+        *kept = sc_arena_str(&h->mem, value);
+        return kept->p ? NULL : sc_error_no_memory();
     }
+    h->origin.is_hybrid |= sc_str_eqc(key, SC_AVRO_KEY_HYBRID);
     if (!sc_str_eqc(key, "avro.codec")) return NULL;
     for (h->codec = 0; h->codec < SC_AVRO_CODECS; h->codec++)
-        if (sc_str_eqc(value, names[h->codec])) return NULL;
+        if (sc_str_eqc(value, names[h->codec])) return h->codec == SC_AVRO_XZ ? sc_avro_xz_check() : NULL;
     return SC_ERR(FORMAT_UNSUPPORTED, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(f->path))}, {"feature", SC_F("the codec %.*s", (int)SC_MIN(value.n, (size_t)40), value.p)});
 }
 
@@ -152,14 +159,15 @@ bool sc_avro_unpack(uint8_t codec, struct sc_str from, struct sc_buf *to, struct
     to->failed = false;
     if (codec == SC_AVRO_RAW) return true;
     bool ok = codec == SC_AVRO_DEFLATE ? inflate_block(from, to) : codec == SC_AVRO_SNAPPY ? unsnap_block(from, to)
+              : codec == SC_AVRO_XZ ? sc_avro_xz_decompress(from, to)
               : unpack_stream(codec == SC_AVRO_ZSTD ? SC_PACK_ZSTD : SC_PACK_BZIP2, from, to);
     *ret = (struct sc_str){(const char *)to->p, to->n};
     return ok;
 }
 
-static struct sc_error *deflate_block(struct sc_str from, struct sc_buf *to) {
+static struct sc_error *deflate_block(struct sc_str from, int level, struct sc_buf *to) {
     z_stream z = {.next_in = (Bytef *)(uintptr_t)from.p, .avail_in = (uInt)from.n};
-    if (deflateInit2(&z, Z_DEFAULT_COMPRESSION, Z_DEFLATED, -MAX_WBITS, 8, Z_DEFAULT_STRATEGY) != Z_OK) return sc_error_no_memory();
+    if (deflateInit2(&z, level, Z_DEFLATED, -MAX_WBITS, 8, Z_DEFAULT_STRATEGY) != Z_OK) return sc_error_no_memory();
     size_t most = deflateBound(&z, (uLong)from.n);
     unsigned char *out = sc_buf_reserve(to, most);
     z.next_out = out;
@@ -180,15 +188,28 @@ static struct sc_error *snap_block(struct sc_str from, struct sc_buf *to) {
     return NULL;
 }
 
-struct sc_error *sc_avro_pack(uint8_t codec, struct sc_str from, struct sc_buf *to) {
-    if (codec == SC_AVRO_DEFLATE) return deflate_block(from, to);
+static struct sc_error *zstd_block(struct sc_str from, int level, struct sc_buf *to) {
+    size_t capacity = ZSTD_compressBound(from.n);
+    unsigned char *out = sc_buf_reserve(to, capacity);
+    SC_TRY_ALLOC(out);
+    size_t written = ZSTD_compress(out, capacity, from.p, from.n, level);
+    if (ZSTD_isError(written))
+        return sc_error_no_memory();
+    to->n += written;
+    return NULL;
+}
+
+struct sc_error *sc_avro_pack(uint8_t codec, int level, struct sc_str from, struct sc_buf *to) {
+    if (codec == SC_AVRO_DEFLATE) return deflate_block(from, level, to);
+    if (codec == SC_AVRO_ZSTD) return zstd_block(from, level, to);
+    if (codec == SC_AVRO_XZ) return sc_avro_xz_compress(from, level, to);
     if (codec == SC_AVRO_SNAPPY) return snap_block(from, to);
     if (codec == SC_AVRO_RAW) {
         sc_put_bytes(to, from.p, from.n);
         return NULL;
     }
     struct sc_packer p = {0};
-    SC_TRY(sc_packer_open(codec == SC_AVRO_ZSTD ? SC_PACK_ZSTD : SC_PACK_BZIP2, &p));
+    SC_TRY(sc_packer_open(SC_PACK_BZIP2, &p));
     struct sc_error *e = sc_packer_put(&p, from.p, from.n, true, to);
     sc_packer_close(&p);
     return e;

@@ -16,6 +16,7 @@ struct reader {
     struct sc_type row;              /* the columns that are read */
     struct sc_table_file *file;
     const struct sc_avro_step *how;
+    struct sc_avro_calendar calendar;
     uint64_t at, end;                /* the next block; markers that begin at `end` or behind it are another split's */
     unsigned char *packed;
     size_t cap;
@@ -77,11 +78,33 @@ static struct sc_error *inspect(struct sc_arena *a, const struct sc_reader_env *
 
 /* ---- a file ---- */
 
-/* Numbers may get wider in a table that says so; nothing else changes. */
+static bool may_be(const struct sc_type *in_file, const struct sc_type *wanted);
+
+/* A struct's fields are matched by name, as sc_avro_resolve does; those that the file lacks are null. */
+static bool children_may_be(const struct sc_type *in_file, const struct sc_type *wanted) {
+    for (uint32_t i = 0, guess = 0; i < in_file->n_fields; i++) {
+        uint32_t k = wanted->id == SC_T_STRUCT ? sc_avro_find_field(wanted, in_file->fields[i].name, &guess) : i;
+        if (k != SC_AVRO_NOWHERE && !may_be(in_file->fields[i].type, wanted->fields[k].type))
+            return false;
+    }
+    return true;
+}
+
+/* In a table that says so, numbers may get wider, structs gain and lose fields, and dates and timestamps be the integers
+ * that store them. */
 static bool may_be(const struct sc_type *in_file, const struct sc_type *wanted) {
     uint8_t from = in_file->id, to = wanted->id;
+    if (from == SC_T_VOID)
+        return true;
+    if (from == to && (to == SC_T_STRUCT || to == SC_T_ARRAY || to == SC_T_MAP))
+        return children_may_be(in_file, wanted);
+    if ((from == SC_T_INT && to == SC_T_DATE) || (from == SC_T_DATE && to == SC_T_INT))
+        return true;
+    if ((from == SC_T_TIMESTAMP || from == SC_T_TIMESTAMP_NTZ) && to == SC_T_LONG)
+        return true;
     if (sc_type_is_string(in_file) && sc_type_is_string(wanted)) return true;
-    if (from == SC_T_DECIMAL && to == SC_T_DECIMAL) return in_file->scale == wanted->scale && in_file->precision <= wanted->precision;
+    if (from == SC_T_DECIMAL && to == SC_T_DECIMAL)
+        return in_file->scale <= wanted->scale && in_file->precision - in_file->scale <= wanted->precision - wanted->scale;
     if (from == SC_T_INT && (to == SC_T_LONG || to == SC_T_DOUBLE || to == SC_T_BYTE || to == SC_T_SHORT)) return true;
     return (from == SC_T_FLOAT && to == SC_T_DOUBLE) || sc_type_eq(in_file, wanted);
 }
@@ -100,6 +123,8 @@ static struct sc_error *plan(struct reader *r) {
             return SC_ERR(FORMAT_UNSUPPORTED, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(r->file->path))},
                           {"feature", SC_F("%s for the column " SC_STR_FMT ", where the query expects %s", sc_type_sql(&r->plan, t->fields[k].type), SC_STR_ARG(f->name), sc_type_sql(&r->plan, f->type))});
         }
+    SC_TRY(sc_avro_calendar_of(&r->plan, &header_of(r->file)->origin, r->scan->options, r->scan->n_options,
+                               r->env.time_zone, &r->calendar));
     return sc_avro_resolve(&r->plan, written, wanted, &r->options, &r->row, &r->how);
 }
 
@@ -191,6 +216,7 @@ static struct sc_error *reader_next(struct sc_scan_reader *base, struct sc_batch
         if (!r->left) return NULL;
         SC_TRY(fill(r));
         SC_TRY(sc_build_end(&r->rows, &v));
+        SC_TRY(sc_avro_rebase_vector(&r->calendar, &v, r->rows.n));
         r->batch = (struct sc_batch){.rows = r->rows.n, .n_cols = r->row.n_fields, .cols = v.child};
         for (uint32_t s = 0; s < r->stages.n && sc_batch_count(&r->batch); s++)
             if (!r->stages.v[s].is_off) SC_TRY(sc_stages_run(&r->stages, s, &r->batch));

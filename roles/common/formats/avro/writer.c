@@ -5,8 +5,10 @@
 #include "roles/common/serde/avro/text.h"
 #include "roles/common/serde/avro/write.h"
 #include "roles/common/serde/forms.h"
+#include "xz.h"
 
 #define BLOCK_BYTES ((size_t)64 << 10)
+#define SPARK_VERSION "4.2.0" /* whose conventions for calendars the files follow */
 
 struct writer {
     struct sc_file_writer base;
@@ -15,7 +17,10 @@ struct writer {
     struct sc_arena mem;
     struct sc_type row;
     const struct sc_avro_out *how;
+    struct sc_avro_calendar calendar;
+    struct sc_avro_rebaser rebaser;
     uint8_t codec;
+    int level;
     unsigned char sync[SC_AVRO_SYNC];
     struct sc_buf block, packed; /* records that wait, what goes to the file */
     uint64_t waiting, rows, bytes;
@@ -31,11 +36,29 @@ static struct sc_error *choose_codec(const struct sc_option *o, uint32_t n, uint
     if (!x) return NULL;
     for (*ret = 0; *ret < SC_AVRO_CODECS; ++*ret)
         if (sc_str_ieqc(x->value, *ret ? sc_avro_codec_name(*ret) : "uncompressed")) return NULL;
-    return SC_ERR(CODEC_NOT_AVAILABLE, {"codecName", SC_F(SC_STR_FMT, SC_STR_ARG(x->value))}, {"availableCodecs", "uncompressed, deflate, snappy, zstandard, bzip2"});
+    return SC_ERR(CODEC_NOT_AVAILABLE, {"codecName", SC_F(SC_STR_FMT, SC_STR_ARG(x->value))}, {"availableCodecs", "uncompressed, deflate, snappy, zstandard, bzip2, xz"});
+}
+
+static struct sc_error *choose_level(const struct sc_option *o, uint32_t n, uint8_t codec, int *ret) {
+    static const struct {
+        const char *key;
+        int usual, min, max;
+    } levels[SC_AVRO_CODECS] = {
+        [SC_AVRO_DEFLATE] = {"spark.sql.avro.deflate.level", -1, -1, 9},
+        [SC_AVRO_ZSTD] = {"spark.sql.avro.zstandard.level", 3, -(1 << 17), 22},
+        [SC_AVRO_XZ] = {"spark.sql.avro.xz.level", 6, 0, 9},
+    };
+    const struct sc_option *given = levels[codec].key ? sc_option_find(o, n, levels[codec].key) : NULL;
+    int64_t level = levels[codec].usual;
+    if (given)
+        SC_TRY(sc_option_number(given, levels[codec].min, levels[codec].max, &level));
+    *ret = (int)level;
+    return codec == SC_AVRO_XZ ? sc_avro_xz_check() : NULL;
 }
 
 /* The schema as text and as steps: the option avroSchema, or the one of the type. */
-static struct sc_error *plan(struct sc_arena *a, const struct sc_type *row, const struct sc_option *o, uint32_t n, struct sc_buf *text, const struct sc_avro_out **ret) {
+static struct sc_error *plan(struct sc_arena *a, const struct sc_type *row, const struct sc_option *o, uint32_t n, struct sc_buf *text,
+                             const struct sc_avro_rebaser *rebaser, const struct sc_avro_out **ret) {
     const struct sc_option *schema = sc_option_find(o, n, "avroSchema"), *name = sc_option_find(o, n, "recordName"), *space = sc_option_find(o, n, "recordNamespace");
     const struct sc_avro *s;
     struct sc_avro_options checked;
@@ -48,7 +71,7 @@ static struct sc_error *plan(struct sc_arena *a, const struct sc_type *row, cons
     }
     if (text->failed) return sc_error_no_memory();
     SC_TRY(sc_avro_parse(a, (struct sc_str){(const char *)text->p, text->n}, &s));
-    return sc_avro_writer(a, s, row, ret);
+    return sc_avro_rebasing_writer(a, s, row, rebaser, ret);
 }
 
 static bool is_unknown(const struct sc_type *t) {
@@ -70,9 +93,11 @@ struct sc_error *sc_avro_suffix(struct sc_arena *a, const struct sc_schema *sche
     const struct sc_avro_out *how;
     struct sc_buf text = {0};
     uint8_t codec;
+    int level;
     SC_TRY(check_types(a, schema));
     SC_TRY(choose_codec(options, n_options, &codec));
-    struct sc_error *e = plan(a, &row, options, n_options, &text, &how);
+    SC_TRY(choose_level(options, n_options, codec, &level));
+    struct sc_error *e = plan(a, &row, options, n_options, &text, NULL, &how);
     sc_buf_free(&text);
     *ret = codec ? sc_arena_printf(a, ".%s.avro", sc_avro_codec_name(codec)) : ".avro";
     return e || *ret ? e : sc_error_no_memory();
@@ -106,7 +131,13 @@ static struct sc_error *flush(struct writer *w) {
 static struct sc_error *put_header(struct writer *w, struct sc_str schema) {
     struct sc_buf *out = &w->packed;
     sc_put_bytes(out, SC_AVRO_MAGIC, strlen(SC_AVRO_MAGIC));
-    sc_put_svarint(out, 2);
+    bool hybrid = w->calendar.mode == SC_REBASE_LEGACY;
+    sc_put_svarint(out, hybrid ? 5 : 3);
+    put_meta(out, SC_AVRO_KEY_VERSION, SC_STR(SPARK_VERSION));
+    if (hybrid) {
+        put_meta(out, SC_AVRO_KEY_HYBRID, SC_STR(""));
+        put_meta(out, SC_AVRO_KEY_ZONE, sc_str_c(sc_zone_id(w->calendar.zone)));
+    }
     put_meta(out, "avro.codec", sc_str_c(sc_avro_codec_name(w->codec)));
     put_meta(out, "avro.schema", schema);
     sc_put_svarint(out, 0);
@@ -121,7 +152,11 @@ struct sc_error *sc_avro_create(const struct sc_writer_env *env, const struct sc
     SC_TRY_ALLOC(w);
     *w = (struct writer){.base.format = &sc_format_avro, .env = env, .sink = sink, .row = {.id = SC_T_STRUCT, .n_fields = schema->n, .fields = schema->fields}};
     struct sc_error *e = choose_codec(options, n_options, &w->codec);
-    if (!e) e = plan(&w->mem, &w->row, options, n_options, &text, &w->how);
+    if (!e) e = choose_level(options, n_options, w->codec, &w->level);
+    if (!e) e = sc_avro_calendar_of(&w->mem, NULL, options, n_options, env->time_zone, &w->calendar);
+    w->rebaser = (struct sc_avro_rebaser){sc_avro_rebase, &w->calendar};
+    const struct sc_avro_rebaser *rebaser = w->calendar.mode == SC_REBASE_CORRECTED ? NULL : &w->rebaser;
+    if (!e) e = plan(&w->mem, &w->row, options, n_options, &text, rebaser, &w->how);
     if (!e && getrandom(w->sync, sizeof w->sync, 0) != sizeof w->sync) e = SC_ERR(INTERNAL_ERROR, {"message", "The system's random number generator failed."});
     if (!e) e = put_header(w, (struct sc_str){(const char *)text.p, text.n});
     sc_buf_free(&text);
@@ -135,7 +170,7 @@ static struct sc_error *put_block(struct writer *w) {
     struct sc_buf body = {.limit = SC_AVRO_BLOCK_MAX};
     if (w->block.failed) return sc_error_no_memory();
     if (!w->waiting) return NULL;
-    struct sc_error *e = sc_avro_pack(w->codec, (struct sc_str){(const char *)w->block.p, w->block.n}, &body);
+    struct sc_error *e = sc_avro_pack(w->codec, w->level, (struct sc_str){(const char *)w->block.p, w->block.n}, &body);
     sc_put_svarint(&w->packed, (int64_t)w->waiting);
     sc_put_svarint(&w->packed, (int64_t)body.n);
     sc_put_bytes(&w->packed, body.p, body.n);

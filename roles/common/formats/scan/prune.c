@@ -14,6 +14,19 @@ int sc_value_compare(enum sc_phys phys, const struct sc_value *a, const struct s
     }
 }
 
+uint32_t sc_file_column(const struct sc_file_facts *f, struct sc_str name, uint32_t guess) {
+    uint32_t found = f->schema.n;
+    if (guess < f->schema.n && sc_str_eq(f->schema.fields[guess].name, name))
+        return guess;
+    for (uint32_t i = 0; i < f->schema.n; i++) {
+        if (sc_str_eq(f->schema.fields[i].name, name))
+            return i;
+        if (found == f->schema.n && sc_str_ieq(f->schema.fields[i].name, name))
+            found = i;
+    }
+    return found;
+}
+
 /* A decimal with `scale` digits behind the point; false when it is too large for that. */
 static bool rescale(const struct sc_expr *e, const struct sc_value *v, unsigned scale, struct sc_value *ret) {
     sc_i128 x = e->phys == SC_P_I128 ? v->i128 : v->i;

@@ -14,6 +14,10 @@ enum sc_verdict {
  * greater than all numbers. Strings compare by bytes; a column with another collation is unknown. */
 enum sc_verdict sc_prune(const struct sc_expr *filter, const struct sc_col_stats *stats, uint64_t rows);
 
+/* The file's column that a reader takes for that name: the one spelt exactly so, else one in another case; f->schema.n
+ * when there is none. `guess` is tried first. */
+uint32_t sc_file_column(const struct sc_file_facts *f, struct sc_str name, uint32_t guess);
+
 /* Three-way, in SQL's order; neither is null. The values are of physical type `phys`. */
 int sc_value_compare(enum sc_phys phys, const struct sc_value *a, const struct sc_value *b);
 

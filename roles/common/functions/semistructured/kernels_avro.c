@@ -1,15 +1,16 @@
 /* Avro bytes: to values and back. The analyzer (packages.c) sees to it that schemas and options are literals. */
+#include "roles/common/serde/avro/calendar.h"
 #include "roles/common/serde/avro/read.h"
 #include "roles/common/serde/avro/write.h"
 #include "texts.h"
 
 struct reading {
     struct sc_avro_options options;
+    struct sc_avro_calendar calendar;
     const struct sc_avro_step *how;
 };
 
 static struct sc_error *prepare_read(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env, const void **ret) {
-    (void)env;
     struct reading *r = SC_NEW(a, struct reading);
     const struct sc_avro *written, *wanted;
     struct sc_option *options;
@@ -20,6 +21,7 @@ static struct sc_error *prepare_read(struct sc_arena *a, const struct sc_expr *e
     *ret = r;
     SC_TRY(sc_texts_options(a, e, &options, &n));
     SC_TRY(sc_avro_options_read(options, n, &r->options));
+    SC_TRY(sc_avro_calendar_of(a, &(struct sc_avro_origin){0}, options, n, env->zone_name, &r->calendar));
     SC_TRY(sc_avro_parse(a, e->args[1]->value->s, &written));
     wanted = written;
     if (r->options.schema.n) SC_TRY(sc_avro_parse(a, r->options.schema, &wanted));
@@ -42,6 +44,9 @@ static struct sc_error *k_from_avro(struct sc_call *c) {
         if (c->e->type->id == SC_T_STRUCT) sc_texts_put_malformed(&rows.values, (struct sc_str){0}, (struct sc_str){0});
         else rows.at[i] = SC_NO_ROW;
     }
+    struct sc_vec values;
+    SC_TRY(sc_build_end(&rows.values, &values));
+    SC_TRY(sc_avro_rebase_vector(&r->calendar, &values, rows.values.n));
     return sc_texts_rows_end(c, &rows);
 }
 

@@ -126,16 +126,20 @@ static void put_real(struct ctx *x, const struct sc_avro_step *s, struct sc_buil
 }
 
 /* Two's complement, the first byte first. */
-static void put_decimal(struct ctx *x, struct sc_str s, struct sc_build *to) {
+static void put_decimal(struct ctx *x, struct sc_str s, unsigned added_scale, struct sc_build *to) {
     sc_i128 limit = 1;
     while (s.n > 16 && ((s.p[0] == 0 && !(s.p[1] & 0x80)) || (s.p[0] == -1 && (s.p[1] & 0x80)))) s = sc_str_sub(s, 1, s.n);
     unsigned __int128 v = s.n && (s.p[0] & 0x80) ? ~(unsigned __int128)0 : 0;
     for (size_t i = 0; i < s.n && i < 16; i++) v = v << 8 | (unsigned char)s.p[i];
-    for (unsigned i = 0; i < to->type->precision; i++) limit *= 10;
+    for (unsigned i = 0; i + added_scale < to->type->precision; i++) limit *= 10;
     if (!s.n) fail(x, "a decimal is empty");
     if (s.n > 16 || (sc_i128)v >= limit || (sc_i128)v <= -limit) {
         fail(x, "a decimal has too many digits");
-    } else if (to->phys == SC_P_I64) {
+        return;
+    }
+    for (unsigned i = 0; i < added_scale; i++)
+        v *= 10;
+    if (to->phys == SC_P_I64) {
         SC_BUILD_PUT(to, int64_t, (int64_t)v);
     } else {
         SC_BUILD_PUT(to, sc_i128, (sc_i128)v);
@@ -145,7 +149,7 @@ static void put_decimal(struct ctx *x, struct sc_str s, struct sc_build *to) {
 static void put_text(struct ctx *x, const struct sc_avro_step *s, struct sc_build *to) {
     struct sc_str t = take(x, s->kind == SC_AVRO_FIXED ? s->from->size : sc_get_svarint(&x->in));
     if (x->in.failed) return;
-    if (s->as == SC_AVRO_AS_DECIMAL) put_decimal(x, t, to);
+    if (s->as == SC_AVRO_AS_DECIMAL) put_decimal(x, t, s->added_scale, to);
     else sc_build_str(to, t);
 }
 

@@ -47,9 +47,12 @@ static bool fits(const struct sc_avro *from, const struct sc_avro *to, bool wide
 
 static void scalar(const struct sc_avro *to, const struct sc_type *t, struct sc_avro_step *s) {
     bool whole = s->kind == SC_AVRO_INT || s->kind == SC_AVRO_LONG;
+    if (t->id == SC_T_DECIMAL && t->scale > to->scale)
+        s->added_scale = (uint8_t)(t->scale - to->scale);
     if (t->id == SC_T_DECIMAL) s->as = SC_AVRO_AS_DECIMAL;
     else if (t->id == SC_T_FLOAT) s->as = SC_AVRO_AS_FLOAT;
     else if (t->id == SC_T_DOUBLE) s->as = SC_AVRO_AS_DOUBLE;
+    else if (t->id == SC_T_LONG) s->as = SC_AVRO_AS_INT;
     else if (to->logical == SC_AVRO_TIMESTAMP_MILLIS || to->logical == SC_AVRO_LOCAL_MILLIS || to->logical == SC_AVRO_TIME_MICROS) s->as = SC_AVRO_AS_THOUSANDS;
     else if (whole) s->as = SC_AVRO_AS_INT;
 }
@@ -76,8 +79,7 @@ static bool is_field(const struct sc_avro_field *f, struct sc_str name) {
     return is;
 }
 
-/* Which of the struct's fields a field of the schema is, if any: *guess is where it is looked for first. */
-static uint32_t place(const struct sc_type *t, struct sc_str name, uint32_t *guess) {
+uint32_t sc_avro_find_field(const struct sc_type *t, struct sc_str name, uint32_t *guess) {
     for (uint32_t k = 0, i = *guess; k < t->n_fields; k++, i++) {
         if (i >= t->n_fields) i = 0;
         if (!sc_str_eq(t->fields[i].name, name)) continue;
@@ -96,7 +98,7 @@ static struct sc_error *places(struct resolver *r, const struct sc_avro *to, con
     struct sc_avro_step *null;
     if (!at || !there) return sc_error_no_memory();
     for (uint32_t i = 0; i < to->n; i++) {
-        uint32_t k = place(t, to->fields[i].name, &guess);
+        uint32_t k = sc_avro_find_field(t, to->fields[i].name, &guess);
         at[i] = k != SC_AVRO_NOWHERE && !there[k] ? k : SC_AVRO_NOWHERE;
         if (at[i] != SC_AVRO_NOWHERE) there[k] = true;
     }
@@ -158,12 +160,12 @@ static struct sc_error *into_union(struct resolver *r, const struct sc_avro *fro
     for (uint32_t i = 0; i < best; i++) number += to->of[i]->kind != SC_AVRO_NULL;
     SC_TRY(sc_avro_branch_name(r->a, r->o, b, number, &name));
     for (uint32_t i = 0; i < t->n_fields; i++) {
-        if (!sc_str_eq(t->fields[i].name, name)) continue;
+        if (!sc_str_ieq(t->fields[i].name, name)) continue;
         SC_TRY(resolve(r, from, b, t->fields[i].type, s));
         s->wrap = i;
         return NULL;
     }
-    return none(r, s, "a recursive record exceeds the maximum depth");
+    return none(r, s, "a union has a branch that its struct lacks, or a recursive record exceeds the maximum depth");
 }
 
 static struct sc_error *out_of_union(struct resolver *r, const struct sc_avro *from, const struct sc_avro *to, const struct sc_type *t, struct sc_avro_step *s) {

@@ -24,6 +24,7 @@ struct sc_avro_default { /* a field that the bytes lack: as if they had these */
 struct sc_avro_step {
     uint8_t kind;               /* of the bytes: enum sc_avro_kind */
     uint8_t as;                 /* enum sc_avro_as */
+    uint8_t added_scale;        /* AS_DECIMAL: digits that the SQL type has more after the point */
     uint32_t wrap;              /* the value is this field of a struct whose others are null; SC_AVRO_NOWHERE: it stands for itself */
     uint32_t child;             /* a record's field: where it goes. SC_AVRO_NOWHERE: it is passed over */
     const char *fault;          /* such bytes have no value here, and why */
@@ -35,9 +36,12 @@ struct sc_avro_step {
     const struct sc_avro_default *defaults;
 };
 
-/* t is what sc_avro_sql_type makes of `wanted` with these options; at the top it may have other fields: some are left out, others are null.
+/* t is what sc_avro_sql_type makes of `wanted` with these options; its structs may have other fields: some are left out, others are null.
  * In `a`, which refers to both schemas. */
 struct sc_error *sc_avro_resolve(struct sc_arena *a, const struct sc_avro *written, const struct sc_avro *wanted, const struct sc_avro_options *o,
                                  const struct sc_type *t, const struct sc_avro_step **ret);
+
+/* Which of the struct's fields a record's field is, or SC_AVRO_NOWHERE. *guess, 0 at first, is where the search starts. */
+uint32_t sc_avro_find_field(const struct sc_type *t, struct sc_str name, uint32_t *guess);
 
 #endif

@@ -5,6 +5,7 @@
 struct planner {
     struct sc_arena *a;
     uint32_t nodes;
+    const struct sc_avro_rebaser *rebaser;
 };
 
 static struct sc_error *plan(struct planner *p, const struct sc_avro *s, const struct sc_type *t, struct sc_str name, struct sc_avro_out *o);
@@ -111,6 +112,8 @@ static struct sc_error *plan(struct planner *p, const struct sc_avro *s, const s
     struct sc_avro_out *of;
     uint32_t *child;
     *o = (struct sc_avro_out){.to = s, .type = t, .name = name, .null = null_of(s), .value = -1};
+    if (t->id == SC_T_DATE || t->id == SC_T_TIMESTAMP)
+        o->rebaser = p->rebaser;
     if (s->kind == SC_AVRO_UNION && s->n == (o->null < 0 ? 1u : 2u)) {
         o->value = s->n == 1 ? 0 : (int8_t)(1 - o->null);
         o->to = s = s->of[o->value];
@@ -126,7 +129,12 @@ static struct sc_error *plan(struct planner *p, const struct sc_avro *s, const s
 }
 
 struct sc_error *sc_avro_writer(struct sc_arena *a, const struct sc_avro *s, const struct sc_type *t, const struct sc_avro_out **ret) {
-    struct planner p = {.a = a};
+    return sc_avro_rebasing_writer(a, s, t, NULL, ret);
+}
+
+struct sc_error *sc_avro_rebasing_writer(struct sc_arena *a, const struct sc_avro *s, const struct sc_type *t,
+                                         const struct sc_avro_rebaser *rebaser, const struct sc_avro_out **ret) {
+    struct planner p = {.a = a, .rebaser = rebaser};
     struct sc_avro_out *o = SC_NEW(a, struct sc_avro_out);
     SC_TRY_ALLOC(o);
     *ret = o;
@@ -184,6 +192,8 @@ static struct sc_error *put_scalar(const struct sc_avro_out *o, struct sc_buf *o
         sc_put_u8(out, ((const uint8_t *)p)[i]);
     } else {
         int64_t x = (int64_t)sc_int_at(p, v->phys, i);
+        if (o->rebaser)
+            SC_TRY(o->rebaser->rebase(o->rebaser->self, o->type, &x));
         sc_put_svarint(out, o->millis ? sc_floor_div(x, 1000) : x);
     }
     return NULL;

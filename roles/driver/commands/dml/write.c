@@ -10,7 +10,9 @@ enum sc_durable sc_run_durable(const struct sc_run *x, const struct sc_table *t)
 /* Options of the table, then settings of the session that the format knows by their keys. */
 static struct sc_error *all_options(struct sc_run *x, const struct sc_option *v, uint32_t n, struct sc_output *ret) {
     static const char *const keys[] = {"spark.sql.parquet.compression.codec", "spark.sql.parquet.outputTimestampType", "spark.sql.parquet.writeLegacyFormat",
-                                       "spark.sql.parquet.datetimeRebaseModeInWrite", "parquet.block.size", "spark.sql.legacy.parquet.nanosAsLong",
+                                       "spark.sql.parquet.datetimeRebaseModeInWrite", "parquet.block.size", "spark.sql.parquet.variant.annotateLogicalType.enabled",
+                                       "spark.sql.avro.datetimeRebaseModeInWrite", "spark.sql.avro.deflate.level",
+                                       "spark.sql.avro.xz.level", "spark.sql.avro.zstandard.level",
                                        "spark.sql.parquet.int96RebaseModeInWrite", "spark.sql.avro.compression.codec"};
     SC_TRY_ALLOC(ret->options = SC_NEW_N(x->a, struct sc_option, n + SC_COUNTOF(keys)));
     if (n) memcpy(ret->options, v, n * sizeof *v);
@@ -64,16 +66,6 @@ struct sc_error *sc_run_arrange(struct sc_run *x, const struct sc_table *t, cons
     for (uint32_t i = 0; i < plan->n_out && t->n_partition; i++)
         while (!sc_str_ieq(plan->out[v[i]].name, t->columns[i].name)) v[i]++; /* names are the plan's own, each once */
     return t->n_partition ? pick(x, plan, v, plan->n_out, ret) : NULL;
-}
-
-/* Parquet has no place for columns that are always null, and a table reads what its files lack as null. */
-static struct sc_error *without_void(struct sc_run *x, const struct sc_output *o, const struct sc_logical **plan) {
-    uint32_t *v = SC_NEW_N(x->a, uint32_t, (*plan)->n_out), n = 0;
-    SC_TRY_ALLOC(v);
-    for (uint32_t i = 0; i < (*plan)->n_out; i++)
-        if ((*plan)->out[i].type->id != SC_T_VOID) v[n++] = i;
-    bool all = n == (*plan)->n_out || n == o->n_partition;
-    return all || !sc_str_ieqc(o->format, "parquet") ? NULL : pick(x, *plan, v, n, plan);
 }
 
 /* ---- the job ---- */
@@ -223,7 +215,6 @@ struct sc_error *sc_run_write(struct sc_run *x, const struct sc_logical *plan, c
     struct sc_commit c;
     const char *suffix;
     SC_TRY(sc_catalog_check_format(&x->s->conf, o->format));
-    SC_TRY(without_void(x, o, &plan));
     if (f && !f->create && sc_str_ieqc(o->format, "binaryFile")) return SC_ERR(BINARY_FILES_WRITTEN, {0});
     if (!f || !f->create) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("writing files in the format " SC_STR_FMT, SC_STR_ARG(o->format))});
     SC_TRY(schema_of(x, plan, plan->n_out - o->n_partition, &schema));

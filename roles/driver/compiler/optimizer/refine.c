@@ -1,6 +1,7 @@
 /* RefineNullability: files often declare columns as nullable that hold no null. Knowing better turns NOT IN into plain anti
  * joins and saves checks in every kernel. */
 #include "optimizer.h"
+#include "roles/common/formats/scan/prune.h"
 
 struct refine {
     struct sc_opt *o;
@@ -30,7 +31,7 @@ static bool holds_null(const struct sc_relation *rel, uint32_t column) {
     for (uint32_t i = 0; i < rel->n_files; i++) {
         const struct sc_file_facts *f = &rel->files[i];
         if (f->rows_known && f->rows == 0) continue;
-        bool same = f->stats && column < f->schema.n && sc_str_ieq(f->schema.fields[column].name, rel->schema.fields[column].name) &&
+        bool same = f->stats && column < f->schema.n && sc_file_column(f, rel->schema.fields[column].name, column) == column &&
                     sc_type_eq(f->schema.fields[column].type, rel->schema.fields[column].type);
         if (!same || !f->stats[column].has_nulls || f->stats[column].nulls) return true;
     }

@@ -1,4 +1,5 @@
 #include "stats.h"
+#include "roles/common/formats/scan/prune.h"
 
 #include <math.h>
 
@@ -75,10 +76,8 @@ static double relation_rows(const struct sc_relation *r) {
 /* The column of a file by name: files may differ in order. */
 static const struct sc_col_stats *column_of(const struct sc_file_facts *f, const struct sc_field *c, uint32_t hint) {
     if (!f->stats) return NULL;
-    if (hint < f->schema.n && sc_str_ieq(f->schema.fields[hint].name, c->name)) return &f->stats[hint];
-    for (uint32_t i = 0; i < f->schema.n; i++)
-        if (sc_str_ieq(f->schema.fields[i].name, c->name)) return &f->stats[i];
-    return NULL;
+    uint32_t at = sc_file_column(f, c->name, hint);
+    return at < f->schema.n ? &f->stats[at] : NULL;
 }
 
 static struct sc_attr_stats relation_attr(const struct sc_relation *r, uint32_t column, double rows) {

@@ -137,9 +137,8 @@ static struct sc_error *splits(struct sc_planner *p, const struct sc_relation *r
 
 /* What a file's statistics say of a column of the scan, when it has it in the same type. */
 static struct sc_col_stats stats_of(const struct sc_file_facts *f, const struct sc_field *c) {
-    for (uint32_t i = 0; f->stats && i < f->schema.n; i++)
-        if (sc_str_ieq(f->schema.fields[i].name, c->name)) return sc_type_eq(f->schema.fields[i].type, c->type) ? f->stats[i] : (struct sc_col_stats){0};
-    return (struct sc_col_stats){0};
+    uint32_t at = f->stats ? sc_file_column(f, c->name, 0) : f->schema.n;
+    return at < f->schema.n && sc_type_eq(f->schema.fields[at].type, c->type) ? f->stats[at] : (struct sc_col_stats){0};
 }
 
 /* Leaves out the files that no row of can pass the scan's filters: partitions above all. */

@@ -1,8 +1,8 @@
-/* In which calendar a file has its dates and timestamps (../rebase.h). Files of Spark's say it in their footer; for others the options do. */
+/* In which calendar a file has its dates and timestamps (serde/rebase.h). Files of Spark's say it in their footer; for others the options do. */
 #ifndef SC_PARQUET_CALENDAR_H
 #define SC_PARQUET_CALENDAR_H
 
-#include "roles/common/formats/scan/rebase.h"
+#include "roles/common/serde/rebase.h"
 #include "meta.h"
 
 #define SC_PQ_KEY_VERSION "org.apache.spark.version"
@@ -15,6 +15,7 @@ struct sc_pq_calendar { /* of one reader or writer */
     bool writing;
     bool refused[2];    /* a value was, by EXCEPTION */
     const struct sc_zone *zone;
+    const struct sc_zone *int96_zone; /* INT96 values are local times of this zone, as Impala writes them; NULL: UTC */
 };
 
 /* `m` NULL: for writing. `time_zone`: the session's, NULL for UTC. The zone lives in `a`. */

@@ -275,6 +275,19 @@ static void read_key_values(struct sc_thrift *t, const struct sc_thrift_field *i
     }
 }
 
+/* Before it took the name parquet-cpp-arrow, Arrow's writer compared the bytes of decimals as signed (PARQUET-1655). */
+static void drop_misordered_bounds(struct sc_pq_meta *m) {
+    if (!sc_str_starts(m->created_by, SC_STR("parquet-cpp version ")))
+        return;
+    for (uint32_t i = 0; i < m->n_leaves; i++) {
+        const struct sc_pq_node *leaf = &m->nodes[m->leaves[i]];
+        if (leaf->logical != SC_PQ_DECIMAL || leaf->type == SC_PQ_INT32 || leaf->type == SC_PQ_INT64)
+            continue;
+        for (uint32_t g = 0; g < m->n_groups; g++)
+            m->groups[g].chunks[i].bound.set = false;
+    }
+}
+
 static struct sc_error *parse(struct sc_pq_meta *m, struct sc_str footer, struct sc_str path, uint64_t size) {
     struct sc_thrift t = {.r = sc_reader(footer.p, footer.n)};
     uint64_t at = size - TAIL - footer.n;
@@ -289,6 +302,8 @@ static struct sc_error *parse(struct sc_pq_meta *m, struct sc_str footer, struct
             for (uint32_t i = 0; i < m->n_groups && !t.r.failed; i++) SC_TRY(read_group(&t, m, &m->groups[i], path, size));
         } else if (f.id == 5) {
             read_key_values(&t, &f, m);
+        } else if (f.id == 6) {
+            m->created_by = sc_thrift_binary(&t, &f);
         } else if (f.id == 8) {
             return SC_ERR(FORMAT_UNSUPPORTED, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(path))}, {"feature", "encryption"});
         } else {
@@ -296,6 +311,7 @@ static struct sc_error *parse(struct sc_pq_meta *m, struct sc_str footer, struct
         }
     }
     if (t.r.failed || !m->nodes || !m->groups) return sc_pq_corrupt(path, at, "the footer is not valid");
+    drop_misordered_bounds(m);
     SC_TRY(set_columns(m));
     return sc_pq_types_of_spark(m);
 }

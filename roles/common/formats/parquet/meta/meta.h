@@ -74,8 +74,10 @@ struct sc_pq_meta {
     struct sc_schema schema;  /* Spark's types of the columns; a column of a type that Spark lacks has type NULL */
     uint32_t *columns;        /* node of each column */
     struct sc_str spark;      /* the schema as Spark wrote it, JSON; may be none */
+    bool spark_is_unreadable; /* although it has types that the nodes lack */
     struct sc_str spark_version, spark_zone; /* calendar.h */
     bool hybrid[2];
+    struct sc_str created_by; /* the writer's name and version; may be none */
 };
 
 /* Reads the footer at the end of a file of `size` bytes. */
@@ -92,7 +94,7 @@ struct sc_error *sc_pq_type_of_leaf(struct sc_arena *a, const struct sc_pq_node 
  * LogicalTypes.md tell. */
 uint32_t sc_pq_list_element(const struct sc_pq_meta *m, uint32_t list, uint32_t rep);
 
-/* Sets types that Parquet has no name for (intervals, variants) from what Spark wrote down. */
+/* Sets types that Parquet has no name for (intervals, variants, collations) from what Spark wrote down. */
 struct sc_error *sc_pq_types_of_spark(struct sc_pq_meta *m);
 
 struct sc_error *sc_pq_corrupt(struct sc_str path, uint64_t off, const char *reason);

@@ -145,6 +145,7 @@ static bool goes_with(const struct sc_type *file, const struct sc_type *spark) {
     if (!file) return false;
     if (spark->id == SC_T_INTERVAL_YM) return file->id == SC_T_INT;
     if (spark->id == SC_T_INTERVAL_DT) return file->id == SC_T_LONG;
+    if (spark->id == SC_T_TIME) return file->id == SC_T_TIME;
     if (spark->id == SC_T_VARIANT) return file->id == SC_T_VARIANT || has_names(file);
     if (spark->id != file->id || spark->n_fields != file->n_fields || spark->precision != file->precision || spark->scale != file->scale) return false;
     for (uint32_t i = 0; i < file->n_fields; i++)
@@ -155,9 +156,12 @@ static bool goes_with(const struct sc_type *file, const struct sc_type *spark) {
 struct sc_error *sc_pq_types_of_spark(struct sc_pq_meta *m) {
     struct sc_schema s;
     bool needed = false;
-    static const char *const open[] = {"\"interval ", "\"variant\""};
+    static const char *const open[] = {"\"interval ", "\"variant\"", "\"time(", "\"__COLLATIONS\"", " collate "};
     for (size_t i = 0; i < SC_COUNTOF(open); i++) needed |= m->spark.n && memmem(m->spark.p, m->spark.n, open[i], strlen(open[i]));
-    if (!needed || !sc_schema_from_json(&m->mem, m->spark, &s)) return NULL; /* the nodes' own types do */
+    if (!needed) return NULL; /* the nodes' own types do */
+    m->spark_is_unreadable = !sc_schema_from_json(&m->mem, m->spark, &s);
+    if (m->spark_is_unreadable)
+        return NULL;
     for (uint32_t i = 0; i < m->schema.n; i++)
         for (uint32_t k = 0; k < s.n; k++)
             if (sc_str_eq(s.fields[k].name, m->schema.fields[i].name) && goes_with(m->schema.fields[i].type, s.fields[k].type)) m->schema.fields[i].type = s.fields[k].type;

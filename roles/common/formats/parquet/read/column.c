@@ -121,8 +121,8 @@ static struct sc_error *load(struct sc_pq_column *c, const struct sc_pq_header *
     if (c->nested) {
         if (!sc_pq_levels_load(c->nested, h, c->unpack, &page)) return corrupt(c, "the repetition or definition levels are not valid");
     } else if (h->kind == SC_PQ_DATA_V2) {
-        if (h->rep_len) return corrupt(c, "a flat column has repetition levels");
-        sc_pq_runs_init(&c->levels, page.levels, h->def_len, 1, c->unpack);
+        /* some writers store repetition levels, all zero, for flat columns too */
+        sc_pq_runs_init(&c->levels, page.levels + h->rep_len, h->def_len, 1, c->unpack);
     } else if (c->optional) {
         SC_TRY(v1_levels(c, h, &page));
     }

@@ -15,8 +15,8 @@ static bool scale_numbers(const struct sc_pq_node *n, const struct sc_type *has,
     switch (want->id) {
     case SC_T_BYTE: /* what does not fit is an error when it is met */
     case SC_T_SHORT: return integral && (has->id <= want->id || n->type == SC_PQ_INT32);
-    case SC_T_INT:
-    case SC_T_LONG: return integral && has->id <= want->id;
+    case SC_T_INT: return integral && has->id <= want->id;
+    case SC_T_LONG: return integral || n->logical == SC_PQ_TIMESTAMP; /* in the file's unit */
     case SC_T_FLOAT: return has->id == SC_T_FLOAT;
     case SC_T_DOUBLE: return has->id == SC_T_FLOAT || has->id == SC_T_DOUBLE || (integral && has->id <= SC_T_INT);
     case SC_T_DECIMAL:
@@ -33,7 +33,7 @@ static bool scale_numbers(const struct sc_pq_node *n, const struct sc_type *has,
     case SC_T_TIMESTAMP:
         c->mul = n->unit == SC_PQ_MILLIS ? 1000 : 1;
         c->div = n->unit == SC_PQ_NANOS ? 1000 : 1;
-        return has->id == want->id;
+        return has->id == SC_T_TIMESTAMP || has->id == SC_T_TIMESTAMP_NTZ; /* no shift: the wall clock is UTC's */
     case SC_T_TIME:
         c->mul = n->unit == SC_PQ_MILLIS ? 1000000 : n->unit == SC_PQ_MICROS ? 1000 : 1;
         return has->id == SC_T_TIME;
@@ -138,7 +138,9 @@ static bool one(const struct sc_pq_conv *c, const unsigned char *p, void *to) {
     case SC_PQ_INT96:
         memcpy(&l, p, 8);
         memcpy(&day, p + 8, 4);
-        return store(c, ((sc_i128)(int32_t)day - JULIAN_1970) * DAY_US + l / 1000, to) && rebase(c, to);
+        /* Modulo 2^64: Spark's conversion wraps around for the last millennia of its range, in both directions. */
+        l = (int64_t)((uint64_t)((int64_t)(int32_t)day - JULIAN_1970) * (uint64_t)DAY_US + (uint64_t)(l / 1000));
+        return store(c, l, to) && rebase(c, to);
     case SC_PQ_FIXED:
         if (c->phys == SC_P_F32 || c->phys == SC_P_F64) break;
         return big_endian(p, c->width, &v) && store(c, v, to);

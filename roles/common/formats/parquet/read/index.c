@@ -1,5 +1,6 @@
 #include "index.h"
 
+#include "roles/common/column/collation.h"
 #include "roles/common/formats/scan/prune.h"
 #include "roles/common/formats/parquet/meta/bloom.h"
 #include "roles/common/formats/parquet/meta/thrift.h"
@@ -32,8 +33,29 @@ static bool hash_number(const struct sc_pq_conv *c, sc_i128 v, uint64_t *ret) {
     return c->width == 16 || (v >= -((sc_i128)1 << (c->width * 8 - 1)) && v < (sc_i128)1 << (c->width * 8 - 1));
 }
 
-static bool hash_literal(const struct sc_pq_conv *c, const struct sc_expr *lit, uint64_t *ret) {
-    if (lit->phys >= SC_P_I8 && lit->phys <= SC_P_I128) return hash_number(c, lit->phys == SC_P_I128 ? lit->value->i128 : lit->value->i, ret);
+/* The literal as an unscaled value of the column's type; false when it has no exact one. */
+static bool at_column_scale(const struct sc_type *column, const struct sc_expr *lit, sc_i128 *ret) {
+    *ret = lit->phys == SC_P_I128 ? lit->value->i128 : lit->value->i;
+    for (unsigned scale = lit->type->scale; scale < column->scale; scale++)
+        if (__builtin_mul_overflow(*ret, 10, ret))
+            return false;
+    for (unsigned scale = lit->type->scale; scale > column->scale; scale--) {
+        if (*ret % 10)
+            return false;
+        *ret /= 10;
+    }
+    return true;
+}
+
+/* False unless every value that equals the literal has the same bytes in the file. */
+static bool hash_literal(const struct sc_pq_conv *c, const struct sc_type *column, const struct sc_expr *lit,
+                         uint64_t *ret) {
+    sc_i128 number;
+    if (column->id != lit->type->id || !sc_collation_is_binary(column->collation) ||
+        !sc_collation_is_binary(lit->type->collation))
+        return false;
+    if (lit->phys >= SC_P_I8 && lit->phys <= SC_P_I128)
+        return at_column_scale(column, lit, &number) && hash_number(c, number, ret);
     if (!c->strings || lit->phys != SC_P_STR) return false;
     *ret = sc_pq_bloom_hash(lit->value->s.p, lit->value->s.n);
     return true;
@@ -79,7 +101,7 @@ static struct sc_error *ask_bloom(const struct sc_pq_look *l, const struct sc_ex
     const struct sc_pq_place *p = &l->cols[col->col];
     uint64_t hash;
     *ret = true;
-    return !p->chunk || !p->chunk->bloom.at || lit->value->null || !hash_literal(p->conv, lit, &hash) ? NULL : ask_hash(l, p, hash, ret);
+    return !p->chunk || !p->chunk->bloom.at || lit->value->null || !hash_literal(p->conv, col->type, lit, &hash) ? NULL : ask_hash(l, p, hash, ret);
 }
 
 /* May the chunk have one of the few values that a join looks for? */
@@ -177,7 +199,10 @@ static struct sc_error *read_bounds(struct sc_arena *a, const struct sc_pq_look 
     for (size_t i = 0; i < p->n; i++) {
         struct sc_col_stats *s = &p->stats[i];
         uint64_t rows = p->first[i + 1] - p->first[i];
-        if (all_null[i]) *s = (struct sc_col_stats){.has_nulls = true, .nulls = rows};
+        /* Writers that kept no statistics have marked pages as all null, with a null count of -1. */
+        if (s->nulls > rows || (all_null[i] && (!c->leaf->max_def || (s->has_nulls && s->nulls != rows))))
+            *s = (struct sc_col_stats){0};
+        else if (all_null[i]) *s = (struct sc_col_stats){.has_nulls = true, .nulls = rows};
         else s->has_minmax = c->leaf->type != SC_PQ_INT96 && sc_pq_bound(c->conv, b[i].min, &s->min) && sc_pq_bound(c->conv, b[i].max, &s->max);
     }
     return NULL;

@@ -2,6 +2,7 @@
 #include "roles/common/formats/scan/prune.h"
 #include "pages.h"
 #include "reader.h"
+#include "settings.h"
 #include "stats.h"
 
 #define HEADER_AHEAD 128u /* a dictionary's page header has few fields */
@@ -97,12 +98,13 @@ static struct sc_error *column_facts(struct sc_arena *a, const struct sc_reader_
     const struct sc_pq_meta *m = f->meta;
     const struct sc_pq_node *n = &m->nodes[m->columns[i]];
     const struct sc_type *t = m->schema.fields[i].type;
+    const struct sc_type *inferred = ret->schema.fields[i].type;
     struct sc_col_stats *all = &ret->stats[i], first = {0};
     struct sc_pq_conv conv;
     for (uint32_t g = 0; g < m->n_groups; g++)
         for (uint32_t leaf = n->leaf; leaf < m->n_leaves && m->leaves[leaf] < n->next; leaf++) ret->col_bytes[i] += m->groups[g].chunks[leaf].plain_bytes;
-    if (!n->is_leaf || n->max_rep || !t || t->id == SC_T_VOID || !sc_pq_conv_choose(n, t, t, calendar, &conv)) return NULL;
-    enum sc_phys phys = sc_phys_of(t);
+    if (!n->is_leaf || n->max_rep || !t || t->id == SC_T_VOID || !sc_pq_conv_choose(n, t, inferred, calendar, &conv)) return NULL;
+    enum sc_phys phys = sc_phys_of(inferred);
     bool any = false;
     uint32_t first_group = 0;
     for (uint32_t g = 0; g < m->n_groups; g++) {
@@ -129,6 +131,23 @@ static struct sc_error *column_facts(struct sc_arena *a, const struct sc_reader_
     return all->has_minmax && phys == SC_P_STR ? keep_strings(a, all) : NULL;
 }
 
+static struct sc_error *infer_schema(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_table_file *f,
+                                     const struct sc_option *options, uint32_t n_options, struct sc_schema *ret) {
+    const struct sc_pq_meta *m = f->meta;
+    struct sc_schema schema = m->schema;
+    if (env->schema_known)
+        return copy_schema(a, &schema, ret);
+    if (m->spark_is_unreadable)
+        sc_warn(env->warner, "The footer of a Parquet file has a Spark schema with an unknown type or collation, so its "
+                             "collations and interval types are ignored. Declare the table's columns to set them.");
+    struct sc_arena scratch = {0};
+    struct sc_error *e = sc_pq_infer_schema(&scratch, m, f->path, options, n_options, &schema);
+    if (!e)
+        e = copy_schema(a, &schema, ret);
+    sc_arena_free(&scratch);
+    return e;
+}
+
 struct sc_error *sc_pq_inspect(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_file_info *file, const struct sc_option *options,
                                uint32_t n_options, struct sc_file_facts *ret) {
     struct sc_table_file *f;
@@ -136,7 +155,7 @@ struct sc_error *sc_pq_inspect(struct sc_arena *a, const struct sc_reader_env *e
     *ret = (struct sc_file_facts){0};
     SC_TRY(sc_table_file_get(env, file->path, file->size, file->mtime_us, sc_pq_load_file, &f));
     const struct sc_pq_meta *m = f->meta;
-    struct sc_error *e = copy_schema(a, &m->schema, &ret->schema);
+    struct sc_error *e = infer_schema(a, env, f, options, n_options, &ret->schema);
     if (!e) e = sc_pq_calendar_of(a, m, options, n_options, env->time_zone, &calendar);
     if (!e) e = copy_ids(a, m, ret);
     if (!e) e = make_splits(a, m, file, ret);
@@ -144,6 +163,8 @@ struct sc_error *sc_pq_inspect(struct sc_arena *a, const struct sc_reader_env *e
     ret->col_bytes = SC_NEW_N(a, uint64_t, m->schema.n);
     if (!e && (!ret->stats || !ret->col_bytes)) e = sc_error_no_memory();
     for (uint32_t i = 0; i < m->schema.n && !e; i++) e = column_facts(a, env, f, &calendar, i, ret);
+    if (!sc_pq_skips_data(options, n_options))
+        ret->stats = NULL;
     sc_table_file_put(f);
     return e;
 }

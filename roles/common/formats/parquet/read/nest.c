@@ -22,6 +22,11 @@ static struct sc_error *add_leaf(struct maker *m, uint32_t node, const struct sc
     struct sc_pq_levels *l = &m->nest->leaves[m->nest->n_leaves];
     SC_TRY(sc_pq_type_of_leaf(&m->nest->mem, n, &has));
     *s = (struct sc_pq_shape){.kind = SC_PQ_LEAF, .type = want, .def = n->max_def, .leaf = m->nest->n_leaves};
+    if (n->logical == SC_PQ_NULL) { /* null in any type: only its levels are read, for the lists and structs above */
+        s->kind = SC_PQ_ABSENT;
+        SC_TRY(sc_pq_type_of_leaf(&m->nest->mem, &(struct sc_pq_node){.type = n->type}, &has));
+        want = has;
+    }
     if (!has || !sc_pq_conv_choose(n, has, want, m->env->calendar, &l->col.conv)) return mismatch(m, n, want);
     l->col.pages.env = m->env->env;
     l->col.pages.file = m->env->file;
@@ -54,13 +59,14 @@ static struct sc_error *add_witness(struct maker *m, uint32_t node, uint32_t *re
         if (!meta->nodes[node].n_children) return mismatch(m, &meta->nodes[node], sc_type_of(SC_T_BINARY));
     const struct sc_type *has = NULL;
     SC_TRY(sc_pq_type_of_leaf(&m->nest->mem, &meta->nodes[node], &has));
-    SC_TRY(add_leaf(m, node, has && has->id != SC_T_VOID ? has : sc_type_of(SC_T_BINARY), &s));
+    SC_TRY(add_leaf(m, node, has ? has : sc_type_of(SC_T_BINARY), &s));
     *ret = s.leaf;
     return NULL;
 }
 
 static struct sc_error *make_fields(struct maker *m, uint32_t node, const struct sc_type *want, struct sc_pq_shape *s) {
     const struct sc_pq_meta *meta = m->nest->meta;
+    bool has_any = false;
     s->kind = SC_PQ_FIELDS;
     s->n = want->n_fields;
     s->leaf = NO_LEAF;
@@ -69,10 +75,13 @@ static struct sc_error *make_fields(struct maker *m, uint32_t node, const struct
     for (uint32_t i = 0; i < want->n_fields && !m->reason; i++) {
         uint32_t c = find_field(meta, node, want->fields[i].name);
         s->child[i] = (struct sc_pq_shape){.kind = SC_PQ_ABSENT, .type = want->fields[i].type};
+        has_any |= c != 0;
         if (!c || (meta->nodes[c].is_leaf && meta->nodes[c].logical == SC_PQ_NULL)) continue;
         SC_TRY(make(m, c, meta->nodes[c].repetition == SC_PQ_REPEATED, want->fields[i].type, &s->child[i]));
         if (s->leaf == NO_LEAF) s->leaf = s->child[i].leaf;
     }
+    if (!has_any && m->env->nulls_missing_structs)
+        s->kind = SC_PQ_ABSENT;
     return s->leaf == NO_LEAF && !m->reason ? add_witness(m, node, &s->leaf) : NULL;
 }
 
@@ -118,7 +127,7 @@ static struct sc_error *make(struct maker *m, uint32_t node, bool repeated, cons
         s->def = (uint8_t)(n->max_def - 1);
         return make_items(m, node, &node, want, s);
     }
-    if (n->is_leaf) return want->n_fields ? mismatch(m, n, want) : add_leaf(m, node, want, s);
+    if (n->is_leaf) return want->n_fields && n->logical != SC_PQ_NULL ? mismatch(m, n, want) : add_leaf(m, node, want, s);
     uint32_t rep = node + 1;
     if (n->logical == SC_PQ_LIST || n->logical == SC_PQ_MAP) {
         bool map = n->logical == SC_PQ_MAP;

@@ -31,6 +31,7 @@ struct sc_pq_nest_env {
     const struct sc_table_file *file;
     uint32_t batch_rows;
     struct sc_pq_calendar *calendar;
+    bool nulls_missing_structs; /* settings.h */
 };
 
 /* For column `node` of the file, read as `want`. *reason names what does not go together, and *ret stays NULL then. Free with

@@ -14,6 +14,7 @@
 #include "column.h"
 #include "index.h"
 #include "nest.h"
+#include "settings.h"
 #include "stats.h"
 
 #define MAX_HELD 8u /* pages that one column keeps for strings of a batch that is being filled */
@@ -47,6 +48,7 @@ struct reader {
     uint64_t few;               /* entries that a dictionary may have for filters to judge them, not the rows */
     uint32_t batch_rows;
     bool has_nest;
+    bool skips_data;            /* by statistics, indexes and dictionaries */
     /* Rows of the current row group that indexes leave: ranges, the current one. */
     struct sc_arena look_mem;
     struct sc_pq_place *places; /* one a column */
@@ -99,7 +101,8 @@ static uint32_t find_id(const struct sc_pq_meta *m, struct sc_str id) {
 }
 
 static struct sc_error *bind_nested(struct reader *r, struct column *c, const struct sc_field *f) {
-    struct sc_pq_nest_env env = {&r->env, &r->codecs, r->file, r->batch_rows, &r->calendar};
+    struct sc_pq_nest_env env = {&r->env, &r->codecs, r->file, r->batch_rows, &r->calendar,
+                                 sc_pq_nulls_missing_structs(r->scan->options, r->scan->n_options)};
     const char *reason = NULL;
     SC_TRY(sc_pq_nest_new(&env, c->node, f->type, &c->nest, &reason));
     r->has_nest = true;
@@ -125,7 +128,7 @@ static struct sc_error *bind_column(struct reader *r, uint32_t i) {
     if (!has) return unsupported(r, SC_F("a type for column " SC_STR_FMT " that has no Spark SQL equivalent", SC_STR_ARG(f->name)));
     c->leaf = n->leaf;
     c->file.optional = n->max_def > 0;
-    if (c->file.conv.type != n->type || n->type != SC_PQ_BYTE_ARRAY) { /* the same bytes may mean other values in this file */
+    if (c->file.conv.type != n->type || n->type != SC_PQ_BYTE_ARRAY || !c->file.conv.strings) { /* the same bytes may mean other values in this file */
         sc_pq_dict_unref(c->file.dict);
         c->file.dict = NULL;
     }
@@ -168,7 +171,8 @@ static struct sc_error *take_split(struct reader *r, const struct sc_split *spli
         r->cols[i].file.pages.file = r->file;
         SC_TRY(bind_column(r, i));
     }
-    tell_row_filters(r);
+    if (r->skips_data)
+        tell_row_filters(r);
     return NULL;
 }
 
@@ -247,6 +251,7 @@ static struct sc_error *reader_open(const struct sc_scan *scan, const struct sc_
     r->base.format = &sc_format_parquet;
     r->scan = scan;
     r->env = *env;
+    r->skips_data = sc_pq_skips_data(scan->options, scan->n_options);
     r->batch_rows = env->batch_rows ? SC_MIN(env->batch_rows, SC_BATCH_ROWS_MAX) : SC_BATCH_ROWS;
     struct sc_error *e = set_up(r, split);
     if (e) reader_close(&r->base);
@@ -310,7 +315,7 @@ static struct sc_error *look_up(struct reader *r, const struct sc_pq_group *g) {
         any |= g->chunks[c->leaf].bloom.at || g->chunks[c->leaf].column_index.at;
     }
     r->n_spans = r->span = 0;
-    if (any) {
+    if (any && r->skips_data) {
         struct sc_pq_span *spans = NULL;
         sc_arena_reset(&r->look_mem);
         SC_TRY(sc_pq_look_up(&r->look_mem, &(struct sc_pq_look){&r->env, r->file, r->scan, r->places, g->rows}, &spans, &r->n_spans));
@@ -332,7 +337,7 @@ static struct sc_error *next_group(struct reader *r) {
         uint64_t skip = r->skip, rows = SC_MIN(g->rows - skip, r->wanted);
         r->wanted -= rows;
         r->skip = 0;
-        if (!rows || !may_pass(r, g)) continue;
+        if (!rows || (r->skips_data && !may_pass(r, g))) continue;
         SC_TRY(look_up(r, g));
         if (!r->n_spans) continue;
         for (uint32_t i = 0; i < r->scan->table.n; i++) {
@@ -398,7 +403,7 @@ static void show_values(struct reader *r, uint32_t i) {
 /* Is it less work to judge the dictionary's entries than the rows that are left, in this window and by its measure in the others? */
 static bool is_by_code(const struct reader *r, const struct sc_scan_stage *st, const struct sc_batch *b) {
     const struct column *c = &r->cols[st->cols[0]];
-    if (st->n_cols != 1 || !st->is_safe || c->is_missing || c->nest) return false;
+    if (!r->skips_data || st->n_cols != 1 || !st->is_safe || c->is_missing || c->nest) return false;
     if (!c->file.dict_ready) return true; /* it will be known with the first window */
     return st->dict_id == c->file.dict->dict.id || c->file.dict->dict.n <= r->few * sc_batch_count(b) / b->rows;
 }
@@ -559,7 +564,7 @@ static bool reader_bounds(const struct sc_scan *scan, const struct sc_split *spl
     const struct sc_reader_env small = {env->storage, env->files, env->cancel, env->time_zone, .batch_rows = 1};
     struct sc_scan_reader *r = NULL;
     sc_error_free(reader_open(&one, split, &small, &r));
-    bool known = r && split_bounds(reader_of(r), ret_min, ret_max);
+    bool known = r && reader_of(r)->skips_data && split_bounds(reader_of(r), ret_min, ret_max);
     reader_close(r);
     return known;
 }

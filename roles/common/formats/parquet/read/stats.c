@@ -3,6 +3,8 @@
 
 #include <math.h>
 
+#include "roles/common/formats/scan/prune.h"
+
 bool sc_pq_bound(const struct sc_pq_conv *conv, struct sc_str s, struct sc_value *ret) {
     _Alignas(16) unsigned char v[16] = {0};
     const unsigned char *p = (const unsigned char *)s.p;
@@ -40,4 +42,6 @@ void sc_pq_stats(const struct sc_pq_chunk *chunk, const struct sc_pq_node *leaf,
     /* the old bounds were taken in the order of signed numbers or signed bytes, whatever the type */
     if (chunk->bound.legacy && (conv->is_unsigned || leaf->type == SC_PQ_BYTE_ARRAY || leaf->type == SC_PQ_FIXED)) return;
     ret->has_minmax = sc_pq_bound(conv, chunk->bound.min, &ret->min) && sc_pq_bound(conv, chunk->bound.max, &ret->max);
+    if (ret->has_minmax && sc_value_compare(conv->phys, &ret->min, &ret->max) > 0)
+        ret->has_minmax = false; /* the writer compared in another order */
 }

@@ -115,7 +115,10 @@ void sc_pq_cells_put(struct sc_buf *b, enum sc_pq_cell c, uint32_t width, const 
     {                                                          \
         const T *x = cells;                                    \
         for (uint32_t i = 0; i < n; i++) {                     \
-            if (x[i] != x[i]) continue;                        \
+            if (x[i] != x[i]) {                                \
+                r->has_nan = true;                             \
+                continue;                                      \
+            }                                                  \
             if (!r->set || x[i] < r->min.member) r->min.member = x[i]; \
             if (!r->set || x[i] > r->max.member) r->max.member = x[i]; \
             r->set = true;                                     \

@@ -22,6 +22,7 @@ union sc_pq_value {
 /* Least and greatest of some values in the order that Parquet defines for the type; NaN is left out. */
 struct sc_pq_range {
     bool set;
+    bool has_nan;
     union sc_pq_value min, max;
 };
 

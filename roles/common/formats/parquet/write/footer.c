@@ -52,13 +52,13 @@ static void put_bounds(struct sc_arena *a, struct sc_buf *b, int *last, int id, 
     }
 }
 
-/* ColumnIndex; none when a page with values has no bounds. */
+/* ColumnIndex; none when a page with values has no bounds, or has a NaN (see sc_pq_done_make). */
 static struct sc_error *column_index(struct sc_arena *a, const struct sc_pq_chunk_out *c, struct sc_str *ret) {
     struct sc_buf b = {0};
     int last = 0;
     for (size_t i = 0; i < c->pages.n; i++) {
         const struct sc_pq_page_out *p = &c->pages.v[i];
-        if (!p->range.set && !p->all_null) return NULL;
+        if (p->range.has_nan || (!p->range.set && !p->all_null)) return NULL;
     }
     sc_thrift_put_list(&b, &last, 1, SC_THRIFT_TRUE, c->pages.n);
     for (size_t i = 0; i < c->pages.n; i++) sc_put_u8(&b, c->pages.v[i].all_null ? SC_THRIFT_TRUE : SC_THRIFT_FALSE);
@@ -114,6 +114,10 @@ struct sc_error *sc_pq_done_make(struct sc_arena *a, const struct sc_pq_chunk_ou
     const union sc_pq_value *lo = NULL, *hi = NULL;
     for (size_t i = 0; i < c->pages.n; i++) {
         const struct sc_pq_range *r = &c->pages.v[i].range;
+        if (r->has_nan) { /* Spark and DuckDB order NaN last, so they would skip it by bounds that leave it out */
+            lo = hi = NULL;
+            break;
+        }
         if (!r->set) continue;
         if (!lo || sc_pq_value_compare(cell, &r->min, lo) < 0) lo = &r->min;
         if (!hi || sc_pq_value_compare(cell, &r->max, hi) > 0) hi = &r->max;
@@ -157,11 +161,16 @@ static void put_logical(struct sc_buf *b, int *up, const struct sc_pq_node *n) {
     sc_thrift_put_end(b);
 }
 
+/* MAP_KEY_VALUE of the legacy layout, which has no logical type. */
+static bool is_map_entry(const struct sc_pq_node *n) {
+    return n->logical == SC_PQ_MAP && n->n_children == 2;
+}
+
 /* ConvertedType, for readers of before 2018; -1: none says the same. */
 static int converted(const struct sc_pq_node *n) {
     switch (n->logical) {
     case SC_PQ_STRING: return 0;
-    case SC_PQ_MAP: return 1;
+    case SC_PQ_MAP: return is_map_entry(n) ? 2 : 1;
     case SC_PQ_LIST: return 3;
     case SC_PQ_DECIMAL: return 5;
     case SC_PQ_DATE: return 6;
@@ -185,7 +194,7 @@ static void put_node(struct sc_buf *b, const struct sc_pq_node *n, bool root) {
         sc_thrift_put_int(b, &last, 7, SC_THRIFT_I32, n->scale);
         sc_thrift_put_int(b, &last, 8, SC_THRIFT_I32, n->precision);
     }
-    if (n->logical != SC_PQ_PLAIN_TYPE) put_logical(b, &last, n);
+    if (n->logical != SC_PQ_PLAIN_TYPE && !is_map_entry(n)) put_logical(b, &last, n);
     sc_thrift_put_end(b);
 }
 

@@ -89,21 +89,24 @@ static struct sc_error *walk(const struct shredder *w, uint32_t node, const stru
     memcpy(s.rep, in->rep, in->n);
     SC_TRY(settle_nulls(n, v, &s));
     if (n->is_leaf) return w->leaf(w->ctx, n->leaf, v, &s);
+    bool is_list = n->logical == SC_PQ_LIST || n->logical == SC_PQ_MAP;
+    /* In a two-level list the repeated node is the element itself, so it has a type. */
+    uint32_t first = is_list && !w->t->types[node + 1] ? node + 2 : node + 1;
+    uint32_t n_children = is_list ? w->t->types[node]->n_fields : n->n_children;
     if (v->phys == SC_P_NONE) { /* all null: any vector will do below */
         struct sc_vec *none = SC_NEW_N(w->a, struct sc_vec, n->n_children + 2);
         SC_TRY_ALLOC(none);
-        struct sc_vec all = {.type = v->type, .phys = SC_P_NONE, .child = none, .n_child = n->logical == SC_PQ_LIST || n->logical == SC_PQ_MAP ? w->t->nodes[node + 1].n_children : n->n_children};
-        uint32_t first = n->logical == SC_PQ_LIST || n->logical == SC_PQ_MAP ? node + 2 : node + 1;
+        struct sc_vec all = {.type = v->type, .phys = SC_P_NONE, .child = none, .n_child = n_children};
         return walk_children(w, first, &all, all.n_child, &s);
     }
     if (w->t->types[node]->id == SC_T_VARIANT) return walk_variants(w, node, v, &s);
-    if (n->logical != SC_PQ_LIST && n->logical != SC_PQ_MAP) {
+    if (!is_list) {
         if (v->form == SC_CONST) /* its fields hold one row as well */
             for (uint32_t i = 0; i < s.n; i++) s.row[i] = s.row[i] == SC_PQ_NO_ROW ? SC_PQ_NO_ROW : 0;
         return walk_children(w, node + 1, v, n->n_children, &s);
     }
     SC_TRY(expand(w->a, &w->t->nodes[node + 1], v, &s, &elements));
-    return walk_children(w, node + 2, v, w->t->nodes[node + 1].n_children, &elements);
+    return walk_children(w, first, v, n_children, &elements);
 }
 
 struct sc_error *sc_pq_shred(struct sc_arena *a, const struct sc_pq_tree *t, uint32_t node, const struct sc_vec *v, const uint32_t *sel, uint32_t n,

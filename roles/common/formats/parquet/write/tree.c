@@ -50,7 +50,8 @@ static bool set_leaf(const struct maker *m, const struct sc_type *t, struct sc_p
         [SC_T_CHAR] = {1, SC_PQ_BYTE_ARRAY, SC_PQ_STRING}, [SC_T_VARCHAR] = {1, SC_PQ_BYTE_ARRAY, SC_PQ_STRING}, [SC_T_BINARY] = {1, SC_PQ_BYTE_ARRAY},
         [SC_T_DATE] = {1, SC_PQ_INT32, SC_PQ_DATE}, [SC_T_TIMESTAMP] = {1, SC_PQ_INT64, SC_PQ_TIMESTAMP, 0, SC_PQ_MICROS},
         [SC_T_TIMESTAMP_NTZ] = {1, SC_PQ_INT64, SC_PQ_TIMESTAMP, 0, SC_PQ_MICROS}, [SC_T_TIME] = {1, SC_PQ_INT64, SC_PQ_TIME, 0, SC_PQ_MICROS},
-        [SC_T_INTERVAL_YM] = {1, SC_PQ_INT32}, [SC_T_INTERVAL_DT] = {1, SC_PQ_INT64}};
+        [SC_T_INTERVAL_YM] = {1, SC_PQ_INT32}, [SC_T_INTERVAL_DT] = {1, SC_PQ_INT64},
+        [SC_T_VOID] = {1, SC_PQ_BOOLEAN, SC_PQ_NULL}};
     n->is_leaf = true;
     n->type = table[t->id].type;
     n->logical = table[t->id].logical;
@@ -61,8 +62,9 @@ static bool set_leaf(const struct maker *m, const struct sc_type *t, struct sc_p
     if (t->id == SC_T_DECIMAL) {
         n->precision = t->precision;
         n->scale = t->scale;
-        n->length = t->precision > 18 ? bytes_of(t->precision) : 0;
-        n->type = t->precision > 18 ? SC_PQ_FIXED : t->precision > 9 ? SC_PQ_INT64 : SC_PQ_INT32;
+        bool as_bytes = t->precision > 18 || m->o->legacy_layout;
+        n->length = as_bytes ? bytes_of(t->precision) : 0;
+        n->type = as_bytes ? SC_PQ_FIXED : t->precision > 9 ? SC_PQ_INT64 : SC_PQ_INT32;
     }
     if (t->id == SC_T_TIMESTAMP && m->o->timestamps == SC_PQ_AS_INT96) {
         n->type = SC_PQ_INT96;
@@ -73,9 +75,31 @@ static bool set_leaf(const struct maker *m, const struct sc_type *t, struct sc_p
     return table[t->id].known;
 }
 
+static struct sc_error *add_node(struct maker *m, uint32_t up, struct sc_str name, const struct sc_type *t,
+                                 uint8_t rep);
+
 static struct sc_error *add_field(struct maker *m, uint32_t up, struct sc_str name, const struct sc_field *f) {
-    const struct sc_type *t = f->type;
-    uint8_t rep = f->nullable ? SC_PQ_OPTIONAL : SC_PQ_REQUIRED;
+    return add_node(m, up, name, f->type, f->nullable ? SC_PQ_OPTIONAL : SC_PQ_REQUIRED);
+}
+
+static struct sc_error *add_legacy_list(struct maker *m, uint32_t up, struct sc_str name, const struct sc_type *t,
+                                        uint8_t rep) {
+    const struct sc_field *element = &t->fields[0];
+    uint32_t node = add(m, up, name, rep, SC_PQ_LIST, 1);
+    m->t->types[node] = t;
+    if (element->nullable) {
+        uint32_t bag = add(m, node, SC_STR("bag"), SC_PQ_REPEATED, SC_PQ_PLAIN_TYPE, 1);
+        SC_TRY(add_field(m, bag, SC_STR("array"), element));
+        m->t->nodes[bag].next = m->t->n_nodes;
+    } else {
+        SC_TRY(add_node(m, node, SC_STR("array"), element->type, SC_PQ_REPEATED));
+    }
+    m->t->nodes[node].next = m->t->n_nodes;
+    return NULL;
+}
+
+static struct sc_error *add_node(struct maker *m, uint32_t up, struct sc_str name, const struct sc_type *t,
+                                 uint8_t rep) {
     if (m->t->nodes[up].max_def > MAX_LEVELS) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("Parquet columns nested as deeply as " SC_STR_FMT, SC_STR_ARG(m->column))});
     if (t->id == SC_T_STRUCT) {
         if (!t->n_fields) return unsupported(m);
@@ -85,17 +109,21 @@ static struct sc_error *add_field(struct maker *m, uint32_t up, struct sc_str na
         m->t->nodes[node].next = m->t->n_nodes;
     } else if (t->id == SC_T_VARIANT) {
         const struct sc_field in = {.type = sc_type_of(SC_T_BINARY)};
-        uint32_t node = add(m, up, name, rep, SC_PQ_VARIANT, 2);
+        uint32_t node = add(m, up, name, rep, m->o->annotates_variants ? SC_PQ_VARIANT : SC_PQ_PLAIN_TYPE, 2);
         m->t->types[node] = t;
         SC_TRY(add_field(m, node, SC_STR("metadata"), &in));
         SC_TRY(add_field(m, node, SC_STR("value"), &in));
         m->t->nodes[node].next = m->t->n_nodes;
+    } else if (t->id == SC_T_ARRAY && m->o->legacy_layout) {
+        return add_legacy_list(m, up, name, t, rep);
     } else if (t->id == SC_T_ARRAY || t->id == SC_T_MAP) {
         static const char *const names[] = {"key", "value"};
         bool map = t->id == SC_T_MAP;
         uint32_t node = add(m, up, name, rep, map ? SC_PQ_MAP : SC_PQ_LIST, 1);
         uint32_t list = add(m, node, map ? SC_STR("key_value") : SC_STR("list"), SC_PQ_REPEATED, SC_PQ_PLAIN_TYPE, t->n_fields);
         m->t->types[node] = t;
+        if (m->o->legacy_layout)
+            m->t->nodes[list].logical = SC_PQ_MAP;
         for (uint32_t i = 0; i < t->n_fields; i++) {
             struct sc_field in = t->fields[i];
             if (map && !i) in.nullable = false;

@@ -5,7 +5,13 @@
  *
  *     variant: optional group v { required binary value; required binary metadata; }
  *
- * decimals as INT32 up to 9 digits, INT64 up to 18, else in as few bytes as they need. */
+ * decimals as INT32 up to 9 digits, INT64 up to 18, else in as few bytes as they need.
+ *
+ * The legacy layout, which Hive and Impala read, has all decimals as bytes, and:
+ *
+ *     array:               optional group a (LIST) { repeated group bag { optional T array; } }
+ *     array without nulls: optional group a (LIST) { repeated T array; }
+ *     map:                 as above, with key_value annotated MAP_KEY_VALUE */
 #ifndef SC_PARQUET_TREE_H
 #define SC_PARQUET_TREE_H
 

@@ -40,12 +40,6 @@ static struct sc_error *version(const struct sc_option *o, bool *v2) {
     return *v2 || sc_str_ieqc(o->value, "v1") || sc_str_ieqc(o->value, "PARQUET_1_0") ? NULL : bad(o, "it must be v1 or v2");
 }
 
-static struct sc_error *modern(const struct sc_option *o) {
-    bool legacy;
-    SC_TRY(flag(o, &legacy));
-    return legacy ? SC_ERR(UNSUPPORTED_FEATURE, {"feature", "writing Parquet's legacy format (spark.sql.parquet.writeLegacyFormat)"}) : NULL;
-}
-
 static struct sc_error *read_one(const struct sc_option *o, struct sc_pq_write_options *w) {
     const uint64_t page_most = (uint64_t)1 << 29; /* a page has to be below 2 GiB with the batch that makes it overflow */
     struct sc_str k = o->key;
@@ -59,7 +53,8 @@ static struct sc_error *read_one(const struct sc_option *o, struct sc_pq_write_o
     if (sc_str_ieqc(k, "zlib.compress.level")) return level(o, 2, 9, &w->packer);
     if (sc_str_ieqc(k, "compression.brotli.quality")) return level(o, 4, 11, &w->packer);
     if (sc_str_ieqc(k, "spark.sql.parquet.outputTimestampType")) return timestamps(o, &w->timestamps);
-    if (sc_str_ieqc(k, "spark.sql.parquet.writeLegacyFormat")) return modern(o);
+    if (sc_str_ieqc(k, "spark.sql.parquet.writeLegacyFormat")) return flag(o, &w->legacy_layout);
+    if (sc_str_ieqc(k, "spark.sql.parquet.variant.annotateLogicalType.enabled")) return flag(o, &w->annotates_variants);
     return NULL;
 }
 
@@ -83,7 +78,7 @@ struct sc_error *sc_pq_write_options_read(const struct sc_option *o, uint32_t n,
     static const char *const codec[] = {"compression", "parquet.compression", "spark.sql.parquet.compression.codec"};
     struct sc_str name = SC_STR("snappy");
     *ret = (struct sc_pq_write_options){.group_bytes = (uint64_t)128 << 20, .page_bytes = 1 << 20, .dict_bytes = 1 << 20, .page_rows = 20000,
-                                        .checksums = true, .all = o, .n = n};
+                                        .checksums = true, .annotates_variants = true, .all = o, .n = n};
     bool named = false;
     for (size_t i = 0; i < SC_COUNTOF(codec) && !named; i++) named = sc_pq_option_for(ret, codec[i], (struct sc_str){0}, &name);
     SC_TRY(sc_pq_packer_choose(name, &ret->packer, &ret->suffix));

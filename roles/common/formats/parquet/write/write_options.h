@@ -13,6 +13,8 @@ struct sc_pq_write_options {
     uint64_t group_bytes, page_bytes, dict_bytes, page_rows;
     uint8_t timestamps;           /* enum sc_pq_timestamps */
     bool v2, checksums;
+    bool annotates_variants;
+    bool legacy_layout;           /* tree.h */
     const struct sc_option *all;  /* as given: some are for one column */
     uint32_t n;
 };
