@@ -4,6 +4,7 @@
 #include "application.h"
 #include "statements.h"
 #include "roles/common/column/arrow.h"
+#include "roles/common/value/datetime/zone.h"
 
 /* ---- errors: the library's error value, with its texts made when they are asked for ---- */
 
@@ -112,10 +113,31 @@ static int stream_fail(struct stream *s, struct sc_error *e) {
     return code;
 }
 
+/* Arrow knows tzdata's names and +HH:MM, but not Java's other spellings (GMT+8, +8, PST). An offset with seconds has no
+ * spelling there and becomes UTC, which changes no value. */
+static struct sc_error *arrow_zone_name(struct sc_arena *a, const char *session_zone, const char **ret) {
+    const struct sc_zone *zone;
+    SC_TRY(sc_zone_load(a, sc_str_c(session_zone ? session_zone : "UTC"), &zone));
+    *ret = zone ? sc_zone_id(zone) : "UTC";
+    const char *sign = strpbrk(*ret, "+-");
+    if (!sign || sign[1] < '0' || sign[1] > '9' || strchr(*ret, '/')) /* a name, such as NZ-CHAT or Etc/GMT+8 */
+        return NULL;
+    int32_t offset_s = sc_zone_at(zone, 0).offset_s;
+    int32_t minutes = abs(offset_s) / 60;
+    *ret = "UTC";
+    if (offset_s % 60 == 0)
+        *ret = sc_arena_printf(a, "%c%02d:%02d", offset_s < 0 ? '-' : '+', minutes / 60, minutes % 60);
+    return *ret ? NULL : sc_error_no_memory();
+}
+
 static int stream_schema(struct ArrowArrayStream *a, struct ArrowSchema *out) {
     struct stream *s = a->private_data;
     const char *zone = sc_conf_str(sc_session_conf(s->session->client.session), SC_K_TIME_ZONE);
-    struct sc_error *e = sc_arrow_schema(sc_result_schema(s->result), zone, out);
+    struct sc_arena scratch = {0};
+    struct sc_error *e = arrow_zone_name(&scratch, zone, &zone);
+    if (!e)
+        e = sc_arrow_schema(sc_result_schema(s->result), zone, out);
+    sc_arena_free(&scratch);
     return e ? stream_fail(s, e) : 0;
 }
 

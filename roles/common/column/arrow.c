@@ -1,5 +1,7 @@
 #include "arrow.h"
 
+#include "base/json.h"
+
 /* ---- schemas ---- */
 
 /* What a column is called in Arrow; NULL: it has no name there. */
@@ -53,7 +55,12 @@ static struct sc_error *make_field(const struct sc_field *f, const char *zone, s
 
 /* A map has one child, the struct of its entries. */
 static struct sc_error *fill_children(struct sc_arena *a, const struct sc_type *t, const char *zone, struct ArrowSchema *ret) {
-    const struct sc_type entry = {.id = SC_T_STRUCT, .n_fields = 2, .fields = t->fields};
+    struct sc_field pair[2] = {0};
+    if (t->id == SC_T_MAP) {
+        pair[0] = (struct sc_field){SC_STR("key"), t->fields[0].type, false};
+        pair[1] = (struct sc_field){SC_STR("value"), t->fields[1].type, t->fields[1].nullable};
+    }
+    const struct sc_type entry = {.id = SC_T_STRUCT, .n_fields = 2, .fields = pair};
     const struct sc_field entries = {SC_STR("entries"), &entry, false}, *f = t->id == SC_T_MAP ? &entries : t->fields;
     uint32_t n = t->id == SC_T_MAP ? 1 : t->n_fields;
     struct ArrowSchema *v = SC_NEW_N(a, struct ArrowSchema, n);
@@ -177,24 +184,54 @@ static bool put_fixed(struct column *c, uint32_t from, uint32_t to) {
     return true;
 }
 
+static bool is_utf8(struct sc_str s) {
+    for (size_t i = 0, n; i < s.n; i += n) {
+        n = (unsigned char)s.p[i] < 0x80 ? 1 : sc_utf8_char(sc_str_sub(s, i, s.n));
+        if (!n)
+            return false;
+    }
+    return true;
+}
+
+/* A string cast from binary may hold any bytes, but Arrow's must be UTF-8: each other byte becomes U+FFFD. */
+static bool replace_invalid_utf8(struct sc_arena *a, struct sc_strv *view) {
+    struct sc_str s = sc_strv_str(view);
+    if (is_utf8(s))
+        return true;
+    char *to = s.n <= INT32_MAX / 3 ? sc_arena_alloc(a, s.n * 3) : NULL;
+    size_t length = 0;
+    if (!to)
+        return false;
+    for (size_t i = 0; i < s.n;) {
+        size_t n = sc_utf8_char(sc_str_sub(s, i, s.n));
+        memcpy(to + length, n ? s.p + i : "\xef\xbf\xbd", n ? n : 3);
+        length += n ? n : 3;
+        i += n ? n : 1;
+    }
+    *view = sc_strv_make(to, (uint32_t)length);
+    return true;
+}
+
 /* Views: short strings lie in them as in struct sc_strv; longer ones say where in the one data buffer they begin. */
-static bool put_strings(struct column *c) {
+static bool put_strings(struct column *c, bool is_text) {
     uint64_t bytes = 0;
     struct sc_strv *views = SC_NEW_N(c->a, struct sc_strv, (size_t)c->n + 1);
     int64_t *sizes = SC_NEW(c->a, int64_t);
     if (!views || !sizes) return false;
     for (uint32_t i = 0; i < c->n; i++) {
         const struct sc_strv *s = (const void *)value_at(c, i, sizeof *s);
-        if (s && s->n > SC_STRV_INLINE) bytes += s->n;
+        if (!s) continue;
+        views[i] = *s;
+        if (is_text && !replace_invalid_utf8(c->a, &views[i]))
+            return false;
+        if (views[i].n > SC_STRV_INLINE) bytes += views[i].n;
     }
     if (bytes > INT32_MAX) return false; /* one batch of at most 8,192 rows */
     char *data = sc_arena_alloc(c->a, (size_t)bytes + 1);
     if (!data) return false;
     int32_t at = 0;
     for (uint32_t i = 0; i < c->n; i++) {
-        const struct sc_strv *s = (const void *)value_at(c, i, sizeof *s);
-        if (!s) continue;
-        views[i] = *s;
+        const struct sc_strv *s = &views[i];
         if (s->n <= SC_STRV_INLINE) continue;
         const int32_t place[2] = {0, at}; /* buffer, offset */
         memcpy(data + at, s->ptr, s->n);
@@ -274,8 +311,8 @@ static bool put_column(struct column *c, const struct sc_type *t) {
     if (t->id == SC_T_STRUCT) return put_fields(c, t);
     if (t->id == SC_T_ARRAY || t->id == SC_T_MAP) return put_lists(c, t);
     uint32_t wanted = t->id == SC_T_DECIMAL ? 16 : sc_phys_size(sc_phys_of(t));
+    if (sc_phys_of(t) == SC_P_STR) return put_strings(c, sc_type_is_string(t));
     if (c->v->phys == SC_P_NONE) return (c->out->buffers[1] = sc_arena_zalloc(c->a, (size_t)c->n + 1, 16)) != NULL;
-    if (c->v->phys == SC_P_STR) return put_strings(c);
     return t->id == SC_T_BOOLEAN ? put_bits(c) : put_fixed(c, sc_phys_size(c->v->phys), wanted);
 }
 
