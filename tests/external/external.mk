@@ -11,7 +11,7 @@ $(SPARK_VENV)/ready: tests/external/requirements.txt
 interop: DEPS += $(if $(shell command -v javac),,default-jdk-headless)
 interop: DEPS += $(if $(shell command -v mvn),,maven)
 interop: deps ## compare with a real Spark and JVM; ONLY=name runs tests/external/check_name.py
-	@$(MAKE) --no-print-directory all $(SPARK_VENV)/ready
+	@$(MAKE) --no-print-directory all $(SPARK_VENV)/ready $(BUILD)/tests/unit/roles/common/value/test_regex
 	@failed=; for name in $(INTEROP); do echo "== $$name"; \
 	    SC_BUILD=$(abspath $(BUILD)) $(SPARK_VENV)/bin/python tests/external/check_$$name.py || failed="$$failed $$name"; \
 	done; [ -z "$$failed" ] || { echo "failed:$$failed"; exit 1; }

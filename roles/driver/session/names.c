@@ -128,7 +128,9 @@ static bool match_regex(struct sc_str pattern, struct sc_str s) {
     for (size_t i = 0; i < pattern.n; i++) sc_put_fmt(&b, pattern.p[i] == '*' ? ".*" : "%c", pattern.p[i]);
     sc_put_fmt(&b, ")$");
     struct sc_error *e = b.failed ? sc_error_no_memory() : sc_regex_open((struct sc_str){(char *)b.p, b.n}, "LIKE", &r);
-    if (!e) e = sc_regex_find(r, s, &found);
+    struct sc_arena match_arena = {0};
+    if (!e) e = sc_regex_find(r, &match_arena, &s, &found);
+    sc_arena_free(&match_arena);
     sc_error_free(e);
     sc_regex_close(r);
     sc_buf_free(&b);

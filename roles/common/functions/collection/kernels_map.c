@@ -104,19 +104,34 @@ static struct sc_error *regex_at(struct sc_call *c, uint32_t arg, uint32_t i, un
     return NULL;
 }
 
-/* Parts between matches, at most `limit` when it is positive. An empty match at the start parts nothing; the empty pattern parts
- * characters, and nothing stands behind the last one. */
-static struct sc_error *split(struct sc_str s, struct sc_regex *r, bool chars, int64_t limit, struct sc_build *to) {
-    size_t begin = 0, from = 0;
-    for (int64_t n = 1; (limit <= 0 || n < limit) && from <= s.n;) {
+/* The empty pattern parts characters, and nothing stands behind the last one. */
+static void split_chars(struct sc_str s, int64_t limit, struct sc_build *to) {
+    for (int64_t n = 1; n != limit && s.n; n++) {
+        size_t bytes = sc_char_bytes(s.p, s.p + s.n);
+        if (bytes == s.n)
+            break;
+        sc_build_str(to, sc_str_sub(s, 0, bytes));
+        s = sc_str_sub(s, bytes, s.n);
+    }
+    sc_build_str(to, s);
+}
+
+/* Parts between matches, at most `limit` when it is positive. An empty match at the start parts nothing. */
+static struct sc_error *split(struct sc_call *c, struct sc_str s, struct sc_regex *r, bool chars, int64_t limit,
+                              struct sc_build *to) {
+    if (chars) {
+        split_chars(s, limit, to);
+        return NULL;
+    }
+    size_t begin = 0;
+    SC_TRY(sc_regex_start(r, c->heap, &s));
+    for (int64_t n = 1; limit <= 0 || n < limit;) {
         bool found;
-        SC_TRY(sc_regex_next(r, s, from, &found));
+        SC_TRY(sc_regex_next(r, &found));
         if (!found) break;
-        struct sc_str hit = sc_regex_group(r, s, 0);
-        size_t at = s.n ? (size_t)(hit.p - s.p) : 0;
-        from = hit.n ? at + hit.n : at < s.n ? at + sc_char_bytes(s.p + at, s.p + s.n) : s.n + 1;
+        struct sc_str hit = sc_regex_match(r);
+        size_t at = (size_t)(hit.p - s.p);
         if (!hit.n && at == 0) continue;
-        if (chars && at == s.n) break;
         sc_build_str(to, (struct sc_str){s.p + begin, at - begin});
         begin = at + hit.n;
         n++;
@@ -129,7 +144,7 @@ static struct sc_error *k_split(struct sc_call *c) {
     SC_EACH(c, i) {
         struct sc_regex *r;
         SC_TRY(regex_at(c, 1, i, 0, &r));
-        SC_TRY(split(sc_arg_str(c, 0, i), r, !sc_arg_str(c, 1, i).n, SC_ARG(c, int32_t, 2, i), sc_call_open(c, i)));
+        SC_TRY(split(c, sc_arg_str(c, 0, i), r, !sc_arg_str(c, 1, i).n, SC_ARG(c, int32_t, 2, i), sc_call_open(c, i)));
     }
     return NULL;
 }
@@ -141,17 +156,17 @@ static struct sc_error *k_extract_all(struct sc_call *c) {
         int64_t group = SC_ARG(c, int32_t, 2, i);
         SC_TRY(regex_at(c, 1, i, 0, &r));
         struct sc_build *to = sc_call_open(c, i);
-        for (size_t from = 0; from <= s.n;) {
+        SC_TRY(sc_regex_start(r, c->heap, &s));
+        for (;;) {
             bool found;
-            SC_TRY(sc_regex_next(r, s, from, &found));
+            SC_TRY(sc_regex_next(r, &found));
             if (!found) break;
             if (group < 0 || group > sc_regex_groups(r))
                 return sc_error_at(SC_ERR(REGEX_GROUP_INDEX, {"parameter", "`idx`"}, {"functionName", "`regexp_extract_all`"}, {"groupCount", SC_F("%u", sc_regex_groups(r))},
                                           {"groupIndex", SC_F("%" PRId64, group)}), c->e->at);
-            struct sc_str hit = sc_regex_group(r, s, 0), part = sc_regex_group(r, s, (uint32_t)group);
-            size_t at = s.n ? (size_t)(hit.p - s.p) : 0;
+            struct sc_str part;
+            SC_TRY(sc_regex_group(r, (uint32_t)group, &part));
             sc_build_str(to, part.p ? part : SC_STR(""));
-            from = hit.n ? at + hit.n : at < s.n ? at + sc_char_bytes(s.p + at, s.p + s.n) : s.n + 1;
         }
     }
     return NULL;
@@ -166,13 +181,17 @@ static struct sc_error *k_str_to_map(struct sc_call *c) {
         SC_TRY(regex_at(c, 1, i, 0, &r));
         SC_TRY(regex_at(c, 2, i, 1, &kv));
         SC_TRY(sc_build_init(&pairs, c->heap, sc_type_of(SC_T_STRING)));
-        SC_TRY(split(sc_arg_str(c, 0, i), r, !sc_arg_str(c, 1, i).n, -1, &pairs));
+        SC_TRY(split(c, sc_arg_str(c, 0, i), r, !sc_arg_str(c, 1, i).n, -1, &pairs));
         SC_TRY(sc_build_end(&pairs, &v));
         for (uint32_t k = 0; k < pairs.n; k++) {
             struct sc_str pair = sc_strv_str(&((const struct sc_strv *)v.data)[k]);
             bool found;
-            SC_TRY(sc_regex_find(kv, pair, &found));
-            struct sc_str hit = found ? sc_regex_group(kv, pair, 0) : (struct sc_str){0};
+            SC_TRY(sc_regex_find(kv, c->heap, &pair, &found));
+            if (found && !sc_regex_match(kv).n && sc_regex_match(kv).p == pair.p) /* as in split */
+                SC_TRY(sc_regex_next(kv, &found));
+            if (found && !sc_arg_str(c, 2, i).n)
+                found = sc_regex_match(kv).p < pair.p + pair.n;
+            struct sc_str hit = found ? sc_regex_match(kv) : (struct sc_str){0};
             size_t at = found && pair.n ? (size_t)(hit.p - pair.p) : pair.n;
             sc_build_str(&to[0], sc_str_sub(pair, 0, at));
             if (found)

@@ -44,17 +44,11 @@ static struct sc_error *k_rlike(struct sc_call *c) {
     SC_EACH(c, i) {
         bool found;
         SC_TRY(regex_at(c, i, &r));
-        SC_TRY(sc_regex_find(r, sc_arg_str(c, 0, i), &found));
+        struct sc_str s = sc_arg_str(c, 0, i);
+        SC_TRY(sc_regex_find(r, c->heap, &s, &found));
         ((uint8_t *)c->out)[i] = found;
     }
     return NULL;
-}
-
-/* Where the search goes on after a match: behind it, and behind the next character when it was empty. */
-static size_t behind(struct sc_str s, struct sc_str match) {
-    size_t at = (size_t)(match.p - (s.n ? s.p : "")) + match.n;
-    if (match.n) return at;
-    return at < s.n ? at + sc_char_bytes(s.p + at, s.p + s.n) : s.n + 1;
 }
 
 static struct sc_error *k_count(struct sc_call *c) {
@@ -63,12 +57,10 @@ static struct sc_error *k_count(struct sc_call *c) {
         struct sc_str s = sc_arg_str(c, 0, i);
         int32_t n = 0;
         SC_TRY(regex_at(c, i, &r));
-        for (size_t from = 0; from <= s.n; n++) {
-            bool found;
-            SC_TRY(sc_regex_next(r, s, from, &found));
-            if (!found) break;
-            from = behind(s, sc_regex_group(r, s, 0));
-        }
+        bool found;
+        SC_TRY(sc_regex_find(r, c->heap, &s, &found));
+        for (; found; n++)
+            SC_TRY(sc_regex_next(r, &found));
         ((int32_t *)c->out)[i] = n;
     }
     return NULL;
@@ -80,8 +72,8 @@ static struct sc_error *k_instr(struct sc_call *c) {
         struct sc_str s = sc_arg_str(c, 0, i);
         bool found;
         SC_TRY(regex_at(c, i, &r));
-        SC_TRY(sc_regex_find(r, s, &found));
-        struct sc_str hit = found ? sc_regex_group(r, s, 0) : s;
+        SC_TRY(sc_regex_find(r, c->heap, &s, &found));
+        struct sc_str hit = found ? sc_regex_match(r) : s;
         ((int32_t *)c->out)[i] = found ? (int32_t)sc_chars((struct sc_str){s.p, s.n ? (size_t)(hit.p - s.p) : 0}) + 1 : 0;
     }
     return NULL;
@@ -100,9 +92,9 @@ static struct sc_error *k_extract(struct sc_call *c) {
         int64_t group = whole ? 0 : SC_ARG(c, int32_t, 2, i);
         bool found;
         SC_TRY(regex_at(c, i, &r));
-        SC_TRY(sc_regex_find(r, s, &found));
-        if (group < 0 || (found && group > sc_regex_groups(r))) return bad_group(c, group, sc_regex_groups(r));
-        if (found) part = sc_regex_group(r, s, (uint32_t)group);
+        SC_TRY(sc_regex_find(r, c->heap, &s, &found));
+        if (found && (group < 0 || group > sc_regex_groups(r))) return bad_group(c, group, sc_regex_groups(r));
+        if (found) SC_TRY(sc_regex_group(r, (uint32_t)group, &part));
         if (whole && !part.n) sc_call_null(c, i);
         ((struct sc_strv *)c->out)[i] = sc_strv_make(part.p ? part.p : "", (uint32_t)part.n);
     }
@@ -110,7 +102,7 @@ static struct sc_error *k_extract(struct sc_call *c) {
 }
 
 /* Java's replacements: $1 and ${name} are groups, a backslash takes the next character as it is. */
-static struct sc_error *put_replacement(struct sc_call *c, uint32_t row, const struct sc_regex *r, struct sc_str s, struct sc_str with, struct sc_buf *b) {
+static struct sc_error *put_replacement(struct sc_call *c, uint32_t row, struct sc_regex *r, struct sc_str with, struct sc_buf *b) {
     for (size_t k = 0; k < with.n; k++) {
         char x = with.p[k];
         if (x == '\\' && k + 1 < with.n) {
@@ -137,7 +129,8 @@ static struct sc_error *put_replacement(struct sc_call *c, uint32_t row, const s
             return sc_error_at(SC_ERR(REGEX_REPLACE, {"replacement", SC_F("%.*s", (int)SC_MIN(with.n, (size_t)100), with.p)},
                                       {"pattern", SC_F("%.*s", (int)SC_MIN(pattern.n, (size_t)100), pattern.p)}), c->e->at);
         }
-        struct sc_str part = sc_regex_group(r, s, (uint32_t)group);
+        struct sc_str part;
+        SC_TRY(sc_regex_group(r, (uint32_t)group, &part));
         sc_put_bytes(b, part.p, part.n);
     }
     return NULL;
@@ -145,22 +138,22 @@ static struct sc_error *put_replacement(struct sc_call *c, uint32_t row, const s
 
 static struct sc_error *replace(struct sc_call *c, uint32_t i, struct sc_buf *b) {
     struct sc_str s = sc_arg_str(c, 0, i), with = sc_arg_str(c, 2, i);
-    size_t skip = sc_skip_chars(s, SC_ARG(c, int32_t, 3, i) - 1), from = 0, done = 0;
+    size_t skip = sc_skip_chars(s, SC_ARG(c, int32_t, 3, i) - 1), done = 0;
     struct sc_regex *r;
     SC_TRY(regex_at(c, i, &r));
     sc_put_bytes(b, s.p, skip);
     bool search = !skip || skip < s.n;
     s = sc_str_sub(s, skip, s.n);
-    while (search && from <= s.n) {
+    SC_TRY(sc_regex_start(r, c->heap, &s));
+    while (search) {
         bool found;
-        SC_TRY(sc_regex_next(r, s, from, &found));
+        SC_TRY(sc_regex_next(r, &found));
         if (!found) break;
-        struct sc_str hit = sc_regex_group(r, s, 0);
+        struct sc_str hit = sc_regex_match(r);
         size_t at = s.n ? (size_t)(hit.p - s.p) : 0;
         sc_put_bytes(b, s.p + done, at - done);
-        SC_TRY(put_replacement(c, i, r, s, with, b));
+        SC_TRY(put_replacement(c, i, r, with, b));
         done = at + hit.n;
-        from = behind(s, hit);
     }
     sc_put_bytes(b, s.p + done, s.n - done);
     return NULL;
