@@ -47,7 +47,7 @@ WEIGHTS = [3, 2, 3, 2, 2, 6, 2, 2, 1, 1, 1, 1, 0.5, 0.3, 1]
 
 
 def step(state, kind, t, u, n, p):
-    """The model. A state is None without the schema, else {table: (added columns, partitions, rows)}; False: it fails."""
+    """The model. A state is None (no schema) or {table: (added columns, partitions, rows)}; False if it fails."""
     if state is None or kind == "create schema":
         return {} if state is None and kind == "create schema" else False
     if kind in ("drop schema", "cascade"):
