@@ -11,6 +11,7 @@ ROOT = Path(__file__).resolve().parent.parent
 KEYS = "roles/common/conf/keys.def"
 SPARK_KEYS = "roles/common/conf/sparks.def"
 UNREGISTERED_KEYS = "roles/common/conf/unregistered.def"
+UNSUPPORTED_KEYS = "roles/common/conf/unsupported.def"
 USAGES = "roles/common/expr/usages.def"
 FUNCTIONS = "roles/common/expr/functions.def"
 ALIASES = "roles/common/expr/aliases.def"
@@ -125,7 +126,7 @@ class Setting:
 def read_settings() -> list[Setting]:
     registered = [row.fields[1:] for row in read_table(KEYS)] + [row.fields for row in read_table(SPARK_KEYS)]
     found = [Setting(key, TYPES[kind], default, effect, text) for key, kind, default, _, effect, text in registered]
-    for row in read_table(UNREGISTERED_KEYS):
+    for row in read_table(UNREGISTERED_KEYS) + read_table(UNSUPPORTED_KEYS):
         key, default, effect, text = row.fields
         found.append(Setting(key, "", default, effect, text))
     return sorted(found, key=lambda setting: setting.key.lower())
@@ -140,11 +141,12 @@ def section_of(setting: Setting) -> str:
 def settings_page() -> Iterator[str]:
     settings = read_settings()
     count = {effect: str(sum(setting.effect == effect for setting in settings)) for effect in EFFECTS}
-    yield opening("Settings", KEYS, SPARK_KEYS, UNREGISTERED_KEYS)
+    yield opening("Settings", KEYS, SPARK_KEYS, UNREGISTERED_KEYS, UNSUPPORTED_KEYS)
     yield (
         "Set a key in `spark-defaults.conf`, with `--conf KEY=VALUE`, or with `SET KEY = VALUE` in a session; each\n"
         "overrides the one before. `SET` cannot change what the application was started with, such as its memory or\n"
-        "its warehouse. A key that is not on this page is stored, but sparkc does not interpret it."
+        "its warehouse. A key that is not on this page is stored, but sparkc does not interpret it; one that closely\n"
+        "resembles a known key gets a warning. A `*` stands for any suffix that has no row of its own."
     )
     yield table(
         ["Effect", "Keys", "Meaning"],
@@ -153,7 +155,8 @@ def settings_page() -> Iterator[str]:
             [
                 "not implemented",
                 count["NOT_IMPLEMENTED"],
-                "The setting would matter, or belongs to a feature that sparkc lacks. It is accepted and ignored.",
+                "The setting would matter, or belongs to a feature that sparkc lacks. It is ignored; any value but the "
+                "default gets one warning.",
             ],
             [
                 "has no meaning here",

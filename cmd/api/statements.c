@@ -8,6 +8,7 @@
 #include "cmd/interrupt.h"
 #include "cmd/cli/options.h"
 #include "net/loop/loop.h"
+#include "roles/common/conf/ignored.h"
 #include "roles/common/serde/print.h"
 #include "roles/common/value/datetime/zone.h"
 #include "roles/common/formats/format.h"
@@ -27,6 +28,7 @@ static struct sc_error *open_catalog(struct sc_client *c) {
 struct sc_error *sc_client_start(struct sc_client *c, const char *default_name) {
     const char *name = sc_conf_str(&c->conf, SC_K_APP_NAME), *user = getenv("USER");
     SC_TRY(sc_warnings_new(c->keeps_warnings ? NULL : stderr, &c->warnings));
+    sc_conf_warn_all_ignored(sc_warnings_sink(c->warnings), &c->conf);
     SC_TRY(sc_engine_start(&c->conf, name ? name : default_name, &c->bus, &c->engine));
     SC_TRY(sc_catalog_new(&c->catalog));
     SC_TRY(open_catalog(c));

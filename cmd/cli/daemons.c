@@ -9,6 +9,7 @@
 
 #include "cmd/cmd.h"
 #include "net/daemon/systemd.h"
+#include "roles/common/conf/ignored.h"
 
 void sc_cmd_say(void *arg, const char *text) {
     char stamp[32] = "";
@@ -36,4 +37,8 @@ void sc_cmd_daemon_begin(void) {
 int sc_cmd_daemon_end(struct sc_error *e) {
     if (e && sc_stderr_is_journal()) fputs("<3>", stderr); /* an error, to the journal */
     return e ? sc_cmd_fail(e) : 0;
+}
+
+void sc_cmd_log_ignored_settings(const char *cmd, const struct sc_conf *c) {
+    sc_conf_warn_all_ignored(&(struct sc_warner){sc_cmd_say, (void *)(uintptr_t)cmd}, c);
 }

@@ -4,8 +4,12 @@
 
 #include "base/error.h"
 
+struct sc_conf;
+
 /* A line on stderr, with the time unless the journal notes it. `arg`: the command's name. */
 void sc_cmd_say(void *arg, const char *text);
+/* Logs a line for each setting that is not implemented or looks misspelled. */
+void sc_cmd_log_ignored_settings(const char *cmd, const struct sc_conf *c);
 /* Where others reach a daemon that listens on `host`: itself, $SPARK_PUBLIC_DNS, or this machine's name when it listens everywhere. */
 const char *sc_cmd_public_host(const char *host, char buf[256]);
 /* Once, before the role runs: a peer that has gone is an error of a write, not the end of the process. */

@@ -73,6 +73,7 @@ int sc_cmd_worker(int argc, char **argv) {
     struct sc_error *e = sc_cmd_defaults(&c, properties);
     if (!e) e = sc_cmd_java_options(&c, "SPARK_DAEMON_JAVA_OPTS");
     if (!e) e = sc_cmd_java_options(&c, "SPARK_WORKER_OPTS");
+    if (!e) sc_cmd_log_ignored_settings(argv[0], &c);
     status = e ? sc_cmd_fail(e) : run(argv[0], &c, &o, web_port, gossip_port);
     sc_conf_free(&c);
     return status;

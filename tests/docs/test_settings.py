@@ -15,6 +15,7 @@ NOT_SETTINGS = re.compile(r".*\.$|spark\.sql\.(hive\.convert|catalyst\.type)$|sp
 def source_code():
     """The product's code without comments, the tables of settings and the documentation tables."""
     skipped = {generate.KEYS, generate.SPARK_KEYS, generate.UNREGISTERED_KEYS, generate.USAGES, generate.ERRORS}
+    skipped.add(generate.UNSUPPORTED_KEYS)
     for directory in "cmd", "include", "metrics", "net", "roles":
         for path in sorted((ROOT / directory).rglob("*")):
             if path.suffix in (".c", ".h", ".def", ".inc") and str(path.relative_to(ROOT)) not in skipped:
@@ -60,6 +61,12 @@ def the_source_names_every_unregistered_key():
             yield f"{key} is not read any more"
 
 
+def the_source_names_no_unsupported_key():
+    for row in generate.read_table(generate.UNSUPPORTED_KEYS):
+        key, _, effect, _ = row.fields
+        yield from disagreement(key, effect, key in NAMED)
+
+
 def every_key_has_one_row_and_a_description_if_it_acts():
     keys = [setting.key for setting in SETTINGS]
     for setting in SETTINGS:
@@ -75,6 +82,7 @@ sys.exit(
         a_spark_key_acts_exactly_if_the_source_names_it,
         every_key_that_the_source_names_is_in_a_table,
         the_source_names_every_unregistered_key,
+        the_source_names_no_unsupported_key,
         every_key_has_one_row_and_a_description_if_it_acts,
     )
 )

@@ -11,7 +11,7 @@ _Static_assert(SC_COUNTOF(registry) == SC_K_COUNT, "keys.def");
 
 #define DOC_ACTS(doc) doc
 #define DOC_NO_MEANING(doc) "Has no meaning here: it tunes a part of Spark's engine that sparkc does not have."
-#define DOC_NOT_IMPLEMENTED(doc) "Not implemented: sparkc accepts this setting and ignores it."
+#define DOC_NOT_IMPLEMENTED(doc) "Not implemented: sparkc ignores this setting, with a warning."
 static const struct sc_conf_info sparks[] = {
 #define SC_SPARKS(key, type, default_value, since, effect, doc) {key, SC_CONF_##type, SC_CONF_##effect, default_value, since, DOC_##effect(doc)},
 #include "sparks.def"

@@ -15,7 +15,7 @@ enum sc_conf_type { SC_CONF_STRING, SC_CONF_BOOL, SC_CONF_INT, SC_CONF_DOUBLE, S
 enum sc_conf_effect {
     SC_CONF_ACTS,
     SC_CONF_NO_MEANING,      /* tunes a part of Spark's JVM engine that sparkc does not have; could change no result or file */
-    SC_CONF_NOT_IMPLEMENTED, /* would matter, but is ignored */
+    SC_CONF_NOT_IMPLEMENTED, /* would matter, but is ignored, with a warning (ignored.h) */
 };
 
 enum sc_conf_key {

@@ -1,6 +1,7 @@
 /* SET and RESET. */
 #include "private.h"
 #include "roles/common/column/collation.h"
+#include "roles/common/conf/ignored.h"
 #include "roles/common/value/datetime/zone.h"
 
 #define UNDEFINED "<undefined>"
@@ -162,6 +163,7 @@ static struct sc_error *put(struct sc_run *x, struct sc_str name, struct sc_str 
         }
         SC_TRY(e);
         SC_TRY(sc_conf_set(&x->s->conf, key, value, "SET"));
+        sc_conf_warn_ignored(x->env.warner, key, value);
     }
     return row(x, name, value);
 }

@@ -1,0 +1,156 @@
+#include "ignored.h"
+
+#define KEY_BYTES_MAX 128u /* longer keys are not checked for misspellings */
+#define EDITS_MAX 2u
+#define FAR (EDITS_MAX + 1)
+
+/* The keys that sc_conf_find does not know. A trailing * matches any suffix. */
+static const struct sc_conf_info others[] = {
+#define SC_UNREGISTERED(name, value, how, text) {.key = (name), .effect = SC_CONF_##how, .default_value = (value)},
+#include "unregistered.def"
+#undef SC_UNREGISTERED
+#define SC_UNSUPPORTED(name, value, how, text)                                                                         \
+    {.key = (name), .effect = SC_CONF_##how, .default_value = (value), .doc = (text)},
+#include "unsupported.def"
+#undef SC_UNSUPPORTED
+};
+
+static bool is_pattern(const struct sc_conf_info *info) {
+    return info->key[strlen(info->key) - 1] == '*';
+}
+
+static const struct sc_conf_info *find_other(struct sc_str key) {
+    for (size_t i = 0; i < SC_COUNTOF(others); i++)
+        if (sc_str_eqc(key, others[i].key))
+            return &others[i];
+    return NULL;
+}
+
+/* The longest pattern that matches. */
+static const struct sc_conf_info *find_pattern(struct sc_str key) {
+    const struct sc_conf_info *best = NULL;
+    for (size_t i = 0; i < SC_COUNTOF(others); i++) {
+        struct sc_str prefix = {others[i].key, strlen(others[i].key) - 1};
+        if (is_pattern(&others[i]) && sc_str_starts(key, prefix) && (!best || strlen(best->key) <= prefix.n))
+            best = &others[i];
+    }
+    return best;
+}
+
+/* ---- misspellings ---- */
+
+/* Levenshtein distance, ignoring case; FAR or more for strings that are further apart than EDITS_MAX. */
+static size_t edit_distance(struct sc_str a, struct sc_str b) {
+    size_t row[KEY_BYTES_MAX + 1];
+    if (b.n > KEY_BYTES_MAX || a.n > b.n + EDITS_MAX || b.n > a.n + EDITS_MAX)
+        return FAR;
+    for (size_t k = 0; k <= b.n; k++)
+        row[k] = k;
+    for (size_t i = 0; i < a.n; i++) {
+        size_t diagonal = row[0]++;
+        for (size_t k = 1; k <= b.n; k++) {
+            size_t replaced = diagonal + (sc_lower(a.p[i]) != sc_lower(b.p[k - 1]));
+            size_t shifted = SC_MIN(row[k], row[k - 1]) + 1;
+            diagonal = row[k];
+            row[k] = SC_MIN(replaced, shifted);
+        }
+    }
+    return row[b.n];
+}
+
+/* Is `key` the known key without one of its inner parts or without ".enabled", as spark.sql.timeZone is? */
+static bool lacks_one_part(struct sc_str key, struct sc_str known) {
+    if (key.n >= known.n)
+        return false;
+    size_t missing = known.n - key.n;
+    for (size_t at = 0; at <= key.n; at++) {
+        if (known.p[at] != '.' || memchr(known.p + at + 1, '.', missing - 1))
+            continue;
+        struct sc_str rest = sc_str_sub(known, at + missing, known.n);
+        bool is_part = rest.n ? rest.p[0] == '.' : sc_str_eqc(sc_str_sub(known, at, known.n), ".enabled");
+        if (is_part && !memcmp(key.p, known.p, at) && sc_str_eq(sc_str_sub(key, at, key.n), rest))
+            return true;
+    }
+    return false;
+}
+
+struct nearest {
+    const char *key;
+    size_t distance;
+};
+
+static void consider(struct nearest *best, struct sc_str key, const struct sc_conf_info *known) {
+    struct sc_str name = sc_str_c(known->key);
+    if (is_pattern(known))
+        return;
+    size_t distance = known->effect == SC_CONF_ACTS && lacks_one_part(key, name) ? EDITS_MAX : edit_distance(key, name);
+    if (distance < best->distance)
+        *best = (struct nearest){known->key, distance};
+}
+
+/* The known key that an unknown one was probably meant to be, or NULL. */
+static const char *intended_key(struct sc_str key) {
+    struct nearest best = {NULL, FAR};
+    for (uint32_t i = 0; sc_conf_at(i); i++)
+        consider(&best, key, sc_conf_at(i));
+    for (size_t i = 0; i < SC_COUNTOF(others); i++)
+        consider(&best, key, &others[i]);
+    return best.key;
+}
+
+/* ---- defaults ---- */
+
+static bool parse_quantity(uint8_t type, struct sc_str text, int64_t *ret) {
+    switch (type) {
+    case SC_CONF_BYTES:
+        return sc_parse_bytes(text, 1, ret);
+    case SC_CONF_MIB:
+        return sc_parse_bytes(text, (int64_t)1 << 20, ret);
+    case SC_CONF_MS:
+        return sc_parse_ms(text, 1, ret);
+    case SC_CONF_SEC:
+        return sc_parse_ms(text, 1000, ret);
+    default:
+        return false;
+    }
+}
+
+static bool is_default(const struct sc_conf_info *info, struct sc_str value) {
+    struct sc_str usual = sc_str_c(info->default_value ? info->default_value : "");
+    int64_t given = 0;
+    int64_t expected = 0;
+    if (parse_quantity(info->type, value, &given) && parse_quantity(info->type, usual, &expected))
+        return given == expected;
+    return sc_str_ieq(sc_str_trim(value), usual);
+}
+
+void sc_conf_warn_ignored(const struct sc_warner *w, struct sc_str key, struct sc_str value) {
+    if (!w)
+        return;
+    const struct sc_conf_info *registered = sc_conf_find(key);
+    const struct sc_conf_info *info = registered ? registered : find_other(key);
+    const char *intended = info ? NULL : intended_key(key);
+    if (intended) {
+        sc_warn(w, "The setting " SC_STR_FMT " is unknown and has no effect. Did you mean %s?", SC_STR_ARG(key),
+                intended);
+        return;
+    }
+    if (!info)
+        info = find_pattern(key);
+    if (!info || info->effect != SC_CONF_NOT_IMPLEMENTED || is_default(info, value))
+        return;
+    const char *consequence = registered ? NULL : info->doc;
+    sc_warn(w, "The setting " SC_STR_FMT " is not implemented and has no effect. %s%sRemove it to avoid this warning.",
+            SC_STR_ARG(key), consequence ? consequence : "", consequence ? " " : "");
+}
+
+void sc_conf_warn_all_ignored(const struct sc_warner *w, const struct sc_conf *c) {
+    for (const struct sc_conf *layer = c; layer; layer = layer->below) {
+        for (uint32_t i = 0; i < layer->values.n; i++) {
+            struct sc_str key = layer->values.entries[i].key;
+            const char *value = layer->values.entries[i].value;
+            if (value && value == sc_conf_shown(c, key))
+                sc_conf_warn_ignored(w, key, sc_str_c(value));
+        }
+    }
+}
