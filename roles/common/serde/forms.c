@@ -219,7 +219,7 @@ void sc_forms_put(const struct sc_forms *f, struct sc_buf *out, const struct sc_
         put_pattern(out, f->time, ((const int64_t *)p)[i] / 1000, true);
     } else {
         unsigned char *to = sc_buf_reserve(out, SC_TEXT_MAX);
-        if (to) out->n += sc_value_text((char *)to, v, v->type, row, f->zone, true);
+        if (to) out->n += sc_value_text_scientific((char *)to, v, v->type, row, f->zone, true);
     }
 }
 

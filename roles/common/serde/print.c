@@ -15,6 +15,7 @@ struct style {
     const struct sc_zone *zone;
     bool hive;
     enum sc_print_as as;
+    struct sc_cast_style cast;
 };
 
 static void put_c(struct sc_buf *b, const char *s) { sc_put_bytes(b, s, strlen(s)); }
@@ -168,18 +169,25 @@ static void put_value(struct sc_buf *b, const struct sc_vec *v, uint32_t row, co
         put_struct(b, v, row, s);
     } else {
         unsigned char *to = sc_buf_reserve(b, SC_TEXT_MAX);
-        if (to) b->n += sc_value_text((char *)to, v, v->type, row, s->zone, !s->hive);
+        if (to && s->cast.scientific) b->n += sc_value_text_scientific((char *)to, v, v->type, row, s->zone, true);
+        else if (to) b->n += sc_value_text((char *)to, v, v->type, row, s->zone, !s->hive);
     }
 }
 
 struct sc_error *sc_value_print_cast(struct sc_buf *out, const struct sc_vec *v, uint32_t row, const struct sc_zone *zone, enum sc_print_as bytes) {
-    const struct style s = {zone, false, bytes};
+    const struct style s = {zone, false, bytes, {.scientific = true}};
     put_value(out, v, row, &s, false);
     return out->failed ? sc_error_no_memory() : NULL;
 }
 
 struct sc_error *sc_value_print(struct sc_buf *out, const struct sc_vec *v, uint32_t row, const struct sc_zone *zone, enum sc_print_as as) {
-    struct style s = {zone, as != SC_PRINT_CAST, as};
+    struct style s = {zone, as != SC_PRINT_CAST, as, {0}};
     put_value(out, v, row, &s, false);
+    return out->failed ? sc_error_no_memory() : NULL;
+}
+
+struct sc_error *sc_value_cast_to_string(struct sc_buf *out, const struct sc_vec *v, uint32_t row,
+                                         const struct sc_zone *zone, struct sc_cast_style style) {
+    put_value(out, v, row, &(struct style){zone, false, SC_PRINT_CAST, style}, false);
     return out->failed ? sc_error_no_memory() : NULL;
 }

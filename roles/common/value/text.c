@@ -59,6 +59,18 @@ size_t sc_text_decimal(char *out, sc_i128 unscaled, unsigned scale) {
     return n + scale;
 }
 
+size_t sc_text_decimal_scientific(char *out, sc_i128 unscaled, unsigned scale) {
+    const unsigned plain_places = 6;
+    if (scale <= plain_places) return sc_text_decimal(out, unscaled, scale);
+    unsigned after_first = 0; /* digits after the first significant one */
+    sc_u128 magnitude = unscaled < 0 ? -(sc_u128)unscaled : (sc_u128)unscaled;
+    for (sc_u128 bound = 10; after_first + plain_places < scale && magnitude >= bound; bound *= 10) after_first++;
+    if (after_first + plain_places >= scale) return sc_text_decimal(out, unscaled, scale);
+    size_t n = sc_text_decimal(out, unscaled, after_first);
+    out[n++] = 'E';
+    return n + sc_text_i64(out + n, (int64_t)after_first - scale);
+}
+
 /* ---- floating point ---- */
 
 /* Numbers written with few decimal places, such as prices: the first whole number m for which m / 10^k is v. Both are exact and

@@ -21,3 +21,9 @@ size_t sc_value_text(char *out, const struct sc_vec *v, const struct sc_type *t,
     default: return sc_text_i64(out, (int64_t)x);
     }
 }
+
+size_t sc_value_text_scientific(char *out, const struct sc_vec *v, const struct sc_type *t, uint32_t row,
+                                const struct sc_zone *zone, bool ansi) {
+    if (t->id != SC_T_DECIMAL) return sc_value_text(out, v, t, row, zone, ansi);
+    return sc_text_decimal_scientific(out, sc_int_at(sc_vec_values(v), v->phys, sc_vec_index(v, row)), t->scale);
+}

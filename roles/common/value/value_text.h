@@ -9,5 +9,8 @@ struct sc_zone;
 /* The text of a row that is not null and neither string nor nested: at most SC_TEXT_MAX bytes at out. ansi: intervals as
  * literals, the way CAST writes them. */
 size_t sc_value_text(char *out, const struct sc_vec *v, const struct sc_type *t, uint32_t row, const struct sc_zone *zone, bool ansi);
+/* The same, but a decimal below 1E-6 has an exponent: in files, to_json and similar functions, and non-ANSI casts. */
+size_t sc_value_text_scientific(char *out, const struct sc_vec *v, const struct sc_type *t, uint32_t row,
+                                const struct sc_zone *zone, bool ansi);
 
 #endif

@@ -120,9 +120,12 @@ static struct sc_error *k_parse(struct sc_call *c) {
 
 static struct sc_error *k_print(struct sc_call *c) {
     const struct sc_vec *v = &c->args[0];
+    const struct sc_type *t = c->e->args[0]->type;
+    bool scientific = c->e->mode == SC_LEGACY && t->id == SC_T_DECIMAL;
     SC_EACH(c, i) {
         char text[SC_TEXT_MAX];
-        size_t n = sc_value_text(text, v, c->e->args[0]->type, i, c->state, true);
+        size_t n = scientific ? sc_value_text_scientific(text, v, t, i, c->state, true)
+                              : sc_value_text(text, v, t, i, c->state, true);
         if (!sc_call_text(c, i, text, n)) return sc_error_no_memory();
     }
     return NULL;
@@ -130,9 +133,10 @@ static struct sc_error *k_print(struct sc_call *c) {
 
 static struct sc_error *k_print_nested(struct sc_call *c) {
     struct sc_buf text = {0};
+    const struct sc_cast_style style = {.scientific = c->e->mode == SC_LEGACY};
     SC_EACH(c, i) {
         text.n = 0;
-        struct sc_error *e = sc_value_print(&text, &c->args[0], i, c->state, false);
+        struct sc_error *e = sc_value_cast_to_string(&text, &c->args[0], i, c->state, style);
         if (!e && !sc_call_text(c, i, (const char *)text.p, text.n)) e = sc_error_no_memory();
         if (!e) continue;
         sc_buf_free(&text);

@@ -107,7 +107,7 @@ static struct sc_error *put_spec(struct sc_call *c, uint32_t row, struct sc_buf 
         else if (v->phys == SC_P_LIST || v->phys == SC_P_STRUCT)
             return bad_format(c, shown, "arrays, maps and structs must be cast to string first");
         else
-            put_text(b, s, (struct sc_str){text, sc_value_text(text, v, is_moment(v->type) ? sc_type_of(SC_T_LONG) : v->type, row, NULL, false)});
+            put_text(b, s, (struct sc_str){text, sc_value_text_scientific(text, v, is_moment(v->type) ? sc_type_of(SC_T_LONG) : v->type, row, NULL, false)});
         return NULL;
     case 'b':
         put_text(b, s, !null && (v->type->id != SC_T_BOOLEAN || ((const uint8_t *)sc_vec_values(v))[sc_vec_index(v, row)]) ? SC_STR("true") : SC_STR("false"));

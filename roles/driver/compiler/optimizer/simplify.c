@@ -42,9 +42,11 @@ static bool all_literal(const struct sc_expr *e) {
 /* x = 1 OR x IN (2, 3) is x IN (1, 2, 3). */
 static bool one_of(const struct sc_expr *e) {
     if (e->kind == SC_X_IN) return true;
-    if (e->kind == SC_X_CALL && e->fn == SC_F_EQ && e->args[0]->type->scale != e->args[1]->type->scale)
-        return false; /* = compares decimals of any scales, IN only those of one */
-    return e->kind == SC_X_CALL && e->fn == SC_F_EQ && e->args[0]->type->id < SC_T_ARRAY && is_literal(e->args[1]) && !is_literal(e->args[0]);
+    if (e->kind != SC_X_CALL || e->fn != SC_F_EQ) return false;
+    const struct sc_type *t = e->args[0]->type;
+    /* = compares decimals of any two scales, but IN requires one type. */
+    if (t->id == SC_T_DECIMAL && !sc_type_eq(t, e->args[1]->type)) return false;
+    return t->id < SC_T_ARRAY && is_literal(e->args[1]) && !is_literal(e->args[0]);
 }
 
 /* Looking for a twin costs the square of a list's length, and programs write long ones. */

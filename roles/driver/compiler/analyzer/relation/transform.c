@@ -79,7 +79,8 @@ static struct sc_error *to_lines(struct work *w) {
         w->s.cols[i] = (struct sc_column){.attr = w->s.cols[i].attr, .same = w->s.cols[i].same};
         w->s.cols[i].attr.name = sc_str_c(own);
         ast x = column(w, own);
-        x = is_nested(w->s.cols[i].attr.type) ? CALL(w, "to_json", x) : cast(w, x, sc_type_of(SC_T_STRING), false);
+        bool decimal = w->s.cols[i].attr.type->id == SC_T_DECIMAL; /* try_cast writes plain digits in every mode */
+        x = is_nested(w->s.cols[i].attr.type) ? CALL(w, "to_json", x) : cast(w, x, sc_type_of(SC_T_STRING), decimal);
         if (i) parts[n++] = text(w, how->field);
         parts[n++] = CALL(w, "coalesce", x, text(w, how->null));
     }

@@ -240,7 +240,7 @@ static const struct sc_type *legacy_comparison(struct sc_lattice *l, const struc
     if (sc_type_is_string(x) != sc_type_is_string(y)) {
         const struct sc_type *o = sc_type_is_string(x) ? y : x;
         if (o->id == SC_T_VOID) return of(SC_T_STRING);
-        if (o->id == SC_T_DECIMAL) return of(SC_T_DOUBLE);
+        if (o->id == SC_T_DECIMAL && o->scale) return of(SC_T_DOUBLE);
         return sc_co_is_atomic(o) && !sc_co_is_ansi_interval(o) ? o : NULL;
     }
     if (equality && (x->id == SC_T_BOOLEAN) != (y->id == SC_T_BOOLEAN)) {
