@@ -274,3 +274,10 @@ bool sc_schema_from_json(struct sc_arena *a, struct sc_str json, struct sc_schem
     *ret = (struct sc_schema){t->n_fields, (struct sc_field *)(uintptr_t)t->fields};
     return true;
 }
+
+const struct sc_type *sc_type_from_json(struct sc_arena *a, struct sc_str json) {
+    struct cursor c = {a, json.p, json.p + json.n, 0};
+    const struct sc_type *t = type(&c);
+    while (c.p < c.end && blank(*c.p)) c.p++;
+    return c.p == c.end ? t : NULL;
+}

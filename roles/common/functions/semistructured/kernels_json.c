@@ -53,6 +53,8 @@ static struct sc_error *local_of(struct sc_call *c, struct local **ret) {
         struct local *l = calloc(1, sizeof *l);
         SC_TRY_ALLOC(l);
         l->base.free = local_free;
+        /* Unlike from_json, the functions without options accept raw control characters and reject NaN. */
+        l->plain = (struct sc_json_syntax){.control_chars = true, .no_word_numbers = true};
         sc_json_reader_init(&l->reader, c->state, c->heap);
         *c->local = &l->base;
     }
@@ -226,7 +228,7 @@ static struct sc_error *k_json_tuple(struct sc_call *c) {
                 sc_json_copy(&j, &t, c->heap, &l->out);
                 value = sc_arena_str(c->heap, (struct sc_str){(const char *)l->out.p, l->out.n});
             }
-            for (uint32_t k = 0; k < n; k++)
+            for (uint32_t k = 0; k < n && t.kind != JK_NULL; k++)
                 if (!sc_arg_is_null(c, k + 1, i) && sc_str_eq(sc_texts_arg(c, k + 1, i), s)) values[k] = value;
         }
         for (uint32_t k = 0; k < n; k++) {

@@ -151,6 +151,8 @@ static struct sc_error *relaxed(struct sc_json_index *x, const struct sc_json_sy
     if (s->comments) SC_TRY(copy_text(x, text, n));
     const char *p = *text;
     char quote = 0;
+    uint32_t depth = 0;
+    uint32_t first_value_marks = 0; /* of the first object or array, once it has ended without a defect */
     *ok = true;
     x->slashes = true;
     x->n = 0;
@@ -172,9 +174,15 @@ static struct sc_error *relaxed(struct sc_json_index *x, const struct sc_json_sy
         }
         SC_TRY(reserve(x, 1));
         x->at[x->n++] = (uint32_t)i;
+        if (c == '{' || c == '[') depth++;
+        if ((c == '}' || c == ']') && depth && !--depth && *ok && !first_value_marks) first_value_marks = x->n;
     }
     SC_TRY(reserve(x, 0));
     *ok &= !quote;
+    if (!*ok && first_value_marks) { /* Spark does not read what follows the first value */
+        x->n = first_value_marks;
+        *ok = true;
+    }
     x->at[x->n] = x->at[x->n + 1] = (uint32_t)n;
     return NULL;
 }
@@ -196,9 +204,8 @@ struct sc_error *sc_json_index_make(struct sc_json_index *x, const struct sc_jso
 #endif
         x->n = (uint32_t)(to - x->at);
     }
-    if (c.odd) return relaxed(x, s, p, n, ok); /* it has apostrophes outside strings, or is wrong */
+    if (c.odd || c.in_string) return relaxed(x, s, p, n, ok); /* it has apostrophes outside strings, or is wrong */
     x->at[x->n] = x->at[x->n + 1] = (uint32_t)n;
     x->slashes = c.slashes != 0;
-    *ok = !c.in_string;
     return NULL;
 }

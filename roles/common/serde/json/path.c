@@ -2,6 +2,20 @@
 
 #include "write.h"
 
+/* Spark's path grammar skips whitespace before a name or a number. */
+static struct sc_str skip_whitespace(struct sc_str s) {
+    while (s.n && json_is_blank(s.p[0])) s = sc_str_sub(s, 1, s.n);
+    return s;
+}
+
+/* The bracket that closes the one at s[i]; a quoted name may contain others. */
+static const char *closing_bracket(struct sc_str s, size_t i) {
+    const char *end = s.p + s.n;
+    const char *from = s.p + i;
+    if (s.n - i > 2 && from[1] == '\'') from = memchr(from + 2, '\'', s.n - i - 2);
+    return from ? memchr(from, ']', (size_t)(end - from)) : NULL;
+}
+
 /* '$' ( '.' name | "['" name "']" | '[' number ']' | '[*]' )* */
 bool sc_json_path_parse(struct sc_str s, struct sc_json_path *ret) {
     size_t i = 1;
@@ -13,20 +27,22 @@ bool sc_json_path_parse(struct sc_str s, struct sc_json_path *ret) {
         if (ret->n++ == SC_JSON_PATH_MAX) return false;
         if (s.p[i] == '.') {
             for (i++; i < s.n && s.p[i] != '.' && s.p[i] != '['; i++) {}
-            *step = (struct sc_json_step){.kind = SC_JSON_NAME, .name = {s.p + from, i - from}};
-            if (i == from || sc_str_eqc(step->name, "*")) return false;
+            *step = (struct sc_json_step){.kind = SC_JSON_NAME, .name = skip_whitespace(sc_str_sub(s, from, i))};
+            if (!step->name.n || s.p[from] == '*') return false;
             continue;
         }
-        const char *end = s.p[i] == '[' ? memchr(s.p + i, ']', s.n - i) : NULL;
+        const char *end = s.p[i] == '[' ? closing_bracket(s, i) : NULL;
         if (!end) return false;
         struct sc_str in = {s.p + from, (size_t)(end - s.p) - from};
         i = (size_t)(end - s.p) + 1;
         *step = (struct sc_json_step){.kind = SC_JSON_INDEX};
         if (in.n > 2 && in.p[0] == '\'' && in.p[in.n - 1] == '\'') {
-            *step = (struct sc_json_step){.kind = SC_JSON_NAME, .name = sc_str_sub(in, 1, in.n - 1)};
+            *step = (struct sc_json_step){.kind = SC_JSON_NAME, .name = skip_whitespace(sc_str_sub(in, 1, in.n - 1))};
+            if (sc_str_eqc(in, "'*'")) return false;
         } else if (sc_str_eqc(in, "*")) {
             step->kind = SC_JSON_EACH;
         } else {
+            in = skip_whitespace(in);
             for (size_t k = 0; k < in.n; k++) {
                 if (in.p[k] < '0' || in.p[k] > '9' || step->index > UINT32_MAX) return false;
                 step->index = step->index * 10 + (uint64_t)(in.p[k] - '0');
@@ -146,5 +162,6 @@ static bool walk(struct walk *w, const struct json_token *t, enum style style, u
 bool sc_json_path_get(struct json *j, const struct sc_json_path *path, struct sc_arena *a, struct sc_buf *out) {
     struct walk w = {j, path, a, out, false};
     struct json_token t = json_next(j);
+    if (t.kind == JK_NUMBER && j->pos < j->n && !json_is_blank(j->p[j->pos])) return false; /* "1,2" */
     return !j->broken && walk(&w, &t, RAW, 0) && !j->broken;
 }

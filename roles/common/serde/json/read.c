@@ -204,13 +204,12 @@ static enum got put_text(struct ctx *x, struct sc_build *to, const struct json_t
         s = text_of(x, t);
     } else if (x->r->as_written) {
         json_skip(&x->j, t, &s);
-    } else if (t->kind < JK_STRING || (t->kind == JK_NUMBER && !t->integral)) {
+    } else if (t->kind < JK_STRING || (t->kind == JK_NUMBER && (!t->integral || sc_str_eqc(s, "-0")))) {
         struct sc_buf text = {0};
         sc_json_copy(&x->j, t, x->r->heap, &text);
         s = sc_arena_str(x->r->heap, (struct sc_str){(const char *)text.p, text.n});
         x->no_memory |= text.failed || !s.p;
         sc_buf_free(&text);
-        if (t->kind == JK_NUMBER && t->word && s.n > 1) s = sc_str_sub(s, 1, s.n - 1);
     }
     if (x->j.broken) return FAIL;
     sc_build_str(to, s);

@@ -61,6 +61,8 @@ bool json_bare_name(struct json *j, struct json_token *ret) {
     return true;
 }
 
+static void check_escapes(struct json *j, const struct json_token *t);
+
 /* Without recursion: `object` has a bit for each open bracket. */
 static void skip_nested(struct json *j, bool is_object) {
     uint64_t object[JSON_DEPTH_MAX / 64 + 1] = {0};
@@ -73,7 +75,9 @@ static void skip_nested(struct json *j, bool is_object) {
         is_object = (*word & bit) != 0;
         if (!json_more(j, is_object ? '}' : ']', &first)) continue;
         if (is_object && !json_name(j, &t)) return;
+        if (is_object && t.escaped) check_escapes(j, &t);
         json_read(j, &t);
+        if (t.kind == JK_STRING && t.escaped) check_escapes(j, &t);
         opened = first = t.kind == JK_OBJECT || t.kind == JK_ARRAY;
         is_object = t.kind == JK_OBJECT;
     }
@@ -83,6 +87,7 @@ void json_skip(struct json *j, const struct json_token *t, struct sc_str *text) 
     bool nested = t->kind == JK_OBJECT || t->kind == JK_ARRAY;
     const char *from = t->kind == JK_STRING ? t->text.p - 1 : nested ? j->p + j->pos - 1 : t->text.p;
     if (nested) skip_nested(j, t->kind == JK_OBJECT);
+    if (t->kind == JK_STRING && t->escaped) check_escapes(j, t);
     if (text && !j->broken) *text = (struct sc_str){from, (size_t)(j->p + j->pos - from)};
 }
 
@@ -102,6 +107,21 @@ static int hex4(const char *p, const char *end) {
         v = v * 16 + (is_digit(c) ? c - '0' : c - 'a' + 10);
     }
     return v;
+}
+
+/* May this character, which has no meaning after a backslash, be escaped all the same? */
+static bool escapes_itself(const struct json *j, char c) {
+    return j->syntax->any_escape || (c == '\'' && !j->syntax->no_single_quotes);
+}
+
+/* An invalid escape makes a document malformed even in a string that nobody reads. */
+static void check_escapes(struct json *j, const struct json_token *t) {
+    static const char names[] = "\"\\/bfnrt";
+    const char *end = t->text.p + t->text.n;
+    for (const char *p = t->text.p; (p = memchr(p, '\\', (size_t)(end - p))) && end - p >= 2; p += 2) {
+        if (p[1] == 'u') j->broken |= hex4(p + 2, end) < 0;
+        else j->broken |= !memchr(names, p[1], sizeof names - 1) && !escapes_itself(j, p[1]);
+    }
 }
 
 static char *put_utf8(char *to, uint32_t c) {
@@ -156,7 +176,7 @@ struct sc_str json_text(struct json *j, const struct json_token *t, struct sc_ar
         if (c == 'u') {
             p = take_unicode(p, end, &to);
             if (!p) break;
-        } else if (known || j->syntax->any_escape) {
+        } else if (known || escapes_itself(j, c)) {
             *to++ = known ? values[known - names] : c;
         } else {
             p = NULL;

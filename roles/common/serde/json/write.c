@@ -3,6 +3,7 @@
 #include <float.h>
 
 #include "roles/common/value/base64.h"
+#include "roles/common/value/string/chars.h"
 #include "roles/common/value/text.h"
 #include "../variant/text.h"
 
@@ -211,6 +212,26 @@ void sc_json_put_record(const struct sc_json_options *o, struct sc_buf *out, con
     put_record(&c, names->fields, names->n, cols, row);
 }
 
+/* Spark writes copied values with Jackson's UTF-8 generator, which escapes characters beyond U+FFFF as surrogates. */
+static void put_copied_string(struct sc_buf *out, struct sc_str s) {
+    size_t first = 0;
+    while (first < s.n && (unsigned char)s.p[first] < 0xf0) first++;
+    if (first == s.n) {
+        sc_json_put_string(out, s);
+        return;
+    }
+    struct sc_buf quoted = {0};
+    sc_json_put_string(&quoted, s);
+    out->failed |= quoted.failed;
+    for (struct sc_str rest = {(const char *)quoted.p, quoted.failed ? 0 : quoted.n}; rest.n;) {
+        const char *from = rest.p;
+        uint32_t c = sc_next_char(&rest);
+        if (c < 0x10000 || c > 0x10ffff) sc_put_bytes(out, from, (size_t)(rest.p - from));
+        else sc_put_fmt(out, "\\u%04X\\u%04X", 0xd800 + ((c - 0x10000) >> 10), 0xdc00 + (c & 0x3ff));
+    }
+    sc_buf_free(&quoted);
+}
+
 /* Recursion is as deep as the text's brackets, which json_next bounds. */
 void sc_json_copy(struct json *j, const struct json_token *t, struct sc_arena *a, struct sc_buf *out) {
     struct json_token next, name;
@@ -218,13 +239,15 @@ void sc_json_copy(struct json *j, const struct json_token *t, struct sc_arena *a
     double d;
     if (t->kind == JK_STRING) {
         struct sc_str s = json_text(j, t, a);
-        if (s.p) sc_json_put_string(out, s);
+        if (s.p) put_copied_string(out, s);
         else out->failed |= !j->broken;
     } else if (t->kind == JK_NUMBER && !t->integral && json_number(t, &d)) {
         bool quoted = t->word || d > DBL_MAX || d < -DBL_MAX; /* too great for a double: a word too */
         if (quoted) sc_put_u8(out, '"');
         sc_put_bytes(out, number, sc_text_f64(number, d));
         if (quoted) sc_put_u8(out, '"');
+    } else if (t->kind == JK_NUMBER && sc_str_eqc(t->text, "-0")) {
+        sc_put_u8(out, '0');
     } else if (t->kind >= JK_NUMBER) {
         sc_put_bytes(out, t->text.p, t->text.n);
     } else if (t->kind) {

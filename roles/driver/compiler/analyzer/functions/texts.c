@@ -2,6 +2,7 @@
 #include "functions.h"
 #include "roles/driver/compiler/analyzer/expression/expression.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
+#include "roles/common/column/json.h"
 #include "roles/common/expr/cast.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/serde/print.h"
@@ -74,6 +75,14 @@ static struct sc_error *check_schema(struct sc_call *c, const struct sc_type *t)
     return sc_error_new(fits ? (json ? SC_E_JSON_MAP_KEY : SC_E_XML_MAP_KEY) : json ? SC_E_INVALID_JSON_SCHEMA : SC_E_XML_SCHEMA, params, SC_COUNTOF(params));
 }
 
+/* A schema argument: DDL, or the JSON notation that a DataFrame's schema.json prints, whose nullability is ignored. */
+static struct sc_error *parse_schema(struct sc_an *an, struct sc_str text, const struct sc_type **ret) {
+    const struct sc_type *t = text.n ? sc_type_from_json(an->a, text) : NULL;
+    if (!t) return sc_parse_schema(an->a, an->env->conf, text, ret);
+    SC_TRY_ALLOC(*ret = sc_co_with_nulls(an->a, t));
+    return NULL;
+}
+
 /* from_json(text, schema [, options]) */
 static struct sc_error *from_text(struct sc_call *c) {
     struct sc_an *an = c->f->an;
@@ -83,7 +92,7 @@ static struct sc_error *from_text(struct sc_call *c) {
     const struct sc_expr *schema = c->args[1].e;
     if (schema->kind != SC_X_LITERAL || !sc_type_is_string(schema->type) || schema->value->null)
         return sc_error_at(SC_ERR(SCHEMA_NO_STRING, {"inputSchema", sc_an_sql(an, c->args[1].label)}), c->ast->at);
-    SC_TRY(sc_parse_schema(an->a, an->env->conf, schema->value->s, &t));
+    SC_TRY(parse_schema(an, schema->value->s, &t));
     SC_TRY(sc_unchecked_type(an->a, an->env->conf, &t, c->ast->at));
     SC_TRY(sc_error_at(check_schema(c, t), c->ast->at));
     if (t->id == SC_T_MAP) c->label = sc_label_text(an->a, SC_STR("entries"));
@@ -143,7 +152,7 @@ static struct sc_error *variant_part(struct sc_call *c) {
     const struct sc_expr *type = c->args[2].e;
     if (type->kind != SC_X_LITERAL || !sc_type_is_string(type->type) || type->value->null)
         return sc_error_at(SC_ERR(SCHEMA_NO_STRING, {"inputSchema", sc_an_sql(an, c->args[2].label)}), c->ast->at);
-    SC_TRY(sc_parse_schema(an->a, an->env->conf, type->value->s, &t));
+    SC_TRY(parse_schema(an, type->value->s, &t));
     if (!sc_cast_exists(sc_type_of(SC_T_VARIANT), t, SC_ANSI))
         return sc_error_at(SC_ERR(CAST_NOT_ALLOWED, {"sqlExpr", sc_an_sql(an, c->label)}, {"srcType", "\"VARIANT\""}, {"targetType", sc_an_type(an, t)}), c->ast->at);
     return sc_an_build(c, t);
