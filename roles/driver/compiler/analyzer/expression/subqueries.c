@@ -149,6 +149,7 @@ const struct sc_expr *sc_an_map_left(struct sc_arena *a, const struct sc_expr *e
     sub->left = left;
     *copy = *e;
     copy->sub = sub;
+    for (uint32_t i = 0; i < sub->n_left; i++) copy->nullable |= left[i]->nullable;
     return copy;
 }
 
@@ -241,7 +242,8 @@ static struct sc_error *meet(struct sc_frame *f, struct sc_typed *left, struct s
  * drop such rows either way, and stay as they are for the sake of their joins. */
 static struct sc_error *never_null(struct sc_frame *f, bool negated, struct sc_typed *x) {
     const struct sc_expr *args[] = {x->e, sc_expr_bool(f->an->a, negated)};
-    if (f->clause == SC_CL_WHERE || f->clause == SC_CL_HAVING || f->clause == SC_CL_ON || !x->e->nullable) return NULL;
+    bool nullable = x->e->nullable || (f->select && f->select->has_group); /* grouping sets make any key nullable */
+    if (f->clause == SC_CL_WHERE || f->clause == SC_CL_HAVING || f->clause == SC_CL_ON || !nullable) return NULL;
     SC_TRY_ALLOC(args[1]);
     SC_TRY_ALLOC(x->e = sc_expr_call(f->an->a, SC_F_COALESCE, x->e->type, args, 2));
     return NULL;

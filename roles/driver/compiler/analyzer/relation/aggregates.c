@@ -260,6 +260,7 @@ static const struct sc_expr *regroup(struct regroup *r, const struct sc_expr *e)
         if (!(args[i] = regroup(r, e->args[i]))) return NULL;
     *copy = *e;
     copy->args = args;
+    if (r->g->sets && !copy->nullable) sc_expr_set_mode(copy, (enum sc_expr_mode)copy->mode); /* keys are nullable now */
     return copy;
 }
 

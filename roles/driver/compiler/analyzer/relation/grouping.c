@@ -5,6 +5,7 @@
 #include "relation.h"
 
 #include "roles/common/expr/function.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
 
 #define SETS_MAX 4096u
 
@@ -30,7 +31,7 @@ static struct sc_error *one(struct collect *c, const struct sc_ast_expr *x, uint
     struct sc_typed t;
     size_t i = 0;
     SC_TRY(sc_an_group(c->f, c->s, x, &t));
-    while (i < c->groups.n && !sc_expr_eq(c->groups.v[i].e, t.e)) i++;
+    while (i < c->groups.n && !sc_an_alike(c->groups.v[i].e, t.e)) i++;
     if (i == 64) return sc_error_at(SC_ERR(GROUPING_SIZE, {"maxSize", "64"}), x->at);
     if (i == c->groups.n) SC_TRY_ALLOC(sc_vec_push(c->f->an->a, &c->groups, t));
     *ret = (uint64_t)1 << i;
@@ -204,7 +205,7 @@ struct sc_error *sc_an_grouping_value(struct sc_grouping *g, const struct sc_exp
         which[i < 64 ? i : 63] = i;
         if (!e->n_args) continue;
         uint32_t k = 0;
-        while (k < g->n_sets_groups && !sc_expr_eq(g->exprs.v[k], e->args[i])) k++;
+        while (k < g->n_sets_groups && !sc_an_alike(g->exprs.v[k], e->args[i])) k++;
         bool all = e->fn == SC_F_GROUPING || (k == i && n == g->n_sets_groups); /* grouping_id takes all groups, in their order */
         if (k == g->n_sets_groups || i >= 64 || !all)
             return e->fn == SC_F_GROUPING ? sc_error_at(SC_ERR(GROUPING_COLUMN, {"grouping", sc_expr_sql(an->a, e->args[i])}, {"groupingColumns", names}), at)

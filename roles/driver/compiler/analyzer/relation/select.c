@@ -413,9 +413,7 @@ static bool visit_not_generated(const struct sc_expr *e, void *ctx) {
     return true;
 }
 
-static bool visit_no_late_window(const struct sc_expr *e, void *ctx) { return e->kind != SC_X_WINDOW || sc_an_walk(e, visit_not_generated, ctx); }
-
-/* HAVING or QUALIFY. One that names what a generator makes waits until `generated`. */
+/* A HAVING condition. One that names what a generator makes waits until `generated`. */
 static struct sc_error *keep_where(struct block *b, const struct sc_typed *condition, bool generated) {
     if (!condition->e || sc_an_walk(condition->e, visit_not_generated, b) == generated) return NULL;
     SC_TRY(draw_once(b, condition));
@@ -454,19 +452,29 @@ static struct sc_error *aggregate(struct block *b) {
     return keep_where(b, &b->having, false);
 }
 
+/* A window function inside a generator's argument is computed first. */
+static struct sc_error *generate(struct block *b) {
+    for (size_t i = 0; i < b->made.n; i++) {
+        struct sc_typed list = {.e = b->made.v[i].list, .at = b->made.v[i].at};
+        if (b->an->n_rounds && sc_an_has_window(list.e)) SC_TRY(sc_an_no_rounds(b->an, b->plan, list.at));
+        SC_TRY(sc_an_windows(b->an, b->plan, (struct sc_typed *[]){&list}, 1, &b->plan));
+        b->made.v[i].list = list.e;
+    }
+    for (size_t i = 0; i < b->made.n; i++) SC_TRY(sc_an_generate(b->an, b->plan, &b->made.v[i], &b->plan));
+    return keep_where(b, &b->having, true);
+}
+
 static struct sc_error *windows(struct block *b) {
     size_t n = b->items.n + b->n_keys;
-    struct sc_typed **xs = SC_NEW_N(b->an->a, struct sc_typed *, n + b->made.n + 1), *lists = SC_NEW_N(b->an->a, struct sc_typed, b->made.n);
-    if (!xs || !lists) return sc_error_no_memory();
+    struct sc_typed **xs = SC_NEW_N(b->an->a, struct sc_typed *, n + 1);
+    SC_TRY_ALLOC(xs);
     for (size_t i = 0; i < n; i++) xs[i] = i < b->items.n ? &b->items.v[i].x : &b->keys[i - b->items.n].x;
     if (b->qualify.e) xs[n++] = &b->qualify;
-    if (b->qualify.e && !sc_an_walk(b->qualify.e, visit_no_late_window, b)) /* windows come before generators */
-        return sc_an_unsupported("a window function over the output of a generator in the same SELECT (move the generator to a subquery)", b->qualify.at);
-    for (size_t i = 0; i < b->made.n; i++) (xs[n++] = &lists[i])->e = b->made.v[i].list;
     if (b->an->n_rounds && any_window(b)) SC_TRY(sc_an_no_rounds(b->an, b->plan, xs[0]->at));
     SC_TRY(sc_an_windows(b->an, b->plan, xs, n, &b->plan));
-    for (size_t i = 0; i < b->made.n; i++) b->made.v[i].list = lists[i].e;
-    return keep_where(b, &b->qualify, false);
+    if (!b->qualify.e) return NULL;
+    SC_TRY(draw_once(b, &b->qualify));
+    return sc_an_filter(b->an, b->plan, b->qualify.e, &b->plan);
 }
 
 struct outputs { /* sort keys over the select list's columns */
@@ -571,10 +579,11 @@ struct sc_error *sc_an_select(struct sc_an *an, const struct sc_around *around, 
     SC_TRY(check_outer(&b));
     SC_TRY(sc_an_sessions(an, &b.time, b.groups, b.n_groups, &b.sets, &b.plan));
     SC_TRY(aggregate(&b));
-    SC_TRY(windows(&b));
-    for (size_t i = 0; i < b.made.n; i++) SC_TRY(sc_an_generate(an, b.plan, &b.made.v[i], &b.plan));
-    SC_TRY(keep_where(&b, &b.having, true));
-    SC_TRY(keep_where(&b, &b.qualify, true));
+    /* Spark computes windows over a generator's rows, but in an aggregation over the groups. */
+    bool windows_first = b.aggregated && (!b.qualify.e || sc_an_walk(b.qualify.e, visit_not_generated, &b));
+    if (windows_first) SC_TRY(windows(&b));
+    SC_TRY(generate(&b));
+    if (!windows_first) SC_TRY(windows(&b));
     SC_TRY(draw_once(&b, NULL));
     SC_TRY(project(&b, ret));
     if (s->distinct) SC_TRY(sc_an_distinct(an, ret->plan, &ret->plan));
