@@ -182,12 +182,16 @@ static bool window_eq(const struct sc_window_spec *a, const struct sc_window_spe
            (a->n_order == 0 || memcmp(a->order, b->order, a->n_order) == 0);
 }
 
+bool sc_expr_same_settings(const struct sc_expr *a, const struct sc_expr *b) {
+    return a->legacy == b->legacy && (a->zone && b->zone ? !strcmp(a->zone, b->zone) : a->zone == b->zone);
+}
+
 bool sc_expr_eq(const struct sc_expr *a, const struct sc_expr *b) {
     if (a == b) return true;
     if (!a || !b || a->kind != b->kind || a->phys != b->phys || a->n_args != b->n_args || !sc_type_eq(a->type, b->type)) return false;
     if (a->fn != b->fn || a->mode != b->mode || a->col != b->col || a->distinct != b->distinct || a->sub != b->sub) return false;
     if (a->kind == SC_X_LITERAL && !value_eq(a->value, b->value, a->type, (enum sc_phys)a->phys)) return false;
-    if (!window_eq(a->window, b->window)) return false;
+    if (!window_eq(a->window, b->window) || !sc_expr_same_settings(a, b)) return false;
     if ((a->filter || b->filter) && !sc_expr_eq(a->filter, b->filter)) return false;
     for (uint32_t i = 0; i < a->n_args; i++)
         if (!sc_expr_eq(a->args[i], b->args[i])) return false;

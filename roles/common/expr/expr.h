@@ -75,6 +75,7 @@ struct sc_expr {
     uint8_t mode;     /* enum sc_expr_mode: CALL and CAST that can fail */
     bool nullable;    /* false: proven never null */
     bool distinct;    /* AGG; CALL that makes a map: of equal keys the last one counts */
+    bool legacy;      /* CALL, AGG, WINDOW, CAST: behaves as its legacy setting specifies (analyzer/settings.c) */
     uint16_t fn;      /* enum sc_fn: CALL, AGG */
     uint32_t col;     /* COLUMN, VAR, OUTER; CALL of SC_F_FIELD: which field */
     uint32_t n_args;
@@ -88,6 +89,7 @@ struct sc_expr {
     struct sc_str name;           /* as the user wrote it, for messages and generated names; may be empty. COLUMN, OUTER: the
                                    * column; CALL, AGG: the function when it was called by another name (aliases.def); CAST:
                                    * anything when the user wrote the cast: sc_expr_sql leaves out the others */
+    const char *zone;             /* CALL, CAST in a view or SQL function: its time zone; NULL: the session's */
 };
 
 /* Constructors; NULL when memory is exhausted. `phys` and `nullable` are derived (phys of a type: sc_phys_of). The mode of a
@@ -107,6 +109,8 @@ struct sc_expr *sc_expr_lambda(struct sc_arena *a, const struct sc_expr *body, c
 /* Field i of a struct, or of each struct of an array: then an array of them. */
 struct sc_expr *sc_expr_field(struct sc_arena *a, const struct sc_expr *e, uint32_t i);
 
+/* Do two nodes have the same `legacy` and `zone`? */
+bool sc_expr_same_settings(const struct sc_expr *a, const struct sc_expr *b);
 /* Structural equality: places and names do not count. */
 bool sc_expr_eq(const struct sc_expr *a, const struct sc_expr *b);
 /* True when it gives the same answer each time and cannot raise an error on any row: may be moved, shared, run early. */

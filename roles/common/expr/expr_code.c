@@ -6,7 +6,7 @@
 #define DEPTH_MAX 4000u /* beyond what a statement may have, with its casts: what is too deep is told by program.c */
 #define ARGS_MAX (1u << 21) /* no fewer than the analyzer lets pass: programs write long IN lists */
 
-enum { NULLABLE = 1, DISTINCT = 2, FILTER = 4, PLACE = 8, NAME = 16, MODE_SHIFT = 5 };
+enum { NULLABLE = 1, DISTINCT = 2, FILTER = 4, PLACE = 8, NAME = 16, MODE_SHIFT = 5, SETTINGS = 128 };
 
 static const struct sc_type *item_type(const struct sc_type *t, size_t i) {
     return t->fields[t->id == SC_T_STRUCT ? i : i % t->n_fields].type;
@@ -97,7 +97,7 @@ void sc_expr_encode(struct sc_buf *b, const struct sc_expr *e) {
     sc_put_u8(b, e->kind);
     sc_put_u8(b, e->phys);
     sc_put_u8(b, (uint8_t)((e->nullable ? NULLABLE : 0) | (e->distinct ? DISTINCT : 0) | (e->filter ? FILTER : 0) | (e->at.set ? PLACE : 0) |
-                           (e->name.n ? NAME : 0) | e->mode << MODE_SHIFT));
+                           (e->name.n ? NAME : 0) | e->mode << MODE_SHIFT | (e->legacy || e->zone ? SETTINGS : 0)));
     sc_type_encode(b, e->type);
     if (e->at.set) {
         sc_put_varint(b, e->at.start);
@@ -106,6 +106,10 @@ void sc_expr_encode(struct sc_buf *b, const struct sc_expr *e) {
         sc_put_varint(b, e->at.column);
     }
     if (e->name.n) sc_put_str(b, e->name);
+    if (e->legacy || e->zone) {
+        sc_put_u8(b, e->legacy);
+        sc_put_str(b, sc_str_c(e->zone ? e->zone : ""));
+    }
     if (has_number(e)) sc_put_varint(b, e->col);
     if (e->kind == SC_X_LITERAL) put_value(b, e->value, e->type, (enum sc_phys)e->phys);
     if (e->kind == SC_X_CALL || e->kind == SC_X_AGG) {
@@ -189,7 +193,7 @@ static bool decode_into(struct sc_arena *a, struct sc_reader *r, struct sc_expr 
     e->kind = sc_get_u8(r);
     e->phys = sc_get_u8(r);
     unsigned flags = sc_get_u8(r);
-    e->mode = (uint8_t)(flags >> MODE_SHIFT);
+    e->mode = (uint8_t)(flags >> MODE_SHIFT & 3);
     e->type = sc_type_decode(a, r);
     if (!e->type || depth == 0 || e->kind >= SC_X_SUBQUERY || e->mode > SC_TRY || !phys_fits(e->type, e->phys)) return false;
     e->nullable = flags & NULLABLE;
@@ -200,6 +204,11 @@ static bool decode_into(struct sc_arena *a, struct sc_reader *r, struct sc_expr 
         e->at.set = true;
     }
     if (flags & NAME && !(e->name = sc_arena_str(a, sc_get_str(r))).p) return false;
+    if (flags & SETTINGS) {
+        e->legacy = sc_get_u8(r) != 0;
+        struct sc_str zone = sc_get_str(r);
+        if (zone.n && !(e->zone = sc_arena_strndup(a, zone.p, zone.n))) return false;
+    }
     if (has_number(e)) {
         uint64_t col = sc_get_varint(r);
         if (col > UINT32_MAX) return false;

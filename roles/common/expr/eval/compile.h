@@ -16,6 +16,7 @@ struct compile {
     struct sc_arena *a;
     struct sc_arena scratch;
     struct sc_program_env env;
+    struct sc_program_env view_env; /* for the last node that had a time zone of its own */
     SC_VEC(struct step) steps;
     SC_VEC(struct reg) regs;
     SC_VEC(uint32_t) parents; /* of selections */

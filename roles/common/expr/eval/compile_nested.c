@@ -39,7 +39,10 @@ struct sc_error *sc_c_choice(struct compile *c, const struct sc_expr *e, uint32_
 
 static struct sc_expr *cast_item(struct sc_arena *a, const struct sc_expr *cast, const struct sc_expr *item, const struct sc_type *to) {
     struct sc_expr *e = sc_expr_cast(a, item, to, (enum sc_expr_mode)cast->mode);
-    if (e) e->at = cast->at;
+    if (!e) return NULL;
+    e->at = cast->at;
+    e->legacy = cast->legacy;
+    e->zone = cast->zone;
     return e;
 }
 

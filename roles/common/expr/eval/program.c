@@ -49,6 +49,8 @@ static void put_head(struct sc_buf *b, const struct sc_expr *e) {
     sc_put_u32(b, e->type->length);
     if (e->type->n_fields || e->type->id == SC_T_STRUCT) sc_type_encode(b, e->type);
     sc_put_u8(b, e->distinct);
+    sc_put_u8(b, e->legacy);
+    sc_put_str(b, sc_str_c(e->zone ? e->zone : ""));
     if (is_volatile(e)) sc_put_u32(b, e->at.start); /* written once, drawn once: rand() BETWEEN 0.4 AND 0.6 */
     if (e->kind != SC_X_LITERAL) return;
     const struct sc_value *v = e->value;
@@ -143,6 +145,13 @@ static struct sc_error *align_decimals(struct compile *c, const struct sc_expr *
     return NULL;
 }
 
+static struct sc_program_env *env_for(struct compile *c, const struct sc_expr *e) {
+    if (!e->zone) return &c->env;
+    if (!c->view_env.zone_name || strcmp(c->view_env.zone_name, e->zone) != 0)
+        c->view_env = (struct sc_program_env){.a = c->env.a, .zone_name = e->zone};
+    return &c->view_env;
+}
+
 /* Calls, casts and IN: strict functions and others whose arguments are all evaluated. */
 static struct sc_error *compile_call(struct compile *c, const struct sc_expr *e, uint32_t sel, uint32_t *ret) {
     SC_TRY(align_decimals(c, e, &e));
@@ -157,7 +166,7 @@ static struct sc_error *compile_call(struct compile *c, const struct sc_expr *e,
     }
     struct step s = {.kind = STEP_KERNEL, .sel = sel, .e = e};
     if (!sc_kernel_find(e, &s.kernel)) return sc_c_no_kernel(e);
-    if (s.kernel.prepare) SC_TRY(sc_error_at(s.kernel.prepare(c->a, e, &c->env, &s.state), e->at));
+    if (s.kernel.prepare) SC_TRY(sc_error_at(s.kernel.prepare(c->a, e, env_for(c, e), &s.state), e->at));
     SC_TRY(sc_c_reg(c, e->type, e->phys, ret));
     s.out = *ret;
     SC_TRY(sc_c_step(c, s, args, n));
@@ -192,6 +201,8 @@ static struct sc_error *compile_cast(struct compile *c, const struct sc_expr *e,
     struct sc_expr *cut = text ? sc_expr_cast(c->a, text, e->type, (enum sc_expr_mode)e->mode) : NULL;
     SC_TRY_ALLOC(cut);
     text->at = cut->at = e->at;
+    text->legacy = e->legacy;
+    text->zone = e->zone;
     return sc_c_expr(c, cut, sel, ret);
 }
 

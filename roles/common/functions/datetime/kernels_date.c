@@ -278,6 +278,14 @@ static struct sc_error *k_timestampdiff(struct sc_call *c) {
     return NULL;
 }
 
+/* Elapsed seconds since local midnight, which differ from the time of day when the clocks change. */
+static int64_t seconds_since_midnight(const struct sc_zone *zone, int64_t utc_us, int64_t local_us) {
+    int64_t midnight_us;
+    int64_t time_of_day_us = sc_floor_mod(local_us, SC_DAY_US);
+    if (__builtin_sub_overflow(local_us, time_of_day_us, &midnight_us)) return time_of_day_us / SECOND_US;
+    return (utc_us - sc_zone_to_utc(zone, midnight_us)) / SECOND_US;
+}
+
 static struct sc_error *k_months_between(struct sc_call *c) {
     SC_EACH(c, i) {
         int64_t a = sc_zone_to_local(c->state, SC_ARG(c, int64_t, 0, i)), b = sc_zone_to_local(c->state, SC_ARG(c, int64_t, 1, i));
@@ -285,7 +293,9 @@ static struct sc_error *k_months_between(struct sc_call *c) {
         double months = (double)(((int64_t)x.year - y.year) * 12 + (int64_t)x.month - y.month);
         bool last = x.day == sc_month_days(x.year, x.month) && y.day == sc_month_days(y.year, y.month);
         if (x.day != y.day && !last) {
-            int64_t s = ((int64_t)x.day - y.day) * 86400 + sc_floor_mod(a, SC_DAY_US) / SECOND_US - sc_floor_mod(b, SC_DAY_US) / SECOND_US;
+            int64_t s = ((int64_t)x.day - y.day) * 86400;
+            s += seconds_since_midnight(c->state, SC_ARG(c, int64_t, 0, i), a);
+            s -= seconds_since_midnight(c->state, SC_ARG(c, int64_t, 1, i), b);
             months += (double)s / (31 * 86400);
             if (SC_ARG(c, uint8_t, 2, i)) months = floor(months * 1e8 + 0.5) / 1e8;
         }

@@ -51,6 +51,7 @@ struct sc_an_char { /* a column of char(n) */
 struct sc_an {
     struct sc_arena *a;
     const struct sc_compile_env *env;
+    const struct sc_compile_env *session_env; /* set once `env` has been that of a view or function */
     const struct sc_facts *facts;
     const struct sc_zone *zone;    /* by sc_an_zone: most statements need none, and it is read from a file */
     bool has_zone;
@@ -81,6 +82,9 @@ struct sc_lattice sc_an_lattice(struct sc_arena *a, const struct sc_conf *conf);
 /* From here on these settings count; empty: nothing changes. Every call, a failed one too, is followed by sc_an_leave_settings. */
 struct sc_error *sc_an_enter_settings(struct sc_an *an, struct sc_str settings, struct sc_an_mode *was);
 void sc_an_leave_settings(struct sc_an *an, const struct sc_an_mode *was);
+const struct sc_compile_env *sc_an_session_env(const struct sc_an *an);
+/* Records in a new call or cast the settings that it needs when it runs: executors know only the session's zone. */
+void sc_an_bind_settings(const struct sc_an *an, struct sc_expr *e);
 
 struct sc_frame;
 struct sc_cte_scope;

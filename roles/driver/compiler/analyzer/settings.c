@@ -24,6 +24,7 @@ struct sc_lattice sc_an_lattice(struct sc_arena *a, const struct sc_conf *conf) 
 struct sc_error *sc_an_enter_settings(struct sc_an *an, struct sc_str settings, struct sc_an_mode *was) {
     *was = (struct sc_an_mode){an->env, an->types, an->zone, an->has_zone, an->n_seeds};
     if (!settings.n) return NULL;
+    an->session_env = sc_an_session_env(an);
     struct sc_conf *conf = SC_NEW(an->a, struct sc_conf);
     struct sc_compile_env *env = SC_NEW(an->a, struct sc_compile_env);
     if (!conf || !env) return sc_error_no_memory();
@@ -55,4 +56,28 @@ void sc_an_leave_settings(struct sc_an *an, const struct sc_an_mode *was) {
     an->n_seeds = SC_MAX(an->n_seeds, was->n_seeds);
     an->zone = was->zone;
     an->has_zone = was->has_zone;
+}
+
+const struct sc_compile_env *sc_an_session_env(const struct sc_an *an) {
+    return an->session_env ? an->session_env : an->env;
+}
+
+/* Any of these may be, contain or spell a timestamp. */
+static bool may_need_zone(const struct sc_type *t) {
+    return t->id == SC_T_TIMESTAMP || t->id == SC_T_VARIANT || sc_type_is_string(t) || t->n_fields;
+}
+
+static const char *own_zone(const struct sc_an *an, const struct sc_expr *e) {
+    const char *zone = an->env->time_zone;
+    const char *session_zone = sc_an_session_env(an)->time_zone;
+    if (!zone || zone == session_zone || (session_zone && !strcmp(zone, session_zone))) return NULL;
+    bool is_comparison = e->kind == SC_X_CALL && sc_fn_info((enum sc_fn)e->fn)->typing == SC_TY_COMPARE;
+    if (e->kind == SC_X_AGG || is_comparison) return NULL;
+    bool needed = may_need_zone(e->type);
+    for (uint32_t i = 0; i < e->n_args; i++) needed |= may_need_zone(e->args[i]->type);
+    return needed ? zone : NULL;
+}
+
+void sc_an_bind_settings(const struct sc_an *an, struct sc_expr *e) {
+    e->zone = own_zone(an, e);
 }

@@ -146,6 +146,7 @@ static const struct sc_expr *unwrap_cast(struct simplify *s, const struct sc_exp
     struct sc_arena *a = s->o->a;
     const struct sc_expr *cast = e->args[0], *lit = e->args[1];
     if (cast->kind != SC_X_CAST || !is_literal(lit) || is_null(lit) || !widens(cast->args[0]->type, cast->type)) return e;
+    if (cast->zone) return e;
     const struct sc_expr *narrow = sc_expr_cast(a, lit, cast->args[0]->type, SC_TRY);
     if (!narrow || !(narrow = fold(s, narrow))) return NULL;
     if (!is_literal(narrow) || is_null(narrow)) return e;

@@ -67,6 +67,7 @@ static bool same_operands(const struct sc_expr *x, const struct sc_expr *y) {
 bool sc_an_alike(const struct sc_expr *x, const struct sc_expr *y) {
     if (x->kind != y->kind || (x->kind != SC_X_CALL && x->kind != SC_X_CAST && x->kind != SC_X_CASE)) return sc_expr_eq(x, y);
     if (x->mode != y->mode || x->col != y->col || x->distinct != y->distinct || !sc_type_eq(x->type, y->type)) return false;
+    if (!sc_expr_same_settings(x, y)) return false;
     bool call = x->kind == SC_X_CALL;
     if (call && mirrored((enum sc_fn)x->fn) == y->fn && sc_an_alike(x->args[0], y->args[1]) && sc_an_alike(x->args[1], y->args[0])) return true;
     if (x->fn != y->fn) return false;

@@ -63,6 +63,7 @@ struct sc_error *sc_an_cast(struct sc_frame *f, struct sc_typed *x, const struct
         struct sc_expr *c = sc_expr_cast(an->a, e, t, an->trying ? SC_TRY : an->types.ansi ? SC_ANSI : SC_LEGACY);
         SC_TRY_ALLOC(c);
         c->at = sc_an_place(f, x->at);
+        sc_an_bind_settings(an, c);
         exact = c;
     }
     x->e = exact;
@@ -105,6 +106,7 @@ struct sc_error *sc_an_explicit_cast(struct sc_frame *f, struct sc_typed *x, con
     SC_TRY_ALLOC(c);
     c->at = sc_an_place(f, x->at);
     c->name = SC_STR("cast");
+    sc_an_bind_settings(f->an, c);
     x->e = c;
     return NULL;
 }

@@ -131,7 +131,11 @@ struct sc_error *sc_an_stable(struct sc_frame *f, enum sc_fn fn, const struct sc
         t = sc_type_of(SC_T_TIME);
         v.i = sc_floor_mod(local_now(an), SC_DAY_US) * 1000;
         break;
-    case SC_F_CURRENT_TIMEZONE: v.s = sc_str_c(an->env->time_zone ? an->env->time_zone : "UTC"); break;
+    case SC_F_CURRENT_TIMEZONE: { /* the session's, even in a view */
+        const char *zone = sc_an_session_env(an)->time_zone;
+        v.s = sc_str_c(zone ? zone : "UTC");
+        break;
+    }
     case SC_F_CURRENT_CATALOG: v.s = SC_STR("spark_catalog"); break;
     case SC_F_CURRENT_USER: v.s = an->env->user; break;
     case SC_F_CURRENT_DATABASE: v.s = an->env->schema; break;

@@ -33,6 +33,7 @@ struct sc_error *sc_an_build(struct sc_call *c, const struct sc_type *t) {
         if (!sc_str_ieqc(name, sc_fn_info(c->fn)->name)) e->name = name;
     }
     sc_expr_set_mode(e, (enum sc_expr_mode)c->mode);
+    sc_an_bind_settings(an, e);
     c->e = e;
     return NULL;
 }
