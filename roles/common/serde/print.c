@@ -149,6 +149,30 @@ static void put_list(struct sc_buf *b, const struct sc_vec *v, uint32_t row, con
     sc_put_u8(b, map ? '}' : ']');
 }
 
+/* The separator, then a space and the value unless that is null. The first value has neither separator nor space. */
+static void put_spark2_item(struct sc_buf *b, const char *separator, const struct sc_vec *v, uint32_t row,
+                            const struct style *s) {
+    put_c(b, separator);
+    if (sc_vec_is_null(v, row)) return;
+    if (*separator) sc_put_u8(b, ' ');
+    put_value(b, v, row, s, true);
+}
+
+static void put_spark2_nested(struct sc_buf *b, const struct sc_vec *v, uint32_t row, const struct style *s) {
+    sc_put_u8(b, '[');
+    if (v->phys == SC_P_STRUCT) {
+        for (uint32_t i = 0; i < v->n_child; i++)
+            put_spark2_item(b, i ? "," : "", &v->child[i], v->form == SC_CONST ? 0 : row, s);
+    } else {
+        struct sc_listv l = ((const struct sc_listv *)v->data)[sc_vec_index(v, row)];
+        for (uint32_t i = 0; i < l.n; i++) {
+            put_spark2_item(b, i ? "," : "", &v->child[0], l.off + i, s);
+            if (v->n_child == 2) put_spark2_item(b, " ->", &v->child[1], l.off + i, s);
+        }
+    }
+    sc_put_u8(b, ']');
+}
+
 static void put_value(struct sc_buf *b, const struct sc_vec *v, uint32_t row, const struct style *s, bool nested) {
     if (sc_vec_is_null(v, row)) {
         put_c(b, nested ? "null" : "NULL");
@@ -163,6 +187,8 @@ static void put_value(struct sc_buf *b, const struct sc_vec *v, uint32_t row, co
         if (sc_type_is_geo(v->type)) sc_geo_text(b, text_of(v, row));
         else put_text(b, text_of(v, row), s->hive);
         if (quoted) sc_put_u8(b, '"');
+    } else if (s->cast.spark2 && (v->phys == SC_P_LIST || v->phys == SC_P_STRUCT)) {
+        put_spark2_nested(b, v, row, s);
     } else if (v->phys == SC_P_LIST) {
         put_list(b, v, row, s);
     } else if (v->phys == SC_P_STRUCT) {

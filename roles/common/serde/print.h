@@ -29,6 +29,7 @@ struct sc_error *sc_value_print_cast(struct sc_buf *out, const struct sc_vec *v,
 
 struct sc_cast_style {
     bool scientific; /* decimals below 1E-6 have an exponent */
+    bool spark2;     /* structs and maps are in square brackets, and nested nulls are omitted */
 };
 struct sc_error *sc_value_cast_to_string(struct sc_buf *out, const struct sc_vec *v, uint32_t row,
                                          const struct sc_zone *zone, struct sc_cast_style style);

@@ -177,6 +177,7 @@ struct sc_error *sc_run_analyze_table(struct sc_run *x, const struct sc_ast_stat
 struct sc_error *sc_run_show(struct sc_run *x, const struct sc_ast_statement *s);     /* show.c */
 struct sc_error *sc_run_describe(struct sc_run *x, const struct sc_ast_statement *s); /* describe.c */
 struct sc_error *sc_run_describe_function(struct sc_run *x, const struct sc_ast_statement *s); /* describe_function.c */
+bool sc_run_setting(const struct sc_run *x, const char *key, bool otherwise); /* a boolean of unregistered.def */
 struct sc_error *sc_run_set(struct sc_run *x, const struct sc_ast_statement *s);      /* settings.c */
 struct sc_error *sc_run_reset(struct sc_run *x, const struct sc_ast_statement *s);    /* settings.c */
 struct sc_error *sc_run_use(struct sc_run *x, const struct sc_ast_statement *s);      /* session.c */

@@ -10,6 +10,11 @@ static struct sc_error *row(struct sc_run *x, struct sc_str key, struct sc_str v
     return sc_run_row(x, (struct sc_str[]){key, sc_redact(key, value)});
 }
 
+bool sc_run_setting(const struct sc_run *x, const char *key, bool otherwise) {
+    const char *value = sc_conf_get(&x->s->conf, key);
+    return value ? sc_str_ieqc(sc_str_c(value), "true") : otherwise;
+}
+
 static int by_key(const void *a, const void *b) { return sc_str_cmp(*(const struct sc_str *)a, *(const struct sc_str *)b); }
 
 typedef SC_VEC(struct sc_str) key_list;
@@ -94,7 +99,7 @@ static struct sc_error *verbose(struct sc_run *x) {
 }
 
 /* What the cluster was started with cannot change under a running session. */
-static struct sc_error *check_changeable(struct sc_str key) {
+static struct sc_error *check_changeable(struct sc_str key, bool rejects_core) {
     static const char *const fixed[] = {"spark.sql.warehouse.dir", "spark.sql.catalogImplementation", "spark.sql.extensions", "spark.sql.queryExecutionListeners",
                                         "spark.sql.cache.serializer", "spark.sql.ui.retainedExecutions"};
     const char *name = SC_F("\"" SC_STR_FMT "\"", SC_STR_ARG(key));
@@ -102,9 +107,13 @@ static struct sc_error *check_changeable(struct sc_str key) {
     for (size_t i = 0; i < SC_COUNTOF(fixed); i++)
         if (sc_str_eqc(key, fixed[i])) return SC_ERR(STATIC_CONFIG, {"key", name});
     if (sc_str_starts(key, SC_STR("spark.sql.")) || sc_str_starts(key, SC_STR("spark.sparkc.")) || sc_str_starts(key, SC_STR("hive."))) return NULL;
-    for (unsigned k = 0; k < SC_K_COUNT; k++)
+    for (unsigned k = 0; rejects_core && k < SC_K_COUNT; k++)
         if (sc_str_eqc(key, sc_conf_info((enum sc_conf_key)k)->key)) return SC_ERR(CORE_CONFIG, {"key", name}, {"docroot", "https://spark.apache.org/docs/latest"});
     return NULL;
+}
+
+static bool rejects_core_keys(const struct sc_run *x) {
+    return sc_run_setting(x, "spark.sql.legacy.setCommandRejectsSparkCoreConfs", true);
 }
 
 /* SET hivevar:x = 1 is the variable x. */
@@ -148,7 +157,7 @@ static struct sc_error *put(struct sc_run *x, struct sc_str name, struct sc_str 
     struct sc_str key = own_key(name);
     bool zone = sc_str_eqc(key, "spark.sql.session.timeZone");
     if (is_variable(x, name)) return SC_ERR(SET_OF_VARIABLE, {"variableName", SC_F(SC_STR_FMT, SC_STR_ARG(name))});
-    SC_TRY(check_changeable(key));
+    SC_TRY(check_changeable(key, rejects_core_keys(x)));
     SC_TRY(check_word(key, value));
     if (sc_str_eqc(key, "spark.sql.defaultPath")) SC_TRY(sc_run_check_path(x, value));
     if (zone && !value.n) { /* SET TIME ZONE LOCAL */
@@ -181,7 +190,7 @@ struct sc_error *sc_run_set(struct sc_run *x, const struct sc_ast_statement *s) 
 
 struct sc_error *sc_run_reset(struct sc_run *x, const struct sc_ast_statement *s) {
     if (s->reset.key.n) {
-        SC_TRY(check_changeable(s->reset.key));
+        SC_TRY(check_changeable(s->reset.key, rejects_core_keys(x)));
         sc_conf_unset(&x->s->conf, s->reset.key);
         return NULL;
     }

@@ -132,7 +132,8 @@ static struct sc_error *finish(const struct sc_agg_fn *f, void *const *states, u
         bool null, constant = f->agg->fn == SC_F_CORR && m->n > 1 && m->xx * m->yy == 0;
         if (constant && f->agg->mode == SC_ANSI) return sc_error_at(SC_ERR(DIVIDE_BY_ZERO, {"config", "\"spark.sql.ansi.enabled\""}), f->agg->at);
         ((double *)out->data)[i] = result(m, (enum sc_fn)f->agg->fn, &null);
-        if (null) sc_bit_clear(out->valid, i);
+        if (null && f->agg->legacy && m->n > 0 && !constant) ((double *)out->data)[i] = NAN;
+        else if (null) sc_bit_clear(out->valid, i);
     }
     return NULL;
 }

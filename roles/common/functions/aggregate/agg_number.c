@@ -405,7 +405,8 @@ static struct sc_error *finish_moments(const struct sc_agg_fn *f, void *const *s
         const struct moments *s = states[i];
         double v = s->m2 / (s->n - less);
         ((double *)out->data)[i] = fn == SC_F_STDDEV_SAMP || fn == SC_F_STDDEV_POP ? sqrt(v) : v;
-        if (s->n <= less) sc_bit_clear(out->valid, i); /* a sample of one has no variance */
+        if (s->n == 1 && f->agg->legacy) ((double *)out->data)[i] = NAN;
+        else if (s->n <= less) sc_bit_clear(out->valid, i); /* a sample of one has no variance */
     }
     return NULL;
 }

@@ -224,6 +224,7 @@ static double number(const struct cell *c, enum sc_phys phys) {
 static void put_percentile(const struct sc_expr *e, const struct sorted *s, double share, struct sc_vec *out, uint32_t i) {
     enum sc_phys phys = (enum sc_phys)e->args[own_args(e)]->phys;
     double place = e->fn == SC_F_PERCENTILE_DISC ? fmax(ceil(share * (double)s->n) - 1, 0) : (double)(s->n - 1) * share, low = floor(place), high = ceil(place);
+    if (e->legacy) low = high = floor((double)(s->n - 1) * share);
     double x = number(&s->v[(int64_t)low].keys[0], phys), y = number(&s->v[(int64_t)high].keys[0], phys);
     double r = low == high || x == y ? x : (high - place) * x + (place - low) * y;
     if (out->phys == SC_P_F64) ((double *)out->data)[i] = r;

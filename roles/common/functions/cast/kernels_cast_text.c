@@ -133,7 +133,7 @@ static struct sc_error *k_print(struct sc_call *c) {
 
 static struct sc_error *k_print_nested(struct sc_call *c) {
     struct sc_buf text = {0};
-    const struct sc_cast_style style = {.scientific = c->e->mode == SC_LEGACY};
+    const struct sc_cast_style style = {.scientific = c->e->mode == SC_LEGACY, .spark2 = c->e->legacy};
     SC_EACH(c, i) {
         text.n = 0;
         struct sc_error *e = sc_value_cast_to_string(&text, &c->args[0], i, c->state, style);

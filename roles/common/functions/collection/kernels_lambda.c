@@ -155,7 +155,7 @@ static struct sc_error *k_exists(struct sc_call *c) {
             found |= !null && ((const uint8_t *)v.data)[at] == want;
         }
         o[i] = found ? want : !want;
-        if (!found && open) sc_call_null(c, i);
+        if (!found && open && !c->e->legacy) sc_call_null(c, i);
     }
     return NULL;
 }
@@ -384,11 +384,12 @@ static struct sc_error *step(struct sorter *s, struct merge *w, uint32_t m) {
     if (!e) e = sc_vec_take(&mem, s->v, x, m, &params[1]);
     if (!e) e = sc_lambda_run(s->c, 0, params, row, m, &order);
     for (uint32_t i = 0; i < m && !e; i++) {
-        if (sc_vec_is_null(&order, i)) {
+        bool null = sc_vec_is_null(&order, i);
+        if (null && !s->c->e->legacy) {
             e = no_answer(s->c, s->v, y[i], x[i]);
             break;
         }
-        bool right = sc_int_at(sc_vec_values(&order), order.phys, sc_vec_index(&order, i)) < 0;
+        bool right = !null && sc_int_at(sc_vec_values(&order), order.phys, sc_vec_index(&order, i)) < 0;
         s->to[w[i].out++] = right ? y[i] : x[i];
         if (right)
             w[i].k++;

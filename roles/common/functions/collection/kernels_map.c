@@ -144,7 +144,10 @@ static struct sc_error *k_split(struct sc_call *c) {
     SC_EACH(c, i) {
         struct sc_regex *r;
         SC_TRY(regex_at(c, 1, i, 0, &r));
-        SC_TRY(split(c, sc_arg_str(c, 0, i), r, !sc_arg_str(c, 1, i).n, SC_ARG(c, int32_t, 2, i), sc_call_open(c, i)));
+        struct sc_str s = sc_arg_str(c, 0, i);
+        if (c->e->legacy && !sc_arg_str(c, 1, i).n && SC_ARG(c, int32_t, 2, i) > 0)
+            s = sc_substring(s, 1, SC_ARG(c, int32_t, 2, i), false);
+        SC_TRY(split(c, s, r, !sc_arg_str(c, 1, i).n, SC_ARG(c, int32_t, 2, i), sc_call_open(c, i)));
     }
     return NULL;
 }

@@ -92,7 +92,7 @@ static struct sc_error *prepare_hash(struct sc_arena *a, const struct sc_expr *e
     (void)env;
     *ret = NULL;
     for (uint32_t i = 0; i < e->n_args; i++) { /* equal maps may have their entries in another order, equal variants other bytes */
-        bool map = sc_type_has(e->args[i]->type, SC_T_MAP);
+        bool map = !e->legacy && sc_type_has(e->args[i]->type, SC_T_MAP);
         if (!map && !sc_type_has(e->args[i]->type, SC_T_VARIANT)) continue;
         const struct sc_param params[] = {{"functionName", SC_F("`%s`", sc_fn_info((enum sc_fn)e->fn)->name)}, {"sqlExpr", sc_expr_sql(a, e)}};
         return sc_error_new(map ? SC_E_HASH_MAP_TYPE : SC_E_HASH_VARIANT_TYPE, params, SC_COUNTOF(params));

@@ -52,7 +52,13 @@ SC_TEXTS(k_unhex, unhex)
 /* ---- base 64 and 32 (RFC 4648) ---- */
 
 static struct sc_error *base64(struct sc_call *c, uint32_t i, struct sc_buf *b) {
-    sc_put_base64(b, sc_arg_str(c, 0, i), true);
+    const size_t line_bytes = 57; /* MIME: lines of 76 characters */
+    struct sc_str s = sc_arg_str(c, 0, i);
+    for (; !c->e->legacy && s.n > line_bytes; s = sc_str_sub(s, line_bytes, s.n)) {
+        sc_put_base64(b, sc_str_sub(s, 0, line_bytes), true);
+        sc_put_bytes(b, "\r\n", 2);
+    }
+    sc_put_base64(b, s, true);
     return NULL;
 }
 SC_TEXTS(k_base64, base64)

@@ -5,12 +5,15 @@
 #include "../forms.h"
 #include "index.h"
 
+#define SC_JSON_ALLOW_EMPTY "spark.sql.legacy.json.allowEmptyString.enabled" /* passed as an option */
+
 struct sc_json_options {
     struct sc_forms forms;
     struct sc_json_syntax syntax;
     bool primitives_as_string, prefers_decimal, infer_timestamp, drop_all_null; /* of inference */
     bool keep_nulls, pretty, sort_keys;                                        /* of writing */
     bool multi_line;
+    bool empty_is_null;    /* SC_JSON_ALLOW_EMPTY */
     double sampling;       /* part of the records that inference looks at */
     struct sc_str line_sep; /* empty: \n, \r and \r\n */
     struct sc_str variant;  /* singleVariantColumn: the only column of files, which has each record as it is; empty: none */

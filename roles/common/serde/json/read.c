@@ -233,6 +233,12 @@ static enum got put_variant(struct ctx *x, struct sc_build *to, const struct jso
     return PUT;
 }
 
+/* Spark 2 read "" as null for all types but four. */
+static bool is_empty_for_null(const struct ctx *x, const struct json_token *t, const struct sc_type *type) {
+    if (!x->r->options->empty_is_null || t->kind != JK_STRING || t->text.n) return false;
+    return type->id != SC_T_FLOAT && type->id != SC_T_DOUBLE && type->id != SC_T_DATE && type->id != SC_T_TIMESTAMP;
+}
+
 static enum got convert(struct ctx *x, const struct json_token *t, struct sc_build *to) {
     const struct sc_type *type = to->type;
     enum got got = FAIL;
@@ -261,7 +267,9 @@ static enum got convert(struct ctx *x, const struct json_token *t, struct sc_bui
     } else if (type->id >= SC_T_DATE && type->id <= SC_T_INTERVAL) {
         got = put_moment(x, to, t);
     }
-    return got;
+    if (got != FAIL || !is_empty_for_null(x, t, type)) return got;
+    sc_build_null(to);
+    return PUT;
 }
 
 /* ---- whole texts ---- */

@@ -392,7 +392,8 @@ static struct sc_error *describe_schema(struct sc_run *x, const struct sc_ast_st
     struct sc_schema_info info;
     struct sc_str name;
     SC_TRY(sc_run_schema(x, &s->describe.name, &name));
-    SC_TRY(sc_run_columns(x, name_info));
+    static const char *const old_names[] = {"database_description_item", "database_description_value", NULL};
+    SC_TRY(sc_run_columns(x, sc_run_setting(x, "spark.sql.legacy.keepCommandOutputSchema", false) ? old_names : name_info));
     SC_TRY(sc_catalog_schema(x->s->env.catalog, x->a, name, &info));
     SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Catalog Name"), SC_STR(SC_CATALOG_NAME)}));
     SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Namespace Name"), info.name}));

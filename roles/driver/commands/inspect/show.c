@@ -2,6 +2,10 @@
 #include "roles/common/expr/function.h"
 #include "roles/driver/commands/dml/write.h"
 
+static bool has_old_columns(const struct sc_run *x) {
+    return sc_run_setting(x, "spark.sql.legacy.keepCommandOutputSchema", false);
+}
+
 static bool wanted(const struct sc_ast_statement *s, struct sc_str name) { return !s->show.has_pattern || sc_pattern_match(s->show.pattern, name); }
 
 /* SHOW TABLE EXTENDED LIKE 't' PARTITION (…): the pattern is a name. */
@@ -12,7 +16,7 @@ static struct sc_error *show_partition(struct sc_run *x, const struct sc_ast_sta
     parts[0] = schema;
     parts[1] = s->show.pattern;
     SC_TRY(sc_run_find(x, &(struct sc_ast_name){.n = 2, .parts = parts}, &t));
-    SC_TRY(sc_run_columns(x, (const char *const[]){"namespace", "tableName", "?isTemporary", "information", NULL}));
+    SC_TRY(sc_run_columns(x, (const char *const[]){has_old_columns(x) ? "database" : "namespace", "tableName", "?isTemporary", "information", NULL}));
     SC_TRY(sc_run_partition_information(x, s, t, &information));
     return sc_run_row(x, (struct sc_str[]){t->schema, t->name, SC_STR("false"), information});
 }
@@ -24,7 +28,8 @@ static struct sc_error *show_tables(struct sc_run *x, const struct sc_ast_statem
     struct sc_str schema;
     bool views = s->show.what == SC_O_VIEW;
     if (s->show.n_partition) return show_partition(x, s);
-    SC_TRY(sc_run_columns(x, (const char *const[]){"namespace", views ? "viewName" : "tableName", "?isTemporary", s->show.extended ? "information" : NULL, NULL}));
+    const char *first = !views && has_old_columns(x) ? "database" : "namespace";
+    SC_TRY(sc_run_columns(x, (const char *const[]){first, views ? "viewName" : "tableName", "?isTemporary", s->show.extended ? "information" : NULL, NULL}));
     x->r->style = s->show.extended ? SC_RESULT_ROWS : SC_RESULT_NAMES;
     SC_TRY(sc_run_schema(x, &s->show.schema, &schema));
     SC_TRY(sc_catalog_tables(x->s->env.catalog, x->a, &x->r->hold, schema, &v, &n));
@@ -41,7 +46,7 @@ static struct sc_error *show_tables(struct sc_run *x, const struct sc_ast_statem
 static struct sc_error *show_schemas(struct sc_run *x, const struct sc_ast_statement *s) {
     struct sc_schema_info *v;
     uint32_t n;
-    SC_TRY(sc_run_columns(x, (const char *const[]){"namespace", NULL}));
+    SC_TRY(sc_run_columns(x, (const char *const[]){has_old_columns(x) ? "databaseName" : "namespace", NULL}));
     if (s->show.schema.n && !sc_str_ieqc(s->show.schema.parts[0], SC_CATALOG_NAME)) { /* schemas hold none */
         struct sc_str schema;
         return sc_run_schema(x, &s->show.schema, &schema);
@@ -118,18 +123,19 @@ static struct sc_error *show_properties(struct sc_run *x, const struct sc_ast_st
     const struct sc_table *t;
     bool found = false;
     SC_TRY(sc_run_find(x, &s->show.name, &t));
-    SC_TRY(sc_run_columns(x, (const char *const[]){"key", "value", NULL}));
+    size_t first = s->show.has_pattern && has_old_columns(x); /* 1: the value alone */
+    SC_TRY(sc_run_columns(x, (const char *const[]){"key", "value", NULL} + first));
     for (uint32_t i = 0; i < t->n_properties; i++) {
         const struct sc_option *o = &t->properties[i];
         if (s->show.has_pattern && !sc_str_eq(o->key, s->show.pattern)) continue;
-        SC_TRY(sc_run_row(x, (struct sc_str[]){o->key, sc_redact(o->key, o->value)}));
+        SC_TRY(sc_run_row(x, (struct sc_str[]){o->key, sc_redact(o->key, o->value)} + first));
         found = true;
     }
     if (found || !s->show.has_pattern || t->temporary) return NULL;
     const char *text = sc_arena_printf(x->a, "Table " SC_CATALOG_NAME "." SC_STR_FMT "." SC_STR_FMT " does not have property: " SC_STR_FMT, SC_STR_ARG(t->schema),
                                        SC_STR_ARG(t->name), SC_STR_ARG(s->show.pattern));
     SC_TRY_ALLOC(text);
-    return sc_run_row(x, (struct sc_str[]){s->show.pattern, sc_str_c(text)});
+    return sc_run_row(x, (struct sc_str[]){s->show.pattern, sc_str_c(text)} + first);
 }
 
 static struct sc_error *show_partitions(struct sc_run *x, const struct sc_ast_statement *s) {

@@ -81,6 +81,8 @@ struct sc_an_mode { /* what a view's or a function's own settings change (settin
 struct sc_lattice sc_an_lattice(struct sc_arena *a, const struct sc_conf *conf);
 /* From here on these settings count; empty: nothing changes. Every call, a failed one too, is followed by sc_an_leave_settings. */
 struct sc_error *sc_an_enter_settings(struct sc_an *an, struct sc_str settings, struct sc_an_mode *was);
+/* The same, unless spark.sql.legacy.useCurrentConfigsForView gives views the session's settings. */
+struct sc_error *sc_an_enter_view_settings(struct sc_an *an, struct sc_str settings, struct sc_an_mode *was);
 void sc_an_leave_settings(struct sc_an *an, const struct sc_an_mode *was);
 const struct sc_compile_env *sc_an_session_env(const struct sc_an *an);
 /* Records in a new call or cast the settings that it needs when it runs: executors know only the session's zone. */

@@ -180,7 +180,7 @@ static struct sc_error *walk_view(const struct walk *w, const struct sc_fact *f)
     struct sc_ast_statement *s;
     struct sc_an_mode was;
     size_t end;
-    struct sc_error *e = sc_an_enter_settings(an, f->view_settings, &was);
+    struct sc_error *e = sc_an_enter_view_settings(an, f->view_settings, &was);
     if (!e) e = sc_parse(an->a, an->env->conf, f->view_text, 0, &s, &end);
     sc_an_leave_settings(an, &was);
     SC_TRY(e);

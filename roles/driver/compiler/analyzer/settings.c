@@ -1,6 +1,7 @@
 /* Views and functions mean what they meant when they were created: the settings of that time come with their text. */
 #include "analyzer.h"
 #include "roles/common/column/collation.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 
 /* "key=value", separated as schemas are (sc_path_next). */
 static struct sc_error *read(struct sc_an *an, struct sc_str text, struct sc_conf *ret) {
@@ -14,10 +15,17 @@ static struct sc_error *read(struct sc_an *an, struct sc_str text, struct sc_con
     return NULL;
 }
 
+static bool is_on(const struct sc_conf *conf, const char *key) {
+    const char *value = sc_conf_get(conf, key);
+    return value && sc_str_ieqc(sc_str_c(value), "true");
+}
+
 struct sc_lattice sc_an_lattice(struct sc_arena *a, const struct sc_conf *conf) {
     return (struct sc_lattice){.a = a,
                                .ansi = sc_conf_bool(conf, SC_K_ANSI_ENABLED),
                                .precision_loss = sc_conf_bool(conf, SC_K_DECIMAL_PRECISION_LOSS),
+                               .keep_fraction = is_on(conf, "spark.sql.legacy.decimal.retainFractionDigitsOnTruncate"),
+                               .dates_as_strings = is_on(conf, "spark.sql.legacy.typeCoercion.datetimeToString.enabled"),
                                .case_sensitive = sc_conf_bool(conf, SC_K_CASE_SENSITIVE)};
 }
 
@@ -45,6 +53,20 @@ struct sc_error *sc_an_enter_settings(struct sc_an *an, struct sc_str settings, 
     an->env = env;
     an->types = sc_an_lattice(an->a, conf);
     an->has_zone = false;
+    return NULL;
+}
+
+struct sc_error *sc_an_enter_view_settings(struct sc_an *an, struct sc_str settings, struct sc_an_mode *was) {
+    SC_TRY(sc_an_enter_settings(an, settings, was));
+    const struct sc_compile_env *session = sc_an_session_env(an);
+    if (!settings.n || !is_on(session->conf, "spark.sql.legacy.useCurrentConfigsForView")) return NULL;
+    struct sc_compile_env *env = SC_NEW(an->a, struct sc_compile_env);
+    SC_TRY_ALLOC(env);
+    *env = *an->env; /* the default collation stays the view's */
+    env->conf = session->conf;
+    env->time_zone = session->time_zone;
+    an->env = env;
+    an->types = sc_an_lattice(an->a, env->conf);
     return NULL;
 }
 
@@ -78,6 +100,29 @@ static const char *own_zone(const struct sc_an *an, const struct sc_expr *e) {
     return needed ? zone : NULL;
 }
 
+/* Does a setting select the older behaviour of this function's kernel? */
+static bool is_legacy_call(const struct sc_an *an, enum sc_fn fn) {
+    switch (fn) {
+    case SC_F_STDDEV_SAMP:
+    case SC_F_VAR_SAMP:
+    case SC_F_COVAR_SAMP:
+    case SC_F_CORR:
+    case SC_F_SKEWNESS:
+    case SC_F_KURTOSIS: return sc_an_setting(an, "spark.sql.legacy.statisticalAggregate", false);
+    case SC_F_HASH:
+    case SC_F_XXHASH64: return sc_an_setting(an, "spark.sql.legacy.allowHashOnMapType", false);
+    case SC_F_EXISTS: return !sc_an_setting(an, "spark.sql.legacy.followThreeValuedLogicInArrayExists", true);
+    case SC_F_ARRAY_SORT: return sc_an_setting(an, "spark.sql.legacy.allowNullComparisonResultInArraySort", false);
+    case SC_F_PERCENTILE_DISC: return sc_an_setting(an, "spark.sql.legacy.percentileDiscCalculation", false);
+    case SC_F_SPLIT: return sc_an_setting(an, "spark.sql.legacy.truncateForEmptyRegexSplit", false);
+    case SC_F_BASE64: return !sc_an_setting(an, "spark.sql.chunkBase64String.enabled", true);
+    default: return false;
+    }
+}
+
 void sc_an_bind_settings(const struct sc_an *an, struct sc_expr *e) {
+    if (e->kind != SC_X_CAST) e->legacy = is_legacy_call(an, (enum sc_fn)e->fn);
+    else if (e->args[0]->type->n_fields)
+        e->legacy = sc_an_setting(an, "spark.sql.legacy.castComplexTypesToString.enabled", false);
     e->zone = own_zone(an, e);
 }

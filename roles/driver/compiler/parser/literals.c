@@ -94,7 +94,7 @@ struct sc_error *sc_p_unescape(struct sc_parser *p, const struct sc_tok *t, stru
         if (s.p[i] == '\\' && i + 1 < s.n) {
             i += escape(s, i + 1, out, &n);
         } else {
-            out[n++] = s.p[i];
+            if (s.p[i] != q || !p->adjacent_strings) out[n++] = s.p[i];
             if (s.p[i] == q) i++; /* doubled */
         }
     }

@@ -24,6 +24,7 @@ static struct sc_parser parser_of(struct sc_arena *a, const struct sc_conf *conf
                           .timestamp_ntz = timestamp && sc_str_ieqc(sc_str_c(timestamp), "TIMESTAMP_NTZ"),
                           .double_quoted = flag(conf, "spark.sql.ansi.doubleQuotedIdentifiers"),
                           .raw_strings = flag(conf, "spark.sql.parser.escapedStringLiterals"),
+                          .adjacent_strings = flag(conf, "spark.sql.legacy.consecutiveStringLiterals.enabled"),
                           .exact_exponents = flag(conf, "spark.sql.legacy.exponentLiteralAsDecimal.enabled"),
                           .reserved = flag(conf, "spark.sql.ansi.enforceReservedKeywords"),
                           .joins_first = flag(conf, "spark.sql.ansi.enabled") && flag(conf, "spark.sql.ansi.relationPrecedence"),

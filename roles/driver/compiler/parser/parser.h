@@ -25,6 +25,7 @@ struct sc_parser {
     bool char_as_varchar; /* spark.sql.charAsVarchar */
     bool legacy_interval; /* spark.sql.legacy.interval.enabled */
     bool raw_strings;     /* spark.sql.parser.escapedStringLiterals: backslashes stay */
+    bool adjacent_strings; /* 'a''b' is two literals, not one with a quote */
     bool exact_exponents; /* spark.sql.legacy.exponentLiteralAsDecimal.enabled */
     bool name_patterns;   /* spark.sql.parser.quotedRegexColumnNames: `a.*` in a select list is a regular expression */
     bool bang_is_not;     /* spark.sql.legacy.bangEqualsNot: a ! IN (1), a IS ! NULL */

@@ -159,10 +159,11 @@ static struct sc_error *in_block(struct sc_frame *f, const struct sc_ast_expr *x
         SC_TRY(unless_unclear(f, sc_an_in_from(f, x, ret, found), found));
         if (*found) SC_TRY(only_here(f, x));
     }
-    if (!*found) SC_TRY(sc_an_arg(f, x, ret, found));
+    if (!*found) SC_TRY(sc_an_shadowing_arg(f, x, ret, found));
     if (!*found) SC_TRY(sc_an_niladic(f, x, ret, found));
+    if (!*found) SC_TRY(sc_an_arg(f, x, ret, found));
     if (!*found && x->name.n == 1 && sc_str_ieqc(x->name.parts[0], "grouping__id")) { /* Hive's name for grouping_id() */
-        const struct sc_expr *e = sc_expr_call(f->an->a, SC_F_GROUPING_ID, sc_type_of(SC_T_LONG), NULL, 0);
+        const struct sc_expr *e = sc_expr_call(f->an->a, SC_F_GROUPING_ID, sc_an_grouping_id_type(f->an), NULL, 0);
         SC_TRY_ALLOC(e);
         *ret = (struct sc_typed){.e = e, .label = sc_label_text(f->an->a, x->name.parts[0]), .at = x->at};
         f->has_aggregate = *found = true;

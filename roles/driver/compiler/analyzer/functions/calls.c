@@ -310,6 +310,7 @@ struct sc_error *sc_an_call(struct sc_frame *f, const struct sc_ast_expr *x, str
     if (x->form == SC_FORM_KEYWORD && !x->n_args) { /* CURRENT_DATE may be a column */
         bool found;
         SC_TRY(sc_an_in_from(f, x, ret, &found));
+        if (!found) SC_TRY(sc_an_shadowing_arg(f, x, ret, &found));
         if (found) return NULL;
     }
     struct sc_call c = {.f = f, .ast = x, .mode = f->an->types.ansi ? SC_ANSI : SC_LEGACY};

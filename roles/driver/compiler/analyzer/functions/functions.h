@@ -101,6 +101,9 @@ struct sc_error *sc_an_routine_body(struct sc_an *an, const struct sc_routine *r
 struct sc_error *sc_an_routine_default(struct sc_an *an, const struct sc_routine *r, uint32_t i,
                                        const struct sc_ast_statement **ret);
 struct sc_error *sc_an_arg(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret, bool *ret_found);
+/* The same where a legacy setting lets a parameter hide CURRENT_DATE, USER and the like. */
+struct sc_error *sc_an_shadowing_arg(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret,
+                                     bool *ret_found);
 struct sc_error *sc_an_routine_call(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret,
                                     bool *ret_found);
 struct sc_error *sc_an_routine_table(struct sc_an *an, const struct sc_around *around, const struct sc_ast_expr *x,

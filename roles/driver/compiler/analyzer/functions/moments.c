@@ -41,7 +41,7 @@ static struct sc_error *pad_binary(struct sc_call *c) {
 }
 
 struct sc_error *sc_an_session_args(struct sc_call *c, struct sc_str name) {
-    if ((c->fn == SC_F_LPAD || c->fn == SC_F_RPAD) && c->n == 2 && c->args[0].e->type->id == SC_T_BINARY) return pad_binary(c);
+    if ((c->fn == SC_F_LPAD || c->fn == SC_F_RPAD) && c->n == 2 && sc_an_pads_bytes(c)) return pad_binary(c);
     bool plain = !sc_str_ends(name, SC_STR("ltz")) && !sc_str_ends(name, SC_STR("LTZ")); /* to_timestamp: the session's type */
     if (c->fn == SC_F_TO_TIMESTAMP_LTZ && plain && wants_ntz(c->f->an)) c->fn = SC_F_TO_TIMESTAMP_NTZ;
     if (c->fn == SC_F_MAKE_TIMESTAMP_LTZ && c->n > 3 && plain && wants_ntz(c->f->an)) c->fn = SC_F_MAKE_TIMESTAMP_NTZ;

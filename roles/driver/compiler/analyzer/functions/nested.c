@@ -24,6 +24,8 @@ static struct sc_error *unify_some(struct sc_call *c, uint32_t from, uint32_t st
     SC_TRY_ALLOC(xs);
     for (uint32_t i = from; i < c->n; i += step) xs[n++] = &c->args[i];
     SC_TRY(sc_an_unify(c->f, xs, n, ret));
+    if (!c->n && sc_an_setting(c->f->an, "spark.sql.legacy.createEmptyCollectionUsingStringType", false))
+        *ret = sc_type_of(SC_T_STRING);
     *ret_nullable = false;
     for (uint32_t i = 0; i < n; i++) *ret_nullable |= xs[i]->e->nullable;
     if (*ret) return NULL;

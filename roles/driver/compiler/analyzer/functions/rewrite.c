@@ -101,7 +101,7 @@ struct sc_error *sc_an_rewrite(struct sc_call *c) {
     case SC_F_GROUPING:
     case SC_F_GROUPING_ID: /* until the groups are known */
         c->f->has_aggregate = true;
-        return sc_an_build(c, of(c->fn == SC_F_GROUPING ? SC_T_BYTE : SC_T_LONG));
+        return sc_an_build(c, c->fn == SC_F_GROUPING ? of(SC_T_BYTE) : sc_an_grouping_id_type(c->f->an));
     case SC_F_STRUCT: return sc_an_struct_call(c);
     case SC_F_INPUT_FILE_NAME:
     case SC_F_INPUT_FILE_BLOCK_START:

@@ -3,6 +3,7 @@
  * The body is resolved in a frame of its own, in which the parameters' names stand for the arguments as the caller's frame typed them.
  * It sees no columns of the caller, but what its subqueries refer to outside is, by way of the arguments, the caller's. */
 #include "functions.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 #include "roles/driver/compiler/analyzer/expression/expression.h"
 #include "roles/driver/compiler/analyzer/relation/relation.h"
 
@@ -143,6 +144,13 @@ struct sc_error *sc_an_arg(struct sc_frame *f, const struct sc_ast_expr *x, stru
         return skip + 1 < x->name.n ? sc_an_fields(f, x, skip + 1, ret) : NULL;
     }
     return NULL;
+}
+
+struct sc_error *sc_an_shadowing_arg(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret, bool *found) {
+    *found = false;
+    if (!f->args || !sc_an_setting(f->an, "spark.sql.legacy.allowUdfParameterToShadowParameterlessFunction", false))
+        return NULL;
+    return sc_an_arg(f, x, ret, found);
 }
 
 /* ---- calls ---- */

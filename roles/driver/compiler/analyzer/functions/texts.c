@@ -5,6 +5,7 @@
 #include "roles/common/column/json.h"
 #include "roles/common/expr/cast.h"
 #include "roles/common/serde/forms.h"
+#include "roles/common/serde/json/options.h"
 #include "roles/common/serde/print.h"
 
 static const struct sc_type *type(const struct sc_call *c, uint32_t i) { return c->args[i].e->type; }
@@ -100,6 +101,7 @@ static struct sc_error *from_text(struct sc_call *c) {
     SC_TRY(add_setting(c, 2, SC_FORMS_POLICY, "CORRECTED"));
     const char *corrupt = an->env->conf ? sc_conf_get(an->env->conf, "spark.sql.columnNameOfCorruptRecord") : NULL;
     if (corrupt) SC_TRY(add_option(c, 2, "columnNameOfCorruptRecord", corrupt));
+    if (c->fn == SC_F_FROM_JSON) SC_TRY(add_setting(c, 2, SC_JSON_ALLOW_EMPTY, "false"));
     if (c->fn == SC_F_FROM_XML) SC_TRY(add_setting(c, 2, SC_PRINT_STYLE, NULL));
     return sc_an_build(c, t);
 }

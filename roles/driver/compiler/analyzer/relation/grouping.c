@@ -6,6 +6,7 @@
 
 #include "roles/common/expr/function.h"
 #include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 
 #define SETS_MAX 4096u
 
@@ -97,6 +98,10 @@ struct sc_error *sc_an_grouping_sets(struct sc_frame *f, const struct sc_ast_sel
     struct collect c = {.f = f, .s = s};
     struct masks all = {0};
     SC_TRY(add_mask(f->an, &all, 0));
+    if (s->grouping_columns && sc_an_setting(f->an, "spark.sql.legacy.groupingIdWithAppendedUserGroupBy", false)) {
+        for (uint32_t i = 0; i < s->n_groups; i++) /* the keys of the sets get the first bits of grouping_id() */
+            if (s->groups[i].kind != SC_G_EXPR) SC_TRY(sets_of(&c, &s->groups[i], &(struct masks){0}));
+    }
     for (uint32_t i = 0; i < s->n_groups; i++) {
         struct masks m = {0};
         SC_TRY(sets_of(&c, &s->groups[i], &m));
@@ -185,6 +190,10 @@ int64_t sc_an_set_id(const struct sc_grouping *g, uint32_t k) {
 
 /* ---- grouping(), grouping_id() ---------------------------------------------------------------------------------------------- */
 
+const struct sc_type *sc_an_grouping_id_type(const struct sc_an *an) {
+    return sc_type_of(sc_an_setting(an, "spark.sql.legacy.integerGroupingId", false) ? SC_T_INT : SC_T_LONG);
+}
+
 static struct sc_error *group_names(struct sc_an *an, const struct sc_grouping *g, const char **ret) {
     const char *list = "";
     for (uint32_t i = 0; i < g->n_sets_groups && list; i++) {
@@ -200,6 +209,7 @@ struct sc_error *sc_an_grouping_value(struct sc_grouping *g, const struct sc_exp
     uint32_t which[64], n = e->n_args ? e->n_args : g->n_sets_groups;
     const char *names;
     if (!g->sets) return sc_error_at(SC_ERR(UNSUPPORTED_GROUPING, {NULL, NULL}), at);
+    if (e->type->id == SC_T_INT && n > 32) return sc_error_at(SC_ERR(GROUPING_SIZE, {"maxSize", "32"}), at);
     SC_TRY(group_names(an, g, &names));
     for (uint32_t i = 0; i < n; i++) {
         which[i < 64 ? i : 63] = i;
@@ -223,6 +233,7 @@ struct sc_error *sc_an_grouping_value(struct sc_grouping *g, const struct sc_exp
         for (uint32_t i = 0; i < n; i++) id = id << 1 | !(g->sets->v[k] >> which[i] & 1);
         const struct sc_expr *number = sc_expr_literal(an->a, set->type, (struct sc_value){.i = sc_an_set_id(g, k)});
         SC_TRY_ALLOC(number);
+        if (e->type->id == SC_T_INT) id = (uint64_t)(int64_t)(int32_t)id;
         SC_TRY_ALLOC(args[2 * k] = sc_expr_call2(an->a, SC_F_EQ, sc_type_of(SC_T_BOOLEAN), column, number));
         SC_TRY_ALLOC(args[2 * k + 1] = sc_expr_literal(an->a, e->type, (struct sc_value){.i = (int64_t)id}));
     }

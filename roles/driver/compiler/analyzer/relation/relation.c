@@ -71,7 +71,7 @@ static struct sc_error *relation(struct sc_an *an, const struct sc_relation *rel
 static struct sc_error *view(struct sc_an *an, const struct sc_around *around, const struct sc_fact *f, struct sc_source *ret) {
     struct sc_around in = {.schema = f->view_schema, .lasting = f->lasting, .view_depth = around->view_depth + 1};
     struct sc_an_mode was;
-    struct sc_error *e = sc_an_enter_settings(an, f->view_settings, &was);
+    struct sc_error *e = sc_an_enter_view_settings(an, f->view_settings, &was);
     if (!e) e = sc_an_query(an, &in, sc_an_view_query(an, f), ret);
     sc_an_leave_settings(an, &was);
     if (e && !e->fixed && !e->query) e->query = sc_arena_strndup(&e->mem, f->view_text.p, f->view_text.n); /* places are in it */

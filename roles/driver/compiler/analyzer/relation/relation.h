@@ -203,6 +203,7 @@ struct sc_error *sc_an_grouping_sets(struct sc_frame *f, const struct sc_ast_sel
 struct sc_error *sc_an_expand(struct sc_grouping *g, const struct sc_logical *child, const struct sc_logical **ret);
 int64_t sc_an_set_id(const struct sc_grouping *g, uint32_t k);
 /* grouping(…) or grouping_id(…) over the Aggregate's output. */
+const struct sc_type *sc_an_grouping_id_type(const struct sc_an *an);
 struct sc_error *sc_an_grouping_value(struct sc_grouping *g, const struct sc_expr *e, struct sc_error_place at,
                                       const struct sc_expr **ret);
 

@@ -3,6 +3,7 @@
 #include "relation.h"
 #include "roles/driver/compiler/analyzer/expression/expression.h"
 #include "roles/driver/compiler/analyzer/functions/functions.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 
 struct block {
     struct sc_an *an;
@@ -255,7 +256,8 @@ static struct sc_error *check_pipe(struct block *b) {
 
 static struct sc_error *groups(struct block *b) {
     struct sc_frame f = frame(b, SC_CL_GROUP);
-    b->aggregated |= b->s->has_group || b->s->having;
+    bool having_groups = b->s->having && !sc_an_setting(b->an, "spark.sql.legacy.parser.havingWithoutGroupByAsWhere", false);
+    b->aggregated |= b->s->has_group || having_groups;
     if (!b->s->has_group) return NULL;
     SC_TRY(sc_an_groups(&f, b->s, &b->groups, &b->n_groups, &b->sets));
     for (uint32_t i = 0; i < b->n_groups; i++) {
@@ -276,7 +278,9 @@ static struct sc_error *groups(struct block *b) {
 
 static struct sc_error *having(struct block *b) {
     struct sc_frame f = frame(b, SC_CL_HAVING);
-    return b->s->having ? truth(&f, b->s->having, &b->having) : NULL;
+    if (!b->s->having) return NULL;
+    SC_TRY(truth(&f, b->s->having, &b->having));
+    return b->aggregated ? NULL : sc_an_no_aggregates(b->an, &b->having, SC_CL_WHERE);
 }
 
 /* Behind DISTINCT only what is selected can be sorted by: its columns under the names of their tables, the rest by its aliases. */
@@ -413,11 +417,15 @@ static bool visit_not_generated(const struct sc_expr *e, void *ctx) {
     return true;
 }
 
+static struct sc_error *filter_by(struct block *b, const struct sc_typed *condition) {
+    SC_TRY(draw_once(b, condition));
+    return sc_an_filter(b->an, b->plan, condition->e, &b->plan);
+}
+
 /* A HAVING condition. One that names what a generator makes waits until `generated`. */
 static struct sc_error *keep_where(struct block *b, const struct sc_typed *condition, bool generated) {
     if (!condition->e || sc_an_walk(condition->e, visit_not_generated, b) == generated) return NULL;
-    SC_TRY(draw_once(b, condition));
-    return sc_an_filter(b->an, b->plan, condition->e, &b->plan);
+    return filter_by(b, condition);
 }
 
 static struct sc_error *aggregate(struct block *b) {
@@ -461,20 +469,21 @@ static struct sc_error *generate(struct block *b) {
         b->made.v[i].list = list.e;
     }
     for (size_t i = 0; i < b->made.n; i++) SC_TRY(sc_an_generate(b->an, b->plan, &b->made.v[i], &b->plan));
-    return keep_where(b, &b->having, true);
+    return b->aggregated ? keep_where(b, &b->having, true) : NULL;
 }
 
 static struct sc_error *windows(struct block *b) {
     size_t n = b->items.n + b->n_keys;
-    struct sc_typed **xs = SC_NEW_N(b->an->a, struct sc_typed *, n + 1);
+    struct sc_typed **xs = SC_NEW_N(b->an->a, struct sc_typed *, n + 2);
+    bool filters_rows = b->having.e && !b->aggregated; /* spark.sql.legacy.parser.havingWithoutGroupByAsWhere */
     SC_TRY_ALLOC(xs);
     for (size_t i = 0; i < n; i++) xs[i] = i < b->items.n ? &b->items.v[i].x : &b->keys[i - b->items.n].x;
     if (b->qualify.e) xs[n++] = &b->qualify;
+    if (filters_rows) xs[n++] = &b->having;
     if (b->an->n_rounds && any_window(b)) SC_TRY(sc_an_no_rounds(b->an, b->plan, xs[0]->at));
     SC_TRY(sc_an_windows(b->an, b->plan, xs, n, &b->plan));
-    if (!b->qualify.e) return NULL;
-    SC_TRY(draw_once(b, &b->qualify));
-    return sc_an_filter(b->an, b->plan, b->qualify.e, &b->plan);
+    if (filters_rows) SC_TRY(filter_by(b, &b->having));
+    return b->qualify.e ? filter_by(b, &b->qualify) : NULL;
 }
 
 struct outputs { /* sort keys over the select list's columns */

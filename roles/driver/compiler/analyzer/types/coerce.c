@@ -49,6 +49,7 @@ const struct sc_type *sc_co_decimal_wider(struct sc_lattice *l, const struct sc_
     int scale = SC_MAX(x->scale, y->scale);
     int precision = SC_MAX(x->precision - x->scale, y->precision - y->scale) + scale;
     if (precision <= SC_DECIMAL_MAX) return decimal(l, precision, scale);
+    if (l->keep_fraction) return sc_co_decimal_bound(l, precision, scale);
     return decimal(l, SC_DECIMAL_MAX, SC_MAX(0, scale - (precision - SC_DECIMAL_MAX))); /* whole digits first */
 }
 
@@ -240,6 +241,7 @@ static const struct sc_type *legacy_comparison(struct sc_lattice *l, const struc
     if (sc_type_is_string(x) != sc_type_is_string(y)) {
         const struct sc_type *o = sc_type_is_string(x) ? y : x;
         if (o->id == SC_T_VOID) return of(SC_T_STRING);
+        if (l->dates_as_strings && (o->id == SC_T_DATE || (o->id == SC_T_TIMESTAMP && !equality))) return of(SC_T_STRING);
         if (o->id == SC_T_DECIMAL && o->scale) return of(SC_T_DOUBLE);
         return sc_co_is_atomic(o) && !sc_co_is_ansi_interval(o) ? o : NULL;
     }

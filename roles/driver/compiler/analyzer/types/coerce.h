@@ -11,6 +11,8 @@ struct sc_lattice {
     struct sc_arena *a;
     bool ansi;             /* spark.sql.ansi.enabled */
     bool precision_loss;   /* spark.sql.decimalOperations.allowPrecisionLoss */
+    bool keep_fraction;    /* spark.sql.legacy.decimal.retainFractionDigitsOnTruncate */
+    bool dates_as_strings; /* spark.sql.legacy.typeCoercion.datetimeToString.enabled */
     bool case_sensitive;   /* names of struct fields */
     bool strings_apart;    /* for the time of a call: strings and other types have none in common */
     bool no_memory;

@@ -6,6 +6,7 @@
 
 /* ---- typing.c ---- */
 /* Types the arguments by the function's rule and builds the node in c->e. */
+bool sc_an_pads_bytes(const struct sc_call *c); /* may this lpad or rpad return BINARY? */
 struct sc_error *sc_an_typing(struct sc_call *c);
 /* A setting that is true or false. */
 bool sc_an_setting(const struct sc_an *an, const char *key, bool otherwise);

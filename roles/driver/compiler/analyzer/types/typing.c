@@ -341,8 +341,12 @@ static struct sc_error *substring(struct sc_call *c) {
     return sc_an_build(c, binary ? type(c, 0) : of(SC_T_STRING));
 }
 
+bool sc_an_pads_bytes(const struct sc_call *c) {
+    return type(c, 0)->id == SC_T_BINARY && !sc_an_setting(c->f->an, "spark.sql.legacy.lpadRpadAlwaysReturnString", false);
+}
+
 static struct sc_error *pad(struct sc_call *c) {
-    if (type(c, 0)->id == SC_T_BINARY && (c->n == 2 || type(c, 2)->id == SC_T_BINARY)) {
+    if (sc_an_pads_bytes(c) && (c->n == 2 || type(c, 2)->id == SC_T_BINARY)) {
         SC_TRY(sc_an_want(c, 1, SC_WANT_TYPE, of(SC_T_INT)));
         return sc_an_build(c, type(c, 0));
     }
