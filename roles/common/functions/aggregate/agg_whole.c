@@ -39,7 +39,7 @@ static struct sc_error *count_values(const struct sc_agg_fn *f, const struct gro
     qsort(x, n, sizeof *x, by_value);
     for (uint32_t i = 1; i < n; i++)
         if (__builtin_add_overflow(x[i].n, x[i - 1].n, &x[i].n))
-            return sc_error_at(SC_ERR(ARITHMETIC_OVERFLOW, {"message", "Overflow in the sum of the frequencies"}, {"alternative", ""}, {"config", ""}), f->agg->at);
+            return sc_error_at(SC_ERR(FREQUENCY_OVERFLOW, {NULL, NULL}), f->agg->at);
     *ret = x;
     *ret_n = n;
     return NULL;

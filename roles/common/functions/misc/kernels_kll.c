@@ -1,6 +1,7 @@
 /* Functions of KLL sketches. Those of one kind stand together in functions.def: of bigints, floats and doubles. */
 #include "roles/common/sketch/kll.h"
 #include "roles/common/expr/eval/nested.h"
+#include "roles/common/value/text.h"
 
 static enum sc_kll_kind kind_of(const struct sc_call *c) { return (enum sc_kll_kind)((c->e->fn - SC_F_KLL_SKETCH_GET_N_BIGINT) % 3); }
 
@@ -79,6 +80,12 @@ static struct sc_error *merge(struct sc_call *c, uint32_t i, struct sc_buf *b) {
 }
 SC_TEXTS(k_merge, merge)
 
+static void put_real_item(struct sc_buf *b, const char *name, double value, enum sc_kll_kind kind) {
+    char text[SC_TEXT_MAX];
+    size_t n = kind == SC_KLL_FLOAT ? sc_text_f32(text, (float)value) : sc_text_f64(text, value);
+    sc_put_fmt(b, "   %-23s: %.*s\n", name, (int)n, text);
+}
+
 static struct sc_error *to_string(struct sc_call *c, uint32_t i, struct sc_buf *b) {
     static const char *const names[] = {"Longs", "Floats", "Doubles"};
     struct sc_kll *s;
@@ -88,7 +95,10 @@ static struct sc_error *to_string(struct sc_call *c, uint32_t i, struct sc_buf *
     sc_put_fmt(b, "\n### KllKll%sSketch Summary:\n   K                      : %u\n   N                      : %" PRIu64 "\n   Levels                 : %u\n   Retained Items         : %u\n",
                names[kind_of(c)], s->k, s->n, s->levels, kept);
     if (s->n && kind_of(c) == SC_KLL_LONG) sc_put_fmt(b, "   Min Item               : %" PRId64 "\n   Max Item               : %" PRId64 "\n", s->min.i, s->max.i);
-    if (s->n && kind_of(c) != SC_KLL_LONG) sc_put_fmt(b, "   Min Item               : %g\n   Max Item               : %g\n", s->min.d, s->max.d);
+    if (s->n && kind_of(c) != SC_KLL_LONG) {
+        put_real_item(b, "Min Item", s->min.d, kind_of(c));
+        put_real_item(b, "Max Item", s->max.d, kind_of(c));
+    }
     return NULL;
 }
 SC_TEXTS(k_to_string, to_string)
