@@ -2,6 +2,7 @@
 #include "functions.h"
 #include "roles/driver/compiler/analyzer/expression/expression.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
+#include "roles/common/functions/misc/java_methods.h"
 
 static const struct {
     const char *class, *method, *args;
@@ -15,24 +16,6 @@ static const struct {
 };
 
 static const struct sc_type *type(const struct sc_call *c, uint32_t i) { return c->args[i].e->type; }
-static bool is_java_number(const struct sc_type *t) { return t->id >= SC_T_INT && t->id <= SC_T_DOUBLE; }
-
-static bool takes(const char *letters, const struct sc_call *c) {
-    const struct sc_type *number = NULL;
-    if (strlen(letters) != c->n - 2) return false;
-    for (uint32_t i = 2; i < c->n; i++) {
-        const struct sc_type *t = type(c, i);
-        char letter = letters[i - 2];
-        bool fits = letter == 's'   ? sc_type_is_string(t)
-                    : letter == 'b' ? t->id == SC_T_BOOLEAN
-                    : letter == 'i' ? t->id == SC_T_INT
-                    : letter == 'd' ? t->id == SC_T_DOUBLE
-                                    : is_java_number(t) && (!number || number->id == t->id);
-        if (!fits) return false;
-        if (letter == 'n') number = t;
-    }
-    return true;
-}
 
 /* The names of class and method are constant strings, what follows plain values. */
 static struct sc_error *check(struct sc_call *c) {
@@ -54,22 +37,61 @@ static struct sc_error *check(struct sc_call *c) {
     return NULL;
 }
 
+static struct sc_error *literal(const struct sc_call *c, enum sc_type_id id, struct sc_value v, struct sc_typed *ret) {
+    *ret = (struct sc_typed){.e = sc_expr_literal(c->f->an->a, sc_type_of(id), v), .label = c->label, .at = c->ast->at};
+    SC_TRY_ALLOC(ret->e);
+    return NULL;
+}
+
+/* Pattern.matches(regex, input): the whole input must match. */
+static struct sc_error *matches(struct sc_call *c, struct sc_typed *ret) {
+    struct sc_typed parts[3] = {[1] = c->args[2]};
+    struct sc_typed args[2] = {c->args[3]};
+    SC_TRY(literal(c, SC_T_STRING, (struct sc_value){.s = SC_STR("\\A(?:")}, &parts[0]));
+    SC_TRY(literal(c, SC_T_STRING, (struct sc_value){.s = SC_STR(")\\z")}, &parts[2]));
+    SC_TRY(sc_an_apply(c, SC_F_CONCAT, parts, 3, &args[1]));
+    return sc_an_apply(c, SC_F_RLIKE, args, 2, ret);
+}
+
+/* Calls the function that stands in for a method, with the arguments that the method implies. */
+static struct sc_error *stand_in(struct sc_call *c, enum sc_fn fn, const char *method, struct sc_typed *ret) {
+    struct sc_typed args[2] = {{.label = c->label, .at = c->ast->at}};
+    switch (fn) {
+    case SC_F_RLIKE: return matches(c, ret);
+    case SC_F_UNIX_MILLIS:
+        SC_TRY(sc_an_stable(c->f, SC_F_CURRENT_TIMESTAMP, &args[0].e));
+        return sc_an_apply(c, fn, args, 1, ret);
+    case SC_F_SHA2:
+        args[0] = c->args[2];
+        SC_TRY(literal(c, SC_T_INT, (struct sc_value){.i = strtol(method + strlen("sha"), NULL, 10)}, &args[1]));
+        return sc_an_apply(c, fn, args, 2, ret);
+    default: return sc_an_apply(c, fn, c->args + 2, c->n - 2, ret);
+    }
+}
+
 struct sc_error *sc_an_reflect(struct sc_call *c) {
     struct sc_typed r;
     bool tries = c->fn == SC_F_TRY_REFLECT, known = false;
     size_t k = 0;
     SC_TRY(check(c));
     struct sc_str class = c->args[0].e->value->s, method = c->args[1].e->value->s;
+    const struct sc_expr **args = SC_NEW_N(c->f->an->a, const struct sc_expr *, c->n);
+    SC_TRY_ALLOC(args);
+    for (uint32_t i = 2; i < c->n; i++) args[i - 2] = c->args[i].e;
+    c->mode = tries ? SC_TRY : SC_ANSI;
+    if (sc_java_find(class, method, args, c->n - 2)) {
+        c->fn = SC_F_JAVA_CALL;
+        return sc_an_build(c, sc_type_of(SC_T_STRING));
+    }
+    known = sc_java_has_class(class);
     for (; k < SC_COUNTOF(methods); k++) {
         bool here = sc_str_eqc(class, methods[k].class);
         known |= here;
-        if (here && methods[k].args && sc_str_eqc(method, methods[k].method) && takes(methods[k].args, c)) break;
+        if (here && methods[k].args && sc_str_eqc(method, methods[k].method) && sc_java_accepts(methods[k].args, args, c->n - 2)) break;
     }
     const struct sc_param p[] = {{"sqlExpr", sc_an_sql(c->f->an, c->label)}, {"className", SC_F(SC_STR_FMT, SC_STR_ARG(class))}, {"methodName", SC_F(SC_STR_FMT, SC_STR_ARG(method))}};
     if (k == SC_COUNTOF(methods)) return sc_error_at(sc_error_new(known ? SC_E_NO_JAVA_METHOD : SC_E_NO_JAVA_CLASS, p, SC_COUNTOF(p)), c->ast->at);
-    enum sc_fn fn = tries && methods[k].fn == SC_F_URL_DECODE ? SC_F_TRY_URL_DECODE : methods[k].fn;
-    c->mode = tries ? SC_TRY : SC_ANSI;
-    SC_TRY(sc_an_apply(c, fn, c->args + 2, c->n - 2, &r));
+    SC_TRY(stand_in(c, methods[k].fn, methods[k].method, &r));
     SC_TRY(sc_an_explicit_cast(c->f, &r, sc_type_of(SC_T_STRING), SC_ANSI, c->label));
     c->e = r.e;
     return NULL;
