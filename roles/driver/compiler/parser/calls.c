@@ -256,7 +256,7 @@ struct sc_error *sc_p_keyword_call(struct sc_parser *p, struct sc_ast_expr **ret
     case SC_KW_SESSION_USER:
     case SC_KW_USER: {
         static const char *const names[] = {[SC_KW_CURRENT_DATE] = "current_date", [SC_KW_CURRENT_TIME] = "current_time", [SC_KW_CURRENT_TIMESTAMP] = "current_timestamp",
-                                            [SC_KW_CURRENT_USER] = "current_user", [SC_KW_SESSION_USER] = "current_user", [SC_KW_USER] = "current_user"};
+                                            [SC_KW_CURRENT_USER] = "current_user", [SC_KW_SESSION_USER] = "session_user", [SC_KW_USER] = "user"};
         if (call) return NULL;
         uint32_t from = p->at;
         sc_p_next(p);

@@ -311,6 +311,7 @@ struct sc_error *sc_an_call(struct sc_frame *f, const struct sc_ast_expr *x, str
         bool found;
         SC_TRY(sc_an_in_from(f, x, ret, &found));
         if (!found) SC_TRY(sc_an_shadowing_arg(f, x, ret, &found));
+        if (!found && sc_str_ends(x->name.parts[0], SC_STR("user"))) SC_TRY(sc_an_niladic(f, x, ret, &found));
         if (found) return NULL;
     }
     struct sc_call c = {.f = f, .ast = x, .mode = f->an->types.ansi ? SC_ANSI : SC_LEGACY};
