@@ -1,0 +1,133 @@
+#!/usr/bin/env python3
+"""A setting that has no effect warns once, however it is set; harmless ones stay quiet."""
+
+import ctypes
+import os
+import re
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from harness import WAIT_S, environment  # noqa: E402
+
+BUILD = Path(os.environ.get("SC_BUILD", "build")).resolve()
+
+IGNORED = {
+    "spark.authenticate": "true",
+    "spark.dynamicAllocation.enabled": "true",
+    "spark.eventLog.enabled": "TRUE",
+    "spark.executor.heartbeatInterval": "3s",
+    "spark.hadoop.fs.s3a.secret.key": "hunter2",
+    "spark.io.encryption.enabled": "true",
+    "spark.speculation": "true",
+    "spark.sparkc.noSuchSetting": "1",
+    "spark.sql.catalog.lake": "org.example.Catalog",
+    "spark.sql.crossJoin.enabled": "false",
+    "spark.sql.extensions": "org.example.Extensions",
+    "spark.sql.legacy.somethingOld": "true",
+    "spark.ssl.ui.enabled": "true",
+}
+QUIET = {
+    "x": "1",
+    "spark.myapp.input": "/data",
+    "spark.serializer": "org.apache.spark.serializer.KryoSerializer",
+    "spark.sql.codegen.wholeStage": "false",
+    "spark.sql.cbo.enabled": "true",
+    "spark.sql.legacy.statisticalAggregate": "true",
+    "spark.sql.legacy.doLooseUpcast": "false",
+    "spark.executor.heartbeatInterval": "10000ms",
+    "spark.speculation": "FALSE",
+    "spark.ssl.enabled": "false",
+}
+MISSPELLED = {
+    "spark.sql.ansi.enable": "spark.sql.ansi.enabled",
+    "spark.sql.ansi": "spark.sql.ansi.enabled",
+    "spark.sql.casesensitive": "spark.sql.caseSensitive",
+    "spark.sql.legacy.sizeOfNul": "spark.sql.legacy.sizeOfNull",
+    "spark.sql.timeZone": "spark.sql.session.timeZone",
+    "sprak.sql.shuffle.partitions": "spark.sql.shuffle.partitions",
+}
+
+
+def warnings(directory, *arguments, script="SELECT 1"):
+    command = [BUILD / "sparkc", "sql", "-S", "--master", "local[1]", *arguments, "-e", script]
+    done = subprocess.run(
+        command, capture_output=True, text=True, timeout=WAIT_S, cwd=directory, env=environment(directory), check=True
+    )
+    return [line for line in done.stderr.splitlines() if line.startswith("WARN")]
+
+
+def keys_of(lines):
+    return sorted(re.search(r"The setting (\S+) ", line)[1] for line in lines)
+
+
+def as_options(settings):
+    return [word for key, value in settings.items() for word in ("--conf", f"{key}={value}")]
+
+
+def options_warn_without_showing_values(directory):
+    lines = warnings(directory, *as_options(IGNORED))
+    assert keys_of(lines) == sorted(IGNORED), lines
+    assert "hunter2" not in "".join(lines)
+
+
+def a_properties_file_warns_unless_an_option_restores_the_default(directory):
+    path = Path(directory) / "job.conf"
+    path.write_text("spark.eventLog.enabled true\nspark.speculation true\n")
+    lines = warnings(directory, "--properties-file", path, "--conf", "spark.speculation=false")
+    assert keys_of(lines) == ["spark.eventLog.enabled"], lines
+
+
+def set_warns_once(directory):
+    script = "SET spark.sql.pivotMaxValues=5; SET spark.sql.pivotMaxValues=6; SET spark.sql.legacy.somethingOld=true"
+    lines = warnings(directory, script=script)
+    assert keys_of(lines) == ["spark.sql.legacy.somethingOld", "spark.sql.pivotMaxValues"], lines
+
+
+def defaults_and_harmless_keys_stay_quiet(directory):
+    assert warnings(directory, *as_options(QUIET), script="SET y=2; SET hivevar:day=monday") == []
+
+
+def a_misspelling_names_the_intended_key(directory):
+    lines = warnings(directory, script=";".join(f"SET {key}=false" for key in MISSPELLED))
+    assert dict(re.search(r"setting (\S+) .* mean (\S+)\?", line).groups() for line in lines) == MISSPELLED, lines
+
+
+def the_c_api_returns_the_warning(directory):
+    library = ctypes.CDLL(str(BUILD / "libsparkc.so"))
+    library.sparkc_open.restype = ctypes.c_void_p
+    library.sparkc_next_warning.restype = ctypes.c_char_p
+    settings = {"spark.ui.enabled": "false", "spark.local.dir": directory, "spark.speculation": "true"}
+    words = [word.encode() for pair in settings.items() for word in pair]
+    error = ctypes.c_void_p()
+    session = ctypes.c_void_p(library.sparkc_open((ctypes.c_char_p * (len(words) + 1))(*words), ctypes.byref(error)))
+    assert session
+    lines = [line.decode() for line in iter(lambda: library.sparkc_next_warning(session), None)]
+    library.sparkc_close(session)
+    assert keys_of(lines) == ["spark.speculation"], lines
+
+
+def main():
+    failed = False
+    for test in (
+        options_warn_without_showing_values,
+        a_properties_file_warns_unless_an_option_restores_the_default,
+        set_warns_once,
+        defaults_and_harmless_keys_stay_quiet,
+        a_misspelling_names_the_intended_key,
+        the_c_api_returns_the_warning,
+    ):
+        with tempfile.TemporaryDirectory() as directory:
+            try:
+                test(directory)
+                print(f"ok {test.__name__}")
+            except (AssertionError, subprocess.CalledProcessError) as error:
+                print(f"not ok {test.__name__}: {error}")
+                failed = True
+    return failed
+
+
+if __name__ == "__main__":
+    sys.exit(main())
