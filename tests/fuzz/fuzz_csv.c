@@ -6,7 +6,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     static const char *const choices[][3] = {{"header", "false", "true"}, {"inferSchema", "true", "false"}, {"multiLine", "false", "true"},
                                              {"ignoreLeadingWhiteSpace", "false", "true"}, {"escape", "\\", "\""}, {"comment", "", "#"},
-                                             {"mode", "PERMISSIVE", "DROPMALFORMED"}};
+                                             {"mode", "PERMISSIVE", "DROPMALFORMED"}, {"sparkc.skipTitles", "false", "true"}};
     static const char *const paths[] = {"x.csv", "x.gz", "x.zst", "x.csv"};
     struct sc_option o[SC_COUNTOF(choices)];
     if (size < 2) return 0;

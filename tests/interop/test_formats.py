@@ -145,7 +145,8 @@ def main():
         csv.write_csv(sheet, Path(d) / "x.csv")
         types = itertools.chain(*(("-t", f"{n}={t}") for n, t in kinds.items()))
         rows = [r.replace("\t\t", "\t\\N\t") for r in rows_of(sheet)]  # Spark reads an empty string as null
-        check("CSV", rows, scan("csv", "-o", "header=true", "-o", "escape=\"", *types, Path(d) / "x.csv"))
+        options = "-o", "header=true", "-o", "escape=\"", "-o", "positiveInf=inf"  # Spark's default is Inf
+        check("CSV", rows, scan("csv", *options, *types, Path(d) / "x.csv"))
 
         nested = pa.table({"a": [1, 2], "l": [[1, 2], None], "m": [{"x": 1}, {"x": 2}]})
         pq.write_table(nested, path)

@@ -1,7 +1,10 @@
 #include "forms.h"
 
 #include "roles/common/value/datetime/calendar.h"
+#include "detected.h"
+#include "numbers.h"
 #include "print.h"
+#include "roles/common/value/datetime/pattern_locale.h"
 #include "roles/common/value/text.h"
 #include "roles/common/value/value_text.h"
 
@@ -46,7 +49,21 @@ static struct sc_error *pattern(const struct sc_forms_env *env, const struct sc_
                                 const struct sc_pattern **ret) {
     if ((!o && !env->writing) || !holds(env->type, of)) return NULL;
     const struct sc_pattern_env p = {.zone = f->zone, .policy = env->policy, .ntz = of == SC_T_TIMESTAMP_NTZ};
-    return sc_pattern_open(env->a, o ? o->value : sc_str_c(usual), env->writing ? SC_PATTERN_FORMAT : SC_PATTERN_PARSE, &p, ret);
+    enum sc_pattern_use use = env->writing ? SC_PATTERN_FORMAT : SC_PATTERN_PARSE;
+    SC_TRY(sc_pattern_open(env->a, o ? o->value : sc_str_c(usual), use, &p, ret));
+    return f->locale.n ? sc_pattern_localize(env->a, f->locale, ret) : NULL;
+}
+
+static struct sc_error *read_locale(const struct sc_forms_env *env, struct sc_str tag, struct sc_forms *f) {
+    if (sc_locale_is_default(tag))
+        return NULL;
+    f->locale = tag;
+    if (env->writing) /* numbers are written alike in every locale */
+        return NULL;
+    struct sc_number_symbols *symbols = SC_NEW(env->a, struct sc_number_symbols);
+    SC_TRY_ALLOC(symbols);
+    f->numbers = symbols;
+    return sc_locale_numbers(env->a, tag, symbols);
 }
 
 struct sc_error *sc_forms_read(const struct sc_forms_env *given, const struct sc_option *o, uint32_t n, struct sc_forms *ret) {
@@ -58,8 +75,9 @@ struct sc_error *sc_forms_read(const struct sc_forms_env *given, const struct sc
     SC_TRY(sc_zone_load(env->a, x ? x->value : env->zone_name, &ret->zone));
     if ((x = sc_option_find(o, n, "mode"))) ret->mode = mode(x->value);
     if ((x = sc_option_find(o, n, "columnNameOfCorruptRecord"))) ret->corrupt = x->value;
-    if ((x = sc_option_find(o, n, "locale")) && !sc_str_starts(x->value, SC_STR("en")))
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("month and day names in the locale " SC_STR_FMT, SC_STR_ARG(x->value))});
+    if ((x = sc_option_find(o, n, "locale")))
+        SC_TRY(read_locale(env, x->value, ret));
+    ret->keep_identifiers = sc_option_is_on(o, n, SC_DETECTED_IDENTIFIERS);
     if ((x = sc_option_find(o, n, SC_PRINT_STYLE))) ret->binary = (uint8_t)sc_print_style(sc_arena_strndup(env->a, x->value.p, x->value.n));
     ret->fallback = env->policy == SC_PATTERN_LEGACY;
     if ((x = sc_option_find(o, n, "enableDateTimeParsingFallback"))) SC_TRY(sc_option_bool(x, &ret->fallback));
@@ -125,6 +143,13 @@ bool sc_forms_decimal(const struct sc_type *t, struct sc_str s, void *to) {
     return true;
 }
 
+bool sc_forms_local_decimal(const struct sc_forms *f, const struct sc_type *t, struct sc_str s, void *to) {
+    char plain[SC_NUMBER_TEXT_MAX];
+    if (!sc_forms_bare(s) || (f->numbers && !sc_number_delocalize(f->numbers, s, plain, &s)))
+        return false;
+    return sc_forms_decimal(t, s, to);
+}
+
 static inline bool digits2(const char *p, unsigned *ret) {
     unsigned a = (unsigned char)p[0] - (unsigned)'0', b = (unsigned char)p[1] - (unsigned)'0';
     *ret = a * 10 + b;
@@ -187,7 +212,7 @@ bool sc_forms_value(const struct sc_forms *f, const struct sc_type *t, struct sc
         *(float *)to = (float)d;
         return true;
     case SC_T_DOUBLE: return sc_parse_f64(s, to);
-    case SC_T_DECIMAL: return sc_forms_bare(s) && sc_forms_decimal(t, s, to);
+    case SC_T_DECIMAL: return sc_forms_local_decimal(f, t, s, to);
     case SC_T_STRING:
     case SC_T_CHAR:
     case SC_T_VARCHAR:

@@ -17,6 +17,9 @@ struct sc_forms {
     uint8_t mode;          /* enum sc_mode */
     uint8_t binary;        /* enum sc_print_as: how bytes are written; SC_PRINT_CAST when no one has said it */
     bool fallback;         /* texts that do not fit a pattern are read as CAST does */
+    bool keep_identifiers; /* SC_DETECTED_IDENTIFIERS */
+    struct sc_str locale;  /* empty: en-US */
+    const struct sc_number_symbols *numbers; /* of decimals in that locale; NULL: 1,234.5 */
 };
 
 struct sc_forms_env {
@@ -67,6 +70,8 @@ bool sc_forms_store_int(const struct sc_type *t, int64_t v, void *to);
 /* Decimals may have commas, but no blanks around them. */
 static inline bool sc_forms_bare(struct sc_str s) { return s.n && (unsigned char)s.p[0] > ' ' && (unsigned char)s.p[s.n - 1] > ' '; }
 bool sc_forms_decimal(const struct sc_type *t, struct sc_str s, void *to);
+/* A decimal as the option `locale` spells it. */
+bool sc_forms_local_decimal(const struct sc_forms *f, const struct sc_type *t, struct sc_str s, void *to);
 
 /* Appends the value of a row that is not null and not nested: numbers, dates, … as text formats write them. */
 void sc_forms_put(const struct sc_forms *f, struct sc_buf *out, const struct sc_vec *v, uint32_t row);

@@ -25,6 +25,8 @@ static struct sc_str last_name(struct sc_str path) {
 /* Spark reads no file whose name begins with _ or ., but folders of a partition such as _day=1. */
 static bool is_hidden(const struct sc_file_info *f) {
     struct sc_str name = last_name(f->path);
+    if (sc_str_ends(name, SC_STR("._COPYING_"))) /* `hdfs dfs -put` is still writing it */
+        return true;
     return name.n && (name.p[0] == '.' || (name.p[0] == '_' && !(f->is_dir && memchr(name.p, '=', name.n))));
 }
 

@@ -7,8 +7,8 @@
 /* Local files: `/x`, `x`, `file:/x`, `file:///x`. Static; any thread. */
 const struct sc_storage *sc_storage_local(void);
 
-/* Expands a path of a query: a file, a folder (recursively; names that begin with `_` or `.` are left out) or a glob with
- * * ? [] {}. Files sorted by path. PATH_NOT_FOUND when nothing matches. */
+/* Expands a path of a query: a file, a folder (recursively; names that begin with `_` or `.` or end with `._COPYING_`
+ * are left out) or a glob with * ? [] {}. Files sorted by path. PATH_NOT_FOUND when nothing matches. */
 struct sc_error *sc_storage_expand(struct sc_arena *a, const struct sc_storage *s, struct sc_str path, struct sc_file_info **ret, size_t *ret_n);
 
 /* Makes relative names of local files absolute: executors, which open them, work in folders of their own. */

@@ -7,6 +7,8 @@
 #include "merge.h"
 #include "partitions.h"
 #include "roles/common/conf/packages.h"
+#include "roles/common/formats/detect/detect.h"
+#include "roles/common/formats/options/options.h"
 #include "roles/common/serde/forms.h"
 #include "transaction.h"
 
@@ -142,12 +144,20 @@ static struct sc_error *check_names(const struct sc_scope *s, const struct sc_sc
     return NULL;
 }
 
+/* Formats whose files cannot be empty. Spark skips an empty file all the same. */
+static bool has_magic(const struct sc_format *f) {
+    return strcmp(f->name, "parquet") == 0 || strcmp(f->name, "avro") == 0;
+}
+
 /* Without merging the first file speaks for all, as in Spark. */
 static struct sc_error *schema(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t, struct sc_relation *r) {
     if (t->n_columns) return declared(a, t, &r->schema);
-    if (!r->n_files)
-        return SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", SC_F(SC_STR_FMT, SC_STR_ARG(t->format))}, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(t->path))});
     const struct sc_format *f = sc_format_find(t->format);
+    bool has_schema = r->n_files && !(f && has_magic(f));
+    for (uint32_t i = 0; i < r->n_files && !has_schema; i++)
+        has_schema = r->files[i].schema.n || !r->files[i].rows_known; /* else it is empty: see look */
+    if (!has_schema)
+        return SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", SC_F(SC_STR_FMT, SC_STR_ARG(t->format))}, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(t->path))});
     if (f && f->merge) {
         SC_TRY(f->merge(a, r->files, r->n_files, r->options, r->n_options, &r->schema));
         return check_names(s, &r->schema);
@@ -200,14 +210,31 @@ static struct sc_error *add_width(struct sc_arena *a, const struct sc_table *t, 
     struct sc_str corrupt = named ? named->value : SC_STR("_corrupt_record");
     uint32_t n = r->schema.n - (t->n_columns ? t->n_partition : 0);
     for (uint32_t i = 0; i < r->schema.n; i++) n -= sc_str_eq(r->schema.fields[i].name, corrupt);
-    struct sc_option *o = &r->options[r->n_options++];
-    *o = (struct sc_option){SC_STR(SC_WIDTH_OPTION), sc_str_c(sc_arena_printf(a, "%u", n))};
-    return o->value.p ? NULL : sc_error_no_memory();
+    return sc_options_append(a, &r->options, &r->n_options, SC_STR(SC_WIDTH_OPTION), sc_str_c(SC_F("%u", n)));
+}
+
+/* Completes the options from the settings and from a sample of the files, and warns about what will be misread. */
+static struct sc_error *complete_options(struct entry *x, const struct sc_scope *s, const struct sc_table *t,
+                                         const struct sc_format *f) {
+    struct sc_arena *a = &x->shared.mem;
+    struct sc_relation *r = &x->rel;
+    struct sc_detect_table table = {.name = r->name, .format = f->name, .files = x->files, .n_files = x->n_files};
+    sc_options_check_names(s->env->warner, r->format, t->options, t->n_options);
+    SC_TRY(sc_options_add_settings(a, s->conf, r->format, &r->options, &r->n_options));
+    if (t->n_columns) {
+        SC_TRY(declared(a, t, &table.declared));
+        table.declared.n -= t->n_partition;
+    }
+    return sc_detect(a, s->env, &table, &r->options, &r->n_options);
 }
 
 /* Looks into a file; one that is damaged counts as empty where the table says so. */
 static struct sc_error *look(struct sc_arena *a, const struct sc_format *f, const struct sc_reader_env *env, const struct sc_file_info *file, const struct sc_relation *r,
                              struct sc_file_facts *ret) {
+    if (!file->size && has_magic(f)) {
+        *ret = (struct sc_file_facts){.rows_known = true};
+        return NULL;
+    }
     struct sc_error *e = f->inspect(a, env, file, r->options, r->n_options, ret);
     if (!e || e->cls != SC_E_FILE_CORRUPT || !sc_option_is_on(r->options, r->n_options, "ignoreCorruptFiles")) return e;
     sc_error_free(e);
@@ -232,6 +259,7 @@ static struct sc_error *inspect(struct entry *x, const struct sc_scope *s, const
     SC_TRY(add_missing(a, t, r));
     for (size_t i = 0; i < SC_COUNTOF(fallbacks); i++)
         if (fallback(s, t, i)) SC_TRY_ALLOC((r->options[r->n_options++] = (struct sc_option){sc_str_c(fallbacks[i].option), sc_arena_str(a, sc_str_c(fallback(s, t, i)))}).value.p);
+    SC_TRY(complete_options(x, s, t, f));
     struct sc_reader_env env = *s->env;
     env.schema_known = t->n_columns != 0;
     for (; r->n_files < x->n_files; r->n_files++) {
@@ -250,7 +278,14 @@ static struct sc_error *inspect(struct entry *x, const struct sc_scope *s, const
 /* ---- the cache ---- */
 
 static struct sc_error *make_key(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t, struct sc_str *ret) {
+    struct sc_option *settings = NULL;
+    uint32_t n_settings = 0;
+    SC_TRY(sc_options_add_settings(a, s->conf, t->format, &settings, &n_settings));
     struct sc_buf b = {0};
+    for (uint32_t i = 0; i < n_settings; i++) {
+        sc_put_str(&b, settings[i].key);
+        sc_put_str(&b, settings[i].value);
+    }
     struct sc_str parts[] = {t->schema, t->name, t->format, t->path};
     for (size_t i = 0; i < SC_COUNTOF(parts); i++) {
         sc_put_varint(&b, parts[i].n);

@@ -38,6 +38,10 @@ static struct sc_error *inspect(struct sc_arena *a, const struct sc_reader_env *
     if (!path.p || !ret->schema.fields || !ret->splits) return sc_error_no_memory();
     for (uint32_t i = 0; i < ret->schema.n; i++) ret->schema.fields[i] = (struct sc_field){sc_str_c(columns[i].name), sc_type_of(columns[i].type), true};
     ret->splits[0] = (struct sc_split){.path = path, .len = file->size, .file_size = file->size, .mtime_us = file->mtime_us, .rows = 1};
+    if (!file->size) { /* Spark makes no split of an empty file */
+        ret->n_splits = 0;
+        ret->rows = 0;
+    }
     return NULL;
 }
 

@@ -1,9 +1,10 @@
 /* What planning learns of a CSV file: names from the first record, types from its records with inferSchema, byte ranges as splits. */
 #include "roles/common/formats/io/recode.h"
-#include "reader.h"
+#include "layout.h"
 
 /* Spark's makeSafeHeader: a missing name becomes _c<place>, one that comes twice (in any case) gets its place behind it. */
-static struct sc_error *name_columns(struct sc_arena *a, const struct sc_csv_options *o, struct sc_csv_scan *s, struct sc_schema *ret) {
+struct sc_error *sc_csv_name_columns(struct sc_arena *a, const struct sc_csv_options *o, struct sc_csv_scan *s,
+                                     struct sc_schema *ret) {
     *ret = (struct sc_schema){s->n_fields, SC_NEW_N(a, struct sc_field, s->n_fields)};
     struct sc_str *given = SC_NEW_N(a, struct sc_str, s->n_fields);
     if (!ret->fields || !given) return sc_error_no_memory();
@@ -19,9 +20,19 @@ static struct sc_error *name_columns(struct sc_arena *a, const struct sc_csv_opt
     return NULL;
 }
 
+static void guess_type(const struct sc_csv_options *o, enum sc_csv_style style, struct sc_str s,
+                       struct sc_zone_cache *zones, struct sc_csv_guess *g) {
+    char standard[SC_NUMBER_TEXT_MAX];
+    if (!style || !sc_csv_standardize(style, &s, standard)) {
+        sc_csv_infer(o, s, zones, g);
+        return;
+    }
+    sc_csv_infer(&(struct sc_csv_options){.forms.zone = o->forms.zone, .prefer_date = o->prefer_date}, s, zones, g);
+}
+
 /* From the records that fall into the sample, evenly spread; `found`: there is a first one. */
 static struct sc_error *guess_types(struct sc_csv_records *r, const struct sc_csv_options *o, bool found, struct sc_zone_cache *zones, struct sc_csv_guess *g,
-                                    struct sc_file_facts *ret) {
+                                    const enum sc_csv_style *styles, struct sc_file_facts *ret) {
     double due = 0;
     if (o->header && found) SC_TRY(sc_csv_records_step(r, &found));
     for (; found; ret->rows++) {
@@ -29,7 +40,8 @@ static struct sc_error *guess_types(struct sc_csv_records *r, const struct sc_cs
         due += o->sampling;
         for (uint32_t i = 0; i < n && due >= 1; i++) {
             struct sc_str s;
-            if (g[i].type != SC_T_STRING && sc_csv_present(&r->scan, &r->scan.fields[i], &s) && s.n) sc_csv_infer(o, s, zones, &g[i]);
+            if (g[i].type != SC_T_STRING && sc_csv_present(&r->scan, &r->scan.fields[i], &s) && s.n)
+                guess_type(o, styles[i], s, zones, &g[i]);
         }
         if (due >= 1) due -= 1;
         SC_TRY(sc_csv_records_step(r, &found));
@@ -38,14 +50,20 @@ static struct sc_error *guess_types(struct sc_csv_records *r, const struct sc_cs
     return NULL;
 }
 
-static struct sc_error *infer_types(struct sc_arena *a, struct sc_csv_records *r, const struct sc_csv_options *o, bool found, struct sc_file_facts *ret) {
+static struct sc_error *infer_types(struct sc_arena *a, struct sc_csv_records *r, const struct sc_csv_options *o, bool found,
+                                    const struct sc_option *options, uint32_t n_options, struct sc_file_facts *ret) {
     struct sc_csv_guess *g = SC_NEW_N(a, struct sc_csv_guess, ret->schema.n);
     struct sc_zone_cache zones = {.n = 0};
     SC_TRY_ALLOC(g);
-    struct sc_error *e = guess_types(r, o, found, &zones, g, ret);
+    enum sc_csv_style *styles = SC_NEW_N(a, enum sc_csv_style, ret->schema.n);
+    SC_TRY_ALLOC(styles);
+    for (uint32_t i = 0; i < ret->schema.n; i++)
+        styles[i] = sc_csv_style_of(options, n_options, ret->schema.fields[i].name);
+    struct sc_error *e = guess_types(r, o, found, &zones, g, styles, ret);
     sc_zone_cache_free(&zones);
     for (uint32_t i = 0; i < ret->schema.n && !e; i++) {
-        ret->schema.fields[i].type = sc_csv_guessed(a, &g[i]);
+        /* A column without values stays VOID until sc_csv_merge has seen the other files. */
+        ret->schema.fields[i].type = g[i].type == SC_T_VOID ? sc_type_of(SC_T_VOID) : sc_csv_guessed(a, &g[i]);
         if (!ret->schema.fields[i].type) e = sc_error_no_memory();
     }
     return e;
@@ -65,9 +83,10 @@ struct sc_error *sc_csv_inspect(struct sc_arena *a, const struct sc_reader_env *
     if (env->schema_known) return NULL;
     const struct sc_split whole = {.path = file->path, .len = file->size, .file_size = file->size, .mtime_us = file->mtime_us};
     struct sc_error *e = sc_csv_records_open(&r, &o, env, &whole);
+    if (!e) e = sc_csv_skip_titles(&r);
     if (!e) e = sc_csv_records_step(&r, &found);
-    if (!e && found) e = name_columns(a, &o, &r.scan, &ret->schema);
-    if (!e && o.infer) e = infer_types(a, &r, &o, found, ret);
+    if (!e && found) e = sc_csv_name_columns(a, &o, &r.scan, &ret->schema);
+    if (!e && o.infer) e = infer_types(a, &r, &o, found, options, n_options, ret);
     sc_csv_records_close(&r);
     return e;
 }

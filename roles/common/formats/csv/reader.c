@@ -2,6 +2,7 @@
 
 #include <ctype.h>
 
+#include "layout.h"
 #include "roles/common/formats/scan/stages.h"
 #include "roles/common/serde/csv/index.h"
 #include "roles/common/value/numeral.h"
@@ -15,6 +16,7 @@ struct column {
     unsigned char *data;
     uint64_t *valid;
     bool has_nulls;
+    enum sc_csv_style style;
 };
 
 struct reader {
@@ -60,6 +62,8 @@ static struct sc_error *make_columns(struct reader *r) {
         r->cols[i] = (struct column){.type = f->type, .size = size, .at = i == r->corrupt ? NO_COLUMN : place_of(r, i),
                                      .data = sc_arena_zalloc(&r->mem, r->batch_rows, size), .valid = SC_NEW_N(&r->mem, uint64_t, SC_BITS_WORDS(r->batch_rows))};
         if (!r->cols[i].data || !r->cols[i].valid) return sc_error_no_memory();
+        if (sc_phys_of(f->type) != SC_P_STR) /* strings would refer to the rewritten text */
+            r->cols[i].style = sc_csv_style_of(r->scan->options, r->scan->n_options, f->name);
         r->vecs[i] = (struct sc_vec){.type = f->type, .phys = sc_phys_of(f->type), .form = SC_FLAT, .data = r->cols[i].data};
     }
     return NULL;
@@ -94,10 +98,41 @@ static struct sc_error *make_index(struct reader *r) {
     return NULL;
 }
 
-static struct sc_error *take_split(struct reader *r, const struct sc_split *s) {
+/* Reads the header and takes the columns from where it names them. Those that it lacks are null. */
+static struct sc_error *match_header(struct reader *r) {
+    struct sc_arena scratch = {0};
+    struct sc_schema header = {0};
     bool found = false;
+    SC_TRY(sc_csv_records_step(&r->records, &found));
+    if (!found)
+        return NULL;
+    struct sc_error *e = sc_csv_name_columns(&scratch, &r->options, &r->records.scan, &header);
+    for (uint32_t i = 0; i < r->scan->table.n && !e; i++)
+        if (i != r->corrupt)
+            r->cols[i].at = sc_csv_find_column(&header, r->scan->table.fields[i].name, r->cols[i].at);
+    if (r->n_fields)
+        r->n_fields = header.n;
+    sc_arena_free(&scratch);
+    return e;
+}
+
+static struct sc_error *open_records(struct reader *r, const struct sc_split *s) {
     sc_csv_records_close(&r->records);
     SC_TRY(sc_csv_records_open(&r->records, &r->options, &r->env, s));
+    return s->off ? NULL : sc_csv_skip_titles(&r->records);
+}
+
+static struct sc_error *take_split(struct reader *r, const struct sc_split *s) {
+    bool found = false;
+    if (r->options.by_name) { /* every split needs the header */
+        struct sc_split from_start = *s;
+        from_start.off = 0;
+        from_start.len += s->off;
+        SC_TRY(open_records(r, &from_start));
+        SC_TRY(match_header(r));
+        return s->off ? open_records(r, s) : NULL;
+    }
+    SC_TRY(open_records(r, s));
     if (!r->options.header || s->off) return NULL;
     SC_TRY(sc_csv_records_step(&r->records, &found));
     return found && r->options.check_header ? check_header(r) : NULL;
@@ -147,11 +182,18 @@ static void put_null(struct column *c, uint32_t row) {
     c->has_nulls = true;
 }
 
+static bool parse_field(struct reader *r, const struct column *c, struct sc_str text, void *to) {
+    char standard[SC_NUMBER_TEXT_MAX];
+    if (!c->style || !sc_csv_standardize(c->style, &text, standard))
+        return sc_csv_value(&r->options, c->type, text, &r->zones, to);
+    return sc_forms_value(&(struct sc_forms){.zone = r->options.forms.zone}, c->type, text, &r->zones, to);
+}
+
 /* False when the field is no value of the column's type: it is null then. */
 static bool put_field(struct reader *r, struct column *c, uint32_t row, struct sc_csv_field *f) {
     struct sc_str text;
     bool present = sc_csv_present(&r->records.scan, f, &text);
-    bool is_set = present && sc_csv_value(&r->options, c->type, text, &r->zones, c->data + (size_t)row * c->size);
+    bool is_set = present && parse_field(r, c, text, c->data + (size_t)row * c->size);
     if (is_set) sc_bit_set(c->valid, row);
     else put_null(c, row);
     return is_set == present;
@@ -187,7 +229,8 @@ __attribute__((always_inline)) static inline uint32_t put_column_of(enum sc_type
 /* Of the first n records of the index, from `row` on. Returns how many of them need nothing more. */
 static uint32_t put_column(struct reader *r, struct column *c, uint32_t row, uint32_t n) {
     for (uint32_t i = row; i < row + n; i = (i | 63) + 1) c->valid[i / 64] |= ~(uint64_t)0 << i % 64;
-    switch (c->type->id) {
+    bool is_regional = c->style || (c->type->id == SC_T_DECIMAL && r->options.forms.numbers);
+    switch (is_regional ? SC_T_VOID : c->type->id) {
     case SC_T_BYTE:
     case SC_T_SHORT:
     case SC_T_INT: return put_column_of(c->type->id, r, c, row, n);
@@ -292,6 +335,7 @@ static struct sc_error *reader_next(struct sc_scan_reader *base, struct sc_batch
 }
 
 const struct sc_format sc_format_csv = {
-    .name = "csv", .inspect = sc_csv_inspect, .open = reader_open, .next = reader_next, .reopen = reader_reopen, .close = reader_close,
+    .name = "csv", .inspect = sc_csv_inspect, .merge = sc_csv_merge,
+    .open = reader_open, .next = reader_next, .reopen = reader_reopen, .close = reader_close,
     .suffix = sc_csv_suffix, .create = sc_csv_create, .put = sc_csv_put_batch, .finish = sc_csv_finish, .discard = sc_csv_discard,
 };

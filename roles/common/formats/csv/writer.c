@@ -13,6 +13,12 @@ struct writer {
 
 static struct writer *writer_of(struct sc_file_writer *w) { return SC_CONTAINER_OF(w, struct writer, base); }
 
+static void end_record(struct writer *w) {
+    if (w->options.crlf)
+        sc_put_u8(&w->out.text, '\r');
+    sc_put_u8(&w->out.text, w->options.line_end ? (uint8_t)w->options.line_end : '\n');
+}
+
 static struct sc_error *read_options(struct sc_arena *a, const char *zone, const struct sc_option *o, uint32_t n, struct sc_csv_options *ret) {
     const struct sc_forms_env env = {.a = a, .zone_name = sc_str_c(zone), .writing = true};
     return sc_csv_options_read(&env, o, n, ret);
@@ -53,9 +59,10 @@ struct sc_error *sc_csv_create(const struct sc_writer_env *env, const struct sc_
         sc_csv_discard(&w->base);
         return e;
     }
+    w->out.repair = true;
     if (w->options.header) {
         sc_csv_put_header(&w->options, &w->out.text, schema);
-        sc_put_u8(&w->out.text, w->options.line_end ? (uint8_t)w->options.line_end : '\n');
+        end_record(w);
     }
     *ret = &w->base;
     return NULL;
@@ -65,7 +72,7 @@ struct sc_error *sc_csv_put_batch(struct sc_file_writer *base, const struct sc_b
     struct writer *w = writer_of(base);
     for (uint32_t i = 0; i < sc_batch_count(b); i++) {
         SC_TRY(sc_csv_put(&w->options, &w->text, &w->out.text, b->cols, w->schema->n, sc_batch_row(b, i)));
-        sc_put_u8(&w->out.text, w->options.line_end ? (uint8_t)w->options.line_end : '\n');
+        end_record(w);
         SC_TRY(sc_outlet_flush(&w->out, false));
     }
     w->out.rows += sc_batch_count(b);

@@ -15,6 +15,7 @@ struct sc_outlet {
     struct sc_buf recoded, packed;
     uint64_t rows, bytes;   /* bytes: as written */
     bool begun;
+    bool repair;            /* set after opening: write U+FFFD for invalid UTF-8 */
 };
 
 /* The codec that the option `compression` (or codec) names; usual: none. */

@@ -16,9 +16,12 @@ static const struct {
 _Static_assert(SC_COUNTOF(packs) == SC_PACK_COUNT, "one row a codec");
 
 enum sc_pack sc_pack_of(struct sc_str path) {
+    const char *dot = path.n ? memrchr(path.p, '.', path.n) : NULL;
+    struct sc_str suffix = sc_str_sub(path, dot ? (size_t)(dot - path.p) : path.n, path.n);
     for (unsigned i = 1; i < SC_PACK_COUNT; i++)
-        if (sc_str_ends(path, sc_str_c(packs[i].suffix))) return (enum sc_pack)i;
-    return SC_PACK_NONE;
+        if (sc_str_ieqc(suffix, packs[i].suffix))
+            return (enum sc_pack)i;
+    return sc_str_ieqc(suffix, ".gzip") ? SC_PACK_GZIP : sc_str_ieqc(suffix, ".zstd") ? SC_PACK_ZSTD : SC_PACK_NONE;
 }
 
 bool sc_pack_named(struct sc_str name, enum sc_pack *ret) {

@@ -66,6 +66,12 @@ static void settle_order(struct sc_recode *r) {
     r->conv = conv;
 }
 
+/* After an invalid code unit, decoding must continue at the next unit, not at the next byte. */
+static size_t unit_bytes(const struct sc_recode *r) {
+    struct sc_str family = sc_str_sub(sc_str_c(r->encoding), 0, 6);
+    return sc_str_ieqc(family, "UTF-16") ? 2 : sc_str_ieqc(family, "UTF-32") ? 4 : 1;
+}
+
 /* Fills r->out from r->in as far as both go. */
 static void convert(struct sc_recode *r, bool at_end) {
     char *to = r->out;
@@ -80,7 +86,7 @@ static void convert(struct sc_recode *r, bool at_end) {
         memcpy(to, "\xef\xbf\xbd", 3);
         to += 3;
         room -= 3;
-        r->at = errno == EINVAL ? r->n : r->at + 1;
+        r->at = errno == EINVAL ? r->n : SC_MIN(r->at + unit_bytes(r), r->n);
     }
     r->out_at = 0;
     r->out_n = IN_BYTES - room;

@@ -3,32 +3,83 @@
 #include "recode.h"
 
 #define FIRST_BYTES ((size_t)512 << 10)
-#define SPLIT_BYTES ((uint64_t)16 << 20)
+#define SPLIT_BYTES SC_WINDOW_SPLIT_BYTES
 
-bool sc_window_splittable(struct sc_str path, struct sc_str encoding) { return sc_pack_of(path) == SC_PACK_NONE && sc_recode_is_utf8(encoding); }
+bool sc_window_splittable(struct sc_str path, struct sc_str encoding) {
+    return sc_pack_of(path) == SC_PACK_NONE && (sc_recode_is_utf8(encoding) || sc_sniffing_of(encoding));
+}
 
 struct sc_error *sc_window_refuse(const struct sc_window *w, const char *reason) {
     return SC_ERR(FILE_CORRUPT, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(w->stream.file->path))}, {"offset", SC_F("%" PRIu64, w->base + w->at)}, {"reason", reason});
 }
 
+static struct sc_error *read_more(struct sc_window *w) {
+    size_t got;
+    memcpy(w->buf + w->n, w->held, w->n_held);
+    w->n += w->n_held;
+    SC_TRY(sc_stream_read(&w->stream, w->buf + w->n, w->cap - w->n, &got));
+    w->n += got;
+    w->at_end = w->n < w->cap;
+    return NULL;
+}
+
+static struct sc_error *finish_text(struct sc_window *w, size_t from) {
+    SC_TRY(sc_window_validate(w, from));
+    memset(w->buf + w->n, 0, SC_WINDOW_SLACK);
+    return NULL;
+}
+
+static struct sc_error *resize(struct sc_window *w, size_t cap) {
+    char *buf = realloc(w->buf, cap + SC_WINDOW_SLACK);
+    SC_TRY_ALLOC(buf);
+    w->buf = buf;
+    w->cap = cap;
+    return NULL;
+}
+
 struct sc_error *sc_window_fill(struct sc_window *w) {
-    size_t rest = w->n - w->at, got;
+    size_t rest = w->n - w->at;
     if (rest) memmove(w->buf, w->buf + w->at, rest);
     w->base += w->at;
     w->at = 0;
     w->n = rest;
     if (rest > w->cap / 2) { /* one long record: more room */
         if (rest > SC_WINDOW_RECORD_MAX) return sc_window_refuse(w, "a record is longer than 512 MiB");
-        char *more = realloc(w->buf, w->cap * 2 + SC_WINDOW_SLACK);
-        SC_TRY_ALLOC(more);
-        w->buf = more;
-        w->cap *= 2;
+        SC_TRY(resize(w, SC_MAX(w->cap, rest) * 2)); /* repaired text can exceed the capacity */
     }
-    SC_TRY(sc_stream_read(&w->stream, w->buf + rest, w->cap - rest, &got));
-    w->n += got;
-    w->at_end = w->n < w->cap;
-    memset(w->buf + w->n, 0, SC_WINDOW_SLACK);
-    return NULL;
+    SC_TRY(read_more(w));
+    return finish_text(w, rest);
+}
+
+/* A file that turns out not to be UTF-8 cannot be cut at arbitrary bytes: its first split reads all of it. */
+static struct sc_error *restart_recoded(struct sc_window *w, struct sc_str encoding) {
+    const struct sc_table_file *f = w->stream.file;
+    struct sc_stream recoded;
+    SC_TRY(sc_stream_open(w->stream.env, f->path, f->size, f->mtime_us, encoding, 0, &recoded));
+    sc_stream_close(&w->stream);
+    w->stream = recoded;
+    w->whole = true;
+    w->end = UINT64_MAX;
+    w->n = 0;
+    SC_TRY(resize(w, SC_MIN(w->cap * 4, FIRST_BYTES)));
+    return read_more(w);
+}
+
+static struct sc_error *first_fill(struct sc_window *w, uint64_t off) {
+    if (w->sniffing && off) {
+        const struct sc_reader_env *env = w->stream.env;
+        size_t n = (size_t)SC_MIN(w->stream.file->size, (uint64_t)SC_ENCODING_HEAD_BYTES);
+        SC_TRY(resize(w, SC_MAX(w->cap, n)));
+        SC_TRY(env->storage->read(env->storage->self, w->stream.file->file, 0, w->buf, n, env->cancel));
+        w->at_end = sc_encoding_sniff(w->sniffing, (struct sc_str){w->buf, n}).n != 0;
+        if (w->at_end)
+            return finish_text(w, 0);
+    }
+    SC_TRY(read_more(w));
+    struct sc_str found = sc_encoding_sniff(off ? SC_SNIFF_NOTHING : w->sniffing, (struct sc_str){w->buf, w->n});
+    if (found.n)
+        SC_TRY(restart_recoded(w, found));
+    return finish_text(w, 0);
 }
 
 struct sc_error *sc_window_fill_all(struct sc_window *w) {
@@ -96,13 +147,16 @@ struct sc_error *sc_window_open(struct sc_window *w, const struct sc_reader_env 
                                 struct sc_str encoding, struct sc_str sep, uint64_t off, uint64_t len) {
     struct sc_str rest;
     *w = (struct sc_window){.whole = !sc_window_splittable(path, encoding), .cap = FIRST_BYTES, .sep = sep};
+    w->sniffing = sc_sniffing_of(encoding);
+    if (w->sniffing)
+        encoding = (struct sc_str){0};
     w->end = w->whole ? UINT64_MAX : off + len;
     w->base = off - SC_MIN(off, SC_MAX(sep.n, (size_t)1)); /* a record begins behind a line end: the bytes before tell */
     if (!w->whole && size - w->base < w->cap) w->cap = (size_t)(size - w->base) + 1; /* a small file is read with its end */
     SC_TRY(sc_stream_open(env, path, size, mtime_us, sc_recode_is_utf8(encoding) ? (struct sc_str){0} : encoding, w->base, &w->stream));
     w->buf = malloc(w->cap + SC_WINDOW_SLACK);
     SC_TRY_ALLOC(w->buf);
-    SC_TRY(sc_window_fill(w));
+    SC_TRY(first_fill(w, off));
     if (!off) {
         if (w->n >= 3 && memcmp(w->buf, "\xef\xbb\xbf", 3) == 0) w->at = 3; /* byte order mark */
         return NULL;

@@ -3,9 +3,11 @@
 #ifndef SC_FORMATS_WINDOW_H
 #define SC_FORMATS_WINDOW_H
 
+#include "encoding.h"
 #include "stream.h"
 
 #define SC_WINDOW_SLACK 64u /* zeros behind the last byte */
+#define SC_WINDOW_SPLIT_BYTES ((uint64_t)16 << 20)
 #define SC_WINDOW_RECORD_MAX ((size_t)512 << 20)
 
 struct sc_window {
@@ -17,12 +19,17 @@ struct sc_window {
     char *buf;
     size_t cap, at, n;  /* next record, bytes filled */
     struct sc_str sep;  /* between records; empty: \n, \r and \r\n */
+    enum sc_sniffing sniffing;
+    bool has_invalid;   /* with SC_SNIFF_JSON only; other windows repair invalid UTF-8 */
+    uint8_t n_held;
+    char held[3];       /* the start of a character that follows buf[n - 1] */
 };
 
 /* Can the file be read from anywhere, so that splits may begin at any byte? */
 bool sc_window_splittable(struct sc_str path, struct sc_str encoding);
 
-/* Stands before the first record that begins at or behind `off`. sep must outlive the window. */
+/* Stands before the first record that begins at or behind `off`. sep must outlive the window.
+ * `encoding` may be one of the names in encoding.h. */
 struct sc_error *sc_window_open(struct sc_window *w, const struct sc_reader_env *env, struct sc_str path, uint64_t size, int64_t mtime_us,
                                 struct sc_str encoding, struct sc_str sep, uint64_t off, uint64_t len);
 /* Drops what lies before `at` and fills up behind; what pointed into buf is void. Grows when one record takes more than half. */

@@ -3,6 +3,7 @@
 #include "roles/common/formats/io/window.h"
 #include "json.h"
 #include "roles/common/serde/json/infer.h"
+#include "texts.h"
 
 static struct sc_error *read_options(struct sc_arena *a, const char *zone, const struct sc_option *o, uint32_t n, struct sc_json_options *ret) {
     const struct sc_forms_env env = {.a = a, .zone_name = sc_str_c(zone)};
@@ -10,24 +11,26 @@ static struct sc_error *read_options(struct sc_arena *a, const char *zone, const
 }
 
 /* Takes the texts that fall into the sample, evenly spread. */
-static struct sc_error *add_texts(struct sc_window *w, const struct sc_json_options *o, struct sc_json_infer *x) {
+static struct sc_error *add_texts(struct sc_arena *a, struct sc_window *w, const struct sc_json_options *o,
+                                  struct sc_json_infer *x) {
     double due = 0;
     struct sc_str text;
-    bool ok;
-    if (o->multi_line) {
-        SC_TRY(sc_window_fill_all(w));
-        return sc_json_infer_add(x, (struct sc_str){w->buf + w->at, w->n - w->at}, true, &ok);
-    }
+    bool ok = true;
     while (!sc_window_done(w)) {
-        if (!sc_window_line(w, &text)) {
+        if (!sc_json_next_text(o, w, &text)) {
             SC_TRY(sc_cancel_check(w->stream.env->cancel));
             SC_TRY(sc_window_fill(w));
             continue;
         }
-        due += o->sampling;
+        due += o->multi_line ? 1 : o->sampling;
         if (due < 1) continue;
         due -= 1;
-        SC_TRY(sc_json_infer_add(x, text, true, &ok));
+        ok = !sc_json_is_undecodable(w, text);
+        x->corrupt |= !ok;
+        if (ok)
+            SC_TRY(sc_json_infer_add(x, text, true, &ok));
+        else if (o->forms.mode == SC_FAILFAST)
+            SC_TRY(sc_json_repair_text(a, &text));
         if (!ok && o->forms.mode == SC_FAILFAST)
             return SC_ERR(MALFORMED_RECORD, {"badRecord", SC_F(SC_STR_FMT, (int)SC_MIN(text.n, (size_t)200), text.p)}, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(w->stream.file->path))});
     }
@@ -62,18 +65,17 @@ static struct sc_error *one_variant(struct sc_arena *a, struct sc_str name, stru
 struct sc_error *sc_json_inspect(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_file_info *file, const struct sc_option *options,
                                  uint32_t n_options, struct sc_file_facts *ret) {
     struct sc_json_options o;
-    const struct sc_option *x = sc_option_find(options, n_options, "encoding");
-    struct sc_str encoding = x ? x->value : (struct sc_str){0};
+    struct sc_str encoding = sc_json_encoding(options, n_options);
     *ret = (struct sc_file_facts){0};
     SC_TRY(read_options(a, env->time_zone, options, n_options, &o));
-    SC_TRY(sc_window_splits(a, file, !o.multi_line && sc_window_splittable(file->path, encoding), ret));
+    SC_TRY(sc_window_splits(a, file, !o.multi_line && !o.sequence && sc_window_splittable(file->path, encoding), ret));
     if (env->schema_known) return NULL;
     if (o.variant.n) return one_variant(a, o.variant, &ret->schema);
     struct sc_window w = {0};
     struct sc_json_infer infer;
     sc_json_infer_init(&infer, &o);
     struct sc_error *e = sc_window_open(&w, env, file->path, file->size, file->mtime_us, encoding, o.line_sep, 0, file->size);
-    if (!e) e = add_texts(&w, &o, &infer);
+    if (!e) e = add_texts(a, &w, &o, &infer);
     if (!e) e = to_schema(a, &o, &infer, true, &ret->schema);
     sc_json_infer_free(&infer);
     sc_window_close(&w);

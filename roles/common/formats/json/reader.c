@@ -1,6 +1,7 @@
 #include "roles/common/formats/io/records.h"
 #include "json.h"
 #include "roles/common/serde/json/read.h"
+#include "texts.h"
 
 struct reader {
     struct sc_records records;
@@ -24,16 +25,6 @@ static void reader_close(struct sc_scan_reader *base) {
     sc_json_reader_free(&r->json);
     sc_records_free(&r->records);
     free(r);
-}
-
-/* The next text: a line, or with multiLine all there is. False: the window has no whole one. */
-static bool next_text(struct reader *r) {
-    struct sc_window *w = &r->records.window;
-    if (!r->options.multi_line) return sc_window_line(w, &r->text);
-    if (!w->at_end) return false;
-    r->text = (struct sc_str){w->buf + w->at, w->n - w->at};
-    w->at = w->n;
-    return true;
 }
 
 static enum sc_record record_of(enum sc_json_got got) { return got == SC_JSON_WHOLE ? SC_RECORD_WHOLE : got == SC_JSON_PART ? SC_RECORD_PART : SC_RECORD_BROKEN; }
@@ -61,10 +52,15 @@ static struct sc_error *fill(struct sc_records *x, bool *at_end) {
         if (!x->in_text) {
             *at_end = sc_window_done(&x->window);
             if (*at_end) return NULL;
-            if (!next_text(r)) {
+            if (!sc_json_next_text(&r->options, &x->window, &r->text)) {
                 if (row) return NULL;
                 SC_TRY(sc_cancel_check(x->env.cancel));
                 SC_TRY(sc_window_fill(&x->window));
+                continue;
+            }
+            if (sc_json_is_undecodable(&x->window, r->text)) {
+                SC_TRY(sc_json_repair_text(&x->heap, &r->text));
+                SC_TRY(sc_records_settle(x, row, SC_RECORD_BROKEN, r->text));
                 continue;
             }
             if (r->options.variant.n) {
@@ -88,10 +84,10 @@ static struct sc_error *reader_open(const struct sc_scan *scan, const struct sc_
     SC_TRY_ALLOC(r);
     r->records = (struct sc_records){.base.format = &sc_format_json, .scan = scan, .env = *env, .forms = &r->options.forms, .fill = fill};
     const struct sc_forms_env forms = {.a = &r->records.mem, .zone_name = sc_str_c(env->time_zone)};
-    const struct sc_option *encoding = sc_option_find(scan->options, scan->n_options, "encoding");
-    if (encoding) r->encoding = encoding->value;
+    r->encoding = sc_json_encoding(scan->options, scan->n_options);
     sc_json_reader_init(&r->json, &r->options, &r->records.heap);
-    r->json.as_written = true;
+    const struct sc_option *exact = sc_option_find(scan->options, scan->n_options, SC_JSON_EXACT_STRINGS);
+    r->json.as_written = !exact || !sc_str_ieqc(exact->value, "false");
     struct sc_error *e = sc_json_options_read(&forms, scan->options, scan->n_options, &r->options);
     if (!e) e = sc_records_init(&r->records);
     if (!e) e = reader_reopen(&r->records.base, split);

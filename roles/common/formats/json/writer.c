@@ -43,6 +43,7 @@ struct sc_error *sc_json_create(const struct sc_writer_env *env, const struct sc
     struct sc_error *e = read_options(&w->mem, env->time_zone, options, n_options, &w->options);
     if (!e) e = sc_outlet_pack(options, n_options, &how);
     if (!e) e = sc_outlet_open(&w->out, env, sink, how, encoding ? encoding->value : (struct sc_str){0});
+    w->out.repair = true;
     if (e) sc_json_discard(&w->base);
     else *ret = &w->base;
     return e;

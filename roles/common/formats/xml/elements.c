@@ -1,4 +1,9 @@
+#include "roles/common/formats/io/recode.h"
 #include "xml.h"
+
+struct sc_str sc_xml_encoding(struct sc_str option) {
+    return sc_recode_is_utf8(option) ? SC_STR(SC_ENCODING_XML) : option;
+}
 
 /* Is it <tag or </tag, the name ending there? */
 static bool is_tag(struct sc_str s, struct sc_str tag, bool closing) {
@@ -7,15 +12,31 @@ static bool is_tag(struct sc_str s, struct sc_str tag, bool closing) {
     return strchr(" \t\r\n/>", s.p[n]) != NULL && s.p[n];
 }
 
+/* Attribute values may contain > but not <, so a tag with an unpaired quote ends before the next tag. */
+static size_t skip_tag(struct sc_str s, size_t i) {
+    char quote = 0;
+    for (i++; i < s.n; i++) {
+        char c = s.p[i];
+        if (c == '<')
+            return i;
+        if (c == '>' && !quote)
+            return i + 1;
+        if (quote ? c == quote : c == '"' || c == '\'')
+            quote ^= c;
+    }
+    return SIZE_MAX;
+}
+
 /* Behind the mark that ends what begins at i: a comment, CDATA or a tag. SIZE_MAX: it does not end here. */
 static size_t skip(struct sc_str s, size_t i) {
-    static const char *const marks[][2] = {{"<!--", "-->"}, {"<![CDATA[", "]]>"}, {"<?", "?>"}, {"<", ">"}};
-    for (size_t k = 0;; k++) {
+    static const char *const marks[][2] = {{"<!--", "-->"}, {"<![CDATA[", "]]>"}, {"<?", "?>"}};
+    for (size_t k = 0; k < SC_COUNTOF(marks); k++) {
         size_t n = strlen(marks[k][0]);
         if (s.n - i < n || memcmp(s.p + i, marks[k][0], n) != 0) continue;
         const char *end = memmem(s.p + i + n, s.n - i - n, marks[k][1], strlen(marks[k][1]));
         return end ? (size_t)(end - s.p) + strlen(marks[k][1]) : SIZE_MAX;
     }
+    return skip_tag(s, i);
 }
 
 bool sc_xml_element(struct sc_window *w, struct sc_str tag, struct sc_str *ret) {
@@ -38,6 +59,9 @@ bool sc_xml_element(struct sc_window *w, struct sc_str tag, struct sc_str *ret) 
         w->at = i;
         return true;
     }
+    if (from == SIZE_MAX && is_tag(sc_str_sub(s, i, s.n), tag, false))
+        from = i;
     w->at = w->at_end ? w->n : SC_MIN(from, i); /* what was begun stays */
-    return false;
+    *ret = sc_str_sub(s, SC_MIN(from, s.n), s.n);
+    return w->at_end && from != SIZE_MAX;
 }

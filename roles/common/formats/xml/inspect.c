@@ -2,6 +2,29 @@
 #include "roles/common/serde/xml/read.h"
 #include "xml.h"
 
+static const struct sc_type *one_field(struct sc_arena *a, struct sc_str name, const struct sc_type *type) {
+    struct sc_type *t = SC_NEW(a, struct sc_type);
+    struct sc_field *field = SC_NEW(a, struct sc_field);
+    if (!t || !field)
+        return NULL;
+    *field = (struct sc_field){name, type, true};
+    *t = (struct sc_type){.id = SC_T_STRUCT, .n_fields = 1, .fields = field};
+    return t;
+}
+
+/* What a malformed record contributes to the schema: in PERMISSIVE mode, the column that receives it. */
+static struct sc_error *malformed_type(struct sc_arena *a, const struct sc_window *w, const struct sc_xml_options *o,
+                                       struct sc_str row, const struct sc_type **ret) {
+    *ret = sc_type_of(SC_T_VOID);
+    if (o->forms.mode == SC_FAILFAST)
+        return SC_ERR(MALFORMED_RECORD, {"badRecord", SC_F(SC_STR_FMT, SC_STR_ARG(sc_str_sub(row, 0, 200)))},
+                      {"path", SC_F(SC_STR_FMT, SC_STR_ARG(w->stream.file->path))});
+    if (o->forms.mode != SC_PERMISSIVE)
+        return NULL;
+    *ret = one_field(a, o->forms.corrupt, sc_type_of(SC_T_STRING));
+    return *ret ? NULL : sc_error_no_memory();
+}
+
 static struct sc_error *add_rows(struct sc_arena *a, struct sc_window *w, const struct sc_xml_options *o, struct sc_xml *xml, struct sc_zone_cache *zones, const struct sc_type **t) {
     struct sc_str row;
     double due = 0;
@@ -17,7 +40,11 @@ static struct sc_error *add_rows(struct sc_arena *a, struct sc_window *w, const 
         due -= 1;
         const struct sc_xml_node *n;
         SC_TRY(sc_xml_tree(xml, a, row, &n));
-        const struct sc_type *next = n ? sc_xml_infer(o, a, n, zones) : *t;
+        const struct sc_type *next = n ? sc_xml_infer(o, a, n, zones) : NULL;
+        if (!n)
+            SC_TRY(malformed_type(a, w, o, row, &next));
+        else if (next && next->id != SC_T_STRUCT && next->id != SC_T_VOID)
+            next = one_field(a, o->value_tag, next); /* a row of text only */
         *t = next ? sc_xml_merge(o, a, *t, next) : NULL;
         SC_TRY_ALLOC(*t);
     }
@@ -47,7 +74,8 @@ struct sc_error *sc_xml_inspect(struct sc_arena *a, const struct sc_reader_env *
     SC_TRY(sc_window_splits(a, file, false, ret));
     if (env->schema_known) return NULL;
     struct sc_error *e = sc_xml_open(&xml);
-    if (!e) e = sc_window_open(&w, env, file->path, file->size, file->mtime_us, o.encoding, (struct sc_str){0}, 0, file->size);
+    if (!e) e = sc_window_open(&w, env, file->path, file->size, file->mtime_us, sc_xml_encoding(o.encoding),
+                               (struct sc_str){0}, 0, file->size);
     if (!e) e = add_rows(a, &w, &o, xml, &zones, &t);
     if (!e) e = to_schema(a, &o, t, &ret->schema);
     sc_window_close(&w);

@@ -46,6 +46,7 @@ struct sc_error *sc_xml_create(const struct sc_writer_env *env, const struct sc_
         sc_xml_discard(&w->base);
         return e;
     }
+    w->out.repair = true;
     if (w->options.declaration.n) sc_put_fmt(&w->out.text, "<?xml " SC_STR_FMT "?>\n", SC_STR_ARG(w->options.declaration));
     sc_put_fmt(&w->out.text, "<" SC_STR_FMT ">", SC_STR_ARG(w->options.root_tag));
     *ret = &w->base;

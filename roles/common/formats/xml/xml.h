@@ -8,8 +8,11 @@ extern const struct sc_format sc_format_xml;
 /* Private to the folder. */
 
 /* The next element of that name, whole: moves w->at behind it. False: the window has none that ends in it; at the file's end there is
- * none at all, and w->at is there. */
+ * none at all, and w->at is there. An element that the file's end cuts is returned as far as it goes. */
 bool sc_xml_element(struct sc_window *w, struct sc_str tag, struct sc_str *ret);
+
+/* What to open the window with: the file's declaration decides unless the option names another encoding than UTF-8. */
+struct sc_str sc_xml_encoding(struct sc_str option);
 
 struct sc_error *sc_xml_inspect(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_file_info *file, const struct sc_option *options,
                                 uint32_t n_options, struct sc_file_facts *ret);

@@ -1,5 +1,6 @@
 #include "options.h"
 
+#include "../detected.h"
 #include "roles/common/value/text.h"
 
 /* Text with escapes such as \t taken for what they mean. */
@@ -44,7 +45,8 @@ static struct sc_error *separators(const struct sc_forms_env *env, const struct 
     }
     if (!(x = sc_option_find(o, n, "lineSep"))) return NULL;
     SC_TRY(unescape(env, x, &s));
-    if (s.n == 2 && memcmp(s.p, "\r\n", 2) == 0) return NULL; /* among the usual ones */
+    r->crlf = sc_str_eqc(s, "\r\n");
+    if (r->crlf) return NULL; /* among the usual ones */
     if (s.n != 1) return sc_option_bad(x, "it must be one character, or \\r\\n");
     r->line_end = s.p[0];
     return NULL;
@@ -71,6 +73,8 @@ static struct sc_error *flags(const struct sc_option *o, uint32_t n, struct sc_c
         {"header", &r->header, false}, {"inferSchema", &r->infer, false}, {"multiLine", &r->multi_line, false}, {"wholeFile", &r->multi_line, false},
         {"ignoreLeadingWhiteSpace", &r->trim_left, false}, {"ignoreTrailingWhiteSpace", &r->trim_right, false}, {"preferDate", &r->prefer_date, false},
         {"enforceSchema", &r->check_header, true}, {"quoteAll", &r->quote_all, false}, {"escapeQuotes", &r->no_escape_quotes, true},
+        {SC_CSV_QUOTE_NULLS, &r->quote_nulls, false}, {SC_DETECTED_BY_NAME, &r->by_name, false},
+        {SC_DETECTED_TITLES, &r->skip_titles, false}, {SC_DETECTED_EMPTY_ROWS, &r->skip_empty_rows, false},
     };
     for (size_t i = 0; i < SC_COUNTOF(table); i++) {
         const struct sc_option *x = sc_option_find(o, n, table[i].key);

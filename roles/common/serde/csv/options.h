@@ -17,11 +17,16 @@ struct sc_csv_options {
     bool header, infer, multi_line, trim_left, trim_right, prefer_date, check_header;
     bool one_record;            /* a text in a column: nothing ends a record, and a blank one is one */
     bool quote_all, no_escape_quotes; /* writing */
+    bool crlf;                  /* writing: lineSep is \r\n */
+    bool quote_nulls;           /* writing: an empty nullValue is written as emptyValue */
+    bool by_name, skip_titles, skip_empty_rows; /* see detected.h */
     struct sc_str null_value, empty_value, nan, inf, minus_inf;
     struct sc_str encoding;     /* empty: UTF-8 */
     int64_t max_columns, max_chars; /* of a record, of a value; -1: any number */
     double sampling;
 };
+
+#define SC_CSV_QUOTE_NULLS "spark.sql.legacy.nullValueWrittenAsQuotedEmptyStringCsv" /* passed among the options */
 
 /* Keys in any case; unknown ones are left alone as Spark does. */
 struct sc_error *sc_csv_options_read(const struct sc_forms_env *env, const struct sc_option *o, uint32_t n, struct sc_csv_options *ret);

@@ -1,5 +1,6 @@
 #include "values.h"
 
+#include "../numbers.h"
 #include "roles/common/value/text.h"
 
 bool sc_csv_has_type(const struct sc_type *t) { return t->n_fields == 0 && t->id != SC_T_VARIANT && t->id != SC_T_VOID; }
@@ -8,7 +9,7 @@ static bool parse_double(const struct sc_csv_options *o, struct sc_str s, double
     if (sc_str_eq(s, o->nan)) *ret = __builtin_nan("");
     else if (sc_str_eq(s, o->inf)) *ret = __builtin_inf();
     else if (sc_str_eq(s, o->minus_inf)) *ret = -__builtin_inf();
-    else return sc_parse_f64(s, ret);
+    else return sc_number_double(s, ret);
     return true;
 }
 
@@ -30,18 +31,12 @@ bool sc_csv_present(const struct sc_csv_scan *s, struct sc_csv_field *f, struct 
 
 /* ---- inference ---- */
 
-/* Digits of a whole number, thousands' commas and a point at its end allowed; 0 when s is none or has more than a decimal holds. */
-static uint8_t whole_digits(struct sc_str s) {
-    size_t i = s.n && (s.p[0] == '-' || s.p[0] == '+'), n = 0;
-    bool any = false;
-    if (s.n > i + 1 && s.p[s.n - 1] == '.') s.n--;
-    for (; i < s.n; i++) {
-        if (s.p[i] == ',') continue;
-        if (s.p[i] < '0' || s.p[i] > '9') return 0;
-        any = true;
-        n += n || s.p[i] != '0'; /* zeros in front are none */
-    }
-    return any && n <= SC_DECIMAL_MAX ? (uint8_t)SC_MAX(n, (size_t)1) : 0;
+/* The precision of an integer that is inferred as a decimal, else 0. A comma rules it out in every locale. */
+static uint8_t whole_digits(const struct sc_csv_options *o, struct sc_str s) {
+    char plain[SC_NUMBER_TEXT_MAX];
+    if (o->forms.numbers && (memchr(s.p, ',', s.n) || !sc_number_delocalize(o->forms.numbers, s, plain, &s)))
+        return 0;
+    return sc_number_integer_digits(s);
 }
 
 /* yyyy-MM-dd exactly: what else CAST takes for a date is a timestamp here. */
@@ -56,8 +51,10 @@ static uint8_t type_of(const struct sc_csv_options *o, struct sc_str s, struct s
     int64_t i;
     double d;
     *digits = 0;
+    if (o->forms.keep_identifiers && sc_number_is_identifier(s))
+        return SC_T_STRING;
     if (sc_forms_int(s, &i)) return i >= INT32_MIN && i <= INT32_MAX ? SC_T_INT : SC_T_LONG;
-    if ((*digits = whole_digits(s))) return SC_T_DECIMAL;
+    if ((*digits = whole_digits(o, s))) return SC_T_DECIMAL;
     if (parse_double(o, s, &d)) return SC_T_DOUBLE;
     if (is_date(o, s, zones)) return SC_T_DATE;
     bool clock = !o->forms.timestamp && memchr(s.p, ':', s.n) && sc_parse_time(s, &i); /* is one of today */
@@ -68,10 +65,16 @@ static uint8_t type_of(const struct sc_csv_options *o, struct sc_str s, struct s
 static bool is_number(unsigned t) { return t == SC_T_INT || t == SC_T_LONG || t == SC_T_DECIMAL || t == SC_T_DOUBLE; }
 
 void sc_csv_infer(const struct sc_csv_options *o, struct sc_str s, struct sc_zone_cache *zones, struct sc_csv_guess *g) {
-    static const uint8_t rank[SC_T_COUNT] = {[SC_T_INT] = 1, [SC_T_LONG] = 2, [SC_T_DECIMAL] = 3, [SC_T_DOUBLE] = 4}, digits_of[] = {0, 10, 20, 0, 0};
     uint8_t digits;
     if (g->type == SC_T_STRING) return;
     uint8_t t = type_of(o, s, zones, &digits);
+    sc_csv_widen(g, t, digits);
+}
+
+void sc_csv_widen(struct sc_csv_guess *g, uint8_t t, uint8_t digits) {
+    static const uint8_t rank[SC_T_COUNT] = {[SC_T_INT] = 1, [SC_T_LONG] = 2, [SC_T_DECIMAL] = 3, [SC_T_DOUBLE] = 4}, digits_of[] = {0, 10, 20, 0, 0};
+    if (t == SC_T_VOID)
+        return;
     if (!digits) digits = digits_of[rank[t]];
     bool numbers = is_number(g->type) && is_number(t), days = (g->type == SC_T_DATE || g->type == SC_T_TIMESTAMP) && (t == SC_T_DATE || t == SC_T_TIMESTAMP);
     if (g->type == SC_T_VOID) g->type = t;

@@ -18,6 +18,8 @@ struct sc_csv_guess {
 };
 /* Widens it by a field, in Spark's order: int, bigint, decimal for longer whole numbers, double, date, timestamp, boolean, string. */
 void sc_csv_infer(const struct sc_csv_options *o, struct sc_str s, struct sc_zone_cache *zones, struct sc_csv_guess *g);
+/* Widens it by a type; `digits` is the precision of a decimal. */
+void sc_csv_widen(struct sc_csv_guess *g, uint8_t t, uint8_t digits);
 /* The column's type in the end; NULL when memory is exhausted. */
 const struct sc_type *sc_csv_guessed(struct sc_arena *a, const struct sc_csv_guess *g);
 

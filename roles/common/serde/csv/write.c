@@ -2,9 +2,10 @@
 
 #include "../print.h"
 
-static bool wants_quotes(const struct sc_csv_options *o, struct sc_str s) {
+static bool wants_quotes(const struct sc_csv_options *o, struct sc_str s, bool first) {
     if (o->quote_all) return true;
-    if (o->comment && s.n && s.p[0] == o->comment) return true;
+    if (first && s.n && s.p[0] == (o->comment ? o->comment : '#')) /* the record would be a comment */
+        return true;
     for (size_t i = 0; i < s.n; i++) {
         char c = s.p[i];
         if (c == '\n' || c == '\r' || (c == o->quote && !o->no_escape_quotes)) return true;
@@ -13,11 +14,15 @@ static bool wants_quotes(const struct sc_csv_options *o, struct sc_str s) {
     return false;
 }
 
-/* special: what stands for null or an empty string, which is quoted only when all is. */
-static void put_text(const struct sc_csv_options *o, struct sc_buf *out, struct sc_str s, bool special) {
+/* `first`: of its record. `empty` stands for a text that is empty after trimming. */
+static void put_text(const struct sc_csv_options *o, struct sc_buf *out, struct sc_str s, struct sc_str empty,
+                     bool first) {
     while (o->trim_left && s.n && (unsigned char)s.p[0] <= ' ') s.p++, s.n--;
     while (o->trim_right && s.n && (unsigned char)s.p[s.n - 1] <= ' ') s.n--;
-    if (!o->quote || !(special ? o->quote_all : wants_quotes(o, s))) {
+    bool is_quoted = !s.n && empty.n == 2 && empty.p[0] == o->quote && empty.p[1] == o->quote;
+    if (!s.n)
+        s = empty;
+    if (!o->quote || is_quoted || !wants_quotes(o, s, first)) {
         sc_put_bytes(out, s.p, s.n);
         return;
     }
@@ -30,12 +35,13 @@ static void put_text(const struct sc_csv_options *o, struct sc_buf *out, struct 
     sc_put_u8(out, (uint8_t)o->quote);
 }
 
-static struct sc_error *put_value(const struct sc_csv_options *o, struct sc_buf *text, struct sc_buf *out, const struct sc_vec *v, uint32_t row) {
+static struct sc_error *put_value(const struct sc_csv_options *o, struct sc_buf *text, struct sc_buf *out, const struct sc_vec *v, uint32_t row,
+                                  bool first) {
     text->n = 0;
     if (v->phys == SC_P_STR && v->type->id != SC_T_VARIANT) {
         struct sc_str s = sc_strv_str(&((const struct sc_strv *)sc_vec_values(v))[sc_vec_index(v, row)]);
         if (v->type->id != SC_T_BINARY) {
-            put_text(o, out, s.n ? s : o->empty_value, !s.n);
+            put_text(o, out, s, o->empty_value, first);
             return NULL;
         }
         sc_print_bytes(text, s, o->forms.binary ? (enum sc_print_as)o->forms.binary : SC_PRINT_HEX_DISCRETE);
@@ -44,7 +50,7 @@ static struct sc_error *put_value(const struct sc_csv_options *o, struct sc_buf 
     } else {
         sc_forms_put(&o->forms, text, v, row);
     }
-    put_text(o, out, text->n ? (struct sc_str){(const char *)text->p, text->n} : o->empty_value, !text->n);
+    put_text(o, out, (struct sc_str){(const char *)text->p, text->n}, o->empty_value, first);
     return text->failed ? sc_error_no_memory() : NULL;
 }
 
@@ -52,8 +58,10 @@ struct sc_error *sc_csv_put(const struct sc_csv_options *o, struct sc_buf *text,
     for (uint32_t i = 0; i < n; i++) {
         if (i) sc_put_bytes(out, o->sep.p, o->sep.n);
         uint32_t r = cols[i].form == SC_CONST ? 0 : row;
-        if (sc_vec_is_null(&cols[i], r)) put_text(o, out, o->null_value, true);
-        else SC_TRY(put_value(o, text, out, &cols[i], r));
+        if (sc_vec_is_null(&cols[i], r))
+            put_text(o, out, o->null_value, o->quote_nulls ? o->empty_value : SC_STR(""), i == 0);
+        else
+            SC_TRY(put_value(o, text, out, &cols[i], r, i == 0));
     }
     return NULL;
 }
@@ -61,6 +69,6 @@ struct sc_error *sc_csv_put(const struct sc_csv_options *o, struct sc_buf *text,
 void sc_csv_put_header(const struct sc_csv_options *o, struct sc_buf *out, const struct sc_schema *s) {
     for (uint32_t i = 0; i < s->n; i++) {
         if (i) sc_put_bytes(out, o->sep.p, o->sep.n);
-        put_text(o, out, s->fields[i].name, false);
+        put_text(o, out, s->fields[i].name, o->empty_value, i == 0);
     }
 }

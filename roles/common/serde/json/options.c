@@ -1,5 +1,6 @@
 #include "options.h"
 
+#include "../detected.h"
 #include "roles/common/value/text.h"
 
 /* Options that are true or false; `off`: the field says the opposite. */
@@ -15,7 +16,7 @@ static struct sc_error *flags(const struct sc_option *o, uint32_t n, struct sc_j
         {"primitivesAsString", &r->primitives_as_string, false}, {"prefersDecimal", &r->prefers_decimal, false}, {"inferTimestamp", &r->infer_timestamp, false},
         {"dropFieldIfAllNull", &r->drop_all_null, false}, {"ignoreNullFields", &r->keep_nulls, true}, {"pretty", &r->pretty, false}, {"multiLine", &r->multi_line, false},
         {"wholeFile", &r->multi_line, false}, {"sortKeys", &r->sort_keys, false},
-        {SC_JSON_ALLOW_EMPTY, &r->empty_is_null, false},
+        {SC_DETECTED_SEQUENCE, &r->sequence, false}, {SC_JSON_ALLOW_EMPTY, &r->empty_is_null, false},
     };
     for (size_t i = 0; i < SC_COUNTOF(table); i++) {
         const struct sc_option *x = sc_option_find(o, n, table[i].key);

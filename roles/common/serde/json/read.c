@@ -189,11 +189,13 @@ static enum got put_moment(struct ctx *x, struct sc_build *to, const struct json
     return keep(to, seconds && !__builtin_mul_overflow(s, INT64_C(1000000), (int64_t *)slot));
 }
 
-static enum got put_number(struct sc_build *to, const struct json_token *t) {
+static enum got put_number(const struct sc_forms *forms, struct sc_build *to, const struct json_token *t) {
     int64_t v;
     void *slot = sc_build_slot(to);
     if (!slot) return FAIL;
-    if (to->type->id == SC_T_DECIMAL) return keep(to, ((t->kind == JK_NUMBER && !t->word) || (t->kind == JK_STRING && sc_forms_bare(t->text))) && sc_forms_decimal(to->type, t->text, slot));
+    if (to->type->id == SC_T_DECIMAL && t->kind == JK_STRING)
+        return keep(to, sc_forms_local_decimal(forms, to->type, t->text, slot));
+    if (to->type->id == SC_T_DECIMAL) return keep(to, t->kind == JK_NUMBER && !t->word && sc_forms_decimal(to->type, t->text, slot));
     return keep(to, t->kind == JK_NUMBER && t->integral && sc_forms_int(t->text, &v) && sc_forms_store_int(to->type, v, slot));
 }
 
@@ -248,6 +250,9 @@ static enum got convert(struct ctx *x, const struct json_token *t, struct sc_bui
     }
     if (sc_type_is_string(type)) return put_text(x, to, t);
     if (type->id == SC_T_VARIANT) return put_variant(x, to, t);
+        sc_build_null(to);
+        return PUT;
+    }
     if (t->kind == JK_OBJECT && type->id == SC_T_STRUCT) return put_struct(x, to);
     if (t->kind == JK_OBJECT && type->id == SC_T_MAP && sc_type_is_string(type->fields[0].type)) return put_items(x, to, true);
     if (t->kind == JK_ARRAY && type->id == SC_T_ARRAY) return put_items(x, to, false);
@@ -261,7 +266,7 @@ static enum got convert(struct ctx *x, const struct json_token *t, struct sc_bui
     } else if (type->id == SC_T_FLOAT || type->id == SC_T_DOUBLE) {
         got = put_real(to, t);
     } else if (sc_type_is_numeric(type)) {
-        got = put_number(to, t);
+        got = put_number(&x->r->options->forms, to, t);
     } else if (type->id == SC_T_BINARY && t->kind == JK_STRING) {
         got = put_base64(x, to, text_of(x, t));
     } else if (type->id >= SC_T_DATE && type->id <= SC_T_INTERVAL) {

@@ -9,7 +9,8 @@ struct sc_error *sc_xml_options_read(const struct sc_forms_env *env, const struc
         const char *key;
         struct sc_str *to;
     } texts[] = {{"attributePrefix", &ret->attribute_prefix}, {"valueTag", &ret->value_tag}, {"rowTag", &ret->row_tag}, {"rootTag", &ret->root_tag},
-                 {"arrayElementName", &ret->item_name}, {"declaration", &ret->declaration}, {"encoding", &ret->encoding}, {"nullValue", &ret->null_value}, {"indent", &ret->indent}};
+                 {"arrayElementName", &ret->item_name}, {"declaration", &ret->declaration}, {"charset", &ret->encoding},
+                 {"encoding", &ret->encoding}, {"nullValue", &ret->null_value}, {"indent", &ret->indent}};
     const struct sc_option *x;
     SC_TRY(sc_forms_read(env, o, n, &ret->forms));
     for (size_t i = 0; i < SC_COUNTOF(texts); i++)

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "../numbers.h"
 #include "../print.h"
 #include "roles/common/value/text.h"
 
@@ -23,6 +24,20 @@ static bool has_elements(const struct sc_xml_node *n) {
 
 static enum sc_xml_got put(const struct sc_xml_options *o, const struct sc_xml_node *n, struct sc_zone_cache *zones, struct sc_build *to);
 
+static bool parse_scalar(const struct sc_xml_options *o, const struct sc_type *t, struct sc_str s,
+                         struct sc_zone_cache *zones, void *to) {
+    double d;
+    if (t->id != SC_T_FLOAT && t->id != SC_T_DOUBLE)
+        return sc_forms_value(&o->forms, t, s, zones, to);
+    if (!sc_number_double(s, &d))
+        return false;
+    if (t->id == SC_T_FLOAT)
+        *(float *)to = (float)d;
+    else
+        *(double *)to = d;
+    return true;
+}
+
 static enum sc_xml_got put_scalar(const struct sc_xml_options *o, struct sc_str s, struct sc_zone_cache *zones, struct sc_build *to) {
     if ((!s.n && !sc_type_is_string(to->type)) || (o->has_null_value && sc_str_eq(s, o->null_value))) {
         sc_build_null(to);
@@ -34,7 +49,7 @@ static enum sc_xml_got put_scalar(const struct sc_xml_options *o, struct sc_str 
         if (bytes && sc_read_bytes(s, (enum sc_print_as)o->forms.binary, bytes, &n)) s = (struct sc_str){bytes, n};
     }
     void *slot = sc_build_slot(to);
-    if (!slot || sc_forms_value(&o->forms, to->type, s, zones, slot)) return SC_XML_WHOLE;
+    if (!slot || parse_scalar(o, to->type, s, zones, slot)) return SC_XML_WHOLE;
     to->n--;
     sc_build_null(to);
     return SC_XML_PART;
@@ -116,6 +131,8 @@ static const struct sc_type *scalar_type(const struct sc_xml_options *o, struct 
     double d;
     int32_t day;
     if (!s.n || (o->has_null_value && sc_str_eq(s, o->null_value))) return sc_type_of(SC_T_VOID);
+    if (o->forms.keep_identifiers && sc_number_is_identifier(s))
+        return sc_type_of(SC_T_STRING);
     if (o->infer_strings) return sc_type_of(SC_T_STRING);
     if (sc_forms_int(s, &i)) return sc_type_of(SC_T_LONG);
     if (((s.p[0] >= '0' && s.p[0] <= '9') || strchr("+-.", s.p[0])) && strchr("0123456789.", s.p[s.n - 1]) && sc_parse_f64(s, &d)) return sc_type_of(SC_T_DOUBLE);

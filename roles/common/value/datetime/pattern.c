@@ -89,6 +89,11 @@ static bool put_text(struct builder *b, enum pattern_field f, unsigned n) {
     return n <= 4;
 }
 
+static bool put_month_name(struct builder *b, unsigned n, bool standalone) {
+    put(b, (struct pattern_item){.kind = PK_TEXT, .field = PF_MONTH, .style = n == 4 ? 4 : 3, .standalone = standalone});
+    return n <= 4;
+}
+
 static void put_year(struct builder *b, unsigned n) {
     struct pattern_item y = {.kind = PK_NUMBER, .field = b->era ? PF_YEAR_OF_ERA : PF_YEAR, .min = (uint8_t)n, .max = 19, .sign = n < 4 ? PS_NORMAL : PS_EXCEEDS};
     if (n == 2) y.kind = PK_REDUCED, y.max = 2, y.sign = PS_NONE;
@@ -119,7 +124,7 @@ static bool put_letter(struct builder *b, char c, unsigned n) {
     case 'G': return put_text(b, PF_ERA, n);
     case 'y': put_year(b, n); return true;
     case 'M':
-    case 'L': return n <= 2 ? put_field(b, PF_MONTH, n, 2) : put_text(b, PF_MONTH, n);
+    case 'L': return n <= 2 ? put_field(b, PF_MONTH, n, 2) : put_month_name(b, n, c == 'L');
     case 'Q':
     case 'q': return n <= 2 ? put_field(b, PF_QUARTER, n, 2) : put_text(b, PF_QUARTER, n);
     case 'E': return put_text(b, PF_WEEKDAY, n);

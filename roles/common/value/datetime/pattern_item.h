@@ -59,6 +59,8 @@ struct pattern_item {
     uint16_t subsequent; /* digits of the fixed numbers right after it */
     uint32_t end;
     struct sc_str text;
+    bool standalone;                    /* PK_TEXT: the month of L, not of M */
+    const struct sc_locale_name *names; /* PK_TEXT: those of a locale; NULL: English */
 };
 
 struct sc_pattern {
@@ -77,6 +79,10 @@ struct sc_pattern {
 struct sc_str pattern_name(enum pattern_field f, unsigned v, unsigned style);
 /* The number of the name that s begins with, ASCII case ignored; *ret_n: its length. -1: none. both: short and full names. */
 int pattern_match(enum pattern_field f, struct sc_str s, unsigned style, bool both, size_t *ret_n);
+
+/* pattern_locale.c: the same in the item's locale. */
+struct sc_str pattern_item_name(const struct pattern_item *item, unsigned value);
+int pattern_item_match(const struct pattern_item *item, struct sc_str s, bool both_styles, size_t *ret_n);
 
 /* Names of zones: by abbreviation of standard time and offset, and what they mean in texts. */
 struct pattern_zone {

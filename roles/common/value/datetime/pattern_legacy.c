@@ -130,7 +130,7 @@ static bool take_item(struct parse *x, const struct pattern_item *i, const struc
     if (is_number(i)) return take_number(x, i, next && next->kind != PK_LITERAL);
     if (i->kind != PK_TEXT) return take_zone(x);
     size_t n;
-    int v = pattern_match(i->field, sc_str_sub(x->s, x->at, x->s.n), 3, true, &n);
+    int v = pattern_item_match(i, sc_str_sub(x->s, x->at, x->s.n), true, &n);
     x->at += n;
     x->v[i->field] = v;
     x->set |= 1u << i->field;

@@ -131,7 +131,7 @@ static int64_t take_zone(struct parse *x, int64_t at) {
 
 static int64_t take_text(struct parse *x, const struct pattern_item *i, int64_t at) {
     size_t n;
-    int v = pattern_match(i->field, sc_str_sub(x->s, (size_t)at, x->s.n), i->style, false, &n);
+    int v = pattern_item_match(i, sc_str_sub(x->s, (size_t)at, x->s.n), false, &n);
     return v < 0 ? ~at : put_value(x, i->field, v, at, at + (int64_t)n);
 }
 

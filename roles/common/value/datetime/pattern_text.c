@@ -229,7 +229,7 @@ static size_t put_item(char *out, const struct pattern_item *i, const struct mom
     case PK_NUMBER:
     case PK_REDUCED: return put_number(out, i, value_of(m, i->field));
     case PK_FRACTION: return put_fraction(out, i, m->micros);
-    case PK_TEXT: return put_str(out, pattern_name(i->field, (unsigned)value_of(m, i->field), i->style));
+    case PK_TEXT: return put_str(out, pattern_item_name(i, (unsigned)value_of(m, i->field)));
     case PK_OFFSET: return put_offset(out, i, m->offset_s);
     case PK_GMT_OFFSET: return put_gmt_offset(out, i->style, m->offset_s);
     case PK_ZONE_ID:

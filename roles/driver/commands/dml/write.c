@@ -2,6 +2,7 @@
 
 #include "roles/common/serde/forms.h"
 #include "roles/common/formats/format.h"
+#include "roles/common/formats/options/options.h"
 
 enum sc_durable sc_run_durable(const struct sc_run *x, const struct sc_table *t) {
     return t->external || sc_catalog_lasts(x->s->env.catalog) ? SC_CONTENTS : SC_VOLATILE;
@@ -21,7 +22,8 @@ static struct sc_error *all_options(struct sc_run *x, const struct sc_option *v,
         const char *value = sc_conf_get(&x->s->conf, keys[i]);
         if (value) ret->options[ret->n_options++] = (struct sc_option){sc_str_c(keys[i]), sc_str_c(value)};
     }
-    return NULL;
+    sc_options_check_names(x->s->env.warner, ret->format, v, n);
+    return sc_options_add_settings(x->a, &x->s->conf, ret->format, &ret->options, &ret->n_options);
 }
 
 struct sc_error *sc_run_output(struct sc_run *x, const struct sc_table *t, struct sc_output *ret) {

@@ -3,6 +3,7 @@
  * A node may keep more than is asked for where that costs nothing; below joins and sorts, which store rows, a projection cuts
  * the rest off. */
 #include "optimizer.h"
+#include "roles/common/formats/options/options.h"
 
 static struct sc_error *prune(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need, const struct sc_logical **ret);
 
@@ -23,6 +24,10 @@ static struct sc_error *narrow(struct sc_opt *o, const struct sc_logical *n, con
 }
 
 static struct sc_error *prune_relation(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need, const struct sc_logical **ret) {
+    const struct sc_relation *table = n->relation.rel;
+    *ret = n;
+    if (sc_options_forbid_pruning(table->format, table->options, table->n_options))
+        return NULL;
     struct sc_logical *x = SC_NEW(o->a, struct sc_logical);
     SC_TRY_ALLOC(x);
     *x = *n;

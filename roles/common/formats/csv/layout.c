@@ -1,0 +1,138 @@
+#include "layout.h"
+
+#include "roles/common/serde/detected.h"
+
+#define RECORDS_MAX 100u
+#define TITLES_MAX 30u
+
+struct record_shape {
+    uint32_t width;
+    uint32_t n_filled, n_numbers, n_mixed; /* fields */
+    bool begins_with_text;
+};
+
+static bool is_number(struct sc_str s) {
+    char out[SC_NUMBER_TEXT_MAX];
+    return sc_csv_standardize(SC_STYLE_DECIMAL_POINT, &s, out) || sc_csv_standardize(SC_STYLE_DECIMAL_COMMA, &s, out);
+}
+
+static bool has_separator(struct sc_str s) {
+    for (size_t i = 0; i < s.n; i++)
+        if (s.p[i] == ';' || s.p[i] == '\t' || s.p[i] == '|' || (s.p[i] == ',' && i + 1 < s.n && s.p[i + 1] != ' '))
+            return true;
+    return false;
+}
+
+/* Looks at the fields as they stand, since sc_csv_text would change the text. */
+static struct record_shape shape_of(const struct sc_csv_scan *scan) {
+    struct record_shape shape = {.width = scan->n_fields};
+    for (uint32_t i = 0; i < scan->n_fields; i++) {
+        const struct sc_csv_field *field = &scan->fields[i];
+        struct sc_str text = sc_str_trim((struct sc_str){field->p, field->n});
+        bool number = is_number(text);
+        shape.n_filled += text.n != 0;
+        shape.n_numbers += number;
+        shape.n_mixed += !number && !field->is_quoted && has_separator(text);
+        if (i == 0)
+            shape.begins_with_text = text.n && !number;
+    }
+    return shape;
+}
+
+static void find_width(const struct record_shape *records, struct sc_csv_shape *shape) {
+    for (uint32_t i = 0; i < shape->n_records; i++) {
+        uint32_t count = 0;
+        for (uint32_t k = i; k < shape->n_records; k++)
+            count += records[k].width == records[i].width;
+        /* Titles and notes have one field and can outnumber the rows of a short table. */
+        bool outranks_notes = shape->width == 1 && records[i].width > 1 && count > 1 && count * 3 > shape->n_regular;
+        bool is_outranked = records[i].width == 1 && shape->width > 1 && shape->n_regular * 3 > count;
+        bool wins = count > shape->n_regular || (count == shape->n_regular && records[i].width > shape->width);
+        if (outranks_notes || (wins && !is_outranked)) {
+            shape->n_regular = count;
+            shape->width = records[i].width;
+        }
+    }
+}
+
+/* A title is a row that is empty or has a few cells of text. Spreadsheets pad it with separators. */
+static uint32_t count_titles(const struct record_shape *records, const struct sc_csv_shape *shape, bool header) {
+    bool single_cells = true;
+    uint32_t n = 0;
+    for (; n < shape->n_records && n < TITLES_MAX; n++) {
+        const struct record_shape *r = &records[n];
+        if (r->width >= shape->width && r->n_filled * 2 > shape->width)
+            break;
+        if (r->n_filled && !r->begins_with_text)
+            return 0;
+        if (!header && r->n_filled && r->width >= shape->width)
+            return 0;
+        single_cells = single_cells && r->n_filled <= 1;
+    }
+    if (n == shape->n_records || n == TITLES_MAX)
+        return 0;
+    if (!header)
+        return single_cells ? n : 0;
+    /* Unless the next row looks like a header, the first one is a header with too few names. */
+    const struct record_shape *top = &records[n];
+    return !top->n_numbers || (single_cells && top->begins_with_text && top->width > 2) ? n : 0;
+}
+
+struct sc_error *sc_csv_measure(const struct sc_csv_options *o, struct sc_str text, bool complete,
+                                struct sc_csv_shape *ret) {
+    struct record_shape records[RECORDS_MAX] = {0};
+    struct sc_csv_scan scan;
+    struct sc_error *e = NULL;
+    *ret = (struct sc_csv_shape){0};
+    sc_csv_scan_init(&scan, o);
+    sc_csv_scan_text(&scan, (char *)(uintptr_t)text.p, 0, text.n, complete);
+    while (ret->n_records < RECORDS_MAX) {
+        enum sc_csv_next next;
+        e = sc_csv_scan_next(&scan, &next);
+        if (e || next != SC_CSV_RECORD)
+            break;
+        records[ret->n_records++] = shape_of(&scan);
+    }
+    sc_csv_scan_free(&scan);
+    if (e || !ret->n_records)
+        return e;
+    find_width(records, ret);
+    ret->n_titles = count_titles(records, ret, o->header);
+    ret->top_width = records[ret->n_titles].width;
+    for (uint32_t i = 0; i < ret->n_records; i++)
+        ret->n_mixed += records[i].width == ret->width ? records[i].n_mixed : 0;
+    return NULL;
+}
+
+struct sc_error *sc_csv_skip_titles(struct sc_csv_records *r) {
+    const struct sc_csv_scan *scan = &r->scan;
+    struct sc_csv_shape shape = {0};
+    if (scan->options->skip_titles)
+        SC_TRY(sc_csv_measure(scan->options, (struct sc_str){scan->buf + scan->at, scan->n - scan->at}, scan->at_end,
+                              &shape));
+    bool found;
+    for (uint32_t i = 0; i < shape.n_titles; i++)
+        SC_TRY(sc_csv_records_step(r, &found));
+    return NULL;
+}
+
+uint32_t sc_csv_find_column(const struct sc_schema *s, struct sc_str name, uint32_t hint) {
+    name = sc_str_trim(name);
+    if (hint < s->n && sc_str_ieq(sc_str_trim(s->fields[hint].name), name))
+        return hint;
+    for (uint32_t i = 0; i < s->n; i++)
+        if (sc_str_ieq(sc_str_trim(s->fields[i].name), name))
+            return i;
+    return UINT32_MAX;
+}
+
+enum sc_csv_style sc_csv_style_of(const struct sc_option *options, uint32_t n, struct sc_str column) {
+    const struct sc_str prefix = SC_STR(SC_DETECTED_STYLE);
+    for (uint32_t i = 0; i < n; i++) {
+        struct sc_str key = options[i].key;
+        if (sc_str_starts(key, prefix) && options[i].value.n == 1 &&
+            sc_str_ieq(sc_str_sub(key, prefix.n, key.n), sc_str_trim(column)))
+            return (enum sc_csv_style)(unsigned char)options[i].value.p[0];
+    }
+    return SC_STYLE_STANDARD;
+}

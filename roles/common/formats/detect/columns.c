@@ -1,0 +1,266 @@
+/* Chooses each CSV column's style (serde/csv/style.h) from the values in the sample. */
+#include "private.h"
+#include "roles/common/value/text.h"
+
+#define EXAMPLE_BYTES 40u
+
+struct sc_spelling_counts {
+    uint32_t n_values;
+    uint32_t n_standard;                      /* numbers that Spark reads */
+    uint32_t n_comma, n_point, n_numbers;     /* numbers with a decimal comma, with a decimal point, and with either */
+    uint32_t n_day, n_month, n_year, n_dates; /* dates that begin with that field, and with any of them */
+    uint32_t n_short_dates;                   /* with a year of two digits */
+    bool has_comma, has_point, has_slash;     /* in a number or date; a hyphen counts as a slash */
+    bool has_time;
+    struct sc_str example, identifier;
+};
+
+/* What the columns that leave no doubt say about the table. */
+struct conventions {
+    bool comma, point, day_first, month_first;
+};
+
+/* The causes that have been reported: once a table is enough. */
+struct reported {
+    bool numbers, dates, identifiers, ambiguous_numbers, ambiguous_dates;
+};
+
+struct sc_error *sc_spellings_column(struct sc_detection *d, struct sc_spellings *s, struct sc_field column,
+                                     uint32_t hint, struct sc_spelling_counts **ret) {
+    uint32_t at = sc_csv_find_column(&(struct sc_schema){(uint32_t)s->columns.n, s->columns.v}, column.name, hint);
+    if (at != UINT32_MAX) {
+        *ret = s->counts.v[at];
+        return NULL;
+    }
+    *ret = SC_NEW(&d->scratch, struct sc_spelling_counts);
+    SC_TRY_ALLOC(*ret);
+    SC_TRY_ALLOC(sc_vec_push(&d->scratch, &s->columns, column));
+    SC_TRY_ALLOC(sc_vec_push(&d->scratch, &s->counts, *ret));
+    return NULL;
+}
+
+static bool fits(enum sc_csv_style style, struct sc_str value) {
+    char out[SC_NUMBER_TEXT_MAX];
+    return sc_csv_standardize(style, &value, out);
+}
+
+/* 3/4/24 or 04.03.24, but not a version such as 1.10.12. */
+static bool is_short_date(struct sc_str value) {
+    char longer[16];
+    if (value.n < 6 || value.n > 8 || (value.n < 8 && value.p[value.n - 3] != '/'))
+        return false;
+    memcpy(longer, value.p, value.n - 2);
+    memcpy(longer + value.n - 2, "2000", 5);
+    return fits(SC_STYLE_DAY_FIRST, sc_str_c(longer)) || fits(SC_STYLE_MONTH_FIRST, sc_str_c(longer));
+}
+
+void sc_spellings_count(struct sc_spelling_counts *c, struct sc_str value) {
+    double number;
+    value = sc_str_trim(value);
+    if (!value.n)
+        return;
+    c->n_values++;
+    bool standard = sc_number_double(value, &number);
+    bool comma = fits(SC_STYLE_DECIMAL_COMMA, value);
+    bool point = fits(SC_STYLE_DECIMAL_POINT, value);
+    c->n_standard += standard;
+    if (standard && !c->identifier.n && sc_number_is_identifier(value))
+        c->identifier = sc_str_sub(value, 0, EXAMPLE_BYTES);
+    bool day = false;
+    bool month = false;
+    bool year = false;
+    bool is_short = false;
+    if (comma || point) {
+        c->n_comma += comma;
+        c->n_point += point;
+        c->n_numbers++;
+        c->has_comma |= memchr(value.p, ',', value.n) != NULL;
+        c->has_point |= memchr(value.p, '.', value.n) != NULL;
+    } else if (standard) {
+        c->n_values--; /* NaN and the like fit every style */
+        c->n_standard--;
+    } else {
+        day = fits(SC_STYLE_DAY_FIRST, value);
+        month = fits(SC_STYLE_MONTH_FIRST, value);
+        year = fits(SC_STYLE_YEAR_FIRST, value);
+        is_short = is_short_date(value);
+        c->n_day += day;
+        c->n_month += month;
+        c->n_year += year;
+        c->n_dates += day || month || year;
+        c->n_short_dates += is_short;
+        c->has_slash |= (day || month) && value.p[1] != '.' && value.p[2] != '.';
+        c->has_time |= (day || month || year) && memchr(value.p, ':', value.n);
+    }
+    bool is_regional = (!standard && (comma || point)) || day || month || year || is_short;
+    if (is_regional && !c->example.n)
+        c->example = sc_str_sub(value, 0, EXAMPLE_BYTES);
+}
+
+/* An inferred column must consist of such values; in a declared one the others are malformed anyway. */
+static bool holds_numbers(const struct sc_field *column, const struct sc_spelling_counts *c) {
+    return c->n_numbers && (column->type ? sc_type_is_numeric(column->type) : c->n_numbers == c->n_values);
+}
+
+static bool holds_dates(const struct sc_field *column, const struct sc_spelling_counts *c) {
+    const struct sc_type *t = column->type;
+    uint32_t n = c->n_dates + c->n_short_dates;
+    return n && (t ? t->id == SC_T_DATE || t->id == SC_T_TIMESTAMP || t->id == SC_T_TIMESTAMP_NTZ : n == c->n_values);
+}
+
+static struct conventions find_conventions(const struct sc_csv_options *o, const struct sc_spellings *s) {
+    struct conventions found = {0};
+    for (size_t i = 0; i < s->columns.n; i++) {
+        const struct sc_spelling_counts *c = s->counts.v[i];
+        if (holds_numbers(&s->columns.v[i], c)) {
+            found.comma |= c->has_comma && c->n_comma == c->n_numbers && c->n_point < c->n_numbers;
+            found.point |= c->has_point && c->n_point == c->n_numbers && c->n_comma < c->n_numbers;
+        } else if (holds_dates(&s->columns.v[i], c) && c->n_dates) {
+            found.day_first |= c->n_day == c->n_dates && c->n_month < c->n_dates;
+            found.month_first |= c->n_month == c->n_dates && c->n_day < c->n_dates;
+        }
+    }
+    if (o->forms.numbers) {
+        found.comma = sc_str_eqc(o->forms.numbers->decimal, ",");
+        found.point = !found.comma;
+    }
+    return found;
+}
+
+static struct sc_error *set_style(struct sc_detection *d, struct sc_str column, enum sc_csv_style style) {
+    const char *key = sc_arena_printf(&d->scratch, SC_DETECTED_STYLE SC_STR_FMT, SC_STR_ARG(sc_str_trim(column)));
+    const char *value = sc_arena_printf(&d->scratch, "%c", (char)style);
+    return key && value ? sc_detect_set(d, key, value) : sc_error_no_memory();
+}
+
+static bool first_time(bool *reported) {
+    bool first = !*reported;
+    *reported = true;
+    return first;
+}
+
+/* False if the values can be read in two ways, or in no single way. */
+static bool choose_number_style(const struct sc_field *column, const struct sc_spelling_counts *c,
+                                const struct conventions *table, enum sc_csv_style *ret) {
+    bool comma = c->n_comma == c->n_numbers;
+    bool point = c->n_point == c->n_numbers;
+    bool table_has_commas = table->comma && !table->point;
+    *ret = SC_STYLE_STANDARD;
+    if (c->n_standard == c->n_numbers) { /* 1.234 is a thousand only among decimal commas */
+        if (comma && c->has_point && table_has_commas)
+            *ret = SC_STYLE_DECIMAL_COMMA;
+        return true;
+    }
+    /* Telephone numbers and IP addresses have groups of three digits too. */
+    if (!column->type && !c->has_comma && !(c->has_point ? point || table_has_commas : table->comma || table->point))
+        return true;
+    if (comma && point && (c->has_comma || c->has_point)) {
+        comma = table_has_commas;
+        point = table->point && !table->comma;
+    }
+    if (comma || point)
+        *ret = point ? SC_STYLE_DECIMAL_POINT : SC_STYLE_DECIMAL_COMMA;
+    return comma || point;
+}
+
+static struct sc_error *decide_numbers(struct sc_detection *d, const struct sc_field *column,
+                                       const struct sc_spelling_counts *c, const struct conventions *table,
+                                       struct reported *reported) {
+    enum sc_csv_style style;
+    bool is_decimal = column->type && column->type->id == SC_T_DECIMAL;
+    bool has_locale = sc_detect_given(d, "locale") != NULL;
+    if (is_decimal && has_locale)
+        return NULL;
+    if (!choose_number_style(column, c, table, &style)) {
+        if (first_time(&reported->ambiguous_numbers))
+            sc_detect_ambiguous(d,
+                                "the column " SC_STR_FMT " has numbers such as " SC_STR_FMT ", whose decimal separator "
+                                "is ambiguous. Use the options autoDetect true and locale, such as 'en-US' or 'de-DE'",
+                                SC_STR_ARG(column->name), SC_STR_ARG(c->example));
+        return NULL;
+    }
+    bool comma = style == SC_STYLE_DECIMAL_COMMA;
+    if (style == SC_STYLE_STANDARD || (has_locale && c->has_comma && comma != table->comma))
+        return NULL;
+    /* Spark drops the commas of a decimal, which is right if they group digits. */
+    if (c->example.n && (comma || !is_decimal || !c->has_comma) && first_time(&reported->numbers))
+        sc_detect_misread(d, comma ? "locale 'de-DE' with a DECIMAL column" : NULL,
+                          "the column " SC_STR_FMT " has numbers with %s, such as " SC_STR_FMT ", which %s",
+                          SC_STR_ARG(column->name), comma ? "a decimal comma" : "grouped digits",
+                          SC_STR_ARG(c->example), column->type ? "are misread" : "stay strings");
+    return set_style(d, column->name, style);
+}
+
+/* SC_STYLE_STANDARD if it is ambiguous. No country writes the month first with dots. */
+static enum sc_csv_style choose_date_style(const struct sc_spelling_counts *c, const struct conventions *table) {
+    bool day = c->n_day == c->n_dates;
+    bool month = c->n_month == c->n_dates;
+    if (c->n_short_dates)
+        return SC_STYLE_STANDARD;
+    if (c->n_year == c->n_dates)
+        return SC_STYLE_YEAR_FIRST;
+    if (day && month) {
+        day = !c->has_slash || (table->day_first && !table->month_first);
+        month = table->month_first && !table->day_first;
+    }
+    return day ? SC_STYLE_DAY_FIRST : month ? SC_STYLE_MONTH_FIRST : SC_STYLE_STANDARD;
+}
+
+static const char *date_remedy(const struct sc_spelling_counts *c, enum sc_csv_style style, char *out, size_t n) {
+    char separator = c->example.p[strspn(c->example.p, "0123456789")];
+    const char *first = style == SC_STYLE_YEAR_FIRST ? "yyyy" : style == SC_STYLE_DAY_FIRST ? "d" : "M";
+    const char *last = style == SC_STYLE_YEAR_FIRST ? "d" : "yyyy";
+    if (c->has_time)
+        return "timestampFormat with their pattern";
+    return sc_fmt_into(out, n, "dateFormat '%s%c%s%c%s'", first, separator, style == SC_STYLE_MONTH_FIRST ? "d" : "M",
+                       separator, last);
+}
+
+static struct sc_error *decide_dates(struct sc_detection *d, const struct sc_field *column,
+                                     const struct sc_spelling_counts *c, const struct conventions *table,
+                                     struct reported *reported) {
+    char remedy[64];
+    bool is_timestamp = column->type ? column->type->id != SC_T_DATE : c->has_time;
+    bool has_timestamp_format = sc_detect_given(d, "timestampFormat") || sc_detect_given(d, "timestampNTZFormat");
+    if (is_timestamp ? has_timestamp_format : sc_detect_given(d, "dateFormat") != NULL)
+        return NULL;
+    enum sc_csv_style style = choose_date_style(c, table);
+    if (style == SC_STYLE_STANDARD) {
+        if (first_time(&reported->ambiguous_dates))
+            sc_detect_ambiguous(d,
+                                "the column " SC_STR_FMT " has dates such as " SC_STR_FMT ", which %s because the "
+                                "order of their fields is ambiguous. Give their pattern in the option %s",
+                                SC_STR_ARG(column->name), SC_STR_ARG(c->example),
+                                column->type ? "are not read" : "stay strings",
+                                is_timestamp ? "timestampFormat" : "dateFormat");
+        return NULL;
+    }
+    if (first_time(&reported->dates))
+        sc_detect_misread(d, date_remedy(c, style, remedy, sizeof remedy),
+                          "the column " SC_STR_FMT " has dates such as " SC_STR_FMT ", which %s",
+                          SC_STR_ARG(column->name), SC_STR_ARG(c->example),
+                          column->type ? "are not read" : "stay strings and sort wrongly");
+    return set_style(d, column->name, style);
+}
+
+struct sc_error *sc_spellings_decide(struct sc_detection *d, const struct sc_csv_options *o,
+                                     const struct sc_spellings *s) {
+    const struct conventions table = find_conventions(o, s);
+    struct reported reported = {0};
+    for (size_t i = 0; i < s->columns.n; i++) {
+        const struct sc_field *column = &s->columns.v[i];
+        const struct sc_spelling_counts *c = s->counts.v[i];
+        if (!column->type && c->identifier.n && c->n_standard == c->n_values) {
+            if (first_time(&reported.identifiers))
+                sc_detect_misread(d, "inferSchema false",
+                                  "the column " SC_STR_FMT " is inferred as a number, so values such as " SC_STR_FMT
+                                  " lose their leading zeros, sign or suffix",
+                                  SC_STR_ARG(column->name), SC_STR_ARG(c->identifier));
+        } else if (holds_numbers(column, c)) {
+            SC_TRY(decide_numbers(d, column, c, &table, &reported));
+        } else if (holds_dates(column, c)) {
+            SC_TRY(decide_dates(d, column, c, &table, &reported));
+        }
+    }
+    return sc_detect_set(d, SC_DETECTED_IDENTIFIERS, "true");
+}

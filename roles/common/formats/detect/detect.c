@@ -1,0 +1,235 @@
+#include "private.h"
+#include "roles/common/formats/io/recode.h"
+#include "roles/common/value/string/utf8.h"
+
+#define FILES_MAX 64u
+#define FIRST_SAMPLE_BYTES ((size_t)64 << 10)
+#define OTHER_SAMPLE_BYTES ((size_t)8 << 10)
+#define ENABLED_SCALE 16u /* larger samples are worth their time when results depend on them */
+
+/* Each is the first sampled file of its kind, or empty. */
+struct encodings {
+    struct sc_str wide, wide_name; /* UTF-16 or UTF-32 */
+    struct sc_str legacy;          /* mostly invalid as UTF-8 */
+    struct sc_str non_latin;       /* that, and unlike a Western European language */
+    struct sc_str stray;           /* UTF-8 with some invalid bytes */
+};
+
+bool sc_detect_supports(const char *format) {
+    return !strcmp(format, "csv") || !strcmp(format, "json") || !strcmp(format, "xml") || !strcmp(format, "text");
+}
+
+struct sc_error *sc_detect_set(struct sc_detection *d, const char *key, const char *value) {
+    const struct sc_option option = {sc_str_c(key), sc_str_c(value)};
+    SC_TRY_ALLOC(sc_vec_push(&d->scratch, &d->found, option));
+    return NULL;
+}
+
+void sc_detect_misread(const struct sc_detection *d, const char *remedy, const char *cause, ...) {
+    char text[SC_WARNING_MAX_BYTES / 2];
+    va_list args;
+    if (d->enabled)
+        return;
+    va_start(args, cause);
+    (void)vsnprintf(text, sizeof text, cause, args);
+    va_end(args);
+    sc_warn(d->env->warner, SC_STR_FMT ": %s. Use the option %s%sautoDetect true.", SC_STR_ARG(d->table->name), text,
+            remedy ? remedy : "", remedy ? ", or " : "");
+}
+
+void sc_detect_ambiguous(const struct sc_detection *d, const char *format, ...) {
+    char text[SC_WARNING_MAX_BYTES / 2];
+    va_list args;
+    va_start(args, format);
+    (void)vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    sc_warn(d->env->warner, SC_STR_FMT ": %s.", SC_STR_ARG(d->table->name), text);
+}
+
+/* ---- samples ---- */
+
+static struct sc_error *read_start(struct sc_detection *d, const struct sc_file_info *file, struct sc_str encoding,
+                                   size_t max_bytes, struct sc_sample *sample) {
+    struct sc_stream stream;
+    size_t n = 0;
+    char *buf = sc_arena_alloc(&d->scratch, max_bytes + SC_WINDOW_SLACK);
+    SC_TRY_ALLOC(buf);
+    SC_TRY(sc_stream_open(d->env, file->path, file->size, file->mtime_us, encoding, 0, &stream));
+    struct sc_error *e = sc_stream_read(&stream, buf, max_bytes, &n);
+    sc_stream_close(&stream);
+    SC_TRY(e);
+    memset(buf + n, 0, SC_WINDOW_SLACK);
+    sample->text = (struct sc_str){buf, n};
+    sample->complete = n < max_bytes;
+    return NULL;
+}
+
+/* Accented Latin letters stand alone or in pairs; other scripts make whole words of high bytes. */
+static bool looks_western(struct sc_str text) {
+    size_t high = 0;
+    size_t runs = 0;
+    for (size_t i = 0; i < text.n; i++) {
+        high += (unsigned char)text.p[i] >= 0x80;
+        runs += (unsigned char)text.p[i] >= 0x80 && (i == 0 || (unsigned char)text.p[i - 1] < 0x80);
+    }
+    return high < 3 * runs;
+}
+
+static void note_first(struct sc_str *first, struct sc_str value) {
+    if (!first->n)
+        *first = value;
+}
+
+/* Returns the encoding of a sample that was read as bytes; empty for UTF-8. */
+static struct sc_str classify(const struct sc_detection *d, const struct sc_sample *sample, struct encodings *seen) {
+    bool is_xml = strcmp(d->table->format, "xml") == 0;
+    struct sc_str encoding = sc_encoding_sniff(SC_SNIFF_AUTO, sample->text);
+    if (is_xml || strcmp(d->table->format, "json") == 0) {
+        struct sc_str standard = sc_encoding_sniff(is_xml ? SC_SNIFF_XML : SC_SNIFF_JSON, sample->text);
+        if (standard.n)
+            return standard;
+    }
+    if (sc_str_starts(encoding, SC_STR("UTF-"))) {
+        note_first(&seen->wide, sample->name);
+        note_first(&seen->wide_name, encoding);
+    } else if (encoding.n) {
+        note_first(&seen->legacy, sample->name);
+        if (!looks_western(sample->text))
+            note_first(&seen->non_latin, sample->name);
+    }
+    return encoding;
+}
+
+static struct sc_error *make_valid(struct sc_detection *d, struct sc_sample *sample, struct encodings *seen) {
+    struct sc_buf valid = {0};
+    if (sc_str_starts(sample->text, SC_STR("\xef\xbb\xbf")))
+        sample->text = sc_str_sub(sample->text, 3, sample->text.n);
+    if (!sample->complete)
+        sample->text.n -= sc_utf8_incomplete_tail(sample->text);
+    if (sc_utf8_is_valid(sample->text))
+        return NULL;
+    note_first(&seen->stray, sample->name);
+    sc_utf8_repair(&valid, sample->text);
+    char *copy = valid.failed ? NULL : sc_arena_zalloc(&d->scratch, valid.n + SC_WINDOW_SLACK, 1);
+    if (copy)
+        sample->text = (struct sc_str){memcpy(copy, valid.p, valid.n), valid.n};
+    sc_buf_free(&valid);
+    return copy ? NULL : sc_error_no_memory();
+}
+
+static struct sc_str given_encoding(const struct sc_detection *d) {
+    const struct sc_option *given = sc_detect_given(d, "encoding");
+    if (!given)
+        given = sc_detect_given(d, "charset");
+    return given ? given->value : (struct sc_str){0};
+}
+
+static struct sc_error *take_sample(struct sc_detection *d, const struct sc_file_info *file, struct encodings *seen) {
+    const char *slash = memrchr(file->path.p, '/', file->path.n);
+    size_t name_at = slash ? (size_t)(slash - file->path.p) + 1 : 0;
+    struct sc_sample sample = {.name = sc_str_sub(file->path, name_at, file->path.n)};
+    size_t max_bytes = (d->samples.n ? OTHER_SAMPLE_BYTES : FIRST_SAMPLE_BYTES) * (d->enabled ? ENABLED_SCALE : 1);
+    struct sc_str encoding = given_encoding(d);
+    if (sc_recode_is_utf8(encoding)) {
+        SC_TRY(read_start(d, file, (struct sc_str){0}, max_bytes, &sample));
+        encoding = classify(d, &sample, seen);
+    }
+    if (encoding.n)
+        SC_TRY(read_start(d, file, encoding, max_bytes, &sample));
+    SC_TRY(make_valid(d, &sample, seen));
+    if (sample.text.n)
+        SC_TRY_ALLOC(sc_vec_push(&d->scratch, &d->samples, sample));
+    return NULL;
+}
+
+/* Keeps only the errors that reading the table would not report better. */
+static struct sc_error *unless_reported_later(const struct sc_detection *d, struct sc_error *e) {
+    if (!e || e->cls == SC_E_OUT_OF_MEMORY)
+        return e;
+    sc_error_free(e);
+    return sc_cancel_check(d->env->cancel);
+}
+
+/* Spread evenly, with the first and the last file. */
+static struct sc_error *take_samples(struct sc_detection *d, struct encodings *seen) {
+    uint32_t n = SC_MIN(d->table->n_files, FILES_MAX);
+    for (uint64_t i = 0; i < n; i++) {
+        const struct sc_file_info *file = &d->table->files[i ? i * (d->table->n_files - 1) / (n - 1) : 0];
+        if (file->size)
+            SC_TRY(unless_reported_later(d, take_sample(d, file, seen)));
+    }
+    return NULL;
+}
+
+static struct sc_error *decide_encoding(struct sc_detection *d, const struct encodings *seen) {
+    bool is_given = given_encoding(d).n != 0;
+    if (seen->wide.n && d->enabled && !is_given)
+        sc_warn(d->env->warner,
+                SC_STR_FMT ": " SC_STR_FMT " is read as " SC_STR_FMT ", in one task. Name the encoding in the option "
+                           "encoding to confirm it.",
+                SC_STR_ARG(d->table->name), SC_STR_ARG(seen->wide), SC_STR_ARG(seen->wide_name));
+    else if (seen->wide.n)
+        sc_detect_misread(d, SC_F("encoding '" SC_STR_FMT "'", SC_STR_ARG(seen->wide_name)),
+                          SC_STR_FMT " is in " SC_STR_FMT " but is read as UTF-8", SC_STR_ARG(seen->wide),
+                          SC_STR_ARG(seen->wide_name));
+    struct sc_str invalid = seen->legacy.n ? seen->legacy : seen->stray;
+    if (invalid.n && (seen->non_latin.n || is_given))
+        sc_detect_ambiguous(d,
+                            SC_STR_FMT " is not valid UTF-8 and is read as %s, which may be wrong. Name its encoding "
+                                       "in the option encoding",
+                            SC_STR_ARG(invalid), d->enabled && !is_given ? "Windows-1252" : "UTF-8");
+    else if (invalid.n)
+        sc_detect_misread(d, "encoding 'windows-1252' or the file's own encoding",
+                          SC_STR_FMT " is not valid UTF-8, so %s", SC_STR_ARG(invalid),
+                          strcmp(d->table->format, "json") ? "characters are replaced by U+FFFD"
+                                                           : "records with other characters than ASCII are malformed");
+    return is_given ? NULL : sc_detect_set(d, "encoding", SC_ENCODING_AUTO);
+}
+
+/* ---- the table ---- */
+
+static struct sc_error *examine(struct sc_detection *d) {
+    struct encodings seen = {0};
+    SC_TRY(take_samples(d, &seen));
+    SC_TRY(decide_encoding(d, &seen));
+    if (!d->samples.n)
+        return NULL;
+    if (strcmp(d->table->format, "csv") == 0)
+        return unless_reported_later(d, sc_detect_csv(d));
+    if (strcmp(d->table->format, "json") == 0)
+        return sc_detect_json(d);
+    return strcmp(d->table->format, "xml") == 0 ? sc_detect_xml(d) : NULL;
+}
+
+static struct sc_error *add_found(struct sc_arena *a, const struct sc_detection *d, struct sc_option **options,
+                                  uint32_t *n) {
+    struct sc_option *all = SC_NEW_N(a, struct sc_option, *n + d->found.n);
+    SC_TRY_ALLOC(all);
+    memcpy(all, *options, *n * sizeof *all);
+    *options = all;
+    for (size_t i = 0; i < d->found.n; i++) {
+        struct sc_option copy = {sc_arena_str(a, d->found.v[i].key), sc_arena_str(a, d->found.v[i].value)};
+        if (!copy.key.p || !copy.value.p)
+            return sc_error_no_memory();
+        all[(*n)++] = copy;
+    }
+    return NULL;
+}
+
+struct sc_error *sc_detect(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_detect_table *table,
+                           struct sc_option **options, uint32_t *n_options) {
+    struct sc_detection d = {.env = env, .table = table, .given = *options, .n_given = *n_options};
+    if (!sc_detect_supports(table->format))
+        return NULL;
+    const struct sc_option *option = sc_detect_given(&d, "autoDetect");
+    const struct sc_option *choice = option ? option : sc_detect_given(&d, SC_DETECT_SETTING);
+    if (choice)
+        SC_TRY(sc_option_bool(choice, &d.enabled));
+    if (!d.enabled && (option || !env->warner)) /* autoDetect false also says that the options are as intended */
+        return NULL;
+    struct sc_error *e = examine(&d);
+    if (!e && d.enabled)
+        e = add_found(a, &d, options, n_options);
+    sc_arena_free(&d.scratch);
+    return e;
+}

@@ -1,0 +1,67 @@
+/* JSON documents that are not laid out as the option multiLine says. */
+#include "private.h"
+#include "roles/common/formats/json/texts.h"
+
+struct layout {
+    uint32_t n_documents;
+    bool spans_lines; /* a document does */
+    bool shares_line; /* two documents do */
+};
+
+static bool has_line_end(struct sc_str s) {
+    return memchr(s.p, '\n', s.n) || memchr(s.p, '\r', s.n);
+}
+
+/* Stops at the first malformed document, after which any layout would be a guess. */
+static struct layout layout_of(const struct sc_sample *sample) {
+    struct layout layout = {0};
+    struct sc_str rest = sample->text;
+    for (;;) {
+        size_t gap = 0;
+        size_t n = 0;
+        while (gap < rest.n && ((unsigned char)rest.p[gap] <= ' ' || rest.p[gap] == ','))
+            gap++;
+        bool on_new_line = !layout.n_documents || has_line_end(sc_str_sub(rest, 0, gap));
+        rest = sc_str_sub(rest, gap, rest.n);
+        enum sc_json_extent extent = rest.n ? sc_json_document(rest, &n) : SC_JSON_UNBALANCED;
+        if (extent == SC_JSON_UNBALANCED || (extent == SC_JSON_OPEN && sample->complete))
+            return layout;
+        if (extent == SC_JSON_OPEN)
+            n = rest.n;
+        layout.n_documents++;
+        layout.shares_line |= !on_new_line;
+        layout.spans_lines |= has_line_end(sc_str_trim(sc_str_sub(rest, 0, n)));
+        rest = sc_str_sub(rest, n, rest.n);
+    }
+}
+
+struct sc_error *sc_detect_json(struct sc_detection *d) {
+    const struct sc_option *multi_line = sc_detect_given(d, "multiLine");
+    if (!multi_line)
+        multi_line = sc_detect_given(d, "wholeFile");
+    if (sc_detect_given(d, "lineSep") && !multi_line)
+        return NULL;
+    if (multi_line && !sc_str_ieqc(multi_line->value, "true"))
+        return NULL;
+    for (size_t i = 0; i < d->samples.n; i++) {
+        const struct sc_sample *sample = &d->samples.v[i];
+        struct layout layout = layout_of(sample);
+        bool several = layout.n_documents > 1;
+        if (multi_line && several)
+            sc_detect_misread(d, layout.spans_lines || layout.shares_line ? NULL : "multiLine false",
+                              SC_STR_FMT " holds several JSON documents, and multiLine reads only the first",
+                              SC_STR_ARG(sample->name));
+        else if (!multi_line && layout.spans_lines)
+            sc_detect_misread(d, several ? NULL : "multiLine true",
+                              SC_STR_FMT " has JSON that spans lines, but without multiLine each line is a record%s",
+                              SC_STR_ARG(sample->name), several ? ", and with it only the first document is read" : "");
+        else if (!multi_line && layout.shares_line)
+            sc_detect_misread(d, NULL, SC_STR_FMT " has several JSON documents on a line, and only the first is read",
+                              SC_STR_ARG(sample->name));
+        else
+            continue;
+        return sc_detect_set(d, SC_DETECTED_SEQUENCE, "true");
+    }
+    /* Such a file is not split anyway, and its second document may begin after the sample. */
+    return multi_line ? sc_detect_set(d, SC_DETECTED_SEQUENCE, "true") : NULL;
+}

@@ -1,0 +1,119 @@
+#include "texts.h"
+
+#include "roles/common/formats/io/recode.h"
+#include "roles/common/value/string/utf8.h"
+
+#define DEPTH_MAX 1000u
+
+static bool is_line_end(char c) {
+    return c == '\n' || c == '\r';
+}
+
+/* The position of the closing quote, or of the line end or the text's end where it is missing. */
+static size_t end_of_string(struct sc_str text, size_t open) {
+    size_t i = open + 1;
+    while (i < text.n && text.p[i] != text.p[open] && !is_line_end(text.p[i]))
+        i += text.p[i] == '\\' ? 2 : 1;
+    return SC_MIN(i, text.n);
+}
+
+/* The position of the last character of the comment at i; i if there is none. */
+static size_t end_of_comment(struct sc_str text, size_t i) {
+    struct sc_str rest = sc_str_sub(text, i, text.n);
+    bool block = sc_str_starts(rest, SC_STR("/*"));
+    if (!block && !sc_str_starts(rest, SC_STR("//")))
+        return i;
+    const char *end = block ? memmem(rest.p + 2, rest.n - 2, "*/", 2) : memchr(rest.p, '\n', rest.n);
+    return end ? (size_t)(end - text.p) + block : text.n;
+}
+
+enum sc_json_extent sc_json_document(struct sc_str text, size_t *ret_n) {
+    char open[DEPTH_MAX];
+    uint32_t depth = 0;
+    char previous = 0;
+    for (size_t i = 0; i < text.n; i++) {
+        char c = text.p[i];
+        if (c == '{' || c == '[') {
+            /* This check tells a truncated line of JSON Lines from a document that continues on the next line. */
+            bool expected = !depth || (open[depth - 1] == '{' ? previous == ':' : previous == '[' || previous == ',');
+            if (!expected || depth == DEPTH_MAX)
+                return SC_JSON_UNBALANCED;
+            open[depth++] = c;
+        } else if (!depth) {
+            return SC_JSON_UNBALANCED;
+        } else if (c == '}' || c == ']') {
+            if (open[--depth] != (c == '}' ? '{' : '['))
+                return SC_JSON_UNBALANCED;
+            *ret_n = i + 1;
+            if (!depth)
+                return SC_JSON_CLOSED;
+        } else if (c == '"' || c == '\'') {
+            i = end_of_string(text, i);
+            if (i < text.n && text.p[i] != c)
+                return SC_JSON_UNBALANCED;
+        } else if (c == '/') {
+            i = end_of_comment(text, i);
+            continue;
+        }
+        if ((unsigned char)c > ' ')
+            previous = c;
+    }
+    return SC_JSON_OPEN;
+}
+
+/* A malformed document ends before the next line that starts with a bracket; text.n if there is none. */
+static size_t end_of_malformed(struct sc_str text) {
+    for (size_t i = 1; i < text.n; i++)
+        if ((text.p[i] == '{' || text.p[i] == '[') && is_line_end(text.p[i - 1]))
+            return i;
+    return text.n;
+}
+
+static bool next_document(struct sc_window *w, struct sc_str *ret) {
+    while (w->at < w->n && ((unsigned char)w->buf[w->at] <= ' ' || w->buf[w->at] == ','))
+        w->at++;
+    struct sc_str rest = {w->buf + w->at, w->n - w->at};
+    size_t n = 0;
+    enum sc_json_extent extent = sc_json_document(rest, &n);
+    if (extent == SC_JSON_OPEN && !w->at_end)
+        return false;
+    if (extent != SC_JSON_CLOSED) {
+        n = end_of_malformed(rest);
+        if (n == rest.n && !w->at_end)
+            return false;
+    }
+    *ret = sc_str_trim(sc_str_sub(rest, 0, n));
+    w->at += n;
+    return true;
+}
+
+bool sc_json_next_text(const struct sc_json_options *o, struct sc_window *w, struct sc_str *ret) {
+    if (o->sequence)
+        return next_document(w, ret);
+    if (!o->multi_line)
+        return sc_window_line(w, ret);
+    if (!w->at_end)
+        return false;
+    *ret = (struct sc_str){w->buf + w->at, w->n - w->at};
+    w->at = w->n;
+    return true;
+}
+
+struct sc_str sc_json_encoding(const struct sc_option *options, uint32_t n) {
+    const struct sc_option *given = sc_option_find(options, n, "encoding");
+    if (!given)
+        given = sc_option_find(options, n, "charset");
+    return given && !sc_recode_is_utf8(given->value) ? given->value : SC_STR(SC_ENCODING_JSON);
+}
+
+bool sc_json_is_undecodable(const struct sc_window *w, struct sc_str text) {
+    return w->has_invalid && !sc_utf8_is_valid(text);
+}
+
+struct sc_error *sc_json_repair_text(struct sc_arena *a, struct sc_str *text) {
+    struct sc_buf valid = {0};
+    sc_utf8_repair(&valid, *text);
+    *text = valid.failed ? (struct sc_str){0} : sc_arena_str(a, (struct sc_str){(const char *)valid.p, valid.n});
+    sc_buf_free(&valid);
+    return text->p ? NULL : sc_error_no_memory();
+}

@@ -1,0 +1,26 @@
+/* Cuts a JSON file into the texts that are parsed one at a time: lines, the whole file, or documents. */
+#ifndef SC_FORMATS_JSON_TEXTS_H
+#define SC_FORMATS_JSON_TEXTS_H
+
+#include "roles/common/formats/io/window.h"
+#include "roles/common/serde/json/options.h"
+
+enum sc_json_extent {
+    SC_JSON_CLOSED,
+    SC_JSON_OPEN,       /* the text ends inside the document */
+    SC_JSON_UNBALANCED, /* it is not an object or array, or its brackets do not match */
+};
+
+/* Follows the brackets of the document at the start of `text`. If it is closed, *ret_n is its length. */
+enum sc_json_extent sc_json_document(struct sc_str text, size_t *ret_n);
+
+/* What to open the window with. */
+struct sc_str sc_json_encoding(const struct sc_option *options, uint32_t n);
+/* False: the window has no complete text, so fill it. */
+bool sc_json_next_text(const struct sc_json_options *o, struct sc_window *w, struct sc_str *ret);
+/* Invalid UTF-8 makes a text malformed. */
+bool sc_json_is_undecodable(const struct sc_window *w, struct sc_str text);
+/* A copy in `a` that is valid UTF-8. */
+struct sc_error *sc_json_repair_text(struct sc_arena *a, struct sc_str *text);
+
+#endif

@@ -1,0 +1,26 @@
+/* The options of a table, on their way to its format. For the driver. */
+#ifndef SC_FORMATS_OPTIONS_H
+#define SC_FORMATS_OPTIONS_H
+
+#include "base/arena.h"
+#include "base/warn.h"
+#include "roles/common/conf/conf.h"
+#include "roles/common/conf/option.h"
+
+/* Warns about each option that `format` ignores. A format that options.def does not name takes any option. */
+void sc_options_check_names(const struct sc_warner *warner, struct sc_str format, const struct sc_option *options,
+                            uint32_t n);
+
+/* Replaces *options by a longer array in `a`. Copies the key and the value. */
+struct sc_error *sc_options_append(struct sc_arena *a, struct sc_option **options, uint32_t *n, struct sc_str key,
+                                   struct sc_str value);
+
+/* Appends the session's settings that CSV, JSON, XML and text take as options, unless the options are there already.
+ * `conf` may be NULL. */
+struct sc_error *sc_options_add_settings(struct sc_arena *a, const struct sc_conf *conf, struct sc_str format,
+                                         struct sc_option **options, uint32_t *n);
+
+/* Must a scan read all columns, because a value in any of them can make a record malformed? */
+bool sc_options_forbid_pruning(struct sc_str format, const struct sc_option *options, uint32_t n);
+
+#endif

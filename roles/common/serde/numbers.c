@@ -1,0 +1,96 @@
+#include "numbers.h"
+
+#include <math.h>
+
+#include "forms.h"
+#include "roles/common/value/text.h"
+
+#define PHONE_DIGITS_MIN 7u
+
+static bool is_digit(char c) {
+    return c >= '0' && c <= '9';
+}
+
+static size_t sign_bytes(struct sc_str s) {
+    return s.n && (s.p[0] == '-' || s.p[0] == '+');
+}
+
+static size_t skip_digits(struct sc_str s, size_t i) {
+    while (i < s.n && is_digit(s.p[i]))
+        i++;
+    return i;
+}
+
+bool sc_number_double(struct sc_str s, double *ret) {
+    bool parsed = sc_parse_f64(s, ret);
+    if (parsed && isfinite(*ret))
+        return true;
+    s = sc_str_trim(s);
+    struct sc_str word = sc_str_sub(s, sign_bytes(s), s.n);
+    if (sc_str_eqc(word, "NaN")) {
+        *ret = (double)NAN;
+        return true;
+    }
+    return parsed && (is_digit(word.p[0]) || word.p[0] == '.' || sc_str_eqc(word, "Infinity"));
+}
+
+static bool take(struct sc_str *s, struct sc_str symbol) {
+    if (!symbol.n || !sc_str_starts(*s, symbol))
+        return false;
+    *s = sc_str_sub(*s, symbol.n, s->n);
+    return true;
+}
+
+bool sc_number_delocalize(const struct sc_number_symbols *symbols, struct sc_str s, char out[SC_NUMBER_TEXT_MAX],
+                          struct sc_str *ret) {
+    size_t n = 0;
+    bool in_fraction = false;
+    if (s.n >= SC_NUMBER_TEXT_MAX)
+        return false;
+    /* Java rejects the ASCII minus where the locale has U+2212. Files have it all the same. */
+    if (take(&s, symbols->minus) || take(&s, SC_STR("-")))
+        out[n++] = '-';
+    while (s.n && s.p[0] != 'E') {
+        if (is_digit(s.p[0])) {
+            out[n++] = s.p[0];
+            s = sc_str_sub(s, 1, s.n);
+        } else if (!in_fraction && take(&s, symbols->decimal)) {
+            out[n++] = '.';
+            in_fraction = true;
+        } else if (in_fraction || !take(&s, symbols->grouping) || !s.n) {
+            return false;
+        }
+    }
+    if (s.n)
+        memcpy(out + n, s.p, s.n);
+    *ret = (struct sc_str){out, n + s.n};
+    return true;
+}
+
+uint8_t sc_number_integer_digits(struct sc_str s) {
+    size_t first = sign_bytes(s);
+    size_t point = skip_digits(s, first);
+    bool has_point = point < s.n && s.p[point] == '.';
+    size_t end = has_point ? skip_digits(s, point + 1) : point;
+    int64_t exponent = 0;
+    if (end < s.n && (sc_lower(s.p[end]) != 'e' || !sc_forms_int(sc_str_sub(s, end + 1, s.n), &exponent)))
+        return 0;
+    if (end - first == has_point || exponent != (int64_t)(end - point - has_point))
+        return 0;
+    size_t digits = 0;
+    for (size_t i = first; i < end; i++)
+        digits += s.p[i] != '.' && (digits || s.p[i] != '0');
+    return digits <= SC_DECIMAL_MAX ? (uint8_t)SC_MAX(digits, (size_t)1) : 0;
+}
+
+bool sc_number_is_identifier(struct sc_str s) {
+    s = sc_str_trim(s);
+    if (s.n < 2)
+        return false;
+    if (s.p[0] == '+')
+        return s.n > PHONE_DIGITS_MIN && skip_digits(s, 1) == s.n;
+    size_t end = skip_digits(s, 0);
+    if (end == s.n)
+        return s.p[0] == '0';
+    return end == s.n - 1 && (sc_lower(s.p[end]) == 'd' || sc_lower(s.p[end]) == 'f');
+}

@@ -1,0 +1,20 @@
+/* Numbers in text formats as Java's parsers take them, which differs from what CAST takes. */
+#ifndef SC_SERDE_NUMBERS_H
+#define SC_SERDE_NUMBERS_H
+
+#include "roles/common/value/locale_data.h"
+
+#define SC_NUMBER_TEXT_MAX 128u
+
+/* As Double.parseDouble: NaN and Infinity count in that letter case only. */
+bool sc_number_double(struct sc_str s, double *ret);
+/* As DecimalFormat: rewrites a number with these symbols into `out` as -1234.5E6. Grouping separators may stand
+ * anywhere before the decimal separator. */
+bool sc_number_delocalize(const struct sc_number_symbols *symbols, struct sc_str s, char out[SC_NUMBER_TEXT_MAX],
+                          struct sc_str *ret);
+/* The precision of a number whose scale as a BigDecimal is 0, such as 12, 12. or 1.5e1; otherwise 0. */
+uint8_t sc_number_integer_digits(struct sc_str s);
+/* Is it an identifier that would lose characters as a number: 01234, +4930123 or 12D? */
+bool sc_number_is_identifier(struct sc_str s);
+
+#endif

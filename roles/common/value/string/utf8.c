@@ -1,0 +1,137 @@
+#include "utf8.h"
+
+#include "chars.h"
+
+static bool is_continuation(char c) {
+    return ((unsigned char)c & 0xc0) == 0x80;
+}
+
+int sc_utf8_step(const char *p, const char *end) {
+    size_t bad;
+    size_t n = sc_utf8_valid(p, end, &bad);
+    if (n)
+        return (int)n;
+    /* Unlike the WHATWG's decoder, Java's takes an encoded surrogate as one sequence. */
+    if ((unsigned char)p[0] == 0xed && end - p > 1 && is_continuation(p[1]))
+        return end - p > 2 && is_continuation(p[2]) ? -3 : -2;
+    return -(int)bad;
+}
+
+static bool is_valid_scalar(struct sc_str s) {
+    for (size_t i = 0; i < s.n;) {
+        uint64_t word = UINT64_MAX;
+        if (s.n - i >= sizeof word)
+            memcpy(&word, s.p + i, sizeof word);
+        int n = word & UINT64_C(0x8080808080808080) ? sc_utf8_step(s.p + i, s.p + s.n) : (int)sizeof word;
+        if (n < 0)
+            return false;
+        i += (size_t)n;
+    }
+    return true;
+}
+
+#ifdef __x86_64__
+#include <immintrin.h>
+
+/* The lookup algorithm of Keiser and Lemire, "Validating UTF-8 In Less Than One Instruction Per Byte" (2021). Each bit
+ * is one kind of error; a pair of bytes has it if the tables for three of its nibbles all have it. */
+enum {
+    SHORT = 1,
+    LONG = 2,
+    OVERLONG_3 = 4,
+    LARGE = 8,
+    SURROGATE = 16,
+    OVERLONG_2 = 32,
+    OVERLONG_4 = 64, /* shares its bit with code points above U+13FFFF */
+    TWO_TAILS = 128,
+    CARRY = SHORT | LONG | TWO_TAILS,
+    BEYOND = CARRY | LARGE | OVERLONG_4,
+    TAIL = LONG | OVERLONG_2 | TWO_TAILS,
+};
+
+/* clang-format off */
+static const uint8_t first_high[16] = {
+    LONG, LONG, LONG, LONG, LONG, LONG, LONG, LONG, TWO_TAILS, TWO_TAILS, TWO_TAILS, TWO_TAILS,
+    SHORT | OVERLONG_2, SHORT, SHORT | OVERLONG_3 | SURROGATE, SHORT | LARGE | OVERLONG_4};
+static const uint8_t first_low[16] = {
+    CARRY | OVERLONG_3 | OVERLONG_2 | OVERLONG_4, CARRY | OVERLONG_2, CARRY, CARRY, CARRY | LARGE,
+    BEYOND, BEYOND, BEYOND, BEYOND, BEYOND, BEYOND, BEYOND, BEYOND, BEYOND | SURROGATE, BEYOND, BEYOND};
+static const uint8_t second_high[16] = {
+    SHORT, SHORT, SHORT, SHORT, SHORT, SHORT, SHORT, SHORT,
+    TAIL | OVERLONG_3 | OVERLONG_4, TAIL | OVERLONG_3 | LARGE, TAIL | SURROGATE | LARGE, TAIL | SURROGATE | LARGE,
+    SHORT, SHORT, SHORT, SHORT};
+/* clang-format on */
+
+#define AVX2 __attribute__((target("avx2")))
+
+AVX2 static inline __m256i load(const char *p) {
+    return _mm256_loadu_si256((const __m256i *)(const void *)p);
+}
+
+AVX2 static inline __m256i look_up(const uint8_t *table, __m256i bytes) {
+    __m256i both_lanes = _mm256_broadcastsi128_si256(_mm_loadu_si128((const __m128i *)(const void *)table));
+    return _mm256_shuffle_epi8(both_lanes, bytes & _mm256_set1_epi8(0x0f));
+}
+
+/* Nonzero where one of the 32 bytes at p does not fit the three bytes before it. */
+AVX2 static inline __m256i errors_at(const char *p) {
+    __m256i previous = load(p - 1);
+    __m256i pairs = look_up(first_high, _mm256_srli_epi16(previous, 4)) & look_up(first_low, previous) &
+                    look_up(second_high, _mm256_srli_epi16(load(p), 4));
+    __m256i third = _mm256_subs_epu8(load(p - 2), _mm256_set1_epi8(0xe0 - 0x80));
+    __m256i fourth = _mm256_subs_epu8(load(p - 3), _mm256_set1_epi8(0xf0 - 0x80));
+    return ((third | fourth) & _mm256_set1_epi8(INT8_MIN)) ^ pairs;
+}
+
+/* Requires s.n >= 32. The first and last bytes are checked in copies that are padded with zeros. */
+AVX2 static bool is_valid_avx2(struct sc_str s) {
+    char head[3 + 32] = {0};
+    char tail[3 + 128] = {0};
+    memcpy(head + 3, s.p, 32);
+    __m256i errors = errors_at(head + 3);
+    size_t i = 32;
+    for (; s.n - i >= 128; i += 128) {
+        const char *p = s.p + i;
+        if (_mm256_movemask_epi8(load(p - 3) | load(p) | load(p + 32) | load(p + 64) | load(p + 96)))
+            errors |= errors_at(p) | errors_at(p + 32) | errors_at(p + 64) | errors_at(p + 96);
+    }
+    memcpy(tail, s.p + i - 3, s.n - i + 3);
+    for (size_t k = 0; k <= s.n - i; k += 32)
+        errors |= errors_at(tail + 3 + k);
+    return _mm256_testz_si256(errors, errors);
+}
+#endif
+
+bool sc_utf8_is_valid(struct sc_str s) {
+#ifdef __x86_64__
+    if (s.n >= 32 && __builtin_cpu_supports("avx2"))
+        return is_valid_avx2(s);
+#endif
+    return is_valid_scalar(s);
+}
+
+size_t sc_utf8_incomplete_tail(struct sc_str s) {
+    for (size_t n = 1; n <= 3 && n <= s.n; n++) {
+        unsigned char c = (unsigned char)s.p[s.n - n];
+        if (!is_continuation((char)c))
+            return c >= (n == 1 ? 0xc0 : n == 2 ? 0xe0 : 0xf0) ? n : 0;
+    }
+    return 0;
+}
+
+void sc_utf8_repair(struct sc_buf *out, struct sc_str s) {
+    size_t from = 0;
+    for (size_t i = 0; i < s.n;) {
+        int n = sc_utf8_step(s.p + i, s.p + s.n);
+        if (n > 0) {
+            i += (size_t)n;
+            continue;
+        }
+        sc_put_bytes(out, s.p + from, i - from);
+        sc_put_bytes(out, SC_UTF8_REPLACEMENT, 3);
+        i += (size_t)-n;
+        from = i;
+    }
+    if (from < s.n)
+        sc_put_bytes(out, s.p + from, s.n - from);
+}

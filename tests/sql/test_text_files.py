@@ -1,0 +1,149 @@
+#!/usr/bin/env python3
+"""CSV, JSON, XML and text files through the command line: Spark's answers, the warnings, and autoDetect."""
+
+import gzip
+import os
+import random
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+SPARKC = Path(os.environ.get("SC_BUILD", "build")).resolve() / "sparkc"
+INFER = "header true, inferSchema true"
+SPLIT_BYTES = 16 << 20
+failures = []
+
+
+def run(script, files):
+    """Returns the rows, with | between columns, and standard error. The files are in the directory d."""
+    with tempfile.TemporaryDirectory() as directory:
+        Path(directory, "d").mkdir()
+        for name, data in files.items():
+            Path(directory, "d", name).write_bytes(data.encode() if isinstance(data, str) else data)
+        command = [SPARKC, "sql", "-S", "--master", "local[2]", "-c", "spark.ui.enabled=false", "-e", script]
+        done = subprocess.run(command, cwd=directory, capture_output=True, timeout=300, check=False)
+    rows = done.stdout.decode().replace("\t", "|").splitlines()
+    return [row for row in rows if not row.startswith("spark.")], done.stderr.decode()
+
+
+def read(source, data, options="", columns="", query="SELECT * FROM t", setting=""):
+    view = f"CREATE TEMPORARY VIEW t {columns} USING {source} OPTIONS (path 'd'{options and ', '}{options})"
+    return run(f"{setting and f'SET {setting};'} {view}; {query}", data if isinstance(data, dict) else {"a": data})
+
+
+def check(name, result, rows, message=None):
+    """`rows` None: any. `message` must be on standard error exactly once; without it, nothing may be."""
+    good = rows in (None, result[0]) and (result[1].count(message) == 1 if message else not result[1])
+    print(f"ok {name}" if good else f"not ok {name}: {result}"[:1000])
+    if not good:
+        failures.append(name)
+
+
+def detects(name, source, data, options, rows, remedy, **more):
+    check(f"{name} warn", read(source, data, options, **more), None, remedy)
+    check(f"{name} are detected", read(source, data, f"{options}{options and ', '}autoDetect true", **more), rows)
+
+
+def written(source, options, query, setting=""):
+    insert = f"INSERT OVERWRITE DIRECTORY 'o' USING {source} {options and f'OPTIONS ({options})'} {query}"
+    return run(f"{setting and f'SET {setting};'} {insert}; SELECT * FROM text.`o`", {})
+
+
+def test_values():
+    plain = "inferSchema true, sep ';', autoDetect false"
+    check("commas are not dropped", read("csv", "7,25;3,000", plain), ["7,25|3,000"])
+    check("special doubles", read("csv", "nan;INF;-Inf;+NaN", plain), ["nan|INF|-Infinity|NaN"])
+    check("types come from all files", read("csv", {"a": "1;", "b": "2.5;7"}, plain), ["1.0|NULL", "2.5|7"])
+    columns = "(a DECIMAL(8,2), b DECIMAL(8,2), d DATE)"
+    german = "sep ';', locale 'de-DE', dateFormat 'd. MMMM yyyy'"
+    check("locale", read("csv", "2.500,75;1.000;3. MÄRZ 2021", german, columns), ["2500.75|1000.00|2021-03-03"])
+    check("unknown locale", read("csv", "1", "locale 'qq-QQ'"), [], "language tag")
+    months = written("csv", "locale 'de', dateFormat 'E MMM LLL'", "SELECT DATE'2024-09-04'")
+    check("written month names", months, ["Mi. Sept. Sep"])
+    check("quoteAll", written("csv", "quoteAll true", "SELECT '', ' ', 'x'"), ['"","","x"'])
+    check("comment character", written("csv", "", "SELECT '#x', '#y'"), ['"#x",#y'])
+    keep = "spark.sql.jsonGenerator.ignoreNullFields=false"
+    check("null fields", written("json", "", "SELECT int(NULL) AS a", keep), ['{"a":null}'])
+    quote = "spark.sql.legacy.nullValueWrittenAsQuotedEmptyStringCsv=true"
+    check("quoted nulls", written("csv", "", "SELECT 1, int(NULL)", quote), ['1,""'])
+    parse_all = "spark.sql.csv.parser.columnPruning.enabled=false"
+    pruned = read("csv", "1,x\n2,3", "mode 'DROPMALFORMED'", "(a INT, b INT)", "SELECT a FROM t", parse_all)
+    check("no column pruning", pruned, ["2"])
+    allow = "spark.sql.legacy.json.allowEmptyString.enabled=true"
+    check("empty JSON strings", read("json", '{"a":""}', "mode 'FAILFAST'", "(a INT)", setting=allow), ["NULL"])
+
+
+def test_files():
+    files = {"A.Gz": gzip.compress(b"1"), "b._COPYING_": "2", "c.gz": ""}
+    check("suffixes, uploads and empty files", read("csv", files), ["1"])
+    check("empty binary files", read("binaryFile", {"a": "", "b": "x"}, query="SELECT length FROM t"), ["1"])
+    check("empty Parquet files", read("parquet", "", columns="(a INT)"), [])
+    check("only empty Parquet files", read("parquet", ""), [], "UNABLE_TO_INFER_SCHEMA")
+    for encoding in "utf-16", "utf-16be", "utf-32", "utf-32be":
+        check(f"JSON in {encoding}", read("json", '{"a":"ñ"}'.encode(encoding), "multiLine true"), ["ñ"])
+    latin = '<?xml version="1.0" encoding="ISO-8859-15"?><r><i><v>5€</v></i></r>'.encode("iso8859-15")
+    check("declared XML encoding", read("xml", latin, "rowTag 'i'"), ["5€"])
+    cut = "<r><i><v>1</v></i><i><v>2"
+    check("truncated XML", read("xml", cut, "rowTag 'i'"), ["NULL|1", "<i><v>2|NULL"])
+    check("truncated XML fails", read("xml", cut, "rowTag 'i', mode 'FAILFAST'", "(v INT)"), [], "MALFORMED_RECORD")
+    check("> in an attribute", read("xml", '<r><i a="x>"/><i a="y"/></r>', "rowTag 'i'"), ["x>", "y"])
+    check("misspelt option", read("csv", "1", "haeder true"), ["1"], "Did you mean 'header'?")
+    check("misspelt write option", written("json", "compresion 'gzip'", "SELECT 1 a"), None, "'compression'?")
+
+
+def test_invalid_utf8():
+    quiet = "autoDetect false"
+    check("surrogates", read("csv", b"a\xed\xa0\x80b\xe2\x82", quiet), ["a\ufffdb\ufffd"])
+    check("invalid JSON", read("json", b'{"a":"\xff"}\n{"a":"b"}', quiet), ['{"a":"\ufffd"}|NULL', "NULL|b"])
+    # One flaw a file, at any position relative to the validator's blocks.
+    rng = random.Random(1)
+    flaws = [b"\x80", b"\xc0\xaf", b"\xc3", b"\xe0\x80\x80", b"\xe2\x82", b"\xf0\x80\x80\x80", b"\xf4\x90\x80\x80"]
+    files = {}
+    for i in range(400):
+        before, after = ("".join(rng.choices(rng.choice(["a", "aé€😀"]), k=rng.randrange(n))) for n in (300, 3))
+        files[f"{i:03}"] = before.encode() + rng.choice(flaws) + (after * rng.choice([1, 90])).encode()
+    rows, errors = read("text", files, quiet)
+    check("random flaws", (sorted(rows), errors), sorted(data.decode(errors="replace") for data in files.values()))
+    line = b"\xff\xff\xff" + "é€".encode() * 6 + b"\n"
+    n = SPLIT_BYTES // len(line) + 1000
+    query = "SELECT value, count(*) FROM t GROUP BY 1"
+    check("repair across splits", read("text", line * n, quiet, query=query), ["\ufffd" * 3 + "é€" * 6 + f"|{n}"])
+
+
+def test_detection():
+    detects("tabs", "csv", "k\tv\n1\ta, b\n", INFER, ["1|a, b"], "sep '\\t'")
+    detects("decimal commas", "csv", "a;b\n2.500,5;1.000\n0,25;7\n", INFER, ["2500.5|1000", "0.25|7"], "locale")
+    detects("doubled quotes", "csv", 'a,b\n"5"" nail, steel",2\n', INFER, ['5" nail, steel|2'], "escape '\"'")
+    detects("line breaks", "csv", 'a,b\n"x\ny",2\n', INFER, ["2"], "multiLine true", query="SELECT b FROM t")
+    detects("titles", "csv", "Stock,,\n,,\na,b,c\n1,2,3\n,,\n4,5,6\n", INFER, ["1|2|3", "4|5|6"], "a title")
+    detects("header orders", "csv", {"a": "x,y\n1,2\n", "b": "y,x\n4,3\n"}, INFER, ["1|2", "3|4"], "enforceSchema")
+    detects("moved columns", "csv", "y,x\n2,1\n", "header true", ["1|2"], "enforceSchema", columns="(x INT, y INT)")
+    detects("Windows-1252 files", "csv", "a\n„Gruß“ für 5€\n".encode("cp1252"), INFER, ["„Gruß“ für 5€"], "UTF-8")
+    wide = "ça va\n".encode("utf-16")
+    check("UTF-16 files warn", read("text", wide, query="SELECT 1 FROM t"), None, "encoding 'UTF-16LE'")
+    check("UTF-16 files are detected", read("text", wide, "autoDetect true"), ["ça va"], "read as UTF-16LE")
+    detects("identifiers", "csv", "a,b\n007,0.5\n", INFER, ["007|0.5"], "such as 007")
+    detects("XML identifiers", "xml", "<r><i><v>007</v></i></r>", "rowTag 'i'", ["007"], "such as 007")
+    detects("dates", "csv", "a,b\n30/11/2021,1/2/2021 9:05\n", INFER, ["2021-11-30|2021-02-01 09:05:00"], "d/M/yyyy")
+    detects("JSON documents", "json", '{\n "a": 1\n}\n{\n "a": 2\n}', "", ["1", "2"], "spans lines")
+    detects("JSON Lines", "json", '{"a":1}\n{"a":2}', "multiLine true", ["1", "2"], "multiLine false")
+    auto = f"{INFER}, autoDetect true"
+    check("padded fields", read("csv", 'a, b\n1, x\n2,"y, z"\n', auto), ["1|x", "2|y, z"])
+    check("ambiguous dates", read("csv", "a\n05/06/2021\n", auto), ["05/06/2021"], "ambiguous")
+    check("ambiguous numbers", read("csv", "a;b\n1,500;x\n", auto), ["1,500|x"], "ambiguous")
+    check("explicit options win", read("csv", "a;b\n1;2\n", f"{auto}, sep ','"), ["1;2"])
+    check("the setting", read("csv", "a;b\n1;2\n", INFER, setting="spark.sparkc.files.autoDetect=true"), ["1|2"])
+    clean = 'id,tags,note,ip,version\n1,a;b,"x, \\"y\\"",192.168.100.200,1.10.12\n0,c;d,,10.0.0.1,2.0.1\n'
+    check("clean CSV", read("csv", clean, INFER, query="SELECT id FROM t"), ["1", "0"])
+    check("a truncated JSON line", read("json", '{"a":\n{"a":2}\n{"a":3}\n', columns="(a INT)"), ["NULL", "2", "3"])
+    n = SPLIT_BYTES // 64 + 1000
+    large = "Report\nb;a\n" + f"{'x' * 59};1,5\n" * n
+    check("detection across splits", read("csv", large, auto, query="SELECT sum(a) FROM t"), [f"{n * 1.5}"])
+
+
+test_values()
+test_files()
+test_invalid_utf8()
+test_detection()
+sys.exit(bool(failures))
