@@ -104,6 +104,30 @@ struct sc_window_fn {
     const struct sc_expr *bounds[2]; /* RANGE with PRECEDING or FOLLOWING: the column with the order's value that the frame begins, ends with */
 };
 
+#define SC_REPARTITION_MAX ((uint32_t)1 << 20) /* partitions */
+
+/* Where Repartition cuts its rows, once it has sorted them by its keys. */
+enum sc_cut {
+    SC_CUT_BY_ID,   /* the first key is the partition: an INT from 0 to n - 1 */
+    SC_CUT_RANGES,  /* into equal shares, but never between equal keys; without keys, anywhere */
+    SC_CUT_MORSELS, /* into equal shares, but never inside a morsel of the input; no keys */
+    SC_CUT_TASK,    /* nowhere: the partition is the task's index, and the stage has at most n tasks */
+    SC_CUT_COUNT
+};
+
+/* The rows of one task as partitions. Partition p is morsel p of the output: spark_partition_id() is p in the
+ * operators that its rows stream through, and WriteFiles ends a file with it. */
+struct sc_repartition {
+    uint8_t cut; /* enum sc_cut */
+    uint32_t n;
+    struct sc_sort_key *keys;
+    uint32_t n_keys;
+    /* RANGES, when target_bytes is not 0: fewer than n partitions, one for each thread if that leaves them between
+     * min_bytes and target_bytes. With split_skew, equal keys are separated when they exceed target_bytes. */
+    uint64_t min_bytes, target_bytes;
+    bool split_skew;
+};
+
 #define SC_PLAN_DEPTH_MAX 1000u
 #define SC_READ_ROUND ((uint32_t)1 << 31)
 #define SC_PLAN_SHARED_MAX 64u /* nodes of a stage that are shared */
@@ -162,6 +186,7 @@ struct sc_plan {
         struct { const struct sc_expr *list; bool outer; } generate; /* out: the child's columns, the place from 0 (int), the element, or key and
                                              * value; outer: one row of nulls where there is no element */
         struct sc_write write;
+        struct sc_repartition repartition;
         struct { const struct sc_str *words; uint32_t n; } script; /* a program and its arguments; input and output are one column of strings */
     };
 };
@@ -185,6 +210,7 @@ struct sc_stage {
     struct sc_sort_key *sort;
     uint32_t n_sort;
     bool determinate;         /* a rerun of a task gives the same rows in the same partitions */
+    uint32_t max_tasks;       /* 0: any number. For the scheduler; not serialized */
     bool gang;                /* one task that uses all slots of an executor: its operators share state in memory */
     /* Tasks are cut by the scheduler when the inputs are complete: a gang is 1, a scan is cut by splits, readers by partitions
      * (neighbouring partitions together; every READ but broadcast ones alike). VALUES and RANGE leaves give all their rows in
@@ -209,6 +235,9 @@ struct sc_error *sc_stage_decode(struct sc_arena *a, const void *p, size_t n, st
 
 /* Do two nodes give the same rows in the same columns, whatever these are called? By structure: false may also mean "not seen". */
 struct sc_error *sc_plan_same(const struct sc_plan *a, const struct sc_plan *b, bool *ret);
+
+/* The Repartition whose partitions the rows of p are still in, or NULL. */
+const struct sc_plan *sc_plan_partitioning(const struct sc_plan *p);
 
 void sc_split_encode(struct sc_buf *b, const struct sc_split *s);
 bool sc_split_decode(struct sc_arena *a, struct sc_reader *r, struct sc_split *ret);

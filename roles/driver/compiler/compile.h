@@ -48,6 +48,9 @@ struct sc_compile_env {
     const struct sc_warner *warner; /* may be NULL */
 };
 
+/* The type of a new table's column: under spark.sql.charAsVarchar, with VARCHAR for CHAR. NULL: out of memory. */
+const struct sc_type *sc_char_as_varchar(struct sc_arena *a, const struct sc_conf *conf, const struct sc_type *t);
+
 struct sc_routine_column {
     struct sc_str name;
     const struct sc_type *type;

@@ -75,6 +75,34 @@ struct sc_relation {
     struct sc_file_facts *files; /* splits and statistics, in order of path */
 };
 
+enum sc_partitioning {
+    SC_PARTITIONING_ROUND_ROBIN,
+    SC_PARTITIONING_HASH,     /* pmod(hash(keys), n), as in Spark; the keys' directions mean nothing */
+    SC_PARTITIONING_RANGE,    /* ranges of the keys' order, of about equal row counts */
+    SC_PARTITIONING_COALESCE, /* at most n, made of adjacent input partitions */
+};
+
+struct sc_logical_repartition {
+    enum sc_partitioning how;
+    uint32_t n;     /* at most SC_REPARTITION_MAX; 0: spark.sql.shuffle.partitions, and small ones are merged */
+    bool rebalance; /* small partitions are merged whatever n is, and oversized ones are split */
+    struct sc_sort_key *keys; /* HASH, RANGE: at least one */
+    uint32_t n_keys;
+};
+
+/* In order of precedence, when both sides of a join have one. */
+enum sc_join_hint {
+    SC_JOIN_HINT_BROADCAST,
+    SC_JOIN_HINT_MERGE,
+    SC_JOIN_HINT_SHUFFLE_HASH,
+    SC_JOIN_HINT_REPLICATE,
+};
+
+struct sc_logical_hint {
+    enum sc_join_hint strategy;
+    const char *text; /* as in BROADCAST(t), for EXPLAIN and warnings */
+};
+
 struct sc_logical {
     uint8_t op;
     uint32_t n_out;
@@ -86,9 +114,19 @@ struct sc_logical {
         struct { const struct sc_value **rows; uint64_t n_rows; } values;
         struct { int64_t start, end, step; } range;
         struct { const struct sc_expr **preds; uint32_t n_preds; } filter;
-        struct { const struct sc_expr **exprs; uint32_t n_groups; } exprs;     /* PROJECT, AGGREGATE: out->n of them */
+        struct {
+            const struct sc_expr **exprs; /* PROJECT, AGGREGATE: out->n of them */
+            uint32_t n_groups;
+            bool pads_chars; /* an analyzed PROJECT: out[i] is its child's column i with CHAR values padded */
+        } exprs;
         struct { uint8_t type; bool null_aware; const struct sc_expr *condition; } join; /* enum sc_join_type; NULL: cross */
-        struct { struct sc_sort_key *keys; uint32_t n_keys; } sort;
+        struct {
+            struct sc_sort_key *keys;
+            uint32_t n_keys;
+            bool local; /* within each partition */
+        } sort;
+        struct sc_logical_repartition repartition;
+        struct sc_logical_hint hint;
         struct { int64_t levels, rows; uint32_t number; } recurse; /* most rounds and rows; < 0: any number */
         struct { uint32_t number; } round;                         /* of the Recurse node */
         struct { const struct sc_expr **exprs; uint32_t n_sets; } expand;

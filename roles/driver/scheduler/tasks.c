@@ -67,11 +67,22 @@ static struct sc_error *cut_partitions(struct sc_sched *s, struct job *j, const 
     return NULL;
 }
 
+/* Merges adjacent tasks until there are at most `most` (0: any number). Returns their number. */
+static uint32_t limit_tasks(uint32_t *ends, uint32_t n, uint32_t most) {
+    if (!most || n <= most)
+        return n;
+    for (uint32_t i = 0; i < most; i++)
+        ends[i] = ends[(i + (uint64_t)1) * n / most - 1];
+    return most;
+}
+
 struct sc_error *sc_sched_cut(struct sc_sched *s, struct job *j, struct stage *st) {
     uint32_t *split_ends = NULL, *part_ends = NULL, n_split = 0, n_part = 0;
     if (!st->plan->gang) {
         SC_TRY(cut_splits(s, j, st, &split_ends, &n_split));
         SC_TRY(cut_partitions(s, j, st, &part_ends, &n_part));
+        n_split = limit_tasks(split_ends, n_split, st->plan->max_tasks);
+        n_part = limit_tasks(part_ends, n_part, st->plan->max_tasks);
     }
     st->n_tasks = SC_MAX(SC_MAX(n_split, n_part), 1u);
     st->tasks = SC_NEW_N(&j->mem, struct task, st->n_tasks);

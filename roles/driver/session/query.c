@@ -86,7 +86,9 @@ static const struct sc_relation *origin(const struct sc_logical *plan, uint32_t 
             *ret = plan->relation.columns[i];
             return plan->relation.rel;
         }
-        if (plan->op == SC_L_PROJECT || (plan->op == SC_L_AGGREGATE && i < plan->exprs.n_groups)) {
+        if (plan->op == SC_L_PROJECT && plan->exprs.pads_chars) {
+            id = plan->children[0]->out[i].id;
+        } else if (plan->op == SC_L_PROJECT || (plan->op == SC_L_AGGREGATE && i < plan->exprs.n_groups)) {
             if (plan->exprs.exprs[i]->kind != SC_X_COLUMN) return NULL;
             id = plan->exprs.exprs[i]->col;
         }

@@ -59,6 +59,7 @@ struct sc_worker {
     uint32_t thread;
     struct sc_node *sink;
     uint64_t order; /* place of the current morsel among all that the sink gets: rises within a thread, never used by two */
+    uint64_t partition; /* what spark_partition_id() is and rand() is seeded by: the morsel, or the task (pipeline.h) */
     struct sc_numbering numbers;
 };
 
@@ -122,6 +123,7 @@ struct sc_node {
     bool copies;                       /* a transform that keeps rows: it gets no more than SC_PUSH_BYTES of them at once, as sinks do */
     bool in_order;                     /* a sink whose pipelines begin one after another: order never falls within a thread */
     bool one_thread;                   /* a sink that wants rows in their order: one thread at a time fills it from a pipeline */
+    bool one_reader;                   /* a source whose morsels one thread must read, in order; `start` may set it */
     bool few_morsels;                  /* a source whose morsels may become files: one for each thread is best */
     struct sc_node *next;              /* all nodes of the run */
     struct {                           /* task/run.c's, guarded by its lock */
@@ -145,6 +147,7 @@ sc_node_new sc_expand_new, sc_filter_new, sc_project_new, sc_limit_new, sc_gener
 sc_node_new sc_hash_join_new, sc_loop_join_new;                       /* join/ */
 sc_node_new sc_aggregate_new;                                         /* aggregate/ */
 sc_node_new sc_sort_new;                                              /* sort/ */
+sc_node_new sc_repartition_new;                                       /* repartition/ */
 sc_node_new sc_write_new;                                             /* write/ */
 sc_node_new sc_window_new;                                            /* window/ */
 sc_node_new sc_script_new;                                            /* script/ */

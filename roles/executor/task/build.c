@@ -37,6 +37,7 @@ static const struct {
 #define WIRE_UNION MERGE, NULL
 #define WIRE_GENERATE TRANSFORM, sc_generate_new
 #define WIRE_SCRIPT BREAKER, sc_script_new
+#define WIRE_REPARTITION BREAKER, sc_repartition_new
 #define WIRE_WRITE BREAKER, sc_write_new
 #define SC_OP(id, name, children) {WIRE_##id},
 #include "roles/common/plan/ops.def"
@@ -72,6 +73,14 @@ bool sc_plan_is_sorted(const struct sc_plan *p) {
     return p->op == SC_OP_SORT || p->op == SC_OP_TOPN;
 }
 
+/* Not so for constants and broadcasts, which must give the same rows in every task. */
+static bool differs_by_task(const struct sc_plan *p) {
+    bool differs = p->op == SC_OP_SCAN || (p->op == SC_OP_READ && !p->read.whole);
+    for (uint32_t i = 0; i < p->n_children && !differs; i++)
+        differs = differs_by_task(p->children[i]);
+    return differs;
+}
+
 static struct sc_error *pipe_add(struct builder *b, struct sc_node *source, const struct tail *to) {
     struct sc_arena *a = &b->x->arena;
     struct sc_pipe *p = SC_NEW(a, struct sc_pipe);
@@ -86,6 +95,8 @@ static struct sc_error *pipe_add(struct builder *b, struct sc_node *source, cons
     }
     p->source = source;
     p->sink = to->node;
+    p->by_task = !b->x->spec->stage->gang && b->x->width == 1 && source->plan->op != SC_OP_REPARTITION &&
+                 differs_by_task(source->plan);
     source->few_morsels = p->sink->plan && p->sink->plan->op == SC_OP_WRITE;
     source->run.users++;
     p->sink->run.users++;

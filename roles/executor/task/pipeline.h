@@ -10,6 +10,7 @@ struct sc_pipe {
     struct sc_node **ops; /* transforms */
     uint32_t n_ops;
     uint32_t rank;        /* among the pipelines of its sink: their rows follow each other in this order */
+    bool by_task;         /* its rows are this task's share of the stage's: they are one partition, not one a morsel */
     /* run.c's, guarded by its lock. */
     enum { SC_PIPE_WAITING, SC_PIPE_STARTING, SC_PIPE_RUNNING, SC_PIPE_ENDED } state;
     uint64_t morsels, next_morsel;

@@ -184,6 +184,7 @@ static struct sc_error *drain(struct chain *c, uint32_t i, uint64_t m, enum sc_f
 static struct sc_error *run_morsel(struct chain *c, uint64_t m, enum sc_flow *flow) {
     struct sc_pipe *p = c->pipe;
     c->w.order = (uint64_t)p->rank << 40 | m;
+    c->w.partition = p->by_task ? c->run->x.spec->index : m;
     SC_TRY(p->source->source->morsel(c->source, m));
     while (*flow < SC_MORSEL_DONE) {
         struct sc_batch *b;
@@ -387,13 +388,14 @@ static bool step(struct run *r, struct thread *me, struct sc_error **e) {
             if (!job) job = n;
         }
     for (struct sc_pipe *p = r->pipes.first; p && found < 2; p = p->next) {
-        bool more = p->state == SC_PIPE_RUNNING && !p->stop && p->next_morsel < p->morsels && !(p->sink->one_thread && p->active);
+        bool serial = p->sink->one_thread || (p->state == SC_PIPE_RUNNING && p->source->one_reader);
+        bool more = p->state == SC_PIPE_RUNNING && !p->stop && p->next_morsel < p->morsels && !(serial && p->active);
         if (!more && (p->state != SC_PIPE_WAITING || p->sink == blocked)) continue;
         if (!more && !pipe_ready(r, p)) {
             if (p->sink->in_order) blocked = p->sink;
             continue;
         }
-        found += more && p->morsels - p->next_morsel > 1 && !p->sink->one_thread ? 2 : 1;
+        found += more && p->morsels - p->next_morsel > 1 && !serial ? 2 : 1;
         if (!pipe) pipe = p;
     }
     if (!found) return false;

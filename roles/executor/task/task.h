@@ -41,6 +41,7 @@ struct sc_task_spec {
     uint32_t n_splits;
     const uint32_t *partitions;      /* that its READ leaves take; broadcast inputs are read whole */
     uint32_t n_partitions;
+    uint32_t index;                  /* among the tasks of its stage */
     uint32_t width;                  /* threads */
     const struct sc_storage *storage;
     struct sc_file_cache *files;     /* NULL: files stay open for this task only */

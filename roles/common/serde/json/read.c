@@ -250,9 +250,6 @@ static enum got convert(struct ctx *x, const struct json_token *t, struct sc_bui
     }
     if (sc_type_is_string(type)) return put_text(x, to, t);
     if (type->id == SC_T_VARIANT) return put_variant(x, to, t);
-        sc_build_null(to);
-        return PUT;
-    }
     if (t->kind == JK_OBJECT && type->id == SC_T_STRUCT) return put_struct(x, to);
     if (t->kind == JK_OBJECT && type->id == SC_T_MAP && sc_type_is_string(type->fields[0].type)) return put_items(x, to, true);
     if (t->kind == JK_ARRAY && type->id == SC_T_ARRAY) return put_items(x, to, false);

@@ -195,7 +195,9 @@ static struct sc_error *create_as(struct sc_run *x, const struct sc_ast_create *
     SC_TRY(sc_run_analyze(x, c->query, &plan));
     SC_TRY_ALLOC(t->columns = SC_NEW_N(x->a, struct sc_table_column, plan->n_out));
     for (uint32_t i = 0; i < plan->n_out; i++) {
-        const struct sc_ast_column col = {.name = plan->out[i].name, .type = sc_run_declared_type(plan, i), .at = c->query->at};
+        const struct sc_type *type = sc_char_as_varchar(x->a, &x->s->conf, sc_run_declared_type(plan, i));
+        SC_TRY_ALLOC(type);
+        const struct sc_ast_column col = {.name = plan->out[i].name, .type = type, .at = c->query->at};
         SC_TRY(add_column(x, &col, t));
     }
     if (c->n_cluster) SC_TRY(sc_run_cluster_by(x, c->cluster, c->n_cluster, c->name.at, t));

@@ -68,6 +68,7 @@ struct sc_an {
     SC_VEC(struct sc_an_routine) routines;
     SC_VEC(struct sc_fact_request) needs;
     SC_VEC(struct sc_an_char) chars;
+    struct sc_an_join_hints *join_hints; /* of the SELECT whose FROM is being resolved (hints.c); NULL: none */
     bool trying; /* implicit casts give null for what they cannot cast: arguments of try_add and its kin */
 };
 

@@ -251,6 +251,8 @@ static struct sc_error *walk_query(const struct walk *w, const struct sc_ast_que
     for (const struct sc_cte_scope *c = in.ctes; c != around->ctes; c = c->up) SC_TRY(walk_query(w, c->cte->query, &c->around));
     SC_TRY(walk_rel(w, q->body, &in));
     for (uint32_t i = 0; i < q->n_order; i++) SC_TRY(walk_expr(w, q->order[i].expr, &in));
+    for (uint32_t i = 0; i < q->n_distribute; i++)
+        SC_TRY(walk_expr(w, q->distribute[i], &in));
     SC_TRY(walk_expr(w, q->limit, &in));
     return walk_expr(w, q->offset, &in);
 }

@@ -91,6 +91,24 @@ static void put_cost(struct text *t, const struct sc_logical *n) {
     sc_put_fmt(&t->b, ", Statistics(sizeInBytes=%.1f %s, rowCount=%.3g)", bytes, units[u], rows);
 }
 
+static void put_repartition(struct text *t, const struct sc_logical_repartition *r) {
+    static const char *const names[] = {
+        [SC_PARTITIONING_ROUND_ROBIN] = "round robin",
+        [SC_PARTITIONING_HASH] = "hash",
+        [SC_PARTITIONING_RANGE] = "range",
+        [SC_PARTITIONING_COALESCE] = "coalesce",
+    };
+    sc_put_fmt(&t->b, " %s", names[r->how]);
+    for (uint32_t i = 0; i < r->n_keys; i++) {
+        sc_put_c(&t->b, i ? ", " : " [");
+        put_expr(t, r->keys[i].expr);
+    }
+    sc_put_c(&t->b, r->n_keys ? "]" : "");
+    if (r->n)
+        sc_put_fmt(&t->b, ", %" PRIu32, r->n);
+    sc_put_c(&t->b, r->rebalance ? ", rebalance" : "");
+}
+
 static void put_line(struct text *t, const struct sc_logical *n) {
     struct sc_buf *b = &t->b;
     if (n->op != SC_L_LIMIT) sc_put_c(b, sc_logical_info(n)->name); /* which may be an Offset */
@@ -131,8 +149,10 @@ static void put_line(struct text *t, const struct sc_logical *n) {
             sc_put_c(b, n->sort.keys[i].desc ? " DESC" : " ASC");
             sc_put_c(b, n->sort.keys[i].nulls_last ? " NULLS LAST" : " NULLS FIRST");
         }
-        sc_put_c(b, "], true");
+        sc_put_c(b, n->sort.local ? "], false" : "], true");
         break;
+    case SC_L_REPARTITION: put_repartition(t, &n->repartition); break;
+    case SC_L_HINT: sc_put_fmt(b, " %s", n->hint.text); break;
     case SC_L_RECURSE: sc_put_fmt(b, " %u", n->recurse.number); break;
     case SC_L_ROUND: sc_put_fmt(b, " %u", n->round.number); break;
     case SC_L_EXPAND:

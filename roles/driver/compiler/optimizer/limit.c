@@ -4,6 +4,17 @@
 
 static struct sc_error *limited(struct sc_opt *o, const struct sc_logical *n, uint64_t limit, uint64_t offset, const struct sc_logical **ret);
 
+/* spark_partition_id() above a limit would see the limit's one partition instead of those that were asked for. */
+static bool reads_partitions(const struct sc_logical *project) {
+    bool deterministic = true;
+    for (uint32_t i = 0; i < project->n_out; i++)
+        deterministic &= sc_expr_is_deterministic(project->exprs.exprs[i]);
+    for (const struct sc_logical *n = project; !deterministic && n->n_children == 1; n = n->children[0])
+        if (n->op == SC_L_REPARTITION)
+            return true;
+    return false;
+}
+
 /* The first `rows` rows are enough from each child that `which` names. */
 static struct sc_error *enough(struct sc_opt *o, const struct sc_logical *n, uint32_t from, uint32_t to, uint64_t rows, const struct sc_logical **ret) {
     const struct sc_logical **children = SC_NEW_N(o->a, const struct sc_logical *, n->n_children);
@@ -18,7 +29,7 @@ static struct sc_error *enough(struct sc_opt *o, const struct sc_logical *n, uin
 static struct sc_error *limited(struct sc_opt *o, const struct sc_logical *n, uint64_t limit, uint64_t offset, const struct sc_logical **ret) {
     uint64_t rows = limit > UINT64_MAX - offset ? UINT64_MAX : limit + offset;
     const struct sc_logical *child;
-    if (n->op == SC_L_PROJECT) {
+    if (n->op == SC_L_PROJECT && !reads_partitions(n)) {
         SC_TRY(limited(o, n->children[0], limit, offset, &child));
         SC_TRY_ALLOC(*ret = sc_opt_with_children(o, n, &child));
         return NULL;

@@ -88,7 +88,7 @@ static struct sc_error *translate(struct sc_opt *o, const struct sc_logical *n, 
 static struct sc_error *visit(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *wanted, const struct sc_logical **ret) {
     if (n->op == SC_L_JOIN) return visit_join(o, n, wanted, ret);
     struct sc_ids below = {0};
-    if (n->op == SC_L_FILTER || n->op == SC_L_SORT) SC_TRY_ALLOC(sc_ids_add_all(o->a, &below, wanted) ? n : NULL);
+    if (n->op == SC_L_FILTER || n->op == SC_L_SORT || n->op == SC_L_HINT) SC_TRY_ALLOC(sc_ids_add_all(o->a, &below, wanted) ? n : NULL);
     if (n->op == SC_L_FILTER)
         for (uint32_t i = 0; i < n->filter.n_preds; i++) SC_TRY(required(o, n->filter.preds[i], n->children[0], &below));
     if (n->op == SC_L_PROJECT || n->op == SC_L_AGGREGATE) SC_TRY(translate(o, n, wanted, &below));

@@ -5,6 +5,7 @@
  * equality often says which inner column has it; if none does, the plan is joined with the domain: the distinct outer values.
  * After Neumann and Kemper, "Unnesting Arbitrary Queries" (BTW 2015). */
 #include "unnest.h"
+#include "base/warn.h"
 #include "roles/common/functions/aggregate/aggregate.h"
 
 #define ALLOC(ok) SC_TRY_ALLOC((ok) ? (void *)u : NULL)
@@ -580,6 +581,11 @@ static struct sc_error *pull(struct sc_unnest *u, const struct sc_logical *n, co
     case SC_L_PROJECT: return pull_project(u, n, need, grouped, top, r);
     case SC_L_AGGREGATE: return pull_aggregate(u, n, need, top, r);
     case SC_L_SORT: return pull(u, n->children[0], need, grouped, top, r);
+    case SC_L_REPARTITION:
+    case SC_L_HINT:
+        sc_warn(u->o->env->warner, "A correlated subquery ignores %s above its references to the outer query.",
+                n->op == SC_L_HINT ? SC_F("the hint %s", n->hint.text) : "repartitioning");
+        return pull(u, n->children[0], need, grouped, top, r);
     case SC_L_LIMIT: return pull_limit(u, n, need, top, r);
     case SC_L_JOIN: return pull_join(u, n, need, grouped, r);
     case SC_L_UNION: return pull_union(u, n, need, r);

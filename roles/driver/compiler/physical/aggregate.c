@@ -66,7 +66,10 @@ struct sc_error *sc_physical_aggregate(struct sc_planner *p, const struct sc_log
     SC_TRY(sc_physical_bind_all(p, n->exprs.exprs, n_groups, f, &groups));
     SC_TRY(sc_physical_bind_all(p, n->exprs.exprs + n_groups, n->n_out - n_groups, f, &aggs));
     bool together = sc_frag_is_together(f, n->exprs.exprs, n_groups);
-    if (!together && n_groups && rows > PARTIAL_MOST * f->rows) { /* hardly two rows a group */
+    bool repeatable = true; /* the exchange and the aggregate would each evaluate the keys */
+    for (uint32_t i = 0; i < n_groups; i++)
+        repeatable &= sc_expr_is_deterministic(groups[i]);
+    if (!together && n_groups && repeatable && rows > PARTIAL_MOST * f->rows) { /* hardly two rows a group */
         SC_TRY(sc_exchange_hash(p, f, groups, n->exprs.exprs, n_groups, sc_exchange_parts(p, f->bytes)));
         together = true;
     }

@@ -1,6 +1,5 @@
 /* Stages and what passes between them. */
 #include "physical.h"
-#include "roles/common/plan/methods.h"
 
 /* Partitions are counted generously: the scheduler joins neighbours that turn out small. */
 uint32_t sc_exchange_parts(const struct sc_planner *p, double bytes) {
@@ -8,55 +7,6 @@ uint32_t sc_exchange_parts(const struct sc_planner *p, double bytes) {
     uint64_t slots = (uint64_t)p->topology.executors * SC_MAX(p->topology.slots_each, 1u);
     double most = (double)SC_MIN((uint64_t)SC_MAX(wanted, 1), slots), n = bytes / (double)SC_MAX(each, 1) + 1;
     return (uint32_t)SC_MIN(n, most);
-}
-
-/* ---- would a task that runs again give the same rows? ---- */
-
-struct steady {
-    bool reads;   /* rows come from other tasks, in whatever order they arrive */
-    bool ordered; /* something depends on the order of rows */
-    bool changes; /* a volatile function */
-};
-
-static void look_at(const struct sc_expr *e, struct steady *s) {
-    if (e->kind == SC_X_AGG && (e->fn == SC_F_FIRST || e->fn == SC_F_LAST || e->fn == SC_F_ANY_VALUE)) {
-        s->ordered = true;
-        for (uint32_t i = 0; i < e->n_args; i++) look_at(e->args[i], s);
-    } else if (!sc_expr_is_deterministic(e)) {
-        s->changes = true;
-    }
-}
-
-static void look(const struct sc_plan *n, struct steady *s) {
-    switch (n->op) {
-    case SC_OP_READ: s->reads = true; break;
-    case SC_OP_LIMIT:
-    case SC_OP_TOPN: s->ordered = true; break; /* of equal rows, which? */
-    case SC_OP_FILTER:
-        for (uint32_t i = 0; i < n->filter.n_preds; i++) look_at(n->filter.preds[i], s);
-        break;
-    case SC_OP_PROJECT:
-        for (uint32_t i = 0; i < n->out.n; i++) look_at(n->project.exprs[i], s);
-        break;
-    case SC_OP_AGGREGATE:
-        for (uint32_t i = 0; i < n->agg.n_aggs; i++) look_at(n->agg.aggs[i], s);
-        break;
-    default: s->changes |= sc_op_methods(n) && !sc_op_methods(n)->is_deterministic(n);
-    }
-    for (uint32_t i = 0; i < n->n_children; i++) look(n->children[i], s);
-}
-
-/* Sums of doubles may differ in their last digits when rows come in another order; as in Spark that does not count. */
-static bool is_determinate(const struct sc_stage *st) {
-    struct steady s = {.ordered = st->output == SC_OUT_ROUND_ROBIN};
-    look(st->root, &s);
-    return !s.changes && !(s.reads && s.ordered);
-}
-
-bool sc_physical_is_volatile(const struct sc_plan *n) {
-    struct steady s = {0};
-    look(n, &s);
-    return s.changes;
 }
 
 /* ---- cutting ---- */
@@ -70,12 +20,24 @@ static uint32_t depth(const struct sc_plan *n) {
     return most + 1;
 }
 
+/* 0: any number. */
+static uint32_t max_tasks(const struct sc_plan *n) {
+    uint32_t most = n->op == SC_OP_REPARTITION && n->repartition.cut == SC_CUT_TASK ? n->repartition.n : 0;
+    for (uint32_t i = 0; i < n->n_children; i++) {
+        uint32_t below = max_tasks(n->children[i]);
+        if (below && (!most || below < most))
+            most = below;
+    }
+    return most;
+}
+
 static struct sc_error *end_stage(struct sc_planner *p, struct sc_frag *f, struct sc_stage st) {
     if (depth(f->root) > SC_PLAN_DEPTH_MAX) return SC_ERR(PARSE_DEPTH, {"limit", SC_F("%u", SC_PLAN_DEPTH_MAX)});
     st.id = (uint32_t)p->stages.n;
     st.root = f->root;
     st.gang = p->gang;
-    st.determinate = is_determinate(&st);
+    st.determinate = sc_physical_is_determinate(&st);
+    st.max_tasks = max_tasks(st.root);
     SC_TRY_ALLOC(sc_vec_push(p->o.a, &p->stages, st));
     if (st.output == SC_OUT_RESULT) return NULL;
     struct sc_plan *read = SC_NEW(p->o.a, struct sc_plan);

@@ -3,7 +3,8 @@
  *   a side within spark.sql.autoBroadcastJoinThreshold is built in every task (not where the built side's rows come out:
  *     each task would give them)
  *   else both sides are spread by the hash of their keys, a side that already is stays where it is
- *   without keys every row of one side meets every row of the other: the built side is broadcast, or one task does it all */
+ *   without keys every row of one side meets every row of the other: the built side is broadcast, or one task does it all
+ *   a hint (hints.c) overrides the sizes */
 #include "physical.h"
 
 /* The larger side is worth building when the other one, which would have to be built instead, is so many times larger. */
@@ -18,6 +19,7 @@ struct join {
     struct sc_exprs keys[2];             /* logical */
     SC_VEC(bool) null_safe;
     struct sc_exprs rest;
+    struct sc_join_choice hinted;
 };
 
 static struct sc_error *add_key(struct sc_planner *p, struct join *j, const struct sc_expr *left, const struct sc_expr *right, bool null_safe) {
@@ -99,6 +101,22 @@ static void choose_side(struct join *j) {
     }
 }
 
+/* The type of the join with its children exchanged. */
+static enum sc_join_type mirrored(enum sc_join_type type) {
+    switch (type) {
+    case SC_JOIN_LEFT:
+        return SC_JOIN_RIGHT;
+    case SC_JOIN_RIGHT:
+        return SC_JOIN_LEFT;
+    case SC_JOIN_SEMI:
+        return SC_JOIN_RIGHT_SEMI;
+    case SC_JOIN_ANTI:
+        return SC_JOIN_RIGHT_ANTI;
+    default:
+        return type;
+    }
+}
+
 static bool gives_built_rows(enum sc_join_type t) {
     return t == SC_JOIN_RIGHT || t == SC_JOIN_FULL || t == SC_JOIN_RIGHT_SEMI || t == SC_JOIN_RIGHT_ANTI;
 }
@@ -145,6 +163,10 @@ static struct sc_error *hash_both(struct sc_planner *p, const struct join *j, st
 
 static struct sc_error *bring_together(struct sc_planner *p, const struct join *j, struct sc_frag *f) {
     if (sc_frag_is_one(&f[0]) && sc_frag_is_one(&f[1])) return NULL;
+    if (j->hinted.hint && !j->hinted.broadcast)
+        return hash_both(p, j, f);
+    if (j->hinted.hint)
+        return f[1].spread == SC_SPREAD_FIXED ? NULL : sc_exchange_broadcast(p, &f[1]);
     int64_t most = sc_conf_int(p->env->conf, SC_K_BROADCAST_THRESHOLD);
     bool whole = j->type == SC_JOIN_ANTI_NULL || j->null_aware || j->keys[0].n == 0; /* a null, or any row, concerns every task */
     if (!gives_built_rows(j->type) && (whole || f[1].spread == SC_SPREAD_FIXED || (most >= 0 && f[1].bytes <= (double)most)))
@@ -216,7 +238,11 @@ struct sc_error *sc_physical_join(struct sc_planner *p, const struct sc_logical 
     SC_TRY(sc_stats_rows(&p->o, n, &rows));
     for (int i = 0; i < 2; i++) SC_TRY(weigh(p, n->children[i], &j.weight[i]));
     SC_TRY(j.null_aware || j.type == SC_JOIN_ANTI_NULL ? find_compared(p, n, &j) : find_keys(p, n, &j));
-    choose_side(&j);
+    SC_TRY(sc_physical_join_hint(p, n, j.keys[0].n > 0, j.weight, &j.hinted));
+    if (!j.hinted.hint || j.hinted.build < 0)
+        choose_side(&j);
+    else if (j.hinted.build == 0)
+        turn(&j, mirrored(j.type));
     for (int i = 0; i < 2; i++) SC_TRY(sc_physical_lower(p, j.child[i], &f[i]));
     SC_TRY(bring_together(p, &j, f));
     *ret = (struct sc_frag){0};

@@ -302,12 +302,14 @@ static struct sc_error *gather_sorted(struct sc_planner *p, const struct sc_logi
 
 static struct sc_error *sort(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f) {
     struct sc_sort_key *keys;
-    if (!sc_frag_is_one(f)) SC_TRY(gather_sorted(p, n, f));
+    const struct sc_plan *partitioning = sc_plan_partitioning(f->root);
+    bool local = n->sort.local || (partitioning && partitioning->repartition.n == 1);
+    if (!local && !sc_frag_is_one(f)) SC_TRY(gather_sorted(p, n, f));
     SC_TRY(sort_keys(p, n, f, &keys));
     SC_TRY(over(p, SC_OP_SORT, f->rows, f));
     f->root->sort.keys = keys;
     f->root->sort.n_keys = n->sort.n_keys;
-    return NULL;
+    return local ? sc_physical_sort_partitions(p->o.a, &f->root) : NULL;
 }
 
 /* The first rows of an order; several tasks each keep as many as could be wanted. */
@@ -330,9 +332,12 @@ static struct sc_error *limit(struct sc_planner *p, const struct sc_logical *n, 
     bool bounded = count <= UINT64_MAX - 1 - offset;
     if (n->children[0]->op == SC_L_SORT && bounded) {
         SC_TRY(sc_physical_lower(p, n->children[0]->children[0], f));
-        return top(p, n->children[0], count, offset, rows, f);
+        if (!n->children[0]->sort.local || !sc_plan_partitioning(f->root))
+            return top(p, n->children[0], count, offset, rows, f);
+        SC_TRY(sort(p, n->children[0], f));
+    } else {
+        SC_TRY(sc_physical_lower(p, n->children[0], f));
     }
-    SC_TRY(sc_physical_lower(p, n->children[0], f));
     if (!sc_frag_is_one(f)) {
         if (bounded) {
             SC_TRY(over(p, SC_OP_LIMIT, SC_MIN(f->rows, (double)(count + offset)), f));
@@ -440,6 +445,8 @@ struct sc_error *sc_physical_lower(struct sc_planner *p, const struct sc_logical
     case SC_L_SCRIPT:
         SC_TRY(sc_physical_lower(p, n->children[0], ret));
         return script(p, n, rows, ret);
+    case SC_L_REPARTITION: return sc_physical_repartition(p, n, ret);
+    case SC_L_HINT: return sc_physical_hint(p, n, ret);
     }
     return leaf(p, n, rows, ret);
 }

@@ -18,6 +18,7 @@ struct sc_planner {
     SC_VEC(struct sc_plan *) grouped; /* aggregates of the one stage: an equal one need not run again */
     uint32_t n_shared;
     const struct sc_logical *last_sort; /* whose order is the result's: its rows may come from several tasks */
+    SC_VEC(const struct sc_logical *) claimed_hints; /* join hints that a join above them has taken */
 };
 
 enum sc_spread {
@@ -58,9 +59,27 @@ struct sc_error *sc_physical_round(struct sc_planner *p, const struct sc_logical
 struct sc_error *sc_physical_window(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret);
 struct sc_error *sc_physical_aggregate(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret);
 
-/* exchange.c: does it give other rows whenever it runs? */
-bool sc_physical_is_volatile(const struct sc_plan *n);
-/* Ends f in a stage; f then is a fragment that reads it. */
+/* repartition.c */
+struct sc_error *sc_physical_repartition(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret);
+/* Where the input of the new Sort *sort is in partitions, replaces it by a plan that sorts each and keeps them. */
+struct sc_error *sc_physical_sort_partitions(struct sc_arena *a, struct sc_plan **sort);
+
+/* hints.c */
+struct sc_join_choice {
+    const struct sc_logical *hint; /* the one to follow; NULL: none, and the rest is unset */
+    bool broadcast;                /* else both sides are shuffled */
+    int build;                     /* the child to build; -1: either */
+};
+/* Claims the hints on a join's children, before these are lowered; warns of those that it cannot follow. */
+struct sc_error *sc_physical_join_hint(struct sc_planner *p, const struct sc_logical *join, bool has_keys,
+                                       const double weight[2], struct sc_join_choice *ret);
+struct sc_error *sc_physical_hint(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret);
+
+/* determinacy.c */
+bool sc_physical_is_volatile(const struct sc_plan *n); /* may it return other rows for the same input? */
+bool sc_physical_is_determinate(const struct sc_stage *st);
+
+/* exchange.c: ends f in a stage; f then is a fragment that reads it. */
 struct sc_error *sc_exchange_single(struct sc_planner *p, struct sc_frag *f);
 struct sc_error *sc_exchange_broadcast(struct sc_planner *p, struct sc_frag *f);
 struct sc_error *sc_exchange_hash(struct sc_planner *p, struct sc_frag *f, const struct sc_expr **keys, const struct sc_expr *const *logical, uint32_t n_keys,

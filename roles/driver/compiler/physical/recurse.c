@@ -13,6 +13,7 @@ static struct sc_error *part(struct sc_planner *p, const struct sc_logical *n, s
     p->o = own.o;
     p->next_id = own.next_id;
     p->n_shared = own.n_shared;
+    p->claimed_hints = own.claimed_hints;
     *ret = f.root;
     return NULL;
 }

@@ -71,6 +71,23 @@ static struct sc_error *function(struct columns *c, const struct sc_expr *e, str
     return NULL;
 }
 
+/* Makes columns of volatile partition keys: the exchange and the operator would each evaluate them, and disagree. */
+static struct sc_error *evaluate_once(struct sc_planner *p, const struct sc_expr *const **keys, uint32_t n,
+                                      struct sc_frag *f, bool *ret_added) {
+    struct columns c = {.p = p};
+    const struct sc_expr **stable = SC_NEW_N(p->o.a, const struct sc_expr *, n);
+    SC_TRY_ALLOC(stable);
+    SC_TRY(own_columns(&c, f));
+    for (uint32_t i = 0; i < n; i++) {
+        stable[i] = (*keys)[i];
+        if (!sc_expr_is_deterministic(stable[i]))
+            SC_TRY(as_column(&c, stable[i], &stable[i]));
+    }
+    *keys = stable;
+    *ret_added = c.out.n > c.own;
+    return *ret_added ? sc_physical_project(p, c.exprs.v, c.out.v, (uint32_t)c.out.n, f) : NULL;
+}
+
 static struct sc_error *bring_together(struct sc_planner *p, const struct sc_expr *const *keys, uint32_t n, struct sc_frag *f) {
     const struct sc_expr **bound;
     if (sc_frag_is_together(f, keys, n)) return NULL;
@@ -91,6 +108,9 @@ struct sc_error *sc_physical_window(struct sc_planner *p, const struct sc_logica
     SC_TRY_ALLOC(fns);
     SC_TRY_ALLOC(keys);
     SC_TRY(sc_physical_lower(p, n->children[0], f));
+    bool added = false;
+    if (!sc_frag_is_one(f))
+        SC_TRY(evaluate_once(p, &partition, w->n_partition, f, &added));
     SC_TRY(bring_together(p, partition, w->n_partition, f));
     SC_TRY(own_columns(&c, f));
     for (uint32_t i = 0; i < n->window.n; i++) SC_TRY(function(&c, n->window.fns[i], &fns[i]));
@@ -117,5 +137,5 @@ struct sc_error *sc_physical_window(struct sc_planner *p, const struct sc_logica
     x.root->window.n_fns = n->window.n;
     x.root->window.most = n->window.most;
     *f = x;
-    return c.out.n > c.own + n->window.n ? sc_physical_arrange(p, n->out, n->n_out, f) : NULL; /* nobody above knows the columns that were added */
+    return added || c.out.n > c.own + n->window.n ? sc_physical_arrange(p, n->out, n->n_out, f) : NULL; /* nobody above knows the columns that were added */
 }

@@ -52,8 +52,11 @@ static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **r
         if (!op->aggs[a].filter) continue;
         SC_TRY(sc_run_new(op->aggs[a].filter, &s->filters[a]));
         SC_TRY(sc_run_new(op->aggs[a].args, &s->args[a]));
+        sc_run_follow(s->filters[a], &w->partition);
+        sc_run_follow(s->args[a], &w->partition);
     }
     SC_TRY(sc_run_new(op->program, &s->run_exprs));
+    sc_run_follow(s->run_exprs, &w->partition);
     sc_loose_new(&s->loose, s->table);
     if (op->owned) SC_TRY(sc_aggregate_source.open(node, w, &s->result));
     return s->table->rows.layout ? NULL : sc_agg_table_init(op, s->table);

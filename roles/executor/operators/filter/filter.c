@@ -16,7 +16,9 @@ static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **r
     struct filter_state *s = calloc(1, sizeof *s + w->exec->cap_rows * sizeof s->sel[0]);
     SC_TRY_ALLOC(s);
     *ret = s;
-    return sc_run_new(((struct filter *)node)->program, &s->run);
+    SC_TRY(sc_run_new(((struct filter *)node)->program, &s->run));
+    sc_run_follow(s->run, &w->partition);
+    return NULL;
 }
 
 static struct sc_error *push(void *state, struct sc_batch *in, struct sc_batch **out, enum sc_flow *flow) {

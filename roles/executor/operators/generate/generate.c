@@ -33,7 +33,9 @@ static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **r
     SC_TRY_ALLOC(s->rows = SC_NEW_N(&s->mem, uint32_t, cap));
     SC_TRY_ALLOC(s->at = SC_NEW_N(&s->mem, uint32_t, cap));
     SC_TRY_ALLOC(s->place = SC_NEW_N(&s->mem, int32_t, cap));
-    return sc_run_new(s->op->program, &s->run);
+    SC_TRY(sc_run_new(s->op->program, &s->run));
+    sc_run_follow(s->run, &w->partition);
+    return NULL;
 }
 
 /* Fills rows, at and place; returns how many. */

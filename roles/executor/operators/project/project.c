@@ -32,7 +32,7 @@ static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **r
     SC_TRY_ALLOC(s->runs = calloc(op->n_sets, sizeof *s->runs));
     for (uint32_t i = 0; i < op->n_sets; i++) {
         SC_TRY(sc_run_new(op->programs[i], &s->runs[i]));
-        sc_run_follow(s->runs[i], &w->order);
+        sc_run_follow(s->runs[i], &w->partition);
     }
     return NULL;
 }

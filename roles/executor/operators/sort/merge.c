@@ -157,6 +157,24 @@ struct sc_error *sc_sort_reader_begin(struct sc_sort_reader *s, uint64_t m, uint
     return NULL;
 }
 
+void sc_sort_reader_slice(struct sc_sort_reader *s, const uint64_t *from, const uint64_t *to) {
+    uint64_t stride = sc_sort_stride(&s->op->form);
+    s->n = s->n_all = 0;
+    s->left = 0;
+    s->last = NULL;
+    for (uint32_t t = 0; t < s->op->node.exec->width; t++) {
+        if (from[t] >= to[t])
+            continue;
+        const uint64_t *entries = s->op->parts[t].entries;
+        struct sc_sort_cursor *c = &s->all[s->n_all++];
+        *c = (struct sc_sort_cursor){.at = entries + from[t] * stride, .end = entries + to[t] * stride};
+        s->left += to[t] - from[t];
+        s->heap[s->n++] = c;
+    }
+    for (uint32_t i = s->n / 2; i-- > 0;)
+        sift(s, i);
+}
+
 struct sc_error *sc_sort_reader_take(struct sc_sort_reader *s, uint32_t max, unsigned char **rows, uint32_t *common, uint32_t *ret_n) {
     uint64_t stride = sc_sort_stride(&s->op->form);
     uint32_t n = 0;

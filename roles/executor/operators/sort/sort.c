@@ -39,6 +39,7 @@ static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **r
     SC_TRY_ALLOC(s->words = SC_NEW_N(&s->mem, uint64_t, cap));
     if ((op->first.most && !op->trim.cut) || op->best <= SC_SORT_TOPN_MAX) SC_TRY_ALLOC(s->forms = SC_NEW_N(&s->mem, uint64_t, (size_t)cap * op->trim.words));
     SC_TRY(sc_run_new(op->program, &s->run));
+    sc_run_follow(s->run, &w->partition);
     return s->part->rows.layout ? NULL : sc_rows_init(&s->part->rows, op->layout, &node->mem, false);
 }
 

@@ -1,4 +1,4 @@
-/* Sorting. For sort/ and window/, which reads rows in order too.
+/* Sorting. For sort/, and for window/ and repartition/, which read rows in order too.
  *
  * Threads collect rows: their place in the input's order, the sort keys, the columns that anyone reads. Rows are sorted by
  * addresses beside keys in normal form: words that compare as unsigned numbers in the order wanted, whatever the types,
@@ -167,6 +167,8 @@ void sc_sort_reader_close(struct sc_sort_reader *r); /* zeroed is fine */
 struct sc_error *sc_sort_reader_runs(struct sc_sort_reader *r, struct sc_sort *op, struct sc_arena *mem, uint32_t batch, struct sc_sort_run *runs);
 /* Range m; rows that agree in the first `whole` keys belong to the same. */
 struct sc_error *sc_sort_reader_begin(struct sc_sort_reader *r, uint64_t m, uint32_t whole);
+/* Entries from[t] up to to[t] of each thread's part; for a sorter that has all its rows in memory. */
+void sc_sort_reader_slice(struct sc_sort_reader *r, const uint64_t *from, const uint64_t *to);
 /* The next rows, up to max; 0 at the end. Those from runs are in memory until the next call. `common`, for rows that are all in memory, or NULL:
  * how many of its keys each one shares with the row before it, up to the first that differs; the range's first row shares none. */
 struct sc_error *sc_sort_reader_take(struct sc_sort_reader *r, uint32_t max, unsigned char **rows, uint32_t *common, uint32_t *ret_n);

@@ -157,10 +157,11 @@ static struct sc_error *push(void *state, const struct sc_batch *in, enum sc_flo
     return NULL;
 }
 
-/* A range of sorted rows has files of its own: read one after another, they are in order. */
+/* A partition has files of its own. So has a range of sorted rows: read one after another, they are in order. */
 static struct sc_error *morsel_end(void *state, enum sc_flow *flow) {
     (void)flow;
-    return sc_plan_is_sorted(((struct write_state *)state)->op->node.plan->children[0]) ? file_finish(state) : NULL;
+    const struct sc_plan *input = ((struct write_state *)state)->op->node.plan->children[0];
+    return sc_plan_is_sorted(input) || sc_plan_partitioning(input) ? file_finish(state) : NULL;
 }
 
 static void close(void *state) {

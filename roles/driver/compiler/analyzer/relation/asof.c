@@ -117,7 +117,7 @@ static struct sc_error *by_lateral(struct asof *j, struct sc_error_place at) {
     const struct sc_expr *where = all_of(j);
     SC_TRY_ALLOC(where = where ? sc_expr_map(j->an->a, where, from_outside, j) : NULL);
     SC_TRY(sc_an_filter(j->an, j->right, where, &j->right));
-    SC_TRY(sc_an_sort(j->an, j->right, &(struct sc_order_key){{.e = j->r, .at = at}, .desc = j->backward}, 1, &j->right));
+    SC_TRY(sc_an_sort(j->an, j->right, &(struct sc_order_key){{.e = j->r, .at = at}, .desc = j->backward}, 1, false, &j->right));
     struct sc_logical *first = sc_an_node(j->an, SC_L_LIMIT, &j->right, 1, j->right->out, j->right->n_out);
     SC_TRY_ALLOC(j->right = first);
     first->limit.limit = 1;

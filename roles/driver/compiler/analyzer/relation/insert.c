@@ -1,6 +1,7 @@
 /* INSERT: from the columns of a query to those of a table. */
 #include "relation.h"
 #include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 
 /* Where the values of the table's columns come from. */
 struct insert {
@@ -230,10 +231,19 @@ static struct sc_error *assign(struct insert *x, uint32_t column, const struct s
     enum sc_expr_mode mode = legacy ? SC_LEGACY : SC_ANSI; /* whatever the session's mode */
     *ret = e;
     if (sc_type_eq(e->type, c->type)) return NULL;
-    if (!legacy && !(strict ? sc_up_casts(e->type, to) : sc_co_can_store(e->type, to)))
+    const struct sc_type *unsized = sc_an_unsized(x->an->a, to);
+    SC_TRY_ALLOC(unsized);
+    if (!legacy && !(strict ? sc_up_casts(e->type, unsized) : sc_co_can_store(e->type, to)))
         return SC_ERR(INSERT_CANNOT_CAST, {"tableName", x->to->name}, {"colName", quote(x, c->name)}, {"srcType", sc_an_type(x->an, e->type)},
                       {"targetType", sc_an_type(x->an, to)});
-    if (limited && !sc_conf_bool(x->an->env->conf, SC_K_CHAR_AS_STRING)) SC_TRY_ALLOC(*ret = sc_expr_cast(x->an->a, *ret, c->type, mode));
+    if (sc_type_has_length(c->type)) { /* the policy governs the conversion; lengths are checked under each */
+        bool checked = !sc_conf_bool(x->an->env->conf, SC_K_CHAR_AS_STRING);
+        if ((legacy || !checked) && !sc_type_eq(e->type, unsized))
+            SC_TRY_ALLOC(*ret = sc_expr_cast(x->an->a, e, unsized, mode));
+        if (!checked)
+            return NULL;
+        SC_TRY_ALLOC(*ret = sc_expr_cast(x->an->a, *ret, c->type, SC_ANSI));
+    }
     if (!sc_type_eq((*ret)->type, to)) SC_TRY_ALLOC(*ret = sc_expr_cast(x->an->a, *ret, to, mode));
     return NULL;
 }

@@ -52,7 +52,8 @@ static struct sc_error *column_behind(struct sc_frame *f, const struct sc_ast_qu
 }
 
 static struct sc_error *key(struct sc_frame *f, const struct sc_ast_query *q, const struct sc_ast_expr *x, struct sc_typed *ret) {
-    if (x->kind == SC_A_LITERAL && x->type->id == SC_T_INT && sc_conf_bool(f->an->env->conf, SC_K_ORDER_BY_ORDINAL)) {
+    bool cluster_by = q->n_distribute && q->distribute[0] == q->order[0].expr; /* which has no positions */
+    if (!cluster_by && x->kind == SC_A_LITERAL && x->type->id == SC_T_INT && sc_conf_bool(f->an->env->conf, SC_K_ORDER_BY_ORDINAL)) {
         int64_t i = x->value.i;
         bool behind;
         SC_TRY(column_behind(f, q, i, ret, &behind));
@@ -91,7 +92,7 @@ struct sc_error *sc_an_order_keys(struct sc_frame *f, const struct sc_ast_query 
 }
 
 struct sc_error *sc_an_sort(struct sc_an *an, const struct sc_logical *child, const struct sc_order_key *keys, uint32_t n,
-                            const struct sc_logical **ret) {
+                            bool local, const struct sc_logical **ret) {
     SC_TRY(sc_an_no_rounds(an, child, keys[0].x.at));
     for (uint32_t i = 0; i < n; i++) SC_TRY(sc_an_of_row(an, keys[i].x.e));
     struct sc_logical *l = sc_an_node(an, SC_L_SORT, &child, 1, child->out, child->n_out);
@@ -101,6 +102,7 @@ struct sc_error *sc_an_sort(struct sc_an *an, const struct sc_logical *child, co
     for (uint32_t i = 0; i < n; i++) l->sort.keys[i] = (struct sc_sort_key){.expr = keys[i].x.e, .desc = keys[i].desc, .nulls_last = keys[i].nulls_last};
     for (uint32_t i = 0; i < n; i++) SC_TRY(sc_an_key(an, &l->sort.keys[i].expr));
     l->sort.n_keys = n;
+    l->sort.local = local;
     *ret = l;
     return NULL;
 }

@@ -15,7 +15,9 @@ static struct sc_error *sort_output(struct sc_an *an, const struct sc_around *ar
     uint32_t n;
     SC_TRY(sc_an_order_keys(&f, q, &keys, &n));
     if (f.has_aggregate) return sc_error_at(SC_ERR(NOT_IN_OPERATOR, {"invalidExprSqls", sc_an_sql(an, keys[0].x.label)}), q->at);
-    return n ? sc_an_sort(an, s->plan, keys, n, &s->plan) : NULL;
+    uint32_t n_sort = n;
+    SC_TRY(sc_an_partition_keys(&f, NULL, q, &keys, &n));
+    return sc_an_organize(an, NULL, q, keys, n_sort, &s->plan);
 }
 
 /* What nobody names must still be right. */
@@ -35,7 +37,7 @@ struct sc_error *sc_an_query(struct sc_an *an, const struct sc_around *around, c
     } else {
         bool plain = q->body->kind == SC_R_QUERY && !q->body->alias.name.n && !q->body->sample; /* (SELECT …) ORDER BY …: its names are still seen */
         SC_TRY(plain ? sc_an_query(an, &in, q->body->query, ret) : sc_an_relation(an, &in, q->body, ret));
-        if (q->n_order || q->order_all) SC_TRY(sort_output(an, &in, q, ret));
+        if (q->n_order || q->order_all || q->n_distribute) SC_TRY(sort_output(an, &in, q, ret));
     }
     SC_TRY(sc_an_limit(an, &in, q, &ret->plan));
     SC_TRY(check_unused(an, in.ctes, around->ctes));

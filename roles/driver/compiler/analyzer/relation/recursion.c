@@ -115,7 +115,7 @@ struct sc_error *sc_an_recursive(struct sc_an *an, const struct sc_cte_scope *c,
     struct sc_source parts[2];
     if (round->rows) return last_round(an, round, ret);
     if (round->number) return sc_error_at(SC_ERR(RECURSIVE_REFERENCE, {NULL, NULL}), at); /* in the part that is to begin it */
-    if (q->body->kind != SC_R_SETOP || q->body->setop.op != SC_SET_UNION || q->n_order || q->limit || q->offset)
+    if (q->body->kind != SC_R_SETOP || q->body->setop.op != SC_SET_UNION || q->n_order || q->n_distribute || q->limit || q->offset)
         return sc_error_at(SC_ERR(RECURSIVE_CTE, {NULL, NULL}), c->cte->at);
     if (!q->body->setop.all) return sc_error_at(SC_ERR(RECURSIVE_UNION, {NULL, NULL}), c->cte->at);
     if (!is_well_formed(an, c)) return sc_error_at(SC_ERR(RECURSIVE_CTE, {NULL, NULL}), c->cte->at);

@@ -57,13 +57,16 @@ static struct sc_error *relation(struct sc_an *an, const struct sc_relation *rel
         SC_TRY_ALLOC(t);
         out[i] = sc_an_attr(an, f->name, t, f->nullable);
         columns[i] = i;
-        SC_TRY(sc_an_char_column(an, out[i].id, f->type));
     }
     struct sc_logical *l = sc_an_node(an, SC_L_RELATION, NULL, 0, out, n);
     SC_TRY_ALLOC(l);
     l->relation.rel = rel;
     l->relation.columns = columns;
-    SC_TRY(sc_an_source_of(an, l, ret));
+    const struct sc_logical *plan = l;
+    SC_TRY(sc_an_pad_relation(an, &plan));
+    for (uint32_t i = 0; i < n; i++)
+        SC_TRY(sc_an_char_column(an, plan->out[i].id, rel->schema.fields[i].type));
+    SC_TRY(sc_an_source_of(an, plan, ret));
     if (n > own) ret->cols[own].hidden = ret->cols[own].origin = true;
     return NULL;
 }
@@ -177,5 +180,8 @@ struct sc_error *sc_an_relation(struct sc_an *an, const struct sc_around *around
     if (r->kind == SC_R_VALUES && r->alias.n_columns && r->alias.n_columns != ret->n)
         return sc_error_at(SC_ERR(INLINE_TABLE_COLUMNS, {"expectedNumCols", SC_F("%u", r->alias.n_columns)}, {"actualNumCols", SC_F("%u", ret->n)}, {"rowIndex", "0"}), r->at);
     if (r->sample) SC_TRY(sc_an_sample(an, around, r->sample, r->at, ret));
-    return r->kind == SC_R_LATERAL_VIEW ? NULL : apply_alias(ret, &r->alias, r->at); /* a view's names are for what it adds */
+    if (r->kind == SC_R_LATERAL_VIEW) /* a view's names are for what it adds */
+        return NULL;
+    SC_TRY(apply_alias(ret, &r->alias, r->at));
+    return sc_an_hint_relation(an, r, ret);
 }

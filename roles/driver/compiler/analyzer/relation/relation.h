@@ -131,9 +131,27 @@ struct sc_order_key {
 struct sc_error *sc_an_order_keys(struct sc_frame *f, const struct sc_ast_query *q, struct sc_order_key **ret,
                                   uint32_t *ret_n);
 struct sc_error *sc_an_sort(struct sc_an *an, const struct sc_logical *child, const struct sc_order_key *keys,
-                            uint32_t n, const struct sc_logical **ret);
+                            uint32_t n, bool local, const struct sc_logical **ret);
 struct sc_error *sc_an_limit(struct sc_an *an, const struct sc_around *around, const struct sc_ast_query *q,
                              const struct sc_logical **plan);
+
+/* ---- hints.c ---- */
+/* Resolves the FROM of `s`, with its join hints on the relations that they name. */
+struct sc_error *sc_an_hinted_from(struct sc_an *an, const struct sc_around *around, const struct sc_ast_select *s,
+                                   struct sc_source *ret);
+/* For every relation of a FROM, once it has its alias. */
+struct sc_error *sc_an_hint_relation(struct sc_an *an, const struct sc_ast_rel *r, struct sc_source *s);
+/* Any hint but a repartitioning one, over the result of its SELECT: a join hint without parameters applies there. */
+struct sc_error *sc_an_hint_result(struct sc_an *an, const struct sc_ast_hint *h, const struct sc_logical **plan);
+
+/* ---- repartition.c ---- */
+/* Appends to the sort keys the expressions that the hints of `s` and the DISTRIBUTE BY of `q` partition by; either may
+ * be NULL. Like sort keys, they may need columns that the select list lacks. */
+struct sc_error *sc_an_partition_keys(struct sc_frame *f, const struct sc_ast_select *s, const struct sc_ast_query *q,
+                                      struct sc_order_key **keys, uint32_t *n_keys);
+/* Applies the hints, then DISTRIBUTE BY, then ORDER BY or SORT BY, whose keys are the first n_sort. */
+struct sc_error *sc_an_organize(struct sc_an *an, const struct sc_ast_select *s, const struct sc_ast_query *q,
+                                const struct sc_order_key *keys, uint32_t n_sort, const struct sc_logical **plan);
 
 /* ---- aggregates.c ---- */
 struct sc_sets { /* of GROUPING SETS and kin */

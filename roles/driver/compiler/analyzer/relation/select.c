@@ -20,8 +20,8 @@ struct block {
     struct sc_typed having, qualify; /* .e NULL: none */
     size_t outer_refs;              /* how many columns of the query around this one had been used before it */
     size_t first_sub;               /* of an->subs */
-    struct sc_order_key *keys;
-    uint32_t n_keys;
+    struct sc_order_key *keys;      /* n_sort to sort by, then those to partition by */
+    uint32_t n_keys, n_sort;
     bool aggregated;
     struct sc_time_window time;     /* that rows are grouped by */
     SC_VEC(struct sc_generated) made; /* the select list's generators */
@@ -38,60 +38,8 @@ static struct sc_frame frame(const struct block *b, enum sc_clause clause) {
 /* ---- resolving ---------------------------------------------------------------------------------------------------------------------------- */
 
 static struct sc_error *from(struct block *b) {
-    if (b->s->from) {
-        SC_TRY(sc_an_relation(b->an, b->around, b->s->from, &b->from));
-    } else { /* one row without columns */
-        SC_TRY(sc_an_one_row(b->an, &b->from));
-    }
+    SC_TRY(sc_an_hinted_from(b->an, b->around, b->s, &b->from));
     b->plan = b->from.plan;
-    return NULL;
-}
-
-static bool is_one_of(struct sc_str name, const char *const *v) {
-    while (*v && !sc_str_ieqc(name, *v)) v++;
-    return *v != NULL;
-}
-
-static struct sc_error *check_join_hint(struct sc_frame *f, const struct sc_ast_hint *h) {
-    for (uint32_t k = 0; k < h->n_args; k++) {
-        struct sc_typed x;
-        if (h->args[k]->kind != SC_A_LITERAL || sc_type_is_string(h->args[k]->type)) continue;
-        SC_TRY(sc_an_expr(f, h->args[k], &x));
-        return sc_error_at(SC_ERR(HINT_TABLE, {"unsupported", sc_an_sql(f->an, x.label)}), x.at);
-    }
-    return NULL;
-}
-
-/* Hints on partitions change nothing, as rows are spread by need; what Spark finds wrong in one is an error here, too. */
-static struct sc_error *hints(struct block *b) {
-    static const char *const partitions[] = {"coalesce", "repartition", "repartition_by_range", "rebalance", NULL};
-    static const char *const joins[] = {"broadcast", "broadcastjoin", "mapjoin", "merge", "mergejoin", "shuffle_merge", "shuffle_hash", "shuffle_replicate_nl", NULL};
-    struct sc_source out = {.n = (uint32_t)b->items.n, .cols = SC_NEW_N(b->an->a, struct sc_column, b->items.n + 1)};
-    struct sc_frame f = {.an = b->an, .around = *b->around, .from = &out, .clause = SC_CL_WHERE};
-    SC_TRY_ALLOC(out.cols);
-    for (uint32_t i = 0; i < out.n; i++)
-        out.cols[i] = (struct sc_column){.attr = {.id = i + 1, .name = b->items.v[i].name, .type = b->items.v[i].x.e->type}, .same = i + 1};
-    for (uint32_t i = 0; i < b->s->n_hints; i++) {
-        const struct sc_ast_hint *h = &b->s->hints[i];
-        bool coalesce = sc_str_ieqc(h->name, "coalesce");
-        if (is_one_of(h->name, joins)) SC_TRY(check_join_hint(&f, h));
-        if (!is_one_of(h->name, partitions)) continue;
-        if (coalesce && (h->n_args != 1 || h->args[0]->kind != SC_A_LITERAL || h->args[0]->type->id != SC_T_INT))
-            return SC_ERR(HINT_PARTITIONS, {"hintName", "COALESCE"});
-        for (uint32_t k = 0; k < h->n_args; k++) {
-            const struct sc_ast_expr *x = h->args[k];
-            struct sc_typed column;
-            bool number = x->kind == SC_A_LITERAL && x->type->id == SC_T_INT;
-            if (number && k) return sc_error_at(SC_ERR(HINT_COLUMN, {"hintName", sc_an_quote(b->an, &h->name, 1)}, {"invalidParams", SC_F("%" PRId64, x->value.i)}), x->at);
-            if (number) continue;
-            if (x->kind == SC_A_LITERAL && sc_type_is_string(x->type)) { /* the name of a column */
-                struct sc_ast_expr named = {.kind = SC_A_COLUMN, .depth = 1, .at = x->at, .name = {.n = 1, .parts = &x->value.s, .at = x->at}};
-                SC_TRY(sc_an_expr(&f, &named, &column));
-            } else {
-                SC_TRY(sc_an_expr(&f, x, &column));
-            }
-        }
-    }
     return NULL;
 }
 
@@ -340,6 +288,20 @@ static struct sc_error *order(struct block *b) {
     return f.has_aggregate ? check_behind_having(b) : NULL;
 }
 
+static struct sc_error *partition_keys(struct block *b) {
+    struct sc_frame f = frame(b, SC_CL_ORDER);
+    struct sc_source shown;
+    b->n_sort = b->n_keys;
+    if (!b->s->n_hints && !(b->q && b->q->n_distribute))
+        return NULL;
+    if (b->s->distinct) {
+        SC_TRY(distinct_only(b, &shown));
+        f.from = &shown;
+        f.grouped = NULL;
+    }
+    return sc_an_partition_keys(&f, b->s, b->q, &b->keys, &b->n_keys);
+}
+
 /* Outer references count from the top of the plan down: those of HAVING first, then the select list's, WHERE's and the FROM's. */
 static struct sc_error *sort_outer(struct block *b, const size_t *parts, uint32_t n) {
     struct sc_frame *o = b->around->outer;
@@ -576,7 +538,6 @@ struct sc_error *sc_an_select(struct sc_an *an, const struct sc_around *around, 
     SC_TRY(time_windows(&b));
     refs[2] = outer_refs(&b);
     SC_TRY(items(&b));
-    SC_TRY(hints(&b));
     SC_TRY(check_pipe(&b));
     SC_TRY(groups(&b));
     refs[3] = outer_refs(&b);
@@ -585,6 +546,7 @@ struct sc_error *sc_an_select(struct sc_an *an, const struct sc_around *around, 
     SC_TRY(sort_outer(&b, refs, 4));
     SC_TRY(qualify(&b));
     SC_TRY(order(&b));
+    SC_TRY(partition_keys(&b));
     SC_TRY(check_outer(&b));
     SC_TRY(sc_an_sessions(an, &b.time, b.groups, b.n_groups, &b.sets, &b.plan));
     SC_TRY(aggregate(&b));
@@ -596,5 +558,5 @@ struct sc_error *sc_an_select(struct sc_an *an, const struct sc_around *around, 
     SC_TRY(draw_once(&b, NULL));
     SC_TRY(project(&b, ret));
     if (s->distinct) SC_TRY(sc_an_distinct(an, ret->plan, &ret->plan));
-    return b.n_keys ? sc_an_sort(an, ret->plan, b.keys, b.n_keys, &ret->plan) : NULL;
+    return sc_an_organize(an, s, q, b.keys, b.n_sort, &ret->plan);
 }

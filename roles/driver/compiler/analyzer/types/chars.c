@@ -3,7 +3,7 @@
 #include "types.h"
 
 struct sc_error *sc_an_char_column(struct sc_an *an, uint32_t attr, const struct sc_type *t) {
-    if (t->id != SC_T_CHAR) return NULL;
+    if (t->id != SC_T_CHAR || sc_conf_bool(an->env->conf, SC_K_CHAR_AS_STRING)) return NULL;
     SC_TRY_ALLOC(sc_vec_push(an->a, &an->chars, ((struct sc_an_char){attr, t->length})));
     return NULL;
 }
@@ -36,8 +36,13 @@ struct sc_error *sc_an_char_sides(struct sc_an *an, struct sc_typed *l, struct s
     if (!an->chars.n) return NULL;
     uint32_t ln = length_of(an, l->e, &lc), rn = length_of(an, r->e, &rc);
     bool lit = l->e->kind == SC_X_LITERAL || r->e->kind == SC_X_LITERAL;
-    if (ln == rn || !(lc || rc) || !((lc && rc) || lit)) return NULL;
-    return fill(an, SC_MAX(ln, rn), ln < rn ? &l->e : &r->e);
+    if (!(lc || rc) || !((lc && rc) || lit)) return NULL;
+    bool unpadded = !sc_an_pads_on_read(an); /* a column may then be shorter than its type */
+    if (ln < rn || (lc && unpadded))
+        SC_TRY(fill(an, SC_MAX(ln, rn), &l->e));
+    if (rn < ln || (rc && unpadded))
+        SC_TRY(fill(an, SC_MAX(ln, rn), &r->e));
+    return NULL;
 }
 
 struct sc_error *sc_an_char_list(struct sc_an *an, struct sc_typed *v, uint32_t n) {
@@ -49,7 +54,7 @@ struct sc_error *sc_an_char_list(struct sc_an *an, struct sc_typed *v, uint32_t 
         most = SC_MAX(most, length_of(an, v[i].e, &other));
     }
     for (uint32_t i = 0; i < n; i++)
-        if (length_of(an, v[i].e, &other) < most) SC_TRY(fill(an, most, &v[i].e));
+        if (length_of(an, v[i].e, &other) < most || (other && !sc_an_pads_on_read(an))) SC_TRY(fill(an, most, &v[i].e));
     return NULL;
 }
 

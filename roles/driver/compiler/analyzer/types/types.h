@@ -37,6 +37,12 @@ struct sc_error *sc_an_default(struct sc_call *c, uint32_t i, struct sc_typed *r
 /* a literal, another one in each call of a statement */
 struct sc_error *sc_an_seed(struct sc_call *c, struct sc_typed *ret);
 
+/* ---- padding.c ---- */
+/* Is spark.sql.readSideCharPadding on? */
+bool sc_an_pads_on_read(const struct sc_an *an);
+/* Puts a projection that pads CHAR values, however deep they lie, on a Relation node that has any. */
+struct sc_error *sc_an_pad_relation(struct sc_an *an, const struct sc_logical **plan);
+
 /* ---- chars.c ---- */
 /* notes a table's column when it is one */
 struct sc_error *sc_an_char_column(struct sc_an *an, uint32_t attr, const struct sc_type *t);

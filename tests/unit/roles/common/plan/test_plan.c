@@ -105,6 +105,8 @@ static void every_operator_comes_back_the_same(void **state) {
         "SELECT id, explode(array(id, 2)) FROM range(3)",
         "WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r WHERE n < 5) SELECT * FROM r",
         "SELECT TRANSFORM(id, 'a') USING 'sh -c cat' AS (x) FROM range(3)",
+        "SELECT /*+ REPARTITION(3, id) */ id FROM range(9) SORT BY id DESC",
+        "SELECT /*+ COALESCE(2), REBALANCE(id) */ id FROM range(9)",
     };
     (void)state;
     bool seen[SC_OP_COUNT] = {0};
