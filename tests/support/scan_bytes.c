@@ -88,3 +88,12 @@ uint64_t sc_scan_bytes(struct sc_str format, struct sc_str path, const void *byt
     sc_arena_free(&a);
     return rows;
 }
+
+uint64_t sc_scan_bytes_as(struct sc_str format, const struct sc_schema *schema, const void *bytes, size_t n,
+                          struct sc_option *options, uint32_t n_options) {
+    struct sc_memory_file m;
+    struct sc_reader_env env = {.storage = sc_memory_file(&m, bytes, n), .batch_rows = 64};
+    struct sc_split split = {.path = SC_STR("file"), .len = n, .file_size = n};
+    struct sc_scan s = {.options = options, .n_options = n_options, .table = *schema, .splits = &split, .n_splits = 1};
+    return scan(sc_format_find(format), &s, &env);
+}

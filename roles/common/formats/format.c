@@ -3,7 +3,9 @@
 #include "avro/avro.h"
 #include "binary/binary.h"
 #include "csv/reader.h"
+#include "hivetext/hivetext.h"
 #include "json/json.h"
+#include "names.h"
 #include "roles/common/formats/parquet/read/reader.h"
 #include "range/range.h"
 #include "text/text.h"
@@ -15,6 +17,7 @@ const struct sc_format *sc_format_find(struct sc_str name) {
 #include "formats.def"
 #undef SC_FORMAT
     };
+    name = sc_format_short_name(name);
     for (size_t i = 0; i < SC_COUNTOF(formats); i++)
         if (sc_str_ieqc(name, formats[i]->name)) return formats[i];
     return NULL;

@@ -187,7 +187,8 @@ struct sc_plan {
                                              * value; outer: one row of nulls where there is no element */
         struct sc_write write;
         struct sc_repartition repartition;
-        struct { const struct sc_str *words; uint32_t n; } script; /* a program and its arguments; input and output are one column of strings */
+        /* A program and its arguments, and the paths of ADD FILE; input and output are one column of strings. */
+        struct { const struct sc_str *words, *files; uint32_t n, n_files; } script;
     };
 };
 

@@ -10,6 +10,7 @@
 #include "roles/common/formats/detect/detect.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/serde/forms.h"
+#include "serde.h"
 #include "transaction.h"
 
 #define ENTRIES 256u
@@ -267,7 +268,7 @@ static struct sc_error *inspect(struct entry *x, const struct sc_scope *s, const
         SC_TRY(look(a, f, &env, &x->files[r->n_files], r, &r->files[r->n_files]));
     }
     SC_TRY(schema(a, s, t, r));
-    if (sc_str_eqc(r->format, "csv")) SC_TRY(add_width(a, t, r));
+    if (sc_str_eqc(r->format, "csv") || sc_str_eqc(r->format, "hivetext")) SC_TRY(add_width(a, t, r));
     if (!t->n_columns && !wants_merge(s, t)) SC_TRY(sc_match_ids(a, x->files, r));
     for (uint32_t i = 0; i < r->n_files; i++) SC_TRY(sc_folders_describe(a, s, folders, i, &r->files[i]));
     SC_TRY(sc_folders_add(a, t, folders, r));
@@ -425,8 +426,13 @@ struct sc_error *sc_relation_cache_get(struct sc_relation_cache *c, const struct
                                        const struct sc_relation **ret) {
     struct sc_arena scratch = {0};
     struct entry *x = NULL;
-    SC_TRY(sc_catalog_check_format(s->conf, t->format));
-    struct sc_error *e = get(c, &scratch, s, t, &x);
+    if (!sc_table_serde(t)) /* Hive's Avro needs no package */
+        SC_TRY(sc_catalog_check_format(s->conf, t->format));
+    struct sc_table files = *t;
+    files.format = sc_format_short_name(t->format);
+    struct sc_error *e = sc_table_file_options(&scratch, s->conf, s->env->warner, t, &files.options, &files.n_options);
+    if (!e)
+        e = get(c, &scratch, s, &files, &x);
     sc_arena_free(&scratch);
     SC_TRY(e);
     *ret = &x->rel;

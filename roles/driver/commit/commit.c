@@ -148,7 +148,8 @@ struct sc_error *sc_commit_plan(struct sc_commit *c, const char *suffix) {
     for (size_t i = 0; i < c->files.n; i++) {
         const struct sc_commit_file *f = &c->files.v[i];
         struct sc_str location = f->location.n ? f->location : f->partition;
-        const char *name = sc_arena_printf(c->a, "part-%05zu-%s" SC_STR_FMT "%sc000%s", i, c->id, SC_STR_ARG(f->bucket), f->partition.n || f->bucket.n ? "." : "-", suffix);
+        const char *name = sc_arena_printf(c->a, "part-%05zu-%s" SC_STR_FMT "%sc000%s", i, c->id, SC_STR_ARG(f->bucket), f->partition.n || f->bucket.n ? "." : "-",
+                                           f->suffix ? f->suffix : suffix);
         SC_TRY_ALLOC(name);
         struct sc_journal_move move = {sc_path_join(c->a, sc_path_base(c->folder), f->name),
                                        location.n ? sc_path_join(c->a, location, sc_str_c(name)) : sc_str_c(name)};

@@ -22,6 +22,7 @@ struct sc_commit_file {
     uint64_t order;          /* files are numbered in this order */
     uint64_t rows, bytes;
     struct sc_str location;  /* of its partition, relative to the table or absolute; empty: `partition` is */
+    const char *suffix;      /* of its name; NULL: the commit's */
 };
 
 struct sc_commit {

@@ -46,6 +46,8 @@ struct sc_compile_env {
     const struct sc_vars *vars;   /* NULL: none */
     const struct sc_vars *params; /* for :name and ?, in order; NULL: none */
     const struct sc_warner *warner; /* may be NULL */
+    const struct sc_str *files;   /* absolute paths of ADD FILE, for TRANSFORM */
+    uint32_t n_files;
 };
 
 /* The type of a new table's column: under spark.sql.charAsVarchar, with VARCHAR for CHAR. NULL: out of memory. */

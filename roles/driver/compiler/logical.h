@@ -133,7 +133,7 @@ struct sc_logical {
         struct { const struct sc_expr **fns; uint32_t n; uint64_t most; } window; /* most: of fns[0], a rank, as in sc_plan; 0: all */
         struct { uint64_t limit, offset; } limit;
         struct { const struct sc_expr *list; bool outer; } generate; /* outer: a row of nulls for lists that are null or empty */
-        struct { const struct sc_str *words; uint32_t n; } script;   /* the program and its arguments */
+        struct { const struct sc_str *words, *files; uint32_t n, n_files; } script; /* as in sc_plan */
     };
 };
 

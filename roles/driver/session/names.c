@@ -38,6 +38,7 @@ static uint32_t names_of(struct sc_ast_statement *s, struct sc_ast_name *ret[2])
     case SC_S_USE: return ret[0] = &s->use.name, 1;
     case SC_S_INSERT: return ret[0] = &s->insert.name, 1;
     case SC_S_TRUNCATE: return ret[0] = &s->truncate.name, 1;
+    case SC_S_LOAD: return ret[0] = &s->load.name, 1;
     case SC_S_ALTER: return ret[0] = &s->alter.name, ret[1] = &s->alter.to, 2;
     case SC_S_ANALYZE: return ret[0] = &s->analyze.name, ret[1] = &s->analyze.schema, 2;
     case SC_S_MODIFY: return ret[0] = &s->modify.name, 1;

@@ -21,6 +21,11 @@ struct sc_var_scope { /* the session's, or a script block's */
     struct sc_variable *v; /* malloc'ed */
 };
 
+struct sc_resources { /* of ADD */
+    struct sc_arena mem;
+    SC_VEC(struct sc_str) paths[SC_RESOURCE_KINDS]; /* absolute */
+};
+
 struct sc_session {
     struct sc_session_env env;
     struct sc_conf base; /* what the session found out itself: the system's time zone */
@@ -30,6 +35,7 @@ struct sc_session {
     struct sc_str schema; /* current; malloc'ed */
     char *path;           /* SET PATH (path.c); NULL: the default one */
     uint64_t statements;
+    struct sc_resources resources;
     struct sc_var_scope variables;
     struct sc_var_scope *scope;    /* the innermost: `variables` outside of scripts */
     const struct sc_vars *params;  /* of the text that EXECUTE IMMEDIATE runs */
@@ -203,5 +209,9 @@ struct sc_str sc_run_table_type(const struct sc_table *t);
 struct sc_error *sc_run_table_information(struct sc_run *x, const struct sc_table *t, struct sc_str *ret);
 struct sc_error *sc_run_partition_information(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_table *t, struct sc_str *ret);
 struct sc_error *sc_run_show_create(struct sc_run *x, const struct sc_table *t);      /* describe.c */
+struct sc_error *sc_run_show_serde(struct sc_run *x, const struct sc_table *t);       /* show_serde.c; t has a SerDe */
+bool sc_run_needs_serde_syntax(const struct sc_table *t); /* would USING and OPTIONS describe another table? */
+struct sc_error *sc_run_load(struct sc_run *x, const struct sc_ast_load *s);           /* load.c */
+struct sc_error *sc_run_resources(struct sc_run *x, const struct sc_ast_resources *s); /* resources.c */
 
 #endif

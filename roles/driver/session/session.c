@@ -43,6 +43,7 @@ void sc_session_free(struct sc_session *s) {
     sc_conf_free(&s->conf);
     sc_conf_free(&s->base);
     free((char *)(uintptr_t)s->schema.p);
+    sc_arena_free(&s->resources.mem);
     free(s->path);
     free(s);
 }
@@ -124,6 +125,8 @@ static struct sc_error *answer(struct sc_run *x, const struct sc_ast_statement *
     case SC_S_CREATE_FUNCTION: return sc_run_create_function(x, s);
     case SC_S_INSERT: return sc_run_insert(x, s);
     case SC_S_TRUNCATE: return sc_run_truncate(x, s);
+    case SC_S_LOAD: return sc_run_load(x, &s->load);
+    case SC_S_RESOURCES: return sc_run_resources(x, &s->resources);
     case SC_S_ALTER: return sc_run_alter(x, s);
     case SC_S_MODIFY: return sc_run_modify(x, s);
     case SC_S_SHOW: return sc_run_show(x, s);
@@ -157,6 +160,8 @@ static struct sc_error *run(struct sc_session *s, const struct sc_ast_statement 
     x.scope = (struct sc_scope){.temporary = &s->temporary, .schema = x.env.schema, .conf = &s->conf, .env = &x.reader, .txn = &x.txn};
     x.txn = (struct sc_txn){.catalog = s->env.catalog, .a = &r->mem,
                             .locker = {s->env.storage, r->cancel, s->env.warner, sc_conf_int(&s->conf, SC_K_LOCK_TIMEOUT)}};
+    x.env.files = s->resources.paths[SC_RESOURCE_FILE].v;
+    x.env.n_files = (uint32_t)s->resources.paths[SC_RESOURCE_FILE].n;
     SC_TRY_ALLOC(x.env.schema.p);
     SC_TRY(sc_txn_begin(&x.txn));
     SC_TRY(sc_run_path(&x));

@@ -1,13 +1,18 @@
 /* ScriptTransformation: lines of text through a program of the user's. */
 #include "roles/common/plan/methods.h"
 
-static void encode(const struct sc_plan *n, struct sc_buf *b) {
-    sc_put_varint(b, n->script.n);
-    for (uint32_t i = 0; i < n->script.n; i++)
-        sc_put_str(b, n->script.words[i]);
+static void put_strings(struct sc_buf *b, const struct sc_str *v, uint32_t n) {
+    sc_put_varint(b, n);
+    for (uint32_t i = 0; i < n; i++)
+        sc_put_str(b, v[i]);
 }
 
-static bool decode(struct sc_plan *n, struct sc_arena *a, struct sc_reader *r) {
+static void encode(const struct sc_plan *n, struct sc_buf *b) {
+    put_strings(b, n->script.words, n->script.n);
+    put_strings(b, n->script.files, n->script.n_files);
+}
+
+static bool get_strings(struct sc_arena *a, struct sc_reader *r, const struct sc_str **ret, uint32_t *ret_n) {
     size_t count = sc_get_count(r, 1);
     if (count > UINT16_MAX) {
         r->failed = true;
@@ -21,9 +26,13 @@ static bool decode(struct sc_plan *n, struct sc_arena *a, struct sc_reader *r) {
         if (!words[i].p)
             return false;
     }
-    n->script.words = words;
-    n->script.n = (uint32_t)count;
+    *ret = words;
+    *ret_n = (uint32_t)count;
     return true;
+}
+
+static bool decode(struct sc_plan *n, struct sc_arena *a, struct sc_reader *r) {
+    return get_strings(a, r, &n->script.words, &n->script.n) && get_strings(a, r, &n->script.files, &n->script.n_files);
 }
 
 static bool is_one_string(const struct sc_schema *s) {

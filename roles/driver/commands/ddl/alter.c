@@ -118,6 +118,9 @@ static struct sc_error *keeps_columns(struct alter *c, const char *operation) {
 /* SET SERDEPROPERTIES changes the options that the files are read with. */
 static struct sc_error *set_options(struct alter *c) {
     uint32_t n = c->old->n_options;
+    if (c->s->text.p && c->old->hive)
+        return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(c->x->a, c->old)},
+                      {"operation", "SET SERDE; create a table with that SerDe over the same files"});
     if (c->s->text.p) return SC_ERR(ALTER_SERDE, {"tableName", sc_table_name(c->x->a, c->old)});
     SC_TRY_ALLOC(c->t.options = SC_NEW_N(c->x->a, struct sc_option, (size_t)n + c->s->n_options));
     if (n) memcpy(c->t.options, c->old->options, n * sizeof *c->t.options);

@@ -4,6 +4,7 @@
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/glob.h"
 #include "roles/common/storage/path.h"
+#include "roles/driver/catalog/serde.h"
 #include "roles/driver/commands/dml/write.h"
 
 #define DROPPED "_dropped" /* in a table's folder: release 0.1.0 was dropping the table */
@@ -83,9 +84,9 @@ static struct sc_error *common(struct sc_run *x, const struct sc_ast_create *c, 
 /* STORED AS is Hive's word for USING. */
 static struct sc_error *provider(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
     t->hive |= c->stored_as.n > 0;
-    if (c->stored_as.n) t->format = sc_str_ieqc(c->stored_as, "textfile") ? SC_STR("text") : c->stored_as;
-    if (!t->format.n) t->format = sc_str_c(sc_conf_shown(&x->s->conf, SC_STR("spark.sql.sources.default")));
-    return sc_catalog_check_format(&x->s->conf, t->format);
+    if (c->stored_as.n) t->format = c->stored_as;
+    if (!t->format.n) t->format = sc_format_short_name(sc_str_c(sc_conf_shown(&x->s->conf, SC_STR("spark.sql.sources.default"))));
+    return sc_table_serde(t) ? NULL : sc_catalog_check_format(&x->s->conf, t->format);
 }
 
 /* The mark of a dropped table goes last: whoever finds half of its folder after a crash knows what to make of it. */
@@ -241,6 +242,10 @@ static struct sc_error *create_like(struct sc_run *x, const struct sc_ast_create
     if (!t->format.n && !c->stored_as.n && !from->is_view) {
         t->format = from->format;
         t->hive = from->hive;
+        if (from->hive && !t->n_options) { /* the delimiters are part of the format */
+            t->options = from->options;
+            t->n_options = from->n_options;
+        }
     }
     SC_TRY(provider(x, c, t));
     SC_TRY(sc_run_absolute(x, &t->path));

@@ -66,7 +66,7 @@ static struct sc_error *check_unread(struct sc_run *x, const struct sc_table *t)
 
 /* INSERT OVERWRITE DIRECTORY */
 static struct sc_error *insert_directory(struct sc_run *x, const struct sc_ast_statement *s) {
-    struct sc_table t = {.path = s->insert.directory, .format = s->insert.format, .external = true};
+    struct sc_table t = {.path = s->insert.directory, .format = s->insert.format, .external = true, .hive = s->insert.hive};
     const struct sc_logical *plan;
     struct sc_output o;
     t.options = SC_NEW_N(x->a, struct sc_option, s->insert.n_options);

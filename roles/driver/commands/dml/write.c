@@ -3,6 +3,7 @@
 #include "roles/common/serde/forms.h"
 #include "roles/common/formats/format.h"
 #include "roles/common/formats/options/options.h"
+#include "roles/driver/catalog/serde.h"
 
 enum sc_durable sc_run_durable(const struct sc_run *x, const struct sc_table *t) {
     return t->external || sc_catalog_lasts(x->s->env.catalog) ? SC_CONTENTS : SC_VOLATILE;
@@ -29,7 +30,8 @@ static struct sc_error *all_options(struct sc_run *x, const struct sc_option *v,
 struct sc_error *sc_run_output(struct sc_run *x, const struct sc_table *t, struct sc_output *ret) {
     *ret = (struct sc_output){.path = t->path, .format = t->format, .n_partition = t->n_partition, .durable = sc_run_durable(x, t), .table = t};
     ret->spread = t->n_buckets ? t : NULL;
-    return all_options(x, t->options, t->n_options, ret);
+    SC_TRY(sc_table_file_options(x->a, &x->s->conf, x->s->env.warner, t, &ret->options, &ret->n_options));
+    return all_options(x, ret->options, ret->n_options, ret);
 }
 
 struct sc_error *sc_run_target(struct sc_run *x, const struct sc_table *t, struct sc_target *ret) {
@@ -216,7 +218,8 @@ struct sc_error *sc_run_write(struct sc_run *x, const struct sc_logical *plan, c
     struct sc_schema schema = {0};
     struct sc_commit c;
     const char *suffix;
-    SC_TRY(sc_catalog_check_format(&x->s->conf, o->format));
+    if (!sc_table_serde(o->table))
+        SC_TRY(sc_catalog_check_format(&x->s->conf, o->format));
     if (f && !f->create && sc_str_ieqc(o->format, "binaryFile")) return SC_ERR(BINARY_FILES_WRITTEN, {0});
     if (!f || !f->create) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("writing files in the format " SC_STR_FMT, SC_STR_ARG(o->format))});
     SC_TRY(schema_of(x, plan, plan->n_out - o->n_partition, &schema));

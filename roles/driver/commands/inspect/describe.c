@@ -190,7 +190,7 @@ static struct sc_error *details(struct sc_run *x, const struct sc_table *t) {
     SC_TRY(detail(x, "Created By", SC_STR("sparkc " SC_VERSION)));
     SC_TRY(detail(x, "Type", sc_run_table_type(t)));
     if (t->temporary && !t->is_view) return detail(x, "View Schema Mode", sc_str_c(sc_run_view_mode(t))); /* files under a name: Spark tells no more */
-    if (!t->is_view) SC_TRY(detail(x, "Provider", t->format));
+    if (!t->is_view) SC_TRY(detail(x, "Provider", t->hive ? SC_STR("hive") : t->format));
     if (t->n_buckets) SC_TRY(bucket_details(x, t));
     if (t->comment.n) SC_TRY(detail(x, "Comment", t->comment));
     if (t->collation) SC_TRY(detail(x, "Collation", sc_str_c(sc_collation_name(x->a, t->collation))));

@@ -137,7 +137,7 @@ static void made(struct sc_buf *b, const struct sc_table *t, struct sc_str stati
     if (statistics.n) text(b, "partition_statistics", statistics);
     text(b, "created_by", SC_STR("sparkc " SC_VERSION));
     text(b, "type", sc_run_table_type(t));
-    if (!t->is_view && t->format.n) text(b, "provider", t->format);
+    if (!t->is_view && t->format.n) text(b, "provider", t->hive ? SC_STR("hive") : t->format);
 }
 
 static struct sc_error *view(struct sc_run *x, struct sc_buf *b, const struct sc_table *t) {

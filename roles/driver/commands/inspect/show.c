@@ -1,5 +1,6 @@
 /* SHOW. */
 #include "roles/common/expr/function.h"
+#include "roles/driver/catalog/serde.h"
 #include "roles/driver/commands/dml/write.h"
 
 static bool has_old_columns(const struct sc_run *x) {
@@ -181,12 +182,13 @@ struct sc_error *sc_run_show(struct sc_run *x, const struct sc_ast_statement *s)
     case SC_O_CREATE:
         SC_TRY(sc_run_find(x, &s->show.name, &t));
         if (t->temporary) return sc_error_at(SC_ERR(PERMANENT_VIEW_WANTED, {"operation", "SHOW CREATE TABLE"}, {"viewName", sc_table_name(x->a, t)}), s->show.name.at);
+        if (s->show.as_serde ? sc_table_serde(t) != NULL : sc_run_needs_serde_syntax(t))
+            return sc_run_show_serde(x, t);
         if (s->show.as_serde && !t->is_view) return sc_error_at(SC_ERR(SERDE_OF_DATA_SOURCE, {"tableName", sc_table_name(x->a, t)}), s->show.name.at);
         if (t->metric_text.n) return sc_error_at(SC_ERR(METRIC_VIEW_CREATE, {"tableName", sc_table_name(x->a, t)}), s->show.name.at);
         return sc_run_show_create(x, t);
     case SC_O_COLLATION: return show_collations(x, s);
     case SC_O_PROCEDURE: return SC_ERR(NO_PROCEDURES, {"plugin", SC_CATALOG_NAME});
-    case SC_O_RESOURCE: return sc_run_columns(x, (const char *const[]){"Results", NULL}); /* there is no ADD JAR */
     case SC_O_CURRENT_SCHEMA:
         SC_TRY(sc_run_columns(x, (const char *const[]){"catalog", "namespace", NULL}));
         return sc_run_row(x, (struct sc_str[]){SC_STR(SC_CATALOG_NAME), x->scope.schema});

@@ -355,6 +355,8 @@ enum sc_ast_statement_kind {
     SC_S_ALTER,
     SC_S_ANALYZE,
     SC_S_MODIFY, /* UPDATE, DELETE, MERGE */
+    SC_S_LOAD,
+    SC_S_RESOURCES, /* ADD JAR, LIST FILES, … */
     SC_S_KIND_COUNT
 };
 
@@ -425,6 +427,7 @@ struct sc_ast_alter {
 struct sc_ast_insert {
     struct sc_ast_name name;            /* n 0 and no `identifier`: a directory */
     bool overwrite, if_not_exists, by_name;
+    bool hive;                          /* DIRECTORY without USING */
     uint32_t n_partition;
     const struct sc_ast_partition *partition;
     uint32_t n_columns;                 /* INSERT INTO t (a, b); 0: all */
@@ -435,6 +438,23 @@ struct sc_ast_insert {
     const struct sc_option *options;
     const struct sc_ast_query *query;
     const struct sc_ast_insert *more;   /* FROM t INSERT … INSERT …: the next one */
+};
+
+struct sc_ast_load { /* LOAD DATA */
+    struct sc_ast_name name;
+    struct sc_str path;
+    bool local, overwrite;
+    uint32_t n_partition;
+    const struct sc_ast_partition *partition; /* each has a value */
+};
+
+enum sc_ast_resource { SC_RESOURCE_JAR, SC_RESOURCE_FILE, SC_RESOURCE_ARCHIVE, SC_RESOURCE_KINDS };
+
+struct sc_ast_resources {
+    bool list;    /* LIST; else ADD */
+    uint8_t kind; /* enum sc_ast_resource */
+    uint32_t n_paths;
+    const struct sc_str *paths;
 };
 
 struct sc_ast_column { /* of CREATE TABLE and CREATE VIEW */
@@ -461,7 +481,6 @@ enum sc_ast_object { /* what SHOW, DROP, DESCRIBE, REFRESH and USE are about */
     SC_O_CURRENT_SCHEMA, /* SHOW CURRENT NAMESPACE */
     SC_O_VARIABLE,  /* DROP TEMPORARY VARIABLE */
     SC_O_PARTITION, /* SHOW PARTITIONS */
-    SC_O_RESOURCE,  /* LIST JARS, LIST FILES */
     SC_O_COLLATION, /* SHOW COLLATIONS */
     SC_O_PROCEDURE, /* SHOW PROCEDURES; DESCRIBE PROCEDURE p */
 };
@@ -494,7 +513,7 @@ struct sc_ast_create {
     uint32_t n_cluster;             /* CLUSTER BY (…) */
     const struct sc_ast_name *cluster;
     const char *beyond;             /* as a column's: a constraint of the table, REPLACE TABLE; NULL: nothing */
-    struct sc_str stored_as;        /* STORED AS; empty: none */
+    struct sc_str stored_as;        /* the format of a Hive table, whose SerDe properties are `options`; empty: none */
     struct sc_ast_name like;        /* CREATE TABLE … LIKE; n 0: none */
     const struct sc_ast_query *query; /* AS …; NULL: none */
     struct sc_str query_text;       /* its text, as a view keeps it */
@@ -588,6 +607,8 @@ struct sc_ast_statement {
         struct sc_ast_create create;
         struct sc_ast_insert insert;
         struct sc_ast_alter alter;
+        struct sc_ast_load load;
+        struct sc_ast_resources resources;
         struct {
             struct sc_ast_name name;     /* n 0: ANALYZE TABLES, of `schema` */
             struct sc_ast_name schema;

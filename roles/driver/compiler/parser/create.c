@@ -8,12 +8,7 @@ static struct sc_error *if_not_exists(struct sc_parser *p, bool *ret) {
 }
 
 static struct sc_error *provider(struct sc_parser *p, struct sc_ast_create *c) {
-    struct sc_ast_name name;
-    if (!sc_p_take_kw(p, SC_KW_USING)) return NULL;
-    uint32_t from = p->at;
-    SC_TRY(sc_p_dotted(p, &name));
-    c->format = name.n == 1 ? name.parts[0] : sc_p_source(p, from);
-    return NULL;
+    return sc_p_take_kw(p, SC_KW_USING) ? sc_p_format(p, &c->format) : NULL;
 }
 
 static struct sc_error *as_query(struct sc_parser *p, struct sc_ast_create *c) {
@@ -114,24 +109,28 @@ static struct sc_error *table_clause(struct sc_parser *p, struct sc_ast_create *
     if (sc_p_take_kw2(p, SC_KW_PARTITIONED, SC_KW_BY)) return partitioned_by(p, c);
     if (sc_p_take_kw2(p, SC_KW_CLUSTERED, SC_KW_BY)) return clustered_by(p, c);
     if (sc_p_is_kw(p, SC_KW_USING)) return provider(p, c);
-    if (sc_p_take_kw2(p, SC_KW_STORED, SC_KW_AS)) return sc_p_ident(p, &c->stored_as);
     if (sc_p_take_kw2(p, SC_KW_CLUSTER, SC_KW_BY)) return cluster_by(p, c);
     enum sc_kw k = (enum sc_kw)sc_p_tok(p)->kw;
-    if (k == SC_KW_SKEWED || k == SC_KW_STORED || k == SC_KW_ROW)
+    if (k == SC_KW_SKEWED)
         return sc_error_at(SC_ERR(WITHOUT_HIVE, {"cmd", SC_F("CREATE TABLE … " SC_STR_FMT, SC_STR_ARG(sc_p_text(p, sc_p_tok(p))))}), sc_p_place(p, p->at));
     *ret = false;
     return NULL;
 }
 
 static struct sc_error *create_table(struct sc_parser *p, struct sc_ast_create *c) {
+    struct sc_p_storage storage = {0};
     bool more;
     SC_TRY(if_not_exists(p, &c->if_not_exists));
     SC_TRY(sc_p_name(p, &c->name));
     if (sc_p_take_kw(p, SC_KW_LIKE)) SC_TRY(sc_p_name(p, &c->like));
     if (sc_p_is(p, SC_TK_LPAREN) && !sc_p_begins_query(p, 1)) SC_TRY(sc_p_table_elements(p, true, &c->columns, &c->n_columns, &c->beyond));
     SC_TRY(provider(p, c));
-    do SC_TRY(table_clause(p, c, &more));
-    while (more);
+    do {
+        SC_TRY(sc_p_storage_clause(p, &storage, &more));
+        if (!more)
+            SC_TRY(table_clause(p, c, &more));
+    } while (more);
+    SC_TRY(sc_p_storage_table(p, &storage, c));
     return sc_p_take_kw(p, SC_KW_AS) || sc_p_begins_query(p, 0) ? as_query(p, c) : NULL;
 }
 

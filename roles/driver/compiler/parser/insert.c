@@ -25,16 +25,18 @@ struct sc_error *sc_p_partition(struct sc_parser *p, const struct sc_ast_partiti
     return sc_p_expect(p, SC_TK_RPAREN);
 }
 
-/* [LOCAL] DIRECTORY 'path' USING format OPTIONS (…) */
+/* [LOCAL] DIRECTORY 'path' USING format OPTIONS (…), or with Hive's ROW FORMAT and STORED AS */
 static struct sc_error *directory(struct sc_parser *p, struct sc_ast_insert *s) {
     sc_p_take_kw(p, SC_KW_LOCAL);
     SC_TRY(sc_p_expect_kw(p, SC_KW_DIRECTORY));
     if (sc_p_is_string(p, sc_p_tok(p))) SC_TRY(sc_p_string(p, &s->directory));
-    if (sc_p_take_kw2(p, SC_KW_STORED, SC_KW_AS)) return sc_p_ident(p, &s->format);
-    if (sc_p_is_kw(p, SC_KW_ROW) || sc_p_begins_query(p, 0)) /* Hive's way has no format */
-        return sc_error_at(SC_ERR(WITHOUT_HIVE, {"cmd", "INSERT OVERWRITE DIRECTORY without USING"}), sc_p_place(p, p->at));
-    SC_TRY(sc_p_expect_kw(p, SC_KW_USING));
-    SC_TRY(sc_p_ident(p, &s->format));
+    if (!sc_p_take_kw(p, SC_KW_USING)) {
+        struct sc_p_storage storage = {0};
+        for (bool more = true; more;)
+            SC_TRY(sc_p_storage_clause(p, &storage, &more));
+        return s->directory.p ? sc_p_storage_directory(&storage, s) : sc_p_unexpected(p);
+    }
+    SC_TRY(sc_p_format(p, &s->format));
     bool path = false;
     if (sc_p_take_kw(p, SC_KW_OPTIONS)) SC_TRY(sc_p_options(p, &s->options, &s->n_options));
     for (uint32_t i = 0; i < s->n_options; i++) path |= sc_str_ieqc(s->options[i].key, "path");

@@ -208,6 +208,24 @@ struct sc_error *sc_p_keys(struct sc_parser *p, const struct sc_option **ret, ui
 /* Options that become properties of a table or schema: some names are taken. */
 struct sc_error *sc_p_properties(struct sc_parser *p, bool of_table, const struct sc_option **ret, uint32_t *ret_n);
 
+/* ---- serde.c ---- */
+struct sc_p_storage { /* the ROW FORMAT and STORED AS clauses of a statement; zeroed: none */
+    bool present, delimited;
+    struct sc_str class_name;                        /* ROW FORMAT SERDE; .p NULL: none, as for the next */
+    struct sc_str word, input_format, output_format; /* STORED AS */
+    SC_VEC(struct sc_option) properties;
+    struct sc_error_place at;
+};
+struct sc_error *sc_p_storage_clause(struct sc_parser *p, struct sc_p_storage *s, bool *ret); /* *ret: one was read */
+/* After the last clause: set the statement's format and options. */
+struct sc_error *sc_p_storage_table(struct sc_parser *p, struct sc_p_storage *s, struct sc_ast_create *c);
+struct sc_error *sc_p_storage_directory(const struct sc_p_storage *s, struct sc_ast_insert *insert);
+struct sc_error *sc_p_format(struct sc_parser *p, struct sc_str *ret); /* after USING; a class name is shortened */
+
+/* ---- resources.c ---- */
+struct sc_error *sc_p_resources(struct sc_parser *p, struct sc_ast_statement *s); /* ADD, LIST */
+struct sc_error *sc_p_load(struct sc_parser *p, struct sc_ast_statement *s);
+
 /* ---- asof.c ---- */
 bool sc_p_has_asof(const struct sc_parser *p);                /* before the first token is taken */
 bool sc_p_begins_asof(const struct sc_parser *p, uint32_t i); /* ASOF JOIN, i tokens ahead */

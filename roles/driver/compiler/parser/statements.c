@@ -174,21 +174,6 @@ bool sc_p_take_schema(struct sc_parser *p) {
 
 bool sc_p_take_if_exists(struct sc_parser *p) { return sc_p_take_kw2(p, SC_KW_IF, SC_KW_EXISTS); }
 
-/* LIST JARS, LIST FILE 'x' */
-static struct sc_error *list(struct sc_parser *p, struct sc_ast_statement *s) {
-    static const char *const words[] = {"jar", "jars", "file", "files", "archive", "archives"};
-    struct sc_str names;
-    sc_p_next(p);
-    for (size_t i = 0; i < SC_COUNTOF(words); i++) {
-        if (!sc_str_ieqc(sc_p_text(p, sc_p_tok(p)), words[i])) continue;
-        s->kind = SC_S_SHOW;
-        s->show.what = SC_O_RESOURCE;
-        sc_p_next(p);
-        return rest(p, &names);
-    }
-    return sc_p_unexpected(p);
-}
-
 /* CALL p(a, b => c): there are no procedures. */
 static struct sc_error *call(struct sc_parser *p) {
     struct sc_ast_name name;
@@ -324,10 +309,9 @@ struct sc_error *sc_p_statement(struct sc_parser *p, struct sc_ast_statement *s)
     case SC_KW_REFRESH: return refresh(p, s);
     case SC_KW_REPLACE: return sc_p_create(p, s);
     case SC_KW_CALL: return call(p);
-    case SC_KW_LIST: return list(p, s);
-    case SC_KW_ADD:
-    case SC_KW_LOAD:
-        return sc_p_ahead(p, 1)->kind == SC_TK_WORD ? unsupported(p) : sc_p_unexpected(p);
+    case SC_KW_LIST:
+    case SC_KW_ADD: return sc_p_resources(p, s);
+    case SC_KW_LOAD: return sc_p_load(p, s);
     case SC_KW_INSERT: return sc_p_insert(p, s);
     case SC_KW_ALTER: return sc_p_alter(p, s);
     case SC_KW_COMMENT: return sc_p_comment_on(p, s);

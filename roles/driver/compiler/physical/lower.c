@@ -376,6 +376,8 @@ static struct sc_error *script(struct sc_planner *p, const struct sc_logical *n,
     SC_TRY(sc_physical_node(p, SC_OP_SCRIPT, n->out, 1, &f->root, 1, rows, &x));
     x.root->script.words = n->script.words;
     x.root->script.n = n->script.n;
+    x.root->script.files = n->script.files;
+    x.root->script.n_files = n->script.n_files;
     *f = x;
     return NULL;
 }

@@ -27,7 +27,29 @@ static _Noreturn void give_up(int failed) {
     _exit(127);
 }
 
-static _Noreturn void become(char *const *argv, const int fds[4], pid_t parent) {
+struct launch {
+    char *const *argv;
+    const char *directory; /* NULL: ours, and the rest is not set */
+    const char *local;     /* argv[0] in the directory */
+    char *const *environment;
+};
+
+/* A file that was just copied is busy while the child of another thread still has a copy of its descriptor. */
+static void exec_in_directory(const struct launch *l) {
+    enum { ATTEMPTS = 100, PAUSE_MS = 10 };
+    if (chdir(l->directory) != 0)
+        return;
+    for (int i = 0; i < ATTEMPTS; i++) {
+        execvpe(l->argv[0], l->argv, l->environment);
+        if ((errno == ENOENT || errno == EACCES) && !strchr(l->argv[0], '/'))
+            execvpe(l->local, l->argv, l->environment);
+        if (errno != ETXTBSY)
+            return;
+        poll(NULL, 0, PAUSE_MS);
+    }
+}
+
+static _Noreturn void become(const struct launch *l, const int fds[4], pid_t parent) {
     int failed = fds[FAILED_FD];
     if (setpgid(0, 0) != 0 || prctl(PR_SET_PDEATHSIG, SIGKILL) != 0) give_up(failed);
     if (getppid() != parent) _exit(127); /* it died before the kernel could be told */
@@ -39,7 +61,10 @@ static _Noreturn void become(char *const *argv, const int fds[4], pid_t parent) 
     sigset_t none;
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
-    execvp(argv[0], argv);
+    if (l->directory)
+        exec_in_directory(l);
+    else
+        execvp(l->argv[0], l->argv);
     give_up(FAILED_FD);
 }
 
@@ -69,13 +94,14 @@ static struct sc_error *cannot_start(const char *program, int e) {
     return SC_ERR(TRANSFORM_START, {"command", program}, {"reason", strerror(e)});
 }
 
-static struct sc_error *start(struct sc_process *p, char *const *argv, int pipes[PIPES][2]) {
+static struct sc_error *start(struct sc_process *p, const struct launch *l, int pipes[PIPES][2]) {
+    char *const *argv = l->argv;
     for (int i = 0; i < PIPES; i++)
         if (!make_pipe(pipes[i])) return cannot_start(argv[0], errno);
     const int theirs[] = {pipes[INPUT][0], pipes[OUTPUT][1], pipes[ERRORS][1], pipes[FAILURE][1]};
     pid_t parent = getpid();
     p->pid = fork();
-    if (p->pid == 0) become(argv, theirs, parent);
+    if (p->pid == 0) become(l, theirs, parent);
     if (p->pid < 0) {
         p->pid = 0;
         return cannot_start(argv[0], errno);
@@ -96,14 +122,39 @@ static struct sc_error *start(struct sc_process *p, char *const *argv, int pipes
     return NULL;
 }
 
+/* Our environment with the directory at the end of PATH. False when memory is exhausted. */
+static bool prepare_directory(struct sc_arena *a, struct launch *l) {
+    const char *path = getenv("PATH");
+    size_t n = 0, kept = 1;
+    while (environ && environ[n])
+        n++;
+    char **v = SC_NEW_N(a, char *, n + 2);
+    if (!v)
+        return false;
+    v[0] = sc_arena_printf(a, "PATH=%s:%s", path ? path : "/usr/bin:/bin", l->directory);
+    for (size_t i = 0; i < n; i++)
+        if (!sc_str_starts(sc_str_c(environ[i]), SC_STR("PATH=")))
+            v[kept++] = environ[i];
+    l->environment = v;
+    l->local = sc_arena_printf(a, "./%s", l->argv[0]);
+    return v[0] && l->local;
+}
+
 struct sc_error *sc_process_start(struct sc_process *p, const struct sc_str *words, uint32_t n) {
+    return sc_process_start_in(p, NULL, words, n);
+}
+
+struct sc_error *sc_process_start_in(struct sc_process *p, const char *directory, const struct sc_str *words,
+                                     uint32_t n) {
     *p = (struct sc_process){.in = -1, .out = -1, .err = -1};
     struct sc_arena a = {0};
     char **argv = SC_NEW_N(&a, char *, (size_t)n + 1);
     bool ok = argv != NULL;
     for (uint32_t i = 0; i < n && ok; i++) ok = (argv[i] = sc_arena_strndup(&a, words[i].p, words[i].n)) != NULL;
     int pipes[PIPES][2] = {{-1, -1}, {-1, -1}, {-1, -1}, {-1, -1}};
-    struct sc_error *e = ok ? start(p, argv, pipes) : sc_error_no_memory();
+    struct launch l = {.argv = argv, .directory = directory};
+    ok = ok && (!directory || prepare_directory(&a, &l));
+    struct sc_error *e = ok ? start(p, &l, pipes) : sc_error_no_memory();
     for (int i = 0; i < PIPES; i++) {
         shut(&pipes[i][0]);
         shut(&pipes[i][1]);

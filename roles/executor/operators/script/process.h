@@ -20,6 +20,9 @@ struct sc_process {
 
 /* words[0] is looked for in PATH unless it has a slash. After an error there is nothing to end. */
 struct sc_error *sc_process_start(struct sc_process *p, const struct sc_str *words, uint32_t n);
+/* The same in a working directory, which is also added to the end of PATH. NULL: in ours. */
+struct sc_error *sc_process_start_in(struct sc_process *p, const char *directory, const struct sc_str *words,
+                                     uint32_t n);
 
 /* Waits until something can be read or, with `writes`, written, or `wait_ms` have passed. Reads its standard error. */
 struct sc_error *sc_process_wait(struct sc_process *p, bool writes, int wait_ms);

@@ -5,6 +5,7 @@
  * pipe takes, and read whenever there is something. */
 #include <sys/wait.h>
 
+#include "files.h"
 #include "process.h"
 #include "roles/executor/operators/sort/sort.h"
 
@@ -28,6 +29,7 @@ struct script_state {
     struct sc_arena mem;
     struct sc_sort_reader reader;
     struct sc_process program;
+    const char *directory; /* of the added files; NULL: there are none */
     struct sc_frame in, out;
     unsigned char **rows;
     uint32_t row, n_rows; /* of those read: the next to be written */
@@ -71,6 +73,7 @@ static void close_state(void *state) {
     struct script_state *s = state;
     struct sc_account *mem = &s->op->sort.node.mem;
     sc_process_end(&s->program);
+    sc_script_files_remove(s->directory);
     sc_mem_free(mem, s->to.p, s->to.cap);
     sc_mem_free(mem, s->from.p, s->from.cap);
     sc_sort_reader_close(&s->reader);
@@ -86,7 +89,9 @@ static struct sc_error *morsel(void *state, uint64_t m) {
     s->left.n = s->to.at = s->to.n = s->from.at = s->from.n = s->from.seen = 0;
     s->fed = false;
     SC_TRY(sc_sort_reader_begin(&s->reader, m, 0));
-    return sc_process_start(&s->program, p->script.words, p->script.n);
+    if (p->script.n_files && !s->directory)
+        SC_TRY(sc_script_files_make(&s->mem, p->script.files, p->script.n_files, &s->directory));
+    return sc_process_start_in(&s->program, s->directory, p->script.words, p->script.n);
 }
 
 /* ---- to the program ------------------------------------------------------------------------------------------------------------------- */

@@ -94,6 +94,8 @@ static struct sc_error *script(struct work *w) {
     SC_TRY_ALLOC(l);
     l->script.words = w->r->transform.words;
     l->script.n = w->r->transform.n_words;
+    l->script.files = w->an->env->files;
+    l->script.n_files = w->an->env->n_files;
     return sc_an_source_of(w->an, l, &w->s);
 }
 

@@ -1,0 +1,216 @@
+/* Batches to lines. */
+#include "hivetext.h"
+#include "roles/common/formats/io/outlet.h"
+#include "roles/common/value/base64.h"
+#include "roles/common/value/text.h"
+#include "roles/common/value/value_text.h"
+
+struct writer {
+    struct sc_file_writer base;
+    const struct sc_schema *schema;
+    struct sc_arena mem;
+    struct sc_hivetext_options options;
+    const struct sc_zone *zone;
+    bool escaped[UINT8_MAX + 1]; /* bytes of strings that get the escape character before them */
+    struct sc_outlet out;
+};
+
+static struct writer *writer_of(struct sc_file_writer *base) {
+    return SC_CONTAINER_OF(base, struct writer, base);
+}
+
+/* ---- values ---- */
+
+static void put_string(struct writer *w, struct sc_str s) {
+    struct sc_buf *out = &w->out.text;
+    size_t from = 0;
+    for (size_t i = 0; i < s.n; i++) {
+        uint8_t c = (uint8_t)s.p[i];
+        if (!w->escaped[c])
+            continue;
+        sc_put_bytes(out, s.p + from, i - from);
+        sc_put_u8(out, (uint8_t)w->options.escape);
+        sc_put_u8(out, c == '\n' ? 'n' : c == '\r' ? 'r' : c);
+        from = i + 1;
+    }
+    if (from < s.n)
+        sc_put_bytes(out, s.p + from, s.n - from);
+}
+
+static void put_scalar(struct writer *w, const struct sc_vec *v, uint32_t row) {
+    if (v->phys != SC_P_STR) {
+        unsigned char *to = sc_buf_reserve(&w->out.text, SC_TEXT_MAX);
+        if (to)
+            w->out.text.n += sc_value_text((char *)to, v, v->type, row, w->zone, false);
+        return;
+    }
+    struct sc_str s = sc_strv_str(&((const struct sc_strv *)sc_vec_values(v))[sc_vec_index(v, row)]);
+    if (v->type->id == SC_T_BINARY)
+        sc_put_base64(&w->out.text, s, true);
+    else
+        put_string(w, s);
+}
+
+static void put_delimiter(struct writer *w, uint32_t level) {
+    sc_put_u8(&w->out.text, (uint8_t)w->options.delimiters[level]);
+}
+
+static void put_value(struct writer *w, const struct sc_vec *v, uint32_t row, uint32_t level);
+
+static void put_fields(struct writer *w, const struct sc_vec *fields, uint32_t n, uint32_t row, uint32_t level) {
+    for (uint32_t i = 0; i < n; i++) {
+        if (i)
+            put_delimiter(w, level);
+        put_value(w, &fields[i], row, level + 1);
+    }
+}
+
+static void put_list(struct writer *w, const struct sc_vec *v, uint32_t row, uint32_t level) {
+    struct sc_listv list = ((const struct sc_listv *)v->data)[sc_vec_index(v, row)];
+    for (uint32_t i = 0; i < list.n; i++) {
+        if (i)
+            put_delimiter(w, level);
+        if (v->type->id == SC_T_MAP)
+            put_fields(w, v->child, 2, list.off + i, level + 1);
+        else
+            put_value(w, &v->child[0], list.off + i, level + 1);
+    }
+}
+
+static void put_value(struct writer *w, const struct sc_vec *v, uint32_t row, uint32_t level) {
+    if (sc_vec_is_null(v, row)) {
+        sc_put_bytes(&w->out.text, w->options.null.p, w->options.null.n);
+    } else if (v->type->id == SC_T_STRUCT) {
+        put_fields(w, v->child, v->n_child, v->form == SC_CONST ? 0 : row, level);
+    } else if (v->type->n_fields) {
+        put_list(w, v, row, level);
+    } else if (w->options.quoted) {
+        sc_put_u8(&w->out.text, (uint8_t)w->options.quote);
+        put_scalar(w, v, row);
+        sc_put_u8(&w->out.text, (uint8_t)w->options.quote);
+    } else {
+        put_scalar(w, v, row);
+    }
+}
+
+struct sc_error *sc_hivetext_put(struct sc_file_writer *base, const struct sc_batch *b) {
+    struct writer *w = writer_of(base);
+    for (uint32_t i = 0; i < sc_batch_count(b); i++) {
+        put_fields(w, b->cols, w->schema->n, sc_batch_row(b, i), 0);
+        sc_put_u8(&w->out.text, '\n');
+        SC_TRY(sc_outlet_flush(&w->out, false));
+    }
+    w->out.rows += sc_batch_count(b);
+    return NULL;
+}
+
+/* ---- files ---- */
+
+/* Hive's files have no suffix but that of their compression. */
+static struct sc_error *suffix(bool quoted, struct sc_arena *a, const struct sc_schema *schema,
+                               const struct sc_option *options, uint32_t n_options, const char **ret) {
+    struct sc_hivetext_options o;
+    enum sc_pack how = SC_PACK_NONE;
+    SC_TRY(sc_hivetext_options_read(quoted, options, n_options, &o));
+    if (!options && !quoted)
+        o.n_levels = SC_HIVETEXT_LEVELS_MAX; /* CREATE TABLE asks without the table's options */
+    SC_TRY(sc_hivetext_check_schema(a, &o, schema));
+    SC_TRY(sc_outlet_pack(options, n_options, &how));
+    *ret = sc_pack_suffix(how);
+    return NULL;
+}
+
+struct sc_error *sc_hivetext_suffix(struct sc_arena *a, const struct sc_schema *schema, const struct sc_option *options,
+                                    uint32_t n_options, const char **ret) {
+    return suffix(false, a, schema, options, n_options, ret);
+}
+
+struct sc_error *sc_hivecsv_suffix(struct sc_arena *a, const struct sc_schema *schema, const struct sc_option *options,
+                                   uint32_t n_options, const char **ret) {
+    return suffix(true, a, schema, options, n_options, ret);
+}
+
+static void mark_escaped(struct writer *w) {
+    const struct sc_hivetext_options *o = &w->options;
+    if (o->quoted)
+        w->escaped[(uint8_t)o->quote] = true;
+    if (o->quoted || o->has_escape)
+        w->escaped[(uint8_t)o->escape] = true;
+    for (uint32_t i = 0; o->has_escape && i < o->n_levels; i++)
+        w->escaped[(uint8_t)o->delimiters[i]] = true;
+    w->escaped['\n'] = o->escape_line_ends;
+    w->escaped['\r'] = o->escape_line_ends;
+}
+
+static void put_empty_lines(struct writer *w, uint32_t n) {
+    for (uint32_t i = 0; i < n; i++)
+        sc_put_u8(&w->out.text, '\n');
+}
+
+/* A table that skips header and footer lines must find them in the files written to it, or it would skip rows. */
+static void put_header(struct writer *w) {
+    for (uint32_t i = 0; w->options.header_lines && i < w->schema->n; i++) {
+        if (i)
+            put_delimiter(w, 0);
+        put_string(w, w->schema->fields[i].name);
+    }
+    put_empty_lines(w, w->options.header_lines);
+}
+
+static struct sc_error *prepare(struct writer *w, const struct sc_writer_env *env, const struct sc_option *options,
+                                uint32_t n_options, struct sc_sink *sink) {
+    enum sc_pack how = SC_PACK_NONE;
+    SC_TRY(sc_hivetext_options_read(w->base.format == &sc_format_hivecsv, options, n_options, &w->options));
+    SC_TRY(sc_hivetext_check_schema(&w->mem, &w->options, w->schema));
+    SC_TRY(sc_zone_load(&w->mem, sc_str_c(env->time_zone), &w->zone));
+    SC_TRY(sc_outlet_pack(options, n_options, &how));
+    SC_TRY(sc_outlet_open(&w->out, env, sink, how, w->options.encoding));
+    mark_escaped(w);
+    put_header(w);
+    return NULL;
+}
+
+static struct sc_error *create(const struct sc_format *format, const struct sc_writer_env *env,
+                               const struct sc_schema *schema, const struct sc_option *options, uint32_t n_options,
+                               struct sc_sink *sink, struct sc_file_writer **ret) {
+    struct writer *w = calloc(1, sizeof *w);
+    SC_TRY_ALLOC(w);
+    w->base.format = format;
+    w->schema = schema;
+    struct sc_error *e = prepare(w, env, options, n_options, sink);
+    if (e)
+        sc_hivetext_discard(&w->base);
+    else
+        *ret = &w->base;
+    return e;
+}
+
+struct sc_error *sc_hivetext_create(const struct sc_writer_env *env, const struct sc_schema *schema,
+                                    const struct sc_option *options, uint32_t n_options, struct sc_sink *sink,
+                                    struct sc_file_writer **ret) {
+    return create(&sc_format_hivetext, env, schema, options, n_options, sink, ret);
+}
+
+struct sc_error *sc_hivecsv_create(const struct sc_writer_env *env, const struct sc_schema *schema,
+                                   const struct sc_option *options, uint32_t n_options, struct sc_sink *sink,
+                                   struct sc_file_writer **ret) {
+    return create(&sc_format_hivecsv, env, schema, options, n_options, sink, ret);
+}
+
+struct sc_error *sc_hivetext_finish(struct sc_file_writer *base, struct sc_written *ret) {
+    struct writer *w = writer_of(base);
+    put_empty_lines(w, w->options.footer_lines);
+    struct sc_error *e = sc_outlet_flush(&w->out, true);
+    *ret = (struct sc_written){w->out.rows, w->out.bytes};
+    sc_hivetext_discard(base);
+    return e;
+}
+
+void sc_hivetext_discard(struct sc_file_writer *base) {
+    if (!base)
+        return;
+    struct writer *w = writer_of(base);
+    sc_outlet_close(&w->out);
+    sc_arena_free(&w->mem);
+    free(w);
+}

@@ -1,0 +1,149 @@
+#include "serde.h"
+
+#include "base/vec.h"
+#include "roles/common/conf/conf.h"
+#include "roles/common/formats/hivetext/hivetext.h"
+#include "roles/common/serde/forms.h"
+
+struct merge {
+    struct sc_arena *a;
+    const struct sc_table *table;
+    SC_VEC(struct sc_option) options; /* of two with one key the later counts */
+    bool failed;
+};
+
+const struct sc_serde *sc_table_serde(const struct sc_table *t) {
+    bool is_text = sc_str_ieqc(t->format, "hivetext") || sc_str_ieqc(t->format, "hivecsv");
+    return t->hive || is_text ? sc_serde_of_format(t->format) : NULL;
+}
+
+static void add(struct merge *m, struct sc_str key, struct sc_str value) {
+    m->failed |= !sc_vec_push(m->a, &m->options, ((struct sc_option){key, value}));
+}
+
+/* A table property overrides the SerDe property of the same name. */
+static const struct sc_option *property(const struct sc_table *t, const char *key) {
+    const struct sc_option *found = sc_option_find(t->properties, t->n_properties, key);
+    return found ? found : sc_option_find(t->options, t->n_options, key);
+}
+
+static void pass_on(struct merge *m, const char *key, const char *option) {
+    const struct sc_option *found = property(m->table, key);
+    if (found)
+        add(m, sc_str_c(option), found->value);
+}
+
+static void add_lengths(struct merge *m) {
+    for (uint32_t i = 0; i < m->table->n_columns; i++) {
+        const struct sc_type *type = m->table->columns[i].type;
+        if (type->id != SC_T_CHAR && type->id != SC_T_VARCHAR)
+            continue;
+        const char *key = sc_arena_printf(m->a, SC_HIVETEXT_LENGTH_OPTION "%u", i);
+        const char *length = sc_arena_printf(m->a, "%u", type->length);
+        m->failed |= !key || !length;
+        add(m, sc_str_c(key), sc_str_c(length));
+    }
+}
+
+static void add_text_properties(struct merge *m) {
+    static const char *const keys[] = {"field.delim",
+                                       "collection.delim",
+                                       "colelction.delim",
+                                       "mapkey.delim",
+                                       "escape.delim",
+                                       "line.delim",
+                                       "serialization.format",
+                                       "serialization.null.format",
+                                       "serialization.encoding",
+                                       "serialization.escape.crlf",
+                                       "serialization.last.column.takes.rest",
+                                       "hive.serialization.extend.nesting.levels",
+                                       "hive.serialization.extend.additional.nesting.levels",
+                                       "skip.header.line.count",
+                                       "skip.footer.line.count",
+                                       "separatorChar",
+                                       "quoteChar",
+                                       "escapeChar"};
+    for (size_t i = 0; i < SC_COUNTOF(keys); i++)
+        pass_on(m, keys[i], keys[i]);
+    add_lengths(m);
+}
+
+/* JsonSerDe fails on malformed records, writes nulls, and writes timestamps as SQL does. */
+static void add_json_defaults(struct merge *m) {
+    add(m, SC_STR("mode"), SC_STR("FAILFAST"));
+    add(m, SC_STR("ignoreNullFields"), SC_STR("false"));
+    add(m, SC_STR("timestampFormat"), SC_STR("yyyy-MM-dd HH:mm:ss[.SSSSSS]"));
+}
+
+static struct sc_str setting(const struct sc_conf *conf, const char *key) {
+    return sc_str_c(conf ? sc_conf_get(conf, key) : NULL);
+}
+
+/* An unknown codec class is passed on for the writer to refuse. */
+static void add_text_compression(struct merge *m, const struct sc_conf *conf) {
+    static const struct {
+        const char *suffix, *name;
+    } codecs[] = {{".GzipCodec", "gzip"},     {".BZip2Codec", "bzip2"},     {".SnappyCodec", "snappy"},
+                  {".Lz4Codec", "lz4"},       {".DefaultCodec", "deflate"}, {".DeflateCodec", "deflate"},
+                  {".ZStandardCodec", "zstd"}};
+    struct sc_str codec = setting(conf, "mapreduce.output.fileoutputformat.compress.codec");
+    if (!sc_str_ieqc(setting(conf, "hive.exec.compress.output"), "true"))
+        return;
+    if (!codec.n)
+        codec = setting(conf, "mapred.output.compression.codec");
+    for (size_t i = 0; i < SC_COUNTOF(codecs); i++)
+        if (sc_str_ends(codec, sc_str_c(codecs[i].suffix)))
+            codec = sc_str_c(codecs[i].name);
+    add(m, SC_STR("compression"), codec.n ? codec : SC_STR("deflate"));
+}
+
+static void warn_of_properties(const struct merge *m, const struct sc_warner *warner, bool is_json) {
+    static const struct {
+        const char *key, *instead;
+    } ignored[] = {
+        {"timestamp.formats", "declare the column as STRING and use to_timestamp"},
+        {"hive.lazysimple.extended_boolean_literal", "declare the column as STRING and cast it"},
+        {"textinputformat.record.delimiter", "use the csv format with the option lineSep"},
+        {"avro.schema.url", "declare the columns, or put the schema into avro.schema.literal"},
+        {"parquet.column.index.access", "name the columns as the files do"},
+    };
+    const char *name = m->table->name.n ? sc_table_name(m->a, m->table) : NULL;
+    for (size_t i = 0; name && i < SC_COUNTOF(ignored); i++)
+        if (property(m->table, ignored[i].key))
+            sc_warn(warner, "The property %s of %s has no effect: %s.", ignored[i].key, name, ignored[i].instead);
+    if (name && is_json)
+        sc_warn(warner,
+                "%s uses JsonSerDe, which is read as the json format: unlike in Hive, a column is null unless its "
+                "name has the same case as the JSON key.",
+                name);
+}
+
+struct sc_error *sc_table_file_options(struct sc_arena *a, const struct sc_conf *conf, const struct sc_warner *warner,
+                                       const struct sc_table *t, struct sc_option **ret, uint32_t *ret_n) {
+    const struct sc_serde *serde = sc_table_serde(t);
+    struct merge m = {.a = a, .table = t};
+    *ret = t->options;
+    *ret_n = t->n_options;
+    if (!serde)
+        return NULL;
+    bool is_json = strcmp(serde->format, "json") == 0, is_avro = strcmp(serde->format, "avro") == 0;
+    bool is_parquet = strcmp(serde->format, "parquet") == 0;
+    if (is_json)
+        add_json_defaults(&m);
+    if (!is_avro && !is_parquet)
+        add_text_compression(&m, conf);
+    for (uint32_t i = 0; i < t->n_options; i++)
+        if (!sc_str_eqc(t->options[i].key, "serialization.format")) /* every SerDe has it, and one reads it */
+            add(&m, t->options[i].key, t->options[i].value);
+    if (is_parquet)
+        pass_on(&m, "parquet.compression", "parquet.compression");
+    else if (is_avro && !t->n_columns)
+        pass_on(&m, "avro.schema.literal", "avroSchema");
+    else if (!is_avro && !is_json)
+        add_text_properties(&m);
+    warn_of_properties(&m, warner, is_json);
+    *ret = m.options.v;
+    *ret_n = (uint32_t)m.options.n;
+    return m.failed ? sc_error_no_memory() : NULL;
+}
