@@ -39,7 +39,7 @@ endif
 SRC   := $(sort $(shell find roles net metrics cmd -name '*.c' ! -name '*.bpf.c' ! -path 'cmd/main.c'))
 PROTO := $(sort $(wildcard roles/common/proto/*.proto))
 GEN_C := $(PROTO:%.proto=$(BUILD)/gen/%.pb-c.c)
-GEN_H := $(PROTO:%.proto=$(BUILD)/gen/%.pb-c.h)
+GEN_H := $(PROTO:%.proto=$(BUILD)/gen/%.pb-c.h) $(BUILD)/gen/sonames.h
 BPF   := $(sort $(wildcard metrics/bpf/*.bpf.c))
 SKEL  := $(BPF:%.bpf.c=$(BUILD)/gen/%.skel.h)
 OBJ   := $(SRC:%.c=$(BUILD)/obj/%.o) $(GEN_C:$(BUILD)/gen/%.c=$(BUILD)/obj/gen/%.o)
@@ -59,6 +59,11 @@ $(BUILD)/gen/%.pb-c.c $(BUILD)/gen/%.pb-c.h &: %.proto
 	@mkdir -p $(BUILD)/gen
 	$(call say,PROTO,$<)
 	$(Q)protoc-c --c_out=$(BUILD)/gen $<
+
+$(BUILD)/gen/sonames.h: packaging/sonames.sh packaging/deps.mk
+	@mkdir -p $(@D)
+	$(call say,GEN,$@)
+	$(Q)bash $< $@ $(LAZY_LIBS) -- $(CC) $(filter-out -fsanitize=%,$(LDFLAGS))
 
 $(BUILD)/obj/gen/%.o: $(BUILD)/gen/%.c
 	@mkdir -p $(@D)

@@ -7,6 +7,10 @@ DEPS_BUILD := gcc make pkg-config python3 python3-venv protobuf-c-compiler clang
 LIBS := -lnanomsg -lbpf -lsystemd -luv -lnghttp2 -lprotobuf-c -lmicrohttpd -lssl -lcrypto -lsodium -lsnappy -llz4 -lzstd \
   -lbrotlidec -lxxhash -lpcre2-8 -ledit -ljansson -lz -ldl -lm
 
+# Loaded on first use with dlopen. For each -lNAME, sonames.h defines SC_SONAME_NAME and the packages get a dependency.
+LAZY_LIBS := -lbpf -lbrotlienc -lbz2 -lcrypto -ledit -licui18n -licuuc -llzma -lmicrohttpd -lnanomsg -lpcre2-8 \
+  -lssl -lsystemd -lxml2 -lyaml
+
 # Loaded when first needed, not linked; its headers include each other from here.
 CFLAGS_roles_common_serde_xml_dom := -isystem /usr/include/libxml2
 

@@ -13,6 +13,7 @@
 #include "base/buf.h"
 #include "cmd/interrupt.h"
 #include "base/lazy.h"
+#include "sonames.h"
 
 #define HISTORY_MAX 5000 /* entries; the file may hold twice as many before it is cut */
 
@@ -143,7 +144,7 @@ static struct sc_error *load(void) {
 #undef SC_FN
     };
     _Static_assert(sizeof lib == SC_COUNTOF(names) * sizeof(void *), "libedit.def");
-    return lib.el_init ? NULL : sc_lazy_load("libedit.so.2", names, SC_COUNTOF(names), &lib);
+    return lib.el_init ? NULL : sc_lazy_load(SC_SONAME_EDIT, names, SC_COUNTOF(names), &lib);
 }
 
 static char *prompt(EditLine *el) { return (char *)(uintptr_t)of(el)->prompt; }

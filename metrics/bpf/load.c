@@ -13,6 +13,7 @@
 #include "metrics/bpf/sched.skel.h"
 #pragma GCC diagnostic pop
 #include "base/lazy.h"
+#include "sonames.h"
 
 struct libbpf {
 #define SC_FN(name) __typeof__(&name) name;
@@ -89,7 +90,7 @@ struct sc_error *bpf_load(struct bpf *b) {
     *b = (struct bpf)BPF_NONE;
     for (size_t i = 0; i < SC_BPF_PROGRAMS; i++) b->links[i] = -1;
     if (!n) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "eBPF (sparkc was built without clang and bpftool)"});
-    SC_TRY(sc_lazy_load("libbpf.so.1", names, SC_COUNTOF(names), &l));
+    SC_TRY(sc_lazy_load(SC_SONAME_BPF, names, SC_COUNTOF(names), &l));
     l.libbpf_set_print(NULL); /* what it would write to stderr is in our error */
     struct bpf_object *o = l.bpf_object__open_mem(program, n, NULL);
     struct sc_error *e = o ? load(&l, o, b) : failure("open", errno);

@@ -9,6 +9,7 @@
 #include <systemd/sd-journal.h>
 
 #include "base/lazy.h"
+#include "sonames.h"
 
 struct sc_systemd {
 #define SC_FN(name) __typeof__(&name) name;
@@ -37,7 +38,7 @@ struct sc_error *sc_systemd_open(struct sc_systemd **ret) {
     if (!journal && !getenv("NOTIFY_SOCKET") && !getenv("LISTEN_FDS")) return NULL;
     struct sc_systemd *s = calloc(1, sizeof *s);
     SC_TRY_ALLOC(s);
-    struct sc_error *e = sc_lazy_load("libsystemd.so.0", names, SC_COUNTOF(names), s);
+    struct sc_error *e = sc_lazy_load(SC_SONAME_SYSTEMD, names, SC_COUNTOF(names), s);
     s->journal = journal;
     if (!e) s->n_sockets = s->sd_listen_fds_with_names(false, &s->names);
     if (s->n_sockets < 0) {

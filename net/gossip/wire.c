@@ -11,6 +11,7 @@
 #include "base/lazy.h"
 #include "net/loop/loop.h"
 #include "net/loop/socket.h"
+#include "sonames.h"
 
 enum { PEERS_MAX = 256, WAITING_MAX = 8, BURST = 64, DESCRIPTORS = 4096, DESCRIPTORS_SPARE = 64 };
 #define WAIT_MS 500       /* a frame waits no longer for its peer */
@@ -248,7 +249,7 @@ static struct sc_error *begin(struct wire *w, const char *host, uint16_t port, b
         most.rlim_cur = SC_MIN(most.rlim_max, (rlim_t)DESCRIPTORS);
         (void)setrlimit(RLIMIT_NOFILE, &most); /* fewer will do too */
     }
-    SC_TRY(sc_lazy_load("libnanomsg.so.5", names, SC_COUNTOF(names), &w->nn));
+    SC_TRY(sc_lazy_load(SC_SONAME_NANOMSG, names, SC_COUNTOF(names), &w->nn));
     w->pull = new_socket(w, NN_PULL, strchr(host, ':') != NULL);
     if (w->pull < 0) return failed(w, "open", "a nanomsg socket");
     for (unsigned tries = 0;; tries++) {

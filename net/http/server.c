@@ -6,6 +6,7 @@
 #include "net/http/gate.h"
 #include "net/http/http.h"
 #include "base/lazy.h"
+#include "sonames.h"
 
 enum { HEADERS_BYTES = 32768, IDLE_S = 30, HOSTS_MAX = 16 };
 
@@ -54,7 +55,7 @@ struct sc_error *sc_http_prepare(void) {
     };
     _Static_assert(sizeof lib.fn == SC_COUNTOF(names) * sizeof(void *), "microhttpd.def");
     pthread_mutex_lock(&lib.lock);
-    struct sc_error *e = lib.ready ? NULL : sc_lazy_load("libmicrohttpd.so.12", names, SC_COUNTOF(names), &lib.fn);
+    struct sc_error *e = lib.ready ? NULL : sc_lazy_load(SC_SONAME_MICROHTTPD, names, SC_COUNTOF(names), &lib.fn);
     if (!e) lib.ready = true;
     pthread_mutex_unlock(&lib.lock);
     return e;

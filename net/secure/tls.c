@@ -9,6 +9,7 @@
 #include "base/buf.h"
 #include "base/lazy.h"
 #include "net/loop/socket.h"
+#include "sonames.h"
 
 /* A key update long before AES-GCM's limit of 2^24.5 records a key (RFC 8446, 5.5). */
 #define RECORDS_PER_KEY 65536u
@@ -141,7 +142,7 @@ static struct sc_error *load(void) {
     };
     struct sc_openssl *o = &lib.fn;
     _Static_assert(sizeof *o == SC_COUNTOF(names) * sizeof(void *), "openssl.def");
-    SC_TRY(sc_lazy_load("libssl.so.3", names, SC_COUNTOF(names), o));
+    SC_TRY(sc_lazy_load(SC_SONAME_SSL, names, SC_COUNTOF(names), o));
     /* No clean-up at exit: other threads may still be talking. */
     if (!o->OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, NULL)) return sc_error_no_memory();
     if (!lib.memory) {

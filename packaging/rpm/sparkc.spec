@@ -14,6 +14,8 @@ BuildRequires:  libsodium-devel snappy-devel lz4-devel libzstd-devel brotli-deve
 BuildRequires:  libedit-devel jansson-devel xz-devel
 # Loaded on first use, so that nothing finds them by itself
 Requires:       openssl-libs libmicrohttpd libicu pcre2 libedit systemd-libs libbpf xz-libs
+Requires:       bzip2-libs libbrotli libxml2 libyaml nanomsg
+Requires:       tzdata
 %{?systemd_requires}
 
 %description

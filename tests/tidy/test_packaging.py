@@ -66,10 +66,10 @@ def prometheus_accepts_its_configuration(tmp):
 def packages_depend_on_libraries_loaded_by_name(tmp):
     make(os.path.relpath(BUILD / "lazy.so", ROOT))
     told = set(re.findall(r"NEEDED.*\[(\S+)\]", run("readelf", "-d", BUILD / "lazy.so")))
-    loaded = set(m.decode() for m in re.findall(rb"lib[a-z0-9-]+\.so\.\d+(?=\0)", (BUILD / "libsparkc.so").read_bytes()))
+    loaded = set(m.decode() for m in re.findall(rb"lib[a-z0-9-]+\.so\.[\d.]+(?=\0)", (BUILD / "libsparkc.so").read_bytes()))
     linked = set(re.findall(r"NEEDED.*\[(\S+)\]", run("readelf", "-d", BUILD / "libsparkc.so")))
     missing = loaded - linked - told - {"libsparkc.so.0"}
-    assert not missing, f"add to LAZY_LIBS in packaging/package.mk: {missing}"
+    assert not missing, f"add to LAZY_LIBS in packaging/deps.mk: {missing}"
 
 
 def packages_build_with_what_make_deps_installs(tmp):

@@ -5,6 +5,8 @@
 #include <openssl/hmac.h>
 #include <openssl/rand.h>
 
+#include "sonames.h"
+
 #define FUNCTIONS(F)                                                                                                                             \
     F(EVP_get_digestbyname) F(HMAC) F(RAND_bytes) F(EVP_get_cipherbyname) F(EVP_CIPHER_CTX_new) F(EVP_CIPHER_CTX_free) F(EVP_CipherInit_ex) \
     F(EVP_CIPHER_CTX_ctrl) F(EVP_CipherUpdate) F(EVP_CipherFinal_ex) F(EVP_MD_fetch) F(EVP_MD_free) F(EVP_MD_CTX_new) F(EVP_MD_CTX_free) \
@@ -23,7 +25,7 @@ struct sc_crypto {
 struct sc_error *sc_crypto_open(struct sc_crypto **ret) {
     struct sc_crypto *c = calloc(1, sizeof *c);
     SC_TRY_ALLOC(c);
-    c->lib = dlopen("libcrypto.so.3", RTLD_LAZY | RTLD_LOCAL);
+    c->lib = dlopen(SC_SONAME_CRYPTO, RTLD_LAZY | RTLD_LOCAL);
     bool ok = c->lib != NULL;
 #define F(name) ok = ok && (c->name##_ = (__typeof__(&name))(uintptr_t)dlsym(c->lib, #name));
     FUNCTIONS(F)

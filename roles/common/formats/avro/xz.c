@@ -4,7 +4,8 @@
 
 #include "base/lazy.h"
 
-#define LZMA_SONAME "liblzma.so.5"
+#include "sonames.h"
+
 #define DECODER_MEMORY_MAX_BYTES ((uint64_t)128 << 20) /* level 9 requires 65 MiB */
 #define STEP_BYTES ((size_t)64 << 10)
 
@@ -21,7 +22,7 @@ static struct sc_error *load(struct lzma *ret) {
 #include "lzma.def"
 #undef SC_FN
     };
-    return sc_lazy_load(LZMA_SONAME, names, SC_COUNTOF(names), ret);
+    return sc_lazy_load(SC_SONAME_LZMA, names, SC_COUNTOF(names), ret);
 }
 
 struct sc_error *sc_avro_xz_check(void) {

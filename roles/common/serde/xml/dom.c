@@ -4,6 +4,8 @@
 #include <libxml/parser.h>
 #include <libxml/xpath.h>
 
+#include "sonames.h"
+
 /* The functions used: member, symbol of the library. */
 #define FUNCTIONS(F)                               \
     F(read, xmlReadMemory)                         \
@@ -29,7 +31,7 @@ struct sc_xml {
 struct sc_error *sc_xml_open(struct sc_xml **ret) {
     struct sc_xml *x = calloc(1, sizeof *x);
     SC_TRY_ALLOC(x);
-    x->lib = dlopen("libxml2.so.2", RTLD_NOW | RTLD_LOCAL | RTLD_NODELETE); /* it keeps data by thread */
+    x->lib = dlopen(SC_SONAME_XML2, RTLD_NOW | RTLD_LOCAL | RTLD_NODELETE); /* it keeps data by thread */
     bool ok = x->lib && (x->free = (xmlFreeFunc *)dlsym(x->lib, "xmlFree"));
 #define F(member, symbol) ok = ok && (x->member = (__typeof__(&symbol))(uintptr_t)dlsym(x->lib, #symbol));
     FUNCTIONS(F)

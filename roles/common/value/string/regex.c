@@ -9,6 +9,8 @@
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <pcre2.h>
 
+#include "sonames.h"
+
 /* PCRE2 gives up early: the other matcher memoizes, and so answers much that is exponential here. */
 #define PCRE_STEPS_BASE 200000u
 #define PCRE_STEPS_PER_BYTE 64u
@@ -56,7 +58,7 @@ struct sc_regex {
 };
 
 static bool load(struct sc_regex *r) {
-    r->lib = dlopen("libpcre2-8.so.0", RTLD_NOW | RTLD_LOCAL);
+    r->lib = dlopen(SC_SONAME_PCRE2_8, RTLD_NOW | RTLD_LOCAL);
     bool ok = r->lib != NULL;
 #define F(member, symbol) ok = ok && (r->member = (__typeof__(&symbol))(uintptr_t)dlsym(r->lib, #symbol));
     FUNCTIONS(F)

@@ -6,6 +6,7 @@
 
 #include "chars.h"
 #include "regex_set.h"
+#include "sonames.h"
 
 /* ICU's headers rename each function to carry the major version. */
 #define TEXT_(x) #x
@@ -54,7 +55,7 @@ static struct sc_rx_unicode *load(struct sc_rx_context *cx) {
     if (!u)
         return NULL;
     /* ICU caches its sets in globals, which unloading would leak. */
-    u->lib = dlopen("libicuuc.so." MAJOR, RTLD_NOW | RTLD_LOCAL | RTLD_NODELETE);
+    u->lib = dlopen(SC_SONAME_ICUUC, RTLD_NOW | RTLD_LOCAL | RTLD_NODELETE);
     bool ok = u->lib != NULL;
 #define F(member, symbol) ok = ok && (u->member = (__typeof__(symbol) *)(uintptr_t)dlsym(u->lib, TEXT(symbol))) != NULL;
     FUNCTIONS(F)

@@ -5,6 +5,8 @@
 #include <unicode/uchar.h>
 #include <unicode/ustring.h>
 
+#include "sonames.h"
+
 /* ICU's symbols and library carry its major version. */
 #define TEXT_(x) #x
 #define TEXT(x) TEXT_(x)
@@ -24,7 +26,7 @@ struct sc_error *sc_case_map_open(enum sc_case kind, struct sc_case_map **ret) {
     struct sc_case_map *m = calloc(1, sizeof *m);
     SC_TRY_ALLOC(m);
     UErrorCode status = U_ZERO_ERROR;
-    m->lib = dlopen("libicuuc.so." MAJOR, RTLD_NOW | RTLD_LOCAL);
+    m->lib = dlopen(SC_SONAME_ICUUC, RTLD_NOW | RTLD_LOCAL);
     UCaseMap *(*open)(const char *locale, uint32_t options, UErrorCode *status) =
         (UCaseMap * (*)(const char *, uint32_t, UErrorCode *))(uintptr_t)symbol(m, "ucasemap_open_" MAJOR);
     m->close = (void (*)(UCaseMap *))(uintptr_t)symbol(m, "ucasemap_close_" MAJOR);

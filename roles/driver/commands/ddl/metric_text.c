@@ -4,6 +4,7 @@
 #include <yaml.h>
 
 #include "base/vec.h"
+#include "sonames.h"
 
 /* The functions used: member, symbol of the library. */
 #define FUNCTIONS(F)                          \
@@ -112,7 +113,7 @@ static struct sc_error *document(struct reader *r, struct sc_metric_text *ret) {
 }
 
 static bool load(struct reader *r) {
-    r->lib = dlopen("libyaml-0.so.2", RTLD_NOW | RTLD_LOCAL);
+    r->lib = dlopen(SC_SONAME_YAML, RTLD_NOW | RTLD_LOCAL);
     bool ok = r->lib != NULL;
 #define F(member, symbol) ok = ok && (r->member = (__typeof__(&symbol))(uintptr_t)dlsym(r->lib, #symbol));
     FUNCTIONS(F)
