@@ -122,6 +122,12 @@ static const char *failure(struct sc_carrier *c, size_t n) {
     return (const char *)c->in.frame;
 }
 
+/* A READY message of n bytes. */
+static void on_ready(struct sc_carrier *c, size_t n) {
+    c->failed = false;
+    if (n > sizeof c->in.head) c->o.unfiltered(c->o.arg, failure(c, n));
+}
+
 static void on_event(void *arg, int events) {
     struct sc_carrier *c = arg;
     (void)events;
@@ -135,7 +141,7 @@ static void on_event(void *arg, int events) {
         if (c->in.head.what == SC_WIRE_FRAME) {
             c->o.frame(c->o.arg, c->in.frame, (size_t)n - sizeof c->in.head);
         } else if (c->in.head.what == SC_WIRE_READY) {
-            c->failed = false;
+            on_ready(c, (size_t)n);
         } else if (c->in.head.what == SC_WIRE_FAILED) {
             if (!c->failed) c->o.ended(c->o.arg, failure(c, (size_t)n));
             c->failed = true;
@@ -167,7 +173,8 @@ static struct sc_error *first_word(struct sc_carrier *c) {
     do ready = poll(&p, 1, (int)SC_MAX(until - now(c), (sc_ms)0));
     while (ready < 0 && errno == EINTR);
     ssize_t n = ready > 0 ? recv(c->fd, &c->in, sizeof c->in, MSG_DONTWAIT) : 0;
-    if (n == sizeof c->in.head && c->in.head.what == SC_WIRE_READY) {
+    if (n >= (ssize_t)sizeof c->in.head && c->in.head.what == SC_WIRE_READY) {
+        on_ready(c, (size_t)n);
         c->o.port = c->in.head.address.port;
         return NULL;
     }

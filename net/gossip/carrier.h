@@ -16,6 +16,7 @@ struct sc_carrier_options {
     uint16_t port;       /* the next free one when it is taken; 0: any free one */
     void (*frame)(void *arg, unsigned char *frame, size_t n); /* one has come; may be changed in place */
     void (*ended)(void *arg, const char *why);                /* the child has died, and will be started again; told once, not for each try */
+    void (*unfiltered)(void *arg, const char *why);           /* the child runs without its seccomp filter */
     void *arg;
 };
 

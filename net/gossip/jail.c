@@ -30,7 +30,7 @@
 
 #define ALLOW(call) BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (call), 0, 1), BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)
 
-void sc_wire_jail(void) {
+const char *sc_wire_jail(void) {
     static const struct sock_filter filter[] = {
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, arch)),
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ARCH, 1, 0),
@@ -53,11 +53,15 @@ void sc_wire_jail(void) {
         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM),
     };
     const struct sock_fprog program = {SC_COUNTOF(filter), (struct sock_filter *)(uintptr_t)filter};
-    if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0) (void)syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_TSYNC, &program);
+    if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) return strerror(errno);
+    long result = syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_TSYNC, &program);
+    if (result < 0 && errno == EPERM) return "the call is not permitted; under systemd, add seccomp to SystemCallFilter=";
+    if (result < 0) return strerror(errno);
+    return result ? "another thread has a different filter" : NULL;
 }
 
 #else
 
-void sc_wire_jail(void) {}
+const char *sc_wire_jail(void) { return "this build has none (another architecture, or a sanitizer)"; }
 
 #endif

@@ -218,6 +218,11 @@ static void on_time(void *arg) {
     set_timer(n);
 }
 
+static void on_unfiltered(void *arg, const char *why) {
+    const struct sc_node *n = arg;
+    n->o.say(n->o.arg, SC_F("warning: the gossip process runs without its seccomp filter: %s", why));
+}
+
 static void on_ended(void *arg, const char *why) {
     const struct sc_node *n = arg;
     n->o.say(n->o.arg, SC_F("sparkc wire exited (%s); restarting it", why));
@@ -326,7 +331,8 @@ void sc_node_collect(void *arg, struct sc_snapshot *s) {
 static struct sc_error *begin(struct sc_node *n, uint16_t *ret_port) {
     char listen[64], program[PATH_MAX];
     struct sc_seal_options seal = {.keys = n->o.keys, .cluster = "", .senders_max = SC_GOSSIP_MEMBERS_MAX};
-    struct sc_carrier_options wire = {.loop = n->o.loop, .program = n->o.program, .host = listen, .port = n->o.port, .frame = on_frame, .ended = on_ended, .arg = n};
+    struct sc_carrier_options wire = {.loop = n->o.loop, .program = n->o.program, .host = listen, .port = n->o.port, .frame = on_frame, .ended = on_ended,
+                                      .unfiltered = on_unfiltered, .arg = n};
     size_t size;
     if (sodium_hex2bin(n->instance, sizeof n->instance, n->o.instance, strlen(n->o.instance), NULL, &size, NULL) || size != sizeof n->instance)
         return SC_ERR(INVALID_ARGUMENT, {"what", n->o.instance}, {"reason", "not a valid instance ID"});

@@ -261,8 +261,10 @@ static struct sc_error *begin(struct wire *w, const char *host, uint16_t port, b
     }
     if (w->nn.nn_getsockopt(w->pull, NN_SOL_SOCKET, NN_RCVFD, &w->readable, &size) < 0) return failed(w, "listen on", host);
     w->io.head.what = SC_WIRE_READY;
-    if (send(w->parent, &w->io.head, sizeof w->io.head, MSG_NOSIGNAL) < 0) return SC_ERR(IO, {"action", "reply to"}, {"path", "the parent process"}, {"reason", strerror(errno)});
-    sc_wire_jail();
+    struct sc_str unfiltered = sc_str_c(sc_wire_jail());
+    if (unfiltered.n) memcpy(w->io.frame, unfiltered.p, unfiltered.n);
+    if (send(w->parent, &w->io, sizeof w->io.head + unfiltered.n, MSG_NOSIGNAL) < 0)
+        return SC_ERR(IO, {"action", "reply to"}, {"path", "the parent process"}, {"reason", strerror(errno)});
     return NULL;
 }
 

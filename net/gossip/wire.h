@@ -15,7 +15,7 @@
 
 enum sc_wire_what {
     SC_WIRE_FRAME,  /* to the child: for `address`; from it: one has come */
-    SC_WIRE_READY,  /* from the child, once: it listens at address.port */
+    SC_WIRE_READY,  /* from the child, once: it listens at address.port. A text says why it has no seccomp filter */
     SC_WIRE_FAILED, /* from the child, instead: a text says why it cannot */
     SC_WIRE_LOST    /* from the child: frames that it has dropped since it told last */
 };
@@ -30,8 +30,8 @@ struct sc_wire_head {
  * is taken. */
 struct sc_error *sc_wire_run(int parent, const char *host, uint16_t port, bool near);
 
-/* jail.c: from now on this process can talk to sockets that it has or opens, and do little else: no files, no programs. Where the
- * kernel does not know how, nothing changes. */
-void sc_wire_jail(void);
+/* jail.c: from now on this process can talk to sockets that it has or opens, and do little else: no files, no programs. Returns
+ * NULL, or why the filter could not be installed. */
+const char *sc_wire_jail(void);
 
 #endif
