@@ -91,8 +91,8 @@ static void print_place(const struct sc_error *e) {
     enum { AROUND = 100 }; /* bytes */
     const char *q = e->query;
     size_t n = strlen(q), at = SC_MIN(e->at.start, n), from = at, to = at;
-    while (from > 0 && q[from - 1] != '\n') from--;
-    while (to < n && q[to] != '\n') to++;
+    while (from > 0 && q[from - 1] != '\n' && q[from - 1] != '\r') from--;
+    while (to < n && q[to] != '\n' && q[to] != '\r') to++;
     bool cut_front = at - from > 2 * AROUND, cut_back = to - at > 2 * AROUND;
     if (cut_front) from = char_start(q, at - AROUND);
     if (cut_back) to = char_start(q, at + AROUND);

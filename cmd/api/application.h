@@ -6,8 +6,16 @@
 #include "cmd/cli/options.h"
 #include "sparkc.h"
 
+enum sc_ignored_option {
+#define SC_IGNORED(id, option, value, why) SC_IGNORED_##id,
+#include "ignored.def"
+#undef SC_IGNORED
+    SC_IGNORED_COUNT
+};
+
 struct sc_app_flags {
     const char *master, *deploy_mode, *name, *properties, *driver_memory, *executor_memory, *executor_cores, *total_cores, *num_executors, *key_file, *packages, *jars;
+    const char *java_options, *load_defaults, *ignored[SC_IGNORED_COUNT];
     struct sc_opt_list conf;
 };
 
@@ -18,6 +26,8 @@ struct sc_app_flags {
     {"--name", NULL, "NAME", NULL, "application name", &(f).name},                                                          \
     {"--conf", "-c", "KEY=VALUE", NULL, "set a configuration property; repeatable", NULL, &(f).conf},                                        \
     {"--properties-file", NULL, "FILE", NULL, "file of configuration properties (default: spark-defaults.conf)", &(f).properties},                             \
+    {"--load-spark-defaults", NULL, NULL, NULL, "read spark-defaults.conf as well as --properties-file", &(f).load_defaults},  \
+    {"--driver-java-options", NULL, "TEXT", NULL, "only -Dspark.KEY=VALUE and -Duser.timezone=ZONE have an effect", &(f).java_options}, \
     {"--packages", NULL, "LIST", NULL, "Maven coordinates of built-in packages: spark-avro, spark-protobuf", &(f).packages},             \
     {"--jars", NULL, "LIST", NULL, "the same packages, by JAR file name", &(f).jars},                                                               \
     {"--driver-memory", NULL, "SIZE", NULL, "driver memory (default: 1g)", &(f).driver_memory},                                    \
@@ -27,7 +37,12 @@ struct sc_app_flags {
     {"--num-executors", NULL, "N", NULL, "maximum number of executors", &(f).num_executors},                                 \
     {"--key-file", NULL, "FILE", NULL, "cluster key file (see sparkc keygen)", &(f).key_file}
 
-/* Defaults file, environment, --conf, the other flags: the later one wins. */
+/* Copies n options to `ret` and appends SC_IGNORED_ROWS more: those of ignored.def, with their title. */
+#define SC_IGNORED_ROWS (SC_IGNORED_COUNT + 1)
+void sc_app_all_options(struct sc_app_flags *f, const struct sc_opt *own, size_t n, struct sc_opt *ret);
+
+/* Environment, Java options, defaults file, SPARK_LOCAL_DIRS, --conf, the other flags: the later one wins, as in Spark.
+ * Prints a warning for each option that is ignored. */
 struct sc_error *sc_app_flags_conf(const struct sc_app_flags *f, struct sc_conf *c);
 
 /* A session of the C API with these settings, which it takes over. `cancel` ends all of its statements, now and later; may be NULL. */

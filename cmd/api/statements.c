@@ -204,11 +204,23 @@ static struct sc_error *source(struct script *s, struct sc_str name) {
 
 /* Behind blanks and lines of comments. */
 static size_t skip(struct sc_str text, size_t at) {
-    for (;; at++) {
+    for (;;) {
         while (at < text.n && (unsigned char)text.p[at] <= ' ') at++;
-        if (!sc_str_starts(sc_str_sub(text, at, text.n), SC_STR("--"))) return at;
-        while (at < text.n && text.p[at] != '\n') at++;
+        struct sc_str rest = sc_str_sub(text, at, text.n);
+        if (sc_str_starts(rest, SC_STR("\xef\xbb\xbf"))) { /* the byte-order mark of a concatenated file */
+            at += 3;
+            continue;
+        }
+        if (!sc_str_starts(rest, SC_STR("--"))) return at;
+        while (at < text.n && text.p[at] != '\n' && text.p[at] != '\r')
+            at += sc_str_starts(sc_str_sub(text, at, text.n), SC_STR("\\\n")) ? 2 : 1; /* as the lexer */
     }
+}
+
+size_t sc_count_lines(struct sc_str text) {
+    size_t n = 0;
+    for (size_t i = 0; i < text.n; i++) n += text.p[i] == '\r' || (text.p[i] == '\n' && (!i || text.p[i - 1] != '\r'));
+    return n;
 }
 
 bool sc_statements_blank(struct sc_str text, size_t from) { return skip(text, from) == text.n; }
@@ -234,8 +246,7 @@ static struct sc_error *own_command(struct script *s, struct sc_str text, size_t
 }
 
 static void note_place(struct script *s, struct sc_str text, size_t at) {
-    size_t line = 1, stop = skip(text, at);
-    for (size_t i = 0; i < stop && i < text.n; i++) line += text.p[i] == '\n';
+    size_t line = 1 + (s->depth ? 0 : s->client->lines_before) + sc_count_lines(sc_str_sub(text, 0, skip(text, at)));
     snprintf(s->client->failed_at, sizeof s->client->failed_at, "%.480s, line %zu", s->file, line);
 }
 

@@ -19,6 +19,7 @@ struct sc_client {
     struct sc_file_cache *files;
     struct sc_session *session;
     struct sc_progress *progress; /* NULL: nobody looks */
+    size_t lines_before;          /* of the file, before the text that sc_statements_run gets */
     char failed_at[512];          /* "report.sql, line 12": where the statement of a file that failed last stands; "" elsewhere */
 };
 struct sc_error *sc_client_start(struct sc_client *c, const char *default_name);
@@ -45,6 +46,8 @@ struct sc_error *sc_statement_run(struct sc_client *c, struct sc_str text, size_
  * ended it. `file`: where the text is from, NULL when the user typed it. */
 struct sc_error *sc_statements_run(struct sc_client *c, const char *file, struct sc_str text, const struct sc_cancel *cancel,
                                    const struct sc_print *to, bool *ret_quit);
+/* The number of line ends: LF, CR LF or a bare CR. */
+size_t sc_count_lines(struct sc_str text);
 /* Nothing but blanks and lines of comments is left. */
 bool sc_statements_blank(struct sc_str text, size_t from);
 struct sc_error *sc_statements_run_file(struct sc_client *c, const char *file, const struct sc_cancel *cancel, const struct sc_print *to, bool *ret_quit);

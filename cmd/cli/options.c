@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "cmd/cmd.h"
+#include "decoder.h"
 
 static int print_help(const char *cmd, const char *usage, const struct sc_opt *opts, size_t n) {
     const char *about = sc_cmd_about(cmd);
@@ -129,15 +130,15 @@ struct sc_error *sc_cmd_read(const char *path, size_t limit, struct sc_buf *ret)
     if (!f && errno == ENOENT) return SC_ERR(PATH_NOT_FOUND, {"path", path});
     if (!f) return unreadable(path, strerror(errno));
     ret->limit = limit;
-    for (size_t n = 1; n > 0 && !ret->failed;) {
-        size_t room = SC_MIN((size_t)65536, limit - ret->n + 1); /* one too many: then it is too large */
-        unsigned char *to = sc_buf_reserve(ret, room);
-        n = to ? fread(to, 1, room, f) : 0;
-        ret->n += n;
-    }
+    struct sc_decoder decoder = {.name = f == stdin ? "standard input" : path};
     struct sc_error *e = NULL;
-    if (ferror(f)) e = unreadable(path, strerror(errno));
-    else if (ret->failed) e = unreadable(path, SC_F("the file is larger than %zu bytes", limit));
+    for (size_t n = 1; n > 0 && !ret->failed && !e;) {
+        char chunk[16384];
+        n = fread(chunk, 1, sizeof chunk, f);
+        if (ferror(f)) e = unreadable(path, strerror(errno));
+        else e = sc_decoder_feed(&decoder, (struct sc_str){chunk, n}, !n, ret);
+    }
+    if (!e && ret->failed) e = unreadable(path, SC_F("the file is larger than %zu bytes", limit));
     if (f != stdin) fclose(f);
     return e;
 }

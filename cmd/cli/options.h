@@ -35,7 +35,7 @@ bool sc_cmd_size(const char *cmd, const char *name, const char *text, uint64_t *
 struct sc_error *sc_cmd_defaults(struct sc_conf *c, const char *properties_file);
 /* Settings on the command line: KEY=VALUE each; `option` is for errors. */
 struct sc_error *sc_cmd_conf(struct sc_conf *c, const char *option, const struct sc_opt_list *settings);
-/* The whole of a file, at most limit bytes; "-" is standard input. PATH_NOT_FOUND, IO. */
+/* The whole of a text file as UTF-8 (decoder.h), at most limit bytes; "-" is standard input. PATH_NOT_FOUND, IO. */
 struct sc_error *sc_cmd_read(const char *path, size_t limit, struct sc_buf *ret);
 /* A file or folder of this name in the state folder: $STATE_DIRECTORY (systemd), $XDG_STATE_HOME/sparkc, ~/.local/state/sparkc, else
  * /var/lib/sparkc. NULL: memory is exhausted. */

@@ -6,6 +6,7 @@
 #include "cmd/shell/console.h"
 #include "cmd/shell/editor.h"
 #include "cmd/interrupt.h"
+#include "piped.h"
 
 struct options {
     struct sc_app_flags app;
@@ -34,9 +35,10 @@ static struct sc_error *prepare(struct sc_client *c, const struct options *o, bo
     return e;
 }
 
+static bool reads_stdin(const struct options *o) { return !o->query && (!o->file || !strcmp(o->file, "-")); }
+
 static int run(struct sc_client *c, const struct options *o, struct sc_str text, bool interactive) {
     const struct sc_print to = {.rows = stdout, .notes = o->silent ? NULL : stderr, .echo = o->verbose ? stdout : NULL};
-    const char *file = o->query ? NULL : o->file && strcmp(o->file, "-") ? o->file : "standard input";
     bool quit = false;
     struct sc_error *e = o->silent ? NULL : sc_client_progress(c);
     sc_interrupt_begin();
@@ -44,13 +46,14 @@ static int run(struct sc_client *c, const struct options *o, struct sc_str text,
     if (!e) e = sc_client_start(c, "SparkSQL");
     if (!e) e = prepare(c, o, &quit);
     if (!e && !quit && interactive) return sc_console_run(c, &to);
-    if (!e && !quit) e = sc_statements_run(c, file, text, sc_interrupt_token(), &to, &quit);
+    if (!e && !quit && reads_stdin(o)) e = sc_piped_run(c, &to);
+    else if (!e && !quit) e = sc_statements_run(c, o->file, text, sc_interrupt_token(), &to, &quit);
     return e ? sc_client_fail(c, e) : 0;
 }
 
 int sc_cmd_sql(int argc, char **argv) {
     struct options o = {0};
-    const struct sc_opt opts[] = {
+    const struct sc_opt own[] = {
         {"--execute", "-e", "QUERY", NULL, "run these statements and exit", &o.query},
         {"--file", "-f", "FILE", NULL, "run the statements in a file and exit; - means standard input", &o.file},
         {"--init", "-i", "FILE", NULL, "run an initialization file first; repeatable", NULL, &o.init},
@@ -62,6 +65,8 @@ int sc_cmd_sql(int argc, char **argv) {
         {"--verbose", "-v", NULL, NULL, "print each statement before it runs", &o.verbose},
         SC_APP_OPTIONS(o.app),
     };
+    struct sc_opt opts[SC_COUNTOF(own) + SC_IGNORED_ROWS];
+    sc_app_all_options(&o.app, own, SC_COUNTOF(own), opts);
     struct sc_client c = {0};
     struct sc_buf text = {0};
     int n, status = sc_cmd_options(argc, argv, "[OPTIONS]", opts, SC_COUNTOF(opts), &n);
@@ -69,7 +74,7 @@ int sc_cmd_sql(int argc, char **argv) {
     if (n) return sc_cmd_usage(argv[0], "unexpected argument '%s'", argv[1]);
     if (o.query && o.file) return sc_cmd_usage(argv[0], "-e and -f cannot be used together");
     bool interactive = !o.query && !o.file && isatty(STDIN_FILENO);
-    struct sc_error *e = o.query || interactive ? NULL : sc_cmd_read(o.file ? o.file : "-", (size_t)256 << 20, &text);
+    struct sc_error *e = o.query || reads_stdin(&o) ? NULL : sc_cmd_read(o.file, (size_t)256 << 20, &text);
     if (!e) e = settings(&o, &c.conf);
     status = e ? sc_cmd_fail(e) : run(&c, &o, o.query ? sc_str_c(o.query) : (struct sc_str){(char *)text.p, text.n}, interactive);
     sc_client_stop(&c, status != 0);

@@ -46,13 +46,20 @@ static bool ends_with(const char *path, const char *suffix) { return sc_str_ends
 
 int sc_cmd_submit(int argc, char **argv) {
     struct sc_app_flags f = {0};
-    const struct sc_opt opts[] = {SC_APP_OPTIONS(f)};
+    const char *verbose = NULL;
+    const struct sc_opt own[] = {
+        {"--verbose", "-v", NULL, NULL, "ignored: there is no launcher to debug", &verbose},
+        SC_APP_OPTIONS(f),
+    };
+    struct sc_opt opts[SC_COUNTOF(own) + SC_IGNORED_ROWS];
+    sc_app_all_options(&f, own, SC_COUNTOF(own), opts);
     struct sc_conf conf = {0};
     int first, status = sc_cmd_options_front(argc, argv, "[OPTIONS] APP.sql | APP.so [ARGUMENTS]", opts, SC_COUNTOF(opts), &first);
     if (status >= 0) return status;
     if (first == argc) return sc_cmd_usage(argv[0], "missing application (a .sql file or a shared object)");
     const char *app = argv[first];
     if (!ends_with(app, ".sql") && !ends_with(app, ".so")) return sc_cmd_usage(argv[0], "'%s' is not a .sql file or a shared object (.so)", app);
+    if (verbose) fputs("WARN: --verbose is ignored: there is no launcher to debug; SET lists the settings.\n", stderr);
     struct sc_error *e = sc_app_flags_conf(&f, &conf);
     sc_interrupt_begin();
     status = e ? sc_cmd_fail(e) : ends_with(app, ".sql") ? run_sql(app, &conf) : run_shared(argc - first, argv + first, &conf);

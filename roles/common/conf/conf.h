@@ -1,6 +1,6 @@
 /* Configuration: one registry (keys.def) and layers of settings.
  *
- * Precedence, lowest first: registry defaults, spark-defaults.conf, environment, command line, SET in a session.
+ * Precedence, lowest first: registry defaults, environment, spark-defaults.conf, command line, SET in a session.
  * Unknown keys are kept and passed on, as Spark does. A sc_conf is written by one thread, then may be read by many. */
 #ifndef SC_CONF_CONF_H
 #define SC_CONF_CONF_H

@@ -5,6 +5,15 @@
 #define DEPTH_MAX 40u                   /* of variables in the values of variables */
 #define EXPANDED_MAX ((size_t)64 << 20) /* values that name others twice grow without end */
 
+static bool is_word(char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_'; }
+
+/* $$ or $tag$, as opposed to the $ of a variable. */
+static bool opens_dollar_quote(struct sc_str s) {
+    size_t n = 1;
+    while (n < s.n && is_word(s.p[n])) n++;
+    return n < s.n && s.p[n] == '$' && !sc_str_starts(sc_str_sub(s, n, s.n), SC_STR("${"));
+}
+
 bool sc_statement_end(struct sc_str text, size_t from, size_t *ret_end) {
     struct sc_arena a = {0};
     struct sc_tokens t = {0};
@@ -13,6 +22,7 @@ bool sc_statement_end(struct sc_str text, size_t from, size_t *ret_end) {
     for (uint32_t i = 0; i < t.n && whole; i++) { /* a quote without its partner: the semicolon stands inside */
         char c = t.v[i].kind == SC_TK_BAD ? t.text.p[t.v[i].start] : 0;
         whole = c != '\'' && c != '"' && c != '`';
+        if (c == '$') whole = !opens_dollar_quote(sc_str_sub(t.text, t.v[i].start, t.text.n));
     }
     sc_error_free(e);
     sc_arena_free(&a);
@@ -26,8 +36,6 @@ struct name { /* of a variable whose value is being read */
     const struct name *outer;
     uint32_t depth;
 };
-
-static bool is_word(char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_'; }
 
 /* The name in ${name} at the front of s; .p NULL when that is no variable. */
 static struct sc_str variable(struct sc_str s) {

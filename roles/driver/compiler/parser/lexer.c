@@ -70,7 +70,7 @@ static size_t blank(const struct lexer *x, size_t i) {
 
 static void step(struct lexer *x, size_t n) {
     for (; n; n--, x->at++)
-        if (x->p[x->at] == '\n') {
+        if (x->p[x->at] == '\n' || (x->p[x->at] == '\r' && peek(x, 1) != '\n')) {
             x->line++;
             x->line_start = x->at + 1;
         }
@@ -96,7 +96,8 @@ static struct sc_error *skip(struct lexer *x, size_t from) {
         if (b) {
             step(x, b);
         } else if (peek(x, 0) == '-' && peek(x, 1) == '-') {
-            while (x->at < x->n && peek(x, 0) != '\n') step(x, peek(x, 0) == '\\' && peek(x, 1) == '\n' ? 2 : 1);
+            while (x->at < x->n && peek(x, 0) != '\n' && peek(x, 0) != '\r')
+                step(x, peek(x, 0) == '\\' && peek(x, 1) == '\n' ? 2 : 1);
         } else if (peek(x, 0) == '/' && peek(x, 1) == '*' && peek(x, 2) != '+') {
             SC_TRY(bracketed_comment(x, from));
         } else {
