@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "net/loop/pair.h"
+#include "roles/common/conf/machine.h"
 #include "roles/common/storage/storage.h"
 #include "roles/executor/executor.h"
 #include "scratch.h"
@@ -28,7 +29,7 @@ struct sc_engine {
 };
 
 uint32_t sc_engine_local_slots(const char *master, uint32_t *ret_failures) {
-    unsigned n = (unsigned)SC_MAX(sysconf(_SC_NPROCESSORS_ONLN), 1), f = 0;
+    unsigned n = strchr(master, '*') ? sc_machine_cores(NULL) : 0, f = 0;
     char end = 0;
     *ret_failures = 0;
     if (!strcmp(master, "local")) return 1;
@@ -81,10 +82,22 @@ static void stop_executor(void *arg) {
     sc_executor_stop(((struct sc_engine *)arg)->executor);
 }
 
-static struct sc_error *start(struct sc_engine *e, const struct sc_conf *conf, const char *name, const struct sc_bus *bus) {
+/* Beyond the cgroup's limit the kernel would kill the process before anything spills. */
+static size_t local_memory(const struct sc_conf *conf, const struct sc_warner *warner) {
+    uint64_t configured = (uint64_t)sc_conf_int(conf, SC_K_DRIVER_MEMORY), limit = sc_machine_memory_limit(NULL);
+    uint64_t usable = sc_machine_usable_memory(limit);
+    if (configured <= usable) return (size_t)configured;
+    if (sc_map_get(&conf->values, sc_str_c(sc_conf_info(SC_K_DRIVER_MEMORY)->key)))
+        sc_warn(warner, "spark.driver.memory is reduced to %" PRIu64 " MiB to fit the cgroup's limit of %" PRIu64 " MiB.",
+                usable >> 20, limit >> 20);
+    return (size_t)usable;
+}
+
+static struct sc_error *start(struct sc_engine *e, const struct sc_conf *conf, const char *name, const struct sc_bus *bus,
+                              const struct sc_warner *warner) {
     const char *master = sc_conf_str(conf, SC_K_MASTER);
     uint32_t failures;
-    struct sc_app_options o = {.conf = conf, .name = name, .bus = bus, .arg = e};
+    struct sc_app_options o = {.conf = conf, .name = name, .bus = bus, .warner = warner, .arg = e};
     e->started = sc_now(sc_system_clock());
     e->slots = sc_engine_local_slots(master, &failures);
     if (!e->slots && strncmp(master, "spark://", strlen("spark://")) != 0)
@@ -93,7 +106,7 @@ static struct sc_error *start(struct sc_engine *e, const struct sc_conf *conf, c
     SC_TRY(find_dirs(e, conf));
     o.shuffle = (struct sc_shuffle_env){.storage_id = "local", .roots = e->roots, .n_roots = e->n_dirs, .local_dirs = e->dirs};
     if (e->slots) {
-        SC_TRY(sc_memory_new((size_t)sc_conf_int(conf, SC_K_DRIVER_MEMORY), &e->memory));
+        SC_TRY(sc_memory_new(local_memory(conf, warner), &e->memory));
         o.start_executor = start_executor;
         o.stop_executor = stop_executor;
         o.max_failures = failures;
@@ -105,10 +118,11 @@ static struct sc_error *start(struct sc_engine *e, const struct sc_conf *conf, c
     return sc_app_start(&o, &e->app);
 }
 
-struct sc_error *sc_engine_start(const struct sc_conf *conf, const char *app_name, const struct sc_bus *bus, struct sc_engine **ret) {
+struct sc_error *sc_engine_start(const struct sc_conf *conf, const char *app_name, const struct sc_bus *bus,
+                                 const struct sc_warner *warner, struct sc_engine **ret) {
     struct sc_engine *e = calloc(1, sizeof *e);
     SC_TRY_ALLOC(e);
-    struct sc_error *err = start(e, conf, app_name, bus);
+    struct sc_error *err = start(e, conf, app_name, bus, warner);
     if (err)
         sc_engine_stop(e, true);
     else

@@ -9,7 +9,8 @@
 struct sc_engine;
 
 /* `conf` and `bus` (may be NULL) are borrowed until sc_engine_stop. */
-struct sc_error *sc_engine_start(const struct sc_conf *conf, const char *app_name, const struct sc_bus *bus, struct sc_engine **ret);
+struct sc_error *sc_engine_start(const struct sc_conf *conf, const char *app_name, const struct sc_bus *bus,
+                                 const struct sc_warner *warner, struct sc_engine **ret);
 struct sc_runner *sc_engine_runner(struct sc_engine *e);
 const char *sc_engine_app_id(const struct sc_engine *e);
 void sc_engine_stop(struct sc_engine *e, bool failed); /* NULL is fine; leaves no thread and no file */

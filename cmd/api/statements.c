@@ -29,7 +29,7 @@ struct sc_error *sc_client_start(struct sc_client *c, const char *default_name) 
     const char *name = sc_conf_str(&c->conf, SC_K_APP_NAME), *user = getenv("USER");
     SC_TRY(sc_warnings_new(c->keeps_warnings ? NULL : stderr, &c->warnings));
     sc_conf_warn_all_ignored(sc_warnings_sink(c->warnings), &c->conf);
-    SC_TRY(sc_engine_start(&c->conf, name ? name : default_name, &c->bus, &c->engine));
+    SC_TRY(sc_engine_start(&c->conf, name ? name : default_name, &c->bus, sc_warnings_sink(c->warnings), &c->engine));
     SC_TRY(sc_catalog_new(&c->catalog));
     SC_TRY(open_catalog(c));
     SC_TRY(sc_file_cache_new(4096, &c->files));

@@ -28,6 +28,11 @@ const char *sc_cmd_public_host(const char *host, char buf[256]) {
     return buf;
 }
 
+bool sc_cmd_setting_wins(const struct sc_conf *c, enum sc_conf_key key, const char *value, const char *variable) {
+    /* The option parser hands out getenv's own pointer. */
+    return !value || (value == getenv(variable) && sc_map_get(&c->values, sc_str_c(sc_conf_info(key)->key)));
+}
+
 void sc_cmd_daemon_begin(void) {
     signal(SIGPIPE, SIG_IGN);
     signal(SIGCHLD, SIG_DFL); /* whoever started us may ignore it: then no status of a program is ever told */

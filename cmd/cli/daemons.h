@@ -2,7 +2,7 @@
 #ifndef SC_CMD_DAEMONS_H
 #define SC_CMD_DAEMONS_H
 
-#include "base/error.h"
+#include "roles/common/conf/conf.h"
 
 struct sc_conf;
 
@@ -12,6 +12,9 @@ void sc_cmd_say(void *arg, const char *text);
 void sc_cmd_log_ignored_settings(const char *cmd, const struct sc_conf *c);
 /* Where others reach a daemon that listens on `host`: itself, $SPARK_PUBLIC_DNS, or this machine's name when it listens everywhere. */
 const char *sc_cmd_public_host(const char *host, char buf[256]);
+/* Whether a setting decides instead of an option's `value`, which is NULL or came from the command line or from the
+ * environment `variable`. As in Spark, a setting that is present beats the environment. */
+bool sc_cmd_setting_wins(const struct sc_conf *c, enum sc_conf_key key, const char *value, const char *variable);
 /* Once, before the role runs: a peer that has gone is an error of a write, not the end of the process. */
 void sc_cmd_daemon_begin(void);
 /* After it: the exit status, having told and freed the error. */

@@ -16,8 +16,9 @@ static struct sc_error *make(const char *path, bool add) {
     sc_keyring_unref(k);
     printf("%s: %s key %s\n", path, add ? "added" : "created", id);
     if (add)
-        puts("To finish the rotation: copy the file to every machine and restart the daemons; move the new key to the top\n"
-             "of the file everywhere and restart them again; then remove the old key.");
+        puts("To finish the rotation: copy the file to every machine and reload the daemons (SIGHUP, or\n"
+             "systemctl reload); move the new key to the top of the file everywhere and reload them again; then remove\n"
+             "the old key and reload once more.");
     else
         puts("Copy the file to every machine in the cluster (scp -p) and keep it secret.");
     return NULL;

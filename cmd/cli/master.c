@@ -2,6 +2,7 @@
 #include "cmd/cmd.h"
 #include "daemons.h"
 #include "options.h"
+#include "roles/common/conf/web.h"
 #include "roles/master/run.h"
 
 static void ready(void *arg, const char *url, const char *web) { sc_cmd_say(arg, SC_F("listening at %s, status at %s", url, web)); }
@@ -21,10 +22,12 @@ static struct sc_error *recovery(const struct sc_conf *c, const char **ret_dir) 
 static int run(const char *cmd, struct sc_conf *c, struct sc_master_run *o, const char *web_port, const char *gossip_port) {
     struct sc_error *e = recovery(c, &o->recovery_dir);
     if (!gossip_port) o->gossip_port = (uint16_t)sc_conf_int(c, SC_K_GOSSIP_PORT);
-    if (!web_port) o->web_port = (uint16_t)sc_conf_int(c, SC_K_MASTER_UI_PORT);
+    if (sc_cmd_setting_wins(c, SC_K_MASTER_UI_PORT, web_port, "SPARK_MASTER_WEBUI_PORT"))
+        o->web_port = (uint16_t)sc_conf_int(c, SC_K_MASTER_UI_PORT);
     o->default_cores = (uint32_t)sc_conf_int(c, SC_K_DEPLOY_DEFAULT_CORES);
     o->pack = !sc_conf_bool(c, SC_K_DEPLOY_SPREAD_OUT);
     if (!o->key_file) o->key_file = sc_conf_str(c, SC_K_KEY_FILE);
+    o->web = sc_conf_web(c);
     o->ready = ready, o->say = sc_cmd_say, o->arg = (void *)(uintptr_t)cmd;
     sc_cmd_daemon_begin();
     if (!e) e = sc_master_run(o);

@@ -2,6 +2,7 @@
 #include "cmd/cmd.h"
 #include "daemons.h"
 #include "options.h"
+#include "roles/common/conf/web.h"
 #include "roles/worker/run.h"
 
 enum { LOCAL_DIRS_MAX = 64 };
@@ -35,9 +36,13 @@ static int run(const char *cmd, const struct sc_conf *c, struct sc_worker_run *o
     o->n_local_dirs = local_dirs(&a, c, dirs);
     o->local_dirs = dirs;
     if (!gossip_port) o->gossip_port = (uint16_t)sc_conf_int(c, SC_K_GOSSIP_PORT);
-    if (!web_port) o->web_port = (uint16_t)sc_conf_int(c, SC_K_WORKER_UI_PORT);
+    if (sc_cmd_setting_wins(c, SC_K_WORKER_UI_PORT, web_port, "SPARK_WORKER_WEBUI_PORT"))
+        o->web_port = (uint16_t)sc_conf_int(c, SC_K_WORKER_UI_PORT);
     if (!o->work_dir) o->work_dir = default_work_dir(&a);
     if (!o->key_file) o->key_file = sc_conf_str(c, SC_K_KEY_FILE);
+    if (sc_conf_bool(c, SC_K_WORKER_CLEANUP)) o->cleanup_interval_ms = sc_conf_int(c, SC_K_WORKER_CLEANUP_INTERVAL);
+    o->cleanup_ttl_ms = sc_conf_int(c, SC_K_WORKER_CLEANUP_TTL);
+    o->web = sc_conf_web(c);
     o->ready = ready, o->say = sc_cmd_say, o->arg = (void *)(uintptr_t)cmd;
     sc_cmd_daemon_begin();
     struct sc_error *e = o->work_dir ? sc_worker_run(o) : sc_error_no_memory();
@@ -53,7 +58,7 @@ int sc_cmd_worker(int argc, char **argv) {
         {"--port", "-p", "PORT", "SPARK_WORKER_PORT", "port to listen on (default: any free port)", &port},
         {"--webui-port", NULL, "PORT", "SPARK_WORKER_WEBUI_PORT", "web UI port (default: 8081)", &web_port},
         {"--gossip-port", NULL, "PORT", NULL, "gossip (cluster membership) port (default: 7946)", &gossip_port},
-        {"--cores", "-c", "N", "SPARK_WORKER_CORES", "cores to offer to applications (default: all)", &cores},
+        {"--cores", "-c", "N", "SPARK_WORKER_CORES", "cores to offer to applications (default: all available)", &cores},
         {"--memory", "-m", "SIZE", "SPARK_WORKER_MEMORY", "memory to offer to applications (default: total memory minus 1g)", &memory},
         {"--work-dir", "-d", "DIR", "SPARK_WORKER_DIR", "directory for executor logs and scratch files", &o.work_dir},
         {"--launcher", NULL, "SOCKET", "SPARKC_LAUNCHER", "socket of the launcher service (default: the worker launches executors itself)", &o.launcher},

@@ -28,9 +28,10 @@ void sc_daemon_say_error(const struct sc_daemon *d, const char *what, struct sc_
     sc_error_free(e);
 }
 
-struct sc_error *sc_daemon_web(struct sc_daemon *d, uint16_t port, struct sc_http_server **ret, uint16_t *ret_port) {
-    const struct sc_http_options o = {.loop = d->loop};
-    return sc_http_listen_near(&o, NULL, port, ret, ret_port);
+struct sc_error *sc_daemon_web(struct sc_daemon *d, struct sc_site *site, uint16_t port) {
+    d->site = site;
+    SC_TRY(sc_site_prepare(site));
+    return sc_site_listen(site, d->loop, d->keys, port);
 }
 
 void sc_daemon_ready(struct sc_daemon *d, const char *fmt, ...) {
@@ -70,10 +71,7 @@ static void load_keys(void *arg) {
     struct sc_daemon *d = arg;
     d->key_error = sc_keyring_default(d->key_file, &d->next_keys);
 }
-static void keys_loaded(void *arg) {
-    struct sc_daemon *d = arg;
-    d->reloading = false;
-    if (!d->stopping) sc_systemd_notify(d->systemd, "READY=1");
+static void use_loaded_keys(struct sc_daemon *d) {
     if (d->key_error) {
         sc_daemon_say_error(d, "failed to reload the cluster key, keeping the current one", d->key_error);
         d->key_error = NULL;
@@ -83,12 +81,23 @@ static void keys_loaded(void *arg) {
     d->keys = d->next_keys;
     d->next_keys = NULL;
     if (!d->stopping) d->rekeyed(d->arg);
+    if (d->site && d->site->server) sc_http_rekey(d->site->server, d->keys);
     sc_keyring_unref(before);
     sc_daemon_say(d, "reloaded the cluster key");
+}
+static void on_hangup(void *arg, int signum);
+static void keys_loaded(void *arg) {
+    struct sc_daemon *d = arg;
+    d->reloading = false;
+    use_loaded_keys(d);
+    if (d->stopping) return;
+    if (d->reload_again) on_hangup(d, SIGHUP);
+    if (!d->reloading) sc_systemd_notify(d->systemd, "READY=1");
 }
 static void on_hangup(void *arg, int signum) {
     struct sc_daemon *d = arg;
     (void)signum;
+    d->reload_again = d->reloading;
     if (d->reloading || !(d->reloading = sc_loop_work(d->loop, load_keys, keys_loaded, d))) return;
     struct timespec t;
     char text[64];

@@ -4,7 +4,7 @@
 #ifndef SC_NET_DAEMON_DAEMON_H
 #define SC_NET_DAEMON_DAEMON_H
 
-#include "net/http/http.h"
+#include "net/http/site.h"
 #include "net/loop/loop.h"
 #include "net/secure/keys.h"
 
@@ -27,7 +27,9 @@ struct sc_daemon {
     struct sc_error *key_error;
     struct sc_timer *patience, *pulse;
     struct sc_systemd *systemd;
+    struct sc_site *site;
     bool stopping, reloading;
+    bool reload_again; /* a SIGHUP came after the current reload may have read the file */
 };
 
 /* key_file NULL: the default one (sc_keyring_default). May block; before the loop runs. */
@@ -40,8 +42,9 @@ void sc_daemon_ready(struct sc_daemon *d, const char *fmt, ...) SC_PRINTF(2, 3);
 /* The listening socket that systemd passed under this name, the caller's from now on; 0: there is none. */
 int sc_daemon_take_socket(struct sc_daemon *d, const char *name);
 
-/* The daemon's page, on loopback; the next free port when it is taken, as Spark does. */
-struct sc_error *sc_daemon_web(struct sc_daemon *d, uint16_t port, struct sc_http_server **ret, uint16_t *ret_port);
+/* Opens the daemon's web UI, whose token follows the cluster key; the next free port when it is taken, as Spark does.
+ * The site must stay open while the loop runs. */
+struct sc_error *sc_daemon_web(struct sc_daemon *d, struct sc_site *site, uint16_t port);
 
 void sc_daemon_say(const struct sc_daemon *d, const char *fmt, ...) SC_PRINTF(2, 3);
 /* The same for an error, which it frees. */

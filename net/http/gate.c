@@ -34,9 +34,14 @@ static bool find_uid(const char *table, const char *local, const char *remote, u
     return found;
 }
 
+/* A client that connects to a non-loopback address of its own machine has that address as its source. */
+static bool is_local(const struct sc_address *peer, const struct sc_address *own) {
+    return sc_address_is_loopback(peer) || sc_address_same_host(peer, own);
+}
+
 bool gate_peer_uid(const struct sc_address *peer, const struct sc_address *own, unsigned *ret_uid) {
     char local[40], remote[40];
-    if (!sc_address_is_loopback(peer)) return false;
+    if (!is_local(peer, own)) return false;
     put_end(local, peer); /* its end is the local one of its socket */
     put_end(remote, own);
     if (find_uid("/proc/self/net/tcp6", local, remote, ret_uid)) return true;
@@ -46,8 +51,14 @@ bool gate_peer_uid(const struct sc_address *peer, const struct sc_address *own, 
 
 /* ---- headers ---- */
 
+static bool equals_secret(const char *secret, const char *p, size_t n) {
+    return n == strlen(secret) && sodium_memcmp(p, secret, n) == 0;
+}
+
 static bool is_token(const struct gate *g, const char *p, size_t n) {
-    return g->token && n == strlen(g->token) && sodium_memcmp(p, g->token, n) == 0;
+    bool found = g->token && equals_secret(g->token, p, n);
+    for (size_t i = 0; i < g->n_derived; i++) found |= equals_secret(g->derived[i], p, n);
+    return found;
 }
 
 static bool has_scheme(const char *authorization, const char *scheme, const char **ret_rest) {
@@ -105,10 +116,30 @@ static bool origin_fits(const struct gate *g, const struct gate_request *r) {
     return !r->origin || (sc_str_starts(o, sc_str_c(scheme)) && sc_str_ieqc(sc_str_sub(o, strlen(scheme), o.n), r->host));
 }
 
-unsigned gate_check(const struct gate *g, const struct gate_request *r, const char **ret_why) {
-    bool bearer = shows_bearer(g, r->authorization), token = bearer || shows_password(g, r->authorization);
+bool gate_accepts_token(const struct gate *g, const struct gate_request *r) {
+    return g->tls || g->access.plaintext_token || is_local(&r->peer, &r->own);
+}
+
+static bool is_logged_in(const struct gate *g, const char *cookie) {
+    return cookie && g->session[0] && equals_secret(g->session, cookie, strlen(cookie));
+}
+
+static bool may_read_without_token(const struct gate *g, const struct gate_request *r) {
     unsigned uid;
-    if (!is_ours(g, r->host) && !(bearer && !r->writes)) {
+    if (r->open ? !g->access.protect_metrics : g->access.public_pages) return true;
+    return gate_peer_uid(&r->peer, &r->own, &uid) && (uid == geteuid() || uid == 0);
+}
+
+unsigned gate_check(const struct gate *g, const struct gate_request *r, const char **ret_why) {
+    bool accepted = gate_accepts_token(g, r);
+    bool login = accepted && r->login && is_token(g, r->login, strlen(r->login));
+    bool bearer = accepted && shows_bearer(g, r->authorization);
+    bool token = bearer || (accepted && shows_password(g, r->authorization));
+    /* DNS rebinding cannot supply these credentials, and scrapers on other machines use names that we do not know. */
+    bool any_host = bearer || login || (accepted && is_logged_in(g, r->cookie)) ||
+                    (r->open && !g->access.protect_metrics && !is_local(&r->peer, &r->own));
+    if (any_host && !r->writes && (login || !r->login)) return 0;
+    if (!is_ours(g, r->host)) {
         *ret_why = "The Host header does not match this server. Use the server's IP address.";
         return 403;
     }
@@ -116,9 +147,36 @@ unsigned gate_check(const struct gate *g, const struct gate_request *r, const ch
         *ret_why = "Cross-origin requests are not allowed.";
         return 403;
     }
-    if (token || (!r->writes && r->open && sc_address_is_loopback(&r->peer)) ||
-        (!r->writes && gate_peer_uid(&r->peer, &r->own, &uid) && (uid == geteuid() || uid == 0)))
-        return 0;
-    *ret_why = "Authentication required: send the server's token (Authorization: Bearer). Read-only requests need none if they come from the server's own user on the same machine.";
+    if (!r->login && (token || (!r->writes && may_read_without_token(g, r)))) return 0;
+    if (!accepted) {
+        *ret_why = "Authentication required, but this server has no TLS and accepts its token only from its own "
+                   "machine. Set spark.sparkc.ui.tls.certificateFile and spark.sparkc.ui.tls.keyFile, or, on a "
+                   "trusted network, spark.sparkc.ui.allowPlaintextToken or spark.sparkc.ui.public.";
+        return r->authorization || r->login ? 403 : 401;
+    }
+    *ret_why = "Authentication required: send the token that `sparkc token` prints (Authorization: Bearer), or open "
+               "the login link that `sparkc token URL` prints.";
     return 401;
+}
+
+/* ---- tokens ---- */
+
+void sc_http_token(const unsigned char *cluster_key, char ret[SC_HTTP_TOKEN_CHARS]) {
+    unsigned char derived[SC_KEY_BYTES];
+    sc_key_derive(cluster_key, "web", derived);
+    sodium_bin2hex(ret, SC_HTTP_TOKEN_CHARS, derived, sizeof derived);
+    sodium_memzero(derived, sizeof derived);
+}
+
+void gate_rekey(struct gate *g, const struct sc_keyring *keys) {
+    struct gate before = *g;
+    for (g->n_derived = 0; keys && g->n_derived < SC_KEYS_MAX && sc_keyring_key(keys, g->n_derived); g->n_derived++)
+        sc_http_token(sc_keyring_key(keys, g->n_derived), g->derived[g->n_derived]);
+    bool renew = !g->session[0];
+    for (size_t i = 0; i < before.n_derived; i++) renew |= !is_token(g, before.derived[i], SC_HTTP_TOKEN_CHARS - 1);
+    sodium_memzero(&before, sizeof before);
+    if (!renew) return;
+    unsigned char random[SC_KEY_BYTES];
+    randombytes_buf(random, sizeof random);
+    sodium_bin2hex(g->session, sizeof g->session, random, sizeof random);
 }

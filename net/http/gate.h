@@ -2,24 +2,37 @@
 #ifndef SC_NET_HTTP_GATE_H
 #define SC_NET_HTTP_GATE_H
 
+#include "net/http/http.h"
 #include "net/loop/socket.h"
+#include "net/secure/keys.h"
 
 struct gate {
     const char *token;        /* NULL: none */
     const char *const *hosts; /* ends with NULL */
     bool tls;
+    struct sc_web_access access;
+    char derived[SC_KEYS_MAX][SC_HTTP_TOKEN_CHARS]; /* further tokens, one for each cluster key */
+    size_t n_derived;
+    /* The login cookie's value. Browsers send a cookie to every port of its host, so it must not be the token. */
+    char session[SC_HTTP_TOKEN_CHARS];
 };
 
 struct gate_request {
-    bool writes, open; /* not GET; the route is open on loopback */
+    bool writes, open; /* not GET; the route is open */
     const char *host, *origin, *authorization; /* headers; NULL: absent */
+    const char *login, *cookie;                /* the token of a login link; the login cookie; NULL: absent */
     struct sc_address peer, own;               /* the connection's two ends */
 };
 
 /* 0: let in; else the status (401, 403) and *ret_why in a few words. */
 unsigned gate_check(const struct gate *g, const struct gate_request *r, const char **ret_why);
 
-/* The user at the other end of a loopback connection, from the kernel's table of sockets; false: it is not known. */
+/* Whether a token may travel over this connection. */
+bool gate_accepts_token(const struct gate *g, const struct gate_request *r);
+/* Replaces the derived tokens; keys may be NULL. Logins end when one of the tokens is withdrawn. */
+void gate_rekey(struct gate *g, const struct sc_keyring *keys);
+
+/* The user at the other end of a connection within this machine, from the kernel's table of sockets; false: it is not known. */
 bool gate_peer_uid(const struct sc_address *peer, const struct sc_address *own, unsigned *ret_uid);
 
 #endif

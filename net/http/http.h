@@ -1,19 +1,25 @@
 /* An HTTP/1.1 server on a role's loop: metrics, status pages, JSON. libmicrohttpd underneath, with its epoll inside ours.
  *
  * Who may ask what (docs/design.md, "Security"), decided before a body is read:
- * - a route that is `open` answers anybody on loopback;
- * - every other needs the token, or a peer on loopback that runs as our user or as root;
+ * - a route that is `open` answers anybody, unless access.protect_metrics;
+ * - every other needs the token, or a peer on this machine that runs as our user or as root, unless
+ *   access.public_pages;
+ * - from another machine the token counts only under TLS, unless access.plaintext_token;
  * - what is not GET or HEAD needs the token, and an Origin that is our own where there is one; GET never changes anything;
  * - the Host must be an address, localhost or one of `hosts`, so that no web page gets here under a name of its own; a GET that shows a
- *   Bearer token may use any.
+ *   Bearer token or is logged in may use any, as may one from another machine for an open route.
  * The token comes as `Authorization: Bearer TOKEN`, or from a browser as Basic's password with any user name.
+ * GET /login?token=TOKEN sets a cookie that allows reading.
  *
  * All on the loop's thread. Answers are made at once, from what is in memory. */
 #ifndef SC_NET_HTTP_HTTP_H
 #define SC_NET_HTTP_HTTP_H
 
 #include "base/buf.h"
+#include "base/web.h"
 #include "net/loop/loop.h"
+
+struct sc_keyring;
 
 struct sc_http_request {
     const char *method; /* "GET" for HEAD too */
@@ -45,13 +51,15 @@ struct sc_http_options {
     const char *token;             /* NULL: only the peer's user counts, and nothing can be written; copied */
     const char *const *hosts;      /* more names of ours, for Host; ends with NULL; may be NULL; copied */
     const char *certificate, *key; /* PEM text, for HTTPS; NULL: plain HTTP */
-    bool plain_anywhere;           /* allows plain HTTP beyond loopback */
+    const struct sc_keyring *keys; /* the token of each key is accepted too; may be NULL; not kept */
+    struct sc_web_access access;
+    bool also_loopback;            /* listens on 127.0.0.1 too, if the host excludes it and the port is free there */
     unsigned connections_max;      /* 0: 256 */
     const char *option;            /* what the port can be changed with, for errors; NULL: --webui-port */
 };
 
 struct sc_http_server;
-/* host NULL: 127.0.0.1. INVALID_ARGUMENT: plain HTTP beyond loopback is not allowed. */
+/* host NULL: 127.0.0.1. */
 struct sc_error *sc_http_listen(const struct sc_http_options *o, const char *host, uint16_t port, struct sc_http_server **ret,
                                 uint16_t *ret_port);
 /* At the next free port when that one is taken, as Spark does for its pages; after 16 of them at any. */
@@ -61,6 +69,11 @@ struct sc_error *sc_http_listen_near(const struct sc_http_options *o, const char
 struct sc_error *sc_http_prepare(void);
 /* Adds routes, which must outlive the server; arg is passed to their functions. */
 struct sc_error *sc_http_add(struct sc_http_server *s, const struct sc_http_route *routes, size_t n, void *arg);
+/* Replaces the keys of the options. */
+void sc_http_rekey(struct sc_http_server *s, const struct sc_keyring *keys);
+/* The token that a cluster key grants: 64 hexadecimal digits, from which the key cannot be recovered. */
+#define SC_HTTP_TOKEN_CHARS 65u
+void sc_http_token(const unsigned char *cluster_key, char ret[SC_HTTP_TOKEN_CHARS]);
 void sc_http_server_free(struct sc_http_server *s); /* not from a route; NULL is fine */
 
 #endif

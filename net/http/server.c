@@ -39,6 +39,8 @@ struct sc_http_server {
     const char *hosts[HOSTS_MAX + 1];
     struct sc_arena mem; /* lives as long as the server */
     struct table *first, **last;
+    char cookie_name[24];            /* with the port: several servers may share a host */
+    struct sc_http_server *loopback; /* a second listener, which uses our routes and gate; may be NULL */
 };
 
 struct request { /* from its headers to the end of its answer */
@@ -83,7 +85,7 @@ static enum MHD_Result reply(struct MHD_Connection *c, const struct sc_http_resp
     m->MHD_add_response_header(r, "X-Content-Type-Options", "nosniff");
     m->MHD_add_response_header(r, "Content-Security-Policy", "default-src 'self' 'unsafe-inline' data:; frame-ancestors 'none'");
     if (extra) m->MHD_add_response_header(r, extra, extra_value);
-    if (a->status == 401) m->MHD_add_response_header(r, "WWW-Authenticate", "Basic realm=\"sparkc\"");
+    if (a->status == 303) m->MHD_add_response_header(r, "Location", "/");
     enum MHD_Result ok = m->MHD_queue_response(c, a->status, r);
     m->MHD_destroy_response(r);
     return ok;
@@ -139,18 +141,30 @@ static const struct sc_http_route *find(const struct sc_http_server *s, const ch
     return NULL;
 }
 
-static unsigned check(const struct sc_http_server *s, struct MHD_Connection *c, const char *method, bool open, const char **ret_why) {
+/* False: the connection was closed. */
+static bool describe(const struct sc_http_server *s, struct MHD_Connection *c, const char *path, const char *method,
+                     struct gate_request *q) {
     const struct sc_http_request r = {.connection = c};
-    struct gate_request q = {.writes = strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0, .open = open,
-                             .host = sc_http_header(&r, "Host"), .origin = sc_http_header(&r, "Origin"),
-                             .authorization = sc_http_header(&r, "Authorization"), .peer.n = sizeof q.peer.addr, .own.n = sizeof q.own.addr};
-    const union MHD_ConnectionInfo *fd = lib.fn.MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD);
-    if (!fd || getpeername(fd->connect_fd, (struct sockaddr *)&q.peer.addr, &q.peer.n) ||
-        getsockname(fd->connect_fd, (struct sockaddr *)&q.own.addr, &q.own.n)) {
-        *ret_why = "The connection was closed.";
-        return 403;
+    q->writes = strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0;
+    q->host = sc_http_header(&r, "Host");
+    q->origin = sc_http_header(&r, "Origin");
+    q->authorization = sc_http_header(&r, "Authorization");
+    q->cookie = lib.fn.MHD_lookup_connection_value(c, MHD_COOKIE_KIND, s->cookie_name);
+    if (!q->writes && !strcmp(path, "/login")) {
+        const char *token = sc_http_query(&r, "token");
+        q->login = token ? token : "";
     }
-    return gate_check(&s->gate, &q, ret_why);
+    q->peer.n = q->own.n = sizeof q->own.addr;
+    const union MHD_ConnectionInfo *fd = lib.fn.MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD);
+    return fd && !getpeername(fd->connect_fd, (struct sockaddr *)&q->peer.addr, &q->peer.n) &&
+           !getsockname(fd->connect_fd, (struct sockaddr *)&q->own.addr, &q->own.n);
+}
+
+/* Redirects, so that the token does not stay in the address bar. */
+static enum MHD_Result log_in(const struct sc_http_server *s, struct MHD_Connection *c) {
+    const char *secure = s->gate.tls ? "; Secure" : "";
+    const char *cookie = SC_F("%s=%s; Path=/; HttpOnly; SameSite=Lax%s", s->cookie_name, s->gate.session, secure);
+    return reply_text(c, 303, "Logged in.", "Set-Cookie", cookie);
 }
 
 /* The headers are there, the body is not. Refusals do not wait for it. */
@@ -158,8 +172,13 @@ static enum MHD_Result begin(struct sc_http_server *s, struct MHD_Connection *c,
     void *arg = NULL;
     const char *why = NULL, *allow = NULL;
     const struct sc_http_route *route = find(s, method, path, &arg, &allow);
-    unsigned status = check(s, c, method, route && route->open, &why);
-    if (status) return reply_text(c, status, why, NULL, NULL);
+    struct gate_request asked = {.open = route && route->open};
+    if (!describe(s, c, path, method, &asked)) return MHD_NO;
+    unsigned status = gate_check(&s->gate, &asked, &why);
+    /* Basic makes a browser prompt for the token, which it must not do where the token would travel in the clear. */
+    const char *challenge = gate_accepts_token(&s->gate, &asked) ? "Basic realm=\"sparkc\"" : "Bearer realm=\"sparkc\"";
+    if (status) return reply_text(c, status, why, status == 401 ? "WWW-Authenticate" : NULL, challenge);
+    if (asked.login) return log_in(s, c);
     if (!route && allow) return reply_text(c, 405, "Method not allowed.", "Allow", allow);
     if (!route) return reply_text(c, 404, "Not found.", NULL, NULL);
     const char *length = sc_http_header(&(struct sc_http_request){.connection = c}, "Content-Length");
@@ -218,23 +237,19 @@ static struct sc_error *copy_options(struct sc_http_server *s, const struct sc_h
     if (o->token) SC_TRY_ALLOC(s->gate.token = sc_arena_strdup(&s->mem, o->token));
     s->gate.hosts = s->hosts;
     s->gate.tls = o->certificate != NULL;
+    s->gate.access = o->access;
+    gate_rekey(&s->gate, o->keys);
     return NULL;
 }
 
-static struct sc_error *check_reach(const struct sc_http_options *o, int fd, const char *name) {
-    struct sc_address own = {.n = sizeof own.addr};
-    if (o->certificate || o->plain_anywhere) return NULL;
-    if (getsockname(fd, (struct sockaddr *)&own.addr, &own.n) == 0 && sc_address_is_loopback(&own)) return NULL;
-    return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("web server address %s", name)},
-                  {"reason", "a non-loopback address requires a TLS certificate, unless plain HTTP is explicitly allowed"});
-}
-
-static struct sc_error *start(struct sc_http_server *s, const struct sc_http_options *o, int fd) {
+/* `owner` answers the requests. */
+static struct sc_error *start(struct sc_http_server *s, struct sc_http_server *owner, const struct sc_http_options *o,
+                              int fd) {
     const struct sc_microhttpd *m = &lib.fn;
     struct MHD_OptionItem tls[] = {{MHD_OPTION_HTTPS_MEM_CERT, 0, (void *)(uintptr_t)o->certificate},
                                    {MHD_OPTION_HTTPS_MEM_KEY, 0, (void *)(uintptr_t)o->key},
                                    {MHD_OPTION_END, 0, NULL}};
-    s->daemon = m->MHD_start_daemon(MHD_USE_EPOLL | (o->certificate ? MHD_USE_TLS : 0), 0, NULL, NULL, on_request, s,
+    s->daemon = m->MHD_start_daemon(MHD_USE_EPOLL | (o->certificate ? MHD_USE_TLS : 0), 0, NULL, NULL, on_request, owner,
                                     MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_NOTIFY_COMPLETED, on_completed, s,
                                     MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)HEADERS_BYTES, MHD_OPTION_CONNECTION_TIMEOUT,
                                     (unsigned)IDLE_S, MHD_OPTION_CONNECTION_LIMIT, o->connections_max ? o->connections_max : 256u,
@@ -250,24 +265,38 @@ static struct sc_error *start(struct sc_http_server *s, const struct sc_http_opt
     return NULL;
 }
 
+/* Best effort, for agents and SSH tunnels that connect to localhost. */
+static void listen_on_loopback(struct sc_http_server *s, const struct sc_http_options *o, int main_fd, uint16_t port) {
+    struct sc_address own = {.n = sizeof own.addr};
+    int fd;
+    if (getsockname(main_fd, (struct sockaddr *)&own.addr, &own.n)) return;
+    if (sc_address_is_loopback(&own) || sc_address_is_wildcard(&own)) return;
+    s->loopback = calloc(1, sizeof *s);
+    if (!s->loopback) return;
+    s->loopback->loop = s->loop;
+    struct sc_error *e = sc_listen(NULL, port, "", &fd, NULL);
+    if (!e) e = start(s->loopback, s, o, fd);
+    if (!e) return;
+    sc_error_free(e);
+    sc_http_server_free(s->loopback);
+    s->loopback = NULL;
+}
+
 struct sc_error *sc_http_listen(const struct sc_http_options *o, const char *host, uint16_t port, struct sc_http_server **ret,
                                 uint16_t *ret_port) {
     int fd;
-    char name[SC_PEER_CHARS];
+    uint16_t bound = 0;
     SC_TRY(sc_http_prepare());
     struct sc_http_server *s = calloc(1, sizeof *s);
     SC_TRY_ALLOC(s);
     s->loop = o->loop;
     s->last = &s->first;
     struct sc_error *e = copy_options(s, o);
-    if (!e) e = sc_listen(host, port, o->option ? o->option : "--webui-port", &fd, ret_port);
-    if (!e) {
-        e = check_reach(o, fd, sc_peer_name(name, host ? host : "127.0.0.1", port));
-        if (e)
-            close(fd);
-        else
-            e = start(s, o, fd);
-    }
+    if (!e) e = sc_listen(host, port, o->option ? o->option : "--webui-port", &fd, &bound);
+    snprintf(s->cookie_name, sizeof s->cookie_name, "sparkc-session-%u", bound);
+    if (!e) e = start(s, s, o, fd);
+    if (!e && o->also_loopback) listen_on_loopback(s, o, fd, bound);
+    if (!e && ret_port) *ret_port = bound;
     if (e)
         sc_http_server_free(s);
     else
@@ -295,8 +324,11 @@ struct sc_error *sc_http_add(struct sc_http_server *s, const struct sc_http_rout
     return NULL;
 }
 
+void sc_http_rekey(struct sc_http_server *s, const struct sc_keyring *keys) { gate_rekey(&s->gate, keys); }
+
 void sc_http_server_free(struct sc_http_server *s) {
     if (!s) return;
+    sc_http_server_free(s->loopback);
     sc_watch_free(s->watch);
     sc_timer_free(s->timer);
     if (s->daemon) lib.fn.MHD_stop_daemon(s->daemon);

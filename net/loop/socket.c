@@ -36,6 +36,31 @@ bool sc_address_is_loopback(const struct sc_address *a) {
     return IN6_IS_ADDR_LOOPBACK(in6) || (IN6_IS_ADDR_V4MAPPED(in6) && in6->s6_addr[12] == 127);
 }
 
+bool sc_address_same_host(const struct sc_address *a, const struct sc_address *b) {
+    if (a->addr.ss_family != b->addr.ss_family) return false;
+    if (a->addr.ss_family == AF_INET) {
+        const struct sockaddr_in *x = (const struct sockaddr_in *)&a->addr, *y = (const struct sockaddr_in *)&b->addr;
+        return x->sin_addr.s_addr == y->sin_addr.s_addr;
+    }
+    const struct sockaddr_in6 *x = (const struct sockaddr_in6 *)&a->addr, *y = (const struct sockaddr_in6 *)&b->addr;
+    return a->addr.ss_family == AF_INET6 && IN6_ARE_ADDR_EQUAL(&x->sin6_addr, &y->sin6_addr);
+}
+
+bool sc_address_is_wildcard(const struct sc_address *a) {
+    return sc_address_same_host(a, &(struct sc_address){.addr.ss_family = a->addr.ss_family});
+}
+
+bool sc_route_source(const struct sc_address *to, char ret[SC_HOST_CHARS]) {
+    struct sc_address own = {.n = sizeof own.addr};
+    int fd = socket(to->addr.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (fd < 0) return false;
+    bool found = connect(fd, (const struct sockaddr *)&to->addr, to->n) == 0 &&
+                 getsockname(fd, (struct sockaddr *)&own.addr, &own.n) == 0;
+    close(fd);
+    if (!found) return false;
+    return getnameinfo((const struct sockaddr *)&own.addr, own.n, ret, SC_HOST_CHARS, NULL, 0, NI_NUMERICHOST) == 0;
+}
+
 struct sc_error *sc_resolve(const char *host, uint16_t port, bool numeric_only, struct sc_addresses *ret) {
     struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV | (numeric_only ? AI_NUMERICHOST : 0)};
     struct addrinfo *list = NULL;

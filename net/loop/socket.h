@@ -23,6 +23,14 @@ const char *sc_peer_name(char buf[SC_PEER_CHARS], const char *host, uint16_t por
 const char *sc_address_name(char buf[SC_PEER_CHARS], const struct sc_address *a);
 bool sc_address_is_loopback(const struct sc_address *a);
 
+bool sc_address_is_wildcard(const struct sc_address *a);
+/* Whether two addresses of one family are equal, apart from their ports. */
+bool sc_address_same_host(const struct sc_address *a, const struct sc_address *b);
+
+/* The local address from which `to` is reached, according to the routing table; nothing is sent. False: no route. */
+#define SC_HOST_CHARS 64u
+bool sc_route_source(const struct sc_address *to, char ret[SC_HOST_CHARS]);
+
 /* The addresses of a host. May ask name servers, so never on a loop's thread, unless `numeric_only`: then a name gives no
  * address and no error. */
 struct sc_error *sc_resolve(const char *host, uint16_t port, bool numeric_only, struct sc_addresses *ret);

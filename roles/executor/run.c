@@ -61,7 +61,15 @@ static const struct sc_link_events *on_opened(void *arg, struct sc_link *l, cons
     return sc_loop_post(p->loop, attach, p) ? &sc_executor_events : NULL;
 }
 
-static void on_failed(void *arg, struct sc_error *why) { stop(arg, why); }
+static void on_failed(void *arg, struct sc_error *why) {
+    const struct process *p = arg;
+    const char *driver = SC_F("the driver at %s from the worker at %s", p->start->launch->driver->host,
+                              p->start->blocks->host);
+    const char *remedy = "check the firewall, or set spark.driver.host to an address that the workers can reach";
+    if (why->cls == SC_E_UNREACHABLE)
+        why = sc_error_because(SC_ERR(UNREACHABLE, {"peer", driver}, {"reason", remedy}), why);
+    stop(arg, why);
+}
 
 static const char **terminated(struct sc_arena *a, char **v, size_t n) {
     const char **r = SC_NEW_N(a, const char *, n + 1);

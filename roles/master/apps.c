@@ -76,7 +76,10 @@ static void count_failure(struct sc_master *m, struct app *a, const struct execu
     if (++a->failures < EXECUTOR_FAILURES_MAX) return;
     for (const struct executor *o = a->executors; o; o = o->next)
         if (o != e && o->phase == EXECUTOR_RUNNING && m->now.ms - o->since >= STARTED_WELL_MS) return;
-    app_end(m, a, APP_FAILED, SC_ERR(JOB_ABORTED, {"reason", SC_F("%d consecutive executors failed at startup; last failure: %.150s", EXECUTOR_FAILURES_MAX, reason)}));
+    char text[1024];
+    snprintf(text, sizeof text, "%d consecutive executors failed at startup; last failure: %s", EXECUTOR_FAILURES_MAX,
+             reason);
+    app_end(m, a, APP_FAILED, SC_ERR(JOB_ABORTED, {"reason", text}));
 }
 
 void executor_ended(struct sc_master *m, struct app *a, struct executor *e, Sc__ExecutorStatus status, int exit_code, const char *reason) {

@@ -12,8 +12,10 @@ static void put_tiles(struct sc_buf *b, const struct sc_master_counts *c) {
     sc_page_tiles_end(b);
 }
 
-static const char *href(const Sc__Address *web, char buf[300]) {
-    return web->port && web->host ? sc_fmt_into(buf, 300, strchr(web->host, ':') ? "http://[%s]:%" PRIu32 "/" : "http://%s:%" PRIu32 "/", web->host, web->port) : NULL;
+const char *web_url(const Sc__Address *web, const char *path, char buf[300]) {
+    if (!web->port || !web->host) return NULL;
+    const char *format = strchr(web->host, ':') ? "%s://[%s]:%" PRIu32 "%s" : "%s://%s:%" PRIu32 "%s";
+    return sc_fmt_into(buf, 300, format, web->tls ? "https" : "http", web->host, web->port, path);
 }
 
 static void put_workers(struct sc_buf *b, const struct sc_master *m) {
@@ -28,7 +30,7 @@ static void put_workers(struct sc_buf *b, const struct sc_master *m) {
     if (!sc_page_table(b, "Workers", n, SC_F("No workers are registered. Start one with: sparkc worker %s", m->o.url), "Worker|Address|State|Cores|Memory")) return;
     for (const struct worker *w = m->workers; w; w = w->next) {
         sc_page_row(b);
-        sc_page_link(b, worker_gone(w) ? NULL : href(&w->web, url), "%s", w->id);
+        sc_page_link(b, worker_gone(w) ? NULL : web_url(&w->web, "/", url), "%s", w->id);
         sc_page_cell(b, "%s:%" PRIu32, w->rpc.host, w->rpc.port);
         sc_page_badge(b, states[w->state].tone, states[w->state].name);
         sc_page_bar(b, w->cores ? (double)w->cores_used / w->cores : 0, "%" PRIu32 " of %" PRIu32, w->cores_used, w->cores);
@@ -45,7 +47,7 @@ static void put_app(struct sc_buf *b, const struct app *a, sc_us now) {
                   [APP_FINISHED] = {"FINISHED", SC_TONE_PLAIN}, [APP_FAILED] = {"FAILED", SC_TONE_BAD}, [APP_KILLED] = {"KILLED", SC_TONE_WARN}};
     char url[300];
     sc_page_row(b);
-    sc_page_link(b, app_over(a) ? NULL : href(&a->web, url), "%s", a->id);
+    sc_page_link(b, app_over(a) ? NULL : web_url(&a->web, "/", url), "%s", a->id);
     sc_page_cell(b, "%s", a->name);
     sc_page_cell(b, "%s", a->user);
     sc_page_badge(b, states[a->state].tone, states[a->state].name);

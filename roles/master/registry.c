@@ -5,6 +5,7 @@ bool keep_address(struct sc_arena *a, const Sc__Address *from, Sc__Address *to) 
     sc__address__init(to);
     if (!from) return true;
     to->port = from->port;
+    to->tls = from->tls;
     to->host = sc_arena_strdup(a, from->host);
     return to->host != NULL;
 }

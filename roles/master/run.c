@@ -17,14 +17,14 @@ struct role {
     struct sc_master *m;
     struct sc_peers peers;
     struct sc_rpc_server *server;
-    struct sc_http_server *web;
+    struct sc_site web;
     struct sc_timer *timer;
     struct sc_registry metrics;
     struct sc_process process;
     struct sc_rpc_traffic traffic;
     struct sc_node *node;
     struct sc_hook flush;
-    char url[300], web_url[64];
+    char url[300];
 };
 
 static struct sc_when now(const struct role *r) { return sc_when(sc_loop_clock(r->d.loop)); }
@@ -131,15 +131,15 @@ static struct sc_error *serve(struct role *r) {
     sc_registry_add(&r->metrics, sc_master_collect, r->m);
     sc_registry_add(&r->metrics, sc_rpc_collect, r->server);
     sc_registry_add(&r->metrics, sc_node_collect, r->node);
-    SC_TRY(sc_http_add(r->web, routes, SC_COUNTOF(routes), r));
-    return sc_prometheus_serve(r->web, &r->metrics);
+    SC_TRY(sc_http_add(r->web.server, routes, SC_COUNTOF(routes), r));
+    return sc_prometheus_serve(r->web.server, &r->metrics);
 }
 
 /* ---- life --------------------------------------------------------------------------------------------------------------- */
 
 static struct sc_error *join(struct role *r, const char *host, uint16_t port, uint16_t web_port) {
     struct sc_gossip_record self = {.name = sc_str_c(SC_F("master-%.200s-%u", host, port)), .role = SC_STR("master"), .rpc_host = sc_str_c(host), .rpc_port = port,
-                                    .web_host = SC_STR("127.0.0.1"), .web_port = web_port};
+                                    .web_host = sc_str_c(host), .web_port = web_port};
     return sc_node_begin(r->node, &self);
 }
 
@@ -147,7 +147,7 @@ static struct sc_error *begin(struct role *r) {
     const char *host = r->o.host ? r->o.host : "127.0.0.1", *public_host = r->o.public_host ? r->o.public_host : host;
     bool ipv6 = strchr(public_host, ':') != NULL;
     uint64_t epoch = 0;
-    uint16_t port, web_port, gossip_port;
+    uint16_t port, gossip_port;
     if (r->o.recovery_dir) SC_TRY(sc_master_store_open(&r->store, r->o.recovery_dir, &epoch));
     SC_TRY(sc_daemon_begin(&r->d, r->o.key_file));
     const struct sc_node_options node = {.loop = r->d.loop, .keys = r->d.keys, .instance = r->d.instance, .host = host, .public_host = public_host,
@@ -165,10 +165,10 @@ static struct sc_error *begin(struct role *r) {
     SC_TRY(sc_master_new(&m, now(r), &r->m));
     SC_TRY_ALLOC(r->timer = sc_timer_new(r->d.loop, on_time, r));
     r->peers = (struct sc_peers){.message = on_message, .closed = on_closed, .settled = on_settled, .arg = r, .outbox = sc_master_outbox(r->m)};
-    SC_TRY(sc_daemon_web(&r->d, r->o.web_port, &r->web, &web_port));
-    snprintf(r->web_url, sizeof r->web_url, "http://127.0.0.1:%u", web_port);
+    r->web = (struct sc_site){.settings = r->o.web, .host = host, .public_host = public_host};
+    SC_TRY(sc_daemon_web(&r->d, &r->web, r->o.web_port));
     r->flush = (struct sc_hook){.fn = on_flush, .arg = r};
-    SC_TRY(join(r, public_host, port, web_port));
+    SC_TRY(join(r, public_host, port, r->web.port));
     return serve(r);
 }
 
@@ -177,13 +177,13 @@ struct sc_error *sc_master_run(const struct sc_master_run *o) {
     r.d = (struct sc_daemon){.stop = on_stop, .rekeyed = on_rekeyed, .say = say, .arg = &r, .role = "master"};
     struct sc_error *e = begin(&r);
     if (!e) {
-        sc_daemon_ready(&r.d, "listening at %s, status at %s", r.url, r.web_url);
-        if (o->ready) o->ready(o->arg, r.url, r.web_url);
+        sc_daemon_ready(&r.d, "listening at %s, status at %s", r.url, r.web.url);
+        if (o->ready) o->ready(o->arg, r.url, r.web.url);
         sc_loop_run(r.d.loop);
     }
     r.peers.settled = NULL;
     sc_hook_remove(&r.flush);
-    sc_http_server_free(r.web);
+    sc_site_close(&r.web);
     sc_rpc_server_free(r.server);
     sc_peers_free(&r.peers);
     sc_node_free(r.node);

@@ -3,12 +3,14 @@
 #define SC_MASTER_RUN_H
 
 #include "base/error.h"
+#include "base/web.h"
 
 struct sc_master_run {
     const char *host;         /* to listen on; NULL: 127.0.0.1 */
     const char *public_host;  /* under which others reach it; NULL: host */
     uint16_t port;            /* 0: any free one */
-    uint16_t web_port;        /* of the status page, on loopback; the next free one when it is taken */
+    uint16_t web_port;        /* of the status page; the next free one when it is taken */
+    struct sc_web_settings web;
     uint16_t gossip_port;     /* of membership; the next free one when it is taken, 0: any free one */
     const char *key_file;     /* NULL: the default one */
     const char *recovery_dir; /* keeps the epoch, and one master at a time (FILESYSTEM); NULL: NONE */

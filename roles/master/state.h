@@ -130,4 +130,7 @@ uint32_t app_executors(const struct app *a);
 /* place.c: grants what can be granted, first come first served */
 void schedule(struct sc_master *m);
 
+/* page.c: the URL of a path on a worker's or driver's web UI; NULL if it has none. */
+const char *web_url(const Sc__Address *web, const char *path, char buf[300]);
+
 #endif

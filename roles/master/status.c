@@ -15,7 +15,8 @@ static void put_worker(struct sc_buf *b, const struct sc_master *m, const struct
     sc_put_json_field(b, "id", w->id);
     sc_put_json_field(b, "host", w->rpc.host);
     sc_put_fmt(b, "\"port\" : %" PRIu32 ", ", w->rpc.port);
-    sc_put_json_field(b, "webuiaddress", w->web.host[0] ? SC_F("http://%.200s:%" PRIu32, w->web.host, w->web.port) : "");
+    const char *web = web_url(&w->web, "", (char[300]){0});
+    sc_put_json_field(b, "webuiaddress", web ? web : "");
     sc_put_fmt(b, "\"cores\" : %" PRIu32 ", \"coresused\" : %" PRIu32 ", \"coresfree\" : %" PRIu32 ", ", w->cores, w->cores_used,
                w->cores > w->cores_used ? w->cores - w->cores_used : 0);
     sc_put_fmt(b, "\"memory\" : %" PRIu64 ", \"memoryused\" : %" PRIu64 ", \"memoryfree\" : %" PRIu64 ", ", w->memory / MIB, w->memory_used / MIB,

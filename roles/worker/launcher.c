@@ -6,12 +6,14 @@
 #include <pthread.h>
 #include <signal.h>
 #include <sys/eventfd.h>
+#include <sys/file.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #include "forker.h"
+#include "last_error.h"
 #include "roles/common/proto/start.h"
 
 enum job { START, REAP };
@@ -30,6 +32,7 @@ struct child {
     pid_t pid;
     int pidfd, lifeline; /* -1: none */
     int code;
+    char last_error[SC_LAST_ERROR_CHARS];
     struct sc_error *why;
     struct sc_watch *watch;
     struct sc_timer *kill_timer;
@@ -90,6 +93,7 @@ static struct sc_error *prepare(struct child *c, struct sc_fork *s, int ends[2],
     if (!make_dir(c->dir)) return SC_ERR(IO, {"action", "create the directory"}, {"path", c->dir}, {"reason", strerror(errno)});
     if ((s->fds[1] = open_in(c->dir, "stdout")) < 0 || (s->fds[2] = open_in(c->dir, "stderr")) < 0)
         return SC_ERR(IO, {"action", "write to"}, {"path", c->dir}, {"reason", strerror(errno)});
+    (void)flock(s->fds[1], LOCK_SH | LOCK_NB); /* held as long as the child has the file open: see cleanup.h */
     int start = -1;
     SC_TRY(sc_start_write(c->start, c->start_bytes, &start));
     s->fds[4] = high(start);
@@ -144,6 +148,7 @@ static void reap(struct child *c) {
     tell_process(c, 0);
     c->code = sc_forker_bury(c->l->forker, c->pid);
     c->pid = 0;
+    if (c->code) sc_last_error_read(c->dir, c->last_error);
 }
 
 static void *launcher_thread(void *arg) {
@@ -232,6 +237,7 @@ static void ended(struct child *c) {
     int code = c->code;
     struct sc_error *why = c->why;
     c->why = NULL;
+    if (c->last_error[0] && !c->asked && l->ev.last_error) l->ev.last_error(l->ev.arg, number, c->last_error);
     child_free(c);
     l->ev.ended(l->ev.arg, number, code, why);
 }
@@ -281,6 +287,14 @@ static bool inherited(const char *var) {
     return true;
 }
 
+/* Of two entries with one name, getenv finds the first but a shell takes the last. */
+static bool is_overridden(const char *var, const char *const *env) {
+    size_t n = strcspn(var, "=") + 1;
+    for (; env && *env; env++)
+        if (!strncmp(var, *env, n)) return true;
+    return false;
+}
+
 extern char **environ;
 
 static bool copy(struct child *c, const struct sc_launch *w) {
@@ -301,9 +315,11 @@ static bool copy(struct child *c, const struct sc_launch *w) {
     sc_forker_mark(c->l->forker, c->number, mark);
     if (!(c->env[k++] = sc_arena_strdup(&c->mem, mark))) return false;
     for (size_t i = 0; w->env && w->env[i]; i++)
-        if (!(c->env[k++] = sc_arena_strdup(&c->mem, w->env[i]))) return false;
+        if (inherited(w->env[i]) && !(c->env[k++] = sc_arena_strdup(&c->mem, w->env[i]))) return false;
     for (size_t i = 0; environ[i]; i++)
-        if (inherited(environ[i]) && !(c->env[k++] = sc_arena_strdup(&c->mem, environ[i]))) return false;
+        if (inherited(environ[i]) && !is_overridden(environ[i], w->env) &&
+            !(c->env[k++] = sc_arena_strdup(&c->mem, environ[i])))
+            return false;
     return true;
 }
 

@@ -30,6 +30,8 @@ struct sc_launcher_events {
     /* On the launcher's thread, so that meters miss nothing: the process is there, and its program will run when this returns. pid 0: it
      * has ended, and its number is about to be given back. May be NULL. */
     void (*process)(void *arg, uint64_t child, int pid);
+    /* Before `ended`, if it failed unasked and left a message on its standard error (last_error.h). May be NULL. */
+    void (*last_error)(void *arg, uint64_t child, const char *text);
 };
 
 /* `mark` names this worker's children (its storage id); what carries it and is older is killed first. service: the socket of

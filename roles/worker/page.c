@@ -17,7 +17,7 @@ static void put_children(struct sc_buf *b, const char *heading, const char *none
         if (ended) {
             sc_page_number(b, "%" PRIu32, c->cores);
             sc_page_number(b, "%s", c->usage.known ? SC_TIME_TEXT((sc_ms)(c->usage.now.cpu_us / 1000)) : "–");
-            sc_page_long(b, "%s", c->killed[0] ? c->killed : "the process exited");
+            sc_page_long(b, "%s", c->killed[0] ? c->killed : c->last_error[0] ? c->last_error : "the process exited");
         } else {
             sc_page_badge(b, c->killed[0] ? SC_TONE_WARN : c->running ? SC_TONE_GOOD : SC_TONE_PLAIN, c->killed[0] ? "STOPPING" : c->running ? "RUNNING" : "STARTING");
             sc_page_usage(b, &c->usage, c->cores, c->memory);

@@ -1,18 +1,19 @@
 #include "run.h"
 
 #include <limits.h>
-#include <sched.h>
 #include <sys/sysinfo.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "blocks.h"
+#include "cleanup.h"
 #include "launcher.h"
 #include "metering.h"
 #include "metrics/prometheus/prometheus.h"
 #include "net/daemon/daemon.h"
 #include "net/gossip/node.h"
 #include "net/rpc/rpc.h"
+#include "roles/common/conf/machine.h"
 #include "roles/common/proto/master_url.h"
 #include "roles/common/shuffle/shuffle_files.h"
 #include "storage.h"
@@ -27,6 +28,7 @@ struct role {
     struct sc_shuffle_service *blocks;
     struct sc_launcher *launcher;
     struct sc_metering metering;
+    struct sc_cleanup cleanup;
     struct sc_registry metrics;
     struct sc_process process;
     struct sc_rpc_traffic traffic;
@@ -35,8 +37,7 @@ struct role {
     struct sc_rpc_server *server;
     struct sc_rpc_hello hello;
     struct sc_node *node;
-    struct sc_http_server *web;
-    char web_url[64];
+    struct sc_site web;
     struct sc_timer *timer;
     struct sc_hook flush;
     char program[PATH_MAX];
@@ -115,6 +116,12 @@ static void on_running(void *arg, uint64_t child, int pid) {
     sc_peers_flush(&r->peers);
 }
 
+static void on_last_error(void *arg, uint64_t child, const char *text) {
+    struct role *r = arg;
+    sc_daemon_say(&r->d, "an executor failed: %s", text);
+    sc_worker_last_error(r->w, child, text);
+}
+
 static void on_ended(void *arg, uint64_t child, int code, struct sc_error *why) {
     struct role *r = arg;
     if (why) {
@@ -154,6 +161,7 @@ struct cleaning {
 static void clean(void *arg) {
     const struct cleaning *c = arg;
     sc_shuffle_remove(c->storage->roots, c->storage->n_roots, c->app_id, c->all ? NULL : &c->some);
+    if (c->all) sc_cleanup_mark_finished(c->storage->work_dir, c->app_id);
 }
 
 static void clean_later(struct role *r, const struct sc_worker_order *o) {
@@ -277,22 +285,18 @@ static struct sc_error *serve(struct role *r) {
     sc_registry_add(&r->metrics, collect_blocks, r);
     sc_registry_add(&r->metrics, sc_rpc_collect, r->server);
     sc_registry_add(&r->metrics, sc_node_collect, r->node);
-    SC_TRY(sc_http_add(r->web, routes, SC_COUNTOF(routes), r));
-    return sc_prometheus_serve(r->web, &r->metrics);
+    SC_TRY(sc_http_add(r->web.server, routes, SC_COUNTOF(routes), r));
+    return sc_prometheus_serve(r->web.server, &r->metrics);
 }
 
 /* ---- life --------------------------------------------------------------------------------------------------------------- */
 
-static uint32_t processors(void) {
-    cpu_set_t set;
-    return sched_getaffinity(0, sizeof set, &set) == 0 ? (uint32_t)CPU_COUNT(&set) : 1;
-}
-
-static uint64_t spare_memory(void) {
+static uint64_t spare_memory(const struct sc_machine_scope *scope) {
     struct sysinfo i;
     const uint64_t gib = (uint64_t)1 << 30;
     uint64_t total = sysinfo(&i) == 0 ? (uint64_t)i.totalram * i.mem_unit : 0;
-    return total > 2 * gib ? total - gib : gib;
+    uint64_t usable = sc_machine_usable_memory(sc_machine_memory_limit(scope));
+    return SC_MIN(total > 2 * gib ? total - gib : gib, usable);
 }
 
 static void find_program(struct role *r) {
@@ -313,17 +317,21 @@ static struct sc_error *new_machine(struct role *r, const char *host, const char
     if (gmtime_r(&at, &tm)) (void)!strftime(stamp, sizeof stamp, "%Y%m%d%H%M%S", &tm);
     snprintf(id, sizeof id, "worker-%s-%.200s-%u", stamp, public_host, port);
     memcpy(&seed, r->d.instance, sizeof seed);
+    /* The launcher service runs executors in its own cgroup, so the limits of the worker's unit do not bind them. */
+    const struct sc_machine_scope scope = {.ancestors_only = r->o.launcher != NULL};
     struct sc_worker_options w = {.worker_id = id, .storage_id = r->storage.id, .instance = r->d.instance, .host = host, .rpc = SC__ADDRESS__INIT,
-                                  .blocks = SC__ADDRESS__INIT, .web = SC__ADDRESS__INIT, .cores = r->o.cores ? r->o.cores : processors(),
-                                  .memory = r->o.memory ? r->o.memory : spare_memory(), .n_masters = r->n_masters, .roots = r->storage.roots,
+                                  .blocks = SC__ADDRESS__INIT, .web = SC__ADDRESS__INIT, .cores = r->o.cores ? r->o.cores : sc_machine_cores(&scope),
+                                  .memory = r->o.memory ? r->o.memory : spare_memory(&scope), .n_masters = r->n_masters, .roots = r->storage.roots,
                                   .n_roots = r->storage.n_roots, .apps_found = r->storage.apps, .n_apps_found = r->storage.n_apps, .seed = seed};
     w.rpc.host = w.blocks.host = (char *)(uintptr_t)public_host;
     w.rpc.port = port, w.blocks.port = blocks_port;
-    w.web.host = (char *)"127.0.0.1", w.web.port = web_port;
+    w.web.host = w.rpc.host;
+    w.web.port = web_port;
+    w.web.tls = r->web.tls;
     SC_TRY(sc_worker_new(&w, now(r), &r->w));
     sc_daemon_say(&r->d, "starting worker with %" PRIu32 " cores, %.1f GiB RAM; work directory %s", w.cores, (double)w.memory / (1 << 30), r->storage.work_dir);
     const struct sc_gossip_record self = {.name = sc_str_c(id), .role = SC_STR("worker"), .rpc_host = sc_str_c(public_host), .rpc_port = port,
-                                          .web_host = SC_STR("127.0.0.1"), .web_port = web_port, .cores = w.cores, .memory = w.memory};
+                                          .web_host = sc_str_c(public_host), .web_port = web_port, .cores = w.cores, .memory = w.memory};
     return sc_node_begin(r->node, &self);
 }
 
@@ -337,7 +345,7 @@ static void warn_of_loopback(const struct role *r, const char *host) {
 
 static struct sc_error *begin(struct role *r, char address[300]) {
     const char *host = r->o.host ? r->o.host : "127.0.0.1", *public_host = r->o.public_host ? r->o.public_host : host;
-    uint16_t port, blocks_port, web_port, gossip_port;
+    uint16_t port, blocks_port, gossip_port;
     find_program(r);
     SC_TRY(sc_master_url_parse(r->o.masters, "the command line", r->masters, &r->n_masters));
     warn_of_loopback(r, host);
@@ -346,7 +354,8 @@ static struct sc_error *begin(struct role *r, char address[300]) {
     SC_TRY(sc_daemon_begin(&r->d, r->o.key_file));
     r->metering = (struct sc_metering){.measured = on_measured, .without_ebpf = on_no_ebpf, .arg = r, .service = r->o.launcher};
     SC_TRY(sc_metering_begin(&r->metering, r->d.loop));
-    SC_TRY(sc_launcher_new(r->d.loop, r->storage.id, r->o.launcher, &(struct sc_launcher_events){on_running, on_ended, r, on_process}, &r->launcher));
+    const struct sc_launcher_events events = {on_running, on_ended, r, on_process, on_last_error};
+    SC_TRY(sc_launcher_new(r->d.loop, r->storage.id, r->o.launcher, &events, &r->launcher));
     SC_TRY(sc_shuffle_service_new(r->d.keys, host, r->storage.roots, r->storage.n_roots, &r->blocks, &blocks_port));
     const struct sc_node_options node = {.loop = r->d.loop, .keys = r->d.keys, .instance = r->d.instance, .host = host, .public_host = public_host,
                                          .port = r->o.gossip_port, .program = r->program, .changed = on_member, .say = on_gossip_says, .arg = r};
@@ -356,13 +365,16 @@ static struct sc_error *begin(struct role *r, char address[300]) {
     snprintf(r->hello.instance, sizeof r->hello.instance, "%s", r->d.instance);
     const struct sc_rpc_options rpc = rpc_options(r);
     SC_TRY(sc_rpc_listen(&rpc, host, r->o.port, on_opened, r, &r->server, &port));
-    SC_TRY(sc_daemon_web(&r->d, r->o.web_port, &r->web, &web_port));
-    snprintf(r->web_url, sizeof r->web_url, "http://127.0.0.1:%u", web_port);
-    SC_TRY(new_machine(r, host, public_host, port, blocks_port, web_port));
+    r->web = (struct sc_site){.settings = r->o.web, .host = host, .public_host = public_host};
+    SC_TRY(sc_daemon_web(&r->d, &r->web, r->o.web_port));
+    SC_TRY(new_machine(r, host, public_host, port, blocks_port, r->web.port));
     SC_TRY_ALLOC(r->timer = sc_timer_new(r->d.loop, on_time, r));
     r->peers = (struct sc_peers){.message = on_message, .closed = on_closed, .settled = on_settled, .arg = r, .outbox = sc_worker_outbox(r->w)};
     r->flush = (struct sc_hook){.fn = on_flush, .arg = r};
     sc_timer_start(r->timer, 0, 0);
+    r->cleanup = (struct sc_cleanup){.daemon = &r->d, .worker = r->w, .work_dir = r->storage.work_dir,
+                                     .ttl_ms = r->o.cleanup_ttl_ms};
+    if (r->o.cleanup_interval_ms) SC_TRY(sc_cleanup_start(&r->cleanup, r->o.cleanup_interval_ms));
     snprintf(address, 300, "%s:%u", public_host, port);
     return serve(r);
 }
@@ -375,12 +387,13 @@ struct sc_error *sc_worker_run(const struct sc_worker_run *o) {
     r->d = (struct sc_daemon){.stop = on_stop, .rekeyed = on_rekeyed, .say = say, .arg = r, .role = "worker"};
     struct sc_error *e = begin(r, address);
     if (!e) {
-        sc_daemon_ready(&r->d, "listening at %s, status at %s", address, r->web_url);
-        if (o->ready) o->ready(o->arg, address, r->web_url);
+        sc_daemon_ready(&r->d, "listening at %s, status at %s", address, r->web.url);
+        if (o->ready) o->ready(o->arg, address, r->web.url);
         sc_loop_run(r->d.loop);
     }
     r->peers.settled = NULL; /* nothing is ordered any more */
-    sc_http_server_free(r->web);
+    sc_cleanup_stop(&r->cleanup);
+    sc_site_close(&r->web);
     sc_launcher_free(r->launcher);
     sc_rpc_server_free(r->server);
     sc_node_free(r->node);

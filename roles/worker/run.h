@@ -3,16 +3,19 @@
 #define SC_WORKER_RUN_H
 
 #include "base/error.h"
+#include "base/web.h"
 
 struct sc_worker_run {
     const char *masters;     /* spark://HOST:PORT[,HOST:PORT] */
     const char *host;        /* to listen on, for its executors too; NULL: 127.0.0.1 */
     const char *public_host; /* under which others reach it; NULL: host */
     uint16_t port;           /* 0: any free one */
-    uint16_t web_port;       /* of the status page, on loopback; the next free one when it is taken */
+    uint16_t web_port;       /* of the status page; the next free one when it is taken */
+    struct sc_web_settings web;
     uint16_t gossip_port;    /* of membership; the next free one when it is taken, 0: any free one */
-    uint32_t cores;          /* 0: all that this process may use */
-    uint64_t memory;         /* bytes; 0: the machine's less 1 GiB, at least 1 GiB */
+    uint32_t cores;          /* 0: all that affinity and cgroups allow */
+    uint64_t memory;         /* bytes; 0: the machine's less 1 GiB, at least 1 GiB, within the cgroup's limit */
+    int64_t cleanup_interval_ms, cleanup_ttl_ms; /* cleanup.h; interval 0: application directories never expire */
     const char *work_dir;    /* storage.h */
     const char *const *local_dirs; /* for shuffle and scratch files; none: below work_dir */
     size_t n_local_dirs;

@@ -15,6 +15,7 @@ struct child { /* an executor's process */
     uint32_t executor_id, cores;
     bool running;
     char killed[128]; /* why; empty: it was not */
+    char last_error[768]; /* from its standard error, if it failed */
     char app_name[128], user[64];
     struct sc_usage_track usage;
 };

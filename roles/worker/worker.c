@@ -234,6 +234,8 @@ static const char *describe(const struct child *c, int code, const struct sc_err
     } else {
         snprintf(buf, cap, "Command exited with code %d", code);
     }
+    size_t n = strlen(buf);
+    if (c->last_error[0]) snprintf(buf + n, cap - n, "%s%s", code < 0 ? "; its last output was: " : ": ", c->last_error);
     return buf;
 }
 
@@ -382,6 +384,11 @@ void sc_worker_measured(struct sc_worker *w, struct sc_when now, const struct sc
     }
     if (m.n_executors && w->link == REGISTERED) sc_outbox_send(&w->out, w->master_peer, SC_MSG_WorkerFigures, &m.base);
     sc_arena_free(&a);
+}
+
+void sc_worker_last_error(struct sc_worker *w, uint64_t number, const char *text) {
+    struct child *c = find_child(w, number);
+    if (c) snprintf(c->last_error, sizeof c->last_error, "%s", text);
 }
 
 /* For the status page. */

@@ -68,6 +68,8 @@ void sc_worker_unreachable(struct sc_worker *w, struct sc_when now);
 void sc_worker_message(struct sc_worker *w, struct sc_when now, uint64_t peer, uint32_t type, const ProtobufCMessage *msg);
 void sc_worker_closed(struct sc_worker *w, struct sc_when now, uint64_t peer);
 void sc_worker_running(struct sc_worker *w, struct sc_when now, uint64_t child);
+/* What a child that failed wrote last, before sc_worker_ended: it becomes part of the reason that the driver gets. */
+void sc_worker_last_error(struct sc_worker *w, uint64_t child, const char *text);
 /* code: exit status, or minus the signal. `why`: it could not be started (owned); NULL when it ran. */
 void sc_worker_ended(struct sc_worker *w, struct sc_when now, uint64_t child, int code, struct sc_error *why);
 void sc_worker_tick(struct sc_worker *w, struct sc_when now);

@@ -106,10 +106,35 @@ static void *run_loop(void *arg) {
 
 /* ---- starting and stopping -------------------------------------------------------------------------------------------- */
 
+/* The application fails only after ten of these, which takes minutes where a firewall drops packets. */
+static void on_start_failed(void *arg, const char *reason) {
+    const struct sc_app *a = arg;
+    sc_warn(a->o.warner, "An executor failed to start: %s", reason);
+}
+
+/* The spark.executorEnv.* settings; keys and values are NUL-terminated. */
+static struct sc_error *executor_environment(struct sc_app *a, struct sc_core_options *o) {
+    const struct sc_str prefix = SC_STR("spark.executorEnv.");
+    const struct sc_map *values = &a->o.conf->values;
+    struct sc_option *found = SC_NEW_N(&a->mem, struct sc_option, values->n + 1);
+    SC_TRY_ALLOC(found);
+    o->conf = found;
+    for (uint32_t i = 0; i < values->n; i++) {
+        const struct sc_map_entry *entry = &values->entries[i];
+        if (!entry->value || !sc_str_starts(entry->key, prefix)) continue;
+        struct sc_str key = sc_arena_str(&a->mem, entry->key);
+        SC_TRY_ALLOC(key.p);
+        if (key.n == prefix.n || strchr(key.p, '='))
+            return SC_ERR(INVALID_ARGUMENT, {"what", key.p}, {"reason", "not a valid environment variable name"});
+        found[o->n_conf++] = (struct sc_option){key, sc_str_c(entry->value)};
+    }
+    return NULL;
+}
+
 static struct sc_error *make_core(struct sc_app *a) {
     const struct sc_conf *c = a->o.conf;
     struct sc_core_options o = {
-        .name = a->o.name, .host = "127.0.0.1", .app_id = a->o.master ? NULL : a->app_id,
+        .name = a->o.name, .host = a->host, .app_id = a->o.master ? NULL : a->app_id,
         .cores_max = (uint32_t)sc_conf_int(c, SC_K_CORES_MAX), .executor_cores = (uint32_t)sc_conf_int(c, SC_K_EXECUTOR_CORES),
         .executors_max = (uint32_t)sc_conf_int(c, SC_K_EXECUTOR_INSTANCES),
         .alone_ms = sc_conf_int(c, SC_K_NETWORK_TIMEOUT),
@@ -117,11 +142,12 @@ static struct sc_error *make_core(struct sc_app *a) {
         .limits = {.max_failures = a->o.max_failures ? a->o.max_failures : (uint32_t)sc_conf_int(c, SC_K_TASK_MAX_FAILURES), .max_stage_attempts = 4,
                    .max_partition_bytes = (uint64_t)sc_conf_int(c, SC_K_MAX_PARTITION_BYTES), .coalesce_bytes = (uint64_t)sc_conf_int(c, SC_K_ADVISORY_PARTITION_BYTES)},
         .bus = &a->bus, .web_port = sc_app_web_port(a), .done = on_done, .connect_worker = sc_app_connect_worker, .removed = on_removed, .forget = a->o.master ? NULL : on_forget, .arg = a};
-    const char *host = sc_conf_str(c, SC_K_DRIVER_HOST), *user = getenv("USER");
-    if (host) o.host = host;
+    const char *user = getenv("USER");
+    o.web_tls = sc_conf_str(c, SC_K_UI_CERTIFICATE) != NULL;
+    o.start_failed = on_start_failed;
     o.user = user ? user : "root";
     if (a->o.master) {
-        SC_TRY(sc_app_cluster_start(a));
+        SC_TRY(executor_environment(a, &o));
         o.port = a->port;
         memcpy(o.app_key, a->app_key, sizeof o.app_key);
     }
@@ -138,6 +164,8 @@ static struct sc_error *start(struct sc_app *a) {
     a->peers.closed = on_closed;
     a->peers.arg = a;
     if (a->o.bus) a->bus = *a->o.bus;
+    SC_TRY(sc_app_choose_addresses(a));
+    if (a->o.master) SC_TRY(sc_app_cluster_start(a));
     SC_TRY(sc_app_web_start(a));
     SC_TRY(make_core(a));
     a->peers.outbox = sc_core_outbox(a->core);

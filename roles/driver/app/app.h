@@ -6,6 +6,7 @@
 #define SC_DRIVER_APP_H
 
 #include "base/transport.h"
+#include "base/warn.h"
 #include "net/loop/loop.h"
 #include "net/secure/keys.h"
 #include "roles/common/conf/conf.h"
@@ -19,6 +20,7 @@ struct sc_app_options { /* borrowed until sc_app_stop has returned */
     const struct sc_conf *conf;
     const char *name;
     const struct sc_bus *bus;         /* called on the loop's thread; may be NULL */
+    const struct sc_warner *warner;   /* called on any thread; may be NULL */
     struct sc_shuffle_env shuffle;    /* to read stored results; app_id is set by the application */
 
     /* Local mode: called once on the loop's thread; gives the executor its end of a link. */

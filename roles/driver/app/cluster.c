@@ -20,7 +20,6 @@ static const struct sc_link_events *executor_opened(void *arg, struct sc_link *l
 
 struct sc_error *sc_app_cluster_start(struct sc_app *a) {
     unsigned char instance[16];
-    SC_TRY(sc_master_url_parse(a->o.master, "the application", a->masters, &a->n_masters));
     if (sodium_init() < 0) return SC_ERR(IO, {"action", "start"}, {"path", "libsodium"}, {"reason", "initialization failed"});
     randombytes_buf(a->app_key, sizeof a->app_key);
     randombytes_buf(instance, sizeof instance);
@@ -30,8 +29,9 @@ struct sc_error *sc_app_cluster_start(struct sc_app *a) {
     SC_TRY(sc_block_client_new(&blocks, &a->blocks));
     a->o.shuffle.remote = (struct sc_block_fetch){sc_block_fetch_one, a->blocks};
     const struct sc_rpc_options o = rpc_options(a, a->app_keys);
-    const char *host = sc_conf_str(a->o.conf, SC_K_DRIVER_HOST);
-    return sc_rpc_listen(&o, host ? host : "127.0.0.1", (uint16_t)sc_conf_int(a->o.conf, SC_K_DRIVER_PORT), executor_opened, a, &a->server, &a->port);
+    uint16_t port = (uint16_t)sc_conf_int(a->o.conf, SC_K_DRIVER_PORT);
+    struct sc_error *e = sc_rpc_listen(&o, a->bind_host, port, executor_opened, a, &a->server, &a->port);
+    return e && !port ? sc_app_listen_error(a, e) : e; /* with any port allowed, the address is at fault */
 }
 
 /* ---- the master ------------------------------------------------------------------------------------------------------- */

@@ -296,6 +296,7 @@ void sc_core_master_up(struct sc_core *c, struct sc_when now, uint64_t peer) {
     driver.host = web.host = (char *)(uintptr_t)c->o.host;
     driver.port = c->o.port;
     web.port = c->o.web_port;
+    web.tls = c->o.web_tls;
     m.driver = &driver;
     m.web = c->o.web_port ? &web : NULL;
     sc_outbox_send(&c->out, peer, SC_MSG_RegisterApplication, &m.base);
@@ -376,6 +377,8 @@ static void on_removed(struct sc_core *c, const Sc__ExecutorRemoved *m) {
     struct exec *x = find_exec(c, m->executor_id);
     bool crashed = m->status == SC__EXECUTOR_STATUS__FAILED || (m->status == SC__EXECUTOR_STATUS__EXITED && m->exit_code);
     if (!x || m->epoch < c->epoch) return;
+    if (crashed && x->phase == GRANTED && m->exit_code >= 0 && c->o.start_failed)
+        c->o.start_failed(c->o.arg, m->reason);
     if (x->phase != GONE)
         exec_gone(c, x, m->reason[0] ? m->reason : "the master removed it", crashed);
     else if (!crashed)

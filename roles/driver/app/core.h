@@ -19,6 +19,7 @@ struct sc_core_options { /* texts are borrowed for the core's life */
     const char *app_id;          /* local mode: there is no master to give one; else NULL */
     const char *host;            /* where executors reach us */
     uint16_t port, web_port;
+    bool web_tls;
     unsigned char app_key[32];   /* of our own making: executors prove themselves with it */
     uint32_t cores_max, executor_cores, executors_max; /* 0: no bound; executor_cores 0: its share of the worker's */
     uint64_t executor_memory;    /* bytes */
@@ -31,6 +32,8 @@ struct sc_core_options { /* texts are borrowed for the core's life */
     /* Please connect to this worker, then call sc_core_worker_up (or not: it is asked again). */
     void (*connect_worker)(void *arg, const char *worker_id, const char *host, uint16_t port);
     void (*removed)(void *arg, struct sc_error *why); /* the master has given the application up, and its jobs have ended; owns why */
+    /* An executor ended with an error before it registered; the master starts another. May be NULL. */
+    void (*start_failed)(void *arg, const char *reason);
     /* Local mode, where no worker does it: remove the files of these stages. May come again for the same. Else NULL. */
     void (*forget)(void *arg, uint32_t first_stage, uint32_t n);
     void *arg;

@@ -43,7 +43,9 @@ struct sc_app {
     bool stopping, running;  /* running: the thread must be joined */
     bool ending;             /* the loop ends with the last link */
     unsigned char app_key[SC_KEY_BYTES];
-    uint16_t port;           /* where executors reach us */
+    const char *host;        /* where executors reach us */
+    uint16_t port;
+    const char *bind_host;   /* where we listen */
     char instance[33];
     struct sc_bus bus;       /* the options' subscribers, and ours */
     struct web *web;         /* web.c; NULL: spark.ui.enabled is false */
@@ -65,6 +67,10 @@ void sc_app_flush(struct sc_app *a); /* after every event for the core: sends, a
 void sc_app_forget(struct sc_app *a, struct wait *w); /* releases the job, frees w */
 void sc_app_result_lost(struct sc_app *a, struct wait *w, uint32_t part, bool given); /* as sc_sched_result_lost; then wait again */
 struct sc_error *sc_app_wait(struct sc_app *a, struct wait *w, const struct sc_cancel *cancel);
+
+/* address.c */
+struct sc_error *sc_app_choose_addresses(struct sc_app *a); /* sets masters, host and bind_host; may look names up */
+struct sc_error *sc_app_listen_error(const struct sc_app *a, struct sc_error *cause); /* adds the remedy */
 
 /* cursor.c: takes over a finished job. */
 struct sc_error *sc_app_cursor(struct sc_app *a, struct wait *w, const struct sc_cancel *cancel, struct sc_cursor **ret);

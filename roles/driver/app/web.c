@@ -1,10 +1,15 @@
 /* The application's page and metrics, at spark.ui.port. Both are made of what the listener bus tells.
  *
  * In a cluster the master is told the port, so the page is there from the start. In local mode it comes after a second: a command that
- * is done by then has not paid for it. An application that gets no port or no web library does without. */
+ * is done by then has not paid for it. An application that gets no port or no web library does without,
+ * and warns. */
+#include <limits.h>
+
 #include "metrics/prometheus/prometheus.h"
 #include "metrics/ui/jobs.h"
+#include "net/http/site.h"
 #include "private.h"
+#include "roles/common/conf/web.h"
 
 enum { LATER_MS = 1000 };
 
@@ -12,10 +17,10 @@ struct web {
     struct sc_jobs *jobs;
     struct sc_registry metrics;
     struct sc_process process;
-    struct sc_http_server *server;
+    struct sc_site site;
+    struct sc_keyring *keys; /* local mode: the cluster key, for the token, if the user has one */
     struct sc_timer *timer;
-    struct sc_error *why; /* its library cannot be loaded */
-    uint16_t port;
+    struct sc_error *why; /* it cannot be served */
 };
 
 static struct sc_error *answer_page(void *arg, const struct sc_http_request *q, struct sc_http_response *ret) {
@@ -35,21 +40,33 @@ static void collect(void *arg, struct sc_snapshot *s) {
 
 static void listen_now(struct sc_app *a) {
     struct web *w = a->web;
-    const struct sc_http_options o = {.loop = a->loop, .option = "--conf spark.ui.port"};
+    const struct sc_keyring *keys = a->o.master ? a->o.keys : w->keys;
     w->process.role = "driver";
     sc_registry_add(&w->metrics, sc_process_collect, &w->process);
     sc_registry_add(&w->metrics, sc_jobs_collect, w->jobs);
     sc_registry_add(&w->metrics, collect, a);
-    struct sc_error *e = sc_http_listen_near(&o, NULL, (uint16_t)sc_conf_int(a->o.conf, SC_K_UI_PORT), &w->server, &w->port);
-    if (!e) e = sc_http_add(w->server, routes, SC_COUNTOF(routes), a);
-    if (!e) e = sc_prometheus_serve(w->server, &w->metrics);
-    sc_error_free(e);
+    if (!w->why) w->why = sc_site_listen(&w->site, a->loop, keys, (uint16_t)sc_conf_int(a->o.conf, SC_K_UI_PORT));
+    if (!w->why) w->why = sc_http_add(w->site.server, routes, SC_COUNTOF(routes), a);
+    if (!w->why) w->why = sc_prometheus_serve(w->site.server, &w->metrics);
+    if (!w->why) return;
+    char text[1024];
+    sc_error_message(w->why, text, sizeof text);
+    sc_warn(a->o.warner, "The web UI is unavailable (spark.ui.enabled=false turns it off): %s", text);
 }
 
-static void load(void *arg) { ((struct sc_app *)arg)->web->why = sc_http_prepare(); }
+static void load(void *arg) {
+    struct sc_app *a = arg;
+    a->web->why = sc_site_prepare(&a->web->site);
+    if (a->o.master) return;
+    /* Local mode requires no key and creates none. Without one, no token is accepted. */
+    char path[PATH_MAX];
+    const char *named = sc_conf_str(a->o.conf, SC_K_KEY_FILE);
+    struct sc_error *e = named ? NULL : sc_keyring_default_path(path, sizeof path);
+    sc_error_free(e ? e : sc_keyring_load(named ? named : path, &a->web->keys));
+}
 static void loaded(void *arg) {
     struct sc_app *a = arg;
-    if (!a->web->why && !a->ending) listen_now(a);
+    if (!a->ending) listen_now(a);
 }
 static void on_time(void *arg) { (void)sc_loop_work(((struct sc_app *)arg)->loop, load, loaded, arg); }
 
@@ -57,10 +74,13 @@ struct sc_error *sc_app_web_start(struct sc_app *a) {
     if (!sc_conf_bool(a->o.conf, SC_K_UI_ENABLED)) return NULL;
     struct web *w = a->web = calloc(1, sizeof *w);
     SC_TRY_ALLOC(w);
+    w->site = (struct sc_site){.settings = sc_conf_web(a->o.conf), .host = a->bind_host, .public_host = a->host,
+                               .option = "--conf spark.ui.port"};
     SC_TRY(sc_jobs_new(&w->jobs));
     if (!sc_bus_subscribe(&a->bus, sc_jobs_event, w->jobs))
         return SC_ERR(INVALID_ARGUMENT, {"what", "Too many event listeners"}, {"reason", SC_F("the web UI allows at most %u others", SC_BUS_MAX - 1)});
     if (a->o.master) {
+        load(a);
         listen_now(a);
         return NULL;
     }
@@ -69,18 +89,20 @@ struct sc_error *sc_app_web_start(struct sc_app *a) {
     return NULL;
 }
 
-uint16_t sc_app_web_port(const struct sc_app *a) { return a->web ? a->web->port : 0; }
+uint16_t sc_app_web_port(const struct sc_app *a) { return a->web ? a->web->site.port : 0; }
 
 void sc_app_web_stop(struct sc_app *a) {
     if (!a->web) return;
-    sc_http_server_free(a->web->server);
+    sc_http_server_free(a->web->site.server); /* load() may still be running: the rest of the site stays */
     sc_timer_free(a->web->timer);
-    a->web->server = NULL;
+    a->web->site.server = NULL;
     a->web->timer = NULL;
 }
 
 void sc_app_web_free(struct sc_app *a) {
     if (!a->web) return;
+    sc_site_close(&a->web->site);
+    sc_keyring_unref(a->web->keys);
     sc_jobs_free(a->web->jobs);
     sc_error_free(a->web->why);
     free(a->web);

@@ -163,19 +163,14 @@ static void too_much_is_refused(void **state) {
     assert_answer("GET /json", NULL, NULL, 200, NULL);
 }
 
-static void beyond_loopback_it_needs_a_certificate(void **state) {
+static void an_invalid_certificate_is_an_error(void **state) {
     (void)state;
     struct sc_loop *l;
     struct sc_http_server *s = NULL;
     assert_null(sc_loop_new(&l));
-    struct sc_error *e = sc_http_listen(&(struct sc_http_options){.loop = l}, "0.0.0.0", 0, &s, NULL);
+    struct sc_error *e = sc_http_listen(&(struct sc_http_options){.loop = l, .certificate = "no", .key = "no"}, NULL, 0, &s, NULL);
     assert_int_equal(e->cls, SC_E_INVALID_ARGUMENT);
     sc_error_free(e);
-    e = sc_http_listen(&(struct sc_http_options){.loop = l, .certificate = "no", .key = "no"}, "0.0.0.0", 0, &s, NULL);
-    assert_int_equal(e->cls, SC_E_INVALID_ARGUMENT);
-    sc_error_free(e);
-    assert_null(sc_http_listen(&(struct sc_http_options){.loop = l, .plain_anywhere = true}, "0.0.0.0", 0, &s, NULL));
-    sc_http_server_free(s);
     sc_loop_free(l);
 }
 
@@ -243,7 +238,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(a_name_that_is_not_ours_gets_nothing, set_up, tear_down),
         cmocka_unit_test_setup_teardown(another_user_of_this_machine_reads_only_what_is_open, set_up, tear_down),
         cmocka_unit_test_setup_teardown(too_much_is_refused, set_up, tear_down),
-        cmocka_unit_test(beyond_loopback_it_needs_a_certificate),
+        cmocka_unit_test(an_invalid_certificate_is_an_error),
         cmocka_unit_test(it_speaks_https),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

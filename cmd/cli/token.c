@@ -1,0 +1,42 @@
+/* sparkc token: the credentials for the web UIs of a cluster. */
+#include "cmd/cmd.h"
+#include "net/http/http.h"
+#include "net/secure/keys.h"
+#include "options.h"
+
+static struct sc_error *print_token(const char *key_file, struct sc_str url) {
+    struct sc_keyring *keys;
+    char token[SC_HTTP_TOKEN_CHARS];
+    SC_TRY(sc_keyring_default(key_file, &keys));
+    sc_http_token(sc_keyring_key(keys, 0), token);
+    sc_keyring_unref(keys);
+    if (sc_str_ends(url, SC_STR("/")))
+        url.n--;
+    if (url.n)
+        printf(SC_STR_FMT "/login?token=", SC_STR_ARG(url));
+    puts(token);
+    return NULL;
+}
+
+int sc_cmd_token(int argc, char **argv) {
+    const char *properties = NULL, *key_file = NULL;
+    const struct sc_opt opts[] = {
+        {"--properties-file", NULL, "FILE", NULL, "file of configuration properties (default: spark-defaults.conf)",
+         &properties},
+        {"--key-file", NULL, "FILE", NULL, "cluster key file (see sparkc keygen)", &key_file},
+    };
+    int n, status = sc_cmd_options(argc, argv, "[OPTIONS] [URL]", opts, SC_COUNTOF(opts), &n);
+    if (status >= 0)
+        return status;
+    if (n > 1)
+        return sc_cmd_usage(argv[0], "unexpected argument '%s' (expected at most one URL)", argv[2]);
+    struct sc_str url = sc_str_c(n ? argv[1] : "");
+    if (n && !sc_str_starts(url, SC_STR("http://")) && !sc_str_starts(url, SC_STR("https://")))
+        return sc_cmd_usage(argv[0], "'%s' is not the URL of a web UI, such as https://HOST:8080", argv[1]);
+    struct sc_conf conf = {0};
+    struct sc_error *e = sc_cmd_defaults(&conf, properties);
+    if (!e)
+        e = print_token(key_file ? key_file : sc_conf_str(&conf, SC_K_KEY_FILE), url);
+    sc_conf_free(&conf);
+    return e ? sc_cmd_fail(e) : 0;
+}
