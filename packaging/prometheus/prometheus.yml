@@ -1,4 +1,4 @@
-# Scrapes sparkc on the same machine as Prometheus. /metrics requires no authentication on loopback.
+# Scrapes sparkc on the same machine as Prometheus. For other machines, use their --host addresses.
 global:
   scrape_interval: 15s
 

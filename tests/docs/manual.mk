@@ -1,2 +1,2 @@
 # The manual's examples use curl: test_manual.py.
-DEPS_TEST += curl
+DEPS_TEST += curl iproute2 openssl

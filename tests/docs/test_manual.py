@@ -8,6 +8,7 @@ A fenced block is treated by its language, and by a comment on the line before i
     <!-- test: retry -->         The console block observes daemons, so it is repeated until it matches.
     <!-- test: file NAME -->     The block is saved as NAME for later commands.
     <!-- not run: REASON -->     The block is an example that cannot run here.
+    <!-- test: on HOST… -->      The block belongs to a recipe for several machines, which test_hosts.py runs.
     ```text                      Not an example.
 
 Any other block fails. The blocks of a page share one shell and one scratch directory with its own cluster key. Default
@@ -178,7 +179,9 @@ def run_block(shell, block):
 
 def run_examples(text):
     """Yields (line, failure or None) for each example. Later ones depend on earlier ones, so a failure is the last."""
-    blocks = [b for b in blocks_of(text) if b.language != "text" and not b.marker.startswith("not run: ")]
+    blocks = [
+        b for b in blocks_of(text) if b.language != "text" and not b.marker.startswith(("not run: ", "test: on "))
+    ]
     with (
         tempfile.TemporaryDirectory(prefix="sparkc-manual-") as directory,
         contextlib.closing(Shell(Path(directory), "".join(b.text for b in blocks))) as shell,

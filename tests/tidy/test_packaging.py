@@ -72,6 +72,23 @@ def packages_depend_on_libraries_loaded_by_name(tmp):
     assert not missing, f"add to LAZY_LIBS in packaging/deps.mk: {missing}"
 
 
+def library_names_come_from_the_build(tmp):
+    sources = [p for top in ("cmd", "metrics", "net", "roles") for p in (ROOT / top).rglob("*.[ch]")]
+    literal = [str(p) for p in sources if re.search(r'"lib[\w-]+\.so[."]', p.read_text())]
+    assert not literal, f"add the library to LAZY_LIBS in packaging/deps.mk and use its SC_SONAME_ macro: {literal}"
+
+
+def packages_require_lazy_libraries_and_time_zones(tmp):
+    rpm_names = {"BROTLIENC": "libbrotli", "BZ2": "bzip2-libs", "CRYPTO": "openssl-libs", "SSL": "openssl-libs",
+                 "ICUI18N": "libicu", "ICUUC": "libicu", "LZMA": "xz-libs", "NANOMSG": "nanomsg", "PCRE2_8": "pcre2",
+                 "SYSTEMD": "systemd-libs"}
+    lazy = re.findall(r"SC_SONAME_(\w+)", (BUILD / "gen/sonames.h").read_text())
+    required = " ".join(re.findall(r"^Requires:(.*)", (PACKAGING / "rpm/sparkc.spec").read_text(), re.M)).split()
+    missing = {"tzdata", *(rpm_names.get(name, f"lib{name.lower()}") for name in lazy)} - set(required)
+    assert lazy and not missing, f"add to Requires in sparkc.spec: {missing}"
+    assert re.search(r"^Depends: .*\btzdata\b", (PACKAGING / "deb/control").read_text(), re.M)
+
+
 def packages_build_with_what_make_deps_installs(tmp):
     deps = set(re.findall(r"\b(lib[\w-]+-dev)\b", (PACKAGING / "deps.mk").read_text())) - {"libcmocka-dev"}
     control = set(re.findall(r"\b(lib[\w-]+-dev)\b", (PACKAGING / "deb/control").read_text())) - {"libsparkc-dev"}
@@ -81,7 +98,8 @@ def packages_build_with_what_make_deps_installs(tmp):
 def main():
     failed = 0
     for test in (installed_files_work, units_are_hardened, metrics_that_rules_and_dashboards_name_exist, prometheus_accepts_its_configuration,
-                 packages_depend_on_libraries_loaded_by_name, packages_build_with_what_make_deps_installs):
+                 packages_depend_on_libraries_loaded_by_name, packages_build_with_what_make_deps_installs,
+                 library_names_come_from_the_build, packages_require_lazy_libraries_and_time_zones):
         name = test.__name__.replace("_", " ")
         with tempfile.TemporaryDirectory(prefix="sc-packaging-") as tmp:
             try:

@@ -43,7 +43,7 @@ bool sc_locale_is_default(struct sc_str tag) {
 static struct sc_error *icu_open(struct icu *icu, struct sc_str tag) {
     /* It stays loaded with its cache of locale data, which every task of a scan asks for. */
     const int flags = RTLD_NOW | RTLD_LOCAL | RTLD_NODELETE;
-    *icu = (struct icu){.lib = dlopen("libicui18n.so." QUOTE(U_ICU_VERSION_MAJOR_NUM), flags)};
+    *icu = (struct icu){.lib = dlopen(SC_SONAME_ICUI18N, flags)};
     bool ok = icu->lib != NULL;
 #define F(member, symbol)                                                                         \
     icu->member = ok ? (__typeof__(icu->member))(uintptr_t)dlsym(icu->lib, QUOTE(symbol)) : NULL; \
