@@ -7,6 +7,8 @@
 #include <unicode/ures.h>
 #include <unicode/ustring.h>
 
+#include "sonames.h"
+
 #define NAME_UNITS 96
 
 /* ICU's headers rename each function to one with the major version, which the second macro expands. */

@@ -316,7 +316,9 @@ static bool parse_intersected(struct parser *p, struct sc_rx_set *set) {
 
 static bool accept_intersection(struct parser *p) {
     size_t start = p->at;
-    if (accept(p, '&') && accept(p, '&'))
+    if (!accept(p, '&'))
+        return false;
+    if (accept(p, '&'))
         return true;
     p->at = start;
     return false;
