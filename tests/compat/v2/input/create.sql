@@ -157,10 +157,12 @@ CREATE FUNCTION lenient_int(s STRING) RETURNS INT RETURN CAST(s AS INT);
 -- The tables of interrupted.txt
 CREATE TABLE crashed.appended (id BIGINT) PARTITIONED BY (p BIGINT);
 INSERT INTO crashed.appended VALUES (-1, 0);
+ALTER TABLE crashed.appended ADD PARTITION (p = 1) PARTITION (p = 2) PARTITION (p = 3);
 CREATE TABLE crashed.overwritten (id BIGINT) CLUSTERED BY (id) INTO 3 BUCKETS;
 INSERT INTO crashed.overwritten VALUES (-1);
 CREATE TABLE crashed.staged (id BIGINT) PARTITIONED BY (p BIGINT);
 INSERT INTO crashed.staged VALUES (-1, 0);
+ALTER TABLE crashed.staged ADD PARTITION (p = 1);
 CREATE TABLE crashed.dropped AS SELECT -1 AS id;
 
 -- Version 2: partition lists with locations.
