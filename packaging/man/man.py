@@ -10,7 +10,8 @@ SPARKC, VERSION = sys.argv[1:]
 
 def roff(text):
     """Plain text: backslashes and hyphens as they are, no line taken for a request."""
-    return re.sub(r"^([.'])", r"\\&\1", text.replace("\\", "\\e").replace("-", "\\-").replace("`", "\\`"), flags=re.M)
+    text = re.sub(r"^([.'])", r"\\&\1", text.replace("\\", "\\e").replace("-", "\\-").replace("`", "\\`"), flags=re.M)
+    return re.sub(r"[^\x00-\x7f]", lambda m: f"\\[u{ord(m[0]):04X}]", text)  # troff does not read UTF-8
 
 
 def usage(*words):
@@ -34,7 +35,7 @@ def options(command, lines, told):
     """The options of a command; a group of them that another has too is told once."""
     groups = [["", []]]
     for line in lines:
-        m = re.match(r"\s+((?:-\w, )?--\S+(?: \S+)?)\s{2,}(.*)", line)
+        m = re.match(r"\s+((?:-\w, )?--\S+(?: [A-Z=]+)?)\s+(.*)", line)
         if m:
             groups[-1][1].append(option(*m.groups()))
         elif line.endswith(":"):
