@@ -53,8 +53,12 @@ static void measure(const struct sc_rx_node *node, struct sc_rx_extent *earlier,
             extend(earlier, *recent);
             extend(earlier, choice_extent(node));
             *recent = (struct sc_rx_extent){0};
-        } else if (node->kind == SC_RX_GROUP || node->kind == SC_RX_ATOMIC) {
+        } else if (node->kind == SC_RX_GROUP) {
             measure(node->body, earlier, recent);
+        } else if (node->kind == SC_RX_ATOMIC) {
+            struct sc_rx_extent inner = {0};
+            measure(node->body, &inner, recent);
+            extend(recent, inner);
         } else if (node->kind == SC_RX_REPEAT_SET) {
             extend_repeated(recent, (struct sc_rx_extent){1, 1, false, false}, node);
         } else if (node->kind == SC_RX_REPEAT) {
@@ -120,13 +124,14 @@ struct place {
     bool repeated;
     bool in_lookbehind;
     /* Java does not undo what is captured within a part that it never backtracks into; PCRE2 does. */
-    bool independent;
+    unsigned independent;       /* the number of such parts around */
     struct sc_rx_set *consumed; /* of the nearest lookbehind, or NULL */
 };
 
 struct analysis {
     struct sc_rx_tree *tree;
-    bool *closed; /* by group: it ends before the node being visited */
+    uint32_t n_lasting_captures; /* groups within an independent part of an independent part */
+    bool *closed;                /* by group: it ends before the node being visited */
 };
 
 static bool visit_sequence(struct analysis *a, struct sc_rx_node *node, struct place place);
@@ -135,7 +140,7 @@ static bool visit_repeat(struct analysis *a, struct sc_rx_node *node, struct pla
     struct sc_rx_tree *t = a->tree;
     struct place inner = place;
     inner.repeated = true;
-    inner.independent |= node->kind == SC_RX_REPEAT;
+    inner.independent += node->kind == SC_RX_REPEAT;
     bool empty = visit_sequence(a, node->body, inner);
     bool star_or_plus = node->min <= 1 && node->max == SC_RX_UNBOUNDED;
     node->memoize = node->greed == SC_RX_GREEDY && node->max == SC_RX_UNBOUNDED && !place.repeated &&
@@ -145,16 +150,20 @@ static bool visit_repeat(struct analysis *a, struct sc_rx_node *node, struct pla
     /* PCRE2 misjudges where a match can start when the pattern has a group that is repeated zero times. */
     t->pcre_differs |= node->max == 0;
     t->pcre_groups_differ |= node->group && (place.repeated || place.independent);
+    a->n_lasting_captures += node->group && place.independent > 1;
     a->closed[node->group] = true;
     return empty || node->min == 0;
 }
 
 static void visit_lookaround(struct analysis *a, struct sc_rx_node *node, struct place place) {
     bool behind = node->kind == SC_RX_LOOKBEHIND;
-    place.independent = true;
+    place.independent++;
     place.in_lookbehind |= behind;
     place.consumed = behind ? &node->set : NULL;
+    uint32_t lasting_before = a->n_lasting_captures;
     visit_sequence(a, node->body, place);
+    if (behind && a->n_lasting_captures > lasting_before) /* even a hopeless attempt leaves captures behind */
+        sc_rx_set_add(&a->tree->cx, &node->set, 0, SC_RX_CHAR_MAX);
     sc_rx_set_finish(&node->set);
     if (behind && !node->by_code_point && node->set.n && node->set.v[node->set.n - 1].last >= 0xd800)
         a->tree->pcre_differs_beyond_bmp = true;
@@ -193,7 +202,8 @@ static bool visit(struct analysis *a, struct sc_rx_node *node, struct place plac
     case SC_RX_GROUP:
     case SC_RX_ATOMIC:
         t->pcre_groups_differ |= node->group && place.independent;
-        place.independent |= node->kind == SC_RX_ATOMIC;
+        a->n_lasting_captures += node->group && place.independent > 1;
+        place.independent += node->kind == SC_RX_ATOMIC;
         empty = visit_sequence(a, node->body, place);
         a->closed[node->group] = true;
         return empty;
@@ -220,7 +230,7 @@ static bool visit_sequence(struct analysis *a, struct sc_rx_node *node, struct p
 }
 
 void sc_rx_analyze(struct sc_rx_tree *t) {
-    struct analysis a = {t, sc_rx_alloc(&t->cx, (size_t)t->n_groups + 1, sizeof(bool))};
+    struct analysis a = {t, 0, sc_rx_alloc(&t->cx, (size_t)t->n_groups + 1, sizeof(bool))};
     if (!a.closed)
         return;
     visit_sequence(&a, t->root, (struct place){0});

@@ -225,7 +225,8 @@ static bool matches_behind(struct sc_rx_matcher *m, const struct sc_rx_node *nod
     int64_t farthest = reach(m, node, at);
     int32_t start = at;
     for (int64_t length = 0; length <= farthest && m->steps_left-- > 0; length++) {
-        if (length >= node->min && run(m, node->body, start, at) != FAILED)
+        bool long_enough = length >= node->min || (node->by_code_point && start == 0);
+        if (long_enough && run(m, node->body, start, at) != FAILED)
             return true;
         if (start == 0)
             break;

@@ -285,6 +285,8 @@ static struct sc_rx_set parse_class_item(struct parser *p, bool *ret_latin1) {
     *ret_latin1 = false;
     if (first == NO_CHAR)
         return parse_class_escape(p);
+    if (first == END_OF_PATTERN)
+        return set;
     if (peek(p) != '-' || is_one_of(raw(p, 1), "[]")) {
         sc_rx_add_char(p->cx, &set, first, p->flags, false);
         sc_rx_set_finish(&set);
@@ -314,13 +316,14 @@ static bool parse_intersected(struct parser *p, struct sc_rx_set *set) {
     return any;
 }
 
+/* Under (?x), Java drops a single & that a blank or a comment follows. */
 static bool accept_intersection(struct parser *p) {
-    size_t start = p->at;
     if (!accept(p, '&'))
         return false;
+    size_t after = p->at;
     if (accept(p, '&'))
         return true;
-    p->at = start;
+    p->at -= p->at == after;
     return false;
 }
 
@@ -333,6 +336,7 @@ static struct sc_rx_set parse_class_members(struct parser *p) {
     bool latin1 = false;
     descend(p);
     for (bool first = true; !p->cx->error && (peek(p) != ']' || first); first = false) {
+        bool nested = peek(p) == '[';
         if (peek(p) == END_OF_PATTERN) {
             reject(p, "] is missing");
         } else if (accept_intersection(p)) {
@@ -349,7 +353,7 @@ static struct sc_rx_set parse_class_members(struct parser *p) {
             latin1 = only_latin1 = false;
         } else {
             latin1 = false;
-            operand = peek(p) == '[' ? parse_class(p) : parse_class_item(p, &latin1);
+            operand = nested ? parse_class(p) : parse_class_item(p, &latin1);
             only_latin1 = only_latin1 && latin1;
             sc_rx_set_add_all(p->cx, &all, &operand);
         }

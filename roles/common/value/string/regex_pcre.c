@@ -223,7 +223,9 @@ static void put_node(struct writer *w, const struct sc_rx_node *node) {
         put_group(w, "(?>", node->body);
         break;
     case SC_RX_LOOKAHEAD:
-        put_group(w, node->negated ? "(?!" : "(?=", node->body);
+        /* The alternative that always fails keeps PCRE2 10.42 from taking a first character from the assertion, with
+         * which (?=a)b*a would need two of them. */
+        put_group(w, node->negated ? "(?!" : "(?=(?!)|", node->body);
         break;
     case SC_RX_LOOKBEHIND:
         put_group(w, node->negated ? "(?<!" : "(?<=", node->body);

@@ -130,6 +130,7 @@ static void large_inputs_are_answered_or_refused(void **state) {
          "b",
          0, "0-5;"},
         {"e\\b{g}", "e\u0301e", 0, "3-4;"},
+        {"(?=a)\\R*a", "ba", 0, "1-2;"},
         {"(?:.|)a*^", "b", 0, "0-0;"},
         {"", "😀", 0, "0-0;4-4;"},
         {"(?c)a", "a", 0, "UNSUPPORTED_FEATURE"},
