@@ -10,7 +10,7 @@ import tempfile
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-from harness import WAIT_S, environment  # noqa: E402
+from harness import WAIT_S, environment
 
 BUILD = Path(os.environ.get("SC_BUILD", "build")).resolve()
 

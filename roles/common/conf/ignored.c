@@ -9,7 +9,7 @@ static const struct sc_conf_info others[] = {
 #define SC_UNREGISTERED(name, value, how, text) {.key = (name), .effect = SC_CONF_##how, .default_value = (value)},
 #include "unregistered.def"
 #undef SC_UNREGISTERED
-#define SC_UNSUPPORTED(name, value, how, text)                                                                         \
+#define SC_UNSUPPORTED(name, value, how, text) \
     {.key = (name), .effect = SC_CONF_##how, .default_value = (value), .doc = (text)},
 #include "unsupported.def"
 #undef SC_UNSUPPORTED

@@ -210,7 +210,7 @@ static bool reverse(const struct sc_java_call *c) {
 /* ---- lookup ---- */
 
 static const struct sc_java_method methods[] = {
-#define SC_JAVA_METHOD(class_name, name, parameters, run, variant, of_null)                                            \
+#define SC_JAVA_METHOD(class_name, name, parameters, run, variant, of_null) \
     {class_name, name, parameters, run, variant, of_null},
 #include "java_methods.def"
 #undef SC_JAVA_METHOD
