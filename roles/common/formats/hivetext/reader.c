@@ -1,5 +1,6 @@
 /* Lines to batches. Columns are found by position; missing ones are null and surplus ones are ignored. */
 #include "hivetext.h"
+#include "roles/common/formats/io/recode.h"
 #include "roles/common/formats/io/records.h"
 
 struct reader {
@@ -136,10 +137,12 @@ static struct sc_error *fill(struct sc_records *x, bool *at_end) {
 
 static struct sc_error *reader_reopen(struct sc_scan_reader *base, const struct sc_split *s) {
     struct reader *r = reader_of(base);
+    /* A delimiter can be any byte, and so can a binary value: strings are repaired after the line is split. */
+    struct sc_str encoding = sc_recode_is_utf8(r->options.encoding) ? SC_STR(SC_ENCODING_RAW) : r->options.encoding;
     r->header_left = s->off ? 0 : r->options.header_lines;
     r->lines_ahead = 0;
     sc_window_close(&r->records.window);
-    return sc_window_open(&r->records.window, &r->records.env, s->path, s->file_size, s->mtime_us, r->options.encoding,
+    return sc_window_open(&r->records.window, &r->records.env, s->path, s->file_size, s->mtime_us, encoding,
                           (struct sc_str){0}, s->off, s->len);
 }
 

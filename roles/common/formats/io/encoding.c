@@ -10,6 +10,8 @@ enum sc_sniffing sc_sniffing_of(struct sc_str encoding) {
         return SC_SNIFF_JSON;
     if (sc_str_eqc(encoding, SC_ENCODING_XML))
         return SC_SNIFF_XML;
+    if (sc_str_eqc(encoding, SC_ENCODING_RAW))
+        return SC_SNIFF_RAW;
     return sc_str_eqc(encoding, SC_ENCODING_AUTO) ? SC_SNIFF_AUTO : SC_SNIFF_NOTHING;
 }
 
@@ -79,7 +81,7 @@ static bool is_mostly_invalid(struct sc_str head) {
 
 struct sc_str sc_encoding_sniff(enum sc_sniffing how, struct sc_str head) {
     head = sc_str_sub(head, 0, SC_ENCODING_HEAD_BYTES);
-    if (how == SC_SNIFF_NOTHING || sc_str_starts(head, SC_STR("\xef\xbb\xbf")))
+    if (how == SC_SNIFF_NOTHING || how == SC_SNIFF_RAW || sc_str_starts(head, SC_STR("\xef\xbb\xbf")))
         return (struct sc_str){0};
     const char *name = by_byte_order_mark(head);
     if (!name)
@@ -133,7 +135,7 @@ struct sc_error *sc_window_validate(struct sc_window *w, size_t from) {
     memcpy(w->held, w->buf + w->n, w->n_held);
     if (sc_utf8_is_valid(text))
         return NULL;
-    if (w->sniffing == SC_SNIFF_JSON) {
+    if (w->sniffing == SC_SNIFF_JSON || w->sniffing == SC_SNIFF_RAW) {
         w->has_invalid = true;
         return NULL;
     }

@@ -8,14 +8,16 @@
  *
  *     JSON  UTF-16 and UTF-32. Invalid UTF-8 stays, since it makes a record malformed: see sc_window.has_invalid.
  *     XML   UTF-16, UTF-32 and the encoding in the XML declaration.
- *     AUTO  As XML, and Windows-1252 for text that is not UTF-8. */
+ *     AUTO  As XML, and Windows-1252 for text that is not UTF-8.
+ *     RAW   No other encoding, and invalid UTF-8 stays: the reader repairs its own values. */
 #define SC_ENCODING_JSON "sparkc.json"
 #define SC_ENCODING_XML "sparkc.xml"
 #define SC_ENCODING_AUTO "sparkc.auto"
+#define SC_ENCODING_RAW "sparkc.raw"
 
 #define SC_ENCODING_HEAD_BYTES ((size_t)64 << 10) /* only these decide, so that all splits of a file agree */
 
-enum sc_sniffing { SC_SNIFF_NOTHING, SC_SNIFF_JSON, SC_SNIFF_XML, SC_SNIFF_AUTO };
+enum sc_sniffing { SC_SNIFF_NOTHING, SC_SNIFF_JSON, SC_SNIFF_XML, SC_SNIFF_AUTO, SC_SNIFF_RAW };
 
 enum sc_sniffing sc_sniffing_of(struct sc_str encoding);
 /* The encoding of a file that begins with `head`; empty for UTF-8. May point into `head`. */

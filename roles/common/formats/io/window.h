@@ -20,7 +20,7 @@ struct sc_window {
     size_t cap, at, n;  /* next record, bytes filled */
     struct sc_str sep;  /* between records; empty: \n, \r and \r\n */
     enum sc_sniffing sniffing;
-    bool has_invalid;   /* with SC_SNIFF_JSON only; other windows repair invalid UTF-8 */
+    bool has_invalid;   /* with SC_SNIFF_JSON and SC_SNIFF_RAW; other windows repair invalid UTF-8 */
     uint8_t n_held;
     char held[3];       /* the start of a character that follows buf[n - 1] */
 };
