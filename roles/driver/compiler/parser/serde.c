@@ -143,14 +143,13 @@ static struct sc_error *hive_option(struct sc_parser *p, struct sc_p_storage *s,
                       {"collectionDelim", "colelction.delim"},
                       {"mapkeyDelim", "mapkey.delim"},
                       {"lineDelim", "line.delim"}};
-    struct sc_str *clause = sc_str_ieqc(o.key, "fileFormat")     ? &s->word
-                            : sc_str_ieqc(o.key, "serde")        ? &s->class_name
-                            : sc_str_ieqc(o.key, "inputFormat")  ? &s->input_format
-                            : sc_str_ieqc(o.key, "outputFormat") ? &s->output_format
-                                                                 : NULL;
-    if (clause) {
-        *clause = o.value;
-        return NULL;
+    static const char *const names[] = {"fileFormat", "serde", "inputFormat", "outputFormat"};
+    struct sc_str *const clauses[] = {&s->word, &s->class_name, &s->input_format, &s->output_format};
+    for (size_t i = 0; i < SC_COUNTOF(names); i++) {
+        if (sc_str_ieqc(o.key, names[i])) {
+            *clauses[i] = o.value;
+            return NULL;
+        }
     }
     for (size_t i = 0; i < SC_COUNTOF(delimiters); i++) {
         if (!sc_str_ieqc(o.key, delimiters[i].option))

@@ -121,7 +121,7 @@ static void files_are_looked_into_again_when_they_change(void **state) {
 
 static void schemas_are_merged_when_asked(void **state) {
     struct world *w = *state;
-    struct sc_option options[] = {{SC_STR("header"), SC_STR("true")}, {SC_STR("mergeSchema"), SC_STR("true")}};
+    struct sc_option options[] = {{SC_STR("header"), SC_STR("true")}, {SC_STR("autoDetect"), SC_STR("true")}};
     struct sc_table one = csv(w, "one", "many", options, 1), all = csv(w, "all", "many", options, 2);
     assert_int_equal(mkdir(path(&w->a, "many").p, 0700), 0);
     write_file("many/1.csv", "a,b\n1,2\n");
