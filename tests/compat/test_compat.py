@@ -14,6 +14,8 @@ ROOT = HERE.parents[1]
 SPARKC = Path(os.environ.get("SC_BUILD", ROOT / "build")).resolve() / "sparkc"
 # They have no default and take any string, so only their effect shows them: Cluster.start_driver depends on both.
 SETTINGS_KNOWN_BY_EFFECT = {"spark.app.name", "spark.sparkc.keyFile"}
+# The same holds for these, on which the HTTPS recipe in tests/docs/test_hosts.py depends.
+SETTINGS_KNOWN_BY_EFFECT |= {"spark.sparkc.ui.tls.certificateFile", "spark.sparkc.ui.tls.keyFile"}
 
 
 class Skip(Exception):
