@@ -131,13 +131,15 @@ def damaged_files_are_named_with_the_place():
     b = good.read_bytes()
     query = "SELECT sum(n_nationkey), max(n_name) FROM parquet.`%s`"
     footer = len(b) - 8 - int.from_bytes(b[-8:-4], "little")
-    bad = {"cut": b[:len(b) // 2], "empty": b"", "text": b"hello, this is no Parquet", "footer": b[:footer] + b"\xff" * (len(b) - 8 - footer) + b[-8:],
+    bad = {"cut": b[:len(b) // 2], "text": b"hello, this is no Parquet", "footer": b[:footer] + b"\xff" * (len(b) - 8 - footer) + b[-8:],
            "length": b[:-8] + b"\xff\xff\xff\x7f" + b[-4:], "page": b[:4] + b"\xff" * 200 + b[204:]}
     expect("the good one", sql(query % good).stdout, "300\tVIETNAM\n")
     for name, data in bad.items():
         path = TMP / f"{name}.parquet"
         path.write_bytes(data)
         fails(sql(query % path), 1, "[FAILED_READ_FILE", str(path), "at byte")
+    (TMP / "empty.parquet").write_bytes(b"")  # skipped, as in Spark, which leaves no schema
+    fails(sql(query % (TMP / "empty.parquet")), 1, "[UNABLE_TO_INFER_SCHEMA]", "empty.parquet")
     fails(sql("SELECT * FROM parquet.`/no/such/file`"), 1, "[PATH_NOT_FOUND]", "/no/such/file")
     fails(run("sql", "-f", "/no/such.sql"), 1, "[PATH_NOT_FOUND]", "/no/such.sql")
     (TMP / "a.csv").write_text("a,b\n1,2\n3,x\n")
