@@ -9,6 +9,7 @@
 
 #include "cmd/cmd.h"
 #include "net/daemon/systemd.h"
+#include "options.h"
 #include "roles/common/conf/ignored.h"
 
 void sc_cmd_say(void *arg, const char *text) {
@@ -44,6 +45,11 @@ int sc_cmd_daemon_end(struct sc_error *e) {
     return e ? sc_cmd_fail(e) : 0;
 }
 
-void sc_cmd_log_ignored_settings(const char *cmd, const struct sc_conf *c) {
+struct sc_error *sc_cmd_daemon_settings(const char *cmd, const char *properties, const char *variable,
+                                        struct sc_conf *c) {
+    SC_TRY(sc_cmd_defaults(c, properties));
+    SC_TRY(sc_cmd_java_options(c, "SPARK_DAEMON_JAVA_OPTS"));
+    SC_TRY(sc_cmd_java_options(c, variable));
     sc_conf_warn_all_ignored(&(struct sc_warner){sc_cmd_say, (void *)(uintptr_t)cmd}, c);
+    return NULL;
 }

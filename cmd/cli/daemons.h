@@ -8,8 +8,10 @@ struct sc_conf;
 
 /* A line on stderr, with the time unless the journal notes it. `arg`: the command's name. */
 void sc_cmd_say(void *arg, const char *text);
-/* Logs a line for each setting that is not implemented or looks misspelled. */
-void sc_cmd_log_ignored_settings(const char *cmd, const struct sc_conf *c);
+/* Reads a daemon's settings into `c`: the properties file (NULL: the default one), then the -D options in
+ * SPARK_DAEMON_JAVA_OPTS and in `variable`. Logs each setting that is not implemented or looks misspelled. */
+struct sc_error *sc_cmd_daemon_settings(const char *cmd, const char *properties, const char *variable,
+                                        struct sc_conf *c);
 /* Where others reach a daemon that listens on `host`: itself, $SPARK_PUBLIC_DNS, or this machine's name when it listens everywhere. */
 const char *sc_cmd_public_host(const char *host, char buf[256]);
 /* Whether a setting decides instead of an option's `value`, which is NULL or came from the command line or from the

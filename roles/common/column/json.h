@@ -8,7 +8,7 @@
 void sc_schema_json(struct sc_buf *b, const struct sc_schema *s);
 void sc_type_json(struct sc_buf *b, const struct sc_type *t);
 
-/* The schema in such a text, in `a`. False when it is none, has a type that is not known here, or memory is exhausted. Of the metadata only
+/* Parses a schema into `a`. Returns false for invalid JSON, an unknown type or out of memory. Of the metadata only
  * collations are read. A user-defined type becomes the type that stores it. */
 bool sc_schema_from_json(struct sc_arena *a, struct sc_str json, struct sc_schema *ret);
 /* The same for a type of any kind, with only whitespace after it. NULL in the same cases. */

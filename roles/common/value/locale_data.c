@@ -1,12 +1,12 @@
 #include "locale_data.h"
 
-#include <dlfcn.h>
 #include <unicode/udat.h>
 #include <unicode/uloc.h>
 #include <unicode/unum.h>
 #include <unicode/ures.h>
 #include <unicode/ustring.h>
 
+#include "base/lazy.h"
 #include "sonames.h"
 
 #define NAME_UNITS 96
@@ -29,8 +29,7 @@
     F(to_lower, u_strToLower)        \
     F(to_utf8, u_strToUTF8)
 
-struct icu {
-    void *lib;
+struct icu { /* the functions come first, for sc_lazy_load */
 #define F(member, symbol) __typeof__ (&(symbol))(member);
     FUNCTIONS(F)
 #undef F
@@ -43,18 +42,13 @@ bool sc_locale_is_default(struct sc_str tag) {
 }
 
 static struct sc_error *icu_open(struct icu *icu, struct sc_str tag) {
-    /* It stays loaded with its cache of locale data, which every task of a scan asks for. */
-    const int flags = RTLD_NOW | RTLD_LOCAL | RTLD_NODELETE;
-    *icu = (struct icu){.lib = dlopen(SC_SONAME_ICUI18N, flags)};
-    bool ok = icu->lib != NULL;
-#define F(member, symbol)                                                                         \
-    icu->member = ok ? (__typeof__(icu->member))(uintptr_t)dlsym(icu->lib, QUOTE(symbol)) : NULL; \
-    ok = icu->member != NULL;
-    FUNCTIONS(F)
+#define F(member, symbol) QUOTE(symbol),
+    static const char *const names[] = {FUNCTIONS(F)};
 #undef F
-    if (!ok) {
-        if (icu->lib)
-            dlclose(icu->lib);
+    *icu = (struct icu){0};
+    struct sc_error *e = sc_lazy_load(SC_SONAME_ICUI18N, names, SC_COUNTOF(names), icu);
+    if (e) {
+        sc_error_free(e);
         const char *package = "libicu" QUOTE(U_ICU_VERSION_MAJOR_NUM);
         return SC_ERR(UNSUPPORTED_FEATURE,
                       {"feature", SC_F("the option locale without the ICU library (install the package %s)", package)});
@@ -68,7 +62,6 @@ static struct sc_error *icu_open(struct icu *icu, struct sc_str tag) {
 }
 
 static struct sc_error *icu_close(struct icu *icu, struct sc_str tag) {
-    dlclose(icu->lib);
     if (icu->status == U_MEMORY_ALLOCATION_ERROR)
         return sc_error_no_memory();
     if (U_SUCCESS(icu->status))

@@ -5,8 +5,6 @@
 #include "../forms.h"
 #include "index.h"
 
-#define SC_JSON_ALLOW_EMPTY "spark.sql.legacy.json.allowEmptyString.enabled" /* passed as an option */
-
 struct sc_json_options {
     struct sc_forms forms;
     struct sc_json_syntax syntax;

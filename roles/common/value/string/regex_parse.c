@@ -729,7 +729,6 @@ struct sc_error *sc_rx_parse(struct sc_rx_tree *t, struct sc_str pattern, const 
 }
 
 void sc_rx_tree_free(struct sc_rx_tree *t) {
-    sc_rx_unicode_close(&t->cx);
     sc_error_free(t->cx.error);
     sc_arena_free(&t->cx.pattern_arena);
 }

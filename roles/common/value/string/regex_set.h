@@ -57,7 +57,6 @@ enum sc_rx_flag {
     SC_RX_CANONICAL = 128,      /* c */
 };
 
-void sc_rx_unicode_close(struct sc_rx_context *cx);
 /* Adds the members of \p{name}; false when Java has no such property. */
 bool sc_rx_add_property(struct sc_rx_context *cx, struct sc_rx_set *s, const char *name, unsigned flags);
 /* Adds what a character or a range matches under the flags. Java folds a character that has a literal neighbour

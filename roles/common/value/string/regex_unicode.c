@@ -1,9 +1,9 @@
 /* Java's character properties, case folding and grapheme clusters, from ICU's data. */
-#include <dlfcn.h>
 #include <strings.h>
 #include <unicode/uchar.h>
 #include <unicode/uset.h>
 
+#include "base/lazy.h"
 #include "chars.h"
 #include "regex_set.h"
 #include "sonames.h"
@@ -31,8 +31,7 @@ struct cased_char {
     uint32_t c, upper, folded;
 };
 
-struct sc_rx_unicode {
-    void *lib;
+struct sc_rx_unicode { /* the functions come first, for sc_lazy_load */
 #define F(member, symbol) __typeof__(symbol) *(member);
     FUNCTIONS(F)
 #undef F
@@ -54,27 +53,18 @@ static struct sc_rx_unicode *load(struct sc_rx_context *cx) {
     struct sc_rx_unicode *u = sc_rx_alloc(cx, 1, sizeof *u);
     if (!u)
         return NULL;
-    /* ICU caches its sets in globals, which unloading would leak. */
-    u->lib = dlopen(SC_SONAME_ICUUC, RTLD_NOW | RTLD_LOCAL | RTLD_NODELETE);
-    bool ok = u->lib != NULL;
-#define F(member, symbol) ok = ok && (u->member = (__typeof__(symbol) *)(uintptr_t)dlsym(u->lib, TEXT(symbol))) != NULL;
-    FUNCTIONS(F)
+#define F(member, symbol) TEXT(symbol),
+    static const char *const names[] = {FUNCTIONS(F)};
 #undef F
-    if (ok) {
+    struct sc_error *e = sc_lazy_load(SC_SONAME_ICUUC, names, SC_COUNTOF(names), u);
+    if (!e) {
         cx->unicode = u;
         return u;
     }
-    if (u->lib)
-        dlclose(u->lib);
+    sc_error_free(e);
     sc_rx_fail(cx, SC_ERR(UNSUPPORTED_FEATURE, {"feature", "Unicode properties in regular expressions without the ICU "
                                                            "library (install the package libicu" MAJOR ")"}));
     return NULL;
-}
-
-void sc_rx_unicode_close(struct sc_rx_context *cx) {
-    if (cx->unicode)
-        dlclose(cx->unicode->lib);
-    cx->unicode = NULL;
 }
 
 static UBool collect_category(const void *context, UChar32 start, UChar32 limit, UCharCategory category) {
