@@ -142,8 +142,87 @@ def test_detection():
     check("detection across splits", read("csv", large, auto, query="SELECT sum(a) FROM t"), [f"{n * 1.5}"])
 
 
+def test_java_numbers():
+    doubles = "0x1.8p1;-0X.8P-1f;0x10;0x1p;1x1p1"
+    check("hexadecimal doubles", read("csv", doubles, "sep ';', inferSchema true"), ["3.0|-0.25|0x10|0x1p|1x1p1"])
+    check("hexadecimal casts", run("SELECT double('0xAp0'), try_cast('0x.p1' AS DOUBLE)", {}), ["10.0|NULL"])
+    values = {"1,234.5": "1234.5", "-1,000E-2": "-10.0", "+1,000e2": "1000.0", "1.5,3": "1.5", "x1": "NULL"}
+    xml = "<r>" + "".join(f"<i><v>{v}</v></i>" for v in values) + "</r>"
+    check("XML doubles", read("xml", xml, "rowTag 'i', autoDetect false", "(v DOUBLE)"), list(values.values()))
+    check("XML decimal commas", read("xml", "<i><v>99,90</v></i>", "rowTag 'i'", "(v DOUBLE)"), ["9990.0"], "99,90")
+    record = '{"a":"1,234.5","b":"12","c":"1e3","d":" 1","e":"1.234,5"}'
+    types = "SELECT typeof(a), typeof(b), typeof(c), typeof(d), e FROM t"
+    for locale, row in (("en-US", "decimal(5,1)|{}|1.2345"), ("de-DE", "string|{}|1234.5")):
+        result = read("json", record, f"prefersDecimal true, locale '{locale}'", query=types)
+        check(f"prefersDecimal in {locale}", result, [row.format("decimal(2,0)|string|string")])
+
+
+def test_rows_that_are_not_data():
+    auto = f"{INFER}, autoDetect true"
+    sales = "who,n\nx,1.5\ny,2\n"
+    rows = ["x|1.5", "y|2.0"]
+    detects("totals", "csv", f"{sales}Total:,3.5\n,\n", INFER, rows, "row of totals")
+    check("totals are data by default", read("csv", f"{sales}Total,3.5", INFER), [*rows, "Total|3.5"], "totals")
+    check("a name like a total", read("csv", f"{sales}Total,9\n", auto), [*rows, "Total|9.0"], "ambiguous")
+    check("a name among text", read("csv", "a,b,c\nBP,UK,1\nTotal,FR,1\n", auto), ["BP|UK|1", "Total|FR|1"])
+    check("subtotals", read("csv", f"{sales}Subtotal,3.5\nz,1\n", auto), None, "(Subtotal,3.5)")
+    check("totals without a label", read("csv", f"{sales}z,1\n,4.5\n", auto), None, "(,4.5)")
+    german = {"a": "k;n\r\nx;1,5\r\ny;2\r\nSumme;3,5\r\n", "b": "k;n\nx;1\ny;1\nSumme;2"}
+    total = "SELECT count(*), sum(n) FROM t"
+    check("totals of each file", read("csv", german, auto, query=total), ["4|5.5"])
+    n = SPLIT_BYTES // 32 + 1000
+    large = "id,s,n\n" + f"7,{'x' * 27},2\n" * n + f"Total,,{2 * n}\n"
+    detects("totals after the sample", "csv", large, INFER, [f"{n}|{2 * n}"], "row of totals", query=total)
+    many = {f"f{i}": f"{sales}Total,3.5\n" for i in range(70)}
+    check("totals of files that are not sampled", read("csv", many, auto), None, "only in the files")
+    detects("units", "csv", "k,t,m\n,s,[kg]\nx,1,2.5\n", INFER, ["x|1|2.5"], "row of units")
+    check("unknown units", read("csv", "a,b\nfoo,baz\n1,2\n", auto), ["foo|baz", "1|2"], "ambiguous")
+    check("a first row with a gap", read("csv", "k,n\nkg,\nx,2\n", auto), ["kg|NULL", "x|2"])
+    check("a loss in brackets", read("csv", "n\n(5)\n2\n", auto), ["(5)", "2"])
+    detects("code fences", "csv", f"```csv\n{sales}```\n", INFER, rows, "code fence")
+    lines = '{"a":1}\n{"a":2}\n'
+    detects("JSON comments", "json", f"// one\n{lines}/* two */\n", "", ["1", "2"], "allowComments true")
+    check("allowComments", read("json", f"// one\n{lines}", "allowComments true"), ["1", "2"])
+    detects("JSON notes", "json", f"```json\n# one\n/* {{\n */{lines}```", "", ["1", "2"], "code fences")
+    detects("inner comments", "json", '{"a": // x\n "//"}', "multiLine true", ["//"], "allowComments true")
+    check("trailing commas", read("json", '{"a":[1,]}', "autoDetect true", "(a ARRAY<INT>)"), None, "closing bracket")
+
+
+def test_columns_that_lose_values():
+    auto = f"{INFER}, autoDetect true"
+    named = 'd\n31 Jan 2024\n"February 3rd, 2024"\n04-SEP-2023\nSept. 5 2023\n'
+    dates = ["2024-01-31", "2024-02-03", "2023-09-04", "2023-09-05"]
+    detects("month names", "csv", named, INFER, dates, "dateFormat")
+    detects("declared month names", "csv", named, "header true", dates, "dateFormat", columns="(d DATE)")
+    check("month names with times", read("csv", "d\n1 May 2024 9:30 PM\n", auto), ["2024-05-01 21:30:00"])
+    check("month names with short years", read("csv", "d\n04-Mar-24\n", auto), ["04-Mar-24"], "ambiguous")
+    check("words like months", read("csv", "d\n3 Marks 2024\n30 Feb 2024\n", auto), ["3 Marks 2024", "30 Feb 2024"])
+    check("currency signs", read("csv", "a\n$5.50\n", "header true", "(a DOUBLE)"), ["NULL"], "to_number")
+    check("missing values", read("csv", "a\n1\nNA\n", auto), ["1", "NA"], "nullValue")
+    check("nullValue", read("csv", "a\n1\nNA\n", f"{auto}, nullValue 'NA'"), ["1", "NULL"])
+    detects("codes like exponents", "csv", "a,b\n45E0172,1E5\n", INFER, ["45E0172|100000.0"], "45E0172")
+    detects("long identifiers", "csv", f"a\n{'7' * 40}\n", INFER, ["7" * 40], "last digits")
+    check("rounded integers", read("csv", "a\n72057594037927937\n0.5\n", auto), None, "rounds integers")
+    check("long rows", read("csv", "a,b\n1,2\n3,4,5\n6,7\n", auto), ["1|2", "3|4", "6|7"], "3 fields")
+    check("trailing separators", read("csv", "a,b\n1,2\n3,4,\n6,7\n", auto), ["1|2", "3|4", "6|7"])
+    check("rows taken for a title", read("csv", "k,v\nx,y\n" + "p,q,r,s\n" * 4, auto), None, "from row 3 on")
+    inches = 'a\tb\tc\n1\t"5 inch\t2\n3\t6\t4\n'
+    check("an open quote", read("csv", inches, auto, query="SELECT c FROM t"), ["NULL", "4"], "quote ''")
+    check("no quoting", read("csv", inches, f"{auto}, quote ''"), ['1|"5 inch|2', "3|6|4"])
+    check("a quote inside a value", read("csv", 'a,b\n1,x"\n2,y\n', auto, query="SELECT a FROM t"), ["1", "2"])
+    filler = f"1,{'x' * 61}\n" * 20000
+    for name, end in (("open", "3,y\n"), ("closed by another value", '3,"y"\n')):
+        stray = f'a,b\n{filler}2,"5 inch\n{end}4,z\n'
+        check(f"a late stray quote, {name}", read("csv", stray, auto, query="SELECT sum(a) FROM t"), ["20009"])
+    late = '{"a":1}\n' * 200000 + '{"b":2}\n'
+    check("a late JSON key", read("json", {"a": '{"a":1}', "b": late}, query="SELECT sum(b) FROM t"), ["2"])
+
+
 test_values()
 test_files()
 test_invalid_utf8()
 test_detection()
+test_java_numbers()
+test_rows_that_are_not_data()
+test_columns_that_lose_values()
 sys.exit(bool(failures))

@@ -6,6 +6,7 @@
 #include "roles/common/value/text.h"
 
 #define PHONE_DIGITS_MIN 7u
+#define EXPONENT_CODE_BYTES_MIN 5u
 
 static bool is_digit(char c) {
     return c >= '0' && c <= '9';
@@ -67,20 +68,54 @@ bool sc_number_delocalize(const struct sc_number_symbols *symbols, struct sc_str
     return true;
 }
 
-uint8_t sc_number_integer_digits(struct sc_str s) {
+bool sc_number_prefix(struct sc_str s, double *ret) {
+    char plain[SC_NUMBER_TEXT_MAX];
+    size_t n = 0;
+    size_t i = 0;
+    if (s.n >= sizeof plain)
+        return false;
+    if (s.n && s.p[0] == '-')
+        plain[n++] = s.p[i++];
+    for (; i < s.n && (is_digit(s.p[i]) || s.p[i] == ','); i++)
+        if (s.p[i] != ',')
+            plain[n++] = s.p[i];
+    size_t end = i < s.n && s.p[i] == '.' ? skip_digits(s, i + 1) : i;
+    if (end + 1 < s.n && s.p[end] == 'E') {
+        size_t exponent = end + 1 + (s.p[end + 1] == '-');
+        if (skip_digits(s, exponent) > exponent)
+            end = skip_digits(s, exponent);
+    }
+    if (end > i)
+        memcpy(plain + n, s.p + i, end - i);
+    return sc_parse_f64((struct sc_str){plain, n + end - i}, ret);
+}
+
+bool sc_number_decimal_size(struct sc_str s, uint8_t *ret_precision, uint8_t *ret_scale) {
     size_t first = sign_bytes(s);
     size_t point = skip_digits(s, first);
     bool has_point = point < s.n && s.p[point] == '.';
     size_t end = has_point ? skip_digits(s, point + 1) : point;
     int64_t exponent = 0;
+    int64_t scale;
     if (end < s.n && (sc_lower(s.p[end]) != 'e' || !sc_forms_int(sc_str_sub(s, end + 1, s.n), &exponent)))
-        return 0;
-    if (end - first == has_point || exponent != (int64_t)(end - point - has_point))
-        return 0;
-    size_t digits = 0;
+        return false;
+    if (end - first == has_point || __builtin_sub_overflow(end - point - has_point, exponent, &scale))
+        return false;
+    int64_t digits = 0;
     for (size_t i = first; i < end; i++)
         digits += s.p[i] != '.' && (digits || s.p[i] != '0');
-    return digits <= SC_DECIMAL_MAX ? (uint8_t)SC_MAX(digits, (size_t)1) : 0;
+    digits = SC_MAX(digits, (int64_t)1);
+    if (scale < 0 || scale > digits || digits > SC_DECIMAL_MAX)
+        return false;
+    *ret_precision = (uint8_t)digits;
+    *ret_scale = (uint8_t)scale;
+    return true;
+}
+
+uint8_t sc_number_integer_digits(struct sc_str s) {
+    uint8_t precision;
+    uint8_t scale;
+    return sc_number_decimal_size(s, &precision, &scale) && !scale ? precision : 0;
 }
 
 bool sc_number_is_identifier(struct sc_str s) {
@@ -91,6 +126,9 @@ bool sc_number_is_identifier(struct sc_str s) {
         return s.n > PHONE_DIGITS_MIN && skip_digits(s, 1) == s.n;
     size_t end = skip_digits(s, 0);
     if (end == s.n)
-        return s.p[0] == '0';
+        return s.p[0] == '0' || s.n > SC_DECIMAL_MAX;
+    /* Programs write scientific notation with a point or a sign; people type short forms such as 1E5 and 25e6. */
+    if (end && end + 1 < s.n && sc_lower(s.p[end]) == 'e' && skip_digits(s, end + 1) == s.n)
+        return s.n >= EXPONENT_CODE_BYTES_MIN;
     return end == s.n - 1 && (sc_lower(s.p[end]) == 'd' || sc_lower(s.p[end]) == 'f');
 }

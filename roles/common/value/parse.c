@@ -112,6 +112,31 @@ static bool slow_f64(struct sc_str s, double *ret) {
     return ok;
 }
 
+/* Java's hexadecimal notation, whose binary exponent is required. `s` is at the x of 0x. */
+static bool hex_f64(struct scan s, struct sc_str whole, double *ret) {
+    bool has_digits = false;
+    bool has_point = false;
+    for (s.p++; s.p < s.end; s.p++) {
+        if (at_digit(&s) || (sc_lower(*s.p) >= 'a' && sc_lower(*s.p) <= 'f'))
+            has_digits = true;
+        else if (*s.p == '.' && !has_point)
+            has_point = true;
+        else
+            break;
+    }
+    if (!has_digits || !(take(&s, 'p') || take(&s, 'P')))
+        return false;
+    take_sign(&s);
+    if (!at_digit(&s))
+        return false;
+    while (at_digit(&s))
+        s.p++;
+    whole.n = (size_t)(s.p - whole.p);
+    if (s.p < s.end && (sc_lower(*s.p) == 'd' || sc_lower(*s.p) == 'f'))
+        s.p++;
+    return done(&s) && slow_f64(whole, ret);
+}
+
 bool sc_parse_f64(struct sc_str text, double *ret) {
     static const double p[] = {1e0,  1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7,  1e8,  1e9,  1e10, 1e11,
                                1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22};
@@ -132,6 +157,8 @@ bool sc_parse_f64(struct sc_str text, double *ret) {
         m = m * 10 + (uint64_t)(*s.p - '0');
     }
     if (!digits) return special_float(whole, ret);
+    if (s.p < s.end && sc_lower(*s.p) == 'x')
+        return digits == 1 && !point && !m && hex_f64(s, whole, ret);
     if (s.p < s.end && sc_lower(*s.p) == 'e') {
         s.p++;
         bool down = take_sign(&s);

@@ -98,6 +98,8 @@ struct sc_error *sc_csv_measure(const struct sc_csv_options *o, struct sc_str te
         return e;
     find_width(records, ret);
     ret->n_titles = count_titles(records, ret, o->header);
+    for (uint32_t i = 0; i < ret->n_titles; i++)
+        ret->titles_are_wide |= records[i].n_filled > 1;
     ret->top_width = records[ret->n_titles].width;
     for (uint32_t i = 0; i < ret->n_records; i++)
         ret->n_mixed += records[i].width == ret->width ? records[i].n_mixed : 0;

@@ -8,11 +8,12 @@
 /* The shape of a file's first records. */
 struct sc_csv_shape {
     uint32_t n_records;
-    uint32_t width;     /* the most frequent number of fields */
-    uint32_t n_regular; /* records of that width */
-    uint32_t n_titles;  /* records above the header, or above the data if there is no header */
-    uint32_t top_width; /* of the first record after them */
-    uint32_t n_mixed;   /* fields of regular records that contain another common separator and are not numbers */
+    uint32_t width;       /* the most frequent number of fields */
+    uint32_t n_regular;   /* records of that width */
+    uint32_t n_titles;    /* records above the header, or above the data if there is no header */
+    bool titles_are_wide; /* a title has more than one value, as a row of a narrower table would */
+    uint32_t top_width;   /* of the first record after them */
+    uint32_t n_mixed;     /* fields of regular records that contain another common separator and are not numbers */
 };
 
 /* `text` is the start of a file, with SC_CSV_SLACK readable bytes after it. `complete`: it is the whole file. */

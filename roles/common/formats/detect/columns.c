@@ -3,16 +3,21 @@
 #include "roles/common/value/text.h"
 
 #define EXAMPLE_BYTES 40u
+#define DOUBLE_EXACT_DIGITS 15u
 
 struct sc_spelling_counts {
     uint32_t n_values;
     uint32_t n_standard;                      /* numbers that Spark reads */
     uint32_t n_comma, n_point, n_numbers;     /* numbers with a decimal comma, with a decimal point, and with either */
     uint32_t n_day, n_month, n_year, n_dates; /* dates that begin with that field, and with any of them */
+    uint32_t n_named;                         /* dates with a month's name, which count among n_dates */
+    uint32_t n_missing, n_with_unit;          /* markers such as NA; numbers such as $5 and 5% */
     uint32_t n_short_dates;                   /* with a year of two digits */
     bool has_comma, has_point, has_slash;     /* in a number or date; a hyphen counts as a slash */
     bool has_time;
-    struct sc_str example, identifier;
+    bool has_fraction;
+    struct sc_str example, identifier, missing, with_unit;
+    struct sc_str long_integer; /* one that a double may not hold exactly */
 };
 
 /* What the columns that leave no doubt say about the table. */
@@ -22,7 +27,7 @@ struct conventions {
 
 /* The causes that have been reported: once a table is enough. */
 struct reported {
-    bool numbers, dates, identifiers, ambiguous_numbers, ambiguous_dates;
+    bool numbers, dates, identifiers, ambiguous_numbers, ambiguous_dates, missing, units, rounded;
 };
 
 struct sc_error *sc_spellings_column(struct sc_detection *d, struct sc_spellings *s, struct sc_field column,
@@ -44,14 +49,72 @@ static bool fits(enum sc_csv_style style, struct sc_str value) {
     return sc_csv_standardize(style, &value, out);
 }
 
-/* 3/4/24 or 04.03.24, but not a version such as 1.10.12. */
+/* 3/4/24, 04.03.24 or 4-Mar-24, but not a version such as 1.10.12. */
 static bool is_short_date(struct sc_str value) {
-    char longer[16];
-    if (value.n < 6 || value.n > 8 || (value.n < 8 && value.p[value.n - 3] != '/'))
+    char longer[32];
+    if (value.n < 6 || value.n + 3 > sizeof longer || !sc_detect_is_digit(value.p[value.n - 2]) ||
+        !sc_detect_is_digit(value.p[value.n - 1]))
         return false;
     memcpy(longer, value.p, value.n - 2);
     memcpy(longer + value.n - 2, "2000", 5);
-    return fits(SC_STYLE_DAY_FIRST, sc_str_c(longer)) || fits(SC_STYLE_MONTH_FIRST, sc_str_c(longer));
+    const struct sc_str date = {longer, value.n + 2};
+    if (fits(SC_STYLE_MONTH_NAME, date))
+        return true;
+    if (value.n > 8 || (value.n < 8 && value.p[value.n - 3] != '/'))
+        return false;
+    return fits(SC_STYLE_DAY_FIRST, date) || fits(SC_STYLE_MONTH_FIRST, date);
+}
+
+bool sc_detect_is_missing(struct sc_str value) {
+    static const char *const markers[] = {"NA",   "N/A",     "#N/A",    "NULL",  "None",   "nan",   "\\N", "-",
+                                          "n.a.", "#DIV/0!", "#VALUE!", "#REF!", "#NAME?", "#NUM!", "?"};
+    return sc_detect_is_among(value, markers, SC_COUNTOF(markers));
+}
+
+static bool is_number_with_unit(struct sc_str value) {
+    static const char *const signs[] = {"$", "\u20ac", "\u00a3", "\u00a5", "\u20b9", "%"};
+    if (value.p[0] == '-')
+        value = sc_str_sub(value, 1, value.n);
+    for (size_t i = 0; i < SC_COUNTOF(signs); i++) {
+        struct sc_str sign = sc_str_c(signs[i]);
+        bool leads = sc_str_starts(value, sign);
+        if (!leads && !sc_str_ends(value, sign))
+            continue;
+        value = leads ? sc_str_sub(value, sign.n, value.n) : sc_str_sub(value, 0, value.n - sign.n);
+        return fits(SC_STYLE_DECIMAL_POINT, value) || fits(SC_STYLE_DECIMAL_COMMA, value);
+    }
+    return false;
+}
+
+static void keep_first(struct sc_str *example, struct sc_str value) {
+    if (!example->n)
+        *example = sc_str_sub(value, 0, EXAMPLE_BYTES);
+}
+
+static void count_text(struct sc_spelling_counts *c, struct sc_str value) {
+    bool day = fits(SC_STYLE_DAY_FIRST, value);
+    bool month = fits(SC_STYLE_MONTH_FIRST, value);
+    bool year = fits(SC_STYLE_YEAR_FIRST, value);
+    bool named = fits(SC_STYLE_MONTH_NAME, value);
+    bool is_date = day || month || year || named;
+    bool is_short = is_short_date(value);
+    c->n_day += day;
+    c->n_month += month;
+    c->n_year += year;
+    c->n_named += named;
+    c->n_dates += is_date;
+    c->n_short_dates += is_short;
+    c->has_slash |= (day || month) && value.p[1] != '.' && value.p[2] != '.';
+    c->has_time |= is_date && memchr(value.p, ':', value.n);
+    if (is_date || is_short) {
+        keep_first(&c->example, value);
+    } else if (sc_detect_is_missing(value)) {
+        c->n_missing++;
+        keep_first(&c->missing, value);
+    } else if (is_number_with_unit(value)) {
+        c->n_with_unit++;
+        keep_first(&c->with_unit, value);
+    }
 }
 
 void sc_spellings_count(struct sc_spelling_counts *c, struct sc_str value) {
@@ -59,42 +122,30 @@ void sc_spellings_count(struct sc_spelling_counts *c, struct sc_str value) {
     value = sc_str_trim(value);
     if (!value.n)
         return;
-    c->n_values++;
     bool standard = sc_number_double(value, &number);
     bool comma = fits(SC_STYLE_DECIMAL_COMMA, value);
     bool point = fits(SC_STYLE_DECIMAL_POINT, value);
-    c->n_standard += standard;
-    if (standard && !c->identifier.n && sc_number_is_identifier(value))
-        c->identifier = sc_str_sub(value, 0, EXAMPLE_BYTES);
-    bool day = false;
-    bool month = false;
-    bool year = false;
-    bool is_short = false;
-    if (comma || point) {
-        c->n_comma += comma;
-        c->n_point += point;
-        c->n_numbers++;
-        c->has_comma |= memchr(value.p, ',', value.n) != NULL;
-        c->has_point |= memchr(value.p, '.', value.n) != NULL;
-    } else if (standard) {
-        c->n_values--; /* NaN and the like fit every style */
-        c->n_standard--;
-    } else {
-        day = fits(SC_STYLE_DAY_FIRST, value);
-        month = fits(SC_STYLE_MONTH_FIRST, value);
-        year = fits(SC_STYLE_YEAR_FIRST, value);
-        is_short = is_short_date(value);
-        c->n_day += day;
-        c->n_month += month;
-        c->n_year += year;
-        c->n_dates += day || month || year;
-        c->n_short_dates += is_short;
-        c->has_slash |= (day || month) && value.p[1] != '.' && value.p[2] != '.';
-        c->has_time |= (day || month || year) && memchr(value.p, ':', value.n);
+    if (standard && sc_number_is_identifier(value))
+        keep_first(&c->identifier, value);
+    if (standard && !comma && !point) /* NaN and the like fit every style */
+        return;
+    c->n_values++;
+    if (!comma && !point) {
+        count_text(c, value);
+        return;
     }
-    bool is_regional = (!standard && (comma || point)) || day || month || year || is_short;
-    if (is_regional && !c->example.n)
-        c->example = sc_str_sub(value, 0, EXAMPLE_BYTES);
+    uint8_t digits = sc_number_integer_digits(value);
+    c->n_standard += standard;
+    c->n_comma += comma;
+    c->n_point += point;
+    c->n_numbers++;
+    c->has_comma |= memchr(value.p, ',', value.n) != NULL;
+    c->has_point |= memchr(value.p, '.', value.n) != NULL;
+    c->has_fraction |= standard && !digits;
+    if (digits > DOUBLE_EXACT_DIGITS && comma && point)
+        keep_first(&c->long_integer, value);
+    if (!standard)
+        keep_first(&c->example, value);
 }
 
 /* An inferred column must consist of such values; in a declared one the others are malformed anyway. */
@@ -199,6 +250,8 @@ static enum sc_csv_style choose_date_style(const struct sc_spelling_counts *c, c
         return SC_STYLE_STANDARD;
     if (c->n_year == c->n_dates)
         return SC_STYLE_YEAR_FIRST;
+    if (c->n_named == c->n_dates)
+        return SC_STYLE_MONTH_NAME;
     if (day && month) {
         day = !c->has_slash || (table->day_first && !table->month_first);
         month = table->month_first && !table->day_first;
@@ -212,6 +265,8 @@ static const char *date_remedy(const struct sc_spelling_counts *c, enum sc_csv_s
     const char *last = style == SC_STYLE_YEAR_FIRST ? "d" : "yyyy";
     if (c->has_time)
         return "timestampFormat with their pattern";
+    if (style == SC_STYLE_MONTH_NAME)
+        return "dateFormat with their pattern";
     return sc_fmt_into(out, n, "dateFormat '%s%c%s%c%s'", first, separator, style == SC_STYLE_MONTH_FIRST ? "d" : "M",
                        separator, last);
 }
@@ -243,6 +298,35 @@ static struct sc_error *decide_dates(struct sc_detection *d, const struct sc_fie
     return set_style(d, column->name, style);
 }
 
+/* Columns of numbers that no style mends. */
+static void report_spoilt_numbers(const struct sc_detection *d, const struct sc_field *column,
+                                  const struct sc_spelling_counts *c, struct reported *reported) {
+    bool all_numbers = c->n_numbers + c->n_missing + c->n_with_unit == c->n_values;
+    if (column->type ? !sc_type_is_numeric(column->type) : !all_numbers)
+        return;
+    if (c->n_with_unit) {
+        if (first_time(&reported->units))
+            sc_detect_ambiguous(d,
+                                "the column " SC_STR_FMT " has numbers with a unit, such as " SC_STR_FMT ", which %s. "
+                                "Read it as STRING and convert it with to_number",
+                                SC_STR_ARG(column->name), SC_STR_ARG(c->with_unit),
+                                column->type ? "are not read" : "stay strings and sort wrongly");
+    } else if (!column->type && c->n_missing && c->n_numbers) {
+        if (first_time(&reported->missing))
+            sc_detect_ambiguous(d,
+                                "the column " SC_STR_FMT " is inferred as a string because it has " SC_STR_FMT
+                                " among its numbers. If that marks a missing value, name it in the option nullValue",
+                                SC_STR_ARG(column->name), SC_STR_ARG(c->missing));
+    } else if (!column->type && c->long_integer.n && c->has_fraction && !c->identifier.n) {
+        if (first_time(&reported->rounded))
+            sc_detect_ambiguous(d,
+                                "the column " SC_STR_FMT
+                                " is inferred as DOUBLE, which rounds integers such as " SC_STR_FMT
+                                ". Declare it as DECIMAL or STRING",
+                                SC_STR_ARG(column->name), SC_STR_ARG(c->long_integer));
+    }
+}
+
 struct sc_error *sc_spellings_decide(struct sc_detection *d, const struct sc_csv_options *o,
                                      const struct sc_spellings *s) {
     const struct conventions table = find_conventions(o, s);
@@ -250,11 +334,12 @@ struct sc_error *sc_spellings_decide(struct sc_detection *d, const struct sc_csv
     for (size_t i = 0; i < s->columns.n; i++) {
         const struct sc_field *column = &s->columns.v[i];
         const struct sc_spelling_counts *c = s->counts.v[i];
+        report_spoilt_numbers(d, column, c, &reported);
         if (!column->type && c->identifier.n && c->n_standard == c->n_values) {
             if (first_time(&reported.identifiers))
                 sc_detect_misread(d, "inferSchema false",
                                   "the column " SC_STR_FMT " is inferred as a number, so values such as " SC_STR_FMT
-                                  " lose their leading zeros, sign or suffix",
+                                  " lose their leading zeros, sign, letters or last digits",
                                   SC_STR_ARG(column->name), SC_STR_ARG(c->identifier));
         } else if (holds_numbers(column, c)) {
             SC_TRY(decide_numbers(d, column, c, &table, &reported));

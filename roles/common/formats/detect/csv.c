@@ -14,7 +14,7 @@ struct csv {
     struct sc_schema declared; /* without the corrupt record column */
     struct sc_schema header;   /* of the first sample */
     bool declared_in_header;   /* the declared columns are found by name */
-    bool header_differs, has_empty_rows;
+    bool header_differs, has_empty_rows, has_long_rows, has_open_quotes;
     struct sc_spellings spellings;
 };
 
@@ -230,7 +230,11 @@ static struct sc_error *detect_line_breaks(struct csv *c) {
     for (uint32_t i = 0; i < table->n_files && harmless; i++)
         harmless = table->files[i].size <= SC_WINDOW_SPLIT_BYTES || sc_pack_of(table->files[i].path) != SC_PACK_NONE;
     c->o.multi_line = broken || harmless;
-    return c->o.multi_line ? sc_detect_set(c->d, "multiLine", "true") : NULL;
+    c->o.stray_quotes = c->o.multi_line;
+    if (!c->o.multi_line)
+        return NULL;
+    SC_TRY(sc_detect_set(c->d, SC_DETECTED_STRAY_QUOTES, "true"));
+    return sc_detect_set(c->d, "multiLine", "true");
 }
 
 /* ---- rows and headers ---- */
@@ -317,6 +321,36 @@ static void count_record(struct csv *c, struct sc_csv_scan *scan, struct sc_spel
     }
 }
 
+/* Reports the first record that has a value after the last column, unless the table deals with malformed records. */
+static void check_length(struct csv *c, const struct sc_sample *sample, const struct sc_csv_scan *scan,
+                         uint32_t width) {
+    bool is_handled = sc_detect_given(c->d, "mode") || c->declared.n != c->d->table->declared.n;
+    for (uint32_t i = SC_MAX(width, c->declared.n); i < scan->n_fields && !c->has_long_rows && !is_handled; i++) {
+        c->has_long_rows = sc_str_trim((struct sc_str){scan->fields[i].p, scan->fields[i].n}).n != 0;
+        if (c->has_long_rows)
+            sc_detect_ambiguous(c->d,
+                                SC_STR_FMT " has a row of %u fields, but its first row has %u, so the last values are "
+                                           "dropped. Declare more columns, or use the option mode 'FAILFAST' to make "
+                                           "this an error",
+                                SC_STR_ARG(sample->name), scan->n_fields, width);
+    }
+}
+
+/* A quote that is never closed takes the rest of its line, with the values of the later columns. */
+static void check_open_quote(struct csv *c, const struct sc_sample *sample, const struct sc_csv_scan *scan,
+                             uint32_t width) {
+    if (c->has_open_quotes || !scan->n_fields || scan->n_fields >= width || sc_detect_given(c->d, "quote"))
+        return;
+    const struct sc_csv_field *last = &scan->fields[scan->n_fields - 1];
+    c->has_open_quotes = last->is_raw && last->n > 1 && !memchr(last->p + 1, c->o.quote, last->n - 1) &&
+                         memmem(last->p, last->n, c->o.sep.p, c->o.sep.n);
+    if (c->has_open_quotes)
+        sc_detect_ambiguous(c->d,
+                            SC_STR_FMT " has a quote that is not closed, so the rest of its row is read as one value. "
+                                       "If quotes are ordinary characters in it, use the option quote ''",
+                            SC_STR_ARG(sample->name));
+}
+
 /* Changes the sample's text, since fields are unescaped in place. */
 static struct sc_error *read_records(struct csv *c, const struct sc_sample *sample, struct sc_csv_scan *scan,
                                      uint32_t n_titles) {
@@ -333,14 +367,26 @@ static struct sc_error *read_records(struct csv *c, const struct sc_sample *samp
                 compare_header(c, sample, &names);
             SC_TRY(find_counts(c, &names, &counts));
         }
-        if (counts && i >= n_titles + c->o.header)
-            count_record(c, scan, counts, names.n);
+        if (!counts || i < n_titles + c->o.header)
+            continue;
+        check_length(c, sample, scan, names.n);
+        check_open_quote(c, sample, scan, names.n);
+        count_record(c, scan, counts, names.n);
     }
     return NULL;
 }
 
+static void report_wide_titles(const struct csv *c, const struct sc_sample *sample, uint32_t n_titles) {
+    if (c->d->enabled)
+        sc_detect_ambiguous(c->d,
+                            SC_STR_FMT " is read from row %u on. What precedes it has fewer values and is skipped as a "
+                                       "title. To keep it, declare the columns and use the option autoDetect false",
+                            SC_STR_ARG(sample->name), n_titles + 1);
+}
+
 static struct sc_error *detect_rows(struct csv *c) {
     bool has_titles = false;
+    bool said_wide = false;
     for (size_t i = 0; i < c->d->samples.n; i++) {
         const struct sc_sample *s = &c->d->samples.v[i];
         struct sc_csv_shape shape;
@@ -348,10 +394,13 @@ static struct sc_error *detect_rows(struct csv *c) {
         SC_TRY(sc_cancel_check(c->d->env->cancel));
         SC_TRY(sc_csv_measure(&c->o, s->text, s->complete, &shape));
         if (is_written_by_spark(c) || c->declared.n == 1)
-            shape.n_titles = 0;
+            shape = (struct sc_csv_shape){0};
         if (shape.n_titles && !has_titles)
             sc_detect_misread(c->d, NULL, SC_STR_FMT " begins with a title, which is read as %s", SC_STR_ARG(s->name),
                               c->o.header ? "the header" : "data");
+        if (shape.titles_are_wide && !said_wide)
+            report_wide_titles(c, s, shape.n_titles);
+        said_wide |= shape.titles_are_wide;
         has_titles |= shape.n_titles != 0;
         sc_csv_scan_init(&scan, &c->o);
         sc_csv_scan_text(&scan, (char *)(uintptr_t)s->text.p, 0, s->text.n, s->complete);
@@ -379,6 +428,8 @@ struct sc_error *sc_detect_csv(struct sc_detection *d) {
     SC_TRY(detect_padding(&c));
     SC_TRY(detect_escape(&c));
     SC_TRY(detect_line_breaks(&c));
+    if (!is_written_by_spark(&c))
+        SC_TRY(sc_detect_extra_rows(d, &c.o));
     SC_TRY(detect_rows(&c));
     return sc_spellings_decide(d, &c.o, &c.spellings);
 }

@@ -5,6 +5,7 @@
 #define FILES_MAX 64u
 #define FIRST_SAMPLE_BYTES ((size_t)64 << 10)
 #define OTHER_SAMPLE_BYTES ((size_t)8 << 10)
+#define TAIL_BYTES ((size_t)4 << 10)
 #define ENABLED_SCALE 16u /* larger samples are worth their time when results depend on them */
 
 /* Each is the first sampled file of its kind, or empty. */
@@ -17,6 +18,13 @@ struct encodings {
 
 bool sc_detect_supports(const char *format) {
     return !strcmp(format, "csv") || !strcmp(format, "json") || !strcmp(format, "xml") || !strcmp(format, "text");
+}
+
+bool sc_detect_is_among(struct sc_str word, const char *const *words, size_t n) {
+    for (size_t i = 0; i < n; i++)
+        if (sc_str_ieqc(word, words[i]))
+            return true;
+    return false;
 }
 
 struct sc_error *sc_detect_set(struct sc_detection *d, const char *key, const char *value) {
@@ -48,19 +56,37 @@ void sc_detect_ambiguous(const struct sc_detection *d, const char *format, ...) 
 
 /* ---- samples ---- */
 
-static struct sc_error *read_start(struct sc_detection *d, const struct sc_file_info *file, struct sc_str encoding,
-                                   size_t max_bytes, struct sc_sample *sample) {
+static struct sc_error *read_text(struct sc_detection *d, const struct sc_file_info *file, struct sc_str encoding,
+                                  uint64_t offset, size_t max_bytes, struct sc_str *ret) {
     struct sc_stream stream;
     size_t n = 0;
     char *buf = sc_arena_alloc(&d->scratch, max_bytes + SC_WINDOW_SLACK);
     SC_TRY_ALLOC(buf);
-    SC_TRY(sc_stream_open(d->env, file->path, file->size, file->mtime_us, encoding, 0, &stream));
+    SC_TRY(sc_stream_open(d->env, file->path, file->size, file->mtime_us, encoding, offset, &stream));
     struct sc_error *e = sc_stream_read(&stream, buf, max_bytes, &n);
     sc_stream_close(&stream);
     SC_TRY(e);
     memset(buf + n, 0, SC_WINDOW_SLACK);
-    sample->text = (struct sc_str){buf, n};
-    sample->complete = n < max_bytes;
+    *ret = (struct sc_str){buf, n};
+    return NULL;
+}
+
+static struct sc_error *read_start(struct sc_detection *d, const struct sc_file_info *file, struct sc_str encoding,
+                                   size_t max_bytes, struct sc_sample *sample) {
+    SC_TRY(read_text(d, file, encoding, 0, max_bytes, &sample->text));
+    sample->complete = sample->text.n < max_bytes;
+    return NULL;
+}
+
+/* Totals stand at the end. The bytes are not decoded, which suits the encodings that extend ASCII. */
+static struct sc_error *read_tail(struct sc_detection *d, const struct sc_file_info *file, struct sc_sample *sample) {
+    struct sc_str text = {0};
+    if (sample->complete || strcmp(d->table->format, "csv") != 0 || file->size <= TAIL_BYTES ||
+        sc_pack_of(file->path) != SC_PACK_NONE)
+        return NULL;
+    SC_TRY(read_text(d, file, (struct sc_str){0}, file->size - TAIL_BYTES, TAIL_BYTES, &text));
+    if (!memchr(text.p, 0, text.n))
+        sample->tail = sc_str_sub(text, strcspn(text.p, "\r\n"), text.n);
     return NULL;
 }
 
@@ -137,6 +163,8 @@ static struct sc_error *take_sample(struct sc_detection *d, const struct sc_file
     if (encoding.n)
         SC_TRY(read_start(d, file, encoding, max_bytes, &sample));
     SC_TRY(make_valid(d, &sample, seen));
+    SC_TRY(read_tail(d, file, &sample));
+    d->has_unseen_ends |= !sample.complete && !sample.tail.n;
     if (sample.text.n)
         SC_TRY_ALLOC(sc_vec_push(&d->scratch, &d->samples, sample));
     return NULL;
@@ -153,6 +181,7 @@ static struct sc_error *unless_reported_later(const struct sc_detection *d, stru
 /* Spread evenly, with the first and the last file. */
 static struct sc_error *take_samples(struct sc_detection *d, struct encodings *seen) {
     uint32_t n = SC_MIN(d->table->n_files, FILES_MAX);
+    d->has_unseen_ends = n < d->table->n_files;
     for (uint64_t i = 0; i < n; i++) {
         const struct sc_file_info *file = &d->table->files[i ? i * (d->table->n_files - 1) / (n - 1) : 0];
         if (file->size)

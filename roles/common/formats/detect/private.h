@@ -11,13 +11,15 @@ struct sc_sample {
     struct sc_str name; /* of the file, without its directory */
     struct sc_str text; /* its start as valid UTF-8, with SC_WINDOW_SLACK zeros after it; not empty */
     bool complete;      /* the text is the whole file */
+    struct sc_str tail; /* else the last whole lines of a CSV file, with the same zeros; empty if it cannot seek */
 };
 
 struct sc_detection {
     struct sc_arena scratch;
     const struct sc_reader_env *env;
     const struct sc_detect_table *table;
-    bool enabled; /* autoDetect */
+    bool enabled;         /* autoDetect */
+    bool has_unseen_ends; /* some file was not sampled, or only at its start */
     const struct sc_option *given;
     uint32_t n_given;
     SC_VEC(struct sc_sample) samples;
@@ -27,6 +29,13 @@ struct sc_detection {
 static inline const struct sc_option *sc_detect_given(const struct sc_detection *d, const char *key) {
     return sc_option_find(d->given, d->n_given, key);
 }
+
+static inline bool sc_detect_is_digit(char c) {
+    return c >= '0' && c <= '9';
+}
+
+/* Ignores ASCII case. */
+bool sc_detect_is_among(struct sc_str word, const char *const *words, size_t n);
 
 /* Proposes an option. Both strings must outlive the detection. */
 struct sc_error *sc_detect_set(struct sc_detection *d, const char *key, const char *value);
@@ -47,7 +56,11 @@ struct sc_quoting {
 };
 struct sc_quoting sc_detect_quoting(const struct sc_sample *sample, const struct sc_csv_options *o, char escape);
 
+/* rows.c: finds the rows of units and totals and the closing code fences, and adds them to o->skip_lines. */
+struct sc_error *sc_detect_extra_rows(struct sc_detection *d, struct sc_csv_options *o);
+
 /* columns.c: how each column's values are spelled. */
+bool sc_detect_is_missing(struct sc_str value); /* NA, #DIV/0! and the like */
 struct sc_spellings {
     SC_VEC(struct sc_field) columns; /* the type is NULL if it is inferred */
     SC_VEC(struct sc_spelling_counts *) counts;

@@ -17,17 +17,44 @@ static size_t end_of_string(struct sc_str text, size_t open) {
     return SC_MIN(i, text.n);
 }
 
+static size_t end_of_line(struct sc_str text, size_t i) {
+    while (i < text.n && !is_line_end(text.p[i]))
+        i++;
+    return i;
+}
+
 /* The position of the last character of the comment at i; i if there is none. */
 static size_t end_of_comment(struct sc_str text, size_t i) {
     struct sc_str rest = sc_str_sub(text, i, text.n);
     bool block = sc_str_starts(rest, SC_STR("/*"));
     if (!block && !sc_str_starts(rest, SC_STR("//")))
         return i;
-    const char *end = block ? memmem(rest.p + 2, rest.n - 2, "*/", 2) : memchr(rest.p, '\n', rest.n);
-    return end ? (size_t)(end - text.p) + block : text.n;
+    if (!block)
+        return end_of_line(text, i);
+    const char *end = memmem(rest.p + 2, rest.n - 2, "*/", 2);
+    return end ? (size_t)(end - text.p) + 1 : text.n;
 }
 
-enum sc_json_extent sc_json_document(struct sc_str text, size_t *ret_n) {
+size_t sc_json_gap(struct sc_str text, bool comments, struct sc_json_extras *seen) {
+    for (size_t i = 0; i < text.n; i++) {
+        if ((unsigned char)text.p[i] <= ' ' || text.p[i] == ',')
+            continue;
+        size_t end = comments ? end_of_comment(text, i) : i;
+        if (end > i) {
+            seen->comments = true;
+            seen->long_comments |= end_of_line(sc_str_sub(text, 0, end), i) < end;
+            i = end;
+        } else if (text.p[i] == '#' || sc_str_starts(sc_str_sub(text, i, text.n), SC_STR("```"))) {
+            seen->notes = true;
+            i = end_of_line(text, i);
+        } else {
+            return i;
+        }
+    }
+    return text.n;
+}
+
+enum sc_json_extent sc_json_document(struct sc_str text, size_t *ret_n, struct sc_json_extras *seen) {
     char open[DEPTH_MAX];
     uint32_t depth = 0;
     char previous = 0;
@@ -44,6 +71,7 @@ enum sc_json_extent sc_json_document(struct sc_str text, size_t *ret_n) {
         } else if (c == '}' || c == ']') {
             if (open[--depth] != (c == '}' ? '{' : '['))
                 return SC_JSON_UNBALANCED;
+            seen->trailing_commas |= previous == ',';
             *ret_n = i + 1;
             if (!depth)
                 return SC_JSON_CLOSED;
@@ -52,7 +80,9 @@ enum sc_json_extent sc_json_document(struct sc_str text, size_t *ret_n) {
             if (i < text.n && text.p[i] != c)
                 return SC_JSON_UNBALANCED;
         } else if (c == '/') {
-            i = end_of_comment(text, i);
+            size_t end = end_of_comment(text, i);
+            seen->comments |= end > i;
+            i = end;
             continue;
         }
         if ((unsigned char)c > ' ')
@@ -69,12 +99,15 @@ static size_t end_of_malformed(struct sc_str text) {
     return text.n;
 }
 
-static bool next_document(struct sc_window *w, struct sc_str *ret) {
-    while (w->at < w->n && ((unsigned char)w->buf[w->at] <= ' ' || w->buf[w->at] == ','))
-        w->at++;
+static bool next_document(const struct sc_json_options *o, struct sc_window *w, struct sc_str *ret) {
+    struct sc_json_extras seen = {0};
+    size_t gap = sc_json_gap((struct sc_str){w->buf + w->at, w->n - w->at}, o->syntax.comments, &seen);
+    if (w->at + gap == w->n && !w->at_end) /* a comment may go on */
+        return false;
+    w->at += gap;
     struct sc_str rest = {w->buf + w->at, w->n - w->at};
     size_t n = 0;
-    enum sc_json_extent extent = sc_json_document(rest, &n);
+    enum sc_json_extent extent = sc_json_document(rest, &n, &seen);
     if (extent == SC_JSON_OPEN && !w->at_end)
         return false;
     if (extent != SC_JSON_CLOSED) {
@@ -89,7 +122,7 @@ static bool next_document(struct sc_window *w, struct sc_str *ret) {
 
 bool sc_json_next_text(const struct sc_json_options *o, struct sc_window *w, struct sc_str *ret) {
     if (o->sequence)
-        return next_document(w, ret);
+        return next_document(o, w, ret);
     if (!o->multi_line)
         return sc_window_line(w, ret);
     if (!w->at_end)

@@ -11,8 +11,18 @@ enum sc_json_extent {
     SC_JSON_UNBALANCED, /* it is not an object or array, or its brackets do not match */
 };
 
-/* Follows the brackets of the document at the start of `text`. If it is closed, *ret_n is its length. */
-enum sc_json_extent sc_json_document(struct sc_str text, size_t *ret_n);
+/* What a text has besides standard JSON. */
+struct sc_json_extras {
+    bool comments;        /* of the two kinds that allowComments accepts */
+    bool long_comments;   /* one of them spans lines, between documents */
+    bool notes;           /* lines that begin with # or a Markdown code fence */
+    bool trailing_commas; /* before a closing bracket */
+};
+
+/* Follows the brackets of the document at the start of `text`. If it is closed, *ret_n is its length. Adds to *seen. */
+enum sc_json_extent sc_json_document(struct sc_str text, size_t *ret_n, struct sc_json_extras *seen);
+/* The length of the white space, commas, notes and, if `comments`, comments before a document. Adds to *seen. */
+size_t sc_json_gap(struct sc_str text, bool comments, struct sc_json_extras *seen);
 
 /* What to open the window with. */
 struct sc_str sc_json_encoding(const struct sc_option *options, uint32_t n);

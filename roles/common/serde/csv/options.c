@@ -75,6 +75,7 @@ static struct sc_error *flags(const struct sc_option *o, uint32_t n, struct sc_c
         {"enforceSchema", &r->check_header, true}, {"quoteAll", &r->quote_all, false}, {"escapeQuotes", &r->no_escape_quotes, true},
         {SC_CSV_QUOTE_NULLS, &r->quote_nulls, false}, {SC_DETECTED_BY_NAME, &r->by_name, false},
         {SC_DETECTED_TITLES, &r->skip_titles, false}, {SC_DETECTED_EMPTY_ROWS, &r->skip_empty_rows, false},
+        {SC_DETECTED_STRAY_QUOTES, &r->stray_quotes, false},
     };
     for (size_t i = 0; i < SC_COUNTOF(table); i++) {
         const struct sc_option *x = sc_option_find(o, n, table[i].key);
@@ -111,7 +112,8 @@ struct sc_error *sc_csv_options_read(const struct sc_forms_env *env, const struc
         const char *key;
         struct sc_str *to;
     } texts[] = {{"nullValue", &ret->null_value}, {"emptyValue", &ret->empty_value}, {"nanValue", &ret->nan}, {"positiveInf", &ret->inf},
-                 {"negativeInf", &ret->minus_inf}, {"charset", &ret->encoding}, {"encoding", &ret->encoding}};
+                 {"negativeInf", &ret->minus_inf}, {"charset", &ret->encoding}, {"encoding", &ret->encoding},
+                 {SC_DETECTED_LINES, &ret->skip_lines}};
     for (size_t i = 0; i < SC_COUNTOF(texts); i++) {
         const struct sc_option *x = sc_option_find(o, n, texts[i].key);
         if (x) *texts[i].to = x->value;

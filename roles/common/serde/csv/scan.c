@@ -152,11 +152,28 @@ static bool simple_quoted(struct sc_csv_scan *s, size_t from, struct sc_csv_fiel
     return true;
 }
 
+/* A quote that no proper closing quote follows would swallow the rows after it, so its field ends with its line. */
+static void confine_stray_quote(const struct sc_csv_scan *s, size_t from, struct quoted *q) {
+    struct sc_str text = sc_str_trim((struct sc_str){s->buf + from, q->stop - from});
+    bool is_open = q->stop == s->n && s->at_end && text.n && text.p[text.n - 1] != s->options->quote;
+    if (!q->plain && !is_open)
+        return;
+    struct sc_csv_scan line = *s;
+    line.block = SIZE_MAX;
+    line.n = from;
+    while (line.n < q->stop && !is_line_end(s, s->buf[line.n]))
+        line.n++;
+    if (line.n < q->stop)
+        take_quoted(&line, from, NULL, q);
+}
+
 static size_t quoted_field(struct sc_csv_scan *s, size_t from, struct sc_csv_field *f) {
     size_t stop;
     struct quoted q;
     if (simple_quoted(s, from, f, &stop)) return stop;
     take_quoted(s, from, NULL, &q);
+    if (s->options->stray_quotes)
+        confine_stray_quote(s, from, &q);
     *f = (struct sc_csv_field){.p = s->buf + from, .n = (uint32_t)(q.stop - from), .is_quoted = !q.plain, .is_raw = true, .is_null = q.is_null};
     if (q.wrong) s->wrong = "a quote inside a value is not escaped";
     return q.stop;
@@ -192,11 +209,29 @@ static bool skip_line_end(const struct sc_csv_scan *s, size_t *at) {
     return true;
 }
 
+/* The length of the next line if it is one of skip_lines, or may be one that the text's end cuts; else 0. */
+static size_t listed_line(const struct sc_csv_scan *s) {
+    const struct sc_str rest = {s->buf + s->at, s->n - s->at};
+    for (struct sc_str list = s->options->skip_lines; list.n;) {
+        const char *end = memchr(list.p, '\n', list.n);
+        const struct sc_str line = {list.p, end ? (size_t)(end - list.p) : list.n};
+        if (sc_str_starts(rest, line) && (rest.n == line.n || is_line_end(s, rest.p[line.n])))
+            return line.n;
+        if (!s->at_end && sc_str_starts(line, rest))
+            return rest.n;
+        list = sc_str_sub(list, line.n + 1, list.n);
+    }
+    return 0;
+}
+
 bool sc_csv_scan_skip(struct sc_csv_scan *s) {
     const struct sc_csv_options *o = s->options;
     while (s->at < s->n) {
         size_t i = s->at;
-        if (o->comment && s->buf[i] == o->comment) {
+        size_t listed = o->skip_lines.n ? listed_line(s) : 0;
+        if (listed) {
+            i += listed;
+        } else if (o->comment && s->buf[i] == o->comment) {
             while (i < s->n && !is_line_end(s, s->buf[i])) i++;
         } else {
             while (!o->one_record && i < s->n && (unsigned char)s->buf[i] <= ' ' && !is_line_end(s, s->buf[i]) && !is_sep(s, i)) i++;

@@ -109,7 +109,69 @@ static size_t standardize_time(struct sc_str s, char *out, size_t capacity) {
     return (size_t)snprintf(out, capacity, " %02u:%02u:%02u." SC_STR_FMT, hour, minute, second, SC_STR_ARG(fraction));
 }
 
+/* `s` is what follows the date. */
+static size_t put_date(unsigned year, unsigned month, unsigned day, struct sc_str s, char *out) {
+    if (month < 1 || month > 12 || day < 1 || day > sc_month_days(year, month))
+        return 0;
+    size_t n = (size_t)snprintf(out, SC_NUMBER_TEXT_MAX, "%04u-%02u-%02u", year, month, day);
+    if (!s.n)
+        return n;
+    size_t time_n = standardize_time(s, out + n, SC_NUMBER_TEXT_MAX - n);
+    return time_n ? n + time_n : 0;
+}
+
+static size_t count_letters(struct sc_str s) {
+    size_t n = 0;
+    while (n < s.n && sc_lower(s.p[n]) >= 'a' && sc_lower(s.p[n]) <= 'z')
+        n++;
+    return n;
+}
+
+/* A month's name or its first three or more letters. */
+static bool take_month(struct sc_str *s, unsigned *ret) {
+    static const char *const months[] = {"January", "February", "March",     "April",   "May",      "June",
+                                         "July",    "August",   "September", "October", "November", "December"};
+    size_t n = count_letters(*s);
+    for (unsigned i = 0; i < SC_COUNTOF(months) && n >= 3; i++) {
+        if (!sc_str_ieq(sc_str_sub(*s, 0, n), sc_str_sub(sc_str_c(months[i]), 0, n)))
+            continue;
+        *s = sc_str_sub(*s, n, s->n);
+        *ret = i + 1;
+        return true;
+    }
+    return false;
+}
+
+static bool take_day(struct sc_str *s, unsigned *ret) {
+    if (!take_number(s, 1, 2, ret))
+        return false;
+    (void)(take(s, "st") || take(s, "nd") || take(s, "rd") || take(s, "th"));
+    return true;
+}
+
+static void skip_punctuation(struct sc_str *s) {
+    (void)(take(s, ".") || take(s, ",") || take(s, "-") || take(s, "/"));
+    while (take(s, " "))
+        continue;
+}
+
+static size_t standardize_named_date(struct sc_str s, char *out) {
+    unsigned year;
+    unsigned month;
+    unsigned day;
+    bool day_first = count_digits(s) != 0;
+    if (!(day_first ? take_day(&s, &day) : take_month(&s, &month)))
+        return 0;
+    skip_punctuation(&s);
+    if (!(day_first ? take_month(&s, &month) : take_day(&s, &day)))
+        return 0;
+    skip_punctuation(&s);
+    return take_number(&s, 4, 4, &year) ? put_date(year, month, day, s, out) : 0;
+}
+
 static size_t standardize_date(struct sc_str s, enum sc_csv_style style, char *out) {
+    if (style == SC_STYLE_MONTH_NAME)
+        return standardize_named_date(s, out);
     unsigned parts[3];
     size_t year_at = style == SC_STYLE_YEAR_FIRST ? 0 : 2;
     size_t first_digits = count_digits(s);
@@ -125,13 +187,7 @@ static size_t standardize_date(struct sc_str s, enum sc_csv_style style, char *o
     unsigned year = parts[year_at];
     unsigned month = parts[style == SC_STYLE_MONTH_FIRST ? 0 : 1];
     unsigned day = parts[style == SC_STYLE_DAY_FIRST ? 0 : style == SC_STYLE_MONTH_FIRST ? 1 : 2];
-    if (month < 1 || month > 12 || day < 1 || day > sc_month_days(year, month))
-        return 0;
-    size_t n = (size_t)snprintf(out, SC_NUMBER_TEXT_MAX, "%04u-%02u-%02u", year, month, day);
-    if (!s.n)
-        return n;
-    size_t time_n = standardize_time(s, out + n, SC_NUMBER_TEXT_MAX - n);
-    return time_n ? n + time_n : 0;
+    return put_date(year, month, day, s, out);
 }
 
 bool sc_csv_standardize(enum sc_csv_style style, struct sc_str *s, char out[SC_NUMBER_TEXT_MAX]) {

@@ -13,6 +13,7 @@ enum sc_csv_style {
     SC_STYLE_DAY_FIRST = 'd',     /* 25.1.2023, 25/01/2023 9:30 */
     SC_STYLE_MONTH_FIRST = 'm',   /* 1/25/2023 9:30 PM */
     SC_STYLE_YEAR_FIRST = 'y',    /* 2023/01/25 */
+    SC_STYLE_MONTH_NAME = 'n',    /* 25 Jan 2023, 25-JAN-2023, January 25th, 2023; in English */
 };
 
 /* False, with *s unchanged, if it is not a valid value in that style. Otherwise *s points into `out`. */

@@ -1,5 +1,6 @@
 #include "infer.h"
 
+#include "../numbers.h"
 #include "roles/common/value/text.h"
 #include "token.h"
 
@@ -110,19 +111,34 @@ static void add_number(struct ctx *c, struct sc_json_node *n, const struct json_
     else widen(n, DOUBLE, 0, 0);
 }
 
+/* prefersDecimal: a string that is a decimal in the options' locale. */
+static bool add_decimal_string(const struct sc_json_options *o, struct sc_json_node *n, struct sc_str text) {
+    char plain[SC_NUMBER_TEXT_MAX];
+    size_t length = 0;
+    uint8_t precision;
+    uint8_t scale;
+    if (text.n >= sizeof plain)
+        return false;
+    if (!o->forms.numbers) {
+        for (size_t i = 0; i < text.n; i++)
+            if (text.p[i] != ',')
+                plain[length++] = text.p[i];
+        text = (struct sc_str){plain, length};
+    } else if (!sc_number_delocalize(o->forms.numbers, text, plain, &text)) {
+        return false;
+    }
+    if (!sc_number_decimal_size(text, &precision, &scale))
+        return false;
+    widen(n, DECIMAL, precision, scale);
+    return true;
+}
+
 static void add_string(struct ctx *c, struct sc_json_node *n, const struct json_token *t) {
     const struct sc_json_options *o = c->x->options;
-    struct json_token number = *t;
     int64_t us;
     if (!t->text.n) return; /* empty strings say nothing, as nulls */
-    if (o->prefers_decimal && !t->escaped) {
-        double d;
-        number.integral = !memchr(t->text.p, '.', t->text.n);
-        if ((t->text.p[0] <= '9' || t->text.p[0] == '.') && sc_parse_f64(t->text, &d)) {
-            add_number(c, n, &number);
-            return;
-        }
-    }
+    if (o->prefers_decimal && !t->escaped && add_decimal_string(o, n, t->text))
+        return;
     bool time = o->infer_timestamp && !t->escaped && t->text.n >= 8 && sc_forms_parse(&o->forms, sc_type_of(SC_T_TIMESTAMP), t->text, &c->x->zones, &us);
     widen(n, time ? STAMP : STRING, 0, 0);
 }

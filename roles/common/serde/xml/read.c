@@ -29,8 +29,13 @@ static bool parse_scalar(const struct sc_xml_options *o, const struct sc_type *t
     double d;
     if (t->id != SC_T_FLOAT && t->id != SC_T_DOUBLE)
         return sc_forms_value(&o->forms, t, s, zones, to);
-    if (!sc_number_double(s, &d))
+    bool negative = s.n && s.p[0] == '-';
+    if (negative || (s.n && s.p[0] == '+')) /* Spark takes one sign off before it parses the rest */
+        s = sc_str_sub(s, 1, s.n);
+    if (!sc_number_double(s, &d) && !sc_number_prefix(s, &d))
         return false;
+    if (negative && !__builtin_isnan(d))
+        d = -d;
     if (t->id == SC_T_FLOAT)
         *(float *)to = (float)d;
     else

@@ -1,0 +1,317 @@
+/* Rows of a CSV file that are not data: units below the header, totals below the data, and a closing code fence.
+ * Readers skip exactly the lines that were recognized here, so a row that only resembles them is never lost. */
+#include <math.h>
+
+#include "private.h"
+#include "roles/common/value/string/utf8.h"
+#include "roles/common/value/text.h"
+
+#define LINE_BYTES_MAX 2048u
+#define UNIT_BYTES_MAX 24u
+#define SHOWN_BYTES 60u
+#define ROWS_MAX 200u      /* that are read of a sample whose sums are not needed */
+#define SUM_TOLERANCE 1e-3 /* spreadsheets add values before they round them */
+
+enum verdict { DATA, DOUBTFUL, CERTAIN };
+
+/* The fields as they stand, since unescaping would change the sample. */
+struct row {
+    struct sc_str line;
+    uint32_t n;
+    struct sc_str *cells;
+};
+
+/* Of the rows that are taken for data. */
+struct column {
+    uint32_t n_filled, n_figures; /* cells, and those that begin like a number or date */
+    double sums[2];               /* with a decimal point, and with a decimal comma */
+};
+
+struct table {
+    uint32_t width, n_rows;
+    struct column *columns;
+    struct row first, last; /* held back from the columns until they are judged */
+    struct sc_str subtotal; /* a line before the last that is labelled as a total */
+    bool has_sums;          /* the columns cover the whole file */
+};
+
+/* Each cause is reported once a table. */
+struct said {
+    bool certain, doubtful;
+};
+
+struct search {
+    struct sc_detection *d;
+    const struct sc_csv_options *o;
+    SC_VEC(char) lines;
+    struct said units, totals, fence;
+};
+
+/* ---- cells ---- */
+
+static bool is_figure(struct sc_str cell) {
+    size_t sign = cell.n > 1 && (cell.p[0] == '-' || cell.p[0] == '+' || cell.p[0] == '.' || cell.p[0] == '$');
+    return cell.n && sc_detect_is_digit(cell.p[sign]);
+}
+
+static bool number_of(struct sc_str cell, bool decimal_comma, double *ret) {
+    char out[SC_NUMBER_TEXT_MAX];
+    if (sc_str_starts(cell, SC_STR("$")))
+        cell = sc_str_sub(cell, 1, cell.n);
+    return sc_csv_standardize(decimal_comma ? SC_STYLE_DECIMAL_COMMA : SC_STYLE_DECIMAL_POINT, &cell, out) &&
+           sc_parse_f64(cell, ret);
+}
+
+static bool is_total_label(struct sc_str cell) {
+    static const char *const labels[] = {"total",  "totals",    "grand total", "subtotal", "sum",    "summe",
+                                         "gesamt", "insgesamt", "gesamtsumme", "totale",   "totaal", "somme",
+                                         "suma",   "soma",      "Итого",       "Всего",    "合计",   "合計"};
+    if (sc_str_ends(cell, SC_STR(":")))
+        cell.n--;
+    return sc_detect_is_among(sc_str_trim(cell), labels, SC_COUNTOF(labels));
+}
+
+static bool is_unit(struct sc_str cell) {
+    static const char *const units[] = {
+        "%",  "$",   "€",   "£",  "¥",   "EUR", "USD", "GBP", "CHF", "JPY",  "°C",  "°F",   "°",   "degC", "deg", "kg",
+        "mg", "lb",  "mm",  "cm", "km",  "ft",  "ml",  "ms",  "sec", "min",  "Hz",  "kW",   "kWh", "MW",   "MWh", "mV",
+        "mA", "hPa", "kPa", "Pa", "psi", "ppm", "rpm", "pcs", "m/s", "km/h", "mph", "mg/l", "m²",  "m³",   "µm"};
+    bool bracketed = cell.n > 2 && ((cell.p[0] == '[' && cell.p[cell.n - 1] == ']') ||
+                                    (cell.p[0] == '(' && cell.p[cell.n - 1] == ')'));
+    if (bracketed) /* accountants write (12.50) for a loss */
+        return !is_figure(sc_str_sub(cell, 1, cell.n));
+    return sc_detect_is_among(cell, units, SC_COUNTOF(units));
+}
+
+/* ---- rows ---- */
+
+static bool holds_figures(const struct column *c) {
+    return c->n_filled && c->n_figures == c->n_filled;
+}
+
+static enum verdict judge_units(const struct table *t, const struct sc_csv_options *o) {
+    uint32_t n_above_figures = 0;
+    uint32_t n_units = 0;
+    for (uint32_t i = 0; i < t->first.n; i++) {
+        struct sc_str cell = t->first.cells[i];
+        if (!cell.n || sc_detect_is_missing(cell) || sc_str_eq(cell, o->null_value))
+            continue;
+        double number;
+        bool above_figures = holds_figures(&t->columns[i]);
+        if (is_figure(cell) || sc_number_double(cell, &number) || sc_str_ieqc(cell, "inf") || cell.n > UNIT_BYTES_MAX)
+            return DATA;
+        if (!above_figures && !(is_unit(cell) && (cell.p[0] == '[' || cell.p[0] == '(')))
+            return DATA;
+        n_above_figures += above_figures;
+        n_units += above_figures && is_unit(cell);
+    }
+    return n_units ? CERTAIN : n_above_figures > 1 ? DOUBTFUL : DATA;
+}
+
+/* The position of a label such as Total in a row that has nothing else but figures; UINT32_MAX if it is not one. */
+static uint32_t find_label(const struct row *row) {
+    uint32_t label = UINT32_MAX;
+    bool has_figure = false;
+    for (uint32_t i = 0; i < row->n; i++) {
+        if (is_figure(row->cells[i]))
+            has_figure = true;
+        else if (label == UINT32_MAX && !has_figure && is_total_label(row->cells[i]))
+            label = i;
+        else if (row->cells[i].n && !sc_detect_is_missing(row->cells[i]))
+            return UINT32_MAX;
+    }
+    return has_figure ? label : UINT32_MAX;
+}
+
+static bool adds_up(const struct table *t, double tolerance) {
+    for (uint32_t i = 0; i < t->last.n && t->has_sums; i++) {
+        for (int comma = 0; comma < 2 && t->columns[i].n_figures > 1; comma++) {
+            double total;
+            if (number_of(t->last.cells[i], comma, &total) && total != 0 &&
+                fabs(total - t->columns[i].sums[comma]) <= tolerance * fabs(total))
+                return true;
+        }
+    }
+    return false;
+}
+
+/* A label alone decides nothing, since Total is also a name. */
+static enum verdict judge_total(const struct table *t) {
+    uint32_t label = find_label(&t->last);
+    if (!t->last.n || !t->n_rows)
+        return DATA;
+    if (label != UINT32_MAX)
+        return holds_figures(&t->columns[label]) || adds_up(t, SUM_TOLERANCE) ? CERTAIN : DOUBTFUL;
+    bool lacks_key = !t->last.cells[0].n && t->columns[0].n_filled == t->n_rows;
+    return lacks_key && t->n_rows > 2 && adds_up(t, 1e-12) ? DOUBTFUL : DATA;
+}
+
+/* ---- reading a sample ---- */
+
+static bool is_fence(struct sc_str line) {
+    return sc_str_eqc(sc_str_trim(line), "```");
+}
+
+/* False for a row without values. */
+static bool take_row(const struct sc_csv_scan *scan, uint32_t width, struct row *row) {
+    bool filled = false;
+    row->line = (struct sc_str){scan->buf + scan->record, scan->record_n};
+    row->n = SC_MIN(scan->n_fields, width);
+    for (uint32_t i = 0; i < row->n; i++) {
+        row->cells[i] = sc_str_trim((struct sc_str){scan->fields[i].p, scan->fields[i].n});
+        filled |= row->cells[i].n != 0;
+    }
+    return filled;
+}
+
+static void add_row(struct table *t, const struct row *row) {
+    if (find_label(row) != UINT32_MAX) {
+        t->subtotal = row->line;
+        return;
+    }
+    t->n_rows++;
+    for (uint32_t i = 0; i < row->n; i++) {
+        struct column *c = &t->columns[i];
+        bool figure = is_figure(row->cells[i]);
+        double value;
+        c->n_filled += figure || (row->cells[i].n && !sc_detect_is_missing(row->cells[i]));
+        c->n_figures += figure;
+        for (int comma = 0; comma < 2 && figure && t->has_sums; comma++)
+            if (number_of(row->cells[i], comma, &value))
+                c->sums[comma] += value;
+    }
+}
+
+static void swap_rows(struct row *x, struct row *y) {
+    struct row held = *x;
+    *x = *y;
+    *y = held;
+}
+
+/* Reads the rows after the first `n_skipped`. *fence: a line that closes a code fence, if there is one. */
+static struct sc_error *read_rows(struct search *s, struct table *t, struct sc_csv_scan *scan, uint32_t n_skipped,
+                                  struct sc_str *fence) {
+    struct row row = {.cells = SC_NEW_N(&s->d->scratch, struct sc_str, t->width)};
+    SC_TRY_ALLOC(row.cells);
+    for (uint32_t i = 0; scan->at_end || i < ROWS_MAX; i++) {
+        enum sc_csv_next next;
+        SC_TRY(sc_csv_scan_next(scan, &next));
+        if (next != SC_CSV_RECORD)
+            break;
+        if (i < n_skipped || !take_row(scan, t->width, &row))
+            continue;
+        if (is_fence(row.line)) {
+            *fence = row.line;
+        } else if (!t->first.n) {
+            swap_rows(&t->first, &row);
+        } else {
+            if (t->last.n)
+                add_row(t, &t->last);
+            swap_rows(&t->last, &row);
+        }
+    }
+    return NULL;
+}
+
+static struct sc_error *read_text(struct search *s, struct table *t, struct sc_str text, bool at_end,
+                                  uint32_t n_skipped, struct sc_str *fence) {
+    struct sc_csv_scan scan;
+    sc_csv_scan_init(&scan, s->o);
+    sc_csv_scan_text(&scan, (char *)(uintptr_t)text.p, 0, text.n, at_end);
+    struct sc_error *e = read_rows(s, t, &scan, n_skipped, fence);
+    sc_csv_scan_free(&scan);
+    return e;
+}
+
+/* ---- findings ---- */
+
+static struct sc_str shown(struct sc_str line) {
+    size_t n = 0;
+    while (n < line.n && n < SHOWN_BYTES && line.p[n] != '\n' && line.p[n] != '\r')
+        n++;
+    line.n = n;
+    line.n -= sc_utf8_incomplete_tail(line);
+    while (!sc_utf8_is_valid(line))
+        line.n--;
+    return line;
+}
+
+/* Readers compare decoded lines, and a tail is not decoded. */
+static bool can_skip(struct sc_str line) {
+    return line.n <= LINE_BYTES_MAX && !memchr(line.p, '\n', line.n) && sc_utf8_is_valid(line);
+}
+
+static struct sc_error *skip(struct search *s, struct sc_str line) {
+    for (size_t at = 0; at < s->lines.n;) {
+        size_t n = (size_t)((const char *)memchr(s->lines.v + at, '\n', s->lines.n - at) - s->lines.v) - at;
+        if (sc_str_eq(line, (struct sc_str){s->lines.v + at, n}))
+            return NULL;
+        at += n + 1;
+    }
+    for (size_t i = 0; i <= line.n; i++)
+        SC_TRY_ALLOC(sc_vec_push(&s->d->scratch, &s->lines, i < line.n ? line.p[i] : '\n'));
+    return NULL;
+}
+
+static struct sc_error *report(struct search *s, const struct sc_sample *sample, enum verdict verdict,
+                               struct sc_str line, const char *what, struct said *said) {
+    if (verdict == CERTAIN && can_skip(line)) {
+        if (!said->certain)
+            sc_detect_misread(s->d, NULL, SC_STR_FMT " has %s (" SC_STR_FMT "), which is read as data",
+                              SC_STR_ARG(sample->name), what, SC_STR_ARG(shown(line)));
+        said->certain = true;
+        return skip(s, line);
+    }
+    if (verdict != DATA && !said->doubtful)
+        sc_detect_ambiguous(s->d,
+                            SC_STR_FMT " may have %s (" SC_STR_FMT "), which is read as data since that is ambiguous. "
+                                       "If it is not data, filter it out with WHERE",
+                            SC_STR_ARG(sample->name), what, SC_STR_ARG(shown(line)));
+    said->doubtful |= verdict != DATA;
+    return NULL;
+}
+
+static struct sc_error *examine(struct search *s, const struct sc_sample *sample) {
+    struct sc_csv_shape shape;
+    struct sc_str fence = {0};
+    SC_TRY(sc_csv_measure(s->o, sample->text, sample->complete, &shape));
+    struct table t = {.width = SC_MAX(shape.width, shape.top_width), .has_sums = sample->complete};
+    if (!t.width)
+        return NULL;
+    t.columns = SC_NEW_N(&s->d->scratch, struct column, t.width);
+    t.first.cells = SC_NEW_N(&s->d->scratch, struct sc_str, t.width);
+    t.last.cells = SC_NEW_N(&s->d->scratch, struct sc_str, t.width);
+    if (!t.columns || !t.first.cells || !t.last.cells)
+        return sc_error_no_memory();
+    SC_TRY(read_text(s, &t, sample->text, sample->complete, shape.n_titles + s->o->header, &fence));
+    if (sample->tail.n)
+        SC_TRY(read_text(s, &t, sample->tail, true, 0, &fence));
+    if (t.last.n && ((!sample->complete && !sample->tail.n) || (!t.n_rows && find_label(&t.last) == UINT32_MAX))) {
+        add_row(&t, &t.last);
+        t.last.n = 0;
+    }
+    enum verdict units = s->o->header ? judge_units(&t, s->o) : DATA;
+    if (units == DATA && t.first.n)
+        add_row(&t, &t.first);
+    SC_TRY(report(s, sample, units, t.first.line, "a row of units", &s->units));
+    SC_TRY(report(s, sample, judge_total(&t), t.last.line, "a row of totals", &s->totals));
+    SC_TRY(report(s, sample, t.subtotal.n ? DOUBTFUL : DATA, t.subtotal, "a row of totals", &s->totals));
+    bool is_fenced = fence.n && sc_str_starts(sample->text, SC_STR("```"));
+    return report(s, sample, is_fenced ? CERTAIN : DATA, fence, "a closing code fence", &s->fence);
+}
+
+struct sc_error *sc_detect_extra_rows(struct sc_detection *d, struct sc_csv_options *o) {
+    struct search s = {.d = d, .o = o};
+    for (size_t i = 0; i < d->samples.n; i++) {
+        SC_TRY(sc_cancel_check(d->env->cancel));
+        SC_TRY(examine(&s, &d->samples.v[i]));
+    }
+    if (s.totals.certain && d->enabled && d->has_unseen_ends)
+        sc_detect_ambiguous(d, "rows of totals are skipped only in the files whose end was sampled, and are read as "
+                               "data in the others. Filter them out with WHERE");
+    if (!s.lines.n)
+        return NULL;
+    o->skip_lines = (struct sc_str){s.lines.v, s.lines.n};
+    SC_TRY_ALLOC(sc_vec_push(&d->scratch, &d->found, ((struct sc_option){SC_STR(SC_DETECTED_LINES), o->skip_lines})));
+    return NULL;
+}
