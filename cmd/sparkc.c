@@ -106,7 +106,9 @@ int sc_cmd_fail(struct sc_error *e) {
     char text[4096];
     for (const struct sc_error *c = e; c; c = c->cause) {
         sc_error_message(c, text, sizeof text);
-        fprintf(stderr, "%s[%s] %s SQLSTATE: %s\n", c == e ? "" : "  Caused by: ", sc_error_name(c), text, sc_error_sqlstate(c));
+        const char *lead = c == e ? "" : "  Caused by: ";
+        if (c->cls == SC_E_USER_RAISED_BARE) fprintf(stderr, "%s%s\n", lead, text);
+        else fprintf(stderr, "%s[%s] %s SQLSTATE: %s\n", lead, sc_error_name(c), text, sc_error_sqlstate(c));
         if (c->at.set && c->query) print_place(c);
     }
     sc_error_free(e);

@@ -70,6 +70,39 @@ def from_avro_takes_the_rebase_mode(directory):
     assert "READ_ANCIENT_DATETIME" in error(directory, f"SELECT {read('EXCEPTION')}")
 
 
+def the_functions_take_the_rebase_settings(directory):
+    schema = json.dumps({"type": "int", "logicalType": "date"})
+    julian = long(JULIAN_1200).hex().upper()
+    read, write_mode = AVRO + "datetimeRebaseModeInRead", AVRO + "datetimeRebaseModeInWrite"
+    overridden = f"from_avro(X'{julian}', '{schema}', map('datetimeRebaseMode', 'CORRECTED'))"
+    query = f"SELECT from_avro(X'{julian}', '{schema}', map()), {overridden}"
+    expect(rows(directory, query, settings={read: "LEGACY"}), ["1200-01-01\t1200-01-08"])
+    assert "READ_ANCIENT_DATETIME" in error(directory, query, settings={read: "EXCEPTION"})
+    query = f"SELECT hex(to_avro(DATE '1200-01-01')), hex(to_avro(DATE '1200-01-01', '{schema}'))"
+    expect(rows(directory, query, settings={write_mode: "LEGACY"}), [f"{julian}\t{julian}"])
+    assert julian not in rows(directory, query)[0]
+    assert "WRITE_ANCIENT_DATETIME" in error(directory, query, settings={write_mode: "EXCEPTION"})
+
+
+def incompatible_types_need_the_legacy_setting(directory):
+    values = "13.1235678901 d, INTERVAL '2 00:00:01' DAY TO SECOND dt, INTERVAL '1-2' YEAR TO MONTH ym"
+    rows(directory, write("t", f"SELECT {values}, DATE '1970-01-05' da, TIMESTAMP '1970-01-01 00:00:05' ts"))
+    allow = {"spark.sql.legacy.avro.allowIncompatibleSchema": "true"}
+    for column, wanted in (
+        ("d DECIMAL(5,3)", "13.124"),
+        ("d DECIMAL(4,3)", "NULL"),
+        ("dt TIMESTAMP", "1975-06-24 00:16:40"),
+        ("dt TIMESTAMP_NTZ", "1975-06-24 00:16:40"),
+        ("dt DATE", "1975-06-24"),
+        ("ym DATE", "1970-01-15"),
+        ("da INTERVAL YEAR TO MONTH", "0-4"),
+        ("ts INTERVAL DAY TO SECOND", "0 00:00:05.000000000"),
+    ):
+        statements = view("t", column, "", "avro"), "SELECT * FROM v"
+        expect(rows(directory, *statements, settings=allow), [wanted])
+        assert "where the query expects" in error(directory, *statements)
+
+
 def writing_the_old_calendar(directory):
     mode = AVRO + "datetimeRebaseModeInWrite"
     insert = write("t", "SELECT DATE '1200-01-01' d, array(TIMESTAMP '1200-01-01 03:00:00') t")
@@ -125,6 +158,8 @@ sys.exit(
     report(
         calendar_comes_from_the_header_or_the_mode,
         from_avro_takes_the_rebase_mode,
+        the_functions_take_the_rebase_settings,
+        incompatible_types_need_the_legacy_setting,
         writing_the_old_calendar,
         nested_fields_come_and_go,
         xz,

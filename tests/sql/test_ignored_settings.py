@@ -26,6 +26,7 @@ IGNORED = {
     "spark.sql.catalog.lake": "org.example.Catalog",
     "spark.sql.crossJoin.enabled": "false",
     "spark.sql.extensions": "org.example.Extensions",
+    "spark.sql.legacy.replaceDatabricksSparkAvro.enabled": "false",
     "spark.sql.legacy.somethingOld": "true",
     "spark.ssl.ui.enabled": "true",
 }
@@ -37,6 +38,7 @@ QUIET = {
     "spark.sql.cbo.enabled": "true",
     "spark.sql.legacy.statisticalAggregate": "true",
     "spark.sql.legacy.doLooseUpcast": "false",
+    "spark.sql.legacy.execution.pandas.groupedMap.assignColumnsByName": "true",
     "spark.executor.heartbeatInterval": "10000ms",
     "spark.speculation": "FALSE",
     "spark.ssl.enabled": "false",

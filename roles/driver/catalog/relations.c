@@ -9,11 +9,14 @@
 #include "roles/common/conf/packages.h"
 #include "roles/common/formats/detect/detect.h"
 #include "roles/common/formats/options/options.h"
+#include "roles/common/serde/avro/type.h"
 #include "roles/common/serde/forms.h"
+#include "roles/common/storage/path.h"
 #include "serde.h"
 #include "transaction.h"
 
 #define ENTRIES 256u
+#define RESPECT_SUMMARIES "spark.sql.parquet.respectSummaryFiles"
 
 struct entry {
     struct sc_shared shared;
@@ -116,6 +119,8 @@ static const struct {
                  {"columnNameOfCorruptRecord", "spark.sql.columnNameOfCorruptRecord"},
                  {"datetimeRebaseMode", "spark.sql.parquet.datetimeRebaseModeInRead", "parquet"}, {"int96RebaseMode", "spark.sql.parquet.int96RebaseModeInRead", "parquet"},
                  {"datetimeRebaseMode", "spark.sql.avro.datetimeRebaseModeInRead", "avro"},
+                 {SC_AVRO_ALLOW_INCOMPATIBLE, SC_AVRO_ALLOW_INCOMPATIBLE, "avro"},
+                 PARQUET_SETTING(RESPECT_SUMMARIES, false),
                  PARQUET_SETTING("spark.sql.parquet.filterPushdown", true),
                  PARQUET_SETTING("spark.sql.parquet.inferTimestampNTZ.enabled", true),
                  PARQUET_SETTING("spark.sql.parquet.int96AsTimestamp", true),
@@ -243,6 +248,40 @@ static struct sc_error *look(struct sc_arena *a, const struct sc_format *f, cons
     return NULL;
 }
 
+/* Merges the schemas of Parquet's summary files in one directory into the relation's. */
+static struct sc_error *merge_summaries(struct entry *x, const struct sc_scope *s, struct sc_str directory) {
+    struct sc_arena *a = &x->shared.mem;
+    struct sc_file_info *files;
+    size_t n;
+    SC_TRY(sc_list_if_exists(a, s->env->storage, directory, &files, &n));
+    for (size_t i = 0; i < n; i++) {
+        struct sc_str path = files[i].path;
+        if (!sc_str_ends(path, SC_STR("/_metadata")) && !sc_str_ends(path, SC_STR("/_common_metadata")))
+            continue;
+        struct sc_file_facts facts;
+        SC_TRY(look(a, sc_format_find(x->rel.format), s->env, &files[i], &x->rel, &facts));
+        SC_TRY(merge(a, s, &x->rel.schema, &facts.schema));
+    }
+    return NULL;
+}
+
+/* The summary files at the table's root and beside its data files stand for all data files. */
+static struct sc_error *summarized_schema(struct entry *x, const struct sc_scope *s, const struct sc_table *t) {
+    struct sc_str last = t->path;
+    if (x->n_files && !sc_str_eq(x->files[0].path, t->path))
+        SC_TRY(merge_summaries(x, s, t->path));
+    for (uint32_t i = 0; i < x->n_files; i++) {
+        struct sc_str directory = sc_path_parent(x->files[i].path);
+        if (!sc_str_eq(directory, last) && !sc_str_eq(x->files[i].path, t->path))
+            SC_TRY(merge_summaries(x, s, directory));
+        last = directory;
+    }
+    if (x->rel.schema.n)
+        return NULL;
+    return SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", "Parquet summary files (" RESPECT_SUMMARIES ")"},
+                  {"path", SC_F(SC_STR_FMT, SC_STR_ARG(t->path))});
+}
+
 static struct sc_error *inspect(struct entry *x, const struct sc_scope *s, const struct sc_table *t, const struct sc_folders *folders) {
     struct sc_arena *a = &x->shared.mem;
     struct sc_relation *r = &x->rel;
@@ -267,7 +306,8 @@ static struct sc_error *inspect(struct entry *x, const struct sc_scope *s, const
         SC_TRY(sc_cancel_check(s->env->cancel));
         SC_TRY(look(a, f, &env, &x->files[r->n_files], r, &r->files[r->n_files]));
     }
-    SC_TRY(schema(a, s, t, r));
+    bool summarized = !t->n_columns && wants_merge(s, t) && sc_option_is_on(r->options, r->n_options, RESPECT_SUMMARIES);
+    SC_TRY(summarized ? summarized_schema(x, s, t) : schema(a, s, t, r));
     if (sc_str_eqc(r->format, "csv") || sc_str_eqc(r->format, "hivetext")) SC_TRY(add_width(a, t, r));
     if (!t->n_columns && !wants_merge(s, t)) SC_TRY(sc_match_ids(a, x->files, r));
     for (uint32_t i = 0; i < r->n_files; i++) SC_TRY(sc_folders_describe(a, s, folders, i, &r->files[i]));

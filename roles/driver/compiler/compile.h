@@ -144,6 +144,9 @@ struct sc_facts {
  * conf NULL: defaults. PARSE_EMPTY when only blanks and comments are left. The tree refers to nothing of `text`. */
 struct sc_error *sc_parse(struct sc_arena *a, const struct sc_conf *conf, struct sc_str text, size_t from,
                           struct sc_ast_statement **ret, size_t *ret_end);
+/* The stored query of a view. With spark.sql.legacy.parseQueryWithoutEof, the end of the text may be ignored. */
+struct sc_error *sc_parse_view(struct sc_arena *a, const struct sc_conf *conf, struct sc_str text,
+                               struct sc_ast_statement **ret);
 
 struct sc_ast_name;
 /* a.`b c`: what IDENTIFIER() takes. */

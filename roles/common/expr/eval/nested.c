@@ -1,5 +1,7 @@
 #include "nested.h"
 
+#include <math.h>
+
 #include "base/buf.h"
 #include "roles/common/serde/print.h"
 
@@ -71,10 +73,32 @@ static struct sc_error *twice(struct sc_call *c, const struct sc_vec *keys, uint
     return sc_error_at(e, c->e->at);
 }
 
+static bool is_negative_zero(const struct sc_vec *keys, uint32_t row) {
+    if (keys->phys != SC_P_F32 && keys->phys != SC_P_F64) return false;
+    double key = keys->phys == SC_P_F32 ? (double)((const float *)keys->data)[row] : ((const double *)keys->data)[row];
+    return fpclassify(key) == FP_ZERO && signbit(key);
+}
+
+/* The key -0.0 becomes 0.0, in the builder that `keys` shows. */
+static void normalize_keys(const struct sc_call *c, const struct sc_vec *keys, uint32_t n) {
+    if (c->e->legacy || (keys->phys != SC_P_F32 && keys->phys != SC_P_F64)) return;
+    const struct sc_build *b = &c->items[0];
+    for (uint32_t row = c->from; row < c->from + n; row++)
+        if (is_negative_zero(keys, row)) memset((char *)b->data + (size_t)row * b->size, 0, b->size);
+}
+
+/* Without normalization (e->legacy), -0.0 and 0.0 are two keys. */
+static bool is_same_key(const struct sc_call *c, const struct sc_vec *keys, uint32_t x, uint32_t y) {
+    if (c->e->legacy && is_negative_zero(keys, x) != is_negative_zero(keys, y)) return false;
+    return sc_vec_compare(keys, x, keys, y) == 0;
+}
+
 /* Slots of an open-addressed table: the place of a key in this map, + 1. */
-static uint32_t find(const struct sc_vec *keys, const uint64_t *hash, const uint32_t *slots, uint32_t mask, uint32_t from, uint32_t i) {
+static uint32_t find(const struct sc_call *c, const struct sc_vec *keys, const uint64_t *hash, const uint32_t *slots,
+                     uint32_t mask, uint32_t i) {
     uint32_t s = (uint32_t)hash[i] & mask;
-    while (slots[s] && (hash[slots[s] - 1] != hash[i] || sc_vec_compare(keys, from + slots[s] - 1, keys, from + i) != 0)) s = (s + 1) & mask;
+    while (slots[s] && (hash[slots[s] - 1] != hash[i] || !is_same_key(c, keys, c->from + slots[s] - 1, c->from + i)))
+        s = (s + 1) & mask;
     return s;
 }
 
@@ -86,6 +110,8 @@ struct sc_error *sc_call_check_keys(struct sc_call *c) {
     SC_TRY(sc_build_end(vb, &values));
     for (uint32_t i = 0; i < n; i++)
         if (sc_vec_is_null(&keys, c->from + i)) return sc_error_at(SC_ERR(NULL_MAP_KEY, {NULL, NULL}), c->e->at);
+    /* As in Spark, these two keep their keys as given unless there are duplicates. */
+    if (c->e->fn != SC_F_MAP_FROM_ARRAYS && c->e->fn != SC_F_TRANSFORM_KEYS) normalize_keys(c, &keys, n);
     if (n < 2) return NULL;
     while (size < 2 * n) size *= 2;
     uint32_t *slots = SC_NEW_N(c->heap, uint32_t, size), *rows = SC_NEW_N(c->heap, uint32_t, n);
@@ -95,7 +121,7 @@ struct sc_error *sc_call_check_keys(struct sc_call *c) {
     for (uint32_t i = 0; i < n; i++) rows[i] = c->from + i;
     sc_vec_hash(&keys, rows, n, false, hash);
     for (uint32_t i = 0; i < n; i++) {
-        uint32_t s = find(&keys, hash, slots, size - 1, c->from, i);
+        uint32_t s = find(c, &keys, hash, slots, size - 1, i);
         if (!slots[s]) {
             slots[s] = i + 1;
             rows[i] = kept;
@@ -107,6 +133,7 @@ struct sc_error *sc_call_check_keys(struct sc_call *c) {
         }
     }
     if (kept == n) return NULL;
+    normalize_keys(c, &keys, n);
     /* The last wins, at the place of the first: the entries follow once more and the map begins there. */
     uint32_t from = kb->n;
     for (uint32_t i = 0; i < kept; i++) {

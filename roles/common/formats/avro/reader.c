@@ -78,13 +78,26 @@ static struct sc_error *inspect(struct sc_arena *a, const struct sc_reader_env *
 
 /* ---- a file ---- */
 
-static bool may_be(const struct sc_type *in_file, const struct sc_type *wanted);
+static bool may_be(const struct sc_type *in_file, const struct sc_type *wanted, bool lenient);
+
+/* What SC_AVRO_ALLOW_INCOMPATIBLE adds: types whose bytes are alike, but whose meaning is not. */
+static bool is_stored_alike(uint8_t from, uint8_t to) {
+    switch (from) {
+    case SC_T_DECIMAL: return to == SC_T_DECIMAL;
+    case SC_T_INTERVAL_DT: return to == SC_T_DATE || to == SC_T_TIMESTAMP || to == SC_T_TIMESTAMP_NTZ;
+    case SC_T_INTERVAL_YM: return to == SC_T_DATE;
+    case SC_T_DATE: return to == SC_T_INTERVAL_YM;
+    case SC_T_TIMESTAMP:
+    case SC_T_TIMESTAMP_NTZ: return to == SC_T_INTERVAL_DT;
+    default: return false;
+    }
+}
 
 /* A struct's fields are matched by name, as sc_avro_resolve does; those that the file lacks are null. */
-static bool children_may_be(const struct sc_type *in_file, const struct sc_type *wanted) {
+static bool children_may_be(const struct sc_type *in_file, const struct sc_type *wanted, bool lenient) {
     for (uint32_t i = 0, guess = 0; i < in_file->n_fields; i++) {
         uint32_t k = wanted->id == SC_T_STRUCT ? sc_avro_find_field(wanted, in_file->fields[i].name, &guess) : i;
-        if (k != SC_AVRO_NOWHERE && !may_be(in_file->fields[i].type, wanted->fields[k].type))
+        if (k != SC_AVRO_NOWHERE && !may_be(in_file->fields[i].type, wanted->fields[k].type, lenient))
             return false;
     }
     return true;
@@ -92,12 +105,12 @@ static bool children_may_be(const struct sc_type *in_file, const struct sc_type 
 
 /* In a table that says so, numbers may get wider, structs gain and lose fields, and dates and timestamps be the integers
  * that store them. */
-static bool may_be(const struct sc_type *in_file, const struct sc_type *wanted) {
+static bool may_be(const struct sc_type *in_file, const struct sc_type *wanted, bool lenient) {
     uint8_t from = in_file->id, to = wanted->id;
-    if (from == SC_T_VOID)
+    if (from == SC_T_VOID || (lenient && is_stored_alike(from, to)))
         return true;
     if (from == to && (to == SC_T_STRUCT || to == SC_T_ARRAY || to == SC_T_MAP))
-        return children_may_be(in_file, wanted);
+        return children_may_be(in_file, wanted, lenient);
     if ((from == SC_T_INT && to == SC_T_DATE) || (from == SC_T_DATE && to == SC_T_INT))
         return true;
     if ((from == SC_T_TIMESTAMP || from == SC_T_TIMESTAMP_NTZ) && to == SC_T_LONG)
@@ -119,7 +132,7 @@ static struct sc_error *plan(struct reader *r) {
     for (uint32_t i = 0; i < r->row.n_fields; i++)
         for (uint32_t k = 0; k < t->n_fields; k++) {
             const struct sc_field *f = &r->row.fields[i];
-            if (!sc_str_ieq(t->fields[k].name, f->name) || may_be(t->fields[k].type, f->type)) continue;
+            if (!sc_str_ieq(t->fields[k].name, f->name) || may_be(t->fields[k].type, f->type, r->options.allow_incompatible)) continue;
             return SC_ERR(FORMAT_UNSUPPORTED, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(r->file->path))},
                           {"feature", SC_F("%s for the column " SC_STR_FMT ", where the query expects %s", sc_type_sql(&r->plan, t->fields[k].type), SC_STR_ARG(f->name), sc_type_sql(&r->plan, f->type))});
         }

@@ -2,6 +2,7 @@
 #include "roles/common/formats/detect/detect.h"
 #include "roles/common/serde/csv/options.h"
 #include "roles/common/serde/json/options.h"
+#include "roles/common/serde/xml/options.h"
 
 static const struct {
     const char *format; /* NULL: all four */
@@ -15,8 +16,10 @@ static const struct {
     {"csv", "spark.sql.legacy.csv.enableDateTimeParsingFallback", "enableDateTimeParsingFallback"},
     {"json", SC_JSON_ALLOW_EMPTY, NULL},
     {"json", SC_JSON_EXACT_STRINGS, NULL},
+    {"json", SC_JSON_PARTIAL_RESULTS, NULL},
     {"json", "spark.sql.jsonGenerator.ignoreNullFields", "ignoreNullFields"},
     {"json", "spark.sql.legacy.json.enableDateTimeParsingFallback", "enableDateTimeParsingFallback"},
+    {"xml", SC_XML_RESPECT_INFER, NULL},
 };
 
 struct sc_error *sc_options_append(struct sc_arena *a, struct sc_option **options, uint32_t *n, struct sc_str key,

@@ -192,6 +192,8 @@ static struct sc_error *raise_error(struct sc_call *c, uint32_t i, struct sc_buf
     (void)b;
     bool null = sc_vec_is_null(&c->args[0], i);
     struct sc_str s = null ? SC_STR("null") : sc_arg_str(c, 0, i);
+    if (c->e->legacy)
+        return sc_error_at(SC_ERR(USER_RAISED_BARE, {"errorMessage", SC_F(SC_STR_FMT, SC_STR_ARG(s))}), c->e->at);
     return sc_error_at(SC_ERR(USER_RAISED_EXCEPTION, {"errorMessage", SC_F(SC_STR_FMT, SC_STR_ARG(s))}), c->e->at);
 }
 SC_TEXTS(k_raise_error, raise_error)

@@ -50,14 +50,22 @@ static struct sc_error *k_from_avro(struct sc_call *c) {
     return sc_texts_rows_end(c, &rows);
 }
 
-/* to_avro(value, schema), or to_avro(value, may it be null?): then the schema follows from the type. */
+/* to_avro(value, options). Without avroSchema, the schema follows from the type and the option nullable. */
 static struct sc_error *prepare_write(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env, const void **ret) {
-    (void)env;
     const struct sc_avro_out *how;
     const struct sc_avro *s;
-    if (e->args[1]->type->id == SC_T_BOOLEAN) SC_TRY(sc_avro_of_type(a, e->args[0]->type, e->args[1]->value->i, &s));
-    else SC_TRY(sc_avro_parse(a, e->args[1]->value->s, &s));
-    SC_TRY(sc_avro_writer(a, s, e->args[0]->type, &how));
+    struct sc_option *options;
+    uint32_t n;
+    struct sc_avro_calendar *calendar = SC_NEW(a, struct sc_avro_calendar);
+    struct sc_avro_rebaser *rebaser = SC_NEW(a, struct sc_avro_rebaser);
+    if (!calendar || !rebaser) return sc_error_no_memory();
+    *rebaser = (struct sc_avro_rebaser){sc_avro_rebase, calendar};
+    SC_TRY(sc_texts_options(a, e, &options, &n));
+    SC_TRY(sc_avro_calendar_of(a, NULL, options, n, env->zone_name, calendar));
+    const struct sc_option *schema = sc_option_find(options, n, "avroSchema");
+    if (schema) SC_TRY(sc_avro_parse(a, schema->value, &s));
+    else SC_TRY(sc_avro_of_type(a, e->args[0]->type, sc_option_is_on(options, n, "nullable"), &s));
+    SC_TRY(sc_avro_rebasing_writer(a, s, e->args[0]->type, rebaser, &how));
     *ret = how;
     return NULL;
 }
@@ -70,6 +78,6 @@ SC_TEXTS(k_to_avro, avro_of)
 
 static const struct sc_kernel sc_kernels_avro_table[] = {
     {SC_F_FROM_AVRO, SC_K_RAISES, {SC_M(BINARY), SC_M_STR, SC_M(MAP)}, SC_M_ANY, k_from_avro, NULL, prepare_read},
-    {SC_F_TO_AVRO, SC_K_RAISES, {SC_M_ANY, SC_M_STR | SC_M(BOOLEAN)}, SC_M(BINARY), k_to_avro, NULL, prepare_write},
+    {SC_F_TO_AVRO, SC_K_RAISES, {SC_M_ANY, SC_M(MAP)}, SC_M(BINARY), k_to_avro, NULL, prepare_write},
 };
 SC_KERNELS(sc_kernels_avro);

@@ -3,6 +3,7 @@
 
 #include "texts.h"
 #include "roles/common/serde/xml/read.h"
+#include "roles/common/serde/xml/variant.h"
 #include "roles/common/serde/xml/write.h"
 
 static struct sc_error *read_options(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env, bool writing, const void **ret) {
@@ -56,10 +57,14 @@ static struct sc_error *k_from_xml(struct sc_call *c) {
         SC_TRY_ALLOC(s.p);
         SC_TRY(sc_xml_tree(l->xml, c->heap, s, &root));
         r.at[i] = r.values.n;
-        bool whole = root && sc_xml_read(o, root, &l->zones, &r.values) == SC_XML_WHOLE;
+        bool variant = c->e->type->id == SC_T_VARIANT;
+        enum sc_xml_got got = SC_XML_PART;
+        if (root) got = variant ? sc_xml_read_variant(o, root, &r.values) : sc_xml_read(o, root, &l->zones, &r.values);
+        bool whole = got == SC_XML_WHOLE;
         if (whole) continue;
         if (o->forms.mode == SC_FAILFAST) return sc_texts_malformed(c, s);
-        if (root) sc_texts_mark(&r.values, o->forms.corrupt, s);
+        if (variant) r.at[i] = SC_NO_ROW;
+        else if (root) sc_texts_mark(&r.values, o->forms.corrupt, s);
         else sc_texts_put_malformed(&r.values, o->forms.corrupt, s);
     }
     return sc_texts_rows_end(c, &r);
@@ -155,8 +160,8 @@ static struct sc_error *k_xpath(struct sc_call *c) {
 #define XPATH(id) {.fn = SC_F_##id, .flags = SC_K_RAISES, .run = k_xpath}
 
 static const struct sc_kernel sc_kernels_xml_table[] = {
-    {SC_F_FROM_XML, SC_K_RAISES, {SC_M_STR, TEXT}, STRUCT, k_from_xml, NULL, prepare_read},
-    {SC_F_FROM_XML, SC_K_RAISES, {SC_M_STR, TEXT, MAP}, STRUCT, k_from_xml, NULL, prepare_read},
+    {SC_F_FROM_XML, SC_K_RAISES, {SC_M_STR, TEXT}, STRUCT | SC_M(VARIANT), k_from_xml, NULL, prepare_read},
+    {SC_F_FROM_XML, SC_K_RAISES, {SC_M_STR, TEXT, MAP}, STRUCT | SC_M(VARIANT), k_from_xml, NULL, prepare_read},
     {SC_F_TO_XML, 0, {STRUCT}, TEXT, k_to_xml, NULL, prepare_write},
     {SC_F_TO_XML, 0, {STRUCT, MAP}, TEXT, k_to_xml, NULL, prepare_write},
     {SC_F_SCHEMA_OF_XML, SC_K_RAISES, {SC_M_STR}, TEXT, k_schema_of_xml, NULL, prepare_read},

@@ -2,15 +2,12 @@
 
 #include "roles/common/serde/forms.h"
 
-#define READ_OPTION "datetimeRebaseMode"
-#define READ_KEY "spark.sql.avro.datetimeRebaseModeInRead"
-#define WRITE_KEY "spark.sql.avro.datetimeRebaseModeInWrite"
-
 struct sc_error *sc_avro_calendar_of(struct sc_arena *a, const struct sc_avro_origin *origin,
                                      const struct sc_option *options, uint32_t n_options, const char *time_zone,
                                      struct sc_avro_calendar *ret) {
     *ret = (struct sc_avro_calendar){.writing = !origin};
-    SC_TRY(sc_rebase_mode_read(sc_option_find(options, n_options, origin ? READ_OPTION : WRITE_KEY), &ret->mode));
+    SC_TRY(sc_rebase_mode_read(
+        sc_option_find(options, n_options, origin ? SC_AVRO_REBASE_OPTION : SC_AVRO_REBASE_IN_WRITE), &ret->mode));
     if (origin && origin->spark_version.n) {
         bool hybrid = origin->is_hybrid || sc_str_cmp(origin->spark_version, SC_STR("3.0.0")) < 0;
         ret->mode = hybrid ? SC_REBASE_LEGACY : SC_REBASE_CORRECTED;
@@ -28,9 +25,10 @@ struct sc_error *sc_avro_rebase(const void *calendar, const struct sc_type *type
     if (c->mode == SC_REBASE_CORRECTED || *value >= (is_date ? SC_REBASE_DAYS : SC_REBASE_US))
         return NULL;
     if (c->mode == SC_REBASE_EXCEPTION && c->writing)
-        return SC_ERR(WRITE_ANCIENT, {"format", "Avro"}, {"config", WRITE_KEY});
+        return SC_ERR(WRITE_ANCIENT, {"format", "Avro"}, {"config", SC_AVRO_REBASE_IN_WRITE});
     if (c->mode == SC_REBASE_EXCEPTION)
-        return SC_ERR(READ_ANCIENT, {"format", "Avro"}, {"config", READ_KEY}, {"option", READ_OPTION});
+        return SC_ERR(READ_ANCIENT, {"format", "Avro"}, {"config", SC_AVRO_REBASE_IN_READ},
+                      {"option", SC_AVRO_REBASE_OPTION});
     if (is_date)
         *value = sc_rebase_days((int32_t)*value, c->writing);
     if (is_date ? *value >= INT32_MIN : sc_rebase_us(c->zone, c->writing, value))

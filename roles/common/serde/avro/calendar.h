@@ -6,6 +6,10 @@
 #include "roles/common/column/vector.h"
 #include "roles/common/serde/rebase.h"
 
+#define SC_AVRO_REBASE_OPTION "datetimeRebaseMode"
+#define SC_AVRO_REBASE_IN_READ "spark.sql.avro.datetimeRebaseModeInRead"
+#define SC_AVRO_REBASE_IN_WRITE "spark.sql.avro.datetimeRebaseModeInWrite" /* passed as an option */
+
 struct sc_avro_calendar {
     uint8_t mode; /* enum sc_rebase_mode */
     bool writing;

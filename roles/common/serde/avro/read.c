@@ -1,5 +1,6 @@
 #include "read.h"
 
+#include "roles/common/value/decimal.h"
 #include "base/buf.h"
 
 #define EMPTY_MAX 65536u /* elements that take no bytes, in one value: else a few bytes could ask for any memory */
@@ -100,6 +101,8 @@ static void put_whole(struct ctx *x, const struct sc_avro_step *s, struct sc_bui
         bool time = to->type->id == SC_T_TIME;
         if (__builtin_mul_overflow(v, INT64_C(1000), &v) || (time && (v < 0 || v >= INT64_C(86400000000000)))) fail(x, "a time or timestamp is out of range");
         SC_BUILD_PUT(to, int64_t, v);
+    } else if (s->as == SC_AVRO_AS_DAYS) {
+        SC_BUILD_PUT(to, int32_t, (int32_t)(v / INT64_C(86400000)));
     } else if (to->phys == SC_P_I64) {
         SC_BUILD_PUT(to, int64_t, v);
     } else if (to->phys == SC_P_I32) {
@@ -126,30 +129,29 @@ static void put_real(struct ctx *x, const struct sc_avro_step *s, struct sc_buil
 }
 
 /* Two's complement, the first byte first. */
-static void put_decimal(struct ctx *x, struct sc_str s, unsigned added_scale, struct sc_build *to) {
-    sc_i128 limit = 1;
+static void put_decimal(struct ctx *x, struct sc_str s, const struct sc_avro_step *step, struct sc_build *to) {
     while (s.n > 16 && ((s.p[0] == 0 && !(s.p[1] & 0x80)) || (s.p[0] == -1 && (s.p[1] & 0x80)))) s = sc_str_sub(s, 1, s.n);
     unsigned __int128 v = s.n && (s.p[0] & 0x80) ? ~(unsigned __int128)0 : 0;
     for (size_t i = 0; i < s.n && i < 16; i++) v = v << 8 | (unsigned char)s.p[i];
-    for (unsigned i = 0; i + added_scale < to->type->precision; i++) limit *= 10;
     if (!s.n) fail(x, "a decimal is empty");
-    if (s.n > 16 || (sc_i128)v >= limit || (sc_i128)v <= -limit) {
-        fail(x, "a decimal has too many digits");
+    sc_i128 value = 0;
+    bool sound = s.n <= 16 && sc_decimal_fits((sc_i128)v, SC_DECIMAL_MAX);
+    if (!sound || !sc_decimal_rescale((sc_i128)v, step->scale, to->type->scale, to->type->precision, &value)) {
+        if (sound && step->as == SC_AVRO_AS_ROUNDED) sc_build_null(to);
+        else fail(x, "a decimal has too many digits");
         return;
     }
-    for (unsigned i = 0; i < added_scale; i++)
-        v *= 10;
     if (to->phys == SC_P_I64) {
-        SC_BUILD_PUT(to, int64_t, (int64_t)v);
+        SC_BUILD_PUT(to, int64_t, (int64_t)value);
     } else {
-        SC_BUILD_PUT(to, sc_i128, (sc_i128)v);
+        SC_BUILD_PUT(to, sc_i128, value);
     }
 }
 
 static void put_text(struct ctx *x, const struct sc_avro_step *s, struct sc_build *to) {
     struct sc_str t = take(x, s->kind == SC_AVRO_FIXED ? s->from->size : sc_get_svarint(&x->in));
     if (x->in.failed) return;
-    if (s->as == SC_AVRO_AS_DECIMAL) put_decimal(x, t, s->added_scale, to);
+    if (s->as == SC_AVRO_AS_DECIMAL || s->as == SC_AVRO_AS_ROUNDED) put_decimal(x, t, s, to);
     else sc_build_str(to, t);
 }
 

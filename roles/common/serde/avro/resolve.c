@@ -47,13 +47,17 @@ static bool fits(const struct sc_avro *from, const struct sc_avro *to, bool wide
 
 static void scalar(const struct sc_avro *to, const struct sc_type *t, struct sc_avro_step *s) {
     bool whole = s->kind == SC_AVRO_INT || s->kind == SC_AVRO_LONG;
-    if (t->id == SC_T_DECIMAL && t->scale > to->scale)
-        s->added_scale = (uint8_t)(t->scale - to->scale);
-    if (t->id == SC_T_DECIMAL) s->as = SC_AVRO_AS_DECIMAL;
+    s->scale = (uint8_t)to->scale;
+    bool timestamp = t->id == SC_T_TIMESTAMP || t->id == SC_T_TIMESTAMP_NTZ;
+    bool micros = to->logical == SC_AVRO_TIMESTAMP_MICROS || to->logical == SC_AVRO_LOCAL_MICROS;
+    bool narrower = t->scale < to->scale || t->precision + to->scale < to->precision + t->scale;
+    if (t->id == SC_T_DECIMAL) s->as = narrower ? SC_AVRO_AS_ROUNDED : SC_AVRO_AS_DECIMAL;
+    else if (t->id == SC_T_DATE && s->kind == SC_AVRO_LONG) s->as = SC_AVRO_AS_DAYS;
+    else if (timestamp && !micros) s->as = SC_AVRO_AS_THOUSANDS; /* Spark takes a plain long for milliseconds */
     else if (t->id == SC_T_FLOAT) s->as = SC_AVRO_AS_FLOAT;
     else if (t->id == SC_T_DOUBLE) s->as = SC_AVRO_AS_DOUBLE;
-    else if (t->id == SC_T_LONG) s->as = SC_AVRO_AS_INT;
-    else if (to->logical == SC_AVRO_TIMESTAMP_MILLIS || to->logical == SC_AVRO_LOCAL_MILLIS || to->logical == SC_AVRO_TIME_MICROS) s->as = SC_AVRO_AS_THOUSANDS;
+    else if (t->id == SC_T_LONG || t->id == SC_T_INTERVAL_DT) s->as = SC_AVRO_AS_INT;
+    else if (to->logical == SC_AVRO_TIME_MICROS) s->as = SC_AVRO_AS_THOUSANDS;
     else if (whole) s->as = SC_AVRO_AS_INT;
 }
 

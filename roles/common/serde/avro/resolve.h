@@ -9,6 +9,8 @@ enum sc_avro_as { /* how a scalar is kept */
     SC_AVRO_AS_IS, SC_AVRO_AS_INT, SC_AVRO_AS_FLOAT, SC_AVRO_AS_DOUBLE,
     SC_AVRO_AS_THOUSANDS, /* milliseconds as microseconds, microseconds as nanoseconds */
     SC_AVRO_AS_DECIMAL,
+    SC_AVRO_AS_ROUNDED, /* a decimal in a narrower type: rounded, and null if it does not fit */
+    SC_AVRO_AS_DAYS,    /* a long as a date: it counts milliseconds */
 };
 
 struct sc_avro_step;
@@ -24,7 +26,7 @@ struct sc_avro_default { /* a field that the bytes lack: as if they had these */
 struct sc_avro_step {
     uint8_t kind;               /* of the bytes: enum sc_avro_kind */
     uint8_t as;                 /* enum sc_avro_as */
-    uint8_t added_scale;        /* AS_DECIMAL: digits that the SQL type has more after the point */
+    uint8_t scale;              /* AS_DECIMAL, AS_ROUNDED: digits after the point in the bytes */
     uint32_t wrap;              /* the value is this field of a struct whose others are null; SC_AVRO_NOWHERE: it stands for itself */
     uint32_t child;             /* a record's field: where it goes. SC_AVRO_NOWHERE: it is passed over */
     const char *fault;          /* such bytes have no value here, and why */

@@ -7,11 +7,14 @@
 #include "roles/common/column/type.h"
 #include "schema.h"
 
+#define SC_AVRO_ALLOW_INCOMPATIBLE "spark.sql.legacy.avro.allowIncompatibleSchema" /* passed as an option */
+
 struct sc_avro_options {
     struct sc_str schema;     /* avroSchema: what is wanted, where the bytes were written by another one; empty: the same */
     struct sc_str prefix;     /* of the fields that stand for the branches of a union */
     bool stable;              /* these are named after the branches' types, not by number */
     bool permissive;          /* what cannot be read is null */
+    bool allow_incompatible;  /* SC_AVRO_ALLOW_INCOMPATIBLE */
     uint32_t depth;           /* how often a record may be in itself; 0: never */
 };
 

@@ -15,13 +15,14 @@ struct sc_json_options {
     bool multi_line;
     bool sequence;          /* SC_DETECTED_SEQUENCE */
     bool empty_is_null;     /* SC_JSON_ALLOW_EMPTY */
+    bool no_partial;        /* SC_JSON_PARTIAL_RESULTS is false */
     double sampling;       /* part of the records that inference looks at */
     struct sc_str line_sep; /* empty: \n, \r and \r\n */
     struct sc_str variant;  /* singleVariantColumn: the only column of files, which has each record as it is; empty: none */
 };
 
 /* Settings that are passed among the options. */
-#define SC_JSON_ALLOW_EMPTY "spark.sql.legacy.json.allowEmptyString.enabled"
+#define SC_JSON_PARTIAL_RESULTS "spark.sql.json.enablePartialResults"
 #define SC_JSON_EXACT_STRINGS "spark.sql.json.enableExactStringParsing"
 
 struct sc_error *sc_json_options_read(const struct sc_forms_env *env, const struct sc_option *o, uint32_t n, struct sc_json_options *ret);

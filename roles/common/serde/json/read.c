@@ -9,6 +9,10 @@ struct ctx {
     struct sc_json_reader *r;
     struct json j;
     bool no_memory;
+    /* Without partial results only the outermost struct survives a mismatch. As in Spark, it takes the remaining
+     * members of the object with the mismatch for its own, and ends with that object. */
+    const struct sc_build *root;
+    bool abandoned; /* the text stands inside an object that failed */
 };
 
 /* What became of a value. FAIL: nothing was put; the text is behind the value all the same, unless it is broken. */
@@ -114,6 +118,12 @@ static enum got put_struct(struct ctx *x, struct sc_build *to) {
         struct sc_build *c = &to->child[f];
         if (c->n > row) sc_build_cut(c, row); /* of two members of a name the last one counts */
         enum got g = convert(x, &t, c);
+        if (g == FAIL && x->r->options->no_partial && to != x->root) {
+            sc_build_cut(to, row);
+            x->abandoned = true;
+            return FAIL;
+        }
+        x->abandoned = false;
         if (g == FAIL) sc_build_null(c);
         whole &= g == PUT;
     }
@@ -140,6 +150,8 @@ static enum got put_items(struct ctx *x, struct sc_build *to, bool map) {
         if (map) sc_build_str(&to->child[0], text_of(x, &name));
         enum got got = convert(x, &t, &to->child[map]);
         worst = SC_MAX(worst, got);
+        x->abandoned |= got == FAIL && map && x->r->options->no_partial;
+        if (x->abandoned) break;
     }
     if (x->j.broken) worst = FAIL;
     if (worst == FAIL) sc_build_undo(to);
@@ -307,7 +319,7 @@ struct sc_error *sc_json_read(struct sc_json_reader *r, struct sc_str text, stru
     uint32_t row = to->n;
     SC_TRY(start(r, text, ret));
     if (*ret != SC_JSON_WHOLE) return NULL;
-    struct ctx x = {.r = r, .j = r->j};
+    struct ctx x = {.r = r, .j = r->j, .root = to};
     enum got got = put_root(&x, to);
     *ret = told(got);
     if (got == FAIL) sc_build_cut(to, row);
@@ -338,13 +350,15 @@ struct sc_error *sc_json_begin(struct sc_json_reader *r, struct sc_str text, enu
 
 struct sc_error *sc_json_record(struct sc_json_reader *r, struct sc_build *to, bool *found, enum sc_json_got *ret) {
     uint32_t row = to->n;
-    struct ctx x = {.r = r, .j = r->j};
+    struct ctx x = {.r = r, .j = r->j, .root = r->in_array ? NULL : to};
     *found = r->in_array ? json_more(&x.j, ']', &r->first) : r->first;
     r->first = false;
     if (!*found) return NULL;
-    json_next(&x.j); /* its bracket */
+    struct json_token bracket = json_next(&x.j);
+    if (r->options->no_partial) r->j = x.j;
     enum got got = put_struct(&x, to);
-    r->j = x.j;
+    if (x.abandoned) json_skip(&r->j, &bracket, NULL);
+    else r->j = x.j;
     *ret = told(got);
     if (got == FAIL) sc_build_cut(to, row);
     return x.no_memory || to->failed ? sc_error_no_memory() : NULL;

@@ -26,6 +26,9 @@ struct sc_error *sc_xml_options_read(const struct sc_forms_env *env, const struc
         SC_TRY(sc_option_bool(x, &ret->infer_strings));
         ret->infer_strings = !ret->infer_strings;
     }
+    bool respect_infer = true;
+    if ((x = sc_option_find(o, n, SC_XML_RESPECT_INFER))) SC_TRY(sc_option_bool(x, &respect_infer));
+    ret->variant_strings = ret->infer_strings && respect_infer;
     if ((x = sc_option_find(o, n, "samplingRatio")) && (!sc_parse_f64(x->value, &ret->sampling) || !(ret->sampling > 0) || ret->sampling > 1))
         return sc_option_bad(x, "it must be greater than 0 and at most 1");
     return NULL;

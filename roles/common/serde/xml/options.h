@@ -4,10 +4,13 @@
 
 #include "../forms.h"
 
+#define SC_XML_RESPECT_INFER "spark.sql.xml.variant.respectInferSchema" /* passed as an option */
+
 struct sc_xml_options {
     struct sc_forms forms;
     struct sc_str attribute_prefix, value_tag, row_tag, root_tag, item_name, declaration, encoding, null_value, indent;
     bool has_null_value, exclude_attributes, keep_blanks, infer_strings;
+    bool variant_strings; /* the leaves of variants stay strings */
     double sampling;
 };
 

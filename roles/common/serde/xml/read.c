@@ -5,6 +5,7 @@
 #include "../numbers.h"
 #include "../print.h"
 #include "roles/common/value/text.h"
+#include "variant.h"
 
 /* Is it the field of that name? Attributes have their prefix. */
 static bool is_field(const struct sc_xml_options *o, struct sc_str field, const struct sc_xml_node *n) {
@@ -105,7 +106,8 @@ enum sc_xml_got sc_xml_read(const struct sc_xml_options *o, const struct sc_xml_
         if (b->type->id == SC_T_ARRAY && b->child[0].n > b->from) sc_build_close(b);
         if (b->n > row) continue;
         if (sc_str_eq(to->type->fields[f].name, o->value_tag) && text_of(o, n->text).n && !b->n_child) {
-            if (put_scalar(o, text_of(o, n->text), zones, b) == SC_XML_PART) got = SC_XML_PART;
+            const struct sc_xml_node own = {.text = n->text};
+            if (put(o, &own, zones, b) == SC_XML_PART) got = SC_XML_PART;
         } else {
             sc_build_null(b);
         }
@@ -118,6 +120,7 @@ enum sc_xml_got sc_xml_read(const struct sc_xml_options *o, const struct sc_xml_
 static enum sc_xml_got put(const struct sc_xml_options *o, const struct sc_xml_node *n, struct sc_zone_cache *zones, struct sc_build *to) {
     switch (to->type->id) {
     case SC_T_STRUCT: return sc_xml_read(o, n, zones, to);
+    case SC_T_VARIANT: return sc_xml_read_variant(o, n, to);
     case SC_T_MAP: return put_map(o, n, zones, to);
     case SC_T_ARRAY: sc_build_null(to); return SC_XML_PART; /* arrays of arrays have no form in XML */
     default: return put_text(o, n, zones, to);

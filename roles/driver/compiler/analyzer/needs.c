@@ -179,9 +179,8 @@ static struct sc_error *walk_view(const struct walk *w, const struct sc_fact *f)
                       {"maxNestedDepth", SC_F("%u", most)});
     struct sc_ast_statement *s;
     struct sc_an_mode was;
-    size_t end;
     struct sc_error *e = sc_an_enter_view_settings(an, f->view_settings, &was);
-    if (!e) e = sc_parse(an->a, an->env->conf, f->view_text, 0, &s, &end);
+    if (!e) e = sc_parse_view(an->a, an->env->conf, f->view_text, &s);
     sc_an_leave_settings(an, &was);
     SC_TRY(e);
     if (s->kind != SC_S_QUERY) return SC_ERR(INTERNAL_ERROR, {"message", "The stored definition of a view is not a query."});

@@ -115,6 +115,12 @@ static bool is_legacy_call(const struct sc_an *an, enum sc_fn fn) {
     case SC_F_ARRAY_SORT: return sc_an_setting(an, "spark.sql.legacy.allowNullComparisonResultInArraySort", false);
     case SC_F_PERCENTILE_DISC: return sc_an_setting(an, "spark.sql.legacy.percentileDiscCalculation", false);
     case SC_F_SPLIT: return sc_an_setting(an, "spark.sql.legacy.truncateForEmptyRegexSplit", false);
+    case SC_F_MAP:
+    case SC_F_MAP_CONCAT:
+    case SC_F_MAP_FROM_ARRAYS:
+    case SC_F_MAP_FROM_ENTRIES:
+    case SC_F_TRANSFORM_KEYS: return sc_an_setting(an, "spark.sql.legacy.disableMapKeyNormalization", false);
+    case SC_F_RAISE_ERROR: return sc_an_setting(an, "spark.sql.legacy.raiseErrorWithoutErrorClass", false);
     case SC_F_BASE64: return !sc_an_setting(an, "spark.sql.chunkBase64String.enabled", true);
     default: return false;
     }

@@ -19,9 +19,20 @@ struct rewrite {
 
 #define ALLOC(ok) SC_TRY_ALLOC((ok) ? (void *)w : NULL)
 
+static bool is_on(const struct sc_opt *o, const char *key) {
+    const char *value = o->env->conf ? sc_conf_get(o->env->conf, key) : NULL;
+    return value && sc_str_ieqc(sc_str_c(value), "true");
+}
+
+static bool has_exists_count_bug(const struct sc_opt *o) {
+    return is_on(o, "spark.sql.optimizer.decorrelateExistsSubqueryLegacyIncorrectCountHandling.enabled");
+}
+
 static struct sc_error *unnest(struct rewrite *w, const struct sc_logical *subquery, bool value, struct sc_unnested *ret) {
     struct sc_unnest u;
     SC_TRY(sc_unnest_init(&u, w->o, w->from));
+    u.drops_empty = !value && has_exists_count_bug(w->o);
+    u.fills_groups = value && is_on(w->o, "spark.sql.optimizer.decorrelateSubqueryLegacyIncorrectCountHandling.enabled");
     return sc_unnest(&u, subquery, value, ret);
 }
 
@@ -59,7 +70,7 @@ static const struct sc_logical *existence(const struct sc_logical *n, bool *ret_
 
 static struct sc_error *exists(struct rewrite *w, const struct sc_subquery *s, struct sc_unnested *r, const struct sc_expr **ret_on, bool *ret_always) {
     *ret_always = false;
-    const struct sc_logical *plan = existence(s->plan, ret_always);
+    const struct sc_logical *plan = has_exists_count_bug(w->o) ? s->plan : existence(s->plan, ret_always);
     if (*ret_always) return NULL;
     SC_TRY(unnest(w, plan, false, r));
     SC_TRY(conjunction(w, &r->preds, ret_on));

@@ -288,7 +288,7 @@ static struct sc_error *pull_aggregate(struct sc_unnest *u, const struct sc_logi
     struct sc_opt *o = u->o;
     struct sc_ids below = {0};
     struct list l = {0};
-    bool global = n->exprs.n_groups == 0;
+    bool global = n->exprs.n_groups == 0 ? !u->drops_empty : top && u->fills_groups;
     SC_TRY(need_exprs(u, n, need, &below));
     SC_TRY(pull(u, n->children[0], &below, true, false, r));
     const struct sc_subst values = inner_values(r);
@@ -306,7 +306,8 @@ static struct sc_error *pull_aggregate(struct sc_unnest *u, const struct sc_logi
         if (global && !top) t.id = o->next_id++; /* the subquery's own attribute is made above, with the value for no rows */
         SC_TRY(add(u, &l, e, &t));
         t.nullable = true; /* above the outer join */
-        if (global && top) SC_TRY(sc_agg_fold_empty(o->a, e, &r->empty[i]));
+        if (global && i < n->exprs.n_groups) SC_TRY_ALLOC(r->empty[i] = sc_opt_null(o->a, t.type));
+        else if (global && top) SC_TRY(sc_agg_fold_empty(o->a, e, &r->empty[i]));
         else if (global) SC_TRY_ALLOC(r->empty[i] = sc_opt_attr(o->a, &t));
     }
     SC_TRY_ALLOC(r->plan = sc_opt_aggregate(o, r->plan, l.exprs.v, l.out.v, (uint32_t)l.out.n, n_groups));

@@ -8,6 +8,9 @@ struct sc_unnest {
     struct sc_opt *o;
     const struct sc_logical *outer; /* whose rows the subquery is asked for */
     struct sc_ids ids;              /* its output */
+    /* Spark's legacy handling of aggregates, for outer rows that have no input: */
+    bool drops_empty;  /* one without groups gives no row (EXISTS and IN) */
+    bool fills_groups; /* one with groups gives a row (scalar subqueries) */
 };
 
 /* The subquery without references to `outer`: for an outer row the subquery gives those rows of `plan` for which all of

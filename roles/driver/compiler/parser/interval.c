@@ -192,6 +192,49 @@ static struct sc_error *read_day_time(struct sc_str all, enum unit from, enum un
     return s.n ? bad_format(all, from, to) : NULL;
 }
 
+/* [d ][h:]m:s[.n] in any range of units. Two numbers are h:m, unless a fraction follows or the range starts at MINUTE.
+ * `fields` are those from DAY to SECOND; *fraction has the digits after the point. */
+static bool cut_legacy_fields(struct sc_str s, enum unit from, int64_t fields[4], struct sc_str *fraction) {
+    int64_t clock[3] = {0};
+    size_t n = 0;
+    if (s.n && memchr(s.p, ' ', s.n) && (!cut_digits(&s, 18, &fields[0]) || !cut_char(&s, ' '))) return false;
+    do {
+        if (!cut_digits(&s, 18, &clock[n++])) return false;
+    } while (n < 3 && cut_char(&s, ':'));
+    bool point = cut_char(&s, '.');
+    if (n < 2 || point != (s.n > 0)) return false;
+    for (size_t i = 0; i < s.n; i++)
+        if (s.p[i] < '0' || s.p[i] > '9') return false;
+    *fraction = s;
+    memcpy(fields + (n == 2 && (point || from == MINUTE) ? 2 : 1), clock, n * sizeof *clock);
+    return true;
+}
+
+/* spark.sql.legacy.fromDayTimeString.enabled: fields before `from` count, and those after `to` are dropped. */
+static struct sc_error *read_legacy_day_time(struct sc_str all, enum unit from, enum unit to, bool negative,
+                                             struct amount *a) {
+    static const int64_t most[] = {INT32_MAX, 23, 59, 59};
+    const char *input = SC_F(SC_STR_FMT, SC_STR_ARG(all));
+    struct sc_str s = all;
+    struct sc_str fraction = {0};
+    int64_t fields[4] = {0};
+    int64_t nanos = 0;
+    negative ^= cut_sign(&s);
+    if (!cut_legacy_fields(s, from, fields, &fraction))
+        return SC_ERR(INTERVAL_RANGE, {"msg", SC_F("'%s' must have the format [d ][h:]m:s[.n]", input)});
+    if (fraction.n > 9)
+        return SC_ERR(INTERVAL_DT_RANGE, {"input", input}, {"msg", "the fraction has more than 9 digits"});
+    for (size_t i = 0; i < 9; i++) nanos = nanos * 10 + (i < fraction.n ? fraction.p[i] - '0' : 0);
+    for (enum unit u = DAY; u <= SECOND; u++) {
+        int64_t n = fields[u - DAY];
+        if (n > most[u - DAY])
+            return SC_ERR(INTERVAL_DT_RANGE, {"input", input},
+                          {"msg", SC_F("the %s must be at most %" PRId64, units[u].name, most[u - DAY])});
+        if (u <= to && !add(a, u, n, u == SECOND ? nanos : 0, negative)) return overflow(all);
+    }
+    return NULL;
+}
+
 /* ---- tokens ---- */
 
 static bool is_value(const struct sc_parser *p, const struct sc_tok *t) {
@@ -221,7 +264,8 @@ static struct sc_error *from_to(struct sc_parser *p, bool negative, struct amoun
     saw(a, from);
     saw(a, to);
     if (from == YEAR && to == MONTH) return read_year_month(s, negative, a);
-    if (from >= DAY && from < to && to <= SECOND) return read_day_time(s, from, to, negative, a);
+    if (from >= DAY && from < to && to <= SECOND)
+        return (p->legacy_day_time ? read_legacy_day_time : read_day_time)(s, from, to, negative, a);
     return SC_ERR(INTERVAL_FROM_TO, {"input", SC_F(SC_STR_FMT, SC_STR_ARG(s))}, {"from", units[SC_MIN(from, MICROSECOND)].name},
                   {"to", units[SC_MIN(to, MICROSECOND)].name});
 }

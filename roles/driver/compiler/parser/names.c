@@ -175,6 +175,17 @@ struct sc_error *sc_p_ident_list(struct sc_parser *p, const struct sc_str **ret,
     return sc_p_expect(p, SC_TK_RPAREN);
 }
 
+/* Does a SELECT without FROM follow the token at hand? Where a query need not reach the end of its text, Spark takes a
+ * set operator before such a SELECT for a column alias. */
+static bool precedes_bare_select(const struct sc_parser *p) {
+    if (!sc_p_ahead_kw(p, 1, SC_KW_SELECT)) return false;
+    for (uint32_t i = p->at + 2; i < p->n && p->v[i].kind != SC_TK_RPAREN && p->v[i].kw != SC_KW_SELECT; i++) {
+        if (p->v[i].kw == SC_KW_FROM) return false;
+        if (p->v[i].kind == SC_TK_LPAREN && p->v[i].match) i = p->v[i].match;
+    }
+    return true;
+}
+
 /* Does the word at hand begin a clause, going by what comes after it? */
 static bool begins_clause(const struct sc_parser *p, bool of_table) {
     const struct sc_tok *next = sc_p_ahead(p, 1);
@@ -202,6 +213,7 @@ static bool begins_clause(const struct sc_parser *p, bool of_table) {
     case SC_KW_INTERSECT:
     case SC_KW_EXCEPT:
     case SC_KW_MINUS:
+        if (p->open_ended && !of_table && precedes_bare_select(p)) return false;
         return end || next->kw == SC_KW_ALL || next->kw == SC_KW_DISTINCT || sc_p_begins_query(p, 1);
     case SC_KW_INSERT: /* FROM t INSERT INTO a SELECT x INSERT INTO b … */
         return next->kw == SC_KW_INTO || next->kw == SC_KW_OVERWRITE;

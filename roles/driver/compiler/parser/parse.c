@@ -8,7 +8,7 @@ static bool flag(const struct sc_conf *c, const char *key) {
 
 static struct sc_error *statement(struct sc_parser *p, struct sc_ast_statement *s) {
     SC_TRY(sc_p_statement(p, s));
-    if (sc_p_is(p, SC_TK_END)) return NULL;
+    if (sc_p_is(p, SC_TK_END) || p->open_ended) return NULL;
     return sc_p_expect(p, SC_TK_END);
 }
 
@@ -31,6 +31,7 @@ static struct sc_parser parser_of(struct sc_arena *a, const struct sc_conf *conf
                           .name_patterns = flag(conf, "spark.sql.parser.quotedRegexColumnNames"),
                           .legacy_setops = flag(conf, "spark.sql.legacy.setopsPrecedence.enabled"),
                           .bang_is_not = flag(conf, "spark.sql.legacy.bangEqualsNot"),
+                          .legacy_day_time = flag(conf, "spark.sql.legacy.fromDayTimeString.enabled"),
                           .char_as_varchar = flag(conf, "spark.sql.charAsVarchar"),
                           .legacy_interval = flag(conf, "spark.sql.legacy.interval.enabled")};
     const char *short_pipes = conf ? sc_conf_get(conf, "spark.sql.parser.singleCharacterPipeOperator.enabled") : NULL;
@@ -39,9 +40,12 @@ static struct sc_parser parser_of(struct sc_arena *a, const struct sc_conf *conf
     return p;
 }
 
-static struct sc_error *parse(struct sc_arena *a, const struct sc_conf *conf, const struct sc_tokens *t, bool in_script, struct sc_ast_statement **ret) {
+enum use { WHOLE, IN_SCRIPT, OPEN_ENDED };
+
+static struct sc_error *parse(struct sc_arena *a, const struct sc_conf *conf, const struct sc_tokens *t, enum use use, struct sc_ast_statement **ret) {
     struct sc_parser p = parser_of(a, conf, t);
-    p.in_script = in_script;
+    p.in_script = use == IN_SCRIPT;
+    p.open_ended = use == OPEN_ENDED;
     struct sc_ast_statement *s = SC_NEW(a, struct sc_ast_statement);
     SC_TRY_ALLOC(s);
     s->text = t->text;
@@ -59,14 +63,27 @@ struct sc_error *sc_parse(struct sc_arena *a, const struct sc_conf *conf, struct
     struct sc_error *e = sc_lex(a, text, from, &t, ret_end);
     if (e) return with_text(e, sc_str_sub(text, from, text.n));
     if (t.n == 1) return sc_error_new(SC_E_PARSE_EMPTY, NULL, 0);
-    return parse(a, conf, &t, false, ret);
+    return parse(a, conf, &t, WHOLE, ret);
+}
+
+struct sc_error *sc_parse_view(struct sc_arena *a, const struct sc_conf *conf, struct sc_str text,
+                               struct sc_ast_statement **ret) {
+    size_t end;
+    if (flag(conf, "spark.sql.legacy.parseQueryWithoutEof")) {
+        struct sc_tokens t = {0};
+        struct sc_error *e = sc_lex(a, text, 0, &t, &end);
+        if (!e) e = parse(a, conf, &t, OPEN_ENDED, ret);
+        if (!e) return NULL;
+        sc_error_free(e); /* it ended inside parentheses: Spark too starts again, and reads all of it */
+    }
+    return sc_parse(a, conf, text, 0, ret, &end);
 }
 
 struct sc_error *sc_p_inner(struct sc_parser *p, struct sc_str text, struct sc_ast_statement **ret) {
     struct sc_tokens t = {0};
     size_t end;
     SC_TRY(sc_lex(p->a, text, 0, &t, &end));
-    return parse(p->a, p->conf, &t, true, ret);
+    return parse(p->a, p->conf, &t, IN_SCRIPT, ret);
 }
 
 struct sc_error *sc_parse_name(struct sc_arena *a, const struct sc_conf *conf, struct sc_str text, struct sc_ast_name *ret) {

@@ -29,6 +29,8 @@ struct sc_parser {
     bool exact_exponents; /* spark.sql.legacy.exponentLiteralAsDecimal.enabled */
     bool name_patterns;   /* spark.sql.parser.quotedRegexColumnNames: `a.*` in a select list is a regular expression */
     bool bang_is_not;     /* spark.sql.legacy.bangEqualsNot: a ! IN (1), a IS ! NULL */
+    bool open_ended;      /* spark.sql.legacy.parseQueryWithoutEof: the statement may end before the text */
+    bool legacy_day_time; /* spark.sql.legacy.fromDayTimeString.enabled */
     bool has_asof;        /* the text has an ASOF JOIN */
     bool in_items;        /* in a select list */
     const struct sc_conf *conf;

@@ -49,6 +49,7 @@ struct sc_error *sc_an_cast(struct sc_frame *f, struct sc_typed *x, const struct
         struct sc_expr *raise = sc_expr_call(an->a, SC_F_RAISE_ERROR, t, e->args, e->n_args);
         SC_TRY_ALLOC(raise);
         raise->at = e->at;
+        raise->legacy = e->legacy;
         x->e = raise;
         return NULL;
     }

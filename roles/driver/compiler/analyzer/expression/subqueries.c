@@ -293,6 +293,25 @@ static struct sc_error *in_query(struct sc_frame *f, const struct sc_ast_expr *x
     return make(f, sub, sc_type_of(SC_T_BOOLEAN), nullable, x->at, ret);
 }
 
+/* Spark's legacy rule, the default without ANSI mode: a constant NULL is unknown to be in even an empty subquery. */
+static bool is_legacy_null(struct sc_an *an, const struct sc_subquery *sub) {
+    if (sub->n_left != 1 || !sub->left[0]->nullable || !sc_an_is_constant(sub->left[0])) return false;
+    if (!sc_an_setting(an, "spark.sql.legacy.nullInEmptyListBehavior", !an->types.ansi)) return false;
+    const struct sc_expr *value = NULL;
+    struct sc_error *e = sc_an_fold(an, sub->left[0], &value);
+    bool null = !e && value->kind == SC_X_LITERAL && value->value->null;
+    sc_error_free(e); /* the query raises it, if it comes to evaluate the operand */
+    return null;
+}
+
+/* (x IN (query)) = NULL: the subquery stays in the plan, where it is checked like any other. */
+static struct sc_error *always_null(struct sc_an *an, struct sc_typed *x) {
+    const struct sc_expr *null = sc_expr_literal(an->a, x->e->type, (struct sc_value){.null = true});
+    SC_TRY_ALLOC(null);
+    SC_TRY_ALLOC(x->e = sc_expr_call2(an->a, SC_F_EQ, x->e->type, x->e, null));
+    return NULL;
+}
+
 /* A subquery that GROUP BY or ORDER BY share with a select item is one, and with GROUP BY so are those of the select list and HAVING. */
 static const struct sc_typed *twin(const struct sc_frame *f, const struct sc_an_sub *note) {
     const struct sc_an *an = f->an;
@@ -355,7 +374,7 @@ static struct sc_error *resolve(struct sc_frame *f, const struct sc_ast_expr *x,
     if (x->kind == SC_A_IN_QUERY) {
         sub->kind = SC_SUB_IN;
         SC_TRY(in_query(f, x, &s, sub, label(an, "listquery", &note), ret));
-        return never_null(f, negated, ret);
+        return is_legacy_null(an, sub) ? always_null(an, ret) : never_null(f, negated, ret);
     }
     if (s.n != 1) return sc_error_at(SC_ERR(SCALAR_SUBQUERY_COLUMNS, {"number", SC_F("%u", s.n)}), x->at);
     sub->kind = SC_SUB_SCALAR;

@@ -35,6 +35,9 @@ struct sc_error *sc_an_keys_behind(struct sc_call *c); /* of an array's elements
 struct sc_error *sc_an_type_geo(struct sc_call *c);
 
 /* ---- packages.c ---- */
+/* What the session decides goes with the options: the literal argument `at`, which is added when there is none.
+ * The call's own option of that name takes precedence. Key and value must outlive the plan. */
+struct sc_error *sc_an_add_option(struct sc_call *c, uint32_t at, const char *key, const char *value);
 struct sc_error *sc_an_type_package(struct sc_call *c); /* Avro and Protocol Buffers */
 
 /* ---- reflect.c ---- */

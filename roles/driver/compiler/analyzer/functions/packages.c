@@ -4,6 +4,7 @@
 #include "roles/driver/compiler/analyzer/expression/expression.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
 #include "roles/common/conf/packages.h"
+#include "roles/common/serde/avro/calendar.h"
 #include "roles/common/serde/avro/type.h"
 #include "roles/common/serde/avro/write.h"
 #include "roles/common/serde/protobuf/type.h"
@@ -93,17 +94,29 @@ static struct sc_error *schema_type(struct sc_call *c, struct sc_str text, uint3
     return sc_avro_sql_type(an->a, s, &o, ret, &nullable);
 }
 
+static struct sc_error *add_rebase_mode(struct sc_call *c, uint32_t at, const char *option, const char *key) {
+    const char *mode = sc_conf_get(c->f->an->env->conf, key);
+    return mode ? sc_an_add_option(c, at, option, mode) : NULL;
+}
+
+/* The schema argument becomes options: avroSchema or else nullable, and the rebase mode. */
 static struct sc_error *to_avro(struct sc_call *c) {
     struct sc_an *an = c->f->an;
     const struct sc_avro *s;
     const struct sc_avro_out *how;
     bool nullable = c->args[0].e->nullable;
     if (is_null(c, 1)) {
-        SC_TRY(literal(c, sc_type_of(SC_T_BOOLEAN), (struct sc_value){.i = nullable}, &c->args[1]));
+        SC_TRY(sc_an_add_option(c, 1, "nullable", nullable ? "true" : "false"));
         SC_TRY(sc_avro_of_type(an->a, type(c, 0), nullable, &s));
     } else {
-        SC_TRY(sc_avro_parse(an->a, c->args[1].e->value->s, &s));
+        struct sc_str text = c->args[1].e->value->s;
+        const char *schema = sc_arena_strndup(an->a, text.p, text.n);
+        SC_TRY_ALLOC(schema);
+        SC_TRY(sc_avro_parse(an->a, text, &s));
+        SC_TRY(literal(c, sc_type_of(SC_T_VOID), (struct sc_value){.null = true}, &c->args[1]));
+        SC_TRY(sc_an_add_option(c, 1, "avroSchema", schema));
     }
+    SC_TRY(add_rebase_mode(c, 1, SC_AVRO_REBASE_IN_WRITE, SC_AVRO_REBASE_IN_WRITE));
     SC_TRY(sc_avro_writer(an->a, s, type(c, 0), &how));
     return sc_an_build(c, sc_type_of(SC_T_BINARY));
 }
@@ -122,6 +135,7 @@ static struct sc_error *avro(struct sc_call *c) {
     SC_TRY(schema_type(c, c->args[schema].e->value->s, schema + 1, &t));
     if (c->fn == SC_F_FROM_AVRO) {
         SC_TRY(want_bytes(c));
+        SC_TRY(add_rebase_mode(c, 2, SC_AVRO_REBASE_OPTION, SC_AVRO_REBASE_IN_READ));
         return sc_an_build(c, t);
     }
     const char *text = sc_type_sql(an->a, t);

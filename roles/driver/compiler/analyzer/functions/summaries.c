@@ -52,6 +52,7 @@ static struct sc_error *histogram(struct sc_call *c) {
     struct sc_field *f = SC_NEW_N(an->a, struct sc_field, 2);
     struct sc_type *bin = SC_NEW(an->a, struct sc_type);
     if (!f || !bin) return sc_error_no_memory();
+    if (!sc_an_setting(an, "spark.sql.legacy.histogramNumericPropagateInputType", true)) x = of(SC_T_DOUBLE);
     f[0] = (struct sc_field){SC_STR("x"), x, true};
     f[1] = (struct sc_field){SC_STR("y"), of(SC_T_DOUBLE), true};
     *bin = (struct sc_type){.id = SC_T_STRUCT, .n_fields = 2, .fields = f};

@@ -6,6 +6,7 @@
 #include "roles/common/expr/cast.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/serde/json/options.h"
+#include "roles/common/serde/xml/options.h"
 #include "roles/common/serde/print.h"
 
 static const struct sc_type *type(const struct sc_call *c, uint32_t i) { return c->args[i].e->type; }
@@ -33,8 +34,7 @@ static struct sc_error *check_options(struct sc_call *c, uint32_t i, bool readin
     return NULL;
 }
 
-/* What the session decides goes with the options: argument `at`, which is added when there is none. The last of a name holds. */
-static struct sc_error *add_option(struct sc_call *c, uint32_t at, const char *key, const char *value) {
+struct sc_error *sc_an_add_option(struct sc_call *c, uint32_t at, const char *key, const char *value) {
     struct sc_an *an = c->f->an;
     const struct sc_value *old = at < c->n ? c->args[at].e->value : NULL;
     uint32_t n = old && !old->null ? old->n_items : 0;
@@ -56,7 +56,7 @@ static struct sc_error *add_option(struct sc_call *c, uint32_t at, const char *k
 static struct sc_error *add_setting(struct sc_call *c, uint32_t at, const char *key, const char *usual) { /* usual: needs no mention */
     const struct sc_conf *conf = c->f->an->env->conf;
     const char *value = conf ? sc_conf_get(conf, key) : NULL;
-    return !value || (usual && sc_str_ieqc(sc_str_c(value), usual)) ? NULL : add_option(c, at, key, value);
+    return !value || (usual && sc_str_ieqc(sc_str_c(value), usual)) ? NULL : sc_an_add_option(c, at, key, value);
 }
 
 static bool has_text_keys(const struct sc_type *t) {
@@ -69,7 +69,8 @@ static bool has_text_keys(const struct sc_type *t) {
 static struct sc_error *check_schema(struct sc_call *c, const struct sc_type *t) {
     struct sc_an *an = c->f->an;
     bool json = c->fn == SC_F_FROM_JSON;
-    bool fits = t->id == SC_T_STRUCT || (json && (t->id == SC_T_ARRAY || t->id == SC_T_MAP || t->id == SC_T_VARIANT));
+    bool fits = t->id == SC_T_STRUCT || (json && (t->id == SC_T_ARRAY || t->id == SC_T_MAP));
+    fits |= t->id == SC_T_VARIANT && c->fn != SC_F_FROM_CSV;
     if (c->fn == SC_F_FROM_CSV) return fits ? NULL : SC_ERR(SCHEMA_NO_STRUCT, {"inputSchema", sc_an_sql(an, c->args[1].label)}, {"dataType", sc_an_type(an, t)});
     if (fits && has_text_keys(t)) return NULL;
     const struct sc_param params[] = {{"sqlExpr", sc_an_sql(an, c->label)}, {"schema", sc_an_type(an, t)}};
@@ -100,8 +101,10 @@ static struct sc_error *from_text(struct sc_call *c) {
     SC_TRY(check_options(c, 2, true));
     SC_TRY(add_setting(c, 2, SC_FORMS_POLICY, "CORRECTED"));
     const char *corrupt = an->env->conf ? sc_conf_get(an->env->conf, "spark.sql.columnNameOfCorruptRecord") : NULL;
-    if (corrupt) SC_TRY(add_option(c, 2, "columnNameOfCorruptRecord", corrupt));
+    if (corrupt) SC_TRY(sc_an_add_option(c, 2, "columnNameOfCorruptRecord", corrupt));
     if (c->fn == SC_F_FROM_JSON) SC_TRY(add_setting(c, 2, SC_JSON_ALLOW_EMPTY, "false"));
+    if (c->fn == SC_F_FROM_JSON) SC_TRY(add_setting(c, 2, SC_JSON_PARTIAL_RESULTS, "true"));
+    if (c->fn == SC_F_FROM_XML) SC_TRY(add_setting(c, 2, SC_XML_RESPECT_INFER, "true"));
     if (c->fn == SC_F_FROM_XML) SC_TRY(add_setting(c, 2, SC_PRINT_STYLE, NULL));
     return sc_an_build(c, t);
 }
@@ -120,7 +123,7 @@ static struct sc_error *to_text(struct sc_call *c) {
                                   {"inputSql", sc_an_sql(an, c->args[0].label)}, {"inputType", sc_an_type(an, t)}), c->ast->at);
     SC_TRY(add_setting(c, 1, SC_FORMS_POLICY, "CORRECTED"));
     if (c->fn != SC_F_TO_JSON) SC_TRY(add_setting(c, 1, SC_PRINT_STYLE, NULL));
-    if (c->fn == SC_F_TO_JSON && !sc_an_setting(c->f->an, "spark.sql.jsonGenerator.ignoreNullFields", true)) SC_TRY(add_option(c, 1, "ignoreNullFields", "false"));
+    if (c->fn == SC_F_TO_JSON && !sc_an_setting(c->f->an, "spark.sql.jsonGenerator.ignoreNullFields", true)) SC_TRY(sc_an_add_option(c, 1, "ignoreNullFields", "false"));
     return sc_an_build(c, sc_type_of(SC_T_STRING));
 }
 

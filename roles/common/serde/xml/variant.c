@@ -1,0 +1,185 @@
+#include "variant.h"
+
+#include <stdlib.h>
+
+#include "../variant/build.h"
+#include "base/vec.h"
+#include "roles/common/value/decimal.h"
+#include "roles/common/value/text.h"
+
+#define NUMBER_BYTES_MAX 128u
+
+/* A child, an attribute or the element's own text, under its key in the object. */
+struct member {
+    struct sc_str key;
+    const struct sc_xml_node *node;
+    size_t position;
+};
+
+static struct sc_str text_of(const struct sc_xml_options *o, const struct sc_xml_node *n) {
+    return o->keep_blanks ? n->text : sc_str_trim(n->text);
+}
+
+/* ---- leaves ---- */
+
+/* The number of digits after the point once the exponent is applied; false if no decimal has that many. */
+static bool scale_of(struct sc_str number, unsigned *ret) {
+    int64_t scale = 0;
+    int64_t exponent = 0;
+    bool fraction = false;
+    size_t i = 0;
+    for (; i < number.n && sc_lower(number.p[i]) != 'e'; i++) {
+        scale += fraction;
+        fraction |= number.p[i] == '.';
+    }
+    if (i < number.n && !sc_parse_i64(sc_str_sub(number, i + 1, number.n), false, &exponent))
+        return false;
+    if (exponent < scale - SC_DECIMAL_MAX)
+        return false;
+    *ret = (unsigned)SC_MAX(scale - exponent, INT64_C(0));
+    return true;
+}
+
+/* Commas are ignored in decimals, as in Spark. */
+static bool put_decimal(struct sc_variant_build *b, struct sc_str s) {
+    char digits[NUMBER_BYTES_MAX];
+    struct sc_str number = {digits, 0};
+    for (size_t i = 0; i < s.n; i++) {
+        if (number.n == sizeof digits || (unsigned char)s.p[i] <= ' ')
+            return false;
+        if (s.p[i] != ',')
+            digits[number.n++] = s.p[i];
+    }
+    unsigned scale = 0;
+    sc_i128 unscaled = 0;
+    bool overflow = false;
+    if (!scale_of(number, &scale) || !sc_parse_decimal(number, SC_DECIMAL_MAX, scale, &unscaled, &overflow))
+        return false;
+    sc_variant_decimal(b, unscaled, scale);
+    return true;
+}
+
+static bool put_inferred(struct sc_variant_build *b, struct sc_str s) {
+    int64_t whole = 0;
+    if (sc_str_ieqc(s, "true") || sc_str_ieqc(s, "false"))
+        sc_variant_bool(b, sc_str_ieqc(s, "true"));
+    else if (sc_str_trim(s).n == s.n && sc_parse_i64(s, false, &whole))
+        sc_variant_long(b, whole);
+    else
+        return put_decimal(b, s);
+    return true;
+}
+
+static void put_leaf(const struct sc_xml_options *o, struct sc_variant_build *b, const struct sc_xml_node *n) {
+    struct sc_str s = text_of(o, n);
+    if ((!s.n && !n->is_attribute) || (o->has_null_value && sc_str_eq(s, o->null_value)))
+        sc_variant_null(b);
+    else if (o->variant_strings || !put_inferred(b, s))
+        sc_variant_bytes(b, SC_V_STRING, s);
+}
+
+/* ---- objects ---- */
+
+static int compare_keys(struct sc_str a, struct sc_str b) {
+    for (size_t i = 0; i < a.n && i < b.n; i++)
+        if (sc_lower(a.p[i]) != sc_lower(b.p[i]))
+            return sc_lower(a.p[i]) - sc_lower(b.p[i]);
+    return (a.n > b.n) - (a.n < b.n);
+}
+
+static int by_key_and_position(const void *left, const void *right) {
+    const struct member *a = left;
+    const struct member *b = right;
+    int order = compare_keys(a->key, b->key);
+    return order ? order : (a->position > b->position) - (a->position < b->position);
+}
+
+/* Sorted so that equal keys, whose case does not count, are adjacent. None: the element is a leaf. */
+static struct sc_error *members_of(const struct sc_xml_options *o, struct sc_arena *a, const struct sc_xml_node *n,
+                                   struct member **ret, size_t *ret_n) {
+    SC_VEC(struct member) all = {0};
+    for (const struct sc_xml_node *c = n->child; c; c = c->next) {
+        struct member m = {c->name, c, all.n};
+        if (c->is_attribute && o->exclude_attributes)
+            continue;
+        if (c->is_attribute) {
+            const char *key =
+                sc_arena_printf(a, SC_STR_FMT SC_STR_FMT, SC_STR_ARG(o->attribute_prefix), SC_STR_ARG(c->name));
+            SC_TRY_ALLOC(key);
+            m.key = sc_str_c(key);
+        }
+        SC_TRY_ALLOC(sc_vec_push(a, &all, m));
+    }
+    if (all.n && sc_str_trim(n->text).n) {
+        struct sc_xml_node *text = SC_NEW(a, struct sc_xml_node);
+        SC_TRY_ALLOC(text);
+        text->text = n->text;
+        struct member m = {o->value_tag, text, all.n};
+        SC_TRY_ALLOC(sc_vec_push(a, &all, m));
+    }
+    if (all.n)
+        qsort(all.v, all.n, sizeof *all.v, by_key_and_position);
+    *ret = all.v;
+    *ret_n = all.n;
+    return NULL;
+}
+
+static struct sc_error *put_node(const struct sc_xml_options *o, struct sc_variant_build *b,
+                                 const struct sc_xml_node *n);
+
+static struct sc_error *put_array(const struct sc_xml_options *o, struct sc_variant_build *b, const struct member *v,
+                                  size_t n) {
+    struct sc_variant_items items;
+    sc_variant_open_items(b, &items);
+    for (size_t i = 0; i < n; i++) {
+        SC_TRY(sc_variant_next(b, &items, NULL));
+        SC_TRY(put_node(o, b, v[i].node));
+    }
+    return sc_variant_close_items(b, &items, false);
+}
+
+/* Recursion is as deep as the tree: at most SC_XML_DEPTH_MAX. */
+static struct sc_error *put_node(const struct sc_xml_options *o, struct sc_variant_build *b,
+                                 const struct sc_xml_node *n) {
+    struct member *v = NULL;
+    size_t count = 0;
+    SC_TRY(members_of(o, b->a, n, &v, &count));
+    if (!count) {
+        put_leaf(o, b, n);
+        return NULL;
+    }
+    struct sc_variant_items items;
+    sc_variant_open_items(b, &items);
+    for (size_t i = 0, same = 1; i < count; i += same, same = 1) {
+        while (i + same < count && compare_keys(v[i].key, v[i + same].key) == 0)
+            same++;
+        SC_TRY(sc_variant_next(b, &items, &v[i].key));
+        SC_TRY(same == 1 ? put_node(o, b, v[i].node) : put_array(o, b, v + i, same));
+    }
+    return sc_variant_close_items(b, &items, true);
+}
+
+enum sc_xml_got sc_xml_read_variant(const struct sc_xml_options *o, const struct sc_xml_node *n, struct sc_build *to) {
+    if (!n->child && !n->is_attribute && !text_of(o, n).n) {
+        sc_build_null(to);
+        return SC_XML_WHOLE;
+    }
+    struct sc_variant_build b = {0};
+    struct sc_buf packed = {0};
+    sc_variant_begin(&b, to->a);
+    struct sc_error *e = put_node(o, &b, n);
+    if (!e)
+        e = sc_variant_pack(&b, &packed);
+    struct sc_str bytes = {0};
+    if (!e)
+        bytes = sc_arena_str(to->a, (struct sc_str){(const char *)packed.p, packed.n});
+    to->failed |= e ? e->cls == SC_E_OUT_OF_MEMORY : !bytes.p;
+    if (bytes.p)
+        sc_build_str(to, bytes);
+    else
+        sc_build_null(to);
+    sc_error_free(e);
+    sc_variant_build_free(&b);
+    sc_buf_free(&packed);
+    return bytes.p ? SC_XML_WHOLE : SC_XML_PART;
+}
