@@ -160,10 +160,6 @@ static struct sc_error *put_node(const struct sc_xml_options *o, struct sc_varia
 }
 
 enum sc_xml_got sc_xml_read_variant(const struct sc_xml_options *o, const struct sc_xml_node *n, struct sc_build *to) {
-    if (!n->child && !n->is_attribute && !text_of(o, n).n) {
-        sc_build_null(to);
-        return SC_XML_WHOLE;
-    }
     struct sc_variant_build b = {0};
     struct sc_buf packed = {0};
     sc_variant_begin(&b, to->a);
