@@ -159,7 +159,14 @@ def partition_ids(e):
     rows = "(SELECT /*+ REPARTITION(4, id) */ * FROM src)"
     groups = grouped(ALL, lambda i: partition_of(i, 4))
     collated = "(SELECT /*+ REPARTITION(9, s) */ s COLLATE UTF8_LCASE s FROM VALUES ('ab'), ('AB'), ('aB') v(s))"
+    distinct = "SELECT count(DISTINCT i), count(DISTINCT r) FROM (SELECT monotonically_increasing_id() i, rand(3) r"
+    both = "(SELECT id FROM src UNION ALL SELECT id FROM src)"
     cases = {
+        f"{distinct} FROM {both})": f"{2 * ROWS}\t{2 * ROWS}",
+        f"{distinct} FROM (SELECT id FROM {rows} UNION ALL SELECT id FROM {both}))": f"{3 * ROWS}\t{3 * ROWS}",
+        f"{distinct} FROM src a FULL JOIN src b ON a.id = b.id + 100)": f"{ROWS + 100}\t{ROWS + 100}",
+        "SELECT spark_partition_id() FROM (SELECT * FROM range(1) UNION ALL SELECT * FROM range(1))": "0\n1",
+        "SELECT spark_partition_id() FROM range(1) UNION ALL SELECT spark_partition_id() FROM range(1)": "0\n0",
         f"SELECT spark_partition_id() p, count(*) FROM {rows} GROUP BY 1 ORDER BY 1": "\n".join(
             f"{p}\t{len(g)}" for p, g in enumerate(groups)
         ),

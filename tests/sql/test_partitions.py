@@ -68,6 +68,44 @@ SCRIPTS = {
         INSERT INTO y VALUES (3, 3)
         INSERT INTO flat VALUES (4) | INVALID_ARGUMENT
         SELECT * FROM y ORDER BY v | 1,1;2,2;3,3""",
+    "a mistaken PARTITION clause removes nothing": """
+        CREATE TABLE w (v INT, a INT, b STRING) USING parquet PARTITIONED BY (a, b)
+        INSERT INTO w VALUES (1, 1, 'x'), (2, 3, NULL)
+        ALTER TABLE w DROP PARTITION (a) | INVALID_SQL_SYNTAX.EMPTY_PARTITION_VALUE
+        TRUNCATE TABLE w PARTITION (a) | INVALID_SQL_SYNTAX.EMPTY_PARTITION_VALUE
+        SHOW PARTITIONS w PARTITION (a) | INVALID_SQL_SYNTAX.EMPTY_PARTITION_VALUE
+        ALTER TABLE w DROP PARTITION (b = '') | _LEGACY_ERROR_TEMP_1076
+        ALTER TABLE w DROP PARTITION (a = 3, b = '') | _LEGACY_ERROR_TEMP_1076
+        ALTER TABLE w ADD PARTITION (a = 7, b = '') | _LEGACY_ERROR_TEMP_1076
+        TRUNCATE TABLE w PARTITION (b = '') | _LEGACY_ERROR_TEMP_1076
+        ALTER TABLE w DROP PARTITION (a = 3.5) | CAST_INVALID_INPUT
+        INSERT OVERWRITE w PARTITION (a = 1.5, b = 'x') VALUES (5) | CAST_INVALID_INPUT
+        INSERT INTO w PARTITION (a = 1.5, b) VALUES (5, 'q') | CAST_INVALID_INPUT
+        SELECT v FROM w ORDER BY v | 1;2
+        ALTER TABLE w DROP PARTITION (b = NULL)
+        SELECT v FROM w | 1
+        SET spark.sql.storeAssignmentPolicy=LEGACY | spark.sql.storeAssignmentPolicy,LEGACY
+        INSERT INTO w PARTITION (a = 1.5, b = 's') VALUES (7)
+        SHOW PARTITIONS w | a=1/b=s;a=1/b=x""",
+    "a table never only seems to be external": """
+        CREATE TABLE t (v INT) TBLPROPERTIES ('EXTERNAL' = 'TRUE') | UNSUPPORTED_FEATURE.SET_TABLE_PROPERTY
+        CREATE TABLE t (v INT) USING parquet LOCATION '' | INVALID_EMPTY_LOCATION
+        CREATE TABLE t (v INT) STORED AS PARQUET
+        ALTER TABLE t SET TBLPROPERTIES ('EXTERNAL' = 'TRUE') | UNSUPPORTED_FEATURE.SET_TABLE_PROPERTY""",
+    "a table keeps one spelling of small decimals": """
+        CREATE TABLE plain (v INT, k DECIMAL(20, 10)) USING parquet PARTITIONED BY (k)
+        INSERT INTO plain VALUES (1, 0)
+        SET spark.sql.ansi.enabled=false | spark.sql.ansi.enabled,false
+        INSERT OVERWRITE plain PARTITION (k = 0) VALUES (2)
+        SHOW PARTITIONS plain | k=0.0000000000
+        CREATE TABLE d (v INT, k DECIMAL(20, 10), s STRING) USING parquet PARTITIONED BY (k, s)
+        INSERT INTO d VALUES (1, 0.0000001, 'a/b'), (2, 0, NULL), (3, 0.000001, 'c'), (4, -0.00000012, 'c')
+        ALTER TABLE d ADD PARTITION (k = 0.0000000003, s = 'c')
+        ALTER TABLE d DROP PARTITION (k = 0.0000001)
+        SET spark.sql.ansi.enabled=true | spark.sql.ansi.enabled,true
+        INSERT OVERWRITE d PARTITION (k = 0, s) VALUES (5, 'a/b')
+        SHOW PARTITIONS d | k=-1.200E-7/s=c;k=0.0000010000/s=c;k=0E-10/s=a%2Fb;k=3E-10/s=c
+        SELECT v, string(k) FROM d WHERE k <= 0 ORDER BY v | 4,-0.0000001200;5,0.0000000000""",
     "DROP DATABASE leaves an external table's files in its directory": """
         CREATE DATABASE d
         CREATE TABLE d.x USING parquet LOCATION '@/warehouse/d.db/kept' AS SELECT 1 AS v

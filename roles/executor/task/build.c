@@ -5,6 +5,7 @@
 struct tail {
     struct sc_node *node;
     const struct tail *next; /* NULL: `node` is the sink */
+    struct sc_confluence *confluence;
 };
 
 enum wiring {
@@ -81,6 +82,19 @@ static bool differs_by_task(const struct sc_plan *p) {
     return differs;
 }
 
+static struct sc_error *add_inflows(struct builder *b, struct sc_pipe *p, const struct tail *to) {
+    const struct sc_stage *stage = b->x->spec->stage;
+    if (stage->determinate)
+        return NULL;
+    bool is_share = !stage->gang && differs_by_task(p->source->plan);
+    SC_TRY_ALLOC(p->inflows = SC_NEW_N(&b->x->arena, struct sc_inflow, p->n_ops + 1));
+    for (uint32_t i = 0; to; i++, to = to->next) {
+        p->inflows[i] = (struct sc_inflow){.confluence = to->confluence, .rank = to->confluence->pipes++};
+        to->confluence->interleaved |= is_share;
+    }
+    return NULL;
+}
+
 static struct sc_error *pipe_add(struct builder *b, struct sc_node *source, const struct tail *to) {
     struct sc_arena *a = &b->x->arena;
     struct sc_pipe *p = SC_NEW(a, struct sc_pipe);
@@ -88,12 +102,13 @@ static struct sc_error *pipe_add(struct builder *b, struct sc_node *source, cons
     for (const struct tail *t = to; t->next; t = t->next) p->n_ops++;
     p->ops = SC_NEW_N(a, struct sc_node *, p->n_ops);
     SC_TRY_ALLOC(p->ops);
+    p->source = source;
+    SC_TRY(add_inflows(b, p, to));
     for (uint32_t i = 0; i < p->n_ops; i++, to = to->next) {
         p->ops[i] = to->node;
         to->node->run.passes++;
         to->node->run.users++;
     }
-    p->source = source;
     p->sink = to->node;
     p->by_task = !b->x->spec->stage->gang && b->x->width == 1 && source->plan->op != SC_OP_REPARTITION &&
                  differs_by_task(source->plan);
@@ -203,8 +218,10 @@ static struct sc_error *build_children(struct builder *b, const struct sc_plan *
     struct tail *with = SC_NEW(&b->x->arena, struct tail), *sink = SC_NEW(&b->x->arena, struct tail);
     SC_TRY_ALLOC(with);
     SC_TRY_ALLOC(sink);
-    *with = (struct tail){node, to};
-    *sink = (struct tail){node, NULL};
+    struct sc_confluence *confluences = SC_NEW_N(&b->x->arena, struct sc_confluence, 2);
+    SC_TRY_ALLOC(confluences);
+    *with = (struct tail){node, to, &confluences[0]};
+    *sink = (struct tail){node, NULL, &confluences[1]};
     switch (wirings[p->op].wiring) {
     case TRANSFORM:
         return build(b, p->children[0], child_used[0], with);
@@ -269,6 +286,7 @@ struct sc_error *sc_pipes_build(struct sc_exec *x, struct sc_pipes *ret) {
     struct builder b = {.x = x, .pipes = ret};
     const struct sc_plan *root = x->spec->stage->root;
     struct tail out = {0};
+    SC_TRY_ALLOC(out.confluence = SC_NEW(&x->arena, struct sc_confluence));
     SC_TRY(sc_output_new(x, &out.node));
     out.node->exec = x;
     out.node->mem.pool = x->pool;

@@ -4,11 +4,29 @@
 
 #include "roles/executor/operators/operator.h"
 
+/* The pipelines that go through or end in one operator: the branches of a union, or a join's probe side and its late
+ * rows. Their partitions must have distinct numbers there, or monotonically_increasing_id() and rand() would repeat. */
+struct sc_confluence {
+    uint32_t pipes;
+    bool interleaved; /* other tasks have partitions too, and how many is unknown: the pipelines take numbers in turn */
+    /* run.c's, guarded by its lock. */
+    uint32_t started;    /* pipelines */
+    uint64_t partitions; /* of those */
+};
+
+/* A pipeline's place in a confluence. */
+struct sc_inflow {
+    struct sc_confluence *confluence;
+    uint32_t rank;
+    uint64_t first_partition; /* set when the pipeline starts */
+};
+
 struct sc_pipe {
     struct sc_pipe *next; /* in the order in which they should run: a join's build side before its probe side */
     struct sc_node *source, *sink;
     struct sc_node **ops; /* transforms */
     uint32_t n_ops;
+    struct sc_inflow *inflows; /* for each transform, and the sink; NULL: the stage never asks for partition numbers */
     uint32_t rank;        /* among the pipelines of its sink: their rows follow each other in this order */
     bool by_task;         /* its rows are this task's share of the stage's: they are one partition, not one a morsel */
     /* run.c's, guarded by its lock. */

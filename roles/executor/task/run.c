@@ -39,6 +39,7 @@ struct chain {
     struct run *run;
     struct sc_pipe *pipe;
     struct sc_worker w;
+    uint64_t partition; /* among the pipeline's own */
     void *source, *sink, **ops;
     bool metered;
     uint64_t clock_ns;
@@ -66,6 +67,17 @@ static void charge(struct chain *c, uint32_t i, const struct sc_batch *b) {
     if (!b) return;
     c->figures[i].rows += sc_batch_count(b);
     c->figures[i].batches++;
+}
+
+/* Before a call of transform i or the sink: the partition's number as that operator sees it. */
+static void set_partition(struct chain *c, uint32_t i) {
+    if (!c->pipe->inflows)
+        return;
+    const struct sc_inflow *in = &c->pipe->inflows[i];
+    if (in->confluence->interleaved)
+        c->w.partition = c->partition * in->confluence->pipes + in->rank;
+    else
+        c->w.partition = in->first_partition + c->partition;
 }
 
 static struct sc_error *push(struct chain *c, uint32_t i, struct sc_batch *b, enum sc_flow *flow);
@@ -119,6 +131,7 @@ static struct sc_error *push(struct chain *c, uint32_t i, struct sc_batch *b, en
     }
     if (fit < n) return push_parts(c, i, b, fit, flow);
     if (i == p->n_ops) {
+        set_partition(c, i);
         struct sc_error *e = p->sink->sink->push(c->sink, b, flow);
         if (e) return push_less(c, i, b, e, flow);
         charge(c, i + 1, NULL);
@@ -128,6 +141,7 @@ static struct sc_error *push(struct chain *c, uint32_t i, struct sc_batch *b, en
     do {
         struct sc_batch *out = NULL;
         bool first = mine == SC_NEED_INPUT;
+        set_partition(c, i);
         struct sc_error *e = p->ops[i]->transform->push(c->ops[i], b, &out, &mine);
         if (e) return first ? push_less(c, i, b, e, flow) : e;
         if (out && !sc_batch_count(out)) out = NULL;
@@ -172,6 +186,7 @@ uint64_t sc_order_complete(struct sc_worker *w) {
 static struct sc_error *drain(struct chain *c, uint32_t i, uint64_t m, enum sc_flow *flow) {
     for (bool first = true; *flow < SC_MORSEL_DONE; first = false) {
         struct sc_batch *b;
+        set_partition(c, i);
         SC_TRY(c->pipe->ops[i]->transform->drain(c->ops[i], m, first, &b));
         charge(c, i + 1, b);
         if (!b) break;
@@ -184,7 +199,7 @@ static struct sc_error *drain(struct chain *c, uint32_t i, uint64_t m, enum sc_f
 static struct sc_error *run_morsel(struct chain *c, uint64_t m, enum sc_flow *flow) {
     struct sc_pipe *p = c->pipe;
     c->w.order = (uint64_t)p->rank << 40 | m;
-    c->w.partition = p->by_task ? c->run->x.spec->index : m;
+    c->w.partition = c->partition = p->by_task ? c->run->x.spec->index : m;
     SC_TRY(p->source->source->morsel(c->source, m));
     while (*flow < SC_MORSEL_DONE) {
         struct sc_batch *b;
@@ -306,7 +321,28 @@ static struct sc_error *end_pipe(struct run *r, struct sc_pipe *p) {
     return NULL;
 }
 
+/* Consecutive partition numbers depend on how many the earlier pipelines have, which is known once they have started. */
+static bool can_number_partitions(const struct sc_pipe *p) {
+    for (uint32_t i = 0; p->inflows && i <= p->n_ops; i++) {
+        const struct sc_inflow *in = &p->inflows[i];
+        if (!in->confluence->interleaved && in->confluence->started != in->rank)
+            return false;
+    }
+    return true;
+}
+
+static void number_partitions(struct sc_pipe *p) {
+    for (uint32_t i = 0; p->inflows && i <= p->n_ops; i++) {
+        struct sc_inflow *in = &p->inflows[i];
+        in->first_partition = in->confluence->partitions;
+        in->confluence->partitions += p->morsels;
+        in->confluence->started++;
+    }
+}
+
 static bool pipe_ready(const struct run *r, const struct sc_pipe *p) {
+    if (!can_number_partitions(p))
+        return false;
     for (const struct sc_pipe *q = r->pipes.first; q != p && p->sink->in_order; q = q->next)
         if (q->sink == p->sink && q->state != SC_PIPE_ENDED &&
             (q->state != SC_PIPE_RUNNING || (q->next_morsel < q->morsels && !q->stop)))
@@ -329,6 +365,7 @@ static struct sc_error *start_pipe(struct run *r, struct sc_pipe *p) {
     pthread_mutex_lock(&r->lock);
     SC_TRY(e);
     p->morsels = n;
+    number_partitions(p);
     p->state = SC_PIPE_RUNNING;
     pthread_cond_broadcast(&r->changed);
     return n ? NULL : end_pipe(r, p);

@@ -196,7 +196,10 @@ static enum got put_number(const struct sc_forms *forms, struct sc_build *to, co
     if (to->type->id == SC_T_DECIMAL && t->kind == JK_STRING)
         return keep(to, sc_forms_local_decimal(forms, to->type, t->text, slot));
     if (to->type->id == SC_T_DECIMAL) return keep(to, t->kind == JK_NUMBER && !t->word && sc_forms_decimal(to->type, t->text, slot));
-    return keep(to, t->kind == JK_NUMBER && t->integral && sc_forms_int(t->text, &v) && sc_forms_store_int(to->type, v, slot));
+    bool is_integer = t->kind == JK_NUMBER && t->integral && sc_forms_int(t->text, &v);
+    if (is_integer && to->type->id == SC_T_BYTE && v > INT8_MAX && v <= UINT8_MAX)
+        v -= UINT8_MAX + 1; /* Spark's parser takes unsigned bytes too */
+    return keep(to, is_integer && sc_forms_store_int(to->type, v, slot));
 }
 
 /* Strings take any value as JSON. */

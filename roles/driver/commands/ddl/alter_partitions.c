@@ -55,14 +55,11 @@ static struct sc_error *resolve(struct alter *c, const struct sc_ast_parts *p, s
                                 const struct sc_partition **ret_existing) {
     struct sc_target target;
     SC_TRY(sc_run_check_partition_columns(c->x, c->old, p->v, p->n));
-    for (uint32_t i = 0; i < p->n; i++)
-        if (!p->v[i].value)
-            return sc_error_at(SC_ERR(PARTITION_VALUE, {"partKey", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(p->v[i].name))}),
-                               p->v[i].at);
+    SC_TRY(sc_run_require_values(p->v, p->n));
     if (p->n != c->old->n_partition)
         return incomplete_spec(c, p);
     SC_TRY(sc_run_target(c->x, c->old, &target));
-    SC_TRY(sc_run_partition_folder(c->x, &target, c->old->n_partition, p->v, p->n, ret_name));
+    SC_TRY(sc_run_partition_folder(c->x, c->old, &target, p->v, p->n, ret_name));
     uint32_t levels = 1;
     for (size_t i = 0; i < ret_name->n; i++)
         levels += ret_name->p[i] == '/';
@@ -132,6 +129,7 @@ static struct sc_error *mark_dropped(struct alter *c, const struct sc_ast_parts 
     struct sc_part *v = NULL;
     struct sc_str name;
     uint32_t n = 0;
+    SC_TRY(sc_run_require_values(spec->v, spec->n));
     listed.tracks_partitions = true;
     listed.partitions = c->had;
     listed.n_partitions = c->n_had;

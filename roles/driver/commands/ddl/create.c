@@ -21,6 +21,7 @@ static struct sc_error *split_options(struct sc_run *x, const struct sc_ast_crea
     }
     if (c->location.p && t->path.n)
         return SC_ERR(PATH_TWICE, {"pathOne", SC_F(SC_STR_FMT, SC_STR_ARG(t->path))}, {"pathTwo", SC_F(SC_STR_FMT, SC_STR_ARG(c->location))});
+    if (c->location.p && !c->location.n) return sc_error_at(SC_ERR(EMPTY_LOCATION, {"location", ""}), c->name.at);
     if (c->location.p) t->path = c->location;
     t->external = t->path.n > 0;
     return NULL;

@@ -4,8 +4,9 @@
 #include "roles/common/storage/path.h"
 #include "roles/driver/commands/dml/write.h"
 
-/* A constant as the text that names a folder; .p NULL: null. */
-struct sc_error *sc_run_value_text(struct sc_run *x, const struct sc_ast_expr *value, const struct sc_type *type, struct sc_str *ret) {
+/* With `as_text`, a number is read as its text would be: 3.5 is no INT. */
+static struct sc_error *value_text(struct sc_run *x, const struct sc_ast_expr *value, const struct sc_type *type,
+                                   bool as_text, struct sc_str *ret) {
     const struct sc_ast_expr *items[] = {value};
     struct sc_ast_select select = {.n_items = 1, .items = items};
     struct sc_ast_rel body = {.kind = SC_R_SELECT, .depth = value->depth, .at = value->at, .select = &select};
@@ -15,20 +16,47 @@ struct sc_error *sc_run_value_text(struct sc_run *x, const struct sc_ast_expr *v
     SC_TRY(sc_run_analyze(x, &q, &plan));
     const struct sc_expr *e = plan->op == SC_L_PROJECT ? plan->exprs.exprs[0] : NULL;
     if (!e) return sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", "a non-constant value in a PARTITION clause"}), value->at);
+    if (as_text && sc_type_is_numeric(e->type))
+        SC_TRY_ALLOC(e = sc_expr_cast(x->a, e, sc_type_of(SC_T_STRING), SC_ANSI));
     if (!sc_type_eq(e->type, type)) SC_TRY_ALLOC(e = sc_expr_cast(x->a, e, type, SC_ANSI));
     if (!sc_type_is_string(type)) SC_TRY_ALLOC(e = sc_expr_cast(x->a, e, sc_type_of(SC_T_STRING), SC_ANSI));
     SC_TRY(sc_expr_fold(x->a, e, &env, &e));
     if (e->kind != SC_X_LITERAL) return sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", "a non-constant value in this position"}), value->at);
-    *ret = e->value->null ? (struct sc_str){0} : e->value->s;
+    *ret = e->value->null ? (struct sc_str){0} : e->value->s.n ? e->value->s : SC_STR("");
     return NULL;
 }
 
-struct sc_error *sc_run_partition_folder(struct sc_run *x, const struct sc_target *to, uint32_t n_partition, const struct sc_ast_partition *v, uint32_t n,
-                                         struct sc_str *ret) {
+struct sc_error *sc_run_value_text(struct sc_run *x, const struct sc_ast_expr *value, const struct sc_type *type, struct sc_str *ret) {
+    return value_text(x, value, type, false, ret);
+}
+
+/* An empty value, as an unset variable leaves it, must not stand for the partition of nulls. */
+static struct sc_error *partition_value(struct sc_run *x, const struct sc_ast_partition *p, const struct sc_type *type,
+                                        struct sc_str *ret) {
+    const char *policy = sc_conf_get(&x->s->conf, "spark.sql.storeAssignmentPolicy");
+    SC_TRY(value_text(x, p->value, type, !policy || !sc_str_ieqc(sc_str_c(policy), "legacy"), ret));
+    if (!ret->p || ret->n)
+        return NULL;
+    const char *details = SC_F("the PARTITION clause has an empty value for `" SC_STR_FMT "`", SC_STR_ARG(p->name));
+    return sc_error_at(SC_ERR(PARTITION_VALUE_EMPTY, {"details", details}), p->at);
+}
+
+struct sc_error *sc_run_require_values(const struct sc_ast_partition *v, uint32_t n) {
+    for (uint32_t i = 0; i < n; i++)
+        if (!v[i].value)
+            return sc_error_at(SC_ERR(PARTITION_VALUE, {"partKey", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(v[i].name))}),
+                               v[i].at);
+    return NULL;
+}
+
+struct sc_error *sc_run_partition_folder(struct sc_run *x, const struct sc_table *t, const struct sc_target *to,
+                                         const struct sc_ast_partition *v, uint32_t n, struct sc_str *ret) {
+    bool exponents;
+    SC_TRY(sc_run_uses_exponents(x, t, &exponents));
     struct sc_buf b = {0};
     struct sc_error *e = NULL;
     bool open = false;
-    for (uint32_t c = to->n - n_partition; c < to->n && !e; c++) {
+    for (uint32_t c = to->n - t->n_partition; c < to->n && !e; c++) {
         const struct sc_ast_partition *p = NULL;
         for (uint32_t i = 0; i < n; i++)
             if (sc_str_ieq(v[i].name, to->columns[c].name)) p = &v[i];
@@ -38,14 +66,16 @@ struct sc_error *sc_run_partition_folder(struct sc_run *x, const struct sc_targe
         }
         struct sc_str value;
         if (open) e = sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", "a PARTITION clause in which a column with a value follows one without a value"}), p->at);
-        if (!e) e = sc_run_value_text(x, p->value, to->columns[c].type, &value);
+        if (!e) e = partition_value(x, p, to->columns[c].type, &value);
         if (b.n) sc_put_u8(&b, '/');
         if (!e) sc_partition_put(&b, to->columns[c].name, value);
     }
     if (!e && b.failed) e = sc_error_no_memory();
     *ret = e ? (struct sc_str){0} : sc_arena_str(x->a, (struct sc_str){(const char *)b.p, b.n});
     sc_buf_free(&b);
-    return e ? e : ret->p ? NULL : sc_error_no_memory();
+    SC_TRY(e);
+    SC_TRY_ALLOC(ret->p);
+    return exponents ? sc_partition_name_with_exponents(x->a, t, ret) : NULL;
 }
 
 
@@ -77,15 +107,18 @@ static struct sc_error *all_partitions(struct sc_run *x, const struct sc_table *
 
 struct sc_error *sc_run_partitions(struct sc_run *x, const struct sc_table *t, const struct sc_ast_partition *v, uint32_t n, struct sc_part **ret, uint32_t *ret_n) {
     bool said[SC_PARTITION_COLUMNS_MAX] = {0};
-    struct sc_str wanted[SC_PARTITION_COLUMNS_MAX];
+    struct sc_str wanted[SC_PARTITION_COLUMNS_MAX] = {0};
+    struct sc_str with_exponent[SC_PARTITION_COLUMNS_MAX];
     SC_VEC(struct sc_part) found = {0};
     struct sc_partition *all;
     uint32_t n_all;
     SC_TRY(sc_run_check_partition_columns(x, t, v, n));
     for (uint32_t i = 0; i < n; i++) {
         uint32_t c = partition_column(t, v[i].name);
-        if (v[i].value) SC_TRY(sc_run_value_text(x, v[i].value, t->columns[t->n_columns - t->n_partition + c].type, &wanted[c]));
+        if (v[i].value) SC_TRY(partition_value(x, &v[i], t->columns[t->n_columns - t->n_partition + c].type, &wanted[c]));
         said[c] = v[i].value != NULL;
+        with_exponent[c] = wanted[c];
+        SC_TRY(sc_partition_value_with_exponent(x->a, t, c, &with_exponent[c]));
     }
     SC_TRY(all_partitions(x, t, &all, &n_all));
     struct sc_arena scratch = {0};
@@ -96,7 +129,7 @@ struct sc_error *sc_run_partitions(struct sc_run *x, const struct sc_table *t, c
         e = sc_partition_values(&scratch, t, all[i].name, values);
         bool matches = !e;
         for (uint32_t c = 0; c < t->n_partition && matches; c++)
-            matches = !said[c] || sc_str_eq(values[c], wanted[c]);
+            matches = !said[c] || sc_str_eq(values[c], wanted[c]) || sc_str_eq(values[c], with_exponent[c]);
         if (!matches)
             continue;
         struct sc_part p = {all[i].name, sc_partition_directory(x->a, t, &all[i]), SC_NEW_N(x->a, struct sc_str, t->n_partition)};
@@ -132,7 +165,7 @@ struct sc_error *sc_run_partition_error(struct sc_run *x, enum sc_error_class cl
         struct sc_str value = SC_STR("");
         uint32_t c = 0;
         while (c + 1 < t->n_columns && !sc_str_ieq(t->columns[c].name, v[i].name)) c++;
-        if (v[i].value) SC_TRY(sc_run_value_text(x, v[i].value, t->columns[c].type, &value));
+        if (v[i].value) SC_TRY(partition_value(x, &v[i], t->columns[c].type, &value));
         list = sc_arena_printf(x->a, "%s%s`" SC_STR_FMT "` = " SC_STR_FMT, list, i ? ", " : "", SC_STR_ARG(v[i].name), SC_STR_ARG(value));
     }
     SC_TRY_ALLOC(list);

@@ -36,9 +36,11 @@ static struct sc_error *choose_partitions(struct sc_run *x, const struct sc_ast_
         SC_TRY(overwrite_mode(x, t, &dynamic));
     if (s->overwrite)
         o->replace = dynamic ? SC_REPLACE_PARTITIONS : SC_REPLACE_ALL;
-    if (o->replace != SC_REPLACE_ALL && !o->is_static)
-        return NULL;
-    return sc_run_partition_folder(x, to, o->n_partition, s->partition, s->n_partition, &o->under);
+    struct sc_str under;
+    SC_TRY(sc_run_partition_folder(x, t, to, s->partition, s->n_partition, &under)); /* which checks the values */
+    if (o->replace == SC_REPLACE_ALL || o->is_static)
+        o->under = under;
+    return NULL;
 }
 
 /* A view over files is partitioned as its directories are now. */
@@ -143,15 +145,14 @@ struct sc_error *sc_run_truncate(struct sc_run *x, const struct sc_ast_statement
     const struct sc_table *t;
     struct sc_part *there = NULL;
     uint32_t n = 0;
+    SC_TRY(sc_run_require_values(s->truncate.partition, s->truncate.n_partition));
     SC_TRY(sc_txn_lock(&x->txn));
     SC_TRY(writable(x, &s->truncate.name, "TRUNCATE TABLE", &t));
     if (t->external) return sc_error_at(SC_ERR(TRUNCATE_EXTERNAL, {"tableName", sc_table_name(x->a, t)}), s->truncate.name.at);
     if (s->truncate.n_partition && !t->n_partition) return sc_error_at(SC_ERR(TRUNCATE_NOT_PARTITIONED, {"tableName", sc_table_name(x->a, t)}), s->truncate.name.at);
     if (t->n_partition) SC_TRY(sc_run_partitions(x, t, s->truncate.partition, s->truncate.n_partition, &there, &n));
     if (s->truncate.n_partition && !n) {
-        uint32_t n_said = 0;
-        for (uint32_t i = 0; i < s->truncate.n_partition; i++) n_said += s->truncate.partition[i].value != NULL;
-        return n_said == t->n_partition ? sc_run_partition_error(x, SC_E_PARTITIONS_NOT_FOUND, t, s->truncate.partition, s->truncate.n_partition) : NULL;
+        return s->truncate.n_partition == t->n_partition ? sc_run_partition_error(x, SC_E_PARTITIONS_NOT_FOUND, t, s->truncate.partition, s->truncate.n_partition) : NULL;
     }
     return truncate(x, t, there, n);
 }

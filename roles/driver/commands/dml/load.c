@@ -114,7 +114,7 @@ static struct sc_error *prepare(struct load *l, const struct sc_ast_load *s) {
     o->is_static = t->n_partition > 0;
     if (o->is_static) {
         SC_TRY(sc_run_target(x, t, &target));
-        SC_TRY(sc_run_partition_folder(x, &target, t->n_partition, s->partition, s->n_partition, &o->under));
+        SC_TRY(sc_run_partition_folder(x, t, &target, s->partition, s->n_partition, &o->under));
     }
     SC_TRY(sc_run_absolute(x, &path));
     SC_TRY(sc_storage_expand(x->a, x->s->env.storage, path, &l->sources, &l->n_sources));

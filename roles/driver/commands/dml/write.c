@@ -178,10 +178,14 @@ static struct sc_error *run_job(struct sc_run *x, const struct sc_logical *plan,
                          .max_rows = most ? strtoull(most, NULL, 10) : 0, .durable = (uint8_t)o->durable};
     struct sc_buckets buckets;
     struct sc_cursor *cursor;
+    bool exponents;
+    SC_TRY(sc_run_uses_exponents(x, o->table, &exponents));
     SC_TRY(buckets_of(x, plan, o->spread, &buckets));
     SC_TRY(sc_run_job(x, plan, &w, &buckets, &cursor));
     struct sc_error *e = collect(x, cursor, c);
     cursor->close(cursor);
+    for (size_t i = 0; i < c->files.n && exponents && !e; i++)
+        e = sc_partition_name_with_exponents(x->a, o->table, &c->files.v[i].partition);
     return e;
 }
 

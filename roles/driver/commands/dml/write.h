@@ -65,8 +65,8 @@ struct sc_error *sc_run_arrange(struct sc_run *x, const struct sc_table *t, cons
 /* A constant as the text that names a folder; .p NULL: null. */
 struct sc_error *sc_run_value_text(struct sc_run *x, const struct sc_ast_expr *value, const struct sc_type *type, struct sc_str *ret);
 /* The folder that PARTITION (a = 1, b) names as far as values are given: "a=1". Those must come first, in the table's order. */
-struct sc_error *sc_run_partition_folder(struct sc_run *x, const struct sc_target *to, uint32_t n_partition, const struct sc_ast_partition *v, uint32_t n,
-                                         struct sc_str *ret);
+struct sc_error *sc_run_partition_folder(struct sc_run *x, const struct sc_table *t, const struct sc_target *to,
+                                         const struct sc_ast_partition *v, uint32_t n, struct sc_str *ret);
 
 struct sc_part {           /* a partition that there is */
     struct sc_str folder;  /* its name: "a=1/b=2" */
@@ -75,7 +75,9 @@ struct sc_part {           /* a partition that there is */
 };
 /* The partitions of a table that agree with PARTITION (…), sorted. A column that the table is not partitioned by is an error. */
 struct sc_error *sc_run_partitions(struct sc_run *x, const struct sc_table *t, const struct sc_ast_partition *v, uint32_t n, struct sc_part **ret, uint32_t *ret_n);
-/* Only that error. */
+/* Where a column without a value is a mistake, and must not select every partition. */
+struct sc_error *sc_run_require_values(const struct sc_ast_partition *v, uint32_t n);
+/* Only the error for a column that the table is not partitioned by. */
 struct sc_error *sc_run_check_partition_columns(struct sc_run *x, const struct sc_table *t, const struct sc_ast_partition *v, uint32_t n);
 /* Gives t these partitions, which are sorted here; the statistics of others go. */
 struct sc_error *sc_run_set_partitions(struct sc_run *x, struct sc_table *t, struct sc_partition *v, size_t n);
@@ -86,6 +88,14 @@ struct sc_error *sc_run_partition_parameters(struct sc_run *x, const struct sc_t
 struct sc_str sc_run_partition_statistics(const struct sc_table *t, const struct sc_part *part);
 /* PARTITIONS_NOT_FOUND, PARTITIONS_ALREADY_EXIST with what was said. */
 struct sc_error *sc_run_partition_error(struct sc_run *x, enum sc_error_class cls, const struct sc_table *t, const struct sc_ast_partition *v, uint32_t n);
+
+/* ---- partition_names.c ---- */
+/* Are decimals below 1E-6 written with an exponent in the names of t's partitions? Takes no lock. */
+struct sc_error *sc_run_uses_exponents(struct sc_run *x, const struct sc_table *t, bool *ret);
+/* If so, these respell what a cast gave: the value of partition column c, or a name, which may lack its last columns. */
+struct sc_error *sc_partition_value_with_exponent(struct sc_arena *a, const struct sc_table *t, uint32_t c,
+                                                  struct sc_str *value);
+struct sc_error *sc_partition_name_with_exponents(struct sc_arena *a, const struct sc_table *t, struct sc_str *name);
 
 /* ---- cluster.c ---- */
 /* CLUSTER BY v; n 0: by nothing. The table's columns are known. */

@@ -146,6 +146,7 @@ static struct sc_error *show_partitions(struct sc_run *x, const struct sc_ast_st
     SC_TRY(sc_run_find(x, &s->show.name, &t));
     if (t->is_view || t->temporary) return sc_error_at(SC_ERR(NOT_A_TABLE, {"operation", "SHOW PARTITIONS"}, {"viewName", sc_table_name(x->a, t)}), s->show.name.at);
     if (!t->n_partition) return SC_ERR(PARTITION_SCHEMA_EMPTY, {"name", sc_table_name(x->a, t)});
+    SC_TRY(sc_run_require_values(s->show.partition, s->show.n_partition));
     SC_TRY(sc_run_partitions(x, t, s->show.partition, s->show.n_partition, &v, &n));
     SC_TRY(sc_run_columns(x, (const char *const[]){"partition", NULL}));
     for (uint32_t i = 0; i < n; i++) SC_TRY(sc_run_row(x, &v[i].folder));

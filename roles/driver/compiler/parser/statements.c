@@ -61,7 +61,8 @@ struct sc_error *sc_p_properties(struct sc_parser *p, bool of_table, const struc
     static const struct {
         const char *key, *instead;
         bool schemas;
-    } taken[] = {{"provider", "USING", false}, {"location", "LOCATION", true}, {"owner", "the current user", true}, {"external", "CREATE EXTERNAL TABLE", false}};
+    } taken[] = {{"provider", "USING", false}, {"location", "LOCATION", true}, {"owner", "the current user", true}, {"external", "CREATE EXTERNAL TABLE", false},
+                 {"EXTERNAL", "CREATE EXTERNAL TABLE", false}}; /* Hive's switch: ignoring it would let DROP TABLE delete the files */
     uint32_t from = p->at;
     SC_TRY(sc_p_options(p, ret, ret_n));
     for (uint32_t i = 0; i < *ret_n; i++)

@@ -127,13 +127,17 @@ static struct sc_error *any_case(struct sc_an *an, const struct sc_expr **regex)
     return sc_an_is_constant(*regex) ? sc_an_fold(an, *regex, regex) : NULL;
 }
 
-/* Small letters and capitals are alike to a pattern under UTF8_LCASE; it knows of no other collation. */
+/* Small letters and capitals are alike to a pattern under UTF8_LCASE; it knows of no other collation. As in Spark, only the
+ * subject's collation counts. */
 static struct sc_error *pattern(struct sc_call *c) {
     struct sc_an *an = c->f->an;
     uint16_t id = SC_COLL_DEFAULT;
-    for (uint32_t i = 0; i < SC_MIN(c->n, 2u); i++)
-        if (c->args[i].e && is_collated(c->args[i].e->type)) id = c->args[i].e->type->collation;
-    if (sc_collation_is_binary(id) || c->n < 2) return NULL;
+    if (c->n && c->args[0].e && is_collated(c->args[0].e->type)) id = c->args[0].e->type->collation;
+    if (c->n < 2) return NULL;
+    if (sc_collation_is_binary(id)) {
+        bool differs = c->args[1].e && is_collated(c->args[1].e->type) && !sc_collation_is_binary(c->args[1].e->type->collation);
+        return differs ? give(an, &c->args[1], sc_type_of(SC_T_STRING)) : NULL;
+    }
     if (id != SC_COLL_LCASE)
         return sc_error_at(SC_ERR(DATATYPE_MISMATCH, {"sqlExpr", sc_an_sql(an, sc_label_call(c))}, {"paramIndex", "first"}, {"requiredType", "\"STRING\""},
                                   {"inputSql", sc_an_sql(an, c->args[0].label)}, {"inputType", sc_an_type(an, c->args[0].e->type)}), c->ast->at);
