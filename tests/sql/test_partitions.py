@@ -52,7 +52,16 @@ SCRIPTS = {
         INSERT OVERWRITE h PARTITION (k) SELECT v + 10, k FROM h WHERE k = 2
         INSERT INTO o SELECT * FROM h
         INSERT OVERWRITE o VALUES (3, 1)
-        SELECT * FROM o ORDER BY k | 3,1;12,2""",
+        SELECT * FROM o ORDER BY k | 3,1;12,2
+        CREATE TABLE copy LIKE o
+        INSERT INTO copy VALUES (1, 1), (2, 2)
+        INSERT OVERWRITE copy VALUES (3, 1)
+        SELECT * FROM copy ORDER BY k | 3,1;2,2""",
+    "CREATE TABLE LIKE keeps the options of the files": """
+        CREATE TABLE c (a INT, b INT) USING csv OPTIONS (sep ':', header 'true')
+        CREATE TABLE d LIKE c LOCATION '@/d'
+        INSERT INTO d VALUES (1, 2)
+        SELECT * FROM text.`@/d` ORDER BY 1 | 1:2;a:b""",
     "CREATE TABLE AS SELECT never adds to existing files": """
         INSERT OVERWRITE DIRECTORY '@/r' USING parquet SELECT 1 AS v
         CREATE TABLE r USING parquet LOCATION '@/r' AS SELECT 2 AS v | _LEGACY_ERROR_TEMP_1245
@@ -82,6 +91,7 @@ SCRIPTS = {
         INSERT OVERWRITE w PARTITION (a = 1.5, b = 'x') VALUES (5) | CAST_INVALID_INPUT
         INSERT INTO w PARTITION (a = 1.5, b) VALUES (5, 'q') | CAST_INVALID_INPUT
         SELECT v FROM w ORDER BY v | 1;2
+        SHOW PARTITIONS w PARTITION (b = '__HIVE_DEFAULT_PARTITION__') | a=3/b=__HIVE_DEFAULT_PARTITION__
         ALTER TABLE w DROP PARTITION (b = NULL)
         SELECT v FROM w | 1
         SET spark.sql.storeAssignmentPolicy=LEGACY | spark.sql.storeAssignmentPolicy,LEGACY
@@ -90,6 +100,7 @@ SCRIPTS = {
     "a table never only seems to be external": """
         CREATE TABLE t (v INT) TBLPROPERTIES ('EXTERNAL' = 'TRUE') | UNSUPPORTED_FEATURE.SET_TABLE_PROPERTY
         CREATE TABLE t (v INT) USING parquet LOCATION '' | INVALID_EMPTY_LOCATION
+        CREATE TABLE t (v INT) USING parquet OPTIONS (path '') | INVALID_EMPTY_LOCATION
         CREATE TABLE t (v INT) STORED AS PARQUET
         ALTER TABLE t SET TBLPROPERTIES ('EXTERNAL' = 'TRUE') | UNSUPPORTED_FEATURE.SET_TABLE_PROPERTY""",
     "a table keeps one spelling of small decimals": """

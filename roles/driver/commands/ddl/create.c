@@ -21,8 +21,9 @@ static struct sc_error *split_options(struct sc_run *x, const struct sc_ast_crea
     }
     if (c->location.p && t->path.n)
         return SC_ERR(PATH_TWICE, {"pathOne", SC_F(SC_STR_FMT, SC_STR_ARG(t->path))}, {"pathTwo", SC_F(SC_STR_FMT, SC_STR_ARG(c->location))});
-    if (c->location.p && !c->location.n) return sc_error_at(SC_ERR(EMPTY_LOCATION, {"location", ""}), c->name.at);
     if (c->location.p) t->path = c->location;
+    if (t->path.p && !t->path.n && !t->temporary)
+        return sc_error_at(SC_ERR(EMPTY_LOCATION, {"location", ""}), c->name.at);
     t->external = t->path.n > 0;
     return NULL;
 }
@@ -243,12 +244,12 @@ static struct sc_error *create_like(struct sc_run *x, const struct sc_ast_create
     if (!t->format.n && !c->stored_as.n && !from->is_view) {
         t->format = from->format;
         t->hive = from->hive;
-        if (from->hive && !t->n_options) { /* the delimiters are part of the format */
-            t->options = from->options;
-            t->n_options = from->n_options;
-        }
     }
     SC_TRY(provider(x, c, t));
+    if (!t->n_options && !c->stored_as.n && !from->temporary && t->hive == from->hive) {
+        t->options = from->options; /* delimiters, the header and the overwrite mode belong to the definition */
+        t->n_options = from->n_options;
+    }
     SC_TRY(sc_run_absolute(x, &t->path));
     return register_table(x, c, t);
 }

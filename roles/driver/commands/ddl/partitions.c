@@ -35,6 +35,8 @@ static struct sc_error *partition_value(struct sc_run *x, const struct sc_ast_pa
                                         struct sc_str *ret) {
     const char *policy = sc_conf_get(&x->s->conf, "spark.sql.storeAssignmentPolicy");
     SC_TRY(value_text(x, p->value, type, !policy || !sc_str_ieqc(sc_str_c(policy), "legacy"), ret));
+    if (sc_str_eqc(*ret, SC_PARTITION_NULL))
+        *ret = (struct sc_str){0};
     if (!ret->p || ret->n)
         return NULL;
     const char *details = SC_F("the PARTITION clause has an empty value for `" SC_STR_FMT "`", SC_STR_ARG(p->name));
