@@ -130,9 +130,10 @@ test: deps ## every test; closes with 'N passed, N failed'
 	@$(MAKE) --no-print-directory all tests-built $(TEST_NEEDS)
 	python3 tests/run.py --build $(BUILD)
 
+# LeakSanitizer crashes on the thread-local storage of libraries that are loaded with dlopen, unless it leaves that alone.
 .PHONY: asan tsan
 asan: ## the unit tests under AddressSanitizer and UBSan
-	$(MAKE) BUILD=$(BUILD)/asan SAN=address,undefined OPT='-O1 -g' unit
+	ASAN_OPTIONS=intercept_tls_get_addr=0 $(MAKE) BUILD=$(BUILD)/asan SAN=address,undefined OPT='-O1 -g' unit
 tsan: ## the unit tests under ThreadSanitizer
 	$(MAKE) BUILD=$(BUILD)/tsan SAN=thread OPT='-O1 -g' unit
 
