@@ -17,6 +17,7 @@ COMMON_ORDER = [
     ["shuffle"],
     ["value"],
     ["serde", "sketch"],
+    ["arrow"],
     ["expr"],
     ["expr/eval"],
     ["functions"],

@@ -155,6 +155,7 @@ const struct sc_type *sc_type_copy(struct sc_arena *a, const struct sc_type *t) 
     struct sc_type *r = SC_NEW(a, struct sc_type);
     if (!r) return NULL;
     *r = *t;
+    if (t->udt.n && !(r->udt = sc_arena_str(a, t->udt)).p) return NULL;
     if (!t->n_fields) return r;
     struct sc_field *f = SC_NEW_N(a, struct sc_field, t->n_fields);
     if (!f) return NULL;
@@ -162,6 +163,7 @@ const struct sc_type *sc_type_copy(struct sc_arena *a, const struct sc_type *t) 
     for (uint32_t i = 0; i < t->n_fields; i++) {
         f[i] = (struct sc_field){sc_arena_str(a, t->fields[i].name), sc_type_copy(a, t->fields[i].type), t->fields[i].nullable};
         if (t->fields[i].comment.n) f[i].comment = sc_arena_str(a, t->fields[i].comment);
+        if (t->fields[i].metadata.n && !(f[i].metadata = sc_arena_str(a, t->fields[i].metadata)).p) return NULL;
         if (!f[i].name.p || !f[i].type || (t->fields[i].comment.n && !f[i].comment.p)) return NULL;
     }
     return r;

@@ -53,6 +53,7 @@ struct sc_field {
     const struct sc_type *type;
     bool nullable;
     struct sc_str comment; /* of a struct's field; .n 0: none. No part of the type: types that differ in it alone are equal */
+    struct sc_str metadata; /* a JSON object without the comment, as clients attach it; .n 0: none. No part of the type either */
 };
 
 struct sc_type {
@@ -64,6 +65,9 @@ struct sc_type {
     uint32_t length;    /* CHAR, VARCHAR: characters; GEOMETRY, GEOGRAPHY: the reference system (SRID), or SC_SRID_ANY */
     uint32_t n_fields;  /* ARRAY 1 (element), MAP 2 (key, value), STRUCT any */
     const struct sc_field *fields;
+    /* The user-defined type that this one stores: Spark's JSON object for it, without "sqlType"; .n 0: none. Only clients
+     * and file footers look at it, and types that differ in it alone are equal. */
+    struct sc_str udt;
 };
 
 /* A row type: what every plan node puts out. */

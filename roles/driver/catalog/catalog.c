@@ -312,6 +312,7 @@ void sc_catalog_swap(struct sc_catalog *c, struct sc_catalog *other) {
 static struct sc_error *view_fact(struct sc_arena *a, const struct sc_table *t, struct sc_fact *ret) {
     ret->kind = SC_FACT_VIEW;
     ret->view_text = t->view_text;
+    ret->resolved = t->resolved;
     ret->view_schema = t->view_schema;
     ret->view_settings = t->view_settings;
     ret->view_mode = t->view_mode;

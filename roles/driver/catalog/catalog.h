@@ -21,6 +21,7 @@
 struct sc_shared {
     atomic_uint refs;
     struct sc_arena mem;
+    void (*release)(struct sc_shared *s); /* drops what it holds, before its arena goes; may be NULL */
 };
 
 static inline void *sc_shared_ref(void *s) {
@@ -97,6 +98,8 @@ struct sc_table {
     struct sc_str *cluster;
     /* views */
     struct sc_str view_text;
+    const struct sc_resolved *resolved; /* of a DataFrame's temporary view, whose text is then only for display */
+    struct sc_shared *resolved_owner;   /* which each stored copy of the table holds */
     struct sc_str view_schema;  /* where its names are looked up */
     struct sc_str view_settings; /* of the session that created it (compile.h, sc_routine) */
     bool names_given;           /* the user named the columns */

@@ -5,6 +5,7 @@
 void sc_shared_unref(void *s) {
     struct sc_shared *x = s;
     if (!x || atomic_fetch_sub_explicit(&x->refs, 1, memory_order_acq_rel) != 1) return;
+    if (x->release) x->release(x);
     struct sc_arena mem = x->mem; /* x lies in it */
     sc_arena_free(&mem);
 }
@@ -98,6 +99,8 @@ static bool lower(struct sc_arena *a, struct sc_str *s) {
     return p != NULL;
 }
 
+static void release_table(struct sc_shared *s) { sc_shared_unref(((struct sc_table *)s)->resolved_owner); }
+
 static struct sc_table *copy_table(const struct sc_table *from) {
     struct sc_arena a = {0};
     struct sc_table *t = SC_NEW(&a, struct sc_table);
@@ -112,6 +115,8 @@ static struct sc_table *copy_table(const struct sc_table *from) {
         return NULL;
     }
     t->shared.mem = a;
+    t->shared.release = release_table;
+    if (t->resolved_owner) sc_shared_ref(t->resolved_owner);
     atomic_init(&t->shared.refs, 1);
     return t;
 }

@@ -116,6 +116,10 @@ struct sc_view_column {
     struct sc_str source;   /* name of the query's column */
 };
 
+/* A relation that has been analyzed, as later statements can refer to it (SC_R_RESOLVED, sc_fact.resolved). Immutable.
+ * It refers to the tree, the facts and the other such relations that it was made of, which must outlive it. */
+struct sc_resolved;
+
 struct sc_fact {
     struct sc_fact_request what;
     enum { SC_FACT_ABSENT, SC_FACT_RELATION, SC_FACT_VIEW, SC_FACT_ROUTINE, SC_FACT_BYTES } kind;
@@ -123,6 +127,7 @@ struct sc_fact {
     const struct sc_routine *routine;
     struct sc_str bytes;
     struct sc_str view_text;     /* the view's query, to be parsed and analysed under view_schema */
+    const struct sc_resolved *resolved; /* in place of that text, for the view of a DataFrame */
     struct sc_str view_schema;
     struct sc_str view_settings; /* as a routine's */
     struct sc_str *view_columns; /* NULL: as the query names them */
@@ -164,6 +169,11 @@ struct sc_error *sc_bind_markers(struct sc_arena *a, struct sc_str text, const s
 /* Is the text one expression, which may stand in parentheses within a statement? An error tells where it is none. */
 struct sc_error *sc_parse_check(struct sc_arena *a, const struct sc_conf *conf, struct sc_str text);
 
+struct sc_ast_expr;
+/* One item of a select list: an expression, maybe with an alias, or a star. */
+struct sc_error *sc_parse_expression(struct sc_arena *a, const struct sc_conf *conf, struct sc_str text,
+                                     const struct sc_ast_expr **ret);
+
 /* The name itself, or what IDENTIFIER() makes of variables and parameters. `s`: whose it is. */
 struct sc_error *sc_analyze_name(struct sc_arena *a, const struct sc_ast_statement *s, const struct sc_ast_name *n, const struct sc_compile_env *env,
                                  struct sc_ast_name *ret);
@@ -178,6 +188,8 @@ struct sc_error *sc_default_misplaced(struct sc_error *e, const struct sc_ast_qu
 
 /* Does every value of one type fit the other, as Spark's up-cast has it? */
 bool sc_up_casts(const struct sc_type *from, const struct sc_type *to);
+/* May a value of one type be stored in a column of the other, by the ANSI store assignment rules? */
+bool sc_can_store(const struct sc_type *from, const struct sc_type *to);
 
 /* A schema as functions take it: a type such as ARRAY<INT>, or the columns of a struct such as "a INT, b STRING". */
 struct sc_error *sc_parse_schema(struct sc_arena *a, const struct sc_conf *conf, struct sc_str text, const struct sc_type **ret);
@@ -185,6 +197,7 @@ struct sc_error *sc_parse_schema(struct sc_arena *a, const struct sc_conf *conf,
 struct sc_analysis {
     const struct sc_var *variable;         /* one that the query refers to; NULL: it does not */
     const struct sc_logical *plan;         /* NULL while facts are missing */
+    const struct sc_resolved *resolved;    /* with it, from sc_analyze_relation */
     uint32_t n_needs;
     struct sc_fact_request *needs;
 };
@@ -192,6 +205,14 @@ struct sc_analysis {
 /* Analyses the query of a statement (SELECT, VALUES, the query of CREATE VIEW …). */
 struct sc_error *sc_analyze(struct sc_arena *a, const struct sc_ast_statement *s, const struct sc_compile_env *env,
                             const struct sc_facts *facts, struct sc_analysis *ret);
+
+struct sc_ast_rel;
+/* Analyzes a relation for later use, at a cost that does not grow with its first SC_R_RESOLVED input. A statement that
+ * uses it sees the files that its catalog tables have then, and its own current time; all else stays as it is now.
+ * `text` is what the places in `r` refer to. */
+struct sc_error *sc_analyze_relation(struct sc_arena *a, const struct sc_ast_rel *r, struct sc_str text,
+                                     const struct sc_compile_env *env, const struct sc_facts *facts,
+                                     struct sc_analysis *ret);
 
 /* The table that an INSERT writes to. */
 struct sc_target_column {

@@ -50,6 +50,7 @@ struct sc_logical_info { /* a row of logical_ops.def */
     enum sc_logical_input input;
     enum sc_logical_order order;
     unsigned traits; /* enum sc_logical_trait */
+    bool has_exprs;
 };
 
 struct sc_attr {
@@ -58,7 +59,10 @@ struct sc_attr {
     const struct sc_type *type;
     bool nullable;
     bool unnamed; /* its name was made of an expression's text: no name for a column of a view */
+    const struct sc_field *declared; /* its comment and metadata are this field's; NULL: it has neither */
 };
+
+struct sc_fact_request; /* compile.h */
 
 /* A table as the catalog knows it: made outside the compiler, immutable, shared between queries by reference. */
 struct sc_relation {
@@ -110,7 +114,11 @@ struct sc_logical {
     uint32_t n_children;
     const struct sc_logical **children;
     union {
-        struct { const struct sc_relation *rel; uint32_t *columns; } relation; /* out[i] is column columns[i] of rel->schema */
+        struct {
+            const struct sc_relation *rel;
+            uint32_t *columns;                   /* out[i] is column columns[i] of rel->schema */
+            const struct sc_fact_request *table; /* how a plan that is kept asks for its table again; NULL: it is none */
+        } relation;
         struct { const struct sc_value **rows; uint64_t n_rows; } values;
         struct { int64_t start, end, step; } range;
         struct { const struct sc_expr **preds; uint32_t n_preds; } filter;
@@ -142,6 +150,11 @@ const struct sc_logical_info *sc_logical_info(const struct sc_logical *n);
 bool sc_logical_is(const struct sc_logical *n, enum sc_logical_trait trait);
 /* The position in n->out of the first column that is not simply its child's. Not for joins. */
 uint32_t sc_logical_first_own(const struct sc_logical *n);
+
+/* Replaces each expression of *n, the caller's own copy of a node, by what `fn` makes of it. Changed lists are copied
+ * into `a`. */
+typedef struct sc_error *(*sc_logical_expr_fn)(const struct sc_expr *e, void *ctx, const struct sc_expr **ret);
+struct sc_error *sc_logical_map_exprs(struct sc_arena *a, struct sc_logical *n, sc_logical_expr_fn fn, void *ctx);
 
 enum sc_subquery_kind { SC_SUB_SCALAR, SC_SUB_EXISTS, SC_SUB_IN };
 

@@ -39,6 +39,7 @@ struct sc_session {
     struct sc_var_scope variables;
     struct sc_var_scope *scope;    /* the innermost: `variables` outside of scripts */
     const struct sc_vars *params;  /* of the text that EXECUTE IMMEDIATE runs */
+    const struct sc_vars *next_params; /* for the next statement alone, which takes them before it can wait */
 };
 
 struct sc_result {
@@ -74,6 +75,12 @@ struct sc_run {
     SC_VEC(struct sc_fact) facts;
 };
 
+/* ---- session.c ---- */
+struct sc_result *sc_result_new(struct sc_session *s, const struct sc_cancel *cancel); /* NULL: out of memory */
+/* Starts a statement whose plans go to `a`. After success, end it with sc_txn_unlock(&x->txn). */
+struct sc_error *sc_run_begin(struct sc_session *s, struct sc_result *r, struct sc_arena *a, struct sc_str text,
+                              struct sc_run *x);
+
 /* ---- text.c ---- */
 /* Puts the values of ${variables} into a statement, as Spark does before it parses. Copies to the arena only what changes. */
 struct sc_error *sc_text_expand(const struct sc_conf *conf, struct sc_arena *a, struct sc_str *text);
@@ -103,6 +110,8 @@ bool sc_ast_has_query(const struct sc_ast_expr *e);
 /* ---- query.c ---- */
 /* Analyses a query, asking the catalog as often as the analyzer needs. */
 struct sc_error *sc_run_analyze(struct sc_run *x, const struct sc_ast_query *q, const struct sc_logical **ret);
+/* The same for a relation that is to be kept (sc_analyze_relation). */
+struct sc_error *sc_run_analyze_relation(struct sc_run *x, const struct sc_ast_rel *r, struct sc_analysis *ret);
 /* The same for an INSERT, whose rows become those of the table. */
 struct sc_error *sc_run_analyze_insert(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_target *to, const struct sc_logical **ret);
 /* The table's column that column i of a plan is: its comment, and its type where that is char(n) or varchar(n), which queries see as a

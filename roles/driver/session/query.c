@@ -40,21 +40,35 @@ static struct sc_error *answer(struct sc_run *x, const struct sc_analysis *an) {
     return NULL;
 }
 
-static struct sc_error *analyze(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_target *to, const struct sc_logical **ret) {
+/* Of the relation `kept`, or else of the statement. */
+static struct sc_error *analyze_rounds(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_target *to,
+                                       const struct sc_ast_rel *kept, struct sc_analysis *ret) {
     for (unsigned round = 0; round < ROUNDS_MAX; round++) {
         struct sc_facts facts = {(uint32_t)x->facts.n, x->facts.v};
         struct sc_analysis an = {0};
         SC_TRY(sc_cancel_check(x->r->cancel));
-        SC_TRY(to ? sc_analyze_insert(x->a, s, &x->env, &facts, to, &an) : sc_analyze(x->a, s, &x->env, &facts, &an));
+        SC_TRY(kept ? sc_analyze_relation(x->a, kept, x->text, &x->env, &facts, &an)
+                    : sc_analyze_insert(x->a, s, &x->env, &facts, to, &an));
         if (an.plan) {
             x->variable = an.variable;
-            *ret = an.plan;
+            *ret = an;
             return NULL;
         }
         if (!an.n_needs) return SC_ERR(INTERNAL_ERROR, {"message", "The analyzer returned neither a plan nor a catalog request."});
         SC_TRY(answer(x, &an));
     }
     return SC_ERR(INVALID_ARGUMENT, {"what", "Invalid query"}, {"reason", SC_F("its views are nested more than %u levels deep", ROUNDS_MAX)});
+}
+
+static struct sc_error *analyze(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_target *to, const struct sc_logical **ret) {
+    struct sc_analysis an;
+    SC_TRY(analyze_rounds(x, s, to, NULL, &an));
+    *ret = an.plan;
+    return NULL;
+}
+
+struct sc_error *sc_run_analyze_relation(struct sc_run *x, const struct sc_ast_rel *r, struct sc_analysis *ret) {
+    return analyze_rounds(x, NULL, NULL, r, ret);
 }
 
 struct sc_error *sc_run_analyze(struct sc_run *x, const struct sc_ast_query *q, const struct sc_logical **ret) {

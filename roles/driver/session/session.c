@@ -149,32 +149,39 @@ static struct sc_error *answer(struct sc_run *x, const struct sc_ast_statement *
 
 /* ---- running ---- */
 
-static struct sc_error *run(struct sc_session *s, const struct sc_ast_statement *tree, struct sc_result *r) {
+struct sc_error *sc_run_begin(struct sc_session *s, struct sc_result *r, struct sc_arena *a, struct sc_str text,
+                              struct sc_run *x) {
     int64_t now = s->env.clock->time_of_day(s->env.clock->self);
     const char *zone = sc_conf_str(&s->conf, SC_K_TIME_ZONE);
-    struct sc_run x = {.s = s, .r = r, .a = &r->mem, .text = tree->text};
-    x.env = (struct sc_compile_env){.conf = &s->conf, .now_us = now, .seed = sc_mix64((uint64_t)now + s->statements++), .time_zone = zone,
-                                    .schema = sc_arena_str(&r->mem, s->schema), .user = s->env.user, .warner = s->env.warner};
-    x.reader = (struct sc_reader_env){.storage = s->env.storage, .files = s->env.files, .cancel = r->cancel, .time_zone = zone,
+    *x = (struct sc_run){.s = s, .r = r, .a = a, .text = text};
+    x->env = (struct sc_compile_env){.conf = &s->conf, .now_us = now, .seed = sc_mix64((uint64_t)now + s->statements++), .time_zone = zone,
+                                    .schema = sc_arena_str(a, s->schema), .user = s->env.user, .warner = s->env.warner};
+    x->reader = (struct sc_reader_env){.storage = s->env.storage, .files = s->env.files, .cancel = r->cancel, .time_zone = zone,
                                       .warner = s->env.warner};
-    x.scope = (struct sc_scope){.temporary = &s->temporary, .schema = x.env.schema, .conf = &s->conf, .env = &x.reader, .txn = &x.txn};
-    x.txn = (struct sc_txn){.catalog = s->env.catalog, .a = &r->mem,
+    x->scope = (struct sc_scope){.temporary = &s->temporary, .schema = x->env.schema, .conf = &s->conf, .env = &x->reader, .txn = &x->txn};
+    x->txn = (struct sc_txn){.catalog = s->env.catalog, .a = a,
                             .locker = {s->env.storage, r->cancel, s->env.warner, sc_conf_int(&s->conf, SC_K_LOCK_TIMEOUT)}};
-    x.env.files = s->resources.paths[SC_RESOURCE_FILE].v;
-    x.env.n_files = (uint32_t)s->resources.paths[SC_RESOURCE_FILE].n;
-    SC_TRY_ALLOC(x.env.schema.p);
-    SC_TRY(sc_txn_begin(&x.txn));
-    SC_TRY(sc_run_path(&x));
-    x.env.params = s->params;
-    SC_TRY(sc_vars_of(&r->mem, s->scope, &x.env.vars));
-    SC_TRY(sc_cancel_check(r->cancel));
+    x->env.files = s->resources.paths[SC_RESOURCE_FILE].v;
+    x->env.n_files = (uint32_t)s->resources.paths[SC_RESOURCE_FILE].n;
+    SC_TRY_ALLOC(x->env.schema.p);
+    SC_TRY(sc_txn_begin(&x->txn));
+    SC_TRY(sc_run_path(x));
+    x->env.params = s->next_params ? s->next_params : s->params;
+    s->next_params = NULL;
+    SC_TRY(sc_vars_of(a, s->scope, &x->env.vars));
+    return sc_cancel_check(r->cancel);
+}
+
+static struct sc_error *run(struct sc_session *s, const struct sc_ast_statement *tree, struct sc_result *r) {
+    struct sc_run x;
+    SC_TRY(sc_run_begin(s, r, &r->mem, tree->text, &x));
     struct sc_error *e = answer(&x, tree);
     sc_txn_unlock(&x.txn);
     if (e && !e->fixed && !e->query && tree->text.p) e->query = sc_arena_strndup(&e->mem, tree->text.p, tree->text.n);
     return e;
 }
 
-static struct sc_result *result_new(struct sc_session *s, const struct sc_cancel *cancel) {
+struct sc_result *sc_result_new(struct sc_session *s, const struct sc_cancel *cancel) {
     struct sc_result *r = calloc(1, sizeof *r);
     if (!r) return NULL;
     r->cancel = cancel;
@@ -191,13 +198,14 @@ static struct sc_error *finish(struct sc_result *r, struct sc_error *e, struct s
 
 struct sc_error *sc_session_run_tree(struct sc_session *s, const struct sc_ast_statement *tree, const struct sc_cancel *cancel,
                                      struct sc_result **ret) {
-    struct sc_result *r = result_new(s, cancel);
+    struct sc_result *r = sc_result_new(s, cancel);
     SC_TRY_ALLOC(r);
     return finish(r, run(s, tree, r), ret);
 }
 
 /* Where the statement ends is decided before its variables have values: a semicolon in one ends nothing. */
-static struct sc_error *parse(struct sc_session *s, struct sc_arena *a, struct sc_str text, size_t from, struct sc_ast_statement **ret, size_t *ret_end) {
+struct sc_error *sc_session_parse(struct sc_session *s, struct sc_arena *a, struct sc_str text, size_t from,
+                                  struct sc_ast_statement **ret, size_t *ret_end) {
     struct sc_error *e = sc_parse(a, &s->conf, text, from, ret, ret_end);
     struct sc_str own = sc_str_sub(text, from, *ret_end), expanded = own;
     size_t end;
@@ -211,10 +219,10 @@ static struct sc_error *parse(struct sc_session *s, struct sc_arena *a, struct s
 
 struct sc_error *sc_session_run(struct sc_session *s, struct sc_str text, size_t from, const struct sc_cancel *cancel,
                                 struct sc_result **ret, size_t *ret_end) {
-    struct sc_result *r = result_new(s, cancel);
+    struct sc_result *r = sc_result_new(s, cancel);
     struct sc_ast_statement *tree;
     *ret_end = text.n;
     SC_TRY_ALLOC(r);
-    struct sc_error *e = parse(s, &r->mem, text, from, &tree, ret_end);
+    struct sc_error *e = sc_session_parse(s, &r->mem, text, from, &tree, ret_end);
     return finish(r, e ? e : run(s, tree, r), ret);
 }

@@ -43,7 +43,10 @@ struct sc_result;
  * `cancel` must outlive the result. A query has finished when this returns; its rows are fetched by sc_result_next. */
 struct sc_error *sc_session_run(struct sc_session *s, struct sc_str text, size_t from, const struct sc_cancel *cancel,
                                 struct sc_result **ret, size_t *ret_end);
-/* The same for a tree that no text was parsed to. It must outlive the result. */
+/* Only parses that statement, into `a`. */
+struct sc_error *sc_session_parse(struct sc_session *s, struct sc_arena *a, struct sc_str text, size_t from,
+                                  struct sc_ast_statement **ret, size_t *ret_end);
+/* Runs a tree as sc_session_run does. It must outlive the result. */
 struct sc_error *sc_session_run_tree(struct sc_session *s, const struct sc_ast_statement *tree, const struct sc_cancel *cancel,
                                      struct sc_result **ret);
 

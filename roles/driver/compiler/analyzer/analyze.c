@@ -187,9 +187,12 @@ static struct sc_error *run(struct sc_an *an, const struct sc_ast_statement *s, 
     struct sc_around top = {.schema = sc_env_path(an->env)};
     const struct sc_ast_query *q = query_of(s);
     if (!q) return SC_ERR(INTERNAL_ERROR, {"message", "A statement without a query was given to the analyzer."});
-    struct sc_source out;
+    struct sc_source out = {0};
     SC_TRY(sc_an_collect(an, q, &top));
-    struct sc_error *e = an->needs.n ? NULL : to ? sc_an_insert(an, &top, s, to, &out) : sc_an_query(an, &top, q, &out);
+    struct sc_error *e = an->needs.n ? NULL
+                         : to        ? sc_an_insert(an, &top, s, to, &out)
+                         : an->keeps ? sc_an_relation(an, &top, q->body, &out)
+                                     : sc_an_query(an, &top, q, &out);
     if (an->needs.n) { /* tables, or in the end a file that a function names */
         sc_error_free(e);
         ret->n_needs = (uint32_t)an->needs.n;
@@ -197,7 +200,9 @@ static struct sc_error *run(struct sc_an *an, const struct sc_ast_statement *s, 
         return NULL;
     }
     SC_TRY(e);
+    struct sc_source whole = out;
     SC_TRY(sc_an_exact(an, &out));
+    if (an->keeps) SC_TRY(sc_an_keep(an, &whole, &ret->resolved));
     ret->plan = out.plan;
     ret->variable = an->variable;
     return NULL;
@@ -210,7 +215,7 @@ static struct sc_an begin(struct sc_arena *a, const struct sc_compile_env *env, 
 }
 
 static struct sc_error *with_text(struct sc_error *e, const struct sc_ast_statement *s) {
-    if (e && !e->fixed && !e->query) e->query = sc_arena_strndup(&e->mem, s->text.p, s->text.n);
+    if (e && !e->fixed && !e->query && s->text.p) e->query = sc_arena_strndup(&e->mem, s->text.p, s->text.n);
     return e;
 }
 
@@ -224,6 +229,17 @@ struct sc_error *sc_analyze_insert(struct sc_arena *a, const struct sc_ast_state
 struct sc_error *sc_analyze(struct sc_arena *a, const struct sc_ast_statement *s, const struct sc_compile_env *env, const struct sc_facts *facts,
                             struct sc_analysis *ret) {
     return sc_analyze_insert(a, s, env, facts, NULL, ret);
+}
+
+struct sc_error *sc_analyze_relation(struct sc_arena *a, const struct sc_ast_rel *r, struct sc_str text,
+                                     const struct sc_compile_env *env, const struct sc_facts *facts,
+                                     struct sc_analysis *ret) {
+    const struct sc_ast_query q = {.body = r};
+    const struct sc_ast_statement s = {.kind = SC_S_QUERY, .text = text, .query = &q};
+    struct sc_an an = begin(a, env, facts);
+    an.keeps = true;
+    *ret = (struct sc_analysis){0};
+    return with_text(run(&an, &s, NULL, ret), &s);
 }
 
 struct sc_error *sc_analyze_name(struct sc_arena *a, const struct sc_ast_statement *s, const struct sc_ast_name *n, const struct sc_compile_env *env,

@@ -18,6 +18,7 @@ struct sc_zone;
 #define SC_AN_NODES_MAX 100000u       /* plan nodes: common table expressions are expanded where they are used */
 #define SC_AN_EXPR_NODES_MAX 2000000u /* nodes of one expression: CASE x WHEN … shares x in the syntax tree */
 #define SC_AN_VIEW_DEPTH_MAX 100u
+#define SC_AN_RESOLVED_DEPTH_MAX 10000u /* DataFrames that are built on each other; the compiler recurses that deep */
 #define SC_AN_NO_ALIAS "__auto_generated_subquery_name" /* what Spark calls a subquery in a FROM that has no name */
 
 struct sc_an_view { /* a view's text, parsed once */
@@ -48,6 +49,26 @@ struct sc_an_char { /* a column of char(n) */
     uint32_t attr, length;
 };
 
+/* The columns that a relation with a plan ID had, and those of its inputs: what df.a is resolved by. */
+struct sc_lineage_ref {
+    const struct sc_lineage *node;
+    uint32_t shift; /* added to the attribute ids in it and below it */
+};
+
+struct sc_lineage {
+    uint32_t plan_id;
+    bool by_position; /* as sc_ast_rel's */
+    uint32_t n_cols, n_inputs;
+    const struct sc_column *cols;
+    const struct sc_lineage_ref *inputs;
+};
+
+struct sc_an_missing { /* a column that a block names though its FROM has projected it away */
+    const struct sc_source *from;
+    struct sc_attr attr;
+    const struct sc_logical *leaf; /* the relation that gets it as its _metadata; NULL: some node has it */
+};
+
 struct sc_an {
     struct sc_arena *a;
     const struct sc_compile_env *env;
@@ -69,6 +90,12 @@ struct sc_an {
     SC_VEC(struct sc_fact_request) needs;
     SC_VEC(struct sc_an_char) chars;
     struct sc_an_join_hints *join_hints; /* of the SELECT whose FROM is being resolved (hints.c); NULL: none */
+    SC_VEC(struct sc_lineage_ref) inputs; /* relations that are resolved while the ones above them are not yet */
+    SC_VEC(struct sc_an_missing) missing;
+    SC_VEC(const struct sc_fact_request *) tables; /* of the catalog, that the plan reads */
+    uint32_t depth;                       /* of the deepest sc_resolved that the plan includes */
+    bool keeps;                           /* the result is an sc_resolved */
+    bool reads_clock;
     bool trying; /* implicit casts give null for what they cannot cast: arguments of try_add and its kin */
 };
 
@@ -145,6 +172,16 @@ struct sc_source {
     const struct sc_an_metrics *metrics; /* a metric view, itself: what measure() knows of it; NULL: none */
 };
 
+struct sc_resolved {
+    struct sc_source source; /* the visible columns come first */
+    struct sc_lineage_ref lineage;
+    uint32_t next_id, n_nodes, n_rounds, depth;
+    bool reads_clock;
+    uint32_t n_chars, n_tables;
+    const struct sc_an_char *chars;
+    const struct sc_fact_request *const *tables;
+};
+
 /* A resolved expression with the name that Spark would generate for it. */
 struct sc_typed {
     const struct sc_expr *e;
@@ -160,6 +197,7 @@ struct sc_item { /* of a select list */
     bool unnamed; /* as an attribute's */
     bool lateral; /* it names an item before it */
     const struct sc_expr *list; /* a generator's column: what that goes through; else NULL */
+    const struct sc_field *declared; /* as an attribute's; NULL: that of the column that it is */
 };
 
 enum sc_clause { SC_CL_NONE, SC_CL_SELECT, SC_CL_QUALIFY, SC_CL_WHERE, SC_CL_ON, SC_CL_GROUP, SC_CL_HAVING, SC_CL_ORDER, SC_CL_CONSTANT };
@@ -247,6 +285,7 @@ struct sc_error_place sc_an_place(const struct sc_frame *f, struct sc_error_plac
 /* ---- needs.c ---- */
 /* Collects into an->needs every table whose facts are missing, through views too. */
 struct sc_error *sc_an_collect(struct sc_an *an, const struct sc_ast_query *q, const struct sc_around *around);
+bool sc_an_same_request(const struct sc_fact_request *x, const struct sc_fact_request *y);
 const struct sc_fact *sc_an_fact(const struct sc_an *an, const struct sc_fact_request *r);
 struct sc_error *sc_an_request(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *table, struct sc_fact_request *ret);
 const struct sc_cte_scope *sc_an_find_cte(const struct sc_an *an, const struct sc_around *around, const struct sc_ast_name *name);

@@ -45,7 +45,7 @@ static bool same_options(const struct sc_fact_request *x, const struct sc_fact_r
     return true;
 }
 
-static bool same_request(const struct sc_fact_request *x, const struct sc_fact_request *y) {
+bool sc_an_same_request(const struct sc_fact_request *x, const struct sc_fact_request *y) {
     if (x->n_parts != y->n_parts || x->is_path != y->is_path || x->is_routine != y->is_routine || x->lasting != y->lasting || !same_options(x, y)) return false;
     if (x->is_bytes || y->is_bytes) return x->is_bytes == y->is_bytes && sc_str_eq(x->parts[2], y->parts[2]);
     if (x->n_parts == 1 && !sc_str_ieq(x->schema, y->schema)) return false;
@@ -57,7 +57,7 @@ static bool same_request(const struct sc_fact_request *x, const struct sc_fact_r
 
 const struct sc_fact *sc_an_fact(const struct sc_an *an, const struct sc_fact_request *r) {
     for (uint32_t i = 0; an->facts && i < an->facts->n; i++)
-        if (same_request(&an->facts->v[i].what, r)) return &an->facts->v[i];
+        if (sc_an_same_request(&an->facts->v[i].what, r)) return &an->facts->v[i];
     return NULL;
 }
 
@@ -111,7 +111,7 @@ static struct sc_error *walk_rel(const struct walk *w, const struct sc_ast_rel *
 
 static struct sc_error *want(struct sc_an *an, const struct sc_fact_request *r) {
     for (size_t i = 0; i < an->needs.n; i++)
-        if (same_request(&an->needs.v[i], r)) return NULL;
+        if (sc_an_same_request(&an->needs.v[i], r)) return NULL;
     SC_TRY_ALLOC(sc_vec_push(an->a, &an->needs, *r));
     return NULL;
 }
@@ -165,10 +165,18 @@ static struct sc_error *walk_expr(const struct walk *w, const struct sc_ast_expr
     return x->more ? walk_expr(w, x->more->filter, around) : NULL;
 }
 
+/* A statement that runs it reads the files that its tables have now. */
+static struct sc_error *walk_resolved(const struct walk *w, const struct sc_resolved *r) {
+    for (uint32_t i = 0; i < r->n_tables && !w->an->keeps; i++)
+        if (!sc_an_fact(w->an, r->tables[i])) SC_TRY(want(w->an, r->tables[i]));
+    return NULL;
+}
+
 /* Once for each view, though it may be named often. */
 static struct sc_error *walk_view(const struct walk *w, const struct sc_fact *f) {
     struct sc_an *an = w->an;
     uint32_t depth = 1;
+    if (f->resolved) return walk_resolved(w, f->resolved);
     for (const struct walk *u = w; u->view; u = u->up, depth++)
         if (u->view == f) return SC_ERR(RECURSIVE_VIEW, {"viewIdent", sc_an_quote(an, f->what.parts + 3 - f->what.n_parts, f->what.n_parts)});
     if (sc_an_view_query(an, f)) return NULL;
@@ -209,6 +217,8 @@ static struct sc_error *walk_select(const struct walk *w, const struct sc_ast_se
     if (s->from) SC_TRY(walk_rel(w, s->from, around));
     for (uint32_t i = 0; i < s->n_groups; i++) SC_TRY(walk_group(w, &s->groups[i], around));
     for (uint32_t i = 0; i < s->n_windows; i++) SC_TRY(walk_window(w, s->windows[i], around));
+    for (uint32_t i = 0; s->repartition && i < s->repartition->n_keys; i++)
+        SC_TRY(walk_expr(w, s->repartition->keys[i].expr, around));
     SC_TRY(walk_expr(w, s->where, around));
     SC_TRY(walk_expr(w, s->qualify, around));
     return walk_expr(w, s->having, around);
@@ -237,7 +247,9 @@ static struct sc_error *walk_rel(const struct walk *w, const struct sc_ast_rel *
     case SC_R_PIVOT:
         for (uint32_t i = 0; i < r->pivot.n_aggs; i++) SC_TRY(walk_expr(w, r->pivot.aggs[i], around));
         for (uint32_t i = 0; i < r->pivot.n_values; i++) SC_TRY(walk_expr(w, r->pivot.values[i], around));
+        for (uint32_t i = 0; i < r->pivot.n_groups; i++) SC_TRY(walk_expr(w, r->pivot.groups[i], around));
         return walk_rel(w, r->pivot.input, around);
+    case SC_R_RESOLVED: return walk_resolved(w, r->resolved);
     case SC_R_UNPIVOT: return walk_rel(w, r->unpivot.input, around);
     case SC_R_TRANSFORM: return walk_rel(w, r->transform.input, around);
     default: return NULL; /* refused later */

@@ -235,52 +235,24 @@ struct sc_error *sc_opt_extend(struct sc_opt *o, const struct sc_logical *n, con
 
 /* ---- walking ---- */
 
-static struct sc_error *map_list(struct sc_opt *o, const struct sc_expr **v, size_t n, sc_opt_expr_fn fn, void *ctx, const struct sc_expr ***ret) {
-    const struct sc_expr **to = v;
-    for (size_t i = 0; i < n; i++) {
-        const struct sc_expr *x;
-        SC_TRY(fn(o, v[i], ctx, &x));
-        if (x == v[i]) continue;
-        if (to == v) {
-            to = SC_NEW_N(o->a, const struct sc_expr *, n);
-            SC_TRY_ALLOC(to);
-            memcpy(to, v, n * sizeof *v);
-        }
-        to[i] = x;
-    }
-    *ret = to;
-    return NULL;
-}
+struct mapping {
+    struct sc_opt *o;
+    sc_opt_expr_fn fn;
+    void *ctx;
+};
 
-static struct sc_error *map_keys(struct sc_opt *o, struct sc_sort_key **v, uint32_t n, sc_opt_expr_fn fn, void *ctx) {
-    struct sc_sort_key *keys = SC_NEW_N(o->a, struct sc_sort_key, n);
-    SC_TRY_ALLOC(keys);
-    for (uint32_t i = 0; i < n; i++) {
-        keys[i] = (*v)[i];
-        SC_TRY(fn(o, (*v)[i].expr, ctx, &keys[i].expr));
-    }
-    *v = keys;
-    return NULL;
+static struct sc_error *map_expr(const struct sc_expr *e, void *ctx, const struct sc_expr **ret) {
+    const struct mapping *m = ctx;
+    return m->fn(m->o, e, m->ctx, ret);
 }
 
 struct sc_error *sc_opt_map_exprs(struct sc_opt *o, const struct sc_logical *n, sc_opt_expr_fn fn, void *ctx, const struct sc_logical **ret) {
     *ret = n;
-    struct sc_logical x = *n;
-    switch (n->op) {
-#define MAP_NONE return NULL
-#define MAP_ONE(member) SC_TRY(x.member ? fn(o, x.member, ctx, &x.member) : NULL)
-#define MAP_LIST(member, count) SC_TRY(map_list(o, x.member, count, fn, ctx, &x.member))
-#define MAP_KEYS(member, count) SC_TRY(map_keys(o, &x.member, count, fn, ctx))
-#define SC_LOGICAL(id, name, sql, output, input, order, traits, expressions) \
-    case SC_L_##id:                                                          \
-        MAP_##expressions;                                                   \
-        break;
-#include "roles/driver/compiler/logical_ops.def"
-#undef SC_LOGICAL
-    }
+    if (!sc_logical_info(n)->has_exprs) return NULL;
     struct sc_logical *copy = SC_NEW(o->a, struct sc_logical);
     SC_TRY_ALLOC(copy);
-    *copy = x;
+    *copy = *n;
+    SC_TRY(sc_logical_map_exprs(o->a, copy, map_expr, &(struct mapping){o, fn, ctx}));
     *ret = copy;
     return NULL;
 }

@@ -23,6 +23,8 @@ struct sc_ast_rel;
 struct sc_ast_column;
 struct sc_ast_query;
 struct sc_ast_window;
+struct sc_relation; /* ../logical.h */
+struct sc_resolved; /* ../compile.h */
 
 /* A dotted name as written, back quotes taken off, case kept: `db`.t -> {"db", "t"}. */
 struct sc_ast_name {
@@ -108,6 +110,7 @@ struct sc_ast_more {
     const struct sc_ast_name *except;
     struct sc_str pattern;               /* STAR: only columns whose whole name fits this regular expression; .p NULL: all */
     bool single_partition;               /* TABLE_ARG … WITH SINGLE PARTITION */
+    const struct sc_field *declared;     /* ALIAS: the column's comment and metadata, in place of those that it inherits */
 };
 
 struct sc_ast_expr {
@@ -120,7 +123,7 @@ struct sc_ast_expr {
     const struct sc_ast_expr *const *args;
     struct sc_error_place at;
     uint32_t plan_id; /* COLUMN, STAR: means the relation of this plan_id (clients' data frames); 0: whichever has it */
-    uint32_t ordinal; /* PARAM */
+    uint32_t ordinal; /* PARAM. COLUMN: its position from 1 in a FROM that is SC_R_RESOLVED, whatever the name; 0: by name */
     uint64_t print;   /* SUBQUERY, EXISTS, IN_QUERY: equal for equal words, to know a subquery that is written twice */
     struct sc_ast_name name;
     const struct sc_ast_more *more; /* NULL: none */
@@ -163,6 +166,9 @@ enum sc_ast_rel_kind {
     SC_R_PIVOT,        /* pivot */
     SC_R_UNPIVOT,      /* unpivot */
     SC_R_TRANSFORM,    /* transform: rows that a program makes of the input's */
+    SC_R_RESOLVED,     /* resolved: a relation that was analyzed earlier, such as a DataFrame */
+    SC_R_LOCAL,        /* local: rows that the driver holds */
+    SC_R_RELATION,     /* relation: files that have been listed already */
     SC_R_KIND_COUNT
 };
 
@@ -206,7 +212,16 @@ struct sc_ast_group {
 
 enum sc_ast_pipe { SC_PIPE_NONE, SC_PIPE_SELECT, SC_PIPE_EXTEND, SC_PIPE_SET, SC_PIPE_AGGREGATE };
 
+struct sc_ast_repartition { /* DataFrame.repartition, repartitionByRange and coalesce */
+    uint8_t how; /* enum sc_partitioning */
+    uint32_t n;  /* as in sc_logical_repartition */
+    uint32_t n_keys;
+    const struct sc_ast_sort *keys;
+};
+
 struct sc_ast_select {
+    bool dataframe;                         /* WHERE and the sort and partition keys may name columns that were projected away */
+    const struct sc_ast_repartition *repartition; /* of the result; NULL: none */
     uint8_t pipe;                           /* enum sc_ast_pipe: it was written as |> SELECT … */
     uint32_t n_pipe_groups;                 /* AGGREGATE: the first items are groups, the others must aggregate */
     bool implied_star;                      /* FROM t alone */
@@ -241,6 +256,7 @@ struct sc_ast_rel {
     bool lateral;                       /* LATERAL before it: sees the relations to its left */
     uint16_t depth;
     uint32_t plan_id;                   /* given by clients; 0: none */
+    bool by_position;                   /* with plan_id: its column i stands for column i of its first input, if the names agree */
     struct sc_error_place at;
     struct sc_ast_alias alias;
     const struct sc_ast_sample *sample; /* TABLESAMPLE, applied below the alias; NULL: none */
@@ -252,6 +268,9 @@ struct sc_ast_rel {
             const struct sc_ast_expr *version, *timestamp; /* VERSION AS OF, TIMESTAMP AS OF */
         } table;
         const struct sc_ast_query *query;
+        const struct sc_resolved *resolved;
+        const struct sc_relation *relation;
+        struct { struct sc_schema schema; uint64_t n_rows; const struct sc_value **rows; } local; /* rows[r][column] */
         struct {
             uint8_t type;                     /* enum sc_join_type: INNER, LEFT, RIGHT, FULL, SEMI, ANTI */
             bool comma;                       /* FROM a, b: INNER without a condition */
@@ -279,6 +298,9 @@ struct sc_ast_rel {
             const struct sc_ast_expr *const *aggs;   /* maybe ALIAS */
             const struct sc_ast_expr *const *columns;
             const struct sc_ast_expr *const *values; /* maybe ALIAS; ROW where there are several columns */
+            bool has_groups;                         /* else the groups are all columns that nothing else uses */
+            uint32_t n_groups;
+            const struct sc_ast_expr *const *groups; /* maybe ALIAS */
         } pivot;
         struct {
             const struct sc_ast_rel *input;

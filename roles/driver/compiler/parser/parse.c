@@ -90,17 +90,31 @@ struct sc_error *sc_parse_name(struct sc_arena *a, const struct sc_conf *conf, s
     return with_text(sc_p_name_in(&(struct sc_parser){.a = a, .conf = conf}, text, ret), text);
 }
 
-struct sc_error *sc_parse_check(struct sc_arena *a, const struct sc_conf *conf, struct sc_str text) {
+static struct sc_error *whole_expression(struct sc_arena *a, const struct sc_conf *conf, struct sc_str text,
+                                         struct sc_error *(*rule)(struct sc_parser *, struct sc_ast_expr **),
+                                         struct sc_ast_expr **ret) {
     struct sc_tokens t = {0};
-    struct sc_ast_expr *expr;
     size_t end;
     text = sc_str_trim(text);
     SC_TRY(with_text(sc_lex(a, text, 0, &t, &end), text));
     struct sc_parser p = parser_of(a, conf, &t);
-    struct sc_error *e = sc_p_expr(&p, &expr);
+    struct sc_error *e = rule(&p, ret);
     if (!e) e = sc_p_expect(&p, SC_TK_END);
     if (!e && t.text.n != text.n) e = SC_ERR(PARSE_SYNTAX, {"error", "';'"}, {"hint", ""}); /* more than one statement */
     return with_text(e, text);
+}
+
+struct sc_error *sc_parse_check(struct sc_arena *a, const struct sc_conf *conf, struct sc_str text) {
+    struct sc_ast_expr *expr;
+    return whole_expression(a, conf, text, sc_p_expr, &expr);
+}
+
+struct sc_error *sc_parse_expression(struct sc_arena *a, const struct sc_conf *conf, struct sc_str text,
+                                     const struct sc_ast_expr **ret) {
+    struct sc_ast_expr *expr;
+    SC_TRY(whole_expression(a, conf, text, sc_p_named, &expr));
+    *ret = expr;
+    return NULL;
 }
 
 struct sc_error *sc_parse_schema(struct sc_arena *a, const struct sc_conf *conf, struct sc_str text, const struct sc_type **ret) {

@@ -22,6 +22,35 @@ struct sc_error *sc_an_fields(struct sc_frame *f, const struct sc_ast_expr *x, u
 struct sc_error *sc_an_struct_star(struct sc_frame *f, const struct sc_ast_expr *x, uint32_t *ret_n,
                                    struct sc_typed **ret, bool *ret_found);
 
+/* The column of `from` that x names, or NULL; *ret_skip of x's parts are its qualifier, and those after it fields. */
+struct sc_error *sc_an_find_column(struct sc_an *an, const struct sc_source *from, const struct sc_ast_expr *x,
+                                   const struct sc_column **ret, uint32_t *ret_skip);
+/* x as that column, with the fields that it goes on to name. */
+struct sc_error *sc_an_use_column(struct sc_frame *f, const struct sc_ast_expr *x, const struct sc_attr *attr,
+                                  uint32_t skip, struct sc_typed *ret);
+
+/* ---- lineage.c ---- */
+/* Records the columns of r, which has a plan ID; an->inputs from `first_input` on become its inputs. */
+struct sc_error *sc_an_add_lineage(struct sc_an *an, const struct sc_ast_rel *r, size_t first_input,
+                                   struct sc_source *s);
+/* df.a: a column with a plan ID. */
+struct sc_error *sc_an_dataframe_column(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret);
+/* df["*"]. `cols` has room for all columns of the FROM. */
+struct sc_error *sc_an_dataframe_star(struct sc_frame *f, const struct sc_ast_expr *x, const struct sc_column **cols,
+                                      uint32_t *ret_n);
+/* Looks for a name that the FROM lacks in the DataFrames that it was made of. */
+struct sc_error *sc_an_name_below(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret,
+                                  bool *ret_found);
+
+/* ---- missing.c ---- */
+/* Can the FROM's plan be made to return this attribute from further down? If so, it will: see sc_an_widen. */
+struct sc_error *sc_an_recover(struct sc_frame *f, uint32_t id, struct sc_attr *ret, bool *ret_found);
+/* The same for the _metadata of the files that a DataFrame's rows come from. */
+struct sc_error *sc_an_recover_origin(struct sc_frame *f, struct sc_attr *ret, bool *ret_found);
+/* Adds what was recovered for `from` to *plan, which is from->plan or a chain of nodes over it. */
+struct sc_error *sc_an_widen(struct sc_an *an, const struct sc_source *from, const struct sc_logical **plan);
+void sc_an_forget_missing(struct sc_an *an, const struct sc_source *from); /* when its block is done */
+
 /* ---- except.c ---- */
 /* Takes the columns that EXCEPT names out of a star's; those of which it names fields stay, */
 struct sc_error *sc_an_except(struct sc_frame *f, const struct sc_ast_expr *x, const struct sc_column **cols,

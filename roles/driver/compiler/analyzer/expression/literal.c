@@ -143,7 +143,11 @@ struct sc_error *sc_an_stable(struct sc_frame *f, enum sc_fn fn, const struct sc
     case SC_F_VERSION: v.s = SC_STR("4.2.0 sparkc-" SC_VERSION); break;
     default: return SC_ERR(INTERNAL_ERROR, {"message", sc_fn_info(fn)->name});
     }
-    *ret = sc_expr_literal(an->a, t, v);
-    SC_TRY_ALLOC(*ret);
+    struct sc_expr *e = sc_expr_literal(an->a, t, v);
+    SC_TRY_ALLOC(*ret = e);
+    if (an->keeps && !sc_type_is_string(t)) { /* resolved.c computes it again for each statement */
+        e->fn = (uint16_t)fn;
+        an->reads_clock = true;
+    }
     return NULL;
 }

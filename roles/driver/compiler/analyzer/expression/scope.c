@@ -30,15 +30,16 @@ struct sc_error *sc_an_ambiguous(struct sc_an *an, const struct sc_ast_expr *x, 
 }
 
 /* The column that `skip` qualifying parts and a name say; NULL when there is none. */
-static struct sc_error *match(const struct sc_frame *f, const struct sc_ast_expr *x, uint32_t skip, const struct sc_column **ret) {
+static struct sc_error *match(struct sc_an *an, const struct sc_source *from, const struct sc_ast_expr *x, uint32_t skip,
+                              const struct sc_column **ret) {
     *ret = NULL;
-    for (uint32_t i = 0; f->from && i < f->from->n; i++) {
-        const struct sc_column *c = &f->from->cols[i];
-        if ((c->hidden && !skip && !c->origin) || !sc_an_name_eq(f->an, c->attr.name, x->name.parts[skip]) || !sc_an_qualified(f->an, c, x->name.parts, skip)) continue;
+    for (uint32_t i = 0; from && i < from->n; i++) {
+        const struct sc_column *c = &from->cols[i];
+        if ((c->hidden && !skip && !c->origin) || !sc_an_name_eq(an, c->attr.name, x->name.parts[skip]) || !sc_an_qualified(an, c, x->name.parts, skip)) continue;
         if (!*ret)
             *ret = c;
         else if ((*ret)->same != c->same)
-            return sc_an_ambiguous(f->an, x, *ret, c);
+            return sc_an_ambiguous(an, x, *ret, c);
     }
     return NULL;
 }
@@ -52,20 +53,36 @@ struct sc_error *sc_an_fields(struct sc_frame *f, const struct sc_ast_expr *x, u
     return NULL;
 }
 
-struct sc_error *sc_an_in_from(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret, bool *found) {
-    const struct sc_column *c = NULL;
-    uint32_t skip = SC_MIN(x->name.n - 1, 3u);
-    for (;; skip--) { /* the longest qualifier counts */
-        SC_TRY(match(f, x, skip, &c));
-        if (c || !skip) break;
+struct sc_error *sc_an_find_column(struct sc_an *an, const struct sc_source *from, const struct sc_ast_expr *x,
+                                   const struct sc_column **ret, uint32_t *skip) {
+    if (x->ordinal) {
+        bool there = from && x->ordinal <= from->n && !from->cols[x->ordinal - 1].hidden;
+        *ret = there ? &from->cols[x->ordinal - 1] : NULL;
+        *skip = 0;
+        return NULL;
     }
-    if (!(*found = c != NULL)) return NULL;
-    SC_TRY(sc_an_no_measure(f->an, c, x->at));
-    struct sc_expr *e = sc_expr_column(f->an->a, c->attr.id, c->attr.type, c->attr.nullable, x->name.parts[skip]);
+    for (*skip = SC_MIN(x->name.n - 1, 3u);; --*skip) { /* the longest qualifier counts */
+        SC_TRY(match(an, from, x, *skip, ret));
+        if (*ret || !*skip) return NULL;
+    }
+}
+
+struct sc_error *sc_an_use_column(struct sc_frame *f, const struct sc_ast_expr *x, const struct sc_attr *attr,
+                                  uint32_t skip, struct sc_typed *ret) {
+    struct sc_expr *e = sc_expr_column(f->an->a, attr->id, attr->type, attr->nullable, x->name.parts[skip]);
     SC_TRY_ALLOC(e);
     e->at = sc_an_place(f, x->at);
     *ret = (struct sc_typed){e, sc_label_text(f->an->a, x->name.parts[skip]), x->at};
     return skip + 1 < x->name.n ? sc_an_fields(f, x, skip + 1, ret) : NULL;
+}
+
+struct sc_error *sc_an_in_from(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret, bool *found) {
+    const struct sc_column *c = NULL;
+    uint32_t skip;
+    SC_TRY(sc_an_find_column(f->an, f->from, x, &c, &skip));
+    if (!(*found = c != NULL)) return NULL;
+    SC_TRY(sc_an_no_measure(f->an, c, x->at));
+    return sc_an_use_column(f, x, &c->attr, skip, ret);
 }
 
 /* ---- the select list ------------------------------------------------------------------------------------------------------- */
@@ -202,9 +219,10 @@ static struct sc_error *find(struct sc_frame *f, const struct sc_ast_expr *x, st
 
 struct sc_error *sc_an_name(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret) {
     bool found = false;
-    if (x->plan_id) return sc_an_unsupported("column references by plan ID", x->at);
-    SC_TRY(sc_an_var(f, x, ret, &found));
+    if (x->plan_id) return sc_an_dataframe_column(f, x, ret);
+    SC_TRY(x->ordinal ? sc_an_in_from(f, x, ret, &found) : sc_an_var(f, x, ret, &found));
     if (!found) SC_TRY(find(f, x, ret, &found));
+    if (!found && f->an->inputs.n) SC_TRY(sc_an_name_below(f, x, ret, &found));
     if (!found) SC_TRY(sc_an_variable(f, x, ret, &found));
     if (!found && f->clause == SC_CL_SELECT) SC_TRY(alias_before(f, x, false, ret, &found));
     if (found) return NULL;
@@ -306,6 +324,7 @@ struct sc_error *sc_an_struct_star(struct sc_frame *f, const struct sc_ast_expr 
     if (!x->name.n || (x->more && x->more->pattern.p) || has_table(f, x)) return NULL; /* a table of that name comes first */
     SC_TRY(sc_an_var(f, x, &base, found));
     if (!*found) SC_TRY(sc_an_in_from(f, x, &base, found));
+    if (!*found && f->an->inputs.n) SC_TRY(sc_an_name_below(f, x, &base, found));
     if (!*found) return outer_star(f, x, ret_n, ret, found);
     if (base.e->type->id != SC_T_STRUCT) return sc_error_at(SC_ERR(STAR_OF_NO_STRUCT, {"attributes", sc_an_sql(f->an, base.label)}), x->at);
     SC_TRY(sc_an_except_of_struct(f, x, &base.e));
@@ -345,7 +364,8 @@ struct sc_error *sc_an_star(struct sc_frame *f, const struct sc_ast_expr *x, uin
     const struct sc_column **cols = SC_NEW_N(f->an->a, const struct sc_column *, total);
     SC_TRY_ALLOC(cols);
     /* t.* shows the keys that JOIN … USING hid as well, before the rest */
-    for (int pass = x->name.n ? 0 : 1; pass < 2; pass++)
+    if (x->plan_id) SC_TRY(sc_an_dataframe_star(f, x, cols, &n));
+    for (int pass = x->name.n ? 0 : 1; pass < 2 && !x->plan_id; pass++)
         for (uint32_t i = 0; i < total; i++) {
             const struct sc_column *c = &f->from->cols[i];
             if (!c->time_window && !c->origin && c->hidden == (pass == 0) && (!x->name.n || (x->name.n <= 3 && sc_an_qualified(f->an, c, x->name.parts, x->name.n)))) cols[n++] = c;

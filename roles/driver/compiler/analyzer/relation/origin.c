@@ -3,6 +3,7 @@
 #include "roles/common/formats/scan/origin.h"
 
 #include "relation.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
 #include "roles/driver/compiler/analyzer/functions/functions.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
 
@@ -62,6 +63,10 @@ struct sc_error *sc_an_origin_call(struct sc_call *c) {
         if (hit) return sc_error_at(SC_ERR(INPUT_FILE_OF_SEVERAL, {"expr", sc_an_sql(c->f->an, c->label)}), c->ast->at);
         hit = &from->cols[k];
     }
+    struct sc_column recovered = {0};
+    bool found = false;
+    if (!hit) SC_TRY(sc_an_recover_origin(c->f, &recovered.attr, &found));
+    if (found) hit = &recovered;
     if (!hit) {
         c->e = sc_expr_literal(c->f->an->a, sc_type_of(functions[i].type), functions[i].none);
         return c->e ? NULL : sc_error_no_memory();

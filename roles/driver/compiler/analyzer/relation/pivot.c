@@ -162,23 +162,31 @@ static struct sc_error *resolve_pivot(struct pivot *p, struct sc_frame *f) {
 }
 
 /* Every column that is neither aggregated nor pivoted by is a group. */
-static struct sc_error *group_rest(struct pivot *p, const struct sc_frame *f, uint32_t *ret_n) {
+static struct sc_error *group_rest(struct pivot *p, struct sc_frame *f, uint32_t *ret_n) {
     struct used u = {&p->in, SC_NEW_N(p->an->a, bool, p->in.n)};
-    struct sc_typed *groups = SC_NEW_N(p->an->a, struct sc_typed, (size_t)p->in.n + p->r->pivot.n_columns);
+    struct sc_typed *groups = SC_NEW_N(p->an->a, struct sc_typed, (size_t)p->in.n + p->r->pivot.n_groups + p->r->pivot.n_columns);
     uint32_t n = 0;
     SC_TRY_ALLOC(u.cols);
     SC_TRY_ALLOC(groups);
     for (uint32_t i = 0; i < p->r->pivot.n_aggs; i++) sc_an_walk(p->aggs[i].e, note_column, &u);
     for (size_t i = 0; i < f->outer_refs.n; i++) sc_expr_walk(f->outer_refs.v[i], note_column, &u); /* what their subqueries use */
     for (uint32_t i = 0; i < p->r->pivot.n_columns; i++) sc_expr_walk(p->keys[i].e, note_column, &u);
-    for (uint32_t i = 0; i < p->in.n; i++) {
+    for (; n < p->r->pivot.n_groups; n++) SC_TRY(sc_an_expr(f, p->r->pivot.groups[n], &groups[n]));
+    for (uint32_t i = 0; i < p->in.n && !p->r->pivot.has_groups; i++) {
         if (u.cols[i] || p->in.cols[i].hidden || p->in.cols[i].measure) continue;
         groups[n].label = sc_label_text(p->an->a, p->in.cols[i].attr.name);
         SC_TRY_ALLOC(groups[n++].e = sc_an_column(p->an, &p->in.cols[i].attr));
     }
     *ret_n = n;
     for (uint32_t i = 0; i < p->r->pivot.n_columns && !p->filtered; i++) groups[n++] = p->keys[i];
-    return sc_an_group_by(&p->inner, groups, n);
+    SC_TRY(sc_an_group_by(&p->inner, groups, n));
+    for (uint32_t i = 0; i < p->r->pivot.n_groups && i < p->inner.out.n; i++) {
+        const struct sc_ast_expr *x = p->r->pivot.groups[i];
+        bool named = x->kind == SC_A_ALIAS || x->kind == SC_A_COLUMN;
+        p->inner.out.v[i].name = named ? x->name.parts[x->name.n - 1] : sc_label_str(p->an->a, groups[i].label);
+        SC_TRY_ALLOC(p->inner.out.v[i].name.p);
+    }
+    return NULL;
 }
 
 /* Is the row's key the value? Also gives the value's text, which names the column. */

@@ -44,7 +44,21 @@ static struct sc_error *apply_alias(struct sc_source *s, const struct sc_ast_ali
 
 /* ---- tables ------------------------------------------------------------------------------------------------------------------------- */
 
-static struct sc_error *relation(struct sc_an *an, const struct sc_relation *rel, struct sc_source *ret) {
+/* What a table declares for its column i besides name and type. */
+static struct sc_error *declare(struct sc_an *an, const struct sc_relation *rel, uint32_t i, struct sc_attr *attr) {
+    struct sc_field field = rel->schema.fields[i];
+    if (rel->comments && rel->comments[i].n) field.comment = rel->comments[i];
+    if (!field.comment.n && !field.metadata.n) return NULL;
+    struct sc_field *copy = SC_NEW(an->a, struct sc_field);
+    SC_TRY_ALLOC(copy);
+    *copy = field;
+    attr->declared = copy;
+    return NULL;
+}
+
+/* `table`: its name in the catalog, or NULL. */
+static struct sc_error *relation(struct sc_an *an, const struct sc_relation *rel, const struct sc_fact_request *table,
+                                 struct sc_source *ret) {
     uint32_t own = rel->schema.n;
     if (an->asks_origin) SC_TRY(sc_an_add_origin(an, &rel));
     uint32_t n = rel->schema.n;
@@ -56,12 +70,14 @@ static struct sc_error *relation(struct sc_an *an, const struct sc_relation *rel
         const struct sc_type *t = sc_an_unsized(an->a, f->type);
         SC_TRY_ALLOC(t);
         out[i] = sc_an_attr(an, f->name, t, f->nullable);
+        if (i < own) SC_TRY(declare(an, rel, i, &out[i]));
         columns[i] = i;
     }
     struct sc_logical *l = sc_an_node(an, SC_L_RELATION, NULL, 0, out, n);
     SC_TRY_ALLOC(l);
     l->relation.rel = rel;
     l->relation.columns = columns;
+    if (table && an->keeps) SC_TRY(sc_an_note_table(an, table, &l->relation.table));
     const struct sc_logical *plan = l;
     SC_TRY(sc_an_pad_relation(an, &plan));
     for (uint32_t i = 0; i < n; i++)
@@ -74,6 +90,10 @@ static struct sc_error *relation(struct sc_an *an, const struct sc_relation *rel
 static struct sc_error *view(struct sc_an *an, const struct sc_around *around, const struct sc_fact *f, struct sc_source *ret) {
     struct sc_around in = {.schema = f->view_schema, .lasting = f->lasting, .view_depth = around->view_depth + 1};
     struct sc_an_mode was;
+    if (f->resolved) {
+        SC_TRY(sc_an_import(an, f->resolved, ret));
+        return sc_an_exact(an, ret);
+    }
     struct sc_error *e = sc_an_enter_view_settings(an, f->view_settings, &was);
     if (!e) e = sc_an_query(an, &in, sc_an_view_query(an, f), ret);
     sc_an_leave_settings(an, &was);
@@ -139,7 +159,10 @@ static struct sc_error *table(struct sc_an *an, const struct sc_around *around, 
         return sc_error_at(SC_ERR(SINGLE_NAMESPACE, {"sessionCatalog", "spark_catalog"}, {"namespace", sc_an_quote(an, name->parts, name->n - 1)}), r->at);
     if (!f || f->kind == SC_FACT_ABSENT)
         return sc_error_at(SC_ERR(TABLE_NOT_FOUND, {"relationName", sc_an_quote(an, r->table.name.parts, r->table.name.n)}), r->at);
-    SC_TRY(f->is_metric ? sc_an_metric_view(an, around, f, ret) : f->kind == SC_FACT_VIEW ? view(an, around, f, ret) : relation(an, f->relation, ret));
+    const struct sc_fact_request *stored = want.is_path || f->of_session ? NULL : &want;
+    SC_TRY(f->is_metric              ? sc_an_metric_view(an, around, f, ret)
+           : f->kind == SC_FACT_VIEW ? view(an, around, f, ret)
+                                     : relation(an, f->relation, stored, ret));
     qualify(f, &want, ret);
     return NULL;
 }
@@ -167,11 +190,15 @@ static struct sc_error *dispatch(struct sc_an *an, const struct sc_around *aroun
     case SC_R_PIVOT: return sc_an_pivot(an, around, r, ret);
     case SC_R_UNPIVOT: return sc_an_unpivot(an, around, r, ret);
     case SC_R_TRANSFORM: return sc_an_transform(an, around, r, ret);
+    case SC_R_RESOLVED: return sc_an_import(an, r->resolved, ret);
+    case SC_R_LOCAL: return sc_an_local(an, r, ret);
+    case SC_R_RELATION: return relation(an, r->relation, NULL, ret);
     default: return sc_an_unsupported("this kind of relation", r->at);
     }
 }
 
 struct sc_error *sc_an_relation(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r, struct sc_source *ret) {
+    size_t first_input = an->inputs.n;
     SC_TRY(dispatch(an, around, r, ret));
     SC_TRY(sc_an_too_big(an));
     if (r->kind == SC_R_FUNCTION && r->alias.n_columns && r->alias.n_columns != ret->n)
@@ -183,5 +210,6 @@ struct sc_error *sc_an_relation(struct sc_an *an, const struct sc_around *around
     if (r->kind == SC_R_LATERAL_VIEW) /* a view's names are for what it adds */
         return NULL;
     SC_TRY(apply_alias(ret, &r->alias, r->at));
+    if (r->plan_id) SC_TRY(sc_an_add_lineage(an, r, first_input, ret));
     return sc_an_hint_relation(an, r, ret);
 }

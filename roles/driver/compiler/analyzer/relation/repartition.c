@@ -113,6 +113,12 @@ struct sc_error *sc_an_partition_keys(struct sc_frame *f, const struct sc_ast_se
                     "A number in DISTRIBUTE BY or CLUSTER BY is a constant, not a position: name the column instead.");
         SC_TRY(add_key(f, x, SC_PARTITIONING_HASH, &all));
     }
+    for (uint32_t i = 0; s && s->repartition && i < s->repartition->n_keys; i++) {
+        const struct sc_ast_sort *key = &s->repartition->keys[i];
+        SC_TRY(add_key(f, key->expr, (enum sc_partitioning)s->repartition->how, &all));
+        all.v[all.n - 1].desc = key->desc;
+        all.v[all.n - 1].nulls_last = key->nulls_last;
+    }
     *keys = all.v;
     *n_keys = (uint32_t)all.n;
     return NULL;
@@ -142,7 +148,7 @@ static struct sc_error *add_node(struct sc_an *an, struct sc_logical_repartition
     SC_TRY_ALLOC(r.keys = SC_NEW_N(an->a, struct sc_sort_key, r.n_keys));
     for (uint32_t i = 0; i < r.n_keys; i++) {
         const struct sc_expr **e = &r.keys[i].expr;
-        *e = keys[i].x.e;
+        r.keys[i] = (struct sc_sort_key){.expr = keys[i].x.e, .desc = keys[i].desc, .nulls_last = keys[i].nulls_last};
         SC_TRY(sc_an_of_row(an, *e));
         SC_TRY(make_hashable(an, e));
         SC_TRY(sc_an_key(an, e));
@@ -173,6 +179,12 @@ struct sc_error *sc_an_organize(struct sc_an *an, const struct sc_ast_select *s,
     if (q && q->n_distribute) {
         struct sc_logical_repartition r = {.how = SC_PARTITIONING_HASH, .n_keys = q->n_distribute};
         SC_TRY(add_node(an, r, &keys[at], plan));
+        at += r.n_keys;
+    }
+    if (s && s->repartition) {
+        const struct sc_ast_repartition *said = s->repartition;
+        struct sc_logical_repartition r = {.how = (enum sc_partitioning)said->how, .n = said->n, .n_keys = said->n_keys};
+        SC_TRY(add_node(an, r, r.n_keys ? &keys[at] : NULL, plan));
     }
     return q && n_sort ? sc_an_sort(an, *plan, keys, n_sort, q->sort_scope == SC_SORT_PARTITION, plan) : NULL;
 }

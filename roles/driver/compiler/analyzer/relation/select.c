@@ -49,6 +49,7 @@ static struct sc_error *where(struct block *b) {
     if (!b->s->where) return NULL;
     SC_TRY(sc_an_condition(&f, b->s->where, &x));
     SC_TRY(sc_an_no_aggregates(b->an, &x, SC_CL_WHERE));
+    SC_TRY(sc_an_widen(b->an, &b->from, &b->plan));
     return sc_an_filter(b->an, b->plan, x.e, &b->plan);
 }
 
@@ -158,6 +159,7 @@ static struct sc_error *items(struct block *b) {
         item.name = x->kind == SC_A_ALIAS ? x->name.parts[0] : sc_label_str(b->an->a, shown(b->an->a, x, &item.x));
         SC_TRY_ALLOC(item.name.p);
         item.aliased = x->kind == SC_A_ALIAS;
+        item.declared = item.aliased && x->more ? x->more->declared : NULL;
         item.lateral = f.has_lateral;
         item.unnamed = is_unnamed(x, item.name);
         SC_TRY_ALLOC(sc_vec_push(b->an->a, &b->items, item));
@@ -292,7 +294,7 @@ static struct sc_error *partition_keys(struct block *b) {
     struct sc_frame f = frame(b, SC_CL_ORDER);
     struct sc_source shown;
     b->n_sort = b->n_keys;
-    if (!b->s->n_hints && !(b->q && b->q->n_distribute))
+    if (!b->s->n_hints && !b->s->repartition && !(b->q && b->q->n_distribute))
         return NULL;
     if (b->s->distinct) {
         SC_TRY(distinct_only(b, &shown));
@@ -472,11 +474,18 @@ static const struct sc_expr *over_output(const struct outputs *o, const struct s
 }
 
 /* A column that is passed on under its name keeps that of its table. */
-static struct sc_column shown_column(const struct block *b, const struct sc_attr *out, const struct sc_expr *e) {
+static struct sc_column shown_column(const struct block *b, const struct sc_attr *out, const struct sc_expr *e,
+                                     uint32_t position) {
     struct sc_column c = {.attr = *out, .same = e->kind == SC_X_COLUMN ? e->col : out->id};
-    for (uint32_t i = 0; i < b->from.n && e->kind == SC_X_COLUMN; i++) {
+    bool in_place = position < b->from.n && b->from.cols[position].attr.id == e->col &&
+                    sc_str_eq(b->from.cols[position].attr.name, out->name);
+    if (e->kind == SC_X_CALL && e->fn == SC_F_FIELD && e->args[0]->type->id == SC_T_STRUCT)
+        c.attr.declared = &e->args[0]->type->fields[e->col];
+    for (uint32_t i = in_place ? position : 0; i < b->from.n && e->kind == SC_X_COLUMN; i++) {
         const struct sc_column *from = &b->from.cols[i];
-        if (from->attr.id != e->col || !sc_str_eq(from->attr.name, out->name)) continue;
+        if (from->attr.id != e->col) continue;
+        c.attr.declared = from->attr.declared;
+        if (!sc_str_eq(from->attr.name, out->name)) continue;
         c.attr.unnamed = from->attr.unnamed;
         memcpy(c.qualifier, from->qualifier, sizeof c.qualifier);
         c.n_qualifier = from->n_qualifier;
@@ -494,14 +503,17 @@ static struct sc_error *project(struct block *b, struct sc_source *ret) {
     struct sc_attr *out = SC_NEW_N(an->a, struct sc_attr, room);
     ret->cols = SC_NEW_N(an->a, struct sc_column, n);
     if (!exprs || !out || !ret->cols) return sc_error_no_memory();
+    uint64_t *used = SC_NEW_N(an->a, uint64_t, SC_BITS_WORDS(an->next_id));
+    SC_TRY_ALLOC(used);
     for (uint32_t i = 0; i < n; i++) {
         const struct sc_expr *e = exprs[i] = b->items.v[i].x.e;
-        bool passed = e->kind == SC_X_COLUMN;
-        for (uint32_t j = 0; j < i && passed; j++) passed = out[j].id != e->col; /* an id stands for one column */
+        bool passed = e->kind == SC_X_COLUMN && !sc_bit(used, e->col); /* an id stands for one column */
+        if (passed) sc_bit_set(used, e->col);
         out[i] = passed ? (struct sc_attr){e->col, b->items.v[i].name, e->type, e->nullable} : sc_an_attr(an, b->items.v[i].name, e->type, e->nullable);
         out[i].unnamed = b->items.v[i].unnamed;
-        ret->cols[i] = shown_column(b, &out[i], e);
-        out[i].unnamed = ret->cols[i].attr.unnamed;
+        ret->cols[i] = shown_column(b, &out[i], e, i);
+        if (b->items.v[i].declared) ret->cols[i].attr.declared = b->items.v[i].declared;
+        out[i] = ret->cols[i].attr;
     }
     for (uint32_t i = 0; i < b->n_keys; i++) {
         struct sc_typed *x = &b->keys[i].x;
@@ -548,6 +560,8 @@ struct sc_error *sc_an_select(struct sc_an *an, const struct sc_around *around, 
     SC_TRY(order(&b));
     SC_TRY(partition_keys(&b));
     SC_TRY(check_outer(&b));
+    SC_TRY(sc_an_widen(an, &b.from, &b.plan));
+    sc_an_forget_missing(an, &b.from);
     SC_TRY(sc_an_sessions(an, &b.time, b.groups, b.n_groups, &b.sets, &b.plan));
     SC_TRY(aggregate(&b));
     /* Spark computes windows over a generator's rows, but in an aggregation over the groups. */

@@ -17,6 +17,8 @@ bool sc_up_casts(const struct sc_type *from, const struct sc_type *to) {
     return true;
 }
 
+bool sc_can_store(const struct sc_type *from, const struct sc_type *to) { return sc_co_can_store(from, to); }
+
 static struct sc_error *changed(struct sc_an *an, const struct sc_fact *f, uint32_t column) {
     const struct sc_str *parts = f->what.parts + 3 - f->what.n_parts;
     return SC_ERR(VIEW_SCHEMA_CHANGED, {"viewName", sc_an_quote(an, parts, f->what.n_parts)}, {"colName", SC_F(SC_STR_FMT, SC_STR_ARG(f->promise[column].source))},

@@ -1,0 +1,123 @@
+/* Columns that a DataFrame operation names although its input has projected them away, as in
+ * df.select("a").orderBy("b"). They are carried up through the projections in between. */
+#include "expression.h"
+#include "roles/common/formats/scan/origin.h"
+#include "roles/driver/compiler/analyzer/relation/relation.h"
+
+/* Could it return one more of its child's columns without changing its rows? */
+static bool can_widen(const struct sc_logical *n) {
+    enum sc_logical_output output = sc_logical_info(n)->output;
+    return n->op == SC_L_PROJECT || output == SC_L_OUTPUT_CHILD || output == SC_L_OUTPUT_APPENDED;
+}
+
+static const struct sc_attr *find_attr(const struct sc_logical *n, uint32_t id) {
+    for (uint32_t i = 0; i < n->n_out; i++)
+        if (n->out[i].id == id)
+            return &n->out[i];
+    return NULL;
+}
+
+static struct sc_error *note(struct sc_frame *f, const struct sc_attr *attr, const struct sc_logical *leaf) {
+    SC_TRY_ALLOC(sc_vec_push(f->an->a, &f->an->missing, ((struct sc_an_missing){f->from, *attr, leaf})));
+    return NULL;
+}
+
+/* Only a SELECT widens its plan afterwards. */
+static const struct sc_logical *plan_of(const struct sc_frame *f) {
+    return f->select && f->from ? f->from->plan : NULL;
+}
+
+struct sc_error *sc_an_recover(struct sc_frame *f, uint32_t id, struct sc_attr *ret, bool *found) {
+    const struct sc_logical *n = plan_of(f);
+    while (n && !find_attr(n, id))
+        n = can_widen(n) ? n->children[0] : NULL;
+    *found = n != NULL;
+    if (!n)
+        return NULL;
+    *ret = *find_attr(n, id);
+    return note(f, ret, NULL);
+}
+
+struct sc_error *sc_an_recover_origin(struct sc_frame *f, struct sc_attr *ret, bool *found) {
+    struct sc_an *an = f->an;
+    const struct sc_logical *leaf = an->inputs.n ? plan_of(f) : NULL;
+    while (leaf && can_widen(leaf))
+        leaf = leaf->children[0];
+    *found = leaf && leaf->op == SC_L_RELATION;
+    if (!*found)
+        return NULL;
+    for (size_t i = 0; i < an->missing.n; i++) {
+        *ret = an->missing.v[i].attr;
+        if (an->missing.v[i].leaf == leaf && an->missing.v[i].from == f->from)
+            return NULL;
+    }
+    const struct sc_relation *rel = leaf->relation.rel;
+    SC_TRY(sc_an_add_origin(an, &rel));
+    const struct sc_field *last = &rel->schema.fields[rel->schema.n - 1];
+    if (rel == leaf->relation.rel) { /* an earlier operation has asked for it, or it is a column of the files */
+        *ret = leaf->out[leaf->n_out - 1];
+        *found = sc_str_eq(last->name, SC_ORIGIN_COLUMN) && rel->in_folders && rel->in_folders[rel->schema.n - 1];
+        return *found ? note(f, ret, NULL) : NULL;
+    }
+    *ret = sc_an_attr(an, last->name, last->type, last->nullable);
+    return note(f, ret, leaf);
+}
+
+static struct sc_error *add_origin(struct sc_an *an, struct sc_logical *n) {
+    uint32_t *columns = SC_NEW_N(an->a, uint32_t, n->n_out);
+    SC_TRY_ALLOC(columns);
+    SC_TRY(sc_an_add_origin(an, &n->relation.rel));
+    memcpy(columns, n->relation.columns, (n->n_out - 1) * sizeof *columns);
+    columns[n->n_out - 1] = n->relation.rel->schema.n - 1;
+    n->relation.columns = columns;
+    return NULL;
+}
+
+static struct sc_error *add_projection(struct sc_an *an, const struct sc_attr *attr, struct sc_logical *n) {
+    const struct sc_expr **exprs = SC_NEW_N(an->a, const struct sc_expr *, n->n_out);
+    SC_TRY_ALLOC(exprs);
+    memcpy(exprs, n->exprs.exprs, (n->n_out - 1) * sizeof *exprs);
+    SC_TRY_ALLOC(exprs[n->n_out - 1] = sc_an_column(an, attr));
+    n->exprs.exprs = exprs;
+    return NULL;
+}
+
+static struct sc_error *widen(struct sc_an *an, const struct sc_attr *attr, const struct sc_logical **plan) {
+    const struct sc_logical *from = *plan;
+    if (find_attr(from, attr->id))
+        return NULL;
+    if (from->op != SC_L_RELATION && !can_widen(from))
+        return SC_ERR(INTERNAL_ERROR, {"message", "A column that was projected away cannot be recovered."});
+    bool appends = sc_logical_info(from)->output == SC_L_OUTPUT_APPENDED;
+    uint32_t at = appends ? sc_logical_first_own(from) : from->n_out;
+    struct sc_logical *to = SC_NEW(an->a, struct sc_logical);
+    SC_TRY_ALLOC(to);
+    *to = *from;
+    to->n_out++;
+    SC_TRY_ALLOC(to->out = SC_NEW_N(an->a, struct sc_attr, to->n_out));
+    for (uint32_t i = 0; i < from->n_out; i++)
+        to->out[i + (i >= at)] = from->out[i];
+    to->out[at] = *attr;
+    *plan = to;
+    if (from->op == SC_L_RELATION)
+        return add_origin(an, to);
+    SC_TRY_ALLOC(to->children = SC_NEW(an->a, const struct sc_logical *));
+    to->children[0] = from->children[0];
+    SC_TRY(widen(an, attr, &to->children[0]));
+    return from->op == SC_L_PROJECT ? add_projection(an, attr, to) : NULL;
+}
+
+struct sc_error *sc_an_widen(struct sc_an *an, const struct sc_source *from, const struct sc_logical **plan) {
+    for (size_t i = 0; i < an->missing.n; i++)
+        if (an->missing.v[i].from == from)
+            SC_TRY(widen(an, &an->missing.v[i].attr, plan));
+    return NULL;
+}
+
+void sc_an_forget_missing(struct sc_an *an, const struct sc_source *from) {
+    size_t kept = 0;
+    for (size_t i = 0; i < an->missing.n; i++)
+        if (an->missing.v[i].from != from)
+            an->missing.v[kept++] = an->missing.v[i];
+    an->missing.n = kept;
+}

@@ -1,0 +1,187 @@
+/* Operations on two DataFrames: joins and set operations. */
+#include "step.h"
+
+#define JOIN_TYPE(name) CONNECT__JOIN__JOIN_TYPE__JOIN_TYPE_##name
+#define SET_OP(name) CONNECT__SET_OPERATION__SET_OP_TYPE__SET_OP_TYPE_##name
+
+static struct sc_error *set_join_type(Connect__Join__JoinType type, struct sc_ast_rel *r) {
+    static const uint8_t types[] = {
+        [JOIN_TYPE(INNER)] = SC_JOIN_INNER,      [JOIN_TYPE(FULL_OUTER)] = SC_JOIN_FULL,
+        [JOIN_TYPE(LEFT_OUTER)] = SC_JOIN_LEFT,  [JOIN_TYPE(RIGHT_OUTER)] = SC_JOIN_RIGHT,
+        [JOIN_TYPE(LEFT_ANTI)] = SC_JOIN_ANTI,   [JOIN_TYPE(LEFT_SEMI)] = SC_JOIN_SEMI,
+        [JOIN_TYPE(CROSS)] = SC_JOIN_INNER,
+    };
+    if (type == JOIN_TYPE(UNSPECIFIED) || (size_t)type >= SC_COUNTOF(types))
+        return sc_plan_invalid("a join has no valid type");
+    r->kind = SC_R_JOIN;
+    r->join.type = types[type];
+    r->join.cross = type == JOIN_TYPE(CROSS);
+    return NULL;
+}
+
+/* In df.join(df, df.k == df.k) each side of an equality means one side of the join, as Spark reads it. */
+static sc_tree_expr split_self_equality(struct sc_planner *p, sc_tree_expr x, uint32_t left, uint32_t right) {
+    if (x->kind != SC_A_CALL || x->n_args != 2 || x->name.n != 1)
+        return x;
+    struct sc_str name = x->name.parts[0];
+    if (sc_str_eqc(name, "and") || sc_str_eqc(name, "or"))
+        return SC_CALL(p, name.p, split_self_equality(p, x->args[0], left, right),
+                       split_self_equality(p, x->args[1], left, right));
+    const struct sc_ast_expr *l = x->args[0];
+    const struct sc_ast_expr *r = x->args[1];
+    if ((!sc_str_eqc(name, "=") && !sc_str_eqc(name, "<=>")) || l->kind != SC_A_COLUMN || r->kind != SC_A_COLUMN ||
+        !l->plan_id || l->plan_id != r->plan_id || l->name.n != 1 || r->name.n != 1 ||
+        !sc_tree_same_name(p, l->name.parts[0], r->name.parts[0]))
+        return x;
+    struct sc_ast_expr *sides = SC_TREE_NEW(p, struct sc_ast_expr, 2);
+    if (!sides)
+        return NULL;
+    sides[0] = *l;
+    sides[0].plan_id = left;
+    sides[1] = *r;
+    sides[1].plan_id = right;
+    return SC_CALL(p, name.p, &sides[0], &sides[1]);
+}
+
+/* The same join with such equalities split, for when its condition is ambiguous as it stands. */
+static const struct sc_ast_rel *self_join(struct sc_planner *p, struct sc_ast_rel r) {
+    const uint32_t ids[] = {UINT32_MAX - 1, UINT32_MAX};
+    const struct sc_ast_rel **sides[] = {&r.join.left, &r.join.right};
+    for (size_t i = 0; i < SC_COUNTOF(sides); i++) {
+        struct sc_ast_rel *side = (*sides[i])->plan_id ? NULL : sc_tree_rel(p, **sides[i]);
+        if (!side)
+            return NULL;
+        side->plan_id = ids[i];
+        *sides[i] = side;
+    }
+    r.join.on = split_self_equality(p, r.join.on, ids[0], ids[1]);
+    return sc_tree_rel(p, r);
+}
+
+struct sc_error *sc_plan_join(struct sc_planner *p, const Connect__Join *m, const struct sc_ast_rel **ret) {
+    struct sc_ast_rel r = {0};
+    struct sc_str *using = SC_NEW_N(p->a, struct sc_str, m->n_using_columns);
+    SC_TRY_ALLOC(using);
+    if (m->join_data_type)
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "Dataset.joinWith"});
+    if (m->join_condition && m->n_using_columns)
+        return sc_plan_invalid("a join has both a condition and a list of columns");
+    SC_TRY(set_join_type(m->join_type, &r));
+    SC_TRY(sc_plan_tree(p, m->left, &r.join.left));
+    SC_TRY(sc_plan_tree(p, m->right, &r.join.right));
+    for (size_t i = 0; i < m->n_using_columns; i++)
+        using[i] = sc_tree_copy(p, sc_str_c(m->using_columns[i]));
+    r.join.using = using;
+    r.join.n_using = (uint32_t)m->n_using_columns;
+    if (m->join_condition) {
+        SC_TRY(sc_plan_expr(p, m->join_condition, &r.join.on));
+        p->step->fallback = self_join(p, r);
+    }
+    *ret = sc_tree_rel(p, r);
+    return NULL;
+}
+
+struct sc_error *sc_plan_lateral_join(struct sc_planner *p, const Connect__LateralJoin *m,
+                                      const struct sc_ast_rel **ret) {
+    struct sc_ast_rel r = {0};
+    const struct sc_ast_rel *right = NULL;
+    SC_TRY(set_join_type(m->join_type, &r));
+    SC_TRY(sc_plan_tree(p, m->left, &r.join.left));
+    p->correlated++;
+    struct sc_error *e = sc_plan_tree(p, m->right, &right);
+    p->correlated--;
+    SC_TRY(e);
+    if (m->join_condition)
+        SC_TRY(sc_plan_expr(p, m->join_condition, &r.join.on));
+    struct sc_ast_rel *lateral = sc_tree_rel(p, *right);
+    SC_TRY(sc_tree_error(p));
+    lateral->lateral = true;
+    r.join.right = lateral;
+    *ret = sc_tree_rel(p, r);
+    return NULL;
+}
+
+/* ---- set operations ---- */
+
+/* The type that both sides conform to: the left one's fields, then those that only the right one has. */
+static struct sc_error *merge_by_name(struct sc_planner *p, const struct sc_type *left, const struct sc_type *right,
+                                      bool allow_missing, const struct sc_type **ret) {
+    *ret = left;
+    if (left->id != right->id || (left->id != SC_T_STRUCT && !left->n_fields))
+        return NULL;
+    struct sc_type *merged = SC_NEW(p->a, struct sc_type);
+    struct sc_field *fields = SC_NEW_N(p->a, struct sc_field, (size_t)left->n_fields + right->n_fields);
+    if (!merged || !fields)
+        return sc_error_no_memory();
+    *merged = *left;
+    merged->fields = fields;
+    bool by_name = left->id == SC_T_STRUCT;
+    for (uint32_t i = 0; i < left->n_fields; i++) {
+        fields[i] = left->fields[i];
+        uint32_t k = by_name ? sc_plan_find_field(p, right->fields, right->n_fields, fields[i].name) : i;
+        if (k < right->n_fields)
+            SC_TRY(merge_by_name(p, fields[i].type, right->fields[k].type, allow_missing, &fields[i].type));
+        else if (!allow_missing)
+            return sc_plan_no_column(p, &(struct sc_schema){right->n_fields, (struct sc_field *)(uintptr_t)right->fields},
+                                     fields[i].name);
+    }
+    for (uint32_t k = 0; by_name && k < right->n_fields; k++)
+        if (sc_plan_find_field(p, left->fields, left->n_fields, right->fields[k].name) == left->n_fields)
+            fields[merged->n_fields++] = right->fields[k];
+    *ret = merged;
+    return NULL;
+}
+
+static const struct sc_ast_rel *conformed(struct sc_planner *p, const struct sc_plan_input *in,
+                                          const struct sc_type *row) {
+    struct sc_tree_list items = {0};
+    for (uint32_t i = 0; i < row->n_fields; i++) {
+        const struct sc_field *wanted = &row->fields[i];
+        uint32_t k = sc_plan_find_field(p, in->schema->fields, in->schema->n, wanted->name);
+        sc_tree_expr x = sc_tree_null(p, wanted->type);
+        if (k < in->schema->n)
+            x = sc_plan_conform(p, sc_tree_column(p, in, k), in->schema->fields[k].type, wanted->type);
+        sc_tree_add(p, &items, sc_tree_alias(p, x, wanted->name));
+    }
+    return sc_tree_project(p, in->rel, items.v, items.n);
+}
+
+static struct sc_error *inputs_by_name(struct sc_planner *p, const Connect__SetOperation *m,
+                                       const struct sc_ast_rel **ret) {
+    struct sc_plan_input in[2];
+    struct sc_type rows[2];
+    const struct sc_type *merged;
+    for (int i = 0; i < 2; i++) {
+        SC_TRY(sc_plan_input(p, i ? m->right_input : m->left_input, &in[i]));
+        SC_TRY(sc_plan_check_distinct(p, in[i].schema->fields, in[i].schema->n));
+        rows[i] = (struct sc_type){.id = SC_T_STRUCT, .n_fields = in[i].schema->n, .fields = in[i].schema->fields};
+    }
+    SC_TRY(merge_by_name(p, &rows[0], &rows[1], m->allow_missing_columns, &merged));
+    /* Further columns on the right are the union's error, unless they are allowed. */
+    ret[0] = m->allow_missing_columns ? conformed(p, &in[0], merged) : in[0].rel;
+    ret[1] = conformed(p, &in[1], merged);
+    return NULL;
+}
+
+struct sc_error *sc_plan_set_operation(struct sc_planner *p, const Connect__SetOperation *m,
+                                       const struct sc_ast_rel **ret) {
+    const struct sc_ast_rel **inputs = SC_NEW_N(p->a, const struct sc_ast_rel *, 2);
+    SC_TRY_ALLOC(inputs);
+    struct sc_ast_rel r = {.kind = SC_R_SETOP, .by_position = true, .setop = {.all = m->is_all, .n = 2, .inputs = inputs}};
+    if (m->set_op_type == SET_OP(UNION))
+        r.setop.op = SC_SET_UNION;
+    else if (m->set_op_type == SET_OP(INTERSECT) && !m->by_name)
+        r.setop.op = SC_SET_INTERSECT;
+    else if (m->set_op_type == SET_OP(EXCEPT) && !m->by_name)
+        r.setop.op = SC_SET_EXCEPT;
+    else
+        return sc_plan_invalid("a set operation has no valid type");
+    if (m->by_name) {
+        SC_TRY(inputs_by_name(p, m, inputs));
+    } else {
+        SC_TRY(sc_plan_tree(p, m->left_input, &inputs[0]));
+        SC_TRY(sc_plan_tree(p, m->right_input, &inputs[1]));
+    }
+    *ret = sc_tree_rel(p, r);
+    return NULL;
+}

@@ -1,0 +1,53 @@
+/* Private to the planner: the relation that is being built, and what its files share. */
+#ifndef SC_CONNECT_STEP_H
+#define SC_CONNECT_STEP_H
+
+#include "tree.h"
+
+struct sc_plan_step {
+    struct sc_dataframe *df;
+    int64_t plan_id; /* -1: none */
+    struct sc_str text;
+    const struct sc_vars *params;
+    const struct sc_ast_rel *fallback; /* analyzed if the handler's tree does not resolve; NULL: none */
+    SC_VEC(struct sc_observation) observations;
+};
+
+struct sc_plan_digest {
+    uint64_t words[2];
+};
+
+/* digest.c: of a relation's whole content. Those of the relations in it are kept in p->digests. */
+struct sc_error *sc_plan_digest(struct sc_planner *p, const Connect__Relation *r, const struct sc_plan_digest **ret);
+
+/* cache.c. What they return is borrowed, or NULL. */
+struct sc_dataframe *sc_plan_cache_kept(const struct sc_plan_cache *c, struct sc_str id);
+struct sc_dataframe *sc_plan_cache_recent(struct sc_plan_cache *c, const struct sc_plan_digest *d);
+void sc_plan_cache_remember(struct sc_plan_cache *c, const struct sc_plan_digest *d, struct sc_dataframe *df);
+
+/* planner.c */
+struct sc_error *sc_plan_invalid(const char *reason);
+/* A client's plan ID as the trees have it. */
+struct sc_error *sc_plan_id(int64_t id, uint32_t *ret);
+
+/* expressions.c */
+struct sc_error *sc_plan_sort_keys(struct sc_planner *p, Connect__Expression__SortOrder *const *m, size_t n,
+                                   struct sc_ast_sort **ret);
+struct sc_error *sc_plan_alias_expr(struct sc_planner *p, const Connect__Expression__Alias *m, sc_tree_expr *ret);
+
+/* functions.c */
+struct sc_error *sc_plan_function(struct sc_planner *p, const Connect__Expression__UnresolvedFunction *m,
+                                  sc_tree_expr *ret);
+
+/* conform.c: x, of type `from`, with the fields of its structs named and ordered as in `to`, at every level. Fields
+ * that it lacks are null. The types of the leaves do not change. */
+sc_tree_expr sc_plan_conform(struct sc_planner *p, sc_tree_expr x, const struct sc_type *from,
+                             const struct sc_type *to);
+/* The position of the first field of that name, or n. */
+uint32_t sc_plan_find_field(const struct sc_planner *p, const struct sc_field *fields, uint32_t n, struct sc_str name);
+/* UNRESOLVED_COLUMN_AMONG_FIELD_NAMES */
+struct sc_error *sc_plan_no_column(struct sc_planner *p, const struct sc_schema *s, struct sc_str name);
+/* COLUMN_ALREADY_EXISTS, if two have the same name. */
+struct sc_error *sc_plan_check_distinct(struct sc_planner *p, const struct sc_field *fields, uint32_t n);
+
+#endif

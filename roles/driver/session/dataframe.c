@@ -1,0 +1,127 @@
+#include "dataframe.h"
+
+#include "private.h"
+
+static void release(struct sc_shared *s) {
+    sc_hold_release(&((struct sc_dataframe *)s)->hold);
+}
+
+struct sc_error *sc_dataframe_new(struct sc_dataframe **ret) {
+    struct sc_arena a = {0};
+    struct sc_dataframe *df = SC_NEW(&a, struct sc_dataframe);
+    SC_TRY_ALLOC(df);
+    df->shared.mem = a;
+    df->shared.release = release;
+    atomic_init(&df->shared.refs, 1);
+    *ret = df;
+    return NULL;
+}
+
+static struct sc_error *set_plan(struct sc_dataframe *df, const struct sc_analysis *an) {
+    struct sc_field *fields = SC_NEW_N(&df->shared.mem, struct sc_field, an->plan->n_out);
+    SC_TRY_ALLOC(fields);
+    for (uint32_t i = 0; i < an->plan->n_out; i++) {
+        const struct sc_attr *attr = &an->plan->out[i];
+        if (attr->declared)
+            fields[i] = *attr->declared;
+        fields[i].name = attr->name;
+        fields[i].type = attr->type;
+        fields[i].nullable = attr->nullable;
+    }
+    df->schema = (struct sc_schema){an->plan->n_out, fields};
+    df->plan = an->plan;
+    df->resolved = an->resolved;
+    return NULL;
+}
+
+struct sc_error *sc_session_analyze(struct sc_session *s, struct sc_dataframe *df, struct sc_str text,
+                                    const struct sc_vars *params, const struct sc_cancel *cancel) {
+    struct sc_result statement = {.hold = df->hold, .cancel = cancel};
+    struct sc_analysis an;
+    struct sc_run x;
+    SC_TRY(sc_run_begin(s, &statement, &df->shared.mem, text, &x));
+    x.env.params = params;
+    struct sc_error *e = sc_run_analyze_relation(&x, df->tree, &an);
+    sc_txn_unlock(&x.txn);
+    df->hold = statement.hold;
+    return e ? e : set_plan(df, &an);
+}
+
+const struct sc_ast_query *sc_dataframe_query(struct sc_arena *a, const struct sc_dataframe *df) {
+    struct sc_ast_rel *rel = SC_NEW(a, struct sc_ast_rel);
+    struct sc_ast_query *q = SC_NEW(a, struct sc_ast_query);
+    if (!rel || !q)
+        return NULL;
+    *rel = (struct sc_ast_rel){.kind = SC_R_RESOLVED, .depth = 1, .resolved = df->resolved};
+    *q = (struct sc_ast_query){.depth = 2, .body = rel};
+    return q;
+}
+
+static struct sc_error *collect(struct sc_session *s, const struct sc_dataframe *df, struct sc_result *r) {
+    struct sc_run x;
+    const struct sc_ast_query *q = sc_dataframe_query(&r->mem, df);
+    SC_TRY_ALLOC(q);
+    SC_TRY(sc_hold_add(&r->hold, sc_shared_ref((void *)(uintptr_t)df)));
+    SC_TRY(sc_run_begin(s, r, &r->mem, SC_STR("DataFrame"), &x));
+    struct sc_error *e = sc_run_query(&x, q);
+    sc_txn_unlock(&x.txn);
+    r->schema = df->schema;
+    return e;
+}
+
+struct sc_error *sc_session_collect(struct sc_session *s, const struct sc_dataframe *df, const struct sc_cancel *cancel,
+                                    struct sc_result **ret) {
+    struct sc_result *r = sc_result_new(s, cancel);
+    SC_TRY_ALLOC(r);
+    struct sc_error *e = collect(s, df, r);
+    if (e)
+        sc_result_free(r);
+    else
+        *ret = r;
+    return e;
+}
+
+static struct sc_error *create_view(struct sc_run *x, struct sc_dataframe *df, struct sc_str name,
+                                    enum sc_view_scope scope, bool replace) {
+    struct sc_table t = {.is_view = true,
+                         .temporary = true,
+                         .schema = scope == SC_VIEW_GLOBAL ? SC_STR(SC_GLOBAL_TEMP) : SC_STR(""),
+                         .name = name,
+                         .created_us = x->env.now_us,
+                         .view_text = SC_STR("<DataFrame>"),
+                         .resolved = df->resolved,
+                         .resolved_owner = &df->shared};
+    SC_TRY(sc_run_view_columns(x, NULL, df->plan, (struct sc_error_place){0}, &t));
+    for (uint32_t i = 0; i < t.n_columns; i++)
+        t.columns[i].comment = df->schema.fields[i].comment;
+    if (scope == SC_VIEW_GLOBAL)
+        return sc_run_store(x, &t, replace, false);
+    return sc_table_set_put(&x->s->temporary, &t, replace, false);
+}
+
+struct sc_error *sc_session_create_view(struct sc_session *s, struct sc_dataframe *df, struct sc_str name,
+                                        enum sc_view_scope scope, bool replace, const struct sc_cancel *cancel) {
+    struct sc_run x;
+    struct sc_result *r = sc_result_new(s, cancel);
+    SC_TRY_ALLOC(r);
+    struct sc_error *e = sc_run_begin(s, r, &r->mem, SC_STR(""), &x);
+    if (!e) {
+        e = create_view(&x, df, name, scope, replace);
+        sc_txn_unlock(&x.txn);
+    }
+    sc_result_free(r);
+    return e;
+}
+
+bool sc_session_drop_view(struct sc_session *s, struct sc_str name) {
+    return sc_table_set_remove(&s->temporary, name);
+}
+
+struct sc_error *sc_session_run_with(struct sc_session *s, const struct sc_ast_statement *tree,
+                                     const struct sc_vars *params, const struct sc_cancel *cancel,
+                                     struct sc_result **ret) {
+    s->next_params = params;
+    struct sc_error *e = sc_session_run_tree(s, tree, cancel, ret);
+    s->next_params = NULL;
+    return e;
+}
