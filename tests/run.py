@@ -4,7 +4,7 @@
 usage: tests/run.py --build DIR [unit | NAME-PART …]
 
 Two kinds: cmocka programs, built from tests/{unit,sim}/**/test_*.c, and Python programs tests/*/test_*.py (TAP-like: a line
-'ok NAME', 'not ok NAME: why' or 'skip NAME: why' for each test; exit status 0 unless one failed). Each runs alone, in a process
+'ok NAME', 'not ok NAME: why' or 'skip NAME: why' for each test; exit status 0 unless one failed; those in tests/python are pytest modules). Each runs alone, in a process
 group of its own, with a deadline and the isolated environment of support/harness.py; what it leaves running is a failure.
 """
 import contextlib, os, re, signal, subprocess, sys, tempfile, time
@@ -88,7 +88,9 @@ def main():
     for kind, path in tests:
         start = time.monotonic()
         name = str(path.relative_to(build if kind == "c" else ROOT))
-        status, out = run([str(path)] if kind == "c" else [sys.executable, str(path)], env)
+        pytest = [str(build / "connect-venv/bin/python"), "-m", "pytest", "-q", "-p", "no:cacheprovider"]
+        runner = [] if kind == "c" else pytest if path.parent.name == "python" else [sys.executable]
+        status, out = run([*runner, str(path)], env)
         ok, bad, skip = count(kind, status, out)
         total = [total[0] + ok, total[1] + bad, total[2] + skip]
         print(f"{'FAIL' if bad else 'ok  '} {name}: {ok} passed, {bad} failed" + (f", {skip} skipped" if skip else "") +

@@ -1,0 +1,30 @@
+"""Fixtures of the PySpark tests, and their results in the form that tests/run.py counts."""
+
+import os
+
+import pytest
+from server import connect_server
+
+
+@pytest.fixture(scope="module")
+def server():
+    with connect_server("--master", "local[2]") as process:
+        yield process
+        assert process.poll() is None, "the server has ended"
+
+
+@pytest.fixture
+def spark(server):
+    """A new session of the stock client. The module's tests share the server, and so the catalog."""
+    from pyspark.sql import SparkSession
+
+    session = SparkSession.builder.remote(server.url).create()
+    session.conf.set("spark.sql.session.timeZone", "UTC")
+    yield session
+    session.stop()
+
+
+def pytest_runtest_logreport(report):
+    if "SC_TEST" in os.environ and (report.when == "call" or not report.passed):
+        word = "ok" if report.passed else "skip" if report.skipped else "not ok"
+        print(f"\n{word} {report.nodeid}")

@@ -1,0 +1,97 @@
+"""Runs one module of PySpark's own tests or doctests, and appends a JSON line for each test to a file.
+
+usage: suite_runner.py doctest|unittest MODULE RESULTS SELECTION
+
+SELECTION is a file with a regular expression that a test's name must match.
+"""
+
+import doctest
+import faulthandler
+import importlib
+import io
+import json
+import os
+import re
+import sys
+import unittest
+import warnings
+from pathlib import Path
+
+TEST_DEADLINE_S = 300
+
+kind, module_name, results_path, selection_path = sys.argv[1:]
+selected = re.compile(Path(selection_path).read_text()).search
+finished = {json.loads(line)["name"] for line in Path(results_path).read_text().splitlines()}
+
+
+def record(name, status, detail=""):
+    with open(results_path, "a") as out:
+        out.write(json.dumps({"name": name, "status": status, "detail": detail}) + "\n")
+
+
+def begin(name):
+    """A later line replaces this one, unless the test takes the process with it."""
+    record(name, "failed", "the test's process ended")
+    faulthandler.dump_traceback_later(TEST_DEADLINE_S, exit=True)
+
+
+def run_docstrings(module, globs=None, optionflags=0, **_):
+    for test in doctest.DocTestFinder().find(module, globs=globs):
+        if not test.examples or not selected(test.name) or test.name in finished:
+            continue
+        begin(test.name)
+        report = io.StringIO()
+        result = doctest.DocTestRunner(optionflags=optionflags, verbose=False).run(test, out=report.write)
+        record(test.name, "failed" if result.failed else "passed" if result.attempted else "skipped", report.getvalue())
+    return doctest.TestResults(0, 0)
+
+
+class Recorder(unittest.TestResult):
+    def startTest(self, test):
+        super().startTest(test)
+        self.errors, self.failures, self.skipped = [], [], []
+        begin(name_of(test))
+
+    def stopTest(self, test):
+        problems = "\n".join(text for _, text in self.errors + self.failures)
+        record(name_of(test), "failed" if problems else "skipped" if self.skipped else "passed", problems)
+        self.errors, self.failures = [], []
+
+    def addError(self, test, err):
+        super().addError(test, err)
+        if not isinstance(test, unittest.TestCase):
+            record(re.sub(r"\W+", ".", test.id()).strip("."), "failed", self.errors[-1][1])
+
+
+def name_of(test):
+    return test.id().removeprefix("pyspark.sql.tests.connect.")
+
+
+def cases(suite):
+    for test in suite:
+        yield from cases(test) if isinstance(test, unittest.TestSuite) else [test]
+
+
+def use_our_session():
+    """The modules ask for a master or a server of their own."""
+    from pyspark.sql import SparkSession
+
+    remote = os.environ.get("SPARK_CONNECT_TESTING_REMOTE")
+    stock = SparkSession.Builder.remote
+    SparkSession.Builder.master = SparkSession.Builder.remote = lambda self, _: stock(self, remote) if remote else self
+    if remote:
+        from pyspark.sql.connect.client.retries import DefaultPolicy
+
+        DefaultPolicy.__init__.__defaults__ = (1, *DefaultPolicy.__init__.__defaults__[1:])  # for a server that died
+
+
+warnings.simplefilter("ignore")
+use_our_session()
+if kind == "doctest":
+    doctest.testmod = run_docstrings
+    importlib.import_module(module_name)._test()
+else:
+    tests = cases(unittest.defaultTestLoader.loadTestsFromName(module_name))
+    unittest.TestSuite(t for t in tests if selected(name_of(t)) and name_of(t) not in finished).run(Recorder())
+sys.stdout.flush()
+os._exit(0)  # the client would wait for threads of tests that failed

@@ -1,0 +1,183 @@
+#!/usr/bin/env python3
+"""Runs the tests that come inside the pyspark package against sparkc, and prints how many pass.
+
+A NAME is a suite (doctests, parity, pandas), one of its modules (doctests:column, parity:group,
+parity:arrow.arrow, pandas:frame), or quick. Without names, all suites run.
+
+Tests in spark-failures.txt do not count: Spark fails them too when they are run this way. Neither do tests that
+need a feature in LATER. Any other failure that is not in expected-failures.txt is a regression.
+"""
+
+import argparse
+import collections
+import contextlib
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import zipfile
+from importlib.util import find_spec
+from pathlib import Path
+
+from server import BUILD, SPARKC, connect_server, environment
+
+HERE = Path(__file__).resolve().parent
+EXPECTED = HERE / "expected-failures.txt"
+SPARK_FAILURES = HERE / "spark-failures.txt"
+INSTALLED = Path(find_spec("pyspark").origin).parent
+UNPACKED = BUILD / "pyspark-suites"
+DOCTESTS = """catalog column conf dataframe functions.builtin functions.partitioning group merge observation readwriter
+session tvf window avro.functions protobuf.functions streaming.query streaming.readwriter""".split()
+QUICK = ["doctests:column", "doctests:dataframe", "doctests:group", "doctests:window", "parity:group", "parity:subquery"]
+LATER = re.compile(
+    r"UNSUPPORTED_FEATURE[^\n]*(?i:user.defined|udf|udtf|python|stream|watermark|\bML\b|merge|\bORC\b|JDBC|\bRDD|"
+    r"map_partitions|group_map|pandas|resource.profile|data.source)"
+)
+
+
+def unpack():
+    """The tests are only in this archive. Without the JVM's modules they run as they do for pyspark-client."""
+    if UNPACKED.exists():
+        return
+    with tempfile.TemporaryDirectory(dir=BUILD) as scratch:
+        tree = Path(scratch) / "tree"
+        zipfile.ZipFile(INSTALLED / "python/lib/pyspark.zip").extractall(tree)
+        shutil.rmtree(tree / "pyspark/core")
+        shutil.rmtree(tree / "pyspark/sql/classic")
+        tree.rename(UNPACKED)
+
+
+def modules():
+    """{name: (kind, Python module)}"""
+    found = {f"doctests:{m}": ("doctest", f"pyspark.sql.connect.{m}") for m in DOCTESTS}
+    parity = UNPACKED / "pyspark/sql/tests/connect"
+    for path in sorted(parity.rglob("test_parity_*.py")):
+        dotted = ".".join(path.relative_to(parity).with_suffix("").parts)
+        found["parity:" + dotted.replace("test_parity_", "")] = ("unittest", f"pyspark.sql.tests.connect.{dotted}")
+    return found | {f"pandas:{m}": ("doctest", f"pyspark.pandas.{m}") for m in ("frame", "series", "groupby")}
+
+
+def run_once(args, kind, module, scratch):
+    """Returns the output of the module's process, and whether it and its server came to their regular end."""
+    command = [str(HERE / "suite_runner.py"), kind, module, str(scratch / "results"), str(scratch / "selection")]
+    env = environment(scratch) | {"PYTHONPATH": str(UNPACKED), "SPARK_HOME": str(scratch), "SPARK_TESTING": "1"}
+    with contextlib.ExitStack() as stack, tempfile.TemporaryFile("w+") as log:
+        server = None
+        if args.submit:
+            command = [SPARKC, "submit", "--master", args.submit, *command]
+            env |= {"PYSPARK_PYTHON": sys.executable} | {k: v for k, v in os.environ.items() if k == "STATE_DIRECTORY"}
+        else:
+            if not args.remote:
+                server = stack.enter_context(connect_server("--master", "local[4]", stderr=log))
+            env["SPARK_CONNECT_TESTING_REMOTE"] = args.remote or server.url
+            command = [sys.executable, *command]
+        child = subprocess.Popen(command, env=env, cwd=scratch, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        while child.poll() is None:
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                child.wait(0.1)
+            if server and server.poll() is not None:
+                child.kill()
+        log.seek(0)
+        crashed = server and server.poll() is not None
+        return log.read() + (f"\nthe server ended with status {server.poll()}" if crashed else ""), not child.returncode
+
+
+def run_module(args, kind, module, selection):
+    """{test: result}. After a crash the remaining tests run in a new process."""
+    results = {}
+    with tempfile.TemporaryDirectory(prefix="sc-suite-") as directory:
+        scratch = Path(directory)
+        (scratch / "results").touch()
+        (scratch / "selection").write_text(selection)
+        while True:
+            output, ended = run_once(args, kind, module, scratch)
+            lines = [json.loads(line) for line in (scratch / "results").read_text().splitlines()]
+            new = {r["name"]: r for r in lines if r["name"] not in results}
+            results |= new
+            if ended:
+                return results
+            if not new:
+                return results | {module: {"name": module, "status": "failed", "detail": output}}
+            results[lines[-1]["name"]].update(status="failed", detail=output[-3000:])
+
+
+def listed(path):
+    return {line for line in path.read_text().splitlines() if line and not line.startswith("#")}
+
+
+def rewrite(path, names):
+    comments = [line for line in path.read_text().splitlines() if line.startswith("#")]
+    path.write_text("\n".join(comments + sorted(names)) + "\n")
+
+
+def verdict(result, spark_failures):
+    if result["status"] != "failed":
+        return result["status"]
+    return "later" if LATER.search(result["detail"]) else "Spark fails" if result["name"] in spark_failures else "failed"
+
+
+def shorten(detail):
+    """Without the frames of the client's tracebacks."""
+    return re.sub(r'(?m)^ *File "[^"]*/(pyspark/(?!sql/tests)|lib/python)[^\n]*\n( {4,}[^\n]*\n){0,2}?(?= *File |\s*\S+: )', "", detail)
+
+
+def print_table(counts):
+    columns = ["passed", "failed", "later", "Spark fails", "skipped"]
+    print(f"\n{'suite':10}" + "".join(f"{c:>13}" for c in [*columns, "rate"]))
+    for suite, count in counts.items():
+        rate = 100 * count["passed"] / max(1, count["passed"] + count["failed"])
+        print(f"{suite:10}" + "".join(f"{count[c]:13}" for c in columns) + f"{rate:11.1f} %")
+
+
+def parse_arguments():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("names", nargs="*", metavar="NAME")
+    parser.add_argument("-k", default="", metavar="REGEX", help="only the tests whose names match")
+    parser.add_argument("-v", "--verbose", action="store_true", help="show why tests fail, expected failures too")
+    parser.add_argument("--remote", metavar="URL", help="use this server")
+    parser.add_argument("--submit", metavar="MASTER", help="run through sparkc submit, with this master")
+    parser.add_argument("--expected", action="store_true", help="only the tests in expected-failures.txt")
+    parser.add_argument("--update", action="store_true", help="rewrite expected-failures.txt")
+    parser.add_argument("--record-spark", action="store_true", help="--remote is Spark: update spark-failures.txt")
+    return parser.parse_args()
+
+
+def main():
+    args = parse_arguments()
+    unpack()
+    names = [n for name in args.names for n in (QUICK if name == "quick" else [name])]
+    chosen = {k: v for k, v in modules().items() if not names or k in names or k.split(":")[0] in names}
+    if unknown := set(names) - set(chosen) - {k.split(":")[0] for k in chosen}:
+        sys.exit(f"no such suite or module: {', '.join(sorted(unknown))}")
+    expected, spark_failures = listed(EXPECTED), listed(SPARK_FAILURES)
+    selection = "^(" + "|".join(map(re.escape, expected)) + ")$" if args.expected else args.k
+    counts = collections.defaultdict(collections.Counter)
+    ran, failed = set(), set()
+    for name, (kind, module) in chosen.items():
+        if args.expected and kind == "unittest" and not any(module.rsplit(".", 1)[1] + "." in e for e in expected):
+            continue
+        for test, result in run_module(args, kind, module, selection).items():
+            outcome = verdict(result, set() if args.record_spark else spark_failures)
+            counts[name.split(":")[0]][outcome] += 1
+            ran.add(test)
+            if outcome == "failed":
+                failed.add(test)
+            if outcome == "failed" and (args.verbose or test not in expected):
+                print(f"FAILED {test}" + ("\n" + shorten(result["detail"]) if args.verbose else ""), flush=True)
+    print_table(counts)
+    if args.record_spark:
+        rewrite(SPARK_FAILURES, spark_failures - ran | failed)
+        rewrite(EXPECTED, expected - failed)
+        return 0
+    if args.update:
+        rewrite(EXPECTED, expected - ran | failed)
+        return 0
+    print(f"{len(failed - expected)} regressions; {len(expected & ran - failed)} expected failures no longer fail")
+    return 1 if failed - expected or not ran else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
