@@ -21,6 +21,7 @@ struct sc_json_options {
 
 /* Settings that are passed among the options. */
 #define SC_JSON_PARTIAL_RESULTS "spark.sql.json.enablePartialResults"
+#define SC_JSON_ALLOW_EMPTY "spark.sql.legacy.json.allowEmptyString.enabled"
 #define SC_JSON_EXACT_STRINGS "spark.sql.json.enableExactStringParsing"
 
 struct sc_error *sc_json_options_read(const struct sc_forms_env *env, const struct sc_option *o, uint32_t n, struct sc_json_options *ret);
