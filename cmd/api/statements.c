@@ -25,7 +25,7 @@ static struct sc_error *open_catalog(struct sc_client *c) {
     return e;
 }
 
-struct sc_error *sc_client_start(struct sc_client *c, const char *default_name) {
+struct sc_error *sc_client_start_engine(struct sc_client *c, const char *default_name, struct sc_session_env *ret) {
     const char *name = sc_conf_str(&c->conf, SC_K_APP_NAME), *user = getenv("USER");
     SC_TRY(sc_warnings_new(c->keeps_warnings ? NULL : stderr, &c->warnings));
     sc_conf_warn_all_ignored(sc_warnings_sink(c->warnings), &c->conf);
@@ -33,9 +33,15 @@ struct sc_error *sc_client_start(struct sc_client *c, const char *default_name) 
     SC_TRY(sc_catalog_new(&c->catalog));
     SC_TRY(open_catalog(c));
     SC_TRY(sc_file_cache_new(4096, &c->files));
-    const struct sc_session_env env = {.catalog = c->catalog, .runner = sc_engine_runner(c->engine), .storage = sc_storage_local(),
-                                       .files = c->files, .clock = sc_system_clock(), .conf = &c->conf, .user = sc_str_c(user ? user : "root"),
-                                       .warner = sc_warnings_sink(c->warnings)};
+    *ret = (struct sc_session_env){.catalog = c->catalog, .runner = sc_engine_runner(c->engine), .storage = sc_storage_local(),
+                                   .files = c->files, .clock = sc_system_clock(), .conf = &c->conf, .user = sc_str_c(user ? user : "root"),
+                                   .warner = sc_warnings_sink(c->warnings)};
+    return NULL;
+}
+
+struct sc_error *sc_client_start(struct sc_client *c, const char *default_name) {
+    struct sc_session_env env;
+    SC_TRY(sc_client_start_engine(c, default_name, &env));
     return sc_session_new(&env, &c->session);
 }
 

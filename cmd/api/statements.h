@@ -23,6 +23,8 @@ struct sc_client {
     char failed_at[512];          /* "report.sql, line 12": where the statement of a file that failed last stands; "" elsewhere */
 };
 struct sc_error *sc_client_start(struct sc_client *c, const char *default_name);
+/* The same without a session, for a server that opens its own with *ret. */
+struct sc_error *sc_client_start_engine(struct sc_client *c, const char *default_name, struct sc_session_env *ret);
 void sc_client_stop(struct sc_client *c, bool failed);
 
 /* sc_cmd_fail, with the place in a file of statements; silent when nobody reads standard output any more. Returns 1. */

@@ -11,6 +11,7 @@ static int print_help(const char *cmd, const char *usage, const struct sc_opt *o
     for (size_t i = 0; i < n; i++) {
         char left[64];
         if (!i && opts[i].name) putchar('\n');
+        if (!opts[i].help) continue;
         if (!opts[i].name) {
             printf("\n%s\n", opts[i].help);
             continue;

@@ -15,7 +15,7 @@ struct sc_opt {
     const char *brief; /* "-h"; NULL: none */
     const char *value; /* what follows it, for the help ("HOST"); NULL: nothing does */
     const char *env;   /* the variable that says the same; NULL: none */
-    const char *help;
+    const char *help;  /* NULL: hidden */
     const char **to;   /* its value ("" when nothing follows it); left alone when neither flag nor variable says any */
     struct sc_opt_list *all; /* instead of `to`: every value, in order */
 };

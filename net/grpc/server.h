@@ -22,7 +22,7 @@ enum sc_grpc_code {
 struct sc_grpc_call;
 
 struct sc_grpc_options {
-    const char *host;
+    const char *host;              /* NULL or "localhost": 127.0.0.1 and ::1 */
     uint16_t port;                 /* 0: any free one */
     const char *certificate, *key; /* PEM files; NULL: cleartext */
     /* A call is accepted, before its body is read, if it has this bearer token (NULL: there is none), or if
@@ -30,8 +30,12 @@ struct sc_grpc_options {
     const char *token;
     bool trust_own_user;
     size_t message_max_bytes; /* of a request; 0: 128 MiB */
-    sc_ms stall_ms;           /* how long a read or write of a call waits for the peer; 0: the default */
-    /* The call ends when this returns: with the status of sc_grpc_set_status, or else OK. */
+    sc_ms stall_ms;           /* how long a read or write of a call waits for the peer; 0: five minutes */
+    size_t buffered_max_bytes; /* of the request messages of all calls; 0: 1 GiB, or two messages if that is more */
+    uint32_t connections_max;  /* 0: 1,024 */
+    uint32_t handlers_max;     /* calls that run at once; 0: 512 */
+    /* Starts when the first request message is complete or the request has ended.
+     * The call ends when this returns: with the status of sc_grpc_set_status, or else OK. */
     void (*handle)(void *arg, struct sc_grpc_call *call);
     void *arg;
 };
@@ -50,7 +54,11 @@ struct sc_error *sc_grpc_read(struct sc_grpc_call *c, struct sc_str *ret);
 /* Sends the concatenation of `parts` as one message; they are not needed afterwards. Blocks while the call has more
  * than a bounded number of bytes unsent. Fails when the call is cancelled or the peer stalls. */
 struct sc_error *sc_grpc_write(struct sc_grpc_call *c, const struct sc_str *parts, size_t n_parts);
-/* `details` is a serialized google.rpc.Status, or empty. Both are copied. */
+/* The same, but a small message may wait for the next sc_grpc_write or the end of the call, to share its packet. */
+struct sc_error *sc_grpc_write_more(struct sc_grpc_call *c, const struct sc_str *parts, size_t n_parts);
+/* `details` is a serialized google.rpc.Status, or empty. Both are copied. Stock clients refuse trailers beyond 8 KiB,
+ * counted after percent-encoding and base64; beyond 64 KiB the message is cut and the details are dropped. A call that
+ * was cancelled keeps the status of its cancellation. */
 void sc_grpc_set_status(struct sc_grpc_call *c, enum sc_grpc_code code, const char *message, struct sc_str details);
 
 #endif

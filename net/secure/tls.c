@@ -37,6 +37,7 @@ struct sc_tls {
     struct sc_buf out;
     size_t out_sent;
     bool server, done, ended, asked; /* asked: the client has named a key */
+    bool certified;                  /* by sc_tls_accept: there is no pre-shared key */
     uint32_t records;
     char id[SC_KEY_ID_CHARS];
     unsigned char *psk; /* client: locked memory, until the handshake is done */
@@ -169,14 +170,13 @@ static struct sc_error *need_library(void) {
 
 /* ---- connections ---- */
 
-static struct sc_error *new_connection(bool server, const char *peer, struct sc_tls **ret) {
-    SC_TRY(need_library());
+static struct sc_error *new_connection(SSL_CTX *context, bool server, const char *peer, struct sc_tls **ret) {
     const struct sc_openssl *o = &lib.fn;
     struct sc_tls *t = calloc(1, sizeof *t);
     SC_TRY_ALLOC(t);
     snprintf(t->peer, sizeof t->peer, "%s", peer);
     t->server = server;
-    t->ssl = o->SSL_new(server ? lib.server : lib.client);
+    t->ssl = o->SSL_new(context);
     BIO *b = t->ssl ? o->BIO_new(lib.memory) : NULL;
     if (!b || !o->SSL_set_ex_data(t->ssl, 0, t)) {
         sc_tls_free(t);
@@ -195,7 +195,8 @@ static struct sc_error *new_connection(bool server, const char *peer, struct sc_
 
 struct sc_error *sc_tls_client(const struct sc_keyring *keys, const char *peer, struct sc_tls **ret) {
     struct sc_tls *t = NULL;
-    SC_TRY(new_connection(false, peer, &t));
+    SC_TRY(need_library());
+    SC_TRY(new_connection(lib.client, false, peer, &t));
     t->psk = sodium_malloc(SC_KEY_BYTES);
     if (!t->psk) {
         sc_tls_free(t);
@@ -208,12 +209,86 @@ struct sc_error *sc_tls_client(const struct sc_keyring *keys, const char *peer, 
 }
 
 struct sc_error *sc_tls_server(const struct sc_keyring *keys, sc_key_find find, void *find_arg, const char *peer, struct sc_tls **ret) {
-    SC_TRY(new_connection(true, peer, ret));
+    SC_TRY(need_library());
+    SC_TRY(new_connection(lib.server, true, peer, ret));
     (*ret)->keys = keys;
     (*ret)->find = find;
     (*ret)->find_arg = find_arg;
     return NULL;
 }
+
+/* ---- certificates ---- */
+
+struct sc_tls_identity {
+    SSL_CTX *context;
+};
+
+static int select_http2(SSL *ssl, const unsigned char **ret, unsigned char *ret_n, const unsigned char *offers,
+                        unsigned n, void *arg) {
+    (void)ssl, (void)arg;
+    for (unsigned i = 0; i < n; i += 1u + offers[i]) {
+        if (n - i >= 3 && !memcmp(offers + i, "\2h2", 3)) {
+            *ret = offers + i + 1;
+            *ret_n = 2;
+            return SSL_TLSEXT_ERR_OK;
+        }
+    }
+    return SSL_TLSEXT_ERR_ALERT_FATAL;
+}
+
+/* OpenSSL would ask on the terminal. */
+static int no_password(char *to, int capacity, int writing, void *arg) {
+    (void)to, (void)capacity, (void)writing, (void)arg;
+    return -1;
+}
+
+static struct sc_error *unusable_file(const char *path, const char *expected) {
+    unsigned long code = lib.fn.ERR_get_error();
+    const char *text = ERR_SYSTEM_ERROR(code) ? strerror(ERR_GET_REASON(code)) : lib.fn.ERR_reason_error_string(code);
+    return SC_ERR(IO, {"action", "read the TLS file"}, {"path", path},
+                  {"reason", SC_F("%s (expected %s)", text ? text : "not valid", expected)});
+}
+
+static struct sc_error *use_certificate(SSL_CTX *c, const char *certificate_file, const char *key_file) {
+    const struct sc_openssl *o = &lib.fn;
+    o->SSL_CTX_set_psk_find_session_callback(c, NULL);
+    o->SSL_CTX_set_alpn_select_cb(c, select_http2, NULL);
+    o->SSL_CTX_set_default_passwd_cb(c, no_password);
+    o->ERR_clear_error();
+    if (o->SSL_CTX_use_certificate_chain_file(c, certificate_file) != 1)
+        return unusable_file(certificate_file, "a certificate chain in PEM format");
+    if (o->SSL_CTX_use_PrivateKey_file(c, key_file, SSL_FILETYPE_PEM) != 1 || o->SSL_CTX_check_private_key(c) != 1)
+        return unusable_file(key_file, "the certificate's unencrypted private key in PEM format");
+    return NULL;
+}
+
+struct sc_error *sc_tls_identity_load(const char *certificate_file, const char *key_file, struct sc_tls_identity **ret) {
+    SC_TRY(need_library());
+    struct sc_tls_identity *identity = malloc(sizeof *identity);
+    SC_TRY_ALLOC(identity);
+    identity->context = new_context(&lib.fn, lib.fn.TLS_server_method());
+    struct sc_error *e =
+        identity->context ? use_certificate(identity->context, certificate_file, key_file) : sc_error_no_memory();
+    if (e)
+        sc_tls_identity_free(identity);
+    else
+        *ret = identity;
+    return e;
+}
+
+void sc_tls_identity_free(struct sc_tls_identity *identity) {
+    if (!identity) return;
+    lib.fn.SSL_CTX_free(identity->context);
+    free(identity);
+}
+
+struct sc_error *sc_tls_accept(struct sc_tls_identity *identity, const char *peer, struct sc_tls **ret) {
+    SC_TRY(new_connection(identity->context, true, peer, ret));
+    (*ret)->certified = true;
+    return NULL;
+}
+
+/* ---- both kinds of connection ---- */
 
 void sc_tls_free(struct sc_tls *t) {
     if (!t) return;
@@ -253,7 +328,7 @@ struct sc_error *sc_tls_handshake(struct sc_tls *t, bool *ret_done) {
     int r = o->SSL_do_handshake(t->ssl);
     *ret_done = r == 1;
     if (r != 1) return o->SSL_get_error(t->ssl, r) == SSL_ERROR_WANT_READ ? NULL : failure(t);
-    if (!o->SSL_session_reused(t->ssl)) return SC_ERR(PEER_KEY, {"peer", t->peer}); /* that is how OpenSSL says "by PSK" */
+    if (!t->certified && !o->SSL_session_reused(t->ssl)) return SC_ERR(PEER_KEY, {"peer", t->peer}); /* that is how OpenSSL says "by PSK" */
     t->done = true;
     sodium_free(t->psk);
     t->psk = NULL;

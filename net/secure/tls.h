@@ -2,7 +2,7 @@
  * caller's affair (a loop, a block thread, a test).
  *
  * The PSK is derived from a cluster or application key; its identity on the wire is sc_key_id's. Always with an ephemeral key
- * exchange (psk_dhe_ke), never certificates, resumption or early data. A client shows its first key, a server takes any that it
+ * exchange (psk_dhe_ke), never certificates (but see sc_tls_accept), resumption or early data. A client shows its first key, a server takes any that it
  * finds: to rotate, add the new key at the end of every key file, then move it to the front, then drop the old one.
  *
  * A connection belongs to one thread at a time. */
@@ -17,6 +17,14 @@ struct sc_tls;
 struct sc_error *sc_tls_client(const struct sc_keyring *keys, const char *peer, struct sc_tls **ret);
 /* Keys are looked for in the ring, then by `find` (either may be NULL). */
 struct sc_error *sc_tls_server(const struct sc_keyring *keys, sc_key_find find, void *find_arg, const char *peer, struct sc_tls **ret);
+
+/* For clients outside the cluster: a server that proves itself with a certificate and offers HTTP/2 (ALPN h2). The files
+ * are PEM, the key unencrypted. An identity may be shared between threads, and freed while its connections live. */
+struct sc_tls_identity;
+struct sc_error *sc_tls_identity_load(const char *certificate_file, const char *key_file, struct sc_tls_identity **ret);
+void sc_tls_identity_free(struct sc_tls_identity *identity); /* NULL is fine */
+struct sc_error *sc_tls_accept(struct sc_tls_identity *identity, const char *peer, struct sc_tls **ret);
+
 void sc_tls_free(struct sc_tls *t); /* NULL is fine */
 
 /* Bytes that came from the peer. They are read in place by sc_tls_handshake and sc_tls_read: keep them until these want more. */

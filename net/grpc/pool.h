@@ -1,0 +1,23 @@
+/* The threads that run handlers: started on demand up to a limit, reused most recent first, ended after a minute of
+ * idleness. There is no queue, because a waiting call might be the one that would end those that run. Any thread. */
+#ifndef SC_GRPC_POOL_H
+#define SC_GRPC_POOL_H
+
+#include <pthread.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+
+struct sc_grpc_pool;
+
+struct sc_error *sc_grpc_pool_new(uint32_t threads_max, struct sc_grpc_pool **ret);
+/* False: all threads are busy, or the system has no further one; fn will not run. */
+bool sc_grpc_pool_run(struct sc_grpc_pool *p, void (*fn)(void *arg), void *arg);
+/* Waits for the functions that run. NULL is fine. */
+void sc_grpc_pool_free(struct sc_grpc_pool *p);
+
+/* For conditions whose deadlines are those of sc_system_clock. The wait may end early. */
+void sc_grpc_cond_init(pthread_cond_t *cond);
+void sc_grpc_cond_wait(pthread_cond_t *cond, pthread_mutex_t *lock, sc_ms deadline);
+
+#endif
