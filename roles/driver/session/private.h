@@ -35,6 +35,7 @@ struct sc_session {
     struct sc_str schema; /* current; malloc'ed */
     char *path;           /* SET PATH (path.c); NULL: the default one */
     uint64_t statements;
+    uint32_t exclusive;   /* running statements that cannot yield the session (sharing.h) */
     struct sc_resources resources;
     struct sc_var_scope variables;
     struct sc_var_scope *scope;    /* the innermost: `variables` outside of scripts */

@@ -175,7 +175,10 @@ struct sc_error *sc_run_begin(struct sc_session *s, struct sc_result *r, struct 
 static struct sc_error *run(struct sc_session *s, const struct sc_ast_statement *tree, struct sc_result *r) {
     struct sc_run x;
     SC_TRY(sc_run_begin(s, r, &r->mem, tree->text, &x));
+    bool yields = tree->kind == SC_S_QUERY || tree->kind == SC_S_INSERT || tree->kind == SC_S_CREATE_TABLE;
+    s->exclusive += !yields;
     struct sc_error *e = answer(&x, tree);
+    s->exclusive -= !yields;
     sc_txn_unlock(&x.txn);
     if (e && !e->fixed && !e->query && tree->text.p) e->query = sc_arena_strndup(&e->mem, tree->text.p, tree->text.n);
     return e;

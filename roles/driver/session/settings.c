@@ -3,6 +3,7 @@
 #include "roles/common/column/collation.h"
 #include "roles/common/conf/ignored.h"
 #include "roles/common/value/datetime/zone.h"
+#include "sharing.h"
 
 #define UNDEFINED "<undefined>"
 
@@ -32,15 +33,14 @@ static struct sc_error *set_keys(struct sc_run *x, key_list *ret) {
 }
 
 /* Defaults of sizes and durations are shown in bytes and milliseconds; what was set, as it was set. */
-static struct sc_error *value_of(struct sc_run *x, struct sc_str key, const char **ret) {
+static struct sc_error *value_of(struct sc_arena *a, const struct sc_conf *conf, struct sc_str key, const char **ret) {
     const struct sc_conf_info *i = sc_conf_find(key);
-    const char *v = *ret = sc_conf_shown(&x->s->conf, key);
+    const char *v = *ret = sc_conf_shown(conf, key);
     bool size = i && (i->type == SC_CONF_BYTES || i->type == SC_CONF_MIB), span = i && (i->type == SC_CONF_MS || i->type == SC_CONF_SEC);
     int64_t n;
-    if (!v) *ret = UNDEFINED;
     if (!v || !i || v != i->default_value) return NULL;
-    if (size && sc_parse_bytes(sc_str_c(v), i->type == SC_CONF_MIB ? 1 << 20 : 1, &n)) SC_TRY_ALLOC(*ret = sc_arena_printf(x->a, "%" PRId64 "b", n));
-    if (span && sc_parse_ms(sc_str_c(v), i->type == SC_CONF_SEC ? 1000 : 1, &n)) SC_TRY_ALLOC(*ret = sc_arena_printf(x->a, "%" PRId64 "ms", n));
+    if (size && sc_parse_bytes(sc_str_c(v), i->type == SC_CONF_MIB ? 1 << 20 : 1, &n)) SC_TRY_ALLOC(*ret = sc_arena_printf(a, "%" PRId64 "b", n));
+    if (span && sc_parse_ms(sc_str_c(v), i->type == SC_CONF_SEC ? 1000 : 1, &n)) SC_TRY_ALLOC(*ret = sc_arena_printf(a, "%" PRId64 "ms", n));
     return NULL;
 }
 
@@ -184,18 +184,66 @@ struct sc_error *sc_run_set(struct sc_run *x, const struct sc_ast_statement *s) 
     if (s->set.mode == SC_SET_LIST) return list(x);
     if (s->set.mode == SC_SET_PUT) return put(x, s->set.key, s->set.value);
     const char *v;
-    SC_TRY(value_of(x, own_key(s->set.key), &v));
-    return row(x, s->set.key, sc_str_c(v));
+    SC_TRY(value_of(x->a, &x->s->conf, own_key(s->set.key), &v));
+    return row(x, s->set.key, sc_str_c(v ? v : UNDEFINED));
 }
 
 struct sc_error *sc_run_reset(struct sc_run *x, const struct sc_ast_statement *s) {
-    if (s->reset.key.n) {
-        SC_TRY(check_changeable(s->reset.key, rejects_core_keys(x)));
-        sc_conf_unset(&x->s->conf, s->reset.key);
-        return NULL;
-    }
-    const struct sc_conf *below = x->s->conf.below;
-    sc_conf_free(&x->s->conf);
-    x->s->conf.below = below;
+    if (s->reset.key.n)
+        return sc_session_unset(x->s, s->reset.key);
+    /* The values are not freed: a statement of another thread may still use them (sharing.h). */
+    for (uint32_t i = 0; i < x->s->conf.values.n; i++)
+        sc_conf_unset(&x->s->conf, x->s->conf.values.entries[i].key);
     return NULL;
+}
+
+/* ---- by key, for sharing.h ---- */
+
+struct sc_error *sc_session_set(struct sc_session *s, struct sc_str key, struct sc_str value) {
+    struct sc_run x;
+    struct sc_result *r = sc_result_new(s, NULL);
+    SC_TRY_ALLOC(r);
+    struct sc_error *e = sc_run_begin(s, r, &r->mem, SC_STR(""), &x);
+    if (!e) {
+        x.env.vars = NULL;
+        e = put(&x, key, value);
+        sc_txn_unlock(&x.txn);
+    }
+    sc_result_free(r);
+    return e;
+}
+
+struct sc_error *sc_session_unset(struct sc_session *s, struct sc_str key) {
+    SC_TRY(check_changeable(key, rejects_core_keys(&(struct sc_run){.s = s})));
+    sc_conf_unset(&s->conf, key);
+    return NULL;
+}
+
+bool sc_setting_is_modifiable(struct sc_str key) {
+    struct sc_error *e = check_changeable(key, true);
+    bool modifiable = !e && sc_conf_find(key) && !sc_str_eqc(key, "spark.master") && !sc_str_eqc(key, "spark.app.name");
+    sc_error_free(e);
+    return modifiable;
+}
+
+const char *sc_session_explicit_setting(const struct sc_session *s, struct sc_str key) {
+    for (const struct sc_conf *c = &s->conf; c; c = c->below) {
+        const char *value = sc_map_get(&c->values, key);
+        if (value)
+            return c == &s->conf ? value : sc_redact(key, sc_str_c(value)).p;
+    }
+    return NULL;
+}
+
+struct sc_error *sc_session_setting_keys(struct sc_session *s, struct sc_arena *a, const struct sc_str **ret,
+                                         size_t *ret_n) {
+    key_list keys = {0};
+    SC_TRY(set_keys(&(struct sc_run){.s = s, .a = a}, &keys));
+    *ret = keys.v;
+    *ret_n = keys.n;
+    return NULL;
+}
+
+struct sc_error *sc_session_default_setting(struct sc_arena *a, struct sc_str key, const char **ret) {
+    return value_of(a, NULL, key, ret);
 }

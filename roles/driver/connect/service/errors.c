@@ -1,0 +1,292 @@
+/* Errors as clients expect them: a gRPC status that names a Java exception, and the rest by FetchErrorDetails. */
+#include "base/json.h"
+#include "roles/common/value/string/utf8.h"
+#include "service.h"
+
+#define STATUS_MESSAGE_BYTES 1024u /* clients refuse trailers above 8 KiB, and escaping can triple it */
+#define STATUS_PARAMETERS_BYTES 1024u
+#define DETAIL_BYTES ((size_t)64 << 10) /* of a message, a parameter or a fragment */
+#define CAUSES_MAX 5u
+#define HIERARCHY_MAX 5u
+
+typedef Connect__FetchErrorDetailsResponse__Error error_message;
+
+/* ---- the exception ---- */
+
+#define SPARK "org.apache.spark."
+#define RUNTIME "java.lang.RuntimeException"
+#define EXCEPTIONS(X)                                                                                           \
+    X(PARSE, SPARK "sql.catalyst.parser.ParseException", SPARK "sql.AnalysisException")                         \
+    X(ANALYSIS, SPARK "sql.AnalysisException")                                                                  \
+    X(ARITHMETIC, SPARK "SparkArithmeticException", "java.lang.ArithmeticException", RUNTIME)                   \
+    X(ARRAY_INDEX, SPARK "SparkArrayIndexOutOfBoundsException", "java.lang.ArrayIndexOutOfBoundsException", RUNTIME) \
+    X(DATE_TIME, SPARK "SparkDateTimeException", "java.time.DateTimeException", RUNTIME)                        \
+    X(ILLEGAL_ARGUMENT, SPARK "SparkIllegalArgumentException", "java.lang.IllegalArgumentException", RUNTIME)   \
+    X(INVALID_CAST, SPARK "SparkNumberFormatException", "java.lang.NumberFormatException",                      \
+      "java.lang.IllegalArgumentException", RUNTIME)                                                            \
+    X(INVALID_PLAN, SPARK "sql.connect.common.InvalidPlanInput")                                                \
+    X(NO_SUCH_ELEMENT, SPARK "SparkNoSuchElementException", "java.util.NoSuchElementException", RUNTIME)        \
+    X(RUNTIME, SPARK "SparkRuntimeException", RUNTIME)                                                          \
+    X(UNSUPPORTED, SPARK "SparkUnsupportedOperationException", "java.lang.UnsupportedOperationException", RUNTIME) \
+    X(UPGRADE, SPARK "SparkUpgradeException", RUNTIME)                                                          \
+    X(SPARK, SPARK "SparkException")
+
+enum exception {
+#define X(id, ...) EXCEPTION_##id,
+    EXCEPTIONS(X)
+#undef X
+};
+
+/* Java classes, the most specific first, up to a NULL. */
+static const char *const hierarchies[][HIERARCHY_MAX + 1] = {
+#define X(id, ...) {__VA_ARGS__, "java.lang.Exception"},
+    EXCEPTIONS(X)
+#undef X
+};
+
+/* The table says NumberFormatException, which holds for numbers only. */
+static enum exception of_invalid_cast(const struct sc_error *e) {
+    const char *target = sc_error_param(e, SC_STR("targetType"));
+    if (target && (strstr(target, "DATE") || strstr(target, "TIME")))
+        return EXCEPTION_DATE_TIME;
+    return target && strstr(target, "BOOLEAN") ? EXCEPTION_RUNTIME : EXCEPTION_INVALID_CAST;
+}
+
+static const char *const *hierarchy_of(const struct sc_error *e, enum sc_phase phase) {
+    enum { SC_PHASE_ANY = -1 };
+    static const struct {
+        const char *sqlstate, *name;
+        int phase;
+        enum exception exception;
+    } rows[] = {
+#define SC_EXCEPTION(sqlstate, name, phase, exception) {sqlstate, name, SC_PHASE_##phase, EXCEPTION_##exception},
+#include "exceptions.def"
+#undef SC_EXCEPTION
+    };
+    size_t i = 0;
+    while (!sc_str_starts(sc_str_c(sc_error_sqlstate(e)), sc_str_c(rows[i].sqlstate)) ||
+           !sc_str_starts(sc_str_c(sc_error_name(e)), sc_str_c(rows[i].name)) ||
+           (rows[i].phase != SC_PHASE_ANY && rows[i].phase != (int)phase))
+        i++;
+    return hierarchies[rows[i].exception == EXCEPTION_INVALID_CAST ? of_invalid_cast(e) : rows[i].exception];
+}
+
+/* ---- text ---- */
+
+static char *shortened(struct sc_arena *a, struct sc_str s, size_t most) {
+    if (s.n <= most)
+        return sc_wire_text(a, s);
+    s.n = most;
+    s.n -= sc_utf8_incomplete_tail(s);
+    char *start = sc_wire_text(a, s);
+    return start ? sc_arena_printf(a, "%s...", start) : NULL;
+}
+
+static char *message_of(struct sc_arena *a, const struct sc_error *e) {
+    size_t n = sc_error_message(e, NULL, 0);
+    char *text = sc_arena_alloc(a, n + 1);
+    if (!text)
+        return NULL;
+    sc_error_message(e, text, n + 1);
+    return shortened(a, sc_str_c(text), DETAIL_BYTES);
+}
+
+static bool has_context(const struct sc_error *e) {
+    return e->at.set && e->query && e->at.start < e->at.stop && e->at.stop <= strlen(e->query);
+}
+
+static size_t count_characters(const char *p, size_t n) {
+    size_t count = 0;
+    for (size_t i = 0; i < n; i++)
+        count += ((unsigned char)p[i] & 0xc0) != 0x80;
+    return count;
+}
+
+/* The line on which the place begins, with the place underlined. */
+static char *context_summary(struct sc_arena *a, const struct sc_error *e) {
+    enum { AROUND = 60, UNDERLINED_MAX = 200 };
+    const char *start = e->query + e->at.start, *from = start;
+    while (from > e->query && from[-1] != '\n' && start - from < AROUND)
+        from--;
+    size_t rest = strcspn(start, "\n"), n = SC_MIN(SC_MIN((size_t)(e->at.stop - e->at.start), rest), (size_t)UNDERLINED_MAX);
+    char *line = sc_wire_text(a, (struct sc_str){from, (size_t)(start - from) + SC_MIN(rest, n + AROUND)});
+    char carets[UNDERLINED_MAX];
+    memset(carets, '^', sizeof carets);
+    if (!line)
+        return NULL;
+    return sc_arena_printf(a, "== SQL (line %u, position %u) ==\n%s\n%*s%.*s\n", e->at.line, e->at.column + 1, line,
+                           (int)count_characters(from, (size_t)(start - from)), "", (int)count_characters(start, n),
+                           carets);
+}
+
+char *sc_connect_error_text(struct sc_arena *a, const struct sc_error *e) {
+    char *message = message_of(a, e);
+    char *text = message ? sc_arena_printf(a, "[%s] %s SQLSTATE: %s", sc_error_name(e), message, sc_error_sqlstate(e))
+                         : NULL;
+    if (text && has_context(e)) {
+        char *summary = context_summary(a, e);
+        text = summary ? sc_arena_printf(a, "%s\n%s", text, summary) : NULL;
+    }
+    /* PySpark shows the causes only together with Java stack traces, which sparkc has none of. */
+    unsigned n = 0;
+    for (const struct sc_error *cause = e->cause; text && cause && n < CAUSES_MAX; cause = cause->cause, n++) {
+        message = message_of(a, cause);
+        text = message ? sc_arena_printf(a, "%s\nCaused by: [%s] %s", text, sc_error_name(cause), message) : NULL;
+    }
+    return text;
+}
+
+/* ---- details ---- */
+
+static struct sc_error *add_context(struct sc_arena *a, const struct sc_error *e,
+                                    Connect__FetchErrorDetailsResponse__SparkThrowable *to) {
+    Connect__FetchErrorDetailsResponse__QueryContext *c =
+        sc_wire_new(a, &connect__fetch_error_details_response__query_context__descriptor);
+    SC_TRY_ALLOC(c);
+    SC_TRY_ALLOC(to->query_contexts = SC_NEW(a, Connect__FetchErrorDetailsResponse__QueryContext *));
+    SC_TRY_ALLOC(c->fragment = shortened(a, sc_str_sub(sc_str_c(e->query), e->at.start, e->at.stop), DETAIL_BYTES));
+    SC_TRY_ALLOC(c->summary = context_summary(a, e));
+    c->has_start_index = c->has_stop_index = true;
+    c->start_index = (int32_t)count_characters(e->query, e->at.start);
+    c->stop_index = (int32_t)count_characters(e->query, e->at.stop) - 1;
+    to->query_contexts[to->n_query_contexts++] = c;
+    return NULL;
+}
+
+static struct sc_error *describe_condition(struct sc_arena *a, const struct sc_error *e, error_message *to) {
+    typedef Connect__FetchErrorDetailsResponse__SparkThrowable__MessageParametersEntry parameter;
+    Connect__FetchErrorDetailsResponse__SparkThrowable *t =
+        sc_wire_new(a, &connect__fetch_error_details_response__spark_throwable__descriptor);
+    SC_TRY_ALLOC(to->spark_throwable = t);
+    t->error_class = sc_wire_borrow(sc_error_name(e));
+    t->sql_state = sc_wire_borrow(sc_error_sqlstate(e));
+    SC_TRY_ALLOC(t->message_parameters = SC_NEW_N(a, parameter *, e->n_params));
+    for (uint32_t i = 0; i < e->n_params; i++) {
+        parameter *p =
+            sc_wire_new(a, &connect__fetch_error_details_response__spark_throwable__message_parameters_entry__descriptor);
+        SC_TRY_ALLOC(p);
+        SC_TRY_ALLOC(p->key = sc_wire_text(a, sc_str_c(e->params[i].name)));
+        SC_TRY_ALLOC(p->value = shortened(a, sc_str_c(e->params[i].value), DETAIL_BYTES));
+        t->message_parameters[t->n_message_parameters++] = p;
+    }
+    return has_context(e) ? add_context(a, e, t) : NULL;
+}
+
+struct sc_error *sc_request_describe_error(struct sc_request *r, const struct sc_error *e, error_message ***ret,
+                                           size_t *ret_n) {
+    SC_TRY_ALLOC(*ret = SC_NEW_N(&r->mem, error_message *, CAUSES_MAX + 1));
+    for (*ret_n = 0; e && *ret_n <= CAUSES_MAX; e = e->cause) {
+        error_message *m = sc_wire_new(&r->mem, &connect__fetch_error_details_response__error__descriptor);
+        SC_TRY_ALLOC(m);
+        SC_TRY_ALLOC(m->message = sc_connect_error_text(&r->mem, e));
+        m->error_type_hierarchy = (char **)(uintptr_t)hierarchy_of(e, r->phase);
+        while (m->error_type_hierarchy[m->n_error_type_hierarchy])
+            m->n_error_type_hierarchy++;
+        SC_TRY(describe_condition(&r->mem, e, m));
+        (*ret)[(*ret_n)++] = m;
+        m->has_cause_idx = e->cause && *ret_n <= CAUSES_MAX;
+        m->cause_idx = (int32_t)*ret_n;
+    }
+    return NULL;
+}
+
+/* Keeps the details in the session, in place of its oldest ones. */
+static struct sc_uuid keep_details(struct sc_request *r, Connect__FetchErrorDetailsResponse *details) {
+    struct sc_connect_session *s = r->session;
+    struct sc_buf packed = {0};
+    details->session_id = s->id.text;
+    details->server_side_session_id = s->server_side_id.text;
+    details->has_root_error_idx = true;
+    sc_wire_pack(&packed, &details->base);
+    pthread_mutex_lock(&r->server->mutex);
+    struct sc_error_details *slot = &s->errors[s->n_errors++ % SC_ERROR_DETAILS_MAX];
+    struct sc_uuid id = sc_connect_new_uuid(r->server);
+    sc_buf_free(&slot->response);
+    *slot = (struct sc_error_details){id, packed};
+    pthread_mutex_unlock(&r->server->mutex);
+    return id;
+}
+
+struct sc_error *sc_rpc_fetch_error_details(struct sc_request *r, const Connect__FetchErrorDetailsRequest *m) {
+    Connect__FetchErrorDetailsResponse none = CONNECT__FETCH_ERROR_DETAILS_RESPONSE__INIT;
+    struct sc_str found = {0};
+    pthread_mutex_lock(&r->server->mutex);
+    for (size_t i = 0; r->session && m->error_id && i < SC_ERROR_DETAILS_MAX; i++)
+        if (!strcmp(r->session->errors[i].id.text, m->error_id))
+            found = sc_arena_str(&r->mem, sc_wire_bytes(&r->session->errors[i].response));
+    pthread_mutex_unlock(&r->server->mutex);
+    return found.n ? r->stream->write(r->stream->self, &found, 1) : sc_request_reply(r, &none.base);
+}
+
+/* ---- the status: google.rpc.Status with one google.rpc.ErrorInfo ---- */
+
+/* Appends `inner` as a field, and frees it. */
+static void put_message(struct sc_buf *out, uint32_t field, struct sc_buf *inner) {
+    sc_wire_put_field(out, field, sc_wire_bytes(inner));
+    out->failed |= inner->failed;
+    sc_buf_free(inner);
+}
+
+static void put_metadata(struct sc_buf *info, const char *key, struct sc_str value) {
+    struct sc_buf entry = {0};
+    sc_wire_put_field(&entry, 1, sc_str_c(key));
+    sc_wire_put_field(&entry, 2, value);
+    put_message(info, 3, &entry);
+}
+
+static void put_classes(struct sc_buf *info, const error_message *m) {
+    struct sc_buf json = {0};
+    for (size_t i = 0; i < m->n_error_type_hierarchy; i++)
+        sc_put_fmt(&json, "%c\"%s\"", i ? ',' : '[', m->error_type_hierarchy[i]);
+    sc_put_u8(&json, ']');
+    put_metadata(info, "classes", sc_wire_bytes(&json));
+    info->failed |= json.failed;
+    sc_buf_free(&json);
+}
+
+static void put_parameters(struct sc_buf *info, const Connect__FetchErrorDetailsResponse__SparkThrowable *t) {
+    struct sc_buf json = {.limit = STATUS_PARAMETERS_BYTES};
+    sc_put_u8(&json, '{');
+    for (size_t i = 0; i < t->n_message_parameters; i++) {
+        sc_put_fmt(&json, "%s\"%s\":", i ? "," : "", t->message_parameters[i]->key);
+        sc_put_json(&json, sc_str_c(t->message_parameters[i]->value));
+    }
+    sc_put_u8(&json, '}');
+    if (!json.failed)
+        put_metadata(info, "messageParameters", sc_wire_bytes(&json));
+    sc_buf_free(&json);
+}
+
+static void put_status(struct sc_buf *status, const char *message, const error_message *m, const char *error_id) {
+    struct sc_buf info = {0}, any = {0};
+    sc_wire_put_field(&info, 1, sc_str_c(m->error_type_hierarchy[0]));
+    sc_wire_put_field(&info, 2, SC_STR("org.apache.spark"));
+    put_classes(&info, m);
+    put_metadata(&info, "errorClass", sc_str_c(m->spark_throwable->error_class));
+    put_metadata(&info, "sqlState", sc_str_c(m->spark_throwable->sql_state));
+    put_parameters(&info, m->spark_throwable);
+    if (*error_id)
+        put_metadata(&info, "errorId", sc_str_c(error_id));
+    sc_wire_put_field(&any, 1, SC_STR("type.googleapis.com/google.rpc.ErrorInfo"));
+    put_message(&any, 2, &info);
+    sc_put_u8(status, 1 << 3 | PROTOBUF_C_WIRE_TYPE_VARINT);
+    sc_put_varint(status, SC_GRPC_INTERNAL);
+    sc_wire_put_field(status, 2, sc_str_c(message));
+    put_message(status, 3, &any);
+}
+
+void sc_request_fail(struct sc_request *r, const struct sc_error *e) {
+    Connect__FetchErrorDetailsResponse details = CONNECT__FETCH_ERROR_DETAILS_RESPONSE__INIT;
+    struct sc_buf status = {0};
+    struct sc_uuid id = {{0}};
+    struct sc_error *failed = sc_request_describe_error(r, e, &details.errors, &details.n_errors);
+    const char *message = failed ? NULL : shortened(&r->mem, sc_str_c(details.errors[0]->message), STATUS_MESSAGE_BYTES);
+    sc_error_free(failed);
+    if (message && r->session)
+        id = keep_details(r, &details);
+    if (message)
+        put_status(&status, message, details.errors[0], id.text);
+    r->stream->set_status(r->stream->self, SC_GRPC_INTERNAL, message ? message : sc_error_name(e),
+                          status.failed ? SC_STR("") : sc_wire_bytes(&status));
+    sc_buf_free(&status);
+}

@@ -1,0 +1,179 @@
+/* ExecutePlan: a relation, or one of the commands. */
+#include "roles/driver/connect/commands/commands.h"
+#include "service.h"
+
+#define COMMAND(name) CONNECT__COMMAND__COMMAND_TYPE_##name
+#define RESPONSE(name) CONNECT__EXECUTE_PLAN_RESPONSE__RESPONSE_TYPE_##name
+
+/* ---- spark.sql ---- */
+
+/* Clients before Spark 4.0 put the text and its arguments into the command itself. */
+static struct sc_error *sql_input(struct sc_arena *a, const Connect__SqlCommand *m, Connect__Relation **ret) {
+    *ret = m->input;
+    if (*ret)
+        return NULL;
+    if (m->n_args || m->n_pos_args || m->n_named_arguments || m->n_pos_arguments)
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "SQL arguments from a client older than Spark 4.0"});
+    Connect__SQL *sql = sc_wire_new(a, &connect__sql__descriptor);
+    SC_TRY_ALLOC(sql);
+    SC_TRY_ALLOC(*ret = sc_wire_new(a, &connect__relation__descriptor));
+    sql->has_query = true;
+    sql->query = (ProtobufCBinaryData){sc_str_c(m->sql).n, (uint8_t *)m->sql};
+    (*ret)->rel_type_case = CONNECT__RELATION__REL_TYPE_SQL;
+    (*ret)->sql = sql;
+    return NULL;
+}
+
+/* Many conditions are raised by the parser as well as later, so only parsing again tells where this one came from. */
+static void note_if_parse_error(struct sc_request *r, const Connect__Relation *input, const struct sc_error *e) {
+    struct sc_ast_statement *tree;
+    size_t end;
+    if (input->rel_type_case == CONNECT__RELATION__REL_TYPE_WITH_RELATIONS)
+        input = input->with_relations->root;
+    if (r->phase != SC_PHASE_ANALYSIS || !input || input->rel_type_case != CONNECT__RELATION__REL_TYPE_SQL)
+        return;
+    const ProtobufCBinaryData *query = &input->sql->query;
+    struct sc_str text = {query->data ? (const char *)query->data : "", query->len};
+    struct sc_error *again = sc_session_parse(r->session->sql, &r->mem, text, 0, &tree, &end);
+    if (again && again->cls == e->cls)
+        r->phase = SC_PHASE_PARSING;
+    sc_error_free(again);
+}
+
+/* A command runs now, and its rows become the DataFrame. A query is only analyzed, and stays what it was. */
+static struct sc_error *run_sql(struct sc_request *r, Connect__Relation *input, Connect__Relation **ret) {
+    struct sc_result *rows;
+    struct sc_dataframe *df;
+    struct sc_error *e = sc_plan_run_command(&r->planner, input, &rows);
+    if (!e && !rows) {
+        *ret = input;
+        return sc_plan_relation(&r->planner, input, &df);
+    }
+    sc_request_changed_session(r);
+    if (e) {
+        note_if_parse_error(r, input, e);
+        return e;
+    }
+    e = sc_results_relation(r, rows, ret);
+    sc_result_free(rows);
+    return e;
+}
+
+static struct sc_error *send_unlocked(struct sc_request *r, Connect__ExecutePlanResponse *response) {
+    sc_request_unlock(r);
+    return sc_operation_send(r, response, NULL, NULL);
+}
+
+static struct sc_error *sql_command(struct sc_request *r, const Connect__SqlCommand *m) {
+    Connect__ExecutePlanResponse response = CONNECT__EXECUTE_PLAN_RESPONSE__INIT;
+    Connect__ExecutePlanResponse__SqlCommandResult result = CONNECT__EXECUTE_PLAN_RESPONSE__SQL_COMMAND_RESULT__INIT;
+    Connect__Relation *input;
+    SC_TRY(sql_input(&r->mem, m, &input));
+    SC_TRY(run_sql(r, input, &result.relation));
+    response.response_type_case = RESPONSE(SQL_COMMAND_RESULT);
+    response.sql_command_result = &result;
+    return send_unlocked(r, &response);
+}
+
+/* ---- other commands ---- */
+
+/* sparkc schedules no GPUs or other custom resources, so the list is empty. */
+static struct sc_error *get_resources(struct sc_request *r) {
+    Connect__ExecutePlanResponse response = CONNECT__EXECUTE_PLAN_RESPONSE__INIT;
+    Connect__GetResourcesCommandResult result = CONNECT__GET_RESOURCES_COMMAND_RESULT__INIT;
+    response.response_type_case = RESPONSE(GET_RESOURCES_COMMAND_RESULT);
+    response.get_resources_command_result = &result;
+    return send_unlocked(r, &response);
+}
+
+/* The ID may be a comma-separated list, so that our Python hook releases many DataFrames in one call. */
+static struct sc_error *remove_relations(struct sc_request *r, const Connect__RemoveCachedRemoteRelationCommand *m) {
+    if (!m->relation || !m->relation->relation_id)
+        return SC_ERR(INVALID_PLAN, {"reason", "the command to release a DataFrame has no ID"});
+    for (const char *id = m->relation->relation_id; *id; id += strspn(id, ",")) {
+        size_t n = strcspn(id, ",");
+        sc_plan_cache_remove(r->session->plans, (struct sc_str){id, n});
+        id += n;
+    }
+    return NULL;
+}
+
+static struct sc_error *unsupported(const Connect__Command *m) {
+    static const struct {
+        Connect__Command__CommandTypeCase which;
+        const char *feature;
+    } features[] = {
+        {COMMAND(REGISTER_FUNCTION), "user-defined functions"},
+        {COMMAND(REGISTER_TABLE_FUNCTION), "user-defined table functions"},
+        {COMMAND(REGISTER_DATA_SOURCE), "Python data sources"},
+        {COMMAND(WRITE_STREAM_OPERATION_START), "Structured Streaming"},
+        {COMMAND(STREAMING_QUERY_COMMAND), "Structured Streaming"},
+        {COMMAND(STREAMING_QUERY_MANAGER_COMMAND), "Structured Streaming"},
+        {COMMAND(STREAMING_QUERY_LISTENER_BUS_COMMAND), "Structured Streaming"},
+        {COMMAND(CREATE_RESOURCE_PROFILE_COMMAND), "resource profiles"},
+        {COMMAND(MERGE_INTO_TABLE_COMMAND), "DataFrame.mergeInto"},
+        {COMMAND(ML_COMMAND), "MLlib"},
+        {COMMAND(EXECUTE_EXTERNAL_COMMAND), "external command runners"},
+        {COMMAND(PIPELINE_COMMAND), "declarative pipelines"},
+        {COMMAND(EXTENSION), "Spark Connect extensions"},
+    };
+    const char *name = sc_wire_case_name(&m->base, m->command_type_case), *feature = "the command";
+    if (!name)
+        return SC_ERR(INVALID_PLAN, {"reason", "a command is empty, or of a kind that is newer than Spark 4.3"});
+    for (size_t i = 0; i < SC_COUNTOF(features); i++)
+        if (features[i].which == m->command_type_case)
+            feature = features[i].feature;
+    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("%s (%s)", feature, name)});
+}
+
+/* A command that failed may have changed something too. */
+static struct sc_error *changed(struct sc_request *r, struct sc_error *e) {
+    sc_request_changed_session(r);
+    return e;
+}
+
+static struct sc_error *command(struct sc_request *r, const Connect__Command *m, struct sc_dataframe **ret_observed) {
+    switch (m->command_type_case) {
+    case COMMAND(SQL_COMMAND):
+        return sql_command(r, m->sql_command);
+    case COMMAND(WRITE_OPERATION):
+        return changed(r, sc_connect_write(&r->planner, m->write_operation, ret_observed));
+    case COMMAND(WRITE_OPERATION_V2):
+        return changed(r, sc_connect_write_v2(&r->planner, m->write_operation_v2, ret_observed));
+    case COMMAND(CREATE_DATAFRAME_VIEW):
+        return changed(r, sc_connect_create_view(&r->planner, m->create_dataframe_view));
+    case COMMAND(REMOVE_CACHED_REMOTE_RELATION_COMMAND):
+        return remove_relations(r, m->remove_cached_remote_relation_command);
+    case COMMAND(GET_RESOURCES_COMMAND):
+        return get_resources(r);
+    default:
+        return unsupported(m);
+    }
+}
+
+/* ---- the call ---- */
+
+static struct sc_error *execute(struct sc_request *r, const Connect__ExecutePlanRequest *m) {
+    Connect__ExecutePlanResponse last = CONNECT__EXECUTE_PLAN_RESPONSE__INIT;
+    const Connect__Plan *plan;
+    struct sc_dataframe *df = NULL;
+    SC_TRY(sc_wire_plan(r, m->plan, &plan));
+    SC_TRY(sc_request_plan(r));
+    if (plan->op_type_case == CONNECT__PLAN__OP_TYPE_COMMAND) {
+        SC_TRY(command(r, plan->command, &df));
+    } else {
+        SC_TRY(sc_plan_relation(&r->planner, plan->root, &df));
+        SC_TRY(sc_results_send(r, m, df));
+    }
+    if (df)
+        SC_TRY(sc_observations_add(r, df, &last));
+    sc_request_unlock(r);
+    return sc_operation_complete(r, &last);
+}
+
+struct sc_error *sc_rpc_execute(struct sc_request *r, const Connect__ExecutePlanRequest *m) {
+    SC_TRY(sc_operation_begin(r, m));
+    struct sc_error *e = execute(r, m);
+    sc_request_unlock(r);
+    return sc_operation_end(r, e);
+}

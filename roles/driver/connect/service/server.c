@@ -1,0 +1,243 @@
+/* The server's life, and the way of a call to its handler. */
+#include <errno.h>
+#include <sys/random.h>
+
+#include "service.h"
+
+#define SERVICE "/spark.connect.SparkConnectService/"
+#define WAIT_MS 50
+#define REAP_INTERVAL_MS 250
+
+/* ---- helpers ---- */
+
+sc_ms sc_connect_now(const struct sc_connect *c) {
+    return sc_now(c->options.env.clock);
+}
+
+int64_t sc_connect_setting(const struct sc_connect *c, enum sc_conf_key key) {
+    return sc_conf_int(c->options.env.conf, key);
+}
+
+void sc_connect_cond_init(pthread_cond_t *cond) {
+    pthread_condattr_t attr;
+    pthread_condattr_init(&attr);
+    pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
+    pthread_cond_init(cond, &attr);
+    pthread_condattr_destroy(&attr);
+}
+
+static void wait_for(struct sc_connect *c, pthread_cond_t *cond, long ms) {
+    struct timespec t;
+    clock_gettime(CLOCK_MONOTONIC, &t);
+    t.tv_nsec += ms * 1000000;
+    t.tv_sec += t.tv_nsec / 1000000000;
+    t.tv_nsec %= 1000000000;
+    pthread_cond_timedwait(cond, &c->mutex, &t);
+}
+
+void sc_connect_wait(struct sc_connect *c, pthread_cond_t *cond) {
+    wait_for(c, cond, WAIT_MS);
+}
+
+struct sc_uuid sc_connect_new_uuid(struct sc_connect *c) {
+    struct sc_uuid id;
+    uint64_t high = sc_rand_u64(&c->random), low = sc_rand_u64(&c->random);
+    (void)snprintf(id.text, sizeof id.text, "%08x-%04x-4%03x-%04x-%012" PRIx64, (unsigned)(high >> 32),
+                   (unsigned)(high >> 16 & 0xffff), (unsigned)(high & 0xfff), (unsigned)(low >> 50 | 0x8000),
+                   low & 0xffffffffffffu);
+    return id;
+}
+
+bool sc_uuid_parse(const char *text, struct sc_uuid *ret) {
+    if (!text || strlen(text) != sizeof ret->text - 1)
+        return false;
+    for (size_t i = 0; text[i]; i++) {
+        bool dash = i == 8 || i == 13 || i == 18 || i == 23;
+        if (!strchr(dash ? "-" : "0123456789abcdefABCDEF", text[i]))
+            return false;
+    }
+    memcpy(ret->text, text, sizeof ret->text);
+    return true;
+}
+
+struct sc_error *sc_request_invalid(const char *reason) {
+    return SC_ERR(INVALID_ARGUMENT, {"what", "Invalid Spark Connect request"}, {"reason", reason});
+}
+
+/* ---- calls ---- */
+
+#define METHODS(X)                                                                       \
+    X(ExecutePlan, execute_plan_request, CREATE, sc_rpc_execute)                         \
+    X(ReleaseExecute, release_execute_request, OPTIONAL, sc_rpc_release_execute)         \
+    X(AnalyzePlan, analyze_plan_request, CREATE, sc_rpc_analyze)                         \
+    X(Config, config_request, CREATE, sc_rpc_config)                                     \
+    X(ReattachExecute, reattach_execute_request, EXISTING, sc_rpc_reattach)              \
+    X(AddArtifacts, add_artifacts_request, CREATE, sc_rpc_add_artifacts)                 \
+    X(ArtifactStatus, artifact_statuses_request, CREATE, sc_rpc_artifact_status)         \
+    X(Interrupt, interrupt_request, CREATE, sc_rpc_interrupt)                            \
+    X(ReleaseSession, release_session_request, OPTIONAL, sc_rpc_release_session)         \
+    X(FetchErrorDetails, fetch_error_details_request, OPTIONAL, sc_rpc_fetch_error_details) \
+    X(CloneSession, clone_session_request, EXISTING, sc_rpc_clone_session)               \
+    X(GetStatus, get_status_request, CREATE, sc_rpc_get_status)
+
+#define X(name, message, need, handler)                                         \
+    static struct sc_error *handle_##name(struct sc_request *r, const void *m) { \
+        return handler(r, m);                                                   \
+    }
+METHODS(X)
+#undef X
+
+static const struct method {
+    const char *path;
+    const ProtobufCMessageDescriptor *request;
+    enum sc_session_need need;
+    struct sc_error *(*handle)(struct sc_request *r, const void *m);
+} methods[] = {
+#define X(name, message, need, handler) {SERVICE #name, &connect__##message##__descriptor, SC_SESSION_##need, handle_##name},
+    METHODS(X)
+#undef X
+};
+
+/* All requests have the session's fields under the same names, and so have all responses. NULL: m lacks the field. */
+static void *member(ProtobufCMessage *m, const char *name) {
+    const ProtobufCFieldDescriptor *f = protobuf_c_message_descriptor_get_field_by_name(m->descriptor, name);
+    return f ? (char *)m + f->offset : NULL;
+}
+
+struct sc_error *sc_request_reply(struct sc_request *r, ProtobufCMessage *response) {
+    struct sc_buf out = {0};
+    *(const char **)member(response, "session_id") = r->session_id;
+    if (r->session)
+        *(const char **)member(response, "server_side_session_id") = r->session->server_side_id.text;
+    sc_wire_pack(&out, response);
+    sc_request_unlock(r);
+    struct sc_str bytes = sc_wire_bytes(&out);
+    struct sc_error *e = out.failed ? sc_error_no_memory() : r->stream->write(r->stream->self, &bytes, 1);
+    sc_buf_free(&out);
+    return e;
+}
+
+static struct sc_error *answer(struct sc_request *r, const struct method *method) {
+    struct sc_str bytes;
+    ProtobufCMessage *m;
+    SC_TRY(r->stream->read(r->stream->self, &bytes));
+    if (!bytes.p)
+        return sc_request_invalid("the call has no message");
+    SC_TRY(sc_wire_unpack(&r->mem, method->request, bytes, &m));
+    const Connect__UserContext *user = *(Connect__UserContext **)member(m, "user_context");
+    char **observed = member(m, "client_observed_server_side_session_id");
+    r->session_id = *(char **)member(m, "session_id");
+    r->user = user && user->user_id ? user->user_id : "";
+    SC_TRY(sc_request_open_session(r, method->need, observed ? *observed : NULL));
+    return method->handle(r, m);
+}
+
+void sc_connect_serve(struct sc_connect *c, const char *method, const struct sc_call_stream *stream) {
+    struct sc_request r = {.server = c, .stream = stream, .cancel = stream->cancel};
+    size_t i = 0;
+    while (i < SC_COUNTOF(methods) && strcmp(methods[i].path, method) != 0)
+        i++;
+    if (i == SC_COUNTOF(methods)) {
+        stream->set_status(stream->self, SC_GRPC_UNIMPLEMENTED, "This is not a method of Spark Connect 4.3.", SC_STR(""));
+        return;
+    }
+    struct sc_error *e = answer(&r, &methods[i]);
+    sc_request_unlock(&r);
+    if (e)
+        sc_request_fail(&r, e);
+    sc_error_free(e);
+    sc_planner_end(&r.planner);
+    sc_artifacts_unmap(&r);
+    sc_request_leave_session(&r);
+    sc_arena_free(&r.mem);
+}
+
+static struct sc_error *grpc_read(void *call, struct sc_str *ret) {
+    return sc_grpc_read(call, ret);
+}
+
+static struct sc_error *grpc_write(void *call, const struct sc_str *parts, size_t n_parts) {
+    return sc_grpc_write(call, parts, n_parts);
+}
+
+static void grpc_set_status(void *call, enum sc_grpc_code code, const char *message, struct sc_str details) {
+    sc_grpc_set_status(call, code, message, details);
+}
+
+static void grpc_handle(void *arg, struct sc_grpc_call *call) {
+    const struct sc_call_stream stream = {grpc_read, grpc_write, grpc_set_status, sc_grpc_cancel(call), call};
+    sc_connect_serve(arg, sc_grpc_method(call), &stream);
+}
+
+/* ---- starting and stopping ---- */
+
+static void *reap(void *arg) {
+    struct sc_connect *c = arg;
+    pthread_mutex_lock(&c->mutex);
+    while (!sc_cancelled(&c->shutdown)) {
+        wait_for(c, &c->stopping, REAP_INTERVAL_MS);
+        pthread_mutex_unlock(&c->mutex);
+        sc_connect_expire(c, false);
+        pthread_mutex_lock(&c->mutex);
+    }
+    pthread_mutex_unlock(&c->mutex);
+    return NULL;
+}
+
+struct sc_error *sc_connect_new(const struct sc_connect_options *o, struct sc_connect **ret) {
+    struct sc_rand random;
+    if (getrandom(&random, sizeof random, 0) != (ssize_t)sizeof random)
+        return SC_ERR(IO, {"action", "read"}, {"path", "the system's random numbers"}, {"reason", strerror(errno)});
+    struct sc_connect *c = calloc(1, sizeof *c);
+    SC_TRY_ALLOC(c);
+    c->options = *o;
+    c->random = random;
+    pthread_mutex_init(&c->mutex, NULL);
+    sc_connect_cond_init(&c->stopping);
+    *ret = c;
+    return NULL;
+}
+
+static struct sc_error *listen_and_reap(struct sc_connect *c) {
+    struct sc_grpc_options listen = c->options.listen;
+    listen.handle = grpc_handle;
+    listen.arg = c;
+    listen.message_max_bytes = (size_t)sc_connect_setting(c, SC_K_CONNECT_MESSAGE_SIZE);
+    listen.stall_ms = sc_connect_setting(c, SC_K_CONNECT_STALL_TIMEOUT);
+    int failure = pthread_create(&c->reaper, NULL, reap, c);
+    if (failure)
+        return SC_ERR(IO, {"action", "start"}, {"path", "a thread of the server"}, {"reason", strerror(failure)});
+    c->has_reaper = true;
+    return sc_grpc_start(&listen, &c->grpc);
+}
+
+struct sc_error *sc_connect_start(const struct sc_connect_options *o, struct sc_connect **ret) {
+    struct sc_connect *c;
+    SC_TRY(sc_connect_new(o, &c));
+    struct sc_error *e = listen_and_reap(c);
+    if (e)
+        sc_connect_stop(c);
+    else
+        *ret = c;
+    return e;
+}
+
+uint16_t sc_connect_port(const struct sc_connect *c) {
+    return sc_grpc_port(c->grpc);
+}
+
+void sc_connect_stop(struct sc_connect *c) {
+    if (!c)
+        return;
+    pthread_mutex_lock(&c->mutex);
+    sc_cancel_set(&c->shutdown, SC_CANCEL_SHUTDOWN);
+    pthread_cond_broadcast(&c->stopping);
+    pthread_mutex_unlock(&c->mutex);
+    if (c->has_reaper)
+        pthread_join(c->reaper, NULL);
+    sc_grpc_stop(c->grpc);
+    sc_connect_expire(c, true);
+    pthread_cond_destroy(&c->stopping);
+    pthread_mutex_destroy(&c->mutex);
+    free(c);
+}

@@ -1,0 +1,234 @@
+/* Private to the Spark Connect service: the server, its sessions, and a request while it is being answered.
+ *
+ * There are two locks. The server's mutex guards the registry of sessions, their operations and what else is marked
+ * below, and is held only briefly. A session's lock (sc_request_lock) guards its sc_session and plan cache, and is held
+ * while a request plans or runs a command. */
+#ifndef SC_CONNECT_SERVICE_H
+#define SC_CONNECT_SERVICE_H
+
+#include <pthread.h>
+
+#include "base/rand.h"
+#include "roles/common/proto/connect/base.pb-c.h"
+#include "roles/driver/connect/connect.h"
+#include "roles/driver/connect/planner/planner.h"
+
+#define SC_SESSION_BUCKETS 1024u
+#define SC_CLOSED_SESSIONS_MAX 1024u
+#define SC_ENDED_OPERATIONS_MAX 64u
+#define SC_ERROR_DETAILS_MAX 20u
+
+struct sc_uuid {
+    char text[37]; /* NUL-terminated */
+};
+
+struct sc_closed_session {
+    struct sc_uuid id;
+    uint64_t user_hash;
+};
+
+struct sc_connect {
+    struct sc_connect_options options;
+    struct sc_grpc_server *grpc;
+    struct sc_cancel shutdown;
+    pthread_t reaper;
+    bool has_reaper;
+
+    pthread_mutex_t mutex; /* of all below */
+    pthread_cond_t stopping;
+    struct sc_rand random;
+    struct sc_connect_session *buckets[SC_SESSION_BUCKETS];
+    uint32_t n_sessions;
+    uint64_t n_closed;
+    struct sc_closed_session closed[SC_CLOSED_SESSIONS_MAX]; /* a ring */
+};
+
+struct sc_ended_operation {
+    struct sc_uuid id;
+    uint8_t state; /* Connect__GetStatusResponse__OperationStatus__OperationState */
+    bool abandoned;
+};
+
+struct sc_error_details {
+    struct sc_uuid id;
+    struct sc_buf response; /* a serialized FetchErrorDetailsResponse */
+};
+
+struct sc_connect_session {
+    struct sc_connect *server;
+    struct sc_uuid id, server_side_id;
+    char *user;
+    struct sc_runner runner; /* releases the session's lock around the engine's runner */
+
+    /* Under the session's lock. */
+    struct sc_session *sql;
+    struct sc_plan_cache *plans;
+    uint64_t changes; /* commands and settings so far */
+
+    /* Under the server's mutex. */
+    struct sc_connect_session *next; /* in its bucket */
+    uint32_t refs;                   /* the registry and requests */
+    bool closed;
+    sc_ms used_ms;
+    struct sc_request *holder; /* of the session's lock; NULL: it is free */
+    pthread_cond_t unlocked;
+    struct sc_operation *operations;
+    uint32_t n_operations;
+    uint64_t n_ended, n_errors;
+    struct sc_ended_operation ended[SC_ENDED_OPERATIONS_MAX]; /* a ring */
+    struct sc_error_details errors[SC_ERROR_DETAILS_MAX];     /* a ring */
+    struct sc_arena artifact_mem;
+    struct sc_map artifacts; /* by name */
+    uint64_t artifact_bytes; /* stored or being received */
+    bool has_directory;
+};
+
+/* The messages of one call, as in net/grpc/server.h. */
+struct sc_call_stream {
+    struct sc_error *(*read)(void *self, struct sc_str *ret);
+    struct sc_error *(*write)(void *self, const struct sc_str *parts, size_t n_parts);
+    void (*set_status)(void *self, enum sc_grpc_code code, const char *message, struct sc_str details);
+    const struct sc_cancel *cancel;
+    void *self;
+};
+
+/* Where an error arose: the same condition is another exception in each. */
+enum sc_phase { SC_PHASE_ANALYSIS, SC_PHASE_PARSING, SC_PHASE_EXECUTION };
+
+/* It belongs to the call's thread. */
+struct sc_request {
+    struct sc_connect *server;
+    const struct sc_call_stream *stream;
+    const struct sc_cancel *cancel; /* the call's, or the operation's */
+    struct sc_arena mem;            /* the request's message and its responses */
+    const char *session_id, *user;
+    struct sc_connect_session *session; /* counted; NULL: there is none */
+    struct sc_operation *operation;     /* that this request executes; NULL: none */
+    enum sc_phase phase;
+    struct sc_planner planner;
+    bool locked;
+    uint64_t changes_seen;
+    SC_VEC(struct sc_str) mappings; /* of cached artifacts */
+};
+
+/* ---- server.c ---- */
+
+/* A server that does not listen, for sc_connect_serve alone. Free it with sc_connect_stop. */
+struct sc_error *sc_connect_new(const struct sc_connect_options *o, struct sc_connect **ret);
+/* Answers one call of the method "/spark.connect.SparkConnectService/NAME". */
+void sc_connect_serve(struct sc_connect *c, const char *method, const struct sc_call_stream *stream);
+/* Fills in the session's IDs and sends the response. */
+struct sc_error *sc_request_reply(struct sc_request *r, ProtobufCMessage *response);
+struct sc_error *sc_request_invalid(const char *reason);
+sc_ms sc_connect_now(const struct sc_connect *c);
+int64_t sc_connect_setting(const struct sc_connect *c, enum sc_conf_key key);
+void sc_connect_cond_init(pthread_cond_t *cond);
+/* These two require the mutex. The wait is short, because cancellation tokens wake nobody. */
+void sc_connect_wait(struct sc_connect *c, pthread_cond_t *cond);
+struct sc_uuid sc_connect_new_uuid(struct sc_connect *c);
+bool sc_uuid_parse(const char *text, struct sc_uuid *ret);
+
+/* ---- wire.c ---- */
+
+/* Checks untrusted bytes and unpacks them into `a`. */
+struct sc_error *sc_wire_unpack(struct sc_arena *a, const ProtobufCMessageDescriptor *type, struct sc_str bytes,
+                                void *ret_message);
+/* The plan itself, or what it holds compressed, in r->mem. */
+struct sc_error *sc_wire_plan(struct sc_request *r, const Connect__Plan *plan, const Connect__Plan **ret);
+void sc_wire_pack(struct sc_buf *out, const ProtobufCMessage *m);
+/* The tag and length of a length-delimited field; and the whole field. */
+void sc_wire_put_header(struct sc_buf *out, uint32_t field, size_t n);
+void sc_wire_put_field(struct sc_buf *out, uint32_t field, struct sc_str value);
+/* A copy in `a` that is valid UTF-8, as clients require of strings; NULL: out of memory. */
+char *sc_wire_text(struct sc_arena *a, struct sc_str s);
+/* An initialized message in `a`; NULL: out of memory. */
+void *sc_wire_new(struct sc_arena *a, const ProtobufCMessageDescriptor *type);
+/* The name of the member of a oneof; NULL: it is unset. */
+const char *sc_wire_case_name(const ProtobufCMessage *m, unsigned which);
+
+static inline struct sc_str sc_wire_bytes(const struct sc_buf *b) {
+    return (struct sc_str){(const char *)b->p, b->n};
+}
+/* protobuf-c's messages have no const, but packing only reads them. */
+static inline char *sc_wire_borrow(const char *s) {
+    return (char *)(uintptr_t)s;
+}
+
+/* ---- sessions.c ---- */
+
+enum sc_session_need { SC_SESSION_CREATE, SC_SESSION_EXISTING, SC_SESSION_OPTIONAL };
+/* Sets r->session by r->session_id and r->user. `observed` is the server-side ID that the client knows, or NULL. */
+struct sc_error *sc_request_open_session(struct sc_request *r, enum sc_session_need need, const char *observed);
+void sc_request_leave_session(struct sc_request *r);
+/* Takes the session's lock, waiting until r->cancel is set. Both do nothing if there is nothing to do. */
+struct sc_error *sc_request_lock(struct sc_request *r);
+void sc_request_unlock(struct sc_request *r);
+/* Takes the lock and prepares r->planner, which lasts until the request ends. */
+struct sc_error *sc_request_plan(struct sc_request *r);
+/* With the lock, after a command or a change of settings. */
+void sc_request_changed_session(struct sc_request *r);
+/* Ends abandoned operations and idle sessions, or all sessions. */
+void sc_connect_expire(struct sc_connect *c, bool all);
+struct sc_error *sc_rpc_release_session(struct sc_request *r, const Connect__ReleaseSessionRequest *m);
+struct sc_error *sc_rpc_clone_session(struct sc_request *r, const Connect__CloneSessionRequest *m);
+
+/* ---- operations.c ---- */
+
+/* Sets r->operation and r->cancel. After success, sc_operation_end must follow. */
+struct sc_error *sc_operation_begin(struct sc_request *r, const Connect__ExecutePlanRequest *m);
+/* Queues a response for the client, and blocks while too many are unsent. Never with the session's lock. With `batch`,
+ * which has no data, the response becomes that Arrow batch with the bytes of `data`; those are taken over. */
+struct sc_error *sc_operation_send(struct sc_request *r, Connect__ExecutePlanResponse *response,
+                                   const Connect__ExecutePlanResponse__ArrowBatch *batch, struct sc_buf *data);
+/* Sends the last response, which may have metrics but no result of its own. */
+struct sc_error *sc_operation_complete(struct sc_request *r, Connect__ExecutePlanResponse *response);
+/* Takes over the operation's error, or NULL, and returns the error of this call. */
+struct sc_error *sc_operation_end(struct sc_request *r, struct sc_error *e);
+/* These two require the mutex. */
+void sc_operations_expire(struct sc_connect_session *s, sc_ms now);
+void sc_operations_release_all(struct sc_connect_session *s);
+struct sc_error *sc_rpc_reattach(struct sc_request *r, const Connect__ReattachExecuteRequest *m);
+struct sc_error *sc_rpc_release_execute(struct sc_request *r, const Connect__ReleaseExecuteRequest *m);
+struct sc_error *sc_rpc_interrupt(struct sc_request *r, const Connect__InterruptRequest *m);
+struct sc_error *sc_rpc_get_status(struct sc_request *r, const Connect__GetStatusRequest *m);
+
+/* ---- execute.c, results.c, observations.c ---- */
+
+struct sc_error *sc_rpc_execute(struct sc_request *r, const Connect__ExecutePlanRequest *m);
+/* Runs a DataFrame and sends its schema and rows. Called with the session's lock, which it releases. */
+struct sc_error *sc_results_send(struct sc_request *r, const Connect__ExecutePlanRequest *m,
+                                 const struct sc_dataframe *df);
+/* A command's rows as a LocalRelation in r->mem; with the session's lock. */
+struct sc_error *sc_results_relation(struct sc_request *r, struct sc_result *rows, Connect__Relation **ret);
+/* Computes the observations of df into the response. */
+struct sc_error *sc_observations_add(struct sc_request *r, const struct sc_dataframe *df,
+                                     Connect__ExecutePlanResponse *to);
+
+/* ---- analyze.c, config.c ---- */
+
+struct sc_error *sc_rpc_analyze(struct sc_request *r, const Connect__AnalyzePlanRequest *m);
+struct sc_error *sc_rpc_config(struct sc_request *r, const Connect__ConfigRequest *m);
+
+/* ---- errors.c ---- */
+
+/* Makes e, which stays the caller's, the status of the call. */
+void sc_request_fail(struct sc_request *r, const struct sc_error *e);
+/* "[CLASS] message SQLSTATE: …" in `a`; NULL: out of memory. */
+char *sc_connect_error_text(struct sc_arena *a, const struct sc_error *e);
+/* e and its causes, in r->mem. */
+struct sc_error *sc_request_describe_error(struct sc_request *r, const struct sc_error *e,
+                                           Connect__FetchErrorDetailsResponse__Error ***ret, size_t *ret_n);
+struct sc_error *sc_rpc_fetch_error_details(struct sc_request *r, const Connect__FetchErrorDetailsRequest *m);
+
+/* ---- artifacts.c ---- */
+
+struct sc_error *sc_rpc_add_artifacts(struct sc_request *r, const Connect__AddArtifactsRequest *m);
+struct sc_error *sc_rpc_artifact_status(struct sc_request *r, const Connect__ArtifactStatusesRequest *m);
+/* The planner's cached_artifact; `request` is a sc_request. */
+struct sc_str sc_artifacts_cached(void *request, struct sc_str hash);
+void sc_artifacts_unmap(struct sc_request *r);
+/* Gives a new session, which nobody else has yet, the artifacts of r->session. */
+struct sc_error *sc_artifacts_clone(struct sc_request *r, struct sc_connect_session *to);
+void sc_artifacts_free(struct sc_connect_session *s);
+
+#endif

@@ -1,0 +1,325 @@
+/* The registry of sessions, and the lock by which the threads of a client share one. */
+#include "roles/driver/session/sharing.h"
+#include "service.h"
+
+#define SESSIONS_MAX 20000u
+#define USER_BYTES_MAX 1024u
+
+/* ---- the session's lock ---- */
+
+static struct sc_error *acquire(struct sc_request *r, const struct sc_cancel *cancel) {
+    struct sc_connect_session *s = r->session;
+    pthread_mutex_lock(&r->server->mutex);
+    while (s->holder && !sc_cancelled(cancel))
+        sc_connect_wait(r->server, &s->unlocked);
+    r->locked = !s->holder;
+    if (r->locked)
+        s->holder = r;
+    pthread_mutex_unlock(&r->server->mutex);
+    return r->locked ? NULL : sc_cancel_check(cancel);
+}
+
+static void release(struct sc_request *r) {
+    pthread_mutex_lock(&r->server->mutex);
+    r->session->holder = NULL;
+    pthread_cond_signal(&r->session->unlocked);
+    pthread_mutex_unlock(&r->server->mutex);
+    r->locked = false;
+}
+
+struct sc_error *sc_request_lock(struct sc_request *r) {
+    if (r->locked)
+        return NULL;
+    SC_TRY(acquire(r, r->cancel));
+    r->changes_seen = r->session->changes;
+    return NULL;
+}
+
+void sc_request_unlock(struct sc_request *r) {
+    if (!r->locked)
+        return;
+    /* Another request changed the session while a query of this one ran: what this one remembered since is stale. */
+    if (r->changes_seen != r->session->changes)
+        sc_plan_cache_invalidate(r->session->plans);
+    release(r);
+}
+
+struct sc_error *sc_request_plan(struct sc_request *r) {
+    SC_TRY(sc_request_lock(r));
+    if (r->planner.session)
+        return NULL;
+    r->planner = (struct sc_planner){.session = r->session->sql,
+                                     .cache = r->session->plans,
+                                     .cancel = r->cancel,
+                                     .cached_artifact = sc_artifacts_cached,
+                                     .arg = r};
+    sc_planner_begin(&r->planner);
+    return NULL;
+}
+
+void sc_request_changed_session(struct sc_request *r) {
+    sc_plan_cache_invalidate(r->session->plans);
+    r->changes_seen = ++r->session->changes;
+}
+
+/* ---- the session's runner ---- */
+
+/* A request that waits for the engine, with the settings that it had. */
+struct pause {
+    struct sc_request *request;
+    struct sc_conf conf;
+};
+
+static struct sc_error *pause_begin(struct sc_connect_session *s, const struct sc_conf *conf, struct pause *ret) {
+    *ret = (struct pause){.request = s->holder, .conf = {.below = conf->below}};
+    for (uint32_t i = 0; i < conf->values.n; i++) {
+        const struct sc_map_entry *entry = &conf->values.entries[i];
+        if (entry->value && !sc_map_put(&ret->conf.mem, &ret->conf.values, entry->key, entry->value)) {
+            sc_conf_free(&ret->conf);
+            return sc_error_no_memory();
+        }
+    }
+    if (sc_session_can_yield(s->sql))
+        release(ret->request);
+    return NULL;
+}
+
+/* The statement cannot even be cleaned up without the lock, so this wait ignores cancellation. Every holder lets go
+ * when it is cancelled itself. */
+static struct sc_error *pause_end(struct pause *p, struct sc_error *e) {
+    if (!p->request->locked)
+        sc_error_free(acquire(p->request, NULL));
+    sc_conf_free(&p->conf);
+    if (e)
+        p->request->phase = SC_PHASE_EXECUTION;
+    return e;
+}
+
+static struct sc_error *unlocked_topology(struct sc_runner *runner, const struct sc_conf *conf,
+                                          const struct sc_cancel *cancel, struct sc_topology *ret) {
+    struct sc_connect_session *s = SC_CONTAINER_OF(runner, struct sc_connect_session, runner);
+    struct sc_runner *engine = s->server->options.env.runner;
+    return engine->topology(engine, conf, cancel, ret);
+}
+
+static struct sc_error *unlocked_run(struct sc_runner *runner, const struct sc_query *q, const struct sc_conf *conf,
+                                     const char *description, const struct sc_cancel *cancel, struct sc_cursor **ret) {
+    struct sc_connect_session *s = SC_CONTAINER_OF(runner, struct sc_connect_session, runner);
+    struct sc_runner *engine = s->server->options.env.runner;
+    struct pause pause;
+    SC_TRY(pause_begin(s, conf, &pause));
+    return pause_end(&pause, engine->run(engine, q, &pause.conf, description, cancel, ret));
+}
+
+/* ---- creating and freeing, without the mutex ---- */
+
+static void session_free(struct sc_connect_session *s) {
+    sc_plan_cache_free(s->plans);
+    sc_session_free(s->sql);
+    sc_artifacts_free(s);
+    for (size_t i = 0; i < SC_ERROR_DETAILS_MAX; i++)
+        sc_buf_free(&s->errors[i].response);
+    pthread_cond_destroy(&s->unlocked);
+    free(s->user);
+    free(s);
+}
+
+static struct sc_error *session_new(struct sc_connect *c, const struct sc_uuid *id, const char *user,
+                                    struct sc_connect_session **ret) {
+    struct sc_connect_session *s = calloc(1, sizeof *s);
+    SC_TRY_ALLOC(s);
+    s->server = c;
+    s->id = *id;
+    s->user = strdup(user);
+    s->runner = (struct sc_runner){.topology = unlocked_topology, .run = unlocked_run};
+    sc_connect_cond_init(&s->unlocked);
+    pthread_mutex_lock(&c->mutex);
+    s->server_side_id = sc_connect_new_uuid(c);
+    pthread_mutex_unlock(&c->mutex);
+    struct sc_session_env env = c->options.env;
+    env.runner = &s->runner;
+    if (*user)
+        env.user = sc_str_c(s->user);
+    struct sc_error *e = s->user ? sc_session_new(&env, &s->sql) : sc_error_no_memory();
+    if (!e)
+        e = sc_plan_cache_new(&s->plans);
+    if (e)
+        session_free(s);
+    else
+        *ret = s;
+    return e;
+}
+
+/* ---- the registry, with the mutex ---- */
+
+static uint64_t hash_text(const char *text) {
+    return sc_hash_bytes(text, strlen(text));
+}
+
+/* The link to the session, or the end of its bucket. */
+static struct sc_connect_session **find(struct sc_connect *c, const struct sc_uuid *id, const char *user) {
+    struct sc_connect_session **link = &c->buckets[(hash_text(id->text) ^ hash_text(user)) % SC_SESSION_BUCKETS];
+    while (*link && (strcmp((*link)->id.text, id->text) != 0 || strcmp((*link)->user, user) != 0))
+        link = &(*link)->next;
+    return link;
+}
+
+static bool was_closed(const struct sc_connect *c, const struct sc_uuid *id, const char *user) {
+    uint64_t user_hash = hash_text(user);
+    for (size_t i = 0; i < SC_MIN(c->n_closed, (uint64_t)SC_CLOSED_SESSIONS_MAX); i++)
+        if (c->closed[i].user_hash == user_hash && !strcmp(c->closed[i].id.text, id->text))
+            return true;
+    return false;
+}
+
+static struct sc_error *add(struct sc_connect *c, struct sc_connect_session **end, struct sc_connect_session *s) {
+    if (c->n_sessions == SESSIONS_MAX)
+        return SC_ERR(CONNECT_LIMIT, {"limit", SC_F("%u open sessions", SESSIONS_MAX)},
+                      {"remedy", "stop unused ones, or lower spark.connect.session.manager.defaultSessionTimeout"});
+    *end = s;
+    s->refs = 1;
+    s->used_ms = sc_connect_now(c);
+    c->n_sessions++;
+    return NULL;
+}
+
+/* The caller gets the registry's reference. */
+static void close_session(struct sc_connect *c, struct sc_connect_session *s, bool allow_reconnect) {
+    *find(c, &s->id, s->user) = s->next;
+    c->n_sessions--;
+    s->closed = true;
+    sc_operations_release_all(s);
+    if (!allow_reconnect)
+        c->closed[c->n_closed++ % SC_CLOSED_SESSIONS_MAX] = (struct sc_closed_session){s->id, hash_text(s->user)};
+}
+
+/* ---- requests ---- */
+
+/* Sets r->session if there is one; `fresh`, unless NULL, is added if there is none. */
+static struct sc_error *enter(struct sc_request *r, const struct sc_uuid *id, struct sc_connect_session *fresh) {
+    struct sc_connect *c = r->server;
+    struct sc_error *e = NULL;
+    pthread_mutex_lock(&c->mutex);
+    struct sc_connect_session **link = find(c, id, r->user);
+    if (!*link && was_closed(c, id, r->user))
+        e = SC_ERR(SESSION_CLOSED, {"handle", id->text});
+    else if (!*link && fresh)
+        e = add(c, link, fresh);
+    r->session = *link;
+    if (r->session)
+        r->session->refs++;
+    pthread_mutex_unlock(&c->mutex);
+    return e;
+}
+
+struct sc_error *sc_request_open_session(struct sc_request *r, enum sc_session_need need, const char *observed) {
+    struct sc_uuid id;
+    if (!sc_uuid_parse(r->session_id, &id))
+        return SC_ERR(HANDLE_FORMAT, {"handle", SC_F("%s", r->session_id ? r->session_id : "")});
+    if (strlen(r->user) > USER_BYTES_MAX)
+        return sc_request_invalid(SC_F("the user ID is longer than %u bytes", USER_BYTES_MAX));
+    struct sc_error *e = enter(r, &id, NULL);
+    if (!r->session && need == SC_SESSION_OPTIONAL) {
+        sc_error_free(e);
+        return NULL;
+    }
+    SC_TRY(e);
+    if (!r->session && need == SC_SESSION_EXISTING)
+        return SC_ERR(SESSION_NOT_FOUND, {"handle", id.text});
+    if (observed && *observed && (!r->session || strcmp(observed, r->session->server_side_id.text) != 0))
+        return SC_ERR(SESSION_CHANGED, {"handle", id.text});
+    if (r->session)
+        return NULL;
+    struct sc_connect_session *fresh;
+    SC_TRY(session_new(r->server, &id, r->user, &fresh));
+    e = enter(r, &id, fresh);
+    if (r->session != fresh)
+        session_free(fresh);
+    return e;
+}
+
+void sc_request_leave_session(struct sc_request *r) {
+    struct sc_connect_session *s = r->session;
+    if (!s)
+        return;
+    pthread_mutex_lock(&r->server->mutex);
+    s->used_ms = sc_connect_now(r->server);
+    bool last = --s->refs == 0;
+    pthread_mutex_unlock(&r->server->mutex);
+    if (last)
+        session_free(s);
+    r->session = NULL;
+}
+
+void sc_connect_expire(struct sc_connect *c, bool all) {
+    sc_ms now = sc_connect_now(c), timeout = sc_connect_setting(c, SC_K_CONNECT_SESSION_TIMEOUT);
+    struct sc_connect_session *expired = NULL, *next;
+    pthread_mutex_lock(&c->mutex);
+    for (size_t i = 0; i < SC_SESSION_BUCKETS; i++) {
+        for (struct sc_connect_session *s = c->buckets[i]; s; s = next) {
+            next = s->next;
+            sc_operations_expire(s, now);
+            bool idle = timeout > 0 && now - s->used_ms > timeout;
+            if (s->refs > 1 || !(all || idle))
+                continue;
+            close_session(c, s, false);
+            s->next = expired;
+            expired = s;
+        }
+    }
+    pthread_mutex_unlock(&c->mutex);
+    for (; expired; expired = next) {
+        next = expired->next;
+        session_free(expired);
+    }
+}
+
+struct sc_error *sc_rpc_release_session(struct sc_request *r, const Connect__ReleaseSessionRequest *m) {
+    Connect__ReleaseSessionResponse response = CONNECT__RELEASE_SESSION_RESPONSE__INIT;
+    pthread_mutex_lock(&r->server->mutex);
+    if (r->session && !r->session->closed) {
+        close_session(r->server, r->session, m->allow_reconnect);
+        r->session->refs--; /* this request still has one */
+    }
+    pthread_mutex_unlock(&r->server->mutex);
+    return sc_request_reply(r, &response.base);
+}
+
+static struct sc_error *fill_and_add(struct sc_request *r, struct sc_connect_session *clone) {
+    struct sc_connect *c = r->server;
+    struct sc_error *e;
+    SC_TRY(sc_request_lock(r));
+    SC_TRY(sc_session_copy_state(r->session->sql, clone->sql));
+    sc_request_unlock(r);
+    SC_TRY(sc_artifacts_clone(r, clone));
+    pthread_mutex_lock(&c->mutex);
+    struct sc_connect_session **link = find(c, &clone->id, clone->user);
+    if (*link)
+        e = SC_ERR(CLONE_EXISTS, {"targetSessionId", clone->id.text});
+    else if (was_closed(c, &clone->id, clone->user))
+        e = SC_ERR(CLONE_CLOSED, {"targetSessionId", clone->id.text});
+    else
+        e = add(c, link, clone);
+    pthread_mutex_unlock(&c->mutex);
+    return e;
+}
+
+struct sc_error *sc_rpc_clone_session(struct sc_request *r, const Connect__CloneSessionRequest *m) {
+    Connect__CloneSessionResponse response = CONNECT__CLONE_SESSION_RESPONSE__INIT;
+    struct sc_connect_session *clone;
+    pthread_mutex_lock(&r->server->mutex);
+    struct sc_uuid id = sc_connect_new_uuid(r->server);
+    pthread_mutex_unlock(&r->server->mutex);
+    if (m->new_session_id && *m->new_session_id && !sc_uuid_parse(m->new_session_id, &id))
+        return SC_ERR(CLONE_FORMAT, {"targetSessionId", SC_F("%s", m->new_session_id)});
+    SC_TRY(session_new(r->server, &id, r->user, &clone));
+    struct sc_uuid server_side_id = clone->server_side_id;
+    struct sc_error *e = fill_and_add(r, clone);
+    if (e) {
+        session_free(clone);
+        return e;
+    }
+    response.new_session_id = id.text;
+    response.new_server_side_session_id = server_side_id.text;
+    return sc_request_reply(r, &response.base);
+}
