@@ -1,7 +1,7 @@
 /* A gRPC server over HTTP/2, in cleartext or under TLS with a certificate. It knows no service and no message format.
  *
- * Each call runs `handle` on a pooled thread with a large stack, and the functions on a call block that thread. Only the
- * handler's thread uses a call, except for its cancellation token. */
+ * Each call runs `handle` on a pooled thread with a large stack, and the functions on a call block that thread. Only
+ * the handler's thread uses a call, except for its cancellation token. */
 #ifndef SC_GRPC_SERVER_H
 #define SC_GRPC_SERVER_H
 

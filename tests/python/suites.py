@@ -31,7 +31,14 @@ INSTALLED = Path(find_spec("pyspark").origin).parent
 UNPACKED = BUILD / "pyspark-suites"
 DOCTESTS = """catalog column conf dataframe functions.builtin functions.partitioning group merge observation readwriter
 session tvf window avro.functions protobuf.functions streaming.query streaming.readwriter""".split()
-QUICK = ["doctests:column", "doctests:dataframe", "doctests:group", "doctests:window", "parity:group", "parity:subquery"]
+QUICK = [
+    "doctests:column",
+    "doctests:dataframe",
+    "doctests:group",
+    "doctests:window",
+    "parity:group",
+    "parity:subquery",
+]
 LATER = re.compile(
     r"UNSUPPORTED_FEATURE[^\n]*(?i:user.defined|udf|udtf|python|stream|watermark|\bML\b|merge|\bORC\b|JDBC|\bRDD|"
     r"map_partitions|group_map|pandas|resource.profile|data.source)"
@@ -116,12 +123,18 @@ def rewrite(path, names):
 def verdict(result, spark_failures):
     if result["status"] != "failed":
         return result["status"]
-    return "later" if LATER.search(result["detail"]) else "Spark fails" if result["name"] in spark_failures else "failed"
+    return (
+        "later" if LATER.search(result["detail"]) else "Spark fails" if result["name"] in spark_failures else "failed"
+    )
 
 
 def shorten(detail):
     """Without the frames of the client's tracebacks."""
-    return re.sub(r'(?m)^ *File "[^"]*/(pyspark/(?!sql/tests)|lib/python)[^\n]*\n( {4,}[^\n]*\n){0,2}?(?= *File |\s*\S+: )', "", detail)
+    return re.sub(
+        r'(?m)^ *File "[^"]*/(pyspark/(?!sql/tests)|lib/python)[^\n]*\n( {4,}[^\n]*\n){0,2}?(?= *File |\s*\S+: )',
+        "",
+        detail,
+    )
 
 
 def print_table(counts):

@@ -20,7 +20,8 @@ void sc_ipc_writer_free(struct sc_ipc_writer *w); /* NULL is fine */
 struct sc_error *sc_ipc_writer_add(struct sc_ipc_writer *w, const struct sc_batch *b);
 uint64_t sc_ipc_writer_rows(const struct sc_ipc_writer *w);
 size_t sc_ipc_writer_bytes(const struct sc_ipc_writer *w);
-/* Appends a complete stream (schema, that one record batch even if it has no rows, end marker) and starts a new batch. */
+/* Appends a complete stream (schema, that one record batch even if it has no rows, end marker) and starts a new batch.
+ */
 struct sc_error *sc_ipc_writer_flush(struct sc_ipc_writer *w, struct sc_buf *out);
 
 struct sc_ipc_reader;

@@ -55,8 +55,8 @@ static struct sc_error *group(struct sc_planner *p, const Connect__Aggregate *m,
 
 /* ---- pivot ---- */
 
-static struct sc_error *distinct_values(struct sc_planner *p, const struct sc_ast_rel *from, sc_tree_expr column,
-                                        struct sc_tree_list *ret) {
+struct sc_error *sc_plan_pivot_values(struct sc_planner *p, const struct sc_ast_rel *from, sc_tree_expr column,
+                                      struct sc_tree_list *ret) {
     const char *said = sc_conf_get(sc_session_conf(p->session), "spark.sql.pivotMaxValues");
     long most = said ? SC_MIN(SC_MAX(strtol(said, NULL, 10), 0), INT32_MAX - 1) : PIVOT_VALUES_DEFAULT;
     struct sc_plan_input values;
@@ -85,7 +85,7 @@ static struct sc_error *pivot(struct sc_planner *p, const Connect__Aggregate *m,
         sc_tree_add(p, &values, value);
     }
     if (!m->pivot->n_values)
-        SC_TRY(distinct_values(p, r->pivot.input, column[0], &values));
+        SC_TRY(sc_plan_pivot_values(p, r->pivot.input, column[0], &values));
     r->pivot.columns = column;
     r->pivot.n_columns = 1;
     r->pivot.values = values.v;

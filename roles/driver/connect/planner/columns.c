@@ -1,6 +1,20 @@
 /* Operations that add, rename, drop and convert columns, and keep the rows. */
 #include "step.h"
 
+struct sc_error *sc_plan_columns(struct sc_planner *p, const struct sc_plan_input *in, const char *const *names,
+                                 size_t n, struct sc_plan_input *ret) {
+    struct sc_tree_list items = {0};
+    for (size_t i = 0; i < n; i++) {
+        bool is_star = sc_str_eqc(sc_str_c(names[i]), "*");
+        struct sc_ast_expr *x = sc_tree_node(p, is_star ? SC_A_STAR : SC_A_COLUMN, NULL, 0);
+        if (x && !is_star)
+            SC_TRY(sc_plan_name(p, names[i], &x->name));
+        sc_tree_add(p, &items, x);
+    }
+    *ret = *in;
+    return n ? sc_plan_analyze(p, sc_tree_project(p, in->rel, items.v, items.n), ret) : NULL;
+}
+
 static struct sc_error *renamed(struct sc_planner *p, const struct sc_plan_input *in, const struct sc_str *names,
                                 const struct sc_ast_rel **ret) {
     struct sc_tree_list items = {0};
@@ -16,7 +30,8 @@ struct sc_error *sc_plan_to_df(struct sc_planner *p, const Connect__ToDF *m, con
     struct sc_plan_input in;
     SC_TRY(sc_plan_input(p, m->input, &in));
     if (m->n_column_names != in.schema->n)
-        return SC_ERR(ALIAS_COUNT, {"numTarget", SC_F("%zu", m->n_column_names)}, {"numExpr", SC_F("%u", in.schema->n)});
+        return SC_ERR(ALIAS_COUNT, {"numTarget", SC_F("%zu", m->n_column_names)},
+                      {"numExpr", SC_F("%u", in.schema->n)});
     struct sc_str *names = SC_NEW_N(&p->scratch, struct sc_str, in.schema->n);
     SC_TRY_ALLOC(names);
     for (uint32_t i = 0; i < in.schema->n; i++)

@@ -156,7 +156,8 @@ static struct sc_error *bound(struct sc_planner *p, const Connect__Expression__W
     if (!m || !m->boundary_case)
         return sc_plan_invalid("a window frame lacks a bound");
     if (m->boundary_case != CONNECT__EXPRESSION__WINDOW__WINDOW_FRAME__FRAME_BOUNDARY__BOUNDARY_VALUE) {
-        bool current = m->boundary_case == CONNECT__EXPRESSION__WINDOW__WINDOW_FRAME__FRAME_BOUNDARY__BOUNDARY_CURRENT_ROW;
+        bool current =
+            m->boundary_case == CONNECT__EXPRESSION__WINDOW__WINDOW_FRAME__FRAME_BOUNDARY__BOUNDARY_CURRENT_ROW;
         ret->kind = (uint8_t)(current ? SC_BOUND_CURRENT_ROW : unbounded);
         return NULL;
     }
@@ -194,24 +195,22 @@ static struct sc_error *window_spec(struct sc_planner *p, const Connect__Express
 }
 
 static struct sc_error *window(struct sc_planner *p, const Connect__Expression__Window *m, struct sc_ast_expr **ret) {
-    struct sc_ast_window *spec = SC_NEW(p->a, struct sc_ast_window);
-    struct sc_ast_more *more = SC_NEW(p->a, struct sc_ast_more);
-    sc_tree_expr function;
+    struct sc_ast_window *over = SC_NEW(p->a, struct sc_ast_window);
+    const Connect__Expression *function = m->window_function;
+    sc_tree_expr x;
     uint32_t depth = 0;
-    if (!spec || !more || !(*ret = SC_NEW(p->a, struct sc_ast_expr)))
+    if (!over || !(*ret = SC_NEW(p->a, struct sc_ast_expr)))
         return sc_error_no_memory();
-    SC_TRY(sc_plan_expr(p, m->window_function, &function));
-    SC_TRY(window_spec(p, m, spec, &depth));
-    if (function->kind == SC_A_ALIAS)
-        function = function->args[0];
-    if (function->kind != SC_A_CALL)
-        return SC_ERR(NO_WINDOW_FUNCTION, {"sqlExpr", "The expression before over()"});
-    if (function->more)
-        *more = *function->more;
-    more->over = spec;
-    **ret = *function;
-    (*ret)->more = more;
-    (*ret)->depth = (uint16_t)SC_MAX((uint32_t)function->depth, SC_MIN(depth + 1, SC_AST_DEPTH_MAX));
+    SC_TRY(window_spec(p, m, over, &depth));
+    if (function && function->expr_type_case == CONNECT__EXPRESSION__EXPR_TYPE_UNRESOLVED_FUNCTION) {
+        SC_TRY(sc_plan_function(p, function->unresolved_function, over, &x));
+    } else {
+        SC_TRY(sc_plan_expr(p, function, &x));
+        x = sc_plan_over(p, x, over);
+        SC_TRY(sc_tree_error(p));
+    }
+    **ret = *x;
+    (*ret)->depth = (uint16_t)SC_MAX((uint32_t)x->depth, SC_MIN(depth + 1, SC_AST_DEPTH_MAX));
     return NULL;
 }
 
@@ -238,8 +237,8 @@ static struct sc_error *subquery_of(struct sc_planner *p, int64_t plan_id, const
 static struct sc_error *subquery(struct sc_planner *p, const Connect__SubqueryExpression *m, struct sc_ast_expr **ret) {
     sc_tree_expr *values;
     SC_TRY(sc_plan_exprs(p, m->in_subquery_values, m->n_in_subquery_values, &values));
-    sc_tree_expr left = m->n_in_subquery_values == 1 ? values[0]
-                                                     : sc_tree_node(p, SC_A_ROW, values, m->n_in_subquery_values);
+    sc_tree_expr left =
+        m->n_in_subquery_values == 1 ? values[0] : sc_tree_node(p, SC_A_ROW, values, m->n_in_subquery_values);
     switch (m->subquery_type) {
     case CONNECT__SUBQUERY_EXPRESSION__SUBQUERY_TYPE__SUBQUERY_TYPE_SCALAR:
         *ret = sc_tree_node(p, SC_A_SUBQUERY, NULL, 0);
@@ -265,6 +264,20 @@ static struct sc_error *extract(struct sc_planner *p, const Connect__Expression_
     sc_tree_expr *args;
     SC_TRY(sc_plan_exprs(p, (Connect__Expression *const[]){m->child, m->extraction}, 2, &args));
     *ret = sc_tree_node(p, SC_A_SUBSCRIPT, args, 2);
+    return NULL;
+}
+
+static struct sc_error *update_fields(struct sc_planner *p, const Connect__Expression__UpdateFields *m,
+                                      struct sc_ast_expr **ret) {
+    struct sc_ast_expr *path;
+    sc_tree_expr args[3] = {0};
+    SC_TRY(sc_plan_expr(p, m->struct_expression, &args[0]));
+    SC_TRY(new_node(p, SC_A_COLUMN, NULL, &path));
+    SC_TRY(sc_plan_name(p, m->field_name, &path->name));
+    args[1] = path;
+    if (m->value_expression)
+        SC_TRY(sc_plan_expr(p, m->value_expression, &args[2]));
+    *ret = sc_tree_call(p, "internal update_fields", args, m->value_expression ? 3 : 2);
     return NULL;
 }
 
@@ -310,6 +323,8 @@ static struct sc_error *node(struct sc_planner *p, const Connect__Expression *m,
         return copy_names(p, &m->named_argument_expression->key, 1, &(*ret)->name);
     case CONNECT__EXPRESSION__EXPR_TYPE_UNRESOLVED_EXTRACT_VALUE:
         return extract(p, m->unresolved_extract_value, ret);
+    case CONNECT__EXPRESSION__EXPR_TYPE_UPDATE_FIELDS:
+        return update_fields(p, m->update_fields, ret);
     case CONNECT__EXPRESSION__EXPR_TYPE_CALL_FUNCTION:
         return call_function(p, m->call_function, ret);
     case CONNECT__EXPRESSION__EXPR_TYPE_SUBQUERY_EXPRESSION:
@@ -327,7 +342,7 @@ struct sc_error *sc_plan_expr(struct sc_planner *p, const Connect__Expression *m
     case CONNECT__EXPRESSION__EXPR_TYPE_LITERAL:
         return sc_plan_literal(p, m->literal, ret);
     case CONNECT__EXPRESSION__EXPR_TYPE_UNRESOLVED_FUNCTION:
-        SC_TRY(sc_plan_function(p, m->unresolved_function, ret));
+        SC_TRY(sc_plan_function(p, m->unresolved_function, NULL, ret));
         break;
     case CONNECT__EXPRESSION__EXPR_TYPE_ALIAS:
         SC_TRY(sc_plan_alias_expr(p, m->alias, ret));

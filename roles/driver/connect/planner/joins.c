@@ -6,9 +6,9 @@
 
 static struct sc_error *set_join_type(Connect__Join__JoinType type, struct sc_ast_rel *r) {
     static const uint8_t types[] = {
-        [JOIN_TYPE(INNER)] = SC_JOIN_INNER,      [JOIN_TYPE(FULL_OUTER)] = SC_JOIN_FULL,
-        [JOIN_TYPE(LEFT_OUTER)] = SC_JOIN_LEFT,  [JOIN_TYPE(RIGHT_OUTER)] = SC_JOIN_RIGHT,
-        [JOIN_TYPE(LEFT_ANTI)] = SC_JOIN_ANTI,   [JOIN_TYPE(LEFT_SEMI)] = SC_JOIN_SEMI,
+        [JOIN_TYPE(INNER)] = SC_JOIN_INNER,     [JOIN_TYPE(FULL_OUTER)] = SC_JOIN_FULL,
+        [JOIN_TYPE(LEFT_OUTER)] = SC_JOIN_LEFT, [JOIN_TYPE(RIGHT_OUTER)] = SC_JOIN_RIGHT,
+        [JOIN_TYPE(LEFT_ANTI)] = SC_JOIN_ANTI,  [JOIN_TYPE(LEFT_SEMI)] = SC_JOIN_SEMI,
         [JOIN_TYPE(CROSS)] = SC_JOIN_INNER,
     };
     if (type == JOIN_TYPE(UNSPECIFIED) || (size_t)type >= SC_COUNTOF(types))
@@ -19,42 +19,48 @@ static struct sc_error *set_join_type(Connect__Join__JoinType type, struct sc_as
     return NULL;
 }
 
+bool sc_plan_name_sides(struct sc_planner *p, struct sc_ast_rel *join) {
+    const struct sc_ast_rel **sides[] = {&join->join.left, &join->join.right};
+    for (uint32_t i = 0; i < SC_COUNTOF(sides); i++) {
+        struct sc_ast_rel *side = (*sides[i])->plan_id ? NULL : sc_tree_rel(p, **sides[i]);
+        if (!side)
+            return false;
+        side->plan_id = UINT32_MAX - i;
+        *sides[i] = side;
+    }
+    return true;
+}
+
+sc_tree_expr sc_plan_of_side(struct sc_planner *p, sc_tree_expr column, const struct sc_ast_rel *side) {
+    struct sc_ast_expr *x = column ? SC_TREE_NEW(p, struct sc_ast_expr, 1) : NULL;
+    if (x) {
+        *x = *column;
+        x->plan_id = side->plan_id;
+    }
+    return x;
+}
+
 /* In df.join(df, df.k == df.k) each side of an equality means one side of the join, as Spark reads it. */
-static sc_tree_expr split_self_equality(struct sc_planner *p, sc_tree_expr x, uint32_t left, uint32_t right) {
+static sc_tree_expr split_self_equality(struct sc_planner *p, sc_tree_expr x, const struct sc_ast_rel *join) {
     if (x->kind != SC_A_CALL || x->n_args != 2 || x->name.n != 1)
         return x;
     struct sc_str name = x->name.parts[0];
     if (sc_str_eqc(name, "and") || sc_str_eqc(name, "or"))
-        return SC_CALL(p, name.p, split_self_equality(p, x->args[0], left, right),
-                       split_self_equality(p, x->args[1], left, right));
+        return SC_CALL(p, name.p, split_self_equality(p, x->args[0], join), split_self_equality(p, x->args[1], join));
     const struct sc_ast_expr *l = x->args[0];
     const struct sc_ast_expr *r = x->args[1];
     if ((!sc_str_eqc(name, "=") && !sc_str_eqc(name, "<=>")) || l->kind != SC_A_COLUMN || r->kind != SC_A_COLUMN ||
         !l->plan_id || l->plan_id != r->plan_id || l->name.n != 1 || r->name.n != 1 ||
         !sc_tree_same_name(p, l->name.parts[0], r->name.parts[0]))
         return x;
-    struct sc_ast_expr *sides = SC_TREE_NEW(p, struct sc_ast_expr, 2);
-    if (!sides)
-        return NULL;
-    sides[0] = *l;
-    sides[0].plan_id = left;
-    sides[1] = *r;
-    sides[1].plan_id = right;
-    return SC_CALL(p, name.p, &sides[0], &sides[1]);
+    return SC_CALL(p, name.p, sc_plan_of_side(p, l, join->join.left), sc_plan_of_side(p, r, join->join.right));
 }
 
 /* The same join with such equalities split, for when its condition is ambiguous as it stands. */
 static const struct sc_ast_rel *self_join(struct sc_planner *p, struct sc_ast_rel r) {
-    const uint32_t ids[] = {UINT32_MAX - 1, UINT32_MAX};
-    const struct sc_ast_rel **sides[] = {&r.join.left, &r.join.right};
-    for (size_t i = 0; i < SC_COUNTOF(sides); i++) {
-        struct sc_ast_rel *side = (*sides[i])->plan_id ? NULL : sc_tree_rel(p, **sides[i]);
-        if (!side)
-            return NULL;
-        side->plan_id = ids[i];
-        *sides[i] = side;
-    }
-    r.join.on = split_self_equality(p, r.join.on, ids[0], ids[1]);
+    if (!sc_plan_name_sides(p, &r))
+        return NULL;
+    r.join.on = split_self_equality(p, r.join.on, &r);
     return sc_tree_rel(p, r);
 }
 
@@ -122,8 +128,8 @@ static struct sc_error *merge_by_name(struct sc_planner *p, const struct sc_type
         if (k < right->n_fields)
             SC_TRY(merge_by_name(p, fields[i].type, right->fields[k].type, allow_missing, &fields[i].type));
         else if (!allow_missing)
-            return sc_plan_no_column(p, &(struct sc_schema){right->n_fields, (struct sc_field *)(uintptr_t)right->fields},
-                                     fields[i].name);
+            return sc_plan_no_column(
+                p, &(struct sc_schema){right->n_fields, (struct sc_field *)(uintptr_t)right->fields}, fields[i].name);
     }
     for (uint32_t k = 0; by_name && k < right->n_fields; k++)
         if (sc_plan_find_field(p, left->fields, left->n_fields, right->fields[k].name) == left->n_fields)
@@ -167,7 +173,8 @@ struct sc_error *sc_plan_set_operation(struct sc_planner *p, const Connect__SetO
                                        const struct sc_ast_rel **ret) {
     const struct sc_ast_rel **inputs = SC_NEW_N(p->a, const struct sc_ast_rel *, 2);
     SC_TRY_ALLOC(inputs);
-    struct sc_ast_rel r = {.kind = SC_R_SETOP, .by_position = true, .setop = {.all = m->is_all, .n = 2, .inputs = inputs}};
+    struct sc_ast_rel r = {
+        .kind = SC_R_SETOP, .by_position = true, .setop = {.all = m->is_all, .n = 2, .inputs = inputs}};
     if (m->set_op_type == SET_OP(UNION))
         r.setop.op = SC_SET_UNION;
     else if (m->set_op_type == SET_OP(INTERSECT) && !m->by_name)

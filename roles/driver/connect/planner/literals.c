@@ -26,7 +26,8 @@ static struct sc_error *decimal(struct sc_planner *p, const Connect__Expression_
     if (x->kind != SC_A_LITERAL || x->type->id != SC_T_DECIMAL)
         return sc_plan_invalid(SC_F("%s is not a valid decimal", m->value ? m->value : "an empty string"));
     unsigned scale = x->type->scale;
-    unsigned precision = SC_MAX((unsigned)x->type->precision, (unsigned)SC_MIN(SC_MAX(m->precision, 0), SC_DECIMAL_MAX));
+    unsigned precision =
+        SC_MAX((unsigned)x->type->precision, (unsigned)SC_MIN(SC_MAX(m->precision, 0), SC_DECIMAL_MAX));
     SC_TRY_ALLOC(ret->type = sc_type_decimal(p->a, precision, scale));
     sc_i128 unscaled = sc_phys_of(x->type) == SC_P_I128 ? x->value.i128 : x->value.i;
     ret->value = sc_phys_of(ret->type) == SC_P_I128 ? (struct sc_value){.i128 = unscaled}
@@ -182,7 +183,8 @@ static struct sc_error *any_literal(struct sc_planner *p, const literal *m, cons
     struct typed x;
     if (!m || depth > NESTING_MAX)
         return sc_plan_invalid(SC_F("a literal is missing, or is nested more than %u levels deep", NESTING_MAX));
-    if (m->literal_type_case == KIND(ARRAY) || m->literal_type_case == KIND(MAP) || m->literal_type_case == KIND(STRUCT))
+    if (m->literal_type_case == KIND(ARRAY) || m->literal_type_case == KIND(MAP) ||
+        m->literal_type_case == KIND(STRUCT))
         return nested(p, m, expected, depth, ret);
     SC_TRY(scalar(p, m, &x));
     *ret = sc_tree_literal(p, x.type, x.value);

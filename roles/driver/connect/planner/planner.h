@@ -41,15 +41,15 @@ struct sc_planner {
     struct sc_str (*cached_artifact)(void *arg, struct sc_str hash);
     void *arg;
 
-    struct sc_arena *a;         /* where trees go: the arena of the DataFrame that is being built, or else `scratch` */
-    struct sc_arena scratch;    /* until sc_planner_end */
-    struct sc_hold hold;        /* every DataFrame of the request */
-    struct sc_error *error;     /* why a constructor of tree.h returned NULL */
-    struct sc_plan_step *step;  /* the relation that is being built */
-    struct sc_map digests;      /* by the address of a relation's message */
-    struct sc_map planned;      /* by digest */
-    struct sc_map references;   /* the relations of with_relations, by plan ID */
-    uint32_t correlated;        /* how many subqueries and lateral joins are around the relation */
+    struct sc_arena *a;        /* where trees go: the arena of the DataFrame that is being built, or else `scratch` */
+    struct sc_arena scratch;   /* until sc_planner_end */
+    struct sc_hold hold;       /* every DataFrame of the request */
+    struct sc_error *error;    /* why a constructor of tree.h returned NULL */
+    struct sc_plan_step *step; /* the relation that is being built */
+    struct sc_map digests;     /* by the address of a relation's message */
+    struct sc_map planned;     /* by digest */
+    struct sc_map references;  /* the relations of with_relations, by plan ID */
+    uint32_t correlated;       /* how many subqueries and lateral joins are around the relation */
 };
 
 void sc_planner_begin(struct sc_planner *p);

@@ -36,7 +36,8 @@ struct sc_error *sc_plan_filter(struct sc_planner *p, const Connect__Filter *m, 
     SC_TRY(sc_plan_expr(p, m->condition, &condition));
     if (aggregate && condition->kind == SC_A_CALL) {
         struct sc_ast_select having = *aggregate;
-        having.having = having.having ? SC_CALL(p, "and", having.having, condition) : SC_CALL(p, "and", condition, sc_tree_bool(p, true));
+        having.having = having.having ? SC_CALL(p, "and", having.having, condition)
+                                      : SC_CALL(p, "and", condition, sc_tree_bool(p, true));
         p->step->fallback = sc_tree_select(p, having);
     }
     *ret = sc_tree_filter(p, from, condition);
@@ -205,8 +206,8 @@ struct sc_error *sc_plan_deduplicate(struct sc_planner *p, const Connect__Dedupl
             sc_tree_add(p, &keys, x);
         sc_tree_add(p, &items, is_key[i] ? x : sc_tree_alias_as(p, SC_CALL(p, "first", x), &in.schema->fields[i]));
     }
-    struct sc_ast_rel *rel = keys.n ? sc_tree_group(p, in.rel, keys.v, keys.n, items.v, items.n)
-                                    : sc_tree_limit(p, in.rel, 1);
+    struct sc_ast_rel *rel =
+        keys.n ? sc_tree_group(p, in.rel, keys.v, keys.n, items.v, items.n) : sc_tree_limit(p, in.rel, 1);
     if (rel)
         rel->by_position = true;
     *ret = rel;

@@ -37,7 +37,27 @@ struct sc_error *sc_plan_alias_expr(struct sc_planner *p, const Connect__Express
 
 /* functions.c */
 struct sc_error *sc_plan_function(struct sc_planner *p, const Connect__Expression__UnresolvedFunction *m,
-                                  sc_tree_expr *ret);
+                                  const struct sc_ast_window *over, sc_tree_expr *ret);
+sc_tree_expr sc_plan_over(struct sc_planner *p, sc_tree_expr x, const struct sc_ast_window *over); /* NULL: x */
+
+/* template.c: a constant SQL expression with args[0] for :a, args[1] for :b and so on. "OVER w" becomes `over`, or
+ * nothing when that is NULL. */
+sc_tree_expr sc_tree_template(struct sc_planner *p, const char *sql, const struct sc_ast_window *over,
+                              const sc_tree_expr *args, size_t n);
+#define SC_TEMPLATE(p, sql, ...) sc_tree_template((p), (sql), NULL, SC_TREE_ARGS(__VA_ARGS__))
+
+/* columns.c: select() by names, as a client spells them; without names, the input itself. */
+struct sc_error *sc_plan_columns(struct sc_planner *p, const struct sc_plan_input *in, const char *const *names,
+                                 size_t n, struct sc_plan_input *ret);
+
+/* aggregates.c: the distinct values of a pivot's column as literals, in order. Runs a query. */
+struct sc_error *sc_plan_pivot_values(struct sc_planner *p, const struct sc_ast_rel *from, sc_tree_expr column,
+                                      struct sc_tree_list *ret);
+
+/* joins.c: gives the sides of a join plan IDs of their own, so that a column can be tied to one of them. False if a
+ * side is not analyzed yet. */
+bool sc_plan_name_sides(struct sc_planner *p, struct sc_ast_rel *join);
+sc_tree_expr sc_plan_of_side(struct sc_planner *p, sc_tree_expr column, const struct sc_ast_rel *side);
 
 /* conform.c: x, of type `from`, with the fields of its structs named and ordered as in `to`, at every level. Fields
  * that it lacks are null. The types of the leaves do not change. */

@@ -55,7 +55,8 @@ bool sc_tree_same_name(const struct sc_planner *p, struct sc_str x, struct sc_st
 
 /* ---- relations ---- */
 
-struct sc_ast_rel *sc_tree_rel(struct sc_planner *p, struct sc_ast_rel rel); /* a copy; what it refers to is not copied */
+struct sc_ast_rel *sc_tree_rel(struct sc_planner *p,
+                               struct sc_ast_rel rel); /* a copy; what it refers to is not copied */
 /* These two copy the structure but not its arrays, and take its members as optional: the noted error tells. */
 struct sc_ast_rel *sc_tree_select(struct sc_planner *p, struct sc_ast_select s);
 struct sc_ast_rel *sc_tree_query(struct sc_planner *p, struct sc_ast_query q);

@@ -212,6 +212,11 @@ static bool is_usual_escape(const struct sc_call *c, struct sc_str name) {
 
 const struct sc_label *sc_label_call(const struct sc_call *c) {
     struct sc_str name = c->ast->name.parts[c->ast->name.n - 1];
+    if (c->fn == SC_F_PRODUCT) { /* its argument is cast, which does not show */
+        const struct sc_label *arg = c->n ? c->args[0].label : NULL;
+        bool cast = arg && c->ast->args[0]->kind == SC_A_CAST && arg->n > 1 && arg->parts[1].sub;
+        return arg ? sc_label_of(c->f->an->a, "product(@)", cast ? arg->parts[1].sub : arg) : plain(c, name);
+    }
     if (c->ast->more && c->ast->more->nulls && (c->fn == SC_F_FIRST || c->fn == SC_F_LAST)) name = sc_str_c(sc_fn_info(c->fn)->name); /* whatever it was called */
     if (c->n >= 2 && sc_str_ieqc(name, "and")) return chain(c, "AND", 0, c->n);
     if (c->n >= 2 && sc_str_ieqc(name, "or")) return chain(c, "OR", 0, c->n);

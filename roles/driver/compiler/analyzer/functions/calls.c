@@ -307,6 +307,7 @@ static struct sc_error *scalar(struct sc_call *c, struct sc_str name, bool known
 
 struct sc_error *sc_an_call(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret) {
     if (!x->name.n) return sc_an_unsupported("IDENTIFIER() for functions", x->at);
+    if (sc_an_is_update_fields(x)) return sc_an_update_fields(f, x, ret);
     if (x->form == SC_FORM_KEYWORD && !x->n_args) { /* CURRENT_DATE may be a column */
         bool found;
         SC_TRY(sc_an_in_from(f, x, ret, &found));

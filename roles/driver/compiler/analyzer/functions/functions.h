@@ -31,6 +31,10 @@ struct sc_error *sc_an_type_collection(struct sc_call *c);
 struct sc_error *sc_an_uniform(struct sc_call *c);
 struct sc_error *sc_an_keys_behind(struct sc_call *c); /* of an array's elements, where they differ from these */
 
+/* ---- update_fields.c ---- */
+bool sc_an_is_update_fields(const struct sc_ast_expr *call);
+struct sc_error *sc_an_update_fields(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret);
+
 /* ---- geo.c ---- */
 struct sc_error *sc_an_type_geo(struct sc_call *c);
 
