@@ -46,8 +46,22 @@ static int dispatch(const char *name, int argc, char **argv) {
     return 2;
 }
 
+/* The subcommand that a link with the name of one of Spark's scripts stands for; NULL for any other name. */
+static char *linked_command(const char *program) {
+    static char links[][2][16] = {{"spark-submit", "submit"}, {"spark-sql", "sql"}, {"pyspark", "shell"}};
+    const char *slash = strrchr(program, '/');
+    for (size_t i = 0; i < SC_COUNTOF(links); i++)
+        if (!strcmp(slash ? slash + 1 : program, links[i][0])) return links[i][1];
+    return NULL;
+}
+
 int sparkc_main(int argc, char **argv) {
     hold_standard_places();
+    char *linked = argc ? linked_command(argv[0]) : NULL;
+    if (linked && (argc != 2 || strcmp(argv[1], "--version") != 0)) {
+        argv[0] = linked;
+        return dispatch(linked, argc, argv);
+    }
     if (argc < 2) {
         print_help(stderr);
         return 2;

@@ -1,10 +1,13 @@
 /* sparkc submit: runs an application with its driver in this process. */
 #include <dlfcn.h>
+#include <errno.h>
+#include <unistd.h>
 
 #include "cmd/api/application.h"
 #include "cmd/cmd.h"
 #include "cmd/api/statements.h"
 #include "cmd/interrupt.h"
+#include "cmd/python/launch.h"
 
 static int run_sql(const char *path, struct sc_conf *conf) {
     struct sc_client c = {.conf = *conf};
@@ -42,24 +45,41 @@ static int run_shared(int argc, char **argv, struct sc_conf *conf) {
     return e ? sc_cmd_fail(e) : status;
 }
 
+static int run_python(char **argv, const struct sc_app_flags *f, const char *remote) {
+    const char *slash = strrchr(argv[0], '/');
+    const struct sc_python_launch l = {.default_name = slash ? slash + 1 : argv[0], .remote = remote, .argv = argv};
+    if (access(argv[0], R_OK) == 0) return sc_cmd_fail(sc_python_exec(f, &l));
+    if (errno == ENOENT) return sc_cmd_fail(SC_ERR(PATH_NOT_FOUND, {"path", argv[0]}));
+    return sc_cmd_fail(SC_ERR(IO, {"action", "read"}, {"path", argv[0]}, {"reason", strerror(errno)}));
+}
+
 static bool ends_with(const char *path, const char *suffix) { return sc_str_ends(sc_str_c(path), sc_str_c(suffix)); }
 
 int sc_cmd_submit(int argc, char **argv) {
     struct sc_app_flags f = {0};
-    const char *verbose = NULL;
+    const char *verbose = NULL, *remote = NULL;
     const struct sc_opt own[] = {
         {"--verbose", "-v", NULL, NULL, "ignored: there is no launcher to debug", &verbose},
+        {"--remote", NULL, "URL", NULL, "Python only: use the Spark Connect server at sc://HOST:PORT", &remote},
         SC_APP_OPTIONS(f),
     };
     struct sc_opt opts[SC_COUNTOF(own) + SC_IGNORED_ROWS];
     sc_app_all_options(&f, own, SC_COUNTOF(own), opts);
+    sc_python_options(opts, SC_COUNTOF(opts));
     struct sc_conf conf = {0};
-    int first, status = sc_cmd_options_front(argc, argv, "[OPTIONS] APP.sql | APP.so [ARGUMENTS]", opts, SC_COUNTOF(opts), &first);
+    int first, status = sc_cmd_options_front(argc, argv, "[OPTIONS] APP.py [ARGUMENTS] | APP.sql | APP.so [ARGUMENTS]", opts, SC_COUNTOF(opts), &first);
     if (status >= 0) return status;
-    if (first == argc) return sc_cmd_usage(argv[0], "missing application (a .sql file or a shared object)");
+    if (first == argc) return sc_cmd_usage(argv[0], "missing application (a .py file, a .sql file or a shared object)");
     const char *app = argv[first];
-    if (!ends_with(app, ".sql") && !ends_with(app, ".so")) return sc_cmd_usage(argv[0], "'%s' is not a .sql file or a shared object (.so)", app);
+    bool python = ends_with(app, ".py");
+    if (ends_with(app, ".jar"))
+        return sc_cmd_usage(argv[0], "'%s' requires a JVM: start `sparkc connect` and run it with java and Spark's "
+                                     "Connect client (spark-connect-client-jvm)", app);
+    if (!python && !ends_with(app, ".sql") && !ends_with(app, ".so"))
+        return sc_cmd_usage(argv[0], "'%s' is not a .py file, a .sql file or a shared object (.so)", app);
+    if (remote && !python) return sc_cmd_usage(argv[0], "--remote applies to Python applications only");
     if (verbose) fputs("WARN: --verbose is ignored: there is no launcher to debug; SET lists the settings.\n", stderr);
+    if (python) return run_python(argv + first, &f, remote);
     struct sc_error *e = sc_app_flags_conf(&f, &conf);
     sc_interrupt_begin();
     status = e ? sc_cmd_fail(e) : ends_with(app, ".sql") ? run_sql(app, &conf) : run_shared(argc - first, argv + first, &conf);

@@ -63,6 +63,7 @@ that embed sparkc and for applications run by "sparkc submit".
 %config(noreplace) %{_sysconfdir}/default/sparkc
 %{_bindir}/sparkc
 %{_libdir}/libsparkc.so.*
+%{_prefix}/lib/sparkc
 %{_unitdir}/sparkc-*
 %{_sysusersdir}/sparkc.conf
 %{_tmpfilesdir}/sparkc.conf

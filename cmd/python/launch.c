@@ -1,0 +1,244 @@
+#include "launch.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/vec.h"
+#include "cmd/api/scratch.h"
+#include "python_files.h"
+
+#define CLEANUP_SIGNAL SIGUSR1 /* contrib/python/sparkc/launch.py sends it too */
+
+struct launch {
+    const struct sc_python_launch *options;
+    struct sc_arena mem;
+    struct sc_conf conf;
+    struct sc_scratch scratch;
+    char binary[PATH_MAX];
+    SC_VEC(const char *) argv;
+};
+
+static const struct {
+    enum sc_ignored_option id;
+    const char *option, *key, *help;
+} file_options[] = {
+    {SC_IGNORED_PY_FILES, "--py-files", "spark.submit.pyFiles", "Python only: .py, .zip or .egg files to import from"},
+    {SC_IGNORED_FILES, "--files", "spark.files", "Python only: files for SparkFiles.get on the driver"},
+};
+
+void sc_python_options(struct sc_opt *opts, size_t n) {
+    for (size_t i = 0; i < n; i++)
+        for (size_t j = 0; j < SC_COUNTOF(file_options); j++)
+            if (opts[i].name && !strcmp(opts[i].name, file_options[j].option))
+                opts[i].help = file_options[j].help;
+}
+
+static struct sc_error *failed(const char *action, const char *path) {
+    return SC_ERR(IO, {"action", action}, {"path", path}, {"reason", strerror(errno)});
+}
+
+/* ---- settings ---- */
+
+static struct sc_error *set(struct sc_conf *c, const char *key, const char *value, const char *source) {
+    return value ? sc_conf_set(c, sc_str_c(key), sc_str_c(value), source) : NULL;
+}
+
+static struct sc_error *resolve_settings(struct launch *l, const struct sc_app_flags *given) {
+    struct sc_app_flags flags = *given;
+    for (size_t i = 0; i < SC_COUNTOF(file_options); i++)
+        flags.ignored[file_options[i].id] = NULL;
+    SC_TRY(sc_app_flags_conf(&flags, &l->conf));
+    for (size_t i = 0; i < SC_COUNTOF(file_options); i++)
+        SC_TRY(set(&l->conf, file_options[i].key, given->ignored[file_options[i].id], file_options[i].option));
+    if (!sc_conf_str(&l->conf, SC_K_APP_NAME))
+        SC_TRY(set(&l->conf, "spark.app.name", l->options->default_name, "the application's name"));
+    return set(&l->conf, "spark.remote", l->options->remote, "--remote");
+}
+
+/* ---- the scratch directory ---- */
+
+static struct sc_error *make_scratch(struct launch *l) {
+    const char *dirs = sc_conf_str(&l->conf, SC_K_LOCAL_DIR);
+    struct sc_str first = sc_str_trim((struct sc_str){dirs, strcspn(dirs, ",")});
+    const char *parent = sc_arena_strndup(&l->mem, first.p, first.n);
+    char *absolute = sc_arena_alloc(&l->mem, PATH_MAX); /* the program may change its directory */
+    SC_TRY_ALLOC(parent);
+    SC_TRY_ALLOC(absolute);
+    if (!realpath(parent, absolute))
+        return failed("create a directory in spark.local.dir", parent);
+    if (strchr(absolute, ':'))
+        return SC_ERR(IO, {"action", "unpack Python files in spark.local.dir"}, {"path", absolute},
+                      {"reason", "PYTHONPATH cannot hold a path with a colon"});
+    return sc_scratch_make(&l->mem, absolute, &l->scratch);
+}
+
+static struct sc_error *write_file(struct launch *l, const char *name, const void *bytes, size_t n) {
+    char *path = sc_arena_printf(&l->mem, "%s/%s", l->scratch.path, name);
+    SC_TRY_ALLOC(path);
+    for (char *slash = path + strlen(l->scratch.path); (slash = strchr(slash + 1, '/')); *slash = '/') {
+        *slash = 0;
+        if (mkdir(path, 0700) && errno != EEXIST)
+            return failed("create", path);
+    }
+    FILE *f = fopen(path, "wxe");
+    if (!f)
+        return failed("create", path);
+    bool written = !n || fwrite(bytes, 1, n, f) == n;
+    return fclose(f) == 0 && written ? NULL : failed("write", path);
+}
+
+/* Settings may be secrets, so they travel in a file: keys and values, each followed by a NUL. */
+static struct sc_error *write_settings(struct launch *l) {
+    struct sc_buf text = {0};
+    for (uint32_t i = 0; i < l->conf.values.n; i++) {
+        const struct sc_map_entry *setting = &l->conf.values.entries[i];
+        if (!setting->value)
+            continue;
+        sc_put_bytes(&text, setting->key.p, setting->key.n);
+        sc_put_u8(&text, 0);
+        sc_put_bytes(&text, setting->value, strlen(setting->value) + 1);
+    }
+    struct sc_error *e = text.failed ? sc_error_no_memory() : write_file(l, "settings", text.p, text.n);
+    sc_buf_free(&text);
+    return e;
+}
+
+static struct sc_error *unpack(struct launch *l) {
+    for (size_t i = 0; i < SC_COUNTOF(python_files); i++)
+        SC_TRY(write_file(l, python_files[i].path, python_files[i].text, strlen(python_files[i].text)));
+    return write_settings(l);
+}
+
+/* All signals are blocked. It keeps standard error open, so that whoever reads that to its end finds nothing left. */
+static _Noreturn void clean_up_after(pid_t parent, struct sc_scratch *scratch) {
+    sigset_t wanted;
+    sigemptyset(&wanted);
+    sigaddset(&wanted, CLEANUP_SIGNAL);
+    (void)setsid(); /* a SIGKILL for the process group must not reach it */
+    (void)prctl(PR_SET_PDEATHSIG, CLEANUP_SIGNAL);
+    close(STDIN_FILENO);
+    close(STDOUT_FILENO);
+    for (siginfo_t info; getppid() == parent;)
+        if (sigwaitinfo(&wanted, &info) > 0 && info.si_pid == parent)
+            break;
+    sc_scratch_remove(scratch, false);
+    _exit(0);
+}
+
+static struct sc_error *start_cleanup(struct launch *l, pid_t *ret) {
+    sigset_t all, before;
+    pid_t parent = getpid();
+    sigfillset(&all);
+    sigprocmask(SIG_SETMASK, &all, &before);
+    *ret = fork();
+    if (*ret == 0)
+        clean_up_after(parent, &l->scratch);
+    struct sc_error *e = *ret < 0 ? failed("start a process to remove", l->scratch.path) : NULL;
+    sigprocmask(SIG_SETMASK, &before, NULL);
+    return e;
+}
+
+/* ---- the interpreter ---- */
+
+static const char *variable(const char *name) {
+    const char *value = getenv(name);
+    return value && *value ? value : NULL;
+}
+
+/* In Spark's order. NULL: out of memory. */
+static const char *find_interpreter(struct launch *l) {
+    const char *chosen[] = {sc_conf_get(&l->conf, "spark.pyspark.driver.python"),
+                            sc_conf_get(&l->conf, "spark.pyspark.python"), variable("PYSPARK_DRIVER_PYTHON"),
+                            variable("PYSPARK_PYTHON")};
+    for (size_t i = 0; i < SC_COUNTOF(chosen); i++)
+        if (chosen[i])
+            return chosen[i];
+    /* Installed from a wheel, the binary uses the virtual environment that it is in, activated or not. */
+    int n = (int)(strrchr(l->binary, '/') - l->binary);
+    const char *marker = sc_arena_printf(&l->mem, "%.*s/../pyvenv.cfg", n, l->binary);
+    if (!marker)
+        return NULL;
+    return access(marker, F_OK) ? "python3" : sc_arena_printf(&l->mem, "%.*s/python3", n, l->binary);
+}
+
+static struct sc_error *add_argument(struct launch *l, const char *word) {
+    SC_TRY_ALLOC(word);
+    SC_TRY_ALLOC(sc_vec_push(&l->mem, &l->argv, word));
+    return NULL;
+}
+
+static struct sc_error *add_shell_arguments(struct launch *l) {
+    const char *options = variable("PYSPARK_DRIVER_PYTHON_OPTS"), *slash = strrchr(l->argv.v[0], '/');
+    bool plain = sc_str_starts(sc_str_c(slash ? slash + 1 : l->argv.v[0]), SC_STR("python"));
+    if (plain && l->options->ipython) {
+        SC_TRY(add_argument(l, "-m"));
+        SC_TRY(add_argument(l, "IPython"));
+    } else if (plain && !options) {
+        SC_TRY(add_argument(l, "-iq")); /* without -i, piped input would not get the session */
+    }
+    for (const char *p = options; p && *(p += strspn(p, " \t")); p += strcspn(p, " \t"))
+        SC_TRY(add_argument(l, sc_arena_strndup(&l->mem, p, strcspn(p, " \t"))));
+    return NULL;
+}
+
+static struct sc_error *make_arguments(struct launch *l) {
+    SC_TRY(add_argument(l, find_interpreter(l)));
+    if (!l->options->argv)
+        SC_TRY(add_shell_arguments(l));
+    for (char **word = l->options->argv; word && *word; word++)
+        SC_TRY(add_argument(l, *word));
+    const char *end = NULL;
+    SC_TRY_ALLOC(sc_vec_push(&l->mem, &l->argv, end));
+    return NULL;
+}
+
+static struct sc_error *export(const char *name, const char *value, bool overwrite) {
+    return value && !setenv(name, value, overwrite) ? NULL : sc_error_no_memory();
+}
+
+static struct sc_error *make_environment(struct launch *l, pid_t cleanup) {
+    const char *dir = l->scratch.path, *path = variable("PYTHONPATH"), *startup = variable("PYTHONSTARTUP");
+    path = sc_arena_printf(&l->mem, "%s/site:%s%s%s", dir, dir, path ? ":" : "", path ? path : "");
+    SC_TRY(export("PYTHONPATH", path, true));
+    SC_TRY(export("SPARKC_BINARY", l->binary, true));
+    SC_TRY(export("SPARKC_LAUNCH_DIR", dir, true));
+    SC_TRY(export("SPARKC_CLEANUP_PID", sc_arena_printf(&l->mem, "%d", (int)cleanup), true));
+    SC_TRY(export("PYTHONHASHSEED", "0", false)); /* both as spark-submit does */
+    SC_TRY(export("PYTHONUNBUFFERED", "YES", false));
+    if (l->options->argv)
+        return NULL;
+    SC_TRY(export("OLD_PYTHONSTARTUP", startup ? startup : "", true));
+    return export("PYTHONSTARTUP", sc_arena_printf(&l->mem, "%s/site/sparkc_startup.py", dir), true);
+}
+
+static struct sc_error *become_python(struct launch *l, const struct sc_app_flags *flags, pid_t *ret_cleanup) {
+    if (!realpath("/proc/self/exe", l->binary))
+        return failed("resolve", "/proc/self/exe");
+    SC_TRY(resolve_settings(l, flags));
+    SC_TRY(make_arguments(l));
+    SC_TRY(make_scratch(l));
+    SC_TRY(start_cleanup(l, ret_cleanup));
+    SC_TRY(unpack(l));
+    SC_TRY(make_environment(l, *ret_cleanup));
+    execvp(l->argv.v[0], (char *const *)(uintptr_t)l->argv.v);
+    return SC_ERR(IO, {"action", "run"}, {"path", l->argv.v[0]},
+                  {"reason", SC_F("%s; set PYSPARK_PYTHON to a Python that has pyspark", strerror(errno))});
+}
+
+struct sc_error *sc_python_exec(const struct sc_app_flags *flags, const struct sc_python_launch *options) {
+    struct launch l = {.options = options, .scratch = {.lock = -1}};
+    pid_t cleanup = -1;
+    struct sc_error *e = become_python(&l, flags, &cleanup);
+    if (cleanup > 0 && !kill(cleanup, SIGKILL))
+        (void)waitpid(cleanup, NULL, 0);
+    sc_scratch_remove(&l.scratch, false);
+    sc_conf_free(&l.conf);
+    sc_arena_free(&l.mem);
+    return e;
+}

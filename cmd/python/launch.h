@@ -1,0 +1,22 @@
+/* Runs Python with PySpark bound to this binary.
+ *
+ * The process becomes Python, so exit status, signals and the terminal need no forwarding. A child process waits for
+ * it to end, however it does, and removes the scratch directory. */
+#ifndef SC_CMD_PYTHON_LAUNCH_H
+#define SC_CMD_PYTHON_LAUNCH_H
+
+#include "cmd/api/application.h"
+
+struct sc_python_launch {
+    const char *default_name; /* of the application */
+    const char *remote;       /* --remote; NULL: not given */
+    bool ipython;             /* for the shell */
+    char **argv;              /* the program and its arguments, NULL-terminated; NULL: the shell */
+};
+
+/* Rewrites the help of those rows of ignored.def that act for Python. */
+void sc_python_options(struct sc_opt *opts, size_t n);
+/* Returns only on failure. The process must not have started threads. */
+struct sc_error *sc_python_exec(const struct sc_app_flags *flags, const struct sc_python_launch *l);
+
+#endif

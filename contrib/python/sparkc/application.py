@@ -1,0 +1,174 @@
+"""The running application: one server, its sessions, and the job properties of each thread. A process has at most one."""
+
+from __future__ import annotations
+
+import atexit
+import contextlib
+import gc
+import os
+import sys
+import threading
+import time
+import weakref
+from collections.abc import Iterator, Mapping
+from typing import TYPE_CHECKING
+
+from . import files, launch
+from .server import Server
+
+if TYPE_CHECKING:
+    from .context import SparkContext
+    from .session import SparkSession
+
+QUIET_LEVELS = ("ERROR", "FATAL", "OFF")
+JOB_GROUP, JOB_TAGS = "spark.jobGroup.id", "spark.job.tags"
+# They choose between PySpark's clients; the engine has no use for them.
+CLIENT_SETTINGS = ("spark.remote", "spark.api.mode")
+
+lock = threading.RLock()
+_current: Application | None = None
+
+
+class _ThreadState(threading.local):
+    def __init__(self) -> None:
+        self.properties: dict[str, str] = {}
+
+
+def group_tag(group: str) -> str:
+    """A job group is a tag of Spark Connect, which cannot hold a comma."""
+    return "sparkc-group-" + group.encode().hex()
+
+
+@contextlib.contextmanager
+def _without_collection() -> Iterator[None]:
+    """Importing pandas creates many objects and no garbage; searching for some takes a tenth of the time."""
+    enabled = gc.isenabled()
+    gc.disable()
+    try:
+        yield
+    finally:
+        if enabled:
+            if not gc.get_freeze_count():  # moves everything to the oldest generation without visiting it
+                gc.freeze()
+                gc.unfreeze()
+            gc.enable()
+
+
+class Application:
+    def __init__(self, options: Mapping[str, str]) -> None:
+        self.settings = {"spark.app.name": "pyspark-shell", **launch.settings(), **options}
+        self.start_time_ms = int(time.time() * 1000)
+        self.thread = _ThreadState()
+        self.sessions: weakref.WeakSet[SparkSession] = weakref.WeakSet()
+        self.checkpoint_dir: str | None = None
+        self.has_public_session = False
+        self.context: SparkContext | None = None
+        files.add_from_settings(options)
+        self._start()
+
+    def _start(self) -> None:
+        self.server = Server({k: v for k, v in self.settings.items() if k not in CLIENT_SETTINGS})
+        self.server.shows_warnings = self.settings.get("spark.log.level", "").upper() not in QUIET_LEVELS
+        try:
+            with _without_collection():
+                from .session import SparkSession
+            self.server.wait_ready()
+            self.session = SparkSession.connect(self)
+        except BaseException:
+            self.server.stop()
+            raise
+
+    def _stop(self) -> None:
+        for session in list(self.sessions):
+            session.disconnect()
+        self.server.stop()
+
+    def _restart(self, options: Mapping[str, str]) -> None:
+        shows_warnings = self.server.shows_warnings
+        self._stop()
+        self.settings.update(options)
+        self._start()
+        self.server.shows_warnings = shows_warnings
+        if self.checkpoint_dir:
+            self.session.conf.set("spark.checkpoint.dir", self.checkpoint_dir)
+
+    def default_session(self, options: Mapping[str, str]) -> SparkSession:
+        """As in Spark, static SQL settings act until the first session exists, also after a SparkContext."""
+        if self.has_public_session:
+            self.apply(self.session, options)
+        elif changed := {k: v for k, v in options.items() if self.settings.get(k) != v}:
+            static = {k: v for k, v in changed.items() if k.startswith("spark.sql.") and not self._is_modifiable(k)}
+            if static:
+                self._restart(static)
+            self.apply(self.session, changed)
+        self.has_public_session = True
+        self.session.activate()
+        return self.session
+
+    def _is_modifiable(self, key: str) -> bool:
+        return bool(self.session.conf.isModifiable(key))
+
+    def apply(self, session: SparkSession, options: Mapping[str, str]) -> None:
+        """Sets those of a builder's options that can still change."""
+        from pyspark.errors import AnalysisException
+
+        refused = [k for k in ("spark.master",) if k in options]
+        for key, value in options.items():
+            if key not in ("spark.master", "spark.app.name", *CLIENT_SETTINGS):
+                try:
+                    session.conf.set(key, value)
+                except AnalysisException as error:
+                    if "CANNOT_MODIFY" not in str(error):
+                        raise
+                    refused.append(key)
+        refused = [key for key in refused if options[key] != self.settings.get(key)]
+        if refused and self.server.shows_warnings:
+            print(f"WARN: The session already exists, so these are ignored: {', '.join(refused)}.", file=sys.stderr)
+
+    def tags(self) -> list[str]:
+        """Of the queries that this thread starts."""
+        properties = self.thread.properties
+        tags = properties[JOB_TAGS].split(",") if properties.get(JOB_TAGS) else []
+        return [*tags, group_tag(properties[JOB_GROUP])] if JOB_GROUP in properties else tags
+
+    def stop(self) -> None:
+        global _current
+        with lock:
+            if _current is self:
+                _current = None
+                self._stop()
+
+
+def current() -> Application | None:
+    """None also when its server has died."""
+    application = _current
+    return application if application and application.server.is_running else None
+
+
+def get_or_start(options: Mapping[str, str]) -> Application:
+    global _current
+    with lock:
+        if running := current():
+            return running
+        _stop_current()
+        _current = Application(options)
+        return _current
+
+
+@atexit.register
+def _stop_current() -> None:
+    if _current:
+        _current.stop()
+
+
+def _after_fork() -> None:
+    global _current, lock
+    lock = threading.RLock()
+    if _current:
+        _current.server.disown()
+        _inherited.append(_current)
+        _current = None
+
+
+_inherited: list[Application] = []  # never finalized in a forked child: their connections are the parent's
+os.register_at_fork(after_in_child=_after_fork)

@@ -1,0 +1,171 @@
+"""Points the entrances of classic PySpark at sparkc: the builder, SparkContext, SQLContext and SparkFiles.
+
+This runs right after `import pyspark`, and does not import the Connect client: the server starts while that loads.
+"""
+
+from __future__ import annotations
+
+import functools
+import sys
+import types
+from collections.abc import Callable, Mapping
+from typing import Any
+
+import pyspark
+import pyspark.util
+from pyspark.sql import HiveContext, SparkSession, SQLContext
+
+from . import application as applications
+from . import launch
+from .context import SparkContext, SparkFiles, StockContext
+from .errors import error
+
+HIVE = {"spark.sql.catalogImplementation": "hive"}
+
+
+def _options(builder: Any) -> dict[str, str]:
+    options = {key: value for key, value in builder._options.items() if value is not None}
+    if options.get("spark.remote", "").startswith("local"):
+        options["spark.master"] = options.pop("spark.remote")
+    return options
+
+
+def _remote_builder(options: Mapping[str, str]) -> Any:
+    """The stock Connect builder if the program asks for a server by its address, or else None."""
+    url = options.get("spark.remote") or launch.settings().get("spark.remote", "")
+    if not url.startswith("sc://"):
+        return None
+    from pyspark.sql.connect.session import SparkSession as ConnectSession
+
+    return ConnectSession.builder.config(map={**launch.settings(), **options})
+
+
+def _default_session(options: Mapping[str, str]) -> Any:
+    with applications.lock:
+        application = applications.get_or_start(options)
+        active = SparkSession.getActiveSession()
+        if active is not application.session and active in application.sessions:
+            application.apply(active, options)
+            return active
+        return application.default_session(options)
+
+
+def _get_or_create(builder: Any) -> Any:
+    options = _options(builder)
+    remote = _remote_builder(options)
+    return remote.getOrCreate() if remote else _default_session(options)
+
+
+def _create(builder: Any) -> Any:
+    options = _options(builder)
+    if remote := _remote_builder(options):
+        return remote.create()
+    with applications.lock:
+        application = applications.get_or_start(options)
+        if not application.has_public_session:
+            return application.default_session(options)
+        session = application.session.newSession()
+        application.apply(session, options)
+        return session
+
+
+def _new_session(cls: type, sparkContext: Any, jsparkSession: None = None, options: Any = None) -> Any:
+    if not isinstance(sparkContext, SparkContext) or sparkContext._application is not applications.current():
+        raise error("PySparkRuntimeError", "SESSION_OR_CONTEXT_NOT_EXISTS", "The SparkContext is not running.")
+    return _default_session(options or {})
+
+
+class _ActiveContext:
+    """SparkContext._active_spark_context, which libraries read."""
+
+    def __get__(self, instance: object, owner: type) -> SparkContext | None:
+        application = applications.current()
+        return SparkContext.of(application) if application else None
+
+
+def _add_module(name: str, cls: type) -> None:
+    module = sys.modules[f"pyspark.{name}"] = types.ModuleType(f"pyspark.{name}")
+    setattr(module, cls.__name__, cls)
+    setattr(pyspark, name, module)
+    setattr(pyspark, cls.__name__, cls)
+
+
+def _patch_context() -> None:
+    if StockContext is object:
+        SparkContext._active_spark_context = _ActiveContext()
+        _add_module("context", SparkContext)
+        _add_module("files", SparkFiles)
+        pyspark.SQLContext, pyspark.HiveContext = SQLContext, HiveContext
+        return
+    # The classes keep their identity, since the program may have imported them already.
+    StockContext.__new__ = staticmethod(lambda cls, *args, **kwargs: object.__new__(SparkContext))
+    StockContext.getOrCreate = SparkContext.getOrCreate
+    StockContext.setSystemProperty = SparkContext.setSystemProperty
+    StockContext._active_spark_context = _ActiveContext()
+    pyspark.SparkFiles.getRootDirectory = staticmethod(SparkFiles.getRootDirectory)
+
+
+def _patch_sql_context() -> None:
+    """Replaces the methods that call the JVM; the others delegate to the session already."""
+
+    def __init__(self: Any, sparkContext: Any, sparkSession: Any = None, *jvm_context: None) -> None:
+        self._sc = sparkContext
+        options = HIVE if isinstance(self, HiveContext) else {}
+        self.sparkSession = sparkSession or SparkSession(sparkContext, options=options)
+
+    def tables(self: Any, dbName: str | None = None) -> Any:
+        return self.sparkSession.sql("SHOW TABLES" + (f" IN `{dbName.replace('`', '``')}`" if dbName else ""))
+
+    def from_catalog(name: str) -> Callable[..., Any]:
+        return lambda self, *args, **kwargs: getattr(self.sparkSession.catalog, name)(*args, **kwargs)
+
+    SQLContext.__init__ = HiveContext.__init__ = __init__
+    SQLContext.getOrCreate = classmethod(lambda cls, sc=None: cls(sc or SparkContext.getOrCreate()))
+    SQLContext.tables = tables
+    SQLContext.tableNames = lambda self, dbName=None: [row.tableName for row in tables(self, dbName).collect()]
+    for name in ("cacheTable", "uncacheTable", "clearCache"):
+        setattr(SQLContext, name, from_catalog(name))
+    HiveContext.refreshTable = from_catalog("refreshTable")
+
+
+def _inheriting(target: Callable[..., Any]) -> Callable[..., Any]:
+    """`target` with this thread's job group and other local properties."""
+    application = applications.current()
+    if application is None:
+        return target
+    properties = dict(application.thread.properties)
+
+    @functools.wraps(target)
+    def run(*args: Any, **kwargs: Any) -> Any:
+        application.thread.properties = dict(properties)
+        return target(*args, **kwargs)
+
+    return run
+
+
+def _patch_threads() -> None:
+    """Over Connect these require a session, and do not know of local properties."""
+    decorator, initialize = pyspark.inheritable_thread_target, pyspark.InheritableThread.__init__
+
+    @functools.wraps(decorator)
+    def inheritable_thread_target(f: Any) -> Any:
+        if callable(f):
+            return _inheriting(f)
+        with_tags = decorator(f)
+        return lambda target: _inheriting(with_tags(target))
+
+    def __init__(self: Any, target: Callable[..., Any], *args: Any, session: Any = None, **kwargs: Any) -> None:
+        session = session or SparkSession.builder.getOrCreate()
+        initialize(self, _inheriting(target), *args, session=session, **kwargs)
+
+    pyspark.inheritable_thread_target = pyspark.util.inheritable_thread_target = inheritable_thread_target
+    pyspark.InheritableThread.__init__ = __init__
+
+
+def patch() -> None:
+    SparkSession.Builder.getOrCreate = _get_or_create
+    SparkSession.Builder.create = _create
+    SparkSession.__new__ = staticmethod(_new_session)
+    _patch_context()
+    _patch_sql_context()
+    _patch_threads()

@@ -1,0 +1,147 @@
+"""PySpark's Connect client, fitted to a private server on the same machine.
+
+The connection cannot break while the server lives, so there are no retries and no reattachable executions. Nobody
+else can change the session's settings, so they are read once.
+"""
+
+from __future__ import annotations
+
+import atexit
+import contextlib
+import re
+import uuid
+from collections import deque
+from typing import TYPE_CHECKING, Any
+
+import grpc
+from pyspark.sql.connect.client import DefaultChannelBuilder, SparkConnectClient
+
+if TYPE_CHECKING:
+    from .application import Application
+
+# Kept plans are released when their weights reach this.
+RELEASE_WEIGHT = 128
+CACHED_READS_MAX = 1024
+READS = ("get", "get_with_default", "get_option", "is_modifiable")
+# Statements that begin with WITH or FROM may be inserts.
+QUERY = re.compile(r"[\s(]*(select|values|table)\b", re.IGNORECASE)
+
+
+class _Channel(DefaultChannelBuilder):  # type: ignore[misc]
+    """Sends the token as plain metadata: gRPC's call credentials would start a thread for every call."""
+
+    def __init__(self, port: int, token: str, session_id: str | None) -> None:
+        options = [("grpc.enable_http_proxy", 0), ("grpc.enable_retries", 0), ("SingleThreadedUnaryStream", 1)]
+        super().__init__(f"sc://127.0.0.1:{port}", channelOptions=options)
+        self._metadata = [("authorization", f"Bearer {token}")]
+        if session_id:
+            self.set(self.PARAM_SESSION_ID, session_id)
+
+    def metadata(self) -> list[tuple[str, str]]:
+        return self._metadata
+
+    def toChannel(self) -> Any:
+        return self._insecure_channel(self.endpoint)
+
+
+def _is_query(command: Any) -> bool:
+    if not command.HasField("sql_command"):
+        return False
+    relation = command.sql_command.input
+    if relation.HasField("with_relations"):
+        relation = relation.with_relations.root
+    return QUERY.match(relation.sql.query) is not None
+
+
+class Client(SparkConnectClient):  # type: ignore[misc]
+    def __init__(self, application: Application, session_id: str | None = None) -> None:
+        server = application.server
+        super().__init__(_Channel(server.port, server.token, session_id), use_reattachable_execute=False)
+        self.application = application
+        self.server = server
+        self.set_retry_policies([])
+        self._plan_compression_threshold, self._plan_compression_algorithm = -1, "NONE"
+        self._reads: dict[bytes, Any] = {}
+        self._collected: deque[tuple[str, int]] = deque()
+        self._unreleased: deque[str] = deque()
+        self._unreleased_weight = 0
+        for name in ("_on_exit", "_cleanup_ml_cache", "_cleanup_ml"):  # the server ends with the process
+            if handler := getattr(self, name, None):
+                atexit.unregister(handler)
+
+    # ---- settings ----
+
+    def config(self, operation: Any) -> Any:
+        if operation.WhichOneof("op_type") not in READS:
+            try:
+                return super().config(operation)
+            finally:
+                self._reads = {}
+        # A read that overlaps a change goes to the dictionary that the change discards.
+        reads, key = self._reads, operation.SerializeToString()
+        result = None if self.is_closed else reads.get(key)
+        if result is None:
+            result = super().config(operation)
+            if len(reads) < CACHED_READS_MAX:
+                reads[key] = result
+        return result
+
+    def execute_command(self, command: Any, observations: Any = None) -> Any:
+        if _is_query(command):  # the server would only send it back; its DataFrame is analyzed next
+            return None, {}, None
+        try:
+            return super().execute_command(command, observations)
+        finally:
+            if command.HasField("sql_command"):
+                self._reads = {}
+
+    # ---- requests ----
+
+    def _execute_plan_request_with_metadata(self, *args: Any, **kwargs: Any) -> Any:
+        request = super()._execute_plan_request_with_metadata(*args, **kwargs)
+        request.tags.extend(self.application.tags())
+        if not request.operation_id:  # Ctrl-C interrupts by it
+            request.operation_id = str(uuid.uuid4())
+        return request
+
+    def _handle_error(self, error: Exception, *args: Any, **kwargs: Any) -> None:
+        broken = isinstance(error, grpc.RpcError) and error.code() == grpc.StatusCode.UNAVAILABLE
+        if broken and (failure := self.server.failure()):
+            self._closed = True
+            raise failure from None
+        super()._handle_error(error, *args, **kwargs)
+
+    def analyze(self, method: str, relation: Any) -> Any:
+        """The raw answer of AnalyzePlan."""
+        request = self._analyze_plan_request_with_metadata()
+        getattr(request, method).plan.root.CopyFrom(relation)
+        try:
+            return getattr(self._stub.AnalyzePlan(request, metadata=self._builder.metadata()), method)
+        except grpc.RpcError as error:
+            self._handle_error(error)
+
+    # ---- kept plans ----
+
+    def release_later(self, relation_id: str, weight: int) -> None:
+        """Safe inside the garbage collector: it takes no lock and makes no call."""
+        self._collected.append((relation_id, weight))
+
+    def release_collected(self) -> None:
+        """Threads may race here: the weight is then approximate, and each ID is still released once."""
+        with contextlib.suppress(IndexError):
+            while self._collected:
+                relation_id, weight = self._collected.popleft()
+                self._unreleased.append(relation_id)
+                self._unreleased_weight += weight
+        if self._unreleased_weight < RELEASE_WEIGHT:
+            return
+        self._unreleased_weight = 0
+        ids = []
+        with contextlib.suppress(IndexError):
+            while True:
+                ids.append(self._unreleased.popleft())
+        request = super()._execute_plan_request_with_metadata()
+        request.ClearField("tags")
+        request.plan.command.remove_cached_remote_relation_command.relation.relation_id = ",".join(ids)
+        with contextlib.suppress(grpc.RpcError):  # the caller's own request follows, and reports a broken connection
+            list(self._stub.ExecutePlan(request, metadata=self._builder.metadata()))

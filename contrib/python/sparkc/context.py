@@ -1,0 +1,254 @@
+"""SparkContext, with what DataFrame programs use of it."""
+
+from __future__ import annotations
+
+import getpass
+import os
+import re
+from collections.abc import Callable, Iterable
+from typing import Any
+
+import pyspark
+
+from . import application as applications
+from . import files
+from .application import JOB_GROUP, JOB_TAGS, QUIET_LEVELS, Application, group_tag
+from .errors import error, no_jvm, no_rdds, unsupported
+
+LOG_LEVELS = ("ALL", "TRACE", "DEBUG", "INFO", "WARN", *QUIET_LEVELS)
+RDD_METHODS = """
+    accumulator binaryFiles binaryRecords broadcast dump_profiles emptyRDD hadoopFile hadoopRDD newAPIHadoopFile
+    newAPIHadoopRDD parallelize pickleFile range runJob sequenceFile show_profiles statusTracker textFile union
+    wholeTextFiles
+""".split()
+
+# pyspark-client has no such class.
+StockContext: Any = getattr(pyspark, "SparkContext", object)
+
+
+class SparkContext(StockContext):  # type: ignore[misc]
+    """A view of the running application."""
+
+    _application: Application
+
+    def __init__(
+        self,
+        master: str | None = None,
+        appName: str | None = None,
+        sparkHome: str | None = None,
+        pyFiles: Iterable[str] | None = None,
+        environment: dict[str, str] | None = None,
+        batchSize: int = 0,
+        serializer: object = None,
+        conf: Any = None,
+        **others: object,
+    ) -> None:
+        """`batchSize` and `serializer` apply to RDDs only."""
+        if given := [name for name, value in others.items() if value is not None]:
+            raise unsupported(f"SparkContext({given[0]}=...)", "Remove the argument.")
+        options = dict(conf.getAll()) if conf else {}
+        named = {"spark.master": master, "spark.app.name": appName, "spark.home": sparkHome}
+        options.update({key: value for key, value in named.items() if value})
+        options.update({f"spark.executorEnv.{name}": value for name, value in (environment or {}).items()})
+        with applications.lock:
+            if running := applications.current():
+                raise ValueError(f"Cannot run multiple SparkContexts at once; existing {self.of(running)!r}")
+            self._attach(applications.get_or_start(options))
+        for path in pyFiles or []:
+            self.addPyFile(path)
+
+    def _attach(self, application: Application) -> None:
+        self._application = application
+        application.context = self
+
+    @staticmethod
+    def of(application: Application) -> SparkContext:
+        if application.context is None:
+            object.__new__(SparkContext)._attach(application)
+        assert application.context
+        return application.context
+
+    @classmethod
+    def getOrCreate(cls, conf: Any = None) -> SparkContext:
+        return cls.of(applications.get_or_start(dict(conf.getAll()) if conf else {}))
+
+    def stop(self) -> None:
+        self._application.stop()
+
+    def __enter__(self) -> SparkContext:
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.stop()
+
+    def __repr__(self) -> str:
+        return f"<SparkContext master={self.master} appName={self.appName}>"
+
+    def _repr_html_(self) -> str:
+        return self._application.session._repr_html_()
+
+    def __getattribute__(self, name: str) -> Any:
+        if name in ("_jsc", "_jvm", "_gateway"):  # the class has them as None
+            raise no_jvm(name)
+        return object.__getattribute__(self, name)
+
+    # ---- facts ----
+
+    def _setting(self, key: str) -> str | None:
+        value: str | None = self._application.session.conf.get(key, None)
+        return value
+
+    @property
+    def appName(self) -> str:
+        return self._application.settings["spark.app.name"]
+
+    @property
+    def master(self) -> str:
+        return self._application.settings.get("spark.master") or self._setting("spark.master") or "local[*]"
+
+    @property
+    def version(self) -> str:
+        return str(self._application.session.version)
+
+    @property
+    def applicationId(self) -> str:
+        return str(self._application.session.conf.get("spark.app.id"))
+
+    @property
+    def startTime(self) -> int:
+        return self._application.start_time_ms
+
+    @property
+    def uiWebUrl(self) -> str | None:
+        return self._setting("spark.driver.appUIAddress")
+
+    @property
+    def resources(self) -> dict[str, Any]:
+        return dict(self._application.session.client._resources())
+
+    @property
+    def defaultParallelism(self) -> int:
+        """spark.default.parallelism, or else the local slots, or else the cores that the settings request."""
+        if configured := self._setting("spark.default.parallelism"):
+            return int(configured)
+        if local := re.match(r"local(?:\[(\d+|\*))?", self.master):
+            return len(os.sched_getaffinity(0)) if local[1] == "*" else int(local[1] or 1)
+        cores = int(self._setting("spark.executor.instances") or 1) * int(self._setting("spark.executor.cores") or 1)
+        return max(2, int(self._setting("spark.cores.max") or cores))
+
+    @property
+    def defaultMinPartitions(self) -> int:
+        return min(self.defaultParallelism, 2)
+
+    def sparkUser(self) -> str:
+        return os.environ.get("SPARK_USER") or getpass.getuser()
+
+    def getConf(self) -> Any:
+        settings = {**self._application.session.conf.getAll, **self._application.settings}
+        return pyspark.SparkConf().setAll(list(settings.items())).setMaster(self.master)
+
+    @property
+    def _conf(self) -> Any:
+        return self.getConf()
+
+    def setLogLevel(self, logLevel: str) -> None:
+        """The engine logs only warnings and errors; ERROR, FATAL and OFF silence the warnings."""
+        if logLevel.upper() not in LOG_LEVELS:
+            message = f"The log level '{logLevel}' is not one of {', '.join(LOG_LEVELS)}."
+            raise error("IllegalArgumentException", "INVALID_LOG_LEVEL", message)
+        self._application.server.shows_warnings = logLevel.upper() not in QUIET_LEVELS
+
+    # ---- files ----
+
+    def setCheckpointDir(self, dirName: str) -> None:
+        directory = os.fspath(dirName) if ":" in os.fspath(dirName) else os.path.abspath(dirName)
+        for session in list(self._application.sessions):
+            session.conf.set("spark.checkpoint.dir", directory)
+        self._application.checkpoint_dir = directory
+
+    def getCheckpointDir(self) -> str | None:
+        return self._setting("spark.checkpoint.dir")
+
+    def addFile(self, path: str, recursive: bool = False) -> None:
+        files.add(os.fspath(path), recursive)
+
+    def addPyFile(self, path: str) -> None:
+        files.add_python(os.fspath(path))
+
+    @property
+    def listFiles(self) -> list[str]:
+        return [f"file:{path}" for path in files.added.values()]
+
+    # ---- job groups and tags: of the calling thread ----
+
+    def setLocalProperty(self, key: str, value: str | None) -> None:
+        if value is None:
+            self._application.thread.properties.pop(key, None)
+        else:
+            self._application.thread.properties[key] = value
+
+    def getLocalProperty(self, key: str) -> str | None:
+        return self._application.thread.properties.get(key)
+
+    def setJobDescription(self, value: str | None) -> None:
+        self.setLocalProperty("spark.job.description", value)
+
+    def setInterruptOnCancel(self, interruptOnCancel: bool) -> None:
+        """Tasks are interrupted in either case."""
+        self.setLocalProperty("spark.job.interruptOnCancel", str(interruptOnCancel).lower())
+
+    def setJobGroup(self, groupId: str | None, description: str | None, interruptOnCancel: bool = False) -> None:
+        self.setLocalProperty(JOB_GROUP, groupId)
+        self.setJobDescription(description)
+        self.setInterruptOnCancel(interruptOnCancel)
+
+    def getJobTags(self) -> set[str]:
+        return set(filter(None, (self.getLocalProperty(JOB_TAGS) or "").split(",")))
+
+    def addJobTag(self, tag: str) -> None:
+        self._application.session.client._throw_if_invalid_tag(tag)
+        self.setLocalProperty(JOB_TAGS, ",".join(self.getJobTags() | {tag}))
+
+    def removeJobTag(self, tag: str) -> None:
+        self.setLocalProperty(JOB_TAGS, ",".join(self.getJobTags() - {tag}))
+
+    def clearJobTags(self) -> None:
+        self.setLocalProperty(JOB_TAGS, None)
+
+    def cancelJobsWithTag(self, tag: str) -> None:
+        for session in list(self._application.sessions):
+            session.interruptTag(tag)
+
+    def cancelJobGroup(self, groupId: str) -> None:
+        self.cancelJobsWithTag(group_tag(groupId))
+
+    def cancelAllJobs(self) -> None:
+        for session in list(self._application.sessions):
+            session.interruptAll()
+
+
+class SparkFiles:
+    """Finds the files that were added with --files or addFile."""
+
+    @staticmethod
+    def getRootDirectory() -> str:
+        return files.directory()
+
+    @staticmethod
+    def get(filename: str) -> str:
+        return os.path.join(files.directory(), filename)
+
+
+def _refusal(make_error: Callable[[str], Exception], name: str) -> Callable[..., None]:
+    def refuse(*args: object, **kwargs: object) -> None:
+        raise make_error(f"SparkContext.{name}")
+
+    return refuse
+
+
+for _name in RDD_METHODS:
+    setattr(SparkContext, _name, _refusal(no_rdds, _name))
+for _name in ("setSystemProperty", "getSystemProperty"):
+    setattr(SparkContext, _name, _refusal(lambda name: unsupported(name, "Use SparkConf."), _name))
+SparkContext.addArchive = _refusal(lambda name: unsupported(name, "Use a shared file system."), "addArchive")
+SparkContext.listArchives = ()

@@ -1,0 +1,222 @@
+"""Eager analysis, as in classic PySpark.
+
+The server analyzes each new DataFrame at once and keeps the result (roles/driver/connect/planner/planner.h). From then
+on the DataFrame's plan is a leaf that refers to it by ID, so requests stay small however long a chain grows.
+"""
+
+from __future__ import annotations
+
+import copy
+import functools
+import threading
+from collections.abc import Callable
+from typing import Any
+
+from pyspark.errors import PySparkAttributeError
+from pyspark.sql.connect import plan as plans
+from pyspark.sql.connect import proto
+from pyspark.sql.connect.column import Column
+from pyspark.sql.connect.dataframe import DataFrame
+
+from .client import RELEASE_WEIGHT, Client
+from .errors import no_jvm, no_rdds, unsupported
+
+KEEP = "sparkc:keep"
+# Relations that PySpark builds only to run them at once. Analyzing a catalog operation could also perform it.
+ACTIONS = frozenset(["show_string", "html_string", "tail", "cov", "corr", "approx_quantile", "catalog"])
+# Plans over these may be all that keeps much memory in use, so they are released sooner.
+DATA = frozenset(["cached_local_relation", "chunked_cached_local_relation", "cached_remote_relation"])
+DATA_WEIGHT = RELEASE_WEIGHT // 8
+
+
+class _ThreadState(threading.local):
+    in_action = False  # DataFrames that are built now are run before the caller returns
+    saw_outer = False  # a Column.outer() has been serialized
+
+
+_thread = _ThreadState()
+
+
+class _Serialized(plans.LogicalPlan):  # type: ignore[misc]
+    """Takes the place of a plan, under the same ID. PySpark's walks of a plan end here."""
+
+    def __init__(self, original: Any, relation: Any) -> None:
+        self._child, self._references, self._plan_id_with_rel = None, [], None
+        self._root_plan_id = original._plan_id
+        self._relation = relation
+        self._observations = original.observations
+
+    def plan(self, session: object) -> Any:
+        return self._relation
+
+    @property
+    def observations(self) -> Any:
+        return self._observations
+
+    def print(self, indent: int = 0) -> str:
+        return f"{' ' * indent}<Plan id={self._root_plan_id}>\n"
+
+    def _repr_html_(self) -> str:
+        return f"<b>Plan {self._root_plan_id}</b>"
+
+    def __copy__(self) -> _Serialized:
+        return self
+
+    def __deepcopy__(self, memo: object) -> _Serialized:
+        return self
+
+
+class _Kept(_Serialized):
+    def __init__(self, original: Any, client: Client, weight: int) -> None:
+        self.client, self.weight = client, weight
+        self.relation_id = f"plan:{original._plan_id}"
+        self.names: frozenset[str] | None = None
+        relation = proto.Relation()
+        relation.common.plan_id = original._plan_id
+        relation.cached_remote_relation.relation_id = self.relation_id
+        super().__init__(original, relation)
+
+    def __del__(self) -> None:
+        self.client.release_later(self.relation_id, self.weight)
+
+
+class _Correlated(_Serialized):
+    """Refers to an outer query, and is analyzed as a part of it."""
+
+    def __init__(self, original: Any, relation: Any) -> None:
+        super().__init__(original, relation)
+        self._inputs = _inputs(original), original._references  # the server keeps them while they live
+
+
+def _inputs(plan: Any) -> list[Any]:
+    return [value for value in vars(plan).values() if isinstance(value, plans.LogicalPlan)]
+
+
+def _is_correlated(plan: Any) -> bool:
+    """A subquery, or the right side of a lateral join, finds its outer query in this plan."""
+    inputs = [plan.left] if isinstance(plan, plans.LateralJoin) else _inputs(plan)
+    return any(isinstance(p, _Correlated) for p in inputs)
+
+
+def _weight(plan: Any) -> int:
+    return plan.weight if isinstance(plan, _Kept) else DATA_WEIGHT if isinstance(plan, plans.CachedRemoteRelation) else 1
+
+
+def _cannot_fail(plan: Any) -> bool:
+    """A limit is mostly collected at once."""
+    is_limit = isinstance(plan, plans.Limit) and isinstance(plan._child, _Kept)
+    return is_limit and isinstance(plan.limit, int) and plan.limit >= 0
+
+
+def _analyze(plan: Any, client: Client) -> Any:
+    """Returns the plan to use instead."""
+    if isinstance(plan, (_Serialized, plans.CachedRemoteRelation)) or _cannot_fail(plan):
+        return plan
+    _thread.saw_outer = False
+    relation = plan.plan(client)
+    kind = relation.WhichOneof("rel_type")
+    if kind in ACTIONS:
+        return plan
+    if _thread.saw_outer or _is_correlated(plan):
+        return _Correlated(plan, relation)
+    client.release_collected()
+    relation.common.source_info = KEEP
+    client.analyze("is_streaming", relation)
+    return _Kept(plan, client, DATA_WEIGHT if kind in DATA else max(map(_weight, _inputs(plan)), default=1))
+
+
+def _patch_constructor() -> None:
+    initialize = DataFrame.__init__
+
+    @functools.wraps(initialize)
+    def __init__(self: Any, plan: Any, session: Any) -> None:
+        if "_plan" in vars(self):  # PySpark 4.0 initializes twice
+            return
+        initialize(self, plan, session)
+        client = getattr(session, "_client", None)
+        if isinstance(client, Client) and not _thread.in_action:
+            self._plan = _analyze(plan, client)
+
+    DataFrame.__init__ = __init__
+
+
+def _as_action(method: Callable[..., Any]) -> Callable[..., Any]:
+    @functools.wraps(method)
+    def action(self: Any) -> Any:
+        before, _thread.in_action = _thread.in_action, True
+        try:
+            return method(self)
+        finally:
+            _thread.in_action = before
+
+    return action
+
+
+def _outer(self: Any) -> Any:
+    """Marks a column as a reference to an outer query."""
+    expression, marked = self._expr, copy.copy(self._expr)
+
+    def to_plan(session: object) -> Any:
+        _thread.saw_outer = True
+        return expression.to_plan(session)
+
+    marked.to_plan = to_plan
+    return Column(marked)
+
+
+def _has_column(df: Any, name: str) -> bool:
+    plan = df._plan
+    if not isinstance(plan, _Kept) or df._cached_schema is not None:
+        return name in df.columns
+    if plan.names is None:  # much cheaper than a StructType
+        fields = plan.client.analyze("schema", plan.plan(None)).schema.struct.fields
+        plan.names = frozenset([field.name for field in fields])
+    return name in plan.names
+
+
+def _patch_column_access() -> None:
+    get_attribute, get_item = DataFrame.__getattr__, DataFrame.__getitem__
+
+    def is_ours(df: Any) -> bool:
+        return isinstance(getattr(vars(df).get("_session"), "_client", None), Client)
+
+    def __getattr__(self: Any, name: str) -> Any:
+        if not is_ours(self):
+            return get_attribute(self, name)
+        if name in ("_jdf", "_jseq", "_jmap", "_jcols"):
+            raise no_jvm(name)
+        if not (not name.startswith("_") if isinstance(self._plan, _Correlated) else _has_column(self, name)):
+            raise PySparkAttributeError(errorClass="ATTRIBUTE_NOT_SUPPORTED", messageParameters={"attr_name": name})
+        return self._col(name)
+
+    def __getitem__(self: Any, item: Any) -> Any:
+        if not (isinstance(item, str) and item != "*" and is_ours(self)):
+            return get_item(self, item)
+        if not isinstance(self._plan, _Correlated) and not _has_column(self, item):
+            self.select(item)  # a nested field or another spelling; or else the server's error
+        return self._col(item)
+
+    DataFrame.__getattr__, DataFrame.__getitem__ = __getattr__, __getitem__
+
+
+def _rdd(self: object) -> None:
+    raise no_rdds("DataFrame.rdd")
+
+
+def _to_json(self: object, use_unicode: bool = True) -> None:
+    raise unsupported("DataFrame.toJSON, which returns an RDD", "Use select(to_json(struct('*'))).")
+
+
+def patch() -> None:
+    _patch_constructor()
+    _patch_column_access()
+    # PySpark caches these for the life of the process, which would keep their DataFrames too.
+    for name in ("isEmpty", "isLocal", "inputFiles", "semanticHash"):
+        method = getattr(DataFrame, name)
+        if hasattr(method, "cache_info"):
+            setattr(DataFrame, name, method.__wrapped__)
+    DataFrame.count = _as_action(DataFrame.count)
+    DataFrame.isEmpty = _as_action(DataFrame.isEmpty)
+    DataFrame.rdd = property(_rdd)
+    DataFrame.toJSON = _to_json
+    Column.outer = _outer

@@ -1,0 +1,87 @@
+"""The files of --files, --py-files, addFile and addPyFile. They are copied to one directory on the driver."""
+
+from __future__ import annotations
+
+import atexit
+import importlib
+import os
+import sys
+from collections.abc import Mapping
+
+_directory: str | None = None
+added: dict[str, str] = {}  # name in the directory: where it came from
+
+
+def use_directory(path: str) -> None:
+    global _directory
+    _directory = path
+
+
+def _remove(path: str, owner: int) -> None:
+    import shutil
+
+    if os.getpid() == owner:
+        shutil.rmtree(path, ignore_errors=True)
+
+
+def directory() -> str:
+    global _directory
+    if _directory is None:
+        import tempfile
+
+        _directory = tempfile.mkdtemp(prefix="sparkc-files-")
+        atexit.register(_remove, _directory, os.getpid())
+    os.makedirs(_directory, exist_ok=True)
+    return _directory
+
+
+def _locate(uri: str) -> tuple[str, str]:
+    """The local path, and the name under which the file is known: `path#name` renames it."""
+    from urllib.parse import unquote, urlsplit
+
+    parts = urlsplit(uri)
+    if os.path.exists(uri):
+        path, name = uri, ""
+    elif parts.scheme in ("", "file", "local"):
+        path, name = unquote(parts.path), parts.fragment
+    else:
+        raise ValueError(f"[UNSUPPORTED_FEATURE] Cannot add {uri}: only local files are supported. Download it first.")
+    path = os.path.abspath(path)
+    return path, os.path.basename(name or path)
+
+
+def add(uri: str, recursive: bool = False, inherited: bool = False) -> str:
+    """Returns the copy's path. `inherited`: a parent process may have made the copy already."""
+    import shutil
+
+    source, name = _locate(uri)
+    copy = os.path.join(directory(), name)
+    if added.get(name, source) != source:
+        raise ValueError(f"Cannot add {source}: its name is already used by {added[name]}.")
+    if name in added or (inherited and os.path.exists(copy)):
+        pass
+    elif not os.path.exists(source):
+        raise FileNotFoundError(f"[PATH_NOT_FOUND] Path does not exist: {source}.")
+    elif not os.path.isdir(source):
+        shutil.copy(source, copy)
+    elif recursive:
+        shutil.copytree(source, copy)
+    else:
+        raise IsADirectoryError(f"Cannot add the directory {source}: use addFile(path, recursive=True).")
+    added[name] = source
+    return copy
+
+
+def add_python(uri: str, inherited: bool = False) -> None:
+    copy = add(uri, recursive=True, inherited=inherited)
+    entry = directory() if copy.endswith(".py") else copy
+    if entry not in sys.path:
+        sys.path.insert(1, entry)
+    importlib.invalidate_caches()
+
+
+def add_from_settings(settings: Mapping[str, str]) -> None:
+    for uri in filter(None, settings.get("spark.files", "").split(",")):
+        add(uri.strip(), inherited=True)
+    for uri in filter(None, settings.get("spark.submit.pyFiles", "").split(",")):
+        add_python(uri.strip(), inherited=True)

@@ -1,0 +1,122 @@
+"""The import hook. Python may run this at every start, so it imports nothing heavy until the program asks for pyspark."""
+
+from __future__ import annotations
+
+import importlib.util
+import os
+import sys
+from collections.abc import Sequence
+from importlib.machinery import ModuleSpec
+from types import ModuleType
+
+OLDEST, NEWEST = (4, 0), (4, 3)
+# What PySpark's Connect client imports: module, package.
+CONNECT_DEPENDENCIES = {
+    "pandas": "pandas",
+    "pyarrow": "pyarrow",
+    "grpc": "grpcio",
+    "grpc_status": "grpcio-status",
+    "google.rpc": "googleapis-common-protos",
+}
+
+
+def _pip(requirement: str) -> str:
+    return f"{sys.executable} -m pip install '{requirement}'"
+
+
+def _release(pyspark: ModuleType) -> tuple[int, ...]:
+    return tuple(int(part) for part in pyspark.__version__.split(".")[:2])
+
+
+def _is_installed(module: str) -> bool:
+    try:
+        return module in sys.modules or importlib.util.find_spec(module) is not None
+    except ModuleNotFoundError:  # its parent
+        return False
+
+
+def _check_dependencies() -> None:
+    pyspark = sys.modules["pyspark"]
+    wanted = CONNECT_DEPENDENCIES | ({"zstandard": "zstandard"} if _release(pyspark) >= (4, 1) else {})
+    missing = [package for module, package in wanted.items() if not _is_installed(module)]
+    if missing:
+        package = "pyspark[connect]" if _is_installed("pyspark.core") else "pyspark-client"
+        raise ImportError(
+            f"sparkc uses PySpark's Connect client, which requires {', '.join(missing)}. "
+            f"Run: {_pip(f'{package}=={pyspark.__version__}')}"
+        )
+
+
+def _bind(pyspark: ModuleType) -> None:
+    if _release(pyspark) < OLDEST:
+        raise ImportError(
+            f"sparkc requires PySpark 4.0 or later, but {os.path.dirname(pyspark.__file__ or '')} is "
+            f"{pyspark.__version__}. Run: {_pip('pyspark[connect]>=4')}"
+        )
+    if _release(pyspark) > NEWEST:
+        print(f"WARN: sparkc supports PySpark 4.0 to 4.3; {pyspark.__version__} may not work.", file=sys.stderr)
+    from . import classic
+
+    classic.patch()
+
+
+class _Finder:
+    """Leaves the finding to the other finders, and acts when pyspark has been imported."""
+
+    def __init__(self) -> None:
+        self.searching = False
+
+    def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
+        if name == "pyspark.sql.connect":
+            _check_dependencies()
+        if name != "pyspark" or self.searching:
+            return None
+        self.searching = True  # Python holds the import lock while it asks a finder
+        try:
+            spec = importlib.util.find_spec(name)
+        finally:
+            self.searching = False
+        if spec is None or spec.origin is None:
+            raise ModuleNotFoundError(
+                f"No module named 'pyspark'. Run: {_pip('pyspark-client')}, "
+                "or set PYSPARK_PYTHON to a Python that has it",
+                name=name,
+            )
+        spec.loader = _Loader(spec)  # type: ignore[assignment]
+        return spec
+
+
+class _Loader:
+    """Stands in for a package's loader until the package runs."""
+
+    def __init__(self, spec: ModuleSpec) -> None:
+        assert spec.loader
+        self.spec, self.loader = spec, spec.loader
+
+    def __getattr__(self, name: str) -> object:
+        return getattr(self.loader, name)
+
+    def exec_module(self, module: ModuleType) -> None:
+        module.__loader__ = self.spec.loader = self.loader
+        self.loader.exec_module(module)
+        _bind(module)
+
+
+def install() -> None:
+    """Makes PySpark run on sparkc in this process. Call it before the first session is created.
+
+    The first `getOrCreate()` then starts a private sparkc server, which ends with the session or the process.
+    Calling it again has no effect.
+    """
+    if any(isinstance(finder, _Finder) for finder in sys.meta_path):
+        return
+    pyspark = sys.modules.get("pyspark")
+    if getattr(getattr(pyspark, "SparkContext", None), "_active_spark_context", None):
+        raise RuntimeError("sparkc.install() was called while Spark is running: call it earlier, or stop Spark first")
+    if os.environ.pop("SPARK_REMOTE", None):
+        print("WARN: SPARK_REMOTE is ignored; use --remote or builder.remote() to reach a server.", file=sys.stderr)
+    if pyspark:
+        _bind(pyspark)
+    # Functions, Column and Window choose their implementation by this.
+    os.environ["SPARK_CONNECT_MODE_ENABLED"] = "1"
+    sys.meta_path.insert(0, _Finder())

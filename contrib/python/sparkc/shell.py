@@ -1,0 +1,37 @@
+"""Prepares the namespace of `sparkc shell`."""
+
+from __future__ import annotations
+
+import os
+import sys
+from typing import Any
+
+from . import launch
+
+
+def _connect() -> dict[str, Any]:
+    from pyspark.sql import SparkSession
+
+    if sys.stdout.isatty() and launch.settings().get("spark.ui.showConsoleProgress", "").lower() != "false":
+        os.environ.setdefault("SPARK_CONNECT_PROGRESS_BAR_ENABLED", "1")
+    spark = SparkSession.builder.getOrCreate()
+    names = {"SparkSession": SparkSession, "spark": spark, "sql": spark.sql}
+    context = getattr(spark, "sparkContext", None)  # not with --remote
+    if context:
+        names["sc"] = context
+    where = f"master {context.master}" if context else f"server {spark.client.host}"
+    print(f"Spark {spark.version} on sparkc, {where}. The session is available as 'spark'.", file=sys.stderr)
+    return names
+
+
+def start(namespace: dict[str, Any]) -> None:
+    try:
+        namespace.update(_connect())
+    except Exception as error:
+        # The REPL would start anyway, without a session.
+        print(f"sparkc shell: {error}", file=sys.stderr, flush=True)
+        os._exit(1)
+    own = os.environ.get("OLD_PYTHONSTARTUP")
+    if own and os.path.isfile(own):
+        with open(own, "rb") as file:
+            exec(compile(file.read(), own, "exec"), namespace)

@@ -1,0 +1,185 @@
+#!/usr/bin/env python3
+"""The PEP 517 build backend: it runs make and packs the result. It needs nothing from a package index.
+
+The wheel installs bin/sparkc, its libraries in lib/sparkc, and the package in contrib/python.
+
+usage: backend.py PARTS-DIRECTORY OUTPUT-DIRECTORY      (after `make wheel-parts`)
+"""
+
+import base64
+import hashlib
+import os
+import platform
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+import tarfile
+import tempfile
+import tomllib
+import zipfile
+from collections.abc import Iterator
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+PROJECT = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
+VERSION = (ROOT / "VERSION").read_text().strip()
+NAME = f"{PROJECT['name']}-{VERSION}"
+# Every system that a manylinux wheel installs on has these.
+SYSTEM_LIBRARY = re.compile(r"(ld-linux.*|lib(c|m|dl|rt|pthread|resolv|gcc_s|stdc\+\+))\.so")
+
+
+# ---- build dependencies ----
+
+
+def make_variable(name: str) -> list[str]:
+    text = (ROOT / "packaging/deps.mk").read_text().replace("\\\n", " ")
+    match = re.search(rf"^{name} := (.*)", text, re.MULTILINE)
+    assert match, name
+    return match[1].split()
+
+
+def missing_dependencies() -> list[str]:
+    compiler = shlex.split(os.environ.get("CC") or "gcc")
+    missing = [tool for tool in (compiler[0], "make", "protoc-c", "readelf", "strip") if not shutil.which(tool)]
+    if compiler[0] in missing:
+        return missing
+    with tempfile.TemporaryDirectory() as directory:
+        link = [*compiler, *shlex.split(os.environ.get("LDFLAGS", "")), "-shared", "-o", f"{directory}/probe.so"]
+        for option in sorted({*make_variable("LIBS"), *make_variable("LAZY_LIBS")}):
+            if subprocess.run([*link, option], capture_output=True, check=False).returncode:
+                missing.append(f"lib{option.removeprefix('-l')}")
+    return missing
+
+
+def check_dependencies() -> None:
+    if missing := missing_dependencies():
+        raise SystemExit(
+            f"sparkc is compiled from C, and these are missing: {', '.join(missing)}.\n"
+            f"On Debian or Ubuntu, run:\n\n  sudo apt-get install {' '.join(make_variable('DEPS_BUILD'))}\n\n"
+            "Elsewhere, install those tools and the libraries' development packages."
+        )
+
+
+# ---- contents ----
+
+
+def needed_libraries(*objects: Path) -> dict[str, Path]:
+    """By soname, with everything that they need in turn."""
+    listing = subprocess.run(["ldd", *objects], capture_output=True, text=True, check=True).stdout
+    if absent := re.findall(r"(\S+) => not found", listing):
+        raise SystemExit(f"cannot bundle {', '.join(absent)}: not found")
+    found = re.findall(r"^\s(\S+) => (/.*) \(0x", listing, re.MULTILINE)
+    return {name: Path(path) for name, path in found if not SYSTEM_LIBRARY.match(os.path.basename(name))}
+
+
+def licenses(libraries: list[Path]) -> Iterator[tuple[str, Path]]:
+    """The copyright files of the bundled libraries, where dpkg knows them, and the license texts that they cite."""
+    if not shutil.which("dpkg-query"):
+        return
+    patterns = [f"*/{library.resolve().name}" for library in libraries]
+    owners = subprocess.run(["dpkg-query", "-S", *patterns], capture_output=True, text=True, check=False).stdout
+    for package in sorted({line.split(":")[0] for line in owners.splitlines()}):
+        if (path := Path("/usr/share/doc", package, "copyright")).exists():
+            yield package, path
+    for path in sorted(Path("/usr/share/common-licenses").glob("*")):
+        if not path.is_symlink():
+            yield f"common-licenses/{path.name}", path
+
+
+def metadata() -> str:
+    lines = [
+        "Metadata-Version: 2.4",
+        f"Name: {PROJECT['name']}",
+        f"Version: {VERSION}",
+        f"Summary: {PROJECT['description']}",
+        f"License-Expression: {PROJECT['license']}",
+        f"Requires-Python: {PROJECT['requires-python']}",
+        "Description-Content-Type: text/markdown",
+    ]
+    for extra, requirements in PROJECT["optional-dependencies"].items():
+        lines += [f"Provides-Extra: {extra}", *(f'Requires-Dist: {r}; extra == "{extra}"' for r in requirements)]
+    return "\n".join(lines) + "\n\n" + (ROOT / str(PROJECT["readme"])).read_text()
+
+
+def entry_points() -> str:
+    return "".join(
+        f"[{group}]\n" + "".join(f"{name} = {target}\n" for name, target in entries.items())
+        for group, entries in PROJECT["entry-points"].items()
+    )
+
+
+def contents(parts: Path, tag: str) -> Iterator[tuple[str, Path | str]]:
+    """A name in the wheel, and its file or text."""
+    for path in sorted((ROOT / "contrib/python/sparkc").iterdir()):
+        if path.is_file():
+            yield f"sparkc/{path.name}", path
+    yield f"{NAME}.data/scripts/sparkc", parts / "sparkc"
+    libraries = needed_libraries(parts / "libsparkc.so.0", parts / "lazy.so")
+    for name, path in sorted({**libraries, "libsparkc.so.0": parts / "libsparkc.so.0"}.items()):
+        yield f"{NAME}.data/data/lib/sparkc/{name}", path
+    for name, path in [("LICENSE", ROOT / "LICENSE"), *licenses(list(libraries.values()))]:
+        yield f"{NAME}.dist-info/licenses/{name}", path
+    yield f"{NAME}.dist-info/METADATA", metadata()
+    yield f"{NAME}.dist-info/entry_points.txt", entry_points()
+    yield f"{NAME}.dist-info/WHEEL", f"Wheel-Version: 1.0\nGenerator: sparkc\nRoot-Is-Purelib: false\nTag: {tag}\n"
+
+
+def pack(parts: Path, output: Path) -> Path:
+    libc, version = platform.libc_ver()
+    system = f"manylinux_{version.replace('.', '_')}" if libc == "glibc" else "linux"
+    tag = f"py3-none-{system}_{platform.machine()}"
+    output.mkdir(parents=True, exist_ok=True)
+    wheel, record = output / f"{NAME}-{tag}.whl", []
+    with zipfile.ZipFile(wheel, "w") as archive:
+
+        def add(name: str, data: bytes) -> None:
+            entry = zipfile.ZipInfo(name)
+            entry.external_attr = (0o100755 if ".data/scripts/" in name else 0o100644) << 16
+            archive.writestr(entry, data, zipfile.ZIP_DEFLATED)
+
+        for name, source in contents(parts, tag):
+            data = source.encode() if isinstance(source, str) else source.read_bytes()
+            digest = base64.urlsafe_b64encode(hashlib.sha256(data).digest()).decode().rstrip("=")
+            record.append(f"{name},sha256={digest},{len(data)}\n")
+            add(name, data)
+        add(f"{NAME}.dist-info/RECORD", "".join([*record, f"{NAME}.dist-info/RECORD,,\n"]).encode())
+    return wheel
+
+
+# ---- PEP 517 ----
+
+
+def prepare_metadata_for_build_wheel(metadata_directory: str, config_settings: object = None) -> str:
+    """Without this, pip would compile everything before it resolves dependencies."""
+    directory = Path(metadata_directory, f"{NAME}.dist-info")
+    directory.mkdir(exist_ok=True)
+    (directory / "METADATA").write_text(metadata())
+    (directory / "entry_points.txt").write_text(entry_points())
+    return directory.name
+
+
+def build_wheel(wheel_directory: str, config_settings: object = None, metadata_directory: object = None) -> str:
+    check_dependencies()
+    # Another compiler's new warnings must not fail an installation.
+    if subprocess.run(["make", "wheel-parts", "WARN=-Wall"], cwd=ROOT, check=False).returncode:
+        raise SystemExit(f"The build failed. On Debian it requires: {' '.join(make_variable('DEPS_BUILD'))}")
+    return pack(ROOT / os.environ.get("BUILD", "build") / "wheel", Path(wheel_directory)).name
+
+
+def build_sdist(sdist_directory: str, config_settings: object = None) -> str:
+    """The files that git tracks."""
+    tracked = subprocess.run(["git", "ls-files", "-z"], cwd=ROOT, capture_output=True, text=True, check=True).stdout
+    path = Path(sdist_directory, f"{NAME}.tar.gz")
+    with tarfile.open(path, "w:gz") as archive, tempfile.NamedTemporaryFile("w") as info:
+        for name in filter(None, tracked.split("\0")):
+            archive.add(ROOT / name, f"{NAME}/{name}")
+        info.write(metadata())
+        info.flush()
+        archive.add(info.name, f"{NAME}/PKG-INFO")
+    return path.name
+
+
+if __name__ == "__main__":
+    print(pack(Path(sys.argv[1]), Path(sys.argv[2])))
