@@ -3,7 +3,7 @@
 
 #include "net/grpc/connection.h"
 #include "net/grpc/metadata.h"
-#include "net/http/gate.h"
+#include "net/loop/peer.h"
 
 /* While more than this waits for the handler, the stream's window is not renewed. */
 #define QUEUED_MAX_BYTES ((size_t)4 << 20)
@@ -34,7 +34,7 @@ static bool is_own_user(struct sc_grpc_connection *c) {
         unsigned uid = 0;
         c->peer_checked = true;
         c->peer_is_own_user = !getsockname(c->fd, (struct sockaddr *)&own.addr, &own.n) &&
-                              gate_peer_uid(&c->peer, &own, &uid) && uid == geteuid();
+                              sc_peer_uid(&c->peer, &own, &uid) && uid == geteuid();
     }
     return c->peer_is_own_user;
 }

@@ -6,48 +6,7 @@
 
 #include <sodium.h>
 
-/* ---- the peer's user ---- */
-
-/* An end as /proc/net/tcp6 writes it: the address as four words in the machine's order, and the port. IPv4 as mapped. */
-static void put_end(char ret[40], const struct sc_address *a) {
-    uint32_t w[4] = {0, 0, htonl(0xffff), 0};
-    uint16_t port;
-    if (a->addr.ss_family == AF_INET6) {
-        const struct sockaddr_in6 *in6 = (const struct sockaddr_in6 *)&a->addr;
-        memcpy(w, &in6->sin6_addr, sizeof w);
-        port = ntohs(in6->sin6_port);
-    } else {
-        const struct sockaddr_in *in = (const struct sockaddr_in *)&a->addr;
-        w[3] = in->sin_addr.s_addr;
-        port = ntohs(in->sin_port);
-    }
-    snprintf(ret, 40, "%08X%08X%08X%08X:%04X", w[0], w[1], w[2], w[3], port);
-}
-
-static bool find_uid(const char *table, const char *local, const char *remote, unsigned *ret) {
-    FILE *f = fopen(table, "re");
-    char line[512], l[64], r[64];
-    bool found = false;
-    while (f && !found && fgets(line, sizeof line, f))
-        found = sscanf(line, " %*[0-9]: %63s %63s %*s %*s %*s %*s %u", l, r, ret) == 3 && !strcmp(l, local) && !strcmp(r, remote);
-    if (f) fclose(f);
-    return found;
-}
-
-/* A client that connects to a non-loopback address of its own machine has that address as its source. */
-static bool is_local(const struct sc_address *peer, const struct sc_address *own) {
-    return sc_address_is_loopback(peer) || sc_address_same_host(peer, own);
-}
-
-bool gate_peer_uid(const struct sc_address *peer, const struct sc_address *own, unsigned *ret_uid) {
-    char local[40], remote[40];
-    if (!is_local(peer, own)) return false;
-    put_end(local, peer); /* its end is the local one of its socket */
-    put_end(remote, own);
-    if (find_uid("/proc/self/net/tcp6", local, remote, ret_uid)) return true;
-    bool v4 = peer->addr.ss_family == AF_INET || IN6_IS_ADDR_V4MAPPED(&((const struct sockaddr_in6 *)&peer->addr)->sin6_addr);
-    return v4 && find_uid("/proc/self/net/tcp", local + 24, remote + 24, ret_uid);
-}
+#include "net/loop/peer.h"
 
 /* ---- headers ---- */
 
@@ -117,7 +76,7 @@ static bool origin_fits(const struct gate *g, const struct gate_request *r) {
 }
 
 bool gate_accepts_token(const struct gate *g, const struct gate_request *r) {
-    return g->tls || g->access.plaintext_token || is_local(&r->peer, &r->own);
+    return g->tls || g->access.plaintext_token || sc_peer_is_local(&r->peer, &r->own);
 }
 
 static bool is_logged_in(const struct gate *g, const char *cookie) {
@@ -127,7 +86,7 @@ static bool is_logged_in(const struct gate *g, const char *cookie) {
 static bool may_read_without_token(const struct gate *g, const struct gate_request *r) {
     unsigned uid;
     if (r->open ? !g->access.protect_metrics : g->access.public_pages) return true;
-    return gate_peer_uid(&r->peer, &r->own, &uid) && (uid == geteuid() || uid == 0);
+    return sc_peer_uid(&r->peer, &r->own, &uid) && (uid == geteuid() || uid == 0);
 }
 
 unsigned gate_check(const struct gate *g, const struct gate_request *r, const char **ret_why) {
@@ -137,7 +96,7 @@ unsigned gate_check(const struct gate *g, const struct gate_request *r, const ch
     bool token = bearer || (accepted && shows_password(g, r->authorization));
     /* DNS rebinding cannot supply these credentials, and scrapers on other machines use names that we do not know. */
     bool any_host = bearer || login || (accepted && is_logged_in(g, r->cookie)) ||
-                    (r->open && !g->access.protect_metrics && !is_local(&r->peer, &r->own));
+                    (r->open && !g->access.protect_metrics && !sc_peer_is_local(&r->peer, &r->own));
     if (any_host && !r->writes && (login || !r->login)) return 0;
     if (!is_ours(g, r->host)) {
         *ret_why = "The Host header does not match this server. Use the server's IP address.";

@@ -32,7 +32,4 @@ bool gate_accepts_token(const struct gate *g, const struct gate_request *r);
 /* Replaces the derived tokens; keys may be NULL. Logins end when one of the tokens is withdrawn. */
 void gate_rekey(struct gate *g, const struct sc_keyring *keys);
 
-/* The user at the other end of a connection within this machine, from the kernel's table of sockets; false: it is not known. */
-bool gate_peer_uid(const struct sc_address *peer, const struct sc_address *own, unsigned *ret_uid);
-
 #endif
