@@ -213,7 +213,7 @@ int main(int argc, char **argv) {
     static const char *const tables[] = {"customer", "lineitem", "nation", "orders", "part", "partsupp", "region", "supplier"};
     struct sc_catalog *catalog;
     struct sc_session *s;
-    struct sc_runner runner = {topology, run};
+    struct sc_runner runner = {.topology = topology, .run = run};
     const struct sc_clock clock = {clock_ms, clock_us, NULL};
     if (argc < 3) {
         fprintf(stderr, "usage: bench_floor FOLDER QUERY.sql...\n");

@@ -318,6 +318,32 @@ static struct sc_error *post(struct sc_app *a, void (*fn)(void *), struct call c
     return sc_error_no_memory();
 }
 
+static void progress_on_loop(void *arg) {
+    struct call *c = arg;
+    pthread_mutex_lock(&c->app->lock);
+    sc_sched_progress(sc_core_sched(c->app->core), c->job, &c->wait->progress);
+    c->wait->has_progress = true;
+    pthread_cond_broadcast(&c->app->changed);
+    pthread_mutex_unlock(&c->app->lock);
+    free(c);
+}
+
+/* Under a->lock, which it releases for the report. The loop answers before it releases the job, so w is still there. */
+static void watch_progress(struct sc_app *a, struct wait *w) {
+    sc_ms now = sc_now(sc_loop_clock(a->loop));
+    if (now >= w->report_at) {
+        w->report_at = now + w->watch->interval_ms;
+        sc_error_free(post(a, progress_on_loop, (struct call){.wait = w, .job = w->job}));
+    }
+    if (!w->has_progress)
+        return;
+    struct sc_job_progress progress = w->progress;
+    w->has_progress = false;
+    pthread_mutex_unlock(&a->lock);
+    w->watch->report(w->watch->arg, &progress);
+    pthread_mutex_lock(&a->lock);
+}
+
 struct sc_error *sc_app_wait(struct sc_app *a, struct wait *w, const struct sc_cancel *cancel) {
     bool cancelling = false;
     pthread_mutex_lock(&a->lock);
@@ -328,7 +354,10 @@ struct sc_error *sc_app_wait(struct sc_app *a, struct wait *w, const struct sc_c
             sc_error_free(e);
         }
         wait_a_little(a);
+        if (w->watch && w->submitted && !w->done)
+            watch_progress(a, w);
     }
+    w->watch = NULL;
     struct sc_error *e = w->why;
     w->why = NULL;
     pthread_mutex_unlock(&a->lock);
@@ -393,14 +422,17 @@ void sc_app_forget(struct sc_app *a, struct wait *w) {
     free(w);
 }
 
-static struct sc_error *run_query(struct sc_runner *r, const struct sc_query *q, const struct sc_conf *conf, const char *description,
-                                  const struct sc_cancel *cancel, struct sc_cursor **ret) {
+static struct sc_error *run_watched(struct sc_runner *r, const struct sc_query *q, const struct sc_conf *conf,
+                                    const char *description, const struct sc_cancel *cancel,
+                                    const struct sc_job_watch *watch, struct sc_cursor **ret) {
     struct sc_app *a = SC_CONTAINER_OF(r, struct sc_app, runner);
     struct wait *w = calloc(1, sizeof *w);
     SC_TRY_ALLOC(w);
     w->query = q;
     w->conf = conf;
     w->description = description;
+    w->watch = watch;
+    w->report_at = watch ? sc_now(sc_loop_clock(a->loop)) + watch->interval_ms : 0;
     pthread_mutex_lock(&a->lock);
     w->next = a->waits;
     a->waits = w;
@@ -412,10 +444,15 @@ static struct sc_error *run_query(struct sc_runner *r, const struct sc_query *q,
     return e;
 }
 
+static struct sc_error *run_query(struct sc_runner *r, const struct sc_query *q, const struct sc_conf *conf,
+                                  const char *description, const struct sc_cancel *cancel, struct sc_cursor **ret) {
+    return run_watched(r, q, conf, description, cancel, NULL, ret);
+}
+
 struct sc_error *sc_app_start(const struct sc_app_options *o, struct sc_app **ret) {
     struct sc_app *a = calloc(1, sizeof *a);
     SC_TRY_ALLOC(a);
-    a->runner = (struct sc_runner){run_topology, run_query};
+    a->runner = (struct sc_runner){run_topology, run_query, run_watched};
     a->o = *o;
     pthread_mutex_init(&a->lock, NULL);
     pthread_condattr_t clock;

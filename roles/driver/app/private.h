@@ -9,6 +9,7 @@
 #include "net/loop/pair.h"
 #include "net/rpc/rpc.h"
 #include "roles/common/proto/master_url.h"
+#include "roles/driver/scheduler/progress.h"
 
 /* A job as the session's thread waits for it. */
 struct wait {
@@ -22,6 +23,10 @@ struct wait {
     bool done, released;
     const struct sc_job_result *result;
     struct sc_error *why;
+    const struct sc_job_watch *watch; /* NULL: nobody wants its progress */
+    sc_ms report_at;
+    bool has_progress;                /* that has not been reported yet */
+    struct sc_job_progress progress;
 };
 
 struct sc_app {

@@ -8,6 +8,7 @@
 #include "roles/common/plan/plan.h"
 
 struct sc_op_figures; /* common/plan/explain.h */
+struct sc_job_watch;  /* driver/scheduler/progress.h */
 
 /* The rows of a finished job, in order. */
 struct sc_cursor {
@@ -25,6 +26,10 @@ struct sc_runner {
      * nothing of the job is left. `description` is for pages and events: the statement's text. */
     struct sc_error *(*run)(struct sc_runner *r, const struct sc_query *q, const struct sc_conf *conf, const char *description,
                             const struct sc_cancel *cancel, struct sc_cursor **ret);
+    /* The same with reports of the job's progress. NULL: the runner gives none. */
+    struct sc_error *(*run_watched)(struct sc_runner *r, const struct sc_query *q, const struct sc_conf *conf,
+                                    const char *description, const struct sc_cancel *cancel,
+                                    const struct sc_job_watch *watch, struct sc_cursor **ret);
 };
 
 #endif

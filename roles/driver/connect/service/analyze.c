@@ -1,7 +1,9 @@
 /* AnalyzePlan: questions about a DataFrame that do not run it. */
+#include "roles/driver/compiler/fingerprint.h"
 #include "service.h"
 
 #define ANALYZE(name) CONNECT__ANALYZE_PLAN_REQUEST__ANALYZE_##name
+#define EXPLAIN_MODE(name) CONNECT__ANALYZE_PLAN_REQUEST__EXPLAIN__EXPLAIN_MODE__EXPLAIN_MODE_##name
 /* Makes `member` the result, with a new message of the type that has the same name. */
 #define ANSWER(r, out, NAME, member)                                         \
     ((out)->result_case = CONNECT__ANALYZE_PLAN_RESPONSE__RESULT_##NAME,     \
@@ -30,6 +32,74 @@ static struct sc_error *schema(struct sc_request *r, const Connect__Plan *plan, 
     return sc_plan_schema_message(&r->mem, &df->schema, &out->schema->schema);
 }
 
+static struct sc_error *explain(struct sc_request *r, const Connect__AnalyzePlanRequest__Explain *m, response *out) {
+    static const enum sc_ast_explain modes[] = {
+        [EXPLAIN_MODE(SIMPLE)] = SC_EXPLAIN_SIMPLE,       [EXPLAIN_MODE(EXTENDED)] = SC_EXPLAIN_EXTENDED,
+        [EXPLAIN_MODE(CODEGEN)] = SC_EXPLAIN_CODEGEN,     [EXPLAIN_MODE(COST)] = SC_EXPLAIN_COST,
+        [EXPLAIN_MODE(FORMATTED)] = SC_EXPLAIN_FORMATTED,
+    };
+    struct sc_dataframe *df;
+    if (m->explain_mode == EXPLAIN_MODE(UNSPECIFIED) || (size_t)m->explain_mode >= SC_COUNTOF(modes))
+        return sc_request_invalid("the mode of explain is not simple, extended, codegen, cost or formatted");
+    SC_TRY(dataframe_of(r, m->plan, &df));
+    SC_TRY_ALLOC(ANSWER(r, out, EXPLAIN, explain));
+    return sc_describe_plan(r, df, modes[m->explain_mode], &out->explain->explain_string);
+}
+
+static struct sc_error *tree_string(struct sc_request *r, const Connect__AnalyzePlanRequest__TreeString *m,
+                                    response *out) {
+    struct sc_dataframe *df;
+    SC_TRY(dataframe_of(r, m->plan, &df));
+    SC_TRY_ALLOC(ANSWER(r, out, TREE_STRING, tree_string));
+    return sc_describe_tree(&r->mem, &df->schema, m->level, &out->tree_string->tree_string);
+}
+
+/* Rows that the client sent or a command answered, with nothing done to them. */
+static struct sc_error *is_local(struct sc_request *r, const Connect__Plan *plan, response *out) {
+    const Connect__Relation *relation;
+    struct sc_dataframe *df;
+    SC_TRY(relation_of(r, plan, &relation));
+    SC_TRY(sc_plan_relation(&r->planner, relation, &df));
+    SC_TRY_ALLOC(ANSWER(r, out, IS_LOCAL, is_local));
+    out->is_local->has_is_local = true;
+    out->is_local->is_local =
+        relation->rel_type_case == CONNECT__RELATION__REL_TYPE_LOCAL_RELATION || df->plan->op == SC_L_VALUES;
+    return NULL;
+}
+
+static struct sc_error *input_files(struct sc_request *r, const Connect__Plan *plan, response *out) {
+    struct sc_dataframe *df;
+    SC_TRY(dataframe_of(r, plan, &df));
+    SC_TRY_ALLOC(ANSWER(r, out, INPUT_FILES, input_files));
+    return sc_describe_files(&r->mem, df, &out->input_files->files, &out->input_files->n_files);
+}
+
+static struct sc_error *fingerprint_of(struct sc_request *r, const Connect__Plan *plan, struct sc_fingerprint *ret) {
+    struct sc_dataframe *df;
+    SC_TRY(dataframe_of(r, plan, &df));
+    return sc_logical_fingerprint(&r->mem, df->plan, ret);
+}
+
+static struct sc_error *same_semantics(struct sc_request *r, const Connect__AnalyzePlanRequest__SameSemantics *m,
+                                       response *out) {
+    struct sc_fingerprint target, other;
+    SC_TRY(fingerprint_of(r, m->target_plan, &target));
+    SC_TRY(fingerprint_of(r, m->other_plan, &other));
+    SC_TRY_ALLOC(ANSWER(r, out, SAME_SEMANTICS, same_semantics));
+    out->same_semantics->has_result = true;
+    out->same_semantics->result = !memcmp(&target, &other, sizeof target);
+    return NULL;
+}
+
+static struct sc_error *semantic_hash(struct sc_request *r, const Connect__Plan *plan, response *out) {
+    struct sc_fingerprint fingerprint;
+    SC_TRY(fingerprint_of(r, plan, &fingerprint));
+    SC_TRY_ALLOC(ANSWER(r, out, SEMANTIC_HASH, semantic_hash));
+    out->semantic_hash->has_result = true;
+    out->semantic_hash->result = (int32_t)fingerprint.words[0];
+    return NULL;
+}
+
 /* No DataFrame is streaming. Planning it still matters: our Python hook asks this to have mistakes reported. */
 static struct sc_error *is_streaming(struct sc_request *r, const Connect__Plan *plan, response *out) {
     struct sc_dataframe *df;
@@ -52,11 +122,32 @@ static struct sc_error *ddl_parse(struct sc_request *r, const char *text, respon
     return sc_plan_type_message(&r->mem, type, &out->ddl_parse->parsed);
 }
 
+static struct sc_error *json_to_ddl(struct sc_request *r, const char *json, response *out) {
+    const struct sc_type *type;
+    SC_TRY(sc_plan_type_text(&r->planner, sc_str_c(json ? json : ""), &type));
+    SC_TRY_ALLOC(ANSWER(r, out, JSON_TO_DDL, json_to_ddl));
+    return sc_describe_ddl(&r->mem, type, &out->json_to_ddl->ddl_string);
+}
+
 static struct sc_error *dispatch(struct sc_request *r, const Connect__AnalyzePlanRequest *m, response *out) {
     const char *name = sc_wire_case_name(&m->base, m->analyze_case);
     switch (m->analyze_case) {
     case ANALYZE(SCHEMA):
         return schema(r, m->schema->plan, out);
+    case ANALYZE(EXPLAIN):
+        return explain(r, m->explain, out);
+    case ANALYZE(TREE_STRING):
+        return tree_string(r, m->tree_string, out);
+    case ANALYZE(IS_LOCAL):
+        return is_local(r, m->is_local->plan, out);
+    case ANALYZE(INPUT_FILES):
+        return input_files(r, m->input_files->plan, out);
+    case ANALYZE(SAME_SEMANTICS):
+        return same_semantics(r, m->same_semantics, out);
+    case ANALYZE(SEMANTIC_HASH):
+        return semantic_hash(r, m->semantic_hash->plan, out);
+    case ANALYZE(JSON_TO_DDL):
+        return json_to_ddl(r, m->json_to_ddl->json_string, out);
     case ANALYZE(IS_STREAMING):
         return is_streaming(r, m->is_streaming->plan, out);
     case ANALYZE(SPARK_VERSION):

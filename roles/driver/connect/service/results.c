@@ -1,6 +1,7 @@
-/* Rows as Arrow batches for the client. */
+/* What a client receives of a query: its progress, and its rows as Arrow batches. */
 #include "roles/common/arrow/ipc.h"
 #include "roles/common/column/json.h"
+#include "roles/driver/scheduler/progress.h"
 #include "roles/driver/session/sharing.h"
 #include "service.h"
 
@@ -27,6 +28,29 @@ static struct sc_error *ipc_options(struct sc_request *r, struct sc_ipc_options 
                                    .large_types = sc_str_ieqc(sc_str_trim(sc_str_c(large)), "true")};
     SC_TRY_ALLOC(ret->time_zone);
     return NULL;
+}
+
+/* A report that cannot be sent is dropped: the query learns of a broken stream by its cancellation token. */
+void sc_results_progress(void *request, const struct sc_job_progress *progress) {
+    Connect__ExecutePlanResponse response = CONNECT__EXECUTE_PLAN_RESPONSE__INIT;
+    Connect__ExecutePlanResponse__ExecutionProgress m = CONNECT__EXECUTE_PLAN_RESPONSE__EXECUTION_PROGRESS__INIT;
+    Connect__ExecutePlanResponse__ExecutionProgress__StageInfo stages[SC_PROGRESS_STAGES_MAX], *list[SC_PROGRESS_STAGES_MAX];
+    for (uint32_t i = 0; i < progress->n_stages; i++) {
+        list[i] = &stages[i];
+        connect__execute_plan_response__execution_progress__stage_info__init(list[i]);
+        list[i]->has_stage_id = list[i]->has_num_tasks = list[i]->has_num_completed_tasks = list[i]->has_done = true;
+        list[i]->stage_id = progress->stages[i].id;
+        list[i]->num_tasks = progress->stages[i].n_tasks;
+        list[i]->num_completed_tasks = progress->stages[i].n_done;
+        list[i]->done = progress->stages[i].done;
+    }
+    m.stages = list;
+    m.n_stages = progress->n_stages;
+    m.has_num_inflight_tasks = true;
+    m.num_inflight_tasks = progress->n_running;
+    response.response_type_case = CONNECT__EXECUTE_PLAN_RESPONSE__RESPONSE_TYPE_EXECUTION_PROGRESS;
+    response.execution_progress = &m;
+    sc_error_free(sc_operation_send(request, &response, NULL, NULL));
 }
 
 /* ---- a query's rows ---- */

@@ -18,6 +18,8 @@
 #define SC_ENDED_OPERATIONS_MAX 64u
 #define SC_ERROR_DETAILS_MAX 20u
 
+struct sc_job_progress;
+
 struct sc_uuid {
     char text[37]; /* NUL-terminated */
 };
@@ -200,6 +202,8 @@ struct sc_error *sc_results_send(struct sc_request *r, const Connect__ExecutePla
                                  const struct sc_dataframe *df);
 /* A command's rows as a LocalRelation in r->mem; with the session's lock. */
 struct sc_error *sc_results_relation(struct sc_request *r, struct sc_result *rows, Connect__Relation **ret);
+/* The `report` of a sc_job_watch; `request` is a sc_request. */
+void sc_results_progress(void *request, const struct sc_job_progress *progress);
 /* Computes the observations of df into the response. */
 struct sc_error *sc_observations_add(struct sc_request *r, const struct sc_dataframe *df,
                                      Connect__ExecutePlanResponse *to);
@@ -208,6 +212,15 @@ struct sc_error *sc_observations_add(struct sc_request *r, const struct sc_dataf
 
 struct sc_error *sc_rpc_analyze(struct sc_request *r, const Connect__AnalyzePlanRequest *m);
 struct sc_error *sc_rpc_config(struct sc_request *r, const Connect__ConfigRequest *m);
+
+/* ---- describe.c: texts in `a`, or in r->mem ---- */
+
+/* As printSchema; levels 0: all. */
+struct sc_error *sc_describe_tree(struct sc_arena *a, const struct sc_schema *s, int32_t levels, char **ret);
+struct sc_error *sc_describe_ddl(struct sc_arena *a, const struct sc_type *row, char **ret);
+struct sc_error *sc_describe_plan(struct sc_request *r, const struct sc_dataframe *df, enum sc_ast_explain mode,
+                                  char **ret);
+struct sc_error *sc_describe_files(struct sc_arena *a, const struct sc_dataframe *df, char ***ret, size_t *ret_n);
 
 /* ---- errors.c ---- */
 

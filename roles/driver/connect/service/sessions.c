@@ -1,4 +1,5 @@
 /* The registry of sessions, and the lock by which the threads of a client share one. */
+#include "roles/driver/scheduler/progress.h"
 #include "roles/driver/session/sharing.h"
 #include "service.h"
 
@@ -108,6 +109,10 @@ static struct sc_error *unlocked_run(struct sc_runner *runner, const struct sc_q
     struct sc_runner *engine = s->server->options.env.runner;
     struct pause pause;
     SC_TRY(pause_begin(s, conf, &pause));
+    const struct sc_job_watch watch = {sc_conf_int(&pause.conf, SC_K_CONNECT_PROGRESS_INTERVAL), sc_results_progress,
+                                       pause.request};
+    if (engine->run_watched && watch.interval_ms > 0 && pause.request->operation && !pause.request->locked)
+        return pause_end(&pause, engine->run_watched(engine, q, &pause.conf, description, cancel, &watch, ret));
     return pause_end(&pause, engine->run(engine, q, &pause.conf, description, cancel, ret));
 }
 

@@ -39,7 +39,7 @@ struct world {
 static int setup(void **state) {
     struct world *w = calloc(1, sizeof *w);
     assert_non_null(w);
-    w->runner = (struct sc_runner){no_topology, no_run};
+    w->runner = (struct sc_runner){.topology = no_topology, .run = no_run};
     w->clock = (struct sc_clock){now_ms, time_of_day, &w->now};
     assert_null(sc_conf_set(&w->conf, SC_STR("spark.sql.session.timeZone"), SC_STR("Europe/Paris"), "test"));
     char warehouse[64];
