@@ -82,7 +82,8 @@ struct look { /* of values */
 static struct sc_error *print_cell(struct sc_buf *line, const struct sc_result *r, const struct sc_batch *b, uint32_t col, uint32_t row,
                                    const struct look *look) {
     size_t from = line->n;
-    SC_TRY(sc_value_print(line, &b->cols[col], row, look->zone, look->as));
+    bool is_blank = sc_result_style(r) == SC_RESULT_PADDED && sc_vec_is_null(&b->cols[col], row); /* no comment */
+    if (!is_blank) SC_TRY(sc_value_print(line, &b->cols[col], row, look->zone, look->as));
     if (sc_result_style(r) == SC_RESULT_PADDED)
         while (line->n - from < 20 && !line->failed) sc_put_u8(line, ' ');
     return NULL;

@@ -80,6 +80,8 @@ struct sc_table {
     /* files */
     struct sc_str format;
     struct sc_str path;
+    uint32_t n_more_paths;      /* only of a DataFrame's files, which are never stored: those after `path` */
+    const struct sc_str *more_paths;
     uint32_t n_options;         /* without the path */
     struct sc_option *options;
     bool analyzed;              /* ANALYZE TABLE found this: */

@@ -74,11 +74,11 @@ static struct sc_error *conflict(struct sc_str path, const struct parts *p, cons
 }
 
 /* Sets the columns' names by the first file; the others must have the same. */
-static struct sc_error *collect(struct sc_arena *a, const struct sc_file_info *files, uint32_t n, uint32_t root_depth, struct sc_folders *ret) {
+static struct sc_error *collect(struct sc_arena *a, const struct sc_file_info *files, uint32_t n, const uint32_t *root_depths, struct sc_folders *ret) {
     struct parts *p = SC_NEW(a, struct parts);
     SC_TRY_ALLOC(p);
     for (uint32_t i = 0; i < n; i++) {
-        SC_TRY(take_apart(a, below(files[i].path, root_depth), p));
+        SC_TRY(take_apart(a, below(files[i].path, root_depths[i]), p));
         if (!i) {
             ret->n = p->n;
             ret->fields = SC_NEW_N(a, struct sc_field, p->n);
@@ -196,28 +196,53 @@ static struct sc_error *list_tracked(struct sc_arena *a, const struct sc_scope *
     return NULL;
 }
 
-struct sc_error *sc_folders_list(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t, struct sc_file_info **files, uint32_t *n_files,
-                                 struct sc_folders *ret) {
-    size_t n = 0;
+struct listing {
+    SC_VEC(struct sc_file_info) files;
+    SC_VEC(uint32_t) root_depths; /* one for each file */
+};
+
+static struct sc_error *list_path(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t,
+                                  struct sc_str path, struct listing *to) {
     struct sc_str base = option(t, "basePath");
-    uint32_t root_depth = depth_of(base.n ? base : t->path);
+    uint32_t root_depth = depth_of(base.n ? base : path);
+    struct sc_file_info *files;
+    size_t listed = 0;
+    struct sc_error *e = sc_storage_expand(a, s->env->storage, path, &files, &listed);
+    if (e) /* a table's directory is missing until something is written to it */
+        return t->n_columns && !t->temporary ? sc_ignore_not_found(e) : e;
+    if (to->files.n + listed > UINT32_MAX)
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "tables with more than 4 billion files"});
+    uint32_t n = (uint32_t)listed;
+    choose_files(t, root_depth, files, &n);
+    SC_TRY(choose_times(a, s, t, files, &n));
+    for (uint32_t i = 0; i < n; i++) {
+        SC_TRY_ALLOC(sc_vec_push(a, &to->files, files[i]));
+        SC_TRY_ALLOC(sc_vec_push(a, &to->root_depths, root_depth));
+    }
+    return NULL;
+}
+
+struct sc_error *sc_folders_list(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t, const struct sc_locker *locker,
+                                 struct sc_file_info **files, uint32_t *n_files, struct sc_folders *ret) {
+    struct listing all = {0};
     *ret = (struct sc_folders){0};
     *n_files = 0;
-    if (t->tracks_partitions)
-        return list_tracked(a, s, t, files, n_files, ret);
     if (!t->path.n && t->n_columns) return NULL; /* CREATE TEMPORARY VIEW v (a int) USING parquet */
-    struct sc_error *e = sc_storage_expand(a, s->env->storage, t->path, files, &n);
-    if (e && e->cls == SC_E_PATH_NOT_FOUND && t->n_columns && !t->temporary) { /* nothing was written to it yet */
-        sc_error_free(e);
-        n = 0;
-    } else {
-        SC_TRY(e);
+    for (size_t i = 0; i <= t->n_more_paths; i++) {
+        struct sc_str path = i ? t->more_paths[i - 1] : t->path;
+        struct sc_lock *lock = NULL;
+        SC_TRY(sc_cancel_check(s->env->cancel));
+        if (locker && path.n)
+            SC_TRY(sc_directory_lock_to_read(locker, path, sc_table_recovery(t), &lock));
+        struct sc_error *e = t->tracks_partitions ? list_tracked(a, s, t, files, n_files, ret) : list_path(a, s, t, path, &all);
+        if (lock)
+            s->env->storage->unlock(s->env->storage->self, lock);
+        if (e || t->tracks_partitions)
+            return e;
     }
-    if (n > UINT32_MAX) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "tables with more than 4 billion files"});
-    *n_files = (uint32_t)n;
-    choose_files(t, root_depth, *files, n_files);
-    SC_TRY(choose_times(a, s, t, *files, n_files));
-    if (!sc_str_ieqc(option(t, "recursiveFileLookup"), "true")) SC_TRY(collect(a, *files, *n_files, root_depth, ret));
+    *files = all.files.v;
+    *n_files = (uint32_t)all.files.n;
+    if (!sc_str_ieqc(option(t, "recursiveFileLookup"), "true")) SC_TRY(collect(a, *files, *n_files, all.root_depths.v, ret));
     SC_TRY(choose_types(a, s, t, *n_files, ret));
     return sc_storage_qualify(a, *files, *n_files);
 }

@@ -3,6 +3,7 @@
 #define SC_CATALOG_FOLDERS_H
 
 #include "catalog.h"
+#include "roles/driver/commit/lock.h"
 
 struct sc_folders {
     uint32_t n;            /* columns */
@@ -12,9 +13,9 @@ struct sc_folders {
 };
 
 /* Lists a table's files in `a`, sorted by path, with absolute names, and takes their folders apart: options recursiveFileLookup, pathGlobFilter
- * and basePath count. */
-struct sc_error *sc_folders_list(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t, struct sc_file_info **files, uint32_t *n_files,
-                                 struct sc_folders *ret);
+ * and basePath count. With a `locker`, each of the table's paths is locked while it is listed. */
+struct sc_error *sc_folders_list(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t, const struct sc_locker *locker,
+                                 struct sc_file_info **files, uint32_t *n_files, struct sc_folders *ret);
 /* Adds the columns in folders to what is known of file `number`. */
 struct sc_error *sc_folders_describe(struct sc_arena *a, const struct sc_scope *s, const struct sc_folders *x, uint32_t number, struct sc_file_facts *f);
 /* Adds them to the table's schema, behind all others unless files have the column too; marks them in r->in_folders. */

@@ -160,7 +160,7 @@ struct sc_error *sc_table_files(struct sc_arena *a, const struct sc_scope *s, co
                                 struct sc_file_info **ret, uint32_t *ret_n, struct sc_schema *ret_columns) {
     struct sc_folders folders;
     *ret = NULL;
-    SC_TRY(sc_folders_list(a, s, t, ret, ret_n, &folders));
+    SC_TRY(sc_folders_list(a, s, t, NULL, ret, ret_n, &folders));
     if (ret_columns)
         *ret_columns = (struct sc_schema){folders.n, folders.fields};
     return NULL;

@@ -332,6 +332,9 @@ static struct sc_error *make_key(struct sc_arena *a, const struct sc_scope *s, c
         sc_put_varint(&b, parts[i].n);
         sc_put_bytes(&b, parts[i].p, parts[i].n);
     }
+    sc_put_varint(&b, t->n_more_paths);
+    for (uint32_t i = 0; i < t->n_more_paths; i++)
+        sc_put_str(&b, t->more_paths[i]);
     for (uint32_t i = 0; i < t->n_options; i++) {
         sc_put_varint(&b, t->options[i].key.n);
         sc_put_bytes(&b, t->options[i].key.p, t->options[i].key.n);
@@ -419,13 +422,7 @@ static struct sc_error *fill(struct entry *x, const struct sc_scope *s, const st
 /* All of a commit or none of it. Inspecting the files may take long, so the locks end here. */
 static struct sc_error *list(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t,
                              struct sc_file_info **files, uint32_t *n, struct sc_folders *folders) {
-    const struct sc_storage *storage = s->env->storage;
-    struct sc_lock *lock = NULL;
-    if (s->txn && t->path.n)
-        SC_TRY(sc_directory_lock_to_read(&s->txn->locker, t->path, sc_table_recovery(t), &lock));
-    struct sc_error *e = sc_folders_list(a, s, t, files, n, folders);
-    if (lock)
-        storage->unlock(storage->self, lock);
+    struct sc_error *e = sc_folders_list(a, s, t, s->txn ? &s->txn->locker : NULL, files, n, folders);
     if (!e)
         e = sc_txn_note_read(s->txn, t, sc_files_hash(*files, *n));
     sc_txn_read_end(s->txn);

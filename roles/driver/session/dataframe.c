@@ -17,6 +17,10 @@ struct sc_error *sc_dataframe_new(struct sc_dataframe **ret) {
     return NULL;
 }
 
+const struct sc_dataframe *sc_dataframe_of(const struct sc_shared *s) {
+    return s && s->release == release ? (const struct sc_dataframe *)s : NULL;
+}
+
 static struct sc_error *set_plan(struct sc_dataframe *df, const struct sc_analysis *an) {
     struct sc_field *fields = SC_NEW_N(&df->shared.mem, struct sc_field, an->plan->n_out);
     SC_TRY_ALLOC(fields);
@@ -44,6 +48,8 @@ struct sc_error *sc_session_analyze(struct sc_session *s, struct sc_dataframe *d
     struct sc_error *e = sc_run_analyze_relation(&x, df->tree, &an);
     sc_txn_unlock(&x.txn);
     df->hold = statement.hold;
+    df->reads = x.txn.reads.v;
+    df->n_reads = x.txn.reads.n;
     return e ? e : set_plan(df, &an);
 }
 

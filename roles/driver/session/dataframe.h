@@ -25,10 +25,15 @@ struct sc_dataframe {
     struct sc_schema schema;       /* with comments, metadata and user-defined types */
     uint32_t n_observations;
     const struct sc_observation *observations;
+    /* The views and files that its own analysis looked up; its inputs have theirs. */
+    size_t n_reads;
+    const struct sc_txn_read *reads;
 };
 
 /* An empty one with one reference, in whose arena the caller builds its tree. */
 struct sc_error *sc_dataframe_new(struct sc_dataframe **ret);
+/* The DataFrame that `s` is, or NULL if it is something else. */
+const struct sc_dataframe *sc_dataframe_of(const struct sc_shared *s);
 /* Analyzes df->tree. `text` is what the tree's places refer to, or empty; `params` are the arguments of its parameter
  * markers, or NULL; both lie in df's arena. After an error the DataFrame may be given another tree. */
 struct sc_error *sc_session_analyze(struct sc_session *s, struct sc_dataframe *df, struct sc_str text,

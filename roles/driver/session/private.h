@@ -87,7 +87,8 @@ struct sc_error *sc_run_begin(struct sc_session *s, struct sc_result *r, struct 
 struct sc_error *sc_text_expand(const struct sc_conf *conf, struct sc_arena *a, struct sc_str *text);
 
 /* ---- result.c: a command's answer ---- */
-/* Names of the columns, at most 8 and a NULL; strings, or booleans when they begin with '?'. */
+/* Names of the columns, at most 8 and a NULL; strings, or booleans when they begin with '?'. A column is
+ * nullable if it begins with '~' or gets a null. */
 struct sc_error *sc_run_columns(struct sc_run *x, const char *const *names);
 /* One cell a column, copied; booleans as "true" and "false". */
 struct sc_error *sc_run_row(struct sc_run *x, const struct sc_str *cells);
@@ -192,6 +193,8 @@ struct sc_error *sc_run_modify(struct sc_run *x, const struct sc_ast_statement *
 struct sc_error *sc_run_analyze_table(struct sc_run *x, const struct sc_ast_statement *s); /* analyze.c */
 struct sc_error *sc_run_show(struct sc_run *x, const struct sc_ast_statement *s);     /* show.c */
 struct sc_error *sc_run_describe(struct sc_run *x, const struct sc_ast_statement *s); /* describe.c */
+/* "signature - description" of a built-in function; .p NULL: there is none of that name. */
+struct sc_error *sc_run_function_usage(struct sc_run *x, struct sc_str name, struct sc_str *ret); /* describe_function.c */
 struct sc_error *sc_run_describe_function(struct sc_run *x, const struct sc_ast_statement *s); /* describe_function.c */
 bool sc_run_setting(const struct sc_run *x, const char *key, bool otherwise); /* a boolean of unregistered.def */
 struct sc_error *sc_run_set(struct sc_run *x, const struct sc_ast_statement *s);      /* settings.c */

@@ -199,7 +199,7 @@ struct sc_error *sc_run_explain(struct sc_run *x, const struct sc_ast_statement 
     struct sc_query physical = {0};
     uint8_t mode = s->explain.mode;
     const char *text = "", *before = "";
-    SC_TRY(sc_run_columns(x, (const char *const[]){"plan", NULL}));
+    SC_TRY(sc_run_columns(x, (const char *const[]){"~plan", NULL}));
     if (!q || (mode == SC_EXPLAIN_ANALYZE && s->explain.of->kind != SC_S_QUERY)) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "EXPLAIN of commands"});
     SC_TRY(plan(x, q, &analyzed, &optimized, &physical));
     if (mode == SC_EXPLAIN_CODEGEN) { /* what Spark says when it generates none */

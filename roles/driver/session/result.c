@@ -10,7 +10,8 @@ struct sc_error *sc_run_columns(struct sc_run *x, const char *const *names) {
     for (s->n = 0; names[s->n]; s->n++) {
         const char *name = names[s->n];
         bool boolean = *name == '?';
-        s->fields[s->n] = (struct sc_field){sc_str_c(name + boolean), sc_type_of(boolean ? SC_T_BOOLEAN : SC_T_STRING), true};
+        bool nullable = *name == '~';
+        s->fields[s->n] = (struct sc_field){sc_str_c(name + boolean + nullable), sc_type_of(boolean ? SC_T_BOOLEAN : SC_T_STRING), nullable};
     }
     return NULL;
 }
@@ -19,6 +20,7 @@ struct sc_error *sc_run_row(struct sc_run *x, const struct sc_str *cells) {
     for (uint32_t i = 0; i < x->r->schema.n; i++) {
         struct sc_str copy = cells[i].p ? sc_arena_str(x->a, cells[i]) : cells[i];
         if (cells[i].p && !copy.p) return sc_error_no_memory();
+        x->r->schema.fields[i].nullable |= !copy.p;
         SC_TRY_ALLOC(sc_vec_push(x->a, &x->r->cells, copy));
     }
     return NULL;

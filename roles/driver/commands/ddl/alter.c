@@ -218,6 +218,8 @@ static struct sc_error *new_view_query(struct alter *c) {
     if (!c->old->temporary) SC_TRY(sc_run_check_lasting(c->x, "VIEW", sc_table_name(c->x->a, c->old), c->s->name.at));
     SC_TRY(sc_run_view_columns(c->x, NULL, plan, c->s->name.at, &c->t));
     c->t.view_text = c->s->query_text;
+    c->t.resolved = NULL;
+    c->t.resolved_owner = NULL;
     c->t.metric_text = (struct sc_str){0};
     c->t.view_schema = sc_env_path(&c->x->env);
     SC_TRY(sc_run_settings(c->x, &c->t.view_settings));

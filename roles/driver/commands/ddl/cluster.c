@@ -76,7 +76,7 @@ struct sc_error *sc_run_cluster_rows(struct sc_run *x, const struct sc_table *t)
         const struct sc_type *type = type_of(t, &name);
         const char *text = type ? sc_type_name(x->a, type) : "";
         SC_TRY_ALLOC(text);
-        SC_TRY(sc_run_row(x, (struct sc_str[]){t->cluster[i], sc_str_c(text), SC_STR("")}));
+        SC_TRY(sc_run_row(x, (struct sc_str[]){t->cluster[i], sc_str_c(text), {0}}));
     }
     return NULL;
 }

@@ -189,6 +189,32 @@ struct sc_error *sc_run_managed_path(struct sc_run *x, struct sc_str schema, str
     return NULL;
 }
 
+/* A DataFrame's saveAsTable in the mode overwrite: one commit exchanges the definition and the files. */
+static struct sc_error *replace_as(struct sc_run *x, struct sc_table *t, const struct sc_logical *plan) {
+    const struct sc_table *old;
+    struct sc_output o;
+    bool dynamic = false;
+    SC_TRY(sc_run_current(x, t, &old));
+    if (old)
+        SC_TRY(sc_run_check_unread(x, old));
+    if (!t->external)
+        SC_TRY(sc_run_managed_path(x, t->schema, t->name, &t->path));
+    if (!t->external && (!old || old->external || !sc_str_eq(old->path, t->path))) {
+        SC_TRY(remove_leftovers(x, t->path));
+        SC_TRY(sc_run_check_empty(x, t));
+    }
+    SC_TRY(sc_run_output(x, t, &o));
+    if (t->external && t->n_partition)
+        SC_TRY(sc_run_overwrites_dynamically(x, &o, &dynamic));
+    o.creates = true;
+    o.supersedes = true;
+    o.replace = dynamic ? SC_REPLACE_PARTITIONS : SC_REPLACE_ALL;
+    struct sc_error *e = sc_run_write(x, plan, &o);
+    if (e && !old && !t->external)
+        sc_error_free(x->s->env.storage->remove_empty(x->s->env.storage->self, t->path));
+    return e;
+}
+
 /* CREATE TABLE … AS SELECT: the table is there when its rows are. */
 static struct sc_error *create_as(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
     const struct sc_logical *plan;
@@ -200,7 +226,8 @@ static struct sc_error *create_as(struct sc_run *x, const struct sc_ast_create *
     for (uint32_t i = 0; i < plan->n_out; i++) {
         const struct sc_type *type = sc_char_as_varchar(x->a, &x->s->conf, sc_run_declared_type(plan, i));
         SC_TRY_ALLOC(type);
-        const struct sc_ast_column col = {.name = plan->out[i].name, .type = type, .at = c->query->at};
+        struct sc_ast_column col = {.name = plan->out[i].name, .type = type, .at = c->query->at};
+        if (plan->out[i].declared && plan->out[i].declared->comment.n) col.comment = plan->out[i].declared->comment;
         SC_TRY(add_column(x, &col, t));
     }
     if (c->n_cluster) SC_TRY(sc_run_cluster_by(x, c->cluster, c->n_cluster, c->name.at, t));
@@ -208,6 +235,8 @@ static struct sc_error *create_as(struct sc_run *x, const struct sc_ast_create *
     SC_TRY(sc_run_arrange(x, t, plan, &plan));
     t->parts_counted = t->n_partition > 0;
     t->tracks_partitions = t->n_partition > 0;
+    if (c->or_replace)
+        return replace_as(x, t, plan);
     bool exists;
     bool overwrites = t->external && sc_conf_bool(&x->s->conf, SC_K_CTAS_NON_EMPTY);
     SC_TRY(claim(x, c, t, &exists));
@@ -334,7 +363,7 @@ static struct sc_error *create_table(struct sc_run *x, const struct sc_ast_creat
     SC_TRY(sc_run_check_name(t.name, c->name.at));
     struct sc_str parts[] = {SC_STR(SC_CATALOG_NAME), t.schema, t.name};
     SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, parts, 3, &old));
-    if (old) return c->if_not_exists ? NULL : SC_ERR(TABLE_EXISTS, {"relationName", sc_table_name(x->a, old)});
+    if (old && !c->or_replace) return c->if_not_exists ? NULL : SC_ERR(TABLE_EXISTS, {"relationName", sc_table_name(x->a, old)});
     SC_TRY(split_options(x, c, &t));
     SC_TRY(typed_columns(x, c, &t));
     if (c->like.n) return create_like(x, c, &t);

@@ -1,6 +1,7 @@
 /* INSERT and TRUNCATE. */
 #include "write.h"
 
+#include "roles/common/formats/options/options.h"
 #include "roles/common/serde/forms.h"
 
 static struct sc_error *writable(struct sc_run *x, const struct sc_ast_name *name, const char *what, const struct sc_table **ret) {
@@ -10,10 +11,10 @@ static struct sc_error *writable(struct sc_run *x, const struct sc_ast_name *nam
 }
 
 /* The table's option comes before the session's setting. A Hive-format table always keeps the partitions that are not written. */
-static struct sc_error *overwrite_mode(struct sc_run *x, const struct sc_table *t, bool *ret_dynamic) {
-    const struct sc_option *own = sc_option_find(t->options, t->n_options, "partitionOverwriteMode");
+struct sc_error *sc_run_overwrites_dynamically(struct sc_run *x, const struct sc_output *o, bool *ret) {
+    const struct sc_option *own = sc_option_find(o->options, o->n_options, "partitionOverwriteMode");
     struct sc_str mode = own ? own->value : sc_str_c(sc_conf_get(&x->s->conf, "spark.sql.sources.partitionOverwriteMode"));
-    *ret_dynamic = t->hive || sc_str_ieqc(mode, "dynamic");
+    *ret = o->table->hive || sc_str_ieqc(mode, "dynamic");
     if (!mode.p || sc_str_ieqc(mode, "dynamic") || sc_str_ieqc(mode, "static"))
         return NULL;
     return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("partitionOverwriteMode '" SC_STR_FMT "'", SC_STR_ARG(mode))},
@@ -33,7 +34,7 @@ static struct sc_error *choose_partitions(struct sc_run *x, const struct sc_ast_
     o->is_static = o->n_partition && n_static == o->n_partition;
     o->if_not_exists = s->if_not_exists && o->is_static;
     if (s->overwrite && o->n_partition && !o->is_static)
-        SC_TRY(overwrite_mode(x, t, &dynamic));
+        SC_TRY(sc_run_overwrites_dynamically(x, o, &dynamic));
     if (s->overwrite)
         o->replace = dynamic ? SC_REPLACE_PARTITIONS : SC_REPLACE_ALL;
     struct sc_str under;
@@ -58,7 +59,7 @@ static struct sc_error *as_written(struct sc_run *x, const struct sc_table **t) 
 }
 
 /* Spark refuses to replace what it reads. */
-static struct sc_error *check_unread(struct sc_run *x, const struct sc_table *t) {
+struct sc_error *sc_run_check_unread(struct sc_run *x, const struct sc_table *t) {
     const char *name = sc_table_name(x->a, t);
     SC_TRY_ALLOC(name);
     for (size_t i = 0; i < x->facts.n; i++)
@@ -85,6 +86,25 @@ static struct sc_error *insert_directory(struct sc_run *x, const struct sc_ast_s
     return sc_run_write(x, plan, &o);
 }
 
+/* Those of a DataFrame's writer. The table's readers will not know them, so only options that leave the files readable
+ * without them can act. */
+static struct sc_error *add_writer_options(struct sc_run *x, const struct sc_ast_insert *in, struct sc_output *o) {
+    static const char *const harmless[] = {"compression", "codec", "maxRecordsPerFile", "partitionOverwriteMode"};
+    for (uint32_t k = 0; k < in->n_options; k++) {
+        const struct sc_option *given = &in->options[k];
+        const struct sc_option *own = sc_option_find(o->options, o->n_options, SC_F(SC_STR_FMT, SC_STR_ARG(given->key)));
+        bool acts = sc_str_starts(given->key, SC_STR("parquet."));
+        for (size_t i = 0; i < SC_COUNTOF(harmless); i++)
+            acts |= sc_str_ieqc(given->key, harmless[i]);
+        if (acts)
+            SC_TRY(sc_options_append(x->a, &o->options, &o->n_options, given->key, given->value));
+        else if (!own || !sc_str_eq(own->value, given->value))
+            sc_warn(x->s->env.warner, "The option " SC_STR_FMT " is ignored: the existing table " SC_STR_FMT " is written with its own options.",
+                    SC_STR_ARG(given->key), SC_STR_ARG(o->table->name));
+    }
+    return NULL;
+}
+
 static struct sc_error *insert(struct sc_run *x, const struct sc_ast_statement *s) {
     const struct sc_ast_insert *in = &s->insert;
     const struct sc_logical *plan;
@@ -107,8 +127,9 @@ static struct sc_error *insert(struct sc_run *x, const struct sc_ast_statement *
         if (n) return NULL;
     }
     SC_TRY(sc_run_output(x, t, &o));
+    SC_TRY(add_writer_options(x, in, &o));
     SC_TRY(choose_partitions(x, in, &to, &o));
-    if (o.replace == SC_REPLACE_ALL) SC_TRY(check_unread(x, t));
+    if (o.replace == SC_REPLACE_ALL) SC_TRY(sc_run_check_unread(x, t));
     return sc_run_write(x, plan, &o);
 }
 

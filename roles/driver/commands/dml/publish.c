@@ -38,7 +38,8 @@ struct sc_error *sc_run_unchanged(struct sc_run *x, const struct sc_table *t, co
 }
 
 /* *ret_exists: another statement has created it first. */
-static struct sc_error *check_creatable(struct sc_run *x, const struct sc_table *t, bool *ret_exists) {
+static struct sc_error *check_creatable(struct sc_run *x, const struct sc_output *o, bool *ret_exists) {
+    const struct sc_table *t = o->table;
     const struct sc_table *other;
     struct sc_schema_info schema;
     struct sc_str path = t->path;
@@ -47,7 +48,9 @@ static struct sc_error *check_creatable(struct sc_run *x, const struct sc_table 
     SC_TRY(sc_catalog_schema(x->s->env.catalog, x->a, t->schema, &schema));
     if (!t->external)
         SC_TRY(sc_run_managed_path(x, t->schema, t->name, &path));
-    return other || sc_str_eq(path, t->path) ? NULL : conflict(x, t, "the location of its schema was changed");
+    return (other && !o->supersedes) || sc_str_eq(path, t->path)
+               ? NULL
+               : conflict(x, t, "the location of its schema was changed");
 }
 
 /* Gives the table as it is now, or NULL if there is nothing left to do. */
@@ -58,8 +61,8 @@ static struct sc_error *check_target(struct sc_run *x, const struct sc_output *o
         return NULL;
     if (!o->creates)
         return sc_run_unchanged(x, o->table, ret);
-    SC_TRY(check_creatable(x, o->table, &exists));
-    if (!exists)
+    SC_TRY(check_creatable(x, o, &exists));
+    if (!exists || o->supersedes)
         return NULL;
     *ret = NULL;
     return o->if_not_exists ? NULL : SC_ERR(TABLE_EXISTS, {"relationName", sc_table_name(x->a, o->table)});
@@ -80,17 +83,27 @@ struct sc_error *sc_run_check_empty(struct sc_run *x, const struct sc_table *t) 
     return SC_ERR(LOCATION_EXISTS, {"identifier", sc_table_name(x->a, t)}, {"location", path});
 }
 
+static struct sc_error *reads_within(struct sc_run *x, const struct sc_table *source, struct sc_str directory,
+                                     bool *ret) {
+    *ret = false;
+    for (size_t i = 0; i <= source->n_more_paths && !*ret; i++) {
+        struct sc_str path = i ? source->more_paths[i - 1] : source->path;
+        SC_TRY(sc_run_absolute(x, &path));
+        *ret = sc_path_is_within(path, directory, NULL);
+    }
+    return NULL;
+}
+
 /* By listing again, since the other writer may reach the directory through another catalog, or by its path. */
 static struct sc_error *check_own_reads(struct sc_run *x, const struct sc_table *t) {
     for (size_t i = 0; i < x->txn.reads.n && !x->txn.has_committed; i++) {
         const struct sc_txn_read *r = &x->txn.reads.v[i];
-        struct sc_str path = r->table.path;
         struct sc_file_info *files = NULL;
         uint32_t n = 0;
-        if (r->table.is_view || !path.n)
-            continue;
-        SC_TRY(sc_run_absolute(x, &path));
-        if (!sc_path_is_within(path, t->path, NULL))
+        bool within = false;
+        if (!r->table.is_view && r->table.path.n)
+            SC_TRY(reads_within(x, &r->table, t->path, &within));
+        if (!within)
             continue;
         bool is_target =
             is_in_catalog(t) && sc_str_ieq(r->table.schema, t->schema) && sc_str_ieq(r->table.name, t->name);
@@ -237,10 +250,32 @@ static struct sc_error *carry_over(struct plan *p, bool *ret_changed) {
     return NULL;
 }
 
+/* The files of a superseded table go if it is managed. A new managed table may not take over anybody else's. */
+static struct sc_error *supersede(struct plan *p) {
+    struct sc_run *x = p->x;
+    struct sc_table *t = &p->table;
+    const struct sc_table *old;
+    SC_TRY(sc_run_current(x, t, &old));
+    bool owns_files = old && !old->is_view && !old->external;
+    if (!t->external && !(owns_files && sc_str_eq(old->path, t->path)))
+        SC_TRY(sc_run_check_empty(x, t));
+    if (p->o->replace == SC_REPLACE_PARTITIONS)
+        SC_TRY(sc_partitions_discover(x->a, &x->reader, t, &t->partitions, &t->n_partitions));
+    for (size_t i = 0; owns_files && i <= old->n_partitions; i++) {
+        struct sc_str path = i ? old->partitions[i - 1].location : old->path;
+        if (sc_path_is_absolute(path) && !sc_path_is_within(t->path, path, NULL) &&
+            !sc_path_is_within(path, t->path, NULL))
+            SC_TRY_ALLOC(sc_vec_push(x->a, &p->change.obsolete, path));
+    }
+    return NULL;
+}
+
 static struct sc_error *plan_changes(struct plan *p) {
     const struct sc_output *o = p->o;
     struct sc_str location;
     bool changed = false;
+    if (o->supersedes)
+        SC_TRY(supersede(p));
     if (o->replace == SC_REPLACE_ALL)
         SC_TRY(clear(p, o->under.n ? o->under : SC_STR("")));
     for (size_t i = 0; i < p->c->files.n && o->n_partition; i++)
@@ -253,7 +288,7 @@ static struct sc_error *plan_changes(struct plan *p) {
         SC_TRY(carry_over(p, &changed));
     if (changed)
         SC_TRY(sc_run_set_partitions(p->x, &p->table, p->partitions.v, p->partitions.n));
-    if (changed || o->creates)
+    if (changed || (o->creates && is_in_catalog(&p->table)))
         SC_TRY_ALLOC(sc_vec_push(p->x->a, &p->change.entries, sc_entry_of_table(&p->table)));
     return NULL;
 }

@@ -230,7 +230,7 @@ struct sc_error *sc_run_write(struct sc_run *x, const struct sc_logical *plan, c
     SC_TRY(f->suffix(x->a, &schema, o->options, o->n_options, &suffix));
     struct sc_error *e = sc_run_write_begin(x, o, &c);
     if (!e) e = explain_overflow(plan, run_job(x, plan, o, &c));
-    bool whole = o->creates || (o->replace == SC_REPLACE_ALL && !o->under.n);
+    bool whole = o->creates || o->needs_file || (o->replace == SC_REPLACE_ALL && !o->under.n);
     if (!e && whole && !c.files.n && !o->n_partition) e = write_nothing(x, f, &schema, o, &c);
     e = e ? sc_run_write_failure(x, o, e) : sc_run_write_commit(x, o, &c, suffix);
     sc_commit_end(&c);

@@ -25,6 +25,8 @@ struct sc_output {
     enum sc_durable durable;
     const struct sc_table *table; /* the target as the statement saw it; without a name for a directory */
     bool creates;           /* it is put into the catalog with its rows */
+    bool supersedes;        /* with `creates`: it takes the place of what has its name */
+    bool needs_file;        /* one is written even without rows, so that readers find the columns */
     bool if_not_exists;     /* of that table, or else of the partition `under`: nothing happens if it exists */
     bool is_static;         /* `under` names one whole partition, which exists afterwards even without rows */
 };
@@ -53,6 +55,11 @@ struct sc_error *sc_run_discover_partitioning(struct sc_run *x, struct sc_table 
 enum sc_durable sc_run_durable(const struct sc_run *x, const struct sc_table *t);
 /* What sc_run_write does about a table's place, format and options. */
 struct sc_error *sc_run_output(struct sc_run *x, const struct sc_table *t, struct sc_output *ret);
+/* Does an overwrite keep the partitions that it does not write? The last partitionOverwriteMode of o's options decides,
+ * or else the session's setting (insert.c). */
+struct sc_error *sc_run_overwrites_dynamically(struct sc_run *x, const struct sc_output *o, bool *ret);
+/* UNSUPPORTED_OVERWRITE if the statement's query reads t (insert.c). */
+struct sc_error *sc_run_check_unread(struct sc_run *x, const struct sc_table *t);
 /* The columns of a table as the analyzer wants them. */
 struct sc_error *sc_run_target(struct sc_run *x, const struct sc_table *t, struct sc_target *ret);
 /* Where a schema's managed tables lie, and one of that name. */

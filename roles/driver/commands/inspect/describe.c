@@ -5,7 +5,7 @@
 #include "roles/driver/commands/dml/write.h"
 #include "roles/common/column/collation.h"
 
-static const char *const table_info[] = {"col_name", "data_type", "comment", NULL};
+static const char *const table_info[] = {"col_name", "data_type", "~comment", NULL};
 static const char *const name_info[] = {"info_name", "info_value", NULL};
 
 struct sc_error *sc_run_analyze_whole(struct sc_run *x, const struct sc_table *t, const struct sc_logical **ret) {
@@ -90,7 +90,7 @@ static struct sc_error *column_rows(struct sc_run *x, const struct sc_table_colu
     for (uint32_t i = 0; i < n; i++) {
         const char *type = sc_type_name(x->a, v[i].type);
         SC_TRY_ALLOC(type);
-        SC_TRY(sc_run_row(x, (struct sc_str[]){v[i].name, sc_str_c(type), v[i].comment.p ? v[i].comment : SC_STR("")}));
+        SC_TRY(sc_run_row(x, (struct sc_str[]){v[i].name, sc_str_c(type), v[i].comment.n ? v[i].comment : (struct sc_str){0}}));
     }
     return NULL;
 }
@@ -189,7 +189,7 @@ static struct sc_error *details(struct sc_run *x, const struct sc_table *t) {
     SC_TRY(detail(x, "Last Access", SC_STR("UNKNOWN")));
     SC_TRY(detail(x, "Created By", SC_STR("sparkc " SC_VERSION)));
     SC_TRY(detail(x, "Type", sc_run_table_type(t)));
-    if (t->temporary && !t->is_view) return detail(x, "View Schema Mode", sc_str_c(sc_run_view_mode(t))); /* files under a name: Spark tells no more */
+    if (t->resolved || (t->temporary && !t->is_view)) return detail(x, "View Schema Mode", sc_str_c(sc_run_view_mode(t))); /* a view without text: Spark tells no more */
     if (!t->is_view) SC_TRY(detail(x, "Provider", t->hive ? SC_STR("hive") : t->format));
     if (t->n_buckets) SC_TRY(bucket_details(x, t));
     if (t->comment.n) SC_TRY(detail(x, "Comment", t->comment));
@@ -397,7 +397,7 @@ static struct sc_error *describe_schema(struct sc_run *x, const struct sc_ast_st
     SC_TRY(sc_catalog_schema(x->s->env.catalog, x->a, name, &info));
     SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Catalog Name"), SC_STR(SC_CATALOG_NAME)}));
     SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Namespace Name"), info.name}));
-    SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Comment"), info.comment}));
+    SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Comment"), info.comment.p ? info.comment : SC_STR("")}));
     struct sc_str where;
     if (info.collation) SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Collation"), sc_str_c(sc_collation_name(x->a, info.collation))}));
     SC_TRY(sc_run_schema_path(x, &info, &info.location));

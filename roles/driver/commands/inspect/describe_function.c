@@ -44,6 +44,15 @@ static bool built_in(struct sc_str name, struct usage *ret) {
     return true;
 }
 
+struct sc_error *sc_run_function_usage(struct sc_run *x, struct sc_str name, struct sc_str *ret) {
+    struct usage u;
+    *ret = (struct sc_str){0};
+    if (!built_in(name, &u))
+        return NULL;
+    *ret = sc_str_c(sc_arena_printf(x->a, "%s - %s", u.signature, u.description));
+    return ret->p ? NULL : sc_error_no_memory();
+}
+
 /* Lines "Key: value", the values below each other; a line without a key goes on with the one before. */
 struct lines {
     struct sc_run *x;

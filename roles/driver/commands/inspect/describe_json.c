@@ -204,7 +204,7 @@ static struct sc_error *put(struct sc_run *x, struct sc_buf *b, const struct sc_
     if (part) buckets(b, t);
     if (t->comment.n) text(b, "comment", t->comment);
     if (t->collation) text(b, "collation", sc_str_c(sc_collation_name(x->a, t->collation)));
-    if (t->is_view) SC_TRY(view(x, b, t));
+    if (t->is_view && !t->resolved) SC_TRY(view(x, b, t));
     SC_TRY(options(x, b, "table_properties", t->properties, t->n_properties, false));
     if (t->is_view && !t->temporary) view_settings(b, t);
     if (t->analyzed && !part) sc_put_fmt(b, ",\"statistics\":{\"size_in_bytes\":%" PRIu64 ",\"num_rows\":%" PRIu64 "}", t->n_bytes, t->n_rows);

@@ -1,5 +1,6 @@
 /* Statements: queries, EXPLAIN, SET, RESET, USE, DROP, CACHE, REFRESH. CREATE is in create.c, SHOW and DESCRIBE in show.c. */
 #include "parser.h"
+#include "properties.h"
 #include "roles/driver/compiler/explain.h"
 
 /* ---- options: (k = v, k v, 'k' v, a.b 1) ---- */
@@ -57,21 +58,25 @@ struct sc_error *sc_p_options(struct sc_parser *p, const struct sc_option **ret,
 struct sc_error *sc_p_keys(struct sc_parser *p, const struct sc_option **ret, uint32_t *ret_n) { return options(p, false, ret, ret_n); }
 
 /* What has a clause of its own is no property. */
-struct sc_error *sc_p_properties(struct sc_parser *p, bool of_table, const struct sc_option **ret, uint32_t *ret_n) {
+struct sc_error *sc_check_properties(const struct sc_option *v, uint32_t n, bool of_table) {
     static const struct {
         const char *key, *instead;
         bool schemas;
     } taken[] = {{"provider", "USING", false}, {"location", "LOCATION", true}, {"owner", "the current user", true}, {"external", "CREATE EXTERNAL TABLE", false},
                  {"EXTERNAL", "CREATE EXTERNAL TABLE", false}}; /* Hive's switch: ignoring it would let DROP TABLE delete the files */
-    uint32_t from = p->at;
-    SC_TRY(sc_p_options(p, ret, ret_n));
-    for (uint32_t i = 0; i < *ret_n; i++)
+    for (uint32_t i = 0; i < n; i++)
         for (size_t k = 0; k < SC_COUNTOF(taken); k++) {
-            if (!sc_str_eqc((*ret)[i].key, taken[k].key) || (!of_table && !taken[k].schemas)) continue;
+            if (!sc_str_eqc(v[i].key, taken[k].key) || (!of_table && !taken[k].schemas)) continue;
             const struct sc_param params[] = {{"property", taken[k].key}, {"msg", taken[k].instead}};
-            return sc_error_at(sc_error_new(of_table ? SC_E_SET_TABLE_PROPERTY : SC_E_SET_SCHEMA_PROPERTY, params, 2), sc_p_place(p, from));
+            return sc_error_new(of_table ? SC_E_SET_TABLE_PROPERTY : SC_E_SET_SCHEMA_PROPERTY, params, 2);
         }
     return NULL;
+}
+
+struct sc_error *sc_p_properties(struct sc_parser *p, bool of_table, const struct sc_option **ret, uint32_t *ret_n) {
+    uint32_t from = p->at;
+    SC_TRY(sc_p_options(p, ret, ret_n));
+    return sc_error_at(sc_check_properties(*ret, *ret_n, of_table), sc_p_place(p, from));
 }
 
 /* ---- SET, RESET: what follows is text, not grammar ---- */

@@ -1,0 +1,294 @@
+/* DataFrameWriter: save, saveAsTable and insertInto, as the statements that they amount to. */
+#include "base/map.h"
+#include "roles/common/formats/names.h"
+#include "roles/common/storage/path.h"
+#include "roles/driver/session/io.h"
+#include "write.h"
+
+/* ---- what the DataFrame read ---- */
+
+struct inputs {
+    struct sc_map seen;
+    SC_VEC(const struct sc_dataframe *) all;
+};
+
+static struct sc_error *add_input(struct sc_arena *a, struct inputs *in, const struct sc_shared *shared) {
+    const struct sc_dataframe *df = sc_dataframe_of(shared);
+    uint64_t address = (uintptr_t)df;
+    if (!df || sc_map_get(&in->seen, sc_map_key_u64(&address)))
+        return NULL;
+    if (!sc_map_put(a, &in->seen, sc_map_key_u64(&address), in) || !sc_vec_push(a, &in->all, df))
+        return sc_error_no_memory();
+    return NULL;
+}
+
+/* Files outside the catalog were listed when the DataFrame was made. With those listings among the statement's reads,
+ * the commit refuses to overwrite rows that have been added since. */
+static struct sc_error *adopt_listings(struct sc_run *x, const struct sc_dataframe *root) {
+    struct inputs in = {0};
+    SC_TRY(add_input(x->a, &in, &root->shared));
+    for (size_t i = 0; i < in.all.n; i++) {
+        const struct sc_dataframe *df = in.all.v[i];
+        for (uint32_t k = 0; k < df->hold.n; k++)
+            SC_TRY(add_input(x->a, &in, df->hold.v[k]));
+        for (size_t k = 0; k < df->n_reads; k++) {
+            const struct sc_table *t = &df->reads[k].table;
+            SC_TRY(add_input(x->a, &in, t->resolved_owner));
+            if (!t->is_view && (!t->name.n || t->temporary))
+                SC_TRY(sc_txn_note_read(&x->txn, t, df->reads[k].files));
+        }
+    }
+    return NULL;
+}
+
+/* ---- save ---- */
+
+/* "a, b" */
+static const char *joined(struct sc_arena *a, const struct sc_str *names, uint32_t n) {
+    struct sc_buf b = {0};
+    for (uint32_t i = 0; i < n; i++)
+        sc_put_fmt(&b, "%s" SC_STR_FMT, i ? ", " : "", SC_STR_ARG(names[i]));
+    const char *text = b.failed ? NULL : sc_arena_strndup(a, b.n ? (const char *)b.p : "", b.n);
+    sc_buf_free(&b);
+    return text;
+}
+
+static const char *joined_columns(struct sc_arena *a, const struct sc_table_column *v, uint32_t n) {
+    struct sc_str *names = SC_NEW_N(a, struct sc_str, n);
+    for (uint32_t i = 0; names && i < n; i++)
+        names[i] = v[i].name;
+    return names ? joined(a, names, n) : NULL;
+}
+
+static struct sc_error *columns_of(struct sc_run *x, const struct sc_logical *plan, struct sc_table *t) {
+    SC_TRY_ALLOC(t->columns = SC_NEW_N(x->a, struct sc_table_column, plan->n_out));
+    for (t->n_columns = 0; t->n_columns < plan->n_out; t->n_columns++) {
+        const struct sc_attr *attr = &plan->out[t->n_columns];
+        t->columns[t->n_columns] = (struct sc_table_column){.name = attr->name, .type = attr->type, .nullable = true};
+    }
+    return NULL;
+}
+
+/* Partition columns are always found without regard to case. */
+static struct sc_error *check_columns(struct sc_run *x, const struct sc_ast_create *c, const struct sc_table *t) {
+    bool exact = sc_conf_bool(&x->s->conf, SC_K_CASE_SENSITIVE) && !c->n_partition;
+    for (uint32_t i = 0; i < t->n_columns; i++)
+        for (uint32_t k = 0; k < i; k++)
+            if ((exact ? sc_str_eq : sc_str_ieq)(t->columns[i].name, t->columns[k].name))
+                return SC_ERR(COLUMN_EXISTS, {"columnName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(t->columns[i].name))});
+    for (uint32_t i = 0; i < c->n_partition; i++) {
+        struct sc_str name = c->partition[i]->name.parts[0];
+        bool found = false;
+        for (uint32_t k = 0; k < t->n_columns; k++)
+            found |= sc_str_ieq(t->columns[k].name, name);
+        if (found)
+            continue;
+        const char *all = joined_columns(x->a, t->columns, t->n_columns);
+        SC_TRY_ALLOC(all);
+        return SC_ERR(PARTITION_NOT_IN_SCHEMA, {"column", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(name))},
+                      {"schema", SC_F("(%s)", all)});
+    }
+    return NULL;
+}
+
+static struct sc_error *path_is_taken(enum sc_save_mode mode, struct sc_str path) {
+    if (mode == SC_SAVE_IGNORE)
+        return NULL;
+    return SC_ERR(PATH_EXISTS, {"outputPath", SC_F("file:" SC_STR_FMT, SC_STR_ARG(path))});
+}
+
+static struct sc_error *write_directory(struct sc_run *x, enum sc_save_mode mode, const struct sc_table *t,
+                                        const struct sc_logical *plan) {
+    const struct sc_storage *storage = x->s->env.storage;
+    struct sc_output o;
+    bool existed;
+    bool dynamic = false;
+    SC_TRY(sc_run_output(x, t, &o));
+    SC_TRY(sc_path_exists(storage, t->path, &existed));
+    o.creates = mode == SC_SAVE_ERROR_IF_EXISTS || mode == SC_SAVE_IGNORE;
+    o.needs_file = true;
+    if (existed && o.creates)
+        return path_is_taken(mode, t->path);
+    if (mode == SC_SAVE_OVERWRITE && t->n_partition)
+        SC_TRY(sc_run_overwrites_dynamically(x, &o, &dynamic));
+    if (mode == SC_SAVE_OVERWRITE)
+        o.replace = dynamic ? SC_REPLACE_PARTITIONS : SC_REPLACE_ALL;
+    struct sc_error *e = sc_run_write(x, plan, &o);
+    if (e && !existed)
+        sc_error_free(storage->remove_empty(storage->self, t->path));
+    if (!e || e->cls != SC_E_CTAS_NON_EMPTY_LOCATION)
+        return e;
+    sc_error_free(e); /* another writer was first */
+    return path_is_taken(mode, t->path);
+}
+
+static struct sc_error *save_to_path(struct sc_run *x, enum sc_save_mode mode, const struct sc_ast_create *c) {
+    struct sc_table t = {.path = c->location,
+                         .format = c->format,
+                         .external = true,
+                         .options = (struct sc_option *)(uintptr_t)c->options, /* not written */
+                         .n_options = c->n_options};
+    const struct sc_logical *plan;
+    if (!t.format.n)
+        t.format = sc_format_short_name(sc_str_c(sc_conf_shown(&x->s->conf, SC_STR("spark.sql.sources.default"))));
+    SC_TRY(sc_catalog_check_format(&x->s->conf, t.format));
+    if (!t.path.n)
+        return SC_ERR(PATH_MISSING, {0});
+    if (c->n_cluster)
+        sc_warn(x->s->env.warner, "clusterBy is ignored when saving to a path: only tables record their clustering.");
+    SC_TRY(sc_run_analyze(x, c->query, &plan));
+    SC_TRY(columns_of(x, plan, &t));
+    SC_TRY(check_columns(x, c, &t));
+    SC_TRY(sc_run_partition_by(x, c, &t));
+    SC_TRY(sc_run_arrange(x, &t, plan, &plan));
+    return write_directory(x, mode, &t, plan);
+}
+
+/* ---- appending to a table ---- */
+
+static struct sc_error *check_same(struct sc_run *x, const struct sc_table *t, enum sc_error_class cls,
+                                   struct sc_param specified, struct sc_param existing) {
+    const char *name = sc_table_name(x->a, t);
+    if (!name || !specified.value || !existing.value)
+        return sc_error_no_memory();
+    if (sc_str_ieq(sc_str_c(specified.value), sc_str_c(existing.value)))
+        return NULL;
+    const struct sc_param params[] = {{"tableName", name}, specified, existing};
+    return sc_error_new(cls, params, SC_COUNTOF(params));
+}
+
+static const char *bucketing(struct sc_arena *a, uint32_t n, const char *columns, const char *sort) {
+    if (!columns || !sort)
+        return NULL;
+    return n ? sc_arena_printf(a, "%u buckets by (%s) sorted by (%s)", n, columns, sort) : "no buckets";
+}
+
+/* What the writer leaves unspecified is the table's. */
+static struct sc_error *check_layout(struct sc_run *x, const struct sc_ast_create *c, const struct sc_table *t) {
+    struct sc_arena *a = x->a;
+    struct sc_str *names = SC_NEW_N(a, struct sc_str, c->n_partition);
+    struct sc_table wanted = {.columns = t->columns, .n_columns = t->n_columns};
+    SC_TRY_ALLOC(names);
+    for (uint32_t i = 0; i < c->n_partition; i++)
+        names[i] = c->partition[i]->name.parts[0];
+    const struct sc_table_column *last = t->n_partition ? t->columns + t->n_columns - t->n_partition : NULL;
+    if (c->n_partition)
+        SC_TRY(check_same(x, t, SC_E_APPEND_PARTITIONING,
+                          (struct sc_param){"specifiedPartCols", joined(a, names, c->n_partition)},
+                          (struct sc_param){"existingPartCols", joined_columns(a, last, t->n_partition)}));
+    if (c->n_buckets) {
+        const char *specified = bucketing(a, c->n_buckets, joined(a, c->bucket_columns, c->n_bucket_columns),
+                                          joined(a, c->sort_columns, c->n_sort_columns));
+        const char *existing = bucketing(a, t->n_buckets, joined(a, t->bucket_columns, t->n_bucket_columns),
+                                         joined(a, t->sort_columns, t->n_sort_columns));
+        SC_TRY(check_same(x, t, SC_E_APPEND_BUCKETING, (struct sc_param){"specifiedBucketString", specified},
+                          (struct sc_param){"existingBucketString", existing}));
+    }
+    if (!c->n_cluster)
+        return NULL;
+    SC_TRY(sc_run_cluster_by(x, c->cluster, c->n_cluster, c->name.at, &wanted));
+    return check_same(x, t, SC_E_APPEND_CLUSTERING,
+                      (struct sc_param){"specifiedClusteringString", joined(a, wanted.cluster, wanted.n_cluster)},
+                      (struct sc_param){"existingClusteringString", joined(a, t->cluster, t->n_cluster)});
+}
+
+static struct sc_error *check_files(struct sc_run *x, const struct sc_ast_create *c, const struct sc_table *t) {
+    struct sc_str path = t->path;
+    if (c->format.n)
+        SC_TRY(check_same(x, t, SC_E_APPEND_FORMAT,
+                          (struct sc_param){"specifiedProvider", SC_F(SC_STR_FMT, SC_STR_ARG(c->format))},
+                          (struct sc_param){"existingProvider", SC_F(SC_STR_FMT, SC_STR_ARG(t->format))}));
+    SC_TRY(sc_path_normalize(x->a, &path));
+    if (!c->location.p || sc_str_eq(c->location, path))
+        return NULL;
+    return SC_ERR(APPEND_LOCATION, {"identifier", sc_table_name(x->a, t)},
+                  {"tableDescLoc", SC_F(SC_STR_FMT, SC_STR_ARG(c->location))},
+                  {"existingTableLoc", SC_F(SC_STR_FMT, SC_STR_ARG(path))});
+}
+
+/* INSERT … BY NAME would fill missing columns with their defaults. */
+static struct sc_error *check_width(struct sc_run *x, const struct sc_dataframe *df, const struct sc_table *t) {
+    const struct sc_table_column *columns;
+    struct sc_table given = {0};
+    uint32_t n;
+    size_t reads = x->txn.reads.n;
+    SC_TRY(sc_run_table_columns(x, t, &columns, &n));
+    x->txn.reads.n = reads; /* the rows do not depend on the target's files */
+    if (n == df->schema.n)
+        return NULL;
+    SC_TRY(columns_of(x, df->plan, &given));
+    return check_same(x, t, SC_E_APPEND_COLUMNS,
+                      (struct sc_param){"querySchema", joined_columns(x->a, given.columns, given.n_columns)},
+                      (struct sc_param){"existingTableSchema", joined_columns(x->a, columns, n)});
+}
+
+/* ---- tables ---- */
+
+static struct sc_error *insert(struct sc_run *x, const struct sc_ast_create *c, struct sc_ast_insert how) {
+    struct sc_ast_statement *s = SC_NEW(x->a, struct sc_ast_statement);
+    SC_TRY_ALLOC(s);
+    *s = (struct sc_ast_statement){.kind = SC_S_INSERT, .text = x->text, .insert = how};
+    s->insert.query = c->query;
+    s->insert.options = c->options;
+    s->insert.n_options = c->n_options;
+    return sc_run_insert(x, s);
+}
+
+/* A temporary view of the same name is not meant. */
+static struct sc_error *save_as_table(struct sc_run *x, const struct sc_dataframe *df, enum sc_save_mode mode,
+                                      const struct sc_ast_create *c) {
+    struct sc_str parts[3] = {SC_STR(SC_CATALOG_NAME)};
+    const struct sc_table *t = NULL;
+    SC_TRY(sc_run_split(x, &c->name, &parts[1], &parts[2]));
+    if (mode == SC_SAVE_APPEND)
+        SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, parts, 3, &t));
+    if (!t) {
+        struct sc_ast_statement s = {.kind = SC_S_CREATE_TABLE, .text = x->text, .create = *c};
+        s.create.if_not_exists = mode == SC_SAVE_IGNORE;
+        s.create.or_replace = mode == SC_SAVE_OVERWRITE;
+        return sc_run_create(x, &s);
+    }
+    if (t->is_view || t->temporary)
+        return SC_ERR(WRITE_TO_VIEW, {"name", sc_table_name(x->a, t)});
+    SC_TRY(check_files(x, c, t));
+    SC_TRY(check_width(x, df, t));
+    SC_TRY(check_layout(x, c, t));
+    return insert(x, c, (struct sc_ast_insert){.name = {.n = 3, .parts = parts}, .by_name = true});
+}
+
+static struct sc_error *save(struct sc_run *x, const struct sc_dataframe *df, const struct sc_save *how) {
+    struct sc_ast_create c = how->target;
+    SC_TRY_ALLOC(c.query = sc_dataframe_query(x->a, df));
+    if (!df->schema.n)
+        return SC_ERR(EMPTY_SCHEMA_WRITTEN, {"format", c.format.n ? SC_F(SC_STR_FMT, SC_STR_ARG(c.format)) : "files"});
+    if (c.location.n) {
+        SC_TRY(sc_run_absolute(x, &c.location));
+        SC_TRY(sc_path_normalize(x->a, &c.location));
+    }
+    if (how->mode == SC_SAVE_OVERWRITE)
+        SC_TRY(adopt_listings(x, df));
+    if (how->method == SC_SAVE_TO_PATH)
+        return save_to_path(x, how->mode, &c);
+    if (how->method == SC_SAVE_INSERT_INTO)
+        return insert(x, &c, (struct sc_ast_insert){.name = c.name, .overwrite = how->mode == SC_SAVE_OVERWRITE});
+    struct sc_error *e = save_as_table(x, df, how->mode, &c);
+    if (!e || e->cls != SC_E_TABLE_EXISTS || how->mode != SC_SAVE_APPEND)
+        return e;
+    sc_error_free(e); /* another appender has created it meanwhile */
+    sc_txn_unlock(&x->txn);
+    return save_as_table(x, df, how->mode, &c);
+}
+
+struct sc_error *sc_session_save(struct sc_session *s, const struct sc_dataframe *df, const struct sc_save *how,
+                                 const struct sc_cancel *cancel) {
+    struct sc_run x;
+    struct sc_result *r = sc_result_new(s, cancel);
+    SC_TRY_ALLOC(r);
+    struct sc_error *e = sc_run_begin(s, r, &r->mem, how->text, &x);
+    if (!e) {
+        e = save(&x, df, how);
+        sc_txn_unlock(&x.txn);
+    }
+    sc_result_free(r);
+    return e;
+}

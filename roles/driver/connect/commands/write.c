@@ -1,0 +1,213 @@
+/* DataFrameWriter and DataFrameWriterV2. */
+#include "commands.h"
+#include "roles/driver/compiler/parser/properties.h"
+#include "roles/driver/connect/planner/sources.h"
+
+/* The format noop computes the rows and keeps none. */
+static struct sc_error *discard_rows(struct sc_planner *p, const struct sc_dataframe *df) {
+    const struct sc_batch *b;
+    struct sc_result *r;
+    struct sc_error *e;
+    SC_TRY(sc_session_collect(p->session, df, p->cancel, &r));
+    do
+        e = sc_result_next(r, &b);
+    while (!e && b);
+    sc_result_free(r);
+    return e;
+}
+
+static struct sc_error *save(struct sc_planner *p, const struct sc_dataframe *df, const struct sc_save *how) {
+    SC_TRY(sc_tree_error(p));
+    if (how->method == SC_SAVE_TO_PATH && sc_str_ieqc(how->target.format, "noop"))
+        return discard_rows(p, df);
+    struct sc_error *e = sc_session_save(p->session, df, how, p->cancel);
+    sc_plan_cache_invalidate(p->cache);
+    return e;
+}
+
+static struct sc_error *set_table(struct sc_planner *p, const char *name, struct sc_save *how) {
+    SC_TRY(sc_plan_identifier(p, name, &how->target.name));
+    how->text = sc_str_c(name);
+    return NULL;
+}
+
+static struct sc_error *set_clustering(struct sc_planner *p, char *const *columns, size_t n, struct sc_ast_create *c) {
+    struct sc_ast_name *names = SC_NEW_N(p->a, struct sc_ast_name, n);
+    SC_TRY_ALLOC(names);
+    for (size_t i = 0; i < n; i++)
+        SC_TRY(sc_plan_name(p, columns[i], &names[i]));
+    c->cluster = names;
+    c->n_cluster = (uint32_t)n;
+    if (n && c->n_partition)
+        return SC_ERR(CLUSTER_AND_PARTITION, {0});
+    return n && c->n_bucket_columns ? SC_ERR(CLUSTER_AND_BUCKETS, {0}) : NULL;
+}
+
+static struct sc_error *set_options(struct sc_plan_options *options, struct sc_ast_create *c) {
+    struct sc_str path = sc_plan_take_option(options, "path");
+    if (path.p && c->location.p)
+        return SC_ERR(PATH_OPTION_AND_SAVE, {0});
+    if (path.p)
+        c->location = path;
+    c->options = options->v;
+    c->n_options = (uint32_t)options->n;
+    return NULL;
+}
+
+/* ---- DataFrameWriter ---- */
+
+static const struct sc_str *strings(struct sc_planner *p, char *const *v, size_t n) {
+    struct sc_str *all = SC_TREE_NEW(p, struct sc_str, n);
+    for (size_t i = 0; all && i < n; i++)
+        all[i] = sc_str_c(v[i]);
+    return all;
+}
+
+static struct sc_error *set_layout(struct sc_planner *p, const Connect__WriteOperation *m, struct sc_ast_create *c) {
+    struct sc_tree_list partition = {0};
+    for (size_t i = 0; i < m->n_partitioning_columns; i++)
+        sc_tree_add(p, &partition, sc_tree_named(p, sc_str_c(m->partitioning_columns[i])));
+    c->partition = partition.v;
+    c->n_partition = (uint32_t)partition.n;
+    if (m->n_sort_column_names && !m->bucket_by)
+        return SC_ERR(SORT_WITHOUT_BUCKETS, {0});
+    if (m->bucket_by && (m->bucket_by->num_buckets <= 0 || !m->bucket_by->n_bucket_column_names))
+        return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("bucketBy with %d buckets", m->bucket_by->num_buckets)},
+                      {"reason", "it requires a positive number and at least one column"});
+    if (m->bucket_by) {
+        c->n_buckets = (uint32_t)m->bucket_by->num_buckets;
+        c->n_bucket_columns = (uint32_t)m->bucket_by->n_bucket_column_names;
+        c->bucket_columns = strings(p, m->bucket_by->bucket_column_names, c->n_bucket_columns);
+        c->n_sort_columns = (uint32_t)m->n_sort_column_names;
+        c->sort_columns = strings(p, m->sort_column_names, c->n_sort_columns);
+    }
+    return set_clustering(p, m->clustering_columns, m->n_clustering_columns, c);
+}
+
+static struct sc_error *set_mode(const Connect__WriteOperation *m, struct sc_save *how) {
+    static const enum sc_save_mode modes[] = {
+        [CONNECT__WRITE_OPERATION__SAVE_MODE__SAVE_MODE_UNSPECIFIED] = SC_SAVE_ERROR_IF_EXISTS,
+        [CONNECT__WRITE_OPERATION__SAVE_MODE__SAVE_MODE_APPEND] = SC_SAVE_APPEND,
+        [CONNECT__WRITE_OPERATION__SAVE_MODE__SAVE_MODE_OVERWRITE] = SC_SAVE_OVERWRITE,
+        [CONNECT__WRITE_OPERATION__SAVE_MODE__SAVE_MODE_ERROR_IF_EXISTS] = SC_SAVE_ERROR_IF_EXISTS,
+        [CONNECT__WRITE_OPERATION__SAVE_MODE__SAVE_MODE_IGNORE] = SC_SAVE_IGNORE,
+    };
+    if ((size_t)m->mode >= SC_COUNTOF(modes))
+        return SC_ERR(INVALID_PLAN, {"reason", "a write has an unknown save mode"});
+    how->mode = modes[m->mode];
+    return NULL;
+}
+
+static struct sc_error *set_target(struct sc_planner *p, const Connect__WriteOperation *m, struct sc_save *how) {
+    if (m->save_type_case == CONNECT__WRITE_OPERATION__SAVE_TYPE_PATH)
+        how->target.location = sc_str_c(m->path);
+    if (m->save_type_case != CONNECT__WRITE_OPERATION__SAVE_TYPE_TABLE)
+        return m->bucket_by ? SC_ERR(WRITER_BUCKETS, {"operation", "save"}) : NULL;
+    SC_TRY(set_table(p, m->table->table_name, how));
+    switch (m->table->save_method) {
+    case CONNECT__WRITE_OPERATION__SAVE_TABLE__TABLE_SAVE_METHOD__TABLE_SAVE_METHOD_SAVE_AS_TABLE:
+        how->method = SC_SAVE_AS_TABLE;
+        return NULL;
+    case CONNECT__WRITE_OPERATION__SAVE_TABLE__TABLE_SAVE_METHOD__TABLE_SAVE_METHOD_INSERT_INTO:
+        how->method = SC_SAVE_INSERT_INTO;
+        if (m->bucket_by)
+            return SC_ERR(WRITER_BUCKETS, {"operation", "insertInto"});
+        if (m->n_clustering_columns)
+            return SC_ERR(WRITER_CLUSTERING, {"operation", "insertInto"});
+        return m->n_partitioning_columns ? SC_ERR(WRITER_PARTITIONS, {"tableName", m->table->table_name}) : NULL;
+    default:
+        return SC_ERR(INVALID_PLAN, {"reason", "a write to a table is neither saveAsTable nor insertInto"});
+    }
+}
+
+struct sc_error *sc_connect_write(struct sc_planner *p, const Connect__WriteOperation *m,
+                                  struct sc_dataframe **ret_input) {
+    struct sc_save how = {.method = SC_SAVE_TO_PATH, .text = SC_STR("DataFrame.write")};
+    struct sc_plan_options options = {0};
+    if (m->with_schema_evolution)
+        return SC_ERR(SCHEMA_EVOLUTION, {0});
+    SC_TRY(sc_plan_format(p, m->source, &how.target.format));
+    SC_TRY(set_mode(m, &how));
+    SC_TRY(set_target(p, m, &how));
+    SC_TRY(set_layout(p, m, &how.target));
+    SC_PLAN_OPTIONS(p, &options, m->options, m->n_options);
+    how.target.options = options.v;
+    how.target.n_options = (uint32_t)options.n;
+    if (how.method != SC_SAVE_INSERT_INTO) /* where a path is one more option that cannot act */
+        SC_TRY(set_options(&options, &how.target));
+    SC_TRY(sc_plan_relation(p, m->input, ret_input));
+    return save(p, *ret_input, &how);
+}
+
+/* ---- DataFrameWriterV2 ---- */
+
+/* Spark's error for what its own tables of files cannot do either. */
+static struct sc_error *refuse(struct sc_planner *p, const Connect__WriteOperationV2 *m, const struct sc_save *how) {
+    const struct sc_metadata_request what = {.kind = SC_METADATA_TABLE, .name = how->target.name};
+    struct sc_plan_rows table;
+    struct sc_result *r;
+    if (m->mode == CONNECT__WRITE_OPERATION_V2__MODE__MODE_REPLACE ||
+        m->mode == CONNECT__WRITE_OPERATION_V2__MODE__MODE_CREATE_OR_REPLACE)
+        return SC_ERR(TABLE_OPERATION, {"tableName", m->table_name},
+                      {"operation", "REPLACE TABLE AS SELECT; use write.mode(\"overwrite\").saveAsTable"});
+    if (m->mode < CONNECT__WRITE_OPERATION_V2__MODE__MODE_OVERWRITE ||
+        m->mode > CONNECT__WRITE_OPERATION_V2__MODE__MODE_APPEND)
+        return SC_ERR(INVALID_PLAN, {"reason", "a write has an unknown mode"});
+    SC_TRY(sc_session_metadata(p->session, &what, p->cancel, &r));
+    struct sc_error *e = sc_plan_read_rows(p, r, &table);
+    sc_result_free(r);
+    SC_TRY(e);
+    enum { TABLE_TYPE = 4 };
+    struct sc_str type = table.v[0][TABLE_TYPE].s;
+    if (!sc_str_eqc(type, "MANAGED") && !sc_str_eqc(type, "EXTERNAL"))
+        return SC_ERR(WRITE_TO_VIEW, {"name", m->table_name});
+    return SC_ERR(WRITE_TO_V1_TABLE, {"identifier", m->table_name});
+}
+
+static struct sc_error *set_transforms(struct sc_planner *p, const Connect__WriteOperationV2 *m,
+                                       struct sc_ast_create *c) {
+    sc_tree_expr *v;
+    SC_TRY(sc_plan_exprs(p, m->partitioning_columns, m->n_partitioning_columns, &v));
+    for (size_t i = 0; i < m->n_partitioning_columns; i++) {
+        if (v[i]->kind != SC_A_CALL || (v[i]->name.n == 1 && sc_str_ieqc(v[i]->name.parts[0], "bucket")))
+            continue;
+        struct sc_str name = v[i]->name.n ? v[i]->name.parts[0] : SC_STR("this expression");
+        return SC_ERR(PARTITION_TRANSFORM, {"transform", SC_F(SC_STR_FMT, SC_STR_ARG(name))});
+    }
+    c->partition = v;
+    c->n_partition = (uint32_t)m->n_partitioning_columns;
+    return NULL;
+}
+
+static struct sc_error *set_properties(struct sc_planner *p, const Connect__WriteOperationV2 *m,
+                                       struct sc_ast_create *c) {
+    struct sc_plan_options properties = {0};
+    SC_PLAN_OPTIONS(p, &properties, m->table_properties, m->n_table_properties);
+    struct sc_str provider = sc_plan_take_option(&properties, "provider");
+    SC_TRY(sc_tree_error(p));
+    bool in_properties = provider.p && !(m->provider && *m->provider);
+    SC_TRY(sc_plan_format(p, in_properties ? SC_F(SC_STR_FMT, SC_STR_ARG(provider)) : m->provider, &c->format));
+    c->comment = sc_plan_take_option(&properties, "comment");
+    c->location = sc_plan_take_option(&properties, "location");
+    c->properties = properties.v;
+    c->n_properties = (uint32_t)properties.n;
+    return sc_check_properties(c->properties, c->n_properties, true);
+}
+
+struct sc_error *sc_connect_write_v2(struct sc_planner *p, const Connect__WriteOperationV2 *m,
+                                     struct sc_dataframe **ret_input) {
+    struct sc_save how = {.method = SC_SAVE_AS_TABLE, .mode = SC_SAVE_ERROR_IF_EXISTS};
+    struct sc_plan_options options = {0};
+    SC_TRY(set_table(p, m->table_name, &how));
+    SC_TRY(sc_plan_relation(p, m->input, ret_input));
+    if (m->mode != CONNECT__WRITE_OPERATION_V2__MODE__MODE_CREATE)
+        return refuse(p, m, &how);
+    if (m->with_schema_evolution)
+        return SC_ERR(SCHEMA_EVOLUTION, {0});
+    SC_TRY(set_properties(p, m, &how.target));
+    SC_TRY(set_transforms(p, m, &how.target));
+    SC_TRY(set_clustering(p, m->clustering_columns, m->n_clustering_columns, &how.target));
+    SC_PLAN_OPTIONS(p, &options, m->options, m->n_options);
+    SC_TRY(set_options(&options, &how.target));
+    return save(p, *ret_input, &how);
+}

@@ -1,0 +1,106 @@
+/* DataFrameReader: tables and files. */
+#include "roles/common/formats/names.h"
+#include "sources.h"
+
+void sc_plan_set_option(struct sc_planner *p, struct sc_plan_options *to, const char *key, struct sc_str value) {
+    const struct sc_option o = {sc_tree_copy(p, key ? sc_str_c(key) : SC_STR("")),
+                                sc_tree_copy(p, value.p ? value : SC_STR(""))};
+    sc_plan_take_option(to, key ? key : "");
+    if (!sc_vec_push(p->a, to, o))
+        sc_tree_fail(p, sc_error_no_memory());
+}
+
+struct sc_str sc_plan_take_option(struct sc_plan_options *from, const char *key) {
+    for (size_t i = 0; i < from->n; i++) {
+        struct sc_option o = from->v[i];
+        if (!sc_str_ieqc(o.key, key))
+            continue;
+        memmove(&from->v[i], &from->v[i + 1], (--from->n - i) * sizeof o);
+        return o.value;
+    }
+    return (struct sc_str){0};
+}
+
+struct sc_error *sc_plan_format(struct sc_planner *p, const char *source, struct sc_str *ret) {
+    struct sc_str name = sc_tree_copy(p, source ? sc_str_c(source) : SC_STR(""));
+    SC_TRY(sc_tree_error(p));
+    if (sc_str_ieqc(name, "orc") || sc_str_ends(name, SC_STR(".orc")) || sc_str_ends(name, SC_STR(".OrcFileFormat")))
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "ORC files"});
+    if (sc_str_ieqc(name, "jdbc") || sc_str_ends(name, SC_STR(".jdbc")))
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "the JDBC data source"});
+    *ret = sc_format_short_name(name);
+    return NULL;
+}
+
+struct sc_error *sc_plan_identifier(struct sc_planner *p, const char *text, struct sc_ast_name *ret) {
+    struct sc_str copy = sc_tree_copy(p, text ? sc_str_c(text) : SC_STR(""));
+    SC_TRY(sc_tree_error(p));
+    SC_TRY(sc_parse_name(p->a, sc_session_conf(p->session), copy, ret));
+    return ret->n ? NULL : SC_ERR(INVALID_PLAN, {"reason", "a table, schema or function has no name"});
+}
+
+static struct sc_error *read_table(struct sc_planner *p, const Connect__Read__NamedTable *m,
+                                   const struct sc_ast_rel **ret) {
+    struct sc_plan_options options = {0};
+    struct sc_ast_name name;
+    SC_TRY(sc_plan_identifier(p, m->unparsed_identifier, &name));
+    name.at = (struct sc_error_place){0};
+    SC_PLAN_OPTIONS(p, &options, m->options, m->n_options);
+    const struct sc_ast_rel table = {.kind = SC_R_TABLE,
+                                     .table = {.name = name, .options = options.v, .n_options = (uint32_t)options.n}};
+    *ret = sc_tree_rel(p, table);
+    return NULL;
+}
+
+static struct sc_error *describe_files(struct sc_planner *p, const Connect__Read__DataSource *m,
+                                       struct sc_file_source *ret) {
+    const char *usual = sc_conf_shown(sc_session_conf(p->session), SC_STR("spark.sql.sources.default"));
+    struct sc_plan_options options = {0};
+    SC_TRY(sc_plan_format(p, m->format && *m->format ? m->format : usual, &ret->format));
+    if (m->n_predicates || m->source_name)
+        return SC_ERR(INVALID_PLAN, {"reason", "files are read without JDBC predicates or a streaming source's name"});
+    if (m->schema && *m->schema)
+        SC_TRY(sc_plan_type_text(p, sc_str_c(m->schema), &ret->schema));
+    if (ret->schema && ret->schema->id != SC_T_STRUCT)
+        return SC_ERR(INVALID_PLAN, {"reason", "the schema of a data source is not a struct"});
+    SC_PLAN_OPTIONS(p, &options, m->options, m->n_options);
+    struct sc_str option = sc_plan_take_option(&options, "path");
+    if (option.p && m->n_paths)
+        return SC_ERR(PATH_OPTION_AND_LOAD, {0});
+    ret->n_paths = option.p ? 1 : (uint32_t)m->n_paths;
+    struct sc_str *paths = SC_TREE_NEW(p, struct sc_str, ret->n_paths);
+    for (uint32_t i = 0; paths && i < ret->n_paths; i++)
+        paths[i] = option.p ? option : sc_tree_copy(p, sc_str_c(m->paths[i]));
+    ret->paths = paths;
+    ret->options = options.v;
+    ret->n_options = (uint32_t)options.n;
+    return sc_tree_error(p);
+}
+
+static struct sc_error *read_files(struct sc_planner *p, const Connect__Read__DataSource *m,
+                                   const struct sc_ast_rel **ret) {
+    struct sc_arena *outer = p->a;
+    struct sc_file_source source = {0};
+    struct sc_dataframe *df;
+    struct sc_plan_input in;
+    SC_TRY(sc_dataframe_new(&df));
+    SC_TRY(sc_plan_hold(p, df));
+    p->a = &df->shared.mem;
+    struct sc_error *e = describe_files(p, m, &source);
+    p->a = outer;
+    SC_TRY(e);
+    SC_TRY(sc_session_read_files(p->session, df, &source, p->cancel));
+    SC_TRY(sc_plan_use(p, df, &in));
+    *ret = in.rel;
+    return NULL;
+}
+
+struct sc_error *sc_plan_read(struct sc_planner *p, const Connect__Read *m, const struct sc_ast_rel **ret) {
+    if (m->is_streaming)
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "streaming (readStream)"});
+    if (m->read_type_case == CONNECT__READ__READ_TYPE_NAMED_TABLE)
+        return read_table(p, m->named_table, ret);
+    if (m->read_type_case == CONNECT__READ__READ_TYPE_DATA_SOURCE)
+        return read_files(p, m->data_source, ret);
+    return SC_ERR(INVALID_PLAN, {"reason", "a read has neither a table nor a data source"});
+}

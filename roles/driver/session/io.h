@@ -1,0 +1,66 @@
+/* What DataFrameReader, DataFrameWriter and spark.catalog ask of a session beyond its statements. The functions follow
+ * session.h, and borrow their arguments unless they say otherwise. */
+#ifndef SC_SESSION_IO_H
+#define SC_SESSION_IO_H
+
+#include "dataframe.h"
+
+/* ---- read_files.c ---- */
+
+struct sc_file_source {
+    struct sc_str format;
+    const struct sc_type *schema; /* a struct; NULL: it is inferred */
+    uint32_t n_paths, n_options;
+    const struct sc_str *paths; /* of files or directories, or globs */
+    const struct sc_option *options;
+};
+
+/* Makes the empty DataFrame read the files that there are now, and analyzes it. `from` points into df's arena. */
+struct sc_error *sc_session_read_files(struct sc_session *s, struct sc_dataframe *df, const struct sc_file_source *from,
+                                       const struct sc_cancel *cancel);
+/* Warns about the options that `format` ignores. */
+void sc_session_check_options(const struct sc_session *s, struct sc_str format, const struct sc_option *v, uint32_t n);
+
+/* ---- commands/dml/save.c ---- */
+
+enum sc_save_mode { SC_SAVE_ERROR_IF_EXISTS, SC_SAVE_IGNORE, SC_SAVE_APPEND, SC_SAVE_OVERWRITE };
+enum sc_save_method { SC_SAVE_TO_PATH, SC_SAVE_AS_TABLE, SC_SAVE_INSERT_INTO };
+
+struct sc_save {
+    enum sc_save_method method;
+    enum sc_save_mode mode;
+    /* The name or location, format (empty: unspecified), options, properties, partitions, buckets and clustering.
+     * Partitions are columns or transforms. */
+    struct sc_ast_create target;
+    struct sc_str text; /* that places in `target` refer to */
+};
+
+/* Writes all of df's rows, or none. */
+struct sc_error *sc_session_save(struct sc_session *s, const struct sc_dataframe *df, const struct sc_save *how,
+                                 const struct sc_cancel *cancel);
+
+/* ---- commands/inspect/metadata.c ---- */
+
+/* The columns are those of spark.catalog's classes, except that `namespace` is one string, empty for no parts. */
+enum sc_metadata_kind {
+    SC_METADATA_SCHEMAS,   /* all */
+    SC_METADATA_SCHEMA,    /* the one that is named */
+    SC_METADATA_TABLES,    /* of the schema that is named, or of the current one; then the session's views */
+    SC_METADATA_VIEWS,     /* likewise */
+    SC_METADATA_TABLE,     /* the one that is named */
+    SC_METADATA_COLUMNS,   /* of that table */
+    SC_METADATA_FUNCTIONS, /* of a schema, as tables are; with the built-in ones */
+    SC_METADATA_FUNCTION,
+};
+
+struct sc_metadata_request {
+    enum sc_metadata_kind kind;
+    struct sc_ast_name name;
+    struct sc_str pattern; /* of a list, as in SHOW … LIKE; .p NULL: none */
+};
+
+/* An object that is named and does not exist is an error. */
+struct sc_error *sc_session_metadata(struct sc_session *s, const struct sc_metadata_request *what,
+                                     const struct sc_cancel *cancel, struct sc_result **ret);
+
+#endif
