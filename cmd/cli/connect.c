@@ -81,8 +81,6 @@ static struct sc_error *configure(struct server *s, const struct options *o) {
     listen->certificate = sc_conf_str(conf, SC_K_CONNECT_CERTIFICATE);
     listen->key = sc_conf_str(conf, SC_K_CONNECT_PRIVATE_KEY);
     listen->trust_own_user = true;
-    listen->message_max_bytes = (size_t)sc_conf_int(conf, SC_K_CONNECT_MESSAGE_MAX);
-    listen->stall_ms = sc_conf_int(conf, SC_K_CONNECT_STALL);
     return check_exposure(listen, conf);
 }
 
