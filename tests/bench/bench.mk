@@ -39,7 +39,7 @@ RUNS  ?= 3
 # The rows to sort take 1.6 GB.
 MEMORY ?= $(if $(filter sort,$(SUITE)),160m)
 ENGINES ?= sparkc,duckdb,polars,sail,spark
-BENCH_DATA = $(BUILD)/$(if $(filter tpch,$(SUITE)),tpch,bench-$(SUITE))-$(SCALE)/ready
+BENCH_DATA = $(BUILD)/$(if $(filter tpch connect,$(SUITE)),tpch,bench-$(SUITE))-$(SCALE)/ready
 
 define BENCH_SUITE
 $(BUILD)/bench-$1-%/ready: tests/bench/suites.py $(BENCH_VENV)/ready $(if $(filter csv json parquet,$1),$(BUILD)/tpch-%/ready)
@@ -49,7 +49,11 @@ endef
 $(foreach s,h2o clickbench sort csv json parquet,$(eval $(call BENCH_SUITE,$s)))
 
 .PHONY: bench bench-small
-bench: all $(BENCH_VENV)/ready $(BENCH_DATA) ## against other engines; SUITE=tpch|h2o|clickbench|sort|csv|json|parquet SCALE= RUNS= ENGINES=sparkc,duckdb or cluster,sparkc QUERIES=1,6 MEMORY=512m
+bench: all $(BENCH_VENV)/ready $(BENCH_DATA) ## against other engines; SUITE=tpch|h2o|clickbench|sort|csv|json|parquet|connect SCALE= RUNS= ENGINES=sparkc,duckdb or cluster,sparkc QUERIES=1,6 MEMORY=512m
+ifeq ($(SUITE),connect)
+	$(BENCH_VENV)/bin/python tests/bench/bench_connect.py $(BIN) $(BUILD)/tpch-$(SCALE) $(RUNS) $(ENGINES)
+else
 	$(if $(MEMORY),MEMORY=$(MEMORY)) $(BENCH_VENV)/bin/python tests/bench/bench.py --build $(BUILD) --suite $(SUITE) --scale $(SCALE) --runs $(RUNS) --engines $(ENGINES) --queries '$(QUERIES)'
+endif
 bench-small: all $(BENCH_VENV)/ready ## start-up, latency, idle memory, size
 	$(BENCH_VENV)/bin/python tests/bench/bench.py --build $(BUILD) --small

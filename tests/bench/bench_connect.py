@@ -85,7 +85,7 @@ def beside_long_query(spark, url):
 
 
 def tpch(spark, data, runs):
-    tables, queries = suites.load("tpch", data)
+    tables, queries = suites.tables("tpch", data), suites.queries("tpch", "")
     for name, (_, path) in tables.items():
         spark.read.parquet(path).createOrReplaceTempView(name)
     total = 0
