@@ -19,6 +19,8 @@ static void put_collations(struct collation_writer *w, const struct sc_type *t, 
         w->out->failed = true;
         return;
     }
+    if (t->udt.n)
+        return;
     for (uint32_t i = 0; t->id != SC_T_STRUCT && i < t->n_fields && i < 2; i++)
         put_collations(w, t->fields[i].type, sc_arena_printf(&w->scratch, "%s.%s", path, steps[t->id == SC_T_MAP][i]));
     if (sc_collation_is_binary(t->collation) || t->collation == SC_COLL_NONE)
@@ -31,12 +33,32 @@ static void put_collations(struct collation_writer *w, const struct sc_type *t, 
     w->n++;
 }
 
+/* The members of a field's own metadata. Returns whether there are any. */
+static bool put_members(struct sc_buf *b, const struct sc_field *f) {
+    struct sc_str members = sc_str_sub(f->metadata, 1, f->metadata.n ? f->metadata.n - 1 : 0);
+    sc_put_bytes(b, members.p, members.n);
+    if (f->comment.n) {
+        sc_put_fmt(b, "%s\"comment\":", members.n ? "," : "");
+        sc_put_json(b, f->comment);
+    }
+    return members.n || f->comment.n;
+}
+
+void sc_field_metadata_json(struct sc_buf *b, const struct sc_field *f) {
+    sc_put_u8(b, '{');
+    put_members(b, f);
+    sc_put_u8(b, '}');
+}
+
 static void put_metadata(struct sc_buf *b, const struct sc_field *f) {
     const struct sc_type *t = f->type;
-    struct collation_writer w = {.out = b, .follows_member = t->id == SC_T_CHAR || t->id == SC_T_VARCHAR};
     sc_put_fmt(b, ",\"metadata\":{");
-    if (w.follows_member)
-        sc_put_fmt(b, "\"__CHAR_VARCHAR_TYPE_STRING\":\"%s(%u)\"", t->id == SC_T_CHAR ? "char" : "varchar", t->length);
+    struct collation_writer w = {.out = b, .follows_member = put_members(b, f)};
+    if (t->id == SC_T_CHAR || t->id == SC_T_VARCHAR) {
+        sc_put_fmt(b, "%s\"__CHAR_VARCHAR_TYPE_STRING\":\"%s(%u)\"", w.follows_member ? "," : "",
+                   t->id == SC_T_CHAR ? "char" : "varchar", t->length);
+        w.follows_member = true;
+    }
     if (t->collation || t->id == SC_T_ARRAY || t->id == SC_T_MAP)
         put_collations(&w, t, sc_arena_strndup(&w.scratch, f->name.p, f->name.n));
     sc_put_fmt(b, "%s", w.n ? "}}" : "}");
@@ -65,13 +87,39 @@ static void put_interval(struct sc_buf *b, const struct sc_type *t) {
     else sc_put_fmt(b, "\"interval %s to %s\"", u[t->from & 3], u[t->to & 3]);
 }
 
+static void put_geo(struct sc_buf *b, const struct sc_type *t) {
+    sc_put_fmt(b, "\"%s(", t->id == SC_T_GEOMETRY ? "geometry" : "geography");
+    if (t->length == SC_SRID_ANY || !t->length)
+        sc_put_fmt(b, "SRID:%s", t->length ? "ANY" : "0");
+    else if (t->length == 4326 || t->length == 4267 || t->length == 4269)
+        sc_put_fmt(b, "OGC:CRS%d", t->length == 4326 ? 84 : t->length == 4267 ? 27 : 83);
+    else /* EPSG's numbers have 15 bits */
+        sc_put_fmt(b, "%s:%" PRIu32, t->length <= INT16_MAX ? "EPSG" : "ESRI", t->length);
+    sc_put_fmt(b, "%s)\"", t->id == SC_T_GEOMETRY ? "" : ", SPHERICAL");
+}
+
+static void put_udt(struct sc_buf *b, const struct sc_type *t) {
+    struct sc_type stored = *t;
+    stored.udt = (struct sc_str){0};
+    sc_put_bytes(b, t->udt.p, t->udt.n - 1);
+    sc_put_fmt(b, ",\"sqlType\":");
+    sc_type_json(b, &stored);
+    sc_put_u8(b, '}');
+}
+
 void sc_type_json(struct sc_buf *b, const struct sc_type *t) {
     static const char *const names[SC_T_COUNT] = {
         [SC_T_VOID] = "void", [SC_T_BOOLEAN] = "boolean", [SC_T_BYTE] = "byte", [SC_T_SHORT] = "short", [SC_T_INT] = "integer", [SC_T_LONG] = "long",
         [SC_T_FLOAT] = "float", [SC_T_DOUBLE] = "double", [SC_T_STRING] = "string", [SC_T_CHAR] = "string", [SC_T_VARCHAR] = "string",
         [SC_T_BINARY] = "binary", [SC_T_DATE] = "date", [SC_T_TIMESTAMP] = "timestamp", [SC_T_TIMESTAMP_NTZ] = "timestamp_ntz",
         [SC_T_INTERVAL] = "interval", [SC_T_VARIANT] = "variant"};
+    if (t->udt.n) {
+        put_udt(b, t);
+        return;
+    }
     switch (t->id) {
+    case SC_T_GEOMETRY:
+    case SC_T_GEOGRAPHY: put_geo(b, t); break;
     case SC_T_DECIMAL: sc_put_fmt(b, "\"decimal(%d,%d)\"", t->precision, t->scale); break;
     case SC_T_TIME: sc_put_fmt(b, "\"time(%d)\"", t->precision); break;
     case SC_T_INTERVAL_YM:

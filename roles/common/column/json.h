@@ -8,8 +8,15 @@
 void sc_schema_json(struct sc_buf *b, const struct sc_schema *s);
 void sc_type_json(struct sc_buf *b, const struct sc_type *t);
 
-/* Parses a schema into `a`. Returns false for invalid JSON, an unknown type or out of memory. Of the metadata only
- * collations are read. A user-defined type becomes the type that stores it. */
+/* A field's metadata with its comment: an object, which may be empty. */
+void sc_field_metadata_json(struct sc_buf *b, const struct sc_field *f);
+/* Sets f->comment and f->metadata, in `a`, from such an object. Returns false for anything else, or out of memory. */
+bool sc_field_set_metadata(struct sc_arena *a, struct sc_str json, struct sc_field *f);
+/* A string member of t->udt, such as "pyClass", in `a` and NUL-terminated; NULL: there is none, or out of memory. */
+const char *sc_udt_member(struct sc_arena *a, const struct sc_type *t, const char *key);
+
+/* Parses a schema into `a`. Returns false for invalid JSON, an unknown type or out of memory. A user-defined type
+ * becomes the type that stores it, with `udt` set. */
 bool sc_schema_from_json(struct sc_arena *a, struct sc_str json, struct sc_schema *ret);
 /* The same for a type of any kind, with only whitespace after it. NULL in the same cases. */
 const struct sc_type *sc_type_from_json(struct sc_arena *a, struct sc_str json);

@@ -1,6 +1,7 @@
 /* Reading what json.c writes. Texts come from files: depth is bounded, and what does not fit makes the whole text none. */
 #include "json.h"
 
+#include "base/json.h"
 #include "base/vec.h"
 #include "collation.h"
 
@@ -28,7 +29,13 @@ static bool put_code(struct cursor *c, char *to, size_t *n) {
         if (!((d >= '0' && d <= '9') || (d >= 'a' && d <= 'f'))) return false;
         v = v * 16 + (unsigned)(d <= '9' ? d - '0' : d - 'a' + 10);
     }
-    if (v >= 0x800) {
+    unsigned char *high = *n >= 3 ? (unsigned char *)to + *n - 3 : NULL;
+    if (v >= 0xdc00 && v < 0xe000 && high && high[0] == 0xed && (high[1] & 0xf0) == 0xa0) { /* a surrogate pair */
+        v = 0x10000 + ((high[1] & 15u) << 16 | (high[2] & 63u) << 10 | (v & 0x3ff));
+        high[0] = (unsigned char)(0xf0 | v >> 18);
+        high[1] = (unsigned char)(0x80 | (v >> 12 & 63));
+        high[2] = (unsigned char)(0x80 | (v >> 6 & 63));
+    } else if (v >= 0x800) {
         to[(*n)++] = (char)(0xe0 | v >> 12);
         to[(*n)++] = (char)(0x80 | (v >> 6 & 63));
     } else if (v >= 0x80) {
@@ -146,22 +153,195 @@ static bool collations(struct cursor *c, struct sc_field *f) {
     return f->type && take(c, '}');
 }
 
-static bool metadata(struct cursor *c, struct sc_field *f) {
+/* ---- metadata, which reaches clients as it is and so must be valid ---- */
+
+static bool is_next(struct cursor *c, char x) {
+    bool found = take(c, x);
+    c->p -= found;
+    return found;
+}
+
+static size_t digits(struct sc_str s, size_t from) {
+    size_t i = from;
+    while (i < s.n && s.p[i] >= '0' && s.p[i] <= '9')
+        i++;
+    return i - from;
+}
+
+static bool is_number(struct sc_str s) {
+    size_t i = s.n && s.p[0] == '-';
+    size_t n = digits(s, i);
+    if (!n || (n > 1 && s.p[i] == '0'))
+        return false;
+    i += n;
+    if (i < s.n && s.p[i] == '.' && digits(s, i + 1))
+        i += 1 + digits(s, i + 1);
+    if (i + 1 >= s.n || sc_lower(s.p[i]) != 'e')
+        return i == s.n;
+    i += s.p[i + 1] == '+' || s.p[i + 1] == '-' ? 2 : 1;
+    return i < s.n && i + digits(s, i) == s.n;
+}
+
+static bool copy_scalar(struct cursor *c, struct sc_buf *out) {
+    static const char *const words[] = {"true", "false", "null", "NaN", "Infinity", "-Infinity"};
+    struct sc_str s = {c->p, 0};
+    if (is_next(c, '"')) {
+        bool ok = string(c, &s);
+        sc_put_json(out, ok ? s : SC_STR(""));
+        return ok;
+    }
+    if (!skip(c))
+        return false;
+    s = sc_str_trim((struct sc_str){s.p, (size_t)(c->p - s.p)});
+    sc_put_bytes(out, s.p, s.n);
+    for (size_t i = 0; i < SC_COUNTOF(words); i++)
+        if (sc_str_eqc(s, words[i]))
+            return true;
+    return is_number(s);
+}
+
+/* Appends any value without whitespace. */
+static bool copy_value(struct cursor *c, struct sc_buf *out, unsigned depth) {
+    bool is_object = take(c, '{');
+    if (!is_object && !take(c, '['))
+        return copy_scalar(c, out);
+    const char close = is_object ? '}' : ']';
+    sc_put_u8(out, is_object ? '{' : '[');
+    for (bool first = true; !take(c, close); first = false) {
+        if (depth >= MAX_DEPTH || (!first && !take(c, ',')))
+            return false;
+        sc_put_bytes(out, ",", !first);
+        if (is_object && !(is_next(c, '"') && copy_scalar(c, out) && take(c, ':')))
+            return false;
+        sc_put_bytes(out, ":", is_object);
+        if (!copy_value(c, out, depth + 1))
+            return false;
+    }
+    sc_put_u8(out, (uint8_t)close);
+    return true;
+}
+
+/* Adds a member to the object that `out` begins, or begins it. */
+static bool copy_member(struct cursor *c, struct sc_str key, struct sc_buf *out) {
+    sc_put_u8(out, out->n ? ',' : '{');
+    sc_put_json(out, key);
+    sc_put_u8(out, ':');
+    return copy_value(c, out, 0);
+}
+
+/* Moves that object to the arena; without members it is the empty string. */
+static bool finish_object(struct cursor *c, struct sc_buf *members, struct sc_str *ret) {
+    sc_put_bytes(members, "}", members->n > 0);
+    *ret = sc_arena_str(c->a, (struct sc_str){(const char *)members->p, members->n});
+    bool ok = ret->p && !members->failed;
+    sc_buf_free(members);
+    return ok;
+}
+
+/* Collations and lengths are part of sparkc's types, so they do not stay in the metadata. */
+static bool metadata_member(struct cursor *c, struct sc_field *f, struct sc_buf *kept) {
     struct sc_str key;
+    struct cursor ahead;
+    if (!string(c, &key) || !take(c, ':'))
+        return false;
+    if (sc_str_eqc(key, "__COLLATIONS"))
+        return f->type ? collations(c, f) : skip(c);
+    if (sc_str_eqc(key, "__CHAR_VARCHAR_TYPE_STRING"))
+        return skip(c);
+    ahead = *c;
+    if (!sc_str_eqc(key, "comment") || !string(&ahead, &f->comment) || !f->comment.n)
+        return copy_member(c, key, kept);
+    *c = ahead;
+    return true;
+}
+
+static bool metadata(struct cursor *c, struct sc_field *f) {
+    struct sc_buf kept = {0};
+    bool ok;
     if (!take(c, '{') || take(c, '}'))
         return true;
-    do {
-        if (!string(c, &key) || !take(c, ':') || !(sc_str_eqc(key, "__COLLATIONS") ? collations(c, f) : skip(c)))
-            return false;
-    } while (take(c, ','));
-    return take(c, '}');
+    do
+        ok = metadata_member(c, f, &kept);
+    while (ok && take(c, ','));
+    return finish_object(c, &kept, &f->metadata) && ok && take(c, '}');
+}
+
+bool sc_field_set_metadata(struct sc_arena *a, struct sc_str json, struct sc_field *f) {
+    struct sc_field parsed = {0};
+    json = sc_str_trim(json);
+    if (!sc_str_starts(json, SC_STR("{")))
+        return false;
+    struct cursor c = {a, json.p, json.p + json.n, 0};
+    if (!metadata(&c, &parsed) || c.p != c.end)
+        return false;
+    f->comment = parsed.comment;
+    f->metadata = parsed.metadata;
+    return true;
+}
+
+/* ---- user-defined types ---- */
+
+/* `c` is at the first member of the type's object, which has been read once already. */
+static const struct sc_type *user_defined(struct cursor *c, const struct sc_type *stored) {
+    struct sc_type *t = SC_NEW(c->a, struct sc_type);
+    struct sc_buf kept = {0};
+    struct sc_str key;
+    bool ok;
+    if (!t || !stored)
+        return NULL;
+    *t = *stored;
+    do
+        ok = string(c, &key) && take(c, ':') && (sc_str_eqc(key, "sqlType") ? skip(c) : copy_member(c, key, &kept));
+    while (ok && take(c, ','));
+    return finish_object(c, &kept, &t->udt) && ok ? t : NULL;
+}
+
+const char *sc_udt_member(struct sc_arena *a, const struct sc_type *t, const char *key) {
+    struct sc_str s;
+    if (!t->udt.n)
+        return NULL;
+    struct cursor c = {a, t->udt.p + 1, t->udt.p + t->udt.n, 0};
+    while (string(&c, &s) && take(&c, ':')) {
+        if (sc_str_eqc(s, key))
+            return string(&c, &s) ? sc_arena_str(a, s).p : NULL;
+        if (!skip(&c) || !take(&c, ','))
+            break;
+    }
+    return NULL;
+}
+
+/* ---- types ---- */
+
+/* What follows "geometry" or "geography": nothing, (CRS), and for the latter (CRS, SPHERICAL) or (SPHERICAL). */
+static const struct sc_type *geospatial(struct sc_type *t, enum sc_type_id id, const char *text) {
+    static const struct {
+        const char *crs;
+        uint32_t srid;
+    } names[] = {{"SRID:ANY", SC_SRID_ANY}, {"OGC:CRS84", 4326}, {"OGC:CRS27", 4267}, {"OGC:CRS83", 4269}};
+    char crs[24];
+    int end = 0;
+    *t = (struct sc_type){.id = (uint8_t)id, .length = 4326};
+    if (!*text || (id == SC_T_GEOGRAPHY && sc_str_ieqc(sc_str_c(text), "(SPHERICAL)")))
+        return t;
+    if (sscanf(text, "( %23[^,) ] %n", crs, &end) != 1)
+        return NULL;
+    struct sc_str rest = sc_str_c(text + end);
+    if (!sc_str_eqc(rest, ")") &&
+        (id != SC_T_GEOGRAPHY || !(sc_str_ieqc(rest, ", SPHERICAL)") || sc_str_ieqc(rest, ",SPHERICAL)"))))
+        return NULL;
+    for (size_t i = 0; i < SC_COUNTOF(names); i++) {
+        t->length = names[i].srid;
+        if (sc_str_ieqc(sc_str_c(crs), names[i].crs))
+            return t;
+    }
+    return sscanf(crs, "%*[A-Z]:%7" SCNu32 "%n", &t->length, &end) == 1 && !crs[end] && crs[5] != '-' ? t : NULL;
 }
 
 static const struct sc_type *named(struct cursor *c, struct sc_str s) {
     static const struct { const char *name; uint8_t id; } names[] = {
         {"void", SC_T_VOID}, {"boolean", SC_T_BOOLEAN}, {"byte", SC_T_BYTE}, {"short", SC_T_SHORT}, {"integer", SC_T_INT}, {"long", SC_T_LONG}, {"float", SC_T_FLOAT},
         {"double", SC_T_DOUBLE}, {"string", SC_T_STRING}, {"binary", SC_T_BINARY}, {"date", SC_T_DATE}, {"timestamp", SC_T_TIMESTAMP},
-        {"timestamp_ntz", SC_T_TIMESTAMP_NTZ}, {"variant", SC_T_VARIANT}, {"decimal", SC_T_DECIMAL}};
+        {"timestamp_ntz", SC_T_TIMESTAMP_NTZ}, {"variant", SC_T_VARIANT}, {"decimal", SC_T_DECIMAL}, {"interval", SC_T_INTERVAL}};
     static const char *const units[2][4] = {{"year", "month"}, {"day", "hour", "minute", "second"}};
     char text[48], from[8] = "", to[8] = "";
     unsigned p, q;
@@ -179,6 +359,14 @@ static const struct sc_type *named(struct cursor *c, struct sc_str s) {
         *t = (struct sc_type){.id = SC_T_TIME, .precision = (uint8_t)p};
         return t;
     }
+    if ((sscanf(text, "char(%9u)", &p) == 1 || sscanf(text, "varchar(%9u)", &p) == 1) && p <= INT32_MAX) {
+        *t = (struct sc_type){.id = text[0] == 'c' ? SC_T_CHAR : SC_T_VARCHAR, .length = p};
+        return t;
+    }
+    if (sc_str_starts(s, SC_STR("geometry")))
+        return geospatial(t, SC_T_GEOMETRY, text + strlen("geometry"));
+    if (sc_str_starts(s, SC_STR("geography")))
+        return geospatial(t, SC_T_GEOGRAPHY, text + strlen("geography"));
     int n = sscanf(text, "interval %7s to %7s", from, to);
     if (n < 1) return NULL;
     for (uint8_t k = 0; k < 2; k++) {
@@ -228,6 +416,7 @@ static bool fields(struct cursor *c, struct sc_type *t) {
 /* An object whose member "type" says struct, array or map; its members come in any order. */
 static const struct sc_type *object(struct cursor *c) {
     struct sc_str kind = {0}, key;
+    struct cursor first_member = *c;
     struct sc_type *t = SC_NEW(c->a, struct sc_type);
     struct sc_field *f = SC_NEW_N(c->a, struct sc_field, 2);
     if (!t || !f) return NULL;
@@ -251,7 +440,7 @@ static const struct sc_type *object(struct cursor *c) {
         return t;
     }
     if (sc_str_eqc(kind, "udt"))
-        return f[0].type;
+        return user_defined(&first_member, f[0].type);
     bool map = sc_str_eqc(kind, "map");
     if (!f[0].type || (map && !f[1].type) || (!map && !sc_str_eqc(kind, "array"))) return NULL;
     if (!map) f[0].name = SC_STR("element");

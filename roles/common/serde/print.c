@@ -16,6 +16,7 @@ struct style {
     bool hive;
     enum sc_print_as as;
     struct sc_cast_style cast;
+    bool upper_nulls; /* inside nested values too */
 };
 
 static void put_c(struct sc_buf *b, const char *s) { sc_put_bytes(b, s, strlen(s)); }
@@ -175,7 +176,7 @@ static void put_spark2_nested(struct sc_buf *b, const struct sc_vec *v, uint32_t
 
 static void put_value(struct sc_buf *b, const struct sc_vec *v, uint32_t row, const struct style *s, bool nested) {
     if (sc_vec_is_null(v, row)) {
-        put_c(b, nested ? "null" : "NULL");
+        put_c(b, nested && !s->upper_nulls ? "null" : "NULL");
     } else if (v->type->id == SC_T_VARIANT) {
         put_variant(b, v, row, s);
     } else if (v->type->id == SC_T_BINARY) {
@@ -203,6 +204,12 @@ static void put_value(struct sc_buf *b, const struct sc_vec *v, uint32_t row, co
 struct sc_error *sc_value_print_cast(struct sc_buf *out, const struct sc_vec *v, uint32_t row, const struct sc_zone *zone, enum sc_print_as bytes) {
     const struct style s = {zone, false, bytes, {.scientific = true}};
     put_value(out, v, row, &s, false);
+    return out->failed ? sc_error_no_memory() : NULL;
+}
+
+struct sc_error *sc_value_print_pretty(struct sc_buf *out, const struct sc_vec *v, uint32_t row,
+                                       const struct sc_zone *zone, enum sc_print_as bytes) {
+    put_value(out, v, row, &(struct style){.zone = zone, .as = bytes, .upper_nulls = true}, false);
     return out->failed ? sc_error_no_memory() : NULL;
 }
 
