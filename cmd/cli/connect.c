@@ -78,8 +78,10 @@ static struct sc_error *configure(struct server *s, const struct options *o) {
     listen->host = o->host ? o->host : sc_conf_str(conf, SC_K_CONNECT_ADDRESS);
     if (!o->port)
         listen->port = (uint16_t)sc_conf_int(conf, SC_K_CONNECT_PORT);
-    listen->certificate = sc_conf_str(conf, SC_K_CONNECT_CERTIFICATE);
-    listen->key = sc_conf_str(conf, SC_K_CONNECT_PRIVATE_KEY);
+    if (s->parent_fd < 0) { /* a private server does not use the shared one's certificate from the defaults */
+        listen->certificate = sc_conf_str(conf, SC_K_CONNECT_CERTIFICATE);
+        listen->key = sc_conf_str(conf, SC_K_CONNECT_PRIVATE_KEY);
+    }
     listen->trust_own_user = true;
     return check_exposure(listen, conf);
 }

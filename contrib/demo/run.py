@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""A cluster on this machine that answers SQL over Parquet, and leaves nothing behind: `make run`.
+"""A cluster on this machine that answers SQL and a PySpark program over Parquet, and leaves nothing behind: `make run`.
 
-usage: run.py SPARKC DATA-DIRECTORY
+usage: run.py SPARKC DATA-DIRECTORY PYTHON-WITH-PYSPARK
 """
 import os, re, sys, time, urllib.request
 from pathlib import Path
@@ -9,6 +9,7 @@ from pathlib import Path
 from cluster import TIMEOUT_S, Cluster
 
 SPARKC, DATA = Path(sys.argv[1]).resolve(), Path(sys.argv[2]).resolve()
+PYTHON = os.path.abspath(sys.argv[3])
 BOLD, PLAIN = ("\033[1m", "\033[0m") if sys.stdout.isatty() else ("", "")
 
 
@@ -21,6 +22,16 @@ def table(lines):
         text = "  ".join(c.rjust(w) if a else c.ljust(w) for c, w, a in zip(r, width, right)).rstrip()
         print(f"  {BOLD}{text}{PLAIN}" if n == 0 else f"  {text}")
     print()
+
+
+def run_pyspark(cluster):
+    program = os.path.relpath(Path(__file__).parents[1] / "examples/top_nations.py")
+    print(f"\n{BOLD}sparkc submit --master {cluster.url} {program}{PLAIN}", flush=True)
+    cluster.env["PYSPARK_PYTHON"] = PYTHON
+    begun = time.monotonic()
+    if cluster.run("submit", "--master", cluster.url, "--executor-memory", "512m", program, str(DATA)).returncode:
+        raise SystemExit("the PySpark program failed")
+    print(f"{BOLD}The PySpark program finished in {time.monotonic() - begun:.2f} s{PLAIN}")
 
 
 def main():
@@ -47,9 +58,11 @@ def main():
         for name, page in cluster.pages.items():
             text = urllib.request.urlopen(f"{page}/metrics", timeout=TIMEOUT_S).read().decode()
             print(f"{name}: {page}/metrics exports {sum(not line.startswith('#') for line in text.splitlines())} samples")
+        run_pyspark(cluster)
     finally:
         cluster.stop()
     print(f"\nThe cluster is stopped. To open a SQL shell, run: {os.path.relpath(SPARKC)} sql")
+    print(f"For a PySpark shell: PYSPARK_PYTHON={os.path.relpath(PYTHON)} {os.path.relpath(SPARKC)} shell")
 
 
 main()

@@ -7,11 +7,19 @@ $(SPARK_VENV)/ready: tests/external/requirements.txt
 	$(Q)$(SPARK_VENV)/bin/pip install -q --disable-pip-version-check -r $<
 	$(Q)touch $@
 
+DBT_VENV := $(BUILD)/dbt-venv
+$(DBT_VENV)/ready: tests/external/dbt/requirements.txt
+	$(call say,VENV,$(DBT_VENV))
+	$(Q)rm -rf $(DBT_VENV) && python3 -m venv $(DBT_VENV)
+	$(Q)$(DBT_VENV)/bin/pip install -q --disable-pip-version-check -r $<
+	$(Q)touch $@
+
 .PHONY: interop
 interop: DEPS += $(if $(shell command -v javac),,default-jdk-headless)
 interop: DEPS += $(if $(shell command -v mvn),,maven)
 interop: deps ## compare with a real Spark and JVM; ONLY=name runs tests/external/check_name.py
 	@$(MAKE) --no-print-directory all $(SPARK_VENV)/ready $(BUILD)/tests/unit/roles/common/value/test_regex
+	$(if $(filter dbt,$(INTEROP)),@$(MAKE) --no-print-directory $(DBT_VENV)/ready)
 	@failed=; for name in $(INTEROP); do echo "== $$name"; \
 	    SC_BUILD=$(abspath $(BUILD)) $(SPARK_VENV)/bin/python tests/external/check_$$name.py || failed="$$failed $$name"; \
 	done; [ -z "$$failed" ] || { echo "failed:$$failed"; exit 1; }

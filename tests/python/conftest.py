@@ -3,6 +3,7 @@
 import os
 
 import pytest
+from programs import sandbox  # noqa: F401
 from server import connect_server
 
 

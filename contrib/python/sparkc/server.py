@@ -20,6 +20,7 @@ from .errors import error
 START_TIMEOUT_S = 300
 STOP_TIMEOUT_S = 30
 SCRATCH_PREFIX = "sparkc-local-"  # cmd/api/scratch.c
+SYSTEMD_VARIABLES = ("NOTIFY_SOCKET", "WATCHDOG_", "LISTEN_")  # they are addressed to the program
 ESCAPES = {"\n": "\\n", "\r": "\\r", "\t": "\\t", "\f": "\\f"}
 
 
@@ -55,10 +56,12 @@ class Server:
         command = [find_binary(), "connect", "--host", "127.0.0.1", "--port", "0", "--properties-file", "/dev/stdin"]
         if not launch.DIRECTORY:  # the launcher has read the defaults, or was told not to
             command.append("--load-spark-defaults")
+        env = {k: v for k, v in os.environ.items() if not k.startswith(SYSTEMD_VARIABLES)}
         watched, lifeline = os.pipe()
         self._lifeline = os.fdopen(lifeline, "wb", buffering=0)
         with os.fdopen(watched, "rb"), tempfile.TemporaryFile() as properties:
-            properties.write(_properties(settings))  # not as arguments: they may be secrets
+            # Not as arguments: they may be secrets. The token replaces that of a shared server in the defaults.
+            properties.write(_properties({**settings, "spark.connect.authenticate.token": self.token}))
             properties.seek(0)
             self._process = subprocess.Popen(
                 [*command, "--parent-fd", str(watched)],
@@ -66,7 +69,7 @@ class Server:
                 stdout=subprocess.PIPE,
                 stderr=subprocess.PIPE,
                 pass_fds=[watched],
-                env={**os.environ, "SPARK_CONNECT_AUTHENTICATE_TOKEN": self.token},
+                env={**env, "SPARK_CONNECT_AUTHENTICATE_TOKEN": self.token},
                 start_new_session=True,  # signals from the terminal are the program's to handle
             )
         self._relay = threading.Thread(target=self._relay_messages, name="sparkc-stderr", daemon=True)

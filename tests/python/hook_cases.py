@@ -1,0 +1,231 @@
+"""A suite as its author would write it for classic PySpark. test_hook.py runs it with `pytest --sparkc`."""
+
+import contextlib
+import gc
+import threading
+from pathlib import Path
+
+import pyspark
+import pytest
+from pyspark import SparkConf, SparkContext, SparkFiles
+from pyspark.errors import AnalysisException, PySparkException
+from pyspark.sql import Observation, SparkSession, SQLContext, Window
+from pyspark.sql import functions as F
+
+
+@pytest.fixture
+def spark():
+    return SparkSession.builder.master("local[2]").appName("cases").getOrCreate()
+
+
+@pytest.fixture
+def stopped(spark):
+    spark.stop()
+    yield
+    SparkContext.getOrCreate().stop()
+
+
+@contextlib.contextmanager
+def requests(spark):
+    """Collects (RPC, request)."""
+    seen, stub = [], spark.client._stub
+    originals = {name: getattr(stub, name) for name in ("AnalyzePlan", "ExecutePlan", "Config", "ReleaseExecute")}
+    for name, call in originals.items():
+        setattr(stub, name, lambda request, n=name, c=call, **rest: seen.append((n, request)) or c(request, **rest))
+    try:
+        yield seen
+    finally:
+        vars(stub).update(originals)
+
+
+def test_classic_names(spark):
+    df, sql = spark.range(1), pyspark.sql
+    pairs = [
+        (spark, SparkSession),
+        (spark.newSession(), SparkSession),
+        (spark.sparkContext, SparkContext),
+        (df, sql.DataFrame),
+        (df.id, sql.Column),
+        (df.groupBy(), sql.GroupedData),
+        (df.na, sql.DataFrameNaFunctions),
+        (spark.read, sql.DataFrameReader),
+        (df.write, sql.DataFrameWriter),
+        (df.writeTo("t"), sql.DataFrameWriterV2),
+        (spark.catalog, sql.Catalog),
+        (spark.conf, sql.conf.RuntimeConfig),
+        (Observation("o"), Observation),
+        (Window.orderBy("id"), sql.WindowSpec),
+    ]
+    assert [cls for value, cls in pairs if not isinstance(value, cls)] == []
+    assert SparkSession.getActiveSession() is SparkSession.builder.getOrCreate() is df.sparkSession is spark
+
+
+def test_mistakes_are_raised_where_they_are_made(spark):
+    df = spark.sql("SELECT 1 AS id, named_struct('x', 2) AS s")
+    for mistake in [
+        lambda: df.select("nope"),
+        lambda: df["nope"],
+        lambda: df.limit(1).where("nope"),
+        lambda: df.limit(-1),
+        lambda: df.union(spark.range(1)),
+        lambda: spark.table("nope"),
+        lambda: spark.sql("SELECT nope"),
+    ]:
+        with pytest.raises(AnalysisException):
+            mistake()
+    assert hasattr(df, "id") and not hasattr(df, "nope") and not hasattr(df, "_jdf")
+    assert df.select(df["ID"], df["s.x"]).first() == (1, 2)
+
+
+def test_a_dataframe_keeps_the_view_that_it_was_made_from(spark):
+    spark.range(3).createOrReplaceTempView("v")
+    df = spark.sql("SELECT * FROM v")
+    df.where("id > 0").createOrReplaceTempView("v")
+    assert (df.count(), spark.table("v").count()) == (3, 2)
+
+
+def test_self_join_and_columns_of_collected_dataframes(spark):
+    left = spark.range(3)
+    right = left.withColumn("next", left.id + 1)
+    column, joined = right.next, left.alias("l").join(right, F.col("l.id") == right.next)
+    del left, right
+    for _ in range(200):
+        spark.range(1)
+    assert sorted(row[0] for row in joined.select(column).collect()) == [1, 2]
+
+
+def test_correlated_subqueries(spark):
+    outer, inner = spark.range(4).toDF("a"), spark.range(2).toDF("b")
+    matching = inner.where(F.col("b") == F.col("a").outer()).select("b")
+    assert sorted(row.a for row in outer.where(matching.exists()).collect()) == [0, 1]
+    assert sorted(outer.lateralJoin(matching).collect()) == [(0, 0), (1, 1)]
+    with pytest.raises(AnalysisException):
+        outer.where(inner.where(F.col("nope").outer() == 1).exists())
+    assert spark.sql("SELECT max(b) FROM {t}", t=inner).first()[0] == 1
+
+
+def test_a_long_chain_sends_small_requests_and_releases_its_steps(spark):
+    observation = Observation()
+    df = spark.range(3).observe(observation, F.count("*").alias("n"))
+    first = spark.range(1)._plan.plan(None)
+    with requests(spark) as seen:
+        for _ in range(1000):
+            df = df.withColumn("id", df.id + 1)
+        assert [row.id for row in df.collect()] == [1000, 1001, 1002]
+    assert observation.get == {"n": 3}
+    assert max(request.ByteSize() for name, request in seen if name == "AnalyzePlan") < 1000
+    assert len(seen) < 2020
+    with pytest.raises(PySparkException, match="DATAFRAME_NOT_FOUND"):
+        spark.client.analyze("schema", first)
+
+
+def test_round_trips(spark):
+    df = spark.range(3)
+    df.collect()
+    for action, expected in [
+        (lambda: spark.sql("SELECT 1").collect(), ["AnalyzePlan", "ExecutePlan"]),
+        *((action, ["ExecutePlan"]) for action in (df.count, df.first, df.show, df.isEmpty)),
+        (spark.catalog.currentDatabase, ["ExecutePlan"]),
+    ]:
+        gc.collect()
+        spark.client.release_collected()
+        spark.client._unreleased_weight = 0
+        with requests(spark) as seen:
+            action()
+        assert [name for name, _ in seen] == expected
+
+
+def test_settings_are_read_again_after_a_change(spark):
+    spark = spark.newSession()
+    assert spark.conf.get("my.key", None) is None
+    spark.conf.set("my.key", "a")
+    assert spark.conf.get("my.key", None) == "a"
+    spark.sql("SET my.key = b")
+    assert spark.conf.get("my.key", None) == "b"
+
+
+def test_a_new_session_shares_tables_but_not_views(spark):
+    created = spark.catalog.createTable("shared", schema=spark.range(1).schema, source="parquet")
+    spark.range(1).createOrReplaceTempView("private")
+    other = spark.newSession()
+    assert created.count() == other.table("shared").count() == 0
+    assert not other.catalog.tableExists("private") and other.sparkContext is spark.sparkContext
+    spark.sql("DROP TABLE shared")
+
+
+def test_context(spark, tmp_path):
+    sc = spark.sparkContext
+    assert (sc.appName, sc.master, sc.defaultParallelism, sc.version) == ("cases", "local[2]", 2, spark.version)
+    assert sc.applicationId and sc.getConf().get("spark.app.name") == "cases"
+    (tmp_path / "f.txt").write_text("text")
+    sc.addFile(str(tmp_path / "f.txt"))
+    assert Path(SparkFiles.get("f.txt")).read_text() == "text"
+    with pytest.raises(PySparkException, match="LOUD"):
+        sc.setLogLevel("LOUD")
+    for use in (lambda: sc.parallelize([1]), lambda: sc.textFile("f"), lambda: spark.range(1).rdd):
+        with pytest.raises(PySparkException, match="UNSUPPORTED_FEATURE"):
+            use()
+    assert not hasattr(sc, "_jvm") and not hasattr(spark, "_jvm")
+
+
+def test_checkpoint(spark, tmp_path):
+    spark.sparkContext.setCheckpointDir(str(tmp_path))
+    df = spark.range(5).checkpoint().where("id > 1")
+    gc.collect()
+    assert df.count() == 3 and list(tmp_path.iterdir())
+
+
+def test_cancel_a_job_group_that_a_thread_inherited(spark):
+    sc, errors = spark.sparkContext, []
+
+    def run():
+        try:
+            spark.range(10**15).selectExpr("max(hash(id))").collect()
+        except PySparkException as error:
+            errors.append(error)
+
+    sc.setJobGroup("a, group", "endless")
+    thread = pyspark.InheritableThread(target=run, daemon=True)
+    thread.start()
+    sc.setJobGroup("another", "short")
+    while thread.is_alive():
+        sc.cancelJobGroup("a, group")
+        thread.join(0.05)
+    assert "CANCEL" in str(errors[0]).upper() and spark.range(2).count() == 2
+
+
+def test_threads_share_the_session(spark):
+    counts = []
+
+    def run():
+        df = SparkSession.builder.getOrCreate().range(10)
+        for _ in range(100):
+            df = df.select("id")
+        counts.append(df.count())
+
+    threads = [threading.Thread(target=run) for _ in range(4)]
+    for thread in threads:
+        thread.start()
+    for thread in threads:
+        thread.join()
+    assert counts == [10] * 4
+
+
+def test_context_first(stopped):
+    with SparkContext(conf=SparkConf().setMaster("local[3]").setAppName("old")) as sc:
+        with pytest.raises(ValueError, match="multiple SparkContexts"):
+            SparkContext()
+        spark = SparkSession(sc)
+        assert spark.sparkContext is sc is SparkContext.getOrCreate() and sc.defaultParallelism == 3
+        context = SQLContext(sc)
+        context.range(2).createOrReplaceTempView("v")
+        assert context.tableNames() == ["v"] and context.sql("SELECT * FROM v").count() == 2
+    assert SparkSession.getActiveSession() is None and SparkContext._active_spark_context is None
+
+
+def test_hive_tables_outlive_the_session(stopped, tmp_path):
+    builder = SparkSession.builder.config("spark.sql.warehouse.dir", str(tmp_path)).enableHiveSupport()
+    with builder.getOrCreate() as spark:
+        spark.sql("CREATE TABLE t USING parquet AS SELECT 7 AS n")
+    sc = SparkContext("local", "static settings still act")
+    assert builder.getOrCreate().table("t").first().n == 7 and builder.getOrCreate().sparkContext is sc

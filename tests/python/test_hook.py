@@ -1,0 +1,35 @@
+"""Classic PySpark's behaviour under the hook. The hook changes a whole process, so its cases run in another one."""
+
+import sys
+from pathlib import Path
+
+from programs import output
+from server import ROOT, SPARKC
+
+CASES = str(Path(__file__).with_name("hook_cases.py"))
+
+
+def installed(sandbox):
+    """The environment of a Python in which the package can be imported."""
+    path = ":".join(filter(None, [str(ROOT / "contrib/python"), sandbox.env.get("PYTHONPATH")]))
+    return {"PYTHONPATH": path, "SPARKC_BINARY": SPARKC, "PYTHONDONTWRITEBYTECODE": "1"}
+
+
+def test_classic_behaviour_through_the_pytest_plugin(sandbox):
+    options = "-q --tb=short --noconftest -p no:cacheprovider -p sparkc.pytest_plugin --sparkc".split()
+    assert " passed" in output(sandbox.run(sys.executable, "-m", "pytest", *options, CASES, **installed(sandbox)))[-1]
+
+
+def test_install_after_the_import_of_pyspark(sandbox):
+    program = """
+        from pyspark.sql import SparkSession
+        import sparkc
+        sparkc.install()
+        sparkc.install()
+        spark = SparkSession.builder.master("local[1]").getOrCreate()
+        print(spark.range(3).count(), spark.conf.get("spark.from.defaults"))
+    """
+    sandbox.write("conf/spark-defaults.conf", "spark.from.defaults yes\nspark.connect.authenticate.token other\n")
+    env = installed(sandbox) | {"SPARK_CONF_DIR": "conf", "SPARK_REMOTE": "sc://localhost:1"}
+    result = sandbox.run(sys.executable, sandbox.write("app.py", program), **env)
+    assert output(result) == ["3 yes"] and "SPARK_REMOTE is ignored" in result.stderr
