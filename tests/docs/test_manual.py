@@ -112,6 +112,7 @@ class Shell:
             "SPARK_CONF_DIR": str(directory),
             "SPARK_MASTER_PORT": self.ports.get("7077", "0"),
             "SPARK_WORKER_MEMORY": "2g",  # room for an executor, however small the machine is
+            "PYSPARK_PYTHON": str(BUILD / "demo-venv/bin/python"),
             "LC_ALL": "C.UTF-8",
             "SC_TEST": os.environ.get("SC_TEST", ""),  # how the runner finds leftover processes
         }

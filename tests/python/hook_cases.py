@@ -170,7 +170,7 @@ def test_context(spark, tmp_path):
 
 def test_checkpoint(spark, tmp_path):
     spark.sparkContext.setCheckpointDir(str(tmp_path))
-    df = spark.range(5).checkpoint().where("id > 1")
+    df = spark.newSession().range(5).checkpoint().where("id > 1")
     gc.collect()
     assert df.count() == 3 and list(tmp_path.iterdir())
 

@@ -20,7 +20,18 @@ def run(*command, **options):
 def venv(tmp_path_factory):
     """It borrows pyspark and pytest from this Python, so that the test needs no package index."""
     directory = tmp_path_factory.mktemp("wheel")
-    run("make", "-j1", "-s", "wheel-parts", f"BUILD={BUILD.resolve()}", "-o", f"{BUILD.resolve()}/libsparkc.so", "-o", f"{BUILD.resolve()}/obj/cmd/main.o", cwd=ROOT)
+    run(
+        "make",
+        "-j1",
+        "-s",
+        "wheel-parts",
+        f"BUILD={BUILD.resolve()}",
+        "-o",
+        f"{BUILD.resolve()}/libsparkc.so",
+        "-o",
+        f"{BUILD.resolve()}/obj/cmd/main.o",
+        cwd=ROOT,
+    )
     (wheel,) = run(sys.executable, ROOT / "packaging/wheel/backend.py", BUILD / "wheel", directory)
     prefix = directory / "venv"
     run(sys.executable, "-m", "venv", "--without-pip", prefix)

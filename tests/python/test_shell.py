@@ -25,7 +25,9 @@ def test_a_failed_start_ends_the_shell(sandbox):
 
 
 def test_another_front_end_gets_its_options(sandbox):
-    sandbox.write("lib/IPython/__main__.py", "import os, sys\nprint(sys.argv[1:], os.path.isfile(os.environ['PYTHONSTARTUP']))")
+    sandbox.write(
+        "lib/IPython/__main__.py", "import os, sys\nprint(sys.argv[1:], os.path.isfile(os.environ['PYTHONSTARTUP']))"
+    )
     result = sandbox.run(SPARKC, "shell", "--ipython", PYTHONPATH="lib", PYSPARK_DRIVER_PYTHON_OPTS=" --no-banner  -x")
     assert output(result) == ["['--no-banner', '-x'] True"]
 

@@ -15,7 +15,9 @@ from cluster import Cluster
 
 
 def test_arguments_streams_and_exit_status(sandbox):
-    program = SESSION + "import sys\nprint(sys.argv[1:], spark.range(5).count(), spark.sparkContext.appName)\nsys.exit(7)"
+    program = (
+        SESSION + "import sys\nprint(sys.argv[1:], spark.range(5).count(), spark.sparkContext.appName)\nsys.exit(7)"
+    )
     result = sandbox.submit(program, arguments=["--master", "a b"])
     assert (result.returncode, result.stdout, result.stderr) == (7, "['--master', 'a b'] 5 app.py\n", "")
     assert not sandbox.leftovers()

@@ -1,4 +1,4 @@
-"""The running application: one server, its sessions, and the job properties of each thread. A process has at most one."""
+"""The running application: one server, its sessions, and the job properties of each thread."""
 
 from __future__ import annotations
 

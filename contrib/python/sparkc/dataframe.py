@@ -41,7 +41,7 @@ class _Serialized(plans.LogicalPlan):  # type: ignore[misc]
     """Takes the place of a plan, under the same ID. PySpark's walks of a plan end here."""
 
     def __init__(self, original: Any, relation: Any) -> None:
-        self._child, self._references, self._plan_id_with_rel = None, [], None
+        self._child, self._references, self._plan_id_with_rel = None, (), None
         self._root_plan_id = original._plan_id
         self._relation = relation
         self._observations = original.observations
@@ -99,7 +99,9 @@ def _is_correlated(plan: Any) -> bool:
 
 
 def _weight(plan: Any) -> int:
-    return plan.weight if isinstance(plan, _Kept) else DATA_WEIGHT if isinstance(plan, plans.CachedRemoteRelation) else 1
+    return (
+        plan.weight if isinstance(plan, _Kept) else DATA_WEIGHT if isinstance(plan, plans.CachedRemoteRelation) else 1
+    )
 
 
 def _cannot_fail(plan: Any) -> bool:
@@ -199,6 +201,33 @@ def _patch_column_access() -> None:
     DataFrame.__getattr__, DataFrame.__getitem__ = __getattr__, __getitem__
 
 
+def _in_own_session(checkpoint: Callable[..., Any]) -> Callable[..., Any]:
+    """PySpark binds a checkpoint's result to the active session, which may be another."""
+
+    @functools.wraps(checkpoint)
+    def method(self: Any, *args: Any, **kwargs: Any) -> Any:
+        result = checkpoint(self, *args, **kwargs)
+        result._session = result._plan._spark_session = self._session
+        return result
+
+    return method
+
+
+def _patch_checkpoints() -> None:
+    release_now = plans.CachedRemoteRelation.__del__
+
+    def __del__(self: Any) -> None:
+        client = getattr(self._spark_session, "_client", None)
+        if isinstance(client, Client):  # a call from inside the garbage collector could deadlock in gRPC
+            client.release_later(self._relation_id, RELEASE_WEIGHT)
+        else:
+            release_now(self)
+
+    plans.CachedRemoteRelation.__del__ = __del__
+    DataFrame.checkpoint = _in_own_session(DataFrame.checkpoint)
+    DataFrame.localCheckpoint = _in_own_session(DataFrame.localCheckpoint)
+
+
 def _rdd(self: object) -> None:
     raise no_rdds("DataFrame.rdd")
 
@@ -210,6 +239,7 @@ def _to_json(self: object, use_unicode: bool = True) -> None:
 def patch() -> None:
     _patch_constructor()
     _patch_column_access()
+    _patch_checkpoints()
     # PySpark caches these for the life of the process, which would keep their DataFrames too.
     for name in ("isEmpty", "isLocal", "inputFiles", "semanticHash"):
         method = getattr(DataFrame, name)

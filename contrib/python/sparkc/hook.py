@@ -1,4 +1,4 @@
-"""The import hook. Python may run this at every start, so it imports nothing heavy until the program asks for pyspark."""
+"""The import hook. Python may run this at every start, so it imports nothing heavy before pyspark."""
 
 from __future__ import annotations
 
