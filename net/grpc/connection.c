@@ -198,8 +198,8 @@ static void check_by(struct sc_grpc_connection *c, sc_ms when) {
 /* On the loop's thread, after anything has happened. Closing a socket with unread input resets it, and the peer might
  * lose the reason, so a finished connection lingers. */
 static void settle(struct sc_grpc_connection *c) {
-    bool finished = c->session && !c->blocked && !nghttp2_session_want_read(c->session) &&
-                    !nghttp2_session_want_write(c->session);
+    bool finished =
+        c->session && !c->blocked && !nghttp2_session_want_read(c->session) && !nghttp2_session_want_write(c->session);
     if ((finished || c->terminating || !c->session) && c->close_at == SC_NEVER) {
         c->close_at = sc_grpc_now() + LINGER_MS;
         check_by(c, c->close_at);

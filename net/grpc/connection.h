@@ -22,8 +22,8 @@
 #include "net/secure/tls.h"
 
 enum {
-    SC_GRPC_PREFIX_BYTES = 5,         /* of a message: a compression flag and a big-endian length */
-    SC_GRPC_METHOD_CHARS = 256,       /* with the terminator */
+    SC_GRPC_PREFIX_BYTES = 5,   /* of a message: a compression flag and a big-endian length */
+    SC_GRPC_METHOD_CHARS = 256, /* with the terminator */
     SC_GRPC_RECEIVE_BYTES = 256 << 10,
     SC_GRPC_IOV_MAX = 64,
 };
@@ -65,9 +65,9 @@ struct sc_grpc_connection {
     struct sc_watch *watch;
     struct sc_timer *timer;
     sc_ms opened_at, timer_at;
-    sc_ms close_at;       /* once the session is over: until then the peer may read why */
-    bool over_limit;      /* it exists only to refuse calls */
-    bool authenticated;   /* a call was accepted */
+    sc_ms close_at;     /* once the session is over: until then the peer may read why */
+    bool over_limit;    /* it exists only to refuse calls */
+    bool authenticated; /* a call was accepted */
     bool peer_checked, peer_is_own_user;
     uint32_t continuations;
     uint32_t resets;
@@ -83,10 +83,10 @@ struct sc_grpc_connection {
     uint32_t n_calls;
     struct sc_buf out; /* frames, before encryption */
     size_t out_sent;
-    bool data_sent;    /* nghttp2 paused after a DATA frame, and may have more */
-    bool blocked;      /* the loop continues when the socket is writable */
-    bool failed;       /* nothing can be sent any more */
-    sc_ms blocked_at;  /* the last progress */
+    bool data_sent;   /* nghttp2 paused after a DATA frame, and may have more */
+    bool blocked;     /* the loop continues when the socket is writable */
+    bool failed;      /* nothing can be sent any more */
+    sc_ms blocked_at; /* the last progress */
 };
 
 struct sc_grpc_message {
@@ -111,8 +111,8 @@ struct sc_grpc_request {
 
 /* What is unsent is `copied` from `copied_sent` on, followed by the borrowed parts. */
 struct sc_grpc_response {
-    bool begun;    /* the headers are submitted */
-    bool finished; /* the status is final */
+    bool begun;     /* the headers are submitted */
+    bool finished;  /* the status is final */
     bool truncated; /* the stream is being reset: no status may follow what was sent */
     struct sc_buf copied;
     size_t copied_sent;
@@ -191,7 +191,7 @@ static inline size_t sc_grpc_unsent_bytes(const struct sc_grpc_response *r) {
 }
 void sc_grpc_response_status(struct sc_grpc_response *r, enum sc_grpc_code code, const char *message,
                              struct sc_str details);
-void sc_grpc_response_finish(struct sc_grpc_call *c); /* the status follows what is unsent */
+void sc_grpc_response_finish(struct sc_grpc_call *c);      /* the status follows what is unsent */
 void sc_grpc_response_discard(struct sc_grpc_response *r); /* what is unsent */
 /* Outputs a DATA frame with the next n unsent bytes. */
 void sc_grpc_response_send(struct sc_grpc_call *c, const uint8_t frame_header[9], size_t n);

@@ -69,7 +69,7 @@ static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const
     struct sc_grpc_call *call = call_of(session, frame->hd.stream_id);
     if (!call)
         return 0;
-    call->request.header_bytes += name_n + value_n + 32; /* as SETTINGS_MAX_HEADER_LIST_SIZE counts */
+    call->request.header_bytes += name_n + value_n + 32;            /* as SETTINGS_MAX_HEADER_LIST_SIZE counts */
     if (call->request.header_bytes > (size_t)4 * HEADERS_MAX_BYTES) /* HPACK expands a byte to kilobytes */
         return refuse_connection(arg, "the headers of a request are too large");
     if (is_request(frame))

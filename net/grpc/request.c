@@ -102,9 +102,9 @@ static void begin_message(struct sc_grpc_call *c) {
         return;
     }
     if (n > s->options.message_max_bytes) {
-        sc_grpc_call_abort(c, SC_GRPC_RESOURCE_EXHAUSTED,
-                           SC_F("The request message of %zu bytes exceeds the limit of %zu bytes.", n,
-                                s->options.message_max_bytes));
+        sc_grpc_call_abort(
+            c, SC_GRPC_RESOURCE_EXHAUSTED,
+            SC_F("The request message of %zu bytes exceeds the limit of %zu bytes.", n, s->options.message_max_bytes));
         return;
     }
     r->partial = new_message(s, n);

@@ -3,9 +3,9 @@
 #include "net/grpc/metadata.h"
 
 enum {
-    COPY_MAX_BYTES = 16 << 10,     /* a larger message is sent from the handler's memory */
-    UNSENT_MAX_BYTES = 512 << 10,  /* a write returns when no more is left, and copies that */
-    STATUS_MAX_BYTES = 64 << 10,   /* of the message and of the details */
+    COPY_MAX_BYTES = 16 << 10,    /* a larger message is sent from the handler's memory */
+    UNSENT_MAX_BYTES = 512 << 10, /* a write returns when no more is left, and copies that */
+    STATUS_MAX_BYTES = 64 << 10,  /* of the message and of the details */
     FRAME_HEADER_BYTES = 9,
 };
 

@@ -29,8 +29,8 @@ struct sc_grpc_options {
      * trust_own_user is set and its peer is a process of our uid on the loopback interface. */
     const char *token;
     bool trust_own_user;
-    size_t message_max_bytes; /* of a request; 0: 128 MiB */
-    sc_ms stall_ms;           /* how long a read or write of a call waits for the peer; 0: five minutes */
+    size_t message_max_bytes;  /* of a request; 0: 128 MiB */
+    sc_ms stall_ms;            /* how long a read or write of a call waits for the peer; 0: five minutes */
     size_t buffered_max_bytes; /* of the request messages of all calls; 0: 1 GiB, or two messages if that is more */
     uint32_t connections_max;  /* 0: 1,024 */
     uint32_t handlers_max;     /* calls that run at once; 0: 512 */

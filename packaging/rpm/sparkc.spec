@@ -47,13 +47,13 @@ that embed sparkc and for applications run by "sparkc submit".
 
 %post
 %tmpfiles_create %{name}.conf
-%systemd_post sparkc-master.service sparkc-worker.service
+%systemd_post sparkc-master.service sparkc-worker.service sparkc-connect.service
 
 %preun
-%systemd_preun sparkc-master.service sparkc-worker.service
+%systemd_preun sparkc-master.service sparkc-worker.service sparkc-connect.service
 
 %postun
-%systemd_postun_with_restart sparkc-master.service sparkc-worker.service
+%systemd_postun_with_restart sparkc-master.service sparkc-worker.service sparkc-connect.service
 
 %files
 %license LICENSE
