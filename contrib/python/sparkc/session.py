@@ -54,6 +54,9 @@ class SparkSession(ConnectSession, ClassicSession):  # type: ignore[misc]
         self._client = Client(application, session_id)
         self._session_id = self._client._session_id
         application.sessions.add(self)
+        # The server reads its settings from a properties file, which loses whitespace around values.
+        if padded := {key: value for key, value in application.settings.items() if value != value.strip()}:
+            self.conf._set_all(padded, silent=True)
         return self
 
     def activate(self) -> None:
