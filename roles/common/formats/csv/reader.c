@@ -75,7 +75,7 @@ static struct sc_error *check_header(struct reader *r) {
         if (r->cols[i].at == NO_COLUMN) continue;
         struct sc_str name = r->cols[i].at < r->records.scan.n_fields ? sc_csv_text(&r->records.scan, &r->records.scan.fields[r->cols[i].at]) : SC_STR("");
         if (!sc_str_ieq(name, r->scan->table.fields[i].name))
-            return sc_window_refuse(&r->records.window, SC_F("its header has '" SC_STR_FMT "' where the schema has '" SC_STR_FMT "'", SC_STR_ARG(name), SC_STR_ARG(r->scan->table.fields[i].name)));
+            return sc_window_refuse(&r->records.window, SC_F("the CSV header does not conform to the schema: it has '" SC_STR_FMT "' where the schema has '" SC_STR_FMT "'", SC_STR_ARG(name), SC_STR_ARG(r->scan->table.fields[i].name)));
     }
     return NULL;
 }

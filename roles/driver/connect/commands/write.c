@@ -161,19 +161,28 @@ static struct sc_error *refuse(struct sc_planner *p, const Connect__WriteOperati
     struct sc_str type = table.v[0][TABLE_TYPE].s;
     if (!sc_str_eqc(type, "MANAGED") && !sc_str_eqc(type, "EXTERNAL"))
         return SC_ERR(WRITE_TO_VIEW, {"name", m->table_name});
-    return SC_ERR(WRITE_TO_V1_TABLE, {"identifier", m->table_name});
+    return SC_ERR(REPLACE_WHERE, {"tableName", m->table_name});
+}
+
+/* A column, or bucket(n, column): tables of files have no other transform. */
+static struct sc_error *plan_transform(struct sc_planner *p, const Connect__Expression *m, sc_tree_expr *ret) {
+    sc_tree_expr *args;
+    if (m->expr_type_case != CONNECT__EXPRESSION__EXPR_TYPE_UNRESOLVED_FUNCTION)
+        return sc_plan_expr(p, m, ret);
+    const Connect__Expression__UnresolvedFunction *f = m->unresolved_function;
+    if (!sc_str_eqc(sc_str_c(f->function_name), "bucket"))
+        return SC_ERR(PARTITION_TRANSFORM, {"transform", f->function_name ? f->function_name : ""});
+    SC_TRY(sc_plan_exprs(p, f->arguments, f->n_arguments, &args));
+    *ret = sc_tree_call(p, "bucket", args, f->n_arguments);
+    return sc_tree_error(p);
 }
 
 static struct sc_error *set_transforms(struct sc_planner *p, const Connect__WriteOperationV2 *m,
                                        struct sc_ast_create *c) {
-    sc_tree_expr *v;
-    SC_TRY(sc_plan_exprs(p, m->partitioning_columns, m->n_partitioning_columns, &v));
-    for (size_t i = 0; i < m->n_partitioning_columns; i++) {
-        if (v[i]->kind != SC_A_CALL || (v[i]->name.n == 1 && sc_str_ieqc(v[i]->name.parts[0], "bucket")))
-            continue;
-        struct sc_str name = v[i]->name.n ? v[i]->name.parts[0] : SC_STR("this expression");
-        return SC_ERR(PARTITION_TRANSFORM, {"transform", SC_F(SC_STR_FMT, SC_STR_ARG(name))});
-    }
+    sc_tree_expr *v = SC_NEW_N(p->a, sc_tree_expr, m->n_partitioning_columns);
+    SC_TRY_ALLOC(v);
+    for (size_t i = 0; i < m->n_partitioning_columns; i++)
+        SC_TRY(plan_transform(p, m->partitioning_columns[i], &v[i]));
     c->partition = v;
     c->n_partition = (uint32_t)m->n_partitioning_columns;
     return NULL;

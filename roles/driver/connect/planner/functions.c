@@ -79,11 +79,21 @@ static sc_tree_expr call(struct sc_planner *p, const Connect__Expression__Unreso
     return e ? sc_tree_fail(p, e) : x;
 }
 
+static bool is_partition_transform(const char *name) {
+    static const char *const transforms[] = {"years", "months", "days", "hours", "bucket"};
+    for (size_t i = 0; i < SC_COUNTOF(transforms); i++)
+        if (!strcmp(name, transforms[i]))
+            return true;
+    return false;
+}
+
 struct sc_error *sc_plan_function(struct sc_planner *p, const Connect__Expression__UnresolvedFunction *m,
                                   const struct sc_ast_window *over, sc_tree_expr *ret) {
     const char *name = m->function_name ? m->function_name : "";
     const char *sql = m->is_user_defined_function ? NULL : composition(name);
     sc_tree_expr *args;
+    if (!m->is_user_defined_function && is_partition_transform(name))
+        return SC_ERR(TRANSFORM_MISPLACED, {"expression", name});
     SC_TRY(sc_plan_exprs(p, m->arguments, m->n_arguments, &args));
     *ret = sql ? sc_tree_template(p, sql, over, args, m->n_arguments) : sc_plan_over(p, call(p, m, name, args), over);
     return sc_tree_error(p);
