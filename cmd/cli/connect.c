@@ -75,6 +75,9 @@ static struct sc_error *configure(struct server *s, const struct options *o) {
     struct sc_grpc_options *listen = &s->options.listen;
     SC_TRY(sc_app_flags_conf(&o->app, conf));
     SC_TRY(take_token(s));
+    const char *idle = sc_conf_info(SC_K_CONNECT_SESSION_TIMEOUT)->key;
+    if (s->parent_fd >= 0 && !sc_map_get(&conf->values, sc_str_c(idle))) /* a program's sessions end with it */
+        SC_TRY(sc_conf_set(conf, sc_str_c(idle), SC_STR("0"), "--parent-fd"));
     listen->host = o->host ? o->host : sc_conf_str(conf, SC_K_CONNECT_ADDRESS);
     if (!o->port)
         listen->port = (uint16_t)sc_conf_int(conf, SC_K_CONNECT_PORT);

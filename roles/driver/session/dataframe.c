@@ -50,6 +50,8 @@ struct sc_error *sc_session_analyze(struct sc_session *s, struct sc_dataframe *d
     df->hold = statement.hold;
     df->reads = x.txn.reads.v;
     df->n_reads = x.txn.reads.n;
+    if (e && !e->fixed && !e->query && text.n)
+        e->query = sc_arena_strndup(&e->mem, text.p, text.n);
     return e ? e : set_plan(df, &an);
 }
 

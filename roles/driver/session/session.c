@@ -176,6 +176,7 @@ static struct sc_error *run(struct sc_session *s, const struct sc_ast_statement 
     struct sc_run x;
     SC_TRY(sc_run_begin(s, r, &r->mem, tree->text, &x));
     bool yields = tree->kind == SC_S_QUERY || tree->kind == SC_S_INSERT || tree->kind == SC_S_CREATE_TABLE;
+    yields &= !x.env.vars; /* it borrows their values */
     s->exclusive += !yields;
     struct sc_error *e = answer(&x, tree);
     s->exclusive -= !yields;
