@@ -216,6 +216,8 @@ static struct sc_error *write_unsent(struct sc_operation *op, const struct sc_re
 static struct sc_error *leave(struct sc_operation *op, struct sc_request *r, struct sc_error *e) {
     if (!e && op->error) {
         e = sc_error_copy(op->error);
+        if (!e->fixed && op->error->query)
+            e->query = sc_arena_strdup(&e->mem, op->error->query);
         r->phase = op->phase;
     } else if (!e && op->reader != r->stream) {
         e = SC_ERR(CURSOR_DISCONNECTED, {NULL, NULL});
