@@ -10,7 +10,8 @@
  * settings stay valid for its whole life, but their map does not. */
 bool sc_session_can_yield(const struct sc_session *s);
 
-/* Gives a new session the settings, temporary views and functions, variables, resources and current schema of `from`. */
+/* Gives a new session the settings, temporary views and functions, variables, resources and current schema of `from`.
+ */
 struct sc_error *sc_session_copy_state(const struct sc_session *from, struct sc_session *to);
 
 /* ---- settings.c ---- */

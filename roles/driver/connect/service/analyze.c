@@ -5,8 +5,8 @@
 #define ANALYZE(name) CONNECT__ANALYZE_PLAN_REQUEST__ANALYZE_##name
 #define EXPLAIN_MODE(name) CONNECT__ANALYZE_PLAN_REQUEST__EXPLAIN__EXPLAIN_MODE__EXPLAIN_MODE_##name
 /* Makes `member` the result, with a new message of the type that has the same name. */
-#define ANSWER(r, out, NAME, member)                                         \
-    ((out)->result_case = CONNECT__ANALYZE_PLAN_RESPONSE__RESULT_##NAME,     \
+#define ANSWER(r, out, NAME, member)                                     \
+    ((out)->result_case = CONNECT__ANALYZE_PLAN_RESPONSE__RESULT_##NAME, \
      (out)->member = sc_wire_new(&(r)->mem, &connect__analyze_plan_response__##member##__descriptor))
 
 typedef Connect__AnalyzePlanResponse response;

@@ -258,7 +258,8 @@ struct sc_error *sc_rpc_artifact_status(struct sc_request *r, const Connect__Art
         struct artifact unused;
         entry *x = sc_wire_new(&r->mem, &connect__artifact_statuses_response__statuses_entry__descriptor);
         SC_TRY_ALLOC(x);
-        SC_TRY_ALLOC(x->value = sc_wire_new(&r->mem, &connect__artifact_statuses_response__artifact_status__descriptor));
+        SC_TRY_ALLOC(x->value =
+                         sc_wire_new(&r->mem, &connect__artifact_statuses_response__artifact_status__descriptor));
         x->key = m->names[i];
         x->value->has_exists = true;
         x->value->exists = find(r, m->names[i], &unused);

@@ -54,7 +54,9 @@ static void put_tree(struct sc_arena *a, struct sc_buf *b, const struct sc_type 
     for (uint32_t i = 0; level < levels && !t->udt.n && i < t->n_fields; i++) {
         const struct sc_field *f = &t->fields[i];
         bool is_key = t->id == SC_T_MAP && i == 0;
-        const char *nulls = t->id == SC_T_STRUCT ? "nullable" : t->id == SC_T_MAP ? "valueContainsNull" : "containsNull";
+        const char *nulls = t->id == SC_T_STRUCT ? "nullable"
+                            : t->id == SC_T_MAP  ? "valueContainsNull"
+                                                 : "containsNull";
         sc_put_c(b, " |");
         for (int32_t k = 0; k < level; k++)
             sc_put_c(b, "    |");
@@ -126,7 +128,8 @@ struct sc_error *sc_describe_plan(struct sc_request *r, const struct sc_datafram
                                   char **ret) {
     const struct sc_ast_statement query = {
         .kind = SC_S_QUERY, .text = SC_STR(""), .query = sc_dataframe_query(&r->mem, df)};
-    const struct sc_ast_statement explain = {.kind = SC_S_EXPLAIN, .text = SC_STR(""), .explain = {(uint8_t)mode, &query}};
+    const struct sc_ast_statement explain = {
+        .kind = SC_S_EXPLAIN, .text = SC_STR(""), .explain = {(uint8_t)mode, &query}};
     struct sc_result *result;
     struct sc_plan_rows rows;
     struct sc_buf b = {0};

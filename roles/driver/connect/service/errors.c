@@ -15,20 +15,20 @@ typedef Connect__FetchErrorDetailsResponse__Error error_message;
 
 #define SPARK "org.apache.spark."
 #define RUNTIME "java.lang.RuntimeException"
-#define EXCEPTIONS(X)                                                                                           \
-    X(PARSE, SPARK "sql.catalyst.parser.ParseException", SPARK "sql.AnalysisException")                         \
-    X(ANALYSIS, SPARK "sql.AnalysisException")                                                                  \
-    X(ARITHMETIC, SPARK "SparkArithmeticException", "java.lang.ArithmeticException", RUNTIME)                   \
+#define EXCEPTIONS(X)                                                                                                \
+    X(PARSE, SPARK "sql.catalyst.parser.ParseException", SPARK "sql.AnalysisException")                              \
+    X(ANALYSIS, SPARK "sql.AnalysisException")                                                                       \
+    X(ARITHMETIC, SPARK "SparkArithmeticException", "java.lang.ArithmeticException", RUNTIME)                        \
     X(ARRAY_INDEX, SPARK "SparkArrayIndexOutOfBoundsException", "java.lang.ArrayIndexOutOfBoundsException", RUNTIME) \
-    X(DATE_TIME, SPARK "SparkDateTimeException", "java.time.DateTimeException", RUNTIME)                        \
-    X(ILLEGAL_ARGUMENT, SPARK "SparkIllegalArgumentException", "java.lang.IllegalArgumentException", RUNTIME)   \
-    X(INVALID_CAST, SPARK "SparkNumberFormatException", "java.lang.NumberFormatException",                      \
-      "java.lang.IllegalArgumentException", RUNTIME)                                                            \
-    X(INVALID_PLAN, SPARK "sql.connect.common.InvalidPlanInput")                                                \
-    X(NO_SUCH_ELEMENT, SPARK "SparkNoSuchElementException", "java.util.NoSuchElementException", RUNTIME)        \
-    X(RUNTIME, SPARK "SparkRuntimeException", RUNTIME)                                                          \
-    X(UNSUPPORTED, SPARK "SparkUnsupportedOperationException", "java.lang.UnsupportedOperationException", RUNTIME) \
-    X(UPGRADE, SPARK "SparkUpgradeException", RUNTIME)                                                          \
+    X(DATE_TIME, SPARK "SparkDateTimeException", "java.time.DateTimeException", RUNTIME)                             \
+    X(ILLEGAL_ARGUMENT, SPARK "SparkIllegalArgumentException", "java.lang.IllegalArgumentException", RUNTIME)        \
+    X(INVALID_CAST, SPARK "SparkNumberFormatException", "java.lang.NumberFormatException",                           \
+      "java.lang.IllegalArgumentException", RUNTIME)                                                                 \
+    X(INVALID_PLAN, SPARK "sql.connect.common.InvalidPlanInput")                                                     \
+    X(NO_SUCH_ELEMENT, SPARK "SparkNoSuchElementException", "java.util.NoSuchElementException", RUNTIME)             \
+    X(RUNTIME, SPARK "SparkRuntimeException", RUNTIME)                                                               \
+    X(UNSUPPORTED, SPARK "SparkUnsupportedOperationException", "java.lang.UnsupportedOperationException", RUNTIME)   \
+    X(UPGRADE, SPARK "SparkUpgradeException", RUNTIME)                                                               \
     X(SPARK, SPARK "SparkException")
 
 enum exception {
@@ -108,7 +108,8 @@ static char *context_summary(struct sc_arena *a, const struct sc_error *e) {
     const char *start = e->query + e->at.start, *from = start;
     while (from > e->query && from[-1] != '\n' && start - from < AROUND)
         from--;
-    size_t rest = strcspn(start, "\n"), n = SC_MIN(SC_MIN((size_t)(e->at.stop - e->at.start), rest), (size_t)UNDERLINED_MAX);
+    size_t rest = strcspn(start, "\n"),
+           n = SC_MIN(SC_MIN((size_t)(e->at.stop - e->at.start), rest), (size_t)UNDERLINED_MAX);
     char *line = sc_wire_text(a, (struct sc_str){from, (size_t)(start - from) + SC_MIN(rest, n + AROUND)});
     char carets[UNDERLINED_MAX];
     memset(carets, '^', sizeof carets);
@@ -121,8 +122,8 @@ static char *context_summary(struct sc_arena *a, const struct sc_error *e) {
 
 char *sc_connect_error_text(struct sc_arena *a, const struct sc_error *e) {
     char *message = message_of(a, e);
-    char *text = message ? sc_arena_printf(a, "[%s] %s SQLSTATE: %s", sc_error_name(e), message, sc_error_sqlstate(e))
-                         : NULL;
+    char *text =
+        message ? sc_arena_printf(a, "[%s] %s SQLSTATE: %s", sc_error_name(e), message, sc_error_sqlstate(e)) : NULL;
     if (text && has_context(e)) {
         char *summary = context_summary(a, e);
         text = summary ? sc_arena_printf(a, "%s\n%s", text, summary) : NULL;
@@ -162,8 +163,8 @@ static struct sc_error *describe_condition(struct sc_arena *a, const struct sc_e
     t->sql_state = sc_wire_borrow(sc_error_sqlstate(e));
     SC_TRY_ALLOC(t->message_parameters = SC_NEW_N(a, parameter *, e->n_params));
     for (uint32_t i = 0; i < e->n_params; i++) {
-        parameter *p =
-            sc_wire_new(a, &connect__fetch_error_details_response__spark_throwable__message_parameters_entry__descriptor);
+        parameter *p = sc_wire_new(
+            a, &connect__fetch_error_details_response__spark_throwable__message_parameters_entry__descriptor);
         SC_TRY_ALLOC(p);
         SC_TRY_ALLOC(p->key = sc_wire_text(a, sc_str_c(e->params[i].name)));
         SC_TRY_ALLOC(p->value = shortened(a, sc_str_c(e->params[i].value), DETAIL_BYTES));
@@ -280,7 +281,8 @@ void sc_request_fail(struct sc_request *r, const struct sc_error *e) {
     struct sc_buf status = {0};
     struct sc_uuid id = {{0}};
     struct sc_error *failed = sc_request_describe_error(r, e, &details.errors, &details.n_errors);
-    const char *message = failed ? NULL : shortened(&r->mem, sc_str_c(details.errors[0]->message), STATUS_MESSAGE_BYTES);
+    const char *message =
+        failed ? NULL : shortened(&r->mem, sc_str_c(details.errors[0]->message), STATUS_MESSAGE_BYTES);
     sc_error_free(failed);
     if (message && r->session)
         id = keep_details(r, &details);

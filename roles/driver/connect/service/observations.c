@@ -8,7 +8,8 @@
 typedef Connect__Expression__Literal literal;
 typedef Connect__ExecutePlanResponse__ObservedMetrics observed;
 
-static struct sc_error *to_literal(struct sc_arena *a, const struct sc_type *t, const struct sc_value *v, literal **ret);
+static struct sc_error *to_literal(struct sc_arena *a, const struct sc_type *t, const struct sc_value *v,
+                                   literal **ret);
 
 /* n items from `first` on, `step` apart, all of one type. */
 static struct sc_error *to_literals(struct sc_arena *a, const struct sc_type *t, const struct sc_value *first, size_t n,
@@ -127,12 +128,14 @@ static struct sc_error *to_number(struct sc_arena *a, const struct sc_type *t, c
     return NULL;
 }
 
-static struct sc_error *to_literal(struct sc_arena *a, const struct sc_type *t, const struct sc_value *v, literal **ret) {
+static struct sc_error *to_literal(struct sc_arena *a, const struct sc_type *t, const struct sc_value *v,
+                                   literal **ret) {
     static struct sc_error *(*const converters[SC_T_COUNT])(struct sc_arena *, const struct sc_type *,
                                                             const struct sc_value *, literal *) = {
-        [SC_T_DECIMAL] = to_decimal, [SC_T_STRING] = to_bytes, [SC_T_CHAR] = to_bytes,        [SC_T_VARCHAR] = to_bytes,
-        [SC_T_BINARY] = to_bytes,    [SC_T_TIME] = to_time,    [SC_T_INTERVAL] = to_interval, [SC_T_ARRAY] = to_array,
-        [SC_T_MAP] = to_map,         [SC_T_STRUCT] = to_struct,
+        [SC_T_DECIMAL] = to_decimal,   [SC_T_STRING] = to_bytes, [SC_T_CHAR] = to_bytes,
+        [SC_T_VARCHAR] = to_bytes,     [SC_T_BINARY] = to_bytes, [SC_T_TIME] = to_time,
+        [SC_T_INTERVAL] = to_interval, [SC_T_ARRAY] = to_array,  [SC_T_MAP] = to_map,
+        [SC_T_STRUCT] = to_struct,
     };
     literal *m = sc_wire_new(a, &connect__expression__literal__descriptor);
     SC_TRY_ALLOC(*ret = m);

@@ -487,8 +487,8 @@ static struct sc_error *interrupt(struct sc_request *r, const Connect__Interrupt
 
 struct sc_error *sc_rpc_interrupt(struct sc_request *r, const Connect__InterruptRequest *m) {
     Connect__InterruptResponse response = CONNECT__INTERRUPT_RESPONSE__INIT;
-    bool by_tag = m->interrupt_type == INTERRUPT(TAG) &&
-                  m->interrupt_case == CONNECT__INTERRUPT_REQUEST__INTERRUPT_OPERATION_TAG;
+    bool by_tag =
+        m->interrupt_type == INTERRUPT(TAG) && m->interrupt_case == CONNECT__INTERRUPT_REQUEST__INTERRUPT_OPERATION_TAG;
     bool by_id = m->interrupt_type == INTERRUPT(OPERATION_ID) &&
                  m->interrupt_case == CONNECT__INTERRUPT_REQUEST__INTERRUPT_OPERATION_ID;
     if (m->interrupt_type != INTERRUPT(ALL) && !by_tag && !by_id)

@@ -34,7 +34,8 @@ static struct sc_error *ipc_options(struct sc_request *r, struct sc_ipc_options 
 void sc_results_progress(void *request, const struct sc_job_progress *progress) {
     Connect__ExecutePlanResponse response = CONNECT__EXECUTE_PLAN_RESPONSE__INIT;
     Connect__ExecutePlanResponse__ExecutionProgress m = CONNECT__EXECUTE_PLAN_RESPONSE__EXECUTION_PROGRESS__INIT;
-    Connect__ExecutePlanResponse__ExecutionProgress__StageInfo stages[SC_PROGRESS_STAGES_MAX], *list[SC_PROGRESS_STAGES_MAX];
+    Connect__ExecutePlanResponse__ExecutionProgress__StageInfo stages[SC_PROGRESS_STAGES_MAX],
+        *list[SC_PROGRESS_STAGES_MAX];
     for (uint32_t i = 0; i < progress->n_stages; i++) {
         list[i] = &stages[i];
         connect__execute_plan_response__execution_progress__stage_info__init(list[i]);
@@ -150,9 +151,8 @@ struct sc_error *sc_results_send(struct sc_request *r, const Connect__ExecutePla
                                  const struct sc_dataframe *df) {
     const char *rows_setting = sc_session_explicit_setting(r->session->sql, SC_STR(ROWS_KEY));
     long long rows_max = rows_setting ? strtoll(rows_setting, NULL, 10) : 0;
-    struct sender s = {.request = r,
-                       .batch_rows_max = rows_max > 0 ? (uint64_t)rows_max : INT32_MAX,
-                       .chunk_bytes = chunk_bytes(m)};
+    struct sender s = {
+        .request = r, .batch_rows_max = rows_max > 0 ? (uint64_t)rows_max : INT32_MAX, .chunk_bytes = chunk_bytes(m)};
     struct sc_ipc_options options;
     struct sc_result *rows = NULL;
     SC_TRY(ipc_options(r, &options));

@@ -66,23 +66,23 @@ struct sc_error *sc_request_invalid(const char *reason) {
 
 /* ---- calls ---- */
 
-#define METHODS(X)                                                                       \
-    X(ExecutePlan, execute_plan_request, CREATE, sc_rpc_execute)                         \
-    X(ReleaseExecute, release_execute_request, OPTIONAL, sc_rpc_release_execute)         \
-    X(AnalyzePlan, analyze_plan_request, CREATE, sc_rpc_analyze)                         \
-    X(Config, config_request, CREATE, sc_rpc_config)                                     \
-    X(ReattachExecute, reattach_execute_request, EXISTING, sc_rpc_reattach)              \
-    X(AddArtifacts, add_artifacts_request, CREATE, sc_rpc_add_artifacts)                 \
-    X(ArtifactStatus, artifact_statuses_request, CREATE, sc_rpc_artifact_status)         \
-    X(Interrupt, interrupt_request, CREATE, sc_rpc_interrupt)                            \
-    X(ReleaseSession, release_session_request, OPTIONAL, sc_rpc_release_session)         \
+#define METHODS(X)                                                                          \
+    X(ExecutePlan, execute_plan_request, CREATE, sc_rpc_execute)                            \
+    X(ReleaseExecute, release_execute_request, OPTIONAL, sc_rpc_release_execute)            \
+    X(AnalyzePlan, analyze_plan_request, CREATE, sc_rpc_analyze)                            \
+    X(Config, config_request, CREATE, sc_rpc_config)                                        \
+    X(ReattachExecute, reattach_execute_request, EXISTING, sc_rpc_reattach)                 \
+    X(AddArtifacts, add_artifacts_request, CREATE, sc_rpc_add_artifacts)                    \
+    X(ArtifactStatus, artifact_statuses_request, CREATE, sc_rpc_artifact_status)            \
+    X(Interrupt, interrupt_request, CREATE, sc_rpc_interrupt)                               \
+    X(ReleaseSession, release_session_request, OPTIONAL, sc_rpc_release_session)            \
     X(FetchErrorDetails, fetch_error_details_request, OPTIONAL, sc_rpc_fetch_error_details) \
-    X(CloneSession, clone_session_request, EXISTING, sc_rpc_clone_session)               \
+    X(CloneSession, clone_session_request, EXISTING, sc_rpc_clone_session)                  \
     X(GetStatus, get_status_request, CREATE, sc_rpc_get_status)
 
-#define X(name, message, need, handler)                                         \
+#define X(name, message, need, handler)                                          \
     static struct sc_error *handle_##name(struct sc_request *r, const void *m) { \
-        return handler(r, m);                                                   \
+        return handler(r, m);                                                    \
     }
 METHODS(X)
 #undef X
@@ -93,7 +93,8 @@ static const struct method {
     enum sc_session_need need;
     struct sc_error *(*handle)(struct sc_request *r, const void *m);
 } methods[] = {
-#define X(name, message, need, handler) {SERVICE #name, &connect__##message##__descriptor, SC_SESSION_##need, handle_##name},
+#define X(name, message, need, handler) \
+    {SERVICE #name, &connect__##message##__descriptor, SC_SESSION_##need, handle_##name},
     METHODS(X)
 #undef X
 };
@@ -138,7 +139,8 @@ void sc_connect_serve(struct sc_connect *c, const char *method, const struct sc_
     while (i < SC_COUNTOF(methods) && strcmp(methods[i].path, method) != 0)
         i++;
     if (i == SC_COUNTOF(methods)) {
-        stream->set_status(stream->self, SC_GRPC_UNIMPLEMENTED, "This is not a method of Spark Connect 4.3.", SC_STR(""));
+        stream->set_status(stream->self, SC_GRPC_UNIMPLEMENTED, "This is not a method of Spark Connect 4.3.",
+                           SC_STR(""));
         return;
     }
     struct sc_error *e = answer(&r, &methods[i]);
