@@ -75,7 +75,11 @@ def test_functions(spark, db):
     spark.sql("CREATE FUNCTION twice(x INT) RETURNS INT COMMENT 'doubles' RETURN 2 * x")
     spark.sql("CREATE TEMPORARY FUNCTION one() RETURNS INT RETURN 1")
     found = {f.name: f for f in c.listFunctions()}
-    assert (found["twice"].namespace, found["twice"].description, found["twice"].isTemporary) == ([db], "doubles", False)
+    assert (found["twice"].namespace, found["twice"].description, found["twice"].isTemporary) == (
+        [db],
+        "doubles",
+        False,
+    )
     assert found["one"].isTemporary and found["abs"].namespace is None and found["abs"].description.startswith("abs(")
     assert c.getFunction(f"spark_catalog.{db}.twice") == found["twice"]
     assert [c.functionExists(n) for n in ("+", "one", "default.twice", "default.abs")] == [True, True, False, False]

@@ -92,7 +92,9 @@ def test_base_path(spark, server):
 def test_declared_schema(spark, path):
     numbers(spark, 2).write.partitionBy("p").json(path)
     assert rows(spark.read.schema("p string, id int").json(path)) == [(0, "0"), (1, "1")]
-    strict = StructType([StructField("id", LongType(), False, {"unit": "m"}), StructField("v", ArrayType(LongType(), False))])
+    strict = StructType(
+        [StructField("id", LongType(), False, {"unit": "m"}), StructField("v", ArrayType(LongType(), False))]
+    )
     read = spark.read.schema(strict).json(path).schema
     assert read.names == ["id", "v", "p"]
     assert read["id"] == StructField("id", LongType(), True, {"unit": "m"})
@@ -328,6 +330,13 @@ def test_a_temporary_view_does_not_hide_the_target(spark, table):
     assert ids(spark.table("default." + table)) == [0, 0]
 
 
+def test_hive_format(spark, server, table):
+    for mode in ("error", "append"):
+        numbers(spark, 1).write.format("hive").option("fieldDelim", "|").mode(mode).saveAsTable(table)
+    assert rows(spark.table(table)) == [(0, 0), (0, 0)]
+    assert [f.read_text() for f in (server.directory / "spark-warehouse" / table).glob("part-*")] == ["0|0\n"] * 2
+
+
 def test_write_to(spark, table):
     df = numbers(spark, 4)
     with fails("TABLE_OR_VIEW_NOT_FOUND"):
@@ -390,7 +399,9 @@ def test_overwrite_survives_a_kill(tmp_path):
 def test_on_a_cluster(tmp_path):
     cluster = Cluster(SPARKC, workers=2)
     try:
-        with connect_server("--master", cluster.url, "--executor-memory", "512m", env={"STATE_DIRECTORY": str(cluster.folder)}) as server:
+        with connect_server(
+            "--master", cluster.url, "--executor-memory", "512m", env={"STATE_DIRECTORY": str(cluster.folder)}
+        ) as server:
             spark = SparkSession.builder.remote(server.url).create()
             numbers(spark, 0, 100_000, 1, 4).write.partitionBy("p").json("relative")
             df = spark.read.json(["relative/p=0", "relative/p=1"])

@@ -2,6 +2,7 @@
 #include "base/map.h"
 #include "roles/common/formats/names.h"
 #include "roles/common/storage/path.h"
+#include "roles/driver/compiler/parser/clauses.h"
 #include "roles/driver/session/io.h"
 #include "write.h"
 
@@ -194,7 +195,7 @@ static struct sc_error *check_layout(struct sc_run *x, const struct sc_ast_creat
 
 static struct sc_error *check_files(struct sc_run *x, const struct sc_ast_create *c, const struct sc_table *t) {
     struct sc_str path = t->path;
-    if (c->format.n)
+    if (c->format.n && !(t->hive && sc_str_ieqc(c->format, "hive")))
         SC_TRY(check_same(x, t, SC_E_APPEND_FORMAT,
                           (struct sc_param){"specifiedProvider", SC_F(SC_STR_FMT, SC_STR_ARG(c->format))},
                           (struct sc_param){"existingProvider", SC_F(SC_STR_FMT, SC_STR_ARG(t->format))}));
@@ -246,6 +247,7 @@ static struct sc_error *save_as_table(struct sc_run *x, const struct sc_datafram
         struct sc_ast_statement s = {.kind = SC_S_CREATE_TABLE, .text = x->text, .create = *c};
         s.create.if_not_exists = mode == SC_SAVE_IGNORE;
         s.create.or_replace = mode == SC_SAVE_OVERWRITE;
+        SC_TRY(sc_resolve_hive_format(x->a, &x->s->conf, &s.create));
         return sc_run_create(x, &s);
     }
     if (t->is_view || t->temporary)

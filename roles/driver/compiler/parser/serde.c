@@ -1,5 +1,6 @@
 /* Hive's ways to say how files are stored: ROW FORMAT, STORED AS and USING hive. All become a format and its options,
  * which are SerDe properties under Hive's names. */
+#include "clauses.h"
 #include "parser.h"
 #include "roles/common/conf/conf.h"
 #include "roles/common/formats/names.h"
@@ -208,6 +209,12 @@ struct sc_error *sc_p_storage_table(struct sc_parser *p, struct sc_p_storage *s,
     c->options = s->properties.v;
     c->n_options = (uint32_t)s->properties.n;
     return c->n_columns && sc_str_eqc(c->stored_as, "hivecsv") ? as_strings(p, c) : NULL;
+}
+
+struct sc_error *sc_resolve_hive_format(struct sc_arena *a, const struct sc_conf *conf, struct sc_ast_create *c) {
+    struct sc_parser p = {.a = a, .conf = conf};
+    struct sc_p_storage storage = {0};
+    return sc_str_ieqc(c->format, "hive") ? sc_p_storage_table(&p, &storage, c) : NULL;
 }
 
 struct sc_error *sc_p_format(struct sc_parser *p, struct sc_str *ret) {

@@ -1,6 +1,6 @@
 /* Statements: queries, EXPLAIN, SET, RESET, USE, DROP, CACHE, REFRESH. CREATE is in create.c, SHOW and DESCRIBE in show.c. */
 #include "parser.h"
-#include "properties.h"
+#include "clauses.h"
 #include "roles/driver/compiler/explain.h"
 
 /* ---- options: (k = v, k v, 'k' v, a.b 1) ---- */

@@ -1,6 +1,6 @@
 /* DataFrameWriter and DataFrameWriterV2. */
 #include "commands.h"
-#include "roles/driver/compiler/parser/properties.h"
+#include "roles/driver/compiler/parser/clauses.h"
 #include "roles/driver/connect/planner/sources.h"
 
 /* The format noop computes the rows and keeps none. */

@@ -1,5 +1,5 @@
 /* spark.catalog. An operation runs while it is planned, and its relation is the rows that it returned. */
-#include "roles/driver/compiler/parser/properties.h"
+#include "roles/driver/compiler/parser/clauses.h"
 #include "sources.h"
 #include "step.h"
 
@@ -205,6 +205,7 @@ static struct sc_error *create_table(struct sc_planner *p, const Connect__Create
     SC_TRY(sc_plan_format(p, m->source, &s.create.format));
     if (m->schema)
         SC_TRY(declare_columns(p, m->schema, &s.create));
+    SC_TRY(sc_resolve_hive_format(p->a, sc_session_conf(p->session), &s.create));
     if (!sc_plan_cache_kept(p->cache, sc_str_c(mark))) {
         SC_TRY(run(p, &s, &s.create.name, text, ret));
         SC_TRY(sc_plan_analyze(p, *ret, &nothing));

@@ -65,6 +65,8 @@ static struct sc_error *describe_files(struct sc_planner *p, const Connect__Read
         return SC_ERR(INVALID_PLAN, {"reason", "the schema of a data source is not a struct"});
     SC_PLAN_OPTIONS(p, &options, m->options, m->n_options);
     struct sc_str option = sc_plan_take_option(&options, "path");
+    if (sc_plan_take_option(&options, "paths").p)
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "the option paths; pass a list to load()"});
     if (option.p && m->n_paths)
         return SC_ERR(PATH_OPTION_AND_LOAD, {0});
     ret->n_paths = option.p ? 1 : (uint32_t)m->n_paths;
