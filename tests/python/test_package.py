@@ -35,7 +35,7 @@ def venv(tmp_path_factory):
     (wheel,) = run(sys.executable, ROOT / "packaging/wheel/backend.py", BUILD / "wheel", directory)
     prefix = directory / "venv"
     run(sys.executable, "-m", "venv", "--without-pip", prefix)
-    run(sys.executable, "-m", "pip", "--python", prefix / "bin/python", "install", "-q", "--no-index", wheel)
+    run(sys.executable, "-m", "pip", "--python", prefix / "bin/python", "install", "-q", "--no-compile", "--no-index", wheel)
     (next(prefix.glob("lib/python*/site-packages")) / "borrowed.pth").write_text(site.getsitepackages()[0])
     yield prefix
     shutil.rmtree(directory)
@@ -52,7 +52,8 @@ def test_the_command_uses_its_own_python_and_libraries(sandbox, venv):
         print(open(f"/proc/{spark.client.server._process.pid}/maps").read())
     """
     del sandbox.env["PYSPARK_PYTHON"]
-    prefix, *maps = output(sandbox.run(venv / "bin/sparkc", "submit", sandbox.write("app.py", SESSION, program)))
+    command = [venv / "bin/sparkc", "submit", "--packages", "org.apache.spark:spark-avro_2.13:4.2.0"]
+    prefix, *maps = output(sandbox.run(*command, sandbox.write("app.py", SESSION, program)))
     assert prefix == str(venv)
     libraries = {Path(line.split()[-1]) for line in maps if ".so" in line}
     outside = [p for p in libraries if not p.is_relative_to(venv)]
