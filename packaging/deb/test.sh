@@ -1,5 +1,5 @@
 #!/bin/bash
-# Installs the packages of a folder into a new Debian system below it, and tries them there: test.sh FOLDER. Only root can.
+# Installs the packages of a folder into a new Debian system below it, and tries them there: test.sh FOLDER PYSPARK-VENV. Only root can.
 set -euo pipefail
 folder=$(realpath "$1")
 root=$folder/root
@@ -15,15 +15,18 @@ mount -t proc proc "$root/proc"
 printf '#!/bin/sh\nexit 101\n' >"$root/usr/sbin/policy-rc.d" # no service starts in here
 chmod +x "$root/usr/sbin/policy-rc.d"
 cp "$folder"/*sparkc*_*.deb "$root/tmp"
+cp -r "$2"/lib/python3*/site-packages "$root/tmp/pyspark"
 cat >"$root/tmp/try.sh" <<'TRY'
 set -euxo pipefail
 export DEBIAN_FRONTEND=noninteractive
-apt-get install -yq --no-install-recommends /tmp/sparkc_*.deb /tmp/libsparkc-dev_*.deb gcc libc6-dev pkg-config >/tmp/apt.log || { tail -30 /tmp/apt.log; exit 1; }
+apt-get install -yq --no-install-recommends /tmp/sparkc_*.deb /tmp/libsparkc-dev_*.deb gcc libc6-dev pkg-config python3 >/tmp/apt.log || { tail -30 /tmp/apt.log; exit 1; }
 fails() { if "$@"; then exit 1; fi; }
 fails grep 'not found' < <(ldd /usr/bin/sparkc /usr/lib/*/libsparkc.so)
 [ "$(stat -c '%U:%G %a' /var/lib/sparkc /var/lib/sparkc/work | tr '\n' ' ')" = 'sparkc:sparkc 711 sparkc:sparkc-exec 2770 ' ]
 # Each library that is loaded on first use: ICU, PCRE2, OpenSSL, microhttpd
 [ "$(sparkc sql -S -e "SELECT upper('straße'), 'abc' RLIKE 'b.'")" = "STRASSE	true" ]
+printf 'from pyspark.sql import SparkSession\nprint(SparkSession.builder.getOrCreate().range(7).count())\n' >/tmp/job.py
+[ "$(PYSPARK_PYTHON=/usr/bin/python3 PYTHONPATH=/tmp/pyspark /usr/lib/sparkc/bin/spark-submit /tmp/job.py)" = 7 ]
 cat >/tmp/a.c <<'C'
 #include <sparkc.h>
 #include <stdio.h>
