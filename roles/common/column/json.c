@@ -5,6 +5,13 @@
 
 static void put_flag(struct sc_buf *b, const char *name, bool v) { sc_put_fmt(b, ",\"%s\":%s", name, v ? "true" : "false"); }
 
+bool sc_type_is_annotated(const struct sc_type *t) {
+    for (uint32_t i = 0; i < t->n_fields; i++)
+        if (t->fields[i].comment.n || t->fields[i].metadata.n || sc_type_is_annotated(t->fields[i].type))
+            return true;
+    return t->udt.n > 0;
+}
+
 struct collation_writer {
     struct sc_buf *out;
     struct sc_arena scratch;

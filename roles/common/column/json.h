@@ -5,6 +5,12 @@
 #include "base/buf.h"
 #include "type.h"
 
+/* Plans carry neither metadata nor user-defined types, so a file's writer gets its schema with them in this option. */
+#define SC_SCHEMA_OPTION "sparkc.declaredSchema"
+
+/* Has it a user-defined type, or a field with a comment or metadata, at any level? */
+bool sc_type_is_annotated(const struct sc_type *t);
+
 void sc_schema_json(struct sc_buf *b, const struct sc_schema *s);
 void sc_type_json(struct sc_buf *b, const struct sc_type *t);
 

@@ -1,5 +1,6 @@
 /* Queries: analysed with the catalog's help, optimised, planned, run; or explained. */
 #include "private.h"
+#include "roles/common/column/json.h"
 #include "roles/common/plan/explain.h"
 #include "roles/common/storage/storage.h"
 #include "roles/driver/compiler/explain.h"
@@ -128,6 +129,32 @@ const struct sc_type *sc_run_declared_type(const struct sc_logical *plan, uint32
     return sc_type_has_length(t) ? t : plan->out[i].type;
 }
 
+/* Adds SC_SCHEMA_OPTION to a write of Parquet files if the columns have more than their names and types. */
+static struct sc_error *declare_schema(struct sc_arena *a, const struct sc_logical *plan, struct sc_write *w) {
+    struct sc_schema schema = {plan->n_out - w->n_partition, SC_NEW_N(a, struct sc_field, plan->n_out)};
+    struct sc_option *options = SC_NEW_N(a, struct sc_option, (size_t)w->n_options + 1);
+    struct sc_buf json = {0};
+    if (!schema.fields || !options)
+        return sc_error_no_memory();
+    for (uint32_t i = 0; i < schema.n; i++) {
+        if (plan->out[i].declared)
+            schema.fields[i] = *plan->out[i].declared;
+        schema.fields[i].name = plan->out[i].name;
+        schema.fields[i].type = plan->out[i].type;
+    }
+    if (!sc_str_ieqc(w->format, "parquet") ||
+        !sc_type_is_annotated(&(struct sc_type){.id = SC_T_STRUCT, .n_fields = schema.n, .fields = schema.fields}))
+        return NULL;
+    sc_schema_json(&json, &schema);
+    struct sc_str text = json.failed ? (struct sc_str){0} : sc_arena_str(a, (struct sc_str){(char *)json.p, json.n});
+    sc_buf_free(&json);
+    for (uint32_t i = 0; i < w->n_options; i++)
+        options[i] = w->options[i];
+    options[w->n_options++] = (struct sc_option){SC_STR(SC_SCHEMA_OPTION), text};
+    w->options = options;
+    return text.p ? NULL : sc_error_no_memory();
+}
+
 struct sc_error *sc_run_job(struct sc_run *x, const struct sc_logical *analyzed, const struct sc_write *to, const struct sc_buckets *buckets, struct sc_cursor **ret) {
     struct sc_runner *runner = x->s->env.runner;
     struct sc_query *q = SC_NEW(x->a, struct sc_query);
@@ -139,7 +166,11 @@ struct sc_error *sc_run_job(struct sc_run *x, const struct sc_logical *analyzed,
     SC_TRY(sc_optimize(x->a, analyzed, &x->env, &optimized));
     SC_TRY(runner->topology(runner, &x->s->conf, x->r->cancel, &topology));
     SC_TRY(sc_plan_physical(x->a, optimized, &x->env, &topology, q));
-    if (to) SC_TRY(sc_plan_write(x->a, to, buckets, q));
+    if (to) {
+        struct sc_write write = *to;
+        SC_TRY(declare_schema(x->a, analyzed, &write));
+        SC_TRY(sc_plan_write(x->a, &write, buckets, q));
+    }
     return runner->run(runner, q, &x->s->conf, description, x->r->cancel, ret);
 }
 

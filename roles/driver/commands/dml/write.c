@@ -214,6 +214,12 @@ static struct sc_error *write_nothing(struct sc_run *x, const struct sc_format *
 static struct sc_error *schema_of(struct sc_run *x, const struct sc_logical *plan, uint32_t n, struct sc_schema *ret) {
     SC_TRY_ALLOC(ret->fields = SC_NEW_N(x->a, struct sc_field, plan->n_out));
     for (ret->n = 0; ret->n < n; ret->n++) ret->fields[ret->n] = (struct sc_field){plan->out[ret->n].name, plan->out[ret->n].type, true};
+    for (uint32_t i = 0; i < n; i++) {
+        if (!plan->out[i].declared)
+            continue;
+        ret->fields[i].comment = plan->out[i].declared->comment;
+        ret->fields[i].metadata = plan->out[i].declared->metadata;
+    }
     return NULL;
 }
 

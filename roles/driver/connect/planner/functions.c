@@ -11,6 +11,7 @@ static const struct {
     {"isNotNull", "isnotnull"},
     {"startsWith", "startswith"},
     {"endsWith", "endswith"},
+    {"unwrap_udt", "internal unwrap_udt"},
     {"distributed_id", "monotonically_increasing_id"},
 };
 

@@ -156,14 +156,22 @@ static bool goes_with(const struct sc_type *file, const struct sc_type *spark) {
 struct sc_error *sc_pq_types_of_spark(struct sc_pq_meta *m) {
     struct sc_schema s;
     bool needed = false;
-    static const char *const open[] = {"\"interval ", "\"variant\"", "\"time(", "\"__COLLATIONS\"", " collate "};
+    static const char *const open[] = {"\"interval ", "\"variant\"", "\"time(", "\"__COLLATIONS\"", " collate ",
+                                       "\"udt\"", "\"metadata\":{\""};
     for (size_t i = 0; i < SC_COUNTOF(open); i++) needed |= m->spark.n && memmem(m->spark.p, m->spark.n, open[i], strlen(open[i]));
     if (!needed) return NULL; /* the nodes' own types do */
     m->spark_is_unreadable = !sc_schema_from_json(&m->mem, m->spark, &s);
     if (m->spark_is_unreadable)
         return NULL;
     for (uint32_t i = 0; i < m->schema.n; i++)
-        for (uint32_t k = 0; k < s.n; k++)
-            if (sc_str_eq(s.fields[k].name, m->schema.fields[i].name) && goes_with(m->schema.fields[i].type, s.fields[k].type)) m->schema.fields[i].type = s.fields[k].type;
+        for (uint32_t k = 0; k < s.n; k++) {
+            struct sc_field *f = &m->schema.fields[i];
+            if (!sc_str_eq(s.fields[k].name, f->name))
+                continue;
+            f->comment = s.fields[k].comment;
+            f->metadata = s.fields[k].metadata;
+            if (goes_with(f->type, s.fields[k].type))
+                f->type = s.fields[k].type;
+        }
     return NULL;
 }

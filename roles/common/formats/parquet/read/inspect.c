@@ -24,6 +24,10 @@ static struct sc_error *copy_schema(struct sc_arena *a, const struct sc_schema *
         ret->fields[i] = (struct sc_field){.name = sc_arena_str(a, s->fields[i].name), .nullable = s->fields[i].nullable};
         ret->fields[i].type = s->fields[i].type ? sc_type_copy(a, s->fields[i].type) : sc_type_of(SC_T_BINARY);
         if (!ret->fields[i].name.p || !ret->fields[i].type) return sc_error_no_memory();
+        if (s->fields[i].comment.n)
+            SC_TRY_ALLOC((ret->fields[i].comment = sc_arena_str(a, s->fields[i].comment)).p);
+        if (s->fields[i].metadata.n)
+            SC_TRY_ALLOC((ret->fields[i].metadata = sc_arena_str(a, s->fields[i].metadata)).p);
     }
     return NULL;
 }

@@ -1,6 +1,7 @@
 /* Writing files: batches are taken apart into column chunks, which wait in memory until a row group is large enough. */
 #include <math.h>
 
+#include "roles/common/column/json.h"
 #include "roles/common/formats/parquet/meta/bloom.h"
 #include "footer.h"
 #include "roles/common/formats/parquet/read/reader.h"
@@ -168,11 +169,34 @@ static struct sc_error *put_indexes(struct writer *w) {
     return NULL;
 }
 
+/* The schema for the footer: with the metadata and user-defined types of SC_SCHEMA_OPTION. */
+static struct sc_error *declared_schema(struct writer *w, struct sc_schema *ret) {
+    struct sc_str json = {0};
+    for (uint32_t i = 0; i < w->o.n; i++)
+        if (sc_str_eqc(w->o.all[i].key, SC_SCHEMA_OPTION))
+            json = w->o.all[i].value;
+    *ret = *w->schema;
+    if (!json.n)
+        return NULL;
+    if (!sc_schema_from_json(&w->mem, json, ret) || ret->n != w->schema->n)
+        return SC_ERR(INVALID_ARGUMENT, {"what", SC_SCHEMA_OPTION}, {"reason", "it is not the schema of the rows"});
+    for (uint32_t i = 0; i < ret->n; i++) {
+        const struct sc_field *actual = &w->schema->fields[i];
+        ret->fields[i].name = actual->name;
+        ret->fields[i].nullable = actual->nullable;
+        if (!sc_type_eq(ret->fields[i].type, actual->type))
+            ret->fields[i].type = actual->type;
+    }
+    return NULL;
+}
+
 static struct sc_error *end_file(struct writer *w) {
     struct sc_buf b = {0};
+    struct sc_schema schema;
     SC_TRY(end_group(w));
     SC_TRY(put_indexes(w));
-    sc_pq_footer_put(&b, &w->tree, w->schema, w->groups.v, (uint32_t)w->groups.n, w->o.packer.codec, &w->calendar);
+    SC_TRY(declared_schema(w, &schema));
+    sc_pq_footer_put(&b, &w->tree, &schema, w->groups.v, (uint32_t)w->groups.n, w->o.packer.codec, &w->calendar);
     sc_put_u32(&b, (uint32_t)b.n);
     sc_put_bytes(&b, "PAR1", 4);
     struct sc_error *e = b.failed ? sc_error_no_memory() : put_bytes(w, b.p, b.n);

@@ -305,9 +305,31 @@ static struct sc_error *scalar(struct sc_call *c, struct sc_str name, bool known
     return e;
 }
 
+/* A value of a user-defined type as the type that stores it. */
+static struct sc_error *unwrap_udt(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret) {
+    struct sc_an *an = f->an;
+    struct sc_typed arg;
+    SC_TRY(sc_an_expr(f, x->args[0], &arg));
+    struct sc_expr *e = SC_NEW(an->a, struct sc_expr);
+    struct sc_type *stored = SC_NEW(an->a, struct sc_type);
+    *ret = (struct sc_typed){e, sc_label_of(an->a, "unwrap_udt(@)", arg.label), x->at};
+    if (!e || !stored || !ret->label)
+        return sc_error_no_memory();
+    if (!arg.e->type->udt.n)
+        return SC_ERR(DATATYPE_MISMATCH, {"sqlExpr", sc_an_sql(an, ret->label)}, {"paramIndex", "first"},
+                      {"requiredType", "\"USERDEFINEDTYPE\""}, {"inputSql", sc_an_sql(an, arg.label)},
+                      {"inputType", sc_an_type(an, arg.e->type)});
+    *stored = *arg.e->type;
+    stored->udt = (struct sc_str){0};
+    *e = *arg.e;
+    e->type = stored;
+    return NULL;
+}
+
 struct sc_error *sc_an_call(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret) {
     if (!x->name.n) return sc_an_unsupported("IDENTIFIER() for functions", x->at);
     if (sc_an_is_update_fields(x)) return sc_an_update_fields(f, x, ret);
+    if (x->n_args == 1 && sc_str_eqc(x->name.parts[0], "internal unwrap_udt")) return unwrap_udt(f, x, ret);
     if (x->form == SC_FORM_KEYWORD && !x->n_args) { /* CURRENT_DATE may be a column */
         bool found;
         SC_TRY(sc_an_in_from(f, x, ret, &found));

@@ -97,6 +97,20 @@ static struct sc_str name_of(struct sc_an *an, const struct sc_ast_expr *x, uint
     return s ? sc_str_c(s) : (struct sc_str){0};
 }
 
+/* Where argument i has its comment and metadata from: its alias, or the column or field that it is. NULL: nowhere. */
+static const struct sc_field *declaration_of(const struct sc_call *c, uint32_t i) {
+    const struct sc_ast_expr *x = c->n == c->ast->n_args ? c->ast->args[i] : NULL;
+    const struct sc_expr *e = c->args[i].e;
+    if (x && x->kind == SC_A_ALIAS && x->more && x->more->declared)
+        return x->more->declared;
+    if (e->kind == SC_X_CALL && e->fn == SC_F_FIELD && e->args[0]->type->id == SC_T_STRUCT)
+        return &e->args[0]->type->fields[e->col];
+    for (uint32_t k = 0; e->kind == SC_X_COLUMN && c->f->from && k < c->f->from->n; k++)
+        if (c->f->from->cols[k].attr.id == e->col)
+            return c->f->from->cols[k].attr.declared;
+    return NULL;
+}
+
 struct sc_error *sc_an_make_struct(struct sc_call *c, const struct sc_str *names) {
     struct sc_an *an = c->f->an;
     struct sc_field *f = SC_NEW_N(an->a, struct sc_field, c->n);
@@ -104,6 +118,11 @@ struct sc_error *sc_an_make_struct(struct sc_call *c, const struct sc_str *names
     for (uint32_t i = 0; i < c->n; i++) {
         f[i] = (struct sc_field){names[i], c->args[i].e->type, c->args[i].e->nullable};
         SC_TRY_ALLOC(f[i].name.p);
+        const struct sc_field *declared = declaration_of(c, i);
+        if (declared) {
+            f[i].comment = declared->comment;
+            f[i].metadata = declared->metadata;
+        }
     }
     const struct sc_type *t = nested_type(an->a, SC_T_STRUCT, f, c->n);
     SC_TRY_ALLOC(t);

@@ -325,6 +325,8 @@ static struct sc_error *project(struct insert *x, const struct sc_around *around
         }
         out[c] = sc_an_attr(x->an, x->to->columns[c].name, exprs[c]->type, exprs[c]->nullable);
     }
+    for (uint32_t i = 0; i < x->n_order; i++)
+        out[x->order[i]].declared = s->cols[i].attr.declared;
     SC_TRY(sc_an_project(x->an, s->plan, exprs, out, n, &plan));
     return sc_an_source_of(x->an, plan, ret);
 }

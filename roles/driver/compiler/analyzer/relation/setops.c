@@ -47,6 +47,7 @@ struct sc_error *sc_an_cast_columns(struct sc_an *an, const struct sc_around *ar
             bool unnamed = out[i].unnamed;
             out[i] = sc_an_attr(an, out[i].name, types[i], x.e->nullable);
             out[i].unnamed = unnamed;
+            out[i].declared = s->plan->out[i].declared;
             changed = true;
         }
         exprs[i] = x.e;
@@ -72,6 +73,7 @@ struct sc_error *sc_an_unite(struct sc_an *an, const struct sc_source *in, uint3
         }
         out[c] = sc_an_attr(an, in[0].plan->out[c].name, t, nullable);
         out[c].unnamed = in[0].plan->out[c].unnamed;
+        out[c].declared = in[0].plan->out[c].declared;
     }
     struct sc_logical *l = sc_an_node(an, SC_L_UNION, children, n, out, in[0].n);
     SC_TRY_ALLOC(l);

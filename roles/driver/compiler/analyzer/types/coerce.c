@@ -113,8 +113,13 @@ static const struct sc_type *nested(struct sc_lattice *l, const struct sc_type *
         bool key = x->id == SC_T_MAP && i == 0, none = p->type->id == SC_T_VOID || q->type->id == SC_T_VOID; /* map() has no keys */
         if (key && nulls && !none) return NULL; /* a key is never null */
         f[i] = (struct sc_field){p->name, w, !key && (p->nullable || q->nullable || nulls)};
+        if (sc_str_eq(p->comment, q->comment) && sc_str_eq(p->metadata, q->metadata)) {
+            f[i].comment = p->comment;
+            f[i].metadata = p->metadata;
+        }
     }
     *t = *x;
+    if (!sc_type_eq(x, y)) t->udt = (struct sc_str){0};
     t->fields = f;
     return t;
 }
@@ -350,7 +355,8 @@ const struct sc_type *sc_co_with_nulls(struct sc_arena *a, const struct sc_type 
     *r = *t;
     r->fields = f;
     for (uint32_t i = 0; i < t->n_fields; i++) {
-        f[i] = (struct sc_field){t->fields[i].name, sc_co_with_nulls(a, t->fields[i].type), !(t->id == SC_T_MAP && i == 0)};
+        f[i] = (struct sc_field){t->fields[i].name, sc_co_with_nulls(a, t->fields[i].type), !(t->id == SC_T_MAP && i == 0),
+                                 t->fields[i].comment, t->fields[i].metadata};
         if (!f[i].type) return NULL;
     }
     return r;
