@@ -66,7 +66,8 @@ static void flat_selected_and_constant_vectors_come_back(void **state) {
     (void)state;
     for (unsigned round = 0; round < 4 * SC_COUNTOF(types); round++) {
         struct sc_arena a = {0};
-        struct sc_rand random = sc_rand_seed(round);
+        struct sc_rand random;
+        sc_rand_seed(&random, round);
         struct sc_vec v = sc_test_nested(&a, &random, parse(&a, types[round / 4]), 701, round % 2 * 30);
         assert_round_trip(&(struct sc_batch){701, 1, &v}, 7, round & 2);
         assert_round_trip(&(struct sc_batch){701, 1, &v}, 0, false);
@@ -106,7 +107,8 @@ static bool is_readable(const unsigned char *bytes, size_t n) {
 
 static void damaged_streams_are_errors(void **state) {
     struct sc_arena a = {0};
-    struct sc_rand random = sc_rand_seed(1);
+    struct sc_rand random;
+    sc_rand_seed(&random, 1);
     struct sc_vec v = sc_test_nested(&a, &random, parse(&a, NESTED), 9, 10);
     struct sc_buf stream = write_stream(&(struct sc_batch){9, 1, &v}, 1, false);
     unsigned complete_prefixes = 0;
