@@ -194,6 +194,7 @@ def test_dictionaries_change_between_batches(spark, deltas):
 def test_data_is_converted_to_the_declared_schema(spark):
     df = from_array(spark, pa.array([{"x": 1}, None]), "s struct<y: decimal(4,1)>")
     assert df.collect() == [Row(s=Row(y=Decimal("1.0"))), Row(s=None)]
+    assert df.select(df.s.cast("struct<z: int>")).dtypes == [("s", "struct<z:int>")]
     assert spark.createDataFrame([], T.IntegerType()).dtypes == [("value", "int")]
 
 

@@ -112,7 +112,8 @@ static const struct sc_label *shown(struct sc_arena *a, const struct sc_ast_expr
     if (x->kind == SC_A_COLUMN && x->name.n && (t->e->kind == SC_X_COLUMN || t->e->kind == SC_X_OUTER || field))
         return sc_label_text(a, x->name.parts[x->name.n - 1]);
     if (column && t->e->kind == SC_X_CAST && t->e->args[0]->kind == SC_X_OUTER) return sc_label_text(a, t->e->args[0]->name);
-    return column ? t->label->parts[1].sub : t->label;
+    bool nested = column && x->type->id >= SC_T_ARRAY && x->type->id <= SC_T_STRUCT; /* its label is the column's */
+    return column && !nested ? t->label->parts[1].sub : t->label;
 }
 
 /* Does Spark make a name for it? Literals, columns, parts and casts of them have names of their own. */
