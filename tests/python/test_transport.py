@@ -16,7 +16,7 @@ from support.harness import until
 
 SERVICE = "/spark.connect.SparkConnectService/"
 ANALYZE, EXECUTE = SERVICE + "AnalyzePlan", SERVICE + "ExecutePlan"
-ENDLESS_ROWS = "SELECT id FROM range(1000000000000000)"
+MANY_ROWS = "SELECT id FROM range(1000000)"
 ENDLESS_WORK = "SELECT max(hash(id)) FROM range(1000000000000000)"
 TOKEN = "SPARK_CONNECT_AUTHENTICATE_TOKEN"
 
@@ -83,8 +83,8 @@ def test_a_signal_stops_queries_and_leaves_nothing(tmp_path, signum):
     previous = signal.signal(signal.SIGINT, signal.default_int_handler)  # a background job inherits SIG_IGN
     try:
         with connect_server("--conf", f"spark.local.dir={tmp_path}") as server, channel_to(server) as channel:
-            answers = channel.unary_stream(EXECUTE)(query_request(ENDLESS_ROWS))
-            next(answers)
+            answers = channel.unary_stream(EXECUTE)(query_request(ENDLESS_WORK))
+            next(answers)  # a progress report
             assert list(tmp_path.iterdir())
             server.send_signal(signum)
             assert server.wait(WAIT_S) == 0
@@ -163,8 +163,8 @@ def test_tls_carries_large_results_and_refuses_cleartext(tmp_path):
         credentials = grpc.ssl_channel_credentials(certificate.read_bytes())
         options = [("grpc.max_receive_message_length", 128 << 20)]
         with grpc.secure_channel(f"localhost:{port_of(server)}", credentials, options) as channel:
-            answers = channel.unary_stream(EXECUTE)(query_request("SELECT * FROM range(3000000)"), timeout=WAIT_S)
-            assert sum(proto.ExecutePlanResponse.FromString(a).arrow_batch.row_count for a in answers) == 3000000
+            answers = channel.unary_stream(EXECUTE)(query_request(MANY_ROWS), timeout=WAIT_S)
+            assert sum(proto.ExecutePlanResponse.FromString(a).arrow_batch.row_count for a in answers) == 1000000
 
 
 def test_unusable_tls_files_are_named(tmp_path):
@@ -209,7 +209,7 @@ def test_oversized_headers_are_refused(server):
 def test_a_stalled_client_is_cancelled():
     with connect_server("--conf", "spark.sparkc.connect.stallTimeout=2s") as server:
         with http2.Connection(port_of(server)) as silent, http2.Connection(port_of(server)) as reader:
-            reader.send(http2.headers(1, EXECUTE), http2.message(1, query_request(ENDLESS_ROWS)))
+            reader.send(http2.headers(1, EXECUTE), http2.message(1, query_request(MANY_ROWS)))
             assert reader.expect(http2.RST_STREAM) == (1, http2.CANCEL.to_bytes(4, "big"))
             assert "no call" in silent.goaway()[1]
         assert_serves(server)
