@@ -11,7 +11,7 @@ from functools import partial
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "python"))
-from server import BUILD, connect_server  # noqa: E402
+from server import BUILD, connect_server
 
 JOBS = Path(__file__).resolve().parent / "clients"
 INSTALLED = BUILD.resolve() / "clients"

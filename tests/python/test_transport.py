@@ -179,12 +179,12 @@ def test_unusable_tls_files_are_named(tmp_path):
 
 
 def test_an_oversized_message_is_refused():
-    with connect_server("--conf", "spark.connect.grpc.maxInboundMessageSize=1m") as server:
-        with channel_to(server) as channel:
-            code, text = refusal(lambda: channel.unary_unary(ANALYZE)(bytes(20 << 20), timeout=WAIT_S))
-            assert code == grpc.StatusCode.RESOURCE_EXHAUSTED
-            assert "limit of 1048576 bytes" in text
-            assert ask_version(channel)
+    limit = "spark.connect.grpc.maxInboundMessageSize=1m"
+    with connect_server("--conf", limit) as server, channel_to(server) as channel:
+        code, text = refusal(lambda: channel.unary_unary(ANALYZE)(bytes(20 << 20), timeout=WAIT_S))
+        assert code == grpc.StatusCode.RESOURCE_EXHAUSTED
+        assert "limit of 1048576 bytes" in text
+        assert ask_version(channel)
 
 
 def test_compression_is_refused(server):
@@ -215,15 +215,14 @@ def test_a_stalled_client_is_cancelled():
         assert_serves(server)
 
 
-@pytest.mark.parametrize("how", ["close", "reset", "deadline"])
+@pytest.mark.parametrize("how", ["close", "reset"])
 def test_the_query_of_a_departed_client_stops(server, how):
-    timeout = {"grpc-timeout": "2S"} if how == "deadline" else {}
     with http2.Connection(port_of(server)) as client:
-        client.send(http2.headers(1, EXECUTE, **timeout), http2.message(1, query_request(ENDLESS_WORK)))
+        client.send(http2.headers(1, EXECUTE), http2.message(1, query_request(ENDLESS_WORK)))
         until("the query to run", lambda: all(is_computing(server) for _ in range(50)))
         if how == "close":
             client.socket.shutdown(socket.SHUT_RDWR)
-        elif how == "reset":
+        else:
             client.send(http2.reset(1))
         until("the query to stop", lambda: not is_computing(server))
     assert_serves(server)

@@ -162,13 +162,21 @@ static struct sc_error *grpc_write(void *call, const struct sc_str *parts, size_
     return sc_grpc_write(call, parts, n_parts);
 }
 
+/* The only response of a call shares a packet with its status. */
+static struct sc_error *grpc_write_only(void *call, const struct sc_str *parts, size_t n_parts) {
+    return sc_grpc_write_more(call, parts, n_parts);
+}
+
 static void grpc_set_status(void *call, enum sc_grpc_code code, const char *message, struct sc_str details) {
     sc_grpc_set_status(call, code, message, details);
 }
 
 static void grpc_handle(void *arg, struct sc_grpc_call *call) {
-    const struct sc_call_stream stream = {grpc_read, grpc_write, grpc_set_status, sc_grpc_cancel(call), call};
-    sc_connect_serve(arg, sc_grpc_method(call), &stream);
+    struct sc_str method = sc_str_c(sc_grpc_method(call));
+    bool streams = sc_str_ends(method, SC_STR("/ExecutePlan")) || sc_str_ends(method, SC_STR("/ReattachExecute"));
+    const struct sc_call_stream stream = {grpc_read, streams ? grpc_write : grpc_write_only, grpc_set_status,
+                                          sc_grpc_cancel(call), call};
+    sc_connect_serve(arg, method.p, &stream);
 }
 
 /* ---- starting and stopping ---- */
