@@ -2,6 +2,7 @@
 
 import datetime
 import decimal
+import inspect
 import json
 import uuid
 import zlib
@@ -422,8 +423,21 @@ def test_error_details(spark):
     assert (context.fragment(), context.startIndex(), context.stopIndex()) == ("nope", 14, 17)
     assert raised.value.getMessageParameters()["objectName"] == "`nope`"
     assert str(raised.value).endswith("== SQL (line 2, position 3) ==\n  nope FROM range(1)\n  ^^^^\n")
-    with pytest.raises(errors.SparkRuntimeException, match="é{3000}"):
-        spark.sql("SELECT raise_error(repeat('é', 3000))").collect()
+    long = f"'{'é' * 9000}' / id"  # more than fits into gRPC's trailers
+    with pytest.raises(errors.NumberFormatException) as raised:
+        spark.sql(f"SELECT {long} FROM range(1)").collect()
+    assert "é" * 9000 in raised.value.getQueryContext()[0].fragment()
+
+
+def test_errors_in_running_name_their_origin(spark):
+    with pytest.raises(errors.ArithmeticException) as raised:
+        spark.sql("  SELECT 1 + 2 / id FROM range(1)").collect()
+    assert raised.value.getQueryContext()[0].fragment() == "2 / id"
+    df = spark.range(1)
+    quotient, line = df.id / df.id, inspect.currentframe().f_lineno
+    with pytest.raises(errors.ArithmeticException) as raised:
+        df.select(quotient + 1).show()
+    assert f'== DataFrame ==\n"__truediv__" was called from\n{__file__}:{line}' in str(raised.value)
 
 
 def test_later_features_are_named(client):

@@ -334,7 +334,7 @@ static struct sc_error *node(struct sc_planner *p, const Connect__Expression *m,
     }
 }
 
-struct sc_error *sc_plan_expr(struct sc_planner *p, const Connect__Expression *m, sc_tree_expr *ret) {
+static struct sc_error *expression(struct sc_planner *p, const Connect__Expression *m, sc_tree_expr *ret) {
     struct sc_ast_expr *x = NULL;
     if (!m)
         return sc_plan_invalid("an expression is missing");
@@ -357,6 +357,19 @@ struct sc_error *sc_plan_expr(struct sc_planner *p, const Connect__Expression *m
         *ret = x;
     }
     return sc_tree_error(p);
+}
+
+struct sc_error *sc_plan_expr(struct sc_planner *p, const Connect__Expression *m, sc_tree_expr *ret) {
+    SC_TRY(expression(p, m, ret));
+    const Connect__Origin *origin = m->common ? m->common->origin : NULL;
+    if (!p->place_of || !origin || origin->function_case != CONNECT__ORIGIN__FUNCTION_PYTHON_ORIGIN || (*ret)->at.set)
+        return NULL;
+    struct sc_ast_expr *placed = SC_NEW(p->a, struct sc_ast_expr);
+    SC_TRY_ALLOC(placed);
+    *placed = **ret;
+    placed->at = p->place_of(p->arg, origin->python_origin);
+    *ret = placed;
+    return NULL;
 }
 
 struct sc_error *sc_plan_exprs(struct sc_planner *p, Connect__Expression *const *m, size_t n, sc_tree_expr **ret) {

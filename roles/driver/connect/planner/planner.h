@@ -39,6 +39,8 @@ struct sc_planner {
     const struct sc_cancel *cancel;
     /* The session's artifact "cache/HASH", valid until the request ends; .p NULL: there is none. */
     struct sc_str (*cached_artifact)(void *arg, struct sc_str hash);
+    /* The place by which errors will name a line of the client's program; not set: none. May be NULL. */
+    struct sc_error_place (*place_of)(void *arg, const Connect__PythonOrigin *origin);
     void *arg;
 
     struct sc_arena *a;        /* where trees go: the arena of the DataFrame that is being built, or else `scratch` */

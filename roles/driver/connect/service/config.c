@@ -91,7 +91,7 @@ static struct sc_error *is_modifiable(struct answer *out, const Connect__ConfigR
 static struct sc_error *warn_instead(struct answer *out, const Connect__KeyValue *pair, struct sc_error *e) {
     struct sc_arena *a = &out->request->mem;
     const char *current = explicit_value(out, pair->key);
-    char *reason = sc_connect_error_text(a, e);
+    char *reason = sc_connect_error_text(a, e, NULL);
     sc_error_free(e);
     SC_TRY_ALLOC(reason);
     if (current && pair->value && !strcmp(current, pair->value))

@@ -1,11 +1,10 @@
 /* Errors as clients expect them: a gRPC status that names a Java exception, and the rest by FetchErrorDetails. */
 #include "base/json.h"
-#include "roles/common/value/string/utf8.h"
 #include "service.h"
 
 #define STATUS_MESSAGE_BYTES 1024u /* clients refuse trailers above 8 KiB, and escaping can triple it */
 #define STATUS_PARAMETERS_BYTES 1024u
-#define DETAIL_BYTES ((size_t)64 << 10) /* of a message, a parameter or a fragment */
+#define DETAIL_BYTES ((size_t)64 << 10) /* of a message or a parameter */
 #define CAUSES_MAX 5u
 #define HIERARCHY_MAX 5u
 
@@ -73,61 +72,21 @@ static const char *const *hierarchy_of(const struct sc_error *e, enum sc_phase p
 
 /* ---- text ---- */
 
-static char *shortened(struct sc_arena *a, struct sc_str s, size_t most) {
-    if (s.n <= most)
-        return sc_wire_text(a, s);
-    s.n = most;
-    s.n -= sc_utf8_incomplete_tail(s);
-    char *start = sc_wire_text(a, s);
-    return start ? sc_arena_printf(a, "%s...", start) : NULL;
-}
-
 static char *message_of(struct sc_arena *a, const struct sc_error *e) {
     size_t n = sc_error_message(e, NULL, 0);
     char *text = sc_arena_alloc(a, n + 1);
     if (!text)
         return NULL;
     sc_error_message(e, text, n + 1);
-    return shortened(a, sc_str_c(text), DETAIL_BYTES);
+    return sc_wire_shortened(a, sc_str_c(text), DETAIL_BYTES);
 }
 
-static bool has_context(const struct sc_error *e) {
-    return e->at.set && e->query && e->at.start < e->at.stop && e->at.stop <= strlen(e->query);
-}
-
-static size_t count_characters(const char *p, size_t n) {
-    size_t count = 0;
-    for (size_t i = 0; i < n; i++)
-        count += ((unsigned char)p[i] & 0xc0) != 0x80;
-    return count;
-}
-
-/* The line on which the place begins, with the place underlined. */
-static char *context_summary(struct sc_arena *a, const struct sc_error *e) {
-    enum { AROUND = 60, UNDERLINED_MAX = 200 };
-    const char *start = e->query + e->at.start, *from = start;
-    while (from > e->query && from[-1] != '\n' && start - from < AROUND)
-        from--;
-    size_t rest = strcspn(start, "\n"),
-           n = SC_MIN(SC_MIN((size_t)(e->at.stop - e->at.start), rest), (size_t)UNDERLINED_MAX);
-    char *line = sc_wire_text(a, (struct sc_str){from, (size_t)(start - from) + SC_MIN(rest, n + AROUND)});
-    char carets[UNDERLINED_MAX];
-    memset(carets, '^', sizeof carets);
-    if (!line)
-        return NULL;
-    return sc_arena_printf(a, "== SQL (line %u, position %u) ==\n%s\n%*s%.*s\n", e->at.line, e->at.column + 1, line,
-                           (int)count_characters(from, (size_t)(start - from)), "", (int)count_characters(start, n),
-                           carets);
-}
-
-char *sc_connect_error_text(struct sc_arena *a, const struct sc_error *e) {
+char *sc_connect_error_text(struct sc_arena *a, const struct sc_error *e, const char *context) {
     char *message = message_of(a, e);
     char *text =
         message ? sc_arena_printf(a, "[%s] %s SQLSTATE: %s", sc_error_name(e), message, sc_error_sqlstate(e)) : NULL;
-    if (text && has_context(e)) {
-        char *summary = context_summary(a, e);
-        text = summary ? sc_arena_printf(a, "%s\n%s", text, summary) : NULL;
-    }
+    if (text && context)
+        text = sc_arena_printf(a, "%s\n%s", text, context);
     /* PySpark shows the causes only together with Java stack traces, which sparkc has none of. */
     unsigned n = 0;
     for (const struct sc_error *cause = e->cause; text && cause && n < CAUSES_MAX; cause = cause->cause, n++) {
@@ -139,22 +98,8 @@ char *sc_connect_error_text(struct sc_arena *a, const struct sc_error *e) {
 
 /* ---- details ---- */
 
-static struct sc_error *add_context(struct sc_arena *a, const struct sc_error *e,
-                                    Connect__FetchErrorDetailsResponse__SparkThrowable *to) {
-    Connect__FetchErrorDetailsResponse__QueryContext *c =
-        sc_wire_new(a, &connect__fetch_error_details_response__query_context__descriptor);
-    SC_TRY_ALLOC(c);
-    SC_TRY_ALLOC(to->query_contexts = SC_NEW(a, Connect__FetchErrorDetailsResponse__QueryContext *));
-    SC_TRY_ALLOC(c->fragment = shortened(a, sc_str_sub(sc_str_c(e->query), e->at.start, e->at.stop), DETAIL_BYTES));
-    SC_TRY_ALLOC(c->summary = context_summary(a, e));
-    c->has_start_index = c->has_stop_index = true;
-    c->start_index = (int32_t)count_characters(e->query, e->at.start);
-    c->stop_index = (int32_t)count_characters(e->query, e->at.stop) - 1;
-    to->query_contexts[to->n_query_contexts++] = c;
-    return NULL;
-}
-
-static struct sc_error *describe_condition(struct sc_arena *a, const struct sc_error *e, error_message *to) {
+static struct sc_error *describe_condition(struct sc_request *r, const struct sc_error *e, error_message *to) {
+    struct sc_arena *a = &r->mem;
     typedef Connect__FetchErrorDetailsResponse__SparkThrowable__MessageParametersEntry parameter;
     Connect__FetchErrorDetailsResponse__SparkThrowable *t =
         sc_wire_new(a, &connect__fetch_error_details_response__spark_throwable__descriptor);
@@ -167,10 +112,15 @@ static struct sc_error *describe_condition(struct sc_arena *a, const struct sc_e
             a, &connect__fetch_error_details_response__spark_throwable__message_parameters_entry__descriptor);
         SC_TRY_ALLOC(p);
         SC_TRY_ALLOC(p->key = sc_wire_text(a, sc_str_c(e->params[i].name)));
-        SC_TRY_ALLOC(p->value = shortened(a, sc_str_c(e->params[i].value), DETAIL_BYTES));
+        SC_TRY_ALLOC(p->value = sc_wire_shortened(a, sc_str_c(e->params[i].value), DETAIL_BYTES));
         t->message_parameters[t->n_message_parameters++] = p;
     }
-    return has_context(e) ? add_context(a, e, t) : NULL;
+    SC_TRY_ALLOC(t->query_contexts = SC_NEW(a, Connect__FetchErrorDetailsResponse__QueryContext *));
+    SC_TRY(sc_context_of(r, e, t->query_contexts));
+    const char *summary = *t->query_contexts ? t->query_contexts[0]->summary : NULL;
+    t->n_query_contexts = summary && strcmp(t->error_class, "INVALID_IDENTIFIER") != 0; /* Spark has it only as text */
+    SC_TRY_ALLOC(to->message = sc_connect_error_text(a, e, summary));
+    return NULL;
 }
 
 struct sc_error *sc_request_describe_error(struct sc_request *r, const struct sc_error *e, error_message ***ret,
@@ -179,11 +129,10 @@ struct sc_error *sc_request_describe_error(struct sc_request *r, const struct sc
     for (*ret_n = 0; e && *ret_n <= CAUSES_MAX; e = e->cause) {
         error_message *m = sc_wire_new(&r->mem, &connect__fetch_error_details_response__error__descriptor);
         SC_TRY_ALLOC(m);
-        SC_TRY_ALLOC(m->message = sc_connect_error_text(&r->mem, e));
         m->error_type_hierarchy = (char **)(uintptr_t)hierarchy_of(e, r->phase);
         while (m->error_type_hierarchy[m->n_error_type_hierarchy])
             m->n_error_type_hierarchy++;
-        SC_TRY(describe_condition(&r->mem, e, m));
+        SC_TRY(describe_condition(r, e, m));
         (*ret)[(*ret_n)++] = m;
         m->has_cause_idx = e->cause && *ret_n <= CAUSES_MAX;
         m->cause_idx = (int32_t)*ret_n;
@@ -282,7 +231,7 @@ void sc_request_fail(struct sc_request *r, const struct sc_error *e) {
     struct sc_uuid id = {{0}};
     struct sc_error *failed = sc_request_describe_error(r, e, &details.errors, &details.n_errors);
     const char *message =
-        failed ? NULL : shortened(&r->mem, sc_str_c(details.errors[0]->message), STATUS_MESSAGE_BYTES);
+        failed ? NULL : sc_wire_shortened(&r->mem, sc_str_c(details.errors[0]->message), STATUS_MESSAGE_BYTES);
     sc_error_free(failed);
     if (message && r->session)
         id = keep_details(r, &details);

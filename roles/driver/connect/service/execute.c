@@ -163,7 +163,9 @@ static struct sc_error *execute(struct sc_request *r, const Connect__ExecutePlan
         SC_TRY(command(r, plan->command, &df));
     } else {
         SC_TRY(sc_plan_relation(&r->planner, plan->root, &df));
-        SC_TRY(sc_results_send(r, m, df));
+        struct sc_error *e = sc_results_send(r, m, df);
+        sc_context_add_sql(r, plan->root, df, e);
+        SC_TRY(e);
     }
     if (df)
         SC_TRY(sc_observations_add(r, df, &last));

@@ -83,6 +83,8 @@ struct sc_connect_session {
     struct sc_map artifacts; /* by name */
     uint64_t artifact_bytes; /* stored or being received */
     bool has_directory;
+    struct sc_arena call_site_mem;
+    struct sc_map call_sites; /* to struct sc_call_site; none is removed */
 };
 
 /* The messages of one call, as in net/grpc/server.h. */
@@ -143,6 +145,8 @@ void sc_wire_put_header(struct sc_buf *out, uint32_t field, size_t n);
 void sc_wire_put_field(struct sc_buf *out, uint32_t field, struct sc_str value);
 /* A copy in `a` that is valid UTF-8, as clients require of strings; NULL: out of memory. */
 char *sc_wire_text(struct sc_arena *a, struct sc_str s);
+/* The same, cut after `most` bytes. */
+char *sc_wire_shortened(struct sc_arena *a, struct sc_str s, size_t most);
 /* An initialized message in `a`; NULL: out of memory. */
 void *sc_wire_new(struct sc_arena *a, const ProtobufCMessageDescriptor *type);
 /* The name of the member of a oneof; NULL: it is unset. */
@@ -222,12 +226,28 @@ struct sc_error *sc_describe_plan(struct sc_request *r, const struct sc_datafram
                                   char **ret);
 struct sc_error *sc_describe_files(struct sc_arena *a, const struct sc_dataframe *df, char ***ret, size_t *ret_n);
 
+/* ---- contexts.c: where in the client's program or SQL an error arose ---- */
+
+struct sc_call_site {
+    uint32_t number;
+    char *fragment, *location; /* "__truediv__", "job.py:12" */
+};
+/* The planner's place_of; `request` is a sc_request. */
+struct sc_error_place sc_call_site_place(void *request, const Connect__PythonOrigin *origin);
+/* Gives an error of running `root`, which was planned as df, the SQL text that its place refers to, if that is certain.
+ */
+void sc_context_add_sql(struct sc_request *r, const Connect__Relation *root, const struct sc_dataframe *df,
+                        struct sc_error *e);
+/* In r->mem; *ret NULL: it has none. */
+struct sc_error *sc_context_of(struct sc_request *r, const struct sc_error *e,
+                               Connect__FetchErrorDetailsResponse__QueryContext **ret);
+
 /* ---- errors.c ---- */
 
 /* Makes e, which stays the caller's, the status of the call. */
 void sc_request_fail(struct sc_request *r, const struct sc_error *e);
-/* "[CLASS] message SQLSTATE: …" in `a`; NULL: out of memory. */
-char *sc_connect_error_text(struct sc_arena *a, const struct sc_error *e);
+/* "[CLASS] message SQLSTATE: …" in `a`, with `context` unless that is NULL. NULL: out of memory. */
+char *sc_connect_error_text(struct sc_arena *a, const struct sc_error *e, const char *context);
 /* e and its causes, in r->mem. */
 struct sc_error *sc_request_describe_error(struct sc_request *r, const struct sc_error *e,
                                            Connect__FetchErrorDetailsResponse__Error ***ret, size_t *ret_n);

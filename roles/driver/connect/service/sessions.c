@@ -53,6 +53,7 @@ struct sc_error *sc_request_plan(struct sc_request *r) {
                                      .cache = r->session->plans,
                                      .cancel = r->cancel,
                                      .cached_artifact = sc_artifacts_cached,
+                                     .place_of = sc_call_site_place,
                                      .arg = r};
     sc_planner_begin(&r->planner);
     return NULL;
@@ -122,6 +123,7 @@ static void session_free(struct sc_connect_session *s) {
     sc_plan_cache_free(s->plans);
     sc_session_free(s->sql);
     sc_artifacts_free(s);
+    sc_arena_free(&s->call_site_mem);
     for (size_t i = 0; i < SC_ERROR_DETAILS_MAX; i++)
         sc_buf_free(&s->errors[i].response);
     pthread_cond_destroy(&s->unlocked);

@@ -205,6 +205,15 @@ char *sc_wire_text(struct sc_arena *a, struct sc_str s) {
     return copy;
 }
 
+char *sc_wire_shortened(struct sc_arena *a, struct sc_str s, size_t most) {
+    if (s.n <= most)
+        return sc_wire_text(a, s);
+    s.n = most;
+    s.n -= sc_utf8_incomplete_tail(s);
+    char *start = sc_wire_text(a, s);
+    return start ? sc_arena_printf(a, "%s...", start) : NULL;
+}
+
 void *sc_wire_new(struct sc_arena *a, const ProtobufCMessageDescriptor *type) {
     void *m = sc_arena_alloc(a, type->sizeof_message);
     if (m)
