@@ -49,13 +49,14 @@ def test_the_command_uses_its_own_python_and_libraries(sandbox, venv):
         for codec, format in [("brotli", "parquet"), ("bzip2", "csv"), ("xz", "avro")]:
             spark.sql(f"CREATE TABLE t_{codec} USING {format} OPTIONS (compression '{codec}') AS SELECT 1 a")
         print(sys.prefix)
-        print(open(f"/proc/{spark.client.server._process.pid}/maps").read())
+        print(spark.client.server._process.pid)
     """
+    trace = "import os\nos.environ.update(LD_DEBUG='files', LD_DEBUG_OUTPUT='loaded')\n"
     del sandbox.env["PYSPARK_PYTHON"]
     command = [venv / "bin/sparkc", "submit", "--packages", "org.apache.spark:spark-avro_2.13:4.2.0"]
-    prefix, *maps = output(sandbox.run(*command, sandbox.write("app.py", SESSION, program)))
+    prefix, pid = output(sandbox.run(*command, sandbox.write("app.py", trace, SESSION, program)))
     assert prefix == str(venv)
-    libraries = {Path(line.split()[-1]) for line in maps if ".so" in line}
+    libraries = set(map(Path, re.findall(r"calling init: (\S+)", (sandbox.directory / f"loaded.{pid}").read_text())))
     outside = [p for p in libraries if not p.is_relative_to(venv)]
     assert [p for p in outside if not re.match(r"ld-linux|lib(c|m|gcc_s|stdc\+\+)\.so", p.name)] == []
     assert {"libicui18n", "libbrotlienc", "libbz2", "liblzma"} <= {p.name.split(".")[0] for p in libraries}

@@ -120,7 +120,8 @@ class SparkContext(StockContext):  # type: ignore[misc]
 
     @property
     def uiWebUrl(self) -> str | None:
-        return self._setting("spark.driver.appUIAddress")
+        """The server does not report its UI's address to clients."""
+        return None
 
     @property
     def resources(self) -> dict[str, Any]:
