@@ -35,7 +35,18 @@ def venv(tmp_path_factory):
     (wheel,) = run(sys.executable, ROOT / "packaging/wheel/backend.py", BUILD / "wheel", directory)
     prefix = directory / "venv"
     run(sys.executable, "-m", "venv", "--without-pip", prefix)
-    run(sys.executable, "-m", "pip", "--python", prefix / "bin/python", "install", "-q", "--no-compile", "--no-index", wheel)
+    run(
+        sys.executable,
+        "-m",
+        "pip",
+        "--python",
+        prefix / "bin/python",
+        "install",
+        "-q",
+        "--no-compile",
+        "--no-index",
+        wheel,
+    )
     (next(prefix.glob("lib/python*/site-packages")) / "borrowed.pth").write_text(site.getsitepackages()[0])
     yield prefix
     shutil.rmtree(directory)
