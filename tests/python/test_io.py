@@ -18,7 +18,7 @@ from pyspark.sql.types import ArrayType, LongType, StructField, StructType
 from server import ROOT, SPARKC, WAIT_S, connect_server
 
 sys.path.insert(0, str(ROOT / "contrib/demo"))
-from cluster import Cluster  # noqa: E402
+from cluster import Cluster
 
 
 @contextlib.contextmanager

@@ -16,7 +16,7 @@ struct sample {
 };
 
 static char *with_slack(struct sc_arena *a, struct sc_str text) {
-    size_t slack = SC_MAX((size_t)SC_JSON_SLACK, (size_t)SC_CSV_SLACK);
+    size_t slack = (size_t)SC_JSON_SLACK + SC_CSV_SLACK;
     char *copy = sc_arena_alloc(a, text.n + slack);
     if (copy && text.n)
         memcpy(copy, text.p, text.n);
