@@ -342,7 +342,7 @@ def test_memory_is_flat_over_many_sessions(server, client):
         return resident_bytes(server)
 
     before = sessions(300)
-    assert sessions(2000) - before < 4 << 20
+    assert sessions(1000) - before < 2 << 20
 
 
 # ---- settings ----

@@ -42,7 +42,8 @@ struct sc_error *sc_session_copy_state(const struct sc_session *from, struct sc_
     char *schema = strndup(from->schema.p, from->schema.n);
     SC_TRY_ALLOC(schema);
     free((char *)(uintptr_t)to->schema.p);
-    to->schema = sc_str_c(schema);
+    to->schema.p = schema;
+    to->schema.n = from->schema.n;
     if (from->path)
         SC_TRY_ALLOC(to->path = strdup(from->path));
     for (uint32_t i = 0; i < from->temporary.n; i++)

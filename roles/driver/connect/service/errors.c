@@ -12,23 +12,26 @@ typedef Connect__FetchErrorDetailsResponse__Error error_message;
 
 /* ---- the exception ---- */
 
-#define SPARK "org.apache.spark."
-#define RUNTIME "java.lang.RuntimeException"
-#define EXCEPTIONS(X)                                                                                                \
-    X(PARSE, SPARK "sql.catalyst.parser.ParseException", SPARK "sql.AnalysisException")                              \
-    X(ANALYSIS, SPARK "sql.AnalysisException")                                                                       \
-    X(ARITHMETIC, SPARK "SparkArithmeticException", "java.lang.ArithmeticException", RUNTIME)                        \
-    X(ARRAY_INDEX, SPARK "SparkArrayIndexOutOfBoundsException", "java.lang.ArrayIndexOutOfBoundsException", RUNTIME) \
-    X(DATE_TIME, SPARK "SparkDateTimeException", "java.time.DateTimeException", RUNTIME)                             \
-    X(ILLEGAL_ARGUMENT, SPARK "SparkIllegalArgumentException", "java.lang.IllegalArgumentException", RUNTIME)        \
-    X(INVALID_CAST, SPARK "SparkNumberFormatException", "java.lang.NumberFormatException",                           \
-      "java.lang.IllegalArgumentException", RUNTIME)                                                                 \
-    X(INVALID_PLAN, SPARK "sql.connect.common.InvalidPlanInput")                                                     \
-    X(NO_SUCH_ELEMENT, SPARK "SparkNoSuchElementException", "java.util.NoSuchElementException", RUNTIME)             \
-    X(RUNTIME, SPARK "SparkRuntimeException", RUNTIME)                                                               \
-    X(UNSUPPORTED, SPARK "SparkUnsupportedOperationException", "java.lang.UnsupportedOperationException", RUNTIME)   \
-    X(UPGRADE, SPARK "SparkUpgradeException", RUNTIME)                                                               \
-    X(SPARK, SPARK "SparkException")
+#define JAVA_RUNTIME "java.lang.RuntimeException"
+#define EXCEPTIONS(X)                                                                                                  \
+    X(PARSE, "org.apache.spark.sql.catalyst.parser.ParseException", "org.apache.spark.sql.AnalysisException")          \
+    X(ANALYSIS, "org.apache.spark.sql.AnalysisException")                                                              \
+    X(ARITHMETIC, "org.apache.spark.SparkArithmeticException", "java.lang.ArithmeticException", JAVA_RUNTIME)          \
+    X(ARRAY_INDEX, "org.apache.spark.SparkArrayIndexOutOfBoundsException", "java.lang.ArrayIndexOutOfBoundsException", \
+      JAVA_RUNTIME)                                                                                                    \
+    X(DATE_TIME, "org.apache.spark.SparkDateTimeException", "java.time.DateTimeException", JAVA_RUNTIME)               \
+    X(ILLEGAL_ARGUMENT, "org.apache.spark.SparkIllegalArgumentException", "java.lang.IllegalArgumentException",        \
+      JAVA_RUNTIME)                                                                                                    \
+    X(INVALID_CAST, "org.apache.spark.SparkNumberFormatException", "java.lang.NumberFormatException",                  \
+      "java.lang.IllegalArgumentException", JAVA_RUNTIME)                                                              \
+    X(INVALID_PLAN, "org.apache.spark.sql.connect.common.InvalidPlanInput")                                            \
+    X(NO_SUCH_ELEMENT, "org.apache.spark.SparkNoSuchElementException", "java.util.NoSuchElementException",             \
+      JAVA_RUNTIME)                                                                                                    \
+    X(RUNTIME, "org.apache.spark.SparkRuntimeException", JAVA_RUNTIME)                                                 \
+    X(UNSUPPORTED, "org.apache.spark.SparkUnsupportedOperationException", "java.lang.UnsupportedOperationException",   \
+      JAVA_RUNTIME)                                                                                                    \
+    X(UPGRADE, "org.apache.spark.SparkUpgradeException", JAVA_RUNTIME)                                                 \
+    X(SPARK, "org.apache.spark.SparkException")
 
 enum exception {
 #define X(id, ...) EXCEPTION_##id,
