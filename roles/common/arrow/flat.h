@@ -27,7 +27,8 @@ struct sc_flat_vector sc_flat_vector(struct sc_flat *f, size_t table, unsigned s
 size_t sc_flat_item(struct sc_flat *f, struct sc_flat_vector tables, uint32_t i);
 struct sc_str sc_flat_string(struct sc_flat *f, size_t table, unsigned slot); /* borrowed */
 
-/* ---- building, from the root down: a thing is added after the one that links to it. Check b->failed at the end ---- */
+/* ---- building, from the root down: a thing is added after the one that links to it. Check b->failed at the end ----
+ */
 
 /* Empties b and adds the root table. */
 size_t sc_flat_begin(struct sc_buf *b, unsigned n_slots);

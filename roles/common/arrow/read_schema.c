@@ -207,8 +207,10 @@ static struct sc_error *compose_type(struct parser *p, struct sc_ipc_input *in) 
     for (uint32_t i = 0; i < parent->n_children; i++) {
         fields[i] = parent->children[i].field;
         if (id != SC_T_STRUCT)
-            fields[i] = (struct sc_field){sc_str_c(id == SC_T_ARRAY ? "element" : i ? "value" : "key"), fields[i].type,
-                                          fields[i].nullable};
+            fields[i] = (struct sc_field){sc_str_c(id == SC_T_ARRAY ? "element"
+                                                   : i              ? "value"
+                                                                    : "key"),
+                                          fields[i].type, fields[i].nullable};
     }
     *t = (struct sc_type){.id = (uint8_t)id, .n_fields = parent->n_children, .fields = fields};
     in->field.type = t;
@@ -246,7 +248,8 @@ static struct sc_error *read_encoding(struct parser *p, size_t encoding, struct 
         return sc_ipc_invalid_in(in, "shares its dictionary with another field");
     if (!sc_map_put(p->a, p->dictionaries, key, d))
         return sc_error_no_memory();
-    *in = (struct sc_ipc_input){.field = in->field, .kind = IPC_INT, .layout = LAYOUT_FIXED, .width = 4, .dictionary = d};
+    *in =
+        (struct sc_ipc_input){.field = in->field, .kind = IPC_INT, .layout = LAYOUT_FIXED, .width = 4, .dictionary = d};
     size_t index_type = sc_flat_child(p->f, encoding, ENCODING_INDEX_TYPE);
     if (index_type)
         SC_TRY(read_integer(p, index_type, in));

@@ -26,7 +26,8 @@ bool sc_ipc_bytes_at(const struct sc_ipc_array *x, uint32_t i, struct sc_str *re
         return true;
     }
     if (x->input->layout == LAYOUT_BYTES) {
-        *ret = sc_str_sub(x->values, sc_ipc_offset_at(x->offsets, width, i), sc_ipc_offset_at(x->offsets, width, i + 1));
+        *ret =
+            sc_str_sub(x->values, sc_ipc_offset_at(x->offsets, width, i), sc_ipc_offset_at(x->offsets, width, i + 1));
         return true;
     }
     struct {
@@ -113,12 +114,15 @@ static struct sc_error *pack_shape(const struct sc_ipc_array *x, uint32_t i, str
     const struct sc_type *t = x->input->field.type;
     int64_t srid = (int64_t)integer_at(&x->children[0], i);
     struct sc_wkb_fault fault = {0};
-    if (!sc_srid_known(srid, t->id == SC_T_GEOGRAPHY) || (t->length != SC_SRID_ANY && srid != t->length))
-        return sc_ipc_invalid_in(x->input, SC_F("has a value with the SRID %" PRId64 ", unlike its type", srid));
+    if (!sc_srid_known(srid, t->id == SC_T_GEOGRAPHY))
+        return SC_ERR(INVALID_SRID, {"srid", SC_F("%" PRId64, srid)});
+    if (t->length != SC_SRID_ANY && srid != t->length)
+        return SC_ERR(SRID_MISMATCH, {"type", t->id == SC_T_GEOMETRY ? "GEOMETRY" : "GEOGRAPHY"},
+                      {"typeSrid", SC_F("%" PRIu32, t->length)}, {"valueSrid", SC_F("%" PRId64, srid)});
     sc_put_u32(out, (uint32_t)srid);
     if (sc_wkb_put(out, wkb, false, t->id == SC_T_GEOGRAPHY, &fault) || out->failed)
         return NULL;
-    return sc_ipc_invalid_in(x->input, SC_F("has invalid WKB at byte %zu of a value: %s", fault.at, fault.what));
+    return SC_ERR(WKB_PARSE, {"pos", SC_F("%zu", fault.at)}, {"parseError", fault.what});
 }
 
 static struct sc_error *read_pair(const struct sc_ipc_array *x, uint32_t i, struct sc_build *b, uint64_t *budget) {

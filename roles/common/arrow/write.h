@@ -9,9 +9,9 @@
 /* Has the children of its Arrow type: a map its entries, a variant its value and metadata, a shape its SRID and WKB. */
 struct sc_ipc_output {
     struct sc_field field;
-    uint8_t kind;         /* enum ipc_type */
-    uint8_t value_bytes;  /* of a fixed-width value other than a boolean; else 0 */
-    uint8_t offset_bytes; /* 0: it has no offsets */
+    uint8_t kind;              /* enum ipc_type */
+    uint8_t value_bytes;       /* of a fixed-width value other than a boolean; else 0 */
+    uint8_t offset_bytes;      /* 0: it has no offsets */
     const struct sc_type *tag; /* the variant or shape that its metadata announces; NULL: none */
     uint32_t n_children;
     struct sc_ipc_output *children;

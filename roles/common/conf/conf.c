@@ -148,14 +148,7 @@ const char *sc_conf_get(const struct sc_conf *c, const char *key) {
 }
 
 const char *sc_conf_shown(const struct sc_conf *c, struct sc_str key) {
-    static const char *const older_names[][2] = {
-        {"spark.sql.execution.arrow.pyspark.enabled", "spark.sql.execution.arrow.enabled"},
-        {"spark.sql.execution.arrow.pyspark.fallback.enabled", "spark.sql.execution.arrow.fallback.enabled"},
-    };
     const char *v = get(c, key);
-    for (size_t i = 0; !v && i < SC_COUNTOF(older_names); i++)
-        if (sc_str_eqc(key, older_names[i][0]))
-            v = get(c, sc_str_c(older_names[i][1]));
     const struct sc_conf_info *i = v ? NULL : sc_conf_find(key);
     return i ? i->default_value : v;
 }

@@ -45,9 +45,20 @@ static const char *explicit_value(const struct answer *out, const char *key) {
     return !value && sc_str_eqc(sc_str_c(key), "spark.app.id") ? out->request->server->options.app_id : value;
 }
 
+/* A setting that was renamed has the value of its older name until it is set itself. */
+static const char *value_of_older_name(struct answer *out, const char *key) {
+    if (sc_str_eqc(sc_str_c(key), "spark.sql.execution.arrow.pyspark.enabled"))
+        return explicit_value(out, "spark.sql.execution.arrow.enabled");
+    if (sc_str_eqc(sc_str_c(key), "spark.sql.execution.arrow.pyspark.fallback.enabled"))
+        return explicit_value(out, "spark.sql.execution.arrow.fallback.enabled");
+    return NULL;
+}
+
 static struct sc_error *get(struct answer *out, char *const *keys, size_t n, bool must_exist) {
     for (size_t i = 0; i < n; i++) {
         const char *value = explicit_value(out, keys[i]);
+        if (!value)
+            value = value_of_older_name(out, keys[i]);
         if (!value)
             value = client_default(keys[i]);
         if (!value)

@@ -1,5 +1,6 @@
 /* Expressions of the syntax tree, resolved and typed. */
 #include "expression.h"
+#include "roles/common/column/json.h"
 #include "roles/driver/compiler/analyzer/functions/functions.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
 
@@ -92,8 +93,15 @@ static struct sc_error *cast_refused(struct sc_frame *f, const struct sc_typed *
     return sc_error_at(SC_ERR(CAST_NOT_ALLOWED, {"sqlExpr", sql}, {"srcType", src}, {"targetType", target}), x->at);
 }
 
+static bool is_same_udt(struct sc_arena *a, const struct sc_type *x, const struct sc_type *y) {
+    return sc_str_eq(sc_str_c(sc_udt_member(a, x, "pyClass")), sc_str_c(sc_udt_member(a, y, "pyClass")));
+}
+
 struct sc_error *sc_an_explicit_cast(struct sc_frame *f, struct sc_typed *x, const struct sc_type *to, enum sc_expr_mode mode,
                                      const struct sc_label *label) {
+    if (x->e->type->udt.n && to->udt.n && !is_same_udt(f->an->a, x->e->type, to))
+        return sc_error_at(SC_ERR(CAST_NOT_ALLOWED, {"sqlExpr", sc_an_sql(f->an, label)},
+                                  {"srcType", "A user-defined type"}, {"targetType", "another"}), x->at);
     if (sc_type_eq(x->e->type, to)) return NULL;
     if (x->e->type->id == SC_T_VOID) return sc_an_cast(f, x, to);
     if (!sc_cast_exists(x->e->type, to, mode)) return cast_refused(f, x, to, mode, label);

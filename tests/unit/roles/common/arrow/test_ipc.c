@@ -10,11 +10,11 @@
 #include "roles/common/column/json.h"
 #include "tests/support/nested.h"
 
-#define ARRAY(element) "{\"type\":\"array\",\"elementType\":" element "}"
+#define ARRAY(element) "{\"type\":\"array\",\"containsNull\":true,\"elementType\":" element "}"
 #define MAP(value) "{\"type\":\"map\",\"keyType\":\"integer\",\"valueType\":" value "}"
 #define FIELD(name, type) "{\"name\":\"" name "\",\"type\":" type "}"
 #define PAIR(a, b) "{\"type\":\"struct\",\"fields\":[" FIELD("a", a) "," FIELD("b", b) "]}"
-#define NESTED PAIR(MAP(ARRAY("\"binary\"")), ARRAY(PAIR("\"double\"", "\"decimal(38,2)\"")))
+#define NESTED PAIR(MAP(ARRAY("\"string\"")), ARRAY(PAIR("\"double\"", "\"decimal(38,2)\"")))
 
 static const struct sc_type *parse(struct sc_arena *a, const char *json) {
     struct sc_schema row;
@@ -61,7 +61,7 @@ static void assert_round_trip(const struct sc_batch *b, unsigned copies, bool la
 }
 
 static void flat_selected_and_constant_vectors_come_back(void **state) {
-    static const char *const types[] = {"\"boolean\"", "\"integer\"", "\"binary\"", ARRAY("\"boolean\""), NESTED};
+    static const char *const types[] = {"\"long\"", "\"integer\"", "\"string\"", ARRAY("\"integer\""), NESTED};
     static const uint32_t sel[] = {1, 2, 3, 17, 64, 65, 700};
     (void)state;
     for (unsigned round = 0; round < 4 * SC_COUNTOF(types); round++) {
@@ -98,7 +98,8 @@ static bool is_readable(const unsigned char *bytes, size_t n) {
     struct sc_error *e = sc_ipc_reader_new((struct sc_str){copy, n}, &r);
     while (!e && !(e = sc_ipc_reader_next(r, &b)) && b)
         continue;
-    assert_true(!e || e->cls == SC_E_INVALID_ARROW || e->cls == SC_E_UNSUPPORTED_ARROW_TYPE);
+    assert_true(!e || e->cls == SC_E_INVALID_ARROW || e->cls == SC_E_UNSUPPORTED_ARROW_TYPE ||
+                e->cls == SC_E_UNSUPPORTED_FEATURE);
     sc_error_free(e);
     sc_ipc_reader_free(r);
     free(copy);

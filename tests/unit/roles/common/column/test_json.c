@@ -9,8 +9,9 @@
 #include "roles/common/column/json.h"
 
 #define UDT "{\"type\":\"udt\",\"pyClass\":\"m.Point\",\"sqlType\":\"double\"}"
-#define STRUCT(type, metadata) \
-    "{\"type\":\"struct\",\"fields\":[{\"name\":\"a\",\"type\":" type ",\"nullable\":true,\"metadata\":" metadata "}]}"
+#define STRUCT(type, metadata)                                                                                         \
+    "{\"type\":\"struct\",\"fields\":[{\"name\":\"a\",\"type\":" type ",\"nullable\":true,\"metadata\":" metadata "}]" \
+                                                                                                                  "}"
 
 static void types_are_written_as_they_were_read(void **state) {
     static const char *const texts[] = {
@@ -40,8 +41,9 @@ static void types_are_written_as_they_were_read(void **state) {
 }
 
 static void metadata_must_be_a_json_object(void **state) {
-    static const char *const invalid[] = {"",           "[]",          "{\"a\":}",      "{\"a\":01}", "{\"a\":1.}",
-                                          "{\"a\":tru}", "{\"a\":[1,]}", "{\"a\":{1:2}}", "{} x",       "{\"a\":1"};
+    static const char *const invalid[] = {"",           "[]",          "{\"a\":}",     "{\"a\":01}",
+                                          "{\"a\":1.}", "{\"a\":tru}", "{\"a\":[1,]}", "{\"a\":{1:2}}",
+                                          "{} x",       "{\"a\":1"};
     struct sc_arena a = {0};
     struct sc_field f = {0};
     (void)state;
