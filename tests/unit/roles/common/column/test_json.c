@@ -11,7 +11,7 @@
 #define UDT "{\"type\":\"udt\",\"pyClass\":\"m.Point\",\"sqlType\":\"double\"}"
 #define STRUCT(type, metadata)                                                                                         \
     "{\"type\":\"struct\",\"fields\":[{\"name\":\"a\",\"type\":" type ",\"nullable\":true,\"metadata\":" metadata "}]" \
-                                                                                                                  "}"
+    "}"
 
 static void types_are_written_as_they_were_read(void **state) {
     static const char *const texts[] = {
