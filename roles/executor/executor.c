@@ -15,6 +15,16 @@ static const char *conf_of(const Sc__StagePlan *m, const char *key) {
     return NULL;
 }
 
+static struct sc_error *take_retention(struct sc_executor *x, const Sc__StagePlan *m, struct plan *p) {
+    if (m->retention == SC_RETAIN_NOTHING)
+        return NULL;
+    if (m->retention >= SC_RETAIN_COUNT || (m->retention == SC_RETAIN_FILES && !m->retention_directory[0]))
+        return protocol("a plan has an invalid retention");
+    p->retention.level = (enum sc_retention_level)m->retention;
+    SC_TRY_ALLOC(p->retention.directory = sc_arena_strdup(&p->mem, m->retention_directory));
+    return sc_shard_store_open(x->shards, m->stage, &p->group);
+}
+
 static struct sc_error *take_plan(struct sc_executor *x, const Sc__StagePlan *m) {
     struct plan *p = calloc(1, sizeof *p);
     SC_TRY_ALLOC(p);
@@ -34,7 +44,7 @@ static struct sc_error *take_plan(struct sc_executor *x, const Sc__StagePlan *m)
     p->next = x->plans;
     x->plans = p;
     if (m->hash.len != sizeof p->hash) return protocol("a plan's hash has the wrong length");
-    return p->bytes.p && (!zone || p->time_zone) ? NULL : sc_error_no_memory();
+    return p->bytes.p && (!zone || p->time_zone) ? take_retention(x, m, p) : sc_error_no_memory();
 }
 
 static struct sc_error *take_places(struct sc_executor *x, const Sc__MapOutputs *m) {
@@ -191,6 +201,7 @@ static void driver_message(struct sc_link *l, uint32_t type, const void *msg, si
         case SC_MSG_LaunchTasks: e = take_launch(x, (Sc__LaunchTasks *)m); break;
         case SC_MSG_CancelTasks: take_cancel(x, (Sc__CancelTasks *)m); break;
         case SC_MSG_JobEnded: take_job_end(x, (Sc__JobEnded *)m); break;
+        case SC_MSG_DropShards: sc_shard_store_drop(x->shards, ((Sc__DropShards *)m)->stage); break;
         case SC_MSG_ExecutorShutdown: close_with(x, NULL); break;
         default: e = protocol(SC_F("an executor does not accept message type %u", type));
         }
@@ -249,9 +260,11 @@ struct sc_error *sc_executor_new(const struct sc_executor_options *o, struct sc_
     x->o = *o;
     x->queue_end = &x->queue;
     x->threads = calloc(o->slots, sizeof *x->threads);
-    if (!x->threads) {
+    struct sc_error *e = x->threads ? sc_shard_store_new(o->memory, o->local_dirs, &x->shards) : sc_error_no_memory();
+    if (e) {
+        free(x->threads);
         free(x);
-        return sc_error_no_memory();
+        return e;
     }
     pthread_mutex_init(&x->lock, NULL);
     pthread_cond_init(&x->wake, NULL);
@@ -311,6 +324,7 @@ void sc_executor_free(struct sc_executor *x) {
         sc_executor_plan_unref(x, p);
     }
     for (size_t i = 0; i < x->places.n; i++) sc_places_unref(x->places.v[i]);
+    sc_shard_store_free(x->shards);
     pthread_mutex_destroy(&x->lock);
     pthread_cond_destroy(&x->wake);
     sc_arena_free(&x->mem);

@@ -6,6 +6,7 @@
 
 #include "base/vec.h"
 #include "executor.h"
+#include "roles/executor/dataset/store.h"
 
 /* A stage as the driver sent it. Decoded by the first task that needs it, then shared; immutable, counted. */
 struct plan {
@@ -20,6 +21,8 @@ struct plan {
     const char *time_zone;
     uint32_t batch_rows;
     bool compress;
+    struct sc_retention retention;
+    struct sc_shard_group *group; /* where retained rows go; else NULL */
 };
 
 struct task {
@@ -39,6 +42,7 @@ struct task {
 struct sc_executor {
     struct sc_executor_options o;
     struct sc_link *driver;    /* NULL: not attached, or closed */
+    struct sc_shard_store *shards;
     struct plan *plans;        /* loop thread */
     SC_VEC(struct sc_places *) places; /* loop thread; the newest of each stage */
     struct sc_arena mem;

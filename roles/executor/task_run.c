@@ -1,7 +1,8 @@
-/* One task from its descriptor to its status: the stage's plan over the splits and partitions it was given, into map output or
- * result blocks. */
+/* One task from its descriptor to its status: the stage's plan over the splits and partitions it was given, into map output,
+ * result blocks or a shard. */
 #include "private.h"
 #include "roles/common/proto/messages.h"
+#include "roles/executor/dataset/writer.h"
 
 /* The stage, decoded once for all tasks of this executor. */
 static struct sc_error *stage_of(struct plan *p, const struct sc_stage **ret) {
@@ -54,7 +55,7 @@ static struct sc_error *run_plan(struct task *t, const struct sc_stage *st, stru
         .stage = st, .splits = st->gang ? NULL : t->splits, .n_splits = t->n_splits, .partitions = t->partitions, .n_partitions = t->n_partitions,
         .width = t->width, .storage = o->storage, .blocks = sc_shuffle_source_blocks(source), .output = out, .memory = o->memory,
         .cancel = &t->cancel, .time_zone = t->plan->time_zone, .local_dirs = o->local_dirs, .batch_rows = t->plan->batch_rows,
-        .index = t->index, .metrics = metrics, .n_metrics = n_metrics};
+        .shards = t->x->shards, .index = t->index, .metrics = metrics, .n_metrics = n_metrics};
     struct sc_error *e = sc_task_run(&spec);
     const struct sc_lost *lost = sc_shuffle_source_lost(source);
     if (e && lost->set) {
@@ -112,11 +113,49 @@ static struct sc_error *run_result(struct task *t, const struct sc_stage *st, co
     return e;
 }
 
+static struct sc_error *report_manifest(struct task *t, const struct sc_manifest *m) {
+    struct sc_buf b = {0};
+    sc_manifest_encode(&b, m);
+    struct sc_str bytes = {(const char *)b.p, b.n};
+    struct sc_result_blocks r = {.n = 1, .v = &bytes};
+    for (uint32_t i = 0; i < m->n_partitions; i++)
+        r.rows += m->partitions[i].rows;
+    struct sc_error *e = b.failed ? sc_error_no_memory() : take_result(t, &r);
+    sc_buf_free(&b);
+    return e;
+}
+
+static struct sc_error *run_retained(struct task *t, const struct sc_stage *st) {
+    const struct sc_shard_spec spec = {
+        .group = t->plan->group,
+        .id = {t->wire, t->stage_attempt, t->index, t->attempt},
+        .retention = t->plan->retention,
+        .storage = t->x->o.storage,
+        .cancel = &t->cancel,
+        .root = st->root,
+        .splits = st->gang ? NULL : t->splits,
+        .n_splits = t->n_splits,
+        .width = t->width,
+    };
+    struct sc_shard_writer *w = NULL;
+    struct sc_manifest manifest;
+    SC_TRY(sc_shard_writer_new(&spec, &w));
+    struct sc_error *e = run_plan(t, st, sc_shard_writer_output(w));
+    if (!e)
+        e = sc_shard_writer_commit(w, &manifest);
+    if (!e)
+        e = report_manifest(t, &manifest);
+    sc_shard_writer_free(w);
+    return e;
+}
+
 static struct sc_error *run(struct task *t) {
     const struct sc_executor_options *o = &t->x->o;
     const struct sc_stage *st = NULL;
     SC_TRY(sc_cancel_check(&t->cancel));
     SC_TRY(stage_of(t->plan, &st));
+    if (t->plan->group)
+        return run_retained(t, st);
     struct sc_shuffle_spec spec = {.env = &o->shuffle, .stage = st, .memory = o->memory, .local_dirs = o->local_dirs, .time_zone = t->plan->time_zone,
                                    .width = t->width, .batch_rows = t->plan->batch_rows, .inline_bytes = t->inline_bytes, .compress = t->plan->compress && o->shuffle.remote.fetch};
     spec.id = (struct sc_shuffle_id){.stage = t->wire, .stage_attempt = t->stage_attempt, .map = t->index, .attempt = t->attempt};

@@ -1,4 +1,5 @@
 /* EXPLAIN's physical plan: one tree over all stages, joined where a stage reads another. */
+#include "dataset.h"
 #include "explain.h"
 #include "code.h"
 #include "methods.h"
@@ -55,8 +56,18 @@ static void put_read_schema(struct text *t, const char *before, const struct sc_
     else t->b.failed = true;
 }
 
+static const char *node_name(const struct sc_plan *n) {
+    return sc_plan_is_dataset_scan(n) ? "InMemoryTableScan" : op_name((enum sc_op)n->op);
+}
+
+static void put_source(struct text *t, const struct sc_plan *scan) {
+    if (!sc_plan_is_dataset_scan(scan))
+        sc_put_fmt(&t->b, " " SC_STR_FMT, SC_STR_ARG(scan->scan.format));
+    sc_put_fmt(&t->b, " " SC_STR_FMT, SC_STR_ARG(scan->scan.name));
+}
+
 static void put_scan(struct text *t, const struct sc_plan *n) {
-    sc_put_fmt(&t->b, " " SC_STR_FMT " " SC_STR_FMT, SC_STR_ARG(n->scan.format), SC_STR_ARG(n->scan.name));
+    put_source(t, n);
     put_names(t, &n->scan.table);
     if (n->scan.n_filters) put_list(t, ", PushedFilters: [", n->scan.filters, n->scan.n_filters);
     put_read_schema(t, ", ReadSchema: ", n);
@@ -220,7 +231,7 @@ static void put_node(struct text *t, const struct sc_plan *n, const struct sc_br
     }
     bool again = is_again(t, n);
     if (again) sc_put_c(&t->b, "Reused");
-    sc_put_c(&t->b, op_name((enum sc_op)n->op));
+    sc_put_c(&t->b, node_name(n));
     put_details(t, n);
     if (!again) put_figures(t, n);
     sc_put_c(&t->b, "\n");
@@ -246,7 +257,7 @@ static void put_short(struct text *t, const struct sc_plan *n, const struct sc_b
     sc_branch_put(&t->b, at);
     bool again = from ? t->seen[from->id] : is_again(t, n);
     if (from) t->seen[from->id] = true;
-    sc_put_fmt(&t->b, "%s%s (%u)\n", again ? "Reused" : "", from ? exchange_name(from) : op_name((enum sc_op)n->op),
+    sc_put_fmt(&t->b, "%s%s (%u)\n", again ? "Reused" : "", from ? exchange_name(from) : node_name(n),
                t->numbers[from ? t->how->n_figures + from->id : n->id]);
     if (again) return;
     if (from) put_short(t, from->root, &(struct sc_branch){at, false});
@@ -320,8 +331,8 @@ static void put_abouts(struct text *t, const struct sc_plan *n) {
     if (from) put_abouts(t, from->root);
     for (uint32_t c = 0; c < n->n_children; c++) put_abouts(t, n->children[c]);
     t->next_number = t->numbers[i];
-    sc_put_fmt(&t->b, "\n(%u) %s", t->numbers[i], from ? exchange_name(from) : op_name((enum sc_op)n->op));
-    if (n->op == SC_OP_SCAN) sc_put_fmt(&t->b, " " SC_STR_FMT " " SC_STR_FMT, SC_STR_ARG(n->scan.format), SC_STR_ARG(n->scan.name));
+    sc_put_fmt(&t->b, "\n(%u) %s", t->numbers[i], from ? exchange_name(from) : node_name(n));
+    if (n->op == SC_OP_SCAN) put_source(t, n);
     if (!from) put_figures(t, n);
     sc_put_c(&t->b, "\n");
     if (!from) {

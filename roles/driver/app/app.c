@@ -2,6 +2,8 @@
 
 #include <unistd.h>
 
+#include "roles/driver/cache/cache.h"
+
 /* ---- the loop's side -------------------------------------------------------------------------------------------------- */
 
 static void publish(struct sc_app *a) {
@@ -158,6 +160,7 @@ static void flush_on_loop(void *arg) { sc_app_flush(arg); }
 
 static struct sc_error *start(struct sc_app *a) {
     SC_TRY(sc_loop_new(&a->loop));
+    SC_TRY(sc_cache_new(&a->runner, &a->runner.cache));
     if (!a->o.master) snprintf(a->app_id, sizeof a->app_id, "local-%" PRId64, now(a).of_day / 1000);
     a->flush = (struct sc_hook){.fn = flush_on_loop, .arg = a};
     a->peers.message = on_message;
@@ -200,6 +203,7 @@ static void stop_on_loop(void *arg) {
 
 void sc_app_stop(struct sc_app *a, bool failed) {
     if (!a) return;
+    sc_cache_free(a->runner.cache);
     if (a->running) {
         a->stopping = failed;
         if (!sc_loop_post(a->loop, stop_on_loop, a)) sc_loop_stop(a->loop);
@@ -227,7 +231,7 @@ struct sc_runner *sc_app_runner(struct sc_app *a) { return &a->runner; }
 
 /* ---- the sessions' side ------------------------------------------------------------------------------------------------- */
 
-static void wait_a_little(struct sc_app *a) { /* under a->lock; cancel tokens wake nobody, so we look again */
+void sc_app_wait_a_little(struct sc_app *a) { /* under a->lock; cancel tokens wake nobody, so we look again */
     struct timespec t;
     clock_gettime(CLOCK_MONOTONIC, &t);
     t.tv_nsec += 20 * 1000000;
@@ -255,7 +259,7 @@ static struct sc_error *run_topology(struct sc_runner *r, const struct sc_conf *
             a->master_error = NULL;
             break;
         }
-        wait_a_little(a);
+        sc_app_wait_a_little(a);
     }
     *ret = (struct sc_topology){a->execs_up, a->slots_each};
     pthread_mutex_unlock(&a->lock);
@@ -287,7 +291,13 @@ static void submit_on_loop(void *arg) {
     sc_ms at = sc_now(sc_loop_clock(a->loop));
     a->submitting = c->wait;
     struct sc_option conf[3];
-    const struct sc_sched_job spec = {c->wait->query, c->wait->description, conf, task_conf(c->wait->conf, conf)};
+    struct sc_sched_job spec = {c->wait->query, c->wait->description, conf, task_conf(c->wait->conf, conf)};
+    if (c->wait->retain) {
+        spec.retention = c->wait->retain->retention;
+        spec.shares = c->wait->retain->shares;
+        spec.wanted = c->wait->retain->wanted;
+        spec.n_shares = c->wait->retain->n_shares;
+    }
     struct sc_error *e = sc_sched_submit(sc_core_sched(a->core), at, &spec, &job);
     a->submitting = NULL;
     pthread_mutex_lock(&a->lock);
@@ -353,7 +363,7 @@ struct sc_error *sc_app_wait(struct sc_app *a, struct wait *w, const struct sc_c
             cancelling = !e; /* else: tried again in a moment */
             sc_error_free(e);
         }
-        wait_a_little(a);
+        sc_app_wait_a_little(a);
         if (w->watch && w->submitted && !w->done)
             watch_progress(a, w);
     }
@@ -406,7 +416,7 @@ static void release(struct sc_app *a, struct wait *w) {
             posted = !e; /* else: memory is short; again in a moment */
             sc_error_free(e);
         }
-        wait_a_little(a);
+        sc_app_wait_a_little(a);
     }
     pthread_mutex_unlock(&a->lock);
 }
@@ -422,6 +432,15 @@ void sc_app_forget(struct sc_app *a, struct wait *w) {
     free(w);
 }
 
+struct sc_error *sc_app_submit(struct sc_app *a, struct wait *w, const struct sc_cancel *cancel) {
+    pthread_mutex_lock(&a->lock);
+    w->next = a->waits;
+    a->waits = w;
+    pthread_mutex_unlock(&a->lock);
+    SC_TRY(post(a, submit_on_loop, (struct call){.wait = w}));
+    return sc_app_wait(a, w, cancel);
+}
+
 static struct sc_error *run_watched(struct sc_runner *r, const struct sc_query *q, const struct sc_conf *conf,
                                     const char *description, const struct sc_cancel *cancel,
                                     const struct sc_job_watch *watch, struct sc_cursor **ret) {
@@ -433,12 +452,7 @@ static struct sc_error *run_watched(struct sc_runner *r, const struct sc_query *
     w->description = description;
     w->watch = watch;
     w->report_at = watch ? sc_now(sc_loop_clock(a->loop)) + watch->interval_ms : 0;
-    pthread_mutex_lock(&a->lock);
-    w->next = a->waits;
-    a->waits = w;
-    pthread_mutex_unlock(&a->lock);
-    struct sc_error *e = post(a, submit_on_loop, (struct call){.wait = w});
-    if (!e) e = sc_app_wait(a, w, cancel);
+    struct sc_error *e = sc_app_submit(a, w, cancel);
     if (!e) e = sc_app_cursor(a, w, cancel, ret);
     if (e) sc_app_forget(a, w);
     return e;
@@ -452,7 +466,7 @@ static struct sc_error *run_query(struct sc_runner *r, const struct sc_query *q,
 struct sc_error *sc_app_start(const struct sc_app_options *o, struct sc_app **ret) {
     struct sc_app *a = calloc(1, sizeof *a);
     SC_TRY_ALLOC(a);
-    a->runner = (struct sc_runner){run_topology, run_query, run_watched};
+    a->runner = (struct sc_runner){run_topology, run_query, run_watched, sc_app_retain, sc_app_drop, sc_app_find_lost};
     a->o = *o;
     pthread_mutex_init(&a->lock, NULL);
     pthread_condattr_t clock;

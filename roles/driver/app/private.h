@@ -17,6 +17,7 @@ struct wait {
     const struct sc_query *query;
     const struct sc_conf *conf;
     const char *description;
+    const struct sc_retain_job *retain; /* NULL: its rows are returned */
     uint32_t job;
     bool begun;     /* the loop's thread has taken it, and says no more of how that went */
     bool submitted; /* then: it is the scheduler's until released */
@@ -72,6 +73,13 @@ void sc_app_flush(struct sc_app *a); /* after every event for the core: sends, a
 void sc_app_forget(struct sc_app *a, struct wait *w); /* releases the job, frees w */
 void sc_app_result_lost(struct sc_app *a, struct wait *w, uint32_t part, bool given); /* as sc_sched_result_lost; then wait again */
 struct sc_error *sc_app_wait(struct sc_app *a, struct wait *w, const struct sc_cancel *cancel);
+struct sc_error *sc_app_submit(struct sc_app *a, struct wait *w, const struct sc_cancel *cancel); /* and waits; forget w in every case */
+void sc_app_wait_a_little(struct sc_app *a); /* for a->changed, under a->lock */
+
+/* retain.c: members of the runner. */
+struct sc_error *sc_app_retain(struct sc_runner *r, const struct sc_retain_job *job, struct sc_arena *a, struct sc_retained *ret);
+void sc_app_drop(struct sc_runner *r, uint32_t stage);
+struct sc_error *sc_app_find_lost(struct sc_runner *r, const struct sc_retained_shard *shards, uint32_t n, bool *ret);
 
 /* address.c */
 struct sc_error *sc_app_choose_addresses(struct sc_app *a); /* sets masters, host and bind_host; may look names up */

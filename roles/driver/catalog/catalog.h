@@ -81,7 +81,7 @@ struct sc_table {
     struct sc_str format;
     struct sc_str path;
     uint32_t n_more_paths;      /* only of a DataFrame's files, which are never stored: those after `path` */
-    const struct sc_str *more_paths;
+    struct sc_str *more_paths;
     uint32_t n_options;         /* without the path */
     struct sc_option *options;
     bool analyzed;              /* ANALYZE TABLE found this: */
@@ -179,6 +179,7 @@ struct sc_error *sc_catalog_fact(struct sc_catalog *c, const struct sc_scope *s,
                                  const struct sc_fact_request *what, struct sc_fact *ret);
 
 /* Private to the folder. */
+struct sc_table *sc_table_copy(const struct sc_table *t); /* deep, with one reference; NULL: out of memory */
 struct sc_relation_cache;
 struct sc_error *sc_relation_cache_new(struct sc_relation_cache **ret);
 void sc_relation_cache_free(struct sc_relation_cache *c);

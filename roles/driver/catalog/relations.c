@@ -21,6 +21,7 @@
 struct entry {
     struct sc_shared shared;
     struct sc_relation rel;
+    struct sc_table *table;     /* rel.table, with a reference */
     struct sc_str key;          /* table, format, options, path, columns */
     uint64_t used;              /* the cache's clock when last asked for */
     uint32_t n_files;
@@ -405,9 +406,15 @@ static void keep(struct sc_relation_cache *c, struct entry *x) {
     sc_shared_unref(old);
 }
 
+static void release_entry(struct sc_shared *shared) {
+    sc_shared_unref(((struct entry *)shared)->table);
+}
+
 static struct sc_error *fill(struct entry *x, const struct sc_scope *s, const struct sc_table *t, struct sc_str key, const struct sc_file_info *files, uint32_t n,
                              const struct sc_folders *folders) {
     struct sc_arena *a = &x->shared.mem;
+    x->shared.release = release_entry;
+    SC_TRY_ALLOC(x->rel.table = x->table = sc_table_copy(t));
     x->key = sc_arena_str(a, key);
     x->files = SC_NEW_N(a, struct sc_file_info, n);
     if (!x->key.p || !x->files) return sc_error_no_memory();

@@ -101,7 +101,7 @@ static bool lower(struct sc_arena *a, struct sc_str *s) {
 
 static void release_table(struct sc_shared *s) { sc_shared_unref(((struct sc_table *)s)->resolved_owner); }
 
-static struct sc_table *copy_table(const struct sc_table *from) {
+struct sc_table *sc_table_copy(const struct sc_table *from) {
     struct sc_arena a = {0};
     struct sc_table *t = SC_NEW(&a, struct sc_table);
     if (!t) return NULL;
@@ -110,7 +110,7 @@ static struct sc_table *copy_table(const struct sc_table *from) {
         !copy_str(&a, &t->view_text) || !copy_str(&a, &t->view_schema) || !copy_str(&a, &t->view_settings) || !copy_str(&a, &t->metric_text) || !copy_options(&a, &t->options, t->n_options) ||
         !copy_options(&a, &t->properties, t->n_properties) || !copy_options(&a, &t->part_facts, t->n_part_facts) || !copy_columns(&a, &t->columns, t->n_columns) ||
         !copy_names(&a, &t->bucket_columns, t->n_bucket_columns) || !copy_names(&a, &t->sort_columns, t->n_sort_columns) ||
-        !copy_names(&a, &t->cluster, t->n_cluster) || !copy_partitions(&a, &t->partitions, t->n_partitions)) {
+        !copy_names(&a, &t->cluster, t->n_cluster) || !copy_names(&a, &t->more_paths, t->n_more_paths) || !copy_partitions(&a, &t->partitions, t->n_partitions)) {
         sc_arena_free(&a);
         return NULL;
     }
@@ -181,7 +181,7 @@ struct sc_error *sc_table_set_put(struct sc_table_set *s, const struct sc_table 
         s->v = v;
         s->cap = cap;
     }
-    struct sc_table *copy = copy_table(t);
+    struct sc_table *copy = sc_table_copy(t);
     SC_TRY_ALLOC(copy);
     if (there) {
         sc_shared_unref(s->v[at]);

@@ -63,6 +63,7 @@ struct sc_attr {
 };
 
 struct sc_fact_request; /* compile.h */
+struct sc_table;        /* catalog/catalog.h */
 
 /* A table as the catalog knows it: made outside the compiler, immutable, shared between queries by reference. */
 struct sc_relation {
@@ -77,6 +78,7 @@ struct sc_relation {
     const uint64_t *distinct;  /* per column, from there too; 0: unknown. NULL: none */
     uint32_t n_files;
     struct sc_file_facts *files; /* splits and statistics, in order of path */
+    const struct sc_table *table; /* whose files these are, for listing them again; opaque to the compiler; may be NULL */
 };
 
 enum sc_partitioning {

@@ -4,12 +4,13 @@
 #include "state.h"
 
 enum { QUEUE_MS = 10, QUEUE_MAX = 64 };
+enum { LAUNCH_BYTES = 8 << 20 }; /* of splits, after which another message begins */
 enum { INLINE_ALL = 64 << 20, INLINE_MIN = 4 << 10, INLINE_MAX = 1 << 20 }; /* bytes of results that come with statuses: of a job, of a task */
 
 /* How many tasks of a stage a slot may have at a time. Short ones queue up there, or it would wait for a message after each: as many
  * as take QUEUE_MS, but of what is left at most half is shared out, so that all slots end together. */
 static uint32_t depth(const struct sc_sched *s, const struct stage *st) {
-    if (st->plan->gang || !st->n_ran) return 1;
+    if (st->plan->gang || st->dataset || !st->n_ran) return 1; /* splits of a dataset may carry its rows */
     uint64_t more = QUEUE_MS * st->n_ran / SC_MAX(st->ran_ms, (uint64_t)1), share = (st->n_tasks - st->n_done - st->n_on) / (2 * SC_MAX(s->counts.slots, 1u));
     return 1 + (uint32_t)SC_MIN(SC_MIN(more, share), (uint64_t)QUEUE_MAX - 1);
 }
@@ -30,6 +31,10 @@ static bool is_local(const struct stage *st, const struct task *t, const struct 
  * there is no other. `each`: tasks a slot may have. SC_NO_EXECUTOR: none is free. */
 static uint32_t choose(struct sc_sched *s, const struct stage *st, const struct task *t, uint32_t each) {
     uint32_t n = (uint32_t)s->execs.n, found = SC_NO_EXECUTOR, last = SC_NO_EXECUTOR;
+    if (t->pin.scan) {
+        uint32_t holder = sc_sched_find_holder(s, t->pin.executor);
+        return holder != SC_NO_EXECUTOR && usable(s, &s->execs.v[holder], each) ? holder : SC_NO_EXECUTOR;
+    }
     bool wants = t->split_from < t->split_to && st->splits[t->split_from].n_hosts > 0;
     for (uint32_t k = 0; k < n; k++) {
         uint32_t i = (s->cursor + k) % n;
@@ -113,6 +118,11 @@ static bool prepare(struct sc_sched *s, struct job *j, struct stage *st, uint32_
         m.hash = (ProtobufCBinaryData){sizeof st->hash, st->hash};
         m.conf = j->conf;
         m.n_conf = j->n_conf;
+        if (st == &j->stages[j->n_stages - 1]) {
+            m.retention = j->retention.level;
+            if (j->retention.directory)
+                m.retention_directory = (char *)(uintptr_t)j->retention.directory;
+        }
         m.plan = (ProtobufCBinaryData){st->bytes.n, (uint8_t *)(uintptr_t)st->bytes.p};
         s->act.send(s->act.arg, s->execs.v[exec].id, SC_MSG_StagePlan, &m.base);
     }
@@ -182,6 +192,13 @@ static bool place_task(struct sc_sched *s, sc_ms now, struct sc_arena *scratch, 
     return true;
 }
 
+static bool has_free_slot(const struct sc_sched *s) {
+    for (uint32_t i = 0; i < s->execs.n; i++)
+        if (usable(s, &s->execs.v[i], 1))
+            return true;
+    return false;
+}
+
 /* False: the slots are full. */
 static bool fill(struct sc_sched *s, sc_ms now, struct sc_arena *scratch, struct launch *to, struct job *j, struct stage *st) {
     uint32_t each = depth(s, st);
@@ -190,7 +207,11 @@ static bool fill(struct sc_sched *s, sc_ms now, struct sc_arena *scratch, struct
             if (i == st->scan_from) st->scan_from++;
             continue;
         }
-        if (!place_task(s, now, scratch, to, j, st, i, each)) return each > 1; /* others may still use slots that have one task */
+        if (!place_task(s, now, scratch, to, j, st, i, each)) {
+            if (st->tasks[i].pin.scan && has_free_slot(s))
+                continue; /* it waits for its own executor */
+            return each > 1; /* others may still use slots that have one task */
+        }
         if (i == st->scan_from) st->scan_from++;
     }
     return true;
@@ -223,19 +244,25 @@ static bool start_stages(struct sc_sched *s, sc_ms now, struct job *j) {
             continue;
         }
         struct sc_error *e = start_stage(s, now, j, st);
-        if (e) sc_sched_end(s, now, j, e);
+        if (e)
+            sc_sched_end(s, now, j, e);
+        else if (!sc_sched_check_pins(s, now, j, st))
+            break;
     }
     return !j->ended;
 }
 
 static void send_launches(struct sc_sched *s, struct launch *to) {
     for (uint32_t i = 0; i < s->execs.n; i++) {
-        if (!to[i].tasks.n) continue;
-        Sc__LaunchTasks m = SC__LAUNCH_TASKS__INIT;
-        m.epoch = s->limits.epoch;
-        m.n_tasks = to[i].tasks.n;
-        m.tasks = to[i].tasks.v;
-        s->act.send(s->act.arg, s->execs.v[i].id, SC_MSG_LaunchTasks, &m.base);
+        for (size_t from = 0; from < to[i].tasks.n;) {
+            Sc__LaunchTasks m = SC__LAUNCH_TASKS__INIT;
+            m.epoch = s->limits.epoch;
+            m.tasks = to[i].tasks.v + from;
+            for (size_t bytes = 0; from < to[i].tasks.n && bytes < LAUNCH_BYTES; from++, m.n_tasks++)
+                for (size_t k = 0; k < to[i].tasks.v[from]->n_splits; k++)
+                    bytes += to[i].tasks.v[from]->splits[k].len;
+            s->act.send(s->act.arg, s->execs.v[i].id, SC_MSG_LaunchTasks, &m.base);
+        }
     }
 }
 
@@ -258,7 +285,7 @@ void sc_sched_assign(struct sc_sched *s, sc_ms now) {
 static void recall(struct sc_sched *s, struct job *j, struct stage *st, uint32_t most) {
     for (uint32_t i = st->n_tasks; i-- > 0 && most > 0;) {
         struct task *t = &st->tasks[i];
-        if (t->state != TASK_ON || s->execs.v[t->executor].busy <= s->execs.v[t->executor].slots) continue;
+        if (t->state != TASK_ON || t->pin.scan || s->execs.v[t->executor].busy <= s->execs.v[t->executor].slots) continue;
         Sc__CancelTasks m = SC__CANCEL_TASKS__INIT;
         m.epoch = s->limits.epoch;
         m.job = j->id;

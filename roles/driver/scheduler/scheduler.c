@@ -83,6 +83,7 @@ static struct sc_error *init_stage(struct job *j, struct stage *st, const struct
     if (scan) {
         st->splits = scan->scan.splits;
         st->n_splits = scan->scan.n_splits;
+        st->dataset = sc_plan_is_dataset_scan(scan) ? scan : NULL;
     }
     struct sc_buf b = {0};
     struct sc_error *e = sc_stage_encode(&b, plan);
@@ -121,6 +122,10 @@ struct sc_error *sc_sched_submit(struct sc_sched *s, sc_ms now, const struct sc_
     j->first_wire = s->next_wire;
     j->n_stages = q->n_stages;
     j->started = now;
+    j->retention = spec->retention;
+    j->shares = spec->shares;
+    j->wanted = spec->wanted;
+    j->n_shares = spec->n_shares;
     j->stages = SC_NEW_N(&j->mem, struct stage, q->n_stages);
     j->n_figures = sc_query_ids(q);
     j->figures = SC_NEW_N(&j->mem, struct sc_op_figures, j->n_figures);
@@ -186,6 +191,7 @@ static struct sc_error *give_result(struct sc_sched *s, struct job *j) {
             if (!t->result.storage_id || !t->result.host) return sc_error_no_memory();
         }
         parts[i] = t->result;
+        parts[i].share = (struct sc_task_share){t->split_from, t->split_to, t->part_from, t->part_to};
     }
     j->result = (struct sc_job_result){last->wire, last->attempt, last->n_tasks, parts, j->n_figures, j->figures};
     return NULL;
@@ -242,6 +248,8 @@ void sc_sched_release(struct sc_sched *s, uint32_t job) {
     for (uint32_t i = 0; i < j->n_stages; i++) sc_sched_stop_stage(s, j, &j->stages[i], "the job was released");
     for (uint32_t i = 0; i < s->execs.n; i++)
         if (s->execs.v[i].up) s->act.send(s->act.arg, s->execs.v[i].id, SC_MSG_JobEnded, &m.base);
+    if (j->retention.level != SC_RETAIN_NOTHING && !j->result.parts)
+        sc_sched_drop_shards(s, j->first_wire + j->n_stages - 1);
     forget_files(s, j);
     *at = j->next;
     s->counts.jobs--;
@@ -336,6 +344,7 @@ void sc_sched_executor_down(struct sc_sched *s, sc_ms now, uint32_t id, const ch
             requeue(s, now, j, x, reason, at_fault);
         }
     }
+    sc_sched_check_all_pins(s, now);
     sc_sched_assign(s, now);
 }
 
@@ -354,7 +363,10 @@ void sc_sched_storage(struct sc_sched *s, sc_ms now, const char *storage_id, enu
     uint32_t at = sc_sched_find_place(s, storage_id);
     if (at == SC_NO_PLACE || s->places.v[at].state == state) return;
     s->places.v[at].state = (uint8_t)state;
-    if (state == SC_STORAGE_LOST) sc_sched_lose_place(s, now, at);
+    if (state == SC_STORAGE_LOST) {
+        sc_sched_lose_place(s, now, at);
+        sc_sched_check_all_pins(s, now);
+    }
     sc_sched_assign(s, now);
 }
 

@@ -13,7 +13,7 @@
 #include <protobuf-c/protobuf-c.h>
 
 #include "metrics/events/events.h"
-#include "roles/common/plan/plan.h"
+#include "roles/common/plan/dataset.h"
 #include "roles/common/proto/control.pb-c.h"
 
 struct sc_sched;
@@ -36,6 +36,8 @@ struct sc_job_part {
     const char *storage_id, *host;
     uint16_t port;
     uint64_t rows;
+    uint32_t executor; /* that ran it */
+    struct sc_task_share share;
 };
 
 struct sc_job_result {
@@ -66,6 +68,14 @@ struct sc_sched_job {
     const char *description;
     const struct sc_option *conf;  /* what tasks look at; copied */
     uint32_t n_conf;
+    /* Unless it is SC_RETAIN_NOTHING, the rows stay where they are until sc_sched_drop_shards, and the only block of each part is
+     * its manifest. A job that fails leaves no shards. Borrowed as the query is, like all below. */
+    struct sc_retention retention;
+    /* To run some tasks of an earlier job's last stage again: the shares of all of them, and which to run. The parts of the others
+     * have no blocks. n_shares 0: the scheduler cuts the stage. */
+    const struct sc_task_share *shares;
+    const bool *wanted;
+    uint32_t n_shares;
 };
 /* `done` may be called from within. */
 struct sc_error *sc_sched_submit(struct sc_sched *s, sc_ms now, const struct sc_sched_job *spec, uint32_t *ret_job);
@@ -75,6 +85,10 @@ void sc_sched_release(struct sc_sched *s, uint32_t job);
 /* A stored part of the result could not be fetched: done is called once more, with a part that was made again or an error. `given`:
  * rows of other parts were used already, so the rerun must not change them. */
 void sc_sched_result_lost(struct sc_sched *s, sc_ms now, uint32_t job, uint32_t part, bool given);
+/* Executors free what the tasks of this stage (sc_job_result.stage) have retained. */
+void sc_sched_drop_shards(struct sc_sched *s, uint32_t stage);
+/* Can what this executor has retained still be read? A job that needs it otherwise ends with DATASET_LOST. */
+bool sc_sched_holds_shards(const struct sc_sched *s, uint32_t executor);
 /* The application is over: every job ends for this reason, also those submitted later. Owns why. */
 void sc_sched_abort(struct sc_sched *s, sc_ms now, struct sc_error *why);
 

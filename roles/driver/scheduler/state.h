@@ -10,7 +10,14 @@
 
 enum task_state { TASK_PENDING, TASK_ON, TASK_DONE };
 
+struct pin { /* a partition of a dataset that ties a task to an executor */
+    const struct sc_plan *scan; /* NULL: the task may run anywhere */
+    uint32_t executor;          /* its id */
+    uint32_t partition;
+};
+
 struct task {
+    struct pin pin;
     uint8_t state;
     uint32_t attempt;  /* of the latest launch, from 0 */
     uint32_t launches;
@@ -45,6 +52,7 @@ struct stage {
     struct task *tasks;
     const struct sc_split *splits;
     uint32_t n_splits;
+    const struct sc_plan *dataset; /* the scan that the splits are of, if it reads a dataset */
     uint32_t n_inputs;
     uint32_t *inputs;     /* places in the job's stages */
     struct sc_str bytes;  /* encoded plan */
@@ -61,6 +69,10 @@ struct job {
     Sc__KeyValue **conf;
     uint32_t n_conf;
     struct stage *stages;
+    struct sc_retention retention; /* these four as in sc_sched_job */
+    const struct sc_task_share *shares;
+    const bool *wanted;
+    uint32_t n_shares;
     uint32_t furthest; /* most tasks that were done at once when output was lost */
     bool ended;        /* done was called; waits for release */
     bool given;        /* rows of the result were handed out: they must stay true */
@@ -101,6 +113,15 @@ struct sc_sched {
 
 /* tasks.c: cuts a stage whose inputs are complete into tasks. */
 struct sc_error *sc_sched_cut(struct sc_sched *s, struct job *j, struct stage *st);
+
+/* datasets.c */
+/* Where the tasks of a stage that scans a dataset end among its splits. */
+struct sc_error *sc_sched_cut_dataset(struct sc_sched *s, struct job *j, const struct stage *st, uint32_t **ret_ends, uint32_t *ret_n);
+void sc_sched_pin(const struct stage *st, struct task *t); /* sets t->pin */
+uint32_t sc_sched_find_holder(const struct sc_sched *s, uint32_t id); /* the executor's index; SC_NO_EXECUTOR: it is lost */
+/* Ends the job if an unfinished task of the stage is pinned to a lost executor. False: the job has ended. */
+bool sc_sched_check_pins(struct sc_sched *s, sc_ms now, struct job *j, const struct stage *st);
+void sc_sched_check_all_pins(struct sc_sched *s, sc_ms now); /* of the stages that run */
 
 /* assign.c: starts stages that can start and fills free slots. Every event ends with it. */
 void sc_sched_assign(struct sc_sched *s, sc_ms now);

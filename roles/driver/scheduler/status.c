@@ -9,6 +9,7 @@ static bool is_final(const struct sc_sched *s, const struct sc_error *e) {
     uint32_t up = 0;
     for (size_t i = 0; i < s->execs.n; i++) up += s->execs.v[i].up;
     if (e->cls == SC_E_MEMORY_LIMIT || e->cls == SC_E_VALUE_MEMORY || (e->cls == SC_E_DISK_FULL && up <= 1)) return true; /* it would end so again */
+    if (e->cls == SC_E_DATASET_LOST) return true; /* the dataset's owner repairs it and submits another job */
     if (e->cls == SC_E_PROTOBUF_MALFORMED) return true; /* Spark gives it the state of defects */
     for (size_t i = 0; i < SC_COUNTOF(classes); i++)
         if (!strncmp(sc_error_sqlstate(e), classes[i], strlen(classes[i]))) return true;
@@ -78,6 +79,7 @@ static void finished(struct sc_sched *s, sc_ms now, struct job *j, struct stage 
     }
     t->state = TASK_DONE;
     t->rows = u->result_rows;
+    t->result.executor = s->execs.v[t->executor].id;
     st->n_done++;
     s->counts.tasks_done++;
     add_figures(j, u);

@@ -76,19 +76,38 @@ static uint32_t limit_tasks(uint32_t *ends, uint32_t n, uint32_t most) {
     return most;
 }
 
+static struct sc_error *repeat_share(const struct job *j, struct stage *st, uint32_t i) {
+    const struct sc_task_share *share = &j->shares[i];
+    struct task *t = &st->tasks[i];
+    if (share->split_from > share->split_to || share->split_to > st->n_splits || share->part_from > share->part_to)
+        return SC_ERR(INTERNAL_ERROR, {"message", "The tasks of an earlier job do not fit this one's last stage."});
+    t->split_from = share->split_from;
+    t->split_to = share->split_to;
+    t->part_from = share->part_from;
+    t->part_to = share->part_to;
+    if (j->wanted[i])
+        return NULL;
+    t->state = TASK_DONE;
+    t->place = SC_NO_PLACE;
+    st->n_done++;
+    return NULL;
+}
+
 struct sc_error *sc_sched_cut(struct sc_sched *s, struct job *j, struct stage *st) {
     uint32_t *split_ends = NULL, *part_ends = NULL, n_split = 0, n_part = 0;
-    if (!st->plan->gang) {
-        SC_TRY(cut_splits(s, j, st, &split_ends, &n_split));
+    bool repeats = j->n_shares && st == &j->stages[j->n_stages - 1];
+    if (!st->plan->gang && !repeats) {
+        SC_TRY((st->dataset ? sc_sched_cut_dataset : cut_splits)(s, j, st, &split_ends, &n_split));
         SC_TRY(cut_partitions(s, j, st, &part_ends, &n_part));
         n_split = limit_tasks(split_ends, n_split, st->plan->max_tasks);
         n_part = limit_tasks(part_ends, n_part, st->plan->max_tasks);
     }
-    st->n_tasks = SC_MAX(SC_MAX(n_split, n_part), 1u);
-    st->tasks = SC_NEW_N(&j->mem, struct task, st->n_tasks);
+    uint32_t n_tasks = repeats ? j->n_shares : SC_MAX(SC_MAX(n_split, n_part), 1u);
+    st->tasks = SC_NEW_N(&j->mem, struct task, n_tasks);
     st->part_bytes = SC_NEW_N(&j->mem, uint64_t, SC_MAX(st->plan->n_partitions, 1u));
     SC_TRY_ALLOC(st->tasks);
     SC_TRY_ALLOC(st->part_bytes);
+    st->n_tasks = n_tasks;
     for (uint32_t i = 0; i < st->n_tasks; i++) {
         struct task *t = &st->tasks[i];
         t->executor = t->avoid = SC_NO_EXECUTOR;
@@ -97,6 +116,9 @@ struct sc_error *sc_sched_cut(struct sc_sched *s, struct job *j, struct stage *s
         if (i < n_part) t->part_from = i ? part_ends[i - 1] : 0, t->part_to = part_ends[i];
         t->part_bytes = SC_NEW_N(&j->mem, uint64_t, SC_MAX(st->plan->n_partitions, 1u));
         SC_TRY_ALLOC(t->part_bytes);
+        if (repeats)
+            SC_TRY(repeat_share(j, st, i));
+        sc_sched_pin(st, t);
     }
     return NULL;
 }

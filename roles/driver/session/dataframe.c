@@ -1,6 +1,7 @@
 #include "dataframe.h"
 
 #include "private.h"
+#include "roles/driver/cache/cache.h"
 
 static void release(struct sc_shared *s) {
     sc_hold_release(&((struct sc_dataframe *)s)->hold);
@@ -102,6 +103,11 @@ static struct sc_error *create_view(struct sc_run *x, struct sc_dataframe *df, s
     SC_TRY(sc_run_view_columns(x, NULL, df->plan, (struct sc_error_place){0}, &t));
     for (uint32_t i = 0; i < t.n_columns; i++)
         t.columns[i].comment = df->schema.fields[i].comment;
+    const struct sc_str parts[] = {scope == SC_VIEW_GLOBAL ? t.schema : SC_STR(SC_SESSION_SCOPE), name};
+    const struct sc_table *old;
+    SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, parts, SC_COUNTOF(parts), &old));
+    if (replace && old && old->temporary)
+        sc_session_uncache_view(x->s, old, df);
     if (scope == SC_VIEW_GLOBAL)
         return sc_run_store(x, &t, replace, false);
     return sc_table_set_put(&x->s->temporary, &t, replace, false);
@@ -122,6 +128,7 @@ struct sc_error *sc_session_create_view(struct sc_session *s, struct sc_datafram
 }
 
 bool sc_session_drop_view(struct sc_session *s, struct sc_str name) {
+    sc_session_uncache_view(s, sc_table_set_get(&s->temporary, name), NULL);
     return sc_table_set_remove(&s->temporary, name);
 }
 

@@ -3,6 +3,7 @@
 #include "roles/common/column/json.h"
 #include "roles/common/plan/explain.h"
 #include "roles/common/storage/storage.h"
+#include "roles/driver/cache/dataset.h"
 #include "roles/driver/compiler/explain.h"
 
 #define FILE_BYTES_MAX ((uint64_t)16 << 20) /* of a file that goes with a plan */
@@ -84,11 +85,11 @@ struct sc_error *sc_run_analyze_insert(struct sc_run *x, const struct sc_ast_sta
     return analyze(x, s, to, ret);
 }
 
-static struct sc_error *plan(struct sc_run *x, const struct sc_ast_query *q, const struct sc_logical **analyzed, const struct sc_logical **optimized,
-                             struct sc_query *ret) {
+static struct sc_error *plan(struct sc_run *x, const struct sc_logical *analyzed, enum sc_read_mode mode,
+                             const struct sc_logical **optimized, struct sc_query *ret) {
     struct sc_topology topology;
-    SC_TRY(sc_run_analyze(x, q, analyzed));
-    SC_TRY(sc_optimize(x->a, *analyzed, &x->env, optimized));
+    SC_TRY(sc_datasets_bind(x, analyzed, mode, optimized));
+    SC_TRY(sc_optimize(x->a, *optimized, &x->env, optimized));
     SC_TRY(x->s->env.runner->topology(x->s->env.runner, &x->s->conf, x->r->cancel, &topology));
     return sc_plan_physical(x->a, *optimized, &x->env, &topology, ret);
 }
@@ -155,33 +156,40 @@ static struct sc_error *declare_schema(struct sc_arena *a, const struct sc_logic
     return text.p ? NULL : sc_error_no_memory();
 }
 
-struct sc_error *sc_run_job(struct sc_run *x, const struct sc_logical *analyzed, const struct sc_write *to, const struct sc_buckets *buckets, struct sc_cursor **ret) {
+/* Plans into *q and runs; again if a dataset that it reads loses partitions meanwhile. */
+static struct sc_error *run_job(struct sc_run *x, const struct sc_logical *analyzed, const struct sc_write *to,
+                                const struct sc_buckets *buckets, struct sc_query *q, struct sc_cursor **ret) {
     struct sc_runner *runner = x->s->env.runner;
-    struct sc_query *q = SC_NEW(x->a, struct sc_query);
     char *description = sc_arena_strndup(x->a, x->text.p, x->text.n);
     const struct sc_logical *optimized;
-    struct sc_topology topology;
-    SC_TRY_ALLOC(q);
+    struct sc_error *e;
+    unsigned attempts = 0;
     SC_TRY_ALLOC(description);
-    SC_TRY(sc_optimize(x->a, analyzed, &x->env, &optimized));
-    SC_TRY(runner->topology(runner, &x->s->conf, x->r->cancel, &topology));
-    SC_TRY(sc_plan_physical(x->a, optimized, &x->env, &topology, q));
-    if (to) {
-        struct sc_write write = *to;
+    do {
+        SC_TRY(plan(x, analyzed, SC_READ_FILL, &optimized, q));
+        if (to)
+            SC_TRY(sc_plan_write(x->a, to, buckets, q));
+        e = runner->run(runner, q, &x->s->conf, description, x->r->cancel, ret);
+    } while (sc_dataset_should_retry(&e, &attempts));
+    return e;
+}
+
+struct sc_error *sc_run_job(struct sc_run *x, const struct sc_logical *analyzed, const struct sc_write *to, const struct sc_buckets *buckets, struct sc_cursor **ret) {
+    struct sc_query *q = SC_NEW(x->a, struct sc_query);
+    SC_TRY_ALLOC(q);
+    struct sc_write write = to ? *to : (struct sc_write){0};
+    if (to)
         SC_TRY(declare_schema(x->a, analyzed, &write));
-        SC_TRY(sc_plan_write(x->a, &write, buckets, q));
-    }
-    return runner->run(runner, q, &x->s->conf, description, x->r->cancel, ret);
+    return run_job(x, analyzed, to ? &write : NULL, buckets, q, ret);
 }
 
 struct sc_error *sc_run_query(struct sc_run *x, const struct sc_ast_query *q) {
-    const struct sc_logical *analyzed, *optimized;
+    const struct sc_logical *analyzed;
     struct sc_result *r = x->r;
-    SC_TRY(plan(x, q, &analyzed, &optimized, &r->query));
+    SC_TRY(sc_run_analyze(x, q, &analyzed));
+    SC_TRY(run_job(x, analyzed, NULL, NULL, &r->query, &r->cursor));
     r->schema = r->query.out;
-    char *description = sc_arena_strndup(x->a, x->text.p, x->text.n);
-    SC_TRY_ALLOC(description);
-    return x->s->env.runner->run(x->s->env.runner, &r->query, &x->s->conf, description, r->cancel, &r->cursor);
+    return NULL;
 }
 
 /* ---- EXPLAIN ---- */
@@ -232,7 +240,8 @@ struct sc_error *sc_run_explain(struct sc_run *x, const struct sc_ast_statement 
     const char *text = "", *before = "";
     SC_TRY(sc_run_columns(x, (const char *const[]){"~plan", NULL}));
     if (!q || (mode == SC_EXPLAIN_ANALYZE && s->explain.of->kind != SC_S_QUERY)) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "EXPLAIN of commands"});
-    SC_TRY(plan(x, q, &analyzed, &optimized, &physical));
+    SC_TRY(sc_run_analyze(x, q, &analyzed));
+    SC_TRY(plan(x, analyzed, mode == SC_EXPLAIN_ANALYZE ? SC_READ_FILL : SC_READ_AS_IS, &optimized, &physical));
     if (mode == SC_EXPLAIN_CODEGEN) { /* what Spark says when it generates none */
         text = "Found 0 WholeStageCodegen subtrees.\n";
     } else if (mode == SC_EXPLAIN_ANALYZE) {

@@ -5,10 +5,11 @@
 
 #include "base/cancel.h"
 #include "roles/common/conf/conf.h"
-#include "roles/common/plan/plan.h"
+#include "roles/common/plan/dataset.h"
 
 struct sc_op_figures; /* common/plan/explain.h */
 struct sc_job_watch;  /* driver/scheduler/progress.h */
+struct sc_cache;      /* driver/cache/cache.h */
 
 /* The rows of a finished job, in order. */
 struct sc_cursor {
@@ -17,6 +18,32 @@ struct sc_cursor {
     void (*close)(struct sc_cursor *c); /* frees it, and the job's output everywhere */
     /* What each operator of the query did, by its id. Until close. */
     const struct sc_op_figures *(*figures)(struct sc_cursor *c, uint32_t *ret_n);
+};
+
+/* A job whose rows stay with the executors (common/plan/dataset.h). */
+struct sc_retain_job {
+    const struct sc_query *query;
+    const struct sc_conf *conf;
+    const char *description;
+    const struct sc_cancel *cancel;
+    struct sc_retention retention;
+    /* To repeat only some tasks of an earlier job with the same plan: the shares of all, and which to run, at least one. */
+    const struct sc_task_share *shares;
+    const bool *wanted;
+    uint32_t n_shares;
+};
+
+struct sc_retained_shard {
+    struct sc_shard_id id;
+    uint32_t executor;
+    struct sc_task_share share;
+    struct sc_str manifest; /* .p NULL: the task was not run, and nothing else is set */
+};
+
+struct sc_retained {
+    uint32_t stage;
+    uint32_t n_shards;
+    struct sc_retained_shard *shards; /* in the order of their rows */
 };
 
 struct sc_runner {
@@ -30,6 +57,16 @@ struct sc_runner {
     struct sc_error *(*run_watched)(struct sc_runner *r, const struct sc_query *q, const struct sc_conf *conf,
                                     const char *description, const struct sc_cancel *cancel,
                                     const struct sc_job_watch *watch, struct sc_cursor **ret);
+    /* The next three are called only on the engine's own runner, the one that made `cache`.
+     * As `run`, but the rows stay until their stage is dropped. *ret lies in `a`. */
+    struct sc_error *(*retain)(struct sc_runner *r, const struct sc_retain_job *job, struct sc_arena *a, struct sc_retained *ret);
+    void (*drop)(struct sc_runner *r, uint32_t stage); /* takes effect before any later job starts */
+    /* ret[i]: the executor of shards[i] is gone. */
+    struct sc_error *(*find_lost)(struct sc_runner *r, const struct sc_retained_shard *shards, uint32_t n, bool *ret);
+    struct sc_cache *cache; /* of all sessions that use this runner; NULL: it retains nothing */
+    /* Where several threads share a session: calls `fn`, which may wait long but must not touch the session, while the others may
+     * use it. `fn` gets a copy of `conf`. Else NULL. */
+    struct sc_error *(*yield)(struct sc_runner *r, const struct sc_conf *conf, struct sc_error *(*fn)(const struct sc_conf *conf, void *arg), void *arg);
 };
 
 #endif

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "private.h"
+#include "roles/driver/cache/cache.h"
 #include "roles/driver/commit/directory.h"
 
 /* The system's zone by name, for spark.sql.session.timeZone without a value: all executors have to use the same one. */
@@ -77,41 +78,20 @@ struct sc_error *sc_run_use(struct sc_run *x, const struct sc_ast_statement *s) 
     return NULL;
 }
 
-/* Tables are listed for each statement and nothing is cached, so there is nothing to forget; but the name has to be right. */
+/* Tables are listed for each statement, so only cached rows have to be forgotten. */
 static struct sc_error *refresh(struct sc_run *x, const struct sc_ast_statement *s) {
-    const struct sc_logical *plan;
-    const struct sc_table *t;
     if (s->refresh.what == SC_O_PATH) { /* completes a commit that was interrupted there */
         struct sc_lock *lock = NULL;
         if (s->refresh.path.n)
             SC_TRY(sc_directory_lock_to_read(&x->txn.locker, s->refresh.path, SC_RECOVER_INSIDE, &lock));
         x->s->env.storage->unlock(x->s->env.storage->self, lock);
+        struct sc_str path = s->refresh.path;
+        SC_TRY(sc_run_absolute(x, &path));
+        sc_cache_refresh_path(x->s->env.runner->cache, path);
         return NULL;
     }
     if (s->refresh.what == SC_O_FUNCTION) return sc_run_refresh_function(x, &s->refresh.name);
-    SC_TRY(sc_run_find(x, &s->refresh.name, &t));
-    return t->is_view ? sc_run_analyze_whole(x, t, &plan) : NULL;
-}
-
-static struct sc_error *uncache(struct sc_run *x, const struct sc_ast_statement *s) {
-    const struct sc_table *t;
-    return !s->cache.name.n || s->cache.if_exists ? NULL : sc_run_find(x, &s->cache.name, &t);
-}
-
-/* Nothing is cached: files are read again, which answers the same. CACHE TABLE t AS SELECT … makes a view of the session,
- * in which now() and the seeds of rand() stay what they are. */
-static struct sc_error *cache(struct sc_run *x, const struct sc_ast_statement *s) {
-    const struct sc_table *t;
-    if (!s->cache.query) return sc_run_find(x, &s->cache.name, &t);
-    if (s->cache.name.n > 1) return sc_error_at(SC_ERR(CACHE_AS_QUALIFIED, {"quoted", SC_F(SC_STR_FMT, SC_STR_ARG(sc_ast_text(s, s->cache.name.at)))}), s->cache.name.at);
-    struct sc_ast_statement *view = SC_NEW(x->a, struct sc_ast_statement);
-    SC_TRY_ALLOC(view);
-    view->kind = SC_S_CREATE_VIEW;
-    view->text = s->text;
-    view->at = s->at;
-    view->create = (struct sc_ast_create){.name = s->cache.name, .temporary = true, .query = s->cache.query, .query_text = s->cache.query_text};
-    x->caches = true;
-    return sc_run_create(x, view);
+    return sc_run_refresh_table(x, &s->refresh.name);
 }
 
 static struct sc_error *answer(struct sc_run *x, const struct sc_ast_statement *s) {
@@ -120,14 +100,14 @@ static struct sc_error *answer(struct sc_run *x, const struct sc_ast_statement *
     case SC_S_QUERY: return sc_run_query(x, s->query);
     case SC_S_CREATE_VIEW:
     case SC_S_CREATE_TABLE:
-    case SC_S_CREATE_SCHEMA: return sc_run_create(x, s);
-    case SC_S_DROP: return s->drop.what == SC_O_VARIABLE ? sc_run_drop_variable(x, s) : s->drop.what == SC_O_FUNCTION ? sc_run_drop_function(x, s) : sc_run_drop(x, s);
+    case SC_S_CREATE_SCHEMA: return sc_run_uncaching(x, s, sc_run_create);
+    case SC_S_DROP: return s->drop.what == SC_O_VARIABLE ? sc_run_drop_variable(x, s) : s->drop.what == SC_O_FUNCTION ? sc_run_drop_function(x, s) : sc_run_uncaching(x, s, sc_run_drop);
     case SC_S_CREATE_FUNCTION: return sc_run_create_function(x, s);
     case SC_S_INSERT: return sc_run_insert(x, s);
     case SC_S_TRUNCATE: return sc_run_truncate(x, s);
     case SC_S_LOAD: return sc_run_load(x, &s->load);
     case SC_S_RESOURCES: return sc_run_resources(x, &s->resources);
-    case SC_S_ALTER: return sc_run_alter(x, s);
+    case SC_S_ALTER: return sc_run_uncaching(x, s, sc_run_alter);
     case SC_S_MODIFY: return sc_run_modify(x, s);
     case SC_S_SHOW: return sc_run_show(x, s);
     case SC_S_DESCRIBE: return sc_run_describe(x, s);
@@ -136,8 +116,8 @@ static struct sc_error *answer(struct sc_run *x, const struct sc_ast_statement *
     case SC_S_RESET: return sc_run_reset(x, s);
     case SC_S_USE: return sc_run_use(x, s);
     case SC_S_REFRESH: return refresh(x, s);
-    case SC_S_UNCACHE: return uncache(x, s);
-    case SC_S_CACHE: return cache(x, s);
+    case SC_S_UNCACHE: return sc_run_uncache(x, s);
+    case SC_S_CACHE: return sc_run_cache(x, s);
     case SC_S_ANALYZE: return sc_run_analyze_table(x, s);
     case SC_S_DECLARE: return sc_run_declare(x, s);
     case SC_S_ASSIGN: return sc_run_assign(x, s);

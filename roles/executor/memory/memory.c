@@ -167,9 +167,8 @@ static struct sc_error *page_write(struct sc_memory *m, struct sc_page *p) {
     return e;
 }
 
-/* Moves the oldest idle page to disk. Called with the lock; there is one. */
-static struct sc_error *evict(struct sc_memory *m) {
-    struct sc_page *p = m->lru_head;
+/* Moves a page of the LRU list to disk. Called with the lock. */
+static struct sc_error *evict(struct sc_memory *m, struct sc_page *p) {
     lru_remove(m, p);
     p->state = WRITING;
     m->writing++;
@@ -206,7 +205,7 @@ static void trim(struct sc_memory *m, size_t bytes) {
 static struct sc_error *make_room(struct sc_memory *m, size_t bytes, bool must) {
     while (bytes > m->limit || m->used > m->limit - bytes) {
         if (m->lru_head && (must || m->used - m->idle + bytes <= m->limit))
-            SC_TRY(evict(m));
+            SC_TRY(evict(m, m->lru_head));
         else if (m->writing && must)
             pthread_cond_wait(&m->changed, &m->lock);
         else
@@ -410,6 +409,14 @@ void sc_page_unpin(struct sc_page *p, bool written) {
         if (pool->spill.n) lru_push(m, p);
     }
     pthread_mutex_unlock(&m->lock);
+}
+
+struct sc_error *sc_page_evict(struct sc_page *p) {
+    struct sc_pool *pool = p->account->pool;
+    pthread_mutex_lock(&pool->m->lock);
+    struct sc_error *e = p->state == IDLE && pool->spill.n ? evict(pool->m, p) : NULL;
+    pthread_mutex_unlock(&pool->m->lock);
+    return e;
 }
 
 static struct sc_error *table_alloc(struct sc_account *a, size_t bytes, bool must, void **ret) {

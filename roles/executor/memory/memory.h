@@ -64,6 +64,8 @@ struct sc_error *sc_page_new(struct sc_account *a, size_t bytes, struct sc_page 
 void sc_page_free(struct sc_page *p); /* pinned or not; NULL is fine */
 struct sc_error *sc_page_pin(struct sc_page *p);
 void sc_page_unpin(struct sc_page *p, bool written); /* written: its content changed since it was pinned */
+/* Moves it to disk now, unless it is pinned or its pool cannot spill. After an error it is still in memory. */
+struct sc_error *sc_page_evict(struct sc_page *p);
 
 /* Zeroed memory for tables, never evicted. *ret = NULL when the limit has no room for it (no error: do with less). */
 struct sc_error *sc_mem_try_alloc(struct sc_account *a, size_t bytes, void **ret);

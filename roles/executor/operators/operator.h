@@ -24,6 +24,7 @@
 
 #include "roles/common/expr/eval/program.h"
 #include "roles/common/formats/format.h"
+#include "roles/common/plan/dataset.h"
 #include "roles/executor/memory/memory.h"
 #include "roles/executor/task/task.h"
 
@@ -120,6 +121,7 @@ struct sc_node {
     struct sc_account mem;             /* what its pages and tables count on */
     struct sc_key_filter *filters;     /* a scan's */
     const struct sc_row_filter *bound; /* a scan's or an aggregate's: of a TOPN that its rows go to, or NULL */
+    const uint32_t *partitions;        /* a source whose morsels are partitions with these numbers; else NULL */
     bool copies;                       /* a transform that keeps rows: it gets no more than SC_PUSH_BYTES of them at once, as sinks do */
     bool in_order;                     /* a sink whose pipelines begin one after another: order never falls within a thread */
     bool one_thread;                   /* a sink that wants rows in their order: one thread at a time fills it from a pipeline */
@@ -142,6 +144,7 @@ typedef struct sc_error *sc_node_new(struct sc_exec *x, const struct sc_plan *p,
                                      struct sc_node **ret);
 
 sc_node_new sc_scan_new, sc_values_new, sc_range_new, sc_read_new;    /* scan/ */
+sc_node_new sc_dataset_scan_new;                                      /* scan/ */
 sc_node_new sc_recurse_new;                                           /* scan/ */
 sc_node_new sc_expand_new, sc_filter_new, sc_project_new, sc_limit_new, sc_generate_new; /* filter/ */
 sc_node_new sc_hash_join_new, sc_loop_join_new;                       /* join/ */
@@ -169,9 +172,6 @@ struct sc_error *sc_output_new(struct sc_exec *x, struct sc_node **ret);
 
 /* Every morsel below the order returned has been pushed whole into the sink that w works for. */
 uint64_t sc_order_complete(struct sc_worker *w);
-
-/* Do the rows of p come in the order of a sort? */
-bool sc_plan_is_sorted(const struct sc_plan *p);
 
 /* used[c] = true for every column c that e reads. */
 void sc_use_columns(const struct sc_expr *e, bool *used);

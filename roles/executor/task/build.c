@@ -69,11 +69,6 @@ void sc_use_columns(const struct sc_expr *e, bool *used) {
     if (e) sc_expr_walk(e, use_column, used);
 }
 
-bool sc_plan_is_sorted(const struct sc_plan *p) {
-    while (p->op == SC_OP_FILTER || p->op == SC_OP_PROJECT || p->op == SC_OP_GENERATE || p->op == SC_OP_EXPAND || p->op == SC_OP_LIMIT) p = p->children[0];
-    return p->op == SC_OP_SORT || p->op == SC_OP_TOPN;
-}
-
 /* Not so for constants and broadcasts, which must give the same rows in every task. */
 static bool differs_by_task(const struct sc_plan *p) {
     bool differs = p->op == SC_OP_SCAN || (p->op == SC_OP_READ && !p->read.whole);

@@ -199,7 +199,11 @@ static struct sc_error *drain(struct chain *c, uint32_t i, uint64_t m, enum sc_f
 static struct sc_error *run_morsel(struct chain *c, uint64_t m, enum sc_flow *flow) {
     struct sc_pipe *p = c->pipe;
     c->w.order = (uint64_t)p->rank << 40 | m;
-    c->w.partition = c->partition = p->by_task ? c->run->x.spec->index : m;
+    if (p->source->partitions)
+        c->partition = p->source->partitions[m];
+    else
+        c->partition = p->by_task ? c->run->x.spec->index : m;
+    c->w.partition = c->partition;
     SC_TRY(p->source->source->morsel(c->source, m));
     while (*flow < SC_MORSEL_DONE) {
         struct sc_batch *b;
@@ -488,7 +492,7 @@ static struct sc_error *run_threads(struct run *r) {
 }
 
 static bool reads_blocks(const struct sc_plan *p) {
-    bool any = p->op == SC_OP_READ;
+    bool any = p->op == SC_OP_READ || sc_plan_is_dataset_scan(p);
     for (uint32_t i = 0; i < p->n_children && !any; i++) any = reads_blocks(p->children[i]);
     return any;
 }

@@ -11,6 +11,7 @@
 
 struct sc_memory;     /* memory/memory.h */
 struct sc_file_cache; /* formats/format.h */
+struct sc_shard_store; /* dataset/store.h */
 
 /* Where a task's rows go. put is called by `width` threads, each with its own number; batches are borrowed.
  * Row order is a contract: `order` never falls within a thread, no two threads use the same value, and reading all batches by
@@ -46,6 +47,7 @@ struct sc_task_spec {
     const struct sc_storage *storage;
     struct sc_file_cache *files;     /* NULL: files stay open for this task only */
     struct sc_block_source *blocks;  /* NULL when the plan has no READ */
+    struct sc_shard_store *shards;   /* for scans of datasets; may be NULL */
     struct sc_task_output *output;
     struct sc_memory *memory;
     const struct sc_cancel *cancel;

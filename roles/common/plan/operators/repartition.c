@@ -1,13 +1,13 @@
 /* Repartition: the rows of a task, sorted and cut into partitions. */
 #include "roles/common/plan/methods.h"
 
+#include "roles/common/plan/dataset.h"
 #include "roles/common/plan/explain.h"
 
 #define KEY_BYTES_MIN 6 /* serialized */
 
 const struct sc_plan *sc_plan_partitioning(const struct sc_plan *p) {
-    while (p->op == SC_OP_FILTER || p->op == SC_OP_PROJECT || p->op == SC_OP_GENERATE || p->op == SC_OP_EXPAND)
-        p = p->children[0];
+    p = sc_plan_morsel_source(p);
     return p->op == SC_OP_REPARTITION ? p : NULL;
 }
 

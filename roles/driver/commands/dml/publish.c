@@ -3,6 +3,7 @@
  * later one wins whole. */
 #include "base/map.h"
 #include "roles/common/storage/path.h"
+#include "roles/driver/cache/cache.h"
 #include "write.h"
 
 static bool is_in_catalog(const struct sc_table *t) {
@@ -355,5 +356,6 @@ struct sc_error *sc_run_write_commit(struct sc_run *x, const struct sc_output *o
     memcpy(p.change.evidence, c->evidence, sizeof c->evidence);
     SC_TRY(is_in_catalog(now) ? sc_txn_commit(&x->txn, &p.change) : decide(&p));
     x->txn.has_committed = true;
+    sc_cache_refresh_path(x->s->env.runner->cache, o->path);
     return c->applied ? NULL : sc_commit_apply(c);
 }

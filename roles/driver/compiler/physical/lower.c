@@ -144,7 +144,7 @@ static struct sc_col_stats stats_of(const struct sc_file_facts *f, const struct 
 /* Leaves out the files that no row of can pass the scan's filters: partitions above all. */
 static struct sc_error *drop_files(struct sc_planner *p, const struct sc_logical *n, struct sc_scan *s) {
     while (n->op != SC_L_RELATION && n->n_children == 1) n = n->children[0];
-    if (n->op != SC_L_RELATION) return NULL;
+    if (n->op != SC_L_RELATION || sc_str_eqc(s->format, SC_DATASET_FORMAT)) return NULL; /* a dataset's splits are its partitions */
     const struct sc_relation *r = n->relation.rel;
     struct sc_col_stats *stats = SC_NEW_N(p->o.a, struct sc_col_stats, SC_MAX(s->table.n, 1u));
     SC_TRY_ALLOC(stats);
@@ -173,6 +173,8 @@ static struct sc_error *mark_folders(struct sc_planner *p, const struct sc_relat
 
 static struct sc_error *scan(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *ret) {
     const struct sc_relation *r = n->relation.rel;
+    if (p->cluster && sc_str_eqc(r->format, SC_DATASET_FORMAT))
+        return sc_physical_broadcast_dataset(p, n, ret);
     SC_TRY(sc_physical_node(p, SC_OP_SCAN, n->out, n->n_out, NULL, 0, rows, ret));
     struct sc_scan *s = &ret->root->scan;
     *s = (struct sc_scan){.format = r->format, .options = r->options, .n_options = r->n_options, .columns = n->relation.columns, .name = r->name};
@@ -302,8 +304,7 @@ static struct sc_error *gather_sorted(struct sc_planner *p, const struct sc_logi
 
 static struct sc_error *sort(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f) {
     struct sc_sort_key *keys;
-    const struct sc_plan *partitioning = sc_plan_partitioning(f->root);
-    bool local = n->sort.local || (partitioning && partitioning->repartition.n == 1);
+    bool local = n->sort.local || sc_plan_partition_count(f->root) == 1;
     if (!local && !sc_frag_is_one(f)) SC_TRY(gather_sorted(p, n, f));
     SC_TRY(sort_keys(p, n, f, &keys));
     SC_TRY(over(p, SC_OP_SORT, f->rows, f));
@@ -332,7 +333,7 @@ static struct sc_error *limit(struct sc_planner *p, const struct sc_logical *n, 
     bool bounded = count <= UINT64_MAX - 1 - offset;
     if (n->children[0]->op == SC_L_SORT && bounded) {
         SC_TRY(sc_physical_lower(p, n->children[0]->children[0], f));
-        if (!n->children[0]->sort.local || !sc_plan_partitioning(f->root))
+        if (!n->children[0]->sort.local || !sc_plan_partition_count(f->root))
             return top(p, n->children[0], count, offset, rows, f);
         SC_TRY(sort(p, n->children[0], f));
     } else {

@@ -6,6 +6,7 @@
 #ifndef SC_PHYSICAL_H
 #define SC_PHYSICAL_H
 
+#include "roles/common/plan/dataset.h"
 #include "roles/driver/compiler/optimizer/stats.h"
 
 struct sc_planner {
@@ -13,6 +14,7 @@ struct sc_planner {
     const struct sc_compile_env *env;
     struct sc_topology topology;
     bool gang;        /* one executor */
+    struct sc_planner *cluster; /* inside a recursion on several executors: the planner of its stage; else NULL */
     uint32_t next_id; /* of plan nodes */
     SC_VEC(struct sc_stage) stages;
     SC_VEC(struct sc_plan *) grouped; /* aggregates of the one stage: an equal one need not run again */
@@ -55,6 +57,8 @@ struct sc_error *sc_physical_project(struct sc_planner *p, const struct sc_expr 
 /* join.c, aggregate.c, window.c */
 struct sc_error *sc_physical_join(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret);
 struct sc_error *sc_physical_recurse(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *ret); /* recurse.c */
+/* A dataset that is read inside a recursion on several executors. */
+struct sc_error *sc_physical_broadcast_dataset(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret);
 struct sc_error *sc_physical_round(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *ret);
 struct sc_error *sc_physical_window(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret);
 struct sc_error *sc_physical_aggregate(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret);

@@ -4,6 +4,7 @@
 static struct sc_error *part(struct sc_planner *p, const struct sc_logical *n, struct sc_plan **ret) {
     struct sc_planner own = *p; /* nothing is shared with the plan around it */
     struct sc_frag f;
+    own.cluster = p->gang ? p->cluster : p;
     own.gang = true;
     own.topology.executors = 1;
     memset(&own.stages, 0, sizeof own.stages);
@@ -26,6 +27,18 @@ struct sc_error *sc_physical_recurse(struct sc_planner *p, const struct sc_logic
     ret->root->recurse.rows = n->recurse.rows;
     ret->root->recurse.number = n->recurse.number;
     ret->spread = SC_SPREAD_ONE;
+    return NULL;
+}
+
+/* Its partitions lie on several executors, so a stage of its own brings them to the recursion's task. */
+struct sc_error *sc_physical_broadcast_dataset(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret) {
+    struct sc_planner *cluster = p->cluster;
+    cluster->o = p->o;
+    cluster->next_id = p->next_id;
+    SC_TRY(sc_physical_lower(cluster, n, ret));
+    SC_TRY(sc_exchange_broadcast(cluster, ret));
+    p->o = cluster->o;
+    p->next_id = cluster->next_id;
     return NULL;
 }
 

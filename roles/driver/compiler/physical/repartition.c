@@ -169,13 +169,27 @@ static struct sc_error *adaptively(struct sc_planner *p, const struct sc_logical
     return add_operator(p, n, (struct sc_repartition){.cut = SC_CUT_TASK, .n = parts}, f);
 }
 
+static struct sc_error *coalesce_dataset(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f) {
+    const struct sc_plan *source = sc_plan_morsel_source(f->root);
+    uint32_t had = sc_plan_is_dataset_scan(source) ? source->scan.n_splits : 0;
+    uint32_t count = had ? SC_MIN(had, n->repartition.n) : n->repartition.n;
+    if (had && count > 1)
+        return by_id(p, n, coalesced_id(p->o.a, had, count), count, f);
+    SC_TRY(count > 1 ? sc_exchange_even(p, f, sc_exchange_parts(p, f->bytes)) : sc_exchange_single(p, f));
+    return add_operator(p, n, (struct sc_repartition){.cut = SC_CUT_TASK, .n = count}, f);
+}
+
 static struct sc_error *coalesce(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f) {
     const struct sc_plan *before = sc_plan_partitioning(f->root);
     uint32_t count = n->repartition.n;
-    if (before && before->repartition.n <= count)
+    uint32_t had = sc_plan_partition_count(f->root);
+    if (had && had <= count)
         return NULL;
-    if (before && before->repartition.cut == SC_CUT_BY_ID)
-        return by_id(p, n, coalesced_id(p->o.a, before->repartition.n, count), count, f);
+    if (had && (!before || before->repartition.cut == SC_CUT_BY_ID))
+        return by_id(p, n, coalesced_id(p->o.a, had, count), count, f);
+    /* The scheduler cannot merge tasks that read a dataset, since they are tied to their executors. */
+    if (!sc_frag_is_one(f) && sc_plan_reads_dataset(f->root))
+        return coalesce_dataset(p, n, f);
     enum sc_cut cut = sc_frag_is_one(f) ? SC_CUT_MORSELS : SC_CUT_TASK;
     return add_operator(p, n, (struct sc_repartition){.cut = (uint8_t)cut, .n = count}, f);
 }
@@ -256,10 +270,10 @@ static struct sc_error *insert_keys(struct sc_arena *a, struct sc_repartition *r
 
 struct sc_error *sc_physical_sort_partitions(struct sc_arena *a, struct sc_plan **sort) {
     struct sc_plan *node = *sort, *input = node->children[0];
-    const struct sc_plan *partitioning = sc_plan_partitioning(input);
+    uint32_t partitions = sc_plan_partition_count(input);
     const struct sc_sort_key *keys = node->sort.keys;
     uint32_t n = node->sort.n_keys;
-    if (!partitioning)
+    if (!partitions)
         return NULL;
     struct sc_sort_key *moved = SC_NEW_N(a, struct sc_sort_key, n);
     SC_TRY_ALLOC(moved);
@@ -271,7 +285,7 @@ struct sc_error *sc_physical_sort_partitions(struct sc_arena *a, struct sc_plan 
     }
     struct sc_sort_key id = {.expr = current_partition(a)};
     SC_TRY_ALLOC(id.expr);
-    struct sc_repartition how = {.cut = SC_CUT_BY_ID, .n = partitioning->repartition.n, .keys = &id, .n_keys = 1};
+    struct sc_repartition how = {.cut = SC_CUT_BY_ID, .n = partitions, .keys = &id, .n_keys = 1};
     SC_TRY(insert_keys(a, &how, keys, n));
     node->op = SC_OP_REPARTITION;
     node->repartition = how;

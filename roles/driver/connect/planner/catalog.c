@@ -1,5 +1,6 @@
 /* spark.catalog. An operation runs while it is planned, and its relation is the rows that it returned. */
 #include "roles/driver/compiler/parser/clauses.h"
+#include "roles/driver/connect/commands/caching.h"
 #include "sources.h"
 #include "step.h"
 
@@ -252,6 +253,25 @@ static struct sc_error *drop(struct sc_planner *p, const Connect__Catalog *m, co
     return run(p, &s, &s.drop.name, name, ret);
 }
 
+static struct sc_error *cache_table(struct sc_planner *p, const Connect__CacheTable *m, const struct sc_ast_rel **ret) {
+    struct sc_storage_level level = {0};
+    struct sc_ast_name name;
+    SC_TRY(name_of(p, NULL, m->table_name, &name));
+    SC_TRY(sc_connect_level(p, m->storage_level, &level));
+    SC_TRY(sc_session_cache_table(p->session, &name, level, p->cancel));
+    *ret = sc_tree_rows(p, &(struct sc_plan_rows){0});
+    return NULL;
+}
+
+static struct sc_error *is_cached(struct sc_planner *p, const char *table, const struct sc_ast_rel **ret) {
+    struct sc_ast_name name;
+    bool cached;
+    SC_TRY(name_of(p, NULL, table, &name));
+    SC_TRY(sc_session_is_cached(p->session, &name, p->cancel, &cached));
+    *ret = one_value(p, sc_tree_bool(p, cached));
+    return NULL;
+}
+
 /* ---- the operations ---- */
 
 static struct sc_error *maintain(struct sc_planner *p, const Connect__Catalog *m, const struct sc_ast_rel **ret) {
@@ -266,6 +286,16 @@ static struct sc_error *maintain(struct sc_planner *p, const Connect__Catalog *m
     case OPERATION(REFRESH_BY_PATH):
         s = (struct sc_ast_statement){.kind = SC_S_REFRESH,
                                       .refresh = {.what = SC_O_PATH, .path = sc_str_c(m->refresh_by_path->path)}};
+        return run(p, &s, NULL, NULL, ret);
+    case OPERATION(CACHE_TABLE):
+        return cache_table(p, m->cache_table, ret);
+    case OPERATION(IS_CACHED):
+        return is_cached(p, m->is_cached->table_name, ret);
+    case OPERATION(UNCACHE_TABLE):
+        s = (struct sc_ast_statement){.kind = SC_S_UNCACHE, .cache.if_exists = false};
+        return run(p, &s, &s.cache.name, m->uncache_table->table_name, ret);
+    case OPERATION(CLEAR_CACHE):
+        s = (struct sc_ast_statement){.kind = SC_S_UNCACHE, .cache.name.n = 0};
         return run(p, &s, NULL, NULL, ret);
     case OPERATION(TRUNCATE_TABLE):
         s = (struct sc_ast_statement){.kind = SC_S_TRUNCATE, .truncate.n_partition = 0};

@@ -1,9 +1,12 @@
-/* createDataFrame(): Arrow streams from the client, in the plan or uploaded before it, as rows on the driver. */
+/* createDataFrame(): Arrow streams from the client, in the plan or uploaded before it, as literal rows or, when
+ * they are large, as a dataset. */
 #include "roles/common/arrow/ipc.h"
 #include "roles/common/expr/eval/program.h"
+#include "roles/driver/cache/dataset.h"
 #include "step.h"
 
 #define LOCAL_BYTES_MAX ((size_t)3 << 30)
+#define LITERAL_BYTES_MAX ((size_t)64 << 10) /* of Arrow data: a few thousand rows */
 
 /* The batches of several streams with the same schema, one after another. */
 struct batches {
@@ -110,12 +113,17 @@ static const struct sc_field *misplaced_null(const struct sc_type *t, const stru
     return NULL;
 }
 
+static struct sc_error *check_width(const struct sc_schema *declared, const struct sc_type *actual) {
+    if (declared->n == actual->n_fields)
+        return NULL;
+    return sc_plan_invalid(
+        SC_F("local data has %" PRIu32 " columns, but its schema has %" PRIu32, actual->n_fields, declared->n));
+}
+
 static struct sc_error *apply_schema(struct sc_planner *p, const struct sc_type *declared, struct sc_plan_rows *rows) {
     const struct sc_type actual = row_type(&rows->schema);
     const struct sc_schema schema = schema_of(declared);
-    if (schema.n != actual.n_fields)
-        return sc_plan_invalid(
-            SC_F("local data has %" PRIu32 " columns, but its schema has %" PRIu32, actual.n_fields, schema.n));
+    SC_TRY(check_width(&schema, &actual));
     if (!has_same_values(&actual, declared)) {
         const struct sc_ast_rel *converted;
         SC_TRY(cast_columns(p, sc_tree_rows(p, rows), &schema, &converted));
@@ -163,6 +171,93 @@ static struct sc_error *relation_of_batches(struct sc_planner *p, struct batches
     return NULL;
 }
 
+/* ---- batches to a dataset ---- */
+
+static bool forbids_nulls_inside(const struct sc_type *t) {
+    bool forbids = false;
+    for (uint32_t i = 0; i < t->n_fields && !forbids; i++)
+        forbids = !t->fields[i].nullable || forbids_nulls_inside(t->fields[i].type);
+    return forbids;
+}
+
+static struct sc_error *check_column(struct sc_arena *scratch, const struct sc_batch *b, const struct sc_vec *v,
+                                     const struct sc_field *f) {
+    bool looks_inside = forbids_nulls_inside(f->type);
+    for (uint32_t i = 0; (looks_inside || !f->nullable) && i < sc_batch_count(b); i++) {
+        struct sc_value value = {.null = sc_vec_is_null(v, sc_batch_row(b, i))};
+        sc_arena_reset(scratch);
+        if (looks_inside)
+            SC_TRY(sc_value_read(scratch, v, sc_batch_row(b, i), &value));
+        const struct sc_field *found = misplaced_null(&(struct sc_type){.n_fields = 1, .fields = f}, &value, 1);
+        if (found)
+            return SC_ERR(TO_SCHEMA_NULLABLE, {"name", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(found->name))});
+    }
+    return NULL;
+}
+
+static struct sc_error *add_batch(struct sc_local_rows *rows, const struct sc_schema *schema,
+                                  const struct sc_batch *b) {
+    struct sc_arena scratch = {0};
+    struct sc_error *e = NULL;
+    for (uint32_t c = 0; c < schema->n && !e; c++)
+        e = check_column(&scratch, b, &b->cols[c], &schema->fields[c]);
+    sc_arena_free(&scratch);
+    return e ? e : sc_local_rows_add(rows, b);
+}
+
+/* The batches are those of `result`, or else of `in`. */
+static struct sc_error *add_batches(struct sc_planner *p, struct batches *in, struct sc_result *result,
+                                    const struct sc_schema *schema, struct sc_local_rows *rows) {
+    for (;;) {
+        const struct sc_batch *b;
+        SC_TRY(result ? sc_result_next(result, &b) : next_batch(p, in, &b));
+        if (!b)
+            return NULL;
+        SC_TRY(add_batch(rows, schema, b));
+    }
+}
+
+static struct sc_error *make_dataset(struct sc_planner *p, struct batches *in, struct sc_result *result,
+                                     const struct sc_schema *schema, const struct sc_ast_rel **ret) {
+    struct sc_local_rows *rows;
+    struct sc_dataset *d = NULL;
+    SC_TRY(sc_local_rows_new(p->session, schema, &rows));
+    struct sc_error *e = add_batches(p, in, result, schema, rows);
+    if (!e)
+        e = sc_local_rows_end(rows, &d);
+    sc_local_rows_free(rows);
+    SC_TRY(e);
+    SC_TRY(sc_plan_hold(p, d));
+    *ret = sc_tree_rel(p, (struct sc_ast_rel){.kind = SC_R_RELATION, .relation = &d->leaf});
+    return NULL;
+}
+
+/* As relation_of_batches. */
+static struct sc_error *dataset_of_batches(struct sc_planner *p, struct batches *in, const struct sc_type *declared,
+                                           const struct sc_ast_rel **ret) {
+    const struct sc_type actual = row_type(&in->schema);
+    const struct sc_schema schema = declared ? schema_of(declared) : in->schema;
+    struct sc_plan_input converted;
+    struct sc_result *result;
+    SC_TRY(check_width(&schema, &actual));
+    if (!declared || has_same_values(&actual, declared))
+        return make_dataset(p, in, NULL, &schema, ret);
+    SC_TRY(make_dataset(p, in, NULL, &in->schema, ret));
+    SC_TRY(cast_columns(p, *ret, &schema, ret));
+    SC_TRY(sc_plan_analyze(p, *ret, &converted));
+    SC_TRY(sc_session_collect(p->session, converted.df, p->cancel, &result));
+    struct sc_error *e = make_dataset(p, NULL, result, &schema, ret);
+    sc_result_free(result);
+    return e;
+}
+
+static bool is_large(const struct sc_str *streams, size_t n) {
+    size_t bytes = 0;
+    for (size_t i = 0; i < n; i++)
+        bytes += streams[i].n;
+    return bytes > LITERAL_BYTES_MAX;
+}
+
 /* A type other than a struct is that of the one column "value". */
 static struct sc_error *parse_declared(struct sc_planner *p, struct sc_str text, const struct sc_type **ret) {
     SC_TRY(sc_plan_type_text(p, text, ret));
@@ -192,7 +287,7 @@ static struct sc_error *plan_streams(struct sc_planner *p, const struct sc_str *
     struct batches in = {.streams = streams, .n_streams = n};
     struct sc_error *e = open_stream(p, &in);
     if (!e)
-        e = relation_of_batches(p, &in, declared, ret);
+        e = (is_large(streams, n) ? dataset_of_batches : relation_of_batches)(p, &in, declared, ret);
     sc_ipc_reader_free(in.reader);
     return e;
 }

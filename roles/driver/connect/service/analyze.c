@@ -1,5 +1,6 @@
 /* AnalyzePlan: questions about a DataFrame that do not run it. */
-#include "roles/driver/compiler/fingerprint.h"
+#include "roles/driver/cache/fingerprint.h"
+#include "roles/driver/connect/commands/caching.h"
 #include "service.h"
 
 #define ANALYZE(name) CONNECT__ANALYZE_PLAN_REQUEST__ANALYZE_##name
@@ -77,7 +78,7 @@ static struct sc_error *input_files(struct sc_request *r, const Connect__Plan *p
 static struct sc_error *fingerprint_of(struct sc_request *r, const Connect__Plan *plan, struct sc_fingerprint *ret) {
     struct sc_dataframe *df;
     SC_TRY(dataframe_of(r, plan, &df));
-    return sc_logical_fingerprint(&r->mem, df->plan, ret);
+    return sc_fingerprint(df->plan, NULL, NULL, ret);
 }
 
 static struct sc_error *same_semantics(struct sc_request *r, const Connect__AnalyzePlanRequest__SameSemantics *m,
@@ -96,7 +97,7 @@ static struct sc_error *semantic_hash(struct sc_request *r, const Connect__Plan 
     SC_TRY(fingerprint_of(r, plan, &fingerprint));
     SC_TRY_ALLOC(ANSWER(r, out, SEMANTIC_HASH, semantic_hash));
     out->semantic_hash->has_result = true;
-    out->semantic_hash->result = (int32_t)fingerprint.words[0];
+    out->semantic_hash->result = (int32_t)fingerprint.plan.low;
     return NULL;
 }
 
@@ -129,6 +130,22 @@ static struct sc_error *json_to_ddl(struct sc_request *r, const char *json, resp
     return sc_describe_ddl(&r->mem, type, &out->json_to_ddl->ddl_string);
 }
 
+static struct sc_error *persist(struct sc_request *r, const Connect__AnalyzePlanRequest__Persist *m, response *out) {
+    SC_TRY_ALLOC(ANSWER(r, out, PERSIST, persist));
+    return sc_connect_persist(&r->planner, m->relation, m->storage_level);
+}
+
+static struct sc_error *unpersist(struct sc_request *r, const Connect__Relation *relation, response *out) {
+    SC_TRY_ALLOC(ANSWER(r, out, UNPERSIST, unpersist));
+    return sc_connect_unpersist(&r->planner, relation);
+}
+
+static struct sc_error *storage_level(struct sc_request *r, const Connect__Relation *relation, response *out) {
+    SC_TRY_ALLOC(ANSWER(r, out, GET_STORAGE_LEVEL, get_storage_level));
+    SC_TRY_ALLOC(out->get_storage_level->storage_level = sc_wire_new(&r->mem, &connect__storage_level__descriptor));
+    return sc_connect_storage_level(&r->planner, relation, out->get_storage_level->storage_level);
+}
+
 static struct sc_error *dispatch(struct sc_request *r, const Connect__AnalyzePlanRequest *m, response *out) {
     const char *name = sc_wire_case_name(&m->base, m->analyze_case);
     switch (m->analyze_case) {
@@ -150,6 +167,12 @@ static struct sc_error *dispatch(struct sc_request *r, const Connect__AnalyzePla
         return json_to_ddl(r, m->json_to_ddl->json_string, out);
     case ANALYZE(IS_STREAMING):
         return is_streaming(r, m->is_streaming->plan, out);
+    case ANALYZE(PERSIST):
+        return persist(r, m->persist, out);
+    case ANALYZE(UNPERSIST):
+        return unpersist(r, m->unpersist->relation, out);
+    case ANALYZE(GET_STORAGE_LEVEL):
+        return storage_level(r, m->get_storage_level->relation, out);
     case ANALYZE(SPARK_VERSION):
         return spark_version(r, out);
     case ANALYZE(DDL_PARSE):

@@ -1,4 +1,5 @@
 /* ExecutePlan: a relation, or one of the commands. */
+#include "roles/driver/connect/commands/caching.h"
 #include "roles/driver/connect/commands/commands.h"
 #include "service.h"
 
@@ -86,6 +87,21 @@ static struct sc_error *get_resources(struct sc_request *r) {
     return send_unlocked(r, &response);
 }
 
+static struct sc_error *checkpoint(struct sc_request *r, const Connect__CheckpointCommand *m) {
+    Connect__ExecutePlanResponse response = CONNECT__EXECUTE_PLAN_RESPONSE__INIT;
+    Connect__CheckpointCommandResult result = CONNECT__CHECKPOINT_COMMAND_RESULT__INIT;
+    Connect__CachedRemoteRelation relation = CONNECT__CACHED_REMOTE_RELATION__INIT;
+    pthread_mutex_lock(&r->server->mutex);
+    struct sc_uuid id = sc_connect_new_uuid(r->server);
+    pthread_mutex_unlock(&r->server->mutex);
+    SC_TRY(sc_connect_checkpoint(&r->planner, m, sc_str_c(id.text)));
+    relation.relation_id = id.text;
+    result.relation = &relation;
+    response.response_type_case = RESPONSE(CHECKPOINT_COMMAND_RESULT);
+    response.checkpoint_command_result = &result;
+    return send_unlocked(r, &response);
+}
+
 /* The ID may be a comma-separated list, so that our Python hook releases many DataFrames in one call. */
 static struct sc_error *remove_relations(struct sc_request *r, const Connect__RemoveCachedRemoteRelationCommand *m) {
     if (!m->relation || !m->relation->relation_id)
@@ -142,6 +158,8 @@ static struct sc_error *command(struct sc_request *r, const Connect__Command *m,
         return changed(r, sc_connect_write_v2(&r->planner, m->write_operation_v2, ret_observed));
     case COMMAND(CREATE_DATAFRAME_VIEW):
         return changed(r, sc_connect_create_view(&r->planner, m->create_dataframe_view));
+    case COMMAND(CHECKPOINT_COMMAND):
+        return checkpoint(r, m->checkpoint_command);
     case COMMAND(REMOVE_CACHED_REMOTE_RELATION_COMMAND):
         return remove_relations(r, m->remove_cached_remote_relation_command);
     case COMMAND(GET_RESOURCES_COMMAND):

@@ -117,6 +117,13 @@ static struct sc_error *unlocked_run(struct sc_runner *runner, const struct sc_q
     return pause_end(&pause, engine->run(engine, q, &pause.conf, description, cancel, ret));
 }
 
+static struct sc_error *yield(struct sc_runner *runner, const struct sc_conf *conf,
+                              struct sc_error *(*fn)(const struct sc_conf *conf, void *arg), void *arg) {
+    struct pause pause;
+    SC_TRY(pause_begin(SC_CONTAINER_OF(runner, struct sc_connect_session, runner), conf, &pause));
+    return pause_end(&pause, fn(&pause.conf, arg));
+}
+
 /* ---- creating and freeing, without the mutex ---- */
 
 static void session_free(struct sc_connect_session *s) {
@@ -138,7 +145,8 @@ static struct sc_error *session_new(struct sc_connect *c, const struct sc_uuid *
     s->server = c;
     s->id = *id;
     s->user = strdup(user);
-    s->runner = (struct sc_runner){.topology = unlocked_topology, .run = unlocked_run};
+    s->runner = (struct sc_runner){.topology = unlocked_topology, .run = unlocked_run, .yield = yield};
+    s->runner.cache = c->options.env.runner->cache;
     sc_connect_cond_init(&s->unlocked);
     pthread_mutex_lock(&c->mutex);
     s->server_side_id = sc_connect_new_uuid(c);

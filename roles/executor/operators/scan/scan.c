@@ -103,7 +103,8 @@ struct sc_error *sc_scan_env(struct sc_exec *x, struct sc_reader_env *ret) {
 
 struct sc_error *sc_scan_new(struct sc_exec *x, const struct sc_plan *p, const bool *used, bool *const *child_used,
                              struct sc_node **ret) {
-    (void)child_used;
+    if (sc_plan_is_dataset_scan(p))
+        return sc_dataset_scan_new(x, p, used, child_used, ret);
     struct scan *n = SC_NEW(&x->arena, struct scan);
     SC_TRY_ALLOC(n);
     bool *leave = SC_NEW_N(&x->arena, bool, p->out.n);

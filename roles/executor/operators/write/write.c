@@ -161,7 +161,7 @@ static struct sc_error *push(void *state, const struct sc_batch *in, enum sc_flo
 static struct sc_error *morsel_end(void *state, enum sc_flow *flow) {
     (void)flow;
     const struct sc_plan *input = ((struct write_state *)state)->op->node.plan->children[0];
-    return sc_plan_is_sorted(input) || sc_plan_partitioning(input) ? file_finish(state) : NULL;
+    return sc_plan_is_sorted(input) || sc_plan_partition_count(input) ? file_finish(state) : NULL;
 }
 
 static void close(void *state) {

@@ -1,0 +1,92 @@
+/* Jobs whose rows stay with the executors: the runner's `retain`, `drop` and `find_lost`. */
+#include "private.h"
+
+static struct sc_error *copy_shards(const struct sc_job_result *result, struct sc_arena *a, struct sc_retained *ret) {
+    ret->n_shards = result->n_parts;
+    SC_TRY_ALLOC(ret->shards = SC_NEW_N(a, struct sc_retained_shard, result->n_parts));
+    for (uint32_t i = 0; i < result->n_parts; i++) {
+        const struct sc_job_part *part = &result->parts[i];
+        struct sc_retained_shard *shard = &ret->shards[i];
+        if (!part->n_blocks)
+            continue;
+        shard->id = (struct sc_shard_id){result->stage, result->stage_attempt, part->map, part->attempt};
+        shard->executor = part->executor;
+        shard->share = part->share;
+        shard->manifest = sc_arena_str(a, part->blocks[0]);
+        SC_TRY_ALLOC(shard->manifest.p);
+    }
+    return NULL;
+}
+
+struct sc_error *sc_app_retain(struct sc_runner *r, const struct sc_retain_job *job, struct sc_arena *a,
+                               struct sc_retained *ret) {
+    struct sc_app *app = SC_CONTAINER_OF(r, struct sc_app, runner);
+    struct wait *w = calloc(1, sizeof *w);
+    SC_TRY_ALLOC(w);
+    *w = (struct wait){.query = job->query, .conf = job->conf, .description = job->description, .retain = job};
+    struct sc_error *e = sc_app_submit(app, w, job->cancel);
+    bool has_finished = !e;
+    if (has_finished) {
+        ret->stage = w->result->stage;
+        e = copy_shards(w->result, a, ret);
+    }
+    sc_app_forget(app, w);
+    if (e && has_finished)
+        sc_app_drop(r, ret->stage);
+    return e;
+}
+
+struct drop {
+    struct sc_app *app;
+    uint32_t stage;
+};
+
+static void drop_on_loop(void *arg) {
+    struct drop *d = arg;
+    sc_sched_drop_shards(sc_core_sched(d->app->core), d->stage);
+    sc_app_flush(d->app);
+    free(d);
+}
+
+void sc_app_drop(struct sc_runner *r, uint32_t stage) {
+    struct drop *d = malloc(sizeof *d);
+    if (!d)
+        return; /* they go when the application ends */
+    *d = (struct drop){SC_CONTAINER_OF(r, struct sc_app, runner), stage};
+    if (!sc_loop_post(d->app->loop, drop_on_loop, d))
+        free(d);
+}
+
+struct survey {
+    struct sc_app *app;
+    const struct sc_retained_shard *shards;
+    uint32_t n;
+    bool *lost;
+    bool done;
+};
+
+static void survey_on_loop(void *arg) {
+    struct survey *s = arg;
+    struct sc_app *app = s->app;
+    for (uint32_t i = 0; i < s->n; i++)
+        s->lost[i] = !sc_sched_holds_shards(sc_core_sched(app->core), s->shards[i].executor);
+    pthread_mutex_lock(&app->lock);
+    s->done = true;
+    pthread_cond_broadcast(&app->changed);
+    pthread_mutex_unlock(&app->lock);
+}
+
+struct sc_error *sc_app_find_lost(struct sc_runner *r, const struct sc_retained_shard *shards, uint32_t n, bool *ret) {
+    struct survey s = {SC_CONTAINER_OF(r, struct sc_app, runner), shards, n, ret};
+    if (!s.app->o.master) {
+        memset(ret, 0, n * sizeof *ret);
+        return NULL;
+    }
+    if (!sc_loop_post(s.app->loop, survey_on_loop, &s))
+        return sc_error_no_memory();
+    pthread_mutex_lock(&s.app->lock);
+    while (!s.done) /* the loop's thread never blocks */
+        sc_app_wait_a_little(s.app);
+    pthread_mutex_unlock(&s.app->lock);
+    return NULL;
+}

@@ -1,0 +1,74 @@
+/* Checkpoints: a DataFrame whose whole plan is a dataset, which forgets its source once it is filled. */
+#include <errno.h>
+#include <sys/random.h>
+
+#include "private.h"
+
+static struct sc_error *make_directory(struct sc_run *x, struct sc_dataset *d) {
+    const char *configured = sc_conf_get(&x->s->conf, "spark.checkpoint.dir");
+    const struct sc_storage *storage = x->s->env.storage;
+    uint64_t unique;
+    if (!configured || !*configured)
+        return SC_ERR(NO_CHECKPOINT_DIR);
+    struct sc_str parent = sc_str_c(configured);
+    SC_TRY(sc_run_absolute(x, &parent));
+    if (getrandom(&unique, sizeof unique, 0) != sizeof unique)
+        return SC_ERR(IO, {"action", "read"}, {"path", "the system's random number generator"},
+                      {"reason", strerror(errno)});
+    const char *directory = sc_arena_printf(&d->shared.mem, SC_STR_FMT "/%016" PRIx64 "-" SC_STR_FMT,
+                                            SC_STR_ARG(parent), unique, SC_STR_ARG(d->leaf.name));
+    SC_TRY_ALLOC(directory);
+    SC_TRY(storage->make_dir(storage->self, sc_str_c(directory)));
+    d->storage = storage;
+    d->retention = (struct sc_retention){SC_RETAIN_FILES, directory};
+    return NULL;
+}
+
+/* Makes `to` a DataFrame over a new dataset. */
+static struct sc_error *checkpoint(struct sc_run *x, struct sc_dataframe *df, const struct sc_checkpoint *how,
+                                   struct sc_dataframe *to) {
+    struct sc_ast_rel *tree = SC_NEW(&to->shared.mem, struct sc_ast_rel);
+    const struct sc_relation *filled;
+    struct sc_cache *c;
+    struct sc_dataset *d;
+    SC_TRY_ALLOC(tree);
+    SC_TRY(sc_cache_of(x->s, &c));
+    SC_TRY(sc_dataset_new(c, SC_STR(""), &df->schema, &d));
+    SC_TRY(sc_hold_add(&to->hold, d));
+    atomic_store(&c->has_leaves, true);
+    d->lineage = SC_LINEAGE_DATAFRAME;
+    d->source = sc_shared_ref(df);
+    if (how->is_local)
+        d->retention.level = sc_retention_of(how->level, x->s->env.warner);
+    else
+        SC_TRY(make_directory(x, d));
+    *tree = (struct sc_ast_rel){.kind = SC_R_RELATION, .depth = 1, .relation = &d->leaf};
+    to->tree = tree;
+    return how->is_eager ? sc_dataset_read(x, d, NULL, SC_READ_FILL, &filled) : NULL;
+}
+
+static struct sc_error *run(struct sc_session *s, struct sc_dataframe *df, const struct sc_checkpoint *how,
+                            const struct sc_cancel *cancel, struct sc_dataframe *to) {
+    struct sc_result *r = sc_result_new(s, cancel);
+    struct sc_run x;
+    SC_TRY_ALLOC(r);
+    struct sc_error *e = sc_run_begin(s, r, &r->mem, SC_STR(""), &x);
+    if (!e) {
+        e = checkpoint(&x, df, how, to);
+        sc_txn_unlock(&x.txn);
+    }
+    sc_result_free(r);
+    return e ? e : sc_session_analyze(s, to, SC_STR(""), NULL, cancel);
+}
+
+struct sc_error *sc_session_checkpoint(struct sc_session *s, struct sc_dataframe *df, const struct sc_checkpoint *how,
+                                       const struct sc_cancel *cancel, struct sc_dataframe **ret) {
+    struct sc_dataframe *to;
+    SC_TRY(sc_dataframe_new(&to));
+    struct sc_error *e = run(s, df, how, cancel, to);
+    if (e)
+        sc_shared_unref(to);
+    else
+        *ret = to;
+    return e;
+}

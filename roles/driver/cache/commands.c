@@ -1,0 +1,318 @@
+/* What users ask of the cache, and what other commands do to it. As in Spark, uncaching or dropping a table or a
+ * persistent view also uncaches the plans that contain it; a temporary view or a DataFrame goes alone. */
+#include "private.h"
+#include "roles/driver/compiler/analyzer/analyzer.h"
+
+/* With its hidden columns, as the plans that are built on it contain it. */
+static const struct sc_logical *plan_of(const struct sc_resolved *r) {
+    return r->source.plan;
+}
+
+static struct sc_error *remove_plan(struct sc_session *s, const struct sc_logical *plan, enum sc_cache_scope scope) {
+    struct sc_cache *c = s->env.runner->cache;
+    struct sc_fingerprint f;
+    if (sc_cache_is_empty(c))
+        return NULL;
+    SC_TRY(sc_fingerprint(plan, NULL, NULL, &f));
+    sc_cache_remove(c, f.plan, scope);
+    return NULL;
+}
+
+static struct sc_error *level_of(struct sc_session *s, const struct sc_logical *plan, struct sc_storage_level *ret) {
+    struct sc_cache *c = s->env.runner->cache;
+    struct sc_fingerprint f;
+    *ret = (struct sc_storage_level){.replication = 1};
+    if (sc_cache_is_empty(c))
+        return NULL;
+    SC_TRY(sc_fingerprint(plan, NULL, NULL, &f));
+    struct sc_cache_entry *entry = sc_cache_find(c, f.plan);
+    if (entry)
+        *ret = entry->level;
+    sc_shared_unref(entry);
+    return NULL;
+}
+
+/* ---- DataFrames ---- */
+
+struct sc_error *sc_session_persist(struct sc_session *s, const struct sc_dataframe *df,
+                                    struct sc_storage_level level) {
+    return sc_cache_add(s, plan_of(df->resolved), SC_STR(""), level);
+}
+
+struct sc_error *sc_session_unpersist(struct sc_session *s, const struct sc_dataframe *df) {
+    return remove_plan(s, plan_of(df->resolved), SC_CACHE_PLAN_ONLY);
+}
+
+struct sc_error *sc_session_storage_level(struct sc_session *s, const struct sc_dataframe *df,
+                                          struct sc_storage_level *ret) {
+    return level_of(s, plan_of(df->resolved), ret);
+}
+
+/* ---- tables and views ---- */
+
+static enum sc_cache_scope scope_of(const struct sc_table *t) {
+    return t->temporary ? SC_CACHE_PLAN_ONLY : SC_CACHE_WITH_DEPENDENTS;
+}
+
+static struct sc_error *table_plan(struct sc_run *x, const struct sc_table *t, const struct sc_logical **ret) {
+    if (!t->resolved)
+        return sc_run_analyze_whole(x, t, ret);
+    *ret = plan_of(t->resolved);
+    return NULL;
+}
+
+static struct sc_error *cache_table(struct sc_run *x, const struct sc_ast_name *name, struct sc_storage_level level,
+                                    bool is_lazy) {
+    const struct sc_table *t;
+    const struct sc_logical *plan;
+    SC_TRY(sc_run_find(x, name, &t));
+    SC_TRY(table_plan(x, t, &plan));
+    const char *text = sc_table_name(x->a, t);
+    SC_TRY_ALLOC(text);
+    SC_TRY(sc_cache_add(x->s, plan, sc_str_c(text), level));
+    if (is_lazy)
+        return NULL;
+    if (t->resolved) /* with the files that its tables have now */
+        SC_TRY(sc_run_analyze_whole(x, t, &plan));
+    return sc_datasets_bind(x, plan, SC_READ_FILL, &plan);
+}
+
+/* CACHE TABLE t AS SELECT … makes a view of the session, in which now() and the seeds of rand() stay what they are. */
+static struct sc_error *create_view(struct sc_run *x, const struct sc_ast_statement *s) {
+    const struct sc_ast_name *name = &s->cache.name;
+    if (name->n > 1)
+        return sc_error_at(SC_ERR(CACHE_AS_QUALIFIED, {"quoted", SC_F(SC_STR_FMT, SC_STR_ARG(sc_ast_text(s, name->at)))}),
+                           name->at);
+    struct sc_ast_statement *view = SC_NEW(x->a, struct sc_ast_statement);
+    SC_TRY_ALLOC(view);
+    view->kind = SC_S_CREATE_VIEW;
+    view->text = s->text;
+    view->at = s->at;
+    view->create = (struct sc_ast_create){
+        .name = *name,
+        .temporary = true,
+        .query = s->cache.query,
+        .query_text = s->cache.query_text,
+    };
+    x->caches = true;
+    SC_TRY(sc_run_create(x, view));
+    x->facts.n = 0; /* its name may have meant a table until now */
+    return NULL;
+}
+
+struct sc_error *sc_run_cache(struct sc_run *x, const struct sc_ast_statement *s) {
+    struct sc_str level_name = {0};
+    struct sc_storage_level level;
+    for (uint32_t i = 0; i < s->cache.n_options; i++) {
+        const struct sc_option *o = &s->cache.options[i];
+        if (sc_str_ieqc(o->key, "storageLevel"))
+            level_name = o->value;
+        else
+            sc_warn(x->s->env.warner, "CACHE TABLE ignores the option " SC_STR_FMT ": it has only storageLevel.",
+                    SC_STR_ARG(o->key));
+    }
+    SC_TRY(sc_storage_level_parse(&x->s->conf, level_name, &level));
+    if (s->cache.query)
+        SC_TRY(create_view(x, s));
+    return cache_table(x, &s->cache.name, level, s->cache.lazy);
+}
+
+struct sc_error *sc_run_uncache(struct sc_run *x, const struct sc_ast_statement *s) {
+    struct sc_cache *c = x->s->env.runner->cache;
+    const struct sc_table *t;
+    const struct sc_logical *plan;
+    if (!s->cache.name.n) {
+        if (c)
+            sc_cache_clear(c);
+        return NULL;
+    }
+    struct sc_error *e = sc_run_find(x, &s->cache.name, &t);
+    if (e && s->cache.if_exists && (e->cls == SC_E_TABLE_NOT_FOUND || e->cls == SC_E_SCHEMA_NOT_FOUND)) {
+        sc_error_free(e);
+        return NULL;
+    }
+    if (e || sc_cache_is_empty(c))
+        return e;
+    SC_TRY(table_plan(x, t, &plan));
+    return remove_plan(x->s, plan, scope_of(t));
+}
+
+struct sc_error *sc_run_refresh_table(struct sc_run *x, const struct sc_ast_name *name) {
+    struct sc_cache *c = x->s->env.runner->cache;
+    const struct sc_table *t;
+    const struct sc_logical *plan;
+    struct sc_fingerprint f;
+    SC_TRY(sc_run_find(x, name, &t));
+    if (!t->is_view) {
+        sc_cache_refresh_path(c, t->path);
+        return NULL;
+    }
+    SC_TRY(table_plan(x, t, &plan));
+    if (sc_cache_is_empty(c))
+        return NULL;
+    SC_TRY(sc_fingerprint(plan, NULL, NULL, &f));
+    sc_cache_refresh(c, f.plan);
+    return NULL;
+}
+
+static struct sc_error *uncache_view(struct sc_run *x, const struct sc_table *view,
+                                     const struct sc_dataframe *successor) {
+    const struct sc_logical *plan;
+    struct sc_fingerprint old;
+    struct sc_fingerprint new;
+    SC_TRY(table_plan(x, view, &plan));
+    SC_TRY(sc_fingerprint(plan, NULL, NULL, &old));
+    if (successor)
+        SC_TRY(sc_fingerprint(plan_of(successor->resolved), NULL, NULL, &new));
+    if (!successor || !sc_digest_eq(old.plan, new.plan))
+        sc_cache_remove(x->s->env.runner->cache, old.plan, SC_CACHE_PLAN_ONLY);
+    return NULL;
+}
+
+struct request { /* about a table, outside a statement */
+    enum { ADD, ASK, REMOVE_VIEW } kind;
+    const struct sc_ast_name *name;
+    struct sc_storage_level level; /* to cache it at, or the answer */
+    const struct sc_table *view;
+    const struct sc_dataframe *successor;
+};
+
+static struct sc_error *answer(struct sc_run *x, struct request *request) {
+    const struct sc_table *t;
+    const struct sc_logical *plan;
+    if (request->kind == REMOVE_VIEW)
+        return uncache_view(x, request->view, request->successor);
+    if (request->kind == ADD)
+        return cache_table(x, request->name, request->level, true);
+    SC_TRY(sc_run_find(x, request->name, &t));
+    SC_TRY(table_plan(x, t, &plan));
+    return level_of(x->s, plan, &request->level);
+}
+
+static struct sc_error *run_request(struct sc_session *s, const struct sc_cancel *cancel, struct request *request) {
+    struct sc_result *r = sc_result_new(s, cancel);
+    struct sc_run x;
+    SC_TRY_ALLOC(r);
+    struct sc_error *e = sc_run_begin(s, r, &r->mem, SC_STR(""), &x);
+    if (!e) {
+        e = answer(&x, request);
+        sc_txn_unlock(&x.txn);
+    }
+    sc_result_free(r);
+    return e;
+}
+
+struct sc_error *sc_session_cache_table(struct sc_session *s, const struct sc_ast_name *name,
+                                        struct sc_storage_level level, const struct sc_cancel *cancel) {
+    return run_request(s, cancel, &(struct request){.kind = ADD, .name = name, .level = level});
+}
+
+struct sc_error *sc_session_is_cached(struct sc_session *s, const struct sc_ast_name *name,
+                                      const struct sc_cancel *cancel, bool *ret) {
+    struct request request = {.kind = ASK, .name = name};
+    SC_TRY(run_request(s, cancel, &request));
+    *ret = request.level.use_disk || request.level.use_memory;
+    return NULL;
+}
+
+/* A view that no longer resolves can be dropped all the same. */
+void sc_session_uncache_view(struct sc_session *s, const struct sc_table *view, const struct sc_dataframe *successor) {
+    struct request request = {.kind = REMOVE_VIEW, .view = view, .successor = successor};
+    if (view && !sc_cache_is_empty(s->env.runner->cache))
+        sc_error_free(run_request(s, NULL, &request));
+}
+
+/* ---- other commands ---- */
+
+struct target { /* a table or view as it was before the command */
+    const struct sc_table *table;
+    struct sc_digest plan;
+};
+
+struct targets {
+    SC_VEC(struct target) all;
+};
+
+static struct sc_error *add_target(struct sc_run *x, const struct sc_table *t, struct targets *to) {
+    const struct sc_logical *plan;
+    struct sc_fingerprint f;
+    SC_TRY(table_plan(x, t, &plan));
+    SC_TRY(sc_fingerprint(plan, NULL, NULL, &f));
+    SC_TRY_ALLOC(sc_vec_push(x->a, &to->all, ((struct target){t, f.plan})));
+    return NULL;
+}
+
+static struct sc_error *add_schema(struct sc_run *x, const struct sc_ast_name *name, struct targets *to) {
+    const struct sc_table **tables;
+    struct sc_str schema;
+    uint32_t n;
+    SC_TRY(sc_run_schema(x, name, &schema));
+    SC_TRY(sc_catalog_tables(x->s->env.catalog, x->a, &x->r->hold, schema, &tables, &n));
+    for (uint32_t i = 0; i < n && (to->all.v || !to->all.n); i++)
+        sc_error_free(add_target(x, tables[i], to));
+    return NULL;
+}
+
+static struct sc_error *find_targets(struct sc_run *x, const struct sc_ast_statement *s, struct targets *to) {
+    const struct sc_table *t;
+    if (s->kind == SC_S_DROP && s->drop.what == SC_O_SCHEMA)
+        return add_schema(x, &s->drop.name, to);
+    if (s->kind == SC_S_ALTER && s->alter.what == SC_O_SCHEMA)
+        return NULL;
+    if (s->kind == SC_S_DROP || s->kind == SC_S_ALTER) {
+        SC_TRY(sc_run_find(x, s->kind == SC_S_DROP ? &s->drop.name : &s->alter.name, &t));
+        return add_target(x, t, to);
+    }
+    if (!s->create.or_replace || !s->create.name.n)
+        return NULL;
+    const struct sc_str parts[] = {SC_STR(SC_GLOBAL_TEMP), s->create.name.parts[s->create.name.n - 1]};
+    const struct sc_ast_name global = {.n = 2, .parts = parts};
+    SC_TRY(sc_run_find(x, s->create.global ? &global : &s->create.name, &t));
+    return t->temporary == s->create.temporary ? add_target(x, t, to) : NULL;
+}
+
+/* A table or view that is altered or replaced stays cached if its plan is the same. So does one that is renamed. */
+static struct sc_error *follow(struct sc_run *x, const struct sc_ast_statement *s, const struct target *old) {
+    struct sc_cache *c = x->s->env.runner->cache;
+    bool renames = s->kind == SC_S_ALTER && s->alter.action == SC_ALTER_RENAME;
+    const struct sc_str parts[] = {old->table->schema,
+                                   renames ? s->alter.to.parts[s->alter.to.n - 1] : old->table->name};
+    uint32_t first = old->table->schema.n ? 0 : 1;
+    const struct sc_ast_name name = {.n = 2 - first, .parts = parts + first};
+    struct targets now = {0};
+    const struct sc_table *t;
+    if (s->kind != SC_S_DROP) {
+        struct sc_error *e = sc_run_find(x, &name, &t);
+        sc_error_free(e ? e : add_target(x, t, &now));
+    }
+    if (now.all.n && sc_digest_eq(now.all.v->plan, old->plan))
+        return NULL;
+    struct sc_cache_entry *entry = renames && now.all.n ? sc_cache_find(c, old->plan) : NULL;
+    sc_cache_remove(c, old->plan, scope_of(old->table));
+    struct sc_error *e = entry ? cache_table(x, &name, entry->level, true) : NULL;
+    sc_shared_unref(entry);
+    return e;
+}
+
+/* These lookups are no part of the statement: it must not see their facts, nor count them among its reads. */
+static struct sc_run aside(const struct sc_run *x) {
+    struct sc_run other = *x;
+    memset(&other.facts, 0, sizeof other.facts);
+    other.scope.txn = NULL;
+    return other;
+}
+
+struct sc_error *sc_run_uncaching(struct sc_run *x, const struct sc_ast_statement *s,
+                                  struct sc_error *(*run)(struct sc_run *x, const struct sc_ast_statement *s)) {
+    struct targets before = {0};
+    if (sc_cache_is_empty(x->s->env.runner->cache))
+        return run(x, s);
+    struct sc_run lookups = aside(x);
+    sc_error_free(find_targets(&lookups, s, &before)); /* the command reports a wrong name, and may drop a broken view */
+    SC_TRY(run(x, s));
+    for (size_t i = 0; before.all.v && i < before.all.n; i++) {
+        lookups = aside(x);
+        SC_TRY(follow(&lookups, s, &before.all.v[i]));
+    }
+    return NULL;
+}

@@ -1,0 +1,31 @@
+/* Fingerprints of analyzed plans: equal for plans that return the same rows in the same columns.
+ *
+ * Attribute ids, column names, hints, projections that change nothing, the current time and seeds that the user did not
+ * choose do not count. Pure. */
+#ifndef SC_CACHE_FINGERPRINT_H
+#define SC_CACHE_FINGERPRINT_H
+
+#include "roles/driver/compiler/logical.h"
+
+struct sc_digest {
+    uint64_t low, high;
+};
+
+static inline bool sc_digest_eq(struct sc_digest a, struct sc_digest b) {
+    return a.low == b.low && a.high == b.high;
+}
+struct sc_digest sc_digest_of(const void *p, size_t n);
+
+struct sc_fingerprint {
+    struct sc_digest plan; /* its operators, and which tables it reads */
+    uint64_t files;        /* the files that these tables have */
+};
+
+/* Called for every subplan, those of subqueries too, children first; not for a node that counts as its child. */
+typedef struct sc_error *(*sc_fingerprint_fn)(const struct sc_logical *n, const struct sc_fingerprint *f, void *arg);
+
+/* `visit` may be NULL. */
+struct sc_error *sc_fingerprint(const struct sc_logical *plan, sc_fingerprint_fn visit, void *arg,
+                                struct sc_fingerprint *ret);
+
+#endif

@@ -1,0 +1,58 @@
+/* The cache's own structures. Private to the directory. */
+#ifndef SC_CACHE_PRIVATE_H
+#define SC_CACHE_PRIVATE_H
+
+#include "cache.h"
+#include "dataset.h"
+#include "roles/driver/session/private.h"
+
+struct sc_cache_entry { /* counted; a cached plan */
+    struct sc_shared shared;
+    struct sc_digest plan;
+    struct sc_str name; /* of the table or view; empty: it is a DataFrame */
+    struct sc_storage_level level;
+    enum sc_retention_level retention;
+    SC_VEC(struct sc_digest) subplans; /* itself among them */
+    SC_VEC(struct sc_str) paths;       /* of the tables that it reads */
+    atomic_bool lists_again; /* one of these has changed since DataFrames may have listed it */
+    /* Under the cache's lock. */
+    struct sc_cache_entry *next;
+    struct sc_dataset *dataset; /* NULL: none yet */
+    uint64_t version;           /* of the files and settings that the dataset is of */
+};
+
+struct sc_cache {
+    struct sc_runner *runner;
+    atomic_uint next_dataset;
+    /* While both are zero, statements do not look for datasets. */
+    atomic_bool has_leaves;
+    atomic_uint n_entries;
+    pthread_mutex_t lock;
+    struct sc_cache_entry *entries; /* each with a reference */
+};
+
+/* The cache of the session's engine; UNSUPPORTED_FEATURE if its runner retains nothing. */
+struct sc_error *sc_cache_of(struct sc_session *s, struct sc_cache **ret);
+static inline bool sc_cache_is_empty(const struct sc_cache *c) {
+    return !c || !atomic_load(&c->n_entries);
+}
+
+/* Does nothing if the plan is cached already, but for a warning if that is at another level. */
+struct sc_error *sc_cache_add(struct sc_session *s, const struct sc_logical *plan, struct sc_str name,
+                              struct sc_storage_level level);
+/* A reference to the plan's entry, or NULL. */
+struct sc_cache_entry *sc_cache_find(struct sc_cache *c, struct sc_digest plan);
+/* A reference to the entry's dataset, which is replaced by an empty one if it is of another version. */
+struct sc_error *sc_cache_dataset(struct sc_cache *c, struct sc_cache_entry *entry, const struct sc_logical *plan,
+                                  uint64_t version, struct sc_dataset **ret);
+
+enum sc_cache_scope { SC_CACHE_PLAN_ONLY, SC_CACHE_WITH_DEPENDENTS };
+void sc_cache_remove(struct sc_cache *c, struct sc_digest plan, enum sc_cache_scope scope);
+void sc_cache_clear(struct sc_cache *c);
+/* The plans that contain this one stay cached, but are computed again on their next use. */
+void sc_cache_refresh(struct sc_cache *c, struct sc_digest plan);
+
+/* How executors hold rows of that level. Warns of what it does not provide. */
+enum sc_retention_level sc_retention_of(struct sc_storage_level level, const struct sc_warner *warner);
+
+#endif

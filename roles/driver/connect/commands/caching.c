@@ -1,0 +1,61 @@
+#include "caching.h"
+
+#define REPLICATION_MAX 39 /* as in Spark */
+
+struct sc_error *sc_connect_level(struct sc_planner *p, const Connect__StorageLevel *m, struct sc_storage_level *ret) {
+    if (!m)
+        return sc_storage_level_parse(sc_session_conf(p->session), SC_STR(""), ret);
+    if (m->replication < 0 || m->replication > REPLICATION_MAX)
+        return SC_ERR(INVALID_ARGUMENT, {"what", "Invalid storage level"},
+                      {"reason", SC_F("its replication must be between 1 and %d", REPLICATION_MAX)});
+    *ret = (struct sc_storage_level){
+        .use_disk = m->use_disk,
+        .use_memory = m->use_memory,
+        .use_off_heap = m->use_off_heap,
+        .deserialized = m->deserialized,
+        .replication = (uint32_t)SC_MAX(m->replication, 1),
+    };
+    return NULL;
+}
+
+struct sc_error *sc_connect_persist(struct sc_planner *p, const Connect__Relation *r, const Connect__StorageLevel *m) {
+    struct sc_storage_level level = {0};
+    struct sc_dataframe *df;
+    SC_TRY(sc_connect_level(p, m, &level));
+    SC_TRY(sc_plan_relation(p, r, &df));
+    return sc_session_persist(p->session, df, level);
+}
+
+struct sc_error *sc_connect_unpersist(struct sc_planner *p, const Connect__Relation *r) {
+    struct sc_dataframe *df;
+    SC_TRY(sc_plan_relation(p, r, &df));
+    return sc_session_unpersist(p->session, df);
+}
+
+struct sc_error *sc_connect_storage_level(struct sc_planner *p, const Connect__Relation *r,
+                                          Connect__StorageLevel *ret) {
+    struct sc_storage_level level;
+    struct sc_dataframe *df;
+    SC_TRY(sc_plan_relation(p, r, &df));
+    SC_TRY(sc_session_storage_level(p->session, df, &level));
+    ret->use_disk = ret->has_use_disk = level.use_disk;
+    ret->use_memory = ret->has_use_memory = level.use_memory;
+    ret->use_off_heap = ret->has_use_off_heap = level.use_off_heap;
+    ret->deserialized = ret->has_deserialized = level.deserialized;
+    ret->replication = (int32_t)level.replication;
+    ret->has_replication = true;
+    return NULL;
+}
+
+struct sc_error *sc_connect_checkpoint(struct sc_planner *p, const Connect__CheckpointCommand *m, struct sc_str id) {
+    struct sc_checkpoint how = {.is_local = m->local, .is_eager = m->eager, .level = {.use_memory = true}};
+    struct sc_dataframe *df;
+    struct sc_dataframe *checkpoint;
+    if (m->storage_level)
+        SC_TRY(sc_connect_level(p, m->storage_level, &how.level));
+    SC_TRY(sc_plan_relation(p, m->relation, &df));
+    SC_TRY(sc_session_checkpoint(p->session, df, &how, p->cancel, &checkpoint));
+    struct sc_error *e = sc_plan_cache_keep(p->cache, id, checkpoint);
+    sc_shared_unref(checkpoint);
+    return e;
+}

@@ -1,0 +1,119 @@
+#include "reader.h"
+
+static struct sc_error *corrupt(const struct sc_chunk_reader *r, const char *reason) {
+    struct sc_str where = r->file ? r->split.data : r->name;
+    return SC_ERR(FILE_CORRUPT, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(where))}, {"offset", SC_F("%" PRIu64, r->next)},
+                  {"reason", reason});
+}
+
+static void unpin(struct sc_chunk_reader *r) {
+    if (!r->page)
+        return;
+    sc_page_unpin(r->page, false);
+    if (r->shard->on_disk) /* it is clean, so nothing is written; at worst it stays in memory */
+        sc_error_free(sc_page_evict(r->page));
+    r->page = NULL;
+}
+
+static void leave(struct sc_chunk_reader *r) {
+    unpin(r);
+    sc_shard_group_unref(r->group);
+    if (r->file)
+        r->storage->close(r->storage->self, r->file);
+    r->group = NULL;
+    r->shard = NULL;
+    r->file = NULL;
+    r->next = r->end = 0;
+}
+
+static struct sc_error *open_shard(struct sc_chunk_reader *r) {
+    const struct sc_shard_partition *p = &r->split.partition;
+    r->shard = r->store ? sc_shard_store_find(r->store, &r->split.shard, &r->group) : NULL;
+    if (!r->shard)
+        return SC_ERR(DATASET_LOST, {"name", SC_F(SC_STR_FMT, SC_STR_ARG(r->name))},
+                      {"partition", SC_F("%" PRIu32, p->number)}, {"executor", SC_F("%" PRIu32, r->split.executor)});
+    if (r->shard->n_columns != r->n_columns || p->first + p->count > r->shard->chunks.n)
+        return corrupt(r, "the partition does not match the stored rows");
+    return NULL;
+}
+
+struct sc_error *sc_chunk_reader_open(struct sc_chunk_reader *r, const struct sc_split *split) {
+    leave(r);
+    if (!sc_dataset_split_unpack(split, &r->split))
+        return corrupt(r, "the split cannot be decoded");
+    if (r->split.medium == SC_MEDIUM_EMPTY)
+        return NULL;
+    if (r->split.medium == SC_MEDIUM_EXECUTOR)
+        SC_TRY(open_shard(r));
+    else if (!r->offsets)
+        SC_TRY_ALLOC(r->offsets = calloc((size_t)r->n_columns + 1, sizeof *r->offsets));
+    if (r->split.medium == SC_MEDIUM_FILE)
+        SC_TRY(r->storage->open(r->storage->self, r->split.data, r->cancel, &r->file));
+    r->next = r->split.partition.first;
+    r->end = r->next + r->split.partition.count;
+    return NULL;
+}
+
+/* The range lies within the partition. */
+static struct sc_error *read_bytes(struct sc_chunk_reader *r, uint64_t offset, size_t n, struct sc_str *ret) {
+    if (!r->file) {
+        *ret = (struct sc_str){r->split.data.p + offset, n};
+        return NULL;
+    }
+    unsigned char *to = sc_buf_reserve(&r->bytes, SC_MAX(n, (size_t)1));
+    SC_TRY_ALLOC(to);
+    *ret = (struct sc_str){(const char *)to, n};
+    return r->storage->read(r->storage->self, r->file, offset, to, n, r->cancel);
+}
+
+static struct sc_error *read_header(struct sc_chunk_reader *r, uint32_t *ret_rows) {
+    struct sc_str bytes;
+    size_t size = sc_chunk_header_bytes(r->n_columns);
+    if (size > r->end - r->next)
+        return corrupt(r, "a chunk's header is incomplete");
+    SC_TRY(read_bytes(r, r->next, size, &bytes));
+    struct sc_reader header = sc_reader(bytes.p, bytes.n);
+    *ret_rows = sc_get_u32(&header);
+    if (!*ret_rows || *ret_rows > SC_BATCH_ROWS_MAX)
+        return corrupt(r, "a chunk has an invalid number of rows");
+    r->offsets[0] = r->next + size;
+    for (uint32_t c = 0; c < r->n_columns; c++) {
+        uint32_t length = sc_get_u32(&header);
+        if (length > SC_BLOCK_MAX + SC_BLOCK_HEADER || length > r->end - r->offsets[c])
+            return corrupt(r, "a column extends beyond its partition");
+        r->offsets[c + 1] = r->offsets[c] + length;
+    }
+    r->next = r->offsets[r->n_columns];
+    return NULL;
+}
+
+struct sc_error *sc_chunk_reader_next(struct sc_chunk_reader *r, uint32_t *ret_rows) {
+    *ret_rows = 0;
+    if (r->next == r->end) {
+        leave(r);
+        return NULL;
+    }
+    if (!r->shard)
+        return read_header(r, ret_rows);
+    *ret_rows = r->shard->chunks.v[r->next++].rows;
+    return NULL;
+}
+
+struct sc_error *sc_chunk_reader_column(struct sc_chunk_reader *r, uint32_t column, struct sc_str *ret) {
+    if (!r->shard)
+        return read_bytes(r, r->offsets[column], (size_t)(r->offsets[column + 1] - r->offsets[column]), ret);
+    const struct sc_stored_block *block = &r->shard->chunks.v[r->next - 1].columns[column];
+    if (block->page != r->page) {
+        unpin(r);
+        SC_TRY(sc_page_pin(block->page));
+        r->page = block->page;
+    }
+    *ret = (struct sc_str){(const char *)block->page->mem + block->offset, block->length};
+    return NULL;
+}
+
+void sc_chunk_reader_free(struct sc_chunk_reader *r) {
+    leave(r);
+    free(r->offsets);
+    sc_buf_free(&r->bytes);
+}

@@ -1,0 +1,36 @@
+/* The chunks of one partition of a dataset, column by column. One thread at a time. */
+#ifndef SC_EXECUTOR_DATASET_READER_H
+#define SC_EXECUTOR_DATASET_READER_H
+
+#include "base/storage.h"
+#include "store.h"
+
+struct sc_chunk_reader {
+    /* The caller sets these, which are borrowed, and zeroes the rest. */
+    struct sc_shard_store *store; /* NULL: there are no shards */
+    const struct sc_storage *storage;
+    const struct sc_cancel *cancel;
+    struct sc_str name; /* of the dataset, for errors */
+    uint32_t n_columns;
+
+    struct sc_dataset_split split;
+    uint64_t next, end; /* chunks of a shard, else bytes */
+    /* A shard. */
+    struct sc_shard_group *group;
+    const struct sc_shard *shard;
+    struct sc_page *page; /* pinned */
+    /* A file, or the split's own bytes. */
+    struct sc_file *file;
+    uint64_t *offsets; /* of the chunk's columns, and of its end */
+    struct sc_buf bytes;
+};
+
+/* Leaves the partition before, if any. DATASET_LOST if this executor does not have the shard. */
+struct sc_error *sc_chunk_reader_open(struct sc_chunk_reader *r, const struct sc_split *split);
+/* Goes to the next chunk; *ret_rows is 0 at the end. */
+struct sc_error *sc_chunk_reader_next(struct sc_chunk_reader *r, uint32_t *ret_rows);
+/* The block of a column below n_columns, valid until the next call. */
+struct sc_error *sc_chunk_reader_column(struct sc_chunk_reader *r, uint32_t column, struct sc_str *ret);
+void sc_chunk_reader_free(struct sc_chunk_reader *r);
+
+#endif

@@ -1,0 +1,313 @@
+/* Each thread serializes its batches and fills a page of its own; only the list of chunks is shared. Chunks are put
+ * into the order of their rows at the end. Batches that a filter has left small are merged first. */
+#include "writer.h"
+
+#include <pthread.h>
+
+#include "roles/common/column/build.h"
+
+#define SMALL_ROWS (SC_BATCH_ROWS / 4)
+#define SMALL_BYTES ((size_t)64 << 10)
+
+struct lane { /* one thread's */
+    struct sc_buf chunk;
+    struct sc_page *page; /* pinned */
+    size_t page_used;
+    struct sc_shard_column *columns;
+    /* Small batches of one morsel. */
+    struct sc_arena pending_mem;
+    struct sc_build *pending;
+    uint32_t pending_rows;
+    uint64_t pending_order;
+};
+
+struct sc_shard_writer {
+    struct sc_task_output out;
+    struct sc_shard_spec spec;
+    struct sc_arena mem;
+    struct lane *lanes;
+    pthread_mutex_t lock; /* of the shard */
+    struct sc_shard *shard;
+};
+
+/* ---- statistics ---- */
+
+static bool is_ranged(const struct sc_type *t) {
+    enum sc_phys phys = sc_phys_of(t);
+    return phys >= SC_P_I8 && phys <= SC_P_I64;
+}
+
+static void widen_range(struct sc_shard_column *c, int64_t min, int64_t max) {
+    c->min = c->has_range ? SC_MIN(c->min, min) : min;
+    c->max = c->has_range ? SC_MAX(c->max, max) : max;
+    c->has_range = true;
+}
+
+static void measure(const struct sc_batch *b, const struct sc_vec *v, bool ranged, struct sc_shard_column *c) {
+    uint32_t n = sc_batch_count(b);
+    uint32_t nulls = 0;
+    for (uint32_t i = 0; (v->valid || v->phys == SC_P_NONE) && i < n; i++)
+        nulls += sc_vec_is_null(v, sc_batch_row(b, i));
+    c->nulls += nulls;
+    if (!ranged || nulls == n)
+        return;
+    const void *values = sc_vec_values(v);
+    int64_t min = INT64_MAX;
+    int64_t max = INT64_MIN;
+    for (uint32_t i = 0; i < n; i++) {
+        uint32_t row = sc_batch_row(b, i);
+        if (nulls && sc_vec_is_null(v, row))
+            continue;
+        int64_t value = (int64_t)sc_int_at(values, v->phys, sc_vec_index(v, row));
+        min = SC_MIN(min, value);
+        max = SC_MAX(max, value);
+    }
+    widen_range(c, min, max);
+}
+
+/* ---- pages ---- */
+
+static struct sc_error *close_page(const struct sc_shard_writer *w, struct lane *l) {
+    struct sc_page *page = l->page;
+    l->page = NULL;
+    if (!page)
+        return NULL;
+    sc_page_unpin(page, true);
+    return w->shard->on_disk ? sc_page_evict(page) : NULL;
+}
+
+static struct sc_error *open_page(struct sc_shard_writer *w, struct lane *l, size_t bytes) {
+    struct sc_page *page;
+    SC_TRY(close_page(w, l));
+    SC_TRY(sc_page_new(sc_shard_group_account(w->spec.group), bytes, &page));
+    pthread_mutex_lock(&w->lock);
+    bool listed = w->shard->pages.v || !w->shard->pages.n; /* a vector that failed to grow is unusable */
+    listed = listed && sc_vec_push(&w->shard->mem, &w->shard->pages, page);
+    pthread_mutex_unlock(&w->lock);
+    if (!listed) {
+        sc_page_free(page);
+        return sc_error_no_memory();
+    }
+    l->page = page;
+    l->page_used = 0;
+    return NULL;
+}
+
+/* Room for the blocks of a new chunk; NULL: out of memory. */
+static struct sc_stored_block *list_chunk(struct sc_shard_writer *w, uint64_t order, uint32_t rows, uint64_t bytes) {
+    struct sc_shard *s = w->shard;
+    pthread_mutex_lock(&w->lock);
+    struct sc_stored_block *columns = SC_NEW_N(&s->mem, struct sc_stored_block, s->n_columns);
+    const struct sc_stored_chunk chunk = {order, s->chunks.n, bytes, rows, columns};
+    bool listed = columns && (s->chunks.v || !s->chunks.n) && sc_vec_push(&s->mem, &s->chunks, chunk);
+    pthread_mutex_unlock(&w->lock);
+    return listed ? columns : NULL;
+}
+
+static struct sc_error *store(struct sc_shard_writer *w, struct lane *l, uint64_t order, const struct sc_batch *b) {
+    l->chunk.n = 0;
+    SC_TRY(sc_chunk_write(&l->chunk, b, w->spec.retention.level == SC_RETAIN_MEMORY ? SC_CODEC_NONE : SC_CODEC_LZ4));
+    struct sc_stored_block *columns = list_chunk(w, order, sc_batch_count(b), l->chunk.n);
+    SC_TRY_ALLOC(columns);
+    struct sc_reader header = sc_reader(l->chunk.p, l->chunk.n);
+    const unsigned char *block = l->chunk.p + sc_chunk_header_bytes(b->n_cols);
+    (void)sc_get_u32(&header);
+    for (uint32_t c = 0; c < b->n_cols; c++) {
+        uint32_t length = sc_get_u32(&header);
+        if (!l->page || l->page->bytes - l->page_used < length)
+            SC_TRY(open_page(w, l, length));
+        memcpy(l->page->mem + l->page_used, block, length);
+        columns[c] = (struct sc_stored_block){l->page, (uint32_t)l->page_used, length};
+        l->page_used += length;
+        block += length;
+        measure(b, &b->cols[c], is_ranged(w->spec.root->out.fields[c].type), &l->columns[c]);
+    }
+    return NULL;
+}
+
+/* ---- merging small batches ---- */
+
+static struct sc_error *flush(struct sc_shard_writer *w, struct lane *l) {
+    struct sc_batch b = {.rows = l->pending_rows, .n_cols = w->shard->n_columns};
+    if (!b.rows)
+        return NULL;
+    SC_TRY_ALLOC(b.cols = SC_NEW_N(&l->pending_mem, struct sc_vec, b.n_cols));
+    for (uint32_t c = 0; c < b.n_cols; c++)
+        SC_TRY(sc_build_end(&l->pending[c], &b.cols[c]));
+    SC_TRY(store(w, l, l->pending_order, &b));
+    l->pending_rows = 0;
+    sc_arena_free(&l->pending_mem);
+    return NULL;
+}
+
+static struct sc_error *defer(struct sc_shard_writer *w, struct lane *l, uint64_t order, const struct sc_batch *b) {
+    struct sc_batch copy; /* builders share the bytes of strings */
+    if (!l->pending_rows) {
+        SC_TRY_ALLOC(l->pending = SC_NEW_N(&l->pending_mem, struct sc_build, b->n_cols));
+        for (uint32_t c = 0; c < b->n_cols; c++)
+            SC_TRY(sc_build_init(&l->pending[c], &l->pending_mem, w->spec.root->out.fields[c].type));
+    }
+    SC_TRY(sc_batch_copy(&l->pending_mem, b, &copy));
+    for (uint32_t c = 0; c < b->n_cols; c++)
+        sc_build_range(&l->pending[c], &copy.cols[c], 0, copy.rows);
+    l->pending_rows += copy.rows;
+    l->pending_order = order;
+    bool is_full = l->pending_rows > SC_BATCH_ROWS - SMALL_ROWS || l->pending_mem.total > 4 * SC_ARENA_BLOCK_MAX;
+    return is_full ? flush(w, l) : NULL;
+}
+
+static struct sc_error *put(struct sc_task_output *o, uint32_t thread, uint64_t order, const struct sc_batch *b) {
+    struct sc_shard_writer *w = SC_CONTAINER_OF(o, struct sc_shard_writer, out);
+    struct lane *l = &w->lanes[thread];
+    uint32_t n = sc_batch_count(b);
+    if (!n)
+        return NULL;
+    bool is_small = n < SMALL_ROWS && sc_batch_fit(b, SMALL_BYTES) == n;
+    if (!is_small || order != l->pending_order)
+        SC_TRY(flush(w, l));
+    return is_small ? defer(w, l, order, b) : store(w, l, order, b);
+}
+
+/* ---- the end ---- */
+
+static int by_order(const void *a, const void *b) {
+    const struct sc_stored_chunk *x = a;
+    const struct sc_stored_chunk *y = b;
+    if (x->order != y->order)
+        return x->order < y->order ? -1 : 1;
+    return (x->sequence > y->sequence) - (x->sequence < y->sequence);
+}
+
+/* The number of the partition that a morsel is, where the rows are in those of a repartitioning. */
+static uint32_t partition_of(const struct sc_shard_spec *spec, uint64_t morsel) {
+    struct sc_dataset_split split;
+    bool is_share = spec->splits && sc_plan_is_dataset_scan(sc_plan_morsel_source(spec->root));
+    if (is_share && morsel < spec->n_splits && sc_dataset_split_unpack(&spec->splits[morsel], &split))
+        return split.partition.number;
+    return (uint32_t)morsel;
+}
+
+static struct sc_error *list_partitions(struct sc_shard_writer *w, struct sc_manifest *m) {
+    SC_VEC(struct sc_shard_partition) all = {0};
+    struct sc_shard_partition *last = NULL;
+    bool numbered = sc_plan_partition_count(w->spec.root) > 0;
+    bool in_file = w->spec.retention.level == SC_RETAIN_FILES;
+    uint64_t position = 0;
+    for (size_t i = 0; i < w->shard->chunks.n; i++) {
+        const struct sc_stored_chunk *chunk = &w->shard->chunks.v[i];
+        uint32_t number = numbered ? partition_of(&w->spec, chunk->order) : 0;
+        bool is_full = last && (last->rows >= SC_PARTITION_ROWS || last->bytes >= SC_PARTITION_BYTES);
+        if (!last || (numbered ? last->number != number : is_full))
+            SC_TRY_ALLOC(last = sc_vec_push(&w->mem, &all, ((struct sc_shard_partition){number, position})));
+        position += in_file ? chunk->bytes : 1;
+        last->count = position - last->first;
+        last->rows += chunk->rows;
+        last->bytes += chunk->bytes;
+    }
+    m->partitions = all.v;
+    m->n_partitions = (uint32_t)all.n;
+    return NULL;
+}
+
+static struct sc_error *serialize(const struct sc_shard *s, const struct sc_stored_chunk *chunk, struct sc_buf *out) {
+    out->n = 0;
+    sc_put_u32(out, chunk->rows);
+    for (uint32_t c = 0; c < s->n_columns; c++)
+        sc_put_u32(out, chunk->columns[c].length);
+    for (uint32_t c = 0; c < s->n_columns; c++) {
+        const struct sc_stored_block *block = &chunk->columns[c];
+        SC_TRY(sc_page_pin(block->page));
+        sc_put_bytes(out, block->page->mem + block->offset, block->length);
+        sc_page_unpin(block->page, false);
+    }
+    return out->failed ? sc_error_no_memory() : NULL;
+}
+
+static struct sc_error *write_chunks(struct sc_shard_writer *w, struct sc_sink *sink) {
+    const struct sc_storage *storage = w->spec.storage;
+    struct sc_buf *bytes = &w->lanes[0].chunk;
+    for (size_t i = 0; i < w->shard->chunks.n; i++) {
+        SC_TRY(sc_cancel_check(w->spec.cancel));
+        SC_TRY(serialize(w->shard, &w->shard->chunks.v[i], bytes));
+        SC_TRY(storage->write(storage->self, sink, bytes->p, bytes->n));
+    }
+    return NULL;
+}
+
+static struct sc_error *write_file(struct sc_shard_writer *w) {
+    const struct sc_storage *storage = w->spec.storage;
+    const char *path = sc_shard_path(&w->mem, w->spec.retention.directory, &w->spec.id);
+    struct sc_sink *sink;
+    SC_TRY_ALLOC(path);
+    SC_TRY(storage->create(storage->self, sc_str_c(path), &sink));
+    struct sc_error *e = write_chunks(w, sink);
+    if (!e)
+        return storage->commit(storage->self, sink, SC_DURABLE);
+    storage->abort(storage->self, sink);
+    return e;
+}
+
+struct sc_error *sc_shard_writer_commit(struct sc_shard_writer *w, struct sc_manifest *ret) {
+    struct sc_shard *s = w->shard;
+    *ret = (struct sc_manifest){.n_columns = s->n_columns, .columns = w->lanes[0].columns};
+    for (struct lane *l = w->lanes; l < w->lanes + w->spec.width; l++) {
+        SC_TRY(flush(w, l));
+        SC_TRY(close_page(w, l));
+        for (uint32_t c = 0; l > w->lanes && c < s->n_columns; c++) {
+            ret->columns[c].nulls += l->columns[c].nulls;
+            if (l->columns[c].has_range)
+                widen_range(&ret->columns[c], l->columns[c].min, l->columns[c].max);
+        }
+    }
+    if (!s->chunks.n)
+        return NULL;
+    qsort(s->chunks.v, s->chunks.n, sizeof *s->chunks.v, by_order);
+    SC_TRY(list_partitions(w, ret));
+    if (w->spec.retention.level == SC_RETAIN_FILES)
+        return write_file(w);
+    sc_shard_group_add(w->spec.group, s);
+    w->shard = NULL;
+    return NULL;
+}
+
+static struct sc_error *init(struct sc_shard_writer *w) {
+    SC_TRY_ALLOC(w->shard = calloc(1, sizeof *w->shard));
+    w->shard->id = w->spec.id;
+    w->shard->on_disk = w->spec.retention.level == SC_RETAIN_DISK;
+    w->shard->n_columns = w->spec.root->out.n;
+    SC_TRY_ALLOC(w->lanes = SC_NEW_N(&w->mem, struct lane, w->spec.width));
+    for (uint32_t i = 0; i < w->spec.width; i++)
+        SC_TRY_ALLOC(w->lanes[i].columns = SC_NEW_N(&w->mem, struct sc_shard_column, w->shard->n_columns));
+    return NULL;
+}
+
+struct sc_error *sc_shard_writer_new(const struct sc_shard_spec *spec, struct sc_shard_writer **ret) {
+    struct sc_shard_writer *w = calloc(1, sizeof *w);
+    SC_TRY_ALLOC(w);
+    w->out.put = put;
+    w->spec = *spec;
+    pthread_mutex_init(&w->lock, NULL);
+    struct sc_error *e = init(w);
+    if (e)
+        sc_shard_writer_free(w);
+    else
+        *ret = w;
+    return e;
+}
+
+struct sc_task_output *sc_shard_writer_output(struct sc_shard_writer *w) {
+    return &w->out;
+}
+
+void sc_shard_writer_free(struct sc_shard_writer *w) {
+    if (!w)
+        return;
+    for (uint32_t i = 0; w->lanes && i < w->spec.width; i++) {
+        sc_buf_free(&w->lanes[i].chunk);
+        sc_arena_free(&w->lanes[i].pending_mem);
+    }
+    sc_shard_free(w->shard);
+    sc_arena_free(&w->mem);
+    pthread_mutex_destroy(&w->lock);
+    free(w);
+}
