@@ -9,6 +9,7 @@
 
 #include "base/buf.h"
 #include "roles/common/storage/storage.h"
+#include "roles/driver/cache/cache.h"
 #include "roles/driver/session/session.h"
 
 static char dir[] = "/tmp/sc-session-XXXXXX";
@@ -40,6 +41,7 @@ static int setup(void **state) {
     struct world *w = calloc(1, sizeof *w);
     assert_non_null(w);
     w->runner = (struct sc_runner){.topology = no_topology, .run = no_run};
+    assert_null(sc_cache_new(&w->runner, &w->runner.cache));
     w->clock = (struct sc_clock){now_ms, time_of_day, &w->now};
     assert_null(sc_conf_set(&w->conf, SC_STR("spark.sql.session.timeZone"), SC_STR("Europe/Paris"), "test"));
     char warehouse[64];
@@ -57,6 +59,7 @@ static int teardown(void **state) {
     struct world *w = *state;
     sc_session_free(w->session);
     sc_catalog_free(w->catalog);
+    sc_cache_free(w->runner.cache);
     sc_conf_free(&w->conf);
     free(w);
     return 0;
