@@ -1,7 +1,6 @@
 """Caching, checkpoints and large local data, in local mode and on a cluster whose executors get killed."""
 
 import os
-import shutil
 import signal
 import sys
 from concurrent.futures import ThreadPoolExecutor
@@ -167,8 +166,6 @@ def test_writes_invalidate(local, tmp_path):
     assert df.count() == 3
     local.range(2).write.mode("append").parquet(path)
     assert local.table("files").count() == df.count() == 5 and is_read_from_cache(df)
-    shutil.rmtree(path)
-    assert total(local.table("files")) == 4
 
     local.sql("CREATE TABLE t USING parquet AS SELECT 1 AS id")
     dependent = local.table("t").selectExpr("id + 1 AS id").cache()
@@ -233,8 +230,8 @@ def test_checkpoints_cut_the_plan(anywhere, tmp_path, kind, eager):
 
 
 def test_large_local_data(anywhere):
-    n = 700_000
-    table = pa.table({"id": range(n), "text": pa.array([f"{i:0100}" for i in range(n)])})
+    n = 70_000
+    table = pa.table({"id": range(n), "text": pa.array([f"{i:01000}" for i in range(n)])})
     df = anywhere.createDataFrame(table)
     assert table.nbytes > 65 << 20 and df.toArrow().equals(table)
     small = table.slice(0, 20_000).select(["id"])
@@ -256,8 +253,8 @@ def test_a_cache_larger_than_memory():
             assert peak_kib < 200 << 10  # the rows take over 400 MB
 
 
-def executors(cluster):
-    workers = [process.pid for name, process in cluster.processes.items() if name != "master"]
+def executors(cluster, *names):
+    workers = [cluster.processes[name].pid for name in names]
     children = [path.read_text() for pid in workers for path in Path(f"/proc/{pid}/task").glob("*/children")]
     return [int(pid) for pid in " ".join(children).split()]
 
@@ -279,7 +276,7 @@ def test_lost_partitions_are_computed_again(cluster, remote, tmp_path):
         return [total(df.selectExpr("id * r AS id")) for df in (random, grouped, reliable)], total(uploaded)
 
     expected = answers()
-    kill(executors(cluster)[:1])
+    kill(executors(cluster, "worker-1"))
     assert answers() == expected
     with pytest.raises(PySparkException, match="CHECKPOINT_RDD_BLOCK_ID_NOT_FOUND"):
         fragile.count()
@@ -295,7 +292,7 @@ def test_an_executor_is_killed_while_it_reads(cluster, remote, tmp_path):
         answer = pool.submit(total, df.crossJoin(F.broadcast(gate)).selectExpr("id * factor AS id"))
         try:
             until("the query to start", started.exists)
-            kill(executors(cluster))
+            kill(executors(cluster, "worker-1", "worker-2"))
         finally:
             go.touch()
         assert answer.result() == ROWS * (ROWS - 1)

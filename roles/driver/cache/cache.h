@@ -19,7 +19,8 @@ struct sc_storage_level { /* Spark's; with neither disk nor memory it is NONE */
 
 struct sc_error *sc_cache_new(struct sc_runner *runner, struct sc_cache **ret);
 void sc_cache_free(struct sc_cache *c); /* before the runner stops; NULL is fine */
-/* What lies at or below `path` has changed: the plans that read it are computed again on their next use. NULL is fine. */
+/* What lies at or below `path` has changed: the plans that read it are computed again on their next use. NULL is fine.
+ */
 void sc_cache_refresh_path(struct sc_cache *c, struct sc_str path);
 
 /* By a name such as MEMORY_AND_DISK; empty: spark.sql.defaultCacheStorageLevel. */
@@ -43,10 +44,10 @@ struct sc_error *sc_session_checkpoint(struct sc_session *s, struct sc_dataframe
 
 /* ---- tables and views, by name; TABLE_NOT_FOUND ---- */
 
-struct sc_error *sc_session_cache_table(struct sc_session *s, const struct sc_ast_name *name, struct sc_storage_level level,
-                                        const struct sc_cancel *cancel); /* lazily */
-struct sc_error *sc_session_is_cached(struct sc_session *s, const struct sc_ast_name *name, const struct sc_cancel *cancel,
-                                      bool *ret);
+struct sc_error *sc_session_cache_table(struct sc_session *s, const struct sc_ast_name *name,
+                                        struct sc_storage_level level, const struct sc_cancel *cancel); /* lazily */
+struct sc_error *sc_session_is_cached(struct sc_session *s, const struct sc_ast_name *name,
+                                      const struct sc_cancel *cancel, bool *ret);
 
 /* ---- statements ---- */
 

@@ -81,8 +81,8 @@ static struct sc_error *cache_table(struct sc_run *x, const struct sc_ast_name *
 static struct sc_error *create_view(struct sc_run *x, const struct sc_ast_statement *s) {
     const struct sc_ast_name *name = &s->cache.name;
     if (name->n > 1)
-        return sc_error_at(SC_ERR(CACHE_AS_QUALIFIED, {"quoted", SC_F(SC_STR_FMT, SC_STR_ARG(sc_ast_text(s, name->at)))}),
-                           name->at);
+        return sc_error_at(
+            SC_ERR(CACHE_AS_QUALIFIED, {"quoted", SC_F(SC_STR_FMT, SC_STR_ARG(sc_ast_text(s, name->at)))}), name->at);
     struct sc_ast_statement *view = SC_NEW(x->a, struct sc_ast_statement);
     SC_TRY_ALLOC(view);
     view->kind = SC_S_CREATE_VIEW;
@@ -308,7 +308,8 @@ struct sc_error *sc_run_uncaching(struct sc_run *x, const struct sc_ast_statemen
     if (sc_cache_is_empty(x->s->env.runner->cache))
         return run(x, s);
     struct sc_run lookups = aside(x);
-    sc_error_free(find_targets(&lookups, s, &before)); /* the command reports a wrong name, and may drop a broken view */
+    sc_error_free(
+        find_targets(&lookups, s, &before)); /* the command reports a wrong name, and may drop a broken view */
     SC_TRY(run(x, s));
     for (size_t i = 0; before.all.v && i < before.all.n; i++) {
         lookups = aside(x);

@@ -4,7 +4,7 @@
 #include "roles/driver/compiler/optimizer/stats.h"
 #include "snapshot.h"
 
-#define ATTEMPTS_MAX 8u /* of a job whose datasets are lost again and again */
+#define ATTEMPTS_MAX 8u   /* of a job whose datasets are lost again and again */
 #define WAIT_NS 20000000L /* cancel tokens wake nobody */
 #define NS_PER_S 1000000000L
 #define IDENTITY "identity"
@@ -205,7 +205,7 @@ static struct sc_error *plan_fill(struct sc_run *x, const struct sc_dataset *d, 
 
 /* ---- filling and repairing ---- */
 
-struct state { /* of a dataset, as one statement has seen it */
+struct state {                    /* of a dataset, as one statement has seen it */
     struct sc_snapshot *snapshot; /* the statement holds it */
     bool *lost;                   /* by shard */
     uint32_t n_lost;

@@ -28,7 +28,7 @@ enum sc_lineage_kind {
 struct sc_dataset {
     struct sc_shared shared;
     struct sc_runner *runner;
-    struct sc_relation leaf; /* its name and columns, without any rows */
+    struct sc_relation leaf;   /* its name and columns, without any rows */
     struct sc_option identity; /* the leaf's only option: equal for datasets with the same rows */
     struct sc_retention retention;
     const struct sc_storage *storage; /* of retention.directory, which is removed with the dataset */
@@ -38,8 +38,8 @@ struct sc_dataset {
 
     pthread_mutex_t lock; /* of all below */
     pthread_cond_t changed;
-    bool is_filling; /* only the statement that has set it changes the snapshot */
-    struct sc_dataframe *source; /* with a reference */
+    bool is_filling;              /* only the statement that has set it changes the snapshot */
+    struct sc_dataframe *source;  /* with a reference */
     struct sc_snapshot *snapshot; /* likewise; NULL: it was never filled */
 };
 

@@ -14,7 +14,7 @@ struct sc_cache_entry { /* counted; a cached plan */
     enum sc_retention_level retention;
     SC_VEC(struct sc_digest) subplans; /* itself among them */
     SC_VEC(struct sc_str) paths;       /* of the tables that it reads */
-    atomic_bool lists_again; /* one of these has changed since DataFrames may have listed it */
+    atomic_bool lists_again;           /* one of these has changed since DataFrames may have listed it */
     /* Under the cache's lock. */
     struct sc_cache_entry *next;
     struct sc_dataset *dataset; /* NULL: none yet */

@@ -61,7 +61,8 @@ static struct sc_error *add_shard(const struct sc_dataset *d, struct sc_snapshot
     struct sc_manifest m;
     SC_TRY(sc_manifest_decode(&to->mem, shard->manifest, &m));
     if (m.n_columns != facts->schema.n)
-        return SC_ERR(PROTOCOL, {"peer", "an executor"}, {"reason", "its cached rows have the wrong number of columns"});
+        return SC_ERR(PROTOCOL, {"peer", "an executor"},
+                      {"reason", "its cached rows have the wrong number of columns"});
     if (d->retention.level == SC_RETAIN_FILES) {
         const char *path = sc_shard_path(&s->shared.mem, d->retention.directory, &shard->id);
         SC_TRY_ALLOC(path);

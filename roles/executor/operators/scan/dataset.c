@@ -95,8 +95,8 @@ static struct sc_error *read_chunk(struct scan_state *s) {
     }
     for (uint32_t i = 0; i < s->stages.n && sc_batch_count(b); i++) {
         const struct sc_scan_stage *stage = &s->stages.v[i];
-        if (stage->is_off || (stage->row_filter && stage->row_filter->is_idle &&
-                              stage->row_filter->is_idle(stage->row_filter)))
+        if (stage->is_off ||
+            (stage->row_filter && stage->row_filter->is_idle && stage->row_filter->is_idle(stage->row_filter)))
             continue;
         for (uint32_t k = 0; k < stage->n_cols; k++)
             SC_TRY(decode(s, stage->cols[k]));

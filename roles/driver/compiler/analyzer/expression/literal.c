@@ -145,9 +145,9 @@ struct sc_error *sc_an_stable(struct sc_frame *f, enum sc_fn fn, const struct sc
     }
     struct sc_expr *e = sc_expr_literal(an->a, t, v);
     SC_TRY_ALLOC(*ret = e);
-    if (an->keeps && !sc_type_is_string(t)) { /* resolved.c computes it again for each statement */
+    if (!sc_type_is_string(t)) { /* resolved.c computes it again for each statement, and cached plans match whatever it is */
         e->fn = (uint16_t)fn;
-        an->reads_clock = true;
+        an->reads_clock |= an->keeps;
     }
     return NULL;
 }

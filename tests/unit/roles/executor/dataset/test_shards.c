@@ -36,7 +36,8 @@ static int setup(void **state) {
     assert_null(sc_shard_store_new(w->memory, w->dirs, &w->store));
     w->field = (struct sc_field){SC_STR("id"), sc_type_of(SC_T_LONG), false};
     w->root = (struct sc_plan){.op = SC_OP_RANGE, .out = {1, &w->field}};
-    w->spec = (struct sc_shard_spec){.id = {.stage = STAGE}, .storage = sc_storage_local(), .root = &w->root, .width = 2};
+    w->spec =
+        (struct sc_shard_spec){.id = {.stage = STAGE}, .storage = sc_storage_local(), .root = &w->root, .width = 2};
     w->reader = (struct sc_chunk_reader){.store = w->store, .storage = w->spec.storage, .n_columns = 1};
     w->reader.name = SC_STR("t");
     *state = w;
