@@ -47,13 +47,13 @@ that embed sparkc and for applications run by "sparkc submit".
 
 %post
 %tmpfiles_create %{name}.conf
-%systemd_post sparkc-master.service sparkc-worker.service
+%systemd_post sparkc-master.service sparkc-worker.service sparkc-connect.service
 
 %preun
-%systemd_preun sparkc-master.service sparkc-worker.service
+%systemd_preun sparkc-master.service sparkc-worker.service sparkc-connect.service
 
 %postun
-%systemd_postun_with_restart sparkc-master.service sparkc-worker.service
+%systemd_postun_with_restart sparkc-master.service sparkc-worker.service sparkc-connect.service
 
 %files
 %license LICENSE
@@ -63,6 +63,7 @@ that embed sparkc and for applications run by "sparkc submit".
 %config(noreplace) %{_sysconfdir}/default/sparkc
 %{_bindir}/sparkc
 %{_libdir}/libsparkc.so.*
+%{_prefix}/lib/sparkc
 %{_unitdir}/sparkc-*
 %{_sysusersdir}/sparkc.conf
 %{_tmpfilesdir}/sparkc.conf

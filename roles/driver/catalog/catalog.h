@@ -21,6 +21,7 @@
 struct sc_shared {
     atomic_uint refs;
     struct sc_arena mem;
+    void (*release)(struct sc_shared *s); /* drops what it holds, before its arena goes; may be NULL */
 };
 
 static inline void *sc_shared_ref(void *s) {
@@ -79,6 +80,8 @@ struct sc_table {
     /* files */
     struct sc_str format;
     struct sc_str path;
+    uint32_t n_more_paths;      /* only of a DataFrame's files, which are never stored: those after `path` */
+    struct sc_str *more_paths;
     uint32_t n_options;         /* without the path */
     struct sc_option *options;
     bool analyzed;              /* ANALYZE TABLE found this: */
@@ -97,6 +100,8 @@ struct sc_table {
     struct sc_str *cluster;
     /* views */
     struct sc_str view_text;
+    const struct sc_resolved *resolved; /* of a DataFrame's temporary view, whose text is then only for display */
+    struct sc_shared *resolved_owner;   /* which each stored copy of the table holds */
     struct sc_str view_schema;  /* where its names are looked up */
     struct sc_str view_settings; /* of the session that created it (compile.h, sc_routine) */
     bool names_given;           /* the user named the columns */
@@ -174,6 +179,7 @@ struct sc_error *sc_catalog_fact(struct sc_catalog *c, const struct sc_scope *s,
                                  const struct sc_fact_request *what, struct sc_fact *ret);
 
 /* Private to the folder. */
+struct sc_table *sc_table_copy(const struct sc_table *t); /* deep, with one reference; NULL: out of memory */
 struct sc_relation_cache;
 struct sc_error *sc_relation_cache_new(struct sc_relation_cache **ret);
 void sc_relation_cache_free(struct sc_relation_cache *c);

@@ -21,6 +21,7 @@
 struct entry {
     struct sc_shared shared;
     struct sc_relation rel;
+    struct sc_table *table;     /* rel.table, with a reference */
     struct sc_str key;          /* table, format, options, path, columns */
     uint64_t used;              /* the cache's clock when last asked for */
     uint32_t n_files;
@@ -332,6 +333,9 @@ static struct sc_error *make_key(struct sc_arena *a, const struct sc_scope *s, c
         sc_put_varint(&b, parts[i].n);
         sc_put_bytes(&b, parts[i].p, parts[i].n);
     }
+    sc_put_varint(&b, t->n_more_paths);
+    for (uint32_t i = 0; i < t->n_more_paths; i++)
+        sc_put_str(&b, t->more_paths[i]);
     for (uint32_t i = 0; i < t->n_options; i++) {
         sc_put_varint(&b, t->options[i].key.n);
         sc_put_bytes(&b, t->options[i].key.p, t->options[i].key.n);
@@ -402,9 +406,15 @@ static void keep(struct sc_relation_cache *c, struct entry *x) {
     sc_shared_unref(old);
 }
 
+static void release_entry(struct sc_shared *shared) {
+    sc_shared_unref(((struct entry *)shared)->table);
+}
+
 static struct sc_error *fill(struct entry *x, const struct sc_scope *s, const struct sc_table *t, struct sc_str key, const struct sc_file_info *files, uint32_t n,
                              const struct sc_folders *folders) {
     struct sc_arena *a = &x->shared.mem;
+    x->shared.release = release_entry;
+    SC_TRY_ALLOC(x->rel.table = x->table = sc_table_copy(t));
     x->key = sc_arena_str(a, key);
     x->files = SC_NEW_N(a, struct sc_file_info, n);
     if (!x->key.p || !x->files) return sc_error_no_memory();
@@ -419,13 +429,7 @@ static struct sc_error *fill(struct entry *x, const struct sc_scope *s, const st
 /* All of a commit or none of it. Inspecting the files may take long, so the locks end here. */
 static struct sc_error *list(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t,
                              struct sc_file_info **files, uint32_t *n, struct sc_folders *folders) {
-    const struct sc_storage *storage = s->env->storage;
-    struct sc_lock *lock = NULL;
-    if (s->txn && t->path.n)
-        SC_TRY(sc_directory_lock_to_read(&s->txn->locker, t->path, sc_table_recovery(t), &lock));
-    struct sc_error *e = sc_folders_list(a, s, t, files, n, folders);
-    if (lock)
-        storage->unlock(storage->self, lock);
+    struct sc_error *e = sc_folders_list(a, s, t, s->txn ? &s->txn->locker : NULL, files, n, folders);
     if (!e)
         e = sc_txn_note_read(s->txn, t, sc_files_hash(*files, *n));
     sc_txn_read_end(s->txn);

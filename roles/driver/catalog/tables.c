@@ -5,6 +5,7 @@
 void sc_shared_unref(void *s) {
     struct sc_shared *x = s;
     if (!x || atomic_fetch_sub_explicit(&x->refs, 1, memory_order_acq_rel) != 1) return;
+    if (x->release) x->release(x);
     struct sc_arena mem = x->mem; /* x lies in it */
     sc_arena_free(&mem);
 }
@@ -98,7 +99,9 @@ static bool lower(struct sc_arena *a, struct sc_str *s) {
     return p != NULL;
 }
 
-static struct sc_table *copy_table(const struct sc_table *from) {
+static void release_table(struct sc_shared *s) { sc_shared_unref(((struct sc_table *)s)->resolved_owner); }
+
+struct sc_table *sc_table_copy(const struct sc_table *from) {
     struct sc_arena a = {0};
     struct sc_table *t = SC_NEW(&a, struct sc_table);
     if (!t) return NULL;
@@ -107,11 +110,13 @@ static struct sc_table *copy_table(const struct sc_table *from) {
         !copy_str(&a, &t->view_text) || !copy_str(&a, &t->view_schema) || !copy_str(&a, &t->view_settings) || !copy_str(&a, &t->metric_text) || !copy_options(&a, &t->options, t->n_options) ||
         !copy_options(&a, &t->properties, t->n_properties) || !copy_options(&a, &t->part_facts, t->n_part_facts) || !copy_columns(&a, &t->columns, t->n_columns) ||
         !copy_names(&a, &t->bucket_columns, t->n_bucket_columns) || !copy_names(&a, &t->sort_columns, t->n_sort_columns) ||
-        !copy_names(&a, &t->cluster, t->n_cluster) || !copy_partitions(&a, &t->partitions, t->n_partitions)) {
+        !copy_names(&a, &t->cluster, t->n_cluster) || !copy_names(&a, &t->more_paths, t->n_more_paths) || !copy_partitions(&a, &t->partitions, t->n_partitions)) {
         sc_arena_free(&a);
         return NULL;
     }
     t->shared.mem = a;
+    t->shared.release = release_table;
+    if (t->resolved_owner) sc_shared_ref(t->resolved_owner);
     atomic_init(&t->shared.refs, 1);
     return t;
 }
@@ -176,7 +181,7 @@ struct sc_error *sc_table_set_put(struct sc_table_set *s, const struct sc_table 
         s->v = v;
         s->cap = cap;
     }
-    struct sc_table *copy = copy_table(t);
+    struct sc_table *copy = sc_table_copy(t);
     SC_TRY_ALLOC(copy);
     if (there) {
         sc_shared_unref(s->v[at]);

@@ -35,10 +35,12 @@ struct sc_session {
     struct sc_str schema; /* current; malloc'ed */
     char *path;           /* SET PATH (path.c); NULL: the default one */
     uint64_t statements;
+    uint32_t exclusive;   /* running statements that cannot yield the session (sharing.h) */
     struct sc_resources resources;
     struct sc_var_scope variables;
     struct sc_var_scope *scope;    /* the innermost: `variables` outside of scripts */
     const struct sc_vars *params;  /* of the text that EXECUTE IMMEDIATE runs */
+    const struct sc_vars *next_params; /* for the next statement alone, which takes them before it can wait */
 };
 
 struct sc_result {
@@ -74,12 +76,19 @@ struct sc_run {
     SC_VEC(struct sc_fact) facts;
 };
 
+/* ---- session.c ---- */
+struct sc_result *sc_result_new(struct sc_session *s, const struct sc_cancel *cancel); /* NULL: out of memory */
+/* Starts a statement whose plans go to `a`. After success, end it with sc_txn_unlock(&x->txn). */
+struct sc_error *sc_run_begin(struct sc_session *s, struct sc_result *r, struct sc_arena *a, struct sc_str text,
+                              struct sc_run *x);
+
 /* ---- text.c ---- */
 /* Puts the values of ${variables} into a statement, as Spark does before it parses. Copies to the arena only what changes. */
 struct sc_error *sc_text_expand(const struct sc_conf *conf, struct sc_arena *a, struct sc_str *text);
 
 /* ---- result.c: a command's answer ---- */
-/* Names of the columns, at most 8 and a NULL; strings, or booleans when they begin with '?'. */
+/* Names of the columns, at most 8 and a NULL; strings, or booleans when they begin with '?'. A column is
+ * nullable if it begins with '~' or gets a null. */
 struct sc_error *sc_run_columns(struct sc_run *x, const char *const *names);
 /* One cell a column, copied; booleans as "true" and "false". */
 struct sc_error *sc_run_row(struct sc_run *x, const struct sc_str *cells);
@@ -103,6 +112,8 @@ bool sc_ast_has_query(const struct sc_ast_expr *e);
 /* ---- query.c ---- */
 /* Analyses a query, asking the catalog as often as the analyzer needs. */
 struct sc_error *sc_run_analyze(struct sc_run *x, const struct sc_ast_query *q, const struct sc_logical **ret);
+/* The same for a relation that is to be kept (sc_analyze_relation). */
+struct sc_error *sc_run_analyze_relation(struct sc_run *x, const struct sc_ast_rel *r, struct sc_analysis *ret);
 /* The same for an INSERT, whose rows become those of the table. */
 struct sc_error *sc_run_analyze_insert(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_target *to, const struct sc_logical **ret);
 /* The table's column that column i of a plan is: its comment, and its type where that is char(n) or varchar(n), which queries see as a
@@ -182,6 +193,8 @@ struct sc_error *sc_run_modify(struct sc_run *x, const struct sc_ast_statement *
 struct sc_error *sc_run_analyze_table(struct sc_run *x, const struct sc_ast_statement *s); /* analyze.c */
 struct sc_error *sc_run_show(struct sc_run *x, const struct sc_ast_statement *s);     /* show.c */
 struct sc_error *sc_run_describe(struct sc_run *x, const struct sc_ast_statement *s); /* describe.c */
+/* "signature - description" of a built-in function; .p NULL: there is none of that name. */
+struct sc_error *sc_run_function_usage(struct sc_run *x, struct sc_str name, struct sc_str *ret); /* describe_function.c */
 struct sc_error *sc_run_describe_function(struct sc_run *x, const struct sc_ast_statement *s); /* describe_function.c */
 bool sc_run_setting(const struct sc_run *x, const char *key, bool otherwise); /* a boolean of unregistered.def */
 struct sc_error *sc_run_set(struct sc_run *x, const struct sc_ast_statement *s);      /* settings.c */

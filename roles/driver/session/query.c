@@ -1,7 +1,9 @@
 /* Queries: analysed with the catalog's help, optimised, planned, run; or explained. */
 #include "private.h"
+#include "roles/common/column/json.h"
 #include "roles/common/plan/explain.h"
 #include "roles/common/storage/storage.h"
+#include "roles/driver/cache/dataset.h"
 #include "roles/driver/compiler/explain.h"
 
 #define FILE_BYTES_MAX ((uint64_t)16 << 20) /* of a file that goes with a plan */
@@ -40,21 +42,35 @@ static struct sc_error *answer(struct sc_run *x, const struct sc_analysis *an) {
     return NULL;
 }
 
-static struct sc_error *analyze(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_target *to, const struct sc_logical **ret) {
+/* Of the relation `kept`, or else of the statement. */
+static struct sc_error *analyze_rounds(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_target *to,
+                                       const struct sc_ast_rel *kept, struct sc_analysis *ret) {
     for (unsigned round = 0; round < ROUNDS_MAX; round++) {
         struct sc_facts facts = {(uint32_t)x->facts.n, x->facts.v};
         struct sc_analysis an = {0};
         SC_TRY(sc_cancel_check(x->r->cancel));
-        SC_TRY(to ? sc_analyze_insert(x->a, s, &x->env, &facts, to, &an) : sc_analyze(x->a, s, &x->env, &facts, &an));
+        SC_TRY(kept ? sc_analyze_relation(x->a, kept, x->text, &x->env, &facts, &an)
+                    : sc_analyze_insert(x->a, s, &x->env, &facts, to, &an));
         if (an.plan) {
             x->variable = an.variable;
-            *ret = an.plan;
+            *ret = an;
             return NULL;
         }
         if (!an.n_needs) return SC_ERR(INTERNAL_ERROR, {"message", "The analyzer returned neither a plan nor a catalog request."});
         SC_TRY(answer(x, &an));
     }
     return SC_ERR(INVALID_ARGUMENT, {"what", "Invalid query"}, {"reason", SC_F("its views are nested more than %u levels deep", ROUNDS_MAX)});
+}
+
+static struct sc_error *analyze(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_target *to, const struct sc_logical **ret) {
+    struct sc_analysis an;
+    SC_TRY(analyze_rounds(x, s, to, NULL, &an));
+    *ret = an.plan;
+    return NULL;
+}
+
+struct sc_error *sc_run_analyze_relation(struct sc_run *x, const struct sc_ast_rel *r, struct sc_analysis *ret) {
+    return analyze_rounds(x, NULL, NULL, r, ret);
 }
 
 struct sc_error *sc_run_analyze(struct sc_run *x, const struct sc_ast_query *q, const struct sc_logical **ret) {
@@ -69,11 +85,11 @@ struct sc_error *sc_run_analyze_insert(struct sc_run *x, const struct sc_ast_sta
     return analyze(x, s, to, ret);
 }
 
-static struct sc_error *plan(struct sc_run *x, const struct sc_ast_query *q, const struct sc_logical **analyzed, const struct sc_logical **optimized,
-                             struct sc_query *ret) {
+static struct sc_error *plan(struct sc_run *x, const struct sc_logical *analyzed, enum sc_read_mode mode,
+                             const struct sc_logical **optimized, struct sc_query *ret) {
     struct sc_topology topology;
-    SC_TRY(sc_run_analyze(x, q, analyzed));
-    SC_TRY(sc_optimize(x->a, *analyzed, &x->env, optimized));
+    SC_TRY(sc_datasets_bind(x, analyzed, mode, optimized));
+    SC_TRY(sc_optimize(x->a, *optimized, &x->env, optimized));
     SC_TRY(x->s->env.runner->topology(x->s->env.runner, &x->s->conf, x->r->cancel, &topology));
     return sc_plan_physical(x->a, *optimized, &x->env, &topology, ret);
 }
@@ -114,29 +130,66 @@ const struct sc_type *sc_run_declared_type(const struct sc_logical *plan, uint32
     return sc_type_has_length(t) ? t : plan->out[i].type;
 }
 
-struct sc_error *sc_run_job(struct sc_run *x, const struct sc_logical *analyzed, const struct sc_write *to, const struct sc_buckets *buckets, struct sc_cursor **ret) {
+/* Adds SC_SCHEMA_OPTION to a write of Parquet files if the columns have more than their names and types. */
+static struct sc_error *declare_schema(struct sc_arena *a, const struct sc_logical *plan, struct sc_write *w) {
+    struct sc_schema schema = {plan->n_out - w->n_partition, SC_NEW_N(a, struct sc_field, plan->n_out)};
+    struct sc_option *options = SC_NEW_N(a, struct sc_option, (size_t)w->n_options + 1);
+    struct sc_buf json = {0};
+    if (!schema.fields || !options)
+        return sc_error_no_memory();
+    for (uint32_t i = 0; i < schema.n; i++) {
+        if (plan->out[i].declared)
+            schema.fields[i] = *plan->out[i].declared;
+        schema.fields[i].name = plan->out[i].name;
+        schema.fields[i].type = plan->out[i].type;
+    }
+    if (!sc_str_ieqc(w->format, "parquet") ||
+        !sc_type_is_annotated(&(struct sc_type){.id = SC_T_STRUCT, .n_fields = schema.n, .fields = schema.fields}))
+        return NULL;
+    sc_schema_json(&json, &schema);
+    struct sc_str text = json.failed ? (struct sc_str){0} : sc_arena_str(a, (struct sc_str){(char *)json.p, json.n});
+    sc_buf_free(&json);
+    for (uint32_t i = 0; i < w->n_options; i++)
+        options[i] = w->options[i];
+    options[w->n_options++] = (struct sc_option){SC_STR(SC_SCHEMA_OPTION), text};
+    w->options = options;
+    return text.p ? NULL : sc_error_no_memory();
+}
+
+/* Plans into *q and runs; again if a dataset that it reads loses partitions meanwhile. */
+static struct sc_error *run_job(struct sc_run *x, const struct sc_logical *analyzed, const struct sc_write *to,
+                                const struct sc_buckets *buckets, struct sc_query *q, struct sc_cursor **ret) {
     struct sc_runner *runner = x->s->env.runner;
-    struct sc_query *q = SC_NEW(x->a, struct sc_query);
     char *description = sc_arena_strndup(x->a, x->text.p, x->text.n);
     const struct sc_logical *optimized;
-    struct sc_topology topology;
-    SC_TRY_ALLOC(q);
+    struct sc_error *e;
+    unsigned attempts = 0;
     SC_TRY_ALLOC(description);
-    SC_TRY(sc_optimize(x->a, analyzed, &x->env, &optimized));
-    SC_TRY(runner->topology(runner, &x->s->conf, x->r->cancel, &topology));
-    SC_TRY(sc_plan_physical(x->a, optimized, &x->env, &topology, q));
-    if (to) SC_TRY(sc_plan_write(x->a, to, buckets, q));
-    return runner->run(runner, q, &x->s->conf, description, x->r->cancel, ret);
+    do {
+        SC_TRY(plan(x, analyzed, SC_READ_FILL, &optimized, q));
+        if (to)
+            SC_TRY(sc_plan_write(x->a, to, buckets, q));
+        e = runner->run(runner, q, &x->s->conf, description, x->r->cancel, ret);
+    } while (sc_dataset_should_retry(&e, &attempts));
+    return e;
+}
+
+struct sc_error *sc_run_job(struct sc_run *x, const struct sc_logical *analyzed, const struct sc_write *to, const struct sc_buckets *buckets, struct sc_cursor **ret) {
+    struct sc_query *q = SC_NEW(x->a, struct sc_query);
+    SC_TRY_ALLOC(q);
+    struct sc_write write = to ? *to : (struct sc_write){0};
+    if (to)
+        SC_TRY(declare_schema(x->a, analyzed, &write));
+    return run_job(x, analyzed, to ? &write : NULL, buckets, q, ret);
 }
 
 struct sc_error *sc_run_query(struct sc_run *x, const struct sc_ast_query *q) {
-    const struct sc_logical *analyzed, *optimized;
+    const struct sc_logical *analyzed;
     struct sc_result *r = x->r;
-    SC_TRY(plan(x, q, &analyzed, &optimized, &r->query));
+    SC_TRY(sc_run_analyze(x, q, &analyzed));
+    SC_TRY(run_job(x, analyzed, NULL, NULL, &r->query, &r->cursor));
     r->schema = r->query.out;
-    char *description = sc_arena_strndup(x->a, x->text.p, x->text.n);
-    SC_TRY_ALLOC(description);
-    return x->s->env.runner->run(x->s->env.runner, &r->query, &x->s->conf, description, r->cancel, &r->cursor);
+    return NULL;
 }
 
 /* ---- EXPLAIN ---- */
@@ -185,9 +238,10 @@ struct sc_error *sc_run_explain(struct sc_run *x, const struct sc_ast_statement 
     struct sc_query physical = {0};
     uint8_t mode = s->explain.mode;
     const char *text = "", *before = "";
-    SC_TRY(sc_run_columns(x, (const char *const[]){"plan", NULL}));
+    SC_TRY(sc_run_columns(x, (const char *const[]){"~plan", NULL}));
     if (!q || (mode == SC_EXPLAIN_ANALYZE && s->explain.of->kind != SC_S_QUERY)) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "EXPLAIN of commands"});
-    SC_TRY(plan(x, q, &analyzed, &optimized, &physical));
+    SC_TRY(sc_run_analyze(x, q, &analyzed));
+    SC_TRY(plan(x, analyzed, mode == SC_EXPLAIN_ANALYZE ? SC_READ_FILL : SC_READ_AS_IS, &optimized, &physical));
     if (mode == SC_EXPLAIN_CODEGEN) { /* what Spark says when it generates none */
         text = "Found 0 WholeStageCodegen subtrees.\n";
     } else if (mode == SC_EXPLAIN_ANALYZE) {

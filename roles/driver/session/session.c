@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "private.h"
+#include "roles/driver/cache/cache.h"
 #include "roles/driver/commit/directory.h"
 
 /* The system's zone by name, for spark.sql.session.timeZone without a value: all executors have to use the same one. */
@@ -77,41 +78,20 @@ struct sc_error *sc_run_use(struct sc_run *x, const struct sc_ast_statement *s) 
     return NULL;
 }
 
-/* Tables are listed for each statement and nothing is cached, so there is nothing to forget; but the name has to be right. */
+/* Tables are listed for each statement, so only cached rows have to be forgotten. */
 static struct sc_error *refresh(struct sc_run *x, const struct sc_ast_statement *s) {
-    const struct sc_logical *plan;
-    const struct sc_table *t;
     if (s->refresh.what == SC_O_PATH) { /* completes a commit that was interrupted there */
         struct sc_lock *lock = NULL;
         if (s->refresh.path.n)
             SC_TRY(sc_directory_lock_to_read(&x->txn.locker, s->refresh.path, SC_RECOVER_INSIDE, &lock));
         x->s->env.storage->unlock(x->s->env.storage->self, lock);
+        struct sc_str path = s->refresh.path;
+        SC_TRY(sc_run_absolute(x, &path));
+        sc_cache_refresh_path(x->s->env.runner->cache, path);
         return NULL;
     }
     if (s->refresh.what == SC_O_FUNCTION) return sc_run_refresh_function(x, &s->refresh.name);
-    SC_TRY(sc_run_find(x, &s->refresh.name, &t));
-    return t->is_view ? sc_run_analyze_whole(x, t, &plan) : NULL;
-}
-
-static struct sc_error *uncache(struct sc_run *x, const struct sc_ast_statement *s) {
-    const struct sc_table *t;
-    return !s->cache.name.n || s->cache.if_exists ? NULL : sc_run_find(x, &s->cache.name, &t);
-}
-
-/* Nothing is cached: files are read again, which answers the same. CACHE TABLE t AS SELECT … makes a view of the session,
- * in which now() and the seeds of rand() stay what they are. */
-static struct sc_error *cache(struct sc_run *x, const struct sc_ast_statement *s) {
-    const struct sc_table *t;
-    if (!s->cache.query) return sc_run_find(x, &s->cache.name, &t);
-    if (s->cache.name.n > 1) return sc_error_at(SC_ERR(CACHE_AS_QUALIFIED, {"quoted", SC_F(SC_STR_FMT, SC_STR_ARG(sc_ast_text(s, s->cache.name.at)))}), s->cache.name.at);
-    struct sc_ast_statement *view = SC_NEW(x->a, struct sc_ast_statement);
-    SC_TRY_ALLOC(view);
-    view->kind = SC_S_CREATE_VIEW;
-    view->text = s->text;
-    view->at = s->at;
-    view->create = (struct sc_ast_create){.name = s->cache.name, .temporary = true, .query = s->cache.query, .query_text = s->cache.query_text};
-    x->caches = true;
-    return sc_run_create(x, view);
+    return sc_run_refresh_table(x, &s->refresh.name);
 }
 
 static struct sc_error *answer(struct sc_run *x, const struct sc_ast_statement *s) {
@@ -120,14 +100,14 @@ static struct sc_error *answer(struct sc_run *x, const struct sc_ast_statement *
     case SC_S_QUERY: return sc_run_query(x, s->query);
     case SC_S_CREATE_VIEW:
     case SC_S_CREATE_TABLE:
-    case SC_S_CREATE_SCHEMA: return sc_run_create(x, s);
-    case SC_S_DROP: return s->drop.what == SC_O_VARIABLE ? sc_run_drop_variable(x, s) : s->drop.what == SC_O_FUNCTION ? sc_run_drop_function(x, s) : sc_run_drop(x, s);
+    case SC_S_CREATE_SCHEMA: return sc_run_uncaching(x, s, sc_run_create);
+    case SC_S_DROP: return s->drop.what == SC_O_VARIABLE ? sc_run_drop_variable(x, s) : s->drop.what == SC_O_FUNCTION ? sc_run_drop_function(x, s) : sc_run_uncaching(x, s, sc_run_drop);
     case SC_S_CREATE_FUNCTION: return sc_run_create_function(x, s);
     case SC_S_INSERT: return sc_run_insert(x, s);
     case SC_S_TRUNCATE: return sc_run_truncate(x, s);
     case SC_S_LOAD: return sc_run_load(x, &s->load);
     case SC_S_RESOURCES: return sc_run_resources(x, &s->resources);
-    case SC_S_ALTER: return sc_run_alter(x, s);
+    case SC_S_ALTER: return sc_run_uncaching(x, s, sc_run_alter);
     case SC_S_MODIFY: return sc_run_modify(x, s);
     case SC_S_SHOW: return sc_run_show(x, s);
     case SC_S_DESCRIBE: return sc_run_describe(x, s);
@@ -136,8 +116,8 @@ static struct sc_error *answer(struct sc_run *x, const struct sc_ast_statement *
     case SC_S_RESET: return sc_run_reset(x, s);
     case SC_S_USE: return sc_run_use(x, s);
     case SC_S_REFRESH: return refresh(x, s);
-    case SC_S_UNCACHE: return uncache(x, s);
-    case SC_S_CACHE: return cache(x, s);
+    case SC_S_UNCACHE: return sc_run_uncache(x, s);
+    case SC_S_CACHE: return sc_run_cache(x, s);
     case SC_S_ANALYZE: return sc_run_analyze_table(x, s);
     case SC_S_DECLARE: return sc_run_declare(x, s);
     case SC_S_ASSIGN: return sc_run_assign(x, s);
@@ -149,32 +129,43 @@ static struct sc_error *answer(struct sc_run *x, const struct sc_ast_statement *
 
 /* ---- running ---- */
 
-static struct sc_error *run(struct sc_session *s, const struct sc_ast_statement *tree, struct sc_result *r) {
+struct sc_error *sc_run_begin(struct sc_session *s, struct sc_result *r, struct sc_arena *a, struct sc_str text,
+                              struct sc_run *x) {
     int64_t now = s->env.clock->time_of_day(s->env.clock->self);
     const char *zone = sc_conf_str(&s->conf, SC_K_TIME_ZONE);
-    struct sc_run x = {.s = s, .r = r, .a = &r->mem, .text = tree->text};
-    x.env = (struct sc_compile_env){.conf = &s->conf, .now_us = now, .seed = sc_mix64((uint64_t)now + s->statements++), .time_zone = zone,
-                                    .schema = sc_arena_str(&r->mem, s->schema), .user = s->env.user, .warner = s->env.warner};
-    x.reader = (struct sc_reader_env){.storage = s->env.storage, .files = s->env.files, .cancel = r->cancel, .time_zone = zone,
+    *x = (struct sc_run){.s = s, .r = r, .a = a, .text = text};
+    x->env = (struct sc_compile_env){.conf = &s->conf, .now_us = now, .seed = sc_mix64((uint64_t)now + s->statements++), .time_zone = zone,
+                                    .schema = sc_arena_str(a, s->schema), .user = s->env.user, .warner = s->env.warner};
+    x->reader = (struct sc_reader_env){.storage = s->env.storage, .files = s->env.files, .cancel = r->cancel, .time_zone = zone,
                                       .warner = s->env.warner};
-    x.scope = (struct sc_scope){.temporary = &s->temporary, .schema = x.env.schema, .conf = &s->conf, .env = &x.reader, .txn = &x.txn};
-    x.txn = (struct sc_txn){.catalog = s->env.catalog, .a = &r->mem,
+    x->scope = (struct sc_scope){.temporary = &s->temporary, .schema = x->env.schema, .conf = &s->conf, .env = &x->reader, .txn = &x->txn};
+    x->txn = (struct sc_txn){.catalog = s->env.catalog, .a = a,
                             .locker = {s->env.storage, r->cancel, s->env.warner, sc_conf_int(&s->conf, SC_K_LOCK_TIMEOUT)}};
-    x.env.files = s->resources.paths[SC_RESOURCE_FILE].v;
-    x.env.n_files = (uint32_t)s->resources.paths[SC_RESOURCE_FILE].n;
-    SC_TRY_ALLOC(x.env.schema.p);
-    SC_TRY(sc_txn_begin(&x.txn));
-    SC_TRY(sc_run_path(&x));
-    x.env.params = s->params;
-    SC_TRY(sc_vars_of(&r->mem, s->scope, &x.env.vars));
-    SC_TRY(sc_cancel_check(r->cancel));
+    x->env.files = s->resources.paths[SC_RESOURCE_FILE].v;
+    x->env.n_files = (uint32_t)s->resources.paths[SC_RESOURCE_FILE].n;
+    SC_TRY_ALLOC(x->env.schema.p);
+    SC_TRY(sc_txn_begin(&x->txn));
+    SC_TRY(sc_run_path(x));
+    x->env.params = s->next_params ? s->next_params : s->params;
+    s->next_params = NULL;
+    SC_TRY(sc_vars_of(a, s->scope, &x->env.vars));
+    return sc_cancel_check(r->cancel);
+}
+
+static struct sc_error *run(struct sc_session *s, const struct sc_ast_statement *tree, struct sc_result *r) {
+    struct sc_run x;
+    SC_TRY(sc_run_begin(s, r, &r->mem, tree->text, &x));
+    bool yields = tree->kind == SC_S_QUERY || tree->kind == SC_S_INSERT || tree->kind == SC_S_CREATE_TABLE;
+    yields &= !x.env.vars; /* it borrows their values */
+    s->exclusive += !yields;
     struct sc_error *e = answer(&x, tree);
+    s->exclusive -= !yields;
     sc_txn_unlock(&x.txn);
     if (e && !e->fixed && !e->query && tree->text.p) e->query = sc_arena_strndup(&e->mem, tree->text.p, tree->text.n);
     return e;
 }
 
-static struct sc_result *result_new(struct sc_session *s, const struct sc_cancel *cancel) {
+struct sc_result *sc_result_new(struct sc_session *s, const struct sc_cancel *cancel) {
     struct sc_result *r = calloc(1, sizeof *r);
     if (!r) return NULL;
     r->cancel = cancel;
@@ -191,13 +182,14 @@ static struct sc_error *finish(struct sc_result *r, struct sc_error *e, struct s
 
 struct sc_error *sc_session_run_tree(struct sc_session *s, const struct sc_ast_statement *tree, const struct sc_cancel *cancel,
                                      struct sc_result **ret) {
-    struct sc_result *r = result_new(s, cancel);
+    struct sc_result *r = sc_result_new(s, cancel);
     SC_TRY_ALLOC(r);
     return finish(r, run(s, tree, r), ret);
 }
 
 /* Where the statement ends is decided before its variables have values: a semicolon in one ends nothing. */
-static struct sc_error *parse(struct sc_session *s, struct sc_arena *a, struct sc_str text, size_t from, struct sc_ast_statement **ret, size_t *ret_end) {
+struct sc_error *sc_session_parse(struct sc_session *s, struct sc_arena *a, struct sc_str text, size_t from,
+                                  struct sc_ast_statement **ret, size_t *ret_end) {
     struct sc_error *e = sc_parse(a, &s->conf, text, from, ret, ret_end);
     struct sc_str own = sc_str_sub(text, from, *ret_end), expanded = own;
     size_t end;
@@ -211,10 +203,10 @@ static struct sc_error *parse(struct sc_session *s, struct sc_arena *a, struct s
 
 struct sc_error *sc_session_run(struct sc_session *s, struct sc_str text, size_t from, const struct sc_cancel *cancel,
                                 struct sc_result **ret, size_t *ret_end) {
-    struct sc_result *r = result_new(s, cancel);
+    struct sc_result *r = sc_result_new(s, cancel);
     struct sc_ast_statement *tree;
     *ret_end = text.n;
     SC_TRY_ALLOC(r);
-    struct sc_error *e = parse(s, &r->mem, text, from, &tree, ret_end);
+    struct sc_error *e = sc_session_parse(s, &r->mem, text, from, &tree, ret_end);
     return finish(r, e ? e : run(s, tree, r), ret);
 }

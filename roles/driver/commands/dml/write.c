@@ -214,6 +214,12 @@ static struct sc_error *write_nothing(struct sc_run *x, const struct sc_format *
 static struct sc_error *schema_of(struct sc_run *x, const struct sc_logical *plan, uint32_t n, struct sc_schema *ret) {
     SC_TRY_ALLOC(ret->fields = SC_NEW_N(x->a, struct sc_field, plan->n_out));
     for (ret->n = 0; ret->n < n; ret->n++) ret->fields[ret->n] = (struct sc_field){plan->out[ret->n].name, plan->out[ret->n].type, true};
+    for (uint32_t i = 0; i < n; i++) {
+        if (!plan->out[i].declared)
+            continue;
+        ret->fields[i].comment = plan->out[i].declared->comment;
+        ret->fields[i].metadata = plan->out[i].declared->metadata;
+    }
     return NULL;
 }
 
@@ -230,7 +236,7 @@ struct sc_error *sc_run_write(struct sc_run *x, const struct sc_logical *plan, c
     SC_TRY(f->suffix(x->a, &schema, o->options, o->n_options, &suffix));
     struct sc_error *e = sc_run_write_begin(x, o, &c);
     if (!e) e = explain_overflow(plan, run_job(x, plan, o, &c));
-    bool whole = o->creates || (o->replace == SC_REPLACE_ALL && !o->under.n);
+    bool whole = o->creates || o->needs_file || (o->replace == SC_REPLACE_ALL && !o->under.n);
     if (!e && whole && !c.files.n && !o->n_partition) e = write_nothing(x, f, &schema, o, &c);
     e = e ? sc_run_write_failure(x, o, e) : sc_run_write_commit(x, o, &c, suffix);
     sc_commit_end(&c);

@@ -1,8 +1,10 @@
 /* What a query asks of the files that its rows come from: the column _metadata, which tables over files have besides their own, and the functions
  * input_file_name(), …, which are fields of it. Only where a statement names one of them do tables get the column. */
 #include "roles/common/formats/scan/origin.h"
+#include "roles/common/plan/dataset.h"
 
 #include "relation.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
 #include "roles/driver/compiler/analyzer/functions/functions.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
 
@@ -26,6 +28,8 @@ bool sc_an_asks_origin(const struct sc_ast_expr *x) {
 
 struct sc_error *sc_an_add_origin(struct sc_an *an, const struct sc_relation **rel) {
     const struct sc_relation *r = *rel;
+    if (sc_str_eqc(r->format, SC_DATASET_FORMAT))
+        return NULL; /* its rows come from no file */
     struct sc_relation *x = SC_NEW(an->a, struct sc_relation);
     struct sc_field *fields = SC_NEW_N(an->a, struct sc_field, (size_t)r->schema.n + 1);
     bool *in_folders = SC_NEW_N(an->a, bool, (size_t)r->schema.n + 1);
@@ -62,6 +66,10 @@ struct sc_error *sc_an_origin_call(struct sc_call *c) {
         if (hit) return sc_error_at(SC_ERR(INPUT_FILE_OF_SEVERAL, {"expr", sc_an_sql(c->f->an, c->label)}), c->ast->at);
         hit = &from->cols[k];
     }
+    struct sc_column recovered = {0};
+    bool found = false;
+    if (!hit) SC_TRY(sc_an_recover_origin(c->f, &recovered.attr, &found));
+    if (found) hit = &recovered;
     if (!hit) {
         c->e = sc_expr_literal(c->f->an->a, sc_type_of(functions[i].type), functions[i].none);
         return c->e ? NULL : sc_error_no_memory();
