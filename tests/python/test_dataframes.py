@@ -1,10 +1,12 @@
 """The DataFrame operations: how their columns resolve, and what a DataFrame sees when it runs again."""
 
 import math
+import threading
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from pyspark.errors import AnalysisException, PySparkException
-from pyspark.sql import Window
+from pyspark.sql import SparkSession, Window
 from pyspark.sql import functions as F
 
 
@@ -205,3 +207,43 @@ def test_as_of_joins(spark, direction, tolerance, expected):
     most = F.lit(tolerance) if tolerance else None
     joined = left._joinAsOf(right, "a", "b", how="left", direction=direction, tolerance=most)
     assert [b for _, b in sorted(rows(joined))] == expected
+
+
+# ---- partitions ----
+
+
+def test_a_range_has_the_partitions_it_is_given(spark, tmp_path):
+    df = spark.range(0, 20, 2, 3)
+    assert [p for _, p in rows(df.select("id", F.spark_partition_id()))] == [0, 0, 0, 1, 1, 1, 2, 2, 2, 2]
+    df.write.parquet(str(tmp_path / "out"))
+    assert len(list((tmp_path / "out").glob("*.parquet"))) == 3
+    assert rows(spark.range(0, 2, 1, 5)) == [(0,), (1,)]
+    assert condition(lambda: spark.range(0, 2, 1, 0).collect()) == "INVALID_ARGUMENT"
+
+
+def test_rows_go_to_the_partition_that_they_name(spark):
+    df = spark.createDataFrame([(-1,), (None,), (7,)], "k int").repartitionById(3, "k")
+    assert rows(df.select("k", F.spark_partition_id())) == [(None, 0), (7, 1), (-1, 2)]
+
+
+def test_zip_joins_projections_of_the_same_rows(spark, people):
+    drawn = people.filter("id > 1").withColumn("r", F.rand())
+    zipped = drawn.select("name", "r").zip(drawn.select((F.col("id") + 1).alias("n"), "r").select("r", F.col("n") * 2))
+    assert [(name, a == b, n) for name, a, b, n in rows(zipped)] == [("bob", True, 6), ("cy", True, 8)]
+    assert condition(lambda: drawn.zip(people.filter("id > 2")).collect()) == "ZIP_PLANS_NOT_MERGEABLE"
+
+
+def test_a_small_query_does_not_wait_for_a_long_one(spark, server):
+    other = SparkSession.builder.remote(server.url).create()
+    is_running = threading.Event()
+    other.conf.set("spark.connect.progress.reportInterval", "50ms")
+    other.registerProgressHandler(lambda inflight_tasks, **_: inflight_tasks and is_running.set())
+    with ThreadPoolExecutor() as pool:
+        endless = pool.submit(other.range(10**15).select(F.max(F.xxhash64("id"))).collect)
+        try:
+            assert is_running.wait(60)
+            assert pool.submit(rows, spark.range(1000).select(F.sum("id"))).result(60) == [(499500,)]
+            assert not endless.done()
+        finally:
+            other.interruptAll()
+    other.stop()

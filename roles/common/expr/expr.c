@@ -21,7 +21,10 @@ static bool call_nullable(const struct sc_expr *e) {
     switch (sc_fn_info((enum sc_fn)e->fn)->nulls) {
     case SC_FN_NEVER: return false;
     case SC_FN_SPECIAL:
-        if (sc_fn_info((enum sc_fn)e->fn)->sig) return true;
+        if (sc_fn_info((enum sc_fn)e->fn)->sig || e->fn == SC_F_AGGREGATE) return true;
+        if (e->fn == SC_F_ARRAY_APPEND || e->fn == SC_F_ARRAY_PREPEND) return e->args[0]->nullable;
+        if (e->fn == SC_F_ARRAY_INSERT) return e->args[0]->nullable || e->args[1]->nullable;
+        if (e->fn == SC_F_ARRAY_REPEAT) return e->args[1]->nullable;
         return e->fn == SC_F_AND || e->fn == SC_F_OR ? any_nullable(e) : all_nullable(e);
     case SC_FN_MAYBE: /* in ANSI mode these raise an error where others give null */
         if (e->mode == SC_ANSI && (e->fn == SC_F_DIV || e->fn == SC_F_IDIV || e->fn == SC_F_MOD)) return any_nullable(e);

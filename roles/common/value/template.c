@@ -85,7 +85,8 @@ bool sc_template_parse(const struct sc_template *t, struct sc_str s, sc_i128 *re
         negative = x == '-';
         if (negative || (x == '+' && t->sign == 'S')) s = t->sign_first ? sc_str_sub(s, 1, s.n) : sc_str_sub(s, 0, s.n - 1);
     }
-    if (t->dollar && s.n && s.p[0] == '$') s = sc_str_sub(s, 1, s.n);
+    if (t->dollar && (!s.n || s.p[0] != '$')) return false;
+    if (t->dollar) s = sc_str_sub(s, 1, s.n);
     const char *point = memchr(s.p, '.', s.n);
     struct sc_str whole = point ? (struct sc_str){s.p, (size_t)(point - s.p)} : s, rest = point ? sc_str_sub(s, whole.n + 1, s.n) : SC_STR("");
     if ((point && !t->point) || rest.n > t->places || (!whole.n && !rest.n)) return false;

@@ -86,13 +86,14 @@ enum sc_partitioning {
     SC_PARTITIONING_HASH,     /* pmod(hash(keys), n), as in Spark; the keys' directions mean nothing */
     SC_PARTITIONING_RANGE,    /* ranges of the keys' order, of about equal row counts */
     SC_PARTITIONING_COALESCE, /* at most n, made of adjacent input partitions */
+    SC_PARTITIONING_BY_ID,    /* pmod(key, n) of one INT key; 0 for NULL */
 };
 
 struct sc_logical_repartition {
     enum sc_partitioning how;
     uint32_t n;     /* at most SC_REPARTITION_MAX; 0: spark.sql.shuffle.partitions, and small ones are merged */
     bool rebalance; /* small partitions are merged whatever n is, and oversized ones are split */
-    struct sc_sort_key *keys; /* HASH, RANGE: at least one */
+    struct sc_sort_key *keys; /* HASH, RANGE, BY_ID: at least one */
     uint32_t n_keys;
 };
 
@@ -172,5 +173,11 @@ struct sc_subquery {
     uint32_t n_left;
     const struct sc_expr **left; /* IN: as many as plan->n_out, of equal types */
 };
+
+static inline const struct sc_logical *sc_logical_below_projections(const struct sc_logical *n) {
+    while (n->op == SC_L_PROJECT)
+        n = n->children[0];
+    return n;
+}
 
 #endif

@@ -276,6 +276,7 @@ struct sc_ast_rel {
             bool comma;                       /* FROM a, b: INNER without a condition */
             bool cross;                       /* CROSS JOIN: the same */
             bool natural;
+            bool zip;                         /* no join: the columns of two projections of the same rows */
             const struct sc_ast_rel *left, *right; /* right->lateral: LATERAL */
             const struct sc_ast_expr *on;     /* NULL: none */
             const struct sc_ast_expr *match;  /* of an ASOF JOIN; else NULL */

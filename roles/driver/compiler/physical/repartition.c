@@ -31,11 +31,14 @@ static const struct sc_expr *current_partition(struct sc_arena *a) {
     return sc_expr_call(a, SC_F_SPARK_PARTITION_ID, sc_type_of(SC_T_INT), NULL, 0);
 }
 
+static const struct sc_expr *positive_modulo(struct sc_arena *a, const struct sc_expr *e, uint32_t n) {
+    return with_number(a, SC_F_MOD, with_number(a, SC_F_ADD, with_number(a, SC_F_MOD, e, n), n), n);
+}
+
 /* Spark's pmod(hash(keys), n). */
 static const struct sc_expr *hash_id(struct sc_arena *a, const struct sc_expr *const *keys, uint32_t n_keys,
                                      uint32_t n) {
-    const struct sc_expr *hash = sc_expr_call(a, SC_F_HASH, sc_type_of(SC_T_INT), keys, n_keys);
-    return with_number(a, SC_F_MOD, with_number(a, SC_F_ADD, with_number(a, SC_F_MOD, hash, n), n), n);
+    return positive_modulo(a, sc_expr_call(a, SC_F_HASH, sc_type_of(SC_T_INT), keys, n_keys), n);
 }
 
 /* Every n consecutive rows go to all n partitions. Each round starts at a pseudo-random one, so that periodic data does
@@ -75,6 +78,10 @@ static struct sc_error *id_of_row(struct sc_planner *p, const struct sc_logical 
             sc_expr_call(a, SC_F_MONOTONICALLY_INCREASING_ID, sc_type_of(SC_T_LONG), NULL, 0);
         SC_TRY(append_column(p, n, row_id, SC_STR("row_id"), f, &row_id));
         SC_TRY_ALLOC(*ret = round_robin_id(a, row_id, count));
+        return NULL;
+    }
+    if (r->how == SC_PARTITIONING_BY_ID) {
+        SC_TRY_ALLOC(*ret = positive_modulo(a, with_number(a, SC_F_COALESCE, r->keys[0].expr, 0), count));
         return NULL;
     }
     const struct sc_expr **keys = SC_NEW_N(a, const struct sc_expr *, r->n_keys);

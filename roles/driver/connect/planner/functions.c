@@ -63,6 +63,20 @@ static const char *composition(const char *name) {
     return NULL;
 }
 
+/* The client sends IGNORE NULLS as a last argument. */
+static sc_tree_expr nth_value(struct sc_planner *p, const sc_tree_expr *args) {
+    struct sc_ast_expr *x = sc_tree_call(p, "nth_value", args, 2);
+    struct sc_ast_more *more = SC_TREE_NEW(p, struct sc_ast_more, 1);
+    if (!x || !more)
+        return NULL;
+    if (args[2]->kind != SC_A_LITERAL || args[2]->type->id != SC_T_BOOLEAN || args[2]->value.null)
+        return sc_tree_fail(p, sc_plan_invalid("ignoreNulls of nth_value() is neither true nor false"));
+    if (args[2]->value.i)
+        more->nulls = SC_NULLS_IGNORE;
+    x->more = more;
+    return x;
+}
+
 static sc_tree_expr call(struct sc_planner *p, const Connect__Expression__UnresolvedFunction *m, const char *name,
                          const sc_tree_expr *args) {
     size_t n = m->n_arguments;
@@ -70,6 +84,8 @@ static sc_tree_expr call(struct sc_planner *p, const Connect__Expression__Unreso
         return sc_tree_node(p, SC_A_CASE, args, n);
     if (!strcmp(name, "in") && n)
         return n > 1 ? sc_tree_node(p, SC_A_IN, args, n) : sc_tree_bool(p, false);
+    if (!strcmp(name, "nth_value") && n == 3)
+        return nth_value(p, args);
     if (!strcmp(name, "ewm"))
         return sc_tree_fail(p, SC_ERR(UNSUPPORTED_FEATURE, {"feature", "exponentially weighted windows (ewm)"}));
     struct sc_ast_expr *x = sc_tree_call(p, sql_name(name), args, n);

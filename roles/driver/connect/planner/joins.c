@@ -1,4 +1,5 @@
 /* Operations on two DataFrames: joins and set operations. */
+#include "roles/driver/cache/fingerprint.h"
 #include "step.h"
 
 #define JOIN_TYPE(name) CONNECT__JOIN__JOIN_TYPE__JOIN_TYPE_##name
@@ -64,6 +65,11 @@ static const struct sc_ast_rel *self_join(struct sc_planner *p, struct sc_ast_re
     return sc_tree_rel(p, r);
 }
 
+bool sc_plan_allows_cross_joins(const struct sc_planner *p) {
+    const char *value = sc_conf_get(sc_session_conf(p->session), "spark.sql.crossJoin.enabled");
+    return !value || !sc_str_ieqc(sc_str_trim(sc_str_c(value)), "false");
+}
+
 struct sc_error *sc_plan_join(struct sc_planner *p, const Connect__Join *m, const struct sc_ast_rel **ret) {
     struct sc_ast_rel r = {0};
     struct sc_str *using = SC_NEW_N(p->a, struct sc_str, m->n_using_columns);
@@ -73,6 +79,8 @@ struct sc_error *sc_plan_join(struct sc_planner *p, const Connect__Join *m, cons
     if (m->join_condition && m->n_using_columns)
         return sc_plan_invalid("a join has both a condition and a list of columns");
     SC_TRY(set_join_type(m->join_type, &r));
+    if (!m->join_condition && !m->n_using_columns && !r.join.cross && !sc_plan_allows_cross_joins(p))
+        return SC_ERR(IMPLICIT_CROSS_JOIN, {NULL, NULL});
     SC_TRY(sc_plan_tree(p, m->left, &r.join.left));
     SC_TRY(sc_plan_tree(p, m->right, &r.join.right));
     for (size_t i = 0; i < m->n_using_columns; i++)
@@ -104,6 +112,20 @@ struct sc_error *sc_plan_lateral_join(struct sc_planner *p, const Connect__Later
     lateral->lateral = true;
     r.join.right = lateral;
     *ret = sc_tree_rel(p, r);
+    return NULL;
+}
+
+struct sc_error *sc_plan_zip(struct sc_planner *p, const Connect__Zip *m, const struct sc_ast_rel **ret) {
+    struct sc_plan_input in[2];
+    struct sc_fingerprint bases[2];
+    for (int i = 0; i < 2; i++) {
+        SC_TRY(sc_plan_input(p, i ? m->right : m->left, &in[i]));
+        SC_TRY(sc_fingerprint(sc_logical_below_projections(in[i].df->plan), NULL, NULL, &bases[i]));
+    }
+    if (!sc_digest_eq(bases[0].plan, bases[1].plan))
+        return SC_ERR(ZIP_NOT_MERGEABLE, {NULL, NULL});
+    *ret = sc_tree_rel(
+        p, (struct sc_ast_rel){.kind = SC_R_JOIN, .join = {.zip = true, .left = in[0].rel, .right = in[1].rel}});
     return NULL;
 }
 

@@ -36,13 +36,12 @@ struct sc_error *sc_plan_nearest_by(struct sc_planner *p, const Connect__Nearest
                                     const struct sc_ast_rel **ret) {
     struct sc_ast_rel r = {.kind = SC_R_JOIN};
     struct sc_ast_sort rank = {.desc = sc_str_ieqc(sc_str_c(m->direction), "similarity")};
-    const char *cross = sc_conf_get(sc_session_conf(p->session), "spark.sql.crossJoin.enabled");
     if (m->num_results < 1 || m->num_results > RESULTS_MAX)
         return SC_ERR(NEAREST_RESULTS, {"numResults", SC_F("%d", m->num_results)}, {"min", "1"},
                       {"max", SC_F("%d", RESULTS_MAX)});
     if (!rank.desc && !sc_str_ieqc(sc_str_c(m->direction), "distance"))
         return sc_plan_invalid("the direction of nearestByJoin() is neither distance nor similarity");
-    if (cross && sc_str_ieqc(sc_str_c(cross), "false"))
+    if (!sc_plan_allows_cross_joins(p))
         return SC_ERR(NEAREST_CROSS_JOIN, {NULL, NULL});
     SC_TRY(join_type(m->join_type, &r.join.type));
     SC_TRY(sc_plan_tree(p, m->left, &r.join.left));

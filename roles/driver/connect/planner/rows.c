@@ -267,6 +267,12 @@ struct sc_error *sc_plan_repartition_by(struct sc_planner *p, const Connect__Rep
     struct sc_ast_sort *keys = SC_NEW_N(p->a, struct sc_ast_sort, m->n_partition_exprs);
     size_t n_ordered = 0;
     SC_TRY_ALLOC(keys);
+    if (m->n_partition_exprs == 1 && m->has_num_partitions &&
+        m->partition_exprs[0]->expr_type_case == CONNECT__EXPRESSION__EXPR_TYPE_DIRECT_SHUFFLE_PARTITION_ID) {
+        const struct sc_ast_repartition by_id = {.how = SC_PARTITIONING_BY_ID, .keys = keys, .n_keys = 1};
+        SC_TRY(sc_plan_expr(p, m->partition_exprs[0]->direct_shuffle_partition_id->child, &keys[0].expr));
+        return repartition(p, m->input, &m->num_partitions, by_id, ret);
+    }
     for (size_t i = 0; i < m->n_partition_exprs; i++) {
         const Connect__Expression *x = m->partition_exprs[i];
         struct sc_ast_sort *ordered;

@@ -57,6 +57,7 @@ struct sc_error *sc_plan_pivot_values(struct sc_planner *p, const struct sc_ast_
 /* joins.c: gives the sides of a join plan IDs of their own, so that a column can be tied to one of them. False if a
  * side is not analyzed yet. */
 bool sc_plan_name_sides(struct sc_planner *p, struct sc_ast_rel *join);
+bool sc_plan_allows_cross_joins(const struct sc_planner *p); /* spark.sql.crossJoin.enabled */
 sc_tree_expr sc_plan_of_side(struct sc_planner *p, sc_tree_expr column, const struct sc_ast_rel *side);
 
 /* conform.c: x, of type `from`, with the fields of its structs named and ordered as in `to`, at every level. Fields

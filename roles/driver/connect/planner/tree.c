@@ -71,7 +71,7 @@ static struct sc_ast_expr *with_name(struct sc_planner *p, struct sc_ast_expr *x
 }
 
 static bool is_operator(const char *name) {
-    static const char *const words[] = {"and", "or", "not", "isnull", "isnotnull", "negative", "like", "ilike"};
+    static const char *const words[] = {"and", "or", "not", "isnull", "isnotnull", "like", "ilike"};
     for (size_t i = 0; i < SC_COUNTOF(words); i++)
         if (!strcmp(name, words[i]))
             return true;

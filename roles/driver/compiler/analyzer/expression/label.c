@@ -110,6 +110,7 @@ static const struct {
     {"uuid", 1, -1, "uuid()"},
     {"approx_top_k_combine", 1, -1, "approx_top_k_combine(@1, -1)"},
     {"curdate", 0, -1, "current_date()"},
+    {"current_time", 1, -1, "current_time(@1)"},
     {"current_time", 0, -1, "current_time(6)"},
     {"ilike", 3, -1, "ilike(@1, @2)"},
     {"random", 1, -1, "rand(@1)"},

@@ -17,6 +17,7 @@ enum reach {
 struct hit {
     enum reach reach;
     bool direct; /* the relation with the plan ID is the one that was searched */
+    bool was_hidden; /* somewhere on the way: then projections above do not cut it off */
     uint32_t id;
     uint32_t skip; /* as sc_an_find_column's */
     struct sc_str name;
@@ -40,6 +41,7 @@ static void pass_through(const struct sc_an *an, const struct sc_source *s, uint
         return;
     const struct sc_column *c = find_hit(an, s, shift, h);
     h->reach = !c ? REACH_DROPPED : c->hidden ? REACH_HIDDEN : REACH_VISIBLE;
+    h->was_hidden |= h->reach == REACH_HIDDEN;
 }
 
 static void move_by_position(const struct sc_an *an, struct sc_lineage_ref to, struct sc_lineage_ref from,
@@ -82,6 +84,7 @@ static struct sc_error *search(struct sc_an *an, struct sc_lineage_ref ref, cons
         SC_TRY(sc_an_find_column(an, &own, x, &c, &ret->skip));
         ret->reach = !c ? REACH_NO_COLUMN : c->hidden ? REACH_HIDDEN : REACH_VISIBLE;
         ret->direct = true;
+        ret->was_hidden = ret->reach == REACH_HIDDEN;
         ret->id = c ? c->attr.id + ref.shift : 0;
         ret->name = c ? c->attr.name : (struct sc_str){0};
         return NULL;
@@ -142,7 +145,7 @@ struct sc_error *sc_an_dataframe_column(struct sc_frame *f, const struct sc_ast_
     SC_TRY(search_inputs(f, x, &h));
     if (h.reach >= REACH_HIDDEN)
         return sc_an_use_column(f, x, &find_hit(f->an, f->from, 0, &h)->attr, h.skip, ret);
-    if (h.reach == REACH_DROPPED && reaches_dropped(f))
+    if (h.reach == REACH_DROPPED && (h.was_hidden || reaches_dropped(f)))
         SC_TRY(sc_an_recover(f, h.id, &attr, &found));
     if (found)
         return sc_an_use_column(f, x, &attr, h.skip, ret);
@@ -150,10 +153,25 @@ struct sc_error *sc_an_dataframe_column(struct sc_frame *f, const struct sc_ast_
         SC_TRY(in_outer(f->around.outer, x, ret, &found));
     if (found)
         return NULL;
+    if (h.reach == REACH_DROPPED && !sc_an_setting(f->an, "spark.sql.analyzer.strictDataFrameColumnResolution", true)) {
+        struct sc_ast_expr by_name = *x;
+        by_name.plan_id = 0;
+        return sc_an_expr(f, &by_name, ret);
+    }
     if (h.reach != REACH_NO_COLUMN)
         return unresolved(f->an, SC_E_DATAFRAME_COLUMN, x);
     SC_TRY(use_origin(f, x, ret, &found));
     return found ? NULL : sc_an_not_found(f->an, f->from, x);
+}
+
+static struct sc_error *recover_key(struct sc_frame *f, const struct hit *h, const struct sc_column **ret) {
+    struct sc_column *c = SC_NEW(f->an->a, struct sc_column);
+    bool found;
+    SC_TRY_ALLOC(c);
+    SC_TRY(sc_an_recover(f, h->id, &c->attr, &found));
+    c->same = h->id;
+    *ret = found ? c : NULL;
+    return NULL;
 }
 
 struct sc_error *sc_an_dataframe_star(struct sc_frame *f, const struct sc_ast_expr *x, const struct sc_column **cols,
@@ -165,9 +183,12 @@ struct sc_error *sc_an_dataframe_star(struct sc_frame *f, const struct sc_ast_ex
         SC_TRY(search_inputs(f, &nth, &h));
         if (h.reach == REACH_NO_COLUMN)
             return NULL;
-        if (h.reach < REACH_HIDDEN || *n == f->from->n)
+        const struct sc_column *c = h.reach >= REACH_HIDDEN ? find_hit(f->an, f->from, 0, &h) : NULL;
+        if (h.reach == REACH_DROPPED && h.was_hidden)
+            SC_TRY(recover_key(f, &h, &c));
+        if (!c || *n == f->from->n)
             return unresolved(f->an, SC_E_DATAFRAME_COLUMN, x);
-        cols[*n] = find_hit(f->an, f->from, 0, &h);
+        cols[*n] = c;
     }
 }
 

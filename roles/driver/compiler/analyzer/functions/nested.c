@@ -323,12 +323,13 @@ static struct sc_error *collect_union(struct sc_call *c) {
         return sc_error_at(SC_ERR(DATATYPE_MISMATCH, {"sqlExpr", sc_an_sql(an, c->label)}, {"paramIndex", sc_an_ordinal(0)}, {"requiredType", "\"ARRAY\""},
                                   {"inputSql", sc_an_sql(an, c->args[0].label)}, {"inputType", sc_an_type(an, type(c, 0))}), c->ast->at);
     if (c->ast->more && c->ast->more->over) return sc_an_unsupported("collect_union as a window function", c->ast->at);
+    bool keeps_nulls = c->ast->more && c->ast->more->nulls == SC_NULLS_RESPECT;
     c->fn = SC_F_COLLECT_SET;
     SC_TRY(sc_an_type_collect(c));
     x.e = c->e;
     SC_TRY(sc_an_apply(c, SC_F_FLATTEN, &x, 1, &x));
     SC_TRY(sc_an_apply(c, SC_F_ARRAY_DISTINCT, &x, 1, &x));
-    SC_TRY(sc_an_apply(c, SC_F_ARRAY_COMPACT, &x, 1, &x));
+    if (!keeps_nulls) SC_TRY(sc_an_apply(c, SC_F_ARRAY_COMPACT, &x, 1, &x));
     c->e = x.e;
     return NULL;
 }

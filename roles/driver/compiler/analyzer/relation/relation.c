@@ -181,7 +181,7 @@ static struct sc_error *dispatch(struct sc_an *an, const struct sc_around *aroun
     switch (r->kind) {
     case SC_R_TABLE: return table(an, around, r, ret);
     case SC_R_QUERY: return subquery(an, around, r, ret);
-    case SC_R_JOIN: return sc_an_join(an, around, r, ret);
+    case SC_R_JOIN: return r->join.zip ? sc_an_zip(an, around, r, ret) : sc_an_join(an, around, r, ret);
     case SC_R_VALUES: return sc_an_values(an, around, r, ret);
     case SC_R_FUNCTION: return sc_an_table_function(an, around, r, ret);
     case SC_R_SELECT: return sc_an_select(an, around, r->select, NULL, ret);

@@ -72,6 +72,9 @@ struct sc_error *sc_an_relation(struct sc_an *an, const struct sc_around *around
 struct sc_error *sc_an_source_of(struct sc_an *an, const struct sc_logical *plan, struct sc_source *ret);
 
 /* ---- join.c ---- */
+/* zip.c. The caller has checked that both sides project equal relations. */
+struct sc_error *sc_an_zip(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r,
+                           struct sc_source *ret);
 struct sc_error *sc_an_join(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r,
                             struct sc_source *ret);
 /* type: enum sc_join_type */

@@ -49,6 +49,10 @@ static struct sc_error *add_key(struct sc_frame *f, const struct sc_ast_expr *x,
         return sc_error_at(SC_ERR(INVALID_ORDERING, {"sqlExpr", sc_an_sql(an, key.x.label)},
                                   {"functionName", "`sortorder`"}, {"dataType", sc_an_type(an, type)}),
                            x->at);
+    if (how == SC_PARTITIONING_BY_ID && type->id != SC_T_INT)
+        return SC_ERR(DATATYPE_MISMATCH, {"sqlExpr", "\"repartitionById\""}, {"paramIndex", sc_an_ordinal(1)},
+                      {"requiredType", "\"INT\""}, {"inputSql", sc_an_sql(an, key.x.label)},
+                      {"inputType", sc_an_type(an, type)});
     if (sc_type_has(type, SC_T_VARIANT))
         return sc_an_unsupported("partitioning by a VARIANT (partition by a value extracted from it)", x->at);
     SC_TRY_ALLOC(sc_vec_push(an->a, to, key));

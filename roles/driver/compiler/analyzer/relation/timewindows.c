@@ -20,8 +20,8 @@ static struct sc_error *struct_type(struct sc_an *an, const struct sc_type *time
     struct sc_field *f = SC_NEW_N(an->a, struct sc_field, 2);
     struct sc_type *t = SC_NEW(an->a, struct sc_type);
     if (!f || !t) return sc_error_no_memory();
-    f[0] = (struct sc_field){SC_STR("start"), time, false};
-    f[1] = (struct sc_field){SC_STR("end"), time, false};
+    f[0] = (struct sc_field){SC_STR("start"), time, true};
+    f[1] = (struct sc_field){SC_STR("end"), time, true};
     *t = (struct sc_type){.id = SC_T_STRUCT, .n_fields = 2, .fields = f};
     *ret = t;
     return NULL;
