@@ -162,6 +162,8 @@ uint32_t sc_plan_partition_count(const struct sc_plan *p) {
     p = sc_plan_morsel_source(p);
     if (sc_plan_is_dataset_scan(p))
         return sc_dataset_scan_count(&p->scan, SC_DATASET_PARTITIONS);
+    if (p->op == SC_OP_RANGE)
+        return p->range.partitions;
     return p->op == SC_OP_REPARTITION ? p->repartition.n : 0;
 }
 

@@ -159,7 +159,8 @@ static bool get_details(struct decode *d, struct sc_plan *x) {
         x->range.start = sc_get_svarint(r);
         x->range.end = sc_get_svarint(r);
         x->range.step = sc_get_svarint(r);
-        return !r->failed;
+        x->range.partitions = sc_get_u32(r);
+        return !r->failed && x->range.partitions <= SC_REPARTITION_MAX;
     case SC_OP_READ:
         stage = sc_get_varint(r);
         x->read.stage = (uint32_t)stage;

@@ -134,6 +134,7 @@ static void put_node(struct encode *to, const struct sc_plan *n) {
         sc_put_svarint(b, n->range.start);
         sc_put_svarint(b, n->range.end);
         sc_put_svarint(b, n->range.step);
+        sc_put_u32(b, n->range.partitions);
         break;
     case SC_OP_READ:
         sc_put_varint(b, n->read.stage);

@@ -143,7 +143,7 @@ struct sc_plan {
     union {
         struct sc_scan scan;
         struct { const struct sc_value **rows; uint64_t n_rows; } values; /* rows[r][column] */
-        struct { int64_t start, end, step; } range;
+        struct { int64_t start, end, step; uint32_t partitions; /* each a morsel; 0: any */ } range;
         struct {
             uint32_t stage;                     /* id of the stage read; SC_READ_ROUND + number: the last round of that RECURSE, which is above */
             bool whole;                         /* a broadcast: every task reads partition 0; else the task says which partitions */

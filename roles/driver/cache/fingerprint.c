@@ -213,6 +213,7 @@ static void put_members(struct scope *s) {
         break;
     case SC_L_RANGE:
         put_numbers(b, n->range.start, n->range.end, n->range.step);
+        put_numbers(b, n->range.partitions, 0, 0);
         break;
     case SC_L_JOIN:
         put_numbers(b, n->join.type, n->join.null_aware, 0);

@@ -123,7 +123,7 @@ struct sc_logical {
             const struct sc_fact_request *table; /* how a plan that is kept asks for its table again; NULL: it is none */
         } relation;
         struct { const struct sc_value **rows; uint64_t n_rows; } values;
-        struct { int64_t start, end, step; } range;
+        struct { int64_t start, end, step; uint32_t partitions; /* 0: any */ } range;
         struct { const struct sc_expr **preds; uint32_t n_preds; } filter;
         struct {
             const struct sc_expr **exprs; /* PROJECT, AGGREGATE: out->n of them */

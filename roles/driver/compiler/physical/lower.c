@@ -194,7 +194,9 @@ static struct sc_error *scan(struct sc_planner *p, const struct sc_logical *n, d
 
 /* Many numbers for several executors: pieces that tasks share as they share those of a table (formats/range). */
 static struct sc_error *range_scan(struct sc_planner *p, const struct sc_logical *n, uint64_t count, double rows, struct sc_frag *ret) {
-    uint64_t each = SC_MAX(RANGE_PIECE, count / RANGE_PIECES + 1), pieces = (count + each - 1) / each;
+    uint64_t each = SC_MAX(RANGE_PIECE, count / RANGE_PIECES + 1);
+    if (n->range.partitions) each = (count - 1) / SC_MIN(n->range.partitions, RANGE_PIECES) + 1;
+    uint64_t pieces = (count - 1) / each + 1;
     struct sc_option *options = SC_NEW_N(p->o.a, struct sc_option, 2);
     SC_TRY_ALLOC(options);
     SC_TRY(sc_physical_node(p, SC_OP_SCAN, n->out, n->n_out, NULL, 0, rows, ret));
@@ -234,6 +236,7 @@ static struct sc_error *leaf(struct sc_planner *p, const struct sc_logical *n, d
         ret->root->range.start = n->range.start;
         ret->root->range.end = n->range.end;
         ret->root->range.step = n->range.step;
+        ret->root->range.partitions = n->range.partitions;
     }
     ret->spread = SC_SPREAD_FIXED;
     return NULL;

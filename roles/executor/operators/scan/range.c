@@ -8,6 +8,7 @@ struct range {
     struct sc_node node;
     int64_t start, step;
     uint64_t rows;
+    uint32_t partitions; /* 0: morsels of MORSEL_ROWS */
 };
 
 struct range_state {
@@ -20,7 +21,8 @@ struct range_state {
 
 static struct sc_error *start(struct sc_node *node, uint64_t *ret_morsels) {
     uint64_t n = ((struct range *)node)->rows;
-    *ret_morsels = n / MORSEL_ROWS + (n % MORSEL_ROWS != 0);
+    uint32_t partitions = ((struct range *)node)->partitions;
+    *ret_morsels = partitions ? partitions : n / MORSEL_ROWS + (n % MORSEL_ROWS != 0);
     return NULL;
 }
 
@@ -36,6 +38,11 @@ static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **r
 
 static struct sc_error *morsel(void *state, uint64_t m) {
     struct range_state *s = state;
+    if (s->op->partitions) { /* Spark's bounds */
+        s->at = (uint64_t)((sc_i128)s->op->rows * m / s->op->partitions);
+        s->end = (uint64_t)((sc_i128)s->op->rows * (m + 1) / s->op->partitions);
+        return NULL;
+    }
     s->at = m * MORSEL_ROWS;
     s->end = SC_MIN(s->at + MORSEL_ROWS, s->op->rows);
     return NULL;
@@ -71,6 +78,7 @@ struct sc_error *sc_range_new(struct sc_exec *x, const struct sc_plan *p, const 
     n->node.source = &source;
     n->start = p->range.start;
     n->step = p->range.step;
+    n->partitions = p->range.partitions;
     if (!n->step || p->out.n != 1) return SC_ERR(INVALID_ARGUMENT, {"what", "range"}, {"reason", "the step must not be 0"});
     sc_i128 span = (sc_i128)p->range.end - p->range.start, step = n->step;
     if ((span > 0) == (step > 0) && span) n->rows = (uint64_t)((span + step - (step > 0 ? 1 : -1)) / step);

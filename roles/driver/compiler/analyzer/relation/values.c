@@ -132,12 +132,17 @@ static struct sc_error *range(struct sc_an *an, const struct sc_around *around, 
         v[x->n_args == 1 ? 1 : i] = arg.e->value->i;
     }
     if (v[2] == 0) return sc_error_at(SC_ERR(FAILED_FUNCTION_CALL, {"funcName", "`range`"}), x->at);
+    if (x->n_args == 4 && (v[3] < 1 || v[3] > SC_REPARTITION_MAX))
+        return sc_error_at(SC_ERR(INVALID_ARGUMENT, {"what", "Invalid number of partitions for range"},
+                                  {"reason", SC_F("%" PRId64 " is not between 1 and %u", v[3], SC_REPARTITION_MAX)}),
+                           x->at);
     struct sc_attr id = sc_an_attr(an, SC_STR("id"), sc_type_of(SC_T_LONG), false);
     struct sc_logical *l = sc_an_node(an, SC_L_RANGE, NULL, 0, &id, 1);
     SC_TRY_ALLOC(l);
     l->range.start = v[0];
     l->range.end = v[1];
     l->range.step = v[2];
+    l->range.partitions = (uint32_t)v[3];
     return sc_an_source_of(an, l, ret);
 }
 
