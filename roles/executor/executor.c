@@ -97,6 +97,7 @@ static struct sc_error *fill_task(struct sc_executor *x, struct task *t, const S
     t->attempt = d->attempt;
     t->first_stage = d->first_stage;
     t->inline_bytes = d->inline_bytes;
+    t->express = d->express;
     t->width = SC_MIN(SC_MAX(d->width, 1u), x->o.slots);
     name_status(t);
     if (d->first_stage > d->stage) return protocol("a task's stage arrived before its query");
@@ -259,7 +260,7 @@ struct sc_error *sc_executor_new(const struct sc_executor_options *o, struct sc_
     SC_TRY_ALLOC(x);
     x->o = *o;
     x->queue_end = &x->queue;
-    x->threads = calloc(o->slots, sizeof *x->threads);
+    x->threads = calloc((size_t)o->slots + SC_EXPRESS_TASKS, sizeof *x->threads);
     struct sc_error *e = x->threads ? sc_shard_store_new(o->memory, o->local_dirs, &x->shards) : sc_error_no_memory();
     if (e) {
         free(x->threads);

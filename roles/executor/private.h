@@ -30,6 +30,7 @@ struct task {
     struct sc_arena mem;
     struct sc_executor *x;
     uint32_t job, wire, stage_attempt, index, attempt, width, first_stage, inline_bytes;
+    bool express;          /* it does not wait for a slot */
     struct plan *plan;
     uint32_t n_splits, n_partitions, n_places;
     struct sc_split *splits;
@@ -52,7 +53,9 @@ struct sc_executor {
     pthread_cond_t wake;
     struct task *queue, **queue_end, *running, *done;
     uint32_t n_threads, n_idle, n_running, n_queued;
-    pthread_t *threads;        /* o.slots of them at most */
+    uint32_t n_express;        /* of those that run */
+    pthread_t *threads;        /* o.slots + SC_EXPRESS_TASKS of them at most */
+    bool had_express;          /* only then are there more threads than slots */
     bool stopping, flushing;   /* flushing: a call that reports `done` is on its way */
 };
 

@@ -1,5 +1,6 @@
 /* Slots: threads that take tasks from a queue. A thread is made when a task waits and no thread is idle. */
 #include "private.h"
+#include "roles/common/proto/messages.h"
 
 void sc_executor_plan_unref(struct sc_executor *x, struct plan *p) {
     pthread_mutex_lock(&x->lock);
@@ -25,6 +26,7 @@ static void finish(struct sc_executor *x, struct task *t) {
     while (*at != t) at = &(*at)->next;
     *at = t->next;
     x->n_running--;
+    x->n_express -= t->express;
     t->next = x->done;
     x->done = t;
     /* When the loop is gone, nobody waits for the report: sc_executor_free frees the task. */
@@ -36,7 +38,7 @@ static void *slot(void *arg) {
     pthread_mutex_lock(&x->lock);
     while (!x->stopping) {
         struct task *t = x->queue;
-        if (!t) {
+        if (!t || (!t->express && x->n_running - x->n_express >= x->o.slots)) {
             x->n_idle++;
             pthread_cond_wait(&x->wake, &x->lock);
             x->n_idle--;
@@ -48,6 +50,7 @@ static void *slot(void *arg) {
         t->next = x->running;
         x->running = t;
         x->n_running++;
+        x->n_express += t->express;
         pthread_mutex_unlock(&x->lock);
         sc_executor_run_task(t);
         pthread_mutex_lock(&x->lock);
@@ -59,11 +62,14 @@ static void *slot(void *arg) {
 
 void sc_executor_enqueue(struct sc_executor *x, struct task *t) {
     pthread_mutex_lock(&x->lock);
-    t->next = NULL;
-    *x->queue_end = t;
-    x->queue_end = &t->next;
+    struct task **at = t->express ? &x->queue : x->queue_end;
+    t->next = *at;
+    *at = t;
+    if (!t->next) x->queue_end = &t->next;
     x->n_queued++;
-    if (x->n_queued > x->n_idle && x->n_threads < x->o.slots && pthread_create(&x->threads[x->n_threads], NULL, slot, x) == 0) x->n_threads++;
+    x->had_express |= t->express;
+    uint32_t most = x->o.slots + (x->had_express ? SC_EXPRESS_TASKS : 0);
+    if (x->n_queued > x->n_idle && x->n_threads < most && pthread_create(&x->threads[x->n_threads], NULL, slot, x) == 0) x->n_threads++;
     bool served = x->n_threads > 0;
     pthread_cond_signal(&x->wake);
     pthread_mutex_unlock(&x->lock);
@@ -76,6 +82,7 @@ void sc_executor_enqueue(struct sc_executor *x, struct task *t) {
     t->next = x->running;
     x->running = t;
     x->n_running++;
+    x->n_express += t->express;
     finish(x, t);
     pthread_mutex_unlock(&x->lock);
 }

@@ -45,4 +45,7 @@ struct sc_error *sc_error_from_proto(const Sc__Error *p);
 /* Another like it, by way of the wire's form. Never NULL. */
 struct sc_error *sc_error_copy(const struct sc_error *e);
 
+/* Tasks of small jobs that an executor runs beyond its slots, so that they do not wait for a long query. */
+#define SC_EXPRESS_TASKS 4u
+
 #endif

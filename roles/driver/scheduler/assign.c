@@ -144,7 +144,8 @@ static bool describe(struct sc_arena *a, struct job *j, struct stage *st, uint32
     d->stage_attempt = st->attempt;
     d->task = index;
     d->attempt = t->attempt;
-    d->width = t->slots;
+    d->width = SC_MAX(t->slots, 1u);
+    d->express = !t->slots;
     d->inline_bytes = SC_MIN(SC_MAX(INLINE_ALL / st->n_tasks, (uint32_t)INLINE_MIN), (uint32_t)INLINE_MAX);
     d->plan_hash = (ProtobufCBinaryData){sizeof st->hash, st->hash};
     d->n_partitions = t->part_to - t->part_from;
@@ -168,14 +169,16 @@ static bool describe(struct sc_arena *a, struct job *j, struct stage *st, uint32
 static bool place_task(struct sc_sched *s, sc_ms now, struct sc_arena *scratch, struct launch *to, struct job *j, struct stage *st, uint32_t index,
                        uint32_t each) {
     struct task *t = &st->tasks[index];
-    uint32_t x = choose(s, st, t, each);
+    uint32_t x = choose(s, st, t, j->is_small && !st->n_on ? 1 : each);
+    bool express = x == SC_NO_EXECUTOR;
+    if (express) x = sc_sched_choose_express(s, j, t);
     if (x == SC_NO_EXECUTOR || !prepare(s, j, st, x)) return false;
     struct executor *e = &s->execs.v[x];
     Sc__TaskDescriptor *d = SC_NEW(scratch, Sc__TaskDescriptor);
     struct task next = *t;
     next.attempt = next.launches++;
     next.executor = x;
-    next.slots = st->plan->gang ? e->slots - e->busy : 1;
+    next.slots = express ? 0 : st->plan->gang ? e->slots - e->busy : 1;
     next.started = now;
     next.state = TASK_ON;
     struct task was = *t;
@@ -185,6 +188,7 @@ static bool place_task(struct sc_sched *s, sc_ms now, struct sc_arena *scratch, 
         return false;
     }
     e->busy += t->slots;
+    e->express += express;
     st->n_on++;
     s->counts.running++;
     sc_bus_emit(s->bus, &(struct sc_event){.type = SC_EV_TASK_START, .at = now, .job = j->id, .stage = st->wire, .task = index,
@@ -271,11 +275,11 @@ void sc_sched_assign(struct sc_sched *s, sc_ms now) {
     if (!s->counts.executors) return; /* waits for resources: shown as pending, can be cancelled */
     struct launch *to = SC_NEW_N(&scratch, struct launch, s->execs.n);
     bool room = to != NULL;
-    for (struct job *j = s->jobs, *next; j && room; j = next) {
+    for (struct job *j = s->jobs, *next; j && to; j = next) {
         next = j->next;
-        if (j->ended || !start_stages(s, now, j)) continue;
-        for (uint32_t i = 0; i < j->n_stages && room; i++)
-            if (j->stages[i].state == STAGE_RUNNING) room = fill(s, now, &scratch, to, j, &j->stages[i]);
+        if (j->ended || !(room || j->is_small) || !start_stages(s, now, j)) continue;
+        for (uint32_t i = 0; i < j->n_stages && (room || j->is_small); i++)
+            if (j->stages[i].state == STAGE_RUNNING) room &= fill(s, now, &scratch, to, j, &j->stages[i]);
     }
     if (to) send_launches(s, to);
     sc_arena_free(&scratch);
@@ -285,7 +289,7 @@ void sc_sched_assign(struct sc_sched *s, sc_ms now) {
 static void recall(struct sc_sched *s, struct job *j, struct stage *st, uint32_t most) {
     for (uint32_t i = st->n_tasks; i-- > 0 && most > 0;) {
         struct task *t = &st->tasks[i];
-        if (t->state != TASK_ON || t->pin.scan || s->execs.v[t->executor].busy <= s->execs.v[t->executor].slots) continue;
+        if (t->state != TASK_ON || !t->slots || t->pin.scan || s->execs.v[t->executor].busy <= s->execs.v[t->executor].slots) continue;
         Sc__CancelTasks m = SC__CANCEL_TASKS__INIT;
         m.epoch = s->limits.epoch;
         m.job = j->id;

@@ -142,6 +142,7 @@ struct sc_error *sc_sched_submit(struct sc_sched *s, sc_ms now, const struct sc_
     *at = j;
     s->counts.jobs++;
     *ret_job = j->id;
+    j->is_small = sc_sched_is_small(q);
     sc_bus_emit(s->bus, &(struct sc_event){.type = SC_EV_JOB_START, .at = now, .job = j->id, .count = q->n_stages, .text = spec->description});
     sc_sched_assign(s, now);
     return NULL;
@@ -150,6 +151,7 @@ struct sc_error *sc_sched_submit(struct sc_sched *s, sc_ms now, const struct sc_
 void sc_sched_unplace(struct sc_sched *s, struct stage *st, struct task *t) {
     if (t->state != TASK_ON) return;
     s->execs.v[t->executor].busy -= t->slots;
+    s->execs.v[t->executor].express -= !t->slots;
     t->slots = 0;
     t->state = TASK_PENDING;
     st->n_on--;

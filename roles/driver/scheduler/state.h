@@ -25,7 +25,7 @@ struct task {
     uint32_t executor; /* index: where it runs or ran */
     uint32_t avoid;    /* executor it failed on last */
     uint32_t blamed;   /* id of the executor whose end counted as its failure; UINT32_MAX: none */
-    uint32_t slots;    /* that it holds while TASK_ON */
+    uint32_t slots;    /* that it holds while TASK_ON; 0: it is an express task */
     uint32_t split_from, split_to;
     uint32_t part_from, part_to;
     sc_ms started;
@@ -74,6 +74,7 @@ struct job {
     const bool *wanted;
     uint32_t n_shares;
     uint32_t furthest; /* most tasks that were done at once when output was lost */
+    bool is_small;     /* its tasks need not wait for a slot */
     bool ended;        /* done was called; waits for release */
     bool given;        /* rows of the result were handed out: they must stay true */
     struct sc_job_result result;
@@ -85,6 +86,7 @@ struct job {
 
 struct executor { /* an entry that is not up is used again */
     uint32_t id, slots, busy;
+    uint32_t express; /* tasks that run beyond the slots */
     bool up;
     uint32_t place; /* storage */
     char host[256];
@@ -142,5 +144,10 @@ void sc_sched_stop_stage(struct sc_sched *s, struct job *j, struct stage *st, co
 uint32_t sc_sched_find_place(const struct sc_sched *s, const char *storage_id); /* UINT32_MAX: unknown */
 struct stage *sc_sched_stage_by_wire(struct sc_sched *s, uint32_t wire, struct job **ret_job);
 const struct sc_plan *sc_sched_find_scan(const struct sc_plan *p);
+
+/* express.c */
+bool sc_sched_is_small(const struct sc_query *q);
+/* For a task that has found no free slot: the executor that may run it beyond its slots, or SC_NO_EXECUTOR. */
+uint32_t sc_sched_choose_express(const struct sc_sched *s, const struct job *j, const struct task *t);
 
 #endif
