@@ -4,6 +4,7 @@
  * by several ways, as in a self-join, a direct input wins over an indirect one; other ties are ambiguous. */
 #include "expression.h"
 #include "roles/common/formats/scan/origin.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
 
 /* In order of preference. */
 enum reach {
