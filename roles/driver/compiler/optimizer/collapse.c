@@ -40,11 +40,20 @@ static bool count_uses(const struct sc_expr *e, void *ctx) {
     return true;
 }
 
+/* Most columns of a wide projection stay in their place, and need no search. */
+static bool stays(const struct sc_logical *upper, const struct sc_logical *lower, uint32_t i) {
+    const struct sc_expr *e = upper->exprs.exprs[i];
+    return e->kind == SC_X_COLUMN && i < lower->n_out && lower->out[i].id == e->col;
+}
+
 /* Merging must not compute anything twice, nor a volatile value at another time. */
 static struct sc_error *may_merge(struct sc_opt *o, const struct sc_logical *upper, const struct sc_logical *lower, bool *ret) {
     struct uses u = {lower, SC_NEW_N(o->a, uint32_t, SC_MAX(lower->n_out, 1u))};
     SC_TRY_ALLOC(u.n);
-    for (uint32_t i = 0; i < upper->n_out; i++) sc_expr_walk(upper->exprs.exprs[i], count_uses, &u);
+    for (uint32_t i = 0; i < upper->n_out; i++) {
+        if (stays(upper, lower, i)) u.n[i]++;
+        else sc_expr_walk(upper->exprs.exprs[i], count_uses, &u);
+    }
     *ret = true;
     for (uint32_t i = 0; i < lower->n_out && *ret; i++) {
         const struct sc_expr *x = lower->exprs.exprs[i];
@@ -66,7 +75,8 @@ static struct sc_error *merge(struct sc_opt *o, const struct sc_logical *n, cons
         SC_TRY_ALLOC(exprs);
         const struct sc_subst s = {lower->out, lower->exprs.exprs, lower->n_out, false};
         for (uint32_t i = 0; i < upper->n_out; i++) {
-            SC_TRY(sc_opt_subst(o, upper->exprs.exprs[i], &s, &exprs[i]));
+            if (stays(upper, lower, i)) exprs[i] = lower->exprs.exprs[i];
+            else SC_TRY(sc_opt_subst(o, upper->exprs.exprs[i], &s, &exprs[i]));
             if (sc_opt_outgrows(upper->exprs.exprs[i], exprs[i])) return NULL;
         }
         *ret = upper->op == SC_L_PROJECT ? sc_opt_project(o, lower->children[0], exprs, upper->out, upper->n_out)
