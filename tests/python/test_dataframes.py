@@ -199,7 +199,12 @@ def test_a_running_product(spark):
 
 @pytest.mark.parametrize(
     ("direction", "tolerance", "expected"),
-    [("backward", None, [1, 3, 7]), ("forward", None, [1, 6, None]), ("nearest", None, [1, 6, 7]), ("nearest", 1, [1, 6, None])],
+    [
+        ("backward", None, [1, 3, 7]),
+        ("forward", None, [1, 6, None]),
+        ("nearest", None, [1, 6, 7]),
+        ("nearest", 1, [1, 6, None]),
+    ],
 )
 def test_as_of_joins(spark, direction, tolerance, expected):
     left = spark.createDataFrame([(1,), (5,), (10,)], "a int")
@@ -215,6 +220,7 @@ def test_as_of_joins(spark, direction, tolerance, expected):
 def test_a_range_has_the_partitions_it_is_given(spark, tmp_path):
     df = spark.range(0, 20, 2, 3)
     assert [p for _, p in rows(df.select("id", F.spark_partition_id()))] == [0, 0, 0, 1, 1, 1, 2, 2, 2, 2]
+    assert rows(df.select(F.spark_partition_id()).limit(4)) == [(0,), (0,), (0,), (1,)]
     df.write.parquet(str(tmp_path / "out"))
     assert len(list((tmp_path / "out").glob("*.parquet"))) == 3
     assert rows(spark.range(0, 2, 1, 5)) == [(0,), (1,)]

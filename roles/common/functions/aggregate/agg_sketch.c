@@ -79,7 +79,7 @@ static struct sc_error *hll_unite(const struct sc_agg_fn *f, union sc_sketch *s,
 static struct sc_error *counts_begin(const struct sc_agg_fn *f, union sc_sketch *s, struct sc_agg_heap *heap) {
     double error = constant(f, 1)->f, confidence = constant(f, 2)->f;
     bool fits = error > 0, sure = confidence > 0 && confidence < 1;
-    if (fits && sure && sc_count_min_size(error, confidence)) return sc_count_min_init(&s->counts, error, confidence, constant(f, 3)->i, heap);
+    if (fits && sure && sc_count_min_size(error, confidence)) return sc_count_min_init(&s->counts, error, confidence, (int32_t)constant(f, 3)->i, heap);
     return sc_error_at(SC_ERR(VALUE_OUT_OF_RANGE, {"sqlExpr", SC_AGG_NAME(f)}, {"exprName", sure ? "`eps`" : "`confidence`"}, {"valueRange", sure ? "(0.0, positive infinity)" : "(0.0, 1.0)"},
                               {"currentValue", SC_F("%g", sure ? error : confidence)}), f->agg->at);
 }

@@ -12,7 +12,7 @@ static bool reads_partitions(const struct sc_logical *project) {
     for (const struct sc_logical *n = project; !deterministic && n->n_children == 1; n = n->children[0])
         if (n->op == SC_L_REPARTITION)
             return true;
-    return false;
+    return !deterministic && project->children[0]->op != SC_L_SORT; /* a top-N is worth more than a sort's numbering */
 }
 
 /* The first `rows` rows are enough from each child that `which` names. */

@@ -17,7 +17,7 @@ enum reach {
 
 struct hit {
     enum reach reach;
-    bool direct; /* the relation with the plan ID is the one that was searched */
+    bool direct;     /* the relation with the plan ID is the one that was searched */
     bool was_hidden; /* somewhere on the way: then projections above do not cut it off */
     uint32_t id;
     uint32_t skip; /* as sc_an_find_column's */

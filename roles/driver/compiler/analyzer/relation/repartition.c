@@ -187,7 +187,8 @@ struct sc_error *sc_an_organize(struct sc_an *an, const struct sc_ast_select *s,
     }
     if (s && s->repartition) {
         const struct sc_ast_repartition *said = s->repartition;
-        struct sc_logical_repartition r = {.how = (enum sc_partitioning)said->how, .n = said->n, .n_keys = said->n_keys};
+        struct sc_logical_repartition r = {
+            .how = (enum sc_partitioning)said->how, .n = said->n, .n_keys = said->n_keys};
         SC_TRY(add_node(an, r, r.n_keys ? &keys[at] : NULL, plan));
     }
     return q && n_sort ? sc_an_sort(an, *plan, keys, n_sort, q->sort_scope == SC_SORT_PARTITION, plan) : NULL;
