@@ -10,7 +10,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests"))
 
-from support.harness import WAIT_S, environment  # noqa: E402
+from support.harness import WAIT_S, environment
 
 BUILD = Path(os.environ.get("SC_BUILD", ROOT / "build"))
 SPARKC = str(BUILD / "sparkc")

@@ -253,3 +253,12 @@ def test_a_small_query_does_not_wait_for_a_long_one(spark, server):
         finally:
             other.interruptAll()
     other.stop()
+
+
+def test_lag_accepts_the_frame_of_its_own_row(spark):
+    window = Window.partitionBy(F.lit(1)).orderBy("id")
+    lag = F.lag("id", 2).over(window.rowsBetween(-2, -2))
+    lead = F.lead("id").over(window.rowsBetween(1, 1))
+    assert rows(spark.range(3).select(lag, lead)) == [(None, 1), (None, 2), (0, None)]
+    with pytest.raises(AnalysisException):
+        spark.range(3).select(F.lag("id", 2).over(window.rowsBetween(-1, -1))).collect()

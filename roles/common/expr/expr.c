@@ -18,6 +18,7 @@ static bool all_nullable(const struct sc_expr *e) {
 
 static bool call_nullable(const struct sc_expr *e) {
     if (e->fn == SC_F_FIELD) return e->args[0]->nullable || (e->args[0]->type->id == SC_T_STRUCT && e->args[0]->type->fields[e->col].nullable);
+    if (e->fn == SC_F_ROUND || e->fn == SC_F_BROUND) return true; /* as Spark declares; pyspark.pandas relies on it */
     switch (sc_fn_info((enum sc_fn)e->fn)->nulls) {
     case SC_FN_NEVER: return false;
     case SC_FN_SPECIAL:

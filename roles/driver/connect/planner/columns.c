@@ -26,9 +26,30 @@ static struct sc_error *renamed(struct sc_planner *p, const struct sc_plan_input
     return NULL;
 }
 
+/* An input that refers to an outer query has no schema until that query is analyzed. */
+static struct sc_error *maybe_correlated(struct sc_planner *p, const Connect__Relation *r, struct sc_plan_input *ret) {
+    struct sc_dataframe *df;
+    SC_TRY(sc_plan_relation(p, r, &df));
+    return sc_plan_use(p, df, ret);
+}
+
+static struct sc_error *aliased(struct sc_planner *p, const Connect__ToDF *m, const struct sc_ast_rel *from,
+                                const struct sc_ast_rel **ret) {
+    struct sc_ast_rel *all = sc_tree_filter(p, from, NULL);
+    struct sc_str *names = SC_TREE_NEW(p, struct sc_str, m->n_column_names);
+    SC_TRY(sc_tree_error(p));
+    for (size_t i = 0; i < m->n_column_names; i++)
+        names[i] = sc_tree_copy(p, sc_str_c(m->column_names[i]));
+    all->alias = (struct sc_ast_alias){SC_STR("toDF"), (uint32_t)m->n_column_names, names};
+    *ret = all;
+    return NULL;
+}
+
 struct sc_error *sc_plan_to_df(struct sc_planner *p, const Connect__ToDF *m, const struct sc_ast_rel **ret) {
     struct sc_plan_input in;
-    SC_TRY(sc_plan_input(p, m->input, &in));
+    SC_TRY(maybe_correlated(p, m->input, &in));
+    if (!in.df->resolved)
+        return aliased(p, m, in.rel, ret);
     if (m->n_column_names != in.schema->n)
         return SC_ERR(ALIAS_COUNT, {"numTarget", SC_F("%zu", m->n_column_names)},
                       {"numExpr", SC_F("%u", in.schema->n)});
@@ -65,7 +86,7 @@ struct sc_error *sc_plan_with_columns(struct sc_planner *p, const Connect__WithC
     struct sc_plan_input in;
     struct sc_tree_list items = {0};
     uint32_t n = (uint32_t)m->n_aliases;
-    SC_TRY(sc_plan_input(p, m->input, &in));
+    SC_TRY((n == 1 ? maybe_correlated : sc_plan_input)(p, m->input, &in));
     sc_tree_expr *values = SC_NEW_N(&p->scratch, sc_tree_expr, n);
     struct sc_field *names = SC_NEW_N(&p->scratch, struct sc_field, n);
     bool *replaces = SC_NEW_N(&p->scratch, bool, n);
@@ -78,6 +99,10 @@ struct sc_error *sc_plan_with_columns(struct sc_planner *p, const Connect__WithC
         names[k].name = values[k]->name.parts[0];
     }
     SC_TRY(sc_plan_check_distinct(p, names, n));
+    if (!in.df->resolved) {
+        *ret = sc_tree_project(p, in.rel, SC_TREE_ARGS(sc_tree_node(p, SC_A_STAR, values, 1)));
+        return NULL;
+    }
     for (uint32_t i = 0; i < in.schema->n; i++) {
         uint32_t k = sc_plan_find_field(p, names, n, in.schema->fields[i].name);
         if (k < n)

@@ -67,7 +67,7 @@ struct sc_error *sc_plan_input(struct sc_planner *p, const Connect__Relation *r,
     SC_TRY(sc_plan_relation(p, r, &df));
     if (!df->resolved)
         return SC_ERR(UNSUPPORTED_FEATURE,
-                      {"feature", "an operation that depends on its input's columns (such as withColumn or drop) "
+                      {"feature", "an operation that depends on its input's columns (such as drop) "
                                   "after a reference to an outer query, or to an unknown column; use select"});
     return sc_plan_use(p, df, ret);
 }

@@ -70,8 +70,9 @@ struct sc_error *sc_plan_transpose(struct sc_planner *p, const Connect__Transpos
     struct sc_value *cells = SC_TREE_NEW(p, struct sc_value, columns.n * width);
     SC_TRY(sc_tree_error(p));
     to.schema.fields[0] = (struct sc_field){SC_STR("key"), sc_type_of(SC_T_STRING), false};
+    const struct sc_type *type = columns.n ? from.schema.fields[1].type->fields[0].type : sc_type_of(SC_T_STRING);
     for (uint32_t c = 1; c < width; c++)
-        to.schema.fields[c] = (struct sc_field){from.v[c - 1][0].s, from.schema.fields[1].type->fields[0].type, true};
+        to.schema.fields[c] = (struct sc_field){from.v[c - 1][0].s, type, true};
     for (size_t r = 0; r < columns.n; r++) {
         struct sc_value *row = &cells[r * width];
         row[0].s = columns.v[r]->name.parts[0];

@@ -200,6 +200,15 @@ static bool own_frame(const struct sc_call *c, struct sc_frame_spec *ret) {
     return sc_fn_info(c->fn)->cls == SC_FC_WINDOW && c->fn != SC_F_NTH_VALUE;
 }
 
+static bool is_at(uint8_t bound, int64_t rows, int64_t offset) {
+    if (bound == SC_BOUND_CURRENT_ROW) return !offset;
+    return sc_bound_has_offset(bound) && rows == offset;
+}
+
+static bool is_one_row(const struct sc_frame_spec *s, int64_t offset) {
+    return s->rows && is_at(s->start, s->start_rows, offset) && is_at(s->end, s->end_rows, offset);
+}
+
 static struct sc_error *frame(struct over *o) {
     struct sc_call *c = o->c;
     struct sc_an *an = c->f->an;
@@ -209,7 +218,9 @@ static struct sc_error *frame(struct over *o) {
     if (o->w->frame) SC_TRY(written_frame(o));
     if (sc_fn_info(c->fn)->cls == SC_FC_WINDOW && !o->win->n_order)
         return sc_error_at(SC_ERR(WINDOW_NOT_ORDERED, {"wf_name", name}, {"wf_expr", sc_an_sql(an, c->label)}), (struct sc_error_place){0});
-    if (o->w->frame && (c->fn == SC_F_LAG || c->fn == SC_F_LEAD)) return sc_error_at(SC_ERR(WINDOW_FRAME_OFFSET, {"funcName", SC_F("\"%s\"", name)}), c->ast->at);
+    bool is_offset = c->fn == SC_F_LAG || c->fn == SC_F_LEAD;
+    if (o->w->frame && is_offset && is_one_row(&o->win->frame, own.start_rows)) o->win->frame = own;
+    else if (o->w->frame && is_offset) return sc_error_at(SC_ERR(WINDOW_FRAME_OFFSET, {"funcName", SC_F("\"%s\"", name)}), c->ast->at);
     if (fixed && o->w->frame && !same_frame(&own, &o->win->frame))
         return sc_error_at(SC_ERR(WINDOW_FRAME_MISMATCH, {"funcName", SC_F("\"%s\"", name)}, {"windowExpr", sc_an_sql(an, o->frame)}), o->c->ast->at);
     if (!o->w->frame) {

@@ -87,6 +87,12 @@ static struct sc_error *star(struct block *b, struct sc_frame *f, const struct s
         SC_TRY(sc_an_except_fields(f, x, cols[i], &item.x.e));
         SC_TRY_ALLOC(sc_vec_push(b->an->a, &b->items, item));
     }
+    if (!replaced && b->s->pipe != SC_PIPE_SET) { /* withColumn() */
+        struct sc_item item = {.name = other->name.parts[0], .aliased = true};
+        SC_TRY(sc_an_expr(f, other, &item.x));
+        SC_TRY_ALLOC(sc_vec_push(b->an->a, &b->items, item));
+        return NULL;
+    }
     if (!replaced) return sc_an_not_found(b->an, f->from, &(struct sc_ast_expr){.name = other->name, .at = other->at});
     return NULL;
 }
