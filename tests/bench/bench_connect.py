@@ -109,7 +109,7 @@ def steps(spark, url, data, runs):
         "round trip": lambda: statistics.median(seconds(lambda: spark.sql("SELECT 1").collect()) for _ in range(200)),
         "toArrow of lineitem": best(lambda: spark.read.parquet(f"{data}/lineitem.parquet").toArrow()),
         "createDataFrame of 1M": best(lambda: spark.createDataFrame(rows).agg(*total).collect()),
-        "300 withColumn and schema": best(lambda: chain(spark)),
+        "300 withColumn and schema": lambda: seconds(lambda: chain(spark)),
         "SELECT 1 beside a long query": lambda: beside_long_query(spark, url),
         "TPC-H": lambda: tpch(spark, data, runs),
     }
@@ -131,6 +131,7 @@ def measure(engine, binary, data, runs, scratch):
             for name, step in steps(spark, url, data, runs).items():
                 try:
                     times[name] = step()
+                    print(f"{engine}, {name}: {times[name]:.4f} s", file=sys.stderr, flush=True)
                 except Exception as error:
                     print(f"{engine}, {name}: {str(error)[:200]}", file=sys.stderr)
             spark.stop()
