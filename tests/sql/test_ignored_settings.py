@@ -24,7 +24,6 @@ IGNORED = {
     "spark.speculation": "true",
     "spark.sparkc.noSuchSetting": "1",
     "spark.sql.catalog.lake": "org.example.Catalog",
-    "spark.sql.crossJoin.enabled": "false",
     "spark.sql.extensions": "org.example.Extensions",
     "spark.sql.legacy.replaceDatabricksSparkAvro.enabled": "false",
     "spark.sql.legacy.somethingOld": "true",
@@ -83,9 +82,10 @@ def a_properties_file_warns_unless_an_option_restores_the_default(directory):
 
 
 def set_warns_once(directory):
-    script = "SET spark.sql.pivotMaxValues=5; SET spark.sql.pivotMaxValues=6; SET spark.sql.legacy.somethingOld=true"
+    key = "spark.sql.adaptive.coalescePartitions.initialPartitionNum"
+    script = f"SET {key}=5; SET {key}=6; SET spark.sql.legacy.somethingOld=true"
     lines = warnings(directory, script=script)
-    assert keys_of(lines) == ["spark.sql.legacy.somethingOld", "spark.sql.pivotMaxValues"], lines
+    assert keys_of(lines) == [key, "spark.sql.legacy.somethingOld"], lines
 
 
 def defaults_and_harmless_keys_stay_quiet(directory):
