@@ -41,8 +41,10 @@ static bool copy_columns(struct sc_arena *a, const struct sc_routine_column *fro
 }
 
 static struct sc_function *copy(const struct sc_routine *r) {
-    struct sc_function *f = calloc(1, sizeof *f);
+    struct sc_arena own = {0};
+    struct sc_function *f = SC_NEW(&own, struct sc_function);
     if (!f) return NULL;
+    f->shared.mem = own;
     struct sc_arena *a = &f->shared.mem;
     atomic_init(&f->shared.refs, 1);
     f->routine = *r;
@@ -56,8 +58,7 @@ static struct sc_function *copy(const struct sc_routine *r) {
     bool ok = f->routine.schema.p && f->routine.name.p && f->routine.body.p && f->routine.at_schema.p && f->routine.settings.p && (!r->returns || f->routine.returns) &&
               copy_columns(a, r->params, r->n_params, &f->routine.params) && copy_columns(a, r->columns, r->n_columns, &f->routine.columns);
     if (ok) return f;
-    sc_arena_free(&f->shared.mem);
-    free(f);
+    sc_shared_unref(f);
     return NULL;
 }
 
