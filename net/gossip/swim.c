@@ -693,18 +693,25 @@ void sc_swim_seed(struct sc_swim *s, sc_ms now, const struct sc_gossip_address *
     settle(s);
 }
 
+static void tell_left(struct sc_swim *s, const struct sc_gossip_address *to) {
+    begin(s, SC_GOSSIP_ACK);
+    put(s, 0, 4);
+    put_rumour(s, self(s), SC_MEMBER_LEFT);
+    s->o.send(s->o.arg, to, s->out, s->n);
+}
+
 void sc_swim_leave(struct sc_swim *s, sc_ms now) {
     if (s->left) return;
     advance(s, now);
     self(s)->state = SC_MEMBER_LEFT;
     rumour_begin(&s->t, self(s));
     members_shuffle(&s->t, &s->rand);
-    for (uint32_t i = 0; i < SC_MIN(s->t.live, (uint32_t)LEAVE_TELLS); i++) {
-        begin(s, SC_GOSSIP_ACK);
-        put(s, 0, 4);
-        put_rumour(s, self(s), SC_MEMBER_LEFT);
-        s->o.send(s->o.arg, &s->t.order[i]->at, s->out, s->n);
-    }
+    for (uint32_t i = 0; i < SC_MIN(s->t.live, (uint32_t)LEAVE_TELLS); i++)
+        tell_left(s, &s->t.order[i]->at);
+    /* A seed knows of us from our first message on, before its answer makes it a member here. */
+    for (const struct seed *x = s->seeds; x < s->seeds + s->n_seeds; x++)
+        if (!member_find(&s->t, x->id) && !sc_gossip_same_address(&x->at, &self(s)->at))
+            tell_left(s, &x->at);
     s->left = true;
 }
 

@@ -207,6 +207,25 @@ static void whoever_leaves_is_gone_at_once(void **state) {
     free_world(w);
 }
 
+static void a_member_that_leaves_before_its_seed_has_answered_tells_the_seed(void **state) {
+    (void)state;
+    struct world *w = calloc(1, sizeof *w);
+    assert_non_null(w);
+    w->last = &w->first;
+    w->now = 1000;
+    begin(w, 0);
+    begin(w, 1);
+    w->m[1].asleep_until = SC_NEVER; /* the answer does not reach it */
+    sc_swim_tick(w->m[1].s, w->now);
+    deliver(w);
+    assert_int_equal(view(w, 0, 1).state, SC_MEMBER_ALIVE);
+    assert_int_equal(sc_swim_live(w->m[1].s), 1);
+    sc_swim_leave(w->m[1].s, w->now);
+    deliver(w);
+    assert_int_equal(view(w, 0, 1).state, SC_MEMBER_LEFT);
+    free_world(w);
+}
+
 static void nonsense_is_told_apart(void **state) {
     (void)state;
     struct world *w = world();
@@ -234,6 +253,7 @@ int main(void) {
         cmocka_unit_test(whoever_slept_long_judges_nobody),
         cmocka_unit_test(a_younger_process_takes_the_place_of_an_older),
         cmocka_unit_test(whoever_leaves_is_gone_at_once),
+        cmocka_unit_test(a_member_that_leaves_before_its_seed_has_answered_tells_the_seed),
         cmocka_unit_test(nonsense_is_told_apart),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
