@@ -5,6 +5,7 @@ usage: bench_connect.py SPARKC TPCH_DATA RUNS ENGINE,…   (ENGINE: sparkc sail 
 
 import json
 import os
+import signal
 import socket
 import statistics
 import subprocess
@@ -22,6 +23,8 @@ from pyspark.sql import SparkSession, functions
 HERE = Path(__file__).resolve().parent
 BIN = Path(sys.executable).parent
 START_DEADLINE_S = 300
+STEP_DEADLINE_S = 240
+INLINE_BYTES = "spark.sql.session.localRelationCacheThreshold"
 CHAIN = """
 import time
 from pyspark.sql import SparkSession, functions as F
@@ -98,6 +101,16 @@ def tpch(spark, data, runs):
     return total
 
 
+def inline(spark, action):
+    """With local data inside the plan, as under Sail's default and sparkc submit, instead of uploaded before it."""
+    before = spark.conf.get(INLINE_BYTES)
+    spark.conf.set(INLINE_BYTES, 64 << 20)
+    try:
+        return action()
+    finally:
+        spark.conf.set(INLINE_BYTES, before)
+
+
 def steps(spark, url, data, runs):
     def best(action):
         return lambda: min(seconds(action) for _ in range(runs))
@@ -105,14 +118,49 @@ def steps(spark, url, data, runs):
     n = 1_000_000
     rows = pandas.DataFrame({"a": numpy.arange(n), "b": numpy.arange(n) / 7, "c": numpy.arange(n).astype(str)})
     total = functions.sum("b"), functions.max("c")
+
+    def create():
+        rows["a"] += 1  # no server has seen these rows
+        return seconds(lambda: spark.createDataFrame(rows).agg(*total).collect())
+
+    def best_create():
+        return min(create() for _ in range(runs))
+
     return {
         "round trip": lambda: statistics.median(seconds(lambda: spark.sql("SELECT 1").collect()) for _ in range(200)),
         "toArrow of lineitem": best(lambda: spark.read.parquet(f"{data}/lineitem.parquet").toArrow()),
-        "createDataFrame of 1M": best(lambda: spark.createDataFrame(rows).agg(*total).collect()),
-        "300 withColumn and schema": lambda: seconds(lambda: chain(spark)),
+        "createDataFrame of 1M": best_create,
+        "the same, inside the plan": lambda: inline(spark, best_create),
         "SELECT 1 beside a long query": lambda: beside_long_query(spark, url),
         "TPC-H": lambda: tpch(spark, data, runs),
+        "300 withColumn and schema": lambda: seconds(lambda: chain(spark)),
     }
+
+
+class Overdue(BaseException):
+    """No handler of the client catches it."""
+
+
+def on_alarm(*_):
+    raise Overdue
+
+
+def run_steps(engine, todo, times):
+    """False if a step missed its deadline; the server may then be busy for good."""
+    signal.signal(signal.SIGALRM, on_alarm)
+    for name, step in todo.items():
+        signal.alarm(STEP_DEADLINE_S)
+        try:
+            times[name] = step()
+            print(f"{engine}, {name}: {times[name]:.4f} s", file=sys.stderr, flush=True)
+        except Overdue:
+            print(f"{engine}, {name}: not finished after {STEP_DEADLINE_S} s", file=sys.stderr)
+            return False
+        except Exception as error:
+            print(f"{engine}, {name}: {str(error)[:200]}", file=sys.stderr)
+        finally:
+            signal.alarm(0)
+    return True
 
 
 def measure(engine, binary, data, runs, scratch):
@@ -128,13 +176,11 @@ def measure(engine, binary, data, runs, scratch):
             spark = SparkSession.builder.remote(url).create()
             spark.sql("SELECT 1").collect()
             times = {"start to first answer": time.perf_counter() - begun}
-            for name, step in steps(spark, url, data, runs).items():
-                try:
-                    times[name] = step()
-                    print(f"{engine}, {name}: {times[name]:.4f} s", file=sys.stderr, flush=True)
-                except Exception as error:
-                    print(f"{engine}, {name}: {str(error)[:200]}", file=sys.stderr)
-            spark.stop()
+            if run_steps(engine, steps(spark, url, data, runs), times):
+                spark.stop()
+            else:
+                spark.client.set_retry_policies([])
+                server.kill()
             return times
         finally:
             server.terminate()
@@ -157,7 +203,7 @@ def main(binary, data, runs, engines):
         print(f"TPC-H in sparkc sql: {1000 * sum(each['times'].values()):.1f} ms", flush=True)
         Path(scratch, "chain.py").write_text(CHAIN)
         env = os.environ | {"PYSPARK_PYTHON": sys.executable}
-        subprocess.run([binary, "submit", "chain.py"], cwd=scratch, env=env, check=True)
+        subprocess.run([binary, "submit", "chain.py"], cwd=scratch, env=env, check=True, timeout=STEP_DEADLINE_S)
 
 
 if __name__ == "__main__":

@@ -262,3 +262,31 @@ def test_lag_accepts_the_frame_of_its_own_row(spark):
     assert rows(spark.range(3).select(lag, lead)) == [(None, 1), (None, 2), (0, None)]
     with pytest.raises(AnalysisException):
         spark.range(3).select(F.lag("id", 2).over(window.rowsBetween(-1, -1))).collect()
+
+
+def test_with_columns_in_a_chain(spark):
+    base = spark.range(3).select("id", (F.col("id") * 10).alias("a"), F.lit("x").alias("b"))
+    swapped = base.withColumns({"a": F.col("id"), "ID": F.col("a"), "copy": F.col("b")})
+    assert swapped.columns == ["ID", "a", "b", "copy"]
+    assert rows(swapped) == [(0, 0, "x", "x"), (10, 1, "x", "x"), (20, 2, "x", "x")]
+    ranked = base.withColumn("n", F.row_number().over(Window.orderBy(F.desc("id")))).withColumn("m", base.a + 1)
+    assert sorted(rows(ranked.select("id", "n", "m"))) == [(0, 3, 1), (1, 2, 11), (2, 1, 21)]
+    assert base.withColumn("e", F.explode(F.array("id", "a"))).withColumn("f", F.col("e")).count() == 6
+    twins = base.select("a", "a").withColumn("a", F.lit(1)).withColumn("c", F.lit(2))
+    assert tuple(twins.first()) == (1, 1, 2)
+    with pytest.raises(AnalysisException, match="MISSING_GROUP_BY"):
+        base.withColumn("total", F.sum("a")).collect()
+
+
+def test_a_wide_chain_computes_each_column_once(spark):
+    df = spark.range(50).select("id", *(F.lit(i).alias(f"k{i}") for i in range(70)))
+    spark.range(5).createOrReplaceTempView("five")
+    df = df.withColumn("low", F.col("id") % 5).withColumn(
+        "n", F.expr("(SELECT count(*) FROM five WHERE five.id < low)")
+    )
+    df = df.withColumn("r", F.rand()).withColumn("same", F.col("r")).withColumn("twice", F.col("r") + F.col("same"))
+    for _ in range(30):
+        df = df.withColumn("k1", F.col("k1") + F.col("k1"))
+    found = df.collect()
+    assert len(found) == 50
+    assert all(r.twice == 2 * r.r and r.n == r.id % 5 and r.k1 == 1 << 30 for r in found)

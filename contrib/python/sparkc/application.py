@@ -24,6 +24,8 @@ QUIET_LEVELS = ("ERROR", "FATAL", "OFF")
 JOB_GROUP, JOB_TAGS = "spark.jobGroup.id", "spark.job.tags"
 # They choose between PySpark's clients; the engine has no use for them.
 CLIENT_SETTINGS = ("spark.remote", "spark.api.mode")
+# A plan is sent only once here, so local data may travel inside it, which is faster than as an artifact.
+ENGINE_DEFAULTS = {"spark.sql.session.localRelationCacheThreshold": str(64 << 20)}
 
 lock = threading.RLock()
 _current: Application | None = None
@@ -67,7 +69,7 @@ class Application:
         self._start()
 
     def _start(self) -> None:
-        self.server = Server({k: v for k, v in self.settings.items() if k not in CLIENT_SETTINGS})
+        self.server = Server(ENGINE_DEFAULTS | {k: v for k, v in self.settings.items() if k not in CLIENT_SETTINGS})
         self.server.shows_warnings = self.settings.get("spark.log.level", "").upper() not in QUIET_LEVELS
         try:
             with _without_collection():

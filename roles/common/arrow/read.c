@@ -183,8 +183,27 @@ static bool ranges_fit(const struct sc_ipc_array *x) {
     }
 }
 
+/* Adjacent strings are valid if they are as a whole and none begins inside a character. */
+static bool are_utf8_together(const struct sc_ipc_array *x, struct sc_str all) {
+    uint64_t end = sc_ipc_offset_at(x->offsets, x->input->width, x->length);
+    bool splits_character = false;
+    for (uint32_t i = 1; i < x->length; i++) {
+        uint64_t at = sc_ipc_offset_at(x->offsets, x->input->width, i);
+        splits_character |= at < end && (x->values.p[at] & 0xc0) == 0x80;
+    }
+    return !splits_character && sc_utf8_is_valid(all);
+}
+
 static struct sc_error *check_strings(struct loader *l, const struct sc_ipc_array *x) {
     bool is_text = x->input->field.type->id == SC_T_STRING;
+    if (x->input->layout == LAYOUT_BYTES && x->length) {
+        struct sc_str all = sc_str_sub(x->values, sc_ipc_offset_at(x->offsets, x->input->width, 0),
+                                       sc_ipc_offset_at(x->offsets, x->input->width, x->length));
+        if (l->viewed_bytes + all.n <= VIEWED_BYTES_MAX && (!is_text || are_utf8_together(x, all))) {
+            l->viewed_bytes += all.n;
+            return NULL;
+        }
+    }
     for (uint32_t i = 0; i < x->length; i++) {
         struct sc_str s;
         if (sc_ipc_is_null(x, i))

@@ -2,6 +2,7 @@
 #include <math.h>
 
 #include "read.h"
+#include "roles/common/column/short_string.h"
 #include "roles/common/value/decimal.h"
 #include "roles/common/value/geo.h"
 
@@ -233,6 +234,18 @@ static struct sc_error *read_value(const struct sc_ipc_array *x, uint32_t i, str
     return NULL;
 }
 
+/* Without nulls, into room that is reserved. */
+static void read_strings(const struct sc_ipc_array *x, uint32_t from, uint32_t n, struct sc_build *b) {
+    struct sc_strv *to = (struct sc_strv *)b->data + b->n;
+    uint64_t start = sc_ipc_offset_at(x->offsets, x->input->width, from);
+    for (uint32_t i = 0; i < n; i++) {
+        uint64_t end = sc_ipc_offset_at(x->offsets, x->input->width, from + i + 1);
+        sc_strv_store(&to[i], x->values.p + start, (uint32_t)(end - start), x->values.p + x->values.n);
+        start = end;
+    }
+    b->n += n;
+}
+
 struct sc_error *sc_ipc_read_values(const struct sc_ipc_array *x, uint32_t from, uint32_t n, struct sc_build *b,
                                     uint64_t *budget) {
     SC_TRY(spend(budget, n));
@@ -242,6 +255,10 @@ struct sc_error *sc_ipc_read_values(const struct sc_ipc_array *x, uint32_t from,
     if (n && !x->validity && !b->valid && is_verbatim(x->input, b)) {
         memcpy((char *)b->data + (size_t)b->n * b->size, value_at(x, from), (size_t)n * b->size);
         b->n += n;
+        return NULL;
+    }
+    if (n && !x->validity && !b->valid && x->input->layout == LAYOUT_BYTES && b->phys == SC_P_STR && x->values.n) {
+        read_strings(x, from, n, b);
         return NULL;
     }
     for (uint32_t i = 0; i < n; i++)

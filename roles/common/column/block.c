@@ -5,6 +5,7 @@
 #include <zstd.h>
 
 #include "loops.h"
+#include "short_string.h"
 
 #define CHECKSUM_AT 24u
 #define ZSTD_LEVEL 1
@@ -100,7 +101,9 @@ static void put_fixed(struct sc_buf *b, const struct sc_vec *v, const struct row
     const char *x = sc_vec_values(v);
     unsigned char *o = sc_buf_reserve(b, r->n * size);
     if (!o) return;
-    for (uint32_t i = 0; i < r->n; i++) {
+    bool dense = v->form == SC_FLAT && !r->sel && !v->valid && r->n;
+    if (dense) memcpy(o, x, r->n * size);
+    for (uint32_t i = 0; !dense && i < r->n; i++) {
         uint32_t row = at(r, i);
         if (sc_vec_is_null(v, row))
             memset(o + i * size, 0, size);
@@ -119,8 +122,16 @@ static void put_strings(struct sc_buf *b, const struct sc_vec *v, const struct r
     const struct sc_strv *x = sc_vec_values(v);
     for (uint32_t i = 0; i < r->n; i++) lengths[i] = sc_vec_is_null(v, at(r, i)) ? 0 : x[sc_vec_index(v, at(r, i))].n;
     put_lengths(b, lengths, r->n);
-    for (uint32_t i = 0; i < r->n; i++)
-        if (lengths[i]) sc_put_bytes(b, sc_strv_ptr(&x[sc_vec_index(v, at(r, i))]), lengths[i]);
+    size_t total = 0;
+    for (uint32_t i = 0; i < r->n; i++) total += lengths[i];
+    unsigned char *o = sc_buf_reserve(b, total + SC_STRV_INLINE); /* short strings are copied with their padding */
+    for (uint32_t i = 0; o && i < r->n; o += lengths[i++]) {
+        if (!lengths[i]) continue;
+        const struct sc_strv *s = &x[sc_vec_index(v, at(r, i))];
+        if (lengths[i] <= SC_STRV_INLINE) memcpy(o, (const char *)s + offsetof(struct sc_strv, prefix), SC_STRV_INLINE);
+        else memcpy(o, s->ptr, lengths[i]);
+    }
+    if (o) b->n += total;
     free(lengths);
 }
 
@@ -329,7 +340,8 @@ static bool get_strings(struct load *l, uint32_t n, struct sc_strv *ret) {
     char *heap = bytes ? alloc(l, (size_t)total, 1) : NULL;
     if (!heap) return false;
     memcpy(heap, bytes, (size_t)total);
-    for (uint32_t i = 0; i < n; heap += lengths[i++]) ret[i] = sc_strv_make(heap, lengths[i]);
+    const char *end = heap + total;
+    for (uint32_t i = 0; i < n; heap += lengths[i++]) sc_strv_store(&ret[i], heap, lengths[i], end);
     return true;
 }
 

@@ -238,6 +238,7 @@ struct sc_error *sc_analyze_relation(struct sc_arena *a, const struct sc_ast_rel
     const struct sc_ast_statement s = {.kind = SC_S_QUERY, .text = text, .query = &q};
     struct sc_an an = begin(a, env, facts);
     an.keeps = true;
+    an.root = r;
     *ret = (struct sc_analysis){0};
     return with_text(run(&an, &s, NULL, ret), &s);
 }

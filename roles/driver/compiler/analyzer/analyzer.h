@@ -95,6 +95,7 @@ struct sc_an {
     SC_VEC(const struct sc_fact_request *) tables; /* of the catalog, that the plan reads */
     uint32_t depth;                       /* of the deepest sc_resolved that the plan includes */
     bool keeps;                           /* the result is an sc_resolved */
+    const struct sc_ast_rel *root;        /* of that result */
     bool reads_clock;
     bool trying; /* implicit casts give null for what they cannot cast: arguments of try_add and its kin */
 };

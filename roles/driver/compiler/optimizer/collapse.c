@@ -64,9 +64,9 @@ static struct sc_error *may_merge(struct sc_opt *o, const struct sc_logical *upp
 }
 
 /* Projections and aggregates take the expressions of the projection below into their own. */
-static struct sc_error *merge(struct sc_opt *o, const struct sc_logical *n, const struct sc_logical **ret) {
+static struct sc_error *merge(struct sc_opt *o, const struct sc_logical *n, uint32_t most, const struct sc_logical **ret) {
     *ret = n;
-    while ((*ret)->children[0]->op == SC_L_PROJECT) {
+    while (most-- && (*ret)->children[0]->op == SC_L_PROJECT) {
         const struct sc_logical *upper = *ret, *lower = upper->children[0];
         bool ok;
         SC_TRY(may_merge(o, upper, lower, &ok));
@@ -75,8 +75,11 @@ static struct sc_error *merge(struct sc_opt *o, const struct sc_logical *n, cons
         SC_TRY_ALLOC(exprs);
         const struct sc_subst s = {lower->out, lower->exprs.exprs, lower->n_out, false};
         for (uint32_t i = 0; i < upper->n_out; i++) {
-            if (stays(upper, lower, i)) exprs[i] = lower->exprs.exprs[i];
-            else SC_TRY(sc_opt_subst(o, upper->exprs.exprs[i], &s, &exprs[i]));
+            if (stays(upper, lower, i)) {
+                exprs[i] = lower->exprs.exprs[i];
+                continue;
+            }
+            SC_TRY(sc_opt_subst(o, upper->exprs.exprs[i], &s, &exprs[i]));
             if (sc_opt_outgrows(upper->exprs.exprs[i], exprs[i])) return NULL;
         }
         *ret = upper->op == SC_L_PROJECT ? sc_opt_project(o, lower->children[0], exprs, upper->out, upper->n_out)
@@ -98,7 +101,7 @@ static struct sc_error *restore(struct collapse *c, const struct sc_logical *n, 
         SC_TRY_ALLOC(exprs[i] = resolve(o->a, exprs[i], c));
     }
     SC_TRY_ALLOC(*ret = sc_opt_project(o, n, exprs, was->out, was->n_out));
-    return merge(o, *ret, ret);
+    return merge(o, *ret, UINT32_MAX, ret);
 }
 
 static struct sc_error *visit(struct collapse *c, const struct sc_logical *n, const struct sc_logical **ret) {
@@ -112,7 +115,7 @@ static struct sc_error *visit(struct collapse *c, const struct sc_logical *n, co
     }
     SC_TRY(sc_opt_map_exprs(o, n, resolve_expr, c, &n));
     SC_TRY_ALLOC(n = sc_opt_with_children(o, n, children));
-    if (n->op == SC_L_PROJECT || n->op == SC_L_AGGREGATE) SC_TRY(merge(o, n, &n));
+    if (n->op == SC_L_PROJECT || n->op == SC_L_AGGREGATE) SC_TRY(merge(o, n, UINT32_MAX, &n));
     if (n->n_children && info->output == SC_L_OUTPUT_OWN && info->input == SC_L_INPUT_BY_ID)
         for (uint32_t i = 0; i < n->n_out; i++) c->origin[n->out[i].id] = NULL; /* from here on it is this node's, also one that it passes on */
     *ret = n;
@@ -129,6 +132,26 @@ struct sc_error *sc_opt_collapse_projects(struct sc_opt *o, const struct sc_logi
     const struct sc_logical *x;
     SC_TRY(visit(&c, in, &x));
     return restore(&c, x, in, ret);
+}
+
+/* ---- MergeWideProjects ---- */
+
+#define WIDE_COLUMNS 64u
+
+/* Not with a subquery: the columns that it takes from below are not counted as uses. */
+static struct sc_error *merge_wide(struct sc_opt *o, const struct sc_logical *n, void *ctx,
+                                   const struct sc_logical **ret) {
+    (void)ctx;
+    bool merges = n->op == SC_L_PROJECT && n->n_out >= WIDE_COLUMNS;
+    for (uint32_t i = 0; merges && i < n->n_out; i++)
+        merges = n->exprs.exprs[i]->kind == SC_X_COLUMN || !sc_opt_has_subquery(n->exprs.exprs[i]);
+    *ret = n;
+    return merges ? merge(o, n, 1, ret) : NULL;
+}
+
+struct sc_error *sc_opt_merge_wide_projects(struct sc_opt *o, const struct sc_logical *in,
+                                            const struct sc_logical **ret) {
+    return sc_opt_map_plan(o, in, merge_wide, NULL, ret);
 }
 
 /* ---- CombineUnions ---- */

@@ -221,6 +221,7 @@ struct sc_ast_repartition { /* DataFrame.repartition, repartitionByRange and coa
 
 struct sc_ast_select {
     bool dataframe;                         /* WHERE and the sort and partition keys may name columns that were projected away */
+    bool with_columns;                      /* only ALIAS items, which replace or follow the columns of an SC_R_RESOLVED */
     const struct sc_ast_repartition *repartition; /* of the result; NULL: none */
     uint8_t pipe;                           /* enum sc_ast_pipe: it was written as |> SELECT … */
     uint32_t n_pipe_groups;                 /* AGGREGATE: the first items are groups, the others must aggregate */
@@ -254,6 +255,7 @@ struct sc_ast_rel {
     uint8_t kind;                       /* enum sc_ast_rel_kind */
     bool see_through;                   /* QUERY: a step of a pipe, whose columns keep the names of their tables */
     bool lateral;                       /* LATERAL before it: sees the relations to its left */
+    bool read_only;                     /* RESOLVED: what reads it does not change its columns, so they need no copy */
     uint16_t depth;
     uint32_t plan_id;                   /* given by clients; 0: none */
     bool by_position;                   /* with plan_id: its column i stands for column i of its first input, if the names agree */

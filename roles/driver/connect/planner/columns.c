@@ -84,13 +84,11 @@ struct sc_error *sc_plan_rename(struct sc_planner *p, const Connect__WithColumns
 struct sc_error *sc_plan_with_columns(struct sc_planner *p, const Connect__WithColumns *m,
                                       const struct sc_ast_rel **ret) {
     struct sc_plan_input in;
-    struct sc_tree_list items = {0};
     uint32_t n = (uint32_t)m->n_aliases;
     SC_TRY((n == 1 ? maybe_correlated : sc_plan_input)(p, m->input, &in));
-    sc_tree_expr *values = SC_NEW_N(&p->scratch, sc_tree_expr, n);
+    sc_tree_expr *values = SC_NEW_N(p->a, sc_tree_expr, n);
     struct sc_field *names = SC_NEW_N(&p->scratch, struct sc_field, n);
-    bool *replaces = SC_NEW_N(&p->scratch, bool, n);
-    if (!values || !names || !replaces)
+    if (!values || !names)
         return sc_error_no_memory();
     for (uint32_t k = 0; k < n; k++) {
         if (m->aliases[k]->n_name != 1)
@@ -99,20 +97,9 @@ struct sc_error *sc_plan_with_columns(struct sc_planner *p, const Connect__WithC
         names[k].name = values[k]->name.parts[0];
     }
     SC_TRY(sc_plan_check_distinct(p, names, n));
-    if (!in.df->resolved) {
-        *ret = sc_tree_project(p, in.rel, SC_TREE_ARGS(sc_tree_node(p, SC_A_STAR, values, 1)));
-        return NULL;
-    }
-    for (uint32_t i = 0; i < in.schema->n; i++) {
-        uint32_t k = sc_plan_find_field(p, names, n, in.schema->fields[i].name);
-        if (k < n)
-            replaces[k] = true;
-        sc_tree_add(p, &items, k < n ? values[k] : sc_tree_column(p, &in, i));
-    }
-    for (uint32_t k = 0; k < n; k++)
-        if (!replaces[k])
-            sc_tree_add(p, &items, values[k]);
-    *ret = sc_tree_project(p, in.rel, items.v, items.n);
+    const struct sc_ast_select changed = {.with_columns = true, .from = in.rel, .items = values, .n_items = n};
+    *ret = in.df->resolved ? sc_tree_select(p, changed)
+                           : sc_tree_project(p, in.rel, SC_TREE_ARGS(sc_tree_node(p, SC_A_STAR, values, 1)));
     return NULL;
 }
 

@@ -235,15 +235,16 @@ struct sc_error *sc_an_add_lineage(struct sc_an *an, const struct sc_ast_rel *r,
                                    struct sc_source *s) {
     uint32_t n_inputs = (uint32_t)(an->inputs.n - first_input);
     struct sc_lineage *l = SC_NEW(an->a, struct sc_lineage);
-    struct sc_column *cols = SC_NEW_N(an->a, struct sc_column, s->n);
+    /* An alias above would change the source's columns in place. */
+    struct sc_column *cols = r == an->root ? s->cols : SC_NEW_N(an->a, struct sc_column, s->n);
     struct sc_lineage_ref *inputs = SC_NEW_N(an->a, struct sc_lineage_ref, n_inputs);
-    if (!l || !cols || !inputs)
+    if (!l || (s->n && !cols) || !inputs)
         return sc_error_no_memory();
     for (uint32_t i = 0; i < n_inputs; i++)
         inputs[i] = an->inputs.v[first_input + i];
     if (r->by_position && n_inputs)
         inherit(an, inputs[0].node, s);
-    for (uint32_t i = 0; i < s->n; i++) /* an alias above changes the source's in place */
+    for (uint32_t i = 0; cols != s->cols && i < s->n; i++)
         cols[i] = s->cols[i];
     *l = (struct sc_lineage){r->plan_id, r->by_position, s->n, n_inputs, cols, inputs};
     an->inputs.n = first_input;

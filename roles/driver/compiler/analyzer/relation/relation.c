@@ -91,7 +91,7 @@ static struct sc_error *view(struct sc_an *an, const struct sc_around *around, c
     struct sc_around in = {.schema = f->view_schema, .lasting = f->lasting, .view_depth = around->view_depth + 1};
     struct sc_an_mode was;
     if (f->resolved) {
-        SC_TRY(sc_an_import(an, f->resolved, ret));
+        SC_TRY(sc_an_import(an, f->resolved, false, ret));
         return sc_an_exact(an, ret);
     }
     struct sc_error *e = sc_an_enter_view_settings(an, f->view_settings, &was);
@@ -190,7 +190,7 @@ static struct sc_error *dispatch(struct sc_an *an, const struct sc_around *aroun
     case SC_R_PIVOT: return sc_an_pivot(an, around, r, ret);
     case SC_R_UNPIVOT: return sc_an_unpivot(an, around, r, ret);
     case SC_R_TRANSFORM: return sc_an_transform(an, around, r, ret);
-    case SC_R_RESOLVED: return sc_an_import(an, r->resolved, ret);
+    case SC_R_RESOLVED: return sc_an_import(an, r->resolved, r->read_only, ret);
     case SC_R_LOCAL: return sc_an_local(an, r, ret);
     case SC_R_RELATION: return relation(an, r->relation, NULL, ret);
     default: return sc_an_unsupported("this kind of relation", r->at);

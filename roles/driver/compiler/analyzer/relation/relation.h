@@ -19,11 +19,15 @@ struct sc_error *sc_an_take_origin(struct sc_an *an, struct sc_source *s); /* sh
 /* The result of an analysis, for later ones. */
 struct sc_error *sc_an_keep(struct sc_an *an, const struct sc_source *s, const struct sc_resolved **ret);
 /* One more occurrence of it, with attribute ids of its own. */
-struct sc_error *sc_an_import(struct sc_an *an, const struct sc_resolved *r, struct sc_source *ret);
+struct sc_error *sc_an_import(struct sc_an *an, const struct sc_resolved *r, bool read_only, struct sc_source *ret);
 /* Notes that the plan reads this catalog table; *ret is for the RELATION node. */
 struct sc_error *sc_an_note_table(struct sc_an *an, const struct sc_fact_request *table,
                                   const struct sc_fact_request **ret);
 struct sc_error *sc_an_local(struct sc_an *an, const struct sc_ast_rel *r, struct sc_source *ret);
+
+/* ---- with_columns.c ---- */
+struct sc_error *sc_an_with_columns(struct sc_an *an, const struct sc_around *around, const struct sc_ast_select *s,
+                                    const struct sc_ast_query *q, struct sc_source *ret);
 
 /* ---- generate.c ---- */
 struct sc_generated { /* a generator: the list it goes through, and what it gives */

@@ -187,7 +187,7 @@ static struct sc_error *copy_plan(struct copy *c, const struct sc_logical *from,
     return sc_logical_map_exprs(a, to, copy_expr, c);
 }
 
-struct sc_error *sc_an_import(struct sc_an *an, const struct sc_resolved *r, struct sc_source *ret) {
+struct sc_error *sc_an_import(struct sc_an *an, const struct sc_resolved *r, bool read_only, struct sc_source *ret) {
     struct copy c = {.an = an, .shift = an->next_id - 1, .round_shift = an->n_rounds};
     an->n_nodes += r->n_nodes;
     SC_TRY(sc_an_too_big(an));
@@ -200,8 +200,9 @@ struct sc_error *sc_an_import(struct sc_an *an, const struct sc_resolved *r, str
     *ret = r->source;
     if (c.shift || c.round_shift || (!an->keeps && (r->n_tables || r->reads_clock)))
         SC_TRY(copy_plan(&c, r->source.plan, &ret->plan));
-    SC_TRY_ALLOC(ret->cols = SC_NEW_N(an->a, struct sc_column, ret->n));
-    for (uint32_t i = 0; i < ret->n; i++) {
+    if (c.shift || !read_only)
+        SC_TRY_ALLOC(ret->cols = SC_NEW_N(an->a, struct sc_column, ret->n));
+    for (uint32_t i = 0; ret->cols != r->source.cols && i < ret->n; i++) {
         ret->cols[i] = r->source.cols[i];
         ret->cols[i].attr.id += c.shift;
         ret->cols[i].same += c.shift;

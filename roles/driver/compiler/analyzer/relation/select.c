@@ -548,6 +548,7 @@ static struct sc_error *project(struct block *b, struct sc_source *ret) {
 
 struct sc_error *sc_an_select(struct sc_an *an, const struct sc_around *around, const struct sc_ast_select *s, const struct sc_ast_query *q,
                               struct sc_source *ret) {
+    if (s->with_columns) return sc_an_with_columns(an, around, s, q, ret);
     struct block b = {.an = an, .around = around, .s = s, .q = q, .first_sub = an->subs.n};
     b.outer_refs = outer_refs(&b);
     size_t refs[5] = {b.outer_refs};
