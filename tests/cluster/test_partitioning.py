@@ -94,6 +94,7 @@ class Engine:
 def exact_files(e):
     by_hash = grouped(ALL, lambda i: partition_of(i % 7, 4))
     fixed = "SET spark.sql.adaptive.enabled=false; SET spark.sql.shuffle.partitions=4;"
+    whole_sample = f"SET spark.sql.execution.rangeExchange.sampleSizePerPartition={ROWS};"
     cases = [
         ("", "SELECT /*+ REPARTITION(1) */ id FROM src", [ALL]),
         ("", "SELECT /*+ COALESCE(1) */ id FROM src", [ALL]),
@@ -108,12 +109,13 @@ def exact_files(e):
             "SELECT /*+ COALESCE(2), REPARTITION(5, id) */ id FROM src SORT BY id",
             grouped(ALL, lambda i: partition_of(i, 5) >= 2),
         ),
-        ("", "SELECT /*+ REPARTITION_BY_RANGE(3, id) */ id FROM src", grouped(ALL, lambda i: i // 2000)),
+        (whole_sample, "SELECT /*+ REPARTITION_BY_RANGE(3, id) */ id FROM src", grouped(ALL, lambda i: i // 2000)),
         (
             "",
             "SELECT /*+ REPARTITION_BY_RANGE(2, k) */ id FROM src SORT BY id",
             grouped(ALL, lambda i: i % 7 > 3),
         ),
+        ("", "SELECT /*+ REPARTITION_BY_RANGE(id) */ id FROM src SORT BY id", [ALL]),
         ("", "SELECT id FROM src CLUSTER BY id", [ALL]),
         ("", "SELECT /*+ REBALANCE(9, k) */ id, k FROM src SORT BY id", [ALL]),
         ("", "SELECT id FROM src WHERE id < 5 UNION ALL SELECT 9 CLUSTER BY id", [[0, 1, 2, 3, 4, 9]]),
@@ -139,6 +141,7 @@ def other_files(e):
             e.create("mixed", "SELECT /*+ REPARTITION(7) */ id, k FROM src", "PARTITIONED BY (k)"),
             e.create("sorted", "SELECT id FROM src SORT BY id DESC"),
             e.create("capped", "SELECT /*+ REPARTITION(1) */ id FROM src", "OPTIONS (maxRecordsPerFile 2500)"),
+            e.create("ranges", "SELECT /*+ REPARTITION_BY_RANGE(4, id) */ id FROM src SORT BY id"),
             e.create("balanced", "SELECT /*+ REBALANCE */ id FROM src"),
         ]
     )
@@ -148,6 +151,8 @@ def other_files(e):
     check(f"{e.name}: a file for each partition and directory", len(e.files("mixed", "*/part-*")), 49)
     check(f"{e.name}: SORT BY sorts each file", [f for f in e.files("sorted") if f != sorted(f, reverse=True)], [])
     check(f"{e.name}: maxRecordsPerFile still holds", sorted(len(f) for f in e.files("capped")), [1000, 2500, 2500])
+    check(f"{e.name}: sampled ranges ascend", sum(e.files("ranges"), []), ALL)
+    check(f"{e.name}: and are about even", [1200 < len(f) < 1800 for f in e.files("ranges")], [True] * 4)
     check(f"{e.name}: REBALANCE merges small partitions", len(e.files("balanced")), 1)
     e.answers([e.create("sized", "SELECT id FROM src DISTRIBUTE BY k")], "--conf", small)
     keys = [{i % 7 for i in f} for f in e.files("sized")]
@@ -249,6 +254,7 @@ def diagnostics(e):
         "VALUES (1) DISTRIBUTE BY missing": "UNRESOLVED_COLUMN",
         "SELECT DISTINCT k FROM src DISTRIBUTE BY id": "UNRESOLVED_COLUMN",
         "SELECT k FROM src GROUP BY k DISTRIBUTE BY count(*)": "UNSUPPORTED_EXPR_FOR_OPERATOR",
+        "SELECT `range partition id`('0', id, array('a')) FROM src": "bounds of its type",
         "SELECT 1 DISTRIBUTE BY parse_json('1')": "VARIANT",
     }
     for query, words in cases.items():
@@ -275,7 +281,8 @@ def spilling(e):
         resource.setrlimit(resource.RLIMIT_NOFILE, limits)
     check("Repartition spills", any("Repartition" in line and "spill" in line for line in plan.splitlines()), True)
     check("spilled rows are in their partitions", ids, f"{SPILLED_ROWS}\t0")
-    check("spilled ranges are even", ranges, f"8\t{SPILLED_ROWS // 8}\t{SPILLED_ROWS // 8}")
+    count, least, most = map(int, ranges.split())
+    check("spilled ranges are about even", (count, most < 1.5 * least), (8, True))
     files = e.files("spilled")
     check("spilled partitions are files", (len(files), sum(map(sum, files))), (100, sum(range(SPILLED_ROWS))))
 
@@ -285,6 +292,7 @@ def determinacy(e):
         "SELECT /*+ REPARTITION(3, k) */ * FROM src": False,
         "SELECT sum(r) FROM (SELECT rank() OVER (PARTITION BY k ORDER BY id) r FROM src)": False,
         "SELECT sum(r) FROM (SELECT row_number() OVER (PARTITION BY k ORDER BY id) r FROM src)": True,
+        "SELECT /*+ REPARTITION_BY_RANGE(3, k) */ * FROM src": False,
         "SELECT * FROM src DISTRIBUTE BY rand()": True,
         "SELECT /*+ REPARTITION(3) */ * FROM src": True,
         "SELECT count(*) FROM src GROUP BY rand() < 0.5": True,
@@ -296,20 +304,32 @@ def determinacy(e):
         check(f"{'in' * want}determinate: {query}", "indeterminate" in text, want)
 
 
-def retry(e, cluster):
-    """A worker dies, with half of the shuffle output, once the first files are being written."""
-    rows = 2_200_000
-    query = f"SELECT id FROM range({rows}) DISTRIBUTE BY rand()"
-    job = e.start(e.create("retried", query), "--conf", "spark.sql.adaptive.advisoryPartitionSizeInBytes=64k")
+def write_with_loss(e, table, query, lose):
+    """Half of the shuffle output is lost once the first files are being written. Returns the files."""
+    job = e.start(e.create(table, query), "--conf", "spark.sql.adaptive.advisoryPartitionSizeInBytes=64k")
 
     def writing():
-        return any(names for _, _, names in os.walk(e.directory / "retried")) or job.poll() is not None
+        return any(names for _, _, names in os.walk(e.directory / table)) or job.poll() is not None
 
     until("the first file", writing, 0.002)
-    cluster.processes["worker-2"].kill()
+    lose()
     job.communicate(timeout=WAIT_S)
-    check("the job survives the loss of a worker", job.returncode, 0)
-    ids = [i for f in e.files("retried") for i in f]
+    check(f"the job that writes {table} survives the loss of a worker", job.returncode, 0)
+    return e.files(table)
+
+
+def retry_ranges(e, cluster):
+    rows = 2_200_000
+    query = f"SELECT /*+ REPARTITION_BY_RANGE(40, s) */ id, string(10000000 + id) s FROM range({rows})"
+    files = write_with_loss(e, "retried_ranges", query, cluster.processes["worker-2"].kill)
+    ids = [i for f in files for i in sorted(f)]
+    check("ranges ascend and have every row once after it", (len(files), ids == list(range(rows))), (40, True))
+
+
+def retry(e, cluster):
+    rows = 2_200_000
+    query = f"SELECT id FROM range({rows}) DISTRIBUTE BY rand()"
+    ids = [i for f in write_with_loss(e, "retried", query, cluster.processes["worker-2"].kill) for i in f]
     check("DISTRIBUTE BY rand() has every row once after it", (len(ids), len(set(ids))), (rows, rows))
 
 
@@ -319,15 +339,16 @@ def main():
         e = Engine("local", directory, "local[3]")
         for test in (*everywhere, diagnostics, spilling):
             test(e)
-    cluster = Cluster(BUILD / "sparkc", workers=2)
-    try:
-        with tempfile.TemporaryDirectory(prefix="sc-partitioning-") as directory:
-            e = Engine("cluster", directory, cluster.url, cluster.env)
-            for test in (*everywhere, determinacy):
-                test(e)
-            retry(e, cluster)
-    finally:
-        cluster.stop()
+    for tests, last in (((*everywhere, determinacy), retry), ((), retry_ranges)):  # `last` kills a worker
+        cluster = Cluster(BUILD / "sparkc", workers=2)
+        try:
+            with tempfile.TemporaryDirectory(prefix="sc-partitioning-") as directory:
+                e = Engine("cluster", directory, cluster.url, cluster.env)
+                for test in tests:
+                    test(e)
+                last(e, cluster)
+        finally:
+            cluster.stop()
     return int(failures > 0)
 
 

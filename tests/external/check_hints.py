@@ -41,6 +41,15 @@ CASES = [
     (ROWS, ADAPTIVE, None, "SELECT /*+ REPARTITION(3, id), COALESCE(1) */ id FROM src"),
     (ROWS, ADAPTIVE, None, "SELECT /*+ REPARTITION(3, k) */ DISTINCT k FROM src"),
     *[(ROWS, ADAPTIVE, None, f"SELECT /*+ REPARTITION_BY_RANGE(4, {c}) */ id FROM src") for c in ("id", "s", "f, d")],
+    *[
+        (ORDER, ADAPTIVE, None, f"SELECT /*+ REPARTITION_BY_RANGE(7, {c}) */ id FROM src")
+        for c in ("k", "m", "t, wide")
+    ],
+    *[(ROWS, ADAPTIVE, None, f"SELECT /*+ REPARTITION_BY_RANGE({n}, id) */ id FROM src") for n in (9, 13, 36)],
+    (ROWS, ADAPTIVE, None, "SELECT /*+ REPARTITION_BY_RANGE(9, id) */ id FROM src WHERE id < 4"),
+    (ROWS, ADAPTIVE, None, "SELECT id FROM (SELECT /*+ REPARTITION_BY_RANGE(3, id) */ id FROM src) WHERE id < 20"),
+    (ROWS, ADAPTIVE, None, "SELECT /*+ REPARTITION_BY_RANGE(s) */ id FROM src"),
+    (ROWS, FIXED, None, "SELECT /*+ REPARTITION_BY_RANGE(s) */ id FROM src"),
     (ROWS, ADAPTIVE, None, "SELECT /*+ REBALANCE */ id FROM src"),
     (ROWS, ADAPTIVE, "d", "SELECT /*+ REBALANCE(d) */ id, d FROM src"),
     (ROWS, ADAPTIVE, "d", "SELECT /*+ REPARTITION(3, k) */ id, d FROM src"),

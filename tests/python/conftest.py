@@ -3,6 +3,7 @@
 import os
 
 import pytest
+from engines import anywhere, cluster, cluster_server, local, remote  # noqa: F401
 from programs import sandbox  # noqa: F401
 from server import connect_server
 

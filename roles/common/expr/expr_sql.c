@@ -130,7 +130,14 @@ static void put_call(struct sc_buf *b, const struct sc_expr *e) {
     else
         for (; *name; name++) sc_put_u8(b, (uint8_t)(upper ? sc_upper(*name) : *name));
     put_c(b, e->distinct && e->kind == SC_X_AGG ? "(DISTINCT " : "(");
-    put_args(b, e, 0, ", ");
+    if (e->fn == SC_F_RANGE_PARTITION_ID) { /* only the keys: the bounds are many, and are the user's data */
+        for (uint32_t i = 1; i < e->n_args; i += 2) {
+            put_c(b, i > 1 ? ", " : "");
+            put_expr(b, e->args[i]);
+        }
+    } else {
+        put_args(b, e, 0, ", ");
+    }
     if (e->fn == SC_F_COUNT && !e->n_args) sc_put_u8(b, '1');
     /* arguments that Spark fills in, and shows */
     if (e->fn == SC_F_SUBSTRING && e->n_args == 2) put_c(b, ", 2147483647");

@@ -2,6 +2,7 @@
 
 #include "private.h"
 #include "roles/driver/compiler/optimizer/stats.h"
+#include "roles/driver/session/ranges.h"
 #include "snapshot.h"
 
 #define ATTEMPTS_MAX 8u   /* of a job whose datasets are lost again and again */
@@ -196,10 +197,12 @@ static struct sc_error *plan_fill(struct sc_run *x, const struct sc_dataset *d, 
     SC_TRY(d->runner->topology(d->runner, &x->s->conf, x->r->cancel, &ret->topology));
     if (old)
         ret->topology = old->topology;
-    if (d->lineage == SC_LINEAGE_CHUNKS)
+    if (d->lineage == SC_LINEAGE_CHUNKS) {
         SC_TRY(plan_upload(x->a, d, &ret->query));
-    else
+    } else {
+        SC_TRY(sc_run_sample_ranges(x, &ret->topology, SC_READ_FILL, &plan));
         SC_TRY(sc_plan_physical(x->a, plan, &x->env, &ret->topology, &ret->query));
+    }
     return set_digest(ret);
 }
 

@@ -1,5 +1,6 @@
 /* Queries: analysed with the catalog's help, optimised, planned, run; or explained. */
 #include "private.h"
+#include "ranges.h"
 #include "roles/common/column/json.h"
 #include "roles/common/plan/explain.h"
 #include "roles/common/storage/storage.h"
@@ -91,7 +92,9 @@ static struct sc_error *plan(struct sc_run *x, const struct sc_logical *analyzed
     SC_TRY(sc_datasets_bind(x, analyzed, mode, optimized));
     SC_TRY(sc_optimize(x->a, *optimized, &x->env, optimized));
     SC_TRY(x->s->env.runner->topology(x->s->env.runner, &x->s->conf, x->r->cancel, &topology));
-    return sc_plan_physical(x->a, *optimized, &x->env, &topology, ret);
+    const struct sc_logical *sampled = *optimized;
+    SC_TRY(sc_run_sample_ranges(x, &topology, mode, &sampled));
+    return sc_plan_physical(x->a, sampled, &x->env, &topology, ret);
 }
 
 /* The relation and its column that a plan's column is a copy of; NULL: it is computed. */
@@ -166,7 +169,9 @@ static struct sc_error *run_job(struct sc_run *x, const struct sc_logical *analy
     unsigned attempts = 0;
     SC_TRY_ALLOC(description);
     do {
-        SC_TRY(plan(x, analyzed, SC_READ_FILL, &optimized, q));
+        e = plan(x, analyzed, SC_READ_FILL, &optimized, q);
+        if (e)
+            continue;
         if (to)
             SC_TRY(sc_plan_write(x->a, to, buckets, q));
         e = runner->run(runner, q, &x->s->conf, description, x->r->cancel, ret);

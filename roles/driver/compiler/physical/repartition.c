@@ -143,7 +143,7 @@ static struct sc_repartition ranges(const struct sc_planner *p, uint32_t count, 
     return how;
 }
 
-/* One task sorts all rows, so the bounds are exact. Without keys, for a single partition, it only gathers them. */
+/* Gathers the rows of a single partition; or sorts and cuts ranges that could not be sampled (session/ranges.h). */
 static struct sc_error *in_one_task(struct sc_planner *p, const struct sc_logical *n, struct sc_repartition how,
                                     struct sc_frag *f) {
     const struct sc_logical_repartition *r = &n->repartition;

@@ -297,6 +297,7 @@ static void functions_with_signatures_do_not_depend_on_form_nulls_and_selection(
     for (unsigned fn = 0; fn < SC_FN_TOTAL; fn++) {
         const struct sc_fn_info *info = sc_fn_info((enum sc_fn)fn);
         if (fn == SC_F_JAVA_CALL) continue; /* its first arguments must name a method: tests/sql/own */
+        if (fn == SC_F_RANGE_PARTITION_ID) continue; /* its bounds are constant arrays: tests/python/test_ranges.py */
         if (!info->sig || info->cls != SC_FC_SCALAR || info->typing == SC_TY_TOP_K || info->typing == SC_TY_GEO || fn == SC_F_REPEAT || fn == SC_F_SPACE) continue; /* of sketches: tests/sql/own; the last two would fill the memory */
         for (const char *sig = info->sig, *next; sig; sig = next) {
             next = strchr(sig, '|');

@@ -1,0 +1,16 @@
+/* Range partitioning with sampled bounds, between the optimizer and the physical planner.
+ *
+ * A job of its own samples the keys, and the bounds become constants of the plan. So every attempt of every task
+ * agrees on them, and the rows are exchanged like those of any other partition id. */
+#ifndef SC_SESSION_RANGES_H
+#define SC_SESSION_RANGES_H
+
+#include "roles/driver/cache/dataset.h"
+
+/* Replaces each range repartitioning of an optimized plan, whose datasets are bound, by one by id. Those in the step of
+ * a recursion stay: their input cannot run alone. With SC_READ_AS_IS no job runs and the plan, which then has no
+ * bounds, is only for display. Fails as a job does, DATASET_LOST included. */
+struct sc_error *sc_run_sample_ranges(struct sc_run *x, const struct sc_topology *topology, enum sc_read_mode mode,
+                                      const struct sc_logical **plan);
+
+#endif
