@@ -1,5 +1,6 @@
 /* Makes a statement read datasets. One pass finds the subplans that are cached; a second one replaces the outermost of
  * them, so that nothing is computed that a larger dataset already contains. */
+#include "action.h"
 #include "base/map.h"
 #include "private.h"
 
@@ -18,7 +19,8 @@ struct rewrite {
     replace_fn replace;
     enum sc_read_mode mode;
     struct sc_map matches;
-    struct sc_error *error; /* why rewrite_subquery returned NULL */
+    struct sc_action *action; /* NULL: nothing is observed */
+    struct sc_error *error;   /* why rewrite_subquery returned NULL */
 };
 
 /* ---- walking ---- */
@@ -145,28 +147,28 @@ static struct sc_error *read_cached(struct rewrite *w, const struct match *m, co
 static struct sc_error *use_dataset(struct rewrite *w, const struct sc_logical *n, const struct sc_logical **ret) {
     const struct match *m = sc_map_get(&w->matches, key_of(&n));
     struct sc_dataset *leaf = n->op == SC_L_RELATION ? sc_dataset_of_leaf(n->relation.rel) : NULL;
-    const struct sc_relation *rel;
+    const struct sc_relation *rel = NULL;
     *ret = NULL;
     if (m)
         SC_TRY(read_cached(w, m, &rel));
     else if (leaf)
         SC_TRY(sc_dataset_read(w->x, leaf, NULL, w->mode, &rel));
-    else
-        return NULL;
-    return scan_of(w->x->a, n, rel, m ? NULL : n->relation.columns, ret);
+    else if (w->action)
+        SC_TRY(sc_action_read(w->action, w->x, n, w->mode, &rel));
+    return rel ? scan_of(w->x->a, n, rel, leaf && !m ? n->relation.columns : NULL, ret) : NULL;
 }
 
 static struct sc_error *bind(struct sc_run *x, const struct sc_logical *plan, enum sc_read_mode mode, bool is_lineage,
                              const struct sc_logical **ret) {
     struct sc_cache *c = x->s->env.runner->cache;
-    struct rewrite w = {.x = x, .replace = use_dataset, .mode = mode};
+    struct rewrite w = {.x = x, .replace = use_dataset, .mode = mode, .action = sc_action_find(c, x->r->cancel)};
     struct sc_fingerprint f;
     *ret = plan;
     if (!sc_cache_is_empty(c))
         SC_TRY(sc_fingerprint(plan, note_match, &w, &f));
     if (is_lineage)
         sc_map_remove(&w.matches, key_of(&plan));
-    return w.matches.live || (c && atomic_load(&c->has_leaves)) ? rewrite(&w, plan, ret) : NULL;
+    return w.matches.live || w.action || (c && atomic_load(&c->has_leaves)) ? rewrite(&w, plan, ret) : NULL;
 }
 
 struct sc_error *sc_datasets_bind(struct sc_run *x, const struct sc_logical *plan, enum sc_read_mode mode,

@@ -29,6 +29,7 @@ struct sc_cache {
     atomic_uint n_entries;
     pthread_mutex_t lock;
     struct sc_cache_entry *entries; /* each with a reference */
+    struct sc_action *actions;      /* that have begun and not ended */
 };
 
 /* The cache of the session's engine; UNSUPPORTED_FEATURE if its runner retains nothing. */

@@ -1,4 +1,5 @@
 /* DataFrameWriter and DataFrameWriterV2. */
+#include "roles/driver/cache/action.h"
 #include "commands.h"
 #include "roles/driver/compiler/parser/clauses.h"
 #include "roles/driver/connect/planner/sources.h"
@@ -18,6 +19,7 @@ static struct sc_error *discard_rows(struct sc_planner *p, const struct sc_dataf
 
 static struct sc_error *save(struct sc_planner *p, const struct sc_dataframe *df, const struct sc_save *how) {
     SC_TRY(sc_tree_error(p));
+    SC_TRY(sc_action_observe(p->session, p->cancel, df));
     if (how->method == SC_SAVE_TO_PATH && sc_str_ieqc(how->target.format, "noop"))
         return discard_rows(p, df);
     struct sc_error *e = sc_session_save(p->session, df, how, p->cancel);

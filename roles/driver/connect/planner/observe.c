@@ -1,5 +1,5 @@
 /* DataFrame.observe. The rows pass through unchanged; the metrics are an aggregation of the same input, which the
- * service runs after each action. */
+ * service runs after each action. Both read the rows that the action holds (cache/action.h). */
 #include "step.h"
 
 struct check {
@@ -51,6 +51,7 @@ struct sc_error *sc_plan_collect_metrics(struct sc_planner *p, const Connect__Co
     for (uint32_t i = 0; i < in.df->n_observations; i++)
         if (sc_str_eq(in.df->observations[i].name, name))
             return SC_ERR(METRICS_NAME_TWICE, {"metricName", m->name});
+    SC_TRY(sc_plan_analyze(p, sc_tree_filter(p, in.rel, sc_tree_bool(p, true)), &in));
     SC_TRY(sc_plan_exprs(p, m->metrics, m->n_metrics, &items));
     SC_TRY(sc_plan_analyze(p, sc_tree_group(p, in.rel, NULL, 0, items, m->n_metrics), &metrics));
     SC_TRY(check_metrics(p, metrics.df->plan));

@@ -1,6 +1,7 @@
 /* Operations that choose, order and distribute rows, and keep the columns. */
 #include <math.h>
 
+#include "roles/driver/cache/action.h"
 #include "step.h"
 
 #define POISSON_MEAN_MAX 10000.0
@@ -82,6 +83,7 @@ struct sc_error *sc_plan_tail(struct sc_planner *p, const Connect__Tail *m, cons
     SC_TRY(sc_plan_input(p, m->input, &in));
     if (m->limit < 0)
         return SC_ERR(INVALID_LIMIT, {"name", "tail"}, {"expr", SC_F("\"%d\"", m->limit)}, {"v", SC_F("%d", m->limit)});
+    SC_TRY(sc_action_observe(p->session, p->cancel, in.df));
     SC_TRY(sc_plan_collect(p, sc_tree_project(p, in.rel, SC_TREE_ARGS(SC_CALL(p, "count", sc_tree_star(p)))), &count));
     int64_t skipped = SC_MAX(count.v[0][0].i - m->limit, 0);
     if (skipped > INT32_MAX)

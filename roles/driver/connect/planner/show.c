@@ -1,4 +1,5 @@
 /* show() and a notebook's HTML: the first rows of a DataFrame as one string, laid out as Spark does. */
+#include "roles/driver/cache/action.h"
 #include "roles/common/column/json.h"
 #include "roles/common/serde/print.h"
 #include "roles/common/value/datetime/zone.h"
@@ -155,14 +156,17 @@ static struct sc_error *read_result(struct table *t, struct sc_result *r) {
 static struct sc_error *fill(struct sc_planner *p, const Connect__Relation *input, struct table *t) {
     const struct sc_conf *conf = sc_session_conf(p->session);
     const char *style = sc_conf_get(conf, SC_PRINT_STYLE);
-    const struct sc_ast_rel *from;
+    struct sc_dataframe *df;
+    struct sc_plan_input from;
     struct sc_plan_input first;
     struct sc_result *r;
     t->binary_style = style ? sc_print_style(style) : SC_PRINT_HEX_DISCRETE;
     t->rows_max = SC_MIN(SC_MAX(t->rows_max, 0), INT32_MAX - 1);
     SC_TRY(sc_zone_load(&t->mem, sc_str_c(sc_conf_str(conf, SC_K_TIME_ZONE)), &t->zone));
-    SC_TRY(sc_plan_tree(p, input, &from));
-    SC_TRY(sc_plan_analyze(p, sc_tree_limit(p, from, t->rows_max + 1), &first));
+    SC_TRY(sc_plan_relation(p, input, &df));
+    SC_TRY(sc_plan_use(p, df, &from));
+    SC_TRY(sc_action_observe(p->session, p->cancel, df));
+    SC_TRY(sc_plan_analyze(p, sc_tree_limit(p, from.rel, t->rows_max + 1), &first));
     SC_TRY(sc_session_collect(p->session, first.df, p->cancel, &r));
     struct sc_error *e = read_result(t, r);
     sc_result_free(r);

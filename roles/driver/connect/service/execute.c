@@ -1,4 +1,5 @@
 /* ExecutePlan: a relation, or one of the commands. */
+#include "roles/driver/cache/action.h"
 #include "roles/driver/connect/commands/caching.h"
 #include "roles/driver/connect/commands/commands.h"
 #include "service.h"
@@ -171,29 +172,32 @@ static struct sc_error *command(struct sc_request *r, const Connect__Command *m,
 
 /* ---- the call ---- */
 
-static struct sc_error *execute(struct sc_request *r, const Connect__ExecutePlanRequest *m) {
-    Connect__ExecutePlanResponse last = CONNECT__EXECUTE_PLAN_RESPONSE__INIT;
+static struct sc_error *execute(struct sc_request *r, const Connect__ExecutePlanRequest *m, struct sc_action *action,
+                                Connect__ExecutePlanResponse *last) {
     const Connect__Plan *plan;
     struct sc_dataframe *df = NULL;
     SC_TRY(sc_wire_plan(r, m->plan, &plan));
     SC_TRY(sc_request_plan(r));
+    sc_action_begin(action, r->session->sql, r->cancel);
     if (plan->op_type_case == CONNECT__PLAN__OP_TYPE_COMMAND) {
         SC_TRY(command(r, plan->command, &df));
     } else {
         SC_TRY(sc_plan_relation(&r->planner, plan->root, &df));
+        SC_TRY(sc_action_observe(r->session->sql, r->cancel, df));
         struct sc_error *e = sc_results_send(r, m, df);
         sc_context_add_sql(r, plan->root, df, e);
         SC_TRY(e);
     }
-    if (df)
-        SC_TRY(sc_observations_add(r, df, &last));
-    sc_request_unlock(r);
-    return sc_operation_complete(r, &last);
+    sc_action_seal(action);
+    return df ? sc_observations_add(r, df, last) : NULL;
 }
 
 struct sc_error *sc_rpc_execute(struct sc_request *r, const Connect__ExecutePlanRequest *m) {
+    Connect__ExecutePlanResponse last = CONNECT__EXECUTE_PLAN_RESPONSE__INIT;
+    struct sc_action action = {0};
     SC_TRY(sc_operation_begin(r, m));
-    struct sc_error *e = execute(r, m);
+    struct sc_error *e = execute(r, m, &action, &last);
     sc_request_unlock(r);
-    return sc_operation_end(r, e);
+    sc_action_end(&action);
+    return sc_operation_end(r, e ? e : sc_operation_complete(r, &last));
 }
