@@ -1,4 +1,5 @@
 #include "conf.h"
+#include "flag.h"
 
 #define MIB ((int64_t)1 << 20)
 
@@ -50,6 +51,12 @@ static bool parse_bool(struct sc_str s, bool *ret) {
     s = sc_str_trim(s);
     *ret = sc_str_ieqc(s, "true");
     return *ret || sc_str_ieqc(s, "false");
+}
+
+bool sc_conf_flag(const struct sc_conf *c, const char *key, bool otherwise) {
+    const char *value = c ? sc_conf_get(c, key) : NULL;
+    bool on;
+    return value && parse_bool(sc_str_c(value), &on) ? on : otherwise;
 }
 
 static bool parse_double(struct sc_str s, double *ret) {

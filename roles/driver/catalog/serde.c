@@ -2,6 +2,7 @@
 
 #include "base/vec.h"
 #include "roles/common/conf/conf.h"
+#include "roles/common/conf/flag.h"
 #include "roles/common/formats/hivetext/hivetext.h"
 #include "roles/common/serde/forms.h"
 
@@ -88,7 +89,7 @@ static void add_text_compression(struct merge *m, const struct sc_conf *conf) {
                   {".Lz4Codec", "lz4"},       {".DefaultCodec", "deflate"}, {".DeflateCodec", "deflate"},
                   {".ZStandardCodec", "zstd"}};
     struct sc_str codec = setting(conf, "mapreduce.output.fileoutputformat.compress.codec");
-    if (!sc_str_ieqc(setting(conf, "hive.exec.compress.output"), "true"))
+    if (!sc_conf_flag(conf, "hive.exec.compress.output", false))
         return;
     if (!codec.n)
         codec = setting(conf, "mapred.output.compression.codec");

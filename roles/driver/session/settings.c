@@ -1,6 +1,7 @@
 /* SET and RESET. */
 #include "private.h"
 #include "roles/common/column/collation.h"
+#include "roles/common/conf/flag.h"
 #include "roles/common/conf/ignored.h"
 #include "roles/common/value/datetime/zone.h"
 #include "sharing.h"
@@ -12,8 +13,7 @@ static struct sc_error *row(struct sc_run *x, struct sc_str key, struct sc_str v
 }
 
 bool sc_run_setting(const struct sc_run *x, const char *key, bool otherwise) {
-    const char *value = sc_conf_get(&x->s->conf, key);
-    return value ? sc_str_ieqc(sc_str_c(value), "true") : otherwise;
+    return sc_conf_flag(&x->s->conf, key, otherwise);
 }
 
 static int by_key(const void *a, const void *b) { return sc_str_cmp(*(const struct sc_str *)a, *(const struct sc_str *)b); }

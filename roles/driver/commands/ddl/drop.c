@@ -1,5 +1,6 @@
 /* DROP of schemas, tables and views. Only the files of managed tables are removed. */
 #include "roles/common/storage/path.h"
+#include "roles/common/conf/flag.h"
 #include "roles/driver/commands/dml/write.h"
 
 static struct sc_error *add_table(struct sc_run *x, const struct sc_table *t, struct sc_change *change) {
@@ -70,8 +71,8 @@ struct sc_error *sc_run_drop(struct sc_run *x, const struct sc_ast_statement *s)
     if (!t)
         return s->drop.if_exists ? NULL : sc_run_not_found(x, n);
     bool table = !t->is_view && !t->temporary;
-    const char *loose = sc_conf_get(&x->s->conf, "spark.sql.dropTableOnView.enabled");
-    if (s->drop.what == SC_O_TABLE && !table && loose && sc_str_ieqc(sc_str_c(loose), "false"))
+    bool loose = sc_conf_flag(&x->s->conf, "spark.sql.dropTableOnView.enabled", true);
+    if (s->drop.what == SC_O_TABLE && !table && !loose)
         return sc_error_at(SC_ERR(WRONG_COMMAND, {"operation", "DROP TABLE"}, {"requiredType", "EXTERNAL or MANAGED"},
                                   {"objectName", sc_table_name(x->a, t)}, {"foundType", "VIEW"},
                                   {"alternative", "DROP VIEW"}),

@@ -1,6 +1,7 @@
 /* Views and functions mean what they meant when they were created: the settings of that time come with their text. */
 #include "analyzer.h"
 #include "roles/common/column/collation.h"
+#include "roles/common/conf/flag.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
 
 /* "key=value", separated as schemas are (sc_path_next). */
@@ -15,17 +16,14 @@ static struct sc_error *read(struct sc_an *an, struct sc_str text, struct sc_con
     return NULL;
 }
 
-static bool is_on(const struct sc_conf *conf, const char *key) {
-    const char *value = sc_conf_get(conf, key);
-    return value && sc_str_ieqc(sc_str_c(value), "true");
-}
-
 struct sc_lattice sc_an_lattice(struct sc_arena *a, const struct sc_conf *conf) {
+    bool keep_fraction = sc_conf_flag(conf, "spark.sql.legacy.decimal.retainFractionDigitsOnTruncate", false);
+    bool dates_as_strings = sc_conf_flag(conf, "spark.sql.legacy.typeCoercion.datetimeToString.enabled", false);
     return (struct sc_lattice){.a = a,
                                .ansi = sc_conf_bool(conf, SC_K_ANSI_ENABLED),
                                .precision_loss = sc_conf_bool(conf, SC_K_DECIMAL_PRECISION_LOSS),
-                               .keep_fraction = is_on(conf, "spark.sql.legacy.decimal.retainFractionDigitsOnTruncate"),
-                               .dates_as_strings = is_on(conf, "spark.sql.legacy.typeCoercion.datetimeToString.enabled"),
+                               .keep_fraction = keep_fraction,
+                               .dates_as_strings = dates_as_strings,
                                .case_sensitive = sc_conf_bool(conf, SC_K_CASE_SENSITIVE)};
 }
 
@@ -59,7 +57,7 @@ struct sc_error *sc_an_enter_settings(struct sc_an *an, struct sc_str settings, 
 struct sc_error *sc_an_enter_view_settings(struct sc_an *an, struct sc_str settings, struct sc_an_mode *was) {
     SC_TRY(sc_an_enter_settings(an, settings, was));
     const struct sc_compile_env *session = sc_an_session_env(an);
-    if (!settings.n || !is_on(session->conf, "spark.sql.legacy.useCurrentConfigsForView")) return NULL;
+    if (!settings.n || !sc_conf_flag(session->conf, "spark.sql.legacy.useCurrentConfigsForView", false)) return NULL;
     struct sc_compile_env *env = SC_NEW(an->a, struct sc_compile_env);
     SC_TRY_ALLOC(env);
     *env = *an->env; /* the default collation stays the view's */

@@ -10,6 +10,7 @@
  *
  * Inner subqueries go first; what they take from queries farther out is then part of their surroundings' plan. */
 #include "unnest.h"
+#include "roles/common/conf/flag.h"
 
 /* Subqueries of one node are replaced by columns of `plan`, which starts as its child and grows by joins. */
 struct rewrite {
@@ -19,20 +20,17 @@ struct rewrite {
 
 #define ALLOC(ok) SC_TRY_ALLOC((ok) ? (void *)w : NULL)
 
-static bool is_on(const struct sc_opt *o, const char *key) {
-    const char *value = o->env->conf ? sc_conf_get(o->env->conf, key) : NULL;
-    return value && sc_str_ieqc(sc_str_c(value), "true");
-}
-
 static bool has_exists_count_bug(const struct sc_opt *o) {
-    return is_on(o, "spark.sql.optimizer.decorrelateExistsSubqueryLegacyIncorrectCountHandling.enabled");
+    const char *key = "spark.sql.optimizer.decorrelateExistsSubqueryLegacyIncorrectCountHandling.enabled";
+    return sc_conf_flag(o->env->conf, key, false);
 }
 
 static struct sc_error *unnest(struct rewrite *w, const struct sc_logical *subquery, bool value, struct sc_unnested *ret) {
     struct sc_unnest u;
     SC_TRY(sc_unnest_init(&u, w->o, w->from));
     u.drops_empty = !value && has_exists_count_bug(w->o);
-    u.fills_groups = value && is_on(w->o, "spark.sql.optimizer.decorrelateSubqueryLegacyIncorrectCountHandling.enabled");
+    const char *legacy = "spark.sql.optimizer.decorrelateSubqueryLegacyIncorrectCountHandling.enabled";
+    u.fills_groups = value && sc_conf_flag(w->o->env->conf, legacy, false);
     return sc_unnest(&u, subquery, value, ret);
 }
 

@@ -3,6 +3,7 @@
 #include "clauses.h"
 #include "parser.h"
 #include "roles/common/conf/conf.h"
+#include "roles/common/conf/flag.h"
 #include "roles/common/formats/names.h"
 
 #define TEXT(s) SC_F(SC_STR_FMT, (int)SC_MIN((s).n, (size_t)200), (s).p)
@@ -193,7 +194,7 @@ static struct sc_str setting(const struct sc_parser *p, const char *key) {
 struct sc_error *sc_p_storage_table(struct sc_parser *p, struct sc_p_storage *s, struct sc_ast_create *c) {
     bool using_hive = sc_str_ieqc(c->format, "hive");
     bool by_default = !c->format.n && !c->like.n && !c->temporary &&
-                      sc_str_ieqc(setting(p, "spark.sql.legacy.createHiveTableByDefault"), "true");
+                      sc_conf_flag(p->conf, "spark.sql.legacy.createHiveTableByDefault", false);
     if (s->present && c->format.n)
         return sc_error_at(SC_ERR(INVALID_STATEMENT, {"operation", "USING with ROW FORMAT or STORED AS"}), s->at);
     if (!s->present && !using_hive && !by_default)

@@ -5,6 +5,7 @@
  * An adaptive repartitioning merges small partitions: in the operator when one task has all rows, else by making one
  * partition of whatever the scheduler gives a task. */
 #include "physical.h"
+#include "roles/common/conf/flag.h"
 
 #define SHUFFLE_PARTITIONS_PER_SLOT 4u
 #define SHUFFLE_PARTITIONS_MAX 4096u
@@ -201,17 +202,13 @@ static struct sc_error *coalesce(struct sc_planner *p, const struct sc_logical *
     return add_operator(p, n, (struct sc_repartition){.cut = (uint8_t)cut, .n = count}, f);
 }
 
-static bool is_off(const struct sc_planner *p, const char *key) {
-    const char *value = sc_conf_get(p->env->conf, key);
-    return value && sc_str_ieqc(sc_str_trim(sc_str_c(value)), "false");
-}
-
 struct sc_error *sc_physical_repartition(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret) {
     const struct sc_logical_repartition *r = &n->repartition;
     int64_t wanted = r->n ? r->n : sc_conf_int(p->env->conf, SC_K_SHUFFLE_PARTITIONS);
     uint32_t count = (uint32_t)SC_MIN(SC_MAX(wanted, 1), (int64_t)SC_REPARTITION_MAX);
-    bool adaptive = (!r->n || r->rebalance) && count > 1 && !is_off(p, "spark.sql.adaptive.enabled") &&
-                    !is_off(p, "spark.sql.adaptive.coalescePartitions.enabled");
+    bool adaptive = (!r->n || r->rebalance) && count > 1 &&
+                    sc_conf_flag(p->env->conf, "spark.sql.adaptive.enabled", true) &&
+                    sc_conf_flag(p->env->conf, "spark.sql.adaptive.coalescePartitions.enabled", true);
     const struct sc_expr *id;
     SC_TRY(sc_physical_lower(p, n->children[0], ret));
     if (r->how == SC_PARTITIONING_COALESCE)

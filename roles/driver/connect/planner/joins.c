@@ -1,5 +1,6 @@
 /* Operations on two DataFrames: joins and set operations. */
 #include "roles/driver/cache/fingerprint.h"
+#include "roles/common/conf/flag.h"
 #include "step.h"
 
 #define JOIN_TYPE(name) CONNECT__JOIN__JOIN_TYPE__JOIN_TYPE_##name
@@ -66,8 +67,7 @@ static const struct sc_ast_rel *self_join(struct sc_planner *p, struct sc_ast_re
 }
 
 bool sc_plan_allows_cross_joins(const struct sc_planner *p) {
-    const char *value = sc_conf_get(sc_session_conf(p->session), "spark.sql.crossJoin.enabled");
-    return !value || !sc_str_ieqc(sc_str_trim(sc_str_c(value)), "false");
+    return sc_conf_flag(sc_session_conf(p->session), "spark.sql.crossJoin.enabled", true);
 }
 
 struct sc_error *sc_plan_join(struct sc_planner *p, const Connect__Join *m, const struct sc_ast_rel **ret) {

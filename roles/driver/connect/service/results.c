@@ -1,6 +1,7 @@
 /* What a client receives of a query: its progress, and its rows as Arrow batches. */
 #include "roles/common/arrow/ipc.h"
 #include "roles/common/column/json.h"
+#include "roles/common/conf/flag.h"
 #include "roles/driver/scheduler/progress.h"
 #include "roles/driver/session/sharing.h"
 #include "service.h"
@@ -23,9 +24,9 @@ struct sender {
 
 static struct sc_error *ipc_options(struct sc_request *r, struct sc_ipc_options *ret) {
     const struct sc_conf *conf = sc_session_conf(r->session->sql);
-    const char *large = sc_conf_get(conf, "spark.sql.execution.arrow.useLargeVarTypes");
+    bool large = sc_conf_flag(conf, "spark.sql.execution.arrow.useLargeVarTypes", false);
     *ret = (struct sc_ipc_options){.time_zone = sc_arena_strdup(&r->mem, sc_conf_str(conf, SC_K_TIME_ZONE)),
-                                   .large_types = sc_str_ieqc(sc_str_trim(sc_str_c(large)), "true")};
+                                   .large_types = large};
     SC_TRY_ALLOC(ret->time_zone);
     return NULL;
 }

@@ -1,9 +1,9 @@
 /* CHAR(n) on read: files of other writers may hold shorter values, which are padded. Longer ones stay as they are. */
 #include "types.h"
+#include "roles/common/conf/flag.h"
 
 bool sc_an_pads_on_read(const struct sc_an *an) {
-    const char *value = sc_conf_get(an->env->conf, "spark.sql.readSideCharPadding");
-    return !value || !sc_str_ieqc(sc_str_trim(sc_str_c(value)), "false");
+    return sc_conf_flag(an->env->conf, "spark.sql.readSideCharPadding", true);
 }
 
 /* ---- expressions; these return NULL when out of memory ---- */
@@ -150,6 +150,5 @@ static const struct sc_type *as_varchar(struct sc_arena *a, const struct sc_type
 }
 
 const struct sc_type *sc_char_as_varchar(struct sc_arena *a, const struct sc_conf *conf, const struct sc_type *t) {
-    const char *value = sc_conf_get(conf, "spark.sql.charAsVarchar");
-    return value && sc_str_ieqc(sc_str_trim(sc_str_c(value)), "true") ? as_varchar(a, t) : t;
+    return sc_conf_flag(conf, "spark.sql.charAsVarchar", false) ? as_varchar(a, t) : t;
 }

@@ -1,5 +1,6 @@
 /* Typing rules: one function for each of enum sc_fn_typing. Each casts the arguments and gives the call its type. */
 #include "base/json.h"
+#include "roles/common/conf/flag.h"
 #include "types.h"
 #include "roles/driver/compiler/analyzer/expression/expression.h"
 #include "roles/driver/compiler/analyzer/functions/functions.h"
@@ -357,8 +358,7 @@ static struct sc_error *pad(struct sc_call *c) {
 }
 
 bool sc_an_setting(const struct sc_an *an, const char *key, bool otherwise) {
-    const char *v = an->env->conf ? sc_conf_get(an->env->conf, key) : NULL;
-    return v ? sc_str_ieqc(sc_str_c(v), "true") : otherwise;
+    return sc_conf_flag(an->env->conf, key, otherwise);
 }
 
 static struct sc_error *concat(struct sc_call *c) {
