@@ -10,17 +10,6 @@
 #define NS_PER_S 1000000000L
 #define IDENTITY "identity"
 
-void *sc_shared_new(size_t size, void (*release)(struct sc_shared *s)) {
-    struct sc_arena a = {0};
-    struct sc_shared *s = sc_arena_zalloc(&a, 1, size);
-    if (!s)
-        return NULL;
-    s->mem = a;
-    s->release = release;
-    atomic_init(&s->refs, 1);
-    return s;
-}
-
 static void release(struct sc_shared *shared) {
     struct sc_dataset *d = (struct sc_dataset *)shared;
     sc_shared_unref(d->snapshot);

@@ -43,9 +43,6 @@ struct sc_dataset {
     struct sc_snapshot *snapshot; /* likewise; NULL: it was never filled */
 };
 
-/* Zeroed, counted, and the first thing in its own arena. NULL: out of memory. */
-void *sc_shared_new(size_t size, void (*release)(struct sc_shared *s));
-
 /* With SC_LINEAGE_PLAN and SC_RETAIN_MEMORY; the caller may change these before it shares the dataset. Name and schema
  * are copied; an empty name becomes a number. */
 struct sc_error *sc_dataset_new(struct sc_cache *c, struct sc_str name, const struct sc_schema *schema,

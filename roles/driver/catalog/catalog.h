@@ -24,6 +24,8 @@ struct sc_shared {
     void (*release)(struct sc_shared *s); /* drops what it holds, before its arena goes; may be NULL */
 };
 
+/* Zeroed, counted, and the first thing in its own arena. NULL: out of memory. */
+void *sc_shared_new(size_t size, void (*release)(struct sc_shared *s));
 static inline void *sc_shared_ref(void *s) {
     atomic_fetch_add_explicit(&((struct sc_shared *)s)->refs, 1, memory_order_relaxed);
     return s;

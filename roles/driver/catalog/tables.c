@@ -2,6 +2,17 @@
 #include "base/error.h"
 #include "catalog.h"
 
+void *sc_shared_new(size_t size, void (*release)(struct sc_shared *s)) {
+    struct sc_arena a = {0};
+    struct sc_shared *s = sc_arena_zalloc(&a, 1, size);
+    if (!s)
+        return NULL;
+    s->mem = a;
+    s->release = release;
+    atomic_init(&s->refs, 1);
+    return s;
+}
+
 void sc_shared_unref(void *s) {
     struct sc_shared *x = s;
     if (!x || atomic_fetch_sub_explicit(&x->refs, 1, memory_order_acq_rel) != 1) return;

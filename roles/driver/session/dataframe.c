@@ -8,13 +8,7 @@ static void release(struct sc_shared *s) {
 }
 
 struct sc_error *sc_dataframe_new(struct sc_dataframe **ret) {
-    struct sc_arena a = {0};
-    struct sc_dataframe *df = SC_NEW(&a, struct sc_dataframe);
-    SC_TRY_ALLOC(df);
-    df->shared.mem = a;
-    df->shared.release = release;
-    atomic_init(&df->shared.refs, 1);
-    *ret = df;
+    SC_TRY_ALLOC(*ret = sc_shared_new(sizeof **ret, release));
     return NULL;
 }
 
