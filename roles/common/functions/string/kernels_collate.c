@@ -184,6 +184,80 @@ static struct sc_error *k_instr(struct sc_call *c) {
     return NULL;
 }
 
+/* The first match at or after the byte `from`, or SIZE_MAX. Without `x`, bytes are compared. */
+static struct sc_error *next_match(struct local *x, struct sc_str in, struct sc_str what, size_t from, size_t *ret) {
+    bool found = false;
+    size_t n;
+    if (x && from < in.n) {
+        SC_TRY(sc_collator_find(x->col, in, what, from, &found, ret, &n));
+    } else if (from < in.n) {
+        const char *hit = memmem(in.p + from, in.n - from, what.p, what.n);
+        found = hit != NULL;
+        *ret = found ? (size_t)(hit - in.p) : 0;
+    }
+    if (!found)
+        *ret = SIZE_MAX;
+    return NULL;
+}
+
+/* Counts up to `most` matches, which may overlap, that begin in the bytes [from, to). *ret_at: where the last does. */
+static struct sc_error *count_matches(struct local *x, struct sc_str in, struct sc_str what, size_t from, size_t to,
+                                      int64_t most, int64_t *ret_count, size_t *ret_at) {
+    for (*ret_count = 0; *ret_count < most; ++*ret_count) {
+        size_t at;
+        SC_TRY(next_match(x, in, what, from, &at));
+        if (at >= to)
+            break;
+        *ret_at = at;
+        from = at + sc_char_bytes(in.p + at, in.p + in.n);
+    }
+    return NULL;
+}
+
+/* A negative `start` counts from the end, and so do the occurrences then. */
+static struct sc_error *nth_position(struct local *x, struct sc_str in, struct sc_str what, int64_t start,
+                                     int64_t occurrence, int32_t *ret) {
+    size_t from = start > 0 ? sc_skip_chars(in, start - 1) : 0;
+    size_t at = 0;
+    int64_t count;
+    *ret = !what.n;
+    if (!what.n || !start)
+        return NULL;
+    if (start < 0) {
+        size_t to = sc_skip_chars(in, (int64_t)sc_chars(in) + start + 1);
+        SC_TRY(count_matches(x, in, what, 0, to, INT64_MAX, &count, &at));
+        if (count < occurrence)
+            return NULL;
+        occurrence = count - occurrence + 1;
+    }
+    SC_TRY(count_matches(x, in, what, from, in.n, occurrence, &count, &at));
+    if (count == occurrence)
+        *ret = (int32_t)sc_chars(sc_str_sub(in, 0, at)) + 1;
+    return NULL;
+}
+
+/* instr with a start and an occurrence, under any collation. */
+static struct sc_error *k_instr_nth(struct sc_call *c) {
+    struct local *x = NULL;
+    if (collation_of(c->e) != SC_COLL_DEFAULT)
+        SC_TRY(begin(c, &x));
+    SC_EACH(c, i) {
+        int32_t occurrence = SC_ARG(c, int32_t, 3, i);
+        if (occurrence < 1)
+            return sc_error_at(SC_ERR(INVALID_ARGUMENT, {"what", "Invalid `occurrence` in `instr`"},
+                                      {"reason", SC_F("it must be at least 1, but is %d", occurrence)}),
+                               c->e->at);
+        SC_TRY(nth_position(x, sc_arg_str(c, 0, i), sc_arg_str(c, 1, i), SC_ARG(c, int32_t, 2, i), occurrence,
+                            &((int32_t *)c->out)[i]));
+    }
+    return NULL;
+}
+
+static sc_kernel_fn when_nth(const struct sc_expr *e, uint8_t *flags) {
+    (void)flags;
+    return e->n_args == 4 ? k_instr_nth : NULL;
+}
+
 static struct sc_error *k_locate(struct sc_call *c) { /* a null position counts as 0 */
     struct local *x;
     SC_TRY(begin(c, &x));
@@ -392,6 +466,7 @@ static const struct sc_kernel sc_kernels_collate_table[] = {
     {SC_F_STARTS_WITH, 0, {SC_M_STR, SC_M_STR}, SC_M(BOOLEAN), NULL, when_collated, NULL},
     {SC_F_ENDS_WITH, 0, {SC_M_STR, SC_M_STR}, SC_M(BOOLEAN), NULL, when_collated, NULL},
     {SC_F_INSTR, 0, {SC_M_STR, SC_M_STR}, SC_M(INT), NULL, when_collated, NULL},
+    {.fn = SC_F_INSTR, .choose = when_nth},
     {SC_F_LOCATE, SC_K_NULLS, {SC_M_STR, SC_M_STR, SC_M(INT)}, SC_M(INT), NULL, when_collated, NULL},
     {SC_F_FIND_IN_SET, 0, {SC_M_STR, SC_M_STR}, SC_M(INT), NULL, when_collated, NULL},
     {SC_F_SPLIT_PART, 0, {SC_M_STR, SC_M_STR, SC_M(INT)}, SC_M_STR, NULL, when_collated, NULL},
