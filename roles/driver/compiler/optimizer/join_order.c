@@ -20,11 +20,20 @@ static bool only_drops(const struct sc_logical *n) {
     return n->op == SC_L_JOIN && (n->join.type == SC_JOIN_SEMI || n->join.type == SC_JOIN_ANTI || n->join.type == SC_JOIN_ANTI_NULL);
 }
 
+/* Conditions that may fail are put after all joins, so a filter with one ends the cluster: it may be what keeps a later
+ * join's key from failing, as rlike(s, digits) does below a join on cast(s AS INT). */
+static bool is_safe(const struct sc_logical *n) {
+    for (uint32_t i = 0; i < n->filter.n_preds; i++)
+        if (!sc_expr_is_safe(n->filter.preds[i]))
+            return false;
+    return true;
+}
+
 /* `reserve`: places that other branches still need. */
 static struct sc_error *take_apart(struct sc_join_graph *g, const struct sc_logical *n, size_t reserve, struct sc_exprs *preds) {
     struct sc_arena *a = g->o->a;
     if (sc_opt_passes_on(n)) return take_apart(g, n->children[0], reserve, preds);
-    if (n->op == SC_L_FILTER && is_stable(n)) {
+    if (n->op == SC_L_FILTER && is_safe(n)) {
         for (uint32_t i = 0; i < n->filter.n_preds; i++) ALLOC(sc_opt_split(a, n->filter.preds[i], preds));
         return take_apart(g, n->children[0], reserve, preds);
     }
@@ -214,7 +223,9 @@ static struct sc_error *order(struct sc_opt *o, const struct sc_logical *n, cons
     struct sc_join_rel all;
     SC_TRY_ALLOC(g);
     g->o = o;
-    SC_TRY(take_apart(g, n, 0, &preds));
+    for (uint32_t i = 0; n->op == SC_L_FILTER && i < n->filter.n_preds; i++)
+        ALLOC(sc_opt_split(o->a, n->filter.preds[i], &preds));
+    SC_TRY(take_apart(g, n->op == SC_L_FILTER ? n->children[0] : n, 0, &preds));
     for (size_t i = 0; i < preds.n; i++) SC_TRY(add_pred(g, preds.v[i]));
     for (size_t i = 0; i < g->semis.n; i++) SC_TRY(mask_of(g, g->semis.v[i].join->join.condition, &g->semis.v[i].mask));
     SC_TRY(filter_rels(g));

@@ -4,15 +4,20 @@
 
 static struct sc_error *limited(struct sc_opt *o, const struct sc_logical *n, uint64_t limit, uint64_t offset, const struct sc_logical **ret);
 
-/* spark_partition_id() above a limit would see the limit's one partition instead of those that were asked for. */
-static bool reads_partitions(const struct sc_logical *project) {
-    bool deterministic = true;
+bool sc_opt_is_deterministic(const struct sc_logical *project) {
     for (uint32_t i = 0; i < project->n_out; i++)
-        deterministic &= sc_expr_is_deterministic(project->exprs.exprs[i]);
-    for (const struct sc_logical *n = project; !deterministic && n->n_children == 1; n = n->children[0])
+        if (!sc_expr_is_deterministic(project->exprs.exprs[i]))
+            return false;
+    return true;
+}
+
+/* Row numbers, partition IDs and random numbers depend on the rows before and on the partitions. The first rows of a
+ * total order keep theirs in a top-N, unless it would take the place of partitions that were asked for. */
+static bool may_follow_top_n(const struct sc_logical *project) {
+    for (const struct sc_logical *n = project; n->n_children == 1; n = n->children[0])
         if (n->op == SC_L_REPARTITION)
-            return true;
-    return !deterministic && project->children[0]->op != SC_L_SORT; /* a top-N is worth more than a sort's numbering */
+            return false;
+    return project->children[0]->op == SC_L_SORT && !project->children[0]->sort.local;
 }
 
 /* The first `rows` rows are enough from each child that `which` names. */
@@ -29,11 +34,13 @@ static struct sc_error *enough(struct sc_opt *o, const struct sc_logical *n, uin
 static struct sc_error *limited(struct sc_opt *o, const struct sc_logical *n, uint64_t limit, uint64_t offset, const struct sc_logical **ret) {
     uint64_t rows = limit > UINT64_MAX - offset ? UINT64_MAX : limit + offset;
     const struct sc_logical *child;
-    if (n->op == SC_L_PROJECT && !reads_partitions(n)) {
+    if (n->op == SC_L_PROJECT && sc_opt_is_deterministic(n)) {
         SC_TRY(limited(o, n->children[0], limit, offset, &child));
         SC_TRY_ALLOC(*ret = sc_opt_with_children(o, n, &child));
         return NULL;
     }
+    if (rows != UINT64_MAX && n->op == SC_L_PROJECT && may_follow_top_n(n))
+        SC_TRY(enough(o, n, 0, 1, rows, &n));
     if (n->op == SC_L_LIMIT) { /* of the rows that it lets through, our window */
         uint64_t left = n->limit.limit > offset ? n->limit.limit - offset : 0, skip = n->limit.offset + offset;
         if (skip >= offset) return limited(o, n->children[0], SC_MIN(left, limit), skip, ret);

@@ -46,6 +46,8 @@ static struct sc_error *push_exprs(struct sc_opt *o, const struct sc_logical *n,
     uint32_t usable = n->op == SC_L_PROJECT ? n->n_out : n->exprs.n_groups;
     const struct sc_subst subst = {n->out, n->exprs.exprs, usable, false};
     struct sc_exprs below = {0}, above = {0};
+    if (preds->n && n->op == SC_L_PROJECT && !sc_opt_is_deterministic(n)) /* rows keep their numbers */
+        return with_child(o, n, &below, preds, ret);
     for (size_t i = 0; i < preds->n; i++) {
         const struct sc_expr *e = preds->v[i];
         bool ok;
