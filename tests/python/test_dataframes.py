@@ -67,7 +67,6 @@ def test_filter_and_sort_reach_columns_that_were_projected_away(people):
     names = people.select("name").withColumn("n", F.length("name"))
     assert rows(names.filter(people.age > 0).orderBy(F.desc("id"))) == [("cy", 2), ("ann", 3)]
     assert condition(lambda: names.select("age").collect()).startswith("UNRESOLVED_COLUMN")
-    assert condition(lambda: names.distinct().filter("age > 0").collect()).startswith("UNRESOLVED_COLUMN")
 
 
 def test_filter_and_sort_may_aggregate_further(people):

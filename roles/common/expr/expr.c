@@ -38,7 +38,7 @@ static bool derive_nullable(const struct sc_expr *e) {
     switch (e->kind) {
     case SC_X_LITERAL: return e->value->null;
     case SC_X_CALL: return call_nullable(e);
-    case SC_X_AGG: return e->fn != SC_F_COUNT;
+    case SC_X_AGG: return e->fn != SC_F_COUNT && e->fn != SC_F_COLLECT_LIST && e->fn != SC_F_COLLECT_SET;
     case SC_X_CAST:
         return e->args[0]->nullable || sc_cast_makes_null(e->args[0]->type, e->type) || (e->mode != SC_ANSI && !sc_cast_is_total(e->args[0]->type, e->type));
     case SC_X_CASE:

@@ -111,6 +111,12 @@ struct sc_error *sc_an_check_set(struct sc_an *an, const struct sc_logical *plan
 
 struct sc_error *sc_an_distinct(struct sc_an *an, const struct sc_logical *child, const struct sc_logical **ret) {
     SC_TRY(sc_an_check_set(an, child));
+    if (!child->n_out) { /* an aggregate without keys would return a row for no input too */
+        struct sc_logical *first = sc_an_node(an, SC_L_LIMIT, &child, 1, child->out, 0);
+        SC_TRY_ALLOC(*ret = first);
+        first->limit.limit = 1;
+        return NULL;
+    }
     struct sc_logical *l = sc_an_node(an, SC_L_AGGREGATE, &child, 1, child->out, child->n_out);
     SC_TRY_ALLOC(l);
     l->exprs.n_groups = child->n_out;

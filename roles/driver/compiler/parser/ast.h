@@ -111,6 +111,7 @@ struct sc_ast_more {
     struct sc_str pattern;               /* STAR: only columns whose whole name fits this regular expression; .p NULL: all */
     bool single_partition;               /* TABLE_ARG … WITH SINGLE PARTITION */
     const struct sc_field *declared;     /* ALIAS: the column's comment and metadata, in place of those that it inherits */
+    const struct sc_lineage_ref *owner;  /* COLUMN with a plan_id: the lineage of that DataFrame, if it is known */
 };
 
 struct sc_ast_expr {

@@ -52,7 +52,10 @@ static struct sc_error *attribute(struct sc_planner *p, const Connect__Expressio
                                   struct sc_ast_expr **ret) {
     SC_TRY(new_node(p, SC_A_COLUMN, NULL, ret));
     SC_TRY(sc_plan_name(p, m->unparsed_identifier, &(*ret)->name));
-    return m->has_plan_id ? sc_plan_id(m->plan_id, &(*ret)->plan_id) : NULL;
+    if (!m->has_plan_id)
+        return NULL;
+    SC_TRY(sc_plan_id(m->plan_id, &(*ret)->plan_id));
+    return sc_plan_column_owner(p, m->plan_id, *ret);
 }
 
 static struct sc_error *star(struct sc_planner *p, const Connect__Expression__UnresolvedStar *m,

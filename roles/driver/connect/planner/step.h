@@ -17,6 +17,9 @@ struct sc_plan_digest {
     uint64_t words[2];
 };
 
+/* owners.c: gives a column with this plan ID the lineage of its DataFrame, if the session keeps that. */
+struct sc_error *sc_plan_column_owner(struct sc_planner *p, int64_t plan_id, struct sc_ast_expr *column);
+
 /* digest.c: of a relation's whole content. Those of the relations in it are kept in p->digests. */
 struct sc_error *sc_plan_digest(struct sc_planner *p, const Connect__Relation *r, const struct sc_plan_digest **ret);
 

@@ -114,6 +114,33 @@ static struct sc_error *search_inputs(struct sc_frame *f, const struct sc_ast_ex
     return NULL;
 }
 
+/* Steps to the input that the column comes from unchanged. False if it is made here. */
+static bool descend(const struct sc_an *an, const struct hit *column, struct sc_lineage_ref *ref) {
+    for (uint32_t i = 0; i < ref->node->n_inputs; i++) {
+        const struct sc_lineage_ref input = {ref->node->inputs[i].node, ref->node->inputs[i].shift + ref->shift};
+        const struct sc_source columns = columns_of(input.node);
+        if (find_hit(an, &columns, input.shift, column)) {
+            *ref = input;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The column's own DataFrame is not below the block, but one that it has the column from may be. */
+static struct sc_error *search_by_source(struct sc_frame *f, const struct sc_ast_expr *x, struct hit *ret) {
+    struct sc_lineage_ref ref = *x->more->owner;
+    struct sc_ast_expr of_source = *x;
+    struct hit column;
+    SC_TRY(search(f->an, ref, x, &column));
+    while (ret->reach == REACH_NO_PLAN && column.reach >= REACH_HIDDEN && descend(f->an, &column, &ref)) {
+        of_source.plan_id = ref.node->plan_id;
+        if (of_source.plan_id)
+            SC_TRY(search_inputs(f, &of_source, ret));
+    }
+    return NULL;
+}
+
 /* filter(), sort() and repartition() reach columns that were projected away; the others only hidden ones. */
 static bool reaches_dropped(const struct sc_frame *f) {
     return f->select && f->select->dataframe && (f->clause == SC_CL_WHERE || f->clause == SC_CL_ORDER);
@@ -144,6 +171,8 @@ struct sc_error *sc_an_dataframe_column(struct sc_frame *f, const struct sc_ast_
     struct sc_attr attr;
     bool found = false;
     SC_TRY(search_inputs(f, x, &h));
+    if (h.reach == REACH_NO_PLAN && x->more && x->more->owner)
+        SC_TRY(search_by_source(f, x, &h));
     if (h.reach >= REACH_HIDDEN)
         return sc_an_use_column(f, x, &find_hit(f->an, f->from, 0, &h)->attr, h.skip, ret);
     if (h.reach == REACH_DROPPED && (h.was_hidden || reaches_dropped(f)))

@@ -4,10 +4,25 @@
 #include "roles/common/formats/scan/origin.h"
 #include "roles/driver/compiler/analyzer/relation/relation.h"
 
+/* distinct() or dropDuplicates(): each of the child's columns is a key, or comes from the first row with these keys. */
+static bool is_deduplication(const struct sc_logical *n) {
+    if (n->op != SC_L_AGGREGATE || !n->exprs.n_groups || n->n_out != n->children[0]->n_out)
+        return false;
+    for (uint32_t i = 0; i < n->n_out; i++) {
+        const struct sc_expr *e = n->exprs.exprs[i];
+        if (i >= n->exprs.n_groups && e->fn != SC_F_FIRST)
+            return false;
+        if ((i < n->exprs.n_groups ? e : e->args[0])->kind != SC_X_COLUMN)
+            return false;
+    }
+    return true;
+}
+
 /* Could it return one more of its child's columns without changing its rows? */
 static bool can_widen(const struct sc_logical *n) {
     enum sc_logical_output output = sc_logical_info(n)->output;
-    return n->op == SC_L_PROJECT || output == SC_L_OUTPUT_CHILD || output == SC_L_OUTPUT_APPENDED;
+    return n->op == SC_L_PROJECT || output == SC_L_OUTPUT_CHILD || output == SC_L_OUTPUT_APPENDED ||
+           is_deduplication(n);
 }
 
 static const struct sc_attr *find_attr(const struct sc_logical *n, uint32_t id) {
@@ -41,7 +56,7 @@ struct sc_error *sc_an_recover(struct sc_frame *f, uint32_t id, struct sc_attr *
 struct sc_error *sc_an_recover_origin(struct sc_frame *f, struct sc_attr *ret, bool *found) {
     struct sc_an *an = f->an;
     const struct sc_logical *leaf = an->inputs.n ? plan_of(f) : NULL;
-    while (leaf && can_widen(leaf))
+    while (leaf && leaf->op != SC_L_AGGREGATE && can_widen(leaf))
         leaf = leaf->children[0];
     *found = leaf && leaf->op == SC_L_RELATION;
     if (!*found)
@@ -78,6 +93,10 @@ static struct sc_error *add_projection(struct sc_an *an, const struct sc_attr *a
     SC_TRY_ALLOC(exprs);
     memcpy(exprs, n->exprs.exprs, (n->n_out - 1) * sizeof *exprs);
     SC_TRY_ALLOC(exprs[n->n_out - 1] = sc_an_column(an, attr));
+    if (n->op == SC_L_AGGREGATE) {
+        const struct sc_expr *column = exprs[n->n_out - 1];
+        SC_TRY_ALLOC(exprs[n->n_out - 1] = sc_expr_call(an->a, SC_F_FIRST, attr->type, &column, 1));
+    }
     n->exprs.exprs = exprs;
     return NULL;
 }
@@ -104,7 +123,7 @@ static struct sc_error *widen(struct sc_an *an, const struct sc_attr *attr, cons
     SC_TRY_ALLOC(to->children = SC_NEW(an->a, const struct sc_logical *));
     to->children[0] = from->children[0];
     SC_TRY(widen(an, attr, &to->children[0]));
-    return from->op == SC_L_PROJECT ? add_projection(an, attr, to) : NULL;
+    return from->op == SC_L_PROJECT || from->op == SC_L_AGGREGATE ? add_projection(an, attr, to) : NULL;
 }
 
 struct sc_error *sc_an_widen(struct sc_an *an, const struct sc_source *from, const struct sc_logical **plan) {

@@ -149,7 +149,7 @@ static struct sc_error *resolve_pivot(struct pivot *p, struct sc_frame *f) {
     SC_TRY_ALLOC(p->keys = SC_NEW_N(p->an->a, struct sc_typed, r->pivot.n_columns));
     for (uint32_t i = 0; i < r->pivot.n_aggs; i++) {
         SC_TRY(sc_an_expr(f, r->pivot.aggs[i], &p->aggs[i]));
-        if (!sc_an_has_aggregate(p->aggs[i].e))
+        if (!sc_an_has_aggregate(p->aggs[i].e) && !sc_an_is_constant(p->aggs[i].e))
             return sc_error_at(SC_ERR(PIVOT_AGGREGATE, {"sql", sc_an_sql(p->an, p->aggs[i].label)}), r->pivot.aggs[i]->at);
         p->filtered |= !sc_type_is_numeric(p->aggs[i].e->type) && p->aggs[i].e->type->id != SC_T_BOOLEAN;
     }
@@ -281,7 +281,7 @@ static struct sc_error *columns(struct pivot *p, struct sc_frame *f) {
             const struct sc_ast_expr *x = p->r->pivot.aggs[a];
             const struct sc_expr *some = NULL;
             SC_TRY(cell(p, a, same, &some));
-            struct sc_attr t = sc_an_attr(an, name, some->type, true);
+            struct sc_attr t = sc_an_attr(an, name, some->type, !p->filtered || some->nullable);
             if (p->r->pivot.n_aggs > 1) {
                 struct sc_str own = x->kind == SC_A_ALIAS ? x->name.parts[0] : sc_label_str(an->a, p->aggs[a].label);
                 const char *both = sc_arena_printf(an->a, SC_STR_FMT "_" SC_STR_FMT, SC_STR_ARG(name), SC_STR_ARG(own));

@@ -122,6 +122,22 @@ static const struct sc_label *shown(struct sc_arena *a, const struct sc_ast_expr
     return column && !nested ? t->label->parts[1].sub : t->label;
 }
 
+/* In a DataFrame, any number of casts keep the name of a column or an alias, but not that of a field. */
+static const struct sc_label *shown_in_dataframe(struct sc_arena *a, const struct sc_ast_expr *x,
+                                                 const struct sc_typed *t) {
+    const struct sc_ast_expr *operand = x;
+    const struct sc_expr *e = t->e;
+    while (operand->kind == SC_A_CAST)
+        operand = operand->args[0];
+    if (operand == x || (operand->kind != SC_A_ALIAS && operand->kind != SC_A_COLUMN) || !operand->name.n)
+        return shown(a, x, t);
+    while (e->kind == SC_X_CAST)
+        e = e->args[0];
+    if (operand->kind == SC_A_COLUMN && e->kind == SC_X_CALL && e->fn == SC_F_FIELD)
+        return t->label;
+    return sc_label_text(a, operand->name.parts[operand->name.n - 1]);
+}
+
 /* Does Spark make a name for it? Literals, columns, parts and casts of them have names of their own. */
 static bool is_unnamed(const struct sc_ast_expr *x, struct sc_str name) {
     const struct sc_ast_expr *arg = x->kind == SC_A_CALL && x->n_args == 1 ? x->args[0] : NULL;
@@ -163,7 +179,7 @@ static struct sc_error *items(struct block *b) {
         if (x->kind == SC_A_ALIAS && x->name.n != 1) return several_names(&f, x);
         if (b->s->pipe == SC_PIPE_AGGREGATE && i < b->s->n_pipe_groups && sc_an_is_position(b->an, x)) SC_TRY(sc_an_input_position(&f, x, &item.x));
         else SC_TRY(sc_an_expr(&f, x, &item.x));
-        item.name = x->kind == SC_A_ALIAS ? x->name.parts[0] : sc_label_str(b->an->a, shown(b->an->a, x, &item.x));
+        item.name = x->kind == SC_A_ALIAS ? x->name.parts[0] : sc_label_str(b->an->a, (b->s->dataframe ? shown_in_dataframe : shown)(b->an->a, x, &item.x));
         SC_TRY_ALLOC(item.name.p);
         item.aliased = x->kind == SC_A_ALIAS;
         item.declared = item.aliased && x->more ? x->more->declared : NULL;
