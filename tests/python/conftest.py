@@ -26,6 +26,12 @@ def spark(server):
     session.stop()
 
 
+@pytest.fixture
+def people(spark):
+    data = [(1, "ann", 30, None), (2, "bob", None, 1), (3, "cy", 50, 1)]
+    return spark.createDataFrame(data, "id int, name string, age int, boss int")
+
+
 def pytest_runtest_logreport(report):
     if "SC_TEST" in os.environ and (report.when == "call" or not report.passed):
         word = "ok" if report.passed else "skip" if report.skipped else "not ok"

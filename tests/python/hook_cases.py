@@ -1,10 +1,15 @@
 """A suite as its author would write it for classic PySpark. test_hook.py runs it with `pytest --sparkc`."""
 
 import contextlib
+import functools
 import gc
+import operator
 import threading
+from datetime import datetime
+from decimal import Decimal
 from pathlib import Path
 
+import pandas as pd
 import pyspark
 import pytest
 from pyspark import SparkConf, SparkContext, SparkFiles
@@ -209,6 +214,61 @@ def test_threads_share_the_session(spark):
     for thread in threads:
         thread.join()
     assert counts == [10] * 4
+
+
+def test_a_column_works_in_every_dataframe_that_has_it_from_the_same_source(spark):
+    base = spark.createDataFrame([(1, 10), (2, 20)], "id int, n int")
+    derived = base.filter("id > 1").withColumn("n", base.n + 1)
+    assert [row.id for row in base.select(derived.id).collect()] == [1, 2]
+    assert base.select("n", "id").filter(derived.id > 1).collect() == [(20, 2)]
+    assert base.join(spark.range(2).toDF("k"), derived.id == F.col("k")).collect() == [(1, 10, 1)]
+    for stranger in derived.n, spark.range(1).id:
+        with pytest.raises(AnalysisException, match="CANNOT_RESOLVE_DATAFRAME_COLUMN"):
+            base.select(stranger)
+    inner = base.filter(F.col("id") > derived.id.outer())
+    assert derived.filter(~inner.exists()).count() == 1
+    assert base.withColumn("z", F.lit(0)).filter(base.filter("n > 10").id > 1).count() == 1
+
+
+def test_assert_data_frame_equal(spark):
+    from pyspark.testing import assertDataFrameEqual
+
+    assertDataFrameEqual(spark.range(2), spark.createDataFrame([(1,), (0,)], "id long"))
+    with pytest.raises(AssertionError, match="DIFFERENT_ROWS"):
+        assertDataFrameEqual(spark.range(2), spark.range(3))
+
+
+def test_expressions_may_be_deep(spark):
+    df = spark.range(3)
+    some = functools.reduce(operator.or_, [df.id == i for i in range(1, 200)])
+    assert df.filter(some).select(sum([df.id] * 200)).collect() == [(200,), (400,)]
+
+
+def test_a_decimal_literal_has_its_own_digits(spark):
+    df = spark.range(1).select(*(F.lit(Decimal(text)) for text in ("1.50", "0.001", "1E+3")))
+    assert [name for _, name in df.dtypes] == ["decimal(3,2)", "decimal(3,3)", "decimal(4,0)"]
+
+
+def test_the_names_of_aggregates_in_a_dictionary(spark):
+    df = spark.range(3)
+    for name, column, value in ("mean", "avg(id)", 1), ("std", "stddev(id)", 1), ("size", "count(id)", 3):
+        assert df.agg({"id": name}).first()[column] == df.groupBy().agg({"id": name}).first()[column] == value
+
+
+@pytest.mark.filterwarnings("ignore:createDataFrame converts row by row")
+def test_pandas_data_that_arrow_cannot_convert(spark):
+    data = pd.DataFrame({"mixed": [1, "x"], "t": pd.to_datetime(["2020-01-01 10:00:00.123456789", None])})
+    other = spark.newSession()
+    other.conf.set("spark.sql.session.timeZone", "Asia/Tokyo")
+    df = other.createDataFrame(data).withColumn("t", F.col("t").cast("string"))
+    assert df.collect() == [("1", "2020-01-01 10:00:00.123456"), ("x", None)]
+    df = other.createDataFrame(data, "mixed string, t timestamp_ntz")
+    assert df.first() == ("1", datetime(2020, 1, 1, 10, 0, 0, 123456))
+    with pytest.raises(TypeError):
+        other.createDataFrame(data, "mixed int, t timestamp")
+    other.conf.set("spark.sql.execution.arrow.pyspark.fallback.enabled", False)
+    with pytest.raises((TypeError, ValueError)):
+        other.createDataFrame(data)
 
 
 def test_context_first(stopped):

@@ -24,12 +24,6 @@ def condition(action):
     return caught.value.getCondition()
 
 
-@pytest.fixture
-def people(spark):
-    data = [(1, "ann", 30, None), (2, "bob", None, 1), (3, "cy", 50, 1)]
-    return spark.createDataFrame(data, "id int, name string, age int, boss int")
-
-
 # ---- columns of a DataFrame ----
 
 

@@ -9,7 +9,7 @@ import pytest
 from pyspark.errors import AnalysisException, IllegalArgumentException
 from pyspark.sql import Window
 from pyspark.sql import functions as F
-from test_dataframes import people, rows, unordered  # noqa: F401
+from test_dataframes import rows, unordered
 
 # ---- what the optimizer must not move ----
 

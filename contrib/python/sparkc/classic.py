@@ -6,12 +6,15 @@ This runs right after `import pyspark`, and does not import the Connect client: 
 from __future__ import annotations
 
 import functools
+import os
 import sys
 import types
 from collections.abc import Callable, Mapping
 from typing import Any
 
 import pyspark
+import pyspark.find_spark_home
+import pyspark.sql.utils
 import pyspark.util
 from pyspark.sql import HiveContext, SparkSession, SQLContext
 
@@ -162,6 +165,13 @@ def _patch_threads() -> None:
     pyspark.InheritableThread.__init__ = __init__
 
 
+def _patch_spark_home() -> None:
+    """pyspark-client has no such directory, and in 4.0 assertDataFrameEqual ends the process for lack of it."""
+    if StockContext is object:
+        for module in pyspark.find_spark_home, pyspark.sql.utils:
+            module._find_spark_home = lambda: os.environ.get("SPARK_HOME", pyspark.__path__[0])
+
+
 def patch() -> None:
     SparkSession.Builder.getOrCreate = _get_or_create
     SparkSession.Builder.create = _create
@@ -169,3 +179,4 @@ def patch() -> None:
     _patch_context()
     _patch_sql_context()
     _patch_threads()
+    _patch_spark_home()

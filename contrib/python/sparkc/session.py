@@ -20,7 +20,7 @@ from pyspark.sql import SparkSession as ClassicSession
 from pyspark.sql.connect.catalog import Catalog
 from pyspark.sql.connect.session import SparkSession as ConnectSession
 
-from . import dataframe
+from . import conversions, dataframe
 from .application import Application
 from .client import Client
 from .context import SparkContext
@@ -144,4 +144,5 @@ for names in CLASSIC_CLASSES:
     _inherit_from_classic(*names)
 _patch_create_table()
 _patch_call_sites()
+conversions.patch()
 dataframe.patch()
