@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 from programs import ENDLESS, SESSION, output, until
-from server import ROOT, SPARKC, WAIT_S
+from server import BUILD, ROOT, SPARKC, WAIT_S
 
 sys.path.insert(0, str(ROOT / "contrib/demo"))
 from cluster import Cluster
@@ -77,6 +77,19 @@ def test_choice_of_the_interpreter(sandbox):
     assert output(sandbox.submit("print(1)", PYSPARK_PYTHON="absent", PYSPARK_DRIVER_PYTHON=sys.executable)) == ["1"]
     result = sandbox.submit("print(1)", options=["--conf", "spark.pyspark.python=absent"])
     assert result.returncode == 1 and "absent" in result.stderr and "PYSPARK_PYTHON" in result.stderr
+
+
+def test_pyspark_testing_works_without_jar_files(sandbox):
+    program = """
+        from pyspark.testing import assertDataFrameEqual
+        assertDataFrameEqual(spark.range(2), spark.sql("VALUES (0L), (1L)").toDF("id"))
+        try:
+            assertDataFrameEqual(spark.range(2), spark.range(3))
+        except AssertionError as e:
+            print(e.getCondition())
+    """
+    client_only = str(BUILD.resolve() / "demo-venv/bin/python")
+    assert output(sandbox.submit(SESSION, program, PYSPARK_PYTHON=client_only)) == ["DIFFERENT_ROWS"]
 
 
 def test_errors_name_the_remedy(sandbox):
