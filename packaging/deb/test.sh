@@ -1,5 +1,6 @@
 #!/bin/bash
-# Installs the packages of a folder into a new Debian system below it, and tries them there: test.sh FOLDER PYSPARK-VENV. Only root can.
+# Installs the packages of a folder into a new Debian system below it, and tries them there: test.sh FOLDER PYSPARK-VENV WHEEL.
+# The wheel goes first, while the system lacks the libraries that it bundles. Only root can.
 set -euo pipefail
 folder=$(realpath "$1")
 root=$folder/root
@@ -14,19 +15,33 @@ debootstrap --variant=minbase "$(. /etc/os-release && echo "$VERSION_CODENAME")"
 mount -t proc proc "$root/proc"
 printf '#!/bin/sh\nexit 101\n' >"$root/usr/sbin/policy-rc.d" # no service starts in here
 chmod +x "$root/usr/sbin/policy-rc.d"
-cp "$folder"/*sparkc*_*.deb "$root/tmp"
+echo "127.0.0.1 localhost" >"$root/etc/hosts"
+cp "$folder"/*sparkc*_*.deb "$3" "$root/tmp"
 cp -r "$2"/lib/python3*/site-packages "$root/tmp/pyspark"
 cat >"$root/tmp/try.sh" <<'TRY'
 set -euxo pipefail
 export DEBIAN_FRONTEND=noninteractive
-apt-get install -yq --no-install-recommends /tmp/sparkc_*.deb /tmp/libsparkc-dev_*.deb gcc libc6-dev pkg-config python3 >/tmp/apt.log || { tail -30 /tmp/apt.log; exit 1; }
+trap 'kill $(jobs -rp) 2>/dev/null || true' EXIT
+add() { apt-get install -yq --no-install-recommends "$@" >/tmp/apt.log || { tail -30 /tmp/apt.log; exit 1; }; }
 fails() { if "$@"; then exit 1; fi; }
+cat >/tmp/job.py <<'PY'
+from pyspark.sql import SparkSession
+rows = SparkSession.builder.getOrCreate().range(7)
+print(rows.where("upper('ß') RLIKE '(?=S)S+' AND xpath_string('<a>b</a>', 'a') = 'b' AND sha2('a', 256) > ''").count())
+PY
+add python3-venv tzdata
+fails grep -e '-dev$' < <(dpkg-query -W -f '${Package}\n')
+python3 -m venv /tmp/venv
+/tmp/venv/bin/pip install -q --no-index /tmp/sparkc-*.whl
+[ "$(PYTHONPATH=/tmp/pyspark /tmp/venv/bin/sparkc submit /tmp/job.py)" = 7 ]
+add /tmp/sparkc_*.deb /tmp/libsparkc-dev_*.deb gcc libc6-dev pkg-config
 fails grep 'not found' < <(ldd /usr/bin/sparkc /usr/lib/*/libsparkc.so)
 [ "$(stat -c '%U:%G %a' /var/lib/sparkc /var/lib/sparkc/work | tr '\n' ' ')" = 'sparkc:sparkc 711 sparkc:sparkc-exec 2770 ' ]
 # Each library that is loaded on first use: ICU, PCRE2, OpenSSL, microhttpd
 [ "$(sparkc sql -S -e "SELECT upper('straße'), 'abc' RLIKE 'b.'")" = "STRASSE	true" ]
-printf 'from pyspark.sql import SparkSession\nprint(SparkSession.builder.getOrCreate().range(7).count())\n' >/tmp/job.py
 [ "$(PYSPARK_PYTHON=/usr/bin/python3 PYTHONPATH=/tmp/pyspark /usr/lib/sparkc/bin/spark-submit /tmp/job.py)" = 7 ]
+[ "$(/usr/lib/sparkc/bin/spark-sql -S -e 'SELECT 1')" = 1 ]
+[ "$(echo 'print(spark.range(3).count())' | PYTHONPATH=/tmp/pyspark /usr/lib/sparkc/bin/pyspark)" = 3 ]
 cat >/tmp/a.c <<'C'
 #include <sparkc.h>
 #include <stdio.h>
@@ -44,7 +59,17 @@ for i in $(seq 100); do grep -q registered /tmp/worker.log && break; sleep 0.1; 
 [ "$(stat -c '%U %a' /var/lib/sparkc/cluster.key)" = 'sparkc 600' ]
 [ "$(as sparkc sparkc sql -S --master spark://127.0.0.1:$port --executor-memory 512m -e 'SELECT count(*) FROM range(1000)')" = 1000 ]
 fails as sparkc-exec cat /var/lib/sparkc/cluster.key
-kill $worker $master
+grep -x 'ExecStart=/usr/bin/sparkc connect' /lib/systemd/system/sparkc-connect.service
+install -d -o sparkc-connect -m 750 /var/lib/sparkc-connect
+export SPARK_CONNECT_AUTHENTICATE_TOKEN=$(cat /proc/sys/kernel/random/uuid)
+setpriv --reuid sparkc-connect --regid sparkc-connect --init-groups \
+    env -C /var/lib/sparkc-connect sparkc connect --port 0 >/tmp/connect.out & connect=$!
+for i in $(seq 100); do grep -q sc:// /tmp/connect.out && break; sleep 0.1; done
+export SPARK_REMOTE=sc://localhost:$(sed 's/.*://' /tmp/connect.out) PYTHONPATH=/tmp/pyspark
+[ "$(python3 /tmp/job.py)" = 7 ]
+fails env -u SPARK_CONNECT_AUTHENTICATE_TOKEN python3 /tmp/job.py 2>/tmp/refused.log
+grep -q UNAUTHENTICATED /tmp/refused.log
+kill $connect $worker $master
 wait
 apt-get purge -yq sparkc libsparkc-dev >/tmp/apt.log
 fails command -v sparkc

@@ -16,14 +16,16 @@ BuildRequires:  libedit-devel jansson-devel xz-devel
 Requires:       openssl-libs libmicrohttpd libicu pcre2 libedit systemd-libs libbpf xz-libs
 Requires:       bzip2-libs libbrotli libxml2 libyaml nanomsg
 Requires:       tzdata
+Suggests:       python3
 %{?systemd_requires}
 
 %description
 sparkc implements Apache Spark's SQL engine and standalone cluster as one
 small native program. It uses Spark's SQL dialect, command-line options and
 configuration properties, and does not need a Java runtime. This package
-contains the SQL shell, the application launcher, and the master and worker
-daemons.
+contains the SQL shell, the launcher of PySpark and native applications, the
+Spark Connect server, and the master and worker daemons. PySpark itself is
+installed with pip.
 
 %package devel
 Summary:        Development files for the sparkc C API
