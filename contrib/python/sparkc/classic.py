@@ -166,7 +166,7 @@ def _patch_threads() -> None:
 
 
 def _patch_spark_home() -> None:
-    """pyspark-client has no such directory, and in 4.0 assertDataFrameEqual ends the process for lack of it."""
+    """pyspark-client has no such directory, and assertDataFrameEqual ends the process for lack of it."""
     if StockContext is object:
         for module in pyspark.find_spark_home, pyspark.sql.utils:
             module._find_spark_home = lambda: os.environ.get("SPARK_HOME", pyspark.__path__[0])
