@@ -39,7 +39,8 @@ endif
 SRC   := $(sort $(shell find roles net metrics cmd -name '*.c' ! -name '*.bpf.c' ! -path 'cmd/main.c'))
 PROTO := $(sort $(wildcard roles/common/proto/*.proto roles/common/proto/connect/*.proto))
 GEN_C := $(PROTO:%.proto=$(BUILD)/gen/%.pb-c.c)
-GEN_H := $(PROTO:%.proto=$(BUILD)/gen/%.pb-c.h) $(BUILD)/gen/sonames.h $(BUILD)/gen/python_files.h
+GEN_H := $(PROTO:%.proto=$(BUILD)/gen/%.pb-c.h) $(BUILD)/gen/sonames.h $(BUILD)/gen/python_files.h \
+         $(BUILD)/gen/python_worker_files.h
 BPF   := $(sort $(wildcard metrics/bpf/*.bpf.c))
 SKEL  := $(BPF:%.bpf.c=$(BUILD)/gen/%.skel.h)
 OBJ   := $(SRC:%.c=$(BUILD)/obj/%.o) $(GEN_C:$(BUILD)/gen/%.c=$(BUILD)/obj/gen/%.o)

@@ -46,6 +46,14 @@ static struct sc_error *take_token(struct server *s) {
     return NULL;
 }
 
+/* As in Spark, the driver's variable also chooses the executors' interpreter. */
+static struct sc_error *choose_python(struct sc_conf *conf) {
+    const char *python = getenv("PYSPARK_PYTHON");
+    if (!python || !*python || sc_conf_get(conf, "spark.pyspark.python"))
+        return NULL;
+    return sc_conf_set(conf, SC_STR("spark.pyspark.python"), sc_str_c(python), "PYSPARK_PYTHON");
+}
+
 static struct sc_error *check_exposure(const struct sc_grpc_options *o, const struct sc_conf *conf) {
     if (!o->certificate != !o->key)
         return SC_ERR(INVALID_ARGUMENT, {"what", "TLS for Spark Connect"},
@@ -75,6 +83,7 @@ static struct sc_error *configure(struct server *s, const struct options *o) {
     struct sc_grpc_options *listen = &s->options.listen;
     SC_TRY(sc_app_flags_conf(&o->app, conf));
     SC_TRY(take_token(s));
+    SC_TRY(choose_python(&s->client.conf));
     const char *idle = sc_conf_info(SC_K_CONNECT_SESSION_TIMEOUT)->key;
     if (s->parent_fd >= 0 && !sc_map_get(&conf->values, sc_str_c(idle))) /* a program's sessions end with it */
         SC_TRY(sc_conf_set(conf, sc_str_c(idle), SC_STR("0"), "--parent-fd"));

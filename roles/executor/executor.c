@@ -2,6 +2,7 @@
 #include "executor.h"
 
 #include "private.h"
+#include "roles/executor/python/pool.h"
 #include "roles/common/conf/conf.h"
 #include "roles/common/proto/messages.h"
 
@@ -262,7 +263,9 @@ struct sc_error *sc_executor_new(const struct sc_executor_options *o, struct sc_
     x->queue_end = &x->queue;
     x->threads = calloc((size_t)o->slots + SC_EXPRESS_TASKS, sizeof *x->threads);
     struct sc_error *e = x->threads ? sc_shard_store_new(o->memory, o->local_dirs, &x->shards) : sc_error_no_memory();
+    if (!e) e = sc_python_pool_new(o->host, &x->python);
     if (e) {
+        sc_shard_store_free(x->shards);
         free(x->threads);
         free(x);
         return e;
@@ -326,6 +329,7 @@ void sc_executor_free(struct sc_executor *x) {
     }
     for (size_t i = 0; i < x->places.n; i++) sc_places_unref(x->places.v[i]);
     sc_shard_store_free(x->shards);
+    sc_python_pool_free(x->python);
     pthread_mutex_destroy(&x->lock);
     pthread_cond_destroy(&x->wake);
     sc_arena_free(&x->mem);

@@ -55,6 +55,7 @@ static struct sc_error *run_plan(struct task *t, const struct sc_stage *st, stru
         .stage = st, .splits = st->gang ? NULL : t->splits, .n_splits = t->n_splits, .partitions = t->partitions, .n_partitions = t->n_partitions,
         .width = t->width, .storage = o->storage, .blocks = sc_shuffle_source_blocks(source), .output = out, .memory = o->memory,
         .cancel = &t->cancel, .time_zone = t->plan->time_zone, .local_dirs = o->local_dirs, .batch_rows = t->plan->batch_rows,
+        .python = t->x->python, .stage_number = t->status.stage, .attempt = t->status.attempt,
         .shards = t->x->shards, .index = t->index, .metrics = metrics, .n_metrics = n_metrics};
     struct sc_error *e = sc_task_run(&spec);
     const struct sc_lost *lost = sc_shuffle_source_lost(source);

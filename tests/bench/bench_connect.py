@@ -23,7 +23,7 @@ from pyspark.sql import SparkSession, functions
 HERE = Path(__file__).resolve().parent
 BIN = Path(sys.executable).parent
 START_DEADLINE_S = 300
-STEP_DEADLINE_S = 240
+STEP_DEADLINE_S = 150
 INLINE_BYTES = "spark.sql.session.localRelationCacheThreshold"
 CHAIN = """
 import time

@@ -21,7 +21,7 @@ def connect_server(*options, env=None, stderr=None):
     """Yields the process of `sparkc connect`, with its address as .url and its working directory as .directory."""
     with tempfile.TemporaryDirectory(prefix="sc-connect-") as directory:
         command = [SPARKC, "connect", "--port", "0", *options]
-        variables = environment(directory) | (env or {})
+        variables = environment(directory) | {"PYSPARK_PYTHON": sys.executable} | (env or {})
         with subprocess.Popen(
             command, stdout=subprocess.PIPE, stderr=stderr, text=True, cwd=directory, env=variables
         ) as server:

@@ -70,7 +70,8 @@ def modules():
 def run_once(args, kind, module, scratch):
     """Returns the output of the module's process, and whether it and its server came to their regular end."""
     command = [str(HERE / "suite_runner.py"), kind, module, str(scratch / "results"), str(scratch / "selection")]
-    env = environment(scratch) | {"PYTHONPATH": str(UNPACKED), "SPARK_HOME": str(scratch), "SPARK_TESTING": "1"}
+    workers = {"PYTHONPATH": str(UNPACKED)}  # functions refer to the modules of their tests
+    env = environment(scratch) | workers | {"SPARK_HOME": str(scratch), "SPARK_TESTING": "1"}
     with contextlib.ExitStack() as stack, tempfile.TemporaryFile("w+") as log:
         server = None
         if args.submit:
@@ -78,7 +79,7 @@ def run_once(args, kind, module, scratch):
             env |= {"PYSPARK_PYTHON": sys.executable} | {k: v for k, v in os.environ.items() if k == "STATE_DIRECTORY"}
         else:
             if not args.remote:
-                server = stack.enter_context(connect_server("--master", "local[4]", stderr=log))
+                server = stack.enter_context(connect_server("--master", "local[4]", env=workers, stderr=log))
             env["SPARK_CONNECT_TESTING_REMOTE"] = args.remote or server.url
             command = [sys.executable, *command]
         child = subprocess.Popen(command, env=env, cwd=scratch, stdin=subprocess.DEVNULL, stdout=log, stderr=log)

@@ -6,7 +6,7 @@ from datetime import datetime
 import pandas as pd
 import pyarrow as pa
 import pytest
-from pyspark.errors import AnalysisException, IllegalArgumentException
+from pyspark.errors import AnalysisException, PySparkException
 from pyspark.sql import Window
 from pyspark.sql import functions as F
 from test_dataframes import rows, unordered
@@ -128,7 +128,7 @@ def test_instr_from_a_position(spark, collation):
     text = f"'ééééé' COLLATE {collation}"
     assert rows(df.selectExpr("start", "n", f"instr({text}, 'éé', start, n)")) == cases
     assert rows(spark.sql(f"SELECT instr({text}, 'é', 3), instr({text}, '', 9, 2)")) == [(3, 1)]
-    with pytest.raises(IllegalArgumentException, match="occurrence"):
+    with pytest.raises(PySparkException, match="INVALID_PARAMETER_VALUE.OCCURRENCE"):
         spark.sql(f"SELECT instr({text}, 'a', 1, 0)").collect()
 
 
@@ -152,3 +152,17 @@ def test_a_cached_query_does_not_outlive_its_table(spark):
     spark.sql("DROP TABLE short_lived")
     with pytest.raises(AnalysisException, match="TABLE_OR_VIEW_NOT_FOUND"):
         spark.table("copied").count()
+
+
+def test_a_dataframe_keeps_the_time_zone_that_it_was_made_in(spark):
+    text = F.timestamp_seconds("id").cast("string")
+    in_utc = spark.range(1).select("id", text.alias("before"))
+    spark.conf.set("spark.sql.session.timeZone", "Asia/Tokyo")
+    assert rows(in_utc) == [(0, "1970-01-01 00:00:00")]
+    assert rows(in_utc.withColumn("after", text)) == [(0, "1970-01-01 00:00:00", "1970-01-01 09:00:00")]
+
+
+def test_a_list_of_a_whole_partition_is_shared_by_its_rows(spark):
+    ids = F.collect_list("id").over(Window.partitionBy(F.col("id") % 2))
+    df = spark.range(100_001).select(F.size(ids).alias("n"))
+    assert unordered(df.groupBy("n").count()) == [(50_000, 50_000), (50_001, 50_001)]

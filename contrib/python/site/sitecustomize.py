@@ -18,5 +18,6 @@ def _run_shadowed() -> None:
         spec.loader.exec_module(module)
 
 
-importlib.import_module("sparkc.launch").begin()
+if "SPARKC_LAUNCH_DIR" in os.environ:  # an executor removes it for its workers
+    importlib.import_module("sparkc.launch").begin()
 _run_shadowed()

@@ -24,8 +24,11 @@ QUIET_LEVELS = ("ERROR", "FATAL", "OFF")
 JOB_GROUP, JOB_TAGS = "spark.jobGroup.id", "spark.job.tags"
 # They choose between PySpark's clients; the engine has no use for them.
 CLIENT_SETTINGS = ("spark.remote", "spark.api.mode")
-# A plan is sent only once here, so local data may travel inside it, which is faster than as an artifact.
-ENGINE_DEFAULTS = {"spark.sql.session.localRelationCacheThreshold": str(64 << 20)}
+ENGINE_DEFAULTS = {
+    # A plan is sent only once here, so local data may travel inside it, which is faster than as an artifact.
+    "spark.sql.session.localRelationCacheThreshold": str(64 << 20),
+    "spark.pyspark.python": os.environ.get("PYSPARK_PYTHON") or sys.executable,
+}
 
 lock = threading.RLock()
 _current: Application | None = None

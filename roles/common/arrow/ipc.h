@@ -31,5 +31,9 @@ void sc_ipc_reader_free(struct sc_ipc_reader *r); /* NULL is fine */
 const struct sc_schema *sc_ipc_reader_schema(const struct sc_ipc_reader *r);
 /* At most SC_BATCH_ROWS rows, valid until the next call; *ret is NULL at the end. */
 struct sc_error *sc_ipc_reader_next(struct sc_ipc_reader *r, const struct sc_batch **ret);
+/* The same with at most `rows` rows, which is at least 1. */
+struct sc_error *sc_ipc_reader_take(struct sc_ipc_reader *r, uint32_t rows, const struct sc_batch **ret);
+/* Are values of the type `from`, as a reader gives them, valid for `to` as they are, nulls aside? */
+bool sc_ipc_has_same_values(const struct sc_type *from, const struct sc_type *to);
 
 #endif

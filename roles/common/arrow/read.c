@@ -329,8 +329,8 @@ const struct sc_schema *sc_ipc_reader_schema(const struct sc_ipc_reader *r) {
     return &r->schema;
 }
 
-static struct sc_error *convert_rows(struct sc_ipc_reader *r) {
-    uint32_t n = SC_MIN(r->columns.length - r->next_row, SC_BATCH_ROWS);
+static struct sc_error *convert_rows(struct sc_ipc_reader *r, uint32_t most) {
+    uint32_t n = SC_MIN(r->columns.length - r->next_row, SC_MIN(most, SC_BATCH_ROWS));
     uint64_t budget = BATCH_VALUES_MAX;
     sc_arena_reset(&r->batch_mem);
     struct sc_vec *cols = SC_NEW_N(&r->batch_mem, struct sc_vec, r->schema.n);
@@ -347,6 +347,10 @@ static struct sc_error *convert_rows(struct sc_ipc_reader *r) {
 }
 
 struct sc_error *sc_ipc_reader_next(struct sc_ipc_reader *r, const struct sc_batch **ret) {
+    return sc_ipc_reader_take(r, SC_BATCH_ROWS, ret);
+}
+
+struct sc_error *sc_ipc_reader_take(struct sc_ipc_reader *r, uint32_t rows, const struct sc_batch **ret) {
     *ret = NULL;
     while (r->next_row == r->columns.length) {
         struct message m;
@@ -357,7 +361,20 @@ struct sc_error *sc_ipc_reader_next(struct sc_ipc_reader *r, const struct sc_bat
             return sc_ipc_invalid("the stream has a second schema");
         SC_TRY(m.kind == IPC_RECORD_BATCH ? load_record_batch(r, &m) : load_dictionary(r, &m));
     }
-    SC_TRY(convert_rows(r));
+    SC_TRY(convert_rows(r, rows));
     *ret = &r->batch;
     return NULL;
+}
+
+bool sc_ipc_has_same_values(const struct sc_type *from, const struct sc_type *to) {
+    if (from->id == SC_T_VOID || (sc_type_is_string(from) && sc_type_is_string(to)))
+        return true;
+    if (from->id == SC_T_TIME && to->id == SC_T_TIME)
+        return from->precision <= to->precision;
+    if (from->id != to->id || from->n_fields != to->n_fields)
+        return false;
+    for (uint32_t i = 0; i < to->n_fields; i++)
+        if (!sc_ipc_has_same_values(from->fields[i].type, to->fields[i].type))
+            return false;
+    return to->n_fields || sc_type_eq(from, to);
 }

@@ -253,7 +253,7 @@ static bool call_can_fail(const struct sc_expr *e) {
 }
 
 static bool can_fail(const struct sc_expr *e) {
-    if (e->kind == SC_X_CALL) return call_can_fail(e);
+    if (e->kind == SC_X_CALL) return e->fn == SC_F_PYTHON || call_can_fail(e);
     if (e->kind == SC_X_CAST) return sc_cast_can_fail(e->args[0]->type, e->type, e->mode);
     return e->kind == SC_X_SUBQUERY || e->kind == SC_X_AGG || e->kind == SC_X_WINDOW;
 }
@@ -261,6 +261,7 @@ static bool can_fail(const struct sc_expr *e) {
 static bool visit_deterministic(const struct sc_expr *e, void *ctx) {
     (void)ctx;
     if (e->kind == SC_X_AGG && (e->fn == SC_F_FIRST || e->fn == SC_F_LAST || e->fn == SC_F_ANY_VALUE)) return false;
+    if (e->kind == SC_X_CALL && e->fn == SC_F_PYTHON) return !e->distinct;
     return e->kind != SC_X_CALL || sc_fn_info((enum sc_fn)e->fn)->cls != SC_FC_VOLATILE;
 }
 static bool visit_safe(const struct sc_expr *e, void *ctx) { return visit_deterministic(e, ctx) && !can_fail(e); }

@@ -153,7 +153,8 @@ uint32_t sc_dataset_scan_count(const struct sc_scan *scan, const char *option) {
 }
 
 const struct sc_plan *sc_plan_morsel_source(const struct sc_plan *p) {
-    while (p->op == SC_OP_FILTER || p->op == SC_OP_PROJECT || p->op == SC_OP_GENERATE || p->op == SC_OP_EXPAND)
+    while (p->op == SC_OP_FILTER || p->op == SC_OP_PROJECT || p->op == SC_OP_GENERATE || p->op == SC_OP_EXPAND ||
+           p->op == SC_OP_PYTHON)
         p = p->children[0];
     return p;
 }

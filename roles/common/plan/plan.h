@@ -128,6 +128,21 @@ struct sc_repartition {
     bool split_skew;
 };
 
+/* Each morsel is one run of a job in a Python worker. The child's first n_passed columns go on as they are, the others
+ * go to the worker, and its columns follow in the output. */
+struct sc_python_job {
+    struct sc_str name;        /* of its functions, for EXPLAIN and errors */
+    struct sc_str record;      /* record.h; opaque here */
+    struct sc_str interpreter; /* empty: the executor's default */
+    struct sc_str session;     /* a worker serves only one */
+    uint32_t n_passed;
+    uint32_t batch_rows;  /* of the Arrow batches that the worker gets; at least 1 */
+    uint64_t batch_bytes; /* a batch ends when it has so many */
+    bool row_by_row;      /* a row comes back for each; else any number, and n_passed is 0 */
+    bool skips_repeats;   /* its one argument is a list, which is sent as null where it is that of the row before */
+    bool is_deterministic;
+};
+
 #define SC_PLAN_DEPTH_MAX 1000u
 #define SC_READ_ROUND ((uint32_t)1 << 31)
 #define SC_PLAN_SHARED_MAX 64u /* nodes of a stage that are shared */
@@ -187,6 +202,7 @@ struct sc_plan {
                                              * value; outer: one row of nulls where there is no element */
         struct sc_write write;
         struct sc_repartition repartition;
+        struct sc_python_job python;
         /* A program and its arguments, and the paths of ADD FILE; input and output are one column of strings. */
         struct { const struct sc_str *words, *files; uint32_t n, n_files; } script;
     };

@@ -240,6 +240,9 @@ static void put_members(struct scope *s) {
     case SC_L_GENERATE:
         sc_put_u8(b, n->generate.outer);
         break;
+    case SC_L_PYTHON_MAP:
+        put_strings(b, &n->python_map.record, 1);
+        break;
     case SC_L_SCRIPT:
         put_strings(b, n->script.words, n->script.n);
         put_strings(b, n->script.files, n->script.n_files);
@@ -248,6 +251,7 @@ static void put_members(struct scope *s) {
         put_numbers(b, n->repartition.how, n->repartition.n, n->repartition.rebalance);
         put_directions(b, n->repartition.keys, n->repartition.n_keys);
         break;
+    case SC_L_PYTHON_EVAL:
     case SC_L_FILTER:
     case SC_L_PROJECT:
     case SC_L_EXPAND:

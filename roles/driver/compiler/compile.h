@@ -33,6 +33,8 @@ struct sc_vars {
     const struct sc_var *v;
 };
 
+struct sc_python_session;
+
 struct sc_compile_env {
     const struct sc_conf *conf;  /* spark.sql.* */
     int64_t now_us;              /* when the statement began, microseconds since 1970 UTC */
@@ -48,6 +50,7 @@ struct sc_compile_env {
     const struct sc_warner *warner; /* may be NULL */
     const struct sc_str *files;   /* absolute paths of ADD FILE, for TRANSFORM */
     uint32_t n_files;
+    const struct sc_python_session *python; /* python.h; NULL: the session has no Python client */
 };
 
 /* The type of a new table's column: under spark.sql.charAsVarchar, with VARCHAR for CHAR. NULL: out of memory. */

@@ -145,6 +145,8 @@ struct sc_logical {
         struct { uint64_t limit, offset; } limit;
         struct { const struct sc_expr *list; bool outer; } generate; /* outer: a row of nulls for lists that are null or empty */
         struct { const struct sc_str *words, *files; uint32_t n, n_files; } script; /* as in sc_plan */
+        struct { struct sc_str name, record; bool is_deterministic; } python_map; /* as in sc_python_function */
+        struct { const struct sc_expr **calls; uint32_t n; } python_eval;
     };
 };
 

@@ -126,6 +126,10 @@ bool sc_session_drop_view(struct sc_session *s, struct sc_str name) {
     return sc_table_set_remove(&s->temporary, name);
 }
 
+void sc_session_set_python(struct sc_session *s, const struct sc_python_session *python) {
+    s->python = python;
+}
+
 struct sc_error *sc_session_run_with(struct sc_session *s, const struct sc_ast_statement *tree,
                                      const struct sc_vars *params, const struct sc_cancel *cancel,
                                      struct sc_result **ret) {

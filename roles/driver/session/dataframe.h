@@ -50,6 +50,9 @@ struct sc_error *sc_session_create_view(struct sc_session *s, struct sc_datafram
                                         enum sc_view_scope scope, bool replace, const struct sc_cancel *cancel);
 bool sc_session_drop_view(struct sc_session *s, struct sc_str name); /* of the session; false: there is none */
 
+/* For the statements that follow (compiler/python.h). It is borrowed, and may change between them. */
+void sc_session_set_python(struct sc_session *s, const struct sc_python_session *python);
+
 /* sc_session_run_tree with arguments for the statement's parameter markers. */
 struct sc_error *sc_session_run_with(struct sc_session *s, const struct sc_ast_statement *tree,
                                      const struct sc_vars *params, const struct sc_cancel *cancel,

@@ -37,6 +37,7 @@ struct sc_session {
     uint64_t statements;
     uint32_t exclusive;   /* running statements that cannot yield the session (sharing.h) */
     struct sc_resources resources;
+    const struct sc_python_session *python;
     struct sc_var_scope variables;
     struct sc_var_scope *scope;    /* the innermost: `variables` outside of scripts */
     const struct sc_vars *params;  /* of the text that EXECUTE IMMEDIATE runs */

@@ -141,6 +141,7 @@ struct sc_error *sc_run_begin(struct sc_session *s, struct sc_result *r, struct 
     x->scope = (struct sc_scope){.temporary = &s->temporary, .schema = x->env.schema, .conf = &s->conf, .env = &x->reader, .txn = &x->txn};
     x->txn = (struct sc_txn){.catalog = s->env.catalog, .a = a,
                             .locker = {s->env.storage, r->cancel, s->env.warner, sc_conf_int(&s->conf, SC_K_LOCK_TIMEOUT)}};
+    x->env.python = s->python;
     x->env.files = s->resources.paths[SC_RESOURCE_FILE].v;
     x->env.n_files = (uint32_t)s->resources.paths[SC_RESOURCE_FILE].n;
     SC_TRY_ALLOC(x->env.schema.p);

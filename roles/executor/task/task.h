@@ -12,6 +12,7 @@
 struct sc_memory;     /* memory/memory.h */
 struct sc_file_cache; /* formats/format.h */
 struct sc_shard_store; /* dataset/store.h */
+struct sc_python_pool; /* python/pool.h */
 
 /* Where a task's rows go. put is called by `width` threads, each with its own number; batches are borrowed.
  * Row order is a contract: `order` never falls within a thread, no two threads use the same value, and reading all batches by
@@ -48,6 +49,8 @@ struct sc_task_spec {
     struct sc_file_cache *files;     /* NULL: files stay open for this task only */
     struct sc_block_source *blocks;  /* NULL when the plan has no READ */
     struct sc_shard_store *shards;   /* for scans of datasets; may be NULL */
+    struct sc_python_pool *python;   /* NULL: plans with Python functions fail */
+    uint32_t stage_number, attempt;  /* as control messages have them, for Python's TaskContext */
     struct sc_task_output *output;
     struct sc_memory *memory;
     const struct sc_cancel *cancel;

@@ -244,8 +244,8 @@ static struct sc_error *k_instr_nth(struct sc_call *c) {
     SC_EACH(c, i) {
         int32_t occurrence = SC_ARG(c, int32_t, 3, i);
         if (occurrence < 1)
-            return sc_error_at(SC_ERR(INVALID_ARGUMENT, {"what", "Invalid `occurrence` in `instr`"},
-                                      {"reason", SC_F("it must be at least 1, but is %d", occurrence)}),
+            return sc_error_at(SC_ERR(INVALID_OCCURRENCE, {"parameter", "`occurrence`"}, {"functionName", "`instr`"},
+                                      {"actual", SC_F("%d", occurrence)}),
                                c->e->at);
         SC_TRY(nth_position(x, sc_arg_str(c, 0, i), sc_arg_str(c, 1, i), SC_ARG(c, int32_t, 2, i), occurrence,
                             &((int32_t *)c->out)[i]));

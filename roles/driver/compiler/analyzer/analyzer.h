@@ -116,6 +116,7 @@ void sc_an_leave_settings(struct sc_an *an, const struct sc_an_mode *was);
 const struct sc_compile_env *sc_an_session_env(const struct sc_an *an);
 /* Records in a new call or cast the settings that it needs when it runs: executors know only the session's zone. */
 void sc_an_bind_settings(const struct sc_an *an, struct sc_expr *e);
+bool sc_an_depends_on_zone(const struct sc_expr *e); /* the call or cast itself, not its arguments */
 
 struct sc_frame;
 struct sc_cte_scope;
@@ -178,6 +179,7 @@ struct sc_resolved {
     struct sc_lineage_ref lineage;
     uint32_t next_id, n_nodes, n_rounds, depth;
     bool reads_clock;
+    const char *time_zone; /* of the session when it was analyzed */
     uint32_t n_chars, n_tables;
     const struct sc_an_char *chars;
     const struct sc_fact_request *const *tables;

@@ -87,15 +87,19 @@ static bool may_need_zone(const struct sc_type *t) {
     return t->id == SC_T_TIMESTAMP || t->id == SC_T_VARIANT || sc_type_is_string(t) || t->n_fields;
 }
 
+bool sc_an_depends_on_zone(const struct sc_expr *e) {
+    bool is_comparison = e->kind == SC_X_CALL && sc_fn_info((enum sc_fn)e->fn)->typing == SC_TY_COMPARE;
+    if (e->kind == SC_X_AGG || is_comparison) return false;
+    bool needed = may_need_zone(e->type);
+    for (uint32_t i = 0; i < e->n_args; i++) needed |= may_need_zone(e->args[i]->type);
+    return needed;
+}
+
 static const char *own_zone(const struct sc_an *an, const struct sc_expr *e) {
     const char *zone = an->env->time_zone;
     const char *session_zone = sc_an_session_env(an)->time_zone;
     if (!zone || zone == session_zone || (session_zone && !strcmp(zone, session_zone))) return NULL;
-    bool is_comparison = e->kind == SC_X_CALL && sc_fn_info((enum sc_fn)e->fn)->typing == SC_TY_COMPARE;
-    if (e->kind == SC_X_AGG || is_comparison) return NULL;
-    bool needed = may_need_zone(e->type);
-    for (uint32_t i = 0; i < e->n_args; i++) needed |= may_need_zone(e->args[i]->type);
-    return needed ? zone : NULL;
+    return sc_an_depends_on_zone(e) ? zone : NULL;
 }
 
 /* Does a setting select the older behaviour of this function's kernel? */

@@ -36,7 +36,8 @@ static struct sc_error *passes(struct sc_opt *o, const struct sc_logical *n, uin
     for (uint32_t i = 0; i < n->n_out && *ret; i++) {
         if (!sc_ids_has(&refs, n->out[i].id)) continue;
         any = true;
-        *ret = i < n_exprs && sc_expr_is_deterministic(n->exprs.exprs[i]) && !sc_opt_has_subquery(n->exprs.exprs[i]);
+        *ret = i < n_exprs && sc_expr_is_deterministic(n->exprs.exprs[i]) && !sc_opt_has_subquery(n->exprs.exprs[i]) &&
+               !sc_opt_calls_python(n->exprs.exprs[i]); /* it would be called twice */
     }
     *ret = *ret && (any || n->op == SC_L_PROJECT);
     return NULL;

@@ -25,6 +25,7 @@ struct sc_ast_query;
 struct sc_ast_window;
 struct sc_relation; /* ../logical.h */
 struct sc_resolved; /* ../compile.h */
+struct sc_python_function; /* ../python.h */
 
 /* A dotted name as written, back quotes taken off, case kept: `db`.t -> {"db", "t"}. */
 struct sc_ast_name {
@@ -112,6 +113,7 @@ struct sc_ast_more {
     bool single_partition;               /* TABLE_ARG … WITH SINGLE PARTITION */
     const struct sc_field *declared;     /* ALIAS: the column's comment and metadata, in place of those that it inherits */
     const struct sc_lineage_ref *owner;  /* COLUMN with a plan_id: the lineage of that DataFrame, if it is known */
+    const struct sc_python_function *python; /* CALL: what is called, whatever the name */
 };
 
 struct sc_ast_expr {
@@ -170,6 +172,7 @@ enum sc_ast_rel_kind {
     SC_R_RESOLVED,     /* resolved: a relation that was analyzed earlier, such as a DataFrame */
     SC_R_LOCAL,        /* local: rows that the driver holds */
     SC_R_RELATION,     /* relation: files that have been listed already */
+    SC_R_PYTHON,       /* python: rows that a function makes of the input's */
     SC_R_KIND_COUNT
 };
 
@@ -273,6 +276,7 @@ struct sc_ast_rel {
         const struct sc_ast_query *query;
         const struct sc_resolved *resolved;
         const struct sc_relation *relation;
+        struct { const struct sc_ast_rel *input; const struct sc_python_function *function; } python;
         struct { struct sc_schema schema; uint64_t n_rows; const struct sc_value **rows; } local; /* rows[r][column] */
         struct {
             uint8_t type;                     /* enum sc_join_type: INNER, LEFT, RIGHT, FULL, SEMI, ANTI */

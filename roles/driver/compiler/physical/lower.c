@@ -451,6 +451,10 @@ struct sc_error *sc_physical_lower(struct sc_planner *p, const struct sc_logical
     case SC_L_SCRIPT:
         SC_TRY(sc_physical_lower(p, n->children[0], ret));
         return script(p, n, rows, ret);
+    case SC_L_PYTHON_MAP:
+    case SC_L_PYTHON_EVAL:
+        SC_TRY(sc_physical_lower(p, n->children[0], ret));
+        return sc_physical_python(p, n, rows, ret);
     case SC_L_REPARTITION: return sc_physical_repartition(p, n, ret);
     case SC_L_HINT: return sc_physical_hint(p, n, ret);
     }

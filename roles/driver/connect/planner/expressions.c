@@ -296,8 +296,6 @@ static struct sc_error *unsupported(const Connect__Expression *m) {
         protobuf_c_message_descriptor_get_field(m->base.descriptor, (unsigned)m->expr_type_case);
     if (!f)
         return sc_plan_invalid("an expression is empty, or of a kind that is newer than Spark 4.3");
-    if (m->expr_type_case == CONNECT__EXPRESSION__EXPR_TYPE_COMMON_INLINE_USER_DEFINED_FUNCTION)
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "user-defined functions in Python, Scala or Java"});
     if (m->expr_type_case == CONNECT__EXPRESSION__EXPR_TYPE_SORT_ORDER)
         return SC_ERR(NOT_IN_OPERATOR, {"invalidExprSqls", "asc() or desc()"});
     return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("the expression %s", f->name)});
@@ -330,6 +328,8 @@ static struct sc_error *node(struct sc_planner *p, const Connect__Expression *m,
         return update_fields(p, m->update_fields, ret);
     case CONNECT__EXPRESSION__EXPR_TYPE_CALL_FUNCTION:
         return call_function(p, m->call_function, ret);
+    case CONNECT__EXPRESSION__EXPR_TYPE_COMMON_INLINE_USER_DEFINED_FUNCTION:
+        return sc_plan_python_call(p, m->common_inline_user_defined_function, ret);
     case CONNECT__EXPRESSION__EXPR_TYPE_SUBQUERY_EXPRESSION:
         return subquery(p, m->subquery_expression, ret);
     default:

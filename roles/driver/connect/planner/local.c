@@ -53,20 +53,6 @@ static struct sc_error *next_batch(struct sc_planner *p, struct batches *in, con
 
 /* ---- the declared schema, which is matched by position ---- */
 
-/* Are the values of one type valid for the other as they are, nulls aside? */
-static bool has_same_values(const struct sc_type *from, const struct sc_type *to) {
-    if (from->id == SC_T_VOID || (sc_type_is_string(from) && sc_type_is_string(to)))
-        return true;
-    if (from->id == SC_T_TIME && to->id == SC_T_TIME)
-        return from->precision <= to->precision;
-    if (from->id != to->id || from->n_fields != to->n_fields)
-        return false;
-    for (uint32_t i = 0; i < to->n_fields; i++)
-        if (!has_same_values(from->fields[i].type, to->fields[i].type))
-            return false;
-    return to->n_fields || sc_type_eq(from, to);
-}
-
 /* t with nulls allowed wherever a cast may require it. NULL: out of memory. */
 static const struct sc_type *with_nulls(struct sc_arena *a, const struct sc_type *t) {
     struct sc_type *copy = SC_NEW(a, struct sc_type);
@@ -94,7 +80,7 @@ static struct sc_error *cast_columns(struct sc_planner *p, const struct sc_ast_r
         const struct sc_type *want = with_nulls(p->a, to->fields[i].type);
         sc_tree_expr column = sc_tree_column(p, &in, i);
         SC_TRY_ALLOC(want);
-        sc_tree_add(p, &items, has_same_values(have, want) ? column : sc_tree_cast(p, column, want));
+        sc_tree_add(p, &items, sc_ipc_has_same_values(have, want) ? column : sc_tree_cast(p, column, want));
     }
     *ret = sc_tree_project(p, in.rel, items.v, items.n);
     return NULL;
@@ -124,7 +110,7 @@ static struct sc_error *apply_schema(struct sc_planner *p, const struct sc_type 
     const struct sc_type actual = row_type(&rows->schema);
     const struct sc_schema schema = schema_of(declared);
     SC_TRY(check_width(&schema, &actual));
-    if (!has_same_values(&actual, declared)) {
+    if (!sc_ipc_has_same_values(&actual, declared)) {
         const struct sc_ast_rel *converted;
         SC_TRY(cast_columns(p, sc_tree_rows(p, rows), &schema, &converted));
         SC_TRY(sc_plan_collect(p, converted, rows));
@@ -240,7 +226,7 @@ static struct sc_error *dataset_of_batches(struct sc_planner *p, struct batches 
     struct sc_plan_input converted;
     struct sc_result *result;
     SC_TRY(check_width(&schema, &actual));
-    if (!declared || has_same_values(&actual, declared))
+    if (!declared || sc_ipc_has_same_values(&actual, declared))
         return make_dataset(p, in, NULL, &schema, ret);
     SC_TRY(make_dataset(p, in, NULL, &in->schema, ret));
     SC_TRY(cast_columns(p, *ret, &schema, ret));

@@ -103,6 +103,12 @@ struct sc_error *sc_plan_literal(struct sc_planner *p, const Connect__Expression
 /* a.`b c` */
 struct sc_error *sc_plan_name(struct sc_planner *p, const char *text, struct sc_ast_name *ret);
 
+/* ---- python.c ---- */
+
+/* In p->a. The message's arguments are not looked at. */
+struct sc_error *sc_plan_python_function(struct sc_planner *p, const Connect__CommonInlineUserDefinedFunction *m,
+                                         struct sc_python_function **ret);
+
 /* ---- types.c ---- */
 
 /* In p->a, with the fields' metadata and user-defined types. */

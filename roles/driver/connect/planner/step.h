@@ -43,6 +43,10 @@ struct sc_error *sc_plan_function(struct sc_planner *p, const Connect__Expressio
                                   const struct sc_ast_window *over, sc_tree_expr *ret);
 sc_tree_expr sc_plan_over(struct sc_planner *p, sc_tree_expr x, const struct sc_ast_window *over); /* NULL: x */
 
+/* python.c */
+struct sc_error *sc_plan_python_call(struct sc_planner *p, const Connect__CommonInlineUserDefinedFunction *m,
+                                     struct sc_ast_expr **ret);
+
 /* template.c: a constant SQL expression with args[0] for :a, args[1] for :b and so on. "OVER w" becomes `over`, or
  * nothing when that is NULL. */
 sc_tree_expr sc_tree_template(struct sc_planner *p, const char *sql, const struct sc_ast_window *over,

@@ -67,6 +67,10 @@ static char *path_of(struct sc_arena *a, const struct sc_connect_session *s, con
     return sc_arena_printf(a, "%s/artifacts-%s/%s", s->server->options.scratch_dir, s->server_side_id.text, name);
 }
 
+const char *sc_artifacts_directory(struct sc_arena *a, const struct sc_connect_session *s) {
+    return path_of(a, s, "");
+}
+
 static struct sc_error *make_parent(const char *path) {
     const struct sc_storage *local = sc_storage_local();
     return local->make_dir(local->self, (struct sc_str){path, (size_t)(strrchr(path, '/') - path)});

@@ -27,6 +27,7 @@ typedef Connect__FetchErrorDetailsResponse__Error error_message;
     X(INVALID_PLAN, "org.apache.spark.sql.connect.common.InvalidPlanInput")                                            \
     X(NO_SUCH_ELEMENT, "org.apache.spark.SparkNoSuchElementException", "java.util.NoSuchElementException",             \
       JAVA_RUNTIME)                                                                                                    \
+    X(PYTHON, "org.apache.spark.api.python.PythonException", JAVA_RUNTIME)                                             \
     X(RUNTIME, "org.apache.spark.SparkRuntimeException", JAVA_RUNTIME)                                                 \
     X(UNSUPPORTED, "org.apache.spark.SparkUnsupportedOperationException", "java.lang.UnsupportedOperationException",   \
       JAVA_RUNTIME)                                                                                                    \

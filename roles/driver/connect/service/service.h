@@ -10,6 +10,7 @@
 
 #include "base/rand.h"
 #include "roles/common/proto/connect/base.pb-c.h"
+#include "roles/driver/compiler/python.h"
 #include "roles/driver/connect/connect.h"
 #include "roles/driver/connect/planner/planner.h"
 
@@ -66,6 +67,9 @@ struct sc_connect_session {
     struct sc_session *sql;
     struct sc_plan_cache *plans;
     uint64_t changes; /* commands and settings so far */
+    struct sc_python_session python;
+    struct sc_arena python_mem;
+    SC_VEC(const struct sc_python_function *) functions;
 
     /* Under the server's mutex. */
     struct sc_connect_session *next; /* in its bucket */
@@ -253,8 +257,16 @@ struct sc_error *sc_request_describe_error(struct sc_request *r, const struct sc
                                            Connect__FetchErrorDetailsResponse__Error ***ret, size_t *ret_n);
 struct sc_error *sc_rpc_fetch_error_details(struct sc_request *r, const Connect__FetchErrorDetailsRequest *m);
 
+/* ---- python.c: these need the session's lock, or a session that nobody else has ---- */
+
+struct sc_error *sc_python_state_init(struct sc_connect_session *s);
+struct sc_error *sc_python_state_clone(const struct sc_connect_session *from, struct sc_connect_session *to);
+void sc_python_state_free(struct sc_connect_session *s);
+struct sc_error *sc_python_register(struct sc_request *r, const Connect__CommonInlineUserDefinedFunction *m);
+
 /* ---- artifacts.c ---- */
 
+const char *sc_artifacts_directory(struct sc_arena *a, const struct sc_connect_session *s); /* NULL: out of memory */
 struct sc_error *sc_rpc_add_artifacts(struct sc_request *r, const Connect__AddArtifactsRequest *m);
 struct sc_error *sc_rpc_artifact_status(struct sc_request *r, const Connect__ArtifactStatusesRequest *m);
 /* The planner's cached_artifact; `request` is a sc_request. */

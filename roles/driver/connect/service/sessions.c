@@ -129,6 +129,7 @@ static struct sc_error *yield(struct sc_runner *runner, const struct sc_conf *co
 static void session_free(struct sc_connect_session *s) {
     sc_plan_cache_free(s->plans);
     sc_session_free(s->sql);
+    sc_python_state_free(s);
     sc_artifacts_free(s);
     sc_arena_free(&s->call_site_mem);
     for (size_t i = 0; i < SC_ERROR_DETAILS_MAX; i++)
@@ -158,6 +159,8 @@ static struct sc_error *session_new(struct sc_connect *c, const struct sc_uuid *
     struct sc_error *e = s->user ? sc_session_new(&env, &s->sql) : sc_error_no_memory();
     if (!e)
         e = sc_plan_cache_new(&s->plans);
+    if (!e)
+        e = sc_python_state_init(s);
     if (e)
         session_free(s);
     else
@@ -305,6 +308,7 @@ static struct sc_error *fill_and_add(struct sc_request *r, struct sc_connect_ses
     struct sc_error *e;
     SC_TRY(sc_request_lock(r));
     SC_TRY(sc_session_copy_state(r->session->sql, clone->sql));
+    SC_TRY(sc_python_state_clone(r->session, clone));
     sc_request_unlock(r);
     SC_TRY(sc_artifacts_clone(r, clone));
     pthread_mutex_lock(&c->mutex);

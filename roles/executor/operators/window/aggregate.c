@@ -166,6 +166,45 @@ static struct sc_error *take_value(struct sc_winfn_state *s, bool moved, struct 
     return copy && sc_value_copy(heap, f->agg->type, &a->value, copy) ? NULL : sc_error_no_memory();
 }
 
+/* The results of the first n entries of `values`, or of `snap`. */
+static struct sc_error *finish(struct sc_winfn_state *s, uint32_t n, struct sc_arena *heap, struct sc_frame *out, uint32_t c) {
+    const struct sc_agg_fn *f = &s->fn->agg;
+    if (f->large) return sc_literal_vec(heap, f->agg->type, s->agg->values, n, &out->b.cols[c]);
+    SC_TRY(sc_frame_full(out, c));
+    return sc_agg_finish_states(f, s->agg->snap, n, heap, 0, &out->b.cols[c]);
+}
+
+/* Rows with the same frame share one list: copies would take time and memory by the square of a partition's size. */
+static struct sc_error *finish_lists(struct sc_winfn_state *s, uint32_t n, struct sc_arena *heap, struct sc_frame *out, uint32_t c) {
+    struct sc_win_agg *a = s->agg;
+    struct sc_vec *v = &out->b.cols[c];
+    uint32_t *index = SC_NEW_N(heap, uint32_t, n), n_distinct = 0;
+    struct sc_listv *lists = SC_NEW_N(heap, struct sc_listv, n);
+    uint64_t *valid = SC_NEW_N(heap, uint64_t, SC_BITS_WORDS(n));
+    if (!index || !lists || !valid) return sc_error_no_memory();
+    for (uint32_t i = 0; i < n; i++) {
+        if (!n_distinct || a->snap[i] != a->snap[n_distinct - 1]) {
+            a->values[n_distinct] = a->values[i];
+            a->snap[n_distinct++] = a->snap[i];
+        }
+        index[i] = n_distinct - 1;
+    }
+    SC_TRY(finish(s, n_distinct, heap, out, c));
+    if (v->phys != SC_P_LIST) return NULL; /* all are null */
+    bool has_null = false;
+    for (uint32_t i = 0; i < n; i++) {
+        bool is_null = sc_vec_is_null(v, index[i]);
+        has_null |= is_null;
+        if (is_null) continue;
+        lists[i] = ((const struct sc_listv *)v->data)[sc_vec_index(v, index[i])];
+        sc_bit_set(valid, i);
+    }
+    v->form = SC_FLAT;
+    v->data = lists;
+    v->valid = has_null ? valid : NULL;
+    return NULL;
+}
+
 struct sc_error *sc_win_agg(struct sc_winfn_state *s, const struct sc_win_places *p, struct sc_frame *out, uint32_t c) {
     const struct sc_agg_fn *f = &s->fn->agg;
     struct sc_win_agg *a = s->agg;
@@ -192,7 +231,5 @@ struct sc_error *sc_win_agg(struct sc_winfn_state *s, const struct sc_win_places
         a->snap[i] = a->snaps + size * i;
         memcpy(a->snap[i], a->state, f->state_size);
     }
-    if (f->large) return sc_literal_vec(heap, f->agg->type, a->values, p->n, &out->b.cols[c]);
-    SC_TRY(sc_frame_full(out, c));
-    return sc_agg_finish_states(f, a->snap, p->n, heap, 0, &out->b.cols[c]);
+    return (f->agg->type->id == SC_T_ARRAY ? finish_lists : finish)(s, p->n, heap, out, c);
 }

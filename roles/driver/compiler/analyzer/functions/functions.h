@@ -44,6 +44,14 @@ struct sc_error *sc_an_type_geo(struct sc_call *c);
 struct sc_error *sc_an_add_option(struct sc_call *c, uint32_t at, const char *key, const char *value);
 struct sc_error *sc_an_type_package(struct sc_call *c); /* Avro and Protocol Buffers */
 
+/* ---- python.c ---- */
+/* The function that a call carries, or that the session has registered under its name; NULL: neither. */
+const struct sc_python_function *sc_an_find_python(const struct sc_frame *f, const struct sc_ast_expr *x);
+struct sc_error *sc_an_python_call(struct sc_frame *f, const struct sc_ast_expr *x, const struct sc_python_function *fn,
+                                   struct sc_typed *ret);
+struct sc_error *sc_an_python_map(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r,
+                                  struct sc_source *ret);
+
 /* ---- reflect.c ---- */
 struct sc_error *sc_an_reflect(struct sc_call *c);
 

@@ -2,11 +2,16 @@
  *
  * An analysis that only extends such a relation shares its plan. A second occurrence in one plan, as in a self-join,
  * is a copy whose attribute ids are shifted past those in use. So is an occurrence in a statement that runs, when its
- * tables or the current time must be brought up to date. */
+ * tables or the current time must be brought up to date, and one after the session has changed its time zone. */
 #include "relation.h"
 #include "roles/common/formats/scan/origin.h"
 #include "roles/driver/compiler/analyzer/expression/expression.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
+
+static const char *session_zone(const struct sc_an *an) {
+    const char *zone = sc_an_session_env(an)->time_zone;
+    return zone ? zone : "UTC";
+}
 
 /* ---- keeping ---- */
 
@@ -65,6 +70,7 @@ struct sc_error *sc_an_keep(struct sc_an *an, const struct sc_source *s, const s
                               .chars = an->chars.v,
                               .n_tables = (uint32_t)an->tables.n,
                               .tables = an->tables.v};
+    SC_TRY_ALLOC(r->time_zone = sc_arena_strdup(an->a, session_zone(an)));
     SC_TRY(put_hidden_last(an, &r->source));
     *unnamed = (struct sc_lineage){
         .n_cols = s->n, .cols = r->source.cols, .n_inputs = (uint32_t)an->inputs.n, .inputs = an->inputs.v};
@@ -79,6 +85,7 @@ struct copy {
     struct sc_an *an;
     uint32_t shift;         /* of attribute ids */
     uint32_t round_shift;   /* of the numbers of recursions */
+    const char *zone;       /* that the relation was analyzed in, if the session now has another; else NULL */
     struct sc_error *error; /* why copy_leaf returned NULL */
 };
 
@@ -109,7 +116,8 @@ static const struct sc_expr *copy_leaf(struct sc_arena *a, const struct sc_expr 
         return c->error ? NULL : e;
     }
     bool is_column = e->kind == SC_X_COLUMN || e->kind == SC_X_OUTER;
-    if (!(is_column && c->shift) && e->kind != SC_X_SUBQUERY)
+    bool keeps_zone = c->zone && !e->zone && (e->kind == SC_X_CALL || e->kind == SC_X_CAST) && sc_an_depends_on_zone(e);
+    if (!(is_column && c->shift) && !keeps_zone && e->kind != SC_X_SUBQUERY)
         return e;
     struct sc_expr *to = SC_NEW(a, struct sc_expr);
     if (!to)
@@ -117,6 +125,8 @@ static const struct sc_expr *copy_leaf(struct sc_arena *a, const struct sc_expr 
     *to = *e;
     if (is_column)
         to->col += c->shift;
+    else if (keeps_zone)
+        to->zone = c->zone;
     else
         c->error = copy_subquery(c, &to->sub);
     return c->error ? NULL : to;
@@ -189,6 +199,7 @@ static struct sc_error *copy_plan(struct copy *c, const struct sc_logical *from,
 
 struct sc_error *sc_an_import(struct sc_an *an, const struct sc_resolved *r, bool read_only, struct sc_source *ret) {
     struct copy c = {.an = an, .shift = an->next_id - 1, .round_shift = an->n_rounds};
+    c.zone = strcmp(r->time_zone, session_zone(an)) != 0 ? r->time_zone : NULL;
     an->n_nodes += r->n_nodes;
     SC_TRY(sc_an_too_big(an));
     if (r->next_id > UINT32_MAX / 2 - c.shift)
@@ -198,7 +209,7 @@ struct sc_error *sc_an_import(struct sc_an *an, const struct sc_resolved *r, boo
     an->depth = SC_MAX(an->depth, r->depth);
     an->reads_clock |= r->reads_clock;
     *ret = r->source;
-    if (c.shift || c.round_shift || (!an->keeps && (r->n_tables || r->reads_clock)))
+    if (c.shift || c.round_shift || c.zone || (!an->keeps && (r->n_tables || r->reads_clock)))
         SC_TRY(copy_plan(&c, r->source.plan, &ret->plan));
     if (c.shift || !read_only)
         SC_TRY_ALLOC(ret->cols = SC_NEW_N(an->a, struct sc_column, ret->n));

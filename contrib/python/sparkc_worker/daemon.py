@@ -1,0 +1,150 @@
+"""The warm parent of workers. It runs no code of users, so all sessions share it.
+
+Each message on the control socket brings two descriptors: the socket of a new worker, and its lifeline. The daemon writes
+to the lifeline how the worker ended, and kills the worker's process group when the executor closes it.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import ctypes
+import gc
+import importlib
+import os
+import select
+import signal
+import socket
+import traceback
+from typing import NoReturn
+
+from .protocol import Channel, Kind
+
+CONTROL_FD = 3
+PR_SET_PDEATHSIG = 1
+PRELOADED = ("pyarrow", "pyspark.worker", "sparkc_worker.jobs", "pandas")
+
+
+def _preload() -> None:
+    os.environ["SPARK_PYTHON_RUNTIME"] = "PYTHON_WORKER"
+    os.environ.setdefault("OMP_NUM_THREADS", "1")  # a worker has one core
+    gc.disable()
+    for name in PRELOADED:
+        with contextlib.suppress(Exception):  # a worker tries again, and reports what it lacks
+            importlib.import_module(name)
+    gc.freeze()  # so that collections in workers leave these pages shared
+    gc.enable()
+
+
+def _run_jobs(channel: Channel) -> None:
+    try:
+        from . import jobs
+    except Exception as error:
+        channel.send(Kind.UNUSABLE, f"{type(error).__name__}: {error}".encode(errors="replace"))
+    else:
+        jobs.serve(channel)
+
+
+def _describe(status: int) -> bytes:
+    code = os.waitstatus_to_exitcode(status)
+    if code >= 0:
+        return f"exited with status {code}".encode()
+    name = next((s.name for s in signal.Signals if s == -code), f"signal {-code}")
+    return f"was killed by {name}".encode()
+
+
+class _Daemon:
+    def __init__(self) -> None:
+        self.control = socket.socket(fileno=CONTROL_FD)
+        self.libc = ctypes.CDLL(None)
+        self.lifelines: dict[int, int] = {}  # by process ID, of workers that have not been reaped
+        self.signalled, self.wakeup = os.pipe2(os.O_NONBLOCK | os.O_CLOEXEC)
+        signal.set_wakeup_fd(self.wakeup, warn_on_full_buffer=False)
+        signal.signal(signal.SIGCHLD, lambda *_: None)
+
+    def become_worker(self, parent: int, data: int, lifeline: int) -> NoReturn:
+        status = 1
+        try:
+            os.setpgid(0, 0)
+            self.libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
+            signal.set_wakeup_fd(-1)
+            signal.signal(signal.SIGCHLD, signal.SIG_DFL)
+            self.control.close()
+            for descriptor in (lifeline, self.signalled, self.wakeup, *self.lifelines.values()):
+                os.close(descriptor)
+            os.set_inheritable(data, False)
+            if os.getppid() == parent:
+                _run_jobs(Channel(socket.socket(fileno=data)))
+                status = 0
+        except (EOFError, ConnectionError):  # the executor wants no more
+            status = 0
+        except BaseException:
+            traceback.print_exc()
+        finally:
+            os._exit(status)
+
+    def fork(self, data: int, lifeline: int) -> None:
+        parent = os.getpid()
+        try:
+            pid = os.fork()
+        except OSError as error:
+            with contextlib.suppress(OSError):
+                os.write(lifeline, f"could not be forked ({error.strerror})".encode())
+            os.close(lifeline)
+        else:
+            if not pid:
+                self.become_worker(parent, data, lifeline)
+            with contextlib.suppress(OSError):  # the child does the same; one of us is first
+                os.setpgid(pid, pid)
+            self.lifelines[pid] = lifeline
+        os.close(data)
+
+    def kill(self, pid: int) -> None:
+        """Until it is reaped, no other process can have its ID."""
+        with contextlib.suppress(OSError):
+            os.killpg(pid, signal.SIGKILL)
+
+    def reap(self) -> None:
+        with contextlib.suppress(BlockingIOError):
+            os.read(self.signalled, 4096)
+        with contextlib.suppress(ChildProcessError):
+            while ended := os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOHANG | os.WNOWAIT):
+                self.kill(ended.si_pid)  # what it has left running
+                status = os.waitpid(ended.si_pid, 0)[1]
+                if (lifeline := self.lifelines.pop(ended.si_pid, None)) is not None:
+                    with contextlib.suppress(OSError):
+                        os.write(lifeline, _describe(status))
+                    os.close(lifeline)
+
+    def step(self) -> bool:
+        """False when the executor has ended."""
+        poll = select.poll()
+        for descriptor in (CONTROL_FD, self.signalled, *self.lifelines.values()):
+            poll.register(descriptor, select.POLLIN)
+        ready = {descriptor for descriptor, _ in poll.poll()}
+        for pid in [pid for pid, lifeline in self.lifelines.items() if lifeline in ready]:
+            self.kill(pid)
+            os.close(self.lifelines.pop(pid))
+        if self.signalled in ready:
+            self.reap()
+        if CONTROL_FD in ready:
+            message, descriptors, _, _ = socket.recv_fds(self.control, 1, 2)
+            if not message:
+                return False
+            self.fork(*descriptors)
+        return True
+
+
+def serve() -> NoReturn:
+    _preload()
+    daemon = _Daemon()
+    try:
+        while daemon.step():
+            pass
+    except Exception:
+        traceback.print_exc()
+    for pid in daemon.lifelines:
+        daemon.kill(pid)
+    with contextlib.suppress(ChildProcessError):
+        while True:
+            os.wait()
+    os._exit(0)

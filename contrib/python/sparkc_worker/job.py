@@ -1,0 +1,115 @@
+"""One run of functions over one partition: what the executor has said about it, and its batches in both directions."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Sequence
+from typing import Any
+
+import pyarrow as pa
+from pyspark.errors import PySparkRuntimeError
+from pyspark.sql.types import StructType
+
+from .protocol import Channel, Kind, Record
+
+FRAME_BYTES = 64 << 20  # larger results are cut
+
+
+def parse_schema(text: bytes) -> Any:
+    return StructType.fromJson(json.loads(text))
+
+
+class Function:
+    def __init__(self, record: Record, first_argument: int) -> None:
+        self.record = record
+        self.eval_type = int(record["type"])
+        self.command = record["command"]
+        # Positions in the job's batches, each with its keyword or "".
+        self.arguments = [(first_argument + i, name.decode()) for i, name in enumerate(record.all("keyword"))]
+        self.inputs = [parse_schema(text) for text in record.all("input")]
+
+
+def _is_same_layout(have: Any, want: Any) -> bool:
+    """Do they differ at most in names, nullability and time zones?"""
+    if have.id != want.id or have.num_fields != want.num_fields:
+        return False
+    if pa.types.is_timestamp(have):
+        return bool(have.unit == want.unit and (have.tz is None) == (want.tz is None))
+    if not have.num_fields:
+        return bool(have == want)
+    return all(_is_same_layout(have.field(i).type, want.field(i).type) for i in range(have.num_fields))
+
+
+def _family(arrow_type: Any) -> str:
+    """Types of one family are the same type of Spark."""
+    name = str(arrow_type).removeprefix("large_").removeprefix("fixed_size_")
+    return name.partition("<")[0].partition("[")[0].partition("(")[0].removesuffix("_view")
+
+
+def _conform(array: Any, field: Any) -> Any:
+    if isinstance(array, pa.ChunkedArray):
+        array = array.combine_chunks()
+    if array.type == field.type:
+        return array
+    if pa.types.is_dictionary(array.type):
+        array = array.dictionary_decode()
+    if _is_same_layout(array.type, field.type):
+        return array.view(field.type)
+    if pa.types.is_null(array.type) or _family(array.type) == _family(field.type):
+        return array.cast(field.type)
+    raise PySparkRuntimeError(
+        f"[ARROW_TYPE_MISMATCH] The function returned {array.type} for the column `{field.name}`, whose declared "
+        f"type is {field.type}. Convert the values, or declare another type."
+    )
+
+
+class Job:
+    def __init__(self, channel: Channel, record: Record) -> None:
+        self._channel = channel
+        self._has_ended_input = False
+        self.record = record
+        self.partition = int(record["partition"])
+        self.settings = {key: value.decode() for key, value in Record(record["settings"]).fields}
+        self.result_schema = pa.ipc.open_stream(record["results"]).schema
+        self.argument_schema = parse_schema(record["arguments"])
+        self.functions: list[Function] = []
+        for function in record.all("function"):
+            self.functions.append(Function(Record(function), sum(len(f.arguments) for f in self.functions)))
+
+    def is_on(self, key: str, default: bool) -> bool:
+        return self.settings.get(key, str(default)).strip().lower() == "true"
+
+    def batches(self) -> Iterator[Any]:
+        """The input that has not been read yet."""
+        while not self._has_ended_input:
+            kind, data = self._channel.receive()
+            if kind == Kind.BATCH:
+                yield pa.ipc.open_stream(pa.py_buffer(data)).read_next_batch()
+            else:
+                self._has_ended_input = True
+
+    def emit(self, columns: Sequence[Any], rows: int) -> None:
+        """The columns are matched with the result's by position."""
+        fields = list(self.result_schema)
+        if len(columns) != len(fields):
+            raise PySparkRuntimeError(
+                f"The function returned {len(columns)} columns, but its schema has {len(fields)}."
+            )
+        arrays = [_conform(array, field) for array, field in zip(columns, fields, strict=True)]
+        for array, field in zip(arrays, fields, strict=True):
+            if array.null_count and not field.nullable:
+                raise PySparkRuntimeError(f"The function returned a null for the non-nullable column `{field.name}`.")
+        if arrays:
+            self._send(pa.RecordBatch.from_arrays(arrays, schema=self.result_schema))
+        else:
+            self._send(pa.record_batch([pa.nulls(rows)], ["rows"]).select([]))
+
+    def _send(self, batch: Any) -> None:
+        if batch.num_rows > 1 and batch.nbytes > FRAME_BYTES:
+            self._send(batch.slice(0, batch.num_rows // 2))
+            self._send(batch.slice(batch.num_rows // 2))
+        elif batch.num_rows:
+            stream = pa.BufferOutputStream()
+            with pa.ipc.new_stream(stream, batch.schema) as writer:
+                writer.write_batch(batch)
+            self._channel.send(Kind.BATCH, stream.getvalue())

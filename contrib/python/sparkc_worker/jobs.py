@@ -1,0 +1,84 @@
+"""A worker's life: one job after another, each with its TaskContext."""
+
+from __future__ import annotations
+
+import importlib
+import os
+import sys
+import traceback
+from collections.abc import Callable
+
+from pyspark import TaskContext
+from pyspark.errors import PySparkRuntimeError
+
+from . import groups, rows, stock
+from .job import Job
+from .protocol import Channel, Kind, Record
+
+IDLE_S = 60  # longer than the executor keeps an idle worker
+
+# By PySpark's PythonEvalType.
+RUNNERS: dict[int, Callable[[Job], None]] = {
+    100: rows.run_pickled,
+    **dict.fromkeys((101, 200, 204, 250, 251), stock.run_scalar),
+    **dict.fromkeys((205, 207), stock.run_map),
+    **dict.fromkeys((202, 217, 252, 254), groups.run_aggregate),
+    **dict.fromkeys((201, 206, 209, 210, 215, 216), groups.run_grouped_map),
+}
+
+
+def _check_python_version(job: Job) -> None:
+    own = f"{sys.version_info.major}.{sys.version_info.minor}"
+    for function in job.functions:
+        if (theirs := function.record.text("python")) != own:
+            versions = {"worker_version": own, "driver_version": theirs}
+            raise PySparkRuntimeError(errorClass="PYTHON_VERSION_MISMATCH", messageParameters=versions)
+
+
+def _task_context(job: Job) -> TaskContext:
+    context = object.__new__(TaskContext)
+    context._stageId = stage = int(job.record["stage"])
+    context._partitionId = job.partition
+    context._attemptNumber = attempt = int(job.record["attempt"])
+    context._taskAttemptId = (stage << 32 | job.partition) << 4 | attempt & 15
+    context._cpus = context._cpuAmount = 1
+    context._resources = {}
+    context._localProperties = {}
+    return context
+
+
+def _use_artifacts(job: Job) -> None:
+    for root in map(os.fsdecode, job.record.all("artifacts")):
+        modules = os.path.join(root, "pyfiles")
+        if os.path.isdir(modules):
+            archives = [entry.path for entry in os.scandir(modules) if not entry.name.endswith(".py")]
+            sys.path[1:1] = [path for path in (modules, *archives) if path not in sys.path]
+            importlib.invalidate_caches()
+
+
+def _run(job: Job) -> None:
+    _check_python_version(job)
+    _use_artifacts(job)
+    TaskContext._setTaskContext(_task_context(job))
+    RUNNERS[job.functions[0].eval_type](job)
+    for _ in job.batches():  # what the function has left unread
+        pass
+    TaskContext._setTaskContext(None)
+
+
+def _traceback(error: BaseException) -> bytes:
+    """Without the frames of this package, which have no source to show."""
+    summary = traceback.TracebackException.from_exception(error)
+    summary.stack[:] = [frame for frame in summary.stack if not frame.filename.startswith("<sparkc_worker/")]
+    return "".join(summary.format()).replace("\0", "\\0").encode(errors="backslashreplace")
+
+
+def serve(channel: Channel) -> None:
+    while channel.has_frame_within(IDLE_S):
+        _, start = channel.receive()
+        try:
+            _run(Job(channel, Record(start)))
+        except BaseException as error:
+            channel.send(Kind.FAILED, _traceback(error))
+            return
+        channel.send(Kind.DONE)

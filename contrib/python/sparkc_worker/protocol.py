@@ -1,0 +1,70 @@
+"""Frames (roles/executor/python/worker.h) and records (roles/common/plan/record.h)."""
+
+from __future__ import annotations
+
+import enum
+import select
+import socket
+import struct
+from typing import Any
+
+HEADER = struct.Struct("<II")
+LENGTH = struct.Struct("<I")
+
+
+class Kind(enum.IntEnum):
+    START = 1
+    BATCH = 2
+    END = 3
+    DONE = 4
+    FAILED = 5
+    UNUSABLE = 6
+
+
+class Channel:
+    """It waits without a deadline: the daemon kills a worker whose executor has given it up or is gone."""
+
+    def __init__(self, connection: socket.socket) -> None:
+        self._socket = connection
+
+    def has_frame_within(self, seconds: float) -> bool:
+        poll = select.poll()
+        poll.register(self._socket, select.POLLIN)
+        return bool(poll.poll(seconds * 1000))
+
+    def _read(self, n: int) -> bytes:
+        data = self._socket.recv(n, socket.MSG_WAITALL) if n else b""
+        while len(data) < n:  # a signal has interrupted it
+            more = self._socket.recv(n - len(data), socket.MSG_WAITALL)
+            if not more:
+                raise EOFError("The executor has closed the connection.")
+            data += more
+        return data
+
+    def receive(self) -> tuple[int, bytes]:
+        kind, length = HEADER.unpack(self._read(HEADER.size))
+        return kind, self._read(length)
+
+    def send(self, kind: Kind, data: Any = b"") -> None:
+        self._socket.sendall(HEADER.pack(kind, len(data)))
+        if len(data):
+            self._socket.sendall(data)
+
+
+class Record:
+    def __init__(self, data: bytes) -> None:
+        parts, at = [], 0
+        while at < len(data):
+            start = at + LENGTH.size
+            at = start + LENGTH.unpack_from(data, at)[0]
+            parts.append(data[start:at])
+        self.fields = [(key.decode(), value) for key, value in zip(parts[::2], parts[1::2], strict=True)]
+
+    def all(self, key: str) -> list[bytes]:
+        return [value for name, value in self.fields if name == key]
+
+    def __getitem__(self, key: str) -> bytes:
+        return self.all(key)[0]
+
+    def text(self, key: str) -> str:
+        return self[key].decode()

@@ -1,0 +1,160 @@
+"""Functions of rows without Arrow's type coercion (useArrow=False).
+
+Spark pickles their results and converts them in the JVM, where a value of the wrong type becomes null. So does this.
+"""
+
+from __future__ import annotations
+
+import decimal
+import inspect
+from collections.abc import Callable, Sequence
+from typing import Any
+
+import pyarrow as pa
+from pyspark import worker
+from pyspark.errors import PySparkValueError
+from pyspark.sql import types
+from pyspark.sql.conversion import ArrowTableToRowsConversion
+from pyspark.util import fail_on_stopiteration
+
+from . import stock
+from .job import Function, Job
+
+Converter = Callable[[Any], Any]
+BITS = {"byte": 8, "short": 16, "integer": 32, "date": 32}
+STORED_AS_LONG = ("long", "timestamp", "timestamp_ntz")
+
+
+def _integer(bits: int) -> Converter:
+    half = 1 << bits - 1
+    return lambda v: (v + half) % (2 * half) - half if type(v) is int and -(1 << 63) <= v < 1 << 63 else None
+
+
+def _decimal(t: Any) -> Converter:
+    unit = decimal.Decimal(1).scaleb(-t.scale)
+    context = decimal.Context(prec=t.precision, rounding=decimal.ROUND_HALF_UP, traps=[])
+
+    def convert(v: Any) -> Any:
+        rounded = v.quantize(unit, context=context) if isinstance(v, decimal.Decimal) else None
+        return rounded if rounded is not None and rounded.is_finite() else None
+
+    return convert
+
+
+def _string(v: Any) -> Any:
+    """As Java would print the unpickled value."""
+    if v is None or isinstance(v, str):
+        return v
+    if isinstance(v, list):
+        return "[" + ", ".join("null" if item is None else _string(item) for item in v) + "]"
+    if isinstance(v, dict):
+        return "{" + ", ".join(f"{_string(k)}={'null' if x is None else _string(x)}" for k, x in v.items()) + "}"
+    return str(v).lower() if isinstance(v, bool) else str(v)
+
+
+def _struct(t: Any) -> Converter:
+    fields = [coercion(field.dataType) for field in t]
+
+    def convert(v: Any) -> Any:
+        if not isinstance(v, (tuple, list)):
+            return None
+        if len(v) != len(fields):
+            raise PySparkValueError(
+                f"[STRUCT_ARRAY_LENGTH_MISMATCH] A row has {len(v)} values, but its type {t.simpleString()} has "
+                f"{len(fields)} fields."
+            )
+        return tuple(field(item) for field, item in zip(fields, v, strict=True))
+
+    return convert
+
+
+def coercion(t: Any) -> Converter:
+    """From the result of t.toInternal to what pyarrow takes for t."""
+    name = t.typeName()
+    if isinstance(t, types.UserDefinedType):
+        return coercion(t.sqlType())
+    if name in BITS or isinstance(t, types.YearMonthIntervalType):
+        return _integer(BITS.get(name, 32))
+    if name in STORED_AS_LONG or name == "time" or isinstance(t, types.DayTimeIntervalType):
+        return _integer(64)
+    if isinstance(t, types.DecimalType):
+        return _decimal(t)
+    if isinstance(t, types.StructType):
+        return _struct(t)
+    if isinstance(t, types.ArrayType):
+        element = coercion(t.elementType)
+        return lambda v: [element(x) for x in v] if isinstance(v, Sequence) and not isinstance(v, str) else None
+    if isinstance(t, types.MapType):
+        key, value = coercion(t.keyType), coercion(t.valueType)
+        return lambda v: [(key(k), value(x)) for k, x in v.items()] if isinstance(v, dict) else None
+    if name == "binary":
+        return lambda v: v.encode() if isinstance(v, str) else v if isinstance(v, (bytes, bytearray)) else None
+    accepted = {"boolean": bool, "float": float, "double": float, "void": type(None)}.get(name, dict)
+    return _string if name == "string" else lambda v: v if isinstance(v, accepted) else None
+
+
+def to_python(job: Job, t: Any) -> Callable[[Any], list[Any]]:
+    """From an array of type t to the values that a function gets."""
+    create = ArrowTableToRowsConversion._create_converter
+    options = {
+        "none_on_identity": True,
+        "binary_as_bytes": job.is_on("spark.sql.execution.pyspark.binaryAsBytes", True),
+    }
+    is_plain = t.typeName() in ("boolean", "byte", "short", "integer", "long", "float", "double", "string")
+    known = inspect.signature(create).parameters
+    convert = None if is_plain else create(t, **{key: value for key, value in options.items() if key in known})
+
+    def values(array: Any) -> list[Any]:
+        if is_plain and not array.null_count:
+            return array.to_numpy(zero_copy_only=False).tolist()  # type: ignore[no-any-return]
+        return list(map(convert, array.to_pylist())) if convert else array.to_pylist()  # type: ignore[no-any-return]
+
+    return values
+
+
+def to_arrow(t: Any, arrow_type: Any) -> Callable[[list[Any]], Any]:
+    """From what a function has returned to an array of type t."""
+    coerce = coercion(t)
+    exact = {"long": int, "integer": int, "double": float, "boolean": bool, "string": str}.get(t.typeName())
+
+    def array(values: list[Any]) -> Any:
+        if set(map(type, values)) <= {exact, type(None)}:
+            try:
+                return pa.array(values, arrow_type)
+            except (OverflowError, pa.ArrowInvalid):
+                pass
+        internal = map(t.toInternal, values) if t.needConversion() else values
+        return pa.array(list(map(coerce, internal)), arrow_type)
+
+    return array
+
+
+def _caller(function: Function, call: Any) -> Callable[[Sequence[list[Any]], int], list[Any]]:
+    keywords = [keyword for _, keyword in function.arguments if keyword]
+    n = len(function.arguments) - len(keywords)
+
+    def by_keyword(*values: Any) -> Any:
+        return call(*values[:n], **dict(zip(keywords, values[n:], strict=True)))
+
+    def call_all(columns: Sequence[list[Any]], rows: int) -> list[Any]:
+        if not function.arguments:
+            return [call() for _ in range(rows)]
+        target = by_keyword if keywords else call
+        results = list(map(target, *(columns[position] for position, _ in function.arguments)))
+        if len(results) < rows:  # map() takes the function's StopIteration for its own end
+            raise StopIteration
+        return results
+
+    return fail_on_stopiteration(call_all)  # type: ignore[no-any-return]
+
+
+def run_pickled(job: Job) -> None:
+    stock.settings_of(job)
+    readers = [to_python(job, field.dataType) for field in job.argument_schema]
+    steps = []
+    for function, field in zip(job.functions, job.result_schema, strict=True):
+        call, returns = worker.pickleSer.loads(function.command)
+        steps.append((_caller(function, call), to_arrow(returns, field.type)))
+    for batch in job.batches():
+        columns = [read(array) for read, array in zip(readers, batch.columns, strict=True)]
+        job.emit([write(call_all(columns, batch.num_rows)) for call_all, write in steps], batch.num_rows)

@@ -1,0 +1,189 @@
+"""Runs functions through the installed PySpark's worker, so that conversions and errors are those of its version.
+
+What differs between versions is how read_udfs is told about the functions. Batches bypass its socket: the two methods
+that read and write Arrow streams take them from an Input and give them to an Output.
+"""
+
+from __future__ import annotations
+
+import inspect
+import io
+import struct
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from typing import Any
+
+import pyarrow as pa
+import pyspark
+from pyspark import worker
+from pyspark.sql.pandas.serializers import ArrowStreamSerializer
+
+from .job import Job
+
+VERSION = tuple(int(part) for part in pyspark.__version__.split(".")[:2])
+if VERSION < (4, 0):
+    raise ImportError(f"PySpark {pyspark.__version__} is too old, and 4.0 or later is required")
+
+# Spark's defaults, where the worker assumes others.
+DEFAULTS = {"spark.sql.execution.pandas.convertToArrowArraySafely": str(VERSION >= (4, 1)).lower()}
+# Before 4.2, the arguments of these types have no flag for a keyword.
+WITHOUT_KEYWORDS = {201, 205, 206, 207, 209, 210, 215, 216} | ({204} if VERSION < (4, 1) else set())
+
+Arguments = Sequence[tuple[int, str]]  # positions, each with its keyword or ""
+Group = Sequence[Iterable[Any]]  # the batches of each of its DataFrames
+
+
+class Input:
+    """Either `batches` or `groups`. A serializer that expects no groups gets a batch for each."""
+
+    def __init__(self, batches: Iterable[Any] = (), groups: Iterable[Group] = ()) -> None:
+        self._batches, self._groups = batches, iter(groups)
+        self._group: list[Iterable[Any]] | None = None
+
+    def read(self, n: int) -> bytes:
+        """The number of DataFrames in the next group, or 0."""
+        self._group = list(next(self._groups, ()))
+        return struct.pack("!i", len(self._group))
+
+    def stream(self) -> Iterator[Any]:
+        if self._group is not None:
+            return iter(self._group.pop(0))
+        return self._whole_groups()
+
+    def _whole_groups(self) -> Iterator[Any]:
+        yield from self._batches
+        for (batches,) in self._groups:
+            yield from batches
+
+
+class Output:
+    def __init__(self, emit: Callable[[Any], None]) -> None:
+        self.emit = emit
+
+    def write(self, marker: bytes) -> None:
+        """The start of a stream, for a reader that is not there."""
+
+    def flush(self) -> None:
+        pass
+
+
+def _patch_serializer() -> None:
+    load, dump = ArrowStreamSerializer.load_stream, ArrowStreamSerializer.dump_stream
+
+    def load_stream(self: Any, stream: Any) -> Any:
+        return stream.stream() if isinstance(stream, Input) else load(self, stream)
+
+    def dump_stream(self: Any, iterator: Iterable[Any], stream: Any) -> Any:
+        if not isinstance(stream, Output):
+            return dump(self, iterator, stream)
+        for batch in iterator:
+            stream.emit(batch)
+        return None
+
+    ArrowStreamSerializer.load_stream, ArrowStreamSerializer.dump_stream = load_stream, dump_stream
+
+
+_patch_serializer()
+
+
+def pack_int(n: int) -> bytes:
+    return struct.pack("!i", n)
+
+
+def pack_bytes(data: bytes) -> bytes:
+    return pack_int(len(data)) + data
+
+
+def pack_arguments(arguments: Arguments, has_keywords: bool = True) -> bytes:
+    parts = [pack_int(len(arguments))]
+    for position, keyword in arguments:
+        parts.append(pack_int(position))
+        if has_keywords:
+            parts.append(b"\1" + pack_bytes(keyword.encode()) if keyword else b"\0")
+    return b"".join(parts)
+
+
+def pack_settings(settings: Mapping[str, str]) -> bytes:
+    return pack_int(len(settings)) + b"".join(pack_bytes(text.encode()) for pair in settings.items() for text in pair)
+
+
+def settings_of(job: Job) -> dict[str, str]:
+    if profilers := [key for key, value in job.settings.items() if key.endswith(".profiler") and value]:
+        raise NotImplementedError(f"[UNSUPPORTED_FEATURE] sparkc has no Python profilers. Unset {profilers[0]}.")
+    return DEFAULTS | job.settings
+
+
+def _read_udfs(job: Job, arguments: Sequence[Arguments]) -> Any:
+    eval_type, settings = job.functions[0].eval_type, settings_of(job)
+    has_keywords = VERSION >= (4, 2) or eval_type not in WITHOUT_KEYWORDS
+    result_id = bytes(8) if VERSION >= (4, 2) else b""
+    udfs = [
+        pack_arguments(own, has_keywords) + pack_int(1) + pack_bytes(function.command) + result_id
+        for function, own in zip(job.functions, arguments, strict=True)
+    ]
+    packed = pack_int(len(udfs)) + b"".join(udfs)
+    if VERSION < (4, 2):
+        types = pack_bytes(job.record["arguments"]) if VERSION >= (4, 1) and eval_type == 101 else b""
+        return worker.read_udfs(
+            worker.pickleSer, io.BytesIO(pack_settings(settings) + types + b"\0" + packed), eval_type
+        )
+    evaluation = pack_settings({"input_type": job.record.text("arguments")})
+    confs = worker.RunnerConf(io.BytesIO(pack_settings(settings))), worker.EvalConf(io.BytesIO(evaluation))
+    if "infile" in inspect.signature(worker.read_udfs).parameters:
+        return worker.read_udfs(worker.pickleSer, io.BytesIO(packed), eval_type, *confs)
+    from pyspark.worker_message import UDFInfo
+
+    return worker.read_udfs(worker.pickleSer, [UDFInfo.from_stream(io.BytesIO(u)) for u in udfs], eval_type, *confs)
+
+
+def run(job: Job, arguments: Sequence[Arguments], source: Input, emit: Callable[[Any], None]) -> None:
+    function, _, deserializer, serializer = _read_udfs(job, arguments)
+    results = function(job.partition, deserializer.load_stream(source))
+    try:
+        serializer.dump_stream(results, Output(emit))
+    finally:
+        if hasattr(results, "close"):
+            results.close()
+
+
+def as_declared(job: Job, columns: Sequence[Any], names: Sequence[str]) -> Any:
+    """A batch as Spark would send it."""
+    batch = pa.RecordBatch.from_arrays(columns, names)
+    if not job.is_on("spark.sql.execution.arrow.useLargeVarTypes", False):
+        return batch
+    return batch.cast(pa.schema([_with_large_types(field) for field in batch.schema]))
+
+
+def _with_large_types(field: Any) -> Any:
+    t = field.type
+    if pa.types.is_struct(t):
+        t = pa.struct([_with_large_types(child) for child in t])
+    elif pa.types.is_map(t):
+        t = pa.map_(_with_large_types(t.key_field), _with_large_types(t.item_field))
+    elif pa.types.is_list(t):
+        t = pa.list_(_with_large_types(t.value_field))
+    return field.with_type({pa.string(): pa.large_string(), pa.binary(): pa.large_binary()}.get(t, t))
+
+
+def emit_columns(job: Job) -> Callable[[Any], None]:
+    return lambda batch: job.emit(batch.columns, batch.num_rows)
+
+
+def emit_fields(job: Job) -> Callable[[Any], None]:
+    """For results that come as one column of structs."""
+    return lambda batch: job.emit(batch.column(0).flatten(), batch.num_rows) if batch.num_rows else None
+
+
+def run_scalar(job: Job) -> None:
+    names = job.argument_schema.names
+    batches = (as_declared(job, batch.columns, names) if names else batch for batch in job.batches())
+    run(job, [function.arguments for function in job.functions], Input(batches), emit_columns(job))
+
+
+def as_structs(batch: Any) -> Any:
+    return pa.RecordBatch.from_arrays([batch.to_struct_array()], ["_0"])
+
+
+def run_map(job: Job) -> None:
+    names = job.functions[0].inputs[0].names
+    batches = (as_structs(as_declared(job, batch.columns, names) if names else batch) for batch in job.batches())
+    run(job, [[(0, "")]], Input(batches), emit_fields(job))

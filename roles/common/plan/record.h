@@ -1,0 +1,37 @@
+/* Records: what the engine tells Python workers. A record is a sequence of fields, each a key and a value with a
+ * little-endian u32 length before both. Keys may repeat, a value may be a record, and records concatenate. Numbers are
+ * decimal text. Failures stay in the buffer. */
+#ifndef SC_PLAN_RECORD_H
+#define SC_PLAN_RECORD_H
+
+#include "base/arena.h"
+#include "base/buf.h"
+#include "base/error.h"
+
+static inline void sc_record_put(struct sc_buf *b, const char *key, struct sc_str value) {
+    b->failed |= value.n > UINT32_MAX;
+    sc_put_u32(b, (uint32_t)strlen(key));
+    sc_put_bytes(b, key, strlen(key));
+    sc_put_u32(b, (uint32_t)value.n);
+    sc_put_bytes(b, value.p, value.n);
+}
+
+static inline void sc_record_put_number(struct sc_buf *b, const char *key, int64_t value) {
+    sc_record_put(b, key, sc_str_c(SC_F("%" PRId64, value)));
+}
+
+/* Adds the bytes of `value` as a field, and frees them. */
+static inline void sc_record_move(struct sc_buf *b, const char *key, struct sc_buf *value) {
+    sc_record_put(b, key, (struct sc_str){(const char *)value->p, value->n});
+    b->failed |= value->failed;
+    sc_buf_free(value);
+}
+
+/* Moves the finished record into `a`, and frees the buffer. */
+static inline struct sc_error *sc_record_end(struct sc_buf *b, struct sc_arena *a, struct sc_str *ret) {
+    *ret = b->failed ? (struct sc_str){0} : sc_arena_str(a, (struct sc_str){(const char *)b->p, b->n});
+    sc_buf_free(b);
+    return ret->p ? NULL : sc_error_no_memory();
+}
+
+#endif

@@ -1,0 +1,168 @@
+/* Python functions. A call becomes SC_F_PYTHON, which the optimizer's last rule gives an operator. An aggregate is such
+ * a call on the list of its group's rows. */
+#include "roles/driver/compiler/python.h"
+
+#include "functions.h"
+#include "roles/common/plan/record.h"
+#include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/relation/relation.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
+
+const struct sc_python_function *sc_an_find_python(const struct sc_frame *f, const struct sc_ast_expr *x) {
+    const struct sc_python_session *session = f->an->env->python;
+    if (x->more && x->more->python)
+        return x->more->python;
+    if (!session || f->around.lasting || (x->name.n != 1 && !sc_names_session(x->name.parts, x->name.n)))
+        return NULL;
+    for (uint32_t i = 0; i < session->n_functions; i++)
+        if (sc_str_ieq(session->functions[i]->name, x->name.parts[x->name.n - 1]))
+            return session->functions[i];
+    return NULL;
+}
+
+/* ---- calls ---- */
+
+static const struct sc_ast_expr *value_of(const struct sc_ast_expr *argument) {
+    return argument->kind == SC_A_NAMED_ARG ? argument->args[0] : argument;
+}
+
+static struct sc_error *check_keywords(struct sc_an *an, const struct sc_ast_expr *x, struct sc_str name) {
+    const struct sc_ast_expr *const *args = x->args;
+    for (uint32_t i = 1; i < x->n_args; i++) {
+        if (args[i - 1]->kind == SC_A_NAMED_ARG && args[i]->kind != SC_A_NAMED_ARG)
+            return SC_ERR(POSITIONAL_AFTER_NAMED, {"routineName", sc_an_quote(an, &name, 1)},
+                          {"parameterName", sc_an_quote(an, args[i - 1]->name.parts, 1)});
+        for (uint32_t k = 0; k < i && args[i]->kind == SC_A_NAMED_ARG; k++)
+            if (args[k]->kind == SC_A_NAMED_ARG && sc_str_eq(args[k]->name.parts[0], args[i]->name.parts[0]))
+                return SC_ERR(PARAMETER_TWICE, {"routineName", sc_an_quote(an, &name, 1)},
+                              {"parameterName", sc_an_quote(an, args[i]->name.parts, 1)});
+    }
+    return NULL;
+}
+
+/* The function's record, and for each argument its keyword or an empty one. */
+static struct sc_error *describe(struct sc_an *an, const struct sc_ast_expr *x, const struct sc_python_function *fn,
+                                 const struct sc_expr **ret) {
+    struct sc_buf record = {0};
+    struct sc_value value = {0};
+    sc_put_bytes(&record, fn->record.p, fn->record.n);
+    for (uint32_t i = 0; i < x->n_args; i++)
+        sc_record_put(&record, "keyword", x->args[i]->kind == SC_A_NAMED_ARG ? x->args[i]->name.parts[0] : SC_STR(""));
+    SC_TRY(sc_record_end(&record, an->a, &value.s));
+    SC_TRY_ALLOC(*ret = sc_expr_literal(an->a, sc_type_of(SC_T_BINARY), value));
+    return NULL;
+}
+
+static struct sc_error *resolve_arguments(struct sc_frame *f, const struct sc_ast_expr *x, const char *name,
+                                          const struct sc_expr **args, const struct sc_label **ret_label) {
+    struct sc_arena *a = f->an->a;
+    const struct sc_label *label = sc_label_of(a, "$(", name);
+    for (uint32_t i = 0; i < x->n_args; i++) {
+        struct sc_typed arg;
+        SC_TRY(sc_an_expr(f, value_of(x->args[i]), &arg));
+        args[i] = arg.e;
+        if (x->args[i]->kind == SC_A_NAMED_ARG)
+            arg.label = sc_label_of(a, "@ => @", sc_label_text(a, x->args[i]->name.parts[0]), arg.label);
+        label = sc_label_of(a, i ? "@, @" : "@@", label, arg.label);
+    }
+    SC_TRY_ALLOC(*ret_label = sc_label_of(a, "@)", label));
+    return NULL;
+}
+
+static const struct sc_ast_expr *builtin(struct sc_arena *a, const struct sc_str *name, struct sc_ast_expr call) {
+    struct sc_ast_expr *x = SC_NEW(a, struct sc_ast_expr);
+    call.kind = SC_A_CALL;
+    call.name = (struct sc_ast_name){.n = 1, .parts = name};
+    if (x)
+        *x = call;
+    return x;
+}
+
+/* collect_list(struct(arguments)), with the call's DISTINCT, FILTER and OVER. */
+static struct sc_error *collect_rows(struct sc_frame *f, const struct sc_ast_expr *x, const struct sc_expr **ret) {
+    static const struct sc_str names[] = {{"struct", 6}, {"collect_list", 12}};
+    struct sc_arena *a = f->an->a;
+    const struct sc_ast_expr **args = SC_NEW_N(a, const struct sc_ast_expr *, (size_t)x->n_args + 1);
+    struct sc_ast_more *more = SC_NEW(a, struct sc_ast_more);
+    struct sc_typed list;
+    if (!args || !more)
+        return sc_error_no_memory();
+    if (x->more)
+        *more = (struct sc_ast_more){.filter = x->more->filter, .over = x->more->over};
+    for (uint32_t i = 0; i < x->n_args; i++)
+        args[i + 1] = value_of(x->args[i]);
+    const struct sc_ast_expr row = {.depth = x->depth, .at = x->at, .args = args + 1, .n_args = x->n_args};
+    SC_TRY_ALLOC(args[0] = builtin(a, &names[0], row));
+    const struct sc_ast_expr *call =
+        builtin(a, &names[1],
+                (struct sc_ast_expr){
+                    .depth = x->depth, .at = x->at, .args = args, .n_args = 1, .distinct = x->distinct, .more = more});
+    SC_TRY_ALLOC(call);
+    SC_TRY(sc_an_expr(f, call, &list));
+    *ret = list.e;
+    return NULL;
+}
+
+static struct sc_error *check_syntax(struct sc_an *an, const struct sc_ast_expr *x, const struct sc_python_function *fn,
+                                     const struct sc_label *label) {
+    static const struct sc_ast_more none;
+    const struct sc_ast_more *more = x->more ? x->more : &none;
+    bool is_scalar = fn->kind == SC_PYTHON_SCALAR;
+    if (is_scalar && more->over)
+        return SC_ERR(NO_WINDOW_FUNCTION, {"sqlExpr", sc_an_sql(an, label)});
+    const char *syntax = is_scalar && x->distinct         ? "DISTINCT"
+                         : is_scalar && more->filter      ? "FILTER CLAUSE"
+                         : more->n_within                 ? "WITHIN GROUP"
+                         : more->nulls == SC_NULLS_IGNORE ? "IGNORE NULLS"
+                                                          : NULL;
+    return syntax ? SC_ERR(FUNCTION_SYNTAX, {"prettyName", sc_an_quote(an, &fn->name, 1)}, {"syntax", syntax}) : NULL;
+}
+
+struct sc_error *sc_an_python_call(struct sc_frame *f, const struct sc_ast_expr *x, const struct sc_python_function *fn,
+                                   struct sc_typed *ret) {
+    struct sc_an *an = f->an;
+    bool aggregates = fn->kind == SC_PYTHON_AGGREGATE;
+    const struct sc_expr **args = SC_NEW_N(an->a, const struct sc_expr *, (size_t)x->n_args + 2);
+    const struct sc_type *type = sc_type_copy(an->a, fn->returns);
+    struct sc_str name = sc_arena_str(an->a, fn->name);
+    if (!args || !type || !name.p)
+        return sc_error_no_memory();
+    SC_TRY(check_keywords(an, x, name));
+    SC_TRY(describe(an, x, fn, &args[0]));
+    SC_TRY(resolve_arguments(f, x, name.p, args + 1, &ret->label));
+    SC_TRY(check_syntax(an, x, fn, ret->label));
+    if (aggregates)
+        SC_TRY(collect_rows(f, x, &args[1]));
+    struct sc_expr *call = sc_expr_call(an->a, SC_F_PYTHON, type, args, aggregates ? 2 : x->n_args + 1);
+    SC_TRY_ALLOC(ret->e = call);
+    call->nullable = true;
+    call->name = name;
+    call->col = fn->family;
+    call->distinct = !fn->is_deterministic;
+    an->n_volatile += !fn->is_deterministic;
+    return NULL;
+}
+
+/* ---- functions of partitions ---- */
+
+struct sc_error *sc_an_python_map(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r,
+                                  struct sc_source *ret) {
+    const struct sc_python_function *fn = r->python.function;
+    const struct sc_type *row = sc_type_copy(an->a, fn->returns);
+    struct sc_attr *out = SC_NEW_N(an->a, struct sc_attr, fn->returns->n_fields);
+    struct sc_source in = {0};
+    if (!row || !out)
+        return sc_error_no_memory();
+    SC_TRY(sc_an_relation(an, around, r->python.input, &in));
+    SC_TRY(sc_an_exact(an, &in));
+    for (uint32_t i = 0; i < row->n_fields; i++) {
+        out[i] = sc_an_attr(an, row->fields[i].name, row->fields[i].type, row->fields[i].nullable);
+        out[i].declared = &row->fields[i];
+    }
+    struct sc_logical *map = sc_an_node(an, SC_L_PYTHON_MAP, &in.plan, 1, out, row->n_fields);
+    SC_TRY_ALLOC(map);
+    SC_TRY_ALLOC((map->python_map.name = sc_arena_str(an->a, fn->name)).p);
+    SC_TRY_ALLOC((map->python_map.record = sc_arena_str(an->a, fn->record)).p);
+    map->python_map.is_deterministic = fn->is_deterministic;
+    return sc_an_source_of(an, map, ret);
+}

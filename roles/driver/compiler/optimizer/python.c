@@ -1,0 +1,181 @@
+/* ExtractPythonFunctions: expressions cannot call Python, so each call becomes a column that an operator below
+ * computes. As in Spark, it is then computed for every row, also inside a CASE branch that the row does not take. */
+#include "roles/driver/compiler/python.h"
+
+#include "optimizer.h"
+
+/* The calls that one operator will compute over `input`. */
+struct extraction {
+    struct sc_opt *o;
+    const struct sc_logical *input;
+    struct sc_ids available; /* its columns */
+    struct sc_exprs calls;
+    SC_VEC(struct sc_attr) attrs;
+    struct sc_error *error; /* why `replace` returned NULL */
+};
+
+static bool is_python(const struct sc_expr *e) {
+    return e->kind == SC_X_CALL && e->fn == SC_F_PYTHON;
+}
+
+static bool stop_at_python(const struct sc_expr *e, void *ctx) {
+    *(const struct sc_expr **)ctx = is_python(e) ? e : NULL;
+    return !is_python(e);
+}
+
+/* An innermost call, or NULL. */
+static const struct sc_expr *find_python(const struct sc_expr *e) {
+    const struct sc_expr *found = NULL;
+    sc_expr_walk(e, stop_at_python, &found);
+    return found;
+}
+
+bool sc_opt_calls_python(const struct sc_expr *e) {
+    return find_python(e) != NULL;
+}
+
+/* Does it use a parameter that no lambda inside it binds? Those are numbered below `bound`. */
+static bool has_free_parameter(const struct sc_expr *e, uint32_t bound) {
+    if (e->kind == SC_X_LAMBDA && e->n_args > 1)
+        bound = SC_MIN(bound, e->args[1]->col);
+    bool has = e->kind == SC_X_VAR && e->col < bound;
+    for (uint32_t i = 0; i < e->n_args && !has; i++)
+        has = has_free_parameter(e->args[i], bound);
+    return has;
+}
+
+static struct sc_error *can_take(struct extraction *x, const struct sc_expr *call, bool *ret) {
+    struct sc_ids columns = {0};
+    *ret = false;
+    if (find_python(call) != call)
+        return NULL;
+    if (has_free_parameter(call, UINT32_MAX))
+        return SC_ERR(PYTHON_IN_LAMBDA, {"funcName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(call->name))});
+    SC_TRY(sc_opt_refs(x->o, call, &columns, NULL));
+    bool may_share = !x->calls.n || (call->col > SC_PYTHON_OF_LISTS && call->col == x->calls.v[0]->col);
+    *ret = may_share && sc_ids_within(&columns, &x->available);
+    return NULL;
+}
+
+static const struct sc_expr *replace(struct sc_arena *a, const struct sc_expr *e, void *ctx) {
+    struct extraction *x = ctx;
+    bool takes;
+    if (!is_python(e))
+        return e;
+    for (size_t i = 0; i < x->calls.n && sc_expr_is_deterministic(e); i++)
+        if (sc_expr_eq(x->calls.v[i], e))
+            return sc_opt_attr(a, &x->attrs.v[i]);
+    x->error = can_take(x, e, &takes);
+    if (x->error || !takes)
+        return x->error ? NULL : e;
+    const struct sc_attr attr = {.id = x->o->next_id++, .name = e->name, .type = e->type, .nullable = true};
+    return sc_vec_push(a, &x->calls, e) && sc_vec_push(a, &x->attrs, attr) ? sc_opt_attr(a, &attr) : NULL;
+}
+
+static struct sc_error *replace_in(struct sc_opt *o, const struct sc_expr *e, void *ctx, const struct sc_expr **ret) {
+    struct extraction *x = ctx;
+    *ret = sc_expr_map(o->a, e, replace, x);
+    return x->error || *ret ? x->error : sc_error_no_memory();
+}
+
+static struct sc_error *make_operator(const struct extraction *x, const struct sc_logical **ret) {
+    const struct sc_logical *in = x->input;
+    struct sc_logical *n = SC_NEW(x->o->a, struct sc_logical);
+    SC_TRY_ALLOC(*ret = n);
+    *n = (struct sc_logical){.op = SC_L_PYTHON_EVAL, .n_out = in->n_out + (uint32_t)x->calls.n, .n_children = 1};
+    SC_TRY_ALLOC(n->out = SC_NEW_N(x->o->a, struct sc_attr, n->n_out));
+    SC_TRY_ALLOC(n->children = SC_NEW(x->o->a, const struct sc_logical *));
+    for (uint32_t i = 0; i < n->n_out; i++)
+        n->out[i] = i < in->n_out ? in->out[i] : x->attrs.v[i - in->n_out];
+    n->children[0] = in;
+    n->python_eval.calls = x->calls.v;
+    n->python_eval.n = (uint32_t)x->calls.n;
+    return NULL;
+}
+
+/* Moves the calls that need only one child's columns below *n: innermost first, an operator for each family. */
+static struct sc_error *extract_over(struct sc_opt *o, uint32_t child, const struct sc_logical **n) {
+    for (;;) {
+        const struct sc_logical *children[] = {(*n)->children[0], (*n)->children[(*n)->n_children - 1]};
+        struct extraction x = {.o = o, .input = children[child]};
+        if (!sc_ids_add_out(o->a, &x.available, x.input))
+            return sc_error_no_memory();
+        SC_TRY(sc_opt_map_exprs(o, *n, replace_in, &x, n));
+        if (!x.calls.n)
+            return NULL;
+        SC_TRY(make_operator(&x, &children[child]));
+        SC_TRY_ALLOC(*n = sc_opt_with_children(o, *n, children));
+    }
+}
+
+static struct sc_error *note_python(struct sc_opt *o, const struct sc_expr *e, void *ctx, const struct sc_expr **ret) {
+    (void)o;
+    *(bool *)ctx |= find_python(e) != NULL;
+    *ret = e;
+    return NULL;
+}
+
+/* The conjuncts before the first that calls Python, and later ones that cannot fail; and the rest. */
+static struct sc_error *part_conjuncts(struct sc_opt *o, const struct sc_exprs *all, struct sc_exprs parts[2]) {
+    for (size_t i = 0; i < all->n; i++) {
+        bool is_late = find_python(all->v[i]) || (parts[1].n && !sc_expr_is_safe(all->v[i]));
+        SC_TRY_ALLOC(sc_vec_push(o->a, &parts[is_late], all->v[i]));
+    }
+    return NULL;
+}
+
+/* Functions get only the rows that the other conditions leave, which a scan can apply itself. */
+static struct sc_error *filter(struct sc_opt *o, const struct sc_logical *input, const struct sc_exprs *conjuncts,
+                               const struct sc_logical **ret) {
+    struct sc_exprs parts[2] = {{0}};
+    SC_TRY(part_conjuncts(o, conjuncts, parts));
+    if (parts[0].n)
+        SC_TRY_ALLOC(input = sc_opt_filter(o, input, parts[0].v, parts[0].n));
+    SC_TRY_ALLOC(*ret = sc_opt_filter(o, input, parts[1].v, parts[1].n));
+    return extract_over(o, 0, ret);
+}
+
+static struct sc_error *join(struct sc_opt *o, const struct sc_logical **n) {
+    static const char *const names[SC_JOIN_TYPE_COUNT] = {[SC_JOIN_LEFT] = "LEFT OUTER",
+                                                          [SC_JOIN_RIGHT] = "RIGHT OUTER",
+                                                          [SC_JOIN_FULL] = "FULL OUTER",
+                                                          [SC_JOIN_SEMI] = "LEFT SEMI",
+                                                          [SC_JOIN_ANTI] = "LEFT ANTI"};
+    struct sc_exprs all = {0}, parts[2] = {{0}};
+    SC_TRY(extract_over(o, 0, n));
+    SC_TRY(extract_over(o, 1, n));
+    const struct sc_logical *j = *n;
+    if (!find_python(j->join.condition))
+        return NULL;
+    if (j->join.type != SC_JOIN_INNER)
+        return SC_ERR(PYTHON_IN_JOIN, {"joinType", names[j->join.type] ? names[j->join.type] : "subquery's"});
+    if (!sc_opt_split(o->a, j->join.condition, &all))
+        return sc_error_no_memory();
+    for (size_t i = 0; i < all.n; i++)
+        SC_TRY_ALLOC(sc_vec_push(o->a, &parts[find_python(all.v[i]) != NULL], all.v[i]));
+    const struct sc_expr *rest = NULL;
+    if (parts[0].n)
+        SC_TRY_ALLOC(rest = sc_opt_join_bool(o->a, SC_F_AND, parts[0].v, parts[0].n));
+    SC_TRY_ALLOC(j = sc_opt_join(o, SC_JOIN_INNER, j->children[0], j->children[1], rest));
+    return filter(o, j, &parts[1], n);
+}
+
+static struct sc_error *extract(struct sc_opt *o, const struct sc_logical *n, void *ctx,
+                                const struct sc_logical **ret) {
+    bool calls_python = false;
+    (void)ctx;
+    SC_TRY(sc_opt_map_exprs(o, n, note_python, &calls_python, ret));
+    *ret = n;
+    if (!calls_python)
+        return NULL;
+    if (n->op == SC_L_FILTER)
+        SC_TRY(filter(o, n->children[0], &(struct sc_exprs){n->filter.preds, n->filter.n_preds, 0}, ret));
+    else
+        SC_TRY(n->op == SC_L_JOIN ? join(o, ret) : extract_over(o, 0, ret));
+    SC_TRY_ALLOC(*ret = sc_opt_shape(o, *ret, n));
+    return NULL;
+}
+
+struct sc_error *sc_opt_extract_python(struct sc_opt *o, const struct sc_logical *in, const struct sc_logical **ret) {
+    return sc_opt_map_plan(o, in, extract, NULL, ret);
+}

@@ -1,0 +1,108 @@
+/* Python operators. They stay in their child's stage; the job's record tells the worker all that it needs. */
+#include "roles/driver/compiler/python.h"
+
+#include "physical.h"
+#include "roles/common/column/json.h"
+#include "roles/common/plan/record.h"
+
+#define BATCH_BYTES_MAX ((int64_t)64 << 20) /* whatever the setting allows: several batches are in memory at once */
+
+/* Those that PySpark's worker reads. The worker has the defaults of the keys that sparkc does not know. */
+static void put_settings(struct sc_buf *record, const struct sc_compile_env *env) {
+    static const char *const prefixes[] = {"spark.sql.execution.", "spark.sql.legacy.execution.", "spark.sql.pyspark."};
+    struct sc_buf settings = {0};
+    sc_record_put(&settings, "spark.sql.session.timeZone", sc_str_c(env->time_zone ? env->time_zone : "UTC"));
+    for (const struct sc_conf *layer = env->conf; layer; layer = layer->below) {
+        for (uint32_t i = 0; i < layer->values.n; i++) {
+            const struct sc_map_entry *e = &layer->values.entries[i];
+            for (size_t k = 0; e->value && k < SC_COUNTOF(prefixes); k++)
+                if (sc_str_starts(e->key, sc_str_c(prefixes[k])))
+                    sc_record_put(&settings, e->key.p, sc_str_c(sc_conf_get(env->conf, e->key.p)));
+        }
+    }
+    sc_record_move(record, "settings", &settings);
+}
+
+/* Zero and negative values mean no limit. */
+static int64_t limit_of(const struct sc_conf *conf, struct sc_str key, int64_t most) {
+    const char *text = sc_conf_shown(conf, key);
+    int64_t n;
+    return text && sc_parse_bytes(sc_str_c(text), 1, &n) && n > 0 ? SC_MIN(n, most) : most;
+}
+
+/* Puts the operator on f, whose columns from job.n_passed on are the arguments. Frees `record`. */
+static struct sc_error *add_operator(struct sc_planner *p, const struct sc_logical *n, double rows,
+                                     struct sc_python_job job, struct sc_buf *record, struct sc_frag *f) {
+    const struct sc_conf *conf = p->env->conf;
+    const struct sc_schema *in = &f->root->out;
+    const struct sc_python_session *session = p->env->python;
+    struct sc_buf json = {0};
+    sc_schema_json(&json, &(struct sc_schema){in->n - job.n_passed, in->fields + job.n_passed});
+    sc_record_move(record, "arguments", &json);
+    put_settings(record, p->env);
+    if (session)
+        sc_put_bytes(record, session->record.p, session->record.n);
+    SC_TRY(sc_record_end(record, p->o.a, &job.record));
+    SC_TRY_ALLOC((job.session = sc_arena_str(p->o.a, session ? session->id : SC_STR(""))).p);
+    SC_TRY_ALLOC((job.interpreter = sc_arena_str(p->o.a, sc_str_c(sc_conf_get(conf, "spark.pyspark.python")))).p);
+    job.batch_rows = (uint32_t)limit_of(conf, SC_STR("spark.sql.execution.arrow.maxRecordsPerBatch"), INT32_MAX);
+    job.batch_bytes = (uint64_t)limit_of(conf, SC_STR("spark.sql.execution.arrow.maxBytesPerBatch"), BATCH_BYTES_MAX);
+    struct sc_frag x = *f;
+    SC_TRY(sc_physical_node(p, SC_OP_PYTHON, n->out, n->n_out, &f->root, 1, rows, &x));
+    x.root->python = job;
+    for (uint32_t i = 0; i < job.n_passed; i++)
+        x.root->out.fields[i].nullable = in->fields[i].nullable;
+    *f = x;
+    return NULL;
+}
+
+static struct sc_error *map(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *f) {
+    const struct sc_logical *child = n->children[0];
+    const struct sc_python_job job = {.name = n->python_map.name, .is_deterministic = n->python_map.is_deterministic};
+    struct sc_buf record = {0};
+    SC_TRY(sc_physical_arrange(p, child->out, child->n_out, f));
+    sc_record_put(&record, "function", n->python_map.record);
+    f->n_keys = 0;
+    return add_operator(p, n, rows, job, &record, f);
+}
+
+/* Makes f the child's columns, and then the arguments of one call after another. */
+static struct sc_error *append_arguments(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f) {
+    struct sc_exprs args = {0};
+    SC_VEC(struct sc_attr) attrs = {0};
+    const struct sc_logical *child = n->children[0], *wider;
+    for (uint32_t i = 0; i < n->python_eval.n; i++) {
+        const struct sc_expr *call = n->python_eval.calls[i];
+        for (uint32_t k = 1; k < call->n_args; k++) {
+            const struct sc_expr *e = call->args[k];
+            const char *name = sc_arena_printf(p->o.a, "_%zu", args.n);
+            const struct sc_attr attr = {p->o.next_id++, sc_str_c(name), e->type, e->nullable};
+            if (!name || !sc_vec_push(p->o.a, &args, e) || !sc_vec_push(p->o.a, &attrs, attr))
+                return sc_error_no_memory();
+        }
+    }
+    if (!args.n)
+        return sc_physical_arrange(p, child->out, child->n_out, f);
+    SC_TRY(sc_opt_extend(&p->o, child, args.v, attrs.v, args.n, &wider));
+    return sc_physical_project(p, wider->exprs.exprs, wider->out, wider->n_out, f);
+}
+
+static struct sc_error *evaluate(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *f) {
+    struct sc_python_job job = {.n_passed = n->children[0]->n_out, .row_by_row = true, .is_deterministic = true};
+    struct sc_buf names = {0}, record = {0};
+    job.skips_repeats = n->python_eval.calls[0]->col == SC_PYTHON_OF_LISTS;
+    SC_TRY(append_arguments(p, n, f));
+    for (uint32_t i = 0; i < n->python_eval.n; i++)
+        sc_put_fmt(&names, "%s" SC_STR_FMT, i ? ", " : "", SC_STR_ARG(n->python_eval.calls[i]->name));
+    SC_TRY(sc_record_end(&names, p->o.a, &job.name));
+    for (uint32_t i = 0; i < n->python_eval.n; i++) {
+        const struct sc_expr *call = n->python_eval.calls[i];
+        sc_record_put(&record, "function", call->args[0]->value->s);
+        job.is_deterministic &= !call->distinct;
+    }
+    return add_operator(p, n, rows, job, &record, f);
+}
+
+struct sc_error *sc_physical_python(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *f) {
+    return n->op == SC_L_PYTHON_MAP ? map(p, n, rows, f) : evaluate(p, n, rows, f);
+}

@@ -1,0 +1,32 @@
+/* Python functions, as a front end hands them to the compiler. The engine never looks into their records
+ * (roles/common/plan/record.h); contrib/python/sparkc_worker reads them. The analyzer copies what it keeps. */
+#ifndef SC_COMPILER_PYTHON_H
+#define SC_COMPILER_PYTHON_H
+
+#include "roles/common/column/type.h"
+
+enum sc_python_kind {
+    SC_PYTHON_SCALAR,
+    SC_PYTHON_AGGREGATE, /* called with the list of a group's or a window frame's rows */
+    SC_PYTHON_MAP,       /* makes any number of rows of a partition's */
+};
+
+enum { SC_PYTHON_ALONE, SC_PYTHON_OF_LISTS }; /* families: of functions over iterators; of aggregates */
+
+struct sc_python_function {
+    struct sc_str name;
+    struct sc_str record;
+    const struct sc_type *returns; /* MAP: the struct of a row */
+    enum sc_python_kind kind;
+    uint32_t family; /* calls of one family share a pass through a worker, except for the two above */
+    bool is_deterministic;
+};
+
+struct sc_python_session {
+    struct sc_str id;     /* a worker serves only one */
+    struct sc_str record; /* what every job needs, such as the session's files */
+    uint32_t n_functions;
+    const struct sc_python_function *const *functions; /* registered for SQL */
+};
+
+#endif

@@ -1,0 +1,82 @@
+/* A session's Python state: the functions that it has registered for SQL, and what its jobs are told about it. */
+#include "roles/common/plan/record.h"
+#include "service.h"
+
+#define FUNCTIONS_MAX 10000u
+
+/* A function in memory of its own. */
+struct registered {
+    struct sc_python_function function; /* first */
+    struct sc_arena mem;
+};
+
+static void registered_free(const struct sc_python_function *function) {
+    struct sc_arena mem = ((const struct registered *)function)->mem;
+    sc_arena_free(&mem);
+}
+
+/* NULL: out of memory. */
+static const struct sc_python_function *copy_function(const struct sc_python_function *from) {
+    struct sc_arena mem = {0};
+    struct registered *to = SC_NEW(&mem, struct registered);
+    if (!to)
+        return NULL;
+    to->function = *from;
+    to->function.name = sc_arena_str(&mem, from->name);
+    to->function.record = sc_arena_str(&mem, from->record);
+    to->function.returns = sc_type_copy(&mem, from->returns);
+    to->mem = mem;
+    if (to->function.name.p && to->function.record.p && to->function.returns)
+        return &to->function;
+    sc_arena_free(&mem);
+    return NULL;
+}
+
+static struct sc_error *add_function(struct sc_connect_session *s, const struct sc_python_function *function) {
+    size_t i = 0;
+    while (i < s->functions.n && !sc_str_ieq(s->functions.v[i]->name, function->name))
+        i++;
+    if (i == FUNCTIONS_MAX)
+        return SC_ERR(CONNECT_LIMIT, {"limit", SC_F("%u registered functions of a session", FUNCTIONS_MAX)},
+                      {"remedy", "reuse their names"});
+    if (!sc_vec_reserve1(&s->python_mem, &s->functions))
+        return sc_error_no_memory();
+    s->python.functions = s->functions.v;
+    SC_TRY_ALLOC(function = copy_function(function));
+    if (i < s->functions.n)
+        registered_free(s->functions.v[i]);
+    else
+        s->python.n_functions = (uint32_t)++s->functions.n;
+    s->functions.v[i] = function;
+    return NULL;
+}
+
+struct sc_error *sc_python_register(struct sc_request *r, const Connect__CommonInlineUserDefinedFunction *m) {
+    struct sc_python_function *function;
+    SC_TRY(sc_plan_python_function(&r->planner, m, &function));
+    if (function->kind == SC_PYTHON_MAP)
+        return sc_request_invalid("a function of groups or partitions cannot be registered");
+    return add_function(r->session, function);
+}
+
+struct sc_error *sc_python_state_init(struct sc_connect_session *s) {
+    struct sc_buf record = {0};
+    const char *directory = sc_artifacts_directory(&s->python_mem, s);
+    SC_TRY_ALLOC(directory);
+    sc_record_put(&record, "artifacts", sc_str_c(directory));
+    s->python.id = sc_str_c(s->server_side_id.text);
+    sc_session_set_python(s->sql, &s->python);
+    return sc_record_end(&record, &s->python_mem, &s->python.record);
+}
+
+struct sc_error *sc_python_state_clone(const struct sc_connect_session *from, struct sc_connect_session *to) {
+    for (size_t i = 0; i < from->functions.n; i++)
+        SC_TRY(add_function(to, from->functions.v[i]));
+    return NULL;
+}
+
+void sc_python_state_free(struct sc_connect_session *s) {
+    for (size_t i = 0; i < s->functions.n; i++)
+        registered_free(s->functions.v[i]);
+    sc_arena_free(&s->python_mem);
+}

@@ -1,0 +1,319 @@
+#include "pool.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <pthread.h>
+#include <signal.h>
+#include <spawn.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/arena.h"
+#include "python_worker_files.h"
+
+#define DAEMONS_MAX 16u
+#define IDLE_MAX 64u
+#define IDLE_S 50 /* a worker exits by itself after a minute (sparkc_worker/jobs.py) */
+#define IDLE_BUFFER_BYTES ((size_t)4 << 20)
+#define SOCKET_BUFFER_BYTES (4 << 20) /* or what the kernel grants: a batch in it keeps the other side busy */
+#define EXIT_WAIT_MS 2000
+#define CONTROL_FD 3
+#define SOURCES_FD 4
+/* The sources are paths and texts with a NUL after each. */
+#define BOOTSTRAP                                                                   \
+    "s=open(4,'rb').read().decode().split('\\0');s=dict(zip(s[::2],s[1::2]));m={};" \
+    "exec(s['sparkc_worker/bootstrap.py'],m);m['main'](s)"
+
+struct daemon {
+    char *interpreter; /* NULL: the entry is free */
+    pid_t pid;
+    int control;
+};
+
+struct lease {
+    struct sc_python_worker worker; /* first */
+    struct lease *next;
+    char *key; /* session and interpreter */
+    time_t idle_since_s;
+};
+
+struct sc_python_pool {
+    char *host;
+    pthread_mutex_t lock; /* of all below */
+    struct daemon daemons[DAEMONS_MAX];
+    struct lease *idle; /* the most recently used first */
+};
+
+static time_t now_s(void) {
+    struct timespec t;
+    clock_gettime(CLOCK_MONOTONIC, &t);
+    return t.tv_sec;
+}
+
+static bool is_readable(int fd, int wait_ms) {
+    return poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, wait_ms) > 0;
+}
+
+/* ---- daemons; functions that return int return an errno value, or 0 ---- */
+
+static int write_sources(int fd) {
+    for (size_t i = 0; i < SC_COUNTOF(python_files); i++)
+        if (dprintf(fd, "%s%c%s%c", python_files[i].path, 0, python_files[i].text, 0) < 0)
+            return errno;
+    return lseek(fd, 0, SEEK_SET) ? errno : 0;
+}
+
+/* Ours, without what makes PySpark a driver or gives access to one. NULL: out of memory. */
+static char **make_environment(struct sc_arena *a) {
+    static const char *const dropped[] = {"SPARKC_LAUNCH_DIR=", "SPARK_CONNECT_", "SPARK_REMOTE=", "NOTIFY_SOCKET="};
+    size_t n = 0;
+    while (environ[n])
+        n++;
+    char **all = SC_NEW_N(a, char *, n + 2);
+    char **to = all;
+    for (size_t i = 0; all && i < n; i++) {
+        bool stays = true;
+        for (size_t k = 0; k < SC_COUNTOF(dropped); k++)
+            stays &= !sc_str_starts(sc_str_c(environ[i]), sc_str_c(dropped[k]));
+        if (stays)
+            *to++ = environ[i];
+    }
+    if (all && !getenv("PYTHONHASHSEED")) /* workers must agree on the partition of a key */
+        *to = (char *)(uintptr_t) "PYTHONHASHSEED=0";
+    return all;
+}
+
+/* In a process group of its own, since Ctrl-C is for the driver. What it prints goes to our standard error. */
+static int describe_child(posix_spawn_file_actions_t *files, posix_spawnattr_t *how, int control, int sources) {
+    sigset_t none, all;
+    sigemptyset(&none);
+    sigfillset(&all);
+    int e = posix_spawnattr_setflags(how, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETPGROUP);
+    e = e ? e : posix_spawnattr_setsigmask(how, &none);
+    e = e ? e : posix_spawnattr_setsigdefault(how, &all);
+    e = e ? e : posix_spawn_file_actions_adddup2(files, control, CONTROL_FD);
+    e = e ? e : posix_spawn_file_actions_adddup2(files, sources, SOURCES_FD);
+    e = e ? e : posix_spawn_file_actions_addopen(files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+    e = e ? e : posix_spawn_file_actions_adddup2(files, STDERR_FILENO, STDOUT_FILENO);
+    return e ? e : posix_spawn_file_actions_addclosefrom_np(files, SOURCES_FD + 1);
+}
+
+static int spawn(struct daemon *d, int control, int sources) {
+    const char *const argv[] = {d->interpreter, "-u", "-c", BOOTSTRAP, NULL};
+    struct sc_arena a = {0};
+    posix_spawn_file_actions_t files;
+    posix_spawnattr_t how;
+    posix_spawn_file_actions_init(&files); /* neither can fail in glibc */
+    posix_spawnattr_init(&how);
+    char **environment = make_environment(&a);
+    int e = environment ? describe_child(&files, &how, control, sources) : ENOMEM;
+    if (!e)
+        e = posix_spawnp(&d->pid, argv[0], &files, &how, (char *const *)(uintptr_t)argv, environment);
+    posix_spawnattr_destroy(&how);
+    posix_spawn_file_actions_destroy(&files);
+    sc_arena_free(&a);
+    return e;
+}
+
+static int start_daemon(struct daemon *d, const char *interpreter) {
+    int pair[2];
+    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair))
+        return errno;
+    int sources = memfd_create("sparkc_worker", MFD_CLOEXEC); /* opened last, so it is not CONTROL_FD */
+    int e = sources < 0 ? errno : write_sources(sources);
+    *d = (struct daemon){.interpreter = strdup(interpreter), .control = pair[0]};
+    if (!e)
+        e = d->interpreter ? spawn(d, pair[1], sources) : ENOMEM;
+    if (sources >= 0)
+        close(sources);
+    close(pair[1]);
+    if (e) {
+        close(pair[0]);
+        free(d->interpreter);
+        d->interpreter = NULL;
+    }
+    return e;
+}
+
+/* It gets the time to kill its workers; it never writes, so the socket becomes readable only by its end. */
+static void stop_daemon(struct daemon *d) {
+    if (!d->interpreter)
+        return;
+    shutdown(d->control, SHUT_WR);
+    (void)is_readable(d->control, EXIT_WAIT_MS);
+    close(d->control);
+    kill(d->pid, SIGKILL);
+    while (waitpid(d->pid, NULL, 0) < 0 && errno == EINTR)
+        continue;
+    free(d->interpreter);
+    d->interpreter = NULL;
+}
+
+static int find_daemon(struct sc_python_pool *pool, const char *interpreter, struct daemon **ret) {
+    *ret = NULL;
+    for (struct daemon *d = pool->daemons; d < pool->daemons + DAEMONS_MAX; d++) {
+        if (d->interpreter && is_readable(d->control, 0))
+            stop_daemon(d);
+        if (!d->interpreter || !strcmp(d->interpreter, interpreter))
+            *ret = d;
+        if (d->interpreter && *ret == d)
+            return 0;
+    }
+    return *ret ? start_daemon(*ret, interpreter) : EUSERS;
+}
+
+static int send_descriptors(int control, const int fds[2]) {
+    union {
+        struct cmsghdr header;
+        char bytes[CMSG_SPACE(2 * sizeof(int))];
+    } rights = {.bytes = {0}};
+    char byte = 0;
+    const struct msghdr m = {
+        .msg_iov = &(struct iovec){&byte, 1}, .msg_iovlen = 1, .msg_control = &rights, .msg_controllen = sizeof rights};
+    rights.header.cmsg_len = CMSG_LEN(2 * sizeof(int));
+    rights.header.cmsg_level = SOL_SOCKET;
+    rights.header.cmsg_type = SCM_RIGHTS;
+    memcpy(CMSG_DATA(&rights.header), fds, 2 * sizeof(int));
+    return sendmsg(control, &m, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? errno : 0;
+}
+
+static int fork_worker(struct sc_python_pool *pool, const char *interpreter, struct sc_python_worker *w) {
+    const int buffer_bytes = SOCKET_BUFFER_BYTES;
+    struct daemon *d;
+    int data[2], lifeline[2];
+    int e = find_daemon(pool, interpreter, &d);
+    if (e || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, data))
+        return e ? e : errno;
+    for (size_t i = 0; i < SC_COUNTOF(data); i++)
+        (void)setsockopt(data[i], SOL_SOCKET, SO_SNDBUF, &buffer_bytes, sizeof buffer_bytes);
+    w->socket = data[0];
+    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, lifeline)) {
+        e = errno;
+    } else {
+        w->lifeline = lifeline[0];
+        e = send_descriptors(d->control, (const int[]){data[1], lifeline[1]});
+        close(lifeline[1]);
+    }
+    close(data[1]);
+    return e;
+}
+
+/* ---- workers ---- */
+
+static void lease_free(struct lease *l) {
+    sc_python_worker_close(&l->worker);
+    free(l->key);
+    free(l);
+}
+
+static void prune_idle(struct sc_python_pool *pool) {
+    uint32_t kept = 0;
+    for (struct lease **at = &pool->idle, *l; (l = *at);) {
+        if (kept < IDLE_MAX && now_s() - l->idle_since_s < IDLE_S) {
+            kept++;
+            at = &l->next;
+        } else {
+            *at = l->next;
+            lease_free(l);
+        }
+    }
+}
+
+static struct lease *take_idle(struct sc_python_pool *pool, const char *key) {
+    prune_idle(pool);
+    for (struct lease **at = &pool->idle, *l; (l = *at);) {
+        if (strcmp(l->key, key) != 0) {
+            at = &l->next;
+            continue;
+        }
+        *at = l->next;
+        if (!is_readable(l->worker.socket, 0)) /* else it has ended */
+            return l;
+        lease_free(l);
+    }
+    return NULL;
+}
+
+const char *sc_python_interpreter(struct sc_str interpreter) {
+    const char *variable = getenv("PYSPARK_PYTHON");
+    return interpreter.n ? interpreter.p : variable && *variable ? variable : "python3";
+}
+
+struct sc_error *sc_python_acquire(struct sc_python_pool *pool, const char *interpreter, struct sc_str session,
+                                   struct sc_python_worker **ret) {
+    struct lease *l = calloc(1, sizeof *l);
+    SC_TRY_ALLOC(l);
+    l->worker = (struct sc_python_worker){.socket = -1, .lifeline = -1};
+    if (asprintf(&l->key, SC_STR_FMT "\n%s", SC_STR_ARG(session), interpreter) < 0) {
+        free(l);
+        return sc_error_no_memory();
+    }
+    pthread_mutex_lock(&pool->lock);
+    struct lease *idle = take_idle(pool, l->key);
+    int e = idle ? 0 : fork_worker(pool, interpreter, &l->worker);
+    pthread_mutex_unlock(&pool->lock);
+    if (idle || e)
+        lease_free(l);
+    if (e) {
+        const char *reason = e == EUSERS ? SC_F("%u other interpreters are in use", DAEMONS_MAX) : strerror(e);
+        return SC_ERR(PYTHON_START, {"interpreter", interpreter}, {"host", pool->host}, {"reason", reason});
+    }
+    *ret = idle ? &idle->worker : &l->worker;
+    return NULL;
+}
+
+void sc_python_release(struct sc_python_pool *pool, struct sc_python_worker *w, bool is_done) {
+    struct lease *l = (struct lease *)w;
+    if (!l)
+        return;
+    if (!is_done || sc_python_unsent(w)) {
+        lease_free(l);
+        return;
+    }
+    if (w->in.cap + w->out.cap > IDLE_BUFFER_BYTES) {
+        sc_buf_free(&w->in);
+        sc_buf_free(&w->out);
+        w->sent = 0;
+    }
+    l->idle_since_s = now_s();
+    pthread_mutex_lock(&pool->lock);
+    l->next = pool->idle;
+    pool->idle = l;
+    prune_idle(pool);
+    pthread_mutex_unlock(&pool->lock);
+}
+
+/* ---- the pool ---- */
+
+struct sc_error *sc_python_pool_new(const char *host, struct sc_python_pool **ret) {
+    struct sc_python_pool *pool = calloc(1, sizeof *pool);
+    if (!pool || !(pool->host = strdup(host && *host ? host : "localhost"))) {
+        free(pool);
+        return sc_error_no_memory();
+    }
+    pthread_mutex_init(&pool->lock, NULL);
+    *ret = pool;
+    return NULL;
+}
+
+const char *sc_python_host(const struct sc_python_pool *pool) {
+    return pool->host;
+}
+
+void sc_python_pool_free(struct sc_python_pool *pool) {
+    if (!pool)
+        return;
+    for (struct lease *l; (l = pool->idle);) {
+        pool->idle = l->next;
+        lease_free(l);
+    }
+    for (size_t i = 0; i < DAEMONS_MAX; i++)
+        stop_daemon(&pool->daemons[i]);
+    pthread_mutex_destroy(&pool->lock);
+    free(pool->host);
+    free(pool);
+}

@@ -1,0 +1,26 @@
+/* The Python processes of an executor. Any thread.
+ *
+ * Each interpreter has a daemon, a child of this process that has imported PySpark and runs no code of users. It forks
+ * the workers, and kills them and exits when this process ends, however that happens. A worker serves one session. */
+#ifndef SC_EXECUTOR_PYTHON_POOL_H
+#define SC_EXECUTOR_PYTHON_POOL_H
+
+#include "worker.h"
+
+struct sc_python_pool;
+
+/* Starts no process. */
+struct sc_error *sc_python_pool_new(const char *host, struct sc_python_pool **ret);
+/* After all workers are released. NULL is fine. */
+void sc_python_pool_free(struct sc_python_pool *pool);
+const char *sc_python_host(const struct sc_python_pool *pool); /* for errors */
+
+/* What runs when a job names `interpreter`, which is NUL-terminated or empty: else PYSPARK_PYTHON, or python3. */
+const char *sc_python_interpreter(struct sc_str interpreter);
+/* Does not wait: the worker may still be starting, and an interpreter that is unfit shows in its first frame. */
+struct sc_error *sc_python_acquire(struct sc_python_pool *pool, const char *interpreter, struct sc_str session,
+                                   struct sc_python_worker **ret);
+/* `is_done`: its last frame was SC_PYTHON_DONE. Otherwise it is killed. NULL is fine. */
+void sc_python_release(struct sc_python_pool *pool, struct sc_python_worker *w, bool is_done);
+
+#endif
