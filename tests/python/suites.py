@@ -40,8 +40,8 @@ QUICK = [
     "parity:subquery",
 ]
 LATER = re.compile(
-    r"UNSUPPORTED_FEATURE[^\n]*(?i:user.defined|udf|udtf|python|stream|watermark|\bML\b|merge|\bORC\b|JDBC|\bRDD|"
-    r"map_partitions|group_map|pandas|resource.profile|data.source)"
+    r"UNSUPPORTED_FEATURE[^\n]*(?i:user.defined.table|stream|watermark|with_state|\bML\b|merge|\bORC\b|JDBC|\bRDD|"
+    r"resource.profile|barrier|data.source|Scala or Java)"
 )
 
 
@@ -70,8 +70,9 @@ def modules():
 def run_once(args, kind, module, scratch):
     """Returns the output of the module's process, and whether it and its server came to their regular end."""
     command = [str(HERE / "suite_runner.py"), kind, module, str(scratch / "results"), str(scratch / "selection")]
-    workers = {"PYTHONPATH": str(UNPACKED)}  # functions refer to the modules of their tests
-    env = environment(scratch) | workers | {"SPARK_HOME": str(scratch), "SPARK_TESTING": "1"}
+    # Functions import the modules of their tests.
+    workers = {"PYTHONPATH": str(UNPACKED), "SPARK_HOME": str(scratch)}
+    env = environment(scratch) | workers | {"SPARK_TESTING": "1"}
     with contextlib.ExitStack() as stack, tempfile.TemporaryFile("w+") as log:
         server = None
         if args.submit:
@@ -179,6 +180,8 @@ def main():
             ran.add(test)
             if outcome == "failed":
                 failed.add(test)
+            if outcome == "later" and args.verbose:
+                print(f"LATER {test}: {LATER.search(result['detail'])[0]}", flush=True)
             if outcome == "failed" and (args.verbose or test not in expected):
                 print(f"FAILED {test}" + ("\n" + shorten(result["detail"]) if args.verbose else ""), flush=True)
     print_table(counts)

@@ -49,7 +49,7 @@ def _describe(status: int) -> bytes:
     if code >= 0:
         return f"exited with status {code}".encode()
     name = next((s.name for s in signal.Signals if s == -code), f"signal {-code}")
-    return f"was killed by {name}".encode()
+    return f"was killed by {name} ({signal.strsignal(-code)})".encode()
 
 
 class _Daemon:

@@ -41,9 +41,20 @@ def _is_same_layout(have: Any, want: Any) -> bool:
 
 
 def _family(arrow_type: Any) -> str:
-    """Types of one family are the same type of Spark."""
     name = str(arrow_type).removeprefix("large_").removeprefix("fixed_size_")
     return name.partition("<")[0].partition("[")[0].partition("(")[0].removesuffix("_view")
+
+
+def _is_same_in_spark(have: Any, want: Any) -> bool:
+    """Do they differ at most in the width of offsets, in units and in precision? pyarrow casts structs by name."""
+    if pa.types.is_null(have):
+        return True
+    if _family(have) != _family(want) or have.num_fields != want.num_fields:
+        return False
+    pairs = [(have.field(i), want.field(i)) for i in range(have.num_fields)]
+    if pa.types.is_struct(have) and any(ours.name != theirs.name for ours, theirs in pairs):
+        return False
+    return all(_is_same_in_spark(ours.type, theirs.type) for ours, theirs in pairs)
 
 
 def _conform(array: Any, field: Any) -> Any:
@@ -55,7 +66,7 @@ def _conform(array: Any, field: Any) -> Any:
         array = array.dictionary_decode()
     if _is_same_layout(array.type, field.type):
         return array.view(field.type)
-    if pa.types.is_null(array.type) or _family(array.type) == _family(field.type):
+    if _is_same_in_spark(array.type, field.type):
         return array.cast(field.type)
     raise PySparkRuntimeError(
         f"[ARROW_TYPE_MISMATCH] The function returned {array.type} for the column `{field.name}`, whose declared "

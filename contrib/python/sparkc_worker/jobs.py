@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import faulthandler
 import importlib
 import os
 import sys
 import traceback
 from collections.abc import Callable
 
+import pyspark
 from pyspark import TaskContext
 from pyspark.errors import PySparkRuntimeError
 
@@ -15,6 +17,7 @@ from . import groups, rows, stock
 from .job import Job
 from .protocol import Channel, Kind, Record
 
+PYSPARK_DIRECTORY = os.path.dirname(pyspark.__file__) + os.sep
 IDLE_S = 60  # longer than the executor keeps an idle worker
 
 # By PySpark's PythonEvalType.
@@ -66,19 +69,32 @@ def _run(job: Job) -> None:
     TaskContext._setTaskContext(None)
 
 
-def _traceback(error: BaseException) -> bytes:
-    """Without the frames of this package, which have no source to show."""
-    summary = traceback.TracebackException.from_exception(error)
-    summary.stack[:] = [frame for frame in summary.stack if not frame.filename.startswith("<sparkc_worker/")]
-    return "".join(summary.format()).replace("\0", "\\0").encode(errors="backslashreplace")
+def _traceback(error: BaseException, job: Job | None) -> bytes:
+    """Without the frames of this package, which have no source to show, and by default without PySpark's."""
+
+    def is_on(key: str, default: bool) -> bool:
+        return job.is_on(key, default) if job else default
+
+    has_locals = is_on("spark.sql.execution.pyspark.udf.tracebackWithLocals.enabled", False)
+    is_simplified = is_on("spark.sql.execution.pyspark.udf.simplifiedTraceback.enabled", True)
+    is_hidden = is_on("spark.sql.execution.pyspark.udf.hideTraceback.enabled", False)
+    summary = traceback.TracebackException.from_exception(error, capture_locals=has_locals)
+    frames = [frame for frame in summary.stack if not frame.filename.startswith("<sparkc_worker/")]
+    own = [frame for frame in frames if not frame.filename.startswith(PYSPARK_DIRECTORY)]
+    summary.stack[:] = own if own and is_simplified else frames
+    lines = summary.format_exception_only() if is_hidden else summary.format()
+    return "".join(lines).replace("\0", "\\0").encode(errors="backslashreplace")
 
 
 def serve(channel: Channel) -> None:
+    faulthandler.enable()
     while channel.has_frame_within(IDLE_S):
         _, start = channel.receive()
+        job = None
         try:
-            _run(Job(channel, Record(start)))
+            job = Job(channel, Record(start))
+            _run(job)
         except BaseException as error:
-            channel.send(Kind.FAILED, _traceback(error))
+            channel.send(Kind.FAILED, _traceback(error, job))
             return
         channel.send(Kind.DONE)

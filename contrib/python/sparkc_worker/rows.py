@@ -17,7 +17,6 @@ from pyspark.sql import types
 from pyspark.sql.conversion import ArrowTableToRowsConversion
 from pyspark.util import fail_on_stopiteration
 
-from . import stock
 from .job import Function, Job
 
 Converter = Callable[[Any], Any]
@@ -149,7 +148,6 @@ def _caller(function: Function, call: Any) -> Callable[[Sequence[list[Any]], int
 
 
 def run_pickled(job: Job) -> None:
-    stock.settings_of(job)
     readers = [to_python(job, field.dataType) for field in job.argument_schema]
     steps = []
     for function, field in zip(job.functions, job.result_schema, strict=True):

@@ -106,14 +106,8 @@ def pack_settings(settings: Mapping[str, str]) -> bytes:
     return pack_int(len(settings)) + b"".join(pack_bytes(text.encode()) for pair in settings.items() for text in pair)
 
 
-def settings_of(job: Job) -> dict[str, str]:
-    if profilers := [key for key, value in job.settings.items() if key.endswith(".profiler") and value]:
-        raise NotImplementedError(f"[UNSUPPORTED_FEATURE] sparkc has no Python profilers. Unset {profilers[0]}.")
-    return DEFAULTS | job.settings
-
-
 def _read_udfs(job: Job, arguments: Sequence[Arguments]) -> Any:
-    eval_type, settings = job.functions[0].eval_type, settings_of(job)
+    eval_type, settings = job.functions[0].eval_type, DEFAULTS | job.settings
     has_keywords = VERSION >= (4, 2) or eval_type not in WITHOUT_KEYWORDS
     result_id = bytes(8) if VERSION >= (4, 2) else b""
     udfs = [

@@ -133,13 +133,13 @@ bool sc_msg_send(struct sc_link *l, uint32_t type, const ProtobufCMessage *m) {
 
 /* ---- errors --------------------------------------------------------------------------------------------------------- */
 
-enum { ERROR_DEPTH = 8, ERROR_PARAMS = 16, ERROR_TEXT = 2048 };
+enum { ERROR_DEPTH = 8, ERROR_PARAMS = 16, ERROR_TEXT = 2048, TRACEBACK_TEXT = 32768 };
 
-/* At most ERROR_TEXT bytes, cut between characters. */
-static char *bounded(struct sc_arena *a, const char *s) {
-    size_t n = strnlen(s, ERROR_TEXT + 1);
-    if (n > ERROR_TEXT)
-        for (n = ERROR_TEXT; n > 0 && ((unsigned char)s[n] & 0xc0) == 0x80;) n--;
+/* At most `most` bytes, cut between characters. */
+static char *bounded(struct sc_arena *a, const char *s, size_t most) {
+    size_t n = strnlen(s, most + 1);
+    if (n > most)
+        for (n = most; n > 0 && ((unsigned char)s[n] & 0xc0) == 0x80;) n--;
     return sc_arena_strndup(a, s, n);
 }
 
@@ -155,8 +155,8 @@ static Sc__Error *one_to_proto(struct sc_arena *a, const struct sc_error *e) {
     p->start = e->at.start, p->stop = e->at.stop, p->line = e->at.line, p->column = e->at.column;
     for (size_t i = 0; i < n; i++) {
         sc__key_value__init(&kv[i]);
-        kv[i].key = bounded(a, e->params[i].name);
-        kv[i].value = bounded(a, e->params[i].value);
+        kv[i].key = bounded(a, e->params[i].name, ERROR_TEXT);
+        kv[i].value = bounded(a, e->params[i].value, e->cls == SC_E_PYTHON_EXCEPTION ? TRACEBACK_TEXT : ERROR_TEXT);
         if (!kv[i].key || !kv[i].value) return NULL;
         params[i] = &kv[i];
     }

@@ -7,18 +7,29 @@
 
 #define BATCH_BYTES_MAX ((int64_t)64 << 20) /* whatever the setting allows: several batches are in memory at once */
 
-/* Those that PySpark's worker reads. The worker has the defaults of the keys that sparkc does not know. */
+/* The worker has the defaults of those that are not set. */
 static void put_settings(struct sc_buf *record, const struct sc_compile_env *env) {
-    static const char *const prefixes[] = {"spark.sql.execution.", "spark.sql.legacy.execution.", "spark.sql.pyspark."};
+    static const char *const keys[] = {
+        "spark.sql.execution.arrow.maxRecordsPerBatch",
+        "spark.sql.execution.arrow.useLargeVarTypes",
+        "spark.sql.execution.pandas.convertToArrowArraySafely",
+        "spark.sql.execution.pyspark.binaryAsBytes",
+        "spark.sql.execution.pyspark.udf.hideTraceback.enabled",
+        "spark.sql.execution.pyspark.udf.simplifiedTraceback.enabled",
+        "spark.sql.execution.pyspark.udf.tracebackWithLocals.enabled",
+        "spark.sql.execution.pythonUDF.arrow.concurrency.level",
+        "spark.sql.execution.pythonUDF.mapInBatch.legacy.acceptAnyIterable.enabled",
+        "spark.sql.execution.pythonUDF.pandas.intToDecimalCoercionEnabled",
+        "spark.sql.execution.pythonUDF.pandas.preferIntExtensionDtype",
+        "spark.sql.legacy.execution.pandas.groupedMap.assignColumnsByName",
+        "spark.sql.legacy.execution.pythonUDF.pandas.conversion.enabled",
+    };
     struct sc_buf settings = {0};
     sc_record_put(&settings, "spark.sql.session.timeZone", sc_str_c(env->time_zone ? env->time_zone : "UTC"));
-    for (const struct sc_conf *layer = env->conf; layer; layer = layer->below) {
-        for (uint32_t i = 0; i < layer->values.n; i++) {
-            const struct sc_map_entry *e = &layer->values.entries[i];
-            for (size_t k = 0; e->value && k < SC_COUNTOF(prefixes); k++)
-                if (sc_str_starts(e->key, sc_str_c(prefixes[k])))
-                    sc_record_put(&settings, e->key.p, sc_str_c(sc_conf_get(env->conf, e->key.p)));
-        }
+    for (size_t i = 0; i < SC_COUNTOF(keys); i++) {
+        const char *value = sc_conf_get(env->conf, keys[i]);
+        if (value)
+            sc_record_put(&settings, keys[i], sc_str_c(value));
     }
     sc_record_move(record, "settings", &settings);
 }

@@ -8,8 +8,8 @@
 #include "roles/executor/operators/operator.h"
 #include "roles/executor/python/pool.h"
 
-#define WAIT_MS 20 /* how soon a cancelled token is seen */
-#define TRACEBACK_BYTES_MAX ((size_t)64 << 10)
+#define WAIT_MS 20                             /* how soon a cancelled token is seen */
+#define TRACEBACK_BYTES_MAX ((size_t)32 << 10) /* its end; a control message carries no more */
 
 struct python_op {
     struct sc_node node; /* first */

@@ -79,7 +79,8 @@ static const struct sc_ast_expr *builtin(struct sc_arena *a, const struct sc_str
 }
 
 /* collect_list(struct(arguments)), with the call's DISTINCT, FILTER and OVER. */
-static struct sc_error *collect_rows(struct sc_frame *f, const struct sc_ast_expr *x, const struct sc_expr **ret) {
+static struct sc_error *collect_rows(struct sc_frame *f, const struct sc_ast_expr *x, const struct sc_expr **ret,
+                                     const struct sc_label **label) {
     static const struct sc_str names[] = {{"struct", 6}, {"collect_list", 12}};
     struct sc_arena *a = f->an->a;
     const struct sc_ast_expr **args = SC_NEW_N(a, const struct sc_ast_expr *, (size_t)x->n_args + 1);
@@ -100,6 +101,8 @@ static struct sc_error *collect_rows(struct sc_frame *f, const struct sc_ast_exp
     SC_TRY_ALLOC(call);
     SC_TRY(sc_an_expr(f, call, &list));
     *ret = list.e;
+    if (more->over) /* the list's label ends with the window's */
+        SC_TRY_ALLOC(*label = sc_label_of(a, "@ OVER @", *label, list.label->parts[list.label->n - 1].sub));
     return NULL;
 }
 
@@ -132,7 +135,7 @@ struct sc_error *sc_an_python_call(struct sc_frame *f, const struct sc_ast_expr 
     SC_TRY(resolve_arguments(f, x, name.p, args + 1, &ret->label));
     SC_TRY(check_syntax(an, x, fn, ret->label));
     if (aggregates)
-        SC_TRY(collect_rows(f, x, &args[1]));
+        SC_TRY(collect_rows(f, x, &args[1], &ret->label));
     struct sc_expr *call = sc_expr_call(an->a, SC_F_PYTHON, type, args, aggregates ? 2 : x->n_args + 1);
     SC_TRY_ALLOC(ret->e = call);
     call->nullable = true;
