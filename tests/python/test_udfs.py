@@ -1,4 +1,4 @@
-"""Python functions, locally and on two workers. They are defined inside the tests, so that they are pickled by value."""
+"""Python functions, locally and on two workers. They are defined inside tests, so as to be pickled by value."""
 
 import os
 import signal

@@ -1,1 +1,1 @@
-"""The Python side of an executor (roles/executor/python). The binary carries these files and starts them from memory."""
+"""The Python side of an executor (roles/executor/python). The binary carries it and runs it from memory."""

@@ -1,7 +1,7 @@
 """The warm parent of workers. It runs no code of users, so all sessions share it.
 
-Each message on the control socket brings two descriptors: the socket of a new worker, and its lifeline. The daemon writes
-to the lifeline how the worker ended, and kills the worker's process group when the executor closes it.
+Each message on the control socket brings two descriptors: the socket of a new worker, and its lifeline. The daemon
+writes to the lifeline how the worker ended, and kills the worker's process group when the executor closes it.
 """
 
 from __future__ import annotations

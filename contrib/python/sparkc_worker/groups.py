@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 import pyarrow as pa
-import pyarrow.compute as pc
+from pyarrow import compute
 
 from . import stock
 from .job import Job
@@ -48,7 +48,7 @@ def run_aggregate(job: Job) -> None:
     def groups() -> Iterator[stock.Group]:
         for batch in job.batches():
             lists = batch.column(0)
-            starts = [*pc.indices_nonzero(lists.is_valid()).to_pylist(), len(lists)]
+            starts = [*compute.indices_nonzero(lists.is_valid()).to_pylist(), len(lists)]
             repeats.extend(end - start for start, end in itertools.pairwise(starts))
             for group in _groups(job, lists.drop_null() if lists.null_count else lists, None):
                 yield [_in_batches(job, group)]
@@ -62,7 +62,7 @@ def run_aggregate(job: Job) -> None:
 
 def run_grouped_map(job: Job) -> None:
     schemas = job.functions[0].inputs
-    n_keys = len(job.argument_schema) - len(schemas)
+    n_keys = len(job.argument_names) - len(schemas)
     wraps = job.functions[0].eval_type in (209, 215)  # applyInArrow takes a group as one column of structs
     offsets: list[int] = []
     for schema in schemas:
@@ -72,7 +72,7 @@ def run_grouped_map(job: Job) -> None:
     def groups() -> Iterator[stock.Group]:
         for batch in job.batches():
             keys, lists = batch.columns[:n_keys], batch.columns[n_keys:]
-            sides = [_groups(job, each, schema.names, keys) for each, schema in zip(lists, schemas, strict=True)]
+            sides = [_groups(job, each, schema, keys) for each, schema in zip(lists, schemas, strict=True)]
             for group in zip(*sides, strict=True):
                 yield [map(stock.as_structs, _in_batches(job, g)) if wraps else _in_batches(job, g) for g in group]
 

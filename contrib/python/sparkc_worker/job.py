@@ -8,15 +8,15 @@ from typing import Any
 
 import pyarrow as pa
 from pyspark.errors import PySparkRuntimeError
-from pyspark.sql.types import StructType
 
 from .protocol import Channel, Kind, Record
 
 FRAME_BYTES = 64 << 20  # larger results are cut
 
 
-def parse_schema(text: bytes) -> Any:
-    return StructType.fromJson(json.loads(text))
+def _names(schema: bytes) -> list[str]:
+    """Not through StructType, which would have to import the classes of user-defined types."""
+    return [field["name"] for field in json.loads(schema)["fields"]]
 
 
 class Function:
@@ -26,7 +26,7 @@ class Function:
         self.command = record["command"]
         # Positions in the job's batches, each with its keyword or "".
         self.arguments = [(first_argument + i, name.decode()) for i, name in enumerate(record.all("keyword"))]
-        self.inputs = [parse_schema(text) for text in record.all("input")]
+        self.inputs = [_names(schema) for schema in record.all("input")]  # the columns of each DataFrame
 
 
 def _is_same_layout(have: Any, want: Any) -> bool:
@@ -82,7 +82,7 @@ class Job:
         self.partition = int(record["partition"])
         self.settings = {key: value.decode() for key, value in Record(record["settings"]).fields}
         self.result_schema = pa.ipc.open_stream(record["results"]).schema
-        self.argument_schema = parse_schema(record["arguments"])
+        self.argument_names = _names(record["arguments"])
         self.functions: list[Function] = []
         for function in record.all("function"):
             self.functions.append(Function(Record(function), sum(len(f.arguments) for f in self.functions)))

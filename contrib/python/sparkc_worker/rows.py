@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import decimal
 import inspect
+import json
 from collections.abc import Callable, Sequence
 from typing import Any
 
@@ -21,6 +22,7 @@ from .job import Function, Job
 
 Converter = Callable[[Any], Any]
 BITS = {"byte": 8, "short": 16, "integer": 32, "date": 32}
+CLASSES: dict[str, type] = {"boolean": bool, "float": float, "double": float, "void": type(None)}
 STORED_AS_LONG = ("long", "timestamp", "timestamp_ntz")
 
 
@@ -88,7 +90,7 @@ def coercion(t: Any) -> Converter:
         return lambda v: [(key(k), value(x)) for k, x in v.items()] if isinstance(v, dict) else None
     if name == "binary":
         return lambda v: v.encode() if isinstance(v, str) else v if isinstance(v, (bytes, bytearray)) else None
-    accepted = {"boolean": bool, "float": float, "double": float, "void": type(None)}.get(name, dict)
+    accepted = CLASSES.get(name, dict)  # variants and geometries are stored as dictionaries
     return _string if name == "string" else lambda v: v if isinstance(v, accepted) else None
 
 
@@ -106,7 +108,7 @@ def to_python(job: Job, t: Any) -> Callable[[Any], list[Any]]:
     def values(array: Any) -> list[Any]:
         if is_plain and not array.null_count:
             return array.to_numpy(zero_copy_only=False).tolist()  # type: ignore[no-any-return]
-        return list(map(convert, array.to_pylist())) if convert else array.to_pylist()  # type: ignore[no-any-return]
+        return list(map(convert, array.to_pylist())) if convert else array.to_pylist()
 
     return values
 
@@ -148,7 +150,8 @@ def _caller(function: Function, call: Any) -> Callable[[Sequence[list[Any]], int
 
 
 def run_pickled(job: Job) -> None:
-    readers = [to_python(job, field.dataType) for field in job.argument_schema]
+    schema = types.StructType.fromJson(json.loads(job.record["arguments"]))
+    readers = [to_python(job, field.dataType) for field in schema]
     steps = []
     for function, field in zip(job.functions, job.result_schema, strict=True):
         call, returns = worker.pickleSer.loads(function.command)

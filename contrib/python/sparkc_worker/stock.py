@@ -168,7 +168,7 @@ def emit_fields(job: Job) -> Callable[[Any], None]:
 
 
 def run_scalar(job: Job) -> None:
-    names = job.argument_schema.names
+    names = job.argument_names
     batches = (as_declared(job, batch.columns, names) if names else batch for batch in job.batches())
     run(job, [function.arguments for function in job.functions], Input(batches), emit_columns(job))
 
@@ -178,6 +178,6 @@ def as_structs(batch: Any) -> Any:
 
 
 def run_map(job: Job) -> None:
-    names = job.functions[0].inputs[0].names
+    names = job.functions[0].inputs[0]
     batches = (as_structs(as_declared(job, batch.columns, names) if names else batch) for batch in job.batches())
     run(job, [[(0, "")]], Input(batches), emit_fields(job))

@@ -369,6 +369,8 @@ struct sc_error *sc_ipc_reader_take(struct sc_ipc_reader *r, uint32_t rows, cons
 bool sc_ipc_has_same_values(const struct sc_type *from, const struct sc_type *to) {
     if (from->id == SC_T_VOID || (sc_type_is_string(from) && sc_type_is_string(to)))
         return true;
+    if (from->id == to->id && (to->id == SC_T_INTERVAL_DT || to->id == SC_T_INTERVAL_YM)) /* Arrow has no fields */
+        return true;
     if (from->id == SC_T_TIME && to->id == SC_T_TIME)
         return from->precision <= to->precision;
     if (from->id != to->id || from->n_fields != to->n_fields)

@@ -23,10 +23,10 @@
 #define EXIT_WAIT_MS 2000
 #define CONTROL_FD 3
 #define SOURCES_FD 4
+
 /* The sources are paths and texts with a NUL after each. */
-#define BOOTSTRAP                                                                   \
-    "s=open(4,'rb').read().decode().split('\\0');s=dict(zip(s[::2],s[1::2]));m={};" \
-    "exec(s['sparkc_worker/bootstrap.py'],m);m['main'](s)"
+static const char bootstrap[] = "s=open(4,'rb').read().decode().split('\\0');s=dict(zip(s[::2],s[1::2]));m={};"
+                                "exec(s['sparkc_worker/bootstrap.py'],m);m['main'](s)";
 
 struct daemon {
     char *interpreter; /* NULL: the entry is free */
@@ -103,7 +103,7 @@ static int describe_child(posix_spawn_file_actions_t *files, posix_spawnattr_t *
 }
 
 static int spawn(struct daemon *d, int control, int sources) {
-    const char *const argv[] = {d->interpreter, "-u", "-c", BOOTSTRAP, NULL};
+    const char *const argv[] = {d->interpreter, "-u", "-c", bootstrap, NULL};
     struct sc_arena a = {0};
     posix_spawn_file_actions_t files;
     posix_spawnattr_t how;
