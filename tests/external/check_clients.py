@@ -56,6 +56,7 @@ def go_client():
 CLIENTS = {
     "python-4.0": partial(python_client, "4.0.4"),
     "python-4.1": partial(python_client, "4.1.3"),
+    "python-4.2": partial(python_client, "4.2.1"),
     "jvm": jvm_client,
     "go": go_client,
 }
@@ -64,7 +65,10 @@ CLIENTS = {
 def check(name):
     command = CLIENTS[name]()
     env = {key: value for key, value in os.environ.items() if not key.startswith("SPARK")}
-    with connect_server("--master", "local[2]") as server:
+    is_python = name.startswith("python")
+    with connect_server("--master", "local[2]", env={"PYSPARK_PYTHON": str(command[0])} if is_python else {}) as server:
+        if is_python:
+            run(command[0], JOBS / "functions.py", server.url, env=env)
         lines = run(*command, server.url, server.directory / "orders", env=env).splitlines()
     missing = [line for line in EXPECTED if line not in lines]
     assert not missing, f"{missing} are not among {lines}"

@@ -26,7 +26,7 @@ if VERSION < (4, 0):
 # Spark's defaults, where the worker assumes others.
 DEFAULTS = {"spark.sql.execution.pandas.convertToArrowArraySafely": str(VERSION >= (4, 1)).lower()}
 # Before 4.2, the arguments of these types have no flag for a keyword.
-WITHOUT_KEYWORDS = {201, 205, 206, 207, 209, 210, 215, 216} | ({204} if VERSION < (4, 1) else set())
+WITHOUT_KEYWORDS = {201, 205, 206, 207, 209, 210, 215, 216}
 
 Arguments = Sequence[tuple[int, str]]  # positions, each with its keyword or ""
 Group = Sequence[Iterable[Any]]  # the batches of each of its DataFrames
