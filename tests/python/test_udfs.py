@@ -116,6 +116,9 @@ def test_registered_functions_belong_to_their_session(spark, server):
     before = spark.sql("SELECT twice(4)")
     spark.udf.register("twice", lambda x: x * 3, "long")
     assert rows(spark.sql("SELECT twice(4)")) == [(12,)] and before.columns == ["twice(4)"]
+    assert "twice(id#" in spark.sql(query)._explain_string(True)  # and not its pickle
+    with pytest.raises(AnalysisException, match="INVALID_TEMP_OBJ_REFERENCE"):
+        spark.sql("CREATE VIEW lasting AS SELECT twice(1) AS x")
     other = SparkSession.builder.remote(server.url).create()
     with pytest.raises(AnalysisException, match="UNRESOLVED_ROUTINE"):
         other.sql(query).collect()

@@ -174,10 +174,12 @@ def run_scalar(job: Job) -> None:
 
 
 def as_structs(batch: Any) -> Any:
+    if not batch.num_columns:  # PySpark would lose the number of rows
+        raise NotImplementedError("[UNSUPPORTED_FEATURE] A function cannot be applied to a DataFrame without columns.")
     return pa.RecordBatch.from_arrays([batch.to_struct_array()], ["_0"])
 
 
 def run_map(job: Job) -> None:
     names = job.functions[0].inputs[0]
-    batches = (as_structs(as_declared(job, batch.columns, names) if names else batch) for batch in job.batches())
+    batches = (as_structs(as_declared(job, batch.columns, names)) for batch in job.batches())
     run(job, [[(0, "")]], Input(batches), emit_fields(job))

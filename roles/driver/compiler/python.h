@@ -29,4 +29,13 @@ struct sc_python_session {
     const struct sc_python_function *const *functions; /* registered for SQL */
 };
 
+/* NULL: it has none of that name. `s` may be NULL. */
+static inline const struct sc_python_function *sc_python_registered(const struct sc_python_session *s,
+                                                                    struct sc_str name) {
+    for (uint32_t i = 0; s && i < s->n_functions; i++)
+        if (sc_str_ieq(s->functions[i]->name, name))
+            return s->functions[i];
+    return NULL;
+}
+
 #endif

@@ -9,15 +9,11 @@
 #include "roles/driver/compiler/analyzer/types/types.h"
 
 const struct sc_python_function *sc_an_find_python(const struct sc_frame *f, const struct sc_ast_expr *x) {
-    const struct sc_python_session *session = f->an->env->python;
     if (x->more && x->more->python)
         return x->more->python;
-    if (!session || f->around.lasting || (x->name.n != 1 && !sc_names_session(x->name.parts, x->name.n)))
+    if (f->around.lasting || (x->name.n != 1 && !sc_names_session(x->name.parts, x->name.n)))
         return NULL;
-    for (uint32_t i = 0; i < session->n_functions; i++)
-        if (sc_str_ieq(session->functions[i]->name, x->name.parts[x->name.n - 1]))
-            return session->functions[i];
-    return NULL;
+    return sc_python_registered(f->an->env->python, x->name.parts[x->name.n - 1]);
 }
 
 /* ---- calls ---- */
