@@ -154,6 +154,7 @@ static void on_no_ebpf(void *arg, struct sc_error *why) {
 struct cleaning {
     const struct sc_storage *storage;
     char app_id[64];
+    uint32_t executor_id; /* of a scratch directory */
     bool all;
     struct sc_shuffle_stages some;
     uint32_t stages[];
@@ -176,6 +177,26 @@ static void clean_later(struct role *r, const struct sc_worker_order *o) {
     if (!sc_loop_work(r->d.loop, clean, free, c)) free(c);
 }
 
+static void clean_scratch(void *arg) {
+    const struct cleaning *c = arg;
+    char parent[PATH_MAX], name[32];
+    snprintf(name, sizeof name, SC_WORKER_SCRATCH_FORMAT, c->executor_id);
+    for (size_t i = 0; i < c->storage->n_roots; i++)
+        if (snprintf(parent, sizeof parent, "%s/%s", c->storage->roots[i], c->app_id) < PATH_MAX)
+            sc_shuffle_remove((const char *const[]){parent}, 1, name, NULL);
+}
+
+static void clean_scratch_later(struct role *r, const struct sc_worker_order *o) {
+    struct cleaning *c = calloc(1, sizeof *c);
+    if (!c)
+        return; /* the end of the application removes it */
+    c->storage = &r->storage;
+    c->executor_id = o->executor_id;
+    snprintf(c->app_id, sizeof c->app_id, "%s", o->app_id);
+    if (!sc_loop_work(r->d.loop, clean_scratch, free, c))
+        free(c);
+}
+
 /* ---- events ------------------------------------------------------------------------------------------------------------- */
 
 static void obey(struct role *r, const struct sc_worker_order *o) {
@@ -185,6 +206,7 @@ static void obey(struct role *r, const struct sc_worker_order *o) {
     case SC_WORKER_LAUNCH: launch(r, o); break;
     case SC_WORKER_KILL: sc_launcher_end(r->launcher, o->child, 1000); break;
     case SC_WORKER_CLEAN: clean_later(r, o); break;
+    case SC_WORKER_CLEAN_SCRATCH: clean_scratch_later(r, o); break;
     case SC_WORKER_ADMIT: (void)sc_shuffle_service_admit(r->blocks, o->app_id, o->key); break; /* without memory its readers are refused, and it reruns */
     case SC_WORKER_STOPPED: /* when what was said last has been sent */
         r->stopped = true;

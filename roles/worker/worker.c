@@ -170,7 +170,7 @@ static bool fill_start(struct sc_worker *w, struct sc_worker_order *o, const Sc_
     bool ok = roots && scratch;
     for (size_t i = 0; ok && i < w->o.n_roots; i++) {
         roots[i] = (char *)(uintptr_t)w->o.roots[i];
-        scratch[i] = sc_arena_printf(a, "%s/%s/scratch-%" PRIu32, roots[i], l->app_id, l->executor_id);
+        scratch[i] = sc_arena_printf(a, "%s/%s/" SC_WORKER_SCRATCH_FORMAT, roots[i], l->app_id, l->executor_id);
         ok = scratch[i] != NULL;
     }
     Sc__ExecutorStart s = SC__EXECUTOR_START__INIT;
@@ -403,6 +403,16 @@ static void keep_finished(struct sc_worker *w, struct child *c) {
         }
 }
 
+/* Without memory, the end of the application removes it. */
+static void clean_scratch(struct sc_worker *w, const struct child *c) {
+    const char *app_id = sc_arena_strdup(&w->orders_mem, c->app_id);
+    struct sc_worker_order *o = app_id ? order(w, SC_WORKER_CLEAN_SCRATCH) : NULL;
+    if (!o)
+        return;
+    o->app_id = app_id;
+    o->executor_id = c->executor_id;
+}
+
 void sc_worker_ended(struct sc_worker *w, struct sc_when now, uint64_t number, int code, struct sc_error *why) {
     w->now = now;
     struct child **p = &w->children, *c;
@@ -412,6 +422,7 @@ void sc_worker_ended(struct sc_worker *w, struct sc_when now, uint64_t number, i
         const char *reason = describe(c, code, why, text, sizeof text);
         if (!c->killed[0] && (code || why)) w->failed++;
         report(w, c, c->killed[0] ? SC__EXECUTOR_STATUS__KILLED : why ? SC__EXECUTOR_STATUS__FAILED : SC__EXECUTOR_STATUS__EXITED, code, reason);
+        clean_scratch(w, c);
         *p = c->next;
         w->cores_used -= c->cores;
         w->memory_used -= c->memory;

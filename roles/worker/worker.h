@@ -30,12 +30,16 @@ struct sc_worker_options {
     uint64_t seed;  /* for jitter */
 };
 
+/* An executor's scratch directory, in its application's directory below each root; the argument is its ID. */
+#define SC_WORKER_SCRATCH_FORMAT "scratch-%" PRIu32
+
 enum sc_worker_do {
     SC_WORKER_NOTHING,
     SC_WORKER_CONNECT, /* to master number `master`; answer with opened or unreachable */
     SC_WORKER_LAUNCH,  /* `child`; answer with running or ended */
     SC_WORKER_KILL,    /* ask it to stop, and make it after stop_ms; `ended` follows */
     SC_WORKER_CLEAN,   /* remove the application's files: of the stages named and those below `below`, or all when it says neither */
+    SC_WORKER_CLEAN_SCRATCH, /* remove the scratch directories of the application's `executor_id`, which has ended */
     SC_WORKER_ADMIT,   /* who knows `key` may read the application's shuffle files, until they are cleaned */
     SC_WORKER_STOPPED  /* nothing is left to do */
 };

@@ -188,6 +188,8 @@ static void stopping_leaves_nothing(void **state) {
     assert_null(ordered(f, SC_WORKER_LAUNCH));
     sc_worker_ended(f->w, f->now, 1, 0, NULL);
     const struct sc_worker_order *o = sc_worker_orders(f->w);
+    assert_true(o->what == SC_WORKER_CLEAN_SCRATCH && o->executor_id == 7);
+    o = o->next;
     assert_true(o->what == SC_WORKER_CLEAN && o->next->what == SC_WORKER_STOPPED);
     assert_true(sc_worker_deadline(f->w) == SC_NEVER);
 }
