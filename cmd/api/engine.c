@@ -131,6 +131,7 @@ struct sc_error *sc_engine_start(const struct sc_conf *conf, const char *app_nam
 }
 
 struct sc_runner *sc_engine_runner(struct sc_engine *e) { return sc_app_runner(e->app); }
+struct sc_app *sc_engine_app(struct sc_engine *e) { return e->app; }
 const char *sc_engine_app_id(const struct sc_engine *e) { return sc_app_id(e->app); }
 const char *sc_engine_local_dir(const struct sc_engine *e) { return e->dirs[0]; }
 

@@ -12,6 +12,7 @@ struct sc_engine;
 struct sc_error *sc_engine_start(const struct sc_conf *conf, const char *app_name, const struct sc_bus *bus,
                                  const struct sc_warner *warner, struct sc_engine **ret);
 struct sc_runner *sc_engine_runner(struct sc_engine *e);
+struct sc_app *sc_engine_app(struct sc_engine *e);
 const char *sc_engine_app_id(const struct sc_engine *e);
 const char *sc_engine_local_dir(const struct sc_engine *e); /* the first of spark.local.dir */
 void sc_engine_stop(struct sc_engine *e, bool failed); /* NULL is fine; leaves no thread and no file */

@@ -103,6 +103,7 @@ static struct sc_error *start(struct server *s) {
     SC_TRY(sc_client_start_engine(&s->client, "Spark Connect server", &s->options.env));
     SC_TRY(sc_scratch_make(&s->mem, sc_engine_local_dir(s->client.engine), &s->scratch));
     s->options.scratch_dir = s->scratch.path;
+    s->options.app = sc_engine_app(s->client.engine);
     s->options.app_id = sc_engine_app_id(s->client.engine);
     SC_TRY(sc_connect_start(&s->options, &s->connect));
 

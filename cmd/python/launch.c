@@ -29,7 +29,8 @@ static const struct {
     const char *option, *key, *help;
 } file_options[] = {
     {SC_IGNORED_PY_FILES, "--py-files", "spark.submit.pyFiles", "Python only: .py, .zip or .egg files to import from"},
-    {SC_IGNORED_FILES, "--files", "spark.files", "Python only: files for SparkFiles.get on the driver"},
+    {SC_IGNORED_FILES, "--files", "spark.files", "Python only: files for SparkFiles.get"},
+    {SC_IGNORED_ARCHIVES, "--archives", "spark.archives", "Python only: archives to unpack for SparkFiles.get"},
 };
 
 void sc_python_options(struct sc_opt *opts, size_t n) {

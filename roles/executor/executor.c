@@ -2,6 +2,7 @@
 #include "executor.h"
 
 #include "private.h"
+#include "roles/executor/python/artifacts.h"
 #include "roles/executor/python/pool.h"
 #include "roles/common/conf/conf.h"
 #include "roles/common/proto/messages.h"
@@ -204,6 +205,8 @@ static void driver_message(struct sc_link *l, uint32_t type, const void *msg, si
         case SC_MSG_CancelTasks: take_cancel(x, (Sc__CancelTasks *)m); break;
         case SC_MSG_JobEnded: take_job_end(x, (Sc__JobEnded *)m); break;
         case SC_MSG_DropShards: sc_shard_store_drop(x->shards, ((Sc__DropShards *)m)->stage); break;
+        case SC_MSG_ArtifactChunk: e = sc_artifact_store_receive(x->artifacts, (Sc__ArtifactChunk *)m); break;
+        case SC_MSG_DropArtifact: e = sc_artifact_store_drop(x->artifacts, (Sc__DropArtifact *)m); break;
         case SC_MSG_ExecutorShutdown: close_with(x, NULL); break;
         default: e = protocol(SC_F("an executor does not accept message type %u", type));
         }
@@ -243,6 +246,7 @@ void sc_executor_report(void *arg) {
             struct task *t = done;
             done = t->next;
             for (size_t i = 0; i < t->status.n_result; i++) bytes += t->status.result[i].len;
+            bytes += t->status.accumulator_updates.len;
             v[m.n_tasks++] = &t->status;
             t->next = sent;
             sent = t;
@@ -256,6 +260,16 @@ void sc_executor_report(void *arg) {
     }
 }
 
+/* In local mode, local_dirs are shared with other applications, and only the shuffle roots are ours. */
+static struct sc_error *new_artifact_store(struct sc_executor *x) {
+    struct sc_artifact_store_options o = {x->o.loop, &x->driver, .is_remote = x->o.shuffle.remote.fetch != NULL};
+    if (o.is_remote && x->o.local_dirs)
+        o.local_dir = x->o.local_dirs[0];
+    else if (!o.is_remote && x->o.shuffle.n_roots)
+        o.local_dir = x->o.shuffle.roots[0];
+    return sc_artifact_store_new(&o, &x->artifacts);
+}
+
 struct sc_error *sc_executor_new(const struct sc_executor_options *o, struct sc_executor **ret) {
     struct sc_executor *x = calloc(1, sizeof *x);
     SC_TRY_ALLOC(x);
@@ -263,8 +277,10 @@ struct sc_error *sc_executor_new(const struct sc_executor_options *o, struct sc_
     x->queue_end = &x->queue;
     x->threads = calloc((size_t)o->slots + SC_EXPRESS_TASKS, sizeof *x->threads);
     struct sc_error *e = x->threads ? sc_shard_store_new(o->memory, o->local_dirs, &x->shards) : sc_error_no_memory();
-    if (!e) e = sc_python_pool_new(o->host, &x->python);
+    if (!e) e = new_artifact_store(x);
+    if (!e) e = sc_python_pool_new(o->host, x->artifacts, &x->python);
     if (e) {
+        sc_artifact_store_free(x->artifacts);
         sc_shard_store_free(x->shards);
         free(x->threads);
         free(x);
@@ -330,6 +346,7 @@ void sc_executor_free(struct sc_executor *x) {
     for (size_t i = 0; i < x->places.n; i++) sc_places_unref(x->places.v[i]);
     sc_shard_store_free(x->shards);
     sc_python_pool_free(x->python);
+    sc_artifact_store_free(x->artifacts);
     pthread_mutex_destroy(&x->lock);
     pthread_cond_destroy(&x->wake);
     sc_arena_free(&x->mem);

@@ -45,6 +45,7 @@ struct sc_executor {
     struct sc_link *driver;    /* NULL: not attached, or closed */
     struct sc_shard_store *shards;
     struct sc_python_pool *python;
+    struct sc_artifact_store *artifacts;
     struct plan *plans;        /* loop thread */
     SC_VEC(struct sc_places *) places; /* loop thread; the newest of each stage */
     struct sc_arena mem;

@@ -3,6 +3,8 @@
 #include "private.h"
 #include "roles/common/proto/messages.h"
 #include "roles/executor/dataset/writer.h"
+#include "roles/executor/python/accumulators.h"
+#include "roles/executor/python/pool.h"
 
 /* The stage, decoded once for all tasks of this executor. */
 static struct sc_error *stage_of(struct plan *p, const struct sc_stage **ret) {
@@ -44,6 +46,21 @@ static uint32_t highest_id(const struct sc_plan *p) {
     return max;
 }
 
+static struct sc_error *run_with_accumulators(struct task *t, const struct sc_task_spec *spec) {
+    struct sc_accumulators *all = sc_python_accumulators(t->x->python);
+    struct sc_task_updates updates;
+    struct sc_str bytes;
+    sc_accumulators_begin(all, spec, &updates);
+    struct sc_error *failure = sc_task_run(spec);
+    struct sc_error *e = sc_accumulators_end(all, &updates, &t->mem, &bytes);
+    if (failure) {
+        sc_error_free(e);
+        return failure;
+    }
+    t->status.accumulator_updates = (ProtobufCBinaryData){bytes.n, (uint8_t *)(uintptr_t)bytes.p};
+    return e;
+}
+
 static struct sc_error *run_plan(struct task *t, const struct sc_stage *st, struct sc_task_output *out) {
     const struct sc_executor_options *o = &t->x->o;
     struct sc_shuffle_source *source = NULL;
@@ -57,7 +74,7 @@ static struct sc_error *run_plan(struct task *t, const struct sc_stage *st, stru
         .cancel = &t->cancel, .time_zone = t->plan->time_zone, .local_dirs = o->local_dirs, .batch_rows = t->plan->batch_rows,
         .python = t->x->python, .stage_number = t->status.stage, .attempt = t->status.attempt,
         .shards = t->x->shards, .index = t->index, .metrics = metrics, .n_metrics = n_metrics};
-    struct sc_error *e = sc_task_run(&spec);
+    struct sc_error *e = run_with_accumulators(t, &spec);
     const struct sc_lost *lost = sc_shuffle_source_lost(source);
     if (e && lost->set) {
         t->status.lost_stage = lost->stage;

@@ -13,7 +13,7 @@ import weakref
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING
 
-from . import files, launch
+from . import broadcast, files, launch
 from .server import Server
 
 if TYPE_CHECKING:
@@ -94,6 +94,7 @@ class Application:
         self.settings.update(options)
         self._start()
         self.server.shows_warnings = shows_warnings
+        broadcast.upload_again(self)
         if self.checkpoint_dir:
             self.session.conf.set("spark.checkpoint.dir", self.checkpoint_dir)
 

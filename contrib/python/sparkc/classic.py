@@ -19,7 +19,7 @@ import pyspark.util
 from pyspark.sql import HiveContext, SparkSession, SQLContext
 
 from . import application as applications
-from . import launch
+from . import broadcast, launch
 from .context import SparkContext, SparkFiles, StockContext
 from .errors import error
 
@@ -94,10 +94,13 @@ def _add_module(name: str, cls: type) -> None:
 
 
 def _patch_context() -> None:
+    for pickled in SparkFiles, SparkFiles.get, SparkFiles.getRootDirectory:
+        pickled.__module__ = "pyspark.files"  # where workers find theirs
     if StockContext is object:
         SparkContext._active_spark_context = _ActiveContext()
         _add_module("context", SparkContext)
         _add_module("files", SparkFiles)
+        _add_module("broadcast", broadcast.Broadcast)
         pyspark.SQLContext, pyspark.HiveContext = SQLContext, HiveContext
         return
     # The classes keep their identity, since the program may have imported them already.
@@ -177,6 +180,7 @@ def patch() -> None:
     SparkSession.Builder.create = _create
     SparkSession.__new__ = staticmethod(_new_session)
     _patch_context()
+    broadcast.patch()
     _patch_sql_context()
     _patch_threads()
     _patch_spark_home()

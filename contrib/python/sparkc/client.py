@@ -16,6 +16,8 @@ from typing import TYPE_CHECKING, Any
 import grpc
 from pyspark.sql.connect.client import DefaultChannelBuilder, SparkConnectClient
 
+from . import accumulators
+
 if TYPE_CHECKING:
     from .application import Application
 
@@ -61,6 +63,7 @@ class Client(SparkConnectClient):  # type: ignore[misc]
         self.server = server
         self.set_retry_policies([])
         self._plan_compression_threshold, self._plan_compression_algorithm = -1, "NONE"
+        self.uploaded: set[tuple[str, str]] = set()  # of files.artifacts
         self._reads: dict[bytes, Any] = {}
         self._collected: deque[tuple[str, int]] = deque()
         self._unreleased: deque[str] = deque()
@@ -104,6 +107,12 @@ class Client(SparkConnectClient):  # type: ignore[misc]
             request.operation_id = str(uuid.uuid4())
         return request
 
+    def _verify_response_integrity(self, response: Any) -> None:
+        """PySpark shows every response to this method first."""
+        super()._verify_response_integrity(response)
+        if hasattr(response, "observed_metrics"):
+            accumulators.take_updates(response)
+
     def _handle_error(self, error: Exception, *args: Any, **kwargs: Any) -> None:
         broken = isinstance(error, grpc.RpcError) and error.code() == grpc.StatusCode.UNAVAILABLE
         if broken and (failure := self.server.failure()):
@@ -140,8 +149,11 @@ class Client(SparkConnectClient):  # type: ignore[misc]
         with contextlib.suppress(IndexError):
             while True:
                 ids.append(self._unreleased.popleft())
+        self.release(",".join(ids))
+
+    def release(self, ids: str) -> None:
         request = super()._execute_plan_request_with_metadata()
         request.ClearField("tags")
-        request.plan.command.remove_cached_remote_relation_command.relation.relation_id = ",".join(ids)
-        with contextlib.suppress(grpc.RpcError):  # the caller's own request follows, and reports a broken connection
+        request.plan.command.remove_cached_remote_relation_command.relation.relation_id = ids
+        with contextlib.suppress(grpc.RpcError):  # the next request reports a broken connection
             list(self._stub.ExecutePlan(request, metadata=self._builder.metadata()))

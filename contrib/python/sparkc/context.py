@@ -10,14 +10,15 @@ from typing import Any
 
 import pyspark
 
+from . import accumulators, files, uploads
 from . import application as applications
-from . import files
 from .application import JOB_GROUP, JOB_TAGS, QUIET_LEVELS, Application, group_tag
+from .broadcast import Broadcast
 from .errors import error, no_jvm, no_rdds, unsupported
 
 LOG_LEVELS = ("ALL", "TRACE", "DEBUG", "INFO", "WARN", *QUIET_LEVELS)
 RDD_METHODS = """
-    accumulator binaryFiles binaryRecords broadcast dump_profiles emptyRDD hadoopFile hadoopRDD newAPIHadoopFile
+    binaryFiles binaryRecords dump_profiles emptyRDD hadoopFile hadoopRDD newAPIHadoopFile
     newAPIHadoopRDD parallelize pickleFile range runJob sequenceFile show_profiles statusTracker textFile union
     wholeTextFiles
 """.split()
@@ -172,13 +173,35 @@ class SparkContext(StockContext):  # type: ignore[misc]
 
     def addFile(self, path: str, recursive: bool = False) -> None:
         files.add(os.fspath(path), recursive)
+        self._upload_files()
 
     def addPyFile(self, path: str) -> None:
         files.add_python(os.fspath(path))
+        self._upload_files()
+
+    def addArchive(self, path: str) -> None:
+        files.add(os.fspath(path), kind=files.ARCHIVES)
+        self._upload_files()
+
+    def _upload_files(self) -> None:
+        with applications.lock:
+            uploads.upload_new_files([session.client for session in self._application.sessions])
 
     @property
     def listFiles(self) -> list[str]:
-        return [f"file:{path}" for path in files.added.values()]
+        return files.sources(files.FILES, files.MODULES)
+
+    @property
+    def listArchives(self) -> list[str]:
+        return files.sources(files.ARCHIVES)
+
+    # ---- shared variables ----
+
+    def broadcast(self, value: Any) -> Broadcast:
+        return Broadcast(self._application, value)
+
+    def accumulator(self, value: Any, accum_param: Any = None) -> Any:
+        return accumulators.create(value, accum_param)
 
     # ---- job groups and tags: of the calling thread ----
 
@@ -251,5 +274,3 @@ for _name in RDD_METHODS:
     setattr(SparkContext, _name, _refusal(no_rdds, _name))
 for _name in ("setSystemProperty", "getSystemProperty"):
     setattr(SparkContext, _name, _refusal(lambda name: unsupported(name, "Use SparkConf."), _name))
-SparkContext.addArchive = _refusal(lambda name: unsupported(name, "Use a shared file system."), "addArchive")
-SparkContext.listArchives = ()

@@ -1,4 +1,4 @@
-"""The files of --files, --py-files, addFile and addPyFile. They are copied to one directory on the driver."""
+"""Added files, modules and archives. They are copied to one directory on the driver; uploads.py sends them."""
 
 from __future__ import annotations
 
@@ -8,8 +8,11 @@ import os
 import sys
 from collections.abc import Mapping
 
+FILES, MODULES, ARCHIVES = "files", "pyfiles", "archives"  # kinds of artifacts
+
 _directory: str | None = None
 added: dict[str, str] = {}  # name in the directory: where it came from
+artifacts: list[tuple[str, str, str]] = []  # kind, name and the copy's path, in the order of adding
 
 
 def use_directory(path: str) -> None:
@@ -35,6 +38,16 @@ def directory() -> str:
     return _directory
 
 
+def private_directory() -> str:
+    path = os.path.join(directory(), ".sparkc")
+    os.makedirs(path, exist_ok=True)
+    return path
+
+
+def sources(*kinds: str) -> list[str]:
+    return list(dict.fromkeys(f"file:{added[name]}" for kind, name, _ in artifacts if kind in kinds))
+
+
 def _locate(uri: str) -> tuple[str, str]:
     """The local path, and the name under which the file is known: `path#name` renames it."""
     from urllib.parse import unquote, urlsplit
@@ -50,13 +63,14 @@ def _locate(uri: str) -> tuple[str, str]:
     return path, os.path.basename(name or path)
 
 
-def add(uri: str, recursive: bool = False, inherited: bool = False) -> str:
+def add(uri: str, recursive: bool = False, inherited: bool = False, kind: str = FILES) -> str:
     """Returns the copy's path. `inherited`: a parent process may have made the copy already."""
     import shutil
 
     source, name = _locate(uri)
-    copy = os.path.join(directory(), name)
-    if added.get(name, source) != source:
+    copy = os.path.join(private_directory() if kind == ARCHIVES else directory(), name)
+    kinds = {other for other, taken, _ in artifacts if taken == name}
+    if added.get(name, source) != source or (kinds and (ARCHIVES in kinds) != (kind == ARCHIVES)):
         raise ValueError(f"Cannot add {source}: its name is already used by {added[name]}.")
     if name in added or (inherited and os.path.exists(copy)):
         pass
@@ -68,12 +82,22 @@ def add(uri: str, recursive: bool = False, inherited: bool = False) -> str:
         shutil.copytree(source, copy)
     else:
         raise IsADirectoryError(f"Cannot add the directory {source}: use addFile(path, recursive=True).")
+    if kind == ARCHIVES:
+        from . import archives
+
+        try:
+            archives.unpack(copy, os.path.join(directory(), name))
+        except ValueError:
+            os.unlink(copy)
+            raise
     added[name] = source
+    if kind not in kinds:
+        artifacts.append((kind, name, copy))
     return copy
 
 
 def add_python(uri: str, inherited: bool = False) -> None:
-    copy = add(uri, recursive=True, inherited=inherited)
+    copy = add(uri, recursive=True, inherited=inherited, kind=MODULES)
     entry = directory() if copy.endswith(".py") else copy
     if entry not in sys.path:
         sys.path.insert(1, entry)
@@ -85,3 +109,5 @@ def add_from_settings(settings: Mapping[str, str]) -> None:
         add(uri.strip(), inherited=True)
     for uri in filter(None, settings.get("spark.submit.pyFiles", "").split(",")):
         add_python(uri.strip(), inherited=True)
+    for uri in filter(None, settings.get("spark.archives", "").split(",")):
+        add(uri.strip(), inherited=True, kind=ARCHIVES)

@@ -20,7 +20,7 @@ from pyspark.sql import SparkSession as ClassicSession
 from pyspark.sql.connect.catalog import Catalog
 from pyspark.sql.connect.session import SparkSession as ConnectSession
 
-from . import conversions, dataframe
+from . import conversions, dataframe, uploads
 from .application import Application
 from .client import Client
 from .context import SparkContext
@@ -57,6 +57,9 @@ class SparkSession(ConnectSession, ClassicSession):  # type: ignore[misc]
         # The server reads its settings from a properties file, which loses whitespace around values.
         if padded := {key: value for key, value in application.settings.items() if value != value.strip()}:
             self.conf._set_all(padded, silent=True)
+        if session_id:  # a clone has its parent's
+            self._client.uploaded.update(application.session.client.uploaded)
+        uploads.upload_files(self._client)
         return self
 
     def activate(self) -> None:

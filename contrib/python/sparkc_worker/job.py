@@ -9,6 +9,7 @@ from typing import Any
 import pyarrow as pa
 from pyspark.errors import PySparkRuntimeError
 
+from .accumulators import Updates
 from .protocol import Channel, Kind, Record
 
 FRAME_BYTES = 64 << 20  # larger results are cut
@@ -78,6 +79,7 @@ class Job:
     def __init__(self, channel: Channel, record: Record) -> None:
         self._channel = channel
         self._has_ended_input = False
+        self.updates = Updates(channel)
         self.record = record
         self.partition = int(record["partition"])
         self.settings = {key: value.decode() for key, value in Record(record["settings"]).fields}
@@ -123,4 +125,5 @@ class Job:
             stream = pa.BufferOutputStream()
             with pa.ipc.new_stream(stream, batch.schema) as writer:
                 writer.write_batch(batch)
+            self.updates.send_before_batch()
             self._channel.send(Kind.BATCH, stream.getvalue())

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import faulthandler
-import importlib
 import os
 import sys
 import traceback
@@ -13,7 +12,8 @@ import pyspark
 from pyspark import TaskContext
 from pyspark.errors import PySparkRuntimeError
 
-from . import groups, rows, stock
+from . import artifacts, groups, rows, stock
+from .broadcasts import Broadcasts
 from .job import Job
 from .protocol import Channel, Kind, Record
 
@@ -50,18 +50,8 @@ def _task_context(job: Job) -> TaskContext:
     return context
 
 
-def _use_artifacts(job: Job) -> None:
-    for root in map(os.fsdecode, job.record.all("artifacts")):
-        modules = os.path.join(root, "pyfiles")
-        if os.path.isdir(modules):
-            archives = [entry.path for entry in os.scandir(modules) if not entry.name.endswith(".py")]
-            sys.path[1:1] = [path for path in (modules, *archives) if path not in sys.path]
-            importlib.invalidate_caches()
-
-
 def _run(job: Job) -> None:
     _check_python_version(job)
-    _use_artifacts(job)
     TaskContext._setTaskContext(_task_context(job))
     RUNNERS[job.functions[0].eval_type](job)
     for _ in job.batches():  # what the function has left unread
@@ -88,13 +78,17 @@ def _traceback(error: BaseException, job: Job | None) -> bytes:
 
 def serve(channel: Channel) -> None:
     faulthandler.enable()
+    broadcasts = Broadcasts(channel)
     while channel.has_frame_within(IDLE_S):
         _, start = channel.receive()
         job = None
         try:
             job = Job(channel, Record(start))
+            artifacts.prepare(channel, job.record)
+            broadcasts.begin_job()
             _run(job)
+            updates = job.updates.pack()
         except BaseException as error:
             channel.send(Kind.FAILED, _traceback(error, job))
             return
-        channel.send(Kind.DONE)
+        channel.send(Kind.DONE, updates)

@@ -6,6 +6,7 @@ import enum
 import select
 import socket
 import struct
+from collections import deque
 from typing import Any
 
 HEADER = struct.Struct("<II")
@@ -19,6 +20,9 @@ class Kind(enum.IntEnum):
     DONE = 4
     FAILED = 5
     UNUSABLE = 6
+    UPDATES = 7
+    FETCH = 8
+    FETCHED = 9
 
 
 class Channel:
@@ -26,6 +30,7 @@ class Channel:
 
     def __init__(self, connection: socket.socket) -> None:
         self._socket = connection
+        self._early: deque[tuple[int, bytes]] = deque()  # frames that came while a fetch waited
 
     def has_frame_within(self, seconds: float) -> bool:
         poll = select.poll()
@@ -41,9 +46,19 @@ class Channel:
             data += more
         return data
 
-    def receive(self) -> tuple[int, bytes]:
+    def _read_frame(self) -> tuple[int, bytes]:
         kind, length = HEADER.unpack(self._read(HEADER.size))
         return kind, self._read(length)
+
+    def receive(self) -> tuple[int, bytes]:
+        return self._early.popleft() if self._early else self._read_frame()
+
+    def fetch(self, digest: str) -> bytes:
+        """The path of the executor's copy of an artifact; empty if the driver does not have it."""
+        self.send(Kind.FETCH, digest.encode())
+        while (frame := self._read_frame())[0] != Kind.FETCHED:
+            self._early.append(frame)
+        return frame[1]
 
     def send(self, kind: Kind, data: Any = b"") -> None:
         self._socket.sendall(HEADER.pack(kind, len(data)))

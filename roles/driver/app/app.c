@@ -29,7 +29,10 @@ static struct sc_when now(struct sc_app *a) { return sc_when(sc_loop_clock(a->lo
 
 static void on_message(void *arg, uint64_t peer, uint32_t type, const ProtobufCMessage *m) {
     struct sc_app *a = arg;
-    sc_core_message(a->core, now(a), peer, type, m);
+    if (type == SC_MSG_FetchArtifact && sc_core_is_executor(a->core, peer))
+        sc_app_serve_artifact(a, peer, (const Sc__FetchArtifact *)m);
+    else
+        sc_core_message(a->core, now(a), peer, type, m);
     publish(a);
 }
 
@@ -221,6 +224,8 @@ void sc_app_stop(struct sc_app *a, bool failed) {
     sc_error_free(a->master_error);
     sc_error_free(a->removed);
     sc_arena_free(&a->mem);
+    sc_arena_free(&a->shared_mem);
+    pthread_mutex_destroy(&a->shared_lock);
     pthread_mutex_destroy(&a->lock);
     pthread_cond_destroy(&a->changed);
     free(a);
@@ -377,6 +382,7 @@ struct sc_error *sc_app_wait(struct sc_app *a, struct wait *w, const struct sc_c
 static void release_on_loop(void *arg) {
     struct call *c = arg;
     struct sc_app *a = c->app;
+    sc_app_deliver_updates(a, c->wait);
     sc_sched_release(sc_core_sched(a->core), c->job);
     pthread_mutex_lock(&a->lock);
     c->wait->released = true;
@@ -434,6 +440,7 @@ void sc_app_forget(struct sc_app *a, struct wait *w) {
 
 struct sc_error *sc_app_submit(struct sc_app *a, struct wait *w, const struct sc_cancel *cancel) {
     pthread_mutex_lock(&a->lock);
+    w->collector = sc_app_find_collector(a, cancel);
     w->next = a->waits;
     a->waits = w;
     pthread_mutex_unlock(&a->lock);
@@ -468,6 +475,7 @@ struct sc_error *sc_app_start(const struct sc_app_options *o, struct sc_app **re
     SC_TRY_ALLOC(a);
     a->runner = (struct sc_runner){run_topology, run_query, run_watched, sc_app_retain, sc_app_drop, sc_app_find_lost};
     a->o = *o;
+    pthread_mutex_init(&a->shared_lock, NULL);
     pthread_mutex_init(&a->lock, NULL);
     pthread_condattr_t clock;
     pthread_condattr_init(&clock);

@@ -524,12 +524,24 @@ void sc_core_tick(struct sc_core *c, struct sc_when now) {
     }
 }
 
+bool sc_core_is_executor(const struct sc_core *c, uint64_t peer) {
+    const struct exec *x = c->execs;
+    while (x && (x->phase != UP || x->peer != peer))
+        x = x->next;
+    return x != NULL;
+}
+
+void sc_core_tell_executors(struct sc_core *c, uint32_t type, const ProtobufCMessage *m) {
+    for (const struct exec *x = c->execs; x; x = x->next)
+        if (x->phase == UP)
+            sc_outbox_send(&c->out, x->peer, type, m);
+}
+
 void sc_core_finish(struct sc_core *c, const char *outcome) {
     Sc__ExecutorShutdown bye = SC__EXECUTOR_SHUTDOWN__INIT;
     bye.epoch = c->epoch;
     bye.reason = (char *)"the application has ended";
-    for (struct exec *x = c->execs; x; x = x->next)
-        if (x->phase == UP) sc_outbox_send(&c->out, x->peer, SC_MSG_ExecutorShutdown, &bye.base);
+    sc_core_tell_executors(c, SC_MSG_ExecutorShutdown, &bye.base);
     Sc__RemoveBlocks files = SC__REMOVE_BLOCKS__INIT; /* a worker that hears nothing from a master would keep them for a while */
     files.app_id = c->app_id;
     files.below = UINT32_MAX;

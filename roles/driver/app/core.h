@@ -52,6 +52,9 @@ void sc_core_tick(struct sc_core *c, struct sc_when now); /* every second */
 /* In order: tells the master, and executors to stop. */
 void sc_core_finish(struct sc_core *c, const char *outcome);
 
+bool sc_core_is_executor(const struct sc_core *c, uint64_t peer); /* one that has registered */
+void sc_core_tell_executors(struct sc_core *c, uint32_t type, const ProtobufCMessage *m);
+
 bool sc_core_has_master(const struct sc_core *c);
 const char *sc_core_app_id(const struct sc_core *c); /* "" until the master has given one */
 /* Executors that have registered, and those that are still expected. */

@@ -28,6 +28,7 @@ struct wait {
     sc_ms report_at;
     bool has_progress;                /* that has not been reported yet */
     struct sc_job_progress progress;
+    uint64_t collector;               /* that gets its accumulator updates; 0: none */
 };
 
 struct sc_app {
@@ -58,7 +59,13 @@ struct sc_app {
     struct sc_rpc_traffic traffic;
     struct sc_hook flush;    /* sends what the core wants to say, once links that opened are in place */
 
+    pthread_mutex_t shared_lock; /* of the next two; the loop's thread never takes it */
+    struct sc_arena shared_mem;
+    struct sc_map shared;        /* by digest: the artifacts that executors may download */
+
     pthread_mutex_t lock;    /* of all below */
+    struct sc_update_collector *collectors;
+    uint64_t n_collectors;   /* so far */
     pthread_cond_t changed;
     struct wait *waits;
     char app_id[64];
@@ -80,6 +87,13 @@ void sc_app_wait_a_little(struct sc_app *a); /* for a->changed, under a->lock */
 struct sc_error *sc_app_retain(struct sc_runner *r, const struct sc_retain_job *job, struct sc_arena *a, struct sc_retained *ret);
 void sc_app_drop(struct sc_runner *r, uint32_t stage);
 struct sc_error *sc_app_find_lost(struct sc_runner *r, const struct sc_retained_shard *shards, uint32_t n, bool *ret);
+
+/* artifacts.c: on the loop's thread. */
+void sc_app_serve_artifact(struct sc_app *a, uint64_t peer, const Sc__FetchArtifact *m);
+
+/* accumulators.c */
+uint64_t sc_app_find_collector(const struct sc_app *a, const struct sc_cancel *cancel); /* under a->lock; 0: none */
+void sc_app_deliver_updates(struct sc_app *a, const struct wait *w); /* on the loop's thread, before the job's release */
 
 /* address.c */
 struct sc_error *sc_app_choose_addresses(struct sc_app *a); /* sets masters, host and bind_host; may look names up */

@@ -5,11 +5,14 @@
 #include "net/grpc/server.h"
 #include "roles/driver/session/session.h"
 
+struct sc_app;
+
 struct sc_connect_options {
     struct sc_grpc_options listen; /* `handle`, `arg` and the limits are the server's to fill in */
     struct sc_session_env env;     /* of every session; all that it points to outlives the server */
     const char *scratch_dir;       /* an existing private directory, for artifacts */
     const char *app_id;
+    struct sc_app *app; /* whose executors get artifacts and report accumulators; may be NULL */
 };
 
 struct sc_connect;

@@ -33,6 +33,7 @@ struct task {
     struct sc_job_part result;
     uint64_t *part_bytes; /* TASK_DONE: n_partitions of the stage */
     uint64_t rows;
+    bool has_finished; /* ever: the accumulator updates of later attempts do not count */
 };
 
 enum stage_state { STAGE_WAITING, STAGE_RUNNING, STAGE_DONE };
@@ -80,6 +81,7 @@ struct job {
     struct sc_job_result result;
     struct sc_op_figures *figures; /* what tasks that ended well have told */
     uint32_t n_figures;
+    SC_VEC(struct sc_str) accumulator_updates;
     sc_ms started;
     struct job *next;
 };

@@ -39,6 +39,16 @@ static struct sc_error *keep_result(struct job *j, struct task *t, const Sc__Tas
     return NULL;
 }
 
+static struct sc_error *keep_accumulator_updates(struct job *j, struct task *t, const Sc__TaskStatus *u) {
+    const struct sc_str updates = {(char *)u->accumulator_updates.data, u->accumulator_updates.len};
+    const bool counts = !t->has_finished && updates.n;
+    t->has_finished = true;
+    if (!counts)
+        return NULL;
+    const struct sc_str copy = sc_arena_str(&j->mem, updates);
+    return copy.p && sc_vec_push(&j->mem, &j->accumulator_updates, copy) ? NULL : sc_error_no_memory();
+}
+
 static void finish_stage(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st) {
     uint64_t bytes = 0, rows = 0;
     st->state = STAGE_DONE;
@@ -69,6 +79,7 @@ static void finished(struct sc_sched *s, sc_ms now, struct job *j, struct stage 
     t->place = stored ? s->execs.v[t->executor].place : SC_NO_PLACE;
     if (stored && s->places.v[t->place].state == SC_STORAGE_LOST) return; /* its output is gone already */
     struct sc_error *e = keep_result(j, t, u);
+    if (!e) e = keep_accumulator_updates(j, t, u);
     if (e) {
         sc_sched_end(s, now, j, e);
         return;

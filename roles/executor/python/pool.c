@@ -12,6 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "accumulators.h"
 #include "base/arena.h"
 #include "python_worker_files.h"
 
@@ -43,6 +44,8 @@ struct lease {
 
 struct sc_python_pool {
     char *host;
+    struct sc_artifact_store *artifacts;
+    struct sc_accumulators accumulators;
     pthread_mutex_t lock; /* of all below */
     struct daemon daemons[DAEMONS_MAX];
     struct lease *idle; /* the most recently used first */
@@ -153,10 +156,15 @@ static void stop_daemon(struct daemon *d) {
     d->interpreter = NULL;
 }
 
+/* A packed environment goes with its session. */
+static bool is_removed(const char *interpreter) {
+    return interpreter[0] == '/' && access(interpreter, F_OK) && errno == ENOENT;
+}
+
 static int find_daemon(struct sc_python_pool *pool, const char *interpreter, struct daemon **ret) {
     *ret = NULL;
     for (struct daemon *d = pool->daemons; d < pool->daemons + DAEMONS_MAX; d++) {
-        if (d->interpreter && is_readable(d->control, 0))
+        if (d->interpreter && (is_readable(d->control, 0) || is_removed(d->interpreter)))
             stop_daemon(d);
         if (!d->interpreter || !strcmp(d->interpreter, interpreter))
             *ret = d;
@@ -289,19 +297,37 @@ void sc_python_release(struct sc_python_pool *pool, struct sc_python_worker *w, 
 
 /* ---- the pool ---- */
 
-struct sc_error *sc_python_pool_new(const char *host, struct sc_python_pool **ret) {
+struct sc_error *sc_python_pool_new(const char *host, struct sc_artifact_store *artifacts,
+                                    struct sc_python_pool **ret) {
     struct sc_python_pool *pool = calloc(1, sizeof *pool);
     if (!pool || !(pool->host = strdup(host && *host ? host : "localhost"))) {
         free(pool);
         return sc_error_no_memory();
     }
+    pool->artifacts = artifacts;
+    pthread_mutex_init(&pool->accumulators.lock, NULL);
     pthread_mutex_init(&pool->lock, NULL);
     *ret = pool;
     return NULL;
 }
 
+const char *sc_python_source(const char *path) {
+    for (size_t i = 0; i < SC_COUNTOF(python_files); i++)
+        if (!strcmp(python_files[i].path, path))
+            return python_files[i].text;
+    return "";
+}
+
 const char *sc_python_host(const struct sc_python_pool *pool) {
     return pool->host;
+}
+
+struct sc_artifact_store *sc_python_artifacts(const struct sc_python_pool *pool) {
+    return pool->artifacts;
+}
+
+struct sc_accumulators *sc_python_accumulators(struct sc_python_pool *pool) {
+    return &pool->accumulators;
 }
 
 void sc_python_pool_free(struct sc_python_pool *pool) {
@@ -313,6 +339,7 @@ void sc_python_pool_free(struct sc_python_pool *pool) {
     }
     for (size_t i = 0; i < DAEMONS_MAX; i++)
         stop_daemon(&pool->daemons[i]);
+    pthread_mutex_destroy(&pool->accumulators.lock);
     pthread_mutex_destroy(&pool->lock);
     free(pool->host);
     free(pool);

@@ -7,13 +7,18 @@
 
 #include "worker.h"
 
+struct sc_accumulators;
+struct sc_artifact_store;
 struct sc_python_pool;
 
-/* Starts no process. */
-struct sc_error *sc_python_pool_new(const char *host, struct sc_python_pool **ret);
+/* Starts no process, and borrows `artifacts`. */
+struct sc_error *sc_python_pool_new(const char *host, struct sc_artifact_store *artifacts, struct sc_python_pool **ret);
 /* After all workers are released. NULL is fine. */
 void sc_python_pool_free(struct sc_python_pool *pool);
 const char *sc_python_host(const struct sc_python_pool *pool); /* for errors */
+const char *sc_python_source(const char *path);                /* of an embedded file; empty: there is none */
+struct sc_artifact_store *sc_python_artifacts(const struct sc_python_pool *pool);
+struct sc_accumulators *sc_python_accumulators(struct sc_python_pool *pool);
 
 /* What runs when a job names `interpreter`, which is NUL-terminated or empty: else PYSPARK_PYTHON, or python3. */
 const char *sc_python_interpreter(struct sc_str interpreter);

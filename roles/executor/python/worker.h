@@ -1,7 +1,7 @@
 /* The connection to one Python worker. It belongs to one thread at a time, and never blocks but in sc_python_exchange.
  *
  * A frame is a little-endian u32 kind, a u32 length and so many bytes. A job is START, any number of BATCH and END to
- * the worker; meanwhile any number of BATCH come back, and then one of the last three kinds. */
+ * the worker; meanwhile any number of BATCH come back, and then DONE, FAILED or UNUSABLE. */
 #ifndef SC_EXECUTOR_PYTHON_WORKER_H
 #define SC_EXECUTOR_PYTHON_WORKER_H
 
@@ -13,9 +13,12 @@ enum sc_python_frame_kind {
     SC_PYTHON_START,    /* a record (plan/record.h) */
     SC_PYTHON_BATCH,    /* a complete Arrow IPC stream */
     SC_PYTHON_END,      /* empty */
-    SC_PYTHON_DONE,     /* empty; the worker can take another job */
+    SC_PYTHON_DONE,     /* the job's accumulator updates; the worker can take another job */
     SC_PYTHON_FAILED,   /* a traceback */
     SC_PYTHON_UNUSABLE, /* why this interpreter can run no job */
+    SC_PYTHON_UPDATES,  /* the job's accumulator updates so far, in case it is not run to its end */
+    SC_PYTHON_FETCH,    /* an artifact's digest; the worker then waits for the next kind */
+    SC_PYTHON_FETCHED,  /* to the worker: the path of its copy; empty if the driver does not have it */
     SC_PYTHON_EXITED,   /* not on the wire: how the worker ended, as its daemon says; empty if that is gone too */
 };
 

@@ -1,4 +1,5 @@
-/* Artifacts: files that a client uploads into its session's directory. They never change once they are stored. */
+/* Artifacts: files that a client uploads into its session's directory. They never change once they are stored.
+ * All but the cached blobs are shared with the executors. */
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/mman.h>
@@ -6,22 +7,29 @@
 #include <unistd.h>
 #include <zlib.h>
 
+#include "roles/common/plan/record.h"
+#include "roles/common/proto/artifacts.h"
 #include "roles/common/storage/storage.h"
+#include "roles/driver/app/side.h"
 #include "service.h"
 
 #define NAME_BYTES_MAX 1024u
 #define ARTIFACTS_MAX 100000u /* of a session */
 #define CACHE_PREFIX "cache/"
+#define BROADCAST_PREFIX "broadcasts/"
+#define ARCHIVE_PREFIX "archives/"
 
 typedef Connect__AddArtifactsResponse__ArtifactSummary summary;
 
 struct artifact {
     uint64_t bytes;
     uint32_t crc;
+    struct sc_artifact_digest digest; /* empty for a cached blob */
 };
 
 /* One call of AddArtifacts, and the artifact that it is receiving. */
 struct upload {
+    crypto_generichash_state hash;
     struct sc_request *request;
     SC_VEC(summary *) summaries;
     char *name, *temporary; /* temporary NULL: between artifacts */
@@ -38,8 +46,31 @@ static struct sc_error *bad_name(const char *name, const char *reason) {
     return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Invalid artifact name '%s'", name)}, {"reason", reason});
 }
 
+static bool has_prefix(const char *name, const char *prefix) {
+    return sc_str_starts(sc_str_c(name), sc_str_c(prefix));
+}
+
+/* Where Python workers find it in the session's directory: an archive may end with "#alias". NULL: nowhere. */
+static const char *target_of(const char *name) {
+    if (has_prefix(name, CACHE_PREFIX) || has_prefix(name, BROADCAST_PREFIX))
+        return NULL;
+    const char *alias = has_prefix(name, ARCHIVE_PREFIX) ? strchr(name, '#') : NULL;
+    return (alias ? alias : strchr(name, '/')) + 1;
+}
+
+static struct sc_error *check_parts(const char *name, const char *path) {
+    for (const char *part = path;; part++) {
+        size_t n = strcspn(part, "/");
+        if (n <= 2 && strspn(part, ".") >= n)
+            return bad_name(name, "a part of it is empty, '.' or '..'");
+        part += n;
+        if (!*part)
+            return NULL;
+    }
+}
+
 static struct sc_error *check_name(const char *name) {
-    static const char *const stored[] = {CACHE_PREFIX, "pyfiles/", "files/", "archives/"};
+    static const char *const stored[] = {CACHE_PREFIX, "pyfiles/", "files/", ARCHIVE_PREFIX, BROADCAST_PREFIX};
     struct sc_str s = sc_str_c(name);
     bool known = false;
     if (s.n > NAME_BYTES_MAX)
@@ -51,24 +82,14 @@ static struct sc_error *check_name(const char *name) {
     for (size_t i = 0; i < SC_COUNTOF(stored); i++)
         known |= sc_str_starts(s, sc_str_c(stored[i]));
     if (!known)
-        return bad_name(name, "it must begin with cache/, pyfiles/, files/ or archives/");
-    for (const char *part = name;; part++) {
-        size_t n = strcspn(part, "/");
-        if (n <= 2 && strspn(part, ".") >= n)
-            return bad_name(name, "a part of it is empty, '.' or '..'");
-        part += n;
-        if (!*part)
-            return NULL;
-    }
+        return bad_name(name, "it must begin with cache/, pyfiles/, files/, archives/ or broadcasts/");
+    SC_TRY(check_parts(name, name));
+    return target_of(name) ? check_parts(name, target_of(name)) : NULL;
 }
 
 /* NULL: out of memory. */
 static char *path_of(struct sc_arena *a, const struct sc_connect_session *s, const char *name) {
     return sc_arena_printf(a, "%s/artifacts-%s/%s", s->server->options.scratch_dir, s->server_side_id.text, name);
-}
-
-const char *sc_artifacts_directory(struct sc_arena *a, const struct sc_connect_session *s) {
-    return path_of(a, s, "");
 }
 
 static struct sc_error *make_parent(const char *path) {
@@ -80,14 +101,38 @@ static struct sc_error *io_error(const char *action, const char *path) {
     return SC_ERR(IO, {"action", action}, {"path", path}, {"reason", strerror(errno)});
 }
 
+static void unshare_artifact(const struct sc_connect_session *s, const struct artifact *artifact) {
+    if (artifact->digest.text[0])
+        sc_app_unshare(s->server->options.app, artifact->digest.text);
+}
+
+/* A worker's field is the digest followed by the name. */
+static struct sc_error *announce(struct sc_connect_session *s, const char *name, struct artifact *artifact) {
+    char field[sizeof artifact->digest.text + NAME_BYTES_MAX];
+    const size_t before = s->artifact_record.n;
+    snprintf(field, sizeof field, "%s%s", artifact->digest.text, name);
+    sc_record_put(&s->artifact_record, "artifact", sc_str_c(field));
+    if (!s->artifact_record.failed &&
+        sc_map_put(&s->artifact_mem, &s->artifact_targets, sc_str_c(target_of(name)), artifact))
+        return NULL;
+    s->artifact_record.n = before;
+    return sc_error_no_memory();
+}
+
 /* Requires the mutex, or a session that nobody else has. */
-static struct sc_error *add_entry(struct sc_connect_session *s, const char *name, struct artifact artifact) {
+static struct sc_error *add_entry(struct sc_connect_session *s, const char *name, const char *path,
+                                  struct artifact artifact) {
     struct artifact *copy = SC_NEW(&s->artifact_mem, struct artifact);
-    if (!copy || !sc_map_put(&s->artifact_mem, &s->artifacts, sc_str_c(name), copy))
-        return sc_error_no_memory();
+    SC_TRY_ALLOC(copy);
     *copy = artifact;
+    if (artifact.digest.text[0])
+        SC_TRY(sc_app_share(s->server->options.app, artifact.digest.text, path, s->server->options.scratch_dir));
+    if (!sc_map_put(&s->artifact_mem, &s->artifacts, sc_str_c(name), copy)) {
+        unshare_artifact(s, copy);
+        return sc_error_no_memory();
+    }
     s->artifact_bytes += artifact.bytes;
-    return NULL;
+    return target_of(name) ? announce(s, name, copy) : NULL;
 }
 
 /* ---- AddArtifacts ---- */
@@ -137,22 +182,29 @@ static struct sc_error *begin(struct upload *u, const char *name, int64_t total_
         return io_error("create", temporary);
     u->temporary = temporary;
     u->received = (struct artifact){0};
+    sc_artifact_digest_begin(&u->hash);
     u->chunks_left = SC_MAX(chunks, (int64_t)1);
     u->intact = true;
     return NULL;
+}
+
+static bool is_same(const struct artifact *a, const struct artifact *b) {
+    return a->bytes == b->bytes && a->crc == b->crc && !strcmp(a->digest.text, b->digest.text);
 }
 
 /* With the mutex. Uploading the same content again is fine, and a cached blob is named by its content. */
 static struct sc_error *store(struct upload *u, const char *path) {
     struct sc_connect_session *s = u->request->session;
     const struct artifact *old = sc_map_get(&s->artifacts, sc_str_c(u->name));
-    if (old && old->bytes == u->received.bytes && old->crc == u->received.crc)
+    const char *target = target_of(u->name);
+    const struct artifact *rival = target ? sc_map_get(&s->artifact_targets, sc_str_c(target)) : NULL;
+    if (old && is_same(old, &u->received))
         return NULL;
-    if (old)
+    if (old || (rival && !is_same(rival, &u->received)))
         return SC_ERR(ARTIFACT_EXISTS, {"normalizedRemoteRelativePath", u->name});
     if (rename(u->temporary, path))
         return io_error("store the artifact", u->name);
-    return add_entry(s, u->name, u->received);
+    return add_entry(s, u->name, path, u->received);
 }
 
 /* An artifact with a wrong checksum is dropped, and the response says so. */
@@ -167,6 +219,8 @@ static struct sc_error *finish(struct upload *u) {
     m->name = u->name;
     m->has_is_crc_successful = true;
     m->is_crc_successful = u->intact;
+    if (!has_prefix(u->name, CACHE_PREFIX))
+        u->received.digest = sc_artifact_digest_end(&u->hash);
     if (u->intact) {
         SC_TRY(make_parent(path));
         pthread_mutex_lock(&r->server->mutex);
@@ -188,6 +242,8 @@ static struct sc_error *add_chunk(struct upload *u, const Connect__AddArtifactsR
     u->intact &= (int64_t)crc == (m ? m->crc : 0);
     u->received.crc = (uint32_t)crc32_combine(u->received.crc, crc, (z_off_t)data.len);
     u->received.bytes += data.len;
+    if (data.len && !has_prefix(u->name, CACHE_PREFIX))
+        crypto_generichash_update(&u->hash, data.data, data.len);
     for (size_t done = 0; done < data.len;) {
         ssize_t n = write(u->fd, data.data + done, data.len - done);
         if (n < 0 && errno != EINTR)
@@ -296,24 +352,64 @@ void sc_artifacts_unmap(struct sc_request *r) {
         munmap(sc_wire_borrow(r->mappings.v[i].p), r->mappings.v[i].n);
 }
 
+static struct sc_error *destroy(struct sc_request *r, const char *name) {
+    struct sc_connect_session *s = r->session;
+    const char *path = path_of(&r->mem, s, name);
+    SC_TRY_ALLOC(path);
+    pthread_mutex_lock(&r->server->mutex);
+    const struct artifact *artifact = sc_map_remove(&s->artifacts, sc_str_c(name));
+    if (artifact)
+        s->artifact_bytes -= artifact->bytes;
+    pthread_mutex_unlock(&r->server->mutex);
+    if (artifact) {
+        unlink(path);
+        unshare_artifact(s, artifact);
+    }
+    return NULL;
+}
+
+struct sc_error *sc_artifacts_release(struct sc_request *r, struct sc_str id) {
+    const bool destroys = sc_str_starts(id, SC_STR("destroy:" BROADCAST_PREFIX));
+    struct artifact artifact;
+    if (!destroys && !sc_str_starts(id, SC_STR("unpersist:" BROADCAST_PREFIX)))
+        return NULL;
+    const char *text = sc_arena_strndup(&r->mem, id.p, id.n);
+    SC_TRY_ALLOC(text);
+    const char *name = strchr(text, ':') + 1;
+    if (destroys)
+        return destroy(r, name);
+    if (find(r, name, &artifact))
+        sc_app_evict(r->server->options.app, artifact.digest.text);
+    return NULL;
+}
+
+/* Broadcast variables stay with the session that can destroy them; all sessions can read them by their digest. */
+static struct sc_error *clone_entry(struct sc_request *r, const struct sc_map_entry *entry,
+                                    struct sc_connect_session *to) {
+    const char *name = entry->key.p;
+    if (!entry->value || has_prefix(name, BROADCAST_PREFIX))
+        return NULL;
+    char *old_path = path_of(&r->mem, r->session, name), *new_path = path_of(&r->mem, to, name);
+    if (!old_path || !new_path)
+        return sc_error_no_memory();
+    to->has_directory = true;
+    SC_TRY(make_parent(new_path));
+    if (link(old_path, new_path))
+        return io_error("link", new_path);
+    return add_entry(to, name, new_path, *(const struct artifact *)entry->value);
+}
+
 struct sc_error *sc_artifacts_clone(struct sc_request *r, struct sc_connect_session *to) {
     const struct sc_map *from = &r->session->artifacts;
-    struct sc_error *e = NULL;
     pthread_mutex_lock(&r->server->mutex);
-    for (uint32_t i = 0; !e && i < from->n; i++)
-        e = add_entry(to, from->entries[i].key.p, *(const struct artifact *)from->entries[i].value);
+    const uint32_t n = from->n;
+    struct sc_map_entry *entries = SC_NEW_N(&r->mem, struct sc_map_entry, n);
+    if (entries && n)
+        memcpy(entries, from->entries, n * sizeof *entries);
     pthread_mutex_unlock(&r->server->mutex);
-    SC_TRY(e);
-    to->has_directory = to->artifacts.n > 0;
-    for (uint32_t i = 0; i < to->artifacts.n; i++) {
-        const char *name = to->artifacts.entries[i].key.p;
-        char *old_path = path_of(&r->mem, r->session, name), *new_path = path_of(&r->mem, to, name);
-        if (!old_path || !new_path)
-            return sc_error_no_memory();
-        SC_TRY(make_parent(new_path));
-        if (link(old_path, new_path))
-            return io_error("link", new_path);
-    }
+    SC_TRY_ALLOC(entries);
+    for (uint32_t i = 0; i < n; i++)
+        SC_TRY(clone_entry(r, &entries[i], to));
     return NULL;
 }
 
@@ -323,5 +419,10 @@ void sc_artifacts_free(struct sc_connect_session *s) {
     const char *directory = s->has_directory ? path_of(&s->artifact_mem, s, "") : NULL;
     if (directory)
         sc_error_free(local->remove(local->self, (struct sc_str){directory, strlen(directory) - 1}));
+    for (uint32_t i = 0; i < s->artifacts.n; i++)
+        if (s->artifacts.entries[i].value)
+            unshare_artifact(s, s->artifacts.entries[i].value);
+    sc_app_evict_session(s->server->options.app, s->server_side_id.text);
+    sc_buf_free(&s->artifact_record);
     sc_arena_free(&s->artifact_mem);
 }

@@ -1,4 +1,5 @@
 /* ExecutePlan: a relation, or one of the commands. */
+#include "roles/driver/app/side.h"
 #include "roles/driver/cache/action.h"
 #include "roles/driver/connect/commands/caching.h"
 #include "roles/driver/connect/commands/commands.h"
@@ -103,13 +104,15 @@ static struct sc_error *checkpoint(struct sc_request *r, const Connect__Checkpoi
     return send_unlocked(r, &response);
 }
 
-/* The ID may be a comma-separated list, so that our Python hook releases many DataFrames in one call. */
+/* The ID may be a comma-separated list, so that our Python hook releases many DataFrames in one call. The hook also
+ * releases broadcast variables here, since the protocol has no call that removes an artifact. */
 static struct sc_error *remove_relations(struct sc_request *r, const Connect__RemoveCachedRemoteRelationCommand *m) {
     if (!m->relation || !m->relation->relation_id)
         return SC_ERR(INVALID_PLAN, {"reason", "the command to release a DataFrame has no ID"});
     for (const char *id = m->relation->relation_id; *id; id += strspn(id, ",")) {
         size_t n = strcspn(id, ",");
         sc_plan_cache_remove(r->session->plans, (struct sc_str){id, n});
+        SC_TRY(sc_artifacts_release(r, (struct sc_str){id, n}));
         id += n;
     }
     return NULL;
@@ -196,9 +199,13 @@ static struct sc_error *execute(struct sc_request *r, const Connect__ExecutePlan
 struct sc_error *sc_rpc_execute(struct sc_request *r, const Connect__ExecutePlanRequest *m) {
     Connect__ExecutePlanResponse last = CONNECT__EXECUTE_PLAN_RESPONSE__INIT;
     struct sc_action action = {0};
+    struct sc_update_collector collector;
     SC_TRY(sc_operation_begin(r, m));
+    sc_app_collect_begin(r->server->options.app, r->cancel, &collector);
     struct sc_error *e = execute(r, m, &action, &last);
     sc_request_unlock(r);
     sc_action_end(&action);
+    sc_app_collect_end(r->server->options.app, &collector);
+    e = sc_accumulators_send(r, &collector.updates, e);
     return sc_operation_end(r, e ? e : sc_operation_complete(r, &last));
 }

@@ -1,5 +1,4 @@
 /* A session's Python state: the functions that it has registered for SQL, and what its jobs are told about it. */
-#include "roles/common/plan/record.h"
 #include "service.h"
 
 #define FUNCTIONS_MAX 10000u
@@ -60,13 +59,21 @@ struct sc_error *sc_python_register(struct sc_request *r, const Connect__CommonI
 }
 
 struct sc_error *sc_python_state_init(struct sc_connect_session *s) {
-    struct sc_buf record = {0};
-    const char *directory = sc_artifacts_directory(&s->python_mem, s);
-    SC_TRY_ALLOC(directory);
-    sc_record_put(&record, "artifacts", sc_str_c(directory));
     s->python.id = sc_str_c(s->server_side_id.text);
+    s->python.record = SC_STR("");
     sc_session_set_python(s->sql, &s->python);
-    return sc_record_end(&record, &s->python_mem, &s->python.record);
+    return NULL;
+}
+
+struct sc_error *sc_python_state_refresh(struct sc_connect_session *s) {
+    struct sc_buf *copy = &s->python_record;
+    pthread_mutex_lock(&s->server->mutex);
+    if (copy->n < s->artifact_record.n)
+        sc_put_bytes(copy, s->artifact_record.p + copy->n, s->artifact_record.n - copy->n);
+    pthread_mutex_unlock(&s->server->mutex);
+    if (copy->n)
+        s->python.record = sc_wire_bytes(copy);
+    return copy->failed ? sc_error_no_memory() : NULL;
 }
 
 struct sc_error *sc_python_state_clone(const struct sc_connect_session *from, struct sc_connect_session *to) {
@@ -78,5 +85,6 @@ struct sc_error *sc_python_state_clone(const struct sc_connect_session *from, st
 void sc_python_state_free(struct sc_connect_session *s) {
     for (size_t i = 0; i < s->functions.n; i++)
         registered_free(s->functions.v[i]);
+    sc_buf_free(&s->python_record);
     sc_arena_free(&s->python_mem);
 }

@@ -69,6 +69,7 @@ struct sc_connect_session {
     uint64_t changes; /* commands and settings so far */
     struct sc_python_session python;
     struct sc_arena python_mem;
+    struct sc_buf python_record; /* the start of artifact_record */
     SC_VEC(const struct sc_python_function *) functions;
 
     /* Under the server's mutex. */
@@ -84,8 +85,10 @@ struct sc_connect_session {
     struct sc_ended_operation ended[SC_ENDED_OPERATIONS_MAX]; /* a ring */
     struct sc_error_details errors[SC_ERROR_DETAILS_MAX];     /* a ring */
     struct sc_arena artifact_mem;
-    struct sc_map artifacts; /* by name */
-    uint64_t artifact_bytes; /* stored or being received */
+    struct sc_map artifacts;        /* by name */
+    struct sc_map artifact_targets; /* the same, by their path in a Python worker's directory */
+    struct sc_buf artifact_record;  /* the fields that tell Python workers of these; it only grows */
+    uint64_t artifact_bytes;        /* stored or being received */
     bool has_directory;
     struct sc_arena call_site_mem;
     struct sc_map call_sites; /* to struct sc_call_site; none is removed */
@@ -216,6 +219,12 @@ void sc_results_progress(void *request, const struct sc_job_progress *progress);
 struct sc_error *sc_observations_add(struct sc_request *r, const struct sc_dataframe *df,
                                      Connect__ExecutePlanResponse *to);
 
+/* ---- accumulators.c ---- */
+
+/* Sends and frees the updates of an action, without the session's lock. Returns `failure`, the action's, unless NULL.
+ */
+struct sc_error *sc_accumulators_send(struct sc_request *r, struct sc_buf *updates, struct sc_error *failure);
+
 /* ---- analyze.c, config.c ---- */
 
 struct sc_error *sc_rpc_analyze(struct sc_request *r, const Connect__AnalyzePlanRequest *m);
@@ -260,13 +269,16 @@ struct sc_error *sc_rpc_fetch_error_details(struct sc_request *r, const Connect_
 /* ---- python.c: these need the session's lock, or a session that nobody else has ---- */
 
 struct sc_error *sc_python_state_init(struct sc_connect_session *s);
+/* Makes the artifacts that have been stored so far known to the jobs that are planned next. */
+struct sc_error *sc_python_state_refresh(struct sc_connect_session *s);
 struct sc_error *sc_python_state_clone(const struct sc_connect_session *from, struct sc_connect_session *to);
 void sc_python_state_free(struct sc_connect_session *s);
 struct sc_error *sc_python_register(struct sc_request *r, const Connect__CommonInlineUserDefinedFunction *m);
 
 /* ---- artifacts.c ---- */
 
-const char *sc_artifacts_directory(struct sc_arena *a, const struct sc_connect_session *s); /* NULL: out of memory */
+/* Acts on "unpersist:NAME" or "destroy:NAME" of a broadcast variable, and ignores other texts. */
+struct sc_error *sc_artifacts_release(struct sc_request *r, struct sc_str id);
 struct sc_error *sc_rpc_add_artifacts(struct sc_request *r, const Connect__AddArtifactsRequest *m);
 struct sc_error *sc_rpc_artifact_status(struct sc_request *r, const Connect__ArtifactStatusesRequest *m);
 /* The planner's cached_artifact; `request` is a sc_request. */

@@ -49,6 +49,7 @@ struct sc_error *sc_request_plan(struct sc_request *r) {
     SC_TRY(sc_request_lock(r));
     if (r->planner.session)
         return NULL;
+    SC_TRY(sc_python_state_refresh(r->session));
     r->planner = (struct sc_planner){.session = r->session->sql,
                                      .cache = r->session->plans,
                                      .cancel = r->cancel,

@@ -6,6 +6,9 @@
 #include "roles/common/arrow/ipc.h"
 #include "roles/common/plan/record.h"
 #include "roles/executor/operators/operator.h"
+#include "roles/executor/python/accumulators.h"
+#include "roles/executor/python/artifacts.h"
+#include "roles/executor/python/environment.h"
 #include "roles/executor/python/pool.h"
 
 #define WAIT_MS 20                             /* how soon a cancelled token is seen */
@@ -35,6 +38,7 @@ struct python_state {
     bool has_ended_input;
     struct sc_ipc_writer *writer;
     struct sc_ipc_reader *reader; /* of the last frame; NULL: it is used up */
+    struct sc_buf updates;        /* of accumulators, as last reported */
 };
 
 static struct sc_python_pool *pool_of(const struct python_state *s) {
@@ -46,6 +50,9 @@ static void end_job(struct python_state *s, bool is_done) {
     sc_ipc_writer_free(s->writer);
     sc_python_release(pool_of(s), s->worker, is_done);
     sc_held_clear(&s->held);
+    if (s->worker)
+        sc_accumulators_add(sc_python_accumulators(pool_of(s)), s->w->exec->spec, &s->updates);
+    sc_buf_free(&s->updates);
     s->reader = NULL;
     s->writer = NULL;
     s->worker = NULL;
@@ -75,7 +82,9 @@ static struct sc_error *begin_job(struct python_state *s) {
     if (!task->python)
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "Python functions outside an executor"});
     SC_TRY(new_writer(s, &s->op->arguments, &s->writer));
-    SC_TRY(sc_python_acquire(task->python, sc_python_interpreter(s->job->interpreter), s->job->session, &s->worker));
+    char interpreter[PATH_MAX];
+    SC_TRY(sc_python_find_interpreter(task->python, s->job, &s->w->exec->cancel, interpreter));
+    SC_TRY(sc_python_acquire(task->python, interpreter, s->job->session, &s->worker));
     s->order = s->w->order;
     s->has_ended_input = false;
     struct sc_buf *record = &s->worker->out;
@@ -83,6 +92,7 @@ static struct sc_error *begin_job(struct python_state *s) {
     sc_record_put_number(record, "stage", task->stage_number);
     sc_record_put_number(record, "partition", (int64_t)(s->w->partition & INT32_MAX));
     sc_record_put_number(record, "attempt", task->attempt);
+    sc_artifact_store_describe(sc_python_artifacts(task->python), s->job->session, record);
     sc_put_bytes(record, s->job->record.p, s->job->record.n);
     SC_TRY(put_result_schema(s, record));
     return sc_python_frame_end(s->worker);
@@ -207,7 +217,21 @@ static struct sc_error *read_results(struct python_state *s, struct sc_batch **r
     return NULL;
 }
 
+static struct sc_error *fetch_artifact(struct python_state *s, struct sc_str digest) {
+    sc_python_frame_begin(s->worker, SC_PYTHON_FETCHED);
+    SC_TRY(sc_artifact_store_get(sc_python_artifacts(pool_of(s)), digest, &s->w->exec->cancel, &s->worker->out));
+    return sc_python_frame_end(s->worker);
+}
+
 static struct sc_error *on_frame(struct python_state *s, struct sc_python_frame f) {
+    if (f.kind == SC_PYTHON_FETCH)
+        return fetch_artifact(s, f.bytes);
+    if (f.kind == SC_PYTHON_UPDATES || f.kind == SC_PYTHON_DONE) {
+        s->updates.n = 0;
+        sc_put_bytes(&s->updates, f.bytes.p, f.bytes.n);
+    }
+    if (f.kind == SC_PYTHON_UPDATES)
+        return NULL;
     if (f.kind == SC_PYTHON_BATCH)
         return open_results(s, f.bytes);
     if (f.kind != SC_PYTHON_DONE)

@@ -114,6 +114,7 @@ static void answer(struct world *w, uint32_t i, struct sc_error *e, const uint32
     if (!e && r.stage == 0) t.partition_bytes = bytes, t.n_partition_bytes = 4;
     uint32_t map = lost_map ? lost_map[0] : 0, attempt = lost_map ? lost_map[1] : 0;
     if (lost_map) t.lost_stage = lost_stage, t.lost_maps = &map, t.n_lost_maps = 1, t.lost_attempts = &attempt, t.n_lost_attempts = 1, t.lost_storage = (char *)"s0";
+    t.accumulator_updates = (ProtobufCBinaryData){sizeof r, (uint8_t *)&r};
     m.tasks = &list, m.n_tasks = 1;
     w->on[i] = w->on[--w->n];
     sc_sched_status(w->s, 0, r.executor, &m);
@@ -218,6 +219,33 @@ static void exactly_the_lost_map_runs_again(void **s) {
     answer_all_of(&w, 1);
     assert_int_equal(w.done, 1);
     sc_sched_free(w.s);
+}
+
+static void accumulators_count_once_for_each_task(void **s) {
+    (void)s;
+    for (int determinate = 0; determinate < 2; determinate++) {
+        struct world w;
+        struct query q;
+        size_t n;
+        uint32_t counted[2][4] = {{0}};
+        const uint32_t lost[2] = {1, 0};
+        start(&w, &q, determinate);
+        answer_all_of(&w, 0);
+        const uint32_t n_readers = w.n;
+        assert_null(sc_sched_accumulator_updates(w.s, 0, &n)); /* the job may still fail */
+        answer(&w, 0, SC_ERR(FETCH_FAILED, {"block", "b"}, {"peer", "p"}, {"reason", "gone"}), lost, 0);
+        answer_all_of(&w, 0);
+        answer_all_of(&w, 1);
+        assert_int_equal(w.done, 1);
+        const struct sc_str *updates = sc_sched_accumulator_updates(w.s, 0, &n);
+        assert_int_equal(n, 2 + n_readers);
+        for (size_t i = 0; i < n; i++) {
+            struct running r;
+            memcpy(&r, updates[i].p, sizeof r);
+            assert_int_equal(++counted[r.stage][r.task], 1);
+        }
+        sc_sched_free(w.s);
+    }
 }
 
 static void a_lost_map_of_an_indeterminate_stage_restarts_its_readers(void **s) {
@@ -332,6 +360,7 @@ int main(void) {
         cmocka_unit_test(an_error_of_the_query_is_not_tried_again),
         cmocka_unit_test(a_lost_executor_loses_its_tasks_but_not_its_output),
         cmocka_unit_test(exactly_the_lost_map_runs_again),
+        cmocka_unit_test(accumulators_count_once_for_each_task),
         cmocka_unit_test(a_lost_map_of_an_indeterminate_stage_restarts_its_readers),
         cmocka_unit_test(a_lost_place_is_made_again_only_while_it_is_needed),
         cmocka_unit_test(output_lost_again_and_again_ends_the_job),

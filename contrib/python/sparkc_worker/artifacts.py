@@ -1,0 +1,103 @@
+"""The session's added files, in a directory that its workers on this executor share."""
+
+from __future__ import annotations
+
+import contextlib
+import importlib
+import os
+import sys
+import types
+from collections.abc import Callable
+from typing import Any, TypeVar
+
+import pyspark
+
+from . import archives
+from .protocol import Channel, Record
+
+DIGEST_CHARS = 64
+ATTEMPTS = 4
+
+T = TypeVar("T")
+
+_directory = ""
+_n_installed = 0  # a session's list only grows
+
+
+class Unknown(Exception):
+    """The driver does not have the artifact."""
+
+
+def with_copy(channel: Channel, digest: str, use: Callable[[str], T]) -> T:
+    """Calls `use` with the path of the executor's copy; again if the driver has had that one removed meanwhile."""
+    for attempts_left in reversed(range(ATTEMPTS)):
+        path = os.fsdecode(channel.fetch(digest))
+        if not path:
+            break
+        try:
+            return use(path)
+        except FileNotFoundError:
+            if os.path.exists(path) or not attempts_left:
+                raise
+    raise Unknown(f"The driver no longer has the artifact {digest}.")
+
+
+def stock_class(module: str, substitute: type) -> Any:
+    """The class of that name in PySpark. pyspark-client has none, and gets the substitute."""
+    name = substitute.__name__
+    if not hasattr(pyspark, name):
+        setattr(pyspark, module, sys.modules.setdefault(f"pyspark.{module}", types.ModuleType(f"pyspark.{module}")))
+        setattr(getattr(pyspark, module), name, substitute)
+        setattr(pyspark, name, substitute)
+    return getattr(pyspark, name)
+
+
+class SparkFiles:
+    @staticmethod
+    def getRootDirectory() -> str:
+        return _directory
+
+    @staticmethod
+    def get(filename: str) -> str:
+        return os.path.abspath(os.path.join(_directory, filename))
+
+
+def _enter(directory: str, is_remote: bool) -> None:
+    """As in Spark, a cluster's functions find the files in their working directory; local ones keep the driver's."""
+    global _directory
+    os.makedirs(directory, exist_ok=True)
+    if is_remote:
+        os.chdir(directory)
+    sys.path.insert(1, directory)
+    stock = stock_class("files", SparkFiles)
+    stock._root_directory, stock._is_running_on_worker = directory, True
+    _directory = directory
+
+
+def _link_once(copy: str, target: str) -> None:
+    with contextlib.suppress(FileExistsError):
+        os.link(copy, target)
+
+
+def _install(channel: Channel, digest: str, name: str) -> None:
+    """The driver has checked that no name leaves the directory."""
+    kind, _, relative = name.partition("/")
+    if kind == "archives":
+        relative = relative.partition("#")[2] or relative
+    target = os.path.join(_directory, relative)
+    if not os.path.lexists(target):
+        os.makedirs(os.path.dirname(target), exist_ok=True)
+        place: Callable[[str, str], None] = archives.unpack if kind == "archives" else _link_once
+        with_copy(channel, digest, lambda copy: place(copy, target))
+    if kind == "pyfiles" and not relative.endswith(".py"):
+        sys.path.insert(1, target)
+
+
+def prepare(channel: Channel, record: Record) -> None:
+    global _n_installed
+    if not _directory and record.all("directory"):
+        _enter(os.fsdecode(record["directory"]), record["remote"] == b"1")
+    for field in map(os.fsdecode, record.all("artifact")[_n_installed:]):
+        _install(channel, field[:DIGEST_CHARS], field[DIGEST_CHARS:])
+        _n_installed += 1
+        importlib.invalidate_caches()
