@@ -196,6 +196,17 @@ def test_workers_are_reused_only_within_a_session(spark, server):
     other.stop()
 
 
+@pytest.mark.parametrize("arrow", [False, True])
+def test_functions_can_be_profiled(anywhere, arrow):
+    def measured(x):
+        return x
+
+    anywhere.conf.set("spark.sql.pyspark.udf.profiler", "perf")
+    anywhere.range(0, 10, 1, 2).select(F.udf(measured, "long", useArrow=arrow)("id")).collect()
+    (profile,) = anywhere.profile.profiler_collector._perf_profile_results.values()
+    assert [calls for (_, _, name), (calls, *_) in profile.stats.items() if name == "measured"] == [10]
+
+
 def test_an_exception_has_the_traceback_and_is_not_retried(anywhere, tmp_path):
     log = str(tmp_path / "log")
 

@@ -32,13 +32,20 @@ def create(value: Any, param: Any) -> Any:
 
 
 def take_updates(response: Any) -> None:
-    """Applies those of an ExecutePlanResponse, and removes them from it."""
+    """Applies those of an ExecutePlanResponse, and leaves in it only the results of profilers."""
     metrics = response.observed_metrics
     if len(metrics) != 1 or metrics[0].name != METRIC or metrics[0].keys:  # an observation of that name has keys
         return
+    profiles = []
     with _lock:
         for literal in metrics[0].values:
             number, update = pickle.loads(literal.binary)
-            if number in accumulators._accumulatorRegistry:
+            if number < 0:
+                profiles.append(literal.binary)
+            elif number in accumulators._accumulatorRegistry:
                 accumulators._accumulatorRegistry[number].add(update)
-    del metrics[:]
+    del metrics[0].values[:]
+    for profile in profiles:
+        metrics[0].values.add(binary=profile)
+    if not profiles:
+        del metrics[:]

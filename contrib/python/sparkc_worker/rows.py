@@ -18,6 +18,7 @@ from pyspark.sql import types
 from pyspark.sql.conversion import ArrowTableToRowsConversion
 from pyspark.util import fail_on_stopiteration
 
+from . import stock
 from .job import Function, Job
 
 Converter = Callable[[Any], Any]
@@ -155,6 +156,8 @@ def run_pickled(job: Job) -> None:
     steps = []
     for function, field in zip(job.functions, job.result_schema, strict=True):
         call, returns = worker.pickleSer.loads(function.command)
+        if profiler := job.settings.get(stock.PROFILER):
+            call = stock.profiled(profiler, call, function)
         steps.append((_caller(function, call), to_arrow(returns, field.type)))
     for batch in job.batches():
         columns = [read(array) for read, array in zip(readers, batch.columns, strict=True)]

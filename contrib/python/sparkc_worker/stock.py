@@ -9,6 +9,7 @@ from __future__ import annotations
 import inspect
 import io
 import struct
+import zlib
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
@@ -17,7 +18,7 @@ import pyspark
 from pyspark import worker
 from pyspark.sql.pandas.serializers import ArrowStreamSerializer
 
-from .job import Job
+from .job import Function, Job
 
 VERSION = tuple(int(part) for part in pyspark.__version__.split(".")[:2])
 if VERSION < (4, 0):
@@ -25,6 +26,7 @@ if VERSION < (4, 0):
 
 # Spark's defaults, where the worker assumes others.
 DEFAULTS = {"spark.sql.execution.pandas.convertToArrowArraySafely": str(VERSION >= (4, 1)).lower()}
+PROFILER = "spark.sql.pyspark.udf.profiler"
 # Before 4.2, the arguments of these types have no flag for a keyword.
 WITHOUT_KEYWORDS = {201, 205, 206, 207, 209, 210, 215, 216}
 
@@ -106,20 +108,31 @@ def pack_settings(settings: Mapping[str, str]) -> bytes:
     return pack_int(len(settings)) + b"".join(pack_bytes(text.encode()) for pair in settings.items() for text in pair)
 
 
+def _profile_id(function: Function) -> int:
+    """The same in every task."""
+    return zlib.crc32(pack_arguments(function.arguments), zlib.crc32(function.command))
+
+
+def profiled(profiler: str, call: Any, function: Function) -> Any:
+    wrap = worker.wrap_memory_profiler if profiler.lower() == "memory" else worker.wrap_perf_profiler
+    takes_type = "eval_type" in inspect.signature(wrap).parameters
+    return wrap(call, *([function.eval_type] if takes_type else []), _profile_id(function))
+
+
 def _read_udfs(job: Job, arguments: Sequence[Arguments]) -> Any:
     eval_type, settings = job.functions[0].eval_type, DEFAULTS | job.settings
     has_keywords = VERSION >= (4, 2) or eval_type not in WITHOUT_KEYWORDS
-    result_id = bytes(8) if VERSION >= (4, 2) else b""
-    udfs = [
-        pack_arguments(own, has_keywords) + pack_int(1) + pack_bytes(function.command) + result_id
-        for function, own in zip(job.functions, arguments, strict=True)
-    ]
+    profiler = settings.get(PROFILER)
+    udfs = []
+    for function, own in zip(job.functions, arguments, strict=True):
+        udf = pack_arguments(own, has_keywords) + pack_int(1) + pack_bytes(function.command)
+        udfs.append(udf + struct.pack("!q", _profile_id(function)) if profiler or VERSION >= (4, 2) else udf)
     packed = pack_int(len(udfs)) + b"".join(udfs)
     if VERSION < (4, 2):
         types = pack_bytes(job.record["arguments"]) if VERSION >= (4, 1) and eval_type == 101 else b""
-        return worker.read_udfs(
-            worker.pickleSer, io.BytesIO(pack_settings(settings) + types + b"\0" + packed), eval_type
-        )
+        profiling = b"\1" + pack_bytes(profiler.encode()) if profiler else b"\0"
+        header = pack_settings(settings) + types + profiling
+        return worker.read_udfs(worker.pickleSer, io.BytesIO(header + packed), eval_type)
     evaluation = pack_settings({"input_type": job.record.text("arguments")})
     confs = worker.RunnerConf(io.BytesIO(pack_settings(settings))), worker.EvalConf(io.BytesIO(evaluation))
     if "infile" in inspect.signature(worker.read_udfs).parameters:

@@ -23,6 +23,7 @@ static void put_settings(struct sc_buf *record, const struct sc_compile_env *env
         "spark.sql.execution.pythonUDF.pandas.preferIntExtensionDtype",
         "spark.sql.legacy.execution.pandas.groupedMap.assignColumnsByName",
         "spark.sql.legacy.execution.pythonUDF.pandas.conversion.enabled",
+        "spark.sql.pyspark.udf.profiler",
     };
     struct sc_buf settings = {0};
     sc_record_put(&settings, "spark.sql.session.timeZone", sc_str_c(env->time_zone ? env->time_zone : "UTC"));
