@@ -7,6 +7,7 @@ import operator
 import threading
 from datetime import datetime
 from decimal import Decimal
+from importlib.util import find_spec
 from pathlib import Path
 
 import pandas as pd
@@ -168,8 +169,11 @@ def test_context(spark, tmp_path):
     with pytest.raises(PySparkException, match="LOUD"):
         sc.setLogLevel("LOUD")
     for use in (lambda: sc.parallelize([1]), lambda: sc.textFile("f"), lambda: spark.range(1).rdd):
-        with pytest.raises(PySparkException, match="UNSUPPORTED_FEATURE"):
-            use()
+        if find_spec("pyspark.core"):
+            assert use().context is sc
+        else:
+            with pytest.raises(PySparkException, match="UNSUPPORTED_FEATURE.*install"):
+                use()
     assert not hasattr(sc, "_jvm") and not hasattr(spark, "_jvm")
 
 

@@ -35,8 +35,8 @@ def begin(name):
     faulthandler.dump_traceback_later(TEST_DEADLINE_S, exit=True)
 
 
-def run_docstrings(module, globs=None, optionflags=0, **_):
-    for test in doctest.DocTestFinder().find(module, globs=globs):
+def run_docstrings(module=None, globs=None, optionflags=0, **_):
+    for test in doctest.DocTestFinder().find(module or sys.modules[module_name], globs=globs):
         if not test.examples or not selected(test.name) or test.name in finished:
             continue
         begin(test.name)

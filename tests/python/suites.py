@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Runs the tests that come inside the pyspark package against sparkc, and prints how many pass.
 
-A NAME is a suite (doctests, parity, pandas), one of its modules (doctests:column, parity:group,
-parity:arrow.arrow, pandas:frame), or quick. Without names, all suites run.
+A NAME is a suite (doctests, parity, pandas, core), one of its modules (doctests:column, parity:group,
+parity:arrow.arrow, pandas:frame, core:rdd), or quick. Without names, all suites run.
 
 Tests in spark-failures.txt do not count: Spark fails them too when they are run this way. Neither do tests that
 need a feature in LATER. Any other failure that is not in expected-failures.txt is a regression.
@@ -64,19 +64,22 @@ def modules():
     for path in sorted(parity.rglob("test_parity_*.py")):
         dotted = ".".join(path.relative_to(parity).with_suffix("").parts)
         found["parity:" + dotted.replace("test_parity_", "")] = ("unittest", f"pyspark.sql.tests.connect.{dotted}")
+    found |= {f"core:{m}": ("doctest", f"pyspark.core.{m}") for m in ("rdd", "context")}
     return found | {f"pandas:{m}": ("doctest", f"pyspark.pandas.{m}") for m in ("frame", "series", "groupby")}
 
 
 def run_once(args, kind, module, scratch):
     """Returns the output of the module's process, and whether it and its server came to their regular end."""
     command = [str(HERE / "suite_runner.py"), kind, module, str(scratch / "results"), str(scratch / "selection")]
+    is_core = module.startswith("pyspark.core.")  # it runs only under the hook, and is only in the installed package
+    master = args.submit or ("local[4]" if is_core else None)
     # Functions import the modules of their tests.
-    workers = {"PYTHONPATH": str(UNPACKED), "SPARK_HOME": str(scratch)}
+    workers = {"SPARK_HOME": str(scratch)} | ({} if is_core else {"PYTHONPATH": str(UNPACKED)})
     env = environment(scratch) | workers | {"SPARK_TESTING": "1"}
     with contextlib.ExitStack() as stack, tempfile.TemporaryFile("w+") as log:
         server = None
-        if args.submit:
-            command = [SPARKC, "submit", "--master", args.submit, *command]
+        if master:
+            command = [SPARKC, "submit", "--master", master, *command]
             env |= {"PYSPARK_PYTHON": sys.executable} | {k: v for k, v in os.environ.items() if k == "STATE_DIRECTORY"}
         else:
             if not args.remote:

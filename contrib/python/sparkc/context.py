@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import functools
 import getpass
 import os
 import re
+import sys
 from collections.abc import Callable, Iterable
 from typing import Any
 
@@ -14,14 +16,13 @@ from . import accumulators, files, uploads
 from . import application as applications
 from .application import JOB_GROUP, JOB_TAGS, QUIET_LEVELS, Application, group_tag
 from .broadcast import Broadcast
-from .errors import error, no_jvm, no_rdds, unsupported
+from .errors import HADOOP_REMEDY, error, no_jvm, no_rdds, unsupported
 
 LOG_LEVELS = ("ALL", "TRACE", "DEBUG", "INFO", "WARN", *QUIET_LEVELS)
 RDD_METHODS = """
-    binaryFiles binaryRecords dump_profiles emptyRDD hadoopFile hadoopRDD newAPIHadoopFile
-    newAPIHadoopRDD parallelize pickleFile range runJob sequenceFile show_profiles statusTracker textFile union
-    wholeTextFiles
+    binaryFiles binaryRecords emptyRDD parallelize pickleFile range runJob statusTracker textFile union wholeTextFiles
 """.split()
+HADOOP_METHODS = "hadoopFile hadoopRDD newAPIHadoopFile newAPIHadoopRDD sequenceFile".split()
 
 # pyspark-client has no such class.
 StockContext: Any = getattr(pyspark, "SparkContext", object)
@@ -31,6 +32,7 @@ class SparkContext(StockContext):  # type: ignore[misc]
     """A view of the running application."""
 
     _application: Application
+    _serialization: tuple[int, object] = (0, None)  # of RDDs: the batch size and the serializer
 
     def __init__(
         self,
@@ -47,6 +49,7 @@ class SparkContext(StockContext):  # type: ignore[misc]
         """`batchSize` and `serializer` apply to RDDs only."""
         if given := [name for name, value in others.items() if value is not None]:
             raise unsupported(f"SparkContext({given[0]}=...)", "Remove the argument.")
+        self._serialization = batchSize, serializer
         options = dict(conf.getAll()) if conf else {}
         named = {"spark.master": master, "spark.app.name": appName, "spark.home": sparkHome}
         options.update({key: value for key, value in named.items() if value})
@@ -90,8 +93,21 @@ class SparkContext(StockContext):  # type: ignore[misc]
 
     def __getattribute__(self, name: str) -> Any:
         if name in ("_jsc", "_jvm", "_gateway"):  # the class has them as None
-            raise no_jvm(name)
+            raise no_jvm(name, sys._getframe(1).f_globals.get("__name__", ""))
         return object.__getattribute__(self, name)
+
+    # ---- RDDs ----
+
+    @functools.cached_property
+    def _rdds(self) -> Any:
+        """It has the RDD_METHODS."""
+        from .rdd import RddContext
+
+        return RddContext(self, *self._serialization)
+
+    @property
+    def serializer(self) -> Any:
+        return self._rdds.serializer
 
     # ---- facts ----
 
@@ -270,7 +286,19 @@ def _refusal(make_error: Callable[[str], Exception], name: str) -> Callable[...,
     return refuse
 
 
+def _rdd_method(name: str) -> Callable[..., Any]:
+    @functools.wraps(getattr(StockContext, name))
+    def method(self: SparkContext, *args: Any, **kwargs: Any) -> Any:
+        return getattr(self._rdds, name)(*args, **kwargs)
+
+    return method
+
+
 for _name in RDD_METHODS:
-    setattr(SparkContext, _name, _refusal(no_rdds, _name))
+    setattr(SparkContext, _name, _refusal(no_rdds, _name) if StockContext is object else _rdd_method(_name))
+for _name in HADOOP_METHODS:
+    setattr(SparkContext, _name, _refusal(lambda name: unsupported(f"Hadoop formats ({name})", HADOOP_REMEDY), _name))
+for _name in ("dump_profiles", "show_profiles"):
+    setattr(SparkContext, _name, _refusal(lambda name: unsupported(name, "Use cProfile in the function."), _name))
 for _name in ("setSystemProperty", "getSystemProperty"):
     setattr(SparkContext, _name, _refusal(lambda name: unsupported(name, "Use SparkConf."), _name))

@@ -19,7 +19,7 @@ from pyspark.sql.connect.column import Column
 from pyspark.sql.connect.dataframe import DataFrame
 
 from .client import RELEASE_WEIGHT, Client
-from .errors import no_jvm, no_rdds, unsupported
+from .errors import no_jvm, no_rdds
 
 KEEP = "sparkc:keep"
 # Relations that PySpark builds only to run them at once. Analyzing a catalog operation could also perform it.
@@ -233,7 +233,17 @@ def _rdd(self: object) -> None:
 
 
 def _to_json(self: object, use_unicode: bool = True) -> None:
-    raise unsupported("DataFrame.toJSON, which returns an RDD", "Use select(to_json(struct('*'))).")
+    raise no_rdds("DataFrame.toJSON")
+
+
+def _foreach(self: Any, f: Callable[[Any], None]) -> None:
+    """PySpark's collects an empty result for every row."""
+
+    def each(rows: Any) -> None:
+        for row in rows:
+            f(row)
+
+    self.foreachPartition(each)
 
 
 def patch() -> None:
@@ -249,4 +259,5 @@ def patch() -> None:
     DataFrame.isEmpty = _as_action(DataFrame.isEmpty)
     DataFrame.rdd = property(_rdd)
     DataFrame.toJSON = _to_json
+    DataFrame.foreach = functools.wraps(DataFrame.foreach)(_foreach)
     Column.outer = _outer

@@ -6,6 +6,13 @@ from typing import cast
 
 import pyspark.errors
 
+HADOOP_REMEDY = "RDDs have text, binary and pickle files; use DataFrames for other formats."
+# Parts of PySpark that consist of calls to the JVM.
+JVM_LIBRARIES = {
+    "pyspark.mllib": ("the RDD-based pyspark.mllib", "Use a Python library in mapPartitions or applyInPandas."),
+    "pyspark.streaming": ("DStreams, which are streams of RDDs", "Run a batch job for each interval."),
+}
+
 
 def error(kind: str, condition: str, message: str) -> Exception:
     """`kind` names a class of pyspark.errors."""
@@ -17,9 +24,15 @@ def unsupported(feature: str, remedy: str) -> Exception:
 
 
 def no_rdds(name: str) -> Exception:
-    return unsupported(f"the RDD API ({name})", "Use DataFrames.")
+    remedy = "Use DataFrames, or install the package 'pyspark[connect]' in its place."
+    return unsupported(f"RDDs ({name}) with pyspark-client, which lacks their code", remedy)
 
 
-def no_jvm(name: str) -> Exception:
-    """An AttributeError, so that libraries which probe for the JVM with hasattr take their other path."""
+def no_jvm(name: str, module: str = "") -> Exception:
+    """An AttributeError, so that libraries which probe for the JVM with hasattr take their other path.
+
+    `module` is the one that has asked.
+    """
+    if library := JVM_LIBRARIES.get(".".join(module.split(".")[:2])):
+        return unsupported(*library)
     return error("PySparkAttributeError", "JVM_ATTRIBUTE_NOT_SUPPORTED", f"`{name}` requires a JVM; sparkc has none.")

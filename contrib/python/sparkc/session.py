@@ -23,7 +23,7 @@ from pyspark.sql.connect.session import SparkSession as ConnectSession
 from . import conversions, dataframe, uploads
 from .application import Application
 from .client import Client
-from .context import SparkContext
+from .context import SparkContext, StockContext
 from .errors import no_jvm
 
 # Module below pyspark.sql and pyspark.sql.connect, and the class's name in each. DataFrame, Column and WindowSpec
@@ -149,3 +149,8 @@ _patch_create_table()
 _patch_call_sites()
 conversions.patch()
 dataframe.patch()
+if StockContext is not object:  # pyspark-client has no RDDs
+    from . import rdd, rdd_dataframes
+
+    rdd.patch()
+    rdd_dataframes.patch()

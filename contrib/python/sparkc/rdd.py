@@ -1,0 +1,254 @@
+"""Runs PySpark's own RDD class without a JVM: the context that it talks to, and the methods that need a socket."""
+
+from __future__ import annotations
+
+import contextlib
+import io
+import itertools
+import pickle
+import struct
+import types
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from typing import TYPE_CHECKING, Any
+
+import pyspark
+from pyspark import RDD, Accumulator, Broadcast, StorageLevel, cloudpickle
+from pyspark.core import rdd as stock_rdd
+from pyspark.core.context import SparkContext as StockContext
+from pyspark.serializers import AutoBatchedSerializer, BatchedSerializer, CPickleSerializer, NoOpSerializer
+
+from . import rdd_files
+from .errors import HADOOP_REMEDY, no_jvm, unsupported
+from .rdd_errors import job_error
+from .rdd_files import Split
+from .rdd_jobs import Scheduler
+from .rdd_lineage import Collection, Node, Transform, union_of
+from .rdd_plans import Call, in_worker
+
+if TYPE_CHECKING:
+    from .context import SparkContext
+
+INLINE_COMMAND_BYTES_MAX = 1 << 20
+REFUSED = {
+    "saveAsHadoopDataset": HADOOP_REMEDY,
+    "saveAsHadoopFile": HADOOP_REMEDY,
+    "saveAsNewAPIHadoopDataset": HADOOP_REMEDY,
+    "saveAsNewAPIHadoopFile": HADOOP_REMEDY,
+    "saveAsSequenceFile": HADOOP_REMEDY,
+    "countApprox": "Use count().",
+    "sumApprox": "Use sum().",
+    "meanApprox": "Use mean().",
+    "countApproxDistinct": "Use distinct().count(), or approx_count_distinct of a DataFrame.",
+    "barrier": "Use mapPartitions, if the tasks need not run at the same time.",
+    "withResources": "Set the executors' cores and memory for the whole application.",
+}
+
+
+class _CommandPickler(cloudpickle.CloudPickler):  # type: ignore[misc]
+    """Leaves shared variables out. They are pickled with the stage's function, where they are looked for."""
+
+    def __init__(self, file: io.BytesIO) -> None:
+        super().__init__(file)
+        self.shared: list[Any] = []
+
+    def persistent_id(self, value: Any) -> int | None:
+        if not isinstance(value, (Broadcast, Accumulator)):
+            return None
+        self.shared.append(value)
+        return len(self.shared) - 1
+
+
+def _wrap_function(context: Any, function: Any, deserializer: Any, serializer: Any, profiler: None = None) -> Call:
+    """As in Spark, the closure is captured now, and not when a job runs."""
+    file = io.BytesIO()
+    pickler = _CommandPickler(file)
+    try:
+        pickler.dump((function, profiler, deserializer, serializer))
+    except pickle.PickleError:
+        raise
+    except Exception as error:
+        raise pickle.PicklingError(f"Could not serialize object: {type(error).__name__}: {error}") from error
+    command = file.getvalue()
+    return (
+        "command",
+        command if len(command) <= INLINE_COMMAND_BYTES_MAX else context.broadcast(command),
+        pickler.shared,
+    )
+
+
+def _dumps(values: Iterable[Any], serializer: Any) -> bytes:
+    file = io.BytesIO()
+    serializer.dump_stream(values, file)
+    return file.getvalue()
+
+
+def _slices(frames: bytes, count: int) -> list[bytes]:
+    if count < 1:
+        raise job_error("INVALID_PARAMETER_VALUE", "Positive number of partitions required")
+    starts = [0]
+    while starts[-1] < len(frames):
+        starts.append(starts[-1] + 4 + struct.unpack_from("!i", frames, starts[-1])[0])
+    bounds = [starts[i * (len(starts) - 1) // count] for i in range(count + 1)]
+    return [frames[start:end] for start, end in itertools.pairwise(bounds)]
+
+
+class _Jvm:
+    """The classes that stock code reaches through `_jvm`."""
+
+    class PythonRDD:
+        def __new__(cls, parent: Node, step: Call, preserves_partitioning: bool, is_barrier: bool) -> Any:
+            return Transform(parent, step, preserves_partitioning)
+
+        @staticmethod
+        def valueOfPair(node: Node) -> Node:
+            return node
+
+        @staticmethod
+        def readRDDFromFile(scheduler: Scheduler, frames: bytes, count: int) -> Node:
+            partitions = _slices(frames, count)
+            return Collection(scheduler, lambda: partitions)
+
+    def PairwiseRDD(self, node: Node) -> Node:
+        return node
+
+    def PythonPartitioner(self, count: int, function_id: int) -> tuple[int, int]:
+        return count, function_id
+
+    def BytesToString(self) -> None:
+        return None
+
+    def __getattr__(self, name: str) -> Any:
+        if name != "java.lang.Class":
+            raise no_jvm(f"_jvm.{name}")
+        return types.SimpleNamespace(forName=str)
+
+
+class RddContext:
+    """What an RDD has as its `ctx`. The program's SparkContext has no `_jvm`, so that libraries find none."""
+
+    _jvm = _Jvm()
+    profiler_collector = None
+    parallelize, range = StockContext.parallelize, StockContext.range
+
+    def __init__(self, context: SparkContext, batch_size: int, serializer: Any) -> None:
+        self.context = context
+        self.scheduler = self._jsc = Scheduler(context._application)
+        self._batchSize = batch_size
+        self._unbatched_serializer = inner = serializer or CPickleSerializer()
+        self.serializer = BatchedSerializer(inner, batch_size) if batch_size else AutoBatchedSerializer(inner)
+        self._conf = types.SimpleNamespace(
+            get=lambda key, default=None: context._setting(key) or default,
+            contains=lambda key: context._setting(key) is not None,
+        )
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self.context, name)
+
+    def _serialize_to_jvm(self, data: Any, serializer: Any, read: Callable[[bytes], Node], serve: object) -> Node:
+        return read(_dumps(data, serializer))
+
+    def _getJavaStorageLevel(self, level: Any) -> Any:
+        if not isinstance(level, StorageLevel):
+            raise TypeError("storageLevel must be of type pyspark.StorageLevel")
+        return level
+
+    def _read(self, name: str, split: Callable[[], list[list[Split]]], reader: str, *arguments: Any) -> Any:
+        """The files are listed when the partitions are first needed."""
+        serializer = CPickleSerializer()
+        splits = Collection(
+            self.scheduler, lambda: [_dumps(partition, serializer) for partition in split()], is_inline=True
+        )
+        splits.kind, splits.label = "HadoopRDD", str(name)
+        return RDD(splits, self, serializer).flatMap(in_worker("rdd_files", reader, *arguments)).setName(str(name))
+
+    # ---- members of SparkContext ----
+
+    def emptyRDD(self) -> Any:
+        node = Collection(self.scheduler, list)
+        node.kind = "EmptyRDD"
+        return RDD(node, self, NoOpSerializer())
+
+    def union(self, rdds: Sequence[Any]) -> Any:
+        if any(rdd._jrdd_deserializer != rdds[0]._jrdd_deserializer for rdd in rdds):
+            rdds = [rdd._reserialize() for rdd in rdds]
+        return RDD(union_of([rdd._jrdd for rdd in rdds]), self, rdds[0]._jrdd_deserializer)
+
+    def textFile(self, name: str, minPartitions: int | None = None, use_unicode: bool = True) -> Any:
+        least = minPartitions or self.defaultMinPartitions
+        return self._read(name, lambda: rdd_files.split(name, least), "read_lines", use_unicode)
+
+    def pickleFile(self, name: str, minPartitions: int | None = None) -> Any:
+        least = minPartitions or self.defaultMinPartitions
+        return self._read(name, lambda: rdd_files.split(name, least), "read_pickles", CPickleSerializer().loads)
+
+    def wholeTextFiles(self, path: str, minPartitions: int | None = None, use_unicode: bool = True) -> Any:
+        least = minPartitions or self.defaultMinPartitions
+        return self._read(path, lambda: rdd_files.combine_texts(path, least), "read_whole_text", use_unicode)
+
+    def binaryFiles(self, path: str, minPartitions: int | None = None) -> Any:
+        parallelism = max(minPartitions or 0, self.defaultParallelism)
+        return self._read(path, lambda: rdd_files.combine_binaries(path, parallelism), "read_whole_binary")
+
+    def binaryRecords(self, path: str, recordLength: int) -> Any:
+        return self._read(path, lambda: rdd_files.split_records(path, recordLength), "read_records", recordLength)
+
+    def runJob(
+        self, rdd: Any, partitionFunc: Any, partitions: Sequence[int] | None = None, allowLocal: bool = False
+    ) -> list[Any]:
+        return _collect(rdd.mapPartitions(partitionFunc), partitions)
+
+    def statusTracker(self) -> Any:
+        return self.scheduler.jobs
+
+
+def _collect(rdd: Any, partitions: Sequence[int] | None = None) -> list[Any]:
+    node = rdd._jrdd
+    results = node.scheduler.run(node, range(node.count) if partitions is None else list(partitions))
+    return [value for frames in results for value in rdd._jrdd_deserializer.load_stream(io.BytesIO(frames))]
+
+
+def _collect_with_job_group(rdd: Any, groupId: str, description: str, interruptOnCancel: bool = False) -> list[Any]:
+    rdd.context.setJobGroup(groupId, description, interruptOnCancel)
+    return _collect(rdd)
+
+
+def _to_local_iterator(rdd: Any, prefetchPartitions: bool = False) -> Iterator[Any]:
+    count = rdd._jrdd.count
+    if not prefetchPartitions or not count:
+        for partition in range(count):
+            yield from _collect(rdd, [partition])
+        return
+    fetch = pyspark.inheritable_thread_target(_collect)
+    with ThreadPoolExecutor(1) as pool:
+        coming = pool.submit(fetch, rdd, [0])
+        for following in range(1, count + 1):
+            values = coming.result()
+            if following < count:
+                coming = pool.submit(fetch, rdd, [following])
+            yield from values
+
+
+def _refusal(name: str) -> Callable[..., None]:
+    def refuse(*args: object, **kwargs: object) -> None:
+        raise unsupported(f"RDD.{name}", REFUSED[name])
+
+    return refuse
+
+
+def replace(cls: type, name: str, method: Callable[..., Any]) -> None:
+    """The method keeps PySpark's documentation."""
+    original = getattr(cls, name)
+    method.__doc__, method.__module__ = original.__doc__, original.__module__
+    setattr(cls, name, method)
+
+
+def patch() -> None:
+    stock_rdd._wrap_function = _wrap_function
+    stock_rdd.SCCallSiteSync = contextlib.nullcontext
+    RDD.context = property(lambda rdd: rdd.ctx.context, doc=RDD.context.__doc__)
+    replace(RDD, "collect", lambda rdd: _collect(rdd))
+    replace(RDD, "collectWithJobGroup", _collect_with_job_group)
+    replace(RDD, "toLocalIterator", _to_local_iterator)
+    for name in REFUSED:
+        replace(RDD, name, _refusal(name))

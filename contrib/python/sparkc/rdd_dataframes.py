@@ -1,0 +1,193 @@
+"""From DataFrames to RDDs and back. The rows stay on the executors."""
+
+from __future__ import annotations
+
+import functools
+import re
+import uuid
+from collections.abc import Callable, Sequence
+from typing import Any
+
+from pyspark import RDD
+from pyspark.errors import PySparkTypeError, PySparkValueError
+from pyspark.serializers import NoOpSerializer
+from pyspark.sql import SparkSession as ClassicSession
+from pyspark.sql import types
+from pyspark.sql.connect import functions as F
+from pyspark.sql.connect.dataframe import DataFrame
+from pyspark.sql.connect.readwriter import DataFrameReader
+from pyspark.sql.connect.session import SparkSession
+
+from .client import Client
+from .errors import unsupported
+from .rdd_jobs import Cached, Scheduler, classic_errors
+from .rdd_lineage import Inputs, Node
+from .rdd_plans import Branch, Planner, Rows, arranged, in_worker
+
+PARTITIONS_MAX = 1024  # of a DataFrame that has not been repartitioned
+ENGINE_PARTITION = "CAST(shiftright(seq, 33) AS INT)"  # of a monotonically_increasing_id
+# The top of a logical plan, if the partitions of a repartitioning reach it and cannot be fewer than requested.
+REPARTITIONED = re.compile(
+    r"== Parsed Logical Plan ==\n(?:[ +-]*(?:(?:Project|Filter|Generate|Python).*|Sort .*, false)\n)*"
+    r"[ +-]*Repartition (?!range|coalesce).*, (\d+)\n"
+)
+ROWS_TO_INFER = 100
+INFERENCE_SETTINGS = {
+    "infer_dict_as_struct": "spark.sql.pyspark.inferNestedDictAsStruct.enabled",
+    "infer_array_from_first_element": "spark.sql.pyspark.legacy.inferArrayTypeFromFirstElement.enabled",
+    "infer_map_from_first_pair": "spark.sql.pyspark.legacy.inferMapTypeFromFirstPair.enabled",
+}
+
+
+def _context_of(session: Any) -> Any:
+    if not isinstance(session._client, Client):
+        raise unsupported("RDDs in a session of a remote server", "Use DataFrames, or submit without --remote.")
+    return session.sparkContext._rdds
+
+
+# ---- DataFrame.rdd ----
+
+
+def _position(starts: Sequence[int], low: int, high: int) -> str:
+    """SQL that finds the last of starts[low:high] that is not above the row's partition in the engine."""
+    if starts[high - 1] - starts[low] == high - 1 - low:
+        return f"greatest(least({ENGINE_PARTITION} - {starts[low] - low}, {high - 1}), {low})"
+    middle = (low + high) // 2
+    below, above = _position(starts, low, middle), _position(starts, middle, high)
+    return f"if({ENGINE_PARTITION} < {starts[middle]}, {below}, {above})"
+
+
+class DataFrameRows(Node):
+    """Each frame is a batch of Arrow. The rows are numbered and cached, so that all jobs see the same partitions."""
+
+    kind = "SQLExecutionRDD"
+
+    def __init__(self, scheduler: Scheduler, df: Any) -> None:
+        super().__init__(scheduler)
+        self.session = df._session
+        self._df = df.toDF(*(f"_{i}" for i in range(len(df.columns))))
+
+    @functools.cached_property
+    def _numbered(self) -> Cached:
+        own = F.lit(uuid.uuid4().hex).alias("owner")  # equal plans would share an entry of the cache
+        return Cached(self.scheduler, self._df.select(F.monotonically_increasing_id().alias("seq"), "*", own))
+
+    @functools.cached_property
+    def _starts(self) -> Sequence[int]:
+        """For each partition, the first of the engine's that it has."""
+        with classic_errors():
+            if repartitioned := REPARTITIONED.match(self._df._explain_string(extended=True)):
+                return range(int(repartitioned[1]))
+            found = sorted(row[0] for row in self._numbered.df.selectExpr(ENGINE_PARTITION).distinct().collect())
+        return found[:: -(-len(found) // PARTITIONS_MAX)] if found else [0]
+
+    def count_partitions(self) -> int:
+        return len(self._starts)
+
+    def lower(self, planner: Planner, inputs: Inputs) -> list[Branch]:
+        part = f"{_position(self._starts, 0, self.count)} AS part"
+        rows = self._numbered.df.selectExpr(part, "0 AS source", "seq", *self._df.columns)
+        rows = rows.unionByName(planner.markers(self.count), allowMissingColumns=True)
+        return [Branch(Rows(arranged(rows, self.count)), self.count, reader=("arrow",))]
+
+
+def _rdd(df: Any) -> Any:
+    if "_lazy_rdd" not in vars(df):
+        context = _context_of(df._session)
+        binary_as_bytes = not hasattr(DataFrame, "_get_binary_as_bytes") or df._get_binary_as_bytes()
+        batches = RDD(DataFrameRows(context.scheduler, df), context, NoOpSerializer())
+        df._lazy_rdd = batches.flatMap(in_worker("rdd_rows", "decode", df.schema, binary_as_bytes))
+    return df._lazy_rdd
+
+
+def _to_json(df: Any, use_unicode: bool = True) -> Any:
+    texts = _rdd(df.select(F.to_json(F.struct("*")))).map(lambda row: row[0])
+    return texts if use_unicode else texts.map(str.encode)
+
+
+# ---- createDataFrame ----
+
+
+def _infer(session: Any, rdd: Any, names: list[str] | None, ratio: float | None) -> Any:
+    options = {name: session.conf.get(key, "false").lower() == "true" for name, key in INFERENCE_SETTINGS.items()}
+    options["prefer_timestamp_ntz"] = session.conf.get("spark.sql.timestampType").upper() == "TIMESTAMP_NTZ"
+    infer = functools.partial(types._infer_schema, names=names, **options)
+    if ratio is not None:
+        return (rdd.sample(False, float(ratio)) if ratio < 0.99 else rdd).map(infer).reduce(types._merge_type)
+    schema = infer(rdd.first())
+    if not schema:
+        raise PySparkValueError(errorClass="CANNOT_INFER_EMPTY_SCHEMA", messageParameters={})
+    for row in rdd.take(ROWS_TO_INFER)[1:] if types._has_nulltype(schema) else ():
+        if types._has_nulltype(schema):
+            schema = types._merge_type(schema, infer(row))
+    if types._has_nulltype(schema):
+        raise PySparkValueError(errorClass="CANNOT_DETERMINE_TYPE", messageParameters={})
+    return schema
+
+
+def _as_rows(session: Any, rdd: Any, schema: Any, ratio: float | None, verifies: bool) -> tuple[Any, Any]:
+    """A new RDD, and the schema of its elements."""
+    if isinstance(schema, str):
+        schema = session._parse_ddl(schema)
+    if schema is None or isinstance(schema, (list, tuple)):
+        names = list(schema or ())
+        inferred = _infer(session, rdd, list(names) or None, ratio)
+        if len(names) > len(inferred):
+            lengths = {"expected_length": str(len(names)), "actual_length": str(len(inferred))}
+            raise PySparkValueError(errorClass="AXIS_LENGTH_MISMATCH", messageParameters=lengths)
+        names += inferred.names[len(names) :]
+        fields = [types.StructField(name, f.dataType, f.nullable) for name, f in zip(names, inferred, strict=True)]
+        return rdd.map(types._create_converter(inferred)), types.StructType(fields)
+    if not isinstance(schema, types.DataType):
+        raise PySparkTypeError(f"The schema must be a DataType, a string or a list, not {type(schema).__name__}.")
+    is_struct = isinstance(schema, types.StructType)
+    verify = types._make_type_verifier(schema, name=None if is_struct else "field value") if verifies else None
+
+    def prepare(value: Any) -> Any:
+        if verify:
+            verify(value)
+        return value if is_struct else (value,)
+
+    return rdd.map(prepare), schema if is_struct else types.StructType().add("value", schema)
+
+
+def _accepting_rdds(create: Callable[..., Any]) -> Callable[..., Any]:
+    @functools.wraps(create)
+    def createDataFrame(
+        self: Any, data: Any, schema: Any = None, samplingRatio: float | None = None, verifySchema: bool | None = None
+    ) -> Any:
+        if not isinstance(data, RDD):
+            return create(self, data, schema, samplingRatio, verifySchema)
+        scheduler = _context_of(self).scheduler
+        rows, struct = _as_rows(self, data, schema, samplingRatio, verifySchema is not False)
+        df = scheduler.to_dataframe(rows._jrdd, self, struct)
+        df._source_rdd = rows  # what is kept for it stays in the cache
+        return df
+
+    return createDataFrame
+
+
+def _to_df(rdd: Any, schema: Any = None, sampleRatio: float | None = None) -> Any:
+    return (rdd._jrdd.session or ClassicSession.builder.getOrCreate()).createDataFrame(rdd, schema, sampleRatio)
+
+
+def _parsing_rdds(read: Callable[..., Any]) -> Callable[..., Any]:
+    @functools.wraps(read)
+    def method(self: Any, path: Any, *args: Any, **kwargs: Any) -> Any:
+        if isinstance(path, RDD):
+            if "DataFrame" not in str(read.__annotations__["path"]):
+                raise unsupported(f"read.{read.__name__} of an RDD with this PySpark", "Upgrade PySpark to 4.3.")
+            texts = path.map(lambda text: text.decode() if isinstance(text, bytes) else str(text))
+            path = self._client.createDataFrame(texts, types.StringType())
+        return read(self, path, *args, **kwargs)
+
+    return method
+
+
+def patch() -> None:
+    DataFrame.rdd = property(_rdd)
+    DataFrame.toJSON = _to_json
+    RDD.toDF = _to_df
+    SparkSession.createDataFrame = _accepting_rdds(SparkSession.createDataFrame)
+    for name in ("csv", "json", "xml"):
+        setattr(DataFrameReader, name, _parsing_rdds(getattr(DataFrameReader, name)))

@@ -1,0 +1,147 @@
+"""The files of RDDs on the driver: lists and splits them as Hadoop does, and commits those that tasks have written."""
+
+from __future__ import annotations
+
+import glob
+import os
+import re
+import shutil
+from collections.abc import Callable, Iterator
+
+from .errors import unsupported
+from .rdd_errors import job_error
+
+Split = tuple[str, int, int]  # a path, a start and an end
+
+BLOCK_BYTES = 32 << 20  # of Hadoop's local file system
+SPLIT_SLACK = 1.1  # the last split may be so much larger
+OPEN_COST_BYTES, PARTITION_BYTES_MAX = 4 << 20, 128 << 20
+CODECS = {"org.apache.hadoop.io.compress.GzipCodec": ".gz", "org.apache.hadoop.io.compress.BZip2Codec": ".bz2"}
+OTHER_EXTENSIONS = (".deflate", ".lz4", ".snappy", ".zst")
+
+
+def local_path(path: str) -> str:
+    path = re.sub(r"^file:(//(localhost)?(?=/))?", "", os.fspath(path))
+    if scheme := re.match(r"([a-zA-Z][\w+.-]*):/", path):
+        raise unsupported(f"the file system {scheme[1]}:", "Use a local or shared file system.")
+    if not path:
+        raise job_error("INVALID_PARAMETER_VALUE", "Can not create a Path from an empty string")
+    return os.path.abspath(path)
+
+
+# ---- reading ----
+
+
+def _alternatives(pattern: str) -> Iterator[str]:
+    if choice := re.search(r"\{([^{}]*)\}", pattern):
+        for word in choice[1].split(","):
+            yield from _alternatives(pattern[: choice.start()] + word + pattern[choice.end() :])
+    else:
+        yield pattern.replace("[^", "[!")
+
+
+def _is_visible(path: str) -> bool:
+    return not os.path.basename(path).startswith(("_", "."))
+
+
+def _list(paths: str) -> Iterator[Split]:
+    """Of files, directories and glob patterns, separated by commas."""
+    for pattern in map(local_path, re.split(r",(?![^{]*\})", os.fspath(paths))):
+        matches = sorted(filter(_is_visible, {path for each in _alternatives(pattern) for path in glob.glob(each)}))
+        if not matches:
+            raise job_error("PATH_NOT_FOUND", f"Input path does not exist: file:{pattern}")
+        for match in matches:
+            inside = sorted(os.path.join(match, name) for name in os.listdir(match)) if os.path.isdir(match) else None
+            for path in [match] if inside is None else filter(_is_visible, inside):
+                yield path, 0, -1 if os.path.isdir(path) else os.path.getsize(path)
+
+
+def _files(paths: str, refuses_directories: bool) -> list[Split]:
+    listed = list(_list(paths))
+    if refuses_directories and (directories := [path for path, _, size in listed if size < 0]):
+        raise job_error("INVALID_PARAMETER_VALUE", f"Not a file: file:{directories[0]}. Use a glob pattern.")
+    return [file for file in listed if file[2] >= 0]
+
+
+def _check_codecs(files: list[Split]) -> list[Split]:
+    for path, _, _ in files:
+        if path.endswith(OTHER_EXTENSIONS):
+            raise unsupported(f"the compression of {path} in an RDD", "Use gzip or bzip2, or spark.read.text(...).rdd.")
+    return files
+
+
+def _cut(files: list[Split], split_bytes: int) -> list[list[Split]]:
+    partitions = []
+    for path, start, end in files:
+        while end - start > split_bytes * SPLIT_SLACK and not path.endswith(tuple(CODECS.values())):
+            partitions.append([(path, start, start + split_bytes)])
+            start += split_bytes
+        partitions.append([(path, start, end)])
+    return partitions
+
+
+def _combine(files: list[Split], partition_bytes: int) -> list[list[Split]]:
+    partitions: list[list[Split]] = []
+    size = 0
+    for file in files:
+        if not partitions or size >= max(partition_bytes, 1):
+            partitions.append([])
+            size = 0
+        partitions[-1].append(file)
+        size += file[2]
+    return partitions
+
+
+def _total(files: list[Split]) -> int:
+    return sum(size for _, _, size in files)
+
+
+def split(paths: str, least: int) -> list[list[Split]]:
+    files = _check_codecs(_files(paths, refuses_directories=True))
+    return _cut(files, max(1, min(_total(files) // max(least, 1), BLOCK_BYTES)))
+
+
+def split_records(paths: str, length: int) -> list[list[Split]]:
+    if length <= 0:
+        raise job_error("INVALID_PARAMETER_VALUE", f"The record length must be positive, but is {length}.")
+    return _cut(_files(paths, refuses_directories=True), max(BLOCK_BYTES // length, 1) * length)
+
+
+def combine_texts(paths: str, least: int) -> list[list[Split]]:
+    files = _check_codecs(_files(paths, refuses_directories=False))
+    return _combine(files, -(-_total(files) // max(least, 1)))
+
+
+def combine_binaries(paths: str, parallelism: int) -> list[list[Split]]:
+    files = _files(paths, refuses_directories=False)
+    per_core = (_total(files) + len(files) * OPEN_COST_BYTES) // parallelism
+    return _combine(files, min(PARTITION_BYTES_MAX, max(OPEN_COST_BYTES, per_core)))
+
+
+# ---- writing ----
+
+
+def extension_of(codec: str | None) -> str:
+    if codec and codec not in CODECS:
+        raise unsupported(f"the codec {codec} for an RDD", f"Use {' or '.join(CODECS)}, or DataFrame.write.text.")
+    return CODECS[codec] if codec else ""
+
+
+def save(path: str, write: Callable[[str], list[bytes]]) -> None:
+    """`write` runs a job that writes to a directory, and returns the name of each partition's file."""
+    directory = local_path(path)
+    staging = os.path.join(directory, "_temporary")
+    try:
+        os.makedirs(directory)
+    except FileExistsError:
+        raise job_error("PATH_ALREADY_EXISTS", f"Output directory file:{directory} already exists") from None
+    try:
+        os.mkdir(staging)
+        for part, name in enumerate(map(bytes.decode, write(staging))):
+            extension = os.path.splitext(name)[1]
+            os.rename(os.path.join(staging, name), os.path.join(directory, f"part-{part:05}{extension}"))
+        shutil.rmtree(staging, ignore_errors=True)  # an attempt that was given up may still write
+        open(os.path.join(directory, "_SUCCESS"), "x").close()
+    except BaseException:
+        shutil.rmtree(directory, ignore_errors=True)
+        raise

@@ -1,0 +1,281 @@
+"""Runs a stage of an RDD as the function of a mapInArrow. sparkc/rdd_plans.py describes its rows and makes its plan.
+
+A partition is a stream of PySpark's frames (a length, then that many bytes), which comes in chunks cut anywhere.
+"""
+
+from __future__ import annotations
+
+import collections
+import io
+import itertools
+import operator
+import pickle
+import struct
+import tempfile
+import threading
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import Any
+
+import pyarrow as pa
+from pyspark import TaskContext
+from pyspark.serializers import AutoBatchedSerializer, BatchedSerializer
+
+from . import rdd_files, rdd_rows
+from .frames import CHUNK_BYTES, Chunks, frame, open_chunks, read_elements, read_frames
+
+MARKER = -1
+BUFFER_BYTES = 4 << 20
+SPOOL_BYTES = 64 << 20  # more of one side of a zip or a cartesian product goes to a file
+SCHEMA = pa.schema([("part", pa.int32()), ("source", pa.int32()), ("seq", pa.int64()), ("data", pa.binary())])
+
+Call = tuple[Any, ...]  # a name, then arguments
+Routed = Iterator[tuple[int, bytes]]  # chunks, each with the partition that it goes to
+
+
+# ---- input ----
+
+
+def _runs(batches: Iterable[Any]) -> Iterator[tuple[int, Any]]:
+    for batch in batches:
+        start = 0
+        parts = batch.column(0).to_numpy()
+        while start < len(parts):
+            end = start + int(parts[start:].searchsorted(parts[start], side="right"))
+            yield int(parts[start]), batch.slice(start, end - start)
+            start = end
+
+
+class _Partitions:
+    """RDD.pipe reads in a thread of its own, which may still be at it when the next partition begins."""
+
+    def __init__(self, batches: Iterable[Any]) -> None:
+        self._lock = threading.Lock()
+        self._groups = itertools.groupby(_runs(batches), operator.itemgetter(0))
+
+    def _locked(self, items: Iterator[Any]) -> Iterator[Any]:
+        def take() -> Any:
+            with self._lock:
+                return next(items, None)
+
+        return iter(take, None)
+
+    def __iter__(self) -> Iterator[tuple[int, Iterator[Any]]]:
+        for part, runs in self._locked(self._groups):
+            batches = map(operator.itemgetter(1), self._locked(runs))
+            first = next(batches)
+            if first.column(1)[0].as_py() != MARKER:
+                raise RuntimeError(f"[INTERNAL_ERROR] Partition {part} of an RDD has been divided or reordered.")
+            yield part, itertools.chain([first.slice(1)], batches)
+
+
+def _read_bytes(batches: Iterator[Any]) -> Chunks:
+    for batch in batches:
+        yield from batch.column(3).to_pylist()
+
+
+def _read_arrow(batches: Iterator[Any]) -> Chunks:
+    for batch in batches:
+        if batch.num_rows:
+            yield frame(rdd_rows.encode(batch.select(range(3, batch.num_columns))))
+
+
+def _spool_right(batches: Iterator[Any], spool: Any) -> Chunks:
+    """Writes the right side, which is source 0, to `spool`, and returns the left side."""
+    rows = (row for b in batches for row in zip(b.column(1).to_pylist(), b.column(3).to_pylist(), strict=True))
+    left: Chunks = iter(())
+    for source, chunk in rows:
+        if source:
+            left = itertools.chain([chunk], map(operator.itemgetter(1), rows))
+            break
+        spool.write(chunk)
+    spool.seek(0)
+    return left
+
+
+def _read_zip(batches: Iterator[Any], left_width: int, right_width: int) -> Chunks:
+    with tempfile.SpooledTemporaryFile(SPOOL_BYTES) as spool:
+        left = read_elements(open_chunks(_spool_right(batches, spool)), left_width)
+        for a, b in itertools.zip_longest(left, read_elements(spool, right_width)):
+            if a is None or b is None:
+                raise ValueError("Can only zip RDDs with same number of elements in each partition")
+            yield a + b
+
+
+def _read_cartesian(batches: Iterator[Any], left_width: int, right_width: int) -> Chunks:
+    with tempfile.SpooledTemporaryFile(SPOOL_BYTES) as spool:
+        for a in read_elements(open_chunks(_spool_right(batches, spool)), left_width):
+            spool.seek(0)
+            for b in read_elements(spool, right_width):
+                yield a + b
+
+
+READERS: dict[str, Callable[..., Chunks]] = {
+    "bytes": _read_bytes,
+    "arrow": _read_arrow,
+    "zip": _read_zip,
+    "cartesian": _read_cartesian,
+}
+
+
+# ---- steps ----
+
+
+def _apply(index: int, chunks: Chunks, command: Any, shared: Sequence[Any]) -> tuple[Iterable[Any], Any]:
+    """The results of a stock command, and their serializer. Each partition gets its own copy of the closure."""
+    unpickler = type("Unpickler", (pickle.Unpickler,), {"persistent_load": lambda _, number: shared[number]})
+    pickled = command if isinstance(command, bytes) else command.value  # a large one is a broadcast variable
+    function, _, deserializer, serializer = unpickler(io.BytesIO(pickled)).load()
+    return function(index, deserializer.load_stream(open_chunks(chunks))), serializer
+
+
+def _dump_growing_batches(values: Iterable[Any], serializer: Any) -> Chunks:
+    iterator, size = iter(values), 1
+    while batch := list(itertools.islice(iterator, size)):
+        data = serializer.serializer.dumps(batch)
+        yield frame(data)
+        if len(data) < serializer.bestSize:
+            size *= 2
+        elif len(data) > serializer.bestSize * 10:
+            size = max(size // 2, 1)
+
+
+def _dump(values: Iterable[Any], serializer: Any) -> Chunks:
+    """What serializer.dump_stream would write; but that cannot pause while the results are passed on."""
+    if isinstance(serializer, AutoBatchedSerializer):
+        return _dump_growing_batches(values, serializer)
+    if isinstance(serializer, BatchedSerializer):
+        return _dump(serializer._batched(values), serializer.serializer)
+    return map(frame, map(serializer.dumps, values))
+
+
+def _run_command(index: int, chunks: Chunks, command: Any, shared: Sequence[Any]) -> Chunks:
+    values, serializer = _apply(index, chunks, command, shared)
+    try:
+        yield from _dump(values, serializer)
+    finally:
+        if hasattr(values, "close"):
+            values.close()
+
+
+def _inline(index: int, chunks: Chunks, partitions: Sequence[bytes]) -> Chunks:
+    yield partitions[index]
+
+
+STEPS: dict[str, Callable[..., Chunks]] = {
+    "command": _run_command,
+    "inline": _inline,
+    "save": rdd_files.save,
+    "load": rdd_files.load,
+}
+
+
+# ---- output ----
+
+
+def _route_copies(index: int, chunks: Chunks, scale: int, count: int, stride: int) -> Routed:
+    targets = range(index * scale, index * scale + count * stride, stride)
+    return ((target, chunk) for chunk in chunks for target in targets)
+
+
+def _route_adjacent(index: int, chunks: Chunks, before: int, after: int) -> Routed:
+    return zip(itertools.repeat(((index + 1) * after - 1) // before), chunks)
+
+
+def _route_keyed(index: int, chunks: Chunks) -> Routed:
+    """Frames alternate between a partition's number and its records."""
+    frames = read_frames(open_chunks(chunks))
+    return ((int.from_bytes(key, "big"), frame(data)) for key, data in zip(frames, frames, strict=True))
+
+
+def _murmur3(data: bytes, h: int) -> int:
+    """Of whole words."""
+    mask = 0xFFFFFFFF
+    for (k,) in struct.iter_unpack("<I", data):
+        k = k * 0xCC9E2D51 & mask
+        h ^= (k << 15 | k >> 17) * 0x1B873593 & mask
+        h = ((h << 13 | h >> 19) * 5 + 0xE6546B64) & mask
+    h ^= len(data)
+    h = (h ^ h >> 16) * 0x85EBCA6B & mask
+    h = (h ^ h >> 13) * 0xC2B2AE35 & mask
+    return h ^ h >> 16
+
+
+def first_random(seed: int, bound: int) -> int:
+    """The first number below `bound` that Spark's XORShift generator draws."""
+    mask = (1 << 64) - 1
+    low = _murmur3(seed.to_bytes(8, "big"), 0x3C074A61)
+    state = _murmur3(seed.to_bytes(8, "big"), low) << 32 | low
+    while True:
+        state ^= state << 21 & mask
+        state ^= state >> 35
+        state ^= state << 4 & mask
+        bits = state & 0x7FFFFFFF
+        if bound & (bound - 1) == 0:
+            return bits * bound >> 31
+        if bits - bits % bound + bound <= 1 << 31:
+            return bits % bound
+
+
+def _route_round_robin(index: int, chunks: Chunks, count: int, width: int) -> Routed:
+    elements = enumerate(read_elements(open_chunks(chunks), width), first_random(index, count) + 1)
+    return ((position % count, element) for position, element in elements)
+
+
+ROUTES: dict[str, Callable[..., Routed]] = {
+    "copies": _route_copies,
+    "adjacent": _route_adjacent,
+    "keyed": _route_keyed,
+    "round robin": _route_round_robin,
+}
+
+
+def _batch(rows: list[tuple[int, int, int, bytes | None]]) -> Any:
+    return pa.record_batch([list(column) for column in zip(*rows, strict=True)], schema=SCHEMA)
+
+
+def _buffered(routed: Routed) -> Iterator[dict[int, bytearray]]:
+    buffers: dict[int, bytearray] = collections.defaultdict(bytearray)
+    size = 0
+    for target, chunk in routed:
+        buffers[target] += chunk
+        size += len(chunk)
+        if size >= BUFFER_BYTES:
+            yield buffers
+            buffers.clear()
+            size = 0
+    yield buffers
+
+
+def _write(routed: Routed, source: int, markers: range) -> Iterator[Any]:
+    rows: list[tuple[int, int, int, bytes | None]] = [(target, MARKER, 0, None) for target in markers]
+    numbers = itertools.count()
+    for buffers in _buffered(routed):
+        for target, data in buffers.items():
+            for start in range(0, len(data), CHUNK_BYTES):
+                rows.append((target, source, next(numbers), bytes(data[start : start + CHUNK_BYTES])))
+        if rows:
+            yield _batch(rows)
+        rows = []
+
+
+def _run_partition(plan: dict[str, Any], part: int, batches: Iterator[Any]) -> Iterator[Any]:
+    index = part + plan["offset"]
+    context = TaskContext.get()
+    context._partitionId = index
+    context._localProperties = plan["properties"]
+    reader, *arguments = plan["reader"]
+    chunks = READERS[reader](batches, *arguments)
+    steps: Sequence[Call] = plan["steps"]
+    for name, offset, *arguments in steps[:-1] if "schema" in plan else steps:
+        chunks = STEPS[name](part + offset, chunks, *arguments)
+    if "schema" in plan:  # the last command's results become rows without being pickled
+        _, offset, *arguments = steps[-1]
+        return rdd_rows.to_batches(_apply(part + offset, chunks, *arguments)[0], plan["schema"])
+    route, *arguments = plan["route"]
+    source = index if plan["source"] is None else plan["source"]
+    return _write(ROUTES[route](index, chunks, *arguments), source, range(index, *plan["markers"]))
+
+
+def run(plan: dict[str, Any], batches: Iterable[Any]) -> Iterator[Any]:
+    for part, partition in _Partitions(batches):
+        yield from _run_partition(plan, part, partition)

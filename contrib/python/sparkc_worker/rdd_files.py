@@ -1,0 +1,158 @@
+"""Reads and writes the files of RDDs. A split is a path, the offset at which it starts, and that at which it ends."""
+
+from __future__ import annotations
+
+import bz2
+import gzip
+import io
+import itertools
+import os
+import re
+import uuid
+from collections.abc import Callable, Iterator
+from typing import IO, Any
+
+from .frames import CHUNK_BYTES, LENGTH, Chunks, frame, open_chunks, read_exactly, read_frames, read_length
+
+Split = tuple[str, int, int]
+
+LINE_END = re.compile(rb"\r\n?|\n")
+CODECS: dict[str, Callable[..., Any]] = {".gz": gzip.open, ".bz2": bz2.open}
+
+# A pickle file is a SequenceFile without keys, compression or metadata. Each value is a serialized Java byte[][].
+SEQUENCE_HEADER = b"SEQ\x06\x21org.apache.hadoop.io.NullWritable\x22org.apache.hadoop.io.BytesWritable" + bytes(6)
+SYNC_BYTES, SYNC_ESCAPE, SYNC_INTERVAL = 16, -1, 100 << 10
+JAVA_ARRAYS = b"\xac\xed\x00\x05ur\x00\x03[[B\x4b\xfd\x19\x15\x67\x67\xdb\x37\x02\x00\x00xp"
+JAVA_FIRST_ARRAY = b"ur\x00\x02[B\xac\xf3\x17\xf8\x06\x08\x54\xe0\x02\x00\x00xp"
+JAVA_NEXT_ARRAY = b"uq\x00\x7e\x00\x02"
+FRAMES_PER_RECORD = 10
+
+
+def _open(path: str, mode: str) -> IO[bytes]:
+    file: IO[bytes] = CODECS.get(os.path.splitext(path)[1], open)(path, mode)
+    return file
+
+
+def _chunks(file: IO[bytes], limit: int) -> Chunks:
+    while limit > 0 and (chunk := file.read(min(limit, CHUNK_BYTES))):
+        limit -= len(chunk)
+        yield chunk
+
+
+# ---- reading ----
+
+
+def _next_line(file: IO[bytes], offset: int) -> int:
+    """Where the first line after `offset` begins."""
+    file.seek(offset)
+    while block := file.read(4096):
+        if block.endswith(b"\r"):
+            block += file.read(1)
+        if end := LINE_END.search(block):
+            is_cut = end[0] == b"\r" and end.end() == len(block) and file.read(1) == b"\n"
+            return offset + end.end() + is_cut
+        offset += len(block)
+    return offset
+
+
+def _blocks_of_lines(path: str, start: int, end: int) -> Iterator[list[str]]:
+    with _open(path, "rb") as file:
+        stream = file
+        if os.path.splitext(path)[1] not in CODECS:
+            first, last = _next_line(file, start) if start else 0, _next_line(file, end)
+            file.seek(first)
+            stream = open_chunks(_chunks(file, last - first))
+        text = io.TextIOWrapper(stream, "utf-8" if start else "utf-8-sig", errors="replace")
+        while block := text.read(CHUNK_BYTES):
+            yield (block + text.readline()).removesuffix("\n").split("\n")
+
+
+def read_lines(use_unicode: bool, split: Split) -> Iterator[Any]:
+    """As in Hadoop, a split has the lines that begin after its start and not after its end."""
+    lines = itertools.chain.from_iterable(_blocks_of_lines(*split))
+    return lines if use_unicode else map(str.encode, lines)
+
+
+def read_whole_text(use_unicode: bool, split: Split) -> list[tuple[Any, Any]]:
+    with _open(split[0], "rb") as file:
+        name, text = f"file:{split[0]}", file.read().decode(errors="replace")
+    return [(name, text) if use_unicode else (os.fsencode(name), text.encode())]
+
+
+def read_whole_binary(split: Split) -> list[tuple[str, bytes]]:
+    with open(split[0], "rb") as file:
+        return [(f"file:{split[0]}", file.read())]
+
+
+def read_records(length: int, split: Split) -> Iterator[bytes]:
+    path, start, end = split
+    if (end - start) % length:
+        raise ValueError(f"The size of {path} is not a multiple of the record length, {length}.")
+    with open(path, "rb") as file:
+        file.seek(start)
+        for _ in range(start, end, length):
+            yield read_exactly(file, length)
+
+
+def _expect(stream: IO[bytes], expected: bytes, path: str) -> None:
+    if stream.read(len(expected)) != expected:
+        raise ValueError(f"{path} is not an uncompressed file of saveAsPickleFile.")
+
+
+def read_pickles(loads: Callable[[bytes], Any], split: Split) -> Iterator[Any]:
+    """A split has the records that begin in it."""
+    path, start, end = split
+    with open(path, "rb") as file:
+        _expect(file, SEQUENCE_HEADER, path)
+        read_exactly(file, SYNC_BYTES)
+        while (offset := file.tell()) < end:
+            length = read_length(file)
+            if length == SYNC_ESCAPE:
+                read_exactly(file, SYNC_BYTES)
+            elif offset < start and length >= 0:
+                file.seek(LENGTH.size + length, os.SEEK_CUR)
+            else:
+                _expect(file, LENGTH.pack(0) + LENGTH.pack(length - LENGTH.size) + JAVA_ARRAYS, path)
+                for i in range(read_length(file)):
+                    _expect(file, JAVA_NEXT_ARRAY if i else JAVA_FIRST_ARRAY, path)
+                    yield from loads(read_exactly(file, read_length(file)))
+
+
+def load(index: int, chunks: Chunks, directory: str) -> Chunks:
+    """A partition of a checkpoint."""
+    with open(os.path.join(directory, f"part-{index:05}"), "rb") as file:
+        yield from _chunks(file, os.fstat(file.fileno()).st_size)
+
+
+# ---- writing ----
+
+
+def _as_pickle_file(chunks: Chunks) -> Chunks:
+    sync, unsynced = uuid.uuid4().bytes, 0
+    yield SEQUENCE_HEADER + sync
+    frames = map(frame, read_frames(open_chunks(chunks)))
+    while group := list(itertools.islice(frames, FRAMES_PER_RECORD)):
+        if unsynced >= SYNC_INTERVAL:
+            yield LENGTH.pack(SYNC_ESCAPE) + sync
+            unsynced = 0
+        value = frame(JAVA_ARRAYS + LENGTH.pack(len(group)) + JAVA_FIRST_ARRAY + JAVA_NEXT_ARRAY.join(group))
+        yield LENGTH.pack(len(value)) + LENGTH.pack(0) + value
+        unsynced += len(value)
+
+
+def _as_lines(chunks: Chunks) -> Chunks:
+    frames = read_frames(open_chunks(chunks))
+    while lines := list(itertools.islice(frames, 256)):
+        yield b"\n".join(lines) + b"\n"
+
+
+FORMATS: dict[str, Callable[[Chunks], Chunks]] = {"text": _as_lines, "pickle": _as_pickle_file, "frames": iter}
+
+
+def save(index: int, chunks: Chunks, directory: str, file_format: str, extension: str) -> Chunks:
+    """Each attempt writes a file of its own, and returns its name."""
+    name = f"{uuid.uuid4().hex}{extension}"
+    with _open(os.path.join(directory, name), "wb") as file:
+        for chunk in FORMATS[file_format](chunks):
+            file.write(chunk)
+    yield name.encode()

@@ -1,0 +1,51 @@
+"""Converts between the rows of a DataFrame and the elements of an RDD."""
+
+from __future__ import annotations
+
+import inspect
+import itertools
+from collections.abc import Callable, Iterable, Iterator
+from typing import Any
+
+import pyarrow as pa
+from pyspark.sql.conversion import ArrowTableToRowsConversion
+from pyspark.sql.pandas.types import to_arrow_type
+from pyspark.sql.types import NullType, StructField, StructType
+
+from . import rows
+
+BATCH_ROWS = 4096
+
+
+def _call(function: Callable[..., Any], *args: Any, **options: Any) -> Any:
+    """With those of the options that this version of PySpark has."""
+    known = inspect.signature(function).parameters
+    return function(*args, **{key: value for key, value in options.items() if key in known})
+
+
+def encode(batch: Any) -> bytes:
+    stream = pa.BufferOutputStream()
+    with pa.ipc.new_stream(stream, batch.schema) as writer:
+        writer.write_batch(batch)
+    return bytes(stream.getvalue().to_pybytes())
+
+
+def decode(schema: Any, binary_as_bytes: bool, data: bytes) -> Any:
+    """The Rows of an encoded batch."""
+    table = pa.ipc.open_stream(data).read_all()
+    return _call(ArrowTableToRowsConversion.convert, table, schema, binary_as_bytes=binary_as_bytes)
+
+
+def to_batches(values: Iterable[Any], schema: Any) -> Iterator[Any]:
+    """As in Spark, a value that was not verified and has the wrong type becomes null."""
+    as_tuple = StructType([StructField(name, NullType()) for name in schema.names]).toInternal
+    writers = [rows.to_arrow(f.dataType, _call(to_arrow_type, f.dataType, timezone="UTC")) for f in schema]
+    iterator = iter(values)
+    while batch := [as_tuple(value) or (None,) * len(writers) for value in itertools.islice(iterator, BATCH_ROWS)]:
+        if lengths := set(map(len, batch)) - {len(writers)}:
+            raise ValueError(
+                f"[STRUCT_ARRAY_LENGTH_MISMATCH] A row has {min(lengths)} values, but the schema has {len(writers)} "
+                "fields."
+            )
+        columns = [write(list(column)) for write, column in zip(writers, zip(*batch, strict=True), strict=True)]
+        yield pa.record_batch(columns or [pa.nulls(len(batch))], schema.names or ["rows"]).select(range(len(columns)))

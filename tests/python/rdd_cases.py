@@ -1,0 +1,313 @@
+"""RDDs under the hook; test_rdd.py runs this in a process of its own, locally and on a cluster."""
+
+import bz2
+import datetime
+import decimal
+import gzip
+import os
+import pickle
+import threading
+import time
+from operator import add
+
+import pytest
+from py4j.protocol import Py4JJavaError
+from pyspark import StorageLevel, TaskContext
+from pyspark.errors import PySparkException
+from pyspark.sql import Row, SparkSession
+from pyspark.sql import functions as F
+from pyspark.sql.types import IntegerType
+
+
+@pytest.fixture(scope="module")
+def spark():
+    session = (
+        SparkSession.builder.master(os.environ["RDD_MASTER"]).config("spark.executor.memory", "512m").getOrCreate()
+    )
+    yield session
+    session.stop()
+
+
+@pytest.fixture
+def sc(spark):
+    return spark.sparkContext
+
+
+@pytest.fixture
+def logged(tmp_path):
+    """A function for mapPartitionsWithIndex, and one that returns the partitions that it has seen since last asked."""
+    path = tmp_path / "log"
+
+    def log(index, values):
+        with open(path, "a") as file:
+            print(index, file=file)
+        return values
+
+    def seen():
+        indexes = sorted(map(int, path.read_text().split())) if path.exists() else []
+        path.write_text("")
+        return indexes
+
+    return log, seen
+
+
+def parts(rdd):
+    return rdd.glom().collect()
+
+
+def test_partitions_and_their_order(sc):
+    assert parts(sc.parallelize([0, 2, 3, 4, 6], 7)) == [[], [0], [2], [], [3], [4], [6]]
+    assert parts(sc.range(0, 7, 2, 3).map(str)) == [["0"], ["2"], ["4", "6"]]
+    ids = sc.parallelize([], 3).mapPartitionsWithIndex(lambda i, _: [(i, TaskContext.get().partitionId())])
+    assert ids.collect() == [(0, 0), (1, 1), (2, 2)]
+    assert sc.emptyRDD().reduceByKey(add).collect() == [] and parts(sc.emptyRDD().repartition(2)) == [[], []]
+    assert sc.runJob(sc.range(6, numSlices=3), list, [2, 0]) == [4, 5, 0, 1]
+    assert list(sc.range(9, numSlices=3).toLocalIterator(prefetchPartitions=True)) == list(range(9))
+    assert sc.range(1).context is sc and not hasattr(sc, "_jvm")
+
+
+def test_the_partitions_of_small_inputs_run_at_the_same_time(spark, sc, tmp_path):
+    def meet(name):
+        (tmp_path / name).touch()
+        deadline = time.monotonic() + 60
+        while len(os.listdir(tmp_path)) < 2 and time.monotonic() < deadline:
+            time.sleep(0.01)
+        return len(os.listdir(tmp_path))
+
+    while not sc.master.startswith("local") and "Exchange" not in spark.range(10**7).distinct()._explain_string():
+        time.sleep(0.02)  # until the second executor is there
+    assert sc.parallelize("ab", 2).map(meet).collect() == [2, 2]
+
+
+def test_large_partitions_and_elements_stay_whole(sc):
+    numbers = sc.range(100_000, numSlices=3).map(lambda x: (x % 2, f"{x:0200}")).partitionBy(2).values().map(int)
+    assert parts(numbers) == [list(range(0, 100_000, 2)), list(range(1, 100_000, 2))]
+    large = os.urandom(5 << 20)
+    assert sc.parallelize([large, b"", large], 2).repartition(1).collect() == [large, b"", large]
+
+
+def test_take_computes_only_what_it_needs(sc, logged):
+    log, seen = logged
+    assert sc.range(10**12, numSlices=8).mapPartitionsWithIndex(log).take(2) == [0, 1] and seen() == [0]
+    assert sc.range(10**5, numSlices=2).pipe("cat").take(1) == ["0"]
+
+
+def test_shuffles(sc):
+    pairs = sc.parallelize([(x % 3, x) for x in range(9)], 3)
+    assert parts(pairs.reduceByKey(add, 4)) == [[(0, 9)], [(1, 12)], [(2, 15)], []]
+    assert pairs.sortBy(lambda pair: -pair[1]).values().collect() == list(range(8, -1, -1))
+    joined = pairs.join(sc.parallelize([(1, "a")], 2))
+    assert joined.getNumPartitions() == 5 and joined.values().collect() == [(1, "a"), (4, "a"), (7, "a")]
+    same = pairs.partitionBy(2) + pairs.reduceByKey(add, 2)
+    assert parts(same.values()) == [[0, 2, 3, 5, 6, 8, 9, 15], [1, 4, 7, 12]] and same.lookup(1) == [1, 4, 7, 12]
+    assert sorted(map(len, parts(sc.range(100, numSlices=1).repartition(5)))) == [20] * 5
+
+
+def test_repartition_starts_where_sparks_generator_does(spark, sc):
+    def draw(seed):
+        from sparkc_worker.rdd import first_random
+
+        return first_random(seed, 1 << 26)
+
+    # A double of that generator begins with the low 26 bits of the state, of which an integer has the top 21.
+    doubles = spark.range(0, 1, 1, 1).select(*(F.rand(seed) for seed in range(4))).first()
+    assert [n % (1 << 21) for n in sc.range(4).map(draw).collect()] == [int(d * (1 << 21)) for d in doubles]
+
+
+def test_union_coalesce_zip_and_cartesian(sc):
+    a, b = sc.parallelize("abc", 2), sc.range(3, numSlices=2).mapPartitionsWithIndex(lambda i, xs: (i for _ in xs))
+    assert parts((a + b).mapPartitionsWithIndex(lambda i, xs: (f"{i}{x}" for x in xs))) == [
+        ["0a"],
+        ["1b", "1c"],
+        ["20"],
+        ["31", "31"],
+    ]
+    assert sc.union([a] * 20).collect() == list("abc" * 20)
+    assert parts(sc.range(5, numSlices=5).coalesce(2)) == [[0, 1], [2, 3, 4]]
+    assert a.zip(b).collect() == [("a", 0), ("b", 1), ("c", 1)] and a.zip(a).zip(a).first() == (("a", "a"), "a")
+    assert parts(a.cartesian(sc.parallelize([1, 2], 2)))[1:3] == [[("a", 2)], [("b", 1), ("c", 1)]]
+    assert len(set(a.cartesian(a).cartesian(a.zip(a)).coalesce(3).collect())) == 27
+    with pytest.raises(Py4JJavaError, match="same number of elements|different number of items"):
+        a.zip(b.filter(bool)).collect()
+
+
+def test_shuffled_and_persisted_partitions_are_computed_once(sc, logged):
+    log, seen = logged
+    source = sc.range(6, numSlices=3).mapPartitionsWithIndex(log)
+    shuffled = source.keyBy(bool).groupByKey()
+    assert (shuffled.count(), shuffled.count(), seen()) == (2, 2, [0, 1, 2])
+    source.persist(StorageLevel.DISK_ONLY)
+    assert (source.sum(), parts(source.map(str))[2], seen()) == (15, ["4", "5"], [0, 1, 2])
+    with pytest.raises(Py4JJavaError, match="Cannot change storage level"):
+        source.cache()
+    assert (source.unpersist().count(), source.count(), seen()) == (6, 6, [0, 0, 1, 1, 2, 2])
+
+
+def test_checkpoint(sc, logged, tmp_path):
+    log, seen = logged
+    sc.setCheckpointDir(str(tmp_path))
+    rdd = sc.range(4, numSlices=2).mapPartitionsWithIndex(log)
+    rdd.checkpoint()
+    assert not rdd.isCheckpointed()
+    assert (rdd.sum(), parts(rdd), seen()) == (6, [[0, 1], [2, 3]], [0, 1])
+    assert rdd.isCheckpointed() and "part-00001" in os.listdir(rdd.getCheckpointFile().removeprefix("file:"))
+
+
+def test_a_lineage_that_doubles_at_each_step(sc):
+    rdd = sc.parallelize([(0, 1)], 1)
+    for _ in range(25):
+        rdd = (rdd + rdd).map(tuple).reduceByKey(add, 1)
+    assert rdd.collect() == [(0, 2**25)]
+
+
+def test_a_closure_is_captured_when_its_rdd_is_cached(sc):
+    rdd = sc.parallelize([0], 1)
+    for i in range(3):
+        rdd = rdd.map(lambda x: x + i).cache()  # noqa: B023
+    assert rdd.collect() == [3]
+
+
+def test_shared_variables_and_large_closures(sc):
+    calls, factor, large = sc.accumulator(0), sc.broadcast(2), bytes(70 << 20)  # more than a plan may have
+    sums = sc.range(10, numSlices=3).map(lambda x: (calls.add(1), x * factor.value)).reduceByKey(add)
+    assert (sums.collect(), sums.count(), calls.value) == ([(None, 90)], 1, 10)
+    assert sc.range(1, numSlices=1).map(lambda _: len(large)).collect() == [70 << 20]
+
+
+def test_text_files(sc, tmp_path):
+    (tmp_path / "a.txt").write_bytes(b"\xef\xbb\xbfone\r\n\ntwo\rbad\xff\r\nlast")
+    lines = ["one", "", "two", "bad\ufffd", "last"]
+    for least in (1, 3, 23):
+        rdd = sc.textFile(str(tmp_path / "a.txt"), least)
+        assert rdd.collect() == lines and rdd.getNumPartitions() == {1: 1, 3: 4, 23: 23}[least]
+    (tmp_path / "b.gz").write_bytes(gzip.compress(b"gz\n"))
+    (tmp_path / "c.bz2").write_bytes(bz2.compress(b"bz\n"))
+    (tmp_path / "_hidden").write_text("no")
+    assert sc.textFile(f"file://{tmp_path}").collect() == [*lines, "gz", "bz"]
+    assert sc.textFile(f"{tmp_path}/c*,{tmp_path}/{{b,x}}.gz", use_unicode=False).collect() == [b"bz", b"gz"]
+    assert sc.wholeTextFiles(f"{tmp_path}/b.gz").collect() == [(f"file:{tmp_path}/b.gz", "gz\n")]
+    missing = sc.textFile(f"{tmp_path}/missing").map(str)
+    with pytest.raises(Py4JJavaError, match="Input path does not exist"):
+        missing.count()
+
+
+def test_saving(sc, tmp_path):
+    out = tmp_path / "out"
+    sc.parallelize(["é", 2], 3).saveAsTextFile(str(out))
+    files = {path.name: path.read_text() for path in out.iterdir()}
+    assert files == {"_SUCCESS": "", "part-00000": "", "part-00001": "é\n", "part-00002": "2\n"}
+    with pytest.raises(Py4JJavaError, match="already exists"):
+        sc.range(1).saveAsTextFile(str(out))
+    assert len(os.listdir(out)) == 4
+    with pytest.raises(Py4JJavaError, match="ZeroDivisionError"):
+        sc.range(4).map(lambda x: 1 / x).saveAsTextFile(str(tmp_path / "failed"))
+    assert not (tmp_path / "failed").exists()
+    sc.range(2, numSlices=1).saveAsTextFile(str(tmp_path / "gz"), "org.apache.hadoop.io.compress.GzipCodec")
+    assert gzip.decompress((tmp_path / "gz/part-00000.gz").read_bytes()) == b"0\n1\n"
+
+
+def test_pickle_and_binary_files(sc, tmp_path):
+    sc.range(50_000, numSlices=2).map(lambda x: {x}).saveAsPickleFile(str(tmp_path / "p"))
+    assert sc.pickleFile(str(tmp_path / "p"), 5).collect() == [{x} for x in range(50_000)]
+    (tmp_path / "bin").write_bytes(b"abcdef")
+    assert sc.binaryRecords(str(tmp_path / "bin"), 3).collect() == [b"abc", b"def"]
+    assert sc.binaryFiles(str(tmp_path / "bin")).collect() == [(f"file:{tmp_path}/bin", b"abcdef")]
+    with pytest.raises(Py4JJavaError, match="not a multiple"):
+        sc.binaryRecords(str(tmp_path / "bin"), 4).count()
+    with pytest.raises(Py4JJavaError, match="saveAsPickleFile"):
+        sc.pickleFile(str(tmp_path / "bin")).count()
+
+
+def test_the_rdd_of_a_dataframe(spark):
+    ids = lambda df: parts(df.rdd.map(lambda row: row.id))  # noqa: E731
+    assert ids(spark.range(0, 6, 1, 3)) == [[0, 1], [2, 3], [4, 5]]
+    df = spark.range(3).repartition(5, "id").where("id >= 0")
+    placed = df.select("id", F.spark_partition_id()).collect()
+    assert ids(df) == [[id for id, at in placed if at == part] for part in range(5)]
+    assert spark.range(2).repartition(7).cache().sortWithinPartitions("id").rdd.getNumPartitions() == 7
+    assert sum(ids(spark.range(200_000).orderBy(F.desc("id"))), []) == list(range(199_999, -1, -1))
+    assert spark.range(0).rdd.collect() == [] and df.rdd is df.rdd
+    assert spark.sql("SELECT 1 AS a, 2 AS a").rdd.map(tuple).collect() == [(1, 2)]
+    assert spark.sql("SELECT 1 AS a, NULL AS b").toJSON().collect() == ['{"a":1}']
+
+
+def test_the_dataframe_of_an_rdd(spark, sc):
+    row = Row(
+        n=1,
+        at=datetime.datetime(2024, 5, 6, 7, 8),
+        day=datetime.date(2024, 5, 6),
+        price=decimal.Decimal("1.5"),
+        nested=Row(list=[1.0, None], map={"k": b"v"}),
+    )
+    df = sc.parallelize([row], 3).toDF()
+    assert df.collect() == df.rdd.collect() == [row]
+    both = sc.parallelize([(1, None), (2, "b")]) + sc.parallelize([(3, "c")])
+    assert both.toDF(["n"]).collect() == [Row(n=1, _2=None), Row(n=2, _2="b"), Row(n=3, _2="c")]
+    assert spark.createDataFrame(sc.parallelize([{"b": 1}]), "a int, b int").collect() == [Row(a=None, b=1)]
+    assert spark.createDataFrame(sc.range(3), IntegerType()).agg(F.sum("value")).first()[0] == 3
+    assert spark.createDataFrame(sc.emptyRDD(), "a int").count() == 0
+    assert spark.read.json(sc.parallelize(['{"a": 1}'])).collect() == [Row(a=1)]
+    with pytest.raises(PySparkException, match="can not accept"):
+        spark.createDataFrame(sc.parallelize([("x",)]), "a int").collect()
+
+
+def test_foreach_runs_on_the_executors(spark, tmp_path):
+    spark.range(3).foreach(lambda row: (tmp_path / f"row{row.id}").write_text(str(os.getpid())))
+    spark.range(4).repartition(2).foreachPartition(lambda rows: (tmp_path / f"part{min(rows).id}").touch())
+    assert len(list(tmp_path.glob("row*"))) == 3 and len(list(tmp_path.glob("part*"))) == 2
+    assert (tmp_path / "row0").read_text() != str(os.getpid())
+
+
+def test_errors(sc):
+    with pytest.raises(Py4JJavaError, match=r"(?s)rdd_cases\.py.*KeyError: 0") as failure:
+        sc.range(1).map(lambda x: {}[x]).reduceByKey(add).collect()
+    assert failure.value.getCondition() == "PYTHON_EXCEPTION" and "KeyError" in failure.value.java_exception.toString()
+    with pytest.raises(Py4JJavaError, match="EOFError"):
+        (sc.range(1).map(lambda _: pickle.loads(b"")) + sc.range(1)).map(str).collect()
+    rdd, lock = sc.range(1), threading.Lock()
+    for captured in (rdd, sc, lock):
+        with pytest.raises(pickle.PicklingError):
+            rdd.map(lambda _, captured=captured: captured).collect()
+    with pytest.raises(Py4JJavaError, match="non-existent partition"):
+        sc.runJob(rdd, list, [99])
+
+
+def test_what_is_not_supported(sc):
+    from pyspark.mllib.stat import Statistics
+    from pyspark.streaming import StreamingContext
+
+    rdd = sc.range(1)
+    for use in (
+        rdd.barrier,
+        rdd.countApproxDistinct,
+        lambda: rdd.saveAsSequenceFile("f"),
+        lambda: sc.sequenceFile("f"),
+        lambda: sc.textFile("s3a://bucket/f").count(),
+        lambda: Statistics.colStats(rdd),
+        lambda: StreamingContext(sc, 1),
+    ):
+        with pytest.raises(PySparkException, match="UNSUPPORTED_FEATURE"):
+            use()
+
+
+def test_a_job_group_is_tracked_and_cancelled(sc, tmp_path):
+    started, tracker, seen = tmp_path / "started", sc.statusTracker(), []
+
+    def cancel():
+        while not started.exists():
+            time.sleep(0.01)
+        seen.extend(tracker.getStageInfo(stage).numTasks for stage in tracker.getActiveStageIds())
+        sc.cancelJobGroup("slow")
+
+    thread = threading.Thread(target=cancel, daemon=True)
+    thread.start()
+    sc.setJobGroup("slow", "never ends")
+    try:
+        assert sc.range(1).map(lambda _: TaskContext.get().getLocalProperty("spark.jobGroup.id")).collect() == ["slow"]
+        with pytest.raises(Py4JJavaError, match="(?i)cancel"):
+            sc.range(3, numSlices=3).foreach(lambda _: (started.touch(), time.sleep(3600)))
+    finally:
+        sc.setJobGroup(None, None)
+    thread.join()
+    statuses = [tracker.getJobInfo(job).status for job in tracker.getJobIdsForGroup("slow")]
+    assert statuses == ["FAILED", "SUCCEEDED"] and seen == [3] and not tracker.getActiveJobsIds()

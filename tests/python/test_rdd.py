@@ -1,0 +1,81 @@
+"""RDDs: the cases of rdd_cases.py, the examples that come with pyspark, and lost executors."""
+
+import sys
+from importlib.util import find_spec
+from pathlib import Path
+
+import pytest
+from engines import executors, kill
+from programs import SESSION, output
+from server import SPARKC
+from support.harness import until
+from test_hook import installed
+
+CASES = str(Path(__file__).with_name("rdd_cases.py"))
+EXAMPLES = Path(find_spec("pyspark").origin).parent / "examples/src/main/python"
+
+
+def run_cases(sandbox, master, **env):
+    options = "-q --tb=short --noconftest -p no:cacheprovider -p sparkc.pytest_plugin --sparkc".split()
+    result = sandbox.run(
+        sys.executable, "-m", "pytest", *options, CASES, RDD_MASTER=master, **installed(sandbox), **env
+    )
+    assert " passed" in output(result)[-1]
+
+
+def test_cases_in_local_mode(sandbox):
+    run_cases(sandbox, "local[2]", PYTHONHASHSEED="0")
+
+
+def test_cases_on_a_cluster(sandbox, cluster):
+    run_cases(sandbox, cluster.url, PYTHONHASHSEED="0", STATE_DIRECTORY=str(cluster.folder))
+
+
+@pytest.mark.parametrize(
+    ("example", "text", "arguments", "expected"),
+    [
+        ("wordcount", "a b\nb\n", [], {"a: 1", "b: 2"}),
+        ("pagerank", "1 2\n2 1\n", ["3"], {"1 has rank: 1.0.", "2 has rank: 1.0."}),
+    ],
+)
+def test_examples(sandbox, example, text, arguments, expected):
+    result = sandbox.run(SPARKC, "submit", EXAMPLES / f"{example}.py", sandbox.write("input", text), *arguments)
+    assert set(output(result)) == expected
+
+
+def test_lineage_repairs_what_killed_executors_held(sandbox, cluster):
+    """The first time between jobs, and then during one. The lineage of `doubled` is long enough to be cut."""
+    program = """
+        import os, time
+        from operator import add
+
+        sc = spark.sparkContext
+        cached = sc.range(4000, numSlices=8).map(lambda x: (x % 8, x)).cache()
+        doubled = sums = cached.reduceByKey(add)
+        for _ in range(6):
+            doubled = (doubled + doubled).reduceByKey(add)
+        df, directory = sums.toDF(), os.getcwd()
+
+        def gate(pair):
+            open(f"{directory}/started", "w").close()
+            while not os.path.exists(f"{directory}/go"):
+                time.sleep(0.02)
+            return pair
+
+        def answer():
+            return cached.count(), sums.collect(), doubled.collect(), df.collect()
+
+        expected = answer()
+        print(expected[2][0], flush=True)
+        input()
+        print(answer() == expected, doubled.map(gate).sortByKey().collect() == expected[2])
+    """
+    sandbox.env["STATE_DIRECTORY"] = str(cluster.folder)
+    with sandbox.started(SESSION, program, options=["--master", cluster.url, "--executor-memory", "512m"]) as app:
+        kill(executors(cluster, "worker-1", "worker-2"))
+        app.stdin.write("\n")
+        app.stdin.flush()
+        until("the job to start", lambda: (sandbox.directory / "started").exists() or app.poll() is not None)
+        kill(executors(cluster, "worker-1"))
+        (sandbox.directory / "go").touch()
+        assert app.stdout.readline() == "True True\n", app.stderr.read()
