@@ -164,6 +164,28 @@ def test_a_function_of_partitions_sees_each_whole(anywhere):
     assert sorted(rows(df.mapInArrow(summary, "p long, ids array<long>"))) == [(p, [p + 6, p + 3, p]) for p in range(3)]
 
 
+def test_small_partitions_are_spread_over_a_cluster(remote, tmp_path):
+    """Each call waits for the other, so one task cannot make both."""
+
+    def meet(batches):
+        (tmp_path / str(TaskContext.get().partitionId())).touch()
+        deadline = time.monotonic() + 60
+        while len(os.listdir(tmp_path)) < 2:
+            assert time.monotonic() < deadline
+            time.sleep(0.02)
+        yield from batches
+
+    df = remote.range(2).repartitionById(2, F.col("id").cast("int"))
+    assert sorted(rows(df.mapInArrow(meet, "id long"))) == [(0,), (1,)]
+
+
+def test_a_function_too_large_for_a_plan_is_refused(spark):
+    large = bytes(70 << 20)
+    size = F.udf(lambda _: len(large), "long")
+    with pytest.raises(PySparkException, match="broadcast variables"):
+        spark.range(1).select(size("id")).collect()
+
+
 def test_a_limit_ends_an_endless_function(spark):
     def endless(_):
         while True:

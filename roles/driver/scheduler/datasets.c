@@ -20,7 +20,7 @@ struct sc_error *sc_sched_cut_dataset(struct sc_sched *s, struct job *j, const s
     SC_TRY_ALLOC(*ret_ends = SC_NEW_N(&j->mem, uint32_t, st->n_splits));
     for (uint32_t i = 0; i < st->n_splits; i++)
         total += st->splits[i].file_size;
-    uint64_t most = SC_MAX(total / SC_MAX(s->counts.slots, 1u) + 1, TASK_BYTES_MIN);
+    uint64_t most = sc_sched_task_bytes(s, st, total, TASK_BYTES_MIN);
     most = SC_MIN(most, s->limits.max_partition_bytes);
     uint64_t bytes = 0;
     uint32_t holder = SC_NO_EXECUTOR;

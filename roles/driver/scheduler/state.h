@@ -117,6 +117,9 @@ struct sc_sched {
 
 /* tasks.c: cuts a stage whose inputs are complete into tasks. */
 struct sc_error *sc_sched_cut(struct sc_sched *s, struct job *j, struct stage *st);
+/* A slot's share of `total` input bytes, but at least `least` unless the stage runs Python, whose time per byte can be
+ * anything. */
+uint64_t sc_sched_task_bytes(const struct sc_sched *s, const struct stage *st, uint64_t total, uint64_t least);
 
 /* datasets.c */
 /* Where the tasks of a stage that scans a dataset end among its splits. */

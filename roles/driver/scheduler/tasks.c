@@ -10,6 +10,18 @@ static uint64_t split_bytes(const struct sc_split *v, uint32_t n, uint32_t i) {
     return v[i].file_size / (to - from);
 }
 
+static bool runs_python(const struct sc_plan *p) {
+    for (uint32_t i = 0; i < p->n_children; i++)
+        if (runs_python(p->children[i]))
+            return true;
+    return p->op == SC_OP_PYTHON;
+}
+
+uint64_t sc_sched_task_bytes(const struct sc_sched *s, const struct stage *st, uint64_t total, uint64_t least) {
+    uint64_t share = total / SC_MAX(s->counts.slots, 1u) + 1;
+    return runs_python(st->plan->root) ? share : SC_MAX(share, least);
+}
+
 /* As Spark cuts files: at most max_partition_bytes, at least 4 MiB, and enough tasks for every slot. */
 static struct sc_error *cut_splits(struct sc_sched *s, struct job *j, const struct stage *st, uint32_t **ret_ends, uint32_t *ret_n) {
     uint64_t total = 0, sum = 0, *bytes = SC_NEW_N(&j->mem, uint64_t, st->n_splits);
@@ -21,8 +33,8 @@ static struct sc_error *cut_splits(struct sc_sched *s, struct job *j, const stru
         bytes[i] = same ? bytes[i - 1] : split_bytes(st->splits, st->n_splits, i);
         total += bytes[i];
     }
-    uint64_t each = total / SC_MAX(s->counts.slots, 1u) + 1;
-    each = SC_MIN(SC_MAX(each, (uint64_t)4 << 20), s->limits.max_partition_bytes);
+    uint64_t each = sc_sched_task_bytes(s, st, total, (uint64_t)4 << 20);
+    each = SC_MIN(each, s->limits.max_partition_bytes);
     for (uint32_t i = 0; i < st->n_splits; i++) {
         if (sum > 0 && sum + bytes[i] > each) {
             ends[n++] = i;
@@ -53,7 +65,8 @@ static struct sc_error *cut_partitions(struct sc_sched *s, struct job *j, const 
         if (in->plan->output == SC_OUT_BROADCAST) continue;
         for (uint32_t p = 0; p < in->plan->n_partitions; p++) bytes[p] += in->part_bytes[p], total += in->part_bytes[p];
     }
-    uint64_t each = SC_MIN(SC_MAX(total / SC_MAX(s->counts.slots, 1u) + 1, (uint64_t)1 << 20), s->limits.coalesce_bytes);
+    uint64_t each = sc_sched_task_bytes(s, st, total, (uint64_t)1 << 20);
+    each = SC_MIN(each, s->limits.coalesce_bytes);
     for (uint32_t p = 0; p < parts; p++) {
         if (p > 0 && sum + bytes[p] > each) {
             ends[n++] = p;
