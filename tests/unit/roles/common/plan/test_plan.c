@@ -98,6 +98,29 @@ static void round_trip(const struct sc_query *q, bool *seen) {
     }
 }
 
+/* SQL alone cannot define a Python function, so the operator is put on top of a query's last stage. */
+static struct sc_query python_query(struct sql_catalog *c, uint32_t executors) {
+    struct sc_query q = query_of(c, "SELECT id FROM range(3)", executors);
+    struct sc_stage *last = &q.stages[q.n_stages - 1];
+    struct sc_plan *python = SC_NEW(&t.a, struct sc_plan);
+    struct sc_plan **children = SC_NEW(&t.a, struct sc_plan *);
+    children[0] = last->root;
+    *python = (struct sc_plan){.op = SC_OP_PYTHON, .id = 99, .out = last->root->out};
+    python->children = children;
+    python->n_children = 1;
+    python->python = (struct sc_python_job){.name = SC_STR("f"),
+                                            .record = SC_STR("record"),
+                                            .interpreter = SC_STR("python3"),
+                                            .session = SC_STR("session"),
+                                            .n_passed = 1,
+                                            .batch_rows = 10,
+                                            .batch_bytes = 1000,
+                                            .row_by_row = true,
+                                            .is_deterministic = true};
+    last->root = python;
+    return q;
+}
+
 static void every_operator_comes_back_the_same(void **state) {
     static const char *const sql[] = {
         "SELECT col1, sum(col2), grouping(col1) FROM VALUES (1, 2), (3, 4) GROUP BY ROLLUP (col1)",
@@ -114,6 +137,8 @@ static void every_operator_comes_back_the_same(void **state) {
     sql_catalog_init(&c);
     for (uint32_t executors = 1; executors <= 4; executors += 3) {
         struct sc_query q = query(executors);
+        round_trip(&q, seen);
+        q = python_query(&c, executors);
         round_trip(&q, seen);
         for (size_t i = 0; i < SC_COUNTOF(sql); i++) {
             q = query_of(&c, sql[i], executors);
