@@ -287,6 +287,16 @@ def test_context_first(stopped):
     assert SparkSession.getActiveSession() is None and SparkContext._active_spark_context is None
 
 
+def test_a_dataframe_keeps_the_time_zone_that_it_was_made_in(spark):
+    session = spark.newSession()
+    session.conf.set("spark.sql.session.timeZone", "UTC")
+    text = F.timestamp_seconds("id").cast("string")
+    in_utc = session.range(1).select("id", text.alias("before"))
+    session.conf.set("spark.sql.session.timeZone", "Asia/Tokyo")
+    assert in_utc.collect() == [(0, "1970-01-01 00:00:00")]
+    assert in_utc.withColumn("after", text).collect() == [(0, "1970-01-01 00:00:00", "1970-01-01 09:00:00")]
+
+
 def test_hive_tables_outlive_the_session(stopped, tmp_path):
     builder = SparkSession.builder.config("spark.sql.warehouse.dir", str(tmp_path)).enableHiveSupport()
     with builder.getOrCreate() as spark:

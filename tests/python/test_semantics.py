@@ -154,14 +154,6 @@ def test_a_cached_query_does_not_outlive_its_table(spark):
         spark.table("copied").count()
 
 
-def test_a_dataframe_keeps_the_time_zone_that_it_was_made_in(spark):
-    text = F.timestamp_seconds("id").cast("string")
-    in_utc = spark.range(1).select("id", text.alias("before"))
-    spark.conf.set("spark.sql.session.timeZone", "Asia/Tokyo")
-    assert rows(in_utc) == [(0, "1970-01-01 00:00:00")]
-    assert rows(in_utc.withColumn("after", text)) == [(0, "1970-01-01 00:00:00", "1970-01-01 09:00:00")]
-
-
 def test_a_list_of_a_whole_partition_is_shared_by_its_rows(spark):
     ids = F.collect_list("id").over(Window.partitionBy(F.col("id") % 2))
     df = spark.range(100_001).select(F.size(ids).alias("n"))
