@@ -117,6 +117,10 @@ class Job:
         else:
             self._send(pa.record_batch([pa.nulls(rows)], ["rows"]).select([]))
 
+    def reply(self, data: bytes) -> None:
+        """The result of a call from the driver (roles/driver/session/python_call.h)."""
+        self.emit([pa.array([data], pa.binary())], 1)
+
     def _send(self, batch: Any) -> None:
         if batch.num_rows > 1 and batch.nbytes > FRAME_BYTES:
             self._send(batch.slice(0, batch.num_rows // 2))
