@@ -40,7 +40,7 @@ QUICK = [
     "parity:subquery",
 ]
 LATER = re.compile(
-    r"UNSUPPORTED_FEATURE[^\n]*(?i:user.defined.table|stream|watermark|with_state|\bML\b|merge|\bORC\b|JDBC|\bRDD|"
+    r"UNSUPPORTED_FEATURE[^\n]*(?i:stream|watermark|with_state|\bML\b|merge|\bORC\b|JDBC|\bRDD|"
     r"resource.profile|barrier|data.source|Scala or Java)"
 )
 

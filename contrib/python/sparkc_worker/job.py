@@ -75,6 +75,22 @@ def _conform(array: Any, field: Any) -> Any:
     )
 
 
+def _conform_all(columns: Sequence[Any], fields: Sequence[Any]) -> list[Any]:
+    """The columns are matched with the fields by position."""
+    if len(columns) != len(fields):
+        raise PySparkRuntimeError(f"The function returned {len(columns)} columns, but its schema has {len(fields)}.")
+    arrays = [_conform(array, field) for array, field in zip(columns, fields, strict=True)]
+    for array, field in zip(arrays, fields, strict=True):
+        if array.null_count and not field.nullable:
+            raise PySparkRuntimeError(f"The function returned a null for the non-nullable column `{field.name}`.")
+    return arrays
+
+
+def as_structs(columns: Sequence[Any], rows: int, struct_type: Any) -> Any:
+    arrays = _conform_all(columns, list(struct_type))
+    return pa.StructArray.from_arrays(arrays, fields=list(struct_type)) if arrays else pa.array([{}] * rows, struct_type)
+
+
 class Job:
     def __init__(self, channel: Channel, record: Record) -> None:
         self._channel = channel
@@ -102,16 +118,7 @@ class Job:
                 self._has_ended_input = True
 
     def emit(self, columns: Sequence[Any], rows: int) -> None:
-        """The columns are matched with the result's by position."""
-        fields = list(self.result_schema)
-        if len(columns) != len(fields):
-            raise PySparkRuntimeError(
-                f"The function returned {len(columns)} columns, but its schema has {len(fields)}."
-            )
-        arrays = [_conform(array, field) for array, field in zip(columns, fields, strict=True)]
-        for array, field in zip(arrays, fields, strict=True):
-            if array.null_count and not field.nullable:
-                raise PySparkRuntimeError(f"The function returned a null for the non-nullable column `{field.name}`.")
+        arrays = _conform_all(columns, list(self.result_schema))
         if arrays:
             self._send(pa.RecordBatch.from_arrays(arrays, schema=self.result_schema))
         else:

@@ -3,21 +3,17 @@
 from __future__ import annotations
 
 import faulthandler
-import os
 import sys
-import traceback
 from collections.abc import Callable
 
-import pyspark
 from pyspark import TaskContext
 from pyspark.errors import PySparkRuntimeError
 
-from . import artifacts, groups, rows, stock
+from . import artifacts, groups, rows, stock, tracebacks, udtf, udtf_analysis
 from .broadcasts import Broadcasts
 from .job import Job
 from .protocol import Channel, Kind, Record
 
-PYSPARK_DIRECTORY = os.path.dirname(pyspark.__file__) + os.sep
 IDLE_S = 60  # longer than the executor keeps an idle worker
 
 # By PySpark's PythonEvalType.
@@ -27,6 +23,8 @@ RUNNERS: dict[int, Callable[[Job], None]] = {
     **dict.fromkeys((205, 207), stock.run_map),
     **dict.fromkeys((202, 217, 252, 254), groups.run_aggregate),
     **dict.fromkeys((201, 206, 209, 210, 215, 216), groups.run_grouped_map),
+    **dict.fromkeys((300, 301, 302), udtf.run),
+    1000: udtf_analysis.run,
 }
 
 
@@ -59,23 +57,6 @@ def _run(job: Job) -> None:
     TaskContext._setTaskContext(None)
 
 
-def _traceback(error: BaseException, job: Job | None) -> bytes:
-    """Without the frames of this package, which have no source to show, and by default without PySpark's."""
-
-    def is_on(key: str, default: bool) -> bool:
-        return job.is_on(key, default) if job else default
-
-    has_locals = is_on("spark.sql.execution.pyspark.udf.tracebackWithLocals.enabled", False)
-    is_simplified = is_on("spark.sql.execution.pyspark.udf.simplifiedTraceback.enabled", True)
-    is_hidden = is_on("spark.sql.execution.pyspark.udf.hideTraceback.enabled", False)
-    summary = traceback.TracebackException.from_exception(error, capture_locals=has_locals)
-    frames = [frame for frame in summary.stack if not frame.filename.startswith("<sparkc_worker/")]
-    own = [frame for frame in frames if not frame.filename.startswith(PYSPARK_DIRECTORY)]
-    summary.stack[:] = own if own and is_simplified else frames
-    lines = summary.format_exception_only() if is_hidden else summary.format()
-    return "".join(lines).replace("\0", "\\0").encode(errors="backslashreplace")
-
-
 def serve(channel: Channel) -> None:
     faulthandler.enable()
     broadcasts = Broadcasts(channel)
@@ -89,6 +70,6 @@ def serve(channel: Channel) -> None:
             _run(job)
             updates = job.updates.pack()
         except BaseException as error:
-            channel.send(Kind.FAILED, _traceback(error, job))
+            channel.send(Kind.FAILED, tracebacks.describe(error, job))
             return
         channel.send(Kind.DONE, updates)

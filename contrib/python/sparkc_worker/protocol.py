@@ -7,6 +7,7 @@ import select
 import socket
 import struct
 from collections import deque
+from collections.abc import Iterable
 from typing import Any
 
 HEADER = struct.Struct("<II")
@@ -64,6 +65,10 @@ class Channel:
         self._socket.sendall(HEADER.pack(kind, len(data)))
         if len(data):
             self._socket.sendall(data)
+
+
+def pack_record(fields: Iterable[tuple[str, bytes]]) -> bytes:
+    return b"".join(LENGTH.pack(len(part)) + part for key, value in fields for part in (key.encode(), value))
 
 
 class Record:

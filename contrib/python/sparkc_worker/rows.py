@@ -114,8 +114,8 @@ def to_python(job: Job, t: Any) -> Callable[[Any], list[Any]]:
     return values
 
 
-def to_arrow(t: Any, arrow_type: Any) -> Callable[[list[Any]], Any]:
-    """From what a function has returned to an array of type t."""
+def internal_to_arrow(t: Any, arrow_type: Any) -> Callable[[list[Any]], Any]:
+    """From results of t.toInternal to an array of type t."""
     coerce = coercion(t)
     exact = {"long": int, "integer": int, "double": float, "boolean": bool, "string": str}.get(t.typeName())
 
@@ -125,10 +125,15 @@ def to_arrow(t: Any, arrow_type: Any) -> Callable[[list[Any]], Any]:
                 return pa.array(values, arrow_type)
             except (OverflowError, pa.ArrowInvalid):
                 pass
-        internal = map(t.toInternal, values) if t.needConversion() else values
-        return pa.array(list(map(coerce, internal)), arrow_type)
+        return pa.array(list(map(coerce, values)), arrow_type)
 
     return array
+
+
+def to_arrow(t: Any, arrow_type: Any) -> Callable[[list[Any]], Any]:
+    """From what a function has returned to an array of type t."""
+    array = internal_to_arrow(t, arrow_type)
+    return (lambda values: array(list(map(t.toInternal, values)))) if t.needConversion() else array
 
 
 def _caller(function: Function, call: Any) -> Callable[[Sequence[list[Any]], int], list[Any]]:

@@ -119,6 +119,11 @@ def profiled(profiler: str, call: Any, function: Function) -> Any:
     return wrap(call, *([function.eval_type] if takes_type else []), _profile_id(function))
 
 
+def make_confs(settings: Mapping[str, str], evaluation: Mapping[str, str]) -> tuple[Any, Any]:
+    """Since PySpark 4.2."""
+    return worker.RunnerConf(io.BytesIO(pack_settings(settings))), worker.EvalConf(io.BytesIO(pack_settings(evaluation)))
+
+
 def _read_udfs(job: Job, arguments: Sequence[Arguments]) -> Any:
     eval_type, settings = job.functions[0].eval_type, DEFAULTS | job.settings
     has_keywords = VERSION >= (4, 2) or eval_type not in WITHOUT_KEYWORDS
@@ -133,8 +138,7 @@ def _read_udfs(job: Job, arguments: Sequence[Arguments]) -> Any:
         profiling = b"\1" + pack_bytes(profiler.encode()) if profiler else b"\0"
         header = pack_settings(settings) + types + profiling
         return worker.read_udfs(worker.pickleSer, io.BytesIO(header + packed), eval_type)
-    evaluation = pack_settings({"input_type": job.record.text("arguments")})
-    confs = worker.RunnerConf(io.BytesIO(pack_settings(settings))), worker.EvalConf(io.BytesIO(evaluation))
+    confs = make_confs(settings, {"input_type": job.record.text("arguments")})
     if "infile" in inspect.signature(worker.read_udfs).parameters:
         return worker.read_udfs(worker.pickleSer, io.BytesIO(packed), eval_type, *confs)
     from pyspark.worker_message import UDFInfo

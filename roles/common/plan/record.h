@@ -34,4 +34,32 @@ static inline struct sc_error *sc_record_end(struct sc_buf *b, struct sc_arena *
     return ret->p ? NULL : sc_error_no_memory();
 }
 
+/* Replaces *record by a copy in `a` with one more field. */
+static inline struct sc_error *sc_record_append(struct sc_arena *a, struct sc_str *record, const char *key,
+                                                struct sc_str value) {
+    struct sc_buf b = {0};
+    sc_put_bytes(&b, record->p, record->n);
+    sc_record_put(&b, key, value);
+    return sc_record_end(&b, a, record);
+}
+
+/* Cuts the first field off *record, which may be untrusted. False at its end, or if the rest is not a field. */
+static inline bool sc_record_next(struct sc_str *record, struct sc_str *ret_key, struct sc_str *ret_value) {
+    struct sc_str *parts[] = {ret_key, ret_value};
+    size_t at = 0;
+    for (size_t i = 0; i < SC_COUNTOF(parts); i++) {
+        uint32_t n;
+        if (record->n - at < sizeof n)
+            return false;
+        memcpy(&n, record->p + at, sizeof n);
+        at += sizeof n;
+        if (record->n - at < n)
+            return false;
+        *parts[i] = (struct sc_str){record->p + at, n};
+        at += n;
+    }
+    *record = sc_str_sub(*record, at, record->n);
+    return true;
+}
+
 #endif

@@ -98,6 +98,7 @@ struct sc_fact_request {
     struct sc_str schema;        /* n_parts 1: where the name is looked up after the temporary views. The current one, or a view's */
     bool is_routine;             /* a function, not a table */
     bool is_bytes;               /* a file whose bytes a function wants: its path is the last part */
+    bool is_python_call;         /* with is_bytes: the reply of a call instead, whose last parts are its name and record */
     bool lasting;                /* the name stands in a view that outlives the session: temporary views and functions do not count */
     bool is_path;                /* parquet.`/x` or an unnamed relation of CREATE VIEW … USING */
     uint32_t n_options;

@@ -9,6 +9,7 @@ enum sc_python_kind {
     SC_PYTHON_SCALAR,
     SC_PYTHON_AGGREGATE, /* called with the list of a group's or a window frame's rows */
     SC_PYTHON_MAP,       /* makes any number of rows of a partition's */
+    SC_PYTHON_TABLE,     /* a table function (UDTF) */
 };
 
 enum { SC_PYTHON_ALONE, SC_PYTHON_OF_LISTS }; /* families: of functions over iterators; of aggregates */
@@ -16,10 +17,11 @@ enum { SC_PYTHON_ALONE, SC_PYTHON_OF_LISTS }; /* families: of functions over ite
 struct sc_python_function {
     struct sc_str name;
     struct sc_str record;
-    const struct sc_type *returns; /* MAP: the struct of a row */
+    const struct sc_type *returns; /* MAP, TABLE: the struct of a row. TABLE: NULL if its `analyze` decides */
     enum sc_python_kind kind;
     uint32_t family; /* calls of one family share a pass through a worker, except for the two above */
     bool is_deterministic;
+    bool takes_batches; /* TABLE: it is called for a batch of rows, so its results belong to no one row */
 };
 
 struct sc_python_session {
@@ -29,11 +31,11 @@ struct sc_python_session {
     const struct sc_python_function *const *functions; /* registered for SQL */
 };
 
-/* NULL: it has none of that name. `s` may be NULL. */
+/* NULL: it has none of that name. Table functions have names of their own. `s` may be NULL. */
 static inline const struct sc_python_function *sc_python_registered(const struct sc_python_session *s,
-                                                                    struct sc_str name) {
+                                                                    struct sc_str name, bool is_table) {
     for (uint32_t i = 0; s && i < s->n_functions; i++)
-        if (sc_str_ieq(s->functions[i]->name, name))
+        if (sc_str_ieq(s->functions[i]->name, name) && (s->functions[i]->kind == SC_PYTHON_TABLE) == is_table)
             return s->functions[i];
     return NULL;
 }

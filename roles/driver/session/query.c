@@ -1,5 +1,6 @@
 /* Queries: analysed with the catalog's help, optimised, planned, run; or explained. */
 #include "private.h"
+#include "python_call.h"
 #include "ranges.h"
 #include "roles/common/column/json.h"
 #include "roles/common/plan/explain.h"
@@ -32,10 +33,16 @@ static struct sc_error *read_bytes(struct sc_run *x, const struct sc_fact_reques
     return e;
 }
 
+static struct sc_error *call_python(struct sc_run *x, const struct sc_fact_request *what, struct sc_fact *ret) {
+    *ret = (struct sc_fact){.what = *what, .kind = SC_FACT_BYTES};
+    return sc_run_python_call(x, what->parts[1], what->parts[2], &ret->bytes);
+}
+
 static struct sc_error *answer(struct sc_run *x, const struct sc_analysis *an) {
     for (uint32_t i = 0; i < an->n_needs; i++) {
         struct sc_fact f;
         if (an->needs[i].is_routine) SC_TRY(sc_run_routine_fact(x, &an->needs[i], &f));
+        else if (an->needs[i].is_python_call) SC_TRY(call_python(x, &an->needs[i], &f));
         else if (an->needs[i].is_bytes) SC_TRY(read_bytes(x, &an->needs[i], &f));
         else SC_TRY(sc_catalog_fact(x->s->env.catalog, &x->scope, x->a, &x->r->hold, &an->needs[i], &f));
         SC_TRY_ALLOC(sc_vec_push(x->a, &x->facts, f));

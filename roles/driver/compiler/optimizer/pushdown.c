@@ -262,6 +262,8 @@ static struct sc_error *push(struct sc_opt *o, const struct sc_logical *n, const
         return with_child(o, n, &below, &above, ret);
     case SC_L_UNION: return push_union(o, n, preds, ret);
     case SC_L_JOIN: return push_join(o, n, preds, ret);
+    case SC_L_GENERATE: /* a function with state must see all rows */
+        return sc_expr_is_deterministic(n->generate.list) ? push_through(o, n, preds, ret) : stop_above(o, n, preds, ret);
     default: return sc_logical_is(n, SC_L_ROW_BY_ROW) ? push_through(o, n, preds, ret) : stop_above(o, n, preds, ret);
     }
 }

@@ -23,6 +23,7 @@ static void put_settings(struct sc_buf *record, const struct sc_compile_env *env
         "spark.sql.execution.pythonUDF.pandas.preferIntExtensionDtype",
         "spark.sql.legacy.execution.pandas.groupedMap.assignColumnsByName",
         "spark.sql.legacy.execution.pythonUDF.pandas.conversion.enabled",
+        "spark.sql.legacy.execution.pythonUDTF.pandas.conversion.enabled",
         "spark.sql.pyspark.udf.profiler",
     };
     struct sc_buf settings = {0};

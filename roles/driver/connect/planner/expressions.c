@@ -237,6 +237,31 @@ static struct sc_error *subquery_of(struct sc_planner *p, int64_t plan_id, const
     return NULL;
 }
 
+static struct sc_error *table_argument(struct sc_planner *p, const Connect__SubqueryExpression__TableArgOptions *m,
+                                       struct sc_ast_expr **ret) {
+    struct sc_ast_more *more = SC_NEW(p->a, struct sc_ast_more);
+    struct sc_ast_window *layout = SC_NEW(p->a, struct sc_ast_window);
+    sc_tree_expr *partition;
+    struct sc_ast_sort *order;
+    *ret = sc_tree_node(p, SC_A_TABLE_ARG, NULL, 0);
+    if (!more || !layout || !*ret)
+        return sc_error_no_memory();
+    (*ret)->more = more;
+    more->over = layout;
+    if (!m)
+        return NULL;
+    SC_TRY(sc_plan_exprs(p, m->partition_spec, m->n_partition_spec, &partition));
+    SC_TRY(sc_plan_sort_keys(p, m->order_spec, m->n_order_spec, &order));
+    if (m->with_single_partition && m->n_partition_spec)
+        return sc_plan_invalid("a table argument has both partition keys and a single partition");
+    more->single_partition = m->with_single_partition;
+    *layout = (struct sc_ast_window){.n_partition = (uint32_t)m->n_partition_spec,
+                                     .partition = partition,
+                                     .n_order = (uint32_t)m->n_order_spec,
+                                     .order = order};
+    return NULL;
+}
+
 static struct sc_error *subquery(struct sc_planner *p, const Connect__SubqueryExpression *m, struct sc_ast_expr **ret) {
     sc_tree_expr *values;
     SC_TRY(sc_plan_exprs(p, m->in_subquery_values, m->n_in_subquery_values, &values));
@@ -252,8 +277,11 @@ static struct sc_error *subquery(struct sc_planner *p, const Connect__SubqueryEx
     case CONNECT__SUBQUERY_EXPRESSION__SUBQUERY_TYPE__SUBQUERY_TYPE_IN:
         *ret = sc_tree_node(p, SC_A_IN_QUERY, &left, 1);
         break;
+    case CONNECT__SUBQUERY_EXPRESSION__SUBQUERY_TYPE__SUBQUERY_TYPE_TABLE_ARG:
+        SC_TRY(table_argument(p, m->table_arg_options, ret));
+        break;
     default:
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "table arguments of user-defined table functions"});
+        return sc_plan_invalid("a subquery is of an unknown kind");
     }
     SC_TRY(sc_tree_error(p));
     (*ret)->print = sc_mix64((uint64_t)m->plan_id + 1);

@@ -106,6 +106,9 @@ struct sc_error *sc_plan_name(struct sc_planner *p, const char *text, struct sc_
 /* ---- python.c ---- */
 
 /* In p->a. The message's arguments are not looked at. */
+struct sc_error *sc_plan_python_table_function(struct sc_planner *p,
+                                               const Connect__CommonInlineUserDefinedTableFunction *m,
+                                               struct sc_python_function **ret);
 struct sc_error *sc_plan_python_function(struct sc_planner *p, const Connect__CommonInlineUserDefinedFunction *m,
                                          struct sc_python_function **ret);
 

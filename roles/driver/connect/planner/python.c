@@ -1,4 +1,4 @@
-/* Python functions: calls, mapInPandas and mapInArrow, and functions of groups and cogroups.
+/* Python functions: calls, table functions, mapInPandas and mapInArrow, and functions of groups and cogroups.
  *
  * A group travels as one row with the list of its rows, so grouping is an ordinary aggregation and a cogroup a join. */
 #include "roles/driver/compiler/python.h"
@@ -42,10 +42,31 @@ static struct sc_error *check_result_type(struct sc_planner *p, const struct sc_
     return NULL;
 }
 
+static struct sc_error *describe(struct sc_planner *p, int32_t eval_type, const char *python_version,
+                                 ProtobufCBinaryData command, struct sc_str *ret) {
+    struct sc_buf record = {0};
+    sc_record_put_number(&record, "type", eval_type);
+    sc_record_put(&record, "python", sc_str_c(python_version));
+    sc_record_put(&record, "command", (struct sc_str){(const char *)command.data, command.len});
+    return sc_record_end(&record, p->a, ret);
+}
+
+static struct sc_error *make_call(struct sc_planner *p, const struct sc_python_function *fn,
+                                  Connect__Expression *const *arguments, size_t n, struct sc_ast_expr **ret) {
+    sc_tree_expr *args;
+    struct sc_ast_more *more = SC_NEW(p->a, struct sc_ast_more);
+    SC_TRY_ALLOC(more);
+    SC_TRY(sc_plan_exprs(p, arguments, n, &args));
+    *ret = sc_tree_call(p, "python function", args, n);
+    SC_TRY(sc_tree_error(p));
+    more->python = fn;
+    (*ret)->more = more;
+    return NULL;
+}
+
 struct sc_error *sc_plan_python_function(struct sc_planner *p, const Connect__CommonInlineUserDefinedFunction *m,
                                          struct sc_python_function **ret) {
     const struct eval_type *type;
-    struct sc_buf record = {0};
     SC_TRY(find_eval_type(m, &type));
     const Connect__PythonUDF *udf = m->python_udf;
     struct sc_python_function *fn = *ret = SC_NEW(p->a, struct sc_python_function);
@@ -59,27 +80,56 @@ struct sc_error *sc_plan_python_function(struct sc_planner *p, const Connect__Co
     SC_TRY(sc_tree_error(p));
     SC_TRY(sc_plan_type(p, udf->output_type, &fn->returns));
     SC_TRY(check_result_type(p, fn));
-    sc_record_put_number(&record, "type", type->number);
-    sc_record_put(&record, "python", sc_str_c(udf->python_ver));
-    sc_record_put(&record, "command", (struct sc_str){(const char *)udf->command.data, udf->command.len});
-    return sc_record_end(&record, p->a, &fn->record);
+    return describe(p, type->number, udf->python_ver, udf->command, &fn->record);
 }
 
 struct sc_error *sc_plan_python_call(struct sc_planner *p, const Connect__CommonInlineUserDefinedFunction *m,
                                      struct sc_ast_expr **ret) {
     struct sc_python_function *fn;
-    sc_tree_expr *args;
-    struct sc_ast_more *more = SC_NEW(p->a, struct sc_ast_more);
-    SC_TRY_ALLOC(more);
     SC_TRY(sc_plan_python_function(p, m, &fn));
     if (fn->kind == SC_PYTHON_MAP)
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "a function of groups or partitions as a column"});
-    SC_TRY(sc_plan_exprs(p, m->arguments, m->n_arguments, &args));
-    *ret = sc_tree_call(p, "python function", args, m->n_arguments);
-    SC_TRY(sc_tree_error(p));
-    more->python = fn;
-    (*ret)->more = more;
+    SC_TRY(make_call(p, fn, m->arguments, m->n_arguments, ret));
     (*ret)->distinct = m->is_distinct;
+    return NULL;
+}
+
+/* ---- table functions ---- */
+
+enum { PICKLED_UDTF = 300, ARROW_CONVERTING_UDTF, ARROW_UDTF }; /* eval types */
+
+struct sc_error *sc_plan_python_table_function(struct sc_planner *p,
+                                               const Connect__CommonInlineUserDefinedTableFunction *m,
+                                               struct sc_python_function **ret) {
+    if (m->function_case != CONNECT__COMMON_INLINE_USER_DEFINED_TABLE_FUNCTION__FUNCTION_PYTHON_UDTF)
+        return sc_plan_invalid("a table function is missing");
+    const Connect__PythonUDTF *udtf = m->python_udtf;
+    if (udtf->eval_type < PICKLED_UDTF || udtf->eval_type > ARROW_UDTF)
+        return SC_ERR(UNSUPPORTED_FEATURE,
+                      {"feature", SC_F("Python table functions of type %" PRId32, udtf->eval_type)});
+    struct sc_python_function *fn = *ret = SC_NEW(p->a, struct sc_python_function);
+    SC_TRY_ALLOC(fn);
+    fn->name = sc_tree_copy(p, sc_str_c(m->function_name));
+    fn->kind = SC_PYTHON_TABLE;
+    fn->family = SC_PYTHON_ALONE;
+    fn->is_deterministic = m->deterministic;
+    fn->takes_batches = udtf->eval_type == ARROW_UDTF;
+    SC_TRY(sc_tree_error(p));
+    if (udtf->return_type)
+        SC_TRY(sc_plan_type(p, udtf->return_type, &fn->returns));
+    if (fn->returns && fn->returns->id != SC_T_STRUCT)
+        return sc_plan_invalid(SC_F("Invalid return type %s of a table function: it must be a struct",
+                                    sc_type_sql(&p->scratch, fn->returns)));
+    return describe(p, udtf->eval_type, udtf->python_ver, udtf->command, &fn->record);
+}
+
+struct sc_error *sc_plan_python_table(struct sc_planner *p, const Connect__CommonInlineUserDefinedTableFunction *m,
+                                      const struct sc_ast_rel **ret) {
+    struct sc_python_function *fn;
+    struct sc_ast_expr *call;
+    SC_TRY(sc_plan_python_table_function(p, m, &fn));
+    SC_TRY(make_call(p, fn, m->arguments, m->n_arguments, &call));
+    *ret = sc_tree_rel(p, (struct sc_ast_rel){.kind = SC_R_FUNCTION, .depth = call->depth, .function = call});
     return NULL;
 }
 

@@ -123,7 +123,6 @@ static struct sc_error *unsupported(const Connect__Command *m) {
         Connect__Command__CommandTypeCase which;
         const char *feature;
     } features[] = {
-        {COMMAND(REGISTER_TABLE_FUNCTION), "user-defined table functions"},
         {COMMAND(REGISTER_DATA_SOURCE), "Python data sources"},
         {COMMAND(WRITE_STREAM_OPERATION_START), "Structured Streaming"},
         {COMMAND(STREAMING_QUERY_COMMAND), "Structured Streaming"},
@@ -163,6 +162,8 @@ static struct sc_error *command(struct sc_request *r, const Connect__Command *m,
         return changed(r, sc_connect_create_view(&r->planner, m->create_dataframe_view));
     case COMMAND(REGISTER_FUNCTION):
         return changed(r, sc_python_register(r, m->register_function));
+    case COMMAND(REGISTER_TABLE_FUNCTION):
+        return changed(r, sc_python_register_table(r, m->register_table_function));
     case COMMAND(CHECKPOINT_COMMAND):
         return checkpoint(r, m->checkpoint_command);
     case COMMAND(REMOVE_CACHED_REMOTE_RELATION_COMMAND):

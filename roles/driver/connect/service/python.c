@@ -23,17 +23,18 @@ static const struct sc_python_function *copy_function(const struct sc_python_fun
     to->function = *from;
     to->function.name = sc_arena_str(&mem, from->name);
     to->function.record = sc_arena_str(&mem, from->record);
-    to->function.returns = sc_type_copy(&mem, from->returns);
+    to->function.returns = from->returns ? sc_type_copy(&mem, from->returns) : NULL;
     to->mem = mem;
-    if (to->function.name.p && to->function.record.p && to->function.returns)
+    if (to->function.name.p && to->function.record.p && (to->function.returns || !from->returns))
         return &to->function;
     sc_arena_free(&mem);
     return NULL;
 }
 
 static struct sc_error *add_function(struct sc_connect_session *s, const struct sc_python_function *function) {
+    const struct sc_python_function *old = sc_python_registered(&s->python, function->name, function->kind == SC_PYTHON_TABLE);
     size_t i = 0;
-    while (i < s->functions.n && !sc_str_ieq(s->functions.v[i]->name, function->name))
+    while (i < s->functions.n && s->functions.v[i] != old)
         i++;
     if (i == FUNCTIONS_MAX)
         return SC_ERR(CONNECT_LIMIT, {"limit", SC_F("%u registered functions of a session", FUNCTIONS_MAX)},
@@ -55,6 +56,13 @@ struct sc_error *sc_python_register(struct sc_request *r, const Connect__CommonI
     SC_TRY(sc_plan_python_function(&r->planner, m, &function));
     if (function->kind == SC_PYTHON_MAP)
         return sc_request_invalid("a function of groups or partitions cannot be registered");
+    return add_function(r->session, function);
+}
+
+struct sc_error *sc_python_register_table(struct sc_request *r,
+                                          const Connect__CommonInlineUserDefinedTableFunction *m) {
+    struct sc_python_function *function;
+    SC_TRY(sc_plan_python_table_function(&r->planner, m, &function));
     return add_function(r->session, function);
 }
 

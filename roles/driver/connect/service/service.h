@@ -273,6 +273,7 @@ struct sc_error *sc_python_state_init(struct sc_connect_session *s);
 struct sc_error *sc_python_state_refresh(struct sc_connect_session *s);
 struct sc_error *sc_python_state_clone(const struct sc_connect_session *from, struct sc_connect_session *to);
 void sc_python_state_free(struct sc_connect_session *s);
+struct sc_error *sc_python_register_table(struct sc_request *r, const Connect__CommonInlineUserDefinedTableFunction *m);
 struct sc_error *sc_python_register(struct sc_request *r, const Connect__CommonInlineUserDefinedFunction *m);
 
 /* ---- artifacts.c ---- */

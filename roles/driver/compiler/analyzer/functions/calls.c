@@ -341,7 +341,7 @@ struct sc_error *sc_an_call(struct sc_frame *f, const struct sc_ast_expr *x, str
     struct sc_str name = x->name.parts[x->name.n - 1];
     bool builtin = x->name.n == 1 || sc_str_ieqc(x->name.parts[x->name.n - 2], "builtin"), known = builtin && find_function(name, &c);
     if (known && c.fn == SC_F_MEASURE) return sc_an_measure(f, x, ret);
-    const struct sc_python_function *python = !known || (x->more && x->more->python) ? sc_an_find_python(f, x) : NULL;
+    const struct sc_python_function *python = !known || (x->more && x->more->python) ? sc_an_find_python(f, x, false) : NULL;
     if (python) return sc_error_at(sc_an_python_call(f, x, python, ret), x->at);
     known &= c.fn != SC_F_PYTHON;
     if (!known) {

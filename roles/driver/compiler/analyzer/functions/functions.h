@@ -46,7 +46,17 @@ struct sc_error *sc_an_type_package(struct sc_call *c); /* Avro and Protocol Buf
 
 /* ---- python.c ---- */
 /* The function that a call carries, or that the session has registered under its name; NULL: neither. */
-const struct sc_python_function *sc_an_find_python(const struct sc_frame *f, const struct sc_ast_expr *x);
+const struct sc_python_function *sc_an_find_python(const struct sc_frame *f, const struct sc_ast_expr *x,
+                                                   bool is_table);
+/* The function's record with the call's keywords, which it checks. */
+struct sc_error *sc_an_python_record(struct sc_an *an, const struct sc_ast_expr *x, const struct sc_python_function *fn,
+                                     struct sc_str *ret);
+/* The call of a scalar function whose record is complete. It sets args[0]; the arguments follow that. */
+struct sc_error *sc_an_python_expr(struct sc_an *an, const struct sc_python_function *fn, const struct sc_expr **args,
+                                   uint32_t n, const struct sc_expr **ret);
+/* Applies a function of partitions to all columns of `input`. */
+struct sc_error *sc_an_map_in_python(struct sc_an *an, const struct sc_python_function *fn,
+                                     const struct sc_logical *input, struct sc_source *ret);
 struct sc_error *sc_an_python_call(struct sc_frame *f, const struct sc_ast_expr *x, const struct sc_python_function *fn,
                                    struct sc_typed *ret);
 struct sc_error *sc_an_python_map(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r,

@@ -8,12 +8,12 @@
 #include "roles/driver/compiler/analyzer/relation/relation.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
 
-const struct sc_python_function *sc_an_find_python(const struct sc_frame *f, const struct sc_ast_expr *x) {
+const struct sc_python_function *sc_an_find_python(const struct sc_frame *f, const struct sc_ast_expr *x, bool is_table) {
     if (x->more && x->more->python)
         return x->more->python;
     if (f->around.lasting || (x->name.n != 1 && !sc_names_session(x->name.parts, x->name.n)))
         return NULL;
-    return sc_python_registered(f->an->env->python, x->name.parts[x->name.n - 1]);
+    return sc_python_registered(f->an->env->python, x->name.parts[x->name.n - 1], is_table);
 }
 
 /* ---- calls ---- */
@@ -36,16 +36,28 @@ static struct sc_error *check_keywords(struct sc_an *an, const struct sc_ast_exp
     return NULL;
 }
 
-/* The function's record, and for each argument its keyword or an empty one. */
-static struct sc_error *describe(struct sc_an *an, const struct sc_ast_expr *x, const struct sc_python_function *fn,
-                                 const struct sc_expr **ret) {
+/* Each argument has its keyword or an empty one. */
+struct sc_error *sc_an_python_record(struct sc_an *an, const struct sc_ast_expr *x, const struct sc_python_function *fn,
+                                     struct sc_str *ret) {
     struct sc_buf record = {0};
-    struct sc_value value = {0};
+    SC_TRY(check_keywords(an, x, fn->name));
     sc_put_bytes(&record, fn->record.p, fn->record.n);
     for (uint32_t i = 0; i < x->n_args; i++)
         sc_record_put(&record, "keyword", x->args[i]->kind == SC_A_NAMED_ARG ? x->args[i]->name.parts[0] : SC_STR(""));
-    SC_TRY(sc_record_end(&record, an->a, &value.s));
-    SC_TRY_ALLOC(*ret = sc_expr_literal(an->a, sc_type_of(SC_T_BINARY), value));
+    return sc_record_end(&record, an->a, ret);
+}
+
+struct sc_error *sc_an_python_expr(struct sc_an *an, const struct sc_python_function *fn, const struct sc_expr **args,
+                                   uint32_t n, const struct sc_expr **ret) {
+    const struct sc_type *type = sc_type_copy(an->a, fn->returns);
+    SC_TRY_ALLOC(type);
+    SC_TRY_ALLOC(args[0] = sc_expr_literal(an->a, sc_type_of(SC_T_BINARY), (struct sc_value){.s = fn->record}));
+    struct sc_expr *call = sc_expr_call(an->a, SC_F_PYTHON, type, args, n);
+    SC_TRY_ALLOC(*ret = call);
+    SC_TRY_ALLOC((call->name = sc_arena_str(an->a, fn->name)).p);
+    call->nullable = true;
+    call->col = fn->family;
+    call->distinct = !fn->is_deterministic;
     return NULL;
 }
 
@@ -122,46 +134,43 @@ struct sc_error *sc_an_python_call(struct sc_frame *f, const struct sc_ast_expr 
     struct sc_an *an = f->an;
     bool aggregates = fn->kind == SC_PYTHON_AGGREGATE;
     const struct sc_expr **args = SC_NEW_N(an->a, const struct sc_expr *, (size_t)x->n_args + 2);
-    const struct sc_type *type = sc_type_copy(an->a, fn->returns);
+    struct sc_python_function called = *fn;
     struct sc_str name = sc_arena_str(an->a, fn->name);
-    if (!args || !type || !name.p)
+    if (!args || !name.p)
         return sc_error_no_memory();
-    SC_TRY(check_keywords(an, x, name));
-    SC_TRY(describe(an, x, fn, &args[0]));
+    SC_TRY(sc_an_python_record(an, x, fn, &called.record));
     SC_TRY(resolve_arguments(f, x, name.p, args + 1, &ret->label));
     SC_TRY(check_syntax(an, x, fn, ret->label));
     if (aggregates)
         SC_TRY(collect_rows(f, x, &args[1], &ret->label));
-    struct sc_expr *call = sc_expr_call(an->a, SC_F_PYTHON, type, args, aggregates ? 2 : x->n_args + 1);
-    SC_TRY_ALLOC(ret->e = call);
-    call->nullable = true;
-    call->name = name;
-    call->col = fn->family;
-    call->distinct = !fn->is_deterministic;
     an->n_volatile += !fn->is_deterministic;
-    return NULL;
+    return sc_an_python_expr(an, &called, args, aggregates ? 2 : x->n_args + 1, &ret->e);
 }
 
 /* ---- functions of partitions ---- */
 
-struct sc_error *sc_an_python_map(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r,
-                                  struct sc_source *ret) {
-    const struct sc_python_function *fn = r->python.function;
+struct sc_error *sc_an_map_in_python(struct sc_an *an, const struct sc_python_function *fn,
+                                     const struct sc_logical *input, struct sc_source *ret) {
     const struct sc_type *row = sc_type_copy(an->a, fn->returns);
     struct sc_attr *out = SC_NEW_N(an->a, struct sc_attr, fn->returns->n_fields);
-    struct sc_source in = {0};
     if (!row || !out)
         return sc_error_no_memory();
-    SC_TRY(sc_an_relation(an, around, r->python.input, &in));
-    SC_TRY(sc_an_exact(an, &in));
     for (uint32_t i = 0; i < row->n_fields; i++) {
         out[i] = sc_an_attr(an, row->fields[i].name, row->fields[i].type, row->fields[i].nullable);
         out[i].declared = &row->fields[i];
     }
-    struct sc_logical *map = sc_an_node(an, SC_L_PYTHON_MAP, &in.plan, 1, out, row->n_fields);
+    struct sc_logical *map = sc_an_node(an, SC_L_PYTHON_MAP, &input, 1, out, row->n_fields);
     SC_TRY_ALLOC(map);
     SC_TRY_ALLOC((map->python_map.name = sc_arena_str(an->a, fn->name)).p);
     SC_TRY_ALLOC((map->python_map.record = sc_arena_str(an->a, fn->record)).p);
     map->python_map.is_deterministic = fn->is_deterministic;
     return sc_an_source_of(an, map, ret);
+}
+
+struct sc_error *sc_an_python_map(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r,
+                                  struct sc_source *ret) {
+    struct sc_source in = {0};
+    SC_TRY(sc_an_relation(an, around, r->python.input, &in));
+    SC_TRY(sc_an_exact(an, &in));
+    return sc_an_map_in_python(an, r->python.function, in.plan, ret);
 }

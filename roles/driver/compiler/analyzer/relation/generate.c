@@ -250,3 +250,12 @@ struct sc_error *sc_an_table_generator(struct sc_an *an, const struct sc_around 
     SC_TRY(sc_an_no_aggregates(an, &(struct sc_typed){g.list, g.label, g.at}, SC_CL_NONE));
     return apply(an, &none, &g, (struct sc_str){0}, ret);
 }
+
+struct sc_error *sc_an_inline(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed list,
+                              struct sc_source *ret) {
+    struct sc_source none;
+    struct sc_generated g = {.label = list.label, .at = x->at};
+    SC_TRY(sc_an_one_row(f->an, &none));
+    SC_TRY(in_line(&(struct sc_call){.f = f, .ast = x, .n = 1, .args = &list, .label = list.label}, &g));
+    return apply(f->an, &none, &g, (struct sc_str){0}, ret);
+}

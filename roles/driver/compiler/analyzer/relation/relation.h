@@ -49,6 +49,9 @@ struct sc_error *sc_an_lateral_view(struct sc_an *an, const struct sc_around *ar
                                     struct sc_source *ret);
 struct sc_error *sc_an_table_generator(struct sc_an *an, const struct sc_around *around, const struct sc_ast_expr *x,
                                        struct sc_source *ret);
+/* The rows of an array of structs, as inline() in a FROM returns them. `x` is for errors. */
+struct sc_error *sc_an_inline(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed list,
+                              struct sc_source *ret);
 struct sc_error *sc_an_one_row(struct sc_an *an, struct sc_source *ret); /* without columns */
 
 /* ---- timewindows.c ---- */
@@ -94,6 +97,11 @@ struct sc_error *sc_an_table_function(struct sc_an *an, const struct sc_around *
 /* (a, b) and struct(a, b) are rows of two columns, in VALUES and before IN (query) */
 bool sc_an_is_row(const struct sc_ast_expr *x);
 bool sc_an_gives_table(struct sc_str name); /* range and its like, which stand in a FROM only */
+
+/* ---- python_table.c ---- */
+/* `x` is the call of `r`, with its name resolved. *ret_found: it calls a Python table function. */
+struct sc_error *sc_an_python_table(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r,
+                                    const struct sc_ast_expr *x, struct sc_source *ret, bool *ret_found);
 
 /* ---- setops.c ---- */
 struct sc_error *sc_an_setop(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r,

@@ -249,6 +249,8 @@ struct sc_error *sc_an_table_function(struct sc_an *an, const struct sc_around *
     for (size_t i = 0; i < SC_COUNTOF(later); i++)
         if (x->name.n == 1 && sc_str_ieqc(x->name.parts[0], later[i])) return sc_an_unsupported(SC_F("the table-valued function %s", later[i]), x->at);
     bool found;
+    SC_TRY(sc_an_python_table(an, around, r, x, ret, &found));
+    if (found) return NULL;
     SC_TRY(sc_an_routine_table(an, around, x, ret, &found));
     if (found) return NULL;
     if (x->name.n == 1 && sc_an_is_builtin(x->name.parts[0])) return sc_error_at(SC_ERR(NOT_A_TABLE_FUNCTION, {"functionName", sc_an_quote(an, x->name.parts, 1)}), x->at);
