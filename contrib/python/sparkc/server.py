@@ -69,7 +69,7 @@ class Server:
                 stdout=subprocess.PIPE,
                 stderr=subprocess.PIPE,
                 pass_fds=[watched],
-                env={**env, "SPARK_CONNECT_AUTHENTICATE_TOKEN": self.token},
+                env={**env, "SPARK_CONNECT_AUTHENTICATE_TOKEN": self.token, "SPARKC_SERVES_ITS_PARENT": "1"},
                 start_new_session=True,  # signals from the terminal are the program's to handle
             )
         self._relay = threading.Thread(target=self._relay_messages, name="sparkc-stderr", daemon=True)

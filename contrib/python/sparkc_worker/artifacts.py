@@ -63,10 +63,10 @@ class SparkFiles:
 
 
 def _enter(directory: str, is_remote: bool) -> None:
-    """As in Spark, a cluster's functions find the files in their working directory; local ones keep the driver's."""
+    """As in Spark, functions find the files in their working directory, but a local program's keep its own."""
     global _directory
     os.makedirs(directory, exist_ok=True)
-    if is_remote:
+    if is_remote or "SPARKC_SERVES_ITS_PARENT" not in os.environ:
         os.chdir(directory)
     sys.path.insert(1, directory)
     stock = stock_class("files", SparkFiles)

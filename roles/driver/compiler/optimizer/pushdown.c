@@ -226,6 +226,12 @@ static struct sc_error *push_through(struct sc_opt *o, const struct sc_logical *
     return with_child(o, n, &below, &above, ret);
 }
 
+/* Is it a lateral call of a Python table function whose results may depend on the rows that it has seen before? */
+static bool has_state(const struct sc_logical *n) {
+    n = sc_logical_below_projections(n);
+    return n->op == SC_L_GENERATE && sc_opt_calls_python(n->generate.list) && !sc_expr_is_deterministic(n->generate.list);
+}
+
 /* The predicates stay above n; those that its children have are pushed down on their own. */
 static struct sc_error *stop_above(struct sc_opt *o, const struct sc_logical *n, const struct sc_exprs *preds,
                                    const struct sc_logical **ret) {
@@ -261,9 +267,8 @@ static struct sc_error *push(struct sc_opt *o, const struct sc_logical *n, const
         SC_TRY(first_ranks(o, n, &above, &n));
         return with_child(o, n, &below, &above, ret);
     case SC_L_UNION: return push_union(o, n, preds, ret);
-    case SC_L_JOIN: return push_join(o, n, preds, ret);
-    case SC_L_GENERATE: /* a function with state must see all rows */
-        return sc_expr_is_deterministic(n->generate.list) ? push_through(o, n, preds, ret) : stop_above(o, n, preds, ret);
+    case SC_L_JOIN: return (has_state(n->children[1]) ? stop_above : push_join)(o, n, preds, ret);
+    case SC_L_GENERATE: return (has_state(n) ? stop_above : push_through)(o, n, preds, ret);
     default: return sc_logical_is(n, SC_L_ROW_BY_ROW) ? push_through(o, n, preds, ret) : stop_above(o, n, preds, ret);
     }
 }

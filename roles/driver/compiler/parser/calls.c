@@ -38,7 +38,7 @@ static struct sc_error *table_arg(struct sc_parser *p, struct sc_ast_expr **ret)
     }
     if (sc_p_take_kw2(p, SC_KW_ORDER, SC_KW_BY) || sc_p_take_kw2(p, SC_KW_SORT, SC_KW_BY)) {
         bool several = sc_p_take(p, SC_TK_LPAREN);
-        SC_TRY(sc_p_sort_items(p, &w->order, &w->n_order));
+        SC_TRY(sc_p_sort_list(p, several, &w->order, &w->n_order));
         if (several) SC_TRY(sc_p_expect(p, SC_TK_RPAREN));
     }
     more->over = w;

@@ -328,6 +328,10 @@ struct sc_error *sc_p_named_exprs(struct sc_parser *p, sc_expr_list *ret) {
 }
 
 struct sc_error *sc_p_sort_items(struct sc_parser *p, const struct sc_ast_sort **ret, uint32_t *ret_n) {
+    return sc_p_sort_list(p, true, ret, ret_n);
+}
+
+struct sc_error *sc_p_sort_list(struct sc_parser *p, bool several, const struct sc_ast_sort **ret, uint32_t *ret_n) {
     SC_VEC(struct sc_ast_sort) v = {0};
     do {
         uint32_t from = p->at;
@@ -341,7 +345,7 @@ struct sc_error *sc_p_sort_items(struct sc_parser *p, const struct sc_ast_sort *
         else if (sc_p_take_kw2(p, SC_KW_NULLS, SC_KW_FIRST)) s.nulls_last = false;
         s.at = sc_p_place(p, from);
         SC_TRY_ALLOC(sc_vec_push(p->a, &v, s));
-    } while (sc_p_take(p, SC_TK_COMMA));
+    } while (several && sc_p_take(p, SC_TK_COMMA));
     *ret = v.v;
     *ret_n = (uint32_t)v.n;
     return NULL;

@@ -135,6 +135,7 @@ struct sc_error *sc_p_fn(struct sc_parser *p, const char *name, enum sc_ast_form
 struct sc_error *sc_p_str_literal(struct sc_parser *p, uint32_t from, struct sc_str s, struct sc_ast_expr **ret);
 /* Raises a node's height over that of a child, or PARSE_DEPTH. */
 struct sc_error *sc_p_height(const struct sc_parser *p, uint16_t *depth, uint32_t child);
+struct sc_error *sc_p_sort_list(struct sc_parser *p, bool several, const struct sc_ast_sort **ret, uint32_t *ret_n);
 struct sc_error *sc_p_sort_height(struct sc_parser *p, uint16_t *depth, const struct sc_ast_sort *v, uint32_t n);
 struct sc_error *sc_p_window_height(struct sc_parser *p, uint16_t *depth, const struct sc_ast_window *w);
 

@@ -95,6 +95,16 @@ struct sc_error *sc_plan_join(struct sc_planner *p, const Connect__Join *m, cons
     return NULL;
 }
 
+/* A table function is called for each row on the left, so its own analysis, as a call on one row, is of no use. */
+static struct sc_error *lateral_tree(struct sc_planner *p, const Connect__Relation *r, const struct sc_ast_rel **ret) {
+    struct sc_dataframe *df;
+    struct sc_plan_input in;
+    SC_TRY(sc_plan_relation(p, r, &df));
+    SC_TRY(sc_plan_use(p, df, &in));
+    *ret = df->tree && df->tree->kind == SC_R_FUNCTION ? df->tree : in.rel;
+    return NULL;
+}
+
 struct sc_error *sc_plan_lateral_join(struct sc_planner *p, const Connect__LateralJoin *m,
                                       const struct sc_ast_rel **ret) {
     struct sc_ast_rel r = {0};
@@ -102,7 +112,7 @@ struct sc_error *sc_plan_lateral_join(struct sc_planner *p, const Connect__Later
     SC_TRY(set_join_type(m->join_type, &r));
     SC_TRY(sc_plan_tree(p, m->left, &r.join.left));
     p->correlated++;
-    struct sc_error *e = sc_plan_tree(p, m->right, &right);
+    struct sc_error *e = lateral_tree(p, m->right, &right);
     p->correlated--;
     SC_TRY(e);
     if (m->join_condition)
