@@ -88,7 +88,9 @@ def _conform_all(columns: Sequence[Any], fields: Sequence[Any]) -> list[Any]:
 
 def as_structs(columns: Sequence[Any], rows: int, struct_type: Any) -> Any:
     arrays = _conform_all(columns, list(struct_type))
-    return pa.StructArray.from_arrays(arrays, fields=list(struct_type)) if arrays else pa.array([{}] * rows, struct_type)
+    return (
+        pa.StructArray.from_arrays(arrays, fields=list(struct_type)) if arrays else pa.array([{}] * rows, struct_type)
+    )
 
 
 class Job:

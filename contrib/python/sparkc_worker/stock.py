@@ -121,7 +121,9 @@ def profiled(profiler: str, call: Any, function: Function) -> Any:
 
 def make_confs(settings: Mapping[str, str], evaluation: Mapping[str, str]) -> tuple[Any, Any]:
     """Since PySpark 4.2."""
-    return worker.RunnerConf(io.BytesIO(pack_settings(settings))), worker.EvalConf(io.BytesIO(pack_settings(evaluation)))
+    return worker.RunnerConf(io.BytesIO(pack_settings(settings))), worker.EvalConf(
+        io.BytesIO(pack_settings(evaluation))
+    )
 
 
 def _read_udfs(job: Job, arguments: Sequence[Arguments]) -> Any:

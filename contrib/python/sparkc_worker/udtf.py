@@ -39,7 +39,11 @@ class _Input:
         for batch in self._job.batches():
             self.rows += batch.num_rows
             columns = batch.columns[: self._n] or [pa.nulls(batch.num_rows, pa.bool_())]
-            yield stock.as_declared(self._job, columns, self.schema.names)
+            arguments = stock.as_declared(self._job, columns, self.schema.names)
+            if self._n or stock.VERSION >= (4, 1):
+                yield arguments
+            else:  # PySpark 4.0 would make one call for all rows
+                yield from itertools.repeat(arguments.slice(0, 1), batch.num_rows)
 
     def tuples(self) -> Iterator[tuple[Any, ...]]:
         readers = [rows.to_python(self._job, field.dataType) for field in self.schema]

@@ -32,7 +32,8 @@ static const struct sc_python_function *copy_function(const struct sc_python_fun
 }
 
 static struct sc_error *add_function(struct sc_connect_session *s, const struct sc_python_function *function) {
-    const struct sc_python_function *old = sc_python_registered(&s->python, function->name, function->kind == SC_PYTHON_TABLE);
+    const struct sc_python_function *old =
+        sc_python_registered(&s->python, function->name, function->kind == SC_PYTHON_TABLE);
     size_t i = 0;
     while (i < s->functions.n && s->functions.v[i] != old)
         i++;

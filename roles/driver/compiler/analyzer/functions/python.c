@@ -8,7 +8,8 @@
 #include "roles/driver/compiler/analyzer/relation/relation.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
 
-const struct sc_python_function *sc_an_find_python(const struct sc_frame *f, const struct sc_ast_expr *x, bool is_table) {
+const struct sc_python_function *sc_an_find_python(const struct sc_frame *f, const struct sc_ast_expr *x,
+                                                   bool is_table) {
     if (x->more && x->more->python)
         return x->more->python;
     if (f->around.lasting || (x->name.n != 1 && !sc_names_session(x->name.parts, x->name.n)))

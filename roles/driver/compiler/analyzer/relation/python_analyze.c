@@ -1,5 +1,6 @@
 /* The `analyze` method of a Python table function, which decides its schema and the layout of its table argument.
- * The analyzer asks the session to call it, as it asks for a table. The other side is sparkc_worker/udtf_analysis.py. */
+ * The analyzer asks the session to call it, as it asks for a table. The other side is sparkc_worker/udtf_analysis.py.
+ */
 #include "python_table.h"
 #include "roles/common/arrow/ipc.h"
 #include "roles/common/column/json.h"
@@ -35,7 +36,8 @@ static bool is_native(const struct sc_expr *e, void *ctx) {
 static struct sc_error *put_argument(struct sc_an *an, const struct sc_table_argument *arg, struct sc_buf *request) {
     struct sc_buf type = {0};
     struct sc_buf constant = {0};
-    const bool is_constant = !arg->table.plan && sc_an_is_constant(arg->value) && sc_expr_walk(arg->value, is_native, NULL);
+    const bool is_constant =
+        !arg->table.plan && sc_an_is_constant(arg->value) && sc_expr_walk(arg->value, is_native, NULL);
     struct sc_error *e = is_constant ? put_constant(an, arg->value, &constant) : NULL;
     sc_type_json(&type, arg->value->type);
     sc_record_move(request, "argument type", &type);

@@ -10,8 +10,7 @@ struct fields {
 };
 
 static struct sc_error *add_field(struct sc_an *an, struct fields *to, struct sc_typed value, struct sc_str name) {
-    bool is_added =
-        value.e && name.p && sc_vec_push(an->a, &to->values, value) && sc_vec_push(an->a, &to->names, name);
+    bool is_added = value.e && name.p && sc_vec_push(an->a, &to->values, value) && sc_vec_push(an->a, &to->names, name);
     return is_added ? NULL : sc_error_no_memory();
 }
 
@@ -53,7 +52,8 @@ static struct sc_error *choose_layout(struct sc_table_call *c, const struct sc_a
     const bool has_own = x->more->single_partition || own->n_partition;
     *ret = c->requested;
     if (is_partitioned(ret) && has_own)
-        return sc_error_at(SC_ERR(UDTF_LAYOUT_CONFLICT, {"functionName", sc_an_quote(c->frame->an, &c->function->name, 1)}), x->at);
+        return sc_error_at(
+            SC_ERR(UDTF_LAYOUT_CONFLICT, {"functionName", sc_an_quote(c->frame->an, &c->function->name, 1)}), x->at);
     if (own->n_order && !has_own)
         return sc_error_at(SC_ERR(INVALID_ARGUMENT, {"what", "Invalid table argument"},
                                   {"reason", "ORDER BY requires PARTITION BY or WITH SINGLE PARTITION"}),
