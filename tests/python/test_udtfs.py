@@ -27,9 +27,8 @@ def counting(arrow):
 @both_conversions
 def test_lateral_results_stay_with_their_rows(anywhere, arrow):
     anywhere.udtf.register("up_to", counting(arrow))
-    n = 2000 if arrow else N
-    inner = anywhere.sql(f"SELECT id, a, i, s FROM (SELECT id, array(id) a FROM range({n})), LATERAL up_to(id % 3)")
-    assert sorted(rows(inner)) == [(k, [k], i, str(i)) for k in range(n) for i in range(k % 3)]
+    inner = anywhere.sql(f"SELECT id, a, i, s FROM (SELECT id, array(id) a FROM range({N})), LATERAL up_to(id % 3)")
+    assert sorted(rows(inner)) == [(k, [k], i, str(i)) for k in range(N) for i in range(k % 3)]
     outer = anywhere.sql("SELECT id, i FROM range(3) LEFT JOIN LATERAL up_to(id) ORDER BY 1, 2")
     assert rows(outer) == [(0, None), (1, 0), (2, 0), (2, 1)]
     on = anywhere.sql("SELECT id, i FROM range(3) LEFT JOIN LATERAL up_to(id) f ON f.i > 0 ORDER BY 1, 2")
@@ -57,7 +56,7 @@ def test_a_lateral_call_sees_every_row_and_terminates_with_the_last(spark, arrow
         def terminate(self):
             yield (self.n,)
 
-    n = 100 if arrow else 20_000  # ends with a full batch
+    n = 20_000  # ends with a full batch
     assert rows(spark.range(0, n, 1, 1).lateralJoin(Counter()).filter("id > 50")) == [(n - 1, n)]
     assert rows(spark.range(2).crossJoin(Counter()).select("seen")) == [(1,), (1,)]
 
@@ -72,6 +71,27 @@ def test_skipping_the_rest_of_a_lateral_input(spark, arrow):
             return [(x,)]
 
     assert rows(spark.range(0, N, 1, 1).lateralJoin(FirstTwo(F.col("id").outer()))) == [(0, 0), (1, 1)]
+
+
+def test_results_that_need_converting_keep_their_place(spark):
+    @F.udtf(returnType="x long, s string", useArrow=True)
+    class Mixed:
+        def eval(self, x):
+            yield [(x, "plain"), (x, x), (None, None), {"x": x, "s": "dict"}][x % 4]
+
+    expected = [(x, *[(x, "plain"), (x, str(x)), (None, None), (x, "dict")][x % 4]) for x in range(12)]
+    assert rows(spark.range(0, 12, 1, 1).lateralJoin(Mixed(F.col("id").outer()))) == expected
+
+
+@pytest.mark.parametrize("row", [(1 << 31,), ("x",), (None,), (1, 2)])
+def test_arrow_conversions_refuse_what_does_not_fit(spark, row):
+    @F.udtf(returnType=StructType().add("x", "integer", nullable=False), useArrow=True)
+    class Unfit:
+        def eval(self):
+            yield row
+
+    with pytest.raises(PythonException):
+        Unfit().collect()
 
 
 def test_each_partition_of_a_table_has_its_own_instance(anywhere):

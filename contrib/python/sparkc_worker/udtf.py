@@ -5,24 +5,28 @@ The results go back as rows or, for a lateral call, as one list for each input r
 
 from __future__ import annotations
 
+import contextlib
+import functools
 import io
 import itertools
 import json
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any
 
 import pyarrow as pa
 from pyspark import worker
 from pyspark.sql import types
 
-from . import rows, stock
+from . import rows, stock, udtf_plain
 from .job import Job, as_structs
 
 PICKLED, ARROW_CONVERTING, ARROW = 300, 301, 302  # eval types
 FLUSH_AT = 10_000  # calls or rows
 FLUSH_AT_BYTES = 16 << 20
+PANDAS_CONVERSION = "spark.sql.legacy.execution.pythonUDTF.pandas.conversion.enabled"
+NO_ARGUMENTS = types.StructType().add("_0", types.BooleanType())
 
-Columns = Callable[[list[Any]], list[Any]]  # from the results of some calls to arrays
+ToStructs = Callable[[list[Any]], Any]  # from the results of some calls to one array
 
 
 class _Input:
@@ -32,7 +36,7 @@ class _Input:
         self._job = job
         self._n = len(job.functions[0].arguments)
         schema = types.StructType.fromJson(json.loads(job.record["arguments"]))
-        self.schema = schema[: self._n] if self._n else types.StructType().add("_0", types.BooleanType())
+        self.schema = schema[: self._n] if self._n else NO_ARGUMENTS
         self.rows = 0  # that have been read
 
     def batches(self) -> Iterator[Any]:
@@ -54,8 +58,8 @@ class _Input:
 class _Rows:
     """Collects small results into batches."""
 
-    def __init__(self, job: Job, to_columns: Columns) -> None:
-        self._job, self._to_columns = job, to_columns
+    def __init__(self, job: Job, to_structs: ToStructs) -> None:
+        self._job, self._to_structs = job, to_structs
         self._results: list[Any] = []
         self._rows = self._bytes = 0
 
@@ -71,11 +75,11 @@ class _Rows:
 
     def _flush(self) -> None:
         if self._rows:
-            self._emit(self._to_columns([result for result in self._results if len(result)]))
+            self._emit(self._to_structs([result for result in self._results if len(result)]))
         self._results, self._rows, self._bytes = [], 0, 0
 
-    def _emit(self, columns: list[Any]) -> None:
-        self._job.emit(columns, self._rows)
+    def _emit(self, structs: Any) -> None:
+        self._job.emit(structs.flatten(), self._rows)
 
     def finish(self) -> None:
         self._flush()
@@ -84,8 +88,8 @@ class _Rows:
 class _Lists(_Rows):
     """As in Spark, the rows of `terminate` belong to the last input row that the function has seen."""
 
-    def __init__(self, job: Job, to_columns: Columns, source: _Input) -> None:
-        super().__init__(job, to_columns)
+    def __init__(self, job: Job, to_structs: ToStructs, source: _Input) -> None:
+        super().__init__(job, to_structs)
         self._source = source
         self._lengths: list[int] = []  # of the lists that have not been sent
         self._answered = 0  # input rows that have a list
@@ -109,10 +113,9 @@ class _Lists(_Rows):
     def _emit_empty(self, n: int) -> None:
         self._job.emit([pa.nulls(n, self._job.result_schema[0].type)], n)
 
-    def _emit(self, columns: list[Any]) -> None:
-        values = as_structs(columns, self._rows, self._job.result_schema[0].type.value_type)
+    def _emit(self, structs: Any) -> None:
         offsets = pa.array(itertools.accumulate(self._lengths, initial=0), pa.int32())
-        self._job.emit([pa.ListArray.from_arrays(offsets, values)], len(self._lengths))
+        self._job.emit([pa.ListArray.from_arrays(offsets, structs)], len(self._lengths))
 
     def finish(self) -> None:
         """After SkipRestOfInputTableException, the remaining rows have no results."""
@@ -127,21 +130,27 @@ def _structs(batch: Any) -> Any:
     return batch.column(0) if batch.num_rows else ()
 
 
-def _arrow_columns(results: list[Any]) -> list[Any]:
-    columns: list[Any] = pa.concat_arrays(results).flatten()
-    return columns
+def _converter(returns: Any, row_type: Any, coerces: bool) -> ToStructs:
+    """A result is an array of structs, or a sequence of tuples in Spark's internal form. A None is a row of nulls."""
+    nulls = (None,) * row_type.num_fields
+    converters = [
+        rows.internal_to_arrow(ours.dataType, field.type) if coerces else functools.partial(pa.array, type=field.type)
+        for ours, field in zip(returns, row_type, strict=True)
+    ]
 
+    def convert(is_arrow: bool, results: Iterable[Any]) -> Any:
+        if is_arrow:
+            structs = pa.concat_arrays(list(results))
+            return as_structs(structs.flatten(), len(structs), row_type)
+        tuples = [nulls if row is None else row for result in results for row in result]
+        columns = [to_array(list(c)) for to_array, c in zip(converters, zip(*tuples, strict=True), strict=True)]
+        return as_structs(columns, len(tuples), row_type)
 
-def _pickled_columns(returns: Any, fields: Sequence[Any]) -> Columns:
-    """For rows that PySpark has converted by toInternal. A None is a row of nulls."""
-    nulls = (None,) * len(fields)
-    converters = [rows.internal_to_arrow(ours.dataType, f.type) for ours, f in zip(returns, fields, strict=True)]
+    def to_structs(results: list[Any]) -> Any:
+        runs = itertools.groupby(results, lambda result: isinstance(result, pa.Array))
+        return pa.concat_arrays(list(itertools.starmap(convert, runs)))
 
-    def columns(results: list[Any]) -> list[Any]:
-        transposed = zip(*(nulls if row is None else row for result in results for row in result), strict=True)
-        return [convert(list(values)) for convert, values in zip(converters, transposed, strict=True)]
-
-    return columns
+    return to_structs
 
 
 def _pack_integers(numbers: Sequence[bytes]) -> bytes:
@@ -171,25 +180,39 @@ def _read_udtf(job: Job, input_schema: Any) -> Any:
     return worker.read_udtf(worker.pickleSer, described, eval_type, *stock.make_confs(settings, evaluation))
 
 
+def _has_fast_path(job: Job, returns: Any) -> bool:
+    uses_pandas = stock.VERSION < (4, 1) or job.is_on(PANDAS_CONVERSION, False)
+    return job.functions[0].eval_type == ARROW_CONVERTING and not uses_pandas and udtf_plain.has_plain_fields(returns)
+
+
+def _run_pickled(job: Job, source: _Input, output: _Rows) -> None:
+    mapper, *_ = _read_udtf(job, source.schema)
+    with contextlib.closing(mapper(job.partition, source.tuples())) as results:  # closing calls `cleanup`
+        for result in results:
+            output.add(result)
+
+
+def _run_arrow(job: Job, returns: Any, source: _Input, output: _Rows) -> None:
+    if _has_fast_path(job, returns):
+        runs = udtf_plain.Runs(returns, source.tuples(), output.add)
+        parts, batches = runs.read(lambda: _read_udtf(job, NO_ARGUMENTS)), runs.ticks()
+    else:
+        parts, batches = _read_udtf(job, source.schema), source.batches()
+    mapper, _, deserializer, serializer = parts
+    with contextlib.closing(mapper(job.partition, deserializer.load_stream(stock.Input(batches)))) as results:
+        serializer.dump_stream(results, stock.Output(lambda batch: output.add(_structs(batch))))
+
+
 def run(job: Job) -> None:
     function = job.functions[0]
     is_lateral = bool(function.record.all("lateral"))
+    returns = types.StructType.fromJson(json.loads(function.record["returns"]))
+    row_type = job.result_schema[0].type.value_type if is_lateral else pa.struct(job.result_schema)
     source = _Input(job)
-    mapper, _, deserializer, serializer = _read_udtf(job, source.schema)
-    to_columns: Columns = _arrow_columns
+    to_structs = _converter(returns, row_type, function.eval_type == PICKLED)
+    output = _Lists(job, to_structs, source) if is_lateral else _Rows(job, to_structs)
     if function.eval_type == PICKLED:
-        fields = list(job.result_schema[0].type.value_type if is_lateral else job.result_schema)
-        to_columns = _pickled_columns(types.StructType.fromJson(json.loads(function.record["returns"])), fields)
-    output = _Lists(job, to_columns, source) if is_lateral else _Rows(job, to_columns)
-    is_pickled = function.eval_type == PICKLED
-    arguments = source.tuples() if is_pickled else deserializer.load_stream(stock.Input(source.batches()))
-    results = mapper(job.partition, arguments)
-    try:
-        if is_pickled:
-            for result in results:
-                output.add(result)
-        else:
-            serializer.dump_stream(results, stock.Output(lambda batch: output.add(_structs(batch))))
-    finally:
-        results.close()  # which calls `cleanup`
+        _run_pickled(job, source, output)
+    else:
+        _run_arrow(job, returns, source, output)
     output.finish()
