@@ -27,7 +27,7 @@ COMMON_ORDER = [
 RANK = {f"roles/common/{d}": i for i, row in enumerate(COMMON_ORDER) for d in row}
 KERNEL_REGISTRY = "roles/common/expr/eval/kernel.c"
 SESSION_PRIVATE = "roles/driver/session/private.h"
-SESSION_FRIENDS = ("roles/driver/session/", "roles/driver/commands/", "roles/driver/scripting/", "roles/driver/cache/")
+SESSION_FRIENDS = tuple(f"roles/driver/{name}/" for name in ("session", "commands", "scripting", "cache", "tables"))
 FILES_MAX = 36  # source files in one directory
 
 

@@ -59,6 +59,7 @@ struct sc_split {
     struct sc_str *hosts;  /* where its bytes are local; may be none */
     uint32_t n_hosts;
     struct sc_str partition; /* "a=1/b=2" where the path does not spell it; else empty */
+    struct sc_str payload;   /* from the table's provider to the scan's reader; opaque to all between them */
 };
 
 #define SC_COLUMN_IN_FOLDERS UINT32_MAX

@@ -12,6 +12,7 @@ void sc_split_encode(struct sc_buf *b, const struct sc_split *s) {
     sc_put_varint(b, s->n_hosts);
     for (uint32_t i = 0; i < s->n_hosts; i++) sc_put_str(b, s->hosts[i]);
     sc_put_str(b, s->partition);
+    sc_put_str(b, s->payload);
 }
 
 bool sc_split_decode(struct sc_arena *a, struct sc_reader *r, struct sc_split *ret) {
@@ -27,5 +28,6 @@ bool sc_split_decode(struct sc_arena *a, struct sc_reader *r, struct sc_split *r
     for (; ret->n_hosts < n; ret->n_hosts++)
         if (!(ret->hosts[ret->n_hosts] = sc_arena_str(a, sc_get_str(r))).p) return false;
     ret->partition = sc_arena_str(a, sc_get_str(r));
-    return !r->failed && ret->partition.p;
+    ret->payload = sc_arena_str(a, sc_get_str(r));
+    return !r->failed && ret->partition.p && ret->payload.p;
 }

@@ -3,6 +3,7 @@
 #include "private.h"
 #include "roles/driver/compiler/optimizer/stats.h"
 #include "roles/driver/session/ranges.h"
+#include "roles/driver/tables/provider.h"
 #include "snapshot.h"
 
 #define ATTEMPTS_MAX 8u   /* of a job whose datasets are lost again and again */
@@ -189,6 +190,7 @@ static struct sc_error *plan_fill(struct sc_run *x, const struct sc_dataset *d, 
     if (d->lineage == SC_LINEAGE_CHUNKS) {
         SC_TRY(plan_upload(x->a, d, &ret->query));
     } else {
+        SC_TRY(sc_run_plan_scans(x, &plan));
         SC_TRY(sc_run_sample_ranges(x, &ret->topology, SC_READ_FILL, &plan));
         SC_TRY(sc_plan_physical(x->a, plan, &x->env, &ret->topology, &ret->query));
     }

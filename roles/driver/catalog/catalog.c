@@ -343,6 +343,8 @@ static struct sc_error *files_fact(struct sc_catalog *c, const struct sc_scope *
         memcpy(with.options + t->n_options, what->options, what->n_options * sizeof *what->options);
         with.n_options += what->n_options;
     }
+    if (s->open)
+        return s->open(s->open_arg, &with, &ret->relation);
     return sc_relation_cache_get(c->relations, s, hold, &with, &ret->relation);
 }
 

@@ -165,6 +165,10 @@ struct sc_scope {
     const struct sc_conf *conf;
     const struct sc_reader_env *env; /* to look into files with */
     struct sc_txn *txn;              /* the statement's; NULL: files are listed without locks */
+    /* Asks a table's provider for its relation, with `open_arg`; sc_catalog_fact's arena and hold own the answer.
+     * NULL: every table is one of files. */
+    struct sc_error *(*open)(void *arg, const struct sc_table *t, const struct sc_relation **ret);
+    void *open_arg;
 };
 
 /* Is there such a format, and is it switched on? Avro's files want the package that Spark has them in. */

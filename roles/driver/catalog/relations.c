@@ -12,6 +12,7 @@
 #include "roles/common/serde/avro/type.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/path.h"
+#include "roles/driver/tables/files/files.h"
 #include "serde.h"
 #include "transaction.h"
 
@@ -414,6 +415,7 @@ static struct sc_error *fill(struct entry *x, const struct sc_scope *s, const st
                              const struct sc_folders *folders) {
     struct sc_arena *a = &x->shared.mem;
     x->shared.release = release_entry;
+    x->rel.provider = &sc_provider_files;
     SC_TRY_ALLOC(x->rel.table = x->table = sc_table_copy(t));
     x->key = sc_arena_str(a, key);
     x->files = SC_NEW_N(a, struct sc_file_info, n);

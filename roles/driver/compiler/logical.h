@@ -63,6 +63,7 @@ struct sc_attr {
 };
 
 struct sc_fact_request; /* compile.h */
+struct sc_provider;     /* tables/provider.h */
 struct sc_table;        /* catalog/catalog.h */
 
 /* A table as the catalog knows it: made outside the compiler, immutable, shared between queries by reference. */
@@ -79,6 +80,8 @@ struct sc_relation {
     uint32_t n_files;
     struct sc_file_facts *files; /* splits and statistics, in order of path */
     const struct sc_table *table; /* whose files these are, for listing them again; opaque to the compiler; may be NULL */
+    const struct sc_provider *provider; /* chooses the splits of each scan; opaque likewise. NULL: all those of `files` */
+    struct sc_str provider_state;       /* whatever it needs for that beyond the members above */
 };
 
 enum sc_partitioning {
@@ -121,6 +124,8 @@ struct sc_logical {
             const struct sc_relation *rel;
             uint32_t *columns;                   /* out[i] is column columns[i] of rel->schema */
             const struct sc_fact_request *table; /* how a plan that is kept asks for its table again; NULL: it is none */
+            struct sc_split *splits;             /* as the provider chose them, after optimization; NULL until then */
+            uint32_t n_splits;
         } relation;
         struct { const struct sc_value **rows; uint64_t n_rows; } values;
         struct { int64_t start, end, step; uint32_t partitions; /* 0: any */ } range;

@@ -7,6 +7,7 @@
 #include "roles/common/storage/storage.h"
 #include "roles/driver/cache/dataset.h"
 #include "roles/driver/compiler/explain.h"
+#include "roles/driver/tables/provider.h"
 
 #define FILE_BYTES_MAX ((uint64_t)16 << 20) /* of a file that goes with a plan */
 #define ROUNDS_MAX 1000u /* as deep as views may be nested */
@@ -39,12 +40,15 @@ static struct sc_error *call_python(struct sc_run *x, const struct sc_fact_reque
 }
 
 static struct sc_error *answer(struct sc_run *x, const struct sc_analysis *an) {
+    struct sc_scope scope = x->scope;
+    scope.open = sc_provider_open;
+    scope.open_arg = x;
     for (uint32_t i = 0; i < an->n_needs; i++) {
         struct sc_fact f;
         if (an->needs[i].is_routine) SC_TRY(sc_run_routine_fact(x, &an->needs[i], &f));
         else if (an->needs[i].is_python_call) SC_TRY(call_python(x, &an->needs[i], &f));
         else if (an->needs[i].is_bytes) SC_TRY(read_bytes(x, &an->needs[i], &f));
-        else SC_TRY(sc_catalog_fact(x->s->env.catalog, &x->scope, x->a, &x->r->hold, &an->needs[i], &f));
+        else SC_TRY(sc_catalog_fact(x->s->env.catalog, &scope, x->a, &x->r->hold, &an->needs[i], &f));
         SC_TRY_ALLOC(sc_vec_push(x->a, &x->facts, f));
     }
     return NULL;
@@ -100,6 +104,7 @@ static struct sc_error *plan(struct sc_run *x, const struct sc_logical *analyzed
     SC_TRY(sc_optimize(x->a, *optimized, &x->env, optimized));
     SC_TRY(x->s->env.runner->topology(x->s->env.runner, &x->s->conf, x->r->cancel, &topology));
     const struct sc_logical *sampled = *optimized;
+    SC_TRY(sc_run_plan_scans(x, &sampled));
     SC_TRY(sc_run_sample_ranges(x, &topology, mode, &sampled));
     return sc_plan_physical(x->a, sampled, &x->env, &topology, ret);
 }

@@ -4,6 +4,7 @@
 #include "roles/common/formats/format.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/driver/catalog/serde.h"
+#include "roles/driver/tables/files/files.h"
 
 enum sc_durable sc_run_durable(const struct sc_run *x, const struct sc_table *t) {
     return t->external || sc_catalog_lasts(x->s->env.catalog) ? SC_CONTENTS : SC_VOLATILE;
@@ -72,7 +73,18 @@ struct sc_error *sc_run_arrange(struct sc_run *x, const struct sc_table *t, cons
     return t->n_partition ? pick(x, plan, v, plan->n_out, ret) : NULL;
 }
 
-/* ---- the job ---- */
+/* ---- the provider's methods ---- */
+
+struct files_write {
+    struct sc_table_write job; /* first */
+    struct sc_write files;
+    struct sc_buckets buckets;
+    const struct sc_output *to;
+    struct sc_schema schema; /* of a file */
+    const char *suffix;
+    bool exponents;
+    struct sc_commit commit;
+};
 
 static struct sc_str text(const struct sc_batch *b, uint32_t col, uint32_t row) {
     const struct sc_vec *v = &b->cols[col];
@@ -95,20 +107,19 @@ static void split_bucket(struct sc_commit_file *f) {
 }
 
 /* The files of the attempts that count. */
-static struct sc_error *collect(struct sc_run *x, struct sc_cursor *cursor, struct sc_commit *c) {
-    const struct sc_batch *b;
-    for (;;) {
-        SC_TRY(cursor->next(cursor, &b));
-        if (!b) return NULL;
-        for (uint32_t i = 0; i < sc_batch_count(b); i++) {
-            uint32_t row = sc_batch_row(b, i);
-            struct sc_commit_file f = {sc_arena_str(x->a, text(b, SC_WRITTEN_FILE, row)), sc_arena_str(x->a, text(b, SC_WRITTEN_PARTITION, row)), SC_STR(""),
-                                       number(b, SC_WRITTEN_ORDER, row), number(b, SC_WRITTEN_ROWS, row), number(b, SC_WRITTEN_BYTES, row)};
-            if (!f.name.p || !f.partition.p) return sc_error_no_memory();
-            split_bucket(&f);
-            SC_TRY_ALLOC(sc_vec_push(x->a, &c->files, f));
-        }
+struct sc_error *sc_files_add_results(struct sc_run *x, struct sc_table_write *write, const struct sc_batch *b) {
+    struct files_write *w = (struct files_write *)write;
+    for (uint32_t i = 0; i < sc_batch_count(b); i++) {
+        uint32_t row = sc_batch_row(b, i);
+        struct sc_commit_file f = {sc_arena_str(x->a, text(b, SC_WRITTEN_FILE, row)), sc_arena_str(x->a, text(b, SC_WRITTEN_PARTITION, row)), SC_STR(""),
+                                   number(b, SC_WRITTEN_ORDER, row), number(b, SC_WRITTEN_ROWS, row), number(b, SC_WRITTEN_BYTES, row)};
+        if (!f.name.p || !f.partition.p) return sc_error_no_memory();
+        split_bucket(&f);
+        if (w->exponents)
+            SC_TRY(sc_partition_name_with_exponents(x->a, w->to->table, &f.partition));
+        SC_TRY_ALLOC(sc_vec_push(x->a, &w->commit.files, f));
     }
+    return NULL;
 }
 
 /* The error's precision and scale tell the column. */
@@ -171,22 +182,14 @@ static struct sc_error *buckets_of(struct sc_run *x, const struct sc_logical *pl
     return NULL;
 }
 
-static struct sc_error *run_job(struct sc_run *x, const struct sc_logical *plan, const struct sc_output *o, struct sc_commit *c) {
+static struct sc_error *describe_job(struct sc_run *x, struct files_write *w) {
+    const struct sc_output *o = w->to;
     const struct sc_option *given = sc_option_find(o->options, o->n_options, "maxRecordsPerFile");
     const char *most = given ? sc_arena_strndup(x->a, given->value.p, given->value.n) : sc_conf_get(&x->s->conf, "spark.sql.files.maxRecordsPerFile");
-    struct sc_write w = {.folder = c->folder, .format = o->format, .options = o->options, .n_options = o->n_options, .n_partition = o->n_partition,
-                         .max_rows = most ? strtoull(most, NULL, 10) : 0, .durable = (uint8_t)o->durable};
-    struct sc_buckets buckets;
-    struct sc_cursor *cursor;
-    bool exponents;
-    SC_TRY(sc_run_uses_exponents(x, o->table, &exponents));
-    SC_TRY(buckets_of(x, plan, o->spread, &buckets));
-    SC_TRY(sc_run_job(x, plan, &w, &buckets, &cursor));
-    struct sc_error *e = collect(x, cursor, c);
-    cursor->close(cursor);
-    for (size_t i = 0; i < c->files.n && exponents && !e; i++)
-        e = sc_partition_name_with_exponents(x->a, o->table, &c->files.v[i].partition);
-    return e;
+    w->files = (struct sc_write){.folder = w->commit.folder, .format = o->format, .options = o->options, .n_options = o->n_options,
+                                 .n_partition = o->n_partition, .max_rows = most ? strtoull(most, NULL, 10) : 0, .durable = (uint8_t)o->durable};
+    SC_TRY(sc_run_uses_exponents(x, o->table, &w->exponents));
+    return buckets_of(x, w->job.plan, o->spread, &w->buckets);
 }
 
 /* A result without rows has a file, too: whoever reads the folder finds the columns in it. */
@@ -223,23 +226,42 @@ static struct sc_error *schema_of(struct sc_run *x, const struct sc_logical *pla
     return NULL;
 }
 
-struct sc_error *sc_run_write(struct sc_run *x, const struct sc_logical *plan, const struct sc_output *o) {
+struct sc_error *sc_files_begin_write(struct sc_run *x, const struct sc_logical *plan, const struct sc_output *o,
+                                      struct sc_table_write **ret) {
     const struct sc_format *f = sc_format_find(o->format);
-    struct sc_schema schema = {0};
-    struct sc_commit c;
-    const char *suffix;
+    struct files_write *w = SC_NEW(x->a, struct files_write);
+    SC_TRY_ALLOC(w);
+    *w = (struct files_write){.job = {plan, &w->files, &w->buckets}, .to = o};
+    *ret = &w->job;
     if (!sc_table_serde(o->table))
         SC_TRY(sc_catalog_check_format(&x->s->conf, o->format));
     if (f && !f->create && sc_str_ieqc(o->format, "binaryFile")) return SC_ERR(BINARY_FILES_WRITTEN, {0});
     if (!f || !f->create) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("writing files in the format " SC_STR_FMT, SC_STR_ARG(o->format))});
-    SC_TRY(schema_of(x, plan, plan->n_out - o->n_partition, &schema));
-    SC_TRY(f->suffix(x->a, &schema, o->options, o->n_options, &suffix));
-    struct sc_error *e = sc_run_write_begin(x, o, &c);
-    if (!e) e = explain_overflow(plan, run_job(x, plan, o, &c));
+    SC_TRY(schema_of(x, plan, plan->n_out - o->n_partition, &w->schema));
+    SC_TRY(f->suffix(x->a, &w->schema, o->options, o->n_options, &w->suffix));
+    struct sc_error *e = sc_run_write_begin(x, o, &w->commit);
+    if (!e)
+        e = describe_job(x, w);
+    return e ? sc_files_abort(x, &w->job, e) : NULL;
+}
+
+struct sc_error *sc_files_commit(struct sc_run *x, struct sc_table_write *write) {
+    struct files_write *w = (struct files_write *)write;
+    const struct sc_output *o = w->to;
+    struct sc_error *e = NULL;
     bool whole = o->creates || o->needs_file || (o->replace == SC_REPLACE_ALL && !o->under.n);
-    if (!e && whole && !c.files.n && !o->n_partition) e = write_nothing(x, f, &schema, o, &c);
-    e = e ? sc_run_write_failure(x, o, e) : sc_run_write_commit(x, o, &c, suffix);
-    sc_commit_end(&c);
-    sc_txn_unlock(&x->txn);
+    if (whole && !w->commit.files.n && !o->n_partition)
+        e = write_nothing(x, sc_format_find(o->format), &w->schema, o, &w->commit);
+    if (e)
+        return sc_files_abort(x, write, e);
+    e = sc_run_write_commit(x, o, &w->commit, w->suffix);
+    sc_commit_end(&w->commit);
+    return e;
+}
+
+struct sc_error *sc_files_abort(struct sc_run *x, struct sc_table_write *write, struct sc_error *cause) {
+    struct files_write *w = (struct files_write *)write;
+    struct sc_error *e = sc_run_write_failure(x, w->to, explain_overflow(write->plan, cause));
+    sc_commit_end(&w->commit);
     return e;
 }

@@ -31,7 +31,7 @@ struct sc_output {
     bool is_static;         /* `under` names one whole partition, which exists afterwards even without rows */
 };
 
-/* Runs the plan; all of its rows are in the table when this returns NULL, else none. */
+/* Runs the plan; all of its rows are in the table when this returns NULL, else none (tables/provider.c). */
 struct sc_error *sc_run_write(struct sc_run *x, const struct sc_logical *plan, const struct sc_output *o);
 /* The frame around staging files in c->folder and listing them in c->files (publish.c). Call sc_commit_end in every case. */
 struct sc_error *sc_run_write_begin(struct sc_run *x, const struct sc_output *o, struct sc_commit *c);

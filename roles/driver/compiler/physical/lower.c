@@ -1,6 +1,5 @@
 /* Operators with at most one input, unions, and the planner's entry. */
 #include "physical.h"
-#include "roles/common/formats/scan/prune.h"
 
 #include <math.h>
 
@@ -135,33 +134,6 @@ static struct sc_error *splits(struct sc_planner *p, const struct sc_relation *r
     return NULL;
 }
 
-/* What a file's statistics say of a column of the scan, when it has it in the same type. */
-static struct sc_col_stats stats_of(const struct sc_file_facts *f, const struct sc_field *c) {
-    uint32_t at = f->stats ? sc_file_column(f, c->name, 0) : f->schema.n;
-    return at < f->schema.n && sc_type_eq(f->schema.fields[at].type, c->type) ? f->stats[at] : (struct sc_col_stats){0};
-}
-
-/* Leaves out the files that no row of can pass the scan's filters: partitions above all. */
-static struct sc_error *drop_files(struct sc_planner *p, const struct sc_logical *n, struct sc_scan *s) {
-    while (n->op != SC_L_RELATION && n->n_children == 1) n = n->children[0];
-    if (n->op != SC_L_RELATION || sc_str_eqc(s->format, SC_DATASET_FORMAT)) return NULL; /* a dataset's splits are its partitions */
-    const struct sc_relation *r = n->relation.rel;
-    struct sc_col_stats *stats = SC_NEW_N(p->o.a, struct sc_col_stats, SC_MAX(s->table.n, 1u));
-    SC_TRY_ALLOC(stats);
-    uint32_t from = 0, to = 0;
-    for (uint32_t i = 0; i < r->n_files; i++) {
-        const struct sc_file_facts *f = &r->files[i];
-        bool none = false;
-        for (uint32_t c = 0; c < s->table.n; c++) stats[c] = stats_of(f, &s->table.fields[c]);
-        for (uint32_t k = 0; k < s->n_filters && !none; k++) none = sc_prune(s->filters[k], stats, f->rows_known ? SC_MAX(f->rows, (uint64_t)1) : 1) == SC_NONE_PASS;
-        if (!none && to != from) memmove(s->splits + to, s->splits + from, f->n_splits * sizeof *s->splits);
-        from += f->n_splits;
-        if (!none) to += f->n_splits;
-    }
-    s->n_splits = to;
-    return NULL;
-}
-
 static struct sc_error *mark_folders(struct sc_planner *p, const struct sc_relation *r, struct sc_scan *s) {
     uint32_t *columns = SC_NEW_N(p->o.a, uint32_t, SC_MAX(s->table.n, 1u));
     if (!r->in_folders) return NULL;
@@ -186,7 +158,9 @@ static struct sc_error *scan(struct sc_planner *p, const struct sc_logical *n, d
     }
     ret->spread = p->gang ? SC_SPREAD_ONE : SC_SPREAD_SPLITS;
     SC_TRY(mark_folders(p, r, s));
-    return splits(p, r, s);
+    s->splits = n->relation.splits;
+    s->n_splits = n->relation.n_splits;
+    return s->splits ? NULL : splits(p, r, s);
 }
 
 #define RANGE_PIECE ((uint64_t)1 << 20) /* numbers in a piece of a range */
@@ -269,7 +243,6 @@ static struct sc_error *filter(struct sc_planner *p, const struct sc_logical *n,
     if (in_scan.n) {
         f->root->scan.filters = in_scan.v;
         f->root->scan.n_filters = (uint32_t)in_scan.n;
-        SC_TRY(drop_files(p, n, &f->root->scan));
     }
     SC_TRY(into_join(p, f->root, &rest));
     if (rest.n < n->filter.n_preds) {

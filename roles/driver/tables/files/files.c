@@ -1,0 +1,77 @@
+/* Reading: partition pruning and data skipping, by the statistics of whole files. */
+#include "files.h"
+
+#include "roles/common/formats/scan/prune.h"
+#include "roles/driver/session/private.h"
+
+static struct sc_error *open_table(struct sc_run *x, const struct sc_table *t, const struct sc_relation **ret) {
+    return sc_catalog_relation(x->s->env.catalog, &x->scope, &x->r->hold, t, ret);
+}
+
+/* Empty unless the file has column i of the scan in the same type. */
+static struct sc_col_stats stats_of(const struct sc_file_facts *f, const struct sc_logical *scan, uint32_t i) {
+    struct sc_str name = scan->relation.rel->schema.fields[scan->relation.columns[i]].name;
+    uint32_t at = f->stats ? sc_file_column(f, name, 0) : f->schema.n;
+    bool has_it = at < f->schema.n && sc_type_eq(f->schema.fields[at].type, scan->out[i].type);
+    return has_it ? f->stats[at] : (struct sc_col_stats){0};
+}
+
+/* `stats` has room for the scan's columns. */
+static bool may_pass(const struct sc_file_facts *f, const struct sc_scan_request *request, struct sc_col_stats *stats) {
+    uint64_t rows = f->rows_known ? SC_MAX(f->rows, (uint64_t)1) : 1;
+    for (uint32_t i = 0; request->n_filters && i < request->relation->n_out; i++)
+        stats[i] = stats_of(f, request->relation, i);
+    for (uint32_t i = 0; i < request->n_filters; i++)
+        if (sc_prune(request->filters[i], stats, rows) == SC_NONE_PASS)
+            return false;
+    return true;
+}
+
+/* A filter that can fail must see the rows of every file. */
+static struct sc_error *keep_safe_filters(struct sc_arena *a, struct sc_scan_request *request) {
+    const struct sc_expr **safe = SC_NEW_N(a, const struct sc_expr *, request->n_filters);
+    uint32_t n = 0;
+    SC_TRY_ALLOC(safe);
+    for (uint32_t i = 0; i < request->n_filters; i++)
+        if (sc_expr_is_safe(request->filters[i]))
+            safe[n++] = request->filters[i];
+    request->filters = safe;
+    request->n_filters = n;
+    return NULL;
+}
+
+static struct sc_error *scan(struct sc_run *x, const struct sc_scan_request *request, struct sc_scan_reply *reply) {
+    const struct sc_relation *r = request->relation->relation.rel;
+    struct sc_scan_request safe = *request;
+    uint64_t n_splits = 0;
+    for (uint32_t i = 0; i < r->n_files; i++)
+        n_splits += r->files[i].n_splits;
+    if (n_splits > UINT32_MAX)
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "a table with more than 4 billion splits"});
+    struct sc_col_stats *stats = SC_NEW_N(x->a, struct sc_col_stats, request->relation->n_out);
+    struct sc_split *splits = SC_NEW_N(x->a, struct sc_split, n_splits);
+    struct sc_logical *node = SC_NEW(x->a, struct sc_logical);
+    if (!stats || !splits || !node)
+        return sc_error_no_memory();
+    SC_TRY(keep_safe_filters(x->a, &safe));
+    *node = *request->relation;
+    node->relation.splits = splits;
+    for (uint32_t i = 0; i < r->n_files; i++) {
+        const struct sc_file_facts *f = &r->files[i];
+        if (!f->n_splits || !may_pass(f, &safe, stats))
+            continue;
+        memcpy(splits + node->relation.n_splits, f->splits, f->n_splits * sizeof *splits);
+        node->relation.n_splits += f->n_splits;
+    }
+    reply->plan = node;
+    return NULL;
+}
+
+const struct sc_provider sc_provider_files = {
+    .open = open_table,
+    .scan = scan,
+    .begin_write = sc_files_begin_write,
+    .add_results = sc_files_add_results,
+    .commit = sc_files_commit,
+    .abort = sc_files_abort,
+};

@@ -1,0 +1,16 @@
+/* The provider of directories of files. The catalog lists and inspects them (catalog/relations.c). */
+#ifndef SC_TABLES_FILES_H
+#define SC_TABLES_FILES_H
+
+#include "roles/driver/tables/provider.h"
+
+extern const struct sc_provider sc_provider_files;
+
+/* Its methods for writing, which are in commands/dml/write.c. */
+struct sc_error *sc_files_begin_write(struct sc_run *x, const struct sc_logical *plan, const struct sc_output *o,
+                                      struct sc_table_write **ret);
+struct sc_error *sc_files_add_results(struct sc_run *x, struct sc_table_write *write, const struct sc_batch *b);
+struct sc_error *sc_files_commit(struct sc_run *x, struct sc_table_write *write);
+struct sc_error *sc_files_abort(struct sc_run *x, struct sc_table_write *write, struct sc_error *cause);
+
+#endif

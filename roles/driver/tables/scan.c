@@ -1,0 +1,68 @@
+/* The step between the optimizer and the physical planner in which providers choose the splits of their scans. */
+#include "provider.h"
+#include "roles/driver/compiler/optimizer/optimizer.h"
+#include "roles/driver/session/private.h"
+
+struct walk {
+    struct sc_run *x;
+    struct sc_opt opt;
+};
+
+static bool needs_splits(const struct sc_logical *n) {
+    return n->op == SC_L_RELATION && n->relation.rel->provider;
+}
+
+static const struct sc_expr *by_position(struct sc_arena *a, const struct sc_expr *e, void *arg) {
+    const struct sc_logical *relation = ((const struct sc_scan_request *)arg)->relation;
+    for (uint32_t i = 0; e->kind == SC_X_COLUMN && i < relation->n_out; i++)
+        if (relation->out[i].id == e->col)
+            return sc_expr_column(a, i, relation->out[i].type, relation->out[i].nullable, e->name);
+    return e;
+}
+
+/* *ret is the relation's rows that pass all of `preds`. */
+static struct sc_error *plan_scan(struct walk *w, const struct sc_logical *relation, const struct sc_expr *const *preds,
+                                  uint32_t n, uint64_t limit, const struct sc_logical **ret) {
+    struct sc_arena *a = w->x->a;
+    const struct sc_expr **filters = SC_NEW_N(a, const struct sc_expr *, n);
+    struct sc_scan_request request = {relation, filters, n, limit, &w->opt};
+    struct sc_scan_reply reply = {.applied = SC_NEW_N(a, bool, n)};
+    struct sc_exprs remaining = {0};
+    if (!filters || !reply.applied)
+        return sc_error_no_memory();
+    for (uint32_t i = 0; i < n; i++)
+        SC_TRY_ALLOC(filters[i] = sc_expr_map(a, preds[i], by_position, &request));
+    SC_TRY(relation->relation.rel->provider->scan(w->x, &request, &reply));
+    for (uint32_t i = 0; i < n; i++)
+        if (!reply.applied[i])
+            SC_TRY_ALLOC(sc_vec_push(a, &remaining, preds[i]));
+    SC_TRY_ALLOC(*ret = remaining.n ? sc_opt_filter(&w->opt, reply.plan, remaining.v, remaining.n) : reply.plan);
+    return NULL;
+}
+
+/* How many rows of its child n reads at most. */
+static uint64_t rows_read(const struct sc_logical *n) {
+    bool is_bounded = n->op == SC_L_LIMIT && n->limit.limit < SC_SCAN_NO_LIMIT - n->limit.offset;
+    return is_bounded ? n->limit.limit + n->limit.offset : SC_SCAN_NO_LIMIT;
+}
+
+static struct sc_error *visit(struct walk *w, const struct sc_logical *n, uint64_t limit,
+                              const struct sc_logical **ret) {
+    if (needs_splits(n))
+        return plan_scan(w, n, NULL, 0, limit, ret);
+    if (n->op == SC_L_FILTER && needs_splits(n->children[0]))
+        return plan_scan(w, n->children[0], n->filter.preds, n->filter.n_preds, SC_SCAN_NO_LIMIT, ret);
+    struct sc_logical *copy = SC_NEW(w->x->a, struct sc_logical);
+    SC_TRY_ALLOC(*ret = copy);
+    *copy = *n;
+    SC_TRY_ALLOC(copy->children = SC_NEW_N(w->x->a, const struct sc_logical *, n->n_children));
+    for (uint32_t i = 0; i < n->n_children; i++)
+        SC_TRY(visit(w, n->children[i], rows_read(n), &copy->children[i]));
+    return NULL;
+}
+
+struct sc_error *sc_run_plan_scans(struct sc_run *x, const struct sc_logical **plan) {
+    struct walk w = {.x = x};
+    SC_TRY(sc_opt_init(&w.opt, x->a, &x->env, *plan));
+    return visit(&w, *plan, SC_SCAN_NO_LIMIT, plan);
+}
