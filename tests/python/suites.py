@@ -41,7 +41,7 @@ QUICK = [
 ]
 LATER = re.compile(
     r"UNSUPPORTED_FEATURE[^\n]*(?i:stream|watermark|with_state|\bML\b|merge|\bORC\b|JDBC|\bRDD|"
-    r"resource.profile|barrier|data.source|Scala or Java)"
+    r"resource.profile|barrier|Scala or Java)"
 )
 
 

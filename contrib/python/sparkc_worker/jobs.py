@@ -9,7 +9,7 @@ from collections.abc import Callable
 from pyspark import TaskContext
 from pyspark.errors import PySparkRuntimeError
 
-from . import artifacts, groups, rows, stock, tracebacks, udtf, udtf_analysis
+from . import artifacts, data_sources, groups, rows, stock, tracebacks, udtf, udtf_analysis
 from .broadcasts import Broadcasts
 from .job import Job
 from .protocol import Channel, Kind, Record
@@ -25,6 +25,7 @@ RUNNERS: dict[int, Callable[[Job], None]] = {
     **dict.fromkeys((201, 206, 209, 210, 215, 216), groups.run_grouped_map),
     **dict.fromkeys((300, 301, 302), udtf.run),
     1000: udtf_analysis.run,
+    **data_sources.RUNNERS,
 }
 
 

@@ -143,7 +143,7 @@ struct sc_error *sc_run_refresh_table(struct sc_run *x, const struct sc_ast_name
     const struct sc_logical *plan;
     struct sc_fingerprint f;
     SC_TRY(sc_run_find(x, name, &t));
-    if (!t->is_view) {
+    if (!t->is_view && t->path.n) {
         sc_cache_refresh_path(c, t->path);
         return NULL;
     }

@@ -1,4 +1,5 @@
-/* DataFrameReader.load: a DataFrame over the files that some paths have now. */
+/* DataFrameReader.load: a DataFrame over the files that some paths have now, or over another provider's table. */
+#include "base/json.h"
 #include "io.h"
 #include "roles/common/formats/names.h"
 #include "roles/common/formats/options/options.h"
@@ -6,6 +7,7 @@
 #include "roles/common/storage/path.h"
 #include "roles/driver/commands/dml/write.h"
 #include "roles/driver/compiler/analyzer/types/coerce.h"
+#include "roles/driver/tables/provider.h"
 
 void sc_session_check_options(const struct sc_session *s, struct sc_str format, const struct sc_option *v, uint32_t n) {
     sc_options_check_names(s->env.warner, format, v, n);
@@ -80,7 +82,7 @@ static struct sc_error *add_metadata(struct sc_arena *a, const struct sc_type *s
             if (!sc_str_eq(given->name, fields[i].name))
                 continue;
             fields[i].metadata = given->metadata;
-            if (sc_type_eq(given->type, fields[i].type))
+            if (given->type != fields[i].type && sc_type_eq(given->type, fields[i].type))
                 SC_TRY_ALLOC(fields[i].type = sc_co_with_nulls(a, given->type));
         }
     }
@@ -103,6 +105,41 @@ static struct sc_error *list_files(struct sc_run *x, const struct sc_file_source
     return t.n_columns ? add_metadata(x->a, from->schema, ret) : NULL;
 }
 
+/* As in Spark, one path is the option `path` and several are `paths`, in JSON. They need not name files. */
+static struct sc_error *add_paths_option(struct sc_arena *a, const struct sc_file_source *from, struct sc_table *t) {
+    struct sc_buf json = {0};
+    if (from->n_paths <= 1)
+        return from->n_paths ? sc_options_append(a, &t->options, &t->n_options, SC_STR("path"), from->paths[0]) : NULL;
+    for (uint32_t i = 0; i < from->n_paths; i++) {
+        sc_put_u8(&json, i ? ',' : '[');
+        sc_put_json(&json, from->paths[i]);
+    }
+    sc_put_u8(&json, ']');
+    struct sc_error *e = json.failed ? sc_error_no_memory()
+                                     : sc_options_append(a, &t->options, &t->n_options, SC_STR("paths"),
+                                                         (struct sc_str){(const char *)json.p, json.n});
+    sc_buf_free(&json);
+    return e;
+}
+
+static struct sc_error *open_provided(struct sc_run *x, const struct sc_file_source *from,
+                                      const struct sc_relation **ret) {
+    struct sc_table t = {.format = from->format, .n_options = from->n_options};
+    const struct sc_type *schema = from->schema;
+    t.options = (struct sc_option *)(uintptr_t)from->options; /* not written */
+    SC_TRY(add_paths_option(x->a, from, &t));
+    if (!schema || !schema->n_fields)
+        return sc_provider_open(x, &t, ret);
+    SC_TRY(sc_unchecked_type(x->a, &x->s->conf, &schema, (struct sc_error_place){0}));
+    SC_TRY_ALLOC(t.columns = SC_NEW_N(x->a, struct sc_table_column, schema->n_fields));
+    for (; t.n_columns < schema->n_fields; t.n_columns++) {
+        const struct sc_field *f = &schema->fields[t.n_columns];
+        t.columns[t.n_columns] = (struct sc_table_column){f->name, f->type, f->nullable, f->comment};
+    }
+    SC_TRY(sc_provider_open(x, &t, ret));
+    return add_metadata(x->a, schema, ret);
+}
+
 struct sc_error *sc_session_read_files(struct sc_session *s, struct sc_dataframe *df, const struct sc_file_source *from,
                                        const struct sc_cancel *cancel) {
     struct sc_result statement = {.hold = df->hold, .cancel = cancel};
@@ -111,7 +148,7 @@ struct sc_error *sc_session_read_files(struct sc_session *s, struct sc_dataframe
     SC_TRY_ALLOC(rel);
     *rel = (struct sc_ast_rel){.kind = SC_R_RELATION, .depth = 1};
     SC_TRY(sc_run_begin(s, &statement, &df->shared.mem, SC_STR(""), &x));
-    struct sc_error *e = list_files(&x, from, &rel->relation);
+    struct sc_error *e = (sc_format_is_files(&x, from->format) ? list_files : open_provided)(&x, from, &rel->relation);
     sc_txn_unlock(&x.txn);
     df->hold = statement.hold;
     SC_TRY(e);

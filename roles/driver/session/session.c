@@ -40,6 +40,7 @@ void sc_session_free(struct sc_session *s) {
     if (!s) return;
     sc_table_set_free(&s->temporary);
     sc_function_set_free(&s->functions);
+    sc_hold_release(&s->python_sources);
     sc_var_scope_clear(&s->variables);
     sc_conf_free(&s->conf);
     sc_conf_free(&s->base);

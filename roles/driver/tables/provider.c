@@ -2,12 +2,15 @@
 #include "provider.h"
 
 #include "files/files.h"
+#include "python/python.h"
 #include "roles/driver/commands/dml/write.h"
 
 const struct sc_provider *sc_provider_of(const struct sc_run *x, struct sc_str format) {
-    (void)x;
-    (void)format;
-    return &sc_provider_files;
+    return sc_python_source_find(x->s, format) ? &sc_provider_python : &sc_provider_files;
+}
+
+bool sc_format_is_files(const struct sc_run *x, struct sc_str format) {
+    return sc_provider_of(x, format) == &sc_provider_files;
 }
 
 struct sc_error *sc_provider_open(void *run, const struct sc_table *t, const struct sc_relation **ret) {

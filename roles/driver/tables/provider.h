@@ -19,8 +19,8 @@ struct sc_scan_request {
     const struct sc_logical *relation;    /* a RELATION node, with only the columns that the query uses */
     const struct sc_expr *const *filters; /* conjuncts; their columns are positions in relation->out */
     uint32_t n_filters;
-    uint64_t limit;      /* only the first so many rows are read; SC_SCAN_NO_LIMIT whenever there are filters */
-    struct sc_opt *opt;  /* for new nodes and attributes */
+    uint64_t limit;     /* only the first so many rows are read; SC_SCAN_NO_LIMIT whenever there are filters */
+    struct sc_opt *opt; /* for new nodes and attributes */
 };
 
 struct sc_scan_reply {
@@ -55,6 +55,11 @@ struct sc_provider {
 
 /* Never NULL: a format that nobody else provides is one of files, whose provider reports it if it is unknown. */
 const struct sc_provider *sc_provider_of(const struct sc_run *x, struct sc_str format);
+bool sc_format_is_files(const struct sc_run *x, struct sc_str format);
+/* Is it a table of the catalog with another provider than files, whether or not this session has that provider? */
+static inline bool sc_table_is_provided(const struct sc_table *t) {
+    return !t->is_view && !t->temporary && t->name.n && !t->path.n;
+}
 /* For sc_scope.open; `run` is the statement. */
 struct sc_error *sc_provider_open(void *run, const struct sc_table *t, const struct sc_relation **ret);
 

@@ -2,6 +2,7 @@
 #include "roles/common/value/datetime/zone.h"
 #include "roles/common/formats/scan/folders.h"
 #include "roles/driver/commands/dml/write.h"
+#include "roles/driver/tables/provider.h"
 
 struct alter {
     struct sc_run *x;
@@ -313,6 +314,8 @@ struct sc_error *sc_run_alter(struct sc_run *x, const struct sc_ast_statement *s
         SC_TRY(properties(x, s, &c.t.comment, &c.t.properties, &c.t.n_properties));
         return store(x, &c.t);
     case SC_ALTER_SET_LOCATION:
+        if (sc_table_is_provided(c.old))
+            return cannot(&c, "SET LOCATION");
         return s->n_parts ? sc_run_alter_partitions(x, s, c.old, operation(s)) : set_location(&c);
     case SC_ALTER_COLLATION: /* of columns to come */
         c.t.collation = s->collation;

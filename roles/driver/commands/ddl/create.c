@@ -7,6 +7,7 @@
 #include "roles/driver/compiler/python.h"
 #include "roles/driver/catalog/serde.h"
 #include "roles/driver/commands/dml/write.h"
+#include "roles/driver/tables/provider.h"
 
 #define DROPPED "_dropped" /* in a table's folder: release 0.1.0 was dropping the table */
 
@@ -216,10 +217,9 @@ static struct sc_error *replace_as(struct sc_run *x, struct sc_table *t, const s
     return e;
 }
 
-/* CREATE TABLE … AS SELECT: the table is there when its rows are. */
-static struct sc_error *create_as(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
+/* The query of CREATE TABLE … AS SELECT, whose columns become t's. */
+static struct sc_error *analyze_rows(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t, const struct sc_logical **ret) {
     const struct sc_logical *plan;
-    struct sc_output o;
     if (c->n_columns || c->n_partition_columns) return sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", "CREATE TABLE … AS SELECT cannot have a column list: its columns come from the query"}), c->name.at);
     x->env.collation = t->collation;
     SC_TRY(sc_run_analyze(x, c->query, &plan));
@@ -231,6 +231,15 @@ static struct sc_error *create_as(struct sc_run *x, const struct sc_ast_create *
         if (plan->out[i].declared && plan->out[i].declared->comment.n) col.comment = plan->out[i].declared->comment;
         SC_TRY(add_column(x, &col, t));
     }
+    *ret = plan;
+    return NULL;
+}
+
+/* CREATE TABLE … AS SELECT: the table is there when its rows are. */
+static struct sc_error *create_as(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
+    const struct sc_logical *plan = NULL;
+    struct sc_output o;
+    SC_TRY(analyze_rows(x, c, t, &plan));
     if (c->n_cluster) SC_TRY(sc_run_cluster_by(x, c->cluster, c->n_cluster, c->name.at, t));
     SC_TRY(sc_run_partition_by(x, c, t));
     SC_TRY(sc_run_arrange(x, t, plan, &plan));
@@ -356,6 +365,22 @@ static bool can_track_partitions(const struct sc_table *t) {
     return !sc_glob_has(t->path) && !sc_option_find(t->options, t->n_options, "basePath");
 }
 
+/* The catalog cannot commit together with another provider, so the table is stored after its rows are. */
+static struct sc_error *create_provided(struct sc_run *x, const struct sc_ast_create *c, const struct sc_table *old, struct sc_table *t) {
+    const struct sc_logical *plan = NULL;
+    struct sc_schema_info schema;
+    if (old && !sc_table_is_provided(old)) /* nobody would remove its files */
+        return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, old)}, {"operation", "being replaced with a table of this data source; drop it first"});
+    SC_TRY(sc_catalog_schema(x->s->env.catalog, x->a, t->schema, &schema));
+    SC_TRY(check_defaults(t));
+    SC_TRY(sc_run_define_provided(x, c, t));
+    if (c->query) {
+        SC_TRY(analyze_rows(x, c, t, &plan));
+        SC_TRY(sc_run_write_provided(x, plan, t, c->or_replace));
+    }
+    return sc_run_store(x, t, c->or_replace, c->if_not_exists);
+}
+
 static struct sc_error *create_table(struct sc_run *x, const struct sc_ast_create *c) {
     struct sc_table t;
     const struct sc_table *old;
@@ -367,6 +392,8 @@ static struct sc_error *create_table(struct sc_run *x, const struct sc_ast_creat
     if (old && !c->or_replace) return c->if_not_exists ? NULL : SC_ERR(TABLE_EXISTS, {"relationName", sc_table_name(x->a, old)});
     SC_TRY(split_options(x, c, &t));
     SC_TRY(typed_columns(x, c, &t));
+    if (!sc_format_is_files(x, t.format))
+        return create_provided(x, c, old, &t);
     if (c->like.n) return create_like(x, c, &t);
     SC_TRY(default_collation(x, c, &t));
     SC_TRY(provider(x, c, &t));
@@ -471,6 +498,10 @@ static struct sc_error *create_view_of_files(struct sc_run *x, const struct sc_a
     const struct sc_relation *rel;
     SC_TRY(split_options(x, c, t));
     SC_TRY(typed_columns(x, c, t));
+    if (!sc_format_is_files(x, t->format)) {
+        SC_TRY(sc_run_define_provided(x, c, t));
+        return put_view(x, c, t);
+    }
     SC_TRY(sc_catalog_check_format(&x->s->conf, t->format));
     SC_TRY(sc_run_check_types(x, t));
     if (!t->path.n && !t->n_columns) return SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", SC_F(SC_STR_FMT, SC_STR_ARG(t->format))}, {"path", "(the option path is missing)"});

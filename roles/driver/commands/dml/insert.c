@@ -3,6 +3,8 @@
 
 #include "roles/common/formats/options/options.h"
 #include "roles/common/serde/forms.h"
+#include "roles/driver/cache/cache.h"
+#include "roles/driver/tables/provider.h"
 
 static struct sc_error *writable(struct sc_run *x, const struct sc_ast_name *name, const char *what, const struct sc_table **ret) {
     SC_TRY(sc_run_find(x, name, ret));
@@ -78,6 +80,8 @@ static struct sc_error *insert_directory(struct sc_run *x, const struct sc_ast_s
         if (sc_str_ieqc(s->insert.options[i].key, "path")) t.path = s->insert.options[i].value;
         else t.options[t.n_options++] = s->insert.options[i];
     }
+    if (!sc_format_is_files(x, t.format))
+        return SC_ERR(INVALID_ARGUMENT, {"what", "INSERT OVERWRITE DIRECTORY"}, {"reason", "it requires a file format"});
     if (!t.path.n) return SC_ERR(INVALID_ARGUMENT, {"what", "INSERT OVERWRITE DIRECTORY"}, {"reason", "no directory is specified"});
     SC_TRY(sc_run_absolute(x, &t.path));
     SC_TRY(sc_run_analyze(x, s->insert.query, &plan));
@@ -105,6 +109,20 @@ static struct sc_error *add_writer_options(struct sc_run *x, const struct sc_ast
     return NULL;
 }
 
+/* The writer's options come after the table's, and win. */
+static struct sc_error *insert_provided(struct sc_run *x, const struct sc_ast_statement *s, struct sc_table t) {
+    const struct sc_ast_insert *in = &s->insert;
+    const struct sc_logical *plan;
+    struct sc_target to;
+    SC_TRY(sc_run_target(x, &t, &to));
+    SC_TRY(sc_run_analyze_insert(x, s, &to, &plan));
+    for (uint32_t i = 0; i < in->n_options; i++)
+        SC_TRY(sc_options_append(x->a, &t.options, &t.n_options, in->options[i].key, in->options[i].value));
+    SC_TRY(sc_run_write_provided(x, plan, &t, in->overwrite));
+    sc_error_free(sc_run_refresh_table(x, &in->name)); /* it may have been dropped since */
+    return NULL;
+}
+
 static struct sc_error *insert(struct sc_run *x, const struct sc_ast_statement *s) {
     const struct sc_ast_insert *in = &s->insert;
     const struct sc_logical *plan;
@@ -115,6 +133,8 @@ static struct sc_error *insert(struct sc_run *x, const struct sc_ast_statement *
     SC_TRY(writable(x, &in->name, "INSERT", &t));
     if (in->replace_where)
         return sc_error_at(SC_ERR(REPLACE_WHERE, {"tableName", sc_table_name(x->a, t)}), in->name.at);
+    if (!sc_format_is_files(x, t->format))
+        return insert_provided(x, s, *t);
     size_t reads = x->txn.reads.n;
     SC_TRY(as_written(x, &t));
     SC_TRY(sc_run_target(x, t, &to));

@@ -1,9 +1,11 @@
 /* DataFrameWriter: save, saveAsTable and insertInto, as the statements that they amount to. */
 #include "base/map.h"
 #include "roles/common/formats/names.h"
+#include "roles/common/serde/forms.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/compiler/parser/clauses.h"
 #include "roles/driver/session/io.h"
+#include "roles/driver/tables/provider.h"
 #include "write.h"
 
 /* ---- what the DataFrame read ---- */
@@ -145,6 +147,19 @@ static struct sc_error *save_to_path(struct sc_run *x, enum sc_save_mode mode, c
     return write_directory(x, mode, &t, plan);
 }
 
+/* Such a provider cannot be asked whether its target exists. */
+static struct sc_error *save_to_provider(struct sc_run *x, enum sc_save_mode mode, const struct sc_ast_create *c) {
+    struct sc_table t = {.path = c->location, .format = c->format, .n_options = c->n_options};
+    const struct sc_logical *plan;
+    t.options = (struct sc_option *)(uintptr_t)c->options; /* not written */
+    if (mode != SC_SAVE_APPEND && mode != SC_SAVE_OVERWRITE)
+        return SC_ERR(DATA_SOURCE_SAVE_MODE, {"source", SC_F(SC_STR_FMT, SC_STR_ARG(c->format))},
+                      {"createMode", mode == SC_SAVE_IGNORE ? "Ignore" : "ErrorIfExists"});
+    SC_TRY(sc_run_define_provided(x, c, &t));
+    SC_TRY(sc_run_analyze(x, c->query, &plan));
+    return sc_run_write_provided(x, plan, &t, mode == SC_SAVE_OVERWRITE);
+}
+
 /* ---- appending to a table ---- */
 
 static struct sc_error *check_same(struct sc_run *x, const struct sc_table *t, enum sc_error_class cls,
@@ -199,7 +214,11 @@ static struct sc_error *check_files(struct sc_run *x, const struct sc_ast_create
         SC_TRY(check_same(x, t, SC_E_APPEND_FORMAT,
                           (struct sc_param){"specifiedProvider", SC_F(SC_STR_FMT, SC_STR_ARG(c->format))},
                           (struct sc_param){"existingProvider", SC_F(SC_STR_FMT, SC_STR_ARG(t->format))}));
-    SC_TRY(sc_path_normalize(x->a, &path));
+    const struct sc_option *provided = path.n ? NULL : sc_option_find(t->options, t->n_options, "path");
+    if (provided)
+        path = provided->value;
+    else
+        SC_TRY(sc_path_normalize(x->a, &path));
     if (!c->location.p || sc_str_eq(c->location, path))
         return NULL;
     return SC_ERR(APPEND_LOCATION, {"identifier", sc_table_name(x->a, t)},
@@ -263,14 +282,15 @@ static struct sc_error *save(struct sc_run *x, const struct sc_dataframe *df, co
     SC_TRY_ALLOC(c.query = sc_dataframe_query(x->a, df));
     if (!df->schema.n)
         return SC_ERR(EMPTY_SCHEMA_WRITTEN, {"format", c.format.n ? SC_F(SC_STR_FMT, SC_STR_ARG(c.format)) : "files"});
-    if (c.location.n) {
+    bool is_files = sc_format_is_files(x, c.format);
+    if (c.location.n && is_files) {
         SC_TRY(sc_run_absolute(x, &c.location));
         SC_TRY(sc_path_normalize(x->a, &c.location));
     }
     if (how->mode == SC_SAVE_OVERWRITE)
         SC_TRY(adopt_listings(x, df));
     if (how->method == SC_SAVE_TO_PATH)
-        return save_to_path(x, how->mode, &c);
+        return (is_files ? save_to_path : save_to_provider)(x, how->mode, &c);
     if (how->method == SC_SAVE_INSERT_INTO)
         return insert(x, &c, (struct sc_ast_insert){.name = c.name, .overwrite = how->mode == SC_SAVE_OVERWRITE});
     struct sc_error *e = save_as_table(x, df, how->mode, &c);

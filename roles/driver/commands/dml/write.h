@@ -68,6 +68,11 @@ struct sc_error *sc_run_managed_path(struct sc_run *x, struct sc_str schema, str
 /* The plan's columns in the order that the table has them, by name. */
 struct sc_error *sc_run_arrange(struct sc_run *x, const struct sc_table *t, const struct sc_logical *plan, const struct sc_logical **ret);
 
+/* ---- provided.c: tables of other providers than files ---- */
+/* Completes t, which has the statement's format, path, options and columns. With a query, the columns are left out. */
+struct sc_error *sc_run_define_provided(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t);
+struct sc_error *sc_run_write_provided(struct sc_run *x, const struct sc_logical *plan, const struct sc_table *t, bool overwrites);
+
 /* ---- partitions.c ---- */
 /* A constant as the text that names a folder; .p NULL: null. */
 struct sc_error *sc_run_value_text(struct sc_run *x, const struct sc_ast_expr *value, const struct sc_type *type, struct sc_str *ret);

@@ -1,6 +1,7 @@
 /* ANALYZE TABLE: counts rows and values once, for the optimiser. */
 #include "roles/common/storage/path.h"
 #include "roles/driver/commands/dml/write.h"
+#include "roles/driver/tables/provider.h"
 
 static struct sc_error *wanted_columns(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_table *t, bool *ret) {
     for (uint32_t i = 0; i < t->n_columns; i++) ret[i] = s->analyze.all_columns && t->columns[i].type->n_fields == 0;
@@ -209,11 +210,13 @@ struct sc_error *sc_run_analyze_table(struct sc_run *x, const struct sc_ast_stat
         if (t->temporary && s->analyze.n_columns) return sc_error_at(SC_ERR(ANALYZE_TEMP_VIEW, {"viewName", sc_table_name(x->a, t)}), s->analyze.name.at);
         if (t->temporary) return sc_error_at(SC_ERR(PERMANENT_VIEW_WANTED, {"operation", "ANALYZE TABLE"}, {"viewName", sc_table_name(x->a, t)}), s->analyze.name.at);
         if (t->is_view) return sc_error_at(SC_ERR(ANALYZE_OF_VIEW), s->analyze.name.at);
+        if (sc_table_is_provided(t))
+            return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "ANALYZE TABLE"});
         return s->analyze.n_partition ? analyze_partitions(x, s, t) : analyze(x, s, t);
     }
     SC_TRY(sc_run_schema(x, &s->analyze.schema, &schema));
     SC_TRY(sc_catalog_tables(x->s->env.catalog, x->a, &x->r->hold, schema, &v, &n));
     for (uint32_t i = 0; i < n; i++)
-        if (!v[i]->is_view) SC_TRY(analyze(x, s, v[i]));
+        if (!v[i]->is_view && !sc_table_is_provided(v[i])) SC_TRY(analyze(x, s, v[i]));
     return NULL;
 }

@@ -600,9 +600,11 @@ static struct sc_error *create_text(struct sc_run *x, struct sc_buf *b, const st
     if (t->comment.n) put_quoted(b, t->comment);
     if (t->comment.n) put(b, "\n");
     SC_TRY(sc_run_location(x, t->path, &path));
-    if (t->external) put(b, "LOCATION ");
-    if (t->external) put_quoted(b, path);
-    if (t->external) put(b, "\n");
+    if (t->external && path.n) {
+        put(b, "LOCATION ");
+        put_quoted(b, path);
+        put(b, "\n");
+    }
     SC_TRY(create_options(x, b, "TBLPROPERTIES (", t->properties, t->n_properties));
     if (t->is_view && sc_conf_bool(&x->s->conf, SC_K_VIEW_BINDING)) sc_put_fmt(b, "WITH SCHEMA %s\n", sc_run_view_mode(t));
     if (t->is_view) sc_put_fmt(b, "AS " SC_STR_FMT "\n", SC_STR_ARG(t->view_text));

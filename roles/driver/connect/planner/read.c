@@ -1,5 +1,6 @@
 /* DataFrameReader: tables and files. */
 #include "roles/common/formats/names.h"
+#include "roles/driver/tables/python/registry.h"
 #include "sources.h"
 
 void sc_plan_set_option(struct sc_planner *p, struct sc_plan_options *to, const char *key, struct sc_str value) {
@@ -65,7 +66,7 @@ static struct sc_error *describe_files(struct sc_planner *p, const Connect__Read
         return SC_ERR(INVALID_PLAN, {"reason", "the schema of a data source is not a struct"});
     SC_PLAN_OPTIONS(p, &options, m->options, m->n_options);
     struct sc_str option = sc_plan_take_option(&options, "path");
-    if (sc_plan_take_option(&options, "paths").p)
+    if (!sc_python_source_find(p->session, ret->format) && sc_plan_take_option(&options, "paths").p)
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "the option paths; pass a list to load()"});
     if (option.p && m->n_paths)
         return SC_ERR(PATH_OPTION_AND_LOAD, {0});

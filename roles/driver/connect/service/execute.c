@@ -3,6 +3,7 @@
 #include "roles/driver/cache/action.h"
 #include "roles/driver/connect/commands/caching.h"
 #include "roles/driver/connect/commands/commands.h"
+#include "roles/driver/tables/python/registry.h"
 #include "service.h"
 
 #define COMMAND(name) CONNECT__COMMAND__COMMAND_TYPE_##name
@@ -118,12 +119,20 @@ static struct sc_error *remove_relations(struct sc_request *r, const Connect__Re
     return NULL;
 }
 
+static struct sc_error *register_data_source(struct sc_request *r,
+                                             const Connect__CommonInlineUserDefinedDataSource *m) {
+    if (m->data_source_case != CONNECT__COMMON_INLINE_USER_DEFINED_DATA_SOURCE__DATA_SOURCE_PYTHON_DATA_SOURCE)
+        return sc_request_invalid("a data source to register has no Python class");
+    const Connect__PythonDataSource *source = m->python_data_source;
+    return sc_python_source_register(r->session->sql, sc_str_c(m->name), sc_str_c(source->python_ver),
+                                     (struct sc_str){(const char *)source->command.data, source->command.len});
+}
+
 static struct sc_error *unsupported(const Connect__Command *m) {
     static const struct {
         Connect__Command__CommandTypeCase which;
         const char *feature;
     } features[] = {
-        {COMMAND(REGISTER_DATA_SOURCE), "Python data sources"},
         {COMMAND(WRITE_STREAM_OPERATION_START), "Structured Streaming"},
         {COMMAND(STREAMING_QUERY_COMMAND), "Structured Streaming"},
         {COMMAND(STREAMING_QUERY_MANAGER_COMMAND), "Structured Streaming"},
@@ -164,6 +173,8 @@ static struct sc_error *command(struct sc_request *r, const Connect__Command *m,
         return changed(r, sc_python_register(r, m->register_function));
     case COMMAND(REGISTER_TABLE_FUNCTION):
         return changed(r, sc_python_register_table(r, m->register_table_function));
+    case COMMAND(REGISTER_DATA_SOURCE):
+        return changed(r, register_data_source(r, m->register_data_source));
     case COMMAND(CHECKPOINT_COMMAND):
         return checkpoint(r, m->checkpoint_command);
     case COMMAND(REMOVE_CACHED_REMOTE_RELATION_COMMAND):

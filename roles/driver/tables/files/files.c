@@ -5,6 +5,8 @@
 #include "roles/driver/session/private.h"
 
 static struct sc_error *open_table(struct sc_run *x, const struct sc_table *t, const struct sc_relation **ret) {
+    if (sc_table_is_provided(t)) /* by a provider that this session lacks */
+        return SC_ERR(DATA_SOURCE_NOT_FOUND, {"provider", SC_F(SC_STR_FMT, SC_STR_ARG(t->format))});
     return sc_catalog_relation(x->s->env.catalog, &x->scope, &x->r->hold, t, ret);
 }
 

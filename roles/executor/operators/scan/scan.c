@@ -1,6 +1,7 @@
 /* Scan: rows of files. A morsel is a split; the format's reader applies the filters. */
 #include "roles/common/serde/forms.h"
 #include "roles/common/formats/scan/folders.h"
+#include "roles/common/plan/payload.h"
 #include "roles/executor/operators/operator.h"
 
 #define FILES_OPEN 64
@@ -105,6 +106,8 @@ struct sc_error *sc_scan_new(struct sc_exec *x, const struct sc_plan *p, const b
                              struct sc_node **ret) {
     if (sc_plan_is_dataset_scan(p))
         return sc_dataset_scan_new(x, p, used, child_used, ret);
+    if (sc_plan_is_payload_scan(p))
+        return sc_payload_scan_new(x, p, used, child_used, ret);
     struct scan *n = SC_NEW(&x->arena, struct scan);
     SC_TRY_ALLOC(n);
     bool *leave = SC_NEW_N(&x->arena, bool, p->out.n);

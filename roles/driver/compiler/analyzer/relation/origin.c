@@ -1,7 +1,6 @@
 /* What a query asks of the files that its rows come from: the column _metadata, which tables over files have besides their own, and the functions
  * input_file_name(), …, which are fields of it. Only where a statement names one of them do tables get the column. */
 #include "roles/common/formats/scan/origin.h"
-#include "roles/common/plan/dataset.h"
 
 #include "relation.h"
 #include "roles/driver/compiler/analyzer/expression/expression.h"
@@ -28,7 +27,7 @@ bool sc_an_asks_origin(const struct sc_ast_expr *x) {
 
 struct sc_error *sc_an_add_origin(struct sc_an *an, const struct sc_relation **rel) {
     const struct sc_relation *r = *rel;
-    if (sc_str_eqc(r->format, SC_DATASET_FORMAT))
+    if (!sc_format_find(r->format))
         return NULL; /* its rows come from no file */
     struct sc_relation *x = SC_NEW(an->a, struct sc_relation);
     struct sc_field *fields = SC_NEW_N(an->a, struct sc_field, (size_t)r->schema.n + 1);

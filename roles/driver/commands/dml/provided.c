@@ -1,0 +1,40 @@
+/* Tables and views whose rows a provider other than files keeps. The catalog has their columns and options and no
+ * location, so that no command takes their path for a directory of its own. */
+#include "roles/common/formats/options/options.h"
+#include "write.h"
+#include "roles/driver/tables/provider.h"
+
+static struct sc_error *infer_columns(struct sc_run *x, struct sc_table *t) {
+    const struct sc_relation *r;
+    SC_TRY(sc_provider_open(x, t, &r));
+    SC_TRY_ALLOC(t->columns = SC_NEW_N(x->a, struct sc_table_column, r->schema.n));
+    for (t->n_columns = 0; t->n_columns < r->schema.n; t->n_columns++) {
+        const struct sc_field *f = &r->schema.fields[t->n_columns];
+        t->columns[t->n_columns] = (struct sc_table_column){f->name, f->type, f->nullable, f->comment};
+    }
+    return NULL;
+}
+
+struct sc_error *sc_run_define_provided(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
+    if (c->n_partition || c->n_partition_columns || c->n_bucket_columns || c->n_cluster || c->like.n)
+        return SC_ERR(UNSUPPORTED_FEATURE,
+                      {"feature", SC_F("partitioning, bucketing, clustering and LIKE with the data source " SC_STR_FMT,
+                                       SC_STR_ARG(t->format))});
+    if (t->path.n)
+        SC_TRY(sc_options_append(x->a, &t->options, &t->n_options, SC_STR("path"), t->path));
+    t->path = SC_STR("");
+    t->external = true;
+    return c->query || t->n_columns ? NULL : infer_columns(x, t);
+}
+
+struct sc_error *sc_run_write_provided(struct sc_run *x, const struct sc_logical *plan, const struct sc_table *t,
+                                       bool overwrites) {
+    const struct sc_output to = {
+        .format = t->format,
+        .options = t->options,
+        .n_options = t->n_options,
+        .replace = overwrites ? SC_REPLACE_ALL : SC_REPLACE_NOTHING,
+        .table = t,
+    };
+    return sc_run_write(x, plan, &to);
+}

@@ -1,0 +1,87 @@
+/* What reading and writing share: calls of workers, and their records. */
+#include "python.h"
+
+#include "roles/driver/session/private.h"
+#include "roles/driver/session/python_call.h"
+
+struct sc_error *sc_source_define(struct sc_run *x, struct sc_str name, const struct sc_option *options, uint32_t n,
+                                  struct sc_str *ret) {
+    const struct sc_python_source *source = sc_python_source_find(x->s, name);
+    struct sc_buf record = {0};
+    if (!source)
+        return SC_ERR(DATA_SOURCE_NOT_FOUND, {"provider", SC_F(SC_STR_FMT, SC_STR_ARG(name))});
+    sc_record_put(&record, "python", source->python);
+    sc_record_put(&record, "command", source->pickle);
+    sc_record_put(&record, "name", source->name);
+    for (uint32_t i = 0; i < n; i++) {
+        sc_record_put(&record, "option", options[i].key);
+        sc_record_put(&record, "value", options[i].value);
+    }
+    return sc_record_end(&record, x->a, ret);
+}
+
+static const char *action_of(enum sc_source_job job) {
+    switch (job) {
+    case SC_SOURCE_CREATE:
+        return "create";
+    case SC_SOURCE_PLAN_READ:
+        return "plan a read of";
+    case SC_SOURCE_PLAN_WRITE:
+        return "plan a write to";
+    default:
+        return job == SC_SOURCE_COMMIT ? "commit a write to" : "abort a write to";
+    }
+}
+
+static struct sc_error *call_failure(enum sc_source_job job, struct sc_str name, struct sc_error *e) {
+    if (!e || e->cls != SC_E_PYTHON_EXCEPTION)
+        return e;
+    struct sc_error *failure =
+        SC_ERR(PYTHON_DATA_SOURCE, {"action", action_of(job)}, {"type", SC_F(SC_STR_FMT, SC_STR_ARG(name))},
+               {"msg", sc_error_param(e, SC_STR("traceback"))});
+    sc_error_free(e);
+    return failure;
+}
+
+struct sc_error *sc_source_call(struct sc_run *x, enum sc_source_job job, struct sc_str name, struct sc_buf *fields,
+                                struct sc_str *ret) {
+    struct sc_str record;
+    sc_record_put_number(fields, "type", job);
+    SC_TRY(sc_record_end(fields, x->a, &record));
+    return call_failure(job, name, sc_run_python_call(x, name, record, ret));
+}
+
+bool sc_source_next_field(struct sc_str *record, const char *key, struct sc_str *ret) {
+    for (struct sc_str found; sc_record_next(record, &found, ret);)
+        if (sc_str_eqc(found, key))
+            return true;
+    return false;
+}
+
+struct sc_error *sc_source_field(struct sc_str record, const char *key, struct sc_str *ret) {
+    if (sc_source_next_field(&record, key, ret))
+        return NULL;
+    return SC_ERR(PROTOCOL, {"peer", "a Python worker"}, {"reason", SC_F("its reply has no field %s", key)});
+}
+
+struct sc_logical *sc_source_map(struct sc_arena *a, struct sc_str name, struct sc_str record,
+                                 const struct sc_logical *input) {
+    struct sc_logical *map = SC_NEW(a, struct sc_logical);
+    const struct sc_logical **children = SC_NEW(a, const struct sc_logical *);
+    if (!map || !children)
+        return NULL;
+    children[0] = input;
+    *map = (struct sc_logical){.op = SC_L_PYTHON_MAP, .n_children = 1, .children = children};
+    map->python_map.name = name;
+    map->python_map.record = record;
+    return map;
+}
+
+const struct sc_provider sc_provider_python = {
+    .open = sc_source_open,
+    .scan = sc_source_scan,
+    .begin_write = sc_source_begin_write,
+    .add_results = sc_source_add_results,
+    .commit = sc_source_commit,
+    .abort = sc_source_abort,
+};

@@ -1,0 +1,60 @@
+/* The provider of Python data sources (pyspark.sql.datasource). Their objects are pickles that the engine passes from
+ * one worker to another; contrib/python/sparkc_worker/data_sources.py is the other end of every record here. */
+#ifndef SC_TABLES_PYTHON_H
+#define SC_TABLES_PYTHON_H
+
+#include "registry.h"
+#include "roles/common/plan/record.h"
+#include "roles/driver/tables/provider.h"
+
+extern const struct sc_provider sc_provider_python;
+
+/* ---- the rest is private to the directory ---- */
+
+/* The "type" of a record. */
+enum sc_source_job {
+    SC_SOURCE_CREATE = 1100,
+    SC_SOURCE_PLAN_READ,
+    SC_SOURCE_READ,
+    SC_SOURCE_PLAN_WRITE,
+    SC_SOURCE_WRITE,
+    SC_SOURCE_COMMIT,
+    SC_SOURCE_ABORT,
+};
+
+/* python.c */
+
+/* The fields from which a worker creates the source. DATA_SOURCE_NOT_FOUND if it is not registered. */
+struct sc_error *sc_source_define(struct sc_run *x, struct sc_str name, const struct sc_option *options, uint32_t n,
+                                  struct sc_str *ret);
+/* Calls a worker with `fields`, which it frees, and returns the record of its reply. An exception becomes
+ * PYTHON_DATA_SOURCE. */
+struct sc_error *sc_source_call(struct sc_run *x, enum sc_source_job job, struct sc_str name, struct sc_buf *fields,
+                                struct sc_str *ret);
+/* Finds the next field with that key, and moves `record` past it. False at the end, or where it is corrupt. */
+bool sc_source_next_field(struct sc_str *record, const char *key, struct sc_str *ret);
+/* The first one; PROTOCOL if there is none. */
+struct sc_error *sc_source_field(struct sc_str record, const char *key, struct sc_str *ret);
+/* A PYTHON_MAP over `input`, still without output. NULL: out of memory. */
+struct sc_logical *sc_source_map(struct sc_arena *a, struct sc_str name, struct sc_str record,
+                                 const struct sc_logical *input);
+
+/* read.c */
+
+struct sc_error *sc_source_open(struct sc_run *x, const struct sc_table *t, const struct sc_relation **ret);
+struct sc_error *sc_source_scan(struct sc_run *x, const struct sc_scan_request *request, struct sc_scan_reply *reply);
+
+/* filters.c */
+
+/* Adds a field "filter" for each of the request's filters that PySpark has a class for. */
+void sc_source_put_filters(struct sc_buf *record, const struct sc_scan_request *request);
+
+/* write.c */
+
+struct sc_error *sc_source_begin_write(struct sc_run *x, const struct sc_logical *rows, const struct sc_output *to,
+                                       struct sc_table_write **ret);
+struct sc_error *sc_source_add_results(struct sc_run *x, struct sc_table_write *write, const struct sc_batch *results);
+struct sc_error *sc_source_commit(struct sc_run *x, struct sc_table_write *write);
+struct sc_error *sc_source_abort(struct sc_run *x, struct sc_table_write *write, struct sc_error *cause);
+
+#endif

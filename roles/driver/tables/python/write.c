@@ -1,0 +1,148 @@
+/* Writing. A Python operator calls the writer for each partition, and returns a row with its pickled commit message.
+ *
+ * An exception in write() comes back in that row too. It could fail the job, but a failed job returns no rows, and
+ * abort() needs the messages of the other partitions to clean up after them. */
+#include "roles/driver/commands/dml/write.h"
+
+#include "python.h"
+#include "roles/common/column/json.h"
+#include "roles/driver/compiler/optimizer/optimizer.h"
+
+#define ABORT_TIMEOUT_S 30 /* of a cancelled statement, which cannot be cancelled again */
+
+struct source_write {
+    struct sc_table_write job; /* first */
+    struct sc_str name;
+    struct sc_str writer;           /* the fields with which each job about it begins */
+    SC_VEC(struct sc_str) messages; /* empty for a partition that has failed */
+    struct sc_str failure;          /* the record of the first such partition; .p NULL: there is none */
+    struct sc_attr result;
+};
+
+static void put_schema(struct sc_arena *a, struct sc_buf *record, const struct sc_logical *rows) {
+    struct sc_schema schema = {rows->n_out, SC_NEW_N(a, struct sc_field, rows->n_out)};
+    struct sc_buf json = {.failed = !schema.fields};
+    for (uint32_t i = 0; schema.fields && i < schema.n; i++) {
+        const struct sc_attr *attr = &rows->out[i];
+        if (attr->declared)
+            schema.fields[i] = *attr->declared;
+        schema.fields[i].name = attr->name;
+        schema.fields[i].type = attr->type;
+        schema.fields[i].nullable = attr->nullable;
+    }
+    if (schema.fields)
+        sc_schema_json(&json, &schema);
+    sc_record_move(record, "schema", &json);
+}
+
+static struct sc_error *create_writer(struct sc_run *x, const struct sc_logical *rows, const struct sc_output *to,
+                                      struct source_write *w) {
+    struct sc_str definition, python, reply;
+    struct sc_buf record = {0};
+    SC_TRY(sc_source_define(x, to->format, to->options, to->n_options, &definition));
+    SC_TRY(sc_source_field(definition, "python", &python));
+    sc_put_bytes(&record, definition.p, definition.n);
+    put_schema(x->a, &record, rows);
+    sc_record_put_number(&record, "overwrite", to->replace == SC_REPLACE_ALL);
+    SC_TRY(sc_source_call(x, SC_SOURCE_PLAN_WRITE, w->name, &record, &reply));
+    sc_record_put(&record, "python", python);
+    sc_record_put(&record, "command", reply);
+    return sc_record_end(&record, x->a, &w->writer);
+}
+
+/* Writers name their files after the partition ID, so two calls of write() must never have the same. */
+static struct sc_error *whole_partitions(struct sc_arena *a, const struct sc_logical **rows) {
+    struct sc_logical *n = SC_NEW(a, struct sc_logical);
+    SC_TRY_ALLOC(n);
+    *n = (struct sc_logical){.op = SC_L_REPARTITION, .n_out = (*rows)->n_out, .out = (*rows)->out, .n_children = 1};
+    n->repartition.how = SC_PARTITIONING_WHOLE;
+    SC_TRY_ALLOC(n->children = SC_NEW(a, const struct sc_logical *));
+    n->children[0] = *rows;
+    *rows = n;
+    return NULL;
+}
+
+static struct sc_error *plan_job(struct sc_run *x, const struct sc_logical *rows, struct source_write *w) {
+    struct sc_buf fields = {0};
+    struct sc_str record;
+    struct sc_opt ids;
+    SC_TRY(sc_opt_init(&ids, x->a, &x->env, rows));
+    SC_TRY(whole_partitions(x->a, &rows));
+    sc_put_bytes(&fields, w->writer.p, w->writer.n);
+    sc_record_put_number(&fields, "type", SC_SOURCE_WRITE);
+    SC_TRY(sc_record_end(&fields, x->a, &record));
+    struct sc_logical *map = sc_source_map(x->a, w->name, record, rows);
+    SC_TRY_ALLOC(w->job.plan = map);
+    w->result = (struct sc_attr){.id = ids.next_id, .name = SC_STR("result"), .type = sc_type_of(SC_T_BINARY)};
+    map->n_out = 1;
+    map->out = &w->result;
+    return NULL;
+}
+
+struct sc_error *sc_source_begin_write(struct sc_run *x, const struct sc_logical *rows, const struct sc_output *to,
+                                       struct sc_table_write **ret) {
+    struct source_write *w = SC_NEW(x->a, struct source_write);
+    SC_TRY_ALLOC(w);
+    *ret = &w->job;
+    SC_TRY_ALLOC((w->name = sc_arena_str(x->a, to->format)).p);
+    SC_TRY(create_writer(x, rows, to, w));
+    return plan_job(x, rows, w);
+}
+
+struct sc_error *sc_source_add_results(struct sc_run *x, struct sc_table_write *write, const struct sc_batch *results) {
+    struct source_write *w = (struct source_write *)write;
+    const struct sc_strv *values = sc_vec_values(results->cols);
+    for (uint32_t i = 0; i < sc_batch_count(results); i++) {
+        struct sc_str message, result = sc_strv_str(&values[sc_vec_index(results->cols, sc_batch_row(results, i))]);
+        SC_TRY_ALLOC((result = sc_arena_str(x->a, result)).p);
+        SC_TRY(sc_source_field(result, "message", &message));
+        SC_TRY_ALLOC(sc_vec_push(x->a, &w->messages, message));
+        if (!message.n && !w->failure.p)
+            w->failure = result;
+    }
+    return NULL;
+}
+
+/* `timeout_s` 0: until the statement is cancelled. */
+static struct sc_error *end_write(struct sc_run *x, const struct source_write *w, enum sc_source_job how,
+                                  int timeout_s) {
+    struct sc_buf record = {0};
+    struct sc_str reply;
+    sc_put_bytes(&record, w->writer.p, w->writer.n);
+    sc_record_put_number(&record, "timeout", timeout_s);
+    for (size_t i = 0; i < w->messages.n; i++)
+        sc_record_put(&record, "message", w->messages.v[i]);
+    return sc_source_call(x, how, w->name, &record, &reply);
+}
+
+static struct sc_error *write_failure(struct sc_arena *a, const struct source_write *w) {
+    struct sc_str host, traceback;
+    SC_TRY(sc_source_field(w->failure, "host", &host));
+    SC_TRY(sc_source_field(w->failure, "traceback", &traceback));
+    SC_TRY_ALLOC((traceback = sc_arena_str(a, traceback)).p);
+    return SC_ERR(PYTHON_EXCEPTION, {"function", w->name.p}, {"host", SC_F(SC_STR_FMT, SC_STR_ARG(host))},
+                  {"traceback", traceback.p});
+}
+
+struct sc_error *sc_source_commit(struct sc_run *x, struct sc_table_write *write) {
+    const struct source_write *w = (struct source_write *)write;
+    struct sc_error *e = w->failure.p ? write_failure(x->a, w) : end_write(x, w, SC_SOURCE_COMMIT, 0);
+    return e ? sc_source_abort(x, write, e) : NULL;
+}
+
+struct sc_error *sc_source_abort(struct sc_run *x, struct sc_table_write *write, struct sc_error *cause) {
+    const struct sc_cancel *statement = x->r->cancel, never = {0};
+    enum sc_cancel_why why = sc_cancel_reason(statement);
+    if (why == SC_CANCEL_SHUTDOWN)
+        return cause;
+    x->r->cancel = why ? &never : statement;
+    struct sc_error *e = end_write(x, (struct source_write *)write, SC_SOURCE_ABORT, why ? ABORT_TIMEOUT_S : 0);
+    x->r->cancel = statement;
+    if (e) {
+        char text[2048];
+        sc_error_message(e, text, sizeof text);
+        sc_warn(x->s->env.warner, "%s", text);
+        sc_error_free(e);
+    }
+    return cause;
+}
