@@ -414,3 +414,15 @@ def test_on_a_cluster(tmp_path):
             spark.stop()
     finally:
         cluster.stop()
+
+
+def test_filters_and_limits_choose_the_files_of_a_scan(spark, tmp_path):
+    def splits(df):
+        return int(df._explain_string().split("Splits: ")[1].split()[0])
+
+    spark.range(0, 40, 1, 4).write.mode("overwrite").parquet(str(tmp_path))
+    df = spark.read.parquet(str(tmp_path))
+    assert [splits(q) for q in (df, df.filter("id BETWEEN 15 AND 25"), df.limit(10), df.limit(11))] == [4, 2, 1, 2]
+    assert [row.id for row in df.offset(19).limit(2).collect()] == [19, 20]
+    assert [row.id for row in df.filter("id % 10 = 0").limit(3).collect()] == [0, 10, 20]
+    assert splits(spark.read.option("ignoreMissingFiles", True).parquet(str(tmp_path)).limit(1)) == 4

@@ -2,6 +2,7 @@
 #include "files.h"
 
 #include "roles/common/formats/scan/prune.h"
+#include "roles/common/serde/forms.h"
 #include "roles/driver/session/private.h"
 
 static struct sc_error *open_table(struct sc_run *x, const struct sc_table *t, const struct sc_relation **ret) {
@@ -42,11 +43,28 @@ static struct sc_error *keep_safe_filters(struct sc_arena *a, struct sc_scan_req
     return NULL;
 }
 
+/* Will each file return exactly the rows that it was counted to have? Text formats may drop malformed ones. */
+static bool has_exact_counts(const struct sc_relation *r) {
+    return sc_str_eqc(r->format, "parquet") && !sc_option_is_on(r->options, r->n_options, "ignoreCorruptFiles") &&
+           !sc_option_is_on(r->options, r->n_options, "ignoreMissingFiles");
+}
+
+/* How many of the first files hold `limit` rows. */
+static uint32_t files_needed(const struct sc_relation *r, uint64_t limit) {
+    uint32_t n = 0;
+    if (limit == SC_SCAN_NO_LIMIT || !has_exact_counts(r))
+        return r->n_files;
+    for (; n < r->n_files && limit; n++)
+        limit -= SC_MIN(r->files[n].rows, limit);
+    return n;
+}
+
 static struct sc_error *scan(struct sc_run *x, const struct sc_scan_request *request, struct sc_scan_reply *reply) {
     const struct sc_relation *r = request->relation->relation.rel;
     struct sc_scan_request safe = *request;
+    const uint32_t n_files = files_needed(r, request->limit);
     uint64_t n_splits = 0;
-    for (uint32_t i = 0; i < r->n_files; i++)
+    for (uint32_t i = 0; i < n_files; i++)
         n_splits += r->files[i].n_splits;
     if (n_splits > UINT32_MAX)
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "a table with more than 4 billion splits"});
@@ -58,7 +76,7 @@ static struct sc_error *scan(struct sc_run *x, const struct sc_scan_request *req
     SC_TRY(keep_safe_filters(x->a, &safe));
     *node = *request->relation;
     node->relation.splits = splits;
-    for (uint32_t i = 0; i < r->n_files; i++) {
+    for (uint32_t i = 0; i < n_files; i++) {
         const struct sc_file_facts *f = &r->files[i];
         if (!f->n_splits || !may_pass(f, &safe, stats))
             continue;
