@@ -29,6 +29,7 @@ struct sc_python_session {
     struct sc_str record; /* what every job needs, such as the session's files */
     uint32_t n_functions;
     const struct sc_python_function *const *functions; /* registered for SQL */
+    void (*unregister)(const struct sc_python_session *s, struct sc_str name); /* of either kind */
 };
 
 /* NULL: it has none of that name. Table functions have names of their own. `s` may be NULL. */
@@ -38,6 +39,12 @@ static inline const struct sc_python_function *sc_python_registered(const struct
         if (sc_str_ieq(s->functions[i]->name, name) && (s->functions[i]->kind == SC_PYTHON_TABLE) == is_table)
             return s->functions[i];
     return NULL;
+}
+
+static inline const struct sc_python_function *sc_python_registered_either(const struct sc_python_session *s,
+                                                                           struct sc_str name) {
+    const struct sc_python_function *function = sc_python_registered(s, name, false);
+    return function ? function : sc_python_registered(s, name, true);
 }
 
 #endif

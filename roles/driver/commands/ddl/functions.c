@@ -1,4 +1,5 @@
 /* CREATE FUNCTION and DROP FUNCTION. */
+#include "roles/driver/compiler/python.h"
 #include "roles/driver/session/private.h"
 #include "roles/common/expr/function.h"
 
@@ -167,9 +168,14 @@ struct sc_error *sc_run_drop_function(struct sc_run *x, const struct sc_ast_stat
     struct sc_ast_name own = {.n = 1, .parts = &n->parts[n->n - 1], .at = n->at};
     if (s->drop.temporary && sc_names_session(n->parts, n->n)) n = &own;
     SC_TRY(sc_run_split(x, n, &schema, &name));
-    if (!s->drop.temporary && n->n == 1 && sc_function_set_get(&x->s->functions, SC_STR(""), name))
+    bool is_python = n->n == 1 && sc_python_registered_either(x->env.python, name);
+    if (!s->drop.temporary && n->n == 1 && (is_python || sc_function_set_get(&x->s->functions, SC_STR(""), name)))
         return sc_error_at(SC_ERR(FUNCTION_IS_TEMPORARY, {"name", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(name))}), n->at);
     bool gone = s->drop.temporary && n->n == 1 && sc_function_set_remove(&x->s->functions, SC_STR(""), name);
+    if (s->drop.temporary && is_python) {
+        x->env.python->unregister(x->env.python, name);
+        gone = true;
+    }
     if (!gone && n->n == 1 && sc_fn_find(name, &fn))
         return sc_error_at(SC_ERR(PARTITION_OF_VIEW, {"statement", "DROP"}, {"objectType", "built-in function"}, {"objectName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(name))}), n->at);
     if (!gone && !s->drop.temporary) {

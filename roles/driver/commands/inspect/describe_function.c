@@ -1,4 +1,5 @@
 /* DESCRIBE FUNCTION: built-in functions have a usage, those written in SQL a signature and a body. */
+#include "roles/driver/compiler/python.h"
 #include "roles/driver/session/private.h"
 #include "roles/common/expr/function.h"
 
@@ -144,10 +145,19 @@ static struct sc_error *built_in_function(struct sc_run *x, const struct usage *
     return line(&l, "Extended", append_lines(x->a, text, "       ", "       ", u->result));
 }
 
+static struct sc_error *python_function(struct sc_run *x, const struct sc_python_function *fn) {
+    const struct lines l = {x, (int)strlen("Function:")};
+    SC_TRY(sc_run_columns(x, (const char *const[]){"function_desc", NULL}));
+    SC_TRY(line(&l, "Function:", sc_arena_strndup(x->a, fn->name.p, fn->name.n)));
+    return line(&l, "Language:", "PYTHON");
+}
+
 struct sc_error *sc_run_describe_function(struct sc_run *x, const struct sc_ast_statement *s) {
     const struct sc_ast_name *n = &s->describe.name;
     struct usage usage;
     const char *name = n->n && built_in(n->parts[n->n - 1], &usage) ? usage.name : NULL;
+    const struct sc_python_function *python = !name && n->n == 1 ? sc_python_registered_either(x->env.python, n->parts[0]) : NULL;
+    if (python) return python_function(x, python);
     if (!name && n->n && n->n <= 3) {
         struct sc_fact_request what = {.n_parts = n->n, .schema = sc_env_path(&x->env), .is_routine = true};
         struct sc_fact f;

@@ -1,5 +1,6 @@
 /* Schemas, tables, columns and functions as spark.catalog describes them. */
 #include "roles/driver/commands/dml/write.h"
+#include "roles/driver/compiler/python.h"
 #include "roles/driver/session/io.h"
 
 #define NONE ((struct sc_str){0})
@@ -126,7 +127,7 @@ static struct sc_error *function_row(struct sc_run *x, const struct sc_ast_name 
     const struct sc_routine *r = fact.routine;
     if (r && !r->schema.n)
         return sc_run_row(x, (struct sc_str[]){r->name, NONE, NONE, or_null(r->comment), NONE, flag(true)});
-    if (usage.p)
+    if (usage.p || (name->n == 1 && sc_python_registered_either(x->env.python, last)))
         return sc_run_row(x, (struct sc_str[]){last, NONE, NONE, usage, NONE, flag(true)});
     if (r)
         return sc_run_row(

@@ -2,6 +2,7 @@
 #include "roles/common/expr/function.h"
 #include "roles/driver/catalog/serde.h"
 #include "roles/driver/commands/dml/write.h"
+#include "roles/driver/compiler/python.h"
 
 static bool has_old_columns(const struct sc_run *x) {
     return sc_run_setting(x, "spark.sql.legacy.keepCommandOutputSchema", false);
@@ -80,7 +81,7 @@ typedef SC_VEC(const char *) name_list;
 
 static int by_name(const void *a, const void *b) { return strcmp(*(const char *const *)a, *(const char *const *)b); }
 
-/* Those written in SQL: the schema's with their whole name, and the session's. */
+/* Those written in SQL: the schema's with their whole name, and the session's; and the session's Python functions. */
 static struct sc_error *add_user_functions(struct sc_run *x, const struct sc_ast_statement *s, struct sc_str schema, name_list *to) {
     struct sc_str *v;
     uint32_t n;
@@ -90,6 +91,11 @@ static struct sc_error *add_user_functions(struct sc_run *x, const struct sc_ast
         const char *shown = i < n ? sc_arena_printf(x->a, "%s." SC_STR_FMT "." SC_STR_FMT, SC_CATALOG_NAME, SC_STR_ARG(schema), SC_STR_ARG(name)) : sc_arena_strndup(x->a, name.p, name.n);
         SC_TRY_ALLOC(shown);
         if (wanted(s, name)) SC_TRY_ALLOC(sc_vec_push(x->a, to, shown));
+    }
+    for (uint32_t i = 0; x->env.python && i < x->env.python->n_functions; i++) {
+        struct sc_str name = sc_arena_str(x->a, x->env.python->functions[i]->name);
+        SC_TRY_ALLOC(name.p);
+        if (wanted(s, name)) SC_TRY_ALLOC(sc_vec_push(x->a, to, name.p));
     }
     return NULL;
 }

@@ -67,7 +67,21 @@ struct sc_error *sc_python_register_table(struct sc_request *r,
     return add_function(r->session, function);
 }
 
+static void unregister(const struct sc_python_session *python, struct sc_str name) {
+    struct sc_connect_session *s = SC_CONTAINER_OF((void *)(uintptr_t)python, struct sc_connect_session, python);
+    size_t kept = 0;
+    for (size_t i = 0; i < s->functions.n; i++) {
+        if (sc_str_ieq(s->functions.v[i]->name, name))
+            registered_free(s->functions.v[i]);
+        else
+            s->functions.v[kept++] = s->functions.v[i];
+    }
+    s->functions.n = kept;
+    s->python.n_functions = (uint32_t)kept;
+}
+
 struct sc_error *sc_python_state_init(struct sc_connect_session *s) {
+    s->python.unregister = unregister;
     s->python.id = sc_str_c(s->server_side_id.text);
     s->python.record = SC_STR("");
     sc_session_set_python(s->sql, &s->python);
