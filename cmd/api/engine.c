@@ -21,6 +21,7 @@ struct sc_engine {
     uint32_t slots;
     struct sc_memory *memory;
     struct sc_executor *executor;
+    const char **python_env;
     const char *dirs[LOCAL_DIRS_MAX + 1];  /* spark.local.dir */
     const char *roots[LOCAL_DIRS_MAX + 1]; /* a folder of ours in each */
     struct sc_scratch scratch[LOCAL_DIRS_MAX];
@@ -61,6 +62,21 @@ static struct sc_error *find_dirs(struct sc_engine *e, const struct sc_conf *con
                      : SC_ERR(CONFIG_INVALID, {"confValue", ""}, {"confName", "spark.local.dir"}, {"source", "configuration"}, {"reason", "expected at least one directory"});
 }
 
+/* In local mode the only processes that spark.executorEnv.NAME can reach are Python workers. */
+static struct sc_error *find_python_env(struct sc_engine *e, const struct sc_conf *conf) {
+    const struct sc_str prefix = SC_STR("spark.executorEnv.");
+    const char **to = e->python_env = SC_NEW_N(&e->mem, const char *, conf->values.n + 1);
+    SC_TRY_ALLOC(to);
+    for (uint32_t i = 0; i < conf->values.n; i++) {
+        const struct sc_map_entry *entry = &conf->values.entries[i];
+        if (!entry->value || !sc_str_starts(entry->key, prefix))
+            continue;
+        const struct sc_str name = sc_str_sub(entry->key, prefix.n, entry->key.n);
+        SC_TRY_ALLOC(*to++ = sc_arena_printf(&e->mem, SC_STR_FMT "=%s", SC_STR_ARG(name), (const char *)entry->value));
+    }
+    return NULL;
+}
+
 static void driver_gone(void *arg, struct sc_error *why) {
     (void)arg;
     sc_error_free(why); /* the driver is this very process: it ends the link when it stops */
@@ -71,7 +87,7 @@ static struct sc_error *start_executor(void *arg, struct sc_loop *loop, const ch
     const struct sc_executor_options o = {
         .loop = loop, .storage = sc_storage_local(), .memory = e->memory, .local_dirs = e->dirs, .host = "localhost", .blocks_host = "localhost",
         .shuffle = {.app_id = app_id, .storage_id = "local", .roots = e->roots, .n_roots = e->n_dirs},
-        .slots = e->slots, .closed = driver_gone, .arg = e};
+        .python_env = e->python_env, .slots = e->slots, .closed = driver_gone, .arg = e};
     SC_TRY(sc_executor_new(&o, &e->executor));
     sc_pair_listen(driver, &sc_executor_events, e->executor);
     sc_executor_attach(e->executor, driver);
@@ -107,6 +123,7 @@ static struct sc_error *start(struct sc_engine *e, const struct sc_conf *conf, c
     o.shuffle = (struct sc_shuffle_env){.storage_id = "local", .roots = e->roots, .n_roots = e->n_dirs, .local_dirs = e->dirs};
     if (e->slots) {
         SC_TRY(sc_memory_new(local_memory(conf, warner), &e->memory));
+        SC_TRY(find_python_env(e, conf));
         o.start_executor = start_executor;
         o.stop_executor = stop_executor;
         o.max_failures = failures;

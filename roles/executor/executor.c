@@ -278,7 +278,7 @@ struct sc_error *sc_executor_new(const struct sc_executor_options *o, struct sc_
     x->threads = calloc((size_t)o->slots + SC_EXPRESS_TASKS, sizeof *x->threads);
     struct sc_error *e = x->threads ? sc_shard_store_new(o->memory, o->local_dirs, &x->shards) : sc_error_no_memory();
     if (!e) e = new_artifact_store(x);
-    if (!e) e = sc_python_pool_new(o->host, x->artifacts, &x->python);
+    if (!e) e = sc_python_pool_new(o->host, o->python_env, x->artifacts, &x->python);
     if (e) {
         sc_artifact_store_free(x->artifacts);
         sc_shard_store_free(x->shards);

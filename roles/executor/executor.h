@@ -22,6 +22,7 @@ struct sc_executor_options { /* what it points to is borrowed until sc_executor_
     const char *host;              /* by which the driver knows where it is; compared with the hosts of splits */
     const char *blocks_host;       /* who serves what it writes */
     uint16_t blocks_port;
+    const char *const *python_env; /* NAME=VALUE for Python workers, over the process's own; NULL-terminated, or NULL */
     uint32_t id, slots;
     uint64_t epoch;                /* of the launch */
     void (*closed)(void *arg, struct sc_error *why); /* the driver is gone or has sent us away; owns why, which may be NULL */

@@ -146,13 +146,12 @@ class SparkContext(StockContext):  # type: ignore[misc]
 
     @property
     def defaultParallelism(self) -> int:
-        """spark.default.parallelism, or else the local slots, or else the cores that the settings request."""
+        """spark.default.parallelism, or else the local slots, or else the cores of the executors."""
         if configured := self._setting("spark.default.parallelism"):
             return int(configured)
         if local := re.match(r"local(?:\[(\d+|\*))?", self.master):
             return len(os.sched_getaffinity(0)) if local[1] == "*" else int(local[1] or 1)
-        cores = int(self._setting("spark.executor.instances") or 1) * int(self._setting("spark.executor.cores") or 1)
-        return max(2, int(self._setting("spark.cores.max") or cores))
+        return max(2, int(self._application.session.conf.get("spark.sparkc.app.cores")))
 
     @property
     def defaultMinPartitions(self) -> int:
@@ -165,8 +164,9 @@ class SparkContext(StockContext):  # type: ignore[misc]
         settings = {**self._application.session.conf.getAll, **self._application.settings}
         return pyspark.SparkConf().setAll(list(settings.items())).setMaster(self.master)
 
-    @property
+    @functools.cached_property
     def _conf(self) -> Any:
+        """As in Spark, a change to it reaches only the Python code of RDDs."""
         return self.getConf()
 
     def setLogLevel(self, logLevel: str) -> None:

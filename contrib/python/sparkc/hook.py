@@ -21,7 +21,8 @@ CONNECT_DEPENDENCIES = {
 
 
 def _pip(requirement: str) -> str:
-    return f"{sys.executable} -m pip install '{requirement}'"
+    """PySpark does not support pandas 3, but does not keep pip from choosing it."""
+    return f"{sys.executable} -m pip install '{requirement}' 'pandas<3'"
 
 
 def _release(pyspark: ModuleType) -> tuple[int, ...]:

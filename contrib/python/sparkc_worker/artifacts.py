@@ -17,6 +17,7 @@ from .protocol import Channel, Record
 
 DIGEST_CHARS = 64
 ATTEMPTS = 4
+SPILL_DIRECTORY = ".sparkc"  # where the sorts and groups of RDDs spill, so that it goes with the session
 
 T = TypeVar("T")
 
@@ -69,6 +70,7 @@ def _enter(directory: str, is_remote: bool) -> None:
     if is_remote or "SPARKC_SERVES_ITS_PARENT" not in os.environ:
         os.chdir(directory)
     sys.path.insert(1, directory)
+    os.environ["SPARK_LOCAL_DIRS"] = os.path.join(directory, SPILL_DIRECTORY)
     stock = stock_class("files", SparkFiles)
     stock._root_directory, stock._is_running_on_worker = directory, True
     _directory = directory

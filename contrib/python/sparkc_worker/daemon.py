@@ -14,6 +14,7 @@ import os
 import select
 import signal
 import socket
+import sys
 import traceback
 from typing import NoReturn
 
@@ -36,6 +37,8 @@ def _preload() -> None:
 
 
 def _run_jobs(channel: Channel) -> None:
+    if generator := sys.modules.get("numpy.random"):
+        generator.seed()  # or all workers would draw the same numbers; the module `random` sees to that itself
     try:
         from . import jobs
     except Exception as error:

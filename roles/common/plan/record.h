@@ -62,4 +62,12 @@ static inline bool sc_record_next(struct sc_str *record, struct sc_str *ret_key,
     return true;
 }
 
+/* Of the first field with that key; 0 if there is none. */
+static inline int64_t sc_record_number(struct sc_str record, const char *key) {
+    for (struct sc_str name, value; sc_record_next(&record, &name, &value);)
+        if (sc_str_eqc(name, key))
+            return strtoll(SC_F(SC_STR_FMT, SC_STR_ARG(value)), NULL, 10);
+    return 0;
+}
+
 #endif

@@ -44,6 +44,7 @@ struct lease {
 
 struct sc_python_pool {
     char *host;
+    const char *const *variables;
     struct sc_artifact_store *artifacts;
     struct sc_accumulators accumulators;
     pthread_mutex_t lock; /* of all below */
@@ -70,23 +71,39 @@ static int write_sources(int fd) {
     return lseek(fd, 0, SEEK_SET) ? errno : 0;
 }
 
-/* Ours, without what makes PySpark a driver or gives access to one. NULL: out of memory. */
-static char **make_environment(struct sc_arena *a) {
-    static const char *const dropped[] = {"SPARKC_LAUNCH_DIR=", "SPARK_CONNECT_", "SPARK_REMOTE=", "NOTIFY_SOCKET="};
+static size_t count_variables(const char *const *variables) {
     size_t n = 0;
-    while (environ[n])
+    while (variables && variables[n])
         n++;
-    char **all = SC_NEW_N(a, char *, n + 2);
-    char **to = all;
-    for (size_t i = 0; all && i < n; i++) {
+    return n;
+}
+
+/* `all` has room, and ends with NULL. */
+static void add_unless_set(const char **all, const char *variable) {
+    const size_t name_bytes = strcspn(variable, "=") + 1;
+    while (*all && strncmp(*all, variable, name_bytes) != 0)
+        all++;
+    if (!*all)
+        *all = variable;
+}
+
+/* `variables` and ours, without what makes PySpark a driver or gives access to one. NULL: out of memory. */
+static const char **make_environment(struct sc_arena *a, const char *const *variables) {
+    static const char *const dropped[] = {"SPARKC_LAUNCH_DIR=", "SPARK_CONNECT_", "SPARK_REMOTE=", "NOTIFY_SOCKET="};
+    const size_t n_given = count_variables(variables), n_ours = count_variables((const char *const *)environ);
+    const char **all = SC_NEW_N(a, const char *, n_given + n_ours + 2);
+    if (!all)
+        return NULL;
+    for (size_t i = 0; i < n_given; i++)
+        all[i] = variables[i];
+    for (size_t i = 0; i < n_ours; i++) {
         bool stays = true;
         for (size_t k = 0; k < SC_COUNTOF(dropped); k++)
             stays &= !sc_str_starts(sc_str_c(environ[i]), sc_str_c(dropped[k]));
         if (stays)
-            *to++ = environ[i];
+            add_unless_set(all, environ[i]);
     }
-    if (all && !getenv("PYTHONHASHSEED")) /* workers must agree on the partition of a key */
-        *to = (char *)(uintptr_t) "PYTHONHASHSEED=0";
+    add_unless_set(all, "PYTHONHASHSEED=0"); /* workers must agree on the partition of a key */
     return all;
 }
 
@@ -105,24 +122,24 @@ static int describe_child(posix_spawn_file_actions_t *files, posix_spawnattr_t *
     return e ? e : posix_spawn_file_actions_addclosefrom_np(files, SOURCES_FD + 1);
 }
 
-static int spawn(struct daemon *d, int control, int sources) {
+static int spawn(struct daemon *d, const char *const *variables, int control, int sources) {
     const char *const argv[] = {d->interpreter, "-u", "-c", bootstrap, NULL};
     struct sc_arena a = {0};
     posix_spawn_file_actions_t files;
     posix_spawnattr_t how;
     posix_spawn_file_actions_init(&files); /* neither can fail in glibc */
     posix_spawnattr_init(&how);
-    char **environment = make_environment(&a);
+    const char **environment = make_environment(&a, variables);
     int e = environment ? describe_child(&files, &how, control, sources) : ENOMEM;
     if (!e)
-        e = posix_spawnp(&d->pid, argv[0], &files, &how, (char *const *)(uintptr_t)argv, environment);
+        e = posix_spawnp(&d->pid, argv[0], &files, &how, (char *const *)(uintptr_t)argv, (char *const *)(uintptr_t)environment);
     posix_spawnattr_destroy(&how);
     posix_spawn_file_actions_destroy(&files);
     sc_arena_free(&a);
     return e;
 }
 
-static int start_daemon(struct daemon *d, const char *interpreter) {
+static int start_daemon(struct daemon *d, const char *interpreter, const char *const *variables) {
     int pair[2];
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair))
         return errno;
@@ -130,7 +147,7 @@ static int start_daemon(struct daemon *d, const char *interpreter) {
     int e = sources < 0 ? errno : write_sources(sources);
     *d = (struct daemon){.interpreter = strdup(interpreter), .control = pair[0]};
     if (!e)
-        e = d->interpreter ? spawn(d, pair[1], sources) : ENOMEM;
+        e = d->interpreter ? spawn(d, variables, pair[1], sources) : ENOMEM;
     if (sources >= 0)
         close(sources);
     close(pair[1]);
@@ -171,7 +188,7 @@ static int find_daemon(struct sc_python_pool *pool, const char *interpreter, str
         if (d->interpreter && *ret == d)
             return 0;
     }
-    return *ret ? start_daemon(*ret, interpreter) : EUSERS;
+    return *ret ? start_daemon(*ret, interpreter, pool->variables) : EUSERS;
 }
 
 static int send_descriptors(int control, const int fds[2]) {
@@ -297,13 +314,14 @@ void sc_python_release(struct sc_python_pool *pool, struct sc_python_worker *w, 
 
 /* ---- the pool ---- */
 
-struct sc_error *sc_python_pool_new(const char *host, struct sc_artifact_store *artifacts,
+struct sc_error *sc_python_pool_new(const char *host, const char *const *variables, struct sc_artifact_store *artifacts,
                                     struct sc_python_pool **ret) {
     struct sc_python_pool *pool = calloc(1, sizeof *pool);
     if (!pool || !(pool->host = strdup(host && *host ? host : "localhost"))) {
         free(pool);
         return sc_error_no_memory();
     }
+    pool->variables = variables;
     pool->artifacts = artifacts;
     pthread_mutex_init(&pool->accumulators.lock, NULL);
     pthread_mutex_init(&pool->lock, NULL);

@@ -10,6 +10,7 @@
 
 #include "pipeline.h"
 #include "roles/common/formats/format.h"
+#include "roles/executor/python/groups.h"
 
 #define VALUE_SHARE 4u /* of memory that what is computed for one row may take */
 #define WAIT_MS 20 /* how soon an idle thread sees a cancelled token */
@@ -521,5 +522,5 @@ struct sc_error *sc_task_run(const struct sc_task_spec *t) {
     sc_arena_free(&r.x.arena);
     pthread_cond_destroy(&r.changed);
     pthread_mutex_destroy(&r.lock);
-    return e;
+    return sc_python_blame_groups(t->stage->root, sc_memory_limit(t->memory), e);
 }

@@ -3,6 +3,7 @@
 
 #include "physical.h"
 #include "roles/common/column/json.h"
+#include "roles/common/conf/flag.h"
 #include "roles/common/plan/record.h"
 
 #define BATCH_BYTES_MAX ((int64_t)64 << 20) /* whatever the setting allows: several batches are in memory at once */
@@ -36,6 +37,20 @@ static void put_settings(struct sc_buf *record, const struct sc_compile_env *env
     sc_record_move(record, "settings", &settings);
 }
 
+/* These fields are for the executor. */
+static void put_worker_policy(struct sc_buf *record, const struct sc_compile_env *env) {
+    const char *timeout = sc_conf_get(env->conf, "spark.sql.execution.pyspark.udf.idleTimeoutSeconds");
+    int64_t ms;
+    sc_record_put_number(record, "single use", !sc_conf_flag(env->conf, "spark.python.worker.reuse", true));
+    if (!timeout || !sc_parse_ms(sc_str_c(timeout), 1000, &ms) || ms <= 0)
+        return;
+    if (sc_conf_flag(env->conf, "spark.sql.execution.pyspark.udf.killOnIdleTimeout", false))
+        sc_record_put_number(record, "idle timeout ms", ms);
+    else
+        sc_warn(env->warner, "The setting spark.sql.execution.pyspark.udf.idleTimeoutSeconds has no effect unless "
+                             "spark.sql.execution.pyspark.udf.killOnIdleTimeout is true.");
+}
+
 /* Zero and negative values mean no limit. */
 static int64_t limit_of(const struct sc_conf *conf, struct sc_str key, int64_t most) {
     const char *text = sc_conf_shown(conf, key);
@@ -53,6 +68,7 @@ static struct sc_error *add_operator(struct sc_planner *p, const struct sc_logic
     sc_schema_json(&json, &(struct sc_schema){in->n - job.n_passed, in->fields + job.n_passed});
     sc_record_move(record, "arguments", &json);
     put_settings(record, p->env);
+    put_worker_policy(record, p->env);
     if (session)
         sc_put_bytes(record, session->record.p, session->record.n);
     SC_TRY(sc_record_end(record, p->o.a, &job.record));

@@ -54,9 +54,20 @@ static const char *value_of_older_name(struct answer *out, const char *key) {
     return NULL;
 }
 
+static struct sc_error *count_cores(struct answer *out, const char **ret) {
+    struct sc_request *r = out->request;
+    struct sc_runner *engine = r->server->options.env.runner;
+    struct sc_topology topology;
+    SC_TRY(engine->topology(engine, sc_session_conf(out->session), r->cancel, &topology));
+    SC_TRY_ALLOC(*ret = sc_arena_printf(&r->mem, "%" PRIu64, (uint64_t)topology.executors * topology.slots_each));
+    return NULL;
+}
+
 static struct sc_error *get(struct answer *out, char *const *keys, size_t n, bool must_exist) {
     for (size_t i = 0; i < n; i++) {
         const char *value = explicit_value(out, keys[i]);
+        if (sc_str_eqc(sc_str_c(keys[i]), "spark.sparkc.app.cores"))
+            SC_TRY(count_cores(out, &value));
         if (!value)
             value = value_of_older_name(out, keys[i]);
         if (!value)

@@ -3,6 +3,7 @@
  * socket cannot take what it has to send, and at the end of the morsel; it always reads meanwhile, so neither side can
  * block the other. */
 #include "held.h"
+#include "net/loop/loop.h"
 #include "roles/common/arrow/ipc.h"
 #include "roles/common/plan/record.h"
 #include "roles/executor/operators/operator.h"
@@ -19,6 +20,8 @@ struct python_op {
     bool *used;          /* of the columns that it passes on */
     struct sc_schema arguments, results;
     struct sc_field nullable_list;
+    sc_ms idle_timeout_ms; /* 0: none */
+    bool reuses_workers;
 };
 
 struct python_state {
@@ -36,6 +39,7 @@ struct python_state {
     struct sc_python_worker *worker; /* NULL: none runs */
     uint64_t order;
     bool has_ended_input;
+    sc_ms idle_ms; /* waited since the worker last read or answered */
     struct sc_ipc_writer *writer;
     struct sc_ipc_reader *reader; /* of the last frame; NULL: it is used up */
     struct sc_buf updates;        /* of accumulators, as last reported */
@@ -48,7 +52,7 @@ static struct sc_python_pool *pool_of(const struct python_state *s) {
 static void end_job(struct python_state *s, bool is_done) {
     sc_ipc_reader_free(s->reader);
     sc_ipc_writer_free(s->writer);
-    sc_python_release(pool_of(s), s->worker, is_done);
+    sc_python_release(pool_of(s), s->worker, is_done && s->op->reuses_workers);
     sc_held_clear(&s->held);
     if (s->worker)
         sc_accumulators_add(sc_python_accumulators(pool_of(s)), s->w->exec->spec, &s->updates);
@@ -87,6 +91,7 @@ static struct sc_error *begin_job(struct python_state *s) {
     SC_TRY(sc_python_acquire(task->python, interpreter, s->job->session, &s->worker));
     s->order = s->w->order;
     s->has_ended_input = false;
+    s->idle_ms = 0;
     struct sc_buf *record = &s->worker->out;
     sc_python_frame_begin(s->worker, SC_PYTHON_START);
     sc_record_put_number(record, "stage", task->stage_number);
@@ -242,6 +247,24 @@ static struct sc_error *on_frame(struct python_state *s, struct sc_python_frame 
     return NULL;
 }
 
+static struct sc_error *exchange(struct python_state *s, int wait_ms, struct sc_python_frame *ret) {
+    const sc_ms timeout_ms = s->op->idle_timeout_ms;
+    if (!timeout_ms)
+        return sc_python_exchange(s->worker, wait_ms, ret);
+    const size_t unsent = sc_python_unsent(s->worker);
+    const sc_ms start = sc_now(sc_system_clock());
+    SC_TRY(sc_python_exchange(s->worker, wait_ms, ret));
+    bool is_idle = !ret->kind && sc_python_unsent(s->worker) == unsent;
+    s->idle_ms = is_idle ? s->idle_ms + sc_now(sc_system_clock()) - start : 0;
+    if (s->idle_ms < timeout_ms)
+        return NULL;
+    return SC_ERR(PYTHON_CRASHED, {"function", s->job->name.p}, {"host", sc_python_host(pool_of(s))},
+                  {"how", "was killed"},
+                  {"remedy", SC_F("Python worker process terminated due to idle timeout (timeout: %g seconds). Use "
+                                  "smaller batches, or raise spark.sql.execution.pyspark.udf.idleTimeoutSeconds.",
+                                  (double)timeout_ms / 1000)});
+}
+
 /* *ret is NULL when the job is done or, before the end of its input, when the worker can take more. */
 static struct sc_error *next_results(struct python_state *s, struct sc_batch **ret) {
     *ret = NULL;
@@ -253,7 +276,7 @@ static struct sc_error *next_results(struct python_state *s, struct sc_batch **r
         }
         SC_TRY(sc_cancel_check(&s->w->exec->cancel));
         bool waits = s->has_ended_input || sc_python_unsent(s->worker);
-        SC_TRY(sc_python_exchange(s->worker, waits ? WAIT_MS : 0, &f));
+        SC_TRY(exchange(s, waits ? WAIT_MS : 0, &f));
         if (f.kind)
             SC_TRY(on_frame(s, f));
         else if (!s->has_ended_input && !sc_python_unsent(s->worker))
@@ -323,6 +346,8 @@ struct sc_error *sc_python_new(struct sc_exec *x, const struct sc_plan *p, const
     op->node.transform = &transform;
     op->node.copies = !p->python.skips_repeats;
     op->used = child_used[0];
+    op->idle_timeout_ms = sc_record_number(p->python.record, "idle timeout ms");
+    op->reuses_workers = !sc_record_number(p->python.record, "single use");
     op->arguments = (struct sc_schema){in->n - n_passed, in->fields + n_passed};
     if (p->python.skips_repeats) {
         op->nullable_list = in->fields[n_passed];
