@@ -3,11 +3,14 @@
 import bz2
 import datetime
 import decimal
+import gc
 import gzip
+import math
 import os
 import pickle
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from operator import add
 
 import pytest
@@ -143,6 +146,63 @@ def test_shuffled_and_persisted_partitions_are_computed_once(sc, logged):
     assert (source.unpersist().count(), source.count(), seen()) == (6, 6, [0, 0, 1, 1, 2, 2])
 
 
+def test_very_many_partitions(spark, sc):
+    """They share partitions of the engine, and PySpark's own functions run for one of the empty ones only."""
+    count, calls = 20_000, sc.accumulator(0)
+    pairs = sc.parallelize([(key, 1) for key in (0, 7, 7, count - 1)], 300).reduceByKey(add, count).cache()
+    assert [(i, part) for i, part in enumerate(parts(pairs)) if part] == [
+        (key, [(key, 1 + (key == 7))]) for key in (0, 7, count - 1)
+    ]
+    assert (pairs.count(), pairs.lookup(7), pairs.toDF().count(), pairs.keys().fold(1, max)) == (3, [2], 3, count - 1)
+    assert pairs.values().aggregate(1, add, add) == 4 + count + 1
+    pairs.foreachPartition(lambda _: calls.add(1))
+    tasks = pairs.mapPartitions(lambda _: [(TaskContext.get().partitionId(), TaskContext.get().taskAttemptId())])
+    numbers, attempts = zip(*tasks.collect(), strict=True)
+    assert numbers == tuple(range(count)) and calls.value == len(set(attempts)) == count
+    assert pairs.zip(pairs).coalesce(299).keys().keys().collect() == [0, 7, count - 1]
+    assert sum(map(len, parts(spark.range(9).repartition(300).rdd))) == 9
+
+
+def test_each_partition_has_its_own_copy_of_a_closure(sc):
+    seen = []
+    assert sc.range(600, numSlices=300).map(lambda x: seen.append(x) or len(seen)).collect() == [1, 2] * 300
+
+
+def test_approximate_actions(sc):
+    rdd, hour = sc.range(1000, numSlices=7), 3_600_000
+    total = rdd.sumApprox(hour)
+    assert (total, total.low, total.high, total.confidence) == (499_500, 499_500, 499_500, 1)
+    assert (rdd.countApprox(hour), rdd.meanApprox(hour), sc.emptyRDD().countApprox(hour)) == (1000, 499.5, 0)
+    assert 900 < (rdd + rdd).map(str).countApproxDistinct() < 1100 and rdd.countApproxDistinct(0.001) == 1000
+    unknown = rdd.map(lambda _: time.sleep(3600)).meanApprox(200)
+    assert (unknown.confidence, unknown.low, unknown.high) == (0, -math.inf, math.inf)
+    with pytest.raises(Py4JJavaError, match="ZeroDivisionError"):
+        rdd.map(lambda x: 1 / x).sumApprox(hour)
+
+
+def test_an_estimate_from_some_partitions(sc, monkeypatch):
+    from sparkc import rdd_approximate
+
+    monkeypatch.setattr(rdd_approximate, "_sample", lambda *_: [(8.0, 2), (10.0, 2), (12.0, 2)])
+    total, mean = sc.range(1, numSlices=12).sumApprox(0), sc.range(1, numSlices=12).meanApprox(0)
+    assert (total, total.low, total.high) == pytest.approx((120, 120 - 12 * 1.96, 120 + 12 * 1.96), abs=0.01)
+    assert (mean, mean.high, mean.confidence) == pytest.approx((5, 5 + 1.96 / 2, 0.95), abs=0.01)
+
+
+def test_spilled_groups_lie_in_the_sessions_directory(sc):
+    def spilled(group):
+        from pyspark import SparkFiles
+
+        return len(group), [name for _, _, names in os.walk(SparkFiles.getRootDirectory()) for name in names] != []
+
+    sc._conf.set("spark.python.worker.memory", "1m")
+    try:
+        groups = sc.range(300_000, numSlices=1).map(lambda x: (x % 2, f"{x:0300}")).groupByKey()
+    finally:
+        sc._conf.set("spark.python.worker.memory", "512m")
+    assert groups.values().map(spilled).first() == (150_000, True)
+
+
 def test_checkpoint(sc, logged, tmp_path):
     log, seen = logged
     sc.setCheckpointDir(str(tmp_path))
@@ -172,6 +232,29 @@ def test_shared_variables_and_large_closures(sc):
     sums = sc.range(10, numSlices=3).map(lambda x: (calls.add(1), x * factor.value)).reduceByKey(add)
     assert (sums.collect(), sums.count(), calls.value) == ([(None, 90)], 1, 10)
     assert sc.range(1, numSlices=1).map(lambda _: len(large)).collect() == [70 << 20]
+
+
+def test_a_large_closure_ends_with_its_rdd_unless_a_dataframe_has_it(spark, sc, monkeypatch):
+    large, released, release = os.urandom(2 << 20), [], spark.client.release
+    sc.range(1).map(lambda _: (len(large),)).toDF("n long").createOrReplaceTempView("lengths")
+    kept = sc.range(1).map(lambda _: len(large) + 1).cache()
+    gc.collect()
+    kept.count()
+    monkeypatch.setattr(spark.client, "release", lambda ids: (released.append(ids), release(ids)))
+    assert sc.range(1).map(lambda _: len(large) + 2).sum() == len(large) + 2
+    gc.collect()
+    assert kept.unpersist().map(lambda n: n - 1).collect() == [spark.table("lengths").first().n] == [len(large)]
+    assert "".join(released).count("destroy:broadcasts/") == 1
+
+
+def test_broadcast_variables_of_several_threads(spark, sc):
+    def run(number):
+        variable = sc.broadcast(number)
+        column = F.udf(lambda _: variable.value, "int")("id")
+        return sc.range(2).map(lambda _: variable.value).sum() + spark.range(1).select(column).first()[0]
+
+    with ThreadPoolExecutor(6) as pool:
+        assert list(pool.map(run, range(6))) == list(range(0, 18, 3))
 
 
 def test_text_files(sc, tmp_path):
@@ -272,6 +355,17 @@ def test_errors(sc):
         sc.runJob(rdd, list, [99])
 
 
+def test_functions_cannot_use_sessions_or_dataframes(spark, sc):
+    df = spark.range(1)
+    for use in (
+        sc.range(1).map(lambda _: spark.range(1).count()).collect,
+        sc.range(1).map(lambda _: df.count()).collect,
+        lambda: df.select(F.udf(lambda _: df.count())("id")).collect(),
+    ):
+        with pytest.raises(pickle.PicklingError, match="CONTEXT_ONLY_VALID_ON_DRIVER"):
+            use()
+
+
 def test_what_is_not_supported(sc):
     from pyspark.mllib.stat import Statistics
     from pyspark.streaming import StreamingContext
@@ -279,7 +373,6 @@ def test_what_is_not_supported(sc):
     rdd = sc.range(1)
     for use in (
         rdd.barrier,
-        rdd.countApproxDistinct,
         lambda: rdd.saveAsSequenceFile("f"),
         lambda: sc.sequenceFile("f"),
         lambda: sc.textFile("s3a://bucket/f").count(),

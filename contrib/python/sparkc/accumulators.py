@@ -9,8 +9,6 @@ from typing import Any
 
 from pyspark import accumulators
 
-from .errors import error
-
 METRIC = "__python_accumulator__"
 DEFAULT_PARAMS = (
     (int, accumulators.INT_ACCUMULATOR_PARAM),
@@ -26,8 +24,7 @@ def create(value: Any, param: Any) -> Any:
     if param is None:
         param = next((default for kind, default in DEFAULT_PARAMS if isinstance(value, kind)), None)
     if param is None:
-        message = f"No default accumulator param for type {type(value)}. Pass an AccumulatorParam."
-        raise error("PySparkTypeError", "NO_DEFAULT_ACCUMULATOR_PARAM", message)
+        raise TypeError(f"No default accumulator param for type {type(value)}. Pass an AccumulatorParam.")
     return accumulators.Accumulator(next(_ids), value, param)
 
 

@@ -25,6 +25,7 @@ if TYPE_CHECKING:
     from .application import Application
 
 DIGEST_BYTES = 32  # as in roles/common/proto/artifacts.h
+COMMAND_WEIGHT = 128  # enough for Client.release_collected to act
 
 # pyspark-client has no such class.
 StockBroadcast: Any = getattr(pyspark, "Broadcast", object)
@@ -102,6 +103,13 @@ class Broadcast(StockBroadcast):  # type: ignore[misc]
     def __reduce__(self) -> tuple[Any, ...]:
         self._check_not_destroyed()
         return _from_digest, (self._id, self._digest)
+
+
+class Command(Broadcast):
+    """A large function of an RDD. It is destroyed with the last RDD that has it."""
+
+    def __del__(self) -> None:
+        self._application.session.client.release_later(f"destroy:{self._name}", COMMAND_WEIGHT)
 
 
 def _from_digest(number: int, digest: str) -> Broadcast:

@@ -11,12 +11,13 @@ import contextlib
 import re
 import uuid
 from collections import deque
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NoReturn
 
 import grpc
 from pyspark.sql.connect.client import DefaultChannelBuilder, SparkConnectClient
 
 from . import accumulators
+from .errors import driver_only
 
 if TYPE_CHECKING:
     from .application import Application
@@ -71,6 +72,9 @@ class Client(SparkConnectClient):  # type: ignore[misc]
         for name in ("_on_exit", "_cleanup_ml_cache", "_cleanup_ml"):  # the server ends with the process
             if handler := getattr(self, name, None):
                 atexit.unregister(handler)
+
+    def __reduce__(self) -> NoReturn:
+        raise driver_only()
 
     # ---- settings ----
 

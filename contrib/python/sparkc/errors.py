@@ -23,6 +23,14 @@ def unsupported(feature: str, remedy: str) -> Exception:
     return error("PySparkNotImplementedError", "UNSUPPORTED_FEATURE", f"sparkc does not support {feature}. {remedy}")
 
 
+def driver_only() -> Exception:
+    message = (
+        "A function that runs on the executors refers to a SparkSession or a DataFrame, which only the driver can use. "
+        "Use a join, or collect the data and broadcast it."
+    )
+    return error("PySparkRuntimeError", "CONTEXT_ONLY_VALID_ON_DRIVER", message)
+
+
 def no_rdds(name: str) -> Exception:
     remedy = "Use DataFrames, or install the package 'pyspark[connect]' in its place."
     return unsupported(f"RDDs ({name}) with pyspark-client, which lacks their code", remedy)

@@ -17,11 +17,14 @@ from pyspark import RDD, Accumulator, Broadcast, StorageLevel, cloudpickle
 from pyspark.core import rdd as stock_rdd
 from pyspark.core.context import SparkContext as StockContext
 from pyspark.serializers import AutoBatchedSerializer, BatchedSerializer, CPickleSerializer, NoOpSerializer
+from pyspark.sql.connect.session import SparkSession
 
-from . import rdd_files
-from .errors import HADOOP_REMEDY, no_jvm, unsupported
+from . import rdd_approximate, rdd_files
+from .broadcast import Command
+from .errors import HADOOP_REMEDY, driver_only, no_jvm, unsupported
 from .rdd_errors import job_error
 from .rdd_files import Split
+from .rdd_functions import is_by_element
 from .rdd_jobs import Scheduler
 from .rdd_lineage import Collection, Node, Transform, union_of
 from .rdd_plans import Call, in_worker
@@ -36,10 +39,6 @@ REFUSED = {
     "saveAsNewAPIHadoopDataset": HADOOP_REMEDY,
     "saveAsNewAPIHadoopFile": HADOOP_REMEDY,
     "saveAsSequenceFile": HADOOP_REMEDY,
-    "countApprox": "Use count().",
-    "sumApprox": "Use sum().",
-    "meanApprox": "Use mean().",
-    "countApproxDistinct": "Use distinct().count(), or approx_count_distinct of a DataFrame.",
     "barrier": "Use mapPartitions, if the tasks need not run at the same time.",
     "withResources": "Set the executors' cores and memory for the whole application.",
 }
@@ -53,6 +52,8 @@ class _CommandPickler(cloudpickle.CloudPickler):  # type: ignore[misc]
         self.shared: list[Any] = []
 
     def persistent_id(self, value: Any) -> int | None:
+        if isinstance(value, SparkSession):
+            raise driver_only()
         if not isinstance(value, (Broadcast, Accumulator)):
             return None
         self.shared.append(value)
@@ -72,8 +73,9 @@ def _wrap_function(context: Any, function: Any, deserializer: Any, serializer: A
     command = file.getvalue()
     return (
         "command",
-        command if len(command) <= INLINE_COMMAND_BYTES_MAX else context.broadcast(command),
+        command if len(command) <= INLINE_COMMAND_BYTES_MAX else Command(context._application, command),
         pickler.shared,
+        is_by_element(function),
     )
 
 
@@ -138,7 +140,7 @@ class RddContext:
         self._unbatched_serializer = inner = serializer or CPickleSerializer()
         self.serializer = BatchedSerializer(inner, batch_size) if batch_size else AutoBatchedSerializer(inner)
         self._conf = types.SimpleNamespace(
-            get=lambda key, default=None: context._setting(key) or default,
+            get=lambda key, default=None: context._conf.get(key) or context._setting(key) or default,
             contains=lambda key: context._setting(key) is not None,
         )
 
@@ -250,5 +252,8 @@ def patch() -> None:
     replace(RDD, "collect", lambda rdd: _collect(rdd))
     replace(RDD, "collectWithJobGroup", _collect_with_job_group)
     replace(RDD, "toLocalIterator", _to_local_iterator)
+    replace(RDD, "sumApprox", rdd_approximate.total)
+    replace(RDD, "meanApprox", rdd_approximate.mean)
+    replace(RDD, "countApproxDistinct", rdd_approximate.count_distinct)
     for name in REFUSED:
         replace(RDD, name, _refusal(name))

@@ -14,6 +14,7 @@ from pyspark.errors.exceptions.connect import PythonException, SparkConnectExcep
 
 from . import rdd_files
 from .application import JOB_GROUP, Application
+from .broadcast import Command
 from .errors import unsupported
 from .rdd_errors import Py4JJavaError, job_error
 from .rdd_lineage import Collection, Node, Transform, parents_first
@@ -66,6 +67,7 @@ class Scheduler:
         self.jobs = Jobs()
         self.unused: collections.deque[Any] = collections.deque()
         self.losses = 0
+        self._pinned: set[Command] = set()  # a DataFrame may outlive its RDD, for example as a view
         self._lock = threading.RLock()
 
     def release(self, nodes: Sequence[Node] = ()) -> None:
@@ -77,6 +79,7 @@ class Scheduler:
                 df = self.unused.popleft()
                 if not df._session.client.is_closed:
                     df.unpersist()
+            self.application.session.client.release_collected()
 
     # ---- lowering ----
 
@@ -166,4 +169,6 @@ class Scheduler:
     def to_dataframe(self, node: Node, session: Any, schema: Any) -> Any:
         if node.session not in (None, session):
             raise unsupported("a DataFrame of an RDD that comes from another session's DataFrame", "Use one session.")
+        steps = (each.step for each in node.lineage() if isinstance(each, Transform))
+        self._pinned.update(part for step in steps for part in step if isinstance(part, Command))
         return self._attempt(node, session, lambda planner, branches: planner.to_dataframe(branches, schema))

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 from pyspark import StorageLevel
 
 from . import rdd_files
-from .errors import unsupported
+from .errors import no_jvm, unsupported
 from .rdd_errors import job_error
 from .rdd_plans import SAME_PARTITION, Branch, Call, Planner, count_of
 
@@ -61,6 +61,13 @@ class Node:
     def lower(self, planner: Planner, inputs: Inputs) -> list[Branch]:
         raise NotImplementedError
 
+    def lineage(self) -> set[Node]:
+        """With itself."""
+        seen: set[Node] = set()
+        for node in parents_first(self, seen.__contains__):
+            seen.add(node)
+        return seen
+
     @property
     def count(self) -> int:
         for node in parents_first(self, lambda node: node._count is not None):
@@ -69,6 +76,9 @@ class Node:
         return self._count
 
     # ---- JavaRDD ----
+
+    def __getattr__(self, name: str) -> Any:
+        raise no_jvm(f"_jrdd.{name}")
 
     def rdd(self) -> Node:
         return self
@@ -152,10 +162,7 @@ class Node:
             self.scheduler.release([self])
 
     def cleanShuffleDependencies(self, blocking: bool) -> None:
-        seen: set[Node] = set()
-        for node in parents_first(self, seen.__contains__):
-            seen.add(node)
-        self.scheduler.release([node for node in seen if node.is_shuffle and not node.level])
+        self.scheduler.release([node for node in self.lineage() if node.is_shuffle and not node.level])
 
     def getStorageLevel(self) -> Any:
         level = self.level or StorageLevel(False, False, False, False)
@@ -211,11 +218,11 @@ class Transform(Node):
 
     def __init__(self, parent: Node, step: Call, preserves_partitioning: bool = False) -> None:
         super().__init__(parent.scheduler, parent)
-        self._step = step
+        self.step = step
         self.partitioner = parent.partitioner if preserves_partitioning else None
 
     def lower(self, planner: Planner, inputs: Inputs) -> list[Branch]:
-        return [branch.then(*self._step) for branch in inputs[0]]
+        return [branch.then(*self.step) for branch in inputs[0]]
 
 
 class Shuffle(Node):

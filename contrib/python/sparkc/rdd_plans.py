@@ -2,7 +2,8 @@
 
 Their rows are (part, source, seq, data). A partition is the stream of bytes in the `data` of its rows, ordered by
 source and seq. It begins with a marker row without data, so that a function is called for empty partitions too. The
-engine calls a function once for each partition of a repartitioning, and keeps those partitions in its cache.
+engine calls a function once for each partition of a repartitioning, and keeps those partitions in its cache. If an RDD
+has very many partitions, several adjacent ones share a partition of the engine.
 """
 
 from __future__ import annotations
@@ -32,6 +33,8 @@ STAGES_MAX = 48
 INLINE_BYTES_MAX = 1 << 20  # of the driver's data in a function; the engine would give so little to a single task
 # A cluster divides a range among tasks by its size, so there each partition gets many numbers.
 RANGE_NUMBERS_EACH, RANGE_NUMBERS_MAX = 1 << 20, 1 << 28
+# A partition of the engine costs about a millisecond in each stage, even if it is empty.
+ENGINE_PARTITIONS_MIN, ENGINE_PARTITIONS_PER_CORE = 256, 8
 
 Call = tuple[Any, ...]  # the name of something in the worker, then its arguments
 SAME_PARTITION: Call = ("copies", 1, 1, 1)
@@ -53,9 +56,13 @@ def in_worker(module: str, name: str, *arguments: Any) -> Callable[[Any], Any]:
 class _PartitionId(Expression):  # type: ignore[misc]
     """The argument of repartitionById, which PySpark 4.0 does not have: there it stays an unknown field."""
 
+    def __init__(self, sql: str) -> None:
+        super().__init__()
+        self._sql = sql
+
     def to_plan(self, session: object) -> Any:
         column = proto.Expression()
-        column.unresolved_attribute.unparsed_identifier = "part"
+        column.expression_string.expression = self._sql
         child = b"\x0a" + bytes([column.ByteSize()]) + column.SerializeToString()
         return proto.Expression.FromString(b"\xb2\x01" + bytes([len(child)]) + child)  # field 22
 
@@ -107,10 +114,18 @@ def union(inputs: Sequence[Rows]) -> Rows:
     return Rows(left.df.union(right.df), left.stages + right.stages, left.is_cut or right.is_cut)
 
 
+def _engine_partitions(session: Any, count: int) -> int:
+    if count <= ENGINE_PARTITIONS_MIN:
+        return count
+    return min(count, max(ENGINE_PARTITIONS_MIN, ENGINE_PARTITIONS_PER_CORE * int(session.sparkContext.defaultParallelism)))
+
+
 def arranged(df: Any, count: int) -> Any:
     """Brings the rows of each partition together, in order."""
-    partitioned = DataFrame(plans.RepartitionByExpression(df._plan, count, [Column(_PartitionId())]), df._session)
-    return partitioned.sortWithinPartitions("source", "seq")
+    fewer = _engine_partitions(df._session, count)
+    number = Column(_PartitionId("part" if fewer == count else f"CAST(part * {fewer}L DIV {count} AS INT)"))
+    partitioned = DataFrame(plans.RepartitionByExpression(df._plan, fewer, [number]), df._session)
+    return partitioned.sortWithinPartitions("part", "source", "seq")
 
 
 class Planner:
@@ -121,7 +136,8 @@ class Planner:
         self._properties = dict(properties)
 
     def markers(self, count: int, each: int = 1) -> Any:
-        firsts = self.session.range(0, count * each, 1, count).where(f"id % {each} = 0")
+        numbers = self.session.range(0, count * each, 1, _engine_partitions(self.session, count))
+        firsts = numbers.where(f"id % {each} = 0")
         return firsts.selectExpr(f"CAST(id DIV {each} AS INT) AS part", f"{MARKER} AS source", "0L AS seq")
 
     def empty(self, count: int) -> list[Branch]:

@@ -6,10 +6,9 @@ import faulthandler
 import sys
 from collections.abc import Callable
 
-from pyspark import TaskContext
 from pyspark.errors import PySparkRuntimeError
 
-from . import artifacts, data_sources, groups, rows, stock, tracebacks, udtf, udtf_analysis
+from . import artifacts, data_sources, groups, rows, stock, tasks, tracebacks, udtf, udtf_analysis
 from .broadcasts import Broadcasts
 from .job import Job
 from .protocol import Channel, Kind, Record
@@ -37,25 +36,13 @@ def _check_python_version(job: Job) -> None:
             raise PySparkRuntimeError(errorClass="PYTHON_VERSION_MISMATCH", messageParameters=versions)
 
 
-def _task_context(job: Job) -> TaskContext:
-    context = object.__new__(TaskContext)
-    context._stageId = stage = int(job.record["stage"])
-    context._partitionId = job.partition
-    context._attemptNumber = attempt = int(job.record["attempt"])
-    context._taskAttemptId = (stage << 32 | job.partition) << 4 | attempt & 15
-    context._cpus = context._cpuAmount = 1
-    context._resources = {}
-    context._localProperties = {}
-    return context
-
-
 def _run(job: Job) -> None:
     _check_python_version(job)
-    TaskContext._setTaskContext(_task_context(job))
+    tasks.begin(job.record)
     RUNNERS[job.functions[0].eval_type](job)
     for _ in job.batches():  # what the function has left unread
         pass
-    TaskContext._setTaskContext(None)
+    tasks.end()
 
 
 def serve(channel: Channel) -> None:

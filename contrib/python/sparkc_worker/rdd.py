@@ -9,6 +9,7 @@ import collections
 import io
 import itertools
 import operator
+import os
 import pickle
 import struct
 import tempfile
@@ -17,32 +18,48 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any
 
 import pyarrow as pa
-from pyspark import TaskContext
+from pyspark import shuffle
 from pyspark.serializers import AutoBatchedSerializer, BatchedSerializer
 
-from . import rdd_files, rdd_rows
+from . import rdd_files, rdd_rows, tasks
 from .frames import CHUNK_BYTES, Chunks, frame, open_chunks, read_elements, read_frames
 
 MARKER = -1
 BUFFER_BYTES = 4 << 20
+BATCH_ROWS = 8192
 SPOOL_BYTES = 64 << 20  # more of one side of a zip or a cartesian product goes to a file
 SCHEMA = pa.schema([("part", pa.int32()), ("source", pa.int32()), ("seq", pa.int64()), ("data", pa.binary())])
 
 Call = tuple[Any, ...]  # a name, then arguments
 Routed = Iterator[tuple[int, bytes]]  # chunks, each with the partition that it goes to
+Row = tuple[int, int, int, bytes | None]
+
+
+def _used_memory_mib() -> int:
+    """PySpark asks in every partition and every few records, and its own function searches for psutil each time."""
+    with open("/proc/self/statm", "rb", buffering=0) as file:
+        return int(file.read(256).split()[1]) * os.sysconf("SC_PAGE_SIZE") >> 20
+
+
+shuffle.get_used_memory = _used_memory_mib
 
 
 # ---- input ----
 
 
 def _runs(batches: Iterable[Any]) -> Iterator[tuple[int, Any]]:
-    for batch in batches:
-        start = 0
-        parts = batch.column(0).to_numpy()
-        while start < len(parts):
-            end = start + int(parts[start:].searchsorted(parts[start], side="right"))
-            yield int(parts[start]), batch.slice(start, end - start)
-            start = end
+    """Slices of the batches, each with its partition and without the marker. None if that leaves no rows."""
+    previous = None
+    for batch in filter(len, batches):
+        parts, sources = batch.column(0).to_numpy(), batch.column(1).to_numpy()
+        starts = [0, *((parts[1:] != parts[:-1]).nonzero()[0] + 1).tolist()]
+        ends = [*starts[1:], len(parts)]
+        for part, source, start, end in zip(parts[starts].tolist(), sources[starts].tolist(), starts, ends, strict=True):
+            if (source == MARKER) != (part != previous):
+                raise RuntimeError(f"[INTERNAL_ERROR] Partition {part} of an RDD has been divided or reordered.")
+            first = start + (source == MARKER)
+            previous = part
+            yield part, batch.slice(first, end - first) if first < end else None
 
 
 class _Partitions:
@@ -59,13 +76,12 @@ class _Partitions:
 
         return iter(take, None)
 
-    def __iter__(self) -> Iterator[tuple[int, Iterator[Any]]]:
+    def __iter__(self) -> Iterator[tuple[int, Iterator[Any] | None]]:
+        """The batches of each partition; None if it is empty."""
         for part, runs in self._locked(self._groups):
-            batches = map(operator.itemgetter(1), self._locked(runs))
-            first = next(batches)
-            if first.column(1)[0].as_py() != MARKER:
-                raise RuntimeError(f"[INTERNAL_ERROR] Partition {part} of an RDD has been divided or reordered.")
-            yield part, itertools.chain([first.slice(1)], batches)
+            batches = (batch for _, batch in self._locked(runs) if batch is not None)
+            first = next(batches, None)
+            yield part, None if first is None else itertools.chain([first], batches)
 
 
 def _read_bytes(batches: Iterator[Any]) -> Chunks:
@@ -75,8 +91,7 @@ def _read_bytes(batches: Iterator[Any]) -> Chunks:
 
 def _read_arrow(batches: Iterator[Any]) -> Chunks:
     for batch in batches:
-        if batch.num_rows:
-            yield frame(rdd_rows.encode(batch.select(range(3, batch.num_columns))))
+        yield frame(rdd_rows.encode(batch.select(range(3, batch.num_columns))))
 
 
 def _spool_right(batches: Iterator[Any], spool: Any) -> Chunks:
@@ -120,11 +135,19 @@ READERS: dict[str, Callable[..., Chunks]] = {
 # ---- steps ----
 
 
+class _Unpickler(pickle.Unpickler):
+    def __init__(self, pickled: bytes, shared: Sequence[Any]) -> None:
+        super().__init__(io.BytesIO(pickled))
+        self._shared = shared
+
+    def persistent_load(self, number: int) -> Any:
+        return self._shared[number]
+
+
 def _apply(index: int, chunks: Chunks, command: Any, shared: Sequence[Any]) -> tuple[Iterable[Any], Any]:
     """The results of a stock command, and their serializer. Each partition gets its own copy of the closure."""
-    unpickler = type("Unpickler", (pickle.Unpickler,), {"persistent_load": lambda _, number: shared[number]})
     pickled = command if isinstance(command, bytes) else command.value  # a large one is a broadcast variable
-    function, _, deserializer, serializer = unpickler(io.BytesIO(pickled)).load()
+    function, _, deserializer, serializer = _Unpickler(pickled, shared).load()
     return function(index, deserializer.load_stream(open_chunks(chunks))), serializer
 
 
@@ -148,7 +171,7 @@ def _dump(values: Iterable[Any], serializer: Any) -> Chunks:
     return map(frame, map(serializer.dumps, values))
 
 
-def _run_command(index: int, chunks: Chunks, command: Any, shared: Sequence[Any]) -> Chunks:
+def _run_command(index: int, chunks: Chunks, command: Any, shared: Sequence[Any], is_by_element: bool) -> Chunks:
     values, serializer = _apply(index, chunks, command, shared)
     try:
         yield from _dump(values, serializer)
@@ -229,10 +252,6 @@ ROUTES: dict[str, Callable[..., Routed]] = {
 }
 
 
-def _batch(rows: list[tuple[int, int, int, bytes | None]]) -> Any:
-    return pa.record_batch([list(column) for column in zip(*rows, strict=True)], schema=SCHEMA)
-
-
 def _buffered(routed: Routed) -> Iterator[dict[int, bytearray]]:
     buffers: dict[int, bytearray] = collections.defaultdict(bytearray)
     size = 0
@@ -246,36 +265,72 @@ def _buffered(routed: Routed) -> Iterator[dict[int, bytearray]]:
     yield buffers
 
 
-def _write(routed: Routed, source: int, markers: range) -> Iterator[Any]:
-    rows: list[tuple[int, int, int, bytes | None]] = [(target, MARKER, 0, None) for target in markers]
+def _rows(routed: Routed, source: int) -> Iterator[Row]:
     numbers = itertools.count()
     for buffers in _buffered(routed):
         for target, data in buffers.items():
             for start in range(0, len(data), CHUNK_BYTES):
-                rows.append((target, source, next(numbers), bytes(data[start : start + CHUNK_BYTES])))
-        if rows:
-            yield _batch(rows)
-        rows = []
+                yield target, source, next(numbers), bytes(data[start : start + CHUNK_BYTES])
 
 
-def _run_partition(plan: dict[str, Any], part: int, batches: Iterator[Any]) -> Iterator[Any]:
-    index = part + plan["offset"]
-    context = TaskContext.get()
-    context._partitionId = index
-    context._localProperties = plan["properties"]
-    reader, *arguments = plan["reader"]
-    chunks = READERS[reader](batches, *arguments)
-    steps: Sequence[Call] = plan["steps"]
-    for name, offset, *arguments in steps[:-1] if "schema" in plan else steps:
-        chunks = STEPS[name](part + offset, chunks, *arguments)
-    if "schema" in plan:  # the last command's results become rows without being pickled
-        _, offset, *arguments = steps[-1]
-        return rdd_rows.to_batches(_apply(part + offset, chunks, *arguments)[0], plan["schema"])
-    route, *arguments = plan["route"]
-    source = index if plan["source"] is None else plan["source"]
-    return _write(ROUTES[route](index, chunks, *arguments), source, range(index, *plan["markers"]))
+def _batch(rows: list[Row]) -> Any:
+    return pa.record_batch([list(column) for column in zip(*rows, strict=True)], schema=SCHEMA)
+
+
+def _batches(rows: Iterator[Row]) -> Iterator[Any]:
+    """Small partitions share one."""
+    held: list[Row] = []
+    size = 0
+    for row in rows:
+        held.append(row)
+        size += len(row[3] or b"")
+        if size >= BUFFER_BYTES or len(held) == BATCH_ROWS:
+            yield _batch(held)
+            held, size = [], 0
+    if held:
+        yield _batch(held)
+
+
+class _Stage:
+    def __init__(self, plan: dict[str, Any]) -> None:
+        self._plan = plan
+        self._steps: Sequence[Call] = plan["steps"]
+        self._is_by_element = all(step[0] == "command" and step[-1] for step in self._steps)
+        self._of_empty: list[bytes] | None = None  # what such steps make of every empty partition
+
+    def _compute(self, part: int, batches: Iterator[Any] | None, steps: Sequence[Call]) -> Chunks:
+        tasks.enter_partition(part + self._plan["offset"], self._plan["properties"])
+        reader, *arguments = self._plan["reader"]
+        chunks = READERS[reader](batches or iter(()), *arguments)
+        for name, offset, *arguments in steps:
+            chunks = STEPS[name](part + offset, chunks, *arguments)
+        return chunks
+
+    def _result(self, part: int, batches: Iterator[Any] | None) -> Chunks | None:
+        if batches or not self._is_by_element:
+            return self._compute(part, batches, self._steps)
+        if self._of_empty is None:
+            self._of_empty = list(self._compute(part, None, self._steps))
+        return iter(self._of_empty) if self._of_empty else None
+
+    def route(self, partitions: _Partitions) -> Iterator[Row]:
+        name, *arguments = self._plan["route"]
+        source = self._plan["source"]
+        for part, batches in partitions:
+            index = part + self._plan["offset"]
+            for target in range(index, *self._plan["markers"]):
+                yield target, MARKER, 0, None
+            if chunks := self._result(part, batches):
+                yield from _rows(ROUTES[name](index, chunks, *arguments), index if source is None else source)
+
+    def convert(self, partitions: _Partitions) -> Iterator[Any]:
+        """The last command's results become the rows of a DataFrame without being pickled."""
+        _, offset, command, shared, _ = self._steps[-1]
+        for part, batches in partitions:
+            values, _ = _apply(part + offset, self._compute(part, batches, self._steps[:-1]), command, shared)
+            yield from rdd_rows.to_batches(values, self._plan["schema"])
 
 
 def run(plan: dict[str, Any], batches: Iterable[Any]) -> Iterator[Any]:
-    for part, partition in _Partitions(batches):
-        yield from _run_partition(plan, part, partition)
+    stage, partitions = _Stage(plan), _Partitions(batches)
+    return stage.convert(partitions) if "schema" in plan else _batches(stage.route(partitions))
