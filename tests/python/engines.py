@@ -1,5 +1,6 @@
 """Sessions in local mode and on two workers, and ways to count their work and to kill their executors."""
 
+import contextlib
 import os
 import signal
 import sys
@@ -71,10 +72,17 @@ def runs(log):
     return len(log.read_text().split()) if log.exists() else 0
 
 
+def children(*pids):
+    found = []
+    for pid in pids:
+        with contextlib.suppress(OSError):  # it has ended
+            for path in Path(f"/proc/{pid}/task").glob("*/children"):
+                found += map(int, path.read_text().split())
+    return found
+
+
 def executors(cluster, *names):
-    workers = [cluster.processes[name].pid for name in names]
-    children = [path.read_text() for pid in workers for path in Path(f"/proc/{pid}/task").glob("*/children")]
-    return [int(pid) for pid in " ".join(children).split()]
+    return children(*(cluster.processes[name].pid for name in names))
 
 
 def kill(pids):

@@ -5,6 +5,7 @@ usage: suite_runner.py doctest|unittest MODULE RESULTS SELECTION
 SELECTION is a file with a regular expression that a test's name must match.
 """
 
+import contextlib
 import doctest
 import faulthandler
 import importlib
@@ -12,6 +13,7 @@ import io
 import json
 import os
 import re
+import runpy
 import sys
 import unittest
 import warnings
@@ -85,11 +87,25 @@ def use_our_session():
         DefaultPolicy.__init__.__defaults__ = (1, *DefaultPolicy.__init__.__defaults__[1:])  # for a server that died
 
 
+def prepare_rdd_tests():
+    """Their module is in the working directory; another of its name is beside this file. QuietTest silences log4j."""
+    import pyspark.testing.utils
+
+    sys.path.insert(0, os.getcwd())
+    pyspark.testing.utils.QuietTest = contextlib.nullcontext
+
+
 warnings.simplefilter("ignore")
 use_our_session()
+if module_name == "test_rdd":
+    prepare_rdd_tests()
 if kind == "doctest":
     doctest.testmod = run_docstrings
-    importlib.import_module(module_name)._test()
+    module = importlib.import_module(module_name)
+    if hasattr(module, "_test"):
+        module._test()
+    else:
+        runpy.run_module(module_name, run_name="__main__")
 else:
     tests = cases(unittest.defaultTestLoader.loadTestsFromName(module_name))
     unittest.TestSuite(t for t in tests if selected(name_of(t)) and name_of(t) not in finished).run(Recorder())

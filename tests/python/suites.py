@@ -5,7 +5,8 @@ A NAME is a suite (doctests, parity, pandas, core), one of its modules (doctests
 parity:arrow.arrow, pandas:frame, core:rdd), or quick. Without names, all suites run.
 
 Tests in spark-failures.txt do not count: Spark fails them too when they are run this way. Neither do tests that
-need a feature in LATER. Any other failure that is not in expected-failures.txt is a regression.
+need a feature in LATER or, in the core suite, in NEEDS_JVM. Any other failure that is not in expected-failures.txt is a
+regression.
 """
 
 import argparse
@@ -31,6 +32,7 @@ INSTALLED = Path(find_spec("pyspark").origin).parent
 UNPACKED = BUILD / "pyspark-suites"
 DOCTESTS = """catalog column conf dataframe functions.builtin functions.partitioning group merge observation readwriter
 session tvf window avro.functions protobuf.functions streaming.query streaming.readwriter""".split()
+CORE_TESTS = "test_rdd"  # of pyspark.tests, which is not installed
 QUICK = [
     "doctests:column",
     "doctests:dataframe",
@@ -43,6 +45,8 @@ LATER = re.compile(
     r"UNSUPPORTED_FEATURE[^\n]*(?i:stream|watermark|with_state|\bML\b|merge|\bORC\b|JDBC|\bRDD|"
     r"resource.profile|barrier|Scala or Java)"
 )
+# What the core suite sets aside instead: Hadoop's formats, and tests that call the JVM themselves.
+NEEDS_JVM = re.compile(r"UNSUPPORTED_FEATURE[^\n]*(Hadoop|SequenceFile|SystemProperty)|JVM_ATTRIBUTE_NOT_SUPPORTED")
 
 
 def unpack():
@@ -64,17 +68,30 @@ def modules():
     for path in sorted(parity.rglob("test_parity_*.py")):
         dotted = ".".join(path.relative_to(parity).with_suffix("").parts)
         found["parity:" + dotted.replace("test_parity_", "")] = ("unittest", f"pyspark.sql.tests.connect.{dotted}")
-    found |= {f"core:{m}": ("doctest", f"pyspark.core.{m}") for m in ("rdd", "context")}
+    found |= {f"core:{m}": ("doctest", f"pyspark.core.{m}") for m in ("rdd", "context", "broadcast")}
+    found |= {"core:accumulators": ("doctest", "pyspark.accumulators"), "core:test_rdd": ("unittest", CORE_TESTS)}
     return found | {f"pandas:{m}": ("doctest", f"pyspark.pandas.{m}") for m in ("frame", "series", "groupby")}
+
+
+def is_core(name):
+    """Of a module or a test. These run only under the hook, and with the installed package."""
+    return name.startswith(("pyspark.core.", "pyspark.accumulators", CORE_TESTS))
+
+
+def prepare_core(scratch):
+    """The tests read a file of Spark's source tree."""
+    hello = scratch / "python/test_support/hello/hello.txt"
+    hello.parent.mkdir(parents=True)
+    hello.write_text("Hello World!\n")
+    shutil.copy(UNPACKED / "pyspark/tests/test_rdd.py", scratch)
 
 
 def run_once(args, kind, module, scratch):
     """Returns the output of the module's process, and whether it and its server came to their regular end."""
     command = [str(HERE / "suite_runner.py"), kind, module, str(scratch / "results"), str(scratch / "selection")]
-    is_core = module.startswith("pyspark.core.")  # it runs only under the hook, and is only in the installed package
-    master = args.submit or ("local[4]" if is_core else None)
+    master = args.submit or ("local[4]" if is_core(module) else None)
     # Functions import the modules of their tests.
-    workers = {"SPARK_HOME": str(scratch)} | ({} if is_core else {"PYTHONPATH": str(UNPACKED)})
+    workers = {"SPARK_HOME": str(scratch)} | {"PYTHONPATH": str(scratch if is_core(module) else UNPACKED)}
     env = environment(scratch) | workers | {"SPARK_TESTING": "1"}
     with contextlib.ExitStack() as stack, tempfile.TemporaryFile("w+") as log:
         server = None
@@ -104,6 +121,8 @@ def run_module(args, kind, module, selection):
         scratch = Path(directory)
         (scratch / "results").touch()
         (scratch / "selection").write_text(selection)
+        if module == CORE_TESTS:
+            prepare_core(scratch)
         while True:
             output, ended = run_once(args, kind, module, scratch)
             lines = [json.loads(line) for line in (scratch / "results").read_text().splitlines()]
@@ -125,12 +144,14 @@ def rewrite(path, names):
     path.write_text("\n".join(comments + sorted(names)) + "\n")
 
 
+def missing_feature(result):
+    return (NEEDS_JVM if is_core(result["name"]) else LATER).search(result["detail"])
+
+
 def verdict(result, spark_failures):
     if result["status"] != "failed":
         return result["status"]
-    return (
-        "later" if LATER.search(result["detail"]) else "Spark fails" if result["name"] in spark_failures else "failed"
-    )
+    return "later" if missing_feature(result) else "Spark fails" if result["name"] in spark_failures else "failed"
 
 
 def shorten(detail):
@@ -184,7 +205,7 @@ def main():
             if outcome == "failed":
                 failed.add(test)
             if outcome == "later" and args.verbose:
-                print(f"LATER {test}: {LATER.search(result['detail'])[0]}", flush=True)
+                print(f"LATER {test}: {missing_feature(result)[0]}", flush=True)
             if outcome == "failed" and (args.verbose or test not in expected):
                 print(f"FAILED {test}" + ("\n" + shorten(result["detail"]) if args.verbose else ""), flush=True)
     print_table(counts)

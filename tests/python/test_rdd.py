@@ -1,18 +1,14 @@
-"""RDDs: the cases of rdd_cases.py, the examples that come with pyspark, and lost executors."""
+"""RDDs: the cases of rdd_cases.py, and lost executors."""
 
 import sys
-from importlib.util import find_spec
 from pathlib import Path
 
-import pytest
 from engines import executors, kill
 from programs import SESSION, output
-from server import SPARKC
 from support.harness import until
 from test_hook import installed
 
 CASES = str(Path(__file__).with_name("rdd_cases.py"))
-EXAMPLES = Path(find_spec("pyspark").origin).parent / "examples/src/main/python"
 
 
 def run_cases(sandbox, master, **env):
@@ -29,18 +25,6 @@ def test_cases_in_local_mode(sandbox):
 
 def test_cases_on_a_cluster(sandbox, cluster):
     run_cases(sandbox, cluster.url, PYTHONHASHSEED="0", STATE_DIRECTORY=str(cluster.folder))
-
-
-@pytest.mark.parametrize(
-    ("example", "text", "arguments", "expected"),
-    [
-        ("wordcount", "a b\nb\n", [], {"a: 1", "b: 2"}),
-        ("pagerank", "1 2\n2 1\n", ["3"], {"1 has rank: 1.0.", "2 has rank: 1.0."}),
-    ],
-)
-def test_examples(sandbox, example, text, arguments, expected):
-    result = sandbox.run(SPARKC, "submit", EXAMPLES / f"{example}.py", sandbox.write("input", text), *arguments)
-    assert set(output(result)) == expected
 
 
 def test_lineage_repairs_what_killed_executors_held(sandbox, cluster):
