@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import inspect
 import io
+import json
 import struct
 import zlib
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
@@ -198,7 +199,18 @@ def as_structs(batch: Any) -> Any:
     return pa.RecordBatch.from_arrays([batch.to_struct_array()], ["_0"])
 
 
+def _with_metadata(batch: Any, fields: Sequence[dict[str, Any]]) -> Any:
+    """`fields` describes the columns in Spark's JSON."""
+    schema = batch.schema
+    for i, field in enumerate(fields):
+        if field.get("metadata"):
+            text = json.dumps(field["metadata"], separators=(",", ":"))
+            schema = schema.set(i, schema.field(i).with_metadata({"SPARK::metadata::json": text}))
+    return pa.RecordBatch.from_arrays(batch.columns, schema=schema) if any(f.metadata for f in schema) else batch
+
+
 def run_map(job: Job) -> None:
     names = job.functions[0].inputs[0]
-    batches = (as_structs(as_declared(job, batch.columns, names)) for batch in job.batches())
+    fields = json.loads(job.functions[0].record["input"])["fields"]
+    batches = (as_structs(_with_metadata(as_declared(job, batch.columns, names), fields)) for batch in job.batches())
     run(job, [[(0, "")]], Input(batches), emit_fields(job))
