@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import copy
 import functools
+import json
 import re
 import uuid
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from pyspark import RDD
@@ -15,8 +17,10 @@ from pyspark.sql import SparkSession as ClassicSession
 from pyspark.sql import types
 from pyspark.sql.connect import functions as F
 from pyspark.sql.connect.dataframe import DataFrame
+from pyspark.sql.connect.plan import LogicalPlan
 from pyspark.sql.connect.readwriter import DataFrameReader
 from pyspark.sql.connect.session import SparkSession
+from pyspark.sql.connect.types import pyspark_types_to_proto_types
 
 from .client import Client
 from .errors import unsupported
@@ -31,6 +35,7 @@ REPARTITIONED = re.compile(
     r"== Parsed Logical Plan ==\n(?:[ +-]*(?:(?:Project|Filter|Generate|Python).*|Sort .*, false)\n)*"
     r"[ +-]*Repartition (?!range|coalesce).*, (\d+)\n"
 )
+PARSE_FORMATS = {"csv": 1, "json": 2, "xml": 3}  # of the relation Parse
 ROWS_TO_INFER = 100
 INFERENCE_SETTINGS = {
     "infer_dict_as_struct": "spark.sql.pyspark.inferNestedDictAsStruct.enabled",
@@ -171,14 +176,44 @@ def _to_df(rdd: Any, schema: Any = None, sampleRatio: float | None = None) -> An
     return (rdd._jrdd.session or ClassicSession.builder.getOrCreate()).createDataFrame(rdd, schema, sampleRatio)
 
 
+class _Parse(LogicalPlan):  # type: ignore[misc]
+    """The protocol has had this relation since before PySpark's readers took a DataFrame."""
+
+    def __init__(self, texts: Any, file_format: str, schema: Any, options: Mapping[str, str]) -> None:
+        super().__init__(texts._plan)
+        self._format, self._schema, self._options = file_format, schema, dict(options)
+
+    def plan(self, session: Any) -> Any:
+        relation = self._create_proto_relation()
+        relation.parse.input.CopyFrom(self._child.plan(session))
+        relation.parse.format = PARSE_FORMATS[self._format]
+        relation.parse.options.update(self._options)
+        if self._schema:
+            relation.parse.schema.CopyFrom(pyspark_types_to_proto_types(self._schema))
+        return relation
+
+
+def _reader_of_texts(reader: Any, rdd: Any) -> Any:
+    """A copy whose `load`, which its other methods end with, parses the RDD."""
+    session = reader._client
+    strings = rdd.map(lambda text: text.decode() if isinstance(text, bytes) else str(text))
+    texts = session.createDataFrame(strings, types.StringType())
+    own = copy.copy(reader)
+
+    def load(path: object, format: str, schema: Any) -> Any:
+        text = (own if schema is None else own.schema(schema))._schema or ""
+        struct = types.StructType.fromJson(json.loads(text)) if text.startswith("{") else text and session._parse_ddl(text)
+        return own._df(_Parse(texts, format, struct, own._options))
+
+    own.load = load
+    return own
+
+
 def _parsing_rdds(read: Callable[..., Any]) -> Callable[..., Any]:
     @functools.wraps(read)
     def method(self: Any, path: Any, *args: Any, **kwargs: Any) -> Any:
         if isinstance(path, RDD):
-            if "DataFrame" not in str(read.__annotations__["path"]):
-                raise unsupported(f"read.{read.__name__} of an RDD with this PySpark", "Upgrade PySpark to 4.3.")
-            texts = path.map(lambda text: text.decode() if isinstance(text, bytes) else str(text))
-            path = self._client.createDataFrame(texts, types.StringType())
+            return read(_reader_of_texts(self, path), [], *args, **kwargs)
         return read(self, path, *args, **kwargs)
 
     return method
@@ -189,5 +224,5 @@ def patch() -> None:
     DataFrame.toJSON = _to_json
     RDD.toDF = _to_df
     SparkSession.createDataFrame = _accepting_rdds(SparkSession.createDataFrame)
-    for name in ("csv", "json", "xml"):
+    for name in PARSE_FORMATS:
         setattr(DataFrameReader, name, _parsing_rdds(getattr(DataFrameReader, name)))
