@@ -274,6 +274,21 @@ def test_text_files(sc, tmp_path):
         missing.count()
 
 
+def test_a_file_that_an_executor_lacks(sc, tmp_path):
+    (tmp_path / "gone").write_text("line")
+    rdd = sc.textFile(str(tmp_path / "gone"))
+    assert rdd.count() == 1
+    (tmp_path / "gone").unlink()
+    with pytest.raises(Py4JJavaError, match="FileNotFoundError.*shared file system.*gone"):
+        rdd.count()
+
+
+def test_an_executor_with_another_pyspark(sc, monkeypatch):
+    monkeypatch.setattr("pyspark.__version__", "3.5.1")
+    with pytest.raises(Py4JJavaError, match=r"The executor has PySpark 4\.\d.*driver 3\.5\.1"):
+        sc.range(1).count()
+
+
 def test_saving(sc, tmp_path):
     out = tmp_path / "out"
     sc.parallelize(["é", 2], 3).saveAsTextFile(str(out))
@@ -299,6 +314,21 @@ def test_pickle_and_binary_files(sc, tmp_path):
         sc.binaryRecords(str(tmp_path / "bin"), 4).count()
     with pytest.raises(Py4JJavaError, match="saveAsPickleFile"):
         sc.pickleFile(str(tmp_path / "bin")).count()
+
+
+def test_a_pickle_file_of_spark(sc, tmp_path):
+    """Spark 4.3.0 wrote it. Ours differs only in the random marker that follows the header."""
+    header = b"SEQ\x06!org.apache.hadoop.io.NullWritable\"org.apache.hadoop.io.BytesWritable" + bytes(6)
+    marker = bytes.fromhex("86fe6750cebff9346d7accdfe93a8531")
+    record = bytes.fromhex(
+        "000000480000000000000044aced0005757200035b5b424bfd19156767db37020000787000000001757200025b42acf317f8060854e0"
+        "02000078700000001180059506000000000000005d944b01612e"
+    )
+    (tmp_path / "sparks").write_bytes(header + marker + record)
+    assert sc.pickleFile(str(tmp_path / "sparks")).collect() == [1]
+    sc.parallelize([1], 1).saveAsPickleFile(str(tmp_path / "ours"), 1)
+    ours = (tmp_path / "ours/part-00000").read_bytes()
+    assert (ours[: len(header)], ours[len(header + marker) :]) == (header, record)
 
 
 def test_the_rdd_of_a_dataframe(spark):
@@ -330,6 +360,10 @@ def test_the_dataframe_of_an_rdd(spark, sc):
     assert spark.createDataFrame(sc.range(3), IntegerType()).agg(F.sum("value")).first()[0] == 3
     assert spark.createDataFrame(sc.emptyRDD(), "a int").count() == 0
     assert spark.read.json(sc.parallelize(['{"a": 1}'])).collect() == [Row(a=1)]
+    assert spark.read.schema("a long").json(sc.parallelize([b'{"b": 1}'])).collect() == [Row(a=None)]
+    assert spark.read.csv(sc.parallelize(["1;x"]), both.toDF().schema, sep=";").collect() == [(1, "x")]
+    assert spark.read.option("header", True).csv(sc.parallelize(["a", "x"], 1)).collect() == [Row(a="x")]
+    assert spark.read.xml(sc.parallelize(["<r><a>1</a></r>"]), rowTag="r").collect() == [Row(a=1)]
     with pytest.raises(PySparkException, match="can not accept"):
         spark.createDataFrame(sc.parallelize([("x",)]), "a int").collect()
 

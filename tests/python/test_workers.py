@@ -2,6 +2,7 @@
 
 import os
 import subprocess
+import sys
 import time
 
 import pytest
@@ -31,6 +32,23 @@ def test_workers_draw_different_random_numbers(spark):
 def test_a_function_that_reads_standard_input_gets_nothing(spark):
     read = F.udf(lambda: subprocess.check_output(["cat"], text=True))
     assert spark.range(1).select(read()).first()[0] == ""
+
+
+def test_a_missing_module_comes_with_a_remedy(spark):
+    with pytest.raises(PySparkException, match="(?s)on localhost.*No module named 'absent'.*--py-files"):
+        spark.range(1).select(F.udf(lambda: __import__("absent"))()).collect()
+
+
+def test_an_interpreter_that_is_too_old_is_named(tmp_path):
+    old = tmp_path / "python"
+    old.write_text(f'#!/bin/sh\nexec {sys.executable} -c "import sys; sys.version_info = (3, 8, 1); $3"\n')
+    old.chmod(0o755)
+    with connect_server("--master", "local[1]", env={"PYSPARK_PYTHON": str(old)}) as server:
+        spark = SparkSession.builder.remote(server.url).create()
+        for _ in range(2):
+            with pytest.raises(PySparkException, match=r"NOT_STARTED.* on localhost: it is Python 3\.8, .* need 3\.10"):
+                spark.range(1).select(F.udf(lambda: 1)()).collect()
+        spark.stop()
 
 
 def test_an_idle_worker_is_killed(spark):

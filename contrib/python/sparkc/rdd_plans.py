@@ -15,19 +15,20 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 import pyarrow as pa
+import pyspark
 from pyspark.sql.connect import functions as F
 from pyspark.sql.connect import plan as plans
 from pyspark.sql.connect import proto
 from pyspark.sql.connect.column import Column
 from pyspark.sql.connect.dataframe import DataFrame
 from pyspark.sql.connect.expressions import Expression
+from pyspark.sql.pandas.types import to_arrow_schema
 from pyspark.sql.types import BinaryType, IntegerType, LongType, StructType
 
 MARKER = -1
 CHUNK_BYTES = 256 << 10
 SCHEMA = StructType().add("part", IntegerType()).add("source", IntegerType()).add("seq", LongType())
 SCHEMA.add("data", BinaryType())
-ARROW_SCHEMA = pa.schema([("part", pa.int32()), ("source", pa.int32()), ("seq", pa.int64()), ("data", pa.binary())])
 # The engine walks a plan as a tree, in which what is used twice counts twice. Larger plans are cut by a checkpoint.
 STAGES_MAX = 48
 INLINE_BYTES_MAX = 1 << 20  # of the driver's data in a function; the engine would give so little to a single task
@@ -154,12 +155,13 @@ class Planner:
         for part, data in enumerate(partitions):
             rows.append((part, MARKER, 0, None))
             rows.extend((part, 0, at, data[at : at + CHUNK_BYTES]) for at in range(0, len(data), CHUNK_BYTES))
-        table = pa.table([list(column) for column in zip(*rows, strict=True)], schema=ARROW_SCHEMA)
+        table = pa.table([list(column) for column in zip(*rows, strict=True)], schema=to_arrow_schema(SCHEMA))
         df = self.session.createDataFrame(table, SCHEMA)
         return [Branch(Rows(arranged(df, len(partitions))), len(partitions))]
 
     def _run(self, branch: Branch, output: dict[str, Any]) -> Rows:
         plan = {
+            "pyspark": pyspark.__version__,
             "offset": branch.offset,
             "reader": branch.reader,
             "steps": branch.steps,

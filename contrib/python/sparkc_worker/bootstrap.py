@@ -1,11 +1,19 @@
-"""The first code of a daemon: it makes the sources that the executor has passed importable."""
+"""The first code of a daemon: it makes the sources that the executor has passed importable. Python 3.7 can run it."""
 
 from __future__ import annotations
 
+import contextlib
 import importlib
+import os
+import socket
+import struct
 import sys
 from importlib.machinery import ModuleSpec
 from types import ModuleType
+
+CONTROL_FD = 3
+OLDEST = (3, 10)
+UNUSABLE = 6  # protocol.py, which an older Python may not compile
 
 
 class _Importer:
@@ -29,6 +37,23 @@ class _Importer:
         exec(compile(self._sources[path], f"<{path}>", "exec"), vars(module))
 
 
+def _refuse(reason: bytes) -> None:
+    """Answers each request for a worker, until the executor ends."""
+    descriptors = struct.Struct("ii")
+    control = socket.socket(fileno=CONTROL_FD)
+    while True:
+        message, rights, _, _ = control.recvmsg(1, socket.CMSG_SPACE(descriptors.size))
+        if not message:
+            return
+        data, lifeline = descriptors.unpack(rights[0][2])
+        with socket.socket(fileno=data) as connection, contextlib.suppress(OSError):
+            connection.sendall(struct.pack("<II", UNUSABLE, len(reason)) + reason)
+        os.close(lifeline)
+
+
 def main(sources: dict[str, str]) -> None:
+    if sys.version_info < OLDEST:
+        _refuse(b"it is Python %d.%d, and workers need %d.%d or later" % (*sys.version_info[:2], *OLDEST))
+        return
     sys.meta_path.insert(0, _Importer(sources))
     importlib.import_module("sparkc_worker.daemon").serve()

@@ -18,6 +18,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any
 
 import pyarrow as pa
+import pyspark
 from pyspark import shuffle
 from pyspark.serializers import AutoBatchedSerializer, BatchedSerializer
 
@@ -332,5 +333,10 @@ class _Stage:
 
 
 def run(plan: dict[str, Any], batches: Iterable[Any]) -> Iterator[Any]:
+    if plan["pyspark"].split(".")[:2] != pyspark.__version__.split(".")[:2]:
+        raise RuntimeError(
+            f"The executor has PySpark {pyspark.__version__}, and the driver {plan['pyspark']}. The functions of RDDs "
+            "contain PySpark's own code, so install the same minor version on both."
+        )
     stage, partitions = _Stage(plan), _Partitions(batches)
     return stage.convert(partitions) if "schema" in plan else _batches(stage.route(partitions))

@@ -28,8 +28,12 @@ JAVA_NEXT_ARRAY = b"uq\x00\x7e\x00\x02"
 FRAMES_PER_RECORD = 10
 
 
-def _open(path: str, mode: str) -> IO[bytes]:
-    file: IO[bytes] = CODECS.get(os.path.splitext(path)[1], open)(path, mode)
+def _open(path: str, mode: str, has_codec: bool = True) -> IO[bytes]:
+    try:
+        file: IO[bytes] = (CODECS.get(os.path.splitext(path)[1], open) if has_codec else open)(path, mode)
+    except FileNotFoundError as error:
+        reason = "No such file or directory on this executor, though the driver has seen it. Use a shared file system"
+        raise FileNotFoundError(error.errno, reason, path) from None
     return file
 
 
@@ -80,7 +84,7 @@ def read_whole_text(use_unicode: bool, split: Split) -> list[tuple[Any, Any]]:
 
 
 def read_whole_binary(split: Split) -> list[tuple[str, bytes]]:
-    with open(split[0], "rb") as file:
+    with _open(split[0], "rb", has_codec=False) as file:
         return [(f"file:{split[0]}", file.read())]
 
 
@@ -88,7 +92,7 @@ def read_records(length: int, split: Split) -> Iterator[bytes]:
     path, start, end = split
     if (end - start) % length:
         raise ValueError(f"The size of {path} is not a multiple of the record length, {length}.")
-    with open(path, "rb") as file:
+    with _open(path, "rb", has_codec=False) as file:
         file.seek(start)
         for _ in range(start, end, length):
             yield read_exactly(file, length)
@@ -102,7 +106,7 @@ def _expect(stream: IO[bytes], expected: bytes, path: str) -> None:
 def read_pickles(loads: Callable[[bytes], Any], split: Split) -> Iterator[Any]:
     """A split has the records that begin in it."""
     path, start, end = split
-    with open(path, "rb") as file:
+    with _open(path, "rb", has_codec=False) as file:
         _expect(file, SEQUENCE_HEADER, path)
         read_exactly(file, SYNC_BYTES)
         while (offset := file.tell()) < end:
@@ -120,7 +124,7 @@ def read_pickles(loads: Callable[[bytes], Any], split: Split) -> Iterator[Any]:
 
 def load(index: int, chunks: Chunks, directory: str) -> Chunks:
     """A partition of a checkpoint."""
-    with open(os.path.join(directory, f"part-{index:05}"), "rb") as file:
+    with _open(os.path.join(directory, f"part-{index:05}"), "rb", has_codec=False) as file:
         yield from _chunks(file, os.fstat(file.fileno()).st_size)
 
 

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import itertools
 import os
+import sys
 import traceback
 
 import pyspark
@@ -26,4 +28,6 @@ def describe(error: BaseException, job: Job | None) -> bytes:
     own = [frame for frame in frames if not frame.filename.startswith(PYSPARK_DIRECTORY)]
     summary.stack[:] = own if own and is_simplified else frames
     lines = summary.format_exception_only() if is_hidden else summary.format()
+    if isinstance(error, ModuleNotFoundError):
+        lines = itertools.chain(lines, [f"Install it for {sys.executable} on the executors, or add it with --py-files.\n"])
     return "".join(lines).replace("\0", "\\0").encode(errors="backslashreplace")
