@@ -1,9 +1,7 @@
 """The DataFrames that RDDs are made of. sparkc_worker/rdd.py is the other half.
 
-Their rows are (part, source, seq, data). A partition is the stream of bytes in the `data` of its rows, ordered by
-source and seq. It begins with a marker row without data, so that a function is called for empty partitions too. The
-engine calls a function once for each partition of a repartitioning, and keeps those partitions in its cache. If an RDD
-has very many partitions, several adjacent ones share a partition of the engine.
+Their rows are those of rdd_layout.py. The engine calls a function once for each partition of a repartitioning, and keeps
+those partitions in its cache. If an RDD has very many partitions, several adjacent ones share a partition of the engine.
 """
 
 from __future__ import annotations
@@ -22,13 +20,11 @@ from pyspark.sql.connect import proto
 from pyspark.sql.connect.column import Column
 from pyspark.sql.connect.dataframe import DataFrame
 from pyspark.sql.connect.expressions import Expression
-from pyspark.sql.pandas.types import to_arrow_schema
-from pyspark.sql.types import BinaryType, IntegerType, LongType, StructType
+from pyspark.sql.pandas.types import from_arrow_schema
 
-MARKER = -1
-CHUNK_BYTES = 256 << 10
-SCHEMA = StructType().add("part", IntegerType()).add("source", IntegerType()).add("seq", LongType())
-SCHEMA.add("data", BinaryType())
+from . import rdd_layout
+
+SCHEMA = from_arrow_schema(rdd_layout.SCHEMA)
 # The engine walks a plan as a tree, in which what is used twice counts twice. Larger plans are cut by a checkpoint.
 STAGES_MAX = 48
 INLINE_BYTES_MAX = 1 << 20  # of the driver's data in a function; the engine would give so little to a single task
@@ -139,7 +135,7 @@ class Planner:
     def markers(self, count: int, each: int = 1) -> Any:
         numbers = self.session.range(0, count * each, 1, _engine_partitions(self.session, count))
         firsts = numbers.where(f"id % {each} = 0")
-        return firsts.selectExpr(f"CAST(id DIV {each} AS INT) AS part", f"{MARKER} AS source", "0L AS seq")
+        return firsts.selectExpr(f"CAST(id DIV {each} AS INT) AS part", f"{rdd_layout.MARKER} AS source", "0L AS seq")
 
     def empty(self, count: int) -> list[Branch]:
         if not count:
@@ -151,12 +147,11 @@ class Planner:
     def upload(self, partitions: Sequence[bytes], is_inline: bool) -> list[Branch]:
         if is_inline or sum(map(len, partitions)) <= INLINE_BYTES_MAX:
             return [branch.then("inline", partitions) for branch in self.empty(len(partitions))]
-        rows: list[tuple[int, int, int, bytes | None]] = []
+        rows: list[rdd_layout.Row] = []
         for part, data in enumerate(partitions):
-            rows.append((part, MARKER, 0, None))
-            rows.extend((part, 0, at, data[at : at + CHUNK_BYTES]) for at in range(0, len(data), CHUNK_BYTES))
-        table = pa.table([list(column) for column in zip(*rows, strict=True)], schema=to_arrow_schema(SCHEMA))
-        df = self.session.createDataFrame(table, SCHEMA)
+            rows.append(rdd_layout.marker(part))
+            rows.extend(rdd_layout.cut(part, 0, itertools.count(), data))
+        df = self.session.createDataFrame(pa.table(rdd_layout.to_columns(rows), schema=rdd_layout.SCHEMA), SCHEMA)
         return [Branch(Rows(arranged(df, len(partitions))), len(partitions))]
 
     def _run(self, branch: Branch, output: dict[str, Any]) -> Rows:

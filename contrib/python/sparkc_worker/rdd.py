@@ -1,4 +1,4 @@
-"""Runs a stage of an RDD as the function of a mapInArrow. sparkc/rdd_plans.py describes its rows and makes its plan.
+"""Runs a stage of an RDD as the function of a mapInArrow. sparkc/rdd_plans.py makes its plan.
 
 A partition is a stream of PySpark's frames (a length, then that many bytes), which comes in chunks cut anywhere.
 """
@@ -23,17 +23,15 @@ from pyspark import shuffle
 from pyspark.serializers import AutoBatchedSerializer, BatchedSerializer
 
 from . import rdd_files, rdd_rows, tasks
-from .frames import CHUNK_BYTES, Chunks, frame, open_chunks, read_elements, read_frames
+from .frames import Chunks, frame, open_chunks, read_elements, read_frames
+from .rdd_layout import MARKER, SCHEMA, Row, cut, marker, to_columns
 
-MARKER = -1
 BUFFER_BYTES = 4 << 20
 BATCH_ROWS = 8192
 SPOOL_BYTES = 64 << 20  # more of one side of a zip or a cartesian product goes to a file
-SCHEMA = pa.schema([("part", pa.int32()), ("source", pa.int32()), ("seq", pa.int64()), ("data", pa.binary())])
 
 Call = tuple[Any, ...]  # a name, then arguments
 Routed = Iterator[tuple[int, bytes]]  # chunks, each with the partition that it goes to
-Row = tuple[int, int, int, bytes | None]
 
 
 def _used_memory_mib() -> int:
@@ -270,12 +268,11 @@ def _rows(routed: Routed, source: int) -> Iterator[Row]:
     numbers = itertools.count()
     for buffers in _buffered(routed):
         for target, data in buffers.items():
-            for start in range(0, len(data), CHUNK_BYTES):
-                yield target, source, next(numbers), bytes(data[start : start + CHUNK_BYTES])
+            yield from cut(target, source, numbers, data)
 
 
 def _batch(rows: list[Row]) -> Any:
-    return pa.record_batch([list(column) for column in zip(*rows, strict=True)], schema=SCHEMA)
+    return pa.record_batch(to_columns(rows), schema=SCHEMA)
 
 
 def _batches(rows: Iterator[Row]) -> Iterator[Any]:
@@ -319,8 +316,7 @@ class _Stage:
         source = self._plan["source"]
         for part, batches in partitions:
             index = part + self._plan["offset"]
-            for target in range(index, *self._plan["markers"]):
-                yield target, MARKER, 0, None
+            yield from map(marker, range(index, *self._plan["markers"]))
             if chunks := self._result(part, batches):
                 yield from _rows(ROUTES[name](index, chunks, *arguments), index if source is None else source)
 

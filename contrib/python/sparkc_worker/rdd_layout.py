@@ -1,0 +1,1 @@
+../sparkc/rdd_layout.py
