@@ -318,7 +318,7 @@ def test_pickle_and_binary_files(sc, tmp_path):
 
 def test_a_pickle_file_of_spark(sc, tmp_path):
     """Spark 4.3.0 wrote it. Ours differs only in the random marker that follows the header."""
-    header = b"SEQ\x06!org.apache.hadoop.io.NullWritable\"org.apache.hadoop.io.BytesWritable" + bytes(6)
+    header = b'SEQ\x06!org.apache.hadoop.io.NullWritable"org.apache.hadoop.io.BytesWritable' + bytes(6)
     marker = bytes.fromhex("86fe6750cebff9346d7accdfe93a8531")
     record = bytes.fromhex(
         "000000480000000000000044aced0005757200035b5b424bfd19156767db37020000787000000001757200025b42acf317f8060854e0"

@@ -77,8 +77,8 @@ def test_a_group_larger_than_memory_is_named(cluster, is_local):
 
 
 def test_registered_functions_are_in_the_catalog(spark):
-    for name in ("twice", "thrice"):
-        spark.udf.register(name, lambda x, n=len(name) - 3: n * x, "long")
+    spark.udf.register("twice", lambda x: 2 * x, "long")
+    spark.udf.register("thrice", lambda x: 3 * x, "long")
     assert spark.catalog.functionExists("TWICE") and not spark.catalog.functionExists("default.twice")
     assert [(f.name, f.isTemporary) for f in spark.catalog.listFunctions(pattern="twi*")] == [("twice", True)]
     assert spark.sql("SHOW USER FUNCTIONS").collect() == [("thrice",), ("twice",)]

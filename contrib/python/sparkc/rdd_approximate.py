@@ -30,7 +30,9 @@ def count_distinct(rdd: Any, relativeSD: float = 0.05) -> int:
         raise ValueError("relativeSD should be greater than 0.000017")
     session = rdd._jrdd.session or rdd.ctx.scheduler.application.session
     is_exact = relativeSD < SKETCH_ERROR_MIN
-    count = F.count_distinct("value") if is_exact else F.approx_count_distinct("value", min(relativeSD, SKETCH_ERROR_MAX))
+    count = (
+        F.count_distinct("value") if is_exact else F.approx_count_distinct("value", min(relativeSD, SKETCH_ERROR_MAX))
+    )
     with classic_errors():
         return int(session.createDataFrame(rdd.map(portable_hash), LongType()).agg(count).first()[0])
 

@@ -202,7 +202,9 @@ def _reader_of_texts(reader: Any, rdd: Any) -> Any:
 
     def load(path: object, format: str, schema: Any) -> Any:
         text = (own if schema is None else own.schema(schema))._schema or ""
-        struct = types.StructType.fromJson(json.loads(text)) if text.startswith("{") else text and session._parse_ddl(text)
+        struct = (
+            types.StructType.fromJson(json.loads(text)) if text.startswith("{") else text and session._parse_ddl(text)
+        )
         return own._df(_Parse(texts, format, struct, own._options))
 
     own.load = load

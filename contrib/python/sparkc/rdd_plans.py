@@ -1,7 +1,7 @@
 """The DataFrames that RDDs are made of. sparkc_worker/rdd.py is the other half.
 
-Their rows are those of rdd_layout.py. The engine calls a function once for each partition of a repartitioning, and keeps
-those partitions in its cache. If an RDD has very many partitions, several adjacent ones share a partition of the engine.
+Their rows are those of rdd_layout.py. The engine calls a function once for each partition of a repartitioning, and
+keeps those partitions in its cache. If an RDD has very many partitions, adjacent ones share a partition of the engine.
 """
 
 from __future__ import annotations
@@ -114,7 +114,9 @@ def union(inputs: Sequence[Rows]) -> Rows:
 def _engine_partitions(session: Any, count: int) -> int:
     if count <= ENGINE_PARTITIONS_MIN:
         return count
-    return min(count, max(ENGINE_PARTITIONS_MIN, ENGINE_PARTITIONS_PER_CORE * int(session.sparkContext.defaultParallelism)))
+    return min(
+        count, max(ENGINE_PARTITIONS_MIN, ENGINE_PARTITIONS_PER_CORE * int(session.sparkContext.defaultParallelism))
+    )
 
 
 def arranged(df: Any, count: int) -> Any:

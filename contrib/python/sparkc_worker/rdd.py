@@ -53,7 +53,9 @@ def _runs(batches: Iterable[Any]) -> Iterator[tuple[int, Any]]:
         parts, sources = batch.column(0).to_numpy(), batch.column(1).to_numpy()
         starts = [0, *((parts[1:] != parts[:-1]).nonzero()[0] + 1).tolist()]
         ends = [*starts[1:], len(parts)]
-        for part, source, start, end in zip(parts[starts].tolist(), sources[starts].tolist(), starts, ends, strict=True):
+        for part, source, start, end in zip(
+            parts[starts].tolist(), sources[starts].tolist(), starts, ends, strict=True
+        ):
             if (source == MARKER) != (part != previous):
                 raise RuntimeError(f"[INTERNAL_ERROR] Partition {part} of an RDD has been divided or reordered.")
             first = start + (source == MARKER)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import itertools
 import os
 import sys
 import traceback
@@ -27,7 +26,7 @@ def describe(error: BaseException, job: Job | None) -> bytes:
     frames = [frame for frame in summary.stack if not frame.filename.startswith("<sparkc_worker/")]
     own = [frame for frame in frames if not frame.filename.startswith(PYSPARK_DIRECTORY)]
     summary.stack[:] = own if own and is_simplified else frames
-    lines = summary.format_exception_only() if is_hidden else summary.format()
+    lines = list(summary.format_exception_only() if is_hidden else summary.format())
     if isinstance(error, ModuleNotFoundError):
-        lines = itertools.chain(lines, [f"Install it for {sys.executable} on the executors, or add it with --py-files.\n"])
+        lines.append(f"Install it for {sys.executable} on the executors, or add it with --py-files.\n")
     return "".join(lines).replace("\0", "\\0").encode(errors="backslashreplace")

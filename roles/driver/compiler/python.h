@@ -28,7 +28,7 @@ struct sc_python_session {
     struct sc_str id;     /* a worker serves only one */
     struct sc_str record; /* what every job needs, such as the session's files */
     uint32_t n_functions;
-    const struct sc_python_function *const *functions; /* registered for SQL */
+    const struct sc_python_function *const *functions;                         /* registered for SQL */
     void (*unregister)(const struct sc_python_session *s, struct sc_str name); /* of either kind */
 };
 

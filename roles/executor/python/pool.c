@@ -132,7 +132,8 @@ static int spawn(struct daemon *d, const char *const *variables, int control, in
     const char **environment = make_environment(&a, variables);
     int e = environment ? describe_child(&files, &how, control, sources) : ENOMEM;
     if (!e)
-        e = posix_spawnp(&d->pid, argv[0], &files, &how, (char *const *)(uintptr_t)argv, (char *const *)(uintptr_t)environment);
+        e = posix_spawnp(&d->pid, argv[0], &files, &how, (char *const *)(uintptr_t)argv,
+                         (char *const *)(uintptr_t)environment);
     posix_spawnattr_destroy(&how);
     posix_spawn_file_actions_destroy(&files);
     sc_arena_free(&a);

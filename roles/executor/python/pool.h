@@ -12,7 +12,8 @@ struct sc_artifact_store;
 struct sc_python_pool;
 
 /* Starts no process, and borrows `artifacts` and `variables`: NULL, or a NULL-terminated list of NAME=VALUE. */
-struct sc_error *sc_python_pool_new(const char *host, const char *const *variables, struct sc_artifact_store *artifacts, struct sc_python_pool **ret);
+struct sc_error *sc_python_pool_new(const char *host, const char *const *variables, struct sc_artifact_store *artifacts,
+                                    struct sc_python_pool **ret);
 /* After all workers are released. NULL is fine. */
 void sc_python_pool_free(struct sc_python_pool *pool);
 const char *sc_python_host(const struct sc_python_pool *pool); /* for errors */
