@@ -285,7 +285,9 @@ struct sc_error *sc_python_acquire(struct sc_python_pool *pool, const char *inte
     if (idle || e)
         lease_free(l);
     if (e) {
-        const char *reason = e == EUSERS ? SC_F("%u other interpreters are in use", DAEMONS_MAX) : strerror(e);
+        const char *reason = e == EUSERS                     ? SC_F("%u other interpreters are in use", DAEMONS_MAX)
+                             : e == EPIPE || e == ECONNRESET ? SC_PYTHON_DAEMON_EXITED
+                                                             : strerror(e);
         return SC_ERR(PYTHON_START, {"interpreter", interpreter}, {"host", pool->host}, {"reason", reason});
     }
     *ret = idle ? &idle->worker : &l->worker;

@@ -7,6 +7,8 @@
 
 #include "worker.h"
 
+#define SC_PYTHON_DAEMON_EXITED "it has exited, and the executor's standard error may say why"
+
 struct sc_accumulators;
 struct sc_artifact_store;
 struct sc_python_pool;

@@ -175,7 +175,7 @@ static struct sc_error *failure(struct python_state *s, struct sc_python_frame f
         return SC_ERR(PYTHON_EXCEPTION, {"function", s->job->name.p}, {"host", host}, {"traceback", text});
     if (f.kind == SC_PYTHON_UNUSABLE || !kept)
         return SC_ERR(PYTHON_START, {"interpreter", sc_python_interpreter(s->job->interpreter)}, {"host", host},
-                      {"reason", kept ? text : "it has exited, and the executor's standard error may say why"});
+                      {"reason", kept ? text : SC_PYTHON_DAEMON_EXITED});
     const char *remedy = strstr(text, "SIGKILL") ? "It may have run out of memory: use smaller batches or groups, or "
                                                    "give the executor's machine or cgroup more."
                                                  : "The executor's standard error may say why.";
