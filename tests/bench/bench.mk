@@ -38,7 +38,9 @@ SUITE ?= tpch
 RUNS  ?= 3
 # The rows to sort take 1.6 GB.
 MEMORY ?= $(if $(filter sort,$(SUITE)),160m)
-ENGINES ?= sparkc,duckdb,polars,sail,spark
+SQL_ENGINES := sparkc,duckdb,polars,sail,spark
+PYTHON_ENGINES := sparkc,sail,spark,plain
+ENGINES ?= $(if $(filter python,$(SUITE)),$(PYTHON_ENGINES),$(SQL_ENGINES))
 BENCH_DATA = $(BUILD)/$(if $(filter tpch connect,$(SUITE)),tpch,bench-$(SUITE))-$(SCALE)/ready
 
 define BENCH_SUITE
@@ -49,9 +51,11 @@ endef
 $(foreach s,h2o clickbench sort csv json parquet,$(eval $(call BENCH_SUITE,$s)))
 
 .PHONY: bench bench-small
-bench: all $(BENCH_VENV)/ready $(BENCH_DATA) ## against other engines; SUITE=tpch|h2o|clickbench|sort|csv|json|parquet|connect SCALE= RUNS= ENGINES=sparkc,duckdb or cluster,sparkc QUERIES=1,6 MEMORY=512m
+bench: all $(BENCH_VENV)/ready $(if $(filter python,$(SUITE)),,$(BENCH_DATA)) ## against other engines; SUITE=tpch|h2o|clickbench|sort|csv|json|parquet|connect|python SCALE= RUNS= ENGINES=sparkc,duckdb or cluster,sparkc QUERIES=1,6 MEMORY=512m
 ifeq ($(SUITE),connect)
 	$(BENCH_VENV)/bin/python tests/bench/bench_connect.py $(BIN) $(BUILD)/tpch-$(SCALE) $(RUNS) $(ENGINES)
+else ifeq ($(SUITE),python)
+	$(BENCH_VENV)/bin/python tests/bench/bench_python.py $(BIN) $(SCALE) $(RUNS) $(ENGINES) '$(QUERIES)'
 else
 	$(if $(MEMORY),MEMORY=$(MEMORY)) $(BENCH_VENV)/bin/python tests/bench/bench.py --build $(BUILD) --suite $(SUITE) --scale $(SCALE) --runs $(RUNS) --engines $(ENGINES) --queries '$(QUERIES)'
 endif

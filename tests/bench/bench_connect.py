@@ -3,6 +3,7 @@
 usage: bench_connect.py SPARKC TPCH_DATA RUNS ENGINE,…   (ENGINE: sparkc sail spark)
 """
 
+import contextlib
 import json
 import os
 import signal
@@ -24,6 +25,8 @@ HERE = Path(__file__).resolve().parent
 BIN = Path(sys.executable).parent
 START_DEADLINE_S = 300
 STEP_DEADLINE_S = 150
+ENVIRONMENT = os.environ | {"PATH": f"{BIN}:{os.environ['PATH']}", "SPARK_LOCAL_IP": "127.0.0.1"}
+SPARK_ON_LOOPBACK = ("--conf", "spark.ui.enabled=false", "--conf", "spark.driver.bindAddress=127.0.0.1")
 INLINE_BYTES = "spark.sql.session.localRelationCacheThreshold"
 CHAIN = """
 import time
@@ -44,9 +47,8 @@ def command(engine, binary, port):
     if engine == "sail":
         return [str(BIN / "sail"), "spark", "server", "--ip", "127.0.0.1", "--port", str(port)]
     settings = [f"spark.connect.grpc.binding.port={port}", "spark.connect.grpc.binding.address=127.0.0.1"]
-    settings += ["spark.ui.enabled=false", "spark.driver.bindAddress=127.0.0.1"]
     return [
-        *(str(BIN / "spark-submit"), "--master", "local[2]", "--driver-memory", "8g"),
+        *(str(BIN / "spark-submit"), "--master", "local[2]", "--driver-memory", "8g", *SPARK_ON_LOOPBACK),
         *(word for setting in settings for word in ("--conf", setting)),
         *("--class", "org.apache.spark.sql.connect.service.SparkConnectServer", "spark-internal"),
     ]
@@ -60,6 +62,20 @@ def wait_for_port(port, server):
                 return
         time.sleep(0.001)
     raise RuntimeError("the server did not start")
+
+
+@contextlib.contextmanager
+def connect_server(engine, binary, scratch):
+    """Yields its process and its address."""
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        port = free.getsockname()[1]
+    quiet = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
+    with subprocess.Popen(command(engine, binary, port), cwd=scratch, env=ENVIRONMENT, **quiet) as server:
+        try:
+            wait_for_port(port, server)
+            yield server, f"sc://localhost:{port}"
+        finally:
+            server.terminate()
 
 
 def seconds(action):
@@ -164,26 +180,17 @@ def run_steps(engine, todo, times):
 
 
 def measure(engine, binary, data, runs, scratch):
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        port = free.getsockname()[1]
-    url = f"sc://localhost:{port}"
-    env = os.environ | {"PATH": f"{BIN}:{os.environ['PATH']}", "SPARK_LOCAL_IP": "127.0.0.1"}
     begun = time.perf_counter()
-    quiet = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
-    with subprocess.Popen(command(engine, binary, port), cwd=scratch, env=env, **quiet) as server:
-        try:
-            wait_for_port(port, server)
-            spark = SparkSession.builder.remote(url).create()
-            spark.sql("SELECT 1").collect()
-            times = {"start to first answer": time.perf_counter() - begun}
-            if run_steps(engine, steps(spark, url, data, runs), times):
-                spark.stop()
-            else:
-                spark.client.set_retry_policies([])
-                server.kill()
-            return times
-        finally:
-            server.terminate()
+    with connect_server(engine, binary, scratch) as (server, url):
+        spark = SparkSession.builder.remote(url).create()
+        spark.sql("SELECT 1").collect()
+        times = {"start to first answer": time.perf_counter() - begun}
+        if run_steps(engine, steps(spark, url, data, runs), times):
+            spark.stop()
+        else:
+            spark.client.set_retry_policies([])
+            server.kill()
+        return times
 
 
 def main(binary, data, runs, engines):
