@@ -6,7 +6,11 @@ enum { STR_END = 1, STR_ZERO = 255 };
 static void put_be(struct sc_buf *b, unsigned __int128 x, uint32_t bytes) {
     unsigned char *to = sc_buf_reserve(b, bytes);
     if (!to) return;
-    for (uint32_t i = bytes; i-- > 0; x >>= 8) to[i] = (unsigned char)x;
+    uint64_t word = __builtin_bswap64((uint64_t)x);
+    if (bytes == 8)
+        memcpy(to, &word, 8);
+    else
+        for (uint32_t i = bytes; i-- > 0; x >>= 8) to[i] = (unsigned char)x;
     b->n += bytes;
 }
 
@@ -33,13 +37,41 @@ static void put_string(struct sc_buf *b, struct sc_str s) {
         sc_put_u8(b, STR_ZERO);
         s = (struct sc_str){s.p + n, s.n - n};
     }
-    sc_put_bytes(b, s.p, s.n);
-    sc_put_u8(b, 0);
-    sc_put_u8(b, STR_END);
+    unsigned char *to = sc_buf_reserve(b, s.n + 2);
+    if (!to) return;
+    if (s.n) memcpy(to, s.p, s.n);
+    to[s.n] = 0;
+    to[s.n + 1] = STR_END;
+    b->n += s.n + 2;
 }
 
-static void put_item(struct sc_buf *b, const struct sc_vec *v, uint32_t row, bool key) {
+/* The commonest items in one step. false: it is none of them. */
+static inline bool put_word_item(struct sc_buf *b, const struct sc_vec *v, uint32_t row, bool key) {
+    const uint64_t sign = (uint64_t)1 << 63;
+    const void *p = sc_vec_values(v);
+    uint32_t bytes = 8;
+    uint64_t u;
+    if (v->phys == SC_P_F64 && !key) {
+        memcpy(&u, (const double *)p + sc_vec_index(v, row), 8);
+        u = float_bits(u, sign);
+    } else if ((v->type->id == SC_T_LONG || v->type->id == SC_T_INT) && (v->phys == SC_P_I64 || v->phys == SC_P_I32)) {
+        u = (uint64_t)(v->phys == SC_P_I64 ? ((const int64_t *)p)[sc_vec_index(v, row)] : ((const int32_t *)p)[sc_vec_index(v, row)]);
+        bytes = v->type->id == SC_T_INT ? 4 : 8;
+        u = u << (64 - 8 * bytes) ^ sign;
+    } else {
+        return false;
+    }
+    if (b->failed || b->limit || b->cap - b->n < 9) return false;
+    u = __builtin_bswap64(u);
+    b->p[b->n] = ITEM;
+    memcpy(b->p + b->n + 1, &u, 8);
+    b->n += 1 + bytes;
+    return true;
+}
+
+static inline void put_item(struct sc_buf *b, const struct sc_vec *v, uint32_t row, bool key) {
     bool null = sc_vec_is_null(v, row);
+    if (!null && put_word_item(b, v, row, key)) return;
     sc_put_u8(b, null ? ITEM_NULL : ITEM);
     if (!null) sc_pack(b, v, row, key);
 }
@@ -105,7 +137,13 @@ void sc_pack(struct sc_buf *b, const struct sc_vec *v, uint32_t row, bool key) {
 
 /* ---- back ---- */
 
-static unsigned __int128 get_be(const unsigned char **p, uint32_t bytes) {
+static inline unsigned __int128 get_be(const unsigned char **p, uint32_t bytes) {
+    if (bytes == 8) {
+        uint64_t word;
+        memcpy(&word, *p, 8);
+        *p += 8;
+        return __builtin_bswap64(word);
+    }
     unsigned __int128 x = 0;
     for (uint32_t i = 0; i < bytes; i++) x = x << 8 | *(*p)++;
     return x;
@@ -140,11 +178,16 @@ static void get_string(struct sc_build *b, const unsigned char **p, const unsign
 
 static void get_value(struct sc_build *b, const unsigned char **p, const unsigned char *end);
 
-static void get_item(struct sc_build *b, const unsigned char **p, const unsigned char *end) {
-    if (*(*p)++ == ITEM)
-        get_value(b, p, end);
-    else
+static inline void get_item(struct sc_build *b, const unsigned char **p, const unsigned char *end) {
+    const uint64_t sign = (uint64_t)1 << 63;
+    if (*(*p)++ != ITEM) {
         sc_build_null(b);
+    } else if (b->phys == SC_P_I64 || b->phys == SC_P_F64) { /* the commonest, without a call */
+        uint64_t u = (uint64_t)get_be(p, 8);
+        SC_BUILD_PUT(b, uint64_t, b->phys == SC_P_I64 ? u ^ sign : bits_float(u, sign));
+    } else {
+        get_value(b, p, end);
+    }
 }
 
 static void get_value(struct sc_build *b, const unsigned char **p, const unsigned char *end) {

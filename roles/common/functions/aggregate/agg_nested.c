@@ -115,6 +115,7 @@ static struct sc_error *finish_packed(const struct sc_agg_fn *f, void *const *st
 
 #define CHUNK_MIN 64u
 #define CHUNK_MAX 16384u
+#define PREFETCH_ROWS 6u
 
 struct chunk { /* whole items only */
     struct chunk *next;
@@ -190,6 +191,16 @@ static bool next_item(struct item *i, struct sc_str *ret) {
     return true;
 }
 
+/* With many groups, the list, its last chunk's header and that chunk's end are three cache misses, each found through the one before.
+ * GCC drops calls of a function that only prefetches. */
+static inline __attribute__((always_inline)) void prefetch_lists(void *const *states, uint32_t i, uint32_t n) {
+    if (n - i <= 3 * PREFETCH_ROWS) return;
+    const struct list *later = states[i + 2 * PREFETCH_ROWS], *soon = states[i + PREFETCH_ROWS];
+    __builtin_prefetch(states[i + 3 * PREFETCH_ROWS]);
+    __builtin_prefetch(later->last);
+    if (soon->last) __builtin_prefetch(soon->last->bytes + SC_MIN(soon->last->used + 16, soon->last->cap), 1);
+}
+
 static struct sc_error *update_list(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, const uint32_t *sel,
                                     uint32_t n, struct sc_agg_heap *heap) {
     (void)f, (void)n_args;
@@ -197,6 +208,7 @@ static struct sc_error *update_list(const struct sc_agg_fn *f, void *const *stat
     struct sc_error *e = NULL;
     for (uint32_t i = 0; i < n && !e; i++) {
         uint32_t row = sel ? sel[i] : i;
+        prefetch_lists(states, i, n);
         if (sc_vec_is_null(&args[0], row)) continue;
         e = append_value(states[i], &b, &args[0], row, heap);
     }
