@@ -1,5 +1,5 @@
-/* Python functions, as a front end hands them to the compiler. The engine never looks into their records
- * (roles/common/plan/record.h); contrib/python/sparkc_worker reads them. The analyzer copies what it keeps. */
+/* Python functions, as a front end hands them to the compiler. Their records (roles/common/plan/record.h) are for
+ * contrib/python/sparkc_worker; "groups" marks a function of groups. The analyzer copies what it keeps. */
 #ifndef SC_COMPILER_PYTHON_H
 #define SC_COMPILER_PYTHON_H
 

@@ -127,6 +127,7 @@ struct sc_node {
     bool one_thread;                   /* a sink that wants rows in their order: one thread at a time fills it from a pipeline */
     bool one_reader;                   /* a source whose morsels one thread must read, in order; `start` may set it */
     bool few_morsels;                  /* a source whose morsels may become files: one for each thread is best */
+    bool many_morsels;                 /* a source whose rows go to Python, where even a few may take long: every thread should get some */
     struct sc_node *next;              /* all nodes of the run */
     struct {                           /* task/run.c's, guarded by its lock */
         uint32_t feeds;                /* pipelines that still fill this sink */

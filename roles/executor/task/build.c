@@ -102,6 +102,7 @@ static struct sc_error *pipe_add(struct builder *b, struct sc_node *source, cons
     SC_TRY(add_inflows(b, p, to));
     for (uint32_t i = 0; i < p->n_ops; i++, to = to->next) {
         p->ops[i] = to->node;
+        source->many_morsels |= to->node->plan->op == SC_OP_PYTHON;
         to->node->run.passes++;
         to->node->run.users++;
     }

@@ -7,6 +7,8 @@
 #include "roles/common/plan/record.h"
 
 #define BATCH_BYTES_MAX ((int64_t)64 << 20) /* whatever the setting allows: several batches are in memory at once */
+/* Functions of groups never see these batches. Small ones stay in the cache, and let the worker begin early. */
+#define GROUPS_BYTES_MAX ((uint64_t)1 << 20)
 
 /* The worker has the defaults of those that are not set. */
 static void put_settings(struct sc_buf *record, const struct sc_compile_env *env) {
@@ -76,6 +78,8 @@ static struct sc_error *add_operator(struct sc_planner *p, const struct sc_logic
     SC_TRY_ALLOC((job.interpreter = sc_arena_str(p->o.a, sc_str_c(sc_conf_get(conf, "spark.pyspark.python")))).p);
     job.batch_rows = (uint32_t)limit_of(conf, SC_STR("spark.sql.execution.arrow.maxRecordsPerBatch"), INT32_MAX);
     job.batch_bytes = (uint64_t)limit_of(conf, SC_STR("spark.sql.execution.arrow.maxBytesPerBatch"), BATCH_BYTES_MAX);
+    if (n->op == SC_L_PYTHON_MAP && sc_record_number(n->python_map.record, "groups"))
+        job.batch_bytes = SC_MIN(job.batch_bytes, GROUPS_BYTES_MAX);
     struct sc_frag x = *f;
     SC_TRY(sc_physical_node(p, SC_OP_PYTHON, n->out, n->n_out, &f->root, 1, rows, &x));
     x.root->python = job;

@@ -7,6 +7,8 @@
 #include "roles/common/plan/record.h"
 #include "step.h"
 
+enum { MAP_IN_PANDAS = 205, MAP_IN_ARROW = 207 };
+
 /* PySpark's PythonEvalType. */
 static const struct eval_type {
     int32_t number;
@@ -146,6 +148,8 @@ static struct sc_error *map_rows(struct sc_planner *p, const Connect__CommonInli
     if (fn->kind != SC_PYTHON_MAP)
         return sc_plan_invalid("a function of columns is applied to partitions or groups");
     sc_put_bytes(&record, fn->record.p, fn->record.n);
+    if (m->python_udf->eval_type != MAP_IN_PANDAS && m->python_udf->eval_type != MAP_IN_ARROW)
+        sc_record_put_number(&record, "groups", 1);
     for (size_t i = 0; i < n; i++) {
         struct sc_buf json = {0};
         sc_schema_json(&json, schemas[i]);

@@ -67,6 +67,7 @@ struct sc_aggregate {
     /* The result: result.c. */
     enum { SC_FROM_TABLE, SC_FROM_TABLES, SC_FROM_LISTS, SC_FROM_PAIRS, SC_FROM_SPILLS } how;
     uint32_t n_parts;
+    uint32_t page_morsels; /* FROM_TABLE, FROM_LISTS: into how many a page is cut */
     struct sc_agg_sorted {
         unsigned char **rows; /* of a table, by partition */
         uint64_t n;

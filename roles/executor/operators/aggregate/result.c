@@ -3,10 +3,15 @@
 #include "pairs.h"
 
 #define PART_GROUPS 16384u /* groups a partition should have: its slots stay in the core's cache */
+#define THREAD_MORSELS 4u  /* with many_morsels: some to spare, since groups differ in size */
 
 /* ---- When all input has come ---- */
 
 static uint32_t partition(uint64_t hash, uint32_t n_parts) { return sc_group_part(hash) & (n_parts - 1); }
+
+static uint32_t least_morsels(const struct sc_node *node) {
+    return node->many_morsels && node->exec->width > 1 ? THREAD_MORSELS * node->exec->width : 1;
+}
 
 /* Without keys there is always one group, also for no input. */
 static struct sc_error *make_only_group(struct sc_aggregate *op) {
@@ -52,8 +57,8 @@ struct sc_error *sc_aggregate_finish(struct sc_node *node, uint32_t round, uint6
         SC_TRY(sc_agg_lists_join(op, &lists));
         if (lists) op->how = SC_FROM_LISTS;
     }
-    for (op->n_parts = 1; op->how == SC_FROM_TABLES && groups / op->n_parts > PART_GROUPS && op->n_parts < SC_GROUP_PARTS;)
-        op->n_parts *= 2;
+    for (op->n_parts = 1; op->how == SC_FROM_TABLES && op->n_parts < SC_GROUP_PARTS; op->n_parts *= 2)
+        if (groups / op->n_parts <= PART_GROUPS && op->n_parts >= least_morsels(node)) break;
     if (op->how == SC_FROM_TABLES || op->how == SC_FROM_SPILLS) *ret_jobs = width;
     if (op->how == SC_FROM_TABLES && node->plan->shared) SC_TRY_ALLOC(op->merged = calloc(op->n_parts, sizeof *op->merged));
     return NULL;
@@ -148,6 +153,8 @@ static struct sc_error *start(struct sc_node *node, uint64_t *ret_morsels) {
     *ret_morsels = 0;
     for (uint32_t i = 0; i < node->exec->width; i++)
         if (op->tables[i].n) *ret_morsels += op->tables[i].rows.n_pages;
+    op->page_morsels = *ret_morsels ? (uint32_t)((least_morsels(node) + *ret_morsels - 1) / *ret_morsels) : 1;
+    *ret_morsels *= op->page_morsels;
     return NULL;
 }
 
@@ -379,6 +386,8 @@ static struct sc_error *morsel(void *state, uint64_t part) {
     for (uint32_t i = 0; i < width && op->how == SC_FROM_TABLES; i++) s->few = SC_MIN(s->few, sc_agg_few(&op->tables[i].rows, s->out.cap));
     if (op->how == SC_FROM_TABLES) return op->merged ? merge_once(s, (uint32_t)part) : merge_tables(s, (uint32_t)part);
     if (op->how == SC_FROM_TABLE || op->how == SC_FROM_LISTS) {
+        uint64_t cuts = op->page_morsels, cut = part % cuts;
+        part /= cuts;
         for (uint32_t i = 0; i < width; i++) {
             struct sc_rows *r = &op->tables[i].rows;
             if (!op->tables[i].n) continue;
@@ -386,7 +395,8 @@ static struct sc_error *morsel(void *state, uint64_t part) {
                 part -= r->n_pages;
                 continue;
             }
-            s->cursor = (struct sc_row_cursor){.rows = r, .at = part * r->per_page, .end = part * r->per_page + r->pages[part].n};
+            uint64_t first = part * r->per_page, n = r->pages[part].n;
+            s->cursor = (struct sc_row_cursor){.rows = r, .at = first + (n * cut + cuts - 1) / cuts, .end = first + (n * (cut + 1) + cuts - 1) / cuts};
             s->few = sc_agg_few(r, s->out.cap);
             return NULL;
         }
