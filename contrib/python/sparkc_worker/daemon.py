@@ -10,30 +10,48 @@ import contextlib
 import ctypes
 import gc
 import importlib
+import mmap
 import os
 import select
 import signal
 import socket
 import sys
 import traceback
+from collections.abc import Iterable
 from typing import NoReturn
 
 from .protocol import Channel, Kind
 
 CONTROL_FD = 3
 PR_SET_PDEATHSIG = 1
-PRELOADED = ("pyarrow", "pyspark.worker", "sparkc_worker.jobs", "pandas")
+PRELOADED = ("pyarrow", "pyspark.worker", "sparkc_worker.jobs")
+# They would double the time to the first call of a function that needs neither.
+PRELOADED_ONCE_USED = ("pyarrow.compute", "pandas")
 
 
-def _preload() -> None:
-    os.environ["SPARK_PYTHON_RUNTIME"] = "PYTHON_WORKER"
-    os.environ.setdefault("OMP_NUM_THREADS", "1")  # a worker has one core
+def _preload(names: Iterable[str]) -> None:
     gc.disable()
-    for name in PRELOADED:
+    for name in names:
         with contextlib.suppress(Exception):  # a worker tries again, and reports what it lacks
             importlib.import_module(name)
     gc.freeze()  # so that collections in workers leave these pages shared
     gc.enable()
+
+
+class _UsedModules:
+    """An import hook that tells the daemon which modules its workers import, so that later ones inherit them."""
+
+    def __init__(self) -> None:
+        self._is_used = mmap.mmap(-1, len(PRELOADED_ONCE_USED))  # shared with the workers
+        self._missing = dict(enumerate(PRELOADED_ONCE_USED))
+
+    def find_spec(self, name: str, path: object, target: object = None) -> None:
+        if name in PRELOADED_ONCE_USED:
+            self._is_used[PRELOADED_ONCE_USED.index(name)] = 1
+
+    def preload(self) -> None:
+        if names := [self._missing.pop(i) for i in list(self._missing) if self._is_used[i]]:
+            _preload(names)
 
 
 def _run_jobs(channel: Channel) -> None:
@@ -59,6 +77,8 @@ class _Daemon:
     def __init__(self) -> None:
         self.control = socket.socket(fileno=CONTROL_FD)
         self.libc = ctypes.CDLL(None)
+        self.used_modules = _UsedModules()
+        sys.meta_path.insert(0, self.used_modules)
         self.lifelines: dict[int, int] = {}  # by process ID, of workers that have not been reaped
         self.signalled, self.wakeup = os.pipe2(os.O_NONBLOCK | os.O_CLOEXEC)
         signal.set_wakeup_fd(self.wakeup, warn_on_full_buffer=False)
@@ -133,12 +153,15 @@ class _Daemon:
             message, descriptors, _, _ = socket.recv_fds(self.control, 1, 2)
             if not message:
                 return False
+            self.used_modules.preload()
             self.fork(*descriptors)
         return True
 
 
 def serve() -> NoReturn:
-    _preload()
+    os.environ["SPARK_PYTHON_RUNTIME"] = "PYTHON_WORKER"
+    os.environ.setdefault("OMP_NUM_THREADS", "1")  # a worker has one core
+    _preload(PRELOADED)
     daemon = _Daemon()
     try:
         while daemon.step():
