@@ -42,7 +42,7 @@ def write_table(directory, rows, random):
     n = rows // (4 * CORES)
     for i in range(4 * CORES):
         columns = {
-            "shop": random.integers(max(rows // 1000, 1), size=n),
+            "shop": random.integers(max(rows // 2000, 1), size=n),
             "region": random.integers(100, size=n),
             "cents": random.integers(100_000, size=n),
             "degrees": random.normal(60, 20, size=n),

@@ -8,13 +8,18 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 import pyarrow as pa
-from pyarrow import compute
 
 from . import stock
 from .job import Job
+from .results import Results
 
 # These read a group batch by batch; the others get it whole.
 OVER_ITERATORS = (215, 216, 217, 254)
+
+
+def lengths(lists: Any) -> list[int]:
+    """A null list has no rows."""
+    return lists.value_lengths().fill_null(0).to_pylist()  # type: ignore[no-any-return]
 
 
 def _in_batches(job: Job, group: Any) -> list[Any]:
@@ -25,13 +30,12 @@ def _in_batches(job: Job, group: Any) -> list[Any]:
 
 
 def _groups(job: Job, lists: Any, names: Sequence[str] | None, keys: Sequence[Any] = ()) -> Iterator[Any]:
-    """The rows of each list as a batch, with the list's keys as its last columns. A null list has no rows."""
-    lengths = lists.value_lengths().fill_null(0).to_pylist()
+    """The rows of each list as a batch, with the list's keys as its last columns."""
     columns = lists.flatten().flatten()
     names = [f"_{i}" for i in range(len(columns))] if names is None else names
     rows = stock.as_declared(job, columns, names)
     start = 0
-    for i, length in enumerate(lengths):
+    for i, length in enumerate(lengths(lists)):
         group = rows.slice(start, length)
         start += length
         if keys:
@@ -48,16 +52,17 @@ def run_aggregate(job: Job) -> None:
     def groups() -> Iterator[stock.Group]:
         for batch in job.batches():
             lists = batch.column(0)
-            starts = [*compute.indices_nonzero(lists.is_valid()).to_pylist(), len(lists)]
+            starts = [*itertools.compress(itertools.count(), lists.is_valid().to_pylist()), len(lists)]
             repeats.extend(end - start for start, end in itertools.pairwise(starts))
             for group in _groups(job, lists.drop_null() if lists.null_count else lists, None):
                 yield [_in_batches(job, group)]
 
     def emit(result: Any) -> None:
         n = repeats.popleft()
-        job.emit([result.column(0).take(pa.repeat(0, n)) if n > 1 else result.column(0)], n)
+        results.add([result.column(0).take(pa.repeat(0, n)) if n > 1 else result.column(0)], n)
 
-    stock.run(job, [job.functions[0].arguments], stock.Input(groups=groups()), emit)
+    with Results(job) as results:
+        stock.run(job, [job.functions[0].arguments], stock.Input(groups=groups()), emit)
 
 
 def run_grouped_map(job: Job) -> None:
@@ -76,4 +81,9 @@ def run_grouped_map(job: Job) -> None:
             for group in zip(*sides, strict=True):
                 yield [map(stock.as_structs, _in_batches(job, g)) if wraps else _in_batches(job, g) for g in group]
 
-    stock.run(job, [[(offset, "") for offset in offsets]], stock.Input(groups=groups()), stock.emit_fields(job))
+    def emit(result: Any) -> None:
+        if result.num_rows:
+            results.add(result.column(0).flatten(), result.num_rows)
+
+    with Results(job) as results:
+        stock.run(job, [[(offset, "") for offset in offsets]], stock.Input(groups=groups()), emit)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import struct
 from collections.abc import Iterator, Sequence
 from typing import Any
 
@@ -13,6 +14,8 @@ from .accumulators import Updates
 from .protocol import Channel, Kind, Record
 
 FRAME_BYTES = 64 << 20  # larger results are cut
+MESSAGE_PREFIX = struct.Struct("<ii")  # of Arrow's streams: -1, and the length of the metadata
+END_OF_STREAM = MESSAGE_PREFIX.pack(-1, 0)
 
 
 def _names(schema: bytes) -> list[str]:
@@ -97,11 +100,14 @@ class Job:
     def __init__(self, channel: Channel, record: Record) -> None:
         self._channel = channel
         self._has_ended_input = False
+        self._input_schema = None
         self.updates = Updates(channel)
         self.record = record
         self.partition = int(record["partition"])
         self.settings = {key: value.decode() for key, value in Record(record["settings"]).fields}
         self.result_schema = pa.ipc.open_stream(record["results"]).schema
+        self._result_fields = list(self.result_schema)
+        self._schema_message = self.result_schema.serialize()
         self.argument_names = _names(record["arguments"])
         self.functions: list[Function] = []
         for function in record.all("function"):
@@ -115,12 +121,20 @@ class Job:
         while not self._has_ended_input:
             kind, data = self._channel.receive()
             if kind == Kind.BATCH:
-                yield pa.ipc.open_stream(pa.py_buffer(data)).read_next_batch()
+                yield self._decode(pa.py_buffer(data))
             else:
                 self._has_ended_input = True
 
+    def _decode(self, stream: Any) -> Any:
+        """Each batch is a stream of its own, and all begin with the same schema, but without the plan's names."""
+        if self._input_schema is None:
+            fields = zip(pa.ipc.read_schema(stream), self.argument_names, strict=True)
+            self._input_schema = pa.schema([pa.field(name, field.type) for field, name in fields])
+        _, schema_bytes = MESSAGE_PREFIX.unpack_from(stream)
+        return pa.ipc.read_record_batch(stream.slice(MESSAGE_PREFIX.size + schema_bytes), self._input_schema)
+
     def emit(self, columns: Sequence[Any], rows: int) -> None:
-        arrays = _conform_all(columns, list(self.result_schema))
+        arrays = _conform_all(columns, self._result_fields)
         if arrays:
             self._send(pa.RecordBatch.from_arrays(arrays, schema=self.result_schema))
         else:
@@ -131,12 +145,9 @@ class Job:
         self.emit([pa.array([data], pa.binary())], 1)
 
     def _send(self, batch: Any) -> None:
-        if batch.num_rows > 1 and batch.nbytes > FRAME_BYTES:
+        if batch.num_rows > 1 and batch.get_total_buffer_size() > FRAME_BYTES and batch.nbytes > FRAME_BYTES:
             self._send(batch.slice(0, batch.num_rows // 2))
             self._send(batch.slice(batch.num_rows // 2))
         elif batch.num_rows:
-            stream = pa.BufferOutputStream()
-            with pa.ipc.new_stream(stream, batch.schema) as writer:
-                writer.write_batch(batch)
             self.updates.send_before_batch()
-            self._channel.send(Kind.BATCH, stream.getvalue())
+            self._channel.send(Kind.BATCH, self._schema_message, batch.serialize(), END_OF_STREAM)

@@ -8,7 +8,20 @@ from collections.abc import Callable
 
 from pyspark.errors import PySparkRuntimeError
 
-from . import artifacts, data_sources, groups, rows, stock, tasks, tracebacks, udtf, udtf_analysis
+from . import (
+    artifacts,
+    data_sources,
+    groups,
+    pandas_groups,
+    rows,
+    series,
+    shuffles,
+    stock,
+    tasks,
+    tracebacks,
+    udtf,
+    udtf_analysis,
+)
 from .broadcasts import Broadcasts
 from .job import Job
 from .protocol import Channel, Kind, Record
@@ -18,14 +31,20 @@ IDLE_S = 60  # longer than the executor keeps an idle worker
 # By PySpark's PythonEvalType.
 RUNNERS: dict[int, Callable[[Job], None]] = {
     100: rows.run_pickled,
-    **dict.fromkeys((101, 200, 204, 250, 251), stock.run_scalar),
+    101: rows.run_arrow,
+    201: pandas_groups.run,
+    **dict.fromkeys((200, 204, 250, 251), stock.run_scalar),
     **dict.fromkeys((205, 207), stock.run_map),
     **dict.fromkeys((202, 217, 252, 254), groups.run_aggregate),
-    **dict.fromkeys((201, 206, 209, 210, 215, 216), groups.run_grouped_map),
+    **dict.fromkeys((206, 209, 210, 215, 216), groups.run_grouped_map),
     **dict.fromkeys((300, 301, 302), udtf.run),
     1000: udtf_analysis.run,
     **data_sources.RUNNERS,
 }
+
+if stock.HAS_SHORTCUTS:
+    series.install()
+    shuffles.install()
 
 
 def _check_python_version(job: Job) -> None:

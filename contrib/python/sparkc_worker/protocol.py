@@ -61,10 +61,14 @@ class Channel:
             self._early.append(frame)
         return frame[1]
 
-    def send(self, kind: Kind, data: Any = b"") -> None:
-        self._socket.sendall(HEADER.pack(kind, len(data)))
-        if len(data):
-            self._socket.sendall(data)
+    def send(self, kind: Kind, *parts: Any) -> None:
+        """In one call if possible, so that the executor wakes once."""
+        parts = (HEADER.pack(kind, sum(map(len, parts))), *parts)
+        sent = self._socket.sendmsg(parts)
+        for part in parts:
+            if sent < len(part):  # a signal has interrupted it
+                self._socket.sendall(memoryview(part)[sent:])
+            sent = max(sent - len(part), 0)
 
 
 def pack_record(fields: Iterable[tuple[str, bytes]]) -> bytes:

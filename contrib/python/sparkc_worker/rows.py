@@ -1,6 +1,7 @@
-"""Functions of rows without Arrow's type coercion (useArrow=False).
+"""Functions of rows.
 
-Spark pickles their results and converts them in the JVM, where a value of the wrong type becomes null. So does this.
+With useArrow=False, Spark pickles their results and converts them in the JVM, where a value of the wrong type becomes
+null. So does this. Otherwise PySpark's converters and pyarrow coerce the results.
 """
 
 from __future__ import annotations
@@ -15,15 +16,17 @@ import pyarrow as pa
 from pyspark import worker
 from pyspark.errors import PySparkValueError
 from pyspark.sql import types
-from pyspark.sql.conversion import ArrowTableToRowsConversion
+from pyspark.sql.conversion import ArrowTableToRowsConversion, LocalDataToArrowConversion
+from pyspark.sql.pandas.types import to_arrow_type
 from pyspark.util import fail_on_stopiteration
 
-from . import stock
+from . import lists, stock
 from .job import Function, Job
 
 Converter = Callable[[Any], Any]
 BITS = {"byte": 8, "short": 16, "integer": 32, "date": 32}
 CLASSES: dict[str, type] = {"boolean": bool, "float": float, "double": float, "void": type(None)}
+PLAIN = ("boolean", "byte", "short", "integer", "long", "float", "double", "string")
 STORED_AS_LONG = ("long", "timestamp", "timestamp_ntz")
 
 
@@ -102,14 +105,12 @@ def to_python(job: Job, t: Any) -> Callable[[Any], list[Any]]:
         "none_on_identity": True,
         "binary_as_bytes": job.is_on("spark.sql.execution.pyspark.binaryAsBytes", True),
     }
-    is_plain = t.typeName() in ("boolean", "byte", "short", "integer", "long", "float", "double", "string")
+    is_plain = t.typeName() in PLAIN
     known = inspect.signature(create).parameters
     convert = None if is_plain else create(t, **{key: value for key, value in options.items() if key in known})
 
     def values(array: Any) -> list[Any]:
-        if is_plain and not array.null_count:
-            return array.to_numpy(zero_copy_only=False).tolist()  # type: ignore[no-any-return]
-        return list(map(convert, array.to_pylist())) if convert else array.to_pylist()
+        return [convert(value) for value in lists.to_list(array)] if convert else lists.to_list(array)
 
     return values
 
@@ -117,14 +118,10 @@ def to_python(job: Job, t: Any) -> Callable[[Any], list[Any]]:
 def internal_to_arrow(t: Any, arrow_type: Any) -> Callable[[list[Any]], Any]:
     """From results of t.toInternal to an array of type t."""
     coerce = coercion(t)
-    exact = {"long": int, "integer": int, "double": float, "boolean": bool, "string": str}.get(t.typeName())
 
     def array(values: list[Any]) -> Any:
-        if set(map(type, values)) <= {exact, type(None)}:
-            try:
-                return pa.array(values, arrow_type)
-            except (OverflowError, pa.ArrowInvalid):
-                pass
+        if t.typeName() in PLAIN and (exact := lists.from_list(values, arrow_type)) is not None:
+            return exact
         return pa.array(list(map(coerce, values)), arrow_type)
 
     return array
@@ -134,6 +131,24 @@ def to_arrow(t: Any, arrow_type: Any) -> Callable[[list[Any]], Any]:
     """From what a function has returned to an array of type t."""
     array = internal_to_arrow(t, arrow_type)
     return (lambda values: array(list(map(t.toInternal, values)))) if t.needConversion() else array
+
+
+def _to_arrow_by_coercion(t: Any, conf: Any) -> Callable[[list[Any]], Any]:
+    arrow_type = to_arrow_type(t, timezone="UTC", prefers_large_types=conf.use_large_var_types)
+    convert = LocalDataToArrowConversion._create_converter(
+        t, none_on_identity=True, int_to_decimal_coercion_enabled=conf.int_to_decimal_coercion_enabled
+    )
+
+    def array(values: list[Any]) -> Any:
+        if t.typeName() in PLAIN and (exact := lists.from_list(values, arrow_type)) is not None:
+            return exact
+        converted = [convert(value) for value in values] if convert else values
+        try:
+            return pa.array(converted, arrow_type)
+        except pa.ArrowInvalid:
+            return pa.array(converted).cast(arrow_type, safe=conf.safecheck)
+
+    return array
 
 
 def _caller(function: Function, call: Any) -> Callable[[Sequence[list[Any]], int], list[Any]]:
@@ -147,6 +162,8 @@ def _caller(function: Function, call: Any) -> Callable[[Sequence[list[Any]], int
         if not function.arguments:
             return [call() for _ in range(rows)]
         target = by_keyword if keywords else call
+        if len(function.arguments) == 1:  # the interpreter calls a function faster than map() does
+            return [target(value) for value in columns[function.arguments[0][0]]]
         results = list(map(target, *(columns[position] for position, _ in function.arguments)))
         if len(results) < rows:  # map() takes the function's StopIteration for its own end
             raise StopIteration
@@ -155,7 +172,7 @@ def _caller(function: Function, call: Any) -> Callable[[Sequence[list[Any]], int
     return fail_on_stopiteration(call_all)  # type: ignore[no-any-return]
 
 
-def run_pickled(job: Job) -> None:
+def _run(job: Job, writer: Callable[[Any, Any], Callable[[list[Any]], Any]]) -> None:
     schema = types.StructType.fromJson(json.loads(job.record["arguments"]))
     readers = [to_python(job, field.dataType) for field in schema]
     steps = []
@@ -163,7 +180,19 @@ def run_pickled(job: Job) -> None:
         call, returns = worker.pickleSer.loads(function.command)
         if profiler := job.settings.get(stock.PROFILER):
             call = stock.profiled(profiler, call, function)
-        steps.append((_caller(function, call), to_arrow(returns, field.type)))
+        steps.append((_caller(function, call), writer(returns, field.type)))
     for batch in job.batches():
         columns = [read(array) for read, array in zip(readers, batch.columns, strict=True)]
         job.emit([write(call_all(columns, batch.num_rows)) for call_all, write in steps], batch.num_rows)
+
+
+def run_pickled(job: Job) -> None:
+    _run(job, to_arrow)
+
+
+def run_arrow(job: Job) -> None:
+    conf = stock.runner_conf(job) if stock.allows_shortcuts(job) else None
+    if conf is None or conf.use_legacy_pandas_udf_conversion or conf.arrow_concurrency_level > 0:
+        stock.run_scalar(job)
+    else:
+        _run(job, lambda t, _: _to_arrow_by_coercion(t, conf))

@@ -25,9 +25,12 @@ VERSION = tuple(int(part) for part in pyspark.__version__.split(".")[:2])
 if VERSION < (4, 0):
     raise ImportError(f"PySpark {pyspark.__version__} is too old, and 4.0 or later is required")
 
+# The versions whose code the shortcuts in rows.py, series.py, pandas_groups.py and shuffles.py are known to equal.
+HAS_SHORTCUTS = VERSION in ((4, 2), (4, 3))
 # Spark's defaults, where the worker assumes others.
 DEFAULTS = {"spark.sql.execution.pandas.convertToArrowArraySafely": str(VERSION >= (4, 1)).lower()}
 PROFILER = "spark.sql.pyspark.udf.profiler"
+LARGE_TYPES = "spark.sql.execution.arrow.useLargeVarTypes"
 # Before 4.2, the arguments of these types have no flag for a keyword.
 WITHOUT_KEYWORDS = {201, 205, 206, 207, 209, 210, 215, 216}
 
@@ -127,6 +130,16 @@ def make_confs(settings: Mapping[str, str], evaluation: Mapping[str, str]) -> tu
     )
 
 
+def allows_shortcuts(job: Job) -> bool:
+    """May its functions be called without PySpark's worker?"""
+    return HAS_SHORTCUTS and PROFILER not in job.settings
+
+
+def runner_conf(job: Job) -> Any:
+    """The job's settings as PySpark 4.2 and later read them."""
+    return make_confs(DEFAULTS | job.settings, {})[0]
+
+
 def _read_udfs(job: Job, arguments: Sequence[Arguments]) -> Any:
     eval_type, settings = job.functions[0].eval_type, DEFAULTS | job.settings
     has_keywords = VERSION >= (4, 2) or eval_type not in WITHOUT_KEYWORDS
@@ -162,7 +175,7 @@ def run(job: Job, arguments: Sequence[Arguments], source: Input, emit: Callable[
 def as_declared(job: Job, columns: Sequence[Any], names: Sequence[str]) -> Any:
     """A batch as Spark would send it."""
     batch = pa.RecordBatch.from_arrays(columns, names)
-    if not job.is_on("spark.sql.execution.arrow.useLargeVarTypes", False):
+    if not job.is_on(LARGE_TYPES, False):
         return batch
     return batch.cast(pa.schema([_with_large_types(field) for field in batch.schema]))
 
@@ -189,7 +202,9 @@ def emit_fields(job: Job) -> Callable[[Any], None]:
 
 def run_scalar(job: Job) -> None:
     names = job.argument_names
-    batches = (as_declared(job, batch.columns, names) if names else batch for batch in job.batches())
+    batches = job.batches()
+    if names and job.is_on(LARGE_TYPES, False):
+        batches = (as_declared(job, batch.columns, names) for batch in batches)
     run(job, [function.arguments for function in job.functions], Input(batches), emit_columns(job))
 
 

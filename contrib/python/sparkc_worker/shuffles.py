@@ -1,0 +1,34 @@
+"""Cheaper equivalents of two functions that PySpark's shuffles call all the time. Pickles refer to them by name."""
+
+from __future__ import annotations
+
+import functools
+import mmap
+import os
+import sys
+from collections.abc import Hashable
+
+
+def portable_hash(key: Hashable) -> int:
+    """PySpark's spends most of its time looking for PYTHONHASHSEED, which the executor has set."""
+    if not isinstance(key, tuple):
+        return 0 if key is None else hash(key)
+    h = 0x345678
+    for item in key:
+        h = (h ^ portable_hash(item)) * 1000003 & sys.maxsize
+    return h ^ len(key)
+
+
+def get_used_memory() -> int:
+    """Resident MiB. PySpark's searches for psutil at every call."""
+    descriptor = os.open("/proc/self/statm", os.O_RDONLY)
+    try:
+        return int(os.read(descriptor, 256).split()[1]) * mmap.PAGESIZE >> 20
+    finally:
+        os.close(descriptor)
+
+
+def install() -> None:
+    for name, ours in ("pyspark.core.rdd", portable_hash), ("pyspark.shuffle", get_used_memory):
+        if module := sys.modules.get(name):  # pyspark-client has no core
+            setattr(module, ours.__name__, functools.update_wrapper(ours, getattr(module, ours.__name__)))
