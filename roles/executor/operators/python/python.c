@@ -2,6 +2,8 @@
  * they come, so the operators before and after this one run while the worker computes. The thread waits only when the
  * socket cannot take what it has to send, and at the end of the morsel; it always reads meanwhile, so neither side can
  * block the other. */
+#include <poll.h>
+
 #include "held.h"
 #include "net/loop/loop.h"
 #include "roles/common/arrow/ipc.h"
@@ -12,7 +14,8 @@
 #include "roles/executor/python/environment.h"
 #include "roles/executor/python/pool.h"
 
-#define WAIT_MS 20                             /* how soon a cancelled token is seen */
+#define WAIT_MS 20 /* how soon a cancelled token is seen */
+#define EARLIER_ERROR_WAIT_MS 1000
 #define TRACEBACK_BYTES_MAX ((size_t)32 << 10) /* its end; a control message carries no more */
 
 struct python_op {
@@ -166,13 +169,24 @@ static struct sc_error *misbehaved(const char *reason) {
     return SC_ERR(PROTOCOL, {"peer", "a Python worker"}, {"reason", reason});
 }
 
+/* Which error a query reports should not depend on a race, so those of earlier morsels get some time to come first. */
+static void yield_to_earlier_errors(const struct python_state *s) {
+    for (int waited_ms = 0; waited_ms < EARLIER_ERROR_WAIT_MS; waited_ms += WAIT_MS) {
+        if (sc_cancelled(&s->w->exec->cancel) || sc_order_complete(s->w) >= s->order)
+            return;
+        (void)poll(NULL, 0, WAIT_MS);
+    }
+}
+
 static struct sc_error *failure(struct python_state *s, struct sc_python_frame f) {
     size_t kept = SC_MIN(f.bytes.n, TRACEBACK_BYTES_MAX);
     const char *text = sc_arena_strndup(&s->mem, f.bytes.p + f.bytes.n - kept, kept);
     const char *host = sc_python_host(pool_of(s));
     SC_TRY_ALLOC(text);
-    if (f.kind == SC_PYTHON_FAILED)
+    if (f.kind == SC_PYTHON_FAILED) {
+        yield_to_earlier_errors(s);
         return SC_ERR(PYTHON_EXCEPTION, {"function", s->job->name.p}, {"host", host}, {"traceback", text});
+    }
     if (f.kind == SC_PYTHON_UNUSABLE || !kept)
         return SC_ERR(PYTHON_START, {"interpreter", sc_python_interpreter(s->job->interpreter)}, {"host", host},
                       {"reason", kept ? text : SC_PYTHON_DAEMON_EXITED});
