@@ -261,7 +261,7 @@ def test_wrong_results_are_refused(spark):
     for result, schema, said in [
         ({"x": ["a"]}, "x long", "returned string for the column `x`"),
         ({"x": [1], "y": [2]}, "x long", "returned 2 columns"),
-        ({"x": [1, None]}, "x long not null", "null for the non-nullable column `x`"),
+        ({"x": [1, None]}, "x long not null", "null in the non-nullable column `x`"),
     ]:
         with pytest.raises(PythonException, match=said):
             df.mapInArrow(lambda _, r=result: iter([pa.record_batch(r)]), schema).collect()
@@ -325,3 +325,14 @@ def test_workers_end_with_their_executor_and_the_query_goes_on(remote, cluster, 
     thread.join()
     assert found == [(0,)]
     until("the worker to end", lambda: not is_running(pid))
+
+
+def test_no_two_calls_of_a_function_of_partitions_have_the_same_id(anywhere, tmp_path):
+    def own_id(batches):
+        rows = sum(batch.num_rows for batch in batches)
+        yield pa.record_batch([[TaskContext.get().partitionId()], [rows]], ["id", "rows"])
+
+    anywhere.range(0, 400, 1, 40).write.parquet(str(tmp_path / "in"))
+    files = anywhere.read.parquet(str(tmp_path / "in"))
+    for df, total in [(files, 400), (files.union(files), 800), (files.distinct(), 400), (files.sort("id"), 400)]:
+        assert sum(dict(rows(df.mapInArrow(own_id, "id long, rows long"))).values()) == total

@@ -85,7 +85,7 @@ def _conform_all(columns: Sequence[Any], fields: Sequence[Any]) -> list[Any]:
     arrays = [_conform(array, field) for array, field in zip(columns, fields, strict=True)]
     for array, field in zip(arrays, fields, strict=True):
         if array.null_count and not field.nullable:
-            raise PySparkRuntimeError(f"The function returned a null for the non-nullable column `{field.name}`.")
+            raise PySparkRuntimeError(f"A result is null in the non-nullable column `{field.name}`.")
     return arrays
 
 

@@ -42,9 +42,9 @@ RUNNERS: dict[int, Callable[[Job], None]] = {
     **data_sources.RUNNERS,
 }
 
+shuffles.install()
 if stock.HAS_SHORTCUTS:
     series.install()
-    shuffles.install()
 
 
 def _check_python_version(job: Job) -> None:

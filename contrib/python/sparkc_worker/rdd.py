@@ -9,7 +9,6 @@ import collections
 import io
 import itertools
 import operator
-import os
 import pickle
 import struct
 import tempfile
@@ -19,7 +18,6 @@ from typing import Any
 
 import pyarrow as pa
 import pyspark
-from pyspark import shuffle
 from pyspark.serializers import AutoBatchedSerializer, BatchedSerializer
 
 from . import rdd_files, rdd_rows, tasks
@@ -32,15 +30,6 @@ SPOOL_BYTES = 64 << 20  # more of one side of a zip or a cartesian product goes 
 
 Call = tuple[Any, ...]  # a name, then arguments
 Routed = Iterator[tuple[int, bytes]]  # chunks, each with the partition that it goes to
-
-
-def _used_memory_mib() -> int:
-    """PySpark asks in every partition and every few records, and its own function searches for psutil each time."""
-    with open("/proc/self/statm", "rb", buffering=0) as file:
-        return int(file.read(256).split()[1]) * os.sysconf("SC_PAGE_SIZE") >> 20
-
-
-shuffle.get_used_memory = _used_memory_mib
 
 
 # ---- input ----

@@ -25,7 +25,7 @@ VERSION = tuple(int(part) for part in pyspark.__version__.split(".")[:2])
 if VERSION < (4, 0):
     raise ImportError(f"PySpark {pyspark.__version__} is too old, and 4.0 or later is required")
 
-# The versions whose code the shortcuts in rows.py, series.py, pandas_groups.py and shuffles.py are known to equal.
+# The versions whose code the shortcuts in rows.py, series.py and pandas_groups.py are known to equal.
 HAS_SHORTCUTS = VERSION in ((4, 2), (4, 3))
 # Spark's defaults, where the worker assumes others.
 DEFAULTS = {"spark.sql.execution.pandas.convertToArrowArraySafely": str(VERSION >= (4, 1)).lower()}

@@ -90,7 +90,6 @@ enum sc_partitioning {
     SC_PARTITIONING_RANGE,    /* ranges of the keys' order, of about equal row counts */
     SC_PARTITIONING_COALESCE, /* at most n, made of adjacent input partitions */
     SC_PARTITIONING_BY_ID,    /* pmod(key, n) of one INT key; 0 for NULL */
-    SC_PARTITIONING_WHOLE,    /* the input's, each as one morsel: no two morsels have the same partition ID */
 };
 
 struct sc_logical_repartition {

@@ -98,7 +98,6 @@ static void put_repartition(struct text *t, const struct sc_logical_repartition 
         [SC_PARTITIONING_RANGE] = "range",
         [SC_PARTITIONING_COALESCE] = "coalesce",
         [SC_PARTITIONING_BY_ID] = "by id",
-        [SC_PARTITIONING_WHOLE] = "whole",
     };
     sc_put_fmt(&t->b, " %s", names[r->how]);
     for (uint32_t i = 0; i < r->n_keys; i++) {

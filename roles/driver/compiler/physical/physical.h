@@ -64,6 +64,8 @@ struct sc_error *sc_physical_window(struct sc_planner *p, const struct sc_logica
 struct sc_error *sc_physical_aggregate(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret);
 
 /* repartition.c */
+/* Makes f, which has the columns of n, return each partition as one morsel. That may buffer a task's rows. */
+struct sc_error *sc_physical_whole_partitions(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f);
 struct sc_error *sc_physical_repartition(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret);
 /* Where the input of the new Sort *sort is in partitions, replaces it by a plan that sorts each and keeps them. */
 struct sc_error *sc_physical_sort_partitions(struct sc_arena *a, struct sc_plan **sort);

@@ -94,6 +94,9 @@ static struct sc_error *map(struct sc_planner *p, const struct sc_logical *n, do
     const struct sc_python_job job = {.name = n->python_map.name, .is_deterministic = n->python_map.is_deterministic};
     struct sc_buf record = {0};
     SC_TRY(sc_physical_arrange(p, child->out, child->n_out, f));
+    /* Functions name their files after the partition ID, so two calls must never have the same. */
+    if (!sc_record_number(n->python_map.record, "groups"))
+        SC_TRY(sc_physical_whole_partitions(p, child, f));
     sc_record_put(&record, "function", n->python_map.record);
     f->n_keys = 0;
     return add_operator(p, n, rows, job, &record, f);

@@ -203,7 +203,7 @@ static struct sc_error *coalesce(struct sc_planner *p, const struct sc_logical *
 }
 
 /* Unless their source numbers them, the morsels of one of several tasks all have the task's partition ID. */
-static struct sc_error *whole(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f) {
+struct sc_error *sc_physical_whole_partitions(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f) {
     if (p->gang || sc_plan_partition_count(f->root))
         return NULL;
     return add_operator(p, n, (struct sc_repartition){.cut = SC_CUT_TASK, .n = SC_REPARTITION_MAX}, f);
@@ -220,8 +220,6 @@ struct sc_error *sc_physical_repartition(struct sc_planner *p, const struct sc_l
     SC_TRY(sc_physical_lower(p, n->children[0], ret));
     if (r->how == SC_PARTITIONING_COALESCE)
         return coalesce(p, n, ret);
-    if (r->how == SC_PARTITIONING_WHOLE)
-        return whole(p, n, ret);
     if (r->how == SC_PARTITIONING_RANGE || count == 1)
         return in_one_task(p, n, ranges(p, count, adaptive), ret);
     if (adaptive)

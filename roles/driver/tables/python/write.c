@@ -50,24 +50,11 @@ static struct sc_error *create_writer(struct sc_run *x, const struct sc_logical 
     return sc_record_end(&record, x->a, &w->writer);
 }
 
-/* Writers name their files after the partition ID, so two calls of write() must never have the same. */
-static struct sc_error *whole_partitions(struct sc_arena *a, const struct sc_logical **rows) {
-    struct sc_logical *n = SC_NEW(a, struct sc_logical);
-    SC_TRY_ALLOC(n);
-    *n = (struct sc_logical){.op = SC_L_REPARTITION, .n_out = (*rows)->n_out, .out = (*rows)->out, .n_children = 1};
-    n->repartition.how = SC_PARTITIONING_WHOLE;
-    SC_TRY_ALLOC(n->children = SC_NEW(a, const struct sc_logical *));
-    n->children[0] = *rows;
-    *rows = n;
-    return NULL;
-}
-
 static struct sc_error *plan_job(struct sc_run *x, const struct sc_logical *rows, struct source_write *w) {
     struct sc_buf fields = {0};
     struct sc_str record;
     struct sc_opt ids;
     SC_TRY(sc_opt_init(&ids, x->a, &x->env, rows));
-    SC_TRY(whole_partitions(x->a, &rows));
     sc_put_bytes(&fields, w->writer.p, w->writer.n);
     sc_record_put_number(&fields, "type", SC_SOURCE_WRITE);
     SC_TRY(sc_record_end(&fields, x->a, &record));
