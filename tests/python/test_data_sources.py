@@ -1,7 +1,9 @@
 """Python data sources, locally and on two workers. Classes are defined inside functions, to be pickled by value."""
 
+import contextlib
 import json
 import os
+import signal
 import threading
 import time
 from datetime import UTC, date, datetime
@@ -450,3 +452,16 @@ def test_tables_of_files_and_of_a_source_replace_each_other(spark, tmp_path):
         save(spark.range(4), "nowhere.t", "test", path=str(tmp_path))
     assert (names(tmp_path), spark.table("replaced").count()) == (before, 3)
     spark.sql("DROP TABLE replaced")
+
+
+def test_a_read_survives_the_loss_of_an_executor(remote, tmp_path):
+    def read(self, partition):
+        with contextlib.suppress(FileExistsError):
+            (tmp_path / "killed").touch(exist_ok=False)
+            daemon = Path(f"/proc/{os.getppid()}/stat").read_text()
+            os.kill(int(daemon.rsplit(")", 1)[1].split()[1]), signal.SIGKILL)  # its parent, the executor
+        return ((i, partition.value) for i in range(1000))
+
+    source = register(remote, read=read, partitions=lambda self: list(map(ds.InputPartition, range(8))))
+    assert sorted(rows(source.load().groupBy("part").count())) == [(part, 1000) for part in range(8)]
+    assert (tmp_path / "killed").exists()
