@@ -162,9 +162,7 @@ const struct sc_plan *sc_plan_morsel_source(const struct sc_plan *p) {
 
 uint32_t sc_plan_partition_count(const struct sc_plan *p) {
     p = sc_plan_morsel_source(p);
-    if (sc_plan_is_dataset_scan(p))
-        return sc_dataset_scan_count(&p->scan, SC_DATASET_PARTITIONS);
-    if (sc_plan_is_payload_scan(p))
+    if (sc_plan_is_dataset_scan(p) || sc_plan_is_payload_scan(p))
         return sc_dataset_scan_count(&p->scan, SC_DATASET_PARTITIONS);
     if (p->op == SC_OP_RANGE)
         return p->range.partitions;

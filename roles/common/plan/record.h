@@ -62,12 +62,18 @@ static inline bool sc_record_next(struct sc_str *record, struct sc_str *ret_key,
     return true;
 }
 
+/* Finds the next field with that key, and moves *record past it. False at the end, or where it is corrupt. */
+static inline bool sc_record_find(struct sc_str *record, const char *key, struct sc_str *ret) {
+    for (struct sc_str found; sc_record_next(record, &found, ret);)
+        if (sc_str_eqc(found, key))
+            return true;
+    return false;
+}
+
 /* Of the first field with that key; 0 if there is none. */
 static inline int64_t sc_record_number(struct sc_str record, const char *key) {
-    for (struct sc_str name, value; sc_record_next(&record, &name, &value);)
-        if (sc_str_eqc(name, key))
-            return strtoll(SC_F(SC_STR_FMT, SC_STR_ARG(value)), NULL, 10);
-    return 0;
+    struct sc_str value;
+    return sc_record_find(&record, key, &value) ? strtoll(SC_F(SC_STR_FMT, SC_STR_ARG(value)), NULL, 10) : 0;
 }
 
 #endif

@@ -51,15 +51,8 @@ struct sc_error *sc_source_call(struct sc_run *x, enum sc_source_job job, struct
     return call_failure(job, name, sc_run_python_call(x, name, record, ret));
 }
 
-bool sc_source_next_field(struct sc_str *record, const char *key, struct sc_str *ret) {
-    for (struct sc_str found; sc_record_next(record, &found, ret);)
-        if (sc_str_eqc(found, key))
-            return true;
-    return false;
-}
-
 struct sc_error *sc_source_field(struct sc_str record, const char *key, struct sc_str *ret) {
-    if (sc_source_next_field(&record, key, ret))
+    if (sc_record_find(&record, key, ret))
         return NULL;
     return SC_ERR(PROTOCOL, {"peer", "a Python worker"}, {"reason", SC_F("its reply has no field %s", key)});
 }

@@ -31,9 +31,7 @@ struct sc_error *sc_source_define(struct sc_run *x, struct sc_str name, const st
  * PYTHON_DATA_SOURCE. */
 struct sc_error *sc_source_call(struct sc_run *x, enum sc_source_job job, struct sc_str name, struct sc_buf *fields,
                                 struct sc_str *ret);
-/* Finds the next field with that key, and moves `record` past it. False at the end, or where it is corrupt. */
-bool sc_source_next_field(struct sc_str *record, const char *key, struct sc_str *ret);
-/* The first one; PROTOCOL if there is none. */
+/* The first field with that key; PROTOCOL if there is none. */
 struct sc_error *sc_source_field(struct sc_str record, const char *key, struct sc_str *ret);
 /* A PYTHON_MAP over `input`, still without output. NULL: out of memory. */
 struct sc_logical *sc_source_map(struct sc_arena *a, struct sc_str name, struct sc_str record,

@@ -38,7 +38,7 @@ static struct sc_error *declared_schema(struct sc_arena *a, const struct sc_tabl
 static struct sc_error *parse_schema(struct sc_run *x, struct sc_str reply, struct sc_schema *ret) {
     const struct sc_type *type;
     struct sc_str text, ddl = reply;
-    if (sc_source_next_field(&ddl, "ddl", &text)) {
+    if (sc_record_find(&ddl, "ddl", &text)) {
         SC_TRY(sc_parse_schema(x->a, &x->s->conf, text, &type));
     } else {
         SC_TRY(sc_source_field(reply, "json", &text));
@@ -100,7 +100,7 @@ static struct sc_error *plan_read(struct sc_run *x, const struct sc_scan_request
 }
 
 static void note_applied(struct sc_str plan, const struct sc_scan_request *request, bool *applied) {
-    for (struct sc_str field; sc_source_next_field(&plan, "applied", &field);) {
+    for (struct sc_str field; sc_record_find(&plan, "applied", &field);) {
         struct sc_reader r = sc_reader(field.p, field.n);
         uint32_t i = sc_get_u32(&r);
         if (!r.failed && i < request->n_filters)
@@ -110,7 +110,7 @@ static void note_applied(struct sc_str plan, const struct sc_scan_request *reque
 
 static struct sc_error *list_splits(struct sc_arena *a, struct sc_str plan, struct sc_logical *scan) {
     SC_VEC(struct sc_split) splits = {0};
-    for (struct sc_str payload; sc_source_next_field(&plan, "partition", &payload);) {
+    for (struct sc_str payload; sc_record_find(&plan, "partition", &payload);) {
         if (splits.n == SC_REPARTITION_MAX)
             return SC_ERR(UNSUPPORTED_FEATURE,
                           {"feature", SC_F("a data source with more than %" PRIu32 " partitions", SC_REPARTITION_MAX)});

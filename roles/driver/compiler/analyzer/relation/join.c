@@ -178,11 +178,9 @@ static struct sc_error *check_on(struct sc_an *an, size_t before, const struct s
     return NULL;
 }
 
-static size_t refs_of(const struct sc_around *around) { return around->outer ? around->outer->outer_refs.n : 0; }
-
 /* Inside a correlated subquery the side of a join that may be missing cannot depend on the outer row. */
 static struct sc_error *check_side(bool optional, size_t before, const struct sc_around *around, struct sc_error_place at) {
-    if (!optional || refs_of(around) == before) return NULL;
+    if (!optional || sc_an_count_outer_refs(around) == before) return NULL;
     return sc_error_at(SC_ERR(OUTER_NOT_ALLOWED, {"treeNode", "the null-supplying side of an outer join"}), at);
 }
 
@@ -194,10 +192,10 @@ struct sc_error *sc_an_join(struct sc_an *an, const struct sc_around *around, co
     struct key *keys = NULL;
     uint32_t n_keys = 0;
     uint8_t type = r->join.type;
-    size_t refs = refs_of(around), subs;
+    size_t refs = sc_an_count_outer_refs(around), subs;
     SC_TRY(sc_an_relation(an, around, r->join.left, &left));
     SC_TRY(check_side(type == SC_JOIN_RIGHT || type == SC_JOIN_FULL, refs, around, r->at));
-    refs = refs_of(around);
+    refs = sc_an_count_outer_refs(around);
     struct sc_frame before = {.an = an, .around = *around, .from = &left}; /* what a lateral right side sees */
     struct sc_around beside = *around;
     if (r->join.right->lateral) {

@@ -104,10 +104,6 @@ static struct sc_error *map_partitions(struct sc_table_call *c, struct sc_source
     return sc_an_map_in_python(an, &function, input, ret);
 }
 
-static size_t count_outer_references(const struct sc_frame *f) {
-    return f->around.outer ? f->around.outer->outer_refs.n : 0;
-}
-
 /* A lateral call is made for each row on its left even if no argument depends on it, since the function has state.
  * An extra argument, which the worker drops, keeps it correlated. */
 static struct sc_error *anchor(struct sc_frame *left, const struct sc_expr **args, uint32_t *n) {
@@ -146,14 +142,14 @@ struct sc_error *sc_an_python_table(struct sc_an *an, const struct sc_around *ar
                                     const struct sc_ast_expr *x, struct sc_source *ret, bool *ret_found) {
     struct sc_frame frame = {.an = an, .around = *around, .clause = SC_CL_SELECT};
     struct sc_table_call c = {.frame = &frame, .ast = x, .function = sc_an_find_python(&frame, x, true)};
-    const size_t n_outer = count_outer_references(&frame);
+    const size_t n_outer = sc_an_count_outer_refs(around);
     const bool is_lateral = r->lateral && around->outer;
     *ret_found = c.function != NULL;
     if (!c.function)
         return NULL;
     SC_TRY(resolve_arguments(&c));
     SC_TRY(resolve_schema(&c));
-    const bool is_correlated = count_outer_references(&frame) > n_outer;
+    const bool is_correlated = sc_an_count_outer_refs(around) > n_outer;
     if (c.function->takes_batches && (is_lateral || is_correlated))
         return sc_error_at(SC_ERR(UDTF_ARROW_LATERAL), x->at);
     if (c.n_tables && is_correlated)

@@ -4,6 +4,11 @@
 
 #include "roles/driver/compiler/analyzer/analyzer.h"
 
+/* It grows while a relation that refers to the enclosing block is resolved. */
+static inline size_t sc_an_count_outer_refs(const struct sc_around *around) {
+    return around->outer ? around->outer->outer_refs.n : 0;
+}
+
 /* ---- origin.c ---- */
 bool sc_an_asks_origin(const struct sc_ast_expr *x); /* of itself, not of what is in it */
 /* the relation with a column more, unless it has one of that name */
