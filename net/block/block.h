@@ -56,6 +56,7 @@ struct sc_block_client_options {
     const struct sc_keyring *keys; /* a reference is taken */
     unsigned connections_max;      /* to all peers together; who finds them all busy waits; 0: 64 */
     sc_ms connect_ms, idle_ms;     /* without a sign of the peer; 0: 10 s and 120 s */
+    sc_ms unreachable_ms;          /* without a packet from its machine, which is probed every second; 0: 5 s */
 };
 
 /* Any number of threads may fetch at once; each uses a connection of its own while it does. */
@@ -69,13 +70,14 @@ typedef struct sc_error *(*sc_block_piece)(void *arg, size_t i, uint64_t total, 
 
 /* Fetches blocks of one peer, many on their way at once. left_ms: for all of it, SC_NEVER: no limit; a name is looked up without
  * regard to it. UNREACHABLE and PEER_KEY: there is no connection; FETCH_FAILED names the first block that did not come whole (those
- * before it did); DEADLINE; CANCELLED. */
+ * before it did), with the cause UNREACHABLE if the peer fell silent; DEADLINE; CANCELLED. */
 struct sc_error *sc_block_fetch_all(struct sc_block_client *c, const char *host, uint16_t port, const struct sc_str *ids, size_t n,
                                     const struct sc_cancel *cancel, sc_ms left_ms, sc_block_piece piece, void *arg);
 /* One block, appended to ret; larger than ret->limit allows: OUT_OF_MEMORY. */
 struct sc_error *sc_block_fetch(struct sc_block_client *c, const char *host, uint16_t port, struct sc_str id,
                                 const struct sc_cancel *cancel, sc_ms left_ms, struct sc_buf *ret);
-/* The same for one block. `client` is a struct sc_block_client: fits callbacks that want any fetcher. */
-struct sc_error *sc_block_fetch_one(void *client, const char *host, uint16_t port, const char *id, const struct sc_cancel *cancel, sc_block_piece piece, void *arg);
+/* sc_block_fetch_all without a limit. `client` is a struct sc_block_client: fits callbacks that want any fetcher. */
+struct sc_error *sc_block_fetch_with(void *client, const char *host, uint16_t port, const struct sc_str *ids, size_t n,
+                                     const struct sc_cancel *cancel, sc_block_piece piece, void *arg);
 
 #endif

@@ -1,4 +1,6 @@
 #include <errno.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <pthread.h>
 #include <sys/socket.h>
@@ -16,6 +18,7 @@ struct conn {
     int fd;
     struct sc_tls *tls;
     bool answered; /* since it was taken from the idle ones */
+    bool silent;   /* it ended because nothing came from the peer */
     char peer[SC_PEER_CHARS];
     size_t at, n; /* plain bytes not yet taken */
     unsigned char plain[RECORD_BYTES], raw[READ_BYTES];
@@ -62,6 +65,11 @@ static struct sc_error *lost(const struct call *call, const char *reason) {
     return SC_ERR(PEER_LOST, {"peer", call->peer}, {"reason", reason});
 }
 
+static struct sc_error *broke(const struct call *call, struct conn *c, int err) {
+    c->silent = err == ETIMEDOUT || err == EHOSTUNREACH || err == ENETUNREACH;
+    return lost(call, strerror(err));
+}
+
 static struct sc_error *flush(const struct call *call, struct conn *c) {
     size_t n;
     const unsigned char *p;
@@ -74,7 +82,7 @@ static struct sc_error *flush(const struct call *call, struct conn *c) {
             SC_TRY(wait_for(call, c->fd, POLLOUT, call->client->o.idle_ms, &silent));
             if (silent) return lost(call, "the peer stopped reading requests");
         } else if (errno != EINTR) {
-            return lost(call, strerror(errno));
+            return broke(call, c, errno);
         }
     }
     return NULL;
@@ -92,9 +100,10 @@ static struct sc_error *receive(const struct call *call, struct conn *c, sc_ms l
         if (n == 0) return lost(call, "the peer closed the connection");
         if (errno == EAGAIN) {
             SC_TRY(wait_for(call, c->fd, POLLIN, limit_ms, &silent));
+            c->silent = silent;
             if (silent) return lost(call, SC_F("no data received for %" PRId64 " ms", limit_ms));
         } else if (errno != EINTR) {
-            return lost(call, strerror(errno));
+            return broke(call, c, errno);
         }
     }
 }
@@ -131,9 +140,19 @@ static void close_conn(struct conn *c) {
     free(c);
 }
 
+/* The peer's kernel answers probes however busy its process is, so a cut link shows long before idle_ms. */
+static void probe(int fd, sc_ms unreachable_ms) {
+    const int on = 1, every_s = 1, limit_ms = (int)SC_MIN(unreachable_ms, (sc_ms)INT32_MAX);
+    (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on); /* without these, idle_ms still holds */
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &every_s, sizeof every_s);
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &every_s, sizeof every_s);
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &limit_ms, sizeof limit_ms);
+}
+
 static struct sc_error *dial(const struct call *call, int *ret_fd) {
     struct sc_addresses to;
     int why = EADDRNOTAVAIL;
+    const struct sc_block_client_options *o = &call->client->o;
     SC_TRY(sc_resolve(call->host, call->port, false, &to));
     for (size_t i = 0; i < to.n; i++) {
         bool silent = false;
@@ -142,9 +161,10 @@ static struct sc_error *dial(const struct call *call, int *ret_fd) {
             why = errno;
             continue;
         }
-        struct sc_error *e = wait_for(call, fd, POLLOUT, call->client->o.connect_ms / (sc_ms)to.n, &silent);
+        struct sc_error *e = wait_for(call, fd, POLLOUT, SC_MIN(o->connect_ms / (sc_ms)to.n, o->unreachable_ms), &silent);
         why = e || silent ? ETIMEDOUT : sc_connect_result(fd);
         if (!e && !why) {
+            probe(fd, o->unreachable_ms);
             *ret_fd = fd;
             return NULL;
         }
@@ -170,7 +190,7 @@ static struct sc_error *open_conn(const struct call *call, struct conn **ret) {
     SC_TRY_ALLOC(c);
     c->fd = -1;
     c->tls = NULL;
-    c->answered = false;
+    c->answered = c->silent = false;
     c->at = c->n = 0;
     memcpy(c->peer, call->peer, sizeof c->peer);
     struct sc_error *e = dial(call, &c->fd);
@@ -292,11 +312,12 @@ static struct sc_error *read_answer(const struct call *call, struct conn *c, siz
     return NULL;
 }
 
-static struct sc_error *fetch_failed(const struct call *call, struct sc_str id, struct sc_error *why) {
+static struct sc_error *fetch_failed(const struct call *call, const struct conn *c, struct sc_str id, struct sc_error *why) {
     if (why->cls != SC_E_PEER_LOST && why->cls != SC_E_PROTOCOL) return why;
     const char *reason = sc_error_param(why, SC_STR("reason"));
     struct sc_error *e = SC_ERR(FETCH_FAILED, {"block", SC_F("%.*s", (int)SC_MIN(id.n, 200), id.p)}, {"peer", call->peer},
                                 {"reason", reason ? reason : ""});
+    if (c->silent) e = sc_error_because(e, SC_ERR(UNREACHABLE, {"peer", call->peer}, {"reason", reason ? reason : ""}));
     sc_error_free(why);
     return e;
 }
@@ -316,7 +337,7 @@ static struct sc_error *fetch_over(const struct call *call, struct conn *c, cons
         }
         if (!e) e = read_answer(call, c, i, piece, arg, &broken);
         *ret_lost = e && !c->answered && e->cls == SC_E_PEER_LOST;
-        if (e && broken) e = fetch_failed(call, ids[i], e);
+        if (e && broken) e = fetch_failed(call, c, ids[i], e);
     }
     return e;
 }
@@ -339,10 +360,12 @@ struct sc_error *sc_block_fetch_all(struct sc_block_client *c, const char *host,
             give_back(c, NULL);
             return e;
         }
+        sc_ms began = sc_now(c->clock);
         e = fetch_over(&call, conn, ids, n, piece, arg, &lost_early);
+        bool timed_out = conn->silent && sc_now(c->clock) - began >= c->o.unreachable_ms / 2;
         if (e) close_conn(conn);
         give_back(c, e ? NULL : conn);
-        stale = was_idle && lost_early; /* the peer had ended it meanwhile: once more, over a new one */
+        stale = was_idle && lost_early && !timed_out; /* it had ended meanwhile: once more, over a new one */
         if (!stale) return e;
         sc_error_free(e);
     } while (true);
@@ -368,6 +391,7 @@ struct sc_error *sc_block_client_new(const struct sc_block_client_options *o, st
     if (!c->o.connections_max) c->o.connections_max = 64;
     if (!c->o.connect_ms) c->o.connect_ms = 10000;
     if (!c->o.idle_ms) c->o.idle_ms = 120000;
+    if (!c->o.unreachable_ms) c->o.unreachable_ms = 5000;
     c->keys = sc_keyring_ref(o->keys);
     c->clock = sc_system_clock();
     pthread_condattr_t a;
@@ -389,7 +413,7 @@ void sc_block_client_free(struct sc_block_client *c) {
     free(c);
 }
 
-struct sc_error *sc_block_fetch_one(void *client, const char *host, uint16_t port, const char *id, const struct sc_cancel *cancel, sc_block_piece piece, void *arg) {
-    const struct sc_str one = sc_str_c(id);
-    return sc_block_fetch_all(client, host, port, &one, 1, cancel, SC_NEVER, piece, arg);
+struct sc_error *sc_block_fetch_with(void *client, const char *host, uint16_t port, const struct sc_str *ids, size_t n,
+                                     const struct sc_cancel *cancel, sc_block_piece piece, void *arg) {
+    return sc_block_fetch_all(client, host, port, ids, n, cancel, SC_NEVER, piece, arg);
 }

@@ -27,6 +27,15 @@ static struct sc_error *take_retention(struct sc_executor *x, const Sc__StagePla
     return sc_shard_store_open(x->shards, m->stage, &p->group);
 }
 
+/* Fetched bytes lie outside the memory manager, so all slots together get only a share of its limit. */
+static struct sc_fetch_limits fetch_limits(const struct sc_executor *x, const Sc__StagePlan *m) {
+    const char *size = conf_of(m, "spark.reducer.maxSizeInFlight"), *local = conf_of(m, "spark.shuffle.readHostLocalDisk");
+    int64_t bytes = 0;
+    if (!size || !sc_parse_bytes(sc_str_c(size), 1 << 20, &bytes) || bytes < 1) bytes = 48 << 20;
+    uint64_t share = x->o.memory ? sc_memory_limit(x->o.memory) / 8 / SC_MAX(x->o.slots, 1u) : UINT64_MAX;
+    return (struct sc_fetch_limits){SC_MIN((uint64_t)bytes, share), local && sc_str_ieqc(sc_str_trim(sc_str_c(local)), "false")};
+}
+
 static struct sc_error *take_plan(struct sc_executor *x, const Sc__StagePlan *m) {
     struct plan *p = calloc(1, sizeof *p);
     SC_TRY_ALLOC(p);
@@ -40,6 +49,7 @@ static struct sc_error *take_plan(struct sc_executor *x, const Sc__StagePlan *m)
     p->time_zone = zone ? sc_arena_strdup(&p->mem, zone) : NULL;
     p->batch_rows = batch && sc_parse_bytes(sc_str_c(batch), 1, &rows) && rows > 0 && rows <= SC_BATCH_ROWS_MAX ? (uint32_t)rows : SC_BATCH_ROWS;
     p->compress = !compress || strcmp(compress, "false") != 0;
+    p->fetch = fetch_limits(x, m);
     p->bytes = sc_arena_str(&p->mem, (struct sc_str){(char *)m->plan.data, m->plan.len});
     if (m->hash.len == sizeof p->hash) memcpy(p->hash, m->hash.data, sizeof p->hash);
     pthread_mutex_init(&p->lock, NULL);
@@ -305,6 +315,8 @@ void sc_executor_attach(struct sc_executor *x, struct sc_link *driver) {
     m.storage_id = (char *)(uintptr_t)x->o.shuffle.storage_id;
     m.blocks = &blocks;
     m.host = (char *)(uintptr_t)x->o.host;
+    m.shuffle_roots = (char **)(uintptr_t)x->o.shuffle.roots;
+    m.n_shuffle_roots = x->o.shuffle.n_roots;
     if (!sc_msg_send(driver, SC_MSG_RegisterExecutor, &m.base))
         close_with(x, SC_ERR(PEER_LOST, {"peer", "the driver"}, {"reason", "the registration could not be sent"}));
 }

@@ -21,6 +21,7 @@ struct plan {
     const char *time_zone;
     uint32_t batch_rows;
     bool compress;
+    struct sc_fetch_limits fetch;
     struct sc_retention retention;
     struct sc_shard_group *group; /* where retained rows go; else NULL */
 };

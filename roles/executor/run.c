@@ -10,6 +10,7 @@
 #include "executor.h"
 #include "net/block/block.h"
 #include "net/rpc/rpc.h"
+#include "roles/common/conf/conf.h"
 #include "roles/common/proto/start.h"
 #include "roles/common/storage/storage.h"
 
@@ -95,7 +96,7 @@ static struct sc_error *make_executor(struct process *p) {
     const struct sc_executor_options o = {
         .loop = p->loop, .storage = sc_storage_local(), .memory = p->memory, .local_dirs = dirs, .host = s->host, .blocks_host = s->blocks->host,
         .blocks_port = (uint16_t)s->blocks->port, .id = l->executor_id, .slots = SC_MAX(l->resources->cores, 1u), .epoch = l->epoch,
-        .shuffle = {.app_id = l->app_id, .storage_id = s->storage_id, .roots = roots, .n_roots = s->n_shuffle_roots, .local_dirs = dirs, .remote = {sc_block_fetch_one, p->blocks}},
+        .shuffle = {.app_id = l->app_id, .storage_id = s->storage_id, .roots = roots, .n_roots = s->n_shuffle_roots, .local_dirs = dirs, .remote = {sc_block_fetch_with, p->blocks}},
         .closed = on_closed, .arg = p};
     return sc_executor_new(&o, &p->executor);
 }
@@ -108,6 +109,14 @@ static struct sc_error *connect_driver(struct process *p) {
     randombytes_buf(instance, sizeof instance);
     sodium_bin2hex(o.hello.instance, sizeof o.hello.instance, instance, sizeof instance);
     return sc_rpc_connect(&o, l->driver->host, (uint16_t)l->driver->port, on_opened, on_failed, p);
+}
+
+/* 0: the default. */
+static sc_ms unreachable_ms(const Sc__LaunchExecutor *l) {
+    int64_t ms = 0;
+    for (size_t i = 0; i < l->n_conf; i++)
+        if (!strcmp(l->conf[i]->key, sc_conf_info(SC_K_SHUFFLE_UNREACHABLE)->key) && sc_parse_ms(sc_str_c(l->conf[i]->value), 1000, &ms)) return ms;
+    return 0;
 }
 
 static struct sc_error *start(struct process *p) {
@@ -124,7 +133,7 @@ static struct sc_error *start(struct process *p) {
     p->lifeline = sc_watch_new(p->loop, SC_START_LIFELINE_FD, on_lifeline, p);
     SC_TRY_ALLOC(p->lifeline);
     sc_watch_set(p->lifeline, SC_READABLE);
-    const struct sc_block_client_options blocks = {.keys = p->keys};
+    const struct sc_block_client_options blocks = {.keys = p->keys, .unreachable_ms = unreachable_ms(l)};
     SC_TRY(sc_block_client_new(&blocks, &p->blocks));
     SC_TRY(sc_memory_new((size_t)l->resources->memory, &p->memory));
     SC_TRY(make_executor(p));

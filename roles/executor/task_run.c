@@ -67,7 +67,7 @@ static struct sc_error *run_plan(struct task *t, const struct sc_stage *st, stru
     uint32_t n_metrics = highest_id(st->root) + 1;
     struct sc_op_metrics *metrics = SC_NEW_N(&t->mem, struct sc_op_metrics, n_metrics);
     SC_TRY_ALLOC(metrics);
-    SC_TRY(sc_shuffle_source_new(&o->shuffle, t->places, t->n_places, &source));
+    SC_TRY(sc_shuffle_source_new(&o->shuffle, t->places, t->n_places, t->plan->fetch, &source));
     struct sc_task_spec spec = {
         .stage = st, .splits = st->gang ? NULL : t->splits, .n_splits = t->n_splits, .partitions = t->partitions, .n_partitions = t->n_partitions,
         .width = t->width, .storage = o->storage, .blocks = sc_shuffle_source_blocks(source), .output = out, .memory = o->memory,

@@ -275,6 +275,14 @@ size_t sc_block_size(const void *p, size_t n) {
     return body > SC_BLOCK_MAX ? 0 : (size_t)body + SC_BLOCK_HEADER;
 }
 
+static uint32_t header_u32(const void *p, size_t offset) {
+    struct sc_reader r = sc_reader((const char *)p + offset, 4);
+    return sc_get_u32(&r);
+}
+
+uint32_t sc_block_rows(const void *p) { return header_u32(p, 16); }
+uint32_t sc_block_raw_size(const void *p) { return header_u32(p, 8); }
+
 /* Each get_ function gives false when the bytes are damaged or memory is exhausted; the caller tells them apart by `memory`. */
 struct load {
     struct sc_arena *a;

@@ -25,6 +25,10 @@ struct sc_error *sc_block_write(struct sc_buf *out, const struct sc_batch *b, en
 /* Bytes of the whole block that starts at p, known from its header; 0 when n < SC_BLOCK_HEADER or it is no block. */
 size_t sc_block_size(const void *p, size_t n);
 
+/* From the header of the block at p: its rows, and the bytes of its body before compression. */
+uint32_t sc_block_rows(const void *p);
+uint32_t sc_block_raw_size(const void *p);
+
 /* The checksum that belongs into the header of the block at p; n >= SC_BLOCK_HEADER. */
 uint64_t sc_block_checksum(const void *p, size_t n);
 

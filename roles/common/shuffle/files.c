@@ -5,7 +5,18 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-static struct sc_error *write_error(const char *path, int err) {
+/* The kernel still knows the path that a removed file had. */
+static const char *directory_of(int fd, char *buf, size_t cap) {
+    ssize_t n = readlink(SC_F("/proc/self/fd/%d", fd), buf, cap);
+    char *slash = n > 0 ? memrchr(buf, '/', (size_t)n) : NULL;
+    if (!slash || slash == buf) return "a temporary file in spark.local.dir";
+    *slash = 0;
+    return buf;
+}
+
+static struct sc_error *write_error(int fd, const char *path, int err) {
+    char directory[4096];
+    if (!path) path = directory_of(fd, directory, sizeof directory);
     if (err == ENOSPC || err == EDQUOT) return SC_ERR(DISK_FULL, {"path", path}, {"what", strerror(err)});
     return SC_ERR(IO, {"action", "write"}, {"path", path}, {"reason", strerror(err)});
 }
@@ -15,7 +26,7 @@ struct sc_error *sc_file_append(int fd, const char *path, const void *p, size_t 
     while (n) {
         ssize_t put = write(fd, at, n);
         if (put < 0 && errno == EINTR) continue;
-        if (put <= 0) return write_error(path, put ? errno : EIO);
+        if (put <= 0) return write_error(fd, path, put ? errno : EIO);
         at += put;
         n -= (size_t)put;
     }
@@ -27,7 +38,7 @@ struct sc_error *sc_file_copy(int from, uint64_t off, uint64_t len, int to, cons
     while (len) {
         ssize_t got = pread(from, buf, (size_t)SC_MIN(len, sizeof buf), (off_t)off);
         if (got < 0 && errno == EINTR) continue;
-        if (got <= 0) return SC_ERR(IO, {"action", "read back"}, {"path", path}, {"reason", got ? strerror(errno) : "the file is truncated"});
+        if (got <= 0) return SC_ERR(IO, {"action", "read back"}, {"path", path ? path : "a temporary file"}, {"reason", got ? strerror(errno) : "the file is truncated"});
         SC_TRY(sc_file_append(to, path, buf, (size_t)got));
         off += (uint64_t)got;
         len -= (uint64_t)got;

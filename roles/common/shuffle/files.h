@@ -4,7 +4,7 @@
 
 #include "base/error.h"
 
-/* Writes all of it; DISK_FULL and IO name the path. */
+/* Writes all of it; DISK_FULL and IO name the path. NULL stands for a file of sc_file_temporary: they name its directory. */
 struct sc_error *sc_file_append(int fd, const char *path, const void *p, size_t n);
 /* Copies [off, off + len) of one file to the end of another. */
 struct sc_error *sc_file_copy(int from, uint64_t off, uint64_t len, int to, const char *path);

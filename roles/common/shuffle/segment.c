@@ -12,7 +12,9 @@ void sc_segment_init(struct sc_segment *s, const struct sc_shuffle_env *env, con
 }
 
 static void forget(struct sc_segment *s) {
-    if (s->fd >= 0) close(s->fd);
+    if (s->fd >= 0 && !s->borrows_fd) close(s->fd);
+    s->borrows_fd = false;
+    s->borrowed = NULL;
     s->fd = -1;
     s->from = s->have = 0;
     s->off = s->end = 0;
@@ -36,7 +38,7 @@ static struct sc_error *take_piece(void *arg, size_t i, uint64_t total, const vo
     if (total > SC_SEGMENT_MEMORY) {
         if (s->fd < 0) SC_TRY(sc_file_temporary(s->env->local_dirs, &s->fd));
         s->end += n;
-        return sc_file_append(s->fd, "a temporary file in spark.local.dir", p, n);
+        return sc_file_append(s->fd, NULL, p, n);
     }
     if (s->cap < total) {
         free(s->mem);
@@ -50,22 +52,45 @@ static struct sc_error *take_piece(void *arg, size_t i, uint64_t total, const vo
     return NULL;
 }
 
+struct sc_error *sc_segment_failure(struct sc_error *e) {
+    if (!e || e->cls == SC_E_CANCELLED || e->cls == SC_E_OUT_OF_MEMORY || e->cls == SC_E_FETCH_FAILED) return e;
+    if (e->cls == SC_E_DISK_FULL || e->cls == SC_E_IO) return e; /* of our own temporary file */
+    const char *reason = sc_error_param(e, SC_STR("reason"));
+    return sc_error_because(damaged(reason ? reason : "it cannot be read"), e);
+}
+
+struct sc_error *sc_segment_open_local(struct sc_segment *s, const struct sc_shuffle_id *id, const char *const *roots, size_t n_roots) {
+    uint64_t len = 0;
+    forget(s);
+    struct sc_error *e = sc_shuffle_open(roots, n_roots, id, &s->fd, &s->off, &len);
+    s->end = s->off + len;
+    return e;
+}
+
 struct sc_error *sc_segment_open(struct sc_segment *s, struct sc_shuffle_id *id, const char *storage_id, const char *host, uint16_t port) {
     const struct sc_shuffle_env *env = s->env;
-    struct sc_error *e;
-    forget(s);
+    char text[256];
     snprintf(id->app, sizeof id->app, "%s", env->app_id);
-    if (!env->remote.fetch || (env->storage_id && !strcmp(storage_id, env->storage_id))) {
-        uint64_t len = 0;
-        e = sc_shuffle_open(env->roots, env->n_roots, id, &s->fd, &s->off, &len);
-        s->end = s->off + len;
-    } else {
-        char name[256];
-        sc_shuffle_id_print(name, sizeof name, id);
-        e = env->remote.fetch(env->remote.arg, host, port, name, s->cancel, take_piece, s);
-    }
-    if (!e || e->cls == SC_E_CANCELLED || e->cls == SC_E_OUT_OF_MEMORY || e->cls == SC_E_DISK_FULL || e->cls == SC_E_FETCH_FAILED) return e;
-    return sc_error_because(damaged("it cannot be read"), e);
+    if (!env->remote.fetch || (env->storage_id && !strcmp(storage_id, env->storage_id)))
+        return sc_segment_open_local(s, id, env->roots, env->n_roots);
+    forget(s);
+    sc_shuffle_id_print(text, sizeof text, id);
+    const struct sc_str name = sc_str_c(text);
+    return sc_segment_failure(env->remote.fetch(env->remote.arg, host, port, &name, 1, s->cancel, take_piece, s));
+}
+
+void sc_segment_borrow(struct sc_segment *s, const void *p, size_t n) {
+    forget(s);
+    s->borrowed = p;
+    s->have = n;
+}
+
+void sc_segment_borrow_file(struct sc_segment *s, int fd, uint64_t offset, uint64_t length) {
+    forget(s);
+    s->fd = fd;
+    s->borrows_fd = true;
+    s->off = offset;
+    s->end = offset + length;
 }
 
 /* At least `want` bytes in memory, from `from` on. */
@@ -97,18 +122,20 @@ static struct sc_error *fill(struct sc_segment *s, size_t want) {
     return NULL;
 }
 
+static const unsigned char *next_bytes(const struct sc_segment *s) { return (s->borrowed ? s->borrowed : s->mem) + s->from; }
+
 struct sc_error *sc_segment_next(struct sc_segment *s, const void **ret, size_t *ret_n) {
     *ret_n = 0;
     SC_TRY(sc_cancel_check(s->cancel));
     if (s->from == s->have && s->off == s->end) return NULL;
     SC_TRY(fill(s, SC_BLOCK_HEADER));
-    size_t size = sc_block_size(s->mem + s->from, s->have - s->from);
+    size_t size = sc_block_size(next_bytes(s), s->have - s->from);
     if (!size) return damaged("it is not a valid block");
     SC_TRY(fill(s, size));
     uint64_t sum;
-    memcpy(&sum, s->mem + s->from + SC_BLOCK_HEADER - sizeof sum, sizeof sum);
-    if (sum != sc_block_checksum(s->mem + s->from, size)) return damaged("its checksum is wrong"); /* here, where it can be made again */
-    *ret = s->mem + s->from;
+    memcpy(&sum, next_bytes(s) + SC_BLOCK_HEADER - sizeof sum, sizeof sum);
+    if (sum != sc_block_checksum(next_bytes(s), size)) return damaged("its checksum is wrong"); /* here, where it can be made again */
+    *ret = next_bytes(s);
     *ret_n = size;
     s->from += size;
     return NULL;

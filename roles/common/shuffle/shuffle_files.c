@@ -36,12 +36,20 @@ static bool take_number(struct sc_str *s, char end, uint32_t *ret) {
     return true;
 }
 
+static bool take_partitions(struct sc_str s, struct sc_shuffle_id *id) {
+    uint32_t last;
+    if (take_number(&s, 0, &id->partition)) return true;
+    if (!take_number(&s, '-', &id->partition) || !take_number(&s, 0, &last) || last <= id->partition) return false;
+    id->more = last - id->partition;
+    return true;
+}
+
 bool sc_shuffle_id_parse(struct sc_str text, struct sc_shuffle_id *ret) {
     const char *slash = text.n ? memchr(text.p, '/', text.n) : NULL;
     struct sc_str app = {text.p, slash ? (size_t)(slash - text.p) : 0}, rest = sc_str_sub(text, app.n + 1, text.n);
     struct sc_shuffle_id id = {0};
     if (!name_ok(app) || !take_number(&rest, '-', &id.stage) || !take_number(&rest, '/', &id.stage_attempt) ||
-        !take_number(&rest, '-', &id.map) || !take_number(&rest, '/', &id.attempt) || !take_number(&rest, 0, &id.partition))
+        !take_number(&rest, '-', &id.map) || !take_number(&rest, '/', &id.attempt) || !take_partitions(rest, &id))
         return false;
     memcpy(id.app, app.p, app.n);
     *ret = id;
@@ -49,8 +57,8 @@ bool sc_shuffle_id_parse(struct sc_str text, struct sc_shuffle_id *ret) {
 }
 
 int sc_shuffle_id_print(char *buf, size_t cap, const struct sc_shuffle_id *id) {
-    return snprintf(buf, cap, "%s/%" PRIu32 "-%" PRIu32 "/%" PRIu32 "-%" PRIu32 "/%" PRIu32, id->app, id->stage, id->stage_attempt, id->map,
-                    id->attempt, id->partition);
+    return snprintf(buf, cap, "%s/%" PRIu32 "-%" PRIu32 "/%" PRIu32 "-%" PRIu32 "/%" PRIu32 "%s", id->app, id->stage, id->stage_attempt, id->map,
+                    id->attempt, id->partition, id->more ? SC_F("-%" PRIu32, id->partition + id->more) : "");
 }
 
 static char *data_path(struct sc_arena *a, const char *const *roots, size_t n_roots, const struct sc_shuffle_id *id) {
@@ -148,16 +156,18 @@ static const char *read_entry(int fd, off_t at, uint64_t number, unsigned char r
     return sc_get_u32(&r) == (uint32_t)XXH3_64bits_withSeed(ret, 12, number & UINT32_MAX) ? NULL : "its index file is corrupt";
 }
 
-static const char *find_range(int fd, uint32_t partition, uint64_t *ret_offset, uint64_t *ret_length) {
+static const char *find_range(int fd, uint32_t partition, uint32_t last, uint64_t *ret_offset, uint64_t *ret_length) {
     unsigned char x[ENTRY];
     const char *bad = read_entry(fd, 0, (uint64_t)HEADER_NUMBER, x);
     if (bad) return bad;
     struct sc_reader r = sc_reader(x, 8);
     if (sc_get_u32(&r) != MAGIC) return "its index file has a different format version";
-    if (partition >= sc_get_u32(&r)) return "the partition is out of range for the map output";
+    if (last < partition || last >= sc_get_u32(&r)) return "the partition is out of range for the map output";
     if ((bad = read_entry(fd, ENTRY * ((off_t)partition + 1), partition, x))) return bad;
     *ret_offset = get_u48(x);
-    *ret_length = get_u48(x + 6);
+    if (last > partition && (bad = read_entry(fd, ENTRY * ((off_t)last + 1), last, x))) return bad;
+    if (get_u48(x) < *ret_offset) return "its index file is corrupt";
+    *ret_length = get_u48(x) - *ret_offset + get_u48(x + 6);
     return NULL;
 }
 
@@ -171,7 +181,7 @@ const char *sc_shuffle_find(const char *const *roots, size_t n_roots, const stru
         bad = "out of memory";
     else if (fd < 0)
         bad = errno == ENOENT ? "the map output does not exist" : strerrordesc_np(errno);
-    else if (!(bad = find_range(fd, id->partition, ret_offset, ret_length)) &&
+    else if (!(bad = find_range(fd, id->partition, id->partition + id->more, ret_offset, ret_length)) &&
              ((data_fd = open(data, O_RDONLY | O_CLOEXEC)) < 0 || fstat(data_fd, &st) != 0))
         bad = strerrordesc_np(errno);
     if (!bad && !sc_range_ok(*ret_offset, *ret_length, (uint64_t)st.st_size)) bad = "its data file is truncated";
@@ -188,5 +198,5 @@ struct sc_error *sc_shuffle_open(const char *const *roots, size_t n_roots, const
     if (!bad) return NULL;
     char name[160];
     sc_shuffle_id_print(name, sizeof name, id);
-    return SC_ERR(FETCH_FAILED, {"block", name}, {"peer", "this worker"}, {"reason", bad});
+    return SC_ERR(FETCH_FAILED, {"block", name}, {"peer", "this worker"}, {"reason", SC_F("%s (in %s)", bad, roots[id->map % n_roots])});
 }

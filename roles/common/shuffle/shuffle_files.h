@@ -1,13 +1,14 @@
 /* Map output on disk: what an executor writes and its worker's block server reads.
  *
- * A block is named APP/STAGE-ATTEMPT/MAP-ATTEMPT/PARTITION, as in app-20250131120000-0003/12-0/7-1/33. The output of one map
+ * A block is named APP/STAGE-ATTEMPT/MAP-ATTEMPT/PARTITION, as in app-20250131120000-0003/12-0/7-1/33, or ends in FIRST-LAST
+ * for a range of partitions. The output of one map
  * task is two files below one of the worker's shuffle roots (the map's number modulo the number of roots):
  *
  *     ROOT/APP/STAGE-ATTEMPT/MAP-ATTEMPT.data     column/block.h blocks, sorted by partition; each has magic, length and checksum
  *     ROOT/APP/STAGE-ATTEMPT/MAP-ATTEMPT.index    where each partition lies; appears by rename when the data is complete
  *
  * The index is a header and one entry a partition, 16 bytes each, little-endian, each with a check word of its own, so that a
- * reader takes two small reads however many partitions there are:
+ * reader takes at most three small reads however many partitions there are:
  *
  *     header   u32 magic "SCX1"   u32 partitions   u32 0   u32 check
  *     entry    u48 offset   u48 length (bytes in the data file; 0: no rows)   u32 check
@@ -24,6 +25,7 @@
 struct sc_shuffle_id {
     char app[64];
     uint32_t stage, stage_attempt, map, attempt, partition;
+    uint32_t more; /* partitions that follow that one */
 };
 
 /* An application's id as a file name: letters, digits, '-', '_' and '.', not first; at most 63 of them. */
@@ -42,7 +44,7 @@ struct sc_error *sc_shuffle_commit(const char *data_path, const uint64_t *sizes,
 /* The same for servers: NULL, or in a few constant words why not. */
 const char *sc_shuffle_find(const char *const *roots, size_t n_roots, const struct sc_shuffle_id *id, int *ret_fd, uint64_t *ret_offset, uint64_t *ret_length);
 
-/* The data file (the caller closes it) and the range of the partition in it. FETCH_FAILED says what is missing or damaged. */
+/* The data file (the caller closes it) and the range of the partitions in it. FETCH_FAILED says what is missing or damaged. */
 struct sc_error *sc_shuffle_open(const char *const *roots, size_t n_roots, const struct sc_shuffle_id *id, int *ret_fd, uint64_t *ret_offset, uint64_t *ret_length);
 
 /* Some stages of an application: those named, and all below `below`. */

@@ -117,13 +117,15 @@ static void on_start_failed(void *arg, const char *reason) {
     sc_warn(a->o.warner, "An executor failed to start: %s", reason);
 }
 
-/* The spark.executorEnv.* settings; keys and values are NUL-terminated. */
+/* The spark.executorEnv.* settings and the timeout of fetches; keys and values are NUL-terminated. */
 static struct sc_error *executor_environment(struct sc_app *a, struct sc_core_options *o) {
     const struct sc_str prefix = SC_STR("spark.executorEnv.");
     const struct sc_map *values = &a->o.conf->values;
     struct sc_option *found = SC_NEW_N(&a->mem, struct sc_option, values->n + 1);
     SC_TRY_ALLOC(found);
     o->conf = found;
+    found[o->n_conf++] = (struct sc_option){sc_str_c(sc_conf_info(SC_K_SHUFFLE_UNREACHABLE)->key),
+                                            sc_str_c(sc_conf_str(a->o.conf, SC_K_SHUFFLE_UNREACHABLE))};
     for (uint32_t i = 0; i < values->n; i++) {
         const struct sc_map_entry *entry = &values->entries[i];
         if (!entry->value || !sc_str_starts(entry->key, prefix)) continue;
@@ -279,8 +281,8 @@ struct call { /* something for the loop's thread to do with a job */
 };
 
 /* What tasks look at, of the session's settings. */
-static uint32_t task_conf(const struct sc_conf *conf, struct sc_option ret[3]) {
-    static const enum sc_conf_key keys[] = {SC_K_TIME_ZONE, SC_K_BATCH_ROWS, SC_K_SHUFFLE_COMPRESS};
+static uint32_t task_conf(const struct sc_conf *conf, struct sc_option ret[5]) {
+    static const enum sc_conf_key keys[] = {SC_K_TIME_ZONE, SC_K_BATCH_ROWS, SC_K_SHUFFLE_COMPRESS, SC_K_REDUCER_IN_FLIGHT, SC_K_SHUFFLE_HOST_LOCAL};
     uint32_t n = 0;
     for (size_t i = 0; i < SC_COUNTOF(keys); i++) {
         const char *v = sc_conf_str(conf, keys[i]);
@@ -295,7 +297,7 @@ static void submit_on_loop(void *arg) {
     uint32_t job = 0;
     sc_ms at = sc_now(sc_loop_clock(a->loop));
     a->submitting = c->wait;
-    struct sc_option conf[3];
+    struct sc_option conf[5];
     struct sc_sched_job spec = {c->wait->query, c->wait->description, conf, task_conf(c->wait->conf, conf)};
     if (c->wait->retain) {
         spec.retention = c->wait->retain->retention;

@@ -25,9 +25,9 @@ struct sc_error *sc_app_cluster_start(struct sc_app *a) {
     randombytes_buf(instance, sizeof instance);
     sodium_bin2hex(a->instance, sizeof a->instance, instance, sizeof instance);
     SC_TRY(sc_keyring_of(a->app_key, &a->app_keys));
-    const struct sc_block_client_options blocks = {.keys = a->app_keys};
+    const struct sc_block_client_options blocks = {.keys = a->app_keys, .unreachable_ms = sc_conf_int(a->o.conf, SC_K_SHUFFLE_UNREACHABLE)};
     SC_TRY(sc_block_client_new(&blocks, &a->blocks));
-    a->o.shuffle.remote = (struct sc_block_fetch){sc_block_fetch_one, a->blocks};
+    a->o.shuffle.remote = (struct sc_block_fetch){sc_block_fetch_with, a->blocks};
     const struct sc_rpc_options o = rpc_options(a, a->app_keys);
     uint16_t port = (uint16_t)sc_conf_int(a->o.conf, SC_K_DRIVER_PORT);
     struct sc_error *e = sc_rpc_listen(&o, a->bind_host, port, executor_opened, a, &a->server, &a->port);

@@ -414,7 +414,8 @@ static void on_executor(struct sc_core *c, uint64_t peer, const Sc__RegisterExec
     ok.epoch = c->epoch;
     sc_outbox_send(&c->out, peer, SC_MSG_ExecutorRegistered, &ok.base);
     const struct sc_sched_executor e = {.id = x->id, .slots = x->slots, .host = m->host, .storage_id = m->storage_id,
-                                        .blocks_host = m->blocks->host, .blocks_port = (uint16_t)m->blocks->port};
+                                        .blocks_host = m->blocks->host, .blocks_port = (uint16_t)m->blocks->port,
+                                        .roots = m->shuffle_roots, .n_roots = m->n_shuffle_roots};
     struct sc_error *err = sc_sched_executor_up(c->sched, c->now.ms, &e);
     if (err) {
         sc_error_free(err);

@@ -69,43 +69,13 @@ static bool widen(struct sc_arena *a, void **v, size_t *n, size_t *cap, uint32_t
     return true;
 }
 
-static void send_places(struct sc_sched *s, struct job *j, struct stage *in, uint32_t exec) {
-    struct sc_arena scratch = {0};
-    Sc__MapOutputs m = SC__MAP_OUTPUTS__INIT;
-    Sc__MapOutput *outs = SC_NEW_N(&scratch, Sc__MapOutput, in->n_tasks);
-    Sc__Address *addr = SC_NEW_N(&scratch, Sc__Address, in->n_tasks);
-    m.outputs = SC_NEW_N(&scratch, Sc__MapOutput *, in->n_tasks);
-    if (outs && addr && m.outputs) {
-        m.job = j->id;
-        m.stage = in->wire;
-        m.stage_attempt = in->attempt;
-        m.generation = in->generation;
-        m.partitions = in->plan->n_partitions;
-        m.broadcast = in->plan->output == SC_OUT_BROADCAST;
-        for (uint32_t i = 0; i < in->n_tasks; i++) {
-            const struct place *p = &s->places.v[in->tasks[i].place];
-            sc__map_output__init(&outs[i]);
-            sc__address__init(&addr[i]);
-            addr[i].host = (char *)(uintptr_t)p->host;
-            addr[i].port = p->port;
-            outs[i].map = i;
-            outs[i].attempt = in->tasks[i].attempt;
-            outs[i].storage_id = (char *)(uintptr_t)p->id;
-            outs[i].blocks = &addr[i];
-            m.outputs[m.n_outputs++] = &outs[i];
-        }
-        s->act.send(s->act.arg, s->execs.v[exec].id, SC_MSG_MapOutputs, &m.base);
-    }
-    sc_arena_free(&scratch);
-}
-
 /* What an executor must know before it can run a task of the stage: the plan, and where its inputs lie. */
 static bool prepare(struct sc_sched *s, struct job *j, struct stage *st, uint32_t exec) {
     for (uint32_t i = 0; i < st->n_inputs; i++) {
         struct stage *in = &j->stages[st->inputs[i]];
         uint32_t *known = BY_EXECUTOR(&j->mem, &in->places_sent, exec);
         if (!known) return false;
-        if (*known != in->generation + 1) send_places(s, j, in, exec);
+        if (*known != in->generation + 1 && !sc_sched_send_locations(s, j, in, exec)) return false;
         *known = in->generation + 1;
     }
     uint32_t *sent = BY_EXECUTOR(&j->mem, &st->plan_sent, exec);

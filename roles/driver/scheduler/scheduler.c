@@ -312,9 +312,21 @@ static void move(struct sc_sched *s, sc_ms now, struct place *p, const char *hos
         for (uint32_t i = 0; i < j->n_stages; i++) j->stages[i].generation++; /* whoever needs the places is told anew */
 }
 
+static struct sc_error *keep_roots(struct sc_sched *s, struct place *p, const struct sc_sched_executor *e) {
+    bool same = p->n_roots == e->n_roots;
+    for (size_t i = 0; same && i < e->n_roots; i++) same = !strcmp(p->roots[i], e->roots[i]);
+    if (same) return NULL;
+    p->n_roots = 0;
+    SC_TRY_ALLOC(p->roots = SC_NEW_N(&s->mem, char *, e->n_roots));
+    for (size_t i = 0; i < e->n_roots; i++) SC_TRY_ALLOC(p->roots[i] = sc_arena_strdup(&s->mem, e->roots[i]));
+    p->n_roots = e->n_roots;
+    return NULL;
+}
+
 struct sc_error *sc_sched_executor_up(struct sc_sched *s, sc_ms now, const struct sc_sched_executor *e) {
     struct place *p = need_place(s, e->storage_id);
     SC_TRY_ALLOC(p);
+    SC_TRY(keep_roots(s, p, e));
     move(s, now, p, e->blocks_host, e->blocks_port); /* a worker that came back may serve elsewhere */
     p->state = SC_STORAGE_ALIVE;
     struct executor *x = need_entry(s);

@@ -100,6 +100,8 @@ struct sc_sched_executor {
     const char *storage_id; /* where its output lies; outlives it */
     const char *blocks_host;
     uint16_t blocks_port;
+    char *const *roots; /* the storage's directories; copied */
+    size_t n_roots;
 };
 struct sc_error *sc_sched_executor_up(struct sc_sched *s, sc_ms now, const struct sc_sched_executor *e);
 /* at_fault: the task it ran may be the reason (a crash), so the failure counts. */

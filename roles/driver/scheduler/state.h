@@ -38,6 +38,12 @@ struct task {
 
 enum stage_state { STAGE_WAITING, STAGE_RUNNING, STAGE_DONE };
 
+struct locations { /* of a stage's output, as MapOutputs has them */
+    uint32_t generation;
+    struct sc_str maps; /* p NULL: not encoded yet */
+    SC_VEC(uint32_t) places;
+};
+
 struct stage {
     const struct sc_stage *plan;
     uint8_t state;
@@ -60,6 +66,7 @@ struct stage {
     unsigned char hash[16];
     uint64_t *part_bytes; /* summed over tasks when done */
     sc_ms started;
+    struct locations locations;
     SC_VEC(uint32_t) plan_sent;   /* by executor: 1 when it has the plan */
     SC_VEC(uint32_t) places_sent; /* by executor: generation + 1 that it knows */
 };
@@ -99,6 +106,8 @@ struct place { /* where map output lies: a worker's storage */
     uint16_t port;
     uint8_t state; /* enum sc_storage_state */
     sc_ms moved;   /* when it was last found at another address */
+    char **roots;  /* its directories; unknown until an executor has registered there */
+    size_t n_roots;
 };
 
 struct sc_sched {
@@ -132,6 +141,9 @@ void sc_sched_check_all_pins(struct sc_sched *s, sc_ms now); /* of the stages th
 
 /* assign.c: starts stages that can start and fills free slots. Every event ends with it. */
 void sc_sched_assign(struct sc_sched *s, sc_ms now);
+
+/* locations.c: of a complete stage, to the executor with this index. False: memory is exhausted. */
+bool sc_sched_send_locations(struct sc_sched *s, struct job *j, struct stage *st, uint32_t executor);
 
 /* outputs.c */
 /* All that lay there is gone: what is still needed of it is made again. */

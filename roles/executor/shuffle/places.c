@@ -1,5 +1,42 @@
 /* Where the output of a stage lies: the driver's message, kept for as long as tasks read it. */
+#include "base/buf.h"
 #include "shuffle.h"
+
+static struct sc_error *invalid(void) {
+    return SC_ERR(PROTOCOL, {"peer", "the driver"}, {"reason", "the locations of a stage's output are inconsistent"});
+}
+
+/* What all maps of one storage have in common. */
+static struct sc_error *take_storage(struct sc_arena *a, const Sc__MapStorage *m, struct sc_place *ret) {
+    if (!m->blocks || m->blocks->port > UINT16_MAX || m->n_roots > UINT16_MAX) return invalid();
+    const char **roots = SC_NEW_N(a, const char *, m->n_roots);
+    SC_TRY_ALLOC(ret->roots = roots);
+    for (size_t i = 0; i < m->n_roots; i++) SC_TRY_ALLOC(roots[i] = sc_arena_strdup(a, m->roots[i]));
+    SC_TRY_ALLOC(ret->storage_id = sc_arena_strdup(a, m->id));
+    SC_TRY_ALLOC(ret->host = sc_arena_strdup(a, m->blocks->host));
+    ret->port = (uint16_t)m->blocks->port;
+    ret->n_roots = (uint16_t)m->n_roots;
+    return NULL;
+}
+
+static struct sc_error *take_maps(struct sc_arena *a, const Sc__MapOutputs *m, struct sc_places *p) {
+    struct sc_reader r = sc_reader(m->maps.data, m->maps.len);
+    if (m->n_maps > m->maps.len) return invalid();
+    struct sc_place *storages = SC_NEW_N(a, struct sc_place, m->n_storages);
+    SC_TRY_ALLOC(storages);
+    SC_TRY_ALLOC(p->v = SC_NEW_N(a, struct sc_place, m->n_maps));
+    for (; p->n_storages < m->n_storages; p->n_storages++) SC_TRY(take_storage(a, m->storages[p->n_storages], &storages[p->n_storages]));
+    for (; p->n < m->n_maps; p->n++) {
+        uint64_t head = sc_get_varint(&r), attempt = head & 1 ? sc_get_varint(&r) : 0;
+        if (r.failed || head / 2 >= m->n_storages || attempt > UINT32_MAX) return invalid();
+        struct sc_place *place = &p->v[p->n];
+        *place = storages[head / 2];
+        place->storage = (uint32_t)(head / 2);
+        place->map = p->n;
+        place->attempt = (uint32_t)attempt;
+    }
+    return NULL;
+}
 
 struct sc_error *sc_places_of(const Sc__MapOutputs *m, struct sc_places **ret) {
     struct sc_arena mem = {0};
@@ -11,21 +48,13 @@ struct sc_error *sc_places_of(const Sc__MapOutputs *m, struct sc_places **ret) {
     p->generation = m->generation;
     p->partitions = m->partitions;
     p->broadcast = m->broadcast;
-    p->v = SC_NEW_N(&mem, struct sc_place, m->n_outputs);
-    bool ok = p->v != NULL;
-    for (size_t i = 0; ok && i < m->n_outputs; i++) {
-        const Sc__MapOutput *o = m->outputs[i];
-        const char *storage = sc_arena_strdup(&mem, o->storage_id), *host = sc_arena_strdup(&mem, o->blocks ? o->blocks->host : "");
-        p->v[p->n++] = (struct sc_place){o->map, o->attempt, storage, host, (uint16_t)(o->blocks ? o->blocks->port : 0)};
-        ok = storage && host;
-    }
+    struct sc_error *e = take_maps(&mem, m, p);
     p->mem = mem;
-    if (!ok) {
+    if (e)
         sc_places_unref(p);
-        return sc_error_no_memory();
-    }
-    *ret = p;
-    return NULL;
+    else
+        *ret = p;
+    return e;
 }
 
 struct sc_places *sc_places_ref(struct sc_places *p) {

@@ -1,13 +1,14 @@
-/* A task's inputs: one partition of every map output of a stage, one after the other. */
+/* A task's inputs: a range of partitions of every map output of a stage, one map after the other. */
 #include <pthread.h>
 
-#include "shuffle.h"
+#include "prefetch.h"
 
 struct sc_shuffle_source {
     struct sc_block_source blocks; /* first: what tasks see */
     const struct sc_shuffle_env *env;
     struct sc_places *const *places;
     uint32_t n_places;
+    struct sc_fetch_limits limits;
     pthread_mutex_t lock; /* of lost */
     struct sc_lost lost;
 };
@@ -15,7 +16,8 @@ struct sc_shuffle_source {
 struct sc_block_reader {
     struct sc_shuffle_source *source;
     const struct sc_places *places;
-    uint32_t partition, next;  /* next: of places->v */
+    struct sc_prefetch *prefetch;
+    uint32_t left;             /* maps that have not been begun */
     const struct sc_place *at; /* whose output is being read; NULL before the first */
     struct sc_segment segment;
 };
@@ -31,15 +33,18 @@ static struct sc_error *lost(struct sc_block_reader *r, struct sc_error *why) {
         snprintf(s->lost.storage_id, sizeof s->lost.storage_id, "%s", r->at->storage_id);
     }
     pthread_mutex_unlock(&s->lock);
-    struct sc_error *e = SC_ERR(FETCH_FAILED,
-                                {"block", SC_F("%u-%u/%u-%u/%u", r->places->stage, r->places->stage_attempt, r->at->map, r->at->attempt, r->partition)},
+    char name[160];
+    const struct sc_shuffle_id id = sc_prefetch_id(r->prefetch, (uint32_t)(r->at - r->places->v));
+    sc_shuffle_id_print(name, sizeof name, &id);
+    struct sc_error *e = SC_ERR(FETCH_FAILED, {"block", name},
                                 {"peer", SC_F("%s (%s:%u)", r->at->storage_id, r->at->host, r->at->port)},
                                 {"reason", sc_error_param(why, SC_STR("reason"))});
     sc_error_free(why);
     return e;
 }
 
-static struct sc_error *reader_open(struct sc_block_source *b, uint32_t stage, uint32_t partition, const struct sc_cancel *cancel, struct sc_block_reader **ret) {
+static struct sc_error *reader_open(struct sc_block_source *b, uint32_t stage, uint32_t first, uint32_t count,
+                                    const struct sc_cancel *cancel, struct sc_block_reader **ret) {
     struct sc_shuffle_source *s = SC_CONTAINER_OF(b, struct sc_shuffle_source, blocks);
     if (stage >= s->n_places || !s->places[stage])
         return SC_ERR(INTERNAL_ERROR, {"message", SC_F("A task reads stage %u but has no locations for its shuffle output.", stage)});
@@ -47,10 +52,12 @@ static struct sc_error *reader_open(struct sc_block_source *b, uint32_t stage, u
     SC_TRY_ALLOC(r);
     r->source = s;
     r->places = s->places[stage];
-    r->partition = partition;
     sc_segment_init(&r->segment, s->env, cancel);
-    if (partition >= r->places->partitions) r->next = r->places->n; /* another input has more partitions */
     *ret = r;
+    if (first >= r->places->partitions || !count) return NULL; /* another input has more partitions */
+    const struct sc_prefetch_spec spec = {s->env, r->places, first, SC_MIN(count, r->places->partitions - first), s->limits, cancel};
+    SC_TRY(sc_prefetch_new(&spec, &r->prefetch));
+    r->left = r->places->n;
     return NULL;
 }
 
@@ -62,11 +69,11 @@ static struct sc_error *reader_next(struct sc_block_reader *r, const void **ret,
             if (*ret_n) return NULL;
         }
         *ret_n = 0;
-        if (r->next == r->places->n) return NULL;
-        r->at = &r->places->v[r->next++];
-        struct sc_shuffle_id id = {.stage = r->places->stage, .stage_attempt = r->places->stage_attempt, .map = r->at->map,
-                                   .attempt = r->at->attempt, .partition = r->partition};
-        struct sc_error *e = sc_segment_open(&r->segment, &id, r->at->storage_id, r->at->host, r->at->port);
+        if (!r->left) return NULL;
+        uint32_t at;
+        struct sc_error *e = sc_prefetch_next(r->prefetch, &r->segment, &at);
+        r->at = &r->places->v[at];
+        r->left = e ? 0 : r->left - 1;
         if (e) return lost(r, e);
     }
 }
@@ -74,16 +81,19 @@ static struct sc_error *reader_next(struct sc_block_reader *r, const void **ret,
 static void reader_close(struct sc_block_reader *r) {
     if (!r) return;
     sc_segment_free(&r->segment);
+    sc_prefetch_free(r->prefetch);
     free(r);
 }
 
-struct sc_error *sc_shuffle_source_new(const struct sc_shuffle_env *env, struct sc_places *const *places, uint32_t n, struct sc_shuffle_source **ret) {
+struct sc_error *sc_shuffle_source_new(const struct sc_shuffle_env *env, struct sc_places *const *places, uint32_t n,
+                                       struct sc_fetch_limits limits, struct sc_shuffle_source **ret) {
     struct sc_shuffle_source *s = calloc(1, sizeof *s);
     SC_TRY_ALLOC(s);
     s->blocks = (struct sc_block_source){reader_open, reader_next, reader_close};
     s->env = env;
     s->places = places;
     s->n_places = n;
+    s->limits = limits;
     pthread_mutex_init(&s->lock, NULL);
     *ret = s;
     return NULL;

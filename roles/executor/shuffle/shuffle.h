@@ -52,13 +52,17 @@ struct sc_places {
     struct sc_arena mem;
     uint32_t stage, stage_attempt, generation, partitions;
     bool broadcast;
-    uint32_t n;
+    uint32_t n, n_storages;
     struct sc_place {
         uint32_t map, attempt;
         const char *storage_id, *host;
         uint16_t port;
+        uint16_t n_roots;         /* 0: it is not another worker's on this host */
+        uint32_t storage;         /* below n_storages; equal for equal storage_id */
+        const char *const *roots;
     } *v;
 };
+/* PROTOCOL: the message is inconsistent. */
 struct sc_error *sc_places_of(const Sc__MapOutputs *m, struct sc_places **ret);
 struct sc_places *sc_places_ref(struct sc_places *p);
 void sc_places_unref(struct sc_places *p);
@@ -71,9 +75,15 @@ struct sc_lost {
     bool unreachable; /* not only this output: its place does not answer */
 };
 
+struct sc_fetch_limits {
+    uint64_t max_bytes; /* fetched and not yet read, in memory, for each reader; more waits on disk */
+    bool no_host_local; /* files of other workers on this host are fetched too */
+};
+
 /* A source over the places of stages first_stage … first_stage + n - 1 (NULL where the plan reads none). After FETCH_FAILED `lost` tells which output it was. */
 struct sc_shuffle_source;
-struct sc_error *sc_shuffle_source_new(const struct sc_shuffle_env *env, struct sc_places *const *places, uint32_t n, struct sc_shuffle_source **ret);
+struct sc_error *sc_shuffle_source_new(const struct sc_shuffle_env *env, struct sc_places *const *places, uint32_t n,
+                                       struct sc_fetch_limits limits, struct sc_shuffle_source **ret);
 struct sc_block_source *sc_shuffle_source_blocks(struct sc_shuffle_source *s);
 const struct sc_lost *sc_shuffle_source_lost(const struct sc_shuffle_source *s);
 void sc_shuffle_source_free(struct sc_shuffle_source *s);

@@ -23,11 +23,13 @@ struct sc_task_output {
 };
 
 /* Blocks that earlier stages wrote, for READ leaves. next gives one whole block (column/block.h) or *ret_n = 0 at the end;
- * its bytes are valid until the same reader's next call. May be called by several threads with different readers. */
+ * its bytes are valid until the same reader's next call. May be called by several threads with different readers.
+ * A reader gives `count` partitions from `first` on, as far as the stage has them: those of its first map output, in order,
+ * then those of the next. */
 struct sc_block_reader;
 struct sc_block_source {
-    struct sc_error *(*open)(struct sc_block_source *s, uint32_t stage, uint32_t partition, const struct sc_cancel *cancel,
-                             struct sc_block_reader **ret);
+    struct sc_error *(*open)(struct sc_block_source *s, uint32_t stage, uint32_t first, uint32_t count,
+                             const struct sc_cancel *cancel, struct sc_block_reader **ret);
     struct sc_error *(*next)(struct sc_block_reader *r, const void **ret, size_t *ret_n);
     void (*close)(struct sc_block_reader *r);
 };

@@ -1,6 +1,11 @@
-/* Read: rows that an earlier stage wrote as blocks. A morsel is a partition. */
+/* Read: rows that an earlier stage wrote as blocks. A morsel is a run of adjacent partitions, which come map by map: an
+ * operator that needs them apart sorts by their ID (repartition/). */
 #include "roles/common/column/block.h"
+#include "roles/common/column/build.h"
 #include "roles/executor/operators/operator.h"
+
+/* With thousands of partitions a block has a few rows. Such blocks are merged, since operators pay for each batch. */
+enum { SMALL_ROWS = 256, SMALL_BYTES = 32 << 10, MERGED_BYTES = 1 << 20 };
 
 struct read_state {
     struct sc_node *node;
@@ -8,11 +13,23 @@ struct read_state {
     struct sc_block_reader *reader;
     struct sc_arena batch_mem;
     struct sc_batch batch;
-    uint32_t partition;
+    const void *block; /* fetched and not yet decoded; NULL: none */
+    size_t block_bytes;
+    bool merges;
+    char where[80];
 };
 
+/* Where the run that begins at partitions[from] ends. */
+static uint32_t run_end(const struct sc_task_spec *t, uint32_t from) {
+    uint32_t to = from + 1;
+    while (to < t->n_partitions && t->partitions[to] == t->partitions[to - 1] + 1) to++;
+    return to;
+}
+
 static struct sc_error *start(struct sc_node *node, uint64_t *ret_morsels) {
-    *ret_morsels = node->plan->read.whole ? 1 : node->exec->spec->n_partitions;
+    const struct sc_task_spec *t = node->exec->spec;
+    *ret_morsels = node->plan->read.whole;
+    for (uint32_t at = 0; !node->plan->read.whole && at < t->n_partitions; at = run_end(t, at)) ++*ret_morsels;
     return NULL;
 }
 
@@ -21,6 +38,8 @@ static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **r
     SC_TRY_ALLOC(s);
     s->node = node;
     s->blocks = w->exec->spec->blocks;
+    s->merges = true; /* but for nested values, of which a few bytes can stand for millions */
+    for (uint32_t i = 0; i < node->plan->out.n; i++) s->merges &= !node->plan->out.fields[i].type->n_fields;
     *ret = s;
     return NULL;
 }
@@ -28,28 +47,77 @@ static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **r
 static void leave_partition(struct read_state *s) {
     if (s->reader) s->blocks->close(s->reader);
     s->reader = NULL;
+    s->block = NULL;
 }
 
 static struct sc_error *morsel(void *state, uint64_t m) {
     struct read_state *s = state;
     const struct sc_plan *p = s->node->plan;
     leave_partition(s);
-    s->partition = p->read.whole ? 0 : s->node->exec->spec->partitions[m];
-    return s->blocks->open(s->blocks, p->read.stage, s->partition, &s->node->exec->cancel, &s->reader);
+    const struct sc_task_spec *t = s->node->exec->spec;
+    uint32_t first = 0, count = UINT32_MAX, at = 0;
+    snprintf(s->where, sizeof s->where, "the output of stage %" PRIu32, p->read.stage);
+    if (!p->read.whole) {
+        while (m--) at = run_end(t, at);
+        first = t->partitions[at];
+        count = run_end(t, at) - at;
+    }
+    return s->blocks->open(s->blocks, p->read.stage, first, count, &s->node->exec->cancel, &s->reader);
+}
+
+/* Leaves s->block NULL at the end. */
+static struct sc_error *peek(struct read_state *s) {
+    if (s->block) return NULL;
+    const void *block = NULL;
+    SC_TRY(s->blocks->next(s->reader, &block, &s->block_bytes));
+    s->block = s->block_bytes ? block : NULL;
+    return NULL;
+}
+
+static struct sc_error *decode(struct read_state *s, struct sc_batch *ret) {
+    const void *block = s->block;
+    s->block = NULL;
+    return sc_block_read(&s->batch_mem, &s->node->plan->out, block, s->block_bytes, s->where, ret);
+}
+
+static bool is_small(const struct read_state *s) {
+    if (!s->merges || !s->block || s->block_bytes < SC_BLOCK_HEADER) return false;
+    return sc_block_rows(s->block) < SMALL_ROWS && sc_block_raw_size(s->block) < SMALL_BYTES;
+}
+
+/* Appends the small blocks that follow to s->batch. */
+static struct sc_error *merge(struct read_state *s) {
+    const struct sc_schema *schema = &s->node->plan->out;
+    const uint32_t most = SC_MIN(s->node->exec->batch_rows, SC_BATCH_ROWS_MAX - SMALL_ROWS);
+    struct sc_build *columns = SC_NEW_N(&s->batch_mem, struct sc_build, schema->n);
+    struct sc_batch part = s->batch;
+    SC_TRY_ALLOC(columns);
+    for (uint32_t i = 0; i < schema->n; i++) {
+        SC_TRY(sc_build_init(&columns[i], &s->batch_mem, schema->fields[i].type));
+        sc_build_range(&columns[i], &part.cols[i], 0, part.rows);
+    }
+    for (size_t bytes = 0; is_small(s) && s->batch.rows < most && bytes < MERGED_BYTES;) {
+        bytes += sc_block_raw_size(s->block);
+        SC_TRY(decode(s, &part));
+        for (uint32_t i = 0; i < schema->n; i++) sc_build_range(&columns[i], &part.cols[i], 0, part.rows);
+        s->batch.rows += part.rows;
+        SC_TRY(peek(s));
+    }
+    for (uint32_t i = 0; i < schema->n; i++) SC_TRY(sc_build_end(&columns[i], &s->batch.cols[i]));
+    return NULL;
 }
 
 static struct sc_error *next(void *state, struct sc_batch **ret) {
     struct read_state *s = state;
-    const struct sc_plan *p = s->node->plan;
-    const void *block;
-    size_t n;
     *ret = NULL;
     do {
-        SC_TRY(s->blocks->next(s->reader, &block, &n));
-        if (!n) return NULL;
+        SC_TRY(peek(s));
+        if (!s->block) return NULL;
+        const bool small = is_small(s);
         sc_arena_reset(&s->batch_mem);
-        SC_TRY(sc_block_read(&s->batch_mem, &p->out, block, n,
-                             SC_F("partition %" PRIu32 " of stage %" PRIu32, s->partition, p->read.stage), &s->batch));
+        SC_TRY(decode(s, &s->batch));
+        if (small) SC_TRY(peek(s));
+        if (is_small(s) && s->batch.rows < s->node->exec->batch_rows) SC_TRY(merge(s));
     } while (!sc_batch_count(&s->batch));
     *ret = &s->batch;
     return NULL;

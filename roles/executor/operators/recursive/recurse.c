@@ -81,8 +81,8 @@ struct sc_block_reader {
     size_t at;
 };
 
-static struct sc_error *blocks_open(struct sc_block_source *b, uint32_t stage, uint32_t partition, const struct sc_cancel *cancel,
-                                    struct sc_block_reader **ret) {
+static struct sc_error *blocks_open(struct sc_block_source *b, uint32_t stage, uint32_t first, uint32_t count,
+                                    const struct sc_cancel *cancel, struct sc_block_reader **ret) {
     struct recurse_state *s = (struct recurse_state *)b;
     struct sc_block_source *outer = s->node->exec->spec->blocks;
     struct sc_block_reader *r = calloc(1, sizeof *r);
@@ -94,7 +94,7 @@ static struct sc_error *blocks_open(struct sc_block_source *b, uint32_t stage, u
     }
     r->outer = outer;
     if (!outer) return SC_ERR(INTERNAL_ERROR, {"message", "An iteration of a recursive query has no input."});
-    return outer->open(outer, stage, partition, cancel, &r->reader);
+    return outer->open(outer, stage, first, count, cancel, &r->reader);
 }
 
 static struct sc_error *blocks_next(struct sc_block_reader *r, const void **ret, size_t *ret_n) {

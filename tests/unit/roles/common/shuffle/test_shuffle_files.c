@@ -18,7 +18,11 @@ static void block_names_are_strict(void **state) {
     assert_true(id.stage == 12 && id.stage_attempt == 0 && id.map == 7 && id.attempt == 1 && id.partition == 33);
     sc_shuffle_id_print(text, sizeof text, &id);
     assert_string_equal(text, "app-20250131120000-0003/12-0/7-1/33");
-    static const char *const bad[] = {"", "a", "a/1-0/1-0", "a/1-0/1-0/", "a/1-0/1-0/1/", "a/1-0/1-0/01", "a/1-0/1-0/4294967296", "../1-0/1-0/1",
+    assert_true(sc_shuffle_id_parse(SC_STR("a/1-0/1-0/33-40"), &id) && id.partition == 33 && id.more == 7);
+    sc_shuffle_id_print(text, sizeof text, &id);
+    assert_string_equal(text, "a/1-0/1-0/33-40");
+    static const char *const bad[] = {"a/1-0/1-0/3-3", "a/1-0/1-0/3-2", "a/1-0/1-0/3-", "a/1-0/1-0/3-4-5",
+                                      "", "a", "a/1-0/1-0", "a/1-0/1-0/", "a/1-0/1-0/1/", "a/1-0/1-0/01", "a/1-0/1-0/4294967296", "../1-0/1-0/1",
                                       "./1-0/1-0/1", "/1-0/1-0/1", "a/+1-0/1-0/1", "a/1-0/1-0/ 1", "a b/1-0/1-0/1", "a/1/1-0/1"};
     for (size_t i = 0; i < SC_COUNTOF(bad); i++)
         if (sc_shuffle_id_parse(sc_str_c(bad[i]), &id)) fail_msg("'%s' was taken for a block", bad[i]);

@@ -19,6 +19,7 @@ enum { MAPS = 3, PARTS = 5 };
 static char root[] = "/tmp/sparkc-test-shuffle-XXXXXX";
 static const char *roots[] = {root, NULL};
 static struct sc_memory *memory;
+static const struct sc_fetch_limits limits = {.max_bytes = 8 << 20};
 
 /* ---- a stage of one column, spread by it ---- */
 
@@ -34,23 +35,29 @@ static void ok(struct sc_error *e) {
 }
 
 /* Another worker: gives its files in pieces. */
-static struct sc_error *fetch(void *arg, const char *host, uint16_t port, const char *name, const struct sc_cancel *cancel, sc_segment_piece piece, void *to) {
+static struct sc_error *fetch_one(struct sc_str name, size_t i, sc_segment_piece piece, void *to) {
     struct sc_shuffle_id id;
     int fd;
     uint64_t off, len;
     char buf[65536];
-    (void)arg, (void)host, (void)port, (void)cancel;
-    assert_true(sc_shuffle_id_parse(sc_str_c(name), &id));
+    assert_true(sc_shuffle_id_parse(name, &id));
     SC_TRY(sc_shuffle_open(roots, 1, &id, &fd, &off, &len));
-    struct sc_error *e = len ? NULL : piece(to, 0, 0, NULL, 0);
+    struct sc_error *e = len ? NULL : piece(to, i, 0, NULL, 0);
     for (uint64_t at = 0; at < len && !e;) {
         ssize_t n = pread(fd, buf, SC_MIN(len - at, sizeof buf), (off_t)(off + at));
         assert_true(n > 0);
-        e = piece(to, 0, len, buf, (size_t)n);
+        e = piece(to, i, len, buf, (size_t)n);
         at += (uint64_t)n;
     }
     close(fd);
     return e;
+}
+
+static struct sc_error *fetch(void *arg, const char *host, uint16_t port, const struct sc_str *names, size_t n,
+                              const struct sc_cancel *cancel, sc_segment_piece piece, void *to) {
+    (void)arg, (void)host, (void)port, (void)cancel;
+    for (size_t i = 0; i < n; i++) SC_TRY(fetch_one(names[i], i, piece, to));
+    return NULL;
 }
 
 static struct sc_shuffle_env env(bool far) {
@@ -77,13 +84,13 @@ static void write_map(const struct sc_shuffle_env *e, uint32_t map, int64_t rows
 
 static struct sc_places *places(void) {
     Sc__MapOutputs m = SC__MAP_OUTPUTS__INIT;
-    Sc__MapOutput out[MAPS], *list[MAPS];
+    Sc__MapStorage here = SC__MAP_STORAGE__INIT, *list = &here;
+    Sc__Address address = SC__ADDRESS__INIT;
+    uint8_t maps[MAPS] = {0};
     struct sc_places *p = NULL;
-    for (uint32_t i = 0; i < MAPS; i++) {
-        sc__map_output__init(list[i] = &out[i]);
-        out[i].map = i, out[i].storage_id = (char *)"here";
-    }
-    m.partitions = stage.n_partitions, m.outputs = list, m.n_outputs = MAPS;
+    here.id = (char *)"here", here.blocks = &address;
+    m.partitions = stage.n_partitions, m.storages = &list, m.n_storages = 1;
+    m.n_maps = MAPS, m.maps = (ProtobufCBinaryData){MAPS, maps};
     ok(sc_places_of(&m, &p));
     return p;
 }
@@ -94,7 +101,7 @@ static struct sc_error *read_part(struct sc_shuffle_source *s, uint32_t part, ui
     struct sc_block_source *b = sc_shuffle_source_blocks(s);
     struct sc_block_reader *r = NULL;
     struct sc_arena a = {0};
-    struct sc_error *e = b->open(b, 0, part, &cancel, &r);
+    struct sc_error *e = b->open(b, 0, part, 1, &cancel, &r);
     for (const void *p; !e;) {
         size_t n = 0;
         struct sc_batch batch;
@@ -117,7 +124,7 @@ static void round_trip(bool far, int64_t rows) {
     uint64_t n = 0;
     int64_t sum = 0;
     for (uint32_t i = 0; i < MAPS; i++) write_map(&e, i, rows);
-    ok(sc_shuffle_source_new(&e, &p, 1, &s));
+    ok(sc_shuffle_source_new(&e, &p, 1, limits, &s));
     for (uint32_t i = 0; i < stage.n_partitions; i++) ok(read_part(s, i, &n, &sum));
     assert_int_equal(n, rows);
     assert_int_equal(sum, rows * (rows - 1) / 2);
@@ -147,7 +154,7 @@ static void ranges_follow_each_other(void **state) {
         struct sc_shuffle_source *s = NULL;
         sort.desc = desc;
         for (uint32_t i = 0; i < MAPS; i++) write_map(&e, i, 1000);
-        ok(sc_shuffle_source_new(&e, &p, 1, &s));
+        ok(sc_shuffle_source_new(&e, &p, 1, limits, &s));
         for (uint32_t i = 0; i < PARTS; i++) {
             uint64_t n = 0, at = desc ? PARTS - 1 - i : i;
             int64_t sum = 0;
@@ -165,7 +172,7 @@ static void ranges_follow_each_other(void **state) {
 static void much_output_waits_on_disk(void **state) {
     (void)state;
     stage.output = SC_OUT_SINGLE, stage.n_keys = 0, stage.n_partitions = 1;
-    round_trip(true, 8000000); /* 10 MB a map and more: beyond SC_SEGMENT_MEMORY, and runs are merged */
+    round_trip(true, 8000000); /* 10 MB a map and more: beyond the limit, and runs are merged */
     stage.output = SC_OUT_HASH, stage.n_keys = 1, stage.n_partitions = PARTS;
 }
 
@@ -188,7 +195,7 @@ static void a_damaged_or_missing_file_names_the_map_to_make_again(void **state) 
         fputc(c ^ 1, f);
         fclose(f);
         if (missing) unlink(path);
-        ok(sc_shuffle_source_new(&e, &p, 1, &s));
+        ok(sc_shuffle_source_new(&e, &p, 1, limits, &s));
         struct sc_error *err = read_part(s, 0, &n, &sum);
         assert_non_null(err);
         assert_int_equal(err->cls, SC_E_FETCH_FAILED);

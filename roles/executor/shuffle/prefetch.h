@@ -1,0 +1,29 @@
+/* One range of partitions of every map output of a stage, in the order of the maps. Threads of its own fetch remote
+ * segments ahead of the reader, those of one worker in batches; files on this host are opened when their turn comes. */
+#ifndef SC_EXECUTOR_PREFETCH_H
+#define SC_EXECUTOR_PREFETCH_H
+
+#include "shuffle.h"
+
+#define SC_PREFETCH_THREADS 4u
+
+struct sc_prefetch;
+
+struct sc_prefetch_spec { /* what it points to is borrowed until sc_prefetch_free */
+    const struct sc_shuffle_env *env;
+    const struct sc_places *places;
+    uint32_t first, count; /* partitions, which the stage must have; count > 0 */
+    struct sc_fetch_limits limits;
+    const struct sc_cancel *cancel;
+};
+
+struct sc_error *sc_prefetch_new(const struct sc_prefetch_spec *spec, struct sc_prefetch **ret);
+/* Makes `segment` the next map's; the one before is void. To be called by one thread, once for each
+ * place at most, and not after an error.
+ * *ret_at is that map's index in places->v, or after an error that of the map which failed, which may be a later one.
+ */
+struct sc_error *sc_prefetch_next(struct sc_prefetch *p, struct sc_segment *segment, uint32_t *ret_at);
+struct sc_shuffle_id sc_prefetch_id(const struct sc_prefetch *p, uint32_t at);
+void sc_prefetch_free(struct sc_prefetch *p); /* cancels its fetches and waits for its threads; NULL is fine */
+
+#endif
