@@ -62,10 +62,13 @@ static void check(struct sc_meter *m, bool ebpf) {
         close(orders[1]);
         work(orders[0], done[1]);
     }
+    int lifeline[2]; /* the idler ends with this process even when an assertion fails */
+    assert_int_equal(pipe(lifeline), 0);
     pid_t idler = fork();
     if (idler == 0) {
         close(orders[1]);
-        pause();
+        close(lifeline[1]);
+        (void)!read(lifeline[0], &c, 1);
         _exit(0);
     }
     close(orders[0]);
@@ -75,6 +78,10 @@ static void check(struct sc_meter *m, bool ebpf) {
     assert_int_equal(write(orders[1], "", 1), 1);
     assert_int_equal(read(done[0], &c, 1), 1);
     struct sc_usage u = usage_of(m, 7), idle = usage_of(m, 8);
+    for (int looks = 0; looks < 1000 && u.cpu_us - before.cpu_us < 170000; looks++) {
+        usleep(1000); /* a look during the child's last context switch misses that slice */
+        u = usage_of(m, 7);
+    }
     assert_int_equal(u.from_ebpf, ebpf);
     assert_in_range(u.cpu_us - before.cpu_us, 170000, 400000); /* thread and child; /proc counts in ticks */
     assert_true(idle.cpu_us < 50000);
@@ -92,6 +99,7 @@ static void check(struct sc_meter *m, bool ebpf) {
     assert_int_equal(sc_meter_read(m, (struct sc_metered[8]){0}, 8), 0); /* it is gone, though nobody said so */
     sc_meter_remove(m, 7);
     close(done[0]), close(done[1]);
+    close(lifeline[0]), close(lifeline[1]);
 }
 
 static void figures_grow_with_work_by_proc(void **state) {
