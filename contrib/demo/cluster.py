@@ -1,5 +1,5 @@
 """A sparkc cluster on this machine, for the demo and for tests: each role a process, free ports on loopback, files in a temporary folder."""
-import os, re, shutil, signal, subprocess, tempfile, time
+import json, os, re, shutil, signal, subprocess, tempfile, time, urllib.request
 from pathlib import Path
 
 TIMEOUT_S = 300  # only for what hangs: a busy machine can be slow
@@ -36,6 +36,15 @@ class Cluster:
                 break
             time.sleep(0.05)
         raise SystemExit(f"{name} did not start:\n{Path(log.name).read_text()}")
+
+    def wait_for_workers(self, count):
+        """Until so many have registered: an application that starts earlier plans for fewer executors."""
+        for _ in range(TIMEOUT_S * 20):
+            with urllib.request.urlopen(self.pages["master"].rstrip("/") + "/json", timeout=TIMEOUT_S) as page:
+                if json.load(page)["aliveworkers"] >= count:
+                    return
+            time.sleep(0.05)
+        raise SystemExit(f"fewer than {count} workers have registered")
 
     def run(self, *words, **kw):
         return subprocess.run([self.sparkc, *words], env=self.env, timeout=TIMEOUT_S, **kw)

@@ -55,6 +55,7 @@ static struct sc_error *take_plan(struct sc_executor *x, const Sc__StagePlan *m)
     pthread_mutex_init(&p->lock, NULL);
     p->next = x->plans;
     x->plans = p;
+    SC_TRY(sc_broadcasts_new(&p->broadcasts));
     if (m->hash.len != sizeof p->hash) return protocol("a plan's hash has the wrong length");
     return p->bytes.p && (!zone || p->time_zone) ? take_retention(x, m, p) : sc_error_no_memory();
 }
@@ -90,6 +91,22 @@ static bool find_places(struct sc_executor *x, struct task *t) {
     return t->places != NULL;
 }
 
+static struct sc_error *take_map_range(struct task *t, const Sc__TaskDescriptor *d) {
+    if (!d->skew_input) return NULL;
+    t->skew_input = d->skew_input - 1;
+    const struct sc_places *all = t->skew_input < t->n_places ? t->places[t->skew_input] : NULL;
+    if (!all || d->map_from >= d->map_to || d->map_to > all->n) return protocol("a task reads map outputs that do not exist");
+    SC_TRY_ALLOC(t->skewed = sc_places_slice(&t->mem, all, d->map_from, d->map_to));
+    return NULL;
+}
+
+/* No executor is told when a stage is complete. But stages run one after another, so a task of another one is the sign that
+ * idle broadcast tables are no longer worth their memory. */
+static void trim_broadcasts(struct sc_executor *x, const struct plan *current) {
+    for (struct plan *p = x->plans; p; p = p->next)
+        if (p != current) sc_broadcasts_trim(p->broadcasts);
+}
+
 /* Whose status it is. */
 static void name_status(struct task *t) {
     sc__task_status__init(&t->status);
@@ -123,6 +140,8 @@ static struct sc_error *fill_task(struct sc_executor *x, struct task *t, const S
     t->partitions = SC_NEW_N(&t->mem, uint32_t, d->n_partitions);
     t->splits = SC_NEW_N(&t->mem, struct sc_split, d->n_splits);
     if (!t->partitions || !t->splits || !find_places(x, t)) return sc_error_no_memory();
+    SC_TRY(take_map_range(t, d));
+    trim_broadcasts(x, p);
     if (d->n_partitions) memcpy(t->partitions, d->partitions, d->n_partitions * sizeof *t->partitions);
     for (size_t i = 0; i < d->n_splits; i++) {
         char *copy = sc_arena_strndup(&t->mem, (char *)d->splits[i].data, d->splits[i].len);

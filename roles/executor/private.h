@@ -7,6 +7,7 @@
 #include "base/vec.h"
 #include "executor.h"
 #include "roles/executor/dataset/store.h"
+#include "roles/executor/operators/join/broadcast.h"
 
 /* A stage as the driver sent it. Decoded by the first task that needs it, then shared; immutable, counted. */
 struct plan {
@@ -23,6 +24,7 @@ struct plan {
     bool compress;
     struct sc_fetch_limits fetch;
     struct sc_retention retention;
+    struct sc_broadcasts *broadcasts;
     struct sc_shard_group *group; /* where retained rows go; else NULL */
 };
 
@@ -37,6 +39,8 @@ struct task {
     struct sc_split *splits;
     uint32_t *partitions;
     struct sc_places **places; /* by stage of the query; NULL: not told of */
+    struct sc_places *skewed;  /* in mem: what it reads of places[skew_input], which it replaces; or NULL */
+    uint32_t skew_input;
     struct sc_cancel cancel;
     Sc__TaskStatus status;     /* what it reports; in mem */
 };

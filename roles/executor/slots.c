@@ -7,6 +7,7 @@ void sc_executor_plan_unref(struct sc_executor *x, struct plan *p) {
     bool last = --p->refs == 0;
     pthread_mutex_unlock(&x->lock);
     if (!last) return;
+    sc_broadcasts_free(p->broadcasts);
     sc_shard_group_unref(p->group);
     pthread_mutex_destroy(&p->lock);
     sc_arena_free(&p->mem);

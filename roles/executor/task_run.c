@@ -5,6 +5,7 @@
 #include "roles/executor/dataset/writer.h"
 #include "roles/executor/python/accumulators.h"
 #include "roles/executor/python/pool.h"
+#include "roles/executor/task/splits.h"
 
 /* The stage, decoded once for all tasks of this executor. */
 static struct sc_error *stage_of(struct plan *p, const struct sc_stage **ret) {
@@ -67,9 +68,15 @@ static struct sc_error *run_plan(struct task *t, const struct sc_stage *st, stru
     uint32_t n_metrics = highest_id(st->root) + 1;
     struct sc_op_metrics *metrics = SC_NEW_N(&t->mem, struct sc_op_metrics, n_metrics);
     SC_TRY_ALLOC(metrics);
-    SC_TRY(sc_shuffle_source_new(&o->shuffle, t->places, t->n_places, t->plan->fetch, &source));
+    const struct sc_stage *with_splits;
+    SC_TRY(sc_stage_with_splits(&t->mem, st, t->splits, t->n_splits, &with_splits));
+    struct sc_places **places = SC_NEW_N(&t->mem, struct sc_places *, t->n_places);
+    SC_TRY_ALLOC(places);
+    for (uint32_t i = 0; i < t->n_places; i++) places[i] = t->skewed && i == t->skew_input ? t->skewed : t->places[i];
+    SC_TRY(sc_shuffle_source_new(&o->shuffle, places, t->n_places, t->plan->fetch, &source));
     struct sc_task_spec spec = {
-        .stage = st, .splits = st->gang ? NULL : t->splits, .n_splits = t->n_splits, .partitions = t->partitions, .n_partitions = t->n_partitions,
+        .stage = with_splits ? with_splits : st, .splits = st->gang || with_splits ? NULL : t->splits,
+        .n_splits = t->n_splits, .broadcasts = t->plan->broadcasts, .partitions = t->partitions, .n_partitions = t->n_partitions,
         .width = t->width, .storage = o->storage, .blocks = sc_shuffle_source_blocks(source), .output = out, .memory = o->memory,
         .cancel = &t->cancel, .time_zone = t->plan->time_zone, .local_dirs = o->local_dirs, .batch_rows = t->plan->batch_rows,
         .python = t->x->python, .stage_number = t->status.stage, .attempt = t->status.attempt,
@@ -103,6 +110,7 @@ static struct sc_error *run_map(struct task *t, const struct sc_stage *st, const
         t->status.n_partition_bytes = st->n_partitions;
         e = t->status.partition_bytes ? sc_map_writer_commit(w, t->status.partition_bytes) : sc_error_no_memory();
     }
+    if (!e) sc_map_writer_measure(w, t->status.partition_bytes, &t->status.result_rows, &t->status.data_bytes);
     sc_map_writer_free(w);
     return e;
 }

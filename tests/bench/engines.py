@@ -53,10 +53,12 @@ def sparkc_run(command, text, env=None):
 
 
 def cluster(binary, tables, runs, queries):
-    """sparkc with a master and a worker of two cores, which one executor has."""
+    """sparkc with a master and EXECUTORS workers, each with one executor of one core; a single executor has two."""
     from cluster import Cluster
-    c = Cluster(binary, workers=1, cores=2, memory=MEMORY)
+    executors = int(os.environ.get("EXECUTORS") or 2)
+    c = Cluster(binary, workers=executors, cores=2 if executors == 1 else 1, memory=MEMORY)
     try:
+        c.wait_for_workers(executors)
         return sparkc(binary, tables, runs, queries, ("--master", c.url, "--executor-memory", MEMORY), c.env)
     finally:
         c.stop()

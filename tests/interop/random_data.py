@@ -56,6 +56,7 @@ def write(rng, folder, rows):
     """A table in one or several files, each with pages and encodings of its own."""
     folder.mkdir()
     table = pa.table({name: column(rng, name, rows) for name in COLUMNS})
+    if rng.random() < 0.4: table = table.sort_by(rng.choice(["id", "id", "b", "k"]))  # a cluster joins and groups such files by key ranges
     cuts = sorted({0, rows, *(rng.randrange(rows + 1) for _ in range(rng.choice([0, 0, 2])))})
     for i, (a, b) in enumerate(zip(cuts, cuts[1:] or cuts)):
         pq.write_table(table.slice(a, b - a), folder / f"part-{i}.parquet", row_group_size=rng.choice([50, 1000, 100000]), use_dictionary=rng.random() < 0.7,

@@ -3,7 +3,7 @@
 
 A round has tables of its own and one sparkc process for many queries. A query whose answers differ is made as small as it still differs, and printed.
 Every third seed runs on a cluster of two workers, where plans have more stages. SC_SEED: the first round's seed (what differs names its own); SC_SECONDS: how
-long to go on."""
+long to go on; SC_CLUSTER=1: every seed runs on the cluster."""
 import datetime, decimal, itertools, math, os, random, re, subprocess, sys, tempfile, threading, time
 from pathlib import Path
 
@@ -94,14 +94,17 @@ class Round:
             self.views += f"CREATE TEMPORARY VIEW {name} USING parquet OPTIONS (path '{folder}/{name}');\n"
         memory = self.rng.choice(["16m", "64m", "1g"])
         self.env = dict(cluster.env if cluster else os.environ, MALLOC_PERTURB_=str(self.rng.randrange(1, 256)))  # who reads memory that is free, or not yet written, shall notice
-        self.options = ["--master", cluster.url, "--executor-memory", "256m"] if cluster else ["--master", f"local[{self.rng.randrange(1, 5)}]", "--driver-memory", memory]
+        self.options = ["--master", cluster.url, "--executor-memory", self.rng.choice(["64m", "256m"])] if cluster else ["--master", f"local[{self.rng.randrange(1, 5)}]", "--driver-memory", memory]
 
     def settings(self):
         """Those of one query: they change how it runs, never what it answers."""
         r = self.rng
         return [f"SET {k} = {v};\n" for k, v in {
-            "spark.sparkc.batchSize": r.choice([1, 2, 7, 64, 1000, 2048, 8192]), "spark.sql.shuffle.partitions": r.randrange(1, 8),
-            "spark.sql.adaptive.coalescePartitions.minPartitionSize": r.choice(["1", "1m"]), "spark.sql.adaptive.advisoryPartitionSizeInBytes": r.choice(["1", "64m"]),
+            "spark.sparkc.batchSize": r.choice([1, 2, 7, 64, 1000, 2048, 8192]), "spark.sql.shuffle.partitions": r.choice([r.randrange(1, 8), 40, 300]),
+            "spark.sql.adaptive.enabled": r.choice(["true"] * 4 + ["false"]), "spark.sql.adaptive.autoBroadcastJoinThreshold": r.choice(["-1", "1k", "10m"]),
+            "spark.sql.adaptive.skewJoin.skewedPartitionThresholdInBytes": r.choice(["1", "256m"]), "spark.sql.adaptive.skewJoin.skewedPartitionFactor": r.choice([1.5, 5]),
+            "spark.sql.optimizer.runtime.bloomFilter.applicationSideScanSizeThreshold": r.choice(["0", "0", "10g"]),
+            "spark.sql.adaptive.coalescePartitions.minPartitionSize": r.choice(["1", "1m"]), "spark.sql.adaptive.advisoryPartitionSizeInBytes": r.choice(["4k", "64m"]),
             "spark.sql.autoBroadcastJoinThreshold": r.choice(["-1", "10k", "10m"]), "spark.sql.files.maxPartitionBytes": r.choice(["4k", "128m"]),
             "spark.sql.optimizer.excludedRules": ",".join(r.sample(RULES, r.choice([0, 0, 0, 1, 2, 5, len(RULES)])))}.items()]
 
@@ -208,14 +211,19 @@ def one_round(seed, cluster, prove):
         return len(queries), n, len(differ), finds_differences(round, queries) if prove else None
 
 
+def on_cluster(seed):
+    return seed % 3 == 0 or bool(os.environ.get("SC_CLUSTER"))
+
+
 def main():
     end = time.monotonic() + SECONDS
     cluster = Cluster(BUILD / "sparkc", workers=2, cores=2)
     try:
-        asked, compared, failed, why = one_round(SEED, None if SEED % 3 else cluster, True)
+        cluster.wait_for_workers(2)
+        asked, compared, failed, why = one_round(SEED, cluster if on_cluster(SEED) else None, True)
         for seed in itertools.count(SEED + 1):
             if time.monotonic() > end: break
-            more = one_round(seed, None if seed % 3 else cluster, False)
+            more = one_round(seed, cluster if on_cluster(seed) else None, False)
             asked, compared, failed = asked + more[0], compared + more[1], failed + more[2]
     finally:
         cluster.stop()

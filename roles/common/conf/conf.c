@@ -154,6 +154,18 @@ const char *sc_conf_get(const struct sc_conf *c, const char *key) {
     return k == SC_K_COUNT ? NULL : registry[k].default_value;
 }
 
+int64_t sc_conf_size(const struct sc_conf *c, const char *key, int64_t otherwise) {
+    const char *value = get(c, sc_str_c(key));
+    int64_t n;
+    return value && sc_parse_bytes(sc_str_c(value), 1, &n) ? n : otherwise;
+}
+
+double sc_conf_real(const struct sc_conf *c, const char *key, double otherwise) {
+    const char *value = get(c, sc_str_c(key));
+    double x;
+    return value && parse_double(sc_str_c(value), &x) ? x : otherwise;
+}
+
 const char *sc_conf_shown(const struct sc_conf *c, struct sc_str key) {
     const char *v = get(c, key);
     const struct sc_conf_info *i = v ? NULL : sc_conf_find(key);

@@ -51,6 +51,15 @@ struct sc_reader_env {
 };
 
 /* What planning learns from a file without reading rows. In the arena given. */
+struct sc_key_bounds {
+    int64_t min, max;
+};
+
+struct sc_sorted_column { /* of integers without nulls, which ascend from one row group to the next */
+    uint32_t column;
+    struct sc_key_bounds *splits; /* for each split of the file */
+};
+
 struct sc_file_facts {
     struct sc_schema schema;
     uint64_t rows;             /* 0 with !rows_known */
@@ -60,6 +69,8 @@ struct sc_file_facts {
     struct sc_col_stats *stats; /* per column, over the file; NULL: none */
     uint64_t *col_bytes;       /* uncompressed size per column; NULL: unknown */
     int64_t *ids;              /* per column, which outlast its name, or SC_NO_ID; NULL: none has one */
+    struct sc_sorted_column *sorted; /* of a file with several row groups */
+    uint32_t n_sorted;
 };
 #define SC_NO_ID INT64_MIN
 

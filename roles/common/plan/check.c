@@ -72,6 +72,9 @@ static bool next_are(const struct sc_schema *out, uint32_t *at, const struct sc_
 /* ---- operators ---- */
 
 static const char *check_scan(const struct sc_plan *n) {
+    enum sc_phys key = n->scan.range_key ? sc_phys_of(n->scan.table.fields[n->scan.range_key - 1].type) : SC_P_I64;
+    if (key != SC_P_I32 && key != SC_P_I64)
+        return "a scan's range key is not an integer";
     const struct sc_scan *s = &n->scan;
     if (!same(&n->out, &s->table)) return "a scan's output does not match the columns it reads";
     return conditions_ok(s->filters, s->n_filters, &n->out) ? NULL : "a scan's filter is not a predicate on its columns";
@@ -88,6 +91,9 @@ static const char *check_join(const struct sc_plan *n) {
     }
     if (n->join.condition && (n->join.condition->type->id != SC_T_BOOLEAN || !expr_ok(n->join.condition, l, r))) return "a join's condition is not a predicate on its inputs";
     if (n->join.null_aware && t != SC_JOIN_MARK) return "a null-aware join is not a mark join";
+    if (n->join.filter_only && (t != SC_JOIN_SEMI || n->join.n_keys != 1 || n->join.condition ||
+                                n->join.left_keys[0]->kind != SC_X_COLUMN))
+        return "a runtime filter is not a semi join on one column";
     bool left = t != SC_JOIN_RIGHT_SEMI && t != SC_JOIN_RIGHT_ANTI;
     bool right = !left || t == SC_JOIN_INNER || t == SC_JOIN_LEFT || t == SC_JOIN_RIGHT || t == SC_JOIN_FULL || t == SC_JOIN_SINGLE;
     bool ok = !left || next_are(&n->out, &at, l, t == SC_JOIN_RIGHT || t == SC_JOIN_FULL);
@@ -241,12 +247,9 @@ static const char *check_one(const struct sc_plan *n, const struct sc_stage *s) 
     }
 }
 
-static const char *check_node(const struct sc_plan *n, const struct sc_stage *s, uint32_t *scans) {
-    uint32_t inside = 0; /* a recursion runs its own tasks */
-    if (n->op == SC_OP_RECURSE) scans = &inside;
-    *scans += n->op == SC_OP_SCAN;
+static const char *check_node(const struct sc_plan *n, const struct sc_stage *s) {
     const char *why = NULL;
-    for (uint32_t i = 0; i < n->n_children && !why; i++) why = check_node(n->children[i], s, scans);
+    for (uint32_t i = 0; i < n->n_children && !why; i++) why = check_node(n->children[i], s);
     return why ? why : check_one(n, s);
 }
 
@@ -264,10 +267,8 @@ static const char *check_range(const struct sc_stage *s) {
 }
 
 const char *sc_stage_check(const struct sc_stage *s) {
-    uint32_t scans = 0;
-    const char *why = check_node(s->root, s, &scans);
+    const char *why = check_node(s->root, s);
     if (why) return why;
-    if (!s->gang && scans > 1) return "a stage for several executors has more than one scan";
     if (s->output > SC_OUT_RANGE || s->n_partitions == 0) return "a stage has no output";
     if (s->output == SC_OUT_RANGE) return check_range(s);
     if ((s->output == SC_OUT_HASH) != (s->n_keys > 0)) return "a stage has partition keys without hash partitioning, or hash partitioning without keys";

@@ -79,6 +79,10 @@ static bool get_scan(struct decode *d, struct sc_scan *s) {
         s->columns[i] = (uint32_t)c;
     }
     if (!get_exprs(d, &s->filters, &s->n_filters)) return false;
+    uint64_t range_key = sc_get_varint(&d->r);
+    if (range_key > s->table.n)
+        return false;
+    s->range_key = (uint32_t)range_key;
     n = sc_get_count(&d->r, 7);
     if (n > UINT32_MAX || !(s->splits = got(d, SC_NEW_N(d->a, struct sc_split, n)))) return false;
     for (; s->n_splits < n; s->n_splits++)
@@ -113,6 +117,7 @@ static bool get_join(struct decode *d, struct sc_plan *x) {
     x->join.type = sc_get_u8(&d->r);
     unsigned flags = sc_get_u8(&d->r);
     x->join.null_aware = flags & 1;
+    x->join.filter_only = flags & 4;
     size_t n = sc_get_count(&d->r, 11);
     if (x->join.type >= SC_JOIN_TYPE_COUNT || n > UINT16_MAX) return false;
     x->join.left_keys = got(d, SC_NEW_N(d->a, const struct sc_expr *, n));

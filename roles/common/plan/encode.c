@@ -1,3 +1,4 @@
+#include "adaptive.h"
 #include "code.h"
 #include "methods.h"
 
@@ -27,6 +28,7 @@ static void put_scan(struct sc_buf *b, const struct sc_scan *s, bool splits) {
     sc_schema_encode(b, &s->table);
     for (uint32_t i = 0; i < s->table.n; i++) sc_put_varint(b, s->columns[i]);
     put_exprs(b, s->filters, s->n_filters);
+    sc_put_varint(b, s->range_key);
     sc_put_varint(b, splits ? s->n_splits : 0);
     for (uint32_t i = 0; splits && i < s->n_splits; i++) sc_split_encode(b, &s->splits[i]);
 }
@@ -45,7 +47,7 @@ static void put_values(struct sc_buf *b, const struct sc_plan *n) {
 
 static void put_join(struct sc_buf *b, const struct sc_plan *n) {
     sc_put_u8(b, n->join.type);
-    sc_put_u8(b, (uint8_t)(n->join.null_aware | (n->join.condition != NULL) << 1));
+    sc_put_u8(b, (uint8_t)(n->join.null_aware | (n->join.condition != NULL) << 1 | n->join.filter_only << 2));
     sc_put_varint(b, n->join.n_keys);
     for (uint32_t i = 0; i < n->join.n_keys; i++) {
         sc_put_u8(b, n->join.null_safe && n->join.null_safe[i]);
@@ -204,6 +206,20 @@ struct sc_error *sc_plan_same(const struct sc_plan *a, const struct sc_plan *b, 
     sc_buf_free(&text[0]);
     sc_buf_free(&text[1]);
     return NULL;
+}
+
+struct sc_error *sc_stage_digest(const struct sc_stage *s, unsigned char ret[SC_STAGE_DIGEST_BYTES]) {
+    struct sc_buf b = {0};
+    sc_put_u8(&b, s->output);
+    sc_put_varint(&b, s->n_partitions);
+    put_exprs(&b, s->keys, s->n_keys);
+    put_keys(&b, s->sort, s->n_sort);
+    put_node(&(struct encode){.b = &b, .splits = true, .bare = true}, s->root);
+    bool failed = b.failed;
+    XXH128_hash_t hash = XXH3_128bits(b.p, b.n);
+    memcpy(ret, &hash, SC_STAGE_DIGEST_BYTES);
+    sc_buf_free(&b);
+    return failed ? sc_error_no_memory() : NULL;
 }
 
 struct sc_error *sc_stage_encode(struct sc_buf *b, const struct sc_stage *s) {

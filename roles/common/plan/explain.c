@@ -57,6 +57,8 @@ static void put_read_schema(struct text *t, const char *before, const struct sc_
 }
 
 static const char *node_name(const struct sc_plan *n) {
+    if (n->op == SC_OP_JOIN && n->join.filter_only)
+        return "RuntimeFilter";
     return sc_plan_is_dataset_scan(n) ? "InMemoryTableScan" : op_name((enum sc_op)n->op);
 }
 
@@ -72,12 +74,16 @@ static void put_scan(struct text *t, const struct sc_plan *n) {
     if (n->scan.n_filters) put_list(t, ", PushedFilters: [", n->scan.filters, n->scan.n_filters);
     put_read_schema(t, ", ReadSchema: ", n);
     sc_put_fmt(&t->b, ", Splits: %u", n->scan.n_splits);
+    if (n->scan.range_key)
+        sc_put_fmt(&t->b, ", KeyRanges: " SC_STR_FMT, SC_STR_ARG(n->scan.table.fields[n->scan.range_key - 1].name));
 }
 
 static void put_join(struct text *t, const struct sc_plan *n) {
     if (n->join.n_keys) {
         put_list(t, " [", n->join.left_keys, n->join.n_keys);
         put_list(t, ", [", n->join.right_keys, n->join.n_keys);
+        if (n->join.filter_only)
+            return;
         sc_put_c(&t->b, ",");
     }
     sc_put_fmt(&t->b, " %s%s", sc_join_name((enum sc_join_type)n->join.type), n->join.null_aware ? " (null-aware)" : "");
@@ -203,6 +209,16 @@ static void put_figures(struct text *t, const struct sc_plan *n) {
     sc_put_c(&t->b, ")");
 }
 
+static void put_stage_figures(struct text *t, const struct sc_stage *s) {
+    const struct sc_op_figures *f = t->how->figures && s->root->id < t->how->n_figures ? &t->how->figures[s->root->id] : NULL;
+    if (!f || !f->stage.tasks) return;
+    sc_put_fmt(&t->b, " (tasks: %" PRIu32, f->stage.tasks);
+    if (f->stage.skewed_tasks) sc_put_fmt(&t->b, ", of skewed partitions: %" PRIu32, f->stage.skewed_tasks);
+    sc_put_fmt(&t->b, ", input rows: %" PRIu64 ", on the busiest executor: %" PRIu64, f->stage.input_rows, f->stage.busiest_rows);
+    if (s->output != SC_OUT_RESULT) put_size(t, "shuffle write", f->stage.written);
+    sc_put_c(&t->b, ")");
+}
+
 /* Was a node that stands in several places met before? */
 static bool is_again(struct text *t, const struct sc_plan *n) {
     uint32_t i = 0;
@@ -225,6 +241,9 @@ static void put_node(struct text *t, const struct sc_plan *n, const struct sc_br
         t->seen[n->read.stage] = true;
         if (again) sc_put_c(&t->b, "Reused");
         put_exchange(t, from);
+        if (n->read.whole != (from->output == SC_OUT_BROADCAST))
+            sc_put_c(&t->b, n->read.whole ? ", read as a broadcast" : ", read as a shuffle");
+        if (!again) put_stage_figures(t, from);
         sc_put_c(&t->b, "\n");
         if (!again) put_node(t, from->root, &(struct sc_branch){at, false});
         return;
@@ -333,7 +352,8 @@ static void put_abouts(struct text *t, const struct sc_plan *n) {
     t->next_number = t->numbers[i];
     sc_put_fmt(&t->b, "\n(%u) %s", t->numbers[i], from ? exchange_name(from) : node_name(n));
     if (n->op == SC_OP_SCAN) put_source(t, n);
-    if (!from) put_figures(t, n);
+    if (from) put_stage_figures(t, from);
+    else put_figures(t, n);
     sc_put_c(&t->b, "\n");
     if (!from) {
         put_about(t, n);
@@ -385,6 +405,11 @@ const char *sc_query_explain_as(struct sc_arena *a, const struct sc_query *q, co
     struct text t = {.a = a, .q = q, .how = how, .seen = SC_NEW_N(a, bool, q->n_stages)};
     if (!t.seen || q->n_stages == 0) return NULL;
     sc_put_c(&t.b, "== Physical Plan ==\n");
+    if (how->is_final || (how->figures && !q->stages->gang)) {
+        sc_put_c(&t.b, how->is_final ? "AdaptiveSparkPlan isFinalPlan=true" : "ResultStage");
+        put_stage_figures(&t, &q->stages[q->n_stages - 1]);
+        sc_put_c(&t.b, "\n");
+    }
     if (!how->formatted) put_node(&t, q->stages[q->n_stages - 1].root, &(struct sc_branch){0});
     else if (!put_formatted(&t, how)) t.b.failed = true;
     return sc_buf_to_arena(a, &t.b);

@@ -37,12 +37,18 @@ static inline const char *sc_join_name(enum sc_join_type t) {
 /* What an operator did, over all tasks: for EXPLAIN ANALYZE. */
 struct sc_op_figures {
     uint64_t rows, batches, cpu_ns, spilled, peak; /* rows and batches that it gave; bytes */
+    struct { /* of the stage that it is the root of, unless that is a gang; else zero */
+        uint32_t tasks, skewed_tasks;
+        uint64_t input_rows, busiest_rows; /* from splits and partitions: in all, and on the executor that had most */
+        uint64_t written;                  /* bytes of map output */
+    } stage;
 };
 
 struct sc_explain {
     bool formatted; /* a tree of numbered operators, and then what each is about */
     const struct sc_op_figures *figures; /* by plan id; NULL: the query did not run */
     uint32_t n_figures;
+    bool is_final; /* adaptive execution has made this plan */
 };
 /* As sc_query_explain (plan.h). */
 const char *sc_query_explain_as(struct sc_arena *a, const struct sc_query *q, const struct sc_explain *how);

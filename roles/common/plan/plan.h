@@ -60,6 +60,11 @@ struct sc_split {
     uint32_t n_hosts;
     struct sc_str partition; /* "a=1/b=2" where the path does not spell it; else empty */
     struct sc_str payload;   /* from the table's provider to the scan's reader; opaque to all between them */
+    /* The rest is set only in sc_stage.splits. */
+    uint32_t scan;            /* id of the node that reads it */
+    uint32_t key_range;       /* from 1: splits with the same number are one task; 0: it is in no key range */
+    int64_t key_min, key_max; /* only rows whose sc_scan.range_key lies in [key_min, key_max] are read */
+    bool repeated;            /* it is in the previous key range too */
 };
 
 #define SC_COLUMN_IN_FOLDERS UINT32_MAX
@@ -76,6 +81,7 @@ struct sc_scan {
     struct sc_split *splits;     /* all of them in one-stage plans; in a stage for several executors the tasks carry them */
     uint32_t n_splits;
     struct sc_str name;          /* of the table, for EXPLAIN and messages */
+    uint32_t range_key;          /* 1 + the output column, an integer without nulls, of which each task reads a range; 0: none */
 };
 
 /* Files that tasks write for a table. They appear below `folder`, which the driver has made and will remove, under names that no
@@ -162,7 +168,7 @@ struct sc_plan {
         struct { int64_t start, end, step; uint32_t partitions; /* each a morsel; 0: any */ } range;
         struct {
             uint32_t stage;                     /* id of the stage read; SC_READ_ROUND + number: the last round of that RECURSE, which is above */
-            bool whole;                         /* a broadcast: every task reads partition 0; else the task says which partitions */
+            bool whole;                         /* a broadcast: every task reads all partitions; else the task says which */
         } read;
         struct { const struct sc_expr **preds; uint32_t n_preds; } filter;
         struct { const struct sc_expr **exprs; } project; /* out.n of them */
@@ -174,6 +180,7 @@ struct sc_plan {
         struct {
             uint8_t type;                       /* enum sc_join_type */
             bool null_aware;                    /* MARK */
+            bool filter_only;                   /* a runtime filter: a SEMI join on one column that may pass rows without a match */
             uint32_t n_keys;                    /* 0 for LOOP_JOIN */
             const struct sc_expr **left_keys, **right_keys; /* over each child's own output; equal types */
             bool *null_safe;                    /* per key: null matches null (<=>, INTERSECT, grouping joins); NULL: none */
@@ -218,6 +225,17 @@ enum sc_output_kind {
     SC_OUT_RANGE,     /* n partitions by `sort` keys and `bounds`: ordered output from several tasks */
 };
 
+/* How the scheduler sizes the tasks of a stage. Zeroed: by the application's settings, and no partition is split. */
+struct sc_task_sizing {
+    uint64_t file_bytes;           /* the most input of a scan */
+    uint64_t min_bytes, max_bytes; /* of coalesced shuffle partitions: uncompressed, and as stored */
+    bool no_coalescing;            /* a task for each partition */
+    bool size_first;               /* coalesce up to max_bytes even if that leaves slots idle */
+    uint32_t skew_input;           /* 1 + the stage whose partitions may each be divided among tasks, by map output; 0: none */
+    uint64_t skew_bytes;           /* a partition is skewed above this size; 0: above what a task is meant to read */
+    double skew_factor;            /* and above so many times the median */
+};
+
 struct sc_stage {
     uint32_t id;              /* place in the query's list; a stage reads only earlier ones */
     struct sc_plan *root;
@@ -228,17 +246,23 @@ struct sc_stage {
     struct sc_sort_key *sort;
     uint32_t n_sort;
     bool determinate;         /* a rerun of a task gives the same rows in the same partitions */
-    uint32_t max_tasks;       /* 0: any number. For the scheduler; not serialized */
+    uint32_t max_tasks;       /* 0: any number. For the scheduler and not serialized, like the next three */
+    struct sc_task_sizing sizing;
+    struct sc_split *splits;  /* of all its scans, if it has several or reads key ranges; else NULL */
+    uint32_t n_splits;
     bool gang;                /* one task that uses all slots of an executor: its operators share state in memory */
     /* Tasks are cut by the scheduler when the inputs are complete: a gang is 1, a scan is cut by splits, readers by partitions
      * (neighbouring partitions together; every READ but broadcast ones alike). VALUES and RANGE leaves give all their rows in
      * every task, so a union with one of them under several tasks must read it from a stage of its own. */
 };
 
+struct sc_adaptive;
+
 struct sc_query {
     uint32_t n_stages;
     struct sc_stage *stages;  /* the last one gives the result */
     struct sc_schema out;
+    struct sc_adaptive *adaptive; /* adaptive.h: plans it again while it runs; NULL: `stages` is final */
 };
 
 /* Which executors there are when the query is planned: one -> a gang on it; several -> stages cut at exchanges. */
@@ -253,6 +277,11 @@ struct sc_error *sc_stage_decode(struct sc_arena *a, const void *p, size_t n, st
 
 /* Do two nodes give the same rows in the same columns, whatever these are called? By structure: false may also mean "not seen". */
 struct sc_error *sc_plan_same(const struct sc_plan *a, const struct sc_plan *b, bool *ret);
+
+/* The child, and in *col its column, that column *col of p's output is a copy of: dropping rows by it there drops just
+ * the rows of p that have such values (of an outer join, some come with nulls instead, which match nothing). NULL: there
+ * is none. */
+struct sc_plan *sc_plan_origin(const struct sc_plan *p, uint32_t *col);
 
 /* The Repartition whose partitions the rows of p are still in, or NULL. */
 const struct sc_plan *sc_plan_partitioning(const struct sc_plan *p);

@@ -1,6 +1,13 @@
 /* Splits as bytes: part of a gang's scan, and what tasks carry. */
+#include "adaptive.h"
 #include "base/buf.h"
-#include "plan.h"
+
+uint32_t sc_plan_count_scans(const struct sc_plan *n) {
+    uint32_t count = n->op == SC_OP_SCAN ? 1 + (n->scan.range_key > 0) : 0;
+    for (uint32_t i = 0; i < n->n_children && n->op != SC_OP_RECURSE; i++)
+        count += sc_plan_count_scans(n->children[i]);
+    return count;
+}
 
 void sc_split_encode(struct sc_buf *b, const struct sc_split *s) {
     sc_put_str(b, s->path);
@@ -13,6 +20,13 @@ void sc_split_encode(struct sc_buf *b, const struct sc_split *s) {
     for (uint32_t i = 0; i < s->n_hosts; i++) sc_put_str(b, s->hosts[i]);
     sc_put_str(b, s->partition);
     sc_put_str(b, s->payload);
+    sc_put_varint(b, s->scan);
+    sc_put_varint(b, s->key_range);
+    if (!s->key_range)
+        return;
+    sc_put_svarint(b, s->key_min);
+    sc_put_svarint(b, s->key_max);
+    sc_put_u8(b, s->repeated);
 }
 
 bool sc_split_decode(struct sc_arena *a, struct sc_reader *r, struct sc_split *ret) {
@@ -29,5 +43,15 @@ bool sc_split_decode(struct sc_arena *a, struct sc_reader *r, struct sc_split *r
         if (!(ret->hosts[ret->n_hosts] = sc_arena_str(a, sc_get_str(r))).p) return false;
     ret->partition = sc_arena_str(a, sc_get_str(r));
     ret->payload = sc_arena_str(a, sc_get_str(r));
+    uint64_t scan = sc_get_varint(r), key_range = sc_get_varint(r);
+    if (scan > UINT32_MAX || key_range > UINT32_MAX)
+        return false;
+    ret->scan = (uint32_t)scan;
+    ret->key_range = (uint32_t)key_range;
+    if (key_range) {
+        ret->key_min = sc_get_svarint(r);
+        ret->key_max = sc_get_svarint(r);
+        ret->repeated = sc_get_u8(r) != 0;
+    }
     return !r->failed && ret->partition.p && ret->payload.p;
 }

@@ -268,7 +268,7 @@ static struct sc_error *run_topology(struct sc_runner *r, const struct sc_conf *
         }
         sc_app_wait_a_little(a);
     }
-    *ret = (struct sc_topology){a->execs_up, a->slots_each};
+    *ret = (struct sc_topology){a->execs_up + a->execs_expected, a->slots_each}; /* those that are late join the running job */
     pthread_mutex_unlock(&a->lock);
     return e;
 }
@@ -299,6 +299,7 @@ static void submit_on_loop(void *arg) {
     a->submitting = c->wait;
     struct sc_option conf[5];
     struct sc_sched_job spec = {c->wait->query, c->wait->description, conf, task_conf(c->wait->conf, conf)};
+    spec.settings = c->wait->conf;
     if (c->wait->retain) {
         spec.retention = c->wait->retain->retention;
         spec.shares = c->wait->retain->shares;

@@ -165,6 +165,8 @@ static struct sc_error *set_digest(struct sc_fill *fill) {
     for (uint32_t i = 0; i < q->n_stages && !e; i++) {
         e = sc_stage_encode(&b, &q->stages[i]);
         put_splits(&b, q->stages[i].root);
+        for (uint32_t k = 0; k < q->stages[i].n_splits && !sc_plan_reads_dataset(q->stages[i].root); k++)
+            sc_split_encode(&b, &q->stages[i].splits[k]);
     }
     if (!e && b.failed)
         e = sc_error_no_memory();

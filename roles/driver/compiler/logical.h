@@ -140,6 +140,8 @@ struct sc_logical {
             struct sc_sort_key *keys;
             uint32_t n_keys;
             bool local; /* within each partition */
+            uint32_t n_ranges;              /* if its keys were sampled, after optimization; else 0 */
+            const struct sc_expr *range_id; /* an INT below n_ranges that ascends with the keys */
         } sort;
         struct sc_logical_repartition repartition;
         struct sc_logical_hint hint;

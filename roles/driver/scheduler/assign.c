@@ -116,6 +116,9 @@ static bool describe(struct sc_arena *a, struct job *j, struct stage *st, uint32
     d->attempt = t->attempt;
     d->width = SC_MAX(t->slots, 1u);
     d->express = !t->slots;
+    d->skew_input = t->map_to ? st->plan->sizing.skew_input : 0;
+    d->map_from = t->map_from;
+    d->map_to = t->map_to;
     d->inline_bytes = SC_MIN(SC_MAX(INLINE_ALL / st->n_tasks, (uint32_t)INLINE_MIN), (uint32_t)INLINE_MAX);
     d->plan_hash = (ProtobufCBinaryData){sizeof st->hash, st->hash};
     d->n_partitions = t->part_to - t->part_from;
@@ -210,6 +213,9 @@ static struct sc_error *start_stage(struct sc_sched *s, sc_ms now, struct job *j
 
 /* Starts the stages that can run. False: the job has ended with an error. */
 static bool start_stages(struct sc_sched *s, sc_ms now, struct job *j) {
+    struct sc_error *failure = sc_sched_adapt(s, j);
+    if (failure)
+        sc_sched_end(s, now, j, failure);
     for (uint32_t i = 0; i < j->n_stages && !j->ended; i++) {
         struct stage *st = &j->stages[i];
         if (st->state != STAGE_WAITING || !inputs_done(j, st)) continue;

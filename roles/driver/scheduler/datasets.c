@@ -3,8 +3,6 @@
 #include "roles/common/proto/messages.h"
 #include "state.h"
 
-#define TASK_BYTES_MIN ((uint64_t)4 << 20)
-
 /* The first of the splits that an executor holds. */
 static bool find_held(const struct sc_split *splits, uint32_t n, struct sc_dataset_split *ret) {
     for (uint32_t i = 0; i < n; i++)
@@ -20,8 +18,8 @@ struct sc_error *sc_sched_cut_dataset(struct sc_sched *s, struct job *j, const s
     SC_TRY_ALLOC(*ret_ends = SC_NEW_N(&j->mem, uint32_t, st->n_splits));
     for (uint32_t i = 0; i < st->n_splits; i++)
         total += st->splits[i].file_size;
-    uint64_t most = sc_sched_task_bytes(s, st, total, TASK_BYTES_MIN);
-    most = SC_MIN(most, s->limits.max_partition_bytes);
+    uint64_t most = sc_sched_task_bytes(s, st, total, SC_FILE_TASK_BYTES_MIN);
+    most = SC_MIN(most, st->plan->sizing.file_bytes ? st->plan->sizing.file_bytes : s->limits.max_partition_bytes);
     uint64_t bytes = 0;
     uint32_t holder = SC_NO_EXECUTOR;
     *ret_n = 0;

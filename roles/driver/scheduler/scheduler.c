@@ -67,25 +67,34 @@ static struct sc_error *find_inputs(struct job *j, struct stage *st, const struc
         if (p->read.stage >= j->n_stages || &j->stages[p->read.stage] >= st)
             return SC_ERR(INTERNAL_ERROR, {"message", SC_F("Stage %u reads stage %u, which does not come before it.",
                                                            (unsigned)(st - j->stages), p->read.stage)});
-        for (uint32_t i = 0; i < st->n_inputs; i++)
-            if (st->inputs[i] == p->read.stage) return NULL;
-        st->inputs[st->n_inputs++] = p->read.stage;
+        uint32_t i = 0;
+        while (i < st->n_inputs && st->inputs[i] != p->read.stage) i++;
+        if (i == st->n_inputs) st->inputs[st->n_inputs++] = p->read.stage;
+        st->is_partitioned[i] |= !p->read.whole;
     }
     for (uint32_t i = 0; i < p->n_children; i++) SC_TRY(find_inputs(j, st, p->children[i]));
     return NULL;
+}
+
+static uint32_t count_reads(const struct sc_plan *p) {
+    uint32_t n = p->op == SC_OP_READ;
+    for (uint32_t i = 0; i < p->n_children; i++)
+        n += count_reads(p->children[i]);
+    return n;
 }
 
 static struct sc_error *init_stage(struct job *j, struct stage *st, const struct sc_stage *plan) {
     st->plan = plan;
     st->lost_place = SC_NO_PLACE;
     st->wire = j->first_wire + (uint32_t)(st - j->stages);
-    st->inputs = SC_NEW_N(&j->mem, uint32_t, j->n_stages);
-    SC_TRY_ALLOC(st->inputs);
+    uint32_t n_reads = count_reads(plan->root);
+    SC_TRY_ALLOC(st->inputs = SC_NEW_N(&j->mem, uint32_t, n_reads));
+    SC_TRY_ALLOC(st->is_partitioned = SC_NEW_N(&j->mem, bool, n_reads));
     SC_TRY(find_inputs(j, st, plan->root));
     const struct sc_plan *scan = plan->gang ? NULL : sc_sched_find_scan(plan->root);
     if (scan) {
-        st->splits = scan->scan.splits;
-        st->n_splits = scan->scan.n_splits;
+        st->splits = plan->splits ? plan->splits : scan->scan.splits;
+        st->n_splits = plan->splits ? plan->n_splits : scan->scan.n_splits;
         st->dataset = sc_plan_is_dataset_scan(scan) ? scan : NULL;
     }
     struct sc_buf b = {0};
@@ -102,6 +111,24 @@ static struct sc_error *init_stage(struct job *j, struct stage *st, const struct
     XXH128_canonical_t h;
     XXH128_canonicalFromHash(&h, XXH3_128bits(st->bytes.p, st->bytes.n));
     memcpy(st->hash, h.digest, sizeof st->hash);
+    return NULL;
+}
+
+struct sc_error *sc_sched_add_stages(struct job *j, const struct sc_query *q) {
+    uint32_t n_figures = sc_query_ids(q);
+    if (n_figures > j->n_figures || !j->figures) {
+        n_figures = SC_MAX(n_figures, 2 * j->n_figures);
+        struct sc_op_figures *figures = SC_NEW_N(&j->mem, struct sc_op_figures, n_figures);
+        SC_TRY_ALLOC(figures);
+        if (j->figures)
+            memcpy(figures, j->figures, j->n_figures * sizeof *figures);
+        j->figures = figures;
+        j->n_figures = n_figures;
+    }
+    while (j->n_stages < q->n_stages) {
+        uint32_t i = j->n_stages++;
+        SC_TRY(init_stage(j, &j->stages[i], &q->stages[i]));
+    }
     return NULL;
 }
 
@@ -128,23 +155,24 @@ struct sc_error *sc_sched_submit(struct sc_sched *s, sc_ms now, const struct sc_
     j->mem = mem;
     j->id = s->next_job;
     j->first_wire = s->next_wire;
-    j->n_stages = q->n_stages;
+    j->adaptive = spec->settings && spec->retention.level == SC_RETAIN_NOTHING ? q->adaptive : NULL;
+    j->settings = spec->settings;
+    j->has_news = true;
     j->started = now;
     j->retention = spec->retention;
     j->shares = spec->shares;
     j->wanted = spec->wanted;
     j->n_shares = spec->n_shares;
-    j->stages = SC_NEW_N(&j->mem, struct stage, q->n_stages);
-    j->n_figures = sc_query_ids(q);
-    j->figures = SC_NEW_N(&j->mem, struct sc_op_figures, j->n_figures);
-    struct sc_error *e = j->stages && q->n_stages && j->figures ? keep_conf(j, spec) : sc_error_no_memory();
-    for (uint32_t i = 0; !e && i < q->n_stages; i++) e = init_stage(j, &j->stages[i], &q->stages[i]);
+    uint32_t max_stages = j->adaptive ? j->adaptive->max_stages : q->n_stages;
+    j->stages = SC_NEW_N(&j->mem, struct stage, max_stages);
+    struct sc_error *e = j->stages && q->n_stages ? keep_conf(j, spec) : sc_error_no_memory();
+    if (!e) e = j->adaptive ? sc_sched_adapt(s, j) : sc_sched_add_stages(j, q);
     if (e) {
         free_job(j);
         return e;
     }
     s->next_job++;
-    s->next_wire += q->n_stages;
+    s->next_wire += j->adaptive ? max_stages : j->n_stages;
     struct job **at = &s->jobs;
     while (*at) at = &(*at)->next;
     *at = j;

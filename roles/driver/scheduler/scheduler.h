@@ -17,6 +17,7 @@
 #include "roles/common/proto/control.pb-c.h"
 
 struct sc_sched;
+struct sc_conf;
 struct sc_op_figures; /* common/plan/explain.h */
 
 struct sc_sched_limits {
@@ -76,6 +77,9 @@ struct sc_sched_job {
     const struct sc_task_share *shares;
     const bool *wanted;
     uint32_t n_shares;
+    /* The session's settings, which stay until the job first ends. NULL: an adaptive query runs as it was first planned, like one
+     * whose rows are retained. */
+    const struct sc_conf *settings;
 };
 /* `done` may be called from within. */
 struct sc_error *sc_sched_submit(struct sc_sched *s, sc_ms now, const struct sc_sched_job *spec, uint32_t *ret_job);

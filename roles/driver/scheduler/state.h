@@ -3,6 +3,7 @@
 #define SC_SCHEDULER_STATE_H
 
 #include "base/vec.h"
+#include "roles/common/plan/adaptive.h"
 #include "scheduler.h"
 
 #define SC_NO_EXECUTOR UINT32_MAX
@@ -28,11 +29,12 @@ struct task {
     uint32_t slots;    /* that it holds while TASK_ON; 0: it is an express task */
     uint32_t split_from, split_to;
     uint32_t part_from, part_to;
+    uint32_t map_from, map_to; /* of the stage's skew input, if it has only some of them; else both 0 */
     sc_ms started;
     uint32_t place;    /* TASK_DONE: index of the storage that has its output; SC_NO_PLACE: it came with the status */
     struct sc_job_part result;
     uint64_t *part_bytes; /* TASK_DONE: n_partitions of the stage */
-    uint64_t rows;
+    uint64_t rows, data_bytes, input_rows;
     bool has_finished; /* ever: the accumulator updates of later attempts do not count */
 };
 
@@ -60,6 +62,8 @@ struct stage {
     const struct sc_split *splits;
     uint32_t n_splits;
     const struct sc_plan *dataset; /* the scan that the splits are of, if it reads a dataset */
+    bool *is_partitioned; /* by input: some READ takes only the task's partitions */
+    struct sc_stage_output output; /* as it was when it was last complete */
     uint32_t n_inputs;
     uint32_t *inputs;     /* places in the job's stages */
     struct sc_str bytes;  /* encoded plan */
@@ -81,6 +85,9 @@ struct job {
     const struct sc_task_share *shares;
     const bool *wanted;
     uint32_t n_shares;
+    struct sc_adaptive *adaptive;  /* NULL: the plan is final */
+    const struct sc_conf *settings;
+    bool has_news;     /* a stage has finished since the last planning */
     uint32_t furthest; /* most tasks that were done at once when output was lost */
     bool is_small;     /* its tasks need not wait for a slot */
     bool ended;        /* done was called; waits for release */
@@ -126,9 +133,24 @@ struct sc_sched {
 
 /* tasks.c: cuts a stage whose inputs are complete into tasks. */
 struct sc_error *sc_sched_cut(struct sc_sched *s, struct job *j, struct stage *st);
+bool sc_sched_runs_python(const struct sc_plan *p);
 /* A slot's share of `total` input bytes, but at least `least` unless the stage runs Python, whose time per byte can be
  * anything. */
 uint64_t sc_sched_task_bytes(const struct sc_sched *s, const struct stage *st, uint64_t total, uint64_t least);
+
+/* The bytes that a map task wrote to a partition. */
+static inline uint64_t sc_sched_map_bytes(const struct stage *st, uint32_t map, uint32_t partition) {
+    return st->tasks[map].part_bytes[partition];
+}
+
+/* adapt.c */
+/* Plans the job again if a stage has finished, and adds the stages that can start now. */
+struct sc_error *sc_sched_adapt(struct sc_sched *s, struct job *j);
+
+/* figures.c */
+uint64_t sc_sched_input_rows(const struct sc_plan *root, const Sc__TaskStatus *status);
+/* Sets the output and the figures of a stage that is complete. */
+void sc_sched_sum_up(const struct sc_sched *s, struct job *j, struct stage *st, uint64_t written);
 
 /* datasets.c */
 /* Where the tasks of a stage that scans a dataset end among its splits. */
@@ -154,6 +176,7 @@ void sc_sched_lose_map(struct sc_sched *s, sc_ms now, struct job *j, struct stag
 bool sc_sched_inputs_there(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st);
 
 /* scheduler.c */
+struct sc_error *sc_sched_add_stages(struct job *j, const struct sc_query *q); /* those that it does not have yet */
 void sc_sched_end(struct sc_sched *s, sc_ms now, struct job *j, struct sc_error *why); /* why NULL: it is complete */
 void sc_sched_unplace(struct sc_sched *s, struct stage *st, struct task *t); /* a task that is TASK_ON gives its slots back */
 /* All tasks of the stage that run go back to the queue, and their executors are told to stop them. */

@@ -56,7 +56,9 @@ static void finish_stage(struct sc_sched *s, sc_ms now, struct job *j, struct st
     for (uint32_t p = 0; p < st->plan->n_partitions; p++) bytes += st->part_bytes[p];
     sc_bus_emit(s->bus, &(struct sc_event){.type = SC_EV_STAGE_COMPLETED, .at = now, .job = j->id, .stage = st->wire, .attempt = st->attempt,
                                            .ms = now - st->started, .bytes = bytes, .rows = rows});
-    if (st == &j->stages[j->n_stages - 1]) sc_sched_end(s, now, j, NULL);
+    sc_sched_sum_up(s, j, st, bytes);
+    j->has_news = true;
+    if (st == &j->stages[j->n_stages - 1] && !j->adaptive) sc_sched_end(s, now, j, NULL);
 }
 
 static void add_figures(struct job *j, const Sc__TaskStatus *u) {
@@ -90,6 +92,8 @@ static void finished(struct sc_sched *s, sc_ms now, struct job *j, struct stage 
     }
     t->state = TASK_DONE;
     t->rows = u->result_rows;
+    t->data_bytes = u->data_bytes;
+    t->input_rows = sc_sched_input_rows(st->plan->root, u);
     t->result.executor = s->execs.v[t->executor].id;
     st->n_done++;
     s->counts.tasks_done++;

@@ -3,6 +3,7 @@
 #include "python_call.h"
 #include "ranges.h"
 #include "roles/common/column/json.h"
+#include "roles/common/plan/adaptive.h"
 #include "roles/common/plan/explain.h"
 #include "roles/common/storage/storage.h"
 #include "roles/driver/cache/dataset.h"
@@ -106,6 +107,7 @@ static struct sc_error *plan(struct sc_run *x, const struct sc_logical *analyzed
     const struct sc_logical *sampled = *optimized;
     SC_TRY(sc_run_plan_scans(x, &sampled));
     SC_TRY(sc_run_sample_ranges(x, &topology, mode, &sampled));
+    SC_TRY(sc_run_sample_sort(x, &topology, mode, &sampled));
     return sc_plan_physical(x->a, sampled, &x->env, &topology, ret);
 }
 
@@ -233,7 +235,8 @@ static struct sc_error *explain_run(struct sc_run *x, const struct sc_query *q, 
     if (!e) {
         struct sc_explain how = {0};
         how.figures = c->figures(c, &how.n_figures);
-        *ret = sc_query_explain_as(x->a, q, &how);
+        how.is_final = sc_query_final(q) != q;
+        *ret = sc_query_explain_as(x->a, sc_query_final(q), &how);
     }
     c->close(c);
     return e;

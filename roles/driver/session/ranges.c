@@ -5,12 +5,14 @@
 #include "private.h"
 #include "roles/common/functions/misc/partition.h"
 #include "roles/driver/compiler/optimizer/stats.h"
+#include "roles/driver/compiler/shuffle.h"
 
 #define OVERSAMPLING 3 /* as in Spark */
 #define SAMPLE_ROWS_MAX 1000000
 #define SAMPLE_BYTES_MAX ((size_t)32 << 20) /* on the driver; the bounds thus fit in a control message */
 #define ESTIMATE_MARGIN 16.0                /* the input may be this many times smaller than estimated */
-#define SEED INT64_C(0x5bd1e9955bd1e995)    /* fixed, so that equal inputs get equal bounds */
+#define CHEAP_SORT_TASKS 4               /* of the least size: below that, one task sorts faster than it is sampled */
+#define SEED INT64_C(0x5bd1e9955bd1e995) /* fixed, so that equal inputs get equal bounds */
 
 struct ranges {
     struct sc_run *x;
@@ -246,6 +248,32 @@ static struct sc_error *partition_by_id(struct sc_run *x, const struct sc_topolo
     return e;
 }
 
+/* Sampling computes the input a second time, though only what the keys need. */
+static bool is_cheap(const struct sc_logical *n) {
+    for (uint32_t i = 0; i < n->n_children; i++)
+        if (!is_cheap(n->children[i]))
+            return false;
+    return !n->n_children || n->op == SC_L_PROJECT || n->op == SC_L_FILTER || n->op == SC_L_UNION;
+}
+
+/* How many ranges a sort of its own is worth; 0: it is not worth a sample. */
+static struct sc_error *count_sort_ranges(struct sc_run *x, const struct sc_logical *sort, uint32_t *ret) {
+    struct sc_opt o;
+    double bytes;
+    bool is_repeatable = true; /* the exchange and the sort each evaluate the keys */
+    *ret = 0;
+    for (uint32_t i = 0; i < sort->sort.n_keys; i++)
+        is_repeatable &= sc_expr_is_deterministic(sort->sort.keys[i].expr);
+    SC_TRY(sc_opt_init(&o, x->a, &x->env, sort));
+    SC_TRY(sc_stats_bytes(&o, sort, &bytes));
+    double least = is_cheap(sort->children[0])
+                       ? CHEAP_SORT_TASKS * (double)sc_conf_int(x->env.conf, SC_K_MIN_PARTITION_BYTES)
+                       : (double)sc_conf_int(x->env.conf, SC_K_ADVISORY_PARTITION_BYTES);
+    if (is_repeatable && bytes > least)
+        *ret = sc_plan_shuffle_partitions(x->env.conf, bytes);
+    return NULL;
+}
+
 static struct sc_error *copy_node(struct sc_arena *a, const struct sc_logical *n, struct sc_logical **ret) {
     SC_TRY_ALLOC(*ret = SC_NEW(a, struct sc_logical));
     **ret = *n;
@@ -272,4 +300,28 @@ struct sc_error *sc_run_sample_ranges(struct sc_run *x, const struct sc_topology
     if (copy)
         *plan = copy;
     return is_range ? partition_by_id(x, topology, mode, copy) : NULL;
+}
+
+struct sc_error *sc_run_sample_sort(struct sc_run *x, const struct sc_topology *topology, enum sc_read_mode mode,
+                                    const struct sc_logical **plan) {
+    const struct sc_logical *n = *plan;
+    struct sc_logical *copy;
+    uint32_t count = 0;
+    if (n->op == SC_L_PROJECT) {
+        SC_TRY(copy_node(x->a, n, &copy));
+        *plan = copy;
+        return sc_run_sample_sort(x, topology, mode, &copy->children[0]);
+    }
+    if (n->op == SC_L_SORT && !n->sort.local && topology->executors > 1)
+        SC_TRY(count_sort_ranges(x, n, &count));
+    if (count < 2)
+        return NULL;
+    struct ranges r = {.x = x, .topology = topology, .input = n->children[0], .keys = n->sort.keys, .count = count};
+    r.n_keys = n->sort.n_keys;
+    SC_TRY(copy_node(x->a, n, &copy));
+    struct sc_error *e = partition_id(&r, mode, &copy->sort.range_id);
+    copy->sort.n_ranges = mode == SC_READ_FILL ? (uint32_t)r.bounds.n + 1 : count;
+    sc_arena_free(&r.mem);
+    *plan = copy;
+    return e;
 }

@@ -12,5 +12,9 @@
  * bounds, is only for display. Fails as a job does, DATASET_LOST included. */
 struct sc_error *sc_run_sample_ranges(struct sc_run *x, const struct sc_topology *topology, enum sc_read_mode mode,
                                       const struct sc_logical **plan);
+/* Likewise gives the ORDER BY that ends a plan for several executors its ranges, if its input is estimated to be large.
+ */
+struct sc_error *sc_run_sample_sort(struct sc_run *x, const struct sc_topology *topology, enum sc_read_mode mode,
+                                    const struct sc_logical **plan);
 
 #endif

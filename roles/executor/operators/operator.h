@@ -165,6 +165,10 @@ struct sc_error *sc_scan_env(struct sc_exec *x, struct sc_reader_env *ret);
  * join to fill, else *ret = NULL. */
 struct sc_error *sc_join_key_filter(struct sc_node *join, uint32_t k, struct sc_key_filter **ret);
 
+/* Gives a join whose filters have been made the table that this executor has built of its broadcast side, building it
+ * first if need be. `used` as for sc_node_new. *ret false: the join must build its own. */
+struct sc_error *sc_join_share_broadcast(struct sc_node *join, const bool *used, bool *ret);
+
 /* What the first key of a TOPN must reach, for the scan or (`groups`) the aggregate whose column `col` it is. all_rows_come: nothing between
  * them drops rows. *ret = NULL: none for such a key. */
 struct sc_error *sc_sort_bound_new(struct sc_node *node, uint32_t col, bool all_rows_come, bool groups, const struct sc_row_filter **ret);

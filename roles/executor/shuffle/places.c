@@ -57,6 +57,14 @@ struct sc_error *sc_places_of(const Sc__MapOutputs *m, struct sc_places **ret) {
     return e;
 }
 
+struct sc_places *sc_places_slice(struct sc_arena *a, const struct sc_places *p, uint32_t from, uint32_t to) {
+    struct sc_places *slice = SC_NEW(a, struct sc_places);
+    if (slice)
+        *slice = (struct sc_places){.stage = p->stage, .stage_attempt = p->stage_attempt, .generation = p->generation,
+                                    .partitions = p->partitions, .n = to - from, .n_storages = p->n_storages, .v = p->v + from};
+    return slice;
+}
+
 struct sc_places *sc_places_ref(struct sc_places *p) {
     if (p) atomic_fetch_add(&p->refs, 1);
     return p;

@@ -29,6 +29,9 @@ struct sc_error *sc_map_writer_new(const struct sc_shuffle_spec *spec, struct sc
 struct sc_task_output *sc_map_writer_output(struct sc_map_writer *w);
 /* All rows have come: makes the output visible. sizes has stage->n_partitions places. */
 struct sc_error *sc_map_writer_commit(struct sc_map_writer *w, uint64_t *sizes);
+/* After the commit. Apportions the sum of `sizes` by what the partitions take in memory, which is a better measure of their
+ * readers' work: the rows of a skewed key compress well. */
+void sc_map_writer_measure(const struct sc_map_writer *w, uint64_t *sizes, uint64_t *ret_rows, uint64_t *ret_data_bytes);
 void sc_map_writer_free(struct sc_map_writer *w); /* removes what was not committed; NULL is fine */
 
 /* The result stage's output: blocks in the rows' order, kept in memory up to inline_bytes, else stored as partition 0. */
@@ -64,6 +67,8 @@ struct sc_places {
 };
 /* PROTOCOL: the message is inconsistent. */
 struct sc_error *sc_places_of(const Sc__MapOutputs *m, struct sc_places **ret);
+/* A view of the map outputs [from, to) of p, which must outlive it. In `a`, and not counted. NULL: out of memory. */
+struct sc_places *sc_places_slice(struct sc_arena *a, const struct sc_places *p, uint32_t from, uint32_t to);
 struct sc_places *sc_places_ref(struct sc_places *p);
 void sc_places_unref(struct sc_places *p);
 

@@ -36,6 +36,7 @@ struct sc_map_writer {
     uint32_t *part;
     unsigned char **ptrs;
     uint64_t next_robin;
+    uint64_t n_rows, *data_bytes; /* written; by partition */
     const char *path;          /* of the data file */
     int fd, runs_fd;
     bool committed;
@@ -159,7 +160,7 @@ static struct sc_error *make_batch(struct sc_map_writer *w, struct sc_arena *a, 
 }
 
 static struct sc_error *write_partition(struct sc_map_writer *w, struct sc_arena *heap, struct sc_batch *b, unsigned char *const *rows, uint64_t n, int fd,
-                                        struct sc_buf *buf, uint64_t *ret_size) {
+                                        struct sc_buf *buf, uint64_t *ret_size, uint64_t *ret_data_bytes) {
     for (uint64_t at = 0; at < n; at += b->rows) {
         b->rows = (uint32_t)SC_MIN(n - at, (uint64_t)SC_BATCH_ROWS_MAX);
         sc_arena_reset(heap);
@@ -174,6 +175,8 @@ static struct sc_error *write_partition(struct sc_map_writer *w, struct sc_arena
         SC_TRY(sc_block_write(buf, b, w->spec.compress ? SC_CODEC_LZ4 : SC_CODEC_NONE));
         SC_TRY(sc_file_append(fd, w->path, buf->p, buf->n));
         *ret_size += buf->n;
+        *ret_data_bytes += SC_MAX((uint64_t)b->rows * SC_MAX(w->layout->row_bytes - HEAD, 1u), sc_block_raw_size(buf->p));
+        w->n_rows += b->rows;
     }
     return NULL;
 }
@@ -191,7 +194,7 @@ static struct sc_error *write_run(struct sc_map_writer *w, int fd, uint64_t *siz
     if (!e && !heap) e = sc_error_no_memory();
     for (uint32_t p = 0; !e && p < w->spec.stage->n_partitions; p++) {
         uint64_t from = p ? ends[p - 1] : 0;
-        e = write_partition(w, heap, &b, rows + from, ends[p] - from, fd, &buf, &sizes[p]);
+        e = write_partition(w, heap, &b, rows + from, ends[p] - from, fd, &buf, &sizes[p], &w->data_bytes[p]);
     }
     sc_buf_free(&buf);
     sc_arena_free(&a);
@@ -235,7 +238,8 @@ static struct sc_error *init(struct sc_map_writer *w) {
     w->hash = SC_NEW_N(&w->arena, uint64_t, SC_BATCH_ROWS_MAX);
     w->part = SC_NEW_N(&w->arena, uint32_t, SC_BATCH_ROWS_MAX);
     w->ptrs = SC_NEW_N(&w->arena, unsigned char *, SC_BATCH_ROWS_MAX);
-    if (!types || !w->hash || !w->part || !w->ptrs) return sc_error_no_memory();
+    w->data_bytes = SC_NEW_N(&w->arena, uint64_t, w->spec.stage->n_partitions);
+    if (!w->data_bytes || !types || !w->hash || !w->part || !w->ptrs) return sc_error_no_memory();
     for (uint32_t i = 0; i < s->n; i++) types[i] = s->fields[i].type;
     SC_TRY(sc_pool_new(w->spec.memory, w->spec.local_dirs, NULL, &w->pool));
     w->account.pool = w->pool;
@@ -289,6 +293,18 @@ struct sc_error *sc_map_writer_commit(struct sc_map_writer *w, uint64_t *sizes) 
     SC_TRY(sc_shuffle_commit(w->path, sizes, w->spec.stage->n_partitions));
     w->committed = true;
     return NULL;
+}
+
+void sc_map_writer_measure(const struct sc_map_writer *w, uint64_t *sizes, uint64_t *ret_rows, uint64_t *ret_data_bytes) {
+    uint64_t stored = 0, data = 0;
+    for (uint32_t p = 0; p < w->spec.stage->n_partitions; p++) stored += sizes[p], data += w->data_bytes[p];
+    *ret_rows = w->n_rows;
+    *ret_data_bytes = data;
+    for (uint32_t p = 0; p < w->spec.stage->n_partitions && data; p++) {
+        sizes[p] = (uint64_t)((sc_i128)stored * w->data_bytes[p] / data);
+        stored -= sizes[p];
+        data -= w->data_bytes[p];
+    }
 }
 
 void sc_map_writer_free(struct sc_map_writer *w) {

@@ -121,29 +121,6 @@ static struct sc_error *pipe_add(struct builder *b, struct sc_node *source, cons
 
 static struct sc_error *build(struct builder *b, const struct sc_plan *p, const bool *used, const struct tail *to);
 
-/* The child, and its column, that column *col of p's output is a copy of: dropping rows by it there drops just the rows of p
- * that have such values (of an outer join, some come with nulls instead, which match nothing). NULL: there is none. */
-static const struct sc_plan *origin(const struct sc_plan *p, uint32_t *col) {
-    const struct sc_expr *e = NULL;
-    uint32_t left = p->n_children ? p->children[0]->out.n : 0;
-    switch (p->op) {
-    case SC_OP_FILTER:
-    case SC_OP_SORT: return p->children[0];
-    case SC_OP_GENERATE: return *col < left ? p->children[0] : NULL;
-    case SC_OP_PROJECT: e = p->project.exprs[*col]; break;
-    case SC_OP_AGGREGATE: e = *col < p->agg.n_groups ? p->agg.groups[*col] : NULL; break;
-    case SC_OP_JOIN:
-    case SC_OP_LOOP_JOIN:
-        if (p->join.type == SC_JOIN_RIGHT_SEMI || p->join.type == SC_JOIN_RIGHT_ANTI) return p->children[1];
-        if (*col < left) return p->children[0];
-        *col -= left;
-        return p->join.type == SC_JOIN_MARK || p->join.type == SC_JOIN_SINGLE ? NULL : p->children[1];
-    }
-    if (!e || e->kind != SC_X_COLUMN) return NULL;
-    *col = e->col;
-    return p->children[0];
-}
-
 static struct sc_error *hand(struct builder *b, struct handed h) {
     struct handed *x = SC_NEW(&b->x->arena, struct handed);
     SC_TRY_ALLOC(x);
@@ -160,7 +137,7 @@ static struct sc_error *hand_down(struct builder *b, const struct sc_plan *p, st
         if (e->kind != SC_X_COLUMN) continue;
         const struct sc_plan *at = p->children[0];
         uint32_t col = e->col;
-        while (at && at->op != SC_OP_SCAN) at = at->shared ? NULL : origin(at, &col); /* others want a shared one's rows whole */
+        while (at && at->op != SC_OP_SCAN) at = at->shared ? NULL : sc_plan_origin(at, &col); /* others want a shared one's rows whole */
         if (!at) continue;
         struct handed h = {.scan = at};
         SC_TRY(sc_join_key_filter(join, k, &h.filter));
@@ -210,8 +187,9 @@ static struct sc_error *hand_bound(struct builder *b, const struct sc_plan *p, u
     }
 }
 
-static struct sc_error *build_children(struct builder *b, const struct sc_plan *p, struct sc_node *node, bool *const *child_used,
-                                       const struct tail *to) {
+static struct sc_error *build_children(struct builder *b, const struct sc_plan *p, struct sc_node *node, const bool *used,
+                                       bool *const *child_used, const struct tail *to) {
+    bool is_shared;
     struct tail *with = SC_NEW(&b->x->arena, struct tail), *sink = SC_NEW(&b->x->arena, struct tail);
     SC_TRY_ALLOC(with);
     SC_TRY_ALLOC(sink);
@@ -228,7 +206,9 @@ static struct sc_error *build_children(struct builder *b, const struct sc_plan *
         return pipe_add(b, node, to);
     case JOIN:
         SC_TRY(hand_down(b, p, node));
-        SC_TRY(build(b, p->children[1], child_used[1], sink));
+        SC_TRY(sc_join_share_broadcast(node, used, &is_shared));
+        if (!is_shared)
+            SC_TRY(build(b, p->children[1], child_used[1], sink));
         SC_TRY(build(b, p->children[0], child_used[0], with));
         return node->source ? pipe_add(b, node, to) : NULL;
     case LEAF:
@@ -274,7 +254,7 @@ static struct sc_error *build(struct builder *b, const struct sc_plan *p, const 
             node->filters = h->filter;
         }
     }
-    if (!e) e = build_children(b, p, node, child_used, to);
+    if (!e) e = build_children(b, p, node, used, child_used, to);
     b->depth--;
     return e;
 }

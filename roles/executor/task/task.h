@@ -13,6 +13,7 @@ struct sc_memory;     /* memory/memory.h */
 struct sc_file_cache; /* formats/format.h */
 struct sc_shard_store; /* dataset/store.h */
 struct sc_python_pool; /* python/pool.h */
+struct sc_broadcasts;  /* operators/join/broadcast.h */
 
 /* Where a task's rows go. put is called by `width` threads, each with its own number; batches are borrowed.
  * Row order is a contract: `order` never falls within a thread, no two threads use the same value, and reading all batches by
@@ -41,7 +42,7 @@ struct sc_op_metrics {
 
 struct sc_task_spec {
     const struct sc_stage *stage;
-    const struct sc_split *splits;   /* for the stage's scan (a stage that is no gang has at most one); NULL: those of the plan */
+    const struct sc_split *splits;   /* for the stage's only scan; NULL: those of the plan (splits.h) */
     uint32_t n_splits;
     const uint32_t *partitions;      /* that its READ leaves take; broadcast inputs are read whole */
     uint32_t n_partitions;
@@ -51,6 +52,7 @@ struct sc_task_spec {
     struct sc_file_cache *files;     /* NULL: files stay open for this task only */
     struct sc_block_source *blocks;  /* NULL when the plan has no READ */
     struct sc_shard_store *shards;   /* for scans of datasets; may be NULL */
+    struct sc_broadcasts *broadcasts; /* hash tables that the stage's tasks share; NULL: each task builds its own */
     struct sc_python_pool *python;   /* NULL: plans with Python functions fail */
     uint32_t stage_number, attempt;  /* as control messages have them, for Python's TaskContext */
     struct sc_task_output *output;

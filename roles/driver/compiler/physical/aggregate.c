@@ -56,6 +56,18 @@ static struct sc_error *reuse(struct sc_planner *p, struct sc_frag *f) {
     return NULL;
 }
 
+/* Do footers tell how many values the keys have? A guess is too high for most expressions and text files, and without a partial
+ * aggregate all rows of a few groups would go to a few tasks. */
+static bool keys_are_counted(const struct sc_plan *n, const struct sc_expr *const *groups, uint32_t n_groups) {
+    for (uint32_t i = 0; i < n_groups; i++) {
+        const struct sc_plan *at = groups[i]->kind == SC_X_COLUMN ? n : NULL;
+        uint32_t col = groups[i]->col;
+        while (at && (at->op == SC_OP_PROJECT || at->op == SC_OP_FILTER)) at = sc_plan_origin(at, &col);
+        if (!at || at->op != SC_OP_SCAN || !sc_str_ieqc(at->scan.format, "parquet")) return false;
+    }
+    return true;
+}
+
 struct sc_error *sc_physical_aggregate(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret) {
     struct sc_frag *f = ret;
     uint32_t n_groups = n->exprs.n_groups;
@@ -65,11 +77,10 @@ struct sc_error *sc_physical_aggregate(struct sc_planner *p, const struct sc_log
     SC_TRY(sc_physical_lower(p, n->children[0], f));
     SC_TRY(sc_physical_bind_all(p, n->exprs.exprs, n_groups, f, &groups));
     SC_TRY(sc_physical_bind_all(p, n->exprs.exprs + n_groups, n->n_out - n_groups, f, &aggs));
-    bool together = sc_frag_is_together(f, n->exprs.exprs, n_groups);
-    bool repeatable = true; /* the exchange and the aggregate would each evaluate the keys */
-    for (uint32_t i = 0; i < n_groups; i++)
-        repeatable &= sc_expr_is_deterministic(groups[i]);
-    if (!together && n_groups && repeatable && rows > PARTIAL_MOST * f->rows) { /* hardly two rows a group */
+    bool together;
+    SC_TRY(sc_frag_keep_together(p, f, n->exprs.exprs, n_groups, &together));
+    rows = SC_MIN(rows * SC_MAX(sc_frag_correction(f), 1), p->gang ? rows : f->rows);
+    if (!together && n_groups && rows > PARTIAL_MOST * f->rows && keys_are_counted(f->root, groups, n_groups)) { /* hardly two rows a group */
         SC_TRY(sc_exchange_hash(p, f, groups, n->exprs.exprs, n_groups, sc_exchange_parts(p, f->bytes)));
         together = true;
     }

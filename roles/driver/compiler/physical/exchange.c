@@ -1,12 +1,30 @@
 /* Stages and what passes between them. */
 #include "physical.h"
+#include "roles/common/conf/flag.h"
+#include "roles/common/plan/code.h"
+#include "roles/driver/compiler/shuffle.h"
 
-/* Partitions are counted generously: the scheduler joins neighbours that turn out small. */
+#define PARTITIONS_MIN 32u
+#define PARTITIONS_PER_TASK 8 /* of the advisory size */
+
+/* Partitions are counted generously: the scheduler joins neighbours that turn out small. Powers of two let inputs of
+ * similar size meet without another shuffle. */
+uint32_t sc_plan_shuffle_partitions(const struct sc_conf *conf, double bytes) {
+    int64_t chosen = sc_conf_size(conf, sc_conf_info(SC_K_SHUFFLE_PARTITIONS)->key, 0);
+    if (sc_conf_flag(conf, "spark.sql.adaptive.enabled", true) &&
+        sc_conf_flag(conf, "spark.sql.adaptive.coalescePartitions.enabled", true))
+        chosen = sc_conf_size(conf, "spark.sql.adaptive.coalescePartitions.initialPartitionNum", chosen);
+    if (chosen > 0)
+        return (uint32_t)SC_MIN(chosen, (int64_t)SC_PLAN_PARTS_MAX);
+    double wanted = bytes * PARTITIONS_PER_TASK / (double)sc_conf_int(conf, SC_K_ADVISORY_PARTITION_BYTES);
+    uint32_t n = PARTITIONS_MIN;
+    while (n < wanted && n < SC_PLAN_PARTS_MAX)
+        n *= 2;
+    return n;
+}
+
 uint32_t sc_exchange_parts(const struct sc_planner *p, double bytes) {
-    int64_t wanted = sc_conf_int(p->env->conf, SC_K_SHUFFLE_PARTITIONS), each = sc_conf_int(p->env->conf, SC_K_MIN_PARTITION_BYTES);
-    uint64_t slots = (uint64_t)p->topology.executors * SC_MAX(p->topology.slots_each, 1u);
-    double most = (double)SC_MIN((uint64_t)SC_MAX(wanted, 1), slots), n = bytes / (double)SC_MAX(each, 1) + 1;
-    return (uint32_t)SC_MIN(n, most);
+    return sc_plan_shuffle_partitions(p->env->conf, bytes);
 }
 
 /* ---- cutting ---- */
@@ -31,14 +49,48 @@ static uint32_t max_tasks(const struct sc_plan *n) {
     return most;
 }
 
+static bool is_same_exchange(const struct sc_planner *p, const struct sc_draft *d, const struct sc_submitted *was) {
+    const struct sc_stage *st = &p->submissions->stages.v[was->stage];
+    bool is_same = st->output == d->stage.output && st->n_partitions == d->stage.n_partitions &&
+                   st->root->out.n == d->stage.root->out.n;
+    for (uint32_t i = 0; is_same && i < st->root->out.n; i++)
+        is_same = d->cols[i] == was->cols[i] || SC_MIN(d->cols[i], was->cols[i]) >= p->submissions->n_attributes;
+    return is_same;
+}
+
+/* Where the draft has been submitted, and gives f the size of its output once that is known. */
+static struct sc_error *recognize(const struct sc_planner *p, struct sc_draft *d, struct sc_frag *f) {
+    const struct sc_submitted *was = sc_physical_find_submitted(p);
+    if (!was)
+        return NULL;
+    if (!is_same_exchange(p, d, was))
+        return SC_ERR(INTERNAL_ERROR, {"message", SC_F("Adaptive execution has changed stage %u after its start. Set "
+                                                       "spark.sql.adaptive.enabled to false.", was->stage)});
+    const struct sc_stage_output *output = &p->submissions->outputs[was->stage];
+    d->number = was->stage + 1;
+    d->has_size = output->is_complete;
+    d->is_filtered = was->is_filtered;
+    if (!d->has_size)
+        return NULL;
+    d->rows = SC_MAX((double)output->rows, 1);
+    f->correction = d->stage.output == SC_OUT_SINGLE ? 1 : sc_frag_correction(f) * d->rows / SC_MAX(f->rows, 1);
+    f->is_filtered |= was->is_filtered;
+    f->rows = d->rows;
+    f->bytes = (double)output->data_bytes;
+    return NULL;
+}
+
 static struct sc_error *end_stage(struct sc_planner *p, struct sc_frag *f, struct sc_stage st) {
     if (depth(f->root) > SC_PLAN_DEPTH_MAX) return SC_ERR(PARSE_DEPTH, {"limit", SC_F("%u", SC_PLAN_DEPTH_MAX)});
-    st.id = (uint32_t)p->stages.n;
+    st.id = (uint32_t)p->drafts.n;
     st.root = f->root;
     st.gang = p->gang;
     st.determinate = sc_physical_is_determinate(&st);
     st.max_tasks = max_tasks(st.root);
-    SC_TRY_ALLOC(sc_vec_push(p->o.a, &p->stages, st));
+    struct sc_draft draft = {.stage = st, .key = p->key, .cols = f->cols, .rows = f->rows};
+    SC_TRY(recognize(p, &draft, f));
+    p->key.exchange++;
+    SC_TRY_ALLOC(sc_vec_push(p->o.a, &p->drafts, draft));
     if (st.output == SC_OUT_RESULT) return NULL;
     struct sc_plan *read = SC_NEW(p->o.a, struct sc_plan);
     SC_TRY_ALLOC(read);
@@ -69,10 +121,9 @@ struct sc_error *sc_exchange_single(struct sc_planner *p, struct sc_frag *f) {
 }
 
 struct sc_error *sc_exchange_broadcast(struct sc_planner *p, struct sc_frag *f) {
-    struct sc_stage *from = f->root->op == SC_OP_READ ? &p->stages.v[f->root->read.stage] : NULL;
-    if (from && from->output == SC_OUT_SINGLE) { /* nothing was done to it yet: it may as well go to everyone */
-        from->output = SC_OUT_BROADCAST;
+    if (f->root->op == SC_OP_READ) { /* nothing was done to it yet: it may as well go to everyone */
         f->root->read.whole = true;
+        f->n_keys = 0;
         f->spread = SC_SPREAD_FIXED;
         return NULL;
     }

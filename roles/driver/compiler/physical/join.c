@@ -1,26 +1,9 @@
-/* Joins: which side is built, and how the rows of both sides meet.
- *
- *   a side within spark.sql.autoBroadcastJoinThreshold is built in every task (not where the built side's rows come out:
- *     each task would give them)
- *   else both sides are spread by the hash of their keys, a side that already is stays where it is
- *   without keys every row of one side meets every row of the other: the built side is broadcast, or one task does it all
- *   a hint (hints.c) overrides the sizes */
-#include "physical.h"
+/* Joins: their keys, which side is built, and the operator. How the rows of both sides meet: join_exchange.c. */
+#include "join.h"
 
 /* The larger side is worth building when the other one, which would have to be built instead, is so many times larger. */
 #define TURN_FACTOR 2.0
 #define ROW_WEIGHT 48.0 /* bytes */
-
-struct join {
-    enum sc_join_type type;
-    bool null_aware;
-    const struct sc_logical *child[2];   /* probed, built */
-    double weight[2];                    /* what building the side costs */
-    struct sc_exprs keys[2];             /* logical */
-    SC_VEC(bool) null_safe;
-    struct sc_exprs rest;
-    struct sc_join_choice hinted;
-};
 
 static struct sc_error *add_key(struct sc_planner *p, struct join *j, const struct sc_expr *left, const struct sc_expr *right, bool null_safe) {
     SC_TRY_ALLOC(sc_vec_push(p->o.a, &j->keys[0], left));
@@ -65,15 +48,18 @@ static void turn(struct join *j, enum sc_join_type type) {
     j->child[0] = j->child[1], j->child[1] = n;
     j->keys[0] = j->keys[1], j->keys[1] = keys;
     j->weight[0] = j->weight[1], j->weight[1] = weight;
+    struct join_input input = j->input[0];
+    j->input[0] = j->input[1];
+    j->input[1] = input;
     j->type = type;
 }
 
-/* In memory a row costs its place in the directory and a cache miss, beside its bytes; between executors bytes are all. */
+/* In memory a row costs its place in the directory and a cache miss, beside its bytes. */
 static struct sc_error *weigh(struct sc_planner *p, const struct sc_logical *n, double *ret) {
     double rows;
     SC_TRY(sc_stats_rows(&p->o, n, &rows));
     SC_TRY(sc_stats_bytes(&p->o, n, ret));
-    if (p->gang) *ret += rows * ROW_WEIGHT;
+    *ret += rows * ROW_WEIGHT;
     return NULL;
 }
 
@@ -117,71 +103,11 @@ static enum sc_join_type mirrored(enum sc_join_type type) {
     }
 }
 
-static bool gives_built_rows(enum sc_join_type t) {
-    return t == SC_JOIN_RIGHT || t == SC_JOIN_FULL || t == SC_JOIN_RIGHT_SEMI || t == SC_JOIN_RIGHT_ANTI;
-}
-
-/* ---- bringing the sides together ---- */
-
-static struct sc_error *hash_by(struct sc_planner *p, struct sc_frag *f, const struct sc_exprs *keys, const uint32_t *order, uint32_t n, uint32_t parts) {
-    struct sc_exprs logical = {0};
-    const struct sc_expr **bound;
-    for (uint32_t i = 0; i < n; i++) SC_TRY_ALLOC(sc_vec_push(p->o.a, &logical, keys->v[order[i]]));
-    SC_TRY(sc_physical_bind_all(p, logical.v, n, f, &bound));
-    return sc_exchange_hash(p, f, bound, logical.v, n, parts);
-}
-
-/* For every value that f is hashed by, the join key that has it; false when one has none. */
-static bool matches(const struct sc_frag *f, const struct sc_exprs *keys, uint32_t *order) {
-    if (f->spread != SC_SPREAD_PARTS || f->n_keys == 0) return false;
-    for (uint32_t k = 0; k < f->n_keys; k++) {
-        uint32_t i = 0;
-        while (i < keys->n && !(keys->v[i]->kind == SC_X_COLUMN && sc_ids_has(&f->keys[k], keys->v[i]->col))) i++;
-        if (i == keys->n) return false;
-        order[k] = i;
-    }
-    return true;
-}
-
-static struct sc_error *hash_both(struct sc_planner *p, const struct join *j, struct sc_frag *f) {
-    uint32_t n = (uint32_t)j->keys[0].n, *order[2];
-    bool has[2];
-    for (int i = 0; i < 2; i++) {
-        SC_TRY_ALLOC(order[i] = SC_NEW_N(p->o.a, uint32_t, SC_MAX(n, f[i].n_keys)));
-        has[i] = matches(&f[i], &j->keys[i], order[i]);
-    }
-    if (has[0] && has[1] && f[0].n_parts == f[1].n_parts && f[0].n_keys == f[1].n_keys && memcmp(order[0], order[1], f[0].n_keys * sizeof **order) == 0) return NULL;
-    if (has[0] || has[1]) { /* the larger one that can stay, stays */
-        int stay = has[0] && (!has[1] || f[0].bytes >= f[1].bytes) ? 0 : 1;
-        return hash_by(p, &f[1 - stay], &j->keys[1 - stay], order[stay], f[stay].n_keys, f[stay].n_parts);
-    }
-    for (uint32_t i = 0; i < n; i++) order[0][i] = i;
-    uint32_t parts = sc_exchange_parts(p, f[0].bytes + f[1].bytes);
-    SC_TRY(hash_by(p, &f[0], &j->keys[0], order[0], n, parts));
-    return hash_by(p, &f[1], &j->keys[1], order[0], n, parts);
-}
-
-static struct sc_error *bring_together(struct sc_planner *p, const struct join *j, struct sc_frag *f) {
-    if (sc_frag_is_one(&f[0]) && sc_frag_is_one(&f[1])) return NULL;
-    if (j->hinted.hint && !j->hinted.broadcast)
-        return hash_both(p, j, f);
-    if (j->hinted.hint)
-        return f[1].spread == SC_SPREAD_FIXED ? NULL : sc_exchange_broadcast(p, &f[1]);
-    int64_t most = sc_conf_int(p->env->conf, SC_K_BROADCAST_THRESHOLD);
-    bool whole = j->type == SC_JOIN_ANTI_NULL || j->null_aware || j->keys[0].n == 0; /* a null, or any row, concerns every task */
-    if (!gives_built_rows(j->type) && (whole || f[1].spread == SC_SPREAD_FIXED || (most >= 0 && f[1].bytes <= (double)most)))
-        return f[1].spread == SC_SPREAD_FIXED ? NULL : sc_exchange_broadcast(p, &f[1]);
-    if (j->keys[0].n) return hash_both(p, j, f);
-    for (int i = 0; i < 2; i++)
-        if (!sc_frag_is_one(&f[i])) SC_TRY(sc_exchange_single(p, &f[i]));
-    return NULL;
-}
-
 /* ---- the operator ---- */
 
 /* Where the joined rows are, and which attributes have the values they are hashed by. */
 static struct sc_error *spread(struct sc_planner *p, const struct join *j, const struct sc_frag *f, struct sc_frag *ret) {
-    bool built = gives_built_rows(j->type);
+    bool built = sc_join_gives_built_rows(j->type);
     ret->spread = f[0].spread == SC_SPREAD_FIXED ? f[1].spread : f[0].spread;
     ret->n_parts = f[0].n_parts;
     ret->n_keys = j->type == SC_JOIN_FULL || ret->spread != SC_SPREAD_PARTS ? 0 : f[0].n_keys;
@@ -231,21 +157,54 @@ static struct sc_error *operator(struct sc_planner *p, const struct sc_logical *
     return NULL;
 }
 
+static void orient(struct join *j) {
+    if (!j->hinted.hint || j->hinted.build < 0)
+        choose_side(j);
+    else if (j->hinted.build == 0)
+        turn(j, mirrored(j->type));
+}
+
+/* Sides are chosen after they have been lowered, when the sizes of their finished stages are known. */
+static struct sc_error *lower_for_cluster(struct sc_planner *p, struct join *j) {
+    for (int i = 0; i < 2; i++) {
+        SC_TRY(sc_physical_lower(p, j->child[i], &j->input[i].f));
+        SC_TRY(sc_join_resume_exchanges(p, j, i));
+        j->weight[i] = j->input[i].f.bytes + j->input[i].f.rows * ROW_WEIGHT;
+    }
+    orient(j);
+    return sc_join_bring_together(p, j);
+}
+
+/* A runtime filter has anticipated the join on the probe side, whose correction would count it twice. */
+static double correction(const struct join *j) {
+    const struct sc_frag *probe = &j->input[0].f, *build = &j->input[1].f;
+    switch (j->type) {
+    case SC_JOIN_INNER:
+    case SC_JOIN_SEMI:
+        return sc_frag_correction(build) * (probe->is_filtered ? 1 : sc_frag_correction(probe));
+    case SC_JOIN_FULL:
+        return SC_MAX(sc_frag_correction(probe), sc_frag_correction(build));
+    default:
+        return sc_join_gives_built_rows(j->type) ? build->correction : probe->correction;
+    }
+}
+
 struct sc_error *sc_physical_join(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret) {
     struct join j = {.type = n->join.type, .null_aware = n->join.null_aware, .child = {n->children[0], n->children[1]}};
-    struct sc_frag f[2];
     double rows;
+    j.input[1].exchange = 1;
     SC_TRY(sc_stats_rows(&p->o, n, &rows));
     for (int i = 0; i < 2; i++) SC_TRY(weigh(p, n->children[i], &j.weight[i]));
     SC_TRY(j.null_aware || j.type == SC_JOIN_ANTI_NULL ? find_compared(p, n, &j) : find_keys(p, n, &j));
     SC_TRY(sc_physical_join_hint(p, n, j.keys[0].n > 0, j.weight, &j.hinted));
-    if (!j.hinted.hint || j.hinted.build < 0)
-        choose_side(&j);
-    else if (j.hinted.build == 0)
-        turn(&j, mirrored(j.type));
-    for (int i = 0; i < 2; i++) SC_TRY(sc_physical_lower(p, j.child[i], &f[i]));
-    SC_TRY(bring_together(p, &j, f));
-    *ret = (struct sc_frag){0};
+    if (p->gang) {
+        orient(&j);
+        for (int i = 0; i < 2; i++) SC_TRY(sc_physical_lower(p, j.child[i], &j.input[i].f));
+    } else {
+        SC_TRY(lower_for_cluster(p, &j));
+    }
+    struct sc_frag f[2] = {j.input[0].f, j.input[1].f};
+    *ret = (struct sc_frag){.correction = p->gang ? 0 : correction(&j)};
     SC_TRY(spread(p, &j, f, ret));
     return operator(p, n, &j, f, rows, ret);
 }

@@ -1,4 +1,4 @@
-/* Operators with at most one input, unions, and the planner's entry. */
+/* Leaves, operators with one input, and the dispatch over all. */
 #include "physical.h"
 
 #include <math.h>
@@ -158,6 +158,9 @@ static struct sc_error *scan(struct sc_planner *p, const struct sc_logical *n, d
     }
     ret->spread = p->gang ? SC_SPREAD_ONE : SC_SPREAD_SPLITS;
     SC_TRY(mark_folders(p, r, s));
+    const uint64_t address = (uintptr_t)s->table.fields;
+    if (!p->gang && !sc_map_put(p->o.a, &p->relations, sc_map_key_u64(&address), (void *)(uintptr_t)n))
+        return sc_error_no_memory();
     s->splits = n->relation.splits;
     s->n_splits = n->relation.n_splits;
     return s->splits ? NULL : splits(p, r, s);
@@ -265,14 +268,20 @@ static struct sc_error *sort_keys(struct sc_planner *p, const struct sc_logical 
     return NULL;
 }
 
-/* Brings the rows to sort to one task; or each to the task of its range, when many are to come out in order and the range is known. */
+/* Brings the rows to sort to one task; or each to the task of its range, when they are to come out in order and ranges are known. */
 static struct sc_error *gather_sorted(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f) {
     const struct sc_expr *first = n->sort.keys[0].expr;
     const struct sc_attr_stats *s = first->kind == SC_X_COLUMN ? sc_stats_attr(&p->o, first->col) : NULL;
     uint32_t parts = sc_exchange_parts(p, f->bytes);
     struct sc_sort_key *keys;
     bool range = s && s->has_range && s->min < s->max && isfinite(s->max - s->min) && first->type->id != SC_T_BOOLEAN; /* two values are none */
-    if (n != p->last_sort || !range || parts < 2) return sc_exchange_single(p, f);
+    if (n == p->last_sort && n->sort.n_ranges > 1) {
+        SC_TRY_ALLOC(keys = SC_NEW(p->o.a, struct sc_sort_key));
+        SC_TRY(sc_physical_bind(p, n->sort.range_id, f, NULL, &keys->expr));
+        return sc_exchange_range(p, f, keys, 1, -0.5, n->sort.n_ranges - 0.5, n->sort.n_ranges);
+    }
+    if (n != p->last_sort || !range || parts < 2 || f->bytes <= (double)p->settings.sizing.min_bytes)
+        return sc_exchange_single(p, f);
     SC_TRY(sort_keys(p, n, f, &keys));
     double unit = first->type->id == SC_T_DECIMAL ? pow(10, first->type->scale) : 1; /* values are compared without their point */
     return sc_exchange_range(p, f, keys, n->sort.n_keys, s->min * unit, s->max * unit, parts);
@@ -344,12 +353,12 @@ static struct sc_error *generate(struct sc_planner *p, const struct sc_logical *
     return NULL;
 }
 
-/* One program reads all rows, in their order: it may count them, or look at those that come together. */
+/* As in Spark, each task runs the program on its own rows. It runs once even for constants: it may do anything. */
 static struct sc_error *script(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *f) {
     SC_TRY(sc_physical_arrange(p, n->children[0]->out, 1, f));
-    if (!sc_frag_is_one(f)) SC_TRY(sc_exchange_single(p, f));
     struct sc_frag x = *f;
-    x.spread = SC_SPREAD_ONE;
+    x.spread = sc_frag_is_one(f) ? SC_SPREAD_ONE : f->spread;
+    x.n_keys = 0;
     SC_TRY(sc_physical_node(p, SC_OP_SCRIPT, n->out, 1, &f->root, 1, rows, &x));
     x.root->script.words = n->script.words;
     x.root->script.n = n->script.n;
@@ -359,39 +368,9 @@ static struct sc_error *script(struct sc_planner *p, const struct sc_logical *n,
     return NULL;
 }
 
-/* ---- unions ---- */
+/* ---- any node ---- */
 
-/* Branches run in one stage only when their tasks are alike. */
-static struct sc_error *unite(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *ret) {
-    struct sc_frag *f = SC_NEW_N(p->o.a, struct sc_frag, n->n_children);
-    struct sc_plan **roots = SC_NEW_N(p->o.a, struct sc_plan *, n->n_children);
-    SC_TRY_ALLOC(f);
-    SC_TRY_ALLOC(roots);
-    bool one = true;
-    double bytes = 0;
-    for (uint32_t i = 0; i < n->n_children; i++) {
-        SC_TRY(sc_physical_lower(p, n->children[i], &f[i]));
-        SC_TRY(sc_physical_arrange(p, n->children[i]->out, n->children[i]->n_out, &f[i]));
-        one = one && sc_frag_is_one(&f[i]);
-        bytes += f[i].bytes;
-    }
-    uint32_t parts = one ? 1 : sc_exchange_parts(p, bytes);
-    for (uint32_t i = 0; i < n->n_children; i++) {
-        bool alike = one || (f[i].spread == SC_SPREAD_PARTS && f[i].n_parts == parts);
-        if (!alike) SC_TRY(sc_exchange_even(p, &f[i], parts));
-        roots[i] = f[i].root;
-    }
-    *ret = (struct sc_frag){.spread = one ? SC_SPREAD_ONE : SC_SPREAD_PARTS, .n_parts = parts};
-    SC_TRY(sc_physical_node(p, SC_OP_UNION, n->out, n->n_out, roots, n->n_children, rows, ret));
-    for (uint32_t i = 0; i < n->n_out; i++) {
-        bool *nullable = &ret->root->out.fields[i].nullable;
-        *nullable = false;
-        for (uint32_t c = 0; c < n->n_children; c++) *nullable |= roots[c]->out.fields[i].nullable;
-    }
-    return NULL;
-}
-
-struct sc_error *sc_physical_lower(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret) {
+static struct sc_error *lower_node(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret) {
     double rows;
     SC_TRY(sc_stats_rows(&p->o, n, &rows));
     *ret = (struct sc_frag){0};
@@ -417,7 +396,7 @@ struct sc_error *sc_physical_lower(struct sc_planner *p, const struct sc_logical
         SC_TRY(sc_physical_lower(p, n->children[0], ret));
         return sort(p, n, ret);
     case SC_L_LIMIT: return limit(p, n, rows, ret);
-    case SC_L_UNION: return unite(p, n, rows, ret);
+    case SC_L_UNION: return sc_physical_union(p, n, rows, ret);
     case SC_L_GENERATE:
         SC_TRY(sc_physical_lower(p, n->children[0], ret));
         return generate(p, n, rows, ret);
@@ -434,24 +413,42 @@ struct sc_error *sc_physical_lower(struct sc_planner *p, const struct sc_logical
     return leaf(p, n, rows, ret);
 }
 
-struct sc_error *sc_plan_physical(struct sc_arena *a, const struct sc_logical *plan, const struct sc_compile_env *env, const struct sc_topology *topology,
-                                  struct sc_query *ret) {
-    struct sc_planner p = {.env = env, .topology = *topology, .gang = topology->executors <= 1};
-    struct sc_frag f;
-    SC_TRY(sc_opt_init(&p.o, a, env, plan));
-    p.last_sort = plan;
-    while (p.last_sort->op == SC_L_PROJECT) p.last_sort = p.last_sort->children[0];
-    SC_TRY(sc_physical_lower(&p, plan, &f));
-    SC_TRY(sc_physical_arrange(&p, plan->out, plan->n_out, &f));
-    SC_TRY_ALLOC(ret->out.fields = SC_NEW_N(a, struct sc_field, SC_MAX(plan->n_out, 1u)));
-    ret->out.n = plan->n_out;
-    for (uint32_t i = 0; i < plan->n_out; i++) { /* operators that pass columns on have those of their input */
-        ret->out.fields[i] = f.root->out.fields[i];
-        ret->out.fields[i].name = plan->out[i].name;
-    }
-    f.root->out = ret->out;
-    SC_TRY(sc_exchange_result(&p, &f));
-    ret->stages = p.stages.v;
-    ret->n_stages = (uint32_t)p.stages.n;
+/* An aggregate has corrected its own estimate, which grows less than its input. */
+static struct sc_error *correct_estimate(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f) {
+    double estimate;
+    if (f->correction <= 0)
+        return NULL;
+    SC_TRY(sc_stats_rows(&p->o, n, &estimate));
+    double rows = SC_MAX(estimate * f->correction, 1);
+    if (n->op == SC_L_AGGREGATE || n->op == SC_L_LIMIT)
+        rows = SC_MAX(f->rows, 1);
+    f->bytes *= rows / SC_MAX(f->rows, 1);
+    f->rows = rows;
+    f->correction = rows / estimate;
     return NULL;
+}
+
+struct sc_error *sc_physical_lower(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret) {
+    const struct sc_exchange_key parent = p->key;
+    p->key = (struct sc_exchange_key){.node = ++p->n_lowered};
+    p->n_columns += n->n_out;
+    SC_TRY(lower_node(p, n, ret));
+    p->key = parent;
+    return correct_estimate(p, n, ret);
+}
+
+struct sc_error *sc_physical_draft(struct sc_planner *p, const struct sc_logical *plan) {
+    struct sc_frag f;
+    p->last_sort = plan;
+    while (p->last_sort->op == SC_L_PROJECT) p->last_sort = p->last_sort->children[0];
+    SC_TRY(sc_physical_lower(p, plan, &f));
+    SC_TRY(sc_physical_arrange(p, plan->out, plan->n_out, &f));
+    struct sc_schema out = {plan->n_out, SC_NEW_N(p->o.a, struct sc_field, SC_MAX(plan->n_out, 1u))};
+    SC_TRY_ALLOC(out.fields);
+    for (uint32_t i = 0; i < plan->n_out; i++) { /* operators that pass columns on have those of their input */
+        out.fields[i] = f.root->out.fields[i];
+        out.fields[i].name = plan->out[i].name;
+    }
+    f.root->out = out;
+    return sc_exchange_result(p, &f);
 }

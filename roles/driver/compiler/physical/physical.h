@@ -8,6 +8,7 @@
 
 #include "roles/common/plan/dataset.h"
 #include "roles/driver/compiler/optimizer/stats.h"
+#include "stages.h"
 
 struct sc_planner {
     struct sc_opt o;  /* for statistics and the optimiser's helpers */
@@ -16,7 +17,14 @@ struct sc_planner {
     bool gang;        /* one executor */
     struct sc_planner *cluster; /* inside a recursion on several executors: the planner of its stage; else NULL */
     uint32_t next_id; /* of plan nodes */
-    SC_VEC(struct sc_stage) stages;
+    struct sc_cluster_settings settings; /* unless it is a gang */
+    struct sc_submissions *submissions;  /* likewise */
+    SC_VEC(struct sc_draft) drafts;      /* READ nodes refer to them until they are submitted */
+    struct sc_exchange_key key;          /* of the next exchange */
+    uint32_t n_key_stages;               /* submitted or drafted */
+    uint32_t n_lowered;                  /* logical nodes */
+    uint64_t n_columns;                  /* of these together */
+    struct sc_map relations;             /* address of a scan's table.fields, which its copies share -> its logical node */
     SC_VEC(struct sc_plan *) grouped; /* aggregates of the one stage: an equal one need not run again */
     uint32_t n_shared;
     const struct sc_logical *last_sort; /* whose order is the result's: its rows may come from several tasks */
@@ -38,9 +46,13 @@ struct sc_frag {
     uint32_t n_keys;
     struct sc_ids *keys;  /* by place in the hash: attributes that have the hashed value */
     double rows, bytes;   /* estimated */
+    double correction;    /* of the optimizer's estimate, by the sizes of finished stages: a factor; 0: none */
+    bool is_filtered;     /* runtime filters account for some of it */
 };
 
 /* lower.c */
+/* All of a query; the last draft is its result. */
+struct sc_error *sc_physical_draft(struct sc_planner *p, const struct sc_logical *plan);
 struct sc_error *sc_physical_lower(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret);
 /* A node over up to two children, with the columns that `cols` names; `out` is its output. */
 struct sc_error *sc_physical_node(struct sc_planner *p, enum sc_op op, const struct sc_attr *out, uint32_t n_out, struct sc_plan *const *children,
@@ -62,6 +74,36 @@ struct sc_error *sc_physical_broadcast_dataset(struct sc_planner *p, const struc
 struct sc_error *sc_physical_round(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *ret);
 struct sc_error *sc_physical_window(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret);
 struct sc_error *sc_physical_aggregate(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret);
+
+/* adaptive.c: makes the final plan end with this write. */
+void sc_physical_defer_write(struct sc_adaptive *adaptive, const struct sc_write *w, const struct sc_buckets *b);
+
+/* union.c */
+struct sc_error *sc_physical_union(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *ret);
+
+/* key_ranges.c */
+/* Tries to have the tasks of f (and g, unless NULL) read ranges of a sorted column, so that rows with equal `key` (and
+ * `g_key`), which are bound, meet without a shuffle. */
+struct sc_error *sc_key_ranges_align(struct sc_planner *p, const struct sc_frag *f, const struct sc_expr *key,
+                                     const struct sc_frag *g, const struct sc_expr *g_key, bool *ret);
+/* As sc_frag_is_together, but it also tries key ranges. */
+struct sc_error *sc_frag_keep_together(struct sc_planner *p, const struct sc_frag *f, const struct sc_expr *const *by,
+                                       uint32_t n, bool *ret);
+/* Sets st->splits, where the stage needs them. */
+struct sc_error *sc_key_ranges_list_splits(struct sc_planner *p, struct sc_stage *st);
+/* The relation that a scan reads; NULL: it has none. */
+const struct sc_logical *sc_physical_relation(const struct sc_planner *p, const struct sc_plan *scan);
+
+/* runtime_filter.c */
+struct sc_error *sc_physical_add_runtime_filters(struct sc_planner *p, uint32_t result);
+
+/* submit.c */
+/* Submits what can start of the draft `result` and all that it reads. */
+struct sc_error *sc_physical_submit(struct sc_planner *p, uint32_t result);
+/* What an earlier iteration has submitted for the exchange p->key; NULL: nothing. */
+const struct sc_submitted *sc_physical_find_submitted(const struct sc_planner *p);
+/* Are the sizes known of all stages that n reads? */
+bool sc_physical_has_sizes(const struct sc_planner *p, const struct sc_plan *n);
 
 /* repartition.c */
 /* Makes f, which has the columns of n, return each partition as one morsel. That may buffer a task's rows. */
@@ -97,10 +139,15 @@ struct sc_error *sc_exchange_even(struct sc_planner *p, struct sc_frag *f, uint3
 /* By ranges of the first key, which lie between min and max. */
 struct sc_error *sc_exchange_range(struct sc_planner *p, struct sc_frag *f, struct sc_sort_key *keys, uint32_t n_keys, double min, double max, uint32_t n_parts);
 struct sc_error *sc_exchange_result(struct sc_planner *p, struct sc_frag *f);
+/* The draft that f has just been made to read. */
+static inline struct sc_draft *sc_exchange_draft(const struct sc_planner *p, const struct sc_frag *f) {
+    return &p->drafts.v[f->root->read.stage];
+}
 /* How many partitions so many bytes deserve. */
 uint32_t sc_exchange_parts(const struct sc_planner *p, double bytes);
 /* Are rows with equal values of `by` in one task? */
 bool sc_frag_is_together(const struct sc_frag *f, const struct sc_expr *const *by, uint32_t n);
+static inline double sc_frag_correction(const struct sc_frag *f) { return f->correction > 0 ? f->correction : 1; }
 static inline bool sc_frag_is_one(const struct sc_frag *f) { return f->spread == SC_SPREAD_ONE || f->spread == SC_SPREAD_FIXED; }
 
 #endif

@@ -7,7 +7,7 @@ static struct sc_error *part(struct sc_planner *p, const struct sc_logical *n, s
     own.cluster = p->gang ? p->cluster : p;
     own.gang = true;
     own.topology.executors = 1;
-    memset(&own.stages, 0, sizeof own.stages);
+    memset(&own.drafts, 0, sizeof own.drafts);
     memset(&own.grouped, 0, sizeof own.grouped);
     SC_TRY(sc_physical_lower(&own, n, &f));
     SC_TRY(sc_physical_arrange(&own, n->out, n->n_out, &f));

@@ -90,7 +90,9 @@ static struct sc_error *evaluate_once(struct sc_planner *p, const struct sc_expr
 
 static struct sc_error *bring_together(struct sc_planner *p, const struct sc_expr *const *keys, uint32_t n, struct sc_frag *f) {
     const struct sc_expr **bound;
-    if (sc_frag_is_together(f, keys, n)) return NULL;
+    bool is_together;
+    SC_TRY(sc_frag_keep_together(p, f, keys, n, &is_together));
+    if (is_together) return NULL;
     if (!n) return sc_exchange_single(p, f);
     SC_TRY(sc_physical_bind_all(p, keys, n, f, &bound));
     return sc_exchange_hash(p, f, bound, keys, n, sc_exchange_parts(p, f->bytes));

@@ -97,6 +97,8 @@ struct sc_error *sc_plan_write(struct sc_arena *a, const struct sc_write *w, con
     }
     static const struct sc_buckets none;
     if (!b || !b->n) b = &none;
+    if (q->adaptive)
+        sc_physical_defer_write(q->adaptive, w, b);
     bool one_place = !b->n && ends_in_literals(root, w->n_partition);
     if (w->n_partition) SC_TRY(as_text(a, ++id, w->n_partition, &root));
     if (b->n) SC_TRY(with_bucket(a, ++id, b, &root));

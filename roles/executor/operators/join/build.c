@@ -159,6 +159,20 @@ static struct sc_error *try_range(struct sc_join *op) {
     return e;
 }
 
+/* A runtime filter needs its rows for nothing else. */
+static struct sc_error *fill_filters(struct sc_join *op) {
+    for (uint32_t t = 0; t < op->node.exec->width; t++) {
+        struct sc_rows *r = &op->sides[t].rows;
+        for (uint32_t p = 0; p < r->n_pages; p++) {
+            SC_TRY(sc_rows_pin(r, p));
+            sc_join_filters_fill_page(op, r, p);
+            sc_rows_unpin(r, p, false);
+        }
+        sc_rows_free(r);
+    }
+    return NULL;
+}
+
 static struct sc_error *prepare(struct sc_join *op, uint64_t *ret_jobs) {
     uint32_t width = op->node.exec->width;
     size_t bytes = 0;
@@ -179,7 +193,11 @@ static struct sc_error *prepare(struct sc_join *op, uint64_t *ret_jobs) {
     SC_TRY(sc_join_filters_init(op));
     if (op->bounds && op->rows >= SC_RANGE_ROWS_MIN) op->loop = false;
     if (op->loop || !op->rows) return NULL;
-    op->ways = choose_ways(op, bytes);
+    if (op->filter_only) return fill_filters(op);
+    uint32_t ways = choose_ways(op, bytes);
+    op->is_too_large = ways && op->must_fit;
+    if (op->is_too_large) return NULL;
+    op->ways = ways;
     if (op->ways) {
         SC_TRY_ALLOC(op->build_parts = calloc((size_t)width * op->ways, sizeof *op->build_parts));
         SC_TRY_ALLOC(op->probe_parts = calloc((size_t)width * op->ways, sizeof *op->probe_parts));
@@ -256,6 +274,10 @@ static const struct sc_sink_fns sink = {.open = open, .push = push, .close = clo
 static void release(struct sc_node *node) {
     struct sc_join *op = (struct sc_join *)node;
     uint32_t width = node->exec->width;
+    if (op->broadcast) {
+        sc_join_leave_broadcast(op->broadcast);
+        return;
+    }
     sc_join_dir_free(&op->dir, &node->mem);
     sc_join_filters_free(op);
     for (uint32_t t = 0; t < width; t++) {
@@ -378,6 +400,7 @@ static struct sc_error *join_new(struct sc_exec *x, const struct sc_plan *p, con
     op->node.release = release;
     op->loop = loop;
     op->type = p->join.type;
+    op->filter_only = p->join.filter_only;
     op->null_aware = p->join.null_aware || op->type == SC_JOIN_ANTI_NULL;
     op->met = sc_join_keeps_right(op->type);
     op->n_keys = loop ? 0 : p->join.n_keys;

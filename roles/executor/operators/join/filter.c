@@ -1,6 +1,7 @@
 /* What a join looks for: scans of the probe side leave out what is not there. Exact bits by value for integers that lie close together;
  * for others, and strings, a Bloom filter with four bits of one word for each key. */
 #include "join.h"
+#include "roles/common/plan/adaptive.h"
 #include "roles/executor/memory/each.h"
 
 #define BITS_MAX ((uint64_t)1 << 28) /* 32 MiB */
@@ -97,8 +98,7 @@ static uint32_t values(const struct sc_row_filter *base, int64_t *out, uint32_t 
 struct sc_error *sc_join_key_filter(struct sc_node *join, uint32_t k, struct sc_key_filter **ret) {
     struct sc_join *j = (struct sc_join *)join;
     *ret = NULL;
-    bool idle = j->type != SC_JOIN_INNER && j->type != SC_JOIN_SEMI && j->type != SC_JOIN_RIGHT && j->type != SC_JOIN_RIGHT_SEMI &&
-                j->type != SC_JOIN_RIGHT_ANTI;
+    bool idle = !sc_join_drops_unmatched(j->type);
     enum sc_phys phys = sc_phys_of(j->layout->cols[k].type);
     if (idle || !(j->integer[k] || phys == SC_P_I128 || phys == SC_P_STR) || (j->null_safe && j->null_safe[k])) return NULL;
     struct sc_key_filter *f = SC_NEW(&join->exec->arena, struct sc_key_filter);

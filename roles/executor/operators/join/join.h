@@ -72,6 +72,10 @@ struct sc_join {
     uint8_t type;          /* enum sc_join_type */
     bool loop, null_aware; /* loop: no directory; a join without keys ceases to be one when it gets a sorted directory */
     bool met;              /* rows have the byte at SC_JOIN_MET */
+    bool filter_only;      /* as in the plan: it has no directory */
+    bool must_fit;         /* it is built for sharing, so it does not spill … */
+    bool is_too_large;     /* … and this says that it would have had to */
+    struct sc_join_broadcast *broadcast; /* whose the rows, directory and filter bits are (broadcast.h); NULL: its own */
     bool *integer;         /* per key */
     struct sc_key_filter *filters;
     uint32_t n_keys, n_left, n_right;
@@ -107,6 +111,9 @@ static inline uint32_t sc_join_way(const struct sc_join *j, uint64_t hash) { ret
 /* ---- build.c ---- */
 /* Moves the build rows of one thread into partitions. */
 struct sc_error *sc_join_spread(struct sc_join *j, uint32_t thread);
+
+/* ---- broadcast.c ---- */
+void sc_join_leave_broadcast(struct sc_join_broadcast *b);
 
 /* ---- dir.c ---- */
 struct sc_error *sc_join_pages_add(struct sc_arena *a, struct sc_join_pages *to, const struct sc_rows *r, uint32_t page);

@@ -504,10 +504,27 @@ static struct sc_error *wait(struct transform_state *s, const struct sc_batch *i
     return NULL;
 }
 
+/* The scan below has had the filter too, but a reader may leave it unused. */
+static void apply_filter(struct sc_join_probe *p, struct sc_batch *in, struct sc_batch **out) {
+    const struct sc_key_filter *f = p->op->filters;
+    p->out = *in;
+    *out = &p->out;
+    if (!f || !f->bits) return;
+    const struct sc_vec *key = &in->cols[p->op->node.plan->join.left_keys[0]->col];
+    uint32_t n = f->base.pick(&f->base, key, in->sel, sc_batch_count(in), p->out_sel);
+    if (n == sc_batch_count(in)) return;
+    p->out.sel = p->out_sel;
+    p->out.n_sel = n;
+}
+
 static struct sc_error *push(void *state, struct sc_batch *in, struct sc_batch **out, enum sc_flow *flow) {
     struct transform_state *s = state;
     if (is_hopeless(s->probe->op)) {
         *flow = SC_DONE;
+        return NULL;
+    }
+    if (s->probe->op->filter_only) {
+        apply_filter(s->probe, in, out);
         return NULL;
     }
     if (s->parts && !s->probe->merge) return wait(s, in);

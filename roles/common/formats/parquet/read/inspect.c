@@ -97,6 +97,34 @@ static uint64_t estimate_distinct(uint64_t first, uint64_t first_rows, uint64_t 
     return (uint64_t)SC_MIN((double)rows, (double)first * SC_MAX(factor, 1));
 }
 
+/* Lists the column in ret->sorted if it qualifies. */
+static struct sc_error *note_sorted(struct sc_arena *a, const struct sc_pq_meta *m, const struct sc_pq_conv *conv,
+                                    uint32_t column, struct sc_file_facts *ret) {
+    const struct sc_pq_node *n = &m->nodes[m->columns[column]];
+    struct sc_key_bounds *bounds = NULL;
+    uint32_t n_splits = 0;
+    for (int pass = 0; pass < 2; pass++) { /* most columns fail in the first, before anything is allocated */
+        int64_t previous = INT64_MIN;
+        for (uint32_t g = 0; g < m->n_groups; g++) {
+            struct sc_col_stats s;
+            if (!m->groups[g].rows)
+                continue;
+            sc_pq_stats(&m->groups[g].chunks[n->leaf], n, conv, &s);
+            if (s.min.i < previous)
+                return NULL;
+            previous = s.max.i;
+            for (uint64_t i = pass ? pieces_of(m, m->groups[g].rows) : 0; i > 0; i--)
+                bounds[n_splits++] = (struct sc_key_bounds){s.min.i, s.max.i};
+        }
+        if (!pass)
+            SC_TRY_ALLOC(bounds = SC_NEW_N(a, struct sc_key_bounds, ret->n_splits));
+    }
+    if (!ret->sorted)
+        SC_TRY_ALLOC(ret->sorted = SC_NEW_N(a, struct sc_sorted_column, m->schema.n - column));
+    ret->sorted[ret->n_sorted++] = (struct sc_sorted_column){column, bounds};
+    return NULL;
+}
+
 static struct sc_error *column_facts(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_table_file *f, struct sc_pq_calendar *calendar,
                                      uint32_t i, struct sc_file_facts *ret) {
     const struct sc_pq_meta *m = f->meta;
@@ -129,6 +157,8 @@ static struct sc_error *column_facts(struct sc_arena *a, const struct sc_reader_
         if (sc_value_compare(phys, &s.max, &all->max) > 0) all->max = s.max;
     }
     if (!any) return NULL;
+    if (m->n_groups > 1 && (phys == SC_P_I32 || phys == SC_P_I64) && all->has_minmax && all->has_nulls && !all->nulls)
+        SC_TRY(note_sorted(a, m, &conv, i, ret));
     uint64_t distinct;
     SC_TRY(dictionary_size(env, f, &m->groups[first_group].chunks[n->leaf], &distinct));
     if (distinct) all->distinct = estimate_distinct(distinct, m->groups[first_group].rows, ret->rows, &first, all, phys);

@@ -1,0 +1,147 @@
+/* Drafts become stages (stages.h): in an order in which each reads only earlier ones, and equal ones only once. */
+#include "join.h"
+
+static struct sc_str key_bytes(const struct sc_exchange_key *key) {
+    return (struct sc_str){(const char *)key, sizeof *key};
+}
+
+const struct sc_submitted *sc_physical_find_submitted(const struct sc_planner *p) {
+    return p->submissions ? sc_map_get(&p->submissions->by_key, key_bytes(&p->key)) : NULL;
+}
+
+bool sc_physical_has_sizes(const struct sc_planner *p, const struct sc_plan *n) {
+    for (uint32_t i = 0; i < n->n_children; i++)
+        if (!sc_physical_has_sizes(p, n->children[i]))
+            return false;
+    return n->op != SC_OP_READ || n->read.stage >= SC_READ_ROUND || p->drafts.v[n->read.stage].has_size;
+}
+
+/* ---- skew ---- */
+
+/* The READ whose rows pass to the stage's output each on its own, so that it does not matter which task has them. */
+static const struct sc_plan *streamed_input(const struct sc_plan *n) {
+    for (;; n = n->children[0]) {
+        switch (n->op) {
+        case SC_OP_READ:
+            return n;
+        case SC_OP_JOIN:
+        case SC_OP_LOOP_JOIN:
+            if (sc_join_gives_built_rows((enum sc_join_type)n->join.type))
+                return NULL;
+            break;
+        case SC_OP_AGGREGATE:
+            if (n->agg.phase != SC_AGG_PARTIAL)
+                return NULL;
+            break;
+        case SC_OP_PROJECT:
+        case SC_OP_FILTER:
+        case SC_OP_EXPAND:
+        case SC_OP_GENERATE:
+        case SC_OP_TOPN: /* these two are partial unless they read a single partition */
+        case SC_OP_LIMIT:
+            break;
+        default:
+            return NULL;
+        }
+    }
+}
+
+static uint32_t count_reads(const struct sc_plan *n, uint32_t stage) {
+    uint32_t count = n->op == SC_OP_READ && n->read.stage == stage;
+    for (uint32_t i = 0; i < n->n_children; i++)
+        count += count_reads(n->children[i], stage);
+    return count;
+}
+
+/* Every task of a divided partition builds all of the other side, which must come out the same in each. */
+static uint32_t skew_input(const struct sc_planner *p, const struct sc_stage *st) {
+    const struct sc_plan *read = p->settings.splits_skew ? streamed_input(st->root) : NULL;
+    if (!read || read->read.whole || count_reads(st->root, read->read.stage) > 1 || sc_physical_is_volatile(st->root))
+        return 0;
+    uint8_t output = p->submissions->stages.v[read->read.stage].output;
+    return output == SC_OUT_HASH || output == SC_OUT_BROADCAST ? read->read.stage + 1 : 0;
+}
+
+/* ---- stages ---- */
+
+static void link_inputs(struct sc_planner *p, struct sc_draft *d, struct sc_plan *n) {
+    if (n->op == SC_OP_READ && n->read.stage < SC_READ_ROUND) {
+        const struct sc_draft *input = &p->drafts.v[n->read.stage];
+        n->read.stage = input->number - 1;
+        d->is_filtered |= input->is_filtered && !n->read.whole;
+    }
+    for (uint32_t i = 0; i < n->n_children; i++)
+        link_inputs(p, d, n->children[i]);
+}
+
+static void number_nodes(struct sc_submissions *s, struct sc_plan *n) {
+    for (uint32_t i = 0; i < n->n_children; i++)
+        number_nodes(s, n->children[i]);
+    n->id = s->next_id++;
+}
+
+static struct sc_error *append(struct sc_planner *p, struct sc_draft *d) {
+    struct sc_submissions *s = p->submissions;
+    struct sc_stage st = d->stage;
+    if (s->outputs && s->stages.n == s->stages.cap)
+        return SC_ERR(INTERNAL_ERROR, {"message", "Adaptive execution has made more stages than it had reserved."});
+    st.id = (uint32_t)s->stages.n;
+    st.determinate = sc_physical_is_determinate(&st);
+    st.sizing = p->settings.sizing;
+    st.sizing.skew_input = skew_input(p, &st);
+    number_nodes(s, st.root);
+    SC_TRY(sc_key_ranges_list_splits(p, &st));
+    SC_TRY_ALLOC(sc_vec_push(p->o.a, &s->stages, st));
+    s->n_key_stages += !d->key.node && st.output != SC_OUT_RESULT;
+    d->number = st.id + 1;
+    return NULL;
+}
+
+static struct sc_error *append_or_reuse(struct sc_planner *p, struct sc_draft *d) {
+    struct sc_submissions *s = p->submissions;
+    unsigned char digest[SC_STAGE_DIGEST_BYTES];
+    const struct sc_str key = {(const char *)digest, sizeof digest};
+    if (d->stage.output == SC_OUT_RESULT || sc_physical_is_volatile(d->stage.root))
+        return append(p, d);
+    SC_TRY(sc_stage_digest(&d->stage, digest));
+    d->number = (uint32_t)(uintptr_t)sc_map_get(&s->by_digest, key);
+    if (d->number)
+        return NULL;
+    SC_TRY(append(p, d));
+    return sc_map_put(p->o.a, &s->by_digest, key, (void *)(uintptr_t)d->number) ? NULL : sc_error_no_memory();
+}
+
+/* No decision depends on the size of a stage without a key, so what reads it need not wait for another iteration. */
+static struct sc_error *submit(struct sc_planner *p, struct sc_draft *d) {
+    struct sc_submissions *s = p->submissions;
+    link_inputs(p, d, d->stage.root);
+    SC_TRY(append_or_reuse(p, d));
+    d->has_size = !d->key.node;
+    if (s->is_last || !d->key.node)
+        return NULL;
+    s->is_outdated |= s->outputs[d->number - 1].is_complete;
+    struct sc_submitted *record = SC_NEW(p->o.a, struct sc_submitted);
+    SC_TRY_ALLOC(record);
+    *record = (struct sc_submitted){d->number - 1, d->is_filtered, d->cols, d->hashing};
+    return sc_map_put(p->o.a, &s->by_key, key_bytes(&d->key), record) ? NULL : sc_error_no_memory();
+}
+
+/* Build sides come first: the scheduler prefers earlier stages, and probe sides wait for them. */
+static struct sc_error *submit_inputs(struct sc_planner *p, const struct sc_plan *n) {
+    bool is_join = n->op == SC_OP_JOIN || n->op == SC_OP_LOOP_JOIN;
+    if (n->op == SC_OP_READ && n->read.stage < SC_READ_ROUND)
+        return sc_physical_submit(p, n->read.stage);
+    for (uint32_t i = 0; i < n->n_children; i++)
+        SC_TRY(submit_inputs(p, n->children[is_join ? 1 - i : i]));
+    return NULL;
+}
+
+struct sc_error *sc_physical_submit(struct sc_planner *p, uint32_t result) {
+    struct sc_draft *d = &p->drafts.v[result];
+    if (d->number || d->is_visited)
+        return NULL;
+    d->is_visited = true;
+    SC_TRY(submit_inputs(p, d->stage.root));
+    bool can_start = !d->is_blocked && sc_physical_has_sizes(p, d->stage.root);
+    return can_start || p->submissions->is_last ? submit(p, d) : NULL;
+}

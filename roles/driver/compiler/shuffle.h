@@ -1,0 +1,10 @@
+/* What the physical planner has decided about shuffles, for steps that run before it. */
+#ifndef SC_COMPILER_SHUFFLE_H
+#define SC_COMPILER_SHUFFLE_H
+
+#include "roles/common/conf/conf.h"
+
+/* Of a shuffle of about so many bytes in memory; at least 1. */
+uint32_t sc_plan_shuffle_partitions(const struct sc_conf *conf, double bytes);
+
+#endif

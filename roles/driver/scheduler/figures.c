@@ -1,0 +1,45 @@
+/* What the tasks of a stage have read and written, summed up for the planner and for EXPLAIN ANALYZE. */
+#include "roles/common/plan/explain.h"
+#include "state.h"
+
+static const Sc__OpFigures *find_figures(const Sc__TaskStatus *status, uint32_t op) {
+    size_t low = 0;
+    size_t high = status->n_figures;
+    while (low < high) { /* they ascend by operator */
+        size_t middle = low + (high - low) / 2;
+        if (status->figures[middle]->op < op)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low < status->n_figures && status->figures[low]->op == op ? status->figures[low] : NULL;
+}
+
+uint64_t sc_sched_input_rows(const struct sc_plan *p, const Sc__TaskStatus *status) {
+    bool is_input = p->op == SC_OP_SCAN || (p->op == SC_OP_READ && !p->read.whole);
+    const Sc__OpFigures *figures = is_input ? find_figures(status, p->id) : NULL;
+    uint64_t rows = figures ? figures->rows : 0;
+    for (uint32_t i = 0; i < p->n_children; i++)
+        rows += sc_sched_input_rows(p->children[i], status);
+    return rows;
+}
+
+void sc_sched_sum_up(const struct sc_sched *s, struct job *j, struct stage *st, uint64_t written) {
+    struct sc_op_figures *f = &j->figures[st->plan->root->id];
+    uint64_t *by_executor = st->plan->gang ? NULL : calloc(s->execs.n, sizeof *by_executor);
+    st->output = (struct sc_stage_output){.is_complete = true};
+    memset(&f->stage, 0, sizeof f->stage);
+    for (const struct task *t = st->tasks; t < st->tasks + st->n_tasks; t++) {
+        st->output.rows += t->rows;
+        st->output.data_bytes += t->data_bytes;
+        if (!by_executor || t->executor >= s->execs.n)
+            continue;
+        by_executor[t->executor] += t->input_rows;
+        f->stage.tasks++;
+        f->stage.skewed_tasks += t->map_to > 0;
+        f->stage.input_rows += t->input_rows;
+        f->stage.busiest_rows = SC_MAX(f->stage.busiest_rows, by_executor[t->executor]);
+        f->stage.written = written;
+    }
+    free(by_executor);
+}

@@ -1,0 +1,240 @@
+#!/usr/bin/env python3
+"""Plans on several executors: each mechanism shows in the final plan or its counts, and the rows are DuckDB's."""
+
+import re
+import subprocess
+import sys
+import tempfile
+import traceback
+from pathlib import Path
+
+from peers import BUILD, need
+
+(duckdb,) = need("plans on a cluster", "duckdb")
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "contrib/demo"))
+from cluster import Cluster  # noqa: E402
+
+EXECUTORS = 4
+END = "-- end --"
+NO_BROADCAST = {"spark.sql.autoBroadcastJoinThreshold": -1}
+SMALL_TASKS = {"spark.sql.files.maxPartitionBytes": "100k", "spark.sql.adaptive.coalescePartitions.minPartitionSize": 1}
+TABLES = {
+    "orders": "SELECT i * 2 AS id, (i * 7919) % 5000 AS customer, i % 10 AS kind FROM range(60000) t(i)",
+    "items": "SELECT (i // 3)::INT AS id, (i * 104729) % 20000 AS part, i % 50 AS amount FROM range(300000) t(i)",
+    "parts": "SELECT i AS part, 'part ' || i AS name, i % 100 AS size FROM range(20000) t(i) ORDER BY hash(i)",
+    "skewed": "SELECT CASE WHEN hash(i) % 2 = 0 THEN 7 ELSE i % 20000 END AS part, i AS n FROM range(400000) t(i)",
+    "sparse": "SELECT CASE WHEN i % 1000 > 0 THEN i END AS id FROM range(100000) t(i)",
+    "words": "SELECT CASE WHEN i % 97 > 0 THEN 'w' || (hash(i) % 50000) END AS word, i FROM range(200000) t(i)",
+}
+
+
+class Engine:
+    def __init__(self, directory, cluster):
+        self.directory = directory
+        self.cluster = cluster
+        self.duck = duckdb.connect(config={"threads": 1})
+        self.views = []
+        for name, query in TABLES.items():
+            path = directory / f"{name}.parquet"
+            self.duck.execute(f"CREATE TABLE {name} AS {query}")
+            self.duck.execute(f"COPY {name} TO '{path}' (ROW_GROUP_SIZE 4096)")
+            self.views.append(f"CREATE TEMP VIEW {name} USING parquet OPTIONS (path '{path}')")
+
+    def run(self, statements, settings, memory="256m"):
+        command = ["sql", "-S", "--master", self.cluster.url, "--executor-memory", memory, "-f", "-"]
+        for key, value in {**SMALL_TASKS, **settings}.items():
+            command += ["--conf", f"{key}={value}"]
+        script = "".join(f"{s};\n" for s in self.views) + "".join(f"{s};\nSELECT '{END}';\n" for s in statements)
+        done = self.cluster.run(*command, input=script, capture_output=True, text=True, cwd=self.directory)
+        assert done.returncode == 0, done.stderr
+        return done.stdout.split(END + "\n")[:-1]
+
+    def expected(self, query):
+        rows = self.duck.execute(query).fetchall()
+        return ["\t".join("NULL" if value is None else str(value) for value in row) for row in rows]
+
+    def plans(self, *queries, settings=None, **options):
+        """Checks the rows of each query, and returns the final plans."""
+        printed = self.run([s for q in queries for s in (q, f"EXPLAIN ANALYZE {q}")], settings or {}, **options)
+        for query, rows in zip(queries, printed[::2], strict=True):
+            order = list if re.search(r"ORDER BY [^()]*$", query) else sorted
+            assert order(rows.splitlines()) == order(self.expected(query)), f"{query}: {rows[:300]}"
+        return printed[1::2]
+
+    def plan(self, query, settings=None, **options):
+        return self.plans(query, settings=settings, **options)[0]
+
+
+def figure(plan, line, name):
+    """A count on the first line that matches."""
+    found = re.search(rf"{line}[^\n]*?\b{name}: (\d+)", plan)
+    assert found, f"no {name} at {line}:\n{plan}"
+    return int(found[1])
+
+
+def sorted_files_meet_without_a_shuffle(e):
+    joined = "SELECT count(*), count(o.id), count(i.id), sum(amount), sum(kind) FROM orders o {} JOIN items i ON {}"
+    queries = [joined.format(kind, "o.id = i.id") for kind in ("INNER", "LEFT", "RIGHT", "FULL")]
+    queries += [
+        "SELECT count(*) FROM orders o WHERE NOT EXISTS (SELECT 1 FROM items i WHERE i.id = o.id AND amount > 40)",
+        "SELECT count(*), max(s) FROM (SELECT id, sum(amount) s FROM items GROUP BY id)",
+        "SELECT sum(r) FROM (SELECT rank() OVER (PARTITION BY id ORDER BY amount) r FROM items)",
+    ]
+    for plan in e.plans(*queries, settings=NO_BROADCAST):
+        assert "KeyRanges: id" in plan and "hashpartitioning" not in plan, plan
+        assert figure(plan, "Exchange", "tasks") >= EXECUTORS, plan
+
+
+def key_ranges_that_share_a_task_read_each_row_once(e):
+    query = "SELECT /*+ COALESCE(2) */ o.id, amount FROM orders o JOIN items i ON o.id = i.id"
+    plan = e.plan(query)
+    assert "KeyRanges" in plan and figure(plan, "ResultStage", "tasks") == 2, plan
+
+
+def null_keys_and_unsorted_files_are_shuffled(e):
+    extended = "SELECT o.id, count(*) FROM items i LEFT JOIN orders o ON o.id = i.id GROUP BY o.id"
+    nulls = "SELECT id, count(*) FROM sparse GROUP BY id"
+    for plan in e.plans(extended, nulls, "SELECT part, count(*) FROM items GROUP BY part"):
+        assert "hashpartitioning" in plan, plan
+
+
+def an_input_that_turns_out_small_is_broadcast(e):
+    query = "SELECT count(*), sum(n) FROM skewed JOIN parts USING (part) WHERE name NOT LIKE '%a%' OR size = 3"
+    settings = {"spark.sql.autoBroadcastJoinThreshold": "20k"}
+    assert e.run([f"EXPLAIN {query}"], settings)[0].count("hashpartitioning") == 2
+    plan = e.plan(query, settings)
+    assert "isFinalPlan=true" in plan and "read as a broadcast" in plan and plan.count("hashpartitioning") == 1, plan
+    plan = e.plan(query, {**settings, "spark.sql.adaptive.enabled": "false"})
+    assert "isFinalPlan" not in plan and "read as a broadcast" not in plan, plan
+
+
+def an_input_that_turns_out_large_is_shuffled(e):
+    query = "SELECT count(*), sum(n) FROM skewed JOIN parts USING (part) WHERE name LIKE '%a%' AND name LIKE '%r%'"
+    settings = {"spark.sql.autoBroadcastJoinThreshold": "20k"}
+    assert "hashpartitioning" not in e.run([f"EXPLAIN {query}"], settings)[0]
+    assert "read as a shuffle" in e.plan(query, settings)
+
+
+def runtime_filters_cross_stages(e):
+    grouped = "(SELECT part, max(amount) m FROM items GROUP BY part)"
+    queries = (
+        "SELECT count(*), sum(amount) FROM items JOIN parts USING (part) WHERE size = 3",
+        f"SELECT name, m FROM {grouped} JOIN parts USING (part) WHERE size = 3",
+    )
+    for plan in e.plans(*queries, settings=NO_BROADCAST):
+        assert figure(plan, "RuntimeFilter", "rows") == 3000, plan
+    off = {**NO_BROADCAST, "spark.sql.optimizer.runtime.bloomFilter.enabled": "false"}
+    assert "RuntimeFilter" not in e.plan(queries[0], off)
+    outer = "SELECT count(*), count(name) FROM items LEFT JOIN (SELECT * FROM parts WHERE size = 3) USING (part)"
+    assert "RuntimeFilter" not in e.plan(outer, NO_BROADCAST)
+
+
+def a_skewed_partition_is_divided(e):
+    query = "SELECT count(*), sum(n), max(name) FROM skewed {} JOIN parts USING (part)"
+    for plan in e.plans(query.format("INNER"), query.format("LEFT"), settings=NO_BROADCAST):
+        assert figure(plan, "Exchange SinglePartition", "of skewed partitions") >= 2, plan
+    by_key = "SELECT part, count(*) FROM skewed JOIN parts USING (part) GROUP BY part, size + n * 0"
+    for plan in e.plans(query.format("FULL"), by_key, settings=NO_BROADCAST):
+        assert "skewed partitions" not in plan, plan
+    for setting in ({"skewJoin.enabled": "false"}, {"skewJoin.skewedPartitionThresholdInBytes": "256m"}):
+        settings = {f"spark.sql.adaptive.{key}": value for key, value in setting.items()}
+        assert "skewed partitions" not in e.plan(query.format("INNER"), {**NO_BROADCAST, **settings})
+
+
+def a_union_of_scans_is_not_shuffled(e):
+    plan = e.plan("SELECT id FROM orders UNION ALL SELECT n FROM skewed WHERE part = 9 UNION ALL SELECT id FROM orders")
+    assert "Exchange" not in plan and figure(plan, "ResultStage", "tasks") > 1, plan
+    in_order = "SELECT i FROM words WHERE i < 5000 UNION ALL SELECT id FROM orders"
+    assert e.run([in_order], {})[0].splitlines() == e.expected(in_order)
+    e.plan(
+        "SELECT count(*), sum(x) FROM (SELECT 1 x UNION ALL SELECT sum(amount) FROM items GROUP BY id UNION ALL "
+        "SELECT count(*) FROM items GROUP BY part UNION ALL SELECT max(i) FROM words UNION ALL SELECT n FROM skewed "
+        "UNION ALL SELECT amount FROM orders JOIN items USING (id))"
+    )
+
+
+def equal_subplans_share_an_exchange(e):
+    plan = e.plan("SELECT count(*) FROM parts a JOIN parts b USING (name)", NO_BROADCAST)
+    assert "ReusedExchange" in plan, plan
+
+
+def sorts_are_divided_by_a_sample(e):
+    keys = ("word NULLS FIRST, i", "word DESC NULLS LAST, i DESC", "-i * 0.5")
+    for plan in e.plans(*(f"SELECT word, i FROM words ORDER BY {key}" for key in keys)):
+        assert "rangepartitioning" in plan and figure(plan, "AdaptiveSparkPlan", "tasks") >= EXECUTORS, plan
+
+
+def settings_size_the_tasks(e):
+    def tasks(**settings):
+        named = {f"spark.sql.{key.replace('_', '.')}": value for key, value in settings.items()}
+        return figure(e.plan("SELECT word, count(*) FROM words GROUP BY word", named), "", "tasks")
+
+    assert tasks(shuffle_partitions=500) == EXECUTORS
+    assert tasks(adaptive_coalescePartitions_parallelismFirst="false") == 1
+    assert tasks(adaptive_coalescePartitions_initialPartitionNum=3) == 3
+    assert tasks(adaptive_advisoryPartitionSizeInBytes="32k") > 4 * EXECUTORS
+    plan = e.plan("SELECT word, count(*) FROM words GROUP BY word", {"spark.sql.shuffle.partitions": 500})
+    assert "hashpartitioning([word], 500)" in plan, plan
+    assert tasks(shuffle_partitions=13, adaptive_coalescePartitions_enabled="false") == 13
+
+
+def a_broadcast_that_does_not_fit_still_joins(e):
+    wide = "(SELECT i, repeat(word, 60) AS text FROM words) w"
+    query = f"SELECT /*+ BROADCAST(w) */ count(*), sum(length(text)) FROM skewed JOIN {wide} ON n = i"
+    plan = e.plan(query, {"spark.sql.files.maxPartitionBytes": "1m"}, memory="64m")
+    assert re.search(r"HashJoin[^\n]*spill", plan), plan
+
+
+def an_adaptive_plan_writes_a_table(e):
+    query = "SELECT n, name, size % 3 AS p FROM skewed JOIN parts USING (part) WHERE size < 9"
+    location = e.directory / "written"
+    create = f"CREATE TABLE w USING parquet PARTITIONED BY (p) LOCATION 'file:{location}' AS {query}"
+    totals = "SELECT p, count(*), sum(n), max(name) FROM {} GROUP BY p ORDER BY p"
+    rows = e.run([create, totals.format("w")], NO_BROADCAST)[1]
+    assert rows.splitlines() == e.expected(totals.format(f"({query})")), rows
+
+
+def transform_runs_in_every_task(e):
+    query = "SELECT count(*) > 1, sum(int(n)) FROM (SELECT TRANSFORM(n) USING 'wc -l' AS n FROM skewed)"
+    assert e.run([query], {}) == ["true\t400000\n"]
+
+
+TESTS = (
+    sorted_files_meet_without_a_shuffle,
+    key_ranges_that_share_a_task_read_each_row_once,
+    null_keys_and_unsorted_files_are_shuffled,
+    an_input_that_turns_out_small_is_broadcast,
+    an_input_that_turns_out_large_is_shuffled,
+    runtime_filters_cross_stages,
+    a_skewed_partition_is_divided,
+    a_union_of_scans_is_not_shuffled,
+    equal_subplans_share_an_exchange,
+    sorts_are_divided_by_a_sample,
+    settings_size_the_tasks,
+    a_broadcast_that_does_not_fit_still_joins,
+    an_adaptive_plan_writes_a_table,
+    transform_runs_in_every_task,
+)
+
+
+def main():
+    failed = False
+    cluster = Cluster(BUILD.resolve() / "sparkc", workers=EXECUTORS)
+    try:
+        cluster.wait_for_workers(EXECUTORS)
+        with tempfile.TemporaryDirectory(prefix="sc-adaptive-") as directory:
+            engine = Engine(Path(directory), cluster)
+            for test in TESTS:
+                try:
+                    test(engine)
+                    print(f"ok {test.__name__}", flush=True)
+                except (AssertionError, subprocess.SubprocessError):
+                    failed = True
+                    print(f"not ok {test.__name__}: {traceback.format_exc()}", flush=True)
+    finally:
+        cluster.stop()
+    return int(failed)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
