@@ -61,3 +61,7 @@ else
 endif
 bench-small: all $(BENCH_VENV)/ready ## start-up, latency, idle memory, size
 	$(BENCH_VENV)/bin/python tests/bench/bench.py --build $(BUILD) --small
+
+.PHONY: bench-balance
+bench-balance: all $(BENCH_VENV)/ready $(BUILD)/tpch-$(SCALE)/ready ## rows by executor and shuffle bytes; EXECUTORS=8 ENGINES=sparkc,spark
+	SPARK_LOCAL_IP=127.0.0.1 $(BENCH_VENV)/bin/python tests/bench/bench_balance.py $(BIN) $(BUILD)/tpch-$(SCALE) $(or $(EXECUTORS),8) $(ENGINES)

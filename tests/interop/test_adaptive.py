@@ -99,7 +99,7 @@ def null_keys_and_unsorted_files_are_shuffled(e):
 
 
 def an_input_that_turns_out_small_is_broadcast(e):
-    query = "SELECT count(*), sum(n) FROM skewed JOIN parts USING (part) WHERE name NOT LIKE '%a%' OR size = 3"
+    query = "SELECT sum(n + size) FROM skewed JOIN parts USING (part) WHERE name NOT LIKE '%a%' OR size = 3"
     settings = {"spark.sql.autoBroadcastJoinThreshold": "20k"}
     assert e.run([f"EXPLAIN {query}"], settings)[0].count("hashpartitioning") == 2
     plan = e.plan(query, settings)

@@ -5,8 +5,11 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
+#include "base/rand.h"
 #include "base/vec.h"
+#include "roles/common/plan/adaptive.h"
 #include "roles/common/plan/code.h"
+#include "roles/driver/compiler/shuffle.h"
 #include "tests/support/sql_catalog.h"
 #include "tests/support/tpch.h"
 
@@ -138,6 +141,51 @@ static void tpch(uint32_t executors) {
     }
 }
 
+/* Finishes the stages in any order and with any sizes. */
+static void run_adaptively(struct sc_query *q, struct sc_rand *random, const char *what) {
+    struct sc_adaptive *a = q->adaptive;
+    struct sc_stage_output *outputs = SC_NEW_N(&c.a, struct sc_stage_output, a->max_stages);
+    for (uint32_t n_complete = 0;; n_complete++) {
+        struct sc_error *e = a->advance(a, &c.conf, outputs);
+        if (e) fail_msg("%s: %s", what, message(e));
+        if (a->submitted.stages[a->submitted.n_stages - 1].output == SC_OUT_RESULT) break;
+        if (a->submitted.n_stages == n_complete) fail_msg("%s: nothing runs, and the plan is not final", what);
+        uint32_t i = (uint32_t)sc_rand_below(random, a->submitted.n_stages);
+        while (outputs[i].is_complete) i = (i + 1) % a->submitted.n_stages;
+        uint64_t rows = sc_rand_below(random, (uint64_t)1 << sc_rand_below(random, 34));
+        outputs[i] = (struct sc_stage_output){true, rows, rows * (1 + sc_rand_below(random, 100))};
+    }
+    for (const struct sc_stage *s = a->submitted.stages; s < a->submitted.stages + a->submitted.n_stages; s++)
+        if (sc_stage_check(s)) fail_msg("%s, stage %u: %s", what, s->id, sc_stage_check(s));
+    const struct sc_schema *out = &a->submitted.stages[a->submitted.n_stages - 1].root->out;
+    assert_int_equal(out->n, q->out.n);
+    for (uint32_t i = 0; i < out->n; i++) assert_int_equal(out->fields[i].nullable, q->out.fields[i].nullable);
+}
+
+static void tpch_is_planned_again_whatever_its_stages_return(void **state) {
+    (void)state;
+    for (unsigned n = 1; n <= 22; n++) {
+        const struct sc_logical *plan;
+        assert_null(sql_catalog_run(&c, read_file(SC_F("tests/sql/tpch/q%02u.sql", n)).p, &plan));
+        assert_null(sc_optimize(&c.a, plan, &c.env, &plan));
+        for (unsigned seed = 0; seed < 40; seed++) {
+            struct sc_query q;
+            struct sc_rand random;
+            sc_rand_seed(&random, seed);
+            assert_null(sc_plan_physical(&c.a, plan, &c.env, &(struct sc_topology){2 + seed % 4 * 30, 2}, &q));
+            assert_non_null(q.adaptive);
+            run_adaptively(&q, &random, SC_F("q%u, seed %u", n, seed));
+        }
+    }
+}
+
+static void shuffle_partitions_follow_bytes(void **state) {
+    (void)state;
+    assert_int_equal(sc_plan_shuffle_partitions(&c.conf, 1e3), 32);
+    assert_int_equal(sc_plan_shuffle_partitions(&c.conf, 1e10), 2048);
+    assert_int_equal(sc_plan_shuffle_partitions(&c.conf, 1e12), SC_PLAN_PARTS_MAX);
+}
+
 static void tpch_runs_in_one_stage_on_one_executor(void **state) {
     (void)state;
     tpch(1);
@@ -227,6 +275,8 @@ int main(void) {
         cmocka_unit_test(plans_have_their_shape),
         cmocka_unit_test(tpch_runs_in_one_stage_on_one_executor),
         cmocka_unit_test(tpch_is_cut_into_stages_for_several),
+        cmocka_unit_test(tpch_is_planned_again_whatever_its_stages_return),
+        cmocka_unit_test(shuffle_partitions_follow_bytes),
         cmocka_unit_test(products_of_small_decimals_take_64_bits),
         cmocka_unit_test(only_fields_that_are_asked_for_are_read),
         cmocka_unit_test(rules_can_be_switched_off),
