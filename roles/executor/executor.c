@@ -7,6 +7,7 @@
 #include "roles/common/conf/conf.h"
 #include "roles/common/proto/messages.h"
 
+#define JOB_FILES_OPEN 32u
 #define REPORT_BYTES ((size_t)16 << 20) /* of results in one StatusUpdate */
 
 static struct sc_error *protocol(const char *reason) { return SC_ERR(PROTOCOL, {"peer", "the driver"}, {"reason", reason}); }
@@ -36,6 +37,16 @@ static struct sc_fetch_limits fetch_limits(const struct sc_executor *x, const Sc
     return (struct sc_fetch_limits){SC_MIN((uint64_t)bytes, share), local && sc_str_ieqc(sc_str_trim(sc_str_c(local)), "false")};
 }
 
+static struct sc_error *share_files(struct sc_executor *x, struct plan *p) {
+    const struct plan *sibling = p->next;
+    while (sibling && sibling->job != p->job) sibling = sibling->next;
+    SC_TRY_ALLOC(p->files = sibling ? sibling->files : calloc(1, sizeof *p->files));
+    pthread_mutex_lock(&x->lock);
+    p->files->plans++;
+    pthread_mutex_unlock(&x->lock);
+    return sibling ? NULL : sc_file_cache_new(JOB_FILES_OPEN, &p->files->cache);
+}
+
 static struct sc_error *take_plan(struct sc_executor *x, const Sc__StagePlan *m) {
     struct plan *p = calloc(1, sizeof *p);
     SC_TRY_ALLOC(p);
@@ -56,6 +67,7 @@ static struct sc_error *take_plan(struct sc_executor *x, const Sc__StagePlan *m)
     p->next = x->plans;
     x->plans = p;
     SC_TRY(sc_broadcasts_new(&p->broadcasts));
+    SC_TRY(share_files(x, p));
     if (m->hash.len != sizeof p->hash) return protocol("a plan's hash has the wrong length");
     return p->bytes.p && (!zone || p->time_zone) ? take_retention(x, m, p) : sc_error_no_memory();
 }

@@ -6,8 +6,15 @@
 
 #include "base/vec.h"
 #include "executor.h"
+#include "roles/common/formats/format.h"
 #include "roles/executor/dataset/store.h"
 #include "roles/executor/operators/join/broadcast.h"
+
+/* Open files and their footers, which the tasks of one job would otherwise each parse again. */
+struct job_files {
+    uint32_t plans; /* that refer to it; under x->lock */
+    struct sc_file_cache *cache;
+};
 
 /* A stage as the driver sent it. Decoded by the first task that needs it, then shared; immutable, counted. */
 struct plan {
@@ -25,6 +32,7 @@ struct plan {
     struct sc_fetch_limits fetch;
     struct sc_retention retention;
     struct sc_broadcasts *broadcasts;
+    struct job_files *files;
     struct sc_shard_group *group; /* where retained rows go; else NULL */
 };
 

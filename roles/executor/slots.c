@@ -5,8 +5,13 @@
 void sc_executor_plan_unref(struct sc_executor *x, struct plan *p) {
     pthread_mutex_lock(&x->lock);
     bool last = --p->refs == 0;
+    bool last_of_job = last && p->files && --p->files->plans == 0;
     pthread_mutex_unlock(&x->lock);
     if (!last) return;
+    if (last_of_job) {
+        sc_file_cache_free(p->files->cache);
+        free(p->files);
+    }
     sc_broadcasts_free(p->broadcasts);
     sc_shard_group_unref(p->group);
     pthread_mutex_destroy(&p->lock);

@@ -76,7 +76,8 @@ static struct sc_error *run_plan(struct task *t, const struct sc_stage *st, stru
     SC_TRY(sc_shuffle_source_new(&o->shuffle, places, t->n_places, t->plan->fetch, &source));
     struct sc_task_spec spec = {
         .stage = with_splits ? with_splits : st, .splits = st->gang || with_splits ? NULL : t->splits,
-        .n_splits = t->n_splits, .broadcasts = t->plan->broadcasts, .partitions = t->partitions, .n_partitions = t->n_partitions,
+        .n_splits = t->n_splits, .broadcasts = t->plan->broadcasts, .files = st->gang ? NULL : t->plan->files->cache,
+        .partitions = t->partitions, .n_partitions = t->n_partitions,
         .width = t->width, .storage = o->storage, .blocks = sc_shuffle_source_blocks(source), .output = out, .memory = o->memory,
         .cancel = &t->cancel, .time_zone = t->plan->time_zone, .local_dirs = o->local_dirs, .batch_rows = t->plan->batch_rows,
         .python = t->x->python, .stage_number = t->status.stage, .attempt = t->status.attempt,
