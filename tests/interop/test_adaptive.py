@@ -53,13 +53,17 @@ class Engine:
         rows = self.duck.execute(query).fetchall()
         return ["\t".join("NULL" if value is None else str(value) for value in row) for row in rows]
 
-    def plans(self, *queries, settings=None, **options):
-        """Checks the rows of each query, and returns the final plans."""
-        printed = self.run([s for q in queries for s in (q, f"EXPLAIN ANALYZE {q}")], settings or {}, **options)
-        for query, rows in zip(queries, printed[::2], strict=True):
+    def check(self, queries, settings, afterwards=(), **options):
+        """Returns what the statements `afterwards` print."""
+        printed = self.run([*queries, *afterwards], settings, **options)
+        for query, rows in zip(queries, printed[: len(queries)], strict=True):
             order = list if re.search(r"ORDER BY [^()]*$", query) else sorted
             assert order(rows.splitlines()) == order(self.expected(query)), f"{query}: {rows[:300]}"
-        return printed[1::2]
+        return printed[len(queries) :]
+
+    def plans(self, *queries, settings=None, **options):
+        """Checks the rows of each query, and returns the final plans."""
+        return self.check(queries, settings or {}, [f"EXPLAIN ANALYZE {q}" for q in queries], **options)
 
     def plan(self, query, settings=None, **options):
         return self.plans(query, settings=settings, **options)[0]
@@ -159,9 +163,12 @@ def equal_subplans_share_an_exchange(e):
 
 
 def sorts_are_divided_by_a_sample(e):
-    keys = ("word NULLS FIRST, i", "word DESC NULLS LAST, i DESC", "-i * 0.5")
+    keys = ("word NULLS FIRST, i", "word DESC NULLS LAST, i DESC", "-i * 0.5", "(i % 3, i)")
     for plan in e.plans(*(f"SELECT word, i FROM words ORDER BY {key}" for key in keys)):
         assert "rangepartitioning" in plan and figure(plan, "AdaptiveSparkPlan", "tasks") >= EXECUTORS, plan
+    mixed = "SELECT if(i % 2 = 0, upper(word), word) COLLATE UTF8_LCASE AS w FROM words WHERE i % 97 > 0 ORDER BY w"
+    printed = e.run([mixed], {})[0].lower().splitlines()
+    assert printed == e.expected("SELECT word FROM words WHERE i % 97 > 0 ORDER BY word")
 
 
 def settings_size_the_tasks(e):
@@ -194,6 +201,43 @@ def an_adaptive_plan_writes_a_table(e):
     assert rows.splitlines() == e.expected(totals.format(f"({query})")), rows
 
 
+def filters_skew_and_unions_keep_their_semantics(e):
+    few = "(SELECT part FROM parts WHERE size = 7)"
+    joined = "SELECT n + size AS x FROM skewed JOIN parts USING (part)"
+    by_part = "(SELECT part, max(amount) m FROM items GROUP BY part)"
+    queries = (
+        "SELECT count(*) FROM sparse WHERE id NOT IN (SELECT n FROM skewed WHERE n > 200000)",
+        f"SELECT count(*) FROM {few} WHERE part NOT IN (SELECT id FROM sparse)",
+        f"SELECT count(*) FROM orders o LEFT JOIN items i USING (id) JOIN {few} f ON coalesce(i.part, 7) = f.part",
+        f"SELECT count(*), sum(kind) FROM orders o LEFT JOIN items i USING (id) JOIN {few} f ON i.part = f.part",
+        "SELECT n, name FROM skewed JOIN parts USING (part) WHERE size = 99 AND (n = 99 OR n > 390000)",
+        "SELECT count(*) FROM sparse s JOIN (SELECT nullif(part, 7) k FROM parts WHERE size = 7) "
+        "ON s.id IS NOT DISTINCT FROM k",
+        f"SELECT sum(r) FROM (SELECT part, rank() OVER (ORDER BY part) r FROM items) JOIN {few} USING (part)",
+        f"SELECT count(*) FROM (SELECT part FROM items ORDER BY part DESC LIMIT 999) JOIN {few} USING (part)",
+        f"SELECT count(*) FROM {by_part} JOIN (SELECT part FROM parts WHERE name LIKE '%none%') USING (part)",
+        f"SELECT sum(a.m + b.m) FROM {by_part} a JOIN {few} f ON a.part = f.part, {by_part} b WHERE b.part = a.m",
+        f"SELECT count(*), sum(x) FROM ({joined} UNION ALL {joined} WHERE size < 9 UNION ALL SELECT i FROM words)",
+        f"SELECT /*+ BROADCAST(f) */ sum(m) FROM (FROM {by_part} UNION ALL SELECT 7, 1) JOIN {few} f USING (part)",
+        "SELECT count(*) FROM (SELECT part FROM skewed LEFT JOIN parts USING (part) GROUP BY part, n + size)",
+        "SELECT count(*), sum(n) FROM skewed s WHERE EXISTS (SELECT 1 FROM items i WHERE i.part = s.part AND id < n)",
+    )
+    eager = {
+        "spark.sql.optimizer.runtime.bloomFilter.applicationSideScanSizeThreshold": 0,
+        "spark.sql.adaptive.skewJoin.skewedPartitionThresholdInBytes": 1,
+        "spark.sql.files.maxPartitionBytes": "400k",
+    }
+    e.check(queries, {**NO_BROADCAST, **eager})
+
+
+def a_cached_join_meets_an_adaptive_one(e):
+    query = "SELECT part, count(*) c FROM skewed GROUP BY part"
+    total = "SELECT sum(c * m) FROM {} JOIN (SELECT part, max(amount) m FROM items GROUP BY part) USING (part)"
+    both = "SELECT sum(c) FROM (SELECT c FROM {0} UNION ALL SELECT c FROM {0} UNION ALL SELECT i FROM words)"
+    printed = e.run([f"CACHE TABLE kept AS {query}", total.format("kept"), both.format("kept")], NO_BROADCAST)
+    assert [rows.splitlines() for rows in printed[1:]] == [e.expected(q.format(f"({query})")) for q in (total, both)]
+
+
 def transform_runs_in_every_task(e):
     query = "SELECT count(*) > 1, sum(int(n)) FROM (SELECT TRANSFORM(n) USING 'wc -l' AS n FROM skewed)"
     assert e.run([query], {}) == ["true\t400000\n"]
@@ -213,6 +257,8 @@ TESTS = (
     settings_size_the_tasks,
     a_broadcast_that_does_not_fit_still_joins,
     an_adaptive_plan_writes_a_table,
+    filters_skew_and_unions_keep_their_semantics,
+    a_cached_join_meets_an_adaptive_one,
     transform_runs_in_every_task,
 )
 

@@ -63,12 +63,12 @@ static struct sc_error *copy_with_splits(struct sc_arena *a, const struct sc_map
         SC_TRY(copy_with_splits(a, shares, &n->children[i]));
     }
     const uint64_t id = n->id;
-    const struct share *share = n->op == SC_OP_SCAN ? sc_map_get(shares, sc_map_key_u64(&id)) : NULL;
-    if (!share)
+    if (n->op != SC_OP_SCAN)
         return NULL;
-    n->scan.splits = share->splits.v;
-    n->scan.n_splits = (uint32_t)share->splits.n;
-    return n->scan.range_key ? restrict_keys(a, n, share) : NULL;
+    const struct share *share = sc_map_get(shares, sc_map_key_u64(&id));
+    n->scan.splits = share ? share->splits.v : NULL;
+    n->scan.n_splits = share ? (uint32_t)share->splits.n : 0;
+    return share && n->scan.range_key ? restrict_keys(a, n, share) : NULL;
 }
 
 struct sc_error *sc_stage_with_splits(struct sc_arena *a, const struct sc_stage *stage, const struct sc_split *splits,
