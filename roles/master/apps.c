@@ -69,7 +69,9 @@ void executor_kill(struct sc_master *m, struct app *a, struct executor *e, const
 
 static void count_failure(struct sc_master *m, struct app *a, const struct executor *e, bool failed, const char *reason) {
     if (e->phase >= EXECUTOR_ENDING) return;
-    if (!failed || m->now.ms - e->since >= STARTED_WELL_MS) {
+    failed &= m->now.ms - e->since < STARTED_WELL_MS;
+    if (!note_start(m, a, e->worker, failed)) return;
+    if (!failed) {
         a->failures = 0;
         return;
     }
@@ -77,8 +79,8 @@ static void count_failure(struct sc_master *m, struct app *a, const struct execu
     for (const struct executor *o = a->executors; o; o = o->next)
         if (o != e && o->phase == EXECUTOR_RUNNING && m->now.ms - o->since >= STARTED_WELL_MS) return;
     char text[1024];
-    snprintf(text, sizeof text, "%d consecutive executors failed at startup; last failure: %s", EXECUTOR_FAILURES_MAX,
-             reason);
+    snprintf(text, sizeof text, "%d consecutive executors failed at startup; last failure: %s (on %s)", EXECUTOR_FAILURES_MAX,
+             reason, e->worker->rpc.host);
     app_end(m, a, APP_FAILED, SC_ERR(JOB_ABORTED, {"reason", text}));
 }
 

@@ -163,6 +163,7 @@ void sc_master_member(struct sc_master *m, struct sc_when now, const char *insta
 void sc_master_tick(struct sc_master *m, struct sc_when now) {
     m->now = now;
     await_no_more(m, NULL);
+    for (struct app *a = m->apps; a; a = a->next) m->dirty |= end_troubles(a, now.ms);
     for (struct worker **p = &m->workers, *w; (w = *p);) {
         if (w->state == SC_MEMBER_SUSPECT && !w->peer && now.ms - w->since >= m->o.worker_lost_ms)
             worker_dead(m, w, SC_MEMBER_DEAD, "the connection to the worker was lost");
@@ -182,6 +183,7 @@ sc_ms sc_master_deadline(const struct sc_master *m) {
     for (const struct worker *w = m->workers; w; w = w->next)
         if (!w->peer) at = SC_MIN(at, w->since + (worker_gone(w) ? DEAD_SHOWN_MS : m->o.worker_lost_ms));
     for (const struct app *a = m->apps; a; a = a->next) {
+        for (size_t i = 0; i < TROUBLES_MAX; i++) at = a->troubles[i].until ? SC_MIN(at, a->troubles[i].until) : at;
         sc_ms over = a->lost_since + m->o.driver_lost_ms;
         if (!a->peer && !app_over(a) && over > m->now.ms) at = SC_MIN(at, over); /* later it ends with its last executor */
     }

@@ -9,7 +9,7 @@ struct offer {
 };
 
 static bool usable(const struct app *a, const struct worker *w) {
-    return w->state == SC_MEMBER_ALIVE && w->peer && w->cores > w->cores_used && w->cores - w->cores_used >= SC_MAX(a->cores_each, 1u) &&
+    return w->state == SC_MEMBER_ALIVE && w->peer && !is_passed_over(a, w) && w->cores > w->cores_used && w->cores - w->cores_used >= SC_MAX(a->cores_each, 1u) &&
            w->memory > w->memory_used && w->memory - w->memory_used >= a->memory_each;
 }
 
@@ -82,6 +82,7 @@ void schedule(struct sc_master *m) {
     for (struct app *a = m->apps; a; a = a->next) {
         if (app_over(a) || !a->peer || app_cores(a) >= a->cores_max || app_executors(a) >= a->executors_max || awaiting(m, a)) continue;
         n = collect(m, a, offers);
+        if (!n && !app_executors(a) && end_troubles(a, SC_NEVER)) n = collect(m, a, offers);
         divide(m, a, offers, n);
         for (size_t i = 0; i < n; i++)
             for (uint32_t k = 0; k < offers[i].executors; k++)

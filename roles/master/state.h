@@ -48,6 +48,14 @@ enum app_state {
     APP_KILLED
 };
 
+/* A worker on which an application's executors fail at startup is passed over for a while, as long as another takes them. */
+enum { TROUBLES_MAX = 8, WORKER_FAILURES_MAX = 3, PASSED_OVER_MS = 30000 };
+struct trouble {
+    char worker_id[128];
+    uint32_t failures; /* in a row; 0: the entry is free */
+    sc_ms until;       /* of being passed over; 0: it is not */
+};
+
 struct app {
     struct app *next;
     uint64_t peer; /* its driver; 0: no link */
@@ -61,6 +69,7 @@ struct app {
     uint32_t cores_max, cores_each, executors_max; /* UINT32_MAX: no bound; cores_each 0: as many as there are */
     uint64_t memory_each;
     uint32_t next_executor, failures;
+    struct trouble troubles[TROUBLES_MAX];
     struct executor *executors;
     size_t n_conf;
     Sc__KeyValue **conf;
@@ -95,6 +104,13 @@ static inline bool app_over(const struct app *a) { return a->state >= APP_FINISH
 static inline bool executor_active(const struct executor *e) { return e->phase <= EXECUTOR_ENDING; }
 /* What of an address must outlive its message. NULL gives an empty one. False when memory is exhausted. */
 bool keep_address(struct sc_arena *a, const Sc__Address *from, Sc__Address *to);
+
+/* troubles.c */
+/* An executor has ended on this worker. False: the worker is passed over already, and the failure does not count again. */
+bool note_start(struct sc_master *m, struct app *a, const struct worker *w, bool failed);
+bool is_passed_over(const struct app *a, const struct worker *w);
+/* Ends the passing over that is due by then. True: there was some. */
+bool end_troubles(struct app *a, sc_ms by);
 
 /* registry.c: workers */
 void worker_register(struct sc_master *m, uint64_t peer, const Sc__RegisterWorker *r);

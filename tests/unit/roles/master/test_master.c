@@ -337,6 +337,20 @@ static void executors_that_never_start_end_their_application(void **state) {
     assert_int_equal(sc_master_count(f->m).cores_used, 0);
 }
 
+static void a_worker_whose_executors_never_start_is_passed_over_for_a_while(void **state) {
+    struct fix *f = *state;
+    uint32_t cores, n = 0;
+    add_worker(f, W2, 1, 8 * GB);
+    const char *id = add_app(f, D1, 0, 0, GB);
+    report(f, W2, id, 0, SC__EXECUTOR_STATUS__RUNNING, 0);
+    add_worker(f, W1, 1, 8 * GB);
+    while (launches(f, W1, &cores)) report(f, W1, id, ++n, SC__EXECUTOR_STATUS__FAILED, 1);
+    assert_int_equal(n, 3);
+    assert_null(take(f, D1, SC_MSG_ApplicationRemoved));
+    later(f, 30000);
+    assert_int_equal(launches(f, W1, &cores), 1);
+}
+
 static void an_application_without_driver_ends_when_it_holds_nothing(void **state) {
     struct fix *f = *state;
     uint32_t cores;
@@ -458,6 +472,7 @@ int main(void) {
         T(a_worker_started_anew_replaces_its_older_self_at_once),
         T(gossip_tells_of_workers),
         T(executors_that_never_start_end_their_application),
+        T(a_worker_whose_executors_never_start_is_passed_over_for_a_while),
         T(an_application_without_driver_ends_when_it_holds_nothing),
         T(a_new_master_learns_what_is_held_before_it_grants),
         T(a_worker_that_never_comes_back_is_waited_for_ten_seconds),
