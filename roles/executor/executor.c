@@ -139,6 +139,7 @@ static struct sc_error *fill_task(struct sc_executor *x, struct task *t, const S
     t->first_stage = d->first_stage;
     t->inline_bytes = d->inline_bytes;
     t->express = d->express;
+    t->size_entries = d->size_entries;
     t->width = SC_MIN(SC_MAX(d->width, 1u), x->o.slots);
     name_status(t);
     if (d->first_stage > d->stage) return protocol("a task's stage arrived before its query");

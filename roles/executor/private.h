@@ -40,7 +40,7 @@ struct task {
     struct task *next;     /* in the queue, then among those that run */
     struct sc_arena mem;
     struct sc_executor *x;
-    uint32_t job, wire, stage_attempt, index, attempt, width, first_stage, inline_bytes;
+    uint32_t job, wire, stage_attempt, index, attempt, width, first_stage, inline_bytes, size_entries;
     bool express;          /* it does not wait for a slot */
     struct plan *plan;
     uint32_t n_splits, n_partitions, n_places;

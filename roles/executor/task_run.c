@@ -2,6 +2,7 @@
  * result blocks or a shard. */
 #include "private.h"
 #include "roles/common/proto/messages.h"
+#include "roles/common/shuffle/sizes.h"
 #include "roles/executor/dataset/writer.h"
 #include "roles/executor/python/accumulators.h"
 #include "roles/executor/python/pool.h"
@@ -102,6 +103,18 @@ static struct sc_error *run_plan(struct task *t, const struct sc_stage *st, stru
     return e ? e : report_figures(t, metrics, n_metrics);
 }
 
+/* With many maps and partitions, exact sizes would grow as their product. */
+static struct sc_error *sample_sizes(struct task *t) {
+    struct sc_buf b = {0};
+    if (!t->size_entries || t->status.n_partition_bytes <= t->size_entries) return NULL;
+    sc_sizes_encode(&b, t->status.partition_bytes, (uint32_t)t->status.n_partition_bytes, t->size_entries, t->index);
+    char *copy = b.failed ? NULL : sc_arena_strndup(&t->mem, (char *)b.p, b.n);
+    t->status.size_sample = (ProtobufCBinaryData){copy ? b.n : 0, (uint8_t *)copy};
+    t->status.n_partition_bytes = 0;
+    sc_buf_free(&b);
+    return copy ? NULL : sc_error_no_memory();
+}
+
 static struct sc_error *run_map(struct task *t, const struct sc_stage *st, const struct sc_shuffle_spec *spec) {
     struct sc_map_writer *w = NULL;
     SC_TRY(sc_map_writer_new(spec, &w));
@@ -113,7 +126,7 @@ static struct sc_error *run_map(struct task *t, const struct sc_stage *st, const
     }
     if (!e) sc_map_writer_measure(w, t->status.partition_bytes, &t->status.result_rows, &t->status.data_bytes);
     sc_map_writer_free(w);
-    return e;
+    return e ? e : sample_sizes(t);
 }
 
 static struct sc_error *take_result(struct task *t, const struct sc_result_blocks *r) {

@@ -89,6 +89,11 @@ static void on_removed(void *arg, struct sc_error *why) {
     d->removed(d, why);
 }
 
+static void on_excluded(void *arg, const char *message) {
+    struct cluster_driver *d = arg;
+    sim_note(d->in->s, "%s: %s", sim_node_name(d->node), message);
+}
+
 static void driver_start(void *arg, struct sim_node *n) {
     struct cluster_driver *d = arg;
     d->node = n;
@@ -97,8 +102,10 @@ static void driver_start(void *arg, struct sim_node *n) {
     memset(d->leases, 0, sizeof d->leases);
     struct sc_core_options o = {.name = sim_node_name(n), .user = "sim", .host = sim_node_name(n), .port = (uint16_t)(1000 + d->starts), .cores_max = d->cores_max,
                                 .executor_cores = d->executor_cores, .executor_memory = (uint64_t)1 << 30, .done = on_done, .connect_worker = connect_worker,
-                                .removed = on_removed, .arg = d,
+                                .removed = on_removed, .excluded = on_excluded, .arg = d,
                                 .limits = {.max_failures = 4, .max_stage_attempts = 4, .max_partition_bytes = (uint64_t)128 << 20, .coalesce_bytes = (uint64_t)64 << 20}};
+    o.limits.exclusion = (struct sc_exclusion_limits){d->excludes ? 300000 : 0, 2, 2};
+    o.limits.speculation = (struct sc_speculation_limits){d->speculates, 3, 0.9, 100, 0};
     o.app_key[0] = (unsigned char)d->number;
     o.app_key[1] = (unsigned char)d->starts;
     if (sc_core_new(&o, &d->core)) abort();

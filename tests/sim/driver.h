@@ -19,6 +19,7 @@ struct cluster_driver {
     struct cluster_lease leases[CLUSTER_WORKERS_MAX];
     uint32_t number, starts, cores_max, executor_cores;
     bool connecting, leaving;
+    bool excludes, speculates; /* with the default settings */
     void (*start)(struct cluster_driver *d); /* it runs, and may submit */
     void (*gone)(struct cluster_driver *d);  /* it has crashed; the core is still there */
     void (*done)(struct cluster_driver *d, uint32_t job, const struct sc_job_result *result, struct sc_error *why); /* as sc_core_options.done */

@@ -11,7 +11,10 @@
 #include <cmocka.h>
 
 enum { WORKERS = 4, CORES = 4, DRIVERS = 2, SESSIONS = 2, STAGES = 6 };
-enum { CONNECT_MS = 10000, IDLE_MS = 120000 }; /* of block clients (net/block) */
+enum { CONNECT_MS = 10000, IDLE_MS = 120000, UNREACHABLE_MS = 5000 }; /* of block clients (net/block) */
+enum { RECOVERY_MS = 15000 };
+/* What is wrong with one worker while the driver and the master still hear it. */
+enum trouble { NO_TROUBLE, FULL_DISK, BROKEN_DISK, CUT_FROM_ONE, CUT_FROM_ALL, STRAGGLER, FAILING_TASKS, TROUBLES };
 #define GB ((uint64_t)1 << 30)
 
 /* ---- map output: what a worker's folder holds -------------------------------------------------------------------------- */
@@ -43,6 +46,7 @@ struct world {
     bool wrong; /* the query: its tasks fail, however often they are tried */
         struct sim_sum want, got;
         uint32_t job, number, part;
+        sc_ms began;
         bool busy, cancelled;
         const struct sc_job_result *result;
         struct sc_error *why;
@@ -51,6 +55,11 @@ struct world {
     struct session *submitting;
     bool quit, hurry; /* hurry: tasks are many and short, and queue up at executors */
     uint32_t right, failed, cancelled;
+    bool calm; /* nothing is slow or fails but for the trouble */
+    enum trouble trouble;
+    int bad;      /* the worker that has it */
+    uint32_t hit; /* tasks that met it */
+    sc_ms slowest;
 };
 
 static void free_output(struct output *o) {
@@ -120,6 +129,11 @@ static struct sc_error *not_fetched(struct sc_error *cause) {
     return sc_error_because(SC_ERR(FETCH_FAILED, {"block", "(map output)"}, {"peer", "its worker"}, {"reason", "it cannot be read"}), cause);
 }
 
+static bool is_cut(const struct world *w, int a, int b) {
+    if (a < 0 || (a != w->bad && b != w->bad)) return false;
+    return w->trouble == CUT_FROM_ALL || (w->trouble == CUT_FROM_ONE && (a == w->bad ? b : a) == (w->bad + 1) % WORKERS);
+}
+
 static void fetch_on(void *arg) {
     struct fetch *f = arg;
     uint32_t n = (uint32_t)atoi(f->storage + strlen("storage-"));
@@ -129,6 +143,13 @@ static void fetch_on(void *arg) {
     if (!e && (int)n != f->own) {
         if (!sim_is_up(to)) {
             e = not_fetched(SC_ERR(UNREACHABLE, {"peer", f->storage}, {"reason", "connection refused"}));
+        } else if (is_cut(f->in, f->own, (int)n)) {
+            if (sim_now(f->in->s) - f->since < UNREACHABLE_MS) {
+                sim_after(f->by, 100, fetch_on, f);
+                return;
+            }
+            f->in->hit++;
+            e = not_fetched(SC_ERR(UNREACHABLE, {"peer", f->storage}, {"reason", "Connection timed out"}));
         } else if (!sim_answers(f->by, to)) {
             if (sim_now(f->in->s) - f->since < (f->connected ? IDLE_MS : CONNECT_MS)) {
                 sim_after(f->by, 100, fetch_on, f);
@@ -141,7 +162,7 @@ static void fetch_on(void *arg) {
             if (i == SC_COUNTOF(s->admitted)) e = not_fetched(SC_ERR(PEER_KEY, {"peer", f->storage}));
         }
     }
-    if (!e && !f->connected && sc_rand_below(sim_rand(f->in->s), 2)) { /* it takes a while */
+    if (!e && !f->connected && !(f->in->calm && f->in->hurry) && sc_rand_below(sim_rand(f->in->s), 2)) { /* it takes a while */
         f->connected = true;
         f->since = sim_now(f->in->s);
         sim_after(f->by, 1 + (sc_ms)sc_rand_below(sim_rand(f->in->s), 50), fetch_on, f);
@@ -230,13 +251,25 @@ static void put_result(struct run *r, const struct sc_stage *st) {
     t->status.n_result = 1;
 }
 
+static struct sc_error *meet_trouble(const struct body *b) {
+    struct world *w = world_at(b);
+    struct sc_error *e = NULL;
+    if ((int)b->x->worker->number != w->bad) return NULL;
+    if (w->trouble == FULL_DISK) e = SC_ERR(DISK_FULL, {"path", "/work/app/1-0/0-0.data"}, {"what", "No space left on device"});
+    if (w->trouble == BROKEN_DISK) e = SC_ERR(IO, {"action", "create"}, {"path", "/work/app/1-0"}, {"reason", "Read-only file system"});
+    if (w->trouble == FAILING_TASKS) e = SC_ERR(IO, {"action", "open"}, {"path", "/data"}, {"reason", "Stale file handle"});
+    w->hit += e != NULL;
+    return e;
+}
+
 static void commit(void *arg) {
     struct run *r = arg;
     struct task *t = r->t;
     const struct sc_stage *st = t->plan->stage;
     struct sc_error *e = sc_cancel_check(&t->cancel);
     if (!e && t->plan->time_zone) e = SC_ERR(DIVIDE_BY_ZERO, {"config", "x"});
-    if (!e && !sc_rand_below(sim_rand(world_at(r->b)->s), 100)) e = SC_ERR(IO, {"action", "read"}, {"path", "/data"}, {"reason", "Input/output error"});
+    if (!e) e = meet_trouble(r->b);
+    if (!e && !world_at(r->b)->calm && !sc_rand_below(sim_rand(world_at(r->b)->s), 100)) e = SC_ERR(IO, {"action", "read"}, {"path", "/data"}, {"reason", "Input/output error"});
     if (!e) {
         t->status.state = SC__TASK_STATE__TASK_FINISHED;
         const struct sc_plan *scan = st->gang ? st->root : NULL; /* a gang is a scan alone here, with its splits in the plan */
@@ -292,7 +325,12 @@ static void next_input(struct run *r) {
     while (r->at < r->n_in && r->place == r->in[r->at].places->n) r->at++, r->place = 0;
     if (r->at == r->n_in) {
         uint64_t longest = w->hurry ? 3 : 200;
-        if (!sc_rand_below(sim_rand(w->s), w->hurry ? 100 : 10)) longest = 5000;
+        if (!w->calm && !sc_rand_below(sim_rand(w->s), w->hurry ? 100 : 10)) longest = 5000;
+        if (w->trouble == STRAGGLER && !w->hit && r->t->index == 1) {
+            w->hit++;
+            sim_after(r->b->x->node, 40000, commit, r);
+            return;
+        }
         sim_after(r->b->x->node, (sc_ms)sc_rand_below(sim_rand(w->s), longest), commit, r);
         return;
     }
@@ -391,17 +429,24 @@ static const struct sc_link_events *driver_opened(void *arg, struct sc_link *l, 
 }
 static void no_driver(void *arg, struct sc_error *why) { on_executor_closed(arg, why); }
 
+static struct sc_error *no_fetch(void *arg, const char *host, uint16_t port, const struct sc_str *ids, size_t n, const struct sc_cancel *cancel,
+                                 sc_segment_piece piece, void *to) {
+    (void)arg, (void)host, (void)port, (void)ids, (void)n, (void)cancel, (void)piece, (void)to;
+    abort(); /* tasks are played; without a fetcher the executor would keep artifacts in its root */
+}
+
 static void executor_start(struct cluster_executor *x) {
     struct body *b = x->state = calloc(1, sizeof *b);
     struct world *w = world_of(x->worker->in);
     const Sc__LaunchExecutor *l = x->orders->launch;
     if (!b) abort();
     b->x = x;
+    b->roots[0] = "/work";
     uint32_t held = cluster_cores_held(&w->c, x->worker);
     if (held > CORES) sim_fail(w->s, "worker %" PRIu32 " runs executors with %" PRIu32 " cores", x->worker->number, held);
     const struct sc_executor_options o = {.host = x->orders->host, .blocks_host = x->orders->blocks->host, .blocks_port = (uint16_t)x->orders->blocks->port,
                                           .id = l->executor_id, .slots = l->resources->cores, .epoch = l->epoch, .closed = on_executor_closed, .arg = b,
-                                          .shuffle = {.app_id = l->app_id, .storage_id = x->orders->storage_id, .roots = b->roots}};
+                                          .shuffle = {.app_id = l->app_id, .storage_id = x->orders->storage_id, .roots = b->roots, .n_roots = 1, .remote = {no_fetch}}};
     if (sc_executor_new(&o, &b->e)) abort();
     for (int i = 0; i < DRIVERS; i++)
         if (!strcmp(sim_node_name(w->drivers[i].node), l->driver->host)) sim_connect(x->node, w->drivers[i].node, driver_opened, no_driver, b);
@@ -425,6 +470,7 @@ static void begin(void *arg);
 static void release(struct session *s) {
     struct cluster_driver *d = s->d;
     s->busy = false;
+    s->in->slowest = SC_MAX(s->in->slowest, sim_now(s->in->s) - s->began);
     sc_sched_release(sc_core_sched(d->core), s->job);
     cluster_driver_flush(d);
     sc_arena_free(&s->mem);
@@ -542,6 +588,7 @@ static void begin(void *arg) {
         return;
     }
     s->busy = true;
+    s->began = sim_now(w->s);
     sim_note(w->s, "job %" PRIu32 " of %s: %" PRIu32 " stages", s->job, sim_node_name(s->d->node), s->query->n_stages);
     if (!sc_rand_below(sim_rand(w->s), 20)) sim_after(s->d->node, (sc_ms)sc_rand_below(sim_rand(w->s), 1000), cancel, s);
     cluster_driver_flush(s->d);
@@ -590,7 +637,7 @@ static void fault(struct cluster *c) {
     }
 }
 
-static struct world *set(uint64_t seed) {
+static struct world *set(uint64_t seed, bool excludes, bool speculates) {
     struct world *w = calloc(1, sizeof *w);
     if (!w) abort();
     w->s = sim_new(seed);
@@ -600,7 +647,7 @@ static struct world *set(uint64_t seed) {
     cluster_begin(&w->c, w->s, WORKERS, CORES, 16 * GB);
     for (uint32_t i = 0; i < DRIVERS; i++) {
         w->drivers[i] = (struct cluster_driver){.number = i, .cores_max = WORKERS * CORES / DRIVERS, .executor_cores = (uint32_t)sc_rand_below(sim_rand(w->s), 3),
-                                                .start = on_start, .gone = on_gone, .done = on_done, .removed = on_removed};
+                                                .excludes = excludes, .speculates = speculates, .start = on_start, .gone = on_gone, .done = on_done, .removed = on_removed};
         cluster_driver_begin(&w->drivers[i], &w->c);
     }
     return w;
@@ -659,7 +706,7 @@ static const char *strike(struct world *w) {
 
 static const char *live_through_faults(uint64_t seed) {
     enum { BOUND_MS = 60000 }; /* a silent link ends after 30 s, a new master listens for 10 s more */
-    struct world *w = set(seed);
+    struct world *w = set(seed, seed % 5 != 0, seed % 3 == 0);
     cluster_torment(&w->c, 200 + (sc_ms)sc_rand_below(sim_rand(w->s), 2500), 60000);
     for (int i = 0; i < DRIVERS; i++) sim_side(w->drivers[i].node, 0);
     w->quit = true;
@@ -681,6 +728,38 @@ static void every_job_ends_right_or_with_a_reason_whatever_crashes(void **state)
     assert_true(jobs_failed <= 5 + jobs_right / 50); /* a reason is not an excuse */
 }
 
+static uint32_t troubles_met[TROUBLES];
+static sc_ms slowest_ms[TROUBLES];
+
+/* The bound holds for the whole of each job, the work that it has without the trouble included. */
+static const char *live_with_a_bad_worker(uint64_t seed) {
+    const enum trouble trouble = (enum trouble)(1 + seed % (TROUBLES - 1));
+    struct world *w = set(seed * 7 / 6, true, trouble == STRAGGLER);
+    w->calm = true;
+    sim_run(w->s, 5000 + (sc_ms)sc_rand_below(sim_rand(w->s), 2000));
+    w->bad = (int)sc_rand_below(sim_rand(w->s), WORKERS);
+    w->trouble = trouble;
+    sim_note(w->s, "worker-%d has trouble %d", w->bad, trouble);
+    sim_run(w->s, 25000);
+    w->quit = true;
+    sim_run(w->s, RECOVERY_MS);
+    if (!sim_failure(w->s)) check_jobs(w, RECOVERY_MS);
+    if (w->failed) sim_fail(w->s, "%" PRIu32 " jobs failed of trouble %d", w->failed, trouble);
+    if (w->slowest > RECOVERY_MS) sim_fail(w->s, "a job took %" PRId64 " ms with trouble %d", w->slowest, trouble);
+    troubles_met[trouble] += w->hit > 0;
+    slowest_ms[trouble] = SC_MAX(slowest_ms[trouble], w->slowest);
+    return strike(w);
+}
+
+static void one_bad_worker_fails_no_job_and_delays_none_for_long(void **state) {
+    (void)state;
+    assert_true(sim_seeds(90, live_with_a_bad_worker));
+    for (int i = 1; i < TROUBLES && !getenv("SC_SIM_SEED"); i++) {
+        print_message("trouble %d was met under %" PRIu32 " seeds; the slowest job took %" PRId64 " ms\n", i, troubles_met[i], slowest_ms[i]);
+        assert_true(troubles_met[i] > 0 || getenv("SC_SIM_SEEDS"));
+    }
+}
+
 static void a_seed_replays_alike(void **state) {
     (void)state;
     for (uint64_t seed = 1; seed <= 5; seed++) {
@@ -694,6 +773,7 @@ static void a_seed_replays_alike(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_job_ends_right_or_with_a_reason_whatever_crashes),
+        cmocka_unit_test(one_bad_worker_fails_no_job_and_delays_none_for_long),
         cmocka_unit_test(a_seed_replays_alike),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -112,9 +112,27 @@ static void *run_loop(void *arg) {
 /* ---- starting and stopping -------------------------------------------------------------------------------------------- */
 
 /* The application fails only after ten of these, which takes minutes where a firewall drops packets. */
-static void on_start_failed(void *arg, const char *reason) {
+static void on_start_failed(void *arg, const char *host, const char *reason) {
     const struct sc_app *a = arg;
-    sc_warn(a->o.warner, "An executor failed to start: %s", reason);
+    sc_warn(a->o.warner, "An executor failed to start: %s (on %s)", reason, host);
+}
+
+static void on_excluded(void *arg, const char *message) {
+    const struct sc_app *a = arg;
+    sc_warn(a->o.warner, "%s", message);
+}
+
+static struct sc_error *read_fault_settings(const struct sc_conf *c, struct sc_sched_limits *ret) {
+    ret->exclusion = (struct sc_exclusion_limits){sc_conf_bool(c, SC_K_EXCLUDE_ENABLED) ? sc_conf_int(c, SC_K_EXCLUDE_TIMEOUT) : 0,
+                                                  (uint32_t)sc_conf_int(c, SC_K_EXCLUDE_TASKS), (uint32_t)sc_conf_int(c, SC_K_EXCLUDE_EXECUTORS)};
+    ret->speculation = (struct sc_speculation_limits){sc_conf_bool(c, SC_K_SPECULATION), sc_conf_double(c, SC_K_SPECULATION_MULTIPLIER),
+                                                      sc_conf_double(c, SC_K_SPECULATION_QUANTILE), sc_conf_int(c, SC_K_SPECULATION_MIN_RUNTIME),
+                                                      sc_conf_int(c, SC_K_SPECULATION_THRESHOLD)};
+    if (!(ret->speculation.multiplier >= 0 && ret->speculation.multiplier <= 1e9))
+        return SC_ERR(INVALID_ARGUMENT, {"what", "spark.speculation.multiplier"}, {"reason", "it must be from 0 to 1e9"});
+    if (!(ret->speculation.quantile >= 0 && ret->speculation.quantile <= 1))
+        return SC_ERR(INVALID_ARGUMENT, {"what", "spark.speculation.quantile"}, {"reason", "it must be from 0 to 1"});
+    return NULL;
 }
 
 /* The spark.executorEnv.* settings and the timeout of fetches; keys and values are NUL-terminated. */
@@ -152,6 +170,8 @@ static struct sc_error *make_core(struct sc_app *a) {
     const char *user = getenv("USER");
     o.web_tls = sc_conf_str(c, SC_K_UI_CERTIFICATE) != NULL;
     o.start_failed = on_start_failed;
+    o.excluded = on_excluded;
+    SC_TRY(read_fault_settings(c, &o.limits));
     o.user = user ? user : "root";
     if (a->o.master) {
         SC_TRY(executor_environment(a, &o));

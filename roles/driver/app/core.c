@@ -7,6 +7,8 @@
 #define FORGIVE_MS 5000       /* a machine's end shows first in its executors' links, then in its worker's */
 #define FORGET_AFTER_MS 1000  /* tasks that were told to stop have stopped writing */
 
+#define HINTS 4096            /* IDs and peers are numbered consecutively, so few of those in use collide */
+
 enum phase { GRANTED, UP, GONE };
 
 struct exec {
@@ -45,6 +47,7 @@ struct sc_core {
     char app_id[64], master_id[128];
     uint32_t next_executor;
     struct exec *execs;     /* by order of arrival */
+    struct exec *by_id[HINTS], *by_peer[HINTS]; /* the last one found, which spares every task a walk of the list */
     struct worker *workers;
     struct forgotten *log;  /* oldest first: what workers are to be told */
     size_t log_n, log_cap;
@@ -53,9 +56,30 @@ struct sc_core {
 };
 
 static struct exec *find_exec(struct sc_core *c, uint32_t id) {
-    struct exec *x = c->execs;
-    while (x && x->id != id) x = x->next;
-    return x;
+    struct exec *x = c->by_id[id % HINTS];
+    if (x && x->id == id) return x;
+    for (x = c->execs; x && x->id != id;) x = x->next;
+    return c->by_id[id % HINTS] = x;
+}
+
+static struct exec *find_registered(struct sc_core *c, uint64_t peer) {
+    struct exec *x = c->by_peer[peer % HINTS];
+    if (x && x->peer == peer && x->phase == UP) return x;
+    for (x = c->execs; x && (x->peer != peer || x->phase != UP);) x = x->next;
+    return c->by_peer[peer % HINTS] = x;
+}
+
+static void free_exec(struct sc_core *c, struct exec *x) {
+    c->by_id[x->id % HINTS] = NULL;
+    for (size_t i = 0; i < HINTS; i++)
+        if (c->by_peer[i] == x) c->by_peer[i] = NULL;
+    free(x);
+}
+
+static void count_expected(struct sc_core *c) {
+    uint32_t n = 0;
+    for (const struct exec *x = c->execs; x; x = x->next) n += x->phase == GRANTED;
+    sc_sched_expect(c->sched, n);
 }
 
 static struct worker *find_worker(struct sc_core *c, const char *id) {
@@ -75,6 +99,11 @@ static void act_send(void *arg, uint32_t executor, uint32_t type, const Protobuf
 static void act_done(void *arg, uint32_t job, const struct sc_job_result *result, struct sc_error *why) {
     struct sc_core *c = arg;
     c->o.done(c->o.arg, job, result, why);
+}
+
+static void act_excluded(void *arg, const char *message) {
+    struct sc_core *c = arg;
+    if (c->o.excluded) c->o.excluded(c->o.arg, message);
 }
 
 /* Files are removed a little later, for all jobs of a second at once: cancelled tasks may still write. Workers that do not hear it
@@ -135,7 +164,7 @@ struct sc_error *sc_core_new(const struct sc_core_options *o, struct sc_core **r
     SC_TRY_ALLOC(c);
     c->o = *o;
     if (o->app_id) snprintf(c->app_id, sizeof c->app_id, "%s", o->app_id);
-    const struct sc_sched_actions act = {act_send, act_done, act_forget, c};
+    const struct sc_sched_actions act = {act_send, act_done, act_forget, c, act_excluded};
     struct sc_error *e = sc_sched_new(&o->limits, &act, o->bus, &c->sched);
     if (e)
         free(c);
@@ -356,6 +385,7 @@ static void on_granted(struct sc_core *c, const Sc__ExecutorGranted *m) {
     if (!x || x->phase == GONE) return;
     x->slots = m->resources ? m->resources->cores : x->slots;
     snprintf(x->worker_id, sizeof x->worker_id, "%s", m->worker_id);
+    count_expected(c);
 }
 
 static void exec_gone(struct sc_core *c, struct exec *x, const char *reason, bool at_fault) {
@@ -363,6 +393,7 @@ static void exec_gone(struct sc_core *c, struct exec *x, const char *reason, boo
     x->phase = GONE;
     x->since = c->now.ms;
     x->blamed = was_up && at_fault;
+    count_expected(c);
     sc_outbox_close(&c->out, x->peer);
     x->peer = 0;
     if (was_up) sc_sched_executor_down(c->sched, c->now.ms, x->id, reason, at_fault);
@@ -377,8 +408,9 @@ static void on_removed(struct sc_core *c, const Sc__ExecutorRemoved *m) {
     struct exec *x = find_exec(c, m->executor_id);
     bool crashed = m->status == SC__EXECUTOR_STATUS__FAILED || (m->status == SC__EXECUTOR_STATUS__EXITED && m->exit_code);
     if (!x || m->epoch < c->epoch) return;
+    const struct worker *w = find_worker(c, x->worker_id);
     if (crashed && x->phase == GRANTED && m->exit_code >= 0 && c->o.start_failed)
-        c->o.start_failed(c->o.arg, m->reason);
+        c->o.start_failed(c->o.arg, w ? w->host : "its worker", m->reason);
     if (x->phase != GONE)
         exec_gone(c, x, m->reason[0] ? m->reason : "the master removed it", crashed);
     else if (!crashed)
@@ -410,6 +442,7 @@ static void on_executor(struct sc_core *c, uint64_t peer, const Sc__RegisterExec
     x->phase = UP;
     x->peer = peer;
     x->slots = m->slots;
+    count_expected(c);
     Sc__ExecutorRegistered ok = SC__EXECUTOR_REGISTERED__INIT;
     ok.epoch = c->epoch;
     sc_outbox_send(&c->out, peer, SC_MSG_ExecutorRegistered, &ok.base);
@@ -424,11 +457,8 @@ static void on_executor(struct sc_core *c, uint64_t peer, const Sc__RegisterExec
 }
 
 static void on_status(struct sc_core *c, uint64_t peer, const Sc__StatusUpdate *m) {
-    for (const struct exec *x = c->execs; x; x = x->next)
-        if (x->peer == peer && x->phase == UP) {
-            sc_sched_status(c->sched, c->now.ms, x->id, m);
-            return;
-        }
+    const struct exec *x = find_registered(c, peer);
+    if (x) sc_sched_status(c->sched, c->now.ms, x->id, m);
 }
 
 void sc_core_message(struct sc_core *c, struct sc_when now, uint64_t peer, uint32_t type, const ProtobufCMessage *m) {
@@ -513,12 +543,13 @@ void sc_core_tick(struct sc_core *c, struct sc_when now) {
         at = &w->next;
     }
     clean_workers(c);
+    count_expected(c);
     sc_sched_tick(c->sched, now.ms);
     for (struct exec **at = &c->execs, *x; (x = *at);) {
         if (x->phase == GRANTED && now.ms - x->since >= REGISTER_MS) x->phase = GONE, x->since = now.ms;
         if (x->phase == GONE && now.ms - x->since >= GONE_KEPT_MS) {
             *at = x->next;
-            free(x);
+            free_exec(c, x);
         } else {
             at = &x->next;
         }

@@ -33,7 +33,8 @@ struct sc_core_options { /* texts are borrowed for the core's life */
     void (*connect_worker)(void *arg, const char *worker_id, const char *host, uint16_t port);
     void (*removed)(void *arg, struct sc_error *why); /* the master has given the application up, and its jobs have ended; owns why */
     /* An executor ended with an error before it registered; the master starts another. May be NULL. */
-    void (*start_failed)(void *arg, const char *reason);
+    void (*start_failed)(void *arg, const char *host, const char *reason);
+    void (*excluded)(void *arg, const char *message); /* as sc_sched_actions.excluded */
     /* Local mode, where no worker does it: remove the files of these stages. May come again for the same. Else NULL. */
     void (*forget)(void *arg, uint32_t first_stage, uint32_t n);
     void *arg;

@@ -16,7 +16,19 @@ static uint32_t depth(const struct sc_sched *s, const struct stage *st) {
 }
 
 static bool usable(const struct sc_sched *s, const struct executor *e, uint32_t each) {
-    return e->up && e->busy < e->slots * each && s->places.v[e->place].state == SC_STORAGE_ALIVE;
+    return e->busy < e->slots * each && sc_sched_is_available(s, e);
+}
+
+/* How far from the cursor, and at least k, the next executor is whose slots have fewer than `each` tasks; s->execs.n: none is. */
+static uint32_t next_usable(const struct sc_sched *s, uint32_t k, uint32_t each) {
+    const uint32_t n = (uint32_t)s->execs.n;
+    while (k < n) {
+        const uint32_t i = (s->cursor + k) % n;
+        const uint64_t bits = each > 1 ? usable(s, &s->execs.v[i], each) : s->has_room.v[i / 64] >> i % 64;
+        if (bits) return SC_MIN(k + (uint32_t)__builtin_ctzll(bits), n);
+        k += each > 1 ? 1 : SC_MIN(64 - i % 64, n - i);
+    }
+    return n;
 }
 
 static bool is_local(const struct stage *st, const struct task *t, const struct executor *e) {
@@ -27,18 +39,21 @@ static bool is_local(const struct stage *st, const struct task *t, const struct 
     return false;
 }
 
-/* The executor for a task: one that has its file, else the next free one in turn; the one it failed on last only when
- * there is no other. `each`: tasks a slot may have. SC_NO_EXECUTOR: none is free. */
+/* The executor for a task: one that has its file, else the next free one in turn; the one it left last only when
+ * no other is free. `each`: tasks a slot may have. SC_NO_EXECUTOR: none is free. */
 static uint32_t choose(struct sc_sched *s, const struct stage *st, const struct task *t, uint32_t each) {
     uint32_t n = (uint32_t)s->execs.n, found = SC_NO_EXECUTOR, last = SC_NO_EXECUTOR;
     if (t->pin.scan) {
         uint32_t holder = sc_sched_find_holder(s, t->pin.executor);
-        return holder != SC_NO_EXECUTOR && usable(s, &s->execs.v[holder], each) ? holder : SC_NO_EXECUTOR;
+        if (holder == SC_NO_EXECUTOR) return holder;
+        const struct executor *e = &s->execs.v[holder]; /* even if it is excluded */
+        return e->busy < e->slots * each && s->places.v[e->place].state == SC_STORAGE_ALIVE ? holder : SC_NO_EXECUTOR;
     }
     bool wants = t->split_from < t->split_to && st->splits[t->split_from].n_hosts > 0;
-    for (uint32_t k = 0; k < n; k++) {
+    const uint32_t best_rank = sc_sched_best_rank(s, t);
+    for (uint32_t k = next_usable(s, 0, each); k < n; k = next_usable(s, k + 1, each)) {
         uint32_t i = (s->cursor + k) % n;
-        if (!usable(s, &s->execs.v[i], each)) continue;
+        if (!sc_sched_suits(t, &s->execs.v[i], best_rank)) continue;
         if (i == t->avoid) {
             last = i;
             continue;
@@ -101,9 +116,29 @@ static bool prepare(struct sc_sched *s, struct job *j, struct stage *st, uint32_
 }
 
 struct launch { /* the tasks that one executor gets in this round */
+    struct launch *next;
     uint32_t exec;
     SC_VEC(Sc__TaskDescriptor *) tasks;
 };
+
+struct round {
+    struct sc_arena mem;
+    struct launch *first, *last;
+};
+
+static bool add_launch(struct sc_sched *s, struct round *to, uint32_t exec, Sc__TaskDescriptor *d) {
+    struct executor *e = &s->execs.v[exec];
+    if (!e->launch) {
+        if (!(e->launch = SC_NEW(&to->mem, struct launch))) return false;
+        e->launch->exec = exec;
+        *(to->last ? &to->last->next : &to->first) = e->launch;
+        to->last = e->launch;
+    }
+    struct launch grown = *e->launch; /* a vector that fails to grow is unusable */
+    if (!sc_vec_push(&to->mem, &grown.tasks, d)) return false;
+    *e->launch = grown;
+    return true;
+}
 
 static bool describe(struct sc_arena *a, struct job *j, struct stage *st, uint32_t index, Sc__TaskDescriptor *d) {
     const struct task *t = &st->tasks[index];
@@ -119,6 +154,7 @@ static bool describe(struct sc_arena *a, struct job *j, struct stage *st, uint32
     d->skew_input = t->map_to ? st->plan->sizing.skew_input : 0;
     d->map_from = t->map_from;
     d->map_to = t->map_to;
+    d->size_entries = sc_sched_size_entries(st);
     d->inline_bytes = SC_MIN(SC_MAX(INLINE_ALL / st->n_tasks, (uint32_t)INLINE_MIN), (uint32_t)INLINE_MAX);
     d->plan_hash = (ProtobufCBinaryData){sizeof st->hash, st->hash};
     d->n_partitions = t->part_to - t->part_from;
@@ -138,17 +174,14 @@ static bool describe(struct sc_arena *a, struct job *j, struct stage *st, uint32
     return true;
 }
 
-/* Puts one pending task on an executor. False: no slot is free, or memory is short; it is tried again at the next event. */
-static bool place_task(struct sc_sched *s, sc_ms now, struct sc_arena *scratch, struct launch *to, struct job *j, struct stage *st, uint32_t index,
-                       uint32_t each) {
+/* Starts an attempt on executor x; of a task that runs already, a rival. False: memory is short. */
+static bool start_attempt(struct sc_sched *s, sc_ms now, struct round *to, struct job *j, struct stage *st, uint32_t index, uint32_t x, bool express) {
     struct task *t = &st->tasks[index];
-    uint32_t x = choose(s, st, t, j->is_small && !st->n_on ? 1 : each);
-    bool express = x == SC_NO_EXECUTOR;
-    if (express) x = sc_sched_choose_express(s, j, t);
-    if (x == SC_NO_EXECUTOR || !prepare(s, j, st, x)) return false;
+    if (!prepare(s, j, st, x)) return false;
     struct executor *e = &s->execs.v[x];
-    Sc__TaskDescriptor *d = SC_NEW(scratch, Sc__TaskDescriptor);
+    Sc__TaskDescriptor *d = SC_NEW(&to->mem, Sc__TaskDescriptor);
     struct task next = *t;
+    next.rival = (struct rival){t->state == TASK_ON, t->attempt, t->executor, t->started};
     next.attempt = next.launches++;
     next.executor = x;
     next.slots = express ? 0 : st->plan->gang ? e->slots - e->busy : 1;
@@ -156,37 +189,52 @@ static bool place_task(struct sc_sched *s, sc_ms now, struct sc_arena *scratch, 
     next.state = TASK_ON;
     struct task was = *t;
     *t = next;
-    if (!d || !describe(scratch, j, st, index, d) || !sc_vec_push(scratch, &to[x].tasks, d)) {
+    if (!d || !describe(&to->mem, j, st, index, d) || !add_launch(s, to, x, d)) {
         *t = was;
         return false;
     }
     e->busy += t->slots;
     e->express += express;
-    st->n_on++;
+    sc_sched_refresh(s, x);
+    st->n_on += !t->rival.is_on;
     s->counts.running++;
     sc_bus_emit(s->bus, &(struct sc_event){.type = SC_EV_TASK_START, .at = now, .job = j->id, .stage = st->wire, .task = index,
                                            .attempt = t->attempt, .executor = e->id});
     return true;
 }
 
+/* Puts one pending task on an executor. False: no slot is free, or memory is short; it is tried again at the next event. */
+static bool place_task(struct sc_sched *s, sc_ms now, struct round *to, struct job *j, struct stage *st, uint32_t index, uint32_t each) {
+    const struct task *t = &st->tasks[index];
+    uint32_t x = choose(s, st, t, j->is_small && !st->n_on ? 1 : each);
+    bool express = x == SC_NO_EXECUTOR;
+    if (express) x = sc_sched_choose_express(s, j, t);
+    return x != SC_NO_EXECUTOR && start_attempt(s, now, to, j, st, index, x, express);
+}
+
 static bool has_free_slot(const struct sc_sched *s) {
-    for (uint32_t i = 0; i < s->execs.n; i++)
-        if (usable(s, &s->execs.v[i], 1))
+    return next_usable(s, 0, 1) < s->execs.n;
+}
+
+/* The same, counting excluded executors, where pinned tasks may still run. */
+static bool has_free_holder(const struct sc_sched *s) {
+    for (const struct executor *e = s->execs.v; e < s->execs.v + s->execs.n; e++)
+        if (e->up && e->busy < e->slots && s->places.v[e->place].state == SC_STORAGE_ALIVE)
             return true;
     return false;
 }
 
 /* False: the slots are full. */
-static bool fill(struct sc_sched *s, sc_ms now, struct sc_arena *scratch, struct launch *to, struct job *j, struct stage *st) {
+static bool fill(struct sc_sched *s, sc_ms now, struct round *to, struct job *j, struct stage *st) {
     uint32_t each = depth(s, st);
     for (uint32_t i = st->scan_from; i < st->n_tasks; i++) {
         if (st->tasks[i].state != TASK_PENDING) {
             if (i == st->scan_from) st->scan_from++;
             continue;
         }
-        if (!place_task(s, now, scratch, to, j, st, i, each)) {
-            if (st->tasks[i].pin.scan && has_free_slot(s))
-                continue; /* it waits for its own executor */
+        if (!place_task(s, now, to, j, st, i, each)) {
+            if (st->tasks[i].pin.scan ? has_free_holder(s) : st->tasks[i].n_failed && has_free_slot(s))
+                continue; /* it waits for its own executor, or for one where it has not failed */
             return each > 1; /* others may still use slots that have one task */
         }
         if (i == st->scan_from) st->scan_from++;
@@ -232,33 +280,53 @@ static bool start_stages(struct sc_sched *s, sc_ms now, struct job *j) {
     return !j->ended;
 }
 
-static void send_launches(struct sc_sched *s, struct launch *to) {
-    for (uint32_t i = 0; i < s->execs.n; i++) {
-        for (size_t from = 0; from < to[i].tasks.n;) {
+/* Ends the round. */
+static void send_launches(struct sc_sched *s, struct round *round) {
+    for (const struct launch *to = round->first; to; to = to->next) {
+        s->execs.v[to->exec].launch = NULL;
+        for (size_t from = 0; from < to->tasks.n;) {
             Sc__LaunchTasks m = SC__LAUNCH_TASKS__INIT;
             m.epoch = s->limits.epoch;
-            m.tasks = to[i].tasks.v + from;
-            for (size_t bytes = 0; from < to[i].tasks.n && bytes < LAUNCH_BYTES; from++, m.n_tasks++)
-                for (size_t k = 0; k < to[i].tasks.v[from]->n_splits; k++)
-                    bytes += to[i].tasks.v[from]->splits[k].len;
-            s->act.send(s->act.arg, s->execs.v[i].id, SC_MSG_LaunchTasks, &m.base);
+            m.tasks = to->tasks.v + from;
+            for (size_t bytes = 0; from < to->tasks.n && bytes < LAUNCH_BYTES; from++, m.n_tasks++)
+                for (size_t k = 0; k < to->tasks.v[from]->n_splits; k++)
+                    bytes += to->tasks.v[from]->splits[k].len;
+            s->act.send(s->act.arg, s->execs.v[to->exec].id, SC_MSG_LaunchTasks, &m.base);
         }
     }
+    sc_arena_free(&round->mem);
 }
 
 void sc_sched_assign(struct sc_sched *s, sc_ms now) {
-    struct sc_arena scratch = {0};
+    struct round round = {0};
     if (!s->counts.executors) return; /* waits for resources: shown as pending, can be cancelled */
-    struct launch *to = SC_NEW_N(&scratch, struct launch, s->execs.n);
-    bool room = to != NULL;
-    for (struct job *j = s->jobs, *next; j && to; j = next) {
+    bool room = true;
+    for (struct job *j = s->jobs, *next; j; j = next) {
         next = j->next;
         if (j->ended || !(room || j->is_small) || !start_stages(s, now, j)) continue;
         for (uint32_t i = 0; i < j->n_stages && (room || j->is_small); i++)
-            if (j->stages[i].state == STAGE_RUNNING) room &= fill(s, now, &scratch, to, j, &j->stages[i]);
+            if (j->stages[i].state == STAGE_RUNNING) room &= fill(s, now, &round, j, &j->stages[i]);
     }
-    if (to) send_launches(s, to);
-    sc_arena_free(&scratch);
+    send_launches(s, &round);
+}
+
+void sc_sched_launch_rival(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, uint32_t index, uint32_t executor) {
+    struct round round = {0};
+    start_attempt(s, now, &round, j, st, index, executor, false);
+    send_launches(s, &round);
+}
+
+void sc_sched_stop_attempt(struct sc_sched *s, struct job *j, struct stage *st, struct task *t, const char *reason) {
+    Sc__CancelTasks m = SC__CANCEL_TASKS__INIT;
+    uint32_t index = (uint32_t)(t - st->tasks);
+    m.epoch = s->limits.epoch;
+    m.job = j->id;
+    m.stage = st->wire;
+    m.tasks = &index;
+    m.n_tasks = 1;
+    m.reason = (char *)(uintptr_t)reason;
+    s->act.send(s->act.arg, s->execs.v[t->executor].id, SC_MSG_CancelTasks, &m.base);
+    sc_sched_unplace(s, st, t);
 }
 
 /* Takes tasks that wait behind others, the last first, from executors that have more than they have slots. */
@@ -266,24 +334,18 @@ static void recall(struct sc_sched *s, struct job *j, struct stage *st, uint32_t
     for (uint32_t i = st->n_tasks; i-- > 0 && most > 0;) {
         struct task *t = &st->tasks[i];
         if (t->state != TASK_ON || !t->slots || t->pin.scan || s->execs.v[t->executor].busy <= s->execs.v[t->executor].slots) continue;
-        Sc__CancelTasks m = SC__CANCEL_TASKS__INIT;
-        m.epoch = s->limits.epoch;
-        m.job = j->id;
-        m.stage = st->wire;
-        m.tasks = &i;
-        m.n_tasks = 1;
-        m.reason = (char *)"the task is reassigned to an idle executor";
-        s->act.send(s->act.arg, s->execs.v[t->executor].id, SC_MSG_CancelTasks, &m.base);
         t->avoid = t->executor;
-        sc_sched_unplace(s, st, t);
+        sc_sched_stop_attempt(s, j, st, t, "the task is reassigned to an idle executor");
         most--;
     }
 }
 
 void sc_sched_tick(struct sc_sched *s, sc_ms now) {
     uint32_t idle = 0;
+    sc_sched_expire_exclusions(s, now);
     for (const struct executor *e = s->execs.v; e < s->execs.v + s->execs.n; e++) idle += usable(s, e, 1) ? e->slots - e->busy : 0;
     for (struct job *j = s->jobs; j && idle; j = j->next)
         for (uint32_t i = 0; i < j->n_stages && !j->ended; i++) recall(s, j, &j->stages[i], idle);
     sc_sched_assign(s, now);
+    sc_sched_speculate(s, now);
 }

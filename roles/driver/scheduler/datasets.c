@@ -60,7 +60,8 @@ void sc_sched_pin(const struct stage *st, struct task *t) {
 uint32_t sc_sched_find_holder(const struct sc_sched *s, uint32_t id) {
     for (uint32_t i = 0; i < s->execs.n; i++) {
         const struct executor *e = &s->execs.v[i];
-        if (e->up && e->id == id && s->places.v[e->place].state != SC_STORAGE_LOST)
+        if (e->up && e->id == id && s->places.v[e->place].state != SC_STORAGE_LOST &&
+            !s->places.v[e->place].has_lost_shards)
             return i;
     }
     return SC_NO_EXECUTOR;

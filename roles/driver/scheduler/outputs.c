@@ -13,7 +13,7 @@ static void undo(struct stage *st, struct task *t) {
     t->state = TASK_PENDING;
     st->n_done--;
     st->scan_from = SC_MIN(st->scan_from, (uint32_t)(t - st->tasks));
-    for (uint32_t p = 0; p < st->plan->n_partitions; p++) st->part_bytes[p] -= t->part_bytes[p];
+    sc_sched_remove_sizes(st, t);
 }
 
 /* Every task of the stage again, under a new attempt, so that what the old ones still say is not heard. */
@@ -71,7 +71,8 @@ static void lose(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st,
     uint32_t n = 0, *maps = SC_NEW_N(&scratch, uint32_t, st->n_done);
     for (uint32_t k = 0; k < st->n_tasks && maps; k++)
         if (st->tasks[k].state == TASK_DONE && st->tasks[k].place == place && (only == SC_NO_PLACE || only == k)) maps[n++] = k;
-    const char *where = s->places.v[place].id;
+    const struct place *p = &s->places.v[place];
+    const char *where = p->id;
     if (n) {
         s->counts.blocks_lost += n;
         sc_bus_emit(s->bus, &(struct sc_event){.type = SC_EV_BLOCKS_LOST, .at = now, .job = j->id, .stage = st->wire, .count = n, .text = where});
@@ -79,7 +80,8 @@ static void lose(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st,
     if (!maps)
         sc_sched_end(s, now, j, sc_error_no_memory());
     else if (n && is_hopeless(s, j, st))
-        sc_sched_end(s, now, j, SC_ERR(JOB_ABORTED, {"reason", SC_F("stage %u lost its shuffle output %u times, most recently on %s", st->wire, st->losses, where)}));
+        sc_sched_end(s, now, j, SC_ERR(JOB_ABORTED, {"reason", SC_F("stage %u lost its shuffle output %u times, most recently in %s on %s", st->wire,
+                                                                    st->losses, p->n_roots ? p->roots[0] : where, p->host)}));
     else if (n)
         make_again(s, now, j, st, maps, n);
     sc_arena_free(&scratch);
@@ -119,7 +121,7 @@ bool sc_sched_inputs_there(struct sc_sched *s, sc_ms now, struct job *j, struct 
     for (uint32_t i = 0; i < st->n_inputs; i++) {
         struct stage *in = &j->stages[st->inputs[i]];
         for (uint32_t p = 0; p < s->places.n && !j->ended; p++)
-            if (s->places.v[p].state == SC_STORAGE_LOST) lose(s, now, j, in, p, SC_NO_PLACE);
+            if (sc_sched_has_lost_output(&s->places.v[p])) lose(s, now, j, in, p, SC_NO_PLACE);
         there &= in->state == STAGE_DONE;
     }
     return there && !j->ended;

@@ -188,21 +188,28 @@ void sc_sched_unplace(struct sc_sched *s, struct stage *st, struct task *t) {
     if (t->state != TASK_ON) return;
     s->execs.v[t->executor].busy -= t->slots;
     s->execs.v[t->executor].express -= !t->slots;
+    sc_sched_refresh(s, t->executor);
+    st->wrote = true; /* whatever it left */
+    s->counts.running--;
+    if (t->rival.is_on) {
+        sc_sched_swap_attempts(t);
+        t->rival.is_on = false;
+        return;
+    }
     t->slots = 0;
     t->state = TASK_PENDING;
     st->n_on--;
-    st->wrote = true; /* whatever it left */
     st->scan_from = SC_MIN(st->scan_from, (uint32_t)(t - st->tasks));
-    s->counts.running--;
 }
 
 void sc_sched_stop_stage(struct sc_sched *s, struct job *j, struct stage *st, const char *reason) {
     struct sc_arena scratch = {0};
     bool *runs = SC_NEW_N(&scratch, bool, s->execs.n), any = st->n_on > 0;
     for (uint32_t k = 0; k < st->n_tasks && st->n_on; k++) {
-        if (st->tasks[k].state != TASK_ON) continue;
-        if (runs) runs[st->tasks[k].executor] = true;
-        sc_sched_unplace(s, st, &st->tasks[k]);
+        while (st->tasks[k].state == TASK_ON) { /* twice if it has a rival */
+            if (runs) runs[st->tasks[k].executor] = true;
+            sc_sched_unplace(s, st, &st->tasks[k]);
+        }
     }
     Sc__CancelTasks m = SC__CANCEL_TASKS__INIT;
     m.epoch = s->limits.epoch;
@@ -320,6 +327,7 @@ static struct place *need_place(struct sc_sched *s, const char *id) {
 static struct executor *need_entry(struct sc_sched *s) {
     uint32_t at = 0;
     while (at < s->execs.n && s->execs.v[at].up) at++;
+    if (at / 64 == s->has_room.n && !sc_vec_push(&s->mem, &s->has_room, 0)) return NULL;
     if (at == s->execs.n) return sc_vec_push(&s->mem, &s->execs, (struct executor){0});
     for (struct job *j = s->jobs; j; j = j->next)
         for (struct stage *st = j->stages; st < j->stages + j->n_stages; st++) {
@@ -332,7 +340,9 @@ static struct executor *need_entry(struct sc_sched *s) {
 }
 
 static void move(struct sc_sched *s, sc_ms now, struct place *p, const char *host, uint16_t port) {
+    p->heard = now;
     if (p->port == port && !strcmp(p->host, host)) return;
+    sc_sched_readmit(s, p); /* it was started again */
     snprintf(p->host, sizeof p->host, "%s", host);
     p->port = port;
     p->moved = now;
@@ -361,6 +371,7 @@ struct sc_error *sc_sched_executor_up(struct sc_sched *s, sc_ms now, const struc
     SC_TRY_ALLOC(x);
     *x = (struct executor){.id = e->id, .slots = e->slots, .up = true, .place = (uint32_t)(p - s->places.v)};
     snprintf(x->host, sizeof x->host, "%s", e->host);
+    sc_sched_refresh_all(s);
     s->counts.executors++;
     s->counts.slots += e->slots;
     sc_bus_emit(s->bus, &(struct sc_event){.type = SC_EV_EXECUTOR_ADDED, .at = now, .executor = e->id, .count = e->slots, .text = e->host});
@@ -374,13 +385,15 @@ static void requeue(struct sc_sched *s, sc_ms now, struct job *j, uint32_t exec,
         struct stage *st = &j->stages[i];
         for (uint32_t k = 0; k < st->n_tasks && !j->ended; k++) {
             struct task *t = &st->tasks[k];
+            if (t->rival.is_on && t->rival.executor == exec) sc_sched_swap_attempts(t);
             if (t->state != TASK_ON || t->executor != exec) continue;
             sc_sched_unplace(s, st, t);
             t->avoid = exec;
-            if (!at_fault) continue;
+            if (!at_fault || t->state == TASK_ON) continue;
+            sc_sched_note_failure(s, t, exec, false);
             t->blamed = s->execs.v[exec].id;
             if (++t->failures < s->limits.max_failures) continue;
-            struct sc_error *why = SC_ERR(EXECUTOR_LOST, {"executor", SC_F("%u", s->execs.v[exec].id)}, {"reason", reason});
+            struct sc_error *why = SC_ERR(EXECUTOR_LOST, {"executor", SC_F("%u on %s", s->execs.v[exec].id, s->execs.v[exec].host)}, {"reason", reason});
             sc_sched_end(s, now, j, sc_error_because(SC_ERR(TASK_FAILED, {"task", SC_F("%u", k)}, {"stage", SC_F("%u", st->wire)},
                                                             {"failures", SC_F("%u", t->failures)}), why));
         }
@@ -392,6 +405,7 @@ void sc_sched_executor_down(struct sc_sched *s, sc_ms now, uint32_t id, const ch
         struct executor *e = &s->execs.v[x];
         if (e->id != id || !e->up) continue;
         e->up = false;
+        sc_sched_refresh(s, x);
         s->counts.executors--;
         s->counts.slots -= e->slots;
         sc_bus_emit(s->bus, &(struct sc_event){.type = SC_EV_EXECUTOR_REMOVED, .at = now, .executor = id, .text = reason});
@@ -403,6 +417,8 @@ void sc_sched_executor_down(struct sc_sched *s, sc_ms now, uint32_t id, const ch
     sc_sched_check_all_pins(s, now);
     sc_sched_assign(s, now);
 }
+
+void sc_sched_expect(struct sc_sched *s, uint32_t n) { s->n_expected = n; }
 
 void sc_sched_executor_forgive(struct sc_sched *s, uint32_t id) {
     for (struct job *j = s->jobs; j; j = j->next)
@@ -419,6 +435,8 @@ void sc_sched_storage(struct sc_sched *s, sc_ms now, const char *storage_id, enu
     uint32_t at = sc_sched_find_place(s, storage_id);
     if (at == SC_NO_PLACE || s->places.v[at].state == state) return;
     s->places.v[at].state = (uint8_t)state;
+    if (state != SC_STORAGE_ALIVE && s->places.v[at].is_isolated) sc_sched_readmit(s, &s->places.v[at]); /* its silence explains that */
+    sc_sched_refresh_all(s);
     if (state == SC_STORAGE_LOST) {
         sc_sched_lose_place(s, now, at);
         sc_sched_check_all_pins(s, now);

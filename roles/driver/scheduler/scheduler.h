@@ -3,7 +3,7 @@
  * A pure state machine: events in (the functions below), actions out (struct sc_sched_actions). It has no socket, thread,
  * clock or file, and iterates in order of creation only, so the simulator runs this very code. One thread.
  *
- * Faults (docs/design.md, "Fault tolerance"): a failed task is tried again, elsewhere if it can be, up to max_failures times; map output
+ * Faults (docs/design.md, "Fault tolerance"): a failed task is tried again, elsewhere if there is another place, up to max_failures times; map output
  * that is lost is made again by exactly the tasks that made it when their stage is determinate, else the stage and all that read
  * it start over; every status carries the attempt it speaks of, and older ones are dropped. A job ends exactly once: with all
  * rows or with a typed reason. */
@@ -20,12 +20,26 @@ struct sc_sched;
 struct sc_conf;
 struct sc_op_figures; /* common/plan/explain.h */
 
+struct sc_exclusion_limits { /* spark.excludeOnFailure.* */
+    sc_ms timeout_ms;        /* 0: nobody is excluded */
+    uint32_t max_failed_tasks, max_failed_executors;
+};
+
+struct sc_speculation_limits { /* spark.speculation.* */
+    bool is_on;
+    double multiplier, quantile; /* at least 0; from 0 to 1 */
+    sc_ms min_runtime_ms;
+    sc_ms threshold_ms; /* 0: none */
+};
+
 struct sc_sched_limits {
     uint64_t epoch;              /* of this driver: executors refuse lower ones */
     uint32_t max_failures;       /* spark.task.maxFailures */
     uint32_t max_stage_attempts; /* how often one stage may lose its output, while the job gets no further, before that is given up */
     uint64_t max_partition_bytes; /* of files, for one task */
     uint64_t coalesce_bytes;     /* small partitions are read together up to this size */
+    struct sc_exclusion_limits exclusion;
+    struct sc_speculation_limits speculation;
 };
 
 /* What one task of the result stage gave, in the order of tasks. Either inline blocks or the place of its stored output. */
@@ -58,6 +72,7 @@ struct sc_sched_actions {
      * was told to stop had written more. */
     void (*forget)(void *arg, uint32_t job, uint32_t first_stage, uint32_t n);
     void *arg;
+    void (*excluded)(void *arg, const char *message); /* an executor or worker, for the user; may be NULL */
 };
 
 struct sc_error *sc_sched_new(const struct sc_sched_limits *limits, const struct sc_sched_actions *actions, const struct sc_bus *bus,
@@ -110,18 +125,21 @@ struct sc_sched_executor {
 struct sc_error *sc_sched_executor_up(struct sc_sched *s, sc_ms now, const struct sc_sched_executor *e);
 /* at_fault: the task it ran may be the reason (a crash), so the failure counts. */
 void sc_sched_executor_down(struct sc_sched *s, sc_ms now, uint32_t id, const char *reason, bool at_fault);
+/* So many executors are granted and have not registered yet: tasks rather wait for them than go where they have failed. */
+void sc_sched_expect(struct sc_sched *s, uint32_t n);
 /* After all it was not the fault of what ran there: its whole machine is gone. */
 void sc_sched_executor_forgive(struct sc_sched *s, uint32_t id);
 /* A suspect place gets no new tasks; a lost one has lost the output stored there. */
 enum sc_storage_state { SC_STORAGE_ALIVE, SC_STORAGE_SUSPECT, SC_STORAGE_LOST };
 void sc_sched_storage(struct sc_sched *s, sc_ms now, const char *storage_id, enum sc_storage_state state);
 
-/* A storage is served at another address: its worker was started again. */
+/* A storage is served at this address; at a new one if its worker was started again. */
 void sc_sched_moved(struct sc_sched *s, sc_ms now, const char *storage_id, const char *host, uint16_t port);
 /* Messages from now on carry this epoch, unless theirs is higher. */
 void sc_sched_epoch(struct sc_sched *s, uint64_t epoch);
 
-/* Every second: tasks that wait at a busy executor while others have nothing to do are moved there. */
+/* Every second: tasks that wait at a busy executor while others have nothing to do are moved there, slow ones get a
+ * second attempt, and exclusions end. */
 void sc_sched_tick(struct sc_sched *s, sc_ms now);
 
 void sc_sched_status(struct sc_sched *s, sc_ms now, uint32_t executor, const Sc__StatusUpdate *u);

@@ -17,14 +17,27 @@ struct pin { /* a partition of a dataset that ties a task to an executor */
     uint32_t partition;
 };
 
+#define SC_FAILURES_KEPT 3
+struct failure {
+    uint32_t executor; /* id */
+    uint32_t place;
+    bool is_strike; /* it counts against the executor if the task succeeds elsewhere */
+};
+
+struct rival { /* the second of two attempts that run at once; each holds one slot */
+    bool is_on;
+    uint32_t attempt, executor;
+    sc_ms started;
+};
+
 struct task {
     struct pin pin;
     uint8_t state;
-    uint32_t attempt;  /* of the latest launch, from 0 */
+    uint32_t attempt;  /* the one that runs or ran, from 0 */
     uint32_t launches;
     uint32_t failures; /* those that count */
     uint32_t executor; /* index: where it runs or ran */
-    uint32_t avoid;    /* executor it failed on last */
+    uint32_t avoid;    /* executor that it goes to only when no other is free */
     uint32_t blamed;   /* id of the executor whose end counted as its failure; UINT32_MAX: none */
     uint32_t slots;    /* that it holds while TASK_ON; 0: it is an express task */
     uint32_t split_from, split_to;
@@ -33,7 +46,12 @@ struct task {
     sc_ms started;
     uint32_t place;    /* TASK_DONE: index of the storage that has its output; SC_NO_PLACE: it came with the status */
     struct sc_job_part result;
-    uint64_t *part_bytes; /* TASK_DONE: n_partitions of the stage */
+    struct sc_str sizes;  /* TASK_DONE: of its partitions (shuffle/sizes.h) */
+    uint64_t bytes;       /* their sum */
+    uint32_t duration_ms; /* TASK_DONE */
+    struct rival rival;
+    struct failure failed[SC_FAILURES_KEPT]; /* the latest first */
+    uint8_t n_failed;
     uint64_t rows, data_bytes, input_rows;
     bool has_finished; /* ever: the accumulator updates of later attempts do not count */
 };
@@ -68,7 +86,7 @@ struct stage {
     uint32_t *inputs;     /* places in the job's stages */
     struct sc_str bytes;  /* encoded plan */
     unsigned char hash[16];
-    uint64_t *part_bytes; /* summed over tasks when done */
+    uint64_t *part_bytes; /* summed over tasks when done; estimates if there are many tasks and partitions (sizes.c) */
     sc_ms started;
     struct locations locations;
     SC_VEC(uint32_t) plan_sent;   /* by executor: 1 when it has the plan */
@@ -105,6 +123,10 @@ struct executor { /* an entry that is not up is used again */
     uint32_t express; /* tasks that run beyond the slots */
     bool up;
     uint32_t place; /* storage */
+    struct launch *launch; /* what it gets in this round of assign.c; else NULL */
+    uint32_t strikes;
+    sc_ms struck, excluded_until; /* the latter 0: it is not excluded */
+    bool is_stalled;              /* a rival overtook its attempt, and it has reported nothing since */
     char host[256];
 };
 
@@ -115,6 +137,12 @@ struct place { /* where map output lies: a worker's storage */
     sc_ms moved;   /* when it was last found at another address */
     char **roots;  /* its directories; unknown until an executor has registered there */
     size_t n_roots;
+    sc_ms heard;          /* when its address was last confirmed */
+    sc_ms excluded_until; /* 0: it is not excluded, and what follows is false */
+    bool has_lost_shards; /* tasks cannot work there with what its executors have retained */
+    bool is_isolated;     /* other workers cannot reach it, so its map output is as good as lost */
+    uint32_t accuser;     /* the one place that has said so; SC_NO_PLACE: several have */
+    sc_ms isolated_since;
 };
 
 struct sc_sched {
@@ -128,8 +156,13 @@ struct sc_sched {
     struct sc_error *over; /* the application has ended: why no job runs any more */
     SC_VEC(struct executor) execs;
     SC_VEC(struct place) places;
+    SC_VEC(uint64_t) has_room; /* a bit for each executor: it is available and has a free slot */
+    uint32_t n_expected;       /* sc_sched_expect */
+    bool may_have_stalled;     /* false: no executor is stalled */
     struct sc_sched_counts counts;
 };
+
+static inline bool sc_sched_has_lost_output(const struct place *p) { return p->state == SC_STORAGE_LOST || p->is_isolated; }
 
 /* tasks.c: cuts a stage whose inputs are complete into tasks. */
 struct sc_error *sc_sched_cut(struct sc_sched *s, struct job *j, struct stage *st);
@@ -137,11 +170,6 @@ bool sc_sched_runs_python(const struct sc_plan *p);
 /* A slot's share of `total` input bytes, but at least `least` unless the stage runs Python, whose time per byte can be
  * anything. */
 uint64_t sc_sched_task_bytes(const struct sc_sched *s, const struct stage *st, uint64_t total, uint64_t least);
-
-/* The bytes that a map task wrote to a partition. */
-static inline uint64_t sc_sched_map_bytes(const struct stage *st, uint32_t map, uint32_t partition) {
-    return st->tasks[map].part_bytes[partition];
-}
 
 /* adapt.c */
 /* Plans the job again if a stage has finished, and adds the stages that can start now. */
@@ -164,6 +192,46 @@ void sc_sched_check_all_pins(struct sc_sched *s, sc_ms now); /* of the stages th
 /* assign.c: starts stages that can start and fills free slots. Every event ends with it. */
 void sc_sched_assign(struct sc_sched *s, sc_ms now);
 
+/* Starts a second attempt of a running task in a free slot of this executor, unless memory is exhausted. */
+void sc_sched_launch_rival(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, uint32_t index, uint32_t executor);
+/* Cancels the attempt of a task that is TASK_ON, and unplaces it. */
+void sc_sched_stop_attempt(struct sc_sched *s, struct job *j, struct stage *st, struct task *t, const char *reason);
+
+/* sizes.c */
+uint32_t sc_sched_size_entries(const struct stage *st); /* that each of its tasks may report */
+struct sc_error *sc_sched_add_sizes(struct job *j, struct stage *st, struct task *t, const Sc__TaskStatus *u);
+void sc_sched_remove_sizes(struct stage *st, struct task *t);
+/* Bytes of one partition of one finished map; over all maps they add up to st->part_bytes[partition]. Exact if the stage has at most
+ * 256 tasks or 64 partitions, and for a partition with at least 1/64 of its map's bytes. Otherwise an unbiased estimate, which may be
+ * 0 although there are rows. Takes time in proportion to the map's entries. */
+uint64_t sc_sched_map_bytes(const struct stage *st, uint32_t map, uint32_t partition);
+
+/* exclusion.c; executors are given by index */
+bool sc_sched_is_available(const struct sc_sched *s, const struct executor *e); /* for tasks that may run anywhere */
+void sc_sched_refresh(struct sc_sched *s, uint32_t executor); /* its bit of s->has_room, after any change to it */
+void sc_sched_refresh_all(struct sc_sched *s);
+void sc_sched_note_failure(const struct sc_sched *s, struct task *t, uint32_t executor, bool is_strike);
+void sc_sched_note_success(struct sc_sched *s, sc_ms now, struct task *t);
+void sc_sched_note_status(struct sc_sched *s, uint32_t id); /* the executor with this id has reported something */
+/* A task that has failed waits for the available executors that are furthest from its failures, busy or not. */
+uint32_t sc_sched_best_rank(const struct sc_sched *s, const struct task *t);
+bool sc_sched_suits(const struct task *t, const struct executor *e, uint32_t best_rank);
+/* A task failed there with e. Adds the host to an error about a file, and excludes the place if the file is its own. False: the disk
+ * is full and there is no other. */
+bool sc_sched_judge_disk(struct sc_sched *s, sc_ms now, uint32_t place, struct sc_error *e);
+void sc_sched_forgive_disks(struct sc_sched *s); /* a job was too large for them, and its files go with it */
+/* A task at one place could not reach another; one of them is isolated, which may end jobs. False: the fault is with `from`. */
+bool sc_sched_judge_link(struct sc_sched *s, sc_ms now, uint32_t from, uint32_t to, const struct sc_error *e);
+/* A pinned task cannot do its work there. If the place is excluded, jobs that need its shards end with DATASET_LOST. */
+void sc_sched_give_up_shards(struct sc_sched *s, sc_ms now, uint32_t place);
+void sc_sched_readmit(struct sc_sched *s, struct place *p);
+void sc_sched_expire_exclusions(struct sc_sched *s, sc_ms now);
+
+/* speculation.c */
+void sc_sched_speculate(struct sc_sched *s, sc_ms now);
+void sc_sched_swap_attempts(struct task *t); /* makes its rival the attempt that the task's own members describe */
+void sc_sched_stop_rival(struct sc_sched *s, struct job *j, struct stage *st, struct task *t); /* if it has one */
+
 /* locations.c: of a complete stage, to the executor with this index. False: memory is exhausted. */
 bool sc_sched_send_locations(struct sc_sched *s, struct job *j, struct stage *st, uint32_t executor);
 
@@ -178,7 +246,7 @@ bool sc_sched_inputs_there(struct sc_sched *s, sc_ms now, struct job *j, struct 
 /* scheduler.c */
 struct sc_error *sc_sched_add_stages(struct job *j, const struct sc_query *q); /* those that it does not have yet */
 void sc_sched_end(struct sc_sched *s, sc_ms now, struct job *j, struct sc_error *why); /* why NULL: it is complete */
-void sc_sched_unplace(struct sc_sched *s, struct stage *st, struct task *t); /* a task that is TASK_ON gives its slots back */
+void sc_sched_unplace(struct sc_sched *s, struct stage *st, struct task *t); /* a task that is TASK_ON gives its slots back; a rival goes on in its place */
 /* All tasks of the stage that run go back to the queue, and their executors are told to stop them. */
 void sc_sched_stop_stage(struct sc_sched *s, struct job *j, struct stage *st, const char *reason);
 uint32_t sc_sched_find_place(const struct sc_sched *s, const char *storage_id); /* UINT32_MAX: unknown */

@@ -4,11 +4,9 @@
 #include "state.h"
 
 /* Errors that the statement or its data caused: another attempt would end alike, and the user wants to see them as they are. */
-static bool is_final(const struct sc_sched *s, const struct sc_error *e) {
+static bool is_final(const struct sc_error *e) {
     static const char *const classes[] = {"0A", "2", "3", "42", "54", "KD", "P0", "XXK"}; /* of SQLSTATE; XXK: Spark's that have no name yet */
-    uint32_t up = 0;
-    for (size_t i = 0; i < s->execs.n; i++) up += s->execs.v[i].up;
-    if (e->cls == SC_E_MEMORY_LIMIT || e->cls == SC_E_VALUE_MEMORY || (e->cls == SC_E_DISK_FULL && up <= 1)) return true; /* it would end so again */
+    if (e->cls == SC_E_MEMORY_LIMIT || e->cls == SC_E_VALUE_MEMORY) return true; /* it would end so again */
     if (e->cls == SC_E_DATASET_LOST) return true; /* the dataset's owner repairs it and submits another job */
     if (e->cls == SC_E_PROTOBUF_MALFORMED) return true; /* Spark gives it the state of defects */
     for (size_t i = 0; i < SC_COUNTOF(classes); i++)
@@ -18,8 +16,7 @@ static bool is_final(const struct sc_sched *s, const struct sc_error *e) {
 
 static void emit_end(struct sc_sched *s, sc_ms now, const struct job *j, const struct stage *st, uint32_t index, const struct sc_error *e) {
     const struct task *t = &st->tasks[index];
-    uint64_t bytes = 0;
-    for (uint32_t p = 0; p < st->plan->n_partitions && t->state == TASK_DONE; p++) bytes += t->part_bytes[p];
+    uint64_t bytes = t->state == TASK_DONE ? t->bytes : 0;
     sc_bus_emit(s->bus, &(struct sc_event){.type = SC_EV_TASK_END, .at = now, .job = j->id, .stage = st->wire, .task = index,
                                            .attempt = t->attempt, .executor = s->execs.v[t->executor].id, .ms = now - t->started,
                                            .bytes = bytes, .rows = t->rows, .error = e});
@@ -75,21 +72,30 @@ static void add_figures(struct job *j, const Sc__TaskStatus *u) {
 }
 
 static void finished(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, struct task *t, const Sc__TaskStatus *u) {
-    bool stored = st->plan->output != SC_OUT_RESULT || u->result_stored, wrote = st->wrote || stored;
+    const bool stored = st->plan->output != SC_OUT_RESULT || u->result_stored;
+    const uint32_t place = s->execs.v[t->executor].place;
+    const struct place *p = &s->places.v[place];
+    if (st->plan->output == SC_OUT_RESULT ? stored && p->state == SC_STORAGE_LOST : sc_sched_has_lost_output(p)) {
+        sc_sched_unplace(s, st, t); /* its output is gone already */
+        if (t->pin.scan) sc_sched_give_up_shards(s, now, place);
+        return;
+    }
+    sc_sched_stop_rival(s, j, st, t);
+    const bool wrote = st->wrote || stored;
+    const uint32_t scan_from = st->scan_from;
     sc_sched_unplace(s, st, t);
+    st->scan_from = scan_from; /* it is not pending: or every status would walk all tasks that run */
     st->wrote = wrote; /* this one told all */
-    t->place = stored ? s->execs.v[t->executor].place : SC_NO_PLACE;
-    if (stored && s->places.v[t->place].state == SC_STORAGE_LOST) return; /* its output is gone already */
+    t->place = stored ? place : SC_NO_PLACE;
     struct sc_error *e = keep_result(j, t, u);
+    if (!e) e = sc_sched_add_sizes(j, st, t, u);
     if (!e) e = keep_accumulator_updates(j, t, u);
     if (e) {
         sc_sched_end(s, now, j, e);
         return;
     }
-    for (uint32_t p = 0; p < st->plan->n_partitions; p++) {
-        t->part_bytes[p] = p < u->n_partition_bytes ? u->partition_bytes[p] : 0;
-        st->part_bytes[p] += t->part_bytes[p];
-    }
+    sc_sched_note_success(s, now, t);
+    t->duration_ms = (uint32_t)SC_MIN(now - t->started, (sc_ms)UINT32_MAX);
     t->state = TASK_DONE;
     t->rows = u->result_rows;
     t->data_bytes = u->data_bytes;
@@ -104,38 +110,48 @@ static void finished(struct sc_sched *s, sc_ms now, struct job *j, struct stage 
 
 /* A block that the task needed is gone: not the task's fault. What was made again in the meantime, or is served at another address
  * since the task began, is not lost: the next attempt knows where it is. False: no such block was ever made. */
-static bool fetch_failed(struct sc_sched *s, sc_ms now, struct job *j, sc_ms began, const Sc__TaskStatus *u) {
+static bool fetch_failed(struct sc_sched *s, sc_ms now, struct job *j, sc_ms began, uint32_t from, const struct sc_error *e, const Sc__TaskStatus *u) {
     struct job *owner = NULL;
     struct stage *in = sc_sched_stage_by_wire(s, u->lost_stage, &owner);
     uint32_t map = u->lost_maps[0], place = sc_sched_find_place(s, u->lost_storage);
     if (!in || owner != j || map >= in->n_tasks || place == SC_NO_PLACE || !u->n_lost_attempts) return false;
     const struct task *t = &in->tasks[map];
-    if (t->state == TASK_DONE && t->attempt == u->lost_attempts[0] && s->places.v[place].moved <= began) sc_sched_lose_map(s, now, j, in, map, u->lost_place);
+    if (t->state != TASK_DONE || t->attempt != u->lost_attempts[0] || s->places.v[place].moved > began) return true;
+    if (!u->lost_place || sc_sched_judge_link(s, now, from, place, e)) sc_sched_lose_map(s, now, j, in, map, u->lost_place);
     return true;
 }
 
 static void failed(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, struct task *t, const Sc__TaskStatus *u) {
     struct sc_error *e = sc_error_from_proto(u->error);
-    sc_sched_unplace(s, st, t);
-    t->avoid = t->executor;
-    s->counts.tasks_failed++;
+    const uint32_t executor = t->executor, place = s->execs.v[executor].place;
+    const sc_ms began = t->started;
+    const bool may_recover = sc_sched_judge_disk(s, now, place, e) && !is_final(e);
     emit_end(s, now, j, st, u->task, e);
-    if (e->cls == SC_E_FETCH_FAILED && u->n_lost_maps && fetch_failed(s, now, j, t->started, u)) {
+    sc_sched_unplace(s, st, t);
+    t->avoid = executor;
+    s->counts.tasks_failed++;
+    if (e->cls == SC_E_FETCH_FAILED && u->n_lost_maps && fetch_failed(s, now, j, began, place, e, u)) {
+        if (t->pin.scan && s->places.v[place].is_isolated) sc_sched_give_up_shards(s, now, place);
         sc_error_free(e);
         return;
     }
     t->failures++;
-    if (is_final(s, e)) {
+    sc_sched_note_failure(s, t, executor, true);
+    const bool is_exhausted = t->failures >= s->limits.max_failures && t->state != TASK_ON;
+    if (e->cls == SC_E_DISK_FULL && (!may_recover || is_exhausted)) sc_sched_forgive_disks(s);
+    if (!may_recover) {
         sc_sched_end(s, now, j, e);
-    } else if (t->failures >= s->limits.max_failures) {
+    } else if (is_exhausted) {
         sc_sched_end(s, now, j, sc_error_because(SC_ERR(TASK_FAILED, {"task", SC_F("%u", u->task)}, {"stage", SC_F("%u", st->wire)},
                                                         {"failures", SC_F("%u", t->failures)}), e));
     } else {
+        if (t->pin.scan) sc_sched_give_up_shards(s, now, place);
         sc_error_free(e);
     }
 }
 
 void sc_sched_status(struct sc_sched *s, sc_ms now, uint32_t executor, const Sc__StatusUpdate *m) {
+    sc_sched_note_status(s, executor);
     for (size_t i = 0; i < m->n_tasks; i++) {
         const Sc__TaskStatus *u = m->tasks[i];
         struct job *j = NULL;
@@ -143,6 +159,7 @@ void sc_sched_status(struct sc_sched *s, sc_ms now, uint32_t executor, const Sc_
         if (!st) s->act.forget(s->act.arg, u->job, u->stage, 1); /* it may have written after its files were removed */
         if (!st || j->ended || u->stage_attempt != st->attempt || u->task >= st->n_tasks) continue;
         struct task *t = &st->tasks[u->task];
+        if (t->rival.is_on && t->rival.attempt == u->attempt) sc_sched_swap_attempts(t);
         if (t->state != TASK_ON || t->attempt != u->attempt || s->execs.v[t->executor].id != executor) continue; /* an older attempt */
         st->n_ran++;
         st->ran_ms += SC_MIN(u->run_ms, (uint64_t)UINT32_MAX);

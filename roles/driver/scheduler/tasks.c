@@ -54,8 +54,6 @@ struct sc_error *sc_sched_cut(struct sc_sched *s, struct job *j, struct stage *s
             t->map_from = parts.v[i].map_from;
             t->map_to = parts.v[i].map_to;
         }
-        t->part_bytes = SC_NEW_N(&j->mem, uint64_t, SC_MAX(st->plan->n_partitions, 1u));
-        SC_TRY_ALLOC(t->part_bytes);
         if (repeats)
             SC_TRY(repeat_share(j, st, i));
         sc_sched_pin(st, t);

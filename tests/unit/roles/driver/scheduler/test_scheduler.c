@@ -9,7 +9,7 @@
 #include <stdlib.h>
 
 #include "roles/common/proto/messages.h"
-#include "roles/driver/scheduler/scheduler.h"
+#include "roles/driver/scheduler/state.h"
 
 /* ---- a query: stage 0 scans two files and hashes into 4 partitions, stage 1 reads them ---- */
 
@@ -50,6 +50,8 @@ struct world {
     uint32_t n, done, failures;
     char why[64];
     uint32_t plans, cancels, ended;
+    sc_ms now;
+    char message[300]; /* of the last exclusion or error */
 };
 
 static void on_send(void *arg, uint32_t executor, uint32_t type, const ProtobufCMessage *m) {
@@ -73,6 +75,7 @@ static void on_done(void *arg, uint32_t job, const struct sc_job_result *r, stru
     (void)job;
     w->done += r != NULL;
     w->failures += why != NULL;
+    if (why) sc_error_message(why, w->message, sizeof w->message);
     if (why) snprintf(w->why, sizeof w->why, "%s", sc_error_name(why));
     sc_error_free(why);
 }
@@ -84,7 +87,8 @@ static void on_forget(void *arg, uint32_t job, uint32_t first, uint32_t n) {
 }
 
 static void executor(struct world *w, uint32_t id, const char *storage) {
-    const struct sc_sched_executor e = {id, 2, "h", storage, "127.0.0.1", 1};
+    static char *const roots[] = {(char *)"/work"};
+    const struct sc_sched_executor e = {id, 2, "h", storage, "127.0.0.1", 1, roots, 1};
     assert_null(sc_sched_executor_up(w->s, 0, &e));
 }
 
@@ -117,7 +121,7 @@ static void answer(struct world *w, uint32_t i, struct sc_error *e, const uint32
     t.accumulator_updates = (ProtobufCBinaryData){sizeof r, (uint8_t *)&r};
     m.tasks = &list, m.n_tasks = 1;
     w->on[i] = w->on[--w->n];
-    sc_sched_status(w->s, 0, r.executor, &m);
+    sc_sched_status(w->s, w->now, r.executor, &m);
     sc_error_free(e);
     sc_arena_free(&a);
 }
@@ -353,6 +357,155 @@ static void short_tasks_queue_up_and_are_moved_from_who_is_stuck(void **s) {
     sc_sched_free(w.s);
 }
 
+/* ---- bad executors and workers ---- */
+
+static void on_excluded(void *arg, const char *message) {
+    struct world *w = arg;
+    snprintf(w->message, sizeof w->message, "%s", message);
+}
+
+/* As start, with exclusion and speculation, and so many maps. */
+static void start_wary(struct world *w, struct query *q, uint32_t maps) {
+    const struct sc_sched_limits limits = {1, 4, 4, 128 << 20, 64 << 20, {60000, 2, 2}, {true, 3, 0.75, 100, 0}};
+    *w = (struct world){0};
+    const struct sc_sched_actions act = {on_send, on_done, on_forget, w, on_excluded};
+    assert_null(sc_sched_new(&limits, &act, NULL, &w->s));
+    make(q, true);
+    q->scan.scan.n_splits = maps;
+    executor(w, 0, "s0");
+    executor(w, 1, "s1");
+    uint32_t job;
+    assert_null(sc_sched_submit(w->s, 0, &(struct sc_sched_job){&q->q, "test"}, &job));
+}
+
+static uint32_t task_on(const struct world *w, uint32_t executor) {
+    uint32_t i = 0;
+    while (i < w->n && w->on[i].executor != executor) i++;
+    assert_true(i < w->n);
+    return i;
+}
+
+static struct sc_error *disk_full(void) { return SC_ERR(DISK_FULL, {"path", "/work/a"}, {"what", "full"}); }
+static struct sc_error *stale(void) { return SC_ERR(IO, {"action", "read"}, {"path", "/workshop"}, {"reason", "stale"}); }
+
+static void a_full_worker_is_excluded_for_a_while(void **s) {
+    (void)s;
+    struct world w;
+    struct query q;
+    start_wary(&w, &q, 6);
+    answer(&w, task_on(&w, 0), disk_full(), NULL, 0);
+    assert_non_null(strstr(w.message, "/work/a on 127.0.0.1"));
+    answer(&w, task_on(&w, 0), disk_full(), NULL, 0);
+    sc_sched_tick(w.s, 59999);
+    assert_int_equal(tasks_of(&w, 0), 0);
+    sc_sched_tick(w.s, 60000);
+    assert_int_equal(tasks_of(&w, 0), 2);
+    assert_int_equal(w.failures, 0);
+    sc_sched_free(w.s);
+}
+
+static void a_job_that_fills_every_disk_fails_and_leaves_nobody_excluded(void **s) {
+    (void)s;
+    struct world w;
+    struct query q;
+    start_wary(&w, &q, 4);
+    answer(&w, task_on(&w, 0), disk_full(), NULL, 0);
+    answer(&w, task_on(&w, 1), disk_full(), NULL, 0);
+    assert_string_equal(w.why, "DISK_FULL");
+    assert_non_null(strstr(w.message, "/work/a on 127.0.0.1"));
+    assert_true(sc_sched_is_available(w.s, &w.s->execs.v[0]) && sc_sched_is_available(w.s, &w.s->execs.v[1]));
+    sc_sched_free(w.s);
+}
+
+static void an_exclusion_ends_when_no_other_executor_is_left(void **s) {
+    (void)s;
+    struct world w;
+    struct query q;
+    start_wary(&w, &q, 2);
+    answer(&w, task_on(&w, 0), disk_full(), NULL, 0);
+    sc_sched_executor_down(w.s, 0, 1, "killed", false);
+    sc_sched_tick(w.s, 1000);
+    assert_int_equal(tasks_of(&w, 0), 2);
+    sc_sched_free(w.s);
+}
+
+static void failed_tasks_wait_for_another_executor_and_then_count_against_theirs(void **s) {
+    (void)s;
+    struct world w;
+    struct query q;
+    start_wary(&w, &q, 4);
+    answer(&w, task_on(&w, 0), stale(), NULL, 0);
+    answer(&w, task_on(&w, 0), stale(), NULL, 0);
+    assert_int_equal(tasks_of(&w, 0), 0);
+    assert_string_equal(w.message, "");
+    answer_all_of(&w, 0);
+    assert_non_null(strstr(w.message, "Executor 0"));
+    assert_int_equal(tasks_of(&w, 0), 0);
+    answer_all_of(&w, 1);
+    assert_int_equal(w.done, 1);
+    sc_sched_free(w.s);
+}
+
+/* Leaves the two attempts of the last map in on[0] (the first, on executor 0) and on[1]. */
+static void start_race(struct world *w, struct query *q) {
+    start_wary(w, q, 4);
+    w->now = 1000;
+    answer(w, task_on(w, 0), NULL, NULL, 0);
+    answer(w, task_on(w, 1), NULL, NULL, 0);
+    answer(w, task_on(w, 1), NULL, NULL, 0);
+    sc_sched_tick(w->s, 3000);
+    assert_int_equal(w->n, 1);
+    sc_sched_tick(w->s, w->now = 3001);
+    sc_sched_tick(w->s, w->now = 9000);
+    assert_int_equal(w->n, 2);
+    assert_true(w->on[1].executor == 1 && w->on[1].task == w->on[0].task && w->on[1].attempt == 1);
+}
+
+static void only_the_first_of_two_attempts_to_finish_counts(void **s) {
+    (void)s;
+    for (uint32_t winner = 0; winner < 2; winner++) {
+        struct world w;
+        struct query q;
+        size_t n;
+        start_race(&w, &q);
+        const uint32_t map = w.on[0].task;
+        answer(&w, winner, NULL, NULL, 0);
+        const uint32_t n_readers = w.s->jobs->stages[1].n_tasks;
+        assert_int_equal(w.cancels, 1);
+        answer_all_of(&w, 0);
+        const struct stage *st = &w.s->jobs->stages[0];
+        assert_true(st->tasks[map].attempt == winner && st->tasks[map].place == winner);
+        assert_int_equal(st->part_bytes[3], 40 << 20);
+        assert_int_equal(sc_sched_map_bytes(st, map, 3), 10 << 20);
+        answer_all_of(&w, 1);
+        assert_non_null(sc_sched_accumulator_updates(w.s, 0, &n));
+        assert_int_equal(n, 4 + n_readers);
+        assert_int_equal(sc_sched_counts(w.s).running, 0);
+        sc_sched_free(w.s);
+    }
+}
+
+static void one_of_two_attempts_goes_on_when_the_other_is_lost(void **s) {
+    (void)s;
+    for (uint32_t i = 0; i < 4; i++) {
+        struct world w;
+        struct query q;
+        start_race(&w, &q);
+        if (i < 2) {
+            answer(&w, i, stale(), NULL, 0);
+        } else {
+            w.on[i - 2] = w.on[--w.n];
+            sc_sched_executor_down(w.s, w.now, i - 2, "killed", true);
+        }
+        assert_int_equal(w.n, 1);
+        answer_all_of(&w, 0);
+        answer_all_of(&w, 1);
+        assert_int_equal(w.done, 1);
+        assert_int_equal(sc_sched_counts(w.s).running, 0);
+        sc_sched_free(w.s);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(stages_run_in_order_and_the_job_ends_once),
@@ -366,6 +519,12 @@ int main(void) {
         cmocka_unit_test(output_lost_again_and_again_ends_the_job),
         cmocka_unit_test(short_tasks_queue_up_and_are_moved_from_who_is_stuck),
         cmocka_unit_test(cancelling_frees_the_slots_at_once),
+        cmocka_unit_test(a_full_worker_is_excluded_for_a_while),
+        cmocka_unit_test(a_job_that_fills_every_disk_fails_and_leaves_nobody_excluded),
+        cmocka_unit_test(an_exclusion_ends_when_no_other_executor_is_left),
+        cmocka_unit_test(failed_tasks_wait_for_another_executor_and_then_count_against_theirs),
+        cmocka_unit_test(only_the_first_of_two_attempts_to_finish_counts),
+        cmocka_unit_test(one_of_two_attempts_goes_on_when_the_other_is_lost),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
