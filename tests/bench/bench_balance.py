@@ -55,7 +55,7 @@ def spark_shuffle_bytes(data: str, threads: int, queries: list[Query]) -> list[i
     from pyspark.sql import SparkSession
 
     builder = SparkSession.builder.master(f"local[{threads}]").config("spark.driver.memory", "6g")
-    spark = builder.config("spark.driver.host", "127.0.0.1").config("spark.ui.port", 0).getOrCreate()
+    spark = builder.config("spark.ui.showConsoleProgress", "false").config("spark.ui.port", 0).getOrCreate()
     context = spark.sparkContext
     context.setLogLevel("OFF")
     for statement in views(data):

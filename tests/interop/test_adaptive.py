@@ -238,6 +238,15 @@ def a_cached_join_meets_an_adaptive_one(e):
     assert [rows.splitlines() for rows in printed[1:]] == [e.expected(q.format(f"({query})")) for q in (total, both)]
 
 
+def a_long_query_is_ready_for_more_executors(e):
+    query = "SELECT count(*), sum(c * c) FROM (SELECT part, count(*) c FROM skewed GROUP BY part)"
+    one = {"spark.executor.cores": 1, "spark.sql.files.maxPartitionBytes": "20k"}
+    assert "Exchange" not in e.plan(query, {**one, "spark.executor.instances": 1})
+    assert "Exchange" not in e.plan(query, {**one, "spark.cores.max": 1})
+    assert "Exchange" in e.plan(query, one, memory="2g")  # only one worker has so much
+    assert "Exchange" not in e.plan(query, {**one, "spark.sql.files.maxPartitionBytes": "1m"}, memory="2g")
+
+
 def transform_runs_in_every_task(e):
     query = "SELECT count(*) > 1, sum(int(n)) FROM (SELECT TRANSFORM(n) USING 'wc -l' AS n FROM skewed)"
     assert e.run([query], {}) == ["true\t400000\n"]
@@ -259,14 +268,17 @@ TESTS = (
     an_adaptive_plan_writes_a_table,
     filters_skew_and_unions_keep_their_semantics,
     a_cached_join_meets_an_adaptive_one,
+    a_long_query_is_ready_for_more_executors,
     transform_runs_in_every_task,
 )
 
 
 def main():
     failed = False
-    cluster = Cluster(BUILD.resolve() / "sparkc", workers=EXECUTORS)
+    cluster = Cluster(BUILD.resolve() / "sparkc", workers=EXECUTORS - 1)
     try:
+        cluster.memory = "2g"
+        cluster.start_worker("worker-large")
         cluster.wait_for_workers(EXECUTORS)
         with tempfile.TemporaryDirectory(prefix="sc-adaptive-") as directory:
             engine = Engine(Path(directory), cluster)

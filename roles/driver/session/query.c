@@ -9,6 +9,7 @@
 #include "roles/driver/cache/dataset.h"
 #include "roles/driver/compiler/explain.h"
 #include "roles/driver/tables/provider.h"
+#include "topology.h"
 
 #define FILE_BYTES_MAX ((uint64_t)16 << 20) /* of a file that goes with a plan */
 #define ROUNDS_MAX 1000u /* as deep as views may be nested */
@@ -106,6 +107,7 @@ static struct sc_error *plan(struct sc_run *x, const struct sc_logical *analyzed
     SC_TRY(x->s->env.runner->topology(x->s->env.runner, &x->s->conf, x->r->cancel, &topology));
     const struct sc_logical *sampled = *optimized;
     SC_TRY(sc_run_plan_scans(x, &sampled));
+    sc_topology_allow_growth(&x->s->conf, sampled, &topology);
     SC_TRY(sc_run_sample_ranges(x, &topology, mode, &sampled));
     SC_TRY(sc_run_sample_sort(x, &topology, mode, &sampled));
     return sc_plan_physical(x->a, sampled, &x->env, &topology, ret);

@@ -15,6 +15,7 @@
 #include "shuffle.h"
 
 #define HEAD 8u /* bytes before a row's columns: its partition, u32 */
+#define WRITE_BYTES ((size_t)256 << 10) /* of blocks, which are small when partitions are many */
 
 struct run {
     uint64_t off;     /* in the file of runs */
@@ -171,12 +172,14 @@ static struct sc_error *write_partition(struct sc_map_writer *w, struct sc_arena
             else
                 sc_rows_get(col, rows + at, b->rows, NULL, &b->cols[c]);
         }
-        buf->n = 0;
+        size_t start = buf->n;
         SC_TRY(sc_block_write(buf, b, w->spec.compress ? SC_CODEC_LZ4 : SC_CODEC_NONE));
-        SC_TRY(sc_file_append(fd, w->path, buf->p, buf->n));
-        *ret_size += buf->n;
-        *ret_data_bytes += SC_MAX((uint64_t)b->rows * SC_MAX(w->layout->row_bytes - HEAD, 1u), sc_block_raw_size(buf->p));
+        *ret_size += buf->n - start;
+        *ret_data_bytes += SC_MAX((uint64_t)b->rows * SC_MAX(w->layout->row_bytes - HEAD, 1u), sc_block_raw_size(buf->p + start));
         w->n_rows += b->rows;
+        if (buf->n < WRITE_BYTES) continue;
+        SC_TRY(sc_file_append(fd, w->path, buf->p, buf->n));
+        buf->n = 0;
     }
     return NULL;
 }
@@ -196,6 +199,7 @@ static struct sc_error *write_run(struct sc_map_writer *w, int fd, uint64_t *siz
         uint64_t from = p ? ends[p - 1] : 0;
         e = write_partition(w, heap, &b, rows + from, ends[p] - from, fd, &buf, &sizes[p], &w->data_bytes[p]);
     }
+    if (!e && buf.n) e = sc_file_append(fd, w->path, buf.p, buf.n);
     sc_buf_free(&buf);
     sc_arena_free(&a);
     if (e) return e;
