@@ -89,6 +89,36 @@ def sorted_files_meet_without_a_shuffle(e):
         assert figure(plan, "Exchange", "tasks") >= EXECUTORS, plan
 
 
+def buckets_meet_without_a_shuffle(e):
+    def bucketed(name, query, count=8, location=""):
+        return f"CREATE TABLE {name} USING parquet CLUSTERED BY (k) INTO {count} BUCKETS {location} AS {query}"
+
+    left = "SELECT word AS k, i FROM words"
+    right = "SELECT 'w' || part AS k, size FROM parts"
+    join = "SELECT count(*), count(a.k), count(b.k), sum(i + size) FROM {} a FULL JOIN {} b ON a.k = b.k"
+    group = "SELECT count(*), max(c) FROM (SELECT k, count(*) c FROM {} GROUP BY k)"
+    tables = [bucketed("l", left), bucketed("r", right), bucketed("fewer", right, 4)]
+    tables += [bucketed("outside", right, location=f"LOCATION 'file:{e.directory}/outside'"), f"INSERT INTO l {left}"]
+    tables += [
+        bucketed("ints", "SELECT int(n) k, n i FROM skewed"),
+        bucketed("longs", "SELECT part k, size FROM parts"),
+    ]
+    left = f"({left} UNION ALL {left})"
+    joined = e.expected(join.format(left, f"({right})"))
+    cases = (
+        (join.format("l", "r"), True, joined),
+        (group.format("l"), True, e.expected(group.format(left))),
+        (join.format("l", "fewer"), False, joined),
+        (join.format("l", "outside"), False, joined),
+        (join.format("ints", "longs"), False, ["400000\t400000\t20000\t200980000"]),
+    )
+    statements = [s for query, _, _ in cases for s in (query, f"EXPLAIN {query}")]
+    printed = e.run(tables + statements, {"spark.sql.files.maxPartitionBytes": "1m"})[len(tables) :]
+    for (query, is_local, expected), rows, plan in zip(cases, printed[::2], printed[1::2], strict=True):
+        assert rows.splitlines() == expected, f"{query}: {rows}"
+        assert ("KeyRanges: k" in plan) == is_local == ("hashpartitioning" not in plan), plan
+
+
 def key_ranges_that_share_a_task_read_each_row_once(e):
     query = "SELECT /*+ COALESCE(2) */ o.id, amount FROM orders o JOIN items i ON o.id = i.id"
     plan = e.plan(query)
@@ -254,6 +284,7 @@ def transform_runs_in_every_task(e):
 
 TESTS = (
     sorted_files_meet_without_a_shuffle,
+    buckets_meet_without_a_shuffle,
     key_ranges_that_share_a_task_read_each_row_once,
     null_keys_and_unsorted_files_are_shuffled,
     an_input_that_turns_out_small_is_broadcast,

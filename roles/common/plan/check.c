@@ -72,9 +72,6 @@ static bool next_are(const struct sc_schema *out, uint32_t *at, const struct sc_
 /* ---- operators ---- */
 
 static const char *check_scan(const struct sc_plan *n) {
-    enum sc_phys key = n->scan.range_key ? sc_phys_of(n->scan.table.fields[n->scan.range_key - 1].type) : SC_P_I64;
-    if (key != SC_P_I32 && key != SC_P_I64)
-        return "a scan's range key is not an integer";
     const struct sc_scan *s = &n->scan;
     if (!same(&n->out, &s->table)) return "a scan's output does not match the columns it reads";
     return conditions_ok(s->filters, s->n_filters, &n->out) ? NULL : "a scan's filter is not a predicate on its columns";

@@ -126,6 +126,9 @@ struct sc_logical {
             const struct sc_fact_request *table; /* how a plan that is kept asks for its table again; NULL: it is none */
             struct sc_split *splits;             /* as the provider chose them, after optimization; NULL until then */
             uint32_t n_splits;
+            /* Where each split has only rows of one bucket, which is pmod(hash(out[bucket_column]), n_buckets); else 0. */
+            uint32_t n_buckets, bucket_column;
+            const uint32_t *buckets; /* by split */
         } relation;
         struct { const struct sc_value **rows; uint64_t n_rows; } values;
         struct { int64_t start, end, step; uint32_t partitions; /* 0: any */ } range;

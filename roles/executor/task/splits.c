@@ -35,13 +35,17 @@ static const struct sc_expr *compare_key(struct sc_arena *a, const struct sc_pla
 
 static struct sc_error *restrict_keys(struct sc_arena *a, struct sc_plan *n, const struct share *share) {
     struct sc_scan *scan = &n->scan;
-    const int64_t greatest = sc_phys_of(n->out.fields[scan->range_key - 1].type) == SC_P_I32 ? INT32_MAX : INT64_MAX;
+    const enum sc_type_id type = n->out.fields[scan->range_key - 1].type->id;
+    const int64_t greatest = type == SC_T_LONG ? INT64_MAX : INT32_MAX;
+    if (share->key_min == INT64_MIN && share->key_max == INT64_MAX)
+        return NULL;
     const struct sc_expr **filters = SC_NEW_N(a, const struct sc_expr *, (size_t)scan->n_filters + 2);
     SC_TRY_ALLOC(filters);
     for (uint32_t i = 0; i < scan->n_filters; i++)
         filters[i] = scan->filters[i];
     scan->filters = filters;
-    if (share->key_min > greatest || share->key_max < -greatest - 1)
+    bool is_integer = type == SC_T_INT || type == SC_T_LONG || type == SC_T_DATE;
+    if (!is_integer || share->key_min > greatest || share->key_max < -greatest - 1)
         return SC_ERR(PROTOCOL, {"peer", "the driver"}, {"reason", "a key range lies outside the type of its key"});
     if (share->key_min > -greatest - 1)
         SC_TRY_ALLOC(filters[scan->n_filters++] = compare_key(a, n, SC_F_GE, share->key_min));

@@ -1,8 +1,10 @@
-/* Joins and aggregates without a shuffle, over files that are sorted by the key.
+/* Joins and aggregates without a shuffle, over files that are sorted or bucketed by the key.
  *
  * Each task gets a range of the key, and of every table the splits whose statistics overlap that range. It reads only
  * the rows within it, so a split on a boundary is read by two tasks. This is chosen where that repeats little work and
- * gives tasks of similar size. Also here: the list of splits of any stage with several scans. */
+ * gives tasks of similar size. Of bucketed tables the ranges are of bucket numbers, and splits are read whole.
+ *
+ * Also here: the list of splits of any stage with several scans. */
 #include "physical.h"
 #include "roles/common/formats/scan/prune.h"
 
@@ -21,9 +23,11 @@ struct ranges {
     struct sc_arena mem;
     SC_VEC(struct piece) pieces;
     double bytes;
-    SC_VEC(int64_t) cuts;   /* the least key of each range but the first */
-    bool is_unknown;        /* some split has no bounds */
-    uint32_t fewest_splits; /* of any scan */
+    SC_VEC(int64_t) cuts;      /* the least key of each range but the first */
+    bool is_unknown;           /* some split has no bounds */
+    uint32_t fewest_splits;    /* of any scan */
+    const struct sc_type *key; /* of the last one; NULL: there is none yet */
+    uint32_t n_buckets;        /* 0: they are sorted */
 };
 
 const struct sc_logical *sc_physical_relation(const struct sc_planner *p, const struct sc_plan *scan) {
@@ -42,14 +46,20 @@ static bool find_bounds(const struct sc_file_facts *f, uint32_t column, uint32_t
     return s->has_minmax && s->has_nulls && !s->nulls;
 }
 
+static bool has_usable_bounds(const struct sc_scan *s) {
+    enum sc_type_id key = s->table.fields[s->range_key - 1].type->id;
+    for (uint32_t i = 0; i < s->n_options; i++)
+        if (sc_str_starts(s->options[i].key, SC_STR(SC_ID_OPTION))) /* the statistics are found by name */
+            return false;
+    return sc_str_ieqc(s->format, "parquet") && (key == SC_T_INT || key == SC_T_LONG || key == SC_T_DATE);
+}
+
 /* The scan has all splits of some of the relation's files, in their order. */
-static struct sc_error *add_scan(const struct sc_planner *p, struct ranges *r, const struct sc_plan *scan) {
+static struct sc_error *add_sorted(struct ranges *r, const struct sc_plan *scan, const struct sc_relation *relation) {
     const struct sc_scan *s = &scan->scan;
-    const struct sc_logical *node = sc_physical_relation(p, scan);
-    const struct sc_relation *relation = node ? node->relation.rel : NULL;
     uint32_t at = 0;
-    r->fewest_splits = r->pieces.n ? SC_MIN(r->fewest_splits, s->n_splits) : s->n_splits;
-    for (uint32_t i = 0; relation && i < relation->n_files && at < s->n_splits && !r->is_unknown; i++) {
+    r->is_unknown |= !has_usable_bounds(s);
+    for (uint32_t i = 0; i < relation->n_files && at < s->n_splits && !r->is_unknown; i++) {
         const struct sc_file_facts *f = &relation->files[i];
         const struct sc_field *key = &s->table.fields[s->range_key - 1];
         if (!f->n_splits || !sc_str_eq(f->splits[0].path, s->splits[at].path))
@@ -65,8 +75,36 @@ static struct sc_error *add_scan(const struct sc_planner *p, struct ranges *r, c
             SC_TRY_ALLOC(sc_vec_push(&r->mem, &r->pieces, piece));
         }
     }
-    r->is_unknown |= at < s->n_splits || !s->n_splits;
+    r->is_unknown |= at < s->n_splits;
     return NULL;
+}
+
+static struct sc_error *add_bucketed(struct ranges *r, const struct sc_plan *scan, const uint32_t *buckets) {
+    const struct sc_scan *s = &scan->scan;
+    for (uint32_t i = 0; i < s->n_splits; i++) {
+        bool is_first = !i || !sc_str_eq(s->splits[i].path, s->splits[i - 1].path);
+        struct piece piece = {.scan = scan, .split = i, .keys = {buckets[i], buckets[i]}};
+        piece.bytes = is_first ? (double)s->splits[i].file_size : 0;
+        r->bytes += piece.bytes;
+        SC_TRY_ALLOC(sc_vec_push(&r->mem, &r->pieces, piece));
+    }
+    return NULL;
+}
+
+/* Buckets meet only as many others, of a key that hashes alike. */
+static struct sc_error *add_scan(const struct sc_planner *p, struct ranges *r, const struct sc_plan *scan) {
+    const struct sc_scan *s = &scan->scan;
+    const struct sc_logical *node = sc_physical_relation(p, scan);
+    const struct sc_type *key = s->table.fields[s->range_key - 1].type;
+    r->is_unknown |= !node || !s->n_splits;
+    if (!node || r->is_unknown)
+        return NULL;
+    uint32_t n_buckets = node->relation.bucket_column + 1 == s->range_key ? node->relation.n_buckets : 0;
+    r->is_unknown = r->key && (n_buckets != r->n_buckets || (n_buckets && !sc_type_eq(key, r->key)));
+    r->fewest_splits = r->key ? SC_MIN(r->fewest_splits, s->n_splits) : s->n_splits;
+    r->key = key;
+    r->n_buckets = n_buckets;
+    return n_buckets ? add_bucketed(r, scan, node->relation.buckets) : add_sorted(r, scan, node->relation.rel);
 }
 
 static struct sc_error *add_scans(const struct sc_planner *p, struct ranges *r, const struct sc_plan *n) {
@@ -149,8 +187,7 @@ static struct sc_error *judge(const struct sc_planner *p, struct ranges *r, bool
 static uint32_t column_of(const struct sc_expr *e) {
     if (e->kind == SC_X_CAST && e->type->id == SC_T_LONG && e->args[0]->type->id == SC_T_INT)
         e = e->args[0];
-    bool is_integer = e->type->id == SC_T_INT || e->type->id == SC_T_LONG || e->type->id == SC_T_DATE;
-    return e->kind == SC_X_COLUMN && is_integer ? e->col : UINT32_MAX;
+    return e->kind == SC_X_COLUMN ? e->col : UINT32_MAX;
 }
 
 /* As sc_plan_origin, but never a side that is extended with nulls, which every task would have. */
@@ -182,11 +219,8 @@ static struct sc_plan *find_scan(const struct sc_frag *f, const struct sc_expr *
         else
             n = sc_plan_origin(n, &col);
     }
-    if (!n || !sc_str_ieqc(n->scan.format, "parquet") || (n->scan.range_key && n->scan.range_key != col + 1))
+    if (!n || (n->scan.range_key && n->scan.range_key != col + 1))
         return NULL;
-    for (uint32_t i = 0; i < n->scan.n_options; i++)
-        if (sc_str_starts(n->scan.options[i].key, SC_STR(SC_ID_OPTION))) /* the statistics are found by name */
-            return NULL;
     *ret_col = col;
     return n;
 }
@@ -261,8 +295,8 @@ static struct sc_error *list_ranges(struct listing *l, struct ranges *r, const s
             *split = piece->scan->scan.splits[piece->split];
             split->scan = piece->scan->id;
             split->key_range = l->n_ranges + i + 1;
-            split->key_min = i ? r->cuts.v[i - 1] : INT64_MIN;
-            split->key_max = i < r->cuts.n ? r->cuts.v[i] - 1 : INT64_MAX;
+            split->key_min = i && !r->n_buckets ? r->cuts.v[i - 1] : INT64_MIN;
+            split->key_max = i < r->cuts.n && !r->n_buckets ? r->cuts.v[i] - 1 : INT64_MAX;
             split->repeated = i > piece->first;
         }
     }

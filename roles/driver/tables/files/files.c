@@ -84,7 +84,7 @@ static struct sc_error *scan(struct sc_run *x, const struct sc_scan_request *req
         node->relation.n_splits += f->n_splits;
     }
     reply->plan = node;
-    return NULL;
+    return sc_files_find_buckets(x, node);
 }
 
 const struct sc_provider sc_provider_files = {

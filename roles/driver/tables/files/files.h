@@ -13,4 +13,7 @@ struct sc_error *sc_files_add_results(struct sc_run *x, struct sc_table_write *w
 struct sc_error *sc_files_commit(struct sc_run *x, struct sc_table_write *write);
 struct sc_error *sc_files_abort(struct sc_run *x, struct sc_table_write *write, struct sc_error *cause);
 
+/* Tells a relation whose splits have been chosen of their buckets, if it has any that can be relied on. */
+struct sc_error *sc_files_find_buckets(struct sc_run *x, struct sc_logical *node);
+
 #endif
