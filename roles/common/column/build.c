@@ -1,5 +1,7 @@
 #include "build.h"
 
+#include "base/name_index.h"
+
 struct sc_error *sc_build_init(struct sc_build *b, struct sc_arena *a, const struct sc_type *t) {
     enum sc_phys phys = sc_phys_of(t);
     *b = (struct sc_build){.a = a, .type = t, .phys = (uint8_t)phys, .size = (uint8_t)sc_phys_size(phys), .n_child = t->n_fields};
@@ -38,6 +40,14 @@ void sc_build_reserve(struct sc_build *b, uint32_t n) {
         b->failed = true;
     else if (b->n + n > b->cap)
         resize(b, SC_MAX(b->n + n, b->cap * 2));
+}
+
+uint32_t sc_build_field(struct sc_build *b, struct sc_str name) {
+    if (!b->by_name && !(b->by_name = SC_NEW(b->a, struct sc_hash_index))) {
+        b->failed = true;
+        return b->n_child;
+    }
+    return sc_names_exact(b->a, b->by_name, SC_NAMES(b->type->fields, b->n_child, name), name);
 }
 
 void sc_build_null(struct sc_build *b) {

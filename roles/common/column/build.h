@@ -24,11 +24,14 @@ struct sc_build {
     uint64_t *spare;  /* bits for `cap` rows from before a reset */
     struct sc_build *child;
     struct sc_vec *view; /* what sc_build_end gives of the children */
+    struct sc_hash_index *by_name; /* of the fields; made by sc_build_field */
 };
 
 struct sc_error *sc_build_init(struct sc_build *b, struct sc_arena *a, const struct sc_type *t);
 /* Room for n rows more, when their number is known: nothing is copied while they come. */
 void sc_build_reserve(struct sc_build *b, uint32_t n);
+/* STRUCT: the first field with exactly that name, or n_child. Constant time however many there are. */
+uint32_t sc_build_field(struct sc_build *b, struct sc_str name);
 void sc_build_null(struct sc_build *b);
 /* The value of any row of a vector of the same type, nulls too. Bytes of strings are shared with v, lists are copied. */
 void sc_build_copy(struct sc_build *b, const struct sc_vec *v, uint32_t row);

@@ -9,6 +9,7 @@
 #include "base/buf.h"
 #include "base/cancel.h"
 #include "base/map.h"
+#include "base/name_index.h"
 #include "base/rand.h"
 #include "base/storage.h"
 #include "base/transport.h"
@@ -152,6 +153,34 @@ static void randomness_replays_from_its_seed(void **s) {
     }
 }
 
+static void names_are_found_in_order_while_their_array_grows(void **s) {
+    (void)s;
+    enum { N = 5000 };
+    static struct {
+        int other;
+        struct sc_str name;
+    } v[2 * N];
+    struct sc_arena a = {0};
+    struct sc_hash_index index = {0};
+    for (uint32_t i = 0; i < 2 * N; i++) {
+        v[i].name = sc_str_c(sc_arena_printf(&a, i < N ? "c%u" : "C%u", i % N));
+        assert_int_equal(sc_names_first(&a, &index, SC_NAMES(v, i, name), v[i].name), i % N);
+    }
+    const struct sc_names all = SC_NAMES(v, 2 * N, name);
+    uint32_t candidates = 0;
+    for (uint32_t i = 0; i < N; i++) {
+        assert_int_equal(sc_names_exact(&a, &index, all, v[N + i].name), N + i);
+        assert_int_equal(sc_names_next(&index, all, i), N + i);
+        assert_int_equal(sc_names_next(&index, all, N + i), 2 * N);
+        uint32_t hash = sc_name_hash(v[i].name);
+        for (uint32_t k = index.buckets[hash & (2 * index.cap - 1)].first; k != SC_HASH_INDEX_END; k = index.links[k].next) candidates++;
+    }
+    assert_true(candidates < 3 * N); /* two have the name */
+    assert_int_equal(sc_names_first(&a, &index, SC_NAMES(v, 20, name), SC_STR("c20")), 20); /* in a part of the array */
+    assert_int_equal(sc_names_first(&a, &index, all, SC_STR("none")), 2 * N);
+    sc_arena_free(&a);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(arena_gives_aligned_memory_and_refuses_the_absurd),
@@ -160,6 +189,7 @@ int main(void) {
         cmocka_unit_test(buffer_keeps_its_limit),
         cmocka_unit_test(map_keeps_order_and_survives_removal),
         cmocka_unit_test(error_carries_class_parameters_place_and_cause),
+        cmocka_unit_test(names_are_found_in_order_while_their_array_grows),
         cmocka_unit_test(cancel_keeps_the_first_reason),
         cmocka_unit_test(randomness_replays_from_its_seed),
     };
