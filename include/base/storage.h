@@ -56,6 +56,10 @@ struct sc_storage {
      * directory; UNSUPPORTED_FEATURE on a file system without locks. `flags`: enum sc_lock_flag. */
     struct sc_error *(*try_lock)(void *self, struct sc_str path, unsigned flags, struct sc_lock **ret);
     void (*unlock)(void *self, struct sc_lock *lock); /* NULL is fine */
+    /* The subdirectories of `path` except the one named `known` (may be empty), sorted by name; where the file system counts them,
+     * without reading all names. Links to directories may be missing if `path` also has files that are not hidden. May be NULL. */
+    struct sc_error *(*list_dirs)(void *self, struct sc_arena *arena, struct sc_str path, struct sc_str known, struct sc_file_info **ret,
+                                  size_t *ret_n);
     void *self;
 };
 

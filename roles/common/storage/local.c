@@ -5,13 +5,17 @@
 #include <fcntl.h>
 #include <ftw.h>
 #include <limits.h>
+#include <linux/magic.h>
 #include <sys/file.h>
 #include <sys/random.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
+#include "base/vec.h"
+#include "path.h"
 #include "storage.h"
 
 #define READ_ON ((size_t)1 << 20) /* bytes */
@@ -115,6 +119,63 @@ static struct sc_error *local_list(void *self, struct sc_arena *arena, struct sc
     **ret = info_of(copy, &st);
     *ret_n = 1;
     return NULL;
+}
+
+/* How many subdirectories an open directory has besides `known`, by its link count; negative if the file system does not tell.
+ * Btrfs, merged overlays and ext4 beyond 65,000 report one link; network file systems may report anything. */
+static int64_t count_dirs(int fd, const char *known) {
+    struct statfs fs;
+    struct stat st;
+    if (fstatfs(fd, &fs) != 0)
+        return -1;
+    if (fs.f_type != EXT4_SUPER_MAGIC && fs.f_type != XFS_SUPER_MAGIC && fs.f_type != TMPFS_MAGIC && fs.f_type != OVERLAYFS_SUPER_MAGIC)
+        return -1;
+    if (fstat(fd, &st) != 0)
+        return -1;
+    int64_t n = (int64_t)st.st_nlink - 2;
+    return n - (*known && fstatat(fd, known, &st, AT_SYMLINK_NOFOLLOW) == 0 && S_ISDIR(st.st_mode));
+}
+
+static struct sc_error *read_dirs(struct sc_arena *arena, DIR *d, struct sc_str path, const char *known, struct sc_file_info **ret,
+                                  size_t *ret_n) {
+    SC_VEC(struct sc_file_info) dirs = {0};
+    int64_t missing = count_dirs(dirfd(d), known);
+    for (bool has_file = false; missing || !has_file;) {
+        errno = 0;
+        const struct dirent *e = readdir(d);
+        if (!e && errno)
+            return io_error("list", SC_F(SC_STR_FMT, SC_STR_ARG(path)), errno);
+        if (!e)
+            break;
+        has_file |= e->d_type == DT_REG && e->d_name[0] != '.' && e->d_name[0] != '_';
+        if (e->d_type == DT_REG || !strcmp(e->d_name, ".") || !strcmp(e->d_name, "..") || !strcmp(e->d_name, known))
+            continue;
+        struct stat st;
+        if (fstatat(dirfd(d), e->d_name, &st, 0) != 0 || !S_ISDIR(st.st_mode))
+            continue;
+        missing -= e->d_type == DT_DIR;
+        struct sc_str name = sc_path_join(arena, path, sc_str_c(e->d_name));
+        SC_TRY_ALLOC(name.p ? sc_vec_push(arena, &dirs, info_of(name, &st)) : NULL);
+    }
+    if (dirs.n)
+        qsort(dirs.v, dirs.n, sizeof *dirs.v, by_path);
+    *ret = dirs.v;
+    *ret_n = dirs.n;
+    return NULL;
+}
+
+static struct sc_error *local_list_dirs(void *self, struct sc_arena *arena, struct sc_str path, struct sc_str known,
+                                        struct sc_file_info **ret, size_t *ret_n) {
+    (void)self;
+    char name[PATH_MAX];
+    SC_TRY(local_name(path, name));
+    DIR *d = opendir(name);
+    if (!d)
+        return io_error("list", SC_F(SC_STR_FMT, SC_STR_ARG(path)), errno);
+    snprintf(name, sizeof name, SC_STR_FMT, SC_STR_ARG(known));
+    struct sc_error *e = read_dirs(arena, d, path, name, ret, ret_n);
+    closedir(d);
+    return e;
 }
 
 static struct sc_error *local_open(void *self, struct sc_str path, const struct sc_cancel *cancel, struct sc_file **ret) {
@@ -408,7 +469,7 @@ const struct sc_storage *sc_storage_local(void) {
         .list = local_list, .open = local_open, .read = local_read, .size = local_size, .close = local_close,
         .create = local_create, .write = local_write, .commit = local_commit, .abort = local_abort,
         .make_dir = local_make_dir, .move = local_move, .remove = local_remove, .sync = local_sync,
-        .remove_empty = local_remove_empty, .try_lock = local_try_lock, .unlock = local_unlock,
+        .remove_empty = local_remove_empty, .try_lock = local_try_lock, .unlock = local_unlock, .list_dirs = local_list_dirs,
     };
     return &local;
 }

@@ -92,6 +92,15 @@ struct sc_error *sc_list_if_exists(struct sc_arena *a, const struct sc_storage *
     return sc_ignore_not_found(s->list(s->self, a, path, ret, ret_n));
 }
 
+struct sc_error *sc_list_dirs_if_exists(struct sc_arena *a, const struct sc_storage *s, struct sc_str path,
+                                        struct sc_str known, struct sc_file_info **ret, size_t *ret_n) {
+    if (!s->list_dirs)
+        return sc_list_if_exists(a, s, path, ret, ret_n);
+    *ret = NULL;
+    *ret_n = 0;
+    return sc_ignore_not_found(s->list_dirs(s->self, a, path, known, ret, ret_n));
+}
+
 struct sc_error *sc_path_exists(const struct sc_storage *s, struct sc_str path, bool *ret) {
     struct sc_arena a = {0};
     struct sc_file_info *v;

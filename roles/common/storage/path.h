@@ -22,6 +22,9 @@ struct sc_error *sc_ignore_not_found(struct sc_error *e);
 /* A missing directory has no entries. */
 struct sc_error *sc_list_if_exists(struct sc_arena *a, const struct sc_storage *s, struct sc_str path,
                                    struct sc_file_info **ret, size_t *ret_n);
+/* The same for the storage's list_dirs. One without it gives all entries, so callers check is_dir. */
+struct sc_error *sc_list_dirs_if_exists(struct sc_arena *a, const struct sc_storage *s, struct sc_str path,
+                                        struct sc_str known, struct sc_file_info **ret, size_t *ret_n);
 struct sc_error *sc_path_exists(const struct sc_storage *s, struct sc_str path, bool *ret);
 
 #endif

@@ -54,7 +54,7 @@ struct sc_error *sc_commit_begin(struct sc_arena *a, const struct sc_locker *l, 
 }
 
 struct sc_error *sc_commit_lock(struct sc_commit *c) {
-    return sc_directory_lock_to_write(&c->locker, c->path, c->recovery, &c->directory);
+    return sc_directory_lock_to_commit(&c->locker, c->path, c->recovery, sc_path_base(c->folder), &c->directory);
 }
 
 /* The journal goes first and durably, since replaying it after a later commit would undo that one; the owner goes last,

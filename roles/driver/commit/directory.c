@@ -76,13 +76,18 @@ static struct sc_error *sweep_one(struct sweep *x, const struct sc_file_info *st
 
 struct sc_error *sc_directory_lock_to_write(const struct sc_locker *l, struct sc_str path, enum sc_recovery how,
                                             struct sc_lock **ret) {
+    return sc_directory_lock_to_commit(l, path, how, SC_STR(""), ret);
+}
+
+struct sc_error *sc_directory_lock_to_commit(const struct sc_locker *l, struct sc_str path, enum sc_recovery how,
+                                             struct sc_str own, struct sc_lock **ret) {
     struct sweep x = {.locker = l, .path = path, .how = how};
     struct sc_file_info *v;
     size_t n = 0;
     *ret = NULL;
     struct sc_error *e = sc_ignore_not_found(sc_lock_acquire(l, path, SC_LOCK_EXCLUSIVE, ret));
     if (!e)
-        e = sc_list_if_exists(&x.mem, l->storage, path, &v, &n);
+        e = sc_list_dirs_if_exists(&x.mem, l->storage, path, own, &v, &n);
     for (size_t i = 0; i < n && !e; i++)
         if (sc_directory_is_staging(&v[i]))
             e = sweep_one(&x, &v[i]);
@@ -99,7 +104,7 @@ static struct sc_error *find_journal(const struct sc_locker *l, struct sc_str pa
     struct sc_file_info *v;
     struct sc_str journal;
     size_t n;
-    struct sc_error *e = sc_list_if_exists(&x.mem, l->storage, path, &v, &n);
+    struct sc_error *e = sc_list_dirs_if_exists(&x.mem, l->storage, path, SC_STR(""), &v, &n);
     *ret = false;
     for (size_t i = 0; !e && i < n && !*ret; i++) /* another user's staging directory may be unreadable */
         if (sc_directory_is_staging(&v[i]))

@@ -23,6 +23,9 @@ struct sc_error *sc_directory_lock_to_read(const struct sc_locker *l, struct sc_
 /* Also removes the staging directories of dead writers. */
 struct sc_error *sc_directory_lock_to_write(const struct sc_locker *l, struct sc_str path, enum sc_recovery how,
                                             struct sc_lock **ret);
+/* The same for a writer whose own staging directory is named `own`. */
+struct sc_error *sc_directory_lock_to_commit(const struct sc_locker *l, struct sc_str path, enum sc_recovery how,
+                                             struct sc_str own, struct sc_lock **ret);
 
 bool sc_directory_is_staging(const struct sc_file_info *entry);
 

@@ -122,13 +122,13 @@ static struct sc_error *check_own_reads(struct sc_run *x, const struct sc_table 
 }
 
 /* Files beside partition directories would make the whole directory unreadable. */
-static struct sc_error *check_not_partitioned(struct sc_run *x, const struct sc_table *t) {
+static struct sc_error *check_not_partitioned(struct sc_run *x, const struct sc_table *t, const struct sc_commit *c) {
     struct sc_file_info *v;
     size_t n;
     for (uint32_t i = 0; i < t->n_options; i++)
         if (sc_str_ieqc(t->options[i].key, "recursiveFileLookup") && sc_str_ieqc(t->options[i].value, "true"))
             return NULL;
-    SC_TRY(sc_list_if_exists(x->a, x->s->env.storage, t->path, &v, &n));
+    SC_TRY(sc_list_dirs_if_exists(x->a, x->s->env.storage, t->path, sc_path_base(c->folder), &v, &n));
     for (size_t i = 0; i < n; i++) {
         struct sc_str name = sc_path_base(v[i].path);
         if (!v[i].is_dir || name.p[0] == '.' || !memchr(name.p, '=', name.n))
@@ -342,7 +342,7 @@ struct sc_error *sc_run_write_commit(struct sc_run *x, const struct sc_output *o
     if (o->creates && o->replace == SC_REPLACE_NOTHING)
         SC_TRY(sc_run_check_empty(x, now));
     if (!o->n_partition && o->replace == SC_REPLACE_NOTHING)
-        SC_TRY(check_not_partitioned(x, now));
+        SC_TRY(check_not_partitioned(x, now, c));
     struct plan p = {.x = x, .o = o, .c = c, .table = *now};
     p.change = (struct sc_change){.decide = decide,
                                   .decide_arg = &p,

@@ -212,12 +212,35 @@ static void folders_and_names_change_as_often_as_asked(void **state) {
     assert_int_equal(access(at("u/a1.csv"), F_OK), 0); /* behind a link nothing is removed */
 }
 
+static void subdirectories_are_listed_without_memory_for_files(void **s) {
+    (void)s;
+    struct sc_arena a = {0};
+    struct sc_file_info *v;
+    size_t n;
+    assert_int_equal(mkdir(at("many"), 0700), 0);
+    assert_int_equal(symlink(root, at("many/linked")), 0);
+    put("many/_SUCCESS", "");
+    assert_null(fs->list_dirs(fs->self, &a, sc_str_c(at("many")), SC_STR(""), &v, &n));
+    assert_true(n == 1 && v[0].is_dir && sc_str_eqc(v[0].path, at("many/linked")));
+    assert_int_equal(unlink(at("many/linked")), 0);
+    for (int i = 0; i < 2000; i++) assert_int_equal(link(at("many/_SUCCESS"), at(SC_F("many/part-%d", i))), 0);
+    assert_null(fs->list_dirs(fs->self, &a, sc_str_c(at("many")), SC_STR("absent"), &v, &n));
+    assert_int_equal(n, 0);
+    for (int i = 0; i < 3; i++) assert_int_equal(mkdir(at(SC_F("many/d%d", i)), 0700), 0);
+    assert_null(fs->list_dirs(fs->self, &a, sc_str_c(at("many")), SC_STR("d1"), &v, &n));
+    assert_true(n == 2 && sc_str_eqc(v[0].path, at("many/d0")) && sc_str_eqc(v[1].path, at("many/d2")));
+    assert_null(fs->list_dirs(fs->self, &a, sc_str_c(at("many")), SC_STR("part-7"), &v, &n));
+    assert_int_equal(n, 3);
+    assert_int_equal(a.total, SC_ARENA_BLOCK_MIN);
+    sc_arena_free(&a);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_path_expands_to_the_files_that_spark_reads), cmocka_unit_test(names_match_globs),
         cmocka_unit_test(reads_are_exact_or_name_the_offset),           cmocka_unit_test(a_file_appears_whole_at_commit_or_not_at_all),
         cmocka_unit_test(a_full_disk_has_its_own_error),         cmocka_unit_test(relative_names_become_absolute_for_processes_elsewhere),
-        cmocka_unit_test(folders_and_names_change_as_often_as_asked),
+        cmocka_unit_test(folders_and_names_change_as_often_as_asked),   cmocka_unit_test(subdirectories_are_listed_without_memory_for_files),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }
