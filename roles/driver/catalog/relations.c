@@ -2,6 +2,7 @@
 #include <pthread.h>
 
 #include "base/buf.h"
+#include "base/name_index.h"
 #include "folders.h"
 #include "ids.h"
 #include "merge.h"
@@ -143,12 +144,12 @@ static const char *fallback(const struct sc_scope *s, const struct sc_table *t, 
 }
 
 /* Names that differ in case alone are one name, unless the session tells them apart. */
-static struct sc_error *check_names(const struct sc_scope *s, const struct sc_schema *x) {
+static struct sc_error *check_names(struct sc_arena *a, const struct sc_scope *s, const struct sc_schema *x) {
     if (s->conf && sc_conf_bool(s->conf, SC_K_CASE_SENSITIVE)) return NULL;
+    struct sc_hash_index index = {0};
     for (uint32_t i = 0; i < x->n; i++)
-        for (uint32_t k = 0; k < i; k++)
-            if (sc_str_ieq(x->fields[i].name, x->fields[k].name))
-                return SC_ERR(COLUMN_EXISTS, {"columnName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(x->fields[i].name))});
+        if (sc_names_first(a, &index, SC_NAMES(x->fields, i, name), x->fields[i].name) < i)
+            return SC_ERR(COLUMN_EXISTS, {"columnName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(x->fields[i].name))});
     return NULL;
 }
 
@@ -168,7 +169,7 @@ static struct sc_error *schema(struct sc_arena *a, const struct sc_scope *s, con
         return SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", SC_F(SC_STR_FMT, SC_STR_ARG(t->format))}, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(t->path))});
     if (f && f->merge) {
         SC_TRY(f->merge(a, r->files, r->n_files, r->options, r->n_options, &r->schema));
-        return check_names(s, &r->schema);
+        return check_names(a, s, &r->schema);
     }
     uint32_t first = 0;
     while (first + 1 < r->n_files && !r->files[first].schema.n) first++; /* of those that were skipped nothing is known */

@@ -1,4 +1,5 @@
 /* What planning learns of a CSV file: names from the first record, types from its records with inferSchema, byte ranges as splits. */
+#include "base/name_index.h"
 #include "roles/common/formats/io/recode.h"
 #include "layout.h"
 
@@ -9,9 +10,10 @@ struct sc_error *sc_csv_name_columns(struct sc_arena *a, const struct sc_csv_opt
     struct sc_str *given = SC_NEW_N(a, struct sc_str, s->n_fields);
     if (!ret->fields || !given) return sc_error_no_memory();
     for (uint32_t i = 0; i < ret->n && o->header; i++) given[i] = sc_csv_text(s, &s->fields[i]);
+    const struct sc_names names = {given, sizeof *given, ret->n};
+    struct sc_hash_index index = {0};
     for (uint32_t i = 0; i < ret->n; i++) {
-        bool twice = false;
-        for (uint32_t j = 0; j < ret->n && !twice && given[i].n; j++) twice = j != i && sc_str_ieq(given[i], given[j]);
+        bool twice = given[i].n && (sc_names_first(a, &index, names, given[i]) < i || sc_names_next(&index, names, i) < names.n);
         const char *name = !given[i].n || sc_str_eq(given[i], o->null_value) ? sc_arena_printf(a, "_c%u", i)
                            : twice ? sc_arena_printf(a, SC_STR_FMT "%u", SC_STR_ARG(given[i]), i) : sc_arena_strndup(a, given[i].p, given[i].n);
         SC_TRY_ALLOC(name);

@@ -118,14 +118,19 @@ struct sc_error *sc_csv_skip_titles(struct sc_csv_records *r) {
     return NULL;
 }
 
-uint32_t sc_csv_find_column(const struct sc_schema *s, struct sc_str name, uint32_t hint) {
+uint32_t sc_csv_find_column(struct sc_arena *a, struct sc_hash_index *index, const struct sc_schema *s,
+                            struct sc_str name, uint32_t hint) {
     name = sc_str_trim(name);
     if (hint < s->n && sc_str_ieq(sc_str_trim(s->fields[hint].name), name))
         return hint;
-    for (uint32_t i = 0; i < s->n; i++)
-        if (sc_str_ieq(sc_str_trim(s->fields[i].name), name))
-            return i;
-    return UINT32_MAX;
+    while (s->n >= SC_HASH_INDEX_MIN && index->n < s->n)
+        if (!sc_hash_index_add(a, index, sc_name_hash(sc_str_trim(s->fields[index->n].name))))
+            break;
+    bool indexed = index->n >= s->n;
+    uint32_t i = indexed ? sc_hash_index_first(index, sc_name_hash(name)) : 0;
+    while (i < s->n && !sc_str_ieq(sc_str_trim(s->fields[i].name), name))
+        i = indexed ? sc_hash_index_next(index, i) : i + 1;
+    return i < s->n ? i : UINT32_MAX;
 }
 
 enum sc_csv_style sc_csv_style_of(const struct sc_option *options, uint32_t n, struct sc_str column) {

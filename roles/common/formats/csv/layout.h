@@ -2,6 +2,7 @@
 #ifndef SC_CSV_LAYOUT_H
 #define SC_CSV_LAYOUT_H
 
+#include "base/name_index.h"
 #include "reader.h"
 #include "roles/common/serde/csv/style.h"
 
@@ -26,8 +27,9 @@ struct sc_error *sc_csv_skip_titles(struct sc_csv_records *r);
 struct sc_error *sc_csv_name_columns(struct sc_arena *a, const struct sc_csv_options *o, struct sc_csv_scan *s,
                                      struct sc_schema *ret);
 /* The position of a column, whose name is compared without case and surrounding spaces; UINT32_MAX if there is none.
- * `hint` is tried first. */
-uint32_t sc_csv_find_column(const struct sc_schema *s, struct sc_str name, uint32_t hint);
+ * `hint` is tried first. `index` starts zeroed and serves one schema, which may grow; its storage comes from `a`. */
+uint32_t sc_csv_find_column(struct sc_arena *a, struct sc_hash_index *index, const struct sc_schema *s,
+                            struct sc_str name, uint32_t hint);
 enum sc_csv_style sc_csv_style_of(const struct sc_option *options, uint32_t n, struct sc_str column);
 
 /* sc_format's merge. */

@@ -5,6 +5,7 @@
 struct columns {
     SC_VEC(struct sc_field) fields;
     SC_VEC(struct sc_csv_guess) guesses;
+    struct sc_hash_index by_name;
 };
 
 static uint64_t size_of(const struct sc_file_facts *file) {
@@ -31,7 +32,7 @@ static struct sc_error *add_column(struct sc_arena *a, struct columns *c, struct
 static struct sc_error *merge_by_name(struct sc_arena *a, struct columns *c, const struct sc_schema *file) {
     for (uint32_t i = 0; i < file->n; i++) {
         const struct sc_schema known = {(uint32_t)c->fields.n, c->fields.v};
-        uint32_t at = sc_csv_find_column(&known, file->fields[i].name, i);
+        uint32_t at = sc_csv_find_column(a, &c->by_name, &known, file->fields[i].name, i);
         if (at == UINT32_MAX) {
             at = known.n;
             SC_TRY(add_column(a, c, file->fields[i]));

@@ -102,6 +102,7 @@ static struct sc_error *make_index(struct reader *r) {
 static struct sc_error *match_header(struct reader *r) {
     struct sc_arena scratch = {0};
     struct sc_schema header = {0};
+    struct sc_hash_index by_name = {0};
     bool found = false;
     SC_TRY(sc_csv_records_step(&r->records, &found));
     if (!found)
@@ -109,7 +110,7 @@ static struct sc_error *match_header(struct reader *r) {
     struct sc_error *e = sc_csv_name_columns(&scratch, &r->options, &r->records.scan, &header);
     for (uint32_t i = 0; i < r->scan->table.n && !e; i++)
         if (i != r->corrupt)
-            r->cols[i].at = sc_csv_find_column(&header, r->scan->table.fields[i].name, r->cols[i].at);
+            r->cols[i].at = sc_csv_find_column(&scratch, &by_name, &header, r->scan->table.fields[i].name, r->cols[i].at);
     if (r->n_fields)
         r->n_fields = header.n;
     sc_arena_free(&scratch);

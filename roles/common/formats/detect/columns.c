@@ -32,7 +32,8 @@ struct reported {
 
 struct sc_error *sc_spellings_column(struct sc_detection *d, struct sc_spellings *s, struct sc_field column,
                                      uint32_t hint, struct sc_spelling_counts **ret) {
-    uint32_t at = sc_csv_find_column(&(struct sc_schema){(uint32_t)s->columns.n, s->columns.v}, column.name, hint);
+    const struct sc_schema known = {(uint32_t)s->columns.n, s->columns.v};
+    uint32_t at = sc_csv_find_column(&d->scratch, &s->by_name, &known, column.name, hint);
     if (at != UINT32_MAX) {
         *ret = s->counts.v[at];
         return NULL;

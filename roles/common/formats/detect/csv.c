@@ -13,7 +13,8 @@ struct csv {
     struct sc_csv_options o;
     struct sc_schema declared; /* without the corrupt record column */
     struct sc_schema header;   /* of the first sample */
-    bool declared_in_header;   /* the declared columns are found by name */
+    struct sc_hash_index declared_by_name, header_by_name;
+    bool declared_in_header; /* the declared columns are found by name */
     bool header_differs, has_empty_rows, has_long_rows, has_open_quotes;
     struct sc_spellings spellings;
 };
@@ -239,10 +240,14 @@ static struct sc_error *detect_line_breaks(struct csv *c) {
 
 /* ---- rows and headers ---- */
 
-static bool same_names(const struct sc_schema *x, const struct sc_schema *y) {
-    bool same = x->n == y->n;
+static uint32_t find_in_header(struct csv *c, struct sc_str name, uint32_t hint) {
+    return sc_csv_find_column(&c->d->scratch, &c->header_by_name, &c->header, name, hint);
+}
+
+static bool is_same_header(struct csv *c, const struct sc_schema *x) {
+    bool same = x->n == c->header.n;
     for (uint32_t i = 0; i < x->n && same; i++)
-        same = sc_csv_find_column(y, x->fields[i].name, i) == i;
+        same = find_in_header(c, x->fields[i].name, i) == i;
     return same;
 }
 
@@ -251,7 +256,7 @@ static void compare_with_declared(struct csv *c, const struct sc_sample *sample)
     bool moved = false;
     c->declared_in_header = c->declared.n != 0;
     for (uint32_t i = 0; i < c->declared.n && c->declared_in_header; i++) {
-        uint32_t at = sc_csv_find_column(&c->header, c->declared.fields[i].name, i);
+        uint32_t at = find_in_header(c, c->declared.fields[i].name, i);
         c->declared_in_header = at != UINT32_MAX;
         moved |= at != i;
     }
@@ -273,11 +278,11 @@ static void compare_header(struct csv *c, const struct sc_sample *sample, const 
         compare_with_declared(c, sample);
         return;
     }
-    if (c->header_differs || sc_detect_given(c->d, "enforceSchema") || same_names(header, &c->header))
+    if (c->header_differs || sc_detect_given(c->d, "enforceSchema") || is_same_header(c, header))
         return;
     bool reordered = header->n == c->header.n;
     for (uint32_t i = 0; i < header->n && reordered; i++)
-        reordered = sc_csv_find_column(&c->header, header->fields[i].name, i) != UINT32_MAX;
+        reordered = find_in_header(c, header->fields[i].name, i) != UINT32_MAX;
     const char *files = SC_F("the headers of " SC_STR_FMT " and " SC_STR_FMT, SC_STR_ARG(c->d->samples.v[0].name),
                              SC_STR_ARG(sample->name));
     c->header_differs = !reordered || !c->d->enabled || !matches_by_name(c);
@@ -302,7 +307,9 @@ static struct sc_error *find_counts(struct csv *c, const struct sc_schema *names
     SC_TRY_ALLOC(*ret);
     for (uint32_t i = 0; i < names->n && (c->declared.n || c->o.infer); i++) {
         struct sc_field column = {.name = names->fields[i].name};
-        uint32_t at = matches_by_name(c) ? sc_csv_find_column(&c->declared, column.name, i) : i;
+        uint32_t at = matches_by_name(c)
+                          ? sc_csv_find_column(&c->d->scratch, &c->declared_by_name, &c->declared, column.name, i)
+                          : i;
         if (c->declared.n && (at >= c->declared.n || sc_phys_of(c->declared.fields[at].type) == SC_P_STR))
             continue;
         if (c->declared.n)

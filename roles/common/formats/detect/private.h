@@ -2,6 +2,7 @@
 #ifndef SC_FORMATS_DETECT_PRIVATE_H
 #define SC_FORMATS_DETECT_PRIVATE_H
 
+#include "base/hash_index.h"
 #include "base/vec.h"
 #include "detect.h"
 #include "roles/common/formats/csv/layout.h"
@@ -64,6 +65,7 @@ bool sc_detect_is_missing(struct sc_str value); /* NA, #DIV/0! and the like */
 struct sc_spellings {
     SC_VEC(struct sc_field) columns; /* the type is NULL if it is inferred */
     SC_VEC(struct sc_spelling_counts *) counts;
+    struct sc_hash_index by_name;
 };
 /* The counts of a column, which is added if it is new. `hint`: its likely position. */
 struct sc_error *sc_spellings_column(struct sc_detection *d, struct sc_spellings *s, struct sc_field column,

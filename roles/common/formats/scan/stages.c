@@ -1,5 +1,8 @@
 #include "stages.h"
 
+#include "base/hash_index.h"
+#include "base/vec.h"
+
 struct columns {
     uint32_t *v, n;
 };
@@ -17,8 +20,10 @@ static bool note_column(const struct sc_expr *e, void *ctx) {
     return true;
 }
 
-static struct sc_scan_stage *find_stage(struct sc_scan_stages *s, const struct columns *c, bool safe) {
-    for (uint32_t i = 0; safe && i < s->n; i++)
+static uint32_t hash_of(const struct columns *c) { return (uint32_t)sc_hash_bytes(c->v, c->n * sizeof *c->v); }
+
+static struct sc_scan_stage *find_stage(struct sc_scan_stages *s, const struct sc_hash_index *index, const struct columns *c, bool safe) {
+    for (uint32_t i = sc_hash_index_first(index, hash_of(c)); safe && i < s->n; i = sc_hash_index_next(index, i))
         if (s->v[i].is_safe && s->v[i].n_cols == c->n && memcmp(s->v[i].cols, c->v, c->n * sizeof *c->v) == 0) return &s->v[i];
     return NULL;
 }
@@ -46,6 +51,29 @@ static struct sc_error *add_row_filters(struct sc_arena *a, const struct sc_read
     return NULL;
 }
 
+static struct sc_error *add_filters(struct sc_arena *a, const struct sc_scan *scan, struct sc_scan_stages *s) {
+    struct columns c = {SC_NEW_N(a, uint32_t, (size_t)scan->table.n + 1), 0};
+    size_t *room = SC_NEW_N(a, size_t, scan->n_filters); /* for the filters of each stage */
+    struct sc_hash_index index = {0};
+    if (!c.v || !room) return sc_error_no_memory();
+    for (uint32_t f = 0; f < scan->n_filters; f++) {
+        c.n = 0;
+        sc_expr_walk(scan->filters[f], note_column, &c);
+        bool safe = sc_expr_is_safe(scan->filters[f]);
+        struct sc_scan_stage *st = find_stage(s, &index, &c, safe);
+        if (!st) {
+            st = &s->v[s->n++];
+            *st = (struct sc_scan_stage){.cols = SC_NEW_N(a, uint32_t, c.n + 1), .n_cols = c.n, .is_safe = safe};
+            if (!st->cols || !sc_hash_index_add(a, &index, hash_of(&c))) return sc_error_no_memory();
+            memcpy(st->cols, c.v, c.n * sizeof *c.v);
+        }
+        if (st->n_filters == room[st - s->v])
+            SC_TRY_ALLOC(st->filters = sc_vec_grow_(a, st->filters, st->n_filters, &room[st - s->v], sizeof *st->filters));
+        st->filters[st->n_filters++] = f;
+    }
+    return NULL;
+}
+
 struct sc_error *sc_stages_init(struct sc_arena *a, const struct sc_scan *scan, const struct sc_reader_env *env, uint32_t batch_rows,
                                 struct sc_scan_stages *ret) {
     *ret = (struct sc_scan_stages){.v = SC_NEW_N(a, struct sc_scan_stage, (size_t)scan->n_filters + env->n_row_filters)};
@@ -59,19 +87,7 @@ struct sc_error *sc_stages_init(struct sc_arena *a, const struct sc_scan *scan, 
     SC_TRY_ALLOC(zero);
     for (uint32_t i = 0; i < scan->table.n; i++)
         ret->entries[i] = (struct sc_vec){.type = scan->table.fields[i].type, .phys = sc_phys_of(scan->table.fields[i].type), .form = SC_CONST, .data = zero, .valid = (uint64_t *)zero + 2};
-    for (uint32_t f = 0; f < scan->n_filters; f++) {
-        struct columns c = {SC_NEW_N(a, uint32_t, (size_t)scan->table.n + 1), 0};
-        SC_TRY_ALLOC(c.v);
-        sc_expr_walk(scan->filters[f], note_column, &c);
-        bool safe = sc_expr_is_safe(scan->filters[f]);
-        struct sc_scan_stage *st = find_stage(ret, &c, safe);
-        if (!st) {
-            st = &ret->v[ret->n++];
-            *st = (struct sc_scan_stage){.cols = c.v, .n_cols = c.n, .is_safe = safe, .filters = SC_NEW_N(a, uint32_t, scan->n_filters)};
-            SC_TRY_ALLOC(st->filters);
-        }
-        st->filters[st->n_filters++] = f;
-    }
+    SC_TRY(add_filters(a, scan, ret));
     struct sc_eval_env eval = {.time_zone = env->time_zone, .batch_rows = batch_rows};
     for (uint32_t i = 0; i < ret->n; i++) SC_TRY(compile(a, scan, &eval, &ret->v[i]));
     return add_row_filters(a, env, ret);

@@ -2,6 +2,8 @@
 #include "roles/common/serde/xml/read.h"
 #include "xml.h"
 
+#define SCRATCH_BYTES ((size_t)64 << 10)
+
 static const struct sc_type *one_field(struct sc_arena *a, struct sc_str name, const struct sc_type *type) {
     struct sc_type *t = SC_NEW(a, struct sc_type);
     struct sc_field *field = SC_NEW(a, struct sc_field);
@@ -25,9 +27,20 @@ static struct sc_error *malformed_type(struct sc_arena *a, const struct sc_windo
     return *ret ? NULL : sc_error_no_memory();
 }
 
+/* Of the rows so far only their type counts: it moves to a new arena, and their trees go with the old one. */
+static struct sc_error *compact(struct sc_arena *a, const struct sc_type **t) {
+    struct sc_arena old = *a;
+    sc_arena_init(a);
+    *t = sc_type_copy(a, *t);
+    sc_arena_free(&old);
+    return *t ? NULL : sc_error_no_memory();
+}
+
+/* `a` holds nothing else. */
 static struct sc_error *add_rows(struct sc_arena *a, struct sc_window *w, const struct sc_xml_options *o, struct sc_xml *xml, struct sc_zone_cache *zones, const struct sc_type **t) {
     struct sc_str row;
     double due = 0;
+    size_t type_bytes = 0;
     while (!sc_window_done(w)) {
         if (!sc_xml_element(w, o->row_tag, &row)) {
             if (w->at_end) return NULL;
@@ -47,6 +60,9 @@ static struct sc_error *add_rows(struct sc_arena *a, struct sc_window *w, const 
             next = one_field(a, o->value_tag, next); /* a row of text only */
         *t = next ? sc_xml_merge(o, a, *t, next) : NULL;
         SC_TRY_ALLOC(*t);
+        if (a->total < SCRATCH_BYTES + 4 * type_bytes) continue;
+        SC_TRY(compact(a, t));
+        type_bytes = a->total;
     }
     return NULL;
 }
@@ -67,6 +83,7 @@ struct sc_error *sc_xml_inspect(struct sc_arena *a, const struct sc_reader_env *
     if (!sc_option_find(options, n_options, "rowTag")) return SC_ERR(XML_ROW_TAG_MISSING, {"rowTag", "`rowTag`"});
     struct sc_window w = {0};
     struct sc_xml *xml = NULL;
+    struct sc_arena scratch = {0};
     struct sc_zone_cache zones = {.n = 0};
     const struct sc_type *t = sc_type_of(SC_T_VOID);
     *ret = (struct sc_file_facts){0};
@@ -76,8 +93,9 @@ struct sc_error *sc_xml_inspect(struct sc_arena *a, const struct sc_reader_env *
     struct sc_error *e = sc_xml_open(&xml);
     if (!e) e = sc_window_open(&w, env, file->path, file->size, file->mtime_us, sc_xml_encoding(o.encoding),
                                (struct sc_str){0}, 0, file->size);
-    if (!e) e = add_rows(a, &w, &o, xml, &zones, &t);
-    if (!e) e = to_schema(a, &o, t, &ret->schema);
+    if (!e) e = add_rows(&scratch, &w, &o, xml, &zones, &t);
+    if (!e) e = (t = sc_type_copy(a, t)) ? to_schema(a, &o, t, &ret->schema) : sc_error_no_memory();
+    sc_arena_free(&scratch);
     sc_window_close(&w);
     sc_zone_cache_free(&zones);
     sc_xml_close(xml);

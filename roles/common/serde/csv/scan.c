@@ -145,7 +145,14 @@ static void take_quoted(struct sc_csv_scan *s, size_t from, char *out, struct qu
 static bool simple_quoted(struct sc_csv_scan *s, size_t from, struct sc_csv_field *f, size_t *ret_stop) {
     const struct sc_csv_options *o = s->options;
     size_t i = from + 1;
+    char nl = o->line_end ? o->line_end : '\n', cr = o->line_end ? o->line_end : '\r';
+    for (uint64_t stops = 0; !stops && i + 64 <= s->n; i += stops ? (size_t)__builtin_ctzll(stops) : 64) {
+        stops = s->find(s->buf + i, o->quote, o->escape, o->multi_line ? o->quote : nl);
+        if (!o->multi_line) stops |= s->find(s->buf + i, cr, cr, cr);
+    }
     while (i < s->n && s->buf[i] != o->quote && (s->buf[i] != o->escape || !o->escape) && (o->multi_line || !is_line_end(s, s->buf[i]))) i++;
+    *ret_stop = i;
+    if (i == s->n && !s->at_end) return true; /* it goes on: the caller asks for more text and drops the field */
     if (i + 1 >= s->n || s->buf[i] != o->quote || !(is_sep(s, i + 1) || is_line_end(s, s->buf[i + 1]))) return false;
     *f = (struct sc_csv_field){.p = s->buf + from + 1, .n = (uint32_t)(i - from - 1), .is_quoted = true};
     *ret_stop = i + 1;

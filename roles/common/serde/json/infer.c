@@ -1,6 +1,7 @@
 #include "infer.h"
 
 #include "../numbers.h"
+#include "base/name_index.h"
 #include "roles/common/value/text.h"
 #include "token.h"
 
@@ -16,6 +17,7 @@ struct sc_json_node {
     uint8_t kind, precision, scale;
     uint32_t n, cap;      /* STRUCT: members, in the order of their first appearance */
     struct member *members;
+    struct sc_hash_index by_name;
     struct sc_json_node *item; /* ARRAY */
 };
 
@@ -63,9 +65,9 @@ static void widen(struct sc_json_node *n, enum kind kind, unsigned precision, un
 }
 
 static struct sc_json_node *member(struct ctx *c, struct sc_json_node *n, struct sc_str name, uint32_t *guess) {
-    for (uint32_t k = 0, i = *guess; k < n->n; k++, i++) {
-        if (i >= n->n) i = 0;
-        if (!sc_str_eq(n->members[i].name, name)) continue;
+    uint32_t i = *guess;
+    if (i >= n->n || !sc_str_eq(n->members[i].name, name)) i = sc_names_exact(&c->x->mem, &n->by_name, SC_NAMES(n->members, n->n, name), name);
+    if (i < n->n) {
         *guess = i + 1;
         return n->members[i].node;
     }

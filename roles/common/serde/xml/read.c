@@ -4,6 +4,7 @@
 
 #include "../numbers.h"
 #include "../print.h"
+#include "base/name_index.h"
 #include "roles/common/value/text.h"
 #include "variant.h"
 
@@ -11,6 +12,21 @@
 static bool is_field(const struct sc_xml_options *o, struct sc_str field, const struct sc_xml_node *n) {
     if (!n->is_attribute) return sc_str_eq(field, n->name);
     return field.n == o->attribute_prefix.n + n->name.n && sc_str_starts(field, o->attribute_prefix) && sc_str_ends(field, n->name);
+}
+
+/* The field that an element or attribute goes to, or to->n_child. */
+static uint32_t field_of(const struct sc_xml_options *o, struct sc_build *to, const struct sc_xml_node *n) {
+    char name[256];
+    size_t prefix = o->attribute_prefix.n;
+    uint32_t f = 0;
+    if (!n->is_attribute) return sc_build_field(to, n->name);
+    if (prefix + n->name.n <= sizeof name) {
+        if (prefix) memcpy(name, o->attribute_prefix.p, prefix);
+        memcpy(name + prefix, n->name.p, n->name.n);
+        return sc_build_field(to, (struct sc_str){name, prefix + n->name.n});
+    }
+    while (f < to->n_child && !is_field(o, to->type->fields[f].name, n)) f++;
+    return f;
 }
 
 static struct sc_str text_of(const struct sc_xml_options *o, struct sc_str s) { return o->keep_blanks ? s : sc_str_trim(s); }
@@ -98,8 +114,7 @@ enum sc_xml_got sc_xml_read(const struct sc_xml_options *o, const struct sc_xml_
     enum sc_xml_got got = SC_XML_WHOLE;
     uint32_t row = to->n;
     for (const struct sc_xml_node *c = n->child; c; c = c->next) {
-        uint32_t f = 0;
-        while (f < to->n_child && !is_field(o, to->type->fields[f].name, c)) f++;
+        uint32_t f = field_of(o, to, c);
         if (f == to->n_child) continue;
         struct sc_build *b = &to->child[f];
         if (b->type->id == SC_T_ARRAY) b = &b->child[0]; /* elements of one name make an array, closed below */
@@ -165,10 +180,10 @@ static const struct sc_type *array_of(struct sc_arena *a, const struct sc_type *
 static int by_name(const void *a, const void *b) { return sc_str_cmp(((const struct sc_field *)a)->name, ((const struct sc_field *)b)->name); }
 
 /* Adds a field, or makes one of that name an array of both. */
-static bool add_field(const struct sc_xml_options *o, struct sc_arena *a, struct sc_field *f, uint32_t *n, struct sc_str name, const struct sc_type *t) {
-    uint32_t i = 0;
+static bool add_field(const struct sc_xml_options *o, struct sc_arena *a, struct sc_field *f, uint32_t *n, struct sc_hash_index *index, struct sc_str name,
+                      const struct sc_type *t) {
     if (!t || !name.p) return false;
-    while (i < *n && !sc_str_eq(f[i].name, name)) i++;
+    uint32_t i = sc_names_exact(a, index, SC_NAMES(f, *n, name), name);
     if (i < *n) {
         const struct sc_type *old = f[i].type;
         f[i].type = array_of(a, sc_xml_merge(o, a, old->id == SC_T_ARRAY ? old->fields[0].type : old, t));
@@ -184,13 +199,14 @@ const struct sc_type *sc_xml_infer(const struct sc_xml_options *o, struct sc_are
     for (const struct sc_xml_node *c = n->child; c; c = c->next) most += !c->is_attribute || !o->exclude_attributes;
     if (most == 1) return scalar_type(o, text, zones);
     struct sc_field *f = SC_NEW_N(a, struct sc_field, most);
+    struct sc_hash_index index = {0};
     if (!f) return NULL;
     for (const struct sc_xml_node *c = n->child; c; c = c->next) {
         if (c->is_attribute && o->exclude_attributes) continue;
         const char *name = c->is_attribute ? sc_arena_printf(a, SC_STR_FMT SC_STR_FMT, SC_STR_ARG(o->attribute_prefix), SC_STR_ARG(c->name)) : c->name.p;
-        if (!add_field(o, a, f, &k, c->is_attribute ? sc_str_c(name) : c->name, sc_xml_infer(o, a, c, zones))) return NULL;
+        if (!add_field(o, a, f, &k, &index, c->is_attribute ? sc_str_c(name) : c->name, sc_xml_infer(o, a, c, zones))) return NULL;
     }
-    if (text.n && !add_field(o, a, f, &k, o->value_tag, scalar_type(o, text, zones))) return NULL;
+    if (text.n && !add_field(o, a, f, &k, &index, o->value_tag, scalar_type(o, text, zones))) return NULL;
     qsort(f, k, sizeof *f, by_name);
     return nested(a, SC_T_STRUCT, k, f);
 }

@@ -1,4 +1,5 @@
 /* CREATE of schemas, tables and views. */
+#include "base/name_index.h"
 #include "roles/common/column/collation.h"
 #include "roles/common/formats/format.h"
 #include "roles/common/serde/forms.h"
@@ -54,10 +55,9 @@ static struct sc_error *default_collation(struct sc_run *x, const struct sc_ast_
     return NULL;
 }
 
-static struct sc_error *add_column(struct sc_run *x, const struct sc_ast_column *from, struct sc_table *t) {
-    for (uint32_t i = 0; i < t->n_columns; i++)
-        if (sc_str_ieq(t->columns[i].name, from->name))
-            return sc_error_at(SC_ERR(COLUMN_EXISTS, {"columnName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(from->name))}), from->at);
+static struct sc_error *add_column(struct sc_run *x, const struct sc_ast_column *from, struct sc_hash_index *by_name, struct sc_table *t) {
+    if (sc_names_first(x->a, by_name, SC_NAMES(t->columns, t->n_columns, name), from->name) < t->n_columns)
+        return sc_error_at(SC_ERR(COLUMN_EXISTS, {"columnName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(from->name))}), from->at);
     struct sc_table_column col = {from->name, from->type, true, from->comment}; /* files do not promise NOT NULL */
     if (from->default_value) SC_TRY(sc_run_default(x, "CREATE TABLE", from->name, from->type, from->default_value, &col.default_sql));
     t->columns[t->n_columns++] = col;
@@ -67,8 +67,9 @@ static struct sc_error *add_column(struct sc_run *x, const struct sc_ast_column 
 /* Columns that the table is partitioned by come last, whatever their place in the list. */
 static struct sc_error *typed_columns(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
     SC_TRY_ALLOC(t->columns = SC_NEW_N(x->a, struct sc_table_column, (size_t)c->n_columns + c->n_partition_columns));
-    for (uint32_t i = 0; i < c->n_columns; i++) SC_TRY(add_column(x, &c->columns[i], t));
-    for (uint32_t i = 0; i < c->n_partition_columns; i++) SC_TRY(add_column(x, &c->partition_columns[i], t));
+    struct sc_hash_index by_name = {0};
+    for (uint32_t i = 0; i < c->n_columns; i++) SC_TRY(add_column(x, &c->columns[i], &by_name, t));
+    for (uint32_t i = 0; i < c->n_partition_columns; i++) SC_TRY(add_column(x, &c->partition_columns[i], &by_name, t));
     t->n_partition = c->n_partition_columns;
     return NULL;
 }
@@ -224,12 +225,13 @@ static struct sc_error *analyze_rows(struct sc_run *x, const struct sc_ast_creat
     x->env.collation = t->collation;
     SC_TRY(sc_run_analyze(x, c->query, &plan));
     SC_TRY_ALLOC(t->columns = SC_NEW_N(x->a, struct sc_table_column, plan->n_out));
+    struct sc_hash_index by_name = {0};
     for (uint32_t i = 0; i < plan->n_out; i++) {
         const struct sc_type *type = sc_char_as_varchar(x->a, &x->s->conf, sc_run_declared_type(plan, i));
         SC_TRY_ALLOC(type);
         struct sc_ast_column col = {.name = plan->out[i].name, .type = type, .at = c->query->at};
         if (plan->out[i].declared && plan->out[i].declared->comment.n) col.comment = plan->out[i].declared->comment;
-        SC_TRY(add_column(x, &col, t));
+        SC_TRY(add_column(x, &col, &by_name, t));
     }
     *ret = plan;
     return NULL;

@@ -14,7 +14,7 @@ static struct sc_error *open_table(struct sc_run *x, const struct sc_table *t, c
 /* Empty unless the file has column i of the scan in the same type. */
 static struct sc_col_stats stats_of(const struct sc_file_facts *f, const struct sc_logical *scan, uint32_t i) {
     struct sc_str name = scan->relation.rel->schema.fields[scan->relation.columns[i]].name;
-    uint32_t at = f->stats ? sc_file_column(f, name, 0) : f->schema.n;
+    uint32_t at = f->stats ? sc_file_column(f, name, scan->relation.columns[i]) : f->schema.n;
     bool has_it = at < f->schema.n && sc_type_eq(f->schema.fields[at].type, scan->out[i].type);
     return has_it ? f->stats[at] : (struct sc_col_stats){0};
 }

@@ -30,6 +30,7 @@ static uint32_t add(struct maker *m, uint32_t up, struct sc_str name, uint8_t re
     *n = (struct sc_pq_node){.name = name, .repetition = repetition, .logical = logical, .n_children = children, .leaf = m->t->n_leaves};
     n->max_def = (uint8_t)(p->max_def + (repetition != SC_PQ_REQUIRED));
     n->max_rep = (uint8_t)(p->max_rep + (repetition == SC_PQ_REPEATED));
+    m->t->parents[m->t->n_nodes] = up;
     return m->t->n_nodes++;
 }
 
@@ -141,14 +142,9 @@ static struct sc_error *add_node(struct maker *m, uint32_t up, struct sc_str nam
 }
 
 uint32_t sc_pq_tree_path(const struct sc_pq_tree *t, uint32_t leaf, uint32_t nodes[SC_PQ_PATH_MAX]) {
-    uint32_t depth = 0, to = t->leaves[leaf];
-    for (uint32_t n = 1; n <= to;) {
-        if (t->nodes[n].next <= to) { /* a subtree that does not have the leaf */
-            n = t->nodes[n].next;
-            continue;
-        }
-        nodes[depth++] = n++;
-    }
+    uint32_t depth = 0;
+    for (uint32_t n = t->leaves[leaf]; n; n = t->parents[n]) depth++;
+    for (uint32_t n = t->leaves[leaf], i = depth; n; n = t->parents[n]) nodes[--i] = n;
     return depth;
 }
 
@@ -156,8 +152,8 @@ struct sc_error *sc_pq_tree_make(struct sc_arena *a, const struct sc_schema *s, 
     uint32_t most = 1;
     for (uint32_t i = 0; i < s->n; i++) most += count(s->fields[i].type);
     *ret = (struct sc_pq_tree){.nodes = SC_NEW_N(a, struct sc_pq_node, most), .leaves = SC_NEW_N(a, uint32_t, most),
-                               .types = SC_NEW_N(a, const struct sc_type *, most)};
-    if (!ret->nodes || !ret->leaves || !ret->types) return sc_error_no_memory();
+                               .types = SC_NEW_N(a, const struct sc_type *, most), .parents = SC_NEW_N(a, uint32_t, most)};
+    if (!ret->nodes || !ret->parents || !ret->leaves || !ret->types) return sc_error_no_memory();
     struct maker m = {.o = o, .t = ret};
     ret->n_nodes = 1;
     ret->nodes[0] = (struct sc_pq_node){.name = SC_STR("spark_schema"), .n_children = s->n};

@@ -23,6 +23,7 @@ struct sc_pq_tree {
     struct sc_pq_node *nodes; /* depth first, 0 is the root; names refer to the schema */
     uint32_t *leaves;         /* node of each leaf */
     const struct sc_type **types; /* of each node, where it has one of the schema's own */
+    uint32_t *parents; /* by node */
 };
 
 /* In `a`. UNSUPPORTED_DATA_TYPE names a column whose type has no place in Parquet. */
