@@ -1,5 +1,6 @@
 /* Entry, plan nodes, and what errors show. */
 #include "analyzer.h"
+#include "base/buf.h"
 #include "expression/expression.h"
 #include "relation/relation.h"
 #include "types/types.h"
@@ -80,7 +81,8 @@ struct sc_error *sc_an_exact(struct sc_an *an, struct sc_source *s) {
     const struct sc_expr **exprs = SC_NEW_N(an->a, const struct sc_expr *, s->n);
     struct sc_attr *out = SC_NEW_N(an->a, struct sc_attr, s->n);
     struct sc_column *cols = SC_NEW_N(an->a, struct sc_column, s->n);
-    if (!exprs || !out || !cols) return sc_error_no_memory();
+    uint64_t *used = SC_NEW_N(an->a, uint64_t, SC_BITS_WORDS(an->next_id));
+    if (!exprs || !out || !cols || !used) return sc_error_no_memory();
     uint32_t n = 0;
     for (uint32_t i = 0; i < s->n; i++) {
         if (s->cols[i].hidden) continue;
@@ -88,8 +90,8 @@ struct sc_error *sc_an_exact(struct sc_an *an, struct sc_source *s) {
         exprs[n] = sc_an_column(an, &s->cols[i].attr);
         SC_TRY_ALLOC(exprs[n]);
         cols[n] = s->cols[i];
-        for (uint32_t j = 0; j < n; j++) /* an id stands for one column */
-            if (cols[j].attr.id == cols[n].attr.id) cols[n].attr.id = an->next_id++;
+        if (sc_bit(used, s->cols[i].attr.id)) cols[n].attr.id = an->next_id++; /* an id stands for one column */
+        sc_bit_set(used, s->cols[i].attr.id);
         out[n] = cols[n].attr;
         n++;
     }
@@ -149,6 +151,18 @@ const char *sc_an_quote(struct sc_an *an, const struct sc_str *parts, uint32_t n
     }
     *p = 0;
     return s;
+}
+
+const char *sc_an_quote_all(struct sc_an *an, struct sc_names names) {
+    struct sc_buf b = {0};
+    for (uint32_t i = 0; i < names.n; i++) {
+        const struct sc_str name = sc_names_at(names, i);
+        const char *quoted = sc_an_quote(an, &name, 1);
+        sc_put_fmt(&b, "%s%s", i ? ", " : "", quoted ? quoted : "");
+    }
+    const char *text = b.failed ? NULL : sc_arena_strndup(an->a, (const char *)b.p, b.n);
+    sc_buf_free(&b);
+    return text;
 }
 
 const char *sc_an_type(struct sc_an *an, const struct sc_type *t) {

@@ -7,6 +7,7 @@
 #ifndef SC_ANALYZER_ANALYZER_H
 #define SC_ANALYZER_ANALYZER_H
 
+#include "base/name_index.h"
 #include "base/vec.h"
 #include "roles/driver/compiler/analyzer/types/coerce.h"
 #include "roles/driver/compiler/analyzer/expression/label.h"
@@ -69,6 +70,13 @@ struct sc_an_missing { /* a column that a block names though its FROM has projec
     const struct sc_logical *leaf; /* the relation that gets it as its _metadata; NULL: some node has it */
 };
 
+struct sc_an_indexed { /* columns that a block looks names up in, and that stay as they are meanwhile */
+    const struct sc_column *cols;
+    uint32_t n;
+    struct sc_hash_index by_name;
+    struct sc_an_indexed *up; /* of the blocks around */
+};
+
 struct sc_an {
     struct sc_arena *a;
     const struct sc_compile_env *env;
@@ -92,6 +100,7 @@ struct sc_an {
     struct sc_an_join_hints *join_hints; /* of the SELECT whose FROM is being resolved (hints.c); NULL: none */
     SC_VEC(struct sc_lineage_ref) inputs; /* relations that are resolved while the ones above them are not yet */
     SC_VEC(struct sc_an_missing) missing;
+    struct sc_an_indexed *indexed;
     SC_VEC(const struct sc_fact_request *) tables; /* of the catalog, that the plan reads */
     uint32_t depth;                       /* of the deepest sc_resolved that the plan includes */
     bool keeps;                           /* the result is an sc_resolved */
@@ -233,6 +242,7 @@ struct sc_frame {
     bool has_lateral;              /* set when a select item named another */
     uint32_t n_items;              /* select list so far: aliases */
     const struct sc_item *items;
+    struct sc_hash_index *items_by_name; /* may be NULL */
     const struct sc_source *grouped; /* HAVING, ORDER BY: those columns of the FROM that are grouped by, or NULL */
     SC_VEC(const struct sc_expr *) outer_refs; /* columns of this block that subqueries in it refer to */
     const struct sc_an_args *args;             /* in the body of a function */
@@ -279,6 +289,7 @@ struct sc_attr sc_an_attr(struct sc_an *an, struct sc_str name, const struct sc_
 const struct sc_expr *sc_an_column(struct sc_an *an, const struct sc_attr *a);
 struct sc_error *sc_an_unsupported(const char *feature, struct sc_error_place at);
 const char *sc_an_quote(struct sc_an *an, const struct sc_str *parts, uint32_t n); /* `a`.`b` */
+const char *sc_an_quote_all(struct sc_an *an, struct sc_names names);              /* `a`, `b` */
 const char *sc_an_type(struct sc_an *an, const struct sc_type *t);                 /* "INT", with the quotes, as errors show types */
 const char *sc_an_sql(struct sc_an *an, const struct sc_label *l);                 /* "(a + 1)", likewise */
 const char *sc_an_ordinal(uint32_t i);                                             /* from 0: first, second … */

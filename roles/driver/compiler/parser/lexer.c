@@ -292,7 +292,10 @@ struct sc_error *sc_lex(struct sc_arena *a, struct sc_str text, size_t from, str
             *ret_end = resync(&x);
             return SC_ERR(INVALID_ARGUMENT, {"what", "Invalid statement"}, {"reason", "it is longer than 1 GiB"});
         }
-        SC_TRY(emit(&x, from, kind, len));
+        if ((e = emit(&x, from, kind, len))) {
+            if (!x.script) *ret_end = resync(&x); /* the statements behind it can still run */
+            return e;
+        }
         step(&x, len);
     }
     if (e) return e; /* an open comment reaches to the end of the text */

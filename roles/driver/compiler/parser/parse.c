@@ -57,13 +57,22 @@ static struct sc_error *parse(struct sc_arena *a, const struct sc_conf *conf, co
     return NULL;
 }
 
-struct sc_error *sc_parse(struct sc_arena *a, const struct sc_conf *conf, struct sc_str text, size_t from,
-                          struct sc_ast_statement **ret, size_t *ret_end) {
+static struct sc_error *lex_and_parse(struct sc_arena *a, struct sc_arena *tokens, const struct sc_conf *conf, struct sc_str text, size_t from,
+                                      struct sc_ast_statement **ret, size_t *ret_end) {
     struct sc_tokens t = {0};
-    struct sc_error *e = sc_lex(a, text, from, &t, ret_end);
+    struct sc_error *e = sc_lex(tokens, text, from, &t, ret_end);
     if (e) return with_text(e, sc_str_sub(text, from, text.n));
     if (t.n == 1) return sc_error_new(SC_E_PARSE_EMPTY, NULL, 0);
+    SC_TRY_ALLOC((t.text = sc_arena_str(a, t.text)).p);
     return parse(a, conf, &t, WHOLE, ret);
+}
+
+struct sc_error *sc_parse(struct sc_arena *a, const struct sc_conf *conf, struct sc_str text, size_t from,
+                          struct sc_ast_statement **ret, size_t *ret_end) {
+    struct sc_arena tokens = {.bank = a->bank}; /* the tree does not refer to them */
+    struct sc_error *e = lex_and_parse(a, &tokens, conf, text, from, ret, ret_end);
+    sc_arena_free(&tokens);
+    return e;
 }
 
 struct sc_error *sc_parse_view(struct sc_arena *a, const struct sc_conf *conf, struct sc_str text,

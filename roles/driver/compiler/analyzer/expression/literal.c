@@ -6,7 +6,7 @@
 #include "roles/common/value/datetime/zone.h"
 
 struct sc_error *sc_an_zone(struct sc_an *an) {
-    if (!an->has_zone) SC_TRY(sc_zone_load(an->a, sc_str_c(an->env->time_zone), &an->zone));
+    if (!an->has_zone) SC_TRY(sc_zone_load(an->types.a, sc_str_c(an->env->time_zone), &an->zone)); /* outlives a cell of VALUES */
     an->has_zone = true;
     return NULL;
 }

@@ -29,11 +29,25 @@ struct sc_error *sc_an_ambiguous(struct sc_an *an, const struct sc_ast_expr *x, 
     return ambiguous(an, x, full_name(an, first), full_name(an, second));
 }
 
+/* The positions that may have a name: without an index, all. */
+static uint32_t first_named(struct sc_an *an, struct sc_hash_index *index, struct sc_names names, struct sc_str name) {
+    return index ? sc_names_first(an->a, index, names, name) : 0;
+}
+
+static uint32_t next_named(const struct sc_hash_index *index, struct sc_names names, uint32_t i) {
+    return index ? sc_names_next(index, names, i) : i + 1;
+}
+
 /* The column that `skip` qualifying parts and a name say; NULL when there is none. */
 static struct sc_error *match(struct sc_an *an, const struct sc_source *from, const struct sc_ast_expr *x, uint32_t skip,
                               const struct sc_column **ret) {
     *ret = NULL;
-    for (uint32_t i = 0; from && i < from->n; i++) {
+    if (!from) return NULL;
+    struct sc_an_indexed *known = an->indexed;
+    while (known && (known->cols != from->cols || known->n != from->n)) known = known->up;
+    const struct sc_names names = SC_NAMES(from->cols, from->n, attr.name);
+    struct sc_hash_index *index = known ? &known->by_name : NULL;
+    for (uint32_t i = first_named(an, index, names, x->name.parts[skip]); i < from->n; i = next_named(index, names, i)) {
         const struct sc_column *c = &from->cols[i];
         if ((c->hidden && !skip && !c->origin) || !sc_an_name_eq(an, c->attr.name, x->name.parts[skip]) || !sc_an_qualified(an, c, x->name.parts, skip)) continue;
         if (!*ret)
@@ -97,7 +111,8 @@ static bool same_item(const struct sc_frame *f, const struct sc_item *x, const s
 static struct sc_error *in_items(struct sc_frame *f, const struct sc_ast_expr *x, bool lenient, bool written, struct sc_typed *ret, bool *found) {
     const struct sc_item *hit = NULL;
     *found = false;
-    for (uint32_t i = 0; i < f->n_items; i++) {
+    const struct sc_names names = SC_NAMES(f->items, f->n_items, name);
+    for (uint32_t i = first_named(f->an, f->items_by_name, names, x->name.parts[0]); i < names.n; i = next_named(f->items_by_name, names, i)) {
         const struct sc_item *t = &f->items[i];
         bool generated = !t->aliased && t->x.e->kind != SC_X_COLUMN;
         if (!sc_an_name_eq(f->an, t->name, x->name.parts[0]) || (generated && written) || (t->list && f->clause == SC_CL_GROUP)) continue;
@@ -281,11 +296,7 @@ struct sc_error *sc_an_not_found(struct sc_an *an, const struct sc_source *from,
 /* ---- * ------------------------------------------------------------------------------------------------------------------------ */
 
 static struct sc_error *no_star(struct sc_frame *f, const struct sc_ast_expr *x) {
-    const char *columns = "";
-    for (uint32_t i = 0; f->from && i < f->from->n && columns; i++) {
-        const char *c = sc_an_quote(f->an, &f->from->cols[i].attr.name, 1);
-        columns = sc_arena_printf(f->an->a, "%s%s%s", columns, i ? ", " : "", c ? c : "");
-    }
+    const char *columns = f->from ? sc_an_quote_all(f->an, SC_NAMES(f->from->cols, f->from->n, attr.name)) : "";
     return sc_error_at(SC_ERR(STAR_NOT_EXPANDED, {"targetString", sc_an_quote(f->an, x->name.parts, x->name.n)}, {"columns", columns}), x->at);
 }
 

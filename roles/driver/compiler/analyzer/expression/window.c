@@ -3,6 +3,7 @@
  * A call with OVER is resolved like any other, then `sc_an_over` makes an SC_X_WINDOW of it; when the select list is complete,
  * `sc_an_windows` takes these out of its expressions into Window nodes below. */
 #include "expression.h"
+#include "roles/common/expr/expr_index.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
 
 #include "roles/common/expr/function.h"
@@ -497,6 +498,7 @@ struct sc_error *sc_an_place_function(struct sc_call *c) {
 
 struct group { /* functions that one node computes */
     SC_VEC(const struct sc_expr *) fns;
+    struct sc_hash_index index; /* of fns */
     SC_VEC(struct sc_attr) out;
 };
 
@@ -537,11 +539,11 @@ static const struct sc_expr *take_out(struct sc_arena *a, const struct sc_expr *
                 w->more = true;
                 return e;
             }
-    size_t i = 0, k = 0;
+    size_t i = 0;
     while (i < w->groups.n && !may_share(w->groups.v[i].fns.v[0], e)) i++;
     if (i == w->groups.n && !sc_vec_push(a, &w->groups, (struct group){0})) return NULL;
     struct group *g = &w->groups.v[i];
-    while (k < g->fns.n && !sc_expr_eq(g->fns.v[k], e)) k++;
+    uint32_t k = sc_expr_find(a, &g->index, g->fns.v, g->fns.n, e);
     if (k == g->fns.n) {
         const char *name = sc_fn_info((enum sc_fn)e->fn)->name;
         if (!sc_vec_push(a, &g->fns, e) || !sc_vec_push(a, &g->out, sc_an_attr(w->an, sc_str_c(name), e->type, e->nullable))) return NULL;

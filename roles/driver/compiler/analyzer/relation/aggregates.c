@@ -1,5 +1,6 @@
 /* GROUP BY and aggregate functions: what is grouped, and expressions over groups. */
 #include "relation.h"
+#include "roles/common/expr/expr_index.h"
 #include "roles/driver/compiler/analyzer/expression/expression.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
 
@@ -126,9 +127,7 @@ struct sc_error *sc_an_groups(struct sc_frame *f, const struct sc_ast_select *s,
 struct sc_error *sc_an_group_by(struct sc_grouping *g, const struct sc_typed *groups, uint32_t n) {
     for (uint32_t i = 0; i < n; i++) {
         const struct sc_expr *e = groups[i].e;
-        bool known = false;
-        for (uint32_t j = 0; j < g->n_groups; j++) known |= sc_expr_eq(g->exprs.v[j], e);
-        if (known) continue;
+        if (sc_expr_find(g->an->a, &g->index, g->exprs.v, g->n_groups, e) < g->n_groups) continue;
         struct sc_str name = e->kind == SC_X_COLUMN ? e->name : sc_label_str(g->an->a, groups[i].label);
         SC_TRY_ALLOC(name.p);
         struct sc_attr a = e->kind == SC_X_COLUMN ? (struct sc_attr){e->col, name, e->type, e->nullable} : sc_an_attr(g->an, name, e->type, e->nullable);
@@ -182,8 +181,7 @@ static const struct sc_expr *output(struct regroup *r, size_t i, struct sc_error
 
 static const struct sc_expr *aggregate(struct regroup *r, const struct sc_expr *e) {
     struct sc_grouping *g = r->g;
-    size_t i = g->n_groups;
-    while (i < g->exprs.n && !sc_expr_eq(g->exprs.v[i], e)) i++;
+    size_t i = sc_expr_find(g->an->a, &g->index, g->exprs.v, g->exprs.n, e); /* no group is an aggregate */
     if (i == g->exprs.n) {
         const char *name = sc_expr_sql(g->an->a, e);
         if (!name || !sc_vec_push(g->an->a, &g->exprs, e)) return NULL;
@@ -238,9 +236,9 @@ static const struct sc_expr *subquery(struct regroup *r, const struct sc_expr *e
 /* Top down: a whole expression that is grouped by is a column, whatever stands in it. NULL: an error, or no memory. */
 static const struct sc_expr *regroup(struct regroup *r, const struct sc_expr *e) {
     if (e->kind == SC_X_LITERAL && !r->g->sets) return e; /* a set may lack it: then it is null */
-    for (uint32_t i = 0; i < r->g->n_groups; i++)
-        if (sc_expr_eq(r->g->exprs.v[i], e)) return output(r, i, e->at);
-    for (uint32_t i = 0; i < r->g->n_groups; i++)
+    uint32_t at = sc_expr_find(r->g->an->a, &r->g->index, r->g->exprs.v, r->g->n_groups, e);
+    if (at < r->g->n_groups) return output(r, at, e->at);
+    for (uint32_t i = 0; i < r->g->n_groups && e->kind != SC_X_AGG; i++)
         if (sc_an_alike(r->g->exprs.v[i], e)) return output(r, i, e->at);
     if (e->kind == SC_X_LITERAL) return e;
     if (e->kind == SC_X_CALL && (e->fn == SC_F_GROUPING || e->fn == SC_F_GROUPING_ID)) {

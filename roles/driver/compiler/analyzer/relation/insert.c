@@ -11,36 +11,23 @@ struct insert {
     const struct sc_ast_expr **fixed; /* per column of the table: what PARTITION (a = 1) says, or NULL */
     uint32_t n_order;                 /* columns of the table that the query's columns go to, one after another */
     uint32_t *order;
+    struct sc_hash_index by_name; /* of the columns of the table */
 };
 
 #define NONE UINT32_MAX
 
 static const char *quote(struct insert *x, struct sc_str name) { return sc_an_quote(x->an, &name, 1); }
 
-static uint32_t find(const struct insert *x, struct sc_str name) {
-    uint32_t i = 0;
-    while (i < x->to->n && !sc_an_name_eq(x->an, x->to->columns[i].name, name)) i++;
+static uint32_t find(struct insert *x, struct sc_str name) {
+    const struct sc_names names = SC_NAMES(x->to->columns, x->to->n, name);
+    uint32_t i = (x->an->types.case_sensitive ? sc_names_exact : sc_names_first)(x->an->a, &x->by_name, names, name);
     return i < x->to->n ? i : NONE;
 }
 
 /* `a`, `b`, c … */
-static const char *list_attrs(struct insert *x, const struct sc_source *s) {
-    const char *text = "";
-    for (uint32_t i = 0; i < s->n && text; i++) {
-        const char *name = quote(x, s->cols[i].attr.name);
-        text = name ? sc_arena_printf(x->an->a, "%s%s%s", text, i ? ", " : "", name) : NULL;
-    }
-    return text;
-}
+static const char *list_attrs(struct insert *x, const struct sc_source *s) { return sc_an_quote_all(x->an, SC_NAMES(s->cols, s->n, attr.name)); }
 
-static const char *list_columns(struct insert *x) {
-    const char *text = "";
-    for (uint32_t i = 0; i < x->to->n && text; i++) {
-        const char *name = quote(x, x->to->columns[i].name);
-        text = name ? sc_arena_printf(x->an->a, "%s%s%s", text, i ? ", " : "", name) : NULL;
-    }
-    return text;
-}
+static const char *list_columns(struct insert *x) { return sc_an_quote_all(x->an, SC_NAMES(x->to->columns, x->to->n, name)); }
 
 static struct sc_error *not_a_column(struct insert *x, struct sc_str name, struct sc_error_place at) {
     return sc_error_at(SC_ERR(COLUMN_NOT_FOUND, {"objectName", quote(x, name)}, {"proposal", list_columns(x)}), at);
@@ -73,14 +60,16 @@ static struct sc_error *partition_arity(struct insert *x, const char *reason, co
 }
 
 static struct sc_error *read_order(struct insert *x) {
+    bool *listed = SC_NEW_N(x->an->a, bool, x->to->n);
+    SC_TRY_ALLOC(listed);
     for (uint32_t i = 0; i < x->s->n_columns; i++) {
         const struct sc_ast_name *n = &x->s->columns[i];
         struct sc_str name = n->n ? n->parts[n->n - 1] : (struct sc_str){0};
         uint32_t c = find(x, name);
         if (c == NONE) return not_a_column(x, name, n->at);
         if (x->fixed[c]) return partition_arity(x, "a listed column already has a value in the PARTITION clause", "");
-        for (uint32_t k = 0; k < i; k++)
-            if (x->order[k] == c) return sc_error_at(SC_ERR(COLUMN_EXISTS, {"columnName", quote(x, x->to->columns[c].name)}), n->at);
+        if (listed[c]) return sc_error_at(SC_ERR(COLUMN_EXISTS, {"columnName", quote(x, x->to->columns[c].name)}), n->at);
+        listed[c] = true;
         x->order[x->n_order++] = c;
     }
     for (uint32_t c = 0; c < x->to->n && !x->s->n_columns; c++)
@@ -100,13 +89,15 @@ static struct sc_error *check_count(struct insert *x, const struct sc_source *s)
 /* BY NAME: every column of the query has one of its name in the table. */
 static struct sc_error *order_by_name(struct insert *x, const struct sc_source *s) {
     if (s->n > x->n_order) return check_count(x, s);
+    bool *named = SC_NEW_N(x->an->a, bool, x->to->n);
+    SC_TRY_ALLOC(named);
     x->n_order = 0;
     for (uint32_t i = 0; i < s->n; i++) {
         uint32_t c = find(x, s->cols[i].attr.name);
         if (c == NONE || x->fixed[c] || i >= x->to->n)
             return SC_ERR(INSERT_EXTRA_COLUMNS, {"tableName", x->to->name}, {"extraColumns", quote(x, s->cols[i].attr.name)});
-        for (uint32_t k = 0; k < i; k++)
-            if (x->order[k] == c) return SC_ERR(INSERT_AMBIGUOUS_COLUMN, {"tableName", x->to->name}, {"colName", quote(x, x->to->columns[c].name)});
+        if (named[c]) return SC_ERR(INSERT_AMBIGUOUS_COLUMN, {"tableName", x->to->name}, {"colName", quote(x, x->to->columns[c].name)});
+        named[c] = true;
         x->order[x->n_order++] = c;
     }
     return NULL;

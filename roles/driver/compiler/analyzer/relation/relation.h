@@ -193,6 +193,7 @@ struct sc_grouping { /* an Aggregate node in the making */
     const struct sc_generated *above; /* its columns are made above the groups */
     uint32_t n_groups;
     SC_VEC(const struct sc_expr *) exprs; /* groups, then aggregates */
+    struct sc_hash_index index;           /* of exprs */
     SC_VEC(struct sc_attr) out;
     bool after;                        /* HAVING, ORDER BY: a column that is not grouped by is not there at all */
     const struct sc_sets *sets;        /* NULL: one, of all groups */

@@ -1,6 +1,7 @@
 /* One SELECT block: FROM, WHERE, select list, GROUP BY, HAVING, DISTINCT and the ORDER BY that belongs to it. Everything is
  * resolved over the FROM first; then, when there are aggregates, rewritten over the groups. */
 #include "relation.h"
+#include "roles/common/expr/expr_index.h"
 #include "roles/driver/compiler/analyzer/expression/expression.h"
 #include "roles/driver/compiler/analyzer/functions/functions.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
@@ -13,6 +14,7 @@ struct block {
     struct sc_source from;
     const struct sc_logical *plan;
     SC_VEC(struct sc_item) items;
+    struct sc_hash_index *items_by_name;
     struct sc_typed *groups;
     uint32_t n_groups;
     struct sc_sets sets;
@@ -32,7 +34,17 @@ static size_t outer_refs(const struct block *b) { return b->around->outer ? b->a
 static struct sc_frame frame(const struct block *b, enum sc_clause clause) {
     return (struct sc_frame){.an = b->an, .around = *b->around, .from = &b->from, .clause = (uint8_t)clause,
                              .n_items = (uint32_t)b->items.n, .items = b->items.v, .grouped = b->n_groups ? &b->grouped : NULL,
-                             .select = b->s, .first_sub = b->first_sub};
+                             .select = b->s, .first_sub = b->first_sub, .items_by_name = b->items_by_name};
+}
+
+/* Lets names be found in s by an index, until the block is resolved. */
+static struct sc_error *index_columns(struct sc_an *an, const struct sc_source *s) {
+    if (s->n < SC_HASH_INDEX_MIN) return NULL;
+    struct sc_an_indexed *x = SC_NEW(an->a, struct sc_an_indexed);
+    SC_TRY_ALLOC(x);
+    *x = (struct sc_an_indexed){.cols = s->cols, .n = s->n, .up = an->indexed};
+    an->indexed = x;
+    return NULL;
 }
 
 /* ---- resolving ---------------------------------------------------------------------------------------------------------------------------- */
@@ -40,7 +52,7 @@ static struct sc_frame frame(const struct block *b, enum sc_clause clause) {
 static struct sc_error *from(struct block *b) {
     SC_TRY(sc_an_hinted_from(b->an, b->around, b->s, &b->from));
     b->plan = b->from.plan;
-    return NULL;
+    return index_columns(b->an, &b->from);
 }
 
 static struct sc_error *where(struct block *b) {
@@ -240,13 +252,13 @@ static struct sc_error *groups(struct block *b) {
         if (!shown) return sc_error_at(SC_ERR(SCALAR_SUBQUERY_GROUP, {"treeNode", sc_an_sql(b->an, b->groups[i].label)}), b->groups[i].at);
     }
     SC_TRY_ALLOC(b->grouped.cols = SC_NEW_N(b->an->a, struct sc_column, b->from.n));
+    uint64_t *keys = SC_NEW_N(b->an->a, uint64_t, SC_BITS_WORDS(b->an->next_id));
+    SC_TRY_ALLOC(keys);
+    for (uint32_t i = 0; i < b->n_groups; i++)
+        if (b->groups[i].e->kind == SC_X_COLUMN) sc_bit_set(keys, b->groups[i].e->col);
     for (uint32_t i = 0; i < b->from.n; i++)
-        for (uint32_t j = 0; j < b->n_groups; j++)
-            if (b->groups[j].e->kind == SC_X_COLUMN && b->groups[j].e->col == b->from.cols[i].attr.id) {
-                b->grouped.cols[b->grouped.n++] = b->from.cols[i];
-                break;
-            }
-    return NULL;
+        if (sc_bit(keys, b->from.cols[i].attr.id)) b->grouped.cols[b->grouped.n++] = b->from.cols[i];
+    return index_columns(b->an, &b->grouped);
 }
 
 static struct sc_error *having(struct block *b) {
@@ -260,14 +272,15 @@ static struct sc_error *having(struct block *b) {
 static struct sc_error *distinct_only(const struct block *b, struct sc_source *ret) {
     *ret = (struct sc_source){.cols = SC_NEW_N(b->an->a, struct sc_column, b->from.n)};
     SC_TRY_ALLOC(ret->cols);
+    const struct sc_names names = SC_NAMES(b->items.v, b->items.n, name);
     for (uint32_t i = 0; i < b->from.n; i++) {
         const struct sc_column *c = &b->from.cols[i];
         bool shown = false;
-        for (size_t k = 0; k < b->items.n && !shown; k++)
+        for (uint32_t k = sc_names_first(b->an->a, b->items_by_name, names, c->attr.name); k < names.n && !shown; k = sc_names_next(b->items_by_name, names, k))
             shown = b->items.v[k].x.e->kind == SC_X_COLUMN && b->items.v[k].x.e->col == c->attr.id && sc_str_eq(b->items.v[k].name, c->attr.name);
         if (shown) ret->cols[ret->n++] = *c;
     }
-    return NULL;
+    return index_columns(b->an, ret);
 }
 
 /* Does e have an aggregate or a column that the select list has not? */
@@ -478,12 +491,13 @@ struct outputs { /* sort keys over the select list's columns */
     const struct sc_expr *const *exprs;
     const struct sc_attr *out;
     uint32_t n;
+    struct sc_hash_index *index; /* of exprs */
 };
 
 /* The expression over the output; NULL when it needs more, or when memory is exhausted. */
 static const struct sc_expr *over_output(const struct outputs *o, const struct sc_expr *e) {
-    for (uint32_t i = 0; i < o->n && e->kind != SC_X_LITERAL; i++)
-        if (sc_expr_eq(o->exprs[i], e)) return sc_expr_column(o->a, o->out[i].id, e->type, e->nullable, o->out[i].name);
+    uint32_t at = e->kind == SC_X_LITERAL ? o->n : sc_expr_find(o->a, o->index, o->exprs, o->n, e);
+    if (at < o->n) return sc_expr_column(o->a, o->out[at].id, e->type, e->nullable, o->out[at].name);
     if (e->kind == SC_X_LITERAL || e->kind == SC_X_OUTER) return e;
     if (e->kind == SC_X_COLUMN || e->kind == SC_X_SUBQUERY) return NULL;
     const struct sc_expr **args = SC_NEW_N(o->a, const struct sc_expr *, e->n_args);
@@ -496,15 +510,24 @@ static const struct sc_expr *over_output(const struct outputs *o, const struct s
     return copy;
 }
 
+/* The first column of the FROM that may have this attribute id. */
+static uint32_t first_with_id(const struct block *b, struct sc_hash_index *by_id, uint32_t id) {
+    if (b->from.n < SC_HASH_INDEX_MIN) return 0;
+    while (by_id->n < b->from.n)
+        if (!sc_hash_index_add(b->an->a, by_id, b->from.cols[by_id->n].attr.id)) return 0;
+    return sc_hash_index_first(by_id, id);
+}
+
 /* A column that is passed on under its name keeps that of its table. */
 static struct sc_column shown_column(const struct block *b, const struct sc_attr *out, const struct sc_expr *e,
-                                     uint32_t position) {
+                                     uint32_t position, struct sc_hash_index *by_id) {
     struct sc_column c = {.attr = *out, .same = e->kind == SC_X_COLUMN ? e->col : out->id};
     bool in_place = position < b->from.n && b->from.cols[position].attr.id == e->col &&
                     sc_str_eq(b->from.cols[position].attr.name, out->name);
     if (e->kind == SC_X_CALL && e->fn == SC_F_FIELD && e->args[0]->type->id == SC_T_STRUCT)
         c.attr.declared = &e->args[0]->type->fields[e->col];
-    for (uint32_t i = in_place ? position : 0; i < b->from.n && e->kind == SC_X_COLUMN; i++) {
+    if (e->kind != SC_X_COLUMN) return c;
+    for (uint32_t i = in_place ? position : first_with_id(b, by_id, e->col); i < b->from.n; i = by_id->n == b->from.n ? sc_hash_index_next(by_id, i) : i + 1) {
         const struct sc_column *from = &b->from.cols[i];
         if (from->attr.id != e->col) continue;
         c.attr.declared = from->attr.declared;
@@ -528,22 +551,22 @@ static struct sc_error *project(struct block *b, struct sc_source *ret) {
     if (!exprs || !out || !ret->cols) return sc_error_no_memory();
     uint64_t *used = SC_NEW_N(an->a, uint64_t, SC_BITS_WORDS(an->next_id));
     SC_TRY_ALLOC(used);
+    struct sc_hash_index by_id = {0};
     for (uint32_t i = 0; i < n; i++) {
         const struct sc_expr *e = exprs[i] = b->items.v[i].x.e;
         bool passed = e->kind == SC_X_COLUMN && !sc_bit(used, e->col); /* an id stands for one column */
         if (passed) sc_bit_set(used, e->col);
         out[i] = passed ? (struct sc_attr){e->col, b->items.v[i].name, e->type, e->nullable} : sc_an_attr(an, b->items.v[i].name, e->type, e->nullable);
         out[i].unnamed = b->items.v[i].unnamed;
-        ret->cols[i] = shown_column(b, &out[i], e, i);
+        ret->cols[i] = shown_column(b, &out[i], e, i, &by_id);
         if (b->items.v[i].declared) ret->cols[i].attr.declared = b->items.v[i].declared;
         out[i] = ret->cols[i].attr;
     }
+    struct sc_hash_index index = {0};
     for (uint32_t i = 0; i < b->n_keys; i++) {
         struct sc_typed *x = &b->keys[i].x;
-        bool shown = false;
-        for (uint32_t k = 0; k < n && !shown; k++) shown = sc_expr_eq(exprs[k], x->e);
-        if (!shown) SC_TRY(sc_an_check_sort_key(an, x));
-        const struct sc_expr *e = over_output(&(struct outputs){an->a, exprs, out, all}, x->e); /* earlier keys too */
+        if (sc_expr_find(an->a, &index, exprs, n, x->e) == n) SC_TRY(sc_an_check_sort_key(an, x));
+        const struct sc_expr *e = over_output(&(struct outputs){an->a, exprs, out, all, &index}, x->e); /* earlier keys too */
         if (!e && b->s->distinct)
             return sc_error_at(SC_ERR(COLUMN_NOT_FOUND_BARE, {"objectName", sc_an_sql(an, x->label)}), x->at);
         if (!e) {
@@ -562,10 +585,10 @@ static struct sc_error *project(struct block *b, struct sc_source *ret) {
     return sc_an_project(an, b->plan, exprs, out, all, &ret->plan);
 }
 
-struct sc_error *sc_an_select(struct sc_an *an, const struct sc_around *around, const struct sc_ast_select *s, const struct sc_ast_query *q,
-                              struct sc_source *ret) {
-    if (s->with_columns) return sc_an_with_columns(an, around, s, q, ret);
-    struct block b = {.an = an, .around = around, .s = s, .q = q, .first_sub = an->subs.n};
+static struct sc_error *resolve_block(struct sc_an *an, const struct sc_around *around, const struct sc_ast_select *s, const struct sc_ast_query *q,
+                                      struct sc_source *ret) {
+    struct sc_hash_index items_by_name = {0};
+    struct block b = {.an = an, .around = around, .s = s, .q = q, .first_sub = an->subs.n, .items_by_name = &items_by_name};
     b.outer_refs = outer_refs(&b);
     size_t refs[5] = {b.outer_refs};
     SC_TRY(from(&b));
@@ -597,4 +620,13 @@ struct sc_error *sc_an_select(struct sc_an *an, const struct sc_around *around, 
     SC_TRY(project(&b, ret));
     if (s->distinct) SC_TRY(sc_an_distinct(an, ret->plan, &ret->plan));
     return sc_an_organize(an, s, q, b.keys, b.n_sort, &ret->plan);
+}
+
+struct sc_error *sc_an_select(struct sc_an *an, const struct sc_around *around, const struct sc_ast_select *s, const struct sc_ast_query *q,
+                              struct sc_source *ret) {
+    if (s->with_columns) return sc_an_with_columns(an, around, s, q, ret);
+    struct sc_an_indexed *outside = an->indexed;
+    struct sc_error *e = resolve_block(an, around, s, q, ret);
+    an->indexed = outside;
+    return e;
 }

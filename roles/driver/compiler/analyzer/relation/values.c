@@ -21,83 +21,151 @@ static struct sc_error *evaluate(struct sc_an *an, struct sc_typed *cell) {
 
 /* ---- VALUES --------------------------------------------------------------------------------------------------------------------------- */
 
+/* A table may have millions of cells, nearly all of them plain: literals and casts of them. Those are resolved in a scratch
+ * arena, once for their type and once for their value, so that only values are left. */
 struct table {
+    struct sc_frame *f;
+    const struct sc_ast_rel *ast;
     uint32_t rows, cols;
-    struct sc_typed *cells; /* row by row */
+    struct sc_arena mem, scratch;  /* of the table in the making; of one plain cell */
+    const struct sc_type **types;  /* column by column */
+    struct sc_typed **cells;       /* likewise; NULL: it is plain */
+    struct sc_value *values;       /* row by row */
 };
 
 bool sc_an_is_row(const struct sc_ast_expr *x) {
     return x->kind == SC_A_ROW || (x->kind == SC_A_CALL && x->name.n == 1 && sc_str_ieqc(x->name.parts[0], "struct") && x->n_args);
 }
 
-static struct sc_error *read_cells(struct sc_frame *f, const struct sc_ast_rel *r, struct table *t) {
-    t->rows = r->values.n;
+static const struct sc_ast_expr *cell_at(const struct table *t, uint32_t row, uint32_t col) {
+    const struct sc_ast_expr *x = t->ast->values.rows[row];
+    return sc_an_is_row(x) ? x->args[col] : x;
+}
+
+/* Resolving it leaves nothing in the analyzer that refers to its arena. */
+static bool is_plain(const struct sc_ast_expr *x) {
+    while (x->kind == SC_A_CAST) x = x->args[0];
+    return x->kind == SC_A_LITERAL || x->kind == SC_A_TYPED_TEXT;
+}
+
+static struct sc_error *to_value(struct sc_frame *f, struct sc_typed *cell, const struct sc_type *type) {
+    SC_TRY(sc_an_cast(f, cell, type));
+    return evaluate(f->an, cell);
+}
+
+/* *ret lasts until the next call. With a type, it is a literal of that. */
+static struct sc_error *resolve_plain(struct table *t, const struct sc_ast_expr *x, const struct sc_type *type, struct sc_typed *ret) {
+    struct sc_an *an = t->f->an;
+    struct sc_arena *lasting = an->a;
+    sc_arena_reset(&t->scratch);
+    an->a = &t->scratch;
+    struct sc_error *e = sc_an_expr(t->f, x, ret);
+    if (!e && type) e = to_value(t->f, ret, type);
+    an->a = lasting;
+    return e;
+}
+
+static bool is_same_scalar(const struct sc_type *x, const struct sc_type *y) {
+    return x && !x->n_fields && x->collation == y->collation && sc_type_eq(x, y);
+}
+
+static struct sc_error *read_cell(struct table *t, uint32_t row, uint32_t col) {
+    struct sc_an *an = t->f->an;
+    const struct sc_ast_expr *x = cell_at(t, row, col);
+    size_t at = (size_t)col * t->rows + row;
+    struct sc_typed cell;
+    if (x->kind == SC_A_SUBQUERY) return sc_error_at(SC_ERR(SUBQUERY_IN_VALUES, {NULL, NULL}), x->at);
+    if (is_plain(x)) {
+        SC_TRY(resolve_plain(t, x, NULL, &cell));
+        const struct sc_type *type = cell.e->type, *above = row ? t->types[at - 1] : NULL;
+        SC_TRY_ALLOC(t->types[at] = type == x->type ? type : is_same_scalar(above, type) ? above : sc_type_copy(an->a, type));
+        return NULL;
+    }
+    SC_TRY(sc_an_expr(t->f, x, &cell));
+    if (!sc_an_is_constant(cell.e)) return no_reference(&cell, an);
+    SC_TRY_ALLOC(t->cells[at] = SC_NEW(&t->mem, struct sc_typed));
+    *t->cells[at] = cell;
+    t->types[at] = cell.e->type;
+    return NULL;
+}
+
+static struct sc_error *read_cells(struct table *t) {
     for (uint32_t i = 0; i < t->rows; i++) {
-        const struct sc_ast_expr *x = r->values.rows[i];
+        const struct sc_ast_expr *x = t->ast->values.rows[i];
         uint32_t n = sc_an_is_row(x) ? x->n_args : 1;
         if (i == 0) {
             size_t cells;
             if (!sc_size_mul(t->rows, n, &cells)) return sc_error_no_memory();
             t->cols = n;
-            SC_TRY_ALLOC(t->cells = SC_NEW_N(f->an->a, struct sc_typed, cells));
+            SC_TRY_ALLOC(t->types = SC_NEW_N(&t->mem, const struct sc_type *, cells));
+            SC_TRY_ALLOC(t->cells = SC_NEW_N(&t->mem, struct sc_typed *, cells));
+            SC_TRY_ALLOC(t->values = SC_NEW_N(t->f->an->a, struct sc_value, cells));
         }
         if (n != t->cols)
             return sc_error_at(SC_ERR(INLINE_TABLE_COLUMNS, {"expectedNumCols", SC_F("%u", t->cols)}, {"actualNumCols", SC_F("%u", n)},
                                       {"rowIndex", SC_F("%u", i)}), x->at);
-        for (uint32_t j = 0; j < n; j++) {
-            struct sc_typed *cell = &t->cells[(size_t)i * n + j];
-            const struct sc_ast_expr *one = sc_an_is_row(x) ? x->args[j] : x;
-            if (one->kind == SC_A_SUBQUERY) return sc_error_at(SC_ERR(SUBQUERY_IN_VALUES, {NULL, NULL}), one->at);
-            SC_TRY(sc_an_expr(f, one, cell));
-            if (!sc_an_is_constant(cell->e)) return no_reference(cell, f->an);
-        }
+        for (uint32_t j = 0; j < n; j++) SC_TRY(read_cell(t, i, j));
     }
     return NULL;
 }
 
-/* Gives a column one type; *nullable tells whether it has a null. */
-static struct sc_error *settle(struct sc_frame *f, struct table *t, uint32_t col, struct sc_attr *out) {
-    struct sc_typed **xs = SC_NEW_N(f->an->a, struct sc_typed *, t->rows);
-    SC_TRY_ALLOC(xs);
-    for (uint32_t i = 0; i < t->rows; i++) xs[i] = &t->cells[(size_t)i * t->cols + col];
-    const struct sc_type *type, *first = xs[0]->e->type;
+static struct sc_error *settle_cell(struct table *t, uint32_t row, uint32_t col, const struct sc_type *type) {
+    struct sc_typed plain, *cell = t->cells[(size_t)col * t->rows + row];
+    struct sc_value *to = &t->values[(size_t)row * t->cols + col];
+    if (cell) {
+        SC_TRY(to_value(t->f, cell, type));
+        *to = *cell->e->value;
+        return NULL;
+    }
+    SC_TRY(resolve_plain(t, cell_at(t, row, col), type, &plain));
+    return sc_value_copy(t->f->an->a, type, plain.e->value, to) ? NULL : sc_error_no_memory();
+}
+
+/* Gives a column one type, and its cells their values. */
+static struct sc_error *settle(struct table *t, uint32_t col, struct sc_attr *out) {
+    struct sc_an *an = t->f->an;
+    const struct sc_type **types = t->types + (size_t)col * t->rows, *first = types[0];
     bool turns = false;
     for (uint32_t i = 1; i < t->rows; i++) {
-        turns |= sc_co_turns_string(first, xs[i]->e->type);
-        if (first->id == SC_T_VOID) first = xs[i]->e->type;
+        turns |= sc_co_turns_string(first, types[i]);
+        if (first->id == SC_T_VOID) first = types[i];
     }
-    struct sc_str name = sc_str_c(sc_arena_printf(f->an->a, "col%u", col + 1));
+    struct sc_str name = sc_str_c(sc_arena_printf(an->a, "col%u", col + 1));
     SC_TRY_ALLOC(name.p);
-    SC_TRY(sc_an_unify(f, xs, t->rows, &type));
-    if (!type || turns) return sc_error_at(SC_ERR(INLINE_TABLE_TYPES, {"colName", sc_an_quote(f->an, &name, 1)}), xs[0]->at);
+    const struct sc_type *type = sc_co_wider_all(&an->types, types, t->rows);
+    if (an->types.no_memory) return sc_error_no_memory();
+    if (!type || turns) return sc_error_at(SC_ERR(INLINE_TABLE_TYPES, {"colName", sc_an_quote(an, &name, 1)}), cell_at(t, 0, col)->at);
     bool nullable = false;
     for (uint32_t i = 0; i < t->rows; i++) {
-        SC_TRY(evaluate(f->an, xs[i]));
-        nullable |= xs[i]->e->value->null;
+        SC_TRY(settle_cell(t, i, col, type));
+        nullable |= t->values[(size_t)i * t->cols + col].null;
     }
-    *out = sc_an_attr(f->an, name, type, nullable);
+    *out = sc_an_attr(an, name, type, nullable);
     return NULL;
+}
+
+static struct sc_error *make_table(struct table *t, struct sc_source *ret) {
+    struct sc_an *an = t->f->an;
+    SC_TRY(read_cells(t));
+    struct sc_attr *out = SC_NEW_N(an->a, struct sc_attr, t->cols);
+    const struct sc_value **rows = SC_NEW_N(an->a, const struct sc_value *, t->rows);
+    if (!out || !rows) return sc_error_no_memory();
+    for (uint32_t j = 0; j < t->cols; j++) SC_TRY(settle(t, j, &out[j]));
+    for (uint32_t i = 0; i < t->rows; i++) rows[i] = t->values + (size_t)i * t->cols;
+    struct sc_logical *l = sc_an_node(an, SC_L_VALUES, NULL, 0, out, t->cols);
+    SC_TRY_ALLOC(l);
+    l->values.rows = rows;
+    l->values.n_rows = t->rows;
+    return sc_an_source_of(an, l, ret);
 }
 
 struct sc_error *sc_an_values(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r, struct sc_source *ret) {
     struct sc_frame f = {.an = an, .around = *around, .clause = SC_CL_CONSTANT};
-    struct table t = {0};
-    SC_TRY(read_cells(&f, r, &t));
-    struct sc_attr *out = SC_NEW_N(an->a, struct sc_attr, t.cols);
-    const struct sc_value **rows = SC_NEW_N(an->a, const struct sc_value *, t.rows);
-    if (!out || !rows) return sc_error_no_memory();
-    for (uint32_t j = 0; j < t.cols; j++) SC_TRY(settle(&f, &t, j, &out[j]));
-    for (uint32_t i = 0; i < t.rows; i++) {
-        struct sc_value *row = SC_NEW_N(an->a, struct sc_value, t.cols);
-        SC_TRY_ALLOC(row);
-        for (uint32_t j = 0; j < t.cols; j++) row[j] = *t.cells[(size_t)i * t.cols + j].e->value;
-        rows[i] = row;
-    }
-    struct sc_logical *l = sc_an_node(an, SC_L_VALUES, NULL, 0, out, t.cols);
-    SC_TRY_ALLOC(l);
-    l->values.rows = rows;
-    l->values.n_rows = t.rows;
-    return sc_an_source_of(an, l, ret);
+    struct table t = {.f = &f, .ast = r, .rows = r->values.n, .mem.bank = an->a->bank, .scratch.bank = an->a->bank};
+    struct sc_error *e = make_table(&t, ret);
+    sc_arena_free(&t.scratch);
+    sc_arena_free(&t.mem);
+    return e;
 }
 
 /* ---- range ------------------------------------------------------------------------------------------------------------------------------ */

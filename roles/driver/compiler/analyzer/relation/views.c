@@ -56,8 +56,10 @@ struct sc_error *sc_an_promise(struct sc_an *an, const struct sc_fact *f, struct
     if (f->view_mode == SC_VIEW_EVOLUTION) return NULL;
     if (!exprs || !out) return sc_error_no_memory();
     bool same = s->n == n;
+    bool in_order = true; /* so far, the query's columns have the names that they had */
     for (uint32_t i = 0; i < n; i++) {
-        uint32_t from = source_of(an, f, i, s);
+        in_order = in_order && i < s->n && sc_an_name_eq(an, s->cols[i].attr.name, f->promise[i].source);
+        uint32_t from = in_order ? i : source_of(an, f, i, s);
         if (from == UINT32_MAX) return changed(an, f, i);
         const struct sc_expr *e = sc_an_column(an, &s->cols[from].attr);
         SC_TRY_ALLOC(e);
