@@ -98,18 +98,21 @@ static bool get_values(struct decode *d, struct sc_plan *x) {
         x->values.n_rows = sc_get_count(&d->r, (size_t)5 * x->out.n);
     }
     x->values.rows = got(d, SC_NEW_N(d->a, const struct sc_value *, x->values.n_rows));
-    if (!x->values.rows) return false;
+    struct sc_arena *cell = got(d, sc_arena_child(d->a)); /* only its value stays */
+    if (!x->values.rows || !cell) return false;
     for (uint64_t r = 0; r < x->values.n_rows; r++) {
         struct sc_value *row = got(d, SC_NEW_N(d->a, struct sc_value, x->out.n));
         if (!row) return false;
         for (uint32_t c = 0; c < x->out.n; c++) {
-            const struct sc_expr *e = sc_expr_decode(d->a, &d->r);
+            sc_arena_reset(cell);
+            const struct sc_expr *e = sc_expr_decode(cell, &d->r);
             const struct sc_type *t = x->out.fields[c].type;
             if (!e || e->kind != SC_X_LITERAL || e->phys != sc_phys_of(t) || !sc_type_eq(e->type, t)) return false;
-            row[c] = *e->value;
+            if (!got(d, sc_value_copy(d->a, t, e->value, &row[c]) ? row : NULL)) return false;
         }
         x->values.rows[r] = row;
     }
+    sc_arena_free(cell);
     return true;
 }
 
