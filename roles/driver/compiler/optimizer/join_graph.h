@@ -39,6 +39,8 @@ struct sc_join_graph {
     SC_VEC(struct sc_join_semi) semis;
     struct sc_exprs last; /* conditions that may fail: checked on the joined rows */
     uint32_t n_classes;
+    uint64_t *class_masks;    /* by class: the relations that have a member */
+    struct sc_arena *scratch; /* of one estimate */
 };
 
 /* The rows that joining a and b gives; *ret_linked: some equality ties them. */

@@ -142,10 +142,11 @@ static const struct sc_expr *in_class(const struct sc_join_graph *g, uint32_t cl
 }
 
 /* `make`: the conditions are wanted too, and count as used. */
-static struct sc_error *link(struct sc_join_graph *g, const struct sc_join_rel *a, const struct sc_join_rel *b, bool make, struct link *l) {
-    struct sc_arena *arena = g->o->a;
+static struct sc_error *link(struct sc_join_graph *g, struct sc_arena *arena, const struct sc_join_rel *a, const struct sc_join_rel *b, bool make,
+                             struct link *l) {
     *l = (struct link){.rest = 1};
     for (uint32_t c = 0; c < g->n_classes; c++) {
+        if (!(g->class_masks[c] & a->mask) || !(g->class_masks[c] & b->mask)) continue;
         const struct sc_expr *x = in_class(g, c, a->mask), *y = x ? in_class(g, c, b->mask) : NULL;
         if (!y) continue;
         SC_TRY_ALLOC(sc_vec_push(arena, &l->left, x));
@@ -155,7 +156,7 @@ static struct sc_error *link(struct sc_join_graph *g, const struct sc_join_rel *
         SC_TRY_ALLOC(e ? sc_vec_push(arena, &l->on, e) : NULL);
     }
     struct sc_ids ids[2] = {{0}, {0}};
-    for (size_t i = 0; i < g->rels.n; i++)
+    for (size_t i = 0; i < g->rels.n && g->preds.n; i++)
         if ((a->mask | b->mask) >> i & 1) ALLOC(sc_ids_add_all(arena, &ids[b->mask >> i & 1], &g->ids[i]));
     for (size_t i = 0; i < g->preds.n; i++) {
         struct sc_join_pred *p = &g->preds.v[i];
@@ -182,7 +183,8 @@ static double joined_rows(const struct sc_join_graph *g, const struct sc_join_re
 
 struct sc_error *sc_join_estimate(struct sc_join_graph *g, const struct sc_join_rel *a, const struct sc_join_rel *b, double *ret, bool *ret_linked) {
     struct link l;
-    SC_TRY(link(g, a, b, false, &l));
+    sc_arena_reset(g->scratch);
+    SC_TRY(link(g, g->scratch, a, b, false, &l));
     *ret = joined_rows(g, a, b, &l);
     *ret_linked = l.left.n > 0;
     return NULL;
@@ -195,7 +197,7 @@ struct sc_error *sc_join_make(struct sc_join_graph *g, const struct sc_join_rel 
         b = t;
     }
     struct link l;
-    SC_TRY(link(g, a, b, true, &l));
+    SC_TRY(link(g, g->o->a, a, b, true, &l));
     const struct sc_expr *on = l.on.n ? sc_opt_join_bool(g->o->a, SC_F_AND, l.on.v, l.on.n) : NULL;
     if (l.on.n) SC_TRY_ALLOC(on);
     struct sc_join_rel r = {sc_opt_join(g->o, SC_JOIN_INNER, a->plan, b->plan, on), a->mask | b->mask, joined_rows(g, a, b, &l)};
@@ -229,6 +231,9 @@ static struct sc_error *order(struct sc_opt *o, const struct sc_logical *n, cons
     for (size_t i = 0; i < preds.n; i++) SC_TRY(add_pred(g, preds.v[i]));
     for (size_t i = 0; i < g->semis.n; i++) SC_TRY(mask_of(g, g->semis.v[i].join->join.condition, &g->semis.v[i].mask));
     SC_TRY(filter_rels(g));
+    SC_TRY_ALLOC(g->scratch = sc_arena_child(o->a));
+    SC_TRY_ALLOC(g->class_masks = SC_NEW_N(o->a, uint64_t, g->n_classes));
+    for (size_t i = 0; i < g->members.n; i++) g->class_masks[g->members.v[i].class] |= g->members.v[i].mask;
     SC_TRY(g->rels.n <= SC_JOIN_DP_MAX ? sc_join_order_best(g, &all) : sc_join_order_greedy(g, &all));
     for (size_t i = 0; i < g->semis.n; i++)
         if (!g->semis.v[i].used) SC_TRY(sc_join_semi_apply(g, &g->semis.v[i], &all));
