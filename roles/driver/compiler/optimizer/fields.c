@@ -3,6 +3,7 @@
  * From the root down it is noted which parts of each attribute are asked for: s.a.b asks for one field of one field of s, s IS NULL for
  * nothing but s being there, anything else for all. From the leaves up types are then cut down, and fields are numbered anew. */
 #include "optimizer.h"
+#include "roles/common/serde/json/options.h"
 
 struct need {
     bool asked, whole;
@@ -83,7 +84,8 @@ static struct sc_error *use(struct pruner *p, const struct sc_expr *e, const str
         default: break;
         }
     }
-    for (uint32_t i = 0; i < e->n_args; i++) SC_TRY(use(p, e->args[i], &all));
+    bool counts = e->kind == SC_X_AGG && e->fn == SC_F_COUNT && !e->distinct;
+    for (uint32_t i = 0; i < e->n_args; i++) SC_TRY(use(p, e->args[i], counts ? &presence : &all));
     return e->filter ? use(p, e->filter, &all) : NULL;
 }
 
@@ -227,6 +229,20 @@ static void set_type(struct pruner *p, struct sc_logical *x, uint32_t i, const s
     x->out[i].type = p->types[x->out[i].id] = t;
 }
 
+/* Does the scan give the same values for some fields of a column of type t, whether or not it reads the others? JSON does unless a
+ * mismatch in one field shows elsewhere, or a variant that cannot be built loses the record. */
+static bool reads_parts(const struct sc_logical *scan, const struct sc_type *t) {
+    const struct sc_relation *r = scan->relation.rel;
+    if (!sc_str_ieqc(r->format, "json")) return sc_str_ieqc(r->format, "parquet");
+    const struct sc_option *mode = sc_option_find(r->options, r->n_options, "mode");
+    const struct sc_option *partial = sc_option_find(r->options, r->n_options, SC_JSON_PARTIAL_RESULTS);
+    const struct sc_option *corrupt = sc_option_find(r->options, r->n_options, "columnNameOfCorruptRecord");
+    if ((mode && !sc_str_ieqc(mode->value, "PERMISSIVE")) || (partial && !sc_str_ieqc(partial->value, "true"))) return false;
+    for (uint32_t i = 0; i < scan->n_out; i++)
+        if (sc_str_ieq(r->schema.fields[scan->relation.columns[i]].name, corrupt ? corrupt->value : SC_STR("_corrupt_record"))) return false;
+    return !sc_type_has(t, SC_T_VARIANT);
+}
+
 static struct sc_error *cut_node(struct sc_opt *o, const struct sc_logical *n, void *ctx, const struct sc_logical **ret) {
     struct pruner *p = ctx;
     SC_TRY(sc_opt_map_exprs(o, n, renumber_expr, ctx, &n));
@@ -245,7 +261,7 @@ static struct sc_error *cut_node(struct sc_opt *o, const struct sc_logical *n, v
     for (uint32_t i = 0; n->op == SC_L_PROJECT && i < n->n_out; i++) set_type(p, x, i, n->exprs.exprs[i]->type);
     for (uint32_t i = 0; n->op == SC_L_RELATION && i < n->n_out; i++) {
         const struct sc_type *t = n->out[i].type;
-        if (sc_str_ieq(n->relation.rel->format, SC_STR("parquet"))) SC_TRY(cut_type(p, t, &p->needs[n->out[i].id], &t));
+        if (t->n_fields && reads_parts(n, t)) SC_TRY(cut_type(p, t, &p->needs[n->out[i].id], &t));
         set_type(p, x, i, t);
     }
     return NULL;
