@@ -30,13 +30,14 @@ static bool only_columns(const struct sc_logical *n) {
 }
 
 struct uses {
-    const struct sc_logical *of;
+    const struct sc_hash_index *by_id;
     uint32_t *n;
 };
 
 static bool count_uses(const struct sc_expr *e, void *ctx) {
     struct uses *u = ctx;
-    for (uint32_t i = 0; e->kind == SC_X_COLUMN && i < u->of->n_out; i++) u->n[i] += u->of->out[i].id == e->col;
+    if (e->kind != SC_X_COLUMN) return true;
+    for (uint32_t i = sc_hash_index_first(u->by_id, e->col); i != SC_HASH_INDEX_END; i = sc_hash_index_next(u->by_id, i)) u->n[i]++;
     return true;
 }
 
@@ -47,8 +48,9 @@ static bool stays(const struct sc_logical *upper, const struct sc_logical *lower
 }
 
 /* Merging must not compute anything twice, nor a volatile value at another time. */
-static struct sc_error *may_merge(struct sc_opt *o, const struct sc_logical *upper, const struct sc_logical *lower, bool *ret) {
-    struct uses u = {lower, SC_NEW_N(o->a, uint32_t, SC_MAX(lower->n_out, 1u))};
+static struct sc_error *may_merge(struct sc_opt *o, const struct sc_logical *upper, const struct sc_logical *lower, const struct sc_hash_index *by_id,
+                                  bool *ret) {
+    struct uses u = {by_id, SC_NEW_N(o->a, uint32_t, SC_MAX(lower->n_out, 1u))};
     SC_TRY_ALLOC(u.n);
     for (uint32_t i = 0; i < upper->n_out; i++) {
         if (stays(upper, lower, i)) u.n[i]++;
@@ -64,16 +66,19 @@ static struct sc_error *may_merge(struct sc_opt *o, const struct sc_logical *upp
 }
 
 /* Projections and aggregates take the expressions of the projection below into their own. */
-static struct sc_error *merge(struct sc_opt *o, const struct sc_logical *n, uint32_t most, const struct sc_logical **ret) {
+static struct sc_error *merge_in(struct sc_opt *o, struct sc_arena *scratch, const struct sc_logical *n, uint32_t most, const struct sc_logical **ret) {
     *ret = n;
     while (most-- && (*ret)->children[0]->op == SC_L_PROJECT) {
         const struct sc_logical *upper = *ret, *lower = upper->children[0];
         bool ok;
-        SC_TRY(may_merge(o, upper, lower, &ok));
+        struct sc_hash_index by_id = {0};
+        sc_arena_reset(scratch);
+        while (by_id.n < lower->n_out) SC_TRY_ALLOC(sc_hash_index_add(scratch, &by_id, lower->out[by_id.n].id) ? lower : NULL);
+        SC_TRY(may_merge(o, upper, lower, &by_id, &ok));
         if (!ok) return NULL;
         const struct sc_expr **exprs = SC_NEW_N(o->a, const struct sc_expr *, SC_MAX(upper->n_out, 1u));
         SC_TRY_ALLOC(exprs);
-        const struct sc_subst s = {lower->out, lower->exprs.exprs, lower->n_out, false};
+        const struct sc_subst s = {lower->out, lower->exprs.exprs, lower->n_out, false, &by_id};
         for (uint32_t i = 0; i < upper->n_out; i++) {
             if (stays(upper, lower, i)) {
                 exprs[i] = lower->exprs.exprs[i];
@@ -87,6 +92,13 @@ static struct sc_error *merge(struct sc_opt *o, const struct sc_logical *n, uint
         SC_TRY_ALLOC(*ret);
     }
     return NULL;
+}
+
+static struct sc_error *merge(struct sc_opt *o, const struct sc_logical *n, uint32_t most, const struct sc_logical **ret) {
+    struct sc_arena scratch = {0};
+    struct sc_error *e = merge_in(o, &scratch, n, most, ret);
+    sc_arena_free(&scratch);
+    return e;
 }
 
 /* Where places count: `was`'s output, made of what its attributes are now. */

@@ -152,7 +152,7 @@ struct subst {
 };
 
 static const struct sc_expr *find(const struct sc_subst *s, uint32_t id) {
-    for (uint32_t i = 0; i < s->n; i++)
+    for (uint32_t i = s->by_id ? sc_hash_index_first(s->by_id, id) : 0; i < s->n; i++)
         if (s->from[i].id == id) return s->to[i];
     return NULL;
 }

@@ -88,8 +88,9 @@ static struct sc_error *infer_join(struct sc_opt *o, const struct sc_logical *n,
         if (to_right) SC_TRY(carry(o, &known[0], k.left, k.right, &known[1], &more[1]));
         if (to_left) SC_TRY(carry(o, &known[1], k.right, k.left, &known[0], &more[0]));
     }
-    const struct sc_logical *children[2];
-    for (int i = 0; i < 2; i++) SC_TRY(sc_opt_push(o, n->children[i], more[i].v, more[i].n, &children[i]));
+    const struct sc_logical *children[2] = {n->children[0], n->children[1]};
+    for (int i = 0; i < 2; i++) /* pushing walks all below, which for each join of a chain would be quadratic */
+        if (more[i].n) SC_TRY(sc_opt_push(o, n->children[i], more[i].v, more[i].n, &children[i]));
     *ret = sc_opt_with_children(o, n, children);
     SC_TRY_ALLOC(*ret);
     return NULL;

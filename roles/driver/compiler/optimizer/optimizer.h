@@ -6,6 +6,7 @@
 #ifndef SC_OPTIMIZER_H
 #define SC_OPTIMIZER_H
 
+#include "base/hash_index.h"
 #include "base/vec.h"
 #include "roles/common/expr/function.h"
 #include "roles/common/expr/eval/program.h"
@@ -83,6 +84,7 @@ struct sc_subst {
     const struct sc_expr *const *to;
     uint32_t n;
     bool outer; /* replaces SC_X_OUTER (outside subqueries of the expression) instead of columns */
+    const struct sc_hash_index *by_id; /* of `from`; may be NULL */
 };
 struct sc_error *sc_opt_subst(struct sc_opt *o, const struct sc_expr *e, const struct sc_subst *s, const struct sc_expr **ret);
 

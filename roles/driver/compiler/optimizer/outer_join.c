@@ -100,6 +100,13 @@ static struct sc_error *visit(struct sc_opt *o, const struct sc_logical *n, cons
     return NULL;
 }
 
+static bool has_join(const struct sc_logical *n) {
+    bool found = n->op == SC_L_JOIN;
+    for (uint32_t i = 0; i < n->n_children && !found; i++) found = has_join(n->children[i]);
+    return found;
+}
+
 struct sc_error *sc_opt_eliminate_outer_joins(struct sc_opt *o, const struct sc_logical *in, const struct sc_logical **ret) {
-    return visit(o, in, &(struct sc_ids){0}, ret);
+    *ret = in;
+    return has_join(in) ? visit(o, in, &(struct sc_ids){0}, ret) : NULL;
 }

@@ -1,9 +1,11 @@
 /* FactorSums: sum(x + 1) is sum(x) + 1 * count(x), so any number of sums that differ by a constant need two functions of x.
  * Only where it leaves fewer functions, and where neither x + 1 nor either sum can overflow: an error stays one. */
+#include "roles/common/expr/expr_index.h"
 #include "stats.h"
 
 struct sums {
     struct sc_exprs exprs;
+    struct sc_hash_index index; /* of exprs */
     SC_VEC(struct sc_attr) out;
     struct sc_exprs last; /* over `out`, one for each of the aggregate's own columns */
     bool any;
@@ -42,8 +44,7 @@ static bool is_shifted(const struct sc_opt *o, const struct sc_expr *e, const st
 
 /* The column of an aggregate function, which is computed once however often it is asked for. */
 static struct sc_error *column(struct sc_opt *o, struct sums *s, const struct sc_expr *e, const struct sc_expr **ret) {
-    size_t at = 0;
-    while (at < s->exprs.n && !sc_expr_eq(s->exprs.v[at], e)) at++;
+    size_t at = sc_expr_find(o->a, &s->index, s->exprs.v, s->exprs.n, e);
     if (at == s->exprs.n) {
         const char *name = sc_expr_sql(o->a, e);
         SC_TRY_ALLOC(name);

@@ -1,5 +1,6 @@
 /* Logical plans: making nodes, walking them, copies with new attributes. */
 #include "optimizer.h"
+#include "roles/common/expr/expr_index.h"
 
 static struct sc_logical *node(struct sc_opt *o, enum sc_logical_op op, const struct sc_logical *const *children, uint32_t n) {
     struct sc_logical *x = SC_NEW(o->a, struct sc_logical);
@@ -30,8 +31,9 @@ const struct sc_logical *sc_opt_filter(struct sc_opt *o, const struct sc_logical
             if (!sc_vec_push(o->a, &all, child->filter.preds[i])) return NULL;
     }
     size_t had = all.n;
+    struct sc_hash_index index = {0};
     for (size_t i = 0; i < n; i++) {
-        if (sc_opt_is_true(preds[i]) || (sc_expr_is_deterministic(preds[i]) && sc_opt_contains(&all, preds[i]))) continue;
+        if (sc_opt_is_true(preds[i]) || (sc_expr_is_deterministic(preds[i]) && sc_expr_find(o->a, &index, all.v, all.n, preds[i]) < all.n)) continue;
         if (!sc_vec_push(o->a, &all, preds[i])) return NULL;
     }
     if (all.n == had) return child;
@@ -169,6 +171,8 @@ const struct sc_logical *sc_opt_window(struct sc_opt *o, const struct sc_logical
     return window_out(o, x, own) ? x : NULL;
 }
 
+static bool same_output(const struct sc_logical *a, const struct sc_logical *b) { return a->out == b->out && a->n_out == b->n_out; }
+
 const struct sc_logical *sc_opt_with_children(struct sc_opt *o, const struct sc_logical *n, const struct sc_logical *const *children) {
     if (n->n_children == 0 || memcmp(n->children, children, n->n_children * sizeof *children) == 0) return n;
     struct sc_logical *x = SC_NEW(o->a, struct sc_logical);
@@ -187,7 +191,8 @@ const struct sc_logical *sc_opt_with_children(struct sc_opt *o, const struct sc_
         if (!(x->out = SC_NEW_N(o->a, struct sc_attr, x->n_out))) return NULL;
         if (children[0]->n_out) memcpy(x->out, children[0]->out, children[0]->n_out * sizeof *x->out);
         memcpy(x->out + children[0]->n_out, n->out + had, own * sizeof *x->out);
-    } else if (output == SC_L_OUTPUT_JOINED && !join_out(o, x, n->join.type == SC_JOIN_MARK ? &n->out[n->n_out - 1] : NULL)) {
+    } else if (output == SC_L_OUTPUT_JOINED && !(same_output(n->children[0], children[0]) && same_output(n->children[1], children[1])) &&
+               !join_out(o, x, n->join.type == SC_JOIN_MARK ? &n->out[n->n_out - 1] : NULL)) {
         return NULL;
     }
     return x;
