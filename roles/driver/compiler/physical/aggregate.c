@@ -1,4 +1,5 @@
 /* Aggregates: complete where all rows of a group are in one task; else partial, an exchange by group, and final. */
+#include "roles/common/expr/expr_index.h"
 #include "physical.h"
 
 #include "roles/common/functions/aggregate/aggregate.h"
@@ -39,11 +40,35 @@ static struct sc_error *partial_out(struct sc_planner *p, const struct sc_logica
     return NULL;
 }
 
+#define HASHED_NODES_MAX 32u
+
+static uint64_t add_exprs(uint64_t h, const struct sc_expr *const *v, uint32_t n) {
+    for (uint32_t i = 0; i < n; i++) h = sc_mix64(h + sc_expr_hash(v[i]));
+    return h;
+}
+
+/* Equal for plans that sc_plan_same finds equal. */
+static uint64_t plan_hash(const struct sc_plan *x, uint32_t *budget) {
+    uint64_t h = sc_mix64((uint64_t)x->out.n << 8 | x->op);
+    --*budget;
+    switch (x->op) {
+    case SC_OP_SCAN: h = add_exprs(h + sc_hash_bytes(x->scan.name.p, x->scan.name.n), x->scan.filters, x->scan.n_filters); break;
+    case SC_OP_RANGE: h += sc_mix64((uint64_t)x->range.start) + (uint64_t)x->range.end; break;
+    case SC_OP_FILTER: h = add_exprs(h, x->filter.preds, x->filter.n_preds); break;
+    case SC_OP_PROJECT: h = add_exprs(h, x->project.exprs, x->out.n); break;
+    case SC_OP_AGGREGATE: h = add_exprs(add_exprs(h, x->agg.groups, x->agg.n_groups), x->agg.aggs, x->agg.n_aggs); break;
+    default: break;
+    }
+    for (uint32_t i = 0; i < x->n_children && *budget; i++) h = sc_mix64(h + plan_hash(x->children[i], budget));
+    return h;
+}
+
 /* A view or common table expression that a query names twice is in its plan twice. The aggregates in it keep their result anyway:
  * the second one reads what the first one made. */
 static struct sc_error *reuse(struct sc_planner *p, struct sc_frag *f) {
     if (!p->gang) return NULL;
-    for (size_t i = 0; i < p->grouped.n; i++) {
+    uint32_t budget = HASHED_NODES_MAX, hash = (uint32_t)plan_hash(f->root, &budget);
+    for (uint32_t i = sc_hash_index_first(&p->grouped_index, hash); i < p->grouped.n; i = sc_hash_index_next(&p->grouped_index, i)) {
         bool same;
         SC_TRY(sc_plan_same(p->grouped.v[i], f->root, &same));
         if (!same || (!p->grouped.v[i]->shared && p->n_shared == SC_PLAN_SHARED_MAX)) continue;
@@ -52,8 +77,9 @@ static struct sc_error *reuse(struct sc_planner *p, struct sc_frag *f) {
         f->root->shared = true;
         return NULL;
     }
-    if (!sc_physical_is_volatile(f->root)) SC_TRY_ALLOC(sc_vec_push(p->o.a, &p->grouped, f->root));
-    return NULL;
+    if (sc_physical_is_volatile(f->root)) return NULL;
+    SC_TRY_ALLOC(sc_vec_push(p->o.a, &p->grouped, f->root));
+    return sc_hash_index_add(p->o.a, &p->grouped_index, hash) ? NULL : sc_error_no_memory();
 }
 
 /* Do footers tell how many values the keys have? A guess is too high for most expressions and text files, and without a partial

@@ -8,13 +8,16 @@
 struct bind {
     const struct sc_frag *f, *g;
     const struct sc_expr *missing;
+    const struct sc_hash_index *by_id; /* of f's columns; NULL or empty: they are searched in turn */
 };
 
 static const struct sc_expr *bind(struct sc_arena *a, const struct sc_expr *e, void *ctx) {
     struct bind *b = ctx;
     if (e->kind == SC_X_OUTER || e->kind == SC_X_SUBQUERY) b->missing = e;
     if (e->kind != SC_X_COLUMN) return e;
-    uint32_t at = 0;
+    uint32_t at = b->by_id ? sc_hash_index_first(b->by_id, e->col) : SC_HASH_INDEX_END;
+    if (at != SC_HASH_INDEX_END) return sc_expr_column(a, at, b->f->root->out.fields[at].type, b->f->root->out.fields[at].nullable, e->name);
+    at = 0;
     const struct sc_frag *sides[] = {b->f, b->g};
     for (int s = 0; s < 2 && sides[s]; s++) {
         const struct sc_schema *out = &sides[s]->root->out;
@@ -25,8 +28,7 @@ static const struct sc_expr *bind(struct sc_arena *a, const struct sc_expr *e, v
     return e;
 }
 
-struct sc_error *sc_physical_bind(struct sc_planner *p, const struct sc_expr *e, const struct sc_frag *f, const struct sc_frag *g, const struct sc_expr **ret) {
-    struct bind b = {f, g, NULL};
+static struct sc_error *bind_expr(struct sc_planner *p, const struct sc_expr *e, struct bind b, const struct sc_expr **ret) {
     *ret = sc_expr_map(p->o.a, e, bind, &b);
     if (b.missing)
         return SC_ERR(INTERNAL_ERROR, {"message", SC_F("The physical plan has no column " SC_STR_FMT "#%u.", SC_STR_ARG(b.missing->name), b.missing->col)});
@@ -34,9 +36,22 @@ struct sc_error *sc_physical_bind(struct sc_planner *p, const struct sc_expr *e,
     return NULL;
 }
 
+struct sc_error *sc_physical_bind(struct sc_planner *p, const struct sc_expr *e, const struct sc_frag *f, const struct sc_frag *g, const struct sc_expr **ret) {
+    return bind_expr(p, e, (struct bind){.f = f, .g = g}, ret);
+}
+
+/* Leaves the index empty where it would not pay for n expressions. */
+static struct sc_error *index_columns(struct sc_planner *p, const struct sc_frag *f, size_t n, struct sc_hash_index *by_id) {
+    while (n >= SC_HASH_INDEX_MIN && by_id->n < f->root->out.n)
+        if (!sc_hash_index_add(p->o.a, by_id, f->cols[by_id->n])) return sc_error_no_memory();
+    return NULL;
+}
+
 struct sc_error *sc_physical_bind_all(struct sc_planner *p, const struct sc_expr *const *v, size_t n, const struct sc_frag *f, const struct sc_expr ***ret) {
     SC_TRY_ALLOC(*ret = SC_NEW_N(p->o.a, const struct sc_expr *, SC_MAX(n, (size_t)1)));
-    for (size_t i = 0; i < n; i++) SC_TRY(sc_physical_bind(p, v[i], f, NULL, &(*ret)[i]));
+    struct sc_hash_index by_id = {0};
+    SC_TRY(index_columns(p, f, n, &by_id));
+    for (size_t i = 0; i < n; i++) SC_TRY(bind_expr(p, v[i], (struct bind){.f = f, .by_id = &by_id}, &(*ret)[i]));
     return NULL;
 }
 
@@ -238,9 +253,10 @@ static struct sc_error *into_join(struct sc_planner *p, struct sc_plan *join, st
 /* A scan takes the conditions that cannot fail: it may check them in any order and on any rows. */
 static struct sc_error *filter(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *f) {
     struct sc_exprs in_scan = {0}, rest = {0};
+    const struct sc_expr **bound;
+    SC_TRY(sc_physical_bind_all(p, n->filter.preds, n->filter.n_preds, f, &bound));
     for (uint32_t i = 0; i < n->filter.n_preds; i++) {
-        const struct sc_expr *e;
-        SC_TRY(sc_physical_bind(p, n->filter.preds[i], f, NULL, &e));
+        const struct sc_expr *e = bound[i];
         SC_TRY_ALLOC(sc_vec_push(p->o.a, f->root->op == SC_OP_SCAN && sc_expr_is_safe(e) ? &in_scan : &rest, e));
     }
     if (in_scan.n) {
@@ -261,9 +277,11 @@ static struct sc_error *filter(struct sc_planner *p, const struct sc_logical *n,
 
 static struct sc_error *sort_keys(struct sc_planner *p, const struct sc_logical *n, const struct sc_frag *f, struct sc_sort_key **ret) {
     SC_TRY_ALLOC(*ret = SC_NEW_N(p->o.a, struct sc_sort_key, SC_MAX(n->sort.n_keys, 1u)));
+    struct sc_hash_index by_id = {0};
+    SC_TRY(index_columns(p, f, n->sort.n_keys, &by_id));
     for (uint32_t i = 0; i < n->sort.n_keys; i++) {
         (*ret)[i] = n->sort.keys[i];
-        SC_TRY(sc_physical_bind(p, n->sort.keys[i].expr, f, NULL, &(*ret)[i].expr));
+        SC_TRY(bind_expr(p, n->sort.keys[i].expr, (struct bind){.f = f, .by_id = &by_id}, &(*ret)[i].expr));
     }
     return NULL;
 }

@@ -6,6 +6,7 @@
 #ifndef SC_PHYSICAL_H
 #define SC_PHYSICAL_H
 
+#include "base/hash_index.h"
 #include "roles/common/plan/dataset.h"
 #include "roles/driver/compiler/optimizer/stats.h"
 #include "stages.h"
@@ -26,6 +27,7 @@ struct sc_planner {
     uint64_t n_columns;                  /* of these together */
     struct sc_map relations;             /* address of a scan's table.fields, which its copies share -> its logical node */
     SC_VEC(struct sc_plan *) grouped; /* aggregates of the one stage: an equal one need not run again */
+    struct sc_hash_index grouped_index;
     uint32_t n_shared;
     const struct sc_logical *last_sort; /* whose order is the result's: its rows may come from several tasks */
     SC_VEC(const struct sc_logical *) claimed_hints; /* join hints that a join above them has taken */
