@@ -13,6 +13,7 @@
 #include "roles/executor/python/groups.h"
 
 #define VALUE_SHARE 4u /* of memory that what is computed for one row may take */
+#define LOOKAHEAD 64u /* pipelines; a union may have thousands */
 #define WAIT_MS 20 /* how soon an idle thread sees a cancelled token */
 
 struct thread {
@@ -30,6 +31,9 @@ struct run {
     pthread_mutex_t lock;
     pthread_cond_t changed;
     uint32_t left; /* pipelines that have not ended */
+    uint32_t busy; /* threads */
+    struct sc_node **finishing; /* sinks with jobs that no thread has taken; room for one a pipeline */
+    uint32_t n_finishing;
     struct thread *thread; /* threads of them, those below `started` run */
     uint32_t threads, started;
     struct sc_error *error;
@@ -139,6 +143,7 @@ static struct sc_error *push(struct chain *c, uint32_t i, struct sc_batch *b, en
         return NULL;
     }
     enum sc_flow mine = SC_NEED_INPUT;
+    if (!c->ops[i]) SC_TRY(p->ops[i]->transform->open(p->ops[i], &c->w, &c->ops[i]));
     do {
         struct sc_batch *out = NULL;
         bool first = mine == SC_NEED_INPUT;
@@ -224,7 +229,8 @@ static struct sc_error *run_morsel(struct chain *c, uint64_t m, enum sc_flow *fl
 static struct sc_error *chain_open(struct chain *c) {
     struct sc_pipe *p = c->pipe;
     SC_TRY(p->source->source->open(p->source, &c->w, &c->source));
-    for (uint32_t i = 0; i < p->n_ops; i++) SC_TRY(p->ops[i]->transform->open(p->ops[i], &c->w, &c->ops[i]));
+    for (uint32_t i = 0; i < p->n_ops; i++) /* the others with their first batch: an outer join's late rows are often none */
+        if (p->ops[i]->transform->drain) SC_TRY(p->ops[i]->transform->open(p->ops[i], &c->w, &c->ops[i]));
     return p->sink->sink->open(p->sink, &c->w, &c->sink);
 }
 
@@ -310,6 +316,7 @@ static struct sc_error *finish_sink(struct run *r, struct sc_node *n) {
     n->run.next_job = 0;
     n->run.jobs = jobs;
     n->run.complete = !jobs;
+    if (jobs) r->finishing[r->n_finishing++] = n;
     pthread_cond_broadcast(&r->changed);
     return NULL;
 }
@@ -389,6 +396,7 @@ static struct sc_error *work_pipe(struct run *r, struct sc_pipe *p, uint32_t thr
 static struct sc_error *work_job(struct run *r, struct sc_node *n, uint32_t thread) {
     struct sc_worker w = {.exec = &r->x, .thread = thread};
     uint64_t i = n->run.next_job++;
+    if (n->run.next_job == n->run.jobs) r->n_finishing--; /* step takes the last */
     n->run.busy++;
     pthread_mutex_unlock(&r->lock);
     struct sc_error *e = sc_cancel_check(&r->x.cancel);
@@ -418,18 +426,20 @@ static void call_help(struct run *r) {
     pthread_sigmask(SIG_SETMASK, &old, NULL);
 }
 
+/* Drops the ended pipelines at a place of the list. */
+static struct sc_pipe *first_unended(struct sc_pipe **link) {
+    while (*link && (*link)->state == SC_PIPE_ENDED) *link = (*link)->next;
+    return *link;
+}
+
 /* Finds something to do and does it. False: there is nothing now. */
 static bool step(struct run *r, struct thread *me, struct sc_error **e) {
     struct sc_pipe *pipe = NULL;
-    struct sc_node *job = NULL;
+    struct sc_node *job = r->n_finishing ? r->finishing[r->n_finishing - 1] : NULL;
     const struct sc_node *blocked = NULL; /* in_order, and one of its pipelines waits: so do those behind it, of which there may be thousands */
-    uint32_t found = 0;
-    for (struct sc_node *n = r->pipes.nodes; n && found < 2; n = n->next)
-        if (n->run.next_job < n->run.jobs) {
-            found += n->run.jobs - n->run.next_job > 1 ? 2 : 1;
-            if (!job) job = n;
-        }
-    for (struct sc_pipe *p = r->pipes.first; p && found < 2; p = p->next) {
+    uint32_t found = r->n_finishing + (job && job->run.jobs - job->run.next_job > 1), seen = 0;
+    for (struct sc_pipe **link = &r->pipes.first, *p; (p = first_unended(link)) && found < 2; link = &p->next) {
+        if (++seen > LOOKAHEAD && (found || r->busy)) break; /* a busy thread will look again */
         bool serial = p->sink->one_thread || (p->state == SC_PIPE_RUNNING && p->source->one_reader);
         bool more = p->state == SC_PIPE_RUNNING && !p->stop && p->next_morsel < p->morsels && !(serial && p->active);
         if (!more && (p->state != SC_PIPE_WAITING || p->sink == blocked)) continue;
@@ -442,7 +452,9 @@ static bool step(struct run *r, struct thread *me, struct sc_error **e) {
     }
     if (!found) return false;
     if (found > 1) call_help(r);
+    r->busy++;
     *e = job ? work_job(r, job, me->number) : pipe->state == SC_PIPE_WAITING ? start_pipe(r, pipe) : work_pipe(r, pipe, me->number);
+    r->busy--;
     return true;
 }
 
@@ -485,6 +497,7 @@ static void add_memory_figures(struct run *r) {
 static struct sc_error *run_threads(struct run *r) {
     r->thread = SC_NEW_N(&r->x.arena, struct thread, r->threads);
     SC_TRY_ALLOC(r->thread);
+    SC_TRY_ALLOC(r->finishing = SC_NEW_N(&r->x.arena, struct sc_node *, r->pipes.n));
     r->thread[0] = (struct thread){.run = r, .morsel = NONE};
     r->started = 1;
     work(&r->thread[0]);
