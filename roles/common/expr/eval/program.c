@@ -77,6 +77,7 @@ static struct sc_error *value_key(struct compile *c, const struct sc_expr *e, co
 }
 
 static bool is_within(const struct compile *c, uint32_t sel, uint32_t wide) {
+    if (!wide) return true; /* all rows: the way up from a late branch of a CASE is long */
     while (sel != wide && sel) sel = c->parents.v[sel];
     return sel == wide;
 }
