@@ -136,6 +136,7 @@ static struct sc_error *start(struct process *p) {
     const struct sc_block_client_options blocks = {.keys = p->keys, .unreachable_ms = unreachable_ms(l)};
     SC_TRY(sc_block_client_new(&blocks, &p->blocks));
     SC_TRY(sc_memory_new((size_t)l->resources->memory, &p->memory));
+    sc_memory_bound_process(p->memory);
     SC_TRY(make_executor(p));
     return connect_driver(p);
 }

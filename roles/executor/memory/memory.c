@@ -7,6 +7,7 @@
  * still have physical memory and are given back to the kernel before anything is evicted. */
 #include "memory.h"
 
+#include <fcntl.h>
 #include <pthread.h>
 #include <sys/mman.h>
 #include <time.h>
@@ -19,6 +20,10 @@
 #define WAIT_MS 20
 #define WAITS 500u /* ten seconds for other tasks to give back memory */
 #define SMALL_TABLE ((size_t)128 << 10) /* below: from malloc, a mapping of its own costs more */
+#define OVERHEAD_MIN ((size_t)24 << 20) /* what an executor with a few running tasks has besides pages and tables */
+#define SAMPLE_BYTES ((size_t)2 << 20)  /* taken between two looks at the resident size */
+#define MARGIN ((size_t)8 << 20)        /* for what grows between them, and huge pages that are not full */
+#define STRICT_MIN ((size_t)256 << 20)  /* a smaller budget is exceeded, up to the limit, before a task fails */
 
 enum { PINNED, IDLE, WRITING, ON_DISK, READING };
 
@@ -32,6 +37,11 @@ struct sc_memory {
     pthread_mutex_t lock;
     pthread_cond_t changed; /* a page left WRITING or READING */
     size_t limit, used, idle, hot_bytes;
+    size_t budget;    /* for pages and tables: the limit, less what else the process needs */
+    size_t overhead;  /* that rest, as last measured */
+    size_t unsampled; /* bytes taken since */
+    int statm;        /* /proc/self/statm; -1: the rest is not measured */
+    bool huge;        /* some regions ask for huge pages */
     uint32_t writing;
     struct sc_page *hot, *cold;         /* free pages, linked by next */
     struct sc_page *lru_head, *lru_tail; /* IDLE pages whose pool can spill, oldest first */
@@ -52,11 +62,36 @@ struct sc_error *sc_memory_new(size_t limit_bytes, struct sc_memory **ret) {
     struct sc_memory *m = calloc(1, sizeof *m);
     SC_TRY_ALLOC(m);
     if (!limit_bytes) limit_bytes = (size_t)sysconf(_SC_PHYS_PAGES) / 4 * 3 * (size_t)sysconf(_SC_PAGESIZE);
-    m->limit = limit_bytes;
+    m->budget = m->limit = limit_bytes;
+    m->statm = -1;
     pthread_mutex_init(&m->lock, NULL);
     pthread_cond_init(&m->changed, NULL);
     *ret = m;
     return NULL;
+}
+
+static void set_overhead(struct sc_memory *m, size_t bytes) {
+    m->overhead = SC_MAX(bytes, OVERHEAD_MIN);
+    m->budget = m->limit - SC_MIN(m->limit / 2, m->overhead + MARGIN + SC_MEM_SLACK);
+}
+
+void sc_memory_bound_process(struct sc_memory *m) {
+    m->statm = open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
+    set_overhead(m, 0);
+}
+
+/* Memory that is counted but not yet touched hides as much of the rest, so the estimate falls only slowly. Called with the lock. */
+static void measure_overhead(struct sc_memory *m, size_t taken) {
+    char text[128];
+    size_t counted = m->used + m->hot_bytes;
+    m->unsampled += taken;
+    if (m->statm < 0 || m->unsampled < SAMPLE_BYTES || counted + taken < m->limit / 2) return;
+    m->unsampled = 0;
+    ssize_t n = pread(m->statm, text, sizeof text - 1, 0);
+    text[SC_MAX(n, 0)] = 0;
+    const char *second = strchr(text, ' ');
+    size_t resident = second ? strtoull(second, NULL, 10) * (size_t)sysconf(_SC_PAGESIZE) : 0;
+    set_overhead(m, SC_MAX(resident - SC_MIN(resident, counted), m->overhead - m->overhead / 256));
 }
 
 static void pages_free(struct sc_page *p) {
@@ -75,6 +110,7 @@ void sc_memory_free(struct sc_memory *m) {
         munmap(r->p, r->n);
         free(r);
     }
+    if (m->statm >= 0) close(m->statm);
     pthread_cond_destroy(&m->changed);
     pthread_mutex_destroy(&m->lock);
     free(m);
@@ -167,11 +203,18 @@ static struct sc_error *page_write(struct sc_memory *m, struct sc_page *p) {
     return e;
 }
 
+/* Before pages go back to the kernel, which would fill the gaps again to make huge pages. Called with the lock. */
+static void stop_huge_pages(struct sc_memory *m) {
+    for (const struct region *r = m->huge ? m->regions : NULL; r; r = r->next) madvise(r->p, r->n, MADV_NOHUGEPAGE);
+    m->huge = false;
+}
+
 /* Moves a page of the LRU list to disk. Called with the lock. */
 static struct sc_error *evict(struct sc_memory *m, struct sc_page *p) {
     lru_remove(m, p);
     p->state = WRITING;
     m->writing++;
+    stop_huge_pages(m);
     struct sc_error *e = p->clean ? NULL : page_write(m, p);
     if (e) {
         p->state = IDLE;
@@ -191,10 +234,11 @@ static struct sc_error *evict(struct sc_memory *m, struct sc_page *p) {
 
 /* Gives free pages back to the kernel until `bytes` more fit under the limit. */
 static void trim(struct sc_memory *m, size_t bytes) {
-    while (m->hot && m->used + m->hot_bytes + bytes > m->limit) {
+    while (m->hot && m->used + m->hot_bytes + bytes > m->budget) {
         struct sc_page *p = m->hot;
         m->hot = p->next;
         m->hot_bytes -= SC_PAGE_BYTES;
+        stop_huge_pages(m);
         madvise(p->mem, SC_PAGE_BYTES, MADV_DONTNEED);
         p->next = m->cold;
         m->cold = p;
@@ -203,8 +247,8 @@ static void trim(struct sc_memory *m, size_t bytes) {
 
 /* Evicts until `bytes` more fit under the limit, or nothing is left to evict. Called with the lock. */
 static struct sc_error *make_room(struct sc_memory *m, size_t bytes, bool must) {
-    while (bytes > m->limit || m->used > m->limit - bytes) {
-        if (m->lru_head && (must || m->used - m->idle + bytes <= m->limit))
+    while (bytes > m->budget || m->used > m->budget - bytes) {
+        if (m->lru_head && (must || m->used - m->idle + bytes <= m->budget))
             SC_TRY(evict(m, m->lru_head));
         else if (m->writing && must)
             pthread_cond_wait(&m->changed, &m->lock);
@@ -229,9 +273,10 @@ static struct sc_error *wait_for_others(struct sc_pool *p) {
 /* Counts `bytes` as used, evicting as needed. Without `must`: *ret false when they do not fit the limit. Called with the lock. */
 static struct sc_error *take(struct sc_pool *p, size_t bytes, bool must, bool *ret) {
     struct sc_memory *m = p->m;
-    size_t most = must ? m->limit + SC_MEM_SLACK : m->limit;
+    measure_overhead(m, bytes);
     for (uint32_t waits = 0;; waits++) {
         struct sc_error *disk = make_room(m, bytes, must);
+        size_t most = must ? SC_MIN(m->limit, SC_MAX(m->budget, STRICT_MIN)) + SC_MEM_SLACK : m->budget;
         *ret = bytes <= most && m->used <= most - bytes;
         if (*ret || !must) {
             sc_error_free(disk);
@@ -299,6 +344,7 @@ static struct sc_page *page_get(struct sc_memory *m) {
             return NULL;
         }
         if (m->regions) madvise(mem, REGION_BYTES, MADV_HUGEPAGE); /* small queries stay small */
+        m->huge |= m->regions != NULL;
         *r = (struct region){m->regions, mem, REGION_BYTES};
         m->regions = r;
         m->fresh = mem;
@@ -467,7 +513,7 @@ void sc_mem_free(struct sc_account *a, void *p, size_t bytes) {
 size_t sc_mem_available(const struct sc_pool *p) {
     struct sc_memory *m = p->m;
     pthread_mutex_lock(&m->lock);
-    size_t held = m->used - m->idle, n = held < m->limit ? m->limit - held : 0;
+    size_t held = m->used - m->idle, n = held < m->budget ? m->budget - held : 0;
     pthread_mutex_unlock(&m->lock);
     return n;
 }

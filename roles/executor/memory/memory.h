@@ -27,6 +27,9 @@ struct sc_pool;
 
 /* `limit_bytes` bounds pages and tables of all tasks together; 0 means three quarters of the machine's memory. */
 struct sc_error *sc_memory_new(size_t limit_bytes, struct sc_memory **ret);
+/* Makes the limit that of the process's resident memory, which must have no other manager: from now on pages and tables get what is
+ * left of it after SC_MEM_SLACK and the measured rest (code, stacks, buffers from malloc), but at least half. Before the first pool. */
+void sc_memory_bound_process(struct sc_memory *m);
 void sc_memory_free(struct sc_memory *m); /* all pools are gone */
 size_t sc_memory_used(const struct sc_memory *m);   /* bytes in memory now, free recycled pages left out */
 size_t sc_memory_limit(const struct sc_memory *m);
