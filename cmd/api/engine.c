@@ -19,6 +19,7 @@ struct sc_engine {
     struct sc_keyring *keys;
     /* local mode */
     uint32_t slots;
+    struct sc_pool *statements; /* of `memory` */
     struct sc_memory *memory;
     struct sc_executor *executor;
     const char **python_env;
@@ -121,8 +122,9 @@ static struct sc_error *start(struct sc_engine *e, const struct sc_conf *conf, c
                       {"reason", "expected local, local[N], local[*] or spark://HOST:PORT[,HOST:PORT]"});
     SC_TRY(find_dirs(e, conf));
     o.shuffle = (struct sc_shuffle_env){.storage_id = "local", .roots = e->roots, .n_roots = e->n_dirs, .local_dirs = e->dirs};
+    SC_TRY(sc_memory_new(local_memory(conf, warner), &e->memory));
+    SC_TRY(sc_pool_new(e->memory, NULL, NULL, &e->statements));
     if (e->slots) {
-        SC_TRY(sc_memory_new(local_memory(conf, warner), &e->memory));
         SC_TRY(find_python_env(e, conf));
         o.start_executor = start_executor;
         o.stop_executor = stop_executor;
@@ -149,6 +151,7 @@ struct sc_error *sc_engine_start(const struct sc_conf *conf, const char *app_nam
 
 struct sc_runner *sc_engine_runner(struct sc_engine *e) { return sc_app_runner(e->app); }
 struct sc_app *sc_engine_app(struct sc_engine *e) { return e->app; }
+struct sc_arena_bank *sc_engine_memory(struct sc_engine *e) { return sc_pool_bank(e->statements); }
 const char *sc_engine_app_id(const struct sc_engine *e) { return sc_app_id(e->app); }
 const char *sc_engine_local_dir(const struct sc_engine *e) { return e->dirs[0]; }
 
@@ -157,6 +160,7 @@ void sc_engine_stop(struct sc_engine *e, bool failed) {
     sc_app_stop(e->app, failed);
     sc_executor_free(e->executor);
     for (size_t i = 0; i < e->n_dirs; i++) sc_scratch_remove(&e->scratch[i], sc_now(sc_system_clock()) - e->started > LONG_MS);
+    sc_pool_free(e->statements);
     sc_memory_free(e->memory);
     sc_keyring_unref(e->keys);
     sc_arena_free(&e->mem);

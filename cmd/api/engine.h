@@ -13,6 +13,8 @@ struct sc_error *sc_engine_start(const struct sc_conf *conf, const char *app_nam
                                  const struct sc_warner *warner, struct sc_engine **ret);
 struct sc_runner *sc_engine_runner(struct sc_engine *e);
 struct sc_app *sc_engine_app(struct sc_engine *e);
+/* What statements are compiled in: spark.driver.memory, shared with the executor in local mode. Until sc_engine_stop. */
+struct sc_arena_bank *sc_engine_memory(struct sc_engine *e);
 const char *sc_engine_app_id(const struct sc_engine *e);
 const char *sc_engine_local_dir(const struct sc_engine *e); /* the first of spark.local.dir */
 void sc_engine_stop(struct sc_engine *e, bool failed); /* NULL is fine; leaves no thread and no file */

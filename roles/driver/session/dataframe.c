@@ -40,7 +40,9 @@ struct sc_error *sc_session_analyze(struct sc_session *s, struct sc_dataframe *d
     struct sc_run x;
     SC_TRY(sc_run_begin(s, &statement, &df->shared.mem, text, &x));
     x.env.params = params;
+    sc_statement_memory_begin(&statement.meter, s->env.memory, x.a);
     struct sc_error *e = sc_run_analyze_relation(&x, df->tree, &an);
+    sc_statement_memory_end(&statement.meter, x.a);
     sc_txn_unlock(&x.txn);
     df->hold = statement.hold;
     df->reads = x.txn.reads.v;

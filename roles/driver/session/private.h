@@ -3,6 +3,7 @@
 #define SC_SESSION_PRIVATE_H
 
 #include "base/vec.h"
+#include "memory.h"
 #include "roles/driver/catalog/functions.h"
 #include "roles/driver/catalog/transaction.h"
 #include "roles/driver/compiler/parser/ast.h"
@@ -47,6 +48,7 @@ struct sc_session {
 
 struct sc_result {
     struct sc_arena mem;  /* tree, plans, a command's rows */
+    struct sc_statement_memory meter; /* of `mem` */
     struct sc_hold hold;  /* tables and relations that the plan refers to */
     struct sc_schema schema;
     uint8_t style;        /* enum sc_result_style */

@@ -63,8 +63,9 @@ static struct sc_error *analyze_rounds(struct sc_run *x, const struct sc_ast_sta
         struct sc_facts facts = {(uint32_t)x->facts.n, x->facts.v};
         struct sc_analysis an = {0};
         SC_TRY(sc_cancel_check(x->r->cancel));
-        SC_TRY(kept ? sc_analyze_relation(x->a, kept, x->text, &x->env, &facts, &an)
-                    : sc_analyze_insert(x->a, s, &x->env, &facts, to, &an));
+        struct sc_error *e = kept ? sc_analyze_relation(x->a, kept, x->text, &x->env, &facts, &an)
+                                  : sc_analyze_insert(x->a, s, &x->env, &facts, to, &an);
+        SC_TRY(sc_statement_memory_check(x->a, e));
         if (an.plan) {
             x->variable = an.variable;
             *ret = an;
@@ -127,7 +128,8 @@ static const struct sc_relation *origin(const struct sc_logical *plan, uint32_t 
             if (plan->exprs.exprs[i]->kind != SC_X_COLUMN) return NULL;
             id = plan->exprs.exprs[i]->col;
         }
-        const struct sc_logical *below = NULL;
+        const struct sc_logical *below = NULL, *first = plan->n_children && plan->op != SC_L_UNION ? plan->children[0] : NULL;
+        if (first && i < first->n_out && first->out[i].id == id) below = first; /* most columns stay in their place */
         for (uint32_t c = 0; c < plan->n_children && !below && plan->op != SC_L_UNION; c++)
             for (uint32_t k = 0; k < plan->children[c]->n_out && !below; k++)
                 if (plan->children[c]->out[k].id == id) below = plan->children[c], i = k;
@@ -185,7 +187,7 @@ static struct sc_error *run_job(struct sc_run *x, const struct sc_logical *analy
     unsigned attempts = 0;
     SC_TRY_ALLOC(description);
     do {
-        e = plan(x, analyzed, SC_READ_FILL, &optimized, q);
+        e = sc_statement_memory_check(x->a, plan(x, analyzed, SC_READ_FILL, &optimized, q));
         if (e)
             continue;
         if (to)
@@ -246,11 +248,14 @@ static struct sc_error *explain_run(struct sc_run *x, const struct sc_query *q, 
 
 /* "a: int, b: string", as Spark prints above an analysed plan. */
 static const char *columns_text(struct sc_arena *a, const struct sc_logical *plan) {
-    const char *s = "";
-    for (uint32_t i = 0; s && i < plan->n_out; i++) {
+    struct sc_buf b = {0};
+    for (uint32_t i = 0; !b.failed && i < plan->n_out; i++) {
         const char *type = sc_type_name(a, plan->out[i].type);
-        s = type ? sc_arena_printf(a, "%s%s" SC_STR_FMT ": %s", s, i ? ", " : "", SC_STR_ARG(plan->out[i].name), type) : NULL;
+        if (type) sc_put_fmt(&b, "%s" SC_STR_FMT ": %s", i ? ", " : "", SC_STR_ARG(plan->out[i].name), type);
+        else b.failed = true;
     }
+    const char *s = b.failed ? NULL : sc_arena_strndup(a, (const char *)b.p, b.n);
+    sc_buf_free(&b);
     return s;
 }
 

@@ -78,6 +78,7 @@ void sc_result_free(struct sc_result *r) {
     if (r->cursor) r->cursor->close(r->cursor);
     sc_hold_release(&r->hold);
     sc_arena_free(&r->batch_mem);
+    sc_statement_memory_end(&r->meter, &r->mem);
     sc_arena_free(&r->mem);
     free(r);
 }

@@ -170,6 +170,7 @@ static struct sc_error *run(struct sc_session *s, const struct sc_ast_statement 
 struct sc_result *sc_result_new(struct sc_session *s, const struct sc_cancel *cancel) {
     struct sc_result *r = calloc(1, sizeof *r);
     if (!r) return NULL;
+    sc_statement_memory_begin(&r->meter, s->env.memory, &r->mem);
     r->cancel = cancel;
     r->clock = s->env.clock;
     r->start = r->last = sc_now(r->clock);
@@ -177,6 +178,7 @@ struct sc_result *sc_result_new(struct sc_session *s, const struct sc_cancel *ca
 }
 
 static struct sc_error *finish(struct sc_result *r, struct sc_error *e, struct sc_result **ret) {
+    if (e) e = sc_statement_memory_check(&r->mem, e);
     if (e) sc_result_free(r);
     else *ret = r;
     return e;

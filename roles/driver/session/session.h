@@ -18,6 +18,7 @@ struct sc_session_env {
     const struct sc_conf *conf;  /* below the session's own settings; may be NULL */
     struct sc_str user;
     const struct sc_warner *warner; /* may be NULL */
+    struct sc_arena_bank *memory;   /* the driver's, for statements and their results; thread-safe; may be NULL */
 };
 
 struct sc_session;

@@ -1,0 +1,181 @@
+#!/usr/bin/env python3
+"""Wide tables, long statements and large files give the right rows in little memory, and compiling respects the
+driver's limit."""
+
+import json
+import os
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+SPARKC = Path(os.environ.get("SC_BUILD", "build")).resolve() / "sparkc"
+sys.path[:0] = [str(ROOT / "contrib/demo"), str(ROOT / "tests/support")]
+from cluster import Cluster
+from harness import WAIT_S, environment
+
+# Sanitizers keep shadow memory and freed blocks, so resident sizes mean nothing under them.
+SANITIZED = b"san.so" in SPARKC.read_bytes() or b"san_init" in SPARKC.read_bytes()
+TOO_LARGE = "[UNABLE_TO_ACQUIRE_MEMORY.DRIVER]"
+WIDTH = 2000
+failures = 0
+
+
+def check(name, ok, got):
+    global failures
+    failures += not ok
+    print(f"ok {name}" if ok else f"not ok {name}: {str(got)[:300]}", flush=True)
+
+
+def many(text, n, between=", "):
+    return between.join(text.format(i=i, next=i + 1) for i in range(n))
+
+
+def run(script, *options):
+    """Returns what the script prints, errors included, and the peak resident memory in MiB."""
+    Path("script.sql").write_text(script)
+    # A child starts with its parent's peak, so a small Python stands between this process and the one that is measured.
+    measure = (
+        "import resource as r, subprocess as s, sys; s.run(sys.argv[1:]); print(r.getrusage(r.RUSAGE_CHILDREN)[2])"
+    )
+    command = [sys.executable, "-S", "-c", measure, SPARKC, "sql", "-S", "--master", "local[2]", *options]
+    out = subprocess.run(
+        [*command, "-f", "script.sql"],
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        text=True,
+        timeout=WAIT_S,
+        env=environment(Path.cwd()),
+    ).stdout.splitlines()
+    return "\n".join(out[:-1]), int(out[-1]) >> 10
+
+
+def expect(name, script, want, *options, most_mib=None):
+    got, mib = run(script, *options)
+    check(name, got.startswith(want) if want.startswith("[") else got == want, got)
+    if most_mib and not SANITIZED:
+        check(f"{name}_memory", mib <= most_mib, f"{mib} MiB")
+
+
+def view(source, path, options=""):
+    return f"CREATE TEMPORARY VIEW t USING {source} OPTIONS (path '{path}'{options});\n"
+
+
+def wide_tables():
+    numbers = many("{i}", WIDTH, "\t")
+    Path("w.csv").write_text(many("c{i}", WIDTH, ",") + ",twice,TWICE\n" + (many("{i}", WIDTH, ",") + ",1,2\n") * 2)
+    t = view("csv", "w.csv", ", header true, inferSchema true")
+    columns = many("C{i}", WIDTH)
+    expect("repeated_header", t + f"SELECT twice{WIDTH}, TWICE{WIDTH + 1} FROM t LIMIT 1", "1\t2")
+    expect("aggregates", t + f"SELECT {many('max(c{i})', WIDTH)}, max(c7) FROM t", numbers + "\t7")
+    expect("groups", t + f"SELECT {columns} FROM t GROUP BY {columns} ORDER BY {columns}", numbers)
+    expect("distinct", t + f"SELECT DISTINCT {many('c{i} a{i}', WIDTH)} FROM t ORDER BY {many('a{i}', WIDTH)}", numbers)
+    expect("filters", t + f"SELECT count(*) FROM t WHERE {many('c{i} = {i}', WIDTH, ' AND ')}", "2", most_mib=300)
+    expect("ambiguous", t + "SELECT c9 FROM t a, t b", "[AMBIGUOUS_REFERENCE]")
+    expect("qualified", t + "SELECT a.c9, (SELECT max(b.c8) FROM t b WHERE b.c1 = a.c1) FROM t a LIMIT 1", "9\t8")
+    expect("case_sensitive", t + "SELECT C9 FROM t", "[UNRESOLVED_COLUMN", "--conf", "spark.sql.caseSensitive=true")
+    backwards = ", ".join(f"c{i}" for i in reversed(range(WIDTH)))
+    copy = f"CREATE TABLE p USING parquet AS SELECT {columns} FROM t WHERE false;\n"
+    copy += f"INSERT INTO p BY NAME SELECT {backwards} FROM t;\n"
+    expect("insert_by_name", t + copy + "SELECT * FROM p LIMIT 1; DROP TABLE p", numbers)
+    Path("w.json").write_text((json.dumps({f"c{i}": i for i in range(WIDTH)}) + "\n") * 2)
+    expect("json_columns", view("json", "w.json") + f"SELECT {columns} FROM t LIMIT 1", numbers)
+    Path("w.xml").write_text("<r>" + ("<p a='5'>" + many("<c{i}>{i}</c{i}>", WIDTH, "") + "</p>") * 2 + "</r>")
+    expect(
+        "xml_columns", view("xml", "w.xml", ", rowTag 'p'") + f"SELECT _a, {columns} FROM t LIMIT 1", "5\t" + numbers
+    )
+
+
+def large_files():
+    Path("keys.json").write_text(many('{{"m":{{"k{i}":1}}}}', 8000, "\n") + '\n{"m":null}\n')
+    expect("json_keys", "SELECT count(m), sum(m.k7) FROM json.`keys.json`", "8000\t1", most_mib=60)
+    Path("nested.json").write_text('{"s":{"a":1,"b":"x"}}\n')
+    nested = "CREATE TEMPORARY VIEW t (s STRUCT<a: INT, b: INT>, _corrupt_record STRING) USING json OPTIONS (path 'nested.json'"
+    expect("json_field", nested + "); SELECT s.a FROM t", "1")
+    expect("json_field_malformed", nested + "); SELECT s.a, _corrupt_record IS NULL FROM t", "1\tfalse")
+    expect("json_field_dropped", nested + ", mode 'DROPMALFORMED'); SELECT count(s.a) FROM t", "0")
+    rows = many("<p><id>{i}</id><tags>a</tags><tags>b</tags></p>", 60000, "")
+    Path("d.xml").write_text(f"<r>{rows}<p><id>0.5</id><late>x</late></p></r>")
+    xml = view("xml", "d.xml", ", rowTag 'p'") + "SELECT max(id), max(late), max(size(tags)) FROM t"
+    expect("xml_rows", xml, "59999.0\tx\t2", most_mib=45)
+    Path("f.csv").write_text('1,"' + "abcdefghi " * 200000 + '\\"x"\n2,"y\n3,z\n')
+    expect("long_field", view("csv", "f.csv") + "SELECT length(_c1) FROM t", "2000002\n1\n1")
+
+
+def long_statements():
+    rows = many("({i}, 'n{i}', {i}.5, DATE'2024-01-02')", 40000)
+    values = f"SELECT count(*), max(b), max(c), max(d) FROM VALUES {rows}, (1L, NULL, 1 + 1, CAST(NULL AS DATE)) t(a, b, c, d)"
+    expect("values", values, "40001\tn9999\t39999.5\t2024-01-02", most_mib=110)
+    for kind in ("INNER", "LEFT", "FULL"):
+        joins = many(kind + " JOIN range(100) t{next} ON t{next}.id = t{i}.id", 200, " ")
+        query = f"SELECT sum({many('t{i}.id', 200, ' + ')}) FROM range(100) t0 {joins}"
+        expect(f"{kind.lower()}_joins", query, str(200 * 4950), "--driver-memory", "192m")
+    branches = many("SELECT sum(id + {i}) a FROM range(2)", 1500, " UNION ALL ")
+    expect("unions", f"SELECT count(*), sum(a) FROM ({branches} UNION ALL {branches})", f"3000\t{2 * 1500**2}")
+
+
+def inserts():
+    table = Path("table").resolve()
+    create = f"CREATE TABLE p (a INT) USING parquet LOCATION '{table}';\n"
+    expect("inserts", create + many("INSERT INTO p VALUES ({i});", 10, "\n") + "SELECT sum(a) FROM p", "45")
+    staging = table / "_temporary-00000000-0000-7000-8000-000000000000"
+    staging.mkdir()
+    (staging / "owner").touch()
+    expect("insert_after_crash", create + "INSERT INTO p VALUES (5); SELECT sum(a) FROM p", "50")
+    check("abandoned_staging_is_removed", not staging.exists(), "it is there")
+    (table / "day=1").mkdir()
+    expect("insert_beside_partition", create + "INSERT INTO p VALUES (5)", "[INVALID_")
+
+
+def driver_limit():
+    conditions = f"SELECT count(*) FROM range(9) WHERE {many('id = {i}', 100000, ' OR ')}"
+    joins = f"SELECT * FROM range(9) t0 {many('JOIN range(9) t{next} ON t{next}.id = t{i}.id', 900, ' ')}"
+    for name, statement in (("parser", conditions), ("planner", joins), ("explain", "EXPLAIN " + joins)):
+        got, mib = run(statement, "--driver-memory", "16m")
+        check(f"{name}_is_refused", got.startswith(TOO_LARGE) and "spark.driver.memory" in got, got)
+        check(f"{name}_stops_at_the_limit", SANITIZED or mib < 80, f"{mib} MiB")
+    # A handler lets the session go on. It could not if the refused statements kept their memory.
+    attempt = f"BEGIN DECLARE EXIT HANDLER FOR SQLSTATE '53200' SELECT 'refused'; EXECUTE IMMEDIATE '{joins}'; END;\n"
+    fits = f"SELECT count(*) FROM VALUES {many('({i})', 20000)}"
+    expect("session_goes_on", attempt * 3 + fits, "refused\n" * 3 + "20000", "--driver-memory", "16m")
+
+
+def peak_mib_of_children(pid):
+    peaks = [0]
+    for children in Path(f"/proc/{pid}/task").glob("*/children"):
+        for child in children.read_text().split():
+            try:
+                lines = Path(f"/proc/{child}/status").read_text().splitlines()
+            except OSError:
+                continue
+            peaks += [int(line.split()[1]) >> 10 for line in lines if line.startswith("VmHWM")]
+    return max(peaks)
+
+
+def executor_limit():
+    """The shell stays open after each query, and with it the executor whose peak is read."""
+    rows = "(SELECT xxhash64(id) k, concat(id, repeat('x', 250)) s FROM range(900000))"
+    queries = {
+        "sort": f"SELECT count(n) FROM (SELECT lag(s) OVER (ORDER BY k) n FROM {rows} UNION ALL SELECT '')",
+        "join": f"SELECT count(if(a.s = b.s, 1, NULL)) FROM {rows} a JOIN {rows} b ON a.k = b.k",
+        "aggregate": f"SELECT count(m) FROM (SELECT max(k) m FROM {rows} GROUP BY s)",
+    }
+    cluster = Cluster(SPARKC, 1, cores=2)
+    try:
+        command = [SPARKC, "sql", "-S", "--master", cluster.url, "--executor-memory", "192m"]
+        with subprocess.Popen(command, env=cluster.env, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as p:
+            for name, query in queries.items():
+                print(query + ";", file=p.stdin, flush=True)
+                got = p.stdout.readline()
+                mib = peak_mib_of_children(cluster.processes["worker-1"].pid)
+                check(f"executor_{name}", got == "900000\n" and (SANITIZED or 96 < mib <= 192), f"{got} {mib} MiB")
+    finally:
+        cluster.stop()
+
+
+with tempfile.TemporaryDirectory() as folder:
+    os.chdir(folder)
+    for group in (wide_tables, large_files, long_statements, inserts, driver_limit, executor_limit):
+        group()
+sys.exit(failures != 0)
