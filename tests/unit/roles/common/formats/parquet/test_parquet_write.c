@@ -149,7 +149,7 @@ static void write_lists(struct sc_arena *a, struct sc_pq_node *nodes, uint32_t n
     uint32_t leaf = n_nodes - 1, top = nodes[leaf].max_def;
     const struct sc_type *types[4] = {0};
     types[leaf] = sc_type_of(SC_T_INT);
-    struct sc_pq_tree t = {n_nodes, 1, nodes, &leaf, types};
+    struct sc_pq_tree t = {n_nodes, 1, nodes, &leaf, types, (uint32_t[]){0, 0, 1, 2}};
     int32_t v[] = {1, 2, 3, 4};
     struct sc_vec vec = {.type = types[leaf], .phys = SC_P_I32, .data = v};
     struct sc_pq_slots s = {6, (uint32_t[]){0, 1, SC_PQ_NO_ROW, SC_PQ_NO_ROW, 2, 3}, (uint8_t[]){(uint8_t)top, (uint8_t)top, 0, (uint8_t)(top - 1), (uint8_t)top, (uint8_t)top},
