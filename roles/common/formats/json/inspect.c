@@ -17,6 +17,9 @@ static struct sc_error *add_texts(struct sc_arena *a, struct sc_window *w, const
     struct sc_str text;
     bool ok = true;
     while (!sc_window_done(w)) {
+        size_t known = o->sampling >= 1 && sc_json_has_plain_lines(o, w) ? sc_json_infer_skip_line(x, w->buf + w->at) : 0;
+        w->at += known;
+        if (known) continue;
         if (!sc_json_next_text(o, w, &text)) {
             SC_TRY(sc_cancel_check(w->stream.env->cancel));
             SC_TRY(sc_window_fill(w));

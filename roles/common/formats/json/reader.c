@@ -43,6 +43,24 @@ static struct sc_error *put_variant(struct reader *r) {
     return sc_records_settle(x, row, record_of(got), r->text);
 }
 
+/* Takes the next line if it can be done without an index. *ret false: it cannot. */
+static struct sc_error *put_plain_line(struct reader *r, bool *ret) {
+    struct sc_records *x = &r->records;
+    struct sc_window *w = &x->window;
+    uint32_t row = x->rows.n;
+    *ret = false;
+    if (!sc_json_has_plain_lines(&r->options, w) || r->options.variant.n) return NULL;
+    if (!x->scan->table.n && r->options.forms.mode == SC_PERMISSIVE) { /* an object is one row, even if it is malformed */
+        *ret = w->buf[w->at] == '{' && sc_window_line(w, &r->text);
+        if (*ret) sc_build_close(&x->rows);
+        return NULL;
+    }
+    size_t n = sc_json_read_line(&r->json, w->buf + w->at, &x->rows);
+    w->at += n;
+    *ret = n != 0;
+    return n ? sc_records_settle(x, row, SC_RECORD_WHOLE, (struct sc_str){0}) : NULL;
+}
+
 static struct sc_error *fill(struct sc_records *x, bool *at_end) {
     struct reader *r = SC_CONTAINER_OF(x, struct reader, records);
     while (x->rows.n < x->batch_rows) {
@@ -52,6 +70,8 @@ static struct sc_error *fill(struct sc_records *x, bool *at_end) {
         if (!x->in_text) {
             *at_end = sc_window_done(&x->window);
             if (*at_end) return NULL;
+            SC_TRY(put_plain_line(r, &found));
+            if (found) continue;
             if (!sc_json_next_text(&r->options, &x->window, &r->text)) {
                 if (row) return NULL;
                 SC_TRY(sc_cancel_check(x->env.cancel));

@@ -30,6 +30,11 @@ struct sc_str sc_json_encoding(const struct sc_option *options, uint32_t n);
 bool sc_json_next_text(const struct sc_json_options *o, struct sc_window *w, struct sc_str *ret);
 /* Invalid UTF-8 makes a text malformed. */
 bool sc_json_is_undecodable(const struct sc_window *w, struct sc_str text);
+
+/* Does the window hold one text a line, with the usual line ends and in valid UTF-8? */
+static inline bool sc_json_has_plain_lines(const struct sc_json_options *o, const struct sc_window *w) {
+    return !o->multi_line && !o->sequence && !w->sep.n && !w->has_invalid;
+}
 /* A copy in `a` that is valid UTF-8. */
 struct sc_error *sc_json_repair_text(struct sc_arena *a, struct sc_str *text);
 

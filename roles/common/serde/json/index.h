@@ -13,6 +13,10 @@ struct sc_json_syntax {
     bool comments, unquoted_names, no_single_quotes, leading_zeros, any_escape, control_chars, no_word_numbers; /* zero: Spark's defaults */
 };
 
+struct sc_json_backoff { /* of the single pass over lines (strict.h) */
+    uint32_t misses, wait; /* lines in a row that it did not take; lines until it is tried again */
+};
+
 struct sc_json_index {
     uint32_t *at; /* positions, ascending, then n_text */
     uint32_t n, cap;

@@ -3,7 +3,7 @@
 #include "../numbers.h"
 #include "base/name_index.h"
 #include "roles/common/value/text.h"
-#include "token.h"
+#include "strict.h"
 
 enum kind { VOID, BOOL, LONG, DECIMAL, DOUBLE, STAMP_NTZ, STAMP, STRING, ARRAY, STRUCT };
 
@@ -18,6 +18,7 @@ struct sc_json_node {
     uint32_t n, cap;      /* STRUCT: members, in the order of their first appearance */
     struct member *members;
     struct sc_hash_index by_name;
+    struct json_keys *keys;
     struct sc_json_node *item; /* ARRAY */
 };
 
@@ -221,6 +222,59 @@ struct sc_error *sc_json_infer_add(struct sc_json_infer *x, struct sc_str text, 
             add_value(&c, x->root, &t);
         }
     return c.no_memory ? sc_error_no_memory() : NULL;
+}
+
+/* ---- records that are like those before ---- */
+
+static const char *fits(struct sc_json_infer *x, struct sc_json_node *n, const char *p, uint32_t depth);
+
+static const char *fits_struct(struct sc_json_infer *x, struct sc_json_node *n, const char *p, uint32_t depth) {
+    if (!n->keys && !(n->keys = SC_NEW(&x->mem, struct json_keys))) return NULL;
+    struct json_key *key = &n->keys->start;
+    if (p[1] == '}') return p + 2;
+    do {
+        if (!(p = json_next_key(&x->mem, n->keys, p + 1, &key))) return NULL;
+        if (!key->target) {
+            uint32_t i = sc_names_exact(&x->mem, &n->by_name, SC_NAMES(n->members, n->n, name), key->name);
+            if (i == n->n) return NULL;
+            key->target = n->members[i].node;
+        }
+        if (!(p = fits(x, key->target, p, depth))) return NULL;
+        p = json_spaces(p);
+    } while (*p == ',');
+    return *p == '}' ? p + 1 : NULL;
+}
+
+static const char *fits_array(struct sc_json_infer *x, struct sc_json_node *n, const char *p, uint32_t depth) {
+    if (p[1] == ']') return p + 2;
+    do {
+        if (!n->item || !(p = fits(x, n->item, json_spaces(p + 1), depth))) return NULL;
+        p = json_spaces(p);
+    } while (*p == ',');
+    return *p == ']' ? p + 1 : NULL;
+}
+
+/* Behind the value at p, if it leaves n as it is. Values of other kinds than these go through add_value. */
+static const char *fits(struct sc_json_infer *x, struct sc_json_node *n, const char *p, uint32_t depth) {
+    struct json_token t;
+    struct sc_numeral number;
+    const char *end;
+    if (depth == JSON_STRICT_DEPTH_MAX) return NULL;
+    if (*p == '"') return (end = json_strict_string(p, &t)) && (n->kind == STRING || !t.text.n) ? end : NULL;
+    if (n->kind == STRING) return json_strict_skip(p, depth);
+    if (*p == '{') return n->kind == STRUCT ? fits_struct(x, n, p, depth + 1) : NULL;
+    if (*p == '[') return n->kind == ARRAY ? fits_array(x, n, p, depth + 1) : NULL;
+    if ((end = json_strict_numeral(p, &number))) return n->kind == DOUBLE || (n->kind == LONG && !number.scale) ? end : NULL;
+    if (!(end = json_strict_scalar(p, &t))) return NULL;
+    if (t.kind != JK_NUMBER) return t.kind == JK_NULL || n->kind == BOOL ? end : NULL;
+    int64_t v;
+    return n->kind == DOUBLE || (n->kind == LONG && t.integral && sc_forms_int(t.text, &v)) ? end : NULL;
+}
+
+size_t sc_json_infer_skip_line(struct sc_json_infer *x, const char *line) {
+    if (*line != '{' || !x->root || x->root->kind != STRUCT || !json_is_due(&x->backoff)) return 0;
+    const char *end = fits_struct(x, x->root, line, 1);
+    return json_attempt(&x->backoff, line, end ? json_strict_line_end(end) : NULL);
 }
 
 /* ---- from and to types ---- */

@@ -12,6 +12,7 @@ struct sc_json_infer {
     struct sc_zone_cache zones;
     struct sc_arena mem;
     struct sc_json_node *root;
+    struct sc_json_backoff backoff;
     bool corrupt; /* some record was none */
 };
 
@@ -20,6 +21,8 @@ void sc_json_infer_free(struct sc_json_infer *x);
 /* Widens the type by one text. records: its value is a row, or an array of them; what is no JSON is only noted. SC_JSON_SLACK readable
  * bytes behind the text. *ok false: it is no JSON. */
 struct sc_error *sc_json_infer_add(struct sc_json_infer *x, struct sc_str text, bool records, bool *ok);
+/* The length, with its \n or \r\n, of a line whose record would widen nothing; else 0. The text ends with SC_JSON_SLACK zeros. */
+size_t sc_json_infer_skip_line(struct sc_json_infer *x, const char *line);
 /* Widens it by a type inferred before: of another file. */
 struct sc_error *sc_json_infer_merge(struct sc_json_infer *x, const struct sc_type *t);
 /* In `a`. loose: what was only ever null stays void, for a later merge; otherwise it is a string, and empty structs are gone. */

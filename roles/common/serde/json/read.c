@@ -1,9 +1,11 @@
 #include "read.h"
 
+#include "put.h"
 #include "roles/common/value/base64.h"
-#include "roles/common/value/numeral.h"
 #include "../variant/build.h"
 #include "write.h"
+
+#define SEARCHED_FIELDS_MAX 32u /* of a struct; among more, names are found by hash */
 
 struct ctx {
     struct sc_json_reader *r;
@@ -24,6 +26,9 @@ void sc_json_reader_init(struct sc_json_reader *r, const struct sc_json_options 
     r->options = o;
     r->heap = heap;
     r->as_written = false;
+    r->keys_mem = (struct sc_arena){0};
+    r->keys = NULL;
+    r->backoff = (struct sc_json_backoff){0};
     r->zones.n = 0;
     r->zones.mem = (struct sc_arena){0};
     sc_json_index_init(&r->index);
@@ -32,6 +37,7 @@ void sc_json_reader_init(struct sc_json_reader *r, const struct sc_json_options 
 void sc_json_reader_free(struct sc_json_reader *r) {
     sc_json_index_free(&r->index);
     sc_zone_cache_free(&r->zones);
+    sc_arena_free(&r->keys_mem);
 }
 
 static struct sc_str text_of(struct ctx *x, const struct json_token *t) {
@@ -51,7 +57,13 @@ static inline bool is_name(struct sc_str a, struct sc_str b) {
 }
 
 /* The field of that name. Records mostly have the same members in the same order: *guess is where the next one is looked for first. */
-__attribute__((always_inline)) static inline uint32_t find_field(const struct sc_type *t, struct sc_str name, uint32_t *guess) {
+__attribute__((always_inline)) static inline uint32_t find_field(struct sc_build *to, struct sc_str name, uint32_t *guess) {
+    const struct sc_type *t = to->type;
+    if (t->n_fields > SEARCHED_FIELDS_MAX && (*guess >= t->n_fields || !is_name(t->fields[*guess].name, name))) {
+        uint32_t i = sc_build_field(to, name);
+        if (i == t->n_fields) return UINT32_MAX;
+        *guess = i;
+    }
     for (uint32_t k = 0, i = *guess; k < t->n_fields; k++, i++) {
         if (i >= t->n_fields) i = 0;
         if (!is_name(t->fields[i].name, name)) continue;
@@ -59,15 +71,6 @@ __attribute__((always_inline)) static inline uint32_t find_field(const struct sc
         return i;
     }
     return UINT32_MAX;
-}
-
-/* A string without escapes, or a numeral, as the next value of a builder that has room. False leaves it to convert(). */
-static inline bool put_usual(const struct sc_forms *forms, struct sc_build *to, struct sc_str s, const struct sc_numeral *number) {
-    void *slot = (char *)to->data + (size_t)to->n * to->size;
-    enum sc_type_id id = to->type->id;
-    if (number) return sc_numeral_store(number, id, to->type, slot) && sc_build_slot(to);
-    if (id == SC_T_STRING) return sc_forms_string(s, slot), sc_build_slot(to);
-    return id == SC_T_DATE && !forms->date && sc_forms_plain_date(s, slot) && sc_build_slot(to);
 }
 
 /* Takes members while they are as programs write them, straight from the index: "name": "text" or "name": numeral, a comma behind, no
@@ -90,7 +93,7 @@ static void put_usual_members(struct ctx *x, struct sc_build *to, uint32_t *gues
             break;
         }
         if (p[*comma] != ',' || (x->j.slashes && memchr(p + pos, '\\', *comma - pos))) break;
-        uint32_t next = *guess, f = find_field(to->type, (struct sc_str){p + at[0] + 1, at[1] - at[0] - 1}, &next);
+        uint32_t next = *guess, f = find_field(to, (struct sc_str){p + at[0] + 1, at[1] - at[0] - 1}, &next);
         struct sc_build *c = f == UINT32_MAX ? NULL : &to->child[f];
         if (c && (c->n != to->n || c->n == c->cap || !put_usual(&x->r->options->forms, c, s, is_text ? NULL : &number))) break;
         *guess = next;
@@ -108,7 +111,7 @@ static enum got put_struct(struct ctx *x, struct sc_build *to) {
     while (json_more(&x->j, '}', &first)) {
         put_usual_members(x, to, &guess);
         if (!json_name(&x->j, &name)) break;
-        uint32_t f = find_field(to->type, name.escaped ? text_of(x, &name) : name.text, &guess);
+        uint32_t f = find_field(to, name.escaped ? text_of(x, &name) : name.text, &guess);
         json_read(&x->j, &t);
         if (x->j.broken) break;
         if (f == UINT32_MAX) {
@@ -287,6 +290,11 @@ static enum got convert(struct ctx *x, const struct json_token *t, struct sc_bui
     if (got != FAIL || !is_empty_for_null(x, t, type)) return got;
     sc_build_null(to);
     return PUT;
+}
+
+bool json_put_scalar(struct sc_json_reader *r, const struct json_token *t, struct sc_build *to) {
+    struct ctx x = {.r = r, .j.syntax = &r->options->syntax};
+    return convert(&x, t, to) == PUT && !x.j.broken && !x.no_memory;
 }
 
 /* ---- whole texts ---- */

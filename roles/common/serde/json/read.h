@@ -13,6 +13,9 @@ struct sc_json_reader {
     struct sc_zone_cache zones;
     struct sc_arena *heap; /* for strings that had escapes; others refer to the text */
     bool as_written;       /* strings take numbers, objects and arrays as they stand, as Spark does in files: 1.10; else 1.1 */
+    struct sc_arena keys_mem; /* of sc_json_read_line */
+    struct json_keys *keys;
+    struct sc_json_backoff backoff;
     /* Records in the making: */
     struct json j;
     bool in_array, first;
@@ -30,6 +33,10 @@ enum sc_json_got {
 
 /* Appends one value to `to`. `text` must have SC_JSON_SLACK readable bytes behind it. An error is lack of memory only. */
 struct sc_error *sc_json_read(struct sc_json_reader *r, struct sc_str text, struct sc_build *to, enum sc_json_got *ret);
+
+/* Appends the record of a line to `to`, which must be the same builder of structs in every call, and returns the line's length with
+ * its \n or \r\n. 0: nothing was put, and the line is for the functions below. The text is valid UTF-8 and ends with SC_JSON_SLACK zeros. */
+size_t sc_json_read_line(struct sc_json_reader *r, const char *line, struct sc_build *to);
 
 /* Records one by one: an object is one, an array has one in each element. Begins a text, which must stay until the last record:
  * WHOLE when it may have records, BROKEN or EMPTY when it has none. */

@@ -1,0 +1,24 @@
+/* Private: single values into builders, for read.c and lines.c. */
+#ifndef SC_JSON_PUT_H
+#define SC_JSON_PUT_H
+
+#include "read.h"
+#include "roles/common/value/numeral.h"
+
+/* A string without escapes, or a numeral, as the next value of a builder that has room. False: nothing was put. */
+static inline bool put_usual(const struct sc_forms *forms, struct sc_build *to, struct sc_str s,
+                             const struct sc_numeral *number) {
+    void *slot = (char *)to->data + (size_t)to->n * to->size;
+    enum sc_type_id id = to->type->id;
+    if (number)
+        return sc_numeral_store(number, id, to->type, slot) && sc_build_slot(to);
+    if (id == SC_T_STRING)
+        return sc_forms_string(s, slot), sc_build_slot(to);
+    return id == SC_T_DATE && !forms->date && sc_forms_plain_date(s, slot) && sc_build_slot(to);
+}
+
+/* A token that is no bracket, into a builder that is no variant; into one of strings only a string or null. False: it
+ * does not match the type, or memory is exhausted. */
+bool json_put_scalar(struct sc_json_reader *r, const struct json_token *t, struct sc_build *to);
+
+#endif
