@@ -249,7 +249,8 @@ static uint32_t put_regular(struct reader *r, uint32_t row) {
     struct sc_csv_scan *s = &r->records.scan;
     struct sc_window *w = &r->records.window;
     for (bool more = true; more;) {
-        sc_csv_index_make(r->index, s, SC_MIN(r->stride, r->batch_rows - row), w->end - SC_MIN(w->end, w->base + s->at));
+        (r->scan->table.n ? sc_csv_index_make : sc_csv_index_records)(r->index, s, SC_MIN(r->stride, r->batch_rows - row),
+                                                                      w->end - SC_MIN(w->end, w->base + s->at));
         uint32_t n = r->index->n;
         for (uint32_t i = 0; r->n_fields && is_strict(r) && i < n; i++)
             if (sc_csv_index_fields(r->index, i) != r->n_fields) n = i;

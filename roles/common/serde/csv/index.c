@@ -63,15 +63,40 @@ INLINE void make(struct sc_csv_index *x, const struct sc_csv_options *o, uint32_
     }
 }
 
+INLINE void find_records(struct sc_csv_index *x, const struct sc_csv_options *o, uint32_t n, uint32_t most, uint64_t bytes, equal_fn *equal) {
+    struct carry c = {.end = 1};
+    for (uint32_t i = 0, fields = 0, first = 0;; i += 64) {
+        struct marks m = marks_of(x->text + i, o, &c, equal);
+        if (n - i < 64) m.odd |= (uint64_t)1 << (n - i);
+        for (uint64_t lines = m.lines & ~m.odd & (m.odd - 1); lines; lines &= lines - 1) {
+            uint32_t next = fields + (uint32_t)__builtin_popcountll(m.ends & (lines ^ (lines - 1))), at = i + 1 + (uint32_t)__builtin_ctzll(lines);
+            if (next - first > o->max_columns) return;
+            first = next;
+            x->n++;
+            x->first[x->n] = x->n;
+            x->at[x->n] = at;
+            if (x->n == most || at >= bytes || may_be_no_record(o, x->text[at])) return;
+        }
+        if (m.odd) return;
+        fields += (uint32_t)__builtin_popcountll(m.ends);
+    }
+}
+
+static void records_plain(struct sc_csv_index *x, const struct sc_csv_options *o, uint32_t n, uint32_t most, uint64_t bytes) {
+    find_records(x, o, n, most, bytes, sc_marks_equal_plain);
+}
 static void make_plain(struct sc_csv_index *x, const struct sc_csv_options *o, uint32_t n, uint32_t most, uint64_t bytes) { make(x, o, n, most, bytes, sc_marks_equal_plain); }
 #ifdef __x86_64__
 SC_MARKS_AVX2 static void make_avx2(struct sc_csv_index *x, const struct sc_csv_options *o, uint32_t n, uint32_t most, uint64_t bytes) { make(x, o, n, most, bytes, sc_marks_equal_avx2); }
+SC_MARKS_AVX2 static void records_avx2(struct sc_csv_index *x, const struct sc_csv_options *o, uint32_t n, uint32_t most, uint64_t bytes) {
+    find_records(x, o, n, most, bytes, sc_marks_equal_avx2);
+}
 #endif
 
-void sc_csv_index_make(struct sc_csv_index *x, const struct sc_csv_scan *s, uint32_t most, uint64_t bytes) {
-    __typeof__(&make_plain) best = make_plain;
+static void index_with(struct sc_csv_index *x, const struct sc_csv_scan *s, uint32_t most, uint64_t bytes, bool fields) {
+    __typeof__(&make_plain) best = fields ? make_plain : records_plain;
 #ifdef __x86_64__
-    if (sc_marks_have_avx2()) best = make_avx2;
+    if (sc_marks_have_avx2()) best = fields ? make_avx2 : records_avx2;
 #endif
     x->text = s->buf + s->at;
     x->n = x->first[0] = x->at[0] = 0;
@@ -79,3 +104,6 @@ void sc_csv_index_make(struct sc_csv_index *x, const struct sc_csv_scan *s, uint
     if (!most || !bytes || may_be_no_record(s->options, x->text[0])) return;
     best(x, s->options, (uint32_t)SC_MIN(s->n - s->at, (size_t)INT32_MAX), SC_MIN(most, SC_CSV_INDEX_RECORDS), bytes);
 }
+
+void sc_csv_index_make(struct sc_csv_index *x, const struct sc_csv_scan *s, uint32_t most, uint64_t bytes) { index_with(x, s, most, bytes, true); }
+void sc_csv_index_records(struct sc_csv_index *x, const struct sc_csv_scan *s, uint32_t most, uint64_t bytes) { index_with(x, s, most, bytes, false); }

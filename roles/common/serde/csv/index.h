@@ -23,6 +23,9 @@ bool sc_csv_index_suits(const struct sc_csv_options *o);
 /* Of up to `most` records from s->at on that are complete and begin within `bytes` of it. Leaves s where it is. */
 void sc_csv_index_make(struct sc_csv_index *x, const struct sc_csv_scan *s, uint32_t most, uint64_t bytes);
 
+/* The same for a reader of no column: each record is one field. */
+void sc_csv_index_records(struct sc_csv_index *x, const struct sc_csv_scan *s, uint32_t most, uint64_t bytes);
+
 /* How long the first n records are. */
 static inline size_t sc_csv_index_bytes(const struct sc_csv_index *x, uint32_t n) { return x->at[x->first[n]]; }
 static inline uint32_t sc_csv_index_fields(const struct sc_csv_index *x, uint32_t record) { return x->first[record + 1] - x->first[record]; }
