@@ -32,6 +32,10 @@ static struct sc_error *keep(struct sc_agg_heap *heap, struct sc_strv v, struct 
 #define LESS(x, y) ((x) < (y))
 #define LESS_REAL(x, y) ((x) < (y) || ((x) == (x) && (y) != (y))) /* NaN is the greatest */
 
+static bool is_one_state(void *const *states, uint32_t n) {
+    return states[0] == states[n - 1] && memcmp(states, states + 1, (n - 1) * sizeof *states) == 0;
+}
+
 #define EXTREME(name, T, member, less)                                                                                            \
     static struct sc_error *update_##name(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, \
                                           const uint32_t *sel, uint32_t n, struct sc_agg_heap *heap) {                            \
@@ -42,7 +46,18 @@ static struct sc_error *keep(struct sc_agg_heap *heap, struct sc_strv v, struct 
         for (uint32_t k = 0, m; k < n; k += m) {                                                                                  \
             m = SC_MIN(n - k, SC_AGG_CHUNK);                                                                                      \
             const T *x = sc_agg_values(&args[0], sel, k, m, buf);                                                                 \
-            for (uint32_t i = 0; i < m; i++) {                                                                                    \
+            uint32_t rows = m;                                                                                                    \
+            if (!nulls && is_one_state(states + k, m)) { /* only the chunk's own extreme can count */                             \
+                T least = x[0], most = x[0];                                                                                      \
+                for (uint32_t i = 0; i < m; i++) {                                                                                \
+                    least = less(x[i], least) ? x[i] : least;                                                                     \
+                    most = less(most, x[i]) ? x[i] : most;                                                                        \
+                }                                                                                                                 \
+                buf[0] = max ? most : least;                                                                                      \
+                x = buf;                                                                                                          \
+                rows = 1;                                                                                                         \
+            }                                                                                                                     \
+            for (uint32_t i = 0; i < rows; i++) {                                                                                 \
                 if (nulls && sc_agg_is_null(&args[0], sel, k + i)) continue;                                                      \
                 struct value *s = states[k + i];                                                                                  \
                 T old = (T)s->member;                                                                                             \

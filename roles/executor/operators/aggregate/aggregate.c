@@ -151,12 +151,16 @@ static struct sc_error *push_codes(struct agg_state *s, const struct sc_batch *i
     bool given = known->in == in && s->op->first_columns && known->cols == s->op->n_groups;
     *ret = given ? sc_codes_given(c, known->of, known->n, sel, n, s->run) : sc_codes_of(c, s->keys, s->op->n_groups, sel, n, s->run);
     if (!*ret) return NULL;
+    unsigned char **rows = m->rows, *const *groups = c->groups;
+    uint32_t *miss = m->order;
+    const uint32_t *codes = s->run;
     for (uint32_t i = 0; i < n; i++) {
-        m->rows[i] = c->groups[s->run[i]];
-        s->heads[missing] = sel[i];
-        missing += !m->rows[i];
+        unsigned char *group = rows[i] = groups[codes[i]];
+        miss[missing] = i;
+        missing += !group;
     }
     if (missing) {
+        for (uint32_t k = 0; k < missing; k++) s->heads[k] = sel[miss[k]];
         hash_keys(s, s->heads, missing);
         SC_TRY(sc_groups_find(s->table, &m->work, s->keys, m->hash, s->heads, missing, s->found, &done));
         if (done < missing) {
@@ -164,8 +168,7 @@ static struct sc_error *push_codes(struct agg_state *s, const struct sc_batch *i
             c->n = 0;
             return NULL;
         }
-        for (uint32_t i = 0, k = 0; i < n && k < missing; i++)
-            if (!m->rows[i]) m->rows[i] = c->groups[s->run[i]] = s->found[k++];
+        for (uint32_t k = 0; k < missing; k++) rows[miss[k]] = c->groups[codes[miss[k]]] = s->found[k];
     }
     if (s->op->n_aggs > 1 && c->n <= SORT_GROUPS && n >= c->n * SORT_ROWS) return update_sorted(s, in, sel, n);
     return update(s, in, sel, n, m->rows);
@@ -321,7 +324,8 @@ static struct sc_error *push_batch(void *state, const struct sc_batch *in, enum 
     } else { /* one group for all */
         uint32_t one = 1;
         if (!s->table->n) SC_TRY(sc_groups_find(s->table, &m->work, NULL, m->hash, NULL, 1, m->rows, &one));
-        for (uint32_t i = 0; i < n; i++) m->rows[i] = sc_rows_first(&s->table->rows, 0);
+        unsigned char **rows = m->rows, *only = sc_rows_first(&s->table->rows, 0);
+        for (uint32_t i = 0; i < n; i++) rows[i] = only;
         SC_TRY(update(s, in, sel, n, m->rows));
     }
     return NULL;

@@ -52,7 +52,8 @@ struct sc_error *sc_agg_table_init(struct sc_aggregate *op, struct sc_groups *g)
 }
 
 void sc_agg_states(const struct sc_agg_call *c, unsigned char *const *rows, uint32_t n, void **states) {
-    for (uint32_t i = 0; i < n; i++) states[i] = rows[i] + c->state;
+    const size_t offset = c->state;
+    for (uint32_t i = 0; i < n; i++) states[i] = rows[i] + offset;
 }
 
 struct sc_error *sc_agg_load(struct sc_agg_mover *m, unsigned char *const *rows, uint32_t n, const bool *has_null) {

@@ -1,6 +1,5 @@
 #include "dict.h"
 
-#include "base/map.h"
 #include "roles/common/formats/parquet/codec/encodings.h"
 #include "strings.h"
 
@@ -14,15 +13,19 @@ static void dict_free(struct sc_dict *d) {
 /* Are all n strings different? Writers see to it, but consumers rely on it. */
 static bool all_differ(const struct sc_strv *v, uint32_t n) {
     uint32_t cap = 16;
-    while (cap < n * 2) cap *= 2;
+    while (cap < (uint64_t)n * 4 && cap < 1u << 31) cap *= 2;
     uint32_t *slots = calloc(cap, sizeof *slots);
-    bool ok = slots != NULL;
+    uint64_t *hashes = malloc(n * sizeof *hashes);
+    bool ok = slots && hashes;
+    const struct sc_vec strings = {.type = sc_type_of(SC_T_BINARY), .phys = SC_P_STR, .form = SC_FLAT, .data = (void *)(uintptr_t)v};
+    if (ok) sc_vec_hash(&strings, NULL, n, false, hashes);
     for (uint32_t i = 0; ok && i < n; i++) {
-        uint32_t s = (uint32_t)sc_hash_bytes(sc_strv_ptr(&v[i]), v[i].n) & (cap - 1);
-        while (slots[s] && !sc_strv_eq(&v[slots[s] - 1], &v[i])) s = (s + 1) & (cap - 1);
+        uint32_t s = (uint32_t)hashes[i] & (cap - 1);
+        while (slots[s] && (hashes[slots[s] - 1] != hashes[i] || !sc_strv_eq(&v[slots[s] - 1], &v[i]))) s = (s + 1) & (cap - 1);
         ok = !slots[s];
         slots[s] = i + 1;
     }
+    free(hashes);
     free(slots);
     return ok;
 }
