@@ -17,7 +17,7 @@ static struct sc_error *renamed_facts(struct sc_opt *o, const struct sc_logical 
     struct sc_exprs below = {0};
     SC_TRY(facts(o, n->children[0], &below));
     uint32_t usable = n->op == SC_L_PROJECT ? n->n_out : n->exprs.n_groups;
-    for (uint32_t i = 0; i < usable; i++) {
+    for (uint32_t i = 0; i < usable && below.n; i++) {
         const struct sc_expr *x = n->exprs.exprs[i], *to = sc_opt_attr(o->a, &n->out[i]);
         SC_TRY_ALLOC(to);
         if (x->kind != SC_X_COLUMN) continue;
