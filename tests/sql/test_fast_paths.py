@@ -37,7 +37,8 @@ def same(name, got, want):
     global failures
     ok = got == want and got != b""
     failures += not ok
-    first = next((pair for pair in zip(got.splitlines(), want.splitlines()) if pair[0] != pair[1]), "the lengths")
+    pairs = zip(got.splitlines(), want.splitlines(), strict=False)
+    first = next((pair for pair in pairs if pair[0] != pair[1]), "the lengths")
     print(f"ok {name}" if ok else f"not ok {name}: seed {SEED}: {first}", flush=True)
 
 

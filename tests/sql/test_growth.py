@@ -91,7 +91,8 @@ def large_files():
     Path("keys.json").write_text(many('{{"m":{{"k{i}":1}}}}', 8000, "\n") + '\n{"m":null}\n')
     expect("json_keys", "SELECT count(m), sum(m.k7) FROM json.`keys.json`", "8000\t1", most_mib=60)
     Path("nested.json").write_text('{"s":{"a":1,"b":"x"}}\n')
-    nested = "CREATE TEMPORARY VIEW t (s STRUCT<a: INT, b: INT>, _corrupt_record STRING) USING json OPTIONS (path 'nested.json'"
+    nested = "CREATE TEMPORARY VIEW t (s STRUCT<a: INT, b: INT>, _corrupt_record STRING) "
+    nested += "USING json OPTIONS (path 'nested.json'"
     expect("json_field", nested + "); SELECT s.a FROM t", "1")
     expect("json_field_malformed", nested + "); SELECT s.a, _corrupt_record IS NULL FROM t", "1\tfalse")
     expect("json_field_dropped", nested + ", mode 'DROPMALFORMED'); SELECT count(s.a) FROM t", "0")
@@ -105,7 +106,8 @@ def large_files():
 
 def long_statements():
     rows = many("({i}, 'n{i}', {i}.5, DATE'2024-01-02')", 40000)
-    values = f"SELECT count(*), max(b), max(c), max(d) FROM VALUES {rows}, (1L, NULL, 1 + 1, CAST(NULL AS DATE)) t(a, b, c, d)"
+    rows += ", (1L, NULL, 1 + 1, CAST(NULL AS DATE))"
+    values = f"SELECT count(*), max(b), max(c), max(d) FROM VALUES {rows} t(a, b, c, d)"
     expect("values", values, "40001\tn9999\t39999.5\t2024-01-02", most_mib=110)
     for kind in ("INNER", "LEFT", "FULL"):
         joins = many(kind + " JOIN range(100) t{next} ON t{next}.id = t{i}.id", 200, " ")
