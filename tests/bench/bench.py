@@ -3,7 +3,7 @@
 
 usage: bench.py --build DIR [--suite tpch] [--scale 1] [--runs 3] [--engines sparkc,cluster,duckdb,polars,sail,spark] [--queries 1,6] [--small]
 
---suite: tpch, h2o, clickbench, sort, csv, json, parquet (suites.py). MEMORY=512m in the environment limits sparkc and DuckDB. The engine
+--suite: tpch, tpcds, h2o, clickbench, sort, csv, json, parquet (suites.py). MEMORY=512m in the environment limits sparkc and DuckDB. The engine
 "cluster" is sparkc on a master and a worker: --engines cluster,sparkc tells what that costs. --small: start-up, a cluster's first answer, latency, idle memory, size. Engines take turns, each in a process of its own, on the
 same files and cores; peak memory is that of the engine's largest process.
 """
@@ -64,6 +64,9 @@ def table(a):
     totals = [sum(r["times"][q] for q in both) for r in results]
     print("total  " + "".join(" " + show(t) for t in totals) + (f"   {totals[0] / min(totals[1:]):5.2f}" if both and totals[1:] else "") +
           (f"   ({len(both)} queries that all of them answer)" if len(both) < len(queries) else ""))
+    if both and results[1:]:
+        ratios = [results[0]["times"][q] / min(r["times"][q] for r in results[1:]) for q in both]
+        print("geometric mean of the ratios".ljust(7 + 10 * len(results)) + f"   {statistics.geometric_mean(ratios):5.2f}")
     if a.suite in ("csv", "json", "parquet"):
         print("GB/s   " + "".join(f" {gigabytes(data) / r['times']['all'] if r['times'].get('all') else 0:9.2f}" for r in results) + "   (all columns)")
     print("CPU s  " + "".join(f" {r['cpu_s']:9.1f}" for r in results) + "\nMB     " + "".join(f" {r['peak']:9.0f}" for r in results))

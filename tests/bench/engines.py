@@ -163,6 +163,8 @@ def main():
     names = sys.argv[7:]
     queries = [q for q in suites.queries(suite, f"{scratch}/{engine}") if not names or q[0] in names or q[0].lstrip("q") in names]
     tables = suites.tables(suite, data)
+    if suite == "tpcds" and engine == "duckdb":
+        queries = suites.tpcds.duckdb_queries(queries)
     run = globals()[engine]
     times = run(binary, tables, runs, queries) if engine in ("sparkc", "cluster") else run(tables, runs, queries)
     shutil.rmtree(f"{scratch}/{engine}", ignore_errors=True)

@@ -8,8 +8,9 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "interop"))
 import tpch  # noqa: E402
+import tpcds  # noqa: E402
 
-SUITES = ("tpch", "h2o", "clickbench", "sort", "csv", "json", "parquet")
+SUITES = ("tpch", "tpcds", "h2o", "clickbench", "sort", "csv", "json", "parquet")
 
 
 def split(text):
@@ -24,6 +25,8 @@ def tpch_query(n):
 
 
 def queries(suite, scratch):
+    if suite == "tpcds":
+        return tpcds.queries()
     if suite == "tpch":
         return [tpch_query(n) for n in tpch.QUERIES]
     if suite in ("h2o", "clickbench"):
@@ -41,6 +44,8 @@ LINEITEM = ("l_orderkey l_partkey l_suppkey l_linenumber l_quantity l_extendedpr
 
 
 def tables(suite, data):
+    if suite == "tpcds":
+        return tpcds.tables(data)
     if suite == "tpch":
         return {t: ("parquet", f"{data}/{t}.parquet") for t in tpch.TABLES}
     if suite == "h2o":
