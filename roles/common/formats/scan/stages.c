@@ -169,6 +169,16 @@ static struct sc_error *judge_entries(struct sc_scan_stages *s, struct sc_scan_s
     return e;
 }
 
+static uint32_t drop_nulls(const uint64_t *valid, uint32_t *rows, uint32_t n) {
+    uint32_t kept = 0;
+    for (uint32_t k = 0; k < n; k++) {
+        uint32_t row = rows[k];
+        rows[kept] = row;
+        kept += sc_bit(valid, row);
+    }
+    return kept;
+}
+
 struct sc_error *sc_stages_run_codes(struct sc_scan_stages *s, uint32_t i, struct sc_batch *b) {
     uint32_t *to = s->sel[b->sel == s->sel[0]], n = 0, rows = sc_batch_count(b);
     struct sc_scan_stage *st = &s->v[i];
@@ -176,7 +186,8 @@ struct sc_error *sc_stages_run_codes(struct sc_scan_stages *s, uint32_t i, struc
     if (st->dict_id != v->dict->id) SC_TRY(judge_entries(s, st, v->dict, to));
     const uint8_t *passes = st->passes;
     const uint32_t *codes = v->codes, *sel = b->sel;
-    if (v->valid) {
+    bool looks_at_nulls = v->valid && (st->null_passes || !v->dict->n);
+    if (looks_at_nulls) {
         for (uint32_t k = 0; k < rows; k++) {
             uint32_t row = sel ? sel[k] : k;
             to[n] = row;
@@ -188,11 +199,14 @@ struct sc_error *sc_stages_run_codes(struct sc_scan_stages *s, uint32_t i, struc
             n += passes[codes[sel[k]]];
         }
     } else {
+#pragma GCC unroll 4
         for (uint32_t k = 0; k < rows; k++) {
             to[n] = k;
             n += passes[codes[k]];
         }
     }
+    if (v->valid && !looks_at_nulls) /* they have some entry's code */
+        n = drop_nulls(v->valid, to, n);
     select_rows(st, b, to, n);
     return NULL;
 }

@@ -30,19 +30,34 @@ static inline void sc_bits_fill(uint64_t *to, uint32_t at, uint32_t n, bool valu
     }
 }
 
-/* Copies n bits and returns how many of them are ones; `from` is read up to 9 bytes past its last bit. */
-static inline uint32_t sc_bits_copy(uint64_t *to, uint32_t at, const unsigned char *from, uint64_t from_at, uint32_t n) {
+/* The compiler's own is a call into its library, unless the whole build may use the instruction. */
+static inline uint32_t sc_bits_count(uint64_t w) {
+    w -= w >> 1 & UINT64_C(0x5555555555555555);
+    w = (w & UINT64_C(0x3333333333333333)) + (w >> 2 & UINT64_C(0x3333333333333333));
+    return (uint32_t)(((w + (w >> 4)) & UINT64_C(0x0f0f0f0f0f0f0f0f)) * UINT64_C(0x0101010101010101) >> 56);
+}
+
+/* The ones among bits [from, to). */
+static inline uint32_t sc_bits_count_range(const uint64_t *bits, uint32_t from, uint32_t to) {
     uint32_t ones = 0;
+    while (from < to) {
+        uint32_t k = SC_MIN(to - from, 64 - from % 64);
+        ones += sc_bits_count(bits[from / 64] >> from % 64 << (64 - k));
+        from += k;
+    }
+    return ones;
+}
+
+/* Copies n bits; `from` is read up to 9 bytes past its last bit. */
+static inline void sc_bits_copy(uint64_t *to, uint32_t at, const unsigned char *from, uint64_t from_at, uint32_t n) {
     while (n) {
         uint32_t k = SC_MIN(n, 64u);
         uint64_t w = sc_bits_load(from, from_at, k);
         sc_bits_store(to, at, w, k);
-        ones += (uint32_t)__builtin_popcountll(w);
         at += k;
         from_at += k;
         n -= k;
     }
-    return ones;
 }
 
 #endif

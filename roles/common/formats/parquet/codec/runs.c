@@ -12,7 +12,7 @@ bool sc_pq_runs_init_packed(struct sc_pq_runs *r, const unsigned char *p, size_t
 }
 
 /* Reads heads until a run has values. */
-static bool next_run(struct sc_pq_runs *r) {
+static bool next_any_run(struct sc_pq_runs *r) {
     while (!r->left) {
         uint64_t head = 0;
         unsigned shift = 0;
@@ -48,6 +48,36 @@ static bool next_run(struct sc_pq_runs *r) {
     return true;
 }
 
+/* The same, with a fast path for a head of one byte. */
+static inline bool next_run(struct sc_pq_runs *r) {
+    const unsigned char *p = r->p;
+    if (p == r->end || *p < 2 || *p >= 0x80)
+        return next_any_run(r);
+    uint32_t count = *p >> 1;
+    bool is_packed = *p & 1;
+    size_t bytes = is_packed ? (size_t)count * r->width : (r->width + 7u) / 8;
+    if (bytes >= (size_t)(r->end - p))
+        return next_any_run(r);
+    r->value = sc_pq_unpack_one(p + 1, 0, (r->width + 7u) / 8 * 8);
+    r->bits = is_packed ? p + 1 : NULL;
+    r->at = 0;
+    r->left = is_packed ? count * 8 : count;
+    r->p = p + 1 + bytes;
+    return true;
+}
+
+/* Writes n copies, and for speed maybe more, but no more than `capacity`. */
+static inline void repeat(uint32_t value, uint32_t n, uint32_t capacity, uint32_t *out) {
+    uint32_t i = 0;
+    for (; i < n && i + 16 <= capacity; i += 16) {
+#pragma GCC unroll 16
+        for (uint32_t k = 0; k < 16; k++)
+            (out + i)[k] = value;
+    }
+    for (; i < n; i++)
+        out[i] = value;
+}
+
 static void advance(struct sc_pq_runs *r, uint32_t n) {
     r->left -= n;
     r->at += n;
@@ -62,7 +92,7 @@ bool sc_pq_runs_read(struct sc_pq_runs *r, uint32_t n, uint32_t *out, uint32_t *
             uint32_t m = r->unpack(r->bits, r->at, r->width, k, out);
             top = SC_MAX(top, m);
         } else {
-            for (uint32_t i = 0; i < k; i++) out[i] = r->value;
+            repeat(r->value, k, n, out);
             top = SC_MAX(top, r->value);
         }
         advance(r, k);
@@ -83,7 +113,7 @@ bool sc_pq_runs_pick(struct sc_pq_runs *r, uint32_t n, const uint32_t *pick, uin
         if (!r->bits) {
             for (uint32_t j = from; j < i; j++) out[j] = r->value;
             if (i > from) top = SC_MAX(top, r->value);
-        } else if ((i - from) * 8 < k) { /* few: one by one */
+        } else if ((i - from) * 8 < k || k <= 16) { /* few: one by one */
             for (uint32_t j = from; j < i; j++) {
                 out[j] = sc_pq_unpack_one(r->bits, r->at + pick[j] - base, r->width);
                 top = SC_MAX(top, out[j]);
@@ -110,21 +140,44 @@ bool sc_pq_runs_skip(struct sc_pq_runs *r, uint32_t n) {
     return true;
 }
 
-bool sc_pq_runs_bits(struct sc_pq_runs *r, uint32_t n, uint64_t *to, uint32_t at, uint32_t *ones) {
-    *ones = 0;
-    while (n) {
-        if (!r->left && !next_run(r)) return false;
-        uint32_t k = SC_MIN(n, r->left);
-        if (r->bits) {
-            *ones += sc_bits_copy(to, at, r->bits, r->at, k);
-        } else {
-            sc_bits_fill(to, at, k, r->value & 1);
-            *ones += r->value & 1 ? k : 0;
-        }
-        advance(r, k);
-        at += k;
-        n -= k;
+/* Scattered nulls make a run of every few rows. Decodes such runs of width 1 without a branch on their kind, for as
+ * long as they fit in a word and end before bit `end`; returns where they do. Bits from there to `end` are undefined. */
+static uint32_t short_runs_bits(struct sc_pq_runs *r, unsigned char *to, uint32_t at, uint32_t end) {
+    const unsigned char *p = r->p;
+    uint64_t pending = to[at / 8]; /* its low bits come before `at` */
+    while (at + 64 <= end && r->end - p > 8) {
+        uint64_t packed = 0 - (uint64_t)(*p & 1);
+        uint32_t count = *p >> 1;
+        uint32_t n = count << (packed & 3);
+        uint64_t bits;
+        if (n > 56)
+            break;
+        __builtin_memcpy(&bits, p + 1, sizeof bits);
+        bits = (bits & packed) | ((0 - (bits & 1)) & ~packed);
+        pending = (pending & ((1u << at % 8) - 1)) | bits << at % 8;
+        __builtin_memcpy(to + at / 8, &pending, sizeof pending);
+        pending >>= (at % 8 + n) & ~7u;
+        at += n;
+        p += 2 + ((count - UINT64_C(1)) & packed);
     }
+    r->p = p;
+    return at;
+}
+
+bool sc_pq_runs_bits(struct sc_pq_runs *r, uint32_t n, uint64_t *to, uint32_t at, uint32_t *ones) {
+    uint32_t end = at + n;
+    for (uint32_t next = at; next < end;) {
+        if (!r->left) next = short_runs_bits(r, (unsigned char *)to, next, end);
+        if (!r->left && !next_run(r)) return false;
+        uint32_t k = SC_MIN(end - next, r->left);
+        if (r->bits)
+            sc_bits_copy(to, next, r->bits, r->at, k);
+        else
+            sc_bits_fill(to, next, k, r->value & 1);
+        advance(r, k);
+        next += k;
+    }
+    *ones = sc_bits_count_range(to, at, end);
     return true;
 }
 

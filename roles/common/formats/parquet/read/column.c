@@ -3,6 +3,7 @@
 #include "roles/common/formats/parquet/codec/bits.h"
 #include "roles/common/formats/parquet/codec/encodings.h"
 #include "levels.h"
+#include "nulls.h"
 #include "strings.h"
 
 struct sc_error *sc_pq_column_init(struct sc_pq_column *c, uint32_t batch) {
@@ -281,7 +282,7 @@ static bool skip_values(struct sc_pq_column *c, uint32_t n) {
 
 static bool skip_rows(struct sc_pq_column *c, uint32_t n) {
     while (c->has_levels && n) {
-        uint32_t k = SC_MIN(n, 64u), ones;
+        uint32_t k = SC_MIN(n, (uint32_t)(c->codes_tmp - c->tmp)), ones; /* a batch */
         if (!sc_pq_runs_bits(&c->levels, k, c->bits, 0, &ones) || !skip_values(c, ones)) return false;
         n -= k;
     }
@@ -315,7 +316,7 @@ static bool read_rows(struct sc_pq_column *c, uint32_t n, bool whole, struct sc_
 
 static bool pick_rows(struct sc_pq_column *c, uint32_t n, const uint32_t *sel, uint32_t n_sel, struct sc_pq_out *out) {
     set_form(c, out);
-    uint32_t ones, before = 0, word = 0, m = 0;
+    uint32_t ones;
     if (!c->has_levels) {
         if (!pick_values(c, n, sel, n_sel, out)) return false;
         if (out->has_nulls) sc_bits_fill(out->valid, out->n, n_sel, true);
@@ -324,14 +325,8 @@ static bool pick_rows(struct sc_pq_column *c, uint32_t n, const uint32_t *sel, u
     }
     if (!sc_pq_runs_bits(&c->levels, n, c->bits, 0, &ones)) return false;
     if (ones < n) sc_pq_out_need_nulls(out);
-    for (uint32_t i = 0; i < n_sel; i++) { /* the place among the values: how many rows before are not null */
-        for (; word < sel[i] / 64; word++) before += (uint32_t)__builtin_popcountll(c->bits[word]);
-        uint64_t w = c->bits[word], bit = (uint64_t)1 << (sel[i] & 63);
-        if (w & bit) c->pick[m++] = before + (uint32_t)__builtin_popcountll(w & (bit - 1));
-        if (!out->has_nulls) continue;
-        if (w & bit) sc_bit_set(out->valid, out->n + i);
-        else sc_bit_clear(out->valid, out->n + i);
-    }
+    if (out->has_nulls) sc_pq_gather_bits(out->valid, out->n, c->bits, sel, n_sel);
+    uint32_t m = sc_pq_value_positions(c->bits, sel, n_sel, c->pick);
     if (!pick_values(c, ones, c->pick, m, out)) return false;
     if (m < n_sel) sc_pq_out_spread(out, out->n, n_sel, m);
     out->n += n_sel;

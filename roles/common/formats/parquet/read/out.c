@@ -1,5 +1,6 @@
 #include "out.h"
 
+#include "nulls.h"
 #include "roles/common/formats/parquet/codec/bits.h"
 
 struct sc_error *sc_pq_out_init(struct sc_pq_out *o, uint8_t size, bool codes, uint32_t cap) {
@@ -78,23 +79,10 @@ void sc_pq_out_need_nulls(struct sc_pq_out *o) {
 }
 
 void sc_pq_out_spread(struct sc_pq_out *o, uint32_t at, uint32_t n, uint32_t ones) {
-    uint32_t from = ones;
-#define SPREAD(T)                                     \
-    for (uint32_t i = n; i-- > from;) {               \
-        bool set = sc_bit(o->valid, at + i);          \
-        v[i] = set ? v[--from] : (T){0};              \
-    }
-#define SPREAD_DATA(T)                 \
-    {                                  \
-        T *v = (T *)(void *)o->data + at; \
-        SPREAD(T)                      \
-    }
-    if (o->form == SC_DICT) {
-        uint32_t *v = o->codes + at;
-        SPREAD(uint32_t)
-    } else {
-        EACH_SIZE(o->size, SPREAD_DATA)
-    }
+    if (o->form == SC_DICT)
+        sc_pq_spread(o->codes + at, sizeof *o->codes, o->valid, at, n, ones);
+    else
+        sc_pq_spread(o->data + (size_t)at * o->size, o->size, o->valid, at, n, ones);
 }
 
 void sc_pq_out_scatter(struct sc_pq_out *o, const uint32_t *sel, uint32_t n_sel, uint32_t n) {
@@ -105,8 +93,8 @@ void sc_pq_out_scatter(struct sc_pq_out *o, const uint32_t *sel, uint32_t n_sel,
         EACH_SIZE(o->size, SCATTER)
     }
     for (uint32_t i = o->has_nulls ? n_sel : 0; i-- > 0;) {
-        if (sc_bit(o->valid, i)) sc_bit_set(o->valid, sel[i]);
-        else sc_bit_clear(o->valid, sel[i]);
+        uint64_t *word = &o->valid[sel[i] / 64];
+        *word = (*word & ~((uint64_t)1 << sel[i] % 64)) | (uint64_t)sc_bit(o->valid, i) << sel[i] % 64;
     }
     o->n = n;
 }
@@ -125,12 +113,11 @@ void sc_pq_out_gather(struct sc_pq_out *o, const struct sc_pq_out *from, const u
     } else {
         sc_pq_gather(o->data + (size_t)o->n * o->size, values, sel, n_sel, o->size);
     }
-    if (from->has_nulls) sc_pq_out_need_nulls(o);
-    if (o->has_nulls) {
-        for (uint32_t i = 0; i < n_sel; i++) {
-            if (!from->has_nulls || sc_bit(from->valid, sel[i])) sc_bit_set(o->valid, o->n + i);
-            else sc_bit_clear(o->valid, o->n + i);
-        }
+    if (from->has_nulls) {
+        sc_pq_out_need_nulls(o);
+        sc_pq_gather_bits(o->valid, o->n, from->valid, sel, n_sel);
+    } else if (o->has_nulls) {
+        sc_bits_fill(o->valid, o->n, n_sel, true);
     }
     o->n += n_sel;
 }

@@ -95,13 +95,13 @@ static void bits_copy_between_any_places(void **s) {
             for (uint32_t n = 0; n < 200; n += 13) {
                 uint64_t to[6], ones = 0;
                 memset(to, 0xa5, sizeof to);
-                uint32_t count = sc_bits_copy(to, a, from, b, n);
+                sc_bits_copy(to, a, from, b, n);
                 for (uint32_t i = 0; i < 6 * 64; i++) {
                     bool want = i >= a && i < a + n ? from[(b + i - a) / 8] >> ((b + i - a) & 7) & 1 : 0xa5 >> (i & 7) & 1;
                     if (i >= a && i < a + n) ones += want;
                     assert_int_equal(to[i / 64] >> (i & 63) & 1, want);
                 }
-                assert_int_equal(count, ones);
+                assert_int_equal(sc_bits_count_range(to, a, a + n), ones);
             }
         }
     }
