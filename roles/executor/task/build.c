@@ -2,6 +2,8 @@
  * simply builds every child with the same tail, and a join's late rows start one more pipeline with it. */
 #include "pipeline.h"
 
+#define FILTERED_INPUTS_MAX 8u /* of a union: each gets a runtime filter of its own */
+
 struct tail {
     struct sc_node *node;
     const struct tail *next; /* NULL: `node` is the sink */
@@ -130,20 +132,25 @@ static struct sc_error *hand(struct builder *b, struct handed h) {
     return NULL;
 }
 
+/* Hands key k of the join to the scans that column col of p comes from. */
+static struct sc_error *hand_key(struct builder *b, const struct sc_plan *p, uint32_t col, struct sc_node *join, uint32_t k) {
+    while (p && p->op != SC_OP_SCAN && p->op != SC_OP_UNION)
+        p = p->shared ? NULL : sc_plan_origin(p, &col); /* others want a shared one's rows whole */
+    for (uint32_t i = 0; p && i < p->n_children && p->n_children <= FILTERED_INPUTS_MAX; i++)
+        SC_TRY(hand_key(b, p->children[i], col, join, k));
+    if (!p || p->op != SC_OP_SCAN) return NULL;
+    struct handed h = {.scan = p};
+    SC_TRY(sc_join_key_filter(join, k, &h.filter));
+    if (!h.filter) return NULL;
+    h.filter->base.col = col;
+    return hand(b, h);
+}
+
 /* Hands the join's keys down to the scans they come from. */
 static struct sc_error *hand_down(struct builder *b, const struct sc_plan *p, struct sc_node *join) {
     for (uint32_t k = 0; k < p->join.n_keys && p->op == SC_OP_JOIN; k++) {
         const struct sc_expr *e = p->join.left_keys[k];
-        if (e->kind != SC_X_COLUMN) continue;
-        const struct sc_plan *at = p->children[0];
-        uint32_t col = e->col;
-        while (at && at->op != SC_OP_SCAN) at = at->shared ? NULL : sc_plan_origin(at, &col); /* others want a shared one's rows whole */
-        if (!at) continue;
-        struct handed h = {.scan = at};
-        SC_TRY(sc_join_key_filter(join, k, &h.filter));
-        if (!h.filter) continue;
-        h.filter->base.col = col;
-        SC_TRY(hand(b, h));
+        if (e->kind == SC_X_COLUMN) SC_TRY(hand_key(b, p->children[0], e->col, join, k));
     }
     return NULL;
 }
