@@ -1,5 +1,5 @@
 /* EagerAggregate: an aggregate over a join that reads only one of its sides for its functions lets that side be grouped by the
- * join's keys first. The join then meets one row for each key, and the aggregate above puts the parts together.
+ * join's keys first, and by its columns that the groups use. The join then meets one row for each of these, and the aggregate above puts the parts together.
  * Yan and Larson, "Eager Aggregation and Lazy Aggregation" (VLDB 1995). */
 #include "eager.h"
 
@@ -8,6 +8,12 @@
 /* … in a table of at most so many groups, and the join does not drop most rows anyway. */
 #define MOST_GROUPS 2e6
 #define LEAST_JOINED 0.1
+/* Relative costs of a row, for cases where the early groups have more keys than the join. */
+#define COST_JOIN 4.0
+#define COST_KEY 2.0
+#define COST_STRING_KEY 8.0
+#define COST_CACHE_MISS 6.0
+#define CACHED_GROUPS 5e4
 
 /* Does putting sums of parts together give what the whole sum gives, also where rows were summed that the join drops? An
  * overflow would be an error that nobody should see. */
@@ -55,26 +61,123 @@ static struct sc_error *find_keys(struct sc_opt *o, struct sc_eager *x, bool *re
     return NULL;
 }
 
-/* Groups may use columns of that side only when they are keys. */
-static struct sc_error *groups_fit(struct sc_opt *o, const struct sc_eager *x, bool *ret) {
-    struct sc_ids refs = {0}, other = {0}, keys = {0};
-    for (uint32_t i = 0; i < x->agg->exprs.n_groups; i++) SC_TRY(sc_opt_refs(o, x->agg->exprs.exprs[i], &refs, NULL));
-    for (size_t i = 0; i < x->keys.n; i++) SC_TRY_ALLOC(sc_ids_add(o->a, &keys, x->keys.v[i]->col) ? x : NULL);
-    SC_TRY_ALLOC(sc_ids_add_out(o->a, &other, x->join->children[1 - x->side]) ? x : NULL);
-    sc_ids_remove(&refs, &other);
-    *ret = sc_ids_within(&refs, &keys);
+/* ---- conditional functions ---- */
+
+static bool is_zero(const struct sc_expr *e) {
+    sc_i128 value;
+    return e->kind == SC_X_LITERAL && sc_stats_exact(e->value, e->type, &value) && value == 0;
+}
+
+/* sum(CASE WHEN c THEN x END), maybe with ELSE 0, is the same over the parts of sum(x), if c is equal within a part.
+ * *ret is that sum(x), or NULL if e has another form. */
+static struct sc_error *without_condition(struct sc_opt *o, const struct sc_expr *e, const struct sc_expr **ret) {
+    const struct sc_expr *arg = e->fn == SC_F_SUM && !e->filter ? e->args[0] : NULL;
+    *ret = NULL;
+    if (!arg || arg->kind != SC_X_CASE || arg->n_args > 3 || !sc_expr_is_deterministic(arg))
+        return NULL;
+    const struct sc_expr *otherwise = arg->n_args == 3 ? arg->args[2] : NULL;
+    if (otherwise && !is_zero(otherwise) && !(otherwise->kind == SC_X_LITERAL && otherwise->value->null))
+        return NULL;
+    struct sc_expr *sum = SC_NEW(o->a, struct sc_expr);
+    SC_TRY_ALLOC(*ret = sum);
+    *sum = *e;
+    sum->args = &arg->args[1];
     return NULL;
 }
 
-static struct sc_error *is_worth_it(struct sc_opt *o, const struct sc_eager *x, bool *ret) {
-    double rows, joined, groups = 1;
-    SC_TRY(sc_stats_rows(o, x->join, &joined));
-    SC_TRY(sc_stats_rows(o, x->join->children[x->side], &rows));
-    for (size_t i = 0; i < x->keys.n; i++) {
-        const struct sc_attr_stats *s = sc_stats_attr(o, x->keys.v[i]->col);
-        groups *= s->known ? s->distinct : rows;
+static struct sc_error *with_condition(struct sc_opt *o, const struct sc_expr *e, const struct sc_attr *part,
+                                       const struct sc_attr *out, struct sc_eager_whole *p) {
+    const struct sc_expr *arg = e->args[0];
+    bool has_zero = arg->n_args == 3 && is_zero(arg->args[2]);
+    const struct sc_expr *sum = sc_opt_attr(o->a, part);
+    const struct sc_expr *otherwise = sc_expr_literal(o->a, e->type, (struct sc_value){.null = !has_zero});
+    SC_TRY_ALLOC(sum && otherwise ? sum : NULL);
+    SC_TRY_ALLOC(sum = sc_opt_case(o->a, arg->args[0], sum, otherwise));
+    SC_TRY_ALLOC(sum = sc_expr_call(o->a, SC_F_SUM, e->type, &sum, 1));
+    return sc_eager_group(o, sum, out, p);
+}
+
+/* The function whose parts make e: itself, or that without its condition. NULL: there is none. */
+static struct sc_error *partial_of(struct sc_opt *o, const struct sc_eager *x, const struct sc_expr *e,
+                                   const struct sc_expr **ret) {
+    bool ok;
+    SC_TRY(has_parts(o, x, e, &ok));
+    *ret = ok ? e : NULL;
+    if (ok || x->join->join.type != SC_JOIN_INNER)
+        return NULL;
+    SC_TRY(without_condition(o, e, ret));
+    if (*ret)
+        SC_TRY(has_parts(o, x, *ret, &ok));
+    *ret = ok ? *ret : NULL;
+    return NULL;
+}
+
+/* ---- deciding ---- */
+
+/* Sets x->kept and x->is_simple; *ret: all functions can be computed from parts. */
+static struct sc_error *find_kept(struct sc_opt *o, struct sc_eager *x, bool *ret) {
+    const struct sc_logical *side = x->join->children[x->side];
+    struct sc_ids refs = {0};
+    *ret = true;
+    x->is_simple = x->agg->n_out > x->agg->exprs.n_groups;
+    for (uint32_t i = 0; *ret && i < x->agg->n_out; i++) {
+        const struct sc_expr *e = x->agg->exprs.exprs[i];
+        const struct sc_expr *partial = e;
+        if (i >= x->agg->exprs.n_groups)
+            SC_TRY(partial_of(o, x, e, &partial));
+        *ret = partial && sc_expr_is_deterministic(e);
+        x->is_simple &= partial == e;
+        if (*ret && (i < x->agg->exprs.n_groups || partial != e))
+            SC_TRY(sc_opt_refs(o, partial == e ? e : e->args[0]->args[0], &refs, NULL));
     }
-    *ret = groups <= MOST_GROUPS && groups * LEAST_SAVING <= rows && joined >= LEAST_JOINED * rows;
+    for (size_t i = 0; i < x->keys.n; i++)
+        SC_TRY_ALLOC(sc_ids_add(o->a, &x->kept, x->keys.v[i]->col) ? x : NULL);
+    for (uint32_t i = 0; *ret && i < side->n_out; i++) {
+        if (!sc_ids_has(&refs, side->out[i].id) || sc_ids_has(&x->kept, side->out[i].id))
+            continue;
+        *ret = sc_opt_is_plain_key(side->out[i].type);
+        x->is_simple = false;
+        SC_TRY_ALLOC(sc_ids_add(o->a, &x->kept, side->out[i].id) ? x : NULL);
+    }
+    return NULL;
+}
+
+static double key_cost(const struct sc_type *t) {
+    return sc_phys_of(t) == SC_P_STR ? COST_STRING_KEY : COST_KEY;
+}
+
+/* Of a row that is joined and then aggregated, as it would be without this rule. */
+static double late_cost(const struct sc_eager *x) {
+    double cost = COST_JOIN;
+    for (uint32_t i = 0; i < x->agg->n_out; i++) {
+        const struct sc_expr *e = x->agg->exprs.exprs[i];
+        if (i < x->agg->exprs.n_groups)
+            cost += key_cost(e->type);
+        else if (e->n_args && e->args[0]->kind == SC_X_CASE)
+            cost += COST_STRING_KEY;
+    }
+    return cost;
+}
+
+enum worth { NOT_WORTH_IT, WORTH_IT, WORTH_IT_FURTHER_DOWN };
+
+static struct sc_error *judge(struct sc_opt *o, const struct sc_eager *x, enum worth *ret) {
+    const struct sc_logical *side = x->join->children[x->side];
+    double rows, joined, groups = 1, early_cost = 0;
+    SC_TRY(sc_stats_rows(o, x->join, &joined));
+    SC_TRY(sc_stats_rows(o, side, &rows));
+    for (uint32_t i = 0; i < side->n_out; i++) {
+        const struct sc_attr_stats *s = sc_stats_attr(o, side->out[i].id);
+        if (!sc_ids_has(&x->kept, side->out[i].id))
+            continue;
+        groups *= s->known ? sc_stats_distinct_left(s) : rows;
+        early_cost += key_cost(side->out[i].type);
+    }
+    bool reduces = groups <= MOST_GROUPS && groups * LEAST_SAVING <= rows && joined >= LEAST_JOINED * rows;
+    if (groups > CACHED_GROUPS)
+        early_cost += COST_CACHE_MISS;
+    bool is_cheaper = x->is_simple || 2 * early_cost < late_cost(x);
+    *ret = !reduces ? NOT_WORTH_IT : is_cheaper ? WORTH_IT : WORTH_IT_FURTHER_DOWN;
     return NULL;
 }
 
@@ -117,31 +220,46 @@ struct sc_error *sc_eager_finish(struct sc_opt *o, const struct sc_eager *x, con
     return NULL;
 }
 
-static struct sc_error *rewrite(struct sc_opt *o, const struct sc_eager *x, const struct sc_logical **ret) {
+struct early { /* the aggregate below the join */
+    struct sc_exprs exprs;
+    SC_VEC(struct sc_attr) out;
+};
+
+static struct sc_error *add_function(struct sc_opt *o, const struct sc_eager *x, uint32_t i, struct early *below,
+                                     struct sc_eager_whole *whole) {
+    const struct sc_expr *e = x->agg->exprs.exprs[i];
+    const struct sc_expr *partial;
+    size_t at = 0;
+    SC_TRY(partial_of(o, x, e, &partial));
+    while (at < below->exprs.n && !sc_expr_eq(below->exprs.v[at], partial))
+        at++;
+    if (at == below->exprs.n) {
+        const struct sc_attr part = {o->next_id++, x->agg->out[i].name, e->type, e->nullable};
+        SC_TRY_ALLOC(sc_vec_push(o->a, &below->exprs, partial));
+        SC_TRY_ALLOC(sc_vec_push(o->a, &below->out, part));
+    }
+    return (partial == e ? sc_eager_merge : with_condition)(o, e, &below->out.v[at], &x->agg->out[i], whole);
+}
+
+static struct sc_error *visit(struct sc_opt *o, const struct sc_logical *n, void *ctx, const struct sc_logical **ret);
+
+static struct sc_error *rewrite(struct sc_opt *o, const struct sc_eager *x, enum worth worth, const struct sc_logical **ret) {
     const struct sc_logical *agg = x->agg, *join = x->join, *side = join->children[x->side], *children[2] = {join->children[0], join->children[1]};
     struct sc_eager_whole whole = {0};
-    struct sc_exprs below = {0};
-    SC_VEC(struct sc_attr) out = {0};
+    struct early below = {0};
     for (uint32_t i = 0; i < side->n_out; i++) {
+        if (!sc_ids_has(&x->kept, side->out[i].id)) continue;
         const struct sc_expr *column = sc_opt_attr(o->a, &side->out[i]);
         SC_TRY_ALLOC(column);
-        if (!sc_opt_contains(&x->keys, column)) continue;
-        SC_TRY_ALLOC(sc_vec_push(o->a, &below, column));
-        SC_TRY_ALLOC(sc_vec_push(o->a, &out, side->out[i]));
+        SC_TRY_ALLOC(sc_vec_push(o->a, &below.exprs, column));
+        SC_TRY_ALLOC(sc_vec_push(o->a, &below.out, side->out[i]));
     }
-    uint32_t n_keys = (uint32_t)below.n;
-    for (uint32_t i = 0; i < agg->n_out; i++) {
-        const struct sc_expr *e = agg->exprs.exprs[i];
-        if (i < agg->exprs.n_groups) {
-            SC_TRY(sc_eager_group(o, e, &agg->out[i], &whole));
-            continue;
-        }
-        const struct sc_attr part = {o->next_id++, agg->out[i].name, e->type, e->nullable};
-        SC_TRY_ALLOC(sc_vec_push(o->a, &below, e));
-        SC_TRY_ALLOC(sc_vec_push(o->a, &out, part));
-        SC_TRY(sc_eager_merge(o, e, &part, &agg->out[i], &whole));
-    }
-    SC_TRY_ALLOC(children[x->side] = sc_opt_aggregate(o, side, below.v, out.v, (uint32_t)below.n, n_keys));
+    uint32_t n_keys = (uint32_t)below.exprs.n;
+    for (uint32_t i = 0; i < agg->n_out; i++)
+        SC_TRY(i < agg->exprs.n_groups ? sc_eager_group(o, agg->exprs.exprs[i], &agg->out[i], &whole) : add_function(o, x, i, &below, &whole));
+    SC_TRY_ALLOC(side = sc_opt_aggregate(o, side, below.exprs.v, below.out.v, (uint32_t)below.exprs.n, n_keys));
+    SC_TRY(visit(o, side, NULL, &children[x->side])); /* it may go below the next join too */
+    if (worth == WORTH_IT_FURTHER_DOWN && children[x->side] == side) return NULL;
     SC_TRY_ALLOC(join = sc_opt_join(o, (enum sc_join_type)join->join.type, children[0], children[1], join->join.condition));
     return sc_eager_finish(o, x, join, &whole, ret);
 }
@@ -153,19 +271,47 @@ static struct sc_error *try_side(struct sc_opt *o, const struct sc_logical *agg,
     SC_TRY_ALLOC(sc_ids_add_out(o->a, &x.ids, join->children[side]) ? agg : NULL);
     SC_TRY(sc_stats_rows(o, join, &rows)); /* makes the statistics of what the functions read */
     SC_TRY(find_keys(o, &x, &ok));
-    if (ok) SC_TRY(groups_fit(o, &x, &ok));
-    for (uint32_t i = agg->exprs.n_groups; ok && i < agg->n_out; i++) SC_TRY(has_parts(o, &x, agg->exprs.exprs[i], &ok));
+    if (ok) SC_TRY(find_kept(o, &x, &ok));
     if (!ok) return NULL;
-    SC_TRY(sc_eager_reuse(o, &x, ret));
+    if (x.is_simple) SC_TRY(sc_eager_reuse(o, &x, ret));
     if (*ret != agg) return NULL;
-    SC_TRY(is_worth_it(o, &x, &ok));
-    return ok ? rewrite(o, &x, ret) : NULL;
+    enum worth worth;
+    SC_TRY(judge(o, &x, &worth));
+    return worth == NOT_WORTH_IT ? NULL : rewrite(o, &x, worth, ret);
+}
+
+/* A semi or anti join needs only the distinct values of its right side, so a DISTINCT may go below the joins there. */
+static struct sc_error *visit_existence(struct sc_opt *o, const struct sc_logical *n, const struct sc_logical **ret) {
+    const struct sc_logical *children[] = {n->children[0], n->children[1]};
+    struct sc_ids refs = {0};
+    struct early keys = {0};
+    SC_TRY(sc_opt_refs(o, n->join.condition, &refs, NULL));
+    for (uint32_t i = 0; i < children[1]->n_out; i++) {
+        const struct sc_attr *t = &children[1]->out[i];
+        if (!sc_ids_has(&refs, t->id))
+            continue;
+        if (!sc_opt_is_plain_key(t->type))
+            return NULL;
+        const struct sc_expr *column = sc_opt_attr(o->a, t);
+        SC_TRY_ALLOC(column ? sc_vec_push(o->a, &keys.exprs, column) : NULL);
+        SC_TRY_ALLOC(sc_vec_push(o->a, &keys.out, *t));
+    }
+    uint32_t n_keys = (uint32_t)keys.out.n;
+    if (!n_keys)
+        return NULL;
+    const struct sc_logical *distinct = sc_opt_aggregate(o, children[1], keys.exprs.v, keys.out.v, n_keys, n_keys);
+    SC_TRY_ALLOC(distinct);
+    SC_TRY(visit(o, distinct, NULL, &children[1]));
+    if (children[1] != distinct)
+        SC_TRY_ALLOC(*ret = sc_opt_with_children(o, n, children));
+    return NULL;
 }
 
 static struct sc_error *visit(struct sc_opt *o, const struct sc_logical *n, void *ctx, const struct sc_logical **ret) {
     (void)ctx;
     *ret = n;
-    if (n->op != SC_L_AGGREGATE || n->n_out == n->exprs.n_groups) return NULL;
+    if (n->op == SC_L_JOIN && (n->join.type == SC_JOIN_SEMI || n->join.type == SC_JOIN_ANTI)) return visit_existence(o, n, ret);
+    if (n->op != SC_L_AGGREGATE) return NULL;
     const struct sc_logical *join = n->children[0];
     while (sc_opt_passes_on(join)) join = join->children[0];
     if (join->op != SC_L_JOIN) return NULL;

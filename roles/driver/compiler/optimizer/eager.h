@@ -9,6 +9,8 @@ struct sc_eager {
     int side;                     /* child of the join that all functions read */
     struct sc_ids ids;            /* its output */
     struct sc_exprs keys, others; /* its columns that the join compares, and with what (NULL: null-safely) */
+    struct sc_ids kept;           /* those, and its other columns that are needed row by row: what it is grouped by */
+    bool is_simple;               /* these are the keys alone, and every function is made of its own parts */
 };
 
 /* The aggregate above, made of parts; and a projection to the old output, since a count becomes a sum that may be null. */

@@ -35,14 +35,26 @@ static bool no_subquery(const struct sc_expr *e, void *ctx) {
 
 bool sc_opt_has_subquery(const struct sc_expr *e) { return !sc_expr_walk(e, no_subquery, NULL); }
 
-/* A subquery becomes a join, which runs it whole wherever it stands; only "more than one row" would then come from other rows. */
+/* False also when memory is exhausted. */
+static bool is_uncorrelated(const struct sc_logical *plan) {
+    struct sc_arena a = {0};
+    struct sc_ids outer = {0};
+    struct sc_error *e = sc_opt_plan_outer(&(struct sc_opt){.a = &a}, plan, &outer);
+    bool ret = !e && sc_ids_empty(&outer);
+    sc_error_free(e);
+    sc_arena_free(&a);
+    return ret;
+}
+
+/* A subquery becomes a join, which runs it whole wherever it stands; only "more than one row" would then come from other rows.
+ * Spark raises that for an uncorrelated one before it reads any. */
 static bool subquery_is_movable(const struct sc_subquery *s) {
     for (uint32_t i = 0; i < s->n_left; i++)
         if (!sc_opt_is_movable(s->left[i])) return false;
     if (s->kind != SC_SUB_SCALAR) return true;
     const struct sc_logical *p = s->plan;
     while (p->op == SC_L_PROJECT || p->op == SC_L_SORT) p = p->children[0];
-    return p->op == SC_L_AGGREGATE && p->exprs.n_groups == 0;
+    return (p->op == SC_L_AGGREGATE && p->exprs.n_groups == 0) || is_uncorrelated(s->plan);
 }
 
 bool sc_opt_is_movable(const struct sc_expr *e) {

@@ -3,7 +3,7 @@
 #include "optimizer.h"
 
 /* Are values that are equal as keys the same in all that can be computed from them? Not so 0.0 and -0.0, or texts under a collation. */
-static bool is_plain(const struct sc_type *t) {
+bool sc_opt_is_plain_key(const struct sc_type *t) {
     return t->n_fields == 0 && !t->collation && t->id != SC_T_FLOAT && t->id != SC_T_DOUBLE && t->id != SC_T_VARIANT;
 }
 
@@ -20,7 +20,7 @@ static struct sc_error *find_plain(struct sc_opt *o, const struct sc_logical *n,
     SC_TRY_ALLOC(k->to = SC_NEW_N(o->a, const struct sc_expr *, groups));
     for (uint32_t i = 0; i < groups; i++) {
         const struct sc_expr *e = n->exprs.exprs[i];
-        if (e->kind != SC_X_COLUMN || !is_plain(e->type)) continue;
+        if (e->kind != SC_X_COLUMN || !sc_opt_is_plain_key(e->type)) continue;
         SC_TRY_ALLOC(sc_ids_add(o->a, &k->plain, e->col) ? n : NULL);
         k->from[k->n] = (struct sc_attr){.id = e->col, .type = e->type, .nullable = e->nullable};
         SC_TRY_ALLOC(k->to[k->n++] = sc_opt_attr(o->a, &n->out[i]));

@@ -1,6 +1,8 @@
 /* EliminateOuterJoins: an outer join whose null-extended rows are dropped further up anyway is an inner one. */
 #include "optimizer.h"
 
+#define FOLDED_COLUMNS_MAX 4u /* of one condition */
+
 /* e is null whenever attribute id is. */
 static bool null_with(const struct sc_expr *e, uint32_t id) {
     if (e->kind == SC_X_COLUMN) return e->col == id;
@@ -38,6 +40,32 @@ bool sc_opt_rejects_null(const struct sc_expr *e, uint32_t id) {
 static struct sc_error *required(struct sc_opt *o, const struct sc_expr *e, const struct sc_logical *of, struct sc_ids *ret) {
     for (uint32_t i = 0; i < of->n_out; i++)
         if (sc_opt_rejects_null(e, of->out[i].id)) SC_TRY_ALLOC(sc_ids_add(o->a, ret, of->out[i].id) ? e : NULL);
+    return NULL;
+}
+
+static bool keeps_nulls(const struct sc_expr *e, void *ctx) {
+    (void)ctx;
+    return e->kind != SC_X_CALL || e->fn != SC_F_COALESCE;
+}
+
+/* The same for conditions such as coalesce(x, 0) > 0, by folding them with a null for each column in turn. */
+static struct sc_error *required_by_folding(struct sc_opt *o, const struct sc_expr *e, const struct sc_logical *of, struct sc_ids *ret) {
+    struct sc_ids refs = {0};
+    if (sc_expr_walk(e, keeps_nulls, NULL) || !sc_expr_is_safe(e))
+        return NULL;
+    SC_TRY(sc_opt_refs(o, e, &refs, NULL));
+    for (uint32_t i = 0, tried = 0; i < of->n_out && tried < FOLDED_COLUMNS_MAX; i++) {
+        if (!sc_ids_has(&refs, of->out[i].id))
+            continue;
+        const struct sc_expr *null = sc_opt_null(o->a, of->out[i].type);
+        const struct sc_expr *folded;
+        SC_TRY_ALLOC(null);
+        SC_TRY(sc_opt_subst(o, e, &(struct sc_subst){&of->out[i], &null, 1, false}, &folded));
+        SC_TRY(sc_opt_simplify(o, folded, &folded));
+        if (sc_opt_is_false(folded))
+            SC_TRY_ALLOC(sc_ids_add(o->a, ret, of->out[i].id) ? e : NULL);
+        tried++;
+    }
     return NULL;
 }
 
@@ -89,8 +117,10 @@ static struct sc_error *visit(struct sc_opt *o, const struct sc_logical *n, cons
     if (n->op == SC_L_JOIN) return visit_join(o, n, wanted, ret);
     struct sc_ids below = {0};
     if (n->op == SC_L_FILTER || n->op == SC_L_SORT || n->op == SC_L_HINT) SC_TRY_ALLOC(sc_ids_add_all(o->a, &below, wanted) ? n : NULL);
-    if (n->op == SC_L_FILTER)
-        for (uint32_t i = 0; i < n->filter.n_preds; i++) SC_TRY(required(o, n->filter.preds[i], n->children[0], &below));
+    for (uint32_t i = 0; n->op == SC_L_FILTER && i < n->filter.n_preds; i++) {
+        SC_TRY(required(o, n->filter.preds[i], n->children[0], &below));
+        SC_TRY(required_by_folding(o, n->filter.preds[i], n->children[0], &below));
+    }
     if (n->op == SC_L_PROJECT || n->op == SC_L_AGGREGATE) SC_TRY(translate(o, n, wanted, &below));
     const struct sc_logical **children = SC_NEW_N(o->a, const struct sc_logical *, SC_MAX(n->n_children, 1u));
     SC_TRY_ALLOC(children);

@@ -314,6 +314,31 @@ static bool gives_nothing(const struct sc_logical *n) {
     }
 }
 
+/* Of a union that has rows. */
+static struct sc_error *drop_empty_inputs(struct sc_opt *o, const struct sc_logical *n, const struct sc_logical **ret) {
+    struct sc_logical *x = SC_NEW(o->a, struct sc_logical);
+    SC_TRY_ALLOC(*ret = x);
+    *x = *n;
+    x->n_children = 0;
+    SC_TRY_ALLOC(x->children = SC_NEW_N(o->a, const struct sc_logical *, n->n_children));
+    for (uint32_t i = 0; i < n->n_children; i++)
+        if (!is_empty(n->children[i]))
+            x->children[x->n_children++] = n->children[i];
+    if (x->n_children > 1)
+        return NULL;
+    const struct sc_expr **columns = SC_NEW_N(o->a, const struct sc_expr *, n->n_out);
+    SC_TRY_ALLOC(columns);
+    for (uint32_t i = 0; i < n->n_out; i++) {
+        if (!sc_type_eq(n->out[i].type, x->children[0]->out[i].type)) { /* in what may be null inside */
+            *ret = n;
+            return NULL;
+        }
+        SC_TRY_ALLOC(columns[i] = sc_opt_attr(o->a, &x->children[0]->out[i]));
+    }
+    SC_TRY_ALLOC(*ret = sc_opt_project(o, x->children[0], columns, n->out, n->n_out));
+    return NULL;
+}
+
 static struct sc_error *simplify_node(struct sc_opt *o, const struct sc_logical *n, void *ctx, const struct sc_logical **ret) {
     /* The comparison of a null-aware join is no condition: it must stay one, also with a null. */
     bool compares = n->op == SC_L_JOIN && (n->join.null_aware || n->join.type == SC_JOIN_ANTI_NULL);
@@ -323,7 +348,7 @@ static struct sc_error *simplify_node(struct sc_opt *o, const struct sc_logical 
         SC_TRY_ALLOC(n = sc_opt_empty(o, n));
     if (gives_nothing(n)) SC_TRY_ALLOC(n = sc_opt_empty(o, n));
     *ret = n;
-    return NULL;
+    return n->op == SC_L_UNION ? drop_empty_inputs(o, n, ret) : NULL;
 }
 
 struct sc_error *sc_opt_simplify_expressions(struct sc_opt *o, const struct sc_logical *in, const struct sc_logical **ret) {

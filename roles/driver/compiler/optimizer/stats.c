@@ -1,5 +1,6 @@
 #include "stats.h"
 #include "roles/common/formats/scan/prune.h"
+#include "roles/common/plan/dataset.h"
 
 #include <math.h>
 
@@ -10,6 +11,8 @@
 #define SHARE_TEXT 0.1
 #define SHARE_OTHER 0.5
 #define ROW_BYTES_ON_DISK 50.0
+#define PAIRED_CONJUNCTS_MAX 16u /* more are not compared with each other */
+#define SOURCES_MAX 16u          /* of the keys of one aggregate that are told apart */
 
 struct sc_stats {
     struct sc_attr_stats *attrs; /* by id */
@@ -107,7 +110,11 @@ static struct sc_attr_stats relation_attr(const struct sc_relation *r, uint32_t 
     s.null_share = rows > 0 ? fmin(nulls / rows, 1) : 0;
     s.distinct = !counted ? rows : most < 0.1 * rows / r->n_files ? most : sum; /* few values: the same ones in every file */
     if (r->distinct && r->distinct[column]) s.distinct = (double)r->distinct[column];
-    s.distinct = fmin(s.distinct, rows);
+    if (s.distinct > rows && r->distinct && r->distinct[column] && sc_str_eqc(r->format, SC_DATASET_FORMAT)) {
+        s.of_rows = s.distinct; /* as after a filter */
+        s.filtered_rows = s.filtered_distinct = fmax(rows, 1);
+    }
+    s.distinct = fmin(s.distinct, s.of_rows);
     if (s.has_exact) s.distinct = fmin(s.distinct, (double)(s.hi - s.lo) + 1);
     return s;
 }
@@ -121,17 +128,18 @@ static double distinct_of(const struct sc_opt *o, const struct sc_expr *e) {
     return 1 / SHARE_EQUAL;
 }
 
-/* Of the values of column e, the share below a literal. */
-static double below(const struct sc_opt *o, const struct sc_expr *e, const struct sc_expr *lit) {
+/* Of the values of column e, the share below a literal, or with it. */
+static double below(const struct sc_opt *o, const struct sc_expr *e, const struct sc_expr *lit, bool inclusive) {
     const struct sc_attr_stats *s = e->kind == SC_X_COLUMN ? sc_stats_attr(o, e->col) : NULL;
     double x;
     if (!s || !s->has_range || s->max <= s->min || lit->kind != SC_X_LITERAL || !number(lit->value, lit->type, &x)) return -1;
-    return fmin(fmax((x - s->min) / (s->max - s->min), 0), 1);
+    double step = s->has_exact ? scaled(1, e->type) : 0;
+    return fmin(fmax((x - s->min + (inclusive ? step : 0)) / (s->max - s->min + step), 0), 1);
 }
 
 static double range_share(const struct sc_opt *o, const struct sc_expr *e, bool upper) {
     const struct sc_expr *x = e->args[0];
-    double s = below(o, x, e->args[1]);
+    double s = below(o, x, e->args[1], e->fn == SC_F_LE || e->fn == SC_F_GT);
     if (s >= 0) return upper ? 1 - s : s;
     return x->kind == SC_X_COLUMN && sc_stats_attr(o, x->col)->aggregate ? SHARE_HAVING : SHARE_RANGE;
 }
@@ -158,16 +166,45 @@ static double call_share(const struct sc_opt *o, const struct sc_expr *e) {
     }
 }
 
+static bool mark_column(const struct sc_expr *e, void *mask) {
+    *(uint64_t *)mask |= e->kind == SC_X_COLUMN ? (uint64_t)1 << e->col % 64 : 0;
+    return true;
+}
+
+/* A bit for each column; ids that differ by 64 share one. */
+static uint64_t columns_of(const struct sc_expr *e) {
+    uint64_t mask = 0;
+    sc_expr_walk(e, mark_column, &mask);
+    return mask;
+}
+
+static bool is_disjunction(const struct sc_expr *e) {
+    return e->kind == SC_X_CALL && e->fn == SC_F_OR;
+}
+
+/* Rules derive from an OR what it says of some of its columns. Such a conjunct removes no further rows. */
+static bool looks_derived(const struct sc_expr *const *v, size_t n, size_t i) {
+    if (n > PAIRED_CONJUNCTS_MAX || !(is_disjunction(v[i]) || v[i]->kind == SC_X_IN))
+        return false;
+    uint64_t own = columns_of(v[i]);
+    for (size_t k = 0; k < n; k++) {
+        uint64_t other = is_disjunction(v[k]) ? columns_of(v[k]) : 0;
+        if (other && !(own & ~other) && (own != other || (k < i && is_disjunction(v[i]))))
+            return true;
+    }
+    return false;
+}
+
 /* a >= x AND a < y on one column is one interval, not two independent conditions. */
 static double all_share(const struct sc_opt *o, const struct sc_expr *const *v, size_t n) {
     double share = 1;
     for (size_t i = 0; i < n; i++) {
-        double s = sc_stats_share(o, v[i]);
+        double s = looks_derived(v, n, i) ? 1 : sc_stats_share(o, v[i]);
         bool up = v[i]->kind == SC_X_CALL && (v[i]->fn == SC_F_GT || v[i]->fn == SC_F_GE);
         for (size_t k = 0; up && k < n; k++) {
             bool down = v[k]->kind == SC_X_CALL && (v[k]->fn == SC_F_LT || v[k]->fn == SC_F_LE) && sc_expr_eq(v[k]->args[0], v[i]->args[0]);
             double other = down ? sc_stats_share(o, v[k]) : 0;
-            if (down && other > 0 && below(o, v[i]->args[0], v[i]->args[1]) >= 0) {
+            if (down && other > 0 && below(o, v[i]->args[0], v[i]->args[1], false) >= 0) {
                 s = fmax(s + other - 1, 1e-4) / other;
                 break;
             }
@@ -192,10 +229,75 @@ double sc_stats_share(const struct sc_opt *o, const struct sc_expr *e) {
     return fmin(fmax(s, 1e-9), 1);
 }
 
+double sc_stats_distinct_left(const struct sc_attr_stats *s) {
+    return s->filtered_distinct ? fmin(s->filtered_distinct, s->distinct) : s->distinct;
+}
+
+/* Is e `column IS NULL`, for a column that the outer join n fills with nulls where it finds no match? */
+static bool tests_for_match(const struct sc_logical *n, const struct sc_expr *e) {
+    if (n->op != SC_L_JOIN || e->kind != SC_X_CALL || e->fn != SC_F_IS_NULL || e->args[0]->kind != SC_X_COLUMN)
+        return false;
+    bool is_left = false;
+    for (uint32_t i = 0; i < n->children[0]->n_out; i++)
+        is_left |= n->children[0]->out[i].id == e->args[0]->col;
+    return n->join.type == SC_JOIN_FULL || n->join.type == (is_left ? SC_JOIN_RIGHT : SC_JOIN_LEFT);
+}
+
+/* Are its rows those of one relation, maybe with the values of scalar subqueries? */
+static bool is_one_table(const struct sc_logical *n) {
+    while (n->op == SC_L_FILTER || sc_opt_passes_on(n) || (n->op == SC_L_JOIN && n->join.type == SC_JOIN_SINGLE))
+        n = n->children[0];
+    return n->op == SC_L_RELATION;
+}
+
+/* The predicates over the same columns as predicate i remove combinations of their values as they do rows. */
+static struct sc_error *narrow_distinct(struct sc_opt *o, const struct sc_logical *n, uint32_t i) {
+    const struct sc_expr *alike[PAIRED_CONJUNCTS_MAX];
+    uint64_t mask = columns_of(n->filter.preds[i]);
+    size_t n_alike = 0;
+    for (uint32_t k = 0; k < n->filter.n_preds; k++)
+        if (columns_of(n->filter.preds[k]) == mask)
+            alike[n_alike++] = n->filter.preds[k];
+    double share = pow(all_share(o, alike, n_alike), 1.0 / SC_MAX(__builtin_popcountll(mask), 1));
+    struct sc_ids refs = {0};
+    SC_TRY(sc_opt_refs(o, n->filter.preds[i], &refs, NULL));
+    for (uint32_t c = 0; c < n->n_out; c++) {
+        struct sc_attr_stats *s = &o->stats->attrs[n->out[c].id];
+        if (sc_ids_has(&refs, n->out[c].id))
+            s->filtered_distinct = fmin(s->filtered_distinct, fmax(s->distinct * share, 1));
+    }
+    return NULL;
+}
+
+static struct sc_error *note_filtered(struct sc_opt *o, const struct sc_logical *n, double rows) {
+    for (uint32_t i = 0; i < n->n_out; i++) {
+        struct sc_attr_stats *s = &o->stats->attrs[n->out[i].id];
+        s->filtered_rows = fmax(rows, 1);
+        s->filtered_distinct = fmin(s->distinct, s->filtered_rows);
+    }
+    for (uint32_t i = 0; i < n->filter.n_preds && n->filter.n_preds <= PAIRED_CONJUNCTS_MAX; i++)
+        SC_TRY(narrow_distinct(o, n, i));
+    return NULL;
+}
+
+static struct sc_error *filter_rows(struct sc_opt *o, const struct sc_logical *n, double in, double *ret) {
+    struct sc_exprs others = {0};
+    *ret = in;
+    for (uint32_t i = 0; i < n->filter.n_preds; i++) {
+        if (tests_for_match(sc_logical_below_projections(n->children[0]), n->filter.preds[i]))
+            *ret *= SHARE_OTHER;
+        else
+            SC_TRY_ALLOC(sc_vec_push(o->a, &others, n->filter.preds[i]));
+    }
+    *ret *= all_share(o, others.v, others.n);
+    return is_one_table(n->children[0]) ? note_filtered(o, n, *ret) : NULL;
+}
+
 /* ---- joins ---- */
 
 struct keys {
     double distinct, rows; /* combinations of values; rows of where they come from */
+    double filtered_rows, span; /* of a single key: as in sc_attr_stats, and the integers in its range; else 0 */
 };
 
 static struct keys keys_of(const struct sc_opt *o, const struct sc_expr *const *v, size_t n, double rows) {
@@ -204,9 +306,21 @@ static struct keys keys_of(const struct sc_opt *o, const struct sc_expr *const *
         const struct sc_attr_stats *s = v[i]->kind == SC_X_COLUMN ? sc_stats_attr(o, v[i]->col) : NULL;
         k.distinct *= s && s->known ? s->distinct : fmin(rows, 1 / SHARE_EQUAL);
         k.rows = fmax(k.rows, s && s->known ? s->of_rows : rows);
+        k.filtered_rows = s && n == 1 ? s->filtered_rows : 0;
+        k.span = s && n == 1 && s->has_exact ? (double)s->hi - (double)s->lo + 1 : 0;
     }
     k.distinct = fmin(k.distinct, k.rows);
     return k;
+}
+
+/* How many values of a unique key to reckon with. A foreign key may cover a small part of its range, as the dates of
+ * sales do of a calendar. A filter that leaves even fewer rows is taken to choose in that part: queries ask for data
+ * that exists. */
+static double referenced(struct keys unique, struct keys foreign) {
+    if (!unique.filtered_rows || !foreign.span || foreign.span >= unique.span / 2)
+        return unique.distinct;
+    double covered = unique.distinct * foreign.span / unique.span;
+    return unique.filtered_rows <= covered ? covered : unique.distinct;
 }
 
 /* The side whose keys are unique in its relation tells the number of values; if both look so, the smaller one does, since a
@@ -215,7 +329,7 @@ double sc_stats_equal_share(const struct sc_opt *o, const struct sc_expr *const 
                             double right_rows) {
     struct keys l = keys_of(o, left, n, left_rows), r = keys_of(o, right, n, right_rows);
     bool l_unique = l.distinct >= 0.9 * l.rows, r_unique = r.distinct >= 0.9 * r.rows;
-    double d = l_unique && r_unique ? fmin(l.distinct, r.distinct) : l_unique ? l.distinct : r_unique ? r.distinct : fmax(l.distinct, r.distinct);
+    double d = l_unique && r_unique ? fmin(l.distinct, r.distinct) : l_unique ? referenced(l, r) : r_unique ? referenced(r, l) : fmax(l.distinct, r.distinct);
     return 1 / fmax(d, 1);
 }
 
@@ -272,13 +386,40 @@ static struct sc_attr_stats of_expr(const struct sc_opt *o, const struct sc_expr
     return s;
 }
 
+/* The keys that come from one relation have no more combinations than it has rows. Its strings mostly depend on each
+ * other, as a city does on its state, so all but the most varied one count less. Relations are told apart by size. */
+static double combinations(const struct sc_opt *o, const struct sc_logical *n, double in) {
+    struct source {
+        double rows, rows_left, numbers, strings, most_varied;
+    } sources[SOURCES_MAX];
+    uint32_t n_sources = 0;
+    double all = 1;
+    for (uint32_t i = 0; i < n->exprs.n_groups; i++) {
+        const struct sc_attr_stats key = of_expr(o, n->exprs.exprs[i], in);
+        double distinct = sc_stats_distinct_left(&key);
+        struct source *s = sources;
+        while (s < sources + n_sources && s->rows != key.of_rows)
+            s++;
+        if (s == sources + SOURCES_MAX)
+            return in;
+        if (s == sources + n_sources)
+            sources[n_sources++] = (struct source){key.of_rows, 1, 1, 1, 1};
+        s->rows_left = fmax(s->rows_left, key.filtered_rows ? key.filtered_rows : key.of_rows);
+        bool is_string = sc_type_is_string(n->exprs.exprs[i]->type);
+        *(is_string ? &s->strings : &s->numbers) *= distinct;
+        s->most_varied = fmax(s->most_varied, is_string ? distinct : 1);
+    }
+    for (const struct source *s = sources; s < sources + n_sources; s++)
+        all *= fmin(s->numbers * sqrt(s->strings * s->most_varied), s->rows_left);
+    return all;
+}
+
 static double aggregate(struct sc_opt *o, const struct sc_logical *n, double in) {
-    double groups = 1;
-    for (uint32_t i = 0; i < n->exprs.n_groups; i++) groups *= of_expr(o, n->exprs.exprs[i], in).distinct;
-    groups = n->exprs.n_groups ? fmin(groups, in) : 1;
+    double groups = n->exprs.n_groups ? fmin(combinations(o, n, in), in) : 1;
     for (uint32_t i = 0; i < n->n_out; i++) {
         struct sc_attr_stats s = i < n->exprs.n_groups ? of_expr(o, n->exprs.exprs[i], in) : (struct sc_attr_stats){.aggregate = true, .distinct = groups, .bytes = width(n->out[i].type)};
-        s.distinct = fmin(s.distinct, groups);
+        s.distinct = fmin(sc_stats_distinct_left(&s), groups);
+        s.filtered_rows = s.filtered_distinct = 0;
         s.of_rows = groups;
         set(o, n->out[i].id, s);
     }
@@ -288,14 +429,17 @@ static double aggregate(struct sc_opt *o, const struct sc_logical *n, double in)
 static double unite(struct sc_opt *o, const struct sc_logical *n, double rows) {
     for (uint32_t i = 0; i < n->n_out; i++) {
         struct sc_attr_stats s = *sc_stats_attr(o, n->children[0]->out[i].id);
+        s.distinct = sc_stats_distinct_left(&s);
+        s.filtered_rows = s.filtered_distinct = 0;
         for (uint32_t c = 1; c < n->n_children; c++) {
             const struct sc_attr_stats *x = sc_stats_attr(o, n->children[c]->out[i].id);
             s.has_range = s.has_range && x->has_range;
             s.has_exact = s.has_exact && x->has_exact;
             s.min = fmin(s.min, x->min), s.max = fmax(s.max, x->max);
             s.lo = SC_MIN(s.lo, x->lo), s.hi = SC_MAX(s.hi, x->hi);
-            s.distinct += x->distinct;
+            s.distinct += sc_stats_distinct_left(x);
         }
+        if (s.has_exact) s.distinct = fmin(s.distinct, (double)s.hi - (double)s.lo + 1);
         s.of_rows = rows;
         set(o, n->out[i].id, s);
     }
@@ -333,7 +477,7 @@ static struct sc_error *estimate(struct sc_opt *o, const struct sc_logical *n, d
         *ret = n->range.step ? fmax(((double)n->range.end - (double)n->range.start) / (double)n->range.step, 0) : 0;
         set(o, n->out[0].id, (struct sc_attr_stats){.distinct = *ret, .of_rows = *ret, .bytes = 8});
         return NULL;
-    case SC_L_FILTER: *ret = in * all_share(o, n->filter.preds, n->filter.n_preds); return NULL;
+    case SC_L_FILTER: return filter_rows(o, n, in, ret);
     case SC_L_PROJECT:
         for (uint32_t i = 0; i < n->n_out; i++) set(o, n->out[i].id, of_expr(o, n->exprs.exprs[i], in));
         return NULL;
@@ -379,6 +523,16 @@ struct sc_error *sc_stats_rows(struct sc_opt *o, const struct sc_logical *n, dou
     SC_TRY_ALLOC(sc_map_put(o->a, &o->stats->rows, sc_map_key_u64(&address), rows) ? n : NULL);
     *ret = *rows;
     return NULL;
+}
+
+void sc_stats_count_distinct(const struct sc_opt *o, const struct sc_logical *n, double rows, uint64_t *ret) {
+    for (uint32_t i = 0; i < n->n_out; i++) {
+        const struct sc_attr_stats *s = sc_stats_attr(o, n->out[i].id);
+        double distinct = sc_stats_distinct_left(s);
+        if (distinct >= rows)
+            distinct = s->distinct > rows ? s->distinct : 0;
+        ret[i] = s->known && distinct < (double)INT64_MAX ? (uint64_t)distinct : 0;
+    }
 }
 
 struct sc_error *sc_stats_bytes(struct sc_opt *o, const struct sc_logical *n, double *ret) {

@@ -12,6 +12,7 @@ struct sc_attr_stats {
     sc_i128 lo, hi;
     bool aggregate;    /* the result of an aggregate function */
     double distinct;   /* at least 1 */
+    double filtered_rows, filtered_distinct; /* as of_rows and distinct, after a filter right above that; 0: there is none */
     double of_rows;    /* rows of the relation or aggregate that it comes from */
     double null_share;
     double bytes;      /* of one value */
@@ -24,10 +25,16 @@ struct sc_error *sc_stats_bytes(struct sc_opt *o, const struct sc_logical *n, do
 /* Never NULL; `known` is false for attributes nobody made statistics for. */
 const struct sc_attr_stats *sc_stats_attr(const struct sc_opt *o, uint32_t id);
 
+/* For each column of n, which has `rows` rows, the number of its distinct values; 0: unknown, or as many as rows. A number
+ * above `rows` is that of the values which its own were chosen from, and lets a join with them be seen as selective. */
+void sc_stats_count_distinct(const struct sc_opt *o, const struct sc_logical *n, double rows, uint64_t *ret);
+
 /* range.c: a literal's value as stored, and bounds of an expression's values likewise; false: none are proven. */
 bool sc_stats_exact(const struct sc_value *v, const struct sc_type *t, sc_i128 *ret);
 bool sc_stats_range(const struct sc_opt *o, const struct sc_expr *e, sc_i128 *lo, sc_i128 *hi);
 
+/* Distinct values of a column that are left after the filter on its relation. */
+double sc_stats_distinct_left(const struct sc_attr_stats *s);
 /* The share of rows that satisfy a condition. */
 double sc_stats_share(const struct sc_opt *o, const struct sc_expr *e);
 /* The share of all pairs that have equal keys; `left` and `right` hold n expressions each. */
