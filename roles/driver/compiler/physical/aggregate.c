@@ -6,6 +6,8 @@
 
 /* Grouping before the exchange is worth its work when it leaves at most so many of the rows. */
 #define PARTIAL_MOST 0.7
+/* No runtime filter passes a reused aggregate. A larger one is left to the optimizer, which takes that into account. */
+#define REUSED_ROWS_MAX 1e5
 
 static struct sc_error *aggregate(struct sc_planner *p, const struct sc_logical *n, enum sc_agg_phase phase, const struct sc_expr **groups,
                                   const struct sc_expr **aggs, const struct sc_attr *out, uint32_t n_out, double rows, struct sc_frag *f) {
@@ -66,7 +68,7 @@ static uint64_t plan_hash(const struct sc_plan *x, uint32_t *budget) {
 /* A view or common table expression that a query names twice is in its plan twice. The aggregates in it keep their result anyway:
  * the second one reads what the first one made. */
 static struct sc_error *reuse(struct sc_planner *p, struct sc_frag *f) {
-    if (!p->gang) return NULL;
+    if (!p->gang || f->rows > REUSED_ROWS_MAX) return NULL;
     uint32_t budget = HASHED_NODES_MAX, hash = (uint32_t)plan_hash(f->root, &budget);
     for (uint32_t i = sc_hash_index_first(&p->grouped_index, hash); i < p->grouped.n; i = sc_hash_index_next(&p->grouped_index, i)) {
         bool same;
