@@ -222,3 +222,37 @@ def test_an_executor_is_killed_while_it_reads(cluster, remote, tmp_path):
         finally:
             go.touch()
         assert answer.result() == ROWS * (ROWS - 1)
+
+
+def test_a_dataframe_that_is_used_twice_is_computed_once(anywhere):
+    groups = anywhere.range(ROWS).groupBy((F.col("id") % 100).alias("k")).agg(F.sum("id").alias("s"))
+    above = groups.join(groups.agg(F.avg("s").alias("mean"))).where("s > mean")
+    assert "Shared subplan 1: 2 readers" in plan(above)
+    assert above.count() == 50
+
+
+def test_a_shared_subplan_follows_its_table(local, tmp_path):
+    local.sql(f"CREATE TABLE followed USING parquet LOCATION '{tmp_path}/t' AS SELECT id FROM range(3)")
+    df = local.sql("WITH c AS (SELECT id, rand() AS r FROM followed) SELECT * FROM c a JOIN c b USING (id, r)")
+    assert len(df.inputFiles()) == 1
+    local.sql("INSERT INTO followed VALUES (7)")
+    assert df.count() == 4 and df.union(df).count() == 8
+    local.sql("DROP TABLE followed")
+
+
+def test_a_statement_starts_over_when_shared_rows_are_lost(cluster, remote, tmp_path):
+    started, go = tmp_path / "started", tmp_path / "go"
+    (tmp_path / "gate.sh").write_text(f"touch {started}; while [ ! -e {go} ]; do sleep 0.05; done; cat")
+    df = remote.sql(f"""
+        WITH c AS (SELECT id, rand() AS r FROM range({ROWS})),
+        gate AS (SELECT TRANSFORM (id) USING 'sh {tmp_path}/gate.sh' AS (factor INT) FROM range(2, 3))
+        SELECT /*+ BROADCAST(gate) */ id * factor AS id FROM c CROSS JOIN gate
+        WHERE (id, r) IN (SELECT id, r FROM c)""")
+    with ThreadPoolExecutor(1) as pool:
+        answer = pool.submit(total, df)
+        try:
+            until("the query to start", started.exists)
+            kill(executors(cluster, "worker-1", "worker-2"))
+        finally:
+            go.touch()
+        assert answer.result() == ROWS * (ROWS - 1)

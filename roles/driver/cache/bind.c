@@ -1,8 +1,8 @@
 /* Makes a statement read datasets. One pass finds the subplans that are cached; a second one replaces the outermost of
  * them, so that nothing is computed that a larger dataset already contains. */
 #include "action.h"
-#include "base/map.h"
 #include "private.h"
+#include "roles/driver/compiler/subplan.h"
 
 struct match {
     const struct sc_logical *node; /* the key */
@@ -10,69 +10,13 @@ struct match {
     uint64_t files;
 };
 
-struct rewrite;
-/* Sets *ret to what stands for n, or to NULL to go on below it. */
-typedef struct sc_error *(*replace_fn)(struct rewrite *w, const struct sc_logical *n, const struct sc_logical **ret);
-
 struct rewrite {
+    struct sc_rewriter rewriter;
     struct sc_run *x;
-    replace_fn replace;
     enum sc_read_mode mode;
     struct sc_map matches;
     struct sc_action *action; /* NULL: nothing is observed */
-    struct sc_error *error;   /* why rewrite_subquery returned NULL */
 };
-
-/* ---- walking ---- */
-
-static struct sc_error *rewrite(struct rewrite *w, const struct sc_logical *n, const struct sc_logical **ret);
-static struct sc_error *rewrite_expr(const struct sc_expr *e, void *arg, const struct sc_expr **ret);
-
-static struct sc_error *rewrite_inside(struct rewrite *w, struct sc_subquery *sub) {
-    const struct sc_expr **left = SC_NEW_N(w->x->a, const struct sc_expr *, sub->n_left);
-    SC_TRY_ALLOC(left);
-    for (uint32_t i = 0; i < sub->n_left; i++)
-        SC_TRY(rewrite_expr(sub->left[i], w, &left[i]));
-    sub->left = left;
-    return rewrite(w, sub->plan, &sub->plan);
-}
-
-static const struct sc_expr *rewrite_subquery(struct sc_arena *a, const struct sc_expr *e, void *arg) {
-    struct rewrite *w = arg;
-    if (e->kind != SC_X_SUBQUERY)
-        return e;
-    struct sc_expr *copy = SC_NEW(a, struct sc_expr);
-    struct sc_subquery *sub = SC_NEW(a, struct sc_subquery);
-    if (!copy || !sub)
-        return NULL;
-    *copy = *e;
-    *sub = *e->sub;
-    copy->sub = sub;
-    w->error = rewrite_inside(w, sub);
-    return w->error ? NULL : copy;
-}
-
-static struct sc_error *rewrite_expr(const struct sc_expr *e, void *arg, const struct sc_expr **ret) {
-    struct rewrite *w = arg;
-    *ret = sc_expr_map(w->x->a, e, rewrite_subquery, w);
-    struct sc_error *error = w->error;
-    w->error = NULL;
-    return error || *ret ? error : sc_error_no_memory();
-}
-
-static struct sc_error *rewrite(struct rewrite *w, const struct sc_logical *n, const struct sc_logical **ret) {
-    SC_TRY(w->replace(w, n, ret));
-    if (*ret)
-        return NULL;
-    struct sc_logical *copy = SC_NEW(w->x->a, struct sc_logical);
-    SC_TRY_ALLOC(copy);
-    *copy = *n;
-    SC_TRY_ALLOC(copy->children = SC_NEW_N(w->x->a, const struct sc_logical *, n->n_children));
-    for (uint32_t i = 0; i < n->n_children; i++)
-        SC_TRY(rewrite(w, n->children[i], &copy->children[i]));
-    *ret = copy;
-    return sc_logical_map_exprs(w->x->a, copy, rewrite_expr, w);
-}
 
 /* A node with n's columns, which are those of `rel` with the ordinals `columns`; NULL: all of them. */
 static struct sc_error *scan_of(struct sc_arena *a, const struct sc_logical *n, const struct sc_relation *rel,
@@ -98,8 +42,8 @@ static bool same_columns(const struct sc_schema *a, const struct sc_schema *b) {
 }
 
 /* A DataFrame over a path keeps the files that it found when it was created, but a cached one follows writes. */
-static struct sc_error *list_again(struct rewrite *w, const struct sc_logical *n, const struct sc_logical **ret) {
-    struct sc_run *x = w->x;
+static struct sc_error *list_again(struct sc_rewriter *r, const struct sc_logical *n, const struct sc_logical **ret) {
+    struct sc_run *x = SC_CONTAINER_OF(r, struct rewrite, rewriter)->x;
     const struct sc_table *table = n->op == SC_L_RELATION ? n->relation.rel->table : NULL;
     const struct sc_relation *now;
     *ret = NULL;
@@ -112,10 +56,6 @@ static struct sc_error *list_again(struct rewrite *w, const struct sc_logical *n
 
 /* ---- datasets ---- */
 
-static struct sc_str key_of(const struct sc_logical *const *node) {
-    return (struct sc_str){(const char *)node, sizeof(const void *)};
-}
-
 static struct sc_error *note_match(const struct sc_logical *n, const struct sc_fingerprint *f, void *arg) {
     struct rewrite *w = arg;
     struct sc_cache_entry *entry = sc_cache_find(w->x->s->env.runner->cache, f->plan);
@@ -125,7 +65,7 @@ static struct sc_error *note_match(const struct sc_logical *n, const struct sc_f
     struct match *m = SC_NEW(w->x->a, struct match);
     SC_TRY_ALLOC(m);
     *m = (struct match){n, entry, f->files};
-    return sc_map_put(w->x->a, &w->matches, key_of(&m->node), m) ? NULL : sc_error_no_memory();
+    return sc_map_put(w->x->a, &w->matches, SC_ADDRESS_KEY(m->node), m) ? NULL : sc_error_no_memory();
 }
 
 static struct sc_error *read_cached(struct rewrite *w, const struct match *m, const struct sc_relation **ret) {
@@ -134,7 +74,8 @@ static struct sc_error *read_cached(struct rewrite *w, const struct match *m, co
     struct sc_fingerprint f = {.files = m->files};
     struct sc_dataset *d;
     if (atomic_load(&m->entry->lists_again)) {
-        SC_TRY(rewrite(&(struct rewrite){.x = x, .replace = list_again}, plan, &plan));
+        struct rewrite listing = {{x->a, list_again, .enters_subplans = true}, x};
+        SC_TRY(sc_rewrite(&listing.rewriter, plan, &plan));
         SC_TRY(sc_fingerprint(plan, NULL, NULL, &f));
     }
     const char *zone = x->env.time_zone ? x->env.time_zone : "";
@@ -144,8 +85,10 @@ static struct sc_error *read_cached(struct rewrite *w, const struct match *m, co
     return e;
 }
 
-static struct sc_error *use_dataset(struct rewrite *w, const struct sc_logical *n, const struct sc_logical **ret) {
-    const struct match *m = sc_map_get(&w->matches, key_of(&n));
+static struct sc_error *use_dataset(struct sc_rewriter *r, const struct sc_logical *n, const struct sc_logical **ret) {
+    struct rewrite *w = SC_CONTAINER_OF(r, struct rewrite, rewriter);
+    const struct sc_logical *plan = sc_subplan_of(n) ? sc_subplan_of(n)->body : n;
+    const struct match *m = sc_map_get(&w->matches, SC_ADDRESS_KEY(plan));
     struct sc_dataset *leaf = n->op == SC_L_RELATION ? sc_dataset_of_leaf(n->relation.rel) : NULL;
     const struct sc_relation *rel = NULL;
     *ret = NULL;
@@ -161,14 +104,16 @@ static struct sc_error *use_dataset(struct rewrite *w, const struct sc_logical *
 static struct sc_error *bind(struct sc_run *x, const struct sc_logical *plan, enum sc_read_mode mode, bool is_lineage,
                              const struct sc_logical **ret) {
     struct sc_cache *c = x->s->env.runner->cache;
-    struct rewrite w = {.x = x, .replace = use_dataset, .mode = mode, .action = sc_action_find(c, x->r->cancel)};
+    struct rewrite w = {
+        {x->a, use_dataset, .enters_subplans = true}, x, mode, .action = sc_action_find(c, x->r->cancel)};
     struct sc_fingerprint f;
     *ret = plan;
     if (!sc_cache_is_empty(c))
         SC_TRY(sc_fingerprint(plan, note_match, &w, &f));
     if (is_lineage)
-        sc_map_remove(&w.matches, key_of(&plan));
-    return w.matches.live || w.action || (c && atomic_load(&c->has_leaves)) ? rewrite(&w, plan, ret) : NULL;
+        sc_map_remove(&w.matches, SC_ADDRESS_KEY(plan));
+    bool reads_datasets = w.matches.live || w.action || (c && atomic_load(&c->has_leaves));
+    return reads_datasets ? sc_rewrite(&w.rewriter, plan, ret) : NULL;
 }
 
 struct sc_error *sc_datasets_bind(struct sc_run *x, const struct sc_logical *plan, enum sc_read_mode mode,

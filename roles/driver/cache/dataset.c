@@ -1,6 +1,7 @@
 #include <time.h>
 
 #include "private.h"
+#include "reuse.h"
 #include "roles/driver/compiler/optimizer/stats.h"
 #include "roles/driver/session/ranges.h"
 #include "roles/driver/tables/provider.h"
@@ -88,11 +89,7 @@ static struct sc_error *estimate(struct sc_run *x, const struct sc_logical *opti
     SC_TRY(sc_opt_init(&o, x->a, &x->env, optimized));
     SC_TRY(sc_stats_rows(&o, optimized, &fill->rows));
     SC_TRY_ALLOC(fill->distinct = SC_NEW_N(x->a, uint64_t, optimized->n_out));
-    for (uint32_t i = 0; i < optimized->n_out; i++) {
-        const struct sc_attr_stats *s = sc_stats_attr(&o, optimized->out[i].id);
-        if (s->known && s->distinct < SC_MIN(fill->rows, (double)INT64_MAX))
-            fill->distinct[i] = (uint64_t)s->distinct;
-    }
+    sc_stats_count_distinct(&o, optimized, fill->rows, fill->distinct);
     return NULL;
 }
 
@@ -112,8 +109,11 @@ static struct sc_error *analyze_source(struct sc_run *x, struct sc_dataset *d, c
 
 static struct sc_error *optimize(struct sc_run *x, const struct sc_dataset *d, const struct sc_logical *plan,
                                  enum sc_read_mode mode, struct sc_fill *fill, const struct sc_logical **ret) {
-    SC_TRY((d->lineage == SC_LINEAGE_PLAN ? sc_datasets_bind_below : sc_datasets_bind)(x, plan, mode, &plan));
-    SC_TRY(sc_optimize(x->a, plan, &x->env, ret));
+    *ret = plan;
+    if (d->lineage != SC_LINEAGE_SUBPLAN) {
+        SC_TRY((d->lineage == SC_LINEAGE_PLAN ? sc_datasets_bind_below : sc_datasets_bind)(x, plan, mode, &plan));
+        SC_TRY(sc_reuse_optimize(x, plan, mode, ret, NULL));
+    }
     return estimate(x, *ret, fill);
 }
 
@@ -180,6 +180,20 @@ static bool is_repeatable(const struct sc_snapshot *s) {
     return s && !sc_digest_eq(s->digest, (struct sc_digest){0});
 }
 
+static struct sc_error *plan_stages(struct sc_run *x, const struct sc_logical *plan, const struct sc_topology *topology,
+                                    enum sc_read_mode mode, struct sc_query *ret) {
+    SC_TRY(sc_run_plan_scans(x, &plan));
+    SC_TRY(sc_run_sample_ranges(x, topology, mode, &plan));
+    return sc_plan_physical(x->a, plan, &x->env, topology, ret);
+}
+
+struct sc_error *sc_dataset_plan_as_is(struct sc_run *x, const struct sc_logical *optimized, struct sc_query *ret) {
+    struct sc_runner *runner = x->s->env.runner;
+    struct sc_topology topology;
+    SC_TRY(runner->topology(runner, &x->s->conf, x->r->cancel, &topology));
+    return plan_stages(x, optimized, &topology, SC_READ_AS_IS, ret);
+}
+
 /* `old`: a snapshot whose plan is wanted again, so the job is planned for the executors of that time; or NULL. */
 static struct sc_error *plan_fill(struct sc_run *x, const struct sc_dataset *d, const struct sc_logical *plan,
                                   const struct sc_snapshot *old, struct sc_fill *ret) {
@@ -189,13 +203,10 @@ static struct sc_error *plan_fill(struct sc_run *x, const struct sc_dataset *d, 
     SC_TRY(d->runner->topology(d->runner, &x->s->conf, x->r->cancel, &ret->topology));
     if (old)
         ret->topology = old->topology;
-    if (d->lineage == SC_LINEAGE_CHUNKS) {
+    if (d->lineage == SC_LINEAGE_CHUNKS)
         SC_TRY(plan_upload(x->a, d, &ret->query));
-    } else {
-        SC_TRY(sc_run_plan_scans(x, &plan));
-        SC_TRY(sc_run_sample_ranges(x, &ret->topology, SC_READ_FILL, &plan));
-        SC_TRY(sc_plan_physical(x->a, plan, &x->env, &ret->topology, &ret->query));
-    }
+    else
+        SC_TRY(plan_stages(x, plan, &ret->topology, SC_READ_FILL, &ret->query));
     return set_digest(ret);
 }
 
@@ -355,7 +366,7 @@ static struct sc_error *complete(struct sc_run *x, struct sc_dataset *d, const s
     }
     for (unsigned attempts = 0; !is_complete(s);) {
         struct sc_error *e = compute(x, d, plan, s);
-        if (e && !sc_dataset_should_retry(&e, &attempts))
+        if (e && (d->lineage == SC_LINEAGE_SUBPLAN || !sc_dataset_should_retry(&e, &attempts)))
             return e;
         SC_TRY(look(x, d, s));
         if (s->n_lost && ++attempts >= ATTEMPTS_MAX)

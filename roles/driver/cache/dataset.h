@@ -23,6 +23,7 @@ enum sc_lineage_kind {
     SC_LINEAGE_PLAN,
     SC_LINEAGE_DATAFRAME, /* until the dataset is first complete; nothing can be computed again after that */
     SC_LINEAGE_CHUNKS,
+    SC_LINEAGE_SUBPLAN, /* an optimized plan, which reads other datasets as they lie now: only for one job */
 };
 
 struct sc_dataset {
@@ -55,9 +56,12 @@ enum sc_read_mode {
     SC_READ_AS_IS, /* for EXPLAIN: runs no job, and a dataset that is not filled has only an estimated size */
 };
 
-/* `plan`: analyzed, for SC_LINEAGE_PLAN; else NULL. The statement's result holds *ret. */
+/* `plan`: analyzed for SC_LINEAGE_PLAN, optimized for SC_LINEAGE_SUBPLAN; else NULL. The statement's result holds
+ * *ret. */
 struct sc_error *sc_dataset_read(struct sc_run *x, struct sc_dataset *d, const struct sc_logical *plan,
                                  enum sc_read_mode mode, const struct sc_relation **ret);
+/* For EXPLAIN: the job that would fill a dataset from an optimized plan. */
+struct sc_error *sc_dataset_plan_as_is(struct sc_run *x, const struct sc_logical *optimized, struct sc_query *ret);
 /* After a job has failed with *e: should it be planned and run again? Then *e is freed. Start with *attempts = 0. */
 bool sc_dataset_should_retry(struct sc_error **e, unsigned *attempts);
 

@@ -4,18 +4,22 @@
 
 #include <xxhash.h>
 
-#include "base/map.h"
 #include "roles/common/plan/dataset.h"
 #include "roles/driver/catalog/catalog.h"
+#include "roles/driver/compiler/subplan.h"
 
 #define NOT_FOUND UINT32_MAX
 #define FOLD_BYTES ((size_t)1 << 16) /* a longer serialization is replaced by its digest */
+#define EXACT_ROWS_MAX 1000u         /* more literal rows are compared by their address */
 
 struct walk {
     sc_fingerprint_fn visit;
     void *arg;
     struct sc_arena scratch;
     uint32_t recursion; /* the number of the innermost RECURSE */
+    bool is_exact;
+    uint64_t n_unique;      /* nodes that were made to differ from all others */
+    struct sc_map subplans; /* their fingerprints */
 };
 
 struct scope { /* a node that is being serialized */
@@ -75,7 +79,22 @@ static struct sc_error *put_plan(struct scope *s, const struct scope *outer, con
     return NULL;
 }
 
+static void put_address(struct sc_buf *b, const void *p) {
+    sc_put_bytes(b, (const void *)&p, sizeof p);
+}
+
+static void make_unique(struct scope *s) {
+    sc_put_varint(&s->bytes, ++s->walk->n_unique);
+}
+
 /* ---- expressions ---- */
+
+/* Of the call itself. */
+static bool is_volatile(const struct sc_expr *e) {
+    struct sc_expr call = *e;
+    call.n_args = 0;
+    return e->kind == SC_X_CALL && !sc_expr_is_deterministic(&call);
+}
 
 static void put_value(struct sc_buf *b, const struct sc_type *t, uint8_t phys, const struct sc_value *v) {
     sc_expr_encode(b, &(struct sc_expr){.kind = SC_X_LITERAL, .phys = phys, .type = t, .value = v});
@@ -125,7 +144,9 @@ static struct sc_error *put_expr(const struct sc_expr *e, void *scope, const str
     sc_put_str(b, sc_str_c(e->zone ? e->zone : ""));
     sc_type_encode(b, e->type);
     put_window(b, e->window);
-    if (e->kind == SC_X_LITERAL && !differs_by_statement(e))
+    if (s->walk->is_exact && is_volatile(e))
+        make_unique(s);
+    if (e->kind == SC_X_LITERAL && (s->walk->is_exact || !differs_by_statement(e)))
         put_value(b, e->type, e->phys, e->value);
     for (uint32_t i = 0; i < e->n_args; i++)
         SC_TRY(put_expr(e->args[i], s, &same));
@@ -173,6 +194,26 @@ static void put_relation(struct scope *s) {
     s->files = hash_files(r);
 }
 
+/* Which records of a text file are malformed depends on the columns that are read. */
+static bool shows_malformed(const struct sc_relation *r) {
+    bool shows = false;
+    for (uint32_t i = 0; i < r->n_options; i++)
+        shows |= sc_str_ieqc(r->options[i].key, "columnNameOfCorruptRecord") ||
+                 (sc_str_ieqc(r->options[i].key, "mode") && sc_str_ieqc(r->options[i].value, "dropMalformed"));
+    for (uint32_t i = 0; i < r->schema.n; i++)
+        shows |= sc_str_eqc(r->schema.fields[i].name, "_corrupt_record");
+    return shows;
+}
+
+static void put_exact_relation(struct scope *s) {
+    const struct sc_logical *n = s->node;
+    put_address(&s->bytes, n->relation.rel);
+    for (uint32_t i = 0; i < n->n_out; i++)
+        sc_put_varint(&s->bytes, n->relation.columns[i]);
+    if (shows_malformed(n->relation.rel))
+        make_unique(s);
+}
+
 static void put_rows(struct sc_buf *b, const struct sc_logical *n) {
     sc_put_varint(b, n->values.n_rows);
     for (uint64_t row = 0; row < n->values.n_rows; row++) {
@@ -206,10 +247,13 @@ static void put_members(struct scope *s) {
     struct sc_buf *b = &s->bytes;
     switch ((enum sc_logical_op)n->op) { /* no default: the compiler reports a missing operator */
     case SC_L_RELATION:
-        put_relation(s);
+        (s->walk->is_exact ? put_exact_relation : put_relation)(s);
         break;
     case SC_L_VALUES:
-        put_rows(b, n);
+        if (s->walk->is_exact && n->values.n_rows > EXACT_ROWS_MAX)
+            put_address(b, (const void *)n->values.rows);
+        else
+            put_rows(b, n);
         break;
     case SC_L_RANGE:
         put_numbers(b, n->range.start, n->range.end, n->range.step);
@@ -251,12 +295,14 @@ static void put_members(struct scope *s) {
         put_numbers(b, n->repartition.how, n->repartition.n, n->repartition.rebalance);
         put_directions(b, n->repartition.keys, n->repartition.n_keys);
         break;
+    case SC_L_HINT:
+        sc_put_u8(b, (uint8_t)n->hint.strategy);
+        break;
     case SC_L_PYTHON_EVAL:
     case SC_L_FILTER:
     case SC_L_PROJECT:
     case SC_L_EXPAND:
     case SC_L_UNION:
-    case SC_L_HINT:
         break;
     }
 }
@@ -276,23 +322,42 @@ static struct sc_error *put_node(struct scope *s) {
             sc_put_varint(&s->bytes, position(n, n->out[i].id, i));
     }
     put_members(s);
+    if (s->walk->is_exact && sc_logical_is(n, SC_L_NONDETERMINISTIC))
+        make_unique(s);
     SC_TRY(sc_logical_map_exprs(&s->walk->scratch, &copy, put_expr, s));
     return s->bytes.failed ? sc_error_no_memory() : NULL;
 }
 
-static bool counts_as_child(const struct sc_logical *n) {
+static bool counts_as_child(const struct walk *w, const struct sc_logical *n) {
     if (n->op != SC_L_PROJECT || n->n_out != n->children[0]->n_out)
-        return n->op == SC_L_HINT;
+        return n->op == SC_L_HINT && !w->is_exact;
     for (uint32_t i = 0; i < n->n_out; i++)
         if (n->exprs.exprs[i]->kind != SC_X_COLUMN || n->exprs.exprs[i]->col != n->children[0]->out[i].id)
             return false;
     return true;
 }
 
+static struct sc_error *fingerprint_body(struct walk *w, const struct sc_subplan *subplan, struct sc_fingerprint *ret) {
+    struct sc_fingerprint *known = sc_map_get(&w->subplans, SC_ADDRESS_KEY(subplan));
+    if (!known) {
+        SC_TRY_ALLOC(known = SC_NEW(&w->scratch, struct sc_fingerprint));
+        SC_TRY(fingerprint(w, NULL, subplan->body, known));
+        if (!sc_map_put(&w->scratch, &w->subplans, SC_ADDRESS_KEY(subplan), known))
+            return sc_error_no_memory();
+    }
+    *ret = *known;
+    return NULL;
+}
+
 static struct sc_error *fingerprint(struct walk *w, const struct scope *outer, const struct sc_logical *n,
                                     struct sc_fingerprint *ret) {
-    while (counts_as_child(n))
+    while (counts_as_child(w, n))
         n = n->children[0];
+    const struct sc_subplan *subplan = sc_subplan_of(n);
+    if (subplan)
+        SC_TRY(fingerprint_body(w, subplan, ret));
+    if (subplan && !w->is_exact)
+        return NULL;
     struct scope s = {.walk = w, .outer = outer, .node = n};
     uint32_t recursion = w->recursion;
     if (n->op == SC_L_RECURSE)
@@ -308,6 +373,14 @@ struct sc_error *sc_fingerprint(const struct sc_logical *plan, sc_fingerprint_fn
                                 struct sc_fingerprint *ret) {
     struct walk w = {.visit = visit, .arg = arg};
     struct sc_error *e = fingerprint(&w, NULL, plan, ret);
+    sc_arena_free(&w.scratch);
+    return e;
+}
+
+struct sc_error *sc_fingerprint_exact(const struct sc_logical *plan, sc_fingerprint_fn visit, void *arg) {
+    struct walk w = {.visit = visit, .arg = arg, .is_exact = true};
+    struct sc_fingerprint f;
+    struct sc_error *e = fingerprint(&w, NULL, plan, &f);
     sc_arena_free(&w.scratch);
     return e;
 }

@@ -1,7 +1,7 @@
 /* Fingerprints of analyzed plans: equal for plans that return the same rows in the same columns.
  *
  * Attribute ids, column names, hints, projections that change nothing, the current time and seeds that the user did not
- * choose do not count. Pure. */
+ * choose do not count. A reference to a shared subplan counts as its body. Pure. */
 #ifndef SC_CACHE_FINGERPRINT_H
 #define SC_CACHE_FINGERPRINT_H
 
@@ -27,5 +27,9 @@ typedef struct sc_error *(*sc_fingerprint_fn)(const struct sc_logical *n, const 
 /* `visit` may be NULL. */
 struct sc_error *sc_fingerprint(const struct sc_logical *plan, sc_fingerprint_fn visit, void *arg,
                                 struct sc_fingerprint *ret);
+/* For comparing the subplans of one statement: hints and times count too, tables are equal only if they are the same
+ * object, and a subplan with a non-deterministic function equals no other. References to shared subplans are visited.
+ */
+struct sc_error *sc_fingerprint_exact(const struct sc_logical *plan, sc_fingerprint_fn visit, void *arg);
 
 #endif

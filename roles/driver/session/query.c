@@ -6,8 +6,10 @@
 #include "roles/common/plan/adaptive.h"
 #include "roles/common/plan/explain.h"
 #include "roles/common/storage/storage.h"
-#include "roles/driver/cache/dataset.h"
+#include "roles/driver/cache/reuse.h"
 #include "roles/driver/compiler/explain.h"
+#include "roles/driver/compiler/needs.h"
+#include "roles/driver/compiler/subplan.h"
 #include "roles/driver/tables/provider.h"
 #include "topology.h"
 
@@ -56,6 +58,20 @@ static struct sc_error *answer(struct sc_run *x, const struct sc_analysis *an) {
     return NULL;
 }
 
+/* Also what the views among the answers need in turn. What is wrong with one is reported by the next analysis. */
+static struct sc_error *answer_deeply(struct sc_run *x, const struct sc_analysis *an) {
+    size_t first = x->facts.n;
+    SC_TRY(answer(x, an));
+    for (size_t i = first; i < x->facts.n; i++) {
+        const struct sc_facts facts = {(uint32_t)x->facts.n, x->facts.v};
+        struct sc_analysis more = {0};
+        if (facts.v[i].kind == SC_FACT_VIEW && !facts.v[i].resolved)
+            sc_error_free(sc_view_needs(x->a, &facts.v[i], &x->env, &facts, &more));
+        SC_TRY(answer(x, &more));
+    }
+    return NULL;
+}
+
 /* Of the relation `kept`, or else of the statement. */
 static struct sc_error *analyze_rounds(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_target *to,
                                        const struct sc_ast_rel *kept, struct sc_analysis *ret) {
@@ -72,7 +88,7 @@ static struct sc_error *analyze_rounds(struct sc_run *x, const struct sc_ast_sta
             return NULL;
         }
         if (!an.n_needs) return SC_ERR(INTERNAL_ERROR, {"message", "The analyzer returned neither a plan nor a catalog request."});
-        SC_TRY(answer(x, &an));
+        SC_TRY(answer_deeply(x, &an));
     }
     return SC_ERR(INVALID_ARGUMENT, {"what", "Invalid query"}, {"reason", SC_F("its views are nested more than %u levels deep", ROUNDS_MAX)});
 }
@@ -101,10 +117,10 @@ struct sc_error *sc_run_analyze_insert(struct sc_run *x, const struct sc_ast_sta
 }
 
 static struct sc_error *plan(struct sc_run *x, const struct sc_logical *analyzed, enum sc_read_mode mode,
-                             const struct sc_logical **optimized, struct sc_query *ret) {
+                             const struct sc_logical **optimized, const struct sc_parts **shared, struct sc_query *ret) {
     struct sc_topology topology;
     SC_TRY(sc_datasets_bind(x, analyzed, mode, optimized));
-    SC_TRY(sc_optimize(x->a, *optimized, &x->env, optimized));
+    SC_TRY(sc_reuse_optimize(x, *optimized, mode, optimized, shared));
     SC_TRY(x->s->env.runner->topology(x->s->env.runner, &x->s->conf, x->r->cancel, &topology));
     const struct sc_logical *sampled = *optimized;
     SC_TRY(sc_run_plan_scans(x, &sampled));
@@ -117,6 +133,8 @@ static struct sc_error *plan(struct sc_run *x, const struct sc_logical *analyzed
 /* The relation and its column that a plan's column is a copy of; NULL: it is computed. */
 static const struct sc_relation *origin(const struct sc_logical *plan, uint32_t i, uint32_t *ret) {
     for (;;) {
+        while (sc_subplan_of(plan))
+            plan = sc_subplan_of(plan)->body;
         uint32_t id = plan->out[i].id;
         if (plan->op == SC_L_RELATION) {
             *ret = plan->relation.columns[i];
@@ -187,7 +205,7 @@ static struct sc_error *run_job(struct sc_run *x, const struct sc_logical *analy
     unsigned attempts = 0;
     SC_TRY_ALLOC(description);
     do {
-        e = sc_statement_memory_check(x->a, plan(x, analyzed, SC_READ_FILL, &optimized, q));
+        e = sc_statement_memory_check(x->a, plan(x, analyzed, SC_READ_FILL, &optimized, NULL, q));
         if (e)
             continue;
         if (to)
@@ -264,11 +282,12 @@ struct sc_error *sc_run_explain(struct sc_run *x, const struct sc_ast_statement 
     const struct sc_logical *analyzed, *optimized;
     struct sc_query physical = {0};
     uint8_t mode = s->explain.mode;
-    const char *text = "", *before = "";
+    const struct sc_parts *shared;
+    const char *text = "", *before = "", *after = "";
     SC_TRY(sc_run_columns(x, (const char *const[]){"~plan", NULL}));
     if (!q || (mode == SC_EXPLAIN_ANALYZE && s->explain.of->kind != SC_S_QUERY)) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "EXPLAIN of commands"});
     SC_TRY(sc_run_analyze(x, q, &analyzed));
-    SC_TRY(plan(x, analyzed, mode == SC_EXPLAIN_ANALYZE ? SC_READ_FILL : SC_READ_AS_IS, &optimized, &physical));
+    SC_TRY(plan(x, analyzed, mode == SC_EXPLAIN_ANALYZE ? SC_READ_FILL : SC_READ_AS_IS, &optimized, &shared, &physical));
     if (mode == SC_EXPLAIN_CODEGEN) { /* what Spark says when it generates none */
         text = "Found 0 WholeStageCodegen subtrees.\n";
     } else if (mode == SC_EXPLAIN_ANALYZE) {
@@ -286,6 +305,8 @@ struct sc_error *sc_run_explain(struct sc_run *x, const struct sc_ast_statement 
         before = sc_arena_printf(x->a, "== Optimized Logical Plan ==\n%s\n", o);
     }
     if (!text || !before) return sc_error_no_memory();
-    SC_TRY_ALLOC(text = sc_arena_printf(x->a, "%s%s", before, text));
+    if (mode != SC_EXPLAIN_CODEGEN)
+        SC_TRY(sc_reuse_explain(x, shared, &after));
+    SC_TRY_ALLOC(text = sc_arena_printf(x->a, "%s%s%s", before, text, after));
     return sc_run_row(x, &(struct sc_str){text, strlen(text)});
 }

@@ -7,6 +7,7 @@
 #ifndef SC_ANALYZER_ANALYZER_H
 #define SC_ANALYZER_ANALYZER_H
 
+#include "base/map.h"
 #include "base/name_index.h"
 #include "base/vec.h"
 #include "roles/driver/compiler/analyzer/types/coerce.h"
@@ -16,7 +17,7 @@
 
 struct sc_zone;
 
-#define SC_AN_NODES_MAX 100000u       /* plan nodes: common table expressions are expanded where they are used */
+#define SC_AN_NODES_MAX 100000u       /* plan nodes: most common table expressions are expanded where they are used */
 #define SC_AN_EXPR_NODES_MAX 2000000u /* nodes of one expression: CASE x WHEN … shares x in the syntax tree */
 #define SC_AN_VIEW_DEPTH_MAX 100u
 #define SC_AN_RESOLVED_DEPTH_MAX 10000u /* DataFrames that are built on each other; the compiler recurses that deep */
@@ -89,6 +90,8 @@ struct sc_an {
     uint64_t n_seeds;              /* given to rand() and kin */
     uint32_t n_volatile;           /* calls of such functions */
     uint32_t n_nodes;
+    uint32_t n_repeated;           /* of these, in further uses of common table expressions and views */
+    struct sc_map definitions;     /* how often each of those is named (shared.c) */
     const struct sc_var *variable; /* of the session, that the query refers to */
     uint32_t n_rounds;             /* Recurse nodes */
     bool asks_origin;              /* something is said of the files that rows come from (origin.c) */

@@ -3,6 +3,7 @@
 #include "expression/expression.h"
 #include "functions/functions.h"
 #include "relation/relation.h"
+#include "roles/driver/compiler/needs.h"
 
 /* ---- names of tables ------------------------------------------------------------------------------------------------------- */
 
@@ -199,10 +200,12 @@ static struct sc_error *walk_view(const struct walk *w, const struct sc_fact *f)
 static struct sc_error *walk_table(const struct walk *w, const struct sc_ast_rel *r, const struct sc_around *around) {
     struct sc_an *an = w->an;
     SC_TRY(sc_an_named_table(an, around, &r));
-    if (sc_an_find_cte(an, around, &r->table.name)) return NULL;
+    const struct sc_cte_scope *c = sc_an_find_cte(an, around, &r->table.name);
+    if (c) return sc_an_note_named(an, c->cte);
     struct sc_fact_request request;
     SC_TRY(sc_an_request(an, around, r, &request));
     const struct sc_fact *f = sc_an_fact(an, &request);
+    if (f && f->kind == SC_FACT_VIEW) SC_TRY(sc_an_note_named(an, f));
     if (f) return f->kind == SC_FACT_VIEW ? walk_view(w, f) : NULL;
     return want(an, &request);
 }
@@ -271,4 +274,12 @@ static struct sc_error *walk_query(const struct walk *w, const struct sc_ast_que
 
 struct sc_error *sc_an_collect(struct sc_an *an, const struct sc_ast_query *q, const struct sc_around *around) {
     return walk_query(&(struct walk){.an = an}, q, around);
+}
+
+struct sc_error *sc_view_needs(struct sc_arena *a, const struct sc_fact *view, const struct sc_compile_env *env,
+                               const struct sc_facts *facts, struct sc_analysis *ret) {
+    struct sc_an an = {.a = a, .env = env, .facts = facts, .types = sc_an_lattice(a, env->conf), .next_id = 1};
+    SC_TRY(walk_view(&(struct walk){.an = &an}, view));
+    *ret = (struct sc_analysis){.n_needs = (uint32_t)an.needs.n, .needs = an.needs.v};
+    return NULL;
 }

@@ -1,4 +1,5 @@
 #include "optimizer.h"
+#include "roles/driver/compiler/subplan.h"
 
 static const struct {
     const char *name;
@@ -11,7 +12,8 @@ static const struct {
 };
 
 /* Is the rule in a list like "a,org.apache.spark.sql.catalyst.optimizer.b"? */
-static bool is_excluded(const char *name, const char *list) {
+bool sc_opt_is_excluded(const struct sc_compile_env *env, const char *name) {
+    const char *list = sc_conf_str(env->conf, SC_K_EXCLUDED_RULES);
     for (struct sc_str left = sc_str_c(list); left.n;) {
         const char *comma = memchr(left.p, ',', left.n);
         size_t n = comma ? (size_t)(comma - left.p) : left.n;
@@ -58,6 +60,7 @@ static struct sc_error *survey(struct sc_opt *o, const struct sc_logical *n, uin
         if (n->out[i].id >= SC_OPT_IDS_MAX) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("a query with more than %u columns", SC_OPT_IDS_MAX)});
         o->next_id = SC_MAX(o->next_id, n->out[i].id + 1);
     }
+    o->has_references |= sc_subplan_of(n) != NULL;
     SC_TRY(sc_opt_map_exprs(o, n, survey_expr, &depth, &same));
     for (uint32_t i = 0; i < n->n_children; i++) SC_TRY(survey(o, n->children[i], depth + 1));
     return NULL;
@@ -69,7 +72,7 @@ struct sc_error *sc_opt_init(struct sc_opt *o, struct sc_arena *a, const struct 
 }
 
 /* The query's own names for its columns: rules heed ids alone. */
-static struct sc_error *name_output(struct sc_opt *o, const struct sc_logical *like, const struct sc_logical **plan) {
+struct sc_error *sc_opt_name_output(struct sc_opt *o, const struct sc_logical *like, const struct sc_logical **plan) {
     struct sc_logical *x = SC_NEW(o->a, struct sc_logical);
     SC_TRY_ALLOC(x);
     *x = **plan;
@@ -82,13 +85,25 @@ static struct sc_error *name_output(struct sc_opt *o, const struct sc_logical *l
     return NULL;
 }
 
+struct sc_error *sc_opt_run_rules(struct sc_opt *o, enum sc_rule_phase phase, const struct sc_logical **plan) {
+    enum sc_rule_phase at = SC_RULES_REWRITE;
+    for (size_t i = 0; i < SC_COUNTOF(rules); i++) {
+        if (rules[i].fn == sc_opt_reorder_joins)
+            at = SC_RULES_COST;
+        if (at == phase && (rules[i].required || !sc_opt_is_excluded(o->env, rules[i].name)))
+            SC_TRY(rules[i].fn(o, *plan, plan));
+    }
+    return NULL;
+}
+
 struct sc_error *sc_optimize(struct sc_arena *a, const struct sc_logical *plan, const struct sc_compile_env *env, const struct sc_logical **ret) {
     struct sc_opt o;
     const struct sc_logical *in = plan;
-    const char *excluded = sc_conf_str(env->conf, SC_K_EXCLUDED_RULES);
     SC_TRY(sc_opt_init(&o, a, env, plan));
-    for (size_t i = 0; i < SC_COUNTOF(rules); i++)
-        if (rules[i].required || !is_excluded(rules[i].name, excluded)) SC_TRY(rules[i].fn(&o, plan, &plan));
+    if (o.has_references)
+        SC_TRY(sc_opt_expand_subplans(&o, &plan));
+    SC_TRY(sc_opt_run_rules(&o, SC_RULES_REWRITE, &plan));
+    SC_TRY(sc_opt_run_rules(&o, SC_RULES_COST, &plan));
     *ret = plan;
-    return name_output(&o, in, ret);
+    return sc_opt_name_output(&o, in, ret);
 }

@@ -17,6 +17,7 @@ struct sc_opt {
     const struct sc_compile_env *env;
     uint32_t next_id;        /* the next free attribute id */
     struct sc_stats *stats;  /* stats.h; made on first use */
+    bool has_references;     /* to shared subplans, when sc_opt_init saw the plan */
 };
 
 /* Ready for the rules and their helpers on this plan; refuses plans beyond the limits below. */
@@ -27,6 +28,14 @@ typedef struct sc_error *(*sc_opt_rule)(struct sc_opt *o, const struct sc_logica
 #define SC_RULE(name, fn, required, doc) struct sc_error *fn(struct sc_opt *o, const struct sc_logical *in, const struct sc_logical **ret);
 #include "rules.def"
 #undef SC_RULE
+
+/* The steps of sc_optimize, for callers that work in between. The rules of SC_RULES_COST, from ReorderJoins on, need
+ * statistics and find no subquery. */
+enum sc_rule_phase { SC_RULES_REWRITE, SC_RULES_COST };
+struct sc_error *sc_opt_expand_subplans(struct sc_opt *o, const struct sc_logical **plan); /* reuse/expand.c */
+struct sc_error *sc_opt_run_rules(struct sc_opt *o, enum sc_rule_phase phase, const struct sc_logical **plan);
+struct sc_error *sc_opt_name_output(struct sc_opt *o, const struct sc_logical *like, const struct sc_logical **plan);
+bool sc_opt_is_excluded(const struct sc_compile_env *env, const char *rule); /* by spark.sql.optimizer.excludedRules */
 
 /* Most attribute ids of a query and the deepest plan: beyond them the query is refused. */
 #define SC_OPT_IDS_MAX (1u << 24)

@@ -1,5 +1,6 @@
 /* Descriptions of schemas and plans, for AnalyzePlan. */
 #include "roles/common/plan/explain.h"
+#include "roles/driver/compiler/subplan.h"
 #include "service.h"
 
 static struct sc_error *take_text(struct sc_arena *a, struct sc_buf *b, char **ret) {
@@ -165,7 +166,14 @@ static char *uri_of(struct sc_arena *a, struct sc_str path) {
     return uri;
 }
 
-static struct sc_error *add_files(struct sc_arena *a, const struct sc_logical *n, struct sc_map *uris) {
+static struct sc_error *add_files(struct sc_arena *a, const struct sc_logical *n, struct sc_map *uris,
+                                  struct sc_map *subplans) {
+    const struct sc_subplan *shared = sc_subplan_of(n);
+    if (shared && !sc_map_get(subplans, SC_ADDRESS_KEY(shared))) {
+        if (!sc_map_put(a, subplans, SC_ADDRESS_KEY(shared), uris))
+            return sc_error_no_memory();
+        return add_files(a, shared->body, uris, subplans);
+    }
     for (uint32_t i = 0; n->op == SC_L_RELATION && i < n->relation.rel->n_files; i++) {
         const struct sc_file_facts *file = &n->relation.rel->files[i];
         if (!file->n_splits)
@@ -175,13 +183,13 @@ static struct sc_error *add_files(struct sc_arena *a, const struct sc_logical *n
             return sc_error_no_memory();
     }
     for (uint32_t i = 0; i < n->n_children; i++)
-        SC_TRY(add_files(a, n->children[i], uris));
+        SC_TRY(add_files(a, n->children[i], uris, subplans));
     return NULL;
 }
 
 struct sc_error *sc_describe_files(struct sc_arena *a, const struct sc_dataframe *df, char ***ret, size_t *ret_n) {
     struct sc_map uris = {0};
-    SC_TRY(add_files(a, df->plan, &uris));
+    SC_TRY(add_files(a, df->plan, &uris, &(struct sc_map){0}));
     SC_TRY_ALLOC(*ret = SC_NEW_N(a, char *, uris.n));
     for (*ret_n = 0; *ret_n < uris.n; ++*ret_n)
         (*ret)[*ret_n] = uris.entries[*ret_n].value;

@@ -3,6 +3,7 @@
 #include "expression.h"
 #include "roles/common/formats/scan/origin.h"
 #include "roles/driver/compiler/analyzer/relation/relation.h"
+#include "roles/driver/compiler/subplan.h"
 
 /* distinct() or dropDuplicates(): each of the child's columns is a key, or comes from the first row with these keys. */
 static bool is_deduplication(const struct sc_logical *n) {
@@ -58,7 +59,7 @@ struct sc_error *sc_an_recover_origin(struct sc_frame *f, struct sc_attr *ret, b
     const struct sc_logical *leaf = an->inputs.n ? plan_of(f) : NULL;
     while (leaf && leaf->op != SC_L_AGGREGATE && can_widen(leaf))
         leaf = leaf->children[0];
-    *found = leaf && leaf->op == SC_L_RELATION;
+    *found = leaf && leaf->op == SC_L_RELATION && !sc_subplan_of(leaf);
     if (!*found)
         return NULL;
     for (size_t i = 0; i < an->missing.n; i++) {

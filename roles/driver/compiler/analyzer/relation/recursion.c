@@ -67,15 +67,15 @@ static struct sc_error *last_round(struct sc_an *an, const struct sc_an_round *r
     return sc_an_source_of(an, l, ret);
 }
 
-static bool has_round(const struct sc_logical *l) {
+bool sc_an_has_round(const struct sc_logical *l) {
     if (l->op == SC_L_ROUND) return true;
     for (uint32_t i = 0; l->op != SC_L_RECURSE && i < l->n_children; i++)
-        if (has_round(l->children[i])) return true;
+        if (sc_an_has_round(l->children[i])) return true;
     return false;
 }
 
 struct sc_error *sc_an_no_rounds(const struct sc_an *an, const struct sc_logical *plan, struct sc_error_place at) {
-    return an->n_rounds && has_round(plan) ? sc_error_at(SC_ERR(RECURSIVE_REFERENCE, {NULL, NULL}), at) : NULL;
+    return an->n_rounds && sc_an_has_round(plan) ? sc_error_at(SC_ERR(RECURSIVE_REFERENCE, {NULL, NULL}), at) : NULL;
 }
 
 /* The last input of the union goes on from the others. */

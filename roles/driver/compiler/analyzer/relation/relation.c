@@ -88,8 +88,9 @@ static struct sc_error *relation(struct sc_an *an, const struct sc_relation *rel
     return NULL;
 }
 
-static struct sc_error *view(struct sc_an *an, const struct sc_around *around, const struct sc_fact *f, struct sc_source *ret) {
-    struct sc_around in = {.schema = f->view_schema, .lasting = f->lasting, .view_depth = around->view_depth + 1};
+static struct sc_error *expand_view(struct sc_an *an, const struct sc_an_use *use, struct sc_source *ret) {
+    const struct sc_fact *f = use->definition;
+    struct sc_around in = {.schema = f->view_schema, .lasting = f->lasting, .view_depth = use->around->view_depth + 1};
     struct sc_an_mode was;
     if (f->resolved) {
         SC_TRY(sc_an_import(an, f->resolved, false, ret));
@@ -105,6 +106,11 @@ static struct sc_error *view(struct sc_an *an, const struct sc_around *around, c
     return f->view_columns ? rename_columns(ret, f->view_columns, f->n_view_columns, (struct sc_error_place){0}) : NULL;
 }
 
+static struct sc_error *view(struct sc_an *an, const struct sc_around *around, const struct sc_fact *f, struct sc_source *ret) {
+    const struct sc_an_use use = {f, f, f->what.parts[2], false, expand_view, around};
+    return sc_an_use(an, &use, ret);
+}
+
 /* A table is known as catalog.schema.table, and by less of it; temporary views are in no catalog. */
 static void qualify(const struct sc_fact *f, const struct sc_fact_request *what, struct sc_source *s) {
     struct sc_str parts[3];
@@ -114,11 +120,18 @@ static void qualify(const struct sc_fact *f, const struct sc_fact_request *what,
     set_qualifier(s, parts, f->of_session ? 1 : what->is_path || (f->kind == SC_FACT_VIEW && !f->lasting) ? 2 : 3);
 }
 
+static struct sc_error *expand_cte(struct sc_an *an, const struct sc_an_use *use, struct sc_source *ret) {
+    return sc_an_query(an, use->around, ((const struct sc_ast_cte *)use->definition)->query, ret);
+}
+
 static struct sc_error *cte(struct sc_an *an, const struct sc_cte_scope *c, struct sc_error_place at, struct sc_source *ret) {
     uint64_t seeds = an->n_seeds;
     if (c->use->used) an->n_seeds = c->use->n_seeds;
     *c->use = (struct sc_cte_use){true, an->n_seeds};
-    SC_TRY(c->round ? sc_an_recursive(an, c, at, ret) : sc_an_query(an, &c->around, c->cte->query, ret));
+    const struct sc_an_use use = {c->cte, c, c->cte->alias.name, true, expand_cte, &c->around};
+    SC_TRY(c->round          ? sc_an_recursive(an, c, at, ret)
+           : c->around.outer ? expand_cte(an, &use, ret) /* it may be correlated */
+                             : sc_an_use(an, &use, ret));
     an->n_seeds = SC_MAX(an->n_seeds, seeds);
     return apply_alias(ret, &c->cte->alias, c->cte->at);
 }

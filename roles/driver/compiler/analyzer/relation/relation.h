@@ -256,4 +256,19 @@ const struct sc_type *sc_an_grouping_id_type(const struct sc_an *an);
 struct sc_error *sc_an_grouping_value(struct sc_grouping *g, const struct sc_expr *e, struct sc_error_place at,
                                       const struct sc_expr **ret);
 
+/* ---- shared.c ---- */
+struct sc_an_use {          /* of a common table expression or a view */
+    const void *definition; /* its syntax tree or its fact */
+    const void *scope;      /* uses in the same one mean the same rows */
+    struct sc_str name;
+    bool has_one_result; /* even if it is not deterministic */
+    struct sc_error *(*expand)(struct sc_an *an, const struct sc_an_use *use, struct sc_source *ret);
+    const struct sc_around *around; /* for `expand` */
+};
+/* Counts a place that names the definition, before anything is analyzed. */
+struct sc_error *sc_an_note_named(struct sc_an *an, const void *definition);
+/* Its expansion, or a reference to a shared subplan. It must not refer to outer columns. */
+struct sc_error *sc_an_use(struct sc_an *an, const struct sc_an_use *use, struct sc_source *ret);
+bool sc_an_has_round(const struct sc_logical *plan); /* recursion.c: it reads the previous iteration */
+
 #endif

@@ -7,6 +7,7 @@
 #include "roles/common/formats/scan/origin.h"
 #include "roles/driver/compiler/analyzer/expression/expression.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
+#include "roles/driver/compiler/subplan.h"
 
 static const char *session_zone(const struct sc_an *an) {
     const char *zone = sc_an_session_env(an)->time_zone;
@@ -87,6 +88,7 @@ struct copy {
     uint32_t round_shift;   /* of the numbers of recursions */
     const char *zone;       /* that the relation was analyzed in, if the session now has another; else NULL */
     struct sc_error *error; /* why copy_leaf returned NULL */
+    struct sc_map subplans; /* their copies */
 };
 
 static struct sc_error *copy_plan(struct copy *c, const struct sc_logical *from, const struct sc_logical **ret);
@@ -173,6 +175,20 @@ static struct sc_error *refresh_table(struct sc_an *an, struct sc_logical *n) {
     return NULL;
 }
 
+static struct sc_error *copy_subplan(struct copy *c, struct sc_logical *reference) {
+    const struct sc_subplan *from = sc_subplan_of(reference);
+    struct sc_subplan *to = sc_map_get(&c->subplans, SC_ADDRESS_KEY(from));
+    if (!to) {
+        SC_TRY_ALLOC(to = SC_NEW(c->an->a, struct sc_subplan));
+        *to = *from;
+        SC_TRY(copy_plan(c, from->body, &to->body));
+        if (!sc_map_put(c->an->a, &c->subplans, SC_ADDRESS_KEY(from), to))
+            return sc_error_no_memory();
+    }
+    reference->relation.rel = &to->leaf;
+    return NULL;
+}
+
 static struct sc_error *copy_plan(struct copy *c, const struct sc_logical *from, const struct sc_logical **ret) {
     struct sc_arena *a = c->an->a;
     struct sc_logical *to = SC_NEW(a, struct sc_logical);
@@ -193,6 +209,8 @@ static struct sc_error *copy_plan(struct copy *c, const struct sc_logical *from,
         to->round.number += c->round_shift;
     if (from->op == SC_L_RELATION && from->relation.table && !c->an->keeps)
         SC_TRY(refresh_table(c->an, to));
+    if (sc_subplan_of(from))
+        SC_TRY(copy_subplan(c, to));
     *ret = to;
     return sc_logical_map_exprs(a, to, copy_expr, c);
 }
