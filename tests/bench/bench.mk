@@ -39,16 +39,20 @@ RUNS  ?= 3
 # The rows to sort take 1.6 GB.
 MEMORY ?= $(if $(filter sort,$(SUITE)),160m)
 SQL_ENGINES := sparkc,duckdb,polars,sail,spark
+ifeq ($(SUITE),etl)
+SQL_ENGINES := sparkc,duckdb
+endif
 PYTHON_ENGINES := sparkc,sail,spark,plain
 ENGINES ?= $(if $(filter python,$(SUITE)),$(PYTHON_ENGINES),$(SQL_ENGINES))
 BENCH_DATA = $(BUILD)/$(if $(filter tpch connect,$(SUITE)),tpch,bench-$(SUITE))-$(SCALE)/ready
 
 define BENCH_SUITE
-$(BUILD)/bench-$1-%/ready: tests/bench/suites.py $(BENCH_VENV)/ready $(if $(filter csv json parquet,$1),$(BUILD)/tpch-%/ready)
+$(BUILD)/bench-$1-%/ready: tests/bench/suites.py $(BENCH_VENV)/ready $(if $(filter csv json parquet etl,$1),$(BUILD)/tpch-%/ready)
 	$$(call say,DATA,$1 at scale $$*)
 	$$(Q)rm -rf $$(@D) && $(BENCH_VENV)/bin/python tests/bench/suites.py $1 $$(@D) $$* $(BUILD)/tpch-$$* && touch $$@
 endef
 $(foreach s,h2o clickbench sort csv json parquet,$(eval $(call BENCH_SUITE,$s)))
+$(eval $(call BENCH_SUITE,etl))
 
 .PHONY: bench bench-small
 bench: all $(BENCH_VENV)/ready $(if $(filter python,$(SUITE)),,$(BENCH_DATA)) ## against other engines; SUITE=tpch|tpcds|h2o|clickbench|sort|csv|json|parquet|connect|python SCALE= RUNS= ENGINES=sparkc,duckdb or cluster,sparkc QUERIES=1,6 MEMORY=512m

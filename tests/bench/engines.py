@@ -7,6 +7,7 @@ Each query runs RUNS times in one session; the best time counts. Reading the row
 import json, os, re, resource, shutil, subprocess, sys, time
 from pathlib import Path
 
+import etl
 import suites
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "contrib/demo"))
@@ -161,7 +162,8 @@ def sail(tables, runs, queries):
 def main():
     engine, binary, suite, data, scratch, runs = *sys.argv[1:6], int(sys.argv[6])
     names = sys.argv[7:]
-    queries = [q for q in suites.queries(suite, f"{scratch}/{engine}") if not names or q[0] in names or q[0].lstrip("q") in names]
+    every = etl.queries(engine, data, f"{scratch}/{engine}") if suite == "etl" else suites.queries(suite, f"{scratch}/{engine}")
+    queries = [q for q in every if not names or q[0] in names or q[0].lstrip("q") in names]
     tables = suites.tables(suite, data)
     if suite == "tpcds" and engine == "duckdb":
         queries = suites.tpcds.duckdb_queries(queries)

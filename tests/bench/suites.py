@@ -7,6 +7,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "interop"))
+import etl  # noqa: E402
 import tpch  # noqa: E402
 import tpcds  # noqa: E402
 
@@ -48,6 +49,8 @@ def tables(suite, data):
         return tpcds.tables(data)
     if suite == "tpch":
         return {t: ("parquet", f"{data}/{t}.parquet") for t in tpch.TABLES}
+    if suite == "etl":
+        return etl.tables(data)
     if suite == "h2o":
         return {t: ("parquet", f"{data}/{t}.parquet") for t in ("x", "j", "small", "medium", "big")}
     if suite in ("csv", "json", "parquet"):
@@ -121,6 +124,8 @@ def make(suite, out, scale, source):
     out.mkdir(parents=True, exist_ok=True)
     if suite in ("csv", "json", "parquet"):
         lineitem(db, out, suite, source)
+    elif suite == "etl":
+        etl.make(db, out, source)
     else:
         globals()[suite](db, out, float(scale))
 
