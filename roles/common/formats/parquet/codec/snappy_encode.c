@@ -1,4 +1,4 @@
-/* Greedy matching through a table of the places where four bytes were seen last, in blocks of 64 KiB, so that every offset fits two
+/* Greedy matching through a table of the places where six bytes were seen last, in blocks of 64 KiB, so that every offset fits two
  * bytes. Where nothing matches, steps grow: bytes that do not compress are passed over quickly. Format: snappy.c. */
 #include <string.h>
 
@@ -6,7 +6,8 @@
 
 #define BLOCK ((size_t)1 << 16)
 #define TABLE_BITS 14
-#define MARGIN 15 /* bytes at a block's end that are not searched: whole words are compared */
+#define SKIP_SHIFT 4
+#define MARGIN 20 /* bytes at a block's end that are not searched: whole words are compared */
 
 static inline uint32_t load32(const unsigned char *p) {
     uint32_t w;
@@ -14,7 +15,14 @@ static inline uint32_t load32(const unsigned char *p) {
     return w;
 }
 
-static inline uint32_t slot(uint32_t w) { return (w * 0x1e35a7bdu) >> (32 - TABLE_BITS); }
+static inline uint64_t load64(const unsigned char *p) {
+    uint64_t w;
+    memcpy(&w, p, 8);
+    return w;
+}
+
+/* Of six bytes: shorter matches save little, and cost as much time as long ones. */
+static inline uint32_t slot(uint64_t w) { return (uint32_t)(((w << 16) * UINT64_C(0x9e3779b97f4a7c15)) >> (64 - TABLE_BITS)); }
 
 static unsigned char *put_literal(unsigned char *to, const unsigned char *from, size_t n) {
     size_t len = n - 1;
@@ -32,16 +40,12 @@ static unsigned char *put_literal(unsigned char *to, const unsigned char *from, 
     return to + n;
 }
 
-static unsigned char *put_copy_of(unsigned char *to, size_t offset, size_t n) {
-    if (n >= 4 && n < 12 && offset < 2048) {
-        *to++ = (unsigned char)(1 | (n - 4) << 2 | (offset >> 8) << 5);
-        *to++ = (unsigned char)offset;
-    } else {
-        *to++ = (unsigned char)(2 | (n - 1) << 2);
-        *to++ = (unsigned char)offset;
-        *to++ = (unsigned char)(offset >> 8);
-    }
-    return to;
+static inline unsigned char *put_copy_of(unsigned char *to, size_t offset, size_t n) {
+    size_t is_short = (n - 4 < 8) & (offset < 2048), mask = -is_short; /* no branch could guess it */
+    to[0] = (unsigned char)(((1 | (n - 4) << 2 | (offset >> 8) << 5) & mask) | ((2 | (n - 1) << 2) & ~mask));
+    to[1] = (unsigned char)offset;
+    to[2] = (unsigned char)(offset >> 8);
+    return to + 3 - is_short;
 }
 
 static unsigned char *put_copy(unsigned char *to, size_t offset, size_t n) {
@@ -71,26 +75,49 @@ static size_t match_length(const unsigned char *a, const unsigned char *b, const
     return (size_t)(b - from);
 }
 
-static unsigned char *encode_block(const unsigned char *from, size_t n, unsigned char *to, uint16_t *table) {
-    const unsigned char *ip = from, *literal = from, *end = from + n, *last = n > MARGIN ? end - MARGIN : from;
-    memset(table, 0, sizeof *table << TABLE_BITS);
-    for (uint32_t skip = 32; ip < last;) {
-        uint32_t w = load32(ip), s = slot(w);
-        const unsigned char *seen = from + table[s];
-        table[s] = (uint16_t)(ip - from);
-        if (seen >= ip || load32(seen) != w) {
-            ip += skip++ >> 5;
+/* The next place from *at on, below `last`, whose first four bytes stood *offset before it; false: there is none. The offset of the last
+ * match is tried too, which is how columns of fixed width repeat. Two places of one word are looked up at a time. */
+static inline bool find_match(const unsigned char *from, size_t last, uint16_t *table, size_t *at, size_t *offset) {
+    for (size_t i = *at; i < last; i += 2 + ((i - *at) >> SKIP_SHIFT)) {
+        uint64_t w = load64(from + i);
+        uint32_t s0 = slot(w), s1 = slot(w >> 8);
+        size_t seen0 = table[s0], seen1 = table[s1];
+        table[s0] = (uint16_t)i;
+        table[s1] = (uint16_t)(i + 1);
+        if (load32(from + seen0) == (uint32_t)w) {
+            *offset = i - seen0;
+        } else if (load32(from + seen1) == (uint32_t)(w >> 8)) {
+            *offset = ++i - seen1;
+        } else if (load32(from + i + 1 - *offset) == (uint32_t)(w >> 8)) {
+            i++;
+        } else if (load32(from + i + 2 - *offset) == (uint32_t)(w >> 16)) {
+            i += 2;
+        } else {
             continue;
         }
-        if (ip > literal) to = put_literal(to, literal, (size_t)(ip - literal));
-        size_t len = 4 + match_length(seen + 4, ip + 4, end);
-        to = put_copy(to, (size_t)(ip - seen), len);
-        ip += len;
-        literal = ip;
-        skip = 32;
-        if (ip < last) table[slot(load32(ip - 1))] = (uint16_t)(ip - 1 - from);
+        *at = i;
+        return true;
     }
-    return literal < end ? put_literal(to, literal, (size_t)(end - literal)) : to;
+    return false;
+}
+
+static unsigned char *encode_block(const unsigned char *from, size_t n, unsigned char *to, uint16_t *table) {
+    size_t done = 0, offset = 1;
+    memset(table, 0, sizeof *table << TABLE_BITS);
+    for (size_t at = 1; find_match(from, n > MARGIN ? n - MARGIN : 0, table, &at, &offset); at = done) {
+        size_t end = at + 4 + match_length(from + at + 4 - offset, from + at + 4, from + n);
+        while (at > done && at > offset && from[at - 1] == from[at - 1 - offset]) at--;
+        if (at - done - 1 < 16) { /* the margin and the bound leave room for whole words */
+            *to = (unsigned char)((at - done - 1) << 2);
+            memcpy(to + 1, from + done, 16);
+            to += 1 + at - done;
+        } else if (at > done) {
+            to = put_literal(to, from + done, at - done);
+        }
+        to = put_copy(to, offset, end - at);
+        done = end;
+    }
+    return done < n ? put_literal(to, from + done, n - done) : to;
 }
 
 size_t sc_snappy_encode(const unsigned char *from, size_t n, unsigned char *to) {
