@@ -2,11 +2,27 @@
 
 #include "../print.h"
 
+/* Its top bits are not all clear when one of the eight bytes is c. */
+static inline uint64_t has_byte(uint64_t word, char c) {
+    const uint64_t ones = UINT64_C(0x0101010101010101), x = word ^ ones * (unsigned char)c;
+    return (x - ones) & ~x & ones << 7;
+}
+
+/* How many bytes at the start, in whole words, are none of the four. */
+static inline size_t skip_words(struct sc_str s, char a, char b, char c, char d) {
+    size_t i = 0;
+    for (uint64_t word; i + 8 <= s.n; i += 8) {
+        memcpy(&word, s.p + i, 8);
+        if (has_byte(word, a) | has_byte(word, b) | has_byte(word, c) | has_byte(word, d)) break;
+    }
+    return i;
+}
+
 static bool wants_quotes(const struct sc_csv_options *o, struct sc_str s, bool first) {
     if (o->quote_all) return true;
     if (first && s.n && s.p[0] == (o->comment ? o->comment : '#')) /* the record would be a comment */
         return true;
-    for (size_t i = 0; i < s.n; i++) {
+    for (size_t i = skip_words(s, '\n', '\r', o->quote, o->sep.p[0]); i < s.n; i++) {
         char c = s.p[i];
         if (c == '\n' || c == '\r' || (c == o->quote && !o->no_escape_quotes)) return true;
         if (c == o->sep.p[0] && sc_str_starts(sc_str_sub(s, i, s.n), o->sep)) return true;
@@ -27,7 +43,9 @@ static void put_text(const struct sc_csv_options *o, struct sc_buf *out, struct 
         return;
     }
     sc_put_u8(out, (uint8_t)o->quote);
-    for (size_t i = 0; i < s.n; i++) {
+    size_t plain = skip_words(s, o->quote, o->escape, o->quote, o->escape);
+    sc_put_bytes(out, s.p, plain);
+    for (size_t i = plain; i < s.n; i++) {
         char before = s.p[i] == o->quote ? o->escape : s.p[i] == o->escape ? o->escape_escape : 0;
         if (before) sc_put_u8(out, (uint8_t)before);
         sc_put_u8(out, (uint8_t)s.p[i]);
