@@ -98,7 +98,8 @@ static bool walk_object(struct walk *w, enum style style, uint32_t step) {
     struct json_token name;
     while (json_more(w->j, '}', &first) && json_name(w->j, &name)) {
         struct sc_str s = name.escaped ? json_text(w->j, &name, w->a) : name.text;
-        struct json_token t = json_next(w->j);
+        struct json_token t = {0};
+        json_read(w->j, &t);
         if (w->j->broken) return false;
         if (found || t.kind == JK_NULL || !sc_str_eq(s, w->path->steps[step].name)) json_skip(w->j, &t, NULL);
         else found = walk(w, &t, style, step + 1);
@@ -164,4 +165,42 @@ bool sc_json_path_get(struct json *j, const struct sc_json_path *path, struct sc
     struct json_token t = json_next(j);
     if (t.kind == JK_NUMBER && j->pos < j->n && !json_is_blank(j->p[j->pos])) return false; /* "1,2" */
     return !j->broken && walk(&w, &t, RAW, 0) && !j->broken;
+}
+
+static bool begins_with_name(const struct sc_json_path *path) { return path->n && path->steps[0].kind == SC_JSON_NAME; }
+
+/* walk_object's work on one member, for all paths; each that has its name reads the value from its start. */
+static void match_member(struct json *j, struct sc_str name, struct sc_json_match *matches, uint32_t n, struct sc_arena *a) {
+    struct json_token t = {0};
+    json_read(j, &t);
+    const uint32_t *at = j->at, pos = j->pos, depth = j->depth;
+    bool taken = false;
+    for (struct sc_json_match *m = matches; m < matches + n && !j->broken && t.kind != JK_NULL; m++) {
+        if (m->name_bytes != name.n || m->found || !sc_str_eq(name, m->path.steps[0].name)) continue;
+        struct walk w = {j, &m->path, a, &m->out, m->comma};
+        j->at = at;
+        j->pos = pos;
+        j->depth = depth;
+        m->found = walk(&w, &t, RAW, 1);
+        m->comma = w.comma;
+        taken = true;
+    }
+    if (!taken && !j->broken && (t.escaped || t.kind == JK_OBJECT || t.kind == JK_ARRAY)) json_skip(j, &t, NULL);
+}
+
+void sc_json_paths_get(const struct json *text, struct sc_json_match *matches, uint32_t n, struct sc_arena *a) {
+    struct json j = *text;
+    struct json_token name;
+    bool first = true, is_object = json_next(&j).kind == JK_OBJECT;
+    for (uint32_t i = 0; i < n; i++) {
+        matches[i].out.n = 0;
+        matches[i].name_bytes = begins_with_name(&matches[i].path) ? matches[i].path.steps[0].name.n : SIZE_MAX;
+        matches[i].found = matches[i].comma = false;
+    }
+    while (is_object && json_more(&j, '}', &first) && json_name(&j, &name))
+        match_member(&j, name.escaped ? json_text(&j, &name, a) : name.text, matches, n, a);
+    for (struct sc_json_match *m = matches; m < matches + n; m++) {
+        struct json own = *text;
+        m->found = begins_with_name(&m->path) ? m->found && !j.broken : sc_json_path_get(&own, &m->path, a, &m->out);
+    }
 }

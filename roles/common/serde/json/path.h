@@ -27,4 +27,15 @@ bool sc_json_path_parse(struct sc_str text, struct sc_json_path *ret);
  * there, or the text is broken. `a`: for strings with escapes. */
 bool sc_json_path_get(struct json *j, const struct sc_json_path *path, struct sc_arena *a, struct sc_buf *out);
 
+/* One of several paths into a text. */
+struct sc_json_match {
+    struct sc_json_path path;
+    struct sc_buf out; /* its owner frees it */
+    bool found;
+    bool comma;        /* these two are path.c's */
+    size_t name_bytes;
+};
+/* sc_json_path_get for n paths, with one pass over the members of an object at the top. Sets `found` and `out`. */
+void sc_json_paths_get(const struct json *j, struct sc_json_match *matches, uint32_t n, struct sc_arena *a);
+
 #endif
