@@ -322,6 +322,11 @@ void sc_vec_hash(const struct sc_vec *v, const uint32_t *sel, uint32_t n, bool c
             for (uint32_t i = 0; i < m; i++) words[i] = dict[v->codes[s ? s[i] : from + i]];
         else if (flat)
             words_of(v, (const char *)v->data + (s ? 0 : (size_t)from * sc_phys_size((enum sc_phys)v->phys)), s, m, words);
+        else if (v->form == SC_FLAT && v->phys == SC_P_STR)
+            for (uint32_t i = 0; i < m; i++) {
+                uint32_t row = s ? s[i] : from + i;
+                words[i] = sc_bit(v->valid, row) ? word_str(((const struct sc_strv *)v->data)[row]) : NULL_WORD;
+            }
         else
             for (uint32_t i = 0; i < m; i++) words[i] = word_at(v, s ? s[i] : from + i);
         if (v->valid && v->form != SC_CONST)

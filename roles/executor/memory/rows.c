@@ -391,20 +391,22 @@ struct sc_error *sc_rows_unpack(const struct sc_rowcol *c, unsigned char *const 
 #define SAME(a, b) (*(a) == *(b))
 #define SAME16(x, y) ((x)->a == (y)->a && (x)->b == (y)->b)
 
-/* The pairs without nulls on either side: no branch but the loop's. */
+/* The pairs of a vector without nulls. */
 #define MATCH(T, eq)                                                        \
     SC_EACH(T, vec, n, rows[idx[i]], {                                         \
         uint32_t k = idx[i];                                                \
-        bool same = eq(v, (const T *)(const void *)(ptrs[k] + c->off));     \
+        bool same = !(has_null && sc_row_null(c, ptrs[k])) &&               \
+                    eq(v, (const T *)(const void *)(ptrs[k] + c->off));     \
         if (miss) miss[missed] = k;                                         \
         missed += !same;                                                    \
         idx[kept] = k;                                                      \
         kept += same;                                                       \
     })
 
-static uint32_t match_nulls(const struct sc_rowcol *c, const struct sc_vec *vec, const uint32_t *rows, unsigned char *const *ptrs,
-                            uint32_t *idx, uint32_t n, uint32_t *miss, uint32_t *n_miss) {
-    uint32_t kept = 0, missed = 0, size = sc_phys_size(c->phys);
+static inline __attribute__((always_inline)) uint32_t match_nulls_of(uint32_t size, const struct sc_rowcol *c, const struct sc_vec *vec,
+                                                                     const uint32_t *rows, unsigned char *const *ptrs, uint32_t *idx,
+                                                                     uint32_t n, uint32_t *miss, uint32_t *n_miss) {
+    uint32_t kept = 0, missed = 0;
     const unsigned char *data = sc_vec_values(vec);
     for (uint32_t i = 0; i < n; i++) {
         uint32_t k = idx[i];
@@ -422,9 +424,37 @@ static uint32_t match_nulls(const struct sc_rowcol *c, const struct sc_vec *vec,
     return kept;
 }
 
-uint32_t sc_rows_match(const struct sc_rowcol *c, bool has_null, const struct sc_vec *vec, const uint32_t *rows,
-                       unsigned char *const *ptrs, uint32_t *idx, uint32_t n, uint32_t *miss, uint32_t *n_miss) {
-    if (has_null || sc_vec_all_null(vec) || sc_vec_some_null(vec)) return match_nulls(c, vec, rows, ptrs, idx, n, miss, n_miss);
+static uint32_t match_null_rows(struct sc_rowcol c, unsigned char *const *ptrs, uint32_t *idx, uint32_t n, uint32_t *miss, uint32_t *n_miss) {
+    uint32_t kept = 0, missed = 0;
+    for (uint32_t i = 0; i < n; i++) {
+        uint32_t k = idx[i];
+        bool same = sc_row_null(&c, ptrs[k]);
+        if (miss) miss[missed] = k;
+        missed += !same;
+        idx[kept] = k;
+        kept += same;
+    }
+    if (n_miss) *n_miss = missed;
+    return kept;
+}
+
+/* With copies that stores cannot change, and a constant size for the usual types. */
+static uint32_t match_nulls(const struct sc_rowcol *column, const struct sc_vec *values, const uint32_t *rows, unsigned char *const *ptrs,
+                            uint32_t *idx, uint32_t n, uint32_t *miss, uint32_t *n_miss) {
+    const struct sc_rowcol c = *column;
+    const struct sc_vec vec = *values;
+    if (sc_vec_all_null(&vec)) return match_null_rows(c, ptrs, idx, n, miss, n_miss);
+    switch (sc_phys_size(c.phys)) {
+    case 4: return match_nulls_of(4, &c, &vec, rows, ptrs, idx, n, miss, n_miss);
+    case 8: return match_nulls_of(8, &c, &vec, rows, ptrs, idx, n, miss, n_miss);
+    case 16: return match_nulls_of(16, &c, &vec, rows, ptrs, idx, n, miss, n_miss);
+    default: return match_nulls_of(sc_phys_size(c.phys), &c, &vec, rows, ptrs, idx, n, miss, n_miss);
+    }
+}
+
+static inline __attribute__((always_inline)) uint32_t match_values(const struct sc_rowcol *c, bool has_null, const struct sc_vec *vec,
+                                                                   const uint32_t *rows, unsigned char *const *ptrs, uint32_t *idx,
+                                                                   uint32_t n, uint32_t *miss, uint32_t *n_miss) {
     uint32_t kept = 0, missed = 0;
     if (c->phys == SC_P_STR)
         MATCH(struct sc_strv, sc_strv_eq);
@@ -438,6 +468,13 @@ uint32_t sc_rows_match(const struct sc_rowcol *c, bool has_null, const struct sc
         }
     if (n_miss) *n_miss = missed;
     return kept;
+}
+
+uint32_t sc_rows_match(const struct sc_rowcol *column, bool has_null, const struct sc_vec *vec, const uint32_t *rows,
+                       unsigned char *const *ptrs, uint32_t *idx, uint32_t n, uint32_t *miss, uint32_t *n_miss) {
+    const struct sc_rowcol c = *column;
+    if (sc_vec_all_null(vec) || sc_vec_some_null(vec)) return match_nulls(&c, vec, rows, ptrs, idx, n, miss, n_miss);
+    return has_null ? match_values(&c, true, vec, rows, ptrs, idx, n, miss, n_miss) : match_values(&c, false, vec, rows, ptrs, idx, n, miss, n_miss);
 }
 
 #define WIDEN(From, To)                                              \
