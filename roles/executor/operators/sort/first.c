@@ -75,31 +75,38 @@ uint32_t sc_sort_bounds_pass(const struct sc_sort *op, const struct sc_sort_part
 
 /* ---- dropping ---- */
 
-struct sc_error *sc_sort_thin(struct sc_sort *op, struct sc_sort_part *p) {
+static struct sc_error *thin(struct sc_sort *op, struct sc_sort_part *p, const struct sc_sort_form *f) {
     const struct sc_sort_first *t = &op->first;
-    const struct sc_sort_form *f = &op->trim;
     struct sc_rows kept;
     struct sc_error *e = sc_sort_part_sort(op, p, f);
     if (!e) e = sc_rows_init(&kept, op->layout, &op->node.mem, false);
     if (e) return e;
-    uint64_t row = 0, rank = 0, dense = 0, had = p->n, n_bounds = 0, stride = sc_sort_stride(f);
+    struct sc_sort_rank r = {0};
+    uint64_t had = p->n, n_bounds = 0, stride = sc_sort_stride(f);
     for (uint64_t i = 0; i < had && !e; i++) {
         uint64_t *at = p->entries + i * stride;
+        if (i + 16 < had) __builtin_prefetch(sc_sort_row(f, at + 16 * stride));
         uint32_t same = i ? sc_sort_common(f, at - stride, at) : 0;
-        if (!i || same < t->n_partition) row = rank = dense = 0;
-        row++;
-        bool differs = row == 1 || same < f->n_keys;
-        if (differs) rank = row, dense++;
         unsigned char *from = sc_sort_row(f, at), *copy;
-        if ((t->fn == SC_F_ROW_NUMBER ? row : t->fn == SC_F_RANK ? rank : dense) <= t->most) e = sc_rows_copy(&kept, &from, 1, &copy);
-        if (t->fn == SC_F_DENSE_RANK ? differs && dense == t->most : row == t->most) /* never behind `at`, which the next one needs */
+        if (sc_sort_rank_next(op, &r, same) <= t->most) e = sc_rows_copy(&kept, &from, 1, &copy);
+        if (t->fn == SC_F_DENSE_RANK ? r.rank == r.row && r.dense == t->most : r.row == t->most) /* never behind `at`, which the next one needs */
             memmove(p->entries + n_bounds++ * stride, at, stride * sizeof *at);
         if (!e && i % 4096 == 0) e = sc_cancel_check(f->cancel);
     }
-    bool pays = kept.n <= had / 4 * 3;
-    if (!e && pays && !f->cut) e = bounds_set(op, p, n_bounds);
+    bool pays = kept.n <= had / 3;
+    if (!e && pays && !op->trim.cut) e = bounds_set(op, p, n_bounds);
     sc_sort_part_free(op, p);
     p->rows = kept;
-    p->thin_at = SC_MAX((pays ? kept.n : had) * 4, SC_SORT_THIN_ROWS); /* partitions may be many, but have many rows in the end */
+    p->thin_at = SC_MAX(pays ? kept.n * 4 : had * 8, SC_SORT_THIN_ROWS); /* partitions may be many, but have many rows in the end */
+    return e;
+}
+
+struct sc_error *sc_sort_thin(struct sc_sort *op, struct sc_sort_part *p) {
+    if (!op->trim.cut) return thin(op, p, &op->trim);
+    struct sc_arena mem = {0}; /* there will be no bounds, so the form need only fit these rows: short strings are whole in it */
+    struct sc_sort_form f;
+    struct sc_error *e = sc_sort_part_form(op, p, &mem, &f);
+    if (!e) e = thin(op, p, &f);
+    sc_arena_free(&mem);
     return e;
 }

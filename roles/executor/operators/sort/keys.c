@@ -77,7 +77,24 @@ static void put_key(const struct sc_sort_col *key, enum sc_phys phys, const void
     if (key->null_byte) *to++ = null ? (key->nulls_last ? 2 : 0) : 1;
     if (null) return;
     put_value(phys, v, bytes, key->cut, to);
-    for (uint32_t b = 0; key->desc && b < bytes; b++) to[b] = (unsigned char)~to[b];
+    if (!key->desc) return;
+    for (uint32_t b = 0; b < bytes; b++) to[b] = (unsigned char)~to[b];
+}
+
+/* put_key for integers of a width that the compiler knows. */
+static inline __attribute__((always_inline)) void put_integer_key(const struct sc_sort_col key, const void *v, uint32_t bytes, bool null,
+                                                                  unsigned char *to) {
+    if (key.null_byte) *to++ = null ? (key.nulls_last ? 2 : 0) : 1;
+    if (null) return;
+    uint64_t x = 0, sign = (uint64_t)1 << (8 * bytes - 1);
+    memcpy(&x, v, bytes);
+    put_be(to, x ^ (key.desc ? ~sign : sign), bytes);
+}
+
+static inline void put_any_key(const struct sc_sort_col *key, enum sc_phys phys, const void *v, bool null, unsigned char *to) {
+    if (phys == SC_P_I64) put_integer_key(*key, v, 8, null, to);
+    else if (phys == SC_P_I32) put_integer_key(*key, v, 4, null, to);
+    else put_key(key, phys, v, null, to);
 }
 
 /* First words, by which TOPN refuses rows before they are stored. A 64-bit integer would not fit behind its null byte, and counts differ in
@@ -171,7 +188,7 @@ void sc_sort_encode_key(const struct sc_sort_form *f, uint32_t k, const struct s
     for (uint32_t i = 0; i < n; i++, keys += f->words) {
         uint32_t row = sel ? sel[i] : i;
         bool null = sc_vec_is_null(v, row);
-        put_key(key, v->phys, null ? NULL : data + (size_t)sc_vec_index(v, row) * size, null, (unsigned char *)keys + key->off);
+        put_any_key(key, v->phys, null ? NULL : data + (size_t)sc_vec_index(v, row) * size, null, (unsigned char *)keys + key->off);
     }
 }
 
@@ -187,7 +204,7 @@ void sc_sort_encode(const struct sc_sort_form *f, unsigned char *const *rows, ui
         const struct sc_rowcol *c = &f->layout->cols[key->row];
         uint64_t *e = entries;
         for (uint32_t i = 0; i < n; i++, e += stride)
-            put_key(key, c->phys, rows[i] + c->off, key->null_byte && sc_row_null(c, rows[i]), (unsigned char *)e + key->off);
+            put_any_key(key, c->phys, rows[i] + c->off, key->null_byte && sc_row_null(c, rows[i]), (unsigned char *)e + key->off);
     }
     for (uint32_t i = 0; i < n; i++, entries += stride) {
         for (uint32_t w = 0; w < f->words; w++) entries[w] = __builtin_bswap64(entries[w]);

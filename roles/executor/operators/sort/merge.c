@@ -2,6 +2,8 @@
 #include "sort.h"
 
 #define MORSEL_ROWS 65536u
+#define GATHER_ROWS 256u
+#define GATHER_BYTES_MAX 256u /* of a string: reading a longer one takes longer than finding it */
 
 struct sc_sort_cursor {
     const uint64_t *at, *end; /* entries */
@@ -198,6 +200,51 @@ struct sc_error *sc_sort_reader_take(struct sc_sort_reader *s, uint32_t max, uns
     return NULL;
 }
 
+static bool is_gathered(const struct sc_vec *v, uint32_t row) {
+    const struct sc_strv *s = (const struct sc_strv *)v->data + row;
+    return (!v->valid || sc_bit(v->valid, row)) && s->n > SC_STRV_INLINE && s->n <= GATHER_BYTES_MAX;
+}
+
+/* The strings of sorted rows lie all over memory, and whoever reads them one by one waits for the cache and the TLB at each. Here
+ * those misses overlap, and the strings are copied side by side. */
+static struct sc_error *gather_strings(struct sc_frame *out, uint32_t c, uint32_t n) {
+    const struct sc_vec *v = &out->b.cols[c];
+    struct sc_strv *strings = v->data;
+    struct sc_arena *heap;
+    size_t bytes = 0;
+    for (uint32_t i = 0; i < n; i++) bytes += is_gathered(v, i) ? strings[i].n : 0;
+    if (!bytes) return NULL;
+    SC_TRY(sc_frame_heap(out, c, &heap));
+    char *to = sc_arena_alloc(heap, bytes);
+    SC_TRY_ALLOC(to);
+    for (uint32_t from = 0, end; from < n; from = end) {
+        end = SC_MIN(n, from + GATHER_ROWS);
+        for (uint32_t i = from; i < end; i++) {
+            if (!is_gathered(v, i)) continue;
+            const volatile char *p = strings[i].ptr; /* loads, since prefetches in such bursts are dropped */
+            (void)p[0];
+            (void)p[strings[i].n - 1];
+        }
+        for (uint32_t i = from; i < end; i++) {
+            if (!is_gathered(v, i)) continue;
+            strings[i].ptr = memcpy(to, strings[i].ptr, strings[i].n);
+            to += strings[i].n;
+        }
+    }
+    return NULL;
+}
+
+struct sc_error *sc_sort_columns(const struct sc_sort *op, unsigned char *const *rows, uint32_t n, uint32_t n_cols, struct sc_frame *out) {
+    for (uint32_t c = 0; c < n_cols; c++) {
+        uint32_t row = op->row_of[c];
+        if (row == SC_SORT_NOWHERE) continue;
+        const struct sc_rowcol *col = &op->layout->cols[row];
+        SC_TRY(sc_frame_get(out, c, col, op->has_null[row], rows, n, NULL));
+        if (col->phys == SC_P_STR && !sc_rowcol_packed(col) && !op->from_runs && op->rows > MORSEL_ROWS) SC_TRY(gather_strings(out, c, n));
+    }
+    return NULL;
+}
+
 static struct sc_error *morsel(void *state, uint64_t m) {
     struct merge_state *s = state;
     const struct sc_plan *p = s->op->node.plan;
@@ -220,10 +267,7 @@ static struct sc_error *next(void *state, struct sc_batch **ret) {
     } while (n);
     if (!n) return NULL;
     s->left -= n;
-    for (uint32_t c = 0; c < s->out.b.n_cols; c++) {
-        uint32_t row = op->row_of[c];
-        if (row != SC_SORT_NOWHERE) SC_TRY(sc_frame_get(&s->out, c, &op->layout->cols[row], op->has_null[row], s->rows, n, NULL));
-    }
+    SC_TRY(sc_sort_columns(op, s->rows, n, s->out.b.n_cols, &s->out));
     s->out.b.rows = n;
     *ret = &s->out.b;
     return NULL;

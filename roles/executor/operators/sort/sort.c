@@ -1,5 +1,6 @@
 /* Building the operator, and its first half: rows in. See sort.h. */
 #include "sort.h"
+#include "leaders.h"
 #include "roles/executor/memory/each.h"
 
 #define TRIM_ROWS 8192u       /* TOPN: rows beyond the best that are kept before they are sorted out */
@@ -18,6 +19,7 @@ struct sort_state {
     uint32_t *sel;
     uint64_t *words;
     uint64_t *forms;     /* the rows' keys, for TOPN and `first` */
+    struct sc_leaders *leaders;
     uint64_t order, row; /* of the morsel, and how many of its rows have come */
 };
 
@@ -38,6 +40,7 @@ static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **r
     SC_TRY_ALLOC(s->sel = SC_NEW_N(&s->mem, uint32_t, cap));
     SC_TRY_ALLOC(s->words = SC_NEW_N(&s->mem, uint64_t, cap));
     if ((op->first.most && !op->trim.cut) || op->best <= SC_SORT_TOPN_MAX) SC_TRY_ALLOC(s->forms = SC_NEW_N(&s->mem, uint64_t, (size_t)cap * op->trim.words));
+    SC_TRY(sc_leaders_new(op, &s->mem, &s->leaders));
     SC_TRY(sc_run_new(op->program, &s->run));
     sc_run_follow(s->run, &w->partition);
     return s->part->rows.layout ? NULL : sc_rows_init(&s->part->rows, op->layout, &node->mem, false);
@@ -46,6 +49,7 @@ static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **r
 static void close(void *state) {
     struct sort_state *s = state;
     sc_run_free(s->run);
+    sc_leaders_free(s->leaders);
     sc_arena_free(&s->mem);
     free(s);
 }
@@ -100,7 +104,7 @@ static struct sc_error *copy_sorted(struct sc_sort *op, struct sc_sort_part *p, 
     return NULL;
 }
 
-static struct sc_error *form_of(struct sc_sort *op, struct sc_sort_part *p, struct sc_arena *a, struct sc_sort_form *ret) {
+struct sc_error *sc_sort_part_form(struct sc_sort *op, struct sc_sort_part *p, struct sc_arena *a, struct sc_sort_form *ret) {
     SC_TRY(sc_sort_form_new(a, op->layout, op->keys, op->n_keys, p->rows.has_null, p->max_len, ret));
     ret->cancel = &op->node.exec->cancel;
     return NULL;
@@ -113,7 +117,7 @@ struct sc_error *sc_sort_part_write(struct sc_sort *op, struct sc_sort_part *p) 
     SC_TRY_ALLOC(run);
     run->next = p->runs;
     p->runs = run;
-    struct sc_error *e = form_of(op, p, &mem, &f);
+    struct sc_error *e = sc_sort_part_form(op, p, &mem, &f);
     if (!e) e = sc_sort_part_sort(op, p, &f);
     if (!e) e = copy_sorted(op, p, &f, p->n, &run->rows);
     if (run->rows.layout) sc_rows_seal(&run->rows);
@@ -227,6 +231,7 @@ static struct sc_error *push(void *state, const struct sc_batch *in, enum sc_flo
     s->row += n;
     SC_TRY(sc_run_eval(s->run, in, s->keys));
     if (sc_sort_bound(op) != UINT64_MAX) SC_TRY(refuse(s, &sel, &n));
+    if (s->leaders) SC_TRY(sc_leaders_filter(s->leaders, s->keys, &sel, &n));
     if (p->bounds.cap) SC_TRY(refuse_late(s, &sel, &n));
     if (!n) return NULL;
     SC_TRY(sc_rows_extend(r, n, s->ptrs));

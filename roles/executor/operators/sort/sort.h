@@ -9,6 +9,7 @@
  *            TOPN instead drops, now and then, all but the best, and from then on refuses what cannot be among them.
  *   bound.c  what TOPN refuses, told to the scan.
  *   first.c  a window that wants the first rows of each partition: the others are dropped, then refused, likewise.
+ *   leaders.c  for the same windows, a hash table of partitions refuses rows without any sorting.
  *   merge.c  rows out. In memory: ranges of the whole order are morsels, merged from the threads' sorted lists side by
  *            side. From runs: one morsel reads them page by page.
  *   runs.c   more runs than memory has pages for are merged into fewer first. */
@@ -118,6 +119,8 @@ struct sc_sort {
 uint64_t sc_sort_bound(const struct sc_sort *op);
 void sc_sort_bound_lower(struct sc_sort *op, uint64_t to);
 
+/* The normal form for the rows that a thread has now, in `a`. */
+struct sc_error *sc_sort_part_form(struct sc_sort *op, struct sc_sort_part *p, struct sc_arena *a, struct sc_sort_form *ret);
 /* Sorts a thread's rows, which are then pinned: p->entries. */
 struct sc_error *sc_sort_part_sort(struct sc_sort *op, struct sc_sort_part *p, const struct sc_sort_form *f);
 /* Turns a thread's rows into a run on disk, or wherever the memory manager keeps it. */
@@ -128,6 +131,17 @@ void sc_sort_part_free(struct sc_sort *op, struct sc_sort_part *p); /* its rows 
 struct sc_error *sc_sort_runs_plan(struct sc_sort *op, uint64_t *ret_jobs);
 struct sc_error *sc_sort_runs_join(struct sc_sort *op, uint64_t i);
 void sc_sort_runs_free(struct sc_sort_run *r);
+
+/* Where a row stands in its partition. Zeroed before the first. */
+struct sc_sort_rank {
+    uint64_t row, rank, dense;
+};
+/* The value of op->first.fn for the next row in order, which shares `common` keys with the one before. */
+static inline uint64_t sc_sort_rank_next(const struct sc_sort *op, struct sc_sort_rank *r, uint32_t common) {
+    if (common < op->first.n_partition) *r = (struct sc_sort_rank){0};
+    if (++r->row == 1 || common < op->n_keys) r->rank = r->row, r->dense++;
+    return op->first.fn == SC_F_ROW_NUMBER ? r->row : op->first.fn == SC_F_RANK ? r->rank : r->dense;
+}
 
 /* first.c: drops rows whose rank among the thread's own is too great; among all it is not smaller. */
 struct sc_error *sc_sort_thin(struct sc_sort *op, struct sc_sort_part *p);
@@ -148,6 +162,9 @@ int sc_sort_compare(const struct sc_sort_form *f, const unsigned char *x, const 
 uint32_t sc_sort_rows_common(const struct sc_sort_form *f, const unsigned char *x, const unsigned char *y, uint32_t n);
 /* The latter for entries: rows are looked at only where the normal form does not say all. */
 uint32_t sc_sort_common(const struct sc_sort_form *f, const uint64_t *a, const uint64_t *b);
+
+/* The first n_cols output columns of n sorted rows; those that nobody reads are left as they are. */
+struct sc_error *sc_sort_columns(const struct sc_sort *op, unsigned char *const *rows, uint32_t n, uint32_t n_cols, struct sc_frame *out);
 
 /* Sorted rows of a complete sorter, one range of the order (a morsel) after another. */
 struct sc_sort_cursor;

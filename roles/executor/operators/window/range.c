@@ -74,6 +74,11 @@ static bool note(struct sc_win_range *r, uint64_t at, bool first, uint32_t commo
     return begins;
 }
 
+/* Counts the next row of a sorted range. False: its rank is greater than any that is wanted. */
+static bool is_wanted(const struct sc_window_op *op, struct sc_sort_rank *rank, uint32_t common) {
+    return !op->sort.first.most || sc_sort_rank_next(&op->sort, rank, common) <= op->sort.first.most;
+}
+
 static struct sc_error *load_memory(struct sc_win_range *r, struct sc_sort_reader *from) {
     struct sc_account *mem = &r->op->sort.node.mem;
     uint64_t n = from->left;
@@ -88,11 +93,17 @@ static struct sc_error *load_memory(struct sc_win_range *r, struct sc_sort_reade
         r->ptrs_bytes = n * sizeof *r->ptrs;
     }
     SC_TRY(bits_room(r, n));
-    for (uint32_t k; r->n < n; r->n += k) {
-        SC_TRY(sc_sort_reader_take(from, (uint32_t)SC_MIN(n - r->n, from->batch), r->ptrs + r->n, r->common, &k));
+    struct sc_sort_rank rank = {0};
+    for (uint32_t k; n; n -= k) {
+        unsigned char **taken = r->ptrs + r->n;
+        SC_TRY(sc_sort_reader_take(from, (uint32_t)SC_MIN(n, from->batch), taken, r->common, &k));
         if (!k) return SC_ERR(INTERNAL_ERROR, {"message", "A range of sorted rows ended early."});
         SC_TRY(sc_cancel_check(&r->op->sort.node.exec->cancel));
-        for (uint32_t i = 0; i < k; i++) note(r, r->n + i, r->n + i == 0, r->common[i]);
+        for (uint32_t i = 0; i < k; i++) {
+            if (!is_wanted(r->op, &rank, r->common[i])) continue;
+            note(r, r->n, r->n == 0, r->common[i]);
+            r->ptrs[r->n++] = taken[i];
+        }
     }
     return NULL;
 }

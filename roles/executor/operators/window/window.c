@@ -101,10 +101,7 @@ static struct sc_error *next(void *state, struct sc_batch **ret) {
     uint32_t n = (uint32_t)SC_MIN(s->range.n - s->at, s->out.cap), own = s->out.b.n_cols - op->n_fns;
     if (!n) return NULL;
     SC_TRY(sc_win_rows(&s->hold, s->at, n, s->ptrs, &rows));
-    for (uint32_t c = 0; c < own; c++) {
-        uint32_t row = sort->row_of[c];
-        if (row != SC_SORT_NOWHERE) SC_TRY(sc_frame_get(&s->out, c, &sort->layout->cols[row], sort->has_null[row], rows, n, NULL));
-    }
+    SC_TRY(sc_sort_columns(sort, rows, n, own, &s->out));
     sc_win_places_set(&s->places, &s->range, s->at, n);
     for (uint32_t i = 0; i < op->n_fns; i++) {
         static struct sc_error *(*const kinds[])(struct sc_winfn_state *, const struct sc_win_places *, struct sc_frame *, uint32_t) = {
