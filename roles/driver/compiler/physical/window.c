@@ -1,6 +1,8 @@
 /* Window functions: all rows of a partition in one task; what functions take is computed below them. */
 #include "physical.h"
 
+#define EARLY_CUT_SHARE_MAX 0.1 /* of the rows, by estimate: each task keeps as many */
+
 struct columns { /* f's own, then those that are added */
     struct sc_planner *p;
     struct sc_exprs exprs;
@@ -73,7 +75,7 @@ static struct sc_error *function(struct columns *c, const struct sc_expr *e, str
 
 /* Makes columns of volatile partition keys: the exchange and the operator would each evaluate them, and disagree. */
 static struct sc_error *evaluate_once(struct sc_planner *p, const struct sc_expr *const **keys, uint32_t n,
-                                      struct sc_frag *f, bool *ret_added) {
+                                      struct sc_frag *f) {
     struct columns c = {.p = p};
     const struct sc_expr **stable = SC_NEW_N(p->o.a, const struct sc_expr *, n);
     SC_TRY_ALLOC(stable);
@@ -84,8 +86,7 @@ static struct sc_error *evaluate_once(struct sc_planner *p, const struct sc_expr
             SC_TRY(as_column(&c, stable[i], &stable[i]));
     }
     *keys = stable;
-    *ret_added = c.out.n > c.own;
-    return *ret_added ? sc_physical_project(p, c.exprs.v, c.out.v, (uint32_t)c.out.n, f) : NULL;
+    return c.out.n > c.own ? sc_physical_project(p, c.exprs.v, c.out.v, (uint32_t)c.out.n, f) : NULL;
 }
 
 static struct sc_error *bring_together(struct sc_planner *p, const struct sc_expr *const *keys, uint32_t n, struct sc_frag *f) {
@@ -98,22 +99,18 @@ static struct sc_error *bring_together(struct sc_planner *p, const struct sc_exp
     return sc_exchange_hash(p, f, bound, keys, n, sc_exchange_parts(p, f->bytes));
 }
 
-struct sc_error *sc_physical_window(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret) {
-    struct sc_frag *f = ret;
+/* The operator over the rows that each task of f has. */
+static struct sc_error *add_window(struct sc_planner *p, const struct sc_logical *n, const struct sc_expr *const *partition,
+                                   struct sc_frag *f) {
     const struct sc_expr *first = n->window.fns[0];
     const struct sc_window_spec *w = first->window;
-    const struct sc_expr *const *partition = first->args + w->n_args, *const *order = partition + w->n_partition;
+    const struct sc_expr *const *order = first->args + w->n_args + w->n_partition;
     struct columns c = {.p = p};
     struct sc_window_fn *fns = SC_NEW_N(p->o.a, struct sc_window_fn, n->window.n);
     struct sc_sort_key *keys = SC_NEW_N(p->o.a, struct sc_sort_key, SC_MAX(w->n_order, 1u));
     const struct sc_expr **bound;
     SC_TRY_ALLOC(fns);
     SC_TRY_ALLOC(keys);
-    SC_TRY(sc_physical_lower(p, n->children[0], f));
-    bool added = false;
-    if (!sc_frag_is_one(f))
-        SC_TRY(evaluate_once(p, &partition, w->n_partition, f, &added));
-    SC_TRY(bring_together(p, partition, w->n_partition, f));
     SC_TRY(own_columns(&c, f));
     for (uint32_t i = 0; i < n->window.n; i++) SC_TRY(function(&c, n->window.fns[i], &fns[i]));
     if (c.out.n > c.own) SC_TRY(sc_physical_project(p, c.exprs.v, c.out.v, (uint32_t)c.out.n, f));
@@ -139,5 +136,55 @@ struct sc_error *sc_physical_window(struct sc_planner *p, const struct sc_logica
     x.root->window.n_fns = n->window.n;
     x.root->window.most = n->window.most;
     *f = x;
-    return added || c.out.n > c.own + n->window.n ? sc_physical_arrange(p, n->out, n->n_out, f) : NULL; /* nobody above knows the columns that were added */
+    return NULL;
+}
+
+/* Are only the first rows of each partition wanted, and may they be a small part of what a task has? */
+static bool pays_to_cut_early(const struct sc_planner *p, const struct sc_logical *n, const struct sc_frag *f) {
+    const struct sc_expr *rank = n->window.fns[0];
+    const struct sc_expr *const *partition = rank->args + rank->window->n_args;
+    double kept = (double)n->window.most;
+    if (!n->window.most || !sc_expr_is_deterministic(rank) || sc_frag_is_together(f, partition, rank->window->n_partition))
+        return false;
+    for (uint32_t i = 0; i < rank->window->n_partition; i++) {
+        const struct sc_attr_stats *s = partition[i]->kind == SC_X_COLUMN ? sc_stats_attr(&p->o, partition[i]->col) : NULL;
+        if (s && s->known && s->distinct < s->of_rows) /* else the estimate is only the row count */
+            kept *= s->distinct;
+    }
+    return kept <= EARLY_CUT_SHARE_MAX * f->rows;
+}
+
+/* Drops rows before the exchange: a row's rank within its task is not greater than its rank among all. */
+static struct sc_error *cut_early(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f) {
+    struct sc_arena *a = p->o.a;
+    const struct sc_logical *child = n->children[0];
+    const struct sc_expr *rank = n->window.fns[0];
+    const struct sc_expr **test = SC_NEW(a, const struct sc_expr *);
+    SC_TRY_ALLOC(test);
+    SC_TRY(add_window(p, n, rank->args + rank->window->n_args, f));
+    const struct sc_expr *column = sc_opt_attr(a, &n->out[child->n_out]);
+    const struct sc_expr *most = sc_expr_literal(a, rank->type, (struct sc_value){.i = (int64_t)SC_MIN(n->window.most, INT32_MAX)});
+    SC_TRY_ALLOC(*test = column && most ? sc_expr_call2(a, SC_F_LE, sc_type_of(SC_T_BOOLEAN), column, most) : NULL);
+    SC_TRY(sc_physical_bind(p, *test, f, NULL, test));
+    struct columns c = {.p = p};
+    SC_TRY(own_columns(&c, f));
+    SC_TRY(sc_physical_node(p, SC_OP_FILTER, c.out.v, (uint32_t)c.out.n, &f->root, 1, f->rows * EARLY_CUT_SHARE_MAX, f));
+    f->root->filter.preds = test;
+    f->root->filter.n_preds = 1;
+    return sc_physical_arrange(p, child->out, child->n_out, f);
+}
+
+struct sc_error *sc_physical_window(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret) {
+    struct sc_frag *f = ret;
+    const struct sc_window_spec *w = n->window.fns[0]->window;
+    const struct sc_expr *const *partition = n->window.fns[0]->args + w->n_args;
+    SC_TRY(sc_physical_lower(p, n->children[0], f));
+    if (pays_to_cut_early(p, n, f))
+        SC_TRY(cut_early(p, n, f));
+    uint32_t n_out = f->root->out.n + n->window.n;
+    if (!sc_frag_is_one(f))
+        SC_TRY(evaluate_once(p, &partition, w->n_partition, f));
+    SC_TRY(bring_together(p, partition, w->n_partition, f));
+    SC_TRY(add_window(p, n, partition, f));
+    return f->root->out.n > n_out ? sc_physical_arrange(p, n->out, n->n_out, f) : NULL; /* nobody above knows the columns that were added */
 }
