@@ -96,30 +96,58 @@ static bool keys_are_counted(const struct sc_plan *n, const struct sc_expr *cons
     return true;
 }
 
+static struct sc_error *lower_input(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f,
+                                    const struct sc_expr ***groups, const struct sc_expr ***aggs) {
+    uint32_t n_groups = n->exprs.n_groups;
+    SC_TRY(sc_physical_lower(p, n->children[0], f));
+    SC_TRY(sc_physical_bind_all(p, n->exprs.exprs, n_groups, f, groups));
+    return sc_physical_bind_all(p, n->exprs.exprs + n_groups, n->n_out - n_groups, f, aggs);
+}
+
+/* The keys of rows that are groups with their states. */
+static struct sc_error *leading_columns(struct sc_planner *p, const struct sc_frag *f, uint32_t n,
+                                        const struct sc_expr ***ret) {
+    SC_TRY_ALLOC(*ret = SC_NEW_N(p->o.a, const struct sc_expr *, n));
+    for (uint32_t i = 0; i < n; i++) {
+        const struct sc_field *field = &f->root->out.fields[i];
+        SC_TRY_ALLOC((*ret)[i] = sc_expr_column(p->o.a, i, field->type, field->nullable, field->name));
+    }
+    return NULL;
+}
+
+struct sc_error *sc_physical_partial(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *ret) {
+    const struct sc_expr **groups, **aggs;
+    struct sc_attr *out = NULL;
+    uint32_t n_out = 0;
+    SC_TRY(lower_input(p, n, ret, &groups, &aggs));
+    SC_TRY(partial_out(p, n, aggs, &out, &n_out));
+    return aggregate(p, n, SC_AGG_PARTIAL, groups, aggs, out, n_out, rows, ret);
+}
+
 struct sc_error *sc_physical_aggregate(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret) {
     struct sc_frag *f = ret;
     uint32_t n_groups = n->exprs.n_groups;
     const struct sc_expr **groups, **aggs;
     double rows;
     SC_TRY(sc_stats_rows(&p->o, n, &rows));
-    SC_TRY(sc_physical_lower(p, n->children[0], f));
-    SC_TRY(sc_physical_bind_all(p, n->exprs.exprs, n_groups, f, &groups));
-    SC_TRY(sc_physical_bind_all(p, n->exprs.exprs + n_groups, n->n_out - n_groups, f, &aggs));
-    bool together;
-    SC_TRY(sc_frag_keep_together(p, f, n->exprs.exprs, n_groups, &together));
+    SC_TRY(sc_physical_grouping_sets(p, n, f, &aggs));
+    bool from_states = aggs != NULL;
+    SC_TRY(from_states ? leading_columns(p, f, n_groups, &groups) : lower_input(p, n, f, &groups, &aggs));
+    bool together = sc_frag_is_one(f);
+    if (!from_states) SC_TRY(sc_frag_keep_together(p, f, n->exprs.exprs, n_groups, &together));
     rows = SC_MIN(rows * SC_MAX(sc_frag_correction(f), 1), p->gang ? rows : f->rows);
-    if (!together && n_groups && rows > PARTIAL_MOST * f->rows && keys_are_counted(f->root, groups, n_groups)) { /* hardly two rows a group */
+    if (!together && !from_states && n_groups && rows > PARTIAL_MOST * f->rows && keys_are_counted(f->root, groups, n_groups)) { /* hardly two rows a group */
         SC_TRY(sc_exchange_hash(p, f, groups, n->exprs.exprs, n_groups, sc_exchange_parts(p, f->bytes)));
         together = true;
     }
     if (together) {
-        SC_TRY(aggregate(p, n, SC_AGG_COMPLETE, groups, aggs, n->out, n->n_out, rows, f));
+        SC_TRY(aggregate(p, n, from_states ? SC_AGG_FINAL : SC_AGG_COMPLETE, groups, aggs, n->out, n->n_out, rows, f));
         return reuse(p, f);
     }
     struct sc_attr *out = NULL;
     uint32_t n_partial = 0;
     SC_TRY(partial_out(p, n, aggs, &out, &n_partial));
-    SC_TRY(aggregate(p, n, SC_AGG_PARTIAL, groups, aggs, out, n_partial, rows, f));
+    SC_TRY(aggregate(p, n, from_states ? SC_AGG_MERGE : SC_AGG_PARTIAL, groups, aggs, out, n_partial, rows, f));
     if (n_groups) {
         const struct sc_expr **keys = SC_NEW_N(p->o.a, const struct sc_expr *, n_groups), **logical = SC_NEW_N(p->o.a, const struct sc_expr *, n_groups);
         SC_TRY_ALLOC(keys);

@@ -9,7 +9,7 @@ struct findings {
     bool is_volatile;     /* a nondeterministic function or operator */
 };
 
-static bool picks_by_order(const struct sc_expr *aggregate) {
+bool sc_physical_picks_by_order(const struct sc_expr *aggregate) {
     switch (aggregate->fn) {
     case SC_F_FIRST:
     case SC_F_LAST:
@@ -29,7 +29,7 @@ static bool picks_by_order(const struct sc_expr *aggregate) {
 static void look_at(const struct sc_expr *e, struct findings *f) {
     if (!e)
         return;
-    if (e->kind != SC_X_AGG || !picks_by_order(e)) {
+    if (e->kind != SC_X_AGG || !sc_physical_picks_by_order(e)) {
         f->is_volatile |= !sc_expr_is_deterministic(e);
         return;
     }

@@ -76,6 +76,13 @@ struct sc_error *sc_physical_broadcast_dataset(struct sc_planner *p, const struc
 struct sc_error *sc_physical_round(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *ret);
 struct sc_error *sc_physical_window(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret);
 struct sc_error *sc_physical_aggregate(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret);
+/* The groups of the aggregate n within each task, with their states. */
+struct sc_error *sc_physical_partial(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *ret);
+
+/* grouping_sets.c: where the aggregate n reads an Expand that can repeat groups instead of rows, makes f its input as keys and
+ * states, and returns its functions, bound. Else *ret_calls is NULL and nothing is lowered. */
+struct sc_error *sc_physical_grouping_sets(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f,
+                                           const struct sc_expr ***ret_calls);
 
 /* adaptive.c: makes the final plan end with this write. */
 void sc_physical_defer_write(struct sc_adaptive *adaptive, const struct sc_write *w, const struct sc_buckets *b);
@@ -130,6 +137,7 @@ struct sc_error *sc_physical_hint(struct sc_planner *p, const struct sc_logical 
 
 /* determinacy.c */
 bool sc_physical_is_volatile(const struct sc_plan *n); /* may it return other rows for the same input? */
+bool sc_physical_picks_by_order(const struct sc_expr *aggregate); /* does the order of its rows matter? */
 bool sc_physical_is_determinate(const struct sc_stage *st);
 
 /* exchange.c: ends f in a stage; f then is a fragment that reads it. */

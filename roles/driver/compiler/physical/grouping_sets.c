@@ -1,0 +1,59 @@
+/* Grouping sets from one pre-aggregation. An Aggregate over an Expand reads each row once for each set. Here rows are
+ * first grouped by the keys of all sets together, and the Expand repeats those groups with their aggregation states.
+ * Merging states is what a final aggregate does after any shuffle, so types, FILTER and overflow stay as they were. */
+#include "physical.h"
+#include "roles/driver/compiler/optimizer/grouping/sets.h"
+
+/* Where no set has all keys, grouping by all of them must be expected to leave at most this share of the rows. */
+#define GROUPS_SHARE_MAX 0.5
+
+/* Repeats the groups of f, which has s->keys and then states, for each set. */
+static struct sc_error *expand_states(struct sc_planner *p, const struct sc_grouping_sets *s, struct sc_frag *f) {
+    struct sc_arena *a = p->o.a;
+    const struct sc_schema *in = &f->root->out;
+    uint32_t n_groups = s->aggregate->exprs.n_groups, n_sets = s->expand->expand.n_sets;
+    uint32_t n_keys = (uint32_t)s->keys.n, n = n_groups + in->n - n_keys;
+    const struct sc_expr **exprs = SC_NEW_N(a, const struct sc_expr *, (size_t)n *n_sets);
+    struct sc_attr *out = SC_NEW_N(a, struct sc_attr, n);
+    SC_TRY_ALLOC(exprs);
+    SC_TRY_ALLOC(out);
+    for (uint32_t i = 0; i < n; i++) {
+        struct sc_str name = i < n_groups ? s->aggregate->out[i].name : in->fields[n_keys + i - n_groups].name;
+        bool nullable = false;
+        for (uint32_t set = 0; set < n_sets; set++) {
+            uint32_t from = sc_grouping_sets_column(s, set, i);
+            const struct sc_field *t = from == UINT32_MAX ? NULL : &in->fields[from];
+            const struct sc_expr *e =
+                t ? sc_expr_column(a, from, t->type, t->nullable, t->name) : s->by_set[(size_t)set * n_groups + i];
+            SC_TRY_ALLOC(e);
+            exprs[(size_t)set * n + i] = e;
+            nullable |= e->nullable;
+        }
+        out[i] = (struct sc_attr){p->o.next_id++, name, exprs[i]->type, nullable};
+    }
+    SC_TRY(sc_physical_node(p, SC_OP_EXPAND, out, n, &f->root, 1, f->rows * n_sets, f));
+    f->root->expand.exprs = exprs;
+    f->root->expand.n_sets = n_sets;
+    f->n_keys = 0; /* a set's keys are not those that the rows were partitioned by */
+    return NULL;
+}
+
+struct sc_error *sc_physical_grouping_sets(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f,
+                                           const struct sc_expr ***ret_calls) {
+    struct sc_grouping_sets s;
+    double rows, groups;
+    *ret_calls = NULL;
+    SC_TRY(sc_grouping_sets_find(&p->o, n, &s));
+    if (!s.finest)
+        return NULL;
+    for (uint32_t i = n->exprs.n_groups; i < n->n_out; i++)
+        if (sc_physical_picks_by_order(n->exprs.exprs[i]))
+            return NULL;
+    SC_TRY(sc_stats_rows(&p->o, s.finest->children[0], &rows));
+    SC_TRY(sc_stats_rows(&p->o, s.finest, &groups));
+    if (!s.has_finest && groups > GROUPS_SHARE_MAX * rows)
+        return NULL;
+    SC_TRY(sc_physical_partial(p, s.finest, groups, f));
+    *ret_calls = f->root->agg.aggs;
+    return expand_states(p, &s, f);
+}
