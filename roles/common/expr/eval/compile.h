@@ -1,4 +1,4 @@
-/* Private to program.c and compile_nested.c: a program in the making. */
+/* Private to program.c and compile_*.c: a program in the making. */
 #ifndef SC_EXPR_COMPILE_H
 #define SC_EXPR_COMPILE_H
 
@@ -12,6 +12,12 @@ struct known {
     struct known *next;
 };
 
+/* A JSON text that expressions take paths from. */
+struct document {
+    SC_VEC(const struct sc_expr *) args; /* the text, then the paths */
+    const struct sc_expr *call;          /* that returns them all; NULL: not made yet */
+};
+
 struct compile {
     struct sc_arena *a;
     struct sc_arena scratch;
@@ -21,6 +27,7 @@ struct compile {
     SC_VEC(struct reg) regs;
     SC_VEC(uint32_t) parents; /* of selections */
     struct sc_map values;
+    SC_VEC(struct document) documents;
     uint32_t max_args;
     unsigned depth;
 };
@@ -31,6 +38,12 @@ struct sc_error *sc_c_split(struct compile *c, const struct sc_expr *e, enum spl
 struct sc_error *sc_c_expr(struct compile *c, const struct sc_expr *e, uint32_t sel, uint32_t *ret);
 
 struct sc_error *sc_c_no_kernel(const struct sc_expr *e);
+
+/* ---- compile_shared.c ---- */
+/* Before expressions that may share values are compiled. */
+struct sc_error *sc_c_find_documents(struct compile *c, const struct sc_expr *const *exprs, uint32_t n);
+/* Replaces *e by an equal expression that shares work, where there is one. */
+struct sc_error *sc_c_share(struct compile *c, const struct sc_expr **e);
 
 /* ---- compile_nested.c ---- */
 /* CASE and COALESCE of arrays, maps and structs. */

@@ -1,6 +1,7 @@
 #include "kernel.h"
 
 #include "base/buf.h"
+#include "roles/common/column/short_string.h"
 #include "roles/common/expr/signature.h"
 #include "roles/common/value/datetime/zone.h"
 
@@ -18,7 +19,9 @@ struct sc_error *sc_call_texts(struct sc_call *c, struct sc_error *(*f)(struct s
         b.n = 0;
         if ((e = f(c, i, &b))) break;
         if (!sc_bit(c->valid, i)) continue;
-        if (b.failed || !sc_call_text(c, i, b.n ? (const char *)b.p : "", b.n)) {
+        if (!b.failed && b.n && b.n <= SC_STRV_INLINE) {
+            sc_strv_store((struct sc_strv *)c->out + i, (const char *)b.p, (uint32_t)b.n, (const char *)b.p + b.cap);
+        } else if (b.failed || !sc_call_text(c, i, b.n ? (const char *)b.p : "", b.n)) {
             e = sc_error_no_memory();
             break;
         }

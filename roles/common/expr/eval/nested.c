@@ -189,8 +189,30 @@ static inline bool in_order(const struct sc_vec *v, uint32_t x, uint32_t y, bool
     return desc ? order >= 0 : order <= 0;
 }
 
+#define INSERTION_ROWS 16u
+#define INSERTION_SORT(T, less)                                                                           \
+    for (uint32_t i = 1; i < n; i++) {                                                                    \
+        const T *values = v->data;                                                                        \
+        uint32_t row = rows[i], at = i;                                                                   \
+        for (; at && (desc ? less(&values[rows[at - 1]], &values[row]) : less(&values[row], &values[rows[at - 1]])); at--) \
+            rows[at] = rows[at - 1];                                                                      \
+        rows[at] = row;                                                                                   \
+    }
+#define NUMBER_LESS(a, b) (*(a) < *(b))
+
+/* A few integers or strings without nulls. False: they are something else. */
+static bool sort_few(const struct sc_vec *v, uint32_t *rows, uint32_t n, bool desc) {
+    if (n > INSERTION_ROWS || v->form != SC_FLAT || v->valid) return false;
+    switch (v->phys) {
+    case SC_P_I32: INSERTION_SORT(int32_t, NUMBER_LESS) return true;
+    case SC_P_I64: INSERTION_SORT(int64_t, NUMBER_LESS) return true;
+    case SC_P_STR: INSERTION_SORT(struct sc_strv, sc_strv_less) return true;
+    default: return false;
+    }
+}
+
 void sc_sort_rows(const struct sc_vec *v, uint32_t *rows, uint32_t n, bool desc, bool nulls_first, uint32_t *room) {
-    if (n < 2) return;
+    if (n < 2 || sort_few(v, rows, n, desc)) return;
     uint32_t half = n / 2, i = 0, k = half, out = 0;
     sc_sort_rows(v, rows, half, desc, nulls_first, room);
     sc_sort_rows(v, rows + half, n - half, desc, nulls_first, room);

@@ -305,6 +305,7 @@ static struct sc_error *compile_field(struct compile *c, const struct sc_expr *e
 }
 
 static struct sc_error *compile_node(struct compile *c, const struct sc_expr *e, uint32_t sel, uint32_t *ret) {
+    SC_TRY(sc_c_share(c, &e));
     switch (e->kind) {
     case SC_X_COLUMN:
     case SC_X_LITERAL: return compile_leaf(c, e, ret);
@@ -414,6 +415,7 @@ static struct sc_error *compile_filter(struct compile *c, const struct sc_expr *
             k->safe = safe;
             k->from = (uint32_t)c->steps.n;
             c->values = (struct sc_map){0}; /* any may run first: nothing is shared */
+            SC_TRY(sc_c_find_documents(c, &list.v[i], 1));
             SC_TRY(sc_c_expr(c, list.v[i], 0, &k->out));
             k->to = (uint32_t)c->steps.n;
             const struct step *last = &c->steps.v[k->to - 1];
@@ -427,6 +429,7 @@ static struct sc_error *compile_filter(struct compile *c, const struct sc_expr *
 static struct sc_error *compile_all(struct compile *c, const struct sc_expr *const *exprs, uint32_t n, struct sc_program *p) {
     p->is_filter = true;
     SC_TRY_ALLOC(sc_vec_push(&c->scratch, &c->parents, 0u));
+    SC_TRY(sc_c_find_documents(c, exprs, n));
     for (uint32_t i = 0; i < n; i++) {
         p->types[i] = exprs[i]->type;
         p->is_filter &= exprs[i]->phys == SC_P_BOOL;

@@ -293,68 +293,108 @@ static struct sc_error *call_once(struct sc_run *r, const struct step *s, const 
 
 /* Computes the function for every entry of the dictionary. An error only says that rows have to be computed one by one:
  * no row may refer to the entry that raised it. */
-static struct sc_error *compute_entries(struct sc_run *r, const struct step *s, const struct sc_vec *args, uint32_t which, struct per_entry *d) {
-    const struct sc_dict *dict = args[which].dict;
+static struct sc_error *compute_entries(struct sc_run *r, const struct step *s, uint32_t which, const struct entries *from, struct per_entry *d) {
     struct sc_vec *flat = sc_arena_alloc(&d->mem, s->n_args * sizeof *flat);
     uint32_t size = sc_phys_size((enum sc_phys)s->e->phys);
-    d->v = (struct sc_vec){.type = s->e->type, .phys = s->e->phys, .data = sc_arena_zalloc(&d->mem, dict->n, size), .valid = SC_NEW_N(&d->mem, uint64_t, SC_BITS_WORDS(dict->n))};
+    d->v = (struct sc_vec){.type = s->e->type, .phys = s->e->phys, .data = sc_arena_zalloc(&d->mem, from->n, size), .valid = SC_NEW_N(&d->mem, uint64_t, SC_BITS_WORDS(from->n))};
     if (!flat || !d->v.data || !d->v.valid) return sc_error_no_memory();
-    memcpy(flat, args, s->n_args * sizeof *flat);
-    flat[which] = (struct sc_vec){.type = args[which].type, .phys = args[which].phys, .data = dict->data};
-    memset(d->v.valid, 0xff, SC_BITS_WORDS(dict->n) * 8);
+    memcpy(flat, r->args, s->n_args * sizeof *flat);
+    flat[which] = from->values;
+    bool nulls = merge_valid(&from->values, 1, from->n, d->v.valid);
     struct sc_call c = call_of(r, s, flat);
     c.heap = &d->mem;
     c.out = d->v.data;
     c.valid = d->v.valid;
-    struct sc_error *e = call_kernel(r, s, &c, &(struct selection){.n = dict->n}, dict->n, false);
+    struct sc_error *e = call_kernel(r, s, &c, &(struct selection){.n = from->n}, from->n, nulls);
     if (!e && is_nested(d->v.phys)) e = sc_call_end(&c, &d->v);
     if (e && e->cls == SC_E_OUT_OF_MEMORY && !d->mem.bank) return e;
     d->failed = e != NULL;
     sc_error_free(e);
-    if (!c.made_null) d->v.valid = NULL;
+    if (!c.made_null && !nulls) d->v.valid = NULL;
     d->ready = !d->failed;
+    d->results_id = sc_dict_next_id();
+    if (d->ready && d->v.phys == SC_P_STR && !r->keeps) sc_entries_publish(d, from->n);
     return NULL;
 }
 
-/* One dictionary vector and constants: *ret_done when the result came from what was computed for its entries. */
-static struct sc_error *call_by_entry(struct sc_run *r, const struct step *s, const struct sc_vec *args, uint32_t which, const struct selection *sel,
-                                      bool *ret_done) {
-    const struct sc_vec *v = &args[which];
-    struct per_entry **slot = &r->entries[s - r->p->steps];
-    if (!*slot) *slot = SC_NEW(&r->mem, struct per_entry);
-    SC_TRY_ALLOC(*slot);
-    struct per_entry *d = *slot;
-    if (d->id != v->dict->id) {
-        sc_arena_free(&d->mem);
-        *d = (struct per_entry){.id = v->dict->id, .mem.bank = r->heap.bank};
-    }
-    d->seen += sel->n;
-    if (!d->ready && !d->failed && d->seen >= v->dict->n / 2) SC_TRY(compute_entries(r, s, args, which, d));
-    *ret_done = d->ready;
-    if (!d->ready) return NULL;
+static void forget_entries(struct per_entry *d) {
+    sc_arena_free(&d->mem);
+    sc_dict_unref(d->dict);
+}
+
+/* Argument `which` as entries: a dictionary, the result of a function of one, or dates. Only the first is worth it for
+ * dense kernels, or lasts as long as the results of a run that keeps its heap must. */
+static struct sc_error *entries_of(struct sc_run *r, const struct step *s, uint32_t which, struct entries *ret) {
+    const struct sc_vec *v = &r->args[which];
+    struct step_entries **kept = &r->entries[s - r->p->steps];
+    bool derives = !(s->kernel.flags & SC_K_DENSE) && !r->keeps && !is_nested(s->e->phys);
+    bool is_date = v->type->id == SC_T_DATE && v->phys == SC_P_I32;
+    *ret = derives ? r->views[s->args[which]] : (struct entries){0};
+    if (v->form == SC_DICT) *ret = (struct entries){v->dict->id, v->dict->n, v->codes, {.type = v->type, .phys = v->phys, .data = v->dict->data}};
+    if (!ret->id && !(derives && is_date)) return NULL;
+    if (!*kept) SC_TRY_ALLOC(*kept = SC_NEW(&r->mem, struct step_entries));
+    return ret->id ? NULL : sc_entries_of_dates(r, &(*kept)->days, v, &r->sels[s->sel], ret);
+}
+
+/* The step's register from the results for each entry: a dictionary vector of strings, else a flat one. */
+static struct sc_error *gather_entries(struct sc_run *r, const struct step *s, const struct entries *from, struct step_entries *kept) {
+    const struct selection *sel = &r->sels[s->sel];
+    const struct per_entry *d = &kept->last;
     struct sc_vec *out = &r->regs[s->out];
-    struct sc_dict results = {.n = v->dict->n, .data = d->v.data};
-    struct sc_vec by_code = {.phys = s->e->phys, .form = SC_DICT, .codes = v->codes, .dict = &results};
+    struct sc_dict results = {.n = from->n, .data = d->dict ? (void *)d->code_of : d->v.data};
+    struct sc_vec by_code = {.phys = d->dict ? SC_P_I32 : s->e->phys, .form = SC_DICT, .codes = from->codes, .dict = &results};
     *out = empty_vec(r, s->out);
+    if (d->dict) {
+        if (!kept->codes) SC_TRY_ALLOC(kept->codes = SC_NEW_N(&r->mem, uint32_t, r->p->batch_rows));
+        if (sel->rows) memset(kept->codes, 0, r->rows * sizeof *kept->codes);
+        sc_vec_gather(&by_code, sel->rows, sel->n, kept->codes, false);
+        out->form = SC_DICT;
+        out->codes = kept->codes;
+        out->dict = d->dict;
+        return NULL;
+    }
     out->child = d->v.child; /* of lists */
     out->n_child = d->v.n_child;
     out->child_rows = d->v.child_rows;
     SC_TRY(buffer_of(r, s->out, &out->data));
     sc_vec_gather(&by_code, sel->rows, sel->n, out->data, false);
+    if (!is_nested(out->phys)) r->views[s->out] = (struct entries){d->results_id, from->n, from->codes, d->v};
+    return NULL;
+}
+
+/* Constants and one other argument: *ret_done when the result came from what was computed for its entries. */
+static struct sc_error *call_by_entry(struct sc_run *r, const struct step *s, uint32_t which, bool *ret_done) {
+    const struct selection *sel = &r->sels[s->sel];
+    const struct sc_vec *v = &r->args[which];
+    struct entries from;
+    SC_TRY(entries_of(r, s, which, &from));
+    if (!from.id) return NULL;
+    struct step_entries *kept = r->entries[s - r->p->steps];
+    struct per_entry *d = &kept->last;
+    if (d->id != from.id) {
+        forget_entries(d);
+        *d = (struct per_entry){.id = from.id, .mem.bank = r->heap.bank};
+    }
+    d->seen += sel->n;
+    if (!d->ready && !d->failed && d->seen >= from.n / 2) SC_TRY(compute_entries(r, s, which, &from, d));
+    *ret_done = d->ready;
+    if (!d->ready) return NULL;
+    SC_TRY(gather_entries(r, s, &from, kept));
     if (!v->valid && !d->v.valid) return NULL;
+    struct sc_vec *out = &r->regs[s->out];
     SC_TRY(valid_of(r, s->out, &out->valid));
     merge_valid(v, 1, r->rows, out->valid);
-    if (d->v.valid)
-        for (uint32_t k = 0; k < sel->n; k++) {
-            uint32_t i = sel->rows ? sel->rows[k] : k;
-            if (!sc_bit(d->v.valid, v->codes[i])) sc_bit_clear(out->valid, i);
-        }
+    for (uint32_t k = 0; (d->v.valid || d->dict) && k < sel->n; k++) {
+        uint32_t i = sel->rows ? sel->rows[k] : k;
+        if (d->v.valid && !sc_bit(d->v.valid, from.codes[i])) sc_bit_clear(out->valid, i);
+        if (d->dict && !sc_bit(out->valid, i)) kept->codes[i] = 0;
+    }
     return NULL;
 }
 
 /* Copies of the arguments' vectors, dictionaries turned flat; strict functions end here when one is null throughout. */
 struct prepared {
-    uint32_t constant, dicts, last_dict;
+    uint32_t constant, dicts, last_varying;
     bool null;
 };
 
@@ -364,9 +404,8 @@ static struct prepared look_at_args(struct sc_run *r, const struct step *s) {
         r->args[i] = r->regs[s->args[i]];
         p.constant += r->args[i].form == SC_CONST;
         p.null |= r->args[i].form == SC_CONST && sc_vec_is_null(&r->args[i], 0);
-        if (r->args[i].form != SC_DICT) continue;
-        p.dicts++;
-        p.last_dict = i;
+        p.dicts += r->args[i].form == SC_DICT;
+        if (r->args[i].form != SC_CONST) p.last_varying = i;
     }
     return p;
 }
@@ -381,6 +420,7 @@ static struct sc_error *run_kernel(struct sc_run *r, const struct step *s) {
     const struct selection *sel = &r->sels[s->sel];
     struct sc_vec *out = &r->regs[s->out];
     bool strict = !(s->kernel.flags & SC_K_NULLS), done = false;
+    r->views[s->out].id = 0;
     if (!sel->n) { /* whatever it is, no one looks at it */
         set_null(r, s->out);
         return NULL;
@@ -391,8 +431,8 @@ static struct sc_error *run_kernel(struct sc_run *r, const struct step *s) {
         return NULL;
     }
     if (p.constant == s->n_args && !(s->kernel.flags & SC_K_ROWWISE)) return call_once(r, s, r->args);
-    if (p.dicts == 1 && p.constant + 1 == s->n_args && strict && !(s->kernel.flags & SC_K_ROWWISE) && s->e->phys != SC_P_STRUCT) {
-        SC_TRY(call_by_entry(r, s, r->args, p.last_dict, sel, &done));
+    if (p.constant + 1 == s->n_args && strict && !(s->kernel.flags & SC_K_ROWWISE) && s->e->phys != SC_P_STRUCT) {
+        SC_TRY(call_by_entry(r, s, p.last_varying, &done));
         if (done) return NULL;
     }
     if (!(s->kernel.flags & SC_K_ANY_FORM)) SC_TRY(flatten_args(r, s, sel));
@@ -740,10 +780,11 @@ static bool allocate(struct sc_run *r, const struct sc_program *p) {
     r->valid = SC_NEW_N(a, uint64_t *, p->n_regs);
     r->sels = SC_NEW_N(a, struct selection, p->n_sels);
     r->locals = SC_NEW_N(a, struct sc_local *, p->n_steps);
-    r->entries = SC_NEW_N(a, struct per_entry *, p->n_steps);
+    r->entries = SC_NEW_N(a, struct step_entries *, p->n_steps);
+    r->views = SC_NEW_N(a, struct entries, p->n_regs);
     r->args = SC_NEW_N(a, struct sc_vec, p->max_args);
     r->not_null = SC_NEW_N(a, uint32_t, p->batch_rows + 1); /* one more is written than counts */
-    return r->regs && r->slots && r->valid && r->sels && r->locals && r->entries && r->args && r->not_null && allocate_selections(r, p);
+    return r->regs && r->slots && r->valid && r->sels && r->locals && r->entries && r->views && r->args && r->not_null && allocate_selections(r, p);
 }
 
 struct sc_error *sc_run_new(const struct sc_program *p, struct sc_run **ret) {
@@ -770,7 +811,9 @@ void sc_run_free(struct sc_run *r) {
     if (!r) return;
     for (uint32_t i = 0; i < r->p->n_steps; i++) {
         if (r->locals[i]) r->locals[i]->free(r->locals[i]);
-        if (r->entries[i]) sc_arena_free(&r->entries[i]->mem);
+        if (!r->entries[i]) continue;
+        forget_entries(&r->entries[i]->last);
+        free(r->entries[i]->days.days);
     }
     sc_arena_free(&r->heap);
     sc_arena_free(&r->mem);

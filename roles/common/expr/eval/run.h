@@ -4,13 +4,40 @@
 
 #include "step.h"
 
+/* A vector as numbers into a list of values, which unlike a dictionary's may repeat and be null. */
+struct entries {
+    uint64_t id; /* of the list, as a dictionary's; 0: the vector has no such form */
+    uint32_t n;
+    const uint32_t *codes; /* by row; below n in every selected row, null ones too */
+    struct sc_vec values;  /* flat */
+};
+
+/* The days among which a step's dates have been so far. */
+struct day_range {
+    uint64_t id;
+    int32_t first;
+    uint32_t n;
+    int32_t *days;   /* from malloc */
+    uint32_t *codes; /* of this batch */
+};
+
 /* What a function gave for each entry of a dictionary; of the last dictionary that a step saw. */
 struct per_entry {
     uint64_t id;
+    uint64_t results_id;  /* of v, as a list of entries */
+    struct sc_dict *dict; /* the different strings of v, held; or NULL */
+    uint32_t *code_of;    /* by entry: its result in dict */
     uint64_t seen;  /* rows that referred to it */
     bool ready, failed;
     struct sc_vec v; /* flat, one value an entry */
     struct sc_arena mem;
+};
+
+/* What a step keeps to run once for each entry. */
+struct step_entries {
+    struct per_entry last;
+    struct day_range days;
+    uint32_t *codes; /* of this batch's results in last.dict */
 };
 
 struct selection {
@@ -39,7 +66,8 @@ struct sc_run {
     uint64_t **valid;         /* a register's own bits */
     struct selection *sels;
     struct sc_local **locals; /* a step's */
-    struct per_entry **entries;
+    struct step_entries **entries;
+    struct entries *views;    /* a register's, where a kernel computed it by entry in this batch */
     struct sc_vec *args;
     uint32_t *not_null;       /* scratch selections */
     uint32_t *pass[2];
@@ -57,6 +85,13 @@ struct sc_run {
     bool keeps;               /* the heap stays when the next batch comes: its owner empties it */
     struct sc_arena mem;
 };
+
+/* ---- run_entries.c ---- */
+/* A flat vector of dates as entries of the range, which grows as needed. ret->id is 0 when they are too far apart. */
+struct sc_error *sc_entries_of_dates(struct sc_run *r, struct day_range *range, const struct sc_vec *v,
+                                     const struct selection *sel, struct entries *ret);
+/* Sets d->dict and d->code_of from the n strings of d->v, unless they are too many, all null, or memory is short. */
+void sc_entries_publish(struct per_entry *d, uint32_t n);
 
 /* ---- run_nested.c ---- */
 struct sc_error *sc_run_merge(struct sc_run *r, const struct step *s);

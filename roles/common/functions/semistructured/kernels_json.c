@@ -38,6 +38,9 @@ struct local {
     struct sc_json_path path; /* of the text at path_text */
     struct sc_str path_text;
     bool is_path;
+    struct sc_json_match *matches; /* several paths: the valid ones */
+    uint32_t *fields, n_matches;   /* of the result, by match */
+    struct sc_buf text;            /* the row's, with slack */
 };
 
 static void local_free(struct sc_local *base) {
@@ -45,6 +48,10 @@ static void local_free(struct sc_local *base) {
     sc_json_reader_free(&l->reader);
     sc_buf_free(&l->out);
     free((void *)(uintptr_t)l->path_text.p);
+    for (uint32_t i = 0; i < l->n_matches; i++) sc_buf_free(&l->matches[i].out);
+    sc_buf_free(&l->text);
+    free(l->matches);
+    free(l->fields);
     free(l);
 }
 
@@ -160,6 +167,61 @@ static struct sc_error *k_get_json_object(struct sc_call *c) {
     return NULL;
 }
 
+static struct sc_error *take_paths(const struct sc_expr *e, struct local *l) {
+    if (!l->fields) SC_TRY_ALLOC(l->fields = calloc(e->n_args, sizeof *l->fields));
+    SC_TRY_ALLOC(l->matches = calloc(e->n_args, sizeof *l->matches));
+    for (uint32_t i = 1; i < e->n_args; i++)
+        if (sc_json_path_parse(e->args[i]->value->s, &l->matches[l->n_matches].path)) l->fields[l->n_matches++] = i - 1;
+    return NULL;
+}
+
+/* As index_text, but valid only until the next row: the copy stays in the cache. */
+static struct sc_error *index_briefly(struct local *l, struct sc_str s, struct json *j, bool *ok) {
+    l->text.limit = SC_JSON_BYTES_MAX + SC_JSON_SLACK;
+    char *copy = (char *)sc_buf_reserve(&l->text, s.n + SC_JSON_SLACK);
+    SC_TRY_ALLOC(copy);
+    memcpy(copy, s.p, s.n);
+    memset(copy + s.n, 0, SC_JSON_SLACK);
+    s.p = copy;
+    SC_TRY(sc_json_index_make(&l->reader.index, &l->plain, &s.p, s.n, ok));
+    *j = json_start(&l->reader.index, s.p, s.n, &l->plain);
+    return NULL;
+}
+
+/* get_json_object(text, path, path, …) as a struct: the compiler makes it of several calls (compile_shared.c). */
+static struct sc_error *k_get_json_objects(struct sc_call *c) {
+    struct local *l;
+    SC_TRY(local_of(c, &l));
+    if (!l->matches) SC_TRY(take_paths(c->e, l));
+    SC_EACH(c, i) {
+        struct json j;
+        bool ok;
+        SC_TRY(index_briefly(l, sc_texts_arg(c, 0, i), &j, &ok));
+        if (ok) sc_json_paths_get(&j, l->matches, l->n_matches, c->heap);
+        struct sc_build *fields = sc_call_open(c, i);
+        for (uint32_t f = 0, k = 0; f + 1 < c->n_args; f++) {
+            const struct sc_json_match *m = k < l->n_matches && l->fields[k] == f ? &l->matches[k++] : NULL;
+            if (m && m->out.failed) return sc_error_no_memory();
+            if (!ok || !m || !m->found) {
+                sc_build_null(&fields[f]);
+                continue;
+            }
+            struct sc_str s = {m->out.n ? (const char *)m->out.p : "", m->out.n};
+            if (s.n > SC_STRV_INLINE) SC_TRY_ALLOC((s = sc_arena_str(c->heap, s)).p);
+            sc_build_str(&fields[f], s);
+        }
+    }
+    return NULL;
+}
+
+static sc_kernel_fn choose_paths(const struct sc_expr *e, uint8_t *flags) {
+    (void)flags;
+    bool fits = e->type->n_fields + 1 == e->n_args;
+    for (uint32_t i = 1; fits && i < e->n_args; i++)
+        fits = e->args[i]->kind == SC_X_LITERAL && !e->args[i]->value->null && e->type->fields[i - 1].type->id == SC_T_STRING;
+    return fits ? k_get_json_objects : NULL;
+}
+
 static struct sc_error *k_json_array_length(struct sc_call *c) {
     struct local *l;
     SC_TRY(local_of(c, &l));
@@ -252,6 +314,7 @@ static const struct sc_kernel sc_kernels_json_table[] = {
     {SC_F_SCHEMA_OF_JSON, SC_K_RAISES, {SC_M_STR}, TEXT, k_schema_of_json, NULL, prepare_read},
     {SC_F_SCHEMA_OF_JSON, SC_K_RAISES, {SC_M_STR, MAP}, TEXT, k_schema_of_json, NULL, prepare_read},
     {SC_F_JSON_TUPLE, SC_K_NULLS | SC_K_VARIADIC, {SC_M_STR, SC_M_STR}, SC_M(ARRAY), k_json_tuple, NULL, NULL},
+    {SC_F_GET_JSON_OBJECT, SC_K_VARIADIC, {SC_M_STR, SC_M_STR}, SC_M(STRUCT), .choose = choose_paths},
     {.fn = SC_F_GET_JSON_OBJECT, .run = k_get_json_object},
     {.fn = SC_F_JSON_ARRAY_LENGTH, .run = k_json_array_length},
     {.fn = SC_F_JSON_OBJECT_KEYS, .run = k_json_object_keys},

@@ -1,4 +1,8 @@
 /* LIKE, RLIKE, IN. */
+#include <xxhash.h>
+
+#include "base/map.h"
+#include "roles/common/column/pack.h"
 #include "roles/common/expr/eval/kernel.h"
 #include "roles/common/value/string/like.h"
 
@@ -77,9 +81,10 @@ struct in_set {
 static uint64_t hash_key(int64_t k) { return (uint64_t)k * UINT64_C(0x9e3779b97f4a7c15) >> 32; }
 static uint64_t hash_str(const struct sc_strv *s) {
     uint64_t a, b;
+    if (s->n > SC_STRV_INLINE) return XXH3_64bits(s->ptr, s->n);
     memcpy(&a, s, 8);
-    memcpy(&b, s->n > SC_STRV_INLINE ? s->ptr + s->n - 8 : s->rest, 8);
-    return (a ^ b * UINT64_C(0xd6e8feb86659fd93)) * UINT64_C(0x9e3779b97f4a7c15) >> 32;
+    memcpy(&b, s->rest, 8);
+    return sc_mix64(a ^ b * UINT64_C(0xd6e8feb86659fd93));
 }
 
 static int64_t float_key(double v) { /* equal numbers have equal keys */
@@ -134,15 +139,33 @@ IN(f64, double, has_key(s, float_key(*v)))
 IN(str, struct sc_strv, has_str(s, v))
 #undef IN
 
+/* Arrays and structs, by their bytes as keys. As for =, a null inside one equals a null inside another. */
+static struct sc_error *k_in_nested(struct sc_call *c) {
+    const struct in_set *s = c->state;
+    struct sc_buf b = {0};
+    uint8_t *o = c->out;
+    SC_EACH(c, i) {
+        b.n = 0;
+        sc_pack(&b, &c->args[0], i, true);
+        if (b.failed) break;
+        const struct sc_strv key = sc_strv_make((const char *)b.p, (uint32_t)b.n);
+        o[i] = has_str(s, &key);
+        if (!o[i] && s->has_null) sc_call_null(c, i);
+    }
+    bool failed = b.failed;
+    sc_buf_free(&b);
+    return failed ? sc_error_no_memory() : NULL;
+}
+
 static sc_kernel_fn choose_in(const struct sc_expr *e, uint8_t *flags) {
     (void)flags;
     static const sc_kernel_fn table[SC_P_COUNT] = {[SC_P_BOOL] = k_in_bool, [SC_P_I8] = k_in_i8,     [SC_P_I16] = k_in_i16, [SC_P_I32] = k_in_i32,
                                                    [SC_P_I64] = k_in_i64,   [SC_P_I128] = k_in_i128, [SC_P_F32] = k_in_f32, [SC_P_F64] = k_in_f64,
-                                                   [SC_P_STR] = k_in_str};
+                                                   [SC_P_STR] = k_in_str,   [SC_P_LIST] = k_in_nested, [SC_P_STRUCT] = k_in_nested};
     const struct sc_type *t = e->args[0]->type;
     for (uint32_t i = 1; i < e->n_args; i++) {
         const struct sc_type *u = e->args[i]->type;
-        if (e->args[i]->kind != SC_X_LITERAL) return NULL;
+        if (e->args[i]->kind != SC_X_LITERAL || (t->n_fields && !sc_type_eq(u, t))) return NULL;
         if (!e->args[i]->value->null && !(u->id == t->id && u->scale == t->scale) && !(sc_type_is_string(u) && sc_type_is_string(t))) return NULL;
     }
     return t->collation ? NULL : table[e->args[0]->phys];
@@ -162,6 +185,18 @@ static void put_str(struct in_set *s, struct sc_str v) {
     uint64_t i = hash_str(&x);
     while (s->strings[i & s->mask].n != UINT32_MAX) i++;
     s->strings[i & s->mask] = x;
+}
+static struct sc_error *put_nested(struct sc_arena *a, struct in_set *s, const struct sc_expr *literal) {
+    struct sc_arena scratch = {0};
+    struct sc_buf b = {0};
+    struct sc_vec v;
+    struct sc_error *e = sc_literal_vec(&scratch, literal->type, &literal->value, 1, &v);
+    if (!e) sc_pack(&b, &v, 0, true);
+    struct sc_str key = e || b.failed ? (struct sc_str){0} : sc_arena_str(a, (struct sc_str){b.p ? (const char *)b.p : "", b.n});
+    if (key.p) put_str(s, key);
+    sc_buf_free(&b);
+    sc_arena_free(&scratch);
+    return e || key.p ? e : sc_error_no_memory();
 }
 static void put_key(struct in_set *s, int64_t k) {
     uint64_t i = hash_key(k);
@@ -185,7 +220,7 @@ static struct sc_error *prepare_in(struct sc_arena *a, const struct sc_expr *e, 
     uint32_t slots = 4;
     while (slots < 2 * e->n_args) slots *= 2;
     s->mask = slots - 1;
-    bool strings = e->args[0]->phys == SC_P_STR;
+    bool nested = e->args[0]->phys == SC_P_LIST || e->args[0]->phys == SC_P_STRUCT, strings = nested || e->args[0]->phys == SC_P_STR;
     if (strings) {
         s->strings = SC_NEW_N(a, struct sc_strv, slots);
         SC_TRY_ALLOC(s->strings);
@@ -203,6 +238,8 @@ static struct sc_error *prepare_in(struct sc_arena *a, const struct sc_expr *e, 
         int64_t k;
         if (x->value->null)
             s->has_null = true;
+        else if (nested)
+            SC_TRY(put_nested(a, s, x));
         else if (strings)
             put_str(s, x->value->s);
         else if (literal_key(x, &k))
