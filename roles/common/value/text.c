@@ -14,9 +14,30 @@ static size_t put_text(char *out, const char *s) {
 }
 
 /* At least `width` digits. */
+/* The eight digits of v < 10^8 as bytes 0 … 9 of a word, the first one lowest: halves, quarters and eighths are divided at once. */
+static inline uint64_t eight_digits(uint64_t v) {
+    uint64_t halves = v / 10000 | v % 10000 << 32;
+    uint64_t hundreds = halves * 10486 >> 20 & UINT64_C(0x7f0000007f), quarters = hundreds | (halves - hundreds * 100) << 16;
+    uint64_t tens = quarters * 103 >> 10 & UINT64_C(0x000f000f000f000f);
+    return tens | (quarters - tens * 10) << 8;
+}
+
 static size_t put_u64(char *out, uint64_t v, unsigned width) {
     char d[20];
     unsigned n = 0;
+    if (v < 100000000 && width && width <= 8) {
+        uint64_t digits = eight_digits(v);
+        unsigned zeros = (unsigned)__builtin_ctzll(digits | (uint64_t)1 << 8 * (8 - width)) / 8;
+        digits = (digits | UINT64_C(0x3030303030303030)) >> 8 * zeros;
+        n = 8 - zeros;
+        if (n < 4) {
+            for (unsigned i = 0; i < n; i++, digits >>= 8) out[i] = (char)digits;
+            return n;
+        }
+        memcpy(out, &(uint32_t){(uint32_t)digits}, 4);
+        memcpy(out + n - 4, &(uint32_t){(uint32_t)(digits >> 8 * (n - 4))}, 4);
+        return n;
+    }
     do d[n++] = (char)('0' + v % 10);
     while (v /= 10);
     while (n < width) d[n++] = '0';

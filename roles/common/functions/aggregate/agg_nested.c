@@ -201,6 +201,17 @@ static inline __attribute__((always_inline)) void prefetch_lists(void *const *st
     if (soon->last) __builtin_prefetch(soon->last->bytes + SC_MIN(soon->last->used + 16, soon->last->cap), 1);
 }
 
+/* The same for reading lists from their start. */
+static inline __attribute__((always_inline)) void prefetch_chunks(void *const *states, uint32_t i, uint32_t n) {
+    if (n - i <= 3 * PREFETCH_ROWS) return;
+    const struct list *later = states[i + 2 * PREFETCH_ROWS], *soon = states[i + PREFETCH_ROWS];
+    __builtin_prefetch(states[i + 3 * PREFETCH_ROWS]);
+    __builtin_prefetch(later->first);
+    __builtin_prefetch(later->last);
+    if (soon->first) __builtin_prefetch(soon->first->bytes + CHUNK_MIN - 1);
+    if (soon->first) __builtin_prefetch(soon->last->bytes + soon->last->used);
+}
+
 static struct sc_error *update_list(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, const uint32_t *sel,
                                     uint32_t n, struct sc_agg_heap *heap) {
     (void)f, (void)n_args;
@@ -222,6 +233,7 @@ static struct sc_error *merge_list(const struct sc_agg_fn *f, void *const *state
     const struct sc_strv *x = sc_vec_values(&cols[0]);
     for (uint32_t i = 0; i < n; i++) {
         uint32_t row = sel ? sel[i] : i;
+        prefetch_lists(states, i, n);
         if (sc_vec_is_null(&cols[0], row)) continue;
         const struct sc_strv *v = &x[sc_vec_index(&cols[0], row)];
         if (v->n) SC_TRY(append(states[i], sc_strv_ptr(v), v->n, heap));
@@ -229,14 +241,22 @@ static struct sc_error *merge_list(const struct sc_agg_fn *f, void *const *state
     return NULL;
 }
 
+static void copy_list(const struct list *l, char *to) {
+    const struct chunk *c = l->first;
+    for (uint64_t left = l->bytes, n; left; left -= n, to += n, c = c->next) {
+        n = SC_MIN(left, c->used); /* less in a copy of an earlier state */
+        memcpy(to, c->bytes, n);
+    }
+}
+
 /* All values as one string. Merging could not tell null from nothing when there is no memory for it: hence `failed`. */
 static void save_list(const struct sc_agg_fn *f, void *const *states, uint32_t n, struct sc_vec *cols) {
-    struct sc_str v;
     for (uint32_t i = 0; i < n; i++) {
         const struct list *l = states[i];
-        char *p = l->bytes <= INT32_MAX ? sc_arena_alloc(f->heap, l->bytes) : NULL, *at = p;
+        prefetch_chunks(states, i, n);
+        char *p = l->bytes <= INT32_MAX ? sc_arena_alloc(f->heap, l->bytes) : NULL;
         *f->failed |= !p;
-        for (struct item item = items_of(l); p && next_item(&item, &v); at += v.n + sizeof(uint32_t)) memcpy(at, v.p - sizeof(uint32_t), v.n + sizeof(uint32_t));
+        if (p) copy_list(l, p);
         ((struct sc_strv *)cols[0].data)[i] = p ? sc_strv_make(p, (uint32_t)l->bytes) : (struct sc_strv){0};
     }
 }
@@ -247,6 +267,7 @@ static struct sc_error *finish_list(const struct sc_agg_fn *f, void *const *stat
     uint64_t items = 0, bytes = 0;
     SC_TRY(sc_build_init(&b, f->heap, f->agg->type));
     for (uint32_t i = 0; i < n; i++) {
+        prefetch_chunks(states, i, n);
         bytes += ((const struct list *)states[i])->bytes;
         for (struct item at = items_of(states[i]); next_item(&at, &v);) items++;
     }
@@ -259,6 +280,67 @@ static struct sc_error *finish_list(const struct sc_agg_fn *f, void *const *stat
     return sc_build_end(&b, out);
 }
 
+/* ---- collect_list of values of four or eight bytes: the chunks hold them as a vector does ---- */
+
+static inline struct sc_error *update_words(uint32_t size, void *const *states, const struct sc_vec *v, const uint32_t *sel, uint32_t n,
+                                            struct sc_agg_heap *heap) {
+    const void *values = sc_vec_values(v);
+    for (uint32_t i = 0; i < n; i++) {
+        uint32_t row = sel ? sel[i] : i;
+        prefetch_lists(states, i, n);
+        if (sc_vec_is_null(v, row)) continue;
+        int64_t word; /* its low bytes come first */
+        if (v->phys == SC_P_F64) memcpy(&word, (const double *)values + sc_vec_index(v, row), sizeof word);
+        else word = (int64_t)sc_int_at(values, v->phys, sc_vec_index(v, row));
+        struct list *l = states[i];
+        struct chunk *c = l->last;
+        if (c && c->cap - c->used >= size) {
+            memcpy(c->bytes + c->used, &word, size);
+            c->used += size;
+            l->bytes += size;
+        } else {
+            SC_TRY(append(l, (const char *)&word, size, heap));
+        }
+    }
+    return NULL;
+}
+
+static struct sc_error *update_words4(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, const uint32_t *sel,
+                                      uint32_t n, struct sc_agg_heap *heap) {
+    (void)f, (void)n_args;
+    return update_words(4, states, args, sel, n, heap);
+}
+
+static struct sc_error *update_words8(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, const uint32_t *sel,
+                                      uint32_t n, struct sc_agg_heap *heap) {
+    (void)f, (void)n_args;
+    return update_words(8, states, args, sel, n, heap);
+}
+
+static struct sc_error *finish_words(const struct sc_agg_fn *f, void *const *states, uint32_t n, struct sc_vec *out) {
+    struct sc_build b;
+    uint64_t bytes = 0;
+    SC_TRY(sc_build_init(&b, f->heap, f->agg->type));
+    struct sc_build *items = &b.child[0];
+    if (items->phys != sc_phys_of(f->agg->args[0]->type)) return sc_agg_damaged(f);
+    for (uint32_t i = 0; i < n; i++) {
+        uint64_t own = ((const struct list *)states[i])->bytes;
+        if (own % items->size) return sc_agg_damaged(f);
+        bytes += own;
+    }
+    SC_TRY(sc_agg_fits(f, bytes));
+    sc_build_reserve(items, (uint32_t)SC_MIN(bytes / items->size, UINT32_MAX));
+    if (items->failed || items->cap < bytes / items->size) return sc_error_no_memory();
+    for (uint32_t i = 0; i < n; i++) {
+        const struct list *l = states[i];
+        prefetch_chunks(states, i, n);
+        if (l->bytes) copy_list(l, (char *)items->data + (size_t)items->n * items->size);
+        items->n += (uint32_t)(l->bytes / items->size);
+        sc_build_close(&b);
+    }
+    return sc_build_end(&b, out);
+}
+
 /* ---- choice ---- */
 
 bool sc_agg_nested(const struct sc_expr *agg, struct sc_agg_fn *ret) {
@@ -266,6 +348,11 @@ bool sc_agg_nested(const struct sc_expr *agg, struct sc_agg_fn *ret) {
     if (agg->fn == SC_F_COLLECT_LIST) {
         *ret = (struct sc_agg_fn){.state_size = sizeof(struct list), .n_cols = 1, .cols = {bytes}, .col_phys = {SC_P_STR}, .init = init_list,
                                   .update = update_list, .merge = merge_list, .save = save_list, .finish = finish_list, .agg = agg};
+        enum sc_phys item = sc_phys_of(agg->args[0]->type); /* agg_whole.c comes here with other result types too */
+        if (item == SC_P_I32 || item == SC_P_I64 || item == SC_P_F64) {
+            ret->update = item == SC_P_I32 ? update_words4 : update_words8;
+            ret->finish = finish_words;
+        }
         return true;
     }
     if (agg->fn != SC_F_MIN && agg->fn != SC_F_MAX && agg->n_args > 1 && agg->args[1]->kind != SC_X_LITERAL) return false;

@@ -9,6 +9,7 @@
 #include "spark_map.h"
 
 #define FEW 8u /* values that are compared one by one */
+#define AHEAD 64u
 
 struct entry {
     struct entry *next;
@@ -55,12 +56,36 @@ static struct sc_error *add(struct tally *t, struct sc_str v, struct sc_str show
     return NULL;
 }
 
+/* With many groups each entry of a short list is a cache miss that waits for the one before. Before every AHEAD-th state, this goes
+ * through the lists of the next ones side by side, so that their misses overlap. */
+static void warm(void *const *states, uint32_t at, uint32_t n) {
+    const struct entry *volatile next[AHEAD]; /* the loads are the purpose */
+    uint32_t left = 0;
+    if (at % AHEAD || n - at < AHEAD || states[at] == states[at + 1]) return;
+    for (uint32_t i = 0; i < AHEAD; i++) {
+        const struct tally *t = states[at + i];
+        next[left] = t->first;
+        left += t->first && !t->slots;
+    }
+    while (left) {
+        uint32_t more = 0;
+        for (uint32_t i = 0; i < left; i++) __builtin_prefetch(next[i]->bytes + 8);
+        for (uint32_t i = 0; i < left; i++) {
+            const struct entry *e = next[i]->next;
+            next[more] = e;
+            more += e != NULL;
+        }
+        left = more;
+    }
+}
+
 static struct sc_error *update(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, const uint32_t *sel, uint32_t n,
                                struct sc_agg_heap *heap) {
     const struct sc_vec *key = f->agg->fn == SC_F_MODE ? &args[n_args - 1] : args;
     struct sc_buf b = {0};
     struct sc_error *e = NULL;
     for (uint32_t i = 0; i < n && !e; i++) {
+        warm(states, i, n);
         if (sc_agg_is_null(args, sel, i) || sc_agg_is_null(key, sel, i)) continue;
         b.n = 0;
         sc_pack(&b, key, sel ? sel[i] : i, true);
@@ -74,6 +99,7 @@ static struct sc_error *update(const struct sc_agg_fn *f, void *const *states, c
 
 static struct sc_error *merge(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *cols, const uint32_t *sel, uint32_t n, struct sc_agg_heap *heap) {
     for (uint32_t i = 0; i < n; i++) {
+        warm(states, i, n);
         if (sc_agg_is_null(cols, sel, i)) continue;
         struct sc_str all = sc_agg_str(cols, sel ? sel[i] : i);
         for (struct sc_reader r = sc_reader(all.p, all.n); sc_get_left(&r);) {
@@ -86,17 +112,20 @@ static struct sc_error *merge(const struct sc_agg_fn *f, void *const *states, co
 }
 
 static void save(const struct sc_agg_fn *f, void *const *states, uint32_t n, struct sc_vec *cols) {
+    struct sc_buf b = {.limit = INT32_MAX};
     for (uint32_t i = 0; i < n; i++) {
-        struct sc_buf b = {.limit = INT32_MAX};
+        warm(states, i, n);
+        b.n = 0;
         for (const struct entry *e = ((const struct tally *)states[i])->first; e; e = e->next) {
             sc_put_varint(&b, e->times);
             sc_put_str(&b, bytes_of(e));
             sc_put_str(&b, shown_of(e));
         }
-        struct sc_str s = sc_agg_take(f, &b);
+        struct sc_str s = b.failed ? (struct sc_str){0} : sc_arena_str(f->heap, (struct sc_str){b.p ? (const char *)b.p : "", b.n});
         *f->failed |= !s.p;
         ((struct sc_strv *)cols[0].data)[i] = s.p ? sc_strv_make(s.p, (uint32_t)s.n) : (struct sc_strv){0};
     }
+    sc_buf_free(&b);
 }
 
 static void put_all(const struct tally *t, struct sc_build *to) {
@@ -132,6 +161,7 @@ static struct sc_error *finish(const struct sc_agg_fn *f, void *const *states, u
     SC_TRY(sc_build_init(&b, f->heap, f->agg->type));
     for (uint32_t i = 0; i < n; i++) {
         const struct tally *t = states[i];
+        warm(states, i, n);
         SC_TRY(sc_agg_fits(f, (uint64_t)t->n * sizeof(struct sc_strv)));
         if (f->agg->fn == SC_F_COLLECT_SET) {
             put_all(t, &b.child[0]);

@@ -209,6 +209,20 @@ static bool put_exact(struct sc_call *c, uint32_t i, sc_i128 v, unsigned scale) 
     }
 }
 
+/* Decimals of at most 15 digits and their unit are exact as doubles, so one division rounds correctly. */
+static struct sc_error *k_short_decimal_double(struct sc_call *c) {
+    double unit = 1, *out = c->out;
+    for (unsigned k = 0; k < c->e->args[0]->type->scale; k++) unit *= 10;
+    SC_EACH(c, i) out[i] = (double)SC_ARG(c, int64_t, 0, i) / unit;
+    return NULL;
+}
+
+static sc_kernel_fn choose_from_decimal(const struct sc_expr *e, uint8_t *flags) {
+    (void)flags;
+    bool is_short = e->args[0]->phys == SC_P_I64 && e->args[0]->type->precision <= 15;
+    return is_short && e->type->id == SC_T_DOUBLE ? k_short_decimal_double : k_exact;
+}
+
 static struct sc_error *k_exact(struct sc_call *c) {
     SC_EACH(c, i) {
         sc_i128 v;
@@ -316,7 +330,7 @@ static const struct sc_kernel sc_kernels_cast_table[] = {
     {SC_K_CAST, SC_K_DENSE | SC_K_WRAPS, {N}, N, .choose = choose_number},
     {SC_K_CAST, 0, {WHOLE | DEC}, DEC, .choose = choose_decimal},
     {SC_K_CAST, 0, {SC_M_REAL}, DEC, k_real_decimal},
-    {SC_K_CAST, 0, {DEC}, N | TS, k_exact},
+    {SC_K_CAST, 0, {DEC}, N | TS, .choose = choose_from_decimal},
     {SC_K_CAST, 0, {WHOLE}, TS, k_exact},
     {SC_K_CAST, 0, {SC_M_REAL}, TS, k_real_timestamp},
     {SC_K_CAST, 0, {TS}, N | DEC, k_exact},

@@ -1,5 +1,6 @@
 /* Functions of maps, and those that split strings into arrays and maps. */
 #include "roles/common/value/string/chars.h"
+#include "roles/common/column/short_string.h"
 #include "roles/common/expr/eval/nested.h"
 #include "roles/common/value/string/regex.h"
 
@@ -140,9 +141,45 @@ static struct sc_error *split(struct sc_call *c, struct sc_str s, struct sc_rege
     return NULL;
 }
 
+/* The one ASCII character that a pattern matches, as "," and "\\|" do; -1: it is no such pattern. */
+static int only_character(struct sc_str pattern) {
+    static const char special[] = "\\^$.|?*+()[]{}";
+    unsigned char last = pattern.n ? (unsigned char)pattern.p[pattern.n - 1] : 0;
+    bool is_special = memchr(special, last, sizeof special - 1) != NULL;
+    bool is_literal = pattern.n == 1 ? !is_special : pattern.n == 2 && pattern.p[0] == '\\' && is_special;
+    return is_literal && last < 0x80 ? last : -1;
+}
+
+static bool is_ascii(struct sc_str s) {
+    uint64_t all = 0, word;
+    size_t i = 0;
+    for (; i + 8 <= s.n; i += 8) {
+        memcpy(&word, s.p + i, 8);
+        all |= word;
+    }
+    for (; i < s.n; i++) all |= (unsigned char)s.p[i];
+    return !(all & UINT64_C(0x8080808080808080));
+}
+
+static void split_at(struct sc_str s, int separator, int64_t limit, struct sc_build *to) {
+    const char *p = s.p, *end = s.p + s.n;
+    for (int64_t n = 1;; n++) {
+        const char *hit = n == limit ? NULL : memchr(p, separator, (size_t)(end - p));
+        struct sc_strv *part = sc_build_slot(to);
+        if (part) sc_strv_store(part, p, (uint32_t)((hit ? hit : end) - p), end);
+        if (!hit) return;
+        p = hit + 1;
+    }
+}
+
 static struct sc_error *k_split(struct sc_call *c) {
+    int separator = c->args[1].form == SC_CONST ? only_character(sc_arg_str(c, 1, 0)) : -1;
     SC_EACH(c, i) {
         struct sc_regex *r;
+        if (separator >= 0 && is_ascii(sc_arg_str(c, 0, i))) { /* other strings may have invalid UTF-8 to replace */
+            split_at(sc_arg_str(c, 0, i), separator, SC_ARG(c, int32_t, 2, i), sc_call_open(c, i));
+            continue;
+        }
         SC_TRY(regex_at(c, 1, i, 0, &r));
         struct sc_str s = sc_arg_str(c, 0, i);
         if (c->e->legacy && !sc_arg_str(c, 1, i).n && SC_ARG(c, int32_t, 2, i) > 0)

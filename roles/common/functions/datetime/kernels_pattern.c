@@ -39,6 +39,7 @@ static struct sc_error *pattern_at(struct sc_call *c, uint32_t i, enum sc_patter
         *c->local = &l->base;
     }
     *ret = l;
+    if (l->pattern && c->e->args[c->n_args - 2]->kind == SC_X_LITERAL) return NULL;
     struct sc_str text = sc_arg_str(c, c->n_args - 2, i);
     if (l->pattern && sc_str_eq(l->text, text)) return NULL;
     struct sc_pattern_env env = {.zone = c->state, .policy = SC_PATTERN_CORRECTED, .ntz = c->e->fn == SC_F_TO_TIMESTAMP_NTZ};
@@ -65,10 +66,12 @@ SC_TEXTS(k_format, format)
 static struct sc_error *k_parse(struct sc_call *c) {
     const struct sc_type *t = c->e->type;
     enum sc_pattern_as as = t->id == SC_T_DATE ? SC_PATTERN_DATE : t->id == SC_T_TIMESTAMP_NTZ ? SC_PATTERN_NTZ : t->id == SC_T_TIME ? SC_PATTERN_TIME : SC_PATTERN_TIMESTAMP;
+    struct sc_pattern_fail fail = {0};
     SC_EACH(c, i) {
         struct pattern_local *l;
         int64_t v = 0;
-        struct sc_pattern_fail fail = {0};
+        fail.upgrade = false;
+        fail.why[0] = 0;
         struct sc_str s = sc_arg_str(c, 0, i);
         SC_TRY(pattern_at(c, i, SC_PATTERN_PARSE, &l));
         if (!sc_pattern_parse(l->pattern, s, as, &l->zones, &v, &fail)) {

@@ -1,5 +1,6 @@
 /* md5, sha, sha2, hmac, and AES. */
 #include "roles/common/value/crypto.h"
+#include "roles/common/value/md5.h"
 #include "roles/common/expr/eval/kernel.h"
 
 struct crypto_local {
@@ -26,9 +27,22 @@ static const char *function_name(const struct sc_call *c) { return sc_arena_prin
 
 /* ---- digests ---- */
 
+/* Four bytes at a time, as eight nibbles in the bytes of a word; n is a multiple of four. Little-endian. */
+static void write_hex(char *to, const unsigned char *p, size_t n) {
+    const uint64_t ones = UINT64_C(0x0101010101010101);
+    for (size_t i = 0; i < n; i += 4) {
+        uint64_t spread = p[i] | (uint64_t)p[i + 1] << 16 | (uint64_t)p[i + 2] << 32 | (uint64_t)p[i + 3] << 48;
+        uint64_t nibbles = (spread >> 4 | spread << 8) & ones * 15, letters = (nibbles + ones * 6) >> 4 & ones;
+        nibbles += ones * '0' + letters * ('a' - '0' - 10);
+        memcpy(to + 2 * i, &nibbles, 8);
+    }
+}
+
 static void put_hex(struct sc_buf *b, const unsigned char *p, unsigned n) {
-    static const char digits[] = "0123456789abcdef";
-    for (unsigned i = 0; i < n; i++) sc_put_bytes(b, (const char[]){digits[p[i] >> 4], digits[p[i] & 15]}, 2);
+    char *to = (char *)sc_buf_reserve(b, 2 * (size_t)n);
+    if (!to) return;
+    write_hex(to, p, n);
+    b->n += 2 * (size_t)n;
 }
 
 static struct sc_error *digest(struct sc_call *c, uint32_t i, struct sc_buf *b) {
@@ -50,6 +64,37 @@ static struct sc_error *digest(struct sc_call *c, uint32_t i, struct sc_buf *b) 
     return NULL;
 }
 SC_TEXTS(k_digest, digest)
+
+#define LANE_BYTES_MAX 1024u
+
+/* Do the rows fill the lanes well enough? A few long strings would keep the others waiting. */
+static bool suits_lanes(const struct sc_call *c) {
+    size_t longest = 0, all = 0;
+    SC_EACH(c, i) {
+        size_t n = sc_arg_str(c, 0, i).n;
+        longest = SC_MAX(longest, n);
+        all += n;
+    }
+    return longest <= LANE_BYTES_MAX || (c->n >= SC_MD5_LANES && longest <= all / c->n * 4);
+}
+
+static struct sc_error *k_md5(struct sc_call *c) {
+    if (!suits_lanes(c)) return k_digest(c);
+    for (uint32_t from = 0; from < c->n; from += SC_MD5_LANES) {
+        struct sc_str messages[SC_MD5_LANES];
+        unsigned char digests[SC_MD5_LANES][SC_MD5_BYTES];
+        uint32_t n = SC_MIN(c->n - from, SC_MD5_LANES);
+        char *text = sc_arena_alloc(c->heap, (size_t)n * 2 * SC_MD5_BYTES);
+        SC_TRY_ALLOC(text);
+        for (uint32_t k = 0; k < n; k++) messages[k] = sc_arg_str(c, 0, c->rows ? c->rows[from + k] : from + k);
+        sc_md5(messages, n, digests);
+        for (uint32_t k = 0; k < n; k++, text += 2 * SC_MD5_BYTES) {
+            write_hex(text, digests[k], SC_MD5_BYTES);
+            ((struct sc_strv *)c->out)[c->rows ? c->rows[from + k] : from + k] = sc_strv_make(text, 2 * SC_MD5_BYTES);
+        }
+    }
+    return NULL;
+}
 
 /* hmac(key, message, algorithm): the bytes themselves. */
 static struct sc_error *hmac(struct sc_call *c, uint32_t i, struct sc_buf *b) {
@@ -133,7 +178,7 @@ SC_TEXTS(k_aes, aes)
 
 #define F(id, ...) {.fn = SC_F_##id, __VA_ARGS__}
 static const struct sc_kernel sc_kernels_crypto_table[] = {
-    F(MD5, .run = k_digest), F(SHA1, .run = k_digest), F(SHA2, .run = k_digest), F(HMAC, .run = k_hmac), F(AES_ENCRYPT, .run = k_aes, .flags = SC_K_ROWWISE),
+    F(MD5, .run = k_md5), F(SHA1, .run = k_digest), F(SHA2, .run = k_digest), F(HMAC, .run = k_hmac), F(AES_ENCRYPT, .run = k_aes, .flags = SC_K_ROWWISE),
     F(AES_DECRYPT, .run = k_aes), F(TRY_AES_DECRYPT, .run = k_aes),
 };
 SC_KERNELS(sc_kernels_crypto);

@@ -75,16 +75,39 @@ static uint64_t hash_value(hash_fn f, const struct sc_vec *v, uint32_t row, uint
 
 uint64_t sc_hash_xx(const struct sc_vec *v, uint32_t row, uint64_t seed) { return hash_value(xxhash, v, row, seed); }
 
+/* Mixes one argument into the hash of each row. Inlined, so that `wide` and the sizes of integers are constants in its loops. */
+static inline __attribute__((always_inline)) void hash_column(const struct sc_call *c, const struct sc_vec *v, bool wide, uint64_t *h) {
+#define MIX(p, n) (h[i] = wide ? XXH64(p, n, h[i]) : sc_hash_murmur(p, n, (uint32_t)h[i]))
+    bool plain = v->form == SC_FLAT && !v->valid, decimal = v->type->id == SC_T_DECIMAL;
+    if (plain && v->phys == SC_P_I32 && !decimal) {
+        SC_EACH(c, i) MIX((const int32_t *)v->data + i, 4);
+    } else if (plain && v->phys == SC_P_I64 && !(decimal && v->type->precision > 18)) {
+        SC_EACH(c, i) MIX((const int64_t *)v->data + i, 8);
+    } else if (v->phys == SC_P_STR && v->form != SC_CONST) {
+        const struct sc_strv *strings = sc_vec_values(v);
+        SC_EACH(c, i) {
+            if (sc_vec_is_null(v, i)) continue;
+            struct sc_str s = sc_strv_str(&strings[sc_vec_index(v, i)]);
+            MIX(s.p, s.n);
+        }
+    } else {
+        SC_EACH(c, i) h[i] = hash_value(wide ? xxhash : murmur, v, i, h[i]);
+    }
+#undef MIX
+}
+
 static struct sc_error *k_hash(struct sc_call *c) {
     bool wide = c->e->fn == SC_F_XXHASH64;
-    SC_EACH(c, i) {
-        uint64_t h = 42;
-        for (uint32_t k = 0; k < c->n_args; k++) h = hash_value(wide ? xxhash : murmur, &c->args[k], i, h);
+    uint64_t *h = wide ? c->out : sc_arena_alloc(c->heap, (size_t)c->total * sizeof *h);
+    SC_TRY_ALLOC(h);
+    SC_EACH(c, i) h[i] = 42;
+    for (uint32_t k = 0; k < c->n_args; k++) {
         if (wide)
-            ((int64_t *)c->out)[i] = (int64_t)h;
+            hash_column(c, &c->args[k], true, h);
         else
-            ((int32_t *)c->out)[i] = (int32_t)h;
+            hash_column(c, &c->args[k], false, h);
     }
+    if (!wide) SC_EACH(c, i) ((int32_t *)c->out)[i] = (int32_t)h[i];
     return NULL;
 }
 
@@ -119,7 +142,7 @@ static struct sc_error *k_crc32(struct sc_call *c) {
 
 #define F(id, ...) {.fn = SC_F_##id, __VA_ARGS__}
 static const struct sc_kernel sc_kernels_hash_table[] = {
-    F(HASH, .run = k_hash, .flags = SC_K_NULLS, .prepare = prepare_hash), F(XXHASH64, .run = k_hash, .flags = SC_K_NULLS, .prepare = prepare_hash),
+    F(HASH, .run = k_hash, .flags = SC_K_NULLS | SC_K_ANY_FORM, .prepare = prepare_hash), F(XXHASH64, .run = k_hash, .flags = SC_K_NULLS | SC_K_ANY_FORM, .prepare = prepare_hash),
     F(CRC32, .run = k_crc32),
 };
 SC_KERNELS(sc_kernels_hash);

@@ -184,7 +184,39 @@ static struct sc_error *concat_ws(struct sc_call *c, uint32_t i, struct sc_buf *
     }
     return NULL;
 }
-SC_TEXTS(k_concat_ws, concat_ws)
+
+/* A short string is copied with its padding, for which `to` has room. */
+static inline char *append_string(char *to, const struct sc_strv *s) {
+    if (s->n <= SC_STRV_INLINE) memcpy(to, (const char *)s + offsetof(struct sc_strv, prefix), SC_STRV_INLINE);
+    else memcpy(to, s->ptr, s->n);
+    return to + s->n;
+}
+
+static inline const struct sc_strv *string_at(const struct sc_vec *v, uint32_t row) {
+    return sc_vec_is_null(v, row) ? NULL : (const struct sc_strv *)v->data + (v->form == SC_CONST ? 0 : row);
+}
+
+/* Without arrays the length of a result is known before, and it is written once. */
+static struct sc_error *k_concat_ws(struct sc_call *c) {
+    for (uint32_t k = 0; k < c->n_args; k++)
+        if (c->args[k].phys != SC_P_STR || c->args[k].form == SC_DICT || (!k && c->args[k].valid)) return sc_call_texts(c, concat_ws);
+    SC_EACH(c, i) {
+        const struct sc_strv *separator = string_at(c->args, i), *s;
+        size_t room = SC_STRV_INLINE;
+        for (uint32_t k = 1; k < c->n_args; k++)
+            if ((s = string_at(&c->args[k], i))) room += (size_t)s->n + separator->n;
+        char *text = room <= SC_TEXT_BYTES_MAX ? sc_arena_alloc(c->heap, room) : NULL, *end = text;
+        bool any = false;
+        SC_TRY_ALLOC(text);
+        for (uint32_t k = 1; k < c->n_args; k++) {
+            if (!(s = string_at(&c->args[k], i))) continue;
+            end = append_string(any ? append_string(end, separator) : end, s);
+            any = true;
+        }
+        ((struct sc_strv *)c->out)[i] = sc_strv_make(text, (uint32_t)(end - text));
+    }
+    return NULL;
+}
 
 static struct sc_error *k_elt(struct sc_call *c) {
     SC_EACH(c, i) {

@@ -190,7 +190,7 @@ static const struct {
 #undef F
 };
 
-static bool in_range(const struct parse *x, unsigned f, bool text) {
+static inline bool in_range(const struct parse *x, unsigned f, bool text) {
     if (!(x->set >> f & 1) || (x->v[f] >= fields[f].min && x->v[f] <= fields[f].max)) return true;
     return failed(x, text, "%sInvalid value for %s (valid values %" PRId64 " - %" PRId64 "): %" PRId64, text ? ": " : "", fields[f].name, fields[f].min, fields[f].max, x->v[f]);
 }
@@ -276,8 +276,32 @@ bool pattern_value(enum sc_pattern_as as, int64_t days, int64_t nanos, const str
     return true;
 }
 
+/* The fast path for strings in which every number has exactly its least digits and is followed by a separator or the end, as in
+ * 2024-01-31 08:05:00. False: the string or the pattern is of another kind, and x is as it was. */
+static bool take_plain(struct parse *x) {
+    const char *at = x->s.p, *end = at + x->s.n;
+    uint32_t set = 0;
+    const struct pattern_item *i = x->p->items, *last = i + x->p->n;
+    for (; i < last; i++) {
+        if (i->kind == PK_LITERAL && i->text.n == 1 && at < end && *at == i->text.p[0]) {
+            at++;
+            continue;
+        }
+        if (i->kind != PK_NUMBER || i->subsequent || !i->min || i->min > 9 || end - at < i->min || set >> i->field & 1) break;
+        uint32_t v = 0, k = 0;
+        for (; k < i->min && (unsigned)(at[k] - '0') <= 9; k++) v = v * 10 + (uint32_t)(at[k] - '0');
+        at += k;
+        if (k < i->min || (at < end && (unsigned)(*at - '0') <= 9)) break;
+        set |= 1u << i->field;
+        x->v[i->field] = v;
+    }
+    if (i == last && at == end) x->set = set;
+    else memset(x->v, 0, sizeof x->v);
+    return i == last && at == end;
+}
+
 static bool parse_new(struct parse *x, enum sc_pattern_as as, int64_t *ret) {
-    int64_t end = take_items(x, 0, x->p->n, 0), days = 0, nanos = 0;
+    int64_t end = take_plain(x) ? (int64_t)x->s.n : take_items(x, 0, x->p->n, 0), days = 0, nanos = 0;
     if (end < 0) return failed(x, true, " at index %" PRId64, ~end);
     if ((uint64_t)end < x->s.n) return failed(x, true, ", unparsed text found at index %" PRId64, end);
     if (!in_range(x, PF_OFFSET, true) || (as != SC_PATTERN_TIME && !date_of(x, &days)) || !time_of(x, &nanos)) return false;
