@@ -26,7 +26,8 @@ FACTS = f"""SELECT i AS id, if(h % 11 = 0, NULL, h % 7)::int AS a,
     ((h >> 20) % 30000)::int AS wide, if((h >> 36) % 5 = 0, NULL, (h >> 39) % 40)::int AS v,
     if((h >> 30) % 17 = 0, NULL, ((h >> 45) % 2000)::int / 4 - 100)::decimal(30,2) AS price,
     if((h >> 33) % 13 = 0, NULL, DATE '1969-01-01' + (i // 100 + (h >> 56))::int) AS day,
-    ['31/01/2024', '29/02/2023', '01/12/1999', 'never', NULL][1 + ((h >> 50) % 5)::int] AS typed
+    ['31/01/2024', '29/02/2023', '01/12/1999', 'never', NULL][1 + ((h >> 50) % 5)::int] AS typed,
+    '{{"typed": "' || typed || '", "n": [1, 2]}}' AS doc
     FROM (SELECT i, hash(i) AS h FROM range({ROWS}) t(i))"""
 TABLES = {
     "t": FACTS,
@@ -124,6 +125,13 @@ CASES = [
      "SELECT CASE WHEN typed LIKE '%1/%' THEN date_format(to_date(typed, 'dd/MM/yyyy'), 'MM') END, count(*)"
      " FROM t GROUP BY 1",
      "SELECT CASE WHEN typed LIKE '%1/%' THEN substr(typed, 4, 2) END, count(*) FROM t GROUP BY 1"),
+    ("structs and JSON paths of entries", None,
+     "SELECT get_json_object(doc, '$.typed'), get_json_object(doc, '$.n[1]'), from_json(doc, 'typed string').typed,"
+     " count(*) FROM t WHERE c > 9 GROUP BY 1, 2, 3",
+     "SELECT typed, if(typed IS NULL, NULL, '2'), typed, count(*) FROM t WHERE c > 9 GROUP BY 1, 2, 3"),
+    ("tuples that are excluded", None,
+     f"SELECT count(*) FROM t WHERE (a, v) NOT IN ({str(PAIRS)[1:-1]})",
+     "SELECT count(*) FROM t WHERE a IS NULL OR v IS NULL OR v % 3 <> 0 OR a <> v % 7"),
     ("tuples, in which nulls are equal", None,
      f"SELECT (a, v) IN ({str(PAIRS)[1:-1]}, (1, int(NULL))), count(*) FROM t GROUP BY 1",
      f"SELECT [a, v] IN ({str([list(p) for p in PAIRS])[1:-1]}) OR (a IS NOT DISTINCT FROM 1 AND v IS NULL), count(*)"

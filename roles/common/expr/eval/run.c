@@ -353,6 +353,15 @@ static struct sc_error *gather_entries(struct sc_run *r, const struct step *s, c
         out->dict = d->dict;
         return NULL;
     }
+    if (out->phys == SC_P_STRUCT) { /* its fields have the same rows as it has */
+        uint32_t *codes = SC_NEW_N(&r->heap, uint32_t, r->rows);
+        SC_TRY_ALLOC(codes);
+        for (uint32_t k = 0; k < sel->n; k++) {
+            uint32_t i = sel->rows ? sel->rows[k] : k;
+            codes[i] = from->codes[i];
+        }
+        return sc_vec_take(&r->heap, &d->v, codes, r->rows, out);
+    }
     out->child = d->v.child; /* of lists */
     out->n_child = d->v.n_child;
     out->child_rows = d->v.child_rows;
@@ -431,7 +440,7 @@ static struct sc_error *run_kernel(struct sc_run *r, const struct step *s) {
         return NULL;
     }
     if (p.constant == s->n_args && !(s->kernel.flags & SC_K_ROWWISE)) return call_once(r, s, r->args);
-    if (p.constant + 1 == s->n_args && strict && !(s->kernel.flags & SC_K_ROWWISE) && s->e->phys != SC_P_STRUCT) {
+    if (p.constant + 1 == s->n_args && strict && !(s->kernel.flags & SC_K_ROWWISE)) {
         SC_TRY(call_by_entry(r, s, p.last_varying, &done));
         if (done) return NULL;
     }

@@ -7,6 +7,10 @@
 /* Where no set has all keys, grouping by all of them must be expected to leave at most this share of the rows. */
 #define GROUPS_SHARE_MAX 0.5
 
+static const struct sc_expr *column_of(struct sc_arena *a, const struct sc_schema *in, uint32_t i) {
+    return sc_expr_column(a, i, in->fields[i].type, in->fields[i].nullable, in->fields[i].name);
+}
+
 /* Repeats the groups of f, which has s->keys and then states, for each set. */
 static struct sc_error *expand_states(struct sc_planner *p, const struct sc_grouping_sets *s, struct sc_frag *f) {
     struct sc_arena *a = p->o.a;
@@ -22,9 +26,8 @@ static struct sc_error *expand_states(struct sc_planner *p, const struct sc_grou
         bool nullable = false;
         for (uint32_t set = 0; set < n_sets; set++) {
             uint32_t from = sc_grouping_sets_column(s, set, i);
-            const struct sc_field *t = from == UINT32_MAX ? NULL : &in->fields[from];
             const struct sc_expr *e =
-                t ? sc_expr_column(a, from, t->type, t->nullable, t->name) : s->by_set[(size_t)set * n_groups + i];
+                from == UINT32_MAX ? s->by_set[(size_t)set * n_groups + i] : column_of(a, in, from);
             SC_TRY_ALLOC(e);
             exprs[(size_t)set * n + i] = e;
             nullable |= e->nullable;
