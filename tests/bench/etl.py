@@ -128,7 +128,7 @@ STEPS = (
     Step(
         "visits",
         "parquet",
-        """SELECT visitor, seen, page, sum(is_new) OVER (PARTITION BY visitor ORDER BY seen, id) AS visit,
+        """SELECT visitor, seen, page, cast(sum(is_new) OVER (PARTITION BY visitor ORDER BY seen, id) AS int) AS visit,
             count(*) OVER (PARTITION BY visitor) AS clicks
         FROM (SELECT *, CASE WHEN seen <= lag(seen) OVER (PARTITION BY visitor ORDER BY seen, id) + INTERVAL 30 MINUTE
             THEN 0 ELSE 1 END AS is_new FROM clicks)""",
