@@ -9,6 +9,7 @@ static struct sc_error *part(struct sc_planner *p, const struct sc_logical *n, s
     own.topology.executors = 1;
     memset(&own.drafts, 0, sizeof own.drafts);
     memset(&own.grouped, 0, sizeof own.grouped);
+    memset(&own.grouped_index, 0, sizeof own.grouped_index);
     SC_TRY(sc_physical_lower(&own, n, &f));
     SC_TRY(sc_physical_arrange(&own, n->out, n->n_out, &f));
     p->o = own.o;
