@@ -227,7 +227,8 @@ SOURCES = {
             o_orderdate + to_days(version::int * 3) + to_seconds(hash(o_orderkey, version) % 86400) AS changed
         FROM orders, range(1, 4) v(version) WHERE version <= 1 + hash(o_orderkey) % 3 ORDER BY changed, o_orderkey""",
     "clicks.parquet": """SELECT l_orderkey * 8 + l_linenumber AS id, o_custkey AS visitor,
-            o_orderdate + to_seconds(hash(l_orderkey, l_linenumber) % 14400) AS seen, '/part/' || l_partkey % 500 AS page
+            o_orderdate + to_seconds(hash(l_orderkey, l_linenumber) % 14400) AS seen,
+            '/part/' || l_partkey % 500 AS page
         FROM lineitem JOIN orders ON l_orderkey = o_orderkey WHERE l_linenumber <= 2 ORDER BY seen, id""",
     # Strings as people type them.
     "staging.parquet": f"""SELECT o_orderkey AS id,

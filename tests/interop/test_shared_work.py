@@ -15,10 +15,10 @@ from peers import BUILD, WAIT_S, need
 
 (duckdb,) = need("shared work", "duckdb")
 
-import tpch  # noqa: E402
+import tpch
 
 sys.path.insert(0, str(tpch.ROOT / "contrib/demo"))
-from cluster import Cluster  # noqa: E402
+from cluster import Cluster
 
 ROWS = 140000
 FACTS = f"""SELECT i AS id, if(h % 11 = 0, NULL, h % 7)::int AS a,
@@ -89,7 +89,8 @@ CASES = [
     ("first ranks of wide decimals", ("first 5", 1), first_rows("rank", "PARTITION BY b", "price NULLS LAST", 5)),
     ("first dense ranks", ("first 3", 1), first_rows("dense_rank", "PARTITION BY c", "day DESC NULLS FIRST", 3)),
     ("first ranks by long strings", ("first 2", 1), first_rows("rank", "PARTITION BY a", "b NULLS LAST, c", 2)),
-    ("first ranks of neighbouring rows", ("first 2", 1), first_rows("rank", "PARTITION BY id - id % 9", "v NULLS LAST", 2)),
+    ("first ranks of neighbouring rows", ("first 2", 1),
+     first_rows("rank", "PARTITION BY id - id % 9", "v NULLS LAST", 2)),
     ("first rows of all", ("first 9", 1), first_rows("row_number", "", "price DESC NULLS LAST, id", 9)),
     ("first rows of many partitions", ("first 100", 1), first_rows("rank", "PARTITION BY wide", "c", 100)),
     ("windows with one sort", ("Window [", 1),
@@ -97,8 +98,9 @@ CASES = [
     ("windows whose orders begin alike", ("Window [", 2),
      windows(f"sum(a) OVER ({ORDERED})", f"rank() OVER ({ORDERED})", f"lag(a) OVER ({ORDERED}, id)")),
     ("lists of numbers and dates", None,
-     digest("SELECT c, array_join(sort_array(collect_list(day)), ',') AS d, array_join(sort_array(collect_list(id)), ',')"
-            " AS i, array_join(sort_array(collect_set(a)), ',') AS a FROM t GROUP BY c", "c", "d", "i", "a"),
+     digest("SELECT c, array_join(sort_array(collect_list(day)), ',') AS d,"
+            " array_join(sort_array(collect_list(id)), ',') AS i,"
+            " array_join(sort_array(collect_set(a)), ',') AS a FROM t GROUP BY c", "c", "d", "i", "a"),
      digest("SELECT c, string_agg(day, ',' ORDER BY day) AS d, string_agg(id, ',' ORDER BY id) AS i,"
             " string_agg(DISTINCT a, ',' ORDER BY a) AS a FROM t GROUP BY c", "c", "d", "i", "a")),
     ("hashes by column and of whole structs", None,
@@ -153,7 +155,7 @@ DOCUMENTS = [
     "",
 ]
 PATHS = ["$.a", "$.b", "$.b.c", "$.b.d[1].e", "$.b.d[*]", "$.b.d[*][*]", "$.f", "$.none", "$[*].a", "$", "no path"]
-TEXTS = ["", ",", "a,b,,c,", "a|b.c", "one,a part that is longer than twelve,three", "é,ü"]
+TEXTS = ["", ",", "a,b,,c,", "a|b.c", "one,a part that is longer than twelve,three", "é,ü", "ab,-|.," * 21]
 SEPARATORS = [",", "\\\\|", "\\\\."]
 
 
@@ -193,7 +195,7 @@ def check_kernels():
     """Against forms that take the general way: one path a query, and a separator in a group."""
     calls = [f"to_json(array(get_json_object(s, '{path}')))" for path in PATHS]
     together, *apart = run("", [f"SELECT {c} FROM {values(DOCUMENTS)}" for c in (", ".join(calls), *calls)])
-    columns = [[[cell] for cell in column] for column in zip(*together)]
+    columns = [[[cell] for cell in column] for column in zip(*together, strict=True)]
     problems = [(path, a, b) for path, a, b in zip(PATHS, columns, apart, strict=True) if a != b]
     problems += [together[0]] if json.loads(together[0][2]) != ["x\ny"] else []
     failed = report("several JSON paths give what each gives alone", problems)

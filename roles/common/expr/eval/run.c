@@ -462,6 +462,15 @@ static struct sc_error *run_kernel(struct sc_run *r, const struct step *s) {
 static uint32_t pick(const struct sc_run *r, const struct sc_vec *v, const uint32_t *sel, uint32_t n, enum split_test test, bool want, uint32_t *out) {
     uint32_t k = 0, m = v->form == SC_CONST ? 0 : UINT32_MAX;
     const uint8_t *x = v->data;
+    const uint64_t *valid = v->valid;
+    if (test == NOT_NULL && v->form != SC_CONST && v->phys != SC_P_NONE) {
+        for (uint32_t j = 0; j < n && (valid || want); j++) {
+            uint32_t i = sel ? sel[j] : j;
+            out[k] = i;
+            k += (!valid || sc_bit(valid, i)) == want;
+        }
+        return k;
+    }
     if (v->form == SC_CONST || v->valid || test == NOT_NULL) {
         for (uint32_t j = 0; j < n; j++) {
             uint32_t i = sel ? sel[j] : j;
@@ -516,7 +525,10 @@ static struct sc_error *run_blend(struct sc_run *r, const struct step *s) {
     sc_vec_gather(v, sel->rows, sel->n, out->data, false);
     if (s->kind != STEP_FIRST) /* a COALESCE comes back to rows that were null */
         for (uint32_t k = 0; k < sel->n; k++) sc_bit_set(out->valid, sel->rows ? sel->rows[k] : k);
-    if (v->valid && v->form != SC_CONST)
+    if (v->valid && v->form != SC_CONST && !sel->rows)
+        for (size_t w = 0; w < SC_BITS_WORDS(sel->n); w++) /* bits past the rows stay set, for run_logic */
+            out->valid[w] &= v->valid[w] | (w < sel->n / 64 ? 0 : UINT64_MAX << sel->n % 64);
+    else if (v->valid && v->form != SC_CONST)
         for (uint32_t k = 0; k < sel->n; k++) {
             uint32_t i = sel->rows ? sel->rows[k] : k;
             if (!sc_bit(v->valid, i)) sc_bit_clear(out->valid, i);
