@@ -136,14 +136,35 @@ static int64_t count_dirs(int fd, const char *known) {
     return n - (*known && fstatat(fd, known, &st, AT_SYMLINK_NOFOLLOW) == 0 && S_ISDIR(st.st_mode));
 }
 
-static struct sc_error *read_dirs(struct sc_arena *arena, DIR *d, struct sc_str path, const char *known, struct sc_file_info **ret,
+/* As readdir, which would fetch hundreds of entries where the first few are enough. */
+struct entries {
+    int fd;
+    size_t at, n;
+    _Alignas(struct dirent64) char buf[1024];
+};
+
+static const struct dirent64 *next_entry(struct entries *d) {
+    if (d->at == d->n) {
+        ssize_t got = getdents64(d->fd, d->buf, sizeof d->buf);
+        if (got <= 0)
+            return NULL;
+        d->at = 0;
+        d->n = (size_t)got;
+    }
+    const struct dirent64 *e = (const void *)(d->buf + d->at);
+    d->at += e->d_reclen;
+    return e;
+}
+
+static struct sc_error *read_dirs(struct sc_arena *arena, int fd, struct sc_str path, const char *known, struct sc_file_info **ret,
                                   size_t *ret_n) {
     SC_VEC(struct sc_file_info) dirs = {0};
-    int64_t missing = count_dirs(dirfd(d), known);
+    struct entries entries = {.fd = fd};
+    int64_t missing = count_dirs(fd, known);
     for (bool has_file = false; missing || !has_file;) {
         errno = 0;
-        const struct dirent *e = readdir(d);
-        if (!e && errno)
+        const struct dirent64 *e = next_entry(&entries);
+        if (!e && errno && errno != ENOENT) /* it was removed meanwhile */
             return io_error("list", SC_F(SC_STR_FMT, SC_STR_ARG(path)), errno);
         if (!e)
             break;
@@ -151,7 +172,7 @@ static struct sc_error *read_dirs(struct sc_arena *arena, DIR *d, struct sc_str 
         if (e->d_type == DT_REG || !strcmp(e->d_name, ".") || !strcmp(e->d_name, "..") || !strcmp(e->d_name, known))
             continue;
         struct stat st;
-        if (fstatat(dirfd(d), e->d_name, &st, 0) != 0 || !S_ISDIR(st.st_mode))
+        if (fstatat(fd, e->d_name, &st, 0) != 0 || !S_ISDIR(st.st_mode))
             continue;
         missing -= e->d_type == DT_DIR;
         struct sc_str name = sc_path_join(arena, path, sc_str_c(e->d_name));
@@ -169,12 +190,12 @@ static struct sc_error *local_list_dirs(void *self, struct sc_arena *arena, stru
     (void)self;
     char name[PATH_MAX];
     SC_TRY(local_name(path, name));
-    DIR *d = opendir(name);
-    if (!d)
+    int fd = open(name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0)
         return io_error("list", SC_F(SC_STR_FMT, SC_STR_ARG(path)), errno);
     snprintf(name, sizeof name, SC_STR_FMT, SC_STR_ARG(known));
-    struct sc_error *e = read_dirs(arena, d, path, name, ret, ret_n);
-    closedir(d);
+    struct sc_error *e = read_dirs(arena, fd, path, name, ret, ret_n);
+    close(fd);
     return e;
 }
 
