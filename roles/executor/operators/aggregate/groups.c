@@ -226,10 +226,21 @@ static bool is_same(const struct sc_layout *l, uint32_t n_keys, const unsigned c
     return true;
 }
 
+#define ADOPT_AHEAD 12u
+
+/* A row's keys and states seldom lie in one cache line. */
+static inline void prefetch_row(const unsigned char *row, uint32_t last_byte) {
+    __builtin_prefetch(row);
+    __builtin_prefetch(row + SC_MIN(last_byte, 64u));
+    __builtin_prefetch(row + SC_MIN(last_byte, 128u));
+}
+
 void sc_groups_adopt(struct sc_groups *g, struct sc_groups_work *w, unsigned char *const *from, uint32_t n, unsigned char **out) {
     uint64_t *hash = (uint64_t *)(void *)w->fresh_rows; /* free in this use, and as wide */
     _Static_assert(sizeof *w->fresh_rows == sizeof *hash, "64 bits");
+    const uint32_t last = g->rows.layout->row_bytes - 1;
     for (uint32_t i = 0; i < n; i++) {
+        if (i + ADOPT_AHEAD < n) prefetch_row(from[i + ADOPT_AHEAD], last);
         w->open[i] = i;
         hash[i] = sc_group_hash(from[i]);
         w->at[i] = hash[i] & (g->cap - 1);
@@ -238,10 +249,11 @@ void sc_groups_adopt(struct sc_groups *g, struct sc_groups_work *w, unsigned cha
         uint32_t fresh = 0;
         probe(g, w, hash, open, NULL, 0, from, out, &same, &fresh);
         g->n += fresh;
-        for (uint32_t k = 0; k < same; k++) __builtin_prefetch(out[w->same[k]]);
+        for (uint32_t k = 0; k < SC_MIN(same, ADOPT_AHEAD); k++) prefetch_row(out[w->same[k]], last);
         open = 0;
         for (uint32_t k = 0; k < same; k++) {
             uint32_t i = w->same[k];
+            if (k + ADOPT_AHEAD < same) prefetch_row(out[w->same[k + ADOPT_AHEAD]], last);
             if (is_same(g->rows.layout, g->n_keys, out[i], from[i])) continue;
             w->at[i] = (w->at[i] + 1) & (g->cap - 1);
             w->open[open++] = i;

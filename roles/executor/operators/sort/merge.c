@@ -2,6 +2,7 @@
 #include "sort.h"
 
 #define MORSEL_ROWS 65536u
+#define WINDOW_MORSEL_ROWS_MIN 8192u
 #define GATHER_ROWS 256u
 #define GATHER_BYTES_MAX 256u /* of a string: reading a longer one takes longer than finding it */
 
@@ -27,6 +28,10 @@ struct sc_error *sc_sort_start(struct sc_node *node, uint64_t *ret_morsels) {
     for (uint32_t t = 1; t < node->exec->width; t++)
         if (op->parts[t].n > op->parts[op->longest].n) op->longest = t;
     if (op->rows > 2 * MORSEL_ROWS) *ret_morsels = op->morsels = SC_MIN(op->rows / MORSEL_ROWS, op->parts[op->longest].n);
+    if (node->plan->op == SC_OP_WINDOW && node->exec->width > 1) { /* its rows cost more, and so do the operators above it */
+        uint64_t wanted = SC_MIN(op->rows / WINDOW_MORSEL_ROWS_MIN, 2 * (uint64_t)node->exec->width);
+        *ret_morsels = op->morsels = SC_MAX(op->morsels, SC_MIN(wanted, op->parts[op->longest].n));
+    }
     if (node->few_morsels && node->plan->op == SC_OP_SORT) *ret_morsels = op->morsels = SC_MIN(op->morsels, (uint64_t)node->exec->width);
     return NULL;
 }
