@@ -56,7 +56,7 @@ $(eval $(call BENCH_SUITE,etl))
 $(BUILD)/bench-etl-$(SCALE)/ready: tests/bench/etl.py
 
 .PHONY: bench bench-small
-bench: all $(BENCH_VENV)/ready $(if $(filter python,$(SUITE)),,$(BENCH_DATA)) ## against other engines; SUITE=tpch|tpcds|h2o|clickbench|sort|csv|json|parquet|etl|connect|python SCALE= RUNS= ENGINES=sparkc,duckdb or cluster,sparkc QUERIES=1,6 MEMORY=512m
+bench: all $(BENCH_VENV)/ready $(if $(filter python,$(SUITE)),,$(BENCH_DATA)) ## against other engines; SUITE=tpch|tpcds|h2o|clickbench|sort|csv|json|parquet|etl|connect|python SCALE= RUNS= ENGINES=sparkc,duckdb or cluster,sparkc EXECUTORS=2 QUERIES=1,6 MEMORY=512m
 ifeq ($(SUITE),connect)
 	$(BENCH_VENV)/bin/python tests/bench/bench_connect.py $(BIN) $(BUILD)/tpch-$(SCALE) $(RUNS) $(ENGINES)
 else ifeq ($(SUITE),python)

@@ -4,7 +4,7 @@
 usage: bench.py --build DIR [--suite tpch] [--scale 1] [--runs 3] [--engines sparkc,cluster,duckdb,polars,sail,spark] [--queries 1,6] [--small]
 
 --suite: tpch, tpcds, h2o, clickbench, sort, csv, json, parquet (suites.py), etl. MEMORY=512m in the environment limits sparkc and DuckDB. The engine
-"cluster" is sparkc on a master and a worker: --engines cluster,sparkc tells what that costs. --small: start-up, a cluster's first answer, latency, idle memory, size. Engines take turns, each in a process of its own, on the
+"cluster" is sparkc on EXECUTORS workers (2) of one core: --engines cluster,sparkc tells what that costs. --small: start-up, a cluster's first answer, latency, idle memory, size. Engines take turns, each in a process of its own, on the
 same files and cores; peak memory is that of the engine's largest process.
 """
 import argparse, json, os, re, statistics, subprocess, sys, time

@@ -73,19 +73,23 @@ def spark_shuffle_bytes(data: str, threads: int, queries: list[Query]) -> list[i
     return [after - before for before, after in zip(totals, totals[1:], strict=False)]
 
 
+def mebibytes(figure: str, plan: str) -> float:
+    return sum(float(n) * UNITS[unit] for n, unit in re.findall(figure + r": ([\d.]+) (\w+)", plan)) / UNITS["MiB"]
+
+
 def main() -> None:
     binary, data, executors, engines = sys.argv[1], str(Path(sys.argv[2]).resolve()), int(sys.argv[3]), sys.argv[4]
     queries = [*suites.queries("tpch", tempfile.gettempdir()), ("sort", [], SORT, []), ("skew", [], SKEW, [])]
     plans = sparkc_plans(str(Path(binary).resolve()), data, executors, queries)
     theirs = spark_shuffle_bytes(data, executors, queries) if "spark" in engines.split(",") else None
-    print("query  large stages  busiest / mean  written, MiB  Spark's shuffle, MiB")
+    print("query  large stages  busiest / mean  broadcast, MiB  shuffle, MiB  Spark's shuffle, MiB")
     for i, (query, plan) in enumerate(zip(queries, plans, strict=True)):
         stages = re.findall(r"input rows: (\d+), on the busiest executor: (\d+)", plan)
         ratios = [int(most) * executors / int(rows) for rows, most in stages if int(rows) > LARGE_STAGE_ROWS]
-        written = sum(float(n) * UNITS[unit] for n, unit in re.findall(r"shuffle write: ([\d.]+) (\w+)", plan))
+        written = f"{mebibytes('broadcast', plan):>15.3f} {mebibytes('shuffle write', plan):>13.3f}"
         worst = f"{max(ratios):.2f}" if ratios else "-"
         spark = f"{theirs[i] / UNITS['MiB']:.3f}" if theirs else "-"
-        print(f"{query[0]:<6} {len(ratios):>12} {worst:>15} {written / UNITS['MiB']:>13.3f} {spark:>21}")
+        print(f"{query[0]:<6} {len(ratios):>12} {worst:>15} {written} {spark:>21}")
 
 
 if __name__ == "__main__":

@@ -215,7 +215,7 @@ static void put_stage_figures(struct text *t, const struct sc_stage *s) {
     sc_put_fmt(&t->b, " (tasks: %" PRIu32, f->stage.tasks);
     if (f->stage.skewed_tasks) sc_put_fmt(&t->b, ", of skewed partitions: %" PRIu32, f->stage.skewed_tasks);
     sc_put_fmt(&t->b, ", input rows: %" PRIu64 ", on the busiest executor: %" PRIu64, f->stage.input_rows, f->stage.busiest_rows);
-    if (s->output != SC_OUT_RESULT) put_size(t, "shuffle write", f->stage.written);
+    if (s->output != SC_OUT_RESULT) put_size(t, s->output == SC_OUT_BROADCAST ? "broadcast" : "shuffle write", f->stage.written);
     sc_put_c(&t->b, ")");
 }
 

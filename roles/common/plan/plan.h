@@ -81,7 +81,7 @@ struct sc_scan {
     struct sc_split *splits;     /* all of them in one-stage plans; in a stage for several executors the tasks carry them */
     uint32_t n_splits;
     struct sc_str name;          /* of the table, for EXPLAIN and messages */
-    uint32_t range_key;          /* 1 + the output column, an integer without nulls, of which each task reads a range; 0: none */
+    uint32_t range_key;          /* 1 + the output column, of whose values or buckets each task reads a range; 0: none */
 };
 
 /* Files that tasks write for a table. They appear below `folder`, which the driver has made and will remove, under names that no
