@@ -13,7 +13,6 @@ static size_t put_text(char *out, const char *s) {
     return n;
 }
 
-/* At least `width` digits. */
 /* The eight digits of v < 10^8 as bytes 0 … 9 of a word, the first one lowest: halves, quarters and eighths are divided at once. */
 static inline uint64_t eight_digits(uint64_t v) {
     uint64_t halves = v / 10000 | v % 10000 << 32;
@@ -22,6 +21,7 @@ static inline uint64_t eight_digits(uint64_t v) {
     return tens | (quarters - tens * 10) << 8;
 }
 
+/* At least `width` digits. */
 static size_t put_u64(char *out, uint64_t v, unsigned width) {
     char d[20];
     unsigned n = 0;
