@@ -51,7 +51,7 @@ def says(name, query, pattern, *options):
 
 def values(n):
     """An integer, a double, a wide decimal and a string, with ties, nulls and the ends of each."""
-    x = f"(CASE WHEN (h >> {n}) % 17 > 0 THEN (h >> 20) % 400 - 200 + {n} * ((h >> 40) % 9) END)"
+    x = f"(CASE WHEN i BETWEEN 3 AND 5 THEN i WHEN (h >> {n}) % 17 > 0 THEN (h >> 20) % 400 - 200 + {n} * ((h >> 40) % 9) END)"
     return (f"CASE {x} WHEN 3 THEN 9223372036854775807 WHEN 4 THEN -9223372036854775808 ELSE {x} END::BIGINT n{n}, "
             f"CASE {x} WHEN 3 THEN 'nan'::DOUBLE WHEN 4 THEN '-inf' WHEN 5 THEN '-0.0' ELSE {x} / 8 END f{n}, "
             f"({x}::HUGEINT * 100000000000000000)::DECIMAL(38, 0) d{n}, 'prefix' || {x} s{n}")
