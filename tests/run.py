@@ -4,16 +4,19 @@
 usage: tests/run.py --build DIR [unit | NAME-PART …]
 
 Two kinds: cmocka programs, built from tests/{unit,sim}/**/test_*.c, and Python programs tests/*/test_*.py (TAP-like: a line
-'ok NAME', 'not ok NAME: why' or 'skip NAME: why' for each test; exit status 0 unless one failed; those in tests/python are pytest modules). Each runs alone, in a process
+'ok NAME', 'not ok NAME: why' or 'skip NAME: why' for each test; exit status 0 unless one failed; those in tests/python are pytest modules). Each runs in a process
 group of its own, with a deadline and the isolated environment of support/harness.py; what it leaves running is a failure.
 """
 import contextlib, os, re, signal, subprocess, sys, tempfile, time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from support.harness import WAIT_S, environment
 
 ROOT = Path(__file__).resolve().parent.parent
 DEADLINE_S = int(os.environ.get("SC_TEST_DEADLINE", "3600"))
+# These only compute, and for long. In a full run they get the processor time that the Python tests leave.
+BESIDE = {"sim/test_cluster", "sim/test_driver", "sim/test_gossip", "sim/test_world", "tidy/test_lint.py"}
 
 
 def left_behind(mark):
@@ -67,6 +70,25 @@ def count(kind, status, out):
     return ok, bad, skip
 
 
+def run_and_report(kind, path, build, env, prefix=()):
+    """Returns (passed, failed, skipped)."""
+    start = time.monotonic()
+    name = str(path.relative_to(build if kind == "c" else ROOT))
+    pytest = [str(build / "connect-venv/bin/python"), "-m", "pytest", "-q", "-p", "no:cacheprovider"]
+    runner = [] if kind == "c" else pytest if path.parent.name == "python" else [sys.executable]
+    status, out = run([*prefix, *runner, str(path)], env)
+    ok, bad, skip = count(kind, status, out)
+    lines = [f"{'FAIL' if bad else 'ok  '} {name}: {ok} passed, {bad} failed" + (f", {skip} skipped" if skip else "") +
+             f" ({time.monotonic() - start:.1f} s)"]
+    if bad:
+        why = f"no end within {DEADLINE_S} s" if status is None else f"exit status {status}"
+        lines += ["  | " + s for s in [*out.splitlines()[-60:], why]]
+    elif skip:
+        lines += ["  " + s for s in out.splitlines() if s.startswith("skip ")]
+    print("\n".join(lines) + "\n", end="", flush=True)  # one write, since two threads report
+    return ok, bad, skip
+
+
 def main():
     for s in signal.SIGINT, signal.SIGQUIT, signal.SIGTERM, signal.SIGHUP:  # a background job inherits some of them ignored, and so would the tests
         if signal.getsignal(s) is signal.SIG_IGN:
@@ -84,22 +106,14 @@ def main():
         tests += [("py", p) for p in sorted((ROOT / "tests").glob("*/test_*.py"))]
         tests = [t for t in tests if not words or any(w in str(t[1]) for w in words)]
     env = dict(SC_BUILD=str(build), SC_ROOT=str(ROOT), CMOCKA_MESSAGE_OUTPUT="stdout")
-    total = [0, 0, 0]
-    for kind, path in tests:
-        start = time.monotonic()
-        name = str(path.relative_to(build if kind == "c" else ROOT))
-        pytest = [str(build / "connect-venv/bin/python"), "-m", "pytest", "-q", "-p", "no:cacheprovider"]
-        runner = [] if kind == "c" else pytest if path.parent.name == "python" else [sys.executable]
-        status, out = run([*runner, str(path)], env)
-        ok, bad, skip = count(kind, status, out)
-        total = [total[0] + ok, total[1] + bad, total[2] + skip]
-        print(f"{'FAIL' if bad else 'ok  '} {name}: {ok} passed, {bad} failed" + (f", {skip} skipped" if skip else "") +
-              f" ({time.monotonic() - start:.1f} s)", flush=True)
-        if bad:
-            why = f"no end within {DEADLINE_S} s" if status is None else f"exit status {status}"
-            print("  | " + "\n  | ".join(out.splitlines()[-60:]) + f"\n  | {why}", flush=True)
-        elif skip:
-            print("\n".join("  " + s for s in out.splitlines() if s.startswith("skip ")), flush=True)
+    beside = [t for t in tests if not words and t[1].parent.name + "/" + t[1].name in BESIDE]
+    in_turn = [t for t in tests if t not in beside]
+    counts = [run_and_report(*t, build, env) for t in in_turn if t[0] == "c"]
+    with ThreadPoolExecutor(1) as pool:
+        later = [pool.submit(run_and_report, *t, build, env, ("nice", "-n", "19")) for t in beside]
+        counts += [run_and_report(*t, build, env) for t in in_turn if t[0] != "c"]
+    counts += [f.result() for f in later]
+    total = [sum(c[i] for c in counts) for i in range(3)]
     print(f"\n{total[0]} passed, {total[1]} failed" + (f", {total[2]} skipped" if total[2] else ""), flush=True)
     return 1 if total[1] or not total[0] else 0
 
