@@ -12,7 +12,7 @@ from peers import BUILD, need
 
 (duckdb,) = need("plans on a cluster", "duckdb")
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "contrib/demo"))
-from cluster import Cluster  # noqa: E402
+from cluster import Cluster
 
 EXECUTORS = 4
 END = "-- end --"

@@ -73,7 +73,7 @@ CASES = [
     ("sets with a filter that guards a division", (STATES, 1),
      "SELECT a, sum(100 / v) FILTER (WHERE v <> 0), count(*) FILTER (WHERE c < 0) FROM t GROUP BY ROLLUP (a)"),
     ("sets with DISTINCT", (STATES, 1), "SELECT a, b, count(DISTINCT v), sum(c) FROM t GROUP BY ROLLUP (a, b)"),
-    ("sets with two DISTINCT", (STATES, 0), "SELECT a, count(DISTINCT v), sum(DISTINCT c) FROM t GROUP BY ROLLUP (a)"),
+    ("sets with two DISTINCT", (STATES, 1), "SELECT a, count(DISTINCT v), sum(DISTINCT c) FROM t GROUP BY ROLLUP (a)"),
     ("sets with an order-dependent function", (STATES, 0), "SELECT a, max_by(c, id) FROM t GROUP BY ROLLUP (a)"),
     ("sets of no rows", (STATES, 1), "SELECT a, count(*) FROM t WHERE v * c < 0 GROUP BY ROLLUP (a)",
      "SELECT 1 WHERE false"),  # Spark has no row for the empty set then

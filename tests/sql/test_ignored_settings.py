@@ -21,7 +21,7 @@ IGNORED = {
     "spark.executor.heartbeatInterval": "3s",
     "spark.hadoop.fs.s3a.secret.key": "hunter2",
     "spark.io.encryption.enabled": "true",
-    "spark.speculation": "true",
+    "spark.sql.cbo.joinReorder.enabled": "true",
     "spark.sparkc.noSuchSetting": "1",
     "spark.sql.catalog.lake": "org.example.Catalog",
     "spark.sql.extensions": "org.example.Extensions",
@@ -39,7 +39,7 @@ QUIET = {
     "spark.sql.legacy.doLooseUpcast": "false",
     "spark.sql.legacy.execution.pandas.groupedMap.assignColumnsByName": "true",
     "spark.executor.heartbeatInterval": "10000ms",
-    "spark.speculation": "FALSE",
+    "spark.sql.cbo.joinReorder.enabled": "FALSE",
     "spark.ssl.enabled": "false",
 }
 MISSPELLED = {
@@ -76,16 +76,16 @@ def options_warn_without_showing_values(directory):
 
 def a_properties_file_warns_unless_an_option_restores_the_default(directory):
     path = Path(directory) / "job.conf"
-    path.write_text("spark.eventLog.enabled true\nspark.speculation true\n")
-    lines = warnings(directory, "--properties-file", path, "--conf", "spark.speculation=false")
+    path.write_text("spark.eventLog.enabled true\nspark.sql.cbo.joinReorder.enabled true\n")
+    lines = warnings(directory, "--properties-file", path, "--conf", "spark.sql.cbo.joinReorder.enabled=false")
     assert keys_of(lines) == ["spark.eventLog.enabled"], lines
 
 
 def set_warns_once(directory):
-    key = "spark.sql.adaptive.coalescePartitions.initialPartitionNum"
+    key = "spark.sql.streaming.minBatchesToRetain"
     script = f"SET {key}=5; SET {key}=6; SET spark.sql.legacy.somethingOld=true"
     lines = warnings(directory, script=script)
-    assert keys_of(lines) == [key, "spark.sql.legacy.somethingOld"], lines
+    assert keys_of(lines) == ["spark.sql.legacy.somethingOld", key], lines
 
 
 def defaults_and_harmless_keys_stay_quiet(directory):
@@ -101,14 +101,14 @@ def the_c_api_returns_the_warning(directory):
     library = ctypes.CDLL(str(BUILD / "libsparkc.so"))
     library.sparkc_open.restype = ctypes.c_void_p
     library.sparkc_next_warning.restype = ctypes.c_char_p
-    settings = {"spark.ui.enabled": "false", "spark.local.dir": directory, "spark.speculation": "true"}
+    settings = {"spark.ui.enabled": "false", "spark.local.dir": directory, "spark.sql.cbo.joinReorder.enabled": "true"}
     words = [word.encode() for pair in settings.items() for word in pair]
     error = ctypes.c_void_p()
     session = ctypes.c_void_p(library.sparkc_open((ctypes.c_char_p * (len(words) + 1))(*words), ctypes.byref(error)))
     assert session
     lines = [line.decode() for line in iter(lambda: library.sparkc_next_warning(session), None)]
     library.sparkc_close(session)
-    assert keys_of(lines) == ["spark.speculation"], lines
+    assert keys_of(lines) == ["spark.sql.cbo.joinReorder.enabled"], lines
 
 
 def main():

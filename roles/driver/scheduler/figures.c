@@ -15,12 +15,12 @@ static const Sc__OpFigures *find_figures(const Sc__TaskStatus *status, uint32_t 
     return low < status->n_figures && status->figures[low]->op == op ? status->figures[low] : NULL;
 }
 
-uint64_t sc_sched_input_rows(const struct sc_plan *p, const Sc__TaskStatus *status) {
-    bool is_input = p->op == SC_OP_SCAN || (p->op == SC_OP_READ && !p->read.whole);
-    const Sc__OpFigures *figures = is_input ? find_figures(status, p->id) : NULL;
+uint64_t sc_sched_input_rows(const struct sc_plan *root, const Sc__TaskStatus *status) {
+    bool is_input = root->op == SC_OP_SCAN || (root->op == SC_OP_READ && !root->read.whole);
+    const Sc__OpFigures *figures = is_input ? find_figures(status, root->id) : NULL;
     uint64_t rows = figures ? figures->rows : 0;
-    for (uint32_t i = 0; i < p->n_children; i++)
-        rows += sc_sched_input_rows(p->children[i], status);
+    for (uint32_t i = 0; i < root->n_children; i++)
+        rows += sc_sched_input_rows(root->children[i], status);
     return rows;
 }
 

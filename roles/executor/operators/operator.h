@@ -167,7 +167,7 @@ struct sc_error *sc_join_key_filter(struct sc_node *join, uint32_t k, struct sc_
 
 /* Gives a join whose filters have been made the table that this executor has built of its broadcast side, building it
  * first if need be. `used` as for sc_node_new. *ret false: the join must build its own. */
-struct sc_error *sc_join_share_broadcast(struct sc_node *join, const bool *used, bool *ret);
+struct sc_error *sc_join_share_broadcast(struct sc_node *node, const bool *used, bool *ret);
 
 /* What the first key of a TOPN must reach, for the scan or (`groups`) the aggregate whose column `col` it is. all_rows_come: nothing between
  * them drops rows. *ret = NULL: none for such a key. */

@@ -203,10 +203,10 @@ struct sc_error *sc_join_share_broadcast(struct sc_node *node, const bool *used,
     return e;
 }
 
-void sc_join_leave_broadcast(struct sc_join_broadcast *t) {
-    pthread_mutex_lock(&t->owner->lock);
-    t->users--;
-    pthread_mutex_unlock(&t->owner->lock);
+void sc_join_leave_broadcast(struct sc_join_broadcast *b) {
+    pthread_mutex_lock(&b->owner->lock);
+    b->users--;
+    pthread_mutex_unlock(&b->owner->lock);
 }
 
 struct sc_error *sc_broadcasts_new(struct sc_broadcasts **ret) {
