@@ -26,7 +26,7 @@ static inline void sc_hash_index_link_(struct sc_hash_index *x, uint32_t hash) {
     x->links[x->n++] = (struct sc_hash_link){hash, SC_HASH_INDEX_END};
 }
 
-/* Indexes position x->n. False: memory is exhausted, and the index is as it was. */
+/* Indexes position x->n. False: out of memory, and the index is as it was. */
 static inline SC_NODISCARD bool sc_hash_index_add(struct sc_arena *a, struct sc_hash_index *x, uint32_t hash) {
     if (x->n == x->cap) {
         if (x->cap >= (uint32_t)1 << 30)

@@ -11,7 +11,7 @@
 
 #include "base/buf.h"
 
-/* Appends at most max_entries entries, exact ones if n is no larger; 0: any number. Maps must differ in `seed`. */
+/* Appends at most max_entries entries, exact ones if n <= max_entries; 0: any number. Maps must differ in `seed`. */
 void sc_sizes_encode(struct sc_buf *out, const uint64_t *sizes, uint32_t n, uint32_t max_entries, uint64_t seed);
 
 struct sc_sizes_reader {

@@ -192,7 +192,7 @@ void sc_sched_check_all_pins(struct sc_sched *s, sc_ms now); /* of the stages th
 /* assign.c: starts stages that can start and fills free slots. Every event ends with it. */
 void sc_sched_assign(struct sc_sched *s, sc_ms now);
 
-/* Starts a second attempt of a running task in a free slot of this executor, unless memory is exhausted. */
+/* Starts a second attempt of a running task in a free slot of this executor, unless out of memory. */
 void sc_sched_launch_rival(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, uint32_t index, uint32_t executor);
 /* Cancels the attempt of a task that is TASK_ON, and unplaces it. */
 void sc_sched_stop_attempt(struct sc_sched *s, struct job *j, struct stage *st, struct task *t, const char *reason);
@@ -232,7 +232,7 @@ void sc_sched_speculate(struct sc_sched *s, sc_ms now);
 void sc_sched_swap_attempts(struct task *t); /* makes its rival the attempt that the task's own members describe */
 void sc_sched_stop_rival(struct sc_sched *s, struct job *j, struct stage *st, struct task *t); /* if it has one */
 
-/* locations.c: of a complete stage, to the executor with this index. False: memory is exhausted. */
+/* locations.c: of a complete stage, to the executor with this index. False: out of memory. */
 bool sc_sched_send_locations(struct sc_sched *s, struct job *j, struct stage *st, uint32_t executor);
 
 /* outputs.c */

@@ -141,7 +141,7 @@ static struct sc_error *split(struct sc_call *c, struct sc_str s, struct sc_rege
     return NULL;
 }
 
-/* The one ASCII character that a pattern matches, as "," and "\\|" do; -1: it is no such pattern. */
+/* The one ASCII character that a pattern matches, as "," and "\\|" do; -1 for any other pattern. */
 static int only_character(struct sc_str pattern) {
     static const char special[] = "\\^$.|?*+()[]{}";
     unsigned char last = pattern.n ? (unsigned char)pattern.p[pattern.n - 1] : 0;

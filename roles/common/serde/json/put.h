@@ -17,8 +17,8 @@ static inline bool put_usual(const struct sc_forms *forms, struct sc_build *to, 
     return id == SC_T_DATE && !forms->date && sc_forms_plain_date(s, slot) && sc_build_slot(to);
 }
 
-/* A token that is no bracket, into a builder that is no variant; into one of strings only a string or null. False: it
- * does not match the type, or memory is exhausted. */
+/* Appends a scalar token to a builder of any type but VARIANT; a string builder takes only a string or null. False:
+ * the token does not match the type, or out of memory. */
 bool json_put_scalar(struct sc_json_reader *r, const struct json_token *t, struct sc_build *to);
 
 #endif

@@ -35,7 +35,7 @@ static bool no_subquery(const struct sc_expr *e, void *ctx) {
 
 bool sc_opt_has_subquery(const struct sc_expr *e) { return !sc_expr_walk(e, no_subquery, NULL); }
 
-/* False also when memory is exhausted. */
+/* False also when out of memory. */
 static bool is_uncorrelated(const struct sc_logical *plan) {
     struct sc_arena a = {0};
     struct sc_ids outer = {0};
