@@ -82,7 +82,8 @@ def run_and_report(kind, path, build, env, prefix=()):
              f" ({time.monotonic() - start:.1f} s)"]
     if bad:
         why = f"no end within {DEADLINE_S} s" if status is None else f"exit status {status}"
-        lines += ["  | " + s for s in [*out.splitlines()[-60:], why]]
+        shown = [s for s in out.splitlines() if not s.startswith("ok ")]
+        lines += ["  | " + s for s in [*shown[-60:], why]]
     elif skip:
         lines += ["  " + s for s in out.splitlines() if s.startswith("skip ")]
     print("\n".join(lines) + "\n", end="", flush=True)  # one write, since two threads report

@@ -126,6 +126,8 @@ GROUPED += ["SELECT count(DISTINCT blurred) FROM a", "SELECT blurred, sum(v) FRO
             "SELECT count(*), min(n) FROM (SELECT count(*) n FROM a WHERE rising < 57000 GROUP BY rising LIMIT 30000) t"]
 agree("streaming_aggregates", GROUPED)
 agree("streaming_aggregates_larger_than_memory", ["SELECT count(*), sum(n * n), sum(length(m)) FROM (SELECT count(*) n, max(repeat(s, 40)) m FROM a WHERE id < 150000 GROUP BY blurred, v % 4) t"], *LITTLE_MEMORY)
+agree("threads_that_spill_long_states_share_little_memory",
+      ["SELECT count(*), sum(length(m)) FROM (SELECT max(repeat(s, 20)) m FROM a GROUP BY wide) t"], *LITTLE_MEMORY, "--master", "local[4]")
 says("a_streaming_aggregate_has_nothing_to_spill", "EXPLAIN ANALYZE SELECT id, sum(v), min(wide), avg(v) FROM a GROUP BY id", r"HashAggregate(?![^\n]*spill)", "--master", "local[1]", *LITTLE_MEMORY)
 
 for key in ("s", "wide"):

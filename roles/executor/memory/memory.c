@@ -510,6 +510,14 @@ void sc_mem_free(struct sc_account *a, void *p, size_t bytes) {
     pthread_mutex_unlock(&m->lock);
 }
 
+bool sc_mem_is_overdrawn(const struct sc_pool *p) {
+    struct sc_memory *m = p->m;
+    pthread_mutex_lock(&m->lock);
+    bool is_overdrawn = m->used - m->idle > m->budget + SC_MEM_SLACK / 2;
+    pthread_mutex_unlock(&m->lock);
+    return is_overdrawn;
+}
+
 size_t sc_mem_available(const struct sc_pool *p) {
     struct sc_memory *m = p->m;
     pthread_mutex_lock(&m->lock);

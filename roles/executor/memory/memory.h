@@ -78,6 +78,8 @@ void sc_mem_free(struct sc_account *a, void *p, size_t bytes); /* NULL is fine *
 
 /* Bytes that could be pinned or allocated now, evicting all that is unpinned. */
 size_t sc_mem_available(const struct sc_pool *p);
+/* Do pinned pages and tables take more than half of SC_MEM_SLACK beyond the limit? */
+bool sc_mem_is_overdrawn(const struct sc_pool *p);
 bool sc_mem_can_spill(const struct sc_pool *p);
 
 #endif

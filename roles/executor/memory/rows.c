@@ -294,6 +294,18 @@ struct sc_error *sc_rows_copy(struct sc_rows *r, unsigned char *const *from, uin
 
 void sc_rows_seal(struct sc_rows *r) { let_go(r, r->n_pages, r->n_heap); }
 
+struct sc_error *sc_rows_unseal(struct sc_rows *r) {
+    if (r->n_pages && r->done_pages == r->n_pages) {
+        SC_TRY(sc_page_pin(r->pages[r->n_pages - 1].page));
+        r->done_pages--;
+    }
+    if (r->n_heap && r->done_heap == r->n_heap) {
+        SC_TRY(sc_page_pin(r->heap[r->n_heap - 1]));
+        r->done_heap--;
+    }
+    return NULL;
+}
+
 struct sc_error *sc_rows_pin(struct sc_rows *r, uint32_t i) {
     struct sc_rowpage *p = &r->pages[i];
     SC_TRY(sc_page_pin(p->page));
