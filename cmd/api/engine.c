@@ -21,6 +21,7 @@ struct sc_engine {
     uint32_t slots;
     struct sc_pool *statements; /* of `memory` */
     struct sc_memory *memory;
+    struct sc_stores *stores;
     struct sc_executor *executor;
     const char **python_env;
     const char *dirs[LOCAL_DIRS_MAX + 1];  /* spark.local.dir */
@@ -86,7 +87,7 @@ static void driver_gone(void *arg, struct sc_error *why) {
 static struct sc_error *start_executor(void *arg, struct sc_loop *loop, const char *app_id, struct sc_link *driver) {
     struct sc_engine *e = arg;
     const struct sc_executor_options o = {
-        .loop = loop, .storage = sc_storage_local(), .memory = e->memory, .local_dirs = e->dirs, .host = "localhost", .blocks_host = "localhost",
+        .loop = loop, .storage = sc_stores_root(e->stores), .memory = e->memory, .local_dirs = e->dirs, .host = "localhost", .blocks_host = "localhost",
         .shuffle = {.app_id = app_id, .storage_id = "local", .roots = e->roots, .n_roots = e->n_dirs},
         .python_env = e->python_env, .slots = e->slots, .closed = driver_gone, .arg = e};
     SC_TRY(sc_executor_new(&o, &e->executor));
@@ -124,6 +125,8 @@ static struct sc_error *start(struct sc_engine *e, const struct sc_conf *conf, c
     o.shuffle = (struct sc_shuffle_env){.storage_id = "local", .roots = e->roots, .n_roots = e->n_dirs, .local_dirs = e->dirs};
     SC_TRY(sc_memory_new(local_memory(conf, warner), &e->memory));
     SC_TRY(sc_pool_new(e->memory, NULL, NULL, &e->statements));
+    SC_TRY(sc_stores_new(&(struct sc_stores_options){sc_storage_local(), e->dirs[0], sc_memory_limit(e->memory)}, &e->stores));
+    o.storage = sc_stores_root(e->stores);
     if (e->slots) {
         SC_TRY(find_python_env(e, conf));
         o.start_executor = start_executor;
@@ -150,6 +153,7 @@ struct sc_error *sc_engine_start(const struct sc_conf *conf, const char *app_nam
 }
 
 struct sc_runner *sc_engine_runner(struct sc_engine *e) { return sc_app_runner(e->app); }
+struct sc_stores *sc_engine_stores(struct sc_engine *e) { return e->stores; }
 struct sc_app *sc_engine_app(struct sc_engine *e) { return e->app; }
 struct sc_arena_bank *sc_engine_memory(struct sc_engine *e) { return sc_pool_bank(e->statements); }
 const char *sc_engine_app_id(const struct sc_engine *e) { return sc_app_id(e->app); }
@@ -159,6 +163,7 @@ void sc_engine_stop(struct sc_engine *e, bool failed) {
     if (!e) return;
     sc_app_stop(e->app, failed);
     sc_executor_free(e->executor);
+    sc_stores_free(e->stores);
     for (size_t i = 0; i < e->n_dirs; i++) sc_scratch_remove(&e->scratch[i], sc_now(sc_system_clock()) - e->started > LONG_MS);
     sc_pool_free(e->statements);
     sc_memory_free(e->memory);

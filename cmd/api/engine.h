@@ -2,6 +2,7 @@
 #ifndef SC_CMD_ENGINE_H
 #define SC_CMD_ENGINE_H
 
+#include "net/store/store.h"
 #include "metrics/events/events.h"
 #include "roles/common/conf/conf.h"
 #include "roles/driver/app/app.h"
@@ -12,6 +13,7 @@ struct sc_engine;
 struct sc_error *sc_engine_start(const struct sc_conf *conf, const char *app_name, const struct sc_bus *bus,
                                  const struct sc_warner *warner, struct sc_engine **ret);
 struct sc_runner *sc_engine_runner(struct sc_engine *e);
+struct sc_stores *sc_engine_stores(struct sc_engine *e);
 struct sc_app *sc_engine_app(struct sc_engine *e);
 /* What statements are compiled in: spark.driver.memory, shared with the executor in local mode. Until sc_engine_stop. */
 struct sc_arena_bank *sc_engine_memory(struct sc_engine *e);

@@ -12,28 +12,30 @@
 #include "roles/common/serde/print.h"
 #include "roles/common/value/datetime/zone.h"
 #include "roles/common/formats/format.h"
-#include "roles/common/storage/storage.h"
+#include "hadoop.h"
+#include "roles/common/conf/storage.h"
 
 /* Tables that outlive the application, as with Hive's metastore. */
 static struct sc_error *open_catalog(struct sc_client *c) {
-    struct sc_arena a = {0};
+    const struct sc_storage *storage;
     const char *kind = sc_conf_str(&c->conf, SC_K_CATALOG_IMPLEMENTATION);
     if (strcmp(kind, "hive") != 0) return NULL;
-    const char *folder = sc_arena_printf(&a, "%s/_catalog", sc_conf_str(&c->conf, SC_K_WAREHOUSE_DIR));
-    struct sc_error *e = folder ? sc_catalog_open(c->catalog, sc_storage_local(), sc_str_c(folder)) : sc_error_no_memory();
-    sc_arena_free(&a);
-    return e;
+    const char *folder = sc_arena_printf(&c->conf.mem, "%s/_catalog", sc_conf_str(&c->conf, SC_K_WAREHOUSE_DIR));
+    SC_TRY_ALLOC(folder);
+    SC_TRY(sc_storage_with_conf(&c->conf.mem, sc_stores_root(sc_engine_stores(c->engine)), &c->conf, NULL, &storage));
+    return sc_catalog_open(c->catalog, storage, sc_str_c(folder));
 }
 
 struct sc_error *sc_client_start_engine(struct sc_client *c, const char *default_name, struct sc_session_env *ret) {
     const char *name = sc_conf_str(&c->conf, SC_K_APP_NAME), *user = getenv("USER");
     SC_TRY(sc_warnings_new(c->keeps_warnings ? NULL : stderr, &c->warnings));
     sc_conf_warn_all_ignored(sc_warnings_sink(c->warnings), &c->conf);
+    SC_TRY(sc_hadoop_configure(&c->conf));
     SC_TRY(sc_engine_start(&c->conf, name ? name : default_name, &c->bus, sc_warnings_sink(c->warnings), &c->engine));
     SC_TRY(sc_catalog_new(&c->catalog));
     SC_TRY(open_catalog(c));
     SC_TRY(sc_file_cache_new(4096, &c->files));
-    *ret = (struct sc_session_env){.catalog = c->catalog, .runner = sc_engine_runner(c->engine), .storage = sc_storage_local(),
+    *ret = (struct sc_session_env){.catalog = c->catalog, .runner = sc_engine_runner(c->engine), .storage = sc_stores_root(sc_engine_stores(c->engine)),
                                    .files = c->files, .clock = sc_system_clock(), .conf = &c->conf, .user = sc_str_c(user ? user : "root"),
                                    .warner = sc_warnings_sink(c->warnings), .memory = sc_engine_memory(c->engine)};
     return NULL;

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "cmd/api/application.h"
+#include "cmd/api/hadoop.h"
 #include "cmd/cmd.h"
 #include "cmd/api/statements.h"
 #include "cmd/interrupt.h"
@@ -15,7 +16,7 @@ static int run_sql(const char *path, struct sc_conf *conf) {
     bool quit;
     const struct sc_print to = {.rows = stdout, .notes = stderr};
     *conf = (struct sc_conf){0};
-    struct sc_error *e = sc_cmd_read(path, (size_t)256 << 20, &text);
+    struct sc_error *e = sc_is_remote_path(path) ? sc_remote_fetch(&c.conf, path, &text) : sc_cmd_read(path, (size_t)256 << 20, &text);
     if (!e) e = sc_client_progress(&c);
     if (!e) e = sc_client_start(&c, path);
     if (!e) e = sc_statements_run(&c, path, (struct sc_str){(char *)text.p, text.n}, sc_interrupt_token(), &to, &quit);
@@ -48,7 +49,7 @@ static int run_shared(int argc, char **argv, struct sc_conf *conf) {
 static int run_python(char **argv, const struct sc_app_flags *f, const char *remote) {
     const char *slash = strrchr(argv[0], '/');
     const struct sc_python_launch l = {.default_name = slash ? slash + 1 : argv[0], .remote = remote, .argv = argv};
-    if (access(argv[0], R_OK) == 0) return sc_cmd_fail(sc_python_exec(f, &l));
+    if (sc_is_remote_path(argv[0]) || access(argv[0], R_OK) == 0) return sc_cmd_fail(sc_python_exec(f, &l));
     if (errno == ENOENT) return sc_cmd_fail(SC_ERR(PATH_NOT_FOUND, {"path", argv[0]}));
     return sc_cmd_fail(SC_ERR(IO, {"action", "read"}, {"path", argv[0]}, {"reason", strerror(errno)}));
 }
@@ -77,6 +78,8 @@ int sc_cmd_submit(int argc, char **argv) {
                                      "Connect client (spark-connect-client-jvm)", app);
     if (!python && !ends_with(app, ".sql") && !ends_with(app, ".so"))
         return sc_cmd_usage(argv[0], "'%s' is not a .py file, a .sql file or a shared object (.so)", app);
+    if (ends_with(app, ".so") && sc_is_remote_path(app))
+        return sc_cmd_usage(argv[0], "a shared object must be a local file; download '%s' first", app);
     if (remote && !python) return sc_cmd_usage(argv[0], "--remote applies to Python applications only");
     if (verbose) fputs("WARN: --verbose is ignored: there is no launcher to debug; SET lists the settings.\n", stderr);
     if (python) return run_python(argv + first, &f, remote);

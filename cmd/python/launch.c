@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/vec.h"
+#include "cmd/api/hadoop.h"
 #include "cmd/api/scratch.h"
 #include "python_files.h"
 
@@ -188,12 +189,26 @@ static struct sc_error *add_shell_arguments(struct launch *l) {
     return NULL;
 }
 
+/* A remote program runs from a copy in a directory of its own, since Python imports from there first. */
+static struct sc_error *add_program(struct launch *l, const char *path) {
+    struct sc_buf text = {0};
+    if (!sc_is_remote_path(path))
+        return add_argument(l, path);
+    const char *name = sc_arena_printf(&l->mem, "program%s", strrchr(path, '/'));
+    SC_TRY_ALLOC(name);
+    struct sc_error *e = sc_remote_fetch(&l->conf, path, &text);
+    if (!e)
+        e = write_file(l, name, text.p, text.n);
+    sc_buf_free(&text);
+    return e ? e : add_argument(l, sc_arena_printf(&l->mem, "%s/%s", l->scratch.path, name));
+}
+
 static struct sc_error *make_arguments(struct launch *l) {
     SC_TRY(add_argument(l, find_interpreter(l)));
     if (!l->options->argv)
         SC_TRY(add_shell_arguments(l));
     for (char **word = l->options->argv; word && *word; word++)
-        SC_TRY(add_argument(l, *word));
+        SC_TRY(word == l->options->argv ? add_program(l, *word) : add_argument(l, *word));
     const char *end = NULL;
     SC_TRY_ALLOC(sc_vec_push(&l->mem, &l->argv, end));
     return NULL;
@@ -222,10 +237,10 @@ static struct sc_error *become_python(struct launch *l, const struct sc_app_flag
     if (!realpath("/proc/self/exe", l->binary))
         return failed("resolve", "/proc/self/exe");
     SC_TRY(resolve_settings(l, flags));
-    SC_TRY(make_arguments(l));
     SC_TRY(make_scratch(l));
     SC_TRY(start_cleanup(l, ret_cleanup));
     SC_TRY(unpack(l));
+    SC_TRY(make_arguments(l));
     SC_TRY(make_environment(l, *ret_cleanup));
     execvp(l->argv.v[0], (char *const *)(uintptr_t)l->argv.v);
     return SC_ERR(IO, {"action", "run"}, {"path", l->argv.v[0]},

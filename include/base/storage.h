@@ -1,8 +1,8 @@
 /* Storage: range reads and atomic commit behind one interface, so that callers do not depend on where files
- * are. roles/common/storage has the only backend, for local files.
+ * are. roles/common/storage has the backend for local files; net/store adds the other schemes, and base/remote.h.
  *
- * Every function may be called from any thread, may block (never on a loop thread), and takes the cancel token of the
- * work it is for. Paths are URIs without a fragment (`file:///x`, `/x`). */
+ * Every function may be called from any thread and may block (never on a loop thread). Paths are URIs without a fragment
+ * (`s3a://bucket/x`, `file:///x`, `/x`) and, as in Hadoop, are not percent-encoded. */
 #ifndef SC_BASE_STORAGE_H
 #define SC_BASE_STORAGE_H
 
@@ -13,7 +13,10 @@ struct sc_file_info {
     uint64_t size;      /* bytes */
     int64_t mtime_us;   /* microseconds since 1970 UTC */
     bool is_dir;
+    uint64_t version;   /* differs when the file was replaced, as a hash of its ETag does; 0: size and time must tell */
 };
+
+struct sc_remote_ops; /* base/remote.h */
 
 struct sc_file; /* an open file for reading; shareable between threads */
 struct sc_sink; /* a file being written; one thread at a time */
@@ -32,6 +35,14 @@ enum sc_lock_flag {
     SC_LOCK_FILE = 2,      /* of a file, which NFS honours across hosts; else of a directory, which needs no write access */
     SC_LOCK_CREATE = 4,    /* the file, if it is missing */
 };
+
+/* Frees e and returns NULL if it is PATH_NOT_FOUND. */
+static inline struct sc_error *sc_ignore_not_found(struct sc_error *e) {
+    if (!e || e->cls != SC_E_PATH_NOT_FOUND)
+        return e;
+    sc_error_free(e);
+    return NULL;
+}
 
 struct sc_storage {
     /* Files at `path`: itself when a file, else its entries (not recursive), sorted by name. PATH_NOT_FOUND if absent. */
@@ -61,6 +72,7 @@ struct sc_storage {
     struct sc_error *(*list_dirs)(void *self, struct sc_arena *arena, struct sc_str path, struct sc_str known, struct sc_file_info **ret,
                                   size_t *ret_n);
     void *self;
+    const struct sc_remote_ops *remote; /* NULL: it has only local files */
 };
 
 #endif

@@ -14,6 +14,13 @@ enum sc_event_type {
     SC_EV_COUNT
 };
 
+/* Spark's levels. A task without a preference, or one that runs where its cached rows are, is process-local. */
+enum sc_locality { SC_PROCESS_LOCAL, SC_NODE_LOCAL, SC_ANY_HOST, SC_LOCALITY_COUNT };
+
+static inline const char *sc_locality_name(enum sc_locality level) {
+    return level == SC_PROCESS_LOCAL ? "PROCESS_LOCAL" : level == SC_NODE_LOCAL ? "NODE_LOCAL" : "ANY";
+}
+
 struct sc_event {
     enum sc_event_type type;
     sc_ms at; /* monotonic */
@@ -22,6 +29,7 @@ struct sc_event {
     sc_ms ms; /* how long it took */
     const char *text;
     const struct sc_error *error; /* NULL: it went well */
+    enum sc_locality locality;
 };
 
 #define SC_BUS_MAX 16u

@@ -17,6 +17,7 @@ struct stage {
     uint32_t job, id, attempt, tasks, running, done, failed;
     sc_ms started, took;
     uint64_t bytes, rows;
+    uint32_t by_locality[SC_LOCALITY_COUNT]; /* attempts */
     enum { STAGE_RUNS, STAGE_DONE, STAGE_GIVEN_UP } state;
 };
 
@@ -34,6 +35,7 @@ struct sc_jobs {
     struct executor *executors;
     uint32_t n_jobs, n_stages, n_executors, active;
     uint64_t jobs_done, jobs_failed, stages_done, tasks_done, tasks_failed, written, lost;
+    uint64_t by_locality[SC_LOCALITY_COUNT];
     struct sc_histogram task_ms;
 };
 
@@ -144,6 +146,8 @@ static void stage_completed(struct sc_jobs *j, const struct sc_event *e) {
 static void task_start(struct sc_jobs *j, const struct sc_event *e) {
     struct stage *x = find_stage(j, e->stage);
     struct executor *at = find_executor(j, e->executor);
+    j->by_locality[e->locality]++;
+    if (x) x->by_locality[e->locality]++;
     if (x) x->running++;
     if (at) at->running++;
 }
@@ -217,6 +221,8 @@ void sc_jobs_collect(void *arg, struct sc_snapshot *s) {
     SC_SAMPLE(s, DRIVER_STAGES, j->stages_done);
     SC_SAMPLE(s, DRIVER_TASKS, j->tasks_done, "succeeded");
     SC_SAMPLE(s, DRIVER_TASKS, j->tasks_failed, "failed");
+    for (enum sc_locality level = 0; level < SC_LOCALITY_COUNT; level++)
+        SC_SAMPLE(s, DRIVER_TASK_LOCALITY, j->by_locality[level], sc_locality_name(level));
     SC_SAMPLE(s, DRIVER_EXECUTORS, j->n_executors);
     SC_SAMPLE(s, DRIVER_SLOTS, slots);
     SC_SAMPLE(s, DRIVER_TASKS_RUNNING, running);
@@ -243,7 +249,7 @@ static void put_stages(const struct sc_jobs *j, sc_ms now, struct sc_buf *b) {
         const char *name;
         enum sc_page_tone tone;
     } states[] = {[STAGE_RUNS] = {"RUNNING", SC_TONE_PLAIN}, [STAGE_DONE] = {"COMPLETE", SC_TONE_GOOD}, [STAGE_GIVEN_UP] = {"FAILED", SC_TONE_WARN}};
-    if (!sc_page_table(b, "Stages", j->n_stages, "No stages yet.", "#Stage|#Job|State|Tasks|#Running|#Failed|#Duration|#Rows|#Shuffle write")) return;
+    if (!sc_page_table(b, "Stages", j->n_stages, "No stages yet.", "#Stage|#Job|State|Tasks|#Running|#Failed|#Duration|#Rows|#Shuffle write|#Node-local")) return;
     for (const struct stage *x = j->stages; x; x = x->next) {
         sc_page_row(b);
         sc_page_number(b, "%s", x->attempt ? SC_F("%" PRIu32 ", attempt %" PRIu32, x->id, x->attempt + 1) : SC_F("%" PRIu32, x->id));
@@ -255,6 +261,8 @@ static void put_stages(const struct sc_jobs *j, sc_ms now, struct sc_buf *b) {
         sc_page_number(b, "%s", SC_TIME_TEXT(x->state == STAGE_RUNS ? now - x->started : x->took));
         sc_page_number(b, "%" PRIu64, x->rows);
         sc_page_number(b, "%s", SC_BYTES_TEXT(x->bytes));
+        uint32_t placed = x->by_locality[SC_NODE_LOCAL] + x->by_locality[SC_ANY_HOST];
+        sc_page_number(b, "%s", placed ? SC_F("%" PRIu32 " of %" PRIu32, x->by_locality[SC_NODE_LOCAL], placed) : "");
     }
     sc_page_table_end(b);
 }

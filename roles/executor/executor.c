@@ -4,7 +4,7 @@
 #include "private.h"
 #include "roles/executor/python/artifacts.h"
 #include "roles/executor/python/pool.h"
-#include "roles/common/conf/conf.h"
+#include "roles/common/conf/storage.h"
 #include "roles/common/proto/messages.h"
 
 #define JOB_FILES_OPEN 32u
@@ -47,6 +47,17 @@ static struct sc_error *share_files(struct sc_executor *x, struct plan *p) {
     return sibling ? NULL : sc_file_cache_new(JOB_FILES_OPEN, &p->files->cache);
 }
 
+static struct sc_error *bind_storage(const struct sc_storage *s, const Sc__StagePlan *m, struct plan *p) {
+    struct sc_setting *settings = SC_NEW_N(&p->mem, struct sc_setting, m->n_conf);
+    size_t n = 0;
+    SC_TRY_ALLOC(settings);
+    for (size_t i = 0; i < m->n_conf; i++)
+        if (sc_str_starts(sc_str_c(m->conf[i]->key), SC_STR(SC_TASK_STORAGE_PREFIX)))
+            settings[n++] = (struct sc_setting){sc_str_c(m->conf[i]->key + strlen(SC_TASK_STORAGE_PREFIX)), sc_str_c(m->conf[i]->value)};
+    p->storage = s;
+    return s && s->remote ? s->remote->bind(s->self, &p->mem, settings, n, NULL, &p->storage) : NULL;
+}
+
 static struct sc_error *take_plan(struct sc_executor *x, const Sc__StagePlan *m) {
     struct plan *p = calloc(1, sizeof *p);
     SC_TRY_ALLOC(p);
@@ -68,6 +79,7 @@ static struct sc_error *take_plan(struct sc_executor *x, const Sc__StagePlan *m)
     x->plans = p;
     SC_TRY(sc_broadcasts_new(&p->broadcasts));
     SC_TRY(share_files(x, p));
+    SC_TRY(bind_storage(x->o.storage, m, p));
     if (m->hash.len != sizeof p->hash) return protocol("a plan's hash has the wrong length");
     return p->bytes.p && (!zone || p->time_zone) ? take_retention(x, m, p) : sc_error_no_memory();
 }

@@ -27,6 +27,7 @@ struct plan {
     pthread_mutex_t lock;  /* of stage */
     struct sc_stage *stage;
     const char *time_zone;
+    const struct sc_storage *storage; /* with the job's settings */
     uint32_t batch_rows;
     bool compress;
     struct sc_fetch_limits fetch;
@@ -50,6 +51,7 @@ struct task {
     struct sc_places *skewed;  /* in mem: what it reads of places[skew_input], which it replaces; or NULL */
     uint32_t skew_input;
     struct sc_cancel cancel;
+    const struct sc_storage *storage; /* its plan's, with `cancel` */
     Sc__TaskStatus status;     /* what it reports; in mem */
 };
 

@@ -12,6 +12,7 @@
 #include "net/rpc/rpc.h"
 #include "roles/common/conf/conf.h"
 #include "roles/common/proto/start.h"
+#include "net/store/store.h"
 #include "roles/common/storage/storage.h"
 
 struct process {
@@ -23,6 +24,7 @@ struct process {
     struct sc_block_client *blocks;
     struct sc_memory *memory;
     struct sc_executor *executor;
+    struct sc_stores *stores;
     struct sc_link *driver;
     struct sc_error *why; /* it ends for */
 };
@@ -93,8 +95,9 @@ static struct sc_error *make_executor(struct process *p) {
     const char **roots = terminated(&p->mem, s->shuffle_roots, s->n_shuffle_roots), **dirs = terminated(&p->mem, s->scratch_dirs, s->n_scratch_dirs);
     if (!roots || !dirs) return sc_error_no_memory();
     for (size_t i = 0; dirs[i]; i++) SC_TRY(make_scratch(dirs[i]));
+    SC_TRY(sc_stores_new(&(struct sc_stores_options){sc_storage_local(), dirs[0] ? dirs[0] : "/tmp", sc_memory_limit(p->memory)}, &p->stores));
     const struct sc_executor_options o = {
-        .loop = p->loop, .storage = sc_storage_local(), .memory = p->memory, .local_dirs = dirs, .host = s->host, .blocks_host = s->blocks->host,
+        .loop = p->loop, .storage = sc_stores_root(p->stores), .memory = p->memory, .local_dirs = dirs, .host = s->host, .blocks_host = s->blocks->host,
         .blocks_port = (uint16_t)s->blocks->port, .id = l->executor_id, .slots = SC_MAX(l->resources->cores, 1u), .epoch = l->epoch,
         .shuffle = {.app_id = l->app_id, .storage_id = s->storage_id, .roots = roots, .n_roots = s->n_shuffle_roots, .local_dirs = dirs, .remote = {sc_block_fetch_with, p->blocks}},
         .closed = on_closed, .arg = p};
@@ -152,6 +155,7 @@ struct sc_error *sc_executor_run(void) {
     sc_watch_free(p.lifeline);
     sc_loop_free(p.loop);
     sc_executor_free(p.executor);
+    sc_stores_free(p.stores);
     sc_block_client_free(p.blocks);
     sc_memory_free(p.memory);
     sc_keyring_unref(p.keys);

@@ -1,6 +1,7 @@
 /* One task from its descriptor to its status: the stage's plan over the splits and partitions it was given, into map output,
  * result blocks or a shard. */
 #include "private.h"
+#include "roles/common/conf/storage.h"
 #include "roles/common/proto/messages.h"
 #include "roles/common/shuffle/sizes.h"
 #include "roles/executor/dataset/writer.h"
@@ -79,7 +80,7 @@ static struct sc_error *run_plan(struct task *t, const struct sc_stage *st, stru
         .stage = with_splits ? with_splits : st, .splits = st->gang || with_splits ? NULL : t->splits,
         .n_splits = t->n_splits, .broadcasts = t->plan->broadcasts, .files = st->gang ? NULL : t->plan->files->cache,
         .partitions = t->partitions, .n_partitions = t->n_partitions,
-        .width = t->width, .storage = o->storage, .blocks = sc_shuffle_source_blocks(source), .output = out, .memory = o->memory,
+        .width = t->width, .storage = t->storage, .blocks = sc_shuffle_source_blocks(source), .output = out, .memory = o->memory,
         .cancel = &t->cancel, .time_zone = t->plan->time_zone, .local_dirs = o->local_dirs, .batch_rows = t->plan->batch_rows,
         .python = t->x->python, .stage_number = t->status.stage, .attempt = t->status.attempt,
         .shards = t->x->shards, .index = t->index, .metrics = metrics, .n_metrics = n_metrics};
@@ -170,7 +171,7 @@ static struct sc_error *run_retained(struct task *t, const struct sc_stage *st) 
         .group = t->plan->group,
         .id = {t->wire, t->stage_attempt, t->index, t->attempt},
         .retention = t->plan->retention,
-        .storage = t->x->o.storage,
+        .storage = t->storage,
         .cancel = &t->cancel,
         .root = st->root,
         .splits = st->gang ? NULL : t->splits,
@@ -194,6 +195,7 @@ static struct sc_error *run(struct task *t) {
     const struct sc_stage *st = NULL;
     SC_TRY(sc_cancel_check(&t->cancel));
     SC_TRY(stage_of(t->plan, &st));
+    SC_TRY(sc_storage_with_conf(&t->mem, t->plan->storage, NULL, &t->cancel, &t->storage));
     if (t->plan->group)
         return run_retained(t, st);
     struct sc_shuffle_spec spec = {.env = &o->shuffle, .stage = st, .memory = o->memory, .local_dirs = o->local_dirs, .time_zone = t->plan->time_zone,

@@ -409,7 +409,7 @@ def test_what_is_not_supported(sc):
         rdd.barrier,
         lambda: rdd.saveAsSequenceFile("f"),
         lambda: sc.sequenceFile("f"),
-        lambda: sc.textFile("s3a://bucket/f").count(),
+        lambda: sc.textFile("ftp://host/f").count(),
         lambda: Statistics.colStats(rdd),
         lambda: StreamingContext(sc, 1),
     ):

@@ -19,7 +19,7 @@ IGNORED = {
     "spark.dynamicAllocation.enabled": "true",
     "spark.eventLog.enabled": "TRUE",
     "spark.executor.heartbeatInterval": "3s",
-    "spark.hadoop.fs.s3a.secret.key": "hunter2",
+    "spark.hadoop.fs.oss.accessKeySecret": "hunter2",
     "spark.io.encryption.enabled": "true",
     "spark.sql.cbo.joinReorder.enabled": "true",
     "spark.sparkc.noSuchSetting": "1",

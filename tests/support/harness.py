@@ -10,6 +10,8 @@ WAIT_S = 300
 
 # Variables through which the user's installation, or the systemd service that runs the tests, would reach sparkc.
 INHERITED = ("SPARK", "NOTIFY_SOCKET", "WATCHDOG_", "LISTEN_", "JOURNAL_STREAM")
+# Likewise the user's clouds and Hadoop cluster.
+INHERITED += ("AWS_", "AZURE_", "GOOGLE_", "CLOUDSDK_", "GCE_", "STORAGE_EMULATOR_", "HADOOP_", "YARN_")
 
 
 def environment(state_directory):
@@ -19,6 +21,8 @@ def environment(state_directory):
     env["SPARK_MASTER_PORT"] = "0"
     # XDG_STATE_HOME is not enough: root keeps its cluster key in /var/lib/sparkc regardless of it.
     env["STATE_DIRECTORY"] = str(state_directory)
+    env.update(AWS_EC2_METADATA_DISABLED="true", NO_GCE_CHECK="true")  # no test may contact a metadata address
+    env.update(AWS_SHARED_CREDENTIALS_FILE=os.devnull, AWS_CONFIG_FILE=os.devnull, CLOUDSDK_CONFIG=str(state_directory))
     return env
 
 

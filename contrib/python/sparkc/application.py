@@ -65,10 +65,11 @@ class Application:
         self.start_time_ms = int(time.time() * 1000)
         self.thread = _ThreadState()
         self.sessions: weakref.WeakSet[SparkSession] = weakref.WeakSet()
+        self.late_settings: dict[str, str] = {}  # of all sessions, but made after the server has started
         self.checkpoint_dir: str | None = None
         self.has_public_session = False
         self.context: SparkContext | None = None
-        files.add_from_settings(options)
+        files.add_from_settings(options, self.settings)
         self._start()
 
     def _start(self) -> None:

@@ -17,6 +17,8 @@ from . import application as applications
 from .application import JOB_GROUP, JOB_TAGS, QUIET_LEVELS, Application, group_tag
 from .broadcast import Broadcast
 from .errors import HADOOP_REMEDY, error, no_jvm, no_rdds, unsupported
+from .hadoop import JavaSparkContext
+from .remote import may_be_remote
 
 LOG_LEVELS = ("ALL", "TRACE", "DEBUG", "INFO", "WARN", *QUIET_LEVELS)
 RDD_METHODS = """
@@ -93,7 +95,10 @@ class SparkContext(StockContext):  # type: ignore[misc]
 
     def __getattribute__(self, name: str) -> Any:
         if name in ("_jsc", "_jvm", "_gateway"):  # the class has them as None
-            raise no_jvm(name, sys._getframe(1).f_globals.get("__name__", ""))
+            caller = sys._getframe(1).f_globals.get("__name__", "")
+            if name == "_jsc" and not caller.startswith("pyspark."):
+                return JavaSparkContext(self._application)
+            raise no_jvm(name, caller)
         return object.__getattribute__(self, name)
 
     # ---- RDDs ----
@@ -179,7 +184,11 @@ class SparkContext(StockContext):  # type: ignore[misc]
     # ---- files ----
 
     def setCheckpointDir(self, dirName: str) -> None:
-        directory = os.fspath(dirName) if ":" in os.fspath(dirName) else os.path.abspath(dirName)
+        directory = (
+            os.fspath(dirName)
+            if ":" in os.fspath(dirName) or may_be_remote(os.fspath(dirName))
+            else os.path.abspath(dirName)
+        )
         for session in list(self._application.sessions):
             session.conf.set("spark.checkpoint.dir", directory)
         self._application.checkpoint_dir = directory

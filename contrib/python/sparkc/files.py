@@ -44,12 +44,17 @@ def private_directory() -> str:
     return path
 
 
+def _shown(source: str) -> str:
+    """Without a URL's query, which may be a signature."""
+    return f"file:{source}" if os.path.isabs(source) else source.partition("?")[0]
+
+
 def sources(*kinds: str) -> list[str]:
-    return list(dict.fromkeys(f"file:{added[name]}" for kind, name, _ in artifacts if kind in kinds))
+    return list(dict.fromkeys(_shown(added[name]) for kind, name, _ in artifacts if kind in kinds))
 
 
 def _locate(uri: str) -> tuple[str, str]:
-    """The local path, and the name under which the file is known: `path#name` renames it."""
+    """The local path or the URI, and the name under which the file is known: `path#name` renames it."""
     from urllib.parse import unquote, urlsplit
 
     parts = urlsplit(uri)
@@ -58,12 +63,18 @@ def _locate(uri: str) -> tuple[str, str]:
     elif parts.scheme in ("", "file", "local"):
         path, name = unquote(parts.path), parts.fragment
     else:
-        raise ValueError(f"[UNSUPPORTED_FEATURE] Cannot add {uri}: only local files are supported. Download it first.")
+        return uri.partition("#")[0], os.path.basename(parts.fragment or parts.path.rstrip("/"))
     path = os.path.abspath(path)
     return path, os.path.basename(name or path)
 
 
-def add(uri: str, recursive: bool = False, inherited: bool = False, kind: str = FILES) -> str:
+def add(
+    uri: str,
+    recursive: bool = False,
+    inherited: bool = False,
+    kind: str = FILES,
+    settings: Mapping[str, str] | None = None,
+) -> str:
     """Returns the copy's path. `inherited`: a parent process may have made the copy already."""
     import shutil
 
@@ -74,6 +85,10 @@ def add(uri: str, recursive: bool = False, inherited: bool = False, kind: str = 
         raise ValueError(f"Cannot add {source}: its name is already used by {added[name]}.")
     if name in added or (inherited and os.path.exists(copy)):
         pass
+    elif not os.path.isabs(source):
+        from .remote import download
+
+        download(source, copy, recursive, settings)
     elif not os.path.exists(source):
         raise FileNotFoundError(f"[PATH_NOT_FOUND] Path does not exist: {source}.")
     elif not os.path.isdir(source):
@@ -96,18 +111,20 @@ def add(uri: str, recursive: bool = False, inherited: bool = False, kind: str = 
     return copy
 
 
-def add_python(uri: str, inherited: bool = False) -> None:
-    copy = add(uri, recursive=True, inherited=inherited, kind=MODULES)
+def add_python(uri: str, inherited: bool = False, settings: Mapping[str, str] | None = None) -> None:
+    copy = add(uri, recursive=True, inherited=inherited, kind=MODULES, settings=settings)
     entry = directory() if copy.endswith(".py") else copy
     if entry not in sys.path:
         sys.path.insert(1, entry)
     importlib.invalidate_caches()
 
 
-def add_from_settings(settings: Mapping[str, str]) -> None:
+def add_from_settings(settings: Mapping[str, str], all_settings: Mapping[str, str] | None = None) -> None:
+    """`all_settings` are for reaching remote storage, if there are more."""
+    storage = all_settings or settings
     for uri in filter(None, settings.get("spark.files", "").split(",")):
-        add(uri.strip(), inherited=True)
+        add(uri.strip(), inherited=True, settings=storage)
     for uri in filter(None, settings.get("spark.submit.pyFiles", "").split(",")):
-        add_python(uri.strip(), inherited=True)
+        add_python(uri.strip(), inherited=True, settings=storage)
     for uri in filter(None, settings.get("spark.archives", "").split(",")):
-        add(uri.strip(), inherited=True, kind=ARCHIVES)
+        add(uri.strip(), inherited=True, kind=ARCHIVES, settings=storage)

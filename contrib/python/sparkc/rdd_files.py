@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
+import contextlib
 import glob
 import os
 import re
 import shutil
 from collections.abc import Callable, Iterator
 
+from . import remote
 from .errors import unsupported
 from .rdd_errors import job_error
+from .storage import StorageError, is_reference, name_of
 
-Split = tuple[str, int, int]  # a path, a start and an end
+Split = tuple[str, int, int]  # a path or a reference (storage.py), a start and an end
 
 BLOCK_BYTES = 32 << 20  # of Hadoop's local file system
 SPLIT_SLACK = 1.1  # the last split may be so much larger
@@ -20,10 +23,22 @@ CODECS = {"org.apache.hadoop.io.compress.GzipCodec": ".gz", "org.apache.hadoop.i
 OTHER_EXTENSIONS = (".deflate", ".lz4", ".snappy", ".zst")
 
 
-def local_path(path: str) -> str:
+@contextlib.contextmanager
+def _as_job_errors() -> Iterator[None]:
+    try:
+        yield
+    except StorageError as error:
+        raise job_error(error.condition, error.message) from None
+
+
+def output_directory(path: str) -> str:
+    """A local path or a reference."""
+    with _as_job_errors():
+        return path if is_reference(path) else remote.directory(os.fspath(path)) or _local_path(path)
+
+
+def _local_path(path: str) -> str:
     path = re.sub(r"^file:(//(localhost)?(?=/))?", "", os.fspath(path))
-    if scheme := re.match(r"([a-zA-Z][\w+.-]*):/", path):
-        raise unsupported(f"the file system {scheme[1]}:", "Use a local or shared file system.")
     if not path:
         raise job_error("INVALID_PARAMETER_VALUE", "Can not create a Path from an empty string")
     return os.path.abspath(path)
@@ -46,7 +61,13 @@ def _is_visible(path: str) -> bool:
 
 def _list(paths: str) -> Iterator[Split]:
     """Of files, directories and glob patterns, separated by commas."""
-    for pattern in map(local_path, re.split(r",(?![^{]*\})", os.fspath(paths))):
+    for given in re.split(r",(?![^{]*\})", os.fspath(paths)):
+        with _as_job_errors():
+            listed = remote.list_files(given)
+        if listed is not None:
+            yield from ((reference, 0, size) for reference, size in listed)
+            continue
+        pattern = _local_path(given)
         matches = sorted(filter(_is_visible, {path for each in _alternatives(pattern) for path in glob.glob(each)}))
         if not matches:
             raise job_error("PATH_NOT_FOUND", f"Input path does not exist: file:{pattern}")
@@ -59,14 +80,16 @@ def _list(paths: str) -> Iterator[Split]:
 def _files(paths: str, refuses_directories: bool) -> list[Split]:
     listed = list(_list(paths))
     if refuses_directories and (directories := [path for path, _, size in listed if size < 0]):
-        raise job_error("INVALID_PARAMETER_VALUE", f"Not a file: file:{directories[0]}. Use a glob pattern.")
+        raise job_error("INVALID_PARAMETER_VALUE", f"Not a file: {name_of(directories[0])}. Use a glob pattern.")
     return [file for file in listed if file[2] >= 0]
 
 
 def _check_codecs(files: list[Split]) -> list[Split]:
     for path, _, _ in files:
         if path.endswith(OTHER_EXTENSIONS):
-            raise unsupported(f"the compression of {path} in an RDD", "Use gzip or bzip2, or spark.read.text(...).rdd.")
+            raise unsupported(
+                f"the compression of {name_of(path)} in an RDD", "Use gzip or bzip2, or spark.read.text(...).rdd."
+            )
     return files
 
 
@@ -129,7 +152,10 @@ def extension_of(codec: str | None) -> str:
 
 def save(path: str, write: Callable[[str], list[bytes]]) -> None:
     """`write` runs a job that writes to a directory, and returns the name of each partition's file."""
-    directory = local_path(path)
+    directory = output_directory(os.fspath(path))
+    if is_reference(directory):
+        with _as_job_errors():
+            return remote.save(directory, write)
     staging = os.path.join(directory, "_temporary")
     try:
         os.makedirs(directory)

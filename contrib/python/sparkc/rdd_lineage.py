@@ -16,6 +16,7 @@ from . import rdd_files
 from .errors import no_jvm, unsupported
 from .rdd_errors import job_error
 from .rdd_plans import SAME_PARTITION, Branch, Call, Planner, count_of
+from .storage import name_of
 
 if TYPE_CHECKING:
     from .rdd_jobs import Kept, Scheduler
@@ -173,7 +174,9 @@ class Node:
         if not parent:
             raise job_error("CHECKPOINT_DIRECTORY_NOT_SET", "Checkpoint directory has not been set in the SparkContext")
         if not self.checkpoint_dir:
-            self.checkpoint_dir = os.path.join(rdd_files.local_path(parent), str(uuid.uuid4()), f"rdd-{self.number}")
+            self.checkpoint_dir = os.path.join(
+                rdd_files.output_directory(parent), str(uuid.uuid4()), f"rdd-{self.number}"
+            )
 
     def localCheckpoint(self) -> None:
         """The lineage stays, so unlike in Spark a lost partition is computed again."""
@@ -187,7 +190,9 @@ class Node:
         return self.is_local_checkpoint
 
     def getCheckpointFile(self) -> Any:
-        return types.SimpleNamespace(isDefined=lambda: self.is_checkpointed, get=lambda: f"file:{self.checkpoint_dir}")
+        return types.SimpleNamespace(
+            isDefined=lambda: self.is_checkpointed, get=lambda: name_of(str(self.checkpoint_dir))
+        )
 
 
 class Collection(Node):

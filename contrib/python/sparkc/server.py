@@ -12,9 +12,9 @@ import tempfile
 import threading
 from collections import deque
 from collections.abc import Mapping
-from pathlib import Path
 
 from . import launch
+from .binary import find_binary
 from .errors import error
 
 START_TIMEOUT_S = 300
@@ -22,17 +22,6 @@ STOP_TIMEOUT_S = 30
 SCRATCH_PREFIX = "sparkc-local-"  # cmd/api/scratch.c
 SYSTEMD_VARIABLES = ("NOTIFY_SOCKET", "WATCHDOG_", "LISTEN_")  # they are addressed to the program
 ESCAPES = {"\n": "\\n", "\r": "\\r", "\t": "\\t", "\f": "\\f"}
-
-
-def find_binary() -> str:
-    if chosen := os.environ.get("SPARKC_BINARY"):
-        return chosen
-    for prefix in Path(__file__).parents:  # where the wheel puts it
-        if (prefix / "lib/sparkc/libsparkc.so.0").exists() and (prefix / "bin/sparkc").exists():
-            return str(prefix / "bin/sparkc")
-    if found := shutil.which("sparkc"):
-        return found
-    raise error("PySparkRuntimeError", "SERVER_FAILED", "The program sparkc is not in PATH. Set SPARKC_BINARY.")
 
 
 def _properties(settings: Mapping[str, str]) -> bytes:

@@ -55,8 +55,9 @@ class SparkSession(ConnectSession, ClassicSession):  # type: ignore[misc]
         self._session_id = self._client._session_id
         application.sessions.add(self)
         # The server reads its settings from a properties file, which loses whitespace around values.
-        if padded := {key: value for key, value in application.settings.items() if value != value.strip()}:
-            self.conf._set_all(padded, silent=True)
+        padded = {key: value for key, value in application.settings.items() if value != value.strip()}
+        if unknown_to_server := padded | application.late_settings:
+            self.conf._set_all(unknown_to_server, silent=True)
         if session_id:  # a clone has its parent's
             self._client.uploaded.update(application.session.client.uploaded)
         uploads.upload_files(self._client)
@@ -98,6 +99,8 @@ class SparkSession(ConnectSession, ClassicSession):  # type: ignore[misc]
         return self.sparkContext
 
     def __getattr__(self, name: str) -> Any:
+        if name == "_jsc" and not sys._getframe(1).f_globals.get("__name__", "").startswith("pyspark."):
+            return self.sparkContext._jsc
         if name in ("_jsc", "_jconf", "_jvm", "_jsparkSession"):
             raise no_jvm(name)
         return object.__getattribute__(self, name)

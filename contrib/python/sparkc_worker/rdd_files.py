@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 import bz2
+import contextlib
 import gzip
 import io
 import itertools
 import os
 import re
 import uuid
+import zlib
 from collections.abc import Callable, Iterator
 from typing import IO, Any
 
 from .frames import CHUNK_BYTES, LENGTH, Chunks, frame, open_chunks, read_exactly, read_frames, read_length
+from .storage import Storage, facts_of, is_reference, name_of, open_reference, path_of
 
 Split = tuple[str, int, int]
 
@@ -28,7 +31,19 @@ JAVA_NEXT_ARRAY = b"uq\x00\x7e\x00\x02"
 FRAMES_PER_RECORD = 10
 
 
-def _open(path: str, mode: str, has_codec: bool = True) -> IO[bytes]:
+COMPRESSORS: dict[str, Callable[[], Any]] = {".gz": lambda: zlib.compressobj(wbits=31), ".bz2": bz2.BZ2Compressor}
+
+
+@contextlib.contextmanager
+def _open_remote(reference: str, has_codec: bool) -> Iterator[IO[bytes]]:
+    codec = CODECS.get(os.path.splitext(reference)[1]) if has_codec else None
+    with open_reference(os.environ["SPARKC_BINARY"], reference) as file:
+        yield codec(file) if codec else file
+
+
+def _open(path: str, mode: str, has_codec: bool = True) -> contextlib.AbstractContextManager[IO[bytes]]:
+    if is_reference(path):
+        return _open_remote(path, has_codec)
     try:
         file: IO[bytes] = (CODECS.get(os.path.splitext(path)[1], open) if has_codec else open)(path, mode)
     except FileNotFoundError as error:
@@ -79,19 +94,19 @@ def read_lines(use_unicode: bool, split: Split) -> Iterator[Any]:
 
 def read_whole_text(use_unicode: bool, split: Split) -> list[tuple[Any, Any]]:
     with _open(split[0], "rb") as file:
-        name, text = f"file:{split[0]}", file.read().decode(errors="replace")
+        name, text = name_of(split[0]), file.read().decode(errors="replace")
     return [(name, text) if use_unicode else (os.fsencode(name), text.encode())]
 
 
 def read_whole_binary(split: Split) -> list[tuple[str, bytes]]:
     with _open(split[0], "rb", has_codec=False) as file:
-        return [(f"file:{split[0]}", file.read())]
+        return [(name_of(split[0]), file.read())]
 
 
 def read_records(length: int, split: Split) -> Iterator[bytes]:
     path, start, end = split
     if (end - start) % length:
-        raise ValueError(f"The size of {path} is not a multiple of the record length, {length}.")
+        raise ValueError(f"The size of {name_of(path)} is not a multiple of the record length, {length}.")
     with _open(path, "rb", has_codec=False) as file:
         file.seek(start)
         for _ in range(start, end, length):
@@ -100,7 +115,7 @@ def read_records(length: int, split: Split) -> Iterator[bytes]:
 
 def _expect(stream: IO[bytes], expected: bytes, path: str) -> None:
     if stream.read(len(expected)) != expected:
-        raise ValueError(f"{path} is not an uncompressed file of saveAsPickleFile.")
+        raise ValueError(f"{name_of(path)} is not an uncompressed file of saveAsPickleFile.")
 
 
 def read_pickles(loads: Callable[[bytes], Any], split: Split) -> Iterator[Any]:
@@ -125,7 +140,7 @@ def read_pickles(loads: Callable[[bytes], Any], split: Split) -> Iterator[Any]:
 def load(index: int, chunks: Chunks, directory: str) -> Chunks:
     """A partition of a checkpoint."""
     with _open(os.path.join(directory, f"part-{index:05}"), "rb", has_codec=False) as file:
-        yield from _chunks(file, os.fstat(file.fileno()).st_size)
+        yield from iter(lambda: file.read(CHUNK_BYTES), b"")
 
 
 # ---- writing ----
@@ -153,9 +168,28 @@ def _as_lines(chunks: Chunks) -> Chunks:
 FORMATS: dict[str, Callable[[Chunks], Chunks]] = {"text": _as_lines, "pickle": _as_pickle_file, "frames": iter}
 
 
+def _compressed(chunks: Chunks, extension: str) -> Chunks:
+    compressor = COMPRESSORS[extension]()
+    yield from map(compressor.compress, chunks)
+    yield compressor.flush()
+
+
+def _save_remote(index: int, chunks: Chunks, staging: str, name: str) -> bytes:
+    """An object store cannot rename, so there the file is uploaded to its final name, for the driver to complete."""
+    facts, staged, extension = facts_of(staging), f"{path_of(staging)}/{name}", os.path.splitext(name)[1]
+    chunks = _compressed(chunks, extension) if extension else chunks
+    with Storage(os.environ["SPARKC_BINARY"], facts["settings"]) as storage:
+        if not facts["uploads"]:
+            return storage.write(staged, chunks)
+        return storage.write(f"{os.path.dirname(path_of(staging))}/part-{index:05}{extension}", chunks, staged)
+
+
 def save(index: int, chunks: Chunks, directory: str, file_format: str, extension: str) -> Chunks:
     """Each attempt writes a file of its own, and returns its name."""
     name = f"{uuid.uuid4().hex}{extension}"
+    if is_reference(directory):
+        yield f"{name} {_save_remote(index, FORMATS[file_format](chunks), directory, name).hex()}".encode()
+        return
     with _open(os.path.join(directory, name), "wb") as file:
         for chunk in FORMATS[file_format](chunks):
             file.write(chunk)

@@ -1,5 +1,7 @@
 #include "ignored.h"
 
+#include "storage.h"
+
 #define KEY_BYTES_MAX 128u /* longer keys are not checked for misspellings */
 #define EDITS_MAX 2u
 #define FAR (EDITS_MAX + 1)
@@ -35,6 +37,30 @@ static const struct sc_conf_info *find_pattern(struct sc_str key) {
             best = &others[i];
     }
     return best;
+}
+
+/* ---- Hadoop's keys ---- */
+
+static bool matches_hadoop_key(struct sc_str key) {
+    static const struct sc_conf_info known[] = {
+#define SC_HADOOP(name, how) {.key = (name), .effect = SC_CONF_##how},
+#include "hadoop.def"
+#undef SC_HADOOP
+    };
+    for (const struct sc_conf_info *k = known; k < known + SC_COUNTOF(known); k++)
+        if (is_pattern(k) ? sc_str_starts(key, (struct sc_str){k->key, strlen(k->key) - 1}) : sc_str_eqc(key, k->key))
+            return true;
+    return false;
+}
+
+/* A bucket's name may have dots, so each one may end it. */
+static bool is_known_hadoop_key(struct sc_str key) {
+    const struct sc_str per_bucket = SC_STR("fs.s3a.bucket.");
+    for (size_t i = per_bucket.n; sc_str_starts(key, per_bucket) && i < SC_MIN(key.n, (size_t)KEY_BYTES_MAX); i++)
+        if (key.p[i] == '.' &&
+            matches_hadoop_key(sc_str_c(SC_F("fs.s3a" SC_STR_FMT, SC_STR_ARG(sc_str_sub(key, i, key.n))))))
+            return true;
+    return matches_hadoop_key(key);
 }
 
 /* ---- misspellings ---- */
@@ -127,6 +153,9 @@ static bool is_default(const struct sc_conf_info *info, struct sc_str value) {
 void sc_conf_warn_ignored(const struct sc_warner *w, struct sc_str key, struct sc_str value) {
     if (!w)
         return;
+    size_t prefix = sc_str_starts(key, SC_STR(SC_HADOOP_PREFIX)) ? strlen(SC_HADOOP_PREFIX) : 0;
+    if ((prefix || sc_is_file_system_key(key)) && is_known_hadoop_key(sc_str_sub(key, prefix, key.n)))
+        return;
     const struct sc_conf_info *registered = sc_conf_find(key);
     const struct sc_conf_info *info = registered ? registered : find_other(key);
     const char *intended = info ? NULL : intended_key(key);
@@ -136,7 +165,7 @@ void sc_conf_warn_ignored(const struct sc_warner *w, struct sc_str key, struct s
         return;
     }
     if (!info)
-        info = find_pattern(key);
+        info = find_pattern(sc_is_file_system_key(key) ? SC_STR(SC_HADOOP_PREFIX) : key);
     if (!info || info->effect != SC_CONF_NOT_IMPLEMENTED || is_default(info, value))
         return;
     const char *consequence = registered ? NULL : info->doc;

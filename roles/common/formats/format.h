@@ -3,7 +3,7 @@
 #ifndef SC_FORMATS_FORMAT_H
 #define SC_FORMATS_FORMAT_H
 
-#include "base/storage.h"
+#include "base/remote.h"
 #include "base/warn.h"
 #include "roles/common/plan/plan.h"
 
@@ -42,6 +42,7 @@ struct sc_reader_env {
     const struct sc_cancel *cancel;
     const char *time_zone;  /* session's zone */
     bool schema_known;      /* inspect need not tell the schema: the table's columns are declared */
+    bool footer_only;       /* inspect need not estimate distinct values, which takes more requests */
     uint32_t batch_rows;    /* 0: SC_BATCH_ROWS */
     const bool *used;       /* per column of the scan: does anyone look at it after the filters? Others may come out null. NULL: all */
     const struct sc_row_filter *const *row_filters; /* for open */
@@ -126,6 +127,9 @@ struct sc_format {
     /* Between which values an integer column of the scan lies in a split. False: unknown, also when the file cannot be read, which
      * open will tell. May be NULL. */
     bool (*bounds)(const struct sc_scan *scan, const struct sc_split *split, const struct sc_reader_env *env, uint32_t col, int64_t *ret_min, int64_t *ret_max);
+    /* Announces what reading these splits of one remote file will take. NULL: their byte ranges (scan/files.h). */
+    struct sc_error *(*prefetch)(const struct sc_scan *scan, const struct sc_split *splits, uint32_t n,
+                                 const struct sc_reader_env *env, struct sc_prefetch **ret);
 
     /* The rest is for writing: all NULL when the format cannot be written. Options are Spark's for the format (case ignored: "compression",
      * "header", …) and, for settings that have no option, the configuration's keys; unknown ones are ignored, wrong values are errors.

@@ -66,7 +66,7 @@ static bool get_write(struct decode *d, struct sc_write *w) {
     w->buckets = sc_get_u8(&d->r) != 0;
     w->max_rows = sc_get_varint(&d->r);
     w->durable = sc_get_u8(&d->r);
-    return !d->r.failed;
+    return get_text(d, &w->table) && get_text(d, &w->suffix) && !d->r.failed;
 }
 
 static bool get_scan(struct decode *d, struct sc_scan *s) {

@@ -87,6 +87,8 @@ static void put_write(struct sc_buf *b, const struct sc_write *w) {
     sc_put_u8(b, w->buckets);
     sc_put_varint(b, w->max_rows);
     sc_put_u8(b, w->durable);
+    sc_put_str(b, w->table);
+    sc_put_str(b, w->suffix);
 }
 
 struct encode {

@@ -55,6 +55,7 @@ struct sc_split {
     uint64_t off, len;     /* bytes; parquet: off = number of the first row, len = how many */
     uint64_t file_size;    /* as planned: a file that changed since is an error */
     int64_t mtime_us;
+    uint64_t version;      /* as in sc_file_info */
     uint64_t rows;         /* 0: unknown */
     struct sc_str *hosts;  /* where its bytes are local; may be none */
     uint32_t n_hosts;
@@ -95,11 +96,15 @@ struct sc_write {
     bool buckets;          /* one more behind them, an INT: each of its values has files of its own */
     uint64_t max_rows;     /* of a file; 0: no bound */
     uint8_t durable;       /* enum sc_durable */
+    /* Set for an object store: the files are uploaded below `table` under their final names, which end with `suffix`. */
+    struct sc_str table, suffix;
 };
 
 /* Columns that come out of it: a row for each file. */
-enum { SC_WRITTEN_ORDER, SC_WRITTEN_FILE, SC_WRITTEN_PARTITION, SC_WRITTEN_ROWS, SC_WRITTEN_BYTES, SC_WRITTEN_COLUMNS };
-/* Where its first row stood among all, name in `folder`, "a=1/b=2" ("a=1/b=2/_00003", "_00003" for bucket 3), rows, bytes. In `a`. */
+enum { SC_WRITTEN_ORDER, SC_WRITTEN_FILE, SC_WRITTEN_PARTITION, SC_WRITTEN_ROWS, SC_WRITTEN_BYTES,
+       SC_WRITTEN_PATH, SC_WRITTEN_UPLOAD, SC_WRITTEN_COLUMNS };
+/* Where its first row stood among all, name in `folder`, "a=1/b=2" ("a=1/b=2/_00003", "_00003" for bucket 3), rows, bytes;
+ * of an upload also its final path and its token. In `a`. */
 struct sc_error *sc_written_schema(struct sc_arena *a, struct sc_schema *ret);
 bool sc_written_is(const struct sc_schema *s);
 

@@ -15,6 +15,7 @@ void sc_split_encode(struct sc_buf *b, const struct sc_split *s) {
     sc_put_varint(b, s->len);
     sc_put_varint(b, s->file_size);
     sc_put_svarint(b, s->mtime_us);
+    sc_put_varint(b, s->version);
     sc_put_varint(b, s->rows);
     sc_put_varint(b, s->n_hosts);
     for (uint32_t i = 0; i < s->n_hosts; i++) sc_put_str(b, s->hosts[i]);
@@ -35,6 +36,7 @@ bool sc_split_decode(struct sc_arena *a, struct sc_reader *r, struct sc_split *r
     ret->len = sc_get_varint(r);
     ret->file_size = sc_get_varint(r);
     ret->mtime_us = sc_get_svarint(r);
+    ret->version = sc_get_varint(r);
     ret->rows = sc_get_varint(r);
     size_t n = sc_get_count(r, 1);
     ret->hosts = SC_NEW_N(a, struct sc_str, n);

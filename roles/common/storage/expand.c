@@ -4,6 +4,7 @@
 
 #include "glob.h"
 #include "storage.h"
+#include "walk.h"
 
 #include "base/vec.h"
 
@@ -22,12 +23,8 @@ static struct sc_str last_name(struct sc_str path) {
     return sc_str_sub(path, i, path.n);
 }
 
-/* Spark reads no file whose name begins with _ or ., but folders of a partition such as _day=1. */
 static bool is_hidden(const struct sc_file_info *f) {
-    struct sc_str name = last_name(f->path);
-    if (sc_str_ends(name, SC_STR("._COPYING_"))) /* `hdfs dfs -put` is still writing it */
-        return true;
-    return name.n && (name.p[0] == '.' || (name.p[0] == '_' && !(f->is_dir && memchr(name.p, '=', name.n))));
+    return sc_name_is_hidden(last_name(f->path), f->is_dir);
 }
 
 static struct sc_error *add_folder(struct expansion *x, struct sc_str path, int depth) {
@@ -105,8 +102,14 @@ static int by_path(const void *a, const void *b) {
 
 struct sc_error *sc_storage_expand(struct sc_arena *a, const struct sc_storage *s, struct sc_str path, struct sc_file_info **ret, size_t *ret_n) {
     struct expansion x = {.arena = a, .storage = s};
-    struct sc_error *e = add_path(&x, path); /* a name may have special characters of its own */
-    if (e && e->cls == SC_E_PATH_NOT_FOUND && sc_glob_has(path)) {
+    struct sc_listing remote;
+    bool is_remote = sc_storage_is_remote(s, path);
+    struct sc_error *e = is_remote ? NULL : add_path(&x, path); /* a name may have special characters of its own */
+    if (is_remote) {
+        SC_TRY(sc_storage_expand_remote(a, s, path, &remote));
+        x.files.v = remote.v;
+        x.files.n = remote.n;
+    } else if (e && e->cls == SC_E_PATH_NOT_FOUND && sc_glob_has(path)) {
         struct sc_str *patterns;
         size_t n;
         sc_error_free(e);

@@ -78,13 +78,6 @@ bool sc_path_is_within(struct sc_str path, struct sc_str directory, struct sc_st
     return true;
 }
 
-struct sc_error *sc_ignore_not_found(struct sc_error *e) {
-    if (!e || e->cls != SC_E_PATH_NOT_FOUND)
-        return e;
-    sc_error_free(e);
-    return NULL;
-}
-
 struct sc_error *sc_list_if_exists(struct sc_arena *a, const struct sc_storage *s, struct sc_str path,
                                    struct sc_file_info **ret, size_t *ret_n) {
     *ret = NULL;
@@ -101,7 +94,26 @@ struct sc_error *sc_list_dirs_if_exists(struct sc_arena *a, const struct sc_stor
     return sc_ignore_not_found(s->list_dirs(s->self, a, path, known, ret, ret_n));
 }
 
+/* Without listing a whole directory. */
+static struct sc_error *exists_remotely(const struct sc_storage *s, struct sc_str path, bool *ret) {
+    struct sc_arena a = {0};
+    struct sc_file_info file;
+    struct sc_listing below = {.is_complete = true};
+    struct sc_error *e = s->remote->stat(s->self, path, &file);
+    bool has_prefixes = sc_storage_kind(s, path) == SC_STORAGE_OBJECTS;
+    *ret = !e;
+    if (!e || !has_prefixes || (e->cls != SC_E_PATH_NOT_FOUND && e->cls != SC_E_STORAGE_DENIED))
+        return sc_ignore_not_found(e);
+    sc_error_free(e); /* a policy may allow only what is below the prefix */
+    e = s->remote->find(s->self, &a, path, &(struct sc_find){SC_STR(""), .limit = 1}, &below);
+    *ret = below.n || !below.is_complete;
+    sc_arena_free(&a);
+    return e;
+}
+
 struct sc_error *sc_path_exists(const struct sc_storage *s, struct sc_str path, bool *ret) {
+    if (sc_storage_is_remote(s, path))
+        return exists_remotely(s, path, ret);
     struct sc_arena a = {0};
     struct sc_file_info *v;
     size_t n;
@@ -109,4 +121,16 @@ struct sc_error *sc_path_exists(const struct sc_storage *s, struct sc_str path, 
     sc_arena_free(&a);
     *ret = !e;
     return sc_ignore_not_found(e);
+}
+
+struct sc_error *sc_storage_locate(struct sc_arena *a, const struct sc_storage *s, struct sc_str *path) {
+    return s->remote ? s->remote->qualify(s->self, a, path) : NULL;
+}
+
+struct sc_error *sc_error_hide_queries(struct sc_error *e) {
+    for (struct sc_error *at = e; at; at = at->cause)
+        for (uint32_t i = 0; i < at->n_params; i++) /* the error owns its copies of them */
+            if (sc_uri_is_http(sc_str_c(at->params[i].value)))
+                ((char *)(uintptr_t)at->params[i].value)[sc_uri_without_query(sc_str_c(at->params[i].value)).n] = 0;
+    return e;
 }

@@ -2,7 +2,7 @@
 #ifndef SC_STORAGE_PATH_H
 #define SC_STORAGE_PATH_H
 
-#include "base/storage.h"
+#include "base/remote.h"
 
 /* `name` in `directory`; `name` itself if it is absolute, `directory` if it is empty. In `a`; .p NULL: out of memory.
  */
@@ -17,8 +17,6 @@ struct sc_error *sc_path_normalize(struct sc_arena *a, struct sc_str *path);
  */
 bool sc_path_is_within(struct sc_str path, struct sc_str directory, struct sc_str *ret_rest);
 
-/* Frees e and returns NULL if it is PATH_NOT_FOUND. */
-struct sc_error *sc_ignore_not_found(struct sc_error *e);
 /* A missing directory has no entries. */
 struct sc_error *sc_list_if_exists(struct sc_arena *a, const struct sc_storage *s, struct sc_str path,
                                    struct sc_file_info **ret, size_t *ret_n);
@@ -26,5 +24,9 @@ struct sc_error *sc_list_if_exists(struct sc_arena *a, const struct sc_storage *
 struct sc_error *sc_list_dirs_if_exists(struct sc_arena *a, const struct sc_storage *s, struct sc_str path,
                                         struct sc_str known, struct sc_file_info **ret, size_t *ret_n);
 struct sc_error *sc_path_exists(const struct sc_storage *s, struct sc_str path, bool *ret);
+/* What a path that a user wrote stands for where fs.defaultFS is set. A local one stays as it is. */
+struct sc_error *sc_storage_locate(struct sc_arena *a, const struct sc_storage *s, struct sc_str *path);
+/* Cuts the query, which may hold a signature, from the URLs that e and its causes name. Returns e. */
+struct sc_error *sc_error_hide_queries(struct sc_error *e);
 
 #endif

@@ -123,6 +123,7 @@ static void on_excluded(void *arg, const char *message) {
 }
 
 static struct sc_error *read_fault_settings(const struct sc_conf *c, struct sc_sched_limits *ret) {
+    ret->locality_wait_ms = sc_conf_int(c, sc_conf_str(c, SC_K_LOCALITY_WAIT_NODE) ? SC_K_LOCALITY_WAIT_NODE : SC_K_LOCALITY_WAIT);
     ret->exclusion = (struct sc_exclusion_limits){sc_conf_bool(c, SC_K_EXCLUDE_ENABLED) ? sc_conf_int(c, SC_K_EXCLUDE_TIMEOUT) : 0,
                                                   (uint32_t)sc_conf_int(c, SC_K_EXCLUDE_TASKS), (uint32_t)sc_conf_int(c, SC_K_EXCLUDE_EXECUTORS)};
     ret->speculation = (struct sc_speculation_limits){sc_conf_bool(c, SC_K_SPECULATION), sc_conf_double(c, SC_K_SPECULATION_MULTIPLIER),
@@ -300,25 +301,13 @@ struct call { /* something for the loop's thread to do with a job */
     bool given;
 };
 
-/* What tasks look at, of the session's settings. */
-static uint32_t task_conf(const struct sc_conf *conf, struct sc_option ret[5]) {
-    static const enum sc_conf_key keys[] = {SC_K_TIME_ZONE, SC_K_BATCH_ROWS, SC_K_SHUFFLE_COMPRESS, SC_K_REDUCER_IN_FLIGHT, SC_K_SHUFFLE_HOST_LOCAL};
-    uint32_t n = 0;
-    for (size_t i = 0; i < SC_COUNTOF(keys); i++) {
-        const char *v = sc_conf_str(conf, keys[i]);
-        if (v) ret[n++] = (struct sc_option){sc_str_c(sc_conf_info(keys[i])->key), sc_str_c(v)};
-    }
-    return n;
-}
-
 static void submit_on_loop(void *arg) {
     struct call *c = arg;
     struct sc_app *a = c->app;
     uint32_t job = 0;
     sc_ms at = sc_now(sc_loop_clock(a->loop));
     a->submitting = c->wait;
-    struct sc_option conf[5];
-    struct sc_sched_job spec = {c->wait->query, c->wait->description, conf, task_conf(c->wait->conf, conf)};
+    struct sc_sched_job spec = {c->wait->query, c->wait->description, c->wait->task_conf, c->wait->n_task_conf};
     spec.settings = c->wait->conf;
     if (c->wait->retain) {
         spec.retention = c->wait->retain->retention;
@@ -458,6 +447,7 @@ void sc_app_forget(struct sc_app *a, struct wait *w) {
     if (*at) *at = w->next;
     pthread_mutex_unlock(&a->lock);
     sc_error_free(w->why);
+    sc_arena_free(&w->mem);
     free(w);
 }
 
@@ -467,6 +457,7 @@ struct sc_error *sc_app_submit(struct sc_app *a, struct wait *w, const struct sc
     w->next = a->waits;
     a->waits = w;
     pthread_mutex_unlock(&a->lock);
+    SC_TRY(sc_app_task_conf(a, w));
     SC_TRY(post(a, submit_on_loop, (struct call){.wait = w}));
     return sc_app_wait(a, w, cancel);
 }

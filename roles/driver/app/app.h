@@ -16,11 +16,14 @@
 
 struct sc_app;
 
+struct sc_storage;
+
 struct sc_app_options { /* borrowed until sc_app_stop has returned */
     const struct sc_conf *conf;
     const char *name;
     const struct sc_bus *bus;         /* called on the loop's thread; may be NULL */
     const struct sc_warner *warner;   /* called on any thread; may be NULL */
+    const struct sc_storage *storage; /* whose settings tasks get; may be NULL */
     struct sc_shuffle_env shuffle;    /* to read stored results; app_id is set by the application */
 
     /* Local mode: called once on the loop's thread; gives the executor its end of a link. */

@@ -16,6 +16,9 @@ struct wait {
     struct wait *next;
     const struct sc_query *query;
     const struct sc_conf *conf;
+    struct sc_arena mem;
+    struct sc_option *task_conf; /* in mem: what tasks look at, of `conf` */
+    uint32_t n_task_conf;
     const char *description;
     const struct sc_retain_job *retain; /* NULL: its rows are returned */
     uint32_t job;
@@ -112,5 +115,8 @@ void sc_app_web_free(struct sc_app *a);              /* after the core was */
 struct sc_error *sc_app_cluster_start(struct sc_app *a); /* before the loop runs */
 void sc_app_connect_worker(void *arg, const char *worker_id, const char *host, uint16_t port);
 void sc_app_master_tick(struct sc_app *a); /* looks for a master when there is none */
+
+/* task_conf.c: sets w->task_conf. */
+struct sc_error *sc_app_task_conf(const struct sc_app *a, struct wait *w);
 
 #endif

@@ -3,15 +3,17 @@
 #include <sys/random.h>
 
 #include "private.h"
+#include "roles/common/conf/storage.h"
 
 static struct sc_error *make_directory(struct sc_run *x, struct sc_dataset *d) {
     const char *configured = sc_conf_get(&x->s->conf, "spark.checkpoint.dir");
-    const struct sc_storage *storage = x->s->env.storage;
+    const struct sc_storage *storage;
     uint64_t unique;
     if (!configured || !*configured)
         return SC_ERR(NO_CHECKPOINT_DIR);
     struct sc_str parent = sc_str_c(configured);
-    SC_TRY(sc_run_absolute(x, &parent));
+    SC_TRY(sc_run_locate(x, &parent));
+    SC_TRY(sc_storage_with_conf(&d->shared.mem, x->s->env.storage, &x->s->conf, NULL, &storage));
     if (getrandom(&unique, sizeof unique, 0) != sizeof unique)
         return SC_ERR(IO, {"action", "read"}, {"path", "the system's random number generator"},
                       {"reason", strerror(errno)});

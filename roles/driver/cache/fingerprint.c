@@ -163,7 +163,7 @@ static struct sc_error *put_expr(const struct sc_expr *e, void *scope, const str
 /* ---- operators ---- */
 
 static uint64_t hash_files(const struct sc_relation *r) {
-    uint64_t h = r->n_files;
+    uint64_t h = r->n_files + r->deferred_hash;
     for (const struct sc_file_facts *f = r->files; r->n_files && f < r->files + r->n_files; f++) {
         if (!f->n_splits)
             continue;

@@ -4,7 +4,9 @@
 #include <pthread.h>
 
 #include "base/vec.h"
+#include "relations.h"
 #include "roles/common/serde/forms.h"
+#include "roles/common/storage/path.h"
 #include "warehouse.h"
 
 struct schema {
@@ -262,6 +264,10 @@ struct sc_error *sc_catalog_relation(struct sc_catalog *c, const struct sc_scope
     return sc_relation_cache_get(c->relations, s, hold, t, ret);
 }
 
+void sc_catalog_refresh(struct sc_catalog *c) {
+    sc_relation_cache_refresh(c->relations);
+}
+
 /* ---- on disk ---- */
 
 bool sc_catalog_lasts(const struct sc_catalog *c) { return c->warehouse.store.folder != NULL; }
@@ -363,7 +369,8 @@ struct sc_error *sc_catalog_fact(struct sc_catalog *c, const struct sc_scope *s,
     *ret = (struct sc_fact){.what = *what, .kind = SC_FACT_ABSENT};
     if (what->is_path) {
         if (what->n_parts != 2 || !sc_format_find(parts[0])) return NULL;
-        const struct sc_table files = {.format = parts[0], .path = parts[1], .external = true};
+        struct sc_table files = {.format = parts[0], .path = parts[1], .external = true};
+        SC_TRY(sc_storage_locate(a, s->env->storage, &files.path));
         return not_such_files(files_fact(c, s, a, hold, &files, ret), parts[0]);
     }
     struct sc_scope scope = *s;

@@ -169,6 +169,10 @@ struct sc_scope {
      * NULL: every table is one of files. */
     struct sc_error *(*open)(void *arg, const struct sc_table *t, const struct sc_relation **ret);
     void *open_arg;
+    /* For remote storage. */
+    const struct sc_map *probes; /* path to sc_probe: what has just been seen there; may be NULL */
+    bool skips_probes;
+    bool reads_few_partitions;   /* of those in the table's directory */
 };
 
 /* Is there such a format, and is it switched on? Avro's files want the package that Spark has them in. */
@@ -180,6 +184,10 @@ struct sc_error *sc_catalog_find(struct sc_catalog *c, const struct sc_scope *s,
 /* What the files of a table hold. Listed each time, looked into when they changed. Held by `hold`. */
 struct sc_error *sc_catalog_relation(struct sc_catalog *c, const struct sc_scope *s, struct sc_hold *hold, const struct sc_table *t,
                                      const struct sc_relation **ret);
+/* Looks at the remote paths of all these tables at once, and sets s->probes, for sc_catalog_fact on each of them. */
+struct sc_error *sc_catalog_probe(struct sc_catalog *c, struct sc_scope *s, struct sc_arena *a, struct sc_hold *hold,
+                                  const struct sc_fact_request *needs, uint32_t n);
+void sc_catalog_refresh(struct sc_catalog *c); /* files may have changed unnoticed */
 /* Answers the analyzer's question; what it refers to is in `a` or held by `hold`. */
 struct sc_error *sc_catalog_fact(struct sc_catalog *c, const struct sc_scope *s, struct sc_arena *a, struct sc_hold *hold,
                                  const struct sc_fact_request *what, struct sc_fact *ret);

@@ -3,6 +3,7 @@
 #include "base/buf.h"
 #include "base/vec.h"
 #include "partitions.h"
+#include "remote.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/value/text.h"
 #include "roles/common/value/datetime/zone.h"
@@ -95,7 +96,7 @@ static struct sc_error *collect(struct sc_arena *a, const struct sc_file_info *f
 }
 
 /* Types from the values, or from the table's declaration. */
-static struct sc_error *choose_types(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t, uint32_t n_files, struct sc_folders *x) {
+struct sc_error *sc_folders_choose_types(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t, uint32_t n_files, struct sc_folders *x) {
     const char *infer = s->conf ? sc_conf_get(s->conf, "spark.sql.sources.partitionColumnTypeInference.enabled") : NULL;
     bool guess = !infer || !sc_str_ieqc(sc_str_c(infer), "false");
     const struct sc_zone *zone;
@@ -156,8 +157,21 @@ static void choose_files(const struct sc_table *t, uint32_t root_depth, struct s
     *n = k;
 }
 
-/* The files of the partitions that the table has registered, wherever they are. */
-static struct sc_error *list_tracked(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t,
+struct partition_listing {
+    struct sc_arena *a;
+    const struct sc_scope *scope;
+    const struct sc_table *table;
+    struct sc_listing *each; /* by partition */
+};
+
+static struct sc_error *list_partitions(void *arg, uint64_t stamp) {
+    const struct partition_listing *l = arg;
+    (void)stamp;
+    return sc_partitions_list_files(l->a, l->scope->env, l->table, l->scope->reads_few_partitions, l->each);
+}
+
+/* The files of the partitions that the table has registered, wherever they are. `locker`: for a remote table. */
+static struct sc_error *list_tracked(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t, const struct sc_locker *locker,
                                      struct sc_file_info **ret_files, uint32_t *ret_n, struct sc_folders *ret) {
     SC_VEC(struct sc_file_info) files = {0};
     SC_VEC(struct sc_str) texts = {0};
@@ -165,13 +179,14 @@ static struct sc_error *list_tracked(struct sc_arena *a, const struct sc_scope *
     struct sc_str glob = option(t, "pathGlobFilter");
     struct sc_str *values = SC_NEW_N(a, struct sc_str, t->n_partition);
     SC_TRY_ALLOC(values);
+    struct partition_listing found = {a, s, t, SC_NEW_N(a, struct sc_listing, t->n_partitions)};
+    SC_TRY_ALLOC(found.each);
     SC_TRY(sc_partitions_warn_unregistered(a, s->env, t));
+    SC_TRY(sc_list_between_commits(s, locker, t, t->path, list_partitions, &found));
     for (const struct sc_partition *p = t->partitions; p < t->partitions + t->n_partitions; p++) {
-        struct sc_file_info *v;
-        size_t listed;
-        SC_TRY(sc_cancel_check(s->env->cancel));
+        struct sc_file_info *v = found.each[p - t->partitions].v;
+        size_t listed = found.each[p - t->partitions].n;
         SC_TRY(sc_partition_values(a, t, p->name, values));
-        SC_TRY(sc_partition_files(a, s->env->storage, sc_partition_directory(a, t, p), &v, &listed));
         if (files.n + listed > UINT32_MAX)
             return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "tables of more than 4 billion files"});
         uint32_t n = (uint32_t)listed;
@@ -202,12 +217,13 @@ struct listing {
 };
 
 static struct sc_error *list_path(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t,
-                                  struct sc_str path, struct listing *to) {
+                                  const struct sc_locker *locker, struct sc_str path, struct listing *to) {
     struct sc_str base = option(t, "basePath");
     uint32_t root_depth = depth_of(base.n ? base : path);
     struct sc_file_info *files;
     size_t listed = 0;
-    struct sc_error *e = sc_storage_expand(a, s->env->storage, path, &files, &listed);
+    struct sc_error *e = sc_storage_is_remote(s->env->storage, path) ? sc_table_expand_remote(a, s, locker, t, path, &files, &listed)
+                                                                     : sc_storage_expand(a, s->env->storage, path, &files, &listed);
     if (e) /* a table's directory is missing until something is written to it */
         return t->n_columns && !t->temporary ? sc_ignore_not_found(e) : e;
     if (to->files.n + listed > UINT32_MAX)
@@ -232,9 +248,10 @@ struct sc_error *sc_folders_list(struct sc_arena *a, const struct sc_scope *s, c
         struct sc_str path = i ? t->more_paths[i - 1] : t->path;
         struct sc_lock *lock = NULL;
         SC_TRY(sc_cancel_check(s->env->cancel));
-        if (locker && path.n)
+        const struct sc_locker *remote = sc_storage_is_remote(s->env->storage, path) ? locker : NULL;
+        if (locker && path.n && !remote)
             SC_TRY(sc_directory_lock_to_read(locker, path, sc_table_recovery(t), &lock));
-        struct sc_error *e = t->tracks_partitions ? list_tracked(a, s, t, files, n_files, ret) : list_path(a, s, t, path, &all);
+        struct sc_error *e = t->tracks_partitions ? list_tracked(a, s, t, remote, files, n_files, ret) : list_path(a, s, t, remote, path, &all);
         if (lock)
             s->env->storage->unlock(s->env->storage->self, lock);
         if (e || t->tracks_partitions)
@@ -243,8 +260,26 @@ struct sc_error *sc_folders_list(struct sc_arena *a, const struct sc_scope *s, c
     *files = all.files.v;
     *n_files = (uint32_t)all.files.n;
     if (!sc_str_ieqc(option(t, "recursiveFileLookup"), "true")) SC_TRY(collect(a, *files, *n_files, all.root_depths.v, ret));
-    SC_TRY(choose_types(a, s, t, *n_files, ret));
+    SC_TRY(sc_folders_choose_types(a, s, t, *n_files, ret));
     return sc_storage_qualify(a, *files, *n_files);
+}
+
+struct sc_error *sc_folders_of_files(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t, struct sc_listing *files,
+                                     struct sc_folders *ret) {
+    const uint32_t root_depth = depth_of(t->path);
+    uint32_t n = (uint32_t)files->n;
+    *ret = (struct sc_folders){0};
+    if (files->n > UINT32_MAX)
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "tables with more than 4 billion files"});
+    uint32_t *root_depths = SC_NEW_N(a, uint32_t, n);
+    SC_TRY_ALLOC(root_depths);
+    for (uint32_t i = 0; i < n; i++)
+        root_depths[i] = root_depth;
+    choose_files(t, root_depth, files->v, &n);
+    SC_TRY(choose_times(a, s, t, files->v, &n));
+    files->n = n;
+    SC_TRY(collect(a, files->v, n, root_depths, ret));
+    return sc_folders_choose_types(a, s, t, n, ret);
 }
 
 /* ---- the relation ---- */

@@ -2,6 +2,7 @@
 #ifndef SC_CATALOG_FOLDERS_H
 #define SC_CATALOG_FOLDERS_H
 
+#include "base/remote.h"
 #include "catalog.h"
 #include "roles/driver/commit/lock.h"
 
@@ -16,6 +17,11 @@ struct sc_folders {
  * and basePath count. With a `locker`, each of the table's paths is locked while it is listed. */
 struct sc_error *sc_folders_list(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t, const struct sc_locker *locker,
                                  struct sc_file_info **files, uint32_t *n_files, struct sc_folders *ret);
+/* The same for files below the table's path that are listed already, and sorted; those that its options exclude are dropped. */
+struct sc_error *sc_folders_of_files(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t, struct sc_listing *files,
+                                     struct sc_folders *ret);
+/* Sets the types of x's columns, from the table's declaration or else from the values of n_files files. */
+struct sc_error *sc_folders_choose_types(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t, uint32_t n_files, struct sc_folders *x);
 /* Adds the columns in folders to what is known of file `number`. */
 struct sc_error *sc_folders_describe(struct sc_arena *a, const struct sc_scope *s, const struct sc_folders *x, uint32_t number, struct sc_file_facts *f);
 /* Adds them to the table's schema, behind all others unless files have the column too; marks them in r->in_folders. */

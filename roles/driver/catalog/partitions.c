@@ -2,7 +2,9 @@
 
 #include "base/map.h"
 #include "base/vec.h"
+#include "deferred.h"
 #include "folders.h"
+#include "remote.h"
 #include "roles/common/storage/partition.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/storage.h"
@@ -50,17 +52,45 @@ struct sc_error *sc_partition_values(struct sc_arena *a, const struct sc_table *
     return NULL;
 }
 
+static void keep_own_files(struct sc_listing *files, struct sc_str directory) {
+    size_t n = 0;
+    for (size_t i = 0; i < files->n; i++) {
+        struct sc_str rest;
+        if (sc_path_is_within(files->v[i].path, directory, &rest) && !memchr(rest.p, '/', rest.n))
+            files->v[n++] = files->v[i];
+    }
+    files->n = n;
+}
+
 struct sc_error *sc_partition_files(struct sc_arena *a, const struct sc_storage *s, struct sc_str directory,
                                     struct sc_file_info **ret, size_t *ret_n) {
-    size_t n = 0;
-    *ret = NULL;
-    *ret_n = 0;
+    struct sc_listing files = {0};
     SC_TRY_ALLOC(directory.p);
-    SC_TRY(sc_ignore_not_found(sc_storage_expand(a, s, directory, ret, &n)));
-    for (size_t i = 0; i < n; i++) {
-        struct sc_str rest;
-        if (sc_path_is_within((*ret)[i].path, directory, &rest) && !memchr(rest.p, '/', rest.n))
-            (*ret)[(*ret_n)++] = (*ret)[i];
+    SC_TRY(sc_ignore_not_found(sc_storage_expand(a, s, directory, &files.v, &files.n)));
+    keep_own_files(&files, directory);
+    *ret = files.v;
+    *ret_n = files.n;
+    return NULL;
+}
+
+struct sc_error *sc_partitions_list_files(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_table *t,
+                                          bool are_few, struct sc_listing *ret) {
+    struct sc_str *directories = SC_NEW_N(a, struct sc_str, t->n_partitions);
+    bool are_remote = t->n_partitions > 0;
+    SC_TRY_ALLOC(directories);
+    for (uint32_t i = 0; i < t->n_partitions; i++) {
+        SC_TRY_ALLOC((directories[i] = sc_partition_directory(a, t, &t->partitions[i])).p);
+        are_remote &= sc_storage_is_remote(env->storage, directories[i]);
+    }
+    if (are_remote)
+        SC_TRY(
+            sc_storage_walk_each(a, env->storage, are_few ? SC_STR("") : t->path, directories, t->n_partitions, ret));
+    for (uint32_t i = 0; i < t->n_partitions; i++) {
+        SC_TRY(sc_cancel_check(env->cancel));
+        if (are_remote)
+            keep_own_files(&ret[i], directories[i]);
+        else
+            SC_TRY(sc_partition_files(a, env->storage, directories[i], &ret[i].v, &ret[i].n));
     }
     return NULL;
 }
@@ -157,12 +187,24 @@ struct sc_error *sc_partitions_warn_unregistered(struct sc_arena *a, const struc
 /* ---- files ---- */
 
 struct sc_error *sc_table_files(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t,
-                                struct sc_file_info **ret, uint32_t *ret_n, struct sc_schema *ret_columns) {
+                                struct sc_file_info **ret, uint32_t *ret_n) {
     struct sc_folders folders;
     *ret = NULL;
-    SC_TRY(sc_folders_list(a, s, t, NULL, ret, ret_n, &folders));
-    if (ret_columns)
-        *ret_columns = (struct sc_schema){folders.n, folders.fields};
+    SC_TRY(sc_scope_for_table(a, s, t, &s));
+    return sc_folders_list(a, s, t, NULL, ret, ret_n, &folders);
+}
+
+struct sc_error *sc_table_directory_columns(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t,
+                                            struct sc_schema *ret) {
+    struct sc_folders folders;
+    struct sc_file_info *files;
+    uint32_t n;
+    SC_TRY(sc_scope_for_table(a, s, t, &s));
+    SC_TRY(sc_deferred_columns(a, s, t, ret));
+    if (ret->n)
+        return NULL;
+    SC_TRY(sc_folders_list(a, s, t, NULL, &files, &n, &folders));
+    *ret = (struct sc_schema){folders.n, folders.fields};
     return NULL;
 }
 
@@ -170,7 +212,7 @@ uint64_t sc_files_hash(const struct sc_file_info *v, uint32_t n) {
     uint64_t h = n;
     for (uint32_t i = 0; i < n; i++) {
         h = sc_mix64(h ^ sc_hash_bytes(v[i].path.p, v[i].path.n));
-        h = sc_mix64(sc_mix64(h ^ v[i].size) ^ (uint64_t)v[i].mtime_us);
+        h = sc_mix64(sc_mix64(h ^ v[i].size) ^ (uint64_t)v[i].mtime_us) ^ v[i].version;
     }
     return h;
 }

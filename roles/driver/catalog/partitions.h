@@ -2,6 +2,7 @@
 #ifndef SC_CATALOG_PARTITIONS_H
 #define SC_CATALOG_PARTITIONS_H
 
+#include "base/remote.h"
 #include "catalog.h"
 #include "roles/driver/commit/directory.h"
 
@@ -20,6 +21,9 @@ struct sc_error *sc_partition_values(struct sc_arena *a, const struct sc_table *
 /* The data files directly in a partition's directory, which may be missing. */
 struct sc_error *sc_partition_files(struct sc_arena *a, const struct sc_storage *s, struct sc_str directory,
                                     struct sc_file_info **ret, size_t *ret_n);
+/* The same for each partition that the table tracks. `are_few`: its directory has many others. */
+struct sc_error *sc_partitions_list_files(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_table *t,
+                                          bool are_few, struct sc_listing *ret);
 
 /* The directories under the table's path that are named as its partitions would be, sorted by name. Names may repeat.
  */
@@ -32,9 +36,12 @@ struct sc_error *sc_partitions_of(struct sc_arena *a, const struct sc_reader_env
 struct sc_error *sc_partitions_warn_unregistered(struct sc_arena *a, const struct sc_reader_env *env,
                                                  const struct sc_table *t);
 
-/* The files that a query of the table reads, and the columns that their directories name (ret_columns may be NULL). */
+/* The files that a query of the table reads. */
 struct sc_error *sc_table_files(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t,
-                                struct sc_file_info **ret, uint32_t *ret_n, struct sc_schema *ret_columns);
+                                struct sc_file_info **ret, uint32_t *ret_n);
+/* The columns that their directories name. */
+struct sc_error *sc_table_directory_columns(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t,
+                                            struct sc_schema *ret);
 /* Changes when a file comes, goes or is modified. */
 uint64_t sc_files_hash(const struct sc_file_info *v, uint32_t n);
 /* How far a journal in its directory is to be trusted. */

@@ -3,15 +3,20 @@
 
 #include "base/buf.h"
 #include "base/name_index.h"
+#include "deferred.h"
 #include "folders.h"
 #include "ids.h"
 #include "merge.h"
 #include "partitions.h"
+#include "relations.h"
+#include "remote.h"
+#include "roles/common/conf/flag.h"
 #include "roles/common/conf/packages.h"
 #include "roles/common/formats/detect/detect.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/serde/avro/type.h"
 #include "roles/common/serde/forms.h"
+#include "roles/common/storage/parallel.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/tables/files/files.h"
 #include "serde.h"
@@ -34,6 +39,7 @@ struct sc_relation_cache {
     pthread_mutex_t lock;
     uint64_t clock;
     struct entry *v[ENTRIES];
+    atomic_uint_fast64_t refreshes;
 };
 
 struct sc_error *sc_relation_cache_new(struct sc_relation_cache **ret) {
@@ -51,6 +57,14 @@ void sc_relation_cache_free(struct sc_relation_cache *c) {
     for (uint32_t i = 0; i < ENTRIES; i++) sc_shared_unref(c->v[i]);
     pthread_mutex_destroy(&c->lock);
     free(c);
+}
+
+void sc_relation_cache_refresh(struct sc_relation_cache *c) {
+    atomic_fetch_add(&c->refreshes, 1);
+}
+
+uint64_t sc_relation_cache_refreshes(struct sc_relation_cache *c) {
+    return atomic_load(&c->refreshes);
 }
 
 /* ---- schemas ---- */
@@ -158,6 +172,13 @@ static bool has_magic(const struct sc_format *f) {
     return strcmp(f->name, "parquet") == 0 || strcmp(f->name, "avro") == 0;
 }
 
+bool sc_relation_follows_first_file(const struct sc_scope *s, const struct sc_table *t) {
+    return t->n_columns || (has_magic(sc_format_find(t->format)) && !wants_merge(s, t) &&
+                            !sc_option_find(t->options, t->n_options, SC_BY_IDS) && !sc_conf_flag(s->conf, SC_BY_IDS, false) &&
+                            !sc_option_find(t->options, t->n_options, "ignoreCorruptFiles") &&
+                            !sc_conf_flag(s->conf, "spark.sql.files.ignoreCorruptFiles", false));
+}
+
 /* Without merging the first file speaks for all, as in Spark. */
 static struct sc_error *schema(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t, struct sc_relation *r) {
     if (t->n_columns) return declared(a, t, &r->schema);
@@ -251,6 +272,46 @@ static struct sc_error *look(struct sc_arena *a, const struct sc_format *f, cons
     return NULL;
 }
 
+struct inspection {
+    struct entry *entry;
+    const struct sc_scope *scope;
+    const struct sc_format *format;
+    struct sc_reader_env env;
+};
+
+static struct sc_error *inspect_one(struct sc_arena *a, void *arg, size_t i) {
+    const struct inspection *x = arg;
+    const struct sc_file_info *file = &x->entry->files[i];
+    struct sc_file_facts *facts = &x->entry->rel.files[i];
+    struct sc_reader_env env = x->env;
+    bool is_remote = sc_storage_is_remote(env.storage, file->path);
+    env.footer_only = is_remote && i;
+    SC_TRY(sc_cancel_check(env.cancel));
+    SC_TRY(look(a, x->format, &env, file, &x->entry->rel, facts));
+    return is_remote ? sc_splits_describe_remote(a, x->scope, file, facts) : NULL;
+}
+
+/* Remote files after the first are taken to have as many distinct values as it has. */
+static void share_estimates(struct sc_relation *r) {
+    const struct sc_file_facts *first = r->files;
+    for (struct sc_file_facts *f = r->files + 1; first->stats && f < r->files + r->n_files; f++)
+        for (uint32_t c = 0; f->stats && c < SC_MIN(f->schema.n, first->schema.n); c++)
+            if (sc_str_eq(f->schema.fields[c].name, first->schema.fields[c].name))
+                f->stats[c].distinct = SC_MIN(first->stats[c].distinct, f->rows);
+}
+
+static struct sc_error *inspect_files(struct entry *x, const struct sc_scope *s, const struct sc_table *t, const struct sc_format *f) {
+    struct inspection work = {x, s, f, *s->env};
+    work.env.schema_known = t->n_columns != 0;
+    if (!x->n_files)
+        return NULL;
+    SC_TRY(sc_storage_for_each(&x->shared.mem, s->env->storage, x->files->path, x->n_files, inspect_one, &work));
+    x->rel.n_files = x->n_files;
+    if (sc_storage_is_remote(s->env->storage, x->files->path))
+        share_estimates(&x->rel);
+    return NULL;
+}
+
 /* Merges the schemas of Parquet's summary files in one directory into the relation's. */
 static struct sc_error *merge_summaries(struct entry *x, const struct sc_scope *s, struct sc_str directory) {
     struct sc_arena *a = &x->shared.mem;
@@ -289,7 +350,7 @@ static struct sc_error *inspect(struct entry *x, const struct sc_scope *s, const
     struct sc_arena *a = &x->shared.mem;
     struct sc_relation *r = &x->rel;
     const struct sc_format *f = sc_format_find(t->format);
-    r->name = t->name.n ? sc_str_c(sc_table_name(a, t)) : sc_str_c(sc_arena_printf(a, SC_STR_FMT ".`" SC_STR_FMT "`", SC_STR_ARG(t->format), SC_STR_ARG(t->path)));
+    r->name = t->name.n ? sc_str_c(sc_table_name(a, t)) : sc_str_c(sc_arena_printf(a, SC_STR_FMT ".`" SC_STR_FMT "`", SC_STR_ARG(t->format), SC_STR_ARG(sc_uri_without_query(t->path))));
     r->format = sc_str_c(f->name);
     r->options = SC_NEW_N(a, struct sc_option, (size_t)t->n_options + t->n_columns + SC_COUNTOF(fallbacks) + 1);
     r->files = SC_NEW_N(a, struct sc_file_facts, x->n_files);
@@ -303,12 +364,7 @@ static struct sc_error *inspect(struct entry *x, const struct sc_scope *s, const
     for (size_t i = 0; i < SC_COUNTOF(fallbacks); i++)
         if (fallback(s, t, i)) SC_TRY_ALLOC((r->options[r->n_options++] = (struct sc_option){sc_str_c(fallbacks[i].option), sc_arena_str(a, sc_str_c(fallback(s, t, i)))}).value.p);
     SC_TRY(complete_options(x, s, t, f));
-    struct sc_reader_env env = *s->env;
-    env.schema_known = t->n_columns != 0;
-    for (; r->n_files < x->n_files; r->n_files++) {
-        SC_TRY(sc_cancel_check(s->env->cancel));
-        SC_TRY(look(a, f, &env, &x->files[r->n_files], r, &r->files[r->n_files]));
-    }
+    SC_TRY(inspect_files(x, s, t, f));
     bool summarized = !t->n_columns && wants_merge(s, t) && sc_option_is_on(r->options, r->n_options, RESPECT_SUMMARIES);
     SC_TRY(summarized ? summarized_schema(x, s, t) : schema(a, s, t, r));
     if (sc_str_eqc(r->format, "csv") || sc_str_eqc(r->format, "hivetext")) SC_TRY(add_width(a, t, r));
@@ -321,7 +377,8 @@ static struct sc_error *inspect(struct entry *x, const struct sc_scope *s, const
 
 /* ---- the cache ---- */
 
-static struct sc_error *make_key(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t, struct sc_str *ret) {
+static struct sc_error *make_key(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t, const struct sc_folders *folders,
+                                 enum sc_files_choice choice, struct sc_str *ret) {
     struct sc_option *settings = NULL;
     uint32_t n_settings = 0;
     SC_TRY(sc_options_add_settings(a, s->conf, t->format, &settings, &n_settings));
@@ -366,6 +423,9 @@ static struct sc_error *make_key(struct sc_arena *a, const struct sc_scope *s, c
         sc_put_str(&b, t->partitions[i].name);
         sc_put_str(&b, t->partitions[i].location);
     }
+    sc_put_u8(&b, (uint8_t)choice);
+    for (uint32_t i = 0; choice == SC_FILES_SAMPLED && i < folders->n; i++) /* other files have decided them */
+        sc_type_encode(&b, folders->fields[i].type);
     bool failed = b.failed;
     if (!failed) *ret = sc_arena_str(a, (struct sc_str){(char *)b.p, b.n});
     sc_buf_free(&b);
@@ -375,7 +435,8 @@ static struct sc_error *make_key(struct sc_arena *a, const struct sc_scope *s, c
 static bool unchanged(const struct entry *x, const struct sc_file_info *files, uint32_t n) {
     if (x->n_files != n) return false;
     for (uint32_t i = 0; i < n; i++)
-        if (x->files[i].size != files[i].size || x->files[i].mtime_us != files[i].mtime_us || !sc_str_eq(x->files[i].path, files[i].path)) return false;
+        if (x->files[i].size != files[i].size || x->files[i].mtime_us != files[i].mtime_us || x->files[i].version != files[i].version ||
+            !sc_str_eq(x->files[i].path, files[i].path)) return false;
     return true;
 }
 
@@ -439,20 +500,14 @@ static struct sc_error *list(struct sc_arena *a, const struct sc_scope *s, const
     return e;
 }
 
-static struct sc_error *get(struct sc_relation_cache *c, struct sc_arena *scratch, const struct sc_scope *s, const struct sc_table *t, struct entry **ret) {
-    struct sc_file_info *files = NULL;
-    struct sc_str key = {0};
-    struct sc_folders folders;
-    uint32_t n = 0;
-    SC_TRY(list(scratch, s, t, &files, &n, &folders));
-    SC_TRY(make_key(scratch, s, t, &key));
-    if ((*ret = cached(c, key, files, n))) return NULL;
+static struct sc_error *new_entry(struct sc_relation_cache *c, const struct sc_scope *s, const struct sc_table *t, struct sc_str key,
+                                  const struct sc_listing *files, const struct sc_folders *folders, struct entry **ret) {
     struct sc_arena a = {0};
     struct entry *x = SC_NEW(&a, struct entry);
     SC_TRY_ALLOC(x);
     x->shared.mem = a;
     atomic_init(&x->shared.refs, 1);
-    struct sc_error *e = fill(x, s, t, key, files, n, &folders);
+    struct sc_error *e = fill(x, s, t, key, files->v, (uint32_t)files->n, folders);
     if (e) {
         sc_shared_unref(x);
         return e;
@@ -460,6 +515,35 @@ static struct sc_error *get(struct sc_relation_cache *c, struct sc_arena *scratc
     keep(c, x);
     *ret = x;
     return NULL;
+}
+
+struct sc_error *sc_relation_of_files(struct sc_relation_cache *c, const struct sc_scope *s, struct sc_hold *hold,
+                                      const struct sc_table *t, const struct sc_listing *files,
+                                      const struct sc_folders *folders, enum sc_files_choice choice,
+                                      const struct sc_relation **ret) {
+    struct sc_arena scratch = {0};
+    struct sc_str key = {0};
+    struct entry *x = NULL;
+    struct sc_error *e = make_key(&scratch, s, t, folders, choice, &key);
+    if (!e && !(x = cached(c, key, files->v, (uint32_t)files->n)))
+        e = new_entry(c, s, t, key, files, folders, &x);
+    sc_arena_free(&scratch);
+    SC_TRY(e);
+    *ret = &x->rel;
+    return sc_hold_add(hold, x);
+}
+
+static struct sc_error *get(struct sc_relation_cache *c, struct sc_arena *scratch, const struct sc_scope *s, struct sc_hold *hold,
+                            const struct sc_table *t, const struct sc_relation **ret) {
+    struct sc_file_info *files = NULL;
+    struct sc_folders folders;
+    uint32_t n = 0;
+    SC_TRY(sc_scope_for_table(scratch, s, t, &s));
+    SC_TRY(sc_deferred_open(c, s, hold, t, ret));
+    if (*ret)
+        return NULL;
+    SC_TRY(list(scratch, s, t, &files, &n, &folders));
+    return sc_relation_of_files(c, s, hold, t, &(struct sc_listing){files, n}, &folders, SC_FILES_ALL, ret);
 }
 
 struct sc_error *sc_catalog_check_format(const struct sc_conf *conf, struct sc_str format) {
@@ -472,16 +556,13 @@ struct sc_error *sc_catalog_check_format(const struct sc_conf *conf, struct sc_s
 struct sc_error *sc_relation_cache_get(struct sc_relation_cache *c, const struct sc_scope *s, struct sc_hold *hold, const struct sc_table *t,
                                        const struct sc_relation **ret) {
     struct sc_arena scratch = {0};
-    struct entry *x = NULL;
     if (!sc_table_serde(t)) /* Hive's Avro needs no package */
         SC_TRY(sc_catalog_check_format(s->conf, t->format));
     struct sc_table files = *t;
     files.format = sc_format_short_name(t->format);
     struct sc_error *e = sc_table_file_options(&scratch, s->conf, s->env->warner, t, &files.options, &files.n_options);
     if (!e)
-        e = get(c, &scratch, s, &files, &x);
+        e = get(c, &scratch, s, hold, &files, ret);
     sc_arena_free(&scratch);
-    SC_TRY(e);
-    *ret = &x->rel;
-    return sc_hold_add(hold, x);
+    return sc_error_hide_queries(e);
 }

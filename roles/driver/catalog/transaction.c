@@ -62,11 +62,22 @@ static struct sc_error *recover_and_refresh(struct sc_txn *t, struct sc_warehous
     return e;
 }
 
+static bool is_remote(const struct sc_warehouse *w) {
+    return w->store.folder && sc_storage_is_remote(w->store.storage, sc_str_c(w->store.folder));
+}
+
+/* A remote shared lock only tells that the commits announced before it are complete. */
 static struct sc_error *acquire(struct sc_txn *t, enum sc_txn_hold how) {
     struct sc_warehouse *w = sc_catalog_warehouse(t->catalog);
+    bool may_overlap = how == SC_TXN_SHARED && is_remote(w);
+    uint64_t complete = 0;
+    if (may_overlap)
+        SC_TRY(sc_warehouse_last_announced(w, &complete));
     struct sc_error *e = take(t, w, how);
     if (!e && w->store.folder)
         e = recover_and_refresh(t, w, how);
+    if (may_overlap)
+        sc_warehouse_distrust_after(w, complete);
     if (e)
         sc_txn_unlock(t);
     return e;
@@ -93,7 +104,8 @@ struct sc_error *sc_txn_begin(struct sc_txn *t) {
 struct sc_error *sc_txn_read_begin(struct sc_txn *t) {
     if (!t || t->hold != SC_TXN_FREE)
         return NULL;
-    SC_TRY(acquire(t, SC_TXN_SHARED));
+    struct sc_warehouse *w = sc_catalog_warehouse(t->catalog); /* a remote one is read once, as the statement begins */
+    SC_TRY(is_remote(w) ? lock_in_process(t, w, SC_TXN_SHARED) : acquire(t, SC_TXN_SHARED));
     t->reading = true;
     return NULL;
 }
@@ -121,6 +133,13 @@ struct sc_error *sc_txn_note_read(struct sc_txn *t, const struct sc_table *table
         is_in_catalog(table) && sc_changes_stamp(&w->changes, sc_entry_of_table(table), SC_STAMP_CHANGED) > t->snapshot;
     pthread_mutex_unlock(&w->mutex);
     SC_TRY_ALLOC(sc_vec_push(t->a, &t->reads, read));
+    return NULL;
+}
+
+struct sc_error *sc_txn_note_deferred_read(struct sc_txn *t, const struct sc_table *table, uint64_t stamp) {
+    SC_TRY(sc_txn_note_read(t, table, stamp));
+    if (t)
+        t->reads.v[t->reads.n - 1].is_deferred = true;
     return NULL;
 }
 
@@ -213,6 +232,7 @@ struct sc_error *sc_txn_commit(struct sc_txn *t, const struct sc_change *change)
     struct sc_warehouse *w = sc_catalog_warehouse(t->catalog);
     if (t->hold != SC_TXN_EXCLUSIVE)
         return SC_ERR(INTERNAL_ERROR, {"message", "The catalog was changed without its lock."});
+    SC_TRY(sc_lock_check(t->locker.storage, t->lock));
     struct sc_error *e = announce(t, w, change);
     if (!e)
         e = sc_intent_run(w, change, &t->locker);

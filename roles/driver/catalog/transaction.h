@@ -47,6 +47,7 @@ struct sc_txn_read {
     struct sc_table table; /* shallow; without a schema for a path or a temporary view */
     uint64_t commit;       /* the number of the catalog's last commit when it was read */
     uint64_t files;        /* a hash of the listing; 0 for a view */
+    bool is_deferred;      /* it was not listed: `files` is its directory's stamp */
 };
 
 enum sc_txn_hold { SC_TXN_FREE, SC_TXN_SHARED, SC_TXN_EXCLUSIVE };
@@ -76,6 +77,7 @@ void sc_txn_unlock(struct sc_txn *t); /* fine when it is not held */
  * ending twice is fine. */
 struct sc_error *sc_txn_read_begin(struct sc_txn *t);
 struct sc_error *sc_txn_note_read(struct sc_txn *t, const struct sc_table *table, uint64_t files);
+struct sc_error *sc_txn_note_deferred_read(struct sc_txn *t, const struct sc_table *table, uint64_t stamp);
 void sc_txn_read_end(struct sc_txn *t);
 
 /* The rest requires the exclusive lock. */

@@ -62,6 +62,22 @@ struct sc_error *sc_warehouse_is_current(struct sc_warehouse *w, bool *ret) {
     return e;
 }
 
+struct sc_error *sc_warehouse_last_announced(struct sc_warehouse *w, uint64_t *ret) {
+    struct sc_arena a = {0};
+    struct sc_reader r = sc_reader("", 0);
+    struct sc_error *e = read_changes(&a, w, &r);
+    (void)sc_get_varint(&r); /* the epoch */
+    *ret = sc_get_varint(&r);
+    sc_arena_free(&a);
+    return e;
+}
+
+void sc_warehouse_distrust_after(struct sc_warehouse *w, uint64_t commit) {
+    pthread_mutex_lock(&w->mutex);
+    w->loaded &= w->changes.last <= commit;
+    pthread_mutex_unlock(&w->mutex);
+}
+
 struct sc_error *sc_warehouse_save_changes(struct sc_warehouse *w) {
     struct sc_arena a = {0};
     struct sc_buf b = {0};

@@ -43,5 +43,9 @@ struct sc_error *sc_warehouse_save_changes(struct sc_warehouse *w);
 void sc_warehouse_invalidate(struct sc_warehouse *w);
 /* FILE_CORRUPT if the table is missing only because its entry was left out. */
 struct sc_error *sc_warehouse_check_missing(struct sc_warehouse *w, struct sc_str schema, struct sc_str name);
+/* The number of the last commit that has begun. */
+struct sc_error *sc_warehouse_last_announced(struct sc_warehouse *w, uint64_t *ret);
+/* Invalidates it if it has loaded a later commit than that, which may have been incomplete. */
+void sc_warehouse_distrust_after(struct sc_warehouse *w, uint64_t commit);
 
 #endif

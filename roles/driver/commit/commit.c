@@ -5,6 +5,8 @@
 
 #include "base/map.h"
 #include "roles/common/storage/path.h"
+#include "roles/common/storage/upload.h"
+#include "uploads.h"
 
 #define BEGIN_ATTEMPTS 8
 
@@ -26,10 +28,11 @@ static struct sc_error *new_id(char ret[37]) {
 
 /* Under the directory's lock, so that no sweep sees the staging directory before it has an owner. */
 static struct sc_error *create_staging(struct sc_commit *c, struct sc_str owner) {
-    const struct sc_storage *s = c->storage;
+    const struct sc_storage *s = c->locker.storage;
     SC_TRY(s->make_dir(s->self, c->path));
     SC_TRY(sc_commit_lock(c));
     struct sc_error *e = s->make_dir(s->self, c->folder);
+    c->is_staged = true;
     if (!e)
         e = sc_lock_acquire(&c->locker, owner, SC_LOCK_FILE | SC_LOCK_CREATE | SC_LOCK_EXCLUSIVE, &c->owner);
     s->unlock(s->self, c->directory);
@@ -40,6 +43,9 @@ static struct sc_error *create_staging(struct sc_commit *c, struct sc_str owner)
 struct sc_error *sc_commit_begin(struct sc_arena *a, const struct sc_locker *l, struct sc_str path, enum sc_durable durable,
                                  enum sc_recovery recovery, struct sc_commit *ret) {
     *ret = (struct sc_commit){.a = a, .storage = l->storage, .path = path, .durable = durable, .locker = *l, .recovery = recovery};
+    ret->uploads = sc_storage_kind(l->storage, path) == SC_STORAGE_OBJECTS;
+    if (sc_storage_is_remote(l->storage, path)) /* a cancelled statement must still finish its commit, or clean up */
+        SC_TRY(l->storage->remote->bind(l->storage->self, a, NULL, 0, NULL, &ret->storage));
     SC_TRY(new_id(ret->id));
     ret->folder = sc_path_join(a, path, sc_str_c(SC_F(SC_STAGING_PREFIX "%s", ret->id)));
     SC_TRY_ALLOC(ret->folder.p);
@@ -53,6 +59,23 @@ struct sc_error *sc_commit_begin(struct sc_arena *a, const struct sc_locker *l, 
     }
 }
 
+struct sc_error *sc_commit_create_file(struct sc_commit *c, struct sc_commit_file *f, struct sc_str directory,
+                                       const char *suffix, struct sc_sink **ret) {
+    const struct sc_storage *s = c->locker.storage;
+    const struct sc_upload_name name = {directory, c->folder, f->name, .order = f->order, .bucket = SC_STR(""),
+                                        .is_partitioned = f->partition.n > 0, .suffix = sc_str_c(suffix)};
+    struct sc_str staged = sc_path_join(c->a, c->folder, f->name);
+    SC_TRY_ALLOC(staged.p);
+    return c->uploads ? sc_upload_create(c->a, s, &name, &f->path, ret) : s->create(s->self, staged, ret);
+}
+
+struct sc_error *sc_commit_add_file(struct sc_commit *c, struct sc_commit_file *f, struct sc_sink *sink) {
+    const struct sc_storage *s = c->storage;
+    SC_TRY(c->uploads ? s->remote->finish_upload(s->self, sink, c->a, &f->upload) : s->commit(s->self, sink, c->durable));
+    SC_TRY_ALLOC(sc_vec_push(c->a, &c->files, *f));
+    return NULL;
+}
+
 struct sc_error *sc_commit_lock(struct sc_commit *c) {
     return sc_directory_lock_to_commit(&c->locker, c->path, c->recovery, sc_path_base(c->folder), &c->directory);
 }
@@ -61,13 +84,16 @@ struct sc_error *sc_commit_lock(struct sc_commit *c) {
  * so that whatever a crash leaves is recognized as abandoned. */
 static struct sc_error *remove_staging(struct sc_commit *c) {
     const struct sc_storage *s = c->storage;
-    struct sc_file_info *v;
-    size_t n;
+    struct sc_file_info *v = NULL;
+    size_t n = 0;
     if (c->journaled) {
-        SC_TRY(s->remove(s->self, c->evidence[0]));
+        SC_TRY(c->uploads ? s->remote->remove_files(s->self, c->evidence, 1) : s->remove(s->self, c->evidence[0]));
         SC_TRY(s->sync(s->self, c->folder));
     }
-    SC_TRY(sc_list_if_exists(c->a, s, c->folder, &v, &n));
+    if (c->uploads)
+        SC_TRY(sc_uploads_abort(c->a, s, c->folder, c->files.v, c->applied ? c->files.n : 0));
+    else
+        SC_TRY(sc_list_if_exists(c->a, s, c->folder, &v, &n));
     for (size_t i = 0; i < n; i++)
         if (!sc_str_eqc(sc_path_base(v[i].path), SC_STAGING_OWNER))
             SC_TRY(s->remove(s->self, v[i].path));
@@ -77,7 +103,7 @@ static struct sc_error *remove_staging(struct sc_commit *c) {
 }
 
 void sc_commit_end(struct sc_commit *c) {
-    if (c->folder.p && (c->applied || !c->journaled))
+    if (c->is_staged && (c->applied || !c->journaled))
         sc_error_free(remove_staging(c)); /* what stays is hidden from readers, and the next writer removes it */
     c->storage->unlock(c->storage->self, c->owner);
     c->storage->unlock(c->storage->self, c->directory);
@@ -99,6 +125,8 @@ static struct sc_error *check_writable(struct sc_commit *c, struct sc_str locati
     struct sc_str probe = directory.p ? sc_path_join(c->a, directory, SC_STR("_probe")) : directory;
     struct sc_sink *sink = NULL;
     SC_TRY_ALLOC(probe.p);
+    if ((sc_storage_is_remote(s, directory) || sc_storage_is_remote(s, c->path)) && !sc_str_eq(sc_uri_root(directory), sc_uri_root(c->path)))
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "writing a partition that is not on the file system of its table"});
     if (sc_path_is_absolute(location))
         SC_TRY(s->make_dir(s->self, directory));
     SC_TRY(sc_ignore_not_found(s->create(s->self, probe, &sink)));
@@ -134,7 +162,7 @@ static struct sc_error *check_staged(struct sc_commit *c) {
                   {"reason", "its staged files were removed, or its executors do not share this directory"});
 }
 
-struct sc_error *sc_commit_plan(struct sc_commit *c, const char *suffix) {
+static struct sc_error *plan_renames(struct sc_commit *c, const char *suffix) {
     struct sc_map seen = {0};
     SC_TRY(check_staged(c));
     if (c->files.n) qsort(c->files.v, c->files.n, sizeof *c->files.v, by_order);
@@ -157,6 +185,11 @@ struct sc_error *sc_commit_plan(struct sc_commit *c, const char *suffix) {
             return sc_error_no_memory();
         SC_TRY(add_directory(c, &seen, location));
     }
+    return NULL;
+}
+
+struct sc_error *sc_commit_plan(struct sc_commit *c, const char *suffix) {
+    SC_TRY(c->uploads ? sc_uploads_plan(c) : plan_renames(c, suffix));
     c->evidence[0] = sc_path_join(c->a, c->folder, SC_STR(SC_STAGING_JOURNAL));
     c->evidence[1] = c->files.n ? sc_path_join(c->a, c->path, c->journal.moves.v[0].to) : c->evidence[0];
     return c->evidence[0].p && c->evidence[1].p ? NULL : sc_error_no_memory();
@@ -166,6 +199,8 @@ struct sc_error *sc_commit_plan(struct sc_commit *c, const char *suffix) {
 
 struct sc_error *sc_commit_decide(struct sc_commit *c, bool always) {
     const struct sc_storage *s = c->storage;
+    SC_TRY(sc_lock_check(s, c->owner));
+    SC_TRY(sc_lock_check(s, c->directory));
     if (c->durable == SC_VOLATILE || (!always && c->journal.removals.n + c->journal.moves.n <= 1))
         return NULL;
     struct sc_error *e = s->sync(s->self, c->path); /* the staging directory itself */
@@ -180,6 +215,12 @@ struct sc_error *sc_commit_decide(struct sc_commit *c, bool always) {
 struct sc_error *sc_commit_apply(struct sc_commit *c) {
     struct sc_error *e = sc_journal_apply(c->a, c->storage, c->path, &c->journal, c->durable != SC_VOLATILE, false);
     c->applied = !e;
+    if (e && c->uploads && e->cls == SC_E_WRITE_CONFLICT) { /* rolled back */
+        struct sc_error *kept = c->journaled ? c->storage->remote->remove_files(c->storage->self, c->evidence, 1) : NULL;
+        c->journaled = kept != NULL;
+        sc_error_free(kept);
+        return e;
+    }
     if (e && c->journaled)
         return sc_error_because(SC_ERR(INCOMPLETE_COMMIT, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(c->path))},
                                        {"remedy", "correct the cause, and the next statement on it completes the write"}), e);

@@ -23,6 +23,7 @@ struct sc_commit_file {
     uint64_t rows, bytes;
     struct sc_str location;  /* of its partition, relative to the table or absolute; empty: `partition` is */
     const char *suffix;      /* of its name; NULL: the commit's */
+    struct sc_str path, upload; /* on an object store: where it was uploaded to, and the token that completes that */
 };
 
 struct sc_commit {
@@ -32,6 +33,7 @@ struct sc_commit {
     struct sc_str folder;    /* of the job */
     char id[37];             /* a UUID: part of the files' names */
     enum sc_durable durable;
+    bool uploads;            /* the table is on an object store (uploads.h) */
     /* Filled in by the caller before sc_commit_plan. */
     SC_VEC(struct sc_commit_file) files;
     SC_VEC(struct sc_str) removals;    /* whole paths */
@@ -43,12 +45,17 @@ struct sc_commit {
     enum sc_recovery recovery;
     struct sc_lock *owner, *directory;
     struct sc_journal journal;
-    bool journaled, applied;
+    bool is_staged, journaled, applied;
 };
 
 /* Call sc_commit_end even if this fails. */
 struct sc_error *sc_commit_begin(struct sc_arena *a, const struct sc_locker *l, struct sc_str path, enum sc_durable durable,
                                  enum sc_recovery recovery, struct sc_commit *ret);
+/* For a file that the driver writes itself; `f` has its name, partition and order, and `directory` is where it will go. */
+struct sc_error *sc_commit_create_file(struct sc_commit *c, struct sc_commit_file *f, struct sc_str directory,
+                                       const char *suffix, struct sc_sink **ret);
+/* Adds it to c->files. Frees the sink, also when it fails. */
+struct sc_error *sc_commit_add_file(struct sc_commit *c, struct sc_commit_file *f, struct sc_sink *sink);
 struct sc_error *sc_commit_lock(struct sc_commit *c);
 /* `suffix`: ".snappy.parquet". WRITE_CONFLICT if somebody has removed staged files. */
 struct sc_error *sc_commit_plan(struct sc_commit *c, const char *suffix);

@@ -2,8 +2,10 @@
 
 #include <time.h>
 
+#include "base/map.h"
 #include "journal.h"
 #include "roles/common/storage/path.h"
+#include "uploads.h"
 
 /* Release 0.1.0 has no owner file, so only age tells that its writer is gone. */
 #define OWNERLESS_MAX_AGE_S (7 * 24 * 3600)
@@ -24,6 +26,21 @@ static struct sc_error *incomplete(struct sc_str path, const char *remedy) {
     return SC_ERR(INCOMPLETE_COMMIT, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(path))}, {"remedy", remedy});
 }
 
+/* Has at least the staging directories other than `own`. */
+static struct sc_error *list_staging(struct sc_arena *a, const struct sc_storage *s, struct sc_str path,
+                                     struct sc_str own, struct sc_file_info **ret, size_t *ret_n) {
+    struct sc_listing found;
+    if (!sc_storage_is_remote(s, path))
+        return sc_list_dirs_if_exists(a, s, path, own, ret, ret_n);
+    SC_TRY(s->remote->find(s->self, a, path, &(struct sc_find){SC_STR(SC_STAGING_PREFIX)}, &found));
+    *ret = found.v;
+    *ret_n = 0;
+    for (size_t i = 0; i < found.n; i++)
+        if (!sc_str_eq(sc_path_base(found.v[i].path), own))
+            found.v[(*ret_n)++] = found.v[i];
+    return NULL;
+}
+
 static struct sc_error *has_file(struct sweep *x, const struct sc_file_info *staging, const char *name,
                                  struct sc_str *ret_path, bool *ret) {
     *ret_path = sc_path_join(&x->mem, staging->path, sc_str_c(name));
@@ -37,6 +54,10 @@ static struct sc_error *complete(struct sweep *x, struct sc_str journal) {
     if (x->how != SC_RECOVER_ANYWHERE && sc_journal_leaves_table(&j))
         return incomplete(x->path, "it involves partitions outside this directory, so query its table to complete it");
     struct sc_error *e = sc_journal_apply(&x->mem, x->locker->storage, x->path, &j, true, true);
+    if (e && j.has_uploads && e->cls == SC_E_WRITE_CONFLICT) { /* rolled back */
+        sc_error_free(e);
+        return NULL;
+    }
     return e ? sc_error_because(
                    incomplete(x->path, "correct the cause, and the next statement on it completes the write"), e)
              : NULL;
@@ -59,9 +80,12 @@ static struct sc_error *sweep_one(struct sweep *x, const struct sc_file_info *st
     bool has_owner, committed, known = false;
     SC_TRY(has_file(x, staging, SC_STAGING_OWNER, &owner, &has_owner));
     bool held = has_owner && is_held(s, owner, &known);
-    if (held && known)
+    /* A remote journal is a dead writer's whatever its owner's lease says, since this one holds the directory's. */
+    if (held && known && !sc_storage_is_remote(s, staging->path))
         return NULL;
     SC_TRY(has_file(x, staging, SC_STAGING_JOURNAL, &journal, &committed));
+    if (held && (known || sc_storage_is_remote(s, staging->path)) && !committed)
+        return NULL;
     if (committed && x->how != SC_RECOVER_DISCARDED)
         SC_TRY(complete(x, journal));
     if (committed) { /* durably, since replaying it after a later commit would undo that one */
@@ -70,7 +94,12 @@ static struct sc_error *sweep_one(struct sweep *x, const struct sc_file_info *st
     }
     bool dead = committed || known || time(NULL) - staging->mtime_us / 1000000 > OWNERLESS_MAX_AGE_S;
     /* Readers never see these files, so being unable to remove them, as when they are another user's, harms nobody. */
-    sc_error_free(dead ? s->remove(s->self, staging->path) : s->remove_empty(s->self, staging->path));
+    struct sc_error *e = NULL;
+    if (dead && sc_storage_kind(s, staging->path) == SC_STORAGE_OBJECTS)
+        e = sc_uploads_abort(&x->mem, s, staging->path, NULL, 0);
+    if (!e)
+        e = dead ? s->remove(s->self, staging->path) : s->remove_empty(s->self, staging->path);
+    sc_error_free(e);
     return NULL;
 }
 
@@ -87,7 +116,7 @@ struct sc_error *sc_directory_lock_to_commit(const struct sc_locker *l, struct s
     *ret = NULL;
     struct sc_error *e = sc_ignore_not_found(sc_lock_acquire(l, path, SC_LOCK_EXCLUSIVE, ret));
     if (!e)
-        e = sc_list_dirs_if_exists(&x.mem, l->storage, path, own, &v, &n);
+        e = list_staging(&x.mem, l->storage, path, own, &v, &n);
     for (size_t i = 0; i < n && !e; i++)
         if (sc_directory_is_staging(&v[i]))
             e = sweep_one(&x, &v[i]);
@@ -104,13 +133,27 @@ static struct sc_error *find_journal(const struct sc_locker *l, struct sc_str pa
     struct sc_file_info *v;
     struct sc_str journal;
     size_t n;
-    struct sc_error *e = sc_list_dirs_if_exists(&x.mem, l->storage, path, SC_STR(""), &v, &n);
+    struct sc_error *e = list_staging(&x.mem, l->storage, path, SC_STR(""), &v, &n);
     *ret = false;
     for (size_t i = 0; !e && i < n && !*ret; i++) /* another user's staging directory may be unreadable */
         if (sc_directory_is_staging(&v[i]))
             sc_error_free(has_file(&x, &v[i], SC_STAGING_JOURNAL, &journal, ret));
     sc_arena_free(&x.mem);
     return e;
+}
+
+/* A remote shared lock keeps no writer out, so a journal may be that of a commit that has begun, or ended, since. */
+static bool is_being_written(const struct sc_locker *l, struct sc_str path) {
+    struct sc_lock *lock = NULL;
+    bool has_journal = true;
+    struct sc_error *e = l->storage->try_lock(l->storage->self, path, 0, &lock);
+    bool is_locked = !e && !lock;
+    l->storage->unlock(l->storage->self, lock);
+    if (!e && !is_locked)
+        e = find_journal(l, path, &has_journal);
+    bool is_written = !e && (is_locked || !has_journal);
+    sc_error_free(e);
+    return is_written;
 }
 
 struct sc_error *sc_directory_lock_to_read(const struct sc_locker *l, struct sc_str path, enum sc_recovery how,
@@ -123,10 +166,45 @@ struct sc_error *sc_directory_lock_to_read(const struct sc_locker *l, struct sc_
     e = find_journal(l, path, &interrupted);
     if (!e && !interrupted)
         return NULL;
+    if (!e && sc_storage_is_remote(l->storage, path) && is_being_written(l, path))
+        return NULL;
     l->storage->unlock(l->storage->self, *ret);
     *ret = NULL;
     SC_TRY(e);
     if (how == SC_RECOVER_NEVER)
         return incomplete(path, "complete it with REFRESH 'path'");
     return sc_directory_lock_to_write(l, path, how, ret);
+}
+
+static struct sc_error *look_at_markers(struct sweep *x, bool *ret_has_journal, uint64_t *ret) {
+    const struct sc_storage *s = x->locker->storage;
+    struct sc_listing markers;
+    struct sc_str journal;
+    SC_TRY(s->remote->find(s->self, &x->mem, x->path, &(struct sc_find){SC_STR("_")}, &markers));
+    *ret_has_journal = false;
+    *ret = 1;
+    for (size_t i = 0; i < markers.n && !*ret_has_journal; i++) {
+        const struct sc_file_info *entry = &markers.v[i];
+        if (sc_str_eqc(sc_path_base(entry->path), SC_SUCCESS_FILE))
+            *ret = sc_mix64(entry->version ^ (uint64_t)entry->mtime_us) | 1;
+        if (sc_directory_is_staging(entry)) /* another user's may be unreadable */
+            sc_error_free(has_file(x, entry, SC_STAGING_JOURNAL, &journal, ret_has_journal));
+    }
+    return NULL;
+}
+
+struct sc_error *sc_directory_stamp(const struct sc_locker *l, struct sc_str path, enum sc_recovery how,
+                                    uint64_t *ret) {
+    for (struct sc_lock_wait wait = {0};;) {
+        struct sweep x = {.locker = l, .path = path};
+        struct sc_lock *lock = NULL;
+        bool has_journal = false;
+        struct sc_error *e = look_at_markers(&x, &has_journal, ret);
+        sc_arena_free(&x.mem);
+        if (e || !has_journal)
+            return e;
+        SC_TRY(sc_lock_pause(l, &wait, path));
+        SC_TRY(sc_directory_lock_to_read(l, path, how, &lock));
+        l->storage->unlock(l->storage->self, lock);
+    }
 }

@@ -27,6 +27,10 @@ struct sc_error *sc_directory_lock_to_write(const struct sc_locker *l, struct sc
 struct sc_error *sc_directory_lock_to_commit(const struct sc_locker *l, struct sc_str path, enum sc_recovery how,
                                              struct sc_str own, struct sc_lock **ret);
 
+/* For a remote directory, whose readers hold no lock. Waits until no commit is under way, treating a dead writer's as
+ * sc_directory_lock_to_read does; *ret then differs from what it was before the last commit. */
+struct sc_error *sc_directory_stamp(const struct sc_locker *l, struct sc_str path, enum sc_recovery how, uint64_t *ret);
+
 bool sc_directory_is_staging(const struct sc_file_info *entry);
 
 #endif

@@ -3,8 +3,10 @@
 #include "base/map.h"
 #include "record.h"
 #include "roles/common/storage/path.h"
+#include "uploads.h"
 
 #define MARK "SCC2"
+#define MARK_UPLOADS "SCO1"
 #define MARK_V1 "SCC1"
 
 struct sc_error *sc_journal_write(const struct sc_storage *s, struct sc_str path, const struct sc_journal *j) {
@@ -20,7 +22,7 @@ struct sc_error *sc_journal_write(const struct sc_storage *s, struct sc_str path
     sc_put_varint(&b, j->directories.n);
     for (size_t i = 0; i < j->directories.n; i++)
         sc_put_str(&b, j->directories.v[i]);
-    struct sc_error *e = sc_record_write(s, path, MARK, &b, SC_DURABLE);
+    struct sc_error *e = sc_record_write(s, path, j->has_uploads ? MARK_UPLOADS : MARK, &b, SC_DURABLE);
     sc_buf_free(&b);
     return e;
 }
@@ -69,7 +71,8 @@ struct sc_error *sc_journal_read(struct sc_arena *a, const struct sc_storage *s,
     bool v1 = sc_str_starts(file, SC_STR(MARK_V1));
     if (v1)
         r = sc_reader(file.p + 4, file.n - 4);
-    bool ok = v1 || sc_record_open(file, MARK, &r);
+    ret->has_uploads = sc_str_starts(file, SC_STR(MARK_UPLOADS));
+    bool ok = v1 || sc_record_open(file, ret->has_uploads ? MARK_UPLOADS : MARK, &r);
     if (ok)
         SC_TRY(read_steps(a, &r, v1, ret));
     ok = ok && !r.failed && (!v1 || make_relative(ret));
@@ -91,7 +94,7 @@ bool sc_journal_leaves_table(const struct sc_journal *j) {
     for (size_t i = 0; i < j->removals.n; i++)
         found |= leaves(j->removals.v[i]);
     for (size_t i = 0; i < j->moves.n; i++)
-        found |= leaves(j->moves.v[i].from) || leaves(j->moves.v[i].to);
+        found |= (!j->has_uploads && leaves(j->moves.v[i].from)) || leaves(j->moves.v[i].to);
     for (size_t i = 0; i < j->directories.n; i++)
         found |= leaves(j->directories.v[i]);
     return found;
@@ -138,7 +141,7 @@ static struct sc_error *has_started_moving(struct applier *x, const struct sc_jo
 static struct sc_error *mark_success(struct applier *x) {
     struct sc_sink *sink;
     struct sc_str path;
-    SC_TRY(resolve(x, SC_STR("_SUCCESS"), &path));
+    SC_TRY(resolve(x, SC_STR(SC_SUCCESS_FILE), &path));
     SC_TRY(x->s->create(x->s->self, path, &sink));
     return x->s->commit(x->s->self, sink, SC_VOLATILE);
 }
@@ -148,6 +151,8 @@ struct sc_error *sc_journal_apply(struct sc_arena *a, const struct sc_storage *s
     struct applier x = {a, s, table};
     struct sc_str from, to;
     bool removed = false;
+    if (j->has_uploads)
+        return sc_uploads_apply(a, s, table, j);
     if (replay)
         SC_TRY(has_started_moving(&x, j, &removed));
     for (size_t i = 0; i < j->removals.n && !removed; i++) {

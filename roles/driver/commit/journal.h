@@ -1,6 +1,7 @@
 /* Private to the directory: the steps of a commit, their form on disk, and carrying them out.
  *
  *   version 2: a record (record.h) with the mark "SCC2": removals, moves (from, to) and directories, each a list
+ *   object stores: the same with the mark "SCO1", where `from` is the token of an upload and removals are exact keys
  *   version 1: "SCC1" | list of (from, to), where an empty `to` removes | list of directories; absolute paths
  *
  * Paths are relative to the table's directory, so that a journal stays right when that is moved or copied. Only a
@@ -13,7 +14,8 @@
 
 #define SC_STAGING_PREFIX "_temporary-"
 #define SC_STAGING_JOURNAL "commit" /* exists from the commit point on */
-#define SC_STAGING_OWNER "owner"    /* locked for as long as the writer lives */
+#define SC_SUCCESS_FILE "_SUCCESS"
+#define SC_STAGING_OWNER "owner" /* locked for as long as the writer lives */
 
 struct sc_journal_move {
     struct sc_str from, to;
@@ -23,6 +25,7 @@ struct sc_journal {
     SC_VEC(struct sc_str) removals;
     SC_VEC(struct sc_journal_move) moves;
     SC_VEC(struct sc_str) directories; /* exist afterwards; "" is the table's own */
+    bool has_uploads;                  /* uploads.h */
 };
 
 struct sc_error *sc_journal_write(const struct sc_storage *s, struct sc_str path, const struct sc_journal *j);

@@ -23,5 +23,7 @@ struct sc_error *sc_lock_pause(const struct sc_locker *l, struct sc_lock_wait *w
 /* `flags`: enum sc_lock_flag. On a file system without locks it succeeds with *ret NULL, and warns if a writer asked.
  */
 struct sc_error *sc_lock_acquire(const struct sc_locker *l, struct sc_str path, unsigned flags, struct sc_lock **ret);
+/* Before a commit point: WRITE_CONFLICT if the lock, which may be NULL, is a lease that others may have taken over. */
+struct sc_error *sc_lock_check(const struct sc_storage *s, const struct sc_lock *lock);
 
 #endif

@@ -66,6 +66,8 @@ struct sc_fact_request; /* compile.h */
 struct sc_provider;     /* tables/provider.h */
 struct sc_table;        /* catalog/catalog.h */
 
+struct sc_deferred; /* catalog/deferred.h */
+
 /* A table as the catalog knows it: made outside the compiler, immutable, shared between queries by reference. */
 struct sc_relation {
     struct sc_str name;        /* qualified, for messages */
@@ -82,6 +84,9 @@ struct sc_relation {
     const struct sc_table *table; /* whose files these are, for listing them again; opaque to the compiler; may be NULL */
     const struct sc_provider *provider; /* chooses the splits of each scan; opaque likewise. NULL: all those of `files` */
     struct sc_str provider_state;       /* whatever it needs for that beyond the members above */
+    /* Set if the files are not listed until a scan is planned: `files` is then empty, and `analyzed_rows` an estimate. */
+    const struct sc_deferred *deferred;
+    uint64_t deferred_hash; /* changes when they are known to have */
 };
 
 enum sc_partitioning {

@@ -4,6 +4,7 @@
 #include "state.h"
 
 enum { QUEUE_MS = 10, QUEUE_MAX = 64 };
+enum { DELAYED_MAX = 512 }; /* tasks that one round passes over for want of a local slot */
 enum { LAUNCH_BYTES = 8 << 20 }; /* of splits, after which another message begins */
 enum { INLINE_ALL = 64 << 20, INLINE_MIN = 4 << 10, INLINE_MAX = 1 << 20 }; /* bytes of results that come with statuses: of a job, of a task */
 
@@ -31,14 +32,6 @@ static uint32_t next_usable(const struct sc_sched *s, uint32_t k, uint32_t each)
     return n;
 }
 
-static bool is_local(const struct stage *st, const struct task *t, const struct executor *e) {
-    if (t->split_from == t->split_to) return false;
-    const struct sc_split *sp = &st->splits[t->split_from];
-    for (uint32_t i = 0; i < sp->n_hosts; i++)
-        if (sc_str_eqc(sp->hosts[i], e->host)) return true;
-    return false;
-}
-
 /* The executor for a task: one that has its file, else the next free one in turn; the one it left last only when
  * no other is free. `each`: tasks a slot may have. SC_NO_EXECUTOR: none is free. */
 static uint32_t choose(struct sc_sched *s, const struct stage *st, const struct task *t, uint32_t each) {
@@ -49,7 +42,6 @@ static uint32_t choose(struct sc_sched *s, const struct stage *st, const struct 
         const struct executor *e = &s->execs.v[holder]; /* even if it is excluded */
         return e->busy < e->slots * each && s->places.v[e->place].state == SC_STORAGE_ALIVE ? holder : SC_NO_EXECUTOR;
     }
-    bool wants = t->split_from < t->split_to && st->splits[t->split_from].n_hosts > 0;
     const uint32_t best_rank = sc_sched_best_rank(s, t);
     for (uint32_t k = next_usable(s, 0, each); k < n; k = next_usable(s, k + 1, each)) {
         uint32_t i = (s->cursor + k) % n;
@@ -59,8 +51,7 @@ static uint32_t choose(struct sc_sched *s, const struct stage *st, const struct 
             continue;
         }
         if (found == SC_NO_EXECUTOR) found = i;
-        if (!wants) break;
-        if (is_local(st, t, &s->execs.v[i])) {
+        if (sc_sched_locality(st, t, &s->execs.v[i]) != SC_ANY_HOST) {
             found = i;
             break;
         }
@@ -199,7 +190,7 @@ static bool start_attempt(struct sc_sched *s, sc_ms now, struct round *to, struc
     st->n_on += !t->rival.is_on;
     s->counts.running++;
     sc_bus_emit(s->bus, &(struct sc_event){.type = SC_EV_TASK_START, .at = now, .job = j->id, .stage = st->wire, .task = index,
-                                           .attempt = t->attempt, .executor = e->id});
+                                           .attempt = t->attempt, .executor = e->id, .locality = sc_sched_locality(st, t, e)});
     return true;
 }
 
@@ -224,12 +215,26 @@ static bool has_free_holder(const struct sc_sched *s) {
     return false;
 }
 
-/* False: the slots are full. */
-static bool fill(struct sc_sched *s, sc_ms now, struct round *to, struct job *j, struct stage *st) {
+/* Would it rather wait than take one of the slots that are free? */
+static bool is_delayed(struct sc_sched *s, const struct stage *st, struct task *t, uint32_t each) {
+    if (!sc_sched_has_local_executor(s, st, t))
+        return false;
+    const uint32_t cursor = s->cursor;
+    uint32_t x = choose(s, st, t, each);
+    s->cursor = cursor;
+    return x != SC_NO_EXECUTOR && sc_sched_locality(st, t, &s->execs.v[x]) == SC_ANY_HOST;
+}
+
+/* False: the slots are full. With `delayed`, it counts and passes over the tasks that wait for a local slot. */
+static bool place_pending(struct sc_sched *s, sc_ms now, struct round *to, struct job *j, struct stage *st, uint32_t *delayed) {
     uint32_t each = depth(s, st);
-    for (uint32_t i = st->scan_from; i < st->n_tasks; i++) {
+    for (uint32_t i = st->scan_from; i < st->n_tasks && (!delayed || *delayed < DELAYED_MAX); i++) {
         if (st->tasks[i].state != TASK_PENDING) {
             if (i == st->scan_from) st->scan_from++;
+            continue;
+        }
+        if (delayed && is_delayed(s, st, &st->tasks[i], each)) {
+            ++*delayed;
             continue;
         }
         if (!place_task(s, now, to, j, st, i, each)) {
@@ -240,6 +245,17 @@ static bool fill(struct sc_sched *s, sc_ms now, struct round *to, struct job *j,
         if (i == st->scan_from) st->scan_from++;
     }
     return true;
+}
+
+/* False: the slots are full. */
+static bool fill(struct sc_sched *s, sc_ms now, struct round *to, struct job *j, struct stage *st) {
+    uint32_t delayed = 0;
+    const uint32_t running = st->n_on;
+    bool has_room = place_pending(s, now, to, j, st, &delayed);
+    if (delayed && has_free_slot(s))
+        return sc_sched_wait_is_over(s, now, st) ? place_pending(s, now, to, j, st, NULL) : has_room;
+    st->is_waiting &= st->n_on == running;
+    return has_room;
 }
 
 static bool inputs_done(const struct job *j, const struct stage *st) {

@@ -40,6 +40,7 @@ struct sc_sched_limits {
     uint64_t coalesce_bytes;     /* small partitions are read together up to this size */
     struct sc_exclusion_limits exclusion;
     struct sc_speculation_limits speculation;
+    sc_ms locality_wait_ms;      /* spark.locality.wait */
 };
 
 /* What one task of the result stage gave, in the order of tasks. Either inline blocks or the place of its stored output. */

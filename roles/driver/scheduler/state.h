@@ -38,6 +38,7 @@ struct task {
     uint32_t failures; /* those that count */
     uint32_t executor; /* index: where it runs or ran */
     uint32_t avoid;    /* executor that it goes to only when no other is free */
+    uint32_t home;     /* index + 1 of an executor that was found on a host of its data */
     uint32_t blamed;   /* id of the executor whose end counted as its failure; UINT32_MAX: none */
     uint32_t slots;    /* that it holds while TASK_ON; 0: it is an express task */
     uint32_t split_from, split_to;
@@ -88,6 +89,8 @@ struct stage {
     unsigned char hash[16];
     uint64_t *part_bytes; /* summed over tasks when done; estimates if there are many tasks and partitions (sizes.c) */
     sc_ms started;
+    bool is_waiting;      /* for local slots, while others are idle */
+    sc_ms waiting_since;
     struct locations locations;
     SC_VEC(uint32_t) plan_sent;   /* by executor: 1 when it has the plan */
     SC_VEC(uint32_t) places_sent; /* by executor: generation + 1 that it knows */
@@ -226,6 +229,12 @@ bool sc_sched_judge_link(struct sc_sched *s, sc_ms now, uint32_t from, uint32_t 
 void sc_sched_give_up_shards(struct sc_sched *s, sc_ms now, uint32_t place);
 void sc_sched_readmit(struct sc_sched *s, struct place *p);
 void sc_sched_expire_exclusions(struct sc_sched *s, sc_ms now);
+
+/* locality.c */
+enum sc_locality sc_sched_locality(const struct stage *st, const struct task *t, const struct executor *e);
+bool sc_sched_has_local_executor(const struct sc_sched *s, const struct stage *st, struct task *t); /* busy or not */
+/* A slot is idle although the stage has pending tasks: may they now run on any host? */
+bool sc_sched_wait_is_over(const struct sc_sched *s, sc_ms now, struct stage *st);
 
 /* speculation.c */
 void sc_sched_speculate(struct sc_sched *s, sc_ms now);

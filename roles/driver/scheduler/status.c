@@ -19,7 +19,8 @@ static void emit_end(struct sc_sched *s, sc_ms now, const struct job *j, const s
     uint64_t bytes = t->state == TASK_DONE ? t->bytes : 0;
     sc_bus_emit(s->bus, &(struct sc_event){.type = SC_EV_TASK_END, .at = now, .job = j->id, .stage = st->wire, .task = index,
                                            .attempt = t->attempt, .executor = s->execs.v[t->executor].id, .ms = now - t->started,
-                                           .bytes = bytes, .rows = t->rows, .error = e});
+                                           .bytes = bytes, .rows = t->rows, .error = e,
+                                           .locality = sc_sched_locality(st, t, &s->execs.v[t->executor])});
 }
 
 /* Copies what the task gave: inline blocks, or where its output is stored. */

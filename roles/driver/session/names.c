@@ -1,5 +1,6 @@
 #include "private.h"
 #include "roles/common/value/string/regex.h"
+#include "roles/common/storage/path.h"
 #include "roles/common/storage/storage.h"
 
 /* `a`.`b`, as messages have it. */
@@ -99,6 +100,11 @@ struct sc_error *sc_run_absolute(struct sc_run *x, struct sc_str *path) {
     return NULL;
 }
 
+struct sc_error *sc_run_locate(struct sc_run *x, struct sc_str *path) {
+    SC_TRY(sc_storage_locate(x->a, x->reader.storage, path));
+    return sc_run_absolute(x, path);
+}
+
 /* One alternative of a pattern; back-tracks to the last star only, so it takes at most pattern times text. */
 static bool match_one(struct sc_str p, struct sc_str s) {
     size_t i = 0, k = 0, star = SIZE_MAX, from = 0;
@@ -151,7 +157,8 @@ bool sc_pattern_match(struct sc_str pattern, struct sc_str s) {
 }
 
 struct sc_str sc_redact(struct sc_str key, struct sc_str value) {
-    static const char *const words[] = {"secret", "password", "token", "access.key"};
+    static const char *const words[] = {"secret", "password", "token", "access.key", "accesskey", "account.key", "azure.sas.",
+                                        "private.key", "encryption.key"};
     for (size_t w = 0; w < SC_COUNTOF(words); w++)
         for (size_t i = 0, n = strlen(words[w]); i + n <= key.n; i++)
             if (sc_str_ieqc(sc_str_sub(key, i, i + n), words[w])) return SC_STR("*********(redacted)");

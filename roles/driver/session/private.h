@@ -152,6 +152,8 @@ struct sc_error *sc_run_schema(struct sc_run *x, const struct sc_ast_name *n, st
 struct sc_error *sc_run_not_found(struct sc_run *x, const struct sc_ast_name *n);
 /* A relative path of a local file as an absolute one: executors work in folders of their own. */
 struct sc_error *sc_run_absolute(struct sc_run *x, struct sc_str *path);
+/* The same for a path as the user wrote it, which without a scheme is one of fs.defaultFS. */
+struct sc_error *sc_run_locate(struct sc_run *x, struct sc_str *path);
 /* SHOW … LIKE: * for any text, | between alternatives, case ignored. */
 bool sc_pattern_match(struct sc_str pattern, struct sc_str s);
 /* The value, or asterisks where the key tells of a password and the like. */

@@ -5,7 +5,6 @@
 #include "roles/common/column/json.h"
 #include "roles/common/plan/adaptive.h"
 #include "roles/common/plan/explain.h"
-#include "roles/common/storage/storage.h"
 #include "roles/driver/cache/reuse.h"
 #include "roles/driver/compiler/explain.h"
 #include "roles/driver/compiler/needs.h"
@@ -18,7 +17,7 @@
 
 /* A file that a function names, whole. One that cannot be read is told by the analyzer. */
 static struct sc_error *read_bytes(struct sc_run *x, const struct sc_fact_request *what, struct sc_fact *ret) {
-    const struct sc_storage *s = sc_storage_local();
+    const struct sc_storage *s = x->reader.storage;
     struct sc_file *f;
     char *p = NULL;
     *ret = (struct sc_fact){.what = *what, .kind = SC_FACT_ABSENT};
@@ -43,7 +42,7 @@ static struct sc_error *call_python(struct sc_run *x, const struct sc_fact_reque
     return sc_run_python_call(x, what->parts[1], what->parts[2], &ret->bytes);
 }
 
-static struct sc_error *answer(struct sc_run *x, const struct sc_analysis *an) {
+static struct sc_error *answer_each(struct sc_run *x, const struct sc_analysis *an) {
     struct sc_scope scope = x->scope;
     scope.open = sc_provider_open;
     scope.open_arg = x;
@@ -56,6 +55,13 @@ static struct sc_error *answer(struct sc_run *x, const struct sc_analysis *an) {
         SC_TRY_ALLOC(sc_vec_push(x->a, &x->facts, f));
     }
     return NULL;
+}
+
+static struct sc_error *answer(struct sc_run *x, const struct sc_analysis *an) {
+    SC_TRY(sc_catalog_probe(x->s->env.catalog, &x->scope, x->a, &x->r->hold, an->needs, an->n_needs));
+    struct sc_error *e = answer_each(x, an);
+    x->scope.probes = NULL; /* whatever is listed later must see what is there then */
+    return e;
 }
 
 /* Also what the views among the answers need in turn. What is wrong with one is reported by the next analysis. */
@@ -195,6 +201,17 @@ static struct sc_error *declare_schema(struct sc_arena *a, const struct sc_logic
     return text.p ? NULL : sc_error_no_memory();
 }
 
+/* The statement's text is shown on pages, and the options of a write in it may be credentials. */
+static void hide_secrets(char *text, const struct sc_write *to) {
+    for (uint32_t i = 0; to && i < to->n_options; i++) {
+        struct sc_str value = to->options[i].value;
+        if (!value.n || sc_redact(to->options[i].key, value).p == value.p)
+            continue;
+        for (char *at = text; (at = memmem(at, strlen(at), value.p, value.n)); at += value.n)
+            memset(at, '*', value.n);
+    }
+}
+
 /* Plans into *q and runs; again if a dataset that it reads loses partitions meanwhile. */
 static struct sc_error *run_job(struct sc_run *x, const struct sc_logical *analyzed, const struct sc_write *to,
                                 const struct sc_buckets *buckets, struct sc_query *q, struct sc_cursor **ret) {
@@ -204,6 +221,7 @@ static struct sc_error *run_job(struct sc_run *x, const struct sc_logical *analy
     struct sc_error *e;
     unsigned attempts = 0;
     SC_TRY_ALLOC(description);
+    hide_secrets(description, to);
     do {
         e = sc_statement_memory_check(x->a, plan(x, analyzed, SC_READ_FILL, &optimized, NULL, q));
         if (e)

@@ -5,6 +5,7 @@
 #include "roles/common/formats/options/options.h"
 #include "roles/common/storage/glob.h"
 #include "roles/common/storage/path.h"
+#include "roles/driver/catalog/deferred.h"
 #include "roles/driver/commands/dml/write.h"
 #include "roles/driver/compiler/analyzer/types/coerce.h"
 #include "roles/driver/tables/provider.h"
@@ -16,7 +17,7 @@ void sc_session_check_options(const struct sc_session *s, struct sc_str format, 
 static struct sc_error *qualify(struct sc_run *x, struct sc_str *path) {
     if (!path->n)
         return SC_ERR(INVALID_ARGUMENT, {"what", "Cannot read files"}, {"reason", "a path is the empty string"});
-    SC_TRY(sc_run_absolute(x, path));
+    SC_TRY(sc_run_locate(x, path));
     return sc_path_normalize(x->a, path);
 }
 
@@ -156,5 +157,18 @@ struct sc_error *sc_session_read_files(struct sc_session *s, struct sc_dataframe
     SC_TRY(sc_session_analyze(s, df, SC_STR(""), NULL, cancel));
     df->reads = x.txn.reads.v;
     df->n_reads = x.txn.reads.n;
+    return NULL;
+}
+
+struct sc_error *sc_session_list_files(struct sc_session *s, struct sc_arena *a, struct sc_hold *hold,
+                                       const struct sc_cancel *cancel, const struct sc_relation **relation) {
+    struct sc_result statement = {.cancel = cancel};
+    const struct sc_relation *listed = NULL;
+    struct sc_run x;
+    if (!(*relation)->deferred)
+        return NULL;
+    SC_TRY(sc_run_begin(s, &statement, a, SC_STR(""), &x));
+    SC_TRY(sc_deferred_list((*relation)->deferred, &x.scope, hold, NULL, &listed));
+    *relation = listed ? listed : *relation;
     return NULL;
 }

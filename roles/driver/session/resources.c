@@ -24,7 +24,7 @@ static struct sc_error *normalize(struct sc_run *x, struct sc_str *path) {
 }
 
 static struct sc_error *check_exists(struct sc_run *x, struct sc_str path) {
-    const struct sc_storage *storage = x->s->env.storage;
+    const struct sc_storage *storage = x->reader.storage;
     struct sc_file_info *files;
     size_t n;
     return storage->list(storage->self, x->a, path, &files, &n);

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "private.h"
+#include "roles/common/conf/storage.h"
 #include "roles/driver/cache/cache.h"
 #include "roles/driver/commit/directory.h"
 
@@ -81,13 +82,14 @@ struct sc_error *sc_run_use(struct sc_run *x, const struct sc_ast_statement *s) 
 
 /* Tables are listed for each statement, so only cached rows have to be forgotten. */
 static struct sc_error *refresh(struct sc_run *x, const struct sc_ast_statement *s) {
+    sc_catalog_refresh(x->s->env.catalog);
     if (s->refresh.what == SC_O_PATH) { /* completes a commit that was interrupted there */
         struct sc_lock *lock = NULL;
-        if (s->refresh.path.n)
-            SC_TRY(sc_directory_lock_to_read(&x->txn.locker, s->refresh.path, SC_RECOVER_INSIDE, &lock));
-        x->s->env.storage->unlock(x->s->env.storage->self, lock);
         struct sc_str path = s->refresh.path;
-        SC_TRY(sc_run_absolute(x, &path));
+        SC_TRY(sc_run_locate(x, &path));
+        if (s->refresh.path.n)
+            SC_TRY(sc_directory_lock_to_read(&x->txn.locker, path, SC_RECOVER_INSIDE, &lock));
+        x->reader.storage->unlock(x->reader.storage->self, lock);
         sc_cache_refresh_path(x->s->env.runner->cache, path);
         return NULL;
     }
@@ -134,17 +136,20 @@ struct sc_error *sc_run_begin(struct sc_session *s, struct sc_result *r, struct 
                               struct sc_run *x) {
     int64_t now = s->env.clock->time_of_day(s->env.clock->self);
     const char *zone = sc_conf_str(&s->conf, SC_K_TIME_ZONE);
+    const struct sc_storage *storage = s->env.storage;
+    struct sc_error *unbound = sc_storage_with_conf(a, s->env.storage, &s->conf, r->cancel, &storage);
     *x = (struct sc_run){.s = s, .r = r, .a = a, .text = text};
     x->env = (struct sc_compile_env){.conf = &s->conf, .now_us = now, .seed = sc_mix64((uint64_t)now + s->statements++), .time_zone = zone,
                                     .schema = sc_arena_str(a, s->schema), .user = s->env.user, .warner = s->env.warner};
-    x->reader = (struct sc_reader_env){.storage = s->env.storage, .files = s->env.files, .cancel = r->cancel, .time_zone = zone,
+    x->reader = (struct sc_reader_env){.storage = storage, .files = s->env.files, .cancel = r->cancel, .time_zone = zone,
                                       .warner = s->env.warner};
     x->scope = (struct sc_scope){.temporary = &s->temporary, .schema = x->env.schema, .conf = &s->conf, .env = &x->reader, .txn = &x->txn};
     x->txn = (struct sc_txn){.catalog = s->env.catalog, .a = a,
-                            .locker = {s->env.storage, r->cancel, s->env.warner, sc_conf_int(&s->conf, SC_K_LOCK_TIMEOUT)}};
+                            .locker = {storage, r->cancel, s->env.warner, sc_conf_int(&s->conf, SC_K_LOCK_TIMEOUT)}};
     x->env.python = s->python;
     x->env.files = s->resources.paths[SC_RESOURCE_FILE].v;
     x->env.n_files = (uint32_t)s->resources.paths[SC_RESOURCE_FILE].n;
+    SC_TRY(unbound);
     SC_TRY_ALLOC(x->env.schema.p);
     SC_TRY(sc_txn_begin(&x->txn));
     SC_TRY(sc_run_path(x));

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
@@ -91,7 +92,8 @@ static void add_unless_set(const char **all, const char *variable) {
 static const char **make_environment(struct sc_arena *a, const char *const *variables) {
     static const char *const dropped[] = {"SPARKC_LAUNCH_DIR=", "SPARK_CONNECT_", "SPARK_REMOTE=", "NOTIFY_SOCKET="};
     const size_t n_given = count_variables(variables), n_ours = count_variables((const char *const *)environ);
-    const char **all = SC_NEW_N(a, const char *, n_given + n_ours + 2);
+    const char **all = SC_NEW_N(a, const char *, n_given + n_ours + 3);
+    char binary[PATH_MAX];
     if (!all)
         return NULL;
     for (size_t i = 0; i < n_given; i++)
@@ -104,6 +106,9 @@ static const char **make_environment(struct sc_arena *a, const char *const *vari
             add_unless_set(all, environ[i]);
     }
     add_unless_set(all, "PYTHONHASHSEED=0"); /* workers must agree on the partition of a key */
+    const char *own = realpath("/proc/self/exe", binary) ? sc_arena_printf(a, "SPARKC_BINARY=%s", binary) : NULL;
+    if (own) /* through which they reach remote storage */
+        add_unless_set(all, own);
     return all;
 }
 

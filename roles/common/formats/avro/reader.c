@@ -70,7 +70,7 @@ static struct sc_error *inspect(struct sc_arena *a, const struct sc_reader_env *
     SC_TRY(sc_avro_options_read(options, n_options, &o));
     SC_TRY(sc_window_splits(a, file, true, ret));
     if (env->schema_known) return NULL;
-    SC_TRY(sc_table_file_get(env, file->path, file->size, file->mtime_us, sc_avro_load, &f));
+    SC_TRY(sc_table_file_get(env, *file, sc_avro_load, &f));
     struct sc_error *e = schema_of(a, f, &o, &ret->schema);
     sc_table_file_put(f);
     return e;
@@ -141,7 +141,7 @@ static struct sc_error *plan(struct reader *r) {
     return sc_avro_resolve(&r->plan, written, wanted, &r->options, &r->row, &r->how);
 }
 
-static struct sc_error *read_at(struct reader *r, uint64_t off, void *to, size_t n) { return n ? r->file->storage->read(r->file->storage->self, r->file->file, off, to, n, r->env.cancel) : NULL; }
+static struct sc_error *read_at(struct reader *r, uint64_t off, void *to, size_t n) { return n ? r->env.storage->read(r->env.storage->self, r->file->file, off, to, n, r->env.cancel) : NULL; }
 
 static bool room(struct reader *r, size_t n) {
     if (n <= r->cap) return true;
@@ -173,7 +173,7 @@ static struct sc_error *find_marker(struct reader *r, uint64_t off) {
 static struct sc_error *reader_reopen(struct sc_scan_reader *base, const struct sc_split *s) {
     struct reader *r = reader_of(base);
     struct sc_table_file *f, *old = r->file;
-    SC_TRY(sc_table_file_get(&r->env, s->path, s->file_size, s->mtime_us, sc_avro_load, &f));
+    SC_TRY(sc_table_file_get(&r->env, sc_split_file(s), sc_avro_load, &f));
     r->file = f;
     r->left = 0;
     r->end = s->off + s->len;

@@ -100,8 +100,8 @@ static struct sc_error *read_content(struct reader *r) {
     char *p = sc_arena_alloc(&r->row, (size_t)s->file_size);
     struct sc_table_file *f = NULL;
     SC_TRY_ALLOC(p);
-    SC_TRY(sc_table_file_get(&r->env, s->path, s->file_size, s->mtime_us, NULL, &f));
-    struct sc_error *e = s->file_size ? f->storage->read(f->storage->self, f->file, 0, p, (size_t)s->file_size, r->env.cancel) : NULL;
+    SC_TRY(sc_table_file_get(&r->env, sc_split_file(s), NULL, &f));
+    struct sc_error *e = s->file_size ? r->env.storage->read(r->env.storage->self, f->file, 0, p, (size_t)s->file_size, r->env.cancel) : NULL;
     sc_table_file_put(f);
     r->values[CONTENT].s = sc_strv_make(p, (uint32_t)s->file_size);
     return e;
@@ -128,6 +128,14 @@ static struct sc_error *reader_next(struct sc_scan_reader *base, struct sc_batch
     return NULL;
 }
 
-const struct sc_format sc_format_binary = {
+static struct sc_error *prefetch(const struct sc_scan *scan, const struct sc_split *splits, uint32_t n,
+                                 const struct sc_reader_env *env, struct sc_prefetch **ret) {
+    for (uint32_t i = 0; i < scan->table.n; i++)
+        if (sc_str_ieqc(scan->table.fields[i].name, "content"))
+            return sc_prefetch_bytes(splits, n, env, ret);
+    return NULL;
+}
+
+const struct sc_format sc_format_binary = {.prefetch = prefetch, 
     .name = "binaryFile", .inspect = inspect, .open = reader_open, .next = reader_next, .reopen = reader_reopen, .close = reader_close,
 };

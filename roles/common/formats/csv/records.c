@@ -4,7 +4,7 @@ struct sc_error *sc_csv_records_open(struct sc_csv_records *r, const struct sc_c
     struct sc_str sep = {&o->line_end, o->line_end != 0};
     *r = (struct sc_csv_records){0};
     sc_csv_scan_init(&r->scan, o);
-    SC_TRY(sc_window_open(&r->window, env, s->path, s->file_size, s->mtime_us, o->encoding, sep, s->off, s->len));
+    SC_TRY(sc_window_open(&r->window, env, sc_split_file(s), o->encoding, sep, s->off, s->len));
     sc_csv_scan_text(&r->scan, r->window.buf, r->window.at, r->window.n, r->window.at_end);
     return NULL;
 }

@@ -62,7 +62,7 @@ static struct sc_error *read_text(struct sc_detection *d, const struct sc_file_i
     size_t n = 0;
     char *buf = sc_arena_alloc(&d->scratch, max_bytes + SC_WINDOW_SLACK);
     SC_TRY_ALLOC(buf);
-    SC_TRY(sc_stream_open(d->env, file->path, file->size, file->mtime_us, encoding, offset, &stream));
+    SC_TRY(sc_stream_open(d->env, *file, encoding, offset, &stream));
     struct sc_error *e = sc_stream_read(&stream, buf, max_bytes, &n);
     sc_stream_close(&stream);
     SC_TRY(e);

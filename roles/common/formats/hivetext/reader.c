@@ -142,8 +142,8 @@ static struct sc_error *reader_reopen(struct sc_scan_reader *base, const struct 
     r->header_left = s->off ? 0 : r->options.header_lines;
     r->lines_ahead = 0;
     sc_window_close(&r->records.window);
-    return sc_window_open(&r->records.window, &r->records.env, s->path, s->file_size, s->mtime_us, encoding,
-                          (struct sc_str){0}, s->off, s->len);
+    return sc_window_open(&r->records.window, &r->records.env, sc_split_file(s), encoding, (struct sc_str){0}, s->off,
+                          s->len);
 }
 
 static void reader_close(struct sc_scan_reader *base) {

@@ -1,5 +1,7 @@
 #include "pack.h"
 
+#include "base/remote.h"
+
 #include <bzlib.h>
 #include <dlfcn.h>
 #include <lz4.h>
@@ -18,6 +20,7 @@ static const struct {
 _Static_assert(SC_COUNTOF(packs) == SC_PACK_COUNT, "one row a codec");
 
 enum sc_pack sc_pack_of(struct sc_str path) {
+    path = sc_uri_without_query(path);
     const char *dot = path.n ? memrchr(path.p, '.', path.n) : NULL;
     struct sc_str suffix = sc_str_sub(path, dot ? (size_t)(dot - path.p) : path.n, path.n);
     for (unsigned i = 1; i < SC_PACK_COUNT; i++)

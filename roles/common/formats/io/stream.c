@@ -4,11 +4,11 @@
 
 #define IN_BYTES ((size_t)128 << 10)
 
-struct sc_error *sc_stream_open(const struct sc_reader_env *env, struct sc_str path, uint64_t size, int64_t mtime_us, struct sc_str encoding, uint64_t off,
+struct sc_error *sc_stream_open(const struct sc_reader_env *env, struct sc_file_info file, struct sc_str encoding, uint64_t off,
                                 struct sc_stream *ret) {
     *ret = (struct sc_stream){.env = env, .off = off};
-    enum sc_pack how = sc_pack_of(path);
-    struct sc_error *e = sc_table_file_get(env, path, size, mtime_us, NULL, &ret->file);
+    enum sc_pack how = sc_pack_of(file.path);
+    struct sc_error *e = sc_table_file_get(env, file, NULL, &ret->file);
     if (!e && how) e = sc_unpack_open(how, &ret->unpack);
     if (!e && how && !(ret->in = malloc(IN_BYTES))) e = sc_error_no_memory();
     if (!e && encoding.n) e = sc_recode_open(encoding, &ret->recode);

@@ -19,7 +19,7 @@ struct sc_stream {
 };
 
 /* `encoding`: empty for UTF-8. `off` must be 0 for a compressed or recoded file. */
-struct sc_error *sc_stream_open(const struct sc_reader_env *env, struct sc_str path, uint64_t size, int64_t mtime_us, struct sc_str encoding, uint64_t off,
+struct sc_error *sc_stream_open(const struct sc_reader_env *env, struct sc_file_info file, struct sc_str encoding, uint64_t off,
                                 struct sc_stream *ret);
 /* Fills buf as far as the stream has bytes: *got < n only at its end. */
 struct sc_error *sc_stream_read(struct sc_stream *s, void *buf, size_t n, size_t *got);

@@ -55,7 +55,7 @@ struct sc_error *sc_window_fill(struct sc_window *w) {
 static struct sc_error *restart_recoded(struct sc_window *w, struct sc_str encoding) {
     const struct sc_table_file *f = w->stream.file;
     struct sc_stream recoded;
-    SC_TRY(sc_stream_open(w->stream.env, f->path, f->size, f->mtime_us, encoding, 0, &recoded));
+    SC_TRY(sc_stream_open(w->stream.env, (struct sc_file_info){f->path, f->size, f->mtime_us, .version = f->version}, encoding, 0, &recoded));
     sc_stream_close(&w->stream);
     w->stream = recoded;
     w->whole = true;
@@ -143,17 +143,17 @@ bool sc_window_line(struct sc_window *w, struct sc_str *ret) {
     return true;
 }
 
-struct sc_error *sc_window_open(struct sc_window *w, const struct sc_reader_env *env, struct sc_str path, uint64_t size, int64_t mtime_us,
+struct sc_error *sc_window_open(struct sc_window *w, const struct sc_reader_env *env, struct sc_file_info file,
                                 struct sc_str encoding, struct sc_str sep, uint64_t off, uint64_t len) {
     struct sc_str rest;
-    *w = (struct sc_window){.whole = !sc_window_splittable(path, encoding), .cap = FIRST_BYTES, .sep = sep};
+    *w = (struct sc_window){.whole = !sc_window_splittable(file.path, encoding), .cap = FIRST_BYTES, .sep = sep};
     w->sniffing = sc_sniffing_of(encoding);
     if (w->sniffing)
         encoding = (struct sc_str){0};
     w->end = w->whole ? UINT64_MAX : off + len;
     w->base = off - SC_MIN(off, SC_MAX(sep.n, (size_t)1)); /* a record begins behind a line end: the bytes before tell */
-    if (!w->whole && size - w->base < w->cap) w->cap = (size_t)(size - w->base) + 1; /* a small file is read with its end */
-    SC_TRY(sc_stream_open(env, path, size, mtime_us, sc_recode_is_utf8(encoding) ? (struct sc_str){0} : encoding, w->base, &w->stream));
+    if (!w->whole && file.size - w->base < w->cap) w->cap = (size_t)(file.size - w->base) + 1; /* a small file is read with its end */
+    SC_TRY(sc_stream_open(env, file, sc_recode_is_utf8(encoding) ? (struct sc_str){0} : encoding, w->base, &w->stream));
     w->buf = malloc(w->cap + SC_WINDOW_SLACK);
     SC_TRY_ALLOC(w->buf);
     SC_TRY(first_fill(w, off));

@@ -30,7 +30,7 @@ bool sc_window_splittable(struct sc_str path, struct sc_str encoding);
 
 /* Stands before the first record that begins at or behind `off`. sep must outlive the window.
  * `encoding` may be one of the names in encoding.h. */
-struct sc_error *sc_window_open(struct sc_window *w, const struct sc_reader_env *env, struct sc_str path, uint64_t size, int64_t mtime_us,
+struct sc_error *sc_window_open(struct sc_window *w, const struct sc_reader_env *env, struct sc_file_info file,
                                 struct sc_str encoding, struct sc_str sep, uint64_t off, uint64_t len);
 /* Drops what lies before `at` and fills up behind; what pointed into buf is void. Grows when one record takes more than half. */
 struct sc_error *sc_window_fill(struct sc_window *w);

@@ -77,7 +77,7 @@ struct sc_error *sc_json_inspect(struct sc_arena *a, const struct sc_reader_env 
     struct sc_window w = {0};
     struct sc_json_infer infer;
     sc_json_infer_init(&infer, &o);
-    struct sc_error *e = sc_window_open(&w, env, file->path, file->size, file->mtime_us, encoding, o.line_sep, 0, file->size);
+    struct sc_error *e = sc_window_open(&w, env, *file, encoding, o.line_sep, 0, file->size);
     if (!e) e = add_texts(a, &w, &o, &infer);
     if (!e) e = to_schema(a, &o, &infer, true, &ret->schema);
     sc_json_infer_free(&infer);

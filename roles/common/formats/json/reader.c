@@ -16,7 +16,7 @@ static struct sc_error *reader_reopen(struct sc_scan_reader *base, const struct 
     struct reader *r = reader_of(base);
     sc_window_close(&r->records.window);
     r->records.in_text = false;
-    return sc_window_open(&r->records.window, &r->records.env, s->path, s->file_size, s->mtime_us, r->encoding, r->options.line_sep, s->off, s->len);
+    return sc_window_open(&r->records.window, &r->records.env, sc_split_file(s), r->encoding, r->options.line_sep, s->off, s->len);
 }
 
 static void reader_close(struct sc_scan_reader *base) {

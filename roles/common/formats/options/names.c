@@ -1,4 +1,5 @@
 #include "options.h"
+#include "roles/common/conf/storage.h"
 #include "roles/common/formats/format.h"
 
 #define NAME_MAX_BYTES 64u
@@ -104,5 +105,6 @@ void sc_options_check_names(const struct sc_warner *warner, struct sc_str format
                             uint32_t n) {
     const struct sc_format *f = sc_format_find(format);
     for (uint32_t i = 0; f && bit_of(f->name) && i < n; i++)
-        check_name(warner, f->name, options[i].key);
+        if (!sc_is_file_system_key(options[i].key))
+            check_name(warner, f->name, options[i].key);
 }

@@ -4,6 +4,8 @@
 
 #include "base/map.h"
 
+#define BYTES_BEFORE_SPLIT 64u            /* a line end tells whether a record begins with the split */
+#define BYTES_AFTER_SPLIT ((uint64_t)1 << 20) /* the last record ends there, and readers read ahead */
 
 struct sc_file_cache {
     pthread_mutex_t lock; /* over all below; never held while a file is read */
@@ -49,11 +51,11 @@ static struct slot *find(struct sc_file_cache *c, uint64_t hash, struct sc_str p
 }
 
 /* A file as planned, with a reference for the caller; or NULL. */
-static struct sc_table_file *look_up(struct sc_file_cache *c, uint64_t hash, struct sc_str path, uint64_t size, int64_t mtime_us, sc_file_load_fn *load) {
+static struct sc_table_file *look_up(struct sc_file_cache *c, uint64_t hash, struct sc_file_info file, sc_file_load_fn *load) {
     struct sc_table_file *f = NULL;
     pthread_mutex_lock(&c->lock);
-    struct slot *s = find(c, hash, path, load);
-    if (s && s->file->size == size && s->file->mtime_us == mtime_us) {
+    struct slot *s = find(c, hash, file.path, load);
+    if (s && s->file->size == file.size && s->file->mtime_us == file.mtime_us && s->file->version == file.version) {
         f = s->file;
         f->used = ++c->clock;
         atomic_fetch_add_explicit(&f->refs, 1, memory_order_relaxed);
@@ -93,10 +95,12 @@ static struct sc_error *check_unchanged(const struct sc_reader_env *env, const s
     return SC_ERR(IO, {"action", "read"}, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(f->path))}, {"reason", "the file has changed since the query was planned; run the query again"});
 }
 
-struct sc_error *sc_table_file_get(const struct sc_reader_env *env, struct sc_str path, uint64_t size, int64_t mtime_us, sc_file_load_fn *load,
-                                   struct sc_table_file **ret) {
+struct sc_error *sc_table_file_get(const struct sc_reader_env *env, struct sc_file_info file, sc_file_load_fn *load, struct sc_table_file **ret) {
+    const struct sc_storage *s = env->storage;
+    const struct sc_str path = file.path;
+    const bool is_remote = sc_storage_is_remote(s, path);
     uint64_t hash = sc_hash_bytes(path.p, path.n);
-    struct sc_table_file *f = env->files ? look_up(env->files, hash, path, size, mtime_us, load) : NULL;
+    struct sc_table_file *f = env->files ? look_up(env->files, hash, file, load) : NULL;
     if (f) {
         *ret = f;
         return NULL;
@@ -105,10 +109,11 @@ struct sc_error *sc_table_file_get(const struct sc_reader_env *env, struct sc_st
     SC_TRY_ALLOC(f);
     char *name = (char *)(f + 1);
     if (path.n) memcpy(name, path.p, path.n);
-    *f = (struct sc_table_file){.storage = env->storage, .path = {name, path.n}, .size = size, .mtime_us = mtime_us, .refs = 1};
-    struct sc_error *e = env->storage->open(env->storage->self, path, env->cancel, &f->file);
-    if (!e) e = check_unchanged(env, f);
+    *f = (struct sc_table_file){.storage = env->storage, .path = {name, path.n}, .size = file.size, .mtime_us = file.mtime_us, .version = file.version, .refs = 1};
+    struct sc_error *e = is_remote ? s->remote->open_listed(s->self, &file, &f->file) : s->open(s->self, path, env->cancel, &f->file);
+    if (!e && !is_remote) e = check_unchanged(env, f);
     if (!e && load) e = load(f, env->cancel);
+    if (s->remote) f->storage = s->remote->root(s->self); /* the file may outlive this view */
     if (e) {
         sc_table_file_put(f);
         return e;
@@ -116,4 +121,23 @@ struct sc_error *sc_table_file_get(const struct sc_reader_env *env, struct sc_st
     if (env->files) keep(env->files, hash, load, f);
     *ret = f;
     return NULL;
+}
+
+struct sc_error *sc_prefetch_bytes(const struct sc_split *splits, uint32_t n, const struct sc_reader_env *env,
+                                   struct sc_prefetch **ret) {
+    const struct sc_storage *s = env->storage;
+    const struct sc_file_info file = sc_split_file(splits);
+    uint64_t from = splits->off - SC_MIN(splits->off, (uint64_t)BYTES_BEFORE_SPLIT);
+    const struct sc_byte_range range = {from, splits[n - 1].off + splits[n - 1].len + BYTES_AFTER_SPLIT - from};
+    struct sc_file *f;
+    SC_TRY(s->remote->open_listed(s->self, &file, &f));
+    struct sc_error *e = s->remote->prefetch(s->self, f, &range, 1, SC_PREFETCH_GAP, ret);
+    s->close(s->self, f);
+    return e;
+}
+
+struct sc_error *sc_format_prefetch(const struct sc_format *format, const struct sc_scan *scan, const struct sc_split *splits,
+                                    uint32_t n, const struct sc_reader_env *env, struct sc_prefetch **ret) {
+    *ret = NULL;
+    return format->prefetch ? format->prefetch(scan, splits, n, env, ret) : sc_prefetch_bytes(splits, n, env, ret);
 }

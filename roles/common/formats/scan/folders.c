@@ -1,5 +1,6 @@
 #include "folders.h"
 
+#include "files.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/value/text.h"
 #include "roles/common/value/datetime/zone.h"
@@ -376,7 +377,21 @@ static struct sc_error *reader_next(struct sc_scan_reader *base, struct sc_batch
     }
 }
 
-static const struct sc_format in_folders = {.name = "folders", .open = reader_open, .next = reader_next, .reopen = reader_reopen, .close = reader_close};
+static struct sc_error *reader_prefetch(const struct sc_scan *scan, const struct sc_split *splits, uint32_t n,
+                                        const struct sc_reader_env *env, struct sc_prefetch **ret) {
+    struct reader *r = calloc(1, sizeof *r);
+    SC_TRY_ALLOC(r);
+    r->scan = scan;
+    r->format = sc_format_find(scan->format);
+    struct sc_error *e = set_up(r, env);
+    if (!e)
+        e = sc_format_prefetch(r->format, &r->files, splits, n, &r->env, ret);
+    reader_close(&r->base);
+    return e;
+}
+
+static const struct sc_format in_folders = {.name = "folders", .open = reader_open, .next = reader_next, .reopen = reader_reopen, .close = reader_close,
+                                            .prefetch = reader_prefetch};
 
 static struct sc_error *reader_open(const struct sc_scan *scan, const struct sc_split *split, const struct sc_reader_env *env, struct sc_scan_reader **ret) {
     struct reader *r = calloc(1, sizeof *r);

@@ -49,7 +49,7 @@ static struct sc_error *inspect(struct sc_arena *a, const struct sc_reader_env *
 
 static struct sc_error *take_split(struct reader *r, const struct sc_split *s) {
     sc_window_close(&r->window);
-    return sc_window_open(&r->window, &r->env, s->path, s->file_size, s->mtime_us, r->options.encoding, r->options.line_sep, s->off, s->len);
+    return sc_window_open(&r->window, &r->env, sc_split_file(s), r->options.encoding, r->options.line_sep, s->off, s->len);
 }
 
 static void reader_close(struct sc_scan_reader *base) {

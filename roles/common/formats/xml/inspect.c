@@ -91,7 +91,7 @@ struct sc_error *sc_xml_inspect(struct sc_arena *a, const struct sc_reader_env *
     SC_TRY(sc_window_splits(a, file, false, ret));
     if (env->schema_known) return NULL;
     struct sc_error *e = sc_xml_open(&xml);
-    if (!e) e = sc_window_open(&w, env, file->path, file->size, file->mtime_us, sc_xml_encoding(o.encoding),
+    if (!e) e = sc_window_open(&w, env, *file, sc_xml_encoding(o.encoding),
                                (struct sc_str){0}, 0, file->size);
     if (!e) e = add_rows(&scratch, &w, &o, xml, &zones, &t);
     if (!e) e = (t = sc_type_copy(a, t)) ? to_schema(a, &o, t, &ret->schema) : sc_error_no_memory();

@@ -14,7 +14,7 @@ static struct reader *reader_of(struct sc_scan_reader *r) { return SC_CONTAINER_
 static struct sc_error *reader_reopen(struct sc_scan_reader *base, const struct sc_split *s) {
     struct reader *r = reader_of(base);
     sc_window_close(&r->records.window);
-    return sc_window_open(&r->records.window, &r->records.env, s->path, s->file_size, s->mtime_us, sc_xml_encoding(r->options.encoding),
+    return sc_window_open(&r->records.window, &r->records.env, sc_split_file(s), sc_xml_encoding(r->options.encoding),
                           (struct sc_str){0}, s->off, s->len);
 }
 

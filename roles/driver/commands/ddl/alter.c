@@ -166,7 +166,7 @@ static struct sc_error *rename_in_catalog(struct alter *c) {
     change.evidence[0] = c->t.path;
     SC_TRY(sc_directory_lock_to_write(&c->x->txn.locker, c->old->path, sc_table_recovery(c->old), &lock));
     struct sc_error *e = sc_txn_commit(&c->x->txn, &change);
-    c->x->s->env.storage->unlock(c->x->s->env.storage->self, lock);
+    c->x->reader.storage->unlock(c->x->reader.storage->self, lock);
     return e;
 }
 
@@ -242,11 +242,11 @@ static const char *operation(const struct sc_ast_alter *s) {
 static struct sc_error *set_location(struct alter *c) {
     struct sc_lock *lock;
     SC_TRY(sc_directory_lock_to_write(&c->x->txn.locker, c->old->path, sc_table_recovery(c->old), &lock));
-    c->x->s->env.storage->unlock(c->x->s->env.storage->self, lock);
+    c->x->reader.storage->unlock(c->x->reader.storage->self, lock);
     c->t.path = c->s->text;
     if (!c->t.path.n)
         return SC_ERR(EMPTY_LOCATION, {"location", ""});
-    SC_TRY(sc_run_absolute(c->x, &c->t.path));
+    SC_TRY(sc_run_locate(c->x, &c->t.path));
     c->t.partitions = SC_NEW_N(c->x->a, struct sc_partition, c->t.n_partitions);
     SC_TRY_ALLOC(c->t.partitions);
     for (uint32_t i = 0; i < c->t.n_partitions; i++) {
@@ -267,7 +267,7 @@ static struct sc_error *alter_schema(struct sc_run *x, const struct sc_ast_alter
     SC_TRY(sc_catalog_schema(x->s->env.catalog, x->a, name, &info));
     if (s->action == SC_ALTER_COLLATION) info.collation = s->collation;
     else if (s->action == SC_ALTER_COMMENT) info.comment = s->text.p ? s->text : SC_STR("");
-    else if (s->action == SC_ALTER_SET_LOCATION) SC_TRY((info.location = s->text, sc_run_absolute(x, &info.location)));
+    else if (s->action == SC_ALTER_SET_LOCATION) SC_TRY((info.location = s->text, sc_run_locate(x, &info.location)));
     else if (s->action == SC_ALTER_SET_PROPERTIES || s->action == SC_ALTER_UNSET_PROPERTIES) SC_TRY(properties(x, s, &info.comment, &info.properties, &info.n_properties));
     else return SC_ERR(UNSUPPORTED_FEATURE, {"feature", s->action == SC_ALTER_OTHER ? s->text.p : "this form of ALTER SCHEMA"});
     return sc_txn_put(&x->txn, sc_entry_of_schema(&info));

@@ -78,16 +78,18 @@ static struct sc_error *bad_location(struct alter *c, struct sc_str name, struct
 /* A relative location is in the table's directory, as in Spark, unless it exists only in the working directory, where
  * other relative paths are. */
 static struct sc_error *locate(struct alter *c, struct sc_str name, struct sc_str location, struct sc_partition *ret) {
-    const struct sc_storage *fs = c->x->s->env.storage;
+    const struct sc_storage *fs = c->x->reader.storage;
     bool in_table = true;
     bool here = false;
     SC_TRY(require_list(c));
     if (!location.n)
         return SC_ERR(EMPTY_LOCATION, {"location", ""});
+    if (sc_path_is_absolute(location))
+        SC_TRY(sc_run_locate(c->x, &location));
     struct sc_str directory = sc_path_join(c->x->a, c->old->path, location);
     SC_TRY_ALLOC(directory.p);
     SC_TRY(sc_path_exists(fs, directory, &in_table));
-    if (!in_table)
+    if (!in_table && !sc_storage_is_remote(fs, directory))
         SC_TRY(sc_path_exists(fs, location, &here));
     if (here)
         directory = location;
@@ -100,7 +102,7 @@ static struct sc_error *locate(struct alter *c, struct sc_str name, struct sc_st
 }
 
 static struct sc_error *add_partitions(struct alter *c) {
-    const struct sc_storage *fs = c->x->s->env.storage;
+    const struct sc_storage *fs = c->x->reader.storage;
     for (uint32_t i = 0; i < c->s->n_parts; i++) {
         const struct sc_ast_parts *spec = &c->s->parts[i];
         const struct sc_partition *existing;
@@ -227,7 +229,7 @@ static struct sc_error *drop_missing(struct alter *c) {
         struct sc_str directory = sc_partition_directory(c->x->a, c->old, &c->had[i]);
         bool exists;
         SC_TRY_ALLOC(directory.p);
-        SC_TRY(sc_path_exists(c->x->s->env.storage, directory, &exists));
+        SC_TRY(sc_path_exists(c->x->reader.storage, directory, &exists));
         if (!exists)
             SC_TRY(remember(c, &c->removed, c->had[i].name));
     }
@@ -265,7 +267,7 @@ static struct sc_error *repair(struct alter *c) {
 
 /* The directory a=1 goes with the last partition a=1/b=…. */
 static void remove_empty_parents(struct alter *c, struct sc_str directory) {
-    const struct sc_storage *fs = c->x->s->env.storage;
+    const struct sc_storage *fs = c->x->reader.storage;
     struct sc_str rest;
     for (directory = sc_path_parent(directory); sc_path_is_within(directory, c->old->path, &rest) && rest.n;
          directory = sc_path_parent(directory))
@@ -321,6 +323,6 @@ struct sc_error *sc_run_alter_partitions(struct sc_run *x, const struct sc_ast_a
         return SC_ERR(PARTITIONS_UNKNOWN, {"action", operation}, {"tableName", sc_table_name(x->a, t)});
     SC_TRY(sc_directory_lock_to_write(&x->txn.locker, t->path, sc_table_recovery(t), &lock));
     struct sc_error *e = alter(&c);
-    x->s->env.storage->unlock(x->s->env.storage->self, lock);
+    x->reader.storage->unlock(x->reader.storage->self, lock);
     return e;
 }

@@ -96,7 +96,7 @@ static struct sc_error *provider(struct sc_run *x, const struct sc_ast_create *c
 
 /* The mark of a dropped table goes last: whoever finds half of its folder after a crash knows what to make of it. */
 static struct sc_error *remove_folder(struct sc_run *x, struct sc_str path) {
-    const struct sc_storage *s = x->s->env.storage;
+    const struct sc_storage *s = x->reader.storage;
     struct sc_file_info *v;
     size_t n = 0;
     struct sc_error *e = s->list(s->self, x->a, path, &v, &n);
@@ -112,7 +112,7 @@ static struct sc_error *remove_folder(struct sc_run *x, struct sc_str path) {
 
 /* Removes what a crash has left of a table that was being dropped, or that never came to be. */
 static struct sc_error *remove_leftovers(struct sc_run *x, struct sc_str directory) {
-    const struct sc_storage *s = x->s->env.storage;
+    const struct sc_storage *s = x->reader.storage;
     struct sc_file_info *v;
     struct sc_lock *lock;
     size_t n;
@@ -131,14 +131,14 @@ static struct sc_error *remove_leftovers(struct sc_run *x, struct sc_str directo
 }
 
 struct sc_error *sc_run_vacate(struct sc_run *x, struct sc_str directory, bool *ret_occupied) {
-    const struct sc_storage *s = x->s->env.storage;
+    const struct sc_storage *s = x->reader.storage;
     SC_TRY(remove_leftovers(x, directory));
     SC_TRY(s->remove_empty(s->self, directory));
     return sc_path_exists(s, directory, ret_occupied);
 }
 
 struct sc_error *sc_run_move_directory(struct sc_run *x, struct sc_str from, struct sc_str to) {
-    const struct sc_storage *s = x->s->env.storage;
+    const struct sc_storage *s = x->reader.storage;
     SC_TRY(s->make_dir(s->self, from));
     SC_TRY(s->make_dir(s->self, sc_path_parent(to)));
     SC_TRY(s->move(s->self, from, to));
@@ -163,7 +163,7 @@ static struct sc_error *claim(struct sc_run *x, const struct sc_ast_create *c, s
 
 /* The end of CREATE TABLE without a query. */
 static struct sc_error *register_table(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
-    const struct sc_storage *s = x->s->env.storage;
+    const struct sc_storage *s = x->reader.storage;
     bool exists;
     SC_TRY(claim(x, c, t, &exists));
     if (exists)
@@ -214,7 +214,7 @@ static struct sc_error *replace_as(struct sc_run *x, struct sc_table *t, const s
     o.replace = dynamic ? SC_REPLACE_PARTITIONS : SC_REPLACE_ALL;
     struct sc_error *e = sc_run_write(x, plan, &o);
     if (e && !old && !t->external)
-        sc_error_free(x->s->env.storage->remove_empty(x->s->env.storage->self, t->path));
+        sc_error_free(x->reader.storage->remove_empty(x->reader.storage->self, t->path));
     return e;
 }
 
@@ -262,7 +262,7 @@ static struct sc_error *create_as(struct sc_run *x, const struct sc_ast_create *
     o.replace = overwrites ? SC_REPLACE_ALL : SC_REPLACE_NOTHING;
     struct sc_error *e = sc_run_write(x, plan, &o);
     if (e && !t->external) /* files in it are another statement's */
-        sc_error_free(x->s->env.storage->remove_empty(x->s->env.storage->self, t->path));
+        sc_error_free(x->reader.storage->remove_empty(x->reader.storage->self, t->path));
     return e;
 }
 
@@ -291,7 +291,7 @@ static struct sc_error *create_like(struct sc_run *x, const struct sc_ast_create
         t->options = from->options; /* delimiters, the header and the overwrite mode belong to the definition */
         t->n_options = from->n_options;
     }
-    SC_TRY(sc_run_absolute(x, &t->path));
+    SC_TRY(sc_run_locate(x, &t->path));
     return register_table(x, c, t);
 }
 
@@ -337,12 +337,11 @@ static struct sc_error *take_columns(struct sc_run *x, struct sc_table *t) {
 }
 
 struct sc_error *sc_run_discover_partitioning(struct sc_run *x, struct sc_table *t) {
-    struct sc_file_info *files;
     struct sc_schema named = {0};
     uint32_t n = 0;
     if (!t->n_columns)
         return take_columns(x, t);
-    SC_TRY(sc_ignore_not_found(sc_table_files(x->a, &x->scope, t, &files, &n, &named)));
+    SC_TRY(sc_ignore_not_found(sc_table_directory_columns(x->a, &x->scope, t, &named)));
     struct sc_table_column *v = SC_NEW_N(x->a, struct sc_table_column, (size_t)t->n_columns + named.n);
     SC_TRY_ALLOC(v);
     struct sc_table_column *last = v + t->n_columns;
@@ -404,7 +403,7 @@ static struct sc_error *create_table(struct sc_run *x, const struct sc_ast_creat
     t.n_sort_columns = c->n_sort_columns;
     t.bucket_columns = (struct sc_str *)(uintptr_t)c->bucket_columns; /* copied, not written */
     t.sort_columns = (struct sc_str *)(uintptr_t)c->sort_columns;
-    SC_TRY(sc_run_absolute(x, &t.path));
+    SC_TRY(sc_run_locate(x, &t.path));
     if (c->query) return create_as(x, c, &t);
     if (c->n_cluster) SC_TRY(sc_run_cluster_by(x, c->cluster, c->n_cluster, c->name.at, &t));
     SC_TRY(sc_run_partition_by(x, c, &t));
@@ -584,5 +583,6 @@ struct sc_error *sc_run_create(struct sc_run *x, const struct sc_ast_statement *
     if (sc_str_ieqc(name, SC_GLOBAL_TEMP)) return sc_error_at(SC_ERR(RESERVED_SCHEMA, {"database", SC_GLOBAL_TEMP}), c->name.at);
     if (c->location.p && !c->location.n) return sc_error_at(SC_ERR(EMPTY_LOCATION, {"location", ""}), c->name.at);
     struct sc_schema_info info = {name, c->comment, c->location, c->n_properties, (struct sc_option *)(uintptr_t)c->properties, c->collation};
+    SC_TRY(sc_storage_locate(x->a, x->reader.storage, &info.location));
     return sc_error_at(create_schema(x, &info, c->if_not_exists), c->name.at);
 }

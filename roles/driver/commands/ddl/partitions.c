@@ -103,7 +103,7 @@ static struct sc_error *all_partitions(struct sc_run *x, const struct sc_table *
     if (!t->tracks_partitions)
         SC_TRY(sc_directory_lock_to_read(&x->txn.locker, t->path, sc_table_recovery(t), &lock));
     struct sc_error *e = sc_partitions_of(x->a, &x->reader, t, ret, ret_n);
-    x->s->env.storage->unlock(x->s->env.storage->self, lock);
+    x->reader.storage->unlock(x->reader.storage->self, lock);
     return e;
 }
 

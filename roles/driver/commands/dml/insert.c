@@ -83,7 +83,7 @@ static struct sc_error *insert_directory(struct sc_run *x, const struct sc_ast_s
     if (!sc_format_is_files(x, t.format))
         return SC_ERR(INVALID_ARGUMENT, {"what", "INSERT OVERWRITE DIRECTORY"}, {"reason", "it requires a file format"});
     if (!t.path.n) return SC_ERR(INVALID_ARGUMENT, {"what", "INSERT OVERWRITE DIRECTORY"}, {"reason", "no directory is specified"});
-    SC_TRY(sc_run_absolute(x, &t.path));
+    SC_TRY(s->insert.is_local ? sc_run_absolute(x, &t.path) : sc_run_locate(x, &t.path));
     SC_TRY(sc_run_analyze(x, s->insert.query, &plan));
     SC_TRY(sc_run_output(x, &t, &o));
     o.replace = SC_REPLACE_ALL;

@@ -44,17 +44,18 @@ static struct sc_error *copy_bytes(struct load *l, struct sc_file *from, struct 
     return NULL;
 }
 
-static struct sc_error *copy_file(struct load *l, struct sc_str source, struct sc_str target) {
+static struct sc_error *copy_file(struct load *l, struct sc_str source, struct sc_commit_file *file,
+                                  struct sc_str directory) {
     const struct sc_storage *s = l->commit.storage;
     struct sc_file *from;
     struct sc_sink *to = NULL;
     SC_TRY(s->open(s->self, source, l->x->r->cancel, &from));
-    struct sc_error *e = s->create(s->self, target, &to);
+    struct sc_error *e = sc_commit_create_file(&l->commit, file, directory, file->suffix, &to);
     if (!e)
         e = copy_bytes(l, from, to);
     s->close(s->self, from);
     if (!e)
-        return s->commit(s->self, to, l->output.durable);
+        return sc_commit_add_file(&l->commit, file, to);
     s->abort(s->self, to);
     return e;
 }
@@ -71,24 +72,25 @@ static const char *suffix_of(struct sc_arena *a, struct sc_str source) {
 
 static struct sc_error *stage(struct load *l) {
     struct sc_arena *a = l->x->a;
+    const struct sc_table *t = l->output.table;
+    const struct sc_partition *known = sc_partition_find(t->partitions, t->n_partitions, l->output.under);
+    struct sc_str directory = known ? sc_partition_directory(a, t, known) : sc_path_join(a, t->path, l->output.under);
     for (size_t i = 0; i < l->n_sources; i++) {
-        const struct sc_commit_file file = {.name = sc_str_c(sc_arena_printf(a, "load-%zu", i)),
-                                            .partition = l->output.under,
-                                            .order = i,
-                                            .bytes = l->sources[i].size,
-                                            .suffix = suffix_of(a, l->sources[i].path)};
-        struct sc_str target = sc_path_join(a, l->commit.folder, file.name);
-        if (!file.name.p || !file.suffix || !target.p)
+        struct sc_commit_file file = {.name = sc_str_c(sc_arena_printf(a, "load-%zu", i)),
+                                      .partition = l->output.under,
+                                      .order = i,
+                                      .bytes = l->sources[i].size,
+                                      .suffix = suffix_of(a, l->sources[i].path)};
+        if (!file.name.p || !file.suffix || !directory.p)
             return sc_error_no_memory();
-        SC_TRY(copy_file(l, l->sources[i].path, target));
-        SC_TRY_ALLOC(sc_vec_push(a, &l->commit.files, file));
+        SC_TRY(copy_file(l, l->sources[i].path, &file, directory));
     }
     return NULL;
 }
 
 /* The rows are committed by now: an error would invite the user to load them twice. */
 static void remove_sources(const struct load *l) {
-    const struct sc_storage *s = l->x->s->env.storage;
+    const struct sc_storage *s = l->x->reader.storage;
     for (size_t i = 0; i < l->n_sources; i++) {
         struct sc_error *e = s->remove(s->self, l->sources[i].path);
         if (e)
@@ -116,8 +118,8 @@ static struct sc_error *prepare(struct load *l, const struct sc_ast_load *s) {
         SC_TRY(sc_run_target(x, t, &target));
         SC_TRY(sc_run_partition_folder(x, t, &target, s->partition, s->n_partition, &o->under));
     }
-    SC_TRY(sc_run_absolute(x, &path));
-    SC_TRY(sc_storage_expand(x->a, x->s->env.storage, path, &l->sources, &l->n_sources));
+    SC_TRY(s->local ? sc_run_absolute(x, &path) : sc_run_locate(x, &path));
+    SC_TRY(sc_storage_expand(x->a, x->reader.storage, path, &l->sources, &l->n_sources));
     l->buffer = SC_NEW_N(x->a, char, COPY_BYTES);
     return l->buffer ? NULL : sc_error_no_memory();
 }

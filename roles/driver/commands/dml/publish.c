@@ -72,7 +72,7 @@ static struct sc_error *check_target(struct sc_run *x, const struct sc_output *o
 struct sc_error *sc_run_check_empty(struct sc_run *x, const struct sc_table *t) {
     struct sc_file_info *v;
     size_t n;
-    SC_TRY(sc_list_if_exists(x->a, x->s->env.storage, t->path, &v, &n));
+    SC_TRY(sc_list_if_exists(x->a, x->reader.storage, t->path, &v, &n));
     while (n && sc_directory_is_staging(&v[n - 1]))
         n--;
     if (!n)
@@ -114,8 +114,12 @@ static struct sc_error *check_own_reads(struct sc_run *x, const struct sc_table 
             now.partitions = t->partitions;
             now.n_partitions = t->n_partitions;
         }
-        SC_TRY(sc_ignore_not_found(sc_table_files(x->a, &x->scope, &now, &files, &n, NULL)));
-        if (sc_files_hash(files, n) != r->files)
+        uint64_t stamp = 0;
+        if (r->is_deferred)
+            SC_TRY(sc_directory_stamp(&x->txn.locker, now.path, SC_RECOVER_NEVER, &stamp));
+        else
+            SC_TRY(sc_ignore_not_found(sc_table_files(x->a, &x->scope, &now, &files, &n)));
+        if ((r->is_deferred ? stamp : sc_files_hash(files, n)) != r->files)
             return conflict(x, t, "its rows were changed after this statement read them");
     }
     return NULL;
@@ -128,7 +132,7 @@ static struct sc_error *check_not_partitioned(struct sc_run *x, const struct sc_
     for (uint32_t i = 0; i < t->n_options; i++)
         if (sc_str_ieqc(t->options[i].key, "recursiveFileLookup") && sc_str_ieqc(t->options[i].value, "true"))
             return NULL;
-    SC_TRY(sc_list_dirs_if_exists(x->a, x->s->env.storage, t->path, sc_path_base(c->folder), &v, &n));
+    SC_TRY(sc_list_dirs_if_exists(x->a, x->reader.storage, t->path, sc_path_base(c->folder), &v, &n));
     for (size_t i = 0; i < n; i++) {
         struct sc_str name = sc_path_base(v[i].path);
         if (!v[i].is_dir || name.p[0] == '.' || !memchr(name.p, '=', name.n))
@@ -146,7 +150,8 @@ struct sc_error *sc_run_write_failure(struct sc_run *x, const struct sc_output *
     const struct sc_error *cause = e;
     while (cause->cause)
         cause = cause->cause;
-    bool of_files = cause->cls == SC_E_PATH_NOT_FOUND || cause->cls == SC_E_FILE_CORRUPT || cause->cls == SC_E_IO;
+    bool of_files = cause->cls == SC_E_PATH_NOT_FOUND || cause->cls == SC_E_FILE_CORRUPT || cause->cls == SC_E_IO ||
+                    cause->cls == SC_E_FILE_CHANGED || cause->cls == SC_E_STORAGE_FAILED;
     if (!of_files || !is_in_catalog(o->table))
         return e;
     struct sc_error *why = check_target(x, o, &now);
@@ -175,10 +180,31 @@ struct plan {
     SC_VEC(struct sc_partition) partitions;
 };
 
+/* An object store's commit removes exact keys, so that repeating it cannot take the new files. */
+static struct sc_error *clear_objects(struct sc_run *x, struct sc_commit *c, struct sc_str directory) {
+    const struct sc_storage *s = x->reader.storage;
+    struct sc_listing all;
+    if (sc_storage_kind(s, directory) != SC_STORAGE_OBJECTS)
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "replacing a partition that is not in the bucket of its table"});
+    SC_TRY(s->remote->find(s->self, x->a, directory, &(struct sc_find){SC_STR(""), .is_recursive = true}, &all));
+    for (size_t i = 0; i < all.n; i++) {
+        struct sc_str rest = all.v[i].path;
+        sc_path_is_within(rest, directory, &rest);
+        const char *slash = memchr(rest.p, '/', rest.n);
+        const struct sc_file_info top = {sc_str_sub(rest, 0, slash ? (size_t)(slash - rest.p) : rest.n),
+                                         .is_dir = true};
+        if (!sc_directory_is_staging(&top))
+            SC_TRY_ALLOC(sc_vec_push(x->a, &c->removals, all.v[i].path));
+    }
+    return NULL;
+}
+
 struct sc_error *sc_run_clear(struct sc_run *x, struct sc_commit *c, struct sc_str directory) {
     struct sc_file_info *v;
     size_t n;
     SC_TRY_ALLOC(directory.p);
+    if (c->uploads)
+        return clear_objects(x, c, directory);
     SC_TRY(sc_list_if_exists(x->a, c->storage, directory, &v, &n));
     for (size_t i = 0; i < n; i++) /* other writers are still at work in theirs */
         if (!sc_directory_is_staging(&v[i]))
@@ -314,7 +340,7 @@ static struct sc_error *partition_exists(struct sc_run *x, const struct sc_table
 struct sc_error *sc_run_write_begin(struct sc_run *x, const struct sc_output *o, struct sc_commit *c) {
     enum sc_recovery how = sc_table_recovery(o->table) == SC_RECOVER_ANYWHERE ? SC_RECOVER_ANYWHERE : SC_RECOVER_INSIDE;
     const struct sc_table *now;
-    *c = (struct sc_commit){.storage = x->s->env.storage};
+    *c = (struct sc_commit){.storage = x->reader.storage};
     /* Under the catalog's lock: an interrupted change of the table is completed first, and a dropped table gets no new
      * directory. */
     if (is_in_catalog(o->table) && !o->creates)

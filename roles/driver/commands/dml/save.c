@@ -97,16 +97,17 @@ static struct sc_error *check_columns(struct sc_run *x, const struct sc_ast_crea
 static struct sc_error *path_is_taken(enum sc_save_mode mode, struct sc_str path) {
     if (mode == SC_SAVE_IGNORE)
         return NULL;
-    return SC_ERR(PATH_EXISTS, {"outputPath", SC_F("file:" SC_STR_FMT, SC_STR_ARG(path))});
+    return SC_ERR(PATH_EXISTS,
+                  {"outputPath", SC_F("%s" SC_STR_FMT, path.p[0] == '/' ? "file:" : "", SC_STR_ARG(path))});
 }
 
 static struct sc_error *write_directory(struct sc_run *x, enum sc_save_mode mode, const struct sc_table *t,
                                         const struct sc_logical *plan) {
-    const struct sc_storage *storage = x->s->env.storage;
     struct sc_output o;
     bool existed;
     bool dynamic = false;
     SC_TRY(sc_run_output(x, t, &o));
+    const struct sc_storage *storage = x->reader.storage;
     SC_TRY(sc_path_exists(storage, t->path, &existed));
     o.creates = mode == SC_SAVE_ERROR_IF_EXISTS || mode == SC_SAVE_IGNORE;
     o.needs_file = true;
@@ -219,7 +220,7 @@ static struct sc_error *check_files(struct sc_run *x, const struct sc_ast_create
         path = provided->value;
     else
         SC_TRY(sc_path_normalize(x->a, &path));
-    if (!c->location.p || sc_str_eq(c->location, path))
+    if (!c->location.p || sc_str_eq(c->location, path) || sc_str_eq(c->location, t->path))
         return NULL;
     return SC_ERR(APPEND_LOCATION, {"identifier", sc_table_name(x->a, t)},
                   {"tableDescLoc", SC_F(SC_STR_FMT, SC_STR_ARG(c->location))},
@@ -277,16 +278,25 @@ static struct sc_error *save_as_table(struct sc_run *x, const struct sc_datafram
     return insert(x, c, (struct sc_ast_insert){.name = {.n = 3, .parts = parts}, .by_name = true});
 }
 
+/* A local path keeps its scheme where CREATE TABLE would take it for one of fs.defaultFS. */
+static struct sc_error *locate_target(struct sc_run *x, struct sc_str *path) {
+    SC_TRY(sc_run_locate(x, path));
+    SC_TRY(sc_path_normalize(x->a, path));
+    struct sc_str again = *path;
+    SC_TRY(sc_run_locate(x, &again));
+    if (!sc_str_eq(again, *path))
+        SC_TRY_ALLOC((*path = sc_str_c(sc_arena_printf(x->a, "file:" SC_STR_FMT, SC_STR_ARG(*path)))).p);
+    return NULL;
+}
+
 static struct sc_error *save(struct sc_run *x, const struct sc_dataframe *df, const struct sc_save *how) {
     struct sc_ast_create c = how->target;
     SC_TRY_ALLOC(c.query = sc_dataframe_query(x->a, df));
     if (!df->schema.n)
         return SC_ERR(EMPTY_SCHEMA_WRITTEN, {"format", c.format.n ? SC_F(SC_STR_FMT, SC_STR_ARG(c.format)) : "files"});
     bool is_files = sc_format_is_files(x, c.format);
-    if (c.location.n && is_files) {
-        SC_TRY(sc_run_absolute(x, &c.location));
-        SC_TRY(sc_path_normalize(x->a, &c.location));
-    }
+    if (c.location.n && is_files)
+        SC_TRY(locate_target(x, &c.location));
     if (how->mode == SC_SAVE_OVERWRITE)
         SC_TRY(adopt_listings(x, df));
     if (how->method == SC_SAVE_TO_PATH)

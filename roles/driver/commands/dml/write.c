@@ -1,6 +1,8 @@
 #include "write.h"
 
+#include "roles/common/conf/storage.h"
 #include "roles/common/serde/forms.h"
+#include "roles/common/storage/upload.h"
 #include "roles/common/formats/format.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/driver/catalog/serde.h"
@@ -32,6 +34,8 @@ struct sc_error *sc_run_output(struct sc_run *x, const struct sc_table *t, struc
     *ret = (struct sc_output){.path = t->path, .format = t->format, .n_partition = t->n_partition, .durable = sc_run_durable(x, t), .table = t};
     ret->spread = t->n_buckets ? t : NULL;
     SC_TRY(sc_table_file_options(x->a, &x->s->conf, x->s->env.warner, t, &ret->options, &ret->n_options));
+    SC_TRY(sc_storage_with_options(x->a, x->reader.storage, t->options, t->n_options, x->r->cancel, &x->reader.storage));
+    x->txn.locker.storage = x->reader.storage;
     return all_options(x, ret->options, ret->n_options, ret);
 }
 
@@ -113,7 +117,9 @@ struct sc_error *sc_files_add_results(struct sc_run *x, struct sc_table_write *w
         uint32_t row = sc_batch_row(b, i);
         struct sc_commit_file f = {sc_arena_str(x->a, text(b, SC_WRITTEN_FILE, row)), sc_arena_str(x->a, text(b, SC_WRITTEN_PARTITION, row)), SC_STR(""),
                                    number(b, SC_WRITTEN_ORDER, row), number(b, SC_WRITTEN_ROWS, row), number(b, SC_WRITTEN_BYTES, row)};
-        if (!f.name.p || !f.partition.p) return sc_error_no_memory();
+        f.path = sc_arena_str(x->a, text(b, SC_WRITTEN_PATH, row));
+        f.upload = sc_arena_str(x->a, text(b, SC_WRITTEN_UPLOAD, row));
+        if (!f.name.p || !f.partition.p || !f.path.p || !f.upload.p) return sc_error_no_memory();
         split_bucket(&f);
         if (w->exponents)
             SC_TRY(sc_partition_name_with_exponents(x->a, w->to->table, &f.partition));
@@ -182,26 +188,48 @@ static struct sc_error *buckets_of(struct sc_run *x, const struct sc_logical *pl
     return NULL;
 }
 
+/* Tasks upload to the final names, so they must know of the partitions that are located elsewhere. */
+static struct sc_error *describe_uploads(struct sc_run *x, struct files_write *w) {
+    const struct sc_table *t = w->to->table;
+    struct sc_option *options = SC_NEW_N(x->a, struct sc_option, (size_t)w->files.n_options + t->n_partitions);
+    SC_TRY_ALLOC(options);
+    for (uint32_t i = 0; i < w->files.n_options; i++)
+        options[i] = w->files.options[i];
+    w->files.options = options;
+    w->files.table = w->to->path;
+    w->files.suffix = sc_str_c(w->suffix);
+    for (const struct sc_partition *p = t->partitions; t->n_partitions && p < t->partitions + t->n_partitions; p++) {
+        if (!p->location.n)
+            continue;
+        const char *key = sc_arena_printf(x->a, SC_LOCATION_OPTION SC_STR_FMT, SC_STR_ARG(p->name));
+        SC_TRY_ALLOC(key);
+        options[w->files.n_options++] = (struct sc_option){sc_str_c(key), p->location};
+    }
+    return NULL;
+}
+
 static struct sc_error *describe_job(struct sc_run *x, struct files_write *w) {
     const struct sc_output *o = w->to;
     const struct sc_option *given = sc_option_find(o->options, o->n_options, "maxRecordsPerFile");
     const char *most = given ? sc_arena_strndup(x->a, given->value.p, given->value.n) : sc_conf_get(&x->s->conf, "spark.sql.files.maxRecordsPerFile");
     w->files = (struct sc_write){.folder = w->commit.folder, .format = o->format, .options = o->options, .n_options = o->n_options,
                                  .n_partition = o->n_partition, .max_rows = most ? strtoull(most, NULL, 10) : 0, .durable = (uint8_t)o->durable};
+    if (w->commit.uploads)
+        SC_TRY(describe_uploads(x, w));
     SC_TRY(sc_run_uses_exponents(x, o->table, &w->exponents));
     return buckets_of(x, w->job.plan, o->spread, &w->buckets);
 }
 
 /* A result without rows has a file, too: whoever reads the folder finds the columns in it. */
-static struct sc_error *write_nothing(struct sc_run *x, const struct sc_format *f, const struct sc_schema *schema, const struct sc_output *o, struct sc_commit *c) {
+static struct sc_error *write_nothing(struct sc_run *x, const struct sc_format *f, const struct sc_schema *schema, const struct sc_output *o, const char *suffix,
+                                      struct sc_commit *c) {
     const struct sc_storage *s = c->storage;
     const struct sc_writer_env env = {.storage = s, .cancel = x->r->cancel, .time_zone = x->reader.time_zone};
-    const char *path = sc_arena_printf(x->a, SC_STR_FMT "/empty", SC_STR_ARG(c->folder));
+    struct sc_commit_file file = {.name = SC_STR("empty"), .partition = SC_STR("")};
     struct sc_file_writer *writer = NULL;
     struct sc_written written;
     struct sc_sink *sink;
-    SC_TRY_ALLOC(path);
-    SC_TRY(s->create(s->self, sc_str_c(path), &sink));
+    SC_TRY(sc_commit_create_file(c, &file, c->path, suffix, &sink));
     struct sc_error *e = f->create(&env, schema, o->options, o->n_options, sink, &writer);
     if (!e) e = f->finish(writer, &written);
     else f->discard(writer);
@@ -209,9 +237,8 @@ static struct sc_error *write_nothing(struct sc_run *x, const struct sc_format *
         s->abort(s->self, sink);
         return e;
     }
-    SC_TRY(s->commit(s->self, sink, o->durable));
-    SC_TRY_ALLOC(sc_vec_push(x->a, &c->files, ((struct sc_commit_file){.name = SC_STR("empty"), .partition = SC_STR(""), .bytes = written.bytes})));
-    return NULL;
+    file.bytes = written.bytes;
+    return sc_commit_add_file(c, &file, sink);
 }
 
 static struct sc_error *schema_of(struct sc_run *x, const struct sc_logical *plan, uint32_t n, struct sc_schema *ret) {
@@ -251,7 +278,7 @@ struct sc_error *sc_files_commit(struct sc_run *x, struct sc_table_write *write)
     struct sc_error *e = NULL;
     bool whole = o->creates || o->needs_file || (o->replace == SC_REPLACE_ALL && !o->under.n);
     if (whole && !w->commit.files.n && !o->n_partition)
-        e = write_nothing(x, sc_format_find(o->format), &w->schema, o, &w->commit);
+        e = write_nothing(x, sc_format_find(o->format), &w->schema, o, w->suffix, &w->commit);
     if (e)
         return sc_files_abort(x, write, e);
     e = sc_run_write_commit(x, o, &w->commit, w->suffix);

@@ -114,7 +114,7 @@ static struct sc_error *analyze(struct sc_run *x, const struct sc_ast_statement 
     SC_TRY_ALLOC(t.columns = SC_NEW_N(x->a, struct sc_table_column, t.n_columns));
     if (t.n_columns) memcpy(t.columns, v, t.n_columns * sizeof *v);
     SC_TRY(wanted_columns(x, s, &t, wanted));
-    SC_TRY(sc_ignore_not_found(sc_table_files(x->a, &x->scope, old, &files, &n_files, NULL)));
+    SC_TRY(sc_ignore_not_found(sc_table_files(x->a, &x->scope, old, &files, &n_files)));
     t.n_bytes = 0;
     for (size_t i = 0; i < n_files; i++) t.n_bytes += files[i].size;
     if (!s->analyze.noscan) SC_TRY(count(x, &t, wanted));
@@ -170,7 +170,7 @@ static struct sc_error *analyze_partition(struct sc_run *x, const struct sc_ast_
     struct sc_file_info *files;
     size_t n_files;
     uint64_t bytes = 0, rows = 0;
-    SC_TRY(sc_partition_files(x->a, x->s->env.storage, part->directory, &files, &n_files));
+    SC_TRY(sc_partition_files(x->a, x->reader.storage, part->directory, &files, &n_files));
     for (size_t i = 0; i < n_files; i++) bytes += files[i].size;
     if (!s->analyze.noscan) SC_TRY(count_partition(x, t, part, &rows));
     const char *text = s->analyze.noscan ? sc_arena_printf(x->a, "%" PRIu64 " bytes", bytes) : sc_arena_printf(x->a, "%" PRIu64 " bytes, %" PRIu64 " rows", bytes, rows);

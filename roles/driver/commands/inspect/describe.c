@@ -218,7 +218,7 @@ struct sc_error *sc_run_partition_parameters(struct sc_run *x, const struct sc_t
     *ret_n = 0;
     if (!v) return sc_error_no_memory();
     if (!t->parts_counted) return NULL;
-    SC_TRY(sc_partition_files(x->a, x->s->env.storage, part->directory, &files, &n));
+    SC_TRY(sc_partition_files(x->a, x->reader.storage, part->directory, &files, &n));
     for (size_t i = 0; i < n; i++) bytes += files[i].size;
     v[0] = (struct sc_option){SC_STR("numFiles"), sc_str_c(sc_arena_printf(x->a, "%zu", n))};
     v[1] = (struct sc_option){SC_STR("totalSize"), sc_str_c(sc_arena_printf(x->a, "%" PRIu64, bytes))};

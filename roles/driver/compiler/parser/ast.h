@@ -458,6 +458,7 @@ struct sc_ast_insert {
     struct sc_ast_name name;            /* n 0 and no `identifier`: a directory */
     bool overwrite, if_not_exists, by_name;
     bool hive;                          /* DIRECTORY without USING */
+    bool is_local;                      /* LOCAL DIRECTORY */
     uint32_t n_partition;
     const struct sc_ast_partition *partition;
     uint32_t n_columns;                 /* INSERT INTO t (a, b); 0: all */

@@ -27,7 +27,7 @@ struct sc_error *sc_p_partition(struct sc_parser *p, const struct sc_ast_partiti
 
 /* [LOCAL] DIRECTORY 'path' USING format OPTIONS (…), or with Hive's ROW FORMAT and STORED AS */
 static struct sc_error *directory(struct sc_parser *p, struct sc_ast_insert *s) {
-    sc_p_take_kw(p, SC_KW_LOCAL);
+    s->is_local = sc_p_take_kw(p, SC_KW_LOCAL);
     SC_TRY(sc_p_expect_kw(p, SC_KW_DIRECTORY));
     if (sc_p_is_string(p, sc_p_tok(p))) SC_TRY(sc_p_string(p, &s->directory));
     if (!sc_p_take_kw(p, SC_KW_USING)) {

@@ -72,7 +72,7 @@ static struct sc_error *input_files(struct sc_request *r, const Connect__Plan *p
     struct sc_dataframe *df;
     SC_TRY(dataframe_of(r, plan, &df));
     SC_TRY_ALLOC(ANSWER(r, out, INPUT_FILES, input_files));
-    return sc_describe_files(&r->mem, df, &out->input_files->files, &out->input_files->n_files);
+    return sc_describe_files(r, df, &out->input_files->files, &out->input_files->n_files);
 }
 
 static struct sc_error *fingerprint_of(struct sc_request *r, const Connect__Plan *plan, struct sc_fingerprint *ret) {

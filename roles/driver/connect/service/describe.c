@@ -166,31 +166,38 @@ static char *uri_of(struct sc_arena *a, struct sc_str path) {
     return uri;
 }
 
-static struct sc_error *add_files(struct sc_arena *a, const struct sc_logical *n, struct sc_map *uris,
+static struct sc_error *add_relation(struct sc_request *r, const struct sc_relation *relation, struct sc_map *uris) {
+    struct sc_hold listed = {0};
+    struct sc_error *e = sc_session_list_files(r->planner.session, &r->mem, &listed, r->cancel, &relation);
+    for (uint32_t i = 0; !e && i < relation->n_files; i++) {
+        const struct sc_file_facts *file = &relation->files[i];
+        char *uri = file->n_splits ? uri_of(&r->mem, sc_uri_without_query(file->splits[0].path)) : NULL;
+        if (file->n_splits && (!uri || !sc_map_put(&r->mem, uris, sc_str_c(uri), uri)))
+            e = sc_error_no_memory();
+    }
+    sc_hold_release(&listed);
+    return e;
+}
+
+static struct sc_error *add_files(struct sc_request *r, const struct sc_logical *n, struct sc_map *uris,
                                   struct sc_map *subplans) {
     const struct sc_subplan *shared = sc_subplan_of(n);
     if (shared && !sc_map_get(subplans, SC_ADDRESS_KEY(shared))) {
-        if (!sc_map_put(a, subplans, SC_ADDRESS_KEY(shared), uris))
+        if (!sc_map_put(&r->mem, subplans, SC_ADDRESS_KEY(shared), uris))
             return sc_error_no_memory();
-        return add_files(a, shared->body, uris, subplans);
+        return add_files(r, shared->body, uris, subplans);
     }
-    for (uint32_t i = 0; n->op == SC_L_RELATION && i < n->relation.rel->n_files; i++) {
-        const struct sc_file_facts *file = &n->relation.rel->files[i];
-        if (!file->n_splits)
-            continue;
-        char *uri = uri_of(a, file->splits[0].path);
-        if (!uri || !sc_map_put(a, uris, file->splits[0].path, uri))
-            return sc_error_no_memory();
-    }
+    if (n->op == SC_L_RELATION)
+        SC_TRY(add_relation(r, n->relation.rel, uris));
     for (uint32_t i = 0; i < n->n_children; i++)
-        SC_TRY(add_files(a, n->children[i], uris, subplans));
+        SC_TRY(add_files(r, n->children[i], uris, subplans));
     return NULL;
 }
 
-struct sc_error *sc_describe_files(struct sc_arena *a, const struct sc_dataframe *df, char ***ret, size_t *ret_n) {
+struct sc_error *sc_describe_files(struct sc_request *r, const struct sc_dataframe *df, char ***ret, size_t *ret_n) {
     struct sc_map uris = {0};
-    SC_TRY(add_files(a, df->plan, &uris, &(struct sc_map){0}));
-    SC_TRY_ALLOC(*ret = SC_NEW_N(a, char *, uris.n));
+    SC_TRY(add_files(r, df->plan, &uris, &(struct sc_map){0}));
+    SC_TRY_ALLOC(*ret = SC_NEW_N(&r->mem, char *, uris.n));
     for (*ret_n = 0; *ret_n < uris.n; ++*ret_n)
         (*ret)[*ret_n] = uris.entries[*ret_n].value;
     return NULL;

@@ -237,7 +237,7 @@ struct sc_error *sc_describe_tree(struct sc_arena *a, const struct sc_schema *s,
 struct sc_error *sc_describe_ddl(struct sc_arena *a, const struct sc_type *row, char **ret);
 struct sc_error *sc_describe_plan(struct sc_request *r, const struct sc_dataframe *df, enum sc_ast_explain mode,
                                   char **ret);
-struct sc_error *sc_describe_files(struct sc_arena *a, const struct sc_dataframe *df, char ***ret, size_t *ret_n);
+struct sc_error *sc_describe_files(struct sc_request *r, const struct sc_dataframe *df, char ***ret, size_t *ret_n);
 
 /* ---- contexts.c: where in the client's program or SQL an error arose ---- */
 

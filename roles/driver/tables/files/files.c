@@ -59,9 +59,24 @@ static uint32_t files_needed(const struct sc_relation *r, uint64_t limit) {
     return n;
 }
 
+/* The same for splits, which are fetched ahead of the rows that end a remote scan. */
+static uint32_t splits_needed(const struct sc_relation *r, const struct sc_split *splits, uint32_t n_splits,
+                              uint64_t limit) {
+    uint32_t n = 0;
+    if (limit == SC_SCAN_NO_LIMIT || !has_exact_counts(r))
+        return n_splits;
+    for (; n < n_splits && limit; n++)
+        limit -= SC_MIN(splits[n].rows, limit);
+    return n;
+}
+
 static struct sc_error *scan(struct sc_run *x, const struct sc_scan_request *request, struct sc_scan_reply *reply) {
     const struct sc_relation *r = request->relation->relation.rel;
     struct sc_scan_request safe = *request;
+    const struct sc_relation *listed = NULL;
+    if (r->deferred)
+        SC_TRY(sc_files_list_deferred(x, request, &listed));
+    r = listed ? listed : r;
     const uint32_t n_files = files_needed(r, request->limit);
     uint64_t n_splits = 0;
     for (uint32_t i = 0; i < n_files; i++)
@@ -75,6 +90,7 @@ static struct sc_error *scan(struct sc_run *x, const struct sc_scan_request *req
         return sc_error_no_memory();
     SC_TRY(keep_safe_filters(x->a, &safe));
     *node = *request->relation;
+    node->relation.rel = r;
     node->relation.splits = splits;
     for (uint32_t i = 0; i < n_files; i++) {
         const struct sc_file_facts *f = &r->files[i];
@@ -83,6 +99,8 @@ static struct sc_error *scan(struct sc_run *x, const struct sc_scan_request *req
         memcpy(splits + node->relation.n_splits, f->splits, f->n_splits * sizeof *splits);
         node->relation.n_splits += f->n_splits;
     }
+    if (r->n_files && sc_storage_is_remote(x->reader.storage, r->table->path))
+        node->relation.n_splits = splits_needed(r, splits, node->relation.n_splits, request->limit);
     reply->plan = node;
     return sc_files_find_buckets(x, node);
 }

@@ -15,5 +15,8 @@ struct sc_error *sc_files_abort(struct sc_run *x, struct sc_table_write *write, 
 
 /* Tells a relation whose splits have been chosen of their buckets, if it has any that can be relied on. */
 struct sc_error *sc_files_find_buckets(struct sc_run *x, struct sc_logical *node);
+/* The relation of a deferred table's files in the directories that the filters leave; NULL if none (directories.c). */
+struct sc_error *sc_files_list_deferred(struct sc_run *x, const struct sc_scan_request *request,
+                                        const struct sc_relation **ret);
 
 #endif

@@ -1,10 +1,17 @@
 /* Scan: rows of files. A morsel is a split; the format's reader applies the filters. */
+#include <pthread.h>
+
+#include "lookahead.h"
+#include "roles/common/conf/storage.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/formats/scan/folders.h"
 #include "roles/common/plan/payload.h"
+#include "roles/common/storage/path.h"
 #include "roles/executor/operators/operator.h"
 
 #define FILES_OPEN 64
+#define EARLY_FETCH_BYTES ((uint64_t)64 << 20) /* of files, with all their columns */
+#define EARLY_FETCH_FILES 16u
 
 struct scan {
     struct sc_node node;
@@ -14,6 +21,9 @@ struct scan {
     uint32_t n_splits;
     struct sc_reader_env env; /* without filters of rows */
     bool skips_corrupt, skips_missing; /* files: options of the table */
+    pthread_mutex_t lock;           /* of what follows */
+    struct sc_lookahead *lookahead; /* with row filters, only while a thread has the scan open; NULL for local files */
+    uint32_t n_open;
 };
 
 struct scan_state {
@@ -22,7 +32,64 @@ struct scan_state {
     const struct sc_row_filter **filters;
     struct sc_scan_reader *reader;
     bool ended; /* the reader's split is read to its end */
+    bool is_counted;
+    uint32_t entered; /* the split that the lookahead was told of, from 1; 0: none */
 };
+
+static struct sc_error *join_lookahead(struct scan_state *s) {
+    struct scan *op = s->op;
+    pthread_mutex_lock(&op->lock);
+    struct sc_error *e = op->n_open || op->lookahead ? NULL : sc_lookahead_new(op->format, op->scan, op->splits, op->n_splits, &s->env, &op->lookahead);
+    s->is_counted = !e;
+    op->n_open += s->is_counted;
+    pthread_mutex_unlock(&op->lock);
+    return e;
+}
+
+/* `split` counts from 1; 0: none. */
+static void move_lookahead(struct scan_state *s, uint32_t split) {
+    if (!s->op->lookahead)
+        return;
+    if (s->entered)
+        sc_lookahead_leave(s->op->lookahead, s->entered - 1);
+    s->entered = split;
+    if (split)
+        sc_lookahead_enter(s->op->lookahead, split - 1);
+}
+
+static void quit_lookahead(struct scan_state *s) {
+    struct scan *op = s->op;
+    if (!s->is_counted)
+        return;
+    move_lookahead(s, 0);
+    pthread_mutex_lock(&op->lock);
+    if (!--op->n_open) {
+        sc_lookahead_free(op->lookahead);
+        op->lookahead = NULL;
+    }
+    pthread_mutex_unlock(&op->lock);
+}
+
+/* A small table is fetched while earlier pipelines run; waiting for its runtime filters could save only a few bytes. */
+static struct sc_error *fetch_if_small(struct scan *op) {
+    uint64_t bytes = 0;
+    if (!op->n_splits || !sc_storage_is_remote(op->env.storage, op->splits->path))
+        return NULL;
+    for (uint32_t i = 0; i < op->n_splits && bytes <= EARLY_FETCH_BYTES; i++)
+        if (!i || !sc_str_eq(op->splits[i].path, op->splits[i - 1].path))
+            bytes += SC_MAX(op->splits[i].file_size, EARLY_FETCH_BYTES / EARLY_FETCH_FILES);
+    if (bytes > EARLY_FETCH_BYTES)
+        return NULL;
+    SC_TRY(sc_lookahead_new(op->format, op->scan, op->splits, op->n_splits, &op->env, &op->lookahead));
+    sc_lookahead_start(op->lookahead);
+    return NULL;
+}
+
+static void release(struct sc_node *node) {
+    struct scan *op = (struct scan *)node;
+    sc_lookahead_free(op->lookahead);
+    op->lookahead = NULL;
+}
 
 static struct sc_error *start(struct sc_node *node, uint64_t *ret_morsels) {
     *ret_morsels = ((struct scan *)node)->n_splits;
@@ -43,7 +110,7 @@ static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **r
         if (f->bits) s->filters[s->env.n_row_filters++] = &f->base;
     if (node->bound) s->filters[s->env.n_row_filters++] = node->bound;
     s->env.row_filters = s->filters;
-    return NULL;
+    return join_lookahead(s);
 }
 
 static void leave_split(struct scan_state *s) {
@@ -54,7 +121,7 @@ static void leave_split(struct scan_state *s) {
 /* With ignoreCorruptFiles or ignoreMissingFiles such an error only ends the split. */
 static struct sc_error *unless_skipped(struct scan_state *s, struct sc_error *e) {
     bool skip = e && ((s->op->skips_corrupt && (e->cls == SC_E_FILE_CORRUPT || e->cls == SC_E_IO)) || (s->op->skips_missing && e->cls == SC_E_PATH_NOT_FOUND));
-    if (!skip) return e;
+    if (!skip) return sc_error_hide_queries(e);
     sc_error_free(e);
     leave_split(s);
     return NULL;
@@ -64,6 +131,7 @@ static struct sc_error *morsel(void *state, uint64_t m) {
     struct scan_state *s = state;
     bool again = s->ended;
     s->ended = false;
+    move_lookahead(s, (uint32_t)m + 1);
     if (again) return unless_skipped(s, s->op->format->reopen(s->reader, &s->op->splits[m]));
     leave_split(s);
     return unless_skipped(s, s->op->format->open(s->op->scan, &s->op->splits[m], &s->env, &s->reader));
@@ -81,6 +149,7 @@ static struct sc_error *next(void *state, struct sc_batch **ret) {
 static void close(void *state) {
     struct scan_state *s = state;
     leave_split(s);
+    quit_lookahead(s);
     free(s->filters);
     free(s);
 }
@@ -114,13 +183,16 @@ struct sc_error *sc_scan_new(struct sc_exec *x, const struct sc_plan *p, const b
     SC_TRY_ALLOC(leave);
     if (p->out.n) memcpy(leave, used, p->out.n * sizeof *used);
     SC_TRY(sc_scan_env(x, &n->env));
+    SC_TRY(sc_storage_with_options(&x->arena, n->env.storage, p->scan.options, p->scan.n_options, &x->cancel, &n->env.storage));
+    n->lock = (pthread_mutex_t)PTHREAD_MUTEX_INITIALIZER;
     n->env.used = leave;
     n->node.source = &source;
+    n->node.release = release;
     n->scan = &p->scan;
     n->skips_corrupt = sc_option_is_on(p->scan.options, p->scan.n_options, "ignoreCorruptFiles");
     n->skips_missing = sc_option_is_on(p->scan.options, p->scan.n_options, "ignoreMissingFiles");
     n->splits = sc_scan_splits(x, &p->scan, &n->n_splits);
     n->format = sc_format_of_scan(&p->scan);
     *ret = &n->node;
-    return n->format ? NULL : SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("the format " SC_STR_FMT, SC_STR_ARG(p->scan.format))});
+    return n->format ? fetch_if_small(n) : SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("the format " SC_STR_FMT, SC_STR_ARG(p->scan.format))});
 }

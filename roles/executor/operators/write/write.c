@@ -4,7 +4,10 @@
 #include <sys/random.h>
 
 #include "base/vec.h"
+#include "roles/common/conf/storage.h"
 #include "roles/common/storage/partition.h"
+#include "roles/common/storage/path.h"
+#include "roles/common/storage/upload.h"
 #include "roles/executor/operators/frame.h"
 #include "roles/executor/operators/operator.h"
 
@@ -14,6 +17,7 @@
 struct done { /* a finished file */
     uint64_t order, rows, bytes;
     struct sc_str name, partition;
+    struct sc_str path, upload; /* empty unless it goes to an object store */
 };
 
 struct write {
@@ -37,6 +41,8 @@ struct write_state {
     struct sc_file_writer *writer;
     uint64_t order, rows;
     char name[40];
+    struct sc_str path; /* where its upload goes */
+    uint32_t n_files;
     struct sc_frame frame; /* as a source */
     size_t next;
 };
@@ -61,6 +67,7 @@ static struct sc_error *sink_open(struct sc_node *node, struct sc_worker *w, voi
         bytes = SC_MAX(bytes / 2, BUFFER_MIN);
     }
     s->env = (struct sc_writer_env){x->spec->storage, &x->cancel, x->spec->time_zone, bytes};
+    SC_TRY(sc_storage_with_options(&s->mem, s->env.storage, node->plan->write.options, node->plan->write.n_options, &x->cancel, &s->env.storage));
     SC_TRY_ALLOC(s->all = SC_NEW_N(&s->mem, uint32_t, x->cap_rows));
     for (uint32_t i = 0; i < x->cap_rows; i++) s->all[i] = i;
     return NULL;
@@ -69,6 +76,26 @@ static struct sc_error *sink_open(struct sc_node *node, struct sc_worker *w, voi
 /* ---- files ---- */
 
 static struct sc_str text_of(const struct sc_buf *b) { return b->n ? (struct sc_str){(const char *)b->p, b->n} : SC_STR(""); }
+
+static struct sc_error *start_upload(struct write_state *s) {
+    const struct sc_write *plan = &s->op->node.plan->write;
+    struct sc_str partition = text_of(&s->partition);
+    struct sc_upload_name name = {.staging = plan->folder, .unique = sc_str_c(s->name), .task = s->w->exec->spec->index,
+                                  .order = s->order, .sequence = s->n_files++, .bucket = SC_STR(""),
+                                  .is_partitioned = plan->n_partition > 0, .suffix = plan->suffix};
+    if (plan->buckets) {
+        name.bucket = sc_path_base(partition);
+        partition = sc_path_parent(partition);
+    }
+    struct sc_str location = partition;
+    for (uint32_t i = 0; i < plan->n_options; i++) {
+        struct sc_str key = plan->options[i].key;
+        if (sc_str_starts(key, SC_STR(SC_LOCATION_OPTION)) && sc_str_eq(sc_str_sub(key, strlen(SC_LOCATION_OPTION), key.n), partition))
+            location = plan->options[i].value;
+    }
+    SC_TRY_ALLOC((name.directory = sc_path_join(&s->mem, plan->table, location)).p);
+    return sc_upload_create(&s->mem, s->env.storage, &name, &s->path, &s->sink);
+}
 
 static struct sc_error *file_open(struct write_state *s) {
     const struct sc_write *plan = &s->op->node.plan->write;
@@ -81,7 +108,7 @@ static struct sc_error *file_open(struct write_state *s) {
     snprintf(s->name, sizeof s->name, "%016" PRIx64 "%016" PRIx64, id[0], id[1]);
     const char *path = sc_arena_printf(&s->mem, SC_STR_FMT "/%s", SC_STR_ARG(plan->folder), s->name);
     SC_TRY_ALLOC(path);
-    SC_TRY(storage->create(storage->self, sc_str_c(path), &s->sink));
+    SC_TRY(plan->table.n ? start_upload(s) : storage->create(storage->self, sc_str_c(path), &s->sink));
     return s->op->format->create(&s->env, &s->op->schema, plan->options, plan->n_options, s->sink, &s->writer);
 }
 
@@ -96,10 +123,13 @@ static struct sc_error *file_finish(void *state) {
     s->writer = NULL;
     SC_TRY(op->format->finish(writer, &w)); /* the sink is aborted at the end */
     s->sink = NULL;
-    SC_TRY(storage->commit(storage->self, sink, (enum sc_durable)op->node.plan->write.durable));
+    struct sc_str upload = SC_STR("");
+    SC_TRY(s->path.n ? storage->remote->finish_upload(storage->self, sink, &s->mem, &upload)
+                     : storage->commit(storage->self, sink, (enum sc_durable)op->node.plan->write.durable));
     pthread_mutex_lock(&op->lock);
-    struct done d = {s->order, w.rows, w.bytes, sc_arena_str(&op->mem, sc_str_c(s->name)), sc_arena_str(&op->mem, text_of(&s->partition))};
-    bool ok = d.name.p && d.partition.p && sc_vec_push(&op->mem, &op->done, d);
+    struct done d = {s->order, w.rows, w.bytes, sc_arena_str(&op->mem, sc_str_c(s->name)), sc_arena_str(&op->mem, text_of(&s->partition)),
+                     sc_arena_str(&op->mem, s->path), sc_arena_str(&op->mem, upload)};
+    bool ok = d.name.p && d.partition.p && d.path.p && d.upload.p && sc_vec_push(&op->mem, &op->done, d);
     pthread_mutex_unlock(&op->lock);
     return ok ? NULL : sc_error_no_memory();
 }
@@ -210,6 +240,8 @@ static struct sc_error *next(void *state, struct sc_batch **ret) {
         ((struct sc_strv *)v[SC_WRITTEN_PARTITION].data)[i] = sc_strv_make(d->partition.p, (uint32_t)d->partition.n);
         ((int64_t *)v[SC_WRITTEN_ROWS].data)[i] = (int64_t)d->rows;
         ((int64_t *)v[SC_WRITTEN_BYTES].data)[i] = (int64_t)d->bytes;
+        ((struct sc_strv *)v[SC_WRITTEN_PATH].data)[i] = sc_strv_make(d->path.p, (uint32_t)d->path.n);
+        ((struct sc_strv *)v[SC_WRITTEN_UPLOAD].data)[i] = sc_strv_make(d->upload.p, (uint32_t)d->upload.n);
     }
     s->frame.b.rows = n;
     *ret = n ? &s->frame.b : NULL;

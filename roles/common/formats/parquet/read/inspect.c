@@ -6,6 +6,8 @@
 #include "stats.h"
 
 #define HEADER_AHEAD 128u /* a dictionary's page header has few fields */
+#define DICTIONARY_HEAD 1024u /* what reading such a header may take */
+#define DICTIONARY_GAP ((uint64_t)256 << 10)
 #define PIECE_ROWS ((uint64_t)1 << 17) /* least rows of a split that is less than a row group */
 #define SPLITS_WANTED 8u                /* of a file, when it has the rows for it */
 
@@ -77,7 +79,7 @@ static struct sc_error *dictionary_size(const struct sc_reader_env *env, const s
     struct sc_pq_pages p = {.env = env, .file = f, .ahead = HEADER_AHEAD};
     struct sc_pq_header h;
     *ret = 0;
-    if (!c->all_dict || !c->len) return NULL;
+    if (!c->all_dict || !c->len || env->footer_only) return NULL;
     sc_pq_pages_start(&p, c);
     struct sc_error *e = sc_pq_pages_header(&p, &h);
     if (!e && h.kind == SC_PQ_DICTIONARY) *ret = h.values;
@@ -182,12 +184,28 @@ static struct sc_error *infer_schema(struct sc_arena *a, const struct sc_reader_
     return e;
 }
 
+/* So that dictionary_size does not wait for one request after another. */
+static struct sc_error *prefetch_dictionaries(const struct sc_reader_env *env, const struct sc_table_file *f, struct sc_prefetch **ret) {
+    const struct sc_pq_meta *m = f->meta;
+    size_t n = 0;
+    if (env->footer_only || !m->n_groups || !sc_storage_is_remote(env->storage, f->path))
+        return NULL;
+    struct sc_byte_range *heads = calloc((size_t)m->n_leaves + 1, sizeof *heads);
+    SC_TRY_ALLOC(heads);
+    for (uint32_t i = 0; i < m->n_leaves; i++)
+        if (m->groups->chunks[i].all_dict)
+            heads[n++] = (struct sc_byte_range){m->groups->chunks[i].off, SC_MIN(m->groups->chunks[i].len, (uint64_t)DICTIONARY_HEAD)};
+    struct sc_error *e = env->storage->remote->prefetch(env->storage->self, f->file, heads, n, DICTIONARY_GAP, ret);
+    free(heads);
+    return e;
+}
+
 struct sc_error *sc_pq_inspect(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_file_info *file, const struct sc_option *options,
                                uint32_t n_options, struct sc_file_facts *ret) {
     struct sc_table_file *f;
     struct sc_pq_calendar calendar;
     *ret = (struct sc_file_facts){0};
-    SC_TRY(sc_table_file_get(env, file->path, file->size, file->mtime_us, sc_pq_load_file, &f));
+    SC_TRY(sc_table_file_get(env, *file, sc_pq_load_file, &f));
     const struct sc_pq_meta *m = f->meta;
     struct sc_error *e = infer_schema(a, env, f, options, n_options, &ret->schema);
     if (!e) e = sc_pq_calendar_of(a, m, options, n_options, env->time_zone, &calendar);
@@ -196,7 +214,10 @@ struct sc_error *sc_pq_inspect(struct sc_arena *a, const struct sc_reader_env *e
     ret->stats = SC_NEW_N(a, struct sc_col_stats, m->schema.n);
     ret->col_bytes = SC_NEW_N(a, uint64_t, m->schema.n);
     if (!e && (!ret->stats || !ret->col_bytes)) e = sc_error_no_memory();
+    struct sc_prefetch *heads = NULL;
+    if (!e) e = prefetch_dictionaries(env, f, &heads);
     for (uint32_t i = 0; i < m->schema.n && !e; i++) e = column_facts(a, env, f, &calendar, i, ret);
+    if (heads) env->storage->remote->release(env->storage->self, heads);
     if (!sc_pq_skips_data(options, n_options))
         ret->stats = NULL;
     sc_table_file_put(f);

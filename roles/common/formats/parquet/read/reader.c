@@ -5,6 +5,7 @@
  * gathered, and several windows fill one dense batch: what comes after a selective filter sees full batches. */
 #include "reader.h"
 
+#include "base/vec.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/value/datetime/zone.h"
 
@@ -154,7 +155,7 @@ static void tell_row_filters(const struct reader *r) {
 static struct sc_error *take_split(struct reader *r, const struct sc_split *split) {
     struct sc_table_file *old = r->file;
     r->file = NULL;
-    struct sc_error *e = sc_table_file_get(&r->env, split->path, split->file_size, split->mtime_us, sc_pq_load_file, &r->file);
+    struct sc_error *e = sc_table_file_get(&r->env, sc_split_file(split), sc_pq_load_file, &r->file);
     bool same = !e && old == r->file;
     if (!e) sc_table_file_put(old);
     else r->file = old;
@@ -569,7 +570,53 @@ static bool reader_bounds(const struct sc_scan *scan, const struct sc_split *spl
     return known;
 }
 
+/* ---- remote files ---- */
+
+struct ranges {
+    struct sc_byte_range *v;
+    size_t n, cap;
+};
+
+/* The column chunks of the row group that the reader has just started. */
+static struct sc_error *add_chunks(struct reader *r, struct ranges *to) {
+    const struct sc_pq_group *g = &r->meta->groups[r->group - 1];
+    for (const struct column *c = r->cols; c < r->cols + r->scan->table.n; c++) {
+        uint32_t n = c->is_missing || (!c->is_used && !c->is_filtered) ? 0 : c->nest ? c->nest->n_leaves : 1;
+        for (uint32_t i = 0; i < n; i++) {
+            const struct sc_pq_chunk *chunk = &g->chunks[c->nest ? c->nest->leaves[i].leaf : c->leaf];
+            SC_TRY_ALLOC(sc_vec_push(&r->mem, to, ((struct sc_byte_range){chunk->off, chunk->len})));
+        }
+    }
+    return NULL;
+}
+
+static struct sc_error *announce(struct reader *r, const struct sc_split *splits, uint32_t n, struct sc_prefetch **ret) {
+    const struct sc_storage *s = r->env.storage;
+    struct ranges ranges = {0};
+    for (uint32_t i = 0; i < n; i++) {
+        SC_TRY(take_split(r, &splits[i]));
+        for (; r->wanted; r->rows = 0) {
+            SC_TRY(next_group(r));
+            if (r->rows)
+                SC_TRY(add_chunks(r, &ranges));
+        }
+    }
+    return s->remote->prefetch(s->self, r->file->file, ranges.v, ranges.n, SC_PREFETCH_GAP, ret);
+}
+
+/* By a reader that skips row groups as the scan's will, and reads no page. */
+static struct sc_error *reader_prefetch(const struct sc_scan *scan, const struct sc_split *splits, uint32_t n,
+                                        const struct sc_reader_env *env, struct sc_prefetch **ret) {
+    struct sc_reader_env small = *env;
+    struct sc_scan_reader *r = NULL;
+    small.batch_rows = 1;
+    SC_TRY(reader_open(scan, splits, &small, &r));
+    struct sc_error *e = announce(reader_of(r), splits, n, ret);
+    reader_close(r);
+    return e;
+}
+
 const struct sc_format sc_format_parquet = {
     .name = "parquet", .inspect = sc_pq_inspect, .open = reader_open, .next = reader_next, .reopen = reader_reopen, .close = reader_close,
-    .bounds = reader_bounds, .suffix = sc_pq_suffix, .create = sc_pq_create, .put = sc_pq_put, .finish = sc_pq_finish, .discard = sc_pq_discard,
+    .bounds = reader_bounds, .prefetch = reader_prefetch, .suffix = sc_pq_suffix, .create = sc_pq_create, .put = sc_pq_put, .finish = sc_pq_finish, .discard = sc_pq_discard,
 };

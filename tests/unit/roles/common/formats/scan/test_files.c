@@ -29,7 +29,7 @@ static struct sc_error *load(struct sc_table_file *f, const struct sc_cancel *ca
 
 static struct sc_table_file *get(const struct sc_reader_env *env, const char *path) {
     struct sc_table_file *f = NULL;
-    assert_null(sc_table_file_get(env, sc_str_c(path), 5, 0, load, &f));
+    assert_null(sc_table_file_get(env, (struct sc_file_info){sc_str_c(path), 5, 0}, load, &f));
     return f;
 }
 
@@ -60,10 +60,10 @@ static void a_file_that_changed_is_refused(void **s) {
     struct sc_memory_file m;
     struct sc_table_file *f;
     struct sc_reader_env env = {.storage = sc_memory_file(&m, "bytes", 5)};
-    struct sc_error *e = sc_table_file_get(&env, SC_STR("a"), 6, 0, load, &f);
+    struct sc_error *e = sc_table_file_get(&env, (struct sc_file_info){SC_STR("a"), 6, 0}, load, &f);
     assert_int_equal(e->cls, SC_E_IO);
     sc_error_free(e);
-    e = sc_table_file_get(&env, SC_STR("a"), 5, 77, load, &f);
+    e = sc_table_file_get(&env, (struct sc_file_info){SC_STR("a"), 5, 77}, load, &f);
     assert_int_equal(e->cls, SC_E_IO);
     sc_error_free(e);
 }
@@ -75,7 +75,7 @@ static void *use(void *arg) {
     for (size_t i = 0; i < 2000; i++) {
         const char *path = paths[i * 7 % 4];
         struct sc_table_file *f = NULL;
-        struct sc_error *e = sc_table_file_get(env, sc_str_c(path), 5, 0, load, &f);
+        struct sc_error *e = sc_table_file_get(env, (struct sc_file_info){sc_str_c(path), 5, 0}, load, &f);
         if (e || memcmp(f->meta, path, strlen(path)) != 0) wrong++;
         sc_error_free(e);
         sc_table_file_put(f);

@@ -1,0 +1,84 @@
+#include "hadoop.h"
+
+#include "net/store/store.h"
+#include "roles/common/conf/storage.h"
+#include "roles/common/storage/storage.h"
+
+#define FETCH_BYTES_MAX ((uint64_t)256 << 20)
+
+static struct sc_error *add_site_files(struct sc_stores *stores, struct sc_arena *a, struct sc_conf *conf) {
+    const char *directory = getenv("HADOOP_CONF_DIR");
+    struct sc_setting *settings = NULL;
+    size_t n = 0;
+    if (!directory || !*directory)
+        directory = getenv("YARN_CONF_DIR");
+    if (directory && *directory)
+        SC_TRY(sc_stores_read_hadoop_conf(stores, a, directory, &settings, &n));
+    for (size_t i = 0; i < n; i++) {
+        const char *key = sc_arena_printf(a, SC_HADOOP_PREFIX SC_STR_FMT, SC_STR_ARG(settings[i].key));
+        SC_TRY_ALLOC(key);
+        if (!sc_conf_get(conf, key) && !sc_conf_get(conf, settings[i].key.p))
+            SC_TRY(sc_conf_set(conf, sc_str_c(key), settings[i].value, directory));
+    }
+    return NULL;
+}
+
+/* The default one stays in the working directory, as in Spark. */
+static struct sc_error *locate_warehouse(struct sc_stores *stores, struct sc_arena *a, struct sc_conf *conf) {
+    struct sc_str key = sc_str_c(sc_conf_info(SC_K_WAREHOUSE_DIR)->key);
+    struct sc_str path = sc_str_c(sc_map_get(&conf->values, key));
+    const struct sc_storage *storage;
+    if (!path.n)
+        return NULL;
+    SC_TRY(sc_storage_with_conf(a, sc_stores_root(stores), conf, NULL, &storage));
+    SC_TRY(storage->remote->qualify(storage->self, a, &path));
+    return sc_storage_is_remote(storage, path) ? sc_conf_set(conf, key, path, "fs.defaultFS") : NULL;
+}
+
+struct sc_error *sc_hadoop_configure(struct sc_conf *conf) {
+    struct sc_arena a = {0};
+    struct sc_stores *stores;
+    SC_TRY(sc_stores_new(&(struct sc_stores_options){sc_storage_local(), ""}, &stores));
+    struct sc_error *e = add_site_files(stores, &a, conf);
+    if (!e)
+        e = locate_warehouse(stores, &a, conf);
+    sc_stores_free(stores);
+    sc_arena_free(&a);
+    return e;
+}
+
+bool sc_is_remote_path(const char *path) {
+    return sc_uri_root(sc_str_c(path)).n && strncmp(path, "file:", strlen("file:")) != 0;
+}
+
+static struct sc_error *fetch(const struct sc_storage *s, struct sc_str path, struct sc_buf *to) {
+    struct sc_file *f;
+    SC_TRY(s->open(s->self, path, NULL, &f));
+    uint64_t size = s->size(s->self, f);
+    unsigned char *bytes = size <= FETCH_BYTES_MAX ? sc_buf_reserve(to, (size_t)size) : NULL;
+    struct sc_error *e = bytes ? s->read(s->self, f, 0, bytes, (size_t)size, NULL)
+                               : SC_ERR(STORAGE_FAILED, {"action", "read"},
+                                        {"path", SC_F(SC_STR_FMT, SC_STR_ARG(sc_uri_without_query(path)))},
+                                        {"reason", "it is too large"});
+    to->n += e ? 0 : (size_t)size;
+    s->close(s->self, f);
+    return e;
+}
+
+struct sc_error *sc_remote_fetch(const struct sc_conf *conf, const char *path, struct sc_buf *to) {
+    struct sc_conf own = {.below = conf};
+    struct sc_str located = sc_str_c(path);
+    const struct sc_storage *s = NULL;
+    struct sc_stores *stores;
+    SC_TRY(sc_stores_new(&(struct sc_stores_options){sc_storage_local(), "/tmp"}, &stores));
+    struct sc_error *e = add_site_files(stores, &own.mem, &own);
+    if (!e)
+        e = sc_storage_with_conf(&own.mem, sc_stores_root(stores), &own, NULL, &s);
+    if (!e)
+        e = s->remote->qualify(s->self, &own.mem, &located);
+    if (!e)
+        e = fetch(s, located, to);
+    sc_stores_free(stores);
+    sc_conf_free(&own);
+    return e;
+}

@@ -1,0 +1,238 @@
+/* sparkc storage: remote files for the Python side of RDDs and of an application's files, over standard input and
+ * output (contrib/python/sparkc/storage.py).
+ *
+ * A message is a count and that many strings, each after its length; all are 32 bits, little-endian. A request begins
+ * with an operation's name. A response begins with an error's name and message, or with two empty strings. */
+#include <unistd.h>
+
+#include "cmd/api/hadoop.h"
+#include "cmd/cmd.h"
+#include "net/store/store.h"
+#include "roles/common/conf/storage.h"
+#include "roles/common/storage/storage.h"
+
+#define WORDS_MAX 65536u
+#define WORD_BYTES_MAX ((uint32_t)64 << 20)
+
+struct server {
+    struct sc_arena mem, request;
+    struct sc_conf conf;
+    struct sc_stores *stores;
+    const struct sc_storage *storage;
+    struct sc_sink *sink;
+    bool is_upload;
+    struct sc_str *words;
+    uint32_t n_words;
+    struct sc_buf results;
+    uint32_t n_results;
+};
+
+static void give(struct server *x, struct sc_str word) {
+    sc_put_u32(&x->results, (uint32_t)word.n);
+    sc_put_bytes(&x->results, word.p, word.n);
+    x->n_results++;
+}
+
+static uint64_t number(const struct server *x, uint32_t i) {
+    return strtoull(x->words[i].p, NULL, 10);
+}
+
+static void give_file(struct server *x, const struct sc_file_info *f) {
+    give(x, f->path);
+    give(x, sc_str_c(SC_F("%" PRIu64 " %" PRId64 " %" PRIu64, f->size, f->mtime_us, f->version)));
+}
+
+/* ---- operations ---- */
+
+/* Keys and values. */
+static struct sc_error *configure(struct server *x) {
+    const char *directory = getenv("TMPDIR");
+    if (x->stores)
+        return SC_ERR(PROTOCOL, {"peer", "Python"}, {"reason", "it has sent settings twice"});
+    for (uint32_t i = 0; i + 1 < x->n_words; i += 2)
+        SC_TRY(sc_conf_set(&x->conf, x->words[i], x->words[i + 1], "the application"));
+    SC_TRY(sc_hadoop_configure(&x->conf));
+    SC_TRY(sc_stores_new(&(struct sc_stores_options){sc_storage_local(), directory ? directory : "/tmp"}, &x->stores));
+    return sc_storage_with_conf(&x->mem, sc_stores_root(x->stores), &x->conf, NULL, &x->storage);
+}
+
+static struct sc_error *delegate(struct server *x) {
+    struct sc_setting *settings;
+    size_t n;
+    SC_TRY(x->storage->remote->settings(x->storage->self, &x->request, true, &settings, &n));
+    for (size_t i = 0; i < n; i++) {
+        give(x, settings[i].key);
+        give(x, settings[i].value);
+    }
+    return NULL;
+}
+
+/* Gives the path and its enum sc_storage_kind. */
+static struct sc_error *locate(struct server *x) {
+    SC_TRY(x->storage->remote->qualify(x->storage->self, &x->request, &x->words[0]));
+    give(x, x->words[0]);
+    give(x, sc_str_c(SC_F("%d", sc_storage_kind(x->storage, x->words[0]))));
+    return NULL;
+}
+
+static struct sc_error *expand(struct server *x) {
+    struct sc_file_info *files;
+    size_t n;
+    SC_TRY(sc_storage_expand(&x->request, x->storage, x->words[0], &files, &n));
+    for (size_t i = 0; i < n; i++)
+        give_file(x, &files[i]);
+    return NULL;
+}
+
+static struct sc_error *list(struct server *x) {
+    struct sc_file_info *entries;
+    size_t n;
+    SC_TRY(x->storage->list(x->storage->self, &x->request, x->words[0], &entries, &n));
+    for (size_t i = 0; i < n; i++)
+        give_file(x, &entries[i]);
+    return NULL;
+}
+
+/* Path, size, time, version, offset, length. */
+static struct sc_error *read_range(struct server *x) {
+    const struct sc_storage *s = x->storage;
+    const struct sc_file_info file = {x->words[0], number(x, 1), (int64_t)number(x, 2), .version = number(x, 3)};
+    size_t n = (size_t)SC_MIN(number(x, 5), (uint64_t)WORD_BYTES_MAX);
+    char *bytes = sc_arena_alloc(&x->request, n);
+    struct sc_file *f;
+    SC_TRY_ALLOC(bytes);
+    SC_TRY(s->remote->open_listed(s->self, &file, &f));
+    struct sc_error *e = s->read(s->self, f, number(x, 4), bytes, n, NULL);
+    s->close(s->self, f);
+    give(x, (struct sc_str){bytes, e ? 0 : n});
+    return e;
+}
+
+/* A path and, for an upload that is completed later, its staged name. */
+static struct sc_error *create(struct server *x) {
+    const struct sc_storage *s = x->storage;
+    s->abort(s->self, x->sink);
+    x->sink = NULL;
+    x->is_upload = x->words[1].n > 0;
+    return s->remote->create_upload(s->self, x->words[0], x->words[1], &x->sink);
+}
+
+static struct sc_error *require_sink(const struct server *x) {
+    return x->sink ? NULL : SC_ERR(PROTOCOL, {"peer", "Python"}, {"reason", "it has created no file"});
+}
+
+static struct sc_error *write_bytes(struct server *x) {
+    SC_TRY(require_sink(x));
+    return x->storage->write(x->storage->self, x->sink, x->words[0].p, x->words[0].n);
+}
+
+/* Gives the token of an upload. */
+static struct sc_error *finish(struct server *x) {
+    const struct sc_storage *s = x->storage;
+    struct sc_sink *sink = x->sink;
+    struct sc_str token = SC_STR("");
+    SC_TRY(require_sink(x));
+    x->sink = NULL;
+    SC_TRY(x->is_upload ? s->remote->finish_upload(s->self, sink, &x->request, &token)
+                        : s->commit(s->self, sink, SC_DURABLE));
+    give(x, token);
+    return NULL;
+}
+
+static struct sc_error *complete(struct server *x) {
+    return x->storage->remote->complete_upload(x->storage->self, x->words[0], x->words[1]);
+}
+
+static struct sc_error *abort_upload(struct server *x) {
+    return x->storage->remote->abort_upload(x->storage->self, x->words[0]);
+}
+
+static struct sc_error *move(struct server *x) {
+    return x->storage->move(x->storage->self, x->words[0], x->words[1]);
+}
+
+static struct sc_error *remove_tree(struct server *x) {
+    return x->storage->remove(x->storage->self, x->words[0]);
+}
+
+static const struct {
+    const char *name;
+    uint32_t n_arguments;
+    struct sc_error *(*run)(struct server *x);
+} operations[] = {
+    {"configure", 0, configure}, {"delegate", 0, delegate}, {"locate", 1, locate},      {"expand", 1, expand},
+    {"list", 1, list},           {"read", 6, read_range},   {"create", 2, create},      {"write", 1, write_bytes},
+    {"finish", 0, finish},       {"complete", 2, complete}, {"abort", 1, abort_upload}, {"move", 2, move},
+    {"remove", 1, remove_tree},
+};
+
+/* ---- messages ---- */
+
+static bool receive_number(uint32_t most, uint32_t *ret) {
+    unsigned char bytes[4] = {0};
+    bool is_whole = fread(bytes, sizeof bytes, 1, stdin) == 1;
+    struct sc_reader r = sc_reader(bytes, sizeof bytes);
+    *ret = sc_get_u32(&r);
+    return is_whole && *ret <= most;
+}
+
+static bool receive(struct server *x) {
+    sc_arena_reset(&x->request);
+    if (!receive_number(WORDS_MAX, &x->n_words) || !x->n_words)
+        return false;
+    x->words = SC_NEW_N(&x->request, struct sc_str, x->n_words);
+    for (uint32_t i = 0, n; x->words && i < x->n_words; i++) {
+        char *word = receive_number(WORD_BYTES_MAX, &n) ? sc_arena_alloc(&x->request, (size_t)n + 1) : NULL;
+        if (!word || fread(word, 1, n, stdin) != n)
+            return false;
+        word[n] = 0;
+        x->words[i] = (struct sc_str){word, n};
+    }
+    return x->words != NULL;
+}
+
+static struct sc_error *run(struct server *x) {
+    struct sc_str name = *x->words++;
+    x->n_words--;
+    for (size_t i = 0; i < SC_COUNTOF(operations); i++)
+        if (sc_str_eqc(name, operations[i].name) && x->n_words >= operations[i].n_arguments && (x->storage || !i))
+            return operations[i].run(x);
+    return SC_ERR(PROTOCOL, {"peer", "Python"}, {"reason", "its request is not valid"});
+}
+
+static bool respond(struct server *x) {
+    char message[2048] = "";
+    struct sc_buf head = {0};
+    x->results.n = 0;
+    x->n_results = 0;
+    struct sc_error *e = run(x);
+    if (e)
+        sc_error_message(e, message, sizeof message);
+    sc_put_u32(&head, 2 + x->n_results);
+    const char *const words[] = {e ? sc_error_name(e) : "", message};
+    for (size_t i = 0; i < SC_COUNTOF(words); i++) {
+        sc_put_u32(&head, (uint32_t)strlen(words[i]));
+        sc_put_bytes(&head, words[i], strlen(words[i]));
+    }
+    sc_error_free(e);
+    bool is_sent = !head.failed && !x->results.failed && fwrite(head.p, 1, head.n, stdout) == head.n &&
+                   (!x->results.n || fwrite(x->results.p, 1, x->results.n, stdout) == x->results.n) && !fflush(stdout);
+    sc_buf_free(&head);
+    return is_sent;
+}
+
+int sc_cmd_storage(int argc, char **argv) {
+    struct server x = {0};
+    if (argc > 1 || isatty(STDIN_FILENO))
+        return sc_cmd_usage(argv[0], "this command is started by Python applications");
+    while (receive(&x) && respond(&x)) {
+    }
+    if (x.sink)
+        x.storage->abort(x.storage->self, x.sink);
+    sc_stores_free(x.stores);
+    sc_buf_free(&x.results);
+    sc_conf_free(&x.conf);
+    sc_arena_free(&x.request);
+    sc_arena_free(&x.mem);
+    return 0;
+}

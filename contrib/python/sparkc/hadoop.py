@@ -1,0 +1,45 @@
+"""`sc._jsc.hadoopConfiguration()`, through which most programs give their storage credentials."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from .errors import no_jvm
+
+if TYPE_CHECKING:
+    from .application import Application
+
+PREFIX = "spark.hadoop."
+
+
+class HadoopConfiguration:
+    """Its keys are the application's spark.hadoop.* settings, in every session."""
+
+    def __init__(self, application: Application) -> None:
+        self._application = application
+
+    def set(self, name: str, value: object) -> None:
+        text = str(value).lower() if isinstance(value, bool) else str(value)
+        self._application.settings[PREFIX + name] = self._application.late_settings[PREFIX + name] = text
+        for session in list(self._application.sessions):
+            session.conf.set(PREFIX + name, text)
+
+    setBoolean = setInt = setLong = set
+
+    def unset(self, name: str) -> None:
+        self.set(name, "")  # which hides a value that the application was started with, too
+
+    def get(self, name: str, default: str | None = None) -> str | None:
+        known = self._application.settings.get(PREFIX + name)
+        return (self._application.session.conf.get(PREFIX + name, None) if known is None else known) or default
+
+
+class JavaSparkContext:
+    def __init__(self, application: Application) -> None:
+        self._application = application
+
+    def hadoopConfiguration(self) -> HadoopConfiguration:
+        return HadoopConfiguration(self._application)
+
+    def __getattr__(self, name: str) -> Any:
+        raise no_jvm(f"_jsc.{name}")

@@ -1,0 +1,1 @@
+../sparkc/storage.py

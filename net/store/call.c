@@ -1,0 +1,266 @@
+/* Sending a request until it succeeds, or the error that says why it does not. */
+#include <sys/random.h>
+#include <time.h>
+
+#include "base/map.h"
+#include "client.h"
+#include "credentials.h"
+#include "net/loop/loop.h"
+#include "private.h"
+
+#define BACKOFF_FIRST_MS 50
+#define BACKOFF_MAX_MS 10000
+#define SLEEP_STEP_MS 50
+#define UNREACHED_ATTEMPTS 4u /* of an endpoint that has never answered: it is more likely wrong than down */
+#define CREDENTIAL_RETRIES 3u
+#define RETRY_COST 5 /* tokens; a success returns one, and what its retries took */
+
+/* ---- errors ---- */
+
+struct sc_remote_call sc_store_call_for_key(const struct sc_remote_call *like, struct sc_str key) {
+    return (struct sc_remote_call){like->client, like->cancel, like->action, like->path, key};
+}
+
+void sc_store_call_free(struct sc_remote_call *c) {
+    sc_arena_free(&c->text.mem);
+}
+
+static struct sc_error *error_about(const struct sc_remote_call *c, enum sc_error_class kind, const char *reason) {
+    struct sc_text text = {0};
+    const struct sc_param params[] = {
+        {"action", c->action}, {"path", sc_text_copy(&text, sc_uri_without_query(c->path))}, {"reason", reason}};
+    struct sc_error *e = reason ? sc_error_new(kind, params, SC_COUNTOF(params)) : sc_error_new(kind, params + 1, 1);
+    sc_arena_free(&text.mem);
+    return e;
+}
+
+struct sc_error *sc_store_call_fail(struct sc_remote_call *c, enum sc_error_class kind, const char *reason, ...) {
+    va_list args;
+    va_start(args, reason);
+    const char *text = sc_text_vprintf(&c->text, reason, args);
+    va_end(args);
+    return c->text.failed ? sc_error_no_memory() : error_about(c, kind, text);
+}
+
+struct sc_error *sc_store_call_not_found(const struct sc_remote_call *c) {
+    return error_about(c, SC_E_PATH_NOT_FOUND, NULL);
+}
+
+struct sc_error *sc_store_call_changed(const struct sc_remote_call *c) {
+    return error_about(c, SC_E_FILE_CHANGED, NULL);
+}
+
+struct sc_error *sc_store_call_fail_status(struct sc_remote_call *c, const struct sc_remote_response *r,
+                                           const char *detail) {
+    const char *answer =
+        sc_text_printf(&c->text, "the server answered with HTTP %ld%s%.300s", r->status, *detail ? ", " : "", detail);
+    if (r->status == 404)
+        return sc_store_call_not_found(c);
+    if (r->status == 401)
+        c->retry = SC_RETRY_CREDENTIAL;
+    if (r->status == 401 || r->status == 403)
+        return sc_store_call_fail(c, SC_E_STORAGE_DENIED, "%s; check %s", answer, c->client->credential_settings);
+    if (r->status == 408 || r->status == 429 || (r->status >= 500 && r->status != 501))
+        c->retry = SC_RETRY_LATER;
+    return sc_store_call_fail(c, SC_E_STORAGE_FAILED, "%s", answer);
+}
+
+struct sc_error *sc_store_call_invalid_response(struct sc_remote_call *c) {
+    return sc_store_call_fail(c, SC_E_STORAGE_FAILED, "the response is not one of this kind of storage; check %s",
+                              c->client->endpoint_setting);
+}
+
+/* ---- reads ---- */
+
+struct sc_remote_operation sc_read_operation(struct sc_remote_call *c, const char *header,
+                                             const struct sc_file_info *file, struct sc_byte_range range, void *to) {
+    struct sc_remote_operation o = {.request = {.method = "GET", .into = to, .capacity = (size_t)range.len}};
+    o.file = file;
+    o.offset = range.off;
+    sc_add_header(&o.request, header,
+                  sc_text_printf(&c->text, "bytes=%" PRIu64 "-%" PRIu64, range.off, range.off + range.len - 1));
+    return o;
+}
+
+uint64_t sc_version_of(struct sc_str tag) {
+    if (sc_str_starts(tag, SC_STR("W/")))
+        tag = sc_str_sub(tag, 2, tag.n);
+    if (tag.n >= 2 && tag.p[0] == '"')
+        tag = sc_str_sub(tag, 1, tag.n - 1);
+    return tag.n ? sc_hash_bytes(tag.p, tag.n) | 1 : 0;
+}
+
+bool sc_file_info_of(const struct sc_remote_response *r, struct sc_file_info *ret) {
+    struct sc_str size = sc_response_header(r, "content-range");
+    struct sc_str range;
+    if (!sc_text_next(&size, '/', &range))
+        size = sc_response_header(r, "content-length");
+    ret->mtime_us = sc_text_time_us(sc_response_header(r, "last-modified"));
+    ret->version = sc_version_of(sc_response_header(r, "etag"));
+    return sc_text_number(size, &ret->size);
+}
+
+static struct sc_error *check_read(struct sc_remote_call *c, const struct sc_protocol *p,
+                                   const struct sc_remote_operation *o) {
+    const struct sc_remote_response *r = &o->response;
+    struct sc_file_info now = {0};
+    uint64_t version = sc_version_of(sc_response_header(r, p->version_header));
+    bool is_other = version && o->file->version && version != o->file->version && !c->client->ignores_versions;
+    if (is_other || (r->status == 206 && sc_file_info_of(r, &now) && now.size != o->file->size))
+        return sc_store_call_changed(c);
+    const char *start = sc_text_printf(&c->text, "bytes %" PRIu64 "-", o->offset);
+    bool is_range = r->status == 206 && sc_str_starts(sc_response_header(r, "content-range"), sc_str_c(start));
+    c->ignores_ranges = r->status == 200 && o->request.capacity < o->file->size;
+    if (c->ignores_ranges || (!is_range && r->status != 200))
+        return sc_store_call_fail(c, SC_E_STORAGE_FAILED, "the server did not return the range that was requested");
+    if (r->status == 200 &&
+        (r->transfer == SC_TRANSFER_OVERFLOW || (sc_file_info_of(r, &now) && now.size != o->file->size)))
+        return sc_store_call_changed(c);
+    if (r->transfer == SC_TRANSFER_DONE && r->received == o->request.capacity)
+        return NULL;
+    c->retry = SC_RETRY_LATER;
+    return sc_store_call_fail(c, SC_E_STORAGE_FAILED, "the response does not have the %zu bytes that were requested",
+                              o->request.capacity);
+}
+
+/* ---- attempts ---- */
+
+static struct sc_error *fail_transfer(struct sc_remote_call *c, const struct sc_protocol *p, const char *url,
+                                      const struct sc_remote_response *r) {
+    const char *origin = sc_text_copy(&c->text, sc_uri_root(sc_uri_without_query(sc_str_c(url))));
+    const char *setting = p->endpoint_setting ? p->endpoint_setting : c->client->endpoint_setting;
+    if (r->transfer == SC_TRANSFER_UNTRUSTED)
+        return sc_store_call_fail(
+            c, SC_E_STORAGE_SETTING,
+            "the certificate of %s is not trusted (%s); check %s, or name its authority's certificate "
+            "in spark.sparkc.storage.caFile",
+            origin, r->failure, setting);
+    if (r->transfer != SC_TRANSFER_INVALID)
+        c->retry = SC_RETRY_LATER;
+    if (p->fail_over)
+        p->fail_over(c);
+    if (r->transfer == SC_TRANSFER_INTERRUPTED)
+        return sc_store_call_fail(c, SC_E_STORAGE_FAILED, "the transfer with %s was interrupted (%s)", origin,
+                                  r->failure);
+    return sc_store_call_fail(c, SC_E_STORAGE_FAILED, "%s cannot be reached (%s); check %s", origin, r->failure,
+                              setting);
+}
+
+static struct sc_error *attempt(struct sc_remote_call *c, const struct sc_protocol *p, struct sc_remote_operation *o) {
+    struct sc_remote_client *client = c->client;
+    struct sc_remote_request request = o->request;
+    struct sc_remote_response *r = &o->response;
+    c->retry = SC_RETRY_NEVER;
+    *r = (struct sc_remote_response){0};
+    if (p->prepare)
+        SC_TRY(p->prepare(c, o, &request));
+    SC_TRY(sc_transport_send(client->transport, &client->route, &request, c->cancel, &c->text, r));
+    if (r->n_sent > 1 && !request.follows_redirects && !request.negotiates)
+        c->attempts++; /* the server may have acted on both */
+    if (r->status && !p->endpoint_setting)
+        atomic_store(&client->has_answered, true);
+    if (r->transfer != SC_TRANSFER_DONE && r->transfer != SC_TRANSFER_OVERFLOW)
+        return fail_transfer(c, p, request.url, r);
+    c->server_time_us = sc_text_time_us(sc_response_header(r, "date"));
+    if (o->file && r->status == 416)
+        return sc_store_call_changed(c);
+    SC_TRY(p->judge(c, o));
+    return o->file ? check_read(c, p, o) : NULL;
+}
+
+/* For a random time in the upper half of what the failures call for. */
+struct sc_error *sc_store_call_back_off(struct sc_remote_call *c, uint32_t failures) {
+    sc_ms most_ms = SC_MIN((sc_ms)BACKOFF_FIRST_MS << SC_MIN(failures - 1, 16u), (sc_ms)BACKOFF_MAX_MS);
+    uint32_t chance = 0;
+    if (getrandom(&chance, sizeof chance, 0) != sizeof chance)
+        chance = 0;
+    for (sc_ms left = most_ms - chance % (most_ms / 2 + 1); left > 0; left -= SLEEP_STEP_MS) {
+        SC_TRY(sc_cancel_check(c->cancel));
+        nanosleep(&(struct timespec){.tv_nsec = SC_MIN(left, (sc_ms)SLEEP_STEP_MS) * 1000000}, NULL);
+    }
+    return NULL;
+}
+
+/* A token bucket for the whole client, so that an outage is not met with a multiple of the usual load. */
+static bool change_tokens(struct sc_remote_client *client, int change) {
+    int tokens = atomic_load(&client->retry_tokens);
+    while (tokens + change >= 0)
+        if (atomic_compare_exchange_weak(&client->retry_tokens, &tokens, SC_MIN(tokens + change, SC_RETRY_TOKENS)))
+            return true;
+    return false;
+}
+
+static bool may_retry(const struct sc_remote_call *c, const struct sc_remote_operation *o) {
+    bool is_known = atomic_load(&c->client->has_answered);
+    if (c->retry == SC_RETRY_NEVER || c->attempts >= (o->max_attempts ? o->max_attempts : c->client->max_attempts))
+        return false;
+    if (is_known || o->response.status)
+        return true;
+    if (o->response.transfer == SC_TRANSFER_NO_ANSWER)
+        return c->attempts < 2;
+    return c->attempts < UNREACHED_ATTEMPTS;
+}
+
+static struct sc_error *give_up(struct sc_remote_call *c, struct sc_error *e) {
+    const char *reason = e->cls == SC_E_STORAGE_FAILED ? sc_error_param(e, SC_STR("reason")) : NULL;
+    if (!reason || c->attempts < 2)
+        return e;
+    struct sc_error *last = sc_store_call_fail(c, e->cls, "after %" PRIu32 " attempts, %s", c->attempts, reason);
+    sc_error_free(e);
+    return last;
+}
+
+struct sc_error *sc_store_call_send(struct sc_remote_call *c, const struct sc_protocol *p,
+                                    struct sc_remote_operation *o) {
+    uint32_t backoffs = 0;
+    uint32_t refreshes = 0;
+    for (c->attempts = 1;; c->attempts++) {
+        struct sc_error *e = attempt(c, p, o);
+        if (!e || (c->retry == SC_RETRY_NEVER && o->response.status)) {
+            change_tokens(c->client, 1 + RETRY_COST * (int)backoffs);
+            return e;
+        }
+        if (!may_retry(c, o) || (c->retry == SC_RETRY_CREDENTIAL && refreshes++ == CREDENTIAL_RETRIES) ||
+            (c->retry == SC_RETRY_LATER && !change_tokens(c->client, -RETRY_COST)))
+            return give_up(c, e);
+        sc_error_free(e);
+        if (c->retry == SC_RETRY_CREDENTIAL)
+            sc_credential_expire(c);
+        if (c->retry == SC_RETRY_LATER)
+            SC_TRY(sc_store_call_back_off(c, ++backoffs));
+    }
+}
+
+/* ---- pages of a listing ---- */
+
+const char *sc_list_page_prefix(struct sc_remote_call *c, const struct sc_list_page *page) {
+    return sc_text_printf(&c->text, SC_STR_FMT "%s" SC_STR_FMT, SC_STR_ARG(c->key), c->key.n ? "/" : "",
+                          SC_STR_ARG(page->how->prefix));
+}
+
+struct sc_error *sc_list_page_add(struct sc_remote_call *c, struct sc_list_page *page, struct sc_str name,
+                                  struct sc_file_info info) {
+    page->exists = true;
+    info.is_dir = sc_str_ends(name, SC_STR("/"));
+    name.n -= info.is_dir && !page->how->is_recursive;
+    if (!name.n) /* the directory's own marker, or a key with two slashes in a row */
+        return NULL;
+    if (memchr(name.p, 0, name.n))
+        return sc_store_call_fail(c, SC_E_STORAGE_FAILED, "a name in it contains a NUL byte");
+    if (info.is_dir && c->client->backend->kind == SC_STORAGE_OBJECTS)
+        info = (struct sc_file_info){.is_dir = true};
+    info.path = sc_str_c(sc_arena_printf(page->mem, SC_STR_FMT "/" SC_STR_FMT, SC_STR_ARG(c->path), SC_STR_ARG(name)));
+    SC_TRY_ALLOC(info.path.p);
+    SC_TRY_ALLOC(sc_vec_push(page->mem, &page->entries, info));
+    return NULL;
+}
+
+struct sc_error *sc_list_page_add_key(struct sc_remote_call *c, struct sc_list_page *page, struct sc_str key,
+                                      struct sc_file_info info) {
+    size_t skipped = c->key.n + (c->key.n > 0);
+    if (!sc_str_starts(key, c->key) || key.n < skipped || (skipped && key.p[skipped - 1] != '/'))
+        return sc_store_call_invalid_response(c);
+    if (sc_str_ends(key, SC_STR("_$folder$"))) /* the marker of Amazon EMR and of s3n */
+        return NULL;
+    return sc_list_page_add(c, page, sc_str_sub(key, skipped, key.n), info);
+}

@@ -1,0 +1,123 @@
+/* Hadoop's configuration files. */
+#include <errno.h>
+
+#include "base/map.h"
+#include "net/store/http/xml.h"
+#include "private.h"
+
+#define INCLUDE_DEPTH_MAX 8
+#define INCLUDES_MAX 256u
+#define SUBSTITUTIONS_MAX 20 /* as in Hadoop */
+#define VALUE_BYTES_MAX ((size_t)1 << 20)
+
+struct configuration {
+    struct sc_stores *stores;
+    const char *directory;
+    struct sc_text text;
+    struct sc_map values; /* name to text */
+    uint32_t n_files;
+};
+
+static struct sc_error *invalid(const char *path, const char *reason) {
+    return SC_ERR(STORAGE_SETTING, {"action", "read"}, {"path", path},
+                  {"reason", SC_F("%s; correct it, or unset HADOOP_CONF_DIR", reason)});
+}
+
+static struct sc_error *read_file(struct configuration *x, const char *name, int depth, bool may_be_missing);
+
+static struct sc_error *read_elements(struct configuration *x, const struct sc_element *parent, int depth) {
+    for (const struct sc_element *e = parent->child; e; e = e->next) {
+        struct sc_str name = sc_str_trim(sc_element_text(e, "name"));
+        if (!strcmp(e->name, "configuration"))
+            SC_TRY(read_elements(x, e, depth));
+        else if (!strcmp(e->name, "include"))
+            SC_TRY(read_file(x, e->href.p, depth + 1, sc_element_child(e, "fallback") != NULL));
+        else if (name.n &&
+                 !sc_map_put(&x->text.mem, &x->values, name, (void *)(uintptr_t)sc_element_text(e, "value").p))
+            return sc_error_no_memory();
+    }
+    return NULL;
+}
+
+static struct sc_error *read_file(struct configuration *x, const char *name, int depth, bool may_be_missing) {
+    name += strncmp(name, "file://", strlen("file://")) ? 0 : strlen("file://");
+    const char *path = name[0] == '/' ? name : sc_text_printf(&x->text, "%s/%s", x->directory, name);
+    const struct sc_element *root;
+    struct sc_str content;
+    if (depth > INCLUDE_DEPTH_MAX || ++x->n_files > INCLUDES_MAX)
+        return invalid(path, "it is included too deeply or too often");
+    int failure = sc_text_read_file(&x->text, path, &content);
+    if (failure)
+        return (failure == ENOENT || failure == ENOTDIR) && may_be_missing ? NULL : invalid(path, strerror(failure));
+    SC_TRY(sc_element_parse(&x->stores->libraries, &x->text, content, &root));
+    if (!root || strcmp(root->name, "configuration") != 0)
+        return invalid(path, "it is not a valid Hadoop configuration");
+    return read_elements(x, root, depth);
+}
+
+/* ${key}, ${env.NAME} or ${env.NAME:-default}. NULL: it has no value. */
+static const char *value_of(struct configuration *x, struct sc_str variable) {
+    if (!sc_str_starts(variable, SC_STR("env.")))
+        return sc_map_get(&x->values, variable);
+    const char *name = sc_text_copy(&x->text, sc_str_sub(variable, strlen("env."), variable.n));
+    const char *fallback = strstr(name, ":-");
+    const char *value =
+        getenv(fallback ? sc_text_copy(&x->text, (struct sc_str){name, (size_t)(fallback - name)}) : name);
+    return (value && *value) || !fallback ? value : fallback + strlen(":-");
+}
+
+static const char *expand(struct configuration *x, const char *text) {
+    for (int i = 0; i < SUBSTITUTIONS_MAX && strlen(text) < VALUE_BYTES_MAX; i++) {
+        const char *from = strstr(text, "${");
+        const char *to = from ? strchr(from, '}') : NULL;
+        const char *value = to ? value_of(x, (struct sc_str){from + 2, (size_t)(to - from) - 2}) : NULL;
+        if (!value)
+            break;
+        text = sc_text_printf(&x->text, "%.*s%s%s", (int)(from - text), text, value, to + 1);
+    }
+    return text;
+}
+
+/* The files also hold the daemons' settings, and their passwords. */
+static bool concerns_clients(struct sc_str key) {
+    static const char *const prefixes[] = {"fs.",
+                                           "google.cloud.auth.",
+                                           "hadoop.security.authentication",
+                                           "dfs.blocksize",
+                                           "dfs.ha.namenodes.",
+                                           "dfs.http.policy",
+                                           "dfs.namenode.http",
+                                           "dfs.namenode.rpc-address",
+                                           "dfs.replication"};
+    for (size_t i = 0; i < SC_COUNTOF(prefixes); i++)
+        if (sc_str_starts(key, sc_str_c(prefixes[i])))
+            return true;
+    return false;
+}
+
+static struct sc_error *read_all(struct configuration *x, struct sc_arena *a, struct sc_setting **ret, size_t *ret_n) {
+    SC_TRY(read_file(x, "core-site.xml", 0, true));
+    SC_TRY(read_file(x, "hdfs-site.xml", 0, true));
+    SC_TRY_ALLOC(*ret = SC_NEW_N(a, struct sc_setting, x->values.n));
+    for (uint32_t i = 0; i < x->values.n; i++) {
+        const struct sc_map_entry *entry = &x->values.entries[i];
+        if (!entry->value || !concerns_clients(entry->key))
+            continue;
+        struct sc_str key = sc_str_eqc(entry->key, "fs.default.name") ? SC_STR("fs.defaultFS") : entry->key;
+        const struct sc_setting copy = {sc_arena_str(a, key),
+                                        sc_arena_str(a, sc_str_trim(sc_str_c(expand(x, entry->value))))};
+        if (!copy.key.p || !copy.value.p || x->text.failed)
+            return sc_error_no_memory();
+        (*ret)[(*ret_n)++] = copy;
+    }
+    return NULL;
+}
+
+struct sc_error *sc_stores_read_hadoop_conf(struct sc_stores *s, struct sc_arena *a, const char *directory,
+                                            struct sc_setting **ret, size_t *ret_n) {
+    struct configuration x = {s, directory};
+    *ret_n = 0;
+    struct sc_error *e = read_all(&x, a, ret, ret_n);
+    sc_arena_free(&x.text.mem);
+    return e;
+}

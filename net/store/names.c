@@ -1,0 +1,154 @@
+/* Creating, moving and removing remote directories and files. */
+#include "private.h"
+
+#define BATCH_KEYS 1000u
+
+struct sc_error *sc_remote_make_directory(void *self, struct sc_str path) {
+    const struct sc_storage_view *v = self;
+    struct sc_remote_call c;
+    struct sc_error *e = sc_store_call_begin(v, "create the directory", sc_without_trailing_slashes(path), &c);
+    if (!e)
+        e = sc_store_call_require_writable(&c);
+    if (!e && c.client->backend->make_directory)
+        e = c.client->backend->make_directory(&c);
+    return sc_store_call_end(v->stores, &c, e);
+}
+
+/* ---- removing ---- */
+
+struct removal {
+    struct sc_str *keys;
+    size_t n;
+};
+
+static struct sc_error *remove_one(struct sc_remote_call *c, void *arg, size_t i) {
+    c->key = ((const struct removal *)arg)->keys[i];
+    return c->client->backend->remove(c);
+}
+
+static struct sc_error *remove_batch(struct sc_remote_call *c, void *arg, size_t i) {
+    const struct removal *r = arg;
+    return c->client->backend->remove_batch(c, r->keys + i * BATCH_KEYS,
+                                            SC_MIN(r->n - i * BATCH_KEYS, (size_t)BATCH_KEYS));
+}
+
+static int deepest_first(const void *left, const void *right) {
+    return sc_str_cmp(*(const struct sc_str *)right, *(const struct sc_str *)left);
+}
+
+/* Markers go last and in order, since Azure's hierarchical namespace removes only empty directories. */
+static struct sc_error *remove_keys(struct sc_stores *s, struct sc_remote_call *c, struct sc_str *keys, size_t n) {
+    struct removal files = {keys, 0};
+    if (n > 1 && c->client->backend->remove_batch)
+        return sc_store_call_fan_out(s, c, (n + BATCH_KEYS - 1) / BATCH_KEYS, remove_batch, &(struct removal){keys, n});
+    for (size_t i = 0; i < n; i++) {
+        struct sc_str key = keys[i];
+        if (sc_str_ends(key, SC_STR("/")))
+            continue;
+        keys[i] = keys[files.n];
+        keys[files.n++] = key;
+    }
+    SC_TRY(sc_store_call_fan_out(s, c, files.n, remove_one, &files));
+    if (n > files.n)
+        qsort(keys + files.n, n - files.n, sizeof *keys, deepest_first);
+    for (size_t i = files.n; i < n; i++)
+        SC_TRY(sc_store_call_fan_out(s, c, 1, remove_one, &(struct removal){keys + i, 1}));
+    return NULL;
+}
+
+struct sc_error *sc_store_call_remove_prefix(struct sc_stores *s, struct sc_remote_call *c, struct sc_str prefix) {
+    const struct sc_find how = {prefix, .is_recursive = c->client->backend->kind == SC_STORAGE_OBJECTS};
+    struct sc_listing below;
+    SC_TRY(sc_store_call_list(c, &c->text.mem, &how, &below, NULL));
+    struct sc_str *keys = SC_NEW_N(&c->text.mem, struct sc_str, below.n);
+    SC_TRY_ALLOC(keys);
+    for (size_t i = 0; i < below.n; i++)
+        keys[i] = sc_key_of(below.v[i].path);
+    return remove_keys(s, c, keys, below.n);
+}
+
+static struct sc_str marker_of(struct sc_remote_call *c) {
+    return sc_str_c(sc_text_printf(&c->text, SC_STR_FMT "/", SC_STR_ARG(c->key)));
+}
+
+static struct sc_error *remove_tree(struct sc_stores *s, struct sc_remote_call *c) {
+    SC_TRY(sc_store_call_require_writable(c));
+    if (c->client->backend->kind == SC_STORAGE_FILE_SYSTEM)
+        return c->client->backend->remove(c);
+    SC_TRY(sc_store_call_remove_prefix(s, c, SC_STR("")));
+    return c->key.n ? remove_keys(s, c, (struct sc_str[]){c->key, marker_of(c)}, 2) : NULL;
+}
+
+struct sc_error *sc_remote_remove(void *self, struct sc_str path) {
+    const struct sc_storage_view *v = self;
+    struct sc_remote_call c;
+    struct sc_error *e = sc_store_call_begin(v, "remove", sc_without_trailing_slashes(path), &c);
+    return sc_store_call_end(v->stores, &c, e ? e : remove_tree(v->stores, &c));
+}
+
+static struct sc_error *remove_if_empty(struct sc_stores *s, struct sc_remote_call *c) {
+    struct sc_listing entries;
+    bool exists = false;
+    if (!c->client->backend->put || !c->key.n)
+        return NULL;
+    if (c->client->backend->remove_empty)
+        return c->client->backend->remove_empty(c);
+    SC_TRY(sc_store_call_list(c, &c->text.mem, &(struct sc_find){SC_STR(""), .limit = 1}, &entries, &exists));
+    return exists && !entries.n ? remove_keys(s, c, (struct sc_str[]){marker_of(c)}, 1) : NULL;
+}
+
+struct sc_error *sc_remote_remove_empty(void *self, struct sc_str path) {
+    const struct sc_storage_view *v = self;
+    struct sc_remote_call c;
+    struct sc_error *e = sc_store_call_begin(v, "remove", sc_without_trailing_slashes(path), &c);
+    return sc_store_call_end(v->stores, &c, e ? e : remove_if_empty(v->stores, &c));
+}
+
+static struct sc_error *remove_paths(struct sc_stores *s, struct sc_remote_call *c, const struct sc_str *paths,
+                                     size_t n) {
+    struct sc_str *keys = SC_NEW_N(&c->text.mem, struct sc_str, n);
+    SC_TRY_ALLOC(keys);
+    SC_TRY(sc_store_call_require_writable(c));
+    for (size_t i = 0; i < n; i++) {
+        keys[i] = sc_key_of(paths[i]);
+        if (!keys[i].n || !sc_str_eq(sc_uri_root(paths[i]), sc_uri_root(paths[0])))
+            return SC_ERR(INTERNAL_ERROR, {"message", "The files to remove are not those of one bucket."});
+    }
+    return remove_keys(s, c, keys, n);
+}
+
+struct sc_error *sc_remote_remove_files(void *self, const struct sc_str *paths, size_t n) {
+    const struct sc_storage_view *v = self;
+    struct sc_remote_call c;
+    if (!n)
+        return NULL;
+    struct sc_error *e = sc_store_call_begin(v, "remove", paths[0], &c);
+    return sc_store_call_end(v->stores, &c, e ? e : remove_paths(v->stores, &c, paths, n));
+}
+
+/* ---- moving ---- */
+
+static struct sc_error *move(struct sc_stores *s, struct sc_remote_call *c, struct sc_str to) {
+    struct sc_file_info moved = {0};
+    if (!c->client->backend->rename || !sc_str_eq(sc_uri_root(c->path), sc_uri_root(to)))
+        return SC_ERR(UNSUPPORTED_FEATURE,
+                      {"feature", "moving a directory in an object store or between file systems, which cannot be "
+                                  "atomic; copy the rows with CREATE TABLE … AS SELECT or INSERT instead"});
+    SC_TRY(c->client->backend->rename(c, sc_key_of(to)));
+    if (memchr(sc_last_name(to).p, '.', sc_last_name(to).n)) /* a data file: no table's name has a dot */
+        return NULL;
+    /* The lease of a directory has moved with it, and would keep others waiting until it expires. */
+    c->path = to;
+    c->key = sc_key_of(to);
+    struct sc_error *e = c->client->backend->stat(c, &moved);
+    sc_error_free(e || !moved.is_dir ? e : sc_store_call_remove_prefix(s, c, SC_STR(SC_LEASE_PREFIX)));
+    return NULL;
+}
+
+struct sc_error *sc_remote_move(void *self, struct sc_str from, struct sc_str to) {
+    const struct sc_storage_view *v = self;
+    struct sc_remote_call c;
+    struct sc_error *e =
+        sc_store_call_begin(v, "move", sc_without_trailing_slashes(sc_scheme_of(from).n ? from : to), &c);
+    return sc_store_call_end(v->stores, &c, e ? e : move(v->stores, &c, sc_scheme_of(from).n ? to : from));
+}

@@ -1,0 +1,208 @@
+/* Where a bucket is and how to address it, from S3A's settings, AWS's variables and its shared files. */
+#include "s3.h"
+
+#define DEFAULT_REGION "us-east-1"
+
+const char *sc_s3_setting(const struct sc_remote_client *client, const char *name) {
+    const char *own = sc_remote_setting(client, SC_F("fs.s3a.bucket.%s.%s", client->authority, name));
+    return own ? own : sc_remote_setting(client, SC_F("fs.s3a.%s", name));
+}
+
+const char *sc_s3_region(struct sc_remote_call *c) {
+    pthread_mutex_lock(&c->client->lock);
+    const char *region = sc_text_copy(&c->text, sc_str_c(((const struct sc_s3 *)c->client->state)->region));
+    pthread_mutex_unlock(&c->client->lock);
+    return region;
+}
+
+static bool has_only(struct sc_str s, const char *others) {
+    for (size_t i = 0; i < s.n; i++) {
+        char c = sc_lower(s.p[i]);
+        if (!(c >= 'a' && c <= 'z') && !(c >= '0' && c <= '9') && !(c && strchr(others, c)))
+            return false;
+    }
+    return s.n > 0;
+}
+
+bool sc_s3_is_region(struct sc_str name) {
+    return name.n < SC_S3_REGION_CHARS && has_only(name, "-_");
+}
+
+const char *sc_s3_domain(const char *region) {
+    return strncmp(region, "cn-", strlen("cn-")) ? "amazonaws.com" : "amazonaws.com.cn";
+}
+
+/* ---- the shared files ---- */
+
+static const char *value_in_file(struct sc_remote_call *c, const char *variable, const char *name, const char *section,
+                                 const char *key) {
+    const char *path = sc_remote_variable(c->client, variable);
+    const char *home = getenv("HOME");
+    struct sc_str rest;
+    bool is_inside = false;
+    if (!path && home)
+        path = sc_text_printf(&c->text, "%s/.aws/%s", home, name);
+    if (!path || sc_text_read_file(&c->text, path, &rest))
+        return NULL;
+    for (struct sc_str line, found; sc_text_next(&rest, '\n', &line);) {
+        if (sc_str_starts(line, SC_STR("["))) {
+            line = sc_str_sub(line, 1, line.n);
+            is_inside = sc_text_next(&line, ']', &found) && sc_str_eqc(found, section);
+        } else if (is_inside && sc_text_next(&line, '=', &found) && sc_str_ieqc(found, key) && sc_str_trim(line).n) {
+            return sc_text_copy(&c->text, sc_str_trim(line));
+        }
+    }
+    return NULL;
+}
+
+const char *sc_aws_profile_value(struct sc_remote_call *c, const char *profile, const char *key) {
+    const char *chosen[] = {profile, sc_s3_setting(c->client, "auth.profile.name"),
+                            sc_remote_variable(c->client, "AWS_PROFILE"), "default"};
+    for (size_t i = 0; !profile; i++)
+        profile = chosen[i];
+    const char *value = value_in_file(c, "AWS_SHARED_CREDENTIALS_FILE", "credentials", profile, key);
+    if (!value)
+        value = value_in_file(c, "AWS_CONFIG_FILE", "config", sc_text_printf(&c->text, "profile %s", profile), key);
+    return value || strcmp(profile, "default") ? value : value_in_file(c, "AWS_CONFIG_FILE", "config", profile, key);
+}
+
+/* ---- the endpoint ---- */
+
+void sc_aws_split_endpoint(struct sc_text *t, const char *endpoint, const char *default_scheme, const char **ret_scheme,
+                           const char **ret_host, const char **ret_path) {
+    const char *separator = strstr(endpoint, "://");
+    const char *rest = separator ? separator + strlen("://") : endpoint;
+    struct sc_str host = {rest, strcspn(rest, "/")};
+    struct sc_str path = sc_str_c(rest + host.n);
+    *ret_scheme =
+        separator ? sc_text_copy(t, (struct sc_str){endpoint, (size_t)(separator - endpoint)}) : default_scheme;
+    struct sc_str usual_port = sc_str_ieqc(sc_str_c(*ret_scheme), "http") ? SC_STR(":80") : SC_STR(":443");
+    host.n -= sc_str_ends(host, usual_port) ? usual_port.n : 0;
+    while (sc_str_ends(path, SC_STR("/")))
+        path.n--;
+    *ret_host = sc_text_copy(t, host);
+    *ret_path = sc_text_copy(t, path);
+}
+
+/* "s3.eu-west-1.amazonaws.com", also with "s3-" or "dualstack." before the region, and interface endpoints. */
+static const char *region_in_host(struct sc_text *t, const char *host) {
+    struct sc_str rest = sc_str_c(host);
+    if (!strstr(host, ".amazonaws.com"))
+        return NULL;
+    for (struct sc_str label; sc_text_next(&rest, '.', &label);) {
+        label = sc_str_starts(label, SC_STR("s3-")) ? sc_str_sub(label, strlen("s3-"), label.n) : label;
+        if (label.n > 4 && label.p[2] == '-' && label.p[label.n - 2] == '-')
+            return sc_text_copy(t, label);
+    }
+    return NULL;
+}
+
+static struct sc_error *read_region(struct sc_remote_call *c, struct sc_s3 *s) {
+    const char *region = sc_s3_setting(c->client, "endpoint.region");
+    s->has_fixed_region = region != NULL;
+    if (!region && s->host)
+        region = region_in_host(&c->text, s->host);
+    if (!region)
+        region = sc_remote_variable(c->client, "AWS_REGION");
+    if (!region)
+        region = sc_remote_variable(c->client, "AWS_DEFAULT_REGION");
+    if (!region)
+        region = sc_aws_profile_value(c, NULL, "region");
+    if (region && !sc_s3_is_region(sc_str_c(region)))
+        return sc_store_call_fail(c, SC_E_STORAGE_SETTING,
+                                  "'%.80s' is not a valid region; check fs.s3a.endpoint.region", region);
+    (void)snprintf(s->region, sizeof s->region, "%s", region ? region : DEFAULT_REGION);
+    return NULL;
+}
+
+static void read_endpoint(struct sc_remote_client *client, struct sc_s3 *s) {
+    const char *endpoint = sc_s3_setting(client, "endpoint");
+    if (!endpoint)
+        endpoint = sc_remote_variable(client, "AWS_ENDPOINT_URL_S3");
+    if (!endpoint)
+        endpoint = sc_remote_variable(client, "AWS_ENDPOINT_URL");
+    s->scheme = sc_setting_is_false(sc_s3_setting(client, "connection.ssl.enabled")) ? "http" : "https";
+    s->base = "";
+    if (endpoint)
+        sc_aws_split_endpoint(&client->text, endpoint, s->scheme, &s->scheme, &s->host, &s->base);
+    if (s->host && !strcmp(s->host, "s3.amazonaws.com")) /* S3A's default, which stands for every region */
+        s->host = NULL;
+    size_t name = s->host ? strcspn(s->host, ":") : 0;
+    bool has_subdomains = !s->host || (memchr(s->host, '.', name) && strspn(s->host, "0123456789.") < name);
+    /* A wildcard certificate does not cover a name with dots. */
+    s->is_path_style = sc_setting_is_true(sc_s3_setting(client, "path.style.access")) || !has_subdomains ||
+                       s->bucket[strcspn(s->bucket, "._ABCDEFGHIJKLMNOPQRSTUVWXYZ")];
+}
+
+static struct sc_error *read_encryption(struct sc_remote_call *c, struct sc_s3 *s) {
+    const char *algorithm = sc_s3_setting(c->client, "encryption.algorithm");
+    if (!algorithm)
+        algorithm = sc_s3_setting(c->client, "server-side-encryption-algorithm");
+    if (!algorithm)
+        return NULL;
+    s->encryption = !strcmp(algorithm, "AES256")     ? "AES256"
+                    : !strcmp(algorithm, "SSE-KMS")  ? "aws:kms"
+                    : !strcmp(algorithm, "DSSE-KMS") ? "aws:kms:dsse"
+                                                     : NULL;
+    if (!s->encryption)
+        return sc_store_call_fail(
+            c, SC_E_STORAGE_SETTING,
+            "fs.s3a.encryption.algorithm is %.40s, but only AES256, SSE-KMS and DSSE-KMS are supported", algorithm);
+    if (!strcmp(s->encryption, "AES256"))
+        return NULL;
+    s->kms_key = sc_s3_setting(c->client, "encryption.key");
+    if (!s->kms_key)
+        s->kms_key = sc_s3_setting(c->client, "server-side-encryption.key");
+    return NULL;
+}
+
+/* BucketOwnerFullControl is bucket-owner-full-control in a header. */
+static const char *canned_acl(struct sc_text *t, const char *name) {
+    struct sc_buf b = {0};
+    for (const char *p = name; *p; p++) {
+        if (p > name && sc_lower(*p) != *p)
+            sc_put_u8(&b, '-');
+        sc_put_u8(&b, (uint8_t)sc_lower(*p));
+    }
+    return sc_text_take(t, &b).p;
+}
+
+static struct sc_error *read_route(struct sc_remote_call *c) {
+    struct sc_remote_client *client = c->client;
+    struct sc_route *route = &client->route;
+    const char *proxy = sc_s3_setting(client, "proxy.host");
+    const char *port = sc_s3_setting(client, "proxy.port");
+    if (proxy)
+        route->proxy = sc_text_printf(&client->text, "%s://%s%s%s",
+                                      sc_setting_is_true(sc_s3_setting(client, "proxy.ssl.enabled")) ? "https" : "http",
+                                      proxy, port ? ":" : "", port ? port : "");
+    route->proxy_user = sc_s3_setting(client, "proxy.username");
+    route->proxy_password = sc_s3_setting(client, "proxy.password");
+    if (!sc_remote_setting(client, "spark.sparkc.storage.caFile") && sc_remote_variable(client, "AWS_CA_BUNDLE"))
+        route->ca_file = sc_remote_variable(client, "AWS_CA_BUNDLE");
+    SC_TRY(sc_store_call_parse_number(c, "fs.s3a.connection.timeout", sc_s3_setting(client, "connection.timeout"),
+                                      &route->silence_timeout_ms));
+    return sc_store_call_parse_number(c, "fs.s3a.connection.establish.timeout",
+                                      sc_s3_setting(client, "connection.establish.timeout"),
+                                      &route->connect_timeout_ms);
+}
+
+struct sc_error *sc_s3_open(struct sc_remote_call *c) {
+    struct sc_remote_client *client = c->client;
+    struct sc_s3 *s = SC_NEW(&client->text.mem, struct sc_s3);
+    SC_TRY_ALLOC(client->state = s);
+    client->endpoint_setting = "fs.s3a.endpoint and fs.s3a.path.style.access";
+    client->credential_settings = "fs.s3a.access.key and fs.s3a.secret.key, or the AWS role or profile, and its policy";
+    s->bucket = client->authority;
+    if (!has_only(sc_str_c(s->bucket), "-._"))
+        return sc_store_call_fail(c, SC_E_STORAGE_SETTING, "its bucket's name is not valid");
+    const char *detection = sc_s3_setting(client, "change.detection.mode");
+    const char *acl = sc_s3_setting(client, "acl.default");
+    client->ignores_versions = detection && !strcmp(detection, "none");
+    s->requester_pays = sc_setting_is_true(sc_s3_setting(client, "requester.pays.enabled"));
+    s->acl = acl ? canned_acl(&client->text, acl) : NULL;
+    read_endpoint(client, s);
+    SC_TRY(read_region(c, s));
+    SC_TRY(read_encryption(c, s));
+    return read_route(c);
+}

@@ -1,0 +1,27 @@
+/* Storage by scheme: S3, HDFS, Azure, Google Cloud Storage and HTTP, and local files through a storage that is given.
+ *
+ * Until a remote path is used it loads no library, starts no thread and opens no socket. Any thread. */
+#ifndef SC_STORE_STORE_H
+#define SC_STORE_STORE_H
+
+#include "base/remote.h"
+
+struct sc_stores;
+
+struct sc_stores_options {
+    const struct sc_storage *local;  /* borrowed */
+    const char *temporary_directory; /* copied; for unnamed files that hold uploads and downloads */
+    uint64_t memory_bytes;           /* of the process; an eighth, within 16 and 256 MiB, may hold prefetched data */
+};
+
+struct sc_error *sc_stores_new(const struct sc_stores_options *o, struct sc_stores **ret);
+/* After all files, sinks, locks and prefetches are released. NULL is fine. */
+void sc_stores_free(struct sc_stores *s);
+/* It has no settings: see `bind` in base/remote.h. */
+const struct sc_storage *sc_stores_root(struct sc_stores *s);
+
+/* What core-site.xml and hdfs-site.xml in `directory` say about file systems, with variables expanded. In `a`. */
+struct sc_error *sc_stores_read_hadoop_conf(struct sc_stores *s, struct sc_arena *a, const char *directory,
+                                            struct sc_setting **ret, size_t *ret_n);
+
+#endif

@@ -1,0 +1,23 @@
+/* The settings that remote storage reads (base/remote.h): Hadoop's, with or without spark.hadoop. before them, and
+ * spark.sparkc.storage.*. */
+#ifndef SC_CONF_STORAGE_H
+#define SC_CONF_STORAGE_H
+
+#include "base/remote.h"
+#include "conf.h"
+#include "option.h"
+
+#define SC_HADOOP_PREFIX "spark.hadoop."
+#define SC_TASK_STORAGE_PREFIX "storage:" /* of these settings among those of a stage */
+
+/* Is it a key of Hadoop's file systems, as a session or a table's options may have it without a prefix? */
+bool sc_is_file_system_key(struct sc_str key);
+
+/* Both give a view in `a`, or `storage` itself if it has only local files or there is nothing to add. */
+struct sc_error *sc_storage_with_conf(struct sc_arena *a, const struct sc_storage *storage, const struct sc_conf *conf,
+                                      const struct sc_cancel *cancel, const struct sc_storage **ret);
+struct sc_error *sc_storage_with_options(struct sc_arena *a, const struct sc_storage *storage,
+                                         const struct sc_option *options, uint32_t n, const struct sc_cancel *cancel,
+                                         const struct sc_storage **ret);
+
+#endif

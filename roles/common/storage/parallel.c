@@ -1,0 +1,49 @@
+#include "parallel.h"
+
+#define WIDTH_MAX 32u
+
+struct work {
+    sc_storage_item_fn *fn;
+    void *arg;
+    size_t n;
+    atomic_size_t next;
+};
+
+struct lane {
+    struct sc_io_job job;
+    struct work *work;
+    struct sc_arena *mem;
+    size_t item;
+    struct sc_error *failure;
+};
+
+static void run_lane(struct sc_io_job *job) {
+    struct lane *lane = SC_CONTAINER_OF(job, struct lane, job);
+    struct work *w = lane->work;
+    while (!lane->failure && (lane->item = atomic_fetch_add(&w->next, 1)) < w->n)
+        lane->failure = w->fn(lane->mem, w->arg, lane->item);
+    if (lane->failure)
+        atomic_store(&w->next, w->n);
+}
+
+struct sc_error *sc_storage_for_each(struct sc_arena *a, const struct sc_storage *s, struct sc_str example, size_t n,
+                                     sc_storage_item_fn *fn, void *arg) {
+    struct work work = {fn, arg, n};
+    struct lane lanes[WIDTH_MAX];
+    size_t width = n > 1 && sc_storage_is_remote(s, example) ? SC_MIN(n, (size_t)WIDTH_MAX) : 1;
+    for (size_t i = 0; i < width; i++) {
+        lanes[i] = (struct lane){{run_lane}, &work, i ? sc_arena_child(a) : a};
+        SC_TRY_ALLOC(lanes[i].mem);
+    }
+    for (size_t i = 1; i < width; i++)
+        s->remote->submit(s->self, &lanes[i].job);
+    struct lane *first = &lanes[0];
+    run_lane(&first->job);
+    for (struct lane *lane = lanes + 1; lane < lanes + width; lane++) {
+        s->remote->join(s->self, &lane->job);
+        bool is_earlier = lane->failure && (!first->failure || lane->item < first->item);
+        sc_error_free(is_earlier ? first->failure : lane->failure);
+        first = is_earlier ? lane : first;
+    }
+    return first->failure;
+}

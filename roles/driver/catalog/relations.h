@@ -1,0 +1,22 @@
+/* Private to the directory: what deferred.c needs of the cache of relations. */
+#ifndef SC_CATALOG_RELATIONS_H
+#define SC_CATALOG_RELATIONS_H
+
+#include "base/remote.h"
+#include "folders.h"
+
+/* Each is cached apart from the others. */
+enum sc_files_choice { SC_FILES_ALL, SC_FILES_SAMPLED, SC_FILES_PRUNED };
+
+/* The relation of a table that has exactly these files. Held by `hold`. */
+struct sc_error *sc_relation_of_files(struct sc_relation_cache *c, const struct sc_scope *s, struct sc_hold *hold,
+                                      const struct sc_table *t, const struct sc_listing *files,
+                                      const struct sc_folders *folders, enum sc_files_choice choice,
+                                      const struct sc_relation **ret);
+/* Is the table's schema declared, or that of its first file whatever the others have? */
+bool sc_relation_follows_first_file(const struct sc_scope *s, const struct sc_table *t);
+/* Counts REFRESH statements, after which a deferred table is taken to have changed. */
+void sc_relation_cache_refresh(struct sc_relation_cache *c);
+uint64_t sc_relation_cache_refreshes(struct sc_relation_cache *c);
+
+#endif

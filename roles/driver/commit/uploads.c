@@ -1,0 +1,174 @@
+#include "uploads.h"
+
+#include "base/map.h"
+#include "roles/common/storage/parallel.h"
+#include "roles/common/storage/path.h"
+
+/* ---- planning ---- */
+
+static struct sc_error *conflict(const struct sc_commit *c, const char *reason) {
+    return SC_ERR(WRITE_CONFLICT, {"table", SC_F(SC_STR_FMT, SC_STR_ARG(c->path))}, {"reason", reason});
+}
+
+/* A marker keeps the slash at its end. */
+static struct sc_str relative_to(struct sc_str table, struct sc_str path) {
+    struct sc_str rest;
+    if (!sc_path_is_within(path, table, &rest) || !rest.n || sc_path_is_absolute(rest))
+        return path;
+    size_t from = (size_t)(rest.p - path.p);
+    return from == table.n + !sc_str_ends(table, SC_STR("/")) ? sc_str_sub(path, from, path.n) : path;
+}
+
+static struct sc_error *plan_upload(struct sc_commit *c, const struct sc_commit_file *f) {
+    struct sc_str directory = sc_path_join(c->a, c->path, f->location.n ? f->location : f->partition);
+    struct sc_str name;
+    SC_TRY_ALLOC(directory.p);
+    if (!f->upload.n || !sc_path_is_within(f->path, directory, &name) || memchr(name.p, '/', name.n))
+        return conflict(c, SC_F("the directory of the partition " SC_STR_FMT " is not the one that was written to",
+                                SC_STR_ARG(f->partition)));
+    SC_TRY_ALLOC(
+        sc_vec_push(c->a, &c->journal.moves, ((struct sc_journal_move){f->upload, relative_to(c->path, f->path)})));
+    return NULL;
+}
+
+struct sc_error *sc_uploads_plan(struct sc_commit *c) {
+    struct sc_str owner = sc_path_join(c->a, c->folder, SC_STR(SC_STAGING_OWNER));
+    bool is_intact;
+    SC_TRY_ALLOC(owner.p);
+    SC_TRY(sc_path_exists(c->storage, owner, &is_intact));
+    if (!is_intact)
+        return conflict(c, "its staged files were removed");
+    c->journal.has_uploads = true;
+    for (size_t i = 0; i < c->removals.n; i++) {
+        if (!sc_str_eq(sc_uri_root(c->removals.v[i]), sc_uri_root(c->path)))
+            return SC_ERR(UNSUPPORTED_FEATURE,
+                          {"feature", "replacing a partition that is not in the bucket of its table"});
+        SC_TRY_ALLOC(sc_vec_push(c->a, &c->journal.removals, relative_to(c->path, c->removals.v[i])));
+    }
+    for (size_t i = 0; i < c->files.n; i++)
+        SC_TRY(plan_upload(c, &c->files.v[i]));
+    return NULL;
+}
+
+/* ---- applying ---- */
+
+struct applier {
+    const struct sc_storage *storage;
+    struct sc_str table;
+    const struct sc_journal *journal;
+};
+
+static struct sc_error *complete_one(struct sc_arena *a, void *arg, size_t i) {
+    const struct applier *x = arg;
+    const struct sc_journal_move *upload = &x->journal->moves.v[i];
+    struct sc_str path = sc_path_join(a, x->table, upload->to);
+    SC_TRY_ALLOC(path.p);
+    return x->storage->remote->complete_upload(x->storage->self, path, upload->from);
+}
+
+/* Its content differs from commit to commit, so that its ETag tells a reader of one that overlapped its listing. */
+static struct sc_error *mark_success(const struct applier *x, struct sc_str path) {
+    const struct sc_storage *s = x->storage;
+    const struct sc_journal *j = x->journal;
+    struct sc_str first = j->moves.n ? j->moves.v[0].to : j->removals.n ? j->removals.v[j->removals.n - 1] : SC_STR("");
+    const char *text = SC_F("{\"committer\": \"sparkc\", \"commit\": \"%016" PRIx64 "\", \"files\": %zu}\n",
+                            sc_hash_bytes(first.p, first.n), j->moves.n);
+    struct sc_sink *sink;
+    SC_TRY(s->create(s->self, path, &sink));
+    struct sc_error *e = s->write(s->self, sink, text, strlen(text));
+    if (!e)
+        return s->commit(s->self, sink, SC_DURABLE);
+    s->abort(s->self, sink);
+    return e;
+}
+
+static struct sc_error *check_present(struct sc_arena *a, void *arg, size_t i) {
+    const struct applier *x = arg;
+    struct sc_str path = sc_path_join(a, x->table, x->journal->removals.v[i]);
+    bool exists = false;
+    SC_TRY_ALLOC(path.p);
+    if (sc_str_eqc(sc_path_base(path), SC_SUCCESS_FILE) || sc_str_ends(path, SC_STR("/")))
+        return NULL;
+    SC_TRY(sc_path_exists(x->storage, path, &exists));
+    return exists ? NULL : SC_ERR(PATH_NOT_FOUND, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(path))});
+}
+
+/* An upload that the store has dropped can never be completed. Nothing is removed before all uploads are complete, so
+ * the commit can still be undone; that is checked, because the missing file may instead have been deleted since. */
+static struct sc_error *roll_back(struct sc_arena *a, struct applier *x, struct sc_str success,
+                                  struct sc_error *cause) {
+    const struct sc_journal *j = x->journal;
+    struct sc_str *added = SC_NEW_N(a, struct sc_str, j->moves.n);
+    struct sc_error *e = added ? NULL : sc_error_no_memory();
+    for (size_t i = 0; i < j->moves.n && !e; i++)
+        if (!(added[i] = sc_path_join(a, x->table, j->moves.v[i].to)).p)
+            e = sc_error_no_memory();
+    e = e ? e : sc_storage_for_each(a, x->storage, x->table, j->removals.n, check_present, x);
+    e = e ? e : x->storage->remote->remove_files(x->storage->self, added, j->moves.n);
+    e = e ? e : j->removals.n ? mark_success(x, success) : NULL;
+    if (e) {
+        sc_error_free(e);
+        return cause;
+    }
+    return sc_error_because(SC_ERR(WRITE_CONFLICT, {"table", SC_F(SC_STR_FMT, SC_STR_ARG(x->table))},
+                                   {"reason", "an upload was aborted, by another writer or a lifecycle rule"}),
+                            cause);
+}
+
+struct sc_error *sc_uploads_apply(struct sc_arena *a, const struct sc_storage *s, struct sc_str table,
+                                  const struct sc_journal *j) {
+    struct applier x = {s, table, j};
+    struct sc_str success = sc_path_join(a, table, SC_STR(SC_SUCCESS_FILE));
+    struct sc_str *old = SC_NEW_N(a, struct sc_str, j->removals.n);
+    size_t n = 0;
+    if (!success.p || !old)
+        return sc_error_no_memory();
+    if (sc_storage_kind(s, table) != SC_STORAGE_OBJECTS)
+        return SC_ERR(FILE_CORRUPT, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(table))}, {"offset", "0"},
+                      {"reason", "it was copied from an object store in the middle of a commit"});
+    for (size_t i = 0; i < j->removals.n; i++) {
+        SC_TRY_ALLOC((old[n] = sc_path_join(a, table, j->removals.v[i])).p);
+        if (sc_str_eq(old[n], success)) /* first, for programs that wait for it */
+            SC_TRY(s->remote->remove_files(s->self, &success, 1));
+        else
+            n++;
+    }
+    struct sc_error *e = sc_storage_for_each(a, s, table, j->moves.n, complete_one, &x);
+    if (e)
+        return e->cls == SC_E_PATH_NOT_FOUND ? roll_back(a, &x, success, e) : e;
+    SC_TRY(s->remote->remove_files(s->self, old, n));
+    return mark_success(&x, success);
+}
+
+/* ---- aborting ---- */
+
+struct leftovers {
+    const struct sc_storage *storage;
+    struct sc_listing staged;
+    struct sc_map completed;
+};
+
+static struct sc_error *abort_one(struct sc_arena *a, void *arg, size_t i) {
+    const struct leftovers *x = arg;
+    const struct sc_file_info *staged = &x->staged.v[i];
+    struct sc_str name = sc_path_base(staged->path);
+    (void)a;
+    if (staged->is_dir || sc_str_eqc(name, SC_STAGING_OWNER) || sc_str_eqc(name, SC_STAGING_JOURNAL) ||
+        sc_map_get(&x->completed, name))
+        return NULL;
+    struct sc_error *e = x->storage->remote->abort_upload(x->storage->self, staged->path);
+    if (!e || e->cls != SC_E_STORAGE_DENIED)
+        return e;
+    sc_error_free(e); /* nobody with these rights ever will: it is left to the bucket's lifecycle rules */
+    return NULL;
+}
+
+struct sc_error *sc_uploads_abort(struct sc_arena *a, const struct sc_storage *s, struct sc_str staging,
+                                  const struct sc_commit_file *completed, size_t n_completed) {
+    struct leftovers x = {s};
+    for (size_t i = 0; i < n_completed; i++)
+        if (!sc_map_put(a, &x.completed, completed[i].name, &x))
+            return sc_error_no_memory();
+    SC_TRY(s->remote->find(s->self, a, staging, &(struct sc_find){SC_STR("")}, &x.staged));
+    return sc_storage_for_each(a, s, staging, x.staged.n, abort_one, &x);
+}
