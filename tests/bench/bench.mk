@@ -41,10 +41,12 @@ MEMORY ?= $(if $(filter sort,$(SUITE)),160m)
 SQL_ENGINES := sparkc,duckdb,polars,sail,spark
 ifeq ($(SUITE),etl)
 SQL_ENGINES := sparkc,duckdb
+else ifeq ($(SUITE),s3)
+SQL_ENGINES := sparkc,polars,sail
 endif
 PYTHON_ENGINES := sparkc,sail,spark,plain
 ENGINES ?= $(if $(filter python,$(SUITE)),$(PYTHON_ENGINES),$(SQL_ENGINES))
-BENCH_DATA = $(BUILD)/$(if $(filter tpch connect,$(SUITE)),tpch,bench-$(SUITE))-$(SCALE)/ready
+BENCH_DATA = $(BUILD)/$(if $(filter tpch connect s3,$(SUITE)),tpch,bench-$(SUITE))-$(SCALE)/ready
 
 define BENCH_SUITE
 $(BUILD)/bench-$1-%/ready: tests/bench/suites.py $(BENCH_VENV)/ready $(if $(filter csv json parquet etl,$1),$(BUILD)/tpch-%/ready)
@@ -56,9 +58,11 @@ $(eval $(call BENCH_SUITE,etl))
 $(BUILD)/bench-etl-$(SCALE)/ready: tests/bench/etl.py
 
 .PHONY: bench bench-small
-bench: all $(BENCH_VENV)/ready $(if $(filter python,$(SUITE)),,$(BENCH_DATA)) ## against other engines; SUITE=tpch|tpcds|h2o|clickbench|sort|csv|json|parquet|etl|connect|python SCALE= RUNS= ENGINES=sparkc,duckdb or cluster,sparkc EXECUTORS=2 QUERIES=1,6 MEMORY=512m
+bench: all $(BENCH_VENV)/ready $(if $(filter python,$(SUITE)),,$(BENCH_DATA)) ## against other engines; SUITE=tpch|tpcds|h2o|clickbench|sort|csv|json|parquet|etl|connect|python|s3 SCALE= RUNS= ENGINES=sparkc,duckdb or cluster,sparkc EXECUTORS=2 QUERIES=1,6 MEMORY=512m
 ifeq ($(SUITE),connect)
 	$(BENCH_VENV)/bin/python tests/bench/bench_connect.py $(BIN) $(BUILD)/tpch-$(SCALE) $(RUNS) $(ENGINES)
+else ifeq ($(SUITE),s3)
+	SC_BUILD=$(BUILD) $(BENCH_VENV)/bin/python tests/bench/bench_s3.py $(BIN) $(BUILD)/tpch-$(SCALE) $(RUNS) $(ENGINES) '$(QUERIES)'
 else ifeq ($(SUITE),python)
 	$(BENCH_VENV)/bin/python tests/bench/bench_python.py $(BIN) $(SCALE) $(RUNS) $(ENGINES) '$(QUERIES)'
 else

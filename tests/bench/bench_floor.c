@@ -71,7 +71,7 @@ static void counted_close(void *self, struct sc_file *f) { ((struct counted *)se
 /* Every page of the scan's columns, decompressed. */
 static void load_pages(const struct sc_scan *scan, const struct sc_split *split, const struct sc_reader_env *env) {
     struct sc_table_file *f;
-    must(sc_table_file_get(env, split->path, split->file_size, split->mtime_us, sc_pq_load_file, &f));
+    must(sc_table_file_get(env, sc_split_file(split), sc_pq_load_file, &f));
     const struct sc_pq_meta *m = f->meta;
     pages.env = env;
     pages.file = f;

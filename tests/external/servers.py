@@ -1,0 +1,135 @@
+"""Installs storage servers below the build directory and runs them on loopback."""
+
+import contextlib
+import os
+import shutil
+import socket
+import subprocess
+import sys
+import tempfile
+import urllib.request
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(ROOT / "tests/support"))
+from harness import WAIT_S, until
+from ports import reserved_port
+
+BUILD = Path(os.environ.get("SC_BUILD", "build")).resolve()
+SERVERS = BUILD / "servers"
+S3_KEY, S3_SECRET = "testkey", "testsecret"
+AZURE_ACCOUNT, AZURE_KEY = "test", "dGVzdGtleQ=="
+HADOOP_ARTIFACTS = [f"org.apache.hadoop:hadoop-client-{part}:3.5.0" for part in ("minicluster", "api", "runtime")]
+HADOOP_ARTIFACTS.append("org.slf4j:slf4j-reload4j:1.7.36")
+
+
+def installed(program, *command, **env):
+    """Returns SERVERS / program, after running the command if it is missing."""
+    path = SERVERS / program
+    if not path.exists():
+        if not shutil.which(command[0]):
+            sys.exit(f"{command[0]} is needed to install {path.name}")
+        SERVERS.mkdir(exist_ok=True)
+        subprocess.run(command, check=True, env=os.environ | env, stdout=subprocess.DEVNULL)
+    return path
+
+
+def listens(port, host="127.0.0.1"):
+    with socket.socket() as s:
+        return s.connect_ex((host, port)) == 0
+
+
+def responds(url):
+    """Returns the body of a successful response, or "ok" for an empty one; otherwise None."""
+    with contextlib.suppress(OSError), urllib.request.urlopen(url, timeout=WAIT_S) as response:
+        return response.read().decode() or "ok"
+
+
+@contextlib.contextmanager
+def running(command, port, host="127.0.0.1", **env):
+    with tempfile.TemporaryDirectory() as directory, open(f"{directory}/log", "w") as log:
+        process = subprocess.Popen(command, cwd=directory, env=os.environ | env, stdout=log, stderr=log)
+        try:
+            until(f"{command[0]} to listen", lambda: process.poll() is not None or listens(port, host), 0.1)
+            assert process.poll() is None, Path(log.name).read_text()[-3000:]
+            yield port
+        finally:
+            process.kill()
+            process.wait(WAIT_S)
+
+
+def minio(certificates="certs"):
+    """Yields the port. It speaks TLS if `certificates` holds public.crt and private.key."""
+    install = ("micromamba", "create", "-y", "-p", SERVERS / "minio", "-c", "conda-forge", "minio-server")
+    port = reserved_port()
+    command = [installed("minio/bin/minio", *install), "server", "--address", f"127.0.0.1:{port}"]
+    quiet = dict.fromkeys(("MINIO_UPDATE", "MINIO_BROWSER", "MINIO_CALLHOME_ENABLE"), "off")
+    user = {"MINIO_ROOT_USER": S3_KEY, "MINIO_ROOT_PASSWORD": S3_SECRET, "MINIO_SITE_REGION": "us-east-1"}
+    return running([*command, "--certs-dir", certificates, "data"], port, **quiet, **user)
+
+
+def azurite():
+    install = ("npm", "install", "--ignore-scripts", "--prefix", SERVERS / "azurite", "azurite@3.37.0")
+    port = reserved_port()
+    command = [installed("azurite/node_modules/.bin/azurite-blob", *install), "--blobHost", "127.0.0.1"]
+    command += ["--blobPort", str(port), "--inMemoryPersistence", "--disableTelemetry", "--skipApiVersionCheck"]
+    return running([*command, "--silent"], port, AZURITE_ACCOUNTS=f"{AZURE_ACCOUNT}:{AZURE_KEY}")
+
+
+def fake_gcs():
+    install = ("go", "install", "github.com/fsouza/fake-gcs-server@v1.56.1")
+    program = installed("gcs/fake-gcs-server", *install, GOBIN=str(SERVERS / "gcs"), CGO_ENABLED="0")
+    port = reserved_port()
+    command = [program, "-scheme", "http", "-host", "127.0.0.1", "-port", str(port), "-backend", "memory"]
+    return running([*command, "-public-host", f"127.0.0.1:{port}", "-external-url", f"http://127.0.0.1:{port}"], port)
+
+
+def hadoop_jars():
+    directory = SERVERS / "hadoop"
+    directory.mkdir(parents=True, exist_ok=True)
+    element = "<dependency><groupId>{}</groupId><artifactId>{}</artifactId><version>{}</version></dependency>"
+    (directory / "pom.xml").write_text(
+        "<project><modelVersion>4.0.0</modelVersion><groupId>t</groupId><artifactId>t</artifactId><version>1</version>"
+        f"<dependencies>{''.join(element.format(*a.split(':')) for a in HADOOP_ARTIFACTS)}</dependencies></project>"
+    )
+    copy = ("dependency:copy-dependencies", f"-DoutputDirectory={directory}/lib")
+    return installed("hadoop/lib", "mvn", "-q", "-f", directory / "pom.xml", *copy)
+
+
+def write_site(path, settings):
+    path.parent.mkdir(parents=True, exist_ok=True)
+    properties = "".join(f"<property><name>{k}</name><value>{v}</value></property>\n" for k, v in settings.items())
+    path.write_text(f"<configuration>\n{properties}</configuration>\n")
+
+
+@contextlib.contextmanager
+def hdfs(hosts, user, realm=None):
+    """Yields the NameNode's RPC and HTTP ports. A DataNode runs on each of `hosts`, which are loopback addresses."""
+    secure = realm.hadoop_settings() if realm else {}
+    rpc, http = reserved_port(), reserved_port()
+    with tempfile.TemporaryDirectory() as root, contextlib.ExitStack() as stack:
+
+        def java(name, main, settings):
+            directory = Path(root, name)
+            core = {"fs.defaultFS": f"hdfs://127.0.0.1:{rpc}", "hadoop.tmp.dir": directory, **secure}
+            write_site(directory / "core-site.xml", core)
+            write_site(directory / "hdfs-site.xml", {"dfs.replication": 1, **secure, **settings})
+            flags = ("-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", f"-Djava.io.tmpdir={directory}")
+            flags += (f"-DHADOOP_USER_NAME={user}", *([f"-Djava.security.krb5.conf={realm.conf}"] if realm else []))
+            return ["java", *flags, "-cp", f"{directory}:{hadoop_jars()}/*", f"org.apache.hadoop.hdfs.server.{main}"]
+
+        settings = {
+            "dfs.namenode.http-address": f"127.0.0.1:{http}",
+            "dfs.namenode.datanode.registration.ip-hostname-check": "false",
+        }
+        namenode = java("namenode", "namenode.NameNode", settings)
+        subprocess.run([*namenode, "-format"], check=True, capture_output=True, timeout=WAIT_S)
+        stack.enter_context(running(namenode, rpc))
+        for host in hosts:
+            port = reserved_port()
+            settings = {f"dfs.datanode.{k}": f"{host}:0" for k in ("ipc.address", "http.address")}
+            # The NameNode takes a DataNode's address from the connection, which on loopback comes from 127.0.0.1.
+            settings |= {"dfs.datanode.address": f"{host}:{port}", "dfs.datanode.hostname": host}
+            settings |= {"dfs.client.use.datanode.hostname": "true", "dfs.datanode.use.datanode.hostname": "true"}
+            stack.enter_context(running(java(host, "datanode.DataNode", settings), port, host))
+        yield rpc, http
