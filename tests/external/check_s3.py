@@ -122,6 +122,33 @@ def secrets_stay_hidden(s):
     assert not [line for line in (done.stdout + done.stderr).splitlines() if S3_SECRET in line]
 
 
+def root_of_a_bucket(s):
+    """After Deephaven 6311, with an endpoint that has no scheme as in MinIO 3908."""
+    s.client.filesystem.create_dir("with.dots")
+    conf = {S3A + "endpoint": s.proxy.url.removeprefix("http://"), S3A + "connection.ssl.enabled": "false"}
+    table = "CREATE TABLE t USING parquet PARTITIONED BY (p) LOCATION 's3a://with.dots/' AS SELECT 1 id, 2 p"
+    reads = "SELECT * FROM parquet.`s3a://with.dots`; SELECT * FROM parquet.`s3a://with.dots/`"
+    assert s.sql(f"{table}; INSERT OVERWRITE t VALUES (3, 4); {reads}", conf) == ["3\t4"] * 2
+
+
+HADOOP_CONFIGURATION = """
+import sys
+from pyspark.sql import SparkSession
+spark = SparkSession.builder.getOrCreate()
+for key, value in zip(("access.key", "secret.key"), sys.argv[1:]):
+    spark.sparkContext._jsc.hadoopConfiguration().set("fs.s3a." + key, value)
+spark.read.parquet("s3a://data/one").write.mode("overwrite").csv("s3a://data/late-keys")
+print(spark.newSession().read.csv("s3a://data/late-keys").count())
+print(spark.sparkContext.textFile("s3a://data/late-keys").map(int).sum())
+"""
+
+
+def keys_set_by_the_program(s):
+    """After MinIO 15586."""
+    done = s.run([*s.command("submit", NO_KEYS), cases.temporary_file("p.py", HADOOP_CONFIGURATION), S3_KEY, S3_SECRET])
+    assert done.stdout.split() == ["2", "3"], done.stderr[-1500:]
+
+
 def directory_markers(s):
     s.client.filesystem.create_dir("data/marked/p=2")
     s.put_ids("marked/p=1/a.parquet", [5])
@@ -187,7 +214,7 @@ def main():
         own = [static_credentials, container_credentials_are_refreshed, instance_role, web_identity, assumed_role]
         own += [mistakes_name_the_setting, certificate, secrets_stay_hidden, directory_markers]
         own += [partition_filter_prunes_the_listing, nothing_is_visible_before_the_commit]
-        own += [aborted_upload_undoes_the_commit]
+        own += [aborted_upload_undoes_the_commit, root_of_a_bucket, keys_set_by_the_program]
         return cases.run(store, [*cases.COMMON, cases.object_replaced_during_a_read, *own, no_upload_is_left_open])
 
 

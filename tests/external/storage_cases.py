@@ -150,6 +150,48 @@ def partitioned_table(s):
     assert not s.leftovers("parts")
 
 
+def odd_partition_values(s):
+    """After parquet4s 353, aws-sdk-pandas 1778, Hudi 10754, Trino 18922, Delta 1245 and SPARK-37722."""
+    values = ["a=2", "EUR=", "x/y", "x/", "12:30", "foo bar", "a.", "..", "%2F", "*"]
+    rows = ", ".join(f"({i}L, '{value}')" for i, value in enumerate(values))
+    table = f"CREATE TABLE t USING parquet PARTITIONED BY (p) LOCATION '@/values' AS VALUES {rows}, (10, NULL) v(id, p)"
+    assert s.sql(f"{table}; SELECT p FROM parquet.`@/values` ORDER BY id") == [*values, "NULL"]
+    table = "CREATE TABLE t (id BIGINT, p STRING) USING parquet PARTITIONED BY (p) LOCATION '@/values'"
+    replace = "; ".join(f"INSERT OVERWRITE t PARTITION (p = '{value}') VALUES (20)" for value in values)
+    s.sql(f"{table}; MSCK REPAIR TABLE t; {replace}")
+    assert s.ids("values") == [10] + [20] * len(values)
+
+
+def spellings_of_a_path(s):
+    """After MinIO 6087 and 3084, and DuckDB 4527. An overwrite spares the paths that it is a prefix of."""
+    s.put_ids("spelled/topic+0+001.parquet", [1])
+    s.put_ids("spelled-too/a.parquet", [2])
+    for path in (
+        "spelled/",
+        "/spelled//",
+        "spelled/topic+0+*.parquet",
+        "spelled/*",
+        "{spelled,absent}",
+        "x/../spelled",
+    ):
+        assert s.sql(f"SELECT id FROM parquet.`@/{path}`") == ["1"], path
+    assert s.sql("SELECT sum(id) FROM parquet.`@/spelled*`") == ["3"]
+    s.sql(overwrite("spelled/", "SELECT 3L id"))
+    assert (s.ids("spelled"), s.ids("spelled-too")) == ([3], [2])
+
+
+def filters_on_a_table_that_is_listed_late(s):
+    """Enough partitions that each scan lists its own. The same rows in memory give the answers."""
+    rows = "SELECT id, int(id % 12) a, IF(id % 7 = 0, NULL, 'v ' || id % 7) b FROM range(840)"
+    table = f"CREATE TABLE t USING parquet PARTITIONED BY (a, b) LOCATION '@/late' AS {rows}"
+    views = f"CREATE TEMPORARY VIEW m AS {rows}; CREATE TEMPORARY VIEW v USING parquet OPTIONS (path '@/late')"
+    filters = ["true", "a = 10", "a > 9 AND b IS NULL", "a = 1 OR b = 'v 2'", "a IN (2, 99) AND id > 400", "a = 99"]
+    filters += ["NOT (a < 11)", "b LIKE '%3' AND a % 5 = 0", "a = 3 OR id = 4", "a = (SELECT max(a) FROM m)"]
+    queries = [f"SELECT count(*), sum(id), max(a), min(b) FROM {name} WHERE {f}" for name in "mtv" for f in filters]
+    found = s.sql("; ".join([table, views, *queries]))
+    assert found == found[: len(filters)] * 3, found
+
+
 def warehouse(s):
     conf = {"spark.sql.warehouse.dir": f"{s.url}/warehouse", "spark.sql.catalogImplementation": "hive"}
     s.sql("CREATE DATABASE d; CREATE TABLE d.t USING parquet AS SELECT id FROM range(3)", conf)
@@ -297,6 +339,9 @@ COMMON = [
     odd_names_and_empty_objects,
     more_than_a_page_of_keys,
     partitioned_table,
+    odd_partition_values,
+    spellings_of_a_path,
+    filters_on_a_table_that_is_listed_late,
     warehouse,
     failed_write_changes_nothing,
     concurrent_appends,

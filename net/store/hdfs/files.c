@@ -37,6 +37,25 @@ static struct sc_error *stat_file(struct sc_remote_call *c, struct sc_file_info 
     return is_valid ? NULL : sc_store_call_invalid_response(c);
 }
 
+/* Only ASCII decides, since Java sorts other bytes as negative numbers. */
+static bool is_past(struct sc_str name, struct sc_str prefix) {
+    size_t i = 0;
+    while (i < name.n && i < prefix.n && name.p[i] == prefix.p[i])
+        i++;
+    return i < name.n && i < prefix.n && (unsigned char)name.p[i] < 0x80 &&
+           (unsigned char)name.p[i] > (unsigned char)prefix.p[i];
+}
+
+/* A listing starts after a name, and the prefix may itself be one. */
+static struct sc_str name_before(struct sc_text *t, struct sc_str prefix) {
+    size_t n = 0;
+    while (n < prefix.n && prefix.p[n] > ' ' && prefix.p[n] <= '~')
+        n++;
+    if (!n)
+        return SC_STR("");
+    return sc_str_c(sc_text_printf(t, "%.*s%c~", (int)n - 1, prefix.p, prefix.p[n - 1] - 1));
+}
+
 /* Names come sorted, so those with a prefix are one run. */
 static struct sc_error *add_entries(struct sc_remote_call *c, struct sc_list_page *page, const json_t *listing) {
     const json_t *all =
@@ -55,7 +74,7 @@ static struct sc_error *add_entries(struct sc_remote_call *c, struct sc_list_pag
         if (name && sc_str_starts(page->token, page->how->prefix))
             SC_TRY(sc_list_page_add(c, page, sc_str_c(sc_text_printf(&c->text, "%s%s", name, info.is_dir ? "/" : "")),
                                     info));
-        else if (name && (unsigned char)name[0] < 0x80) /* Java's bytes are signed, so these come first */
+        else if (name && is_past(page->token, page->how->prefix))
             has_more = false;
     }
     page->token = has_more ? page->token : SC_STR("");
@@ -63,7 +82,7 @@ static struct sc_error *add_entries(struct sc_remote_call *c, struct sc_list_pag
 }
 
 static struct sc_error *list(struct sc_remote_call *c, struct sc_list_page *page) {
-    struct sc_str after = page->token.n ? page->token : page->how->prefix;
+    struct sc_str after = page->token.n ? page->token : name_before(&c->text, page->how->prefix);
     json_t *body = NULL;
     const char *query = sc_text_printf(&c->text, "op=LISTSTATUS_BATCH%s%s", after.n ? "&startafter=" : "",
                                        sc_text_encode(&c->text, after));
