@@ -60,6 +60,7 @@ struct world {
     int bad;      /* the worker that has it */
     uint32_t hit; /* tasks that met it */
     sc_ms slowest;
+    sc_ms last_work; /* when a task last began to compute */
 };
 
 static void free_output(struct output *o) {
@@ -325,6 +326,7 @@ static void next_input(struct run *r) {
     while (r->at < r->n_in && r->place == r->in[r->at].places->n) r->at++, r->place = 0;
     if (r->at == r->n_in) {
         uint64_t longest = w->hurry ? 3 : 200;
+        w->last_work = sim_now(w->s);
         if (!w->calm && !sc_rand_below(sim_rand(w->s), w->hurry ? 100 : 10)) longest = 5000;
         if (w->trouble == STRAGGLER && !w->hit && r->t->index == 1) {
             w->hit++;
@@ -711,7 +713,11 @@ static const char *live_through_faults(uint64_t seed) {
     for (int i = 0; i < DRIVERS; i++) sim_side(w->drivers[i].node, 0);
     w->quit = true;
     sim_run(w->s, BOUND_MS);
-    if (!sim_failure(w->s)) check_jobs(w, BOUND_MS);
+    /* Exclusion can leave a driver one slot, which needs longer than that for tasks of up to 5 s. It must not pause. */
+    sc_ms waited = BOUND_MS;
+    for (; waited < 2 * BOUND_MS && w->drivers->excludes && sim_now(w->s) - w->last_work < 6000; waited += 1000)
+        sim_run(w->s, 1000);
+    if (!sim_failure(w->s)) check_jobs(w, waited);
     sim_run(w->s, 5000);
     if (!sim_failure(w->s)) check_files(w, "though no job needs it");
     for (int i = 0; i < DRIVERS && !sim_failure(w->s); i++) cluster_driver_finish(&w->drivers[i]);
