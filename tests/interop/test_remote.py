@@ -119,5 +119,15 @@ class Remote(unittest.TestCase):
         self.check_completed(s3)
 
 
+class Result(unittest.TextTestResult):
+    """Prints the lines that tests/run.py counts. It learns of a failure from the exit status."""
+
+    def addSuccess(self, test):
+        print("ok", test.id().rpartition(".")[2], flush=True)
+
+
 if __name__ == "__main__":
-    write_sample() if sys.argv[1:] == ["--write-sample"] else unittest.main()
+    if sys.argv[1:] == ["--write-sample"]:
+        write_sample()
+    else:
+        unittest.main(testRunner=unittest.TextTestRunner(resultclass=Result))
