@@ -1,0 +1,70 @@
+/* Private to the directory: what the plan of a micro-batch is built from. Nodes and expressions lie in r->o->a. */
+#ifndef SC_STREAMING_STATEFUL_BUILD_H
+#define SC_STREAMING_STATEFUL_BUILD_H
+
+#include "private.h"
+
+#define NO_KEY UINT32_MAX
+
+struct event_time { /* an attribute that the watermark applies to: a timestamp, or a window of one */
+    uint32_t id;
+    int64_t delay_ms;
+};
+
+struct rewrite {
+    struct sc_stateful *s;
+    struct sc_opt *o;
+    bool describes;
+    uint32_t n_operators, n_watermarks;
+    const struct sc_logical *per_batch; /* an aggregate without state */
+    const struct sc_attr *session;      /* a session window that awaits its aggregate */
+    int64_t lag_ms;                     /* how far joins below the current node hold its watermark back */
+    SC_VEC(struct event_time) times;
+};
+
+struct description {
+    const char *name;
+    const struct sc_attr *keys;
+    uint32_t time_key; /* which decides when a key expires; or NO_KEY */
+};
+
+struct input {
+    const struct sc_logical *plan;
+    const struct sc_attr *time; /* may be NULL */
+    const struct sc_attr *keys, *rest;
+    uint32_t n_rest;
+};
+
+/* build.c. Expressions are NULL when out of memory, and functions that take one accept that. */
+const struct event_time *sc_st_event_time_of_id(const struct rewrite *r, uint32_t id);
+const struct event_time *sc_st_event_time_of(const struct rewrite *r, const struct sc_expr *e);
+struct sc_error *sc_st_inherit(struct rewrite *r, const struct sc_attr *to, const struct event_time *from);
+/* Notes which of n's own columns are event times. */
+struct sc_error *sc_st_follow_event_times(struct rewrite *r, const struct sc_logical *n);
+/* The position of the event time among some attributes, or NO_KEY. */
+struct sc_error *sc_st_find_event_time(const struct rewrite *r, const struct sc_attr *v, uint32_t n, uint32_t *ret);
+const struct sc_expr *sc_st_time_expr(struct sc_arena *a, const struct sc_attr *column);
+/* Spark's pmod(hash(keys), n), of the keys that hash() takes, except a session. Checkpoints depend on it. */
+const struct sc_expr *sc_st_partition_expr(struct sc_arena *a, const struct sc_attr *keys,
+                                           const struct sc_state_op *op);
+struct sc_error *sc_st_add(struct rewrite *r, struct sc_exprs *to, const struct sc_expr *e);
+struct sc_error *sc_st_add_columns(struct rewrite *r, struct sc_exprs *to, const struct sc_attr *v, uint32_t n);
+struct sc_attr sc_st_new_attr(struct rewrite *r, struct sc_str name, const struct sc_type *type);
+struct sc_error *sc_st_new_attrs(struct rewrite *r, const struct sc_exprs *exprs, struct sc_attr **ret);
+struct sc_error *sc_st_project(struct rewrite *r, const struct sc_exprs *exprs, const struct sc_logical **plan);
+/* A copy of `node` over copies of the children's pointers. */
+struct sc_error *sc_st_new_node(struct rewrite *r, struct sc_logical node, const struct sc_logical *const *children,
+                                uint32_t n, const struct sc_logical **ret);
+/* Frees the plan's attribute ids for a node above it, which is to define them anew. */
+struct sc_error *sc_st_renumber(struct rewrite *r, const struct sc_logical **plan);
+int64_t sc_st_to_us(int64_t ms);
+struct sc_error *sc_st_new_op(struct rewrite *r, enum sc_state_kind kind, uint32_t n_keys, struct sc_state_op **ret);
+struct sc_error *sc_st_describe(struct rewrite *r, const struct sc_state_op *op, struct description d);
+struct sc_error *sc_st_markers(struct rewrite *r, const struct sc_logical *like, uint32_t n_partitions,
+                               const struct sc_logical **ret);
+/* The operator over its input, with the columns of n. */
+struct sc_error *sc_st_add_operator(struct rewrite *r, const struct sc_logical *n, const struct sc_state_op *op,
+                                    struct input in, const struct sc_logical **ret);
+bool sc_st_compares_as_bytes(const struct sc_type *t);
+
+#endif
