@@ -6,66 +6,10 @@ import uuid
 from datetime import UTC, datetime
 
 import pytest
+from feed import Feed
 from pyspark.errors import PySparkException
 from pyspark.sql import Window
 from pyspark.sql import functions as F
-
-
-class Feed:
-    """A file source of (key, second) rows, which gets a batch at a time."""
-
-    def __init__(self, spark, directory):
-        self.spark = spark
-        self.source = directory / "in"
-        self.checkpoint = directory / "checkpoint"
-        self.source.mkdir(parents=True)
-        self.n_files = 0
-        self.rows = (
-            spark.readStream.schema("k string, t long")
-            .json(str(self.source))
-            .withColumn("ts", F.timestamp_seconds("t"))
-        )
-        self.timed = self.rows.withWatermark("ts", "10 seconds")
-        self.progress = []
-
-    def add(self, rows):
-        self.n_files += 1
-        hidden = self.source / ".next"
-        hidden.write_text("".join(json.dumps({"k": k, "t": t}) + "\n" for k, t in rows))
-        hidden.rename(self.source / f"{self.n_files}.json")
-
-    def start(self, df, mode, **trigger):
-        self.table = "t" + uuid.uuid4().hex
-        writer = df.writeStream.format("memory").queryName(self.table).outputMode(mode)
-        return (writer.trigger(**trigger) if trigger else writer).start()
-
-    def output(self):
-        return sorted((tuple(row) for row in self.spark.table(self.table).collect()), key=repr)
-
-    def run(self, df, mode, *batches):
-        """What the sink has after each batch."""
-        query = self.start(df, mode)
-        try:
-            outputs = []
-            for rows in batches:
-                self.add(rows)
-                query.processAllAvailable()
-                outputs.append(self.output())
-            self.progress = [json.loads(p.json) for p in query.recentProgress if "addBatch" in p.durationMs]
-            return outputs
-        finally:
-            query.stop()
-
-    def resume(self, df, rows, mode="append"):
-        """Runs from the checkpoint until the rows are processed; returns all that the runs have written."""
-        self.add(rows)
-        path = str(self.source.parent / "out")
-        writer = df.writeStream.option("checkpointLocation", str(self.checkpoint)).trigger(availableNow=True)
-        writer.outputMode(mode).start(path, format="parquet" if mode == "append" else "noop").awaitTermination()
-        return sorted(map(tuple, self.spark.read.schema(df.schema).parquet(path).collect())) if mode == "append" else []
-
-    def total(self, figure):
-        return sum(op[figure] for p in self.progress for op in p["stateOperators"])
 
 
 @pytest.fixture
@@ -263,7 +207,7 @@ def test_plans_that_a_stream_cannot_run(feed, spark):
         (rows.join(static, "k", "right"), "append", "RightOuter join with a streaming"),
         (rows.join(static, "k", "full"), "append", "FullOuter joins"),
         (static.join(rows, "k", "semi"), "append", "LeftSemi join"),
-        (rows.join(rows, "k"), "append", "stream-stream join"),
+        (rows.crossJoin(rows), "append", "without equality predicate"),
         (rows.union(static), "append", "Union between streaming and batch"),
         (spark.sql("SELECT * FROM stream WHERE t IN (SELECT t FROM stream)"), "append", "in subqueries"),
         (spark.sql("WITH w AS (SELECT rand() r FROM stream ORDER BY t) FROM w UNION ALL FROM w"), "append", "Sorting"),

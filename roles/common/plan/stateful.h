@@ -25,8 +25,11 @@ enum sc_state_kind {
     SC_STATE_COMPLETE,   /* one that returns all groups; it ignores the watermark */
     SC_STATE_DEDUPLICATE,
     SC_STATE_LIMIT,
+    SC_STATE_JOIN, /* stream_join.h */
     SC_STATE_KIND_COUNT
 };
+
+struct sc_stream_join;
 
 struct sc_state_op {
     enum sc_state_kind kind;
@@ -42,6 +45,7 @@ struct sc_state_op {
     int64_t watermark_us;        /* keys that expire up to this time are removed */
     int64_t lifetime_us;         /* a key expires so long after the time of its first row; negative: never */
     int64_t limit;
+    const struct sc_stream_join *join;
 };
 
 static inline bool sc_state_op_aggregates(const struct sc_state_op *op) {

@@ -3,6 +3,7 @@
 
 #include "roles/common/functions/aggregate/aggregate.h"
 #include "roles/common/plan/methods.h"
+#include "roles/common/plan/stream_join.h"
 
 #define REPORT_MAGIC "\0state\0\1" /* no pickle begins so */
 #define REPORT_MAGIC_BYTES (sizeof REPORT_MAGIC - 1)
@@ -22,6 +23,8 @@ static void encode(const struct sc_plan *n, struct sc_buf *b) {
     sc_put_svarint(b, op->watermark_us);
     sc_put_svarint(b, op->lifetime_us);
     sc_put_svarint(b, op->limit);
+    if (op->kind == SC_STATE_JOIN)
+        sc_stream_join_encode(b, op->join);
     sc_put_varint(b, op->n_aggs);
     for (uint32_t i = 0; i < op->n_aggs; i++)
         sc_expr_encode(b, op->aggs[i]);
@@ -45,6 +48,8 @@ static bool decode(struct sc_plan *n, struct sc_arena *a, struct sc_reader *r) {
     op->watermark_us = sc_get_svarint(r);
     op->lifetime_us = sc_get_svarint(r);
     op->limit = sc_get_svarint(r);
+    if (kind == SC_STATE_JOIN && !(op->join = sc_stream_join_decode(a, r)))
+        return false;
     size_t n_aggs = sc_get_count(r, 1);
     r->failed |= kind >= SC_STATE_KIND_COUNT || n_aggs > UINT16_MAX || op->n_keys > UINT16_MAX;
     if (r->failed)
@@ -102,6 +107,8 @@ static bool columns_fit(const struct sc_plan *n) {
         return false;
     const struct sc_schema keys = {op->n_keys, in->fields + SC_STATE_FIRST_KEY};
     const struct sc_schema rest = {in->n - first, in->fields + first};
+    if (op->kind == SC_STATE_JOIN)
+        return op->n_keys && !op->n_aggs && sc_stream_join_fits(op->join, &rest, &n->out);
     if (!sc_state_op_aggregates(op))
         return !op->n_aggs && n->out.n == rest.n && has_types(n->out.fields, &rest);
     return n->out.n == op->n_keys + op->n_aggs && has_types(n->out.fields, &keys) &&
@@ -130,6 +137,7 @@ static void explain(const struct sc_plan *n, struct sc_arena *a, struct sc_buf *
         [SC_STATE_EVENT_TIME] = "EventTimeWatermark",    [SC_STATE_APPEND] = "StateStoreSave append",
         [SC_STATE_UPDATE] = "StateStoreSave update",     [SC_STATE_COMPLETE] = "StateStoreSave complete",
         [SC_STATE_DEDUPLICATE] = "StreamingDeduplicate", [SC_STATE_LIMIT] = "StreamingGlobalLimit",
+        [SC_STATE_JOIN] = "StreamingSymmetricHashJoin",
     };
     (void)a;
     sc_put_fmt(b, " %s", names[n->stateful->kind]);

@@ -181,7 +181,7 @@ struct sc_error *sc_st_new_op(struct rewrite *r, enum sc_state_kind kind, uint32
     return NULL;
 }
 
-static void put_type(struct rewrite *r, struct sc_buf *b, const char *before, const struct sc_type *type) {
+void sc_st_put_type(struct rewrite *r, struct sc_buf *b, const char *before, const struct sc_type *type) {
     const char *name = sc_type_name(r->o->a, type);
     sc_put_fmt(b, "%s%s", before, name ? name : "");
     b->failed |= !name;
@@ -191,7 +191,7 @@ static void put_type(struct rewrite *r, struct sc_buf *b, const char *before, co
 static void put_aggregate(struct rewrite *r, struct sc_buf *b, const struct sc_expr *call) {
     sc_put_fmt(b, "%s(", sc_fn_info((enum sc_fn)call->fn)->name);
     for (uint32_t i = 0; call->fn != SC_F_COUNT && i < call->n_args; i++) {
-        put_type(r, b, i ? ", " : "", call->args[i]->type);
+        sc_st_put_type(r, b, i ? ", " : "", call->args[i]->type);
         if (!i || call->args[i]->kind != SC_X_LITERAL || !sc_type_is_numeric(call->args[i]->type))
             continue;
         const char *value = sc_expr_sql(r->o->a, call->args[i]);
@@ -201,7 +201,7 @@ static void put_aggregate(struct rewrite *r, struct sc_buf *b, const struct sc_e
     sc_put_c(b, ")");
 }
 
-static struct sc_error *keep_text(struct sc_stateful *s, struct sc_buf *b, const char **ret) {
+struct sc_error *sc_st_keep_text(struct sc_stateful *s, struct sc_buf *b, const char **ret) {
     sc_put_c(b, "]");
     *ret = b->failed ? NULL : sc_arena_strndup(&s->mem, (const char *)b->p, b->n);
     sc_buf_free(b);
@@ -216,16 +216,16 @@ struct sc_error *sc_st_describe(struct rewrite *r, const struct sc_state_op *op,
     o.follows_watermark = op->kind != SC_STATE_COMPLETE && op->kind != SC_STATE_LIMIT;
     sc_put_c(&text, "[");
     for (uint32_t i = 0; i < op->n_keys; i++) {
-        put_type(r, &text, i ? ", " : "", d.keys[i].type);
+        sc_st_put_type(r, &text, i ? ", " : "", d.keys[i].type);
         sc_put_c(&text, i == d.time_key ? " with a watermark" : "");
     }
-    SC_TRY(keep_text(r->s, &text, &o.keys));
+    SC_TRY(sc_st_keep_text(r->s, &text, &o.keys));
     sc_put_c(&text, "[");
     for (uint32_t i = 0; i < op->n_aggs; i++) {
         sc_put_c(&text, i ? ", " : "");
         put_aggregate(r, &text, op->aggs[i]);
     }
-    SC_TRY(keep_text(r->s, &text, &o.values));
+    SC_TRY(sc_st_keep_text(r->s, &text, &o.values));
     SC_TRY_ALLOC(sc_vec_push(&r->s->mem, &r->s->operators, o));
     return NULL;
 }

@@ -19,6 +19,7 @@ struct rewrite {
     const struct sc_logical *per_batch; /* an aggregate without state */
     const struct sc_attr *session;      /* a session window that awaits its aggregate */
     int64_t lag_ms;                     /* how far joins below the current node hold its watermark back */
+    struct sc_exprs above;              /* predicates that are applied to the current node's rows */
     SC_VEC(struct event_time) times;
 };
 
@@ -59,6 +60,9 @@ struct sc_error *sc_st_new_node(struct rewrite *r, struct sc_logical node, const
 struct sc_error *sc_st_renumber(struct rewrite *r, const struct sc_logical **plan);
 int64_t sc_st_to_us(int64_t ms);
 struct sc_error *sc_st_new_op(struct rewrite *r, enum sc_state_kind kind, uint32_t n_keys, struct sc_state_op **ret);
+void sc_st_put_type(struct rewrite *r, struct sc_buf *b, const char *before, const struct sc_type *type);
+/* Closes the list in b with a bracket, moves it to s->mem and frees b. */
+struct sc_error *sc_st_keep_text(struct sc_stateful *s, struct sc_buf *b, const char **ret);
 struct sc_error *sc_st_describe(struct rewrite *r, const struct sc_state_op *op, struct description d);
 struct sc_error *sc_st_markers(struct rewrite *r, const struct sc_logical *like, uint32_t n_partitions,
                                const struct sc_logical **ret);

@@ -6,7 +6,7 @@
  *       Project over Range: a marker row for each partition
  *
  * The markers make every partition run, and leave the optimizer no empty input to remove. */
-#include "build.h"
+#include "join.h"
 #include "roles/common/functions/aggregate/aggregate.h"
 
 /* ---- aggregation ---- */
@@ -198,23 +198,41 @@ static struct sc_error *watermark(struct rewrite *r, const struct sc_logical *n,
 
 /* ---- the plan ---- */
 
+static struct sc_error *visit(struct rewrite *r, const struct sc_logical **plan, bool *ret_is_stream);
+
+static struct sc_error *visit_children(struct rewrite *r, const struct sc_logical *n, uint32_t *ret_n_streams) {
+    struct sc_exprs predicates = r->above;
+    int64_t lag_ms = 0;
+    *ret_n_streams = 0;
+    SC_TRY(sc_st_predicates_below(r, n, &predicates));
+    for (uint32_t i = 0; i < n->n_children; i++) {
+        bool is_stream;
+        r->above = predicates;
+        SC_TRY(visit(r, &n->children[i], &is_stream));
+        *ret_n_streams += is_stream;
+        lag_ms = SC_MAX(lag_ms, r->lag_ms);
+    }
+    r->lag_ms = lag_ms;
+    return NULL;
+}
+
 static struct sc_error *visit(struct rewrite *r, const struct sc_logical **plan, bool *ret_is_stream) {
     const struct sc_logical *n = *plan;
     const bool is_per_batch = n == r->per_batch;
     *ret_is_stream = n->op == SC_L_RELATION && n->relation.rel->stream;
     const struct sc_logical *session_rows = sc_stateful_session_rows(n);
     if (session_rows && sc_stateful_reads_stream(n)) {
+        r->above = (struct sc_exprs){0};
         SC_TRY(visit(r, &session_rows, ret_is_stream));
         return unmerged_sessions(r, n, session_rows, plan);
     }
     if (n->op == SC_L_PYTHON_MAP)
         r->per_batch = sc_stateful_python_groups(n);
+    const struct sc_exprs above = r->above;
+    uint32_t n_streams;
     SC_TRY(sc_st_new_node(r, *n, n->children, n->n_children, &n));
-    for (uint32_t i = 0; i < n->n_children; i++) {
-        bool is_stream;
-        SC_TRY(visit(r, &n->children[i], &is_stream));
-        *ret_is_stream |= is_stream;
-    }
+    SC_TRY(visit_children(r, n, &n_streams));
+    *ret_is_stream |= n_streams > 0;
     if (!*ret_is_stream)
         return NULL;
     *plan = n;
@@ -224,6 +242,8 @@ static struct sc_error *visit(struct rewrite *r, const struct sc_logical **plan,
         return is_per_batch ? NULL : aggregate(r, n, plan);
     case SC_L_DEDUPLICATE:
         return deduplicate(r, n, plan);
+    case SC_L_JOIN:
+        return n_streams == 2 ? sc_st_join(r, n, &above, plan) : NULL;
     case SC_L_LIMIT:
         return r->s->spec.mode == SC_OUTPUT_APPEND ? limit(r, n, plan) : NULL;
     case SC_L_WATERMARK:

@@ -83,10 +83,28 @@ static struct sc_error *visit_expr(const struct sc_expr *e, void *check, const s
 
 /* ---- operators over a stream ---- */
 
-static struct sc_error *check_join(const struct sc_logical *n, bool left, bool right) {
+static struct sc_error *check_chain(const struct check *c, struct flow in) {
+    if (!in.is_aggregated || c->mode == SC_OUTPUT_APPEND)
+        return NULL;
+    return refuse("Multiple streaming aggregations, and other stateful operators after an aggregation, are supported "
+                  "only in append mode: in other modes the later operator would see each group more than once.");
+}
+
+static struct sc_error *check_stream_join(const struct check *c, enum sc_join_type type, struct flow in) {
+    if (type > SC_JOIN_SEMI)
+        return refuse(
+            "LeftAnti joins with a streaming DataFrame/Dataset on the right are not supported, nor is Except.");
+    if (c->mode == SC_OUTPUT_UPDATE && (type == SC_JOIN_INNER || type == SC_JOIN_SEMI))
+        return check_chain(c, in);
+    if (c->mode == SC_OUTPUT_APPEND)
+        return NULL;
+    return refuse(SC_F("Join between two streaming DataFrames/Datasets is not supported in %s output mode, only in "
+                       "Append output mode.",
+                       c->mode == SC_OUTPUT_UPDATE ? "Update" : "Complete"));
+}
+
+static struct sc_error *check_join(const struct sc_logical *n, bool left) {
     const enum sc_join_type type = n->join.type;
-    if (left && right)
-        return unsupported("a stream-stream join");
     if (type == SC_JOIN_FULL)
         return refuse("FullOuter joins with streaming DataFrames/Datasets on one side and a static DataFrame/Dataset "
                       "on the other are not supported.");
@@ -99,13 +117,6 @@ static struct sc_error *check_join(const struct sc_logical *n, bool left, bool r
     return refuse(SC_F("%s join with a streaming DataFrame/Dataset on the right and a static DataFrame/Dataset on the "
                        "left is not supported%s.",
                        name, type == SC_JOIN_ANTI ? ", nor is Except with a stream on the right" : ""));
-}
-
-static struct sc_error *check_chain(const struct check *c, struct flow in) {
-    if (!in.is_aggregated || c->mode == SC_OUTPUT_APPEND)
-        return NULL;
-    return refuse("Multiple streaming aggregations, and other stateful operators after an aggregation, are supported "
-                  "only in append mode: in other modes the later operator would see each group more than once.");
 }
 
 static struct sc_error *check_aggregate(const struct check *c, const struct sc_logical *n, struct flow in) {
@@ -174,8 +185,10 @@ static struct sc_error *visit_children(struct check *c, const struct sc_logical 
         ret->has_watermark |= child.has_watermark;
     }
     ret->is_stream |= n_streams > 0;
+    if (n_streams == 2 && n->op == SC_L_JOIN)
+        return check_stream_join(c, (enum sc_join_type)n->join.type, *ret);
     if (n_streams && n->op == SC_L_JOIN)
-        return check_join(n, n_streams > is_last_stream, is_last_stream);
+        return check_join(n, !is_last_stream);
     if (n_streams && n->op == SC_L_UNION && n_streams < n->n_children)
         return refuse("Union between streaming and batch DataFrames/Datasets is not supported.");
     return NULL;

@@ -99,12 +99,6 @@ static struct sc_error *add_group(struct sc_state_worker *w, struct chunk *k, st
     return NULL;
 }
 
-static struct sc_error *corrupt(const struct sc_state_worker *w) {
-    return SC_ERR(STREAM_CHECKPOINT, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(w->op->directory))},
-                  {"reason", "a stored group does not fit the query"},
-                  {"remedy", "Start the query with a new checkpoint"});
-}
-
 /* *ret_batch: the last one that changed it. */
 static struct sc_error *add_stored(struct sc_state_worker *w, struct chunk *k, struct group *group, struct sc_str value,
                                    int64_t *ret_batch) {
@@ -113,7 +107,7 @@ static struct sc_error *add_stored(struct sc_state_worker *w, struct chunk *k, s
     *ret_batch = (int64_t)sc_get_varint(&r);
     sc_state_decode(&r, k->states, w->groups->n_cols);
     k->stored[k->n_stored++] = group;
-    return r.failed || sc_get_left(&r) ? corrupt(w) : NULL;
+    return r.failed || sc_get_left(&r) ? sc_state_corrupt(w) : NULL;
 }
 
 static void *const *states_of(const struct sc_state_groups *g, uint32_t a, struct group *const *groups, uint32_t n) {
@@ -181,7 +175,7 @@ static struct sc_error *absorb(struct sc_state_worker *w, struct chunk *k, struc
     int64_t changed_in;
     SC_TRY(sc_state_get(w->store, key, &stored));
     if (!stored.key.p)
-        return corrupt(w);
+        return sc_state_corrupt(w);
     SC_TRY(add_stored(w, k, group, stored.value, &changed_in));
     SC_TRY(merge_stored(w, k));
     *has_changed |= changed_in == w->op->batch;
@@ -270,7 +264,7 @@ static struct sc_error *load_output(struct sc_state_worker *w, struct chunk *k, 
         struct sc_reader r = sc_reader(group->entry.key.p, group->entry.key.n);
         sc_state_decode(&r, keys, w->op->n_keys);
         if (r.failed)
-            return corrupt(w);
+            return sc_state_corrupt(w);
         bytes += entry.key.n + entry.value.n;
         if (w->op->session_key && w->op->kind == SC_STATE_APPEND)
             SC_TRY(sc_state_session_expire(w, group->entry.key));

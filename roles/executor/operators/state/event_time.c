@@ -23,7 +23,7 @@ static struct sc_error *push(void *state, struct sc_batch *in, struct sc_batch *
         const uint32_t row = sc_batch_row(in, i);
         if (sc_vec_is_null(times, row))
             continue;
-        const int64_t us = (int64_t)sc_int_at(sc_vec_values(times), times->phys, sc_vec_index(times, row));
+        const int64_t us = sc_state_integer(times, row);
         const int64_t ms = us / 1000 - (us % 1000 < 0);
         r->min_ms = SC_MIN(r->min_ms, ms);
         r->max_ms = SC_MAX(r->max_ms, ms);

@@ -17,8 +17,10 @@ void sc_state_send_report(const struct sc_exec *x, const struct sc_state_op *op,
     sc_buf_free(&update);
 }
 
-static int64_t integer_at(const struct sc_vec *v, uint32_t row) {
-    return (int64_t)sc_int_at(sc_vec_values(v), v->phys, sc_vec_index(v, row));
+struct sc_error *sc_state_corrupt(const struct sc_state_worker *w) {
+    return SC_ERR(STREAM_CHECKPOINT, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(w->op->directory))},
+                  {"reason", "a stored entry does not fit the query"},
+                  {"remedy", "Start the query with a new checkpoint"});
 }
 
 int64_t sc_state_key(struct sc_state_worker *w, const struct sc_batch *in, uint32_t row) {
@@ -29,7 +31,7 @@ int64_t sc_state_key(struct sc_state_worker *w, const struct sc_batch *in, uint3
     if (!w->op->n_keys)
         sc_put_u8(&w->key, 0); /* no key is empty */
     if (w->op->lifetime_us < 0 || sc_vec_is_null(times, row) ||
-        __builtin_add_overflow(integer_at(times, row), w->op->lifetime_us, &expiry))
+        __builtin_add_overflow(sc_state_integer(times, row), w->op->lifetime_us, &expiry))
         return SC_STATE_NEVER;
     return expiry;
 }
@@ -77,7 +79,8 @@ static struct sc_error *commit(struct sc_state_worker *w) {
     SC_TRY(sc_state_commit(w->store));
     close_store(w);
     w->report.rows = figures.rows;
-    w->report.removed = figures.removed;
+    if (!w->join) /* it also removes the entries that it moves */
+        w->report.removed = figures.removed;
     w->report.memory_bytes = figures.memory_bytes;
     sc_state_send_report(w->exec, w->op, w->report);
     return NULL;
@@ -85,14 +88,13 @@ static struct sc_error *commit(struct sc_state_worker *w) {
 
 /* ---- rows; these functions narrow w->sel[0 … *n) ---- */
 
-/* Drops the marker and the late rows. */
-static struct sc_error *admit(struct sc_state_worker *w, const struct sc_batch *in, uint32_t *ret_n) {
+struct sc_error *sc_state_admit(struct sc_state_worker *w, const struct sc_batch *in, uint32_t *ret_n) {
     const struct sc_vec *ids = &in->cols[SC_STATE_PARTITION_COLUMN];
     const struct sc_vec *times = &in->cols[SC_STATE_TIME_COLUMN];
     *ret_n = 0;
     for (uint32_t i = 0; i < sc_batch_count(in); i++) {
         const uint32_t row = sc_batch_row(in, i);
-        const int64_t id = sc_vec_is_null(ids, row) ? INT32_MAX : integer_at(ids, row);
+        const int64_t id = sc_vec_is_null(ids, row) ? INT32_MAX : sc_state_integer(ids, row);
         const int64_t partition = id < 0 ? id + w->op->n_partitions : id;
         if (partition < 0 || partition >= w->op->n_partitions)
             return SC_ERR(INTERNAL_ERROR, {"message", "A row belongs to no state partition."});
@@ -100,7 +102,8 @@ static struct sc_error *admit(struct sc_state_worker *w, const struct sc_batch *
             SC_TRY(open_store(w, (uint32_t)partition));
         if (id < 0)
             continue;
-        if (w->op->kind != SC_STATE_COMPLETE && !sc_vec_is_null(times, row) && integer_at(times, row) <= w->op->late_us)
+        if (w->op->kind != SC_STATE_COMPLETE && !sc_vec_is_null(times, row) &&
+            sc_state_integer(times, row) <= w->op->late_us)
             w->report.late++;
         else
             w->sel[(*ret_n)++] = row;
@@ -156,6 +159,8 @@ static struct sc_error *open_worker(struct sc_node *node, struct sc_worker *work
     w->exec = worker->exec;
     SC_TRY_ALLOC(w->scratch = sc_arena_child(&w->mem));
     SC_TRY_ALLOC(w->sel = SC_NEW_N(&w->mem, uint32_t, w->exec->cap_rows));
+    if (w->op->join)
+        return sc_state_join_open(w);
     return sc_state_op_aggregates(w->op) ? sc_state_groups_open(w) : NULL;
 }
 
@@ -164,7 +169,9 @@ static struct sc_error *push(void *state, struct sc_batch *in, struct sc_batch *
     uint32_t n;
     *out = NULL;
     *flow = SC_NEED_INPUT;
-    SC_TRY(admit(w, in, &n));
+    if (w->join)
+        return sc_state_join_push(w, in, out, flow);
+    SC_TRY(sc_state_admit(w, in, &n));
     if (!n)
         return NULL;
     if (w->groups)
@@ -184,6 +191,8 @@ static struct sc_error *drain(void *state, uint64_t partition, bool first, struc
     SC_TRY(sc_cancel_check(&w->exec->cancel));
     if (w->groups)
         SC_TRY(sc_state_groups_next(w, out));
+    if (w->join)
+        SC_TRY(sc_state_join_next(w, out));
     return *out ? NULL : commit(w);
 }
 
@@ -191,6 +200,7 @@ static void close_worker(void *state) {
     struct sc_state_worker *w = state;
     close_store(w);
     sc_state_groups_close(w->groups);
+    sc_state_join_close(w->join);
     sc_buf_free(&w->key);
     sc_buf_free(&w->value);
     sc_buf_free(&w->packed);
@@ -207,7 +217,7 @@ struct sc_error *sc_stateful_node_new(struct sc_exec *x, const struct sc_plan *p
     SC_TRY_ALLOC(*ret = SC_NEW(&x->arena, struct sc_node));
     (*ret)->transform = op->kind == SC_STATE_EVENT_TIME ? &sc_event_time_transform : &transform;
     memset(child_used[0], true, n_in);
-    if (!sc_state_op_aggregates(op))
+    if (!sc_state_op_aggregates(op) && !op->join)
         memcpy(child_used[0] + n_in - p->out.n, used, op->kind == SC_STATE_EVENT_TIME ? n_in - 1 : p->out.n);
     if (op->kind != SC_STATE_EVENT_TIME && !x->spec->states)
         return SC_ERR(INTERNAL_ERROR, {"message", "This executor keeps no streaming state."});

@@ -9,6 +9,7 @@
 #include "roles/executor/state/store.h"
 
 struct sc_state_groups; /* aggregate.c */
+struct sc_state_join;   /* join.c */
 
 struct sc_state_worker {
     const struct sc_plan *plan;
@@ -22,9 +23,17 @@ struct sc_state_worker {
     uint32_t *sel;
     struct sc_batch out;
     struct sc_state_groups *groups; /* of an aggregation */
+    struct sc_state_join *join;
 };
 
+static inline int64_t sc_state_integer(const struct sc_vec *v, uint32_t row) {
+    return (int64_t)sc_int_at(sc_vec_values(v), v->phys, sc_vec_index(v, row));
+}
+
 /* ---- partition.c ---- */
+/* Opens the batch's partition, and sets w->sel[0 … *ret_n) to its rows, less the marker and the late ones. */
+struct sc_error *sc_state_admit(struct sc_state_worker *w, const struct sc_batch *in, uint32_t *ret_n);
+struct sc_error *sc_state_corrupt(const struct sc_state_worker *w); /* the error for an entry that cannot be decoded */
 /* Sets w->key to the key of an input row, and returns when that expires if it is new. */
 int64_t sc_state_key(struct sc_state_worker *w, const struct sc_batch *in, uint32_t row);
 void sc_state_send_report(const struct sc_exec *x, const struct sc_state_op *op, struct sc_state_report report);
@@ -43,6 +52,14 @@ void sc_state_groups_reset(struct sc_state_groups *g); /* for the next partition
 struct sc_error *sc_state_groups_merge(struct sc_state_worker *w, const struct sc_batch *in, uint32_t n); /* w->sel */
 /* The partition's next rows, after all its input; NULL at the end. */
 struct sc_error *sc_state_groups_next(struct sc_state_worker *w, struct sc_batch **ret);
+
+/* ---- join.c ---- */
+struct sc_error *sc_state_join_open(struct sc_state_worker *w);
+void sc_state_join_close(struct sc_state_join *j); /* NULL is fine */
+struct sc_error *sc_state_join_push(struct sc_state_worker *w, struct sc_batch *in, struct sc_batch **out,
+                                    enum sc_flow *flow);
+/* Evicts, and returns the next rows that have expired without a match; NULL at the end. */
+struct sc_error *sc_state_join_next(struct sc_state_worker *w, struct sc_batch **ret);
 
 /* ---- sessions.c; results lie in w->scratch ---- */
 struct sc_state_session {
