@@ -6,7 +6,7 @@ $(BUILD)/gen/python_files.h: contrib/python/embed.py $(PYTHON_FILES)
 	$(call say,GEN,$@)
 	$(Q)python3 $< contrib/python $(PYTHON_FILES) >$@
 
-PYTHON_WORKER_FILES := $(sort $(wildcard contrib/python/sparkc_worker/*.py))
+PYTHON_WORKER_FILES := $(sort $(wildcard contrib/python/sparkc_worker/*.py contrib/python/sparkc_worker/state/*.py))
 
 $(BUILD)/gen/python_worker_files.h: contrib/python/embed.py $(PYTHON_WORKER_FILES)
 	@mkdir -p $(@D)

@@ -98,7 +98,7 @@ def as_structs(columns: Sequence[Any], rows: int, struct_type: Any) -> Any:
 
 class Job:
     def __init__(self, channel: Channel, record: Record) -> None:
-        self._channel = channel
+        self.channel = channel
         self._has_ended_input = False
         self._input_schema = None
         self.updates = Updates(channel)
@@ -119,7 +119,7 @@ class Job:
     def batches(self) -> Iterator[Any]:
         """The input that has not been read yet."""
         while not self._has_ended_input:
-            kind, data = self._channel.receive()
+            kind, data = self.channel.receive()
             if kind == Kind.BATCH:
                 yield self._decode(pa.py_buffer(data))
             else:
@@ -150,4 +150,4 @@ class Job:
             self._send(batch.slice(batch.num_rows // 2))
         elif batch.num_rows:
             self.updates.send_before_batch()
-            self._channel.send(Kind.BATCH, self._schema_message, batch.serialize(), END_OF_STREAM)
+            self.channel.send(Kind.BATCH, self._schema_message, batch.serialize(), END_OF_STREAM)

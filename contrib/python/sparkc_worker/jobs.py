@@ -30,6 +30,14 @@ from .protocol import Channel, Kind, Record
 
 IDLE_S = 60  # longer than the executor keeps an idle worker
 
+
+def _run_with_state(job: Job) -> None:
+    """Imported here, so that no other job waits for PySpark's streaming package."""
+    from .state import group_state, processor
+
+    (group_state if job.functions[0].eval_type == 208 else processor).run(job)
+
+
 # By PySpark's PythonEvalType.
 RUNNERS: dict[int, Callable[[Job], None]] = {
     100: rows.run_pickled,
@@ -39,6 +47,7 @@ RUNNERS: dict[int, Callable[[Job], None]] = {
     **dict.fromkeys((205, 207), stock.run_map),
     **dict.fromkeys((202, 217, 252, 254), groups.run_aggregate),
     **dict.fromkeys((206, 209, 210, 215, 216), groups.run_grouped_map),
+    **dict.fromkeys((208, 211, 212, 213, 214), _run_with_state),
     **dict.fromkeys((300, 301, 302), udtf.run),
     1000: udtf_analysis.run,
     **data_sources.RUNNERS,

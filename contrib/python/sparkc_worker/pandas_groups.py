@@ -28,14 +28,14 @@ ALWAYS_ALIKE = (
 ALIKE_WITHOUT_NULLS = (pa.types.is_integer, pa.types.is_boolean)
 
 
-def _can_be_cut(batch: Any) -> bool:
+def can_be_cut(batch: Any) -> bool:
     return all(
         any(has(array.type) for has in ALWAYS_ALIKE + (() if array.null_count else ALIKE_WITHOUT_NULLS))
         for array in batch.columns
     )
 
 
-def _to_series(batch: Any, conf: Any) -> Any:
+def to_series(batch: Any, conf: Any) -> Any:
     options = {"timezone": conf.timezone, "prefer_int_ext_dtype": conf.prefer_int_ext_dtype}
     return conversion.ArrowBatchTransformer.to_pandas(pa.Table.from_batches([batch]), **options)
 
@@ -44,10 +44,10 @@ def _frames(rows: Any, lengths: Sequence[int], conf: Any) -> Iterator[Any]:
     import pandas as pd
 
     bounds = itertools.pairwise(itertools.accumulate(lengths, initial=0))
-    if len(lengths) == 1 or not _can_be_cut(rows):
-        yield from (pd.concat(_to_series(rows[start:end], conf), axis=1) for start, end in bounds)
+    if len(lengths) == 1 or not can_be_cut(rows):
+        yield from (pd.concat(to_series(rows[start:end], conf), axis=1) for start, end in bounds)
         return
-    whole = pd.concat(_to_series(rows, conf), axis=1).copy()  # a copy has one block for each type
+    whole = pd.concat(to_series(rows, conf), axis=1).copy()  # a copy has one block for each type
     for start, end in bounds:
         frame = whole.iloc[start:end].copy()
         frame.index = pd.RangeIndex(end - start)
@@ -55,15 +55,14 @@ def _frames(rows: Any, lengths: Sequence[int], conf: Any) -> Iterator[Any]:
 
 
 def _keys(keys: Any, conf: Any) -> Iterator[tuple[Any, ...]]:
-    parts = [keys] if _can_be_cut(keys) else (keys.slice(i, 1) for i in range(keys.num_rows))
+    parts = [keys] if can_be_cut(keys) else (keys.slice(i, 1) for i in range(keys.num_rows))
     for part in parts:
-        columns = _to_series(part, conf) if part.num_columns else []
+        columns = to_series(part, conf) if part.num_columns else []
         yield from (tuple(column.iloc[i] for column in columns) for i in range(part.num_rows))
 
 
-def _to_arrow(returns: Any, conf: Any) -> Callable[[Any], list[Any]]:
-    schema = types.StructType([types.StructField("_0", returns)])
-    options = {
+def arrow_options(conf: Any) -> dict[str, Any]:
+    return {
         "timezone": conf.timezone,
         "safecheck": conf.safecheck,
         "arrow_cast": True,
@@ -71,6 +70,11 @@ def _to_arrow(returns: Any, conf: Any) -> Callable[[Any], list[Any]]:
         "assign_cols_by_name": conf.assign_cols_by_name,
         "int_to_decimal_coercion_enabled": conf.int_to_decimal_coercion_enabled,
     }
+
+
+def _to_arrow(returns: Any, conf: Any) -> Callable[[Any], list[Any]]:
+    schema = types.StructType([types.StructField("_0", returns)])
+    options = arrow_options(conf)
 
     def columns(result: Any) -> Any:
         if arrays := series.from_frame(result, returns):

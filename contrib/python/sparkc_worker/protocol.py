@@ -24,6 +24,7 @@ class Kind(enum.IntEnum):
     UPDATES = 7
     FETCH = 8
     FETCHED = 9
+    STATE = 10
 
 
 class Channel:
@@ -31,7 +32,7 @@ class Channel:
 
     def __init__(self, connection: socket.socket) -> None:
         self._socket = connection
-        self._early: deque[tuple[int, bytes]] = deque()  # frames that came while a fetch waited
+        self._early: deque[tuple[int, bytes]] = deque()  # frames that came while a request waited
 
     def has_frame_within(self, seconds: float) -> bool:
         poll = select.poll()
@@ -57,7 +58,11 @@ class Channel:
     def fetch(self, digest: str) -> bytes:
         """The path of the executor's copy of an artifact; empty if the driver does not have it."""
         self.send(Kind.FETCH, digest.encode())
-        while (frame := self._read_frame())[0] != Kind.FETCHED:
+        return self.answer(Kind.FETCHED)
+
+    def answer(self, kind: Kind) -> bytes:
+        """The next frame of that kind. Those before it are kept for `receive`."""
+        while (frame := self._read_frame())[0] != kind:
             self._early.append(frame)
         return frame[1]
 

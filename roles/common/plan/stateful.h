@@ -11,6 +11,7 @@
 #include "plan.h"
 
 #define SC_STATE_PARTITIONS_MAX 4096u
+#define SC_STATE_COUNTERS 11u /* of transformWithState; streaming/stateful/progress.c names them */
 
 enum {
     SC_STATE_PARTITION_COLUMN, /* an INT; in a marker row the partition minus n_partitions, and all else is null */
@@ -60,6 +61,8 @@ struct sc_state_report {
     bool is_event_time;
     uint64_t rows; /* in the state; or how many times there were */
     uint64_t updated, removed, late, duplicates, memory_bytes;
+    uint64_t updates_ms, removals_ms, commit_ms;
+    uint64_t counters[SC_STATE_COUNTERS];
     int64_t min_ms, max_ms;
     double sum_ms;
 };

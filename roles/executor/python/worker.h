@@ -19,6 +19,7 @@ enum sc_python_frame_kind {
     SC_PYTHON_UPDATES,  /* the job's accumulator updates so far, in case it is not run to its end */
     SC_PYTHON_FETCH,    /* an artifact's digest; the worker then waits for the next kind */
     SC_PYTHON_FETCHED,  /* to the worker: the path of its copy; empty if the driver does not have it */
+    SC_PYTHON_STATE,    /* in both directions: operators/python/store.h */
     SC_PYTHON_EXITED,   /* not on the wire: how the worker ended, as its daemon says; empty if that is gone too */
 };
 

@@ -171,6 +171,11 @@ void sc_state_report_encode(struct sc_buf *b, const struct sc_state_report *r) {
     sc_put_svarint(&body, r->min_ms);
     sc_put_svarint(&body, r->max_ms);
     sc_put_f64(&body, r->sum_ms);
+    sc_put_varint(&body, r->updates_ms);
+    sc_put_varint(&body, r->removals_ms);
+    sc_put_varint(&body, r->commit_ms);
+    for (size_t i = 0; i < SC_STATE_COUNTERS; i++)
+        sc_put_varint(&body, r->counters[i]);
     sc_put_u32(b, (uint32_t)body.n);
     sc_put_bytes(b, body.p, body.n);
     b->failed |= body.failed;
@@ -196,5 +201,10 @@ bool sc_state_report_decode(struct sc_str update, struct sc_state_report *ret) {
     ret->min_ms = sc_get_svarint(&r);
     ret->max_ms = sc_get_svarint(&r);
     ret->sum_ms = sc_get_f64(&r);
+    ret->updates_ms = sc_get_varint(&r);
+    ret->removals_ms = sc_get_varint(&r);
+    ret->commit_ms = sc_get_varint(&r);
+    for (size_t i = 0; i < SC_STATE_COUNTERS; i++)
+        ret->counters[i] = sc_get_varint(&r);
     return !r.failed;
 }

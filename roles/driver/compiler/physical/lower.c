@@ -423,9 +423,7 @@ static struct sc_error *lower_node(struct sc_planner *p, const struct sc_logical
         SC_TRY(sc_physical_lower(p, n->children[0], ret));
         return script(p, n, rows, ret);
     case SC_L_PYTHON_MAP:
-    case SC_L_PYTHON_EVAL:
-        SC_TRY(sc_physical_lower(p, n->children[0], ret));
-        return sc_physical_python(p, n, rows, ret);
+    case SC_L_PYTHON_EVAL: return sc_physical_python(p, n, rows, ret);
     case SC_L_REPARTITION: return sc_physical_repartition(p, n, ret);
     case SC_L_WATERMARK:
     case SC_L_DEDUPLICATE:

@@ -121,7 +121,7 @@ struct sc_error *sc_physical_repartition(struct sc_planner *p, const struct sc_l
 /* Where the input of the new Sort *sort is in partitions, replaces it by a plan that sorts each and keeps them. */
 struct sc_error *sc_physical_sort_partitions(struct sc_arena *a, struct sc_plan **sort);
 
-/* python.c: both Python operators, over the lowered child in f. */
+/* python.c: both Python operators. */
 struct sc_error *sc_physical_python(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *f);
 
 /* stateful.c: the operators of streaming queries. */

@@ -4,7 +4,8 @@
 #include "physical.h"
 #include "roles/common/column/json.h"
 #include "roles/common/conf/flag.h"
-#include "roles/common/plan/record.h"
+#include "roles/common/plan/python_state.h"
+#include "roles/common/plan/stateful.h"
 
 #define BATCH_BYTES_MAX ((int64_t)64 << 20) /* whatever the setting allows: several batches are in memory at once */
 /* Functions of groups never see these batches. Small ones stay in the cache, and let the worker begin early. */
@@ -28,6 +29,7 @@ static void put_settings(struct sc_buf *record, const struct sc_compile_env *env
         "spark.sql.legacy.execution.pythonUDF.pandas.conversion.enabled",
         "spark.sql.legacy.execution.pythonUDTF.pandas.conversion.enabled",
         "spark.sql.pyspark.udf.profiler",
+        "spark.sql.streaming.stateStore.encodingFormat",
     };
     struct sc_buf settings = {0};
     sc_record_put(&settings, "spark.sql.session.timeZone", sc_str_c(env->time_zone ? env->time_zone : "UTC"));
@@ -60,6 +62,10 @@ static int64_t limit_of(const struct sc_conf *conf, struct sc_str key, int64_t m
     return text && sc_parse_bytes(sc_str_c(text), 1, &n) && n > 0 ? SC_MIN(n, most) : most;
 }
 
+static uint64_t batch_bytes(const struct sc_conf *conf) {
+    return (uint64_t)limit_of(conf, SC_STR("spark.sql.execution.arrow.maxBytesPerBatch"), BATCH_BYTES_MAX);
+}
+
 /* Puts the operator on f, whose columns from job.n_passed on are the arguments. Frees `record`. */
 static struct sc_error *add_operator(struct sc_planner *p, const struct sc_logical *n, double rows,
                                      struct sc_python_job job, struct sc_buf *record, struct sc_frag *f) {
@@ -77,7 +83,7 @@ static struct sc_error *add_operator(struct sc_planner *p, const struct sc_logic
     SC_TRY_ALLOC((job.session = sc_arena_str(p->o.a, session ? session->id : SC_STR(""))).p);
     SC_TRY_ALLOC((job.interpreter = sc_arena_str(p->o.a, sc_str_c(sc_conf_get(conf, "spark.pyspark.python")))).p);
     job.batch_rows = (uint32_t)limit_of(conf, SC_STR("spark.sql.execution.arrow.maxRecordsPerBatch"), INT32_MAX);
-    job.batch_bytes = (uint64_t)limit_of(conf, SC_STR("spark.sql.execution.arrow.maxBytesPerBatch"), BATCH_BYTES_MAX);
+    job.batch_bytes = batch_bytes(conf);
     if (n->op == SC_L_PYTHON_MAP && sc_record_number(n->python_map.record, "groups"))
         job.batch_bytes = SC_MIN(job.batch_bytes, GROUPS_BYTES_MAX);
     struct sc_frag x = *f;
@@ -100,6 +106,48 @@ static struct sc_error *map(struct sc_planner *p, const struct sc_logical *n, do
     sc_record_put(&record, "function", n->python_map.record);
     f->n_keys = 0;
     return add_operator(p, n, rows, job, &record, f);
+}
+
+/* The rows of a function with state, partitioned and sorted. That is added only here, so that no rule can undo it. */
+static struct sc_error *by_keys(struct sc_planner *p, const struct sc_logical *n, const struct sc_logical **ret) {
+    const struct sc_logical *child = n->children[0];
+    const uint32_t n_partitions = sc_python_state_partitions(n->python_map.record);
+    const uint32_t n_keys = (uint32_t)sc_record_number(n->python_map.record, "keys");
+    const uint32_t first = n_partitions ? SC_STATE_FIRST_KEY : 0;
+    struct sc_sort_key *keys = SC_NEW_N(p->o.a, struct sc_sort_key, first + n_keys + 1);
+    struct sc_logical *nodes = SC_NEW_N(p->o.a, struct sc_logical, 2);
+    const struct sc_logical **below = SC_NEW(p->o.a, const struct sc_logical *);
+    if (!keys || !nodes || !below)
+        return sc_error_no_memory();
+    for (uint32_t i = 0; i <= first + n_keys; i++)
+        SC_TRY_ALLOC(keys[i].expr = sc_opt_attr(p->o.a, &child->out[i]));
+    struct sc_logical_repartition how = {.how = SC_PARTITIONING_BY_ID, .n = n_partitions, .keys = keys, .n_keys = 1};
+    if (!n_partitions)
+        how = (struct sc_logical_repartition){.how = SC_PARTITIONING_HASH, .keys = keys, .n_keys = SC_MAX(n_keys, 1u)};
+    if (!n_partitions) /* a number, so that the partitions are not merged or split */
+        how.n = n_keys ? SC_MAX(p->topology.executors * p->topology.slots_each, 1u) : 1;
+    nodes[0] = (struct sc_logical){SC_L_REPARTITION, child->n_out, child->out, .repartition = how};
+    nodes[1] = (struct sc_logical){SC_L_SORT, child->n_out, child->out, .sort = {keys + first, n_keys + 1, true}};
+    nodes[0].n_children = nodes[1].n_children = 1;
+    nodes[0].children = n->children;
+    nodes[1].children = below;
+    *below = &nodes[0];
+    *ret = &nodes[1];
+    return NULL;
+}
+
+static struct sc_error *map_with_state(struct sc_planner *p, const struct sc_logical *n, double rows,
+                                       struct sc_frag *f) {
+    const struct sc_logical *sorted;
+    struct sc_buf record = {0};
+    SC_TRY(by_keys(p, n, &sorted));
+    SC_TRY(sc_physical_lower(p, sorted, f));
+    SC_TRY(sc_physical_arrange(p, sorted->out, sorted->n_out, f));
+    sc_record_put(&record, "function", n->python_map.record);
+    sc_record_put_number(&record, "now ms", p->env->now_us / 1000);
+    sc_record_put_number(&record, "batch bytes", (int64_t)batch_bytes(p->env->conf));
+    f->n_keys = 0;
+    return add_operator(p, n, rows, (struct sc_python_job){.name = n->python_map.name}, &record, f);
 }
 
 /* Makes f the child's columns, and then the arguments of one call after another. */
@@ -140,5 +188,8 @@ static struct sc_error *evaluate(struct sc_planner *p, const struct sc_logical *
 }
 
 struct sc_error *sc_physical_python(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *f) {
+    if (n->op == SC_L_PYTHON_MAP && sc_python_state_api(n->python_map.record))
+        return map_with_state(p, n, rows, f);
+    SC_TRY(sc_physical_lower(p, n->children[0], f));
     return n->op == SC_L_PYTHON_MAP ? map(p, n, rows, f) : evaluate(p, n, rows, f);
 }

@@ -21,6 +21,7 @@ static const struct eval_type {
     {254, SC_PYTHON_AGGREGATE}, {201, SC_PYTHON_MAP},          {205, SC_PYTHON_MAP},
     {206, SC_PYTHON_MAP},       {207, SC_PYTHON_MAP},          {209, SC_PYTHON_MAP},
     {210, SC_PYTHON_MAP},       {215, SC_PYTHON_MAP},          {216, SC_PYTHON_MAP},
+    {208, SC_PYTHON_MAP}, {211, SC_PYTHON_MAP}, {212, SC_PYTHON_MAP}, {213, SC_PYTHON_MAP}, {214, SC_PYTHON_MAP},
 };
 
 static struct sc_error *find_eval_type(const Connect__CommonInlineUserDefinedFunction *m,
@@ -210,8 +211,10 @@ static sc_tree_expr column_of(struct sc_planner *p, const struct groups *g, size
 struct sc_error *sc_plan_group_map(struct sc_planner *p, const Connect__GroupMap *m, const struct sc_ast_rel **ret) {
     struct groups g;
     struct sc_tree_list items = {0};
-    if (m->transform_with_state_info || m->initial_input || m->n_sorting_expressions)
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "Structured Streaming (transformWithState)"});
+    if (m->transform_with_state_info)
+        return sc_plan_transform_with_state(p, m, ret);
+    if (m->initial_input || m->n_sorting_expressions)
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "flatMapGroupsWithState and sorted groups of Scala and Java"});
     SC_TRY(collect_groups(p, m->input, m->grouping_expressions, m->n_grouping_expressions, "key", &g));
     for (size_t i = m->n_grouping_expressions ? 0 : 1; i < g.lists.schema->n; i++)
         sc_tree_add(p, &items, column_of(p, &g, i));

@@ -51,6 +51,10 @@ struct sc_error *sc_plan_deduplicate_stream(struct sc_planner *p, const struct s
 struct sc_error *sc_plan_python_call(struct sc_planner *p, const Connect__CommonInlineUserDefinedFunction *m,
                                      struct sc_ast_expr **ret);
 
+/* python_state.c: a GroupMap that has transform_with_state_info. */
+struct sc_error *sc_plan_transform_with_state(struct sc_planner *p, const Connect__GroupMap *m,
+                                              const struct sc_ast_rel **ret);
+
 /* template.c: a constant SQL expression with args[0] for :a, args[1] for :b and so on. "OVER w" becomes `over`, or
  * nothing when that is NULL. */
 sc_tree_expr sc_tree_template(struct sc_planner *p, const char *sql, const struct sc_ast_window *over,

@@ -14,6 +14,8 @@ struct sc_stateful_operator {
     const char *keys, *values; /* their schemas, as text that the next run must repeat */
     uint32_t n_partitions;
     bool has_keys, follows_watermark;
+    bool follows_clock;              /* it has timers of processing time */
+    bool is_processor;               /* transformWithState, whose reports have counters */
     struct sc_state_report *reports; /* of this batch, by partition; run_id.p NULL: it has not committed */
 };
 

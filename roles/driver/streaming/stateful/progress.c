@@ -25,6 +25,22 @@ static void put_event_time(struct sc_buf *b, const struct sc_stateful *s) {
     sc_put_c(b, "}");
 }
 
+/* In the order of sparkc_worker/state/store.py. */
+static void put_counters(struct sc_buf *b, const struct sc_stateful_operator *o) {
+    static const char *const names[SC_STATE_COUNTERS] = {
+        "numValueStateVars",        "numListStateVars",        "numMapStateVars",
+        "numValueStateWithTTLVars", "numListStateWithTTLVars", "numMapStateWithTTLVars",
+        "numDeletedStateVars",      "numRegisteredTimers",     "numDeletedTimers",
+        "numExpiredTimers",         "numValuesRemovedDueToTTLExpiry",
+    };
+    for (size_t k = 0; k < SC_STATE_COUNTERS; k++) {
+        uint64_t sum = 0;
+        for (uint32_t i = 0; i < o->n_partitions; i++)
+            sum += o->reports[i].counters[k];
+        sc_put_fmt(b, "%s\"%s\":%" PRIu64, k ? "," : "", names[k], sum);
+    }
+}
+
 static void put_operator(struct sc_buf *b, const struct sc_stateful_operator *o, struct sc_stateful_report *total) {
     struct sc_state_report sum = {0};
     for (uint32_t i = 0; i < o->n_partitions; i++) {
@@ -33,6 +49,9 @@ static void put_operator(struct sc_buf *b, const struct sc_stateful_operator *o,
         sum.removed += o->reports[i].removed;
         sum.late += o->reports[i].late;
         sum.duplicates += o->reports[i].duplicates;
+        sum.updates_ms += o->reports[i].updates_ms;
+        sum.removals_ms += o->reports[i].removals_ms;
+        sum.commit_ms += o->reports[i].commit_ms;
         sum.memory_bytes += o->reports[i].memory_bytes;
     }
     total->rows += sum.rows;
@@ -40,12 +59,15 @@ static void put_operator(struct sc_buf *b, const struct sc_stateful_operator *o,
     sc_put_fmt(b, "{\"operatorName\":\"%s\",\"numRowsTotal\":%" PRIu64 ",\"numRowsUpdated\":%" PRIu64, o->name,
                sum.rows, sum.updated);
     sc_put_fmt(b, ",\"numRowsRemoved\":%" PRIu64 ",\"numRowsDroppedByWatermark\":%" PRIu64, sum.removed, sum.late);
-    sc_put_c(b, ",\"allUpdatesTimeMs\":0,\"allRemovalsTimeMs\":0,\"commitTimeMs\":0"); /* clients require them */
+    sc_put_fmt(b, ",\"allUpdatesTimeMs\":%" PRIu64 ",\"allRemovalsTimeMs\":%" PRIu64 ",\"commitTimeMs\":%" PRIu64,
+               sum.updates_ms, sum.removals_ms, sum.commit_ms);
     sc_put_fmt(b, ",\"memoryUsedBytes\":%" PRIu64 ",\"numShufflePartitions\":%" PRIu32, sum.memory_bytes,
                o->n_partitions);
     sc_put_fmt(b, ",\"numStateStoreInstances\":%" PRIu32 ",\"customMetrics\":{", o->n_partitions);
     if (sc_str_starts(sc_str_c(o->name), SC_STR("dedupe")))
         sc_put_fmt(b, "\"numDroppedDuplicateRows\":%" PRIu64, sum.duplicates);
+    if (o->is_processor)
+        put_counters(b, o);
     sc_put_c(b, "}}");
 }
 

@@ -7,6 +7,7 @@
  *
  * The markers make every partition run, and leave the optimizer no empty input to remove. */
 #include "join.h"
+#include "python.h"
 #include "roles/common/functions/aggregate/aggregate.h"
 
 /* ---- aggregation ---- */
@@ -246,6 +247,8 @@ static struct sc_error *visit(struct rewrite *r, const struct sc_logical **plan,
         return n_streams == 2 ? sc_st_join(r, n, &above, plan) : NULL;
     case SC_L_LIMIT:
         return r->s->spec.mode == SC_OUTPUT_APPEND ? limit(r, n, plan) : NULL;
+    case SC_L_PYTHON_MAP:
+        return sc_st_python_api(n) ? sc_st_python(r, n, plan) : NULL;
     case SC_L_WATERMARK:
         return watermark(r, n, plan);
     default:

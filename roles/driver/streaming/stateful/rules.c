@@ -1,7 +1,6 @@
 /* What a streaming plan may contain. Running a plan on each batch must give what running it on all rows would; the
  * rules, and the phrases that users search for, are those of Spark. */
-#include "private.h"
-#include "roles/common/plan/record.h"
+#include "python.h"
 
 #define SESSION_WINDOWS 3u /* nodes that merge sessions */
 
@@ -9,12 +8,15 @@ struct check {
     struct sc_opt *o;
     enum sc_output_mode mode;
     const struct sc_logical *per_batch; /* an aggregate without state */
+    const struct sc_logical *with_initial_state; /* a union that may have a static side */
+    bool has_group_state;
 };
 
 struct flow {
     bool is_stream;
     bool is_aggregated;
     bool has_watermark;
+    bool has_group_state; /* applyInPandasWithState */
 };
 
 static struct sc_error *visit(struct check *c, const struct sc_logical *n, struct flow *ret);
@@ -84,6 +86,10 @@ static struct sc_error *visit_expr(const struct sc_expr *e, void *check, const s
 /* ---- operators over a stream ---- */
 
 static struct sc_error *check_chain(const struct check *c, struct flow in) {
+    if (in.has_group_state)
+        return refuse("Detected pattern of possible 'correctness' issue due to global watermark: a stateful operator "
+                      "after applyInPandasWithState could drop its rows as late. Use transformWithStateInPandas with "
+                      "eventTimeColumnName.");
     if (!in.is_aggregated || c->mode == SC_OUTPUT_APPEND)
         return NULL;
     return refuse("Multiple streaming aggregations, and other stateful operators after an aggregation, are supported "
@@ -157,6 +163,9 @@ static struct sc_error *check_node(const struct check *c, const struct sc_logica
         return refuse("Recursive queries are not supported on streaming DataFrames/Datasets.");
     case SC_L_DEDUPLICATE:
         return check_chain(c, in);
+    case SC_L_PYTHON_MAP:
+        SC_TRY(sc_st_python_check(n, c->mode, in.is_aggregated));
+        return sc_st_python_api(n) ? check_chain(c, in) : NULL;
     case SC_L_WATERMARK:
         if (in.has_watermark)
             return refuse("Redefining watermark is disallowed. Call withWatermark once for each source.");
@@ -176,6 +185,7 @@ bool sc_stateful_reads_stream(const struct sc_logical *n) {
 static struct sc_error *visit_children(struct check *c, const struct sc_logical *n, struct flow *ret) {
     uint32_t n_streams = 0;
     bool is_last_stream = false;
+    const bool may_mix = n == c->with_initial_state;
     for (uint32_t i = 0; i < n->n_children; i++) {
         struct flow child;
         SC_TRY(visit(c, n->children[i], &child));
@@ -183,14 +193,26 @@ static struct sc_error *visit_children(struct check *c, const struct sc_logical 
         is_last_stream = child.is_stream;
         ret->is_aggregated |= child.is_aggregated;
         ret->has_watermark |= child.has_watermark;
+        ret->has_group_state |= child.has_group_state;
     }
     ret->is_stream |= n_streams > 0;
     if (n_streams == 2 && n->op == SC_L_JOIN)
         return check_stream_join(c, (enum sc_join_type)n->join.type, *ret);
     if (n_streams && n->op == SC_L_JOIN)
         return check_join(n, !is_last_stream);
-    if (n_streams && n->op == SC_L_UNION && n_streams < n->n_children)
+    if (n_streams && n->op == SC_L_UNION && n_streams < n->n_children && !may_mix)
         return refuse("Union between streaming and batch DataFrames/Datasets is not supported.");
+    return NULL;
+}
+
+/* The results of a Python function with state have no event time unless it names one. */
+static struct sc_error *leave_python(struct check *c, const struct sc_logical *n, struct flow *flow) {
+    flow->has_watermark &= sc_record_number(n->python_map.record, "event time") != 0;
+    if (sc_st_python_api(n) != SC_PYTHON_GROUP_STATE)
+        return NULL;
+    if (c->has_group_state)
+        return refuse("Multiple applyInPandasWithStates are not supported on a streaming DataFrames/Datasets.");
+    c->has_group_state = flow->has_group_state = true;
     return NULL;
 }
 
@@ -199,6 +221,8 @@ static struct sc_error *visit(struct check *c, const struct sc_logical *n, struc
     struct sc_logical copy = *n;
     *ret = (struct flow){.is_stream = n->op == SC_L_RELATION && n->relation.rel->stream};
     SC_TRY(sc_logical_map_exprs(c->o->a, &copy, visit_expr, c));
+    if (sc_st_python_api(n))
+        c->with_initial_state = sc_st_python_initial_union(n);
     if (takes_groups(n)) {
         c->per_batch = sc_stateful_python_groups(n);
         if (!c->per_batch && sc_stateful_reads_stream(n))
@@ -210,7 +234,7 @@ static struct sc_error *visit(struct check *c, const struct sc_logical *n, struc
         SC_TRY(keeps_state ? check_aggregate(c, n, *ret) : check_node(c, n, *ret));
     ret->is_aggregated |= ret->is_stream && keeps_state;
     ret->has_watermark |= n->op == SC_L_WATERMARK;
-    return NULL;
+    return ret->is_stream && sc_st_python_api(n) ? leave_python(c, n, ret) : NULL;
 }
 
 struct sc_error *sc_stateful_check(struct sc_opt *o, const struct sc_logical *plan, enum sc_output_mode mode) {

@@ -1,6 +1,6 @@
 /* A query's operators from one batch to the next. Executors report each committed partition and the event times that
  * they have seen; a report that comes twice, because a part of the plan has run twice, changes no watermark. */
-#include "private.h"
+#include "python.h"
 #include "roles/common/conf/flag.h"
 
 #define DEFAULT_PARTITIONS_MAX 64
@@ -141,6 +141,9 @@ struct sc_error *sc_stateful_begin(struct sc_stateful *s, struct sc_run *x, cons
 static const struct sc_logical *find_operator(const struct sc_logical *n, size_t number) {
     if (n->op == SC_L_STATEFUL && !n->stateful.is_partial && n->stateful.op->number == number)
         return n;
+    if (sc_st_python_api(n) && sc_python_state_partitions(n->python_map.record) &&
+        sc_record_number(n->python_map.record, "operator") == (int64_t)number)
+        return n;
     const struct sc_logical *found = NULL;
     for (uint32_t i = 0; i < n->n_children && !found; i++)
         found = find_operator(n->children[i], number);
@@ -201,6 +204,9 @@ struct sc_error *sc_stateful_end(struct sc_stateful *s, struct sc_run *x, struct
 }
 
 bool sc_stateful_needs_batch(const struct sc_stateful *s, int64_t last_watermark_ms, int64_t watermark_ms) {
+    for (size_t i = 0; i < s->operators.n; i++)
+        if (s->operators.v[i].follows_clock)
+            return true;
     for (size_t i = 0; i < s->operators.n; i++)
         if (s->operators.v[i].follows_watermark)
             return watermark_ms > last_watermark_ms;

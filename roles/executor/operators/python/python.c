@@ -13,6 +13,7 @@
 #include "roles/executor/python/artifacts.h"
 #include "roles/executor/python/environment.h"
 #include "roles/executor/python/pool.h"
+#include "store.h"
 
 #define WAIT_MS 20 /* how soon a cancelled token is seen */
 #define EARLIER_ERROR_WAIT_MS 1000
@@ -46,6 +47,7 @@ struct python_state {
     struct sc_ipc_writer *writer;
     struct sc_ipc_reader *reader; /* of the last frame; NULL: it is used up */
     struct sc_buf updates;        /* of accumulators, as last reported */
+    struct sc_python_store store;
 };
 
 static struct sc_python_pool *pool_of(const struct python_state *s) {
@@ -57,6 +59,7 @@ static void end_job(struct python_state *s, bool is_done) {
     sc_ipc_writer_free(s->writer);
     sc_python_release(pool_of(s), s->worker, is_done && s->op->reuses_workers);
     sc_held_clear(&s->held);
+    sc_python_store_close(&s->store);
     if (s->worker)
         sc_accumulators_add(sc_python_accumulators(pool_of(s)), s->w->exec->spec, &s->updates);
     sc_buf_free(&s->updates);
@@ -83,11 +86,12 @@ static struct sc_error *put_result_schema(const struct python_state *s, struct s
     return e;
 }
 
-static struct sc_error *begin_job(struct python_state *s) {
+static struct sc_error *begin_job(struct python_state *s, const struct sc_batch *in) {
     const struct sc_task_spec *task = s->w->exec->spec;
     end_job(s, false); /* the rest of an earlier morsel was not wanted */
     if (!task->python)
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "Python functions outside an executor"});
+    SC_TRY(sc_python_store_open(&s->store, s->w->exec, s->job->record, in));
     SC_TRY(new_writer(s, &s->op->arguments, &s->writer));
     char interpreter[PATH_MAX];
     SC_TRY(sc_python_find_interpreter(task->python, s->job, &s->w->exec->cancel, interpreter));
@@ -107,6 +111,7 @@ static struct sc_error *begin_job(struct python_state *s) {
 }
 
 static struct sc_error *send_batch(struct python_state *s) {
+    s->store.unread_batches++;
     sc_python_frame_begin(s->worker, SC_PYTHON_BATCH);
     SC_TRY(sc_ipc_writer_flush(s->writer, &s->worker->out));
     return sc_python_frame_end(s->worker);
@@ -245,6 +250,8 @@ static struct sc_error *fetch_artifact(struct python_state *s, struct sc_str dig
 static struct sc_error *on_frame(struct python_state *s, struct sc_python_frame f) {
     if (f.kind == SC_PYTHON_FETCH)
         return fetch_artifact(s, f.bytes);
+    if (f.kind == SC_PYTHON_STATE)
+        return sc_python_store_serve(&s->store, f.bytes, s->worker);
     if (f.kind == SC_PYTHON_UPDATES || f.kind == SC_PYTHON_DONE) {
         s->updates.n = 0;
         sc_put_bytes(&s->updates, f.bytes.p, f.bytes.n);
@@ -257,6 +264,7 @@ static struct sc_error *on_frame(struct python_state *s, struct sc_python_frame 
         return failure(s, f);
     if (!s->has_ended_input || sc_held_ready(&s->held))
         return misbehaved("it returned fewer rows than it was given");
+    SC_TRY(sc_python_store_commit(&s->store));
     end_job(s, true);
     return NULL;
 }
@@ -279,6 +287,10 @@ static struct sc_error *exchange(struct python_state *s, int wait_ms, struct sc_
                                   (double)timeout_ms / 1000)});
 }
 
+static bool has_to_wait(const struct python_state *s) {
+    return s->has_ended_input || sc_python_unsent(s->worker) || sc_python_store_holds_input(&s->store);
+}
+
 /* *ret is NULL when the job is done or, before the end of its input, when the worker can take more. */
 static struct sc_error *next_results(struct python_state *s, struct sc_batch **ret) {
     *ret = NULL;
@@ -289,11 +301,10 @@ static struct sc_error *next_results(struct python_state *s, struct sc_batch **r
             continue;
         }
         SC_TRY(sc_cancel_check(&s->w->exec->cancel));
-        bool waits = s->has_ended_input || sc_python_unsent(s->worker);
-        SC_TRY(exchange(s, waits ? WAIT_MS : 0, &f));
+        SC_TRY(exchange(s, has_to_wait(s) ? WAIT_MS : 0, &f));
         if (f.kind)
             SC_TRY(on_frame(s, f));
-        else if (!s->has_ended_input && !sc_python_unsent(s->worker))
+        else if (!has_to_wait(s))
             break;
     }
     return NULL;
@@ -304,7 +315,7 @@ static struct sc_error *next_results(struct python_state *s, struct sc_batch **r
 static struct sc_error *push(void *state, struct sc_batch *in, struct sc_batch **out, enum sc_flow *flow) {
     struct python_state *s = state;
     if (!s->worker || s->order != s->w->order)
-        SC_TRY(begin_job(s));
+        SC_TRY(begin_job(s, in));
     if (*flow == SC_NEED_INPUT)
         SC_TRY(add_rows(s, in));
     SC_TRY(next_results(s, out));

@@ -38,6 +38,13 @@ int64_t sc_state_key(struct sc_state_worker *w, const struct sc_batch *in, uint3
 
 /* ---- the store of a partition ---- */
 
+/* Milliseconds since the last call. */
+static uint64_t lap(struct sc_state_worker *w) {
+    const sc_ms began = w->lap_began;
+    w->lap_began = sc_now(sc_system_clock());
+    return (uint64_t)(w->lap_began - began);
+}
+
 static void close_store(struct sc_state_worker *w) {
     sc_state_close(w->store);
     w->store = NULL;
@@ -57,6 +64,7 @@ static struct sc_error *open_store(struct sc_state_worker *w, uint32_t partition
         .versions_kept = op->versions_kept,
     };
     w->report = (struct sc_state_report){.partition = partition};
+    (void)lap(w);
     if (w->groups)
         sc_state_groups_reset(w->groups);
     return sc_state_open(w->exec->spec->states, &spec, &w->store);
@@ -73,10 +81,14 @@ static struct sc_error *evict(struct sc_state_worker *w) {
 }
 
 static struct sc_error *commit(struct sc_state_worker *w) {
+    if (w->op->kind == SC_STATE_UPDATE || w->op->kind == SC_STATE_COMPLETE) /* their output has removed nothing */
+        w->report.updates_ms += lap(w);
     if (w->op->kind != SC_STATE_COMPLETE)
         SC_TRY(evict(w));
     const struct sc_state_figures figures = sc_state_figures(w->store);
+    w->report.removals_ms = lap(w);
     SC_TRY(sc_state_commit(w->store));
+    w->report.commit_ms = lap(w);
     close_store(w);
     w->report.rows = figures.rows;
     if (!w->join) /* it also removes the entries that it moves */
@@ -184,10 +196,11 @@ static struct sc_error *push(void *state, struct sc_batch *in, struct sc_batch *
 
 static struct sc_error *drain(void *state, uint64_t partition, bool first, struct sc_batch **out) {
     struct sc_state_worker *w = state;
-    (void)first;
     *out = NULL;
     if (!w->store || w->report.partition != partition) /* another task has it */
         return NULL;
+    if (first)
+        w->report.updates_ms = lap(w);
     SC_TRY(sc_cancel_check(&w->exec->cancel));
     if (w->groups)
         SC_TRY(sc_state_groups_next(w, out));

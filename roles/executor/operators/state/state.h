@@ -3,6 +3,7 @@
 #define SC_EXECUTOR_OPERATORS_STATE_H
 
 #include "base/vec.h"
+#include "net/loop/loop.h"
 #include "node.h"
 #include "roles/common/column/build.h"
 #include "roles/common/plan/stateful.h"
@@ -19,6 +20,7 @@ struct sc_state_worker {
     struct sc_arena *scratch;     /* of one batch */
     struct sc_state_store *store; /* NULL between partitions */
     struct sc_state_report report;
+    sc_ms lap_began; /* of the phase whose time is being measured */
     struct sc_buf key, value, packed;
     uint32_t *sel;
     struct sc_batch out;
@@ -36,7 +38,6 @@ struct sc_error *sc_state_admit(struct sc_state_worker *w, const struct sc_batch
 struct sc_error *sc_state_corrupt(const struct sc_state_worker *w); /* the error for an entry that cannot be decoded */
 /* Sets w->key to the key of an input row, and returns when that expires if it is new. */
 int64_t sc_state_key(struct sc_state_worker *w, const struct sc_batch *in, uint32_t row);
-void sc_state_send_report(const struct sc_exec *x, const struct sc_state_op *op, struct sc_state_report report);
 
 /* ---- codec.c ---- */
 /* Appends one row of n vectors to `to`, which fails if `scratch` does. Equal keys have equal bytes. */

@@ -1,0 +1,1 @@
+"""Functions of groups with state: applyInPandasWithState and transformWithState."""
