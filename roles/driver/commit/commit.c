@@ -1,30 +1,12 @@
 #include "commit.h"
 
-#include <sys/random.h>
-#include <time.h>
-
 #include "base/map.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/upload.h"
 #include "uploads.h"
+#include "uuid.h"
 
 #define BEGIN_ATTEMPTS 8
-
-/* A UUID that sorts by time (RFC 9562, version 7, with parts of a millisecond): files are read by name, so rows come in the order in
- * which they were inserted. */
-static struct sc_error *new_id(char ret[37]) {
-    unsigned char b[16];
-    struct timespec now;
-    if (getrandom(b, sizeof b, 0) != sizeof b) return SC_ERR(IO, {"action", "read"}, {"path", "the system's random number generator"}, {"reason", "it returned no data"});
-    clock_gettime(CLOCK_REALTIME, &now);
-    uint64_t ms = (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000, part = (uint64_t)now.tv_nsec % 1000000 * 4096 / 1000000;
-    for (int i = 0; i < 6; i++) b[i] = (unsigned char)(ms >> (40 - 8 * i));
-    b[6] = (unsigned char)(0x70 | part >> 8);
-    b[7] = (unsigned char)part;
-    b[8] = (unsigned char)((b[8] & 0x3f) | 0x80);
-    for (int i = 0, n = 0; i < 16; i++) n += snprintf(ret + n, 4, "%s%02x", i == 4 || i == 6 || i == 8 || i == 10 ? "-" : "", b[i]);
-    return NULL;
-}
 
 /* Under the directory's lock, so that no sweep sees the staging directory before it has an owner. */
 static struct sc_error *create_staging(struct sc_commit *c, struct sc_str owner) {
@@ -46,7 +28,7 @@ struct sc_error *sc_commit_begin(struct sc_arena *a, const struct sc_locker *l, 
     ret->uploads = sc_storage_kind(l->storage, path) == SC_STORAGE_OBJECTS;
     if (sc_storage_is_remote(l->storage, path)) /* a cancelled statement must still finish its commit, or clean up */
         SC_TRY(l->storage->remote->bind(l->storage->self, a, NULL, 0, NULL, &ret->storage));
-    SC_TRY(new_id(ret->id));
+    SC_TRY(sc_uuid_new(ret->id));
     ret->folder = sc_path_join(a, path, sc_str_c(SC_F(SC_STAGING_PREFIX "%s", ret->id)));
     SC_TRY_ALLOC(ret->folder.p);
     struct sc_str owner = sc_path_join(a, ret->folder, SC_STR(SC_STAGING_OWNER));
