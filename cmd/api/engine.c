@@ -124,7 +124,8 @@ static struct sc_error *start(struct sc_engine *e, const struct sc_conf *conf, c
     o.shuffle = (struct sc_shuffle_env){.storage_id = "local", .roots = e->roots, .n_roots = e->n_dirs, .local_dirs = e->dirs};
     SC_TRY(sc_memory_new(local_memory(conf, warner), &e->memory));
     SC_TRY(sc_pool_new(e->memory, NULL, NULL, &e->statements));
-    SC_TRY(sc_stores_new(&(struct sc_stores_options){sc_storage_local(), e->dirs[0], sc_memory_limit(e->memory)}, &e->stores));
+    const struct sc_storage *local = options->local_files ? options->local_files : sc_storage_local();
+    SC_TRY(sc_stores_new(&(struct sc_stores_options){local, e->dirs[0], sc_memory_limit(e->memory)}, &e->stores));
     o.storage = sc_stores_root(e->stores);
     if (e->slots) {
         SC_TRY(find_python_env(e, conf));

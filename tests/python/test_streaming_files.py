@@ -108,6 +108,26 @@ def test_old_files_and_known_names_are_left_out(spark, tmp_path):
     assert output(spark, tmp_path) == [1, 4]
 
 
+def test_a_file_from_the_future_does_not_make_others_old(spark, tmp_path):
+    put(tmp_path / "in", "future.csv", 1, age_s=-2_000_000_000)
+    copy(spark, tmp_path)
+    put(tmp_path / "in", "present.csv", 2)
+    copy(spark, tmp_path)
+    assert output(spark, tmp_path) == [1, 2]
+
+
+def test_the_watermark_policy_of_the_first_run_stays(spark, tmp_path):
+    key = "spark.sql.streaming.multipleWatermarkPolicy"
+    for n, policy in enumerate(["max", "min"]):
+        spark.conf.set(key, policy)
+        fill(tmp_path / "in", [100 + n])
+        source = stream(spark, tmp_path / "in").selectExpr("timestamp_seconds(n) AS t")
+        both = source.withWatermark("t", "1 second").union(source.withWatermark("t", "50 seconds"))
+        finish(writer(both, tmp_path).start(f"{tmp_path}/out"))
+    assert json.loads((tmp_path / "checkpoint/offsets/1").read_text().split("\n")[1])["conf"] == {key: "max"}
+    assert (tmp_path / "checkpoint/commits/1").read_text() == 'v1\n{"nextBatchWatermarkMs":100000}'
+
+
 def test_partitions_that_appear_later_and_a_query_on_the_output(spark, tmp_path):
     (tmp_path / "in").mkdir()
     df = stream(spark, tmp_path / "in", "n int, p string", mode="FAILFAST")

@@ -1,14 +1,15 @@
 /* What a query opens before its first batch: the sink, the checkpoint, the state and the sources. */
-#include <errno.h>
-#include <sys/random.h>
-
 #include "options.h"
 #include "private.h"
 #include "roles/common/conf/flag.h"
 #include "roles/common/conf/storage.h"
+#include "roles/common/serde/forms.h"
+#include "roles/driver/commit/uuid.h"
+#include "roles/driver/session/sharing.h"
 #include "roles/driver/tables/python/registry.h"
 
 #define REPORTS_MAX 100000
+#define WATERMARK_POLICY "spark.sql.streaming.multipleWatermarkPolicy"
 
 struct sc_error *sc_stream_statement(struct sc_session *s, const struct sc_cancel *cancel, struct sc_str text,
                                      struct sc_error *(*fn)(struct sc_run *x, void *arg), void *arg) {
@@ -30,16 +31,6 @@ struct sc_error *sc_stream_set_offset(char **to, struct sc_str offset) {
         SC_TRY_ALLOC(copy = strndup(offset.p, offset.n));
     free(*to);
     *to = copy;
-    return NULL;
-}
-
-static struct sc_error *random_uuid(char ret[SC_UUID_CHARS]) {
-    uint32_t w[5];
-    if (getrandom(w, sizeof w, 0) != sizeof w)
-        return SC_ERR(IO, {"action", "read"}, {"path", "the system's random number generator"},
-                      {"reason", strerror(errno)});
-    (void)snprintf(ret, SC_UUID_CHARS, "%08x-%04x-4%03x-%04x-%04x%08x", w[0], w[1] >> 16, w[1] & 0xfff,
-                   0x8000 | (w[2] & 0x3fff), w[3] & 0xffff, w[4]);
     return NULL;
 }
 
@@ -81,9 +72,6 @@ static struct sc_error *open_sink(struct sc_run *x, void *query) {
         return SC_ERR(DATA_SOURCE_NOT_FOUND, {"provider", SC_F(SC_STR_FMT, SC_STR_ARG(format))});
     if (q->spec.table.n || is_python)
         open = find_sink(is_python ? SC_STR("*python") : SC_STR("*table"));
-    if (!open)
-        return SC_ERR(UNSUPPORTED_FEATURE,
-                      {"feature", is_python ? "Python data sources as streaming sinks" : "this streaming sink"});
     return open(x, &q->spec, &q->sink);
 }
 
@@ -165,6 +153,27 @@ static struct sc_error *resume(struct sc_stream_query *q, const struct sc_recove
     return NULL;
 }
 
+/* The state was evicted by one policy, so that of the first run stays, as in Spark. */
+static struct sc_error *keep_watermark_policy(struct sc_stream_query *q, const struct sc_offset_entry *last) {
+    const struct sc_option *logged = sc_option_find(last->conf, last->n_conf, WATERMARK_POLICY);
+    const char *given = sc_conf_get(&q->session->conf, WATERMARK_POLICY);
+    struct sc_option policy = {SC_STR(WATERMARK_POLICY), sc_str_c(given ? given : "min")};
+    if (logged && !sc_str_ieq(logged->value, policy.value)) {
+        sc_warn(q->session->env.warner, WATERMARK_POLICY " stays " SC_STR_FMT ", as in the checkpoint " SC_STR_FMT ".",
+                SC_STR_ARG(sc_str_sub(logged->value, 0, 20)), SC_STR_ARG(q->directory));
+        policy.value = logged->value;
+        SC_TRY(sc_session_set(q->session, policy.key, policy.value));
+    }
+    return sc_stream_checkpoint_keep(q->checkpoint, policy);
+}
+
+/* An earlier run may have ended between a batch that moved the watermark and the one that acts on it. */
+static bool owes_batch(const struct sc_stream_query *q, const struct sc_recovery *r) {
+    return r->is_committed && q->runs_empty_batches && q->spec.trigger != SC_TRIGGER_ONCE &&
+           r->next_watermark_ms > r->last.watermark_ms &&
+           sc_stateful_needs_batch(q->stateful, r->last.watermark_ms, r->next_watermark_ms);
+}
+
 static struct sc_error *list_sources(struct sc_run *x, struct sc_stream_query *q) {
     struct sc_stream_inputs inputs = {0};
     SC_TRY(sc_stream_find_inputs(x->a, q->spec.df->plan, &inputs));
@@ -183,16 +192,19 @@ static struct sc_error *open_checkpoint(struct sc_run *x, void *query) {
     struct sc_stateful_spec state = {q->spec.df->plan, q->spec.mode, q->storage, .run_id = q->run_id};
     struct sc_recovery recovery;
     char new_id[SC_UUID_CHARS];
-    SC_TRY(random_uuid(new_id));
+    SC_TRY(sc_uuid_new(new_id));
     SC_TRY(choose_directory(x, q));
     SC_TRY(list_sources(x, q));
     SC_TRY(sc_stream_checkpoint_open(q->storage, q->directory, new_id, x->r->cancel, &q->checkpoint));
     SC_TRY_ALLOC(q->id = sc_arena_strdup(&q->shared.mem, sc_stream_checkpoint_id(q->checkpoint)));
     SC_TRY(sc_stream_checkpoint_recover(q->checkpoint, x->a, x->r->cancel, &recovery));
     SC_TRY(resume(q, &recovery));
+    SC_TRY(keep_watermark_policy(q, &recovery.last));
     SC_TRY(below_checkpoint(q, "state", &state.directory));
     state.has_commits = q->at.batch.id > 0;
-    return sc_stateful_new(x, &state, &q->stateful);
+    SC_TRY(sc_stateful_new(x, &state, &q->stateful));
+    q->at.needs_batch = owes_batch(q, &recovery);
+    return NULL;
 }
 
 struct sc_error *sc_stream_prepare(struct sc_stream_query *q, struct sc_session *user, const struct sc_cancel *cancel) {
@@ -202,7 +214,7 @@ struct sc_error *sc_stream_prepare(struct sc_stream_query *q, struct sc_session 
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "observe on a streaming DataFrame"});
     if (q->spec.name.n)
         SC_TRY_ALLOC(q->name = sc_arena_strndup(&q->shared.mem, q->spec.name.p, q->spec.name.n));
-    SC_TRY(random_uuid(q->run_id));
+    SC_TRY(sc_uuid_new(q->run_id));
     SC_TRY(read_settings(q));
     if (!q->sink)
         SC_TRY(sc_stream_statement(user, cancel, SC_STR(""), open_sink, q));

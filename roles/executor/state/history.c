@@ -1,6 +1,7 @@
 #include "history.h"
 
 #include "file.h"
+#include "roles/common/storage/path.h"
 
 #define DELTAS_MIN 10u /* between snapshots, unless they are large */
 #define DELTAS_MAX 1000u
@@ -160,12 +161,14 @@ static bool is_snapshot_due(const struct sc_state_copy *c) {
     return c->n_deltas >= DELTAS_MIN && c->delta_bytes + c->n_deltas * FILE_COST_BYTES >= state_bytes;
 }
 
+/* It is STATE/operator/partition, and the last two names may be new. */
 static struct sc_error *make_directory(const struct sc_state_spec *spec) {
-    struct sc_str parent = spec->directory;
+    const struct sc_str of_operator = sc_path_parent(spec->directory);
+    const struct sc_str of_query = sc_path_parent(of_operator);
     SC_TRY(spec->storage->make_dir(spec->storage->self, spec->directory));
-    while (parent.n && parent.p[parent.n - 1] != '/')
-        parent.n--;
-    return parent.n ? spec->storage->sync(spec->storage->self, parent) : NULL;
+    if (of_operator.n)
+        SC_TRY(spec->storage->sync(spec->storage->self, of_operator));
+    return of_query.n ? spec->storage->sync(spec->storage->self, of_query) : NULL;
 }
 
 struct sc_error *sc_state_history_append(const struct sc_state_spec *spec, struct sc_state_copy *c) {

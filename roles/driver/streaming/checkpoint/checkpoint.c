@@ -8,6 +8,7 @@
 #define METADATA "metadata"
 #define NO_OFFSET "-"
 #define UUID_LENGTH 36
+#define TIME_MS_MAX (INT64_MAX / 1000) /* times are used in microseconds */
 #define SOURCES_MAX 65536u
 #define COMMIT_VERSION_MAX 2 /* it only adds the IDs of state files */
 
@@ -16,6 +17,7 @@ struct sc_stream_checkpoint {
     struct sc_log root, offsets, commits;
     struct sc_lock *lock;
     char id[UUID_LENGTH + 1];
+    SC_VEC(struct sc_option) conf;
     int64_t purged; /* no batch before it is left; -1: not known yet */
 };
 
@@ -56,10 +58,10 @@ static struct sc_error *create_metadata(struct sc_stream_checkpoint *c, const ch
 static struct sc_error *open_log(struct sc_stream_checkpoint *c, struct sc_str name, struct sc_log *ret) {
     *ret = c->root;
     SC_TRY_ALLOC((ret->directory = sc_path_join(&c->mem, c->root.directory, name)).p);
-    return ret->storage->make_dir(ret->storage->self, ret->directory);
+    SC_TRY(ret->storage->make_dir(ret->storage->self, ret->directory));
+    return sc_log_sync(ret);
 }
 
-/* Writing `metadata` also makes the names of the two logs durable. */
 static struct sc_error *open_checkpoint(struct sc_stream_checkpoint *c, struct sc_str directory, const char *new_id,
                                         const struct sc_cancel *cancel) {
     struct sc_str text = {0};
@@ -71,6 +73,7 @@ static struct sc_error *open_checkpoint(struct sc_stream_checkpoint *c, struct s
     c->root.lock = c->lock;
     SC_TRY(open_log(c, SC_STR("offsets"), &c->offsets));
     SC_TRY(open_log(c, SC_STR("commits"), &c->commits));
+    SC_TRY(sc_log_sync(&c->root));
     SC_TRY(sc_ignore_not_found(sc_log_read(&c->root, METADATA, &c->mem, cancel, &text)));
     return text.p ? parse_metadata(c, text) : create_metadata(c, new_id);
 }
@@ -124,7 +127,9 @@ static struct sc_error *get_time(const struct sc_log *log, const char *name, con
                                  int64_t *ret) {
     const json_t *value = json_object_get(object, key);
     *ret = json_integer_value(value);
-    return !value || json_is_integer(value) ? NULL : sc_log_corrupt(log, name, SC_F("its %s is not an integer", key));
+    if (!value || (json_is_integer(value) && *ret >= -TIME_MS_MAX && *ret <= TIME_MS_MAX))
+        return NULL;
+    return sc_log_corrupt(log, name, SC_F("its %s is not a time in milliseconds", key));
 }
 
 static struct sc_error *parse_batch_metadata(const struct sc_log *log, const char *name, struct sc_arena *a,
@@ -208,6 +213,11 @@ struct sc_error *sc_stream_checkpoint_recover(struct sc_stream_checkpoint *c, st
 
 /* ---- writing ---- */
 
+struct sc_error *sc_stream_checkpoint_keep(struct sc_stream_checkpoint *c, struct sc_option setting) {
+    const struct sc_option copy = {sc_arena_str(&c->mem, setting.key), sc_arena_str(&c->mem, setting.value)};
+    return copy.key.p && copy.value.p && sc_vec_push(&c->mem, &c->conf, copy) ? NULL : sc_error_no_memory();
+}
+
 struct sc_error *sc_stream_checkpoint_plan(struct sc_stream_checkpoint *c, const struct sc_offset_entry *entry,
                                            const struct sc_cancel *cancel) {
     struct sc_buf text = {0};
@@ -218,12 +228,12 @@ struct sc_error *sc_stream_checkpoint_plan(struct sc_stream_checkpoint *c, const
                           {"reason", "it is not a single line"});
     sc_put_fmt(&text, "v1\n{\"batchWatermarkMs\":%" PRId64 ",\"batchTimestampMs\":%" PRId64 ",\"conf\":{",
                entry->watermark_ms, entry->timestamp_ms);
-    for (uint32_t i = 0; i < entry->n_conf; i++) {
+    for (uint32_t i = 0; i < c->conf.n; i++) {
         if (i)
             sc_put_u8(&text, ',');
-        sc_put_json(&text, entry->conf[i].key);
+        sc_put_json(&text, c->conf.v[i].key);
         sc_put_u8(&text, ':');
-        sc_put_json(&text, entry->conf[i].value);
+        sc_put_json(&text, c->conf.v[i].value);
     }
     sc_put_fmt(&text, "}}");
     for (uint32_t i = 0; i < entry->n_offsets; i++) {

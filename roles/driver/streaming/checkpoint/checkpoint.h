@@ -13,7 +13,7 @@ struct sc_stream_checkpoint;
 struct sc_offset_entry {
     int64_t batch_id; /* -1: there is no such batch, and nothing else is set */
     int64_t watermark_ms, timestamp_ms;
-    const struct sc_option *conf;
+    const struct sc_option *conf; /* only read: what is written comes from sc_stream_checkpoint_keep */
     const struct sc_str *offsets; /* by source; .p NULL: it has none yet */
     uint32_t n_conf, n_offsets;
 };
@@ -35,6 +35,8 @@ const char *sc_stream_checkpoint_id(const struct sc_stream_checkpoint *c);
 /* *ret lies in `a`. */
 struct sc_error *sc_stream_checkpoint_recover(struct sc_stream_checkpoint *c, struct sc_arena *a,
                                               const struct sc_cancel *cancel, struct sc_recovery *ret);
+/* Adds a copy of the setting to the `conf` of every later entry of the offset log. */
+struct sc_error *sc_stream_checkpoint_keep(struct sc_stream_checkpoint *c, struct sc_option setting);
 /* Both are durable when they return, and never replace a file. */
 struct sc_error *sc_stream_checkpoint_plan(struct sc_stream_checkpoint *c, const struct sc_offset_entry *entry,
                                            const struct sc_cancel *cancel);

@@ -1,6 +1,7 @@
 #include "file_log.h"
 
 #include "base/json.h"
+#include "net/store/http/text.h"
 #include "roles/common/conf/flag.h"
 #include "roles/common/storage/path.h"
 
@@ -47,24 +48,13 @@ static void put_uri(struct sc_buf *b, struct sc_str path) {
     sc_put_u8(b, '"');
 }
 
-static int hex_digit(char c) {
-    c = sc_lower(c);
-    return c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 static struct sc_error *parse_uri(const struct sc_storage *s, struct sc_arena *a, struct sc_str uri,
                                   struct sc_str *ret) {
-    char *text = sc_arena_alloc(a, uri.n + 1);
-    size_t n = 0;
-    SC_TRY_ALLOC(text);
-    for (size_t i = 0; i < uri.n; i++) {
-        bool is_escape =
-            uri.p[i] == '%' && i + 2 < uri.n && hex_digit(uri.p[i + 1]) >= 0 && hex_digit(uri.p[i + 2]) >= 0;
-        text[n++] = (char)(is_escape ? hex_digit(uri.p[i + 1]) * 16 + hex_digit(uri.p[i + 2]) : uri.p[i]);
-        i += is_escape ? 2 : 0;
-    }
-    text[n] = 0;
-    *ret = (struct sc_str){text, n};
+    struct sc_text decoded = {0};
+    *ret = sc_arena_str(a, memchr(uri.p, '%', uri.n) ? sc_text_decode(&decoded, uri, false) : uri);
+    sc_arena_free(&decoded.mem);
+    if (decoded.failed || !ret->p)
+        return sc_error_no_memory();
     return sc_storage_is_remote(s, *ret) ? sc_storage_locate(a, s, ret) : sc_path_normalize(a, ret);
 }
 

@@ -25,21 +25,33 @@ static struct sc_error *join(struct sc_str directory, const char *name, struct p
 
 /* ---- directories ---- */
 
-struct sc_error *sc_log_make_directory(const struct sc_storage *s, struct sc_str directory) {
-    struct sc_str existing = directory;
-    bool exists = false;
-    if (sc_storage_is_remote(s, directory))
-        return s->make_dir(s->self, directory);
-    while (!exists && existing.n) {
-        struct sc_error *e = s->sync(s->self, existing); /* a listing would cost more */
-        exists = !e || e->cls != SC_E_PATH_NOT_FOUND;
-        sc_error_free(e);
-        existing = exists ? existing : sc_path_parent(existing);
-    }
-    SC_TRY(s->make_dir(s->self, directory));
-    while (directory.n > existing.n && (directory = sc_path_parent(directory)).n)
-        SC_TRY(s->sync(s->self, directory));
+/* A directory that we cannot write to has no entries of ours, and may refuse a sync. */
+static struct sc_error *sync_if_writable(const struct sc_storage *s, struct sc_str directory) {
+    struct sc_sink *probe = NULL;
+    struct path path;
+    SC_TRY(join(directory, LOCK_NAME, &path));
+    struct sc_error *e = s->sync(s->self, directory);
+    struct sc_error *refusal = e ? s->create(s->self, path.str, &probe) : NULL;
+    s->abort(s->self, probe);
+    if (!refusal)
+        return e;
+    sc_error_free(refusal);
+    sc_error_free(e);
     return NULL;
+}
+
+struct sc_error *sc_log_make_directory(const struct sc_storage *s, struct sc_str directory) {
+    SC_TRY(s->make_dir(s->self, directory));
+    if (sc_storage_is_remote(s, directory))
+        return NULL;
+    SC_TRY(s->sync(s->self, directory));
+    for (struct sc_str above; (above = sc_path_parent(directory)).n && above.n < directory.n; directory = above)
+        SC_TRY(sync_if_writable(s, above));
+    return NULL;
+}
+
+struct sc_error *sc_log_sync(const struct sc_log *log) {
+    return log->storage->sync(log->storage->self, log->directory);
 }
 
 struct sc_error *sc_log_lock(const struct sc_storage *s, struct sc_str directory, struct sc_lock **ret) {

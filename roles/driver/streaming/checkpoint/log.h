@@ -23,10 +23,13 @@ struct sc_log_name {
     bool is_compact;
 };
 
-/* Creates a directory with those above it, durably. */
+/* Creates a directory with those above it. They and its entries are then durable, also if they existed. */
 struct sc_error *sc_log_make_directory(const struct sc_storage *s, struct sc_str directory);
 /* STREAM_CONCURRENT if another query has the lock. *ret is NULL on a file system without locks. */
 struct sc_error *sc_log_lock(const struct sc_storage *s, struct sc_str directory, struct sc_lock **ret);
+
+/* For a writer that takes a log over: a killed one may have left an entry that a power failure would still remove. */
+struct sc_error *sc_log_sync(const struct sc_log *log);
 
 /* The batches, ascending, in `a`; none if the directory is missing. Other files are ignored. */
 struct sc_error *sc_log_list(const struct sc_log *log, struct sc_arena *a, struct sc_log_name **ret, size_t *ret_n);

@@ -15,6 +15,7 @@
 #define EAGER_POLLS 100 /* listings without a new file, before the source slows down */
 #define IDLE_POLL_MS 200
 #define SEEN_SLACK 1024u
+#define CLOCK_SKEW_MS 86400000 /* a file that is further ahead has a wrong date */
 
 struct seen {
     struct sc_arena mem;
@@ -79,7 +80,6 @@ static struct sc_error *remember(struct seen *seen, struct sc_str key, int64_t m
     if (!value || !sc_map_put(&seen->mem, &seen->times, key, value))
         return sc_error_no_memory();
     *value = mtime_ms;
-    seen->newest_ms = SC_MAX(seen->newest_ms, mtime_ms);
     return NULL;
 }
 
@@ -98,9 +98,13 @@ static struct sc_error *forget_expired(struct file_source *s) {
     return e;
 }
 
-static struct sc_error *remember_all(struct file_source *s, const struct sc_logged_files *files) {
-    for (size_t i = 0; i < files->n; i++)
-        SC_TRY(remember(&s->seen, key_of(s, files->v[i].path), files->v[i].mtime_ms));
+/* A file from the future must not make those of the present expire. */
+static struct sc_error *remember_all(struct file_source *s, const struct sc_logged_files *files, int64_t now_ms) {
+    for (const struct sc_logged_file *file = files->v; files->n && file < files->v + files->n; file++) {
+        SC_TRY(remember(&s->seen, key_of(s, file->path), file->mtime_ms));
+        if (file->mtime_ms <= now_ms + CLOCK_SKEW_MS)
+            s->seen.newest_ms = SC_MAX(s->seen.newest_ms, SC_MIN(file->mtime_ms, now_ms));
+    }
     return s->seen.times.n > 2 * s->seen.n_at_purge + SEEN_SLACK ? forget_expired(s) : NULL;
 }
 
@@ -196,7 +200,7 @@ static struct sc_error *log_batch(struct file_source *s, struct sc_run *x) {
     s->pending = (struct sc_listing){batch.v + batch.n, s->pending.n - batch.n};
     if (s->trigger != SC_TRIGGER_AVAILABLE_NOW)
         s->pending.n = SC_MIN(s->pending.n, (size_t)s->input->max_cached);
-    return remember_all(s, &files);
+    return remember_all(s, &files, x->env.now_us / 1000);
 }
 
 static struct sc_error *offer(struct sc_stream_source *source, struct sc_run *x, struct sc_str start, sc_ms wait_ms,
@@ -206,6 +210,8 @@ static struct sc_error *offer(struct sc_stream_source *source, struct sc_run *x,
     (void)wait_ms;
     *ret = (struct sc_source_offer){.end = start};
     SC_TRY(parse_offset(s, start, &done));
+    if (source->commit && s->cleaned < 0) /* the last run may have ended before it cleaned */
+        SC_TRY(source->commit(source, x, start));
     if (needs_listing(s))
         SC_TRY(list_new(s, x));
     /* After a crash the log may be ahead, with a batch that is full already. */
@@ -364,8 +370,10 @@ static struct sc_error *recover(struct file_source *s, struct sc_run *x, const s
         return sc_error_no_memory();
     SC_TRY(sc_relation_cache_new(&s->relations));
     SC_TRY(sc_file_log_open(&s->log, &x->s->conf, x->a));
+    if (s->log.latest >= 0)
+        SC_TRY(sc_log_sync(&s->log.log));
     SC_TRY(sc_file_log_read(&s->log, x->a, x->r->cancel, &files));
-    return remember_all(s, &files);
+    return remember_all(s, &files, x->env.now_us / 1000);
 }
 
 struct sc_error *sc_file_source_open(struct sc_run *x, const struct sc_source_context *context,
