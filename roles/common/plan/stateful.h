@@ -63,6 +63,7 @@ struct sc_state_report {
     uint64_t updated, removed, late, duplicates, memory_bytes;
     uint64_t updates_ms, removals_ms, commit_ms;
     uint64_t counters[SC_STATE_COUNTERS];
+    int64_t first_timer_ms; /* or end of a TTL, of a Python function; INT64_MAX if it has none */
     int64_t min_ms, max_ms;
     double sum_ms;
 };

@@ -38,6 +38,7 @@ struct sc_state_entry {
 
 struct sc_state_figures {
     uint64_t rows, updated, removed, memory_bytes; /* the middle two since the store was opened */
+    int64_t first_expiry;
 };
 
 /* STREAM_CHECKPOINT if a file of that version is missing or corrupt. */

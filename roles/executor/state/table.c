@@ -450,6 +450,10 @@ struct sc_error *sc_state_table_remove(struct sc_state_table *t, struct sc_str k
 }
 
 /* Only while tracking, which keeps the record. */
+int64_t sc_state_table_first_expiry(const struct sc_state_table *t) {
+    return t->n_heap ? t->heap[1].expiry : SC_STATE_NEVER;
+}
+
 struct sc_error *sc_state_table_take_expired(struct sc_state_table *t, int64_t time, struct sc_state_entry *ret) {
     *ret = (struct sc_state_entry){0};
     if (!t->n_heap || t->heap[1].expiry > time)

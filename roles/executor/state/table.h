@@ -33,6 +33,7 @@ struct sc_error *sc_state_table_get(struct sc_state_table *t, struct sc_str key,
 struct sc_error *sc_state_table_put(struct sc_state_table *t, const struct sc_state_entry *entry);
 struct sc_error *sc_state_table_remove(struct sc_state_table *t, struct sc_str key, bool *ret_found);
 struct sc_error *sc_state_table_next(struct sc_state_table *t, uint64_t *position, struct sc_state_entry *ret);
+int64_t sc_state_table_first_expiry(const struct sc_state_table *t); /* or SC_STATE_NEVER */
 struct sc_error *sc_state_table_take_expired(struct sc_state_table *t, int64_t time, struct sc_state_entry *ret);
 
 /* While it is tracking, the table remembers which keys change. */

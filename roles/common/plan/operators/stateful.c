@@ -176,6 +176,7 @@ void sc_state_report_encode(struct sc_buf *b, const struct sc_state_report *r) {
     sc_put_varint(&body, r->commit_ms);
     for (size_t i = 0; i < SC_STATE_COUNTERS; i++)
         sc_put_varint(&body, r->counters[i]);
+    sc_put_svarint(&body, r->first_timer_ms);
     sc_put_u32(b, (uint32_t)body.n);
     sc_put_bytes(b, body.p, body.n);
     b->failed |= body.failed;
@@ -206,5 +207,6 @@ bool sc_state_report_decode(struct sc_str update, struct sc_state_report *ret) {
     ret->commit_ms = sc_get_varint(&r);
     for (size_t i = 0; i < SC_STATE_COUNTERS; i++)
         ret->counters[i] = sc_get_varint(&r);
+    ret->first_timer_ms = sc_get_svarint(&r);
     return !r.failed;
 }

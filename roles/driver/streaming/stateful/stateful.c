@@ -205,11 +205,18 @@ struct sc_error *sc_stateful_end(struct sc_stateful *s, struct sc_run *x, struct
 
 bool sc_stateful_needs_batch(const struct sc_stateful *s, int64_t last_watermark_ms, int64_t watermark_ms) {
     for (size_t i = 0; i < s->operators.n; i++)
-        if (s->operators.v[i].follows_clock)
-            return true;
-    for (size_t i = 0; i < s->operators.n; i++)
         if (s->operators.v[i].follows_watermark)
             return watermark_ms > last_watermark_ms;
+    return false;
+}
+
+bool sc_stateful_has_due_timer(const struct sc_stateful *s, int64_t now_ms) {
+    for (size_t i = 0; i < s->operators.n; i++) {
+        const struct sc_stateful_operator *op = &s->operators.v[i];
+        for (uint32_t k = 0; op->follows_clock && k < op->n_partitions; k++)
+            if (op->reports[k].run_id.p ? op->reports[k].first_timer_ms < now_ms : s->spec.has_commits)
+                return true;
+    }
     return false;
 }
 

@@ -45,6 +45,8 @@ struct sc_error *sc_stateful_complete(struct sc_stateful *s, struct sc_run *x, c
 struct sc_error *sc_stateful_end(struct sc_stateful *s, struct sc_run *x, struct sc_stateful_report *ret);
 /* Would a batch without input have an effect, now that the watermark has moved from the one to the other? */
 bool sc_stateful_needs_batch(const struct sc_stateful *s, int64_t last_watermark_ms, int64_t watermark_ms);
+/* The same for processing time. After a restart it takes a batch to know the timers, so until then one may be due. */
+bool sc_stateful_has_due_timer(const struct sc_stateful *s, int64_t now_ms);
 /* Does a batch have to run even if the sink has its rows already? */
 bool sc_stateful_has_effects(const struct sc_stateful *s);
 

@@ -80,6 +80,7 @@ struct sc_error *sc_python_store_commit(struct sc_python_store *s) {
     SC_TRY(sc_state_commit(s->store));
     s->report.rows = figures.rows - SC_MIN(s->hidden_rows, figures.rows);
     s->report.memory_bytes = figures.memory_bytes;
+    s->report.first_timer_ms = figures.first_expiry;
     s->report.updates_ms = (uint64_t)(removals_at - s->opened_at);
     s->report.removals_ms = (uint64_t)(commit_at - removals_at);
     s->report.commit_ms = (uint64_t)(now() - commit_at);
