@@ -75,7 +75,7 @@ def test_bad_starts_are_refused(spark):
 
     for bad, kind, text in [
         (writer().trigger(continuous="1 second"), AnalysisException, "UNSUPPORTED_FEATURE.*continuous"),
-        (writer().clusterBy("value"), AnalysisException, "UNSUPPORTED_FEATURE.*clusterBy"),
+        (writer().clusterBy("value").partitionBy("value"), AnalysisException, "CLUSTER_BY_WITH_PARTITIONED_BY"),
         (writer().trigger(processingTime="soon"), IllegalArgumentException, "'soon'"),
         (writer().trigger(processingTime="1 month"), IllegalArgumentException, "months"),
         (writer().trigger(processingTime="-1 second"), IllegalArgumentException, "negative"),
@@ -171,12 +171,17 @@ def test_foreach_opens_a_writer_for_each_partition_and_batch(spark, tmp_path):
 
 
 def test_foreach_batch_of_a_stock_client_runs_beside_the_server(spark, tmp_path):
-    even = spark.range(0, 100, 2).toDF("value")
+    spark.range(0, 100, 2).toDF("value").createOrReplaceTempView("even")
+    (tmp_path / "added_for_batches.py").write_text("LAST = 2")
+    spark.addArtifact(str(tmp_path / "added_for_batches.py"), pyfile=True)
 
     def save(df, batch):
-        if batch == 2:
+        from added_for_batches import LAST
+
+        if batch == LAST:
             raise ValueError("no third batch")
-        rows = sorted(row.value for row in df.join(even, "value").collect())
+        df.createOrReplaceTempView("updates")
+        rows = sorted(row.value for row in df.sparkSession.sql("FROM updates JOIN even USING (value)").collect())
         (tmp_path / str(batch)).write_text(json.dumps([rows, spark.range(batch).count(), os.getpid()]))
 
     query = numbers(spark).writeStream.foreachBatch(save).start()
@@ -185,6 +190,26 @@ def test_foreach_batch_of_a_stock_client_runs_beside_the_server(spark, tmp_path)
     first, second = (json.loads((tmp_path / name).read_text()) for name in "01")
     assert (first[:2], second[:2]) == ([[0, 2], 0], [[4], 1])
     assert not os.path.exists(f"/proc/{first[2]}")
+    assert not spark.catalog.tableExists("updates")
+
+
+def test_a_streaming_dataframe_is_explained(spark, capsys):
+    df = spark.readStream.format("rate").load().withWatermark("timestamp", "1 second").dropDuplicates(["value"])
+    df.where("1 = 1").explain(True)
+    analyzed, optimized = capsys.readouterr().out.split("== Optimized Logical Plan ==")
+    assert "Filter" in analyzed
+    assert "Filter" not in optimized
+    assert "rate" in optimized
+
+
+def test_output_is_read_in_the_order_of_a_given_schema(spark, tmp_path):
+    out, pairs = str(tmp_path / "out"), numbers(spark).selectExpr("value % 2 AS odd", "value")
+    writer = pairs.writeStream.partitionBy("odd").option("checkpointLocation", str(tmp_path / "checkpoint"))
+    writer.trigger(**ONE_BATCH).start(out).awaitTermination()
+    rows = spark.read.schema(pairs.schema).parquet(out)
+    assert sorted(map(tuple, rows.collect())) == [(0, 0), (0, 2), (1, 1)]
+    assert rows.select("_metadata.file_name").count() == 3
+    assert spark.read.parquet(out).columns == ["value", "odd"]
 
 
 def test_a_classic_program_runs_its_callbacks_itself(sandbox):

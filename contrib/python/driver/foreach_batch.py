@@ -1,13 +1,15 @@
-"""Runs the `foreachBatch` function of a stock Connect client beside the server, as one more client of its session.
+"""Runs the `foreachBatch` function of a stock Connect client beside the server, as one more client.
 
-The server passes this text to `python -c`. Standard input has a line of JSON and then the pickled function. The
-exchange is that of roles/driver/connect/service/streaming/foreach_batch.c.
+The server passes this text to `python -c`. Standard input has a line of JSON and then the pickled function.
+Standard output is a socket for the outcome of loading it (batch_process.c). The exchange of batches is that of
+roles/driver/connect/service/streaming/foreach_batch.c.
 """
 
 from __future__ import annotations
 
 import json
 import os
+import socket
 import sys
 import traceback
 from collections.abc import Callable
@@ -26,10 +28,10 @@ FAILURE_CHARACTERS_MAX = 16 << 10
 class _Channel(DefaultChannelBuilder):  # type: ignore[misc]
     """PySpark would send a token only over TLS."""
 
-    def __init__(self, job: dict[str, Any]) -> None:
+    def __init__(self, job: dict[str, Any], session_id: str) -> None:
         super().__init__("sc://localhost", channelOptions=[("grpc.enable_http_proxy", 0)])
         self._job = job
-        self.set(self.PARAM_SESSION_ID, job["session"])
+        self.set(self.PARAM_SESSION_ID, session_id)
 
     def metadata(self) -> list[tuple[str, str]]:
         return [("authorization", f"Bearer {self._job['token']}")] if self._job["token"] else []
@@ -38,11 +40,11 @@ class _Channel(DefaultChannelBuilder):  # type: ignore[misc]
         return self._insecure_channel(self._job["address"])
 
 
-def _connect(job: dict[str, Any]) -> Any:
-    session = SparkSession(_Channel(job))
+def _connect(job: dict[str, Any], session_id: str) -> Any:
+    session = SparkSession(_Channel(job, session_id))
     session.client._user_id = job["user"] or None
     session.client.set_retry_policies([])  # this process is to end with the server
-    SparkSession._set_default_and_active_session(session)
+    SparkSession._default_session = SparkSession._active_session.session = session
     return session
 
 
@@ -75,26 +77,47 @@ def _load(job: dict[str, Any]) -> Callable[[Any, int], None]:
             f"[PYTHON_VERSION_MISMATCH] The server has Python {own} and the client {job['python']}. "
             "Start the server with a PYSPARK_PYTHON of the client's version."
         )
+    modules = os.path.abspath(job["modules"])
+    added = sorted(os.listdir(modules)) if os.path.isdir(modules) else []
+    sys.path[1:1] = [modules, *(os.path.join(modules, name) for name in added if not name.endswith(".py"))]
     function: Callable[[Any, int], None] = cloudpickle.loads(sys.stdin.buffer.read())
     return function
 
 
-def main() -> None:
-    os.environ["SPARK_CONNECT_MODE_ENABLED"] = "1"
-    job = json.loads(sys.stdin.buffer.readline())
-    session = _connect(job)
-    function = None
+def _failure() -> str:
+    text = traceback.format_exc()[-FAILURE_CHARACTERS_MAX:].replace("\0", "\\0")
+    return text.encode(errors="backslashreplace").decode()
+
+
+def _process_batches(function: Callable[[Any, int], None], session: Any, job: dict[str, Any]) -> None:
     report = {"id": job["id"], "runId": job["runId"]}
     while batch := _next_batch(session, report):
         plan = CachedRemoteRelation(batch["relationId"], session)
         report["done"] = batch["batchId"]
         try:
-            function = function or _load(job)
             function(DataFrame(plan, session), batch["batchId"])
         except BaseException:
-            text = traceback.format_exc()[-FAILURE_CHARACTERS_MAX:].replace("\0", "\\0")
-            report["failure"] = text.encode(errors="backslashreplace").decode()
+            report["failure"] = _failure()
         _release(session, plan)
+
+
+def main() -> None:
+    os.environ["SPARK_CONNECT_MODE_ENABLED"] = "1"
+    job = json.loads(sys.stdin.buffer.readline())
+    with socket.socket(fileno=os.dup(1)) as server:
+        os.dup2(2, 1)  # what the function prints goes to the server's standard error
+        try:
+            root = _connect(job, job["session"])  # pickled sessions and DataFrames look for the active session
+            function = _load(job)
+            session = root if job["batchSession"] == job["session"] else _connect(job, job["batchSession"])
+        except BaseException:
+            server.sendall(b"\0" + _failure().encode())
+            server.shutdown(socket.SHUT_WR)
+            return
+        server.sendall(b"\0")
+        server.shutdown(socket.SHUT_WR)
+        server.recv(1)  # until the query has started
+    _process_batches(function, session, job)
 
 
 if __name__ == "__main__":

@@ -74,6 +74,16 @@ struct sc_stream_query {
 
 struct sc_error *sc_stream_find_inputs(struct sc_arena *a, const struct sc_logical *plan, struct sc_stream_inputs *ret);
 
+/* ---- names.c ---- */
+
+/* Sorts named sources by their names, and checks those against the checkpoint, which the query must have opened. */
+struct sc_error *sc_stream_order_sources(struct sc_run *x, struct sc_stream_query *q, bool is_new);
+
+/* ---- settings.c ---- */
+
+/* In milliseconds, at least 1. *ret stays if the key is not set. */
+struct sc_error *sc_stream_duration_setting(const struct sc_conf *conf, const char *key, sc_ms *ret);
+
 /* ---- open.c ---- */
 
 /* Everything that sc_stream_create does before the query has a thread. */
@@ -118,9 +128,17 @@ struct sc_stream_trigger {
     struct sc_source_batch *sources;
     struct sc_stateful_report state;
     int64_t batch_id, output_rows;
+    struct sc_action *action; /* holds the observed rows; NULL: the query observes none */
 };
 
 struct sc_error *sc_stream_run_trigger(struct sc_run *x, void *trigger);
+
+/* ---- observe.c ---- */
+
+/* sc_stream_run_trigger in a new statement, with the rows that the query observes held until its report. */
+struct sc_error *sc_stream_fire(struct sc_stream_trigger *t, struct sc_str text);
+/* The members of `observedMetrics`, after the trigger's batch. */
+void sc_stream_put_observations(const struct sc_stream_trigger *t, struct sc_buf *b);
 
 /* ---- progress.c ---- */
 

@@ -2,7 +2,6 @@
 #include "base/json.h"
 #include "options.h"
 #include "private.h"
-#include "roles/driver/compiler/explain.h"
 #include "timestamp.h"
 
 #define MESSAGE_BYTES_MAX 16384
@@ -52,18 +51,6 @@ struct sc_error *sc_stream_progress(struct sc_stream_query *q, struct sc_arena *
     return is_whole ? NULL : sc_error_no_memory();
 }
 
-struct sc_error *sc_stream_explain(struct sc_stream_query *q, struct sc_arena *a, bool is_extended, char **ret) {
-    const char *logical = is_extended ? sc_logical_explain(a, q->spec.df->plan) : "";
-    SC_TRY_ALLOC(logical);
-    pthread_mutex_lock(&q->lock);
-    *ret =
-        sc_arena_printf(a, "%s%s%s%s", is_extended ? "== Analyzed Logical Plan ==\n" : "", logical,
-                        is_extended ? "\n" : "", q->plan_text ? q->plan_text : "No physical plan. Waiting for data.");
-    pthread_mutex_unlock(&q->lock);
-    SC_TRY_ALLOC(*ret);
-    return NULL;
-}
-
 /* ---- JSON ---- */
 
 /* ,"key":"value" */
@@ -108,7 +95,7 @@ static void put_source(struct sc_buf *b, const struct sc_stream_trigger *t, uint
     sc_put_fmt(b, "}}");
 }
 
-static void put_progress(struct sc_buf *b, const struct sc_stream_trigger *t) {
+static void put_progress(struct sc_buf *b, const struct sc_stream_trigger *t, const struct sc_buf *observed) {
     static const char *const phases[SC_PHASE_OF_TRIGGER_COUNT] = {"addBatch",     "commitOffsets", "getBatch",
                                                                   "latestOffset", "queryPlanning", "walCommit"};
     const struct sc_stream_query *q = t->query;
@@ -131,8 +118,12 @@ static void put_progress(struct sc_buf *b, const struct sc_stream_trigger *t) {
         put_source(b, t, i, duration_ms);
     sc_put_fmt(b, "],\"sink\":{\"description\":");
     sc_put_json(b, sc_str_c(q->sink->description));
-    sc_put_fmt(b, ",\"numOutputRows\":%" PRId64 ",\"metrics\":{}},\"observedMetrics\":{}}",
+    sc_put_fmt(b, ",\"numOutputRows\":%" PRId64 ",\"metrics\":{}},\"observedMetrics\":{",
                t->has_batch ? t->output_rows : 0);
+    if (observed->n)
+        sc_put_bytes(b, observed->p, observed->n);
+    sc_put_fmt(b, "}}");
+    b->failed |= observed->failed;
 }
 
 /* ---- events ---- */
@@ -197,10 +188,14 @@ static void update_metrics(const struct sc_stream_trigger *t) {
 struct sc_error *sc_stream_report(struct sc_stream_trigger *t) {
     struct sc_stream_query *q = t->query;
     struct sc_buf json = {0};
+    struct sc_buf observed = {0};
     bool is_due = t->has_batch || !q->at.has_reported || t->began.ms - q->at.reported_at >= q->idle_report_ms;
+    if (t->has_batch)
+        sc_stream_put_observations(t, &observed);
     update_metrics(t);
     if (is_due)
-        put_progress(&json, t);
+        put_progress(&json, t, &observed);
+    sc_buf_free(&observed);
     q->at.last_trigger_us = t->began.of_day;
     if (!is_due)
         return NULL;

@@ -70,7 +70,7 @@ static struct sc_error *fire_triggers(struct sc_stream_query *q) {
         uint64_t drains = q->drains_asked;
         t.wait_ms = may_wait && drains == q->drains_done ? SOURCE_WAIT_MS : 0;
         pthread_mutex_unlock(&q->lock);
-        SC_TRY(sc_stream_statement(q->session, &q->cancel, sc_str_c(text), sc_stream_run_trigger, &t));
+        SC_TRY(sc_stream_fire(&t, sc_str_c(text)));
         if (q->spec.trigger == SC_TRIGGER_ONCE || (q->spec.trigger == SC_TRIGGER_AVAILABLE_NOW && !t.has_batch))
             break;
         pause_thread(&t, drains);
@@ -166,6 +166,10 @@ struct sc_error *sc_stream_start(struct sc_stream_query *q, struct sc_buf *ret_e
     q->has_ended = true;
     pthread_mutex_unlock(&q->lock);
     return SC_ERR(IO, {"action", "start"}, {"path", "the thread of a streaming query"}, {"reason", strerror(failure)});
+}
+
+bool sc_stream_is_stateful(const struct sc_stream_query *q) {
+    return sc_stateful_has_effects(q->stateful);
 }
 
 const struct sc_cancel *sc_stream_token(const struct sc_stream_query *q) {

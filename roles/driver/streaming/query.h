@@ -25,7 +25,8 @@ struct sc_stream_spec {
     struct sc_ast_name table; /* n 0: none */
     const struct sc_option *options;
     const struct sc_str *partition_by;
-    uint32_t n_options, n_partition_by;
+    const struct sc_ast_name *cluster_by; /* for the definition of a new table */
+    uint32_t n_options, n_partition_by, n_cluster_by;
     enum sc_output_mode mode;
     enum sc_trigger trigger;
     sc_ms interval_ms; /* 0: as fast as possible */
@@ -43,7 +44,7 @@ struct sc_stream_info {
     bool is_active, is_data_available, is_trigger_active;
 };
 
-/* Does the plan read a streaming source? */
+/* Does the plan read a streaming source? As in Spark, its subqueries do not count. */
 bool sc_dataframe_is_streaming(const struct sc_dataframe *df);
 struct sc_error *sc_output_mode_parse(struct sc_str text, enum sc_output_mode *ret); /* empty: append */
 
@@ -70,8 +71,26 @@ const struct sc_error *sc_stream_failure(struct sc_stream_query *q);
 /* The JSON of at most `most` of the latest progress reports, oldest first: NUL-terminated, with the array in `a`. */
 struct sc_error *sc_stream_progress(struct sc_stream_query *q, struct sc_arena *a, size_t most, char ***ret,
                                     size_t *ret_n);
-/* The physical plan, in `a`. */
-struct sc_error *sc_stream_explain(struct sc_stream_query *q, struct sc_arena *a, bool is_extended, char **ret);
+/* Does it keep state or a watermark? Only before its start. */
+bool sc_stream_is_stateful(const struct sc_stream_query *q);
+
+/* ---- explain.c: texts in `a`; `s` is as in session.h ---- */
+
+/* The physical plan of the latest batch; if extended, after the logical plans. */
+struct sc_error *sc_stream_explain(struct sc_stream_query *q, struct sc_session *s, const struct sc_cancel *cancel,
+                                   struct sc_arena *a, bool is_extended, char **ret);
+/* A streaming DataFrame has no physical plan, so this ends with the optimized one. */
+struct sc_error *sc_stream_explain_dataframe(const struct sc_dataframe *df, struct sc_session *s,
+                                             const struct sc_cancel *cancel, struct sc_arena *a, bool is_extended,
+                                             char **ret);
+
+/* ---- settings.c ---- */
+
+/* The checkpoint's directory as the user has spelled it, in `a`: the option, or else the
+ * query's name below spark.sql.streaming.checkpointLocation. `unnamed` stands in for a missing name, and may be NULL.
+ * .p NULL: there is none. */
+struct sc_error *sc_stream_checkpoint_location(const struct sc_conf *conf, const struct sc_stream_spec *spec,
+                                               const char *unnamed, struct sc_arena *a, struct sc_str *ret);
 
 /* ---- read.c ---- */
 
@@ -82,10 +101,14 @@ struct sc_stream_read {
     const struct sc_type *schema; /* a struct; NULL: none was given */
     const struct sc_option *options;
     uint32_t n_options;
+    struct sc_str name; /* DataStreamReader.name; empty: none */
 };
 
 /* Makes the empty DataFrame a streaming source, and analyzes it. `from` points into df's arena. As session.h. */
 struct sc_error *sc_session_read_stream(struct sc_session *s, struct sc_dataframe *df,
                                         const struct sc_stream_read *from, const struct sc_cancel *cancel);
+/* Is df, as sc_session_read_files has made it, the output directory of a streaming query? */
+struct sc_error *sc_session_reads_stream_output(struct sc_session *s, const struct sc_dataframe *df,
+                                                const struct sc_cancel *cancel, bool *ret);
 
 #endif

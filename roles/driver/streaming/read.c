@@ -1,5 +1,7 @@
 /* DataStreamReader: a DataFrame whose leaf is a streaming source. */
+#include "checkpoint/sink_log.h"
 #include "private.h"
+#include "roles/driver/catalog/remote.h"
 #include "roles/driver/compiler/subplan.h"
 #include "roles/driver/tables/provider.h"
 #include "roles/driver/tables/python/registry.h"
@@ -36,10 +38,7 @@ static struct sc_error *choose_kind(struct sc_session *s, struct sc_stream_input
         input->kind = find_kind(is_python ? SC_STR("*python") : SC_STR("*table"));
     else
         input->kind = find_kind(format) ? find_kind(format) : find_kind(SC_STR("*files"));
-    if (input->kind)
-        return NULL;
-    return SC_ERR(UNSUPPORTED_FEATURE,
-                  {"feature", is_python ? "Python data sources as streaming sources" : "this streaming source"});
+    return NULL;
 }
 
 static struct sc_error *describe(struct sc_session *s, struct sc_dataframe *df, struct sc_stream_input *input,
@@ -91,11 +90,43 @@ struct sc_error *sc_stream_find_inputs(struct sc_arena *a, const struct sc_logic
     return sc_rewrite(&search.rewriter, plan, &plan);
 }
 
+/* `seen` has the subplans that have been searched. */
+static bool reads_stream(const struct sc_logical *n, struct sc_arena *a, struct sc_map *seen) {
+    const struct sc_subplan *subplan = sc_subplan_of(n);
+    if (subplan && !sc_map_get(seen, SC_ADDRESS_KEY(subplan))) {
+        const bool is_noted = sc_map_put(a, seen, SC_ADDRESS_KEY(subplan), seen);
+        (void)is_noted; /* without memory it is only searched again */
+        return reads_stream(subplan->body, a, seen);
+    }
+    for (uint32_t i = 0; i < n->n_children; i++)
+        if (reads_stream(n->children[i], a, seen))
+            return true;
+    return n->op == SC_L_RELATION && n->relation.rel->stream;
+}
+
 bool sc_dataframe_is_streaming(const struct sc_dataframe *df) {
     struct sc_arena a = {0};
-    struct sc_stream_inputs found = {0};
-    if (df->plan)
-        sc_error_free(sc_stream_find_inputs(&a, df->plan, &found));
+    struct sc_map seen = {0};
+    const bool is_streaming = df->plan && reads_stream(df->plan, &a, &seen);
     sc_arena_free(&a);
-    return found.n > 0;
+    return is_streaming;
+}
+
+struct output_probe {
+    const struct sc_table *table;
+    bool *is_output;
+};
+
+static struct sc_error *probe_output(struct sc_run *x, void *arg) {
+    const struct output_probe *probe = arg;
+    const struct sc_scope *scope;
+    SC_TRY(sc_scope_for_table(x->a, &x->scope, probe->table, &scope));
+    return sc_sink_log_exists(x->a, scope, probe->table, probe->is_output);
+}
+
+struct sc_error *sc_session_reads_stream_output(struct sc_session *s, const struct sc_dataframe *df,
+                                                const struct sc_cancel *cancel, bool *ret) {
+    struct output_probe probe = {df->tree->kind == SC_R_RELATION ? df->tree->relation->table : NULL, ret};
+    *ret = false;
+    return probe.table ? sc_stream_statement(s, cancel, SC_STR(""), probe_output, &probe) : NULL;
 }

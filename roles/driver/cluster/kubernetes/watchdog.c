@@ -7,9 +7,10 @@
 
 #include "api/access.h"
 #include "cleanup.h"
+#include "net/daemon/child.h"
 #include "net/loop/loop.h"
 #include "net/loop/socket.h"
-#include "api/process.h"
+#include "api/sleep.h"
 #include "state.h"
 #include "api/watch.h"
 
@@ -37,10 +38,10 @@ static int spawn(const char *binary, struct sc_str order, struct sc_k8s_watchdog
     int ends[2];
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends))
         return errno;
-    const struct sc_k8s_process process = {(const char *const[]){binary, SC_K8S_WATCHDOG_COMMAND, NULL},
+    const struct sc_child process = {(const char *const[]){binary, SC_K8S_WATCHDOG_COMMAND, NULL},
                                            .input = ends[1], .output = -1, .is_detached = true};
     pid_t pid = 0;
-    int failure = sc_k8s_spawn(&process, &pid);
+    int failure = sc_child_spawn(&process, &pid);
     close(ends[1]);
     if (failure) {
         close(ends[0]);
@@ -69,7 +70,7 @@ void sc_k8s_watchdog_stop(struct sc_k8s_watchdog *w, bool is_clean) {
     if (!w->pid)
         return;
     if (is_clean)
-        sc_k8s_kill_process(w->pid);
+        sc_child_kill(w->pid);
     close(w->socket);
     w->pid = 0;
 }

@@ -45,11 +45,11 @@ static struct sc_error *set_clustering(struct sc_planner *p, char *const *column
     return n && c->n_bucket_columns ? SC_ERR(CLUSTER_AND_BUCKETS, {0}) : NULL;
 }
 
-static struct sc_error *set_options(struct sc_plan_options *options, struct sc_ast_create *c) {
+static struct sc_error *set_options(struct sc_planner *p, struct sc_plan_options *options, struct sc_ast_create *c) {
     struct sc_str path = sc_plan_take_option(options, "path");
-    if (path.p && c->location.p)
+    if (path.p && c->location.p && !sc_plan_path_overrides_option(p))
         return SC_ERR(PATH_OPTION_AND_SAVE, {0});
-    if (path.p)
+    if (!c->location.p)
         c->location = path;
     c->options = options->v;
     c->n_options = (uint32_t)options->n;
@@ -136,7 +136,7 @@ struct sc_error *sc_connect_write(struct sc_planner *p, const Connect__WriteOper
     how.target.options = options.v;
     how.target.n_options = (uint32_t)options.n;
     if (how.method != SC_SAVE_INSERT_INTO) /* where a path is one more option that cannot act */
-        SC_TRY(set_options(&options, &how.target));
+        SC_TRY(set_options(p, &options, &how.target));
     SC_TRY(sc_plan_relation(p, m->input, ret_input));
     return save(p, *ret_input, &how);
 }
@@ -219,6 +219,6 @@ struct sc_error *sc_connect_write_v2(struct sc_planner *p, const Connect__WriteO
     SC_TRY(set_transforms(p, m, &how.target));
     SC_TRY(set_clustering(p, m->clustering_columns, m->n_clustering_columns, &how.target));
     SC_PLAN_OPTIONS(p, &options, m->options, m->n_options);
-    SC_TRY(set_options(&options, &how.target));
+    SC_TRY(set_options(p, &options, &how.target));
     return save(p, *ret_input, &how);
 }

@@ -1,4 +1,5 @@
 /* DataFrameReader and DataStreamReader: tables, files and streaming sources. */
+#include "roles/common/conf/flag.h"
 #include "roles/common/formats/names.h"
 #include "roles/driver/streaming/query.h"
 #include "roles/driver/tables/python/registry.h"
@@ -54,13 +55,15 @@ static struct sc_error *read_table(struct sc_planner *p, const Connect__Read__Na
     return NULL;
 }
 
+bool sc_plan_path_overrides_option(const struct sc_planner *p) {
+    return sc_conf_flag(sc_session_conf(p->session), "spark.sql.legacy.pathOptionBehavior.enabled", false);
+}
+
 static struct sc_error *describe_files(struct sc_planner *p, const Connect__Read__DataSource *m,
                                        struct sc_file_source *ret) {
     const char *usual = sc_conf_shown(sc_session_conf(p->session), SC_STR("spark.sql.sources.default"));
     struct sc_plan_options options = {0};
     SC_TRY(sc_plan_format(p, m->format && *m->format ? m->format : usual, &ret->format));
-    if (m->source_name)
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "names of streaming sources (readStream.name)"});
     if (m->n_predicates)
         return SC_ERR(INVALID_PLAN, {"reason", "files are read without JDBC predicates"});
     if (m->schema && *m->schema)
@@ -71,22 +74,34 @@ static struct sc_error *describe_files(struct sc_planner *p, const Connect__Read
     struct sc_str option = sc_plan_take_option(&options, "path");
     if (!sc_python_source_find(p->session, ret->format) && sc_plan_take_option(&options, "paths").p)
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "the option paths; pass a list to load()"});
-    if (option.p && m->n_paths)
+    if (option.p && m->n_paths && !sc_plan_path_overrides_option(p))
         return SC_ERR(PATH_OPTION_AND_LOAD, {0});
-    ret->n_paths = option.p ? 1 : (uint32_t)m->n_paths;
+    const bool reads_option = option.p && m->n_paths != 1; /* as in Spark, only a single path replaces it */
+    ret->n_paths = (uint32_t)m->n_paths + reads_option;
     struct sc_str *paths = SC_TREE_NEW(p, struct sc_str, ret->n_paths);
     for (uint32_t i = 0; paths && i < ret->n_paths; i++)
-        paths[i] = option.p ? option : sc_tree_copy(p, sc_str_c(m->paths[i]));
+        paths[i] = reads_option && !i ? option : sc_tree_copy(p, sc_str_c(m->paths[i - reads_option]));
     ret->paths = paths;
     ret->options = options.v;
     ret->n_options = (uint32_t)options.n;
     return sc_tree_error(p);
 }
 
-static struct sc_error *open_files(struct sc_planner *p, const Connect__Read *m, struct sc_dataframe *df) {
+static struct sc_error *open_files(struct sc_planner *p, const Connect__Read *m, struct sc_dataframe *df,
+                                   const struct sc_type **ret_schema) {
     struct sc_file_source source = {0};
     SC_TRY(describe_files(p, m->data_source, &source));
+    *ret_schema = source.schema;
     return sc_session_read_files(p->session, df, &source, p->cancel);
+}
+
+static struct sc_error *source_name(struct sc_planner *p, const char *text, struct sc_str *ret) {
+    static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_";
+    if (text && (!*text || text[strspn(text, allowed)]))
+        return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("The source name '%.100s'", text)},
+                      {"reason", "it must consist of ASCII letters, digits and underscores"});
+    *ret = sc_tree_copy(p, sc_str_c(text ? text : ""));
+    return NULL;
 }
 
 static struct sc_error *open_stream(struct sc_planner *p, const Connect__Read *m, struct sc_dataframe *df) {
@@ -106,24 +121,54 @@ static struct sc_error *open_stream(struct sc_planner *p, const Connect__Read *m
         from =
             (struct sc_stream_read){source.format, .path = source.n_paths ? source.paths[0] : SC_STR(""),
                                     .schema = source.schema, .options = source.options, .n_options = source.n_options};
+        SC_TRY(source_name(p, m->data_source->source_name, &from.name));
     }
     SC_TRY(sc_tree_error(p));
     return sc_session_read_stream(p->session, df, &from, p->cancel);
+}
+
+/* Partition columns come last, except that Spark reads a streaming query's output in the order of a given schema. */
+static struct sc_error *order_columns(struct sc_planner *p, const struct sc_type *given, const struct sc_plan_input *in,
+                                      const struct sc_ast_rel **ret) {
+    struct sc_tree_list columns = {0};
+    bool is_moved = false;
+    bool is_output = false;
+    if (!given || given->n_fields > in->schema->n)
+        return NULL;
+    for (uint32_t i = 0; i < given->n_fields; i++)
+        is_moved |= !sc_str_ieq(given->fields[i].name, in->schema->fields[i].name);
+    if (is_moved)
+        SC_TRY(sc_session_reads_stream_output(p->session, in->df, p->cancel, &is_output));
+    if (!is_output)
+        return NULL;
+    bool *is_taken = SC_NEW_N(&p->scratch, bool, in->schema->n);
+    SC_TRY_ALLOC(is_taken);
+    for (uint32_t i = 0; i <= given->n_fields; i++) { /* the last round takes those that the schema lacks */
+        for (uint32_t k = 0; k < in->schema->n; k++) {
+            if (is_taken[k] || (i < given->n_fields && !sc_str_eq(given->fields[i].name, in->schema->fields[k].name)))
+                continue;
+            is_taken[k] = true;
+            sc_tree_add(p, &columns, sc_tree_column(p, in, k));
+        }
+    }
+    *ret = sc_tree_project(p, in->rel, columns.v, columns.n);
+    return NULL;
 }
 
 static struct sc_error *read_leaf(struct sc_planner *p, const Connect__Read *m, const struct sc_ast_rel **ret) {
     struct sc_arena *outer = p->a;
     struct sc_dataframe *df;
     struct sc_plan_input in;
+    const struct sc_type *given = NULL;
     SC_TRY(sc_dataframe_new(&df));
     SC_TRY(sc_plan_hold(p, df));
     p->a = &df->shared.mem;
-    struct sc_error *e = m->is_streaming ? open_stream(p, m, df) : open_files(p, m, df);
+    struct sc_error *e = m->is_streaming ? open_stream(p, m, df) : open_files(p, m, df, &given);
     p->a = outer;
     SC_TRY(e);
     SC_TRY(sc_plan_use(p, df, &in));
     *ret = in.rel;
-    return NULL;
+    return order_columns(p, given, &in, ret);
 }
 
 struct sc_error *sc_plan_read(struct sc_planner *p, const Connect__Read *m, const struct sc_ast_rel **ret) {

@@ -20,6 +20,8 @@ void sc_plan_set_option(struct sc_planner *p, struct sc_plan_options *to, const 
     sc_plan_set_option((p), (to), (entries)[entry_]->key, sc_str_c((entries)[entry_]->value))
 /* Removes an option and returns its value; .p NULL: there is none. */
 struct sc_str sc_plan_take_option(struct sc_plan_options *from, const char *key);
+/* May the path of load() or save() replace the option `path`? */
+bool sc_plan_path_overrides_option(const struct sc_planner *p);
 /* The short name of a data source; empty if none is given. UNSUPPORTED_FEATURE for those that only Spark has. */
 struct sc_error *sc_plan_format(struct sc_planner *p, const char *source, struct sc_str *ret);
 /* The name of a table, schema or function as SQL spells it. Its place is in `text`. */

@@ -87,8 +87,7 @@ static struct sc_error *check_name(const char *name) {
     return target_of(name) ? check_parts(name, target_of(name)) : NULL;
 }
 
-/* NULL: out of memory. */
-static char *path_of(struct sc_arena *a, const struct sc_connect_session *s, const char *name) {
+char *sc_artifacts_path(struct sc_arena *a, const struct sc_connect_session *s, const char *name) {
     return sc_arena_printf(a, "%s/artifacts-%s/%s", s->server->options.scratch_dir, s->server_side_id.text, name);
 }
 
@@ -173,7 +172,7 @@ static struct sc_error *begin(struct upload *u, const char *name, int64_t total_
         return sc_request_invalid("an artifact has a negative size, or the call has too many");
     SC_TRY(check_name(name ? name : ""));
     SC_TRY(reserve(u, (uint64_t)total_bytes));
-    char *temporary = path_of(&r->mem, r->session, "upload-XXXXXX");
+    char *temporary = sc_artifacts_path(&r->mem, r->session, "upload-XXXXXX");
     SC_TRY_ALLOC(temporary);
     SC_TRY_ALLOC(u->name = sc_arena_strdup(&r->mem, name));
     SC_TRY(make_parent(temporary));
@@ -211,7 +210,7 @@ static struct sc_error *store(struct upload *u, const char *path) {
 static struct sc_error *finish(struct upload *u) {
     struct sc_request *r = u->request;
     summary *m = sc_wire_new(&r->mem, &connect__add_artifacts_response__artifact_summary__descriptor);
-    char *path = path_of(&r->mem, r->session, u->name);
+    char *path = sc_artifacts_path(&r->mem, r->session, u->name);
     if (!m || !path || !sc_vec_push(&r->mem, &u->summaries, m))
         return sc_error_no_memory();
     if (u->received.bytes != u->total_bytes)
@@ -332,7 +331,7 @@ struct sc_str sc_artifacts_cached(void *request, struct sc_str hash) {
     struct sc_request *r = request;
     struct artifact artifact;
     char *name = sc_arena_printf(&r->mem, CACHE_PREFIX SC_STR_FMT, SC_STR_ARG(hash));
-    char *path = name && find(r, name, &artifact) ? path_of(&r->mem, r->session, name) : NULL;
+    char *path = name && find(r, name, &artifact) ? sc_artifacts_path(&r->mem, r->session, name) : NULL;
     if (!path || !sc_vec_reserve1(&r->mem, &r->mappings))
         return (struct sc_str){0};
     if (!artifact.bytes)
@@ -354,7 +353,7 @@ void sc_artifacts_unmap(struct sc_request *r) {
 
 static struct sc_error *destroy(struct sc_request *r, const char *name) {
     struct sc_connect_session *s = r->session;
-    const char *path = path_of(&r->mem, s, name);
+    const char *path = sc_artifacts_path(&r->mem, s, name);
     SC_TRY_ALLOC(path);
     pthread_mutex_lock(&r->server->mutex);
     const struct artifact *artifact = sc_map_remove(&s->artifacts, sc_str_c(name));
@@ -389,7 +388,7 @@ static struct sc_error *clone_entry(struct sc_request *r, const struct sc_map_en
     const char *name = entry->key.p;
     if (!entry->value || has_prefix(name, BROADCAST_PREFIX))
         return NULL;
-    char *old_path = path_of(&r->mem, r->session, name), *new_path = path_of(&r->mem, to, name);
+    char *old_path = sc_artifacts_path(&r->mem, r->session, name), *new_path = sc_artifacts_path(&r->mem, to, name);
     if (!old_path || !new_path)
         return sc_error_no_memory();
     to->has_directory = true;
@@ -416,7 +415,7 @@ struct sc_error *sc_artifacts_clone(struct sc_request *r, struct sc_connect_sess
 /* What cannot be removed now goes with the server's scratch directory. */
 void sc_artifacts_free(struct sc_connect_session *s) {
     const struct sc_storage *local = sc_storage_local();
-    const char *directory = s->has_directory ? path_of(&s->artifact_mem, s, "") : NULL;
+    const char *directory = s->has_directory ? sc_artifacts_path(&s->artifact_mem, s, "") : NULL;
     if (directory)
         sc_error_free(local->remove(local->self, (struct sc_str){directory, strlen(directory) - 1}));
     for (uint32_t i = 0; i < s->artifacts.n; i++)

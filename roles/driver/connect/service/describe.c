@@ -1,6 +1,7 @@
 /* Descriptions of schemas and plans, for AnalyzePlan. */
 #include "roles/common/plan/explain.h"
 #include "roles/driver/compiler/subplan.h"
+#include "roles/driver/streaming/query.h"
 #include "service.h"
 
 static struct sc_error *take_text(struct sc_arena *a, struct sc_buf *b, char **ret) {
@@ -134,6 +135,11 @@ struct sc_error *sc_describe_plan(struct sc_request *r, const struct sc_datafram
     struct sc_result *result;
     struct sc_plan_rows rows;
     struct sc_buf b = {0};
+    if (sc_dataframe_is_streaming(df)) {
+        SC_TRY(sc_stream_explain_dataframe(df, r->session->sql, r->cancel, &r->mem, mode == SC_EXPLAIN_EXTENDED, ret));
+        sc_put_c(&b, *ret);
+        return take_text(&r->mem, &b, ret);
+    }
     SC_TRY_ALLOC(query.query);
     SC_TRY(sc_session_run_tree(r->session->sql, &explain, r->cancel, &result));
     struct sc_error *e = sc_plan_read_rows(&r->planner, result, &rows);

@@ -30,6 +30,8 @@ typedef Connect__FetchErrorDetailsResponse__Error error_message;
     X(PYTHON, "org.apache.spark.api.python.PythonException", JAVA_RUNTIME)                                             \
     X(RUNTIME, "org.apache.spark.SparkRuntimeException", JAVA_RUNTIME)                                                 \
     X(STREAMING, "org.apache.spark.sql.streaming.StreamingQueryException")                                             \
+    X(STREAMING_RUNNER,                                                                                                \
+      "org.apache.spark.api.python.StreamingPythonRunner$StreamingPythonRunnerInitializationException")                \
     X(UNSUPPORTED, "org.apache.spark.SparkUnsupportedOperationException", "java.lang.UnsupportedOperationException",   \
       JAVA_RUNTIME)                                                                                                    \
     X(UPGRADE, "org.apache.spark.SparkUpgradeException", JAVA_RUNTIME)                                                 \
@@ -68,6 +70,8 @@ static const char *const *hierarchy_of(const struct sc_error *e, enum sc_phase p
 #undef SC_EXCEPTION
     };
     size_t i = 0;
+    if (e->cls == SC_E_FOREACH_BATCH && sc_error_param(e, SC_STR(SC_AT_INITIALIZATION)))
+        return hierarchies[EXCEPTION_STREAMING_RUNNER];
     while (!sc_str_starts(sc_str_c(sc_error_sqlstate(e)), sc_str_c(rows[i].sqlstate)) ||
            !sc_str_starts(sc_str_c(sc_error_name(e)), sc_str_c(rows[i].name)) ||
            (rows[i].phase != SC_PHASE_ANY && rows[i].phase != (int)phase))

@@ -193,6 +193,9 @@ struct sc_error *sc_request_plan(struct sc_request *r);
 void sc_request_changed_session(struct sc_request *r);
 /* Ends abandoned operations and idle sessions, or all sessions. */
 void sc_connect_expire(struct sc_connect *c, bool all);
+/* A registered copy of r->session with a new ID, which does not expire. It releases the session's lock. */
+struct sc_error *sc_request_fork_session(struct sc_request *r, struct sc_connect_session **ret);
+void sc_connect_end_fork(struct sc_connect_session *s); /* without the mutex; NULL is fine */
 struct sc_error *sc_rpc_release_session(struct sc_request *r, const Connect__ReleaseSessionRequest *m);
 struct sc_error *sc_rpc_clone_session(struct sc_request *r, const Connect__CloneSessionRequest *m);
 
@@ -297,6 +300,7 @@ struct sc_error *sc_python_register(struct sc_request *r, const Connect__CommonI
 /* ---- streaming/: these are called without the session's lock ---- */
 
 #define SC_NEXT_BATCH "sparkc/next-batch" /* the type of an extension command */
+#define SC_AT_INITIALIZATION "initialization" /* a parameter of FOREACH_BATCH: the function could not be loaded */
 
 struct sc_error *sc_streams_start(struct sc_request *r, const Connect__WriteStreamOperationStart *m);
 struct sc_error *sc_streams_query_command(struct sc_request *r, const Connect__StreamingQueryCommand *m);
@@ -319,6 +323,8 @@ struct sc_error *sc_rpc_add_artifacts(struct sc_request *r, const Connect__AddAr
 struct sc_error *sc_rpc_artifact_status(struct sc_request *r, const Connect__ArtifactStatusesRequest *m);
 /* The planner's cached_artifact; `request` is a sc_request. */
 struct sc_str sc_artifacts_cached(void *request, struct sc_str hash);
+/* Where the artifact of that name is or would be, in `a`; NULL: out of memory. */
+char *sc_artifacts_path(struct sc_arena *a, const struct sc_connect_session *s, const char *name);
 void sc_artifacts_unmap(struct sc_request *r);
 /* Gives a new session, which nobody else has yet, the artifacts of r->session. */
 struct sc_error *sc_artifacts_clone(struct sc_request *r, struct sc_connect_session *to);

@@ -267,16 +267,18 @@ struct sc_error *sc_request_open_session(struct sc_request *r, enum sc_session_n
     return e;
 }
 
-void sc_request_leave_session(struct sc_request *r) {
-    struct sc_connect_session *s = r->session;
-    if (!s)
-        return;
-    pthread_mutex_lock(&r->server->mutex);
-    s->used_ms = sc_connect_now(r->server);
+static void leave(struct sc_connect_session *s) {
+    pthread_mutex_lock(&s->server->mutex);
+    s->used_ms = sc_connect_now(s->server);
     bool last = --s->refs == 0;
-    pthread_mutex_unlock(&r->server->mutex);
+    pthread_mutex_unlock(&s->server->mutex);
     if (last)
         session_free(s);
+}
+
+void sc_request_leave_session(struct sc_request *r) {
+    if (r->session)
+        leave(r->session);
     r->session = NULL;
 }
 
@@ -305,17 +307,26 @@ void sc_connect_expire(struct sc_connect *c, bool all) {
     }
 }
 
+/* The caller keeps its own reference. */
+static void close_held(struct sc_connect_session *s, bool allow_reconnect) {
+    pthread_mutex_lock(&s->server->mutex);
+    if (!s->closed) {
+        close_session(s->server, s, allow_reconnect);
+        s->refs--;
+    }
+    pthread_mutex_unlock(&s->server->mutex);
+}
+
 struct sc_error *sc_rpc_release_session(struct sc_request *r, const Connect__ReleaseSessionRequest *m) {
     Connect__ReleaseSessionResponse response = CONNECT__RELEASE_SESSION_RESPONSE__INIT;
-    pthread_mutex_lock(&r->server->mutex);
-    if (r->session && !r->session->closed) {
-        close_session(r->server, r->session, m->allow_reconnect);
-        r->session->refs--; /* this request still has one */
-    }
-    pthread_mutex_unlock(&r->server->mutex);
+    if (r->session)
+        close_held(r->session, m->allow_reconnect);
     return sc_request_reply(r, &response.base);
 }
 
+/* ---- clones ---- */
+
+/* After success the caller has a reference, beside the registry's. */
 static struct sc_error *fill_and_add(struct sc_request *r, struct sc_connect_session *clone) {
     struct sc_connect *c = r->server;
     struct sc_error *e;
@@ -332,26 +343,46 @@ static struct sc_error *fill_and_add(struct sc_request *r, struct sc_connect_ses
         e = SC_ERR(CLONE_CLOSED, {"targetSessionId", clone->id.text});
     else
         e = add(c, link, clone);
+    clone->refs += !e;
     pthread_mutex_unlock(&c->mutex);
+    return e;
+}
+
+/* `wanted`: its ID; NULL: a new one. */
+static struct sc_error *clone_session(struct sc_request *r, const char *wanted, struct sc_connect_session **ret) {
+    struct sc_connect_session *clone;
+    pthread_mutex_lock(&r->server->mutex);
+    struct sc_uuid id = sc_connect_new_uuid(r->server);
+    pthread_mutex_unlock(&r->server->mutex);
+    if (wanted && *wanted && !sc_uuid_parse(wanted, &id))
+        return SC_ERR(CLONE_FORMAT, {"targetSessionId", SC_F("%s", wanted)});
+    SC_TRY(session_new(r->server, &id, r->user, &clone));
+    struct sc_error *e = fill_and_add(r, clone);
+    if (e)
+        session_free(clone);
+    else
+        *ret = clone;
     return e;
 }
 
 struct sc_error *sc_rpc_clone_session(struct sc_request *r, const Connect__CloneSessionRequest *m) {
     Connect__CloneSessionResponse response = CONNECT__CLONE_SESSION_RESPONSE__INIT;
     struct sc_connect_session *clone;
-    pthread_mutex_lock(&r->server->mutex);
-    struct sc_uuid id = sc_connect_new_uuid(r->server);
-    pthread_mutex_unlock(&r->server->mutex);
-    if (m->new_session_id && *m->new_session_id && !sc_uuid_parse(m->new_session_id, &id))
-        return SC_ERR(CLONE_FORMAT, {"targetSessionId", SC_F("%s", m->new_session_id)});
-    SC_TRY(session_new(r->server, &id, r->user, &clone));
-    struct sc_uuid server_side_id = clone->server_side_id;
-    struct sc_error *e = fill_and_add(r, clone);
-    if (e) {
-        session_free(clone);
-        return e;
-    }
-    response.new_session_id = id.text;
-    response.new_server_side_session_id = server_side_id.text;
-    return sc_request_reply(r, &response.base);
+    SC_TRY(clone_session(r, m->new_session_id, &clone));
+    response.new_session_id = clone->id.text;
+    response.new_server_side_session_id = clone->server_side_id.text;
+    struct sc_error *e = sc_request_reply(r, &response.base);
+    leave(clone);
+    return e;
+}
+
+struct sc_error *sc_request_fork_session(struct sc_request *r, struct sc_connect_session **ret) {
+    return clone_session(r, NULL, ret);
+}
+
+void sc_connect_end_fork(struct sc_connect_session *s) {
+    if (!s)
+        return;
+    close_held(s, false);
+    leave(s);
 }

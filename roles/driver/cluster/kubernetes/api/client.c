@@ -3,7 +3,7 @@
 #include "builder.h"
 #include "net/loop/loop.h"
 #include "plugin.h"
-#include "process.h"
+#include "sleep.h"
 
 #define ATTEMPTS 3u
 #define RETRY_MS 250

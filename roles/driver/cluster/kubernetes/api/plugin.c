@@ -8,9 +8,10 @@
 #include <unistd.h>
 
 #include "builder.h"
+#include "net/daemon/child.h"
 #include "net/loop/loop.h"
 #include "net/loop/socket.h"
-#include "process.h"
+#include "sleep.h"
 
 #define TIMEOUT_MS 120000 /* a user may have to log in with a browser */
 #define OUTPUT_BYTES_MAX ((size_t)1 << 20)
@@ -107,7 +108,7 @@ static struct sc_str collect(struct sc_k8s_builder *b, const json_t *access, pid
     if (!failure)
         failure = await_exit(pid, deadline, cancel, &status);
     if (failure)
-        sc_k8s_kill_process(pid);
+        sc_child_kill(pid);
     sc_k8s_check(b, sc_cancel_check(cancel));
     if (failure)
         fail(b, access, SC_F("did not finish: %s", strerror(failure)));
@@ -128,9 +129,9 @@ static struct sc_str run(struct sc_k8s_builder *b, const json_t *access, const s
         fail(b, access, SC_F("cannot be started: %s", strerror(errno)));
         return output;
     }
-    const struct sc_k8s_process process = {arguments, environment, .input = -1, .output = ends[1]};
+    const struct sc_child process = {arguments, environment, .input = -1, .output = ends[1]};
     pid_t pid = 0;
-    int failure = sc_k8s_spawn(&process, &pid);
+    int failure = sc_child_spawn(&process, &pid);
     close(ends[1]);
     const char *hint = sc_k8s_string_or(access, "exec.installHint", "install it, or add it to PATH");
     if (failure)

@@ -1,7 +1,7 @@
 #include "watch.h"
 
 #include "net/loop/loop.h"
-#include "process.h"
+#include "sleep.h"
 
 #define WATCH_S 60       /* the server ends a watch then, so that */
 #define SILENCE_MS 75000 /* a connection that was dropped without a word is noticed */

@@ -56,7 +56,9 @@ static struct sc_error *progress(struct sc_request *r, struct sc_stream_query *q
 
 static struct sc_error *explain(struct sc_request *r, struct sc_stream_query *q, bool is_extended, query_result *out) {
     char *text;
-    SC_TRY(sc_stream_explain(q, &r->mem, is_extended, &text));
+    SC_TRY(sc_request_lock(r));
+    SC_TRY(sc_stream_explain(q, r->session->sql, r->cancel, &r->mem, is_extended, &text));
+    sc_request_unlock(r);
     out->result_type_case = QUERY_RESULT(EXPLAIN);
     out->explain = sc_wire_new(&r->mem, &connect__streaming_query_command_result__explain_result__descriptor);
     SC_TRY_ALLOC(out->explain);

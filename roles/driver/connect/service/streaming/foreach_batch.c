@@ -1,5 +1,5 @@
 /* The sink of foreachBatch. The function runs in the user's program (contrib/python/sparkc/streaming.py), or for a
- * stock client in a process of ours (batch_process.c). Either asks for each batch with
+ * stock client in a process of ours (batch_process.c), with a copy of the session. Either asks for each batch with
  * a command of the type SC_NEXT_BATCH. Request and answer are JSON objects:
  *
  *   {"id": …, "runId": …, "done": 6, "failure": "…"}   "done" and "failure" tell of the previous batch
@@ -9,17 +9,21 @@
  * of times, or not at all. */
 #include <jansson.h>
 
+#include "roles/common/conf/flag.h"
 #include "roles/driver/cache/materialize.h"
+#include "roles/driver/session/sharing.h"
 #include "roles/driver/streaming/sink.h"
 #include "streaming.h"
 
 #define IN_CLIENT "sparkc:client" /* in the place of the function's Python version */
+#define USE_CLONE "spark.sql.connect.streaming.foreachBatch.useClonedSession"
 
 struct batch_sink {
     struct sc_stream_sink sink;
     struct sc_stream_context *context;
     struct sc_batch_function function; /* in the context's arena; no pickle: it runs in the client */
-    pid_t process;
+    struct sc_batch_process process;
+    struct sc_connect_session *fork; /* the function's own session; NULL: it has none */
 };
 
 /* ---- the query's side ---- */
@@ -29,7 +33,7 @@ static struct sc_error *offer(struct batch_sink *sink, struct sc_dataframe *df, 
                               const struct sc_cancel *cancel) {
     struct sc_stream_context *c = sink->context;
     struct sc_error *e = NULL;
-    struct sc_connect_session *s = c->session;
+    struct sc_connect_session *s = c->batch_session;
     pthread_mutex_lock(&s->server->mutex);
     c->offer = (struct sc_batch_offer){.df = df, .id = batch_id};
     pthread_cond_broadcast(&s->streams.changed);
@@ -46,8 +50,7 @@ static struct sc_error *add_batch(struct sc_stream_sink *s, struct sc_run *x, in
                                   const struct sc_logical *plan, int64_t *ret_rows) {
     struct batch_sink *sink = (struct batch_sink *)s;
     struct sc_dataframe *df;
-    if (sink->function.pickle.p && !sink->process)
-        SC_TRY(sc_batch_process_start(sink->context, &sink->function, &sink->process));
+    sc_batch_process_resume(&sink->process);
     SC_TRY(sc_run_materialize(x, plan, &sink->context->spec.df->schema, &df));
     sc_txn_unlock(&x->txn); /* the function may write to tables */
     struct sc_error *e = offer(sink, df, batch_id, x->r->cancel);
@@ -57,7 +60,13 @@ static struct sc_error *add_batch(struct sc_stream_sink *s, struct sc_run *x, in
 }
 
 static void close_sink(struct sc_stream_sink *s) {
-    sc_batch_process_end(((struct batch_sink *)s)->process);
+    struct batch_sink *sink = (struct batch_sink *)s;
+    struct sc_connect *server = sink->context->session->server;
+    pthread_mutex_lock(&server->mutex);
+    sink->context->batch_session = NULL;
+    pthread_mutex_unlock(&server->mutex);
+    sc_batch_process_end(&sink->process);
+    sc_connect_end_fork(sink->fork);
     free(s);
 }
 
@@ -66,7 +75,6 @@ struct sc_error *sc_foreach_batch_sink(struct sc_stream_context *c, const Connec
     struct sc_batch_function function = {0};
     if (!sc_str_eqc(sc_str_c(m->python_ver), IN_CLIENT)) {
         SC_TRY(sc_batch_process_check(c->session->server));
-        function.port = sc_connect_port(c->session->server);
         function.python_version = sc_arena_str(&c->shared.mem, sc_str_c(m->python_ver));
         function.pickle = sc_arena_str(&c->shared.mem, (struct sc_str){(const char *)m->command.data, m->command.len});
         if (!function.python_version.p || !function.pickle.p)
@@ -74,13 +82,33 @@ struct sc_error *sc_foreach_batch_sink(struct sc_stream_context *c, const Connec
     }
     struct batch_sink *s = calloc(1, sizeof *s);
     SC_TRY_ALLOC(s);
-    *s = (struct batch_sink){.context = c, .function = function};
+    *s = (struct batch_sink){.context = c, .function = function, .process.channel = -1};
+    c->batch_session = c->session;
     s->sink = (struct sc_stream_sink){.description = "ForeachBatchSink",
                                       .has_temporary_checkpoint = true,
                                       .add_batch = add_batch,
                                       .close = close_sink};
     *ret = &s->sink;
     return NULL;
+}
+
+/* As in Spark, the copy of a stateful query has adaptive execution off. No client knows its ID yet. */
+static struct sc_error *fork_session(struct sc_request *r, const struct sc_session_query *q, struct batch_sink *sink) {
+    SC_TRY(sc_request_fork_session(r, &sink->fork));
+    q->context->batch_session = sink->fork;
+    if (!sc_stream_is_stateful(q->query))
+        return NULL;
+    return sc_session_set(sink->fork->sql, SC_STR("spark.sql.adaptive.enabled"), SC_STR("false"));
+}
+
+struct sc_error *sc_foreach_batch_launch(struct sc_request *r, const struct sc_session_query *q) {
+    struct batch_sink *sink = (struct batch_sink *)q->context->spec.sink;
+    if (!sink->function.pickle.p)
+        return NULL;
+    if (sc_conf_flag(sc_session_conf(r->session->sql), USE_CLONE, true))
+        SC_TRY(fork_session(r, q, sink));
+    sc_request_unlock(r); /* unpickling a DataFrame may use the session */
+    return sc_batch_process_start(r, q->context, &sink->function, &sink->process);
 }
 
 /* ---- the function's side ---- */

@@ -11,6 +11,10 @@ static bool belongs(const struct sc_session_query *q, const struct sc_connect_se
     return q->context->session == s;
 }
 
+static bool is_visible(const struct sc_session_query *q, const struct sc_connect_session *s) {
+    return belongs(q, s) || q->context->batch_session == s;
+}
+
 static void note_end(struct sc_session_query *q) {
     struct sc_session_streams *streams = &q->context->session->streams;
     const struct sc_error *failure = sc_stream_failure(q->query);
@@ -152,7 +156,7 @@ struct sc_error *sc_streams_find(struct sc_request *r, const char *id, const cha
                                  struct sc_session_query **ret) {
     pthread_mutex_lock(&r->server->mutex);
     struct sc_session_query *q = r->server->queries;
-    while (q && !(belongs(q, r->session) && sc_str_eqc(sc_str_c(id), q->id) && sc_str_eqc(sc_str_c(run_id), q->run_id)))
+    while (q && !(is_visible(q, r->session) && sc_str_eqc(sc_str_c(id), q->id) && sc_str_eqc(sc_str_c(run_id), q->run_id)))
         q = q->next;
     *ret = q ? sc_shared_ref(q) : NULL;
     pthread_mutex_unlock(&r->server->mutex);

@@ -51,7 +51,7 @@ static struct sc_error *set_target(struct sc_planner *p, const message *m, struc
     spec->options = options.v;
     spec->n_options = (uint32_t)options.n;
     if (m->sink_destination_case == DESTINATION(PATH)) {
-        if (spec->path.p)
+        if (spec->path.p && !sc_plan_path_overrides_option(p))
             return SC_ERR(PATH_OPTION_AND_SAVE, {0});
         spec->path = sc_tree_copy(p, sc_str_c(m->path));
     }
@@ -64,33 +64,39 @@ static struct sc_error *set_target(struct sc_planner *p, const message *m, struc
     return m->foreach_writer || m->foreach_batch ? NULL : sc_plan_format(p, format, &spec->format);
 }
 
+static struct sc_error *set_clustering(struct sc_planner *p, const message *m, struct sc_stream_spec *spec) {
+    struct sc_ast_name *names = SC_NEW_N(p->a, struct sc_ast_name, m->n_clustering_column_names);
+    SC_TRY_ALLOC(names);
+    if (m->n_clustering_column_names && m->n_partitioning_column_names)
+        return SC_ERR(CLUSTER_AND_PARTITION, {0});
+    if (m->n_clustering_column_names && m->sink_destination_case == DESTINATION(TABLE_NAME))
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "clusterBy with toTable; create the table first"});
+    for (size_t i = 0; i < m->n_clustering_column_names; i++)
+        SC_TRY(sc_plan_name(p, m->clustering_column_names[i], &names[i]));
+    spec->cluster_by = names;
+    spec->n_cluster_by = (uint32_t)m->n_clustering_column_names;
+    return NULL;
+}
+
 /* Into p->a. */
 static struct sc_error *describe(struct sc_planner *p, const message *m, struct sc_stream_spec *spec) {
     struct sc_str *partition_by = SC_NEW_N(p->a, struct sc_str, m->n_partitioning_column_names);
     SC_TRY_ALLOC(partition_by);
-    if (m->n_clustering_column_names)
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "clusterBy in a streaming query"});
     for (size_t i = 0; i < m->n_partitioning_column_names; i++)
         partition_by[i] = sc_tree_copy(p, sc_str_c(m->partitioning_column_names[i]));
     spec->partition_by = partition_by;
     spec->n_partition_by = (uint32_t)m->n_partitioning_column_names;
     spec->name = sc_tree_copy(p, sc_str_c(m->query_name ? m->query_name : ""));
     SC_TRY(sc_output_mode_parse(sc_str_c(m->output_mode ? m->output_mode : ""), &spec->mode));
+    SC_TRY(set_clustering(p, m, spec));
     SC_TRY(set_trigger(m, spec));
     SC_TRY(set_target(p, m, spec));
     return sc_tree_error(p);
 }
 
-/* It only identifies a run that holds the checkpoint's lock; the query finds the directory itself. */
+/* It only identifies a run that holds the checkpoint's lock. */
 static struct sc_error *name_checkpoint(const struct sc_conf *conf, struct sc_stream_context *c) {
-    const char *parent = sc_conf_get(conf, "spark.sql.streaming.checkpointLocation");
-    if (parent && *parent && c->spec.name.n) {
-        c->checkpoint = sc_str_c(sc_arena_printf(&c->shared.mem, "%s/" SC_STR_FMT, parent, SC_STR_ARG(c->spec.name)));
-        SC_TRY_ALLOC(c->checkpoint.p);
-    }
-    for (uint32_t i = 0; i < c->spec.n_options; i++)
-        if (sc_str_ieqc(c->spec.options[i].key, "checkpointLocation"))
-            c->checkpoint = c->spec.options[i].value;
+    SC_TRY(sc_stream_checkpoint_location(conf, &c->spec, NULL, &c->shared.mem, &c->checkpoint));
     while (c->checkpoint.n > 1 && sc_str_ends(c->checkpoint, SC_STR("/")))
         c->checkpoint.n--;
     return NULL;
@@ -145,6 +151,8 @@ static struct sc_error *specify(struct sc_request *r, const message *m, struct s
     struct sc_error *e = describe(p, m, &c->spec);
     p->a = before;
     SC_TRY(e);
+    if (c->spec.n_cluster_by && !c->spec.table.n)
+        sc_warn(r->server->options.env.warner, "clusterBy has no effect on a streaming sink. Use partitionBy.");
     SC_TRY(name_checkpoint(sc_session_conf(p->session), c));
     return sc_streams_check_new(r->session, c->spec.name);
 }
@@ -207,6 +215,8 @@ static struct sc_error *try_start(struct sc_request *r, const message *m, struct
     struct sc_error *e = prepare(r, m, q);
     const char *setting = r->locked ? sc_conf_get(sc_session_conf(r->session->sql), STOP_ON_RESTART) : NULL;
     const bool stops_rival = !setting || !sc_str_ieqc(sc_str_c(setting), "false");
+    if (!e && m->foreach_batch)
+        e = sc_foreach_batch_launch(r, q);
     sc_request_unlock(r);
     if (!e) {
         e = sc_streams_add(q, ret_rival);

@@ -30,6 +30,9 @@ struct sc_stream_context {
     struct sc_str checkpoint; /* as the user has spelled it; empty: a temporary one */
     struct sc_map tags;       /* of the operation that has started it */
     struct sc_batch_offer offer;
+    /* Where the function of foreachBatch gets its batches: `session`, or a copy that ends with the sink. Others than the
+     * sink only compare it. */
+    struct sc_connect_session *batch_session;
     struct sc_update_collector collector; /* the query's thread's, once that runs; no `cancel`: it is not in use */
 };
 
@@ -57,7 +60,7 @@ struct sc_error *sc_streams_add(struct sc_session_query *q, struct sc_session_qu
 /* A reference to an active run whose checkpoint is spelled as that of `c`; NULL: there is none. */
 struct sc_session_query *sc_streams_find_rival(const struct sc_stream_context *c);
 void sc_streams_remove(struct sc_session_query *q); /* one that has failed to start */
-/* A reference to a run of the request's session; STREAM_QUERY_NOT_FOUND. */
+/* A reference to a run of the request's session, or whose batch_session that is; STREAM_QUERY_NOT_FOUND. */
 struct sc_error *sc_streams_find(struct sc_request *r, const char *id, const char *run_id,
                                  struct sc_session_query **ret);
 /* Stops the query and waits for its end. The only error is the cancellation. */
@@ -82,17 +85,27 @@ struct sc_error *sc_foreach_sink(struct sc_stream_context *c, const Connect__Pyt
 struct sc_error *sc_foreach_batch_sink(struct sc_stream_context *c, const Connect__PythonUDF *m,
                                        struct sc_stream_sink **ret);
 
-/* ---- batch_process.c: the process that runs a stock client's function of foreachBatch; a pid of 0 is none ---- */
+/* Between the creation and the start of a query that has such a sink, with the session's lock, which it may
+ * release: has a stock client's function loaded, and gives it its session. */
+struct sc_error *sc_foreach_batch_launch(struct sc_request *r, const struct sc_session_query *q);
+
+/* ---- batch_process.c: the process that runs a stock client's function of foreachBatch ---- */
 
 struct sc_batch_function {
     struct sc_str python_version, pickle;
-    uint16_t port; /* the server's, which a query cannot ask for while the server stops */
+};
+
+struct sc_batch_process {
+    pid_t pid;   /* 0: there is none */
+    int channel; /* its standard output, until it may ask for batches; else -1 */
 };
 
 struct sc_error *sc_batch_process_check(const struct sc_connect *c); /* could one connect to this server? */
-struct sc_error *sc_batch_process_start(const struct sc_stream_context *c, const struct sc_batch_function *f,
-                                        pid_t *ret);
-struct sc_error *sc_batch_process_poll(pid_t *pid); /* an error, and *pid 0, if it has ended */
-void sc_batch_process_end(pid_t pid);
+/* Waits until it has loaded the function. sc_batch_process_end must follow, also after an error. */
+struct sc_error *sc_batch_process_start(struct sc_request *r, const struct sc_stream_context *c,
+                                        const struct sc_batch_function *f, struct sc_batch_process *p);
+void sc_batch_process_resume(struct sc_batch_process *p);           /* it may ask now; may be repeated */
+struct sc_error *sc_batch_process_poll(struct sc_batch_process *p); /* an error if it has ended */
+void sc_batch_process_end(struct sc_batch_process *p);
 
 #endif

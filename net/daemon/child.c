@@ -1,23 +1,19 @@
-#include "process.h"
+#include "child.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
 #include <signal.h>
 #include <spawn.h>
+#include <stdint.h>
 #include <sys/wait.h>
 #include <unistd.h>
-
-#include "net/loop/loop.h"
-
-#define CANCEL_POLL_MS 20
 
 static int redirect(posix_spawn_file_actions_t *files, int from, int to) {
     return from < 0 ? posix_spawn_file_actions_addopen(files, to, "/dev/null", O_RDWR, 0)
                     : posix_spawn_file_actions_adddup2(files, from, to);
 }
 
-static int describe(const struct sc_k8s_process *p, posix_spawn_file_actions_t *files, posix_spawnattr_t *how) {
+static int describe(const struct sc_child *p, posix_spawn_file_actions_t *files, posix_spawnattr_t *how) {
     sigset_t none;
     sigset_t all;
     sigemptyset(&none);
@@ -32,7 +28,7 @@ static int describe(const struct sc_k8s_process *p, posix_spawn_file_actions_t *
     return e ? e : posix_spawn_file_actions_addclosefrom_np(files, STDERR_FILENO + 1);
 }
 
-int sc_k8s_spawn(const struct sc_k8s_process *process, pid_t *ret) {
+int sc_child_spawn(const struct sc_child *process, pid_t *ret) {
     posix_spawn_file_actions_t files;
     posix_spawnattr_t how;
     posix_spawn_file_actions_init(&files); /* neither can fail in glibc */
@@ -47,17 +43,10 @@ int sc_k8s_spawn(const struct sc_k8s_process *process, pid_t *ret) {
     return e;
 }
 
-void sc_k8s_kill_process(pid_t pid) {
+void sc_child_kill(pid_t pid) {
     if (waitpid(pid, NULL, WNOHANG)) /* it has ended; if the host program has reaped it, the ID may be another's */
         return;
     kill(pid, SIGKILL);
     while (waitpid(pid, NULL, 0) < 0 && errno == EINTR) {
     }
-}
-
-bool sc_k8s_sleep(sc_ms duration_ms, const struct sc_cancel *cancel) {
-    sc_ms end = sc_now(sc_system_clock()) + duration_ms;
-    for (sc_ms left = duration_ms; left > 0 && !sc_cancelled(cancel); left = end - sc_now(sc_system_clock()))
-        (void)poll(NULL, 0, (int)SC_MIN(left, (sc_ms)CANCEL_POLL_MS));
-    return !sc_cancelled(cancel);
 }

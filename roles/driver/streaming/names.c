@@ -1,0 +1,69 @@
+/* Named sources (DataStreamReader.name). The offset log knows sources by their position, so named ones are put in the
+ * order of their names, wherever the plan has them. CHECKPOINT/_sparkc_sources has the line "v1" and then those names. */
+#include "checkpoint/log.h"
+#include "private.h"
+
+#define FILE_NAME "_sparkc_sources"
+#define VERSION 1
+
+static struct sc_str name_of(const struct sc_source_state *source) {
+    return source->context.input->read.name;
+}
+
+/* Each position keeps its directory. */
+static void sort_inputs(struct sc_source_state *sources, uint32_t n) {
+    for (uint32_t i = 1; i < n; i++) {
+        const struct sc_stream_input *input = sources[i].context.input;
+        uint32_t at = i;
+        for (; at > 0 && sc_str_cmp(name_of(&sources[at - 1]), input->read.name) > 0; at--)
+            sources[at].context.input = sources[at - 1].context.input;
+        sources[at].context.input = input;
+    }
+}
+
+/* "a, b" for the sorted sources; empty if they have no names. */
+static struct sc_error *list_names(struct sc_arena *a, const struct sc_stream_query *q, const char **ret) {
+    *ret = "";
+    for (uint32_t i = 0; i < q->n_sources; i++) {
+        const struct sc_str name = name_of(&q->sources[i]);
+        if (name.n && !name_of(&q->sources[0]).n)
+            return SC_ERR(STREAM_PLAN, {"message", "Only some of the query's sources have names. Name all or none."});
+        if (name.n && i && sc_str_eq(name, name_of(&q->sources[i - 1])))
+            return SC_ERR(STREAM_PLAN, {"message", SC_F("Two sources have the name " SC_STR_FMT ". Rename one of them.",
+                                                        SC_STR_ARG(name))});
+        if (name.n)
+            SC_TRY_ALLOC(*ret = sc_arena_printf(a, "%s%s" SC_STR_FMT, *ret, i ? ", " : "", SC_STR_ARG(name)));
+    }
+    return NULL;
+}
+
+static struct sc_error *store_names(const struct sc_log *log, bool replaces, const char *names) {
+    struct sc_buf text = {0};
+    if (replaces)
+        SC_TRY(sc_log_remove(log, FILE_NAME));
+    if (!*names)
+        return NULL;
+    sc_put_fmt(&text, "v%d\n%s", VERSION, names);
+    return sc_log_put(log, FILE_NAME, &text);
+}
+
+struct sc_error *sc_stream_order_sources(struct sc_run *x, struct sc_stream_query *q, bool is_new) {
+    const struct sc_log log = {q->storage, q->directory};
+    struct sc_str stored = {0};
+    const char *names;
+    sort_inputs(q->sources, q->n_sources);
+    SC_TRY(list_names(x->a, q, &names));
+    SC_TRY(sc_ignore_not_found(sc_log_read(&log, FILE_NAME, x->a, x->r->cancel, &stored)));
+    if (is_new)
+        return store_names(&log, stored.p != NULL, names);
+    if (stored.p)
+        SC_TRY(sc_log_check_version(&log, FILE_NAME, &stored, VERSION));
+    else
+        stored = SC_STR("");
+    if (sc_str_eqc(stored, names))
+        return NULL;
+    return SC_ERR(STREAM_CHECKPOINT, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(q->directory))},
+                  {"reason", SC_F("its sources have the names [" SC_STR_FMT "], but those of the query have [%s]",
+                                  SC_STR_ARG(stored), names)},
+                  {"remedy", "Sources cannot be added, removed or renamed: restore them, or use a new checkpoint"});
+}
