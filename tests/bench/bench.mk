@@ -57,12 +57,21 @@ $(foreach s,h2o clickbench sort csv json parquet,$(eval $(call BENCH_SUITE,$s)))
 $(eval $(call BENCH_SUITE,etl))
 $(BUILD)/bench-etl-$(SCALE)/ready: tests/bench/etl.py
 
+# The streaming suite shares Spark, its Kafka connector and the broker with `make interop`.
+ifeq ($(SUITE),streaming)
+BENCH_NEEDS = $(BUILD)/spark-venv/ready
+else
+BENCH_NEEDS = $(BENCH_VENV)/ready $(if $(filter python,$(SUITE)),,$(BENCH_DATA))
+endif
+
 .PHONY: bench bench-small
-bench: all $(BENCH_VENV)/ready $(if $(filter python,$(SUITE)),,$(BENCH_DATA)) ## against other engines; SUITE=tpch|tpcds|h2o|clickbench|sort|csv|json|parquet|etl|connect|python|s3 SCALE= RUNS= ENGINES=sparkc,duckdb or cluster,sparkc EXECUTORS=2 QUERIES=1,6 MEMORY=512m
+bench: all $(BENCH_NEEDS) ## against other engines; SUITE=tpch|tpcds|h2o|clickbench|sort|csv|json|parquet|etl|connect|python|s3|streaming SCALE= RUNS= ENGINES=sparkc,duckdb or cluster,sparkc EXECUTORS=2 QUERIES=1,6 MEMORY=512m
 ifeq ($(SUITE),connect)
 	$(BENCH_VENV)/bin/python tests/bench/bench_connect.py $(BIN) $(BUILD)/tpch-$(SCALE) $(RUNS) $(ENGINES)
 else ifeq ($(SUITE),s3)
 	SC_BUILD=$(BUILD) $(BENCH_VENV)/bin/python tests/bench/bench_s3.py $(BIN) $(BUILD)/tpch-$(SCALE) $(RUNS) $(ENGINES) '$(QUERIES)'
+else ifeq ($(SUITE),streaming)
+	SC_BUILD=$(BUILD) $(BUILD)/spark-venv/bin/python tests/bench/bench_streaming.py $(BIN) $(SCALE) $(RUNS) $(ENGINES) '$(QUERIES)'
 else ifeq ($(SUITE),python)
 	$(BENCH_VENV)/bin/python tests/bench/bench_python.py $(BIN) $(SCALE) $(RUNS) $(ENGINES) '$(QUERIES)'
 else

@@ -20,7 +20,6 @@ from servers import ROOT, until
 sys.path.insert(0, str(ROOT / "tests/python"))
 from server import connect_server
 
-CONNECTOR = f"org.apache.spark:spark-sql-kafka-0-10_2.13:{pyspark.__version__}"
 SERIALIZER = "org.apache.kafka.common.serialization.StringSerializer"
 
 
@@ -272,8 +271,7 @@ def run(case, fixture):
 
 
 def main():
-    lib = kafka_broker.jars("kafka-connector", [CONNECTOR])
-    classes = ":".join(str(jar) for jar in lib.iterdir() if "kafka" in jar.name or "commons-pool2" in jar.name)
+    classes = kafka_broker.spark_connector(pyspark.__version__)
     with (
         tempfile.TemporaryDirectory() as directory,
         kafka_broker.broker() as broker,

@@ -26,6 +26,12 @@ def jars(name, artifacts):
     return installed(f"{name}/lib", "mvn", "-q", "-f", directory / "pom.xml", *copy)
 
 
+def spark_connector(version):
+    """The class path of Spark's connector."""
+    lib = jars("kafka-connector", [f"org.apache.spark:spark-sql-kafka-0-10_2.13:{version}"])
+    return ":".join(str(jar) for jar in lib.iterdir() if "kafka" in jar.name or "commons-pool2" in jar.name)
+
+
 def make_certificate(root):
     """One self-signed certificate serves the broker and its clients: as cert.pem, both.pem and both.p12."""
     create = "req -x509 -newkey rsa:2048 -nodes -keyout key.pem -out cert.pem -subj /CN=test"
@@ -36,7 +42,7 @@ def make_certificate(root):
     (root / "both.pem").write_text((root / "key.pem").read_text() + (root / "cert.pem").read_text())
 
 
-def properties(root, ports, controller):
+def properties(root, ports, controller, more):
     settings = {
         "process.roles": "broker,controller",
         "node.id": 1,
@@ -62,13 +68,13 @@ def properties(root, ports, controller):
     for listener in ("sasl_plaintext", "sasl_ssl"):
         settings[f"listener.name.{listener}.plain.sasl.jaas.config"] = f'{PLAIN} user_{USER}="{PASSWORD}";'
         settings[f"listener.name.{listener}.scram-sha-512.sasl.jaas.config"] = f"{SCRAM};"
-    return "".join(f"{key}={value}\n" for key, value in settings.items())
+    return "".join(f"{key}={value}\n" for key, value in (settings | more).items())
 
 
 class Broker:
     """.addresses has the address of each protocol, and .root the certificates."""
 
-    def __init__(self, root, stack):
+    def __init__(self, root, stack, settings):
         self.root, self.stack = root, stack
         self.ports = {protocol: reserved_port() for protocol in PROTOCOLS}
         self.addresses = {protocol: f"localhost:{port}" for protocol, port in self.ports.items()}
@@ -76,7 +82,7 @@ class Broker:
         self.java = ["java", "-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
         self.java += ["-cp", f"{jars('kafka', BROKER)}/*"]
         make_certificate(root)
-        self.file.write_text(properties(root, self.ports, reserved_port()))
+        self.file.write_text(properties(root, self.ports, reserved_port(), settings))
         command = [*self.java, "kafka.tools.StorageTool", "format", "-t", "MkU3OEVBNTcwNTJENDM2Qk", "-c", self.file]
         command += ["--add-scram", f"SCRAM-SHA-512=[name={USER},password={PASSWORD}]"]
         subprocess.run(command, check=True, capture_output=True, timeout=WAIT_S)
@@ -89,8 +95,8 @@ class Broker:
 
 
 @contextlib.contextmanager
-def broker():
+def broker(settings=None):
     with tempfile.TemporaryDirectory() as root, contextlib.ExitStack() as stack:
-        server = Broker(Path(root), stack)
+        server = Broker(Path(root), stack, settings or {})
         server.start()
         yield server
