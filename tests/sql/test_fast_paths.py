@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Shortcuts give what the general way gives: JSON lines read in one pass, CSV records that are only counted, and a
+"""Shortcuts give what the general way gives: JSON read in one pass, CSV records that are only counted, and a
 top-N that reads its other columns late."""
 
 import json
@@ -93,6 +93,17 @@ def json_lines():
         compare(f"json_inferred_{number}", "", "", "DESCRIBE t; SELECT * FROM t;")
 
 
+def json_texts():
+    """A leading blank turns the single pass off."""
+
+    def parse(prefix):
+        texts = ("value", "replace(value, ', ', ',\\n')", "value || '\\n' || value", "value || '\\r'")
+        return run("".join(f"SELECT from_json({prefix}{text}, '{SCHEMA}') FROM text.`texts.txt`;" for text in texts))
+
+    Path("texts.txt").write_text("\n".join(json_line(0.15) for _ in range(2000)))
+    same("json_texts", parse(""), parse("' ' || "))
+
+
 def csv_count():
     fields = ["1", "", '"a,b"', '"x\ny"', 'q"r', '"s""t"', " ", "z" * 90, "#"]
     lines = (",".join(rng.choices(fields, [40, 5, 9, 1, 1, 1, 1, 3, 1], k=rng.randrange(5))) for _ in range(5000))
@@ -118,6 +129,6 @@ def late_columns():
 
 with tempfile.TemporaryDirectory() as folder:
     os.chdir(folder)
-    for group in (json_lines, csv_count, late_columns):
+    for group in (json_lines, json_texts, csv_count, late_columns):
         group()
 sys.exit(failures != 0)

@@ -305,7 +305,35 @@ static int64_t moment_of(const struct sc_zone *zone, int64_t local, bool dated) 
     return sc_zone_to_utc(zone, local);
 }
 
+/* 100 or more: they are not digits. */
+static unsigned two_digits(const char *p) {
+    unsigned high = (unsigned)(p[0] - '0'), low = (unsigned)(p[1] - '0');
+    return high > 9 || low > 9 ? 100 : high * 10 + low;
+}
+
+/* The form that programs write: yyyy-MM-ddTHH:mm:ss[.fraction][Z], also with a blank for the T. False: any other. */
+static bool parse_usual_timestamp(struct sc_str text, const struct sc_zone *zone, int64_t *ret_micros) {
+    const char *p = text.p;
+    if (text.n < 19 || p[4] != '-' || p[7] != '-' || (p[10] != 'T' && p[10] != ' ') || p[13] != ':' || p[16] != ':')
+        return false;
+    const unsigned century = two_digits(p), year = two_digits(p + 2), month = two_digits(p + 5), day = two_digits(p + 8);
+    const unsigned hour = two_digits(p + 11), minute = two_digits(p + 14), second = two_digits(p + 17);
+    if (century > 99 || year > 99 || month - 1 > 11 || hour > 23 || minute > 59 || second > 59 || !day ||
+        (day > 28 && day > sc_month_days(century * 100 + year, month)))
+        return false;
+    struct scan s = {p + 19, p + text.n};
+    const int64_t fraction = take(&s, '.') ? (int64_t)take_fraction(&s, 6) : 0;
+    const bool is_utc = take(&s, 'Z');
+    if (!done(&s))
+        return false;
+    const int64_t seconds = hour * 3600 + minute * 60 + second;
+    const int64_t local = sc_days_of(century * 100 + year, month, day) * SC_DAY_US + seconds * 1000000 + fraction;
+    *ret_micros = is_utc ? local : sc_zone_to_utc(zone, local);
+    return true;
+}
+
 bool sc_parse_timestamp(struct sc_str text, const struct sc_zone *zone, int64_t *ret_micros) {
+    if (parse_usual_timestamp(text, zone, ret_micros)) return true;
     int64_t local;
     struct sc_str name;
     bool dated;

@@ -22,10 +22,10 @@ static struct sc_error *prepare_write(struct sc_arena *a, const struct sc_expr *
 
 /* Texts with the slack that their index wants. */
 static struct sc_str with_slack(struct sc_call *c, struct sc_str s) {
-    char *p = sc_arena_alloc(c->heap, s.n + SC_JSON_SLACK);
+    char *p = sc_arena_alloc(c->heap, s.n + 1 + SC_JSON_SLACK); /* one more for a line end */
     if (!p) return (struct sc_str){0};
     if (s.n) memcpy(p, s.p, s.n);
-    memset(p + s.n, 0, SC_JSON_SLACK);
+    memset(p + s.n, 0, 1 + SC_JSON_SLACK);
     return (struct sc_str){p, s.n};
 }
 
@@ -81,6 +81,17 @@ static struct sc_error *index_text(struct sc_call *c, struct local *l, struct sc
 
 /* ---- whole values ---- */
 
+/* Most texts are one line of standard JSON that matches the struct, which needs no index. `s` has slack. */
+static bool put_as_line(struct sc_json_reader *reader, struct sc_str s, struct sc_build *to) {
+    char *behind = (char *)(uintptr_t)s.p + s.n;
+    const uint32_t row = to->n;
+    *behind = '\n';
+    const size_t n = sc_json_read_line(reader, s.p, to);
+    *behind = 0;
+    if (n && n < s.n) sc_build_cut(to, row); /* more lines follow */
+    return n && n >= s.n;
+}
+
 static struct sc_error *k_from_json(struct sc_call *c) {
     const struct sc_json_options *o = c->state;
     struct sc_texts_rows r;
@@ -88,11 +99,13 @@ static struct sc_error *k_from_json(struct sc_call *c) {
     SC_TRY(local_of(c, &l));
     SC_TRY(sc_texts_rows_open(c, &r));
     bool is_struct = c->e->type->id == SC_T_STRUCT;
+    sc_json_forget_builder(&l->reader);
     SC_EACH(c, i) {
         enum sc_json_got got;
         struct sc_str s = with_slack(c, sc_texts_arg(c, 0, i));
         SC_TRY_ALLOC(s.p);
         r.at[i] = r.values.n;
+        if (is_struct && put_as_line(&l->reader, s, &r.values)) continue;
         SC_TRY(sc_json_read(&l->reader, s, &r.values, &got));
         if (got == SC_JSON_WHOLE && is_struct && r.values.valid && !sc_bit(r.values.valid, r.at[i])) { /* the word null is no record */
             sc_build_cut(&r.values, r.at[i]);

@@ -112,3 +112,8 @@ size_t sc_json_read_line(struct sc_json_reader *r, const char *line, struct sc_b
         sc_build_cut(to, row);
     return json_attempt(&r->backoff, line, end);
 }
+
+void sc_json_forget_builder(struct sc_json_reader *r) {
+    sc_arena_reset(&r->keys_mem);
+    r->keys = NULL;
+}

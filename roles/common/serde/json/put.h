@@ -4,6 +4,7 @@
 
 #include "read.h"
 #include "roles/common/value/numeral.h"
+#include "roles/common/value/text.h"
 
 /* A string without escapes, or a numeral, as the next value of a builder that has room. False: nothing was put. */
 static inline bool put_usual(const struct sc_forms *forms, struct sc_build *to, struct sc_str s,
@@ -14,6 +15,8 @@ static inline bool put_usual(const struct sc_forms *forms, struct sc_build *to, 
         return sc_numeral_store(number, id, to->type, slot) && sc_build_slot(to);
     if (id == SC_T_STRING)
         return sc_forms_string(s, slot), sc_build_slot(to);
+    if (id == SC_T_TIMESTAMP)
+        return !forms->timestamp && sc_parse_timestamp(s, forms->zone, slot) && sc_build_slot(to);
     return id == SC_T_DATE && !forms->date && sc_forms_plain_date(s, slot) && sc_build_slot(to);
 }
 

@@ -37,6 +37,8 @@ struct sc_error *sc_json_read(struct sc_json_reader *r, struct sc_str text, stru
 /* Appends the record of a line to `to`, which must be the same builder of structs in every call, and returns the line's length with
  * its \n or \r\n. 0: nothing was put, and the line is for the functions below. The text is valid UTF-8 and ends with SC_JSON_SLACK zeros. */
 size_t sc_json_read_line(struct sc_json_reader *r, const char *line, struct sc_build *to);
+/* Lets the next line go to another builder. */
+void sc_json_forget_builder(struct sc_json_reader *r);
 
 /* Records one by one: an object is one, an array has one in each element. Begins a text, which must stay until the last record:
  * WHOLE when it may have records, BROKEN or EMPTY when it has none. */
