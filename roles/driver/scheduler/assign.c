@@ -42,6 +42,8 @@ static uint32_t choose(struct sc_sched *s, const struct stage *st, const struct 
         const struct executor *e = &s->execs.v[holder]; /* even if it is excluded */
         return e->busy < e->slots * each && !e->is_draining && s->places.v[e->place].state == SC_STORAGE_ALIVE ? holder : SC_NO_EXECUTOR;
     }
+    const uint32_t preferred = sc_sched_preferred(s, t);
+    if (preferred != SC_NO_EXECUTOR && usable(s, &s->execs.v[preferred], each)) return preferred;
     const uint32_t best_rank = sc_sched_best_rank(s, t);
     for (uint32_t k = next_usable(s, 0, each); k < n; k = next_usable(s, k + 1, each)) {
         uint32_t i = (s->cursor + k) % n;
@@ -350,7 +352,7 @@ void sc_sched_stop_attempt(struct sc_sched *s, struct job *j, struct stage *st, 
 static void recall(struct sc_sched *s, struct job *j, struct stage *st, uint32_t most) {
     for (uint32_t i = st->n_tasks; i-- > 0 && most > 0;) {
         struct task *t = &st->tasks[i];
-        if (t->state != TASK_ON || !t->slots || t->pin.scan || s->execs.v[t->executor].busy <= s->execs.v[t->executor].slots) continue;
+        if (t->state != TASK_ON || !t->slots || t->pin.scan || t->affinity.waits || s->execs.v[t->executor].busy <= s->execs.v[t->executor].slots) continue;
         t->avoid = t->executor;
         sc_sched_stop_attempt(s, j, st, t, "the task is reassigned to an idle executor");
         most--;

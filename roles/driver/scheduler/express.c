@@ -38,10 +38,13 @@ uint32_t sc_sched_choose_express(const struct sc_sched *s, const struct job *j, 
         if (j->stages[i].n_on)
             return found;
     const uint32_t best_rank = sc_sched_best_rank(s, t);
+    const uint32_t holder = t->affinity.waits ? sc_sched_preferred(s, t) : SC_NO_EXECUTOR;
     for (uint32_t i = 0; i < s->execs.n; i++) {
         const struct executor *e = &s->execs.v[i];
         if (!e->up || e->is_draining || e->express == SC_EXPRESS_TASKS ||
             s->places.v[e->place].state != SC_STORAGE_ALIVE)
+            continue;
+        if (holder != SC_NO_EXECUTOR && i != holder)
             continue;
         if (t->pin.scan ? !sc_sched_stands_for(e, t->pin.executor)
                         : !sc_sched_is_available(s, e) || !sc_sched_suits(t, e, best_rank))

@@ -1,4 +1,5 @@
-/* Delay scheduling (Zaharia et al., 2010): a task whose data is on a host with an executor waits for a slot there.
+/* Delay scheduling (Zaharia et al., 2010): a task whose data is on a host with an executor waits for a slot there,
+ * and so does one whose streaming state an executor holds (affinity.c).
  *
  * A stage's wait begins when a slot stays idle because of it, and ends when its tasks have filled all slots locally. */
 #include "state.h"
@@ -12,6 +13,8 @@ static const struct sc_split *placed_split(const struct stage *st, const struct 
 
 enum sc_locality sc_sched_locality(const struct stage *st, const struct task *t, const struct executor *e) {
     const struct sc_split *split = placed_split(st, t);
+    if (t->affinity.waits && t->affinity.executor)
+        return t->affinity.id == e->id ? SC_PROCESS_LOCAL : SC_ANY_HOST;
     for (uint32_t i = 0; split && i < split->n_hosts; i++)
         if (sc_str_ieqc(split->hosts[i], e->host))
             return SC_NODE_LOCAL;
@@ -19,6 +22,8 @@ enum sc_locality sc_sched_locality(const struct stage *st, const struct task *t,
 }
 
 bool sc_sched_has_local_executor(const struct sc_sched *s, const struct stage *st, struct task *t) {
+    if (t->affinity.waits && t->affinity.executor)
+        return sc_sched_preferred(s, t) != SC_NO_EXECUTOR;
     if (t->n_failed || !placed_split(st, t))
         return false;
     if (t->home && t->home <= s->execs.n && sc_sched_is_available(s, &s->execs.v[t->home - 1]) &&

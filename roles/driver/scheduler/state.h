@@ -30,8 +30,15 @@ struct rival { /* the second of two attempts that run at once; each holds one sl
     sc_ms started;
 };
 
+struct task_affinity { /* affinity.c */
+    uint64_t key;          /* of what the task leaves on its executor; 0: nothing */
+    uint32_t executor, id; /* index + 1 and id of the one that has it already; 0: none has */
+    bool waits;            /* for that executor, as for a local one */
+};
+
 struct task {
     struct pin pin;
+    struct task_affinity affinity;
     uint8_t state;
     uint32_t attempt;  /* the one that runs or ran, from 0 */
     uint32_t launches;
@@ -177,6 +184,8 @@ struct sc_sched {
     SC_VEC(uint64_t) has_room; /* a bit for each executor: it is available and has a free slot */
     uint32_t n_expected;       /* sc_sched_expect */
     bool may_have_stalled;     /* false: no executor is stalled */
+    struct affinity *affinities; /* NULL until the first streaming task has succeeded */
+    uint64_t affinity_writes;
     struct sc_sched_counts counts;
 };
 
@@ -255,6 +264,13 @@ bool sc_sched_judge_link(struct sc_sched *s, sc_ms now, uint32_t from, uint32_t 
 void sc_sched_give_up_shards(struct sc_sched *s, sc_ms now, uint32_t place);
 void sc_sched_readmit(struct sc_sched *s, struct place *p);
 void sc_sched_expire_exclusions(struct sc_sched *s, sc_ms now);
+
+/* affinity.c */
+const struct sc_state_op *sc_sched_find_state(const struct sc_plan *p); /* NULL: the plan keeps no streaming state */
+void sc_sched_find_affinity(const struct sc_sched *s, const struct stage *st, struct task *t); /* sets t->affinity */
+/* The index of the executor that t->affinity names, busy or not; SC_NO_EXECUTOR: the task cannot or should not go there. */
+uint32_t sc_sched_preferred(const struct sc_sched *s, const struct task *t);
+void sc_sched_keep_affinity(struct sc_sched *s, const struct task *t); /* it has succeeded */
 
 /* locality.c */
 enum sc_locality sc_sched_locality(const struct stage *st, const struct task *t, const struct executor *e);

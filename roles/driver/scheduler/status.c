@@ -98,6 +98,7 @@ static void finished(struct sc_sched *s, sc_ms now, struct job *j, struct stage 
         return;
     }
     sc_sched_note_success(s, now, t);
+    sc_sched_keep_affinity(s, t);
     t->duration_ms = (uint32_t)SC_MIN(now - t->started, (sc_ms)UINT32_MAX);
     t->state = TASK_DONE;
     t->rows = u->result_rows;

@@ -63,6 +63,7 @@ struct sc_error *sc_sched_cut(struct sc_sched *s, struct job *j, struct stage *s
         if (repeats)
             SC_TRY(repeat_share(j, st, i));
         sc_sched_pin(st, t);
+        sc_sched_find_affinity(s, st, t);
     }
     return NULL;
 }

@@ -8,6 +8,7 @@
 
 #include <stdlib.h>
 
+#include "roles/common/plan/stateful.h"
 #include "roles/common/proto/messages.h"
 #include "roles/driver/scheduler/state.h"
 
@@ -115,7 +116,7 @@ static void answer(struct world *w, uint32_t i, struct sc_error *e, const uint32
     t.stage = r.stage, t.stage_attempt = r.stage_attempt, t.task = r.task, t.attempt = r.attempt;
     t.state = e ? SC__TASK_STATE__TASK_FAILED : SC__TASK_STATE__TASK_FINISHED;
     t.error = sc_error_to_proto(&a, e);
-    if (!e && r.stage == 0) t.partition_bytes = bytes, t.n_partition_bytes = 4;
+    if (!e && r.stage % 2 == 0) t.partition_bytes = bytes, t.n_partition_bytes = 4;
     uint32_t map = lost_map ? lost_map[0] : 0, attempt = lost_map ? lost_map[1] : 0;
     if (lost_map) t.lost_stage = lost_stage, t.lost_maps = &map, t.n_lost_maps = 1, t.lost_attempts = &attempt, t.n_lost_attempts = 1, t.lost_storage = (char *)"s0";
     t.accumulator_updates = (ProtobufCBinaryData){sizeof r, (uint8_t *)&r};
@@ -506,6 +507,57 @@ static void one_of_two_attempts_goes_on_when_the_other_is_lost(void **s) {
     }
 }
 
+/* ---- streaming state ---- */
+
+/* Runs a micro-batch with four partitions of state, and notes the executor of each. */
+static void run_micro_batch(struct world *w, uint32_t executors[4]) {
+    struct query q;
+    make(&q, true);
+    struct sc_state_op op = {.kind = SC_STATE_UPDATE, .run_id = SC_STR("run"), .n_partitions = 4};
+    struct sc_plan *input = &q.read;
+    struct sc_plan state = {.op = SC_OP_STATEFUL, .id = 3, .out = q.read.out, .n_children = 1, .children = &input};
+    state.stateful = &op;
+    q.stages[1].root = &state;
+    const struct sc_sched_job spec = {&q.q, "test", NULL, 0};
+    const uint32_t done = w->done;
+    uint32_t job, n = 0;
+    assert_null(sc_sched_submit(w->s, w->now, &spec, &job));
+    while (w->n) {
+        const struct running *r = &w->on[w->n - 1];
+        if (r->stage % 2) {
+            assert_int_equal(r->partitions, 1);
+            executors[r->task] = r->executor;
+            n++;
+        }
+        answer(w, w->n - 1, NULL, NULL, 0);
+    }
+    assert_int_equal(n, 4);
+    assert_int_equal(w->done, done + 1);
+    sc_sched_release(w->s, job);
+}
+
+static void state_stays_on_its_executor_until_that_is_lost(void **s) {
+    (void)s;
+    const struct sc_sched_limits limits = {1, 4, 4, 128 << 20, 64 << 20, .locality_wait_ms = 3000};
+    struct world w = {0};
+    const struct sc_sched_actions act = {on_send, on_done, on_forget, &w};
+    uint32_t first[4], later[4];
+    assert_null(sc_sched_new(&limits, &act, NULL, &w.s));
+    executor(&w, 0, "s0");
+    executor(&w, 1, "s1");
+    run_micro_batch(&w, first);
+    executor(&w, 2, "s2");
+    for (int i = 0; i < 5; i++) {
+        run_micro_batch(&w, later);
+        assert_memory_equal(later, first, sizeof first);
+    }
+    sc_sched_executor_down(w.s, w.now, 0, "killed", true);
+    run_micro_batch(&w, later);
+    for (int i = 0; i < 4; i++)
+        assert_true(first[i] ? later[i] == first[i] : later[i] != 0);
+    sc_sched_free(w.s);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(stages_run_in_order_and_the_job_ends_once),
@@ -525,6 +577,7 @@ int main(void) {
         cmocka_unit_test(failed_tasks_wait_for_another_executor_and_then_count_against_theirs),
         cmocka_unit_test(only_the_first_of_two_attempts_to_finish_counts),
         cmocka_unit_test(one_of_two_attempts_goes_on_when_the_other_is_lost),
+        cmocka_unit_test(state_stays_on_its_executor_until_that_is_lost),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

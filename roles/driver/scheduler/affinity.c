@@ -1,0 +1,83 @@
+/* Executors keep things for the next micro-batch of a streaming query: partitions of its state, and Kafka consumers
+ * with the records that they have fetched ahead. So a task prefers the executor where its predecessor has succeeded.
+ * That is only a hint: state is loaded from the checkpoint wherever it is missing.
+ *
+ * The table has a fixed size and forgets what was used least recently, so the end of a query needs no notice. */
+#include "base/map.h"
+#include "roles/common/plan/kafka.h"
+#include "roles/common/plan/stateful.h"
+#include "roles/common/serde/forms.h"
+#include "state.h"
+
+enum { SETS = 2048, WAYS = 8 };
+
+struct affinity {
+    uint64_t key;
+    uint32_t executor, id; /* its index, which a later executor may get, and its id */
+    uint64_t written;      /* s->affinity_writes at the time; 0: the entry is free */
+};
+
+const struct sc_state_op *sc_sched_find_state(const struct sc_plan *p) {
+    if (p->op == SC_OP_STATEFUL && p->stateful->kind != SC_STATE_EVENT_TIME)
+        return p->stateful;
+    const struct sc_state_op *found = NULL;
+    for (uint32_t i = 0; i < p->n_children && !found; i++)
+        found = sc_sched_find_state(p->children[i]);
+    return found;
+}
+
+static uint64_t key_of(struct sc_str name, uint64_t first, uint64_t second, uint64_t third) {
+    const uint64_t parts[] = {sc_hash_bytes(name.p, name.n), first, second, third};
+    return sc_hash_bytes(parts, sizeof parts) | 1;
+}
+
+/* 0 unless the task begins with a range of Kafka in a micro-batch. */
+static uint64_t consumer_key(const struct stage *st, const struct task *t) {
+    const struct sc_plan *p = st->plan->splits ? NULL : sc_sched_find_scan(st->plan->root);
+    if (!p || t->split_from == t->split_to || !sc_str_eqc(p->scan.format, SC_KAFKA_FORMAT) ||
+        !sc_option_find(p->scan.options, p->scan.n_options, SC_KAFKA_BATCH))
+        return 0;
+    const struct sc_str payload = st->splits[t->split_from].payload;
+    struct sc_reader r = sc_reader(payload.p, payload.n);
+    const struct sc_str topic = sc_get_str(&r);
+    return key_of(topic, sc_get_varint(&r), 0, 0);
+}
+
+/* The key's entry, or the one to replace. */
+static struct affinity *find(const struct sc_sched *s, uint64_t key) {
+    struct affinity *set = s->affinities + (key >> 1) % SETS * WAYS;
+    struct affinity *oldest = set;
+    for (struct affinity *a = set; a < set + WAYS; a++) {
+        if (a->key == key)
+            return a;
+        oldest = a->written < oldest->written ? a : oldest;
+    }
+    return oldest;
+}
+
+void sc_sched_find_affinity(const struct sc_sched *s, const struct stage *st, struct task *t) {
+    const struct sc_state_op *state = sc_sched_find_state(st->plan->root);
+    /* With another number of tasks, each has other partitions. */
+    const uint64_t key = state ? key_of(state->run_id, state->number, t->part_from, st->n_tasks) : consumer_key(st, t);
+    const struct affinity *a = key && s->affinities ? find(s, key) : NULL;
+    t->affinity = (struct task_affinity){.key = key, .waits = state != NULL};
+    if (a && a->key == key) {
+        t->affinity.executor = a->executor + 1;
+        t->affinity.id = a->id;
+    }
+}
+
+uint32_t sc_sched_preferred(const struct sc_sched *s, const struct task *t) {
+    const uint32_t i = t->affinity.executor - 1;
+    if (!t->affinity.executor || t->pin.scan || t->n_failed || t->avoid == i || s->execs.v[i].id != t->affinity.id)
+        return SC_NO_EXECUTOR;
+    return sc_sched_is_available(s, &s->execs.v[i]) ? i : SC_NO_EXECUTOR;
+}
+
+void sc_sched_keep_affinity(struct sc_sched *s, const struct task *t) {
+    if (t->affinity.key && !s->affinities)
+        s->affinities = SC_NEW_N(&s->mem, struct affinity, (size_t)SETS * WAYS);
+    if (t->affinity.key && s->affinities)
+        *find(s, t->affinity.key) =
+            (struct affinity){t->affinity.key, t->executor, s->execs.v[t->executor].id, ++s->affinity_writes};
+}
