@@ -93,6 +93,7 @@ void sc_kafka_close(struct sc_kafka_client *c) {
     if (!c)
         return;
     sc_kafka_cursor_close(c);
+    sc_kafka_watch_stop(c);
     if (c->handle && c->role == SC_KAFKA_PRODUCER) {
         (void)c->fn.rd_kafka_purge(c->handle, RD_KAFKA_PURGE_F_QUEUE | RD_KAFKA_PURGE_F_INFLIGHT);
         (void)c->fn.rd_kafka_poll(c->handle, 0);

@@ -81,6 +81,14 @@ struct sc_error *sc_kafka_read_begin(struct sc_kafka_client *c, const struct sc_
 struct sc_error *sc_kafka_read_next(struct sc_kafka_client *c, const struct sc_cancel *cancel,
                                     const struct sc_kafka_record **ret);
 
+/* ---- watch.c: only a hint of when to look up offsets, so it reports no errors ---- */
+
+struct sc_error *sc_kafka_open_watcher(struct sc_str settings, struct sc_kafka_client **ret); /* those of a consumer */
+/* True: for wait_ms no partition has got a record at or after its offset. False comes as soon as one has, and at once
+ * if the watcher cannot tell, as when it is still connecting. */
+bool sc_kafka_stays_quiet(struct sc_kafka_client *c, const struct sc_kafka_offset *v, size_t n, sc_ms wait_ms);
+bool sc_kafka_is_watching(const struct sc_kafka_client *c); /* it can tell */
+
 /* ---- producer.c ---- */
 
 /* Queues a copy of the record, and may report the failure of an earlier one. `partition` -1: by the key. */

@@ -31,6 +31,16 @@ struct sc_kafka_cursor {
     struct sc_kafka_record record;
 };
 
+struct sc_kafka_watch {
+    rd_kafka_queue_t *queue; /* of all partitions */
+    struct sc_kafka_watched {
+        rd_kafka_topic_t *topic;
+        int32_t number;
+        bool has_reached_end;
+    } *partitions; /* from malloc */
+    size_t n, n_at_end;
+};
+
 struct sc_kafka_client {
     struct sc_rdkafka fn;
     rd_kafka_t *handle;
@@ -42,6 +52,7 @@ struct sc_kafka_client {
     char last_error[512]; /* of a connection; librdkafka goes on trying */
     bool is_refused;      /* by authentication or TLS, so that trying again is useless */
     struct sc_kafka_cursor cursor;
+    struct sc_kafka_watch watch;
     rd_kafka_topic_t *target;        /* of the last record sent */
     SC_VEC(rd_kafka_vu_t) arguments; /* of a record to send */
     struct sc_error *undelivered;    /* the first such record */
@@ -59,9 +70,10 @@ struct sc_error *sc_kafka_poll(struct sc_kafka_client *c, const char *action, in
                                const struct sc_cancel *cancel);
 void sc_kafka_forget_errors(struct sc_kafka_client *c);
 
-/* consumer.c, producer.c, jaas.c */
+/* consumer.c, watch.c, producer.c, jaas.c */
 
 void sc_kafka_cursor_close(struct sc_kafka_client *c);
+void sc_kafka_watch_stop(struct sc_kafka_client *c);
 void sc_kafka_on_delivery(rd_kafka_t *handle, const rd_kafka_message_t *message, void *client);
 /* The user name and the password of a PlainLoginModule or ScramLoginModule, in `a`. */
 struct sc_error *sc_kafka_parse_jaas(struct sc_arena *a, struct sc_str text, struct sc_str *ret_user,

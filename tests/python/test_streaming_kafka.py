@@ -3,10 +3,12 @@
 import contextlib
 import ctypes
 import json
+import time
 import uuid
 
 import pytest
 from pyspark.errors import PySparkException
+from support.harness import until
 from test_io import fails, rows
 
 HEADERS = "array<struct<key:string,value:binary>>"
@@ -142,6 +144,21 @@ def test_a_stream_resumes_from_its_checkpoint(anywhere, broker, tmp_path):
     broker.fill(anywhere, source, 10, 13)
     assert broker.copy(anywhere, tmp_path, target, subscribe=source) == [3]
     assert values(broker.read(anywhere.read, subscribe=target)) == list(range(13))
+
+
+def test_an_idle_stream_wakes_for_new_records(spark, broker):
+    topic = broker.topic()
+    records = broker.read(spark.readStream, subscribe=topic, startingOffsets="earliest")
+    query = records.writeStream.format("memory").queryName("woken").start()
+    try:
+        for end in (1, 2, 3):
+            query.processAllAvailable()
+            time.sleep(0.15)  # for it to watch the partitions; the result is the same without
+            broker.fill(spark, topic, end - 1, end)
+            until("the record", lambda end=end: spark.table("woken").count() == end)
+    finally:
+        query.stop()
+    assert values(spark.table("woken")) == [0, 1, 2]
 
 
 def test_a_partition_that_is_gone_is_a_loss(spark, broker, tmp_path):

@@ -30,6 +30,7 @@ struct sc_source_offer {
     struct sc_str end;    /* of the next batch, within the source's limits; .p NULL or equal to the start: no rows */
     struct sc_str latest; /* regardless of limits, for progress reports; .p NULL: unknown */
     sc_ms retry_ms;       /* without rows: when to ask again; 0: after spark.sql.streaming.pollingDelay */
+    bool would_wait;      /* without rows: it would rather be asked again at once, with a time to wait */
     const struct sc_option *metrics;
     uint32_t n_metrics;
 };

@@ -8,6 +8,7 @@
 
 #define INITIAL "0"
 #define IDLE_RETRY_MS_MAX 100
+#define QUIET_LOOK_UP_MS 1000 /* a watcher sees neither new partitions nor failures */
 
 struct kafka_source {
     struct sc_stream_source base; /* first */
@@ -16,9 +17,12 @@ struct kafka_source {
     enum sc_trigger trigger;
     struct sc_arena mem;
     struct sc_kafka_client *client; /* NULL until it is needed */
+    struct sc_kafka_client *watcher; /* likewise */
     struct sc_str initial;          /* .p NULL until it is needed */
     struct sc_str target;           /* of AVAILABLE_NOW; likewise */
     sc_ms last_batch_ms;
+    sc_ms looked_up_ms;
+    bool is_caught_up; /* the last look-up found no new offsets */
 };
 
 static struct sc_error *connect_once(struct kafka_source *s) {
@@ -165,19 +169,40 @@ static bool should_wait(const struct kafka_source *s, double records, sc_ms idle
            idle_ms < s->options->max_delay_ms;
 }
 
+/* Waits for a record. *ret: none has come, and the offsets need no look-up. */
+static struct sc_error *stays_quiet(struct kafka_source *s, struct sc_run *x, const sc_kafka_offsets *known,
+                                    sc_ms wait_ms, bool *ret) {
+    *ret = false;
+    if (!wait_ms || !s->is_caught_up)
+        return NULL;
+    if (!s->watcher)
+        SC_TRY(sc_kafka_open_watcher(s->options->settings, &s->watcher));
+    *ret = sc_kafka_stays_quiet(s->watcher, known->v, known->n, wait_ms) &&
+           sc_now(x->r->clock) - s->looked_up_ms < QUIET_LOOK_UP_MS;
+    return NULL;
+}
+
 static struct sc_error *offer(struct sc_stream_source *source, struct sc_run *x, struct sc_str start, sc_ms wait_ms,
                               struct sc_source_offer *ret) {
     struct kafka_source *s = (struct kafka_source *)source;
     sc_kafka_offsets known, latest, from, end;
-    sc_ms now = sc_now(x->r->clock), idle_ms = now - s->last_batch_ms;
-    (void)wait_ms;
+    bool is_quiet;
     *ret = (struct sc_source_offer){.end = start};
     SC_TRY(parse_start(s, x, start, &known));
+    SC_TRY(stays_quiet(s, x, &known, wait_ms, &is_quiet));
+    if (is_quiet) {
+        ret->latest = start;
+        return add_metrics(x->a, &known, &known, ret);
+    }
+    const sc_ms now = sc_now(x->r->clock), idle_ms = now - s->last_batch_ms;
     SC_TRY(find_latest(s, x, &ret->latest));
     SC_TRY(parse(s, x, ret->latest, &latest));
     SC_TRY(align(s, x, &known, &latest, &from));
-    if ((start.p && is_same(&known, &latest)) || should_wait(s, total_lag(&from, &latest), idle_ms)) {
-        /* The longer it has been idle, the less often it asks. */
+    s->is_caught_up = start.p && is_same(&known, &latest);
+    s->looked_up_ms = now;
+    if (s->is_caught_up || should_wait(s, total_lag(&from, &latest), idle_ms)) {
+        ret->would_wait = s->is_caught_up && s->watcher && sc_kafka_is_watching(s->watcher);
+        /* Without a watcher: the longer it has been idle, the less often it asks. */
         ret->retry_ms = idle_ms < IDLE_RETRY_MS_MAX ? 0 : SC_MIN(idle_ms / 10, (sc_ms)IDLE_RETRY_MS_MAX);
         return add_metrics(x->a, &from, &latest, ret);
     }
@@ -207,6 +232,7 @@ static struct sc_error *read_batch(struct sc_stream_source *source, struct sc_ru
 
 static void close_source(struct sc_stream_source *source) {
     struct kafka_source *s = (struct kafka_source *)source;
+    sc_kafka_close(s->watcher);
     sc_kafka_close(s->client);
     sc_arena_free(&s->mem);
     free(s);
