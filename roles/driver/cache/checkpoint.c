@@ -4,6 +4,7 @@
 
 #include "private.h"
 #include "roles/common/conf/storage.h"
+#include "roles/driver/session/statement.h"
 
 static struct sc_error *make_directory(struct sc_run *x, struct sc_dataset *d) {
     const char *configured = sc_conf_get(&x->s->conf, "spark.checkpoint.dir");
@@ -26,48 +27,39 @@ static struct sc_error *make_directory(struct sc_run *x, struct sc_dataset *d) {
     return NULL;
 }
 
-/* Makes `to` a DataFrame over a new dataset. */
-static struct sc_error *checkpoint(struct sc_run *x, struct sc_dataframe *df, const struct sc_checkpoint *how,
-                                   struct sc_dataframe *to) {
-    struct sc_ast_rel *tree = SC_NEW(&to->shared.mem, struct sc_ast_rel);
+struct request {
+    struct sc_dataframe *from, *to;
+    const struct sc_checkpoint *how;
+    const struct sc_relation *leaf; /* the result: of a new dataset, which `to` holds */
+};
+
+static struct sc_error *checkpoint(struct sc_run *x, void *request) {
+    struct request *r = request;
     const struct sc_relation *filled;
     struct sc_cache *c;
     struct sc_dataset *d;
-    SC_TRY_ALLOC(tree);
     SC_TRY(sc_cache_of(x->s, &c));
-    SC_TRY(sc_dataset_new(c, SC_STR(""), &df->schema, &d));
-    SC_TRY(sc_hold_add(&to->hold, d));
+    SC_TRY(sc_dataset_new(c, SC_STR(""), &r->from->schema, &d));
+    SC_TRY(sc_hold_add(&r->to->hold, d));
     atomic_store(&c->has_leaves, true);
     d->lineage = SC_LINEAGE_DATAFRAME;
-    d->source = sc_shared_ref(df);
-    if (how->is_local)
-        d->retention.level = sc_retention_of(how->level, x->s->env.warner);
+    d->source = sc_shared_ref(r->from);
+    if (r->how->is_local)
+        d->retention.level = sc_retention_of(r->how->level, x->s->env.warner);
     else
         SC_TRY(make_directory(x, d));
-    *tree = (struct sc_ast_rel){.kind = SC_R_RELATION, .depth = 1, .relation = &d->leaf};
-    to->tree = tree;
-    return how->is_eager ? sc_dataset_read(x, d, NULL, SC_READ_FILL, &filled) : NULL;
-}
-
-static struct sc_error *run(struct sc_session *s, struct sc_dataframe *df, const struct sc_checkpoint *how,
-                            const struct sc_cancel *cancel, struct sc_dataframe *to) {
-    struct sc_result *r = sc_result_new(s, cancel);
-    struct sc_run x;
-    SC_TRY_ALLOC(r);
-    struct sc_error *e = sc_run_begin(s, r, &r->mem, SC_STR(""), &x);
-    if (!e) {
-        e = checkpoint(&x, df, how, to);
-        sc_txn_unlock(&x.txn);
-    }
-    sc_result_free(r);
-    return e ? e : sc_session_analyze(s, to, SC_STR(""), NULL, cancel);
+    r->leaf = &d->leaf;
+    return r->how->is_eager ? sc_dataset_read(x, d, NULL, SC_READ_FILL, &filled) : NULL;
 }
 
 struct sc_error *sc_session_checkpoint(struct sc_session *s, struct sc_dataframe *df, const struct sc_checkpoint *how,
                                        const struct sc_cancel *cancel, struct sc_dataframe **ret) {
     struct sc_dataframe *to;
     SC_TRY(sc_dataframe_new(&to));
-    struct sc_error *e = run(s, df, how, cancel, to);
+    struct request r = {df, to, how};
+    struct sc_error *e = sc_session_statement(s, cancel, SC_STR(""), checkpoint, &r);
+    if (!e)
+        e = sc_session_analyze_leaf(s, to, r.leaf, cancel);
     if (e)
         sc_shared_unref(to);
     else

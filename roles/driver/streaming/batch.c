@@ -8,6 +8,7 @@
 #include "private.h"
 #include "roles/common/plan/adaptive.h"
 #include "roles/common/plan/explain.h"
+#include "roles/driver/compiler/analyzer/relation/origin.h"
 #include "roles/driver/compiler/subplan.h"
 #include "sources/generated.h"
 
@@ -27,6 +28,8 @@ static struct sc_error *ask_source(struct sc_run *x, struct sc_stream_trigger *t
     b->end = b->offer.end.p ? b->offer.end : b->start;
     t->has_batch |= !sc_str_eq(b->start, b->end);
     sc_ms retry_ms = b->offer.retry_ms ? b->offer.retry_ms : q->polling_ms;
+    if (b->offer.would_wait && !t->wait_ms && q->n_sources == 1) /* the next trigger lets it */
+        retry_ms = 0;
     t->retry_ms = i ? SC_MIN(t->retry_ms, retry_ms) : retry_ms;
     return NULL;
 }
@@ -85,22 +88,6 @@ static struct sc_error *read_source(struct sc_run *x, struct sc_stream_trigger *
     return NULL;
 }
 
-/* The analyzer has given the source a last column for `_metadata`, which is in no file. */
-static struct sc_error *add_origin(struct sc_arena *a, const struct sc_schema *schema, const struct sc_relation **rel) {
-    struct sc_relation *wider = SC_NEW(a, struct sc_relation);
-    bool *in_folders = SC_NEW_N(a, bool, schema->n);
-    if (!wider || !in_folders)
-        return sc_error_no_memory();
-    *wider = **rel;
-    for (uint32_t i = 0; i < schema->n; i++)
-        in_folders[i] = i >= wider->schema.n || (wider->in_folders && wider->in_folders[i]);
-    wider->schema = *schema;
-    wider->in_folders = in_folders;
-    wider->distinct = NULL;
-    *rel = wider;
-    return NULL;
-}
-
 struct binding {
     struct sc_rewriter rewriter;
     const struct sc_stream_trigger *trigger;
@@ -118,8 +105,9 @@ static struct sc_error *bind_source(struct sc_rewriter *w, const struct sc_logic
     SC_TRY_ALLOC(*ret = scan);
     *scan = *n;
     scan->relation.rel = t->sources[i].relation;
-    if (n->relation.rel->schema.n > scan->relation.rel->schema.n)
-        return add_origin(w->a, &n->relation.rel->schema, &scan->relation.rel);
+    const struct sc_schema *analyzed = &n->relation.rel->schema;
+    if (analyzed->n > scan->relation.rel->schema.n) /* the query asks for `_metadata` */
+        return sc_relation_append_origin(w->a, analyzed->fields[analyzed->n - 1], &scan->relation.rel);
     return NULL;
 }
 

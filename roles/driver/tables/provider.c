@@ -20,7 +20,7 @@ struct sc_error *sc_provider_open(void *run, const struct sc_table *t, const str
     return sc_provider_of(run, t->format)->open(run, t, ret);
 }
 
-static struct sc_error *run_tasks(struct sc_run *x, const struct sc_provider *provider, struct sc_table_write *w) {
+struct sc_error *sc_provider_run_tasks(struct sc_run *x, const struct sc_provider *provider, struct sc_table_write *w) {
     struct sc_cursor *cursor;
     const struct sc_batch *results;
     struct sc_error *e;
@@ -39,7 +39,7 @@ struct sc_error *sc_run_write(struct sc_run *x, const struct sc_logical *plan, c
     struct sc_table_write *w;
     struct sc_error *e = provider->begin_write(x, plan, o, &w);
     if (!e) {
-        e = run_tasks(x, provider, w);
+        e = sc_provider_run_tasks(x, provider, w);
         e = e ? provider->abort(x, w, e) : provider->commit(x, w);
     }
     sc_txn_unlock(&x->txn);

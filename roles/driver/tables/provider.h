@@ -62,6 +62,8 @@ static inline bool sc_table_is_provided(const struct sc_table *t) {
 }
 /* For sc_scope.open; `run` is the statement. */
 struct sc_error *sc_provider_open(void *run, const struct sc_table *t, const struct sc_relation **ret);
+/* Runs the job of a write that has begun, and passes its results to `add_results`. The caller commits or aborts. */
+struct sc_error *sc_provider_run_tasks(struct sc_run *x, const struct sc_provider *provider, struct sc_table_write *w);
 
 /* Gives each relation of an optimized plan its splits (scan.c). */
 struct sc_error *sc_run_plan_scans(struct sc_run *x, const struct sc_logical **plan);

@@ -154,21 +154,9 @@ static struct sc_error *parse_bounds(struct sc_arena *a, const struct sc_stream_
 }
 
 static struct sc_error *parse_delay(const struct sc_stream_options *o, int64_t *ret_ms) {
-    static const struct {
-        const char *name;
-        int64_t ms;
-    } units[] = {{"", 1}, {"ms", 1}, {"s", 1000}, {"m", 60000}, {"min", 60000}, {"h", 3600000}, {"d", 86400000}};
     struct sc_str text = sc_stream_option(o, "maxTriggerDelay");
-    if (!text.p)
+    if (!text.p || (sc_parse_ms(text, 1, ret_ms) && *ret_ms >= 0))
         return NULL;
-    text = sc_str_trim(text);
-    for (size_t i = 0; i < SC_COUNTOF(units); i++) {
-        size_t digits = text.n - SC_MIN(text.n, strlen(units[i].name));
-        if (sc_str_ieqc(sc_str_sub(text, digits, text.n), units[i].name) &&
-            sc_stream_parse_int(sc_str_sub(text, 0, digits), ret_ms) && *ret_ms >= 0 &&
-            !__builtin_mul_overflow(*ret_ms, units[i].ms, ret_ms))
-            return NULL;
-    }
     return sc_stream_option_error(o, "maxTriggerDelay", "must be a duration such as 30s or 15m");
 }
 

@@ -1,6 +1,7 @@
 /* What reading and writing share: calls of workers, and their records. */
 #include "python.h"
 
+#include "roles/common/formats/options/options.h"
 #include "roles/driver/session/private.h"
 #include "roles/driver/session/python_call.h"
 
@@ -22,12 +23,9 @@ struct sc_error *sc_source_define(struct sc_run *x, struct sc_str name, const st
 
 struct sc_error *sc_source_options(struct sc_arena *a, const struct sc_option *options, uint32_t n, struct sc_str path,
                                    struct sc_option **ret, uint32_t *ret_n) {
-    SC_TRY_ALLOC(*ret = SC_NEW_N(a, struct sc_option, (size_t)n + 1));
-    for (uint32_t i = 0; i < n; i++)
-        (*ret)[i] = options[i];
-    (*ret)[n] = (struct sc_option){SC_STR("path"), path};
-    *ret_n = n + (path.n > 0);
-    return NULL;
+    *ret = (struct sc_option *)(uintptr_t)options; /* appending makes a copy */
+    *ret_n = n;
+    return path.n ? sc_options_append(a, ret, ret_n, SC_STR("path"), path) : NULL;
 }
 
 static const char *action_of(enum sc_source_job job) {

@@ -8,20 +8,6 @@ struct python_sink {
     const struct sc_stream_spec *spec;
 };
 
-static struct sc_error *run_write(struct sc_run *x, struct sc_table_write *write) {
-    const struct sc_batch *results = NULL;
-    struct sc_cursor *cursor;
-    struct sc_error *e;
-    SC_TRY(sc_run_job(x, write->plan, NULL, NULL, &cursor));
-    do {
-        e = cursor->next(cursor, &results);
-        if (!e && results)
-            e = sc_source_add_results(x, write, results);
-    } while (!e && results);
-    cursor->close(cursor);
-    return e;
-}
-
 static struct sc_error *add_batch(struct sc_stream_sink *s, struct sc_run *x, int64_t batch_id,
                                   const struct sc_logical *plan, int64_t *ret_rows) {
     const struct sc_stream_spec *spec = ((struct python_sink *)s)->spec;
@@ -31,7 +17,7 @@ static struct sc_error *add_batch(struct sc_stream_sink *s, struct sc_run *x, in
         to.replace = SC_REPLACE_ALL;
     SC_TRY(sc_source_options(x->a, spec->options, spec->n_options, spec->path, &to.options, &to.n_options));
     SC_TRY(sc_source_begin_batch(x, plan, &to, batch_id, &write));
-    struct sc_error *e = run_write(x, write);
+    struct sc_error *e = sc_provider_run_tasks(x, &sc_provider_python, write);
     *ret_rows = -1;
     return e ? sc_source_abort(x, write, e) : sc_source_commit(x, write);
 }

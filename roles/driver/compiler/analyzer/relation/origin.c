@@ -1,5 +1,7 @@
 /* What a query asks of the files that its rows come from: the column _metadata, which tables over files have besides their own, and the functions
  * input_file_name(), …, which are fields of it. Only where a statement names one of them do tables get the column. */
+#include "origin.h"
+
 #include "roles/common/formats/scan/origin.h"
 
 #include "relation.h"
@@ -25,23 +27,19 @@ bool sc_an_asks_origin(const struct sc_ast_expr *x) {
     return false;
 }
 
-struct sc_error *sc_an_add_origin(struct sc_an *an, const struct sc_relation **rel) {
+struct sc_error *sc_relation_append_origin(struct sc_arena *a, struct sc_field origin, const struct sc_relation **rel) {
     const struct sc_relation *r = *rel;
-    if (!sc_format_find(r->format))
-        return NULL; /* its rows come from no file */
-    struct sc_relation *x = SC_NEW(an->a, struct sc_relation);
-    struct sc_field *fields = SC_NEW_N(an->a, struct sc_field, (size_t)r->schema.n + 1);
-    bool *in_folders = SC_NEW_N(an->a, bool, (size_t)r->schema.n + 1);
-    uint64_t *distinct = SC_NEW_N(an->a, uint64_t, (size_t)r->schema.n + 1);
-    const struct sc_type *type = sc_origin_type(an->a, sc_str_ieqc(r->format, "parquet"));
-    if (!x || !fields || !in_folders || !distinct || !type) return sc_error_no_memory();
+    struct sc_relation *x = SC_NEW(a, struct sc_relation);
+    struct sc_field *fields = SC_NEW_N(a, struct sc_field, (size_t)r->schema.n + 1);
+    bool *in_folders = SC_NEW_N(a, bool, (size_t)r->schema.n + 1);
+    uint64_t *distinct = SC_NEW_N(a, uint64_t, (size_t)r->schema.n + 1);
+    if (!x || !fields || !in_folders || !distinct) return sc_error_no_memory();
     for (uint32_t i = 0; i < r->schema.n; i++) {
-        if (sc_an_name_eq(an, r->schema.fields[i].name, SC_ORIGIN_COLUMN)) return NULL; /* a column of its own comes first */
         fields[i] = r->schema.fields[i];
         in_folders[i] = r->in_folders && r->in_folders[i];
         distinct[i] = r->distinct ? r->distinct[i] : 0;
     }
-    fields[r->schema.n] = (struct sc_field){SC_ORIGIN_COLUMN, type, false};
+    fields[r->schema.n] = origin;
     in_folders[r->schema.n] = true;
     *x = *r;
     x->schema = (struct sc_schema){r->schema.n + 1, fields};
@@ -49,6 +47,17 @@ struct sc_error *sc_an_add_origin(struct sc_an *an, const struct sc_relation **r
     x->distinct = distinct;
     *rel = x;
     return NULL;
+}
+
+struct sc_error *sc_an_add_origin(struct sc_an *an, const struct sc_relation **rel) {
+    const struct sc_relation *r = *rel;
+    if (!sc_format_find(r->format))
+        return NULL; /* its rows come from no file */
+    for (uint32_t i = 0; i < r->schema.n; i++)
+        if (sc_an_name_eq(an, r->schema.fields[i].name, SC_ORIGIN_COLUMN)) return NULL; /* a column of its own comes first */
+    const struct sc_type *type = sc_origin_type(an->a, sc_str_ieqc(r->format, "parquet"));
+    SC_TRY_ALLOC(type);
+    return sc_relation_append_origin(an->a, (struct sc_field){SC_ORIGIN_COLUMN, type, false}, rel);
 }
 
 static struct sc_typed text(const struct sc_call *c, const char *s) {

@@ -1,0 +1,17 @@
+#include "statement.h"
+
+#include "private.h"
+
+struct sc_error *sc_session_statement(struct sc_session *s, const struct sc_cancel *cancel, struct sc_str text,
+                                      struct sc_error *(*fn)(struct sc_run *x, void *arg), void *arg) {
+    struct sc_result *r = sc_result_new(s, cancel);
+    struct sc_run x;
+    SC_TRY_ALLOC(r);
+    struct sc_error *e = sc_run_begin(s, r, &r->mem, text, &x);
+    if (!e) {
+        e = fn(&x, arg);
+        sc_txn_unlock(&x.txn);
+    }
+    sc_result_free(r);
+    return e;
+}
