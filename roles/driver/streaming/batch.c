@@ -52,6 +52,7 @@ static struct sc_error *choose_offsets(struct sc_run *x, struct sc_stream_trigge
     t->has_batch |= q->at.is_planned || q->at.needs_batch;
     if (t->wait_ms) /* waiting for rows is not part of the trigger */
         t->began = sc_when(q->clock);
+    t->has_batch |= q->runs_empty_batches && sc_stateful_has_due_timer(q->stateful, t->began.of_day / 1000);
     t->phase_began = t->began.ms;
     end_phase(t, SC_PHASE_LATEST_OFFSET);
     return NULL;
