@@ -48,7 +48,7 @@ static void pause_thread(struct sc_stream_trigger *t, uint64_t drains) {
     pthread_mutex_lock(&q->lock);
     q->message = t->has_batch || q->spec.interval_ms ? "Waiting for next trigger" : "Waiting for data to arrive";
     q->is_trigger_active = false;
-    if (!t->has_batch && q->drains_done < drains) {
+    if (!q->is_data_available && q->drains_done < drains) { /* timers may cause empty batches without end */
         q->drains_done = drains;
         pthread_cond_broadcast(&q->changed);
     }
