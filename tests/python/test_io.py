@@ -80,6 +80,14 @@ def test_several_paths_and_globs(spark, tmp_path):
         spark.read.schema("id long").parquet(str(tmp_path / "a"), str(tmp_path / "missing")).collect()
 
 
+def test_colons_in_names(spark, tmp_path):
+    for directory in "flat", "partitioned/t=10:30":
+        (tmp_path / directory).mkdir(parents=True)
+        (tmp_path / directory / "10:30:00.txt").write_text("a")
+    assert spark.read.text(str(tmp_path / "flat")).collect() == [("a",)]
+    assert spark.read.text(str(tmp_path / "partitioned")).collect() == [("a", "10:30")]
+
+
 def test_base_path(spark, server):
     numbers(spark, 4).write.partitionBy("p").parquet("relative")
     assert rows(spark.read.parquet("relative/p=1")) == [(1,), (3,)]

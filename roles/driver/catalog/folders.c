@@ -29,7 +29,7 @@ static uint32_t depth_of(struct sc_str path) {
     size_t i = 0;
     while (i < path.n && path.p[i] != ':' && path.p[i] != '/') i++;
     i = i < path.n && path.p[i] == ':' ? i + 1 : 0;
-    for (; i < path.n; i++) n += path.p[i] != '/' && (i == 0 || path.p[i - 1] == '/' || path.p[i - 1] == ':');
+    for (size_t first = i; i < path.n; i++) n += path.p[i] != '/' && (i == first || path.p[i - 1] == '/');
     return n;
 }
 
