@@ -309,6 +309,39 @@ def test_what_is_refused(spark, tmp_path):
         writer(stream(spark, tmp_path / "in"), tmp_path).outputMode("update").start(f"{tmp_path}/out")
 
 
+def test_a_query_may_not_read_what_it_writes(spark, tmp_path):
+    fill(tmp_path / "in", [0])
+
+    def start(out, checkpoint):
+        query = writer(stream(spark, tmp_path / "in", recursiveFileLookup=True), tmp_path)
+        return query.start(f"{tmp_path}/{out}", checkpointLocation=f"{tmp_path}/{checkpoint}")
+
+    for places in ("in", "checkpoint"), ("in/below", "checkpoint"), ("out", "other/../in/"):
+        with pytest.raises(PySparkException, match="would read it as input"):
+            start(*places)
+    assert (names(tmp_path), names(tmp_path / "in")) == (["in"], ["0.csv"])
+    finish(start("out", "in/_checkpoint"))
+    finish(start("out", "in/_checkpoint"))
+    assert output(spark, tmp_path) == [0]
+
+
+def test_a_refused_query_hides_no_files(spark, tmp_path):
+    fill(tmp_path / "in", [0])
+    spark.range(2).write.parquet(f"{tmp_path}/out")
+    with pytest.raises(PySparkException, match="checkpointLocation"):
+        stream(spark, tmp_path / "in").writeStream.start(f"{tmp_path}/out")
+    assert output(spark, tmp_path) == [0, 1]
+
+
+def test_locations_may_be_file_uris(spark, tmp_path):
+    for n, root in enumerate([f"file://{tmp_path}", tmp_path, f"file:{tmp_path}/."]):
+        fill(tmp_path / "in", [n])
+        copy(spark, root)
+    assert output(spark, tmp_path) == [0, 1, 2]
+    with pytest.raises(PySparkException, match="cannot specify a host"):
+        writer(stream(spark, tmp_path / "in"), tmp_path).start(f"file:/{tmp_path}/out")
+
+
 def test_from_table_to_table(spark, tmp_path):
     spark.sql("CREATE TABLE events (n INT, p STRING) USING json PARTITIONED BY (p)")
     spark.sql("CREATE TABLE flipped (p STRING, n INT) USING csv CLUSTERED BY (n) INTO 2 BUCKETS")

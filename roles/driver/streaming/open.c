@@ -1,4 +1,5 @@
 /* What a query opens before its first batch: the sink, the checkpoint, the state and the sources. */
+#include "checkpoint/log.h"
 #include "options.h"
 #include "private.h"
 #include "roles/common/conf/flag.h"
@@ -7,6 +8,7 @@
 #include "roles/driver/commit/uuid.h"
 #include "roles/driver/session/sharing.h"
 #include "roles/driver/tables/python/registry.h"
+#include "sources/overlap.h"
 
 #define REPORTS_MAX 100000
 #define WATERMARK_POLICY "spark.sql.streaming.multipleWatermarkPolicy"
@@ -95,8 +97,11 @@ static struct sc_error *choose_directory(struct sc_run *x, struct sc_stream_quer
         path = sc_str_c(sc_arena_printf(x->a, "%s/%s", parent, q->name ? q->name : q->run_id));
     SC_TRY_ALLOC(path.p);
     SC_TRY((q->is_temporary ? sc_run_absolute : sc_run_locate)(x, &path));
+    SC_TRY(sc_log_normalize(x->a, q->storage, &path));
     while (path.n > 1 && path.p[path.n - 1] == '/')
         path.n--;
+    if (!q->is_temporary)
+        SC_TRY(sc_file_sources_check_apart(x->a, q->spec.df->plan, path, "checkpoint"));
     q->directory = sc_arena_str(&q->shared.mem, path);
     SC_TRY_ALLOC(q->directory.p);
     return NULL;

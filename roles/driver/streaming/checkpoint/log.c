@@ -25,6 +25,13 @@ static struct sc_error *join(struct sc_str directory, const char *name, struct p
 
 /* ---- directories ---- */
 
+struct sc_error *sc_log_normalize(struct sc_arena *a, const struct sc_storage *s, struct sc_str *directory) {
+    bool exists;
+    if (sc_str_starts(*directory, SC_STR("file://"))) /* the storage refuses a host, which would become a directory */
+        SC_TRY(sc_path_exists(s, *directory, &exists));
+    return sc_path_normalize(a, directory);
+}
+
 /* A directory that we cannot write to has no entries of ours, and may refuse a sync. */
 static struct sc_error *sync_if_writable(const struct sc_storage *s, struct sc_str directory) {
     struct sc_sink *probe = NULL;

@@ -23,7 +23,9 @@ struct sc_log_name {
     bool is_compact;
 };
 
-/* Creates a directory with those above it. They and its entries are then durable, also if they existed. */
+/* Gives a located directory its one spelling, in `a`. */
+struct sc_error *sc_log_normalize(struct sc_arena *a, const struct sc_storage *s, struct sc_str *directory);
+/* Creates a normalized directory with those above it. They and its entries are then durable, even if they existed. */
 struct sc_error *sc_log_make_directory(const struct sc_storage *s, struct sc_str directory);
 /* STREAM_CONCURRENT if another query has the lock. *ret is NULL on a file system without locks. */
 struct sc_error *sc_log_lock(const struct sc_storage *s, struct sc_str directory, struct sc_lock **ret);

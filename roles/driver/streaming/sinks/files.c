@@ -8,6 +8,7 @@
 #include "roles/driver/streaming/checkpoint/file_log.h"
 #include "roles/driver/streaming/options.h"
 #include "roles/driver/streaming/sink.h"
+#include "roles/driver/streaming/sources/overlap.h"
 #include "roles/driver/tables/provider.h"
 
 #define OWNER "the file sink"
@@ -79,17 +80,43 @@ static void close_sink(struct sc_stream_sink *sink) {
     free(s);
 }
 
-static struct sc_error *warn_of_hiding(struct sc_run *x, struct sc_str directory) {
+static struct sc_error *take_log(struct file_sink *s) {
+    struct sc_log *log = &s->log.log;
+    SC_TRY(sc_log_make_directory(log->storage, log->directory));
+    SC_TRY(sc_log_lock(log->storage, log->directory, &s->lock));
+    log->lock = s->lock;
+    return NULL;
+}
+
+static struct sc_error *warn_of_hiding(const struct file_sink *s, struct sc_arena *a, const struct sc_warner *warner) {
     struct sc_file_info *entries;
     size_t n;
-    SC_TRY(sc_list_if_exists(x->a, x->reader.storage, directory, &entries, &n));
+    SC_TRY(sc_list_if_exists(a, s->log.log.storage, s->table->path, &entries, &n));
     while (n && sc_name_is_hidden(sc_path_base(entries[n - 1].path), entries[n - 1].is_dir))
         n--;
     if (n)
-        sc_warn(x->s->env.warner,
+        sc_warn(warner,
                 SC_STR_FMT " is not empty. From now on, only the files that the streaming query writes are read there.",
-                SC_STR_ARG(directory));
+                SC_STR_ARG(s->table->path));
     return NULL;
+}
+
+static struct sc_error *take_new_log(struct file_sink *s, struct sc_arena *a, const struct sc_warner *warner) {
+    struct sc_log_name *batches;
+    size_t n;
+    SC_TRY(take_log(s));
+    SC_TRY(sc_log_list(&s->log.log, a, &batches, &n));
+    return n ? SC_ERR(STREAM_CONCURRENT, {"path", s->log.log.directory.p}) : warn_of_hiding(s, a, warner);
+}
+
+/* A log hides the directory's other files from readers, so a query that is refused must not leave one. */
+static struct sc_error *begin_log(struct sc_stream_sink *sink, struct sc_session *user,
+                                  const struct sc_cancel *cancel) {
+    struct sc_arena scratch = {0};
+    (void)cancel;
+    struct sc_error *e = take_new_log((struct file_sink *)sink, &scratch, user->env.warner);
+    sc_arena_free(&scratch);
+    return e;
 }
 
 static struct sc_error *open_log(struct file_sink *s, struct sc_run *x, const struct sc_table *t) {
@@ -105,12 +132,15 @@ static struct sc_error *open_log(struct file_sink *s, struct sc_run *x, const st
         sc_arena_printf(&s->mem, "FileSink[%s" SC_STR_FMT "]", t->path.p[0] == '/' ? "file:" : "", SC_STR_ARG(t->path));
     if (!log->directory.p || !s->sink.description)
         return sc_error_no_memory();
-    SC_TRY(sc_log_make_directory(log->storage, log->directory));
-    SC_TRY(sc_log_lock(log->storage, log->directory, &s->lock));
-    log->lock = s->lock;
     SC_TRY(sc_file_log_open(&s->log, &x->s->conf, x->a));
+    if (s->log.latest < 0) {
+        s->sink.publish = begin_log;
+        return NULL;
+    }
+    SC_TRY(take_log(s));
+    SC_TRY(sc_file_log_open(&s->log, &x->s->conf, x->a)); /* the last writer may have added to it */
     s->sink.next_batch_id = s->log.latest + 1;
-    return s->log.latest < 0 ? warn_of_hiding(x, t->path) : NULL;
+    return NULL;
 }
 
 static struct sc_error *open_sink(struct sc_run *x, const struct sc_stream_spec *spec, struct sc_table *t,
@@ -120,7 +150,8 @@ static struct sc_error *open_sink(struct sc_run *x, const struct sc_stream_spec 
     sc_ms retention_ms = 0;
     if (retention.p && (!sc_parse_ms(retention, 1, &retention_ms) || retention_ms <= 0))
         return sc_stream_option_error(&o, "retention", "must be a time such as 7d");
-    SC_TRY(sc_path_normalize(x->a, &t->path));
+    SC_TRY(sc_log_normalize(x->a, x->reader.storage, &t->path));
+    SC_TRY(sc_file_sources_check_apart(x->a, spec->df->plan, t->path, "output"));
     struct file_sink *s = malloc(sizeof *s);
     SC_TRY_ALLOC(s);
     *s = (struct file_sink){.sink = {.add_batch = add_batch, .close = close_sink},
