@@ -7,6 +7,7 @@
 #include "roles/common/serde/forms.h"
 #include "roles/driver/commit/uuid.h"
 #include "roles/driver/session/sharing.h"
+#include "roles/driver/session/statement.h"
 #include "roles/driver/tables/python/registry.h"
 #include "sources/overlap.h"
 
@@ -36,17 +37,13 @@ struct sc_error *sc_stream_set_offset(char **to, struct sc_str offset) {
     return NULL;
 }
 
-static sc_ms duration_setting(const struct sc_conf *conf, const char *key, sc_ms otherwise) {
-    const char *text = sc_conf_get(conf, key);
-    int64_t ms = 0;
-    return text && sc_parse_ms(sc_str_c(text), 1, &ms) ? SC_MAX(ms, (int64_t)1) : otherwise;
-}
-
 static struct sc_error *read_settings(struct sc_stream_query *q) {
     const struct sc_conf *conf = &q->session->conf;
     int64_t reports = sc_conf_size(conf, "spark.sql.streaming.numRecentProgressUpdates", 100);
-    q->polling_ms = duration_setting(conf, "spark.sql.streaming.pollingDelay", 10);
-    q->idle_report_ms = duration_setting(conf, "spark.sql.streaming.noDataProgressEventInterval", 10000);
+    q->polling_ms = 10;
+    q->idle_report_ms = 10000;
+    SC_TRY(sc_stream_duration_setting(conf, "spark.sql.streaming.pollingDelay", &q->polling_ms));
+    SC_TRY(sc_stream_duration_setting(conf, "spark.sql.streaming.noDataProgressEventInterval", &q->idle_report_ms));
     q->batches_kept = SC_MAX(sc_conf_size(conf, "spark.sql.streaming.minBatchesToRetain", 100), (int64_t)2);
     q->runs_empty_batches = sc_conf_flag(conf, "spark.sql.streaming.noDataMicroBatches.enabled", true);
     q->reports_max = (size_t)SC_MIN(SC_MAX(reports, (int64_t)1), (int64_t)REPORTS_MAX);
@@ -81,20 +78,16 @@ static struct sc_error *open_sink(struct sc_run *x, void *query) {
 
 static struct sc_error *choose_directory(struct sc_run *x, struct sc_stream_query *q) {
     const struct sc_stream_options options = {"writeStream", q->spec.options, q->spec.n_options};
-    const char *parent = sc_conf_get(&x->s->conf, "spark.sql.streaming.checkpointLocation");
     const char *temporary = getenv("TMPDIR");
-    struct sc_str path = sc_stream_option(&options, SC_CHECKPOINT_OPTION);
-    if (path.p && !path.n)
-        return sc_stream_option_error(&options, SC_CHECKPOINT_OPTION, "must not be empty");
-    q->is_temporary = !path.p && !(parent && *parent);
+    struct sc_str path;
+    SC_TRY(sc_stream_checkpoint_location(&x->s->conf, &q->spec, q->run_id, x->a, &path));
+    q->is_temporary = !path.p;
     if (q->is_temporary && !q->sink->has_temporary_checkpoint)
         return sc_stream_option_error(&options, SC_CHECKPOINT_OPTION,
                                       "must be specified, or else the setting spark.sql.streaming.checkpointLocation");
     if (q->is_temporary)
         path =
             sc_str_c(sc_arena_printf(x->a, "%s/temporary-%s", temporary && *temporary ? temporary : "/tmp", q->run_id));
-    else if (!path.p)
-        path = sc_str_c(sc_arena_printf(x->a, "%s/%s", parent, q->name ? q->name : q->run_id));
     SC_TRY_ALLOC(path.p);
     SC_TRY((q->is_temporary ? sc_run_absolute : sc_run_locate)(x, &path));
     SC_TRY(sc_log_normalize(x->a, q->storage, &path));
@@ -203,6 +196,7 @@ static struct sc_error *open_checkpoint(struct sc_run *x, void *query) {
     SC_TRY(sc_stream_checkpoint_open(q->storage, q->directory, new_id, x->r->cancel, &q->checkpoint));
     SC_TRY_ALLOC(q->id = sc_arena_strdup(&q->shared.mem, sc_stream_checkpoint_id(q->checkpoint)));
     SC_TRY(sc_stream_checkpoint_recover(q->checkpoint, x->a, x->r->cancel, &recovery));
+    SC_TRY(sc_stream_order_sources(x, q, recovery.last.batch_id < 0));
     SC_TRY(resume(q, &recovery));
     SC_TRY(keep_watermark_policy(q, &recovery.last));
     SC_TRY(below_checkpoint(q, "state", &state.directory));
@@ -215,15 +209,13 @@ static struct sc_error *open_checkpoint(struct sc_run *x, void *query) {
 struct sc_error *sc_stream_prepare(struct sc_stream_query *q, struct sc_session *user, const struct sc_cancel *cancel) {
     if (!sc_dataframe_is_streaming(q->spec.df))
         return SC_ERR(STREAM_NOT_STREAMING, {0});
-    if (q->spec.df->n_observations)
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "observe on a streaming DataFrame"});
     if (q->spec.name.n)
         SC_TRY_ALLOC(q->name = sc_arena_strndup(&q->shared.mem, q->spec.name.p, q->spec.name.n));
     SC_TRY(sc_uuid_new(q->run_id));
     SC_TRY(read_settings(q));
     if (!q->sink)
-        SC_TRY(sc_stream_statement(user, cancel, SC_STR(""), open_sink, q));
-    SC_TRY(sc_stream_statement(q->session, cancel, SC_STR(""), open_checkpoint, q));
+        SC_TRY(sc_session_statement(user, cancel, SC_STR(""), open_sink, q));
+    SC_TRY(sc_session_statement(q->session, cancel, SC_STR(""), open_checkpoint, q));
     return q->sink->publish ? q->sink->publish(q->sink, user, cancel) : NULL;
 }
 

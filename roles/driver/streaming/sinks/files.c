@@ -202,6 +202,8 @@ static struct sc_error *definition_of(struct sc_run *x, const struct sc_stream_s
                                   .n_columns = schema->n,
                                   .columns = columns,
                                   .format = spec->format,
+                                  .n_cluster = spec->n_cluster_by,
+                                  .cluster = spec->cluster_by,
                                   .n_partition = spec->n_partition_by,
                                   .partition = partition};
     ret->location = spec->path.n ? spec->path : sc_stream_option(&o, "path");

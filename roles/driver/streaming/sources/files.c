@@ -281,6 +281,15 @@ static struct sc_error *detach(const struct file_source *s, struct sc_arena *a, 
     return NULL;
 }
 
+/* A file that was listed between its creation and its first write would be skipped for good. Spark reads it, because it
+ * looks at each file again after logging the batch. */
+static bool has_empty_file(const struct sc_listing *files) {
+    for (size_t i = 0; i < files->n; i++)
+        if (!files->v[i].size)
+            return true;
+    return false;
+}
+
 static struct sc_error *read_batch(struct sc_stream_source *source, struct sc_run *x, struct sc_str start,
                                    struct sc_str end, const struct sc_relation **ret) {
     struct file_source *s = (struct file_source *)source;
@@ -295,7 +304,7 @@ static struct sc_error *read_batch(struct sc_stream_source *source, struct sc_ru
     SC_TRY(parse_offset(s, start, &first));
     SC_TRY(parse_offset(s, end, &last));
     SC_TRY(sc_scope_for_table(x->a, &unprobed, &t, &scope));
-    if (!files.n || last != s->log.latest || first != last - 1)
+    if (!files.n || last != s->log.latest || first != last - 1 || has_empty_file(&files))
         SC_TRY(find_logged(s, x, scope, first, last, &files));
     SC_TRY(sc_folders_of_chosen(x->a, scope, &t, &files, &folders));
     t.n_partition = count_partition_columns(&t, &folders);
