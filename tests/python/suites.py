@@ -42,8 +42,7 @@ QUICK = [
     "parity:subquery",
 ]
 LATER = re.compile(
-    r"UNSUPPORTED_FEATURE[^\n]*(?i:stream|watermark|with_state|\bML\b|merge|\bORC\b|JDBC|\bRDD|"
-    r"resource.profile|barrier|Scala or Java)"
+    r"UNSUPPORTED_FEATURE[^\n]*(?i:\bML\b|merge|\bORC\b|JDBC|\bRDD|resource.profile|barrier|Scala or Java)"
 )
 # What the core suite sets aside instead: Hadoop's formats, and tests that call the JVM themselves.
 NEEDS_JVM = re.compile(r"UNSUPPORTED_FEATURE[^\n]*(Hadoop|SequenceFile|SystemProperty)|JVM_ATTRIBUTE_NOT_SUPPORTED")

@@ -193,6 +193,33 @@ def test_foreach_batch_of_a_stock_client_runs_beside_the_server(spark, tmp_path)
     assert not spark.catalog.tableExists("updates")
 
 
+def observed(query):
+    query.awaitTermination()
+    return [{name: row.asDict() for name, row in p.observedMetrics.items()} for p in query.recentProgress]
+
+
+def test_observed_metrics_see_each_row_once_on_both_sides_of_state(spark, tmp_path):
+    (tmp_path / "in").mkdir()
+    for i, text in enumerate(["a\na\nb\n", "b\nc\n"]):
+        (tmp_path / "in" / str(i)).write_text(text)
+        os.utime(tmp_path / "in" / str(i), (i, i))
+    lines = spark.readStream.option("maxFilesPerTrigger", 1).text(str(tmp_path / "in"))
+    fresh = lines.observe("all", F.count("*").alias("n"), F.max(F.lit(None).cast("int")).alias("none")).distinct()
+    writer = fresh.observe("new", F.min("value").alias("first")).writeStream.format("memory").queryName("observed")
+    query = writer.trigger(availableNow=True).start()
+    assert observed(query)[:2] == [
+        {"all": {"n": 3, "none": None}, "new": {"first": "a"}},
+        {"all": {"n": 2, "none": None}, "new": {"first": "c"}},
+    ]
+    assert [p.numInputRows for p in query.recentProgress][:2] == [3, 2]
+    assert values(spark.table("observed")) == ["a", "b", "c"]
+
+
+def test_a_metric_that_fails_is_left_out(spark):
+    bad = numbers(spark).observe("bad", F.sum(F.expr("1 div value"))).observe("good", F.sum("value").alias("sum"))
+    assert observed(bad.writeStream.format("noop").trigger(**ONE_BATCH).start()) == [{"good": {"sum": 3}}]
+
+
 def test_a_streaming_dataframe_is_explained(spark, capsys):
     df = spark.readStream.format("rate").load().withWatermark("timestamp", "1 second").dropDuplicates(["value"])
     df.where("1 = 1").explain(True)
@@ -200,6 +227,20 @@ def test_a_streaming_dataframe_is_explained(spark, capsys):
     assert "Filter" in analyzed
     assert "Filter" not in optimized
     assert "rate" in optimized
+
+
+def test_named_sources_keep_their_offsets_in_any_order(spark, tmp_path):
+    def run(**rows_per_batch):
+        reader = lambda name: spark.readStream.format("rate-micro-batch").name(name)  # noqa: E731
+        first, second = (reader(name).option("rowsPerBatch", n).load() for name, n in rows_per_batch.items())
+        writer = first.union(second).writeStream.option("checkpointLocation", str(tmp_path / "checkpoint"))
+        writer.trigger(**ONE_BATCH).start(str(tmp_path / "out")).awaitTermination()
+
+    run(one=1, three=3)
+    run(three=3, one=1)
+    assert values(spark.read.parquet(str(tmp_path / "out")).select("value")) == sorted([*range(2), *range(6)])
+    with pytest.raises(Exception, match=r"CANNOT_USE_STREAMING_CHECKPOINT.*\[one, three\].*\[one, two\]"):
+        run(one=1, two=3)
 
 
 def test_output_is_read_in_the_order_of_a_given_schema(spark, tmp_path):
@@ -210,6 +251,25 @@ def test_output_is_read_in_the_order_of_a_given_schema(spark, tmp_path):
     assert sorted(map(tuple, rows.collect())) == [(0, 0), (0, 2), (1, 1)]
     assert rows.select("_metadata.file_name").count() == 3
     assert spark.read.parquet(out).columns == ["value", "odd"]
+
+
+def test_a_new_table_records_its_clustering(spark, tmp_path):
+    writer = numbers(spark).writeStream.clusterBy("value").trigger(**ONE_BATCH)
+    writer.toTable("clustered", checkpointLocation=str(tmp_path)).awaitTermination()
+    described = [row.col_name for row in spark.sql("DESCRIBE clustered").collect()]
+    assert described == ["value", "# Clustering Information", "# col_name", "value"]
+    assert values(spark.table("clustered").select("value")) == [0, 1, 2]
+    spark.sql("DROP TABLE clustered")
+
+
+@pytest.mark.parametrize("key", ["pollingDelay", "noDataProgressEventInterval"])
+def test_an_invalid_time_in_a_setting_is_refused(spark, key):
+    spark.conf.set(f"spark.sql.streaming.{key}", "soon")
+    try:
+        with pytest.raises(IllegalArgumentException, match=f"'soon' of .*{key}.*expected a time"):
+            idle(spark).start()
+    finally:
+        spark.conf.unset(f"spark.sql.streaming.{key}")
 
 
 def test_a_classic_program_runs_its_callbacks_itself(sandbox):

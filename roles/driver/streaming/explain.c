@@ -2,6 +2,7 @@
 #include "roles/driver/compiler/explain.h"
 
 #include "private.h"
+#include "roles/driver/session/statement.h"
 
 struct explanation {
     const struct sc_logical *plan;
@@ -36,14 +37,14 @@ struct sc_error *sc_stream_explain(struct sc_stream_query *q, struct sc_session 
     pthread_mutex_unlock(&q->lock);
     SC_TRY_ALLOC(*ret);
     struct explanation e = {q->spec.df->plan, true, *ret, a, ret};
-    return is_extended ? sc_stream_statement(s, cancel, SC_STR(""), explain, &e) : NULL;
+    return is_extended ? sc_session_statement(s, cancel, SC_STR(""), explain, &e) : NULL;
 }
 
 struct sc_error *sc_stream_explain_dataframe(const struct sc_dataframe *df, struct sc_session *s,
                                              const struct sc_cancel *cancel, struct sc_arena *a, bool is_extended,
                                              char **ret) {
-    struct explanation e = {df->plan, is_extended,
-                            "== Physical Plan ==\nEach batch gets its own. StreamingQuery.explain() shows the latest.\n",
-                            a, ret};
-    return sc_stream_statement(s, cancel, SC_STR(""), explain, &e);
+    struct explanation e = {
+        df->plan, is_extended,
+        "== Physical Plan ==\nEach batch gets its own. StreamingQuery.explain() shows the latest.\n", a, ret};
+    return sc_session_statement(s, cancel, SC_STR(""), explain, &e);
 }

@@ -2,6 +2,7 @@
  * rows, so neither a source nor a stateful operator runs twice. */
 #include "base/json.h"
 #include "private.h"
+#include "roles/driver/session/statement.h"
 #include "roles/common/serde/json/write.h"
 #include "roles/driver/cache/action.h"
 
@@ -16,7 +17,7 @@ struct sc_error *sc_stream_fire(struct sc_stream_trigger *t, struct sc_str text)
     }
     struct sc_error *e = sc_action_observe(q->session, &q->cancel, q->spec.df);
     if (!e)
-        e = sc_stream_statement(q->session, &q->cancel, text, sc_stream_run_trigger, t);
+        e = sc_session_statement(q->session, &q->cancel, text, sc_stream_run_trigger, t);
     sc_action_end(&action);
     t->action = NULL;
     return e;

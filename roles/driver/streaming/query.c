@@ -2,6 +2,7 @@
 #include <time.h>
 
 #include "private.h"
+#include "roles/driver/session/statement.h"
 #include "roles/driver/app/side.h"
 
 #define STACK_BYTES ((size_t)64 << 20) /* the compiler recurses over plans */
@@ -63,7 +64,7 @@ static void pause_thread(struct sc_stream_trigger *t, uint64_t drains) {
 static struct sc_error *fire_triggers(struct sc_stream_query *q) {
     const char *text = q->name ? q->name : q->id;
     bool may_wait = false;
-    SC_TRY(sc_stream_statement(q->session, &q->cancel, sc_str_c(text), sc_stream_open_sources, q));
+    SC_TRY(sc_session_statement(q->session, &q->cancel, sc_str_c(text), sc_stream_open_sources, q));
     while (!sc_cancelled(&q->cancel)) {
         struct sc_stream_trigger t = {.query = q, .asked_at = sc_now(q->clock)};
         pthread_mutex_lock(&q->lock);

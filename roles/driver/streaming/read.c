@@ -1,6 +1,7 @@
 /* DataStreamReader: a DataFrame whose leaf is a streaming source. */
 #include "checkpoint/sink_log.h"
 #include "private.h"
+#include "roles/driver/session/statement.h"
 #include "roles/driver/catalog/remote.h"
 #include "roles/driver/compiler/subplan.h"
 #include "roles/driver/tables/provider.h"
@@ -128,5 +129,5 @@ struct sc_error *sc_session_reads_stream_output(struct sc_session *s, const stru
                                                 const struct sc_cancel *cancel, bool *ret) {
     struct output_probe probe = {df->tree->kind == SC_R_RELATION ? df->tree->relation->table : NULL, ret};
     *ret = false;
-    return probe.table ? sc_stream_statement(s, cancel, SC_STR(""), probe_output, &probe) : NULL;
+    return probe.table ? sc_session_statement(s, cancel, SC_STR(""), probe_output, &probe) : NULL;
 }

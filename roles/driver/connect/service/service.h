@@ -299,7 +299,7 @@ struct sc_error *sc_python_register(struct sc_request *r, const Connect__CommonI
 
 /* ---- streaming/: these are called without the session's lock ---- */
 
-#define SC_NEXT_BATCH "sparkc/next-batch" /* the type of an extension command */
+#define SC_NEXT_BATCH "sparkc/next-batch"     /* the type of an extension command */
 #define SC_AT_INITIALIZATION "initialization" /* a parameter of FOREACH_BATCH: the function could not be loaded */
 
 struct sc_error *sc_streams_start(struct sc_request *r, const Connect__WriteStreamOperationStart *m);

@@ -156,7 +156,8 @@ struct sc_error *sc_streams_find(struct sc_request *r, const char *id, const cha
                                  struct sc_session_query **ret) {
     pthread_mutex_lock(&r->server->mutex);
     struct sc_session_query *q = r->server->queries;
-    while (q && !(is_visible(q, r->session) && sc_str_eqc(sc_str_c(id), q->id) && sc_str_eqc(sc_str_c(run_id), q->run_id)))
+    while (q &&
+           !(is_visible(q, r->session) && sc_str_eqc(sc_str_c(id), q->id) && sc_str_eqc(sc_str_c(run_id), q->run_id)))
         q = q->next;
     *ret = q ? sc_shared_ref(q) : NULL;
     pthread_mutex_unlock(&r->server->mutex);

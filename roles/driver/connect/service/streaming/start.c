@@ -69,8 +69,6 @@ static struct sc_error *set_clustering(struct sc_planner *p, const message *m, s
     SC_TRY_ALLOC(names);
     if (m->n_clustering_column_names && m->n_partitioning_column_names)
         return SC_ERR(CLUSTER_AND_PARTITION, {0});
-    if (m->n_clustering_column_names && m->sink_destination_case == DESTINATION(TABLE_NAME))
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "clusterBy with toTable; create the table first"});
     for (size_t i = 0; i < m->n_clustering_column_names; i++)
         SC_TRY(sc_plan_name(p, m->clustering_column_names[i], &names[i]));
     spec->cluster_by = names;

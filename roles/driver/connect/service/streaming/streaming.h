@@ -30,8 +30,8 @@ struct sc_stream_context {
     struct sc_str checkpoint; /* as the user has spelled it; empty: a temporary one */
     struct sc_map tags;       /* of the operation that has started it */
     struct sc_batch_offer offer;
-    /* Where the function of foreachBatch gets its batches: `session`, or a copy that ends with the sink. Others than the
-     * sink only compare it. */
+    /* Where the function of foreachBatch gets its batches: `session`, or a copy that ends with the sink. Others than
+     * the sink only compare it. */
     struct sc_connect_session *batch_session;
     struct sc_update_collector collector; /* the query's thread's, once that runs; no `cancel`: it is not in use */
 };
