@@ -82,6 +82,46 @@ def window_of_windows(df):
     return inner.groupBy(F.window("window", "15 seconds")).agg(F.sum("count"), F.count("*"))
 
 
+def sides(df):
+    """Each side gets its own rows, and some of both."""
+    left = marked(df.where("id % 3 > 0")).selectExpr("k lk", "v lv", "t lt")
+    return left, marked(df.where("id % 3 < 2"), "15 seconds").selectExpr("k rk", "v rv", "t rt")
+
+
+def joined(condition, how):
+    def build(df):
+        left, right = sides(df)
+        return left.join(right, F.expr(condition), how)
+
+    return build
+
+
+def joined_by_window(df):
+    left, right = sides(df)
+    left, right = left.select("lv", F.window("lt", "5 seconds")), right.select("rv", F.window("rt", "5 seconds"))
+    return left.join(right, "window", "left")
+
+
+# The cases avoid two faults of Spark: its full outer join pairs null keys, and its left outer join never returns the
+# unmatched rows if the condition has an inequality such as lv > 0, which it mistakes for a range of time.
+IN_RANGE = "rt between lt - interval 2 seconds and lt + interval 3 seconds"
+JOINS = {
+    "join_unbounded": ("append", joined("lk = rk and lv = rv", "inner")),
+    "join_inner": ("append update", joined(f"lk = rk and {IN_RANGE}", "inner")),
+    "join_left": ("append", joined(f"lk = rk and {IN_RANGE} and lv != 0 and lv != rv", "left")),
+    "join_right": ("append", joined(f"lk <=> rk and {IN_RANGE}", "right")),
+    "join_full": ("append", joined(f"lk <=> rk and {IN_RANGE} and rv != 0", "full")),
+    "join_semi": ("append update", joined(f"lk = rk and {IN_RANGE}", "semi")),
+    "join_by_time": ("append", joined("lk <=> rk and lt = rt", "full")),
+    "join_by_window": ("append", joined_by_window),
+    "join_then_window": (
+        "append",
+        lambda df: (
+            joined(f"lk = rk and {IN_RANGE}", "left")(df).drop("rt").groupBy(F.window("lt", "10 seconds")).count()
+        ),
+    ),
+}
+
 # Both engines read a small file in order, so the first of two duplicates survives. Queries with a watermark keep the
 # event time: if Spark can prune that column, its dropDuplicates lets late rows through.
 QUERIES = {
@@ -117,6 +157,7 @@ QUERIES = {
     "deduplicate_then_count": ("update complete", lambda df: df.dropDuplicates(["id", "k"]).groupBy("k").count()),
     "window_of_windows": ("append", window_of_windows),
 }
+QUERIES |= JOINS
 CASES = {f"{name}_{mode}": (mode, build) for name, (modes, build) in QUERIES.items() for mode in modes.split()}
 
 
@@ -176,6 +217,14 @@ def record_spark(cases):
             spark.stop()
 
 
+def net_of_passing_rows(answer):
+    """A semi join of ours stores and removes a row that has a match on arrival, where Spark does neither."""
+    for batch in answer["batches"]:
+        for operator in batch["state"]:
+            operator["numRowsUpdated"] -= operator.pop("numRowsRemoved")
+    return answer
+
+
 def difference(got, want):
     if not want["outputs"][-1]:
         return "Spark gave no rows, so the case shows nothing"
@@ -195,7 +244,8 @@ def compare(label, cases, *options, env=None):
         spark = SparkSession.builder.remote(server.url).config(map=SETTINGS).create()
         for name in cases:
             try:
-                problem = difference(run_case(spark, name, server.directory), json.loads(answer_path(name).read_text()))
+                answers = run_case(spark, name, server.directory), json.loads(answer_path(name).read_text())
+                problem = difference(*(map(net_of_passing_rows, answers) if "semi" in name else answers))
             except pyspark.errors.PySparkException as e:
                 problem = " ".join(str(e).split())[:900]
             failures += problem is not None
@@ -221,4 +271,5 @@ def main(arguments):
     return int(failures > 0)
 
 
-sys.exit(main(sys.argv[1:]))
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))

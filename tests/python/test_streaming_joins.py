@@ -67,7 +67,9 @@ def test_a_join_resumes_from_its_checkpoint(request, tmp_path, session):
     feed = Feed(request.getfixturevalue(session), tmp_path)
     for rows in [*random_batches(1), FLUSH]:
         feed.resume(build(feed.rows), rows)
-    assert sorted(map(tuple, feed.spark.read.parquet(str(tmp_path / "out")).collect()), key=repr) == at_once(feed, build)
+    assert sorted(map(tuple, feed.spark.read.parquet(str(tmp_path / "out")).collect()), key=repr) == at_once(
+        feed, build
+    )
     with pytest.raises(PySparkException, match="STATE_STORE_VALUE_SCHEMA_NOT_COMPATIBLE"):
         feed.resume(joined(feed.rows, f"lk = rk and {IN_RANGE}", "left"), [])
 

@@ -116,6 +116,8 @@ static struct sc_error *record_match(struct sc_state_worker *w, struct sc_str ke
     char *value = sc_arena_strndup(w->scratch, entry.value.p, entry.value.n);
     SC_TRY_ALLOC(value);
     value[0] = 1;
+    if (w->join->spec->type == SC_JOIN_SEMI) /* it has been returned, so this batch can evict it */
+        entry.expiry = w->op->watermark_us;
     return sc_state_put(w->store, &(struct sc_state_entry){key, {value, entry.value.n}, entry.expiry});
 }
 
