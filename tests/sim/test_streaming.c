@@ -19,7 +19,7 @@
 #define FILE_ROWS 4
 #define START_S 1000 /* row n has the event time START_S + n * STEP_S */
 #define STEP_S 3
-#define DELAY_S 5
+#define DELAY_S 7 /* so that the last round closes a window */
 #define WINDOW_S 20
 #define LATE_FROM_FILE 3
 #define RESTART_STEPS 40 /* about as many as a restart has */
