@@ -1,6 +1,7 @@
-"""A checkpoint with state of format version 1 stays readable (docs/compatibility.md).
+"""Checkpoints with state of format version 1 stay readable (docs/compatibility.md).
 
-The sample is what two calls of `advance` left. Neither it nor the query may change; a new format gets its own.
+A sample is what two calls of `advance` or `advance_join` left. Neither it nor its query may change; a new format gets
+its own.
 """
 
 import shutil
@@ -31,3 +32,24 @@ def advance(spark, checkpoint):
 def test_a_query_continues_from_the_sample(spark, tmp_path):
     checkpoint = shutil.copytree(ROOT / "tests/compat/checkpoint", tmp_path / "checkpoint")
     assert advance(spark, checkpoint) == sorted(summarize(spark.range(3 * ROWS).toDF("value")).collect())
+
+
+def pair(numbers):
+    """Pairs each row with one of the batch before."""
+    left = numbers.selectExpr("value k", "array(concat('more than twelve bytes ', value)) a", "value / 2 d")
+    return left.join(numbers.selectExpr(f"value - {ROWS} k", "value later"), "k")
+
+
+def advance_join(spark, checkpoint):
+    numbers = spark.readStream.format("rate-micro-batch").option("rowsPerBatch", ROWS).load()
+    writer = pair(numbers).writeStream.foreachBatch(
+        lambda batch, _: batch.write.parquet(f"{checkpoint}.out", "overwrite")
+    )
+    writer.trigger(once=True).start(checkpointLocation=str(checkpoint)).awaitTermination()
+    return sorted(spark.read.parquet(f"{checkpoint}.out").collect())
+
+
+def test_a_join_continues_from_the_sample(spark, tmp_path):
+    checkpoint = shutil.copytree(ROOT / "tests/compat/checkpoint-join", tmp_path / "checkpoint")
+    expected = pair(spark.range(3 * ROWS).toDF("value")).where(f"later >= {2 * ROWS}")
+    assert advance_join(spark, checkpoint) == sorted(expected.collect())

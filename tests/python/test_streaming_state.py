@@ -1,8 +1,6 @@
 """Watermarks, and the streaming operators that keep state."""
 
-import json
 import random
-import uuid
 from datetime import UTC, datetime
 
 import pytest

@@ -7,7 +7,7 @@
 struct check {
     struct sc_opt *o;
     enum sc_output_mode mode;
-    const struct sc_logical *per_batch; /* an aggregate without state */
+    const struct sc_logical *per_batch;          /* an aggregate without state */
     const struct sc_logical *with_initial_state; /* a union that may have a static side */
     bool has_group_state;
 };
