@@ -31,6 +31,8 @@ struct sc_error *sc_plan_format(struct sc_planner *p, const char *source, struct
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "ORC files"});
     if (sc_str_ieqc(name, "jdbc") || sc_str_ends(name, SC_STR(".jdbc")))
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "the JDBC data source"});
+    if (sc_str_ieqc(name, "statestore") || sc_str_ieqc(name, "state-metadata"))
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "reading the state of a streaming query as a data source"});
     *ret = sc_format_short_name(name);
     return NULL;
 }
