@@ -194,7 +194,8 @@ struct sc_error *sc_state_commit(struct sc_state_store *s) {
 
 struct sc_state_figures sc_state_figures(const struct sc_state_store *s) {
     return (struct sc_state_figures){sc_state_table_summary(s->copy.table).rows, s->updated, s->removed,
-                                     sc_state_table_memory_bytes(s->copy.table), sc_state_table_first_expiry(s->copy.table)};
+                                     sc_state_table_memory_bytes(s->copy.table),
+                                     sc_state_table_first_expiry(s->copy.table)};
 }
 
 struct sc_error *sc_state_get(struct sc_state_store *s, struct sc_str key, struct sc_state_entry *ret) {

@@ -22,7 +22,9 @@ def _kind(t: Any) -> Any:
 def _children(t: Any) -> list[Any]:
     if _kind(t) == "struct":
         return [field["type"] for field in t["fields"]]
-    return [] if isinstance(t, str) else [t[key] for key in ("elementType", "keyType", "valueType", "sqlType") if key in t]
+    return (
+        [] if isinstance(t, str) else [t[key] for key in ("elementType", "keyType", "valueType", "sqlType") if key in t]
+    )
 
 
 def _shape(t: Any) -> str:

@@ -21,7 +21,8 @@ static const struct eval_type {
     {254, SC_PYTHON_AGGREGATE}, {201, SC_PYTHON_MAP},          {205, SC_PYTHON_MAP},
     {206, SC_PYTHON_MAP},       {207, SC_PYTHON_MAP},          {209, SC_PYTHON_MAP},
     {210, SC_PYTHON_MAP},       {215, SC_PYTHON_MAP},          {216, SC_PYTHON_MAP},
-    {208, SC_PYTHON_MAP}, {211, SC_PYTHON_MAP}, {212, SC_PYTHON_MAP}, {213, SC_PYTHON_MAP}, {214, SC_PYTHON_MAP},
+    {208, SC_PYTHON_MAP},       {211, SC_PYTHON_MAP},          {212, SC_PYTHON_MAP},
+    {213, SC_PYTHON_MAP},       {214, SC_PYTHON_MAP},
 };
 
 static struct sc_error *find_eval_type(const Connect__CommonInlineUserDefinedFunction *m,

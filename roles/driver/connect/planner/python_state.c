@@ -115,8 +115,9 @@ static struct sc_error *check_keys(struct sc_planner *p, const struct call *c, c
     for (size_t i = 0; i < c->rows.n_keys; i++) {
         const struct sc_type *t = rows->fields[i].type;
         if (!is_plain_key(t))
-            return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("a Python function with state whose key has the type %s",
-                                                                sc_type_sql(&p->scratch, t))});
+            return SC_ERR(UNSUPPORTED_FEATURE,
+                          {"feature", SC_F("a Python function with state whose key has the type %s",
+                                           sc_type_sql(&p->scratch, t))});
         are_alike = are_alike && (!initial || sc_type_eq(t, initial->fields[i].type));
     }
     if (are_alike)

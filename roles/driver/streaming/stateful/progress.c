@@ -28,10 +28,17 @@ static void put_event_time(struct sc_buf *b, const struct sc_stateful *s) {
 /* In the order of sparkc_worker/state/store.py. */
 static void put_counters(struct sc_buf *b, const struct sc_stateful_operator *o) {
     static const char *const names[SC_STATE_COUNTERS] = {
-        "numValueStateVars",        "numListStateVars",        "numMapStateVars",
-        "numValueStateWithTTLVars", "numListStateWithTTLVars", "numMapStateWithTTLVars",
-        "numDeletedStateVars",      "numRegisteredTimers",     "numDeletedTimers",
-        "numExpiredTimers",         "numValuesRemovedDueToTTLExpiry",
+        "numValueStateVars",
+        "numListStateVars",
+        "numMapStateVars",
+        "numValueStateWithTTLVars",
+        "numListStateWithTTLVars",
+        "numMapStateWithTTLVars",
+        "numDeletedStateVars",
+        "numRegisteredTimers",
+        "numDeletedTimers",
+        "numExpiredTimers",
+        "numValuesRemovedDueToTTLExpiry",
     };
     for (size_t k = 0; k < SC_STATE_COUNTERS; k++) {
         uint64_t sum = 0;

@@ -100,10 +100,8 @@ static struct sc_error *check_stream_join(const struct check *c, enum sc_join_ty
     if (type > SC_JOIN_SEMI)
         return refuse(
             "LeftAnti joins with a streaming DataFrame/Dataset on the right are not supported, nor is Except.");
-    if (c->mode == SC_OUTPUT_UPDATE && (type == SC_JOIN_INNER || type == SC_JOIN_SEMI))
+    if (c->mode == SC_OUTPUT_APPEND || (c->mode == SC_OUTPUT_UPDATE && (type == SC_JOIN_INNER || type == SC_JOIN_SEMI)))
         return check_chain(c, in);
-    if (c->mode == SC_OUTPUT_APPEND)
-        return NULL;
     return refuse(SC_F("Join between two streaming DataFrames/Datasets is not supported in %s output mode, only in "
                        "Append output mode.",
                        c->mode == SC_OUTPUT_UPDATE ? "Update" : "Complete"));
