@@ -187,6 +187,8 @@ def main(arguments):
     time.tzset()
     semantics.CASES, semantics.answer_path = CASES, answer_path
     semantics.SETTINGS["spark.sql.streaming.stateStore.providerClass"] = ROCKSDB
+    semantics.FEWER_PROCESSES["spark.sql.streaming.stateStore.rocksdb.changelogCheckpointing.enabled"] = "true"
+    del semantics.FEWER_PROCESSES["spark.hadoop.fs.file.impl"]  # RocksDB's files cannot be copied with it
     missing = [name for name in arguments or CASES if not answer_path(name).exists()]
     if missing and arguments[:1] != ["--record"]:
         subprocess.run([sys.executable, __file__, "--record", *missing], timeout=semantics.TIMEOUT_S, check=True)

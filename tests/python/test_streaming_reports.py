@@ -110,8 +110,8 @@ def test_the_event_time_is_dropped_after_deduplication_within_the_watermark(job)
 
 def test_a_limit_below_an_aggregation_is_not_applied_to_each_batch(job):
     """SPARK-30658"""
-    with pytest.raises(PySparkException, match="UNSUPPORTED_FEATURE.*a limit before the aggregation"):
-        job.complete(job.source().limit(3).groupBy().count(), "a")
+    count = job.source().limit(3).groupBy("k").count().orderBy("k").limit(1)
+    assert [job.complete(count, "a", "a") for _ in range(3)] == [[("a", 2)], [("a", 3)], [("a", 3)]]
 
 
 def test_a_limit_above_an_operator_leaves_its_state_whole(job):

@@ -15,7 +15,7 @@ struct rewrite {
     struct sc_stateful *s;
     struct sc_opt *o;
     bool describes;
-    uint32_t n_operators, n_watermarks;
+    uint32_t n_operators, n_watermarks, n_aggregates;
     const struct sc_logical *per_batch; /* an aggregate without state */
     const struct sc_attr *session;      /* a session window that awaits its aggregate */
     int64_t lag_ms;                     /* how far joins below the current node hold its watermark back */

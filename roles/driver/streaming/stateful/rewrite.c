@@ -230,6 +230,7 @@ static struct sc_error *visit(struct rewrite *r, const struct sc_logical **plan,
     if (n->op == SC_L_PYTHON_MAP)
         r->per_batch = sc_stateful_python_groups(n);
     const struct sc_exprs above = r->above;
+    const uint32_t n_aggregates = r->n_aggregates;
     uint32_t n_streams;
     SC_TRY(sc_st_new_node(r, *n, n->children, n->n_children, &n));
     SC_TRY(visit_children(r, n, &n_streams));
@@ -240,13 +241,14 @@ static struct sc_error *visit(struct rewrite *r, const struct sc_logical **plan,
     SC_TRY(sc_st_follow_event_times(r, n));
     switch (n->op) {
     case SC_L_AGGREGATE:
+        r->n_aggregates += !is_per_batch;
         return is_per_batch ? NULL : aggregate(r, n, plan);
     case SC_L_DEDUPLICATE:
         return deduplicate(r, n, plan);
     case SC_L_JOIN:
         return n_streams == 2 ? sc_st_join(r, n, &above, plan) : NULL;
-    case SC_L_LIMIT:
-        return r->s->spec.mode == SC_OUTPUT_APPEND ? limit(r, n, plan) : NULL;
+    case SC_L_LIMIT: /* above a complete aggregation it sees all rows in every batch */
+        return r->s->spec.mode == SC_OUTPUT_APPEND || r->n_aggregates == n_aggregates ? limit(r, n, plan) : NULL;
     case SC_L_PYTHON_MAP:
         return sc_st_python_api(n) ? sc_st_python(r, n, plan) : NULL;
     case SC_L_WATERMARK:

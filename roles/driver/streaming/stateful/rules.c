@@ -25,10 +25,6 @@ static struct sc_error *refuse(const char *message) {
     return SC_ERR(STREAM_PLAN, {"message", message});
 }
 
-static struct sc_error *unsupported(const char *feature) {
-    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", feature});
-}
-
 static bool takes_groups(const struct sc_logical *n) {
     return n->op == SC_L_PYTHON_MAP && sc_record_number(n->python_map.record, "groups");
 }
@@ -131,13 +127,11 @@ static struct sc_error *check_aggregate(const struct check *c, const struct sc_l
     return check_chain(c, in);
 }
 
-static struct sc_error *check_limit(const struct check *c, const struct sc_logical *n, struct flow in) {
+static struct sc_error *check_limit(const struct check *c, const struct sc_logical *n) {
     if (n->limit.offset)
         return refuse("Offset is not supported on streaming DataFrames/Datasets.");
     if (c->mode == SC_OUTPUT_UPDATE)
         return refuse("Limits are not supported on streaming DataFrames/Datasets in Update output mode.");
-    if (c->mode == SC_OUTPUT_COMPLETE && !in.is_aggregated)
-        return unsupported("a limit before the aggregation of a stream in complete mode");
     return NULL;
 }
 
@@ -149,7 +143,7 @@ static struct sc_error *check_node(const struct check *c, const struct sc_logica
         return refuse("Sorting is not supported on streaming DataFrames/Datasets, unless it is on aggregated "
                       "DataFrame/Dataset in Complete output mode.");
     case SC_L_LIMIT:
-        return check_limit(c, n, in);
+        return check_limit(c, n);
     case SC_L_WINDOW:
         return refuse("Non-time-based windows are not supported on streaming DataFrames/Datasets. Group by the "
                       "function window(), or use window functions in foreachBatch.");
