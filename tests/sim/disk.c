@@ -81,12 +81,12 @@ static bool set_name(struct image *m, struct sc_str path, uint32_t node) {
         return false;
     uint32_t i = find_name(m, parent, sc_path_base(path));
     if (!i && node) {
-        const struct name name = {copy_text(m, sc_path_base(path)), .next = m->nodes.v[parent].first_name};
+        const struct name name = {copy_text(m, sc_path_base(path)), node, .next = m->nodes.v[parent].first_name};
         must(sc_vec_push(&m->mem, &m->names, name));
-        i = (uint32_t)m->names.n - 1;
-        m->nodes.v[parent].first_name = i;
+        m->nodes.v[parent].first_name = (uint32_t)m->names.n - 1;
+    } else {
+        m->names.v[i].node = node;
     }
-    m->names.v[i].node = node;
     return true;
 }
 

@@ -32,7 +32,7 @@ struct scenario {
     bool is_stateful;
     unsigned n_files, round_files;
     void (*expect)(unsigned n_files, struct sc_buf *ret); /* the sorted lines of the output, each with a semicolon */
-    const char *reached[4], *purged[4];                   /* files at the end, which show what the rounds have covered */
+    const char *reached[4], *purged[4]; /* files at the end, which show what the rounds have covered */
 };
 
 enum fault { KILL, POWER_CUT, PARTIAL_POWER_CUT, BAD_CHANGE, BAD_READ };
@@ -217,7 +217,11 @@ static bool run_query(struct fixture *f) {
 
 /* Returns the call that was hit, or NULL. */
 static const char *run_with_fault(struct fixture *f, enum fault fault, unsigned step) {
-    sim_disk_arm(f->disk, fault == BAD_READ ? SIM_DISK_BAD_READ : fault == BAD_CHANGE ? SIM_DISK_BAD_CHANGE : SIM_DISK_DEATH, step);
+    sim_disk_arm(f->disk,
+                 fault == BAD_READ     ? SIM_DISK_BAD_READ
+                 : fault == BAD_CHANGE ? SIM_DISK_BAD_CHANGE
+                                       : SIM_DISK_DEATH,
+                 step);
     run_query(f);
     if (fault == POWER_CUT || fault == PARTIAL_POWER_CUT)
         sim_disk_cut_power(f->disk, fault == POWER_CUT ? NULL : &f->luck);
@@ -251,7 +255,8 @@ static bool try_steps(struct fixture *f, uint64_t seed, bool of_reads, unsigned 
         const char *hit = run_with_fault(f, fault, step);
         if (!hit)
             return true;
-        int n = snprintf(report, sizeof report, "with %u files and fault %d at step %u (%s)", n_files, fault, step, hit);
+        int n =
+            snprintf(report, sizeof report, "with %u files and fault %d at step %u (%s)", n_files, fault, step, hit);
         if (getenv("SC_SIM_TRACE"))
             (void)fprintf(stderr, "%s\n", report);
         const char *problem = recover(f, files_before, n_files);

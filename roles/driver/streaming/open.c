@@ -14,20 +14,6 @@
 #define REPORTS_MAX 100000
 #define WATERMARK_POLICY "spark.sql.streaming.multipleWatermarkPolicy"
 
-struct sc_error *sc_stream_statement(struct sc_session *s, const struct sc_cancel *cancel, struct sc_str text,
-                                     struct sc_error *(*fn)(struct sc_run *x, void *arg), void *arg) {
-    struct sc_result *r = sc_result_new(s, cancel);
-    struct sc_run x;
-    SC_TRY_ALLOC(r);
-    struct sc_error *e = sc_run_begin(s, r, &r->mem, text, &x);
-    if (!e) {
-        e = fn(&x, arg);
-        sc_txn_unlock(&x.txn);
-    }
-    sc_result_free(r);
-    return e;
-}
-
 struct sc_error *sc_stream_set_offset(char **to, struct sc_str offset) {
     char *copy = NULL;
     if (offset.p)

@@ -91,9 +91,6 @@ struct sc_error *sc_stream_prepare(struct sc_stream_query *q, struct sc_session 
 struct sc_error *sc_stream_open_sources(struct sc_run *x, void *query);
 /* Releases all but what the functions of query.h read; may be repeated. */
 void sc_stream_release(struct sc_stream_query *q);
-/* Calls `fn` in a new statement of the session. */
-struct sc_error *sc_stream_statement(struct sc_session *s, const struct sc_cancel *cancel, struct sc_str text,
-                                     struct sc_error *(*fn)(struct sc_run *x, void *arg), void *arg);
 /* Replaces *to by a copy of the offset. */
 struct sc_error *sc_stream_set_offset(char **to, struct sc_str offset);
 
