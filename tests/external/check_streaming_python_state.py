@@ -6,6 +6,7 @@ import hashlib
 import os
 import subprocess
 import sys
+import tempfile
 import time
 from pathlib import Path
 
@@ -17,6 +18,12 @@ from pyspark.sql import functions as F
 from pyspark.sql.streaming import StatefulProcessor
 
 ROCKSDB = "org.apache.spark.sql.execution.streaming.state.RocksDBStateStoreProvider"
+# Spark starts Python for every task, and would compile PySpark from its archive and import pandas each time.
+SITE = """import sys
+sys.path[:] = [path for path in sys.path if not path.endswith("pyspark.zip")]
+if "pyspark.daemon" in sys.orig_argv:
+    import pandas, pyarrow.compute, pyspark.worker, pyspark.sql.streaming.proto.StateMessage_pb2
+"""
 SEEN = "seen string"
 
 
@@ -182,16 +189,24 @@ def answer_path(name, stock=semantics.answer_path):
     return stock(f"{name}-{hashlib.sha256(Path(__file__).read_bytes()).hexdigest()[:16]}")
 
 
+def record(cases):
+    with tempfile.TemporaryDirectory(prefix="sc-site-") as directory:
+        Path(directory, "sitecustomize.py").write_text(SITE)
+        env = os.environ | {"PYTHONPATH": directory}
+        subprocess.run([sys.executable, __file__, "--record", *cases], env=env, timeout=semantics.TIMEOUT_S, check=True)
+
+
 def main(arguments):
     os.environ |= {"TZ": "UTC", "PYSPARK_PYTHON": sys.executable}
     time.tzset()
     semantics.CASES, semantics.answer_path = CASES, answer_path
     semantics.SETTINGS["spark.sql.streaming.stateStore.providerClass"] = ROCKSDB
     semantics.FEWER_PROCESSES["spark.sql.streaming.stateStore.rocksdb.changelogCheckpointing.enabled"] = "true"
+    semantics.FEWER_PROCESSES["spark.sql.shuffle.partitions"] = "1"
     del semantics.FEWER_PROCESSES["spark.hadoop.fs.file.impl"]  # RocksDB's files cannot be copied with it
     missing = [name for name in arguments or CASES if not answer_path(name).exists()]
     if missing and arguments[:1] != ["--record"]:
-        subprocess.run([sys.executable, __file__, "--record", *missing], timeout=semantics.TIMEOUT_S, check=True)
+        record(missing)
     return semantics.main(arguments)
 
 

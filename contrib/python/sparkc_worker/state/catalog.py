@@ -58,7 +58,7 @@ def evolution(old: Any, new: Any) -> codec.Converter:
     return lambda values: None if values is None else list(map(item, values))
 
 
-def _refuse(condition: str, name: str, had: str, has: str) -> Exception:
+def _refuse(condition: str, name: str, had: str, has: str) -> Any:
     return PySparkRuntimeError(f"[{condition}] The state variable {name} was stored {had}, but is now {has}. {REMEDY}")
 
 
@@ -69,7 +69,7 @@ class Catalog:
         self._store = store
         self._evolves = evolves
         self._stored = next(store.get([KEY]))
-        self._all = codec.loads(self._stored) if self._stored else {"next": 0, "variables": {}}
+        self._all: Any = codec.loads(self._stored) if self._stored else {"next": 0, "variables": {}}
         self._first_new_id = self._all["next"]
 
     def _check_values(self, name: str, schemas: list[Any], new: Any) -> None:

@@ -19,7 +19,7 @@ TIMERS = b"t"
 ENCODING = "spark.sql.streaming.stateStore.encodingFormat"
 
 
-def _wrong_moment(operation: str, remedy: str) -> Exception:
+def _wrong_moment(operation: str, remedy: str) -> Any:
     return PySparkRuntimeError(
         "[STATEFUL_PROCESSOR_CANNOT_PERFORM_OPERATION_WITH_INVALID_HANDLE_STATE] "
         f"The processor cannot call {operation} now. Call it {remedy}."
