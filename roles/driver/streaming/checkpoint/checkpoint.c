@@ -145,6 +145,10 @@ static struct sc_error *parse_batch_metadata(const struct sc_log *log, const cha
     return e;
 }
 
+static bool is_one_line(struct sc_str offset) {
+    return offset.n && !memchr(offset.p, '\n', offset.n) && !memchr(offset.p, '\r', offset.n);
+}
+
 static struct sc_error *read_offsets(const struct sc_log *log, int64_t batch_id, struct sc_arena *a,
                                      const struct sc_cancel *cancel, struct sc_offset_entry *ret) {
     const char *name = SC_LOG_NAME(batch_id, false);
@@ -158,8 +162,8 @@ static struct sc_error *read_offsets(const struct sc_log *log, int64_t batch_id,
         SC_TRY(parse_batch_metadata(log, name, a, line, ret));
     while (sc_log_next_line(&text, &line)) {
         struct sc_str offset = {0};
-        if (!line.n || offsets.n == SOURCES_MAX)
-            return sc_log_corrupt(log, name, "it has an empty offset, or too many");
+        if (!is_one_line(line) || offsets.n == SOURCES_MAX)
+            return sc_log_corrupt(log, name, "it has an empty or broken offset, or too many");
         if (!sc_str_eqc(line, NO_OFFSET))
             SC_TRY_ALLOC((offset = sc_arena_str(a, line)).p);
         SC_TRY_ALLOC(sc_vec_push(a, &offsets, offset));
@@ -223,7 +227,7 @@ struct sc_error *sc_stream_checkpoint_plan(struct sc_stream_checkpoint *c, const
     struct sc_buf text = {0};
     SC_TRY(sc_cancel_check(cancel));
     for (const struct sc_str *o = entry->offsets; o < entry->offsets + entry->n_offsets; o++)
-        if (o->p && (!o->n || memchr(o->p, '\n', o->n) || memchr(o->p, '\r', o->n)))
+        if (o->p && !is_one_line(*o))
             return SC_ERR(INVALID_ARGUMENT, {"what", "Cannot log the offset of a source"},
                           {"reason", "it is not a single line"});
     sc_put_fmt(&text, "v1\n{\"batchWatermarkMs\":%" PRId64 ",\"batchTimestampMs\":%" PRId64 ",\"conf\":{",

@@ -58,6 +58,11 @@ static struct sc_error *parse_uri(const struct sc_storage *s, struct sc_arena *a
     return sc_storage_is_remote(s, *ret) ? sc_storage_locate(a, s, ret) : sc_path_normalize(a, ret);
 }
 
+/* Of a normalized path. A NUL would cut it short, so that it names another file. */
+static bool is_location(struct sc_str path) {
+    return sc_path_is_absolute(path) && !sc_str_starts(path, SC_STR("file:")) && !memchr(path.p, 0, path.n);
+}
+
 /* ---- entries ---- */
 
 static void put_entry(const struct sc_file_log *l, struct sc_buf *b, int64_t batch_id, const struct sc_logged_file *f) {
@@ -83,11 +88,12 @@ static struct sc_error *parse_entry(const struct sc_file_log *l, const char *nam
     *ret = (struct sc_logged_file){.mtime_ms = SC_MAX(json_integer_value(time), 0),
                                    .batch_id = is_source ? json_integer_value(number) : -1,
                                    .size = is_source ? 0 : (uint64_t)json_integer_value(number)};
-    struct sc_error *e = uri.n && json_is_integer(time) && json_is_integer(number)
-                             ? parse_uri(l->log.storage, a, uri, &ret->path)
-                             : sc_log_corrupt(&l->log, name, "it has a line that does not describe a file");
+    const bool is_whole = uri.n && json_is_integer(time) && json_is_integer(number) && json_integer_value(number) >= 0;
+    struct sc_error *e = is_whole ? parse_uri(l->log.storage, a, uri, &ret->path) : NULL;
     json_decref(object);
-    return e;
+    if (e || (is_whole && is_location(ret->path)))
+        return e;
+    return sc_log_corrupt(&l->log, name, "it has a line that does not describe a file");
 }
 
 /* ---- opening ---- */
