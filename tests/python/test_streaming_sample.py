@@ -4,6 +4,7 @@ A sample is what two calls of `advance` or `advance_join` left. Neither it nor i
 its own.
 """
 
+import json
 import shutil
 
 from pyspark.sql import functions as F
@@ -53,3 +54,18 @@ def test_a_join_continues_from_the_sample(spark, tmp_path):
     checkpoint = shutil.copytree(ROOT / "tests/compat/checkpoint-join", tmp_path / "checkpoint")
     expected = pair(spark.range(3 * ROWS).toDF("value")).where(f"later >= {2 * ROWS}")
     assert advance_join(spark, checkpoint) == sorted(expected.collect())
+
+
+def advance_named(spark, checkpoint, **rows_per_batch):
+    """`checkpoint-named` is what one call with three=3, one=1 left."""
+    readers = [spark.readStream.name(name).option("rowsPerBatch", n) for name, n in rows_per_batch.items()]
+    first, second = (reader.format("rate-micro-batch").load() for reader in readers)
+    writer = first.union(second).writeStream.format("noop").trigger(once=True)
+    query = writer.start(checkpointLocation=str(checkpoint))
+    query.awaitTermination()
+    return [(json.loads(s.endOffset)["offset"], s.numInputRows) for s in query.lastProgress.sources]
+
+
+def test_named_sources_continue_from_their_sample_in_another_order(spark, tmp_path):
+    checkpoint = shutil.copytree(ROOT / "tests/compat/checkpoint-named", tmp_path / "checkpoint")
+    assert advance_named(spark, checkpoint, one=1, three=3) == [(2, 1), (6, 3)]
