@@ -4,6 +4,8 @@
 
 #include "roles/common/column/json.h"
 
+#define FIRST_ROW_PROCESSOR 213 /* of PySpark's PythonEvalType */
+
 static int64_t field(const struct sc_logical *n, const char *key) {
     return sc_record_number(n->python_map.record, key);
 }
@@ -60,18 +62,24 @@ static void put_state_types(struct rewrite *r, struct sc_buf *b, struct sc_str r
     }
 }
 
+static const char *operator_name(const struct sc_logical *n) {
+    if (sc_st_python_api(n) == SC_PYTHON_GROUP_STATE)
+        return "applyInPandasWithState";
+    return field(n, "type") < FIRST_ROW_PROCESSOR ? "transformWithStateInPandasExec"
+                                                  : "transformWithStateInPySparkExec";
+}
+
 /* A processor declares its variables only when it runs, so its worker checks those. */
 static struct sc_error *describe(struct rewrite *r, const struct sc_logical *n, const struct sc_state_op *op,
                                  const struct sc_attr *keys) {
     static const char *const clocks[] = {"no timers", "processing-time timers", "event-time timers"};
     const bool is_processor = sc_st_python_api(n) == SC_PYTHON_PROCESSOR;
     const enum sc_python_clock clock = (enum sc_python_clock)field(n, "clock");
-    const char *name = is_processor ? "transformWithStateInPySparkExec" : "applyInPandasWithState";
     struct sc_buf values = {0};
     struct sc_str kept;
     if (!r->describes)
         return NULL;
-    SC_TRY(sc_st_describe(r, op, (struct description){name, keys, NO_KEY}));
+    SC_TRY(sc_st_describe(r, op, (struct description){operator_name(n), keys, NO_KEY}));
     struct sc_stateful_operator *o = &r->s->operators.v[r->s->operators.n - 1];
     o->follows_watermark = clock == SC_PYTHON_EVENT_TIME;
     o->follows_clock = clock == SC_PYTHON_PROCESSING_TIME;
