@@ -26,6 +26,21 @@ void sc_kafka_cursor_close(struct sc_kafka_client *c) {
         c->fn.rd_kafka_topic_destroy(c->cursor.topic);
 }
 
+/* A failure is met again when fetching resumes. */
+void sc_kafka_cursor_rest(struct sc_kafka_client *c) {
+    struct sc_kafka_cursor *r = &c->cursor;
+    while (r->is_fetching && !r->is_pending) {
+        drop_message(c);
+        r->message = c->fn.rd_kafka_consume(r->topic, r->read.range.partition, 0);
+        if (r->message && !r->message->err)
+            r->is_pending = r->message->offset >= r->read.range.from;
+        else if (r->message && r->message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF)
+            r->log_end = r->message->offset;
+        else
+            stop_fetching(c);
+    }
+}
+
 static struct sc_error *read_failure(const struct sc_kafka_client *c, const char *reason) {
     const struct sc_kafka_range *r = &c->cursor.read.range;
     return sc_kafka_failure(c, SC_F("read offset %" PRId64 " of %s-%" PRId32, r->from, r->topic, r->partition), reason);

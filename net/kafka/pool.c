@@ -5,6 +5,7 @@
 #include "private.h"
 
 #define IDLE_MAX 64u
+#define REST_MS 2000 /* after which an idle consumer that gets no records stops asking for them */
 #define IDLE_MS ((sc_ms)5 * 60 * 1000)
 
 struct sc_kafka_pool {
@@ -59,8 +60,11 @@ static void *expire(void *arg) {
     struct sc_kafka_pool *pool = arg;
     pthread_mutex_lock(&pool->lock);
     while (!pool->is_closing) {
-        const struct timespec until = {.tv_sec = sc_kafka_now_ms() / 1000 + 30};
+        const struct timespec until = {.tv_sec = sc_kafka_now_ms() / 1000 + (pool->idle ? 1 : 30)};
         (void)pthread_cond_clockwait(&pool->wake, &pool->lock, CLOCK_MONOTONIC, &until);
+        for (struct sc_kafka_client *c = pool->idle; c; c = c->next)
+            if (sc_kafka_now_ms() - c->idle_since_ms >= REST_MS)
+                sc_kafka_cursor_rest(c);
         struct sc_kafka_client *surplus = cut_surplus(pool);
         pthread_mutex_unlock(&pool->lock);
         close_all(surplus);

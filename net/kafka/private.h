@@ -73,6 +73,7 @@ void sc_kafka_forget_errors(struct sc_kafka_client *c);
 /* consumer.c, watch.c, producer.c, jaas.c */
 
 void sc_kafka_cursor_close(struct sc_kafka_client *c);
+void sc_kafka_cursor_rest(struct sc_kafka_client *c); /* between ranges: stops fetching unless it has got records */
 void sc_kafka_watch_stop(struct sc_kafka_client *c);
 void sc_kafka_on_delivery(rd_kafka_t *handle, const rd_kafka_message_t *message, void *client);
 /* The user name and the password of a PlainLoginModule or ScramLoginModule, in `a`. */

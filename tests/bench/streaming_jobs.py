@@ -198,7 +198,7 @@ def idle(b: Bench) -> None:
     send(b, b.topic("idle"), range(PARTITIONS))
     query = b.kafka_writer(parsed(b.stream(b.topic("idle")), "id LONG").groupBy("id").count(), "idle").start()
     query.processAllAvailable()
-    time.sleep(3)
+    time.sleep(4)
     cpu = cpu_seconds()
     time.sleep(b.scaled(IDLE_S))
     report("idle query, % of a core", (cpu_seconds() - cpu) / b.scaled(IDLE_S) * 100)
