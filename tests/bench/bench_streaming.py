@@ -37,7 +37,7 @@ SPARK = {
     ),
 }
 
-Figures = dict[str, dict[str, Any]]  # the program's reports, by their names
+Figures = dict[str, float]
 
 
 def submit_command(engine: str, binary: str) -> list[str]:
@@ -68,7 +68,7 @@ def run_program(command: list[str], directory: Path) -> Figures:
                 for line in program.stdout or ():
                     if line.startswith('{"figure"'):
                         figure = json.loads(line)
-                        figures[figure["figure"]] = figure
+                        figures[figure["figure"]] = figure["value"]
                         print(f"{directory.name}, {figure['figure']}: {figure['value']:.1f}", file=sys.stderr)
                     else:
                         print(line, end="", flush=True)
@@ -90,22 +90,17 @@ def processes_of(engine: str, parts: list[str]) -> list[list[str]]:
     return [each for each in steps + later if each]
 
 
-def print_table(results: dict[str, Figures]) -> bool:
-    """False if the engines' results differ."""
-    agree = True
+def print_table(results: dict[str, Figures]) -> None:
     print(f"{'':46}" + "".join(f"{engine:>10}" for engine in results) + f"{'ratio':>8}" * (len(results) > 1))
     for name in next(iter(results.values())):
-        values = [figures[name]["value"] for figures in results.values()]
-        checks = {figures[name]["check"] for figures in results.values()}
+        values = [figures[name] for figures in results.values()]
         line = f"{name:46}" + "".join(f"{value:10.1f}" for value in values)
         if len(values) > 1 and all(values):
             line += f"{values[0] / values[1] if name.endswith('/s') else values[1] / values[0]:8.1f}"
-        print(line + f"  RESULTS DIFFER: {checks}" * (len(checks) > 1))
-        agree &= len(checks) == 1
-    return agree
+        print(line)
 
 
-def main(binary: str, scale: str, runs: str, engine_names: str, part_names: str = "") -> int:
+def main(binary: str, scale: str, runs: str, engine_names: str, part_names: str = "") -> None:
     binary = os.path.abspath(binary)
     engines = [engine for engine in ENGINES if engine in engine_names.split(",")]
     parts = part_names.split(",") if part_names else list(PARTS)
@@ -129,8 +124,9 @@ def main(binary: str, scale: str, runs: str, engine_names: str, part_names: str 
         for engine in engines:
             for steps in processes_of(engine, parts):
                 results[engine] |= run(engine, steps)
-    return 0 if not any(results.values()) or print_table(results) else 1
+    if any(results.values()):
+        print_table(results)
 
 
 if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]))
+    main(*sys.argv[1:])

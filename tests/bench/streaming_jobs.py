@@ -1,7 +1,7 @@
 """The PySpark program of bench_streaming.py, the same for every engine. It prints each figure as a line of JSON.
 
 usage: streaming_jobs.py BROKER DIRECTORY SCALE RUNS STEP…
-Its checkpoints go to DIRECTORY, whose name also starts the names of its own topics.
+It fails on a wrong result. Its checkpoints go to DIRECTORY, whose name also starts the names of its own topics.
 """
 
 import contextlib
@@ -13,6 +13,8 @@ import random
 import statistics
 import sys
 import time
+from collections import Counter
+from collections.abc import Iterable
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -30,19 +32,20 @@ DEADLINE_S = 300
 EVENT_SCHEMA = (
     "user_id STRING, page_id STRING, campaign INT, ad_type STRING, event_type STRING, event_time TIMESTAMP, ip STRING"
 )
-EVENT = """to_json(named_struct(
+EPOCH_S, EVENTS_PER_S = 1767225600, 10_000  # in event time
+PERIOD = 9973  # of campaigns and event types, which look random within it
+EVENT = f"""to_json(named_struct(
     'user_id', md5(string(id % 100003)),
     'page_id', md5(string(id % 1009)),
-    'campaign', pmod(hash(id), 100),
+    'campaign', (id % {PERIOD}) * id % {PERIOD} % 100,
     'ad_type', elt(int(id % 3) + 1, 'banner', 'modal', 'sponsored-search'),
-    'event_type', elt(pmod(hash(id, 1), 3) + 1, 'view', 'click', 'purchase'),
-    'event_time', timestamp_millis(1767225600000 + id div 10),
+    'event_type', elt(int((id % {PERIOD}) * (id % {PERIOD}) * id % {PERIOD} % 3) + 1, 'view', 'click', 'purchase'),
+    'event_time', timestamp_millis({EPOCH_S}000 + id * 1000 div {EVENTS_PER_S}),
     'ip', concat('10.0.', id % 251, '.', id % 241)))"""
 
 
-def report(figure: str, value: float, check: object = None) -> None:
-    """Engines must agree on `check`."""
-    print(json.dumps({"figure": figure, "value": value, "check": check}), flush=True)
+def report(figure: str, value: float) -> None:
+    print(json.dumps({"figure": figure, "value": value}), flush=True)
 
 
 def stat_of(pid: int) -> list[str]:
@@ -114,13 +117,26 @@ def run_to_end(writer: Any) -> Any:
     return query
 
 
-def digest(rows: DataFrame) -> str:
-    found = sorted(tuple(row) for row in rows.collect())
-    assert found
-    return f"{len(found)} rows, {hashlib.sha256(repr(found).encode()).hexdigest()[:16]}"
+def verify(what: str, rows: DataFrame, expected: Iterable[tuple[object, ...]]) -> None:
+    found, wanted = Counter(tuple(row) for row in rows.collect()), Counter(expected)
+    assert wanted
+    if found != wanted:
+        sys.exit(f"wrong {what}: unexpected {list(found - wanted)[:5]}, missing {list(wanted - found)[:5]}")
 
 
 # ---- throughput ----
+
+
+def expected_counts(n: int) -> list[tuple[int, int, int]]:
+    """Of EVENT's views, in the windows that the last watermark has closed."""
+    views = [r for r in range(PERIOD) if r**3 % PERIOD % 3 == 0]
+    last_view = max(n - 1 - (n - 1 - r) % PERIOD for r in views)
+    counts: Counter[tuple[int, int]] = Counter()
+    for window in range((last_view - 5 * EVENTS_PER_S) // (10 * EVENTS_PER_S)):
+        first, end = window * 10 * EVENTS_PER_S, (window + 1) * 10 * EVENTS_PER_S
+        for r in views:
+            counts[EPOCH_S + window * 10, r**2 % PERIOD % 100] += len(range(first + (r - first) % PERIOD, end, PERIOD))
+    return [(*key, count) for key, count in counts.items()]
 
 
 def events(b: Bench) -> None:
@@ -132,16 +148,15 @@ def throughput(b: Bench) -> None:
     views = rows.where("event_type = 'view'").withWatermark("event_time", "5 seconds")
     counts = views.groupBy(F.window("event_time", "10 seconds"), "campaign").count()
     counts = counts.select(F.unix_seconds("window.start").alias("start"), "campaign", "count")
-    times, digests = [], set()
+    times, expected = [], expected_counts(b.scaled(EVENTS))
     for run in range(1 + b.runs):  # the first is a warm-up
         out = str(b.directory / f"counts-{run}")
         began, cpu = time.perf_counter(), cpu_seconds()
         run_to_end(b.writer(counts, f"throughput-{run}").format("parquet").option("path", out))
         times.append((time.perf_counter() - began, cpu_seconds() - cpu))
-        digests.add(digest(b.spark.read.parquet(out)))
-    (result,) = digests
+        verify("windowed counts", b.spark.read.parquet(out), expected)
     seconds, cpu = min(times[1:])
-    report("throughput, 1000 events/s", b.scaled(EVENTS) / seconds / 1000, result)
+    report("throughput, 1000 events/s", b.scaled(EVENTS) / seconds / 1000)
     report("CPU time of an event, ns", cpu / b.scaled(EVENTS) * 1e9)
 
 
@@ -183,9 +198,10 @@ def measure_latency(b: Bench, name: str, has_state: bool) -> None:
     query.processAllAvailable()
     query.stop()
     out = b.output(name, "id LONG, sent LONG")
+    verify("records", out.select("id"), ((i,) for i in range(warm_up + measured)))
     ms = [r[0] for r in out.where(f"id >= {warm_up}").select(F.unix_millis("appended") - F.col("sent")).collect()]
     kind = "with state" if has_state else "without state"
-    report(f"latency {kind}, median, ms", statistics.median(ms), digest(out.select("id")))
+    report(f"latency {kind}, median, ms", statistics.median(ms))
     report(f"latency {kind}, 99th percentile, ms", statistics.quantiles(ms, n=100)[-1])
 
 
@@ -228,8 +244,9 @@ def recovery(b: Bench) -> None:
     launched = int(stat_of(os.getsid(0))[19]) / os.sysconf("SC_CLK_TCK")
     (batch,) = (p for p in query.recentProgress if p.numInputRows)
     assert batch.stateOperators[0].numRowsTotal == b.scaled(KEYS)
-    counted_again = b.output("keys", "key STRING, count LONG").where("count = 2").select("key")
-    report("recovery, ms", seconds * 1000, digest(counted_again))
+    counts = b.output("keys", "key STRING, count LONG").dropna().select("key", "count")
+    verify("counts after recovery", counts, ((hashlib.md5(b"%d" % i).hexdigest(), 2) for i in range(500)))
+    report("recovery, ms", seconds * 1000)
     report("recovery with the start of the process, ms", (since_boot - launched) * 1000)
 
 
