@@ -94,14 +94,31 @@ def json_lines():
 
 
 def json_texts():
-    """A leading blank turns the single pass off."""
+    """A leading blank turns the single pass off. Texts travel as hexadecimal, so that they can have any byte."""
 
-    def parse(prefix):
-        texts = ("value", "replace(value, ', ', ',\\n')", "value || '\\n' || value", "value || '\\r'")
-        return run("".join(f"SELECT from_json({prefix}{text}, '{SCHEMA}') FROM text.`texts.txt`;" for text in texts))
+    def text():
+        data = json_line(0.1).encode()
+        if rng.random() < 0.3:
+            at = rng.choice([rng.randrange(len(data) + 1), len(data)])
+            odd = rng.choice([b"\xff", b"\xc3", b"\xed\xa0\x80", b"\0", b"\n", b"\r", b"\r\n", b"\n{}", b"\nx", b"\t"])
+            data = data[:at] + odd + data[at:]
+        return data.hex()
 
-    Path("texts.txt").write_text("\n".join(json_line(0.15) for _ in range(2000)))
-    same("json_texts", parse(""), parse("' ' || "))
+    def parse(prefix, schema, options):
+        value = f"from_json({prefix}string(unhex(value)), '{schema}', map({options}))"
+        # The text of a malformed record shows the blank.
+        return f"SELECT hex(replace(string({value}), ' ', '')) FROM text.`texts.txt`;"
+
+    cases = [(SCHEMA, ""), (f"{SCHEMA}, _corrupt_record STRING", ""), ("i STRING, t STRING, o STRING, at DATE", "")]
+    cases += [
+        (SCHEMA, "'allowUnquotedControlChars', 'true', 'allowNumericLeadingZeros', 'true', 'allowComments', 'true'"),
+        (SCHEMA, "'timestampFormat', 'yyyy-dd-MM\\'T\\'HH:mm:ssX', 'dateFormat', 'yyyy-dd-MM', 'locale', 'de'"),
+        (SCHEMA.replace("day DATE", "day TIMESTAMP"), "'timeZone', 'Asia/Tokyo', 'allowSingleQuotes', 'false'"),
+        (SCHEMA, "'columnNameOfCorruptRecord', 's'"),
+    ]
+    Path("texts.txt").write_text("\n".join(text() for _ in range(2000)))
+    short, general = ("".join(parse(prefix, *case) for case in cases) for prefix in ("", "' ' || "))
+    same("json_texts", run(short.replace(", map()", "")), run(general.replace(", map()", "")))
 
 
 def csv_count():

@@ -35,7 +35,8 @@ enum sc_json_got {
 struct sc_error *sc_json_read(struct sc_json_reader *r, struct sc_str text, struct sc_build *to, enum sc_json_got *ret);
 
 /* Appends the record of a line to `to`, which must be the same builder of structs in every call, and returns the line's length with
- * its \n or \r\n. 0: nothing was put, and the line is for the functions below. The text is valid UTF-8 and ends with SC_JSON_SLACK zeros. */
+ * its \n or \r\n. 0: nothing was put, and the line is for the functions below. The text ends with
+ * SC_JSON_SLACK zeros. Like them, it passes invalid UTF-8 on as it is. */
 size_t sc_json_read_line(struct sc_json_reader *r, const char *line, struct sc_build *to);
 /* Lets the next line go to another builder. */
 void sc_json_forget_builder(struct sc_json_reader *r);
