@@ -5,6 +5,7 @@
  * The table has a fixed size and forgets what was used least recently, so the end of a query needs no notice. */
 #include "base/map.h"
 #include "roles/common/plan/kafka.h"
+#include "roles/common/plan/python_state.h"
 #include "roles/common/plan/stateful.h"
 #include "roles/common/serde/forms.h"
 #include "state.h"
@@ -17,18 +18,26 @@ struct affinity {
     uint64_t written;      /* s->affinity_writes at the time; 0: the entry is free */
 };
 
-const struct sc_state_op *sc_sched_find_state(const struct sc_plan *p) {
-    if (p->op == SC_OP_STATEFUL && p->stateful->kind != SC_STATE_EVENT_TIME)
-        return p->stateful;
-    const struct sc_state_op *found = NULL;
-    for (uint32_t i = 0; i < p->n_children && !found; i++)
-        found = sc_sched_find_state(p->children[i]);
-    return found;
+static uint64_t key_of(struct sc_str name, uint64_t number) {
+    const uint64_t parts[] = {sc_hash_bytes(name.p, name.n), number};
+    return sc_hash_bytes(parts, sizeof parts) | 1;
 }
 
-static uint64_t key_of(struct sc_str name, uint64_t first, uint64_t second, uint64_t third) {
-    const uint64_t parts[] = {sc_hash_bytes(name.p, name.n), first, second, third};
-    return sc_hash_bytes(parts, sizeof parts) | 1;
+static uint64_t python_state_key(struct sc_str record) {
+    struct sc_str function, run;
+    if (!sc_record_find(&record, "function", &function) || !sc_python_state_api(function))
+        return 0;
+    const uint64_t number = (uint64_t)sc_record_number(function, "operator");
+    return sc_record_find(&function, "run", &run) ? key_of(run, number) : 0;
+}
+
+uint64_t sc_sched_state_key(const struct sc_plan *p) {
+    if (p->op == SC_OP_STATEFUL && p->stateful->kind != SC_STATE_EVENT_TIME)
+        return key_of(p->stateful->run_id, p->stateful->number);
+    uint64_t key = p->op == SC_OP_PYTHON ? python_state_key(p->python.record) : 0;
+    for (uint32_t i = 0; i < p->n_children && !key; i++)
+        key = sc_sched_state_key(p->children[i]);
+    return key;
 }
 
 /* 0 unless the task begins with a range of Kafka in a micro-batch. */
@@ -40,7 +49,7 @@ static uint64_t consumer_key(const struct stage *st, const struct task *t) {
     const struct sc_str payload = st->splits[t->split_from].payload;
     struct sc_reader r = sc_reader(payload.p, payload.n);
     const struct sc_str topic = sc_get_str(&r);
-    return key_of(topic, sc_get_varint(&r), 0, 0);
+    return key_of(topic, sc_get_varint(&r));
 }
 
 /* The key's entry, or the one to replace. */
@@ -56,11 +65,12 @@ static struct affinity *find(const struct sc_sched *s, uint64_t key) {
 }
 
 void sc_sched_find_affinity(const struct sc_sched *s, const struct stage *st, struct task *t) {
-    const struct sc_state_op *state = sc_sched_find_state(st->plan->root);
+    const uint64_t state = sc_sched_state_key(st->plan->root);
     /* With another number of tasks, each has other partitions. */
-    const uint64_t key = state ? key_of(state->run_id, state->number, t->part_from, st->n_tasks) : consumer_key(st, t);
+    const uint64_t share[] = {state, t->part_from, st->n_tasks};
+    const uint64_t key = state ? sc_hash_bytes(share, sizeof share) | 1 : consumer_key(st, t);
     const struct affinity *a = key && s->affinities ? find(s, key) : NULL;
-    t->affinity = (struct task_affinity){.key = key, .waits = state != NULL};
+    t->affinity = (struct task_affinity){.key = key, .waits = state != 0};
     if (a && a->key == key) {
         t->affinity.executor = a->executor + 1;
         t->affinity.id = a->id;

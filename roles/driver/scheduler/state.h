@@ -266,7 +266,7 @@ void sc_sched_readmit(struct sc_sched *s, struct place *p);
 void sc_sched_expire_exclusions(struct sc_sched *s, sc_ms now);
 
 /* affinity.c */
-const struct sc_state_op *sc_sched_find_state(const struct sc_plan *p); /* NULL: the plan keeps no streaming state */
+uint64_t sc_sched_state_key(const struct sc_plan *p); /* the same in every batch; 0: the plan has no streaming state */
 void sc_sched_find_affinity(const struct sc_sched *s, const struct stage *st, struct task *t); /* sets t->affinity */
 /* The index of the executor that t->affinity names, busy or not; SC_NO_EXECUTOR: the task cannot or should not go there. */
 uint32_t sc_sched_preferred(const struct sc_sched *s, const struct task *t);

@@ -8,6 +8,7 @@
 
 #include <stdlib.h>
 
+#include "roles/common/plan/python_state.h"
 #include "roles/common/plan/stateful.h"
 #include "roles/common/proto/messages.h"
 #include "roles/driver/scheduler/state.h"
@@ -510,13 +511,14 @@ static void one_of_two_attempts_goes_on_when_the_other_is_lost(void **s) {
 /* ---- streaming state ---- */
 
 /* Runs a micro-batch with four partitions of state, and notes the executor of each. */
-static void run_micro_batch(struct world *w, uint32_t executors[4]) {
+static void run_micro_batch(struct world *w, struct sc_plan state, uint32_t executors[4]) {
     struct query q;
     make(&q, true);
-    struct sc_state_op op = {.kind = SC_STATE_UPDATE, .run_id = SC_STR("run"), .n_partitions = 4};
     struct sc_plan *input = &q.read;
-    struct sc_plan state = {.op = SC_OP_STATEFUL, .id = 3, .out = q.read.out, .n_children = 1, .children = &input};
-    state.stateful = &op;
+    state.id = 3;
+    state.out = q.read.out;
+    state.n_children = 1;
+    state.children = &input;
     q.stages[1].root = &state;
     const struct sc_sched_job spec = {&q.q, "test", NULL, 0};
     const uint32_t done = w->done;
@@ -536,8 +538,7 @@ static void run_micro_batch(struct world *w, uint32_t executors[4]) {
     sc_sched_release(w->s, job);
 }
 
-static void state_stays_on_its_executor_until_that_is_lost(void **s) {
-    (void)s;
+static void check_affinity(struct sc_plan state) {
     const struct sc_sched_limits limits = {1, 4, 4, 128 << 20, 64 << 20, .locality_wait_ms = 3000};
     struct world w = {0};
     const struct sc_sched_actions act = {on_send, on_done, on_forget, &w};
@@ -545,17 +546,29 @@ static void state_stays_on_its_executor_until_that_is_lost(void **s) {
     assert_null(sc_sched_new(&limits, &act, NULL, &w.s));
     executor(&w, 0, "s0");
     executor(&w, 1, "s1");
-    run_micro_batch(&w, first);
+    run_micro_batch(&w, state, first);
     executor(&w, 2, "s2");
     for (int i = 0; i < 5; i++) {
-        run_micro_batch(&w, later);
+        run_micro_batch(&w, state, later);
         assert_memory_equal(later, first, sizeof first);
     }
     sc_sched_executor_down(w.s, w.now, 0, "killed", true);
-    run_micro_batch(&w, later);
+    run_micro_batch(&w, state, later);
     for (int i = 0; i < 4; i++)
         assert_true(first[i] ? later[i] == first[i] : later[i] != 0);
     sc_sched_free(w.s);
+}
+
+static void state_stays_on_its_executor_until_that_is_lost(void **s) {
+    (void)s;
+    struct sc_state_op op = {.kind = SC_STATE_UPDATE, .run_id = SC_STR("run"), .n_partitions = 4};
+    check_affinity((struct sc_plan){.op = SC_OP_STATEFUL, .stateful = &op});
+    struct sc_buf function = {0}, record = {0};
+    sc_record_put_number(&function, "stateful", SC_PYTHON_GROUP_STATE);
+    sc_record_put(&function, "run", SC_STR("run"));
+    sc_record_move(&record, "function", &function);
+    check_affinity((struct sc_plan){.op = SC_OP_PYTHON, .python = {.record = {(const char *)record.p, record.n}}});
+    sc_buf_free(&record);
 }
 
 int main(void) {
