@@ -37,7 +37,7 @@ struct sc_kafka_watch {
         rd_kafka_topic_t *topic;
         int32_t number;
         bool has_reached_end;
-    } *partitions; /* from malloc */
+    } * partitions; /* from malloc */
     size_t n, n_at_end;
 };
 

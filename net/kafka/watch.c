@@ -11,7 +11,7 @@
 struct sc_error *sc_kafka_open_watcher(struct sc_str settings, struct sc_kafka_client **ret) {
     static const char *const overrides[] = {
         "check.crcs",      "false",   "fetch.min.bytes",           "1",     "queued.max.messages.kbytes", "1024",
-        "fetch.max.bytes", "1048576", "max.partition.fetch.bytes", "65536", "fetch.wait.max.ms", "500",
+        "fetch.max.bytes", "1048576", "max.partition.fetch.bytes", "65536", "fetch.wait.max.ms",          "500",
     };
     struct sc_buf all = {0};
     sc_put_bytes(&all, settings.p, settings.n);

@@ -24,7 +24,7 @@ from pyspark.sql import functions as F
 
 CORES = 2
 PARTITIONS = 4  # of each topic
-EVENTS, KEYS, BATCHES = 8_000_000, 1_000_000, 100_000  # at scale 1
+EVENTS, KEYS, BATCHES = 4_000_000, 1_000_000, 100_000  # at scale 1
 EVENTS_PER_BATCH = 1_000_000
 RECORDS_PER_S = 100
 WARM_UP_S, MEASURE_S, IDLE_S = 20, 10, 10  # at scale 1

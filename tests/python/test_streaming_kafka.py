@@ -151,9 +151,10 @@ def test_an_idle_stream_wakes_for_new_records(spark, broker):
     records = broker.read(spark.readStream, subscribe=topic, startingOffsets="earliest")
     query = records.writeStream.format("memory").queryName("woken").start()
     try:
-        for end in (1, 2, 3):
+        # The result is the same without the pauses, in which it starts to watch, and idle consumers stop fetching.
+        for end, pause_s in ((1, 0.7), (2, 0), (3, 3.1)):
             query.processAllAvailable()
-            time.sleep(0.15)  # for it to watch the partitions; the result is the same without
+            time.sleep(pause_s)
             broker.fill(spark, topic, end - 1, end)
             until("the record", lambda end=end: spark.table("woken").count() == end)
     finally:

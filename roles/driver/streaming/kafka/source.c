@@ -16,10 +16,10 @@ struct kafka_source {
     struct sc_log log;
     enum sc_trigger trigger;
     struct sc_arena mem;
-    struct sc_kafka_client *client; /* NULL until it is needed */
+    struct sc_kafka_client *client;  /* NULL until it is needed */
     struct sc_kafka_client *watcher; /* likewise */
-    struct sc_str initial;          /* .p NULL until it is needed */
-    struct sc_str target;           /* of AVAILABLE_NOW; likewise */
+    struct sc_str initial;           /* .p NULL until it is needed */
+    struct sc_str target;            /* of AVAILABLE_NOW; likewise */
     sc_ms last_batch_ms;
     sc_ms looked_up_ms;
     bool is_caught_up; /* the last look-up found no new offsets */
