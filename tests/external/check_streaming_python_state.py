@@ -189,6 +189,14 @@ def answer_path(name, stock=semantics.answer_path):
     return stock(f"{name}-{hashlib.sha256(Path(__file__).read_bytes()).hexdigest()[:16]}")
 
 
+def run_case(spark, name, directory, stock=semantics.run_case):
+    answer = stock(spark, name, directory)
+    for batch in answer["batches"] if name == "collections" else []:
+        for figure in ("numRowsTotal", "numRowsUpdated", "numRowsRemoved"):  # Spark counts lists and maps differently
+            del batch["state"][0][figure]
+    return answer
+
+
 def record(cases):
     with tempfile.TemporaryDirectory(prefix="sc-site-") as directory:
         Path(directory, "sitecustomize.py").write_text(SITE)
@@ -199,7 +207,7 @@ def record(cases):
 def main(arguments):
     os.environ |= {"TZ": "UTC", "PYSPARK_PYTHON": sys.executable}
     time.tzset()
-    semantics.CASES, semantics.answer_path = CASES, answer_path
+    semantics.CASES, semantics.answer_path, semantics.run_case = CASES, answer_path, run_case
     semantics.SETTINGS["spark.sql.streaming.stateStore.providerClass"] = ROCKSDB
     semantics.FEWER_PROCESSES["spark.sql.streaming.stateStore.rocksdb.changelogCheckpointing.enabled"] = "true"
     semantics.FEWER_PROCESSES["spark.sql.shuffle.partitions"] = "1"

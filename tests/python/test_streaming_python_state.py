@@ -116,6 +116,7 @@ def test_the_watermark_fires_timers_and_drops_late_rows(feed, api):
     at_the_watermark = [(None, 1)] if api == "processor" else []  # a timeout has to be passed, a timer only reached
     assert outputs == [[], [("a", 2), *at_the_watermark], [("a", 2), ("b", 1), (None, 1)]]
     assert feed.total("numRowsDroppedByWatermark") == 1
+    assert feed.progress[-1]["stateOperators"][0]["numRowsTotal"] == 1
 
 
 @either_api

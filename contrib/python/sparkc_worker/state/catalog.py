@@ -116,6 +116,6 @@ class Catalog:
             self._all["next"] -= 1
 
     def save(self) -> None:
-        self._store.figures[Figure.HIDDEN] = 1
+        self._store.figures[Figure.HIDDEN] += 1
         if (text := codec.dumps(self._all)) != self._stored:
             self._store.put(KEY, text)

@@ -16,6 +16,7 @@ from .store import NEVER, Entry, Figure
 from .variables import ListState, MapState, ValueState, Variable
 
 TIMERS = b"t"
+N_TIMED_KEYS = b"#t"
 ENCODING = "spark.sql.streaming.stateStore.encodingFormat"
 
 
@@ -35,6 +36,7 @@ class Handle(StatefulProcessorHandle):  # type: ignore[misc]
         self._key: bytes | None = None
         self._stored_timers: set[int] = set()
         self.timers: set[int] = set()
+        self._stored_n_timed = self._n_timed = int(next(self._store.get([N_TIMED_KEYS])) or 0)
 
     # ---- for the processor ----
 
@@ -117,6 +119,7 @@ class Handle(StatefulProcessorHandle):  # type: ignore[misc]
         return [variable.prefix for variable in self._variables.values()]
 
     def enter(self, key: bytes | None, variables: Sequence[bytes | None], timers: bytes | None) -> None:
+        self._n_timed += bool(self.timers) - bool(self._stored_timers)  # of the previous key
         self._key = key
         self._stored_timers = set(codec.loads(timers)) if timers else set()
         self.timers = self._stored_timers.copy()
@@ -124,7 +127,15 @@ class Handle(StatefulProcessorHandle):  # type: ignore[misc]
             variable.enter(key, stored)
 
     def leave(self) -> None:
+        """After the last key. As in Spark, timers are not among the rows of the state."""
         self.enter(None, [None] * len(self._variables), None)
+        self._store.figures[Figure.HIDDEN] += self._n_timed + bool(self._n_timed)
+        if self._n_timed == self._stored_n_timed:
+            return
+        if self._n_timed:
+            self._store.put(N_TIMED_KEYS, codec.dumps(self._n_timed))
+        else:
+            self._store.remove(N_TIMED_KEYS)
 
     def save_variables(self) -> None:
         for variable in self._variables.values():

@@ -79,25 +79,29 @@ class Variable:
             self._items = self._index(self._parse(self._stored) if self._stored else [])
         return self._items
 
+    def _note(self, figure: Figure, n_items: int) -> None:
+        """As in Spark, each call counts, though the entry is written once."""
+        self._store.figures[figure] += n_items
+        self._is_changed = True
+
     def _replace(self, rows: Iterable[Any]) -> None:
         self._check("updating {} state")
         self._items = self._index([(self._expiry, self._rows.store(row)) for row in rows])
-        self._is_changed = True
+        self._note(Figure.UPDATED, len(self._items))
 
     def exists(self) -> bool:
         return bool(self._read("checking {} state exists"))
 
     def clear(self) -> None:
+        self._note(Figure.REMOVED, len(self._read("clearing {} state")))
         self._replace(())
 
     def save(self) -> None:
         if not self._is_changed or self._key is None:
             return
         if self._items:
-            self._store.figures[Figure.UPDATED] += 1
             write_items(self._store, self.prefix + self._key, len(self._schemas) - 1, self._list())
         elif self._stored:
-            self._store.figures[Figure.REMOVED] += 1
             self._store.remove(self.prefix + self._key)
 
 
@@ -134,7 +138,7 @@ class ListState(Variable, api.ListState):  # type: ignore[misc]
     def appendList(self, newState: Iterable[Any]) -> None:
         items = [(self._expiry, self._rows.store(row)) for row in self._check_rows(newState)]
         self._read("updating {} state").extend(items)
-        self._is_changed = True
+        self._note(Figure.UPDATED, len(items))
 
 
 class MapState(Variable, api.MapState):  # type: ignore[misc]
@@ -163,11 +167,11 @@ class MapState(Variable, api.MapState):  # type: ignore[misc]
     def updateValue(self, key: Any, value: Any) -> None:
         text = self._text(key)
         self._read("updating {} state")[text] = (self._expiry, self._rows.store(value), text)
-        self._is_changed = True
+        self._note(Figure.UPDATED, 1)
 
     def removeKey(self, key: Any) -> None:
         if self._read("updating {} state").pop(self._text(key), None):
-            self._is_changed = True
+            self._note(Figure.REMOVED, 1)
 
     def iterator(self) -> Iterator[tuple[Any, Any]]:
         return zip(self.keys(), self.values(), strict=True)

@@ -81,7 +81,7 @@ static struct sc_error *describe(struct rewrite *r, const struct sc_logical *n, 
         return NULL;
     SC_TRY(sc_st_describe(r, op, (struct description){operator_name(n), keys, NO_KEY}));
     struct sc_stateful_operator *o = &r->s->operators.v[r->s->operators.n - 1];
-    o->follows_watermark = clock == SC_PYTHON_EVENT_TIME;
+    o->follows_watermark = is_processor || clock == SC_PYTHON_EVENT_TIME; /* as in Spark */
     o->follows_clock = clock == SC_PYTHON_PROCESSING_TIME;
     o->is_processor = is_processor;
     sc_put_c(&values, "[");
