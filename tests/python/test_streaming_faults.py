@@ -2,6 +2,7 @@
 
 import sys
 
+import pandas as pd
 from engines import executors, kill
 from pyspark.sql import functions as F
 from server import ROOT
@@ -60,6 +61,24 @@ def test_every_window_is_written_once_and_whole(remote, cluster, tmp_path):
     last_batch = run_batches(query, 4)
     query.stop()
     check_windows(remote, tmp_path, last_batch)
+
+
+def test_a_join_and_a_python_function_count_every_pair_once(remote, cluster, tmp_path):
+    def count(key, frames, state):
+        state.update(((state.getOption or (0,))[0] + sum(map(len, frames)),))
+        yield pd.DataFrame([(key[0], state.get[0])])
+
+    numbers = remote.readStream.format("rate-micro-batch").options(rowsPerBatch=ROWS).load()
+    pairs = numbers.select("value").join(numbers.selectExpr(f"value + {ROWS} AS value"), "value")
+    groups = pairs.selectExpr("value % 4 AS key").groupBy("key")
+    counts = groups.applyInPandasWithState(count, "key long, n long", "n long", "append", "NoTimeout")
+    query = counts.writeStream.start(f"{tmp_path}/out", checkpointLocation=f"{tmp_path}/checkpoint")
+    run_batches(query, 2)
+    kill(until("an executor", lambda: executors(cluster, *workers(cluster)))[:1])
+    last_batch = run_batches(query, 3)
+    query.stop()
+    rows = sorted(remote.read.parquet(f"{tmp_path}/out").collect())
+    assert rows == [(key, (i + 1) * ROWS // 4) for key in range(4) for i in range(max(len(rows) // 4, last_batch))]
 
 
 def test_workers_are_killed_and_replaced(remote, cluster, tmp_path):
