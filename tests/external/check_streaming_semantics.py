@@ -102,8 +102,8 @@ def joined_by_window(df):
     return left.join(right, "window", "left")
 
 
-# The cases avoid two faults of Spark: its full outer join pairs null keys, and its left outer join never returns the
-# unmatched rows if the condition has an inequality such as lv > 0, which it mistakes for a range of time.
+# The cases avoid two faults of Spark: its full outer join pairs null keys, and its left outer join holds unmatched
+# rows back if the condition also has `lv > 0 and lv < rv`.
 IN_RANGE = "rt between lt - interval 2 seconds and lt + interval 3 seconds"
 JOINS = {
     "join_unbounded": ("append", joined("lk = rk and lv = rv", "inner")),
