@@ -1,6 +1,5 @@
 #include "cast.h"
 #include "function.h"
-#include "signature.h"
 
 /* ---- what follows from a node's children ---- */
 
@@ -22,7 +21,7 @@ static bool call_nullable(const struct sc_expr *e) {
     switch (sc_fn_info((enum sc_fn)e->fn)->nulls) {
     case SC_FN_NEVER: return false;
     case SC_FN_SPECIAL:
-        if (sc_fn_info((enum sc_fn)e->fn)->sig || e->fn == SC_F_AGGREGATE) return true;
+        if (sc_fn_info((enum sc_fn)e->fn)->sig || e->fn == SC_F_AGGREGATE || e->fn == SC_F_PYTHON) return true;
         if (e->fn == SC_F_ARRAY_APPEND || e->fn == SC_F_ARRAY_PREPEND) return e->args[0]->nullable;
         if (e->fn == SC_F_ARRAY_INSERT) return e->args[0]->nullable || e->args[1]->nullable;
         if (e->fn == SC_F_ARRAY_REPEAT) return e->args[1]->nullable;
@@ -201,73 +200,6 @@ bool sc_expr_eq(const struct sc_expr *a, const struct sc_expr *b) {
         if (!sc_expr_eq(a->args[i], b->args[i])) return false;
     return true;
 }
-
-/* ---- safety ---- */
-
-static unsigned whole_digits(const struct sc_type *t) { return (unsigned)t->precision - t->scale; }
-
-static bool is_nonzero_literal(const struct sc_expr *e) {
-    if (e->kind != SC_X_LITERAL || e->value->null) return false;
-    if (e->phys == SC_P_I128) return e->value->i128 != 0;
-    return e->phys == SC_P_F64 || e->phys == SC_P_F32 ? e->value->f != 0 : e->value->i != 0;
-}
-
-/* Can + - * / % div raise an error? Decimal results have room for every value unless 38 digits were not enough. */
-static bool arith_can_fail(const struct sc_expr *e) {
-    const struct sc_type *l = e->args[0]->type, *r = e->args[1]->type, *t = e->type;
-    bool divides = e->fn == SC_F_DIV || e->fn == SC_F_IDIV || e->fn == SC_F_MOD;
-    if (divides && !is_nonzero_literal(e->args[1])) return true;
-    if (t->id == SC_T_FLOAT || t->id == SC_T_DOUBLE) return false;
-    if (e->fn == SC_F_MOD) return false;
-    if (t->id != SC_T_DECIMAL || l->id != SC_T_DECIMAL || r->id != SC_T_DECIMAL) return true;
-    unsigned need = e->fn == SC_F_MUL ? whole_digits(l) + whole_digits(r) + (l->scale + r->scale > t->scale)
-                  : e->fn == SC_F_DIV ? whole_digits(l) + r->scale + 1u
-                                      : SC_MAX(whole_digits(l), whole_digits(r)) + 1;
-    return whole_digits(t) < need;
-}
-
-static bool call_can_fail(const struct sc_expr *e) {
-    if (e->fn == SC_F_RLIKE) return true; /* its matching has limits */
-    if (e->fn == SC_F_MAP) return e->n_args > 0;
-    if (e->fn == SC_F_ELEMENT_AT) return e->args[0]->type->id == SC_T_ARRAY;
-    if (e->fn == SC_F_LIKE || e->fn == SC_F_ILIKE) return e->args[1]->kind != SC_X_LITERAL || e->n_args > 2;
-    const char *sig = sc_fn_info((enum sc_fn)e->fn)->sig;
-    if (sig) return sc_sig_raises(sig);
-    if (e->mode != SC_ANSI) return false;
-    switch (e->fn) {
-    case SC_F_ADD:
-    case SC_F_SUB:
-    case SC_F_MUL:
-    case SC_F_DIV:
-    case SC_F_IDIV:
-    case SC_F_MOD: return arith_can_fail(e);
-    case SC_F_NEG:
-    case SC_F_ABS: return !(e->type->id >= SC_T_FLOAT && e->type->id <= SC_T_DECIMAL);
-    case SC_F_ROUND:
-    case SC_F_CEIL:
-    case SC_F_FLOOR: return !(e->args[0]->type->id == SC_T_DECIMAL || e->args[0]->type->id == SC_T_DOUBLE || e->args[0]->type->id == SC_T_FLOAT);
-    case SC_F_ADD_MONTHS: return true;
-    case SC_F_ITEM: return e->args[0]->type->id == SC_T_ARRAY;
-    default: return false;
-    }
-}
-
-static bool can_fail(const struct sc_expr *e) {
-    if (e->kind == SC_X_CALL) return e->fn == SC_F_PYTHON || e->fn == SC_F_NATIVE || call_can_fail(e);
-    if (e->kind == SC_X_CAST) return sc_cast_can_fail(e->args[0]->type, e->type, e->mode);
-    return e->kind == SC_X_SUBQUERY || e->kind == SC_X_AGG || e->kind == SC_X_WINDOW;
-}
-
-static bool visit_deterministic(const struct sc_expr *e, void *ctx) {
-    (void)ctx;
-    if (e->kind == SC_X_AGG && (e->fn == SC_F_FIRST || e->fn == SC_F_LAST || e->fn == SC_F_ANY_VALUE)) return false;
-    if (e->kind == SC_X_CALL && e->fn == SC_F_PYTHON) return !e->distinct;
-    return e->kind != SC_X_CALL || sc_fn_info((enum sc_fn)e->fn)->cls != SC_FC_VOLATILE;
-}
-static bool visit_safe(const struct sc_expr *e, void *ctx) { return visit_deterministic(e, ctx) && !can_fail(e); }
-
-bool sc_expr_is_safe(const struct sc_expr *e) { return sc_expr_walk(e, visit_safe, NULL); }
-bool sc_expr_is_deterministic(const struct sc_expr *e) { return sc_expr_walk(e, visit_deterministic, NULL); }
 
 /* ---- traversal ---- */
 

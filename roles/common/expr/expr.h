@@ -79,6 +79,7 @@ struct sc_expr {
     uint16_t fn;      /* enum sc_fn: CALL, AGG */
     uint32_t col;     /* COLUMN, VAR, OUTER; CALL of SC_F_FIELD: which field */
     uint32_t n_args;
+    uint32_t call_site; /* a non-deterministic CALL: copies with one number share a value, as in BETWEEN; 0: none does */
     const struct sc_type *type;
     const struct sc_expr *const *args;
     const struct sc_expr *filter; /* AGG: rows that count, or NULL */
@@ -111,7 +112,7 @@ struct sc_expr *sc_expr_field(struct sc_arena *a, const struct sc_expr *e, uint3
 
 /* Do two nodes have the same `legacy` and `zone`? */
 bool sc_expr_same_settings(const struct sc_expr *a, const struct sc_expr *b);
-/* Structural equality: places and names do not count. */
+/* Structural equality: places, names and call sites do not count. */
 bool sc_expr_eq(const struct sc_expr *a, const struct sc_expr *b);
 /* True when it gives the same answer each time and cannot raise an error on any row: may be moved, shared, run early. */
 bool sc_expr_is_safe(const struct sc_expr *e);

@@ -115,6 +115,7 @@ void sc_expr_encode(struct sc_buf *b, const struct sc_expr *e) {
     if (e->kind == SC_X_CALL || e->kind == SC_X_AGG) {
         sc_put_varint(b, e->fn);
         if (e->fn == SC_F_FIELD) sc_put_varint(b, e->col);
+        if (!sc_node_is_deterministic(e)) sc_put_varint(b, e->call_site);
         if (e->kind == SC_X_AGG) {
             sc_put_varint(b, e->window ? e->window->n_order : 0);
             if (e->window) sc_put_bytes(b, e->window->order, e->window->n_order);
@@ -223,6 +224,7 @@ static bool decode_into(struct sc_arena *a, struct sc_reader *r, struct sc_expr 
         e->fn = (uint16_t)fn;
         uint64_t field = fn == SC_F_FIELD ? sc_get_varint(r) : 0;
         if (field > UINT32_MAX) return false;
+        if (!sc_node_is_deterministic(e)) e->call_site = (uint32_t)sc_get_varint(r);
         e->col = (uint32_t)field;
     }
     struct sc_window_spec *within = NULL;

@@ -1,9 +1,9 @@
-/* What functions.def says of each function. The analyzer asks for typing and argument counts, the optimiser for
- * determinism, program.c and the aggregate operators for kernels. */
+/* What functions.def says of each function. The analyzer asks for typing and argument counts, properties.c for
+ * nulls and determinism, program.c and the aggregate operators for kernels. */
 #ifndef SC_EXPR_FUNCTION_H
 #define SC_EXPR_FUNCTION_H
 
-#include "expr.h"
+#include "properties.h"
 
 enum sc_fn_class {
     SC_FC_SCALAR,

@@ -11,16 +11,25 @@ static struct sc_plan *origin_in_join(const struct sc_plan *p, uint32_t *col) {
     return p->join.type == SC_JOIN_MARK || p->join.type == SC_JOIN_SINGLE ? NULL : p->children[1];
 }
 
+static bool all_deterministic(const struct sc_expr *const *v, uint32_t n) {
+    for (uint32_t i = 0; i < n; i++)
+        if (v[i] && !sc_expr_is_deterministic(v[i]))
+            return false;
+    return true;
+}
+
+/* A non-deterministic expression must see all of its rows. Those of other operators are in projections below them. */
 struct sc_plan *sc_plan_origin(const struct sc_plan *p, uint32_t *col) {
     const struct sc_expr *e = NULL;
     switch (p->op) {
     case SC_OP_FILTER:
+        return all_deterministic(p->filter.preds, p->filter.n_preds) ? p->children[0] : NULL;
     case SC_OP_SORT:
         return p->children[0];
     case SC_OP_GENERATE:
         return *col < p->children[0]->out.n ? p->children[0] : NULL;
     case SC_OP_PROJECT:
-        e = p->project.exprs[*col];
+        e = all_deterministic(p->project.exprs, p->out.n) ? p->project.exprs[*col] : NULL;
         break;
     case SC_OP_AGGREGATE:
         e = *col < p->agg.n_groups ? p->agg.groups[*col] : NULL;

@@ -89,13 +89,6 @@ static void make_unique(struct scope *s) {
 
 /* ---- expressions ---- */
 
-/* Of the call itself. */
-static bool is_volatile(const struct sc_expr *e) {
-    struct sc_expr call = *e;
-    call.n_args = 0;
-    return e->kind == SC_X_CALL && !sc_expr_is_deterministic(&call);
-}
-
 static void put_value(struct sc_buf *b, const struct sc_type *t, uint8_t phys, const struct sc_value *v) {
     sc_expr_encode(b, &(struct sc_expr){.kind = SC_X_LITERAL, .phys = phys, .type = t, .value = v});
 }
@@ -144,7 +137,7 @@ static struct sc_error *put_expr(const struct sc_expr *e, void *scope, const str
     sc_put_str(b, sc_str_c(e->zone ? e->zone : ""));
     sc_type_encode(b, e->type);
     put_window(b, e->window);
-    if (s->walk->is_exact && is_volatile(e))
+    if (s->walk->is_exact && e->kind == SC_X_CALL && !sc_node_is_deterministic(e))
         make_unique(s);
     if (e->kind == SC_X_LITERAL && (s->walk->is_exact || !differs_by_statement(e)))
         put_value(b, e->type, e->phys, e->value);
@@ -335,7 +328,7 @@ static struct sc_error *put_node(struct scope *s) {
             sc_put_varint(&s->bytes, position(n, n->out[i].id, i));
     }
     put_members(s);
-    if (s->walk->is_exact && sc_logical_is(n, SC_L_NONDETERMINISTIC))
+    if (s->walk->is_exact && !sc_logical_info(n)->has_exprs && !sc_logical_is_deterministic(n))
         make_unique(s);
     SC_TRY(sc_logical_map_exprs(&s->walk->scratch, &copy, put_expr, s));
     return s->bytes.failed ? sc_error_no_memory() : NULL;

@@ -22,6 +22,57 @@ uint32_t sc_logical_first_own(const struct sc_logical *n) {
     return sc_logical_info(n)->output == SC_L_OUTPUT_OWN ? 0 : n->children[0]->n_out;
 }
 
+static bool any_in_list(const struct sc_expr *const *v, size_t n, bool (*test)(const struct sc_expr *e)) {
+    for (size_t i = 0; i < n; i++)
+        if (v[i] && test(v[i]))
+            return true;
+    return false;
+}
+
+static bool any_in_keys(const struct sc_sort_key *v, uint32_t n, bool (*test)(const struct sc_expr *e)) {
+    for (uint32_t i = 0; i < n; i++)
+        if (test(v[i].expr))
+            return true;
+    return false;
+}
+
+bool sc_logical_any_expr(const struct sc_logical *n, bool (*test)(const struct sc_expr *e)) {
+    const struct sc_logical x = *n;
+    switch (n->op) {
+#define ANY_NONE false
+#define ANY_ONE(member) any_in_list(&x.member, 1, test)
+#define ANY_LIST(member, count) any_in_list(x.member, count, test)
+#define ANY_KEYS(member, count) any_in_keys(x.member, count, test)
+#define SC_LOGICAL(id, name, sql, output, input, order, traits, expressions) \
+    case SC_L_##id:                                                          \
+        return ANY_##expressions;
+#include "logical_ops.def"
+#undef SC_LOGICAL
+    }
+    return false;
+}
+
+/* first() and its like are deterministic for one order of their rows. */
+static bool varies(const struct sc_expr *e) {
+    return e->kind == SC_X_AGG ? any_in_list(e->args, e->n_args, varies) : !sc_expr_is_deterministic(e);
+}
+
+bool sc_logical_is_deterministic(const struct sc_logical *n) {
+    if (n->op == SC_L_PYTHON_MAP)
+        return n->python_map.is_deterministic;
+    return !sc_logical_is(n, SC_L_NONDETERMINISTIC) && !sc_logical_any_expr(n, varies);
+}
+
+static bool sees_order(const struct sc_expr *e) {
+    if (e->kind == SC_X_WINDOW)
+        return !sc_node_ignores_order(e, &e->window->frame);
+    return e->kind == SC_X_AGG && !sc_node_ignores_order(e, NULL);
+}
+
+bool sc_logical_ignores_order(const struct sc_logical *n) {
+    return !sc_logical_any_expr(n, sees_order);
+}
+
 static struct sc_error *map_list(struct sc_arena *a, const struct sc_expr ***list, size_t n, sc_logical_expr_fn fn,
                                  void *ctx) {
     const struct sc_expr **from = *list;

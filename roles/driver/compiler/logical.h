@@ -6,6 +6,7 @@
 #ifndef SC_COMPILER_LOGICAL_H
 #define SC_COMPILER_LOGICAL_H
 
+#include "roles/common/expr/properties.h"
 #include "roles/common/formats/format.h"
 
 enum sc_logical_op {
@@ -181,6 +182,12 @@ struct sc_logical {
 /* Static; never NULL. */
 const struct sc_logical_info *sc_logical_info(const struct sc_logical *n);
 bool sc_logical_is(const struct sc_logical *n, enum sc_logical_trait trait);
+/* Is it true of any expression of the node itself? */
+bool sc_logical_any_expr(const struct sc_logical *n, bool (*test)(const struct sc_expr *e));
+/* Does the node itself return the same rows whenever it gets the same rows in the same order? */
+bool sc_logical_is_deterministic(const struct sc_logical *n);
+/* Is its result the same set of rows for any order of its input? For an AGGREGATE or a WINDOW. */
+bool sc_logical_ignores_order(const struct sc_logical *n);
 /* The position in n->out of the first column that is not simply its child's. Not for joins. */
 uint32_t sc_logical_first_own(const struct sc_logical *n);
 

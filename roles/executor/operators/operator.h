@@ -23,6 +23,7 @@
 #define SC_EXECUTOR_OPERATOR_H
 
 #include "roles/common/expr/eval/program.h"
+#include "roles/common/expr/properties.h"
 #include "roles/common/formats/format.h"
 #include "roles/common/plan/dataset.h"
 #include "roles/executor/memory/memory.h"

@@ -4,6 +4,7 @@
 struct runs {
     struct sc_local head;
     struct sc_arena taken; /* of one call */
+    uint64_t part;         /* of the caller's rows */
     uint32_t n;
     struct sc_run *v[];
 };
@@ -42,7 +43,9 @@ struct sc_error *sc_lambda_run(struct sc_call *c, uint32_t which, const struct s
     if (!r->v[which]) {
         SC_TRY(sc_run_new(l->program, &r->v[which]));
         r->v[which]->heap.bank = r->taken.bank = c->heap->bank;
+        sc_run_follow(r->v[which], &r->part);
     }
+    r->part = c->part;
     r->v[which]->keeps = true;
     sc_arena_reset(&r->taken);
     struct sc_vec *cols = SC_NEW_N(&r->taken, struct sc_vec, (size_t)l->n_params + l->n_outer);

@@ -38,8 +38,6 @@ struct sc_error *sc_c_step(struct compile *c, struct step s, const uint32_t *arg
 
 /* ---- values that are there already ---- */
 
-static bool is_volatile(const struct sc_expr *e) { return e->kind == SC_X_CALL && sc_fn_info((enum sc_fn)e->fn)->cls == SC_FC_VOLATILE; }
-
 /* What distinguishes a node but for its arguments' values: those are told by their registers. */
 static void put_head(struct sc_buf *b, const struct sc_expr *e) {
     const uint8_t head[] = {e->kind, e->phys, e->mode, e->type->id, e->type->precision, e->type->scale, e->type->from, e->type->to};
@@ -51,7 +49,7 @@ static void put_head(struct sc_buf *b, const struct sc_expr *e) {
     sc_put_u8(b, e->distinct);
     sc_put_u8(b, e->legacy);
     sc_put_str(b, sc_str_c(e->zone ? e->zone : ""));
-    if (is_volatile(e)) sc_put_u32(b, e->at.start); /* written once, drawn once: rand() BETWEEN 0.4 AND 0.6 */
+    sc_put_u32(b, e->call_site); /* written once, drawn once: rand() BETWEEN 0.4 AND 0.6 */
     if (e->kind != SC_X_LITERAL) return;
     const struct sc_value *v = e->value;
     sc_put_u8(b, v->null);
@@ -160,7 +158,7 @@ static struct sc_error *compile_call(struct compile *c, const struct sc_expr *e,
     SC_TRY_ALLOC(args);
     for (uint32_t i = 0; i < n; i++) SC_TRY(sc_c_expr(c, e->args[i], sel, &args[i]));
     struct sc_str key = {0};
-    bool shared = e->kind != SC_X_IN && (!is_volatile(e) || e->at.set);
+    bool shared = e->kind != SC_X_IN && (sc_node_is_deterministic(e) || e->call_site);
     if (shared) {
         SC_TRY(value_key(c, e, args, n, &key));
         if (find_value(c, key, sel, ret)) return NULL;

@@ -206,7 +206,7 @@ static struct sc_error *k_counter_error(struct sc_call *c) {
 #define F(id, k) {.fn = SC_F_##id, .run = k, .flags = SC_K_ROWWISE | SC_K_NULLS}
 static const struct sc_kernel sc_kernels_random_table[] = {
     F(RAND, k_rand), F(RANDN, k_rand), F(RANDSTR, k_randstr), F(UUID, k_uuid), F(MONOTONICALLY_INCREASING_ID, k_row_id), F(SPARK_PARTITION_ID, k_part),
-    F(RAISE_ERROR, k_raise_error),
+    F(PHYSICAL_ROW_ID, k_row_id), F(RAISE_ERROR, k_raise_error),
     {.fn = SC_F_COUNTER_NEGATIVE, .run = k_counter_error, .flags = SC_K_ROWWISE}, {.fn = SC_F_COUNTER_EARLIER, .run = k_counter_error, .flags = SC_K_ROWWISE},
 };
 SC_KERNELS(sc_kernels_random);

@@ -84,7 +84,7 @@ static struct sc_error *infer_join(struct sc_opt *o, const struct sc_logical *n,
     for (size_t i = 0; i < on.n; i++) {
         struct sc_equi k;
         SC_TRY(sc_opt_equi(o, on.v[i], &ids[0], &ids[1], &k));
-        if (!k.left || k.null_safe || k.left->kind != SC_X_COLUMN || k.right->kind != SC_X_COLUMN) continue;
+        if (!k.left || k.null_safe || k.left->kind != SC_X_COLUMN || k.right->kind != SC_X_COLUMN || !sc_opt_is_plain_key(k.left->type)) continue;
         if (to_right) SC_TRY(carry(o, &known[0], k.left, k.right, &known[1], &more[1]));
         if (to_left) SC_TRY(carry(o, &known[1], k.right, k.left, &known[0], &more[0]));
     }

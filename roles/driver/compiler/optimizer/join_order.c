@@ -10,12 +10,6 @@ static struct sc_error *reorder(struct sc_opt *o, const struct sc_logical *n, co
 
 /* ---- taking apart ---- */
 
-static bool is_stable(const struct sc_logical *n) {
-    for (uint32_t i = 0; i < n->filter.n_preds; i++)
-        if (!sc_expr_is_deterministic(n->filter.preds[i])) return false;
-    return true;
-}
-
 static bool only_drops(const struct sc_logical *n) {
     return n->op == SC_L_JOIN && (n->join.type == SC_JOIN_SEMI || n->join.type == SC_JOIN_ANTI || n->join.type == SC_JOIN_ANTI_NULL);
 }
@@ -27,6 +21,37 @@ static bool is_safe(const struct sc_logical *n) {
         if (!sc_expr_is_safe(n->filter.preds[i]))
             return false;
     return true;
+}
+
+static bool is_only_equalities(const struct sc_expr *e) {
+    bool is_and = e->kind == SC_X_CALL && e->fn == SC_F_AND;
+    for (uint32_t i = 0; is_and && i < e->n_args; i++)
+        if (!is_only_equalities(e->args[i])) return false;
+    return is_and || (e->kind == SC_X_CALL && e->fn == SC_F_EQ);
+}
+
+/* Has a filter become a semi join or a part of a join's condition, which another order might apply later? */
+static bool has_filtering_join(const struct sc_logical *n) {
+    while (n->op == SC_L_FILTER || sc_opt_passes_on(n)) n = n->children[0];
+    if (n->op != SC_L_JOIN || n->join.type != SC_JOIN_INNER) return only_drops(n);
+    return (n->join.condition && !is_only_equalities(n->join.condition)) || has_filtering_join(n->children[0]) || has_filtering_join(n->children[1]);
+}
+
+static struct sc_error *add_rel(struct sc_join_graph *g, const struct sc_logical *n) {
+    struct sc_join_rel r = {.mask = (uint64_t)1 << g->rels.n};
+    ALLOC(sc_ids_add_out(g->o->a, &g->ids[g->rels.n], n));
+    SC_TRY(reorder(g->o, n, &r.plan));
+    SC_TRY_ALLOC(sc_vec_push(g->o->a, &g->rels, r));
+    return NULL;
+}
+
+static struct sc_error *take_apart(struct sc_join_graph *g, const struct sc_logical *n, size_t reserve, struct sc_exprs *preds);
+
+/* A condition that can fail stays above the filters of its inputs. */
+static struct sc_error *take_input(struct sc_join_graph *g, const struct sc_logical *join, int side, size_t reserve, struct sc_exprs *preds) {
+    const struct sc_logical *input = join->children[side];
+    bool stays_whole = join->join.condition && !sc_expr_is_safe(join->join.condition) && has_filtering_join(input);
+    return stays_whole ? add_rel(g, input) : take_apart(g, input, reserve, preds);
 }
 
 /* `reserve`: places that other branches still need. */
@@ -41,20 +66,16 @@ static struct sc_error *take_apart(struct sc_join_graph *g, const struct sc_logi
         const struct sc_logical *children[] = {n->children[0], NULL};
         SC_TRY(reorder(g->o, n->children[1], &children[1]));
         SC_TRY_ALLOC(n = sc_opt_with_children(g->o, n, children));
-        SC_TRY(take_apart(g, n->children[0], reserve, preds));
+        SC_TRY(take_input(g, n, 0, reserve, preds));
         SC_TRY_ALLOC(sc_vec_push(a, &g->semis, ((struct sc_join_semi){.join = n})));
         return NULL;
     }
     if (n->op == SC_L_JOIN && n->join.type == SC_JOIN_INNER && g->rels.n + reserve + 2 <= SC_JOIN_RELS_MAX) {
         if (n->join.condition) ALLOC(sc_opt_split(a, n->join.condition, preds));
-        SC_TRY(take_apart(g, n->children[0], reserve + 1, preds));
-        return take_apart(g, n->children[1], reserve, preds);
+        SC_TRY(take_input(g, n, 0, reserve + 1, preds));
+        return take_input(g, n, 1, reserve, preds);
     }
-    struct sc_join_rel r = {.mask = (uint64_t)1 << g->rels.n};
-    ALLOC(sc_ids_add_out(a, &g->ids[g->rels.n], n));
-    SC_TRY(reorder(g->o, n, &r.plan));
-    SC_TRY_ALLOC(sc_vec_push(a, &g->rels, r));
-    return NULL;
+    return add_rel(g, n);
 }
 
 static struct sc_error *mask_of(struct sc_join_graph *g, const struct sc_expr *e, uint64_t *ret) {
@@ -225,8 +246,9 @@ static struct sc_error *order(struct sc_opt *o, const struct sc_logical *n, cons
     struct sc_join_rel all;
     SC_TRY_ALLOC(g);
     g->o = o;
+    struct sc_exprs unsafe = {0};
     for (uint32_t i = 0; n->op == SC_L_FILTER && i < n->filter.n_preds; i++)
-        ALLOC(sc_opt_split(o->a, n->filter.preds[i], &preds));
+        ALLOC(sc_opt_split(o->a, n->filter.preds[i], sc_expr_is_safe(n->filter.preds[i]) ? &preds : &unsafe));
     SC_TRY(take_apart(g, n->op == SC_L_FILTER ? n->children[0] : n, 0, &preds));
     for (size_t i = 0; i < preds.n; i++) SC_TRY(add_pred(g, preds.v[i]));
     for (size_t i = 0; i < g->semis.n; i++) SC_TRY(mask_of(g, g->semis.v[i].join->join.condition, &g->semis.v[i].mask));
@@ -238,13 +260,14 @@ static struct sc_error *order(struct sc_opt *o, const struct sc_logical *n, cons
     for (size_t i = 0; i < g->semis.n; i++)
         if (!g->semis.v[i].used) SC_TRY(sc_join_semi_apply(g, &g->semis.v[i], &all));
     SC_TRY_ALLOC(all.plan = sc_opt_filter(o, all.plan, g->last.v, g->last.n));
+    SC_TRY_ALLOC(all.plan = sc_opt_filter(o, all.plan, unsafe.v, unsafe.n));
     SC_TRY_ALLOC(*ret = sc_opt_shape(o, all.plan, n));
     return NULL;
 }
 
 static struct sc_error *reorder(struct sc_opt *o, const struct sc_logical *n, const struct sc_logical **ret) {
     if (only_drops(n) || (n->op == SC_L_JOIN && n->join.type == SC_JOIN_INNER)) return order(o, n, ret);
-    if (n->op == SC_L_FILTER && is_stable(n) && n->children[0]->op == SC_L_JOIN && (only_drops(n->children[0]) || n->children[0]->join.type == SC_JOIN_INNER))
+    if (n->op == SC_L_FILTER && sc_logical_is_deterministic(n) && n->children[0]->op == SC_L_JOIN && (only_drops(n->children[0]) || n->children[0]->join.type == SC_JOIN_INNER))
         return order(o, n, ret);
     const struct sc_logical **children = SC_NEW_N(o->a, const struct sc_logical *, SC_MAX(n->n_children, 1u));
     SC_TRY_ALLOC(children);

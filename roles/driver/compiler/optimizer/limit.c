@@ -4,13 +4,6 @@
 
 static struct sc_error *limited(struct sc_opt *o, const struct sc_logical *n, uint64_t limit, uint64_t offset, const struct sc_logical **ret);
 
-bool sc_opt_is_deterministic(const struct sc_logical *project) {
-    for (uint32_t i = 0; i < project->n_out; i++)
-        if (!sc_expr_is_deterministic(project->exprs.exprs[i]))
-            return false;
-    return true;
-}
-
 /* Row numbers, partition IDs and random numbers depend on the rows before and on the partitions. The first rows of a
  * total order keep theirs in a top-N, unless it would take the place of partitions that were asked for. */
 static bool may_follow_top_n(const struct sc_logical *project) {
@@ -34,7 +27,7 @@ static struct sc_error *enough(struct sc_opt *o, const struct sc_logical *n, uin
 static struct sc_error *limited(struct sc_opt *o, const struct sc_logical *n, uint64_t limit, uint64_t offset, const struct sc_logical **ret) {
     uint64_t rows = limit > UINT64_MAX - offset ? UINT64_MAX : limit + offset;
     const struct sc_logical *child;
-    if (n->op == SC_L_PROJECT && sc_opt_is_deterministic(n)) {
+    if (n->op == SC_L_PROJECT && sc_logical_is_deterministic(n)) {
         SC_TRY(limited(o, n->children[0], limit, offset, &child));
         SC_TRY_ALLOC(*ret = sc_opt_with_children(o, n, &child));
         return NULL;
@@ -64,20 +57,12 @@ struct sc_error *sc_opt_push_down_limits(struct sc_opt *o, const struct sc_logic
 
 /* ---- sorts ---- */
 
-/* collect_list(a) FROM (SELECT … ORDER BY a): people sort lists so. */
-static bool depends_on_order(const struct sc_logical *agg) {
-    static const enum sc_fn fns[] = {SC_F_FIRST, SC_F_LAST, SC_F_ANY_VALUE, SC_F_COLLECT_LIST, SC_F_COLLECT_SET, SC_F_LISTAGG, SC_F_MAX_BY, SC_F_MIN_BY};
-    for (uint32_t i = agg->exprs.n_groups; i < agg->n_out; i++)
-        for (size_t k = 0; k < SC_COUNTOF(fns); k++)
-            if (agg->exprs.exprs[i]->fn == fns[k]) return true;
-    return false;
-}
-
 static struct sc_error *unsorted(struct sc_opt *o, const struct sc_logical *n, bool seen, const struct sc_logical **ret) {
     if (n->op == SC_L_SORT && !seen) return unsorted(o, n->children[0], false, ret);
     enum sc_logical_order order = sc_logical_info(n)->order;
     if (order != SC_L_ORDER_PASSES) seen = order == SC_L_ORDER_NEEDS;
-    if (n->op == SC_L_AGGREGATE) seen = depends_on_order(n);
+    if (n->op == SC_L_AGGREGATE) seen = !sc_logical_ignores_order(n); /* collect_list(a) FROM (… ORDER BY a) */
+    seen |= !sc_logical_is_deterministic(n);
     const struct sc_logical **children = SC_NEW_N(o->a, const struct sc_logical *, SC_MAX(n->n_children, 1u));
     SC_TRY_ALLOC(children);
     for (uint32_t i = 0; i < n->n_children; i++) SC_TRY(unsorted(o, n->children[i], seen, &children[i]));

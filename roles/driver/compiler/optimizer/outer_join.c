@@ -6,10 +6,8 @@
 /* e is null whenever attribute id is. */
 static bool null_with(const struct sc_expr *e, uint32_t id) {
     if (e->kind == SC_X_COLUMN) return e->col == id;
-    if (e->kind == SC_X_CAST || e->kind == SC_X_IN) return null_with(e->args[0], id);
-    if (e->kind != SC_X_CALL) return false;
-    uint8_t nulls = sc_fn_info(e->fn)->nulls;
-    if (nulls != SC_FN_STRICT && nulls != SC_FN_MAYBE) return false;
+    if (e->kind == SC_X_IN) return null_with(e->args[0], id);
+    if (!sc_node_is_strict(e)) return false;
     for (uint32_t i = 0; i < e->n_args; i++)
         if (null_with(e->args[i], id)) return true;
     return false;
@@ -122,6 +120,7 @@ static struct sc_error *visit(struct sc_opt *o, const struct sc_logical *n, cons
         SC_TRY(required_by_folding(o, n->filter.preds[i], n->children[0], &below));
     }
     if (n->op == SC_L_PROJECT || n->op == SC_L_AGGREGATE) SC_TRY(translate(o, n, wanted, &below));
+    if (!sc_logical_is_deterministic(n)) below = (struct sc_ids){0};
     const struct sc_logical **children = SC_NEW_N(o->a, const struct sc_logical *, SC_MAX(n->n_children, 1u));
     SC_TRY_ALLOC(children);
     for (uint32_t i = 0; i < n->n_children; i++) SC_TRY(visit(o, n->children[i], &below, &children[i]));

@@ -2,7 +2,8 @@
  *
  * push() carries the conjuncts that hold above a node downwards; what a node does not let through becomes a filter on top of
  * it. A condition that could fail, or that has a cost by row such as a subquery, only passes where it sees the same rows;
- * safe ones may run early. A volatile condition stays where it is. */
+ * so it never passes an earlier one. Safe ones may run early. A non-deterministic condition stays where it is, and nothing
+ * passes a non-deterministic node. */
 #include "optimizer.h"
 
 static struct sc_error *push(struct sc_opt *o, const struct sc_logical *n, const struct sc_exprs *preds, const struct sc_logical **ret);
@@ -18,6 +19,11 @@ static struct sc_error *add(struct sc_opt *o, struct sc_exprs *to, const struct 
     return NULL;
 }
 
+/* `above`: the earlier conditions that stay. */
+static bool may_overtake(const struct sc_exprs *above, const struct sc_expr *e) {
+    return above->n ? sc_opt_is_movable(e) : sc_expr_is_deterministic(e);
+}
+
 static struct sc_error *with_child(struct sc_opt *o, const struct sc_logical *n, const struct sc_exprs *below, const struct sc_exprs *above,
                                    const struct sc_logical **ret) {
     const struct sc_logical *child;
@@ -30,13 +36,13 @@ static struct sc_error *with_child(struct sc_opt *o, const struct sc_logical *n,
 /* May pred be evaluated on the expressions below instead of the columns that they make? Of an aggregate only on its groups. */
 static struct sc_error *passes(struct sc_opt *o, const struct sc_logical *n, uint32_t n_exprs, const struct sc_expr *pred, bool *ret) {
     struct sc_ids refs = {0};
-    *ret = sc_expr_is_deterministic(pred);
+    *ret = true;
     SC_TRY(sc_opt_refs(o, pred, &refs, NULL));
     bool any = false;
     for (uint32_t i = 0; i < n->n_out && *ret; i++) {
         if (!sc_ids_has(&refs, n->out[i].id)) continue;
         any = true;
-        *ret = i < n_exprs && sc_expr_is_deterministic(n->exprs.exprs[i]) && !sc_opt_has_subquery(n->exprs.exprs[i]) &&
+        *ret = i < n_exprs && !sc_opt_has_subquery(n->exprs.exprs[i]) &&
                !sc_opt_calls_python(n->exprs.exprs[i]); /* it would be called twice */
     }
     *ret = *ret && (any || n->op == SC_L_PROJECT);
@@ -47,12 +53,10 @@ static struct sc_error *push_exprs(struct sc_opt *o, const struct sc_logical *n,
     uint32_t usable = n->op == SC_L_PROJECT ? n->n_out : n->exprs.n_groups;
     const struct sc_subst subst = {n->out, n->exprs.exprs, usable, false};
     struct sc_exprs below = {0}, above = {0};
-    if (preds->n && n->op == SC_L_PROJECT && !sc_opt_is_deterministic(n)) /* rows keep their numbers */
-        return with_child(o, n, &below, preds, ret);
     for (size_t i = 0; i < preds->n; i++) {
         const struct sc_expr *e = preds->v[i];
-        bool ok;
-        SC_TRY(passes(o, n, usable, e, &ok));
+        bool ok = may_overtake(&above, e);
+        if (ok) SC_TRY(passes(o, n, usable, e, &ok));
         if (ok) SC_TRY(sc_opt_subst(o, e, &subst, &e));
         SC_TRY(ok && !sc_opt_outgrows(preds->v[i], e) ? add(o, &below, e) : add(o, &above, preds->v[i]));
     }
@@ -62,7 +66,7 @@ static struct sc_error *push_exprs(struct sc_opt *o, const struct sc_logical *n,
 static struct sc_error *push_union(struct sc_opt *o, const struct sc_logical *n, const struct sc_exprs *preds, const struct sc_logical **ret) {
     struct sc_exprs shared = {0}, above = {0};
     for (size_t i = 0; i < preds->n; i++) {
-        bool ok = sc_expr_is_deterministic(preds->v[i]) && !sc_opt_has_subquery(preds->v[i]);
+        bool ok = may_overtake(&above, preds->v[i]) && !sc_opt_has_subquery(preds->v[i]);
         SC_TRY(add(o, ok ? &shared : &above, preds->v[i]));
     }
     const struct sc_logical **children = SC_NEW_N(o->a, const struct sc_logical *, n->n_children);
@@ -101,6 +105,8 @@ static const struct {
 struct parts {
     struct sc_exprs above, on, left, right;
     struct sc_ids ids[2]; /* what the children give */
+    struct sc_ids guarded; /* what the conditions so far refer to that are checked in or after an inner join, but for its keys */
+    bool has_key;
 };
 
 /* What a disjunction over both sides says of one of them: (l1 AND r1) OR (l2 AND r2) implies l1 OR l2. */
@@ -143,7 +149,12 @@ static struct sc_error *place(struct sc_opt *o, const struct sc_logical *n, cons
     /* Of an inner join ON and WHERE are one: keys and what is safe go to the join, the rest is checked after it. */
     struct sc_equi keys;
     SC_TRY(sc_opt_equi(o, e, &p->ids[0], &p->ids[1], &keys));
-    bool on = left && right && !sc_opt_has_subquery(e) && (keys.left || sc_expr_is_safe(e));
+    /* Keys are computed first, so one that can fail would overtake these. It does only to avoid a nested loop, and if they test
+     * other columns. */
+    bool waits = !sc_expr_is_safe(e) && (p->has_key ? !sc_ids_empty(&p->guarded) : sc_ids_meet(&refs, &p->guarded));
+    bool is_key = keys.left && !waits, on = left && right && (is_key || sc_expr_is_safe(e));
+    p->has_key |= is_key;
+    if (!is_key) SC_TRY_ALLOC(sc_ids_add_all(o->a, &p->guarded, &refs) ? e : NULL);
     return add(o, on ? &p->on : &p->above, e);
 }
 
@@ -248,6 +259,10 @@ static struct sc_error *stop_above(struct sc_opt *o, const struct sc_logical *n,
 
 static struct sc_error *push(struct sc_opt *o, const struct sc_logical *n, const struct sc_exprs *preds, const struct sc_logical **ret) {
     struct sc_exprs below = {0}, above = {0};
+    if (preds->n && !sc_logical_is_deterministic(n)) {
+        SC_TRY(push(o, n, &below, &n));
+        return filter(o, n, preds, ret);
+    }
     switch (n->op) {
     case SC_L_FILTER:
         for (uint32_t i = 0; i < n->filter.n_preds; i++) SC_TRY_ALLOC(sc_opt_split(o->a, n->filter.preds[i], &below) ? n : NULL);
@@ -256,7 +271,7 @@ static struct sc_error *push(struct sc_opt *o, const struct sc_logical *n, const
     case SC_L_PROJECT:
     case SC_L_AGGREGATE: return push_exprs(o, n, preds, ret);
     case SC_L_SORT:
-        for (size_t i = 0; i < preds->n; i++) SC_TRY(add(o, sc_expr_is_deterministic(preds->v[i]) ? &below : &above, preds->v[i]));
+        for (size_t i = 0; i < preds->n; i++) SC_TRY(add(o, may_overtake(&above, preds->v[i]) ? &below : &above, preds->v[i]));
         return with_child(o, n, &below, &above, ret);
     case SC_L_WINDOW:
         for (size_t i = 0; i < preds->n; i++) {
@@ -268,7 +283,6 @@ static struct sc_error *push(struct sc_opt *o, const struct sc_logical *n, const
         return with_child(o, n, &below, &above, ret);
     case SC_L_UNION: return push_union(o, n, preds, ret);
     case SC_L_JOIN: return (has_state(n->children[1]) ? stop_above : push_join)(o, n, preds, ret);
-    case SC_L_GENERATE: return (has_state(n) ? stop_above : push_through)(o, n, preds, ret);
     default: return sc_logical_is(n, SC_L_ROW_BY_ROW) ? push_through(o, n, preds, ret) : stop_above(o, n, preds, ret);
     }
 }

@@ -221,8 +221,7 @@ static const struct sc_expr *simplify_case(struct sc_arena *a, const struct sc_e
 
 static const struct sc_expr *call(struct simplify *s, const struct sc_expr *e) {
     struct sc_arena *a = s->o->a;
-    uint8_t nulls = sc_fn_info(e->fn)->nulls;
-    if (nulls == SC_FN_STRICT || nulls == SC_FN_MAYBE)
+    if (sc_node_is_strict(e))
         for (uint32_t i = 0; i < e->n_args; i++)
             if (is_null(e->args[i])) return sc_opt_null(a, e->type);
     switch (e->fn) {
@@ -248,7 +247,7 @@ static const struct sc_expr *simplify(struct sc_arena *a, const struct sc_expr *
     struct simplify *s = ctx;
     if (s->err) return NULL;
     bool folds = (e->kind == SC_X_CALL || e->kind == SC_X_CAST || e->kind == SC_X_CASE || e->kind == SC_X_IN) && sc_expr_is_deterministic(e);
-    if (folds && all_literal(e)) {
+    if (folds && all_literal(e) && !sc_opt_calls_python(e)) {
         const struct sc_expr *x = fold(s, e);
         if (x != e) return x;
     }

@@ -277,14 +277,20 @@ static struct sc_error *rewrite_conjunct(struct rewrite *w, const struct sc_expr
 static struct sc_error *rewrite_filter(struct sc_opt *o, const struct sc_logical *n, const struct sc_logical **ret) {
     struct sc_exprs all = {0}, plain = {0}, after = {0};
     for (uint32_t i = 0; i < n->filter.n_preds; i++) SC_TRY_ALLOC(sc_opt_split(o->a, n->filter.preds[i], &all) ? n : NULL);
-    for (size_t i = 0; i < all.n; i++)
-        if (!sc_opt_has_subquery(all.v[i])) SC_TRY_ALLOC(sc_vec_push(o->a, &plain, all.v[i]));
+    struct sc_exprs late = {0}; /* those with a subquery, and later ones that must not see the rows which these remove */
+    for (size_t i = 0; i < all.n; i++) {
+        bool is_late = sc_opt_has_subquery(all.v[i]) || (late.n && !sc_expr_is_safe(all.v[i]));
+        SC_TRY_ALLOC(sc_vec_push(o->a, is_late ? &late : &plain, all.v[i]));
+    }
     struct rewrite w = {.o = o, .from = sc_opt_filter(o, n->children[0], plain.v, plain.n)};
     SC_TRY_ALLOC(w.plan = w.from);
-    for (size_t i = 0; i < all.n; i++) {
-        const struct sc_expr *left;
-        if (!sc_opt_has_subquery(all.v[i])) continue;
-        SC_TRY(rewrite_conjunct(&w, all.v[i], &left));
+    for (size_t i = 0; i < late.n; i++) {
+        const struct sc_expr *left = late.v[i];
+        if (!sc_opt_is_movable(left)) {
+            SC_TRY_ALLOC(w.plan = sc_opt_filter(o, w.plan, after.v, after.n));
+            after.n = 0;
+        }
+        if (sc_opt_has_subquery(left)) SC_TRY(rewrite_conjunct(&w, late.v[i], &left));
         if (left) SC_TRY_ALLOC(sc_vec_push(o->a, &after, left));
     }
     SC_TRY_ALLOC(w.plan = sc_opt_filter(o, w.plan, after.v, after.n));

@@ -26,7 +26,8 @@ static struct sc_logical *over(struct sc_opt *o, enum sc_logical_op op, const st
 
 const struct sc_logical *sc_opt_filter(struct sc_opt *o, const struct sc_logical *child, const struct sc_expr *const *preds, size_t n) {
     struct sc_exprs all = {0};
-    if (child->op == SC_L_FILTER) {
+    const bool merges = child->op == SC_L_FILTER && sc_logical_is_deterministic(child);
+    if (merges) {
         for (uint32_t i = 0; i < child->filter.n_preds; i++)
             if (!sc_vec_push(o->a, &all, child->filter.preds[i])) return NULL;
     }
@@ -37,7 +38,7 @@ const struct sc_logical *sc_opt_filter(struct sc_opt *o, const struct sc_logical
         if (!sc_vec_push(o->a, &all, preds[i])) return NULL;
     }
     if (all.n == had) return child;
-    struct sc_logical *x = over(o, SC_L_FILTER, child->op == SC_L_FILTER ? child->children[0] : child);
+    struct sc_logical *x = over(o, SC_L_FILTER, merges ? child->children[0] : child);
     if (!x) return NULL;
     x->filter.preds = all.v;
     x->filter.n_preds = (uint32_t)all.n;
@@ -373,7 +374,7 @@ static struct sc_error *volatile_expr(struct sc_opt *o, const struct sc_expr *e,
 struct sc_error *sc_opt_is_repeatable(struct sc_opt *o, const struct sc_logical *n, bool *ret) {
     const struct sc_logical *from = n;
     while (from->op == SC_L_LIMIT || from->op == SC_L_PROJECT) from = from->children[0];
-    bool changes = sc_logical_is(n, SC_L_NONDETERMINISTIC) || (n->op == SC_L_LIMIT && from->op != SC_L_SORT); /* sorts are stable */
+    bool changes = !sc_logical_is_deterministic(n) || (n->op == SC_L_LIMIT && from->op != SC_L_SORT); /* sorts are stable */
     const struct sc_logical *same;
     SC_TRY(sc_opt_map_exprs(o, n, volatile_expr, &changes, &same));
     *ret = !changes;

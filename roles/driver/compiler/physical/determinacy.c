@@ -9,27 +9,10 @@ struct findings {
     bool is_volatile;     /* a nondeterministic function or operator */
 };
 
-bool sc_physical_picks_by_order(const struct sc_expr *aggregate) {
-    switch (aggregate->fn) {
-    case SC_F_FIRST:
-    case SC_F_LAST:
-    case SC_F_ANY_VALUE:
-    case SC_F_COLLECT_LIST:
-    case SC_F_COLLECT_SET:
-    case SC_F_LISTAGG:
-    case SC_F_MAX_BY:
-    case SC_F_MIN_BY:
-    case SC_F_MODE:
-        return true;
-    default:
-        return false;
-    }
-}
-
 static void look_at(const struct sc_expr *e, struct findings *f) {
     if (!e)
         return;
-    if (e->kind != SC_X_AGG || !sc_physical_picks_by_order(e)) {
+    if (e->kind != SC_X_AGG || sc_node_ignores_order(e, NULL)) {
         f->is_volatile |= !sc_expr_is_deterministic(e);
         return;
     }
@@ -49,21 +32,13 @@ static void look_at_keys(const struct sc_sort_key *keys, uint32_t n, struct find
         look_at(keys[i].expr, f);
 }
 
-/* Ranks, and aggregates over RANGE frames, treat peer rows alike; other functions see their order. */
 static void look_at_window(const struct sc_plan *n, struct findings *f) {
     look_at_list(n->window.partition, n->window.n_partition, f);
     look_at_keys(n->window.order, n->window.n_order, f);
     for (uint32_t i = 0; i < n->window.n_fns; i++) {
         const struct sc_window_fn *fn = &n->window.fns[i];
-        const struct sc_expr *call = fn->call;
-        if (call->kind == SC_X_AGG) {
-            f->order_sensitive |= fn->frame.rows;
-            look_at(call, f);
-        } else {
-            f->order_sensitive |= call->fn != SC_F_RANK && call->fn != SC_F_DENSE_RANK &&
-                                  call->fn != SC_F_PERCENT_RANK && call->fn != SC_F_CUME_DIST;
-            look_at_list(call->args, call->n_args, f);
-        }
+        f->order_sensitive |= !sc_node_ignores_order(fn->call, &fn->frame);
+        look_at(fn->call, f);
         look_at_list(fn->bounds, SC_COUNTOF(fn->bounds), f);
     }
 }

@@ -50,7 +50,7 @@ struct sc_error *sc_physical_grouping_sets(struct sc_planner *p, const struct sc
     if (!s.finest)
         return NULL;
     for (uint32_t i = n->exprs.n_groups; i < n->n_out; i++)
-        if (sc_physical_picks_by_order(n->exprs.exprs[i]))
+        if (!sc_node_ignores_order(n->exprs.exprs[i], NULL))
             return NULL;
     SC_TRY(sc_stats_rows(&p->o, s.finest->children[0], &rows));
     SC_TRY(sc_stats_rows(&p->o, s.finest, &groups));

@@ -256,9 +256,11 @@ static struct sc_error *filter(struct sc_planner *p, const struct sc_logical *n,
     struct sc_exprs in_scan = {0}, rest = {0};
     const struct sc_expr **bound;
     SC_TRY(sc_physical_bind_all(p, n->filter.preds, n->filter.n_preds, f, &bound));
+    bool scan_takes = f->root->op == SC_OP_SCAN && !f->root->scan.n_filters;
     for (uint32_t i = 0; i < n->filter.n_preds; i++) {
         const struct sc_expr *e = bound[i];
-        SC_TRY_ALLOC(sc_vec_push(p->o.a, f->root->op == SC_OP_SCAN && sc_expr_is_safe(e) ? &in_scan : &rest, e));
+        scan_takes &= sc_expr_is_deterministic(e);
+        SC_TRY_ALLOC(sc_vec_push(p->o.a, scan_takes && sc_expr_is_safe(e) ? &in_scan : &rest, e));
     }
     if (in_scan.n) {
         f->root->scan.filters = in_scan.v;

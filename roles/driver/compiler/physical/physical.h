@@ -140,7 +140,6 @@ struct sc_error *sc_physical_hint(struct sc_planner *p, const struct sc_logical 
 
 /* determinacy.c */
 bool sc_physical_is_volatile(const struct sc_plan *n); /* may it return other rows for the same input? */
-bool sc_physical_picks_by_order(const struct sc_expr *aggregate); /* does the order of its rows matter? */
 bool sc_physical_is_determinate(const struct sc_stage *st);
 
 /* exchange.c: ends f in a stage; f then is a fragment that reads it. */

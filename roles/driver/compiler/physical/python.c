@@ -89,6 +89,8 @@ static struct sc_error *add_operator(struct sc_planner *p, const struct sc_logic
     struct sc_frag x = *f;
     SC_TRY(sc_physical_node(p, SC_OP_PYTHON, n->out, n->n_out, &f->root, 1, rows, &x));
     x.root->python = job;
+    if (x.spread == SC_SPREAD_FIXED) /* else every task of a join would call the function again */
+        x.spread = SC_SPREAD_ONE;
     for (uint32_t i = 0; i < job.n_passed; i++)
         x.root->out.fields[i].nullable = in->fields[i].nullable;
     *f = x;

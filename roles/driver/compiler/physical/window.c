@@ -29,7 +29,7 @@ static struct sc_error *as_column(struct columns *c, const struct sc_expr *e, co
     size_t i = c->own;
     *ret = e;
     if (e->kind == SC_X_COLUMN) return NULL;
-    while (i < c->exprs.n && !sc_expr_eq(c->exprs.v[i], e)) i++;
+    while (i < c->exprs.n && !sc_expr_same_value(c->exprs.v[i], e)) i++;
     if (i == c->exprs.n) {
         const char *name = sc_expr_sql(a, e);
         SC_TRY_ALLOC(name);

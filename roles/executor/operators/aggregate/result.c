@@ -458,12 +458,6 @@ static struct sc_error *put_aggregate(struct result_state *s, uint32_t a, uint32
     return sc_agg_finish_states(&c->fn, s->mover.states, n, s->mover.results, sc_mem_available(op->node.exec->pool), &s->out.b.cols[to]);
 }
 
-/* Might the result of a group that nobody asks for be an error? */
-static bool may_fail(const struct sc_expr *e) {
-    if (e->fn == SC_F_COUNT || e->fn == SC_F_MIN || e->fn == SC_F_MAX) return false;
-    return (e->fn != SC_F_SUM && e->fn != SC_F_AVG) || e->type->id != SC_T_DOUBLE;
-}
-
 /* Leaves out groups that are not among the first that a TOPN wants, before there are columns of them. */
 static struct sc_error *leave_out(struct result_state *s, unsigned char *const **rows, uint32_t *n) {
     struct sc_aggregate *op = s->op;
@@ -471,7 +465,7 @@ static struct sc_error *leave_out(struct result_state *s, unsigned char *const *
     if (!f || f->is_idle(f)) return NULL;
     if (f->col < op->n_groups) SC_TRY(put_key(s, f->col, *rows, *n));
     for (uint32_t a = 0; a < op->n_aggs; a++)
-        if (f->col == op->n_groups + a || may_fail(op->aggs[a].fn.agg)) SC_TRY(put_aggregate(s, a, op->n_groups + a, *rows, *n));
+        if (f->col == op->n_groups + a || !sc_node_cannot_fail(op->aggs[a].fn.agg)) SC_TRY(put_aggregate(s, a, op->n_groups + a, *rows, *n));
     *n = f->pick(f, &s->out.b.cols[f->col], NULL, *n, s->mover.sel);
     for (uint32_t i = 0; i < *n; i++) s->mover.rows[i] = (*rows)[s->mover.sel[i]];
     *rows = s->mover.rows;

@@ -59,6 +59,7 @@ struct sc_error *sc_an_python_expr(struct sc_an *an, const struct sc_python_func
     call->nullable = true;
     call->col = fn->family;
     call->distinct = !fn->is_deterministic;
+    call->call_site = fn->is_deterministic ? 0 : an->next_id++;
     return NULL;
 }
 

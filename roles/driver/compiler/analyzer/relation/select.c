@@ -373,7 +373,7 @@ struct drawn {
     const struct sc_expr *e, *column;
 };
 
-static bool is_other(const struct sc_expr *e, void *drawn) { return !sc_expr_eq(e, ((struct drawn *)drawn)->e); }
+static bool is_other(const struct sc_expr *e, void *drawn) { return !sc_expr_same_value(e, ((struct drawn *)drawn)->e); }
 
 static const struct sc_expr *as_drawn(struct sc_arena *a, const struct sc_expr *e, void *drawn) {
     (void)a;

@@ -21,7 +21,10 @@ struct sc_error *sc_an_build(struct sc_call *c, const struct sc_type *t) {
     if ((c->fn == SC_F_GREATEST || c->fn == SC_F_LEAST) && !sc_collation_is_binary(c->collation)) return sc_an_collated_extreme(c);
     struct sc_expr *e = sc_expr_call(an->a, c->fn, t, args, c->n);
     SC_TRY_ALLOC(e);
-    an->n_volatile += sc_fn_info(c->fn)->cls == SC_FC_VOLATILE;
+    if (e->kind == SC_X_CALL && !sc_node_is_deterministic(e)) {
+        an->n_volatile++;
+        e->call_site = an->next_id++;
+    }
     e->at = sc_an_place(c->f, c->ast->at);
     e->distinct = c->ast->distinct && c->fn != SC_F_MIN && c->fn != SC_F_MAX;
     e->filter = c->filter;

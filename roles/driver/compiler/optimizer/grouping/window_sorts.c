@@ -134,7 +134,7 @@ static struct sc_error *visit(struct sc_opt *o, const struct sc_logical *n, void
     if (n->op != SC_L_WINDOW || n->window.most)
         return NULL;
     const struct sc_logical *lower = n->children[0];
-    if (lower->op == SC_L_PROJECT && sc_opt_is_deterministic(lower))
+    if (lower->op == SC_L_PROJECT && sc_logical_is_deterministic(lower))
         lower = lower->children[0];
     if (lower->op != SC_L_WINDOW || lower->window.most || !keys_agree(lower, n))
         return NULL;

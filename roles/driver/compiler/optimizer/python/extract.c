@@ -11,6 +11,7 @@ struct extraction {
     struct sc_ids available; /* its columns */
     struct sc_exprs calls;
     SC_VEC(struct sc_attr) attrs;
+    bool is_closed;         /* it takes no more calls */
     struct sc_error *error; /* why `replace` returned NULL */
 };
 
@@ -47,7 +48,7 @@ static bool has_free_parameter(const struct sc_expr *e, uint32_t bound) {
 static struct sc_error *can_take(struct extraction *x, const struct sc_expr *call, bool *ret) {
     struct sc_ids columns = {0};
     *ret = false;
-    if (find_python(call) != call)
+    if (x->is_closed || find_python(call) != call)
         return NULL;
     if (has_free_parameter(call, UINT32_MAX))
         return SC_ERR(PYTHON_IN_LAMBDA, {"funcName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(call->name))});
@@ -62,8 +63,8 @@ static const struct sc_expr *replace(struct sc_arena *a, const struct sc_expr *e
     bool takes;
     if (!is_python(e))
         return e;
-    for (size_t i = 0; i < x->calls.n && sc_expr_is_deterministic(e); i++)
-        if (sc_expr_eq(x->calls.v[i], e))
+    for (size_t i = 0; i < x->calls.n; i++)
+        if (sc_expr_same_value(x->calls.v[i], e))
             return sc_opt_attr(a, &x->attrs.v[i]);
     x->error = can_take(x, e, &takes);
     if (x->error || !takes)
@@ -108,31 +109,33 @@ static struct sc_error *extract_over(struct sc_opt *o, uint32_t child, const str
     }
 }
 
-static struct sc_error *note_python(struct sc_opt *o, const struct sc_expr *e, void *ctx, const struct sc_expr **ret) {
-    (void)o;
-    *(bool *)ctx |= find_python(e) != NULL;
-    *ret = e;
-    return NULL;
-}
-
-/* The conjuncts before the first that calls Python, and later ones that cannot fail; and the rest. */
-static struct sc_error *part_conjuncts(struct sc_opt *o, const struct sc_exprs *all, struct sc_exprs parts[2]) {
-    for (size_t i = 0; i < all->n; i++) {
-        bool is_late = find_python(all->v[i]) || (parts[1].n && !sc_expr_is_safe(all->v[i]));
-        SC_TRY_ALLOC(sc_vec_push(o->a, &parts[is_late], all->v[i]));
-    }
-    return NULL;
-}
-
-/* Functions get only the rows that the other conditions leave, which a scan can apply itself. */
-static struct sc_error *filter(struct sc_opt *o, const struct sc_logical *input, const struct sc_exprs *conjuncts,
+/* Each function gets only the rows that earlier conditions leave, and later ones that cannot fail. Conditions that
+ * share a call read its column, so it is made once. */
+static struct sc_error *filter(struct sc_opt *o, const struct sc_logical *input, const struct sc_exprs *preds,
                                const struct sc_logical **ret) {
-    struct sc_exprs parts[2] = {{0}};
-    SC_TRY(part_conjuncts(o, conjuncts, parts));
-    if (parts[0].n)
-        SC_TRY_ALLOC(input = sc_opt_filter(o, input, parts[0].v, parts[0].n));
-    SC_TRY_ALLOC(*ret = sc_opt_filter(o, input, parts[1].v, parts[1].n));
-    return extract_over(o, 0, ret);
+    struct sc_exprs all = {0}, early = {0}, late = {0};
+    bool may_overtake = true;
+    for (size_t i = 0; i < preds->n; i++)
+        SC_TRY_ALLOC(sc_opt_split(o->a, preds->v[i], &all) ? o : NULL);
+    for (size_t i = 0; i < all.n; i++) {
+        bool is_late = find_python(all.v[i]) || (late.n && !(may_overtake && sc_expr_is_safe(all.v[i])));
+        may_overtake &= sc_expr_is_deterministic(all.v[i]);
+        SC_TRY_ALLOC(sc_vec_push(o->a, is_late ? &late : &early, all.v[i]));
+    }
+    SC_TRY_ALLOC(*ret = sc_opt_filter(o, input, early.v, early.n));
+    if (!late.n)
+        return NULL;
+    struct extraction x = {.o = o, .input = *ret};
+    if (!sc_ids_add_out(o->a, &x.available, x.input))
+        return sc_error_no_memory();
+    for (size_t i = 0; i < late.n; i++) {
+        SC_TRY(replace_in(o, late.v[i], &x, &late.v[i]));
+        x.is_closed = true;
+    }
+    if (!x.calls.n)
+        return SC_ERR(INTERNAL_ERROR, {"message", "A Python function refers to a column that its filter lacks."});
+    SC_TRY(make_operator(&x, &input));
+    return filter(o, input, &late, ret);
 }
 
 static struct sc_error *join(struct sc_opt *o, const struct sc_logical **n) {
@@ -162,11 +165,9 @@ static struct sc_error *join(struct sc_opt *o, const struct sc_logical **n) {
 
 static struct sc_error *extract(struct sc_opt *o, const struct sc_logical *n, void *ctx,
                                 const struct sc_logical **ret) {
-    bool calls_python = false;
     (void)ctx;
-    SC_TRY(sc_opt_map_exprs(o, n, note_python, &calls_python, ret));
     *ret = n;
-    if (!calls_python)
+    if (!sc_logical_any_expr(n, sc_opt_calls_python))
         return NULL;
     if (n->op == SC_L_FILTER)
         SC_TRY(filter(o, n->children[0], &(struct sc_exprs){n->filter.preds, n->filter.n_preds, 0}, ret));

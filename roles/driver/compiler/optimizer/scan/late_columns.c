@@ -25,7 +25,7 @@ static struct sc_error *find_scan(struct sc_opt *o, const struct sc_logical *n, 
     for (; n->op == SC_L_FILTER || sc_opt_passes_on(n); n = n->children[0]) {
         for (uint32_t i = 0; n->op == SC_L_FILTER && i < n->filter.n_preds; i++) {
             const struct sc_expr *e = n->filter.preds[i];
-            if (!sc_expr_is_safe(e) || !sc_expr_is_deterministic(e) || sc_opt_calls_python(e))
+            if (!sc_expr_is_safe(e))
                 return NULL;
             SC_TRY(sc_opt_refs(o, e, early, NULL));
         }
