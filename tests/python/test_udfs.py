@@ -106,7 +106,7 @@ def test_a_function_runs_once_and_only_on_rows_that_pass_the_filters(spark, tmp_
 
     df = spark.range(4).filter("id > 0").withColumn("q", F.udf(noted, "long")("id")).filter("q < 12")
     assert rows(df) == [(2, 6), (3, 4)]
-    assert Path(log).read_text().split() == ["1", "2", "3"]
+    assert sorted(Path(log).read_text().split()) == ["1", "2", "3"]
 
 
 def test_registered_functions_belong_to_their_session(spark, server):

@@ -75,7 +75,7 @@ class DataFrameRows(Node):
     @functools.cached_property
     def _numbered(self) -> Cached:
         own = F.lit(uuid.uuid4().hex).alias("owner")  # equal plans would share an entry of the cache
-        return Cached(self.scheduler, self._df.select(F.monotonically_increasing_id().alias("seq"), "*", own))
+        return Cached(self.scheduler, self._df.select(F.expr("`physical row id`() AS seq"), "*", own))
 
     @functools.cached_property
     def _starts(self) -> Sequence[int]:

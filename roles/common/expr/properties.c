@@ -35,6 +35,11 @@ bool sc_node_is_positional(const struct sc_expr *e) {
     return e->kind == SC_X_CALL && info(e)->cls == SC_FC_VOLATILE && declared[e->fn] != UNPINNED;
 }
 
+bool sc_node_is_current_time(const struct sc_expr *e) {
+    return e->kind == SC_X_LITERAL && (e->fn == SC_F_CURRENT_DATE || e->fn == SC_F_CURRENT_TIMESTAMP ||
+                                       e->fn == SC_F_LOCALTIMESTAMP || e->fn == SC_F_CURRENT_TIME);
+}
+
 bool sc_node_ignores_order(const struct sc_expr *e, const struct sc_frame_spec *frame) {
     bool counts_rows = frame && frame->rows && info(e)->cls == SC_FC_AGG &&
                        (frame->start != SC_BOUND_UNBOUNDED_PRECEDING || frame->end != SC_BOUND_UNBOUNDED_FOLLOWING);

@@ -16,6 +16,8 @@ bool sc_node_is_deterministic(const struct sc_expr *e);
 bool sc_node_cannot_fail(const struct sc_expr *e);
 /* Its value follows from the row's partition and position in it, so it pins its input. */
 bool sc_node_is_positional(const struct sc_expr *e);
+/* A literal that the analyzer made of current_date() or its like, and makes again for each statement. */
+bool sc_node_is_current_time(const struct sc_expr *e);
 /* An aggregate gives the same result for any order of its rows, but for rounding and a sketch's error. A window
  * function does so for any order of peer rows; `frame` is NULL for an aggregate of groups. */
 bool sc_node_ignores_order(const struct sc_expr *e, const struct sc_frame_spec *frame);

@@ -86,6 +86,7 @@ bool sc_dataset_split_pack(struct sc_arena *a, const struct sc_dataset_split *fr
         .path = from->data.n ? from->data : SC_STR(""),
         .file_size = from->partition.bytes,
         .rows = from->partition.rows,
+        .number = from->partition.number + 1,
     };
     if (!b.failed)
         ret->partition = sc_arena_str(a, (struct sc_str){(const char *)b.p, b.n});
@@ -163,11 +164,28 @@ const struct sc_plan *sc_plan_morsel_source(const struct sc_plan *p) {
 
 uint32_t sc_plan_partition_count(const struct sc_plan *p) {
     p = sc_plan_morsel_source(p);
-    if (sc_plan_is_dataset_scan(p) || sc_plan_is_payload_scan(p))
+    if (sc_plan_is_dataset_scan(p) || sc_plan_is_payload_scan(p) ||
+        (p->op == SC_OP_SCAN && sc_str_eqc(p->scan.format, "range")))
         return sc_dataset_scan_count(&p->scan, SC_DATASET_PARTITIONS);
     if (p->op == SC_OP_RANGE)
         return p->range.partitions;
-    return p->op == SC_OP_REPARTITION ? p->repartition.n : 0;
+    return p->op == SC_OP_REPARTITION && !p->repartition.is_implicit ? p->repartition.n : 0;
+}
+
+uint32_t sc_plan_morsel_count(const struct sc_plan *p) {
+    p = sc_plan_morsel_source(p);
+    switch (p->op) {
+    case SC_OP_SCAN:
+        return p->scan.n_partitions;
+    case SC_OP_RANGE:
+        return sc_range_morsels(sc_range_count(p->range.start, p->range.end, p->range.step), p->range.partitions);
+    case SC_OP_VALUES:
+        return sc_values_morsels(p->values.n_rows);
+    case SC_OP_REPARTITION:
+        return p->repartition.n;
+    default:
+        return p->is_pinned;
+    }
 }
 
 bool sc_plan_is_sorted(const struct sc_plan *p) {

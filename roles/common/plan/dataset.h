@@ -51,7 +51,7 @@ struct sc_task_share {
 /* ---- manifests ---- */
 
 struct sc_shard_partition {
-    uint32_t number;       /* if a repartitioning made it; else 0 */
+    uint32_t number;       /* if it is stated, or a piece of a pinned one; else 0 */
     uint64_t first, count; /* chunks of the shard; in a file, bytes */
     uint64_t rows, bytes;
 };
@@ -114,6 +114,8 @@ uint32_t sc_dataset_scan_count(const struct sc_scan *scan, const char *option);
 const struct sc_plan *sc_plan_morsel_source(const struct sc_plan *p);
 /* How many partitions of a repartitioning the rows of p are in, directly or through a dataset; 0: they are in none. */
 uint32_t sc_plan_partition_count(const struct sc_plan *p);
+/* For the planner: above the numbers of all morsels that the rows of p are in; 0: they have no numbers, or are none. */
+uint32_t sc_plan_morsel_count(const struct sc_plan *p);
 /* Do the rows of p come in the order of a sort? */
 bool sc_plan_is_sorted(const struct sc_plan *p);
 

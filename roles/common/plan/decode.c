@@ -226,7 +226,9 @@ static struct sc_plan *get_node(struct decode *d, uint32_t depth) {
     if (!x) return NULL;
     x->op = (uint8_t)op;
     uint64_t id = sc_get_varint(&d->r);
-    x->shared = sc_get_u8(&d->r) != 0;
+    unsigned flags = sc_get_u8(&d->r);
+    x->shared = flags & SC_NODE_SHARED;
+    x->is_pinned = flags & SC_NODE_PINNED;
     x->est_rows = sc_get_f64(&d->r);
     if (x->op >= SC_OP_COUNT || id >= SC_PLAN_NODES_MAX || !sc_schema_decode(d->a, &d->r, &x->out)) return NULL;
     x->id = (uint32_t)id;
@@ -253,6 +255,7 @@ static bool get_stage(struct decode *d, struct sc_stage *s) {
     s->n_partitions = (uint32_t)parts;
     s->determinate = flags & SC_STAGE_DETERMINATE;
     s->gang = flags & SC_STAGE_GANG;
+    s->excluded = (uint32_t)sc_get_varint(&d->r);
     return get_exprs(d, &s->keys, &s->n_keys) && get_keys(d, &s->sort, &s->n_sort) && (s->root = get_node(d, SC_PLAN_DEPTH_MAX)) && sc_get_left(&d->r) == 0;
 }
 

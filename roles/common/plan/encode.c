@@ -126,7 +126,7 @@ static void put_node(struct encode *to, const struct sc_plan *n) {
     sc_put_u8(b, n->op);
     if (!to->bare) {
         sc_put_varint(b, n->id);
-        sc_put_u8(b, n->shared);
+        sc_put_u8(b, (uint8_t)((n->shared ? SC_NODE_SHARED : 0) | (n->is_pinned ? SC_NODE_PINNED : 0)));
         sc_put_f64(b, n->est_rows);
     }
     put_schema(to, &n->out);
@@ -234,6 +234,7 @@ struct sc_error *sc_stage_encode(struct sc_buf *b, const struct sc_stage *s) {
     sc_put_u8(b, s->output);
     sc_put_varint(b, s->n_partitions);
     sc_put_u8(b, (uint8_t)((s->determinate ? SC_STAGE_DETERMINATE : 0) | (s->gang ? SC_STAGE_GANG : 0)));
+    sc_put_varint(b, s->excluded);
     put_exprs(b, s->keys, s->n_keys);
     put_keys(b, s->sort, s->n_sort);
     put_node(&(struct encode){.b = b, .splits = s->gang}, s->root);

@@ -9,12 +9,19 @@
 
 #include "roles/common/expr/expr.h"
 #include "roles/common/conf/option.h"
+#include "morsels.h"
 
 enum sc_op {
 #define SC_OP(id, name, children) SC_OP_##id,
 #include "ops.def"
 #undef SC_OP
     SC_OP_COUNT
+};
+
+enum sc_optimization {
+#define SC_OPTIMIZATION(id, name) SC_OPTIMIZE_##id,
+#include "optimizations.def"
+#undef SC_OPTIMIZATION
 };
 
 enum sc_join_type {
@@ -61,6 +68,7 @@ struct sc_split {
     uint32_t n_hosts;
     struct sc_str partition; /* "a=1/b=2" where the path does not spell it; else empty */
     struct sc_str payload;   /* from the table's provider to the scan's reader; opaque to all between them */
+    uint32_t number;         /* 1 + the partition that it is, if its scan is pinned or has stated partitions */
     /* The rest is set only in sc_stage.splits. */
     uint32_t scan;            /* id of the node that reads it */
     uint32_t key_range;       /* from 1: splits with the same number are one task; 0: it is in no key range */
@@ -83,6 +91,7 @@ struct sc_scan {
     uint32_t n_splits;
     struct sc_str name;          /* of the table, for EXPLAIN and messages */
     uint32_t range_key;          /* 1 + the output column, of whose values or buckets each task reads a range; 0: none */
+    uint32_t n_partitions;       /* its splits, with those that were skipped. For the planner, and not serialized */
 };
 
 /* Files that tasks write for a table. They appear below `folder`, which the driver has made and will remove, under names that no
@@ -138,6 +147,7 @@ struct sc_repartition {
      * min_bytes and target_bytes. With split_skew, equal keys are separated when they exceed target_bytes. */
     uint64_t min_bytes, target_bytes;
     bool split_skew;
+    bool is_implicit; /* the program has not asked for these partitions: files and caches need not keep them */
 };
 
 /* Each morsel is one run of a job in a Python worker. The child's first n_passed columns go on as they are, the others
@@ -165,6 +175,7 @@ struct sc_plan {
     uint8_t op;               /* enum sc_op */
     uint32_t id;              /* unique in the query, small: indexes metrics */
     bool shared;              /* stands in several places of its stage, as the same node: an AGGREGATE whose result is kept for all of them */
+    bool is_pinned;           /* a source whose morsels are the partitions of a pinned input; a SORT then has only one */
     struct sc_schema out;     /* names matter only at a query's root */
     uint32_t n_children;
     struct sc_plan **children;
@@ -255,6 +266,7 @@ struct sc_stage {
     struct sc_sort_key *sort;
     uint32_t n_sort;
     bool determinate;         /* a rerun of a task gives the same rows in the same partitions */
+    uint32_t excluded;        /* a bit for each enum sc_optimization that is off */
     uint32_t max_tasks;       /* 0: any number. For the scheduler and not serialized, like the next three */
     struct sc_task_sizing sizing;
     struct sc_split *splits;  /* of all its scans, if it has several or reads key ranges; else NULL */
@@ -264,6 +276,8 @@ struct sc_stage {
      * (neighbouring partitions together; every READ but broadcast ones alike). VALUES and RANGE leaves give all their rows in
      * every task, so a union with one of them under several tasks must read it from a stage of its own. */
 };
+
+static inline bool sc_optimizes(uint32_t excluded, enum sc_optimization what) { return !(excluded >> what & 1); }
 
 struct sc_adaptive;
 

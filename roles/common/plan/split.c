@@ -21,6 +21,7 @@ void sc_split_encode(struct sc_buf *b, const struct sc_split *s) {
     for (uint32_t i = 0; i < s->n_hosts; i++) sc_put_str(b, s->hosts[i]);
     sc_put_str(b, s->partition);
     sc_put_str(b, s->payload);
+    sc_put_varint(b, s->number);
     sc_put_varint(b, s->scan);
     sc_put_varint(b, s->key_range);
     if (!s->key_range)
@@ -45,9 +46,10 @@ bool sc_split_decode(struct sc_arena *a, struct sc_reader *r, struct sc_split *r
         if (!(ret->hosts[ret->n_hosts] = sc_arena_str(a, sc_get_str(r))).p) return false;
     ret->partition = sc_arena_str(a, sc_get_str(r));
     ret->payload = sc_arena_str(a, sc_get_str(r));
-    uint64_t scan = sc_get_varint(r), key_range = sc_get_varint(r);
-    if (scan > UINT32_MAX || key_range > UINT32_MAX)
+    uint64_t number = sc_get_varint(r), scan = sc_get_varint(r), key_range = sc_get_varint(r);
+    if (number > UINT32_MAX || scan > UINT32_MAX || key_range > UINT32_MAX)
         return false;
+    ret->number = (uint32_t)number;
     ret->scan = (uint32_t)scan;
     ret->key_range = (uint32_t)key_range;
     if (key_range) {

@@ -104,14 +104,10 @@ static struct sc_error *new_input(struct sc_action *action, const struct sc_logi
     return NULL;
 }
 
-static struct sc_error *is_repeatable(struct sc_run *x, const struct sc_observed_input *in, const struct sc_logical *n,
-                                      bool *ret) {
+static struct sc_error *is_repeatable(const struct sc_observed_input *in, const struct sc_logical *n, bool *ret) {
     struct sc_fingerprint f;
-    struct sc_opt o;
     SC_TRY(sc_fingerprint(n, NULL, NULL, &f));
-    SC_TRY(sc_opt_init(&o, x->a, &x->env, n));
-    SC_TRY(sc_opt_is_repeatable(&o, n, ret));
-    *ret &= f.files == in->files;
+    *ret = sc_opt_is_repeatable(n) && f.files == in->files;
     return NULL;
 }
 
@@ -139,7 +135,7 @@ struct sc_error *sc_action_read(struct sc_action *action, struct sc_run *x, cons
     if (!*in)
         SC_TRY(new_input(action, n, in));
     else if (action->is_sealed)
-        SC_TRY(is_repeatable(x, *in, n, &may_compute));
+        SC_TRY(is_repeatable(*in, n, &may_compute));
     may_compute &= (*in)->dataset->leaf.schema.n == n->n_out;
     SC_TRY(lineage_of(x->a, n, &n));
     return sc_dataset_read(x, (*in)->dataset, n, may_compute ? mode : SC_READ_AS_IS, ret);

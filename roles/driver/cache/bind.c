@@ -18,13 +18,14 @@ struct rewrite {
     struct sc_action *action; /* NULL: nothing is observed */
 };
 
-/* A node with n's columns, which are those of `rel` with the ordinals `columns`; NULL: all of them. */
+/* A node with n's columns, which are those of `rel` with the ordinals `columns`; NULL: `rel` holds n's result. */
 static struct sc_error *scan_of(struct sc_arena *a, const struct sc_logical *n, const struct sc_relation *rel,
                                 const uint32_t *columns, const struct sc_logical **ret) {
     struct sc_logical *scan = SC_NEW(a, struct sc_logical);
     SC_TRY_ALLOC(scan);
     *scan = (struct sc_logical){.op = SC_L_RELATION, .n_out = n->n_out, .out = n->out};
     scan->relation.rel = rel;
+    scan->relation.lineage = columns ? NULL : n;
     SC_TRY_ALLOC(scan->relation.columns = SC_NEW_N(a, uint32_t, n->n_out));
     for (uint32_t i = 0; i < n->n_out; i++)
         scan->relation.columns[i] = columns ? columns[i] : i;

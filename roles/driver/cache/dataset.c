@@ -3,6 +3,7 @@
 #include "private.h"
 #include "reuse.h"
 #include "roles/driver/compiler/optimizer/stats.h"
+#include "roles/driver/compiler/pinning/pinning.h"
 #include "roles/driver/session/ranges.h"
 #include "roles/driver/tables/provider.h"
 #include "snapshot.h"
@@ -112,9 +113,12 @@ static struct sc_error *analyze_source(struct sc_run *x, struct sc_dataset *d, c
 
 static struct sc_error *optimize(struct sc_run *x, const struct sc_dataset *d, const struct sc_logical *plan,
                                  enum sc_read_mode mode, struct sc_fill *fill, const struct sc_logical **ret) {
-    *ret = plan;
+    const struct sc_logical *lineage = *ret = plan;
     if (d->lineage != SC_LINEAGE_SUBPLAN) {
         SC_TRY((d->lineage == SC_LINEAGE_PLAN ? sc_datasets_bind_below : sc_datasets_bind)(x, plan, mode, &plan));
+        SC_TRY(sc_pin_inputs(x->a, &x->env, &plan));
+        if (d->lineage == SC_LINEAGE_PLAN)
+            SC_TRY(sc_pin_result(x->a, &x->env, lineage, &plan, &fill->n_pinned));
         SC_TRY(sc_reuse_optimize(x, plan, mode, ret, NULL));
     }
     return estimate(x, *ret, fill);
@@ -157,11 +161,11 @@ static void put_splits(struct sc_buf *b, const struct sc_plan *p) {
         put_splits(b, p->children[i]);
 }
 
-/* A task can be repeated on its own if its input will be the same, or if it has none but its splits. */
+/* A task can be repeated on its own if its input will be the same. */
 static struct sc_error *set_digest(struct sc_fill *fill) {
     const struct sc_query *q = &fill->query;
     for (uint32_t i = 0; i < q->n_stages; i++)
-        if (q->stages[i].gang || (q->n_stages > 1 && !q->stages[i].determinate))
+        if (q->stages[i].gang || (i + 1 < q->n_stages && !q->stages[i].determinate))
             return NULL;
     struct sc_buf b = {0};
     struct sc_error *e = NULL;

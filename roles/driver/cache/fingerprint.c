@@ -18,6 +18,7 @@ struct walk {
     struct sc_arena scratch;
     uint32_t recursion; /* the number of the innermost RECURSE */
     bool is_exact;
+    bool is_pinned;         /* the layout of this node's rows counts, which a shared subplan would lose */
     uint64_t n_unique;      /* nodes that were made to differ from all others */
     struct sc_map subplans; /* their fingerprints */
 };
@@ -94,16 +95,7 @@ static void put_value(struct sc_buf *b, const struct sc_type *t, uint8_t phys, c
 }
 
 static bool differs_by_statement(const struct sc_expr *literal) {
-    switch (literal->fn) {
-    case SC_F_CURRENT_DATE:
-    case SC_F_CURRENT_TIMESTAMP:
-    case SC_F_LOCALTIMESTAMP:
-    case SC_F_CURRENT_TIME:
-    case SC_F_RAND:
-        return true;
-    default:
-        return false;
-    }
+    return sc_node_is_current_time(literal) || literal->fn == SC_F_RAND;
 }
 
 static void put_window(struct sc_buf *b, const struct sc_window_spec *w) {
@@ -304,6 +296,7 @@ static void put_members(struct scope *s) {
     case SC_L_STATEFUL:
         put_address(b, n->stateful.op);
         break;
+    case SC_L_PIN:
     case SC_L_PYTHON_EVAL:
     case SC_L_FILTER:
     case SC_L_PROJECT:
@@ -319,8 +312,13 @@ static struct sc_error *put_node(struct scope *s) {
     sc_put_u8(&s->bytes, n->op);
     sc_put_varint(&s->bytes, n->n_children);
     sc_put_varint(&s->bytes, n->n_out);
+    const bool is_pinned = s->walk->is_pinned;
+    if (is_pinned)
+        make_unique(s);
+    s->walk->is_pinned = sc_logical_pins_input(n, is_pinned);
     for (uint32_t c = 0; c < n->n_children; c++) /* the right side of a join may be lateral */
         SC_TRY(put_plan(s, n->op == SC_L_JOIN && c == 1 ? s : s->outer, n->children[c]));
+    s->walk->is_pinned = is_pinned;
     bool passes_columns = sc_logical_info(n)->output != SC_L_OUTPUT_OWN;
     for (uint32_t i = 0; i < n->n_out; i++) {
         sc_type_encode(&s->bytes, n->out[i].type);

@@ -1,7 +1,7 @@
 /* Fingerprints of analyzed plans: equal for plans that return the same rows in the same columns.
  *
- * Attribute ids, column names, hints, projections that change nothing, the current time and seeds that the user did not
- * choose do not count. A reference to a shared subplan counts as its body. Pure. */
+ * Attribute ids, column names, hints, projections that change nothing, the current time and the seeds that a SQL view
+ * gets at each use do not count. A reference to a shared subplan counts as its body. Pure. */
 #ifndef SC_CACHE_FINGERPRINT_H
 #define SC_CACHE_FINGERPRINT_H
 

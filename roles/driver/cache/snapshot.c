@@ -110,6 +110,29 @@ static struct sc_error *make_splits(struct sc_snapshot *s, const struct partitio
     return NULL;
 }
 
+/* The pieces of a pinned partition are adjacent in one shard. */
+static struct sc_error *make_pinned(struct sc_snapshot *s, const struct partitions *p, uint32_t n_partitions,
+                                    const struct sc_plan *root) {
+    struct sc_pinned_splits *pinned = SC_NEW(&s->shared.mem, struct sc_pinned_splits);
+    SC_TRY_ALLOC(s->relation.pinned = pinned);
+    SC_TRY_ALLOC(pinned->splits = SC_NEW_N(&s->shared.mem, struct sc_split, p->all.n));
+    pinned->n_partitions = n_partitions;
+    pinned->n_numbered = sc_plan_morsel_count(root);
+    for (size_t i = 0; i < p->all.n;) {
+        struct sc_dataset_split whole = p->all.v[i++];
+        for (; i < p->all.n && p->all.v[i].partition.number == whole.partition.number; i++) {
+            if (p->all.v[i].shard.task != whole.shard.task)
+                return SC_ERR(INTERNAL_ERROR, {"message", "Two tasks have cached rows of one pinned partition."});
+            whole.partition.count += p->all.v[i].partition.count;
+            whole.partition.rows += p->all.v[i].partition.rows;
+            whole.partition.bytes += p->all.v[i].partition.bytes;
+        }
+        if (!sc_dataset_split_pack(&s->shared.mem, &whole, &pinned->splits[pinned->n_splits++]))
+            return sc_error_no_memory();
+    }
+    return NULL;
+}
+
 static struct sc_error *make_options(struct sc_snapshot *s, uint32_t numbered, bool sorted) {
     const struct {
         const char *key;
@@ -148,6 +171,8 @@ static struct sc_error *make_relation(const struct sc_dataset *d, const struct s
         SC_TRY(add_shard(d, s, &s->shards[i], p));
     uint32_t numbered = count_numbered(root, p);
     SC_TRY(make_splits(s, p, numbered));
+    if (fill->n_pinned)
+        SC_TRY(make_pinned(s, p, fill->n_pinned, root));
     return make_options(s, numbered, sc_plan_is_sorted(root));
 }
 

@@ -10,6 +10,7 @@ struct sc_fill {
     struct sc_query query;
     struct sc_topology topology;
     struct sc_digest digest; /* of its plans and inputs, if its tasks can be repeated one by one; else zero */
+    uint32_t n_pinned;       /* partitions, if its result is pinned; else 0 */
     double rows;             /* estimated, as is: */
     uint64_t *distinct;      /* by column; 0: unknown */
 };

@@ -1,5 +1,8 @@
 #include "logical.h"
 
+#include "roles/common/native/bound.h"
+#include "roles/common/plan/python_state.h"
+
 const struct sc_logical_info *sc_logical_info(const struct sc_logical *n) {
     static const struct sc_logical_info table[] = {
 #define HAS_NONE false
@@ -20,6 +23,23 @@ bool sc_logical_is(const struct sc_logical *n, enum sc_logical_trait trait) {
 
 uint32_t sc_logical_first_own(const struct sc_logical *n) {
     return sc_logical_info(n)->output == SC_L_OUTPUT_OWN ? 0 : n->children[0]->n_out;
+}
+
+bool sc_logical_keeps_layout(const struct sc_logical *n) {
+    switch (n->op) {
+    case SC_L_SORT:
+        return n->sort.local;
+    case SC_L_PYTHON_MAP:
+        return !sc_python_state_api(n->python_map.record);
+    case SC_L_NATIVE:
+        return sc_native_of(n->native)->kind == SC_NATIVE_MAP;
+    default:
+        return sc_logical_is(n, SC_L_KEEPS_LAYOUT);
+    }
+}
+
+bool sc_logical_pins_input(const struct sc_logical *n, bool is_pinned) {
+    return n->op == SC_L_PIN || (is_pinned && (n->op == SC_L_LIMIT || sc_logical_keeps_layout(n)));
 }
 
 static bool any_in_list(const struct sc_expr *const *v, size_t n, bool (*test)(const struct sc_expr *e)) {

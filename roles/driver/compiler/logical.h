@@ -42,6 +42,7 @@ enum sc_logical_trait {
     SC_L_ROW_BY_ROW = 4,        /* treats each row on its own: a filter on the child's columns may run first */
     SC_L_COPIES_ROWS = 8,       /* stores or repeats rows: unused columns are cut off below it */
     SC_L_NONDETERMINISTIC = 16, /* may return other rows when it runs again, whatever its expressions are */
+    SC_L_KEEPS_LAYOUT = 32,     /* what it makes of a partition is that partition, in an order that follows from its input's */
 };
 
 struct sc_logical_info { /* a row of logical_ops.def */
@@ -71,6 +72,13 @@ struct sc_deferred;     /* catalog/deferred.h */
 struct sc_stream_input; /* streaming/source.h */
 struct sc_state_op;     /* plan/stateful.h */
 
+/* Of a dataset that was pinned when it was filled: a split for each of its partitions that has rows. */
+struct sc_pinned_splits {
+    struct sc_split *splits;
+    uint32_t n_splits;
+    uint32_t n_partitions, n_numbered; /* as its Pin, and as its physical plan counted them */
+};
+
 /* A table as the catalog knows it: made outside the compiler, immutable, shared between queries by reference. */
 struct sc_relation {
     struct sc_str name;        /* qualified, for messages */
@@ -92,6 +100,7 @@ struct sc_relation {
     uint64_t deferred_hash; /* changes when they are known to have */
     /* Set if it is a streaming source, which has rows only in a micro-batch; opaque to the compiler. */
     const struct sc_stream_input *stream;
+    const struct sc_pinned_splits *pinned; /* may be NULL */
 };
 
 enum sc_partitioning {
@@ -108,6 +117,7 @@ struct sc_logical_repartition {
     bool rebalance; /* small partitions are merged whatever n is, and oversized ones are split */
     struct sc_sort_key *keys; /* HASH, RANGE, BY_ID: at least one */
     uint32_t n_keys;
+    bool is_implicit; /* as in sc_repartition */
 };
 
 /* In order of precedence, when both sides of a join have one. */
@@ -136,9 +146,12 @@ struct sc_logical {
             const struct sc_fact_request *table; /* how a plan that is kept asks for its table again; NULL: it is none */
             struct sc_split *splits;             /* as the provider chose them, after optimization; NULL until then */
             uint32_t n_splits;
+            uint32_t n_numbered; /* if the provider has numbered them: with those that it skipped */
             /* Where each split has only rows of one bucket, which is pmod(hash(out[bucket_column]), n_buckets); else 0. */
             uint32_t n_buckets, bucket_column;
             const uint32_t *buckets; /* by split */
+            const struct sc_logical *lineage; /* the analyzed plan whose cached rows these are, or NULL */
+            bool is_unordered;                /* operators above it restore the order that the lineage states */
         } relation;
         struct { const struct sc_value **rows; uint64_t n_rows; } values;
         struct { int64_t start, end, step; uint32_t partitions; /* 0: any */ } range;
@@ -158,6 +171,7 @@ struct sc_logical {
         } sort;
         struct sc_logical_repartition repartition;
         struct sc_logical_hint hint;
+        struct { uint32_t n_partitions; } pin;
         struct { int64_t levels, rows; uint32_t number; } recurse; /* most rounds and rows; < 0: any number */
         struct { uint32_t number; } round;                         /* of the Recurse node */
         struct { const struct sc_expr **exprs; uint32_t n_sets; } expand;
@@ -182,6 +196,10 @@ struct sc_logical {
 /* Static; never NULL. */
 const struct sc_logical_info *sc_logical_info(const struct sc_logical *n);
 bool sc_logical_is(const struct sc_logical *n, enum sc_logical_trait trait);
+/* SC_L_KEEPS_LAYOUT, where that depends on the node too. */
+bool sc_logical_keeps_layout(const struct sc_logical *n);
+/* Must the input of n keep its partitions and order, given whether its output must? */
+bool sc_logical_pins_input(const struct sc_logical *n, bool is_pinned);
 /* Is it true of any expression of the node itself? */
 bool sc_logical_any_expr(const struct sc_logical *n, bool (*test)(const struct sc_expr *e));
 /* Does the node itself return the same rows whenever it gets the same rows in the same order? */

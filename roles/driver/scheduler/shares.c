@@ -39,10 +39,14 @@ static struct sc_error *pack(const struct packing *p, uint32_t from, uint32_t to
     return NULL;
 }
 
-/* Python's time per byte can be anything, so its tasks have no least size. */
-static double target_bytes(const struct sc_sched *s, const struct stage *st, uint64_t total, uint64_t least,
-                           uint64_t most) {
-    least = sc_sched_runs_python(st->plan->root) && !st->plan->sizing.size_first ? 1 : least;
+/* Python's time per byte can be anything, so its tasks have no least size. Nor have those that retain stated or pinned
+ * partitions, which are later read where they lie, by work of any cost. */
+static double target_bytes(const struct sc_sched *s, const struct job *j, const struct stage *st, uint64_t total,
+                           uint64_t least, uint64_t most) {
+    const struct sc_plan *root = st->plan->root;
+    bool retains = st->plan->output == SC_OUT_RESULT && j->retention.level != SC_RETAIN_NOTHING &&
+                   (sc_plan_partition_count(root) || sc_plan_morsel_source(root)->is_pinned);
+    least = (retains || sc_sched_runs_python(root)) && !st->plan->sizing.size_first ? 1 : least;
     return (double)SC_MAX(total, (uint64_t)1) / (double)sc_task_count(total, least, most, sc_sched_planned_slots(s));
 }
 
@@ -75,7 +79,7 @@ static struct sc_error *share_files(struct sc_sched *s, struct job *j, const str
     SC_TRY_ALLOC(bytes);
     weigh_splits(st->splits, st->n_splits, bytes);
     uint64_t most = st->plan->sizing.file_bytes ? st->plan->sizing.file_bytes : s->limits.max_partition_bytes;
-    double target = target_bytes(s, st, sum(bytes, 0, st->n_splits), SC_FILE_TASK_BYTES_MIN, most);
+    double target = target_bytes(s, j, st, sum(bytes, 0, st->n_splits), SC_FILE_TASK_BYTES_MIN, most);
     for (uint32_t from = 0, to = 0; from < st->n_splits; from = to) {
         while (to < st->n_splits && st->splits[to].key_range == st->splits[from].key_range)
             to++;
@@ -182,12 +186,7 @@ struct sc_error *sc_shares_of_partitions(struct sc_sched *s, struct job *j, cons
     if (in.data_bytes > in.total) /* the work is that of the uncompressed rows */
         least *= (double)in.total / (double)in.data_bytes;
     least = sizing->size_first ? (double)most : SC_MIN(least, (double)most);
-    /* Retained partitions are later read where they lie, by work of any cost, so those that the user made are spread.
-     */
-    if (st->plan->output == SC_OUT_RESULT && j->retention.level != SC_RETAIN_NOTHING && !sizing->size_first &&
-        sc_plan_partition_count(st->plan->root))
-        least = 1;
-    double target = target_bytes(s, st, in.total, (uint64_t)least, most);
+    double target = target_bytes(s, j, st, in.total, (uint64_t)least, most);
     const struct packing packing = {&j->mem, in.bytes, target, most, ret};
     bool may_divide = sizing->skew_input && j->retention.level == SC_RETAIN_NOTHING; /* sc_task_share has no maps */
     const struct stage *skewed = may_divide ? &j->stages[sizing->skew_input - 1] : NULL;

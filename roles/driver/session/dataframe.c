@@ -40,6 +40,9 @@ struct sc_error *sc_session_analyze(struct sc_session *s, struct sc_dataframe *d
     struct sc_run x;
     SC_TRY(sc_run_begin(s, &statement, &df->shared.mem, text, &x));
     x.env.params = params;
+    s->seed = s->seed ? s->seed : x.env.seed;
+    if (df->identity)
+        x.env.seed = sc_mix64(s->seed ^ df->identity);
     sc_statement_memory_begin(&statement.meter, s->env.memory, x.a);
     struct sc_error *e = sc_run_analyze_relation(&x, df->tree, &an);
     sc_statement_memory_end(&statement.meter, x.a);

@@ -19,6 +19,7 @@ struct sc_dataframe {
     struct sc_shared shared; /* its arena holds the tree and the plan */
     struct sc_hold hold;
     const struct sc_ast_rel *tree;
+    uint64_t identity; /* those of a session with the same one draw the same random values; 0: it is like no other */
     /* Set by sc_session_analyze. */
     const struct sc_resolved *resolved;
     const struct sc_logical *plan; /* analyzed; out[i] is column i */

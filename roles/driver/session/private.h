@@ -36,6 +36,7 @@ struct sc_session {
     struct sc_str schema; /* current; malloc'ed */
     char *path;           /* SET PATH (path.c); NULL: the default one */
     uint64_t statements;
+    uint64_t seed;        /* of its DataFrames; 0 before the first */
     uint32_t exclusive;   /* running statements that cannot yield the session (sharing.h) */
     struct sc_resources resources;
     const struct sc_python_session *python;

@@ -9,6 +9,7 @@
 #include "roles/driver/cache/reuse.h"
 #include "roles/driver/compiler/explain.h"
 #include "roles/driver/compiler/needs.h"
+#include "roles/driver/compiler/pinning/pinning.h"
 #include "roles/driver/compiler/subplan.h"
 #include "roles/driver/graph/graph.h"
 #include "roles/driver/tables/provider.h"
@@ -143,6 +144,7 @@ static struct sc_error *plan(struct sc_run *x, const struct sc_logical *analyzed
                              const struct sc_logical **optimized, const struct sc_parts **shared, struct sc_query *ret) {
     struct sc_topology topology;
     SC_TRY(sc_datasets_bind(x, analyzed, mode, optimized));
+    SC_TRY(sc_pin_inputs(x->a, &x->env, optimized));
     SC_TRY(sc_reuse_optimize(x, *optimized, mode, optimized, shared));
     SC_TRY(x->s->env.runner->topology(x->s->env.runner, &x->s->conf, x->r->cancel, &topology));
     const struct sc_logical *sampled = *optimized;

@@ -142,6 +142,7 @@ static void on_job(struct sc_run *x, const struct sc_query *job, const struct sc
 static struct sc_error *write_to_sink(struct sc_run *x, struct sc_stream_trigger *t, const struct sc_logical *plan) {
     struct sc_stream_query *q = t->query;
     struct binding binding = {{x->a, bind_source, .enters_subplans = true}, t};
+    SC_TRY(sc_stream_reseed(x->a, q->id, t->batch_id, &plan));
     SC_TRY(sc_rewrite(&binding.rewriter, plan, &plan));
     end_phase(t, SC_PHASE_QUERY_PLANNING);
     x->on_job = on_job;

@@ -162,4 +162,7 @@ void sc_stream_announce_end(struct sc_stream_query *q);
 /* Wraps `cause` in STREAM_FAILED. */
 struct sc_error *sc_stream_failed(const struct sc_stream_query *q, struct sc_error *cause);
 
+/* seeds.c: replaces *plan by a copy in `a` with the seeds of a micro-batch of the query with this ID. */
+struct sc_error *sc_stream_reseed(struct sc_arena *a, const char *id, int64_t batch, const struct sc_logical **plan);
+
 #endif

@@ -181,13 +181,12 @@ static int by_order(const void *a, const void *b) {
     return (x->sequence > y->sequence) - (x->sequence < y->sequence);
 }
 
-/* The number of the partition that a morsel is, where the rows are in those of a repartitioning. */
+/* The number of the partition that a morsel is, where the rows are in stated or pinned ones. */
 static uint32_t partition_of(const struct sc_shard_spec *spec, uint64_t morsel) {
-    struct sc_dataset_split split;
-    bool is_share = spec->splits && sc_plan_is_dataset_scan(sc_plan_morsel_source(spec->root));
-    if (is_share && morsel < spec->n_splits && sc_dataset_split_unpack(&spec->splits[morsel], &split))
-        return split.partition.number;
-    return (uint32_t)morsel;
+    const struct sc_plan *source = sc_plan_morsel_source(spec->root);
+    if (source->op != SC_OP_SCAN || morsel >= (spec->splits ? spec->n_splits : source->scan.n_splits))
+        return (uint32_t)morsel;
+    return (spec->splits ? spec->splits : source->scan.splits)[morsel].number - 1;
 }
 
 /* A native map may pack a morsel into a few small rows, which are still as much work to read. */
@@ -201,7 +200,8 @@ static bool keeps_morsels_apart(const struct sc_plan *p) {
 static struct sc_error *list_partitions(struct sc_shard_writer *w, struct sc_manifest *m) {
     SC_VEC(struct sc_shard_partition) all = {0};
     struct sc_shard_partition *last = NULL;
-    bool numbered = sc_plan_partition_count(w->spec.root) > 0;
+    bool is_stated = sc_plan_partition_count(w->spec.root) > 0;
+    bool numbered = is_stated || sc_plan_morsel_source(w->spec.root)->is_pinned;
     bool in_file = w->spec.retention.level == SC_RETAIN_FILES;
     bool by_morsel = keeps_morsels_apart(w->spec.root);
     uint64_t position = 0;
@@ -210,7 +210,7 @@ static struct sc_error *list_partitions(struct sc_shard_writer *w, struct sc_man
         uint32_t number = numbered ? partition_of(&w->spec, chunk->order) : 0;
         bool is_full = last && (last->rows >= SC_PARTITION_ROWS || last->bytes >= SC_PARTITION_BYTES);
         is_full |= by_morsel && i && chunk->order != chunk[-1].order;
-        if (!last || (numbered ? last->number != number : is_full))
+        if (!last || last->number != number || (is_full && !is_stated))
             SC_TRY_ALLOC(last = sc_vec_push(&w->mem, &all, ((struct sc_shard_partition){number, position})));
         position += in_file ? chunk->bytes : 1;
         last->count = position - last->first;

@@ -96,6 +96,16 @@ static struct sc_error *add_inflows(struct builder *b, struct sc_pipe *p, const 
     return NULL;
 }
 
+/* Each split is the same partition in whichever task reads it. */
+static struct sc_error *number_splits(struct builder *b, struct sc_node *scan) {
+    uint32_t n;
+    const struct sc_split *splits = sc_scan_splits(b->x, &scan->plan->scan, &n);
+    uint32_t *numbers = SC_NEW_N(&b->x->arena, uint32_t, n);
+    SC_TRY_ALLOC(scan->partitions = numbers);
+    for (uint32_t i = 0; i < n; i++) numbers[i] = splits[i].number - 1;
+    return NULL;
+}
+
 static struct sc_error *pipe_add(struct builder *b, struct sc_node *source, const struct tail *to) {
     struct sc_arena *a = &b->x->arena;
     struct sc_pipe *p = SC_NEW(a, struct sc_pipe);
@@ -104,6 +114,8 @@ static struct sc_error *pipe_add(struct builder *b, struct sc_node *source, cons
     p->ops = SC_NEW_N(a, struct sc_node *, p->n_ops);
     SC_TRY_ALLOC(p->ops);
     p->source = source;
+    if (source->plan->op == SC_OP_SCAN && !source->partitions && (source->plan->is_pinned || sc_plan_partition_count(source->plan)))
+        SC_TRY(number_splits(b, source));
     SC_TRY(add_inflows(b, p, to));
     for (uint32_t i = 0; i < p->n_ops; i++, to = to->next) {
         p->ops[i] = to->node;
@@ -113,7 +125,7 @@ static struct sc_error *pipe_add(struct builder *b, struct sc_node *source, cons
     }
     p->sink = to->node;
     p->by_task = !b->x->spec->stage->gang && b->x->width == 1 && source->plan->op != SC_OP_REPARTITION &&
-                 differs_by_task(source->plan);
+                 !source->plan->is_pinned && differs_by_task(source->plan);
     source->few_morsels = p->sink->plan && p->sink->plan->op == SC_OP_WRITE;
     source->run.users++;
     p->sink->run.users++;
@@ -211,11 +223,12 @@ static struct sc_error *build_children(struct builder *b, const struct sc_plan *
     case TRANSFORM:
         return build(b, p->children[0], child_used[0], with);
     case BREAKER:
-        if (p->op == SC_OP_TOPN && p->sort.keys[0].expr->kind == SC_X_COLUMN) SC_TRY(hand_bound(b, p->children[0], p->sort.keys[0].expr->col, true, node));
+        if (p->op == SC_OP_TOPN && p->sort.keys[0].expr->kind == SC_X_COLUMN && sc_optimizes(b->x->spec->stage->excluded, SC_OPTIMIZE_TOP_N_BOUNDS))
+            SC_TRY(hand_bound(b, p->children[0], p->sort.keys[0].expr->col, true, node));
         SC_TRY(build(b, p->children[0], child_used[0], node->sink ? sink : with));
         return node->source ? pipe_add(b, node, to) : NULL;
     case JOIN:
-        SC_TRY(hand_down(b, p, node));
+        if (sc_optimizes(b->x->spec->stage->excluded, SC_OPTIMIZE_RUNTIME_FILTERS)) SC_TRY(hand_down(b, p, node));
         SC_TRY(sc_join_share_broadcast(node, used, &is_shared));
         if (!is_shared)
             SC_TRY(build(b, p->children[1], child_used[1], sink));

@@ -521,6 +521,7 @@ struct sc_error *sc_task_run(const struct sc_task_spec *t) {
     r.x = (struct sc_exec){.spec = t, .files = t->files, .width = r.threads, .batch_rows = rows, .cancel = {.parent = t->cancel}};
     r.x.cap_rows = reads_blocks(t->stage->root) ? SC_BATCH_ROWS_MAX : rows;
     r.x.env = (struct sc_eval_env){.time_zone = t->time_zone, .batch_rows = r.x.cap_rows};
+    r.x.env.repeats_calls = !sc_optimizes(t->stage->excluded, SC_OPTIMIZE_SUBEXPRESSIONS);
     pthread_mutex_init(&r.lock, NULL);
     pthread_cond_init(&r.changed, NULL);
     struct sc_error *e = sc_pool_new(t->memory, t->local_dirs, &r.x.cancel, &r.x.pool);

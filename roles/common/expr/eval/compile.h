@@ -30,6 +30,7 @@ struct compile {
     SC_VEC(struct document) documents;
     uint32_t max_args;
     unsigned depth;
+    bool repeats_calls;
 };
 
 struct sc_error *sc_c_reg(struct compile *c, const struct sc_type *t, unsigned phys, uint32_t *ret);

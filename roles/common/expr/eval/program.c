@@ -158,7 +158,7 @@ static struct sc_error *compile_call(struct compile *c, const struct sc_expr *e,
     SC_TRY_ALLOC(args);
     for (uint32_t i = 0; i < n; i++) SC_TRY(sc_c_expr(c, e->args[i], sel, &args[i]));
     struct sc_str key = {0};
-    bool shared = e->kind != SC_X_IN && (sc_node_is_deterministic(e) || e->call_site);
+    bool shared = e->kind != SC_X_IN && (sc_node_is_deterministic(e) ? !c->repeats_calls : e->call_site != 0);
     if (shared) {
         SC_TRY(value_key(c, e, args, n, &key));
         if (find_value(c, key, sel, ret)) return NULL;
@@ -451,7 +451,7 @@ static struct sc_error *compile_all(struct compile *c, const struct sc_expr *con
 struct sc_error *sc_program_compile(struct sc_arena *a, const struct sc_expr *const *exprs, uint32_t n, const struct sc_eval_env *env,
                                     struct sc_program **ret) {
     struct sc_program *p = SC_NEW(a, struct sc_program);
-    struct compile c = {.a = a};
+    struct compile c = {.a = a, .repeats_calls = env && env->repeats_calls};
     SC_TRY_ALLOC(p);
     *p = (struct sc_program){.n_exprs = n, .batch_rows = env && env->batch_rows ? env->batch_rows : SC_BATCH_ROWS,
                              .value_bytes = env ? env->value_bytes : 0, .bank = env ? env->bank : NULL,

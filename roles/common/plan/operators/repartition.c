@@ -18,6 +18,7 @@ static void encode(const struct sc_plan *n, struct sc_buf *b) {
     sc_put_varint(b, r->min_bytes);
     sc_put_varint(b, r->target_bytes);
     sc_put_u8(b, r->split_skew);
+    sc_put_u8(b, r->is_implicit);
     sc_put_varint(b, r->n_keys);
     for (uint32_t i = 0; i < r->n_keys; i++) {
         sc_put_u8(b, r->keys[i].desc);
@@ -33,6 +34,7 @@ static bool decode(struct sc_plan *n, struct sc_arena *a, struct sc_reader *in) 
     r->min_bytes = sc_get_varint(in);
     r->target_bytes = sc_get_varint(in);
     r->split_skew = sc_get_u8(in) != 0;
+    r->is_implicit = sc_get_u8(in) != 0;
     size_t count = sc_get_count(in, KEY_BYTES_MIN);
     if (partitions > SC_REPARTITION_MAX || count > UINT16_MAX) {
         in->failed = true;

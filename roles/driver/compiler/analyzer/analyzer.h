@@ -69,6 +69,7 @@ struct sc_an_missing { /* a column that a block names though its FROM has projec
     const struct sc_source *from;
     struct sc_attr attr;
     const struct sc_logical *leaf; /* the relation that gets it as its _metadata; NULL: some node has it */
+    const char *file_field; /* it is this field of `_metadata` in whichever tables the rows come from; else NULL */
 };
 
 struct sc_an_indexed { /* columns that a block looks names up in, and that stay as they are meanwhile */
@@ -88,6 +89,7 @@ struct sc_an {
     struct sc_lattice types;       /* also tells ANSI and case sensitivity */
     uint32_t next_id;              /* of attributes */
     uint64_t n_seeds;              /* given to rand() and kin */
+    uint32_t n_open_views;         /* whose text is being analyzed */
     uint32_t n_volatile;           /* calls of such functions */
     uint32_t n_nodes;
     uint32_t n_repeated;           /* of these, in further uses of common table expressions and views */

@@ -4,15 +4,6 @@
 
 static struct sc_error *limited(struct sc_opt *o, const struct sc_logical *n, uint64_t limit, uint64_t offset, const struct sc_logical **ret);
 
-/* Row numbers, partition IDs and random numbers depend on the rows before and on the partitions. The first rows of a
- * total order keep theirs in a top-N, unless it would take the place of partitions that were asked for. */
-static bool may_follow_top_n(const struct sc_logical *project) {
-    for (const struct sc_logical *n = project; n->n_children == 1; n = n->children[0])
-        if (n->op == SC_L_REPARTITION)
-            return false;
-    return project->children[0]->op == SC_L_SORT && !project->children[0]->sort.local;
-}
-
 /* The first `rows` rows are enough from each child that `which` names. */
 static struct sc_error *enough(struct sc_opt *o, const struct sc_logical *n, uint32_t from, uint32_t to, uint64_t rows, const struct sc_logical **ret) {
     const struct sc_logical **children = SC_NEW_N(o->a, const struct sc_logical *, n->n_children);
@@ -32,8 +23,6 @@ static struct sc_error *limited(struct sc_opt *o, const struct sc_logical *n, ui
         SC_TRY_ALLOC(*ret = sc_opt_with_children(o, n, &child));
         return NULL;
     }
-    if (rows != UINT64_MAX && n->op == SC_L_PROJECT && may_follow_top_n(n))
-        SC_TRY(enough(o, n, 0, 1, rows, &n));
     if (n->op == SC_L_LIMIT) { /* of the rows that it lets through, our window */
         uint64_t left = n->limit.limit > offset ? n->limit.limit - offset : 0, skip = n->limit.offset + offset;
         if (skip >= offset) return limited(o, n->children[0], SC_MIN(left, limit), skip, ret);

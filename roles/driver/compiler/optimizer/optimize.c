@@ -23,7 +23,7 @@ bool sc_opt_is_excluded(const struct sc_compile_env *env, const char *name) {
                 item = sc_str_sub(item, i, item.n);
                 break;
             }
-        if (sc_str_eqc(item, name)) return true;
+        if (sc_str_eqc(item, name) || sc_str_eqc(item, "*")) return true;
         left = sc_str_sub(left, n + (comma != NULL), left.n);
     }
     return false;

@@ -137,8 +137,8 @@ struct sc_error *sc_opt_map_subquery(struct sc_opt *o, const struct sc_expr *e, 
 struct sc_error *sc_opt_plan_outer(struct sc_opt *o, const struct sc_logical *n, struct sc_ids *ret);
 /* A copy with new ids for every attribute that it defines; out[i] stays at place i. Without subqueries only. */
 struct sc_error *sc_opt_fresh(struct sc_opt *o, const struct sc_logical *n, const struct sc_logical **ret);
-/* Same rows whenever it runs: no volatile function, no limit that cuts an undefined order. */
-struct sc_error *sc_opt_is_repeatable(struct sc_opt *o, const struct sc_logical *n, bool *ret);
+/* Same rows whenever it runs: no volatile function that is not pinned, no limit that cuts an undefined order. */
+bool sc_opt_is_repeatable(const struct sc_logical *n);
 
 /* ---- shared between rules ---- */
 /* simplify.c: one expression, folded and simplified. */

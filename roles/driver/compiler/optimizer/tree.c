@@ -364,25 +364,27 @@ struct sc_error *sc_opt_fresh(struct sc_opt *o, const struct sc_logical *n, cons
     return sc_opt_map_plan(o, n, fresh_node, &f, ret);
 }
 
-static struct sc_error *volatile_expr(struct sc_opt *o, const struct sc_expr *e, void *ctx, const struct sc_expr **ret) {
-    (void)o;
-    *ret = e;
-    *(bool *)ctx |= !sc_expr_is_deterministic(e);
-    return NULL;
+static bool follows_from_layout(const struct sc_expr *e, void *unused) {
+    (void)unused;
+    return e->kind == SC_X_AGG || sc_node_is_deterministic(e) || sc_node_is_positional(e);
 }
 
-struct sc_error *sc_opt_is_repeatable(struct sc_opt *o, const struct sc_logical *n, bool *ret) {
+static bool varies(const struct sc_expr *e) { return !sc_expr_is_deterministic(e); }
+static bool varies_if_pinned(const struct sc_expr *e) { return !sc_expr_walk(e, follows_from_layout, NULL); }
+
+static bool is_repeatable(const struct sc_logical *n, bool is_pinned) {
     const struct sc_logical *from = n;
     while (from->op == SC_L_LIMIT || from->op == SC_L_PROJECT) from = from->children[0];
-    bool changes = !sc_logical_is_deterministic(n) || (n->op == SC_L_LIMIT && from->op != SC_L_SORT); /* sorts are stable */
-    const struct sc_logical *same;
-    SC_TRY(sc_opt_map_exprs(o, n, volatile_expr, &changes, &same));
-    *ret = !changes;
+    is_pinned |= n->op == SC_L_PIN || (n->op == SC_L_PROJECT && n->children[0]->op == SC_L_PIN);
+    if (n->op == SC_L_LIMIT && from->op != SC_L_SORT && !is_pinned) return false; /* sorts are stable */
+    if (sc_logical_info(n)->has_exprs ? sc_logical_any_expr(n, is_pinned ? varies_if_pinned : varies) : !sc_logical_is_deterministic(n)) return false;
     bool exists = n->op == SC_L_JOIN && !n->join.condition && (n->join.type == SC_JOIN_SEMI || n->join.type == SC_JOIN_ANTI || n->join.type == SC_JOIN_MARK);
-    for (uint32_t i = 0; *ret && i < n->n_children; i++) {
+    for (uint32_t i = 0; i < n->n_children; i++) {
         const struct sc_logical *child = n->children[i];
         while (i == 1 && exists && child->op == SC_L_LIMIT && child->limit.offset == 0) child = child->children[0]; /* any row will do */
-        SC_TRY(sc_opt_is_repeatable(o, child, ret));
+        if (!is_repeatable(child, is_pinned)) return false;
     }
-    return NULL;
+    return true;
 }
+
+bool sc_opt_is_repeatable(const struct sc_logical *n) { return is_repeatable(n, false); }

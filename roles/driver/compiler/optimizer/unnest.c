@@ -62,9 +62,7 @@ static struct sc_subst inner_values(const struct sc_unnested *r) { return (struc
 /* The distinct values of some outer attributes; each becomes a column and an equality with the outer row. */
 static struct sc_error *domain(struct sc_unnest *u, const struct sc_ids *need, struct sc_unnested *r) {
     struct sc_opt *o = u->o;
-    bool same;
-    SC_TRY(sc_opt_is_repeatable(o, u->outer, &same));
-    if (!same) return unsupported("it would evaluate the outer query twice, and the outer query is non-deterministic");
+    if (!sc_opt_is_repeatable(u->outer)) return unsupported("it would evaluate the outer query twice, and the outer query is non-deterministic");
     const struct sc_logical *copy;
     SC_TRY(sc_opt_fresh(o, u->outer, &copy));
     struct sc_exprs groups = {0};

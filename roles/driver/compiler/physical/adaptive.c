@@ -16,7 +16,7 @@ struct replanner {
     struct sc_python_session python;
     struct sc_topology topology;
     struct sc_submissions submissions;
-    uint32_t iterations_left;
+    uint32_t iterations_left, excluded;
     bool writes;
     struct sc_write write;
     struct sc_buckets buckets;
@@ -45,6 +45,14 @@ static struct sc_task_sizing read_sizing(const struct sc_conf *conf, bool is_ada
         .skew_bytes = skew_bytes < 0 ? 0 : (uint64_t)SC_MAX(skew_bytes, 1),
         .skew_factor = sc_conf_real(conf, "spark.sql.adaptive.skewJoin.skewedPartitionFactor", 5),
     };
+}
+
+static uint32_t read_excluded(const struct sc_compile_env *env) {
+    uint32_t excluded = 0;
+#define SC_OPTIMIZATION(id, name) excluded |= (uint32_t)sc_opt_is_excluded(env, name) << SC_OPTIMIZE_##id;
+#include "roles/common/plan/optimizations.def"
+#undef SC_OPTIMIZATION
+    return excluded;
 }
 
 static struct sc_cluster_settings read_settings(const struct sc_conf *conf) {
@@ -79,7 +87,8 @@ static struct sc_error *advance(struct sc_adaptive *adaptive, const struct sc_co
             s->outputs[i] = outputs[i];
     r->env.conf = conf;
     do {
-        struct sc_planner p = {.o = r->o, .env = &r->env, .topology = r->topology, .submissions = s};
+        struct sc_planner p = {
+            .o = r->o, .env = &r->env, .topology = r->topology, .submissions = s, .excluded = r->excluded};
         s->is_last = r->iterations_left-- <= 1;
         s->is_outdated = false;
         SC_TRY(iterate(&p, r->plan));
@@ -109,11 +118,13 @@ static bool copy_env(struct sc_arena *a, const struct sc_compile_env *env, struc
 static struct sc_error *make_adaptive(const struct sc_planner *p, const struct sc_logical *plan, struct sc_query *q) {
     struct sc_arena *a = p->o.a;
     uint64_t iterations = REPLANNING_MAX / (p->n_columns + (uint64_t)p->n_lowered * NODE_WEIGHT);
-    if (!p->settings.is_adaptive || q->n_stages < 2 || iterations < 2)
+    if (!p->settings.is_adaptive || q->n_stages < 2 || iterations < 2 ||
+        !sc_optimizes(p->excluded, SC_OPTIMIZE_REPLANNING))
         return NULL;
     struct replanner *r = SC_NEW(a, struct replanner);
     SC_TRY_ALLOC(r);
     *r = (struct replanner){.plan = plan, .o = p->o, .topology = p->topology, .iterations_left = (uint32_t)iterations};
+    r->excluded = p->excluded;
     uint32_t max_stages = p->n_lowered * STAGES_PER_NODE + SC_KEY_STAGES_MAX + 1;
     struct sc_submissions *s = &r->submissions;
     s->n_attributes = p->submissions->n_attributes;
@@ -136,7 +147,8 @@ void sc_physical_defer_write(struct sc_adaptive *adaptive, const struct sc_write
 
 struct sc_error *sc_plan_physical(struct sc_arena *a, const struct sc_logical *plan, const struct sc_compile_env *env,
                                   const struct sc_topology *topology, struct sc_query *ret) {
-    struct sc_planner p = {.env = env, .topology = *topology, .gang = topology->executors <= 1};
+    struct sc_planner p = {
+        .env = env, .topology = *topology, .gang = topology->executors <= 1, .excluded = read_excluded(env)};
     SC_TRY(sc_opt_init(&p.o, a, env, plan));
     if (p.gang) {
         SC_TRY(sc_physical_draft(&p, plan));

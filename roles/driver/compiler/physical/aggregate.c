@@ -68,7 +68,7 @@ static uint64_t plan_hash(const struct sc_plan *x, uint32_t *budget) {
 /* A view or common table expression that a query names twice is in its plan twice. The aggregates in it keep their result anyway:
  * the second one reads what the first one made. */
 static struct sc_error *reuse(struct sc_planner *p, struct sc_frag *f) {
-    if (!p->gang || f->rows > REUSED_ROWS_MAX) return NULL;
+    if (!p->gang || f->rows > REUSED_ROWS_MAX || !sc_optimizes(p->excluded, SC_OPTIMIZE_REUSE_AGGREGATES)) return NULL;
     uint32_t budget = HASHED_NODES_MAX, hash = (uint32_t)plan_hash(f->root, &budget);
     for (uint32_t i = sc_hash_index_first(&p->grouped_index, hash); i < p->grouped.n; i = sc_hash_index_next(&p->grouped_index, i)) {
         bool same;

@@ -85,6 +85,7 @@ static struct sc_error *end_stage(struct sc_planner *p, struct sc_frag *f, struc
     st.id = (uint32_t)p->drafts.n;
     st.root = f->root;
     st.gang = p->gang;
+    st.excluded = p->excluded;
     st.determinate = sc_physical_is_determinate(&st);
     st.max_tasks = max_tasks(st.root);
     struct sc_draft draft = {.stage = st, .key = p->key, .cols = f->cols, .rows = f->rows};

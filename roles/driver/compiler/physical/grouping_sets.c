@@ -47,7 +47,7 @@ struct sc_error *sc_physical_grouping_sets(struct sc_planner *p, const struct sc
     double rows, groups;
     *ret_calls = NULL;
     SC_TRY(sc_grouping_sets_find(&p->o, n, &s));
-    if (!s.finest)
+    if (!s.finest || !sc_optimizes(p->excluded, SC_OPTIMIZE_GROUPING_SETS))
         return NULL;
     for (uint32_t i = n->exprs.n_groups; i < n->n_out; i++)
         if (!sc_node_ignores_order(n->exprs.exprs[i], NULL))

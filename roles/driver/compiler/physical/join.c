@@ -157,7 +157,9 @@ static struct sc_error *operator(struct sc_planner *p, const struct sc_logical *
     return NULL;
 }
 
-static void orient(struct join *j) {
+static void orient(const struct sc_planner *p, struct join *j) {
+    if (!sc_optimizes(p->excluded, SC_OPTIMIZE_BUILD_SIDE))
+        j->weight[0] = j->weight[1];
     if (!j->hinted.hint || j->hinted.build < 0)
         choose_side(j);
     else if (j->hinted.build == 0)
@@ -171,7 +173,7 @@ static struct sc_error *lower_for_cluster(struct sc_planner *p, struct join *j) 
         SC_TRY(sc_join_resume_exchanges(p, j, i));
         j->weight[i] = j->input[i].f.bytes + j->input[i].f.rows * ROW_WEIGHT;
     }
-    orient(j);
+    orient(p, j);
     return sc_join_bring_together(p, j);
 }
 
@@ -198,7 +200,7 @@ struct sc_error *sc_physical_join(struct sc_planner *p, const struct sc_logical 
     SC_TRY(j.null_aware || j.type == SC_JOIN_ANTI_NULL ? find_compared(p, n, &j) : find_keys(p, n, &j));
     SC_TRY(sc_physical_join_hint(p, n, j.keys[0].n > 0, j.weight, &j.hinted));
     if (p->gang) {
-        orient(&j);
+        orient(p, &j);
         for (int i = 0; i < 2; i++) SC_TRY(sc_physical_lower(p, j.child[i], &j.input[i].f));
     } else {
         SC_TRY(lower_for_cluster(p, &j));

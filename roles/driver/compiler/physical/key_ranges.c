@@ -242,7 +242,7 @@ struct sc_error *sc_key_ranges_align(struct sc_planner *p, const struct sc_frag 
     uint32_t before[2] = {0};
     struct sc_plan *scans[2] = {find_scan(f, key, &cols[0]), g ? find_scan(g, g_key, &cols[1]) : NULL};
     *ret = false;
-    if (!scans[0] || (g && !scans[1]))
+    if (!scans[0] || (g && !scans[1]) || !sc_optimizes(p->excluded, SC_OPTIMIZE_KEY_RANGES))
         return NULL;
     for (int i = 0; i < 2 && scans[i]; i++) {
         before[i] = scans[i]->scan.range_key;

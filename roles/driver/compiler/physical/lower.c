@@ -159,6 +159,18 @@ static struct sc_error *mark_folders(struct sc_planner *p, const struct sc_relat
     return NULL;
 }
 
+/* Unless their provider has. */
+static struct sc_error *number_splits(struct sc_planner *p, struct sc_scan *s) {
+    const struct sc_split *from = s->splits;
+    if (!s->n_splits || from->number) return NULL;
+    SC_TRY_ALLOC(s->splits = SC_NEW_N(p->o.a, struct sc_split, s->n_splits));
+    for (uint32_t i = 0; i < s->n_splits; i++) {
+        s->splits[i] = from[i];
+        s->splits[i].number = i + 1;
+    }
+    return NULL;
+}
+
 static struct sc_error *scan(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *ret) {
     const struct sc_relation *r = n->relation.rel;
     if (p->cluster && sc_str_eqc(r->format, SC_DATASET_FORMAT))
@@ -177,50 +189,45 @@ static struct sc_error *scan(struct sc_planner *p, const struct sc_logical *n, d
     const uint64_t address = (uintptr_t)s->table.fields;
     if (!p->gang && !sc_map_put(p->o.a, &p->relations, sc_map_key_u64(&address), (void *)(uintptr_t)n))
         return sc_error_no_memory();
-    s->splits = n->relation.splits;
-    s->n_splits = n->relation.n_splits;
-    return s->splits ? NULL : splits(p, r, s);
+    s->splits = p->is_pinned && r->pinned ? r->pinned->splits : n->relation.splits;
+    s->n_splits = p->is_pinned && r->pinned ? r->pinned->n_splits : n->relation.n_splits;
+    if (!s->splits) SC_TRY(splits(p, r, s));
+    s->n_partitions = SC_MAX(s->n_splits, p->is_pinned && r->pinned ? r->pinned->n_numbered : n->relation.n_numbered);
+    return p->is_pinned || sc_plan_partition_count(ret->root) ? number_splits(p, s) : NULL;
 }
 
-#define RANGE_PIECE ((uint64_t)1 << 20) /* numbers in a piece of a range */
-#define RANGE_PIECES 65536u
+#define RANGE_TASK_ROWS ((uint64_t)1 << 20) /* up to so many numbers stay in one task */
 
 /* Many numbers for several executors: pieces that tasks share as they share those of a table (formats/range). */
 static struct sc_error *range_scan(struct sc_planner *p, const struct sc_logical *n, uint64_t count, double rows, struct sc_frag *ret) {
-    uint64_t each = SC_MAX(RANGE_PIECE, count / RANGE_PIECES + 1);
-    if (n->range.partitions) each = (count - 1) / SC_MIN(n->range.partitions, RANGE_PIECES) + 1;
-    uint64_t pieces = (count - 1) / each + 1;
-    struct sc_option *options = SC_NEW_N(p->o.a, struct sc_option, 2);
+    const uint32_t stated = n->range.partitions, pieces = sc_range_morsels(count, stated);
+    struct sc_option *options = SC_NEW_N(p->o.a, struct sc_option, 3);
     SC_TRY_ALLOC(options);
     SC_TRY(sc_physical_node(p, SC_OP_SCAN, n->out, n->n_out, NULL, 0, rows, ret));
     struct sc_scan *s = &ret->root->scan;
-    *s = (struct sc_scan){.format = SC_STR("range"), .options = options, .n_options = 2, .table = ret->root->out, .name = SC_STR("range")};
+    *s = (struct sc_scan){.format = SC_STR("range"), .options = options, .n_options = 3, .table = ret->root->out, .name = SC_STR("range"), .n_partitions = pieces};
     const char *start = sc_arena_printf(p->o.a, "%" PRId64, n->range.start), *step = sc_arena_printf(p->o.a, "%" PRId64, n->range.step);
     SC_TRY_ALLOC(start && step ? start : NULL);
     options[0] = (struct sc_option){SC_STR("start"), sc_str_c(start)};
     options[1] = (struct sc_option){SC_STR("step"), sc_str_c(step)};
+    options[2] = (struct sc_option){SC_STR(SC_DATASET_PARTITIONS), sc_str_c(sc_arena_printf(p->o.a, "%" PRIu32, stated))};
+    SC_TRY_ALLOC(options[2].value.p);
     SC_TRY_ALLOC(s->columns = SC_NEW_N(p->o.a, uint32_t, SC_MAX(n->n_out, 1u)));
     SC_TRY_ALLOC(s->splits = SC_NEW_N(p->o.a, struct sc_split, pieces));
-    for (uint64_t at = 0; at < count; at += each) {
-        uint64_t len = SC_MIN(each, count - at);
-        s->splits[s->n_splits++] = (struct sc_split){.path = SC_STR("range"), .off = at, .len = len, .rows = len, .file_size = count * sizeof(int64_t)};
+    for (uint32_t i = 0; i < pieces; i++) {
+        uint64_t at = sc_range_morsel_start(count, stated, i), len = sc_range_morsel_start(count, stated, i + 1) - at;
+        if (!len) continue;
+        s->splits[s->n_splits++] = (struct sc_split){.path = SC_STR("range"), .off = at, .len = len, .rows = len, .file_size = count * sizeof(int64_t), .number = i + 1};
     }
     ret->spread = SC_SPREAD_SPLITS;
     return NULL;
 }
 
-/* How many numbers a range has. */
-static uint64_t range_count(const struct sc_logical *n) {
-    uint64_t step = n->range.step < 0 ? 0 - (uint64_t)n->range.step : (uint64_t)n->range.step;
-    bool up = n->range.step > 0;
-    if (step == 0 || (up ? n->range.start >= n->range.end : n->range.start <= n->range.end)) return 0;
-    uint64_t span = up ? (uint64_t)n->range.end - (uint64_t)n->range.start : (uint64_t)n->range.start - (uint64_t)n->range.end;
-    return (span - 1) / step + 1;
-}
-
 static struct sc_error *leaf(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *ret) {
     if (n->op == SC_L_RELATION) return scan(p, n, rows, ret);
-    if (n->op == SC_L_RANGE && !p->gang && range_count(n) > RANGE_PIECE) return range_scan(p, n, range_count(n), rows, ret);
+    const uint64_t count = n->op == SC_L_RANGE && !p->gang ? sc_range_count(n->range.start, n->range.end, n->range.step) : 0;
+    if (count > RANGE_TASK_ROWS || (count > 1 && p->spreads_ranges && sc_range_morsels(count, n->range.partitions) > 1))
+        return range_scan(p, n, count, rows, ret);
     SC_TRY(sc_physical_node(p, n->op == SC_L_VALUES ? SC_OP_VALUES : SC_OP_RANGE, n->out, n->n_out, NULL, 0, rows, ret));
     if (n->op == SC_L_VALUES) {
         ret->root->values.rows = n->values.rows;
@@ -256,7 +263,7 @@ static struct sc_error *filter(struct sc_planner *p, const struct sc_logical *n,
     struct sc_exprs in_scan = {0}, rest = {0};
     const struct sc_expr **bound;
     SC_TRY(sc_physical_bind_all(p, n->filter.preds, n->filter.n_preds, f, &bound));
-    bool scan_takes = f->root->op == SC_OP_SCAN && !f->root->scan.n_filters;
+    bool scan_takes = f->root->op == SC_OP_SCAN && !f->root->scan.n_filters && sc_optimizes(p->excluded, SC_OPTIMIZE_SCAN_FILTERS);
     for (uint32_t i = 0; i < n->filter.n_preds; i++) {
         const struct sc_expr *e = bound[i];
         scan_takes &= sc_expr_is_deterministic(e);
@@ -316,7 +323,7 @@ static struct sc_error *sort(struct sc_planner *p, const struct sc_logical *n, s
     SC_TRY(over(p, SC_OP_SORT, f->rows, f));
     f->root->sort.keys = keys;
     f->root->sort.n_keys = n->sort.n_keys;
-    return local ? sc_physical_sort_partitions(p->o.a, &f->root) : NULL;
+    return local ? sc_physical_sort_partitions(p->o.a, p->is_pinned, &f->root) : NULL;
 }
 
 /* The first rows of an order; several tasks each keep as many as could be wanted. */
@@ -334,10 +341,27 @@ static struct sc_error *top(struct sc_planner *p, const struct sc_logical *sorte
     }
 }
 
+/* Tasks read their partitions in order, but their rows arrive in any. */
+static struct sc_error *gather_in_order(struct sc_planner *p, const struct sc_logical *n, bool bounded, double rows, struct sc_frag *f) {
+    struct sc_sort_key *position;
+    SC_TRY(sc_physical_append_position(p, n, f, &position));
+    if (bounded) {
+        SC_TRY(over(p, SC_OP_LIMIT, rows, f));
+        f->root->limit.limit = n->limit.limit + n->limit.offset;
+        f->root->limit.offset = 0;
+    }
+    SC_TRY(sc_exchange_single(p, f));
+    SC_TRY(over(p, SC_OP_SORT, f->rows, f));
+    f->root->sort.keys = position;
+    f->root->sort.n_keys = 1;
+    return sc_physical_arrange(p, n->out, n->n_out, f);
+}
+
 static struct sc_error *limit(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *f) {
     uint64_t count = n->limit.limit, offset = n->limit.offset;
     bool bounded = count <= UINT64_MAX - 1 - offset;
-    if (n->children[0]->op == SC_L_SORT && bounded) {
+    if (n->children[0]->op == SC_L_SORT && bounded && !(p->is_pinned && n->children[0]->sort.local) && sc_optimizes(p->excluded, SC_OPTIMIZE_TOP_N)) {
+        p->is_pinned = false; /* the keys alone order the rows */
         SC_TRY(sc_physical_lower(p, n->children[0]->children[0], f));
         if (!n->children[0]->sort.local || !sc_plan_partition_count(f->root))
             return top(p, n->children[0], count, offset, rows, f);
@@ -345,6 +369,7 @@ static struct sc_error *limit(struct sc_planner *p, const struct sc_logical *n, 
     } else {
         SC_TRY(sc_physical_lower(p, n->children[0], f));
     }
+    if (p->is_pinned && !sc_frag_is_one(f)) SC_TRY(gather_in_order(p, n, bounded, rows, f));
     if (!sc_frag_is_one(f)) {
         if (bounded) {
             SC_TRY(over(p, SC_OP_LIMIT, SC_MIN(f->rows, (double)(count + offset)), f));
@@ -443,6 +468,7 @@ static struct sc_error *lower_node(struct sc_planner *p, const struct sc_logical
     case SC_L_WATERMARK:
     case SC_L_DEDUPLICATE:
     case SC_L_STATEFUL: return sc_physical_stateful(p, n, rows, ret);
+    case SC_L_PIN: return sc_physical_lower(p, n->children[0], ret);
     case SC_L_HINT: return sc_physical_hint(p, n, ret);
     }
     return leaf(p, n, rows, ret);
@@ -463,11 +489,23 @@ static struct sc_error *correct_estimate(struct sc_planner *p, const struct sc_l
     return NULL;
 }
 
+static void mark_source(struct sc_plan *n) {
+    for (const struct sc_plan *source = sc_plan_morsel_source(n); n != source;) n = n->children[0];
+    n->is_pinned = true;
+}
+
 struct sc_error *sc_physical_lower(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret) {
     const struct sc_exchange_key parent = p->key;
     p->key = (struct sc_exchange_key){.node = ++p->n_lowered};
     p->n_columns += n->n_out;
+    const bool is_pinned = p->is_pinned, spreads_ranges = p->spreads_ranges;
+    p->spreads_ranges &= n->n_children != 1 || sc_logical_keeps_layout(n);
+    p->spreads_ranges |= n->op == SC_L_PYTHON_MAP || n->op == SC_L_PYTHON_EVAL;
+    if (n->n_children) p->is_pinned = sc_logical_pins_input(n, is_pinned);
     SC_TRY(lower_node(p, n, ret));
+    p->is_pinned = is_pinned;
+    p->spreads_ranges = spreads_ranges;
+    if (is_pinned) mark_source(ret->root);
     p->key = parent;
     return correct_estimate(p, n, ret);
 }
@@ -476,6 +514,7 @@ struct sc_error *sc_physical_draft(struct sc_planner *p, const struct sc_logical
     struct sc_frag f;
     p->last_sort = plan;
     while (p->last_sort->op == SC_L_PROJECT) p->last_sort = p->last_sort->children[0];
+    p->spreads_ranges = p->last_sort->op == SC_L_PIN;
     SC_TRY(sc_physical_lower(p, plan, &f));
     SC_TRY(sc_physical_arrange(p, plan->out, plan->n_out, &f));
     struct sc_schema out = {plan->n_out, SC_NEW_N(p->o.a, struct sc_field, SC_MAX(plan->n_out, 1u))};

@@ -16,6 +16,9 @@ struct sc_planner {
     const struct sc_compile_env *env;
     struct sc_topology topology;
     bool gang;        /* one executor */
+    bool is_pinned;   /* the node that is being lowered must keep its partitions and their order */
+    bool spreads_ranges; /* even a small range may be much work: its rows go to Python or to a cache */
+    uint32_t excluded; /* as in sc_stage */
     struct sc_planner *cluster; /* inside a recursion on several executors: the planner of its stage; else NULL */
     uint32_t next_id; /* of plan nodes */
     struct sc_cluster_settings settings; /* unless it is a gang */
@@ -118,8 +121,14 @@ bool sc_physical_has_sizes(const struct sc_planner *p, const struct sc_plan *n);
 /* Makes f, which has the columns of n, return each partition as one morsel. That may buffer a task's rows. */
 struct sc_error *sc_physical_whole_partitions(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f);
 struct sc_error *sc_physical_repartition(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret);
-/* Where the input of the new Sort *sort is in partitions, replaces it by a plan that sorts each and keeps them. */
-struct sc_error *sc_physical_sort_partitions(struct sc_arena *a, struct sc_plan **sort);
+/* Where the input of the new Sort *sort is in stated partitions, or `is_pinned`, replaces it by a plan that sorts each
+ * partition and keeps them. */
+struct sc_error *sc_physical_sort_partitions(struct sc_arena *a, bool is_pinned, struct sc_plan **sort);
+/* Makes f the columns of n and then each row's position, by which *ret sorts. */
+struct sc_error *sc_physical_append_position(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f, struct sc_sort_key **ret);
+/* The first cuts f, a single partition with the columns of n, into a piece for each slot; the second puts them together again. */
+struct sc_error *sc_physical_scatter(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f);
+struct sc_error *sc_physical_reunite(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f);
 
 /* python.c: both Python operators. */
 struct sc_error *sc_physical_python(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *f);

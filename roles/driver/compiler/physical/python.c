@@ -97,11 +97,30 @@ static struct sc_error *add_operator(struct sc_planner *p, const struct sc_logic
     return NULL;
 }
 
-static struct sc_error *map(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *f) {
+/* Is it a single partition only because the engine made it one? Spark divides local rows among its cores. */
+static bool is_worth_scattering(const struct sc_planner *p, const struct sc_frag *f) {
+    const struct sc_plan *source = sc_plan_morsel_source(f->root);
+    if ((p->gang && p->topology.slots_each < 2) || !sc_optimizes(p->excluded, SC_OPTIMIZE_SPREAD_PYTHON) ||
+        sc_plan_partition_count(source) || sc_plan_morsel_count(source) != 1)
+        return false;
+    switch (source->op) {
+    case SC_OP_VALUES:
+        return source->values.n_rows > 1;
+    case SC_OP_RANGE:
+        return sc_range_count(source->range.start, source->range.end, source->range.step) > 1;
+    default:
+        return source->op == SC_OP_SORT || source->op == SC_OP_REPARTITION || sc_plan_is_dataset_scan(source);
+    }
+}
+
+static struct sc_error *map(struct sc_planner *p, const struct sc_logical *n, double rows, bool scatters,
+                            struct sc_frag *f) {
     const struct sc_logical *child = n->children[0];
     const struct sc_python_job job = {.name = n->python_map.name, .is_deterministic = n->python_map.is_deterministic};
     struct sc_buf record = {0};
     SC_TRY(sc_physical_arrange(p, child->out, child->n_out, f));
+    if (scatters)
+        SC_TRY(sc_physical_scatter(p, child, f));
     /* Functions name their files after the partition ID, so two calls must never have the same. */
     if (!sc_record_number(n->python_map.record, "groups"))
         SC_TRY(sc_physical_whole_partitions(p, child, f));
@@ -153,7 +172,8 @@ static struct sc_error *map_with_state(struct sc_planner *p, const struct sc_log
 }
 
 /* Makes f the child's columns, and then the arguments of one call after another. */
-static struct sc_error *append_arguments(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f) {
+static struct sc_error *append_arguments(struct sc_planner *p, const struct sc_logical *n, bool scatters,
+                                         struct sc_frag *f) {
     struct sc_exprs args = {0};
     SC_VEC(struct sc_attr) attrs = {0};
     const struct sc_logical *child = n->children[0], *wider;
@@ -167,17 +187,18 @@ static struct sc_error *append_arguments(struct sc_planner *p, const struct sc_l
                 return sc_error_no_memory();
         }
     }
-    if (!args.n)
-        return sc_physical_arrange(p, child->out, child->n_out, f);
     SC_TRY(sc_opt_extend(&p->o, child, args.v, attrs.v, args.n, &wider));
-    return sc_physical_project(p, wider->exprs.exprs, wider->out, wider->n_out, f);
+    SC_TRY(args.n ? sc_physical_project(p, wider->exprs.exprs, wider->out, wider->n_out, f)
+                  : sc_physical_arrange(p, child->out, child->n_out, f));
+    return scatters ? sc_physical_scatter(p, wider, f) : NULL;
 }
 
-static struct sc_error *evaluate(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *f) {
+static struct sc_error *evaluate(struct sc_planner *p, const struct sc_logical *n, double rows, bool scatters,
+                                 struct sc_frag *f) {
     struct sc_python_job job = {.n_passed = n->children[0]->n_out, .row_by_row = true, .is_deterministic = true};
     struct sc_buf names = {0}, record = {0};
     job.skips_repeats = n->python_eval.calls[0]->col == SC_PYTHON_OF_LISTS;
-    SC_TRY(append_arguments(p, n, f));
+    SC_TRY(append_arguments(p, n, scatters, f));
     for (uint32_t i = 0; i < n->python_eval.n; i++)
         sc_put_fmt(&names, "%s" SC_STR_FMT, i ? ", " : "", SC_STR_ARG(n->python_eval.calls[i]->name));
     SC_TRY(sc_record_end(&names, p->o.a, &job.name));
@@ -193,5 +214,7 @@ struct sc_error *sc_physical_python(struct sc_planner *p, const struct sc_logica
     if (n->op == SC_L_PYTHON_MAP && sc_python_state_api(n->python_map.record))
         return map_with_state(p, n, rows, f);
     SC_TRY(sc_physical_lower(p, n->children[0], f));
-    return n->op == SC_L_PYTHON_MAP ? map(p, n, rows, f) : evaluate(p, n, rows, f);
+    const bool scatters = is_worth_scattering(p, f);
+    SC_TRY((n->op == SC_L_PYTHON_MAP ? map : evaluate)(p, n, rows, scatters, f));
+    return scatters ? sc_physical_reunite(p, n, f) : NULL;
 }

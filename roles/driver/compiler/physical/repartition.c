@@ -6,12 +6,10 @@
  * partition of whatever the scheduler gives a task. */
 #include "physical.h"
 #include "roles/common/conf/flag.h"
+#include "roles/driver/compiler/shuffle.h"
 
 #define SHUFFLE_PARTITIONS_PER_SLOT 4u
 #define SHUFFLE_PARTITIONS_MAX 4096u
-#define ROWS_PER_MORSEL_ID                                                                    \
-    ((int64_t)1 << 33) /* monotonically_increasing_id() has the morsel above the row's number \
-                        */
 
 /* ---- partition ids; these return NULL when out of memory, and pass NULL on ---- */
 
@@ -45,7 +43,8 @@ static const struct sc_expr *hash_id(struct sc_arena *a, const struct sc_expr *c
 /* Every n consecutive rows go to all n partitions. Each round starts at a pseudo-random one, so that periodic data does
  * not end up sorted into partitions. */
 static const struct sc_expr *round_robin_id(struct sc_arena *a, const struct sc_expr *row_id, uint32_t n) {
-    const struct sc_expr *turn = with_number(a, SC_F_MOD, with_number(a, SC_F_MOD, row_id, ROWS_PER_MORSEL_ID), n);
+    const struct sc_expr *turn =
+        with_number(a, SC_F_MOD, with_number(a, SC_F_MOD, row_id, SC_ROW_IDS_PER_PARTITION), n);
     const struct sc_expr *round = binary(a, SC_F_SUB, row_id, turn);
     if (!round)
         return NULL;
@@ -111,6 +110,7 @@ static struct sc_error *add_operator(struct sc_planner *p, const struct sc_logic
     *x = (struct sc_plan){.op = SC_OP_REPARTITION, .id = p->next_id++, .out = f->root->out, .n_children = 1};
     x->est_rows = f->rows;
     x->repartition = how;
+    x->repartition.is_implicit |= n->op == SC_L_REPARTITION && n->repartition.is_implicit;
     SC_TRY_ALLOC(x->children = SC_NEW(p->o.a, struct sc_plan *));
     x->children[0] = f->root;
     f->root = x;
@@ -191,6 +191,10 @@ static struct sc_error *coalesce(struct sc_planner *p, const struct sc_logical *
     const struct sc_plan *before = sc_plan_partitioning(f->root);
     uint32_t count = n->repartition.n;
     uint32_t had = sc_plan_partition_count(f->root);
+    if (n->children[0]->op == SC_L_PIN) {
+        had = SC_MAX(sc_plan_morsel_count(f->root), 1u);
+        return by_id(p, n, coalesced_id(p->o.a, had, SC_MIN(had, count)), SC_MIN(had, count), f);
+    }
     if (had && had <= count)
         return NULL;
     if (had && (!before || before->repartition.cut == SC_CUT_BY_ID))
@@ -204,18 +208,26 @@ static struct sc_error *coalesce(struct sc_planner *p, const struct sc_logical *
 
 /* Unless their source numbers them, the morsels of one of several tasks all have the task's partition ID. */
 struct sc_error *sc_physical_whole_partitions(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f) {
-    if (p->gang || sc_plan_partition_count(f->root))
+    if (p->gang || p->is_pinned || sc_plan_partition_count(f->root))
         return NULL;
     return add_operator(p, n, (struct sc_repartition){.cut = SC_CUT_TASK, .n = SC_REPARTITION_MAX}, f);
 }
 
+uint32_t sc_repartition_count(const struct sc_conf *conf, const struct sc_logical_repartition *r) {
+    int64_t wanted = r->n ? r->n : sc_conf_int(conf, SC_K_SHUFFLE_PARTITIONS);
+    return (uint32_t)SC_MIN(SC_MAX(wanted, 1), (int64_t)SC_REPARTITION_MAX);
+}
+
+bool sc_repartition_is_adaptive(const struct sc_conf *conf, const struct sc_logical_repartition *r) {
+    return (!r->n || r->rebalance) && sc_repartition_count(conf, r) > 1 &&
+           sc_conf_flag(conf, "spark.sql.adaptive.enabled", true) &&
+           sc_conf_flag(conf, "spark.sql.adaptive.coalescePartitions.enabled", true);
+}
+
 struct sc_error *sc_physical_repartition(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret) {
     const struct sc_logical_repartition *r = &n->repartition;
-    int64_t wanted = r->n ? r->n : sc_conf_int(p->env->conf, SC_K_SHUFFLE_PARTITIONS);
-    uint32_t count = (uint32_t)SC_MIN(SC_MAX(wanted, 1), (int64_t)SC_REPARTITION_MAX);
-    bool adaptive = (!r->n || r->rebalance) && count > 1 &&
-                    sc_conf_flag(p->env->conf, "spark.sql.adaptive.enabled", true) &&
-                    sc_conf_flag(p->env->conf, "spark.sql.adaptive.coalescePartitions.enabled", true);
+    uint32_t count = sc_repartition_count(p->env->conf, r);
+    bool adaptive = sc_repartition_is_adaptive(p->env->conf, r);
     const struct sc_expr *id;
     SC_TRY(sc_physical_lower(p, n->children[0], ret));
     if (r->how == SC_PARTITIONING_COALESCE)
@@ -226,6 +238,30 @@ struct sc_error *sc_physical_repartition(struct sc_planner *p, const struct sc_l
         return adaptively(p, n, count, ret);
     SC_TRY(id_of_row(p, n, count, ret, &id));
     return by_id(p, n, id, count, ret);
+}
+
+/* ---- one partition on several cores ---- */
+
+struct sc_error *sc_physical_append_position(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f,
+                                             struct sc_sort_key **ret) {
+    return append_id(p, n, sc_expr_call(p->o.a, SC_F_PHYSICAL_ROW_ID, sc_type_of(SC_T_LONG), NULL, 0), f, ret);
+}
+
+struct sc_error *sc_physical_scatter(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f) {
+    uint64_t slots = (uint64_t)SC_MAX(p->topology.executors, 1u) * SC_MAX(p->topology.slots_each, 1u);
+    uint32_t count = (uint32_t)SC_MIN(slots, (uint64_t)SHUFFLE_PARTITIONS_MAX);
+    SC_TRY(add_operator(p, n, ranges(p, count, false), f));
+    return p->gang ? NULL : by_id(p, n, current_partition(p->o.a), count, f);
+}
+
+struct sc_error *sc_physical_reunite(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f) {
+    struct sc_repartition how = {.cut = SC_CUT_RANGES, .n = 1, .is_implicit = true};
+    if (!p->gang) {
+        how.n_keys = 1;
+        SC_TRY(sc_physical_append_position(p, n, f, &how.keys));
+        SC_TRY(sc_exchange_single(p, f));
+    }
+    return add_operator(p, n, how, f);
 }
 
 /* ---- sorting within partitions ---- */
@@ -279,9 +315,10 @@ static struct sc_error *insert_keys(struct sc_arena *a, struct sc_repartition *r
     return NULL;
 }
 
-struct sc_error *sc_physical_sort_partitions(struct sc_arena *a, struct sc_plan **sort) {
+struct sc_error *sc_physical_sort_partitions(struct sc_arena *a, bool is_pinned, struct sc_plan **sort) {
     struct sc_plan *node = *sort, *input = node->children[0];
-    uint32_t partitions = sc_plan_partition_count(input);
+    const uint32_t stated = sc_plan_partition_count(input);
+    const uint32_t partitions = is_pinned && !stated ? sc_plan_morsel_count(input) : stated;
     const struct sc_sort_key *keys = node->sort.keys;
     uint32_t n = node->sort.n_keys;
     if (!partitions)
@@ -296,7 +333,8 @@ struct sc_error *sc_physical_sort_partitions(struct sc_arena *a, struct sc_plan 
     }
     struct sc_sort_key id = {.expr = current_partition(a)};
     SC_TRY_ALLOC(id.expr);
-    struct sc_repartition how = {.cut = SC_CUT_BY_ID, .n = partitions, .keys = &id, .n_keys = 1};
+    struct sc_repartition how = {
+        .cut = SC_CUT_BY_ID, .n = partitions, .keys = &id, .n_keys = 1, .is_implicit = !stated};
     SC_TRY(insert_keys(a, &how, keys, n));
     node->op = SC_OP_REPARTITION;
     node->repartition = how;

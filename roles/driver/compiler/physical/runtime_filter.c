@@ -162,5 +162,7 @@ static struct sc_error *visit(struct sc_planner *p, uint32_t draft, const struct
 
 struct sc_error *sc_physical_add_runtime_filters(struct sc_planner *p, uint32_t result) {
     p->n_key_stages = p->submissions->n_key_stages;
-    return p->settings.filter_keys_max ? visit(p, result, p->drafts.v[result].stage.root) : NULL;
+    return p->settings.filter_keys_max && sc_optimizes(p->excluded, SC_OPTIMIZE_RUNTIME_FILTERS)
+               ? visit(p, result, p->drafts.v[result].stage.root)
+               : NULL;
 }

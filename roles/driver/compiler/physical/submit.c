@@ -101,7 +101,8 @@ static struct sc_error *append_or_reuse(struct sc_planner *p, struct sc_draft *d
     struct sc_submissions *s = p->submissions;
     unsigned char digest[SC_STAGE_DIGEST_BYTES];
     const struct sc_str key = {(const char *)digest, sizeof digest};
-    if (d->stage.output == SC_OUT_RESULT || sc_physical_is_volatile(d->stage.root))
+    if (d->stage.output == SC_OUT_RESULT || sc_physical_is_volatile(d->stage.root) ||
+        !sc_optimizes(p->excluded, SC_OPTIMIZE_REUSE_STAGES))
         return append(p, d);
     SC_TRY(sc_stage_digest(&d->stage, digest));
     d->number = (uint32_t)(uintptr_t)sc_map_get(&s->by_digest, key);

@@ -78,7 +78,7 @@ static struct sc_error *sorted(struct sc_arena *a, uint32_t id, uint32_t n_parti
     for (uint32_t i = in->n - (b->n > 0) - n_partition; i < in->n; i++) SC_TRY(sort_by(a, in, i, p));
     for (uint32_t i = 0; i < b->n_sort; i++) SC_TRY(sort_by(a, in, b->sort[i], p));
     *root = p;
-    return sc_physical_sort_partitions(a, root);
+    return sc_physical_sort_partitions(a, false, root);
 }
 
 /* PARTITION (day = '2024-01-01'): are the last n columns the same in all rows? */

@@ -82,6 +82,8 @@ struct sc_error *sc_plan_analyze_with(struct sc_planner *p, const struct sc_ast_
     SC_TRY(sc_tree_error(p));
     SC_TRY(sc_dataframe_new(&df));
     df->tree = rel;
+    if (p->step && p->step->df->identity)
+        df->identity = p->step->df->identity + ++p->step->n_analyzed;
     struct sc_error *e = sc_plan_hold_inputs(p, df);
     if (!e)
         e = sc_session_analyze(p->session, df, text, params, p->cancel);
@@ -201,13 +203,15 @@ static struct sc_error *finish(struct sc_planner *p, const struct sc_ast_rel *re
     return NULL;
 }
 
-static struct sc_error *build(struct sc_planner *p, const Connect__Relation *r, struct sc_dataframe **ret) {
+static struct sc_error *build(struct sc_planner *p, const Connect__Relation *r, const struct sc_plan_digest *digest,
+                              struct sc_dataframe **ret) {
     struct sc_plan_step step = {.plan_id = r->common && r->common->has_plan_id ? r->common->plan_id : -1};
     struct sc_plan_step *outer = p->step;
     struct sc_arena *outer_arena = p->a;
     const struct sc_ast_rel *rel = NULL;
     SC_TRY(sc_dataframe_new(&step.df));
     SC_TRY(sc_hold_add(&p->hold, step.df));
+    step.df->identity = step.plan_id >= 0 ? digest->words[0] : 0; /* the client may send it again at any time */
     p->step = &step;
     p->a = &step.df->shared.mem;
     struct sc_error *e = dispatch(p, r, &rel);
@@ -247,7 +251,7 @@ static struct sc_error *find_or_build(struct sc_planner *p, const Connect__Relat
     if (*ret) {
         SC_TRY(sc_hold_add(&p->hold, sc_shared_ref(*ret)));
     } else {
-        SC_TRY(build(p, r, ret));
+        SC_TRY(build(p, r, digest, ret));
         if (!(*ret)->resolved)
             return NULL;
         if (remember)

@@ -6,7 +6,8 @@
 
 struct sc_plan_step {
     struct sc_dataframe *df;
-    int64_t plan_id; /* -1: none */
+    int64_t plan_id;     /* -1: none */
+    uint32_t n_analyzed; /* DataFrames that were made on the way */
     struct sc_str text;
     const struct sc_vars *params;
     const struct sc_ast_rel *fallback; /* analyzed if the handler's tree does not resolve; NULL: none */

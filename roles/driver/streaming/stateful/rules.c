@@ -135,7 +135,19 @@ static struct sc_error *check_limit(const struct check *c, const struct sc_logic
     return NULL;
 }
 
+static bool stop_at_row_id(const struct sc_expr *e, void *unused) {
+    (void)unused;
+    return e->kind != SC_X_CALL || e->fn != SC_F_MONOTONICALLY_INCREASING_ID;
+}
+
+static bool has_row_id(const struct sc_expr *e) {
+    return !sc_expr_walk(e, stop_at_row_id, NULL);
+}
+
 static struct sc_error *check_node(const struct check *c, const struct sc_logical *n, struct flow in) {
+    if (sc_logical_any_expr(n, has_row_id))
+        return refuse("Expression(s): monotonically_increasing_id() is not supported with streaming "
+                      "DataFrames/Datasets: its values would repeat in every micro-batch. Use uuid().");
     switch (n->op) {
     case SC_L_SORT:
         if (c->mode == SC_OUTPUT_COMPLETE && in.is_aggregated)

@@ -3,6 +3,7 @@
 
 #include "roles/common/formats/scan/prune.h"
 #include "roles/common/serde/forms.h"
+#include "roles/driver/compiler/optimizer/optimizer.h"
 #include "roles/driver/session/private.h"
 
 static struct sc_error *open_table(struct sc_run *x, const struct sc_table *t, const struct sc_relation **ret) {
@@ -19,11 +20,13 @@ static struct sc_col_stats stats_of(const struct sc_file_facts *f, const struct 
     return has_it ? f->stats[at] : (struct sc_col_stats){0};
 }
 
-/* `stats` has room for the scan's columns. */
-static bool may_pass(const struct sc_file_facts *f, const struct sc_scan_request *request, struct sc_col_stats *stats) {
+/* By the table's columns that `only` marks, or by all if it is NULL. `stats` has room for the scan's columns. */
+static bool may_pass(const struct sc_file_facts *f, const struct sc_scan_request *request, const bool *only,
+                     struct sc_col_stats *stats) {
+    const uint32_t *columns = request->relation->relation.columns;
     uint64_t rows = f->rows_known ? SC_MAX(f->rows, (uint64_t)1) : 1;
     for (uint32_t i = 0; request->n_filters && i < request->relation->n_out; i++)
-        stats[i] = stats_of(f, request->relation, i);
+        stats[i] = !only || only[columns[i]] ? stats_of(f, request->relation, i) : (struct sc_col_stats){0};
     for (uint32_t i = 0; i < request->n_filters; i++)
         if (sc_prune(request->filters[i], stats, rows) == SC_NONE_PASS)
             return false;
@@ -92,12 +95,17 @@ static struct sc_error *scan(struct sc_run *x, const struct sc_scan_request *req
     *node = *request->relation;
     node->relation.rel = r;
     node->relation.splits = splits;
-    for (uint32_t i = 0; i < n_files; i++) {
+    const bool skips = !sc_opt_is_excluded(&x->env, "DataSkipping");
+    for (uint32_t i = 0; i < n_files; i++) { /* as in Spark, only pruned directories get no numbers */
         const struct sc_file_facts *f = &r->files[i];
-        if (!f->n_splits || !may_pass(f, &safe, stats))
+        if (!f->n_splits || (r->in_folders && !may_pass(f, &safe, r->in_folders, stats)))
             continue;
-        memcpy(splits + node->relation.n_splits, f->splits, f->n_splits * sizeof *splits);
-        node->relation.n_splits += f->n_splits;
+        const bool is_read = !skips || may_pass(f, &safe, NULL, stats);
+        for (uint32_t k = 0; is_read && k < f->n_splits; k++) {
+            splits[node->relation.n_splits] = f->splits[k];
+            splits[node->relation.n_splits++].number = node->relation.n_numbered + k + 1;
+        }
+        node->relation.n_numbered += f->n_splits;
     }
     if (r->n_files && r->table && sc_storage_is_remote(x->reader.storage, r->table->path))
         node->relation.n_splits = splits_needed(r, splits, node->relation.n_splits, request->limit);

@@ -415,7 +415,7 @@ static struct sc_error *join_new(struct sc_exec *x, const struct sc_plan *p, con
         SC_TRY(sc_program_compile(&x->arena, p->join.right_keys, op->n_keys, &x->env, &op->right_keys));
     }
     if (!p->join.condition) return NULL;
-    SC_TRY(sc_range_bounds_find(x, op, p->join.condition));
+    if (sc_optimizes(x->spec->stage->excluded, SC_OPTIMIZE_RANGE_JOINS)) SC_TRY(sc_range_bounds_find(x, op, p->join.condition));
     return sc_program_compile(&x->arena, &p->join.condition, 1, &x->env, &op->condition);
 }
 

@@ -116,6 +116,7 @@ static struct sc_error *run(struct recurse_state *s, struct sc_plan *root) {
     const struct sc_exec *x = s->node->exec;
     struct sc_stage stage = {.root = root, .output = SC_OUT_RESULT, .n_partitions = 1, .gang = true};
     struct sc_task_spec spec = *x->spec;
+    stage.excluded = spec.stage->excluded;
     spec.stage = &stage;
     spec.splits = NULL;
     spec.n_splits = 0;

@@ -2,13 +2,11 @@
 #include "roles/executor/operators/frame.h"
 #include "roles/executor/operators/operator.h"
 
-#define MORSEL_ROWS ((uint64_t)1 << 18)
-
 struct range {
     struct sc_node node;
     int64_t start, step;
     uint64_t rows;
-    uint32_t partitions; /* 0: morsels of MORSEL_ROWS */
+    uint32_t partitions; /* 0: not stated */
 };
 
 struct range_state {
@@ -22,7 +20,7 @@ struct range_state {
 static struct sc_error *start(struct sc_node *node, uint64_t *ret_morsels) {
     uint64_t n = ((struct range *)node)->rows;
     uint32_t partitions = ((struct range *)node)->partitions;
-    *ret_morsels = partitions ? partitions : n / MORSEL_ROWS + (n % MORSEL_ROWS != 0);
+    *ret_morsels = sc_range_morsels(n, partitions);
     return NULL;
 }
 
@@ -38,13 +36,8 @@ static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **r
 
 static struct sc_error *morsel(void *state, uint64_t m) {
     struct range_state *s = state;
-    if (s->op->partitions) { /* Spark's bounds */
-        s->at = (uint64_t)((sc_i128)s->op->rows * m / s->op->partitions);
-        s->end = (uint64_t)((sc_i128)s->op->rows * (m + 1) / s->op->partitions);
-        return NULL;
-    }
-    s->at = m * MORSEL_ROWS;
-    s->end = SC_MIN(s->at + MORSEL_ROWS, s->op->rows);
+    s->at = sc_range_morsel_start(s->op->rows, s->op->partitions, m);
+    s->end = sc_range_morsel_start(s->op->rows, s->op->partitions, m + 1);
     return NULL;
 }
 
@@ -80,7 +73,6 @@ struct sc_error *sc_range_new(struct sc_exec *x, const struct sc_plan *p, const 
     n->step = p->range.step;
     n->partitions = p->range.partitions;
     if (!n->step || p->out.n != 1) return SC_ERR(INVALID_ARGUMENT, {"what", "range"}, {"reason", "the step must not be 0"});
-    sc_i128 span = (sc_i128)p->range.end - p->range.start, step = n->step;
-    if ((span > 0) == (step > 0) && span) n->rows = (uint64_t)((span + step - (step > 0 ? 1 : -1)) / step);
+    n->rows = sc_range_count(p->range.start, p->range.end, p->range.step);
     return NULL;
 }

@@ -3,8 +3,6 @@
 #include "roles/executor/operators/frame.h"
 #include "roles/executor/operators/operator.h"
 
-#define MORSEL_ROWS ((uint64_t)1 << 16)
-
 struct values {
     struct sc_node node;
     const struct sc_value *const *rows;
@@ -22,7 +20,7 @@ struct values_state {
 
 static struct sc_error *start(struct sc_node *node, uint64_t *ret_morsels) {
     uint64_t n = ((struct values *)node)->n_rows;
-    *ret_morsels = n / MORSEL_ROWS + (n % MORSEL_ROWS != 0);
+    *ret_morsels = sc_values_morsels(n);
     return NULL;
 }
 
@@ -41,8 +39,8 @@ static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **r
 
 static struct sc_error *morsel(void *state, uint64_t m) {
     struct values_state *s = state;
-    s->at = m * MORSEL_ROWS;
-    s->end = SC_MIN(s->at + MORSEL_ROWS, s->op->n_rows);
+    s->at = m * SC_VALUES_MORSEL_ROWS;
+    s->end = SC_MIN(s->at + SC_VALUES_MORSEL_ROWS, s->op->n_rows);
     return NULL;
 }
 

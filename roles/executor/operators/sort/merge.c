@@ -24,7 +24,7 @@ struct merge_state {
 struct sc_error *sc_sort_start(struct sc_node *node, uint64_t *ret_morsels) {
     struct sc_sort *op = (struct sc_sort *)node;
     *ret_morsels = op->morsels = op->from_runs || op->rows ? 1 : 0;
-    if (op->from_runs || op->best != UINT64_MAX) return NULL;
+    if (op->from_runs || op->best != UINT64_MAX || node->plan->is_pinned) return NULL;
     for (uint32_t t = 1; t < node->exec->width; t++)
         if (op->parts[t].n > op->parts[op->longest].n) op->longest = t;
     if (op->rows > 2 * MORSEL_ROWS) *ret_morsels = op->morsels = SC_MIN(op->rows / MORSEL_ROWS, op->parts[op->longest].n);

@@ -47,6 +47,10 @@ struct sc_error *sc_an_name_below(struct sc_frame *f, const struct sc_ast_expr *
 struct sc_error *sc_an_recover(struct sc_frame *f, uint32_t id, struct sc_attr *ret, bool *ret_found);
 /* The same for the _metadata of the files that a DataFrame's rows come from. */
 struct sc_error *sc_an_recover_origin(struct sc_frame *f, struct sc_attr *ret, bool *ret_found);
+/* The same through unions and joins, for one field of it, which is null in rows of no file. Returns in *ret_files how
+ * many files one row may come from; *ret is set only if that is 1. */
+struct sc_error *sc_an_recover_file_field(struct sc_frame *f, const char *field, const struct sc_type *type,
+                                          struct sc_attr *ret, uint32_t *ret_files);
 /* Adds what was recovered for `from` to *plan, which is from->plan or a chain of nodes over it. */
 struct sc_error *sc_an_widen(struct sc_an *an, const struct sc_source *from, const struct sc_logical **plan);
 void sc_an_forget_missing(struct sc_an *an, const struct sc_source *from); /* when its block is done */

@@ -79,6 +79,34 @@ struct sc_error *sc_an_recover_origin(struct sc_frame *f, struct sc_attr *ret, b
     return note(f, ret, leaf);
 }
 
+static uint32_t files_per_row(const struct sc_logical *n) {
+    while (n->op != SC_L_AGGREGATE && can_widen(n))
+        n = n->children[0];
+    uint32_t count = n->op == SC_L_RELATION && sc_format_find(n->relation.rel->format);
+    for (uint32_t i = 0; (n->op == SC_L_UNION || n->op == SC_L_JOIN) && i < n->n_children; i++) {
+        bool is_tested_only = n->op == SC_L_JOIN && i && n->n_out == n->children[0]->n_out;
+        uint32_t below = is_tested_only ? 0 : files_per_row(n->children[i]);
+        count = n->op == SC_L_JOIN ? count + below : SC_MAX(count, below);
+    }
+    return count;
+}
+
+struct sc_error *sc_an_recover_file_field(struct sc_frame *f, const char *field, const struct sc_type *type,
+                                          struct sc_attr *ret, uint32_t *ret_files) {
+    struct sc_an *an = f->an;
+    *ret_files = plan_of(f) ? files_per_row(plan_of(f)) : 0;
+    if (*ret_files != 1)
+        return NULL;
+    for (size_t i = 0; i < an->missing.n; i++) {
+        *ret = an->missing.v[i].attr;
+        if (an->missing.v[i].file_field == field && an->missing.v[i].from == f->from)
+            return NULL;
+    }
+    *ret = sc_an_attr(an, SC_ORIGIN_COLUMN, type, true);
+    SC_TRY_ALLOC(sc_vec_push(an->a, &an->missing, ((struct sc_an_missing){f->from, *ret, .file_field = field})));
+    return NULL;
+}
+
 static struct sc_error *add_origin(struct sc_an *an, struct sc_logical *n) {
     uint32_t *columns = SC_NEW_N(an->a, uint32_t, n->n_out);
     SC_TRY_ALLOC(columns);
@@ -102,35 +130,98 @@ static struct sc_error *add_projection(struct sc_an *an, const struct sc_attr *a
     return NULL;
 }
 
-static struct sc_error *widen(struct sc_an *an, const struct sc_attr *attr, const struct sc_logical **plan) {
+/* Replaces *plan by a copy, also of its list of children, with one more column at position `at`. */
+static struct sc_error *insert_output(struct sc_an *an, const struct sc_attr *attr, uint32_t at,
+                                      const struct sc_logical **plan, struct sc_logical **ret) {
     const struct sc_logical *from = *plan;
-    if (find_attr(from, attr->id))
-        return NULL;
-    if (from->op != SC_L_RELATION && !can_widen(from))
-        return SC_ERR(INTERNAL_ERROR, {"message", "A column that was projected away cannot be recovered."});
-    bool appends = sc_logical_info(from)->output == SC_L_OUTPUT_APPENDED;
-    uint32_t at = appends ? sc_logical_first_own(from) : from->n_out;
     struct sc_logical *to = SC_NEW(an->a, struct sc_logical);
-    SC_TRY_ALLOC(to);
+    SC_TRY_ALLOC(*plan = *ret = to);
     *to = *from;
     to->n_out++;
     SC_TRY_ALLOC(to->out = SC_NEW_N(an->a, struct sc_attr, to->n_out));
     for (uint32_t i = 0; i < from->n_out; i++)
         to->out[i + (i >= at)] = from->out[i];
     to->out[at] = *attr;
-    *plan = to;
+    SC_TRY_ALLOC(to->children = SC_NEW_N(an->a, const struct sc_logical *, from->n_children));
+    for (uint32_t i = 0; i < from->n_children; i++)
+        to->children[i] = from->children[i];
+    return NULL;
+}
+
+static struct sc_error *widen(struct sc_an *an, const struct sc_an_missing *m, const struct sc_logical **plan);
+
+/* Makes *plan the columns of `like` and then m's, which is e; or null if e is NULL. */
+static struct sc_error *project_last(struct sc_an *an, const struct sc_logical *like, const struct sc_an_missing *m,
+                                     const struct sc_expr *e, const struct sc_logical **plan) {
+    const struct sc_expr **exprs = SC_NEW_N(an->a, const struct sc_expr *, (size_t)like->n_out + 1);
+    struct sc_attr *out = SC_NEW_N(an->a, struct sc_attr, (size_t)like->n_out + 1);
+    if (!exprs || !out)
+        return sc_error_no_memory();
+    for (uint32_t i = 0; i < like->n_out; i++) {
+        out[i] = like->out[i];
+        SC_TRY_ALLOC(exprs[i] = sc_an_column(an, &out[i]));
+    }
+    out[like->n_out] = m->attr;
+    SC_TRY_ALLOC(exprs[like->n_out] = e ? e : sc_expr_literal(an->a, m->attr.type, (struct sc_value){.null = true}));
+    return sc_an_project(an, *plan, exprs, out, like->n_out + 1, plan);
+}
+
+static struct sc_error *read_file_field(struct sc_an *an, const struct sc_an_missing *m,
+                                        const struct sc_logical **plan) {
+    const struct sc_logical *table = *plan;
+    const struct sc_relation *rel = table->relation.rel;
+    const struct sc_expr *e = NULL;
+    SC_TRY(sc_an_add_origin(an, &rel));
+    const struct sc_field *last = &rel->schema.fields[rel->schema.n - 1];
+    if (rel != table->relation.rel)
+        SC_TRY(widen(an, &(struct sc_an_missing){.attr = sc_an_attr(an, last->name, last->type, false)}, plan));
+    const struct sc_expr *origin = sc_an_column(an, &(*plan)->out[(*plan)->n_out - 1]);
+    SC_TRY_ALLOC(origin);
+    for (uint32_t i = 0; rel->in_folders && rel->in_folders[rel->schema.n - 1] && i < origin->type->n_fields; i++)
+        if (sc_str_eqc(origin->type->fields[i].name, m->file_field))
+            SC_TRY_ALLOC(e = sc_expr_field(an->a, origin, i));
+    return project_last(an, table, m, e, plan);
+}
+
+static struct sc_error *widen_branch(struct sc_an *an, struct sc_an_missing m, const struct sc_logical **plan) {
+    const struct sc_logical *branch = *plan;
+    const struct sc_expr *e = NULL;
+    m.attr.id = an->next_id++;
+    if (files_per_row(branch)) {
+        SC_TRY(widen(an, &m, plan));
+        SC_TRY_ALLOC(e = sc_an_column(an, &m.attr));
+    }
+    return project_last(an, branch, &m, e, plan);
+}
+
+static struct sc_error *widen(struct sc_an *an, const struct sc_an_missing *m, const struct sc_logical **plan) {
+    const struct sc_logical *from = *plan;
+    const bool combines = m->file_field && (from->op == SC_L_UNION || from->op == SC_L_JOIN);
+    struct sc_logical *to;
+    if (find_attr(from, m->attr.id))
+        return NULL;
+    if (from->op == SC_L_RELATION && m->file_field)
+        return read_file_field(an, m, plan);
+    if (from->op != SC_L_RELATION && !combines && !can_widen(from))
+        return SC_ERR(INTERNAL_ERROR, {"message", "A column that was projected away cannot be recovered."});
+    const uint32_t side = from->op == SC_L_JOIN && !files_per_row(from->children[0]);
+    const bool is_last = side || sc_logical_info(from)->output == SC_L_OUTPUT_OWN;
+    SC_TRY(insert_output(an, &m->attr, is_last ? from->n_out : from->children[0]->n_out, plan, &to));
     if (from->op == SC_L_RELATION)
         return add_origin(an, to);
-    SC_TRY_ALLOC(to->children = SC_NEW(an->a, const struct sc_logical *));
-    to->children[0] = from->children[0];
-    SC_TRY(widen(an, attr, &to->children[0]));
-    return from->op == SC_L_PROJECT || from->op == SC_L_AGGREGATE ? add_projection(an, attr, to) : NULL;
+    if (from->op == SC_L_UNION) {
+        for (uint32_t i = 0; i < to->n_children; i++)
+            SC_TRY(widen_branch(an, *m, &to->children[i]));
+        return NULL;
+    }
+    SC_TRY(widen(an, m, &to->children[side]));
+    return from->op == SC_L_PROJECT || from->op == SC_L_AGGREGATE ? add_projection(an, &m->attr, to) : NULL;
 }
 
 struct sc_error *sc_an_widen(struct sc_an *an, const struct sc_source *from, const struct sc_logical **plan) {
     for (size_t i = 0; i < an->missing.n; i++)
         if (an->missing.v[i].from == from)
-            SC_TRY(widen(an, &an->missing.v[i].attr, plan));
+            SC_TRY(widen(an, &an->missing.v[i], plan));
     return NULL;
 }
 

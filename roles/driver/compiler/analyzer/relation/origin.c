@@ -74,17 +74,16 @@ struct sc_error *sc_an_origin_call(struct sc_call *c) {
         if (hit) return sc_error_at(SC_ERR(INPUT_FILE_OF_SEVERAL, {"expr", sc_an_sql(c->f->an, c->label)}), c->ast->at);
         hit = &from->cols[k];
     }
-    struct sc_column recovered = {0};
-    bool found = false;
-    if (!hit) SC_TRY(sc_an_recover_origin(c->f, &recovered.attr, &found));
-    if (found) hit = &recovered;
-    if (!hit) {
-        c->e = sc_expr_literal(c->f->an->a, sc_type_of(functions[i].type), functions[i].none);
-        return c->e ? NULL : sc_error_no_memory();
-    }
-    struct sc_typed t = {.e = sc_an_column(c->f->an, &hit->attr), .label = c->label, .at = c->ast->at};
-    SC_TRY_ALLOC(t.e);
-    SC_TRY(sc_an_field(c->f, &t, sc_str_c(functions[i].field), c->ast->at));
+    struct sc_typed t = {.label = c->label, .at = c->ast->at};
+    struct sc_attr attr = hit ? hit->attr : (struct sc_attr){0};
+    uint32_t files = 1;
+    if (!hit) SC_TRY(sc_an_recover_file_field(c->f, functions[i].field, sc_type_of(functions[i].type), &attr, &files));
+    if (files > 1) return sc_error_at(SC_ERR(INPUT_FILE_OF_SEVERAL, {"expr", sc_an_sql(c->f->an, c->label)}), c->ast->at);
+    SC_TRY_ALLOC(c->e = sc_expr_literal(c->f->an->a, sc_type_of(functions[i].type), functions[i].none));
+    if (!files) return NULL;
+    SC_TRY_ALLOC(t.e = sc_an_column(c->f->an, &attr));
+    if (hit) SC_TRY(sc_an_field(c->f, &t, sc_str_c(functions[i].field), c->ast->at));
+    if (t.e->nullable) SC_TRY_ALLOC(t.e = sc_expr_call2(c->f->an->a, SC_F_COALESCE, t.e->type, t.e, c->e));
     c->e = t.e;
     if (c->fn != SC_F_INPUT_FILE_NAME) return NULL;
     /* where _metadata says file:/a, this function says file:///a */

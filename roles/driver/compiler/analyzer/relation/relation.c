@@ -97,9 +97,11 @@ static struct sc_error *expand_view(struct sc_an *an, const struct sc_an_use *us
         SC_TRY(sc_an_import(an, f->resolved, false, ret));
         return sc_an_exact(an, ret);
     }
+    an->n_open_views++;
     struct sc_error *e = sc_an_enter_view_settings(an, f->view_settings, &was);
     if (!e) e = sc_an_query(an, &in, sc_an_view_query(an, f), ret);
     sc_an_leave_settings(an, &was);
+    an->n_open_views--;
     if (e && !e->fixed && !e->query) e->query = sc_arena_strndup(&e->mem, f->view_text.p, f->view_text.n); /* places are in it */
     if (e) return e;
     SC_TRY(sc_an_exact(an, ret));

@@ -106,14 +106,9 @@ static struct sc_error *copy_subquery(struct copy *c, const struct sc_subquery *
     return copy_plan(c, from->plan, &to->plan);
 }
 
-static bool is_current_time(const struct sc_expr *e) {
-    return e->kind == SC_X_LITERAL && (e->fn == SC_F_CURRENT_DATE || e->fn == SC_F_CURRENT_TIMESTAMP ||
-                                       e->fn == SC_F_LOCALTIMESTAMP || e->fn == SC_F_CURRENT_TIME);
-}
-
 static const struct sc_expr *copy_leaf(struct sc_arena *a, const struct sc_expr *e, void *ctx) {
     struct copy *c = ctx;
-    if (is_current_time(e) && !c->an->keeps) {
+    if (sc_node_is_current_time(e) && !c->an->keeps) {
         c->error = sc_an_stable(&(struct sc_frame){.an = c->an}, (enum sc_fn)e->fn, &e);
         return c->error ? NULL : e;
     }

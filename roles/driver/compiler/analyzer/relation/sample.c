@@ -12,10 +12,9 @@ struct sc_error *sc_an_sample(struct sc_an *an, const struct sc_around *around, 
     if (s->kind == SC_SAMPLE_ROWS) return first_rows(an, around, s, ret);
     if (s->kind == SC_SAMPLE_BUCKET && (!s->of || s->bucket > s->of)) return sc_error_at(SC_ERR(INVALID_CLAUSE, {"msg", "The TABLESAMPLE bucket must be from 1 to the number of buckets"}), at);
     double share = s->kind == SC_SAMPLE_BUCKET ? (double)s->bucket / (double)s->of : s->percent / 100;
-    int64_t seed = s->has_seed ? s->seed : (int64_t)(an->env->seed >> 1);
-    struct sc_ast_expr number = {.kind = SC_A_LITERAL, .depth = 1, .at = at, .type = sc_type_of(SC_T_LONG), .value = {.i = seed}};
+    struct sc_ast_expr number = {.kind = SC_A_LITERAL, .depth = 1, .at = at, .type = sc_type_of(SC_T_LONG), .value = {.i = s->seed}};
     const struct sc_ast_expr *args[] = {&number};
-    struct sc_ast_expr call = {.kind = SC_A_CALL, .form = SC_FORM_CALL, .depth = 2, .n_args = 1, .args = args, .at = at, .name = {.n = 1, .parts = &rand, .at = at}};
+    struct sc_ast_expr call = {.kind = SC_A_CALL, .form = SC_FORM_CALL, .depth = 2, .n_args = s->has_seed, .args = args, .at = at, .name = {.n = 1, .parts = &rand, .at = at}};
     struct sc_frame f = {.an = an, .around = *around, .clause = SC_CL_WHERE};
     struct sc_typed x;
     SC_TRY(sc_an_expr(&f, &call, &x));

@@ -153,10 +153,10 @@ static struct sc_error *not_constant(struct sc_call *c, uint32_t i) {
 
 struct sc_error *sc_an_seed(struct sc_call *c, struct sc_typed *ret) {
     struct sc_an *an = c->f->an;
-    struct sc_value v = {.i = (int64_t)((an->env->seed + an->n_seeds++) & INT64_MAX)};
+    struct sc_value v = {.i = (int64_t)(sc_mix64(an->env->seed + an->n_seeds++) >> 1)}; /* far apart: each partition adds its number */
     struct sc_expr *seed = sc_expr_literal(an->a, sc_type_of(SC_T_LONG), v);
     SC_TRY_ALLOC(seed);
-    seed->fn = SC_F_RAND; /* marks a seed that the user did not choose: cached plans match whatever it is */
+    if (an->n_open_views) seed->fn = SC_F_RAND; /* marks it: a cached view matches whatever it is */
     *ret = (struct sc_typed){.e = seed, .label = c->label};
     return NULL;
 }

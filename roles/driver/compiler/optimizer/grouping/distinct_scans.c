@@ -55,7 +55,8 @@ static struct sc_error *is_cheap_to_repeat(struct sc_opt *o, const struct sc_log
         return NULL;
     SC_TRY(sc_stats_rows(o, n, &scanned));
     SC_TRY(sc_stats_rows(o, aggregate->children[0], &rows));
-    return rows >= ROWS_MIN && rows >= SELECTIVITY_MIN * scanned ? sc_opt_is_repeatable(o, aggregate, ret) : NULL;
+    *ret = rows >= ROWS_MIN && rows >= SELECTIVITY_MIN * scanned && sc_opt_is_repeatable(aggregate);
+    return NULL;
 }
 
 static struct sc_error *new_attributes(struct sc_opt *o, const struct sc_logical *like, struct sc_attr **ret) {

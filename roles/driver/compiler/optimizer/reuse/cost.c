@@ -160,6 +160,7 @@ static double operator_cost(const struct sc_logical *n, struct volume in, struct
     case SC_L_LIMIT:
     case SC_L_UNION:
     case SC_L_HINT:
+    case SC_L_PIN:
         return 0;
     case SC_L_AGGREGATE:
         if (!n->exprs.n_groups)

@@ -1,0 +1,195 @@
+/* Afterwards position-dependent calls stand only in projections right above a Pin, so no other operator or rule has to
+ * mind them. Those in a join's condition or over correlated rows have no input that could be pinned, and stay. */
+#include "private.h"
+#include "roles/driver/compiler/shuffle.h"
+
+static bool stop_at_positional(const struct sc_expr *e, void *unused) {
+    for (uint32_t i = 0; e->kind == SC_X_SUBQUERY && i < e->sub->n_left; i++)
+        if (!sc_expr_walk(e->sub->left[i], stop_at_positional, unused))
+            return false;
+    return !sc_node_is_positional(e);
+}
+
+static bool is_positional(const struct sc_expr *e) {
+    return !sc_expr_walk(e, stop_at_positional, NULL);
+}
+
+/* ---- moving calls into a projection ---- */
+
+struct extraction {
+    struct sc_exprs exprs;
+    SC_VEC(struct sc_attr) attrs;
+};
+
+static struct sc_error *to_column(struct sc_opt *o, const struct sc_expr *e, struct extraction *x,
+                                  const struct sc_expr **ret) {
+    size_t at = 0;
+    while (at < x->exprs.n && !sc_expr_eq(x->exprs.v[at], e))
+        at++;
+    if (at == x->exprs.n) {
+        const struct sc_attr column = {o->next_id++, SC_STR("_nondeterministic"), e->type, e->nullable};
+        if (!sc_vec_push(o->a, &x->exprs, e) || !sc_vec_push(o->a, &x->attrs, column))
+            return sc_error_no_memory();
+    }
+    SC_TRY_ALLOC(*ret = sc_opt_attr(o->a, &x->attrs.v[at]));
+    return NULL;
+}
+
+static struct sc_error *same_plan(struct sc_opt *o, const struct sc_logical *n, void *x,
+                                  const struct sc_logical **ret) {
+    (void)o;
+    (void)x;
+    *ret = n;
+    return NULL;
+}
+
+/* A call in a lambda moves with the function that has the lambda. */
+static struct sc_error *extract(struct sc_opt *o, const struct sc_expr *e, void *x, const struct sc_expr **ret) {
+    bool moves = sc_node_is_positional(e);
+    *ret = e;
+    if (!is_positional(e))
+        return NULL;
+    if (e->kind == SC_X_SUBQUERY)
+        return sc_opt_map_subquery(o, e, extract, same_plan, x, ret);
+    for (uint32_t i = 0; i < e->n_args; i++)
+        moves |= e->args[i]->kind == SC_X_LAMBDA && is_positional(e->args[i]);
+    if (moves)
+        return to_column(o, e, x, ret);
+    struct sc_expr *copy = SC_NEW(o->a, struct sc_expr);
+    const struct sc_expr **args = SC_NEW_N(o->a, const struct sc_expr *, e->n_args);
+    if (!copy || !args)
+        return sc_error_no_memory();
+    *copy = *e;
+    copy->args = args;
+    *ret = copy;
+    for (uint32_t i = 0; i < e->n_args; i++)
+        SC_TRY(extract(o, e->args[i], x, &args[i]));
+    return e->filter ? extract(o, e->filter, x, &copy->filter) : NULL;
+}
+
+/* ---- filters ---- */
+
+/* Could a condition become a join's key, or prune directories? */
+static bool needs_conditions(const struct sc_logical *n) {
+    bool needs = n->op == SC_L_JOIN || (n->op == SC_L_RELATION && n->relation.rel->in_folders);
+    for (uint32_t i = 0; i < n->n_children && !needs; i++)
+        needs = needs_conditions(n->children[i]);
+    return needs;
+}
+
+/* Makes two filters of *n. The upper one has a single condition, which begins with the first positional conjunct. */
+static struct sc_error *split_filter(struct sc_pinner *p, const struct sc_logical **n) {
+    struct sc_exprs all = {0}, early = {0}, late = {0};
+    const bool hoists = needs_conditions(*n);
+    for (uint32_t i = 0; i < (*n)->filter.n_preds; i++)
+        if (!sc_opt_split(p->o.a, (*n)->filter.preds[i], &all))
+            return sc_error_no_memory();
+    for (size_t i = 0; i < all.n; i++) {
+        bool is_late = is_positional(all.v[i]) || (late.n && !(hoists && sc_opt_is_movable(all.v[i])));
+        SC_TRY_ALLOC(sc_vec_push(p->o.a, is_late ? &late : &early, all.v[i]));
+    }
+    const struct sc_expr **condition = SC_NEW(p->o.a, const struct sc_expr *);
+    SC_TRY_ALLOC(condition);
+    SC_TRY_ALLOC(*condition = sc_opt_join_bool(p->o.a, SC_F_AND, late.v, late.n));
+    SC_TRY_ALLOC(*n = sc_opt_filter(&p->o, (*n)->children[0], early.v, early.n));
+    return sc_pin_put_above(p, (struct sc_logical){.op = SC_L_FILTER, .filter = {condition, 1}}, n);
+}
+
+/* Whole if possible: as in Spark, a call then draws only for the rows that reach it. */
+static struct sc_error *extract_condition(struct sc_opt *o, const struct sc_expr *e, void *x,
+                                          const struct sc_expr **ret) {
+    return sc_opt_has_subquery(e) || sc_opt_calls_python(e) ? extract(o, e, x, ret) : to_column(o, e, x, ret);
+}
+
+/* ---- plans ---- */
+
+static struct sc_error *pin_input_of(struct sc_pinner *p, const struct sc_logical *n, const struct sc_logical **ret) {
+    struct extraction x = {0};
+    struct sc_pinned input;
+    if (n->op == SC_L_FILTER)
+        SC_TRY(split_filter(p, &n));
+    SC_TRY(sc_pin(p, n->children[0], &input));
+    if (n->op != SC_L_PROJECT || sc_logical_any_expr(n, sc_opt_has_subquery))
+        SC_TRY(sc_opt_map_exprs(&p->o, n, n->op == SC_L_FILTER ? extract_condition : extract, &x, &n));
+    SC_TRY(sc_opt_extend(&p->o, input.plan, x.exprs.v, x.attrs.v, x.exprs.n, &input.plan));
+    SC_TRY_ALLOC(*ret = sc_opt_with_children(&p->o, n, &input.plan));
+    SC_TRY_ALLOC(*ret = sc_opt_shape(&p->o, *ret, n));
+    return NULL;
+}
+
+static struct sc_error *rewrite(struct sc_rewriter *w, const struct sc_logical *n, const struct sc_logical **ret) {
+    struct sc_pinner *p = SC_CONTAINER_OF(w, struct sc_pinner, rewriter);
+    struct sc_ids outer = {0};
+    if (n->n_children != 1 || !sc_logical_any_expr(n, is_positional))
+        return NULL;
+    SC_TRY(sc_opt_plan_outer(&p->o, n, &outer));
+    SC_TRY(sc_rewrite_below(w, n, ret));
+    return sc_ids_empty(&outer) ? pin_input_of(p, *ret, ret) : NULL;
+}
+
+struct search {
+    struct sc_rewriter rewriter;
+    bool is_found;
+    uint32_t next_id; /* also above those of shared subplans */
+};
+
+static struct sc_error *look_at(struct sc_rewriter *w, const struct sc_logical *n, const struct sc_logical **ret) {
+    struct search *s = SC_CONTAINER_OF(w, struct search, rewriter);
+    *ret = NULL;
+    s->is_found |= sc_logical_any_expr(n, is_positional);
+    for (uint32_t i = 0; i < n->n_out; i++)
+        s->next_id = SC_MAX(s->next_id, n->out[i].id + 1);
+    return NULL;
+}
+
+static struct sc_error *init(struct sc_pinner *p, struct sc_arena *a, const struct sc_compile_env *env,
+                             const struct sc_logical *plan) {
+    *p = (struct sc_pinner){
+        .rewriter = {a, rewrite, .enters_subplans = true},
+        .partition_bytes = (double)SC_MAX(sc_conf_int(env->conf, SC_K_ADVISORY_PARTITION_BYTES), 1),
+    };
+    return sc_opt_init(&p->o, a, env, plan);
+}
+
+struct sc_error *sc_pin_inputs(struct sc_arena *a, const struct sc_compile_env *env, const struct sc_logical **plan) {
+    struct sc_arena scratch = {0};
+    struct search s = {{&scratch, look_at, .enters_subplans = true}, .next_id = 1};
+    struct sc_pinner p;
+    const struct sc_logical *copy;
+    struct sc_error *e = sc_rewrite(&s.rewriter, *plan, &copy);
+    sc_arena_free(&scratch);
+    if (e || !s.is_found)
+        return e;
+    SC_TRY(init(&p, a, env, *plan));
+    p.o.next_id = s.next_id;
+    const struct sc_logical *original = *plan;
+    SC_TRY(sc_rewrite(&p.rewriter, original, plan));
+    return sc_opt_name_output(&p.o, original, plan);
+}
+
+/* Has each row a position that follows from those in the sources? A total sort would end up on one executor. */
+static bool is_ordered_throughout(const struct sc_conf *conf, const struct sc_logical *n) {
+    if (n->op == SC_L_PIN || !n->n_children)
+        return !sc_pin_is_loose(n);
+    bool is_ordered = sc_logical_keeps_layout(n) || n->op == SC_L_UNION || n->op == SC_L_LIMIT ||
+                      (n->op == SC_L_REPARTITION && !sc_repartition_is_adaptive(conf, &n->repartition));
+    for (uint32_t i = 0; i < n->n_children && is_ordered; i++)
+        is_ordered = is_ordered_throughout(conf, n->children[i]);
+    return is_ordered && !sc_logical_any_expr(n, sc_opt_has_subquery);
+}
+
+struct sc_error *sc_pin_result(struct sc_arena *a, const struct sc_compile_env *env, const struct sc_logical *lineage,
+                               const struct sc_logical **plan, uint32_t *ret_partitions) {
+    struct sc_pinner p;
+    struct sc_pinned rows = {*plan};
+    const struct sc_subplan *stored = sc_subplan_new(a, SC_STR(""), lineage);
+    const struct sc_logical *reader = stored ? sc_subplan_reference(a, stored, lineage->out) : NULL;
+    SC_TRY_ALLOC(reader);
+    SC_TRY(init(&p, a, env, *plan));
+    SC_TRY(sc_pin_restate_order(&p, reader, &reader));
+    if (!reader || is_ordered_throughout(env->conf, *plan))
+        SC_TRY(sc_pin(&p, *plan, &rows));
+    *plan = rows.plan;
+    *ret_partitions = rows.count;
+    return NULL;
+}

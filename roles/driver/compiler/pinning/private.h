@@ -1,0 +1,65 @@
+/* Private to the directory. Everything lives in the plan's arena. */
+#ifndef SC_PINNING_PRIVATE_H
+#define SC_PINNING_PRIVATE_H
+
+#include "pinning.h"
+#include "roles/driver/compiler/optimizer/optimizer.h"
+#include "roles/driver/compiler/subplan.h"
+
+struct sc_pinner {
+    struct sc_opt o;
+    struct sc_rewriter rewriter;
+    struct sc_map surveys;  /* of lineages, by their address */
+    double partition_bytes; /* of source data, for each partition of rows that have none of their own */
+};
+
+struct sc_pinned {
+    const struct sc_logical *plan;
+    uint32_t count; /* of partitions, at least 1. Above 1 it is a guess if a table's splits are not known yet */
+};
+
+struct sc_keys { /* as SC_VEC */
+    struct sc_sort_key *v;
+    size_t n, cap;
+};
+
+/* ---- layout.c ---- */
+
+/* A Pin with the rows of n. */
+struct sc_error *sc_pin(struct sc_pinner *p, const struct sc_logical *n, struct sc_pinned *ret);
+/* False if its rows have no order but that of their values. */
+bool sc_pin_has_order(const struct sc_logical *n);
+
+/* ---- content.c ---- */
+
+/* Appends keys that tell all different rows of n apart. */
+struct sc_error *sc_pin_content_keys(struct sc_pinner *p, const struct sc_logical *n, struct sc_keys *keys);
+/* A hash partitioning of n that keeps rows with equal keys together. */
+struct sc_error *sc_pin_hashing(struct sc_pinner *p, const struct sc_logical *n, const struct sc_keys *keys,
+                                struct sc_logical_repartition *ret);
+struct sc_error *sc_pin_partition_count(struct sc_pinner *p, const struct sc_logical *n, uint32_t *ret);
+
+/* ---- stored.c ---- */
+
+/* The plan whose rows n reads from a cache or a shared subplan; NULL: it is another node. */
+const struct sc_logical *sc_pin_lineage(const struct sc_logical *n);
+/* Is it such a node, whose rows were stored in no fixed layout? */
+bool sc_pin_is_loose(const struct sc_logical *n);
+/* Does the lineage of a loose node end with a sort or a repartitioning? */
+bool sc_pin_states_order(const struct sc_logical *n);
+/* These operators again, over n. *ret is NULL if their keys are not among its columns. */
+struct sc_error *sc_pin_restate_order(struct sc_pinner *p, const struct sc_logical *n, const struct sc_logical **ret);
+
+/* ---- nodes.c ---- */
+
+/* Replaces *plan by a copy of `node` over it, with its columns. */
+struct sc_error *sc_pin_put_above(struct sc_pinner *p, struct sc_logical node, const struct sc_logical **plan);
+struct sc_error *sc_pin_seal(struct sc_pinner *p, struct sc_pinned *rows); /* puts a Pin on top */
+/* Appends a column to *plan; e NULL: out of memory. */
+struct sc_error *sc_pin_add_column(struct sc_pinner *p, const struct sc_expr *e, const struct sc_logical **plan,
+                                   const struct sc_expr **ret);
+struct sc_error *sc_pin_add_key(struct sc_pinner *p, struct sc_keys *keys, const struct sc_expr *e);
+/* fn(e, number) in e's type. NULL if e is, or when out of memory. */
+const struct sc_expr *sc_pin_arithmetic(struct sc_pinner *p, enum sc_fn fn, const struct sc_expr *e, int64_t number);
+
+#endif

@@ -1,0 +1,222 @@
+"""Seeded DataFrame programs whose rows are defined, and smaller programs of a given one.
+
+Every DataFrame has the same columns, so any step can follow any other, and any step can be left out.
+"""
+
+import random
+import re
+import uuid
+from typing import NamedTuple
+
+import pyarrow as pa
+from pyarrow import csv, parquet
+from pyspark.sql import Window
+from pyspark.sql import functions as F
+
+COLUMNS = ["id", "k", "v", "s"]
+SCHEMA = "id long, k long, v long, s string"
+FILES, FILE_ROWS, GROUP_ROWS = 3, 400, 150
+COMBINING_STEPS_MAX = 3  # each may double the rows
+
+# In a template, {0} and {1} are inputs, <a|b> is a choice, and $NAME is an entry of PARTS.
+PARTS = {
+    "N": ["1", "2", "3", "7"],
+    "RANDOM": [
+        "monotonically_increasing_id()",
+        "spark_partition_id()",
+        "rand($N) * 1000",
+        "hash(uuid($N))",
+        "if(k % 2 = 0, randn($N) * 100, v)",
+        "shuffle(array(id, k, v), $N)[0]",
+        "transform(array(id, k), x -> rand($N) * 50)[1]",
+        "rand($N) * (SELECT max(id) FROM range(90))",
+    ],
+    "TEST": [
+        "'<id|k|v> % 3 != 1'",
+        "'id <BETWEEN 300 AND 700|IN (5, 450, 451, 1100)>'",
+        "'<v|s|k> IS <NOT |NOT |>NULL'",
+        "'coalesce(v, 5) % 2 = 1'",
+        "'k <NOT |>IN (SELECT id * 2 FROM range(9))'",
+        "label('s') != '3'",
+        "<filled|filled_series|unpredictable>('<v|k>') % 4 != 1",
+    ],
+    "GUARD": [
+        "filter(F.col('s').rlike('^[0-9]+$'))",
+        "filter(is_number('s'))",
+        "withColumn('ok', is_number('s')).filter('ok').drop('ok')",
+        "filter('s IN (SELECT string(id) FROM range(20))')",
+        "filter(F.col('s').isin('1', '2', '3', '4', '15'))",
+    ],
+    "PARSE": ["parse('s')", "F.col('s').cast('long')", "F.to_number('s', F.lit('99')).cast('long')"],
+    "KEYED": ["{1}.groupBy('id').agg(F.max('k').alias('k'), F.min('v').alias('v'), F.max('s').alias('s'))"],
+    "DRAW": ["withColumn('<v|v|k>', F.expr('bigint($RANDOM)'))"],
+}
+SOURCES = [
+    "spark.read.parquet(data + '/<sorted|sorted|scattered>')",
+    "spark.read.parquet(data + '/<sorted|scattered>')",
+    "spark.read.schema(SCHEMA).parquet(data + '/partitioned').select(COLUMNS)",
+    "spark.read.csv(data + '/text', SCHEMA, header=True)",
+    "spark.createDataFrame(table(range(0, <40|900|9000>, 3)), SCHEMA)",
+    "spark.range(<900|0, 900, 1, 5|0, 3, 1, 4>)"
+    ".selectExpr('id', 'id % 11 k', 'nullif(id % 5, 0) v', 'string(id % 9) s')",
+]
+PLAIN = [
+    "{0}.filter($TEST)",
+    "{0}.filter($TEST)",
+    "{0}.$GUARD.filter($PARSE != 2)",
+    "{0}.$GUARD.withColumn('v', $PARSE)",
+    "{0}.withColumn('s', label(<'s'|'s'|F.lit(None)>))",
+    "{0}.withColumn('v', <filled|filled_series|unpredictable>('<v|k>'))",
+    "{0}.select('*', token().alias('a'), token().alias('b')).filter('assert_true(a != b) IS NULL').drop('a', 'b')",
+    "{0}.withColumn('a', token()).filter('a % 2 = 0 OR (a + 1) % 2 = 0').drop('a')",
+    "{0}.mapInArrow(lambda batches: batches, SCHEMA)",
+    "{0}.groupBy(F.col('k') % 3).applyInArrow(lambda rows: rows, SCHEMA)",
+    "{0}.withColumn('v', F.explode(F.array('v', 'k'))).filter('id % 2 = 0')",
+    "{0}.distinct()",
+    "{0}.<groupBy|rollup>('k', 's').agg(F.max('id').alias('id'), F.<sum|count_distinct>('v').alias('v'))"
+    ".select(COLUMNS)",
+    "{0}.withColumn('v', F.<row_number()|lag('id')>.over(Window.partitionBy(<'k'|>).orderBy(COLUMNS)).cast('long'))",
+    "{0}.withColumn('v', F.<rank()|count('v')>.over(Window.partitionBy('s').orderBy('k')).cast('long'))"
+    "<|.filter('v = 1')>",
+    "{0}.<orderBy|sortWithinPartitions>(<'k'|F.desc('v')|'s', 'id'>)",
+    "{0}.orderBy(<F.desc('id')|'v'>, *COLUMNS)<|.offset(3)>.limit(<9|300>)",
+    "{0}.<repartition($N)|repartition($N, 'k')|repartition('s')|repartitionByRange($N, 'v')|coalesce($N)>",
+    "{0}.cache()",
+    "{0}.cache()",
+]
+POSITIONAL = [
+    "{0}.$DRAW",
+    "{0}.$DRAW",
+    "{0}.$DRAW",
+    "{0}.<limit(250)|offset(20)|dropDuplicates(['k', 's'])>.$DRAW",
+    "{0}.withColumn('id', F.row_number().over(Window.partitionBy('s').orderBy('k')).cast('long')).$DRAW",
+    "{0}.withColumn('v', filled(F.expr('bigint($RANDOM)')))",
+    "{0}.sample(<False|False|True>, 0.7, $N)",
+    "{0}.randomSplit([0.6, 0.4], $N)[<0|1>]",
+    "{0}.filter('<|k != 3 AND >bigint($RANDOM) % 3 != 1<| AND id != 9>')",
+    "{0}.orderBy(F.rand($N)).limit(200)",
+    "{0}.withColumn('v', F.row_number().over(Window.orderBy(F.monotonically_increasing_id())).cast('long'))",
+]
+COMBINING = [
+    "{0}.<union|union|exceptAll|intersect>({1})",
+    "joined({0}, $KEYED, '<inner|left|left|right|full>')<|.filter($TEST)>",
+    "joined($KEYED<|.filter('id % 50 = 3')>, {0}, '<inner|inner|left|right>')<|.filter($TEST)>",
+    "{0}.join({1}<|.filter('id % 7 = 3')>, '<id|k>', '<semi|anti>').select(COLUMNS)",
+    "{0}.$GUARD.join({1}.selectExpr('id AS n').distinct(), $PARSE == F.col('n')).drop('n')",
+]
+SETTINGS = {
+    "spark.sql.adaptive.advisoryPartitionSizeInBytes": ["64m", "6k"],
+    "spark.sql.files.maxPartitionBytes": ["128m", "2k", "2k"],
+    "spark.sql.autoBroadcastJoinThreshold": ["10m", "-1"],
+    "spark.sql.shuffle.partitions": ["5"],
+    "spark.sql.optimizer.runtime.bloomFilter.applicationSideScanSizeThreshold": ["0"],
+}
+
+
+# ---- data and functions ----
+
+
+def table(ids):
+    draw = random.Random(ids[0])
+    texts = [None, "x", "", *map(str, range(16))]
+    rows = [(i, draw.choice([None, *range(20)]), draw.choice([None, i % 50, i]), draw.choice(texts)) for i in ids]
+    return pa.table(list(map(list, zip(*rows, strict=True))), names=COLUMNS)
+
+
+def write_tables(directory):
+    for name in ("sorted", "scattered", "text"):
+        (directory / name).mkdir()
+    for n in range(FILES):
+        ids = range(n * FILE_ROWS, (n + 1) * FILE_ROWS)
+        scattered = table([i * 37 % 1000 for i in ids])
+        parquet.write_table(table(ids), directory / f"sorted/{n}.parquet", row_group_size=GROUP_ROWS)
+        parquet.write_table(scattered, directory / f"scattered/{n}.parquet", row_group_size=GROUP_ROWS)
+        csv.write_csv(scattered, directory / f"text/{n}.csv")
+        (directory / f"partitioned/k={n}").mkdir(parents=True)
+        parquet.write_table(table(ids).drop_columns("k"), directory / f"partitioned/k={n}/0.parquet")
+
+
+def joined(left, right, how):
+    return left.select("id", "k").join(right.select("id", "v", "s"), "id", how)
+
+
+def namespace(spark, data):
+    functions = {
+        "label": F.udf(lambda s: s or "none"),
+        "filled": F.udf(lambda v: 4 if v is None else v, "long", useArrow=False),
+        "filled_series": F.pandas_udf(lambda v: v.fillna(4), "long"),
+        "unpredictable": F.udf(lambda v: v or 6, "long").asNondeterministic(),
+        "token": F.udf(lambda: uuid.uuid4().int >> 70, "long").asNondeterministic(),
+        "is_number": F.udf(lambda s: bool(s and s.isdigit()), "boolean"),
+        "parse": F.udf(lambda s: int(s), "long"),
+    }
+    names = {"F": F, "Window": Window, "COLUMNS": COLUMNS, "SCHEMA": SCHEMA, "table": table, "joined": joined}
+    return {"spark": spark, "data": str(data), **functions, **names}
+
+
+# ---- programs: dicts of steps by name, of which the last is the result ----
+
+
+class Step(NamedTuple):
+    template: str
+    inputs: tuple = ()
+    is_positional: bool = False
+
+
+def expand(draw, template):
+    while True:
+        template = re.sub(r"<([^<>]*\|[^<>]*)>", lambda m: draw.choice(m[1].split("|")), template)
+        template, n = re.subn(r"\$([A-Z]+)", lambda m: draw.choice(PARTS[m[1]]), template)
+        if not n:
+            return template
+
+
+def generate(seed):
+    """Returns a program and its settings."""
+    draw = random.Random(seed)
+    program = {f"d{i}": Step(expand(draw, draw.choice(SOURCES))) for i in range(2)}
+    for _ in range(draw.randint(2, 9)):
+        may_combine = sum(len(step.inputs) == 2 for step in program.values()) < COMBINING_STEPS_MAX
+        kind = draw.choices([PLAIN, POSITIONAL, COMBINING], [5, 3, 2 * may_combine])[0]
+        names = list(program)
+        inputs = [names[-1], draw.choice(names)] if kind is COMBINING else [names[-1]]
+        draw.shuffle(inputs)
+        program[f"d{len(names)}"] = Step(expand(draw, draw.choice(kind)), tuple(inputs), kind is POSITIONAL)
+    return ending_at(program, result_of(program)), {key: draw.choice(values) for key, values in SETTINGS.items()}
+
+
+def result_of(program):
+    return next(reversed(program))
+
+
+def ending_at(program, result):
+    needed = {result}
+    for name, step in reversed(program.items()):
+        needed.update(step.inputs if name in needed else ())
+    return {name: step for name, step in program.items() if name in needed}
+
+
+def source_code(program):
+    return "\n".join(f"{name} = {step.template.format(*step.inputs)}" for name, step in program.items())
+
+
+def sorted_after(program, name):
+    """Rows that are created anew lose their positions, so the steps that would notice sort their input first."""
+    return {
+        own: step._replace(template=re.sub(r"\{0\}|\)(?=\.withColumn)", r"\g<0>.orderBy(COLUMNS)", step.template))
+        if step.is_positional and own != name and name in ending_at(program, own)
+        else step
+        for own, step in program.items()
+    }
+
+
+def smaller(program):
+    """The programs with one step replaced by one of its inputs."""
+    result = result_of(program)
+    for name, step in reversed(program.items()):
+        for kept in step.inputs:
+            rewired = {
+                own: other._replace(inputs=tuple(kept if i == name else i for i in other.inputs))
+                for own, other in program.items()
+            }
+            yield ending_at(rewired, kept if name == result else result)

@@ -1,0 +1,67 @@
+"""Stated partitions are kept, Python functions use the cores, and rows know their files."""
+
+import os
+import time
+
+import pytest
+from pyspark.errors import AnalysisException
+from pyspark.sql import functions as F
+from support.harness import WAIT_S
+
+INPUTS = {
+    "range": lambda spark: spark.range(8),
+    "stated range": lambda spark: spark.range(0, 8, 1, 4),
+    "cached range": lambda spark: spark.range(0, 8, 1, 4).cache(),
+    "local": lambda spark: spark.createDataFrame([(i,) for i in range(8)], "id long"),
+    "cached local": lambda spark: spark.createDataFrame([(i,) for i in range(8)], "id long").cache(),
+    "sample of an aggregate": lambda spark: spark.range(8).distinct().sample(1.0),
+}
+
+
+@pytest.fixture(params=["local", "remote"])
+def two_cores(request):
+    return request.getfixturevalue(request.param)
+
+
+@pytest.mark.parametrize("name", INPUTS)
+def test_two_calls_run_at_once_and_rows_keep_their_order(two_cores, tmp_path, name):
+    def meet(value):
+        (tmp_path / str(os.getpid())).touch()
+        end = time.monotonic() + WAIT_S
+        while len(list(tmp_path.iterdir())) < 2:
+            assert time.monotonic() < end, "no other call has begun"
+            time.sleep(0.01)
+        return value
+
+    assert [row[0] for row in INPUTS[name](two_cores).select(F.udf(meet, "long")("id")).collect()] == list(range(8))
+
+
+@pytest.mark.parametrize("rows", [10, 3_000_001])
+def test_a_range_has_its_stated_partitions(two_cores, tmp_path, rows):
+    df = two_cores.range(0, rows, 1, 7)
+    starts = [(rows * i // 7,) for i in range(7)]
+    assert sorted(df.groupBy(F.spark_partition_id()).min("id").select("min(id)").collect()) == starts
+    assert df.mapInArrow(lambda batches: iter([next(batches).slice(0, 1)]), "id long").collect() == starts
+    df.write.parquet(str(tmp_path / "out"))
+    assert len(list(tmp_path.glob("out/*.parquet"))) == 7
+
+
+def test_the_file_name_passes_unions_and_joins(two_cores, tmp_path):
+    spark = two_cores
+    (tmp_path / "jan.csv").write_text("1\n")
+    (tmp_path / "feb.csv").write_text("2\n")
+    jan, feb = (spark.read.csv(str(tmp_path / name), "id long") for name in ("jan.csv", "feb.csv"))
+    name = F.substring_index(F.input_file_name(), "/", -1)
+
+    def names(df):
+        return dict(df.select("id", name).collect())
+
+    both = jan.union(feb)
+    assert names(both.unionByName(spark.range(1))) == {0: "", 1: "jan.csv", 2: "feb.csv"}
+    assert names(both.join(spark.range(2), "id")) == names(spark.range(2).join(both, "id")) == {1: "jan.csv"}
+    assert names(both.filter(name == "feb.csv")) == {2: "feb.csv"}
+    assert dict(both.groupBy(name).count().collect()) == {"jan.csv": 1, "feb.csv": 1}
+    text = "SELECT *, input_file_block_length() FROM (SELECT * FROM csv.`{0}/jan.csv` UNION ALL SELECT 'x')"
+    assert dict(spark.sql(text.format(tmp_path)).collect()) == {"1": 2, "x": -1}
+    with pytest.raises(AnalysisException, match="MULTI_SOURCES_UNSUPPORTED_FOR_EXPRESSION"):
+        names(jan.join(feb, "id"))
