@@ -29,6 +29,7 @@ PARTS = {
         "if(k % 2 = 0, randn($N) * 100, v)",
         "shuffle(array(id, k, v), $N)[0]",
         "transform(array(id, k), x -> rand($N) * 50)[1]",
+        "aggregate(array(1, 2), 0D, (sum, x) -> sum * 9 + rand($N) * 9)",
         "rand($N) * (SELECT max(id) FROM range(90))",
     ],
     "TEST": [
@@ -91,6 +92,7 @@ POSITIONAL = [
     "{0}.<limit(250)|offset(20)|dropDuplicates(['k', 's'])>.$DRAW",
     "{0}.withColumn('id', F.row_number().over(Window.partitionBy('s').orderBy('k')).cast('long')).$DRAW",
     "{0}.withColumn('v', filled(F.expr('bigint($RANDOM)')))",
+    "{0}.selectExpr('id', 'count(v) OVER (PARTITION BY s) k', 'bigint($RANDOM) v', 's')",
     "{0}.sample(<False|False|True>, 0.7, $N)",
     "{0}.randomSplit([0.6, 0.4], $N)[<0|1>]",
     "{0}.filter('<|k != 3 AND >bigint($RANDOM) % 3 != 1<| AND id != 9>')",
@@ -102,6 +104,7 @@ COMBINING = [
     "joined({0}, $KEYED, '<inner|left|left|right|full>')<|.filter($TEST)>",
     "joined($KEYED<|.filter('id % 50 = 3')>, {0}, '<inner|inner|left|right>')<|.filter($TEST)>",
     "{0}.join({1}<|.filter('id % 7 = 3')>, '<id|k>', '<semi|anti>').select(COLUMNS)",
+    "joined({0}, F.broadcast({1}.orderBy(COLUMNS).limit(6)).withColumn('id', F.col('k')), '<inner|left>')",
     "{0}.$GUARD.join({1}.selectExpr('id AS n').distinct(), $PARSE == F.col('n')).drop('n')",
 ]
 SETTINGS = {

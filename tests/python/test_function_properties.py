@@ -66,3 +66,5 @@ def test_each_call_of_rand_has_its_own_generator(spark):
 def test_a_lambda_draws_by_partition(spark):
     drawn = spark.range(0, 40, 1, 4).selectExpr("rand(3) AS a", "transform(array(id), x -> rand(3))[0] AS b")
     assert all(row.a == row.b for row in drawn.collect())
+    digits = spark.range(0, 4, 1, 1).selectExpr("aggregate(array(1, 2, 3), 0, (s, x) -> s * 10 + int(rand(1) * 10))")
+    assert values(digits) == [87, 213, 651, 651]

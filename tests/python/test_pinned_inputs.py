@@ -96,6 +96,23 @@ def test_small_and_sorted_inputs_get_consecutive_ids(anywhere, table):
         assert column(ordered.select(row_id + F.col("id")).distinct()) == [ROWS - 1]
 
 
+def test_lookups_and_windows_leave_the_ids_in_file_order(anywhere, table):
+    df = anywhere.read.parquet(table).select("k", "id")
+    small = anywhere.range(-50, 50).selectExpr("id AS k", "-id AS w")
+    is_in_place = F.monotonically_increasing_id() % PARTITION == F.col("id") % (ROWS // 2)
+    for joined in (df.join(small, "k"), small.join(df, "k").join(small.limit(3), "k", "left")):
+        assert column(joined.select(is_in_place).distinct()) == [True]
+    assert column(df.select(is_in_place, F.count("k").over(Window.partitionBy("k")) > 0).distinct()) == [True]
+
+
+def test_iterations_keep_their_order_and_draw_anew(local):
+    rows = local.sql(
+        "WITH RECURSIVE t(n, u) AS (SELECT 0, uuid() UNION ALL SELECT n - 1, uuid() FROM t) "
+        "SELECT n + monotonically_increasing_id(), u FROM t LIMIT 5"
+    ).collect()
+    assert {row[0] for row in rows} == {0} and len({row.u for row in rows}) == 5
+
+
 def test_filters_of_a_pinned_input_reach_its_scans(local, tmp_path):
     path = str(tmp_path / "days")
     local.range(0, 30, 1, 1).withColumn("day", F.col("id") % 3).write.partitionBy("day").parquet(path)

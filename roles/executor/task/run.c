@@ -84,6 +84,7 @@ static void set_partition(struct chain *c, uint32_t i) {
         c->w.partition = c->partition * in->confluence->pipes + in->rank;
     else
         c->w.partition = in->first_partition + c->partition;
+    c->w.partition |= (uint64_t)c->run->x.spec->iteration << SC_ITERATION_SHIFT;
 }
 
 static struct sc_error *push(struct chain *c, uint32_t i, struct sc_batch *b, enum sc_flow *flow);

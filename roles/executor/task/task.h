@@ -57,6 +57,7 @@ struct sc_task_spec {
     struct sc_broadcasts *broadcasts; /* hash tables that the stage's tasks share; NULL: each task builds its own */
     struct sc_python_pool *python;   /* NULL: plans with Python functions fail */
     uint32_t stage_number, attempt;  /* as control messages have them, for Python's TaskContext */
+    uint32_t iteration; /* of the recursion whose step it runs, from 0 */
     struct sc_task_output *output;
     struct sc_memory *memory;
     const struct sc_cancel *cancel;

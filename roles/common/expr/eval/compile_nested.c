@@ -210,6 +210,7 @@ struct sc_error *sc_c_higher(struct compile *c, const struct sc_expr *e, uint32_
         if (e->args[i]->kind == SC_X_LAMBDA) SC_TRY(compile_lambda(c, e->args[i], sel, regs, &n, e->n_args + OUTER_MAX, &l->v[l->n++]));
     struct step s = {.kind = STEP_KERNEL, .sel = sel, .e = e, .state = l};
     if (!sc_kernel_find(e, &s.kernel)) return sc_c_no_kernel(e);
+    if (!sc_expr_is_deterministic(e)) s.kernel.flags |= SC_K_ROWWISE;
     SC_TRY(sc_c_reg(c, e->type, e->phys, ret));
     s.out = *ret;
     return sc_c_step(c, s, regs, n);

@@ -30,7 +30,9 @@ struct sc_error *sc_program_compile(struct sc_arena *a, const struct sc_expr *co
 struct sc_error *sc_run_new(const struct sc_program *p, struct sc_run **ret);
 void sc_run_free(struct sc_run *r); /* NULL is fine */
 /* The rows come in parts, and *part is the number of the one that a batch belongs to: rand and its kin begin anew in each, so
- * that an answer does not depend on which thread took which part. Without it all rows are part 0. */
+ * that an answer does not depend on which thread took which part. Without it all rows are part 0. The bits from
+ * SC_ITERATION_SHIFT up count the iterations of a recursion, each of which has other seeds. */
+#define SC_ITERATION_SHIFT 33
 void sc_run_follow(struct sc_run *r, const uint64_t *part);
 
 /* out[i] = expression i for the selected rows of `in`, numbered as in `in` (other rows are undefined). The vectors may

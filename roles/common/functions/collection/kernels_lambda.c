@@ -287,11 +287,12 @@ static struct sc_error *reduce_rows(struct reduce *r) {
 }
 
 static struct sc_error *reduce_all(struct reduce *r) {
+    const uint32_t together = sc_expr_is_deterministic(r->c->e) ? SC_LAMBDA_ROWS : 1; /* draws must not depend on batches */
     struct sc_call *c = r->c;
     SC_EACH(c, i) {
         if (null_row(c, 1, i)) continue;
         r->rows[r->n++] = (struct length){sc_call_items(c, 0, i).n, i};
-        if (r->n == SC_LAMBDA_ROWS) SC_TRY(reduce_rows(r));
+        if (r->n == together) SC_TRY(reduce_rows(r));
     }
     return r->n ? reduce_rows(r) : NULL;
 }

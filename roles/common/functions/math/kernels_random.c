@@ -3,6 +3,7 @@
 
 #include "base/buf.h"
 #include "random.h"
+#include "roles/common/expr/eval/program.h"
 
 /* ---- the generator ---- */
 
@@ -118,7 +119,9 @@ struct sc_error *sc_call_random(struct sc_call *c, uint32_t seed, struct sc_rand
     if (fresh || l->part != c->part) {
         const struct sc_vec *v = seed < c->n_args ? &c->args[seed] : NULL;
         int64_t s = v && !sc_vec_is_null(v, 0) ? (int64_t)sc_int_at(v->data, v->phys, 0) : 0;
-        sc_random_seed(&l->random, (int64_t)((uint64_t)s + c->part));
+        /* Spark adds the iteration as it does the partition; keys must not repeat where the sums are equal. */
+        uint64_t shift = c->e->fn == SC_F_UUID ? c->part : (uint32_t)c->part + (c->part >> SC_ITERATION_SHIFT);
+        sc_random_seed(&l->random, (int64_t)((uint64_t)s + shift));
         l->part = c->part;
         l->before = l->random;
         l->turn = c->turn;

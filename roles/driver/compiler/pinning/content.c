@@ -7,6 +7,7 @@
 #include "roles/common/plan/dataset.h"
 
 #define VALUE_BYTES 8.0
+#define LOOKUP_BYTES_MAX 10485760.0 /* the default of Spark's broadcast threshold */
 #define HASHED_KEYS_MAX 32u
 
 struct survey {
@@ -63,7 +64,7 @@ static double source_bytes(const struct sc_logical *n) {
     if (n->op == SC_L_RANGE)
         return (double)sc_range_count(n->range.start, n->range.end, n->range.step) * VALUE_BYTES;
     if (n->op != SC_L_RELATION)
-        return 0;
+        return n->op == SC_L_VALUES ? (double)n->values.n_rows * n->n_out * VALUE_BYTES : 0;
     const struct sc_relation *r = n->relation.rel;
     if (sc_str_eqc(r->format, SC_DATASET_FORMAT))
         return (double)(r->n_files ? r->files->rows : r->analyzed_rows) * r->schema.n * VALUE_BYTES;
@@ -99,6 +100,24 @@ static struct sc_error *survey(struct sc_pinner *p, const struct sc_logical *n, 
     for (uint32_t i = n->op == SC_L_JOIN ? n->n_out : sc_logical_first_own(n); i < n->n_out; i++)
         if (!is_stable_output(s, n, i) && !sc_ids_add(p->o.a, &s->unstable, n->out[i].id))
             return sc_error_no_memory();
+    return NULL;
+}
+
+static bool is_broadcast(const struct sc_logical *n) {
+    n = sc_logical_below_projections(n);
+    return n->op == SC_L_HINT && n->hint.strategy == SC_JOIN_HINT_BROADCAST;
+}
+
+struct sc_error *sc_pin_streamed_side(struct sc_pinner *p, const struct sc_logical *join, int *ret) {
+    struct survey sides[2] = {{0}};
+    struct sc_ids outer = {0};
+    SC_TRY(sc_opt_plan_outer(&p->o, join->children[1], &outer));
+    for (int i = 0; i < 2; i++)
+        if (!is_broadcast(join->children[i]))
+            SC_TRY(survey(p, join->children[i], &sides[i]));
+    const bool is_symmetric = join->join.type == SC_JOIN_INNER && sc_ids_empty(&outer);
+    const int side = is_symmetric ? sides[0].bytes < sides[1].bytes : join->join.type == SC_JOIN_RIGHT;
+    *ret = join->join.type != SC_JOIN_FULL && sides[!side].bytes <= LOOKUP_BYTES_MAX ? side : -1;
     return NULL;
 }
 

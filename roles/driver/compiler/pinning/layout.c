@@ -23,6 +23,7 @@ bool sc_pin_has_order(const struct sc_logical *n) {
     case SC_L_UNION:
     case SC_L_WINDOW:
     case SC_L_REPARTITION:
+    case SC_L_RECURSE:
         return true;
     default:
         return sc_logical_keeps_layout(n);
@@ -110,6 +111,16 @@ static struct sc_error *feed_in_order(struct sc_pinner *p, const struct sc_logic
     return replace_child(p, n, &ret->plan);
 }
 
+/* A lateral input must keep a shape that can be decorrelated. */
+static struct sc_error *settle_input(struct sc_pinner *p, const struct sc_logical *n, uint32_t i,
+                                     const struct sc_logical **ret) {
+    struct sc_ids outer = {0};
+    *ret = n->children[i];
+    if (n->op == SC_L_JOIN && i)
+        SC_TRY(sc_opt_plan_outer(&p->o, *ret, &outer));
+    return sc_ids_empty(&outer) ? settle(p, *ret, ret) : NULL;
+}
+
 /* Makes n return the same rows in every run, in any layout. */
 static struct sc_error *settle(struct sc_pinner *p, const struct sc_logical *n, const struct sc_logical **ret) {
     struct sc_pinned rows = {n};
@@ -120,15 +131,9 @@ static struct sc_error *settle(struct sc_pinner *p, const struct sc_logical *n, 
         SC_TRY(feed_in_order(p, n, &(struct sc_keys){0}, &(struct sc_keys){0}, &rows));
     } else if (n->op != SC_L_PIN && n->op != SC_L_RECURSE) {
         const struct sc_logical **children = SC_NEW_N(p->o.a, const struct sc_logical *, n->n_children);
-        struct sc_ids outer = {0}; /* a lateral input must keep a shape that can be decorrelated */
         SC_TRY_ALLOC(children);
-        for (uint32_t i = 0; i < n->n_children; i++) {
-            children[i] = n->children[i];
-            if (n->op == SC_L_JOIN && i)
-                SC_TRY(sc_opt_plan_outer(&p->o, children[i], &outer));
-            if (sc_ids_empty(&outer))
-                SC_TRY(settle(p, children[i], &children[i]));
-        }
+        for (uint32_t i = 0; i < n->n_children; i++)
+            SC_TRY(settle_input(p, n, i, &children[i]));
         SC_TRY_ALLOC(rows.plan = sc_opt_with_children(&p->o, n, children));
     }
     SC_TRY_ALLOC(*ret = sc_opt_shape(&p->o, rows.plan, n));
@@ -266,19 +271,105 @@ static struct sc_error *of_union(struct sc_pinner *p, const struct sc_logical *n
     return shuffle_by_id(p, partition, &order, ret);
 }
 
+/* Its iterations follow each other in one partition. */
+static struct sc_error *of_recursion(struct sc_pinner *p, const struct sc_logical *n, struct sc_pinned *ret) {
+    const struct sc_logical *children[2];
+    for (int i = 0; i < 2; i++) {
+        struct sc_pinned rows;
+        SC_TRY(arrange(p, n->children[i], &rows));
+        SC_TRY(sc_pin_seal(p, &rows));
+        children[i] = rows.plan;
+    }
+    SC_TRY_ALLOC(ret->plan = sc_opt_with_children(&p->o, n, children));
+    return NULL;
+}
+
+/* Replaces *plan by n over it, such that n passes the position on. */
+static struct sc_error *carry(struct sc_pinner *p, const struct sc_logical *n, const struct sc_expr *position,
+                              const struct sc_logical **plan) {
+    const struct sc_attr column = {position->col, position->name, position->type};
+    const struct sc_logical *wider = n;
+    if (n->op == SC_L_PROJECT)
+        SC_TRY(sc_opt_extend(&p->o, n, &position, &column, 1, &wider));
+    for (uint32_t i = 0; wider != n && i < n->n_out; i++)
+        wider->exprs.exprs[i] = n->exprs.exprs[i];
+    return replace_child(p, wider, plan);
+}
+
+/* Numbers the rows that a chain of lookups starts with, and carries that up. ret->plan is NULL if n is no such chain.
+ */
+static struct sc_error *across_lookups(struct sc_pinner *p, const struct sc_logical *n, struct sc_keys *position,
+                                       struct sc_pinned *ret) {
+    int side = n->op == SC_L_PROJECT || n->op == SC_L_FILTER || n->op == SC_L_HINT ? 0 : -1;
+    ret->plan = NULL;
+    if (sc_pin_has_order(n))
+        return number(p, n, position, ret);
+    if (n->op == SC_L_JOIN)
+        SC_TRY(sc_pin_streamed_side(p, n, &side));
+    if (side >= 0)
+        SC_TRY(across_lookups(p, n->children[side], position, ret));
+    if (!ret->plan)
+        return NULL;
+    if (n->op != SC_L_JOIN)
+        return carry(p, n, position->v->expr, &ret->plan);
+    const struct sc_logical *children[] = {ret->plan, ret->plan};
+    SC_TRY(settle_input(p, n, !side, &children[!side]));
+    SC_TRY_ALLOC(ret->plan = sc_opt_with_children(&p->o, n, children));
+    return NULL;
+}
+
+static bool has_column(const struct sc_logical *n, uint32_t id) {
+    bool has = false;
+    for (uint32_t i = 0; i < n->n_out && !has; i++)
+        has = n->out[i].id == id;
+    return has;
+}
+
+/* The columns of a chain of lookups that are equal wherever the position is. */
+static struct sc_error *find_decided(struct sc_pinner *p, const struct sc_logical *n, uint32_t position,
+                                     struct sc_ids *ret) {
+    if (n->op == SC_L_PIN)
+        return sc_ids_add_out(p->o.a, ret, n) ? NULL : sc_error_no_memory();
+    SC_TRY(find_decided(p, n->children[n->op == SC_L_JOIN && has_column(n->children[1], position)], position, ret));
+    for (uint32_t i = 0; n->op == SC_L_PROJECT && i < n->n_out; i++) {
+        struct sc_ids refs = {0};
+        SC_TRY(sc_opt_refs(&p->o, n->exprs.exprs[i], &refs, NULL));
+        if (sc_ids_within(&refs, ret) && !sc_ids_add(p->o.a, ret, n->out[i].id))
+            return sc_error_no_memory();
+    }
+    return NULL;
+}
+
+/* The large side's columns can then be pruned. The first key is the position. */
+static struct sc_error *drop_decided_keys(struct sc_pinner *p, const struct sc_logical *n, struct sc_keys *keys) {
+    struct sc_ids decided = {0};
+    size_t kept = 1;
+    SC_TRY(find_decided(p, n, keys->v->expr->col, &decided));
+    for (size_t i = 1; i < keys->n; i++) {
+        const struct sc_expr *e = keys->v[i].expr;
+        if (!sc_ids_has(&decided, (e->kind == SC_X_CAST ? e->args[0] : e)->col))
+            keys->v[kept++] = keys->v[i];
+    }
+    keys->n = kept;
+    return NULL;
+}
+
+/* A join with a small table keeps the layout of its other side, as Spark's broadcast join does. */
+static struct sc_error *of_join(struct sc_pinner *p, const struct sc_logical *n, struct sc_pinned *ret) {
+    struct sc_keys order = {0};
+    SC_TRY(across_lookups(p, n, &order, ret));
+    if (!ret->plan)
+        return by_content(p, n, order, ret);
+    SC_TRY(sc_pin_content_keys(p, ret->plan, &order));
+    SC_TRY(drop_decided_keys(p, ret->plan, &order));
+    return shuffle_by_id(p, partition_of(p, &order), &order, ret);
+}
+
 /* Subqueries become joins, which lose the layout. */
 static struct sc_error *across_subqueries(struct sc_pinner *p, const struct sc_logical *n, struct sc_pinned *ret) {
     struct sc_keys position = {0};
     SC_TRY(number(p, n->children[0], &position, ret));
-    const struct sc_attr column = ret->plan->out[ret->plan->n_out - 1];
-    if (n->op == SC_L_PROJECT) {
-        const struct sc_logical *wider;
-        SC_TRY(sc_opt_extend(&p->o, n, &position.v->expr, &column, 1, &wider));
-        for (uint32_t i = 0; i < n->n_out; i++)
-            wider->exprs.exprs[i] = n->exprs.exprs[i];
-        n = wider;
-    }
-    SC_TRY(replace_child(p, n, &ret->plan));
+    SC_TRY(carry(p, n, position.v->expr, &ret->plan));
     if (n->op == SC_L_GENERATE)
         SC_TRY(sc_pin_add_key(p, &position, sc_opt_attr(p->o.a, &n->out[sc_logical_first_own(n)])));
     return shuffle_by_id(p, partition_of(p, &position), &position, ret);
@@ -314,6 +405,10 @@ static struct sc_error *of_node(struct sc_pinner *p, const struct sc_logical *n,
         return of_repartition(p, n, ret);
     case SC_L_WINDOW:
         return of_window(p, n, ret);
+    case SC_L_RECURSE:
+        return of_recursion(p, n, ret);
+    case SC_L_JOIN:
+        return of_join(p, n, ret);
     case SC_L_UNION:
         return of_union(p, n, ret);
     default:

@@ -69,23 +69,36 @@ static struct sc_error *extract(struct sc_opt *o, const struct sc_expr *e, void 
 
 /* ---- filters ---- */
 
-/* Could a condition become a join's key, or prune directories? */
-static bool needs_conditions(const struct sc_logical *n) {
-    bool needs = n->op == SC_L_JOIN || (n->op == SC_L_RELATION && n->relation.rel->in_folders);
-    for (uint32_t i = 0; i < n->n_children && !needs; i++)
-        needs = needs_conditions(n->children[i]);
-    return needs;
+static bool names_directories(const struct sc_logical *n, uint32_t id) {
+    uint32_t at = 0;
+    while (at < n->n_out && n->out[at].id != id)
+        at++;
+    if (at == n->n_out)
+        return false;
+    if (n->op == SC_L_RELATION)
+        return n->relation.rel->in_folders && n->relation.rel->in_folders[n->relation.columns[at]];
+    if (n->op == SC_L_PROJECT)
+        return n->exprs.exprs[at]->kind == SC_X_COLUMN && names_directories(n->children[0], n->exprs.exprs[at]->col);
+    return n->op == SC_L_FILTER && names_directories(n->children[0], id);
+}
+
+static bool stop_at_data_column(const struct sc_expr *e, void *input) {
+    return e->kind != SC_X_SUBQUERY && (e->kind != SC_X_COLUMN || names_directories(input, e->col));
+}
+
+/* As in Spark, the conditions of a join and those that prune directories go first wherever they stand. */
+static bool goes_first(const struct sc_expr *e, struct sc_logical input) {
+    return sc_expr_is_deterministic(e) && (input.op == SC_L_JOIN || sc_expr_walk(e, stop_at_data_column, &input));
 }
 
 /* Makes two filters of *n. The upper one has a single condition, which begins with the first positional conjunct. */
 static struct sc_error *split_filter(struct sc_pinner *p, const struct sc_logical **n) {
     struct sc_exprs all = {0}, early = {0}, late = {0};
-    const bool hoists = needs_conditions(*n);
     for (uint32_t i = 0; i < (*n)->filter.n_preds; i++)
         if (!sc_opt_split(p->o.a, (*n)->filter.preds[i], &all))
             return sc_error_no_memory();
     for (size_t i = 0; i < all.n; i++) {
-        bool is_late = is_positional(all.v[i]) || (late.n && !(hoists && sc_opt_is_movable(all.v[i])));
+        bool is_late = is_positional(all.v[i]) || (late.n && !goes_first(all.v[i], *(*n)->children[0]));
         SC_TRY_ALLOC(sc_vec_push(p->o.a, is_late ? &late : &early, all.v[i]));
     }
     const struct sc_expr **condition = SC_NEW(p->o.a, const struct sc_expr *);
@@ -103,16 +116,32 @@ static struct sc_error *extract_condition(struct sc_opt *o, const struct sc_expr
 
 /* ---- plans ---- */
 
+/* Pins n and appends the calls. As in Spark, those of a select list come before its window functions. */
+static struct sc_error *append_calls(struct sc_pinner *p, const struct sc_logical *n, const struct extraction *x,
+                                     const struct sc_logical **ret) {
+    struct sc_ids used = {0}, below = {0};
+    struct sc_pinned input;
+    for (size_t i = 0; i < x->exprs.n; i++)
+        SC_TRY(sc_opt_refs(&p->o, x->exprs.v[i], &used, NULL));
+    if (n->op == SC_L_WINDOW && !sc_ids_add_out(p->o.a, &below, n->children[0]))
+        return sc_error_no_memory();
+    if (n->op == SC_L_WINDOW && sc_ids_within(&used, &below)) {
+        SC_TRY(append_calls(p, n->children[0], x, ret));
+        SC_TRY_ALLOC(*ret = sc_opt_with_children(&p->o, n, ret));
+        return NULL;
+    }
+    SC_TRY(sc_pin(p, n, &input));
+    return sc_opt_extend(&p->o, input.plan, x->exprs.v, x->attrs.v, x->exprs.n, ret);
+}
+
 static struct sc_error *pin_input_of(struct sc_pinner *p, const struct sc_logical *n, const struct sc_logical **ret) {
     struct extraction x = {0};
-    struct sc_pinned input;
     if (n->op == SC_L_FILTER)
         SC_TRY(split_filter(p, &n));
-    SC_TRY(sc_pin(p, n->children[0], &input));
-    if (n->op != SC_L_PROJECT || sc_logical_any_expr(n, sc_opt_has_subquery))
+    if (n->op != SC_L_PROJECT || n->children[0]->op == SC_L_WINDOW || sc_logical_any_expr(n, sc_opt_has_subquery))
         SC_TRY(sc_opt_map_exprs(&p->o, n, n->op == SC_L_FILTER ? extract_condition : extract, &x, &n));
-    SC_TRY(sc_opt_extend(&p->o, input.plan, x.exprs.v, x.attrs.v, x.exprs.n, &input.plan));
-    SC_TRY_ALLOC(*ret = sc_opt_with_children(&p->o, n, &input.plan));
+    SC_TRY(append_calls(p, n->children[0], &x, ret));
+    SC_TRY_ALLOC(*ret = sc_opt_with_children(&p->o, n, ret));
     SC_TRY_ALLOC(*ret = sc_opt_shape(&p->o, *ret, n));
     return NULL;
 }

@@ -118,6 +118,7 @@ static struct sc_error *run(struct recurse_state *s, struct sc_plan *root) {
     struct sc_task_spec spec = *x->spec;
     stage.excluded = spec.stage->excluded;
     spec.stage = &stage;
+    spec.iteration = (uint32_t)SC_MAX(s->level - 2, 0);
     spec.splits = NULL;
     spec.n_splits = 0;
     spec.blocks = &s->blocks;
