@@ -50,6 +50,14 @@ def test_a_function_that_can_fail_sees_no_removed_row(spark, texts, guard):
         assert values(guarded.join(spark.range(4, 5), number == F.col("id")).select("k")) == [4]
 
 
+def test_an_equality_that_can_fail_is_a_key_unless_it_is_guarded(spark, texts):
+    three = spark.sql("SELECT * FROM range(9) a, range(9) b, range(9) c WHERE a.id + 1 = b.id AND a.id - 1 = c.id")
+    assert three.count() == 7 and "Loop" not in three._explain_string()
+    pairs = texts.crossJoin(spark.range(5))
+    for df in (pairs, pairs.crossJoin(spark.range(1).toDF("other"))):
+        assert values(GUARDS["python"](df).filter("int(s) = id").select("k")) == [1, 4]
+
+
 def test_each_nondeterministic_call_is_made_once(spark):
     token = F.udf(lambda: uuid.uuid4().int % 10**15, "long").asNondeterministic()
     assert spark.range(20).select(token().alias("a"), token().alias("b")).filter("a = b").count() == 0

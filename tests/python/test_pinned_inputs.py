@@ -88,6 +88,13 @@ def test_no_consumer_changes_a_value(anywhere, table):
     assert train.union(test).distinct().count() == ROWS
 
 
+def test_a_filter_on_a_dropped_column_changes_no_value(local, table):
+    local.conf.set("spark.sql.adaptive.advisoryPartitionSizeInBytes", "100k")
+    joined = local.read.parquet(table).join(local.range(9), "id", "full")
+    for df in (joined.select("id", F.rand(1)), joined.select("id").randomSplit([0.5, 0.5])[0]):
+        assert df.filter("k < 99").agg(F.sum(F.hash("*"))).first() == df.agg(F.sum(F.hash("*"))).first()
+
+
 def test_small_and_sorted_inputs_get_consecutive_ids(anywhere, table):
     df = anywhere.read.parquet(table)
     row_id = F.monotonically_increasing_id()

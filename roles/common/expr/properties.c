@@ -96,12 +96,19 @@ static bool is_fractional(const struct sc_type *t) {
     return t->id == SC_T_FLOAT || t->id == SC_T_DOUBLE || t->id == SC_T_DECIMAL;
 }
 
-/* Intervals overflow in legacy mode too. */
+/* Dates and intervals may overflow in any mode. */
 static bool tolerates_overflow(const struct sc_expr *e) {
     const struct sc_type *t = e->args[0]->type;
     bool is_numeric =
         (sc_type_is_integral(t) || is_fractional(t)) && (sc_type_is_integral(e->type) || is_fractional(e->type));
-    return e->mode == SC_TRY || (e->mode == SC_LEGACY && is_numeric);
+    return e->mode != SC_ANSI && is_numeric;
+}
+
+static bool rounded_value_fits(const struct sc_expr *e) {
+    const struct sc_type *from = e->args[0]->type;
+    if (from->id != SC_T_DECIMAL)
+        return is_fractional(from);
+    return (e->n_args == 1 || e->args[1]->kind == SC_X_LITERAL) && integer_digits(e->type) > integer_digits(from);
 }
 
 static bool call_cannot_fail(const struct sc_expr *e) {
@@ -115,10 +122,11 @@ static bool call_cannot_fail(const struct sc_expr *e) {
         return tolerates_overflow(e) || !arith_can_fail(e);
     case SC_F_NEG:
     case SC_F_ABS:
+        return tolerates_overflow(e) || is_fractional(e->args[0]->type);
     case SC_F_ROUND:
     case SC_F_CEIL:
     case SC_F_FLOOR:
-        return tolerates_overflow(e) || is_fractional(e->args[0]->type);
+        return tolerates_overflow(e) || rounded_value_fits(e);
     case SC_F_LIKE:
     case SC_F_ILIKE:
         return e->n_args == 2 && is_valid_pattern(e->args[1]);

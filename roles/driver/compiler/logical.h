@@ -159,6 +159,7 @@ struct sc_logical {
         struct {
             const struct sc_expr **exprs; /* PROJECT, AGGREGATE: out->n of them */
             uint32_t n_groups;
+            uint32_t n_recovered; /* an analyzed PROJECT: its last so many columns were added for operators above it */
             bool pads_chars; /* an analyzed PROJECT: out[i] is its child's column i with CHAR values padded */
         } exprs;
         struct { uint8_t type; bool null_aware; const struct sc_expr *condition; } join; /* enum sc_join_type; NULL: cross */

@@ -125,6 +125,11 @@ const struct sc_expr *sc_opt_case(struct sc_arena *a, const struct sc_expr *when
     return sc_expr_case(a, then->type, (const struct sc_expr *[]){when, then, otherwise}, 3);
 }
 
+bool sc_opt_may_be_key(const struct sc_expr *e) {
+    if (e->kind != SC_X_CALL || (e->fn != SC_F_EQ && e->fn != SC_F_EQ_NULL)) return false;
+    return e->args[0]->kind != SC_X_LITERAL && e->args[1]->kind != SC_X_LITERAL && !sc_opt_has_subquery(e);
+}
+
 struct sc_error *sc_opt_equi(struct sc_opt *o, const struct sc_expr *e, const struct sc_ids *left, const struct sc_ids *right, struct sc_equi *ret) {
     *ret = (struct sc_equi){0};
     if (e->kind != SC_X_CALL || (e->fn != SC_F_EQ && e->fn != SC_F_EQ_NULL) || e->n_args != 2) return NULL;

@@ -27,7 +27,7 @@ static bool is_only_equalities(const struct sc_expr *e) {
     bool is_and = e->kind == SC_X_CALL && e->fn == SC_F_AND;
     for (uint32_t i = 0; is_and && i < e->n_args; i++)
         if (!is_only_equalities(e->args[i])) return false;
-    return is_and || (e->kind == SC_X_CALL && e->fn == SC_F_EQ);
+    return is_and || sc_opt_may_be_key(e);
 }
 
 /* Has a filter become a semi join or a part of a join's condition, which another order might apply later? */
@@ -240,6 +240,35 @@ struct sc_error *sc_join_semi_apply(struct sc_join_graph *g, struct sc_join_semi
 
 /* ---- the rule ---- */
 
+/* Of the conditions above the join `top` that can fail, moves equalities between its relations to `preds`, unless an earlier
+ * condition tests one of their columns. One between the inputs of `top` itself is where PushDownPredicates has made it wait. */
+static struct sc_error *take_unsafe_keys(struct sc_join_graph *g, const struct sc_logical *top, struct sc_exprs *unsafe, struct sc_exprs *preds) {
+    struct sc_ids guarded = {0}, left = {0};
+    size_t kept = 0;
+    uint64_t mask;
+    ALLOC(sc_ids_add_out(g->o->a, &left, top->children[0]));
+    for (size_t i = 0; i < preds->n; i++) {
+        SC_TRY(mask_of(g, preds->v[i], &mask));
+        if ((mask & (mask - 1)) && !sc_opt_may_be_key(preds->v[i])) SC_TRY(sc_opt_refs(g->o, preds->v[i], &guarded, NULL));
+    }
+    for (size_t i = 0; i < g->semis.n; i++) SC_TRY(sc_opt_refs(g->o, g->semis.v[i].join->join.condition, &guarded, NULL));
+    for (size_t i = 0; i < unsafe->n; i++) {
+        const struct sc_expr *e = unsafe->v[i];
+        struct sc_ids refs = {0};
+        SC_TRY(sc_opt_refs(g->o, e, &refs, NULL));
+        SC_TRY(mask_of(g, e, &mask));
+        bool spans_top = sc_ids_meet(&refs, &left) && !sc_ids_within(&refs, &left);
+        if (sc_opt_may_be_key(e) && (mask & (mask - 1)) && !spans_top && !sc_ids_meet(&refs, &guarded)) {
+            SC_TRY_ALLOC(sc_vec_push(g->o->a, preds, e));
+            continue;
+        }
+        ALLOC(sc_ids_add_all(g->o->a, &guarded, &refs));
+        unsafe->v[kept++] = e;
+    }
+    unsafe->n = kept;
+    return NULL;
+}
+
 static struct sc_error *order(struct sc_opt *o, const struct sc_logical *n, const struct sc_logical **ret) {
     struct sc_join_graph *g = SC_NEW(o->a, struct sc_join_graph);
     struct sc_exprs preds = {0};
@@ -250,6 +279,7 @@ static struct sc_error *order(struct sc_opt *o, const struct sc_logical *n, cons
     for (uint32_t i = 0; n->op == SC_L_FILTER && i < n->filter.n_preds; i++)
         ALLOC(sc_opt_split(o->a, n->filter.preds[i], sc_expr_is_safe(n->filter.preds[i]) ? &preds : &unsafe));
     SC_TRY(take_apart(g, n->op == SC_L_FILTER ? n->children[0] : n, 0, &preds));
+    if (unsafe.n) SC_TRY(take_unsafe_keys(g, n->children[0], &unsafe, &preds));
     for (size_t i = 0; i < preds.n; i++) SC_TRY(add_pred(g, preds.v[i]));
     for (size_t i = 0; i < g->semis.n; i++) SC_TRY(mask_of(g, g->semis.v[i].join->join.condition, &g->semis.v[i].mask));
     SC_TRY(filter_rels(g));

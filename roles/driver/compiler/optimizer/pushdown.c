@@ -154,7 +154,8 @@ static struct sc_error *place(struct sc_opt *o, const struct sc_logical *n, cons
     bool waits = !sc_expr_is_safe(e) && (p->has_key ? !sc_ids_empty(&p->guarded) : sc_ids_meet(&refs, &p->guarded));
     bool is_key = keys.left && !waits, on = left && right && (is_key || sc_expr_is_safe(e));
     p->has_key |= is_key;
-    if (!is_key) SC_TRY_ALLOC(sc_ids_add_all(o->a, &p->guarded, &refs) ? e : NULL);
+    bool is_lower_key = left != right && n->children[right]->op == SC_L_JOIN && sc_opt_may_be_key(e); /* ReorderJoins places it */
+    if (!is_key && !is_lower_key) SC_TRY_ALLOC(sc_ids_add_all(o->a, &p->guarded, &refs) ? e : NULL);
     return add(o, on ? &p->on : &p->above, e);
 }
 

@@ -1,5 +1,6 @@
 /* Rows without an order are hashed and sorted by their values. Some columns are unstable: they may differ between two
- * runs, as a sum of doubles or the current time does. These are never hashed, and are sorted by last. */
+ * runs, as a sum of doubles or the current time does, or be there for some consumers only. These are never hashed, and
+ * are sorted by last. */
 #include <math.h>
 
 #include "private.h"
@@ -44,7 +45,7 @@ static bool is_stable_output(struct survey *s, const struct sc_logical *n, uint3
     switch (n->op) {
     case SC_L_PROJECT:
     case SC_L_AGGREGATE:
-        return is_stable(s, n->exprs.exprs[i]);
+        return i + n->exprs.n_recovered < n->n_out && is_stable(s, n->exprs.exprs[i]);
     case SC_L_GENERATE:
         return is_stable(s, n->generate.list);
     case SC_L_EXPAND:

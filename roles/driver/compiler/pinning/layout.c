@@ -375,8 +375,32 @@ static struct sc_error *across_subqueries(struct sc_pinner *p, const struct sc_l
     return shuffle_by_id(p, partition_of(p, &position), &position, ret);
 }
 
+/* Is it a projection of a join of large tables? Sorting all columns of these would cost many times the join. Smaller
+ * ones are sorted whole, so that all their projections have the same order. */
+static struct sc_error *narrows_large_join(struct sc_pinner *p, const struct sc_logical *n, bool *ret) {
+    uint32_t count = 1;
+    int side = 0;
+    *ret = false;
+    if (n->op != SC_L_PROJECT)
+        return NULL;
+    while (side >= 0 && (n->op == SC_L_PROJECT || n->op == SC_L_FILTER || n->op == SC_L_JOIN)) {
+        side = 0;
+        if (n->op == SC_L_JOIN)
+            SC_TRY(sc_pin_streamed_side(p, n, &side));
+        if (side < 0)
+            SC_TRY(sc_pin_partition_count(p, n, &count));
+        n = n->children[side > 0];
+    }
+    *ret = count > 1;
+    return NULL;
+}
+
 static struct sc_error *row_by_row(struct sc_pinner *p, const struct sc_logical *n, struct sc_pinned *ret) {
     const double partition_bytes = p->partition_bytes;
+    bool narrows;
+    SC_TRY(narrows_large_join(p, n, &narrows));
+    if (narrows)
+        return by_content(p, n, (struct sc_keys){0}, ret);
     if (n->op != SC_L_EXPAND && sc_logical_any_expr(n, sc_opt_has_subquery))
         return across_subqueries(p, n, ret);
     if (n->op == SC_L_PYTHON_MAP) /* even little input may be much work */

@@ -134,13 +134,44 @@ static struct sc_error *append_calls(struct sc_pinner *p, const struct sc_logica
     return sc_opt_extend(&p->o, input.plan, x->exprs.v, x->attrs.v, x->exprs.n, ret);
 }
 
+/* The input of a projection without the columns that it does not read, which need not be sorted. */
+static struct sc_error *narrow_input(struct sc_pinner *p, const struct sc_logical *n, const struct sc_logical **ret) {
+    const struct sc_logical *input = *ret = n->children[0];
+    struct sc_logical like = {.out = SC_NEW_N(p->o.a, struct sc_attr, input->n_out)};
+    struct sc_logical *narrow = SC_NEW(p->o.a, struct sc_logical);
+    struct sc_ids own = {0}, recovered = {0};
+    if (!like.out || !narrow)
+        return sc_error_no_memory();
+    for (uint32_t i = 0; i < n->n_out; i++)
+        SC_TRY(sc_opt_refs(&p->o, n->exprs.exprs[i], i + n->exprs.n_recovered < n->n_out ? &own : &recovered, NULL));
+    sc_ids_remove(&recovered, &own);
+    for (uint32_t i = 0; i < input->n_out; i++)
+        if (sc_ids_has(&own, input->out[i].id))
+            like.out[like.n_out++] = input->out[i];
+    const uint32_t n_own = like.n_out;
+    for (uint32_t i = 0; i < input->n_out; i++)
+        if (sc_ids_has(&recovered, input->out[i].id))
+            like.out[like.n_out++] = input->out[i];
+    const struct sc_expr **columns = SC_NEW_N(p->o.a, const struct sc_expr *, like.n_out);
+    SC_TRY_ALLOC(columns);
+    for (uint32_t i = 0; i < like.n_out; i++)
+        SC_TRY_ALLOC(columns[i] = sc_opt_attr(p->o.a, &like.out[i]));
+    *narrow = (struct sc_logical){
+        SC_L_PROJECT, like.n_out, like.out, 1, n->children, .exprs = {columns, .n_recovered = like.n_out - n_own}};
+    *ret = narrow;
+    return NULL;
+}
+
 static struct sc_error *pin_input_of(struct sc_pinner *p, const struct sc_logical *n, const struct sc_logical **ret) {
     struct extraction x = {0};
     if (n->op == SC_L_FILTER)
         SC_TRY(split_filter(p, &n));
+    const struct sc_logical *input = n->children[0];
+    if (n->op == SC_L_PROJECT && !sc_pin_has_order(input))
+        SC_TRY(narrow_input(p, n, &input));
     if (n->op != SC_L_PROJECT || n->children[0]->op == SC_L_WINDOW || sc_logical_any_expr(n, sc_opt_has_subquery))
         SC_TRY(sc_opt_map_exprs(&p->o, n, n->op == SC_L_FILTER ? extract_condition : extract, &x, &n));
-    SC_TRY(append_calls(p, n->children[0], &x, ret));
+    SC_TRY(append_calls(p, input, &x, ret));
     SC_TRY_ALLOC(*ret = sc_opt_with_children(&p->o, n, ret));
     SC_TRY_ALLOC(*ret = sc_opt_shape(&p->o, *ret, n));
     return NULL;

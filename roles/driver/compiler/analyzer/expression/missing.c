@@ -127,6 +127,7 @@ static struct sc_error *add_projection(struct sc_an *an, const struct sc_attr *a
         SC_TRY_ALLOC(exprs[n->n_out - 1] = sc_expr_call(an->a, SC_F_FIRST, attr->type, &column, 1));
     }
     n->exprs.exprs = exprs;
+    n->exprs.n_recovered++;
     return NULL;
 }
 

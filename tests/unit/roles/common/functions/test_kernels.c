@@ -122,6 +122,11 @@ static void check(struct sc_arena *a, const struct sc_expr *e, const struct sc_b
     struct sc_value want[ROWS];
     enum sc_error_class fails[ROWS];
     for (uint32_t k = 0; k < n; k++) fails[k] = fold_row(a, e, b->cols, sc_batch_row(b, k), &want[k]);
+    for (uint32_t k = 0; k < n; k++) { /* what the optimizer relies on */
+        if (fails[k] != SC_E_NONE && sc_expr_is_safe(e)) fail_msg("%s in mode %d is declared not to fail", sc_expr_sql(a, e), e->mode);
+        for (uint32_t c = 0; c < b->n_cols && fails[k] == SC_E_NONE && !want[k].null && sc_node_is_strict(e); c++)
+            if (sc_vec_is_null(&b->cols[c], sc_batch_row(b, k))) fail_msg("%s is declared to give null for null", sc_expr_sql(a, e));
+    }
     for (int twice = 0; twice < 2; twice++) { /* what is kept from batch to batch must not change the answer */
         err = sc_run_eval(r, b, &out);
         uint32_t raised = 0;
