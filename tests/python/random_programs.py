@@ -99,7 +99,18 @@ POSITIONAL = [
     "{0}.orderBy(F.rand($N)).limit(200)",
     "{0}.withColumn('v', F.row_number().over(Window.orderBy(F.monotonically_increasing_id())).cast('long'))",
 ]
+SELECTIVE = [  # these tempt the engine to remove rows early, so they often follow a positional step
+    "{0}.join(F.broadcast(spark.range(<2|300>, 1200, <2|13>)), 'id', '<inner|semi>')",
+    "{0}.join(F.broadcast(spark.range(1, 20, 2).toDF('k')), 'k').select(COLUMNS)",
+    "{0}.orderBy(F.desc('id'), *COLUMNS).limit(50)",
+    "{0}.filter('id BETWEEN 450 AND 900')",
+]
 COMBINING = [
+    "joined({0}, $KEYED.filter('id % 3 = 0'), '<left|full>').filter(<label('s') != '3'|filled('v') != 1>)",
+    "joined({0}, $KEYED.filter('id % 3 = 0'), 'left').withColumn('v', filled_series('v')).filter('v != 1')",
+    "spark.sql('SELECT * FROM {{a}} a WHERE <NOT |>EXISTS (SELECT 1 FROM {{b}} b WHERE a.id = b.id AND a.k != b.v)',"
+    " a={0}, b={1})",
+    "spark.sql('SELECT id, k, (SELECT max(v) FROM {{b}} b WHERE a.k = b.k) v, s FROM {{a}} a', a={0}, b={1})",
     "{0}.<union|union|exceptAll|intersect>({1})",
     "joined({0}, $KEYED, '<inner|left|left|right|full>')<|.filter($TEST)>",
     "joined($KEYED<|.filter('id % 50 = 3')>, {0}, '<inner|inner|left|right>')<|.filter($TEST)>",
@@ -180,8 +191,9 @@ def generate(seed):
     program = {f"d{i}": Step(expand(draw, draw.choice(SOURCES))) for i in range(2)}
     for _ in range(draw.randint(2, 9)):
         may_combine = sum(len(step.inputs) == 2 for step in program.values()) < COMBINING_STEPS_MAX
-        kind = draw.choices([PLAIN, POSITIONAL, COMBINING], [5, 3, 2 * may_combine])[0]
         names = list(program)
+        weights = [5, 4, 8 * program[names[-1]].is_positional, 2 * may_combine]
+        kind = draw.choices([PLAIN, POSITIONAL, SELECTIVE, COMBINING], weights)[0]
         inputs = [names[-1], draw.choice(names)] if kind is COMBINING else [names[-1]]
         draw.shuffle(inputs)
         program[f"d{len(names)}"] = Step(expand(draw, draw.choice(kind)), tuple(inputs), kind is POSITIONAL)
