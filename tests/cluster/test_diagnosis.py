@@ -56,7 +56,8 @@ def a_balanced_query_has_no_cause_of_its_own(scratch):
 def skew(scratch):
     write_ids(scratch, 300000)
     rows = f"SELECT id, IF(id % 10 < 9, NULL, id) AS k FROM ({IDS})"
-    query = f"SELECT max(h) FROM (SELECT {HASH} || spark_partition_id() AS h FROM ({rows} DISTRIBUTE BY k))"
+    rows = f"SELECT /*+ REPARTITION(8, k) */ * FROM ({rows})"
+    query = f"SELECT max(h) FROM (SELECT {HASH} || spark_partition_id() AS h FROM ({rows}))"
     options = *on_two_workers(scratch), "--conf", "spark.sql.shuffle.partitions=8"
     # 2 is Spark's partition of NULL: 42 % 8
     expect(causes(scratch, query, *options), "skew", r"Partition 2 has 9\d % of the rows.*salt")

@@ -9,6 +9,8 @@
 
 #define VALUE_BYTES 8.0
 #define LOOKUP_BYTES_MAX 10485760.0 /* the default of Spark's broadcast threshold */
+#define ADAPTIVE_BYTES_MIN 1048576.0
+#define ASSUMED_CORES 8.0 /* the actual number must not count */
 #define HASHED_KEYS_MAX 32u
 
 struct survey {
@@ -173,6 +175,13 @@ struct sc_error *sc_pin_partition_count(struct sc_pinner *p, const struct sc_log
     struct survey s = {0};
     SC_TRY(survey(p, n, &s));
     *ret = count_for(p, s.bytes);
+    return NULL;
+}
+
+struct sc_error *sc_pin_adaptive_count(struct sc_pinner *p, const struct sc_logical *n, uint32_t *ret) {
+    struct survey s = {0};
+    SC_TRY(survey(p, n, &s));
+    *ret = (uint32_t)fmax(count_for(p, s.bytes), fmin(s.bytes / ADAPTIVE_BYTES_MIN, ASSUMED_CORES));
     return NULL;
 }
 

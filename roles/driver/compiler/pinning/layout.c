@@ -24,6 +24,7 @@ bool sc_pin_has_order(const struct sc_logical *n) {
     case SC_L_WINDOW:
     case SC_L_REPARTITION:
     case SC_L_RECURSE:
+    case SC_L_SCRIPT:
         return true;
     default:
         return sc_logical_keeps_layout(n);
@@ -199,7 +200,7 @@ static struct sc_error *of_repartition(struct sc_pinner *p, const struct sc_logi
     struct sc_keys ties = {0};
     uint32_t most = SC_REPARTITION_MAX;
     if (sc_repartition_is_adaptive(p->o.env->conf, &how))
-        SC_TRY(sc_pin_partition_count(p, n, &most));
+        SC_TRY(sc_pin_adaptive_count(p, n, &most));
     how.n = SC_MIN(sc_repartition_count(p->o.env->conf, &how), most);
     how.rebalance = false;
     if (how.how != SC_PARTITIONING_HASH && how.how != SC_PARTITIONING_BY_ID) {
@@ -269,6 +270,15 @@ static struct sc_error *of_union(struct sc_pinner *p, const struct sc_logical *n
         SC_TRY(sc_pin_add_key(p, &order, partition));
     SC_TRY(sc_pin_add_key(p, &order, sc_opt_attr(p->o.a, &out[n->n_out])));
     return shuffle_by_id(p, partition, &order, ret);
+}
+
+/* A program gets all rows of its task, so there must be one task. */
+static struct sc_error *of_script(struct sc_pinner *p, const struct sc_logical *n, struct sc_pinned *ret) {
+    struct sc_keys order = {0};
+    SC_TRY(break_ties(p, n->children[0], &order, ret));
+    SC_TRY(shuffle(p, (struct sc_logical_repartition){.n = 1, .is_implicit = true}, &order, ret));
+    SC_TRY_ALLOC(ret->plan = sc_opt_shape(&p->o, ret->plan, n->children[0]));
+    return replace_child(p, n, &ret->plan);
 }
 
 /* Its iterations follow each other in one partition. */
@@ -431,6 +441,8 @@ static struct sc_error *of_node(struct sc_pinner *p, const struct sc_logical *n,
         return of_window(p, n, ret);
     case SC_L_RECURSE:
         return of_recursion(p, n, ret);
+    case SC_L_SCRIPT:
+        return of_script(p, n, ret);
     case SC_L_JOIN:
         return of_join(p, n, ret);
     case SC_L_UNION:

@@ -38,6 +38,8 @@ struct sc_error *sc_pin_content_keys(struct sc_pinner *p, const struct sc_logica
 struct sc_error *sc_pin_hashing(struct sc_pinner *p, const struct sc_logical *n, const struct sc_keys *keys,
                                 struct sc_logical_repartition *ret);
 struct sc_error *sc_pin_partition_count(struct sc_pinner *p, const struct sc_logical *n, uint32_t *ret);
+/* The same for an adaptive repartitioning, which spreads small inputs too. */
+struct sc_error *sc_pin_adaptive_count(struct sc_pinner *p, const struct sc_logical *n, uint32_t *ret);
 /* The input of a join whose rows each look up a small table, or -1. */
 struct sc_error *sc_pin_streamed_side(struct sc_pinner *p, const struct sc_logical *join, int *ret);
 
