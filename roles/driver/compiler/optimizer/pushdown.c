@@ -1,7 +1,7 @@
 /* PushDownPredicates: conditions go to where rows come from, so that fewer rows travel.
  *
  * push() carries the conjuncts that hold above a node downwards; what a node does not let through becomes a filter on top of
- * it. A condition that could fail, or that has a cost by row such as a subquery, only passes where it sees the same rows;
+ * it. A condition that could fail, or that has a cost by row such as a subquery, only passes where it sees the same rows,
  * so it never passes an earlier one. Safe ones may run early. A non-deterministic condition stays where it is, and nothing
  * passes a non-deterministic node. */
 #include "optimizer.h"
