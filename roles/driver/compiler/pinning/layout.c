@@ -306,7 +306,7 @@ static struct sc_error *carry(struct sc_pinner *p, const struct sc_logical *n, c
     return replace_child(p, wider, plan);
 }
 
-/* Numbers the rows that a chain of lookups starts with, and carries that up. ret->plan is NULL if n is no such chain.
+/* Numbers the rows that a chain of lookups starts with, and carries that up. ret->plan is NULL for any other n.
  */
 static struct sc_error *across_lookups(struct sc_pinner *p, const struct sc_logical *n, struct sc_keys *position,
                                        struct sc_pinned *ret) {
