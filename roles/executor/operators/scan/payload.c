@@ -60,9 +60,5 @@ struct sc_error *sc_payload_scan_new(struct sc_exec *x, const struct sc_plan *p,
     *ret = &op->node;
     op->node.source = &source;
     op->splits = sc_scan_splits(x, &p->scan, &op->n_splits);
-    uint32_t *partitions = SC_NEW_N(&x->arena, uint32_t, op->n_splits);
-    SC_TRY_ALLOC(op->node.partitions = partitions);
-    for (uint32_t i = 0; i < op->n_splits; i++)
-        partitions[i] = (uint32_t)op->splits[i].off;
     return NULL;
 }
