@@ -112,9 +112,9 @@ def entry_points() -> str:
 
 def contents(parts: Path, tag: str) -> Iterator[tuple[str, Path | str]]:
     """A name in the wheel, and its file or text."""
-    for path in sorted((ROOT / "contrib/python/sparkc").iterdir()):
-        if path.is_file():
-            yield f"sparkc/{path.name}", path
+    package = ROOT / "contrib/python/sparkc"
+    for path in sorted([*package.rglob("*.py"), package / "py.typed"]):
+        yield str(path.relative_to(package.parent)), path
     yield f"{NAME}.data/scripts/sparkc", parts / "sparkc"
     libraries = needed_libraries(parts / "libsparkc.so.0", parts / "lazy.so")
     for name, path in sorted({**libraries, "libsparkc.so.0": parts / "libsparkc.so.0"}.items()):

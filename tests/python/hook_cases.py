@@ -264,8 +264,8 @@ def test_pandas_data_that_arrow_cannot_convert(spark):
     data = pd.DataFrame({"mixed": [1, "x"], "t": pd.to_datetime(["2020-01-01 10:00:00.123456789", None])})
     other = spark.newSession()
     other.conf.set("spark.sql.session.timeZone", "Asia/Tokyo")
-    df = other.createDataFrame(data).withColumn("t", F.col("t").cast("string"))
-    assert df.collect() == [("1", "2020-01-01 10:00:00.123456"), ("x", None)]
+    df = other.createDataFrame(data)
+    assert df.collect() == [("1", datetime(2020, 1, 1, 10, 0, 0, 123456)), ("x", None)]
     df = other.createDataFrame(data, "mixed string, t timestamp_ntz")
     assert df.first() == ("1", datetime(2020, 1, 1, 10, 0, 0, 123456))
     with pytest.raises(TypeError):

@@ -77,6 +77,9 @@ class Application:
         self.checkpoint_dir: str | None = None
         self.has_public_session = False
         self.context: SparkContext | None = None
+        # The large functions of DataFrames, by digest; and those that a view or the like may call at any time.
+        self.commands: weakref.WeakValueDictionary[bytes, broadcast.Command] = weakref.WeakValueDictionary()
+        self.pinned_commands: set[broadcast.Command] = set()
         files.add_from_settings(options, self.settings)
         self._start()
 

@@ -106,7 +106,7 @@ class Broadcast(StockBroadcast):  # type: ignore[misc]
 
 
 class Command(Broadcast):
-    """A large function of an RDD. It is destroyed with the last RDD that has it."""
+    """A large function. It is destroyed with the last RDD or DataFrame that has it."""
 
     def __del__(self) -> None:
         self._application.session.client.release_later(f"destroy:{self._name}", COMMAND_WEIGHT)

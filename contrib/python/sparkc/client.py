@@ -61,6 +61,16 @@ def _is_query(command: Any) -> bool:
     return QUERY.match(relation.sql.query) is not None
 
 
+def _outlives_its_input(command: Any) -> bool:
+    """May the server run the command's plan or function after the program has dropped that?"""
+    kind = command.WhichOneof("command_type")
+    if kind == "checkpoint_command":
+        return not command.checkpoint_command.eager
+    if kind == "sql_command":
+        return bool(command.sql_command.input.HasField("with_relations"))
+    return kind in ("create_dataframe_view", "register_function", "register_table_function", STREAMING[0])
+
+
 class Client(SparkConnectClient):  # type: ignore[misc]
     def __init__(self, application: Application, session_id: str | None = None) -> None:
         server = application.server
@@ -103,6 +113,7 @@ class Client(SparkConnectClient):  # type: ignore[misc]
     def execute_command(self, command: Any, observations: Any = None) -> Any:
         if _is_query(command):  # the server would only send it back; its DataFrame is analyzed next
             return None, {}, None
+        self._pin_functions(command)
         if (kind := command.WhichOneof("command_type")) in STREAMING:
             return None, {f"{kind}_result": self._streaming_result(command, kind)}, None
         if kind == "ml_command":
@@ -112,6 +123,14 @@ class Client(SparkConnectClient):  # type: ignore[misc]
         finally:
             if command.HasField("sql_command"):
                 self._reads = {}
+
+    def _execute(self, request: Any) -> None:
+        self._pin_functions(request.plan.command)
+        super()._execute(request)
+
+    def _pin_functions(self, command: Any) -> None:
+        if _outlives_its_input(command):
+            self.application.pinned_commands.update(self.application.commands.values())
 
     def _streaming_result(self, command: Any, kind: str) -> Any:
         field = f"{kind}_result"

@@ -18,6 +18,7 @@ from pyspark.sql.connect import proto
 from pyspark.sql.connect.column import Column
 from pyspark.sql.connect.dataframe import DataFrame
 
+from .broadcast import Command
 from .client import RELEASE_WEIGHT, Client
 from .errors import no_jvm, no_rdds
 
@@ -34,9 +35,15 @@ DATA_WEIGHT = RELEASE_WEIGHT // 8
 class _ThreadState(threading.local):
     in_action = False  # DataFrames that are built now are run before the caller returns
     saw_outer = False  # a Column.outer() has been serialized
+    commands: frozenset[Command] = frozenset()  # of the plans that were serialized since the last analysis
 
 
 _thread = _ThreadState()
+
+
+def depends_on(command: Command) -> None:
+    """The plan that is being serialized calls this function, which must outlive it and all that are made of it."""
+    _thread.commands |= {command}
 
 
 class _Serialized(plans.LogicalPlan):  # type: ignore[misc]
@@ -47,8 +54,10 @@ class _Serialized(plans.LogicalPlan):  # type: ignore[misc]
         self._root_plan_id = original._plan_id
         self._relation = relation
         self._observations = original.observations
+        self._commands = _thread.commands
 
     def plan(self, session: object) -> Any:
+        _thread.commands |= self._commands
         return self._relation
 
     @property
@@ -116,7 +125,7 @@ def _analyze(plan: Any, client: Client) -> Any:
     """Returns the plan to use instead."""
     if isinstance(plan, (_Serialized, plans.CachedRemoteRelation)) or _cannot_fail(plan):
         return plan
-    _thread.saw_outer = False
+    _thread.saw_outer, _thread.commands = False, frozenset()
     relation = plan.plan(client)
     kind = relation.WhichOneof("rel_type")
     if kind in ACTIONS:
@@ -194,6 +203,8 @@ def _patch_column_access() -> None:
         return self._col(name)
 
     def __getitem__(self: Any, item: Any) -> Any:
+        if isinstance(item, int) and is_ours(self):
+            item = self.columns[item]
         if not (isinstance(item, str) and item != "*" and is_ours(self)):
             return get_item(self, item)
         if not isinstance(self._plan, _Correlated) and not _has_column(self, item):
@@ -238,16 +249,6 @@ def _to_json(self: object, use_unicode: bool = True) -> None:
     raise no_rdds("DataFrame.toJSON")
 
 
-def _foreach(self: Any, f: Callable[[Any], None]) -> None:
-    """PySpark's collects an empty result for every row."""
-
-    def each(rows: Any) -> None:
-        for row in rows:
-            f(row)
-
-    self.foreachPartition(each)
-
-
 def patch() -> None:
     _patch_constructor()
     _patch_column_access()
@@ -261,5 +262,4 @@ def patch() -> None:
     DataFrame.isEmpty = _as_action(DataFrame.isEmpty)
     DataFrame.rdd = property(_rdd)
     DataFrame.toJSON = _to_json
-    DataFrame.foreach = functools.wraps(DataFrame.foreach)(_foreach)
     Column.outer = _outer

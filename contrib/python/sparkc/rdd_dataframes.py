@@ -24,6 +24,7 @@ from pyspark.sql.connect.types import pyspark_types_to_proto_types
 
 from .client import Client
 from .errors import unsupported
+from .parity.local_data import inference, renamed
 from .rdd_jobs import Cached, Scheduler, classic_errors
 from .rdd_lineage import Inputs, Node
 from .rdd_plans import Branch, Planner, Rows, arranged, in_worker
@@ -37,11 +38,6 @@ REPARTITIONED = re.compile(
 )
 PARSE_FORMATS = {"csv": 1, "json": 2, "xml": 3}  # of the relation Parse
 ROWS_TO_INFER = 100
-INFERENCE_SETTINGS = {
-    "infer_dict_as_struct": "spark.sql.pyspark.inferNestedDictAsStruct.enabled",
-    "infer_array_from_first_element": "spark.sql.pyspark.legacy.inferArrayTypeFromFirstElement.enabled",
-    "infer_map_from_first_pair": "spark.sql.pyspark.legacy.inferMapTypeFromFirstPair.enabled",
-}
 
 
 def _context_of(session: Any) -> Any:
@@ -113,10 +109,8 @@ def _to_json(df: Any, use_unicode: bool = True) -> Any:
 # ---- createDataFrame ----
 
 
-def _infer(session: Any, rdd: Any, names: list[str] | None, ratio: float | None) -> Any:
-    options = {name: session.conf.get(key, "false").lower() == "true" for name, key in INFERENCE_SETTINGS.items()}
-    options["prefer_timestamp_ntz"] = session.conf.get("spark.sql.timestampType").upper() == "TIMESTAMP_NTZ"
-    infer = functools.partial(types._infer_schema, names=names, **options)
+def _infer(session: Any, rdd: Any, names: Sequence[str], ratio: float | None) -> Any:
+    infer = inference(session, names)
     if ratio is not None:
         return (rdd.sample(False, float(ratio)) if ratio < 0.99 else rdd).map(infer).reduce(types._merge_type)
     schema = infer(rdd.first())
@@ -135,14 +129,8 @@ def _as_rows(session: Any, rdd: Any, schema: Any, ratio: float | None, verifies:
     if isinstance(schema, str):
         schema = session._parse_ddl(schema)
     if schema is None or isinstance(schema, (list, tuple)):
-        names = list(schema or ())
-        inferred = _infer(session, rdd, list(names) or None, ratio)
-        if len(names) > len(inferred):
-            lengths = {"expected_length": str(len(names)), "actual_length": str(len(inferred))}
-            raise PySparkValueError(errorClass="AXIS_LENGTH_MISMATCH", messageParameters=lengths)
-        names += inferred.names[len(names) :]
-        fields = [types.StructField(name, f.dataType, f.nullable) for name, f in zip(names, inferred, strict=True)]
-        return rdd.map(types._create_converter(inferred)), types.StructType(fields)
+        inferred = _infer(session, rdd, schema or (), ratio)
+        return rdd.map(types._create_converter(inferred)), renamed(inferred, schema or ())
     if not isinstance(schema, types.DataType):
         raise PySparkTypeError(f"The schema must be a DataType, a string or a list, not {type(schema).__name__}.")
     is_struct = isinstance(schema, types.StructType)

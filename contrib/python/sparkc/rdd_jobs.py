@@ -67,7 +67,6 @@ class Scheduler:
         self.jobs = Jobs()
         self.unused: collections.deque[Any] = collections.deque()
         self.losses = 0
-        self._pinned: set[Command] = set()  # a DataFrame may outlive its RDD, for example as a view
         self._lock = threading.RLock()
 
     def release(self, nodes: Sequence[Node] = ()) -> None:
@@ -170,5 +169,5 @@ class Scheduler:
         if node.session not in (None, session):
             raise unsupported("a DataFrame of an RDD that comes from another session's DataFrame", "Use one session.")
         steps = (each.step for each in node.lineage() if isinstance(each, Transform))
-        self._pinned.update(part for step in steps for part in step if isinstance(part, Command))
+        self.application.pinned_commands.update(part for step in steps for part in step if isinstance(part, Command))
         return self._attempt(node, session, lambda planner, branches: planner.to_dataframe(branches, schema))

@@ -18,7 +18,7 @@ from pyspark.sql import SparkSession as ClassicSession
 from pyspark.sql.connect.catalog import Catalog
 from pyspark.sql.connect.session import SparkSession as ConnectSession
 
-from . import call_site, conversions, dataframe, streaming, uploads
+from . import call_site, dataframe, parity, streaming, uploads  # noqa: F401
 from .application import Application
 from .client import Client
 from .context import SparkContext, StockContext
@@ -149,7 +149,6 @@ for names in CLASSIC_CLASSES:
     _inherit_from_classic(*names)
 _patch_create_table()
 _patch_call_sites()
-conversions.patch()
 dataframe.patch()
 streaming.patch()
 if StockContext is not object:  # pyspark-client has no RDDs

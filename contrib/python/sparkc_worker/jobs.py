@@ -9,6 +9,7 @@ from collections.abc import Callable
 from pyspark.errors import PySparkRuntimeError
 
 from . import (
+    arrow_rows,
     artifacts,
     data_sources,
     foreach,
@@ -55,6 +56,7 @@ RUNNERS: dict[int, Callable[[Job], None]] = {
     foreach.EVAL_TYPE: foreach.run,
 }
 
+arrow_rows.patch()
 shuffles.install()
 if stock.HAS_SHORTCUTS:
     series.install()

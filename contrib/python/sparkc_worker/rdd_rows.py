@@ -2,25 +2,18 @@
 
 from __future__ import annotations
 
-import inspect
 import itertools
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 import pyarrow as pa
-from pyspark.sql.conversion import ArrowTableToRowsConversion
 from pyspark.sql.pandas.types import to_arrow_type
 from pyspark.sql.types import NullType, StructField, StructType
 
 from . import rows
+from .arrow_rows import call_with_known, to_rows
 
 BATCH_ROWS = 4096
-
-
-def _call(function: Callable[..., Any], *args: Any, **options: Any) -> Any:
-    """With those of the options that this version of PySpark has."""
-    known = inspect.signature(function).parameters
-    return function(*args, **{key: value for key, value in options.items() if key in known})
 
 
 def encode(batch: Any) -> bytes:
@@ -32,14 +25,13 @@ def encode(batch: Any) -> bytes:
 
 def decode(schema: Any, binary_as_bytes: bool, data: bytes) -> Any:
     """The Rows of an encoded batch."""
-    table = pa.ipc.open_stream(data).read_all()
-    return _call(ArrowTableToRowsConversion.convert, table, schema, binary_as_bytes=binary_as_bytes)
+    return to_rows(pa.ipc.open_stream(data), schema, binary_as_bytes)
 
 
 def to_batches(values: Iterable[Any], schema: Any) -> Iterator[Any]:
     """As in Spark, a value that was not verified and has the wrong type becomes null."""
     as_tuple = StructType([StructField(name, NullType()) for name in schema.names]).toInternal
-    writers = [rows.to_arrow(f.dataType, _call(to_arrow_type, f.dataType, timezone="UTC")) for f in schema]
+    writers = [rows.to_arrow(f.dataType, call_with_known(to_arrow_type, f.dataType, timezone="UTC")) for f in schema]
     iterator = iter(values)
     while batch := [as_tuple(value) or (None,) * len(writers) for value in itertools.islice(iterator, BATCH_ROWS)]:
         if lengths := set(map(len, batch)) - {len(writers)}:

@@ -7,8 +7,8 @@ null. So does this. Otherwise PySpark's converters and pyarrow coerce the result
 from __future__ import annotations
 
 import decimal
-import inspect
 import json
+import math
 from collections.abc import Callable, Sequence
 from typing import Any
 
@@ -21,6 +21,7 @@ from pyspark.sql.pandas.types import to_arrow_type
 from pyspark.util import fail_on_stopiteration
 
 from . import lists, stock
+from .arrow_rows import call_with_known, with_microseconds
 from .job import Function, Job
 
 Converter = Callable[[Any], Any]
@@ -46,10 +47,21 @@ def _decimal(t: Any) -> Converter:
     return convert
 
 
+def _java_double(v: float) -> str:
+    if not math.isfinite(v):
+        return str(decimal.Decimal(v))
+    if not v or 1e-3 <= abs(v) < 1e7:
+        return repr(v)
+    digits, _, exponent = f"{decimal.Decimal(repr(v)).normalize(decimal.Context()):E}".partition("E")
+    return f"{digits}{'' if '.' in digits else '.0'}E{int(exponent)}"
+
+
 def _string(v: Any) -> Any:
     """As Java would print the unpickled value."""
     if v is None or isinstance(v, str):
         return v
+    if isinstance(v, float):
+        return _java_double(float(v))
     if isinstance(v, list):
         return "[" + ", ".join("null" if item is None else _string(item) for item in v) + "]"
     if isinstance(v, dict):
@@ -105,12 +117,12 @@ def to_python(job: Job, t: Any) -> Callable[[Any], list[Any]]:
         "none_on_identity": True,
         "binary_as_bytes": job.is_on("spark.sql.execution.pyspark.binaryAsBytes", True),
     }
-    is_plain = t.typeName() in PLAIN
-    known = inspect.signature(create).parameters
-    convert = None if is_plain else create(t, **{key: value for key, value in options.items() if key in known})
+    convert = None if t.typeName() in PLAIN else call_with_known(create, t, **options)
 
     def values(array: Any) -> list[Any]:
-        return [convert(value) for value in lists.to_list(array)] if convert else lists.to_list(array)
+        return (
+            [convert(value) for value in lists.to_list(with_microseconds(array))] if convert else lists.to_list(array)
+        )
 
     return values
 

@@ -19,6 +19,7 @@ import pyspark
 from pyspark import worker
 from pyspark.sql.pandas.serializers import ArrowStreamSerializer
 
+from .arrow_rows import map_leaves
 from .job import Function, Job
 
 VERSION = tuple(int(part) for part in pyspark.__version__.split(".")[:2])
@@ -177,18 +178,8 @@ def as_declared(job: Job, columns: Sequence[Any], names: Sequence[str]) -> Any:
     batch = pa.RecordBatch.from_arrays(columns, names)
     if not job.is_on(LARGE_TYPES, False):
         return batch
-    return batch.cast(pa.schema([_with_large_types(field) for field in batch.schema]))
-
-
-def _with_large_types(field: Any) -> Any:
-    t = field.type
-    if pa.types.is_struct(t):
-        t = pa.struct([_with_large_types(child) for child in t])
-    elif pa.types.is_map(t):
-        t = pa.map_(_with_large_types(t.key_field), _with_large_types(t.item_field))
-    elif pa.types.is_list(t):
-        t = pa.list_(_with_large_types(t.value_field))
-    return field.with_type({pa.string(): pa.large_string(), pa.binary(): pa.large_binary()}.get(t, t))
+    large = {pa.string(): pa.large_string(), pa.binary(): pa.large_binary()}
+    return batch.cast(pa.schema(map_leaves(pa.struct(batch.schema), lambda t: large.get(t, t))))
 
 
 def emit_columns(job: Job) -> Callable[[Any], None]:

@@ -88,7 +88,9 @@ static struct sc_error *make_entries(struct describer *d, const struct sc_type *
     const struct sc_field pair[] = {{SC_STR("key"), map->fields[0].type, false},
                                     {SC_STR("value"), map->fields[1].type, map->fields[1].nullable}};
     SC_TRY(make_children(d, &entries, 1, ret));
-    return make_children(d, pair, 2, ret->children);
+    SC_TRY(make_children(d, pair, 2, ret->children));
+    ret->children->children[0].field.nullable = false; /* readers insist, also for the VOID keys of map() */
+    return NULL;
 }
 
 static struct sc_error *make_tagged_pair(struct describer *d, const struct sc_type *t, struct sc_ipc_output *ret) {

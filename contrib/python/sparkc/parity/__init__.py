@@ -1,0 +1,3 @@
+"""Importing this package patches PySpark's Connect client."""
+
+from . import grouped, literals, local_data, operations, readwriter, results, udfs  # noqa: F401

@@ -1,0 +1,161 @@
+"""createDataFrame of rows, pandas, NumPy and Arrow."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import warnings
+from collections.abc import Sequence
+from typing import Any, NamedTuple
+
+import numpy as np
+import pandas as pd
+import pyarrow as pa
+from pyspark.errors import PySparkValueError
+from pyspark.errors.exceptions.connect import SparkConnectException
+from pyspark.sql import DataFrame, types
+from pyspark.sql.connect.session import SparkSession
+from pyspark.sql.conversion import LocalDataToArrowConversion
+from pyspark.sql.pandas.types import from_arrow_schema
+
+from ..arrow_rows import call_with_known
+from . import local_rows
+from .override import Method, is_on, override
+
+ARROW = "spark.sql.execution.arrow.pyspark.enabled"
+FALLBACK = "spark.sql.execution.arrow.pyspark.fallback.enabled"
+INFERENCE_SETTINGS = {
+    "infer_dict_as_struct": "spark.sql.pyspark.inferNestedDictAsStruct.enabled",
+    "infer_array_from_first_element": "spark.sql.pyspark.legacy.inferArrayTypeFromFirstElement.enabled",
+    "infer_map_from_first_pair": "spark.sql.pyspark.legacy.inferMapTypeFromFirstPair.enabled",
+}
+
+
+def _prefers_ntz(session: Any) -> bool:
+    return bool(session.conf.get("spark.sql.timestampType").upper() == "TIMESTAMP_NTZ")
+
+
+def inference(session: Any, names: Sequence[str]) -> Method:
+    """From a row to its schema. It can be pickled."""
+    options = {name: is_on(session, key) for name, key in INFERENCE_SETTINGS.items()}
+    return functools.partial(
+        types._infer_schema, names=list(names) or None, prefer_timestamp_ntz=_prefers_ntz(session), **options
+    )
+
+
+def renamed(schema: Any, names: Sequence[str]) -> Any:
+    """The names may be fewer than the fields."""
+    if len(names) > len(schema):
+        lengths = {"expected_length": str(len(names)), "actual_length": str(len(schema))}
+        raise PySparkValueError(errorClass="AXIS_LENGTH_MISMATCH", messageParameters=lengths)
+    pairs = zip([*names, *schema.names[len(names) :]], schema, strict=True)
+    return types.StructType([types.StructField(name, field.dataType, field.nullable) for name, field in pairs])
+
+
+class _Converted(NamedTuple):
+    """Passes for a row through the stock method, which knows how its version uploads a table."""
+
+    table: Any
+
+
+def _patch_conversion() -> None:
+    convert = LocalDataToArrowConversion.convert
+
+    def unless_converted(data: Any, *args: Any, **kwargs: Any) -> Any:
+        return data[0].table if data and isinstance(data[0], _Converted) else convert(data, *args, **kwargs)
+
+    LocalDataToArrowConversion.convert = staticmethod(unless_converted)
+
+
+def _is_row(value: Any) -> bool:
+    return isinstance(value, (tuple, list, dict)) or hasattr(value, "__dict__")
+
+
+def _from_rows(stock: Method, session: Any, rows: list[Any], schema: Any, verifies: bool) -> Any:
+    if isinstance(schema, types.DataType) and not isinstance(schema, types.StructType):
+        has_rows = isinstance(schema, types.AtomicType) and all(
+            isinstance(r, (tuple, list)) and len(r) == 1 for r in rows
+        )
+        rows, schema = rows if has_rows else list(zip(rows)), types.StructType().add("value", schema)
+    elif not any(map(_is_row, rows)):
+        rows = list(zip(rows))
+    if not rows:
+        return stock(rows, schema)
+    if isinstance(schema, types.StructType):
+        return stock([_Converted(local_rows.to_table(rows, schema, verifies))], schema)
+    inferred = functools.reduce(types._merge_type, map(inference(session, schema or ()), rows))
+    if types._has_nulltype(inferred):
+        raise PySparkValueError(errorClass="CANNOT_DETERMINE_TYPE", messageParameters={})
+    return stock([_Converted(local_rows.to_table(rows, inferred, verifies))], renamed(inferred, schema or ()))
+
+
+def _names_of(data: Any, given: Sequence[str] | None) -> list[str]:
+    if given is None:
+        return list(map(str, data.columns))
+    return [*given, *(f"_{i + 1}" for i in range(len(given), len(data.columns)))]
+
+
+def _from_pandas_rows(stock: Method, session: Any, data: Any, schema: Any, verifies: bool) -> Any:
+    zone = session.conf.get("spark.sql.session.timeZone")
+    rows = call_with_known(session._convert_from_pandas, data, schema, zone, prefer_timestamp_ntz=_prefers_ntz(session))
+    rows = [tuple(None if value is pd.NA or value is pd.NaT else value for value in row) for row in rows]
+    return _from_rows(stock, session, rows, _names_of(data, None) if schema is None else schema, verifies)
+
+
+def _from_pandas_by_arrow(stock: Method, session: Any, data: Any, schema: Any) -> Any:
+    if isinstance(schema, types.DataType) or data.empty:
+        return stock(data, schema)
+    names = _names_of(data, schema)
+    if is_on(session, "spark.sql.execution.pandas.inferPandasDictAsMap"):
+        return stock(data).toDF(*names)
+    inferred = from_arrow_schema(pa.Schema.from_pandas(data, preserve_index=False), _prefers_ntz(session))
+    return stock(data, renamed(inferred, names))
+
+
+def _from_pandas(stock: Method, session: Any, data: Any, schema: Any, verifies: bool) -> Any:
+    if is_on(session, ARROW):
+        try:
+            return _from_pandas_by_arrow(stock, session, data, schema)
+        except Exception as e:
+            if isinstance(e, SparkConnectException) or data.empty or not is_on(session, FALLBACK):
+                raise
+            warnings.warn(f"createDataFrame converts row by row, because Arrow failed: {e}", stacklevel=5)
+    return _from_pandas_rows(stock, session, data, schema, verifies)
+
+
+def _from_arrow(stock: Method, session: Any, data: Any, schema: Any) -> Any:
+    if not len(data) and not isinstance(schema, types.DataType):
+        schema = renamed(from_arrow_schema(data.schema, _prefers_ntz(session)), schema or ())
+    return stock(data, schema)
+
+
+def _from_numpy(stock: Method, session: Any, data: Any, schema: Any) -> Any:
+    if data.ndim not in (1, 2) or (len(data) and not isinstance(schema, types.StructType)):
+        return stock(data, schema)
+    columns = [data] if data.ndim == 1 else list(data.T)
+    names = ["value"] if len(columns) == 1 else [f"_{i + 1}" for i in range(len(columns))]
+    return _from_arrow(stock, session, pa.table(columns, getattr(schema, "names", names)), schema)
+
+
+@override(SparkSession, "createDataFrame")
+def _create(
+    stock: Method, session: Any, data: Any, schema: Any = None, samplingRatio: Any = None, verifySchema: Any = None
+) -> Any:
+    """As in Spark, only the schema of an RDD is inferred from a sample."""
+    verifies = verifySchema is None or bool(verifySchema)
+    schema = session._parse_ddl(schema) if isinstance(schema, str) else schema
+    if isinstance(data, DataFrame) or not isinstance(schema, (types.DataType, list, tuple, type(None))):
+        return stock(data, schema)
+    if isinstance(data, (pa.Table, np.ndarray)):
+        return (_from_arrow if isinstance(data, pa.Table) else _from_numpy)(stock, session, data, schema)
+    if not isinstance(data, pd.DataFrame):
+        return _from_rows(stock, session, list(data), schema, verifies)
+    try:
+        return _from_pandas(stock, session, data, schema, verifies)
+    except (TypeError, ValueError):
+        with contextlib.suppress(Exception):  # the server takes more than Spark does, such as any uint64
+            return stock(data, schema)
+        raise
+
+
+_patch_conversion()

@@ -1,0 +1,1 @@
+../sparkc/arrow_rows.py

@@ -1,0 +1,14 @@
+"""Small programs give the answers that classic Spark gave (classic/README.md)."""
+
+from pathlib import Path
+
+import pytest
+from programs import output
+from server import SPARKC
+
+DIRECTORY = Path(__file__).with_name("classic")
+
+
+@pytest.mark.parametrize("name", sorted(path.name for path in DIRECTORY.glob("*.txt")))
+def test_answers(sandbox, name):
+    output(sandbox.run(SPARKC, "submit", "--master", "local[2]", DIRECTORY / "answers.py", DIRECTORY / name, TZ="UTC"))
