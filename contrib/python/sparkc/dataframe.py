@@ -118,12 +118,14 @@ def _weight(plan: Any) -> int:
 def _cannot_fail(plan: Any) -> bool:
     """A limit is mostly collected at once."""
     is_limit = isinstance(plan, plans.Limit) and isinstance(plan._child, _Kept)
-    return is_limit and isinstance(plan.limit, int) and plan.limit >= 0
+    return isinstance(plan, plans.CachedRemoteRelation) or (
+        is_limit and isinstance(plan.limit, int) and plan.limit >= 0
+    )
 
 
 def _analyze(plan: Any, client: Client) -> Any:
     """Returns the plan to use instead."""
-    if isinstance(plan, (_Serialized, plans.CachedRemoteRelation)) or _cannot_fail(plan):
+    if isinstance(plan, _Serialized):
         return plan
     _thread.saw_outer, _thread.commands = False, frozenset()
     relation = plan.plan(client)
@@ -147,7 +149,7 @@ def _patch_constructor() -> None:
             return
         initialize(self, plan, session)
         client = getattr(session, "_client", None)
-        if isinstance(client, Client) and not _thread.in_action:
+        if isinstance(client, Client) and not _thread.in_action and not _cannot_fail(plan):
             self._plan = _analyze(plan, client)
 
     DataFrame.__init__ = __init__
@@ -187,6 +189,24 @@ def _has_column(df: Any, name: str) -> bool:
     return name in plan.names
 
 
+class _Owner:
+    """Keeps a column's DataFrame on the server, which tells by it what attribute the column is. It is not pickled."""
+
+    def __init__(self, plan: Any) -> None:
+        self._plan = plan
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return type(None), ()
+
+
+def _owned(df: Any, column: Any) -> Any:
+    plan = df._plan
+    if not isinstance(plan, _Serialized):
+        plan = df._plan._analyzed = vars(plan).get("_analyzed") or _analyze(plan, df._session._client)
+    column._expr._owner = _Owner(plan)
+    return column
+
+
 def _patch_column_access() -> None:
     get_attribute, get_item = DataFrame.__getattr__, DataFrame.__getitem__
 
@@ -200,30 +220,36 @@ def _patch_column_access() -> None:
             raise no_jvm(name)
         if not (not name.startswith("_") if isinstance(self._plan, _Correlated) else _has_column(self, name)):
             raise PySparkAttributeError(errorClass="ATTRIBUTE_NOT_SUPPORTED", messageParameters={"attr_name": name})
-        return self._col(name)
+        return _owned(self, self._col(name))
 
     def __getitem__(self: Any, item: Any) -> Any:
         if isinstance(item, int) and is_ours(self):
             item = self.columns[item]
-        if not (isinstance(item, str) and item != "*" and is_ours(self)):
+        if not (isinstance(item, str) and is_ours(self)):
             return get_item(self, item)
+        if item == "*":
+            return _owned(self, get_item(self, item))
         if not isinstance(self._plan, _Correlated) and not _has_column(self, item):
             self.select(item)  # a nested field or another spelling; or else the server's error
-        return self._col(item)
+        return _owned(self, self._col(item))
 
     DataFrame.__getattr__, DataFrame.__getitem__ = __getattr__, __getitem__
 
 
-def _in_own_session(checkpoint: Callable[..., Any]) -> Callable[..., Any]:
-    """PySpark binds a checkpoint's result to the active session, which may be another."""
+def checkpoint(df: Any, command: Any) -> Any:
+    """PySpark would forget the observations, and bind the result to the active session, which may be another."""
+    _, properties, df._execution_info = df._session.client.execute_command(command, df._plan.observations)
+    result = properties["checkpoint_command_result"]
+    result._session = result._plan._spark_session = df._session
+    return result
 
-    @functools.wraps(checkpoint)
-    def method(self: Any, *args: Any, **kwargs: Any) -> Any:
-        result = checkpoint(self, *args, **kwargs)
-        result._session = result._plan._spark_session = self._session
-        return result
 
-    return method
+def _checkpoint(self: Any, eager: bool = True) -> Any:
+    return checkpoint(self, plans.Checkpoint(self._plan, False, eager).command(self._session.client))
+
+
+def _local_checkpoint(self: Any, eager: bool = True, storageLevel: Any = None) -> Any:
+    return checkpoint(self, plans.Checkpoint(self._plan, True, eager, storageLevel).command(self._session.client))
 
 
 def _patch_checkpoints() -> None:
@@ -237,8 +263,8 @@ def _patch_checkpoints() -> None:
             release_now(self)
 
     plans.CachedRemoteRelation.__del__ = __del__
-    DataFrame.checkpoint = _in_own_session(DataFrame.checkpoint)
-    DataFrame.localCheckpoint = _in_own_session(DataFrame.localCheckpoint)
+    DataFrame.checkpoint = functools.wraps(DataFrame.checkpoint)(_checkpoint)
+    DataFrame.localCheckpoint = functools.wraps(DataFrame.localCheckpoint)(_local_checkpoint)
 
 
 def _rdd(self: object) -> None:

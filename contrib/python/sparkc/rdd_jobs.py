@@ -15,7 +15,6 @@ from pyspark.errors.exceptions.connect import PythonException, SparkConnectExcep
 from . import rdd_files
 from .application import JOB_GROUP, Application
 from .broadcast import Command
-from .errors import unsupported
 from .rdd_errors import Py4JJavaError, job_error
 from .rdd_lineage import Collection, Node, Transform, parents_first
 from .rdd_plans import Branch, Planner
@@ -166,8 +165,6 @@ class Scheduler:
         return [results.get(partition, b"") for partition in partitions]
 
     def to_dataframe(self, node: Node, session: Any, schema: Any) -> Any:
-        if node.session not in (None, session):
-            raise unsupported("a DataFrame of an RDD that comes from another session's DataFrame", "Use one session.")
         steps = (each.step for each in node.lineage() if isinstance(each, Transform))
         self.application.pinned_commands.update(part for step in steps for part in step if isinstance(part, Command))
         return self._attempt(node, session, lambda planner, branches: planner.to_dataframe(branches, schema))

@@ -263,8 +263,6 @@ class Coalesce(Node):
 
 class _Combination(Node):
     def __init__(self, *parents: Node) -> None:
-        if len({parent.session for parent in parents} - {None}) > 1:
-            raise unsupported("combining the RDDs of DataFrames of different sessions", "Use one session.")
         super().__init__(parents[0].scheduler, *parents)
         self.width = parents[0].width
 

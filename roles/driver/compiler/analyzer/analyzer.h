@@ -55,11 +55,12 @@ struct sc_an_char { /* a column of char(n) */
 struct sc_lineage_ref {
     const struct sc_lineage *node;
     uint32_t shift; /* added to the attribute ids in it and below it */
+    bool is_aliased; /* the qualifiers in it are out of sight */
 };
 
 struct sc_lineage {
     uint32_t plan_id;
-    bool by_position; /* as sc_ast_rel's */
+    bool by_position, replaces; /* as sc_ast_rel's */
     uint32_t n_cols, n_inputs;
     const struct sc_column *cols;
     const struct sc_lineage_ref *inputs;
@@ -175,7 +176,11 @@ struct sc_column {
     bool time_window;           /* what window() stands for: * leaves it out */
     bool origin;                /* _metadata: hidden, but for who names it */
     bool measure;               /* of a metric view: only measure() reads it (metrics.c) */
+    bool is_replacement;        /* fillna() or replace() has put it in the place of the column that had its qualifier */
     uint32_t same;              /* columns with the same number are the same value: no ambiguity between them */
+    /* Spark's expression ID: equal in all DataFrames that have the column without an alias in between, also in the
+     * copies that a self-join makes. 0: none. */
+    uint64_t identity;
 };
 
 /* A relation: its plan, which may have further columns in another order, and the columns that it shows. */
@@ -198,6 +203,10 @@ struct sc_resolved {
     const struct sc_an_char *chars;
     const struct sc_fact_request *const *tables;
 };
+
+/* Makes the columns of `to`, which lies in `a` and is not shared yet, the same attributes as those of `from`. */
+struct sc_error *sc_resolved_adopt_columns(struct sc_arena *a, const struct sc_resolved *from,
+                                           const struct sc_resolved *to);
 
 /* A resolved expression with the name that Spark would generate for it. */
 struct sc_typed {
@@ -239,6 +248,7 @@ struct sc_frame {
     struct sc_around around;       /* for subqueries; around.outer is the enclosing block */
     const struct sc_source *from;  /* NULL: no columns */
     uint8_t clause;                /* enum sc_clause */
+    bool is_dataframe_join;        /* its plan is widened afterwards, as that of a SELECT is */
     bool negated;                  /* the next IN (query) stands under NOT */
     bool in_aggregate;
     bool in_filter;                /* of that aggregate */

@@ -119,6 +119,7 @@ struct sc_ast_more {
     bool single_partition;               /* TABLE_ARG … WITH SINGLE PARTITION */
     const struct sc_field *declared;     /* ALIAS: the column's comment and metadata, in place of those that it inherits */
     const struct sc_lineage_ref *owner;  /* COLUMN with a plan_id: the lineage of that DataFrame, if it is known */
+    bool is_dropped;                     /* COLUMN with an owner: it is an argument of drop() */
     const struct sc_python_function *python; /* CALL: what is called, whatever the name */
     const struct sc_ast_native *native;      /* likewise */
 };
@@ -272,6 +273,7 @@ struct sc_ast_rel {
     uint16_t depth;
     uint32_t plan_id;                   /* given by clients; 0: none */
     bool by_position;                   /* with plan_id: its column i stands for column i of its first input, if the names agree */
+    bool replaces;                      /* with by_position: those that it does not pass on have other values */
     struct sc_error_place at;
     struct sc_ast_alias alias;
     const struct sc_ast_sample *sample; /* TABLESAMPLE, applied below the alias; NULL: none */

@@ -1,5 +1,8 @@
 #include "caching.h"
 
+#include "roles/driver/cache/action.h"
+#include "roles/driver/compiler/analyzer/analyzer.h"
+
 #define REPLICATION_MAX 39 /* as in Spark */
 
 struct sc_error *sc_connect_level(struct sc_planner *p, const Connect__StorageLevel *m, struct sc_storage_level *ret) {
@@ -47,15 +50,20 @@ struct sc_error *sc_connect_storage_level(struct sc_planner *p, const Connect__R
     return NULL;
 }
 
-struct sc_error *sc_connect_checkpoint(struct sc_planner *p, const Connect__CheckpointCommand *m, struct sc_str id) {
+struct sc_error *sc_connect_checkpoint(struct sc_planner *p, const Connect__CheckpointCommand *m, struct sc_str id,
+                                       struct sc_dataframe **ret_observed) {
     struct sc_checkpoint how = {.is_local = m->local, .is_eager = m->eager, .level = {.use_memory = true}};
     struct sc_dataframe *df;
     struct sc_dataframe *checkpoint;
     if (m->storage_level)
         SC_TRY(sc_connect_level(p, m->storage_level, &how.level));
     SC_TRY(sc_plan_relation(p, m->relation, &df));
+    if (m->eager)
+        SC_TRY(sc_action_observe(p->session, p->cancel, *ret_observed = df));
     SC_TRY(sc_session_checkpoint(p->session, df, &how, p->cancel, &checkpoint));
-    struct sc_error *e = sc_plan_cache_keep(p->cache, id, checkpoint);
+    struct sc_error *e = sc_resolved_adopt_columns(&checkpoint->shared.mem, df->resolved, checkpoint->resolved);
+    if (!e)
+        e = sc_plan_cache_keep(p->cache, id, checkpoint);
     sc_shared_unref(checkpoint);
     return e;
 }

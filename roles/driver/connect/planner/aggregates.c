@@ -1,4 +1,5 @@
 /* groupBy(), rollup(), cube(), groupingSets(), pivot() and unpivot(). */
+#include "roles/common/conf/flag.h"
 #include "step.h"
 
 #define GROUP_TYPE(name) CONNECT__AGGREGATE__GROUP_TYPE__GROUP_TYPE_##name
@@ -114,7 +115,8 @@ struct sc_error *sc_plan_aggregate(struct sc_planner *p, const Connect__Aggregat
         return NULL;
     }
     struct sc_tree_list items = {0};
-    for (size_t i = 0; i < m->n_grouping_expressions; i++)
+    const bool shows_keys = sc_conf_flag(sc_session_conf(p->session), "spark.sql.retainGroupColumns", true);
+    for (size_t i = 0; shows_keys && i < m->n_grouping_expressions; i++)
         sc_tree_add(p, &items, keys[i]);
     for (size_t i = 0; i < m->n_aggregate_expressions; i++)
         sc_tree_add(p, &items, aggregates[i]);

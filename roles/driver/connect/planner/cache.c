@@ -1,5 +1,7 @@
 /* The DataFrames that a session keeps between requests: those that a client refers to by ID, and the most recently
  * used others by their digest. */
+#include <pthread.h>
+
 #include "step.h"
 
 #define RECENT_MAX 128u
@@ -12,15 +14,19 @@ struct recent {
 };
 
 struct sc_plan_cache {
-    struct sc_arena mem; /* of `kept` */
+    struct sc_plan_cache *home; /* whose `kept` is used: itself, or one that sessions share */
+    pthread_mutex_t lock;       /* of the next three */
+    struct sc_arena mem;        /* of `kept` */
     struct sc_map kept;
     size_t n_removed; /* since `mem` was new */
     uint64_t clock;
     struct recent recent[RECENT_MAX];
 };
 
-struct sc_error *sc_plan_cache_new(struct sc_plan_cache **ret) {
+struct sc_error *sc_plan_cache_new(struct sc_plan_cache *common, struct sc_plan_cache **ret) {
     SC_TRY_ALLOC(*ret = calloc(1, sizeof **ret));
+    (*ret)->home = common ? common : *ret;
+    pthread_mutex_init(&(*ret)->lock, NULL);
     return NULL;
 }
 
@@ -38,6 +44,7 @@ void sc_plan_cache_free(struct sc_plan_cache *c) {
     for (uint32_t i = 0; i < c->kept.n; i++) /* oldest first, so that no release cascades far */
         sc_shared_unref(c->kept.entries[i].value);
     sc_arena_free(&c->mem);
+    pthread_mutex_destroy(&c->lock);
     free(c);
 }
 
@@ -60,17 +67,29 @@ void sc_plan_cache_remember(struct sc_plan_cache *c, const struct sc_plan_digest
     *oldest = (struct recent){*d, sc_shared_ref(df), ++c->clock};
 }
 
-struct sc_dataframe *sc_plan_cache_kept(const struct sc_plan_cache *c, struct sc_str id) {
-    return sc_map_get(&c->kept, id);
+struct sc_error *sc_plan_find_kept(struct sc_planner *p, struct sc_str id, struct sc_dataframe **ret) {
+    struct sc_plan_cache *c = p->cache->home;
+    pthread_mutex_lock(&c->lock);
+    *ret = sc_map_get(&c->kept, id);
+    if (*ret)
+        sc_shared_ref(*ret);
+    pthread_mutex_unlock(&c->lock);
+    return *ret ? sc_hold_add(&p->hold, *ret) : NULL;
 }
 
 struct sc_error *sc_plan_cache_keep(struct sc_plan_cache *c, struct sc_str id, struct sc_dataframe *df) {
+    c = c->home;
+    pthread_mutex_lock(&c->lock);
     struct sc_dataframe *old = sc_map_get(&c->kept, id);
-    if (!old && c->kept.live >= KEPT_MAX)
+    const bool has_room = old || c->kept.live < KEPT_MAX;
+    const bool is_kept = has_room && sc_map_put(&c->mem, &c->kept, id, df);
+    if (is_kept)
+        sc_shared_ref(df);
+    pthread_mutex_unlock(&c->lock);
+    if (!has_room)
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("more than %u live DataFrames in a session", KEPT_MAX)});
-    if (!sc_map_put(&c->mem, &c->kept, id, df))
+    if (!is_kept)
         return sc_error_no_memory();
-    sc_shared_ref(df);
     sc_shared_unref(old);
     return NULL;
 }
@@ -93,7 +112,11 @@ static void compact(struct sc_plan_cache *c) {
 }
 
 void sc_plan_cache_remove(struct sc_plan_cache *c, struct sc_str id) {
-    sc_shared_unref(sc_map_remove(&c->kept, id));
+    c = c->home;
+    pthread_mutex_lock(&c->lock);
+    struct sc_dataframe *df = sc_map_remove(&c->kept, id);
     if (++c->n_removed > (size_t)c->kept.live + RECENT_MAX)
         compact(c);
+    pthread_mutex_unlock(&c->lock);
+    sc_shared_unref(df);
 }

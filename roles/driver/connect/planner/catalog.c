@@ -207,7 +207,8 @@ static struct sc_error *create_table(struct sc_planner *p, const Connect__Create
     if (m->schema)
         SC_TRY(declare_columns(p, m->schema, &s.create));
     SC_TRY(sc_resolve_hive_format(p->a, sc_session_conf(p->session), &s.create));
-    if (!sc_plan_cache_kept(p->cache, sc_str_c(mark))) {
+    SC_TRY(sc_plan_find_kept(p, sc_str_c(mark), &nothing.df));
+    if (!nothing.df) {
         SC_TRY(run(p, &s, &s.create.name, text, ret));
         SC_TRY(sc_plan_analyze(p, *ret, &nothing));
         if (p->step->plan_id >= 0)

@@ -1,4 +1,5 @@
 /* Operations that add, rename, drop and convert columns, and keep the rows. */
+#include "roles/driver/compiler/analyzer/analyzer.h"
 #include "step.h"
 
 struct sc_error *sc_plan_columns(struct sc_planner *p, const struct sc_plan_input *in, const char *const *names,
@@ -15,12 +16,13 @@ struct sc_error *sc_plan_columns(struct sc_planner *p, const struct sc_plan_inpu
     return n ? sc_plan_analyze(p, sc_tree_project(p, in->rel, items.v, items.n), ret) : NULL;
 }
 
+/* A column stays the same attribute only if its name is the schema's own string. */
 static struct sc_error *renamed(struct sc_planner *p, const struct sc_plan_input *in, const struct sc_str *names,
                                 const struct sc_ast_rel **ret) {
     struct sc_tree_list items = {0};
     for (uint32_t i = 0; i < in->schema->n; i++) {
         sc_tree_expr x = sc_tree_column(p, in, i);
-        sc_tree_add(p, &items, sc_str_eq(names[i], in->schema->fields[i].name) ? x : sc_tree_alias(p, x, names[i]));
+        sc_tree_add(p, &items, names[i].p == in->schema->fields[i].name.p ? x : sc_tree_alias(p, x, names[i]));
     }
     *ret = sc_tree_project(p, in->rel, items.v, items.n);
     return NULL;
@@ -103,6 +105,18 @@ struct sc_error *sc_plan_with_columns(struct sc_planner *p, const Connect__WithC
     return NULL;
 }
 
+bool sc_plan_mark_column(const struct sc_plan_input *in, const struct sc_plan_input *probe, bool *marks) {
+    const struct sc_column *wanted = probe->df->resolved->source.cols;
+    bool found = false;
+    for (uint32_t i = 0; i < in->schema->n; i++) { /* a first input keeps its attribute ids */
+        const struct sc_column *c = &in->df->resolved->source.cols[i];
+        if (c->attr.id == wanted->attr.id ||
+            (c->identity && c->identity == wanted->identity && c->same == wanted->same))
+            marks[i] = found = true;
+    }
+    return found;
+}
+
 /* A column that does not resolve drops nothing. */
 static struct sc_error *mark_dropped(struct sc_planner *p, const struct sc_plan_input *in, const Connect__Expression *m,
                                      bool *dropped) {
@@ -111,6 +125,8 @@ static struct sc_error *mark_dropped(struct sc_planner *p, const struct sc_plan_
     SC_TRY(sc_plan_expr(p, m, &x));
     if (x->kind != SC_A_COLUMN)
         return NULL;
+    if (x->more && x->more->owner) /* it was made just now */
+        ((struct sc_ast_more *)(uintptr_t)x->more)->is_dropped = true;
     struct sc_error *e = sc_plan_analyze(p, sc_tree_project(p, in->rel, &x, 1), &probe);
     if (e && (e->cls == SC_E_COLUMN_NOT_FOUND || e->cls == SC_E_COLUMN_NOT_FOUND_BARE ||
               e->cls == SC_E_DATAFRAME_COLUMN || e->cls == SC_E_FIELD_NOT_FOUND)) {
@@ -118,8 +134,7 @@ static struct sc_error *mark_dropped(struct sc_planner *p, const struct sc_plan_
         return NULL;
     }
     SC_TRY(e);
-    for (uint32_t i = 0; i < in->schema->n; i++) /* a first input keeps its attribute ids */
-        dropped[i] |= in->df->plan->out[i].id == probe.df->plan->out[0].id;
+    sc_plan_mark_column(in, &probe, dropped);
     return NULL;
 }
 

@@ -52,17 +52,14 @@ static struct sc_error *attribute(struct sc_planner *p, const Connect__Expressio
                                   struct sc_ast_expr **ret) {
     SC_TRY(new_node(p, SC_A_COLUMN, NULL, ret));
     SC_TRY(sc_plan_name(p, m->unparsed_identifier, &(*ret)->name));
-    if (!m->has_plan_id)
-        return NULL;
-    SC_TRY(sc_plan_id(m->plan_id, &(*ret)->plan_id));
-    return sc_plan_column_owner(p, m->plan_id, *ret);
+    return m->has_plan_id ? sc_plan_column_owner(p, m->plan_id, *ret) : NULL;
 }
 
 static struct sc_error *star(struct sc_planner *p, const Connect__Expression__UnresolvedStar *m,
                              struct sc_ast_expr **ret) {
     SC_TRY(new_node(p, SC_A_STAR, NULL, ret));
     if (!m->unparsed_target)
-        return m->has_plan_id ? sc_plan_id(m->plan_id, &(*ret)->plan_id) : NULL;
+        return m->has_plan_id ? sc_plan_column_owner(p, m->plan_id, *ret) : NULL;
     if (!sc_str_ends(sc_str_c(m->unparsed_target), SC_STR(".*")))
         return sc_plan_invalid("the target of a star does not end in .*");
     SC_TRY(sc_plan_name(p, m->unparsed_target, &(*ret)->name));

@@ -42,30 +42,6 @@ sc_tree_expr sc_plan_of_side(struct sc_planner *p, sc_tree_expr column, const st
     return x;
 }
 
-/* In df.join(df, df.k == df.k) each side of an equality means one side of the join, as Spark reads it. */
-static sc_tree_expr split_self_equality(struct sc_planner *p, sc_tree_expr x, const struct sc_ast_rel *join) {
-    if (x->kind != SC_A_CALL || x->n_args != 2 || x->name.n != 1)
-        return x;
-    struct sc_str name = x->name.parts[0];
-    if (sc_str_eqc(name, "and") || sc_str_eqc(name, "or"))
-        return SC_CALL(p, name.p, split_self_equality(p, x->args[0], join), split_self_equality(p, x->args[1], join));
-    const struct sc_ast_expr *l = x->args[0];
-    const struct sc_ast_expr *r = x->args[1];
-    if ((!sc_str_eqc(name, "=") && !sc_str_eqc(name, "<=>")) || l->kind != SC_A_COLUMN || r->kind != SC_A_COLUMN ||
-        !l->plan_id || l->plan_id != r->plan_id || l->name.n != 1 || r->name.n != 1 ||
-        !sc_tree_same_name(p, l->name.parts[0], r->name.parts[0]))
-        return x;
-    return SC_CALL(p, name.p, sc_plan_of_side(p, l, join->join.left), sc_plan_of_side(p, r, join->join.right));
-}
-
-/* The same join with such equalities split, for when its condition is ambiguous as it stands. */
-static const struct sc_ast_rel *self_join(struct sc_planner *p, struct sc_ast_rel r) {
-    if (!sc_plan_name_sides(p, &r))
-        return NULL;
-    r.join.on = split_self_equality(p, r.join.on, &r);
-    return sc_tree_rel(p, r);
-}
-
 bool sc_plan_allows_cross_joins(const struct sc_planner *p) {
     return sc_conf_flag(sc_session_conf(p->session), "spark.sql.crossJoin.enabled", true);
 }
@@ -87,10 +63,8 @@ struct sc_error *sc_plan_join(struct sc_planner *p, const Connect__Join *m, cons
         using[i] = sc_tree_copy(p, sc_str_c(m->using_columns[i]));
     r.join.using = using;
     r.join.n_using = (uint32_t)m->n_using_columns;
-    if (m->join_condition) {
+    if (m->join_condition)
         SC_TRY(sc_plan_expr(p, m->join_condition, &r.join.on));
-        p->step->fallback = self_join(p, r);
-    }
     *ret = sc_tree_rel(p, r);
     return NULL;
 }

@@ -12,17 +12,6 @@ static bool same_family(const struct sc_type *x, sc_tree_expr literal) {
            (x->id == SC_T_BOOLEAN && y->id == SC_T_BOOLEAN);
 }
 
-/* The position of the column that the name means; the number of columns for a field of one. */
-static struct sc_error *position_of(struct sc_planner *p, const struct sc_plan_input *in, const char *name,
-                                    uint32_t *ret) {
-    struct sc_plan_input probe;
-    SC_TRY(sc_plan_columns(p, in, &name, 1, &probe));
-    *ret = 0;
-    while (*ret < in->schema->n && (probe.schema->n != 1 || in->df->plan->out[*ret].id != probe.df->plan->out[0].id))
-        ++*ret;
-    return NULL;
-}
-
 /* Without names, or with "*", all columns are chosen. */
 static struct sc_error *choose(struct sc_planner *p, const struct sc_plan_input *in, char *const *names, size_t n,
                                bool **ret) {
@@ -31,13 +20,12 @@ static struct sc_error *choose(struct sc_planner *p, const struct sc_plan_input 
     for (uint32_t i = 0; i < in->schema->n; i++)
         (*ret)[i] = all;
     for (size_t k = 0; k < n && !all; k++) {
-        uint32_t i;
-        SC_TRY(position_of(p, in, names[k], &i));
-        if (i == in->schema->n)
+        struct sc_plan_input probe;
+        SC_TRY(sc_plan_columns(p, in, (const char *const *)names + k, 1, &probe));
+        if (probe.schema->n != 1 || !sc_plan_mark_column(in, &probe, *ret))
             return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("changing the nested field %s through DataFrame.na "
                                                                 "(use withField)",
                                                                 names[k])});
-        (*ret)[i] = true;
     }
     return NULL;
 }
@@ -51,7 +39,7 @@ static const struct sc_ast_rel *with_values(struct sc_planner *p, const struct s
                     values[i] ? sc_tree_alias(p, values[i], in->schema->fields[i].name) : sc_tree_column(p, in, i));
     struct sc_ast_rel *r = sc_tree_project(p, in->rel, items.v, items.n);
     if (r)
-        r->by_position = true;
+        r->by_position = r->replaces = true;
     return r;
 }
 

@@ -29,7 +29,9 @@ static struct sc_error *keep_alive(struct sc_planner *p, struct sc_dataframe *df
 struct sc_error *sc_plan_column_owner(struct sc_planner *p, int64_t plan_id, struct sc_ast_expr *column) {
     char id[sizeof SC_PLAN_KEPT_PREFIX + 20];
     (void)snprintf(id, sizeof id, SC_PLAN_KEPT_PREFIX "%" PRId64, plan_id);
-    struct sc_dataframe *df = sc_plan_cache_kept(p->cache, sc_str_c(id));
+    struct sc_dataframe *df;
+    SC_TRY(sc_plan_id(plan_id, &column->plan_id));
+    SC_TRY(sc_plan_find_kept(p, sc_str_c(id), &df));
     if (!df || !p->step || p->correlated) /* in a subquery, it may mean the outer query's column */
         return NULL;
     struct sc_ast_more *more = SC_NEW(p->a, struct sc_ast_more);

@@ -225,7 +225,7 @@ static struct sc_error *build(struct sc_planner *p, const Connect__Relation *r, 
 
 static struct sc_error *find_kept(struct sc_planner *p, const Connect__CachedRemoteRelation *m,
                                   struct sc_dataframe **ret) {
-    *ret = sc_plan_cache_kept(p->cache, sc_str_c(m->relation_id));
+    SC_TRY(sc_plan_find_kept(p, sc_str_c(m->relation_id), ret));
     return *ret ? NULL : SC_ERR(DATAFRAME_NOT_FOUND, {"dfId", m->relation_id});
 }
 
@@ -270,10 +270,8 @@ struct sc_error *sc_plan_relation(struct sc_planner *p, const Connect__Relation 
     bool is_reference = r->rel_type_case == CONNECT__RELATION__REL_TYPE_CACHED_REMOTE_RELATION;
     char id[sizeof SC_PLAN_KEPT_PREFIX + 20];
     (void)snprintf(id, sizeof id, SC_PLAN_KEPT_PREFIX "%" PRId64, has_id ? r->common->plan_id : -1);
-    if (is_reference && sc_str_eqc(sc_str_c(r->cached_remote_relation->relation_id), id)) {
-        SC_TRY(find_kept(p, r->cached_remote_relation, ret));
-        return sc_hold_add(&p->hold, sc_shared_ref(*ret));
-    }
+    if (is_reference && sc_str_eqc(sc_str_c(r->cached_remote_relation->relation_id), id))
+        return find_kept(p, r->cached_remote_relation, ret);
     SC_TRY(find_or_build(p, r, has_id && !keep && !is_reference, ret));
     return keep && (*ret)->resolved ? sc_plan_cache_keep(p->cache, sc_str_c(id), *ret) : NULL;
 }

@@ -22,7 +22,8 @@
 /* ---- cache.c: the DataFrames that a session keeps between requests ---- */
 
 struct sc_plan_cache;
-struct sc_error *sc_plan_cache_new(struct sc_plan_cache **ret);
+/* `common` outlives it, and holds the DataFrames with an ID for several sessions; NULL: it holds its own. */
+struct sc_error *sc_plan_cache_new(struct sc_plan_cache *common, struct sc_plan_cache **ret);
 void sc_plan_cache_free(struct sc_plan_cache *c); /* NULL is fine */
 /* Forgets the relations that were only remembered by their content: after a command or a change of settings. */
 void sc_plan_cache_invalidate(struct sc_plan_cache *c);

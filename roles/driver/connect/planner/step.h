@@ -18,14 +18,14 @@ struct sc_plan_digest {
     uint64_t words[2];
 };
 
-/* owners.c: gives a column with this plan ID the lineage of its DataFrame, if the session keeps that. */
+/* owners.c: gives a column this plan ID, and the lineage of its DataFrame if the session keeps that. */
 struct sc_error *sc_plan_column_owner(struct sc_planner *p, int64_t plan_id, struct sc_ast_expr *column);
 
 /* digest.c: of a relation's whole content. Those of the relations in it are kept in p->digests. */
 struct sc_error *sc_plan_digest(struct sc_planner *p, const Connect__Relation *r, const struct sc_plan_digest **ret);
 
 /* cache.c. What they return is borrowed, or NULL. */
-struct sc_dataframe *sc_plan_cache_kept(const struct sc_plan_cache *c, struct sc_str id);
+struct sc_error *sc_plan_find_kept(struct sc_planner *p, struct sc_str id, struct sc_dataframe **ret); /* p holds it */
 struct sc_dataframe *sc_plan_cache_recent(struct sc_plan_cache *c, const struct sc_plan_digest *d);
 void sc_plan_cache_remember(struct sc_plan_cache *c, const struct sc_plan_digest *d, struct sc_dataframe *df);
 
@@ -65,6 +65,9 @@ sc_tree_expr sc_tree_template(struct sc_planner *p, const char *sql, const struc
 /* columns.c: select() by names, as a client spells them; without names, the input itself. */
 struct sc_error *sc_plan_columns(struct sc_planner *p, const struct sc_plan_input *in, const char *const *names,
                                  size_t n, struct sc_plan_input *ret);
+
+/* Marks each occurrence in `in` of the one column that `probe` has selected of it. False: there is none. */
+bool sc_plan_mark_column(const struct sc_plan_input *in, const struct sc_plan_input *probe, bool *marks);
 
 /* aggregates.c: the distinct values of a pivot's column as literals, in order. Runs a query. */
 struct sc_error *sc_plan_pivot_values(struct sc_planner *p, const struct sc_ast_rel *from, sc_tree_expr column,

@@ -90,14 +90,15 @@ static struct sc_error *get_resources(struct sc_request *r) {
     return send_unlocked(r, &response);
 }
 
-static struct sc_error *checkpoint(struct sc_request *r, const Connect__CheckpointCommand *m) {
+static struct sc_error *checkpoint(struct sc_request *r, const Connect__CheckpointCommand *m,
+                                   struct sc_dataframe **ret_observed) {
     Connect__ExecutePlanResponse response = CONNECT__EXECUTE_PLAN_RESPONSE__INIT;
     Connect__CheckpointCommandResult result = CONNECT__CHECKPOINT_COMMAND_RESULT__INIT;
     Connect__CachedRemoteRelation relation = CONNECT__CACHED_REMOTE_RELATION__INIT;
     pthread_mutex_lock(&r->server->mutex);
     struct sc_uuid id = sc_connect_new_uuid(r->server);
     pthread_mutex_unlock(&r->server->mutex);
-    SC_TRY(sc_connect_checkpoint(&r->planner, m, sc_str_c(id.text)));
+    SC_TRY(sc_connect_checkpoint(&r->planner, m, sc_str_c(id.text), ret_observed));
     relation.relation_id = id.text;
     result.relation = &relation;
     response.response_type_case = RESPONSE(CHECKPOINT_COMMAND_RESULT);
@@ -171,7 +172,7 @@ static struct sc_error *command(struct sc_request *r, const Connect__Command *m,
     case COMMAND(REGISTER_DATA_SOURCE):
         return changed(r, register_data_source(r, m->register_data_source));
     case COMMAND(CHECKPOINT_COMMAND):
-        return checkpoint(r, m->checkpoint_command);
+        return checkpoint(r, m->checkpoint_command, ret_observed);
     case COMMAND(REMOVE_CACHED_REMOTE_RELATION_COMMAND):
         return remove_relations(r, m->remove_cached_remote_relation_command);
     case COMMAND(GET_RESOURCES_COMMAND):

@@ -200,6 +200,11 @@ struct sc_error *sc_connect_new(const struct sc_connect_options *o, struct sc_co
         return SC_ERR(IO, {"action", "read"}, {"path", "the system's random numbers"}, {"reason", strerror(errno)});
     struct sc_connect *c = calloc(1, sizeof *c);
     SC_TRY_ALLOC(c);
+    struct sc_error *e = o->serves_one_program ? sc_plan_cache_new(NULL, &c->common_plans) : NULL;
+    if (e) {
+        free(c);
+        return e;
+    }
     c->options = *o;
     c->random = random;
     pthread_mutex_init(&c->mutex, NULL);
@@ -251,5 +256,6 @@ void sc_connect_stop(struct sc_connect *c) {
     pthread_cond_destroy(&c->stopping);
     pthread_cond_destroy(&c->model_released);
     pthread_mutex_destroy(&c->mutex);
+    sc_plan_cache_free(c->common_plans);
     free(c);
 }

@@ -34,6 +34,7 @@ struct sc_closed_session {
 
 struct sc_connect {
     struct sc_connect_options options;
+    struct sc_plan_cache *common_plans; /* NULL unless it serves one program */
     struct sc_grpc_server *grpc;
     struct sc_cancel shutdown;
     pthread_t reaper;

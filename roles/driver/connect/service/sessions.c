@@ -176,7 +176,7 @@ static struct sc_error *session_new(struct sc_connect *c, const struct sc_uuid *
         env.user = sc_str_c(s->user);
     struct sc_error *e = s->user ? sc_session_new(&env, &s->sql) : sc_error_no_memory();
     if (!e)
-        e = sc_plan_cache_new(&s->plans);
+        e = sc_plan_cache_new(c->common_plans, &s->plans);
     if (!e)
         e = sc_python_state_init(s);
     if (e)

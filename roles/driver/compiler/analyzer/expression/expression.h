@@ -30,23 +30,41 @@ struct sc_error *sc_an_use_column(struct sc_frame *f, const struct sc_ast_expr *
                                   uint32_t skip, struct sc_typed *ret);
 
 /* ---- lineage.c ---- */
+struct sc_source sc_lineage_columns(const struct sc_lineage *l);
+struct sc_lineage_ref sc_lineage_input(struct sc_lineage_ref ref, uint32_t i);
 /* Records the columns of r, which has a plan ID; an->inputs from `first_input` on become its inputs. */
 struct sc_error *sc_an_add_lineage(struct sc_an *an, const struct sc_ast_rel *r, size_t first_input,
                                    struct sc_source *s);
 /* df.a: a column with a plan ID. */
 struct sc_error *sc_an_dataframe_column(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret);
-/* df["*"]. `cols` has room for all columns of the FROM. */
-struct sc_error *sc_an_dataframe_star(struct sc_frame *f, const struct sc_ast_expr *x, const struct sc_column **cols,
-                                      uint32_t *ret_n);
+/* Its identity, or 0; and the FROM's column that it means, or NULL if that is none or several. */
+struct sc_error *sc_an_locate_column(struct sc_frame *f, const struct sc_ast_expr *x, uint64_t *ret_identity,
+                                     const struct sc_column **ret);
+/* df["*"] */
+struct sc_error *sc_an_dataframe_star(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_source *ret);
+
+/* ---- self_join.c ---- */
+/* The FROM has the columns of both sides. */
+struct sc_error *sc_an_split_self_equalities(struct sc_frame *f, uint32_t n_left, const struct sc_ast_expr **condition);
+
+/* ---- below.c ---- */
+/* The keys of that table that a join by name has hidden, and that the FROM no longer has. They are recovered. */
+struct sc_error *sc_an_keys_below(struct sc_frame *f, const struct sc_ast_name *table, struct sc_source *ret);
 /* Looks for a name that the FROM lacks in the DataFrames that it was made of. */
 struct sc_error *sc_an_name_below(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret,
                                   bool *ret_found);
 
 /* ---- missing.c ---- */
+/* filter(), sort() and repartition() reach columns that were projected away; the others only hidden ones. */
+bool sc_an_reaches_dropped(const struct sc_frame *f);
+enum sc_recovery { SC_THROUGH_UNARY, SC_THROUGH_JOINS };
 /* Can the FROM's plan be made to return this attribute from further down? If so, it will: see sc_an_widen. */
-struct sc_error *sc_an_recover(struct sc_frame *f, uint32_t id, struct sc_attr *ret, bool *ret_found);
+struct sc_error *sc_an_recover(struct sc_frame *f, uint32_t id, enum sc_recovery how, struct sc_attr *ret,
+                               bool *ret_found);
 /* The same for the _metadata of the files that a DataFrame's rows come from. */
 struct sc_error *sc_an_recover_origin(struct sc_frame *f, struct sc_attr *ret, bool *ret_found);
+struct sc_error *sc_an_use_origin(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret,
+                                  bool *ret_found); /* if x names it */
 /* The same through unions and joins, for one field of it, which is null in rows of no file. Returns in *ret_files how
  * many files one row may come from; *ret is set only if that is 1. */
 struct sc_error *sc_an_recover_file_field(struct sc_frame *f, const char *field, const struct sc_type *type,

@@ -43,15 +43,36 @@ static const struct sc_logical *plan_of(const struct sc_frame *f) {
     return f->select && f->from ? f->from->plan : NULL;
 }
 
-struct sc_error *sc_an_recover(struct sc_frame *f, uint32_t id, struct sc_attr *ret, bool *found) {
-    const struct sc_logical *n = plan_of(f);
-    while (n && !find_attr(n, id))
-        n = can_widen(n) ? n->children[0] : NULL;
-    *found = n != NULL;
-    if (!n)
-        return NULL;
-    *ret = *find_attr(n, id);
-    return note(f, ret, NULL);
+bool sc_an_reaches_dropped(const struct sc_frame *f) {
+    return f->select && f->select->dataframe && (f->clause == SC_CL_WHERE || f->clause == SC_CL_ORDER);
+}
+
+static bool returns_right_side(const struct sc_logical *join) {
+    return join->join.type != SC_JOIN_SEMI && join->join.type != SC_JOIN_ANTI;
+}
+
+static bool find_below(const struct sc_logical *n, uint32_t id, enum sc_recovery how, struct sc_attr *ret) {
+    while (!find_attr(n, id) && can_widen(n))
+        n = n->children[0];
+    const struct sc_attr *own = find_attr(n, id);
+    if (own)
+        *ret = *own;
+    if (own || how == SC_THROUGH_UNARY || n->op != SC_L_JOIN)
+        return own != NULL;
+    for (int side = 0; side <= returns_right_side(n); side++) {
+        if (find_below(n->children[side], id, how, ret)) {
+            ret->nullable |= n->join.type == SC_JOIN_FULL || n->join.type == (side ? SC_JOIN_LEFT : SC_JOIN_RIGHT);
+            return true;
+        }
+    }
+    return false;
+}
+
+struct sc_error *sc_an_recover(struct sc_frame *f, uint32_t id, enum sc_recovery how, struct sc_attr *ret,
+                               bool *found) {
+    const struct sc_logical *n = f->is_dataframe_join ? f->from->plan : plan_of(f);
+    *found = n && find_below(n, id, how, ret);
+    return *found ? note(f, ret, NULL) : NULL;
 }
 
 struct sc_error *sc_an_recover_origin(struct sc_frame *f, struct sc_attr *ret, bool *found) {
@@ -77,6 +98,14 @@ struct sc_error *sc_an_recover_origin(struct sc_frame *f, struct sc_attr *ret, b
     }
     *ret = sc_an_attr(an, last->name, last->type, last->nullable);
     return note(f, ret, leaf);
+}
+
+struct sc_error *sc_an_use_origin(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret, bool *found) {
+    struct sc_attr attr;
+    *found = false;
+    if (x->name.n && sc_an_name_eq(f->an, x->name.parts[0], SC_ORIGIN_COLUMN))
+        SC_TRY(sc_an_recover_origin(f, &attr, found));
+    return *found ? sc_an_use_column(f, x, &attr, 0, ret) : NULL;
 }
 
 static uint32_t files_per_row(const struct sc_logical *n) {
@@ -197,7 +226,7 @@ static struct sc_error *widen_branch(struct sc_an *an, struct sc_an_missing m, c
 
 static struct sc_error *widen(struct sc_an *an, const struct sc_an_missing *m, const struct sc_logical **plan) {
     const struct sc_logical *from = *plan;
-    const bool combines = m->file_field && (from->op == SC_L_UNION || from->op == SC_L_JOIN);
+    const bool combines = from->op == SC_L_JOIN || (m->file_field && from->op == SC_L_UNION);
     struct sc_logical *to;
     if (find_attr(from, m->attr.id))
         return NULL;
@@ -205,9 +234,14 @@ static struct sc_error *widen(struct sc_an *an, const struct sc_an_missing *m, c
         return read_file_field(an, m, plan);
     if (from->op != SC_L_RELATION && !combines && !can_widen(from))
         return SC_ERR(INTERNAL_ERROR, {"message", "A column that was projected away cannot be recovered."});
-    const uint32_t side = from->op == SC_L_JOIN && !files_per_row(from->children[0]);
+    const uint32_t side =
+        from->op == SC_L_JOIN &&
+        !(m->file_field ? files_per_row(from->children[0])
+                        : find_below(from->children[0], m->attr.id, SC_THROUGH_JOINS, &(struct sc_attr){0}));
     const bool is_last = side || sc_logical_info(from)->output == SC_L_OUTPUT_OWN;
     SC_TRY(insert_output(an, &m->attr, is_last ? from->n_out : from->children[0]->n_out, plan, &to));
+    if (side && !returns_right_side(from)) /* only its condition wants the column */
+        to->n_out--;
     if (from->op == SC_L_RELATION)
         return add_origin(an, to);
     if (from->op == SC_L_UNION) {

@@ -96,7 +96,9 @@ struct sc_error *sc_an_in_from(struct sc_frame *f, const struct sc_ast_expr *x, 
     SC_TRY(sc_an_find_column(f->an, f->from, x, &c, &skip));
     if (!(*found = c != NULL)) return NULL;
     SC_TRY(sc_an_no_measure(f->an, c, x->at));
-    return sc_an_use_column(f, x, &c->attr, skip, ret);
+    bool is_below = false;
+    if (skip && c->is_replacement && sc_an_reaches_dropped(f)) SC_TRY(sc_an_name_below(f, x, ret, &is_below));
+    return is_below ? NULL : sc_an_use_column(f, x, &c->attr, skip, ret);
 }
 
 /* ---- the select list ------------------------------------------------------------------------------------------------------- */
@@ -372,10 +374,12 @@ static struct sc_error *fitting(struct sc_an *an, struct sc_str pattern, const s
 
 struct sc_error *sc_an_star(struct sc_frame *f, const struct sc_ast_expr *x, uint32_t *ret_n, const struct sc_column ***ret) {
     uint32_t n = 0, total = f->from ? f->from->n : 0;
-    const struct sc_column **cols = SC_NEW_N(f->an->a, const struct sc_column *, total);
+    struct sc_source first = {0};
+    SC_TRY(x->plan_id ? sc_an_dataframe_star(f, x, &first) : sc_an_keys_below(f, &x->name, &first));
+    const struct sc_column **cols = SC_NEW_N(f->an->a, const struct sc_column *, (size_t)first.n + total);
     SC_TRY_ALLOC(cols);
     /* t.* shows the keys that JOIN … USING hid as well, before the rest */
-    if (x->plan_id) SC_TRY(sc_an_dataframe_star(f, x, cols, &n));
+    for (; n < first.n; n++) cols[n] = &first.cols[n];
     for (int pass = x->name.n ? 0 : 1; pass < 2 && !x->plan_id; pass++)
         for (uint32_t i = 0; i < total; i++) {
             const struct sc_column *c = &f->from->cols[i];

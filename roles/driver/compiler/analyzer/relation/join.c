@@ -128,6 +128,16 @@ static struct sc_error *merged_keys(struct sc_frame *f, const struct sc_ast_rel 
     return sc_an_project(an, s->plan, exprs, out, m + n, &s->plan);
 }
 
+static bool repeats_key(const struct sc_source *s, uint32_t i, const struct key *keys, uint32_t n) {
+    bool repeats = false;
+    for (uint32_t m = 0; m < 2 * n; m++) {
+        const struct sc_column *key = &s->cols[m % 2 ? keys[m / 2].r : keys[m / 2].l];
+        if (key == &s->cols[i]) return false;
+        repeats |= key->identity && key->identity == s->cols[i].identity && key->same == s->cols[i].same;
+    }
+    return repeats;
+}
+
 /* Keys first and once; both sides' own stay reachable by their qualified names. */
 static struct sc_error *using_columns(struct sc_frame *f, const struct sc_ast_rel *j, struct sc_source *s, const struct key *keys, uint32_t n) {
     struct sc_column *cols = SC_NEW_N(f->an->a, struct sc_column, (size_t)s->n + n);
@@ -143,7 +153,7 @@ static struct sc_error *using_columns(struct sc_frame *f, const struct sc_ast_re
     }
     uint32_t k = n;
     for (uint32_t i = 0; i < s->n; i++) {
-        if (s->cols[i].n_qualifier == UINT8_MAX) continue;
+        if (s->cols[i].n_qualifier == UINT8_MAX || repeats_key(s, i, keys, n)) continue;
         cols[k] = s->cols[i];
         for (uint32_t m = 0; m < n && type == SC_JOIN_FULL; m++) cols[k].hidden |= keys[m].l == i || keys[m].r == i;
         k++;
@@ -217,13 +227,25 @@ struct sc_error *sc_an_join(struct sc_an *an, const struct sc_around *around, co
     if (r->join.natural || r->join.n_using) SC_TRY(using_keys(an, r, &left, &right, &keys, &n_keys));
     if (n_keys) SC_TRY(using_condition(&f, r, ret, keys, n_keys, &on));
     if (r->join.on) {
-        SC_TRY(sc_an_condition(&f, r->join.on, &on));
+        const struct sc_ast_expr *condition = r->join.on;
+        f.is_dataframe_join = r->plan_id && !r->join.match;
+        if (f.is_dataframe_join) {
+            SC_TRY(sc_an_join_on(an, SC_JOIN_INNER, left.plan, right.plan, NULL, &ret->plan)); /* to find hidden keys in */
+            an->n_nodes--;
+            SC_TRY(sc_an_split_self_equalities(&f, left.n, &condition));
+        }
+        SC_TRY(sc_an_condition(&f, condition, &on));
         SC_TRY(sc_an_no_aggregates(an, &on, SC_CL_ON));
         if (r->join.right->lateral && !sc_expr_is_deterministic(on.e)) return sc_error_at(SC_ERR(LATERAL_ON_RANDOM, {"condition", sc_an_sql(an, on.label)}), on.at);
         SC_TRY(check_on(an, subs, &left, &right, r->at));
     }
     if (r->join.match) SC_TRY(sc_an_asof(&f, r->join.match, left.plan, &right.plan, &on.e));
     SC_TRY(sc_an_join_on(an, r->join.type, left.plan, right.plan, on.e, &ret->plan));
+    if (f.is_dataframe_join) {
+        for (size_t i = 0; i < an->missing.n; i++) an->missing.v[i].attr.nullable |= an->missing.v[i].from == ret && type != SC_JOIN_INNER;
+        SC_TRY(sc_an_widen(an, ret, &ret->plan));
+        sc_an_forget_missing(an, ret);
+    }
     shown(r->join.type, left.n, ret);
     return n_keys ? using_columns(&f, r, ret, keys, n_keys) : NULL;
 }

@@ -25,6 +25,7 @@ static void set_qualifier(struct sc_source *s, const struct sc_str parts[3], uin
     for (uint32_t i = 0; i < s->n; i++) {
         memcpy(s->cols[i].qualifier, parts, 3 * sizeof *parts);
         s->cols[i].n_qualifier = n;
+        s->cols[i].is_replacement = false;
     }
 }
 
@@ -32,7 +33,10 @@ static struct sc_error *rename_columns(struct sc_source *s, const struct sc_str 
     uint32_t visible = 0;
     for (uint32_t i = 0; i < s->n; i++) visible += !s->cols[i].hidden; /* which stand before the others */
     if (n != visible) return sc_error_at(SC_ERR(ALIAS_COUNT, {"numTarget", SC_F("%u", n)}, {"numExpr", SC_F("%u", visible)}), at);
-    for (uint32_t i = 0; i < n; i++) s->cols[i].attr.name = names[i];
+    for (uint32_t i = 0; i < n; i++) {
+        s->cols[i].attr.name = names[i];
+        s->cols[i].identity = 0;
+    }
     return NULL;
 }
 
@@ -230,6 +234,7 @@ struct sc_error *sc_an_relation(struct sc_an *an, const struct sc_around *around
     if (r->kind == SC_R_LATERAL_VIEW) /* a view's names are for what it adds */
         return NULL;
     SC_TRY(apply_alias(ret, &r->alias, r->at));
+    for (size_t i = first_input; i < an->inputs.n && (r->alias.name.n || r->kind == SC_R_TABLE); i++) an->inputs.v[i].is_aliased = true;
     if (r->plan_id) SC_TRY(sc_an_add_lineage(an, r, first_input, ret));
     return sc_an_hint_relation(an, r, ret);
 }

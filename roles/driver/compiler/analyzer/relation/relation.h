@@ -66,8 +66,9 @@ struct sc_time_window {                /* of a block */
 };
 /* Finds the block's window(…) or session_window(…): its column comes behind those of `from`, and for a window into the
  * plan, too. */
-struct sc_error *sc_an_time_windows(struct sc_frame *f, const struct sc_ast_select *b, struct sc_source *from,
-                                    const struct sc_logical **plan, struct sc_time_window *ret);
+struct sc_error *sc_an_time_windows(struct sc_frame *f, const struct sc_ast_select *b, const struct sc_ast_query *q,
+                                    struct sc_source *from, const struct sc_logical **plan, struct sc_time_window *ret);
+bool sc_an_has_time_window(const struct sc_ast_expr *x); /* not counting sessions; x may be NULL */
 /* Once the groups are known: the rows' sessions. With grouping sets those of each row alone, which
  * sc_an_sessions_of_sets merges above the Expand. */
 struct sc_error *sc_an_sessions(struct sc_an *an, const struct sc_time_window *w, const struct sc_typed *groups,

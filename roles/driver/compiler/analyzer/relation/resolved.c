@@ -237,7 +237,7 @@ struct sc_error *sc_an_import(struct sc_an *an, const struct sc_resolved *r, boo
     }
     for (uint32_t i = 0; i < r->n_tables; i++)
         SC_TRY(add_table(an, r->tables[i]));
-    const struct sc_lineage_ref lineage = {r->lineage.node, r->lineage.shift + c.shift};
+    const struct sc_lineage_ref lineage = {r->lineage.node, r->lineage.shift + c.shift, r->lineage.is_aliased};
     SC_TRY_ALLOC(sc_vec_push(an->a, &an->inputs, lineage));
     return NULL;
 }

@@ -67,7 +67,7 @@ static struct sc_error *where(struct block *b) {
 
 static struct sc_error *time_windows(struct block *b) {
     struct sc_frame f = frame(b, SC_CL_WHERE);
-    return sc_an_time_windows(&f, b->s, &b->from, &b->plan, &b->time);
+    return b->time.column.id ? NULL : sc_an_time_windows(&f, b->s, b->q, &b->from, &b->plan, &b->time);
 }
 
 static struct sc_error *star(struct block *b, struct sc_frame *f, const struct sc_ast_expr *x) {
@@ -531,7 +531,12 @@ static struct sc_column shown_column(const struct block *b, const struct sc_attr
         const struct sc_column *from = &b->from.cols[i];
         if (from->attr.id != e->col) continue;
         c.attr.declared = from->attr.declared;
-        if (!sc_str_eq(from->attr.name, out->name)) continue;
+        bool is_itself = !b->items.v[position].aliased && sc_an_name_eq(b->an, from->attr.name, out->name);
+        if (is_itself) {
+            c.same = from->same;
+            c.identity = from->identity;
+            c.is_replacement = from->is_replacement;
+        } else if (!sc_str_eq(from->attr.name, out->name)) continue;
         c.attr.unnamed = from->attr.unnamed;
         memcpy(c.qualifier, from->qualifier, sizeof c.qualifier);
         c.n_qualifier = from->n_qualifier;
@@ -593,6 +598,7 @@ static struct sc_error *resolve_block(struct sc_an *an, const struct sc_around *
     size_t refs[5] = {b.outer_refs};
     SC_TRY(from(&b));
     refs[1] = outer_refs(&b);
+    if (sc_an_has_time_window(s->where)) SC_TRY(time_windows(&b));
     SC_TRY(where(&b));
     SC_TRY(time_windows(&b));
     refs[2] = outer_refs(&b);

@@ -240,6 +240,26 @@ struct search {
     bool session;
 };
 
+bool sc_an_has_time_window(const struct sc_ast_expr *x) {
+    bool session;
+    if (!x || (x->kind == SC_A_CASE && sc_an_case_operand(x))) return false;
+    for (uint32_t i = 0; i < x->n_args; i++)
+        if (sc_an_has_time_window(x->args[i])) return true;
+    return is_time_window(x, &session) && !session;
+}
+
+static struct sc_error *search(struct search *s, const struct sc_ast_expr *x);
+
+static struct sc_error *search_keys(struct search *s, const struct sc_ast_sort *keys, uint32_t n) {
+    for (uint32_t i = 0; i < n; i++) SC_TRY(search(s, keys[i].expr));
+    return NULL;
+}
+
+static struct sc_error *search_over(struct search *s, const struct sc_ast_window *w) {
+    for (uint32_t i = 0; i < w->n_partition; i++) SC_TRY(search(s, w->partition[i]));
+    return search_keys(s, w->order, w->n_order);
+}
+
 static struct sc_error *search(struct search *s, const struct sc_ast_expr *x) {
     bool session;
     if (!x || x == s->shared) return NULL;
@@ -249,7 +269,7 @@ static struct sc_error *search(struct search *s, const struct sc_ast_expr *x) {
         if (operand) s->shared = operand;
         for (uint32_t i = 0; i < x->n_args; i++) SC_TRY(search(s, x->args[i]));
         s->shared = before;
-        return NULL;
+        return x->more && x->more->over ? search_over(s, x->more->over) : NULL;
     }
     const struct sc_expr *list, *end = NULL;
     SC_TRY(session ? session_of(s->f, x, &list, &end) : windows_of(s->f, x, &list));
@@ -270,11 +290,16 @@ static struct sc_error *search_groups(struct search *s, const struct sc_ast_grou
     return NULL;
 }
 
-struct sc_error *sc_an_time_windows(struct sc_frame *f, const struct sc_ast_select *b, struct sc_source *from, const struct sc_logical **plan, struct sc_time_window *ret) {
+struct sc_error *sc_an_time_windows(struct sc_frame *f, const struct sc_ast_select *b, const struct sc_ast_query *q, struct sc_source *from,
+                                    const struct sc_logical **plan, struct sc_time_window *ret) {
     struct sc_an *an = f->an;
     struct search s = {.f = f};
     for (uint32_t i = 0; i < b->n_items; i++) SC_TRY(search(&s, b->items[i]));
     SC_TRY(search_groups(&s, b->groups, b->n_groups));
+    for (uint32_t i = 0; i < b->n_windows; i++) SC_TRY(search_over(&s, b->windows[i]));
+    if (sc_an_has_time_window(b->where)) SC_TRY(search(&s, b->where));
+    if (q && !b->has_group) SC_TRY(search_keys(&s, q->order, q->n_order));
+    if (b->repartition) SC_TRY(search_keys(&s, b->repartition->keys, b->repartition->n_keys));
     *ret = (struct sc_time_window){0};
     if (!s.found) return NULL;
     const struct sc_type *t;
@@ -301,7 +326,7 @@ struct sc_error *sc_an_time_window_call(struct sc_frame *f, const struct sc_ast_
     *found = is_time_window(x, &session);
     if (!*found) return NULL;
     const struct sc_column *c = f->from && f->from->n ? &f->from->cols[f->from->n - 1] : NULL;
-    if (!c || !c->time_window) return sc_an_unsupported("a time window outside of a select list and GROUP BY", x->at);
+    if (!c || !c->time_window) return sc_an_unsupported("a time window in this clause (select it as a column first)", x->at);
     *ret = (struct sc_typed){.e = sc_an_column(f->an, &c->attr), .label = sc_label_text(f->an->a, c->attr.name), .at = x->at};
     return ret->e && ret->label ? NULL : sc_error_no_memory();
 }

@@ -89,8 +89,6 @@ static struct sc_error *splice(struct sc_an *an, const struct sc_source *in, con
             cols[i].attr.id = an->next_id++; /* a copy of another column */
         if (!is_new && !is_itself)
             SC_TRY_ALLOC(exprs[i] = sc_an_column(an, &cols[i].attr));
-        if (!is_new)
-            cols[i].same = cols[i].attr.id;
         out[i] = cols[i].attr;
     }
     *plan = *own->plan;
