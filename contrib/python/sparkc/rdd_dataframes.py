@@ -6,7 +6,6 @@ import copy
 import functools
 import json
 import re
-import uuid
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
@@ -16,6 +15,7 @@ from pyspark.serializers import NoOpSerializer
 from pyspark.sql import SparkSession as ClassicSession
 from pyspark.sql import types
 from pyspark.sql.connect import functions as F
+from pyspark.sql.connect import proto
 from pyspark.sql.connect.dataframe import DataFrame
 from pyspark.sql.connect.plan import LogicalPlan
 from pyspark.sql.connect.readwriter import DataFrameReader
@@ -23,9 +23,10 @@ from pyspark.sql.connect.session import SparkSession
 from pyspark.sql.connect.types import pyspark_types_to_proto_types
 
 from .client import Client
+from .dataframe import checkpoint
 from .errors import unsupported
 from .parity.local_data import inference, renamed
-from .rdd_jobs import Cached, Scheduler, classic_errors
+from .rdd_jobs import Scheduler, classic_errors, of_rdd
 from .rdd_lineage import Inputs, Node
 from .rdd_plans import Branch, Planner, Rows, arranged, in_worker
 
@@ -69,9 +70,10 @@ class DataFrameRows(Node):
         self._df = df.toDF(*(f"_{i}" for i in range(len(df.columns))))
 
     @functools.cached_property
-    def _numbered(self) -> Cached:
-        own = F.lit(uuid.uuid4().hex).alias("owner")  # equal plans would share an entry of the cache
-        return Cached(self.scheduler, self._df.select(F.expr("`physical row id`() AS seq"), "*", own))
+    def _numbered(self) -> Any:
+        """No later change of a table reaches it."""
+        df = self._df.select(F.expr("`physical row id`() AS seq"), "*")
+        return checkpoint(df, proto.Command(checkpoint_command={"relation": of_rdd(df), "local": True}))
 
     @functools.cached_property
     def _starts(self) -> Sequence[int]:
@@ -79,7 +81,7 @@ class DataFrameRows(Node):
         with classic_errors():
             if repartitioned := REPARTITIONED.match(self._df._explain_string(extended=True)):
                 return range(int(repartitioned[1]))
-            found = sorted(row[0] for row in self._numbered.df.selectExpr(ENGINE_PARTITION).distinct().collect())
+            found = sorted(row[0] for row in self._numbered.selectExpr(ENGINE_PARTITION).distinct().collect())
         return found[:: -(-len(found) // PARTITIONS_MAX)] if found else [0]
 
     def count_partitions(self) -> int:
@@ -87,7 +89,7 @@ class DataFrameRows(Node):
 
     def lower(self, planner: Planner, inputs: Inputs) -> list[Branch]:
         part = f"{_position(self._starts, 0, self.count)} AS part"
-        rows = self._numbered.df.selectExpr(part, "0 AS source", "seq", *self._df.columns)
+        rows = self._numbered.selectExpr(part, "0 AS source", "seq", *self._df.columns)
         rows = rows.unionByName(planner.markers(self.count), allowMissingColumns=True)
         return [Branch(Rows(arranged(rows, self.count)), self.count, reader=("arrow",))]
 

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import collections
 import contextlib
+import copy
 import itertools
 import threading
+import weakref
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any, TypeVar
 
@@ -26,16 +28,11 @@ CHECKPOINT_LOST = "CHECKPOINT_RDD_BLOCK_ID_NOT_FOUND"
 T = TypeVar("T")
 
 
-class Cached:
-    """A DataFrame that is in the engine's cache for as long as this object lives."""
-
-    def __init__(self, scheduler: Scheduler, df: Any, level: Any = StorageLevel.MEMORY_AND_DISK) -> None:
-        self._unused = scheduler.unused
-        self.df = df
-        df.persist(level)
-
-    def __del__(self) -> None:
-        self._unused.append(self.df)  # a call from inside the garbage collector could deadlock in gRPC
+def of_rdd(df: Any) -> Any:
+    """Its relation, marked: clearCache() leaves it if it is cached, and it keeps its lineage in a checkpoint."""
+    relation = copy.deepcopy(df._plan.plan(df._session.client))
+    relation.common.source_info = "sparkc:rdd"
+    return relation
 
 
 class Kept:
@@ -45,7 +42,12 @@ class Kept:
         self.branch = branch
         self.losses = scheduler.losses
         is_checkpoint = branch.rows.is_cut and branch.rows.stages == 1
-        self._cached = None if is_checkpoint else Cached(scheduler, branch.rows.df, level)
+        if not is_checkpoint:
+            df = branch.rows.df
+            df._session.client._analyze(method="persist", relation=of_rdd(df), storage_level=level)
+            # A call from inside the garbage collector could deadlock in gRPC. Unlike __del__, this keeps the DataFrame
+            # from being finalized in the same cycle.
+            weakref.finalize(self, scheduler.unused.append, df)
 
 
 @contextlib.contextmanager

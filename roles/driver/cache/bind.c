@@ -1,13 +1,14 @@
 /* Makes a statement read datasets. One pass finds the subplans that are cached; a second one replaces the outermost of
  * them, so that nothing is computed that a larger dataset already contains. */
 #include "action.h"
+#include "file_index.h"
 #include "private.h"
+#include "roles/common/storage/path.h"
 #include "roles/driver/compiler/subplan.h"
 
 struct match {
     const struct sc_logical *node; /* the key */
     struct sc_cache_entry *entry;  /* the statement holds it */
-    uint64_t files;
 };
 
 struct rewrite {
@@ -33,26 +34,39 @@ static struct sc_error *scan_of(struct sc_arena *a, const struct sc_logical *n, 
     return NULL;
 }
 
-/* ---- listing files again ---- */
+/* ---- the files of a cached plan ---- */
 
-static bool same_columns(const struct sc_schema *a, const struct sc_schema *b) {
-    bool same = a->n == b->n;
-    for (uint32_t i = 0; same && i < a->n; i++)
-        same = sc_str_eq(a->fields[i].name, b->fields[i].name) && sc_type_eq(a->fields[i].type, b->fields[i].type);
-    return same;
-}
+struct lineage {
+    struct sc_rewriter rewriter;
+    const struct sc_cache_entry *entry;
+    uint64_t files; /* of its tables of the catalog */
+    bool has_other_files;
+};
 
-/* A DataFrame over a path keeps the files that it found when it was created, but a cached one follows writes. */
-static struct sc_error *list_again(struct sc_rewriter *r, const struct sc_logical *n, const struct sc_logical **ret) {
-    struct sc_run *x = SC_CONTAINER_OF(r, struct rewrite, rewriter)->x;
-    const struct sc_table *table = n->op == SC_L_RELATION ? n->relation.rel->table : NULL;
-    const struct sc_relation *now;
+/* The statement may have read the same path at another time. What is cached has the files of the read that was cached.
+ */
+static struct sc_error *use_cached_files(struct sc_rewriter *r, const struct sc_logical *n,
+                                         const struct sc_logical **ret) {
+    struct lineage *l = SC_CONTAINER_OF(r, struct lineage, rewriter);
+    const struct sc_relation *own = n->op == SC_L_RELATION ? n->relation.rel : NULL;
+    struct sc_file_index *index = NULL;
+    struct sc_fingerprint f;
     *ret = NULL;
-    if (!table || table->schema.n) /* every statement lists the tables of the catalog */
+    if (!own || !own->table)
         return NULL;
-    SC_TRY(sc_catalog_relation(x->s->env.catalog, &x->scope, &x->r->hold, table, &now));
-    return same_columns(&now->schema, &n->relation.rel->schema) ? scan_of(x->a, n, now, n->relation.columns, ret)
-                                                                : NULL;
+    SC_TRY(sc_fingerprint(n, NULL, NULL, &f));
+    l->files += own->index || own->deferred ? 0 : f.files;
+    for (size_t i = 0; i < l->entry->inputs.n && index != own->index; i++)
+        if (sc_digest_eq(l->entry->inputs.v[i].scan, f.plan))
+            index = l->entry->inputs.v[i].index;
+    if (!index || index == own->index)
+        return NULL;
+    struct sc_relation *cached = SC_NEW(r->a, struct sc_relation);
+    SC_TRY_ALLOC(cached);
+    *cached = *own;
+    cached->index = index;
+    l->has_other_files |= sc_file_index_differs(index, own->index);
+    return scan_of(r->a, n, cached, n->relation.columns, ret);
 }
 
 /* ---- datasets ---- */
@@ -65,22 +79,27 @@ static struct sc_error *note_match(const struct sc_logical *n, const struct sc_f
     SC_TRY(sc_hold_add(&w->x->r->hold, entry));
     struct match *m = SC_NEW(w->x->a, struct match);
     SC_TRY_ALLOC(m);
-    *m = (struct match){n, entry, f->files};
+    *m = (struct match){n, entry};
     return sc_map_put(w->x->a, &w->matches, SC_ADDRESS_KEY(m->node), m) ? NULL : sc_error_no_memory();
 }
 
 static struct sc_error *read_cached(struct rewrite *w, const struct match *m, const struct sc_relation **ret) {
     struct sc_run *x = w->x;
     const struct sc_logical *plan = m->node;
-    struct sc_fingerprint f = {.files = m->files};
+    struct lineage l = {{x->a, use_cached_files, .enters_subplans = true}, m->entry};
     struct sc_dataset *d;
-    if (atomic_load(&m->entry->lists_again)) {
-        struct rewrite listing = {{x->a, list_again, .enters_subplans = true}, x};
-        SC_TRY(sc_rewrite(&listing.rewriter, plan, &plan));
-        SC_TRY(sc_fingerprint(plan, NULL, NULL, &f));
-    }
-    const char *zone = x->env.time_zone ? x->env.time_zone : "";
-    SC_TRY(sc_cache_dataset(x->s->env.runner->cache, m->entry, plan, f.files ^ sc_hash_bytes(zone, strlen(zone)), &d));
+    if (m->entry->inputs.n)
+        SC_TRY(sc_rewrite(&l.rewriter, plan, &plan));
+    uint64_t files = l.files;
+    SC_TRY(sc_cache_dataset(x, m->entry, plan, &files, &d));
+    if (!d)
+        return NULL;
+    if (l.has_other_files || files != l.files)
+        sc_warn(x->s->env.warner,
+                "The query uses rows that were cached from " SC_STR_FMT "%s, where it has found other files. To read "
+                "the current files, use REFRESH TABLE, refreshByPath or unpersist.",
+                SC_STR_ARG(sc_uri_without_query(m->entry->inputs.v->roots.v[0])),
+                m->entry->inputs.n > 1 ? " and elsewhere" : "");
     struct sc_error *e = sc_dataset_read(x, d, plan, w->mode, ret);
     sc_shared_unref(d);
     return e;
@@ -95,11 +114,15 @@ static struct sc_error *use_dataset(struct sc_rewriter *r, const struct sc_logic
     *ret = NULL;
     if (m)
         SC_TRY(read_cached(w, m, &rel));
-    else if (leaf)
+    if (rel)
+        return scan_of(w->x->a, n, rel, NULL, ret);
+    if (n->op == SC_L_RELATION && n->relation.rel->index)
+        return sc_file_index_scan(w->x, n, ret);
+    if (leaf)
         SC_TRY(sc_dataset_read(w->x, leaf, NULL, w->mode, &rel));
     else if (w->action)
         SC_TRY(sc_action_read(w->action, w->x, n, w->mode, &rel));
-    return rel ? scan_of(w->x->a, n, rel, leaf && !m ? n->relation.columns : NULL, ret) : NULL;
+    return rel ? scan_of(w->x->a, n, rel, leaf ? n->relation.columns : NULL, ret) : NULL;
 }
 
 static struct sc_error *bind(struct sc_run *x, const struct sc_logical *plan, enum sc_read_mode mode, bool is_lineage,
@@ -110,10 +133,10 @@ static struct sc_error *bind(struct sc_run *x, const struct sc_logical *plan, en
     struct sc_fingerprint f;
     *ret = plan;
     if (!sc_cache_is_empty(c))
-        SC_TRY(sc_fingerprint(plan, note_match, &w, &f));
+        SC_TRY(sc_fingerprint_in(sc_plan_of_statement(x, plan).time_zone, plan, note_match, &w, &f));
     if (is_lineage)
         sc_map_remove(&w.matches, SC_ADDRESS_KEY(plan));
-    bool reads_datasets = w.matches.live || w.action || (c && atomic_load(&c->has_leaves));
+    bool reads_datasets = is_lineage || w.matches.live || w.action || (c && atomic_load(&c->has_leaves));
     return reads_datasets ? sc_rewrite(&w.rewriter, plan, ret) : NULL;
 }
 

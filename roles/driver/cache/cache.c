@@ -1,4 +1,6 @@
+#include "file_index.h"
 #include "private.h"
+#include "roles/common/storage/glob.h"
 #include "roles/common/storage/path.h"
 
 /* ---- storage levels ---- */
@@ -63,7 +65,8 @@ struct sc_error *sc_cache_new(struct sc_runner *runner, struct sc_cache **ret) {
 void sc_cache_free(struct sc_cache *c) {
     if (!c)
         return;
-    sc_cache_clear(c);
+    while (c->entries)
+        sc_cache_remove(c, c->entries->plan, SC_CACHE_PLAN_ONLY);
     pthread_mutex_destroy(&c->lock);
     free(c);
 }
@@ -75,14 +78,37 @@ struct sc_error *sc_cache_of(struct sc_session *s, struct sc_cache **ret) {
 
 static void release_entry(struct sc_shared *shared) {
     sc_shared_unref(((struct sc_cache_entry *)shared)->dataset);
+    sc_hold_release(&((struct sc_cache_entry *)shared)->hold);
 }
 
-/* The directory that all matches of a pattern lie in. */
-static struct sc_str without_glob(struct sc_str path) {
-    for (size_t i = 0; i < path.n; i++)
-        if (strchr("*?[{", path.p[i]))
-            return sc_path_parent(sc_str_sub(path, 0, i + 1));
-    return path;
+static struct sc_error *add_root(struct sc_arena *a, struct sc_str path, struct sc_cached_input *to) {
+    if (to->roots.n && sc_str_eq(to->roots.v[to->roots.n - 1], path))
+        return NULL;
+    path = sc_arena_str(a, path);
+    SC_TRY_ALLOC(path.p);
+    SC_TRY(sc_path_normalize(a, &path));
+    SC_TRY_ALLOC(sc_vec_push(a, &to->roots, path));
+    return NULL;
+}
+
+static size_t depth_of(struct sc_str path) {
+    size_t depth = 0;
+    for (size_t i = 0; i + 1 < path.n; i++)
+        depth += path.p[i] == '/';
+    return depth;
+}
+
+static struct sc_error *add_roots(struct sc_arena *a, const struct sc_relation *r, struct sc_str path,
+                                  struct sc_cached_input *to) {
+    for (uint32_t i = 0; i < r->n_files && sc_glob_has(path); i++) {
+        if (!r->files[i].n_splits)
+            continue;
+        struct sc_str match = r->files[i].splits->path;
+        for (size_t depth = depth_of(match); depth > depth_of(path); depth--)
+            match = sc_path_parent(match);
+        SC_TRY(add_root(a, match, to));
+    }
+    return add_root(a, path, to);
 }
 
 static struct sc_error *note_subplan(const struct sc_logical *n, const struct sc_fingerprint *f, void *arg) {
@@ -90,12 +116,14 @@ static struct sc_error *note_subplan(const struct sc_logical *n, const struct sc
     struct sc_arena *a = &entry->shared.mem;
     SC_TRY_ALLOC(sc_vec_push(a, &entry->subplans, f->plan));
     const struct sc_table *table = n->op == SC_L_RELATION ? n->relation.rel->table : NULL;
-    for (uint32_t i = 0; table && i <= table->n_more_paths; i++) {
-        struct sc_str path = sc_arena_str(a, without_glob(i ? table->more_paths[i - 1] : table->path));
-        SC_TRY_ALLOC(path.p);
-        SC_TRY(sc_path_normalize(a, &path));
-        SC_TRY_ALLOC(sc_vec_push(a, &entry->paths, path));
-    }
+    if (!table)
+        return NULL;
+    struct sc_cached_input input = {f->plan, .index = n->relation.rel->index};
+    if (input.index)
+        SC_TRY(sc_hold_add(&entry->hold, sc_shared_ref(input.index)));
+    for (uint32_t i = 0; i <= table->n_more_paths; i++)
+        SC_TRY(add_roots(a, n->relation.rel, i ? table->more_paths[i - 1] : table->path, &input));
+    SC_TRY_ALLOC(sc_vec_push(a, &entry->inputs, input));
     return NULL;
 }
 
@@ -116,11 +144,11 @@ struct sc_cache_entry *sc_cache_find(struct sc_cache *c, struct sc_digest plan) 
     return entry;
 }
 
-static struct sc_error *insert(struct sc_cache *c, struct sc_cache_entry *entry, const struct sc_logical *plan,
+static struct sc_error *insert(struct sc_cache *c, struct sc_cache_entry *entry, struct sc_cached_plan plan,
                                const struct sc_warner *warner) {
     struct sc_fingerprint f;
     SC_TRY_ALLOC(entry->name.p);
-    SC_TRY(sc_fingerprint(plan, note_subplan, entry, &f));
+    SC_TRY(sc_fingerprint_in(plan.time_zone, plan.root, note_subplan, entry, &f));
     entry->plan = f.plan;
     entry->retention = sc_retention_of(entry->level, warner);
     pthread_mutex_lock(&c->lock);
@@ -137,7 +165,7 @@ static struct sc_error *insert(struct sc_cache *c, struct sc_cache_entry *entry,
     return NULL;
 }
 
-struct sc_error *sc_cache_add(struct sc_session *s, const struct sc_logical *plan, struct sc_str name,
+struct sc_error *sc_cache_add(struct sc_session *s, struct sc_cached_plan plan, struct sc_str name,
                               struct sc_storage_level level) {
     struct sc_cache *c;
     if (!level.use_disk && !level.use_memory)
@@ -171,15 +199,22 @@ static void forget_rows(struct sc_cache_entry *entry) {
     entry->dataset = NULL;
 }
 
-struct sc_error *sc_cache_dataset(struct sc_cache *c, struct sc_cache_entry *entry, const struct sc_logical *plan,
-                                  uint64_t version, struct sc_dataset **ret) {
+uint64_t sc_cache_clock(struct sc_cache *c) {
+    return c ? atomic_load(&c->clock) : 0;
+}
+
+struct sc_error *sc_cache_dataset(const struct sc_run *x, struct sc_cache_entry *entry, const struct sc_logical *plan,
+                                  uint64_t *files, struct sc_dataset **ret) {
+    struct sc_cache *c = x->s->env.runner->cache;
+    struct sc_error *e = NULL;
     pthread_mutex_lock(&c->lock);
-    if (entry->version != version)
-        forget_rows(entry);
-    entry->version = version;
-    struct sc_error *e = entry->dataset ? NULL : new_dataset(c, entry, plan, &entry->dataset);
-    if (!e)
-        *ret = sc_shared_ref(entry->dataset);
+    const bool is_current = x->cache_clock >= entry->refreshed_at;
+    if (is_current && !entry->dataset) {
+        e = new_dataset(c, entry, plan, &entry->dataset);
+        entry->files = *files;
+    }
+    *files = entry->files;
+    *ret = is_current && !e ? sc_shared_ref(entry->dataset) : NULL;
     pthread_mutex_unlock(&c->lock);
     return e;
 }
@@ -215,28 +250,38 @@ void sc_cache_remove(struct sc_cache *c, struct sc_digest plan, enum sc_cache_sc
 
 void sc_cache_clear(struct sc_cache *c) {
     pthread_mutex_lock(&c->lock);
-    while (c->entries)
-        unlink_entry(c, &c->entries);
+    for (struct sc_cache_entry **at = &c->entries; *at;) {
+        if ((*at)->level.is_of_rdd)
+            at = &(*at)->next;
+        else
+            unlink_entry(c, at);
+    }
     pthread_mutex_unlock(&c->lock);
 }
 
 /* With the lock. */
-static void refresh(struct sc_cache_entry *entry) {
+static void refresh(struct sc_cache *c, struct sc_cache_entry *entry, const struct sc_cached_input *changed) {
     forget_rows(entry);
-    atomic_store(&entry->lists_again, true);
+    if (changed && changed->index)
+        sc_file_index_refresh(changed->index);
+    entry->refreshed_at = atomic_fetch_add(&c->clock, 1) + 1;
 }
 
 void sc_cache_refresh(struct sc_cache *c, struct sc_digest plan) {
     pthread_mutex_lock(&c->lock);
-    for (struct sc_cache_entry *entry = c->entries; entry; entry = entry->next)
-        if (contains(entry, plan))
-            refresh(entry);
+    for (struct sc_cache_entry *entry = c->entries; entry; entry = entry->next) {
+        if (!contains(entry, plan))
+            continue;
+        refresh(c, entry, NULL);
+        for (size_t i = 0; i < entry->inputs.n; i++)
+            refresh(c, entry, &entry->inputs.v[i]);
+    }
     pthread_mutex_unlock(&c->lock);
 }
 
-static bool reads_path(const struct sc_cache_entry *entry, struct sc_str path) {
-    for (size_t i = 0; i < entry->paths.n; i++)
-        if (sc_path_is_within(entry->paths.v[i], path, NULL) || sc_path_is_within(path, entry->paths.v[i], NULL))
+static bool reads_path(const struct sc_cached_input *input, struct sc_str path) {
+    for (size_t i = 0; i < input->roots.n; i++)
+        if (sc_path_is_within(input->roots.v[i], path, NULL))
             return true;
     return false;
 }
@@ -248,8 +293,9 @@ void sc_cache_refresh_path(struct sc_cache *c, struct sc_str path) {
     struct sc_error *e = sc_path_normalize(&scratch, &path); /* without memory, everything is refreshed */
     pthread_mutex_lock(&c->lock);
     for (struct sc_cache_entry *entry = c->entries; entry; entry = entry->next)
-        if (e || reads_path(entry, path))
-            refresh(entry);
+        for (size_t i = 0; i < entry->inputs.n; i++)
+            if (e || reads_path(&entry->inputs.v[i], path))
+                refresh(c, entry, &entry->inputs.v[i]);
     pthread_mutex_unlock(&c->lock);
     sc_error_free(e);
     sc_arena_free(&scratch);

@@ -1,8 +1,8 @@
 /* The cached plans of an engine, shared by all its sessions; and checkpoints.
  *
  * Caching a plan only registers it. The first statement whose analyzed plan contains an equal subplan (fingerprint.h)
- * computes it into a dataset, and all such statements read that. A dataset is never used for other files or another
- * session time zone than it was computed with: it is computed again.
+ * computes it into a dataset, and all such statements read that. It is a snapshot: as in Spark, only a refresh, or a
+ * write of this application to a path that it reads, has it computed again.
  *
  * The cache is thread-safe; the functions that take a session follow session.h. */
 #ifndef SC_CACHE_CACHE_H
@@ -15,13 +15,16 @@ struct sc_run; /* session/private.h */
 struct sc_storage_level { /* Spark's; with neither disk nor memory it is NONE */
     bool use_disk, use_memory, use_off_heap, deserialized;
     uint32_t replication;
+    bool is_of_rdd; /* CLEAR CACHE leaves it */
 };
 
 struct sc_error *sc_cache_new(struct sc_runner *runner, struct sc_cache **ret);
 void sc_cache_free(struct sc_cache *c); /* before the runner stops; NULL is fine */
-/* What lies at or below `path` has changed: the plans that read it are computed again on their next use. NULL is fine.
- */
+/* The plans that read `path`, or a path below it, list it and are computed again on their next use. NULL is fine. */
 void sc_cache_refresh_path(struct sc_cache *c, struct sc_str path);
+
+/* For sc_run.cache_clock, as a statement begins. NULL is fine. */
+uint64_t sc_cache_clock(struct sc_cache *c);
 
 /* By a name such as MEMORY_AND_DISK; empty: spark.sql.defaultCacheStorageLevel. */
 struct sc_error *sc_storage_level_parse(const struct sc_conf *conf, struct sc_str name, struct sc_storage_level *ret);

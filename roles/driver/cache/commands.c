@@ -1,30 +1,35 @@
 /* What users ask of the cache, and what other commands do to it. As in Spark, uncaching or dropping a table or a
  * persistent view also uncaches the plans that contain it; a temporary view or a DataFrame goes alone. */
+#include "file_index.h"
 #include "private.h"
 #include "roles/driver/compiler/analyzer/analyzer.h"
 
 /* With its hidden columns, as the plans that are built on it contain it. */
-static const struct sc_logical *plan_of(const struct sc_resolved *r) {
-    return r->source.plan;
+static struct sc_cached_plan plan_of(const struct sc_resolved *r) {
+    return (struct sc_cached_plan){r->source.plan, r->time_zone};
 }
 
-static struct sc_error *remove_plan(struct sc_session *s, const struct sc_logical *plan, enum sc_cache_scope scope) {
+static struct sc_error *fingerprint(struct sc_cached_plan plan, struct sc_fingerprint *ret) {
+    return sc_fingerprint_in(plan.time_zone, plan.root, NULL, NULL, ret);
+}
+
+static struct sc_error *remove_plan(struct sc_session *s, struct sc_cached_plan plan, enum sc_cache_scope scope) {
     struct sc_cache *c = s->env.runner->cache;
     struct sc_fingerprint f;
     if (sc_cache_is_empty(c))
         return NULL;
-    SC_TRY(sc_fingerprint(plan, NULL, NULL, &f));
+    SC_TRY(fingerprint(plan, &f));
     sc_cache_remove(c, f.plan, scope);
     return NULL;
 }
 
-static struct sc_error *level_of(struct sc_session *s, const struct sc_logical *plan, struct sc_storage_level *ret) {
+static struct sc_error *level_of(struct sc_session *s, struct sc_cached_plan plan, struct sc_storage_level *ret) {
     struct sc_cache *c = s->env.runner->cache;
     struct sc_fingerprint f;
     *ret = (struct sc_storage_level){.replication = 1};
     if (sc_cache_is_empty(c))
         return NULL;
-    SC_TRY(sc_fingerprint(plan, NULL, NULL, &f));
+    SC_TRY(fingerprint(plan, &f));
     struct sc_cache_entry *entry = sc_cache_find(c, f.plan);
     if (entry)
         *ret = entry->level;
@@ -54,17 +59,15 @@ static enum sc_cache_scope scope_of(const struct sc_table *t) {
     return t->temporary ? SC_CACHE_PLAN_ONLY : SC_CACHE_WITH_DEPENDENTS;
 }
 
-static struct sc_error *table_plan(struct sc_run *x, const struct sc_table *t, const struct sc_logical **ret) {
-    if (!t->resolved)
-        return sc_run_analyze_whole(x, t, ret);
-    *ret = plan_of(t->resolved);
-    return NULL;
+static struct sc_error *table_plan(struct sc_run *x, const struct sc_table *t, struct sc_cached_plan *ret) {
+    *ret = t->resolved ? plan_of(t->resolved) : sc_plan_of_statement(x, NULL);
+    return t->resolved ? NULL : sc_run_analyze_whole(x, t, &ret->root);
 }
 
 static struct sc_error *cache_table(struct sc_run *x, const struct sc_ast_name *name, struct sc_storage_level level,
                                     bool is_lazy) {
     const struct sc_table *t;
-    const struct sc_logical *plan;
+    struct sc_cached_plan plan;
     SC_TRY(sc_run_find(x, name, &t));
     SC_TRY(table_plan(x, t, &plan));
     const char *text = sc_table_name(x->a, t);
@@ -73,8 +76,8 @@ static struct sc_error *cache_table(struct sc_run *x, const struct sc_ast_name *
     if (is_lazy)
         return NULL;
     if (t->resolved) /* with the files that its tables have now */
-        SC_TRY(sc_run_analyze_whole(x, t, &plan));
-    return sc_datasets_bind(x, plan, SC_READ_FILL, &plan);
+        SC_TRY(sc_run_analyze_whole(x, t, &plan.root));
+    return sc_datasets_bind(x, plan.root, SC_READ_FILL, &plan.root);
 }
 
 /* CACHE TABLE t AS SELECT … makes a view of the session, in which now() and the seeds of rand() stay what they are. */
@@ -120,7 +123,7 @@ struct sc_error *sc_run_cache(struct sc_run *x, const struct sc_ast_statement *s
 struct sc_error *sc_run_uncache(struct sc_run *x, const struct sc_ast_statement *s) {
     struct sc_cache *c = x->s->env.runner->cache;
     const struct sc_table *t;
-    const struct sc_logical *plan;
+    struct sc_cached_plan plan;
     if (!s->cache.name.n) {
         if (c)
             sc_cache_clear(c);
@@ -137,33 +140,45 @@ struct sc_error *sc_run_uncache(struct sc_run *x, const struct sc_ast_statement 
     return remove_plan(x->s, plan, scope_of(t));
 }
 
+static struct sc_error *refresh_files(const struct sc_logical *n, const struct sc_fingerprint *f, void *arg) {
+    (void)f;
+    (void)arg;
+    if (n->op == SC_L_RELATION && n->relation.rel->index)
+        sc_file_index_refresh(n->relation.rel->index);
+    return NULL;
+}
+
 struct sc_error *sc_run_refresh_table(struct sc_run *x, const struct sc_ast_name *name) {
     struct sc_cache *c = x->s->env.runner->cache;
     const struct sc_table *t;
-    const struct sc_logical *plan;
+    struct sc_cached_plan plan;
     struct sc_fingerprint f;
     SC_TRY(sc_run_find(x, name, &t));
     if (!t->is_view && t->path.n) {
+        if (c && t->temporary) {
+            atomic_store(&c->has_leaves, true);
+            atomic_fetch_add(&c->n_view_refreshes, 1);
+        }
         sc_cache_refresh_path(c, t->path);
         return NULL;
     }
     SC_TRY(table_plan(x, t, &plan));
-    if (sc_cache_is_empty(c))
+    if (!c)
         return NULL;
-    SC_TRY(sc_fingerprint(plan, NULL, NULL, &f));
+    SC_TRY(sc_fingerprint_in(plan.time_zone, plan.root, refresh_files, NULL, &f));
     sc_cache_refresh(c, f.plan);
     return NULL;
 }
 
 static struct sc_error *uncache_view(struct sc_run *x, const struct sc_table *view,
                                      const struct sc_dataframe *successor) {
-    const struct sc_logical *plan;
+    struct sc_cached_plan plan;
     struct sc_fingerprint old;
     struct sc_fingerprint new;
     SC_TRY(table_plan(x, view, &plan));
-    SC_TRY(sc_fingerprint(plan, NULL, NULL, &old));
+    SC_TRY(fingerprint(plan, &old));
     if (successor)
-        SC_TRY(sc_fingerprint(plan_of(successor->resolved), NULL, NULL, &new));
+        SC_TRY(fingerprint(plan_of(successor->resolved), &new));
     if (!successor || !sc_digest_eq(old.plan, new.plan))
         sc_cache_remove(x->s->env.runner->cache, old.plan, SC_CACHE_PLAN_ONLY);
     return NULL;
@@ -179,7 +194,7 @@ struct request { /* about a table, outside a statement */
 
 static struct sc_error *answer(struct sc_run *x, struct request *request) {
     const struct sc_table *t;
-    const struct sc_logical *plan;
+    struct sc_cached_plan plan;
     if (request->kind == REMOVE_VIEW)
         return uncache_view(x, request->view, request->successor);
     if (request->kind == ADD)
@@ -227,6 +242,7 @@ void sc_session_uncache_view(struct sc_session *s, const struct sc_table *view, 
 struct target { /* a table or view as it was before the command */
     const struct sc_table *table;
     struct sc_digest plan;
+    uint64_t files;
 };
 
 struct targets {
@@ -234,11 +250,11 @@ struct targets {
 };
 
 static struct sc_error *add_target(struct sc_run *x, const struct sc_table *t, struct targets *to) {
-    const struct sc_logical *plan;
+    struct sc_cached_plan plan;
     struct sc_fingerprint f;
     SC_TRY(table_plan(x, t, &plan));
-    SC_TRY(sc_fingerprint(plan, NULL, NULL, &f));
-    SC_TRY_ALLOC(sc_vec_push(x->a, &to->all, ((struct target){t, f.plan})));
+    SC_TRY(fingerprint(plan, &f));
+    SC_TRY_ALLOC(sc_vec_push(x->a, &to->all, ((struct target){t, f.plan, f.files})));
     return NULL;
 }
 
@@ -285,8 +301,12 @@ static struct sc_error *follow(struct sc_run *x, const struct sc_ast_statement *
         struct sc_error *e = sc_run_find(x, &name, &t);
         sc_error_free(e ? e : add_target(x, t, &now));
     }
-    if (now.all.n && sc_digest_eq(now.all.v->plan, old->plan))
+    if (now.all.n && sc_digest_eq(now.all.v->plan, old->plan)) {
+        if (s->kind == SC_S_ALTER && old->table->path.n &&
+            (now.all.v->files != old->files || s->alter.action == SC_ALTER_RECOVER))
+            sc_cache_refresh_path(c, old->table->path); /* its partitions have changed */
         return NULL;
+    }
     struct sc_cache_entry *entry = renames && now.all.n ? sc_cache_find(c, old->plan) : NULL;
     sc_cache_remove(c, old->plan, scope_of(old->table));
     struct sc_error *e = entry ? cache_table(x, &name, entry->level, true) : NULL;

@@ -5,7 +5,9 @@
 #include <xxhash.h>
 
 #include "roles/common/plan/dataset.h"
+#include "roles/common/storage/glob.h"
 #include "roles/driver/catalog/catalog.h"
+#include "roles/driver/compiler/analyzer/analyzer.h"
 #include "roles/driver/compiler/subplan.h"
 
 #define NOT_FOUND UINT32_MAX
@@ -15,6 +17,7 @@
 struct walk {
     sc_fingerprint_fn visit;
     void *arg;
+    const char *time_zone; /* NULL: it does not count */
     struct sc_arena scratch;
     uint32_t recursion; /* the number of the innermost RECURSE */
     bool is_exact;
@@ -126,7 +129,9 @@ static struct sc_error *put_expr(const struct sc_expr *e, void *scope, const str
     sc_put_varint(b, e->fn);
     sc_put_varint(b, e->col);
     sc_put_varint(b, e->n_args);
-    sc_put_str(b, sc_str_c(e->zone ? e->zone : ""));
+    const bool takes_zone =
+        s->walk->time_zone && (e->kind == SC_X_CALL || e->kind == SC_X_CAST) && sc_an_depends_on_zone(e);
+    sc_put_str(b, sc_str_c(e->zone ? e->zone : takes_zone ? s->walk->time_zone : ""));
     sc_type_encode(b, e->type);
     put_window(b, e->window);
     if (s->walk->is_exact && e->kind == SC_X_CALL && !sc_node_is_deterministic(e))
@@ -162,10 +167,13 @@ static void put_relation(struct scope *s) {
     const struct sc_relation *r = s->node->relation.rel;
     if (!sc_str_eqc(r->format, SC_DATASET_FORMAT)) /* a dataset is identified by an option */
         sc_put_str(&s->bytes, r->name);
-    if (r->table) /* temporary views of different sessions may have the same name */
-        sc_put_str(&s->bytes, r->table->path);
-    for (uint32_t i = 0; r->table && i < r->table->n_more_paths; i++)
-        sc_put_str(&s->bytes, r->table->more_paths[i]);
+    s->files = hash_files(r);
+    sc_put_u64(&s->bytes, r->table ? 0 : s->files); /* only its splits tell one micro-batch from the next */
+    for (uint32_t i = 0; r->table && i <= r->table->n_more_paths; i++) { /* views of two sessions may have one name */
+        const struct sc_str path = i ? r->table->more_paths[i - 1] : r->table->path;
+        sc_put_str(&s->bytes, path);
+        sc_put_u64(&s->bytes, !r->table->name.n && sc_glob_has(path) ? s->files : 0);
+    }
     sc_put_str(&s->bytes, r->format);
     sc_put_varint(&s->bytes, r->n_options);
     for (uint32_t i = 0; i < r->n_options; i++) {
@@ -176,7 +184,6 @@ static void put_relation(struct scope *s) {
         sc_put_varint(&s->bytes, s->node->relation.columns[i]);
         sc_put_str(&s->bytes, r->schema.fields[s->node->relation.columns[i]].name);
     }
-    s->files = hash_files(r);
 }
 
 /* Which records of a text file are malformed depends on the columns that are read. */
@@ -375,7 +382,12 @@ static struct sc_error *fingerprint(struct walk *w, const struct scope *outer, c
 
 struct sc_error *sc_fingerprint(const struct sc_logical *plan, sc_fingerprint_fn visit, void *arg,
                                 struct sc_fingerprint *ret) {
-    struct walk w = {.visit = visit, .arg = arg};
+    return sc_fingerprint_in(NULL, plan, visit, arg, ret);
+}
+
+struct sc_error *sc_fingerprint_in(const char *time_zone, const struct sc_logical *plan, sc_fingerprint_fn visit,
+                                   void *arg, struct sc_fingerprint *ret) {
+    struct walk w = {.visit = visit, .arg = arg, .time_zone = time_zone};
     struct sc_error *e = fingerprint(&w, NULL, plan, ret);
     sc_arena_free(&w.scratch);
     return e;

@@ -17,7 +17,7 @@ static inline bool sc_digest_eq(struct sc_digest a, struct sc_digest b) {
 struct sc_digest sc_digest_of(const void *p, size_t n);
 
 struct sc_fingerprint {
-    struct sc_digest plan; /* its operators, and which tables it reads */
+    struct sc_digest plan; /* its operators, and which tables it reads; of a glob pattern, which files */
     uint64_t files;        /* the files that these tables have */
 };
 
@@ -27,6 +27,10 @@ typedef struct sc_error *(*sc_fingerprint_fn)(const struct sc_logical *n, const 
 /* `visit` may be NULL. */
 struct sc_error *sc_fingerprint(const struct sc_logical *plan, sc_fingerprint_fn visit, void *arg,
                                 struct sc_fingerprint *ret);
+/* With the time zone that its expressions without one are evaluated in, so that it equals a copy for another session.
+ */
+struct sc_error *sc_fingerprint_in(const char *time_zone, const struct sc_logical *plan, sc_fingerprint_fn visit,
+                                   void *arg, struct sc_fingerprint *ret);
 /* For comparing the subplans of one statement: hints and times count too, tables are equal only if they are the same
  * object, and a subplan with a non-deterministic function equals no other. References to shared subplans are visited.
  */

@@ -6,6 +6,21 @@
 #include "dataset.h"
 #include "roles/driver/session/private.h"
 
+struct sc_cached_plan { /* analyzed */
+    const struct sc_logical *root;
+    const char *time_zone; /* of the session at that time */
+};
+
+static inline struct sc_cached_plan sc_plan_of_statement(const struct sc_run *x, const struct sc_logical *root) {
+    return (struct sc_cached_plan){root, x->env.time_zone ? x->env.time_zone : "UTC"};
+}
+
+struct sc_cached_input { /* a table or path that a cached plan reads */
+    struct sc_digest scan;
+    SC_VEC(struct sc_str) roots; /* its paths; of a glob pattern, the matches */
+    struct sc_file_index *index; /* the entry holds it; NULL: every statement lists the table */
+};
+
 struct sc_cache_entry { /* counted; a cached plan */
     struct sc_shared shared;
     struct sc_digest plan;
@@ -13,20 +28,23 @@ struct sc_cache_entry { /* counted; a cached plan */
     struct sc_storage_level level;
     enum sc_retention_level retention;
     SC_VEC(struct sc_digest) subplans; /* itself among them */
-    SC_VEC(struct sc_str) paths;       /* of the tables that it reads */
-    atomic_bool lists_again;           /* one of these has changed since DataFrames may have listed it */
+    SC_VEC(struct sc_cached_input) inputs;
+    struct sc_hold hold;
     /* Under the cache's lock. */
     struct sc_cache_entry *next;
     struct sc_dataset *dataset; /* NULL: none yet */
-    uint64_t version;           /* of the files and settings that the dataset is of */
+    uint64_t files;             /* that its tables of the catalog had when the dataset was made */
+    uint64_t refreshed_at;      /* the cache's clock */
 };
 
 struct sc_cache {
     struct sc_runner *runner;
     atomic_uint next_dataset;
-    /* While both are zero, statements do not look for datasets. */
+    /* While both are zero, statements do not look for datasets and refreshed files. */
     atomic_bool has_leaves;
     atomic_uint n_entries;
+    atomic_uint_fast64_t n_view_refreshes; /* of temporary views USING a format */
+    atomic_uint_fast64_t clock;            /* counts the refreshes of entries */
     pthread_mutex_t lock;
     struct sc_cache_entry *entries; /* each with a reference */
     struct sc_action *actions;      /* that have begun and not ended */
@@ -39,18 +57,19 @@ static inline bool sc_cache_is_empty(const struct sc_cache *c) {
 }
 
 /* Does nothing if the plan is cached already, but for a warning if that is at another level. */
-struct sc_error *sc_cache_add(struct sc_session *s, const struct sc_logical *plan, struct sc_str name,
+struct sc_error *sc_cache_add(struct sc_session *s, struct sc_cached_plan plan, struct sc_str name,
                               struct sc_storage_level level);
 /* A reference to the plan's entry, or NULL. */
 struct sc_cache_entry *sc_cache_find(struct sc_cache *c, struct sc_digest plan);
-/* A reference to the entry's dataset, which is replaced by an empty one if it is of another version. */
-struct sc_error *sc_cache_dataset(struct sc_cache *c, struct sc_cache_entry *entry, const struct sc_logical *plan,
-                                  uint64_t version, struct sc_dataset **ret);
+/* A reference to the entry's dataset; NULL if the statement may have listed tables before they last
+ * changed. *files is a hash of what it has found in them, and becomes that of the dataset. */
+struct sc_error *sc_cache_dataset(const struct sc_run *x, struct sc_cache_entry *entry, const struct sc_logical *plan,
+                                  uint64_t *files, struct sc_dataset **ret);
 
 enum sc_cache_scope { SC_CACHE_PLAN_ONLY, SC_CACHE_WITH_DEPENDENTS };
 void sc_cache_remove(struct sc_cache *c, struct sc_digest plan, enum sc_cache_scope scope);
-void sc_cache_clear(struct sc_cache *c);
-/* The plans that contain this one stay cached, but are computed again on their next use. */
+void sc_cache_clear(struct sc_cache *c); /* but for RDDs */
+/* The plans that contain this one stay cached, but list their files and are computed again on their next use. */
 void sc_cache_refresh(struct sc_cache *c, struct sc_digest plan);
 
 /* events.c */

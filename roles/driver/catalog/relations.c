@@ -546,7 +546,13 @@ static struct sc_error *get(struct sc_relation_cache *c, struct sc_arena *scratc
     if (*ret)
         return NULL;
     SC_TRY(list(scratch, s, t, &files, &n, &folders));
-    return sc_relation_of_files(c, s, hold, t, &(struct sc_listing){files, n}, &folders, SC_FILES_ALL, ret);
+    SC_TRY(sc_relation_of_files(c, s, hold, t, &(struct sc_listing){files, n}, &folders, SC_FILES_ALL, ret));
+    if (s->txn) {
+        struct sc_txn_read *read = &s->txn->reads.v[s->txn->reads.n - 1];
+        read->listed = ((const struct entry *)hold->v[hold->n - 1])->files;
+        read->n_listed = n;
+    }
+    return NULL;
 }
 
 struct sc_error *sc_catalog_check_format(const struct sc_conf *conf, struct sc_str format) {

@@ -44,10 +44,12 @@ struct sc_change {
 };
 
 struct sc_txn_read {
-    struct sc_table table; /* shallow; without a schema for a path or a temporary view */
-    uint64_t commit;       /* the number of the catalog's last commit when it was read */
-    uint64_t files;        /* a hash of the listing; 0 for a view */
-    bool is_deferred;      /* it was not listed: `files` is its directory's stamp */
+    struct sc_table table;             /* shallow; without a schema for a path or a temporary view */
+    uint64_t commit;                   /* the number of the catalog's last commit when it was read */
+    uint64_t files;                    /* a hash of the listing; 0 for a view */
+    bool is_deferred;                  /* it was not listed: `files` is its directory's stamp */
+    const struct sc_file_info *listed; /* as long as the relation is held; NULL: not kept */
+    uint32_t n_listed;
 };
 
 enum sc_txn_hold { SC_TXN_FREE, SC_TXN_SHARED, SC_TXN_EXCLUSIVE };

@@ -69,6 +69,7 @@ struct sc_provider;     /* tables/provider.h */
 struct sc_table;        /* catalog/catalog.h */
 
 struct sc_deferred;     /* catalog/deferred.h */
+struct sc_file_index;   /* cache/file_index.h */
 struct sc_stream_input; /* streaming/source.h */
 struct sc_state_op;     /* plan/stateful.h */
 
@@ -101,6 +102,7 @@ struct sc_relation {
     /* Set if it is a streaming source, which has rows only in a micro-batch; opaque to the compiler. */
     const struct sc_stream_input *stream;
     const struct sc_pinned_splits *pinned; /* may be NULL */
+    struct sc_file_index *index; /* has the files that a statement reads in place of `files`; opaque; may be NULL */
 };
 
 enum sc_partitioning {

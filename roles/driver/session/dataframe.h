@@ -49,7 +49,7 @@ const struct sc_ast_query *sc_dataframe_query(struct sc_arena *a, const struct s
 /* Runs it. The result holds df, and its schema is df's. */
 struct sc_error *sc_session_collect(struct sc_session *s, const struct sc_dataframe *df, const struct sc_cancel *cancel,
                                     struct sc_result **ret);
-/* Replaces a relation whose files are not listed until a scan is planned by one that has them all, held by `hold`. */
+/* Replaces a relation by one that has all the files that a scan of it would read now, held by `hold`. */
 struct sc_error *sc_session_list_files(struct sc_session *s, struct sc_arena *a, struct sc_hold *hold,
                                        const struct sc_cancel *cancel, const struct sc_relation **relation);
 enum sc_view_scope { SC_VIEW_OF_SESSION, SC_VIEW_GLOBAL };

@@ -79,6 +79,7 @@ struct sc_run {
     struct sc_str text;
     const struct sc_var *variable; /* that the query analysed last refers to */
     bool caches;                   /* the view that it creates keeps its time and random numbers */
+    uint64_t cache_clock;          /* when it began */
     SC_VEC(struct sc_fact) facts;
     /* Told of each of its jobs that has succeeded, with the figures of its operators. May be NULL. */
     void (*on_job)(struct sc_run *x, const struct sc_query *job, const struct sc_op_figures *figures, uint32_t n);

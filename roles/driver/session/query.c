@@ -6,6 +6,7 @@
 #include "roles/common/column/json.h"
 #include "roles/common/plan/adaptive.h"
 #include "roles/common/plan/explain.h"
+#include "roles/driver/cache/file_index.h"
 #include "roles/driver/cache/reuse.h"
 #include "roles/driver/compiler/explain.h"
 #include "roles/driver/compiler/needs.h"
@@ -65,11 +66,13 @@ static struct sc_error *answer_each(struct sc_run *x, const struct sc_analysis *
     scope.open_arg = x;
     for (uint32_t i = 0; i < an->n_needs; i++) {
         struct sc_fact f;
+        const uint32_t n_held = x->r->hold.n;
         if (an->needs[i].is_routine) SC_TRY(sc_run_routine_fact(x, &an->needs[i], &f));
         else if (an->needs[i].graph) SC_TRY(run_graph_call(x, &an->needs[i], &f));
         else if (an->needs[i].is_python_call) SC_TRY(call_python(x, &an->needs[i], &f));
         else if (an->needs[i].is_bytes) SC_TRY(read_bytes(x, &an->needs[i], &f));
         else SC_TRY(sc_catalog_fact(x->s->env.catalog, &scope, x->a, &x->r->hold, &an->needs[i], &f));
+        if (f.kind == SC_FACT_RELATION) SC_TRY(sc_file_index_attach(x, n_held, &f.relation));
         SC_TRY_ALLOC(sc_vec_push(x->a, &x->facts, f));
     }
     return NULL;

@@ -5,6 +5,7 @@
 #include "roles/common/formats/options/options.h"
 #include "roles/common/storage/glob.h"
 #include "roles/common/storage/path.h"
+#include "roles/driver/cache/file_index.h"
 #include "roles/driver/catalog/deferred.h"
 #include "roles/driver/commands/dml/write.h"
 #include "roles/driver/compiler/analyzer/types/coerce.h"
@@ -106,7 +107,9 @@ static struct sc_error *list_files(struct sc_run *x, const struct sc_file_source
     if (!t.path.n && !t.n_columns)
         return SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", SC_F(SC_STR_FMT, SC_STR_ARG(t.format))},
                       {"path", "(no path specified)"});
+    const uint32_t n_held = x->r->hold.n;
     SC_TRY(sc_catalog_relation(x->s->env.catalog, &x->scope, &x->r->hold, &t, ret));
+    SC_TRY(sc_file_index_attach(x, n_held, ret));
     return t.n_columns ? add_metadata(x->a, from->schema, ret) : NULL;
 }
 
@@ -166,12 +169,16 @@ struct sc_error *sc_session_read_files(struct sc_session *s, struct sc_dataframe
 
 struct sc_error *sc_session_list_files(struct sc_session *s, struct sc_arena *a, struct sc_hold *hold,
                                        const struct sc_cancel *cancel, const struct sc_relation **relation) {
-    struct sc_result statement = {.cancel = cancel};
+    struct sc_result statement = {.hold = *hold, .cancel = cancel};
     const struct sc_relation *listed = NULL;
     struct sc_run x;
-    if (!(*relation)->deferred)
+    if (!(*relation)->deferred && !(*relation)->index)
         return NULL;
     SC_TRY(sc_run_begin(s, &statement, a, SC_STR(""), &x));
+    struct sc_error *e = (*relation)->index ? sc_file_index_relation(&x, (*relation)->index, relation) : NULL;
+    *hold = statement.hold;
+    if (e || !(*relation)->deferred)
+        return e;
     SC_TRY(sc_deferred_list((*relation)->deferred, &x.scope, hold, NULL, &listed));
     *relation = listed ? listed : *relation;
     return NULL;

@@ -138,7 +138,7 @@ struct sc_error *sc_run_begin(struct sc_session *s, struct sc_result *r, struct 
     const char *zone = sc_conf_str(&s->conf, SC_K_TIME_ZONE);
     const struct sc_storage *storage = s->env.storage;
     struct sc_error *unbound = sc_storage_with_conf(a, s->env.storage, &s->conf, r->cancel, &storage);
-    *x = (struct sc_run){.s = s, .r = r, .a = a, .text = text};
+    *x = (struct sc_run){.s = s, .r = r, .a = a, .text = text, .cache_clock = sc_cache_clock(s->env.runner->cache)};
     x->env = (struct sc_compile_env){.conf = &s->conf, .now_us = now, .seed = sc_mix64((uint64_t)now + s->statements++), .time_zone = zone,
                                     .schema = sc_arena_str(a, s->schema), .user = s->env.user, .warner = s->env.warner};
     x->reader = (struct sc_reader_env){.storage = storage, .files = s->env.files, .cancel = r->cancel, .time_zone = zone,

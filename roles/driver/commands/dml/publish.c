@@ -96,8 +96,30 @@ static struct sc_error *reads_within(struct sc_run *x, const struct sc_table *so
     return NULL;
 }
 
+/* Do the partitions that the commit replaces have a file that the read has not seen? */
+static struct sc_error *replaces_unseen(struct sc_run *x, const struct sc_commit *c, const struct sc_txn_read *r,
+                                        const struct sc_file_info *files, uint32_t n, bool *ret) {
+    struct sc_map seen = {0}, written = {0};
+    for (uint32_t i = 0; i < r->n_listed; i++)
+        SC_TRY_ALLOC(sc_map_put(x->a, &seen, r->listed[i].path, (void *)(uintptr_t)&r->listed[i]) ? x : NULL);
+    for (size_t i = 0; i < c->files.n; i++)
+        SC_TRY_ALLOC(sc_map_put(x->a, &written, c->files.v[i].partition, x) ? x : NULL);
+    *ret = false;
+    for (uint32_t i = 0; i < n && !*ret; i++) {
+        const struct sc_file_info *was = sc_map_get(&seen, files[i].path);
+        struct sc_str below = {0};
+        if (was && sc_files_hash(was, 1) == sc_files_hash(&files[i], 1))
+            continue;
+        *ret = !sc_path_is_within(files[i].path, c->path, &below);
+        for (; below.n && !*ret; below = sc_path_parent(below))
+            *ret = sc_map_get(&written, below) != NULL;
+    }
+    return NULL;
+}
+
 /* By listing again, since the other writer may reach the directory through another catalog, or by its path. */
-static struct sc_error *check_own_reads(struct sc_run *x, const struct sc_table *t) {
+static struct sc_error *check_own_reads(struct sc_run *x, const struct sc_output *o, const struct sc_commit *c,
+                                        const struct sc_table *t) {
     for (size_t i = 0; i < x->txn.reads.n && !x->txn.has_committed; i++) {
         const struct sc_txn_read *r = &x->txn.reads.v[i];
         struct sc_file_info *files = NULL;
@@ -120,7 +142,10 @@ static struct sc_error *check_own_reads(struct sc_run *x, const struct sc_table 
             SC_TRY(sc_directory_stamp(&x->txn.locker, now.path, SC_RECOVER_NEVER, &stamp));
         else
             SC_TRY(sc_ignore_not_found(sc_table_files(x->a, &x->scope, &now, &files, &n)));
-        if ((r->is_deferred ? stamp : sc_files_hash(files, n)) != r->files)
+        bool conflicts = (r->is_deferred ? stamp : sc_files_hash(files, n)) != r->files;
+        if (conflicts && o->replace == SC_REPLACE_PARTITIONS && !o->is_static && !r->table.name.n && r->listed)
+            SC_TRY(replaces_unseen(x, c, r, files, n, &conflicts));
+        if (conflicts)
             return conflict(x, t, "its rows were changed after this statement read them");
     }
     return NULL;
@@ -389,7 +414,7 @@ struct sc_error *sc_run_write_commit(struct sc_run *x, const struct sc_output *o
                                   .decide_arg = &p,
                                   .written = now,
                                   .only_appends = o->replace == SC_REPLACE_NOTHING && !o->creates};
-    SC_TRY(check_own_reads(x, now));
+    SC_TRY(check_own_reads(x, o, c, now));
     if (is_in_catalog(now) && sc_conf_bool(&x->s->conf, SC_K_VALIDATE_SOURCES))
         SC_TRY(sc_txn_validate(&x->txn, now, p.change.only_appends));
     SC_TRY(plan_changes(&p));
@@ -397,6 +422,7 @@ struct sc_error *sc_run_write_commit(struct sc_run *x, const struct sc_output *o
     memcpy(p.change.evidence, c->evidence, sizeof c->evidence);
     SC_TRY(is_in_catalog(now) ? sc_txn_commit(&x->txn, &p.change) : decide(&p));
     x->txn.has_committed = true;
+    struct sc_error *e = c->applied ? NULL : sc_commit_apply(c);
     sc_cache_refresh_path(x->s->env.runner->cache, o->path);
-    return c->applied ? NULL : sc_commit_apply(c);
+    return e;
 }

@@ -3,6 +3,9 @@
 #include "roles/common/formats/names.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/path.h"
+#include "roles/driver/cache/cache.h"
+#include "roles/driver/cache/file_index.h"
+#include "roles/driver/commit/uuid.h"
 #include "roles/driver/compiler/parser/clauses.h"
 #include "roles/driver/session/io.h"
 #include "roles/driver/tables/provider.h"
@@ -32,14 +35,12 @@ static struct sc_error *adopt_listings(struct sc_run *x, const struct sc_datafra
     SC_TRY(add_input(x->a, &in, &root->shared));
     for (size_t i = 0; i < in.all.n; i++) {
         const struct sc_dataframe *df = in.all.v[i];
-        for (uint32_t k = 0; k < df->hold.n; k++)
-            SC_TRY(add_input(x->a, &in, df->hold.v[k]));
-        for (size_t k = 0; k < df->n_reads; k++) {
-            const struct sc_table *t = &df->reads[k].table;
-            SC_TRY(add_input(x->a, &in, t->resolved_owner));
-            if (!t->is_view && (!t->name.n || t->temporary))
-                SC_TRY(sc_txn_note_read(&x->txn, t, df->reads[k].files));
+        for (uint32_t k = 0; k < df->hold.n; k++) {
+            struct sc_file_index *index = sc_file_index_of(df->hold.v[k]);
+            SC_TRY(index ? sc_file_index_note_read(x, index) : add_input(x->a, &in, df->hold.v[k]));
         }
+        for (size_t k = 0; k < df->n_reads; k++)
+            SC_TRY(add_input(x->a, &in, df->reads[k].table.resolved_owner));
     }
     return NULL;
 }
@@ -126,6 +127,40 @@ static struct sc_error *write_directory(struct sc_run *x, enum sc_save_mode mode
     return path_is_taken(mode, t->path);
 }
 
+static struct sc_error *is_plain_file(struct sc_run *x, struct sc_str path, bool *ret) {
+    struct sc_file_info *v = NULL;
+    size_t n = 0;
+    if (!sc_storage_is_remote(x->reader.storage, path))
+        SC_TRY(sc_list_if_exists(x->a, x->reader.storage, path, &v, &n));
+    *ret = n == 1 && !v->is_dir && sc_str_eq(v->path, path);
+    return NULL;
+}
+
+/* The rows may come from the file, so it goes only when they are complete in a hidden directory beside it. */
+static struct sc_error *replace_file(struct sc_run *x, const struct sc_table *t, const struct sc_logical *plan) {
+    const struct sc_storage *s = x->reader.storage;
+    struct sc_table beside = *t;
+    char uuid[37];
+    SC_TRY(sc_uuid_new(uuid));
+    beside.path = sc_path_join(x->a, sc_path_parent(t->path), sc_str_c(SC_F(".replacement-%s", uuid)));
+    SC_TRY_ALLOC(beside.path.p);
+    SC_TRY(write_directory(x, SC_SAVE_ERROR_IF_EXISTS, &beside, plan));
+    struct sc_error *e = s->remove(s->self, t->path);
+    if (e) {
+        sc_error_free(s->remove(s->self, beside.path));
+        return e;
+    }
+    SC_TRY(s->move(s->self, beside.path, t->path));
+    sc_cache_refresh_path(x->s->env.runner->cache, t->path);
+    return s->sync(s->self, sc_path_parent(t->path));
+}
+
+/* Without a table, the directories are spelled as partitionBy has it. */
+static void spell_partitions(const struct sc_ast_create *c, struct sc_table *t, struct sc_attr *arranged) {
+    for (uint32_t i = 0, at = t->n_columns - t->n_partition; i < t->n_partition; i++, at++)
+        arranged[at].name = t->columns[at].name = c->partition[i]->name.parts[0];
+}
+
 static struct sc_error *save_to_path(struct sc_run *x, enum sc_save_mode mode, const struct sc_ast_create *c) {
     struct sc_table t = {.path = c->location,
                          .format = c->format,
@@ -145,7 +180,11 @@ static struct sc_error *save_to_path(struct sc_run *x, enum sc_save_mode mode, c
     SC_TRY(check_columns(x, c, &t));
     SC_TRY(sc_run_partition_by(x, c, &t));
     SC_TRY(sc_run_arrange(x, &t, plan, &plan));
-    return write_directory(x, mode, &t, plan);
+    spell_partitions(c, &t, plan->out);
+    bool is_file = false;
+    if (mode == SC_SAVE_OVERWRITE)
+        SC_TRY(is_plain_file(x, t.path, &is_file));
+    return is_file ? replace_file(x, &t, plan) : write_directory(x, mode, &t, plan);
 }
 
 /* Such a provider cannot be asked whether its target exists. */

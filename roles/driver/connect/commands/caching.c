@@ -21,11 +21,17 @@ struct sc_error *sc_connect_level(struct sc_planner *p, const Connect__StorageLe
     return NULL;
 }
 
+/* The Python package marks the relations that hold the records of an RDD. */
+static bool is_of_rdd(const Connect__Relation *r) {
+    return r && r->common && sc_str_eqc(sc_str_c(r->common->source_info), "sparkc:rdd");
+}
+
 struct sc_error *sc_connect_persist(struct sc_planner *p, const Connect__Relation *r, const Connect__StorageLevel *m) {
     struct sc_storage_level level = {0};
     struct sc_dataframe *df;
     SC_TRY(sc_connect_level(p, m, &level));
     SC_TRY(sc_plan_relation(p, r, &df));
+    level.is_of_rdd = is_of_rdd(r);
     return sc_session_persist(p->session, df, level);
 }
 
@@ -55,6 +61,7 @@ struct sc_error *sc_connect_checkpoint(struct sc_planner *p, const Connect__Chec
     struct sc_checkpoint how = {.is_local = m->local, .is_eager = m->eager, .level = {.use_memory = true}};
     struct sc_dataframe *df;
     struct sc_dataframe *checkpoint;
+    how.keeps_lineage = is_of_rdd(m->relation);
     if (m->storage_level)
         SC_TRY(sc_connect_level(p, m->storage_level, &how.level));
     SC_TRY(sc_plan_relation(p, m->relation, &df));

@@ -2,7 +2,6 @@
  * batch's entry in _spark_metadata names them; that entry also tells a restarted query that the batch is there. */
 #include "roles/common/formats/names.h"
 #include "roles/common/storage/path.h"
-#include "roles/driver/cache/cache.h"
 #include "roles/driver/commands/dml/write.h"
 #include "roles/driver/compiler/analyzer/types/coerce.h"
 #include "roles/driver/streaming/checkpoint/file_log.h"
@@ -47,9 +46,7 @@ static struct sc_error *publish(struct sc_publisher *publisher, struct sc_run *x
         files.v[i] = (struct sc_logged_file){path, now_ms, b->id, c->files.v[i].bytes};
         b->rows += (int64_t)c->files.v[i].rows;
     }
-    SC_TRY(sc_file_log_add(&b->sink->log, b->id, &files, now_ms, x->a));
-    sc_cache_refresh_path(x->s->env.runner->cache, c->path);
-    return NULL;
+    return sc_file_log_add(&b->sink->log, b->id, &files, now_ms, x->a);
 }
 
 static struct sc_error *add_batch(struct sc_stream_sink *sink, struct sc_run *x, int64_t batch_id,
