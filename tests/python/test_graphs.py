@@ -73,6 +73,18 @@ def test_page_rank_converges_and_is_personalized(spark):
         assert {row.id: row.pageranks[i] for row in rows} == pytest.approx(fixed_ranks(graph, 5, source, 0.3))
 
 
+def test_edges_are_those_of_classic_graphframes(sandbox):
+    program = """
+from graphframes import GraphFrame
+edges = spark.sql("VALUES ('a', 0L, 1L), ('b', 0L, 2L), ('c', 1L, 2L) t(`my.kind`, src, dst)")
+g = GraphFrame(spark.range(3), edges)
+for result in g.filterVertices("id > 0"), g.pageRank(maxIter=2), g.parallelPersonalizedPageRank(0.2, [0], 1):
+    print(sorted(map(tuple, result.edges.collect())))
+"""
+    weighted = "[('a', 0, 1, 0.5), ('b', 0, 2, 0.5), ('c', 1, 2, 1.0)]"
+    assert output(sandbox.submit(SESSION, program)) == ["[('c', 1, 2)]", weighted, weighted]
+
+
 def test_variants_of_labels_and_distances(spark):
     graph = GRAPHS["strings"]
     g = frame_of(spark, graph)

@@ -67,11 +67,18 @@ def _bind_ml(module: ModuleType) -> None:
     ml.patch()
 
 
-PATCHES = {"pyspark": _bind, "pyspark.ml": _bind_ml}
+def _bind_graphs(module: ModuleType) -> None:
+    from .parity import graphs
+
+    graphs.patch(module.GraphFrameConnect)
+
+
+LIBRARIES = {"pyspark.ml": _bind_ml, "graphframes.connect.graphframes_client": _bind_graphs}
+PATCHES = {"pyspark": _bind, **LIBRARIES}
 
 
 class _Finder:
-    """Leaves the finding to the other finders, and acts when pyspark or pyspark.ml has been imported."""
+    """Leaves the finding to the other finders, and acts when a module of PATCHES has been imported."""
 
     def __init__(self) -> None:
         self.searching = False
@@ -131,6 +138,7 @@ def install() -> None:
         _bind(pyspark)
     # Functions, Column and Window choose their implementation by this.
     os.environ["SPARK_CONNECT_MODE_ENABLED"] = "1"
-    if ml := sys.modules.get("pyspark.ml"):
-        _bind_ml(ml)
+    for name, bind in LIBRARIES.items():
+        if name in sys.modules:
+            bind(sys.modules[name])
     sys.meta_path.insert(0, _Finder())

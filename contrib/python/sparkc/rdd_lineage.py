@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 from pyspark import StorageLevel
 
 from . import rdd_files
-from .errors import no_jvm, unsupported
+from .errors import no_jvm
 from .rdd_errors import job_error
 from .rdd_plans import SAME_PARTITION, Branch, Call, Planner, count_of
 from .storage import name_of
