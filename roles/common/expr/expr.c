@@ -1,4 +1,4 @@
-#include "cast.h"
+#include "nullability.h"
 #include "function.h"
 
 /* ---- what follows from a node's children ---- */
@@ -9,42 +9,19 @@ static bool any_nullable(const struct sc_expr *e) {
     return false;
 }
 
-static bool all_nullable(const struct sc_expr *e) {
-    for (uint32_t i = 0; i < e->n_args; i++)
-        if (!e->args[i]->nullable) return false;
-    return true;
-}
-
-static bool call_nullable(const struct sc_expr *e) {
-    if (e->fn == SC_F_FIELD) return e->args[0]->nullable || (e->args[0]->type->id == SC_T_STRUCT && e->args[0]->type->fields[e->col].nullable);
-    if (e->fn == SC_F_ROUND || e->fn == SC_F_BROUND) return true; /* as Spark declares; pyspark.pandas relies on it */
-    switch (sc_fn_info((enum sc_fn)e->fn)->nulls) {
-    case SC_FN_NEVER: return false;
-    case SC_FN_SPECIAL:
-        if (sc_fn_info((enum sc_fn)e->fn)->sig || e->fn == SC_F_AGGREGATE || e->fn == SC_F_PYTHON) return true;
-        if (e->fn == SC_F_ARRAY_APPEND || e->fn == SC_F_ARRAY_PREPEND) return e->args[0]->nullable;
-        if (e->fn == SC_F_ARRAY_INSERT) return e->args[0]->nullable || e->args[1]->nullable;
-        if (e->fn == SC_F_ARRAY_REPEAT) return e->args[1]->nullable;
-        return e->fn == SC_F_AND || e->fn == SC_F_OR ? any_nullable(e) : all_nullable(e);
-    case SC_FN_MAYBE: /* in ANSI mode these raise an error where others give null */
-        if (e->mode == SC_ANSI && (e->fn == SC_F_DIV || e->fn == SC_F_IDIV || e->fn == SC_F_MOD)) return any_nullable(e);
-        return true;
-    default: return e->mode != SC_ANSI || any_nullable(e);
-    }
-}
-
 static bool derive_nullable(const struct sc_expr *e) {
     switch (e->kind) {
     case SC_X_LITERAL: return e->value->null;
-    case SC_X_CALL: return call_nullable(e);
-    case SC_X_AGG: return e->fn != SC_F_COUNT && e->fn != SC_F_COLLECT_LIST && e->fn != SC_F_COLLECT_SET;
-    case SC_X_CAST:
-        return e->args[0]->nullable || sc_cast_makes_null(e->args[0]->type, e->type) || (e->mode != SC_ANSI && !sc_cast_is_total(e->args[0]->type, e->type));
+    case SC_X_CALL:
+    case SC_X_AGG: return sc_call_is_nullable(e);
+    case SC_X_CAST: return sc_cast_is_nullable(e);
     case SC_X_CASE:
-        if (!(e->n_args & 1)) return true;
-        for (uint32_t i = 1; i < e->n_args; i += 2)
+        for (uint32_t i = 1; i < e->n_args; i += 2) {
+            const struct sc_expr *when = e->args[i - 1];
             if (e->args[i]->nullable) return true;
-        return e->args[e->n_args - 1]->nullable;
+            if (when->kind == SC_X_LITERAL && !when->value->null && when->value->i) return false;
+        }
+        return !(e->n_args & 1) || e->args[e->n_args - 1]->nullable;
     case SC_X_IN: return any_nullable(e);
     case SC_X_LAMBDA: return e->args[0]->nullable;
     default: return e->nullable;

@@ -138,7 +138,7 @@ static struct sc_error *align_decimals(struct compile *c, const struct sc_expr *
     struct sc_expr *aligned = sc_expr_call(c->a, (enum sc_fn)e->fn, e->type, args, 2);
     SC_TRY_ALLOC(aligned);
     aligned->phys = e->phys;
-    aligned->mode = e->mode;
+    sc_expr_set_mode(aligned, (enum sc_expr_mode)e->mode);
     aligned->at = e->at;
     *ret = aligned;
     return NULL;

@@ -271,7 +271,8 @@ static bool merge_valid(const struct sc_vec *args, uint32_t n, uint32_t rows, ui
 }
 
 static struct sc_call call_of(struct sc_run *r, const struct step *s, const struct sc_vec *args) {
-    bool raises = s->e->mode == SC_ANSI || (s->e->mode == SC_LEGACY && s->kernel.flags & SC_K_RAISES);
+    /* A failure cannot become a null where the schema promises none. */
+    bool raises = s->e->mode == SC_ANSI || (s->e->mode == SC_LEGACY && (s->kernel.flags & SC_K_RAISES || !s->e->nullable));
     return (struct sc_call){.turn = r->turn, .again = r->again, .part = r->part ? *r->part : 0, .raises = raises, .e = s->e, .state = s->state, .local = &r->locals[s - r->p->steps], .heap = &r->heap, .args = args, .n_args = s->n_args};
 }
 

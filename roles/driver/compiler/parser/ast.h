@@ -235,6 +235,7 @@ struct sc_ast_repartition { /* DataFrame.repartition, repartitionByRange and coa
 
 struct sc_ast_select {
     bool dataframe;                         /* WHERE and the sort and partition keys may name columns that were projected away */
+    bool deduplicates;                      /* dropDuplicates(): an aliased item is first() of the column that it declares */
     bool with_columns;                      /* only ALIAS items, which replace or follow the columns of an SC_R_RESOLVED */
     const struct sc_ast_repartition *repartition; /* of the result; NULL: none */
     uint8_t pipe;                           /* enum sc_ast_pipe: it was written as |> SELECT … */

@@ -210,7 +210,8 @@ struct sc_error *sc_plan_to_schema(struct sc_planner *p, const Connect__ToSchema
         uint32_t k = sc_plan_find_field(p, in.schema->fields, in.schema->n, wanted->name);
         sc_tree_expr x = sc_tree_null(p, wanted->type);
         if (k < in.schema->n)
-            x = sc_plan_conform(p, sc_tree_column(p, &in, k), in.schema->fields[k].type, wanted->type);
+            x = sc_plan_conform(p, sc_tree_column(p, &in, k), in.schema->fields[k].nullable, in.schema->fields[k].type,
+                                wanted->type);
         x = sc_tree_cast(p, x, wanted->type);
         bool declares = wanted->metadata.n || wanted->comment.n;
         sc_tree_add(p, &items, declares ? sc_tree_alias_as(p, x, wanted) : sc_tree_alias(p, x, wanted->name));

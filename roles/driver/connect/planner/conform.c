@@ -39,7 +39,7 @@ static bool conforms(const struct sc_type *from, const struct sc_type *to) {
     return true;
 }
 
-static sc_tree_expr conform_struct(struct sc_planner *p, sc_tree_expr x, const struct sc_type *from,
+static sc_tree_expr conform_struct(struct sc_planner *p, sc_tree_expr x, bool nullable, const struct sc_type *from,
                                    const struct sc_type *to) {
     struct sc_tree_list args = {0};
     for (uint32_t i = 0; i < to->n_fields; i++) {
@@ -51,29 +51,33 @@ static sc_tree_expr conform_struct(struct sc_planner *p, sc_tree_expr x, const s
             continue;
         }
         sc_tree_expr field = sc_tree_field(p, x, from->fields[k].name);
-        sc_tree_add(p, &args, sc_plan_conform(p, field, from->fields[k].type, wanted->type));
+        sc_tree_add(
+            p, &args,
+            sc_plan_conform(p, field, nullable || from->fields[k].nullable, from->fields[k].type, wanted->type));
     }
-    return SC_CASE(p, SC_CALL(p, "isnotnull", x), sc_tree_call(p, "named_struct", args.v, args.n));
+    sc_tree_expr made = sc_tree_call(p, "named_struct", args.v, args.n);
+    return nullable ? SC_CASE(p, SC_CALL(p, "isnotnull", x), made) : made;
 }
 
-static sc_tree_expr conform_elements(struct sc_planner *p, sc_tree_expr array, const struct sc_type *from,
+static sc_tree_expr conform_elements(struct sc_planner *p, sc_tree_expr array, const struct sc_field *from,
                                      const struct sc_type *to) {
     sc_tree_expr element = sc_tree_named(p, SC_STR("element"));
-    struct sc_ast_expr *each = sc_tree_node(p, SC_A_LAMBDA, SC_TREE_ARGS(sc_plan_conform(p, element, from, to)));
+    struct sc_ast_expr *each =
+        sc_tree_node(p, SC_A_LAMBDA, SC_TREE_ARGS(sc_plan_conform(p, element, from->nullable, from->type, to)));
     if (each)
         each->name = element->name;
     return SC_CALL(p, "transform", array, each);
 }
 
-sc_tree_expr sc_plan_conform(struct sc_planner *p, sc_tree_expr x, const struct sc_type *from,
+sc_tree_expr sc_plan_conform(struct sc_planner *p, sc_tree_expr x, bool nullable, const struct sc_type *from,
                              const struct sc_type *to) {
     if (conforms(from, to))
         return x;
     if (to->id == SC_T_STRUCT)
-        return conform_struct(p, x, from, to);
+        return conform_struct(p, x, nullable, from, to);
     if (to->id == SC_T_ARRAY)
-        return conform_elements(p, x, from->fields[0].type, to->fields[0].type);
+        return conform_elements(p, x, &from->fields[0], to->fields[0].type);
     return SC_CALL(p, "map_from_arrays",
-                   conform_elements(p, SC_CALL(p, "map_keys", x), from->fields[0].type, to->fields[0].type),
-                   conform_elements(p, SC_CALL(p, "map_values", x), from->fields[1].type, to->fields[1].type));
+                   conform_elements(p, SC_CALL(p, "map_keys", x), &from->fields[0], to->fields[0].type),
+                   conform_elements(p, SC_CALL(p, "map_values", x), &from->fields[1], to->fields[1].type));
 }

@@ -152,7 +152,8 @@ static const struct sc_ast_rel *conformed(struct sc_planner *p, const struct sc_
         uint32_t k = sc_plan_find_field(p, in->schema->fields, in->schema->n, wanted->name);
         sc_tree_expr x = sc_tree_null(p, wanted->type);
         if (k < in->schema->n)
-            x = sc_plan_conform(p, sc_tree_column(p, in, k), in->schema->fields[k].type, wanted->type);
+            x = sc_plan_conform(p, sc_tree_column(p, in, k), in->schema->fields[k].nullable, in->schema->fields[k].type,
+                                wanted->type);
         sc_tree_add(p, &items, sc_tree_alias(p, x, wanted->name));
     }
     return sc_tree_project(p, in->rel, items.v, items.n);

@@ -217,8 +217,10 @@ struct sc_error *sc_plan_deduplicate(struct sc_planner *p, const Connect__Dedupl
     }
     struct sc_ast_rel *rel =
         keys.n ? sc_tree_group(p, in.rel, keys.v, keys.n, items.v, items.n) : sc_tree_limit(p, in.rel, 1);
-    if (rel)
-        rel->by_position = true;
+    SC_TRY(sc_tree_error(p));
+    rel->by_position = true;
+    if (keys.n) /* it was made just now */
+        ((struct sc_ast_select *)(uintptr_t)rel->select)->deduplicates = true;
     *ret = rel;
     return NULL;
 }

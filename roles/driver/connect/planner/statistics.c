@@ -176,8 +176,7 @@ static const struct sc_ast_rel *frequent(struct sc_planner *p, const struct sc_p
         SC_TEMPLATE(p, "count(1) >= sum(count(1)) OVER () * :a AS frequent", sc_tree_double(p, support));
     const struct sc_ast_rel *counted =
         sc_tree_group(p, in->rel, &column, 1, SC_TREE_ARGS(sc_tree_alias(p, column, SC_STR("item")), is_frequent));
-    sc_tree_expr items =
-        SC_TEMPLATE(p, "transform(collect_list(array(:a)), v -> v[0])", sc_tree_named(p, SC_STR("item")));
+    sc_tree_expr items = SC_TEMPLATE(p, "flatten(collect_list(array(:a)))", sc_tree_named(p, SC_STR("item")));
     const char *title = sc_arena_printf(p->a, "%s_freqItems", name);
     if (!title)
         return sc_tree_fail(p, sc_error_no_memory());

@@ -81,7 +81,7 @@ sc_tree_expr sc_plan_of_side(struct sc_planner *p, sc_tree_expr column, const st
 
 /* conform.c: x, of type `from`, with the fields of its structs named and ordered as in `to`, at every level. Fields
  * that it lacks are null. The types of the leaves do not change. */
-sc_tree_expr sc_plan_conform(struct sc_planner *p, sc_tree_expr x, const struct sc_type *from,
+sc_tree_expr sc_plan_conform(struct sc_planner *p, sc_tree_expr x, bool nullable, const struct sc_type *from,
                              const struct sc_type *to);
 /* The position of the first field of that name, or n. */
 uint32_t sc_plan_find_field(const struct sc_planner *p, const struct sc_field *fields, uint32_t n, struct sc_str name);

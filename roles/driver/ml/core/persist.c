@@ -64,7 +64,7 @@ struct sc_error *sc_ml_read(struct sc_ml_call *c, const char *directory, const c
         const struct sc_type *actual = ret->schema->fields[i].type;
         sc_tree_expr x = sc_tree_column(p, ret, i);
         if (!sc_type_eq(actual, f->type))
-            x = sc_tree_cast(p, sc_plan_conform(p, x, actual, f->type), f->type);
+            x = sc_tree_cast(p, sc_plan_conform(p, x, true, actual, f->type), f->type);
         sc_tree_add(p, &items, sc_tree_alias(p, x, f->name));
     }
     struct sc_error *e = sc_plan_analyze(p, sc_tree_project(p, ret->rel, items.v, items.n), ret);

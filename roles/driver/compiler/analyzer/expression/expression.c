@@ -1,5 +1,6 @@
 /* Expressions of the syntax tree, resolved and typed. */
 #include "expression.h"
+#include "roles/common/expr/nullability.h"
 #include "roles/common/column/json.h"
 #include "roles/driver/compiler/analyzer/functions/functions.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
@@ -69,7 +70,7 @@ struct sc_error *sc_an_cast(struct sc_frame *f, struct sc_typed *x, const struct
         exact = c;
     }
     x->e = exact;
-    return NULL;
+    return sc_an_declare(an, exact->type, exact->nullable || sc_cast_is_declared_nullable(e->type, t, SC_ANSI), &x->e);
 }
 
 /* The functions that do what the cast, which only says "some number", leaves open. */
@@ -102,7 +103,8 @@ struct sc_error *sc_an_explicit_cast(struct sc_frame *f, struct sc_typed *x, con
     if (x->e->type->udt.n && to->udt.n && !is_same_udt(f->an->a, x->e->type, to))
         return sc_error_at(SC_ERR(CAST_NOT_ALLOWED, {"sqlExpr", sc_an_sql(f->an, label)},
                                   {"srcType", "A user-defined type"}, {"targetType", "another"}), x->at);
-    if (sc_type_eq(x->e->type, to)) return NULL;
+    if (sc_type_eq(x->e->type, to))
+        return to->n_fields && !x->e->type->udt.n ? sc_an_declare(f->an, sc_co_tightest(&f->an->types, to, x->e->type), x->e->nullable, &x->e) : NULL;
     if (x->e->type->id == SC_T_VOID) return sc_an_cast(f, x, to);
     if (!sc_cast_exists(x->e->type, to, mode)) return cast_refused(f, x, to, mode, label);
     const struct sc_expr *special = NULL;
@@ -115,6 +117,7 @@ struct sc_error *sc_an_explicit_cast(struct sc_frame *f, struct sc_typed *x, con
     SC_TRY_ALLOC(c);
     c->at = sc_an_place(f, x->at);
     c->name = SC_STR("cast");
+    c->nullable |= sc_cast_is_declared_nullable(x->e->type, to, mode);
     sc_an_bind_settings(f->an, c);
     x->e = c;
     return NULL;

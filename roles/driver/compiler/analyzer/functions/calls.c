@@ -363,6 +363,7 @@ struct sc_error *sc_an_call(struct sc_frame *f, const struct sc_ast_expr *x, str
         SC_TRY(sc_an_over(&c));
     }
     f->in_window = was_in;
+    if (known) SC_TRY(sc_an_declare_call(&c));
     ret->e = c.e;
     ret->label = c.label;
     return NULL;

@@ -77,10 +77,10 @@ static struct sc_error *check_schema(struct sc_call *c, const struct sc_type *t)
     return sc_error_new(fits ? (json ? SC_E_JSON_MAP_KEY : SC_E_XML_MAP_KEY) : json ? SC_E_INVALID_JSON_SCHEMA : SC_E_XML_SCHEMA, params, SC_COUNTOF(params));
 }
 
-/* A schema argument: DDL, or the JSON notation that a DataFrame's schema.json prints, whose nullability is ignored. */
+/* A schema argument: DDL, or the JSON notation that a DataFrame's schema.json prints. Its nullability is ignored. */
 static struct sc_error *parse_schema(struct sc_an *an, struct sc_str text, const struct sc_type **ret) {
     const struct sc_type *t = text.n ? sc_type_from_json(an->a, text) : NULL;
-    if (!t) return sc_parse_schema(an->a, an->env->conf, text, ret);
+    if (!t) SC_TRY(sc_parse_schema(an->a, an->env->conf, text, &t));
     SC_TRY_ALLOC(*ret = sc_co_with_nulls(an->a, t));
     return NULL;
 }

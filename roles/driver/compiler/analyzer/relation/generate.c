@@ -98,6 +98,7 @@ static struct sc_error *stack(struct sc_call *c, struct sc_generated *g) {
         const char *name = sc_arena_printf(an->a, "col%u", k);
         SC_TRY_ALLOC(name);
         names[k] = sc_str_c(name);
+        SC_TRY(sc_an_declare(an, xs[0]->e->type, true, &xs[0]->e)); /* as Spark does */
     }
     for (uint32_t i = 0; i < rows; i++) {
         struct sc_call row = {.f = c->f, .ast = c->ast, .mode = c->mode, .n = cols, .args = &cells[i * cols], .label = c->label};

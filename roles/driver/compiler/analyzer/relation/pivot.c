@@ -61,7 +61,8 @@ static struct sc_error *common_types(struct unpivot *u, struct sc_frame *f, stru
         }
         SC_TRY(sc_an_unify(f, xs, groups, &t));
         if (!t || turns) return sc_error_at(SC_ERR(UNPIVOT_TYPES, {"types", types}), u->r->at);
-        out[v] = sc_an_attr(u->an, u->r->unpivot.values[v], t, true);
+        out[v] = sc_an_attr(u->an, u->r->unpivot.values[v], t, false);
+        for (uint32_t g = 0; g < groups; g++) out[v].nullable |= xs[g]->e->nullable;
     }
     return NULL;
 }

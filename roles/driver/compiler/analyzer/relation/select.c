@@ -195,6 +195,7 @@ static struct sc_error *items(struct block *b) {
         SC_TRY_ALLOC(item.name.p);
         item.aliased = x->kind == SC_A_ALIAS;
         item.declared = item.aliased && x->more ? x->more->declared : NULL;
+        if (b->s->deduplicates && item.declared) SC_TRY(sc_an_declare(b->an, item.x.e->type, item.declared->nullable, &item.x.e));
         item.lateral = f.has_lateral;
         item.unnamed = is_unnamed(x, item.name);
         SC_TRY_ALLOC(sc_vec_push(b->an->a, &b->items, item));

@@ -97,6 +97,25 @@ static struct sc_error *match(struct sc_an *an, uint8_t type, const struct sc_so
     return sc_an_join_on(an, type, l->plan, r->plan, all, ret);
 }
 
+/* Every row is one of the left input, and that of an intersection is one of the right too. The columns get new ids, so that a predicate
+ * that moves below does not take along what is known only here. */
+static struct sc_error *declare_not_null(struct sc_an *an, bool intersects, const struct sc_source *in, const struct sc_logical **plan) {
+    const uint32_t n = (*plan)->n_out;
+    const struct sc_expr **exprs = SC_NEW_N(an->a, const struct sc_expr *, n);
+    struct sc_attr *out = SC_NEW_N(an->a, struct sc_attr, n);
+    bool changed = false;
+    if (!exprs || !out) return sc_error_no_memory();
+    for (uint32_t i = 0; i < n; i++) {
+        out[i] = (*plan)->out[i];
+        SC_TRY_ALLOC(exprs[i] = sc_an_column(an, &out[i]));
+        if (!out[i].nullable || (in[0].plan->out[i].nullable && (!intersects || in[1].plan->out[i].nullable))) continue;
+        out[i].id = an->next_id++;
+        out[i].nullable = false;
+        changed = true;
+    }
+    return changed ? sc_an_project(an, *plan, exprs, out, n, plan) : NULL;
+}
+
 struct sc_error *sc_an_setop(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r, struct sc_source *ret) {
     uint32_t n = r->setop.n;
     struct sc_source *in = SC_NEW_N(an->a, struct sc_source, n);
@@ -118,6 +137,7 @@ struct sc_error *sc_an_setop(struct sc_an *an, const struct sc_around *around, c
     else
         SC_TRY(match(an, r->setop.op == SC_SET_EXCEPT ? SC_JOIN_ANTI : SC_JOIN_SEMI, &in[0], &in[1], &plan));
     if (!r->setop.all) SC_TRY(sc_an_distinct(an, plan, &plan));
+    if (r->setop.op != SC_SET_UNION) SC_TRY(declare_not_null(an, r->setop.op == SC_SET_INTERSECT, in, &plan));
     SC_TRY(sc_an_source_of(an, plan, ret));
     for (uint32_t i = 0; i < ret->n; i++) { /* ORDER BY t.a may name the first input's tables */
         memcpy(ret->cols[i].qualifier, in[0].cols[i].qualifier, sizeof in[0].cols[i].qualifier);

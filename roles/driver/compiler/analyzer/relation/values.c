@@ -32,6 +32,7 @@ struct table {
     const struct sc_type **types;  /* column by column */
     struct sc_typed **cells;       /* likewise; NULL: it is plain */
     struct sc_value *values;       /* row by row */
+    bool *nullable;                /* of each column: some cell's expression is, whatever its value */
 };
 
 bool sc_an_is_row(const struct sc_ast_expr *x) {
@@ -78,6 +79,7 @@ static struct sc_error *read_cell(struct table *t, uint32_t row, uint32_t col) {
     if (x->kind == SC_A_SUBQUERY) return sc_error_at(SC_ERR(SUBQUERY_IN_VALUES, {NULL, NULL}), x->at);
     if (is_plain(x)) {
         SC_TRY(resolve_plain(t, x, NULL, &cell));
+        t->nullable[col] |= cell.e->nullable;
         const struct sc_type *type = cell.e->type, *above = row ? t->types[at - 1] : NULL;
         SC_TRY_ALLOC(t->types[at] = type == x->type ? type : is_same_scalar(above, type) ? above : sc_type_copy(an->a, type));
         return NULL;
@@ -87,6 +89,7 @@ static struct sc_error *read_cell(struct table *t, uint32_t row, uint32_t col) {
     SC_TRY_ALLOC(t->cells[at] = SC_NEW(&t->mem, struct sc_typed));
     *t->cells[at] = cell;
     t->types[at] = cell.e->type;
+    t->nullable[col] |= cell.e->nullable;
     return NULL;
 }
 
@@ -98,6 +101,7 @@ static struct sc_error *read_cells(struct table *t) {
             size_t cells;
             if (!sc_size_mul(t->rows, n, &cells)) return sc_error_no_memory();
             t->cols = n;
+            SC_TRY_ALLOC(t->nullable = SC_NEW_N(&t->mem, bool, n));
             SC_TRY_ALLOC(t->types = SC_NEW_N(&t->mem, const struct sc_type *, cells));
             SC_TRY_ALLOC(t->cells = SC_NEW_N(&t->mem, struct sc_typed *, cells));
             SC_TRY_ALLOC(t->values = SC_NEW_N(t->f->an->a, struct sc_value, cells));
@@ -136,7 +140,7 @@ static struct sc_error *settle(struct table *t, uint32_t col, struct sc_attr *ou
     const struct sc_type *type = sc_co_wider_all(&an->types, types, t->rows);
     if (an->types.no_memory) return sc_error_no_memory();
     if (!type || turns) return sc_error_at(SC_ERR(INLINE_TABLE_TYPES, {"colName", sc_an_quote(an, &name, 1)}), cell_at(t, 0, col)->at);
-    bool nullable = false;
+    bool nullable = t->nullable[col];
     for (uint32_t i = 0; i < t->rows; i++) {
         SC_TRY(settle_cell(t, i, col, type));
         nullable |= t->values[(size_t)i * t->cols + col].null;

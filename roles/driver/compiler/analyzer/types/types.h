@@ -69,4 +69,9 @@ struct sc_error *sc_an_element_keys(struct sc_frame *f, const struct sc_expr **e
 struct sc_error *sc_an_collated_extreme(struct sc_call *c);
 struct sc_error *sc_an_key_groups(struct sc_an *an, const struct sc_logical **aggregate);
 
+/* ---- declared.c ---- */
+/* Replaces *e by a copy, if it differs in these. `type` is e's but for nullability; NULL: out of memory. */
+struct sc_error *sc_an_declare(struct sc_an *an, const struct sc_type *type, bool nullable, const struct sc_expr **e);
+struct sc_error *sc_an_declare_call(struct sc_call *c); /* c->e */
+
 #endif
