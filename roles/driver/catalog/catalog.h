@@ -58,6 +58,7 @@ struct sc_table_column {
     struct sc_str source;      /* views: name of the query's column */
     struct sc_column_facts facts;
     struct sc_str missing;     /* what rows of older files have, which lack the column: a text as a folder's name has it; .p NULL: null */
+    struct sc_str metadata;    /* as a field's */
 };
 
 struct sc_partition {

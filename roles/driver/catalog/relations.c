@@ -21,7 +21,7 @@
 #include "roles/common/storage/path.h"
 #include "roles/driver/tables/files/files.h"
 #include "serde.h"
-#include "transaction.h"
+#include "store.h"
 
 #define ENTRIES 256u
 #define RESPECT_SUMMARIES "spark.sql.parquet.respectSummaryFiles"
@@ -113,8 +113,9 @@ static struct sc_error *declared(struct sc_arena *a, const struct sc_table *t, s
     for (ret->n = 0; ret->n < t->n_columns; ret->n++) {
         const struct sc_table_column *c = &t->columns[ret->n];
         struct sc_field *f = &ret->fields[ret->n];
-        *f = (struct sc_field){sc_arena_str(a, c->name), sc_type_copy(a, c->type), true};
-        if (!f->name.p || !f->type) return sc_error_no_memory();
+        *f = (struct sc_field){sc_arena_str(a, c->name), sc_type_copy(a, c->type), true, .metadata = sc_arena_str(a, c->metadata)};
+        if (!f->name.p || !f->type || !f->metadata.p) return sc_error_no_memory();
+        SC_TRY(as_nullable(a, f->type, &f->type));
     }
     return NULL;
 }
@@ -418,6 +419,7 @@ static struct sc_error *make_key(struct sc_arena *a, const struct sc_scope *s, c
         sc_put_str(&b, t->columns[i].comment);
         sc_put_u8(&b, t->columns[i].missing.p != NULL);
         sc_put_str(&b, t->columns[i].missing);
+        sc_store_put_annotations(&b, t->columns[i].metadata, t->columns[i].type);
     }
     sc_put_varint(&b, t->n_partition);
     for (uint32_t i = 0; i < t->n_partitions; i++) { /* the same files may have become another partition's */

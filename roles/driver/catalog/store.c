@@ -6,6 +6,7 @@
 
 #define MARK "SCT1"
 #define TABLE_MARK "SCT2"
+#define ANNOTATED_TABLE_MARK "SCT3"
 
 static const char *const kinds[] = {[SC_ENTRY_SCHEMA] = ".schema", [SC_ENTRY_TABLE] = ".table", [SC_ENTRY_FUNCTION] = ".function"};
 
@@ -94,6 +95,40 @@ static void get_facts(struct sc_reader *r, struct sc_column_facts *f) {
     f->max = get_text(r);
 }
 
+static bool has_annotations(struct sc_str metadata, const struct sc_type *t) {
+    bool has = metadata.n || t->udt.n;
+    for (uint32_t i = 0; i < t->n_fields && !has; i++) has = has_annotations(t->fields[i].metadata, t->fields[i].type);
+    return has;
+}
+
+static bool is_annotated(const struct sc_table *t) {
+    for (uint32_t i = 0; i < t->n_columns; i++)
+        if (has_annotations(t->columns[i].metadata, t->columns[i].type)) return true;
+    return false;
+}
+
+void sc_store_put_annotations(struct sc_buf *b, struct sc_str metadata, const struct sc_type *t) {
+    sc_put_str(b, metadata);
+    sc_put_str(b, t->udt);
+    for (uint32_t i = 0; i < t->n_fields; i++) sc_store_put_annotations(b, t->fields[i].metadata, t->fields[i].type);
+}
+
+static bool get_annotations(struct sc_arena *a, struct sc_reader *r, struct sc_str *metadata, const struct sc_type **t) {
+    struct sc_type *copy = SC_NEW(a, struct sc_type);
+    struct sc_field *fields = SC_NEW_N(a, struct sc_field, (*t)->n_fields);
+    if (!copy || !fields) return false;
+    *metadata = sc_get_str(r);
+    *copy = **t;
+    copy->udt = sc_get_str(r);
+    for (uint32_t i = 0; i < copy->n_fields; i++) {
+        fields[i] = copy->fields[i];
+        if (!get_annotations(a, r, &fields[i].metadata, &fields[i].type)) return false;
+    }
+    if (copy->n_fields) copy->fields = fields;
+    *t = copy;
+    return true;
+}
+
 /* ---- schemas and tables ---- */
 
 static void put_schema(struct sc_buf *b, const struct sc_schema_info *i) {
@@ -155,6 +190,8 @@ static void put_table(struct sc_buf *b, const struct sc_table *t) {
         sc_put_str(b, t->partitions[i].name);
         sc_put_str(b, t->partitions[i].location);
     }
+    if (!is_annotated(t)) return;
+    for (uint32_t i = 0; i < t->n_columns; i++) sc_store_put_annotations(b, t->columns[i].metadata, t->columns[i].type);
 }
 
 static bool get_partitions(struct sc_arena *a, struct sc_reader *r, struct sc_table *t) {
@@ -217,7 +254,11 @@ static bool get_table(struct sc_arena *a, struct sc_reader *r, struct sc_table *
     t->metric_text = get_text(r);
     if (!get_names(a, r, &t->cluster, &t->n_cluster))
         return false;
-    return !sc_get_left(r) || get_partitions(a, r, t);
+    if (sc_get_left(r) && !get_partitions(a, r, t)) return false;
+    if (!sc_get_left(r)) return true;
+    for (uint32_t i = 0; i < t->n_columns; i++)
+        if (!get_annotations(a, r, &t->columns[i].metadata, &t->columns[i].type)) return false;
+    return true;
 }
 
 /* ---- functions ---- */
@@ -312,7 +353,8 @@ struct sc_error *sc_store_write(const struct sc_store *s, const struct sc_entry 
     struct sc_error *err = path.p ? NULL : sc_error_no_memory();
     if (!err && e->value) {
         sc_store_encode(e, &body);
-        err = sc_record_write(s->storage, path, e->kind == SC_ENTRY_TABLE ? TABLE_MARK : MARK, &body, SC_DURABLE);
+        const char *mark = e->kind != SC_ENTRY_TABLE ? MARK : is_annotated(e->value) ? ANNOTATED_TABLE_MARK : TABLE_MARK;
+        err = sc_record_write(s->storage, path, mark, &body, SC_DURABLE);
     } else if (!err) {
         err = s->storage->remove(s->storage->self, path);
         if (!err)
@@ -327,7 +369,8 @@ struct sc_error *sc_store_read(struct sc_arena *a, const struct sc_store *s, str
     struct sc_str file;
     struct sc_reader body;
     SC_TRY(sc_record_load(a, s->storage, path, &file));
-    if (!sc_record_open(file, MARK, &body) && !(e->kind == SC_ENTRY_TABLE && sc_record_open(file, TABLE_MARK, &body)))
+    if (!sc_record_open(file, MARK, &body) &&
+        !(e->kind == SC_ENTRY_TABLE && (sc_record_open(file, TABLE_MARK, &body) || sc_record_open(file, ANNOTATED_TABLE_MARK, &body))))
         return corrupt(path, 0, "it is not valid catalog metadata");
     return sc_store_decode(a, body, path, e);
 }

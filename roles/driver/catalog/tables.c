@@ -73,7 +73,8 @@ static bool copy_columns(struct sc_arena *a, struct sc_table_column **v, uint32_
         copy[i] = (*v)[i];
         copy[i].type = sc_type_copy(a, copy[i].type);
         if (!copy[i].type || !copy_str(a, &copy[i].name) || !copy_str(a, &copy[i].comment) || !copy_str(a, &copy[i].default_sql) ||
-            !copy_str(a, &copy[i].source) || !copy_str(a, &copy[i].facts.min) || !copy_str(a, &copy[i].facts.max) || !copy_str(a, &copy[i].facts.histogram) || !copy_str(a, &copy[i].missing)) return false;
+            !copy_str(a, &copy[i].source) || !copy_str(a, &copy[i].facts.min) || !copy_str(a, &copy[i].facts.max) || !copy_str(a, &copy[i].facts.histogram) || !copy_str(a, &copy[i].missing) ||
+            !copy_str(a, &copy[i].metadata)) return false;
     }
     *v = copy;
     return true;

@@ -58,7 +58,7 @@ static struct sc_error *default_collation(struct sc_run *x, const struct sc_ast_
 static struct sc_error *add_column(struct sc_run *x, const struct sc_ast_column *from, struct sc_hash_index *by_name, struct sc_table *t) {
     if (sc_names_first(x->a, by_name, SC_NAMES(t->columns, t->n_columns, name), from->name) < t->n_columns)
         return sc_error_at(SC_ERR(COLUMN_EXISTS, {"columnName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(from->name))}), from->at);
-    struct sc_table_column col = {from->name, from->type, true, from->comment}; /* files do not promise NOT NULL */
+    struct sc_table_column col = {from->name, from->type, true, from->comment, .metadata = from->metadata}; /* files do not promise NOT NULL */
     if (from->default_value) SC_TRY(sc_run_default(x, "CREATE TABLE", from->name, from->type, from->default_value, &col.default_sql));
     t->columns[t->n_columns++] = col;
     return NULL;
@@ -231,6 +231,7 @@ static struct sc_error *analyze_rows(struct sc_run *x, const struct sc_ast_creat
         SC_TRY_ALLOC(type);
         struct sc_ast_column col = {.name = plan->out[i].name, .type = type, .at = c->query->at};
         if (plan->out[i].declared && plan->out[i].declared->comment.n) col.comment = plan->out[i].declared->comment;
+        if (plan->out[i].declared) col.metadata = plan->out[i].declared->metadata;
         SC_TRY(add_column(x, &col, &by_name, t));
     }
     *ret = plan;

@@ -47,7 +47,7 @@ struct sc_error *sc_run_table_columns(struct sc_run *x, const struct sc_table *t
     SC_TRY(sc_catalog_relation(x->s->env.catalog, &x->scope, &x->r->hold, t, &rel));
     struct sc_table_column *v = SC_NEW_N(x->a, struct sc_table_column, rel->schema.n);
     SC_TRY_ALLOC(v);
-    for (uint32_t i = 0; i < rel->schema.n; i++) v[i] = (struct sc_table_column){rel->schema.fields[i].name, rel->schema.fields[i].type, true, SC_STR("")};
+    for (uint32_t i = 0; i < rel->schema.n; i++) v[i] = (struct sc_table_column){rel->schema.fields[i].name, rel->schema.fields[i].type, true, SC_STR(""), .metadata = rel->schema.fields[i].metadata};
     *ret = v;
     *ret_n = rel->schema.n;
     return NULL;

@@ -516,6 +516,7 @@ struct sc_ast_column { /* of CREATE TABLE and CREATE VIEW */
     const struct sc_ast_expr *default_value;
     const char *beyond;         /* what was said that tables of files cannot have: "generated columns", "CHECK constraint"; NULL: nothing */
     struct sc_error_place at;
+    struct sc_str metadata;     /* as a field's */
 };
 
 enum sc_ast_object { /* what SHOW, DROP, DESCRIBE, REFRESH and USE are about */

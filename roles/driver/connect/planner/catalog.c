@@ -182,7 +182,8 @@ static struct sc_error *declare_columns(struct sc_planner *p, const Connect__Dat
     SC_TRY_ALLOC(columns);
     for (uint32_t i = 0; i < schema->n_fields; i++) {
         const struct sc_field *f = &schema->fields[i];
-        columns[i] = (struct sc_ast_column){.name = f->name, .type = f->type, .comment = f->comment};
+        columns[i] =
+            (struct sc_ast_column){.name = f->name, .type = f->type, .comment = f->comment, .metadata = f->metadata};
     }
     c->columns = columns;
     c->n_columns = schema->n_fields;
