@@ -178,7 +178,7 @@ def test_rows_that_are_not_data():
     detects("units", "csv", "k,t,m\n,s,[kg]\nx,1,2.5\n", INFER, ["x|1|2.5"], "row of units")
     check("unknown units", read("csv", "a,b\nfoo,baz\n1,2\n", auto), ["foo|baz", "1|2"], "ambiguous")
     check("a first row with a gap", read("csv", "k,n\nkg,\nx,2\n", auto), ["kg|NULL", "x|2"])
-    check("a loss in brackets", read("csv", "n\n(5)\n2\n", auto), ["(5)", "2"])
+    check("a loss in brackets", read("csv", "n\n(5)\n2\n", auto), ["-5", "2"])
     detects("code fences", "csv", f"```csv\n{sales}```\n", INFER, rows, "code fence")
     lines = '{"a":1}\n{"a":2}\n'
     detects("JSON comments", "json", f"// one\n{lines}/* two */\n", "", ["1", "2"], "allowComments true")
@@ -218,6 +218,44 @@ def test_columns_that_lose_values():
     check("a late JSON key", read("json", {"a": '{"a":1}', "b": late}, query="SELECT sum(b) FROM t"), ["2"])
 
 
+def test_negative_numbers():
+    auto = f"{INFER}, autoDetect true"
+    detects("brackets", "csv", 'a,b\n"(1,020.25)",(3)\n7.5,4\n', INFER, ["-1020.25|-3", "7.5|4"], "negative numbers")
+    detects("trailing signs", "csv", "a;b\nx;1.020,25-\ny;7,5\n", INFER, ["x|-1020.25", "y|7.5"], "negative numbers")
+    detects("minus signs", "csv", "a\n\u22125\n7\n", INFER, ["-5", "7"], "negative numbers")
+    detects("declared negatives", "csv", "a\n(5)\n6-\n", "header true", ["-5", "-6"], "not read", columns="(a DECIMAL)")
+    check("negative totals", read("csv", "k,v\na,(5.5)\nb,2\nTotal,(3.5)\n", auto), ["a|-5.5", "b|2.0"])
+    check("footnotes", read("csv", "a\n(1)\n(2)\n", auto), ["(1)", "(2)"], "declare the column's type")
+    check("ranges of years", read("csv", "a\n2019-\n2018\n", auto), ["2019-", "2018"], "declare the column's type")
+    check("area codes", read("csv", "a\n(030)\n40\n", auto), ["(030)", "40"])
+    check("negative currency", read("csv", "a\n($5.50)\n3 CR\n", auto), ["($5.50)", "3 CR"], "to_number")
+    towns = "k;n\na;3.400\nb;75\n"
+    check("points among semicolons", read("csv", towns, auto), ["a|3.4", "b|75.0"], "locale")
+    check("points and a locale", read("csv", towns, f"{auto}, locale 'de-DE'"), ["a|3400", "b|75"])
+    check("points beside integers", read("csv", towns.replace(";", ","), auto), None, "locale")
+    check("three decimals", read("csv", "k,n\na,3.400\nb,75.125\n", auto), ["a|3.4", "b|75.125"])
+
+
+def test_no_row_is_lost_or_added():
+    auto = f"{INFER}, autoDetect true"
+    for rows in ["a;b", "c;d"], ["x", "a;b", "c;d", "e;f;g"], ["a;1;2", "b;3;4"]:
+        check(f"a column of {rows}", read("csv", "\n".join(["my tags", *rows]), auto), rows, "option sep")
+    people = "Staff\nname;city\nAnn;Rome\n"
+    check("a title and a separator", read("csv", people, f"{auto}, sep ';'"), ["Ann|Rome"], "from row 2 on")
+    check("a title and an empty line", read("csv", people.replace("\n", "\n\n", 1), auto), ["Ann|Rome"])
+    check("a title above years", read("csv", "Sales\nk,2020,2021\na,1,2\n", auto), ["a|1|2"])
+    basket = read("csv", "milk\ntea,jam\noil,rye\n", "autoDetect true", "(a STRING, b STRING)")
+    check("a short first row", basket, ["milk|NULL", "tea|jam", "oil|rye"])
+    detects("repeated headers", "csv", "a;b\r\n1;2,5\r\n\ufeffa;b\r\n3;4\r\na;b", INFER, ["1|2.5", "3|4.0"], "repeated")
+    check("a word like the header", read("csv", "word\nto\nword\n", auto), ["to", "word"], "repeated")
+    large = {"a": ("n,s\n" + f"1,{'x' * 97}\n" * 60000) * 4, "b": "s,n\ny,1\ns,n\ny,1\n"}
+    for query in "SELECT sum(n) FROM t", "SELECT count(*) FROM t":
+        check(f"headers in later splits: {query}", read("csv", large, auto, query=query), ["240002"])
+    tabs = "a\tb\n" + "1\t\n\t\n\t2\n \t \r\n" * 1000 + "\t"
+    for query, rows in ("SELECT count(*) FROM t", "2000"), ("SELECT count(*), sum(a), sum(b) FROM t", "2000|1000|2000"):
+        check(f"lines of tabs: {query}", read("csv", tabs, f"{INFER}, sep '\\t'", query=query), [rows])
+
+
 test_values()
 test_files()
 test_invalid_utf8()
@@ -225,4 +263,6 @@ test_detection()
 test_java_numbers()
 test_rows_that_are_not_data()
 test_columns_that_lose_values()
+test_negative_numbers()
+test_no_row_is_lost_or_added()
 sys.exit(bool(failures))

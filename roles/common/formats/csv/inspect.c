@@ -87,6 +87,7 @@ struct sc_error *sc_csv_inspect(struct sc_arena *a, const struct sc_reader_env *
     struct sc_error *e = sc_csv_records_open(&r, &o, env, &whole);
     if (!e) e = sc_csv_skip_titles(&r);
     if (!e) e = sc_csv_records_step(&r, &found);
+    if (!e && found) e = sc_csv_keep_header(&r);
     if (!e && found) e = sc_csv_name_columns(a, &o, &r.scan, &ret->schema);
     if (!e && o.infer) e = infer_types(a, &r, &o, found, options, n_options, ret);
     sc_csv_records_close(&r);

@@ -8,8 +8,29 @@
 struct record_shape {
     uint32_t width;
     uint32_t n_filled, n_numbers, n_mixed; /* fields */
-    bool begins_with_text;
+    uint32_t n_figures;                    /* not counting years, which also name columns */
+    bool begins_with_text, begins_with_figure;
+    bool is_name;     /* one field of a word or two */
+    bool is_markup;   /* a comment, a code fence or Excel's sep=; */
+    bool follows_gap; /* an empty line precedes it */
 };
+
+bool sc_csv_is_figure(struct sc_str cell) {
+    size_t sign = cell.n > 1 && cell.p[0] && strchr("-+.$(", cell.p[0]);
+    return cell.n && cell.p[sign] >= '0' && cell.p[sign] <= '9';
+}
+
+static bool is_year(struct sc_str s) {
+    return s.n >= 4 && (sc_str_starts(s, SC_STR("19")) || sc_str_starts(s, SC_STR("20"))) &&
+           (s.n == 4 || (s.n == 7 && s.p[4] == '-'));
+}
+
+static bool is_name(struct sc_str s) {
+    uint32_t n_spaces = 0;
+    for (size_t i = 0; i < s.n; i++)
+        n_spaces += s.p[i] == ' ';
+    return n_spaces <= 1 && !memchr(s.p, ':', s.n);
+}
 
 static bool is_number(struct sc_str s) {
     char out[SC_NUMBER_TEXT_MAX];
@@ -25,16 +46,23 @@ static bool has_separator(struct sc_str s) {
 
 /* Looks at the fields as they stand, since sc_csv_text would change the text. */
 static struct record_shape shape_of(const struct sc_csv_scan *scan) {
-    struct record_shape shape = {.width = scan->n_fields};
+    const struct sc_str line = {scan->buf + scan->record, scan->record_n};
+    struct record_shape shape = {
+        .width = scan->n_fields,
+        .is_name = scan->n_fields == 1 && is_name(sc_str_trim(line)),
+        .is_markup = sc_str_starts(line, SC_STR("#")) || sc_str_starts(line, SC_STR("```")) ||
+                     sc_str_ieqc(sc_str_sub(line, 0, 4), "sep="),
+    };
     for (uint32_t i = 0; i < scan->n_fields; i++) {
         const struct sc_csv_field *field = &scan->fields[i];
         struct sc_str text = sc_str_trim((struct sc_str){field->p, field->n});
         bool number = is_number(text);
         shape.n_filled += text.n != 0;
         shape.n_numbers += number;
+        shape.n_figures += sc_csv_is_figure(text) && !is_year(text);
         shape.n_mixed += !number && !field->is_quoted && has_separator(text);
-        if (i == 0)
-            shape.begins_with_text = text.n && !number;
+        shape.begins_with_text |= i == 0 && text.n && !number;
+        shape.begins_with_figure |= i == 0 && sc_csv_is_figure(text);
     }
     return shape;
 }
@@ -78,6 +106,30 @@ static uint32_t count_titles(const struct record_shape *records, const struct sc
     return !top->n_numbers || (single_cells && top->begins_with_text && top->width > 2) ? n : 0;
 }
 
+/* Does anything but their number of fields tell the titles from the table? */
+static bool are_titles_evident(const struct record_shape *records, const struct sc_csv_shape *shape, bool header) {
+    const struct record_shape *top = &records[shape->n_titles];
+    if (top->follows_gap || !top[-1].n_filled || top[-1].is_markup)
+        return true;
+    uint32_t n_unlike = 0;
+    for (const struct record_shape *r = top + header; r < records + shape->n_records; r++)
+        n_unlike += header ? r->n_figures > top->n_figures || r->n_numbers > top->n_numbers
+                           : r->begins_with_figure && !records[0].begins_with_figure;
+    return n_unlike * 2 > shape->n_records - shape->n_titles - header;
+}
+
+static void find_titles(const struct record_shape *records, struct sc_csv_shape *shape, bool header) {
+    shape->n_titles = count_titles(records, shape, header);
+    shape->titles_are_doubtful = shape->n_titles && !are_titles_evident(records, shape, header);
+    if (shape->titles_are_doubtful && !header)
+        shape->n_titles = 0; /* rows may be short */
+    shape->may_be_one_column = shape->titles_are_doubtful && shape->n_titles;
+    for (uint32_t i = 0; i < shape->n_titles; i++) {
+        shape->titles_are_wide |= records[i].n_filled > 1;
+        shape->may_be_one_column &= i ? records[i].width < shape->width : records[i].is_name;
+    }
+}
+
 struct sc_error *sc_csv_measure(const struct sc_csv_options *o, struct sc_str text, bool complete,
                                 struct sc_csv_shape *ret) {
     struct record_shape records[RECORDS_MAX] = {0};
@@ -88,18 +140,18 @@ struct sc_error *sc_csv_measure(const struct sc_csv_options *o, struct sc_str te
     sc_csv_scan_text(&scan, (char *)(uintptr_t)text.p, 0, text.n, complete);
     while (ret->n_records < RECORDS_MAX) {
         enum sc_csv_next next;
+        const size_t start = scan.at;
         e = sc_csv_scan_next(&scan, &next);
         if (e || next != SC_CSV_RECORD)
             break;
-        records[ret->n_records++] = shape_of(&scan);
+        records[ret->n_records] = shape_of(&scan);
+        records[ret->n_records++].follows_gap = scan.record > start;
     }
     sc_csv_scan_free(&scan);
     if (e || !ret->n_records)
         return e;
     find_width(records, ret);
-    ret->n_titles = count_titles(records, ret, o->header);
-    for (uint32_t i = 0; i < ret->n_titles; i++)
-        ret->titles_are_wide |= records[i].n_filled > 1;
+    find_titles(records, ret, o->header);
     ret->top_width = records[ret->n_titles].width;
     for (uint32_t i = 0; i < ret->n_records; i++)
         ret->n_mixed += records[i].width == ret->width ? records[i].n_mixed : 0;
@@ -116,6 +168,13 @@ struct sc_error *sc_csv_skip_titles(struct sc_csv_records *r) {
     for (uint32_t i = 0; i < shape.n_titles; i++)
         SC_TRY(sc_csv_records_step(r, &found));
     return NULL;
+}
+
+struct sc_error *sc_csv_keep_header(struct sc_csv_records *r) {
+    if (!r->scan.options->skip_headers)
+        return NULL;
+    sc_put_bytes(&r->header, r->scan.buf + r->scan.record, r->scan.record_n);
+    return r->header.failed ? sc_error_no_memory() : NULL;
 }
 
 uint32_t sc_csv_find_column(struct sc_arena *a, struct sc_hash_index *index, const struct sc_schema *s,

@@ -9,12 +9,14 @@
 /* The shape of a file's first records. */
 struct sc_csv_shape {
     uint32_t n_records;
-    uint32_t width;       /* the most frequent number of fields */
-    uint32_t n_regular;   /* records of that width */
-    uint32_t n_titles;    /* records above the header, or above the data if there is no header */
-    bool titles_are_wide; /* a title has more than one value, as a row of a narrower table would */
-    uint32_t top_width;   /* of the first record after them */
-    uint32_t n_mixed;     /* fields of regular records that contain another common separator and are not numbers */
+    uint32_t width;           /* the most frequent number of fields */
+    uint32_t n_regular;       /* records of that width */
+    uint32_t n_titles;        /* records above the header, or above the data if there is no header */
+    bool titles_are_wide;     /* a title has more than one value, as a row of a narrower table would */
+    bool titles_are_doubtful; /* no empty line sets them off, and the record after them is like the later ones */
+    bool may_be_one_column;   /* that, and the first title could be the name of a column */
+    uint32_t top_width;       /* of the first record after them */
+    uint32_t n_mixed;         /* fields of regular records that contain another common separator and are not numbers */
 };
 
 /* `text` is the start of a file, with SC_CSV_SLACK readable bytes after it. `complete`: it is the whole file. */
@@ -23,6 +25,11 @@ struct sc_error *sc_csv_measure(const struct sc_csv_options *o, struct sc_str te
 
 /* Moves past the title rows if the options say that there may be some. `r` is at the start of its file. */
 struct sc_error *sc_csv_skip_titles(struct sc_csv_records *r);
+/* Takes the current record for the header, before its fields are unescaped. If the options say so, later records that
+ * equal it are skipped. */
+struct sc_error *sc_csv_keep_header(struct sc_csv_records *r);
+/* Does it begin like a number or a date? */
+bool sc_csv_is_figure(struct sc_str cell);
 /* The string columns that the scan's current record names, or has if there is no header (inspect.c). */
 struct sc_error *sc_csv_name_columns(struct sc_arena *a, const struct sc_csv_options *o, struct sc_csv_scan *s,
                                      struct sc_schema *ret);

@@ -98,15 +98,11 @@ static struct sc_error *make_index(struct reader *r) {
     return NULL;
 }
 
-/* Reads the header and takes the columns from where it names them. Those that it lacks are null. */
+/* Takes the columns from where the header names them. Those that it lacks are null. */
 static struct sc_error *match_header(struct reader *r) {
     struct sc_arena scratch = {0};
     struct sc_schema header = {0};
     struct sc_hash_index by_name = {0};
-    bool found = false;
-    SC_TRY(sc_csv_records_step(&r->records, &found));
-    if (!found)
-        return NULL;
     struct sc_error *e = sc_csv_name_columns(&scratch, &r->options, &r->records.scan, &header);
     for (uint32_t i = 0; i < r->scan->table.n && !e; i++)
         if (i != r->corrupt)
@@ -123,20 +119,27 @@ static struct sc_error *open_records(struct reader *r, const struct sc_split *s)
     return s->off ? NULL : sc_csv_skip_titles(&r->records);
 }
 
-static struct sc_error *take_split(struct reader *r, const struct sc_split *s) {
+static struct sc_error *read_header(struct reader *r) {
     bool found = false;
-    if (r->options.by_name) { /* every split needs the header */
-        struct sc_split from_start = *s;
-        from_start.off = 0;
-        from_start.len += s->off;
-        SC_TRY(open_records(r, &from_start));
-        SC_TRY(match_header(r));
-        return s->off ? open_records(r, s) : NULL;
-    }
-    SC_TRY(open_records(r, s));
-    if (!r->options.header || s->off) return NULL;
     SC_TRY(sc_csv_records_step(&r->records, &found));
-    return found && r->options.check_header ? check_header(r) : NULL;
+    if (!found) return NULL;
+    SC_TRY(sc_csv_keep_header(&r->records));
+    return r->options.by_name ? match_header(r) : r->options.check_header ? check_header(r) : NULL;
+}
+
+static struct sc_error *take_split(struct reader *r, const struct sc_split *s) {
+    if (!r->options.header || (s->off && !r->options.by_name && !r->options.skip_headers)) return open_records(r, s);
+    struct sc_split from_start = *s; /* with those options, every split needs the header */
+    from_start.off = 0;
+    from_start.len += s->off;
+    SC_TRY(open_records(r, &from_start));
+    SC_TRY(read_header(r));
+    if (!s->off) return NULL;
+    const struct sc_buf header = r->records.header;
+    r->records.header = (struct sc_buf){0};
+    struct sc_error *e = open_records(r, s);
+    r->records.header = header;
+    return e;
 }
 
 static void reader_close(struct sc_scan_reader *base) {
@@ -244,6 +247,17 @@ static uint32_t put_column(struct reader *r, struct column *c, uint32_t row, uin
     }
 }
 
+/* How many records of the index precede one that may repeat the header. */
+static uint32_t count_before_header(const struct reader *r) {
+    const struct sc_str header = {(const char *)r->records.header.p, r->records.header.n};
+    for (uint32_t i = 0; header.n && i < r->index->n; i++) {
+        const size_t at = sc_csv_index_bytes(r->index, i);
+        const struct sc_str line = sc_csv_unmarked((struct sc_str){r->index->text + at, sc_csv_index_bytes(r->index, i + 1) - at});
+        if (line.n <= header.n + 2 && sc_str_starts(line, header)) return i;
+    }
+    return r->index->n;
+}
+
 /* Takes regular records while there are some and the batch has room; returns its rows then. */
 static uint32_t put_regular(struct reader *r, uint32_t row) {
     struct sc_csv_scan *s = &r->records.scan;
@@ -251,7 +265,7 @@ static uint32_t put_regular(struct reader *r, uint32_t row) {
     for (bool more = true; more;) {
         (r->scan->table.n ? sc_csv_index_make : sc_csv_index_records)(r->index, s, SC_MIN(r->stride, r->batch_rows - row),
                                                                       w->end - SC_MIN(w->end, w->base + s->at));
-        uint32_t n = r->index->n;
+        uint32_t n = count_before_header(r);
         for (uint32_t i = 0; r->n_fields && is_strict(r) && i < n; i++)
             if (sc_csv_index_fields(r->index, i) != r->n_fields) n = i;
         for (uint32_t i = 0; i < r->scan->table.n && n; i++) n = put_column(r, &r->cols[i], row, n);

@@ -15,7 +15,12 @@ struct sc_error *sc_csv_inspect(struct sc_arena *a, const struct sc_reader_env *
 struct sc_csv_records {
     struct sc_window window;
     struct sc_csv_scan scan;
+    struct sc_buf header; /* see sc_csv_keep_header */
 };
+/* A line of concatenated files may begin with a byte order mark. */
+static inline struct sc_str sc_csv_unmarked(struct sc_str line) {
+    return sc_str_starts(line, SC_STR("\xef\xbb\xbf")) ? sc_str_sub(line, 3, line.n) : line;
+}
 /* The options must outlive it. Close it also after an error. */
 struct sc_error *sc_csv_records_open(struct sc_csv_records *r, const struct sc_csv_options *o, const struct sc_reader_env *env, const struct sc_split *s);
 void sc_csv_records_close(struct sc_csv_records *r); /* zeroed is fine */

@@ -12,9 +12,10 @@ struct sc_error *sc_csv_records_open(struct sc_csv_records *r, const struct sc_c
 void sc_csv_records_close(struct sc_csv_records *r) {
     sc_window_close(&r->window);
     sc_csv_scan_free(&r->scan);
+    sc_buf_free(&r->header);
 }
 
-struct sc_error *sc_csv_records_next(struct sc_csv_records *r, enum sc_csv_next *ret) {
+static struct sc_error *next_record(struct sc_csv_records *r, enum sc_csv_next *ret) {
     *ret = SC_CSV_MORE;
     if (!sc_csv_scan_skip(&r->scan)) return NULL;
     r->window.at = r->scan.at;
@@ -25,6 +26,13 @@ struct sc_error *sc_csv_records_next(struct sc_csv_records *r, enum sc_csv_next 
     SC_TRY(sc_csv_scan_next(&r->scan, ret));
     if (*ret == SC_CSV_WRONG) return sc_window_refuse(&r->window, r->scan.wrong);
     r->window.at = r->scan.at;
+    return NULL;
+}
+
+struct sc_error *sc_csv_records_next(struct sc_csv_records *r, enum sc_csv_next *ret) {
+    const struct sc_str header = {(const char *)r->header.p, r->header.n};
+    do SC_TRY(next_record(r, ret));
+    while (header.n && *ret == SC_CSV_RECORD && sc_str_eq(sc_csv_unmarked((struct sc_str){r->scan.buf + r->scan.record, r->scan.record_n}), header));
     return NULL;
 }
 

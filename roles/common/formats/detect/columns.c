@@ -14,20 +14,24 @@ struct sc_spelling_counts {
     uint32_t n_missing, n_with_unit;          /* markers such as NA; numbers such as $5 and 5% */
     uint32_t n_short_dates;                   /* with a year of two digits */
     bool has_comma, has_point, has_slash;     /* in a number or date; a hyphen counts as a slash */
+    uint32_t n_bracketed, n_trailing_minus;   /* negative numbers: (5) and 5- */
     bool has_time;
     bool has_fraction;
+    bool has_integer, has_trailing_zero; /* 980; 12.500 */
     struct sc_str example, identifier, missing, with_unit;
-    struct sc_str long_integer; /* one that a double may not hold exactly */
+    struct sc_str negative, with_point; /* a number with a sign that Spark does not read; one with a point */
+    struct sc_str long_integer;         /* one that a double may not hold exactly */
 };
 
 /* What the columns that leave no doubt say about the table. */
 struct conventions {
     bool comma, point, day_first, month_first;
+    bool semicolons; /* separate the fields, as they do where the comma is the decimal separator */
 };
 
 /* The causes that have been reported: once a table is enough. */
 struct reported {
-    bool numbers, dates, identifiers, ambiguous_numbers, ambiguous_dates, missing, units, rounded;
+    bool numbers, dates, identifiers, ambiguous_numbers, ambiguous_dates, missing, units, rounded, negatives;
 };
 
 struct sc_error *sc_spellings_column(struct sc_detection *d, struct sc_spellings *s, struct sc_field column,
@@ -73,7 +77,9 @@ bool sc_detect_is_missing(struct sc_str value) {
 }
 
 static bool is_number_with_unit(struct sc_str value) {
-    static const char *const signs[] = {"$", "\u20ac", "\u00a3", "\u00a5", "\u20b9", "%"};
+    static const char *const signs[] = {"$", "\u20ac", "\u00a3", "\u00a5", "\u20b9", "%", " CR", " DR"};
+    if (value.n > 2 && value.p[0] == '(' && value.p[value.n - 1] == ')')
+        value = sc_str_sub(value, 1, value.n - 2);
     if (value.p[0] == '-')
         value = sc_str_sub(value, 1, value.n);
     for (size_t i = 0; i < SC_COUNTOF(signs); i++) {
@@ -118,6 +124,20 @@ static void count_text(struct sc_spelling_counts *c, struct sc_str value) {
     }
 }
 
+static void count_sign_and_point(struct sc_spelling_counts *c, struct sc_str number) {
+    const char last = number.p[number.n - 1];
+    const bool has_point = memchr(number.p, '.', number.n) != NULL;
+    c->n_bracketed += last == ')';
+    c->n_trailing_minus += last == '-';
+    if (last == ')' || last == '-' || sc_str_starts(number, SC_STR("\u2212")))
+        keep_first(&c->negative, number);
+    c->has_point |= has_point;
+    c->has_integer |= !has_point;
+    c->has_trailing_zero |= has_point && last == '0';
+    if (has_point)
+        keep_first(&c->with_point, number);
+}
+
 void sc_spellings_count(struct sc_spelling_counts *c, struct sc_str value) {
     double number;
     value = sc_str_trim(value);
@@ -141,7 +161,7 @@ void sc_spellings_count(struct sc_spelling_counts *c, struct sc_str value) {
     c->n_point += point;
     c->n_numbers++;
     c->has_comma |= memchr(value.p, ',', value.n) != NULL;
-    c->has_point |= memchr(value.p, '.', value.n) != NULL;
+    count_sign_and_point(c, value);
     c->has_fraction |= standard && !digits;
     if (digits > DOUBLE_EXACT_DIGITS && comma && point)
         keep_first(&c->long_integer, value);
@@ -161,7 +181,7 @@ static bool holds_dates(const struct sc_field *column, const struct sc_spelling_
 }
 
 static struct conventions find_conventions(const struct sc_csv_options *o, const struct sc_spellings *s) {
-    struct conventions found = {0};
+    struct conventions found = {.semicolons = sc_str_eqc(o->sep, ";")};
     for (size_t i = 0; i < s->columns.n; i++) {
         const struct sc_spelling_counts *c = s->counts.v[i];
         if (holds_numbers(&s->columns.v[i], c)) {
@@ -201,10 +221,13 @@ static bool choose_number_style(const struct sc_field *column, const struct sc_s
     if (c->n_standard == c->n_numbers) { /* 1.234 is a thousand only among decimal commas */
         if (comma && c->has_point && table_has_commas)
             *ret = SC_STYLE_DECIMAL_COMMA;
-        return true;
+        /* No format of fractions gives both 980 and 12.500. */
+        const bool may_be_grouped = table->semicolons || (c->has_integer && c->has_trailing_zero);
+        return !comma || !c->has_point || table->comma || table->point || !may_be_grouped;
     }
     /* Telephone numbers and IP addresses have groups of three digits too. */
-    if (!column->type && !c->has_comma && !(c->has_point ? point || table_has_commas : table->comma || table->point))
+    if (!column->type && !c->has_comma && !c->negative.n &&
+        !(c->has_point ? point || table_has_commas : table->comma || table->point))
         return true;
     if (comma && point && (c->has_comma || c->has_point)) {
         comma = table_has_commas;
@@ -215,25 +238,46 @@ static bool choose_number_style(const struct sc_field *column, const struct sc_s
     return comma || point;
 }
 
+/* Without amounts beside them, (1) may be a footnote and 2019- a range of years. */
+static struct sc_error *decide_negatives(struct sc_detection *d, const struct sc_field *column,
+                                         const struct sc_spelling_counts *c, enum sc_csv_style style,
+                                         struct reported *reported) {
+    const bool are_amounts =
+        column->type || c->has_comma || c->has_point || (!c->n_trailing_minus && c->n_bracketed < c->n_numbers);
+    if (!are_amounts && first_time(&reported->negatives))
+        sc_detect_ambiguous(d,
+                            "the column " SC_STR_FMT " has values such as " SC_STR_FMT ", which stay strings. If they "
+                            "are negative numbers, declare the column's type and use the option autoDetect true",
+                            SC_STR_ARG(column->name), SC_STR_ARG(c->negative));
+    if (are_amounts && first_time(&reported->numbers))
+        sc_detect_misread(d, NULL, "the column " SC_STR_FMT " has negative numbers such as " SC_STR_FMT ", which %s",
+                          SC_STR_ARG(column->name), SC_STR_ARG(c->negative),
+                          column->type ? "are not read" : "stay strings");
+    return are_amounts ? set_style(d, column->name, style) : NULL;
+}
+
 static struct sc_error *decide_numbers(struct sc_detection *d, const struct sc_field *column,
                                        const struct sc_spelling_counts *c, const struct conventions *table,
                                        struct reported *reported) {
     enum sc_csv_style style;
     bool is_decimal = column->type && column->type->id == SC_T_DECIMAL;
     bool has_locale = sc_detect_given(d, "locale") != NULL;
-    if (is_decimal && has_locale)
+    if (is_decimal && has_locale && !c->negative.n)
         return NULL;
     if (!choose_number_style(column, c, table, &style)) {
+        const struct sc_str example = c->example.n ? c->example : c->with_point;
         if (first_time(&reported->ambiguous_numbers))
             sc_detect_ambiguous(d,
                                 "the column " SC_STR_FMT " has numbers such as " SC_STR_FMT ", whose decimal separator "
                                 "is ambiguous. Use the options autoDetect true and locale, such as 'en-US' or 'de-DE'",
-                                SC_STR_ARG(column->name), SC_STR_ARG(c->example));
+                                SC_STR_ARG(column->name), SC_STR_ARG(example));
         return NULL;
     }
     bool comma = style == SC_STYLE_DECIMAL_COMMA;
     if (style == SC_STYLE_STANDARD || (has_locale && c->has_comma && comma != table->comma))
         return NULL;
+    if (c->negative.n)
+        return decide_negatives(d, column, c, style, reported);
     /* Spark drops the commas of a decimal, which is right if they group digits. */
     if (c->example.n && (comma || !is_decimal || !c->has_comma) && first_time(&reported->numbers))
         sc_detect_misread(d, comma ? "locale 'de-DE' with a DECIMAL column" : NULL,

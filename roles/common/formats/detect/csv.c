@@ -16,6 +16,7 @@ struct csv {
     struct sc_hash_index declared_by_name, header_by_name;
     bool declared_in_header; /* the declared columns are found by name */
     bool header_differs, has_empty_rows, has_long_rows, has_open_quotes;
+    bool has_lists; /* some separator would make a table of what is_one_column */
     struct sc_spellings spellings;
 };
 
@@ -25,7 +26,16 @@ static bool doubles_quotes(const struct sc_sample *sample, const struct sc_csv_o
     return sc_detect_quoting(sample, o, o->quote).n_errors < sc_detect_quoting(sample, o, '\\').n_errors;
 }
 
-static struct sc_error *measure_with(const struct csv *c, const struct sc_sample *sample, struct sc_str sep,
+static bool has_given_separator(const struct csv *c) {
+    return sc_detect_given(c->d, "sep") || sc_detect_given(c->d, "delimiter");
+}
+
+/* Values such as Drama|War under one name. To take that name for a title would lose the first of them. */
+static bool is_one_column(const struct csv *c, const struct sc_csv_shape *shape) {
+    return shape->may_be_one_column && c->declared.n <= 1 && !has_given_separator(c);
+}
+
+static struct sc_error *measure_with(struct csv *c, const struct sc_sample *sample, struct sc_str sep,
                                      struct sc_csv_shape *ret) {
     struct sc_csv_options o = c->o;
     o.sep = sep;
@@ -34,7 +44,12 @@ static struct sc_error *measure_with(const struct csv *c, const struct sc_sample
         o.escape_escape = 0;
     }
     o.multi_line = o.multi_line || sc_detect_quoting(sample, &o, o.escape).n_breaks;
-    return sc_csv_measure(&o, sample->text, sample->complete, ret);
+    SC_TRY(sc_csv_measure(&o, sample->text, sample->complete, ret));
+    if (is_one_column(c, ret)) {
+        c->has_lists = true;
+        ret->top_width = 1;
+    }
+    return NULL;
 }
 
 /* Does it cut the header and most other records into the same number of fields? */
@@ -79,8 +94,7 @@ static bool is_one_column_of_numbers(const struct csv *c, const struct sc_sample
 }
 
 /* *ret: an index of `separators`, or SIZE_MAX if none is better than c->o.sep. *ret_tie: another one is as good. */
-static struct sc_error *best_separator(const struct csv *c, const struct sc_sample *sample, size_t *ret,
-                                       size_t *ret_tie) {
+static struct sc_error *best_separator(struct csv *c, const struct sc_sample *sample, size_t *ret, size_t *ret_tie) {
     struct sc_csv_shape best;
     *ret = announced_separator(sample->text);
     *ret_tie = SIZE_MAX;
@@ -132,7 +146,7 @@ static struct sc_error *detect_separator(struct csv *c) {
     const struct sc_sample *first = &c->d->samples.v[0];
     size_t best;
     size_t tie;
-    if (sc_detect_given(c->d, "sep") || sc_detect_given(c->d, "delimiter"))
+    if (has_given_separator(c))
         return NULL;
     SC_TRY(best_separator(c, first, &best, &tie));
     if (best != SIZE_MAX && best != 0) {
@@ -142,6 +156,11 @@ static struct sc_error *detect_separator(struct csv *c) {
         c->o.sep = sc_str_c(separators[best].value);
         SC_TRY(sc_detect_set(c->d, "sep", separators[best].value));
     }
+    if (best == SIZE_MAX && c->has_lists && c->d->enabled)
+        sc_detect_ambiguous(c->d,
+                            "the first line of " SC_STR_FMT " is read as the header. If it is a title above a table, "
+                            "name the separator in the option sep",
+                            SC_STR_ARG(first->name));
     if (tie != SIZE_MAX && c->d->enabled)
         sc_detect_ambiguous(c->d,
                             "the separator of " SC_STR_FMT " is ambiguous: it is split at %s, but %s fit as well. Name "
@@ -363,18 +382,22 @@ static struct sc_error *read_records(struct csv *c, const struct sc_sample *samp
                                      uint32_t n_titles) {
     struct sc_spelling_counts **counts = NULL;
     struct sc_schema names = {0};
+    struct sc_str header = {0};
     for (uint32_t i = 0; i < RECORDS_MAX || c->d->enabled; i++) {
         enum sc_csv_next next;
         SC_TRY(sc_csv_scan_next(scan, &next));
         if (next != SC_CSV_RECORD)
             break;
+        const struct sc_str line = {scan->buf + scan->record, scan->record_n};
         if (i == n_titles) {
+            header = sc_arena_str(&c->d->scratch, line);
+            SC_TRY_ALLOC(header.p);
             SC_TRY(sc_csv_name_columns(&c->d->scratch, &c->o, scan, &names));
             if (c->o.header)
                 compare_header(c, sample, &names);
             SC_TRY(find_counts(c, &names, &counts));
         }
-        if (!counts || i < n_titles + c->o.header)
+        if (!counts || i < n_titles + c->o.header || (c->o.skip_headers && sc_str_eq(sc_csv_unmarked(line), header)))
             continue;
         check_length(c, sample, scan, names.n);
         check_open_quote(c, sample, scan, names.n);
@@ -383,7 +406,7 @@ static struct sc_error *read_records(struct csv *c, const struct sc_sample *samp
     return NULL;
 }
 
-static void report_wide_titles(const struct csv *c, const struct sc_sample *sample, uint32_t n_titles) {
+static void report_skipped_titles(const struct csv *c, const struct sc_sample *sample, uint32_t n_titles) {
     if (c->d->enabled)
         sc_detect_ambiguous(c->d,
                             SC_STR_FMT " is read from row %u on. What precedes it has fewer values and is skipped as a "
@@ -393,21 +416,22 @@ static void report_wide_titles(const struct csv *c, const struct sc_sample *samp
 
 static struct sc_error *detect_rows(struct csv *c) {
     bool has_titles = false;
-    bool said_wide = false;
+    bool said_skipped = false;
     for (size_t i = 0; i < c->d->samples.n; i++) {
         const struct sc_sample *s = &c->d->samples.v[i];
         struct sc_csv_shape shape;
         struct sc_csv_scan scan;
         SC_TRY(sc_cancel_check(c->d->env->cancel));
         SC_TRY(sc_csv_measure(&c->o, s->text, s->complete, &shape));
-        if (is_written_by_spark(c) || c->declared.n == 1)
+        if (is_written_by_spark(c) || c->declared.n == 1 || is_one_column(c, &shape))
             shape = (struct sc_csv_shape){0};
         if (shape.n_titles && !has_titles)
             sc_detect_misread(c->d, NULL, SC_STR_FMT " begins with a title, which is read as %s", SC_STR_ARG(s->name),
                               c->o.header ? "the header" : "data");
-        if (shape.titles_are_wide && !said_wide)
-            report_wide_titles(c, s, shape.n_titles);
-        said_wide |= shape.titles_are_wide;
+        const bool may_be_rows = shape.n_titles && (shape.titles_are_wide || shape.titles_are_doubtful);
+        if (may_be_rows && !said_skipped)
+            report_skipped_titles(c, s, shape.n_titles);
+        said_skipped |= may_be_rows;
         has_titles |= shape.n_titles != 0;
         sc_csv_scan_init(&scan, &c->o);
         sc_csv_scan_text(&scan, (char *)(uintptr_t)s->text.p, 0, s->text.n, s->complete);

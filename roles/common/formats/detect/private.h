@@ -57,7 +57,8 @@ struct sc_quoting {
 };
 struct sc_quoting sc_detect_quoting(const struct sc_sample *sample, const struct sc_csv_options *o, char escape);
 
-/* rows.c: finds the rows of units and totals and the closing code fences, and adds them to o->skip_lines. */
+/* rows.c: finds the rows of units and totals and the closing code fences, and adds them to o->skip_lines.
+ * Decides o->skip_headers. */
 struct sc_error *sc_detect_extra_rows(struct sc_detection *d, struct sc_csv_options *o);
 
 /* columns.c: how each column's values are spelled. */

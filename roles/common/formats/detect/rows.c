@@ -1,4 +1,4 @@
-/* Rows of a CSV file that are not data: units below the header, totals below the data, and a closing code fence.
+/* Rows of a CSV file that are not data: repeated headers, units below the header, totals, and a closing code fence.
  * Readers skip exactly the lines that were recognized here, so a row that only resembles them is never lost. */
 #include <math.h>
 
@@ -32,7 +32,9 @@ struct table {
     struct column *columns;
     struct row first, last; /* held back from the columns until they are judged */
     struct sc_str subtotal; /* a line before the last that is labelled as a total */
-    bool has_sums;          /* the columns cover the whole file */
+    struct sc_str header;
+    bool header_is_text, repeats_header;
+    bool has_sums; /* the columns cover the whole file */
 };
 
 /* Each cause is reported once a table. */
@@ -44,15 +46,11 @@ struct search {
     struct sc_detection *d;
     const struct sc_csv_options *o;
     SC_VEC(char) lines;
-    struct said units, totals, fence;
+    struct said units, totals, fence, headers;
+    bool header_may_be_data; /* in some file, a row could equal it by chance */
 };
 
 /* ---- cells ---- */
-
-static bool is_figure(struct sc_str cell) {
-    size_t sign = cell.n > 1 && (cell.p[0] == '-' || cell.p[0] == '+' || cell.p[0] == '.' || cell.p[0] == '$');
-    return cell.n && sc_detect_is_digit(cell.p[sign]);
-}
 
 static bool number_of(struct sc_str cell, bool decimal_comma, double *ret) {
     char out[SC_NUMBER_TEXT_MAX];
@@ -79,7 +77,7 @@ static bool is_unit(struct sc_str cell) {
     bool bracketed = cell.n > 2 && ((cell.p[0] == '[' && cell.p[cell.n - 1] == ']') ||
                                     (cell.p[0] == '(' && cell.p[cell.n - 1] == ')'));
     if (bracketed) /* accountants write (12.50) for a loss */
-        return !is_figure(sc_str_sub(cell, 1, cell.n));
+        return !sc_csv_is_figure(sc_str_sub(cell, 1, cell.n));
     return sc_detect_is_among(cell, units, SC_COUNTOF(units));
 }
 
@@ -98,7 +96,8 @@ static enum verdict judge_units(const struct table *t, const struct sc_csv_optio
             continue;
         double number;
         bool above_figures = holds_figures(&t->columns[i]);
-        if (is_figure(cell) || sc_number_double(cell, &number) || sc_str_ieqc(cell, "inf") || cell.n > UNIT_BYTES_MAX)
+        if (sc_csv_is_figure(cell) || sc_number_double(cell, &number) || sc_str_ieqc(cell, "inf") ||
+            cell.n > UNIT_BYTES_MAX)
             return DATA;
         if (!above_figures && !(is_unit(cell) && (cell.p[0] == '[' || cell.p[0] == '(')))
             return DATA;
@@ -113,7 +112,7 @@ static uint32_t find_label(const struct row *row) {
     uint32_t label = UINT32_MAX;
     bool has_figure = false;
     for (uint32_t i = 0; i < row->n; i++) {
-        if (is_figure(row->cells[i]))
+        if (sc_csv_is_figure(row->cells[i]))
             has_figure = true;
         else if (label == UINT32_MAX && !has_figure && is_total_label(row->cells[i]))
             label = i;
@@ -172,7 +171,7 @@ static void add_row(struct table *t, const struct row *row) {
     t->n_rows++;
     for (uint32_t i = 0; i < row->n; i++) {
         struct column *c = &t->columns[i];
-        bool figure = is_figure(row->cells[i]);
+        bool figure = sc_csv_is_figure(row->cells[i]);
         double value;
         c->n_filled += figure || (row->cells[i].n && !sc_detect_is_missing(row->cells[i]));
         c->n_figures += figure;
@@ -198,9 +197,14 @@ static struct sc_error *read_rows(struct search *s, struct table *t, struct sc_c
         SC_TRY(sc_csv_scan_next(scan, &next));
         if (next != SC_CSV_RECORD)
             break;
-        if (i < n_skipped || !take_row(scan, t->width, &row))
+        if (i + s->o->header < n_skipped || !take_row(scan, t->width, &row))
             continue;
-        if (is_fence(row.line)) {
+        if (i < n_skipped) {
+            t->header = row.line;
+            t->header_is_text = !sc_csv_is_figure(row.cells[0]);
+        } else if (sc_str_eq(sc_csv_unmarked(row.line), t->header)) {
+            t->repeats_header = true;
+        } else if (is_fence(row.line)) {
             *fence = row.line;
         } else if (!t->first.n) {
             swap_rows(&t->first, &row);
@@ -271,6 +275,19 @@ static struct sc_error *report(struct search *s, const struct sc_sample *sample,
     return NULL;
 }
 
+/* A list of words may have the word that heads it. */
+static struct sc_error *judge_header(struct search *s, const struct sc_sample *sample, const struct table *t) {
+    const bool may_be_data = !t->header_is_text || (t->width == 1 && !holds_figures(&t->columns[0]));
+    s->header_may_be_data |= may_be_data;
+    if (!t->repeats_header || s->headers.certain)
+        return NULL;
+    if (may_be_data)
+        return report(s, sample, DOUBTFUL, t->header, "a repeated header", &s->headers);
+    s->headers.certain = true;
+    sc_detect_misread(s->d, NULL, SC_STR_FMT " has a repeated header, which is read as data", SC_STR_ARG(sample->name));
+    return NULL;
+}
+
 static struct sc_error *examine(struct search *s, const struct sc_sample *sample) {
     struct sc_csv_shape shape;
     struct sc_str fence = {0};
@@ -293,6 +310,7 @@ static struct sc_error *examine(struct search *s, const struct sc_sample *sample
     enum verdict units = s->o->header ? judge_units(&t, s->o) : DATA;
     if (units == DATA && t.first.n)
         add_row(&t, &t.first);
+    SC_TRY(judge_header(s, sample, &t));
     SC_TRY(report(s, sample, units, t.first.line, "a row of units", &s->units));
     SC_TRY(report(s, sample, judge_total(&t), t.last.line, "a row of totals", &s->totals));
     SC_TRY(report(s, sample, t.subtotal.n ? DOUBTFUL : DATA, t.subtotal, "a row of totals", &s->totals));
@@ -309,6 +327,10 @@ struct sc_error *sc_detect_extra_rows(struct sc_detection *d, struct sc_csv_opti
     if (s.totals.certain && d->enabled && d->has_unseen_ends)
         sc_detect_ambiguous(d, "rows of totals are skipped only in the files whose end was sampled, and are read as "
                                "data in the others. Filter them out with WHERE");
+    /* Also where the sample has none, since concatenated files may be large. */
+    o->skip_headers = o->header && (s.headers.certain || !s.header_may_be_data);
+    if (o->skip_headers)
+        SC_TRY(sc_detect_set(d, SC_DETECTED_HEADERS, "true"));
     if (!s.lines.n)
         return NULL;
     o->skip_lines = (struct sc_str){s.lines.v, s.lines.n};

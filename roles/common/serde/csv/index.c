@@ -41,8 +41,11 @@ INLINE struct marks marks_of(const char *p, const struct sc_csv_options *o, stru
     return m;
 }
 
-static inline bool may_be_no_record(const struct sc_csv_options *o, char first) {
-    return first == o->comment || ((unsigned char)first <= ' ' && first != o->sep.p[0]);
+static inline bool may_be_no_record(const struct sc_csv_options *o, const char *p, const char *end) {
+    if (SC_LIKELY((unsigned char)*p > ' ')) return *p == o->comment;
+    if (*p == o->comment) return true;
+    while (p < end && *p == o->sep.p[0]) p++;
+    return p == end || (unsigned char)*p <= ' ';
 }
 
 INLINE void make(struct sc_csv_index *x, const struct sc_csv_options *o, uint32_t n, uint32_t most, uint64_t bytes, equal_fn *equal) {
@@ -56,7 +59,7 @@ INLINE void make(struct sc_csv_index *x, const struct sc_csv_options *o, uint32_
             uint32_t next = fields + (uint32_t)__builtin_popcountll(m.ends & (lines ^ (lines - 1)));
             if (next - x->first[x->n] > o->max_columns) return;
             x->first[++x->n] = next;
-            if (x->n == most || x->at[next] >= bytes || may_be_no_record(o, x->text[x->at[next]])) return;
+            if (x->n == most || x->at[next] >= bytes || may_be_no_record(o, x->text + x->at[next], x->text + n)) return;
         }
         if (m.odd) return;
         fields += (uint32_t)__builtin_popcountll(m.ends);
@@ -75,7 +78,7 @@ INLINE void find_records(struct sc_csv_index *x, const struct sc_csv_options *o,
             x->n++;
             x->first[x->n] = x->n;
             x->at[x->n] = at;
-            if (x->n == most || at >= bytes || may_be_no_record(o, x->text[at])) return;
+            if (x->n == most || at >= bytes || may_be_no_record(o, x->text + at, x->text + n)) return;
         }
         if (m.odd) return;
         fields += (uint32_t)__builtin_popcountll(m.ends);
@@ -101,7 +104,7 @@ static void index_with(struct sc_csv_index *x, const struct sc_csv_scan *s, uint
     x->text = s->buf + s->at;
     x->n = x->first[0] = x->at[0] = 0;
     x->trimmed = false;
-    if (!most || !bytes || may_be_no_record(s->options, x->text[0])) return;
+    if (!most || !bytes || may_be_no_record(s->options, x->text, s->buf + s->n)) return;
     best(x, s->options, (uint32_t)SC_MIN(s->n - s->at, (size_t)INT32_MAX), SC_MIN(most, SC_CSV_INDEX_RECORDS), bytes);
 }
 

@@ -75,7 +75,7 @@ static struct sc_error *flags(const struct sc_option *o, uint32_t n, struct sc_c
         {"enforceSchema", &r->check_header, true}, {"quoteAll", &r->quote_all, false}, {"escapeQuotes", &r->no_escape_quotes, true},
         {SC_CSV_QUOTE_NULLS, &r->quote_nulls, false}, {SC_DETECTED_BY_NAME, &r->by_name, false},
         {SC_DETECTED_TITLES, &r->skip_titles, false}, {SC_DETECTED_EMPTY_ROWS, &r->skip_empty_rows, false},
-        {SC_DETECTED_STRAY_QUOTES, &r->stray_quotes, false},
+        {SC_DETECTED_STRAY_QUOTES, &r->stray_quotes, false}, {SC_DETECTED_HEADERS, &r->skip_headers, false},
     };
     for (size_t i = 0; i < SC_COUNTOF(table); i++) {
         const struct sc_option *x = sc_option_find(o, n, table[i].key);

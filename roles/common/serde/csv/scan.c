@@ -241,7 +241,8 @@ bool sc_csv_scan_skip(struct sc_csv_scan *s) {
         } else if (o->comment && s->buf[i] == o->comment) {
             while (i < s->n && !is_line_end(s, s->buf[i])) i++;
         } else {
-            while (!o->one_record && i < s->n && (unsigned char)s->buf[i] <= ' ' && !is_line_end(s, s->buf[i]) && !is_sep(s, i)) i++;
+            /* Spark drops blank lines before it looks for separators, unless records may span lines. */
+            while (!o->one_record && i < s->n && (unsigned char)s->buf[i] <= ' ' && !is_line_end(s, s->buf[i]) && !(o->multi_line && is_sep(s, i))) i++;
             while (o->skip_empty_rows && i < s->n && is_sep(s, i))
                 i += o->sep.n;
             if (i < s->n && !is_line_end(s, s->buf[i])) return true;

@@ -41,9 +41,21 @@ static bool move_groups(struct sc_str *s, bool decimal_comma, char *out, size_t 
     return true;
 }
 
+/* Accountants write a loss as (12.50) or 12.50-. An area code such as (030) is not one. */
+static bool take_accounting_sign(struct sc_str *s) {
+    const bool bracketed = s->p[0] == '(' && s->p[s->n - 1] == ')';
+    if (s->n < 2 || (!bracketed && s->p[s->n - 1] != '-'))
+        return false;
+    const struct sc_str amount = sc_str_trim((struct sc_str){s->p + bracketed, s->n - 1 - bracketed});
+    if (count_digits(amount) > 1 && amount.p[0] == '0')
+        return false;
+    *s = amount;
+    return true;
+}
+
 static size_t standardize_number(struct sc_str s, bool decimal_comma, char *out) {
     size_t n = 0;
-    if (take(&s, "-") || take(&s, "\u2212"))
+    if (take_accounting_sign(&s) || take(&s, "-") || take(&s, "\u2212"))
         out[n++] = '-';
     else
         take(&s, "+");

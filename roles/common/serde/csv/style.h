@@ -9,7 +9,7 @@
 enum sc_csv_style {
     SC_STYLE_STANDARD = 0,
     SC_STYLE_DECIMAL_COMMA = ',', /* 1.234,5 or 1 234,5 */
-    SC_STYLE_DECIMAL_POINT = '.', /* 1,234.5 or 1'234.5 */
+    SC_STYLE_DECIMAL_POINT = '.', /* 1,234.5 or 1'234.5; in both styles, (5) and 5- are negative */
     SC_STYLE_DAY_FIRST = 'd',     /* 25.1.2023, 25/01/2023 9:30 */
     SC_STYLE_MONTH_FIRST = 'm',   /* 1/25/2023 9:30 PM */
     SC_STYLE_YEAR_FIRST = 'y',    /* 2023/01/25 */

@@ -17,7 +17,7 @@ static void fields_come_apart_at_separators(void **s) {
     assert_string_equal(READ("a,b\n1,2\n"), "_c0:string|_c1:string\na|b\n1|2\n");
     assert_string_equal(READ("a,b\r\n1,2\r3,4"), "_c0:string|_c1:string\na|b\n1|2\n3|4\n");
     assert_string_equal(READ("a|b\n|2\n", .options = {{"sep", "|"}, {"header", "true"}}), "a:string|b:string\nNULL|2\n");
-    assert_string_equal(READ("a\tb\n\t\n", .options = {{"delimiter", "\\t"}}), "_c0:string|_c1:string\na|b\nNULL|NULL\n");
+    assert_string_equal(READ("a\tb\n\t\n\tc\n", .options = {{"delimiter", "\\t"}}), "_c0:string|_c1:string\na|b\nNULL|c\n");
     assert_string_equal(READ("\xef\xbb\xbf" "a,a,,A\n1,2,3,4", .options = {{"HEADER", "true"}}), "a0:string|a1:string|_c2:string|A3:string\n1|2|3|4\n");
     assert_string_equal(READ("\n  \n#x\na\n\n#y\nb", .options = {{"comment", "#"}}), "_c0:string\na\nb\n");
     assert_string_equal(READ("a;b;", .options = {{"lineSep", ";"}}), "_c0:string\na\nb\n");
