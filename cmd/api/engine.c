@@ -132,6 +132,7 @@ static struct sc_error *start(struct sc_engine *e, const struct sc_conf *conf, c
         o.start_executor = start_executor;
         o.stop_executor = stop_executor;
         o.max_failures = failures;
+        o.fails_fast = !failures;
     } else {
         if (sc_str_starts(sc_str_c(master), SC_STR("spark://"))) SC_TRY(sc_keyring_default(sc_conf_str(conf, SC_K_KEY_FILE), &e->keys));
         o.binary = sc_find_binary(&e->mem);

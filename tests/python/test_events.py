@@ -59,3 +59,17 @@ def test_a_program_describes_its_jobs(sandbox, cluster):
     executor = next(executor for executor in got["executors"] if executor["id"] != "driver")
     log = f"/logPage/?appId={got['id']}&executorId={executor['id']}&logType=stderr"
     assert executor["executorLogs"]["stderr"].endswith(log)
+
+
+def test_the_rows_of_a_group_count_as_rows(sandbox, cluster):
+    program = """
+        import json, time, urllib.request
+        sc = spark.sparkContext
+        spark.range(3000000).groupBy(F.col("id") % 2).applyInPandas(lambda group: group[:1], "id long").collect()
+        url = f"http://127.0.0.1:{sc.getConf().get('spark.ui.port')}/api/v1/applications/{sc.applicationId}/stages"
+        while (stages := json.load(urllib.request.urlopen(url))) and any(s["status"] != "COMPLETE" for s in stages):
+            time.sleep(0.01)
+        print(sum(stage["shuffleReadRecords"] for stage in stages))
+        """
+    options = ["--master", cluster.url, "--conf", f"spark.ui.port={reserved_port()}"]
+    assert output(sandbox.submit(SESSION, program, options=options, STATE_DIRECTORY=str(cluster.folder))) == ["3000000"]

@@ -229,17 +229,12 @@ def test_functions_can_be_profiled(anywhere, arrow):
     assert [calls for (_, _, name), (calls, *_) in profile.stats.items() if name == "measured"] == [10]
 
 
-def test_an_exception_has_the_traceback_and_is_not_retried(anywhere, tmp_path):
-    log = str(tmp_path / "log")
-
+def test_an_exception_has_the_traceback(anywhere):
     def broken(x):
-        with open(log, "a") as file:
-            file.write("x")
         raise KeyError(f"no {x}")
 
     with pytest.raises(PythonException, match=r"(?s)in broken.*KeyError: 'no 0'"):
         anywhere.range(1).select(F.udf(broken)("id")).collect()
-    assert Path(log).read_text() == "x"
 
 
 @pytest.mark.parametrize(

@@ -63,7 +63,7 @@ def test_an_idle_worker_is_killed(spark):
 
 
 @pytest.mark.parametrize("is_local", [True, False])
-def test_a_group_larger_than_memory_is_named(cluster, is_local):
+def test_a_group_that_must_fit_in_memory_is_named(cluster, is_local):
     def summarize(group):
         return group.head(1)
 
@@ -72,7 +72,7 @@ def test_a_group_larger_than_memory_is_named(cluster, is_local):
         spark = SparkSession.builder.remote(server.url).create()
         rows = spark.range(10**6).select((F.col("id") * 0).alias("k"), F.rpad(F.col("id").cast("string"), 700, "x"))
         with pytest.raises(PySparkException, match="UNABLE_TO_ACQUIRE_MEMORY.*a group of rows .* function summarize"):
-            rows.groupBy("k").applyInPandas(summarize, rows.schema).collect()
+            rows.groupBy(F.array("k")).applyInPandas(summarize, rows.schema).collect()
         spark.stop()
 
 

@@ -12,7 +12,7 @@ from pyspark import worker
 from pyspark.sql import conversion, types
 from pyspark.util import fail_on_stopiteration
 
-from . import groups, series, stock
+from . import groups, series, sorted_groups, stock
 from .job import Job
 from .results import Results
 
@@ -37,7 +37,8 @@ def can_be_cut(batch: Any) -> bool:
 
 def to_series(batch: Any, conf: Any) -> Any:
     options = {"timezone": conf.timezone, "prefer_int_ext_dtype": conf.prefer_int_ext_dtype}
-    return conversion.ArrowBatchTransformer.to_pandas(pa.Table.from_batches([batch]), **options)
+    table = batch if isinstance(batch, pa.Table) else pa.Table.from_batches([batch])
+    return conversion.ArrowBatchTransformer.to_pandas(table, **options)
 
 
 def _frames(rows: Any, lengths: Sequence[int], conf: Any) -> Iterator[Any]:
@@ -95,11 +96,12 @@ def run(job: Job) -> None:
     takes_key = len(inspect.getfullargspec(function).args) != 1
     call, to_arrow = fail_on_stopiteration(function), _to_arrow(returns, conf)
     with Results(job) as results:
-        for batch in job.batches():
-            lists = batch.columns[-1]
-            rows = stock.as_declared(job, lists.flatten().flatten(), names)
+        for batch, further in sorted_groups.read(job):
+            columns = (part.columns[-1].flatten().flatten() for part in itertools.chain([batch], further))
+            rows = pa.Table.from_batches([stock.as_declared(job, each, names) for each in columns])
+            lengths = groups.lengths(batch.columns[-1]) if len(batch) > 1 else [len(rows)]
             keys = _keys(batch.select(range(batch.num_columns - 1)), conf)
-            for frame in _frames(rows, groups.lengths(lists), conf):
+            for frame in _frames(rows, lengths, conf):
                 result = call(next(keys), frame) if takes_key else call(frame)
                 del frame  # a group may be large
                 results.add(to_arrow(result), len(result))

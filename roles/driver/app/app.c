@@ -113,6 +113,7 @@ static struct sc_error *make_core(struct sc_app *a) {
     const struct sc_conf *c = a->o.conf;
     struct sc_core_options o = {
         .limits = {.max_failures = a->o.max_failures ? a->o.max_failures : (uint32_t)sc_conf_int(c, SC_K_TASK_MAX_FAILURES), .max_stage_attempts = 4,
+                   .fails_fast = a->o.fails_fast,
                    .max_partition_bytes = (uint64_t)sc_conf_int(c, SC_K_MAX_PARTITION_BYTES), .coalesce_bytes = (uint64_t)sc_conf_int(c, SC_K_ADVISORY_PARTITION_BYTES)},
         .bus = &a->bus, .warner = a->o.warner, .done = on_done, .removed = on_removed, .arg = a};
     SC_TRY(read_fault_settings(c, &o.limits));

@@ -1,5 +1,7 @@
 #include "logical.h"
 
+#include "roles/common/plan/record.h"
+
 #include "roles/common/native/bound.h"
 #include "roles/common/plan/python_state.h"
 
@@ -30,7 +32,7 @@ bool sc_logical_keeps_layout(const struct sc_logical *n) {
     case SC_L_SORT:
         return n->sort.local;
     case SC_L_PYTHON_MAP:
-        return !sc_python_state_api(n->python_map.record);
+        return !sc_python_state_api(n->python_map.record) && !sc_logical_sorts_groups(n);
     case SC_L_NATIVE:
         return sc_native_of(n->native)->kind == SC_NATIVE_MAP;
     default:
@@ -137,4 +139,8 @@ struct sc_error *sc_logical_map_exprs(struct sc_arena *a, struct sc_logical *n, 
     }
     *n = x;
     return NULL;
+}
+
+bool sc_logical_sorts_groups(const struct sc_logical *n) {
+    return n->op == SC_L_PYTHON_MAP && sc_record_number(n->python_map.record, "sorted");
 }

@@ -238,4 +238,7 @@ static inline const struct sc_logical *sc_logical_below_projections(const struct
     return n;
 }
 
+/* Is it a Python function of groups that takes their rows, which it has partitioned and sorted by the keys? */
+bool sc_logical_sorts_groups(const struct sc_logical *n);
+
 #endif

@@ -1,5 +1,6 @@
 /* Python functions, as a front end hands them to the compiler. Their records (roles/common/plan/record.h) are for
- * contrib/python/sparkc_worker; "groups" marks a function of groups. The analyzer copies what it keeps. */
+ * contrib/python/sparkc_worker; "groups" counts the DataFrames of a function of groups. With "sorted", its input is
+ * their rows, whose first "keys" columns are the keys; else a row for each group. The analyzer copies what it keeps. */
 #ifndef SC_COMPILER_PYTHON_H
 #define SC_COMPILER_PYTHON_H
 

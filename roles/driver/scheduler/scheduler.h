@@ -59,6 +59,7 @@ struct sc_sched_limits {
     sc_ms locality_wait_ms;      /* spark.locality.wait */
     uint32_t growth_limit;       /* of executors, under dynamic allocation; else 0 */
     struct sc_fair_limits fair;
+    bool fails_fast;             /* an exception of a user's function ends the job at once */
 };
 
 /* What one task of the result stage gave, in the order of tasks. Either inline blocks or the place of its stored output. */

@@ -52,6 +52,8 @@ struct task {
     struct attempt_label label;
     uint32_t launches;
     uint32_t failures; /* those that count */
+    uint32_t exceptions;    /* of users' functions, since one was first raised in … */
+    uint64_t raised_morsel; /* … this one, the furthest so far */
     uint32_t executor; /* index: where it runs or ran */
     uint32_t avoid;    /* executor that it goes to only when no other is free */
     uint32_t home;     /* index + 1 of an executor that was found on a host of its data */

@@ -122,6 +122,17 @@ static bool fetch_failed(struct sc_sched *s, sc_ms now, struct job *j, sc_ms beg
     return true;
 }
 
+/* It says nothing of the executor. A task may have many partitions, each of which would be a task in Spark, so its count starts again when
+ * it gets further. */
+static bool retries_exception(const struct sc_sched *s, struct task *t, const struct sc_error *e) {
+    const char *said = sc_error_param(e, SC_STR("morsel"));
+    if (!said || s->limits.fails_fast) return false;
+    const uint64_t morsel = strtoull(said, NULL, 10);
+    t->exceptions = morsel > t->raised_morsel ? 1 : t->exceptions + 1;
+    t->raised_morsel = SC_MAX(t->raised_morsel, morsel);
+    return t->exceptions < s->limits.max_failures;
+}
+
 static void failed(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, struct task *t, const Sc__TaskStatus *u) {
     struct sc_error *e = sc_error_from_proto(u->error);
     const uint32_t executor = t->executor, place = s->execs.v[executor].place;
@@ -133,6 +144,10 @@ static void failed(struct sc_sched *s, sc_ms now, struct job *j, struct stage *s
     s->counts.tasks_failed++;
     if (e->cls == SC_E_FETCH_FAILED && u->n_lost_maps && fetch_failed(s, now, j, began, place, e, u)) {
         if (t->pin.scan && s->places.v[place].is_isolated) sc_sched_give_up_shards(s, now, place);
+        sc_error_free(e);
+        return;
+    }
+    if (e->cls == SC_E_PYTHON_EXCEPTION && retries_exception(s, t, e)) {
         sc_error_free(e);
         return;
     }

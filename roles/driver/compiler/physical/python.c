@@ -9,7 +9,8 @@
 
 #define BATCH_BYTES_MAX ((int64_t)64 << 20) /* whatever the setting allows: several batches are in memory at once */
 /* Functions of groups never see these batches. Small ones stay in the cache, and let the worker begin early. */
-#define GROUPS_BYTES_MAX ((uint64_t)1 << 20)
+#define GROUPS_BYTES_MAX ((uint64_t)4 << 20)
+#define GROUP_PARTITIONS_PER_CORE 4 /* so that a few slow groups are unlikely to meet */
 
 /* The worker has the defaults of those that are not set. */
 static void put_settings(struct sc_buf *record, const struct sc_compile_env *env) {
@@ -77,6 +78,7 @@ static struct sc_error *add_operator(struct sc_planner *p, const struct sc_logic
     sc_record_move(record, "arguments", &json);
     put_settings(record, p->env);
     put_worker_policy(record, p->env);
+    sc_record_put_number(record, "batch bytes", (int64_t)batch_bytes(conf));
     if (session)
         sc_put_bytes(record, session->record.p, session->record.n);
     SC_TRY(sc_record_end(record, p->o.a, &job.record));
@@ -86,6 +88,8 @@ static struct sc_error *add_operator(struct sc_planner *p, const struct sc_logic
     job.batch_bytes = batch_bytes(conf);
     if (n->op == SC_L_PYTHON_MAP && sc_record_number(n->python_map.record, "groups"))
         job.batch_bytes = SC_MIN(job.batch_bytes, GROUPS_BYTES_MAX);
+    if (sc_logical_sorts_groups(n))
+        job.batch_rows = INT32_MAX;
     struct sc_frag x = *f;
     SC_TRY(sc_physical_node(p, SC_OP_PYTHON, n->out, n->n_out, &f->root, 1, rows, &x));
     x.root->python = job;
@@ -125,16 +129,18 @@ static struct sc_error *map(struct sc_planner *p, const struct sc_logical *n, do
     if (!sc_record_number(n->python_map.record, "groups"))
         SC_TRY(sc_physical_whole_partitions(p, child, f));
     sc_record_put(&record, "function", n->python_map.record);
+    sc_record_put_number(&record, "once", sc_record_number(n->python_map.record, "once"));
     f->n_keys = 0;
     return add_operator(p, n, rows, job, &record, f);
 }
 
-/* The rows of a function with state, partitioned and sorted. That is added only here, so that no rule can undo it. */
+/* The rows of a function of groups, partitioned and sorted. That is added only here, so that no rule can undo it. */
 static struct sc_error *by_keys(struct sc_planner *p, const struct sc_logical *n, const struct sc_logical **ret) {
     const struct sc_logical *child = n->children[0];
     const uint32_t n_partitions = sc_python_state_partitions(n->python_map.record);
     const uint32_t n_keys = (uint32_t)sc_record_number(n->python_map.record, "keys");
     const uint32_t first = n_partitions ? SC_STATE_FIRST_KEY : 0;
+    const bool has_state = !sc_logical_sorts_groups(n); /* and so a column that orders the rows of a group */
     struct sc_sort_key *keys = SC_NEW_N(p->o.a, struct sc_sort_key, first + n_keys + 1);
     struct sc_logical *nodes = SC_NEW_N(p->o.a, struct sc_logical, 2);
     const struct sc_logical **below = SC_NEW(p->o.a, const struct sc_logical *);
@@ -146,29 +152,37 @@ static struct sc_error *by_keys(struct sc_planner *p, const struct sc_logical *n
     if (!n_partitions)
         how = (struct sc_logical_repartition){.how = SC_PARTITIONING_HASH, .keys = keys, .n_keys = SC_MAX(n_keys, 1u)};
     if (!n_partitions) /* a number, so that the partitions are not merged or split */
-        how.n = n_keys ? SC_MAX(p->topology.executors * p->topology.slots_each, 1u) : 1;
+        how.n = n_keys ? SC_MAX(p->topology.executors * p->topology.slots_each, 1u) *
+                             (has_state ? 1 : GROUP_PARTITIONS_PER_CORE)
+                       : 1;
+    if (!n_keys && !has_state)
+        how = (struct sc_logical_repartition){.how = SC_PARTITIONING_ROUND_ROBIN, .n = 1};
     nodes[0] = (struct sc_logical){SC_L_REPARTITION, child->n_out, child->out, .repartition = how};
-    nodes[1] = (struct sc_logical){SC_L_SORT, child->n_out, child->out, .sort = {keys + first, n_keys + 1, true}};
+    nodes[1] =
+        (struct sc_logical){SC_L_SORT, child->n_out, child->out, .sort = {keys + first, n_keys + has_state, true}};
     nodes[0].n_children = nodes[1].n_children = 1;
     nodes[0].children = n->children;
     nodes[1].children = below;
     *below = &nodes[0];
-    *ret = &nodes[1];
+    *ret = &nodes[n_keys || has_state];
     return NULL;
 }
 
-static struct sc_error *map_with_state(struct sc_planner *p, const struct sc_logical *n, double rows,
-                                       struct sc_frag *f) {
+static struct sc_error *map_sorted(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *f) {
     const struct sc_logical *sorted;
     struct sc_buf record = {0};
     SC_TRY(by_keys(p, n, &sorted));
     SC_TRY(sc_physical_lower(p, sorted, f));
     SC_TRY(sc_physical_arrange(p, sorted->out, sorted->n_out, f));
     sc_record_put(&record, "function", n->python_map.record);
-    sc_record_put_number(&record, "now ms", p->env->now_us / 1000);
-    sc_record_put_number(&record, "batch bytes", (int64_t)batch_bytes(p->env->conf));
+    if (!sc_logical_sorts_groups(n))
+        sc_record_put_number(&record, "now ms", p->env->now_us / 1000);
     f->n_keys = 0;
-    return add_operator(p, n, rows, (struct sc_python_job){.name = n->python_map.name}, &record, f);
+    return add_operator(
+        p, n, rows,
+        (struct sc_python_job){.name = n->python_map.name,
+                               .is_deterministic = sc_logical_sorts_groups(n) && n->python_map.is_deterministic},
+        &record, f);
 }
 
 /* Makes f the child's columns, and then the arguments of one call after another. */
@@ -211,8 +225,8 @@ static struct sc_error *evaluate(struct sc_planner *p, const struct sc_logical *
 }
 
 struct sc_error *sc_physical_python(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *f) {
-    if (n->op == SC_L_PYTHON_MAP && sc_python_state_api(n->python_map.record))
-        return map_with_state(p, n, rows, f);
+    if (sc_logical_sorts_groups(n) || (n->op == SC_L_PYTHON_MAP && sc_python_state_api(n->python_map.record)))
+        return map_sorted(p, n, rows, f);
     SC_TRY(sc_physical_lower(p, n->children[0], f));
     const bool scatters = is_worth_scattering(p, f);
     SC_TRY((n->op == SC_L_PYTHON_MAP ? map : evaluate)(p, n, rows, scatters, f));

@@ -1,13 +1,12 @@
 /* Python functions: calls, table functions, mapInPandas and mapInArrow, and functions of groups and cogroups.
  *
- * A group travels as one row with the list of its rows, so grouping is an ordinary aggregation and a cogroup a join. */
+ * The rows of groups travel sorted by their keys, and the worker finds where a group ends. If it cannot compare the
+ * keys, a group travels as one row with the list of its rows, which must fit in memory. A cogroup is a union. */
 #include "roles/driver/compiler/python.h"
 
 #include "roles/common/column/json.h"
 #include "roles/common/plan/record.h"
 #include "step.h"
-
-enum { MAP_IN_PANDAS = 205, MAP_IN_ARROW = 207 };
 
 /* PySpark's PythonEvalType. */
 static const struct eval_type {
@@ -139,10 +138,16 @@ struct sc_error *sc_plan_python_table(struct sc_planner *p, const Connect__Commo
 
 /* ---- functions of partitions and groups ---- */
 
-/* `schemas` are those of the DataFrames whose rows the function gets: plans keep no names. */
+struct map_input {
+    const struct sc_ast_rel *rel;
+    uint32_t n;
+    const struct sc_schema *schemas[2]; /* of the DataFrames whose rows the function gets: plans keep no names */
+    bool has_groups, is_sorted;
+    uint32_t n_keys;
+};
+
 static struct sc_error *map_rows(struct sc_planner *p, const Connect__CommonInlineUserDefinedFunction *m,
-                                 const struct sc_ast_rel *input, const struct sc_schema *const *schemas, size_t n,
-                                 const struct sc_ast_rel **ret) {
+                                 const struct map_input *in, const struct sc_ast_rel **ret) {
     struct sc_python_function *fn;
     struct sc_buf record = {0};
     SC_TRY(sc_tree_error(p));
@@ -150,15 +155,18 @@ static struct sc_error *map_rows(struct sc_planner *p, const Connect__CommonInli
     if (fn->kind != SC_PYTHON_MAP)
         return sc_plan_invalid("a function of columns is applied to partitions or groups");
     sc_put_bytes(&record, fn->record.p, fn->record.n);
-    if (m->python_udf->eval_type != MAP_IN_PANDAS && m->python_udf->eval_type != MAP_IN_ARROW)
-        sc_record_put_number(&record, "groups", 1);
-    for (size_t i = 0; i < n; i++) {
+    if (in->has_groups)
+        sc_record_put_number(&record, "groups", in->n);
+    if (in->is_sorted)
+        sc_record_put_number(&record, "sorted", 1);
+    sc_record_put_number(&record, "keys", in->n_keys);
+    for (size_t i = 0; i < in->n; i++) {
         struct sc_buf json = {0};
-        sc_schema_json(&json, schemas[i]);
+        sc_schema_json(&json, in->schemas[i]);
         sc_record_move(&record, "input", &json);
     }
     SC_TRY(sc_record_end(&record, p->a, &fn->record));
-    *ret = sc_tree_rel(p, (struct sc_ast_rel){.kind = SC_R_PYTHON, .depth = input->depth, .python = {input, fn}});
+    *ret = sc_tree_rel(p, (struct sc_ast_rel){.kind = SC_R_PYTHON, .depth = in->rel->depth, .python = {in->rel, fn}});
     return NULL;
 }
 
@@ -168,86 +176,99 @@ struct sc_error *sc_plan_map_partitions(struct sc_planner *p, const Connect__Map
     if (m->is_barrier || m->has_profile_id)
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", m->is_barrier ? "barrier execution" : "resource profiles"});
     SC_TRY(sc_plan_input(p, m->input, &in));
-    return map_rows(p, m->func, in.rel, &in.schema, 1, ret);
+    return map_rows(p, m->func, &(struct map_input){in.rel, 1, {in.schema}}, ret);
 }
-
-struct groups {
-    const struct sc_schema *schema; /* of the rows */
-    struct sc_plan_input lists;     /* the keys, and then the list of the rows */
-};
 
 /* Fields are named by position, since a DataFrame may repeat a name. */
 static sc_tree_expr numbered(struct sc_planner *p, sc_tree_expr x, const char *prefix, size_t number) {
     return sc_tree_alias(p, x, sc_str_c(SC_F("%s%zu", prefix, number)));
 }
 
-static struct sc_error *collect_groups(struct sc_planner *p, const Connect__Relation *input,
-                                       Connect__Expression *const *keys, size_t n_keys, const char *prefix,
-                                       struct groups *ret) {
+/* The keys, and then a struct for each DataFrame: the row for that of `side`, and null for the other. */
+static struct sc_error *keyed_rows(struct sc_planner *p, const Connect__Relation *input,
+                                   Connect__Expression *const *keys, uint32_t side, struct map_input *to,
+                                   const struct sc_ast_rel **ret) {
     struct sc_plan_input in;
-    struct sc_tree_list fields = {0}, items = {0}, grouped = {0};
+    struct sc_tree_list fields = {0}, items = {0};
     sc_tree_expr *key_exprs;
     SC_TRY(sc_plan_input(p, input, &in));
-    SC_TRY(sc_plan_exprs(p, keys, n_keys, &key_exprs));
-    ret->schema = in.schema;
+    SC_TRY(sc_plan_exprs(p, keys, to->n_keys, &key_exprs));
+    to->schemas[side] = in.schema;
     for (uint32_t i = 0; i < in.schema->n; i++)
         sc_tree_add(p, &fields, numbered(p, sc_tree_column(p, &in, i), "_", i));
-    for (size_t i = 0; i < SC_MAX(n_keys, (size_t)1); i++) /* no keys: one group, but none without rows */
-        sc_tree_add(p, &items, numbered(p, n_keys ? key_exprs[i] : sc_tree_bool(p, true), prefix, i));
-    sc_tree_add(p, &items, sc_tree_alias(p, sc_tree_call(p, "struct", fields.v, fields.n), SC_STR("row")));
-    SC_TRY(sc_plan_analyze(p, sc_tree_project(p, in.rel, items.v, items.n), &in));
-    for (uint32_t i = 0; i + 1 < in.schema->n; i++)
-        sc_tree_add(p, &grouped, sc_tree_column(p, &in, i));
-    sc_tree_add(p, &grouped, SC_CALL(p, "collect_list", sc_tree_column(p, &in, in.schema->n - 1)));
-    SC_TRY(sc_tree_error(p));
-    grouped.v[grouped.n - 1] = numbered(p, grouped.v[grouped.n - 1], prefix, grouped.n - 1);
-    return sc_plan_analyze(p, sc_tree_group(p, in.rel, grouped.v, grouped.n - 1, grouped.v, grouped.n), &ret->lists);
+    for (uint32_t i = 0; i < to->n_keys; i++)
+        sc_tree_add(p, &items, numbered(p, key_exprs[i], "key", i));
+    sc_tree_expr row = sc_tree_call(p, "struct", fields.v, fields.n);
+    for (uint32_t i = 0; i < to->n; i++)
+        sc_tree_add(p, &items, numbered(p, i == side ? row : sc_tree_null(p, sc_type_of(SC_T_VOID)), "row", i));
+    *ret = sc_tree_project(p, in.rel, items.v, items.n);
+    return sc_tree_error(p);
 }
 
-static sc_tree_expr column_of(struct sc_planner *p, const struct groups *g, size_t i) {
-    return sc_tree_named(p, g->lists.schema->fields[i].name);
+/* As sparkc_worker/sorted_groups.py does. */
+static bool worker_compares(const struct sc_type *t) {
+    bool compares = t->id == SC_T_STRUCT;
+    for (uint32_t i = 0; compares && i < t->n_fields; i++)
+        compares = worker_compares(t->fields[i].type);
+    return compares || sc_type_is_numeric(t) || (sc_type_is_string(t) && !t->collation) || t->id == SC_T_BOOLEAN ||
+           t->id == SC_T_BINARY || t->id == SC_T_DATE || t->id == SC_T_TIMESTAMP || t->id == SC_T_TIMESTAMP_NTZ;
 }
 
-/* The worker gets the keys, and then the list. */
-struct sc_error *sc_plan_group_map(struct sc_planner *p, const Connect__GroupMap *m, const struct sc_ast_rel **ret) {
-    struct groups g;
+/* Columns sort faster than structs: the keys, whether the row is of the first DataFrame, and the fields of each. */
+static const struct sc_ast_rel *flattened(struct sc_planner *p, const struct sc_plan_input *rows,
+                                          const struct map_input *in) {
     struct sc_tree_list items = {0};
+    for (uint32_t i = 0; i < in->n_keys; i++)
+        sc_tree_add(p, &items, sc_tree_column(p, rows, i));
+    sc_tree_add(p, &items,
+                in->n == 1 ? sc_tree_bool(p, true) : SC_CALL(p, "isnotnull", sc_tree_column(p, rows, in->n_keys)));
+    for (uint32_t side = 0; side < in->n; side++)
+        for (uint32_t i = 0; i < in->schemas[side]->n; i++)
+            sc_tree_add(p, &items,
+                        sc_tree_field(p, sc_tree_column(p, rows, in->n_keys + side), sc_str_c(SC_F("_%" PRIu32, i))));
+    return sc_tree_project(p, rows->rel, items.v, items.n);
+}
+
+static struct sc_error *map_groups(struct sc_planner *p, const Connect__CommonInlineUserDefinedFunction *m,
+                                   struct map_input *in, const struct sc_ast_rel **ret) {
+    struct sc_plan_input rows;
+    struct sc_tree_list items = {0};
+    SC_TRY(sc_plan_analyze(p, in->rel, &rows));
+    in->has_groups = in->is_sorted = true;
+    for (uint32_t i = 0; i < rows.schema->n; i++) {
+        sc_tree_expr x = sc_tree_column(p, &rows, i);
+        in->is_sorted &= i >= in->n_keys || worker_compares(rows.schema->fields[i].type);
+        sc_tree_add(p, &items, i < in->n_keys ? x : SC_CALL(p, "collect_list", x));
+    }
+    SC_TRY(sc_tree_error(p));
+    in->rel =
+        in->is_sorted ? flattened(p, &rows, in) : sc_tree_group(p, rows.rel, items.v, in->n_keys, items.v, items.n);
+    return map_rows(p, m, in, ret);
+}
+
+struct sc_error *sc_plan_group_map(struct sc_planner *p, const Connect__GroupMap *m, const struct sc_ast_rel **ret) {
+    struct map_input in = {.n = 1, .n_keys = (uint32_t)m->n_grouping_expressions};
     if (m->transform_with_state_info)
         return sc_plan_transform_with_state(p, m, ret);
     if (m->initial_input || m->n_sorting_expressions)
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "flatMapGroupsWithState and sorted groups of Scala and Java"});
-    SC_TRY(collect_groups(p, m->input, m->grouping_expressions, m->n_grouping_expressions, "key", &g));
-    for (size_t i = m->n_grouping_expressions ? 0 : 1; i < g.lists.schema->n; i++)
-        sc_tree_add(p, &items, column_of(p, &g, i));
-    return map_rows(p, m->func, sc_tree_project(p, g.lists.rel, items.v, items.n), &g.schema, 1, ret);
+    SC_TRY(keyed_rows(p, m->input, m->grouping_expressions, 0, &in, &in.rel));
+    return map_groups(p, m->func, &in, ret);
 }
 
-/* The worker gets the keys, and then both lists, either of which may be null. */
 struct sc_error *sc_plan_cogroup_map(struct sc_planner *p, const Connect__CoGroupMap *m,
                                      const struct sc_ast_rel **ret) {
-    const size_t n_keys = m->n_input_grouping_expressions;
-    struct groups left, right;
-    struct sc_tree_list equal = {0}, items = {0};
-    if (n_keys != m->n_other_grouping_expressions)
+    struct map_input in = {.n = 2, .n_keys = (uint32_t)m->n_input_grouping_expressions};
+    const struct sc_ast_rel **sides = SC_NEW_N(p->a, const struct sc_ast_rel *, 2);
+    SC_TRY_ALLOC(sides);
+    if (in.n_keys != m->n_other_grouping_expressions)
         return sc_plan_invalid(
-            SC_F("Cogroup keys must have same size: %zu != %zu", n_keys, m->n_other_grouping_expressions));
+            SC_F("Cogroup keys must have same size: %" PRIu32 " != %zu", in.n_keys, m->n_other_grouping_expressions));
     if (m->n_input_sorting_expressions || m->n_other_sorting_expressions)
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "sorted cogroups"});
-    SC_TRY(collect_groups(p, m->input, m->input_grouping_expressions, n_keys, "left", &left));
-    SC_TRY(collect_groups(p, m->other, m->other_grouping_expressions, n_keys, "right", &right));
-    const size_t list = left.lists.schema->n - 1;
-    for (size_t i = 0; i < list; i++)
-        sc_tree_add(p, &equal, SC_CALL(p, "<=>", column_of(p, &left, i), column_of(p, &right, i)));
-    for (size_t i = 0; i < n_keys; i++)
-        sc_tree_add(p, &items, SC_CALL(p, "coalesce", column_of(p, &left, i), column_of(p, &right, i)));
-    sc_tree_add(p, &items, column_of(p, &left, list));
-    sc_tree_add(p, &items, column_of(p, &right, list));
-    SC_TRY(sc_tree_error(p));
-    struct sc_ast_rel join = {.kind = SC_R_JOIN, .depth = 2};
-    join.join.type = SC_JOIN_FULL;
-    join.join.left = left.lists.rel;
-    join.join.right = right.lists.rel;
-    join.join.on = equal.n == 1 ? equal.v[0] : sc_tree_call(p, "and", equal.v, equal.n);
-    const struct sc_ast_rel *input = sc_tree_project(p, sc_tree_rel(p, join), items.v, items.n);
-    return map_rows(p, m->func, input, (const struct sc_schema *const[]){left.schema, right.schema}, 2, ret);
+    SC_TRY(keyed_rows(p, m->input, m->input_grouping_expressions, 0, &in, &sides[0]));
+    SC_TRY(keyed_rows(p, m->other, m->other_grouping_expressions, 1, &in, &sides[1]));
+    in.rel = sc_tree_rel(p, (struct sc_ast_rel){.kind = SC_R_SETOP,
+                                                .setop = {.op = SC_SET_UNION, .all = true, .n = 2, .inputs = sides}});
+    return map_groups(p, m->func, &in, ret);
 }

@@ -30,7 +30,7 @@ static bool takes_groups(const struct sc_logical *n) {
 }
 
 const struct sc_logical *sc_stateful_python_groups(const struct sc_logical *n) {
-    if (!takes_groups(n))
+    if (!takes_groups(n) || sc_logical_sorts_groups(n))
         return NULL;
     n = sc_logical_below_projections(n->children[0]);
     return n->op == SC_L_AGGREGATE ? n : NULL;
@@ -229,7 +229,7 @@ static struct sc_error *visit(struct check *c, const struct sc_logical *n, struc
         c->with_initial_state = sc_st_python_initial_union(n);
     if (takes_groups(n)) {
         c->per_batch = sc_stateful_python_groups(n);
-        if (!c->per_batch && sc_stateful_reads_stream(n))
+        if (sc_record_number(n->python_map.record, "groups") > 1 && sc_stateful_reads_stream(n))
             return refuse("CoGrouping with a streaming DataFrame/Dataset is not supported.");
     }
     const struct sc_logical *session_rows = sc_stateful_session_rows(n);

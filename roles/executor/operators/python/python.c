@@ -190,7 +190,11 @@ static struct sc_error *failure(struct python_state *s, struct sc_python_frame f
     SC_TRY_ALLOC(text);
     if (f.kind == SC_PYTHON_FAILED) {
         yield_to_earlier_errors(s);
-        return SC_ERR(PYTHON_EXCEPTION, {"function", s->job->name.p}, {"host", host}, {"traceback", text});
+        /* The scheduler tries again if it is told where. */
+        const struct sc_param params[] = {
+            {"function", s->job->name.p}, {"host", host}, {"traceback", text}, {"morsel", SC_F("%" PRIu64, s->order)}};
+        return sc_error_new(SC_E_PYTHON_EXCEPTION, params,
+                            SC_COUNTOF(params) - (sc_record_number(s->job->record, "once") != 0));
     }
     if (f.kind == SC_PYTHON_UNUSABLE || !kept)
         return SC_ERR(PYTHON_START, {"interpreter", sc_python_interpreter(s->job->interpreter)}, {"host", host},

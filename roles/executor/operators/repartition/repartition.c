@@ -2,10 +2,12 @@
  *
  * While the rows are in memory, threads read different partitions at the same time: each finds its partition in the
  * sorted lists by binary search. Once they have spilled, one thread merges the runs and cuts them as it goes, so memory
- * holds one page of each run whatever the number of partitions. */
+ * holds one page of each run whatever the number of partitions. A few numbered partitions are searched for in the runs
+ * too, if memory allows. */
 #include "cut.h"
 
 #define SURVEY_ROWS 1024u
+#define SEARCHES_PER_THREAD_MAX 16u /* each reads some pages of every run */
 
 struct repartition {
     struct sc_sort sort;
@@ -121,7 +123,9 @@ static struct sc_error *start(struct sc_node *node, uint64_t *ret_morsels) {
     struct sc_cutter cutter;
     sc_cutter_init(&cutter, &op->sort);
     op->sort.morsels = 1; /* to the sorter, its whole order is one range */
-    node->one_reader = op->sort.from_runs;
+    const bool can_search = cutter.plan->cut == SC_CUT_BY_ID && op->sort.runs_fit_all &&
+                            cutter.n <= SEARCHES_PER_THREAD_MAX * node->exec->width;
+    node->one_reader = op->sort.from_runs && !can_search;
     *ret_morsels = cutter.rows ? cutter.n : 0;
     if (!cutter.rows || op->sort.from_runs || cutter.plan->cut == SC_CUT_BY_ID)
         return NULL;
@@ -140,7 +144,7 @@ static struct sc_error *open_state(struct sc_node *node, struct sc_worker *w, vo
     SC_TRY_ALLOC(s->from = SC_NEW_N(&s->mem, uint64_t, w->exec->width));
     SC_TRY_ALLOC(s->to = SC_NEW_N(&s->mem, uint64_t, w->exec->width));
     SC_TRY(sc_sort_reader_open(&s->reader, &s->op->sort, &s->mem, s->out.cap));
-    if (!s->op->sort.from_runs)
+    if (!node->one_reader)
         return NULL;
     sc_cutter_init(&s->cutter, &s->op->sort);
     return sc_sort_reader_begin(&s->reader, 0, 0);
@@ -151,7 +155,7 @@ static struct sc_error *morsel(void *state, uint64_t partition) {
     const struct sc_sort *sort = &s->op->sort;
     s->partition = partition;
     if (sort->from_runs)
-        return NULL;
+        return sort->node.one_reader ? NULL : sc_sort_reader_slice_runs(&s->reader, sc_cutter_id, (uint32_t)partition);
     for (uint32_t t = 0; t < sort->node.exec->width; t++) {
         s->from[t] = lower_bound(s->op, &sort->parts[t], partition);
         s->to[t] = lower_bound(s->op, &sort->parts[t], partition + 1);
@@ -166,14 +170,11 @@ static struct sc_error *next(void *state, struct sc_batch **ret) {
     unsigned char **rows = s->rows;
     uint32_t n;
     *ret = NULL;
-    SC_TRY(sort->from_runs ? take_spilled(s, &rows, &n) : sc_sort_reader_take(&s->reader, s->out.cap, rows, NULL, &n));
+    SC_TRY(sort->node.one_reader ? take_spilled(s, &rows, &n)
+                                 : sc_sort_reader_take(&s->reader, s->out.cap, rows, NULL, &n));
     if (!n)
         return NULL;
-    for (uint32_t c = 0; c < s->out.b.n_cols; c++) {
-        uint32_t stored = sort->row_of[c];
-        if (stored != SC_SORT_NOWHERE)
-            SC_TRY(sc_frame_get(&s->out, c, &sort->layout->cols[stored], sort->has_null[stored], rows, n, NULL));
-    }
+    SC_TRY(sc_sort_columns(sort, rows, n, s->out.b.n_cols, &s->out));
     s->out.b.rows = n;
     *ret = &s->out.b;
     return NULL;

@@ -112,15 +112,18 @@ static const uint64_t *lower_bound(const struct sc_sort_form *f, const struct sc
     return p->entries + lo * stride;
 }
 
+static struct sc_error *add_run(struct sc_sort_reader *s, struct sc_row_cursor run) {
+    struct sc_sort_cursor *c = &s->all[s->n_all++];
+    bool any;
+    c->run = run;
+    if (!c->buffer) SC_TRY_ALLOC(c->buffer = SC_NEW_N(s->mem, uint64_t, (size_t)s->batch * sc_sort_stride(&s->op->form)));
+    SC_TRY(refill(s, c, &any));
+    if (any) s->heap[s->n++] = c;
+    return NULL;
+}
+
 static struct sc_error *add_runs(struct sc_sort_reader *s, struct sc_sort_run *r) {
-    for (; r; r = r->next) {
-        struct sc_sort_cursor *c = &s->all[s->n_all++];
-        bool any;
-        c->run = (struct sc_row_cursor){.rows = &r->rows, .end = r->rows.n};
-        SC_TRY_ALLOC(c->buffer = SC_NEW_N(s->mem, uint64_t, (size_t)s->batch * sc_sort_stride(&s->op->form)));
-        SC_TRY(refill(s, c, &any));
-        if (any) s->heap[s->n++] = c;
-    }
+    for (; r; r = r->next) SC_TRY(add_run(s, (struct sc_row_cursor){.rows = &r->rows, .end = r->rows.n}));
     return NULL;
 }
 
@@ -180,6 +183,37 @@ void sc_sort_reader_slice(struct sc_sort_reader *s, const uint64_t *from, const 
     }
     for (uint32_t i = s->n / 2; i-- > 0;)
         sift(s, i);
+}
+
+/* Moves *at forward to the first row whose part is not less than `wanted`. */
+static struct sc_error *seek_part(const struct sc_sort *op, struct sc_rows *rows, uint32_t (*part)(const struct sc_sort *, const unsigned char *),
+                                  uint32_t wanted, uint64_t *at) {
+    for (uint64_t end = rows->n; *at < end;) {
+        const uint64_t middle = *at + (end - *at) / 2;
+        const uint32_t page = sc_rows_page(rows, middle);
+        SC_TRY(sc_rows_pin(rows, page));
+        if (part(op, sc_rows_first(rows, page) + (middle - rows->pages[page].at) * op->layout->row_bytes) < wanted) *at = middle + 1;
+        else end = middle;
+        sc_rows_unpin(rows, page, false);
+    }
+    return NULL;
+}
+
+struct sc_error *sc_sort_reader_slice_runs(struct sc_sort_reader *s, uint32_t (*part)(const struct sc_sort *, const unsigned char *), uint32_t wanted) {
+    sc_sort_reader_close(s);
+    s->n = s->n_all = 0;
+    s->last = NULL;
+    for (uint32_t t = 0; t < s->op->node.exec->width; t++) {
+        for (struct sc_sort_run *r = s->op->parts[t].runs; r; r = r->next) {
+            struct sc_row_cursor run = {.rows = &r->rows};
+            SC_TRY(seek_part(s->op, &r->rows, part, wanted, &run.at));
+            run.end = run.at;
+            SC_TRY(seek_part(s->op, &r->rows, part, wanted + 1, &run.end));
+            SC_TRY(add_run(s, run));
+        }
+    }
+    for (uint32_t i = s->n / 2; i-- > 0;) sift(s, i);
+    return NULL;
 }
 
 struct sc_error *sc_sort_reader_take(struct sc_sort_reader *s, uint32_t max, unsigned char **rows, uint32_t *common, uint32_t *ret_n) {

@@ -30,6 +30,7 @@ struct sc_error *sc_sort_runs_plan(struct sc_sort *op, uint64_t *ret_jobs) {
     if (!pages) return NULL;
     size_t each = bytes / pages + (size_t)BATCH * sc_sort_stride(&op->form) * sizeof(uint64_t);
     size_t ways = sc_mem_available(op->node.exec->pool) / ROOM_PART / each, share = SC_MAX(ways / width, WAYS_MIN);
+    op->runs_fit_all = n <= ways / width;
     if (n <= SC_MAX(ways, WAYS_MIN)) return NULL;
     uint32_t lists = (uint32_t)((n + share - 1) / share), i = 0;
     SC_TRY_ALLOC(op->joins = SC_NEW_N(&op->mem, struct sc_sort_run *, lists));

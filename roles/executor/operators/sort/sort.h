@@ -107,6 +107,7 @@ struct sc_sort {
     struct sc_sort_form form;
     bool *has_null;   /* per column of the layout */
     bool from_runs;
+    bool runs_fit_all; /* memory has room for all threads to merge the runs at once */
     struct sc_sort_run **joins; /* lists of runs, each of which is to become one */
     uint32_t n_joins;
     uint64_t rows, morsels;
@@ -186,6 +187,8 @@ struct sc_error *sc_sort_reader_runs(struct sc_sort_reader *r, struct sc_sort *o
 struct sc_error *sc_sort_reader_begin(struct sc_sort_reader *r, uint64_t m, uint32_t whole);
 /* Entries from[t] up to to[t] of each thread's part; for a sorter that has all its rows in memory. */
 void sc_sort_reader_slice(struct sc_sort_reader *r, const uint64_t *from, const uint64_t *to);
+/* The same for a sorter with runs: of each, the rows whose `part` is `wanted`. That function ascends with the order. */
+struct sc_error *sc_sort_reader_slice_runs(struct sc_sort_reader *r, uint32_t (*part)(const struct sc_sort *, const unsigned char *row), uint32_t wanted);
 /* The next rows, up to max; 0 at the end. Those from runs are in memory until the next call. `common`, for rows that are all in memory, or NULL:
  * how many of its keys each one shares with the row before it, up to the first that differs; the range's first row shares none. */
 struct sc_error *sc_sort_reader_take(struct sc_sort_reader *r, uint32_t max, unsigned char **rows, uint32_t *common, uint32_t *ret_n);
