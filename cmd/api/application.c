@@ -47,32 +47,53 @@ static void take_word(struct sc_str *text, struct sc_buf *word) {
 }
 
 /* Spark reads settings and its default time zone from the JVM's system properties, so these change results. */
-static struct sc_error *java_option(struct sc_conf *c, struct sc_str word) {
+static struct sc_error *java_option(struct sc_conf *c, struct sc_str word, const char *origin, bool warns) {
     const char *equals = word.n ? memchr(word.p, '=', word.n) : NULL;
     size_t n = equals ? (size_t)(equals - word.p) : 0;
     struct sc_str value = sc_str_sub(word, n + 1, word.n);
     if (equals && sc_str_starts(word, SC_STR("-Dspark.")))
-        return sc_conf_set(c, sc_str_sub(word, 2, n), value, "--driver-java-options");
+        return sc_conf_set(c, sc_str_sub(word, 2, n), value, origin);
     if (!sc_str_starts(word, SC_STR("-Duser.timezone="))) {
         /* Without the value, which may be a password. */
         struct sc_str name = equals ? sc_str_sub(word, 0, n) : word;
-        if (name.n)
-            fprintf(stderr, "WARN: " SC_STR_FMT " in --driver-java-options is ignored: there is no JVM.\n", SC_STR_ARG(name));
+        if (name.n && warns)
+            fprintf(stderr, "WARN: " SC_STR_FMT " in %s is ignored: there is no JVM.\n", SC_STR_ARG(name), origin);
         return NULL;
     }
     if (sc_conf_str(c, SC_K_TIME_ZONE)) return NULL;
-    return sc_conf_set(c, sc_str_c(sc_conf_info(SC_K_TIME_ZONE)->key), value, "--driver-java-options");
+    return sc_conf_set(c, sc_str_c(sc_conf_info(SC_K_TIME_ZONE)->key), value, origin);
 }
 
-static struct sc_error *java_options(struct sc_conf *c, const char *options) {
+static struct sc_error *java_options(struct sc_conf *c, const char *options, const char *origin, bool warns) {
     struct sc_buf word = {0};
     struct sc_error *e = NULL;
     for (struct sc_str rest = sc_str_trim(sc_str_c(options)); rest.n && !e; word.n = 0) {
         take_word(&rest, &word);
-        e = word.failed ? sc_error_no_memory() : java_option(c, (struct sc_str){(const char *)word.p, word.n});
+        e = word.failed ? sc_error_no_memory() : java_option(c, (struct sc_str){(const char *)word.p, word.n}, origin, warns);
     }
     sc_buf_free(&word);
     return e;
+}
+
+/* The other places that the driver's JVM has its options from. They yield to what is set already. */
+static struct sc_error *default_java_options(struct sc_conf *c, const char *options, const char *origin, bool warns) {
+    struct sc_conf found = {0};
+    struct sc_error *e = options ? java_options(&found, options, origin, warns) : NULL;
+    for (uint32_t i = 0; i < found.values.n && !e; i++) {
+        const struct sc_map_entry *entry = &found.values.entries[i];
+        if (entry->value && !sc_map_get(&c->values, entry->key)) e = sc_conf_set(c, entry->key, sc_str_c(entry->value), origin);
+    }
+    sc_conf_free(&found);
+    return e;
+}
+
+static struct sc_error *other_java_options(struct sc_conf *c) {
+    static const char *const keys[] = {"spark.driver.extraJavaOptions", "spark.driver.defaultJavaOptions"};
+    static const char *const variables[] = {"SPARK_SUBMIT_OPTS", "JAVA_TOOL_OPTIONS"};
+    const bool warns = !getenv("SPARKC_JAVA_OPTIONS_REPORTED"); /* by the sparkc submit above this server */
+    for (size_t i = 0; i < SC_COUNTOF(keys); i++) SC_TRY(default_java_options(c, sc_conf_get(c, keys[i]), keys[i], warns));
+    for (size_t i = 0; i < SC_COUNTOF(variables); i++) SC_TRY(default_java_options(c, getenv(variables[i]), variables[i], false));
+    return NULL;
 }
 
 /* Only SPARK_LOCAL_DIRS, which cluster managers set, overrides the settings files. */
@@ -150,12 +171,13 @@ struct sc_error *sc_app_flags_conf(const struct sc_app_flags *f, struct sc_conf 
         {f->jars, "spark.jars", "--jars"},
         {f->key_file, "spark.sparkc.keyFile", "--key-file"},
     };
-    if (f->java_options) SC_TRY(java_options(c, f->java_options));
+    if (f->java_options) SC_TRY(java_options(c, f->java_options, "--driver-java-options", true));
     SC_TRY(settings_files(f, c));
     SC_TRY(environment(c));
     SC_TRY(sc_cmd_conf(c, "--conf", &f->conf));
     for (size_t i = 0; i < SC_COUNTOF(flags); i++)
         if (flags[i].value) SC_TRY(sc_conf_set(c, sc_str_c(flags[i].key), sc_str_c(flags[i].value), flags[i].flag));
+    SC_TRY(other_java_options(c));
     SC_TRY(check_deploy_mode(f, c));
     return conditional_options(f, c);
 }

@@ -13,7 +13,7 @@ import weakref
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING
 
-from . import broadcast, files, launch
+from . import broadcast, files, launch, submit_arguments
 from .server import Server
 
 if TYPE_CHECKING:
@@ -69,6 +69,7 @@ def _without_collection() -> Iterator[None]:
 
 class Application:
     def __init__(self, options: Mapping[str, str]) -> None:
+        options = {**submit_arguments.settings(), **options}
         self.settings = {"spark.app.name": "pyspark-shell", **launch.settings(), **options}
         self.start_time_ms = int(time.time() * 1000)
         self.thread = _ThreadState()

@@ -22,6 +22,7 @@ from pyspark.sql.connect.session import SparkSession
 from . import rdd_approximate, rdd_files
 from .broadcast import Command
 from .errors import HADOOP_REMEDY, driver_only, no_jvm, unsupported
+from .hadoop import HadoopConfiguration
 from .rdd_errors import job_error
 from .rdd_files import Split
 from .rdd_functions import is_by_element
@@ -178,7 +179,9 @@ class RddContext:
 
     def textFile(self, name: str, minPartitions: int | None = None, use_unicode: bool = True) -> Any:
         least = minPartitions or self.defaultMinPartitions
-        return self._read(name, lambda: rdd_files.split(name, least), "read_lines", use_unicode)
+        delimiter = HadoopConfiguration(self.scheduler.application).get("textinputformat.record.delimiter")
+        reader = ("read_delimited", delimiter.encode()) if delimiter else ("read_lines",)
+        return self._read(name, lambda: rdd_files.split(name, least), *reader, use_unicode)
 
     def pickleFile(self, name: str, minPartitions: int | None = None) -> Any:
         least = minPartitions or self.defaultMinPartitions

@@ -47,6 +47,8 @@ class Server:
         if not launch.DIRECTORY:  # the launcher has read the defaults, or was told not to
             command.append("--load-spark-defaults")
         env = {k: v for k, v in os.environ.items() if not k.startswith(SYSTEMD_VARIABLES)}
+        if all(launch.settings().get(key) == settings[key] for key in settings if key.endswith("JavaOptions")):
+            env["SPARKC_JAVA_OPTIONS_REPORTED"] = "1"
         watched, lifeline = os.pipe()
         self._lifeline = os.fdopen(lifeline, "wb", buffering=0)
         with os.fdopen(watched, "rb"), tempfile.TemporaryFile() as properties:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import bz2
+import codecs
 import contextlib
 import gzip
 import io
@@ -90,6 +91,41 @@ def read_lines(use_unicode: bool, split: Split) -> Iterator[Any]:
     """As in Hadoop, a split has the lines that begin after its start and not after its end."""
     lines = itertools.chain.from_iterable(_blocks_of_lines(*split))
     return lines if use_unicode else map(str.encode, lines)
+
+
+def _pieces(file: IO[bytes], delimiter: bytes) -> Iterator[bytes]:
+    rest = b""
+    while block := file.read(max(CHUNK_BYTES, len(rest))):
+        *pieces, rest = (rest + block).split(delimiter)
+        yield from pieces
+    if rest:
+        yield rest
+
+
+def _before_delimiters(file: IO[bytes], offset: int, delimiter: bytes) -> int:
+    """A place up to `offset` that is inside no occurrence of the delimiter. These may overlap, as in blank lines."""
+    while offset:
+        first = max(offset - len(delimiter) + 1, 0)
+        file.seek(first)
+        if (at := file.read(offset - first + len(delimiter) - 1).find(delimiter)) < 0:
+            break
+        offset = first + at
+    return offset
+
+
+def read_delimited(delimiter: bytes, use_unicode: bool, split: Split) -> Iterator[Any]:
+    """As read_lines, for records that end with `delimiter`."""
+    path, start, end = split
+    is_whole = os.path.splitext(path)[1] in CODECS
+    with _open(path, "rb") as file:
+        offset = file.seek(_before_delimiters(file, start, delimiter)) if start else 0
+        for record in _pieces(file, delimiter):
+            if offset > start or not start:
+                text = (record if offset else record.removeprefix(codecs.BOM_UTF8)).decode(errors="replace")
+                yield text if use_unicode else text.encode()
+            offset += len(record) + len(delimiter)
+            if offset > end and not is_whole:
+                return
 
 
 def read_whole_text(use_unicode: bool, split: Split) -> list[tuple[Any, Any]]:
