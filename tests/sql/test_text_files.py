@@ -225,6 +225,9 @@ def test_negative_numbers():
     detects("minus signs", "csv", "a\n\u22125\n7\n", INFER, ["-5", "7"], "negative numbers")
     detects("declared negatives", "csv", "a\n(5)\n6-\n", "header true", ["-5", "-6"], "not read", columns="(a DECIMAL)")
     check("negative totals", read("csv", "k,v\na,(5.5)\nb,2\nTotal,(3.5)\n", auto), ["a|-5.5", "b|2.0"])
+    check("gains and dashes", read("csv", "a\n5.25-\n6.00+\n\u20137\n", auto), ["-5.25", "6.0", "-7.0"])
+    check("ages", read("csv", "a\n18+\n12\n", auto), ["18+", "12"])
+    check("negative shares", read("csv", "a\n(2.5%)\n3%\n", auto), ["(2.5%)", "3%"], "to_number")
     check("footnotes", read("csv", "a\n(1)\n(2)\n", auto), ["(1)", "(2)"], "declare the column's type")
     check("ranges of years", read("csv", "a\n2019-\n2018\n", auto), ["2019-", "2018"], "declare the column's type")
     check("area codes", read("csv", "a\n(030)\n40\n", auto), ["(030)", "40"])
@@ -247,6 +250,10 @@ def test_no_row_is_lost_or_added():
     basket = read("csv", "milk\ntea,jam\noil,rye\n", "autoDetect true", "(a STRING, b STRING)")
     check("a short first row", basket, ["milk|NULL", "tea|jam", "oil|rye"])
     detects("repeated headers", "csv", "a;b\r\n1;2,5\r\n\ufeffa;b\r\n3;4\r\na;b", INFER, ["1|2.5", "3|4.0"], "repeated")
+    report = "Report\n\nk,v\n,kg\na,1\n"
+    check("repeated titles and units", read("csv", {"a": report * 2, "b": report}, auto), ["a|1"] * 3)
+    check("a repeated separator line", read("csv", "\ufeffsep=;\nk;v\na;1\n" * 2, auto), ["a|1"] * 2)
+    check("another header", read("csv", 'k,v\na,1\n"V",k\n2,b\n', auto), ["a|1", "V|k", "2|b"], "second header")
     check("a word like the header", read("csv", "word\nto\nword\n", auto), ["to", "word"], "repeated")
     large = {"a": ("n,s\n" + f"1,{'x' * 97}\n" * 60000) * 4, "b": "s,n\ny,1\ns,n\ny,1\n"}
     for query in "SELECT sum(n) FROM t", "SELECT count(*) FROM t":

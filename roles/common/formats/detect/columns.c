@@ -77,14 +77,14 @@ bool sc_detect_is_missing(struct sc_str value) {
 }
 
 static bool is_number_with_unit(struct sc_str value) {
-    static const char *const signs[] = {"$", "\u20ac", "\u00a3", "\u00a5", "\u20b9", "%", " CR", " DR"};
+    static const char *const signs[] = {"$", "\u20ac", "\u00a3", "\u00a5", "\u20b9", "%", "CR", "DR", "Cr", "Dr"};
     if (value.n > 2 && value.p[0] == '(' && value.p[value.n - 1] == ')')
-        value = sc_str_sub(value, 1, value.n - 2);
+        value = sc_str_sub(value, 1, value.n - 1);
     if (value.p[0] == '-')
         value = sc_str_sub(value, 1, value.n);
     for (size_t i = 0; i < SC_COUNTOF(signs); i++) {
         struct sc_str sign = sc_str_c(signs[i]);
-        bool leads = sc_str_starts(value, sign);
+        bool leads = sc_str_starts(value, sign) && sign.p[0] != 'C' && sign.p[0] != 'D'; /* CR1001 is a code */
         if (!leads && !sc_str_ends(value, sign))
             continue;
         value = leads ? sc_str_sub(value, sign.n, value.n) : sc_str_sub(value, 0, value.n - sign.n);
@@ -129,7 +129,8 @@ static void count_sign_and_point(struct sc_spelling_counts *c, struct sc_str num
     const bool has_point = memchr(number.p, '.', number.n) != NULL;
     c->n_bracketed += last == ')';
     c->n_trailing_minus += last == '-';
-    if (last == ')' || last == '-' || sc_str_starts(number, SC_STR("\u2212")))
+    const bool has_typographic_sign = (unsigned char)number.p[0] >= 0x80;
+    if (last == ')' || last == '-' || has_typographic_sign)
         keep_first(&c->negative, number);
     c->has_point |= has_point;
     c->has_integer |= !has_point;

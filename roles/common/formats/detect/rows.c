@@ -12,6 +12,8 @@
 #define ROWS_MAX 200u      /* that are read of a sample whose sums are not needed */
 #define SUM_TOLERANCE 1e-3 /* spreadsheets add values before they round them */
 
+#define TITLES_MAX 8u /* that are recognized when they come again */
+
 enum verdict { DATA, DOUBTFUL, CERTAIN };
 
 /* The fields as they stand, since unescaping would change the sample. */
@@ -32,7 +34,10 @@ struct table {
     struct column *columns;
     struct row first, last; /* held back from the columns until they are judged */
     struct sc_str subtotal; /* a line before the last that is labelled as a total */
-    struct sc_str header;
+    struct sc_str header, titles[TITLES_MAX], repeated_titles[TITLES_MAX];
+    uint32_t n_titles;
+    uint64_t header_hash;
+    struct sc_str other_header; /* a line with the header's names in another spelling or order */
     bool header_is_text, repeats_header;
     bool has_sums; /* the columns cover the whole file */
 };
@@ -46,7 +51,7 @@ struct search {
     struct sc_detection *d;
     const struct sc_csv_options *o;
     SC_VEC(char) lines;
-    struct said units, totals, fence, headers;
+    struct said units, totals, fence, headers, other_headers, titles;
     bool header_may_be_data; /* in some file, a row could equal it by chance */
 };
 
@@ -187,23 +192,63 @@ static void swap_rows(struct row *x, struct row *y) {
     *y = held;
 }
 
+/* Of its cells, whatever their order and letter case. */
+static uint64_t hash_of_names(const struct row *row) {
+    uint64_t sum = 0;
+    for (uint32_t i = 0; i < row->n; i++) {
+        uint64_t hash = 1;
+        for (size_t at = 0; at < row->cells[i].n; at++)
+            hash = hash * 257 + ((unsigned char)row->cells[i].p[at] | 0x20u);
+        sum += sc_mix64(hash);
+    }
+    return sum;
+}
+
+static void keep_heading(struct table *t, const struct row *row, bool is_header) {
+    if (is_header) {
+        t->header = row->line;
+        t->header_hash = hash_of_names(row);
+        t->header_is_text = !sc_csv_is_figure(row->cells[0]);
+    } else if (t->n_titles < TITLES_MAX) {
+        t->titles[t->n_titles++] = row->line;
+    }
+}
+
+/* Concatenated files repeat their headers and titles. */
+static bool repeats_heading(struct table *t, const struct row *row) {
+    const struct sc_str line = sc_csv_unmarked(row->line);
+    if (sc_str_eq(line, t->header)) {
+        t->repeats_header = true;
+        return true;
+    }
+    for (uint32_t i = 0; i < t->n_titles; i++) {
+        if (sc_str_eq(line, t->titles[i])) {
+            t->repeated_titles[i] = row->line;
+            return true;
+        }
+    }
+    if (t->header_is_text && row->n > 1 && !t->other_header.n && hash_of_names(row) == t->header_hash)
+        t->other_header = row->line;
+    return false;
+}
+
 /* Reads the rows after the first `n_skipped`. *fence: a line that closes a code fence, if there is one. */
 static struct sc_error *read_rows(struct search *s, struct table *t, struct sc_csv_scan *scan, uint32_t n_skipped,
                                   struct sc_str *fence) {
     struct row row = {.cells = SC_NEW_N(&s->d->scratch, struct sc_str, t->width)};
     SC_TRY_ALLOC(row.cells);
-    for (uint32_t i = 0; scan->at_end || i < ROWS_MAX; i++) {
+    for (uint32_t i = 0, last_heading = UINT32_MAX - 1; scan->at_end || i < ROWS_MAX; i++) {
         enum sc_csv_next next;
         SC_TRY(sc_csv_scan_next(scan, &next));
         if (next != SC_CSV_RECORD)
             break;
-        if (i + s->o->header < n_skipped || !take_row(scan, t->width, &row))
+        const bool may_repeat_units = i == last_heading + 1 && t->first.n;
+        if (!take_row(scan, t->width, &row) || (may_repeat_units && sc_str_eq(row.line, t->first.line)))
             continue;
         if (i < n_skipped) {
-            t->header = row.line;
-            t->header_is_text = !sc_csv_is_figure(row.cells[0]);
-        } else if (sc_str_eq(sc_csv_unmarked(row.line), t->header)) {
-            t->repeats_header = true;
+            keep_heading(t, &row, s->o->header && i + 1 == n_skipped);
+        } else if (repeats_heading(t, &row)) {
+            last_heading = i;
         } else if (is_fence(row.line)) {
             *fence = row.line;
         } else if (!t->first.n) {
@@ -279,6 +324,13 @@ static struct sc_error *report(struct search *s, const struct sc_sample *sample,
 static struct sc_error *judge_header(struct search *s, const struct sc_sample *sample, const struct table *t) {
     const bool may_be_data = !t->header_is_text || (t->width == 1 && !holds_figures(&t->columns[0]));
     s->header_may_be_data |= may_be_data;
+    /* Not skipped, since it may be the header of another file, and its columns may be in another order. */
+    SC_TRY(
+        report(s, sample, t->other_header.n ? DOUBTFUL : DATA, t->other_header, "a second header", &s->other_headers));
+    for (uint32_t i = 0; i < t->n_titles; i++)
+        if (t->repeated_titles[i].n)
+            SC_TRY(report(s, sample, t->repeats_header ? CERTAIN : DOUBTFUL, t->repeated_titles[i], "a repeated title",
+                          &s->titles));
     if (!t->repeats_header || s->headers.certain)
         return NULL;
     if (may_be_data)

@@ -41,24 +41,27 @@ static bool move_groups(struct sc_str *s, bool decimal_comma, char *out, size_t 
     return true;
 }
 
-/* Accountants write a loss as (12.50) or 12.50-. An area code such as (030) is not one. */
-static bool take_accounting_sign(struct sc_str *s) {
-    const bool bracketed = s->p[0] == '(' && s->p[s->n - 1] == ')';
-    if (s->n < 2 || (!bracketed && s->p[s->n - 1] != '-'))
+/* Returns whether the number is negative. Accountants write a loss as (12.50) or 12.50-, and then a gain may be 12.50+.
+ * An area code such as (030) is neither, and 18+ is an age. */
+static bool take_sign(struct sc_str *s) {
+    if (take(s, "-") || take(s, "\u2212") || take(s, "\u2013"))
+        return true;
+    if (take(s, "+") || s->n < 2)
         return false;
-    const struct sc_str amount = sc_str_trim((struct sc_str){s->p + bracketed, s->n - 1 - bracketed});
-    if (count_digits(amount) > 1 && amount.p[0] == '0')
+    const char last = s->p[s->n - 1];
+    const bool bracketed = s->p[0] == '(' && last == ')';
+    const bool is_gain = last == '+' && s->n > 4 && (s->p[s->n - 4] == '.' || s->p[s->n - 4] == ',');
+    const struct sc_str amount = sc_str_trim(sc_str_sub(*s, bracketed, s->n - 1));
+    if ((!bracketed && last != '-' && !is_gain) || (count_digits(amount) > 1 && amount.p[0] == '0'))
         return false;
     *s = amount;
-    return true;
+    return !is_gain;
 }
 
 static size_t standardize_number(struct sc_str s, bool decimal_comma, char *out) {
     size_t n = 0;
-    if (take_accounting_sign(&s) || take(&s, "-") || take(&s, "\u2212"))
+    if (take_sign(&s))
         out[n++] = '-';
-    else
-        take(&s, "+");
     size_t start = n;
     if (!move_groups(&s, decimal_comma, out, &n))
         return 0;
