@@ -13,7 +13,7 @@ enum rule {
     FIRST,             /* if the first argument is */
     ELEMENTS,          /* if an argument is, or an element of one */
     PREDICATE,         /* if an argument is, or the result of its lambda */
-    ITEM,              /* an element of array(…) by its position */
+    ITEM,              /* an element of an array by its position */
 };
 
 static enum rule rule_of(unsigned fn) {
@@ -44,9 +44,11 @@ static uint32_t count_nullable(const struct sc_expr *e, enum rule rule) {
 static bool item_is_nullable(const struct sc_expr *e) {
     const struct sc_expr *array = e->args[0];
     const struct sc_expr *index = e->args[1];
-    if (array->kind != SC_X_CALL || array->fn != SC_F_ARRAY || index->nullable)
+    if (array->type->id != SC_T_ARRAY || array->nullable || index->nullable)
         return true;
     if (index->kind == SC_X_LITERAL) {
+        if (array->kind != SC_X_CALL || array->fn != SC_F_ARRAY)
+            return true;
         int64_t at = index->value->i;
         if (e->fn == SC_F_ELEMENT_AT)
             at += at < 0 ? (int64_t)array->n_args : -1;

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import copy
 import datetime
 import functools
 from typing import Any
@@ -39,6 +40,12 @@ def _patch_operands() -> None:
 @override(Column, "__eq__")
 def _equals(stock: Method, column: Any, other: Any) -> Any:
     return stock(_operand(other))
+
+
+@override(Column, "alias", "name")
+def _alias(stock: Method, column: Any, *alias: str, **kwargs: Any) -> Any:
+    """The client would keep the caller's dictionary of metadata."""
+    return stock(*alias, **copy.deepcopy(kwargs))
 
 
 @override(WindowSpec, "rowsBetween", "rangeBetween")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import warnings
 from typing import Any
 
 from pyspark.sql.connect.readwriter import DataFrameReader, DataFrameWriter, DataFrameWriterV2
@@ -36,6 +37,13 @@ for cls in DataFrameReader, DataFrameWriter, DataFrameWriterV2, DataStreamReader
 @override(DataFrameReader, "load")
 def _load(stock: Method, reader: Any, /, path: Any = None, *args: Any, **options: Any) -> Any:
     return stock(list(path) if isinstance(path, tuple) else path, *args, **options)
+
+
+@override(DataFrameReader, "table")
+def _table(stock: Method, reader: Any, tableName: str) -> Any:
+    if reader._schema:
+        warnings.warn(f"The reader's schema is ignored: the table {tableName} has its own.", stacklevel=3)
+    return stock(tableName)
 
 
 @override(DataFrameWriter, "mode")

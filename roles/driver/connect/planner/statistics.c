@@ -126,7 +126,7 @@ struct sc_error *sc_plan_crosstab(struct sc_planner *p, const Connect__StatCross
         return sc_error_no_memory();
     if (pair.schema->n != 2)
         return invalid("crosstab", "each name must mean one column");
-    parts[0] = SC_TEMPLATE(p, "coalesce(CAST(:a AS STRING), 'null')", sc_tree_column(p, &pair, 0));
+    parts[0] = SC_TEMPLATE(p, "if(:a IS NULL, 'null', CAST(:a AS STRING))", sc_tree_column(p, &pair, 0));
     parts[0] = sc_tree_alias(p, parts[0], sc_str_c(name));
     parts[1] = SC_TEMPLATE(p, "replace(coalesce(CAST(:a AS STRING), 'null'), '`', '')", sc_tree_column(p, &pair, 1));
     parts[2] = SC_CALL(p, "count", sc_tree_int(p, 1));

@@ -144,7 +144,7 @@ static struct sc_error *strings(struct sc_call *c) { /* str_to_map, sentences */
     if (c->fn == SC_F_STR_TO_MAP && type(c, 0)->id != SC_T_VOID && !sc_type_is_string(type(c, 0))) return mismatch(c, 0, "\"STRING\"");
     for (uint32_t i = 0; i < c->n; i++) SC_TRY(sc_an_want(c, i, SC_WANT_STRING, NULL));
     const struct sc_type *s = of(SC_T_STRING);
-    if (c->fn == SC_F_SENTENCES) return array_of(c, sc_co_array(&c->f->an->types, s, true), true);
+    if (c->fn == SC_F_SENTENCES) return array_of(c, sc_co_array(&c->f->an->types, s, false), false);
     const struct sc_type *m = sc_an_map_type(c->f->an, s, s, true);
     SC_TRY_ALLOC(m);
     return sc_an_build(c, m);

@@ -137,8 +137,10 @@ static struct sc_error *settle(struct table *t, uint32_t col, struct sc_attr *ou
     }
     struct sc_str name = sc_str_c(sc_arena_printf(an->a, "col%u", col + 1));
     SC_TRY_ALLOC(name.p);
-    const struct sc_type *type = sc_co_wider_all(&an->types, types, t->rows);
-    if (an->types.no_memory) return sc_error_no_memory();
+    struct sc_lattice legacy = an->types; /* as in Spark, whatever the mode: an INT and a FLOAT give a FLOAT */
+    legacy.ansi = false;
+    const struct sc_type *type = sc_co_wider_all(&legacy, types, t->rows);
+    if (legacy.no_memory) return sc_error_no_memory();
     if (!type || turns) return sc_error_at(SC_ERR(INLINE_TABLE_TYPES, {"colName", sc_an_quote(an, &name, 1)}), cell_at(t, 0, col)->at);
     bool nullable = t->nullable[col];
     for (uint32_t i = 0; i < t->rows; i++) {

@@ -92,10 +92,9 @@ static bool decimal_holds(struct sc_lattice *l, const struct sc_type *d, const s
 
 typedef const struct sc_type *wider_fn(struct sc_lattice *l, const struct sc_type *x, const struct sc_type *y);
 
-/* Can the cast that widens give null for a value? Legacy casts from strings do. */
-static bool may_null(const struct sc_lattice *l, const struct sc_type *from, const struct sc_type *to) {
-    if (l->ansi || sc_type_eq(from, to)) return from->id == SC_T_VOID && to->id != SC_T_VOID;
-    return from->id == SC_T_VOID || (sc_type_is_string(from) && !sc_type_is_string(to) && to->id != SC_T_BINARY);
+/* Does Spark declare that the cast that widens can give null for a value? Only legacy casts do give it. */
+static bool may_null(const struct sc_type *from, const struct sc_type *to) {
+    return sc_type_is_string(from) && !sc_type_is_string(to) && to->id != SC_T_BINARY;
 }
 
 static const struct sc_type *nested(struct sc_lattice *l, const struct sc_type *x, const struct sc_type *y, wider_fn *wider) {
@@ -109,9 +108,8 @@ static const struct sc_type *nested(struct sc_lattice *l, const struct sc_type *
         if (named && !(l->case_sensitive ? sc_str_eq(p->name, q->name) : sc_str_ieq(p->name, q->name))) return NULL;
         const struct sc_type *w = wider(l, p->type, q->type);
         if (!w) return NULL;
-        bool nulls = may_null(l, p->type, w) || may_null(l, q->type, w);
-        bool key = x->id == SC_T_MAP && i == 0, none = p->type->id == SC_T_VOID || q->type->id == SC_T_VOID; /* map() has no keys */
-        if (key && nulls && !none) return NULL; /* a key is never null */
+        bool nulls = may_null(p->type, w) || may_null(q->type, w), key = x->id == SC_T_MAP && i == 0;
+        if (key && nulls && !l->ansi) return NULL; /* a key is never null */
         f[i] = (struct sc_field){p->name, w, !key && (p->nullable || q->nullable || nulls)};
         if (sc_str_eq(p->comment, q->comment) && sc_str_eq(p->metadata, q->metadata)) {
             f[i].comment = p->comment;

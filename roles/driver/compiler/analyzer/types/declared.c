@@ -23,7 +23,11 @@ static bool returns_null_elements(const struct sc_call *c) {
     switch (c->fn) {
     case SC_F_SPLIT:
     case SC_F_ARRAY_COMPACT:
+    case SC_F_PERCENTILE:
+    case SC_F_PERCENTILE_COUNTED:
     case SC_F_APPROX_PERCENTILE:
+    case SC_F_VECTOR_SUM:
+    case SC_F_VECTOR_AVG:
         return false;
     case SC_F_MAP_KEYS:
     case SC_F_MAP_VALUES:
@@ -39,7 +43,8 @@ static bool returns_null_elements(const struct sc_call *c) {
 
 struct sc_error *sc_an_declare_call(struct sc_call *c) {
     const struct sc_type *t = c->e->type;
-    bool nullable = c->e->nullable || sc_fn_is_declared_nullable(c->fn);
+    const bool is_case = c->fn == SC_F_DECODE && c->e->kind == SC_X_CASE;
+    bool nullable = c->e->nullable || (sc_fn_is_declared_nullable(c->fn) && !is_case);
     if (t->id == SC_T_ARRAY && returns_null_elements(c) != t->fields[0].nullable)
         t = sc_co_array(&c->f->an->types, t->fields[0].type, !t->fields[0].nullable);
     if (c->fn == SC_F_IF) /* unlike CASE, also if the condition is a constant */
