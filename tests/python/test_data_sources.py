@@ -324,6 +324,12 @@ def test_abort_gets_the_messages_of_the_other_partitions(anywhere, tmp_path):
     assert (messages.count(False), any(messages)) == (1, True)
 
 
+def test_a_write_is_retried(remote, tmp_path):
+    directory_source(remote, fails=lambda row: row.id == 4 and TaskContext.get().attemptNumber() < 3)
+    remote.range(9).repartition(3, F.expr("id div 3")).write.format("test").mode("append").save(str(tmp_path))
+    assert sorted(row.id for row in remote.read.format("test").load(str(tmp_path)).collect()) == list(range(9))
+
+
 def test_exceptions_around_a_write(anywhere, tmp_path):
     def save(df=None, **methods):
         directory_source(anywhere, **methods)

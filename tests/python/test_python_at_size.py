@@ -103,10 +103,15 @@ def test_groups_larger_than_memory(sandbox):
 
 def test_a_large_function(sandbox):
     program = """
+        import pathlib
         table = bytes(range(256)) * (280 << 10)
         look_up = F.udf(lambda i: table[-i - 1], "int")
         spark.udf.register("look_up", look_up)
         print(*spark.range(1).select(look_up("id"), F.expr("look_up(id + 1)")).first())
         print(*spark.range(1).mapInPandas(lambda frames: (f + len(table) for f in frames), "id long").first())
+        rows = spark.readStream.format("rate-micro-batch").option("rowsPerBatch", 1).load()
+        writer = rows.writeStream.foreach(lambda row: pathlib.Path("size").write_text(str(len(table))))
+        writer.trigger(once=True).start().awaitTermination()
+        print(pathlib.Path("size").read_text())
         """
-    assert output(sandbox.submit(SESSION, program)) == ["255 254", str(70 << 20)]
+    assert output(sandbox.submit(SESSION, program)) == ["255 254", str(70 << 20), str(70 << 20)]

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
 import pyarrow as pa
+from pyspark import TaskContext
 from pyspark.errors import PySparkAssertionError, PySparkRuntimeError
 from pyspark.serializers import CloudPickleSerializer
 from pyspark.sql.conversion import ArrowTableToRowsConversion
@@ -147,7 +148,10 @@ def _write(job: Job, arriving: Iterable[Any]) -> Any:
 def write(job: Job) -> None:
     try:
         fields = [("message", PICKLER.dumps(_write(job, job.batches())))]
-    except Exception as error:  # the driver raises it, once it has the other partitions' messages
+    except Exception as error:
+        if TaskContext.get().attemptNumber() + 1 < int(job.record["attempts"]):
+            raise
+        # The driver raises the last attempt's, once it has the other partitions' messages.
         text = tracebacks.describe(error, job)[-TRACEBACK_BYTES_MAX:]
         fields = [("message", b""), ("host", socket.gethostname().encode()), ("traceback", text)]
     job.reply(pack_record(fields))

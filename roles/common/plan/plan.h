@@ -291,6 +291,7 @@ struct sc_query {
 /* Which executors there are when the query is planned: one -> a gang on it; several -> stages cut at exchanges. */
 struct sc_topology {
     uint32_t executors, slots_each;
+    uint32_t attempts; /* that a task has if a user's function raises exceptions */
 };
 
 /* One stage as bytes: magic "SCP1", version, length, XXH3 checksum, then nodes in pre-order. Splits of scans are included

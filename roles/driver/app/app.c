@@ -109,10 +109,14 @@ static struct sc_error *read_fault_settings(const struct sc_conf *c, struct sc_s
     return NULL;
 }
 
+static uint32_t max_failures(const struct sc_app *a) {
+    return a->o.max_failures ? a->o.max_failures : (uint32_t)sc_conf_int(a->o.conf, SC_K_TASK_MAX_FAILURES);
+}
+
 static struct sc_error *make_core(struct sc_app *a) {
     const struct sc_conf *c = a->o.conf;
     struct sc_core_options o = {
-        .limits = {.max_failures = a->o.max_failures ? a->o.max_failures : (uint32_t)sc_conf_int(c, SC_K_TASK_MAX_FAILURES), .max_stage_attempts = 4,
+        .limits = {.max_failures = max_failures(a), .max_stage_attempts = 4,
                    .fails_fast = a->o.fails_fast,
                    .max_partition_bytes = (uint64_t)sc_conf_int(c, SC_K_MAX_PARTITION_BYTES), .coalesce_bytes = (uint64_t)sc_conf_int(c, SC_K_ADVISORY_PARTITION_BYTES)},
         .bus = &a->bus, .warner = a->o.warner, .done = on_done, .removed = on_removed, .arg = a};
@@ -259,6 +263,7 @@ static struct sc_error *run_topology(struct sc_runner *r, const struct sc_conf *
         sc_app_wait_a_little(a);
     }
     *ret = (struct sc_topology){SC_MAX(a->execs_up + a->execs_expected, a->planned_executors), a->slots_each}; /* those that are late join the running job */
+    ret->attempts = a->o.fails_fast ? 1 : max_failures(a);
     pthread_mutex_unlock(&a->lock);
     return e;
 }

@@ -8,6 +8,7 @@ from typing import Any
 
 from pyspark.sql.connect.expressions import PythonUDF
 from pyspark.sql.connect.plan import PythonUDTF
+from pyspark.sql.connect.streaming.readwriter import DataStreamWriter
 from pyspark.sql.connect.udf import UDFRegistration, UserDefinedFunction, _create_udf
 
 from .. import dataframe
@@ -33,6 +34,10 @@ def _broadcast(client: Client, pickled: bytes) -> Command:
     return commands.get(digest) or commands.setdefault(digest, Command(client.application, pickled))
 
 
+def _reference(command: Command) -> bytes:
+    return pickle.dumps(_Call(pickle.loads, _Call(getattr, command, "value")))
+
+
 @override(PythonUDF, "to_plan")
 @override(PythonUDTF, "to_plan")
 def _to_plan(stock: Method, function: Any, session: Any) -> Any:
@@ -42,8 +47,17 @@ def _to_plan(stock: Method, function: Any, session: Any) -> Any:
     command = _broadcast(session, pickled)
     dataframe.depends_on(command)
     small = type(message)(**{field.name: value for field, value in message.ListFields() if field.name != "command"})
-    small.command = pickle.dumps(_Call(pickle.loads, _Call(getattr, command, "value")))
+    small.command = _reference(command)
     return small
+
+
+@override(DataStreamWriter, "foreach")
+def _foreach(stock: Method, writer: Any, f: Any) -> Any:
+    function = stock(f)._write_proto.foreach_writer.python_function
+    if len(pickled := function.command) > INLINE_BYTES_MAX:
+        writer._command = _broadcast(writer._session.client, pickled)  # until the query starts, and so pins it
+        function.command = _reference(writer._command)
+    return writer
 
 
 class _Pickled:

@@ -79,6 +79,7 @@ static struct sc_error *add_operator(struct sc_planner *p, const struct sc_logic
     put_settings(record, p->env);
     put_worker_policy(record, p->env);
     sc_record_put_number(record, "batch bytes", (int64_t)batch_bytes(conf));
+    sc_record_put_number(record, "attempts", p->topology.attempts);
     if (session)
         sc_put_bytes(record, session->record.p, session->record.n);
     SC_TRY(sc_record_end(record, p->o.a, &job.record));
