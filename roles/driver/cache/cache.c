@@ -127,6 +127,18 @@ static struct sc_error *note_subplan(const struct sc_logical *n, const struct sc
     return NULL;
 }
 
+static struct sc_error *note_views(struct sc_cache_entry *entry, struct sc_cached_plan plan) {
+    struct sc_arena *a = &entry->shared.mem;
+    entry->root_view = sc_arena_str(a, plan.root_view);
+    SC_TRY_ALLOC(entry->root_view.p);
+    for (size_t i = 0; i < plan.n_views; i++) {
+        const struct sc_str name = sc_arena_str(a, plan.views[i]);
+        SC_TRY_ALLOC(name.p);
+        SC_TRY_ALLOC(sc_vec_push(a, &entry->views, name));
+    }
+    return NULL;
+}
+
 /* With the lock. */
 static struct sc_cache_entry *find(const struct sc_cache *c, struct sc_digest plan) {
     struct sc_cache_entry *entry = c->entries;
@@ -148,6 +160,7 @@ static struct sc_error *insert(struct sc_cache *c, struct sc_cache_entry *entry,
                                const struct sc_warner *warner) {
     struct sc_fingerprint f;
     SC_TRY_ALLOC(entry->name.p);
+    SC_TRY(note_views(entry, plan));
     SC_TRY(sc_fingerprint_in(plan.time_zone, plan.root, note_subplan, entry, &f));
     entry->plan = f.plan;
     entry->retention = sc_retention_of(entry->level, warner);
@@ -241,6 +254,24 @@ void sc_cache_remove(struct sc_cache *c, struct sc_digest plan, enum sc_cache_sc
     pthread_mutex_lock(&c->lock);
     for (struct sc_cache_entry **at = &c->entries; *at;) {
         if (scope == SC_CACHE_WITH_DEPENDENTS ? contains(*at, plan) : sc_digest_eq((*at)->plan, plan))
+            unlink_entry(c, at);
+        else
+            at = &(*at)->next;
+    }
+    pthread_mutex_unlock(&c->lock);
+}
+
+static bool reads_view(const struct sc_cache_entry *entry, struct sc_str name, enum sc_cache_scope scope) {
+    for (size_t i = 0; i < entry->views.n && scope == SC_CACHE_WITH_DEPENDENTS; i++)
+        if (sc_str_ieq(entry->views.v[i], name))
+            return true;
+    return sc_str_ieq(entry->root_view, name);
+}
+
+void sc_cache_remove_view(struct sc_cache *c, struct sc_str name, struct sc_digest plan, enum sc_cache_scope scope) {
+    pthread_mutex_lock(&c->lock);
+    for (struct sc_cache_entry **at = &c->entries; *at;) {
+        if (reads_view(*at, name, scope) && contains(*at, plan)) /* other schemas and sessions may have the name too */
             unlink_entry(c, at);
         else
             at = &(*at)->next;

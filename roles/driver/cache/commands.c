@@ -1,12 +1,12 @@
-/* What users ask of the cache, and what other commands do to it. As in Spark, uncaching or dropping a table or a
- * persistent view also uncaches the plans that contain it; a temporary view or a DataFrame goes alone. */
+/* What users ask of the cache, and what other commands do to it. Which plans are uncached follows Spark, whose rules
+ * differ from command to command: docs/caching.md has the table. */
 #include "file_index.h"
 #include "private.h"
 #include "roles/driver/compiler/analyzer/analyzer.h"
 
 /* With its hidden columns, as the plans that are built on it contain it. */
 static struct sc_cached_plan plan_of(const struct sc_resolved *r) {
-    return (struct sc_cached_plan){r->source.plan, r->time_zone};
+    return (struct sc_cached_plan){r->source.plan, r->time_zone, r->views, r->n_views, r->root_view};
 }
 
 static struct sc_error *fingerprint(struct sc_cached_plan plan, struct sc_fingerprint *ret) {
@@ -55,13 +55,35 @@ struct sc_error *sc_session_storage_level(struct sc_session *s, const struct sc_
 
 /* ---- tables and views ---- */
 
+static bool is_sql_view(const struct sc_table *t) {
+    return t->is_view && !t->resolved;
+}
+
 static enum sc_cache_scope scope_of(const struct sc_table *t) {
-    return t->temporary ? SC_CACHE_PLAN_ONLY : SC_CACHE_WITH_DEPENDENTS;
+    return t->temporary && !is_sql_view(t) ? SC_CACHE_PLAN_ONLY : SC_CACHE_WITH_DEPENDENTS;
 }
 
 static struct sc_error *table_plan(struct sc_run *x, const struct sc_table *t, struct sc_cached_plan *ret) {
     *ret = t->resolved ? plan_of(t->resolved) : sc_plan_of_statement(x, NULL);
     return t->resolved ? NULL : sc_run_analyze_whole(x, t, &ret->root);
+}
+
+/* After table_plan. Adds the views that its analysis has looked up. */
+static struct sc_error *name_views(struct sc_run *x, const struct sc_table *t, struct sc_cached_plan *plan) {
+    SC_VEC(struct sc_str) views = {0};
+    plan->root_view = t->name;
+    if (t->resolved)
+        return NULL;
+    for (size_t i = 0; i < x->facts.n; i++) {
+        const struct sc_fact *f = &x->facts.v[i];
+        if (f->kind == SC_FACT_VIEW || f->of_session)
+            SC_TRY_ALLOC(sc_vec_push(x->a, &views, f->what.parts[2]));
+        for (uint32_t k = 0; f->resolved && k < f->resolved->n_views; k++)
+            SC_TRY_ALLOC(sc_vec_push(x->a, &views, f->resolved->views[k]));
+    }
+    plan->views = views.v;
+    plan->n_views = views.n;
+    return NULL;
 }
 
 static struct sc_error *cache_table(struct sc_run *x, const struct sc_ast_name *name, struct sc_storage_level level,
@@ -70,6 +92,7 @@ static struct sc_error *cache_table(struct sc_run *x, const struct sc_ast_name *
     struct sc_cached_plan plan;
     SC_TRY(sc_run_find(x, name, &t));
     SC_TRY(table_plan(x, t, &plan));
+    SC_TRY(name_views(x, t, &plan));
     const char *text = sc_table_name(x->a, t);
     SC_TRY_ALLOC(text);
     SC_TRY(sc_cache_add(x->s, plan, sc_str_c(text), level));
@@ -137,7 +160,7 @@ struct sc_error *sc_run_uncache(struct sc_run *x, const struct sc_ast_statement 
     if (e || sc_cache_is_empty(c))
         return e;
     SC_TRY(table_plan(x, t, &plan));
-    return remove_plan(x->s, plan, scope_of(t));
+    return remove_plan(x->s, plan, t->temporary && !s->is_of_catalog_api ? SC_CACHE_PLAN_ONLY : scope_of(t));
 }
 
 static struct sc_error *refresh_files(const struct sc_logical *n, const struct sc_fingerprint *f, void *arg) {
@@ -177,10 +200,13 @@ static struct sc_error *uncache_view(struct sc_run *x, const struct sc_table *vi
     struct sc_fingerprint new;
     SC_TRY(table_plan(x, view, &plan));
     SC_TRY(fingerprint(plan, &old));
-    if (successor)
-        SC_TRY(fingerprint(plan_of(successor->resolved), &new));
-    if (!successor || !sc_digest_eq(old.plan, new.plan))
-        sc_cache_remove(x->s->env.runner->cache, old.plan, SC_CACHE_PLAN_ONLY);
+    if (!successor) {
+        sc_cache_remove(x->s->env.runner->cache, old.plan, scope_of(view));
+        return NULL;
+    }
+    SC_TRY(fingerprint(plan_of(successor->resolved), &new));
+    if (is_sql_view(view) || !sc_digest_eq(old.plan, new.plan))
+        sc_cache_remove_view(x->s->env.runner->cache, view->name, old.plan, SC_CACHE_WITH_DEPENDENTS);
     return NULL;
 }
 
@@ -287,7 +313,21 @@ static struct sc_error *find_targets(struct sc_run *x, const struct sc_ast_state
     return t->temporary == s->create.temporary ? add_target(x, t, to) : NULL;
 }
 
-/* A table or view that is altered or replaced stays cached if its plan is the same. So does one that is renamed. */
+static bool replaces_sql_view(const struct sc_ast_statement *s, const struct sc_table *old) {
+    return is_sql_view(old) &&
+           (s->kind == SC_S_ALTER ? s->alter.action == SC_ALTER_QUERY : s->kind == SC_S_CREATE_VIEW);
+}
+
+static void uncache_target(struct sc_cache *c, const struct sc_ast_statement *s, const struct target *old) {
+    const struct sc_table *t = old->table;
+    if (t->temporary ? !s->is_of_catalog_api : replaces_sql_view(s, t))
+        sc_cache_remove_view(c, t->name, old->plan, s->kind == SC_S_DROP ? scope_of(t) : SC_CACHE_WITH_DEPENDENTS);
+    else
+        sc_cache_remove(c, old->plan, scope_of(t));
+}
+
+/* A table or view that is altered or replaced stays cached if its plan is the same, unless SQL text defined it.
+ * So does one that is renamed. */
 static struct sc_error *follow(struct sc_run *x, const struct sc_ast_statement *s, const struct target *old) {
     struct sc_cache *c = x->s->env.runner->cache;
     bool renames = s->kind == SC_S_ALTER && s->alter.action == SC_ALTER_RENAME;
@@ -297,7 +337,7 @@ static struct sc_error *follow(struct sc_run *x, const struct sc_ast_statement *
     const struct sc_ast_name name = {.n = 2 - first, .parts = parts + first};
     struct targets now = {0};
     const struct sc_table *t;
-    if (s->kind != SC_S_DROP) {
+    if (s->kind != SC_S_DROP && !replaces_sql_view(s, old->table)) {
         struct sc_error *e = sc_run_find(x, &name, &t);
         sc_error_free(e ? e : add_target(x, t, &now));
     }
@@ -308,7 +348,7 @@ static struct sc_error *follow(struct sc_run *x, const struct sc_ast_statement *
         return NULL;
     }
     struct sc_cache_entry *entry = renames && now.all.n ? sc_cache_find(c, old->plan) : NULL;
-    sc_cache_remove(c, old->plan, scope_of(old->table));
+    uncache_target(c, s, old);
     struct sc_error *e = entry ? cache_table(x, &name, entry->level, true) : NULL;
     sc_shared_unref(entry);
     return e;

@@ -8,7 +8,10 @@
 
 struct sc_cached_plan { /* analyzed */
     const struct sc_logical *root;
-    const char *time_zone; /* of the session at that time */
+    const char *time_zone;      /* of the session at that time */
+    const struct sc_str *views; /* the names of those through which it was made */
+    size_t n_views;
+    struct sc_str root_view; /* the one that it is; else empty */
 };
 
 static inline struct sc_cached_plan sc_plan_of_statement(const struct sc_run *x, const struct sc_logical *root) {
@@ -29,6 +32,8 @@ struct sc_cache_entry { /* counted; a cached plan */
     enum sc_retention_level retention;
     SC_VEC(struct sc_digest) subplans; /* itself among them */
     SC_VEC(struct sc_cached_input) inputs;
+    SC_VEC(struct sc_str) views; /* these two as an sc_cached_plan's */
+    struct sc_str root_view;
     struct sc_hold hold;
     /* Under the cache's lock. */
     struct sc_cache_entry *next;
@@ -68,6 +73,8 @@ struct sc_error *sc_cache_dataset(const struct sc_run *x, struct sc_cache_entry 
 
 enum sc_cache_scope { SC_CACHE_PLAN_ONLY, SC_CACHE_WITH_DEPENDENTS };
 void sc_cache_remove(struct sc_cache *c, struct sc_digest plan, enum sc_cache_scope scope);
+/* Only what was made through the view of that name, and not an equal plan that was cached by itself. */
+void sc_cache_remove_view(struct sc_cache *c, struct sc_str name, struct sc_digest plan, enum sc_cache_scope scope);
 void sc_cache_clear(struct sc_cache *c); /* but for RDDs */
 /* The plans that contain this one stay cached, but list their files and are computed again on their next use. */
 void sc_cache_refresh(struct sc_cache *c, struct sc_digest plan);

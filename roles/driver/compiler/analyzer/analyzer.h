@@ -109,6 +109,8 @@ struct sc_an {
     struct sc_an_indexed *indexed;
     SC_VEC(const struct sc_fact_request *) tables; /* of the catalog, that the plan reads */
     uint32_t depth;                       /* of the deepest sc_resolved that the plan includes */
+    SC_VEC(struct sc_str) view_names;              /* as an sc_resolved's `views` */
+    struct sc_str root_view;                       /* likewise */
     bool keeps;                           /* the result is an sc_resolved */
     const struct sc_ast_rel *root;        /* of that result */
     bool reads_clock;
@@ -199,9 +201,11 @@ struct sc_resolved {
     uint32_t next_id, n_nodes, n_rounds, depth;
     bool reads_clock;
     const char *time_zone; /* of the session when it was analyzed */
-    uint32_t n_chars, n_tables;
+    uint32_t n_chars, n_tables, n_views;
     const struct sc_an_char *chars;
     const struct sc_fact_request *const *tables;
+    const struct sc_str *views; /* the names of those that it reads, without their schemas */
+    struct sc_str root_view;    /* the one that it is, as spark.table() gives it; else empty */
 };
 
 /* Makes the columns of `to`, which lies in `a` and is not shared yet, the same attributes as those of `from`. */

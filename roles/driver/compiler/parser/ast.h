@@ -654,6 +654,7 @@ struct sc_ast_statement {
     struct sc_error_place at;
     uint32_t n_params;              /* question marks in it */
     uint32_t n_named_params;        /* uses of :name */
+    bool is_of_catalog_api;         /* it stands for a method of spark.catalog, which may uncache other plans than its SQL does */
     union {
         const struct sc_ast_query *query;
         struct sc_ast_create create;

@@ -155,7 +155,7 @@ static struct sc_error *drop_temporary_view(struct sc_planner *p, const char *te
 }
 
 static struct sc_error *drop_global_view(struct sc_planner *p, const char *text, const struct sc_ast_rel **ret) {
-    struct sc_ast_statement s = {.kind = SC_S_DROP, .drop.what = SC_O_VIEW};
+    struct sc_ast_statement s = {.kind = SC_S_DROP, .is_of_catalog_api = true, .drop.what = SC_O_VIEW};
     SC_TRY(name_of(p, SC_GLOBAL_TEMP, text, &s.drop.name));
     return was_found(p, run(p, &s, NULL, text, ret), ret);
 }
@@ -294,7 +294,7 @@ static struct sc_error *maintain(struct sc_planner *p, const Connect__Catalog *m
     case OPERATION(IS_CACHED):
         return is_cached(p, m->is_cached->table_name, ret);
     case OPERATION(UNCACHE_TABLE):
-        s = (struct sc_ast_statement){.kind = SC_S_UNCACHE, .cache.if_exists = false};
+        s = (struct sc_ast_statement){.kind = SC_S_UNCACHE, .is_of_catalog_api = true};
         return run(p, &s, &s.cache.name, m->uncache_table->table_name, ret);
     case OPERATION(CLEAR_CACHE):
         s = (struct sc_ast_statement){.kind = SC_S_UNCACHE, .cache.name.n = 0};

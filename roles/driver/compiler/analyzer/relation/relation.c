@@ -127,6 +127,15 @@ static void qualify(const struct sc_fact *f, const struct sc_fact_request *what,
     set_qualifier(s, parts, f->of_session ? 1 : what->is_path || (f->kind == SC_FACT_VIEW && !f->lasting) ? 2 : 3);
 }
 
+/* Spark resolves a table once, so spark.table("t").k is a column of every spark.table("t"). */
+static void identify(struct sc_source *table) {
+    for (uint32_t i = 0; i < table->n; i++) {
+        struct sc_column *c = &table->cols[i];
+        const uint64_t of_table = (uint64_t)sc_name_hash(c->qualifier[1]) << 32 | sc_name_hash(c->qualifier[2]);
+        c->identity = sc_mix64(of_table) ^ sc_hash_bytes(c->attr.name.p, c->attr.name.n);
+    }
+}
+
 static struct sc_error *expand_cte(struct sc_an *an, const struct sc_an_use *use, struct sc_source *ret) {
     return sc_an_query(an, use->around, ((const struct sc_ast_cte *)use->definition)->query, ret);
 }
@@ -185,7 +194,15 @@ static struct sc_error *table(struct sc_an *an, const struct sc_around *around, 
            : f->kind == SC_FACT_VIEW ? view(an, around, f, ret)
                                      : relation(an, f->relation, stored, ret));
     qualify(f, &want, ret);
-    return NULL;
+    if (!an->keeps || want.is_path) return NULL;
+    if (stored && f->kind == SC_FACT_RELATION) {
+        identify(ret);
+        return NULL;
+    }
+    const struct sc_str view_name = sc_arena_str(an->a, want.parts[2]);
+    SC_TRY_ALLOC(view_name.p);
+    if (r == an->root) an->root_view = view_name;
+    return sc_an_note_view(an, view_name);
 }
 
 /* ---- all kinds ------------------------------------------------------------------------------------------------------------------------ */

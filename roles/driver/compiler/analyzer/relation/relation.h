@@ -28,6 +28,7 @@ struct sc_error *sc_an_import(struct sc_an *an, const struct sc_resolved *r, boo
 /* Notes that the plan reads this catalog table; *ret is for the RELATION node. */
 struct sc_error *sc_an_note_table(struct sc_an *an, const struct sc_fact_request *table,
                                   const struct sc_fact_request **ret);
+struct sc_error *sc_an_note_view(struct sc_an *an, struct sc_str name); /* which must live as long as the result */
 struct sc_error *sc_an_local(struct sc_an *an, const struct sc_ast_rel *r, struct sc_source *ret);
 
 /* ---- with_columns.c ---- */

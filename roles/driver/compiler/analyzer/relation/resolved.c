@@ -34,6 +34,25 @@ struct sc_error *sc_an_note_table(struct sc_an *an, const struct sc_fact_request
     return add_table(an, copy);
 }
 
+struct sc_error *sc_an_note_view(struct sc_an *an, struct sc_str name) {
+    for (size_t i = 0; i < an->view_names.n; i++)
+        if (sc_str_ieq(an->view_names.v[i], name))
+            return NULL;
+    SC_TRY_ALLOC(sc_vec_push(an->a, &an->view_names, name));
+    return NULL;
+}
+
+static struct sc_error *add_views(struct sc_an *an, const struct sc_resolved *r) {
+    const bool are_new = !an->view_names.n;
+    for (uint32_t i = 0; i < r->n_views && an->keeps; i++) {
+        if (are_new)
+            SC_TRY_ALLOC(sc_vec_push(an->a, &an->view_names, r->views[i]));
+        else
+            SC_TRY(sc_an_note_view(an, r->views[i]));
+    }
+    return NULL;
+}
+
 /* References by position need the visible columns in front. */
 static struct sc_error *put_hidden_last(struct sc_an *an, struct sc_source *s) {
     bool sorted = true;
@@ -70,7 +89,10 @@ struct sc_error *sc_an_keep(struct sc_an *an, const struct sc_source *s, const s
                               .n_chars = (uint32_t)an->chars.n,
                               .chars = an->chars.v,
                               .n_tables = (uint32_t)an->tables.n,
-                              .tables = an->tables.v};
+                              .tables = an->tables.v,
+                              .n_views = (uint32_t)an->view_names.n,
+                              .views = an->view_names.v,
+                              .root_view = an->root_view};
     SC_TRY_ALLOC(r->time_zone = sc_arena_strdup(an->a, session_zone(an)));
     SC_TRY(put_hidden_last(an, &r->source));
     *unnamed = (struct sc_lineage){
@@ -237,6 +259,7 @@ struct sc_error *sc_an_import(struct sc_an *an, const struct sc_resolved *r, boo
     }
     for (uint32_t i = 0; i < r->n_tables; i++)
         SC_TRY(add_table(an, r->tables[i]));
+    SC_TRY(add_views(an, r));
     const struct sc_lineage_ref lineage = {r->lineage.node, r->lineage.shift + c.shift, r->lineage.is_aliased};
     SC_TRY_ALLOC(sc_vec_push(an->a, &an->inputs, lineage));
     return NULL;
