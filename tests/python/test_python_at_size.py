@@ -80,14 +80,23 @@ def test_groups_across_batches(anywhere, key):
         assert sorted(map(tuple, result.collect())) == expected
 
 
-def test_rows_of_a_group_keep_their_order(anywhere):
-    df = anywhere.range(300000, numPartitions=4).withColumn("k", F.col("id") % 2)
-    for keys, sizes in ([], [300000]), (["k"], [150000, 150000]):
+@pytest.mark.parametrize("rows", [300_000, 3_000_000])  # in ranges of keys, and by their hashes
+def test_rows_of_a_group_keep_their_order(anywhere, rows):
+    df = anywhere.range(rows, numPartitions=4).withColumn("k", F.col("id") % 2)
+    for keys, sizes in ([], [rows]), (["k"], [rows // 2] * 2):
         ordered = df.groupBy(*keys).applyInPandas(
             lambda g: pd.DataFrame([len(g) * g.id.is_monotonic_increasing]), "n int"
         )
         assert [row.n for row in ordered.collect()] == sizes
     assert df.limit(0).groupBy().applyInPandas(lambda g: 1 / 0, "n int").count() == 0
+
+
+def test_few_groups_come_in_the_order_of_their_keys(anywhere):
+    df = anywhere.range(1000, numPartitions=4).selectExpr("nullif(id * 7 % 100, 50) k")
+    keys = [None, *range(50), *range(51, 100)]
+    groups = df.groupBy("k")
+    assert [row.k for row in groups.applyInArrow(lambda g: g[:1], "k long").collect()] == keys
+    assert [row.k for row in groups.cogroup(groups).applyInArrow(lambda g, h: h[:1], "k long").collect()] == keys
 
 
 def test_groups_larger_than_memory(sandbox):

@@ -10,7 +10,8 @@
 #define BATCH_BYTES_MAX ((int64_t)64 << 20) /* whatever the setting allows: several batches are in memory at once */
 /* Functions of groups never see these batches. Small ones stay in the cache, and let the worker begin early. */
 #define GROUPS_BYTES_MAX ((uint64_t)4 << 20)
-#define GROUP_PARTITIONS_PER_CORE 4 /* so that a few slow groups are unlikely to meet */
+#define GROUP_PARTITIONS_PER_CORE 4   /* so that a few slow groups are unlikely to meet */
+#define ORDERED_GROUPS_BYTES_MAX 32e6 /* estimated; one task sorts so much without delaying the others for long */
 
 /* The worker has the defaults of those that are not set. */
 static void put_settings(struct sc_buf *record, const struct sc_compile_env *env) {
@@ -135,44 +136,93 @@ static struct sc_error *map(struct sc_planner *p, const struct sc_logical *n, do
     return add_operator(p, n, rows, job, &record, f);
 }
 
-/* The rows of a function of groups, partitioned and sorted. That is added only here, so that no rule can undo it. */
-static struct sc_error *by_keys(struct sc_planner *p, const struct sc_logical *n, const struct sc_logical **ret) {
-    const struct sc_logical *child = n->children[0];
-    const uint32_t n_partitions = sc_python_state_partitions(n->python_map.record);
-    const uint32_t n_keys = (uint32_t)sc_record_number(n->python_map.record, "keys");
-    const uint32_t first = n_partitions ? SC_STATE_FIRST_KEY : 0;
-    const bool has_state = !sc_logical_sorts_groups(n); /* and so a column that orders the rows of a group */
-    struct sc_sort_key *keys = SC_NEW_N(p->o.a, struct sc_sort_key, first + n_keys + 1);
-    struct sc_logical *nodes = SC_NEW_N(p->o.a, struct sc_logical, 2);
-    const struct sc_logical **below = SC_NEW(p->o.a, const struct sc_logical *);
-    if (!keys || !nodes || !below)
+/* ---- the rows of a function of groups; partitions and order are added only here, so that no rule can undo them ----
+ */
+
+/* Puts a copy of `node` above *plan, with the same columns. */
+static struct sc_error *put_above(struct sc_planner *p, struct sc_logical node, const struct sc_logical **plan) {
+    struct sc_logical *copy = SC_NEW(p->o.a, struct sc_logical);
+    const struct sc_logical **child = SC_NEW(p->o.a, const struct sc_logical *);
+    if (!copy || !child)
         return sc_error_no_memory();
-    for (uint32_t i = 0; i <= first + n_keys; i++)
-        SC_TRY_ALLOC(keys[i].expr = sc_opt_attr(p->o.a, &child->out[i]));
-    struct sc_logical_repartition how = {.how = SC_PARTITIONING_BY_ID, .n = n_partitions, .keys = keys, .n_keys = 1};
-    if (!n_partitions)
-        how = (struct sc_logical_repartition){.how = SC_PARTITIONING_HASH, .keys = keys, .n_keys = SC_MAX(n_keys, 1u)};
-    if (!n_partitions) /* a number, so that the partitions are not merged or split */
-        how.n = n_keys ? SC_MAX(p->topology.executors * p->topology.slots_each, 1u) *
-                             (has_state ? 1 : GROUP_PARTITIONS_PER_CORE)
-                       : 1;
-    if (!n_keys && !has_state)
-        how = (struct sc_logical_repartition){.how = SC_PARTITIONING_ROUND_ROBIN, .n = 1};
-    nodes[0] = (struct sc_logical){SC_L_REPARTITION, child->n_out, child->out, .repartition = how};
-    nodes[1] =
-        (struct sc_logical){SC_L_SORT, child->n_out, child->out, .sort = {keys + first, n_keys + has_state, true}};
-    nodes[0].n_children = nodes[1].n_children = 1;
-    nodes[0].children = n->children;
-    nodes[1].children = below;
-    *below = &nodes[0];
-    *ret = &nodes[n_keys || has_state];
+    *child = *plan;
+    *copy = node;
+    copy->n_out = (*plan)->n_out;
+    copy->out = (*plan)->out;
+    copy->n_children = 1;
+    copy->children = child;
+    *plan = copy;
     return NULL;
 }
 
+static struct sc_error *repartition(struct sc_planner *p, uint8_t how, uint32_t count, struct sc_sort_key *keys,
+                                    uint32_t n_keys, const struct sc_logical **plan) {
+    const struct sc_logical_repartition r = {.how = how, .n = count, .keys = keys, .n_keys = n_keys};
+    return put_above(p, (struct sc_logical){SC_L_REPARTITION, .repartition = r}, plan);
+}
+
+static struct sc_error *sort_partitions(struct sc_planner *p, struct sc_sort_key *keys, uint32_t n_keys,
+                                        const struct sc_logical **plan) {
+    return put_above(p, (struct sc_logical){SC_L_SORT, .sort = {keys, n_keys, true}}, plan);
+}
+
+static struct sc_error *first_columns(struct sc_planner *p, const struct sc_logical *n, uint32_t count,
+                                      struct sc_sort_key **ret) {
+    SC_TRY_ALLOC(*ret = SC_NEW_N(p->o.a, struct sc_sort_key, count));
+    for (uint32_t i = 0; i < count; i++)
+        SC_TRY_ALLOC((*ret)[i].expr = sc_opt_attr(p->o.a, &n->out[i]));
+    return NULL;
+}
+
+static uint32_t count_cores(const struct sc_planner *p) {
+    return SC_MAX(p->topology.executors * p->topology.slots_each, 1u);
+}
+
+/* The column after the keys orders the rows of a group. */
+static struct sc_error *groups_with_state(struct sc_planner *p, struct sc_str record, const struct sc_logical **plan) {
+    const uint32_t n_partitions = sc_python_state_partitions(record);
+    const uint32_t n_keys = (uint32_t)sc_record_number(record, "keys");
+    const uint32_t first = n_partitions ? SC_STATE_FIRST_KEY : 0;
+    struct sc_sort_key *keys;
+    SC_TRY(first_columns(p, *plan, first + n_keys + 1, &keys));
+    if (n_partitions)
+        SC_TRY(repartition(p, SC_PARTITIONING_BY_ID, n_partitions, keys, 1, plan));
+    else /* a number, so that the partitions are not merged or split */
+        SC_TRY(repartition(p, SC_PARTITIONING_HASH, n_keys ? count_cores(p) : 1, keys, SC_MAX(n_keys, 1u), plan));
+    return sort_partitions(p, keys + first, n_keys + 1, plan);
+}
+
+/* Spark merges a small shuffle into one partition, so programs expect few groups in the order of their keys. Ranges
+ * give that order and still use all cores. */
+static struct sc_error *groups(struct sc_planner *p, uint32_t n_keys, const struct sc_logical **plan) {
+    const uint32_t count = count_cores(p) * GROUP_PARTITIONS_PER_CORE;
+    struct sc_sort_key *keys;
+    double bytes;
+    if (!n_keys)
+        return repartition(p, SC_PARTITIONING_ROUND_ROBIN, 1, NULL, 0, plan);
+    SC_TRY(first_columns(p, *plan, n_keys, &keys));
+    SC_TRY(sc_stats_bytes(&p->o, *plan, &bytes));
+    if (bytes > ORDERED_GROUPS_BYTES_MAX) {
+        SC_TRY(repartition(p, SC_PARTITIONING_HASH, count, keys, n_keys, plan));
+        return sort_partitions(p, keys, n_keys, plan);
+    }
+    SC_TRY(repartition(p, SC_PARTITIONING_RANGE, count, keys, n_keys, plan));
+    if (p->gang)
+        return NULL;
+    struct sc_sort_key *range = SC_NEW(p->o.a, struct sc_sort_key); /* one task has cut them, and shares them out */
+    SC_TRY_ALLOC(range);
+    SC_TRY_ALLOC(range->expr = sc_expr_call(p->o.a, SC_F_SPARK_PARTITION_ID, sc_type_of(SC_T_INT), NULL, 0));
+    SC_TRY(repartition(p, SC_PARTITIONING_BY_ID, count, range, 1, plan));
+    return sort_partitions(p, keys, n_keys, plan);
+}
+
 static struct sc_error *map_sorted(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *f) {
-    const struct sc_logical *sorted;
+    const struct sc_logical *sorted = n->children[0];
     struct sc_buf record = {0};
-    SC_TRY(by_keys(p, n, &sorted));
+    if (sc_logical_sorts_groups(n))
+        SC_TRY(groups(p, (uint32_t)sc_record_number(n->python_map.record, "keys"), &sorted));
+    else
+        SC_TRY(groups_with_state(p, n->python_map.record, &sorted));
     SC_TRY(sc_physical_lower(p, sorted, f));
     SC_TRY(sc_physical_arrange(p, sorted->out, sorted->n_out, f));
     sc_record_put(&record, "function", n->python_map.record);
