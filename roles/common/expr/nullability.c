@@ -104,6 +104,13 @@ bool sc_call_is_nullable(const struct sc_expr *e) {
     }
 }
 
+bool sc_call_only_passes_nulls(const struct sc_expr *e) {
+    const enum rule rule = rule_of(e->fn);
+    if (rule == ARITHMETIC)
+        return e->type->id != SC_T_DECIMAL;
+    return rule == ARGUMENTS || rule == FIRST || rule == ELEMENTS || rule == PREDICATE;
+}
+
 /* ---- casts ---- */
 
 static bool is_floating(const struct sc_type *t) {

@@ -9,6 +9,9 @@
 bool sc_call_is_nullable(const struct sc_expr *e);
 bool sc_cast_is_nullable(const struct sc_expr *e);
 
+/* Is the CALL null only through its arguments? Then it raises its failures outside ANSI mode too, as in Spark. */
+bool sc_call_only_passes_nulls(const struct sc_expr *e);
+
 /* Whatever the arguments are. */
 bool sc_fn_is_declared_nullable(enum sc_fn fn);
 bool sc_cast_is_declared_nullable(const struct sc_type *from, const struct sc_type *to, enum sc_expr_mode mode);

@@ -2,6 +2,7 @@
 #include <time.h>
 
 #include "nested.h"
+#include "roles/common/expr/nullability.h"
 #include "pick.h"
 #include "run.h"
 
@@ -272,7 +273,8 @@ static bool merge_valid(const struct sc_vec *args, uint32_t n, uint32_t rows, ui
 
 static struct sc_call call_of(struct sc_run *r, const struct step *s, const struct sc_vec *args) {
     /* A failure cannot become a null where the schema promises none. */
-    bool raises = s->e->mode == SC_ANSI || (s->e->mode == SC_LEGACY && (s->kernel.flags & SC_K_RAISES || !s->e->nullable));
+    bool raises = s->e->mode == SC_ANSI || (s->e->mode == SC_LEGACY && (s->kernel.flags & SC_K_RAISES || !s->e->nullable ||
+                                                                        (s->e->kind == SC_X_CALL && sc_call_only_passes_nulls(s->e))));
     return (struct sc_call){.turn = r->turn, .again = r->again, .part = r->part ? *r->part : 0, .raises = raises, .e = s->e, .state = s->state, .local = &r->locals[s - r->p->steps], .heap = &r->heap, .args = args, .n_args = s->n_args};
 }
 
