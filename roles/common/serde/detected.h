@@ -6,7 +6,7 @@
 #define SC_DETECTED_IDENTIFIERS "sparkc.keepIdentifiers" /* CSV, XML: values such as 01234 are inferred as strings */
 #define SC_DETECTED_BY_NAME "sparkc.columnsByName"       /* CSV: each file's header decides where its columns are */
 #define SC_DETECTED_TITLES "sparkc.skipTitles"           /* CSV: files may have title rows */
-#define SC_DETECTED_HEADERS "sparkc.skipRepeatedHeaders" /* CSV: a line that equals its file's header is no record */
+#define SC_DETECTED_HEADERS "sparkc.skipRepeatedHeaders" /* CSV: lines that repeat their file's header are skipped */
 #define SC_DETECTED_EMPTY_ROWS "sparkc.skipEmptyRows"    /* CSV: lines of nothing but separators are no records */
 #define SC_DETECTED_STRAY_QUOTES "sparkc.strayQuotes"    /* CSV: only properly closed quotes span lines */
 #define SC_DETECTED_SEQUENCE "sparkc.jsonSequence"       /* JSON: a file is a sequence of documents in any layout */
