@@ -1,7 +1,7 @@
 /* The logs of a streaming query. The input takes the place of each file of a sound checkpoint and sink log in turn,
  * which are then recovered and continued. What was accepted must read back the same after a compaction. */
 #include "roles/driver/streaming/checkpoint/checkpoint.h"
-#include "roles/driver/streaming/checkpoint/file_log.h"
+#include "roles/driver/tables/files/stream/file_log.h"
 #include "tests/sim/disk.h"
 
 #define OFFSETS "v1\n{\"batchWatermarkMs\":0,\"batchTimestampMs\":1,\"conf\":{}}\n{\"logOffset\":0}"

@@ -4,7 +4,7 @@
 #include <pthread.h>
 
 #include "base/vec.h"
-#include "relations.h"
+#include "roles/driver/tables/files/relations.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/path.h"
 #include "warehouse.h"

@@ -6,7 +6,7 @@
 #include "roles/common/storage/glob.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/cache/file_index.h"
-#include "roles/driver/catalog/deferred.h"
+#include "roles/driver/tables/files/deferred.h"
 #include "roles/driver/commands/dml/write.h"
 #include "roles/driver/compiler/analyzer/types/coerce.h"
 #include "roles/driver/tables/provider.h"

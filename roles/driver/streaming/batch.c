@@ -14,7 +14,7 @@
 #include "roles/driver/compiler/optimizer/optimizer.h"
 #include "roles/driver/compiler/python.h"
 #include "roles/driver/compiler/subplan.h"
-#include "sources/generated.h"
+#include "roles/driver/tables/debug/generated.h"
 
 #define REPEATS_MAX 3u /* of a batch whose files change again and again */
 

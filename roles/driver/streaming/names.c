@@ -1,7 +1,7 @@
 /* Named sources (DataStreamReader.name). The offset log knows sources by their position, so named ones are put in the
  * order of their names, wherever the plan has them. CHECKPOINT/_sparkc_sources has the line "v1" and then those names.
  */
-#include "checkpoint/log.h"
+#include "roles/driver/tables/log.h"
 #include "private.h"
 
 #define FILE_NAME "_sparkc_sources"

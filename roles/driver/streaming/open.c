@@ -1,6 +1,6 @@
 /* What a query opens before its first batch: the sink, the checkpoint, the state and the sources. */
-#include "checkpoint/log.h"
-#include "options.h"
+#include "roles/driver/tables/log.h"
+#include "roles/driver/tables/options.h"
 #include "private.h"
 #include "roles/common/conf/flag.h"
 #include "roles/common/conf/storage.h"
@@ -9,7 +9,7 @@
 #include "roles/driver/session/sharing.h"
 #include "roles/driver/session/statement.h"
 #include "roles/driver/tables/python/registry.h"
-#include "sources/overlap.h"
+#include "roles/driver/tables/files/stream/overlap.h"
 
 #define REPORTS_MAX 100000
 #define WATERMARK_POLICY "spark.sql.streaming.multipleWatermarkPolicy"
@@ -43,7 +43,7 @@ static sc_sink_open *find_sink(struct sc_str name) {
 #define SC_SINK(format, open)      \
     if (sc_str_ieqc(name, format)) \
         return open;
-#include "sinks.def"
+#include "roles/driver/tables/sinks.def"
 #undef SC_SINK
     return NULL;
 }

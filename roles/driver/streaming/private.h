@@ -7,8 +7,8 @@
 #include "checkpoint/checkpoint.h"
 #include "metrics/events/events.h"
 #include "roles/driver/app/streams.h"
-#include "sink.h"
-#include "source.h"
+#include "roles/driver/tables/sink.h"
+#include "roles/driver/tables/source.h"
 #include "stateful/stateful.h"
 
 #define SC_UUID_CHARS 37 /* with the NUL */

@@ -1,6 +1,6 @@
 /* What a query tells of itself: its status, and Spark's JSON of its progress and events. */
 #include "base/json.h"
-#include "options.h"
+#include "roles/driver/tables/options.h"
 #include "private.h"
 #include "timestamp.h"
 

@@ -1,8 +1,8 @@
 /* DataStreamReader: a DataFrame whose leaf is a streaming source. */
-#include "checkpoint/sink_log.h"
+#include "roles/driver/tables/files/stream/sink_log.h"
 #include "private.h"
 #include "roles/driver/session/statement.h"
-#include "roles/driver/catalog/remote.h"
+#include "roles/driver/tables/files/remote.h"
 #include "roles/driver/compiler/subplan.h"
 #include "roles/driver/tables/provider.h"
 #include "roles/driver/tables/python/registry.h"
@@ -25,7 +25,7 @@ static const struct sc_source_kind *find_kind(struct sc_str name) {
 #define SC_SOURCE(format, kind)    \
     if (sc_str_ieqc(name, format)) \
         return &(kind);
-#include "sources.def"
+#include "roles/driver/tables/sources.def"
 #undef SC_SOURCE
     return NULL;
 }

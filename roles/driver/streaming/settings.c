@@ -1,5 +1,5 @@
 /* What a query takes from its session's settings. */
-#include "options.h"
+#include "roles/driver/tables/options.h"
 #include "private.h"
 
 struct sc_error *sc_stream_duration_setting(const struct sc_conf *conf, const char *key, sc_ms *ret) {

@@ -6,7 +6,7 @@
 #include "roles/common/storage/glob.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/compiler/python.h"
-#include "roles/driver/catalog/serde.h"
+#include "roles/driver/tables/files/serde.h"
 #include "roles/driver/commands/dml/write.h"
 #include "roles/driver/tables/provider.h"
 

@@ -3,7 +3,7 @@
 #define SC_SESSION_WRITE_H
 
 #include "roles/driver/session/private.h"
-#include "roles/driver/catalog/partitions.h"
+#include "roles/driver/tables/files/partitions.h"
 #include "roles/driver/commit/commit.h"
 
 /* What is gone when the rows are there. */

@@ -1,7 +1,7 @@
 /* SHOW. */
 #include "roles/common/conf/redact.h"
 #include "roles/common/expr/function.h"
-#include "roles/driver/catalog/serde.h"
+#include "roles/driver/tables/files/serde.h"
 #include "roles/driver/commands/dml/write.h"
 #include "roles/driver/compiler/python.h"
 

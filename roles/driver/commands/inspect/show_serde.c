@@ -1,7 +1,7 @@
 /* SHOW CREATE TABLE for Hive tables, in Hive's syntax. */
 #include "roles/common/conf/redact.h"
 #include "roles/common/column/collation.h"
-#include "roles/driver/catalog/serde.h"
+#include "roles/driver/tables/files/serde.h"
 #include "roles/driver/commands/dml/write.h"
 
 static void put(struct sc_buf *b, const char *text) {

@@ -2,7 +2,7 @@
 
 #include "base/json.h"
 #include "base/vec.h"
-#include "log.h"
+#include "roles/driver/tables/log.h"
 #include "roles/common/storage/path.h"
 
 #define METADATA "metadata"

@@ -2,7 +2,7 @@
  * name and the schemas of its keys and values. The version covers the hash of the keys and the bytes of the entries. */
 #include "private.h"
 #include "roles/common/storage/path.h"
-#include "roles/driver/streaming/checkpoint/log.h"
+#include "roles/driver/tables/log.h"
 
 #define FILE_NAME "_sparkc_metadata"
 #define SPARK_OPERATOR_DIRECTORY "0/0" /* every operator of Spark's has a partition 0 */

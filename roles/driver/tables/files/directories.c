@@ -3,7 +3,7 @@
 #include "roles/common/formats/scan/folders.h"
 #include "roles/common/formats/scan/prune.h"
 #include "roles/common/value/datetime/zone.h"
-#include "roles/driver/catalog/deferred.h"
+#include "deferred.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
 #include "roles/driver/session/private.h"
 

@@ -5,7 +5,7 @@
 
 #include "net/kafka/kafka.h"
 #include "roles/common/plan/kafka.h"
-#include "roles/driver/streaming/options.h"
+#include "roles/driver/tables/options.h"
 #include "roles/driver/tables/provider.h"
 
 extern const struct sc_provider sc_provider_kafka;

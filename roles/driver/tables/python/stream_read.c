@@ -2,7 +2,7 @@
  * (contrib/python/sparkc_worker/stream_sources.py); a batch is then read as any other scan of a Python source. */
 #include "python.h"
 #include "roles/common/column/json.h"
-#include "roles/driver/streaming/source.h"
+#include "roles/driver/tables/source.h"
 
 #define POLL_MS 200 /* each look for new rows is a job */
 

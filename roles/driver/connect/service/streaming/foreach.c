@@ -2,7 +2,7 @@
  * (contrib/python/sparkc_worker/foreach.py). A task or a batch that runs again passes its rows again. */
 #include "roles/common/column/json.h"
 #include "roles/common/plan/record.h"
-#include "roles/driver/streaming/sink.h"
+#include "roles/driver/tables/sink.h"
 #include "streaming.h"
 
 #define FOREACH_JOB 1200 /* in the place of PySpark's eval type */

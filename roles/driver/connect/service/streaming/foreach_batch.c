@@ -12,7 +12,7 @@
 #include "roles/common/conf/flag.h"
 #include "roles/driver/cache/materialize.h"
 #include "roles/driver/session/sharing.h"
-#include "roles/driver/streaming/sink.h"
+#include "roles/driver/tables/sink.h"
 #include "streaming.h"
 
 #define IN_CLIENT "sparkc:client" /* as the function's Python version; its command is then the ID of its session */

@@ -1,0 +1,455 @@
+/* The end of a write: it is validated against what other statements have done meanwhile, and its files and the table's
+ * partition list are committed together. What it replaces is decided here, under the locks, so of two overwrites the
+ * later one wins whole. */
+#include "base/map.h"
+#include "roles/common/conf/storage.h"
+#include "roles/common/storage/partition.h"
+#include "roles/common/storage/path.h"
+#include "roles/driver/cache/cache.h"
+#include "stream/sink_log.h"
+#include "roles/driver/commands/dml/write.h"
+
+static bool is_in_catalog(const struct sc_table *t) {
+    return t->schema.n && !t->temporary;
+}
+
+static struct sc_error *conflict(struct sc_run *x, const struct sc_table *t, const char *reason) {
+    const char *name = t->name.n ? sc_table_name(x->a, t) : sc_arena_strndup(x->a, t->path.p, t->path.n);
+    return name ? SC_ERR(WRITE_CONFLICT, {"table", name}, {"reason", reason}) : sc_error_no_memory();
+}
+
+/* ---- validation ---- */
+
+static bool has_same_layout(const struct sc_table *a, const struct sc_table *b) {
+    bool same = a->n_columns == b->n_columns && a->n_options == b->n_options && sc_str_eq(a->path, b->path);
+    for (uint32_t i = 0; same && i < a->n_columns; i++) {
+        const struct sc_table_column *p = &a->columns[i];
+        const struct sc_table_column *q = &b->columns[i];
+        same = sc_str_eq(p->name, q->name) && sc_type_eq(p->type, q->type) && sc_str_eq(p->default_sql, q->default_sql);
+    }
+    for (uint32_t i = 0; same && i < a->n_options; i++)
+        same = sc_str_eq(a->options[i].key, b->options[i].key) && sc_str_eq(a->options[i].value, b->options[i].value);
+    return same;
+}
+
+struct sc_error *sc_run_unchanged(struct sc_run *x, const struct sc_table *t, const struct sc_table **ret) {
+    SC_TRY(sc_run_current(x, t, ret));
+    if (!*ret)
+        return conflict(x, t, "the table was dropped or renamed");
+    if ((*ret)->created_us != t->created_us || (*ret)->is_view)
+        return conflict(x, t, "the table was replaced");
+    return has_same_layout(t, *ret) ? NULL : conflict(x, t, "the table's columns, options or location were changed");
+}
+
+/* *ret_exists: another statement has created it first. */
+static struct sc_error *check_creatable(struct sc_run *x, const struct sc_output *o, bool *ret_exists) {
+    const struct sc_table *t = o->table;
+    const struct sc_table *other;
+    struct sc_schema_info schema;
+    struct sc_str path = t->path;
+    SC_TRY(sc_run_current(x, t, &other));
+    *ret_exists = other != NULL;
+    SC_TRY(sc_catalog_schema(x->s->env.catalog, x->a, t->schema, &schema));
+    if (!t->external)
+        SC_TRY(sc_run_managed_path(x, t->schema, t->name, &path));
+    return (other && !o->supersedes) || sc_str_eq(path, t->path)
+               ? NULL
+               : conflict(x, t, "the location of its schema was changed");
+}
+
+/* Gives the table as it is now, or NULL if there is nothing left to do. */
+static struct sc_error *check_target(struct sc_run *x, const struct sc_output *o, const struct sc_table **ret) {
+    bool exists;
+    *ret = o->table;
+    if (!is_in_catalog(o->table))
+        return NULL;
+    if (!o->creates)
+        return sc_run_unchanged(x, o->table, ret);
+    SC_TRY(check_creatable(x, o, &exists));
+    if (!exists || o->supersedes)
+        return NULL;
+    *ret = NULL;
+    return o->if_not_exists ? NULL : SC_ERR(TABLE_EXISTS, {"relationName", sc_table_name(x->a, o->table)});
+}
+
+struct sc_error *sc_run_check_empty(struct sc_run *x, const struct sc_table *t) {
+    struct sc_file_info *v;
+    size_t n;
+    SC_TRY(sc_list_if_exists(x->a, x->reader.storage, t->path, &v, &n));
+    while (n && sc_directory_is_staging(&v[n - 1]))
+        n--;
+    if (!n)
+        return NULL;
+    const char *path = sc_arena_printf(x->a, "'" SC_STR_FMT "'", SC_STR_ARG(t->path));
+    SC_TRY_ALLOC(path);
+    if (t->external)
+        return SC_ERR(CTAS_NON_EMPTY_LOCATION, {"tablePath", path});
+    return SC_ERR(LOCATION_EXISTS, {"identifier", sc_table_name(x->a, t)}, {"location", path});
+}
+
+static struct sc_error *reads_within(struct sc_run *x, const struct sc_table *source, struct sc_str directory,
+                                     bool *ret) {
+    *ret = false;
+    for (size_t i = 0; i <= source->n_more_paths && !*ret; i++) {
+        struct sc_str path = i ? source->more_paths[i - 1] : source->path;
+        SC_TRY(sc_run_absolute(x, &path));
+        *ret = sc_path_is_within(path, directory, NULL);
+    }
+    return NULL;
+}
+
+/* Do the partitions that the commit replaces have a file that the read has not seen? */
+static struct sc_error *replaces_unseen(struct sc_run *x, const struct sc_commit *c, const struct sc_txn_read *r,
+                                        const struct sc_file_info *files, uint32_t n, bool *ret) {
+    struct sc_map seen = {0}, written = {0};
+    for (uint32_t i = 0; i < r->n_listed; i++)
+        SC_TRY_ALLOC(sc_map_put(x->a, &seen, r->listed[i].path, (void *)(uintptr_t)&r->listed[i]) ? x : NULL);
+    for (size_t i = 0; i < c->files.n; i++) {
+        struct sc_str location = sc_partition_location(x->a, c->path, c->files.v[i].partition);
+        SC_TRY_ALLOC(location.p && sc_map_put(x->a, &written, location, x) ? x : NULL);
+    }
+    *ret = false;
+    for (uint32_t i = 0; i < n && !*ret; i++) {
+        const struct sc_file_info *was = sc_map_get(&seen, files[i].path);
+        struct sc_str below = {0};
+        if (was && sc_files_hash(was, 1) == sc_files_hash(&files[i], 1))
+            continue;
+        *ret = !sc_path_is_within(files[i].path, c->path, &below);
+        for (; below.n && !*ret; below = sc_path_parent(below))
+            *ret = sc_map_get(&written, below) != NULL;
+    }
+    return NULL;
+}
+
+/* By listing again, since the other writer may reach the directory through another catalog, or by its path. */
+static struct sc_error *check_own_reads(struct sc_run *x, const struct sc_output *o, const struct sc_commit *c,
+                                        const struct sc_table *t) {
+    for (size_t i = 0; i < x->txn.reads.n && !x->txn.has_committed; i++) {
+        const struct sc_txn_read *r = &x->txn.reads.v[i];
+        struct sc_file_info *files = NULL;
+        uint32_t n = 0;
+        bool within = false;
+        if (!r->table.is_view && r->table.path.n)
+            SC_TRY(reads_within(x, &r->table, t->path, &within));
+        if (!within)
+            continue;
+        bool is_target =
+            is_in_catalog(t) && sc_str_ieq(r->table.schema, t->schema) && sc_str_ieq(r->table.name, t->name);
+        struct sc_table now = r->table;
+        if (is_target) {
+            now.tracks_partitions = t->tracks_partitions;
+            now.partitions = t->partitions;
+            now.n_partitions = t->n_partitions;
+        }
+        uint64_t stamp = 0;
+        if (r->is_deferred)
+            SC_TRY(sc_directory_stamp(&x->txn.locker, now.path, SC_RECOVER_NEVER, &stamp));
+        else
+            SC_TRY(sc_ignore_not_found(sc_table_files(x->a, &x->scope, &now, &files, &n)));
+        bool conflicts = (r->is_deferred ? stamp : sc_files_hash(files, n)) != r->files;
+        if (conflicts && o->replace == SC_REPLACE_PARTITIONS && !o->is_static && !r->table.name.n && r->listed)
+            SC_TRY(replaces_unseen(x, c, r, files, n, &conflicts));
+        if (conflicts)
+            return conflict(x, t, "its rows were changed after this statement read them");
+    }
+    return NULL;
+}
+
+/* Files beside partition directories would make the whole directory unreadable. */
+static struct sc_error *check_not_partitioned(struct sc_run *x, const struct sc_table *t, const struct sc_commit *c) {
+    struct sc_file_info *v;
+    size_t n;
+    for (uint32_t i = 0; i < t->n_options; i++)
+        if (sc_str_ieqc(t->options[i].key, "recursiveFileLookup") && sc_str_ieqc(t->options[i].value, "true"))
+            return NULL;
+    SC_TRY(sc_list_dirs_if_exists(x->a, x->reader.storage, t->path, sc_path_base(c->folder), &v, &n));
+    for (size_t i = 0; i < n; i++) {
+        struct sc_str name = sc_path_base(v[i].path);
+        if (!v[i].is_dir || name.p[0] == '.' || !memchr(name.p, '=', name.n))
+            continue;
+        return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Cannot insert into " SC_STR_FMT, SC_STR_ARG(t->path))},
+                      {"reason", SC_F("it has the partition directory " SC_STR_FMT
+                                      ", but the table is not partitioned; define it again with PARTITIONED BY",
+                                      SC_STR_ARG(name))});
+    }
+    return NULL;
+}
+
+/* Only locally, where looking costs no request. */
+static struct sc_error *warn_if_streamed(struct sc_run *x, const struct sc_table *t) {
+    bool has_log = false;
+    if (!sc_storage_is_remote(x->reader.storage, t->path))
+        SC_TRY(sc_sink_log_exists(x->a, &x->scope, t, &has_log));
+    if (has_log)
+        sc_warn(x->s->env.warner,
+                SC_STR_FMT " is the output of a streaming query, so readers will not see the rows of this write.",
+                SC_STR_ARG(t->path));
+    return NULL;
+}
+
+struct sc_error *sc_run_write_failure(struct sc_run *x, const struct sc_output *o, struct sc_error *e) {
+    const struct sc_table *now;
+    const struct sc_error *cause = e;
+    while (cause->cause)
+        cause = cause->cause;
+    bool of_files = cause->cls == SC_E_PATH_NOT_FOUND || cause->cls == SC_E_FILE_CORRUPT || cause->cls == SC_E_IO ||
+                    cause->cls == SC_E_FILE_CHANGED || cause->cls == SC_E_STORAGE_FAILED;
+    if (!of_files || !is_in_catalog(o->table))
+        return e;
+    struct sc_error *why = check_target(x, o, &now);
+    if (!why && !now) { /* IF NOT EXISTS, and it does */
+        sc_error_free(e);
+        return NULL;
+    }
+    if (!why && sc_txn_is_stale(&x->txn))
+        why = conflict(x, o->table, "a table that it reads was changed");
+    const char *missing = cause->cls == SC_E_PATH_NOT_FOUND ? sc_error_param(cause, SC_STR("path")) : NULL;
+    if (!why && now != o->table && missing && strstr(missing, SC_STAGING_PREFIX)) /* renamed, and renamed back */
+        why = conflict(x, o->table, "the table's directory was moved");
+    return why ? sc_error_because(why, e) : e;
+}
+
+/* ---- what is replaced, and where the files go ---- */
+
+struct plan {
+    struct sc_run *x;
+    const struct sc_output *o;
+    struct sc_commit *c;
+    struct sc_table table; /* as it will be */
+    struct sc_change change;
+    struct sc_map written; /* names of partitions */
+    struct sc_map cleared; /* directories */
+    SC_VEC(struct sc_partition) partitions;
+};
+
+/* An object store's commit removes exact keys, so that repeating it cannot take the new files. */
+static struct sc_error *clear_objects(struct sc_run *x, struct sc_commit *c, struct sc_str directory) {
+    const struct sc_storage *s = x->reader.storage;
+    struct sc_listing all;
+    if (sc_storage_kind(s, directory) != SC_STORAGE_OBJECTS)
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "replacing a partition that is not in the bucket of its table"});
+    SC_TRY(s->remote->find(s->self, x->a, directory, &(struct sc_find){SC_STR(""), .is_recursive = true}, &all));
+    for (size_t i = 0; i < all.n; i++) {
+        struct sc_str rest = all.v[i].path;
+        sc_path_is_within(rest, directory, &rest);
+        const char *slash = memchr(rest.p, '/', rest.n);
+        const struct sc_file_info top = {sc_str_sub(rest, 0, slash ? (size_t)(slash - rest.p) : rest.n),
+                                         .is_dir = true};
+        if (!sc_directory_is_staging(&top))
+            SC_TRY_ALLOC(sc_vec_push(x->a, &c->removals, all.v[i].path));
+    }
+    return NULL;
+}
+
+struct sc_error *sc_run_clear(struct sc_run *x, struct sc_commit *c, struct sc_str directory) {
+    struct sc_file_info *v;
+    size_t n;
+    SC_TRY_ALLOC(directory.p);
+    if (c->uploads)
+        return clear_objects(x, c, directory);
+    SC_TRY(sc_list_if_exists(x->a, c->storage, directory, &v, &n));
+    for (size_t i = 0; i < n; i++) /* other writers are still at work in theirs */
+        if (!sc_directory_is_staging(&v[i]))
+            SC_TRY_ALLOC(sc_vec_push(x->a, &c->removals, v[i].path));
+    return NULL;
+}
+
+/* A location as the table stores it, so "" is the table's own directory. */
+static struct sc_str location_of(const struct sc_partition *p) {
+    return p->location.n ? p->location : p->name;
+}
+
+static bool is_cleared(const struct plan *p, struct sc_str location) {
+    for (; location.n && !sc_str_eqc(location, "/"); location = sc_path_parent(location))
+        if (sc_map_get(&p->cleared, location))
+            return true;
+    return !location.n && sc_map_get(&p->cleared, SC_STR(""));
+}
+
+static struct sc_error *clear(struct plan *p, struct sc_str location) {
+    if (is_cleared(p, location))
+        return NULL;
+    SC_TRY_ALLOC(sc_map_put(p->x->a, &p->cleared, location, p) ? p : NULL);
+    return sc_run_clear(p->x, p->c, sc_path_join(p->x->a, p->table.path, location));
+}
+
+static struct sc_error *note_written(struct plan *p, struct sc_str name, struct sc_str *ret_location) {
+    const struct sc_partition *known = sc_partition_find(p->table.partitions, p->table.n_partitions, name);
+    *ret_location = known ? location_of(known) : sc_partition_location(p->x->a, p->table.path, name);
+    SC_TRY_ALLOC(ret_location->p);
+    if (sc_map_get(&p->written, name))
+        return NULL;
+    SC_TRY_ALLOC(sc_map_put(p->x->a, &p->written, name, p) ? p : NULL);
+    const struct sc_partition added = {name, sc_str_eq(*ret_location, name) ? SC_STR("") : *ret_location};
+    if (!known)
+        SC_TRY_ALLOC(sc_vec_push(p->x->a, &p->partitions, added));
+    return p->o->replace == SC_REPLACE_ALL || p->o->replace == SC_REPLACE_PARTITIONS ? clear(p, *ret_location) : NULL;
+}
+
+static struct sc_error *shared_directory(struct plan *p, const struct sc_partition *victim) {
+    struct sc_str directory = sc_partition_directory(p->x->a, &p->table, victim);
+    SC_TRY_ALLOC(directory.p);
+    return SC_ERR(PARTITION_LOCATION, {"partition", SC_F(SC_STR_FMT, SC_STR_ARG(victim->name))},
+                  {"tableName", sc_table_name(p->x->a, &p->table)},
+                  {"location", SC_F(SC_STR_FMT, SC_STR_ARG(directory))},
+                  {"reason", "this statement would write another partition there"});
+}
+
+/* Partitions that the write does not touch must keep their files, and get no others: after RENAME PARTITION on an
+ * external table, a directory is no longer that of the partition it is named after. */
+static struct sc_error *carry_over(struct plan *p, bool *ret_changed) {
+    *ret_changed = p->partitions.n > 0;
+    for (uint32_t i = 0; i < p->table.n_partitions; i++) {
+        const struct sc_partition *old = &p->table.partitions[i];
+        bool written = sc_map_get(&p->written, old->name) != NULL;
+        bool replaced =
+            p->o->replace == SC_REPLACE_ALL && (!p->o->under.n || sc_path_is_within(old->name, p->o->under, NULL));
+        bool taken = old->location.n && sc_map_get(&p->written, old->location) &&
+                     !sc_partition_find(p->table.partitions, p->table.n_partitions, old->location);
+        if (replaced && !written) {
+            *ret_changed = true;
+            if (is_cleared(p, location_of(old)))
+                continue;
+            struct sc_str directory = sc_partition_directory(p->x->a, &p->table, old);
+            SC_TRY_ALLOC(directory.p ? sc_vec_push(p->x->a, &p->change.obsolete, directory) : NULL);
+        } else if (taken || (!written && is_cleared(p, location_of(old)))) {
+            return shared_directory(p, old);
+        } else {
+            SC_TRY_ALLOC(sc_vec_push(p->x->a, &p->partitions, *old));
+        }
+    }
+    return NULL;
+}
+
+/* The files of a superseded table go if it is managed. A new managed table may not take over anybody else's. */
+static struct sc_error *supersede(struct plan *p) {
+    struct sc_run *x = p->x;
+    struct sc_table *t = &p->table;
+    const struct sc_table *old;
+    SC_TRY(sc_run_current(x, t, &old));
+    bool owns_files = old && !old->is_view && !old->external;
+    if (!t->external && !(owns_files && sc_str_eq(old->path, t->path)))
+        SC_TRY(sc_run_check_empty(x, t));
+    if (p->o->replace == SC_REPLACE_PARTITIONS)
+        SC_TRY(sc_partitions_discover(x->a, &x->reader, t, &t->partitions, &t->n_partitions));
+    for (size_t i = 0; owns_files && i <= old->n_partitions; i++) {
+        struct sc_str path = i ? old->partitions[i - 1].location : old->path;
+        if (sc_path_is_absolute(path) && !sc_path_is_within(t->path, path, NULL) &&
+            !sc_path_is_within(path, t->path, NULL))
+            SC_TRY_ALLOC(sc_vec_push(x->a, &p->change.obsolete, path));
+    }
+    return NULL;
+}
+
+static struct sc_error *plan_changes(struct plan *p) {
+    const struct sc_output *o = p->o;
+    struct sc_str location;
+    bool changed = false;
+    if (o->supersedes)
+        SC_TRY(supersede(p));
+    if (o->replace == SC_REPLACE_ALL) {
+        SC_TRY_ALLOC((location = sc_partition_location(p->x->a, p->table.path, o->under)).p);
+        SC_TRY(clear(p, location));
+    }
+    for (size_t i = 0; i < p->c->files.n && o->n_partition; i++)
+        SC_TRY(note_written(p, p->c->files.v[i].partition, &p->c->files.v[i].location));
+    if (o->is_static) {
+        SC_TRY(note_written(p, o->under, &location));
+        SC_TRY_ALLOC(sc_vec_push(p->x->a, &p->c->directories, location));
+    }
+    if (p->table.tracks_partitions)
+        SC_TRY(carry_over(p, &changed));
+    if (changed)
+        SC_TRY(sc_run_set_partitions(p->x, &p->table, p->partitions.v, p->partitions.n));
+    if (changed || (o->creates && is_in_catalog(&p->table)))
+        SC_TRY_ALLOC(sc_vec_push(p->x->a, &p->change.entries, sc_entry_of_table(&p->table)));
+    return NULL;
+}
+
+static struct sc_error *check_nothing_is_replaced(struct sc_commit *c) {
+    for (size_t i = 0; i < c->removals.n; i++) {
+        struct sc_str path = c->removals.v[i];
+        if (sc_str_ends(path, SC_STR("/")) || sc_name_is_hidden(sc_path_base(path), false))
+            continue;
+        return SC_ERR(STORAGE_SETTING, {"action", "write to"}, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(c->path))},
+                      {"reason", SC_F("fs.s3a.committer.staging.conflict-mode is fail, and " SC_STR_FMT
+                                      " exists; write elsewhere, or set it to append or replace",
+                                      SC_STR_ARG(path))});
+    }
+    c->removals.n = 0;
+    return NULL;
+}
+
+/* ---- committing ---- */
+
+/* A write without a journal can still be undone after it has been applied, so there the catalog waits for that. */
+static struct sc_error *decide(void *arg) {
+    struct plan *p = arg;
+    SC_TRY(sc_commit_decide(p->c, p->change.entries.n > 0));
+    return p->c->durable == SC_VOLATILE ? sc_commit_apply(p->c) : NULL;
+}
+
+static struct sc_error *partition_exists(struct sc_run *x, const struct sc_table *t, struct sc_str name, bool *ret) {
+    struct sc_partition *v;
+    uint32_t n;
+    SC_TRY(sc_partitions_of(x->a, &x->reader, t, &v, &n));
+    *ret = sc_partition_find(v, n, name) != NULL;
+    return NULL;
+}
+
+struct sc_error *sc_run_write_begin(struct sc_run *x, const struct sc_output *o, struct sc_commit *c) {
+    enum sc_recovery how = sc_table_recovery(o->table) == SC_RECOVER_ANYWHERE ? SC_RECOVER_ANYWHERE : SC_RECOVER_INSIDE;
+    const struct sc_table *now;
+    struct sc_str marks_success;
+    *c = (struct sc_commit){.storage = x->reader.storage};
+    SC_TRY(sc_storage_setting(x->a, x->reader.storage, SC_MARK_SUCCESS_KEY, &marks_success));
+    /* Under the catalog's lock: an interrupted change of the table is completed first, and a dropped table gets no new
+     * directory. */
+    if (is_in_catalog(o->table) && !o->creates)
+        SC_TRY(sc_run_unchanged(x, o->table, &now));
+    struct sc_error *e = sc_commit_begin(x->a, &x->txn.locker, o->path, o->durable, how, c);
+    c->omits_success = sc_str_ieqc(marks_success, "false");
+    if (o->replace != SC_REPLACE_REMOVALS)
+        sc_txn_unlock(&x->txn);
+    return e;
+}
+
+struct sc_error *sc_run_write_commit(struct sc_run *x, const struct sc_output *o, struct sc_commit *c,
+                                     const char *suffix) {
+    const struct sc_table *now;
+    bool exists = false;
+    SC_TRY(check_target(x, o, &now));
+    if (!now)
+        return NULL;
+    if (sc_table_recovery(now) == SC_RECOVER_ANYWHERE)
+        c->recovery = SC_RECOVER_ANYWHERE;
+    SC_TRY(sc_commit_lock(c));
+    if (o->if_not_exists && !o->creates)
+        SC_TRY(partition_exists(x, now, o->under, &exists));
+    if (exists)
+        return NULL;
+    if (o->creates && o->replace == SC_REPLACE_NOTHING)
+        SC_TRY(sc_run_check_empty(x, now));
+    if (!o->n_partition && o->replace == SC_REPLACE_NOTHING)
+        SC_TRY(check_not_partitioned(x, now, c));
+    if (o->replace != SC_REPLACE_ALL || o->under.n)
+        SC_TRY(warn_if_streamed(x, now));
+    struct plan p = {.x = x, .o = o, .c = c, .table = *now};
+    p.change = (struct sc_change){.decide = decide,
+                                  .decide_arg = &p,
+                                  .written = now,
+                                  .only_appends = o->replace == SC_REPLACE_NOTHING && !o->creates};
+    SC_TRY(check_own_reads(x, o, c, now));
+    if (is_in_catalog(now) && sc_conf_bool(&x->s->conf, SC_K_VALIDATE_SOURCES))
+        SC_TRY(sc_txn_validate(&x->txn, now, p.change.only_appends));
+    SC_TRY(plan_changes(&p));
+    if (o->fails_if_replacing)
+        SC_TRY(check_nothing_is_replaced(c));
+    SC_TRY(sc_commit_plan(c, suffix));
+    memcpy(p.change.evidence, c->evidence, sizeof c->evidence);
+    SC_TRY(is_in_catalog(now) ? sc_txn_commit(&x->txn, &p.change) : decide(&p));
+    x->txn.has_committed = true;
+    struct sc_error *e = c->applied ? NULL : sc_commit_apply(c);
+    sc_cache_refresh_path(x->s->env.runner->cache, o->path);
+    return e;
+}

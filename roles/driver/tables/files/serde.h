@@ -1,0 +1,17 @@
+/* What a Hive table's properties mean for its files. Any thread. */
+#ifndef SC_CATALOG_SERDE_H
+#define SC_CATALOG_SERDE_H
+
+#include "roles/driver/catalog/catalog.h"
+#include "roles/common/formats/names.h"
+
+/* NULL unless t is a Hive table in a format that has a SerDe. */
+const struct sc_serde *sc_table_serde(const struct sc_table *t);
+
+/* The options that t's files are read and written with, in `a`: its own, and for a Hive table then those that its
+ * SerDe, its properties and Hive's settings imply. Warns of properties that would matter and have no effect. `conf` and
+ * `warner` may be NULL. */
+struct sc_error *sc_table_file_options(struct sc_arena *a, const struct sc_conf *conf, const struct sc_warner *warner,
+                                       const struct sc_table *t, struct sc_option **ret, uint32_t *ret_n);
+
+#endif

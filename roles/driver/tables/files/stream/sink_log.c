@@ -1,0 +1,89 @@
+#include "sink_log.h"
+
+#include "roles/driver/tables/files/remote.h"
+#include "roles/common/conf/flag.h"
+#include "roles/common/serde/forms.h"
+#include "roles/common/storage/path.h"
+#include "file_log.h"
+
+/* False if the probe ended too early to tell. An object store lists in the order of names. */
+static bool probe_tells(const struct sc_probe *probe, struct sc_str log, bool is_ordered, bool *ret) {
+    const struct sc_listing *entries = &probe->entries;
+    if (probe->found != SC_PROBE_DIRECTORY)
+        return true;
+    for (size_t i = 0; i < entries->n && !*ret; i++)
+        *ret = sc_path_is_within(entries->v[i].path, log, NULL);
+    return *ret || entries->is_complete ||
+           (is_ordered && entries->n && sc_str_cmp(entries->v[entries->n - 1].path, log) > 0);
+}
+
+static struct sc_error *exists_locally(struct sc_arena *a, const struct sc_storage *storage, struct sc_str directory,
+                                       struct sc_str log, bool *ret) {
+    struct sc_file_info *entries;
+    size_t n;
+    struct sc_error *e = sc_path_exists(storage, log, ret);
+    if (!e)
+        return NULL;
+    sc_error_free(e); /* if the directory itself is at fault, listing it gives the better message */
+    SC_TRY(sc_list_if_exists(a, storage, directory, &entries, &n));
+    for (size_t i = 0; i < n; i++)
+        *ret |= sc_str_eqc(sc_path_base(entries[i].path), SC_SINK_LOG_NAME);
+    return NULL;
+}
+
+struct sc_error *sc_sink_log_exists(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t, bool *ret) {
+    const struct sc_storage *storage = s->env->storage;
+    const struct sc_probe *probe = sc_scope_probe(s, t->path);
+    enum sc_storage_kind kind = sc_storage_kind(storage, t->path);
+    struct sc_listing found = {0};
+    *ret = false;
+    if (!t->path.n || t->n_more_paths || s->skips_probes || sc_uri_is_http(t->path) ||
+        sc_conf_flag(s->conf, "spark.sql.streaming.fileStreamSink.ignoreMetadata", false))
+        return NULL;
+    struct sc_str log = sc_path_join(a, t->path, SC_STR(SC_SINK_LOG_NAME));
+    SC_TRY_ALLOC(log.p);
+    if (kind == SC_STORAGE_LOCAL)
+        return exists_locally(a, storage, t->path, log, ret);
+    if (sc_storage_is_pattern(t->path) || (probe && probe_tells(probe, log, kind == SC_STORAGE_OBJECTS, ret)))
+        return NULL;
+    SC_TRY(storage->remote->find(storage->self, a, log, &(struct sc_find){SC_STR(""), .limit = 1}, &found));
+    *ret = found.n > 0;
+    return NULL;
+}
+
+/* A file's name with its partition directories, so that the log stays right when the table is moved or copied. */
+static struct sc_str key_of(struct sc_str path) {
+    struct sc_str root = sc_path_parent(path);
+    while (root.n > 1 && memchr(sc_path_base(root).p, '=', sc_path_base(root).n))
+        root = sc_path_parent(root);
+    return sc_str_sub(path, root.n, path.n);
+}
+
+struct sc_error *sc_sink_log_read(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t,
+                                  struct sc_map *ret) {
+    struct sc_file_log log = {{s->env->storage, sc_path_join(a, t->path, SC_STR(SC_SINK_LOG_NAME))}, SC_FILE_LOG_SINK};
+    struct sc_logged_files files = {0};
+    SC_TRY_ALLOC(log.log.directory.p);
+    SC_TRY(sc_file_log_open(&log, NULL, a));
+    SC_TRY(sc_file_log_read(&log, a, s->env->cancel, &files));
+    *ret = (struct sc_map){0};
+    for (size_t i = 0; i < files.n; i++)
+        if (!sc_map_put(a, ret, key_of(files.v[i].path), &files.v[i]))
+            return sc_error_no_memory();
+    return NULL;
+}
+
+void sc_sink_log_filter(const struct sc_scope *s, const struct sc_table *t, const struct sc_map *log,
+                        struct sc_file_info *files, size_t *n) {
+    size_t kept = 0;
+    for (size_t i = 0; i < *n; i++)
+        if (sc_map_get(log, key_of(files[i].path)))
+            files[kept++] = files[i];
+    *n = kept;
+    if (kept < log->n && !sc_option_is_on(t->options, t->n_options, "ignoreMissingFiles") &&
+        !sc_conf_flag(s->conf, "spark.sql.files.ignoreMissingFiles", false))
+        sc_warn(s->env->warner,
+                "%zu of the files that a streaming query wrote to " SC_STR_FMT
+                " no longer exist, so their rows are missing. If that is intended, set ignoreMissingFiles.",
+                (size_t)log->n - kept, SC_STR_ARG(t->path));
+}
