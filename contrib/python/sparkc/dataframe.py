@@ -1,6 +1,6 @@
 """Eager analysis, as in classic PySpark.
 
-The server analyzes each new DataFrame at once and keeps the result (roles/driver/connect/planner/planner.h). From then
+The server analyzes each new DataFrame at once and keeps the result (roles/driver/planner/planner.h). From then
 on the DataFrame's plan is a leaf that refers to it by ID, so requests stay small however long a chain grows.
 """
 

@@ -3,7 +3,7 @@
 #define SC_DRIVER_GRAPH_ALGORITHMS_H
 
 #include "roles/common/graph/graph.h"
-#include "roles/driver/native/job.h"
+#include "roles/driver/planner/native/job.h"
 
 struct sc_graph {
     /* The caller sets these, zeroes the rest and calls sc_graph_begin. */

@@ -2,7 +2,7 @@
 #include "algorithms.h"
 #include "graph.h"
 #include "roles/common/proto/connect/graphframes.pb-c.h"
-#include "roles/driver/connect/service/unpack.h"
+#include "roles/driver/planner/unpack.h"
 
 #define TYPE_URL "type.googleapis.com/org.graphframes.connect.proto.GraphFramesAPI"
 

@@ -3,7 +3,7 @@
 #ifndef SC_DRIVER_GRAPH_H
 #define SC_DRIVER_GRAPH_H
 
-#include "roles/driver/connect/planner/planner.h"
+#include "roles/driver/planner/planner.h"
 
 struct sc_graph_call; /* compiler/graph.h */
 

@@ -4,7 +4,7 @@
 
 #include "roles/common/proto/connect/commands.pb-c.h"
 #include "roles/driver/cache/cache.h"
-#include "roles/driver/connect/planner/planner.h"
+#include "roles/driver/planner/planner.h"
 
 /* `m` NULL: the session's default. */
 struct sc_error *sc_connect_level(struct sc_planner *p, const Connect__StorageLevel *m, struct sc_storage_level *ret);

@@ -3,7 +3,7 @@
 #define SC_CONNECT_COMMANDS_H
 
 #include "roles/common/proto/connect/commands.pb-c.h"
-#include "roles/driver/connect/planner/planner.h"
+#include "roles/driver/planner/planner.h"
 
 /* *ret_input is the DataFrame that was written, for its observations; the planner holds it. */
 struct sc_error *sc_connect_write(struct sc_planner *p, const Connect__WriteOperation *m,

@@ -1,6 +1,6 @@
 /* createTempView and its relatives. */
 #include "commands.h"
-#include "roles/driver/connect/planner/sources/sources.h"
+#include "roles/driver/planner/sources/sources.h"
 
 struct sc_error *sc_connect_create_view(struct sc_planner *p, const Connect__CreateDataFrameViewCommand *m) {
     const char *text = m->name ? m->name : "";

@@ -2,7 +2,7 @@
 #include "roles/driver/cache/action.h"
 #include "commands.h"
 #include "roles/driver/compiler/parser/clauses.h"
-#include "roles/driver/connect/planner/sources/sources.h"
+#include "roles/driver/planner/sources/sources.h"
 
 /* The format noop computes the rows and keeps none. */
 static struct sc_error *discard_rows(struct sc_planner *p, const struct sc_dataframe *df) {

@@ -13,8 +13,8 @@
 #include "roles/common/proto/connect/base.pb-c.h"
 #include "roles/driver/compiler/python.h"
 #include "roles/driver/connect/connect.h"
-#include "roles/driver/connect/planner/planner.h"
-#include "unpack.h"
+#include "roles/driver/planner/planner.h"
+#include "roles/driver/planner/unpack.h"
 
 #define SC_SESSION_BUCKETS 1024u
 #define SC_CLOSED_SESSIONS_MAX 1024u

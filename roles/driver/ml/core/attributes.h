@@ -4,7 +4,7 @@
 #ifndef SC_ML_ATTRIBUTES_H
 #define SC_ML_ATTRIBUTES_H
 
-#include "roles/driver/native/job.h"
+#include "roles/driver/planner/native/job.h"
 
 enum sc_ml_attribute_kind { SC_ML_UNRESOLVED, SC_ML_NUMERIC, SC_ML_NOMINAL, SC_ML_BINARY };
 

@@ -8,7 +8,7 @@
 
 #include <jansson.h>
 
-#include "roles/driver/native/job.h"
+#include "roles/driver/planner/native/job.h"
 
 struct sc_ml_class;
 struct sc_ml_predictor; /* metrics/predictor.h */

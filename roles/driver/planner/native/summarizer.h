@@ -2,7 +2,7 @@
 #ifndef SC_CONNECT_SUMMARIZER_H
 #define SC_CONNECT_SUMMARIZER_H
 
-#include "tree.h"
+#include "roles/driver/planner/tree.h"
 
 /* The function aggregate_metrics, as a constructor of tree.h. `over` may be NULL. */
 sc_tree_expr sc_plan_summarizer(struct sc_planner *p, const sc_tree_expr *args, size_t n,

@@ -3,7 +3,7 @@
 #include "roles/common/arrow/ipc.h"
 #include "roles/common/expr/eval/program.h"
 #include "roles/driver/cache/dataset.h"
-#include "../step.h"
+#include "roles/driver/planner/step.h"
 
 #define LOCAL_BYTES_MAX ((size_t)3 << 30)
 #define LITERAL_BYTES_MAX ((size_t)64 << 10) /* of Arrow data: a few thousand rows */

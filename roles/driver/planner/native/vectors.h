@@ -2,7 +2,7 @@
 #ifndef SC_ML_FUNCTIONS_H
 #define SC_ML_FUNCTIONS_H
 
-#include "roles/driver/native/job.h"
+#include "job.h"
 
 sc_tree_expr sc_plan_vector_to_array(struct sc_planner *p, const sc_tree_expr *args, size_t n);
 sc_tree_expr sc_plan_array_to_vector(struct sc_planner *p, const sc_tree_expr *args, size_t n);

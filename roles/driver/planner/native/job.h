@@ -7,7 +7,7 @@
 #define SC_DRIVER_NATIVE_JOB_H
 
 #include "roles/common/native/native.h"
-#include "roles/driver/connect/planner/step.h"
+#include "roles/driver/planner/step.h"
 
 /* Whoever calls an algorithm calls this first, so that the DataFrames that it analyzes can be kept (keep.h). */
 struct sc_error *sc_job_begin(struct sc_planner *p);

@@ -1,5 +1,5 @@
 /* The functions of pyspark.ml.functions. */
-#include "functions.h"
+#include "vectors.h"
 
 #include "roles/common/ml/arrays.h"
 

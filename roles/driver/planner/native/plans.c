@@ -1,7 +1,7 @@
 /* Native functions and constant queries as trees. */
 #include "job.h"
 #include "roles/common/native/bound.h"
-#include "roles/driver/connect/planner/keep.h"
+#include "roles/driver/planner/keep.h"
 
 /* ---- types ---- */
 

@@ -2,7 +2,7 @@
 #include "summarizer.h"
 
 #include "roles/common/ml/metrics/natives.h"
-#include "roles/driver/native/job.h"
+#include "job.h"
 
 #define METRICS_MAX 100u
 

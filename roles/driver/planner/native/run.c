@@ -2,7 +2,7 @@
 #include "job.h"
 #include "roles/common/native/bound.h"
 #include "roles/driver/cache/cache.h"
-#include "roles/driver/connect/planner/keep.h"
+#include "roles/driver/planner/keep.h"
 #include "roles/driver/session/vacate.h"
 
 struct sc_error *sc_job_begin(struct sc_planner *p) {

@@ -3,7 +3,7 @@
 #define SC_CONNECT_SOURCES_H
 
 #include "roles/driver/session/io.h"
-#include "../tree.h"
+#include "roles/driver/planner/tree.h"
 
 struct sc_plan_options { /* zero is empty */
     struct sc_option *v;
