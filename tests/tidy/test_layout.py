@@ -30,9 +30,9 @@ COMMON_ORDER = [
 RANK = {f"roles/common/{d}": i for i, row in enumerate(COMMON_ORDER) for d in row}
 # The calls upward: each registry and the prefix of the symbols that it lists.
 REGISTRIES = {"roles/common/expr/eval/kernel.c": "sc_kernels_", "roles/common/native/bound.c": "sc_"}
-SESSION_PRIVATE = "roles/driver/session/private.h"
+SESSION_PRIVATE = "roles/driver/session/run.h"
 SESSION_FRIENDS = tuple(
-    f"roles/driver/{name}/" for name in ("session", "commands", "scripting", "cache", "tables", "streaming")
+    f"roles/driver/{name}/" for name in ("session", "commands", "scripting", "cache", "query", "tables", "streaming")
 )
 FILES_MAX = 36  # source files in one directory
 

@@ -1,7 +1,7 @@
 /* Hands the accumulator updates of a job to the action that started it. */
 #include "private.h"
 #include "roles/common/plan/stateful.h"
-#include "side.h"
+#include "side_data.h"
 
 struct sc_app *sc_app_of_runner(struct sc_runner *r) {
     return r->retain == sc_app_retain ? SC_CONTAINER_OF(r, struct sc_app, runner) : NULL;

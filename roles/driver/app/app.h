@@ -11,7 +11,7 @@
 #include "net/secure/keys.h"
 #include "roles/common/conf/conf.h"
 #include "roles/common/shuffle/segment.h"
-#include "roles/driver/session/runner.h"
+#include "runner.h"
 #include "roles/driver/scheduler/scheduler.h"
 
 struct sc_app;

@@ -6,7 +6,7 @@
 #include "private.h"
 #include "roles/common/proto/artifacts.h"
 #include "roles/common/storage/storage.h"
-#include "side.h"
+#include "side_data.h"
 
 struct shared_file {
     size_t count;

@@ -5,7 +5,7 @@
 #include "private.h"
 #include "roles/common/conf/redact.h"
 #include "roles/common/value/string/regex.h"
-#include "roles/driver/session/redaction.h"
+#include "redaction.h"
 
 #define VALUE_BYTES_MAX ((size_t)16 << 10)
 

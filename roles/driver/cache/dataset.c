@@ -4,7 +4,7 @@
 #include "reuse.h"
 #include "roles/driver/compiler/optimizer/stats.h"
 #include "roles/driver/compiler/pinning/pinning.h"
-#include "roles/driver/session/ranges.h"
+#include "ranges.h"
 #include "roles/driver/tables/provider.h"
 #include "snapshot.h"
 

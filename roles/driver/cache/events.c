@@ -4,7 +4,7 @@
 
 #include "private.h"
 #include "roles/common/conf/redact.h"
-#include "roles/driver/app/side.h"
+#include "roles/driver/app/side_data.h"
 #include "snapshot.h"
 
 #define NAME_BYTES_MAX ((size_t)1024)

@@ -5,7 +5,7 @@
 #ifndef SC_CACHE_FILE_INDEX_H
 #define SC_CACHE_FILE_INDEX_H
 
-#include "roles/driver/session/private.h"
+#include "roles/driver/session/run.h"
 
 /* If *rel is of such files, replaces it by a copy with an index. The statement has listed it just now: it is the last
  * of its reads, and what the statement has held since `first_held` keeps it. */

@@ -4,7 +4,7 @@
 
 #include "cache.h"
 #include "dataset.h"
-#include "roles/driver/session/private.h"
+#include "roles/driver/session/run.h"
 
 struct sc_cached_plan { /* analyzed */
     const struct sc_logical *root;

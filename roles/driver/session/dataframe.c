@@ -1,6 +1,6 @@
 #include "dataframe.h"
 
-#include "private.h"
+#include "run.h"
 #include "roles/driver/cache/cache.h"
 
 static void release(struct sc_shared *s) {

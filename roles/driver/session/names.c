@@ -1,4 +1,4 @@
-#include "private.h"
+#include "run.h"
 #include "roles/common/value/string/regex.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/storage.h"

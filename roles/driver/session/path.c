@@ -1,6 +1,6 @@
 /* SET PATH: the schemas in which names without one are looked up. An entry is written as current_path() shows it; the current schema, which
  * may change, is an empty one. Entries stand on lines of their own. */
-#include "private.h"
+#include "run.h"
 
 typedef SC_VEC(struct sc_str) entries;
 

@@ -2,7 +2,7 @@
 
 #include "roles/common/plan/record.h"
 
-#include "private.h"
+#include "run.h"
 #include "roles/driver/compiler/python.h"
 
 struct sc_error *sc_run_python_call(struct sc_run *x, struct sc_str name, struct sc_str function_record,

@@ -1,5 +1,5 @@
 /* Results: a query's batches from its cursor, a command's rows made into batches. */
-#include "private.h"
+#include "run.h"
 
 #define ROWS 1024u
 

@@ -2,7 +2,7 @@
 
 #include <unistd.h>
 
-#include "private.h"
+#include "run.h"
 #include "roles/common/conf/storage.h"
 #include "roles/driver/cache/cache.h"
 #include "roles/driver/commit/directory.h"

@@ -6,7 +6,7 @@
 #define SC_DRIVER_SESSION_H
 
 #include "roles/driver/catalog/catalog.h"
-#include "runner.h"
+#include "roles/driver/app/runner.h"
 
 /* What a session works with; all of it outlives the session. */
 struct sc_session_env {

@@ -1,6 +1,6 @@
 /* SET and RESET. */
-#include "private.h"
-#include "redaction.h"
+#include "run.h"
+#include "roles/driver/app/redaction.h"
 #include "roles/common/column/collation.h"
 #include "roles/common/conf/flag.h"
 #include "roles/common/conf/ignored.h"

@@ -1,6 +1,6 @@
 #include "sharing.h"
 
-#include "private.h"
+#include "run.h"
 #include "roles/driver/tables/python/registry.h"
 
 bool sc_session_can_yield(const struct sc_session *s) {

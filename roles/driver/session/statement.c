@@ -1,6 +1,6 @@
 #include "statement.h"
 
-#include "private.h"
+#include "run.h"
 
 struct sc_error *sc_session_statement(struct sc_session *s, const struct sc_cancel *cancel, struct sc_str text,
                                       struct sc_error *(*fn)(struct sc_run *x, void *arg), void *arg) {

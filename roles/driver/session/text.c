@@ -1,5 +1,5 @@
 /* A statement's text before it is parsed: where it ends, and the variables in it. */
-#include "private.h"
+#include "run.h"
 #include "roles/driver/compiler/parser/lexer.h"
 
 #define DEPTH_MAX 40u                   /* of variables in the values of variables */

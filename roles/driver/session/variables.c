@@ -1,5 +1,5 @@
 /* Variables of the session and of scripts: DECLARE, SET VARIABLE, DROP TEMPORARY VARIABLE. */
-#include "private.h"
+#include "run.h"
 #include "roles/common/expr/cast.h"
 #include "roles/common/expr/eval/program.h"
 

@@ -4,7 +4,7 @@
 #include "files/files.h"
 #include "kafka/kafka.h"
 #include "python/python.h"
-#include "roles/driver/commands/dml/write.h"
+#include "roles/driver/commands/shared.h"
 
 const struct sc_provider *sc_provider_of(const struct sc_run *x, struct sc_str format) {
     if (sc_str_ieqc(format, SC_KAFKA_FORMAT))

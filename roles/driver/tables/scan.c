@@ -1,7 +1,7 @@
 /* The step between the optimizer and the physical planner in which providers choose the splits of their scans. */
 #include "provider.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
-#include "roles/driver/session/private.h"
+#include "roles/driver/session/run.h"
 
 struct walk {
     struct sc_run *x;

@@ -3,7 +3,7 @@
 #define SC_STREAMING_SINK_H
 
 #include "roles/driver/streaming/query.h"
-#include "roles/driver/session/private.h"
+#include "roles/driver/session/run.h"
 
 struct sc_stream_sink {            /* the first member of a sink's state */
     const char *description;       /* as in Spark's progress reports */

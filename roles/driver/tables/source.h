@@ -7,7 +7,7 @@
 #define SC_STREAMING_SOURCE_H
 
 #include "roles/driver/streaming/query.h"
-#include "roles/driver/session/private.h"
+#include "roles/driver/session/run.h"
 
 struct sc_source_kind;
 

@@ -1,7 +1,7 @@
 /* ALTER, COMMENT ON and MSCK REPAIR: a table changes by a new description of it in the place of the old one. */
 #include "roles/common/value/datetime/zone.h"
 #include "roles/common/formats/scan/folders.h"
-#include "roles/driver/commands/dml/write.h"
+#include "roles/driver/commands/shared.h"
 #include "roles/driver/tables/provider.h"
 
 struct alter {

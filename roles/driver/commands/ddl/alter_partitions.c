@@ -4,7 +4,7 @@
 #include "base/map.h"
 #include "roles/common/storage/partition.h"
 #include "roles/common/storage/path.h"
-#include "roles/driver/commands/dml/write.h"
+#include "roles/driver/commands/shared.h"
 
 struct alter {
     struct sc_run *x;

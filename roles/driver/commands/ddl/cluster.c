@@ -1,7 +1,7 @@
 /* CLUSTER BY: which columns rows should lie together by. Kept and shown as Spark does for tables of files, whose files are not arranged by it. */
 #include "base/json.h"
 #include "roles/common/serde/forms.h"
-#include "roles/driver/commands/dml/write.h"
+#include "roles/driver/commands/shared.h"
 
 #define PROPERTY "clusteringColumns" /* [["a"],["s","x"]] */
 

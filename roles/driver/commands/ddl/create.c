@@ -7,7 +7,7 @@
 #include "roles/common/storage/path.h"
 #include "roles/driver/compiler/python.h"
 #include "roles/driver/tables/files/serde.h"
-#include "roles/driver/commands/dml/write.h"
+#include "roles/driver/commands/shared.h"
 #include "roles/driver/tables/provider.h"
 
 #define DROPPED "_dropped" /* in a table's folder: release 0.1.0 was dropping the table */

@@ -1,7 +1,7 @@
 /* DROP of schemas, tables and views. Only the files of managed tables are removed. */
 #include "roles/common/storage/path.h"
 #include "roles/common/conf/flag.h"
-#include "roles/driver/commands/dml/write.h"
+#include "roles/driver/commands/shared.h"
 
 static struct sc_error *add_table(struct sc_run *x, const struct sc_table *t, struct sc_change *change) {
     SC_TRY_ALLOC(sc_vec_push(x->a, &change->entries, ((struct sc_entry){SC_ENTRY_TABLE, t->schema, t->name})));

@@ -2,7 +2,7 @@
 #include "roles/common/expr/eval/program.h"
 #include "roles/common/storage/partition.h"
 #include "roles/common/storage/path.h"
-#include "roles/driver/commands/dml/write.h"
+#include "roles/driver/commands/shared.h"
 
 /* With `as_text`, a number is read as its text would be: 3.5 is no INT. */
 static struct sc_error *value_text(struct sc_run *x, const struct sc_ast_expr *value, const struct sc_type *type,

@@ -1,5 +1,5 @@
 /* INSERT and TRUNCATE. */
-#include "write.h"
+#include "roles/driver/commands/shared.h"
 
 #include "roles/common/conf/storage.h"
 #include "roles/common/formats/options/options.h"

@@ -2,7 +2,7 @@
 #include "roles/common/storage/partition.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/storage.h"
-#include "write.h"
+#include "roles/driver/commands/shared.h"
 
 #define COPY_BYTES ((size_t)1 << 20)
 #define KEPT_NAME_BYTES 150u /* leaves room for the commit's own prefix in a file name */

@@ -7,9 +7,9 @@
 #include "roles/driver/cache/file_index.h"
 #include "roles/driver/commit/uuid.h"
 #include "roles/driver/compiler/parser/clauses.h"
-#include "roles/driver/session/io.h"
+#include "roles/driver/commands/io.h"
 #include "roles/driver/tables/provider.h"
-#include "write.h"
+#include "roles/driver/commands/shared.h"
 
 /* ---- what the DataFrame read ---- */
 

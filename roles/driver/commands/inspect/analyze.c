@@ -1,6 +1,6 @@
 /* ANALYZE TABLE: counts rows and values once, for the optimiser. */
 #include "roles/common/storage/path.h"
-#include "roles/driver/commands/dml/write.h"
+#include "roles/driver/commands/shared.h"
 #include "roles/driver/tables/provider.h"
 
 static struct sc_error *wanted_columns(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_table *t, bool *ret) {

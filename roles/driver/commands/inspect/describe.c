@@ -3,7 +3,7 @@
 
 #include "roles/common/conf/redact.h"
 #include "roles/common/storage/storage.h"
-#include "roles/driver/commands/dml/write.h"
+#include "roles/driver/commands/shared.h"
 #include "roles/common/column/collation.h"
 
 static const char *const table_info[] = {"col_name", "data_type", "~comment", NULL};

@@ -4,7 +4,7 @@
 #include "base/json.h"
 #include "roles/common/conf/redact.h"
 #include "roles/common/column/collation.h"
-#include "roles/driver/commands/dml/write.h"
+#include "roles/driver/commands/shared.h"
 
 /* ---- members ---- */
 

@@ -2,7 +2,7 @@
 #include "roles/common/conf/redact.h"
 #include "roles/common/expr/function.h"
 #include "roles/driver/tables/files/serde.h"
-#include "roles/driver/commands/dml/write.h"
+#include "roles/driver/commands/shared.h"
 #include "roles/driver/compiler/python.h"
 
 static bool has_old_columns(const struct sc_run *x) {

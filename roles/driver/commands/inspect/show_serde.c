@@ -2,7 +2,7 @@
 #include "roles/common/conf/redact.h"
 #include "roles/common/column/collation.h"
 #include "roles/driver/tables/files/serde.h"
-#include "roles/driver/commands/dml/write.h"
+#include "roles/driver/commands/shared.h"
 
 static void put(struct sc_buf *b, const char *text) {
     sc_put_bytes(b, text, strlen(text));

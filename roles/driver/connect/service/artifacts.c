@@ -10,7 +10,7 @@
 #include "roles/common/plan/record.h"
 #include "roles/common/proto/artifacts.h"
 #include "roles/common/storage/storage.h"
-#include "roles/driver/app/side.h"
+#include "roles/driver/app/side_data.h"
 #include "service.h"
 
 #define NAME_BYTES_MAX 1024u

@@ -1,5 +1,5 @@
 /* ExecutePlan: a relation, or one of the commands. */
-#include "roles/driver/app/side.h"
+#include "roles/driver/app/side_data.h"
 #include "roles/driver/cache/action.h"
 #include "roles/driver/connect/commands/caching.h"
 #include "roles/driver/connect/commands/commands.h"

@@ -2,8 +2,8 @@
 #include "persist.h"
 
 #include "registry.h"
-#include "roles/driver/session/io.h"
-#include "roles/driver/session/vacate.h"
+#include "roles/driver/commands/io.h"
+#include "roles/driver/session/output_directory.h"
 
 #define NESTING_MAX 16u
 

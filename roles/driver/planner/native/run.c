@@ -3,7 +3,7 @@
 #include "roles/common/native/bound.h"
 #include "roles/driver/cache/cache.h"
 #include "roles/driver/planner/keep.h"
-#include "roles/driver/session/vacate.h"
+#include "roles/driver/session/output_directory.h"
 
 struct sc_error *sc_job_begin(struct sc_planner *p) {
     return sc_plan_own_trees(p, p);

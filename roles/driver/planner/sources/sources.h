@@ -2,7 +2,7 @@
 #ifndef SC_CONNECT_SOURCES_H
 #define SC_CONNECT_SOURCES_H
 
-#include "roles/driver/session/io.h"
+#include "roles/driver/commands/io.h"
 #include "roles/driver/planner/tree.h"
 
 struct sc_plan_options { /* zero is empty */

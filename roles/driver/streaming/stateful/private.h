@@ -4,9 +4,9 @@
 
 #include "roles/common/plan/explain.h"
 #include "roles/common/plan/stateful.h"
-#include "roles/driver/app/side.h"
+#include "roles/driver/app/side_data.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
-#include "roles/driver/session/private.h"
+#include "roles/driver/session/run.h"
 #include "stateful.h"
 
 struct sc_stateful_operator {

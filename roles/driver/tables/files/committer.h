@@ -2,7 +2,7 @@
 #ifndef SC_SESSION_COMMITTER_H
 #define SC_SESSION_COMMITTER_H
 
-#include "roles/driver/commands/dml/write.h"
+#include "roles/driver/commands/shared.h"
 
 /* Lets the conflict mode of S3A's staging committers decide what `o` replaces. STORAGE_SETTING where it cannot. */
 struct sc_error *sc_committer_apply_conflict_mode(struct sc_run *x, struct sc_output *o);

@@ -5,7 +5,7 @@
 #include "roles/common/value/datetime/zone.h"
 #include "deferred.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
-#include "roles/driver/session/private.h"
+#include "roles/driver/session/run.h"
 
 struct pruner {
     struct sc_partition_filter base;

@@ -4,7 +4,7 @@
 #include "roles/common/formats/scan/prune.h"
 #include "roles/common/serde/forms.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
-#include "roles/driver/session/private.h"
+#include "roles/driver/session/run.h"
 
 static struct sc_error *open_table(struct sc_run *x, const struct sc_table *t, const struct sc_relation **ret) {
     if (sc_table_is_provided(t)) /* by a provider that this session lacks */

@@ -1,4 +1,4 @@
-#include "roles/driver/commands/dml/write.h"
+#include "roles/driver/commands/shared.h"
 
 #include "committer.h"
 #include "roles/common/conf/storage.h"

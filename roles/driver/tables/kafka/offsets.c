@@ -2,7 +2,7 @@
 
 #include "base/json.h"
 #include "kafka.h"
-#include "roles/driver/session/private.h"
+#include "roles/driver/session/run.h"
 
 static int compare(const void *left, const void *right) {
     const struct sc_kafka_offset *l = left, *r = right;

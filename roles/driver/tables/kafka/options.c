@@ -1,6 +1,6 @@
 #include "kafka.h"
 #include "roles/common/value/string/regex.h"
-#include "roles/driver/session/private.h"
+#include "roles/driver/session/run.h"
 
 #define PREFIX "kafka."
 #define COMMON_OPTIONS                                                                                               \

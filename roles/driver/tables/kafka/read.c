@@ -4,7 +4,7 @@
 #include "roles/common/formats/options/options.h"
 #include "roles/common/plan/payload.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
-#include "roles/driver/session/private.h"
+#include "roles/driver/session/run.h"
 
 /* A topic has no statistics, and must not pass for one that is small enough to broadcast. */
 #define ASSUMED_ROWS 10000000u

@@ -1,7 +1,7 @@
 /* At least once: a batch that is run again after a failure is sent again. */
 #include "roles/driver/tables/sink.h"
 
-#include "roles/driver/commands/dml/write.h"
+#include "roles/driver/commands/shared.h"
 #include "kafka.h"
 
 struct kafka_sink {

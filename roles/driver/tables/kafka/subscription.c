@@ -2,7 +2,7 @@
  * end, so a reply that lacks something which the query knows of is not believed at once. */
 #include "kafka.h"
 #include "roles/common/value/string/regex.h"
-#include "roles/driver/session/private.h"
+#include "roles/driver/session/run.h"
 
 static bool is_named(const struct sc_kafka_options *o, const struct sc_kafka_offset *partition) {
     if (o->assigned.n)

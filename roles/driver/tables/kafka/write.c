@@ -1,4 +1,4 @@
-#include "roles/driver/commands/dml/write.h"
+#include "roles/driver/commands/shared.h"
 
 #include "kafka.h"
 #include "roles/common/formats/options/options.h"

@@ -1,6 +1,6 @@
 #include "registry.h"
 
-#include "roles/driver/session/private.h"
+#include "roles/driver/session/run.h"
 
 #define SOURCES_MAX 1000u
 

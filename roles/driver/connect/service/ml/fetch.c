@@ -1,7 +1,7 @@
 /* Fetch: a chain of method calls on a model, a summary or the client's helper object. */
 #include "ml.h"
 #include "roles/driver/ml/metrics/predictor.h"
-#include "roles/driver/session/vacate.h"
+#include "roles/driver/session/output_directory.h"
 
 #define HELPER_ID "______ML_CONNECT_HELPER______"
 #define CHAIN_MAX 8u

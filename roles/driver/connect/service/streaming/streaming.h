@@ -4,7 +4,7 @@
 
 #include <sys/types.h>
 
-#include "roles/driver/app/side.h"
+#include "roles/driver/app/side_data.h"
 #include "roles/driver/connect/service/service.h"
 #include "roles/driver/streaming/query.h"
 

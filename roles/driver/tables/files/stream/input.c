@@ -6,7 +6,7 @@
 #include "roles/common/storage/glob.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/tables/files/serde.h"
-#include "roles/driver/session/io.h"
+#include "roles/driver/commands/io.h"
 #include "roles/driver/tables/options.h"
 #include "roles/driver/tables/provider.h"
 

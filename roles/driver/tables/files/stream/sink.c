@@ -3,7 +3,7 @@
 #include "net/store/store.h"
 #include "roles/common/formats/names.h"
 #include "roles/common/storage/path.h"
-#include "roles/driver/commands/dml/write.h"
+#include "roles/driver/commands/shared.h"
 #include "roles/driver/compiler/analyzer/types/coerce.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"

@@ -5,7 +5,7 @@
 #ifndef SC_SESSION_RANGES_H
 #define SC_SESSION_RANGES_H
 
-#include "roles/driver/cache/dataset.h"
+#include "dataset.h"
 
 /* Replaces each range repartitioning of an optimized plan, whose datasets are bound, by one by id. Those in the step of
  * a recursion stay: their input cannot run alone. With SC_READ_AS_IS no job runs and the plan, which then has no

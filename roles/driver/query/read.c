@@ -1,13 +1,13 @@
 /* DataFrameReader.load: a DataFrame over the files that some paths have now, or over another provider's table. */
 #include "base/json.h"
-#include "io.h"
+#include "roles/driver/commands/io.h"
 #include "roles/common/formats/names.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/storage/glob.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/cache/file_index.h"
 #include "roles/driver/tables/files/deferred.h"
-#include "roles/driver/commands/dml/write.h"
+#include "roles/driver/commands/shared.h"
 #include "roles/driver/compiler/analyzer/types/coerce.h"
 #include "roles/driver/tables/provider.h"
 

@@ -2,7 +2,7 @@
 #ifndef SC_SESSION_WRITE_H
 #define SC_SESSION_WRITE_H
 
-#include "roles/driver/session/private.h"
+#include "roles/driver/session/run.h"
 #include "roles/driver/tables/files/partitions.h"
 #include "roles/driver/commit/commit.h"
 

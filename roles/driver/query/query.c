@@ -1,9 +1,9 @@
 /* Queries: analysed with the catalog's help, optimised, planned, run; or explained. */
-#include "private.h"
+#include "roles/driver/session/run.h"
 #include "roles/common/conf/redact.h"
 #include "roles/driver/scheduler/profile.h"
-#include "python_call.h"
-#include "ranges.h"
+#include "roles/driver/session/python_call.h"
+#include "roles/driver/cache/ranges.h"
 #include "roles/common/column/json.h"
 #include "roles/common/plan/adaptive.h"
 #include "roles/common/plan/explain.h"

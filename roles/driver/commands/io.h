@@ -3,7 +3,7 @@
 #ifndef SC_SESSION_IO_H
 #define SC_SESSION_IO_H
 
-#include "dataframe.h"
+#include "roles/driver/session/dataframe.h"
 
 struct sc_run; /* private.h */
 

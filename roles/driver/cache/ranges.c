@@ -2,7 +2,7 @@
  * tasks, and is the whole input if that is small. */
 #include "ranges.h"
 
-#include "private.h"
+#include "roles/driver/session/run.h"
 #include "roles/common/functions/misc/partition.h"
 #include "roles/driver/compiler/optimizer/stats.h"
 #include "roles/driver/compiler/shuffle.h"
