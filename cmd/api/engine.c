@@ -7,6 +7,7 @@
 #include "net/loop/pair.h"
 #include "roles/common/conf/machine.h"
 #include "roles/common/storage/storage.h"
+#include "roles/driver/cache/cache.h"
 #include "roles/executor/executor.h"
 #include "scratch.h"
 
@@ -139,7 +140,8 @@ static struct sc_error *start(struct sc_engine *e, const struct sc_conf *conf, c
         o.master = master;
         o.keys = e->keys;
     }
-    return sc_app_start(&o, &e->app);
+    SC_TRY(sc_app_start(&o, &e->app));
+    return sc_cache_new(sc_engine_runner(e), &sc_engine_runner(e)->cache);
 }
 
 struct sc_error *sc_engine_start(const struct sc_conf *conf, const struct sc_engine_options *options, struct sc_engine **ret) {
@@ -162,6 +164,7 @@ const char *sc_engine_local_dir(const struct sc_engine *e) { return e->dirs[0]; 
 
 void sc_engine_stop(struct sc_engine *e, bool failed) {
     if (!e) return;
+    if (e->app) sc_cache_free(sc_engine_runner(e)->cache);
     sc_app_stop(e->app, failed);
     sc_executor_free(e->executor);
     sc_stores_free(e->stores);

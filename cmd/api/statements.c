@@ -14,6 +14,7 @@
 #include "roles/common/formats/format.h"
 #include "hadoop.h"
 #include "roles/common/conf/storage.h"
+#include "roles/driver/dispatch/dispatch.h"
 
 /* Tables that outlive the application, as with Hive's metastore. */
 static struct sc_error *open_catalog(struct sc_client *c) {

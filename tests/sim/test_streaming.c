@@ -12,6 +12,8 @@
 #include "disk.h"
 #include "net/loop/loop.h"
 #include "roles/common/storage/path.h"
+#include "roles/driver/dispatch/dispatch.h"
+#include "roles/driver/query/query.h"
 #include "roles/driver/session/sharing.h"
 #include "roles/driver/streaming/query.h"
 #include "world.h"

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The shape of the tree: the order inside roles/common, what cmd/ includes, directory sizes, where unit tests live."""
+"""The shape of the tree: layers inside the roles, private headers, directory sizes, where unit tests live."""
 
 import os
 import re
@@ -27,13 +27,30 @@ COMMON_ORDER = [
     ["plan"],
     ["formats"],
 ]
-RANK = {f"roles/common/{d}": i for i, row in enumerate(COMMON_ORDER) for d in row}
+# Likewise roles/driver. "tables/*" is each provider by itself.
+DRIVER_ORDER = [
+    ["commit", "compiler", "scheduler"],
+    ["catalog", "cluster"],
+    ["app"],
+    ["session"],
+    ["scripting", "tables"],
+    ["cache"],
+    ["query"],
+    ["tables/files"],
+    ["commands", "streaming", "tables/*"],
+    ["planner"],
+    ["graph", "ml"],
+    ["dispatch"],
+    ["connect"],
+]
+ORDERS = {"roles/common/": COMMON_ORDER, "roles/driver/": DRIVER_ORDER}
+RANK = {role + d: i for role, order in ORDERS.items() for i, row in enumerate(order) for d in row}
 # The calls upward: each registry and the prefix of the symbols that it lists.
-REGISTRIES = {"roles/common/expr/eval/kernel.c": "sc_kernels_", "roles/common/native/bound.c": "sc_"}
-SESSION_PRIVATE = "roles/driver/session/run.h"
-SESSION_FRIENDS = tuple(
-    f"roles/driver/{name}/" for name in ("session", "commands", "scripting", "cache", "query", "tables", "streaming")
-)
+REGISTRIES = {
+    "roles/common/expr/eval/kernel.c": "sc_kernels_",
+    "roles/common/native/bound.c": "sc_",
+    "roles/driver/tables/provider.c": "sc_provider_",
+}
 FILES_MAX = 36  # source files in one directory
 
 
@@ -54,7 +71,7 @@ def includes(files):
 
 def calls(files):
     """[(file, the file that defines a symbol it uses)], from the object files: a declaration can hide a call."""
-    objects = {str(BUILD / "obj" / f[:-2]) + ".o": f for f in files if f.startswith("roles/common/") and f[-2:] == ".c"}
+    objects = {str(BUILD / "obj" / f[:-2]) + ".o": f for f in files if f.startswith(tuple(ORDERS)) and f[-2:] == ".c"}
     listing = subprocess.run(["nm", "-APg", *objects], capture_output=True, text=True, check=True, timeout=300).stdout
     rows = [(objects[m[1]], m[2], m[3]) for m in re.finditer(r"^(.+): (\S+) (\w)", listing, re.M)]
     home = {symbol: f for f, symbol, kind in rows if kind != "U"}
@@ -63,17 +80,22 @@ def calls(files):
 
 
 def layer(path):
-    return max((d for d in RANK if path.startswith(d + "/")), key=len, default=None)
+    """(its directory, the rank of that), or None."""
+    for d in Path(path).parents:
+        rank = RANK.get(str(d), RANK.get(f"{d.parent}/*"))
+        if rank is not None:
+            return d, rank
+    return None
 
 
 def check_order(edges):
     for user, used in edges:
-        if not (user.startswith("roles/common/") and used.startswith("roles/common/")):
+        if not any(user.startswith(role) and used.startswith(role) for role in ORDERS):
             continue
         above, below = layer(user), layer(used)
         if not above or not below:
-            yield f"{used if above else user}: its directory is not in COMMON_ORDER"
-        elif above != below and not used.endswith("/natives.def") and RANK[below] >= RANK[above]:
+            yield f"{used if above else user}: its directory is not in COMMON_ORDER or DRIVER_ORDER"
+        elif above != below and not used.endswith("/natives.def") and below[1] >= above[1]:
             yield f"{user} may not use {used}"
 
 
@@ -88,9 +110,9 @@ def check_cmd(edges):
         yield f"cmd/role-headers.txt lists {header}, which cmd/ does not include"
 
 
-def check_session(edges):
+def check_private(edges):
     for user, used in edges:
-        if used == SESSION_PRIVATE and not user.startswith(SESSION_FRIENDS):
+        if used.endswith("/private.h") and os.path.dirname(user) != os.path.dirname(used):
             yield f"{user} may not include {used}"
 
 
@@ -113,7 +135,10 @@ def check_planted(edges):
         "an include of a neighbour": check_order([("roles/common/serde/a.c", "roles/common/sketch/b.h")]),
         "an unknown directory": check_order([("roles/common/new/a.c", "roles/common/column/b.h")]),
         "an unlisted role header": check_cmd([*edges, ("cmd/cli/a.c", "roles/master/master.h")]),
-        "a private header": check_session([("roles/driver/catalog/a.c", SESSION_PRIVATE)]),
+        "a private header": check_private([("net/store/s3/a.c", "net/store/private.h")]),
+        "the catalog's use of a provider": check_order([("roles/driver/catalog/a.c", "roles/driver/tables/files/b.h")]),
+        "a command's use of Kafka": check_order([("roles/driver/commands/a.c", "roles/driver/tables/kafka/b.h")]),
+        "one provider's use of another": check_order([("roles/driver/tables/x/a.c", "roles/driver/tables/y/b.h")]),
         "a crowded directory": check_sizes([f"net/{i}.c" for i in range(FILES_MAX + 1)]),
         "a stray unit test": check_mirror(["driver/app"]),
     }
@@ -125,10 +150,10 @@ def main():
     edges = includes(files)
     unit = ROOT / "tests/unit"
     checks = {
-        "includes follow the order of roles/common": check_order(edges),
-        "calls follow the order of roles/common": check_order(calls(files)),
+        "includes follow the order of layers": check_order(edges),
+        "calls follow the order of layers": check_order(calls(files)),
         "cmd includes only the listed role headers": check_cmd(edges),
-        "the session's private header stays private": check_session(edges),
+        "private headers stay in their directories": check_private(edges),
         "directories are small": check_sizes(files),
         "unit tests mirror the tree": check_mirror(
             sorted({str(p.parent.relative_to(unit)) for p in unit.rglob("*.c")})

@@ -23,3 +23,8 @@ const struct sc_format *sc_format_find(struct sc_str name) {
         if (sc_str_ieqc(name, formats[i]->name)) return formats[i];
     return NULL;
 }
+
+bool sc_format_has(struct sc_str name, enum sc_format_flag flag) {
+    const struct sc_format *f = sc_format_find(name);
+    return f && f->flags & flag;
+}

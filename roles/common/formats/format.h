@@ -112,14 +112,35 @@ struct sc_file_writer {
     const struct sc_format *format;
 };
 
+/* What the driver and the executors may ask of a format, in place of its name. */
+enum sc_format_flag {
+    SC_FORMAT_COLUMNAR = 1 << 0,        /* a scan costs only the columns and nested fields that it reads */
+    SC_FORMAT_STATISTICS = 1 << 1,      /* inspect gives exact row counts, bounds and estimates of distinct values */
+    SC_FORMAT_ROW_INDEX = 1 << 2,       /* its reader fills in sc_reader_env.row_numbers */
+    SC_FORMAT_SELF_DESCRIBING = 1 << 3, /* each file states its schema, and so cannot be empty */
+    SC_FORMAT_SPARK_SCHEMA = 1 << 4,    /* its writer stores SC_SCHEMA_OPTION */
+    SC_FORMAT_PARTIAL_RECORDS = 1 << 5, /* it can skip nested fields, as far as its parse mode allows */
+    SC_FORMAT_POSITIONAL = 1 << 6,      /* its reader needs SC_WIDTH_OPTION */
+    SC_FORMAT_DEFAULTS = 1 << 7,        /* Spark lets its tables have DEFAULT values */
+    SC_FORMAT_CONVERTS_HIVE = 1 << 8,   /* Spark writes its Hive tables as data source tables, without Hive's rules */
+    SC_FORMAT_LINES = 1 << 9,           /* its only column is `value STRING` */
+    SC_FORMAT_WHOLE_FILES = 1 << 10,    /* a row is a file */
+    SC_FORMAT_GENERATED = 1 << 11,      /* internal: it has splits but no files */
+};
+
 struct sc_format {
     const char *name;
+    unsigned flags;            /* of enum sc_format_flag */
+    const char *package;       /* that Spark has it in, and that spark.jars.packages must name; NULL: none */
+    const char *merge_setting; /* the default of the option mergeSchema; NULL: none */
     /* Schema, splits and statistics of one file. */
     struct sc_error *(*inspect)(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_file_info *file,
                                 const struct sc_option *options, uint32_t n_options, struct sc_file_facts *ret);
     /* The schema that a table over these files has; NULL: that of the first file, as inspect told it. */
     struct sc_error *(*merge)(struct sc_arena *a, const struct sc_file_facts *files, uint32_t n, const struct sc_option *options, uint32_t n_options,
                               struct sc_schema *ret);
+    /* Appends the options that readers need of the table's schema. May be NULL. */
+    struct sc_error *(*complete_options)(struct sc_arena *a, const struct sc_schema *schema, bool is_declared, struct sc_option **options, uint32_t *n_options);
     /* Opens a reader for one split of a scan. It applies every filter of the scan exactly (pruning by statistics first),
      * converts file types to the scan's types, and gives null for columns that the file lacks. */
     struct sc_error *(*open)(const struct sc_scan *scan, const struct sc_split *split, const struct sc_reader_env *env,
@@ -158,5 +179,6 @@ struct sc_format {
 
 /* NULL when there is no such format ("parquet", "csv"; ASCII case ignored). */
 const struct sc_format *sc_format_find(struct sc_str name);
+bool sc_format_has(struct sc_str name, enum sc_format_flag flag); /* false if there is no such format */
 
 #endif

@@ -69,6 +69,7 @@ struct sc_split {
     struct sc_str partition; /* "a=1/b=2" where the path does not spell it; else empty */
     struct sc_str payload;   /* from the table's provider to the scan's reader; opaque to all between them */
     uint32_t number;         /* 1 + the partition that it is, if its scan is pinned or has stated partitions */
+    uint32_t affinity;       /* prefers the executor that last read a split with this key; 0: none. Not serialized */
     /* The rest is set only in sc_stage.splits. */
     uint32_t scan;            /* id of the node that reads it */
     uint32_t key_range;       /* from 1: splits with the same number are one task; 0: it is in no key range */

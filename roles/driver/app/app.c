@@ -3,8 +3,6 @@
 
 #include <unistd.h>
 
-#include "roles/driver/cache/cache.h"
-
 /* ---- the loop's side -------------------------------------------------------------------------------------------------- */
 
 static void publish(struct sc_app *a) {
@@ -139,7 +137,6 @@ static void flush_on_loop(void *arg) { sc_app_flush(arg); }
 static struct sc_error *start(struct sc_app *a) {
     SC_TRY(sc_loop_new(&a->loop));
     const struct sc_when started = now(a);
-    SC_TRY(sc_cache_new(&a->runner, &a->runner.cache));
     if (!a->o.master) snprintf(a->app_id, sizeof a->app_id, "local-%" PRId64, now(a).of_day / 1000);
     a->flush = (struct sc_hook){.fn = flush_on_loop, .arg = a};
     a->peers.message = on_message;
@@ -188,7 +185,6 @@ static void stop_on_loop(void *arg) {
 
 void sc_app_stop(struct sc_app *a, bool failed) {
     if (!a) return;
-    sc_cache_free(a->runner.cache);
     if (a->running) {
         a->stopping = failed;
         struct sc_post stop = {.fn = stop_on_loop, .arg = a};

@@ -6,7 +6,6 @@
 #include "base/error.h"
 
 struct sc_execution;
-struct sc_session;
 
 /* Spark's local properties. Each may be zero; all are borrowed. */
 struct sc_job_properties {
@@ -30,11 +29,7 @@ struct sc_job_origin {
     const char *description;    /* NULL: the owner's */
 };
 
-/* Statements that begin from now on get the owner's properties. If it has a text, their jobs are also its own, except
- * those of SQL statements. It is borrowed until the next call, and may be NULL. */
-void sc_session_set_owner(struct sc_session *s, struct sc_job_owner *owner);
-
-/* Frees it; NULL is fine. `why`, NULL after success, stays the caller's. Implemented by roles/driver/app. */
+/* Frees it; NULL is fine. `why`, NULL after success, stays the caller's. */
 void sc_execution_end(struct sc_execution *x, const struct sc_error *why);
 
 #endif

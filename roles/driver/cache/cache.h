@@ -10,7 +10,7 @@
 
 #include "roles/driver/session/dataframe.h"
 
-struct sc_run; /* session/private.h */
+struct sc_run; /* session/run.h */
 
 struct sc_storage_level { /* Spark's; with neither disk nor memory it is NONE */
     bool use_disk, use_memory, use_off_heap, deserialized;

@@ -3,6 +3,7 @@
 #include "file_index.h"
 #include "private.h"
 #include "roles/driver/compiler/analyzer/analyzer.h"
+#include "roles/driver/session/dispatcher.h"
 
 /* With its hidden columns, as the plans that are built on it contain it. */
 static struct sc_cached_plan plan_of(const struct sc_resolved *r) {
@@ -121,7 +122,7 @@ static struct sc_error *create_view(struct sc_run *x, const struct sc_ast_statem
         .query_text = s->cache.query_text,
     };
     x->caches = true;
-    SC_TRY(sc_run_create(x, view));
+    SC_TRY(x->s->dispatcher->run(x, view));
     x->facts.n = 0; /* its name may have meant a table until now */
     return NULL;
 }

@@ -17,7 +17,7 @@
 #include "fingerprint.h"
 #include "roles/driver/session/dataframe.h"
 
-struct sc_run; /* session/private.h */
+struct sc_run; /* session/run.h */
 
 enum sc_lineage_kind {
     SC_LINEAGE_PLAN,

@@ -2,6 +2,7 @@
 
 #include "private.h"
 #include "roles/driver/compiler/analyzer/relation/origin.h"
+#include "roles/driver/tables/provider.h"
 
 struct listing {
     struct sc_shared shared;
@@ -55,6 +56,8 @@ struct sc_error *sc_file_index_attach(struct sc_run *x, uint32_t first_held, con
     const struct sc_table *t = (*rel)->table;
     struct sc_hold *held = &x->r->hold;
     if (!t || (t->schema.n && !t->temporary) || !x->s->env.runner->cache || !x->scope.txn || !x->txn.reads.n)
+        return NULL;
+    if (!(*rel)->provider->list)
         return NULL;
     struct sc_file_index *index = sc_shared_new(sizeof *index, release);
     SC_TRY_ALLOC(index);
@@ -113,11 +116,11 @@ static struct sc_error *declare_columns(struct sc_arena *a, const struct sc_rela
 static struct sc_error *list(struct sc_run *x, const struct sc_relation *was, struct listing *l) {
     struct sc_table t = *was->table;
     const size_t n_reads = x->txn.reads.n;
-    struct sc_error *e = sc_catalog_relation(x->s->env.catalog, &x->scope, &l->hold, &t, &l->relation);
+    struct sc_error *e = was->provider->list(x, &l->hold, &t, &l->relation);
     if (e ? e->cls == SC_E_UNABLE_TO_INFER_SCHEMA : !has_columns_of(l->relation, was)) {
         sc_error_free(e);
         SC_TRY(declare_columns(x->a, was, &t));
-        e = sc_catalog_relation(x->s->env.catalog, &x->scope, &l->hold, &t, &l->relation);
+        e = was->provider->list(x, &l->hold, &t, &l->relation);
     }
     if (!e)
         take_last_read(x, l);

@@ -4,7 +4,7 @@
 #include <pthread.h>
 
 #include "base/vec.h"
-#include "roles/driver/tables/files/relations.h"
+#include "caches.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/path.h"
 #include "warehouse.h"
@@ -16,11 +16,11 @@ struct schema {
 };
 
 struct sc_catalog {
-    pthread_mutex_t lock;  /* of what follows, but the cache, which has its own */
+    pthread_mutex_t lock;  /* of what follows, but the caches, which have their own */
     struct schema **v;     /* sorted by name */
     uint32_t n, cap;
     struct sc_table_set global_temp;
-    struct sc_relation_cache *relations;
+    struct sc_catalog_caches caches;
     struct sc_warehouse warehouse; /* has its own locks too */
     struct sc_function_set functions;
 };
@@ -38,8 +38,8 @@ struct sc_error *sc_catalog_new(struct sc_catalog **ret) {
         free(c);
         return e;
     }
-    e = sc_relation_cache_new(&c->relations);
-    if (!e) e = sc_catalog_create_schema(c, &(struct sc_schema_info){.name = SC_STR("default"), .comment = SC_STR("default database")}, false);
+    c->caches.lock = (pthread_mutex_t)PTHREAD_MUTEX_INITIALIZER;
+    e = sc_catalog_create_schema(c, &(struct sc_schema_info){.name = SC_STR("default"), .comment = SC_STR("default database")}, false);
     if (e) sc_catalog_free(c);
     else *ret = c;
     return e;
@@ -57,7 +57,7 @@ void sc_catalog_free(struct sc_catalog *c) {
     for (uint32_t i = 0; i < c->n; i++) schema_free(c->v[i]);
     free(c->v);
     sc_table_set_free(&c->global_temp);
-    sc_relation_cache_free(c->relations);
+    sc_catalog_caches_destroy(&c->caches);
     sc_warehouse_destroy(&c->warehouse);
     sc_function_set_free(&c->functions);
     pthread_mutex_destroy(&c->lock);
@@ -260,13 +260,8 @@ struct sc_error *sc_catalog_find(struct sc_catalog *c, const struct sc_scope *s,
     return !t && information ? sc_information_view(c, s, hold, name, ret) : e;
 }
 
-struct sc_error *sc_catalog_relation(struct sc_catalog *c, const struct sc_scope *s, struct sc_hold *hold, const struct sc_table *t,
-                                     const struct sc_relation **ret) {
-    return sc_relation_cache_get(c->relations, s, hold, t, ret);
-}
-
-void sc_catalog_refresh(struct sc_catalog *c) {
-    sc_relation_cache_refresh(c->relations);
+struct sc_catalog_caches *sc_catalog_caches(struct sc_catalog *c) {
+    return &c->caches;
 }
 
 /* ---- on disk ---- */
@@ -334,7 +329,7 @@ static struct sc_error *view_fact(struct sc_arena *a, const struct sc_table *t, 
 }
 
 /* The files with the table's options and those that the query gives, which may not differ where both say something. */
-static struct sc_error *files_fact(struct sc_catalog *c, const struct sc_scope *s, struct sc_arena *a, struct sc_hold *hold, const struct sc_table *t, struct sc_fact *ret) {
+static struct sc_error *files_fact(const struct sc_scope *s, struct sc_arena *a, const struct sc_table *t, struct sc_fact *ret) {
     const struct sc_fact_request *what = &ret->what;
     struct sc_table with = *t;
     ret->kind = SC_FACT_RELATION;
@@ -350,9 +345,7 @@ static struct sc_error *files_fact(struct sc_catalog *c, const struct sc_scope *
         memcpy(with.options + t->n_options, what->options, what->n_options * sizeof *what->options);
         with.n_options += what->n_options;
     }
-    if (s->open)
-        return s->open(s->open_arg, &with, &ret->relation);
-    return sc_relation_cache_get(c->relations, s, hold, &with, &ret->relation);
+    return s->open(s->open_arg, &with, &ret->relation);
 }
 
 /* What is wrong with files that a query names by their path, Spark says in one class. */
@@ -372,7 +365,7 @@ struct sc_error *sc_catalog_fact(struct sc_catalog *c, const struct sc_scope *s,
         if (what->n_parts != 2 || !sc_format_find(parts[0])) return NULL;
         struct sc_table files = {.format = parts[0], .path = parts[1], .external = true};
         SC_TRY(sc_storage_locate(a, s->env->storage, &files.path));
-        return not_such_files(files_fact(c, s, a, hold, &files, ret), parts[0]);
+        return not_such_files(files_fact(s, a, &files, ret), parts[0]);
     }
     struct sc_scope scope = *s;
     if (what->schema.n) scope.path = what->schema; /* of the view that the name stands in */
@@ -381,7 +374,7 @@ struct sc_error *sc_catalog_fact(struct sc_catalog *c, const struct sc_scope *s,
     struct sc_error *e = sc_catalog_find(c, &scope, hold, parts, what->n_parts, &t);
     if (!e && t) {
         ret->of_session = !t->schema.n;
-        e = t->is_view ? view_fact(a, t, ret) : files_fact(c, s, a, hold, t, ret);
+        e = t->is_view ? view_fact(a, t, ret) : files_fact(s, a, t, ret);
     }
     if (!e && t && t->is_view)
         e = sc_txn_note_read(s->txn, t, 0);

@@ -175,8 +175,7 @@ struct sc_scope {
     const struct sc_conf *conf;
     const struct sc_reader_env *env; /* to look into files with */
     struct sc_txn *txn;              /* the statement's; NULL: files are listed without locks */
-    /* Asks a table's provider for its relation, with `open_arg`; sc_catalog_fact's arena and hold own the answer.
-     * NULL: every table is one of files. */
+    /* Asks a table's provider for its relation, with `open_arg`; sc_catalog_fact's arena and hold own the answer. */
     struct sc_error *(*open)(void *arg, const struct sc_table *t, const struct sc_relation **ret);
     void *open_arg;
     /* For remote storage. */
@@ -185,18 +184,9 @@ struct sc_scope {
     bool reads_few_partitions;   /* of those in the table's directory */
 };
 
-/* Is there such a format, and is it switched on? Avro's files want the package that Spark has them in. */
-struct sc_error *sc_catalog_check_format(const struct sc_conf *conf, struct sc_str format);
-
 /* The table or view that 1 to 3 parts name; *ret NULL when there is none. Held by `hold`. */
 struct sc_error *sc_catalog_find(struct sc_catalog *c, const struct sc_scope *s, struct sc_hold *hold, const struct sc_str *parts,
                                  uint32_t n, const struct sc_table **ret);
-/* What the files of a table hold. Listed each time, looked into when they changed. Held by `hold`. */
-struct sc_error *sc_catalog_relation(struct sc_catalog *c, const struct sc_scope *s, struct sc_hold *hold, const struct sc_table *t,
-                                     const struct sc_relation **ret);
-/* Looks at the remote paths of all these tables at once, and sets s->probes, for sc_catalog_fact on each of them. */
-struct sc_error *sc_catalog_probe(struct sc_catalog *c, struct sc_scope *s, struct sc_arena *a, struct sc_hold *hold,
-                                  const struct sc_fact_request *needs, uint32_t n);
 void sc_catalog_refresh(struct sc_catalog *c); /* files may have changed unnoticed */
 /* Answers the analyzer's question; what it refers to is in `a` or held by `hold`. */
 struct sc_error *sc_catalog_fact(struct sc_catalog *c, const struct sc_scope *s, struct sc_arena *a, struct sc_hold *hold,
@@ -204,10 +194,5 @@ struct sc_error *sc_catalog_fact(struct sc_catalog *c, const struct sc_scope *s,
 
 /* Private to the folder. */
 struct sc_table *sc_table_copy(const struct sc_table *t); /* deep, with one reference; NULL: out of memory */
-struct sc_relation_cache;
-struct sc_error *sc_relation_cache_new(struct sc_relation_cache **ret);
-void sc_relation_cache_free(struct sc_relation_cache *c);
-struct sc_error *sc_relation_cache_get(struct sc_relation_cache *c, const struct sc_scope *s, struct sc_hold *hold, const struct sc_table *t,
-                                       const struct sc_relation **ret);
 
 #endif

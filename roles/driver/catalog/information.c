@@ -87,7 +87,7 @@ static struct sc_error *columns(struct rows *r, const struct sc_table *t) {
     const struct sc_relation *files;
     for (uint32_t i = 0; i < t->n_columns; i++) column(r, t, &t->columns[i], i, t->n_columns);
     if (t->n_columns || t->is_view) return NULL;
-    struct sc_error *e = sc_catalog_relation(r->catalog, r->scope, r->hold, t, &files);
+    struct sc_error *e = r->scope->open(r->scope->open_arg, t, &files);
     for (uint32_t i = 0; !e && i < files->schema.n; i++)
         column(r, t, &(struct sc_table_column){files->schema.fields[i].name, files->schema.fields[i].type, true}, i, files->schema.n);
     if (e && e->cls != SC_E_PATH_NOT_FOUND && e->cls != SC_E_UNABLE_TO_INFER_SCHEMA) return e;

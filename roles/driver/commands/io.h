@@ -1,29 +1,9 @@
-/* What DataFrameReader, DataFrameWriter and spark.catalog ask of a session beyond its statements. The functions follow
+/* What DataFrameWriter and spark.catalog ask of a session beyond its statements. The functions follow
  * session.h, and borrow their arguments unless they say otherwise. */
-#ifndef SC_SESSION_IO_H
-#define SC_SESSION_IO_H
+#ifndef SC_COMMANDS_IO_H
+#define SC_COMMANDS_IO_H
 
 #include "roles/driver/session/dataframe.h"
-
-struct sc_run; /* private.h */
-
-/* ---- read_files.c ---- */
-
-struct sc_file_source {
-    struct sc_str format;
-    const struct sc_type *schema; /* a struct; NULL: it is inferred */
-    uint32_t n_paths, n_options;
-    const struct sc_str *paths; /* of files or directories, or globs */
-    const struct sc_option *options;
-};
-
-/* Makes the empty DataFrame read the files that there are now, and analyzes it. `from` points into df's arena. */
-struct sc_error *sc_session_read_files(struct sc_session *s, struct sc_dataframe *df, const struct sc_file_source *from,
-                                       const struct sc_cancel *cancel);
-/* The table that those files are, in the statement's arena. It has columns only if `from` has a schema. */
-struct sc_error *sc_run_table_of_files(struct sc_run *x, const struct sc_file_source *from, struct sc_table *ret);
-/* Warns about the options that `format` ignores. */
-void sc_session_check_options(const struct sc_session *s, struct sc_str format, const struct sc_option *v, uint32_t n);
 
 /* ---- commands/dml/save.c ---- */
 

@@ -1,5 +1,5 @@
 /* ADD and LIST of JARs, files and archives. The session keeps their paths; only files have a use, for TRANSFORM. */
-#include "roles/driver/session/run.h"
+#include "commands.h"
 
 #define RESOURCES_MAX 4096u
 

@@ -1,6 +1,6 @@
 /* spark.catalog. An operation runs while it is planned, and its relation is the rows that it returned. */
+#include "roles/driver/cache/cache.h"
 #include "roles/driver/compiler/parser/clauses.h"
-#include "roles/driver/connect/commands/caching.h"
 #include "sources/sources.h"
 #include "step.h"
 
@@ -376,4 +376,24 @@ struct sc_error *sc_plan_catalog(struct sc_planner *p, const Connect__Catalog *m
     default:
         return change(p, m, ret);
     }
+}
+
+/* ---- storage levels ---- */
+
+#define REPLICATION_MAX 39 /* as in Spark */
+
+struct sc_error *sc_connect_level(struct sc_planner *p, const Connect__StorageLevel *m, struct sc_storage_level *ret) {
+    if (!m)
+        return sc_storage_level_parse(sc_session_conf(p->session), SC_STR(""), ret);
+    if (m->replication < 0 || m->replication > REPLICATION_MAX)
+        return SC_ERR(INVALID_ARGUMENT, {"what", "Invalid storage level"},
+                      {"reason", SC_F("its replication must be between 1 and %d", REPLICATION_MAX)});
+    *ret = (struct sc_storage_level){
+        .use_disk = m->use_disk,
+        .use_memory = m->use_memory,
+        .use_off_heap = m->use_off_heap,
+        .deserialized = m->deserialized,
+        .replication = (uint32_t)SC_MAX(m->replication, 1),
+    };
+    return NULL;
 }

@@ -12,7 +12,7 @@
 #include "base/map.h"
 #include "base/vec.h"
 #include "roles/common/proto/connect/relations.pb-c.h"
-#include "roles/driver/session/dataframe.h"
+#include "roles/driver/query/query.h"
 
 /* A relation whose common.source_info is SC_PLAN_KEEP stays in the session as the cached_remote_relation with the ID
  * SC_PLAN_KEPT_PREFIX and its plan ID in decimal, until it is removed. */
@@ -105,6 +105,12 @@ struct sc_error *sc_plan_literal(struct sc_planner *p, const Connect__Expression
                                  const struct sc_ast_expr **ret);
 /* a.`b c` */
 struct sc_error *sc_plan_name(struct sc_planner *p, const char *text, struct sc_ast_name *ret);
+
+/* ---- catalog.c ---- */
+
+struct sc_storage_level; /* cache/cache.h */
+/* `m` NULL: the session's default. */
+struct sc_error *sc_connect_level(struct sc_planner *p, const Connect__StorageLevel *m, struct sc_storage_level *ret);
 
 /* ---- python.c ---- */
 

@@ -10,4 +10,6 @@
 struct sc_error *sc_wire_unpack(struct sc_arena *a, const ProtobufCMessageDescriptor *type, struct sc_str bytes,
                                 void *ret_message);
 
+struct sc_error *sc_wire_cannot_parse(const char *reason);
+
 #endif

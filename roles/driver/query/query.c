@@ -1,148 +1,16 @@
-/* Queries: analysed with the catalog's help, optimised, planned, run; or explained. */
-#include "roles/driver/session/run.h"
+/* Queries: optimised, planned, run; or explained. */
+#include "query.h"
 #include "roles/common/conf/redact.h"
 #include "roles/driver/scheduler/profile.h"
-#include "roles/driver/session/python_call.h"
 #include "roles/driver/cache/ranges.h"
 #include "roles/common/column/json.h"
 #include "roles/common/plan/adaptive.h"
 #include "roles/common/plan/explain.h"
-#include "roles/driver/cache/file_index.h"
 #include "roles/driver/cache/reuse.h"
 #include "roles/driver/compiler/explain.h"
-#include "roles/driver/compiler/needs.h"
 #include "roles/driver/compiler/pinning/pinning.h"
-#include "roles/driver/compiler/subplan.h"
-#include "roles/driver/graph/graph.h"
 #include "roles/driver/tables/provider.h"
 #include "topology.h"
-
-#define FILE_BYTES_MAX ((uint64_t)16 << 20) /* of a file that goes with a plan */
-#define ROUNDS_MAX 1000u /* as deep as views may be nested */
-
-/* A file that a function names, whole. One that cannot be read is told by the analyzer. */
-static struct sc_error *read_bytes(struct sc_run *x, const struct sc_fact_request *what, struct sc_fact *ret) {
-    const struct sc_storage *s = x->reader.storage;
-    struct sc_file *f;
-    char *p = NULL;
-    *ret = (struct sc_fact){.what = *what, .kind = SC_FACT_ABSENT};
-    struct sc_error *e = s->open(s->self, what->parts[2], x->r->cancel, &f);
-    if (e) {
-        sc_error_free(e);
-        return NULL;
-    }
-    uint64_t n = s->size(s->self, f);
-    if (n <= FILE_BYTES_MAX && !(p = sc_arena_alloc(x->a, (size_t)n + 1))) e = sc_error_no_memory();
-    if (p) e = s->read(s->self, f, 0, p, (size_t)n, x->r->cancel);
-    s->close(s->self, f);
-    if (!e && p) {
-        ret->kind = SC_FACT_BYTES;
-        ret->bytes = (struct sc_str){p, (size_t)n};
-    }
-    return e;
-}
-
-static struct sc_error *call_python(struct sc_run *x, const struct sc_fact_request *what, struct sc_fact *ret) {
-    *ret = (struct sc_fact){.what = *what, .kind = SC_FACT_BYTES};
-    return sc_run_python_call(x, what->parts[1], what->parts[2], &ret->bytes);
-}
-
-static struct sc_error *run_graph_call(struct sc_run *x, const struct sc_fact_request *what, struct sc_fact *ret) {
-    struct sc_dataframe *df;
-    SC_TRY(sc_dataframe_new(&df));
-    SC_TRY(sc_hold_add(&x->r->hold, df));
-    x->s->exclusive++; /* the outer statement has borrowed from the session */
-    struct sc_job_owner *outer = x->s->owner;
-    x->s->owner = x->owner;
-    struct sc_error *e = sc_graph_run_call(x->s, what->graph, x->r->cancel, df);
-    x->s->owner = outer;
-    x->s->exclusive--;
-    *ret = (struct sc_fact){.what = *what, .kind = SC_FACT_BYTES, .resolved = df->resolved};
-    return e;
-}
-
-static struct sc_error *answer_each(struct sc_run *x, const struct sc_analysis *an) {
-    struct sc_scope scope = x->scope;
-    scope.open = sc_provider_open;
-    scope.open_arg = x;
-    for (uint32_t i = 0; i < an->n_needs; i++) {
-        struct sc_fact f;
-        const uint32_t n_held = x->r->hold.n;
-        if (an->needs[i].is_routine) SC_TRY(sc_run_routine_fact(x, &an->needs[i], &f));
-        else if (an->needs[i].graph) SC_TRY(run_graph_call(x, &an->needs[i], &f));
-        else if (an->needs[i].is_python_call) SC_TRY(call_python(x, &an->needs[i], &f));
-        else if (an->needs[i].is_bytes) SC_TRY(read_bytes(x, &an->needs[i], &f));
-        else SC_TRY(sc_catalog_fact(x->s->env.catalog, &scope, x->a, &x->r->hold, &an->needs[i], &f));
-        if (f.kind == SC_FACT_RELATION) SC_TRY(sc_file_index_attach(x, n_held, &f.relation));
-        SC_TRY_ALLOC(sc_vec_push(x->a, &x->facts, f));
-    }
-    return NULL;
-}
-
-static struct sc_error *answer(struct sc_run *x, const struct sc_analysis *an) {
-    SC_TRY(sc_catalog_probe(x->s->env.catalog, &x->scope, x->a, &x->r->hold, an->needs, an->n_needs));
-    struct sc_error *e = answer_each(x, an);
-    x->scope.probes = NULL; /* whatever is listed later must see what is there then */
-    return e;
-}
-
-/* Also what the views among the answers need in turn. What is wrong with one is reported by the next analysis. */
-static struct sc_error *answer_deeply(struct sc_run *x, const struct sc_analysis *an) {
-    size_t first = x->facts.n;
-    SC_TRY(answer(x, an));
-    for (size_t i = first; i < x->facts.n; i++) {
-        const struct sc_facts facts = {(uint32_t)x->facts.n, x->facts.v};
-        struct sc_analysis more = {0};
-        if (facts.v[i].kind == SC_FACT_VIEW && !facts.v[i].resolved)
-            sc_error_free(sc_view_needs(x->a, &facts.v[i], &x->env, &facts, &more));
-        SC_TRY(answer(x, &more));
-    }
-    return NULL;
-}
-
-/* Of the relation `kept`, or else of the statement. */
-static struct sc_error *analyze_rounds(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_target *to,
-                                       const struct sc_ast_rel *kept, struct sc_analysis *ret) {
-    for (unsigned round = 0; round < ROUNDS_MAX; round++) {
-        struct sc_facts facts = {(uint32_t)x->facts.n, x->facts.v};
-        struct sc_analysis an = {0};
-        SC_TRY(sc_cancel_check(x->r->cancel));
-        struct sc_error *e = kept ? sc_analyze_relation(x->a, kept, x->text, &x->env, &facts, &an)
-                                  : sc_analyze_insert(x->a, s, &x->env, &facts, to, &an);
-        SC_TRY(sc_statement_memory_check(x->a, e));
-        if (an.plan) {
-            x->variable = an.variable;
-            *ret = an;
-            return NULL;
-        }
-        if (!an.n_needs) return SC_ERR(INTERNAL_ERROR, {"message", "The analyzer returned neither a plan nor a catalog request."});
-        SC_TRY(answer_deeply(x, &an));
-    }
-    return SC_ERR(INVALID_ARGUMENT, {"what", "Invalid query"}, {"reason", SC_F("its views are nested more than %u levels deep", ROUNDS_MAX)});
-}
-
-static struct sc_error *analyze(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_target *to, const struct sc_logical **ret) {
-    struct sc_analysis an;
-    SC_TRY(analyze_rounds(x, s, to, NULL, &an));
-    *ret = an.plan;
-    return NULL;
-}
-
-struct sc_error *sc_run_analyze_relation(struct sc_run *x, const struct sc_ast_rel *r, struct sc_analysis *ret) {
-    return analyze_rounds(x, NULL, NULL, r, ret);
-}
-
-struct sc_error *sc_run_analyze(struct sc_run *x, const struct sc_ast_query *q, const struct sc_logical **ret) {
-    const struct sc_ast_statement s = {.kind = SC_S_QUERY, .text = x->text, .at = q->at, .query = q};
-    struct sc_ast_statement *copy = SC_NEW(x->a, struct sc_ast_statement);
-    SC_TRY_ALLOC(copy);
-    *copy = s;
-    return analyze(x, copy, NULL, ret);
-}
-
-struct sc_error *sc_run_analyze_insert(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_target *to, const struct sc_logical **ret) {
-    return analyze(x, s, to, ret);
-}
 
 static struct sc_error *plan(struct sc_run *x, const struct sc_logical *analyzed, enum sc_read_mode mode,
                              const struct sc_logical **optimized, const struct sc_parts **shared, struct sc_query *ret) {
@@ -159,45 +27,6 @@ static struct sc_error *plan(struct sc_run *x, const struct sc_logical *analyzed
     return sc_plan_physical(x->a, sampled, &x->env, &topology, ret);
 }
 
-/* The relation and its column that a plan's column is a copy of; NULL: it is computed. */
-static const struct sc_relation *origin(const struct sc_logical *plan, uint32_t i, uint32_t *ret) {
-    for (;;) {
-        while (sc_subplan_of(plan))
-            plan = sc_subplan_of(plan)->body;
-        uint32_t id = plan->out[i].id;
-        if (plan->op == SC_L_RELATION) {
-            *ret = plan->relation.columns[i];
-            return plan->relation.rel;
-        }
-        if (plan->op == SC_L_PROJECT && plan->exprs.pads_chars) {
-            id = plan->children[0]->out[i].id;
-        } else if (plan->op == SC_L_PROJECT || (plan->op == SC_L_AGGREGATE && i < plan->exprs.n_groups)) {
-            if (plan->exprs.exprs[i]->kind != SC_X_COLUMN) return NULL;
-            id = plan->exprs.exprs[i]->col;
-        }
-        const struct sc_logical *below = NULL, *first = plan->n_children && plan->op != SC_L_UNION ? plan->children[0] : NULL;
-        if (first && i < first->n_out && first->out[i].id == id) below = first; /* most columns stay in their place */
-        for (uint32_t c = 0; c < plan->n_children && !below && plan->op != SC_L_UNION; c++)
-            for (uint32_t k = 0; k < plan->children[c]->n_out && !below; k++)
-                if (plan->children[c]->out[k].id == id) below = plan->children[c], i = k;
-        if (!below) return NULL;
-        plan = below;
-    }
-}
-
-struct sc_str sc_run_comment(const struct sc_logical *plan, uint32_t i) {
-    uint32_t c;
-    const struct sc_relation *r = origin(plan, i, &c);
-    return r && r->comments ? r->comments[c] : (struct sc_str){0};
-}
-
-const struct sc_type *sc_run_declared_type(const struct sc_logical *plan, uint32_t i) {
-    uint32_t c;
-    const struct sc_relation *r = origin(plan, i, &c);
-    const struct sc_type *t = r ? r->schema.fields[c].type : plan->out[i].type;
-    return sc_type_has_length(t) ? t : plan->out[i].type;
-}
-
 /* Adds SC_SCHEMA_OPTION to a write of Parquet files if the columns have more than their names and types. */
 static struct sc_error *declare_schema(struct sc_arena *a, const struct sc_logical *plan, struct sc_write *w) {
     struct sc_schema schema = {plan->n_out - w->n_partition, SC_NEW_N(a, struct sc_field, plan->n_out)};
@@ -211,7 +40,7 @@ static struct sc_error *declare_schema(struct sc_arena *a, const struct sc_logic
         schema.fields[i].name = plan->out[i].name;
         schema.fields[i].type = plan->out[i].type;
     }
-    if (!sc_str_ieqc(w->format, "parquet") ||
+    if (!sc_format_has(w->format, SC_FORMAT_SPARK_SCHEMA) ||
         !sc_type_is_annotated(&(struct sc_type){.id = SC_T_STRUCT, .n_fields = schema.n, .fields = schema.fields}))
         return NULL;
     sc_schema_json(&json, &schema);

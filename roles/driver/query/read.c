@@ -1,73 +1,12 @@
-/* DataFrameReader.load: a DataFrame over the files that some paths have now, or over another provider's table. */
+/* DataFrameReader.load: a DataFrame over what a provider has now. */
 #include "base/json.h"
-#include "roles/driver/commands/io.h"
-#include "roles/common/formats/names.h"
+#include "query.h"
 #include "roles/common/formats/options/options.h"
-#include "roles/common/storage/glob.h"
-#include "roles/common/storage/path.h"
 #include "roles/driver/cache/file_index.h"
-#include "roles/driver/tables/files/deferred.h"
-#include "roles/driver/commands/shared.h"
 #include "roles/driver/compiler/analyzer/types/coerce.h"
-#include "roles/driver/tables/provider.h"
 
 void sc_session_check_options(const struct sc_session *s, struct sc_str format, const struct sc_option *v, uint32_t n) {
     sc_options_check_names(s->env.warner, format, v, n);
-}
-
-static struct sc_error *qualify(struct sc_run *x, struct sc_str *path) {
-    if (!path->n)
-        return SC_ERR(INVALID_ARGUMENT, {"what", "Cannot read files"}, {"reason", "a path is the empty string"});
-    SC_TRY(sc_run_locate(x, path));
-    return sc_path_normalize(x->a, path);
-}
-
-/* Partition columns are the directories between basePath and a file, so it must be above every path. */
-static struct sc_error *set_locations(struct sc_run *x, const struct sc_file_source *from, struct sc_table *t) {
-    struct sc_str *paths = SC_NEW_N(x->a, struct sc_str, from->n_paths);
-    struct sc_str base = {0};
-    SC_TRY_ALLOC(paths);
-    SC_TRY_ALLOC(t->options = SC_NEW_N(x->a, struct sc_option, from->n_options));
-    for (; t->n_options < from->n_options; t->n_options++) {
-        struct sc_option *o = &t->options[t->n_options];
-        *o = from->options[t->n_options];
-        if (sc_str_ieqc(o->key, "basePath")) {
-            SC_TRY(qualify(x, &o->value));
-            base = o->value;
-        }
-    }
-    for (uint32_t i = 0; i < from->n_paths; i++) {
-        paths[i] = from->paths[i];
-        SC_TRY(qualify(x, &paths[i]));
-        if (base.n && !sc_glob_has(paths[i]) && !sc_path_is_within(paths[i], base, NULL))
-            return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Wrong basePath " SC_STR_FMT, SC_STR_ARG(base))},
-                          {"reason", SC_F(SC_STR_FMT " is not below it", SC_STR_ARG(paths[i]))});
-    }
-    if (from->n_paths) {
-        t->path = paths[0];
-        t->more_paths = paths + 1;
-        t->n_more_paths = from->n_paths - 1;
-    }
-    return NULL;
-}
-
-/* Files may hold nulls whatever the schema promises. */
-static struct sc_error *set_columns(struct sc_run *x, const struct sc_type *schema, struct sc_table *t) {
-    bool (*same)(struct sc_str, struct sc_str) =
-        sc_conf_bool(&x->s->conf, SC_K_CASE_SENSITIVE) ? sc_str_eq : sc_str_ieq;
-    SC_TRY(sc_unchecked_type(x->a, &x->s->conf, &schema, (struct sc_error_place){0}));
-    SC_TRY_ALLOC(schema = sc_co_with_nulls(x->a, schema));
-    SC_TRY_ALLOC(t->columns = SC_NEW_N(x->a, struct sc_table_column, schema->n_fields));
-    for (; t->n_columns < schema->n_fields; t->n_columns++) {
-        const struct sc_field *f = &schema->fields[t->n_columns];
-        for (uint32_t i = 0; i < t->n_columns; i++)
-            if (same(t->columns[i].name, f->name))
-                return SC_ERR(COLUMN_EXISTS, {"columnName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(f->name))});
-        t->columns[t->n_columns] = (struct sc_table_column){f->name, f->type, true, f->comment};
-    }
-    if (t->path.n)
-        SC_TRY(sc_run_discover_partitioning(x, t));
-    return sc_run_check_types(x, t);
 }
 
 /* The catalog's relations are shared, and know nothing of what a client attaches to fields. */
@@ -93,26 +32,6 @@ static struct sc_error *add_metadata(struct sc_arena *a, const struct sc_type *s
     return NULL;
 }
 
-struct sc_error *sc_run_table_of_files(struct sc_run *x, const struct sc_file_source *from, struct sc_table *ret) {
-    *ret = (struct sc_table){.format = sc_format_short_name(from->format), .external = true, .temporary = true};
-    SC_TRY(sc_catalog_check_format(&x->s->conf, ret->format));
-    SC_TRY(set_locations(x, from, ret));
-    return from->schema && from->schema->n_fields ? set_columns(x, from->schema, ret) : NULL;
-}
-
-static struct sc_error *list_files(struct sc_run *x, const struct sc_file_source *from,
-                                   const struct sc_relation **ret) {
-    struct sc_table t;
-    SC_TRY(sc_run_table_of_files(x, from, &t));
-    if (!t.path.n && !t.n_columns)
-        return SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", SC_F(SC_STR_FMT, SC_STR_ARG(t.format))},
-                      {"path", "(no path specified)"});
-    const uint32_t n_held = x->r->hold.n;
-    SC_TRY(sc_catalog_relation(x->s->env.catalog, &x->scope, &x->r->hold, &t, ret));
-    SC_TRY(sc_file_index_attach(x, n_held, ret));
-    return t.n_columns ? add_metadata(x->a, from->schema, ret) : NULL;
-}
-
 /* As in Spark, one path is the option `path` and several are `paths`, in JSON. They need not name files. */
 static struct sc_error *add_paths_option(struct sc_arena *a, const struct sc_file_source *from, struct sc_table *t) {
     struct sc_buf json = {0};
@@ -130,21 +49,25 @@ static struct sc_error *add_paths_option(struct sc_arena *a, const struct sc_fil
     return e;
 }
 
-static struct sc_error *open_provided(struct sc_run *x, const struct sc_file_source *from,
-                                      const struct sc_relation **ret) {
+static struct sc_error *load(struct sc_run *x, const struct sc_file_source *from, const struct sc_relation **ret) {
+    const struct sc_provider *provider = sc_provider_of(x->s, from->format, SC_USE_TABLE);
     struct sc_table t = {.format = from->format, .n_options = from->n_options};
     const struct sc_type *schema = from->schema;
+    if (provider->load) {
+        SC_TRY(provider->load(x, from, ret));
+        return schema && schema->n_fields ? add_metadata(x->a, schema, ret) : NULL;
+    }
     t.options = (struct sc_option *)(uintptr_t)from->options; /* not written */
     SC_TRY(add_paths_option(x->a, from, &t));
     if (!schema || !schema->n_fields)
-        return sc_provider_open(x, &t, ret);
+        return provider->open(x, &t, ret);
     SC_TRY(sc_unchecked_type(x->a, &x->s->conf, &schema, (struct sc_error_place){0}));
     SC_TRY_ALLOC(t.columns = SC_NEW_N(x->a, struct sc_table_column, schema->n_fields));
     for (; t.n_columns < schema->n_fields; t.n_columns++) {
         const struct sc_field *f = &schema->fields[t.n_columns];
         t.columns[t.n_columns] = (struct sc_table_column){f->name, f->type, f->nullable, f->comment};
     }
-    SC_TRY(sc_provider_open(x, &t, ret));
+    SC_TRY(provider->open(x, &t, ret));
     return add_metadata(x->a, schema, ret);
 }
 
@@ -156,7 +79,7 @@ struct sc_error *sc_session_read_files(struct sc_session *s, struct sc_dataframe
     SC_TRY_ALLOC(rel);
     *rel = (struct sc_ast_rel){.kind = SC_R_RELATION, .depth = 1};
     SC_TRY(sc_run_begin(s, &statement, &df->shared.mem, SC_STR(""), &x));
-    struct sc_error *e = (sc_format_is_files(&x, from->format) ? list_files : open_provided)(&x, from, &rel->relation);
+    struct sc_error *e = load(&x, from, &rel->relation);
     sc_run_end(&x, e);
     df->hold = statement.hold;
     SC_TRY(e);
@@ -179,7 +102,7 @@ struct sc_error *sc_session_list_files(struct sc_session *s, struct sc_arena *a,
     *hold = statement.hold;
     if (e || !(*relation)->deferred)
         return e;
-    SC_TRY(sc_deferred_list((*relation)->deferred, &x.scope, hold, NULL, &listed));
+    SC_TRY((*relation)->provider->list_deferred(&x, hold, *relation, &listed));
     *relation = listed ? listed : *relation;
     return NULL;
 }

@@ -4,10 +4,8 @@
  *
  * The table has a fixed size and forgets what was used least recently, so the end of a query needs no notice. */
 #include "base/map.h"
-#include "roles/common/plan/kafka.h"
 #include "roles/common/plan/python_state.h"
 #include "roles/common/plan/stateful.h"
-#include "roles/common/serde/forms.h"
 #include "state.h"
 
 enum { SETS = 2048, WAYS = 8 };
@@ -40,16 +38,11 @@ uint64_t sc_sched_state_key(const struct sc_plan *p) {
     return key;
 }
 
-/* 0 unless the task begins with a range of Kafka in a micro-batch. */
-static uint64_t consumer_key(const struct stage *st, const struct task *t) {
-    const struct sc_plan *p = st->plan->splits ? NULL : sc_sched_find_scan(st->plan->root);
-    if (!p || t->split_from == t->split_to || !sc_str_eqc(p->scan.format, SC_KAFKA_FORMAT) ||
-        !sc_option_find(p->scan.options, p->scan.n_options, SC_KAFKA_BATCH))
+/* 0 unless the task begins with a split whose provider has given it a key. */
+static uint64_t split_key(const struct stage *st, const struct task *t) {
+    if (st->plan->splits || t->split_from == t->split_to)
         return 0;
-    const struct sc_str payload = st->splits[t->split_from].payload;
-    struct sc_reader r = sc_reader(payload.p, payload.n);
-    const struct sc_str topic = sc_get_str(&r);
-    return key_of(topic, sc_get_varint(&r));
+    return (uint64_t)st->splits[t->split_from].affinity << 1;
 }
 
 /* The key's entry, or the one to replace. */
@@ -68,7 +61,7 @@ void sc_sched_find_affinity(const struct sc_sched *s, const struct stage *st, st
     const uint64_t state = sc_sched_state_key(st->plan->root);
     /* With another number of tasks, each has other partitions. */
     const uint64_t share[] = {state, t->part_from, st->n_tasks};
-    const uint64_t key = state ? sc_hash_bytes(share, sizeof share) | 1 : consumer_key(st, t);
+    const uint64_t key = state ? sc_hash_bytes(share, sizeof share) | 1 : split_key(st, t);
     const struct affinity *a = key && s->affinities ? find(s, key) : NULL;
     t->affinity = (struct task_affinity){.key = key, .waits = state != 0};
     if (a && a->key == key) {

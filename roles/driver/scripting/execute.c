@@ -1,5 +1,5 @@
 /* EXECUTE IMMEDIATE: a text that is known only now, with arguments for its parameters. */
-#include "roles/driver/session/run.h"
+#include "scripting.h"
 
 /* The text to run; .n_args values become parameters. */
 static struct sc_error *text_of(struct sc_run *x, const struct sc_ast_expr *e, struct sc_str *ret) {

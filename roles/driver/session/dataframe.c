@@ -1,7 +1,6 @@
 #include "dataframe.h"
 
 #include "run.h"
-#include "roles/driver/cache/cache.h"
 
 static void release(struct sc_shared *s) {
     sc_hold_release(&((struct sc_dataframe *)s)->hold);
@@ -71,72 +70,6 @@ const struct sc_ast_query *sc_dataframe_query(struct sc_arena *a, const struct s
     *rel = (struct sc_ast_rel){.kind = SC_R_RESOLVED, .depth = 1, .resolved = df->resolved};
     *q = (struct sc_ast_query){.depth = 2, .body = rel};
     return q;
-}
-
-static struct sc_error *collect(struct sc_session *s, const struct sc_dataframe *df, struct sc_result *r) {
-    struct sc_run x;
-    const struct sc_ast_query *q = sc_dataframe_query(&r->mem, df);
-    SC_TRY_ALLOC(q);
-    SC_TRY(sc_hold_add(&r->hold, sc_shared_ref((void *)(uintptr_t)df)));
-    SC_TRY(sc_run_begin(s, r, &r->mem, SC_STR("DataFrame"), &x));
-    struct sc_error *e = sc_run_query(&x, q);
-    sc_run_end(&x, e);
-    r->schema = df->schema;
-    return e;
-}
-
-struct sc_error *sc_session_collect(struct sc_session *s, const struct sc_dataframe *df, const struct sc_cancel *cancel,
-                                    struct sc_result **ret) {
-    struct sc_result *r = sc_result_new(s, cancel);
-    SC_TRY_ALLOC(r);
-    struct sc_error *e = collect(s, df, r);
-    if (e)
-        sc_result_free(r);
-    else
-        *ret = r;
-    return e;
-}
-
-static struct sc_error *create_view(struct sc_run *x, struct sc_dataframe *df, struct sc_str name,
-                                    enum sc_view_scope scope, bool replace) {
-    struct sc_table t = {.is_view = true,
-                         .temporary = true,
-                         .schema = scope == SC_VIEW_GLOBAL ? SC_STR(SC_GLOBAL_TEMP) : SC_STR(""),
-                         .name = name,
-                         .created_us = x->env.now_us,
-                         .view_text = SC_STR("<DataFrame>"),
-                         .resolved = df->resolved,
-                         .resolved_owner = &df->shared};
-    SC_TRY(sc_run_view_columns(x, NULL, df->plan, (struct sc_error_place){0}, &t));
-    for (uint32_t i = 0; i < t.n_columns; i++)
-        t.columns[i].comment = df->schema.fields[i].comment;
-    const struct sc_str parts[] = {scope == SC_VIEW_GLOBAL ? t.schema : SC_STR(SC_SESSION_SCOPE), name};
-    const struct sc_table *old;
-    SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, parts, SC_COUNTOF(parts), &old));
-    if (replace && old && old->temporary)
-        sc_session_uncache_view(x->s, old, df);
-    if (scope == SC_VIEW_GLOBAL)
-        return sc_run_store(x, &t, replace, false);
-    return sc_table_set_put(&x->s->temporary, &t, replace, false);
-}
-
-struct sc_error *sc_session_create_view(struct sc_session *s, struct sc_dataframe *df, struct sc_str name,
-                                        enum sc_view_scope scope, bool replace, const struct sc_cancel *cancel) {
-    struct sc_run x;
-    struct sc_result *r = sc_result_new(s, cancel);
-    SC_TRY_ALLOC(r);
-    struct sc_error *e = sc_run_begin(s, r, &r->mem, SC_STR(""), &x);
-    if (!e) {
-        e = create_view(&x, df, name, scope, replace);
-        sc_run_end(&x, e);
-    }
-    sc_result_free(r);
-    return e;
-}
-
-bool sc_session_drop_view(struct sc_session *s, struct sc_str name) {
-    sc_session_uncache_view(s, sc_table_set_get(&s->temporary, name), NULL);
-    return sc_session_remove_view(s, name);
 }
 
 void sc_session_set_python(struct sc_session *s, const struct sc_python_session *python) {

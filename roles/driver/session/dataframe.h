@@ -46,17 +46,6 @@ struct sc_error *sc_session_analyze_leaf(struct sc_session *s, struct sc_datafra
 
 /* SELECT * FROM df, in `a`, for a statement; NULL: out of memory. The caller holds df until the result is freed. */
 const struct sc_ast_query *sc_dataframe_query(struct sc_arena *a, const struct sc_dataframe *df);
-/* Runs it. The result holds df, and its schema is df's. */
-struct sc_error *sc_session_collect(struct sc_session *s, const struct sc_dataframe *df, const struct sc_cancel *cancel,
-                                    struct sc_result **ret);
-/* Replaces a relation by one that has all the files that a scan of it would read now, held by `hold`. */
-struct sc_error *sc_session_list_files(struct sc_session *s, struct sc_arena *a, struct sc_hold *hold,
-                                       const struct sc_cancel *cancel, const struct sc_relation **relation);
-enum sc_view_scope { SC_VIEW_OF_SESSION, SC_VIEW_GLOBAL };
-/* A temporary view that holds the DataFrame. */
-struct sc_error *sc_session_create_view(struct sc_session *s, struct sc_dataframe *df, struct sc_str name,
-                                        enum sc_view_scope scope, bool replace, const struct sc_cancel *cancel);
-bool sc_session_drop_view(struct sc_session *s, struct sc_str name); /* of the session; false: there is none */
 
 /* For the statements that follow (compiler/python.h). It is borrowed, and may change between them. */
 void sc_session_set_python(struct sc_session *s, const struct sc_python_session *python);

@@ -185,3 +185,8 @@ struct sc_error *sc_run_store(struct sc_run *x, const struct sc_table *t, bool o
         return if_not_exists ? NULL : SC_ERR(TABLE_EXISTS, {"relationName", sc_table_name(x->a, old)});
     return sc_txn_put(&x->txn, sc_entry_of_table(t));
 }
+
+struct sc_error *sc_run_location(struct sc_run *x, struct sc_str path, struct sc_str *ret) {
+    *ret = sc_str_c(sc_arena_printf(x->a, "%s" SC_STR_FMT, path.n && path.p[0] == '/' ? "file:" : "", SC_STR_ARG(path)));
+    return ret->p ? NULL : sc_error_no_memory();
+}

@@ -32,7 +32,3 @@ struct sc_error *sc_session_vacate_path(struct sc_session *s, struct sc_str path
                                         const struct sc_cancel *cancel) {
     return sc_session_statement(s, cancel, SC_STR(""), vacate, &(struct request){path, removes});
 }
-
-const struct sc_session_env *sc_session_env(const struct sc_session *s) {
-    return &s->env;
-}

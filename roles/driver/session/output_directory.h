@@ -7,7 +7,5 @@
 /* `path` is as a user wrote it. If something is there, it is removed with all below it, or else that is an error. */
 struct sc_error *sc_session_vacate_path(struct sc_session *s, struct sc_str path, bool removes,
                                         const struct sc_cancel *cancel);
-/* What the session was created with. */
-const struct sc_session_env *sc_session_env(const struct sc_session *s);
 
 #endif

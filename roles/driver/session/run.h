@@ -1,6 +1,7 @@
-/* Private to the folder: a session, a statement on its way, and what commands answer with. */
-#ifndef SC_SESSION_PRIVATE_H
-#define SC_SESSION_PRIVATE_H
+/* A session and a running statement: the context that commands and providers work in. Threading is that of session.h.
+ * Results are in the statement's arena. */
+#ifndef SC_SESSION_RUN_H
+#define SC_SESSION_RUN_H
 
 #include "base/vec.h"
 #include "memory.h"
@@ -29,6 +30,7 @@ struct sc_resources { /* of ADD */
 
 struct sc_session {
     struct sc_session_env env;
+    const struct sc_dispatcher *dispatcher;
     struct sc_conf base; /* what the session found out itself: the system's time zone */
     struct sc_conf conf; /* SET */
     struct sc_table_set temporary;
@@ -94,6 +96,7 @@ struct sc_result *sc_result_new(struct sc_session *s, const struct sc_cancel *ca
 struct sc_error *sc_run_begin(struct sc_session *s, struct sc_result *r, struct sc_arena *a, struct sc_str text,
                               struct sc_run *x);
 void sc_run_end(struct sc_run *x, const struct sc_error *why); /* why NULL: it has succeeded */
+struct sc_error *sc_run_use(struct sc_run *x, const struct sc_ast_statement *s);
 
 /* ---- sharing.c ---- */
 bool sc_session_remove_view(struct sc_session *s, struct sc_str name); /* its own, or else a borrowed one */
@@ -123,9 +126,12 @@ struct sc_error *sc_vars_targets(struct sc_run *x, const struct sc_ast_name *nam
 struct sc_error *sc_run_one_row(struct sc_run *x, const struct sc_ast_statement *s, uint32_t wanted, const struct sc_schema **ret_schema, struct sc_value **ret);
 /* A row of n expressions. */
 struct sc_error *sc_run_values(struct sc_run *x, const struct sc_ast_expr *const *e, uint32_t n, const struct sc_schema **ret_schema, struct sc_value **ret);
+struct sc_error *sc_run_declare(struct sc_run *x, const struct sc_ast_statement *s);
+struct sc_error *sc_run_assign(struct sc_run *x, const struct sc_ast_statement *s);
+struct sc_error *sc_run_drop_variable(struct sc_run *x, const struct sc_ast_statement *s);
 bool sc_ast_has_query(const struct sc_ast_expr *e);
 
-/* ---- query.c ---- */
+/* ---- analyze.c ---- */
 /* Analyses a query, asking the catalog as often as the analyzer needs. */
 struct sc_error *sc_run_analyze(struct sc_run *x, const struct sc_ast_query *q, const struct sc_logical **ret);
 /* The same for a relation that is to be kept (sc_analyze_relation). */
@@ -136,10 +142,18 @@ struct sc_error *sc_run_analyze_insert(struct sc_run *x, const struct sc_ast_sta
  * string. Both as column i has them when it is none. */
 struct sc_str sc_run_comment(const struct sc_logical *plan, uint32_t i);
 const struct sc_type *sc_run_declared_type(const struct sc_logical *plan, uint32_t i);
-struct sc_error *sc_run_query(struct sc_run *x, const struct sc_ast_query *q);
-/* Runs a plan for a command: its rows, or with `to` the list of the files that they went to. The cursor is the caller's to close. */
-struct sc_error *sc_run_job(struct sc_run *x, const struct sc_logical *analyzed, const struct sc_write *to, const struct sc_buckets *buckets, struct sc_cursor **ret);
-struct sc_error *sc_run_explain(struct sc_run *x, const struct sc_ast_statement *s);
+/* The columns of the view t, as its query gives them; `given`: names and comments that were said for them, or NULL. */
+struct sc_error *sc_run_view_columns(struct sc_run *x, const struct sc_ast_column *given, const struct sc_logical *plan, struct sc_error_place at,
+                                     struct sc_table *t);
+/* SELECT * FROM t, analysed. */
+struct sc_error *sc_run_analyze_whole(struct sc_run *x, const struct sc_table *t, const struct sc_logical **ret);
+
+/* ---- settings.c ---- */
+/* The session's settings as views and functions keep them (compile.h, sc_routine). */
+struct sc_error *sc_run_settings(struct sc_run *x, struct sc_str *ret);
+bool sc_run_setting(const struct sc_run *x, const char *key, bool otherwise); /* a boolean of unregistered.def */
+struct sc_error *sc_run_set(struct sc_run *x, const struct sc_ast_statement *s);
+struct sc_error *sc_run_reset(struct sc_run *x, const struct sc_ast_statement *s);
 
 /* ---- path.c ---- */
 struct sc_error *sc_run_path(struct sc_run *x); /* fills in x->env.path and x->scope.path */
@@ -166,81 +180,10 @@ struct sc_error *sc_run_not_found(struct sc_run *x, const struct sc_ast_name *n)
 struct sc_error *sc_run_absolute(struct sc_run *x, struct sc_str *path);
 /* The same for a path as the user wrote it, which without a scheme is one of fs.defaultFS. */
 struct sc_error *sc_run_locate(struct sc_run *x, struct sc_str *path);
-/* SHOW … LIKE: * for any text, | between alternatives, case ignored. */
-bool sc_pattern_match(struct sc_str pattern, struct sc_str s);
-
-/* ---- columns.c ---- */
-struct sc_error *sc_run_check_name(struct sc_str name, struct sc_error_place at); /* of a table, view or schema that is to be */
-/* DEFAULT e, as the catalog keeps it; an error unless it is constant and goes into the type. `statement`: for messages. */
-struct sc_error *sc_run_default(struct sc_run *x, const char *statement, struct sc_str column, const struct sc_type *type, const struct sc_ast_expr *e, struct sc_str *ret);
-/* Strings without a collation of their own get the default one; 0: none. */
+struct sc_error *sc_run_location(struct sc_run *x, struct sc_str path, struct sc_str *ret); /* with its scheme, for display */
 /* x, session.x or system.session.x, of a temporary VIEW or FUNCTION that is being made. */
 struct sc_error *sc_run_temporary_name(const char *kind, const struct sc_ast_name *n, struct sc_str *ret);
-struct sc_error *sc_run_collate(struct sc_arena *a, uint16_t collation, const struct sc_type **t); /* create.c */
-/* PARTITIONED BY (a, b) moves the columns of these names to the end; CLUSTERED BY is checked. */
-struct sc_error *sc_run_partition_by(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t);
-/* Can the table's format hold its columns? */
-struct sc_error *sc_run_check_types(struct sc_run *x, const struct sc_table *t);
-
-/* ---- views ---- */
-/* The session's settings as views and functions keep them (compile.h, sc_routine). */
-struct sc_error *sc_run_settings(struct sc_run *x, struct sc_str *ret); /* settings.c */
-/* What was analysed last is to outlive the session: it cannot refer to the session's own variables, views and functions. */
-struct sc_error *sc_run_check_lasting(struct sc_run *x, const char *obj, const char *name, struct sc_error_place at); /* create.c */
-/* After the new query of the view `old` was analysed: RECURSIVE_VIEW when it reads it. */
-struct sc_error *sc_run_check_cycle(struct sc_run *x, const struct sc_table *old, struct sc_error_place at); /* create.c */
-/* What CREATE VIEW … WITH METRICS says, into t, and the query for the view's columns. */
-struct sc_error *sc_run_metric_view(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t, const struct sc_ast_query **ret); /* metric_view.c */
-/* The columns of the view t, as its query gives them; `given`: names and comments that were said for them, or NULL. */
-struct sc_error *sc_run_view_columns(struct sc_run *x, const struct sc_ast_column *given, const struct sc_logical *plan, struct sc_error_place at,
-                                     struct sc_table *t); /* create.c */
-/* SELECT * FROM t, analysed. */
-struct sc_error *sc_run_analyze_whole(struct sc_run *x, const struct sc_table *t, const struct sc_logical **ret); /* describe.c */
-
-/* ---- commands ---- */
-struct sc_error *sc_run_create(struct sc_run *x, const struct sc_ast_statement *s);   /* create.c */
-struct sc_error *sc_run_drop(struct sc_run *x, const struct sc_ast_statement *s);     /* drop.c */
-/* The last part of a schema's name; an error of class `cls` if more than the catalog precedes it. */
-struct sc_error *sc_run_schema_name(struct sc_run *x, const struct sc_ast_name *n, enum sc_error_class cls, struct sc_str *ret); /* create.c */
-struct sc_error *sc_run_insert(struct sc_run *x, const struct sc_ast_statement *s);   /* insert.c */
-struct sc_error *sc_run_truncate(struct sc_run *x, const struct sc_ast_statement *s); /* insert.c */
-struct sc_error *sc_run_alter(struct sc_run *x, const struct sc_ast_statement *s);    /* alter.c */
-struct sc_error *sc_run_modify(struct sc_run *x, const struct sc_ast_statement *s);   /* insert.c */
-struct sc_error *sc_run_analyze_table(struct sc_run *x, const struct sc_ast_statement *s); /* analyze.c */
-struct sc_error *sc_run_show(struct sc_run *x, const struct sc_ast_statement *s);     /* show.c */
-struct sc_error *sc_run_describe(struct sc_run *x, const struct sc_ast_statement *s); /* describe.c */
-/* "signature - description" of a built-in function; .p NULL: there is none of that name. */
-struct sc_error *sc_run_function_usage(struct sc_run *x, struct sc_str name, struct sc_str *ret); /* describe_function.c */
-struct sc_error *sc_run_describe_function(struct sc_run *x, const struct sc_ast_statement *s); /* describe_function.c */
-bool sc_run_setting(const struct sc_run *x, const char *key, bool otherwise); /* a boolean of unregistered.def */
-struct sc_error *sc_run_set(struct sc_run *x, const struct sc_ast_statement *s);      /* settings.c */
-struct sc_error *sc_run_reset(struct sc_run *x, const struct sc_ast_statement *s);    /* settings.c */
-struct sc_error *sc_run_use(struct sc_run *x, const struct sc_ast_statement *s);      /* session.c */
-struct sc_error *sc_run_create_function(struct sc_run *x, const struct sc_ast_statement *s); /* functions.c */
-struct sc_error *sc_run_drop_function(struct sc_run *x, const struct sc_ast_statement *s);   /* functions.c */
-struct sc_error *sc_run_refresh_function(struct sc_run *x, const struct sc_ast_name *n);     /* functions.c */
-struct sc_error *sc_run_routine_fact(struct sc_run *x, const struct sc_fact_request *what, struct sc_fact *ret); /* functions.c */
-struct sc_error *sc_run_declare(struct sc_run *x, const struct sc_ast_statement *s);       /* variables.c */
-struct sc_error *sc_run_assign(struct sc_run *x, const struct sc_ast_statement *s);        /* variables.c */
-struct sc_error *sc_run_drop_variable(struct sc_run *x, const struct sc_ast_statement *s); /* variables.c */
-struct sc_error *sc_run_execute(struct sc_run *x, const struct sc_ast_statement *s);       /* execute.c */
-struct sc_error *sc_run_script(struct sc_run *x, const struct sc_ast_statement *s);        /* script.c */
-/* Columns of a table or view, declared or as its files have them. In the run's arena. */
-struct sc_error *sc_run_table_columns(struct sc_run *x, const struct sc_table *t, const struct sc_table_column **ret, uint32_t *ret_n);
-/* The query for a column's histogram; NULL: it gets none. */
-const char *sc_run_histogram_query(struct sc_run *x, const struct sc_table *t, const struct sc_table_column *c); /* histogram.c */
-/* What descriptions share: options by key, a path with its scheme, how a view follows its tables. */
-struct sc_error *sc_run_sorted(struct sc_run *x, const struct sc_option *v, uint32_t n, struct sc_option **ret);
-struct sc_error *sc_run_location(struct sc_run *x, struct sc_str path, struct sc_str *ret);
-const char *sc_run_view_mode(const struct sc_table *t);
-struct sc_str sc_run_table_type(const struct sc_table *t);
-/* What SHOW TABLE EXTENDED tells of one. */
-struct sc_error *sc_run_table_information(struct sc_run *x, const struct sc_table *t, struct sc_str *ret);
-struct sc_error *sc_run_partition_information(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_table *t, struct sc_str *ret);
-struct sc_error *sc_run_show_create(struct sc_run *x, const struct sc_table *t);      /* describe.c */
-struct sc_error *sc_run_show_serde(struct sc_run *x, const struct sc_table *t);       /* show_serde.c; t has a SerDe */
-bool sc_run_needs_serde_syntax(const struct sc_table *t); /* would USING and OPTIONS describe another table? */
-struct sc_error *sc_run_load(struct sc_run *x, const struct sc_ast_load *s);           /* load.c */
-struct sc_error *sc_run_resources(struct sc_run *x, const struct sc_ast_resources *s); /* resources.c */
+/* SHOW … LIKE: * for any text, | between alternatives, case ignored. */
+bool sc_pattern_match(struct sc_str pattern, struct sc_str s);
 
 #endif

@@ -2,10 +2,8 @@
 
 #include <unistd.h>
 
-#include "run.h"
+#include "dispatcher.h"
 #include "roles/common/conf/storage.h"
-#include "roles/driver/cache/cache.h"
-#include "roles/driver/commit/directory.h"
 
 /* The system's zone by name, for spark.sql.session.timeZone without a value: all executors have to use the same one. */
 static struct sc_error *set_time_zone(struct sc_session *s) {
@@ -22,10 +20,11 @@ static struct sc_error *set_time_zone(struct sc_session *s) {
     return sc_conf_set(&s->base, SC_STR("spark.sql.session.timeZone"), sc_str_c(zone && *zone ? zone : "UTC"), "the system");
 }
 
-struct sc_error *sc_session_new(const struct sc_session_env *env, struct sc_session **ret) {
+struct sc_error *sc_session_create(const struct sc_session_env *env, const struct sc_dispatcher *dispatcher, struct sc_session **ret) {
     struct sc_session *s = calloc(1, sizeof *s);
     SC_TRY_ALLOC(s);
     s->env = *env;
+    s->dispatcher = dispatcher;
     s->base.below = env->conf;
     s->conf.below = &s->base;
     s->variables.label = SC_STR(SC_SESSION_SCOPE);
@@ -51,6 +50,7 @@ void sc_session_free(struct sc_session *s) {
     free(s);
 }
 
+const struct sc_session_env *sc_session_env(const struct sc_session *s) { return &s->env; }
 const struct sc_conf *sc_session_conf(const struct sc_session *s) { return &s->conf; }
 struct sc_str sc_session_schema(const struct sc_session *s) { return s->schema; }
 
@@ -80,56 +80,6 @@ struct sc_error *sc_run_use(struct sc_run *x, const struct sc_ast_statement *s) 
     return NULL;
 }
 
-/* Tables are listed for each statement, so only cached rows have to be forgotten. */
-static struct sc_error *refresh(struct sc_run *x, const struct sc_ast_statement *s) {
-    sc_catalog_refresh(x->s->env.catalog);
-    if (s->refresh.what == SC_O_PATH) { /* completes a commit that was interrupted there */
-        struct sc_lock *lock = NULL;
-        struct sc_str path = s->refresh.path;
-        SC_TRY(sc_run_locate(x, &path));
-        if (s->refresh.path.n)
-            SC_TRY(sc_directory_lock_to_read(&x->txn.locker, path, SC_RECOVER_INSIDE, &lock));
-        x->reader.storage->unlock(x->reader.storage->self, lock);
-        sc_cache_refresh_path(x->s->env.runner->cache, path);
-        return NULL;
-    }
-    if (s->refresh.what == SC_O_FUNCTION) return sc_run_refresh_function(x, &s->refresh.name);
-    return sc_run_refresh_table(x, &s->refresh.name);
-}
-
-static struct sc_error *answer(struct sc_run *x, const struct sc_ast_statement *s) {
-    SC_TRY(sc_run_names(x, &s));
-    switch (s->kind) {
-    case SC_S_QUERY: return sc_run_query(x, s->query);
-    case SC_S_CREATE_VIEW:
-    case SC_S_CREATE_TABLE:
-    case SC_S_CREATE_SCHEMA: return sc_run_uncaching(x, s, sc_run_create);
-    case SC_S_DROP: return s->drop.what == SC_O_VARIABLE ? sc_run_drop_variable(x, s) : s->drop.what == SC_O_FUNCTION ? sc_run_drop_function(x, s) : sc_run_uncaching(x, s, sc_run_drop);
-    case SC_S_CREATE_FUNCTION: return sc_run_create_function(x, s);
-    case SC_S_INSERT: return sc_run_insert(x, s);
-    case SC_S_TRUNCATE: return sc_run_truncate(x, s);
-    case SC_S_LOAD: return sc_run_load(x, &s->load);
-    case SC_S_RESOURCES: return sc_run_resources(x, &s->resources);
-    case SC_S_ALTER: return sc_run_uncaching(x, s, sc_run_alter);
-    case SC_S_MODIFY: return sc_run_modify(x, s);
-    case SC_S_SHOW: return sc_run_show(x, s);
-    case SC_S_DESCRIBE: return sc_run_describe(x, s);
-    case SC_S_EXPLAIN: return sc_run_explain(x, s);
-    case SC_S_SET: return sc_run_set(x, s);
-    case SC_S_RESET: return sc_run_reset(x, s);
-    case SC_S_USE: return sc_run_use(x, s);
-    case SC_S_REFRESH: return refresh(x, s);
-    case SC_S_UNCACHE: return sc_run_uncache(x, s);
-    case SC_S_CACHE: return sc_run_cache(x, s);
-    case SC_S_ANALYZE: return sc_run_analyze_table(x, s);
-    case SC_S_DECLARE: return sc_run_declare(x, s);
-    case SC_S_ASSIGN: return sc_run_assign(x, s);
-    case SC_S_EXECUTE: return sc_run_execute(x, s);
-    case SC_S_SCRIPT: return sc_run_script(x, s);
-    default: return SC_ERR(INTERNAL_ERROR, {"message", "Unknown statement kind."});
-    }
-}
-
 /* ---- running ---- */
 
 struct sc_error *sc_run_begin(struct sc_session *s, struct sc_result *r, struct sc_arena *a, struct sc_str text,
@@ -138,7 +88,7 @@ struct sc_error *sc_run_begin(struct sc_session *s, struct sc_result *r, struct 
     const char *zone = sc_conf_str(&s->conf, SC_K_TIME_ZONE);
     const struct sc_storage *storage = s->env.storage;
     struct sc_error *unbound = sc_storage_with_conf(a, s->env.storage, &s->conf, r->cancel, &storage);
-    *x = (struct sc_run){.s = s, .r = r, .a = a, .text = text, .cache_clock = sc_cache_clock(s->env.runner->cache)};
+    *x = (struct sc_run){.s = s, .r = r, .a = a, .text = text};
     x->env = (struct sc_compile_env){.conf = &s->conf, .now_us = now, .seed = sc_mix64((uint64_t)now + s->statements++), .time_zone = zone,
                                     .schema = sc_arena_str(a, s->schema), .user = s->env.user, .warner = s->env.warner};
     x->reader = (struct sc_reader_env){.storage = storage, .files = s->env.files, .cancel = r->cancel, .time_zone = zone,
@@ -146,6 +96,7 @@ struct sc_error *sc_run_begin(struct sc_session *s, struct sc_result *r, struct 
     x->scope = (struct sc_scope){.temporary = &s->temporary, .borrowed = s->borrowed, .schema = x->env.schema, .conf = &s->conf, .env = &x->reader, .txn = &x->txn};
     x->txn = (struct sc_txn){.catalog = s->env.catalog, .a = a,
                             .locker = {storage, r->cancel, s->env.warner, sc_conf_int(&s->conf, SC_K_LOCK_TIMEOUT)}};
+    s->dispatcher->begin(x);
     x->own = (struct sc_job_owner){.text = text, .started = r->start ? r->start : sc_now(s->env.clock)};
     if (s->owner) x->own.properties = s->owner->properties;
     x->owner = s->owner && s->owner->text.n ? s->owner : &x->own;
@@ -176,7 +127,7 @@ static struct sc_error *run(struct sc_session *s, const struct sc_ast_statement 
     bool yields = tree->kind == SC_S_QUERY || tree->kind == SC_S_INSERT || tree->kind == SC_S_CREATE_TABLE;
     yields &= !x.env.vars; /* it borrows their values */
     s->exclusive += !yields;
-    struct sc_error *e = answer(&x, tree);
+    struct sc_error *e = s->dispatcher->run(&x, tree);
     s->exclusive -= !yields;
     sc_run_end(&x, e);
     if (e && !e->fixed && !e->query && tree->text.p) e->query = sc_arena_strndup(&e->mem, tree->text.p, tree->text.n);

@@ -21,11 +21,15 @@ struct sc_session_env {
     struct sc_arena_bank *memory;   /* the driver's, for statements and their results; thread-safe; may be NULL */
 };
 
-struct sc_session;
-struct sc_error *sc_session_new(const struct sc_session_env *env, struct sc_session **ret);
+struct sc_session; /* made by sc_session_new (dispatch/dispatch.h) */
 void sc_session_free(struct sc_session *s);
 const struct sc_conf *sc_session_conf(const struct sc_session *s);
 struct sc_str sc_session_schema(const struct sc_session *s); /* the current one; until the next statement */
+/* What the session was created with. */
+const struct sc_session_env *sc_session_env(const struct sc_session *s);
+/* Statements that begin from now on get the owner's properties. If it has a text, their jobs are also its own, except
+ * those of SQL statements. It is borrowed until the next call, and may be NULL. */
+void sc_session_set_owner(struct sc_session *s, struct sc_job_owner *owner);
 
 /* For shells that read line by line: does the statement that begins at text[from] end in the text, which closes with a newline?
  * *ret_end: where it does, behind its semicolon. */

@@ -1,7 +1,6 @@
 #include "sharing.h"
 
 #include "run.h"
-#include "roles/driver/tables/python/registry.h"
 
 bool sc_session_can_yield(const struct sc_session *s) {
     return !s->exclusive;
@@ -64,7 +63,8 @@ struct sc_error *sc_session_copy_state(const struct sc_session *from, struct sc_
         SC_TRY(sc_table_set_put(&to->temporary, from->temporary.v[i], true, false));
     for (uint32_t i = 0; i < from->functions.n; i++)
         SC_TRY(sc_function_set_put(&to->functions, &from->functions.v[i]->routine, true));
-    SC_TRY(sc_python_sources_copy(from, to));
+    for (uint32_t i = 0; i < from->python_sources.n; i++)
+        SC_TRY(sc_hold_add(&to->python_sources, sc_shared_ref(from->python_sources.v[i])));
     SC_TRY(copy_settings(&from->conf, &to->conf));
     SC_TRY(copy_resources(&from->resources, &to->resources));
     return copy_variables(&from->variables, to);

@@ -4,7 +4,7 @@
 
 #include "session.h"
 
-struct sc_run; /* private.h */
+struct sc_run; /* run.h */
 
 /* Calls `fn` in a new statement of the session. The statement's arena, hold and lock end with the call. */
 struct sc_error *sc_session_statement(struct sc_session *s, const struct sc_cancel *cancel, struct sc_str text,

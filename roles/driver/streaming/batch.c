@@ -14,7 +14,8 @@
 #include "roles/driver/compiler/optimizer/optimizer.h"
 #include "roles/driver/compiler/python.h"
 #include "roles/driver/compiler/subplan.h"
-#include "roles/driver/tables/debug/generated.h"
+#include "roles/driver/query/query.h"
+#include "roles/driver/tables/generated.h"
 
 #define REPEATS_MAX 3u /* of a batch whose files change again and again */
 

@@ -2,6 +2,7 @@
  * rows, so neither a source nor a stateful operator runs twice. */
 #include "base/json.h"
 #include "private.h"
+#include "roles/driver/query/query.h"
 #include "roles/driver/session/statement.h"
 #include "roles/common/serde/json/write.h"
 #include "roles/driver/cache/action.h"

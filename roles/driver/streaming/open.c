@@ -8,7 +8,6 @@
 #include "roles/driver/commit/uuid.h"
 #include "roles/driver/session/sharing.h"
 #include "roles/driver/session/statement.h"
-#include "roles/driver/tables/python/registry.h"
 #include "roles/driver/tables/files/stream/overlap.h"
 
 #define REPORTS_MAX 100000
@@ -39,25 +38,20 @@ static struct sc_error *read_settings(struct sc_stream_query *q) {
 
 /* ---- the sink ---- */
 
-static sc_sink_open *find_sink(struct sc_str name) {
-#define SC_SINK(format, open)      \
-    if (sc_str_ieqc(name, format)) \
-        return open;
-#include "roles/driver/tables/sinks.def"
-#undef SC_SINK
-    return NULL;
-}
-
 static struct sc_error *open_sink(struct sc_run *x, void *query) {
     struct sc_stream_query *q = query;
     struct sc_str format = q->spec.format;
-    bool is_python = !q->spec.table.n && sc_python_source_find(x->s, format);
-    sc_sink_open *open = find_sink(format) ? find_sink(format) : find_sink(SC_STR("*files"));
-    if (sc_str_starts(format, SC_STR("*")))
-        return SC_ERR(DATA_SOURCE_NOT_FOUND, {"provider", SC_F(SC_STR_FMT, SC_STR_ARG(format))});
-    if (q->spec.table.n || is_python)
-        open = find_sink(is_python ? SC_STR("*python") : SC_STR("*table"));
-    return open(x, &q->spec, &q->sink);
+    const struct sc_table *t;
+    if (!q->spec.table.n)
+        return sc_provider_of(x->s, format, SC_USE_SINK)->open_sink(x, &q->spec, &q->sink);
+    SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, q->spec.table.parts, q->spec.table.n, &t));
+    if (t && (t->is_view || t->temporary))
+        return SC_ERR(WRITE_TO_VIEW, {"name", sc_table_name(x->a, t)});
+    if (!format.n)
+        format = sc_str_c(sc_conf_shown(&x->s->conf, SC_STR("spark.sql.sources.default")));
+    sc_sink_open *open = sc_provider_of(x->s, t ? t->format : format, SC_USE_TABLE)->open_table_sink;
+    return open ? open(x, &q->spec, &q->sink)
+                : SC_ERR(UNSUPPORTED_FEATURE, {"feature", "streaming to a table that does not consist of files"});
 }
 
 /* ---- the checkpoint ---- */

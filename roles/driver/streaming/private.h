@@ -13,11 +13,6 @@
 
 #define SC_UUID_CHARS 37 /* with the NUL */
 
-struct sc_stream_inputs {
-    const struct sc_stream_input **v;
-    size_t n, cap;
-};
-
 struct sc_source_state {
     struct sc_source_context context;
     struct sc_stream_source *source;
@@ -74,10 +69,6 @@ struct sc_stream_query {
     uint64_t n_reports;
     size_t reports_max;
 };
-
-/* ---- read.c: the distinct sources of a plan, from left to right, which is their order in the offset log ---- */
-
-struct sc_error *sc_stream_find_inputs(struct sc_arena *a, const struct sc_logical *plan, struct sc_stream_inputs *ret);
 
 /* ---- names.c ---- */
 

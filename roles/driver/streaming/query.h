@@ -6,37 +6,9 @@
 #define SC_STREAMING_QUERY_H
 
 #include "base/buf.h"
-#include "roles/driver/session/dataframe.h"
+#include "roles/driver/tables/sink.h"
 
 struct sc_stream_query;
-struct sc_stream_sink; /* sink.h */
-
-enum sc_output_mode { SC_OUTPUT_APPEND, SC_OUTPUT_UPDATE, SC_OUTPUT_COMPLETE };
-enum sc_trigger { SC_TRIGGER_INTERVAL, SC_TRIGGER_ONCE, SC_TRIGGER_AVAILABLE_NOW };
-enum sc_stream_event { SC_STREAM_STARTED, SC_STREAM_PROGRESS, SC_STREAM_IDLE, SC_STREAM_TERMINATED };
-
-/* DataStreamWriter. The query holds `df` and `owner`; all else lies in the owner's arena or is static. */
-struct sc_stream_spec {
-    struct sc_shared *owner;
-    struct sc_dataframe *df;
-    struct sc_str name;   /* empty: none */
-    struct sc_str format; /* empty with `sink` or `table` */
-    struct sc_str path;
-    struct sc_ast_name table; /* n 0: none */
-    const struct sc_option *options;
-    const struct sc_str *partition_by;
-    const struct sc_ast_name *cluster_by; /* for the definition of a new table */
-    uint32_t n_options, n_partition_by, n_cluster_by;
-    enum sc_output_mode mode;
-    enum sc_trigger trigger;
-    sc_ms interval_ms; /* 0: as fast as possible */
-    /* In place of a format's sink. sc_stream_create takes it over, also when it fails. */
-    struct sc_stream_sink *sink;
-    /* Called on the query's thread with Spark's JSON of the event; it must not wait for the query. May be NULL. */
-    void (*listener)(void *arg, enum sc_stream_event event, struct sc_str json);
-    void *listener_arg;
-    const struct sc_cancel *token; /* for the sink: that of sc_stream_token. sc_stream_create sets it */
-};
 
 struct sc_stream_info {
     const char *id, *run_id; /* UUIDs; the first stays with the checkpoint. These three last as long as the query */
@@ -77,6 +49,8 @@ bool sc_stream_is_stateful(const struct sc_stream_query *q);
 
 /* batch.c: the fields of a Python session's record that tell its workers of a micro-batch. */
 void sc_stream_put_batch(struct sc_buf *record, const char *query_id, int64_t batch_id);
+/* Has a job failed because a file is not as it was listed? If add_batch returns that, the batch is repeated. */
+bool sc_stream_is_stale(const struct sc_error *failure);
 
 /* ---- explain.c: texts in `a`; `s` is as in session.h ---- */
 
@@ -97,16 +71,6 @@ struct sc_error *sc_stream_checkpoint_location(const struct sc_conf *conf, const
                                                const char *unnamed, struct sc_arena *a, struct sc_str *ret);
 
 /* ---- read.c ---- */
-
-struct sc_stream_read {
-    struct sc_str format;         /* empty for a table */
-    struct sc_ast_name table;     /* n 0: none */
-    struct sc_str path;           /* empty: none */
-    const struct sc_type *schema; /* a struct; NULL: none was given */
-    const struct sc_option *options;
-    uint32_t n_options;
-    struct sc_str name; /* DataStreamReader.name; empty: none */
-};
 
 /* Makes the empty DataFrame a streaming source, and analyzes it. `from` points into df's arena. As session.h. */
 struct sc_error *sc_session_read_stream(struct sc_session *s, struct sc_dataframe *df,

@@ -1,7 +1,7 @@
 /* What CREATE TABLE and ALTER TABLE ask of names, columns and their defaults before the catalog learns of them. */
 #include "roles/common/column/collation.h"
 #include "roles/common/formats/format.h"
-#include "roles/driver/commands/shared.h"
+#include "columns.h"
 
 #define MAX_BUCKETS 100000u
 

@@ -1,47 +1,68 @@
-/* Which provider a table has, and the order of the steps of a write. */
+/* Which provider a format has. */
 #include "provider.h"
 
-#include "files/files.h"
-#include "kafka/kafka.h"
-#include "python/python.h"
-#include "roles/driver/commands/shared.h"
+static const struct sc_provider *const providers[] = {
+#define SC_PROVIDER(id) &sc_provider_##id,
+#define SC_PROVIDER_OPERATORS SC_PROVIDER
+#define SC_PROVIDER_MISSING(...)
+#include "roles/common/plan/providers.def"
+};
 
-const struct sc_provider *sc_provider_of(const struct sc_run *x, struct sc_str format) {
-    if (sc_str_ieqc(format, SC_KAFKA_FORMAT))
-        return &sc_provider_kafka;
-    return sc_python_source_find(x->s, format) ? &sc_provider_python : &sc_provider_files;
+static const struct missing {
+    const char *name, *package, *class_name;
+    bool is_reserved;
+    const char *feature;
+} missing[] = {
+#define SC_PROVIDER(id)
+#define SC_PROVIDER_OPERATORS SC_PROVIDER
+#define SC_PROVIDER_MISSING(...) {__VA_ARGS__},
+#include "roles/common/plan/providers.def"
+};
+
+static bool has_format(const struct sc_provider *p, const struct sc_session *s, struct sc_str format) {
+    return p->name ? sc_str_ieqc(format, p->name) : p->has_format(s, format);
+}
+
+static bool serves(const struct sc_provider *p, enum sc_provider_use use) {
+    if (use == SC_USE_TABLE)
+        return p->open != NULL;
+    return use == SC_USE_SOURCE ? p->source != NULL : p->open_sink != NULL;
+}
+
+const struct sc_provider *sc_provider_of(const struct sc_session *s, struct sc_str format, enum sc_provider_use use) {
+    size_t i = 0;
+    while (i < SC_COUNTOF(providers) - 1 && !(serves(providers[i], use) && has_format(providers[i], s, format)))
+        i++;
+    return providers[i];
+}
+
+bool sc_provider_has(const struct sc_session *s, struct sc_str format, enum sc_provider_capability capability) {
+    for (size_t i = 0; i < SC_COUNTOF(providers); i++)
+        if (has_format(providers[i], s, format))
+            return providers[i]->capabilities & capability;
+    return false;
 }
 
 bool sc_format_is_files(const struct sc_run *x, struct sc_str format) {
-    return sc_provider_of(x, format) == &sc_provider_files;
+    return sc_provider_of(x->s, format, SC_USE_TABLE)->capabilities & SC_PROVIDER_DIRECTORY;
+}
+
+bool sc_format_is_reserved(const struct sc_session *s, struct sc_str format) {
+    for (const struct missing *m = missing; m < missing + SC_COUNTOF(missing); m++)
+        if (sc_str_ieqc(format, m->name))
+            return m->is_reserved;
+    return sc_provider_has(s, format, SC_PROVIDER_RESERVED);
+}
+
+struct sc_error *sc_format_check_implemented(struct sc_str format) {
+    for (const struct missing *m = missing; m < missing + SC_COUNTOF(missing); m++)
+        if (sc_str_ieqc(format, m->name) || (m->package && sc_str_ends(format, sc_str_c(m->package))) ||
+            (m->class_name && sc_str_ends(format, sc_str_c(m->class_name))))
+            return SC_ERR(UNSUPPORTED_FEATURE, {"feature", m->feature});
+    return NULL;
 }
 
 struct sc_error *sc_provider_open(void *run, const struct sc_table *t, const struct sc_relation **ret) {
-    return sc_provider_of(run, t->format)->open(run, t, ret);
-}
-
-struct sc_error *sc_provider_run_tasks(struct sc_run *x, const struct sc_provider *provider, struct sc_table_write *w) {
-    struct sc_cursor *cursor;
-    const struct sc_batch *results;
-    struct sc_error *e;
-    SC_TRY(sc_run_job(x, w->plan, w->files, w->buckets, &cursor));
-    do {
-        e = cursor->next(cursor, &results);
-        if (!e && results)
-            e = provider->add_results(x, w, results);
-    } while (!e && results);
-    cursor->close(cursor);
-    return e;
-}
-
-struct sc_error *sc_run_write(struct sc_run *x, const struct sc_logical *plan, const struct sc_output *o) {
-    const struct sc_provider *provider = sc_provider_of(x, o->format);
-    struct sc_table_write *w;
-    struct sc_error *e = provider->begin_write(x, plan, o, &w);
-    if (!e) {
-        e = sc_provider_run_tasks(x, provider, w);
-        e = e ? provider->abort(x, w, e) : provider->commit(x, w);
-    }
-    sc_txn_unlock(&x->txn);
-    return e;
+    struct sc_run *x = run;
+    return sc_provider_of(x->s, t->format, SC_USE_TABLE)->open(x, t, ret);
 }

@@ -7,11 +7,9 @@
 #ifndef SC_TABLES_PROVIDER_H
 #define SC_TABLES_PROVIDER_H
 
-#include "roles/driver/catalog/catalog.h"
+#include "roles/driver/session/run.h"
 
-struct sc_opt;    /* compiler/optimizer/optimizer.h */
-struct sc_output; /* commands/dml/write.h */
-struct sc_run;    /* session/private.h */
+struct sc_opt; /* compiler/optimizer/optimizer.h */
 
 #define SC_SCAN_NO_LIMIT UINT64_MAX
 
@@ -30,6 +28,41 @@ struct sc_scan_reply {
     bool *applied; /* by filter, all false at first; true: the plan returns no row that fails it */
 };
 
+struct sc_file_source { /* DataFrameReader.load */
+    struct sc_str format;
+    const struct sc_type *schema; /* a struct; NULL: it is inferred */
+    uint32_t n_paths, n_options;
+    const struct sc_str *paths; /* of files or directories, or globs */
+    const struct sc_option *options;
+};
+
+/* What is gone when the rows are there. */
+enum sc_replace {
+    SC_REPLACE_NOTHING,
+    SC_REPLACE_ALL,        /* below `under` */
+    SC_REPLACE_PARTITIONS, /* those that the rows fall into */
+    SC_REPLACE_REMOVALS,   /* what the caller has put into the commit's `removals` */
+};
+
+struct sc_output {
+    struct sc_str path, format;
+    struct sc_option *options;
+    uint32_t n_options;
+    uint32_t n_partition;          /* the last so many columns of the plan */
+    const struct sc_table *spread; /* by whose buckets the files are; NULL: it has none */
+    enum sc_replace replace;
+    struct sc_str under; /* "a=1": of the partitions; empty: the whole table */
+    enum sc_durable durable;
+    const struct sc_table *table;   /* the target as the statement saw it; without a name for a directory */
+    bool creates;                   /* it is put into the catalog with its rows */
+    bool supersedes;                /* with `creates`: it takes the place of what has its name */
+    bool needs_file;                /* one is written even without rows, so that readers find the columns */
+    bool if_not_exists;             /* of that table, or else of the partition `under`: nothing happens if it exists */
+    bool is_static;                 /* `under` names one whole partition, which exists afterwards even without rows */
+    bool fails_if_replacing;        /* what `replace` selects must have no files */
+    struct sc_publisher *publisher; /* files/write.h; may be NULL */
+};
+
 /* The first member of a provider's state of a write. It describes the job, whose tasks stage the rows. */
 struct sc_table_write {
     const struct sc_logical *plan;    /* analyzed */
@@ -37,11 +70,36 @@ struct sc_table_write {
     const struct sc_buckets *buckets; /* of those files */
 };
 
+struct sc_source_kind; /* source.h */
+struct sc_stream_sink; /* sink.h, like the next */
+struct sc_stream_spec;
+
+/* Checks the mode and the options. `x` is a statement of the user's session, which ends soon after; `spec` outlives
+ * the sink. The options include checkpointLocation, which is not the sink's. */
+typedef struct sc_error *sc_sink_open(struct sc_run *x, const struct sc_stream_spec *spec, struct sc_stream_sink **ret);
+
+enum sc_provider_capability {
+    /* A table is a directory: commands manage its location, partitions and buckets, and DROP may remove it. */
+    SC_PROVIDER_DIRECTORY = 1 << 0,
+    SC_PROVIDER_RESERVED = 1 << 1,           /* no Python data source may take its names */
+    SC_PROVIDER_APPENDS_BY_DEFAULT = 1 << 2, /* DataFrameWriter.save without a mode */
+    SC_PROVIDER_DISCARDS_ROWS = 1 << 3,      /* DataFrameWriter.save only runs the plan */
+    SC_PROVIDER_PATHS_OPTION = 1 << 4,       /* it reads the option `paths` itself */
+};
+
+/* One for each row of roles/common/plan/providers.def. Each group of methods is optional as a whole. */
 struct sc_provider {
+    const char *name; /* of its format, in any case; NULL: ask `has_format` */
+    bool (*has_format)(const struct sc_session *s, struct sc_str format);
+    unsigned capabilities; /* of enum sc_provider_capability */
+
+    /* ---- reading ---- */
     /* The schema and the statistics, as of now. The relation lasts as long as the statement's arena and hold. */
     struct sc_error *(*open)(struct sc_run *x, const struct sc_table *t, const struct sc_relation **ret);
     /* The splits of one scan of a relation that `open` has returned, perhaps to an earlier statement. */
     struct sc_error *(*scan)(struct sc_run *x, const struct sc_scan_request *request, struct sc_scan_reply *reply);
+
+    /* ---- writing, for a provider that reads ---- */
     /* Prepares to write `rows`. After success, either `commit` or `abort` is called, once. */
     struct sc_error *(*begin_write)(struct sc_run *x, const struct sc_logical *rows, const struct sc_output *to,
                                     struct sc_table_write **ret);
@@ -51,19 +109,44 @@ struct sc_provider {
     struct sc_error *(*commit)(struct sc_run *x, struct sc_table_write *w);
     /* Removes what the tasks have staged. Takes the error that has ended the write, and returns the one to report. */
     struct sc_error *(*abort)(struct sc_run *x, struct sc_table_write *w, struct sc_error *cause);
+
+    /* ---- each of the rest is optional by itself ---- */
+    /* DataFrameReader.load. Without it, the paths reach `open` as the option `path` or `paths`. */
+    struct sc_error *(*load)(struct sc_run *x, const struct sc_file_source *from, const struct sc_relation **ret);
+    /* As `open`, but `hold` alone keeps the relation. With it, a refresh reaches existing DataFrames (file_index.h). */
+    struct sc_error *(*list)(struct sc_run *x, struct sc_hold *hold, const struct sc_table *t,
+                             const struct sc_relation **ret);
+    /* Required if its relations can be `deferred`: one with all files of r, held by `hold`; NULL if there are none. */
+    struct sc_error *(*list_deferred)(struct sc_run *x, struct sc_hold *hold, const struct sc_relation *r,
+                                      const struct sc_relation **ret);
+    const struct sc_source_kind *source;       /* readStream.load */
+    const struct sc_source_kind *table_source; /* readStream.table */
+    sc_sink_open *open_sink;                   /* writeStream.start */
+    sc_sink_open *open_table_sink;             /* writeStream.toTable, which creates a missing table */
 };
 
+#define SC_PROVIDER(id) extern const struct sc_provider sc_provider_##id;
+#define SC_PROVIDER_OPERATORS SC_PROVIDER
+#define SC_PROVIDER_MISSING(...)
+#include "roles/common/plan/providers.def"
+
+enum sc_provider_use { SC_USE_TABLE, SC_USE_SOURCE, SC_USE_SINK };
+
 /* Never NULL: a format that nobody else provides is one of files, whose provider reports it if it is unknown. */
-const struct sc_provider *sc_provider_of(const struct sc_run *x, struct sc_str format);
+const struct sc_provider *sc_provider_of(const struct sc_session *s, struct sc_str format, enum sc_provider_use use);
+/* Of the first provider that has this name. */
+bool sc_provider_has(const struct sc_session *s, struct sc_str format, enum sc_provider_capability capability);
+/* Has the provider of its tables SC_PROVIDER_DIRECTORY? */
 bool sc_format_is_files(const struct sc_run *x, struct sc_str format);
+bool sc_format_is_reserved(const struct sc_session *s, struct sc_str format);
+/* UNSUPPORTED_FEATURE for a data source that only Spark has. */
+struct sc_error *sc_format_check_implemented(struct sc_str format);
 /* Is it a table of the catalog with another provider than files, whether or not this session has that provider? */
 static inline bool sc_table_is_provided(const struct sc_table *t) {
     return !t->is_view && !t->temporary && t->name.n && !t->path.n;
 }
 /* For sc_scope.open; `run` is the statement. */
 struct sc_error *sc_provider_open(void *run, const struct sc_table *t, const struct sc_relation **ret);
-/* Runs the job of a write that has begun, and passes its results to `add_results`. The caller commits or aborts. */
-struct sc_error *sc_provider_run_tasks(struct sc_run *x, const struct sc_provider *provider, struct sc_table_write *w);
 
 /* Gives each relation of an optimized plan its splits (scan.c). */
 struct sc_error *sc_run_plan_scans(struct sc_run *x, const struct sc_logical **plan);

@@ -2,8 +2,34 @@
 #ifndef SC_STREAMING_SINK_H
 #define SC_STREAMING_SINK_H
 
-#include "roles/driver/streaming/query.h"
-#include "roles/driver/session/run.h"
+#include "roles/driver/session/dataframe.h"
+#include "source.h"
+
+enum sc_output_mode { SC_OUTPUT_APPEND, SC_OUTPUT_UPDATE, SC_OUTPUT_COMPLETE };
+enum sc_stream_event { SC_STREAM_STARTED, SC_STREAM_PROGRESS, SC_STREAM_IDLE, SC_STREAM_TERMINATED };
+
+/* DataStreamWriter. The query holds `df` and `owner`; all else lies in the owner's arena or is static. */
+struct sc_stream_spec {
+    struct sc_shared *owner;
+    struct sc_dataframe *df;
+    struct sc_str name;   /* empty: none */
+    struct sc_str format; /* empty with `sink` or `table` */
+    struct sc_str path;
+    struct sc_ast_name table; /* n 0: none */
+    const struct sc_option *options;
+    const struct sc_str *partition_by;
+    const struct sc_ast_name *cluster_by; /* for the definition of a new table */
+    uint32_t n_options, n_partition_by, n_cluster_by;
+    enum sc_output_mode mode;
+    enum sc_trigger trigger;
+    sc_ms interval_ms; /* 0: as fast as possible */
+    /* In place of a format's sink. sc_stream_create takes it over, also when it fails. */
+    struct sc_stream_sink *sink;
+    /* Called on the query's thread with Spark's JSON of the event; it must not wait for the query. May be NULL. */
+    void (*listener)(void *arg, enum sc_stream_event event, struct sc_str json);
+    void *listener_arg;
+    const struct sc_cancel *token; /* for the sink: that of sc_stream_token. sc_stream_create sets it */
+};
 
 struct sc_stream_sink {            /* the first member of a sink's state */
     const char *description;       /* as in Spark's progress reports */
@@ -22,20 +48,5 @@ struct sc_stream_sink {            /* the first member of a sink's state */
 };
 
 #define SC_SINK_SKIPPED (-2)
-
-/* Checks the mode and the options. `x` is a statement of the user's session, which ends soon after; `spec` outlives
- * the sink. The options include checkpointLocation, which is not the sink's. */
-typedef struct sc_error *sc_sink_open(struct sc_run *x, const struct sc_stream_spec *spec, struct sc_stream_sink **ret);
-
-/* batch.c. Has a job failed because a file is not as it was listed? If add_batch returns that, the batch is repeated.
- */
-bool sc_stream_is_stale(const struct sc_error *failure);
-
-/* Runs the plan and counts its rows. */
-struct sc_error *sc_sink_discard(struct sc_run *x, const struct sc_logical *plan, int64_t *ret_rows);
-
-#define SC_SINK(name, open) sc_sink_open open;
-#include "sinks.def"
-#undef SC_SINK
 
 #endif

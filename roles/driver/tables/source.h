@@ -6,17 +6,27 @@
 #ifndef SC_STREAMING_SOURCE_H
 #define SC_STREAMING_SOURCE_H
 
-#include "roles/driver/streaming/query.h"
-#include "roles/driver/session/run.h"
+#include "provider.h"
 
-struct sc_source_kind;
+enum sc_trigger { SC_TRIGGER_INTERVAL, SC_TRIGGER_ONCE, SC_TRIGGER_AVAILABLE_NOW };
+
+struct sc_stream_read {
+    struct sc_str format;         /* empty for a table */
+    struct sc_ast_name table;     /* n 0: none */
+    struct sc_str path;           /* empty: none */
+    const struct sc_type *schema; /* a struct; NULL: none was given */
+    const struct sc_option *options;
+    uint32_t n_options;
+    struct sc_str name; /* DataStreamReader.name; empty: none */
+};
 
 /* One call of DataStreamReader.load or table; it lies in the DataFrame's arena and is immutable once described. */
 struct sc_stream_input {
     struct sc_stream_read read; /* `describe` may complete it, with an absolute path for example */
     const struct sc_source_kind *kind;
-    struct sc_relation relation; /* the leaf of analyzed plans */
-    const void *details;         /* the kind's own */
+    const struct sc_table *table; /* that read.table names, or NULL */
+    struct sc_relation relation;  /* the leaf of analyzed plans */
+    const void *details;          /* the kind's own */
 };
 
 struct sc_source_context {
@@ -56,8 +66,12 @@ struct sc_source_kind {
     struct sc_error *(*open)(struct sc_run *x, const struct sc_source_context *context, struct sc_stream_source **ret);
 };
 
-#define SC_SOURCE(name, kind) extern const struct sc_source_kind kind;
-#include "sources.def"
-#undef SC_SOURCE
+struct sc_stream_inputs {
+    const struct sc_stream_input **v;
+    size_t n, cap;
+};
+
+/* The distinct sources of a plan, from left to right, which is their order in the offset log. In `a`. */
+struct sc_error *sc_stream_find_inputs(struct sc_arena *a, const struct sc_logical *plan, struct sc_stream_inputs *ret);
 
 #endif

@@ -6,6 +6,7 @@
 #include "roles/common/column/build.h"
 #include "roles/common/formats/scan/stages.h"
 #include "roles/common/serde/forms.h"
+#include "roles/executor/operators/providers.h"
 
 #define BATCH_BYTES ((size_t)4 << 20)
 
@@ -220,3 +221,5 @@ struct sc_error *sc_kafka_scan_new(struct sc_exec *x, const struct sc_plan *p, c
     }
     return decode_ranges(x, scan, op);
 }
+
+const struct sc_provider_operators sc_operators_kafka = {SC_KAFKA_FORMAT, sc_kafka_scan_new, sc_kafka_write_new};

@@ -146,7 +146,7 @@ typedef struct sc_error *sc_node_new(struct sc_exec *x, const struct sc_plan *p,
                                      struct sc_node **ret);
 
 sc_node_new sc_scan_new, sc_values_new, sc_range_new, sc_read_new;    /* scan/ */
-sc_node_new sc_dataset_scan_new, sc_payload_scan_new;                 /* scan/ */
+sc_node_new sc_dataset_scan_new;                                      /* scan/ */
 sc_node_new sc_recurse_new;                                           /* scan/ */
 sc_node_new sc_expand_new, sc_filter_new, sc_project_new, sc_limit_new, sc_generate_new; /* filter/ */
 sc_node_new sc_hash_join_new, sc_loop_join_new;                       /* join/ */

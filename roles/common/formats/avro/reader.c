@@ -266,5 +266,6 @@ static struct sc_error *reader_open(const struct sc_scan *scan, const struct sc_
 
 const struct sc_format sc_format_avro = {
     .name = "avro", .inspect = inspect, .open = reader_open, .next = reader_next, .reopen = reader_reopen, .close = reader_close,
+    .flags = SC_FORMAT_SELF_DESCRIBING, .package = "spark-avro",
     .suffix = sc_avro_suffix, .create = sc_avro_create, .put = sc_avro_put_batch, .finish = sc_avro_finish, .discard = sc_avro_discard,
 };

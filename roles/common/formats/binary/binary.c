@@ -138,4 +138,5 @@ static struct sc_error *prefetch(const struct sc_scan *scan, const struct sc_spl
 
 const struct sc_format sc_format_binary = {.prefetch = prefetch, 
     .name = "binaryFile", .inspect = inspect, .open = reader_open, .next = reader_next, .reopen = reader_reopen, .close = reader_close,
+    .flags = SC_FORMAT_WHOLE_FILES,
 };

@@ -352,6 +352,7 @@ static struct sc_error *reader_next(struct sc_scan_reader *base, struct sc_batch
 
 const struct sc_format sc_format_csv = {
     .name = "csv", .inspect = sc_csv_inspect, .merge = sc_csv_merge,
+    .flags = SC_FORMAT_POSITIONAL | SC_FORMAT_DEFAULTS,
     .open = reader_open, .next = reader_next, .reopen = reader_reopen, .close = reader_close,
     .suffix = sc_csv_suffix, .create = sc_csv_create, .put = sc_csv_put_batch, .finish = sc_csv_finish, .discard = sc_csv_discard,
 };

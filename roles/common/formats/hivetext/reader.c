@@ -227,6 +227,7 @@ static struct sc_error *open_csv(const struct sc_scan *scan, const struct sc_spl
 
 const struct sc_format sc_format_hivetext = {
     .name = "hivetext",
+    .flags = SC_FORMAT_POSITIONAL,
     .inspect = inspect_text,
     .open = open_text,
     .next = sc_records_next,

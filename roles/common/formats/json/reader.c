@@ -118,5 +118,6 @@ static struct sc_error *reader_open(const struct sc_scan *scan, const struct sc_
 
 const struct sc_format sc_format_json = {
     .name = "json", .inspect = sc_json_inspect, .merge = sc_json_merge, .open = reader_open, .next = sc_records_next, .reopen = reader_reopen, .close = reader_close,
+    .flags = SC_FORMAT_PARTIAL_RECORDS | SC_FORMAT_DEFAULTS,
     .suffix = sc_json_suffix, .create = sc_json_create, .put = sc_json_put_batch, .finish = sc_json_finish, .discard = sc_json_discard,
 };

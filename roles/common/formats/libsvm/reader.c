@@ -262,6 +262,7 @@ const struct sc_format sc_format_libsvm = {
     .name = "libsvm",
     .inspect = inspect,
     .merge = merge,
+    .complete_options = sc_libsvm_complete_options,
     .open = reader_open,
     .next = sc_records_next,
     .reopen = reader_reopen,

@@ -100,4 +100,5 @@ static struct sc_error *reader_next(struct sc_scan_reader *base, struct sc_batch
 
 const struct sc_format sc_format_range = {
     .name = "range", .inspect = inspect, .open = reader_open, .next = reader_next, .reopen = reader_reopen, .close = reader_close,
+    .flags = SC_FORMAT_GENERATED,
 };

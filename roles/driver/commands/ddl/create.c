@@ -6,6 +6,8 @@
 #include "roles/common/storage/glob.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/compiler/python.h"
+#include "roles/driver/tables/files/files.h"
+#include "roles/driver/tables/files/relations.h"
 #include "roles/driver/tables/files/serde.h"
 #include "roles/driver/commands/shared.h"
 #include "roles/driver/tables/provider.h"
@@ -172,26 +174,6 @@ static struct sc_error *register_table(struct sc_run *x, const struct sc_ast_cre
     return sc_run_store(x, t, false, false);
 }
 
-struct sc_error *sc_run_schema_path(struct sc_run *x, const struct sc_schema_info *info, struct sc_str *ret) {
-    const char *dir = sc_conf_str(&x->s->conf, SC_K_WAREHOUSE_DIR);
-    if (!info->location.n) *ret = sc_str_ieqc(info->name, "default") ? sc_str_c(dir) : sc_str_c(sc_arena_printf(x->a, "%s/" SC_STR_FMT ".db", dir, SC_STR_ARG(info->name)));
-    else *ret = info->location;
-    SC_TRY_ALLOC(ret->p);
-    return sc_run_absolute(x, ret);
-}
-
-struct sc_error *sc_run_managed_path(struct sc_run *x, struct sc_str schema, struct sc_str name, struct sc_str *ret) {
-    struct sc_schema_info info;
-    struct sc_str dir;
-    SC_TRY(sc_catalog_schema(x->s->env.catalog, x->a, schema, &info));
-    SC_TRY(sc_run_schema_path(x, &info, &dir));
-    char *path = sc_arena_printf(x->a, SC_STR_FMT "/" SC_STR_FMT, SC_STR_ARG(dir), SC_STR_ARG(name));
-    SC_TRY_ALLOC(path);
-    for (size_t i = dir.n; path[i]; i++) path[i] = sc_lower(path[i]);
-    *ret = sc_str_c(path);
-    return NULL;
-}
-
 /* A DataFrame's saveAsTable in the mode overwrite: one commit exchanges the definition and the files. */
 static struct sc_error *replace_as(struct sc_run *x, struct sc_table *t, const struct sc_logical *plan) {
     const struct sc_table *old;
@@ -307,58 +289,9 @@ static struct sc_error *check_beyond(struct sc_run *x, const struct sc_ast_creat
 }
 
 static struct sc_error *check_defaults(const struct sc_table *t) {
-    static const char *const able[] = {"csv", "json", "orc", "parquet"};
-    bool can = false;
-    for (size_t i = 0; i < SC_COUNTOF(able); i++) can |= sc_str_ieqc(t->format, able[i]);
+    bool can = sc_format_has(t->format, SC_FORMAT_DEFAULTS);
     for (uint32_t i = 0; i < t->n_columns && !can; i++)
         if (t->columns[i].default_sql.p) return SC_ERR(DEFAULT_OF_FORMAT, {"statementType", "CREATE TABLE"}, {"dataSource", SC_F(SC_STR_FMT, SC_STR_ARG(t->format))});
-    return NULL;
-}
-
-/* What the files tell when the table is created stays; columns in the names of folders make it partitioned, if they are the last. */
-static struct sc_error *take_columns(struct sc_run *x, struct sc_table *t) {
-    const struct sc_relation *rel;
-    uint32_t n = 0, k;
-    struct sc_error *e = sc_catalog_relation(x->s->env.catalog, &x->scope, &x->r->hold, t, &rel);
-    if (e && e->cls == SC_E_PATH_NOT_FOUND) {
-        sc_error_free(e);
-        e = SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", SC_F(SC_STR_FMT, SC_STR_ARG(t->format))}, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(t->path))});
-    }
-    SC_TRY(e);
-    for (k = rel->schema.n; k && rel->in_folders && rel->in_folders[k - 1]; k--) n++;
-    while (k && !(rel->in_folders && rel->in_folders[k - 1])) k--;
-    if (!n || k) return NULL; /* asked anew by each query */
-    SC_TRY_ALLOC(t->columns = SC_NEW_N(x->a, struct sc_table_column, rel->schema.n));
-    for (; t->n_columns < rel->schema.n; t->n_columns++) {
-        const struct sc_field *f = &rel->schema.fields[t->n_columns];
-        t->columns[t->n_columns] = (struct sc_table_column){.name = f->name, .type = f->type, .nullable = true};
-    }
-    t->n_partition = n;
-    return NULL;
-}
-
-struct sc_error *sc_run_discover_partitioning(struct sc_run *x, struct sc_table *t) {
-    struct sc_schema named = {0};
-    uint32_t n = 0;
-    if (!t->n_columns)
-        return take_columns(x, t);
-    SC_TRY(sc_ignore_not_found(sc_table_directory_columns(x->a, &x->scope, t, &named)));
-    struct sc_table_column *v = SC_NEW_N(x->a, struct sc_table_column, (size_t)t->n_columns + named.n);
-    SC_TRY_ALLOC(v);
-    struct sc_table_column *last = v + t->n_columns;
-    for (uint32_t k = 0; k < named.n; k++)
-        last[k] = (struct sc_table_column){.name = named.fields[k].name, .type = named.fields[k].type, .nullable = true};
-    n = 0;
-    for (uint32_t i = 0; i < t->n_columns; i++) {
-        uint32_t k = 0;
-        while (k < named.n && !sc_str_ieq(named.fields[k].name, t->columns[i].name))
-            k++;
-        *(k < named.n ? &last[k] : &v[n++]) = t->columns[i];
-    }
-    memmove(v + n, last, named.n * sizeof *v);
-    t->columns = v;
-    t->n_columns = n + named.n;
-    t->n_partition = named.n;
     return NULL;
 }
 
@@ -416,7 +349,7 @@ static struct sc_error *create_table(struct sc_run *x, const struct sc_ast_creat
     if (t.external && !t.n_partition && !t.hive)
         SC_TRY(sc_run_discover_partitioning(x, &t)); /* fails now, not at the first query */
     else if (!t.n_columns)
-        SC_TRY(take_columns(x, &t));
+        SC_TRY(sc_files_take_columns(x, &t));
     t.tracks_partitions = t.n_partition && !follows_directories && can_track_partitions(&t);
     return register_table(x, c, &t);
 }
@@ -432,25 +365,6 @@ static struct sc_error *mismatch(struct sc_run *x, const struct sc_ast_create *c
     if (!named || !given || !name) return sc_error_no_memory();
     const struct sc_param params[] = {{"viewName", name}, {"viewColumns", named}, {"dataColumns", given}};
     return sc_error_at(sc_error_new(c->n_columns > plan->n_out ? SC_E_VIEW_TOO_FEW_COLUMNS : SC_E_VIEW_TOO_MANY_COLUMNS, params, 3), c->name.at);
-}
-
-struct sc_error *sc_run_view_columns(struct sc_run *x, const struct sc_ast_column *given, const struct sc_logical *plan, struct sc_error_place at, struct sc_table *t) {
-    bool (*same)(struct sc_str, struct sc_str) = sc_conf_bool(&x->s->conf, SC_K_CASE_SENSITIVE) ? sc_str_eq : sc_str_ieq;
-    t->columns = SC_NEW_N(x->a, struct sc_table_column, plan->n_out);
-    SC_TRY_ALLOC(t->columns);
-    t->names_given = given != NULL;
-    for (t->n_columns = 0; t->n_columns < plan->n_out; t->n_columns++) {
-        const struct sc_attr *o = &plan->out[t->n_columns];
-        const struct sc_ast_column *as = given ? &given[t->n_columns] : NULL;
-        struct sc_str name = as ? as->name : o->name;
-        if (o->unnamed && !t->temporary && !sc_run_setting(x, "spark.sql.legacy.allowAutoGeneratedAliasForView", false))
-            return sc_error_at(SC_ERR(VIEW_COLUMN_UNNAMED, {"name", sc_table_name(x->a, t)}, {"attr", SC_F("\"" SC_STR_FMT "\"", SC_STR_ARG(o->name))}), at);
-        for (uint32_t i = 0; i < t->n_columns && !t->temporary; i++)
-            if (same(t->columns[i].name, name)) return sc_error_at(SC_ERR(COLUMN_EXISTS, {"columnName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(name))}), at);
-        t->columns[t->n_columns] = (struct sc_table_column){name, sc_run_declared_type(plan, t->n_columns), o->nullable,
-                                                            as && as->comment.p ? as->comment : sc_run_comment(plan, t->n_columns), {0}, o->name};
-    }
-    return NULL;
 }
 
 /* A view that would read itself, perhaps by way of others: its old text is among what the analyzer asked for. */
@@ -508,7 +422,7 @@ static struct sc_error *create_view_of_files(struct sc_run *x, const struct sc_a
     if (!t->path.n && !t->n_columns) return SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", SC_F(SC_STR_FMT, SC_STR_ARG(t->format))}, {"path", "(the option path is missing)"});
     if (t->n_columns && t->path.n && !t->n_partition)
         SC_TRY(sc_run_discover_partitioning(x, t));
-    SC_TRY(sc_catalog_relation(x->s->env.catalog, &x->scope, &x->r->hold, t, &rel));
+    SC_TRY(sc_provider_open(x, t, &rel));
     return put_view(x, c, t);
 }
 

@@ -1,6 +1,6 @@
 /* CREATE FUNCTION and DROP FUNCTION. */
 #include "roles/driver/compiler/python.h"
-#include "roles/driver/session/run.h"
+#include "roles/driver/commands/commands.h"
 #include "roles/common/expr/function.h"
 
 /* The type of a parameter or a result as the function has it; NULL: none was said. */

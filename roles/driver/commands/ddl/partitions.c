@@ -80,7 +80,6 @@ struct sc_error *sc_run_partition_folder(struct sc_run *x, const struct sc_table
     return exponents ? sc_partition_name_with_exponents(x->a, t, ret) : NULL;
 }
 
-
 /* ---- those that there are ---- */
 
 static uint32_t partition_column(const struct sc_table *t, struct sc_str name) {
@@ -142,23 +141,6 @@ struct sc_error *sc_run_partitions(struct sc_run *x, const struct sc_table *t, c
     *ret = found.v;
     *ret_n = (uint32_t)found.n;
     return e;
-}
-
-struct sc_error *sc_run_set_partitions(struct sc_run *x, struct sc_table *t, struct sc_partition *v, size_t n) {
-    struct sc_option *facts = SC_NEW_N(x->a, struct sc_option, t->n_part_facts);
-    uint32_t kept = 0;
-    SC_TRY_ALLOC(facts);
-    if (n > UINT32_MAX)
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "tables of more than 4 billion partitions"});
-    sc_partitions_sort(v, (uint32_t)n);
-    for (uint32_t i = 0; i < t->n_part_facts; i++)
-        if (sc_partition_find(v, (uint32_t)n, t->part_facts[i].key))
-            facts[kept++] = t->part_facts[i];
-    t->part_facts = facts;
-    t->n_part_facts = kept;
-    t->partitions = t->tracks_partitions ? v : NULL;
-    t->n_partitions = t->tracks_partitions ? (uint32_t)n : 0;
-    return NULL;
 }
 
 struct sc_error *sc_run_partition_error(struct sc_run *x, enum sc_error_class cls, const struct sc_table *t, const struct sc_ast_partition *v, uint32_t n) {

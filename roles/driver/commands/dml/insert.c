@@ -5,6 +5,7 @@
 #include "roles/common/formats/options/options.h"
 #include "roles/common/serde/forms.h"
 #include "roles/driver/cache/cache.h"
+#include "roles/driver/tables/files/files.h"
 #include "roles/driver/tables/provider.h"
 
 static struct sc_error *writable(struct sc_run *x, const struct sc_ast_name *name, const char *what, const struct sc_table **ret) {
@@ -31,7 +32,7 @@ static struct sc_error *choose_partitions(struct sc_run *x, const struct sc_ast_
     for (uint32_t i = 0; i < s->n_partition; i++)
         n_static += s->partition[i].value != NULL;
     bool strict = sc_str_ieqc(sc_str_c(sc_conf_str(&x->s->conf, SC_K_HIVE_PARTITION_MODE)), "strict");
-    if (strict && t->hive && t->n_partition && !n_static && !sc_str_ieqc(t->format, "parquet"))
+    if (strict && t->hive && t->n_partition && !n_static && !sc_format_has(t->format, SC_FORMAT_CONVERTS_HIVE))
         return SC_ERR(INVALID_ARGUMENT, {"what", "INSERT with only dynamic partition columns"},
                       {"reason", "hive.exec.dynamic.partition.mode is strict; specify the first column's value, or set it to nonstrict"});
     o->is_static = o->n_partition && n_static == o->n_partition;

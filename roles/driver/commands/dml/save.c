@@ -8,6 +8,7 @@
 #include "roles/driver/commit/uuid.h"
 #include "roles/driver/compiler/parser/clauses.h"
 #include "roles/driver/commands/io.h"
+#include "roles/driver/tables/files/relations.h"
 #include "roles/driver/tables/provider.h"
 #include "roles/driver/commands/shared.h"
 
@@ -209,8 +210,8 @@ static struct sc_error *save_to_provider(struct sc_run *x, enum sc_save_mode mod
     struct sc_table t = {.path = c->location, .format = c->format, .n_options = c->n_options};
     const struct sc_logical *plan;
     t.options = (struct sc_option *)(uintptr_t)c->options; /* not written */
-    if (mode != SC_SAVE_IGNORE && mode != SC_SAVE_OVERWRITE && sc_str_ieqc(c->format, "kafka"))
-        mode = SC_SAVE_APPEND; /* as in Spark, the default mode appends to a topic */
+    if (mode == SC_SAVE_ERROR_IF_EXISTS && sc_provider_has(x->s, c->format, SC_PROVIDER_APPENDS_BY_DEFAULT))
+        mode = SC_SAVE_APPEND;
     if (mode != SC_SAVE_APPEND && mode != SC_SAVE_OVERWRITE)
         return SC_ERR(DATA_SOURCE_SAVE_MODE, {"source", SC_F(SC_STR_FMT, SC_STR_ARG(c->format))},
                       {"createMode", mode == SC_SAVE_IGNORE ? "Ignore" : "ErrorIfExists"});

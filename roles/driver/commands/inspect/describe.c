@@ -9,51 +9,6 @@
 static const char *const table_info[] = {"col_name", "data_type", "~comment", NULL};
 static const char *const name_info[] = {"info_name", "info_value", NULL};
 
-struct sc_error *sc_run_analyze_whole(struct sc_run *x, const struct sc_table *t, const struct sc_logical **ret) {
-    const char *sql = sc_arena_printf(x->a, "SELECT * FROM %s", sc_table_name(x->a, t));
-    struct sc_ast_statement *s;
-    size_t end;
-    SC_TRY_ALLOC(sql);
-    SC_TRY(sc_parse(x->a, &x->s->conf, sc_str_c(sql), 0, &s, &end));
-    return sc_run_analyze(x, s->query, ret);
-}
-
-/* The columns of a view that follows its tables are what its query gives now; when it gives none any more, what it had. */
-static struct sc_error *evolved(struct sc_run *x, const struct sc_table *t, const struct sc_table_column **ret, uint32_t *ret_n) {
-    const struct sc_logical *plan;
-    struct sc_error *e = sc_run_analyze_whole(x, t, &plan);
-    if (e && (e->cls == SC_E_VIEW_SCHEMA_CHANGED || e->cls == SC_E_TABLE_NOT_FOUND)) {
-        sc_error_free(e);
-        return NULL;
-    }
-    SC_TRY(e);
-    struct sc_table_column *v = SC_NEW_N(x->a, struct sc_table_column, plan->n_out);
-    SC_TRY_ALLOC(v);
-    for (uint32_t i = 0; i < plan->n_out; i++) {
-        v[i] = (struct sc_table_column){plan->out[i].name, plan->out[i].type, true, sc_run_comment(plan, i), {0}, plan->out[i].name};
-        for (uint32_t k = 0; k < t->n_columns; k++)
-            if (sc_str_ieq(t->columns[k].name, v[i].name) && t->columns[k].comment.n) v[i].comment = t->columns[k].comment;
-    }
-    *ret = v;
-    *ret_n = plan->n_out;
-    return NULL;
-}
-
-struct sc_error *sc_run_table_columns(struct sc_run *x, const struct sc_table *t, const struct sc_table_column **ret, uint32_t *ret_n) {
-    const struct sc_relation *rel;
-    *ret = t->columns;
-    *ret_n = t->n_columns;
-    if (t->is_view && t->view_mode >= SC_VIEW_TYPE_EVOLUTION) return evolved(x, t, ret, ret_n);
-    if (t->n_columns || t->is_view) return NULL;
-    SC_TRY(sc_catalog_relation(x->s->env.catalog, &x->scope, &x->r->hold, t, &rel));
-    struct sc_table_column *v = SC_NEW_N(x->a, struct sc_table_column, rel->schema.n);
-    SC_TRY_ALLOC(v);
-    for (uint32_t i = 0; i < rel->schema.n; i++) v[i] = (struct sc_table_column){rel->schema.fields[i].name, rel->schema.fields[i].type, true, SC_STR(""), .metadata = rel->schema.fields[i].metadata};
-    *ret = v;
-    *ret_n = rel->schema.n;
-    return NULL;
-}
-
 /* ---- text ---- */
 
 static void put(struct sc_buf *b, const char *s) { sc_put_bytes(b, s, strlen(s)); }
@@ -119,11 +74,6 @@ static struct sc_error *options_detail(struct sc_run *x, const char *key, const 
     put(&b, "]");
     SC_TRY(take(x, &b, &text));
     return detail(x, key, text);
-}
-
-struct sc_error *sc_run_location(struct sc_run *x, struct sc_str path, struct sc_str *ret) {
-    *ret = sc_str_c(sc_arena_printf(x->a, "%s" SC_STR_FMT, path.n && path.p[0] == '/' ? "file:" : "", SC_STR_ARG(path)));
-    return ret->p ? NULL : sc_error_no_memory();
 }
 
 const char *sc_run_view_mode(const struct sc_table *t) {

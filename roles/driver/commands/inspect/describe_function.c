@@ -1,6 +1,6 @@
 /* DESCRIBE FUNCTION: built-in functions have a usage, those written in SQL a signature and a body. */
 #include "roles/driver/compiler/python.h"
-#include "roles/driver/session/run.h"
+#include "roles/driver/commands/commands.h"
 #include "roles/common/expr/function.h"
 
 /* The fields of usages.def, each ended by a NUL. One string, because a table of pointers would need thousands of

@@ -1,6 +1,6 @@
 /* ANALYZE TABLE … FOR COLUMNS with spark.sql.statistics.histogram.enabled: how a column's values are spread, in bins of equally many rows.
  * One query makes the text that DESCRIBE shows. */
-#include "roles/driver/session/run.h"
+#include "roles/driver/commands/commands.h"
 
 #define BINS 254 /* Spark's default of spark.sql.statistics.histogram.numBins */
 

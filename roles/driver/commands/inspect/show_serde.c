@@ -113,5 +113,5 @@ struct sc_error *sc_run_show_serde(struct sc_run *x, const struct sc_table *t) {
 }
 
 bool sc_run_needs_serde_syntax(const struct sc_table *t) {
-    return sc_table_serde(t) && !sc_str_ieqc(t->format, "parquet") && !sc_str_ieqc(t->format, "avro");
+    return sc_table_serde(t) && !sc_format_has(t->format, SC_FORMAT_SELF_DESCRIBING);
 }

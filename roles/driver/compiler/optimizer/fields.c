@@ -233,7 +233,7 @@ static void set_type(struct pruner *p, struct sc_logical *x, uint32_t i, const s
  * mismatch in one field shows elsewhere, or a variant that cannot be built loses the record. */
 static bool reads_parts(const struct sc_logical *scan, const struct sc_type *t) {
     const struct sc_relation *r = scan->relation.rel;
-    if (!sc_str_ieqc(r->format, "json")) return sc_str_ieqc(r->format, "parquet");
+    if (!sc_format_has(r->format, SC_FORMAT_PARTIAL_RECORDS)) return sc_format_has(r->format, SC_FORMAT_COLUMNAR);
     const struct sc_option *mode = sc_option_find(r->options, r->n_options, "mode");
     const struct sc_option *partial = sc_option_find(r->options, r->n_options, SC_JSON_PARTIAL_RESULTS);
     const struct sc_option *corrupt = sc_option_find(r->options, r->n_options, "columnNameOfCorruptRecord");

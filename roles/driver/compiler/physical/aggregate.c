@@ -91,7 +91,7 @@ static bool keys_are_counted(const struct sc_plan *n, const struct sc_expr *cons
         const struct sc_plan *at = groups[i]->kind == SC_X_COLUMN ? n : NULL;
         uint32_t col = groups[i]->col;
         while (at && (at->op == SC_OP_PROJECT || at->op == SC_OP_FILTER)) at = sc_plan_origin(at, &col);
-        if (!at || at->op != SC_OP_SCAN || !sc_str_ieqc(at->scan.format, "parquet")) return false;
+        if (!at || at->op != SC_OP_SCAN || !sc_format_has(at->scan.format, SC_FORMAT_STATISTICS)) return false;
     }
     return true;
 }

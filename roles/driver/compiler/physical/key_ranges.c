@@ -51,7 +51,7 @@ static bool has_usable_bounds(const struct sc_scan *s) {
     for (uint32_t i = 0; i < s->n_options; i++)
         if (sc_str_starts(s->options[i].key, SC_STR(SC_ID_OPTION))) /* the statistics are found by name */
             return false;
-    return sc_str_ieqc(s->format, "parquet") && (key == SC_T_INT || key == SC_T_LONG || key == SC_T_DATE);
+    return sc_format_has(s->format, SC_FORMAT_STATISTICS) && (key == SC_T_INT || key == SC_T_LONG || key == SC_T_DATE);
 }
 
 /* The scan has all splits of some of the relation's files, in their order. */

@@ -3,24 +3,6 @@
 #include "roles/driver/cache/action.h"
 #include "roles/driver/compiler/analyzer/analyzer.h"
 
-#define REPLICATION_MAX 39 /* as in Spark */
-
-struct sc_error *sc_connect_level(struct sc_planner *p, const Connect__StorageLevel *m, struct sc_storage_level *ret) {
-    if (!m)
-        return sc_storage_level_parse(sc_session_conf(p->session), SC_STR(""), ret);
-    if (m->replication < 0 || m->replication > REPLICATION_MAX)
-        return SC_ERR(INVALID_ARGUMENT, {"what", "Invalid storage level"},
-                      {"reason", SC_F("its replication must be between 1 and %d", REPLICATION_MAX)});
-    *ret = (struct sc_storage_level){
-        .use_disk = m->use_disk,
-        .use_memory = m->use_memory,
-        .use_off_heap = m->use_off_heap,
-        .deserialized = m->deserialized,
-        .replication = (uint32_t)SC_MAX(m->replication, 1),
-    };
-    return NULL;
-}
-
 /* The Python package marks the relations that hold the records of an RDD. */
 static bool is_of_rdd(const Connect__Relation *r) {
     return r && r->common && sc_str_eqc(sc_str_c(r->common->source_info), "sparkc:rdd");

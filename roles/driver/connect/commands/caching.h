@@ -6,9 +6,6 @@
 #include "roles/driver/cache/cache.h"
 #include "roles/driver/planner/planner.h"
 
-/* `m` NULL: the session's default. */
-struct sc_error *sc_connect_level(struct sc_planner *p, const Connect__StorageLevel *m, struct sc_storage_level *ret);
-
 struct sc_error *sc_connect_persist(struct sc_planner *p, const Connect__Relation *r, const Connect__StorageLevel *m);
 struct sc_error *sc_connect_unpersist(struct sc_planner *p, const Connect__Relation *r);
 struct sc_error *sc_connect_storage_level(struct sc_planner *p, const Connect__Relation *r, Connect__StorageLevel *ret);

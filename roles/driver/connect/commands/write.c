@@ -20,7 +20,7 @@ static struct sc_error *discard_rows(struct sc_planner *p, const struct sc_dataf
 static struct sc_error *save(struct sc_planner *p, const struct sc_dataframe *df, const struct sc_save *how) {
     SC_TRY(sc_tree_error(p));
     SC_TRY(sc_action_observe(p->session, p->cancel, df));
-    if (how->method == SC_SAVE_TO_PATH && sc_str_ieqc(how->target.format, "noop"))
+    if (how->method == SC_SAVE_TO_PATH && sc_provider_has(p->session, how->target.format, SC_PROVIDER_DISCARDS_ROWS))
         return discard_rows(p, df);
     struct sc_error *e = sc_session_save(p->session, df, how, p->cancel);
     sc_plan_cache_invalidate(p->cache);

@@ -1,4 +1,5 @@
 /* The registry of sessions, and the lock by which the threads of a client share one. */
+#include "roles/driver/dispatch/dispatch.h"
 #include "roles/driver/scheduler/progress.h"
 #include "roles/driver/session/sharing.h"
 #include "service.h"

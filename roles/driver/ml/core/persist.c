@@ -24,7 +24,7 @@ static struct sc_error *write_files(struct sc_ml_call *c, const char *directory,
     how.target.format = format;
     how.target.location = path_of(c->p, c->path, directory);
     how.target.options = &plain;
-    how.target.n_options = sc_str_eqc(format, "text");
+    how.target.n_options = sc_format_has(format, SC_FORMAT_LINES);
     SC_TRY(sc_plan_analyze(c->p, rows, &in));
     return sc_session_save(c->p->session, in.df, &how, c->p->cancel);
 }

@@ -1,7 +1,7 @@
 /* What an algorithm's loop on the driver is made of: native functions in plans, constant SQL over DataFrames, cached
  * inputs, and tables of the driver's own.
  *
- * Everything takes the planner of the request, and follows connect/planner/tree.h: a constructor that fails returns
+ * Everything takes the planner of the request, and follows planner/tree.h: a constructor that fails returns
  * NULL and notes its error, which the next function that returns an error reports. */
 #ifndef SC_DRIVER_NATIVE_JOB_H
 #define SC_DRIVER_NATIVE_JOB_H

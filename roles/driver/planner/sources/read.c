@@ -2,7 +2,6 @@
 #include "roles/common/conf/flag.h"
 #include "roles/common/formats/names.h"
 #include "roles/driver/streaming/query.h"
-#include "roles/driver/tables/python/registry.h"
 #include "sources.h"
 
 void sc_plan_set_option(struct sc_planner *p, struct sc_plan_options *to, const char *key, struct sc_str value) {
@@ -27,14 +26,8 @@ struct sc_str sc_plan_take_option(struct sc_plan_options *from, const char *key)
 struct sc_error *sc_plan_format(struct sc_planner *p, const char *source, struct sc_str *ret) {
     struct sc_str name = sc_tree_copy(p, source ? sc_str_c(source) : SC_STR(""));
     SC_TRY(sc_tree_error(p));
-    if (sc_str_ieqc(name, "orc") || sc_str_ends(name, SC_STR(".orc")) || sc_str_ends(name, SC_STR(".OrcFileFormat")))
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "ORC files"});
-    if (sc_str_ieqc(name, "jdbc") || sc_str_ends(name, SC_STR(".jdbc")))
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "the JDBC data source"});
-    if (sc_str_ieqc(name, "statestore") || sc_str_ieqc(name, "state-metadata"))
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "reading the state of a streaming query as a data source"});
     *ret = sc_format_short_name(name);
-    return NULL;
+    return sc_format_check_implemented(name);
 }
 
 struct sc_error *sc_plan_identifier(struct sc_planner *p, const char *text, struct sc_ast_name *ret) {
@@ -74,7 +67,7 @@ static struct sc_error *describe_files(struct sc_planner *p, const Connect__Read
         return SC_ERR(INVALID_PLAN, {"reason", "the schema of a data source is not a struct"});
     SC_PLAN_OPTIONS(p, &options, m->options, m->n_options);
     struct sc_str option = sc_plan_take_option(&options, "path");
-    if (!sc_python_source_find(p->session, ret->format) && sc_plan_take_option(&options, "paths").p)
+    if (!sc_provider_has(p->session, ret->format, SC_PROVIDER_PATHS_OPTION) && sc_plan_take_option(&options, "paths").p)
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "the option paths; pass a list to load()"});
     if (option.p && m->n_paths && !sc_plan_path_overrides_option(p))
         return SC_ERR(PATH_OPTION_AND_LOAD, {0});

@@ -2,6 +2,7 @@
  * they have seen; a report that comes twice, because a part of the plan has run twice, changes no watermark. */
 #include "python.h"
 #include "roles/common/conf/flag.h"
+#include "roles/driver/query/query.h"
 
 #define DEFAULT_PARTITIONS_MAX 64
 #define WATERMARK_POLICY "spark.sql.streaming.multipleWatermarkPolicy"

@@ -5,7 +5,7 @@
 
 #include "roles/driver/streaming/query.h"
 
-struct sc_run; /* session/private.h */
+struct sc_run; /* session/run.h */
 struct sc_stateful;
 
 struct sc_stateful_spec {          /* what it points to outlives the state */

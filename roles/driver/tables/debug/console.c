@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include "roles/driver/query/query.h"
 #include "roles/driver/session/show.h"
 #include "roles/driver/tables/options.h"
 #include "roles/driver/tables/sink.h"
@@ -55,8 +56,7 @@ static void close_sink(struct sc_stream_sink *s) {
     free(s);
 }
 
-struct sc_error *sc_sink_open_console(struct sc_run *x, const struct sc_stream_spec *spec,
-                                      struct sc_stream_sink **ret) {
+static struct sc_error *open_sink(struct sc_run *x, const struct sc_stream_spec *spec, struct sc_stream_sink **ret) {
     const struct sc_stream_options given = {"the console sink", spec->options, spec->n_options};
     int64_t rows = 20;
     bool truncates = true;
@@ -71,3 +71,5 @@ struct sc_error *sc_sink_open_console(struct sc_run *x, const struct sc_stream_s
     *ret = &c->sink;
     return NULL;
 }
+
+const struct sc_provider sc_provider_console = {.name = "console", .open_sink = open_sink};

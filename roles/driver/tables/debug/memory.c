@@ -3,6 +3,7 @@
  * The view outlives the query. Each statement that reads it gets a copy of the rows as they are then, as a dataset. */
 #include "roles/common/column/block.h"
 #include "roles/driver/cache/dataset.h"
+#include "roles/driver/query/query.h"
 #include "roles/driver/tables/options.h"
 #include "roles/driver/tables/sink.h"
 #include "roles/driver/tables/provider.h"
@@ -141,7 +142,7 @@ static struct sc_error *make_table(struct memory_sink *m, const struct sc_stream
     return t->identity.value.p && t->relation.name.p ? NULL : sc_error_no_memory();
 }
 
-struct sc_error *sc_sink_open_memory(struct sc_run *x, const struct sc_stream_spec *spec, struct sc_stream_sink **ret) {
+static struct sc_error *open_sink(struct sc_run *x, const struct sc_stream_spec *spec, struct sc_stream_sink **ret) {
     const struct sc_stream_options given = {"the memory sink", spec->options, spec->n_options};
     if (!spec->name.n)
         return sc_stream_option_error(&given, "queryName", "must be specified");
@@ -157,3 +158,5 @@ struct sc_error *sc_sink_open_memory(struct sc_run *x, const struct sc_stream_sp
         *ret = &m->sink;
     return e;
 }
+
+const struct sc_provider sc_provider_memory = {.name = "memory", .open_sink = open_sink};

@@ -4,7 +4,7 @@
  * {"offset":NEXT_VALUE,"timestamp":MS_OF_THE_NEXT_BATCH}. */
 #include <jansson.h>
 
-#include "generated.h"
+#include "roles/driver/tables/generated.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
 #include "roles/driver/tables/log.h"
 #include "roles/driver/tables/options.h"
@@ -251,5 +251,9 @@ static struct sc_error *open_rate(struct sc_run *x, const struct sc_source_conte
     return e;
 }
 
-const struct sc_source_kind sc_source_rate = {describe_rate, open_rate};
-const struct sc_source_kind sc_source_rate_micro_batch = {describe_by_batch, open_rate};
+static const struct sc_source_kind rate_source = {describe_rate, open_rate};
+const struct sc_provider sc_provider_rate = {.name = "rate", .source = &rate_source};
+
+static const struct sc_source_kind rate_micro_batch_source = {describe_by_batch, open_rate};
+const struct sc_provider sc_provider_rate_micro_batch = {.name = "rate-micro-batch",
+                                                         .source = &rate_micro_batch_source};

@@ -8,7 +8,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "generated.h"
+#include "roles/driver/tables/generated.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
 #include "roles/driver/tables/options.h"
 
@@ -219,4 +219,5 @@ static struct sc_error *open_socket(struct sc_run *x, const struct sc_source_con
     return e;
 }
 
-const struct sc_source_kind sc_source_socket = {describe, open_socket};
+static const struct sc_source_kind socket_source = {describe, open_socket};
+const struct sc_provider sc_provider_socket = {.name = "socket", .source = &socket_source};

@@ -1,8 +1,8 @@
-/* What the settings of Hadoop's output committers say about a write. Private to dml/. */
+/* What the settings of Hadoop's output committers say about a write. Private to the directory. */
 #ifndef SC_SESSION_COMMITTER_H
 #define SC_SESSION_COMMITTER_H
 
-#include "roles/driver/commands/shared.h"
+#include "write.h"
 
 /* Lets the conflict mode of S3A's staging committers decide what `o` replaces. STORAGE_SETTING where it cannot. */
 struct sc_error *sc_committer_apply_conflict_mode(struct sc_run *x, struct sc_output *o);

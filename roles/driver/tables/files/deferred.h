@@ -20,6 +20,8 @@ struct sc_error *sc_deferred_list(const struct sc_deferred *deferred, const stru
 
 /* ---- private to the directory ---- */
 
+struct sc_relation_cache; /* relations.h */
+
 /* *ret is NULL if the table is to be listed at once. `s` is from sc_scope_for_table. */
 struct sc_error *sc_deferred_open(struct sc_relation_cache *c, const struct sc_scope *s, struct sc_hold *hold,
                                   const struct sc_table *t, const struct sc_relation **ret);

@@ -1,15 +1,33 @@
 /* Reading: partition pruning and data skipping, by the statistics of whole files. */
 #include "files.h"
 
+#include "deferred.h"
+#include "relations.h"
 #include "roles/common/formats/scan/prune.h"
 #include "roles/common/serde/forms.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
 #include "roles/driver/session/run.h"
 
+/* "hive" stands for the format that a table's options select. */
+static bool has_format(const struct sc_session *s, struct sc_str format) {
+    (void)s;
+    return sc_str_ieqc(format, "hive") || (sc_format_find(format) && !sc_format_has(format, SC_FORMAT_GENERATED));
+}
+
+static struct sc_error *list(struct sc_run *x, struct sc_hold *hold, const struct sc_table *t,
+                             const struct sc_relation **ret) {
+    return sc_catalog_relation(x->s->env.catalog, &x->scope, hold, t, ret);
+}
+
+static struct sc_error *list_deferred(struct sc_run *x, struct sc_hold *hold, const struct sc_relation *r,
+                                      const struct sc_relation **ret) {
+    return sc_deferred_list(r->deferred, &x->scope, hold, NULL, ret);
+}
+
 static struct sc_error *open_table(struct sc_run *x, const struct sc_table *t, const struct sc_relation **ret) {
     if (sc_table_is_provided(t)) /* by a provider that this session lacks */
         return SC_ERR(DATA_SOURCE_NOT_FOUND, {"provider", SC_F(SC_STR_FMT, SC_STR_ARG(t->format))});
-    return sc_catalog_relation(x->s->env.catalog, &x->scope, &x->r->hold, t, ret);
+    return list(x, &x->r->hold, t, ret);
 }
 
 /* Empty unless the file has column i of the scan in the same type. */
@@ -48,7 +66,8 @@ static struct sc_error *keep_safe_filters(struct sc_arena *a, struct sc_scan_req
 
 /* Will each file return exactly the rows that it was counted to have? Text formats may drop malformed ones. */
 static bool has_exact_counts(const struct sc_relation *r) {
-    return sc_str_eqc(r->format, "parquet") && !sc_option_is_on(r->options, r->n_options, "ignoreCorruptFiles") &&
+    return sc_format_has(r->format, SC_FORMAT_STATISTICS) &&
+           !sc_option_is_on(r->options, r->n_options, "ignoreCorruptFiles") &&
            !sc_option_is_on(r->options, r->n_options, "ignoreMissingFiles");
 }
 
@@ -114,10 +133,19 @@ static struct sc_error *scan(struct sc_run *x, const struct sc_scan_request *req
 }
 
 const struct sc_provider sc_provider_files = {
+    .has_format = has_format,
+    .capabilities = SC_PROVIDER_DIRECTORY | SC_PROVIDER_RESERVED,
     .open = open_table,
     .scan = scan,
     .begin_write = sc_files_begin_write,
     .add_results = sc_files_add_results,
     .commit = sc_files_commit,
     .abort = sc_files_abort,
+    .load = sc_files_load,
+    .list = list,
+    .list_deferred = list_deferred,
+    .source = &sc_source_files,
+    .table_source = &sc_source_table,
+    .open_sink = sc_sink_files,
+    .open_table_sink = sc_sink_table,
 };

@@ -1,12 +1,14 @@
-/* The provider of directories of files. The catalog lists and inspects them (catalog/relations.c). */
+/* The provider of directories of files. */
 #ifndef SC_TABLES_FILES_H
 #define SC_TABLES_FILES_H
 
 #include "roles/driver/tables/provider.h"
 
-extern const struct sc_provider sc_provider_files;
+/* Its methods for streams, which are in stream/. */
+extern const struct sc_source_kind sc_source_files, sc_source_table;
+sc_sink_open sc_sink_files, sc_sink_table;
 
-/* Its methods for writing, which are in commands/dml/write.c. */
+/* Its methods for writing, which are in write.c. */
 struct sc_error *sc_files_begin_write(struct sc_run *x, const struct sc_logical *plan, const struct sc_output *o,
                                       struct sc_table_write **ret);
 struct sc_error *sc_files_add_results(struct sc_run *x, struct sc_table_write *write, const struct sc_batch *b);
@@ -18,5 +20,15 @@ struct sc_error *sc_files_find_buckets(struct sc_run *x, struct sc_logical *node
 /* The relation of a deferred table's files in the directories that the filters leave; NULL if none (directories.c). */
 struct sc_error *sc_files_list_deferred(struct sc_run *x, const struct sc_scan_request *request,
                                         const struct sc_relation **ret);
+
+/* ---- load.c ---- */
+struct sc_error *sc_files_load(struct sc_run *x, const struct sc_file_source *from, const struct sc_relation **ret);
+/* The table that those files are, in the statement's arena. It has columns only if `from` has a schema. */
+struct sc_error *sc_run_table_of_files(struct sc_run *x, const struct sc_file_source *from, struct sc_table *ret);
+/* For a table without columns: if its directories name some, it gets all that its files have now. */
+struct sc_error *sc_files_take_columns(struct sc_run *x, struct sc_table *t);
+/* Appends the columns that the directories of t's files name to its declared ones, and makes them its partition
+ * columns. */
+struct sc_error *sc_run_discover_partitioning(struct sc_run *x, struct sc_table *t);
 
 #endif

@@ -1,7 +1,7 @@
 /* A decimal below 1E-6 has two spellings in a partition's name: plain digits in ANSI mode, else Java's exponent form.
  * A table keeps the one that it has, so that an overwrite finds the rows that the other mode wrote. */
 #include "roles/common/storage/partition.h"
-#include "roles/driver/commands/shared.h"
+#include "write.h"
 
 #define PLAIN_SCALE_MAX 6
 

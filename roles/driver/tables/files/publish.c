@@ -7,7 +7,7 @@
 #include "roles/common/storage/path.h"
 #include "roles/driver/cache/cache.h"
 #include "stream/sink_log.h"
-#include "roles/driver/commands/shared.h"
+#include "write.h"
 
 static bool is_in_catalog(const struct sc_table *t) {
     return t->schema.n && !t->temporary;

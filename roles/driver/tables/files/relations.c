@@ -13,13 +13,13 @@
 #include "roles/common/conf/flag.h"
 #include "roles/common/conf/packages.h"
 #include "roles/common/formats/detect/detect.h"
-#include "roles/common/formats/libsvm/libsvm.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/serde/avro/type.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/parallel.h"
 #include "roles/common/storage/path.h"
 #include "files.h"
+#include "roles/driver/catalog/caches.h"
 #include "serde.h"
 #include "roles/driver/catalog/store.h"
 
@@ -60,9 +60,10 @@ void sc_relation_cache_free(struct sc_relation_cache *c) {
     free(c);
 }
 
-void sc_relation_cache_refresh(struct sc_relation_cache *c) {
-    atomic_fetch_add(&c->refreshes, 1);
-}
+static struct sc_error *create_cache(void **ret) { return sc_relation_cache_new((struct sc_relation_cache **)ret); }
+static void refresh_cache(void *c) { atomic_fetch_add(&((struct sc_relation_cache *)c)->refreshes, 1); }
+static void destroy_cache(void *c) { sc_relation_cache_free(c); }
+static const struct sc_catalog_cache_kind cache_kind = {create_cache, refresh_cache, destroy_cache};
 
 uint64_t sc_relation_cache_refreshes(struct sc_relation_cache *c) {
     return atomic_load(&c->refreshes);
@@ -121,10 +122,11 @@ static struct sc_error *declared(struct sc_arena *a, const struct sc_table *t, s
 }
 
 static bool wants_merge(const struct sc_scope *s, const struct sc_table *t) {
-    const char *v = s->conf ? sc_conf_get(s->conf, "spark.sql.parquet.mergeSchema") : NULL;
+    const struct sc_format *f = sc_format_find(t->format);
+    const char *v = s->conf && f && f->merge_setting ? sc_conf_get(s->conf, f->merge_setting) : NULL;
     for (uint32_t i = 0; i < t->n_options; i++)
         if (sc_str_ieqc(t->options[i].key, "mergeSchema")) return sc_str_ieqc(t->options[i].value, "true");
-    return v && sc_str_ieqc(sc_str_c(v), "true") && sc_str_ieqc(t->format, "parquet");
+    return v && sc_str_ieqc(sc_str_c(v), "true");
 }
 
 #define PARQUET_SETTING(key, is_on_by_default) {key, key, "parquet", is_on_by_default}
@@ -171,7 +173,7 @@ static struct sc_error *check_names(struct sc_arena *a, const struct sc_scope *s
 
 /* Formats whose files cannot be empty. Spark skips an empty file all the same. */
 static bool has_magic(const struct sc_format *f) {
-    return strcmp(f->name, "parquet") == 0 || strcmp(f->name, "avro") == 0;
+    return f->flags & SC_FORMAT_SELF_DESCRIBING;
 }
 
 bool sc_relation_follows_first_file(const struct sc_scope *s, const struct sc_table *t) {
@@ -369,9 +371,9 @@ static struct sc_error *inspect(struct entry *x, const struct sc_scope *s, const
     SC_TRY(inspect_files(x, s, t, f));
     bool summarized = !t->n_columns && wants_merge(s, t) && sc_option_is_on(r->options, r->n_options, RESPECT_SUMMARIES);
     SC_TRY(summarized ? summarized_schema(x, s, t) : schema(a, s, t, r));
-    if (sc_str_eqc(r->format, "csv") || sc_str_eqc(r->format, "hivetext")) SC_TRY(add_width(a, t, r));
-    if (f == &sc_format_libsvm)
-        SC_TRY(sc_libsvm_complete_options(a, &r->schema, t->n_columns != 0, &r->options, &r->n_options));
+    if (f->flags & SC_FORMAT_POSITIONAL) SC_TRY(add_width(a, t, r));
+    if (f->complete_options)
+        SC_TRY(f->complete_options(a, &r->schema, t->n_columns != 0, &r->options, &r->n_options));
     if (!t->n_columns && !wants_merge(s, t)) SC_TRY(sc_match_ids(a, x->files, r));
     for (uint32_t i = 0; i < r->n_files; i++) SC_TRY(sc_folders_describe(a, s, folders, i, &r->files[i]));
     SC_TRY(sc_folders_add(a, t, folders, r));
@@ -561,11 +563,13 @@ struct sc_error *sc_catalog_check_format(const struct sc_conf *conf, struct sc_s
     const struct sc_format *f = sc_format_find(format);
     const char *name = SC_F("%.*s", (int)SC_MIN(format.n, (size_t)200), format.p);
     if (!f) return SC_ERR(DATA_SOURCE_NOT_FOUND, {"provider", name});
-    return strcmp(f->name, "avro") != 0 || (conf && sc_conf_has_package(conf, "spark-avro")) ? NULL : SC_ERR(AVRO_FILES, {"provider", name});
+    return !f->package || (conf && sc_conf_has_package(conf, f->package)) ? NULL : SC_ERR(AVRO_FILES, {"provider", name});
 }
 
-struct sc_error *sc_relation_cache_get(struct sc_relation_cache *c, const struct sc_scope *s, struct sc_hold *hold, const struct sc_table *t,
-                                       const struct sc_relation **ret) {
+struct sc_error *sc_catalog_relation(struct sc_catalog *catalog, const struct sc_scope *s, struct sc_hold *hold, const struct sc_table *t,
+                                     const struct sc_relation **ret) {
+    struct sc_relation_cache *c;
+    SC_TRY(sc_catalog_cache(catalog, &cache_kind, (void **)&c));
     struct sc_arena scratch = {0};
     if (!sc_table_serde(t)) /* Hive's Avro needs no package */
         SC_TRY(sc_catalog_check_format(s->conf, t->format));

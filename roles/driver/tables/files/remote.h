@@ -1,4 +1,4 @@
-/* Private to the directory: listing a table's paths on remote storage, where readers hold no lock. */
+/* Listing a table's paths on remote storage, where readers hold no lock. */
 #ifndef SC_CATALOG_REMOTE_H
 #define SC_CATALOG_REMOTE_H
 
@@ -23,5 +23,9 @@ struct sc_error *sc_table_expand_remote(struct sc_arena *a, const struct sc_scop
 /* Gives the splits of a file its version and, for a cluster, the hosts of its blocks. */
 struct sc_error *sc_splits_describe_remote(struct sc_arena *a, const struct sc_scope *s,
                                            const struct sc_file_info *file, struct sc_file_facts *facts);
+
+/* Looks at the remote paths of all these tables at once, and sets s->probes, for sc_catalog_fact on each of them. */
+struct sc_error *sc_catalog_probe(struct sc_catalog *c, struct sc_scope *s, struct sc_arena *a, struct sc_hold *hold,
+                                  const struct sc_fact_request *needs, uint32_t n);
 
 #endif

@@ -1,6 +1,7 @@
-#include "roles/driver/commands/shared.h"
+#include "write.h"
 
 #include "committer.h"
+#include "relations.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/partition.h"
@@ -39,45 +40,6 @@ struct sc_error *sc_run_output(struct sc_run *x, const struct sc_table *t, struc
     SC_TRY(sc_storage_with_options(x->a, x->reader.storage, t->options, t->n_options, x->r->cancel, &x->reader.storage));
     x->txn.locker.storage = x->reader.storage;
     return all_options(x, ret->options, ret->n_options, ret);
-}
-
-struct sc_error *sc_run_target(struct sc_run *x, const struct sc_table *t, struct sc_target *ret) {
-    const struct sc_table_column *v;
-    uint32_t n;
-    SC_TRY(sc_run_table_columns(x, t, &v, &n));
-    struct sc_target_column *columns = SC_NEW_N(x->a, struct sc_target_column, n);
-    *ret = (struct sc_target){sc_table_name(x->a, t), n, columns, t->n_partition};
-    if (!ret->name || !columns) return sc_error_no_memory();
-    for (uint32_t i = 0; i < n; i++) columns[i] = (struct sc_target_column){v[i].name, v[i].type, v[i].default_sql};
-    return NULL;
-}
-
-/* The plan's columns v, in that order. */
-static struct sc_error *pick(struct sc_run *x, const struct sc_logical *plan, const uint32_t *v, uint32_t n, const struct sc_logical **ret) {
-    struct sc_logical *l = SC_NEW(x->a, struct sc_logical);
-    SC_TRY_ALLOC(l);
-    *l = (struct sc_logical){.op = SC_L_PROJECT, .n_out = n, .n_children = 1};
-    SC_TRY_ALLOC(l->children = SC_NEW_N(x->a, const struct sc_logical *, 1));
-    SC_TRY_ALLOC(l->out = SC_NEW_N(x->a, struct sc_attr, n));
-    SC_TRY_ALLOC(l->exprs.exprs = SC_NEW_N(x->a, const struct sc_expr *, n));
-    l->children[0] = plan;
-    for (uint32_t i = 0; i < n; i++) {
-        const struct sc_attr *o = &plan->out[v[i]];
-        l->out[i] = *o;
-        SC_TRY_ALLOC(l->exprs.exprs[i] = sc_expr_column(x->a, o->id, o->type, o->nullable, o->name));
-    }
-    *ret = l;
-    return NULL;
-}
-
-struct sc_error *sc_run_arrange(struct sc_run *x, const struct sc_table *t, const struct sc_logical *plan, const struct sc_logical **ret) {
-    *ret = plan;
-    if (!t->n_partition) return NULL;
-    uint32_t *v = SC_NEW_N(x->a, uint32_t, plan->n_out);
-    SC_TRY_ALLOC(v);
-    for (uint32_t i = 0; i < plan->n_out; i++)
-        while (!sc_str_ieq(plan->out[v[i]].name, t->columns[i].name)) v[i]++; /* names are the plan's own, each once */
-    return pick(x, plan, v, plan->n_out, ret);
 }
 
 /* ---- the provider's methods ---- */
@@ -270,7 +232,7 @@ struct sc_error *sc_files_begin_write(struct sc_run *x, const struct sc_logical 
     SC_TRY(sc_committer_apply_conflict_mode(x, &w->output));
     if (!sc_table_serde(o->table))
         SC_TRY(sc_catalog_check_format(&x->s->conf, o->format));
-    if (f && !f->create && sc_str_ieqc(o->format, "binaryFile")) return SC_ERR(BINARY_FILES_WRITTEN, {0});
+    if (f && f->flags & SC_FORMAT_WHOLE_FILES) return SC_ERR(BINARY_FILES_WRITTEN, {0});
     if (!f || !f->create) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("writing files in the format " SC_STR_FMT, SC_STR_ARG(o->format))});
     SC_TRY(schema_of(x, plan, plan->n_out - o->n_partition, &w->schema));
     SC_TRY(f->suffix(x->a, &w->schema, o->options, o->n_options, &w->suffix));

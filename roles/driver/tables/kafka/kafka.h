@@ -8,7 +8,8 @@
 #include "roles/driver/tables/options.h"
 #include "roles/driver/tables/provider.h"
 
-extern const struct sc_provider sc_provider_kafka;
+extern const struct sc_source_kind sc_kafka_source;
+sc_sink_open sc_kafka_sink_open;
 
 /* Where a read starts or ends. */
 struct sc_kafka_bound {

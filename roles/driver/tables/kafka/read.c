@@ -3,6 +3,7 @@
 #include "kafka.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/plan/payload.h"
+#include "roles/common/serde/forms.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
 #include "roles/driver/session/run.h"
 
@@ -187,6 +188,13 @@ static struct sc_error *plan_batch(struct sc_run *x, const struct sc_relation **
     return e ? e : sc_kafka_relation(x, &o, &from, &to, (struct sc_str){0}, r);
 }
 
+/* Of the topic and the partition; never 0. */
+static uint32_t consumer_key(struct sc_str payload) {
+    struct sc_reader r = sc_reader(payload.p, payload.n);
+    const struct sc_str topic = sc_get_str(&r);
+    return (uint32_t)sc_mix64(sc_hash_bytes(topic.p, topic.n) + sc_get_varint(&r)) | UINT32_C(1) << 31;
+}
+
 static struct sc_error *plan_scan(struct sc_run *x, const struct sc_scan_request *request,
                                   struct sc_scan_reply *reply) {
     SC_VEC(struct sc_split) splits = {0};
@@ -195,10 +203,13 @@ static struct sc_error *plan_scan(struct sc_run *x, const struct sc_scan_request
     *scan = *request->relation;
     if (!scan->relation.rel->provider_state.p)
         SC_TRY(plan_batch(x, &scan->relation.rel));
-    struct sc_str payloads = scan->relation.rel->provider_state;
+    const struct sc_relation *rel = scan->relation.rel;
+    const bool keeps_consumers = sc_option_find(rel->options, rel->n_options, SC_KAFKA_BATCH) != NULL;
+    struct sc_str payloads = rel->provider_state;
     for (struct sc_reader r = sc_reader(payloads.p, payloads.n); sc_get_left(&r);) {
         struct sc_split split = sc_payload_split((uint32_t)splits.n, sc_get_str(&r));
         split.rows = 0;
+        split.affinity = keeps_consumers ? consumer_key(split.payload) : 0;
         SC_TRY_ALLOC(sc_vec_push(x->a, &splits, split));
     }
     scan->relation.splits = splits.v;
@@ -228,10 +239,14 @@ static struct sc_error *abort_write(struct sc_run *x, struct sc_table_write *w, 
 }
 
 const struct sc_provider sc_provider_kafka = {
+    .name = SC_KAFKA_FORMAT,
+    .capabilities = SC_PROVIDER_RESERVED | SC_PROVIDER_APPENDS_BY_DEFAULT,
     .open = open_table,
     .scan = plan_scan,
     .begin_write = sc_kafka_begin_write,
     .add_results = add_results,
     .commit = commit,
     .abort = abort_write,
+    .source = &sc_kafka_source,
+    .open_sink = sc_kafka_sink_open,
 };

@@ -1,8 +1,8 @@
 /* At least once: a batch that is run again after a failure is sent again. */
 #include "roles/driver/tables/sink.h"
 
-#include "roles/driver/commands/shared.h"
 #include "kafka.h"
+#include "roles/driver/query/query.h"
 
 struct kafka_sink {
     struct sc_stream_sink base; /* first */

@@ -1,4 +1,3 @@
-#include "roles/driver/commands/shared.h"
 
 #include "kafka.h"
 #include "roles/common/formats/options/options.h"

@@ -84,11 +84,19 @@ struct sc_logical *sc_source_map(struct sc_arena *a, struct sc_str name, struct 
     return map;
 }
 
+static bool is_registered(const struct sc_session *s, struct sc_str format) {
+    return sc_python_source_find(s, format) != NULL;
+}
+
 const struct sc_provider sc_provider_python = {
+    .has_format = is_registered,
+    .capabilities = SC_PROVIDER_PATHS_OPTION,
     .open = sc_source_open,
     .scan = sc_source_scan,
     .begin_write = sc_source_begin_write,
     .add_results = sc_source_add_results,
     .commit = sc_source_commit,
     .abort = sc_source_abort,
+    .source = &sc_source_python,
+    .open_sink = sc_sink_open_python,
 };

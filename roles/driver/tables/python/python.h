@@ -7,7 +7,8 @@
 #include "roles/common/plan/record.h"
 #include "roles/driver/tables/provider.h"
 
-extern const struct sc_provider sc_provider_python;
+extern const struct sc_source_kind sc_source_python;
+sc_sink_open sc_sink_open_python;
 
 /* ---- the rest is private to the directory ---- */
 

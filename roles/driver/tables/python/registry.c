@@ -1,6 +1,6 @@
 #include "registry.h"
 
-#include "roles/driver/session/run.h"
+#include "roles/driver/tables/provider.h"
 
 #define SOURCES_MAX 1000u
 
@@ -8,15 +8,6 @@ struct entry {
     struct sc_shared shared;
     struct sc_python_source source;
 };
-
-/* The format `range` is internal, and Spark has none of that name. */
-static bool is_built_in(struct sc_str name) {
-    static const char *const others[] = {"hive", "jdbc", "kafka", "noop", "orc"};
-    for (size_t i = 0; i < SC_COUNTOF(others); i++)
-        if (sc_str_ieqc(name, others[i]))
-            return true;
-    return sc_format_find(name) && !sc_str_ieqc(name, "range");
-}
 
 /* The number of entries if there is none. */
 static uint32_t position_of(const struct sc_hold *entries, struct sc_str name) {
@@ -45,7 +36,7 @@ struct sc_error *sc_python_source_register(struct sc_session *s, struct sc_str n
     uint32_t at = position_of(entries, name);
     if (!name.n)
         return SC_ERR(INVALID_ARGUMENT, {"what", "Cannot register a data source"}, {"reason", "its name is empty"});
-    if (is_built_in(name))
+    if (sc_format_is_reserved(s, name))
         return SC_ERR(DATA_SOURCE_EXISTS, {"provider", SC_F(SC_STR_FMT, SC_STR_ARG(name))});
     if (at == SOURCES_MAX)
         return SC_ERR(CONNECT_LIMIT, {"limit", SC_F("%u registered data sources of a session", SOURCES_MAX)},
@@ -62,10 +53,4 @@ struct sc_error *sc_python_source_register(struct sc_session *s, struct sc_str n
 const struct sc_python_source *sc_python_source_find(const struct sc_session *s, struct sc_str name) {
     uint32_t at = position_of(&s->python_sources, name);
     return at < s->python_sources.n ? &((const struct entry *)s->python_sources.v[at])->source : NULL;
-}
-
-struct sc_error *sc_python_sources_copy(const struct sc_session *from, struct sc_session *to) {
-    for (uint32_t i = 0; i < from->python_sources.n; i++)
-        SC_TRY(sc_hold_add(&to->python_sources, sc_shared_ref(from->python_sources.v[i])));
-    return NULL;
 }

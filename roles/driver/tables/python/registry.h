@@ -18,7 +18,5 @@ struct sc_python_source {
 
 /* Borrowed until the next registration; NULL: there is none. */
 const struct sc_python_source *sc_python_source_find(const struct sc_session *s, struct sc_str name);
-/* Into a session that has none. */
-struct sc_error *sc_python_sources_copy(const struct sc_session *from, struct sc_session *to);
 
 #endif

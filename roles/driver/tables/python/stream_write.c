@@ -1,6 +1,6 @@
 /* A streaming sink: each batch is a write of its own, whose writer is told the batch's ID. */
 #include "python.h"
-#include "roles/driver/commands/shared.h"
+#include "roles/driver/query/query.h"
 #include "roles/driver/tables/sink.h"
 
 struct python_sink {

@@ -2,7 +2,6 @@
  *
  * An exception in write() comes back in that row too. It could fail the job, but a failed job returns no rows, and
  * abort() needs the messages of the other partitions to clean up after them. */
-#include "roles/driver/commands/shared.h"
 
 #include "python.h"
 #include "roles/common/column/json.h"

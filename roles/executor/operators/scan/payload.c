@@ -2,6 +2,7 @@
 #include "roles/common/plan/payload.h"
 
 #include "roles/executor/operators/operator.h"
+#include "roles/executor/operators/providers.h"
 
 struct payload_scan {
     struct sc_node node; /* first */
@@ -48,8 +49,8 @@ static struct sc_error *next(void *state, struct sc_batch **ret) {
     return NULL;
 }
 
-struct sc_error *sc_payload_scan_new(struct sc_exec *x, const struct sc_plan *p, const bool *used,
-                                     bool *const *child_used, struct sc_node **ret) {
+static struct sc_error *scan_new(struct sc_exec *x, const struct sc_plan *p, const bool *used, bool *const *child_used,
+                                 struct sc_node **ret) {
     static const struct sc_source_fns source = {start, open_state, morsel, next, free};
     (void)used;
     (void)child_used;
@@ -62,3 +63,5 @@ struct sc_error *sc_payload_scan_new(struct sc_exec *x, const struct sc_plan *p,
     op->splits = sc_scan_splits(x, &p->scan, &op->n_splits);
     return NULL;
 }
+
+const struct sc_provider_operators sc_operators_python = {SC_PAYLOAD_FORMAT, scan_new};

@@ -5,10 +5,9 @@
 #include "roles/common/conf/storage.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/formats/scan/folders.h"
-#include "roles/common/plan/payload.h"
 #include "roles/common/storage/path.h"
-#include "roles/executor/kafka/kafka.h"
 #include "roles/executor/operators/operator.h"
+#include "roles/executor/operators/providers.h"
 
 #define FILES_OPEN 64
 #define EARLY_FETCH_BYTES ((uint64_t)64 << 20) /* of files, with all their columns */
@@ -180,10 +179,9 @@ struct sc_error *sc_scan_new(struct sc_exec *x, const struct sc_plan *p, const b
                              struct sc_node **ret) {
     if (sc_plan_is_dataset_scan(p))
         return sc_dataset_scan_new(x, p, used, child_used, ret);
-    if (sc_str_eqc(p->scan.format, SC_KAFKA_FORMAT))
-        return sc_kafka_scan_new(x, p, used, child_used, ret);
-    if (sc_plan_is_payload_scan(p))
-        return sc_payload_scan_new(x, p, used, child_used, ret);
+    sc_node_new *provided = sc_provider_operators_of(p->scan.format).scan;
+    if (provided)
+        return provided(x, p, used, child_used, ret);
     struct scan *n = SC_NEW(&x->arena, struct scan);
     SC_TRY_ALLOC(n);
     bool *leave = SC_NEW_N(&x->arena, bool, p->out.n);
@@ -193,7 +191,7 @@ struct sc_error *sc_scan_new(struct sc_exec *x, const struct sc_plan *p, const b
     SC_TRY(sc_storage_with_options(&x->arena, n->env.storage, p->scan.options, p->scan.n_options, &x->cancel, &n->env.storage));
     n->lock = (pthread_mutex_t)PTHREAD_MUTEX_INITIALIZER;
     n->env.used = leave;
-    n->counters = sc_str_eqc(p->scan.format, "range") ? NULL : x->spec->counters; /* it has splits but no files */
+    n->counters = sc_format_has(p->scan.format, SC_FORMAT_GENERATED) ? NULL : x->spec->counters; /* it has splits but no files */
     n->node.source = &source;
     n->node.release = release;
     n->scan = &p->scan;

@@ -8,9 +8,9 @@
 #include "roles/common/storage/partition.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/upload.h"
-#include "roles/executor/kafka/kafka.h"
 #include "roles/executor/operators/frame.h"
 #include "roles/executor/operators/operator.h"
+#include "roles/executor/operators/providers.h"
 
 #define BUFFER_MIN ((size_t)1 << 20) /* what a file's writer may keep in memory */
 #define BUFFER_MAX ((size_t)512 << 20)
@@ -261,8 +261,9 @@ static void release(struct sc_node *node) {
 }
 
 struct sc_error *sc_write_new(struct sc_exec *x, const struct sc_plan *p, const bool *used, bool *const *child_used, struct sc_node **ret) {
-    if (sc_str_eqc(p->write.format, SC_KAFKA_FORMAT))
-        return sc_kafka_write_new(x, p, used, child_used, ret);
+    sc_node_new *provided = sc_provider_operators_of(p->write.format).write;
+    if (provided)
+        return provided(x, p, used, child_used, ret);
     const struct sc_schema *in = &p->children[0]->out;
     struct write *n = SC_NEW(&x->arena, struct write);
     (void)used;

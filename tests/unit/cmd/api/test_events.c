@@ -8,6 +8,7 @@
 
 #include "cmd/api/engine.h"
 #include "roles/common/storage/storage.h"
+#include "roles/driver/dispatch/dispatch.h"
 #include "roles/driver/session/session.h"
 #include "tests/support/event_check.h"
 

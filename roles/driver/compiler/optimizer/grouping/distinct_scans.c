@@ -51,7 +51,7 @@ static struct sc_error *is_cheap_to_repeat(struct sc_opt *o, const struct sc_log
     *ret = false;
     for (; n == aggregate || n->op == SC_L_PROJECT || n->op == SC_L_FILTER; n = n->children[0])
         SC_TRY(sc_opt_map_exprs(o, n, note_python, &python, &same));
-    if (python || n->op != SC_L_RELATION || !sc_str_eqc(n->relation.rel->format, "parquet"))
+    if (python || n->op != SC_L_RELATION || !sc_format_has(n->relation.rel->format, SC_FORMAT_COLUMNAR))
         return NULL;
     SC_TRY(sc_stats_rows(o, n, &scanned));
     SC_TRY(sc_stats_rows(o, aggregate->children[0], &rows));

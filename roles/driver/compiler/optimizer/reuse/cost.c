@@ -121,8 +121,8 @@ static struct sc_error *join_cost(struct sc_opt *o, const struct sc_logical *n, 
 }
 
 bool sc_cost_is_cheap_scan(const struct sc_relation *r) {
-    return sc_str_ieqc(r->format, "parquet") || sc_str_ieqc(r->format, "orc") ||
-           sc_str_eqc(r->format, SC_DATASET_FORMAT) || sc_str_eqc(r->format, SC_SUBPLAN_FORMAT);
+    return sc_format_has(r->format, SC_FORMAT_COLUMNAR) || sc_str_eqc(r->format, SC_DATASET_FORMAT) ||
+           sc_str_eqc(r->format, SC_SUBPLAN_FORMAT);
 }
 
 /* Runtime filters save less than they drop, since a page is decompressed if any of its rows passes. */

@@ -31,7 +31,8 @@ static struct sc_error *find_scan(struct sc_opt *o, const struct sc_logical *n, 
         }
     }
     const struct sc_relation *r = n->op == SC_L_RELATION ? n->relation.rel : NULL;
-    if (r && sc_str_eqc(r->format, "parquet") && !sc_option_is_on(r->options, r->n_options, "ignoreCorruptFiles") &&
+    if (r && sc_format_has(r->format, SC_FORMAT_COLUMNAR) &&
+        !sc_option_is_on(r->options, r->n_options, "ignoreCorruptFiles") &&
         !sc_option_is_on(r->options, r->n_options, "ignoreMissingFiles"))
         *ret = n;
     return NULL;

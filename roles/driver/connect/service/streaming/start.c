@@ -1,5 +1,6 @@
 /* writeStream.start and toTable. */
 #include "roles/common/value/text.h"
+#include "roles/driver/dispatch/dispatch.h"
 #include "roles/driver/planner/sources/sources.h"
 #include "roles/driver/session/sharing.h"
 #include "streaming.h"

@@ -1,4 +1,7 @@
 /* The options and the schema of a stream of files, which a path or a table names. */
+#include "roles/driver/tables/columns.h"
+#include "roles/driver/tables/files/files.h"
+#include "roles/driver/tables/files/relations.h"
 #include "source.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/formats/names.h"
@@ -6,7 +9,6 @@
 #include "roles/common/storage/glob.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/tables/files/serde.h"
-#include "roles/driver/commands/io.h"
 #include "roles/driver/tables/options.h"
 #include "roles/driver/tables/provider.h"
 
@@ -163,7 +165,7 @@ static struct sc_error *find_schema(struct sc_run *x, struct sc_file_source *fro
         return sc_error_no_memory();
     *value = (struct sc_field){SC_STR("value"), sc_type_of(SC_T_STRING), true};
     *schema = (struct sc_type){.id = SC_T_STRUCT, .n_fields = 1, .fields = value};
-    if (!sc_str_ieqc(sc_format_short_name(from->format), "text")) {
+    if (!sc_format_has(from->format, SC_FORMAT_LINES)) {
         if (!sc_run_setting(x, "spark.sql.streaming.schemaInference", false))
             return SC_ERR(
                 INVALID_ARGUMENT, {"what", "Schema must be specified when creating a streaming source DataFrame"},
@@ -221,11 +223,8 @@ static struct sc_error *describe_path(struct sc_run *x, struct sc_stream_input *
 
 /* ---- a table ---- */
 
-static struct sc_error *check_table(struct sc_run *x, const struct sc_table *t) {
-    if (t->is_view)
-        return SC_ERR(UNSUPPORTED_FEATURE,
-                      {"feature", "readStream.table on a view that is not a temporary one of a stream"});
-    if (!t->path.n || !sc_format_is_files(x, t->format))
+static struct sc_error *check_table(const struct sc_table *t) {
+    if (!t->path.n)
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "streaming from a table that does not consist of files"});
     for (uint32_t i = 0; i < t->n_partitions; i++)
         if (t->partitions[i].location.n)
@@ -237,12 +236,9 @@ static struct sc_error *check_table(struct sc_run *x, const struct sc_table *t) 
 static struct sc_error *describe_table(struct sc_run *x, struct sc_stream_input *input) {
     struct sc_file_input *in = SC_NEW(x->a, struct sc_file_input);
     const struct sc_table_column *columns;
-    const struct sc_table *found;
+    const struct sc_table *found = input->table;
     SC_TRY_ALLOC(in);
-    if (input->read.schema && input->read.schema->n_fields)
-        return SC_ERR(INVALID_ARGUMENT, {"what", "Cannot read the table"}, {"reason", "it has its own schema"});
-    SC_TRY(sc_run_find(x, &input->read.table, &found));
-    SC_TRY(check_table(x, found));
+    SC_TRY(check_table(found));
     struct sc_table *t = &in->table;
     *t = (struct sc_table){.format = sc_format_short_name(found->format),
                            .path = found->path,

@@ -3,7 +3,6 @@
 #include "source.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/path.h"
-#include "roles/driver/streaming/private.h"
 
 static bool is_listed(const struct sc_table *t, struct sc_str directory) {
     struct sc_str below;

@@ -3,7 +3,12 @@
 #include "net/store/store.h"
 #include "roles/common/formats/names.h"
 #include "roles/common/storage/path.h"
-#include "roles/driver/commands/shared.h"
+#include "roles/driver/query/query.h"
+#include "roles/driver/session/dispatcher.h"
+#include "roles/driver/tables/columns.h"
+#include "roles/driver/tables/files/files.h"
+#include "roles/driver/tables/files/relations.h"
+#include "roles/driver/tables/files/write.h"
 #include "roles/driver/compiler/analyzer/types/coerce.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
@@ -335,9 +340,7 @@ static struct sc_error *check_columns(struct sc_run *x, const struct sc_ast_crea
 }
 
 static struct sc_error *check_table(struct sc_run *x, const struct sc_stream_spec *spec, const struct sc_table *t) {
-    if (t->is_view || t->temporary)
-        return SC_ERR(WRITE_TO_VIEW, {"name", sc_table_name(x->a, t)});
-    if (!t->path.n || t->hive || !sc_format_is_files(x, t->format))
+    if (!t->path.n || t->hive)
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "streaming to a Hive table, or to one that has no files"});
     if (spec->format.n && !sc_str_ieq(sc_format_short_name(spec->format), sc_format_short_name(t->format)))
         return mismatch(x, t, SC_F("its format is %s, not %s", TEXT(t->format), TEXT(spec->format)));
@@ -352,12 +355,10 @@ static struct sc_error *find_or_create(struct sc_run *x, const struct sc_stream_
     SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, c->name.parts, c->name.n, ret));
     if (*ret)
         return NULL;
-    if (!sc_format_is_files(x, c->format))
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "streaming to a table that does not consist of files"});
     SC_TRY(add_options(x->a, spec, &given));
     create.create.options = given.options;
     create.create.n_options = given.n_options;
-    SC_TRY(sc_run_create(x, &create));
+    SC_TRY(x->s->dispatcher->run(x, &create));
     sc_txn_unlock(&x->txn);
     return sc_run_find(x, &c->name, ret);
 }

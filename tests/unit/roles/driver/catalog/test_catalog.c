@@ -11,6 +11,7 @@
 
 #include "roles/common/storage/storage.h"
 #include "roles/driver/catalog/transaction.h"
+#include "roles/driver/tables/files/relations.h"
 #include "tests/support/broken_disk.h"
 
 static char dir[] = "/tmp/sc-catalog-XXXXXX";
@@ -39,12 +40,17 @@ struct world {
     struct sc_hold hold;
 };
 
+static struct sc_error *open_files(void *world, const struct sc_table *t, const struct sc_relation **ret) {
+    struct world *w = world;
+    return sc_catalog_relation(w->c, &w->scope, &w->hold, t, ret);
+}
+
 static int setup(void **state) {
     struct world *w = calloc(1, sizeof *w);
     assert_non_null(w);
     assert_null(sc_catalog_new(&w->c));
     w->env = (struct sc_reader_env){.storage = sc_storage_local(), .time_zone = "UTC"};
-    w->scope = (struct sc_scope){.temporary = &w->temporary, .schema = SC_STR("default"), .env = &w->env};
+    w->scope = (struct sc_scope){.temporary = &w->temporary, .schema = SC_STR("default"), .env = &w->env, .open = open_files, .open_arg = w};
     *state = w;
     return 0;
 }

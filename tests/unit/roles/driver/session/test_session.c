@@ -10,6 +10,7 @@
 #include "base/buf.h"
 #include "roles/common/storage/storage.h"
 #include "roles/driver/cache/cache.h"
+#include "roles/driver/dispatch/dispatch.h"
 #include "roles/driver/session/session.h"
 
 static char dir[] = "/tmp/sc-session-XXXXXX";

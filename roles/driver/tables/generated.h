@@ -2,8 +2,8 @@
 #ifndef SC_STREAMING_GENERATED_H
 #define SC_STREAMING_GENERATED_H
 
-#include "roles/driver/tables/source.h"
-#include "roles/driver/tables/provider.h"
+#include "source.h"
+#include "provider.h"
 
 struct sc_generator { /* the first member of what a batch needs, in the trigger's arena */
     /* A plan with the output of `relation`, a RELATION node that may lack some of the source's columns. */

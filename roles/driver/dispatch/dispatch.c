@@ -1,0 +1,80 @@
+/* Which function runs each kind of statement. */
+#include "dispatch.h"
+
+#include "facts.h"
+#include "roles/driver/cache/cache.h"
+#include "roles/driver/commands/commands.h"
+#include "roles/driver/query/query.h"
+#include "roles/driver/scripting/scripting.h"
+#include "roles/driver/session/dispatcher.h"
+
+static void begin(struct sc_run *x) {
+    x->cache_clock = sc_cache_clock(x->s->env.runner->cache);
+    x->scope.open = sc_provider_open;
+    x->scope.open_arg = x;
+}
+
+static struct sc_error *run(struct sc_run *x, const struct sc_ast_statement *s) {
+    SC_TRY(sc_run_names(x, &s));
+    switch (s->kind) {
+    case SC_S_QUERY:
+        return sc_run_query(x, s->query);
+    case SC_S_CREATE_VIEW:
+    case SC_S_CREATE_TABLE:
+    case SC_S_CREATE_SCHEMA:
+        return sc_run_uncaching(x, s, sc_run_create);
+    case SC_S_DROP:
+        if (s->drop.what == SC_O_VARIABLE)
+            return sc_run_drop_variable(x, s);
+        return s->drop.what == SC_O_FUNCTION ? sc_run_drop_function(x, s) : sc_run_uncaching(x, s, sc_run_drop);
+    case SC_S_CREATE_FUNCTION:
+        return sc_run_create_function(x, s);
+    case SC_S_INSERT:
+        return sc_run_insert(x, s);
+    case SC_S_TRUNCATE:
+        return sc_run_truncate(x, s);
+    case SC_S_LOAD:
+        return sc_run_load(x, &s->load);
+    case SC_S_RESOURCES:
+        return sc_run_resources(x, &s->resources);
+    case SC_S_ALTER:
+        return sc_run_uncaching(x, s, sc_run_alter);
+    case SC_S_MODIFY:
+        return sc_run_modify(x, s);
+    case SC_S_SHOW:
+        return sc_run_show(x, s);
+    case SC_S_DESCRIBE:
+        return sc_run_describe(x, s);
+    case SC_S_EXPLAIN:
+        return sc_run_explain(x, s);
+    case SC_S_SET:
+        return sc_run_set(x, s);
+    case SC_S_RESET:
+        return sc_run_reset(x, s);
+    case SC_S_USE:
+        return sc_run_use(x, s);
+    case SC_S_REFRESH:
+        return sc_run_refresh(x, s);
+    case SC_S_UNCACHE:
+        return sc_run_uncache(x, s);
+    case SC_S_CACHE:
+        return sc_run_cache(x, s);
+    case SC_S_ANALYZE:
+        return sc_run_analyze_table(x, s);
+    case SC_S_DECLARE:
+        return sc_run_declare(x, s);
+    case SC_S_ASSIGN:
+        return sc_run_assign(x, s);
+    case SC_S_EXECUTE:
+        return sc_run_execute(x, s);
+    case SC_S_SCRIPT:
+        return sc_run_script(x, s);
+    default:
+        return SC_ERR(INTERNAL_ERROR, {"message", "Unknown statement kind."});
+    }
+}
+
+struct sc_error *sc_session_new(const struct sc_session_env *env, struct sc_session **ret) {
+    static const struct sc_dispatcher dispatcher = {begin, run, sc_run_find_facts};
+    return sc_session_create(env, &dispatcher, ret);
+}
