@@ -1,6 +1,12 @@
 # TPC-DS: its tables, and the check of its answers. `make bench SUITE=tpcds` is in bench.mk.
-TPCDS_QUERIES ?= ../shared/spark/tpcds
+SHARED ?= ../shared
+TPCDS_QUERIES ?= $(or $(wildcard $(SHARED)/spark/tpcds),$(BUILD)/spark-files/tpcds)
 export TPCDS_QUERIES
+
+# tests/sql/golden.mk downloads the queries.
+ifeq ($(TPCDS_QUERIES),$(BUILD)/spark-files/tpcds)
+check-tpcds $(if $(filter tpcds,$(SUITE)),bench): $(BUILD)/spark-files/ready
+endif
 
 TPCDS_VENV := $(BUILD)/tpcds-venv
 $(TPCDS_VENV)/ready: tests/bench/tpcds-requirements.txt FORCE

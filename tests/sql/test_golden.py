@@ -6,6 +6,8 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 SHARED = Path(os.environ.get("SC_SHARED", ROOT.parent / "shared")) / "conformance"
 GOLDEN = Path(os.environ.get("SC_BUILD", "build")) / "tests/sql/golden"
+if not SHARED.exists():
+    SHARED = Path(os.environ.get("SC_BUILD", "build")) / "spark-files"
 
 
 def run(name, *args):
@@ -22,5 +24,5 @@ ok = run("our own golden files", "-x", "/dev/null", ROOT / "tests/sql/own")
 if SHARED.exists():
     ok &= run("spark's golden files", "-x", ROOT / "tests/sql/expected-failures.txt", SHARED)
 else:
-    print(f"skip spark's golden files: {SHARED} is missing")
+    print(f"skip spark's golden files: {SHARED} is missing; `make golden` downloads them")
 sys.exit(not ok)
