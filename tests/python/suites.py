@@ -5,9 +5,9 @@ A NAME is a suite (doctests, parity, pandas, core, ml, examples), one of its mod
 parity:arrow.arrow, pandas:frame, core:rdd, ml:feature, examples:kmeans), or quick. Without names, all suites run. The
 examples are those of pyspark.ml; one passes if `sparkc submit` runs it to its end.
 
-Tests in spark-failures.txt do not count: Spark fails them too when they are run this way. Neither do tests that
-need a feature in LATER or, in the core suite, in NEEDS_JVM. Any other failure that is not in expected-failures.txt is a
-regression.
+Tests in spark-failures.txt do not count: Spark fails them too when they are run this way. Neither do those in
+missing-features.txt while they fail with UNSUPPORTED_FEATURE, nor failures of the core suite that match NEEDS_JVM. Any
+other failure that is not in expected-failures.txt is a regression.
 """
 
 import argparse
@@ -33,6 +33,7 @@ from support.harness import DEADLINE_S, PROGRESS_S
 HERE = Path(__file__).resolve().parent
 EXPECTED = HERE / "expected-failures.txt"
 SPARK_FAILURES = HERE / "spark-failures.txt"
+MISSING_FEATURES = HERE / "missing-features.txt"
 INSTALLED = Path(find_spec("pyspark").origin).parent
 UNPACKED = BUILD / f"pyspark-suites-{version('pyspark')}"
 DOCTESTS = """catalog column conf dataframe functions.builtin functions.partitioning group merge observation readwriter
@@ -49,8 +50,8 @@ QUICK = [
     "parity:group",
     "parity:subquery",
 ]
-LATER = re.compile(r"UNSUPPORTED_FEATURE[^\n]*(?i:merge|\bORC\b|JDBC|\bRDD|resource.profile|barrier|Scala or Java)")
-# What the core suite sets aside instead: Hadoop's formats, and tests that call the JVM themselves.
+UNSUPPORTED = re.compile(r"UNSUPPORTED_FEATURE.*")
+# What the core suite sets aside: Hadoop's formats, and tests that call the JVM themselves.
 NEEDS_JVM = re.compile(r"UNSUPPORTED_FEATURE[^\n]*(Hadoop|SequenceFile|SystemProperty)|JVM_ATTRIBUTE_NOT_SUPPORTED")
 
 
@@ -209,7 +210,10 @@ def rewrite(path, names):
 
 
 def missing_feature(result):
-    return (NEEDS_JVM if is_core(result["name"]) else LATER).search(result["detail"])
+    """The match of the error that excuses a failure, or None."""
+    if result["name"] in listed(MISSING_FEATURES):
+        return UNSUPPORTED.search(result["detail"])
+    return NEEDS_JVM.search(result["detail"]) if is_core(result["name"]) else None
 
 
 def verdict(result, spark_failures):

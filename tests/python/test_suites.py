@@ -4,7 +4,19 @@ import subprocess
 import sys
 from pathlib import Path
 
+import suites
+
 
 def test_the_quick_suites_have_no_regressions():
     done = subprocess.run([sys.executable, Path(__file__).with_name("suites.py"), "quick"], capture_output=True)
     assert done.returncode == 0, (done.stdout + done.stderr).decode()
+
+
+def test_a_missing_feature_excuses_only_the_listed_tests():
+    def verdict(name, detail):
+        return suites.verdict({"name": name, "status": "failed", "detail": detail}, set())
+
+    name, refusal = min(suites.listed(suites.MISSING_FEATURES)), "[UNSUPPORTED_FEATURE] RDDs"
+    assert verdict(name, refusal) == "later"
+    assert verdict(name, "the test's process ended") == "failed"
+    assert verdict("another.test", refusal) == "failed"
