@@ -1,5 +1,5 @@
 /* sparkc history */
-#include "metrics/history/history.h"
+#include "metrics/web/history/history.h"
 #include "cmd/api/hadoop.h"
 #include "cmd/cmd.h"
 #include "daemons.h"

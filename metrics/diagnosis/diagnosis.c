@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "metrics/ui/page.h"
+#include "metrics/web/ui/page.h"
 
 enum {
     MAX_HOSTS = 16,     /* beyond that, the one that has waited least makes way */

@@ -1,5 +1,5 @@
 /* One application's page: its executors, those that have ended too, with links to their logs. */
-#include "metrics/ui/page.h"
+#include "metrics/web/ui/page.h"
 #include "state.h"
 
 #define PAST_EXECUTORS_MAX 100

@@ -1,6 +1,6 @@
 /* Drivers on the status page and in /json. */
 #include "drivers.h"
-#include "metrics/ui/page.h"
+#include "metrics/web/ui/page.h"
 
 void drivers_put_json(struct sc_buf *b, const struct sc_master *m, const char *name, bool over) {
     bool first = true;

@@ -1,6 +1,6 @@
 /* What the master knows, for people (the page at /) and for Prometheus. */
 #include "drivers.h"
-#include "metrics/ui/page.h"
+#include "metrics/web/ui/page.h"
 
 static void put_tiles(struct sc_buf *b, const struct sc_master_counts *c) {
     sc_page_tiles(b);

@@ -5,7 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "metrics/ui/page.h"
+#include "metrics/web/ui/page.h"
 #include "roles/common/proto/web_url.h"
 #include "roles/common/proto/submission.h"
 #include "roles/common/shuffle/shuffle_files.h"

@@ -1,6 +1,6 @@
 /* What the worker runs, for people (the page at /) and for Prometheus. */
 #include "drivers.h"
-#include "metrics/ui/page.h"
+#include "metrics/web/ui/page.h"
 #include "roles/common/proto/web_url.h"
 
 #define FINAL_FIGURES_MS 120000 /* for which a finished executor keeps its series, so that a scrape sees their last values */

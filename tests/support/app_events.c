@@ -1,8 +1,8 @@
 #include "app_events.h"
 
 #include "base/map.h"
-#include "metrics/rest/rest.h"
-#include "metrics/ui/app.h"
+#include "metrics/web/rest/rest.h"
+#include "metrics/web/ui/app.h"
 
 static void must(struct sc_error *e) {
     if (e)

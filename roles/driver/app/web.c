@@ -6,9 +6,9 @@
 #include <limits.h>
 
 #include "metrics/prometheus/prometheus.h"
-#include "metrics/rest/rest.h"
+#include "metrics/web/rest/rest.h"
 #include "metrics/status/model.h"
-#include "metrics/ui/app.h"
+#include "metrics/web/ui/app.h"
 #include "net/http/site.h"
 #include "private.h"
 #include "roles/common/conf/web.h"

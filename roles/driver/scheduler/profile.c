@@ -1,6 +1,6 @@
 #include "profile.h"
 
-#include "metrics/ui/page.h"
+#include "metrics/web/ui/page.h"
 #include "roles/common/conf/redact.h"
 #include "roles/common/plan/outline.h"
 

@@ -1,4 +1,4 @@
-#include "metrics/ui/page.h"
+#include "metrics/web/ui/page.h"
 
 #include "base/json.h"
 

@@ -1,7 +1,7 @@
 /* SQL executions. As in Spark, the metrics of operators are formatted text. */
 #include "call.h"
 #include "metrics/status/plan_tree.h"
-#include "metrics/ui/html.h"
+#include "metrics/web/ui/html.h"
 
 static void put_job_ids(struct sc_rest_call *call, const char *name, const struct sc_status_execution *execution,
                         enum sc_run_state state) {

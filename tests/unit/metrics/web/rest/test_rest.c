@@ -1,6 +1,6 @@
 /* The values and parameters of the REST API. tests/external/check_rest.py compares its shape with Spark's. */
-#include "../../../support/app_events.h"
-#include "metrics/rest/rest.h"
+#include "../../../../support/app_events.h"
+#include "metrics/web/rest/rest.h"
 
 #include <jansson.h>
 #include <setjmp.h>

@@ -1,6 +1,6 @@
 /* The pages of an application: what they show, that text stays text, and that their size is bounded. */
-#include "../../../support/app_events.h"
-#include "metrics/ui/html.h"
+#include "../../../../support/app_events.h"
+#include "metrics/web/ui/html.h"
 
 #include <setjmp.h>
 #include <cmocka.h>

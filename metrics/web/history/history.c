@@ -2,8 +2,8 @@
 
 #include "base/remote.h"
 #include "cache.h"
-#include "metrics/rest/rest.h"
-#include "metrics/ui/app.h"
+#include "metrics/web/rest/rest.h"
+#include "metrics/web/ui/app.h"
 #include "pages.h"
 
 enum {

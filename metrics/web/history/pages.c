@@ -3,7 +3,7 @@
 #include <time.h>
 
 #include "metrics/eventlog/layout.h"
-#include "metrics/ui/page.h"
+#include "metrics/web/ui/page.h"
 
 enum { ROWS_PER_PAGE = 100, SEARCH_BYTES_MAX = 100 };
 

@@ -4,7 +4,7 @@
 
 #include "base/buf.h"
 #include "catalog.h"
-#include "metrics/ui/app.h"
+#include "metrics/web/ui/app.h"
 
 struct sc_history_list {
     const struct sc_history_catalog *catalog; /* NULL: there is none yet */

@@ -1,5 +1,5 @@
 /* Pages escape what they show. */
-#include "metrics/ui/page.h"
+#include "metrics/web/ui/page.h"
 
 #include <setjmp.h>
 #include <cmocka.h>
