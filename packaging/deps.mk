@@ -17,7 +17,7 @@ endif
 
 # Loaded when first needed, not linked; its headers include each other from here.
 CFLAGS_roles_common_serde_xml_dom := -isystem /usr/include/libxml2
-CFLAGS_net_store_http_xml := -isystem /usr/include/libxml2
+CFLAGS_net_http_client_xml := -isystem /usr/include/libxml2
 
 SUDO := $(shell [ "$$(id -u)" = 0 ] || echo sudo)
 

@@ -3,7 +3,7 @@
 #include <gsasl.h>
 
 #include "base/lazy.h"
-#include "net/store/http/text.h"
+#include "net/http/client/text.h"
 #include "sonames.h"
 
 struct library {

@@ -1,6 +1,6 @@
 /* Sending a request until it succeeds, or the error that says why it does not. */
 #include "base/map.h"
-#include "net/store/http/xml.h"
+#include "net/http/client/xml.h"
 #include "retry.h"
 
 /* ---- errors ---- */

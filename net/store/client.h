@@ -7,7 +7,7 @@
 
 #include "base/remote.h"
 #include "base/vec.h"
-#include "net/store/http/transport.h"
+#include "net/http/client/transport.h"
 
 #define SC_ENVIRONMENT_PREFIX "sparkc.env." /* of a setting that stands for a variable of the driver */
 

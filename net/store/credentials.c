@@ -2,7 +2,7 @@
 
 #include "jobs.h"
 #include "net/loop/loop.h"
-#include "net/store/http/xml.h"
+#include "net/http/client/xml.h"
 
 #define MARGIN_MAX_US INT64_C(300000000) /* a credential is renewed so long before it expires, or at half its life */
 #define FAILURE_KEPT_US INT64_C(2000000) /* so that waiting threads do not each try in turn */

@@ -2,7 +2,7 @@
 #include <errno.h>
 
 #include "base/map.h"
-#include "net/store/http/xml.h"
+#include "net/http/client/xml.h"
 #include "private.h"
 
 #define INCLUDE_DEPTH_MAX 8

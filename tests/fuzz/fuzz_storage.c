@@ -1,7 +1,7 @@
 /* The parsers of remote storage: dates, encodings, URIs and Hadoop's file of tokens. Encodings must round-trip. */
 #include "base/remote.h"
 #include "net/store/hdfs/user.h"
-#include "net/store/http/text.h"
+#include "net/http/client/text.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -2,7 +2,7 @@
 #include <time.h>
 
 #include "azure.h"
-#include "net/store/http/crypto.h"
+#include "net/http/client/crypto.h"
 #include "net/store/protection.h"
 
 #define API_VERSION "2021-08-06"

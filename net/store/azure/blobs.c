@@ -1,7 +1,7 @@
 /* The operations of Azure's Blob service. An upload is a blob's uncommitted blocks, which no listing shows and the
  * service discards after a week; there is no request that aborts one. */
 #include "azure.h"
-#include "net/store/http/xml.h"
+#include "net/http/client/xml.h"
 
 #define BLOCK_BYTES ((size_t)8 << 20)
 

@@ -1,6 +1,6 @@
 /* Where a bucket is and what its requests carry, from the connector's settings. */
 #include "gcs.h"
-#include "net/store/http/crypto.h"
+#include "net/http/client/crypto.h"
 #include "net/store/protection.h"
 
 #define ENDPOINT "https://storage.googleapis.com"

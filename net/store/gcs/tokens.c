@@ -4,7 +4,7 @@
 
 #include "base/json.h"
 #include "gcs.h"
-#include "net/store/http/crypto.h"
+#include "net/http/client/crypto.h"
 #include "net/store/protection.h"
 
 #define TOKEN_URL "https://oauth2.googleapis.com/token"

@@ -2,7 +2,7 @@
 #ifndef SC_STORE_HDFS_USER_H
 #define SC_STORE_HDFS_USER_H
 
-#include "net/store/http/text.h"
+#include "net/http/client/text.h"
 
 /* HADOOP_USER_NAME, or else the name of the process's user. */
 const char *sc_hadoop_user(struct sc_text *t);

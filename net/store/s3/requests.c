@@ -1,6 +1,6 @@
 /* Addressing and signing a request to a bucket, and what its errors mean. */
 #include "net/loop/loop.h"
-#include "net/store/http/crypto.h"
+#include "net/http/client/crypto.h"
 #include "s3.h"
 
 struct sc_remote_operation sc_s3_operation(struct sc_remote_call *c, const char *method, struct sc_str key,

@@ -2,7 +2,7 @@
  * that finds it again on servers that list uploads only by their whole key. */
 #include "s3.h"
 
-#include "net/store/http/crypto.h"
+#include "net/http/client/crypto.h"
 
 #define PART_BYTES ((size_t)8 << 20)
 #define PAGE_KEYS 1000u

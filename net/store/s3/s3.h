@@ -3,7 +3,7 @@
 #define SC_STORE_S3_H
 
 #include "net/store/credentials.h"
-#include "net/store/http/xml.h"
+#include "net/http/client/xml.h"
 
 #define SC_S3_REGION_CHARS 64u
 

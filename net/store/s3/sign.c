@@ -1,6 +1,6 @@
 #include <time.h>
 
-#include "net/store/http/crypto.h"
+#include "net/http/client/crypto.h"
 #include "s3.h"
 
 static struct sc_error *hex_digest(struct sc_libraries *l, struct sc_text *t, struct sc_str bytes, const char **ret) {

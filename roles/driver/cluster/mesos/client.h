@@ -3,7 +3,7 @@
 #define SC_MESOS_CLIENT_H
 
 #include "net/loop/socket.h"
-#include "net/store/http/transport.h"
+#include "net/http/client/transport.h"
 #include "settings.h"
 
 struct sc_mesos_client {

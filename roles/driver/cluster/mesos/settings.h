@@ -4,7 +4,7 @@
 
 #include <jansson.h>
 
-#include "net/store/http/text.h"
+#include "net/http/client/text.h"
 #include "roles/common/proto/master_url.h"
 #include "roles/driver/cluster/manager.h"
 

@@ -5,7 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "net/store/http/text.h"
+#include "net/http/client/text.h"
 
 #define SECRET_ALIAS "sparkc.orders"
 #define LIBRARY_PATH "LD_LIBRARY_PATH"

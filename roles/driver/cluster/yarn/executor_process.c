@@ -3,7 +3,7 @@
 #include <unistd.h>
 
 #include "container.h"
-#include "net/store/http/text.h"
+#include "net/http/client/text.h"
 #include "roles/common/proto/environment.h"
 #include "run.h"
 

@@ -9,7 +9,7 @@
 #include "diagnostics.h"
 #include "link.h"
 #include "net/loop/socket.h"
-#include "net/store/http/text.h"
+#include "net/http/client/text.h"
 #include "settings.h"
 #include "submission.h"
 

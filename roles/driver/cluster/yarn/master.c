@@ -10,7 +10,7 @@
 #include "driver_process.h"
 #include "heartbeat.h"
 #include "link.h"
-#include "net/store/http/text.h"
+#include "net/http/client/text.h"
 #include "net/store/store.h"
 #include "roles/common/storage/storage.h"
 #include "run.h"

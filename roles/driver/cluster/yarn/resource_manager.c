@@ -2,7 +2,7 @@
 
 #include "diagnostics.h"
 #include "net/loop/loop.h"
-#include "net/store/http/text.h"
+#include "net/http/client/text.h"
 
 #define POLL_MS 20
 #define CONTAINER_NUMBER_BITS 40

@@ -8,7 +8,7 @@
 #include "base/remote.h"
 #include "container.h"
 #include "net/loop/loop.h"
-#include "net/store/http/text.h"
+#include "net/http/client/text.h"
 #include "net/store/store.h"
 #include "runtime.h"
 #include "settings.h"

@@ -5,7 +5,7 @@
 
 #include "base/storage.h"
 #include "document.h"
-#include "net/store/http/text.h"
+#include "net/http/client/text.h"
 #include "roles/common/conf/conf.h"
 
 struct sc_k8s_builder {

@@ -3,7 +3,7 @@
 #define SC_KUBERNETES_CLIENT_H
 
 #include "document.h"
-#include "net/store/http/transport.h"
+#include "net/http/client/transport.h"
 
 struct sc_k8s_client {
     json_t *access; /* access.h; not changed */

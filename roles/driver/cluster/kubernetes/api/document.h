@@ -4,7 +4,7 @@
 
 #include <jansson.h>
 
-#include "net/store/http/text.h"
+#include "net/http/client/text.h"
 
 #define SC_K8S_DOCUMENT_BYTES_MAX ((size_t)16 << 20)
 

@@ -1,7 +1,7 @@
 #include "file_log.h"
 
 #include "base/json.h"
-#include "net/store/http/text.h"
+#include "net/http/client/text.h"
 #include "roles/common/conf/flag.h"
 #include "roles/common/storage/path.h"
 
