@@ -75,7 +75,7 @@ struct sc_error *sc_store_call_list(struct sc_remote_call *c, struct sc_arena *a
 struct sc_str sc_without_trailing_slashes(struct sc_str path);
 struct sc_str sc_last_name(struct sc_str path);
 
-/* ---- names.c ---- */
+/* ---- directories.c ---- */
 
 /* Refuses a store that is read-only, and a key that it would store under another name. */
 struct sc_error *sc_store_call_require_creatable(struct sc_remote_call *c);

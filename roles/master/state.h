@@ -143,7 +143,7 @@ bool master_still_leads(struct sc_master *m, struct sc_when now);
 bool master_admits(struct sc_master *m, uint64_t peer, uint32_t type, const ProtobufCMessage *msg); /* else it has refused */
 bool master_has_workers(const struct sc_master *m);
 
-/* troubles.c */
+/* launch_backoff.c */
 /* An executor has ended on this worker. False: the worker is passed over already, and the failure does not count again. */
 bool note_start(struct sc_master *m, struct app *a, const struct worker *w, bool failed);
 bool is_passed_over(const struct app *a, const struct worker *w);
