@@ -2,7 +2,7 @@
 #ifndef SC_METRICS_REST_CALL_H
 #define SC_METRICS_REST_CALL_H
 
-#include "json.h"
+#include "base/json_writer.h"
 #include "metrics/status/rows.h"
 #include "rest.h"
 

@@ -5,7 +5,7 @@
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/upload.h"
 #include "uploads.h"
-#include "uuid.h"
+#include "base/uuid.h"
 
 #define BEGIN_ATTEMPTS 8
 

@@ -5,7 +5,7 @@
 #include "roles/common/conf/flag.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/serde/forms.h"
-#include "roles/driver/commit/uuid.h"
+#include "base/uuid.h"
 #include "roles/driver/session/sharing.h"
 #include "roles/driver/session/statement.h"
 #include "roles/driver/tables/files/stream/overlap.h"

@@ -5,7 +5,7 @@
 #include "roles/common/storage/path.h"
 #include "roles/driver/cache/cache.h"
 #include "roles/driver/cache/file_index.h"
-#include "roles/driver/commit/uuid.h"
+#include "base/uuid.h"
 #include "roles/driver/compiler/parser/clauses.h"
 #include "roles/driver/commands/io.h"
 #include "roles/driver/tables/files/relations.h"
