@@ -192,7 +192,7 @@ void sc_master_tick(struct sc_master *m, struct sc_when now) {
     if (!master_still_leads(m, now)) return;
     await_no_more(m, NULL);
     for (struct app *a = m->apps; a; a = a->next) {
-        m->dirty |= end_troubles(a, now.ms);
+        m->dirty |= end_backoffs(a, now.ms);
         if (!a->not_before || a->not_before > now.ms) continue;
         a->not_before = 0;
         m->dirty = true;
@@ -217,7 +217,7 @@ sc_ms sc_master_deadline(const struct sc_master *m) {
     for (const struct worker *w = m->workers; w; w = w->next)
         if (!w->peer) at = SC_MIN(at, w->since + (worker_gone(w) ? DEAD_SHOWN_MS : m->o.worker_lost_ms));
     for (const struct app *a = m->apps; a; a = a->next) {
-        for (size_t i = 0; i < TROUBLES_MAX; i++) at = a->troubles[i].until ? SC_MIN(at, a->troubles[i].until) : at;
+        for (size_t i = 0; i < BACKOFFS_MAX; i++) at = a->backoffs[i].until ? SC_MIN(at, a->backoffs[i].until) : at;
         if (a->not_before) at = SC_MIN(at, a->not_before);
         if (a->refuse_at) at = SC_MIN(at, a->refuse_at);
         sc_ms over = a->lost_since + m->o.driver_lost_ms;

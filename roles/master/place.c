@@ -113,7 +113,7 @@ void schedule(struct sc_master *m) {
         const struct demand left = demand_of(a);
         if (app_over(a) || !a->peer || !left.cores || !left.executors || a->not_before > m->now.ms || awaiting(m, a)) continue;
         n = collect(m, a, offers);
-        if (!n && !app_executors(a) && end_troubles(a, SC_NEVER)) n = collect(m, a, offers);
+        if (!n && !app_executors(a) && end_backoffs(a, SC_NEVER)) n = collect(m, a, offers);
         divide(m, a, left, offers, n);
         for (size_t i = 0; i < n; i++)
             for (uint32_t k = 0; k < offers[i].executors; k++)

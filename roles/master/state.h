@@ -55,8 +55,8 @@ enum app_state {
 };
 
 /* A worker on which an application's executors fail at startup is passed over for a while, as long as another takes them. */
-enum { TROUBLES_MAX = 8, WORKER_FAILURES_MAX = 3, PASSED_OVER_MS = 30000 };
-struct trouble {
+enum { BACKOFFS_MAX = 8, WORKER_FAILURES_MAX = 3, PASSED_OVER_MS = 30000 };
+struct launch_backoff {
     char worker_id[128];
     uint32_t failures; /* in a row; 0: the entry is free */
     sc_ms until;       /* of being passed over; 0: it is not */
@@ -79,7 +79,7 @@ struct app {
     uint64_t memory_each;
     uint32_t next_executor, failures;
     sc_ms not_before; /* of the next grant, after failures; 0: now */
-    struct trouble troubles[TROUBLES_MAX];
+    struct launch_backoff backoffs[BACKOFFS_MAX];
     struct executor *executors;
     size_t n_conf;
     Sc__KeyValue **conf;
@@ -148,7 +148,7 @@ bool master_has_workers(const struct sc_master *m);
 bool note_start(struct sc_master *m, struct app *a, const struct worker *w, bool failed);
 bool is_passed_over(const struct app *a, const struct worker *w);
 /* Ends the passing over that is due by then. True: there was some. */
-bool end_troubles(struct app *a, sc_ms by);
+bool end_backoffs(struct app *a, sc_ms by);
 
 const char *app_state_name(const struct app *a); /* status.c */
 

@@ -1,6 +1,6 @@
 /* Digests and signatures for requests. Any thread. */
-#ifndef SC_STORE_CRYPTO_H
-#define SC_STORE_CRYPTO_H
+#ifndef SC_HTTP_CLIENT_CRYPTO_H
+#define SC_HTTP_CLIENT_CRYPTO_H
 
 #include "libraries.h"
 #include "text.h"

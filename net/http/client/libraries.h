@@ -1,6 +1,6 @@
-/* The libraries of remote storage, each loaded when it is first needed. Any thread. */
-#ifndef SC_STORE_LIBRARIES_H
-#define SC_STORE_LIBRARIES_H
+/* The libraries of the HTTP client, each loaded when it is first needed. Any thread. */
+#ifndef SC_HTTP_CLIENT_LIBRARIES_H
+#define SC_HTTP_CLIENT_LIBRARIES_H
 
 #include <pthread.h>
 

@@ -2,8 +2,8 @@
  *
  * A request is put together from many small strings. They are made in a `sc_text`, which yields "" when memory
  * runs out and remembers that, so one check before the request is sent is enough. */
-#ifndef SC_STORE_TEXT_H
-#define SC_STORE_TEXT_H
+#ifndef SC_HTTP_CLIENT_TEXT_H
+#define SC_HTTP_CLIENT_TEXT_H
 
 #include <stdarg.h>
 

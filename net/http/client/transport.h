@@ -1,6 +1,6 @@
 /* One HTTP exchange at a time for each calling thread, over connections that all threads share. By libcurl. */
-#ifndef SC_STORE_TRANSPORT_H
-#define SC_STORE_TRANSPORT_H
+#ifndef SC_HTTP_CLIENT_TRANSPORT_H
+#define SC_HTTP_CLIENT_TRANSPORT_H
 
 #include "base/cancel.h"
 #include "libraries.h"

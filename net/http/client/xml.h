@@ -1,7 +1,7 @@
 /* The XML of responses and of Hadoop's configuration, as a tree of elements. Entities of a DTD are not expanded, and
  * nothing external is loaded. Any thread. */
-#ifndef SC_STORE_XML_H
-#define SC_STORE_XML_H
+#ifndef SC_HTTP_CLIENT_XML_H
+#define SC_HTTP_CLIENT_XML_H
 
 #include "libraries.h"
 #include "text.h"
