@@ -44,7 +44,7 @@ PROTO := $(sort $(wildcard roles/common/proto/*.proto roles/common/proto/connect
 GEN_C := $(PROTO:%.proto=$(BUILD)/gen/%.pb-c.c)
 GEN_H := $(PROTO:%.proto=$(BUILD)/gen/%.pb-c.h) $(BUILD)/gen/sonames.h $(BUILD)/gen/python_files.h \
          $(BUILD)/gen/python_worker_files.h $(BUILD)/gen/python_driver_files.h \
-         $(BUILD)/gen/error_ids.h $(BUILD)/gen/setting_ids.h
+         $(BUILD)/gen/error_ids.h $(BUILD)/gen/setting_ids.h $(BUILD)/gen/web_assets.h
 BPF   := $(sort $(wildcard metrics/bpf/*.bpf.c))
 SKEL  := $(BUILD)/gen/metrics/bpf/programs.skel.h
 OBJ   := $(SRC:%.c=$(BUILD)/obj/%.o) $(GEN_C:$(BUILD)/gen/%.c=$(BUILD)/obj/gen/%.o)
@@ -75,6 +75,11 @@ $(BUILD)/gen/error_ids.h: packaging/row_ids.py include/base/errors.def
 
 $(BUILD)/gen/setting_ids.h: packaging/row_ids.py roles/common/conf/keys.def
 	$(Q)python3 $< $@ SC_CONF SC_K_ 'enum sc_conf_key' $(lastword $^)
+
+$(BUILD)/gen/web_assets.h: metrics/web/ui/embed.py $(sort $(wildcard metrics/web/ui/*.css metrics/web/ui/*.js))
+	@mkdir -p $(@D)
+	$(call say,GEN,$@)
+	$(Q)python3 $^ >$@
 
 $(BUILD)/obj/gen/%.o: $(BUILD)/gen/%.c | $(GEN_H)
 	@mkdir -p $(@D)

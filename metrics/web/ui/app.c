@@ -1,4 +1,5 @@
 #include "view.h"
+#include "web_assets.h"
 
 static const struct page {
     const char *path; /* without its last slash */
@@ -62,7 +63,8 @@ struct sc_error *sc_ui_answer(const struct sc_ui_app *app, const char *path, con
                               struct sc_http_response *ret) {
     if (app->can_kill && !strcmp(path, "/static/kill.js")) {
         ret->content_type = "text/javascript; charset=utf-8";
-        sc_put_fmt(&ret->body, "%s", sc_ui_kill_script);
+        /* It sends the form key of net/http/http.h. Without that, the browser prompts for the token. */
+        sc_put_fmt(&ret->body, "%s", SC_ASSET_KILL_JS);
         return NULL;
     }
     char root[SC_UI_ROOT_CHARS], base[SC_UI_ROOT_CHARS + SC_UI_BASE_CHARS];

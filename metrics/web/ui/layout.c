@@ -1,5 +1,6 @@
 /* The frame of a page, and the small parts that recur in it. */
 #include "view.h"
+#include "web_assets.h"
 
 static const struct {
     const char *title, *path;
@@ -56,7 +57,7 @@ void sc_ui_begin(struct sc_ui_view *v, const char *title, bool may_change) {
     if (v->app->can_kill)
         sc_html(out, "<script src=\"%s/static/kill.js\"></script>", v->base);
     sc_html(out, "<title>%s · %s · sparkc</title>", title, app->name);
-    sc_put_fmt(out, "<style>%s%s%s</style></head>\n", sc_page_style, sc_ui_style, sc_ui_graph_style);
+    sc_put_fmt(out, "<style>%s%s%s</style></head>\n", SC_ASSET_PAGE_CSS, SC_ASSET_APP_CSS, SC_ASSET_GRAPHS_CSS);
     sc_html(out, "<body><header><h1><a href=\"%s/\"><b>sparkc</b></a><span>%.80s</span></h1>", v->root, app->name);
     put_app_state(v);
     sc_html(out, "<code>%s</code></header>\n<nav><div>", app->id);

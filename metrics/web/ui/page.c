@@ -1,31 +1,7 @@
 #include "metrics/web/ui/page.h"
 
 #include "base/json.h"
-
-const char sc_page_style[] =
-    ":root{color-scheme:light dark;--bg:#f6f7f9;--card:#fff;--fg:#1c2430;--soft:#667085;--line:#e4e7ec;--main:#2f6fde;--good:#127a4b;--warn:#a15c00;"
-    "--bad:#b42318}"
-    "@media(prefers-color-scheme:dark){:root{--bg:#11151c;--card:#1a202a;--fg:#e6e9ef;--soft:#98a2b3;--line:#2b3340;--main:#6ea0ff;--good:#4cc38a;"
-    "--warn:#f0b34c;--bad:#ff8a7a}}"
-    "*{box-sizing:border-box}body{margin:0;background:var(--bg);color:var(--fg);font:14px/1.45 system-ui,-apple-system,'Segoe UI',Roboto,'Noto Sans',"
-    "'DejaVu Sans',sans-serif}"
-    "header,main,footer{max-width:1280px;margin:0 auto;padding:0 24px}"
-    "header{display:flex;align-items:center;gap:12px;padding-top:24px;padding-bottom:16px;flex-wrap:wrap}"
-    "h1{font-size:20px;margin:0;font-weight:650}h1 b{color:var(--main);font-weight:750}h2{font-size:15px;margin:28px 0 10px}"
-    "h2 small{color:var(--soft);font-weight:400;font-size:13px;margin-left:6px}code{font:13px ui-monospace,'DejaVu Sans Mono',monospace;color:var(--soft)}"
-    ".tiles{display:grid;grid-template-columns:repeat(auto-fit,minmax(180px,1fr));gap:12px}"
-    ".tile,.table{background:var(--card);border:1px solid var(--line);border-radius:10px}.tile{padding:12px 16px 14px}"
-    ".tile span{color:var(--soft);font-size:12px}.tile p{font-size:18px;font-weight:600;margin:2px 0 0;overflow-wrap:anywhere}"
-    ".table{overflow-x:auto}table{border-collapse:collapse;width:100%}"
-    "th,td{padding:8px 12px;text-align:left;border-bottom:1px solid var(--line);white-space:nowrap;vertical-align:top}tr:last-child td{border-bottom:0}"
-    "th{color:var(--soft);font-size:12px;font-weight:600}td{font-variant-numeric:tabular-nums}td.w{white-space:normal;overflow-wrap:anywhere;min-width:240px}"
-    ".n{text-align:right}a{color:var(--main);text-decoration:none}a:hover{text-decoration:underline}"
-    ".none{color:var(--soft);padding:14px 16px;margin:0}"
-    ".badge{display:inline-block;padding:1px 8px;border-radius:99px;font-size:11px;font-weight:650;border:1px solid currentColor;color:var(--soft)}"
-    ".t1{color:var(--good)}.t2{color:var(--warn)}.t3{color:var(--bad)}"
-    ".bar{display:block;width:100%;min-width:90px;height:5px;margin-top:6px;border-radius:3px;background:var(--line);overflow:hidden}"
-    ".bar i{display:block;height:100%;background:var(--main)}.w div{display:-webkit-box;-webkit-box-orient:vertical;-webkit-line-clamp:3;overflow:hidden}"
-    "footer{color:var(--soft);padding-top:20px;padding-bottom:32px;font-size:13px}footer a{margin-right:16px}";
+#include "web_assets.h"
 
 /* ---- text --------------------------------------------------------------------------------------------------------------- */
 
@@ -87,7 +63,7 @@ void sc_page_begin_with(struct sc_buf *b, const char *role, const char *name, en
     put_text(b, sc_str_c(role));
     sc_put_fmt(b, ": ");
     put_text(b, sc_str_c(name));
-    sc_put_fmt(b, "</title><style>%s</style></head>\n<body><header><h1><b>sparkc</b> ", sc_page_style);
+    sc_put_fmt(b, "</title><style>%s</style></head>\n<body><header><h1><b>sparkc</b> ", SC_ASSET_PAGE_CSS);
     put_text(b, sc_str_c(role));
     sc_put_fmt(b, "</h1>");
     put_badge(b, tone, status);

@@ -39,7 +39,6 @@ void sc_page_table_end(struct sc_buf *b);
 void sc_page_usage(struct sc_buf *b, const struct sc_usage_track *u, uint32_t cores, uint64_t memory_bytes);
 
 /* For pages with a layout of their own. */
-extern const char sc_page_style[];
 void sc_page_text(struct sc_buf *b, struct sc_str text); /* escaped, for an element or a quoted attribute */
 
 /* Short texts for people: "1.5 GiB", "3.2 s", "2 h 5 min". Cut to the buffer. */

@@ -35,9 +35,6 @@ const void *sc_ui_find(struct sc_ui_view *v, const struct sc_collection *c, cons
 bool sc_ui_number(const struct sc_ui_view *v, const char *parameter, uint64_t *ret); /* false: absent or malformed */
 void sc_ui_error_page(struct sc_ui_view *v, unsigned status, const char *title, const char *text);
 
-/* style.c */
-extern const char sc_ui_style[], sc_ui_graph_style[], sc_ui_kill_script[];
-
 /* layout.c. A page begins with sc_ui_begin; app.c ends it. `may_change`: a live page reloads. */
 void sc_ui_begin(struct sc_ui_view *v, const char *title, bool may_change);
 void sc_ui_end(struct sc_ui_view *v);
