@@ -6,11 +6,11 @@
 #include <unistd.h>
 
 #include "base/json.h"
+#include "base/spark_version.h"
 #include "drivers.h"
 #include "rest_request.h"
 
 #define PREFIX "/v1/submissions/"
-#define SPARK_VERSION "4.2.0" /* whose protocol this is */
 #define UNKNOWN_PROTOCOL_VERSION 468
 
 /* ---- responses ---- */
@@ -19,7 +19,7 @@ static void begin_response(struct sc_http_response *ret, const char *action, con
     ret->content_type = "application/json; charset=utf-8";
     sc_put_fmt(&ret->body, "{ ");
     sc_put_json_field(&ret->body, "action", action);
-    sc_put_json_field(&ret->body, "serverSparkVersion", SPARK_VERSION);
+    sc_put_json_field(&ret->body, "serverSparkVersion", SC_SPARK_VERSION);
     sc_put_json_field(&ret->body, "message", message); /* Spark's client requires it */
 }
 

@@ -1,9 +1,8 @@
 /* The routes, and the list of applications. */
 #include <time.h>
 
+#include "base/spark_version.h"
 #include "call.h"
-
-#define SPARK_VERSION "4.3.0" /* whose API this is */
 
 /* `now_unix_ms`: up to which one that has not ended has run. */
 static void put_application(struct sc_buf *out, const struct sc_app_summary *app, int64_t now_unix_ms) {
@@ -92,7 +91,7 @@ struct sc_error *sc_rest_answer_version(void *arg, const struct sc_http_request 
                                         struct sc_http_response *ret) {
     struct sc_rest_call call = sc_rest_begin(request, ret);
     (void)arg;
-    sc_rest_literal(call.out, NULL, "{\"spark\":\"" SPARK_VERSION "\",\"sparkc\":\"" SC_VERSION "\"}");
+    sc_rest_literal(call.out, NULL, "{\"spark\":\"" SC_SPARK_VERSION "\",\"sparkc\":\"" SC_VERSION "\"}");
     return sc_rest_end(&call);
 }
 

@@ -1,6 +1,7 @@
 #include <sys/random.h>
 
 #include "avro.h"
+#include "base/spark_version.h"
 #include "container.h"
 #include "roles/common/serde/avro/text.h"
 #include "roles/common/serde/avro/write.h"
@@ -8,7 +9,6 @@
 #include "xz.h"
 
 #define BLOCK_BYTES ((size_t)64 << 10)
-#define SPARK_VERSION "4.2.0" /* whose conventions for calendars the files follow */
 
 struct writer {
     struct sc_file_writer base;
@@ -133,7 +133,7 @@ static struct sc_error *put_header(struct writer *w, struct sc_str schema) {
     sc_put_bytes(out, SC_AVRO_MAGIC, strlen(SC_AVRO_MAGIC));
     bool hybrid = w->calendar.mode == SC_REBASE_LEGACY;
     sc_put_svarint(out, hybrid ? 5 : 3);
-    put_meta(out, SC_AVRO_KEY_VERSION, SC_STR(SPARK_VERSION));
+    put_meta(out, SC_AVRO_KEY_VERSION, SC_STR(SC_SPARK_FILE_VERSION));
     if (hybrid) {
         put_meta(out, SC_AVRO_KEY_HYBRID, SC_STR(""));
         put_meta(out, SC_AVRO_KEY_ZONE, sc_str_c(sc_zone_id(w->calendar.zone)));

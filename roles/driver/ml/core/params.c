@@ -2,6 +2,7 @@
 #include <math.h>
 #include <time.h>
 
+#include "base/spark_version.h"
 #include "persist.h"
 #include "registry.h"
 
@@ -365,7 +366,7 @@ static struct sc_error *write_params(const struct sc_ml_call *c, json_t *given, 
 
 struct sc_error *sc_ml_metadata(const struct sc_ml_call *c, json_t **ret) {
     json_t *line = json_pack("{s:s+, s:I, s:s, s:s, s:{}, s:{}}", "class", SC_ML_PACKAGE, c->cls->name, "timestamp",
-                             (json_int_t)time(NULL) * 1000, "sparkVersion", "4.3.0", "uid",
+                             (json_int_t)time(NULL) * 1000, "sparkVersion", SC_SPARK_VERSION, "uid",
                              c->params->uid ? c->params->uid : "", "paramMap", "defaultParamMap");
     SC_TRY_ALLOC(line);
     struct sc_error *e = write_params(c, json_object_get(line, "paramMap"), json_object_get(line, "defaultParamMap"));

@@ -1,6 +1,7 @@
 /* Field numbers are those of parquet.thrift. */
 #include "footer.h"
 
+#include "base/spark_version.h"
 #include "roles/common/formats/parquet/meta/bloom.h"
 #include "roles/common/formats/parquet/codec/encodings.h"
 #include "roles/common/formats/parquet/read/pages.h"
@@ -9,7 +10,6 @@
 
 #define STAT_MAX 1024u  /* bytes of a string in a chunk's statistics */
 #define INDEX_MAX 64u   /* and in the page index, as the Java library has it */
-#define VERSION "4.2.0" /* of Spark, whose conventions for values and calendars the files follow */
 
 static struct sc_error *keep(struct sc_arena *a, struct sc_buf *b, struct sc_str *ret) {
     *ret = b->failed ? (struct sc_str){0} : sc_arena_str(a, (struct sc_str){(char *)b->p, b->n});
@@ -308,7 +308,7 @@ void sc_pq_footer_put(struct sc_buf *b, const struct sc_pq_tree *t, const struct
     if (hybrid[0]) put_key_value(b, SC_PQ_KEY_HYBRID, SC_STR(""));
     if (hybrid[1]) put_key_value(b, SC_PQ_KEY_HYBRID_INT96, SC_STR(""));
     if (hybrid[0] || hybrid[1]) put_key_value(b, SC_PQ_KEY_ZONE, sc_str_c(sc_zone_id(calendar->zone)));
-    put_key_value(b, SC_PQ_KEY_VERSION, SC_STR(VERSION));
+    put_key_value(b, SC_PQ_KEY_VERSION, SC_STR(SC_SPARK_FILE_VERSION));
     put_key_value(b, "org.apache.spark.sql.parquet.row.metadata", (struct sc_str){(char *)json.p, json.n});
     sc_thrift_put_binary(b, &last, 6, SC_STR("sparkc version " SC_VERSION " (build 0)"));
     sc_thrift_put_list(b, &last, 7, SC_THRIFT_STRUCT, t->n_leaves);

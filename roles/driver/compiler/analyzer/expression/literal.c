@@ -1,6 +1,7 @@
 /* Literals that need the session: DATE '…' and kin, and functions with one value for a statement. */
 #include "expression.h"
 
+#include "base/spark_version.h"
 #include "roles/common/value/datetime/calendar.h"
 #include "roles/common/value/text.h"
 #include "roles/common/value/datetime/zone.h"
@@ -140,7 +141,7 @@ struct sc_error *sc_an_stable(struct sc_frame *f, enum sc_fn fn, const struct sc
     case SC_F_CURRENT_USER: v.s = an->env->user; break;
     case SC_F_CURRENT_DATABASE: v.s = an->env->schema; break;
     case SC_F_CURRENT_PATH: v.s = an->env->path_text; break;
-    case SC_F_VERSION: v.s = SC_STR("4.2.0 sparkc-" SC_VERSION); break;
+    case SC_F_VERSION: v.s = SC_STR(SC_SPARK_VERSION " sparkc-" SC_VERSION); break;
     default: return SC_ERR(INTERNAL_ERROR, {"message", sc_fn_info(fn)->name});
     }
     struct sc_expr *e = sc_expr_literal(an->a, t, v);
