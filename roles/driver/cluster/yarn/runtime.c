@@ -114,17 +114,23 @@ static struct sc_error *add_own_library(struct sc_yarn_runtime *r) {
     return add_dependencies(r, self);
 }
 
+/* False for the libraries that only masters, workers and the console load. */
+static bool is_for_applications(const char *soname) {
+    static const char *const others[] = {"libbpf.", "libedit.", "libnanomsg.", "libsystemd.", "libzookeeper_mt."};
+    for (size_t i = 0; i < SC_COUNTOF(others); i++)
+        if (sc_str_starts(sc_str_c(soname), sc_str_c(others[i])))
+            return false;
+    return true;
+}
+
 struct sc_error *sc_yarn_runtime_collect(const char *binary, struct sc_yarn_runtime *ret) {
-    /* Those of packaging/deps.mk, without the ones that only masters, workers and the console load. */
-    static const char *const lazy[] = {SC_SONAME_BROTLIENC,  SC_SONAME_BZ2,     SC_SONAME_CRYPTO,   SC_SONAME_CURL,
-                                       SC_SONAME_GSASL,      SC_SONAME_ICUI18N, SC_SONAME_ICUUC,    SC_SONAME_LZMA,
-                                       SC_SONAME_MICROHTTPD, SC_SONAME_PCRE2_8, SC_SONAME_RDKAFKA,  SC_SONAME_SSL,
-                                       SC_SONAME_XML2,       SC_SONAME_YAML,    SC_SONAME_OPENBLAS, SC_SONAME_LAPACKE};
+    static const char *const lazy[] = {SC_SONAMES};
     XXH128_hash_t digest = {0};
     SC_TRY(add_file(ret, "bin/sparkc", binary));
     SC_TRY(add_own_library(ret));
     for (size_t i = 0; i < SC_COUNTOF(lazy); i++)
-        SC_TRY(add_library(ret, lazy[i]));
+        if (is_for_applications(lazy[i]))
+            SC_TRY(add_library(ret, lazy[i]));
     for (size_t i = 0; i < ret->files.n; i++) {
         const struct sc_yarn_runtime_file *f = &ret->files.v[i];
         const XXH128_hash_t parts[] = {digest, XXH3_128bits(f->name, strlen(f->name)),
