@@ -3,7 +3,7 @@
 #include <sys/random.h>
 #include <time.h>
 
-struct sc_error *sc_uuid_new(char ret[37]) {
+struct sc_error *sc_uuid_new(char ret[SC_UUID_CHARS]) {
     unsigned char b[16];
     struct timespec now;
     if (getrandom(b, sizeof b, 0) != sizeof b)
@@ -20,4 +20,30 @@ struct sc_error *sc_uuid_new(char ret[37]) {
     for (int i = 0, n = 0; i < 16; i++)
         n += snprintf(ret + n, 4, "%s%02x", i == 4 || i == 6 || i == 8 || i == 10 ? "-" : "", b[i]);
     return NULL;
+}
+
+struct sc_uuid sc_uuid_random(struct sc_rand *random) {
+    struct sc_uuid id;
+    uint64_t high = sc_rand_u64(random), low = sc_rand_u64(random);
+    (void)snprintf(id.text, sizeof id.text, "%08x-%04x-4%03x-%04x-%012" PRIx64, (unsigned)(high >> 32),
+                   (unsigned)(high >> 16 & 0xffff), (unsigned)(high & 0xfff), (unsigned)(low >> 50 | 0x8000),
+                   low & 0xffffffffffffu);
+    return id;
+}
+
+bool sc_uuid_is_valid(struct sc_str text) {
+    bool is_valid = text.n == SC_UUID_CHARS - 1;
+    for (size_t i = 0; is_valid && i < text.n; i++) {
+        char c = sc_lower(text.p[i]);
+        is_valid =
+            i == 8 || i == 13 || i == 18 || i == 23 ? c == '-' : (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
+    }
+    return is_valid;
+}
+
+bool sc_uuid_parse(const char *text, struct sc_uuid *ret) {
+    if (!text || !sc_uuid_is_valid(sc_str_c(text)))
+        return false;
+    memcpy(ret->text, text, sizeof ret->text);
+    return true;
 }

@@ -1,11 +1,11 @@
 #include "commit.h"
 
 #include "base/map.h"
+#include "base/uuid.h"
 #include "net/store/store.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/upload.h"
 #include "uploads.h"
-#include "base/uuid.h"
 
 #define BEGIN_ATTEMPTS 8
 

@@ -1,11 +1,11 @@
 /* What a query opens before its first batch: the sink, the checkpoint, the state and the sources. */
+#include "base/uuid.h"
 #include "roles/driver/tables/log.h"
 #include "roles/driver/tables/options.h"
 #include "private.h"
 #include "roles/common/conf/flag.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/serde/forms.h"
-#include "base/uuid.h"
 #include "roles/driver/session/sharing.h"
 #include "roles/driver/session/statement.h"
 #include "roles/driver/tables/files/stream/overlap.h"

@@ -4,6 +4,7 @@
 
 #include <pthread.h>
 
+#include "base/uuid.h"
 #include "checkpoint/checkpoint.h"
 #include "metrics/events/events.h"
 #include "roles/driver/app/streams.h"
@@ -11,7 +12,6 @@
 #include "roles/driver/tables/source.h"
 #include "stateful/stateful.h"
 
-#define SC_UUID_CHARS 37 /* with the NUL */
 
 struct sc_source_state {
     struct sc_source_context context;

@@ -1,11 +1,11 @@
 /* DataFrameWriter: save, saveAsTable and insertInto, as the statements that they amount to. */
 #include "base/map.h"
+#include "base/uuid.h"
 #include "roles/common/formats/names.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/cache/cache.h"
 #include "roles/driver/cache/file_index.h"
-#include "base/uuid.h"
 #include "roles/driver/compiler/parser/clauses.h"
 #include "roles/driver/commands/io.h"
 #include "roles/driver/tables/files/relations.h"

@@ -40,24 +40,7 @@ void sc_connect_wait(struct sc_connect *c, pthread_cond_t *cond) {
 }
 
 struct sc_uuid sc_connect_new_uuid(struct sc_connect *c) {
-    struct sc_uuid id;
-    uint64_t high = sc_rand_u64(&c->random), low = sc_rand_u64(&c->random);
-    (void)snprintf(id.text, sizeof id.text, "%08x-%04x-4%03x-%04x-%012" PRIx64, (unsigned)(high >> 32),
-                   (unsigned)(high >> 16 & 0xffff), (unsigned)(high & 0xfff), (unsigned)(low >> 50 | 0x8000),
-                   low & 0xffffffffffffu);
-    return id;
-}
-
-bool sc_uuid_parse(const char *text, struct sc_uuid *ret) {
-    if (!text || strlen(text) != sizeof ret->text - 1)
-        return false;
-    for (size_t i = 0; text[i]; i++) {
-        bool dash = i == 8 || i == 13 || i == 18 || i == 23;
-        if (!strchr(dash ? "-" : "0123456789abcdefABCDEF", text[i]))
-            return false;
-    }
-    memcpy(ret->text, text, sizeof ret->text);
-    return true;
+    return sc_uuid_random(&c->random);
 }
 
 struct sc_error *sc_request_invalid(const char *reason) {

@@ -9,6 +9,7 @@
 #include <pthread.h>
 
 #include "base/rand.h"
+#include "base/uuid.h"
 #include "metrics/events/events.h"
 #include "roles/common/proto/connect/base.pb-c.h"
 #include "roles/driver/compiler/python.h"
@@ -22,10 +23,6 @@
 #define SC_ERROR_DETAILS_MAX 20u
 
 struct sc_job_progress;
-
-struct sc_uuid {
-    char text[37]; /* NUL-terminated */
-};
 
 struct sc_closed_session {
     struct sc_uuid id;
@@ -166,7 +163,6 @@ void sc_connect_cond_init(pthread_cond_t *cond);
 /* These two require the mutex. The wait is short, because cancellation tokens wake nobody. */
 void sc_connect_wait(struct sc_connect *c, pthread_cond_t *cond);
 struct sc_uuid sc_connect_new_uuid(struct sc_connect *c);
-bool sc_uuid_parse(const char *text, struct sc_uuid *ret);
 
 /* ---- wire.c ---- */
 

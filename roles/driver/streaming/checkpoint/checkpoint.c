@@ -1,13 +1,13 @@
 #include "checkpoint.h"
 
 #include "base/json.h"
+#include "base/uuid.h"
 #include "base/vec.h"
 #include "roles/driver/tables/log.h"
 #include "roles/common/storage/path.h"
 
 #define METADATA "metadata"
 #define NO_OFFSET "-"
-#define UUID_LENGTH 36
 #define TIME_MS_MAX (INT64_MAX / 1000) /* times are used in microseconds */
 #define SOURCES_MAX 65536u
 #define COMMIT_VERSION_MAX 2 /* it only adds the IDs of state files */
@@ -16,29 +16,19 @@ struct sc_stream_checkpoint {
     struct sc_arena mem;
     struct sc_log root, offsets, commits;
     struct sc_lock *lock;
-    char id[UUID_LENGTH + 1];
+    char id[SC_UUID_CHARS];
     SC_VEC(struct sc_option) conf;
     int64_t purged; /* no batch before it is left; -1: not known yet */
 };
 
 /* ---- opening ---- */
 
-static bool is_uuid(struct sc_str s) {
-    bool is_valid = s.n == UUID_LENGTH;
-    for (size_t i = 0; is_valid && i < s.n; i++) {
-        char c = sc_lower(s.p[i]);
-        is_valid =
-            i == 8 || i == 13 || i == 18 || i == 23 ? c == '-' : (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
-    }
-    return is_valid;
-}
-
 static struct sc_error *parse_metadata(struct sc_stream_checkpoint *c, struct sc_str text) {
     json_t *object;
     SC_TRY(sc_log_parse_object(&c->root, METADATA, text, &object));
     struct sc_str id = sc_log_string(json_object_get(object, "id"));
-    if (is_uuid(id))
-        memcpy(c->id, id.p, UUID_LENGTH);
+    if (sc_uuid_is_valid(id))
+        memcpy(c->id, id.p, id.n);
     json_decref(object);
     return *c->id ? NULL : sc_log_corrupt(&c->root, METADATA, "it has no query ID");
 }
