@@ -2,6 +2,8 @@
 
 #include <sodium.h>
 
+#include "base/uri.h"
+
 bool sc_grpc_parse_timeout(struct sc_str text, sc_ms *ret) {
     static const struct {
         char letter;
@@ -44,7 +46,7 @@ void sc_grpc_put_message(struct sc_buf *b, struct sc_str text) {
         unsigned char c = (unsigned char)text.p[i];
         bool outer_space = c == ' ' && (i == 0 || i + 1 == text.n); /* not valid in an HTTP/2 field value */
         if (c < ' ' || c > '~' || c == '%' || outer_space)
-            sc_put_fmt(b, "%%%02X", c);
+            sc_uri_put_escape(b, c);
         else
             sc_put_u8(b, c);
     }

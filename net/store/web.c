@@ -4,6 +4,8 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "base/uri.h"
+
 #define ATTEMPTS 10u /* a web server's errors are as often those of the page as of the moment */
 
 static struct sc_error *open_client(struct sc_remote_call *c) {
@@ -16,18 +18,17 @@ static struct sc_error *open_client(struct sc_remote_call *c) {
 }
 
 /* Spaces and other bytes that a URL cannot hold are encoded, as a browser does. */
+static bool is_visible(unsigned char byte) {
+    return byte > ' ' && byte < 0x7f;
+}
+
 static struct sc_error *prepare(struct sc_remote_call *c, const struct sc_remote_operation *o,
                                 struct sc_remote_request *request) {
     struct sc_buf url = {0};
     size_t root = sc_uri_root(c->path).n;
     (void)o;
-    for (size_t i = 0; i < c->path.n; i++) {
-        unsigned char byte = (unsigned char)c->path.p[i];
-        if (i >= root && (byte <= ' ' || byte >= 0x7f))
-            sc_put_fmt(&url, "%%%02X", byte);
-        else
-            sc_put_u8(&url, byte);
-    }
+    sc_put_bytes(&url, c->path.p, root);
+    sc_uri_put_encoded(&url, sc_str_sub(c->path, root, c->path.n), is_visible);
     request->url = sc_text_take(&c->text, &url).p;
     request->follows_redirects = true;
     return NULL;

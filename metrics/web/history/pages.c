@@ -2,34 +2,25 @@
 
 #include <time.h>
 
+#include "base/uri.h"
 #include "metrics/eventlog/layout.h"
 #include "metrics/web/ui/page.h"
 
 enum { ROWS_PER_PAGE = 100, SEARCH_BYTES_MAX = 100 };
 
-/* `to` has capacity for three times the text. */
-static size_t percent_encode(char *to, const char *text) {
-    size_t n = 0;
-    for (; *text; text++) {
-        char lower = sc_lower(*text);
-        if ((lower >= 'a' && lower <= 'z') || strchr("0123456789-_.", lower))
-            to[n++] = *text;
-        else
-            n += (size_t)snprintf(to + n, 4, "%%%02X", (unsigned char)*text);
-    }
-    to[n] = 0;
-    return n;
+static bool stays_in_link(unsigned char byte) {
+    return byte != '~' && sc_uri_is_unreserved(byte);
 }
 
 void sc_history_base(const struct sc_history_app *app, char ret[SC_HISTORY_BASE_CHARS]) {
     _Static_assert(sizeof "/history/" + 3 * (sizeof app->summary.id + sizeof app->attempt) <= SC_HISTORY_BASE_CHARS,
                    "");
     size_t n = (size_t)snprintf(ret, SC_HISTORY_BASE_CHARS, "/history/");
-    n += percent_encode(ret + n, app->summary.id);
+    n += sc_uri_encode(ret + n, sc_str_c(app->summary.id), stays_in_link);
     if (!app->attempt[0])
         return;
     ret[n++] = '/';
-    percent_encode(ret + n, app->attempt);
+    sc_uri_encode(ret + n, sc_str_c(app->attempt), stays_in_link);
 }
 
 static void put_paragraph(struct sc_buf *out, const char *text) {
@@ -78,7 +69,7 @@ static void put_search_form(struct sc_buf *out, const char *search) {
 
 static void put_pager(struct sc_buf *out, const char *search, size_t page, size_t n_matches) {
     char encoded[3 * SEARCH_BYTES_MAX + 1];
-    percent_encode(encoded, search);
+    sc_uri_encode(encoded, sc_str_c(search), stays_in_link);
     sc_put_fmt(out, "<p>");
     if (page)
         sc_put_fmt(out, "<a href=\"?search=%s&amp;page=%zu\">Newer</a> ", encoded, page);

@@ -3,6 +3,7 @@
 #include <time.h>
 
 #include "base/json.h"
+#include "base/uri.h"
 
 static void put_characters(struct sc_buf *out, const char *text, size_t max_characters) {
     struct sc_str all = sc_str_c(text);
@@ -63,13 +64,7 @@ void sc_html(struct sc_buf *out, const char *format, ...) {
 }
 
 void sc_html_query_value(struct sc_buf *out, const char *text) {
-    static const char unreserved[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~";
-    for (; text && *text; text++) {
-        if (strchr(unreserved, *text))
-            sc_put_u8(out, (uint8_t)*text);
-        else
-            sc_put_fmt(out, "%%%02X", (unsigned char)*text);
-    }
+    sc_uri_put_encoded(out, sc_str_c(text), sc_uri_is_unreserved);
 }
 
 const char *sc_html_count(char text[SC_PAGE_TEXT], uint64_t n) {

@@ -7,6 +7,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/uri.h"
+
 #define FILE_BYTES_MAX ((size_t)16 << 20)
 #define READ_BYTES 16384u
 
@@ -52,50 +54,25 @@ struct sc_str sc_text_take(struct sc_text *t, struct sc_buf *b) {
 
 /* ---- encodings ---- */
 
-static bool is_unreserved(char c) {
-    return (c >= '0' && c <= '9') || (sc_lower(c) >= 'a' && sc_lower(c) <= 'z') || (c && strchr("-._~", c));
-}
-
-static const char *encode(struct sc_text *t, struct sc_str s, bool keeps_slashes) {
+static const char *encode(struct sc_text *t, struct sc_str s, sc_uri_keeps *keeps) {
     char *text = allocate(t, s.n * 3 + 1);
-    size_t n = 0;
     if (!text)
         return "";
-    for (size_t i = 0; i < s.n; i++) {
-        if (is_unreserved(s.p[i]) || (keeps_slashes && s.p[i] == '/'))
-            text[n++] = s.p[i];
-        else
-            n += (size_t)snprintf(text + n, 4, "%%%02X", (unsigned char)s.p[i]);
-    }
-    text[n] = 0;
+    sc_uri_encode(text, s, keeps);
     return text;
 }
 
 const char *sc_text_encode(struct sc_text *t, struct sc_str s) {
-    return encode(t, s, false);
+    return encode(t, s, sc_uri_is_unreserved);
 }
 
 const char *sc_text_encode_path(struct sc_text *t, struct sc_str s) {
-    return encode(t, s, true);
+    return encode(t, s, sc_uri_is_unreserved_or_slash);
 }
 
 struct sc_str sc_text_decode(struct sc_text *t, struct sc_str s, bool is_form) {
     char *text = allocate(t, s.n + 1);
-    size_t n = 0;
-    if (!text)
-        return SC_STR("");
-    for (size_t i = 0; i < s.n; i++) {
-        unsigned char byte = 0;
-        size_t got = 0;
-        if (s.p[i] == '%' && i + 2 < s.n && !sodium_hex2bin(&byte, 1, s.p + i + 1, 2, NULL, &got, NULL) && got) {
-            text[n++] = (char)byte;
-            i += 2;
-        } else {
-            text[n++] = (char)(is_form && s.p[i] == '+' ? ' ' : s.p[i]);
-        }
-    }
-    text[n] = 0;
-    return (struct sc_str){text, n};
+    return text ? (struct sc_str){text, sc_uri_decode(text, s, is_form)} : SC_STR("");
 }
 
 const char *sc_text_hex(struct sc_text *t, const void *bytes, size_t n) {

@@ -1,5 +1,6 @@
 /* Where a container is: abfs[s]://CONTAINER@ACCOUNT.dfs.SUFFIX and wasb[s]://CONTAINER@ACCOUNT.blob.SUFFIX. */
 #include "azure.h"
+#include "base/uri.h"
 #include "net/store/protection.h"
 
 #define SERVICE_UMASK 027u /* of what the Blob API creates in a hierarchical namespace */
@@ -62,12 +63,12 @@ static struct sc_error *read_endpoint(struct sc_remote_call *c, struct sc_azure 
                     (!strcmp(client->scheme, "abfs") && sc_setting_is_false(always));
     endpoint = endpoint ? endpoint : sc_azure_connection_value(c, "BlobEndpoint");
     endpoint = endpoint ? endpoint : z->hosts[1];
-    bool has_scheme = strstr(endpoint, "://") != NULL;
+    bool has_scheme = sc_uri_has_scheme(endpoint);
     if (!has_scheme)
         endpoint = sc_text_printf(&c->text, "%s://%s", is_plain ? "http" : "https", endpoint);
     struct sc_str origin = sc_uri_root(sc_str_c(endpoint));
     struct sc_str base = sc_str_c(endpoint + origin.n);
-    const char *host = strstr(endpoint, "://") + strlen("://");
+    const char *host = sc_uri_split(endpoint).authority.p;
     base.n -= sc_str_ends(base, SC_STR("/"));
     /* An address cannot begin with the account's name, so the path does. */
     bool is_address =

@@ -1,4 +1,5 @@
 /* Where a bucket is and what its requests carry, from the connector's settings. */
+#include "base/uri.h"
 #include "gcs.h"
 #include "net/http/client/crypto.h"
 #include "net/store/protection.h"
@@ -25,9 +26,10 @@ static void read_endpoint(struct sc_remote_client *client, struct sc_gcs *g) {
     endpoint = endpoint ? endpoint : sc_remote_variable(client, "STORAGE_EMULATOR_HOST");
     struct sc_str root = sc_str_c(endpoint ? endpoint : ENDPOINT);
     root.n -= sc_str_ends(root, SC_STR("/"));
-    g->root = sc_text_printf(&client->text, "%s" SC_STR_FMT, strstr(root.p, "://") ? "" : "http://", SC_STR_ARG(root));
+    g->root =
+        sc_text_printf(&client->text, "%s" SC_STR_FMT, sc_uri_has_scheme(root.p) ? "" : "http://", SC_STR_ARG(root));
     if (proxy)
-        client->route.proxy = sc_text_printf(&client->text, "%s%s", strstr(proxy, "://") ? "" : "http://", proxy);
+        client->route.proxy = sc_text_printf(&client->text, "%s%s", sc_uri_has_scheme(proxy) ? "" : "http://", proxy);
     client->route.proxy_user = sc_remote_setting(client, "fs.gs.proxy.username");
     client->route.proxy_password = sc_remote_setting(client, "fs.gs.proxy.password");
 }

@@ -1,6 +1,7 @@
 /* Reaching a cluster: its NameNodes' addresses, failover, authentication, and the redirection to DataNodes.
  *
  * With Kerberos only the request for a delegation token uses SPNEGO; all others, and executors, use the token. */
+#include "base/uri.h"
 #include "hdfs.h"
 #include "net/loop/loop.h"
 #include "net/store/protection.h"
@@ -35,7 +36,7 @@ static const char *configured_address(struct sc_remote_call *c, const char *key)
     const char *own = sc_remote_setting(client, SC_F("%s.%s", key, client->authority));
     const char *common = sc_remote_setting(client, key);
     const char *fallback = sc_remote_setting(client, "fs.defaultFS");
-    const char *default_host = fallback && strstr(fallback, "://") ? strstr(fallback, "://") + strlen("://") : "";
+    const char *default_host = fallback && sc_uri_has_scheme(fallback) ? sc_uri_split(fallback).authority.p : "";
     bool is_default = !*default_host || *default_host == '/' ||
                       sc_str_ieq((struct sc_str){default_host, strcspn(default_host, ":/")},
                                  (struct sc_str){client->authority, strcspn(client->authority, ":")});
@@ -303,9 +304,8 @@ static struct sc_error *judge_datanode(struct sc_remote_call *c, const struct sc
 }
 
 static const char *host_of(struct sc_text *t, const char *url) {
-    const char *separator = strstr(url, "://");
-    const char *host = separator ? separator + strlen("://") : "";
-    return sc_text_encode(t, (struct sc_str){host, strcspn(host, ":/")});
+    const struct sc_uri uri = sc_uri_split(url);
+    return uri.scheme.p ? sc_text_encode(t, uri.host) : "";
 }
 
 struct sc_error *sc_datanode_send(struct sc_remote_call *c, const char *query, struct sc_remote_operation *o) {

@@ -1,5 +1,6 @@
 /* Where a bucket is and how to address it, from S3A's settings, AWS's variables and its shared files. */
 #include "base/json.h"
+#include "base/uri.h"
 #include "net/store/protection.h"
 #include "s3.h"
 
@@ -109,12 +110,9 @@ const char *sc_aws_profile_value(struct sc_remote_call *c, const char *profile, 
 
 void sc_aws_split_endpoint(struct sc_text *t, const char *endpoint, const char *default_scheme, const char **ret_scheme,
                            const char **ret_host, const char **ret_path) {
-    const char *separator = strstr(endpoint, "://");
-    const char *rest = separator ? separator + strlen("://") : endpoint;
-    struct sc_str host = {rest, strcspn(rest, "/")};
-    struct sc_str path = sc_str_c(rest + host.n);
-    *ret_scheme =
-        separator ? sc_text_copy(t, (struct sc_str){endpoint, (size_t)(separator - endpoint)}) : default_scheme;
+    const struct sc_uri uri = sc_uri_split(endpoint);
+    struct sc_str host = uri.authority, path = uri.path;
+    *ret_scheme = uri.scheme.p ? sc_text_copy(t, uri.scheme) : default_scheme;
     struct sc_str usual_port = sc_str_ieqc(sc_str_c(*ret_scheme), "http") ? SC_STR(":80") : SC_STR(":443");
     host.n -= sc_str_ends(host, usual_port) ? usual_port.n : 0;
     while (sc_str_ends(path, SC_STR("/")))

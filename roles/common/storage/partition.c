@@ -1,11 +1,13 @@
 #include "partition.h"
 
+#include "base/uri.h"
+
 static bool is_special(unsigned char c) { return c < 0x20 || c == 0x7f || strchr("\"#%'*/:=?\\{[]^", c); }
 
 static void put_escaped(struct sc_buf *b, struct sc_str s) {
     for (size_t i = 0; i < s.n; i++) {
         unsigned char c = (unsigned char)s.p[i];
-        if (is_special(c)) sc_put_fmt(b, "%%%02X", c);
+        if (is_special(c)) sc_uri_put_escape(b, c);
         else sc_put_u8(b, c);
     }
 }
@@ -17,19 +19,10 @@ void sc_partition_put(struct sc_buf *b, struct sc_str name, struct sc_str value)
     else sc_put_bytes(b, SC_PARTITION_NULL, strlen(SC_PARTITION_NULL));
 }
 
-static int hex(char c) { return c >= '0' && c <= '9' ? c - '0' : sc_lower(c) >= 'a' && sc_lower(c) <= 'f' ? sc_lower(c) - 'a' + 10 : -1; }
-
 static bool unescape(struct sc_arena *a, struct sc_str s, struct sc_str *ret) {
     char *p = sc_arena_alloc(a, s.n + 1);
-    size_t n = 0;
     if (!p) return false;
-    for (size_t i = 0; i < s.n; i++) {
-        bool code = s.p[i] == '%' && s.n - i > 2 && hex(s.p[i + 1]) >= 0 && hex(s.p[i + 2]) >= 0;
-        p[n++] = code ? (char)(hex(s.p[i + 1]) * 16 + hex(s.p[i + 2])) : s.p[i];
-        if (code) i += 2;
-    }
-    p[n] = 0;
-    *ret = (struct sc_str){p, n};
+    *ret = (struct sc_str){p, sc_uri_decode(p, s, false)};
     return true;
 }
 

@@ -1,6 +1,7 @@
 #include "origin.h"
 
 #include "base/buf.h"
+#include "base/uri.h"
 
 enum { FILE_PATH, FILE_NAME, FILE_SIZE, BLOCK_START, BLOCK_LENGTH, MODIFIED, ROW_INDEX, N_FIELDS };
 
@@ -27,7 +28,7 @@ static struct sc_error *uri_of(struct sc_arena *a, struct sc_str path, struct sc
     if (path.n && path.p[0] == '/') sc_put_bytes(&b, "file:", 5);
     for (size_t i = 0; i < path.n; i++) {
         unsigned char c = (unsigned char)path.p[i];
-        if (c <= ' ' || c == 0x7f || strchr("%\"<>\\^`{|}#?[]", c)) sc_put_fmt(&b, "%%%02X", c);
+        if (c <= ' ' || c == 0x7f || strchr("%\"<>\\^`{|}#?[]", c)) sc_uri_put_escape(&b, c);
         else sc_put_u8(&b, c);
     }
     *ret = b.failed ? (struct sc_str){0} : sc_arena_str(a, (struct sc_str){(const char *)b.p, b.n});

@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <iconv.h>
 
+#include "base/uri.h"
 #include "java_methods.h"
 #include "roles/common/value/string/chars.h"
 
@@ -117,7 +118,7 @@ bool sc_java_url_encode(const struct sc_java_call *c) {
         if (at > from)
             convert(&v, sc_str_sub(s, from, at), &bytes);
         for (size_t k = 0; k < bytes.n; k++)
-            sc_put_fmt(c->out, "%%%02X", bytes.p[k]);
+            sc_uri_put_escape(c->out, bytes.p[k]);
         for (; at < s.n && !needs_escape(s.p[at]); at++)
             sc_put_u8(c->out, s.p[at] == ' ' ? '+' : (uint8_t)s.p[at]);
     }

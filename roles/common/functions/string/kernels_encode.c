@@ -1,5 +1,6 @@
 /* Bytes as text and back: hexadecimal, base 64 and 32, URLs, numbers in other bases. */
 #include "base/buf.h"
+#include "base/uri.h"
 #include "roles/common/value/base64.h"
 #include "roles/common/value/string/chars.h"
 #include "roles/common/expr/eval/kernel.h"
@@ -163,7 +164,7 @@ static struct sc_error *url_encode(struct sc_call *c, uint32_t i, struct sc_buf 
         else if (x == ' ')
             sc_put_u8(b, '+');
         else
-            sc_put_fmt(b, "%%%02X", (unsigned char)x);
+            sc_uri_put_escape(b, (unsigned char)x);
     }
     return NULL;
 }

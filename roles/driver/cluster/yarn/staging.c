@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/remote.h"
+#include "base/uri.h"
 #include "container.h"
 #include "net/loop/loop.h"
 #include "net/http/client/text.h"
@@ -79,25 +80,19 @@ static struct sc_error *fill_url(struct sc_arena *a, struct sc_str path, Yarn__U
     char *text = sc_arena_strndup(a, root.p, root.n);
     SC_TRY_ALLOC(text);
     SC_TRY_ALLOC(url->path = sc_arena_strndup(a, path.p + root.n, path.n - root.n));
-    url->scheme = root.n ? text : sc_hadoop_chars("file");
+    url->scheme = sc_hadoop_chars("file");
     url->port = -1;
-    char *separator = strstr(text, "://");
-    if (!separator)
+    if (!root.n)
         return NULL;
-    *separator = 0;
-    url->host = separator + strlen("://");
-    char *at = strrchr(url->host, '@');
-    if (at) {
-        *at = 0;
-        url->user = url->host;
-        url->host = at + 1;
-    }
-    char *colon = strrchr(url->host, ':');
+    const struct sc_uri uri = sc_uri_split(text);
     uint64_t port = 0;
-    if (colon && sc_text_number(sc_str_c(colon + 1), &port) && port <= UINT16_MAX) {
-        *colon = 0;
+    if (sc_text_number(uri.port, &port) && port <= UINT16_MAX)
         url->port = (int32_t)port;
-    }
+    SC_TRY_ALLOC(url->scheme = sc_arena_strndup(a, uri.scheme.p, uri.scheme.n));
+    if (uri.user.p)
+        SC_TRY_ALLOC(url->user = sc_arena_strndup(a, uri.user.p, uri.user.n));
+    /* What is not a valid port stays with the host. */
+    SC_TRY_ALLOC(url->host = sc_arena_strndup(a, uri.host.p, url->port < 0 ? strlen(uri.host.p) : uri.host.n));
     return NULL;
 }
 

@@ -1,4 +1,5 @@
 /* Descriptions of schemas and plans, for AnalyzePlan. */
+#include "base/uri.h"
 #include "roles/common/plan/explain.h"
 #include "roles/driver/compiler/subplan.h"
 #include "roles/driver/streaming/query.h"
@@ -157,16 +158,14 @@ struct sc_error *sc_describe_plan(struct sc_request *r, const struct sc_datafram
 
 /* ---- inputFiles ---- */
 
+static bool stays_in_uri(unsigned char byte) {
+    return byte > ' ' && !strchr("\"#%<>?[\\]^`{|}", byte);
+}
+
 static char *uri_of(struct sc_arena *a, struct sc_str path) {
     struct sc_buf b = {0};
     sc_put_c(&b, sc_str_starts(path, SC_STR("/")) ? "file://" : "");
-    for (size_t i = 0; i < path.n; i++) {
-        unsigned char c = (unsigned char)path.p[i];
-        if (c <= ' ' || strchr("\"#%<>?[\\]^`{|}", c))
-            sc_put_fmt(&b, "%%%02X", c);
-        else
-            sc_put_u8(&b, c);
-    }
+    sc_uri_put_encoded(&b, path, stays_in_uri);
     char *uri;
     sc_error_free(take_text(a, &b, &uri));
     return uri;

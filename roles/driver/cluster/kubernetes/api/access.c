@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "base/uri.h"
 #include "kubeconfig.h"
 
 #define ACCOUNT_DIRECTORY "/var/run/secrets/kubernetes.io/serviceaccount/"
@@ -32,19 +33,16 @@ const char *sc_k8s_credential_key(enum sc_k8s_party party, enum sc_k8s_credentia
 }
 
 bool sc_k8s_split_url(const char *url, struct sc_str *ret_host, uint16_t *ret_port) {
-    bool is_plain = sc_str_starts(sc_str_c(url), SC_STR("http://"));
-    if ((!is_plain && !sc_str_starts(sc_str_c(url), SC_STR("https://"))) || strpbrk(url, " \t\r\n?#"))
+    const struct sc_uri uri = sc_uri_split(url);
+    bool is_plain = sc_str_eqc(uri.scheme, "http");
+    if ((!is_plain && !sc_str_eqc(uri.scheme, "https")) || uri.user.p || strpbrk(url, " \t\r\n?#"))
         return false;
-    const char *host = strstr(url, "://") + 3;
-    const char *end = host + strcspn(host, "/");
-    bool is_ipv6 = *host == '[';
-    const char *rest = host + strcspn(host, is_ipv6 ? "]/" : ":/");
-    if (memchr(host, '@', (size_t)(end - host)) || (is_ipv6 && *rest != ']'))
+    bool is_ipv6 = sc_str_starts(uri.host, SC_STR("["));
+    *ret_host = sc_str_sub(uri.host, is_ipv6, uri.host.n - is_ipv6);
+    if ((is_ipv6 && !sc_str_ends(uri.host, SC_STR("]"))) || memchr(ret_host->p, is_ipv6 ? ']' : ':', ret_host->n))
         return false;
-    *ret_host = (struct sc_str){host + is_ipv6, (size_t)(rest - host) - is_ipv6};
-    rest += is_ipv6;
     uint64_t port = is_plain ? 80 : 443;
-    if (rest < end && (*rest != ':' || !sc_text_number((struct sc_str){rest + 1, (size_t)(end - rest) - 1}, &port)))
+    if (uri.port.p && !sc_text_number(uri.port, &port))
         return false;
     *ret_port = (uint16_t)port;
     return ret_host->n && port && port <= UINT16_MAX;
@@ -53,7 +51,7 @@ bool sc_k8s_split_url(const char *url, struct sc_str *ret_host, uint16_t *ret_po
 /* NULL: the master URL is just k8s://. */
 static const char *server_of(struct sc_k8s_builder *b, const char *master) {
     const char *rest = master + strlen("k8s://");
-    const char *url = strstr(rest, "://") ? rest : sc_text_printf(&b->text, "https://%s", rest);
+    const char *url = sc_uri_has_scheme(rest) ? rest : sc_text_printf(&b->text, "https://%s", rest);
     struct sc_str host;
     uint16_t port = 0;
     if (*rest && !sc_k8s_split_url(url, &host, &port))

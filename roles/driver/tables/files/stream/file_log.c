@@ -1,7 +1,7 @@
 #include "file_log.h"
 
 #include "base/json.h"
-#include "net/http/client/text.h"
+#include "base/uri.h"
 #include "roles/common/conf/flag.h"
 #include "roles/common/storage/path.h"
 
@@ -41,7 +41,7 @@ static void put_uri(struct sc_buf *b, struct sc_str path) {
             if (stays)
                 sc_put_u8(b, (uint8_t)character.p[i]);
             else
-                sc_put_fmt(b, "%%%02X", (unsigned char)character.p[i]);
+                sc_uri_put_escape(b, (unsigned char)character.p[i]);
         }
         path = sc_str_sub(path, character.n, path.n);
     }
@@ -50,11 +50,9 @@ static void put_uri(struct sc_buf *b, struct sc_str path) {
 
 static struct sc_error *parse_uri(const struct sc_storage *s, struct sc_arena *a, struct sc_str uri,
                                   struct sc_str *ret) {
-    struct sc_text decoded = {0};
-    *ret = sc_arena_str(a, memchr(uri.p, '%', uri.n) ? sc_text_decode(&decoded, uri, false) : uri);
-    sc_arena_free(&decoded.mem);
-    if (decoded.failed || !ret->p)
-        return sc_error_no_memory();
+    char *path = sc_arena_alloc(a, uri.n + 1);
+    SC_TRY_ALLOC(path);
+    *ret = (struct sc_str){path, sc_uri_decode(path, uri, false)};
     return sc_storage_is_remote(s, *ret) ? sc_storage_locate(a, s, ret) : sc_path_normalize(a, ret);
 }
 
