@@ -1,4 +1,4 @@
-/* Texts in JSON (RFC 8259). Structure is written by hand with sc_put_fmt; reading is jansson's. */
+/* Texts in JSON (RFC 8259). Structure is written by json_writer.h; reading is jansson's. */
 #ifndef SC_BASE_JSON_H
 #define SC_BASE_JSON_H
 

@@ -1,7 +1,5 @@
 #include "base/json_writer.h"
 
-#include <time.h>
-
 #include "base/json.h"
 
 /* Without printf: one answer may hold five million numbers. */
@@ -10,7 +8,7 @@ static void begin_value(struct sc_buf *out, const char *name) {
     unsigned char *start = sc_buf_reserve(out, n + 4), *p = start;
     if (!p)
         return;
-    if (out->n && p[-1] != '{' && p[-1] != '[')
+    if (out->n && p[-1] != '{' && p[-1] != '[' && p[-1] != ':' && p[-1] != '\n')
         *p++ = ',';
     if (name) {
         *p++ = '"';
@@ -21,58 +19,89 @@ static void begin_value(struct sc_buf *out, const char *name) {
     out->n += (size_t)(p - start);
 }
 
-void sc_rest_open(struct sc_buf *out, const char *name, char bracket) {
+void sc_json_open(struct sc_buf *out, const char *name, char bracket) {
     begin_value(out, name);
     sc_put_u8(out, (uint8_t)bracket);
 }
 
-void sc_rest_close(struct sc_buf *out, char bracket) {
+void sc_json_close(struct sc_buf *out, char bracket) {
     sc_put_u8(out, (uint8_t)bracket);
 }
 
-void sc_rest_literal(struct sc_buf *out, const char *name, const char *json) {
+void sc_json_literal(struct sc_buf *out, const char *name, const char *json) {
     begin_value(out, name);
     sc_put_bytes(out, json, strlen(json));
 }
 
-void sc_rest_integer(struct sc_buf *out, const char *name, uint64_t value) {
-    char text[24], *p = text + sizeof text;
-    value = SC_MIN(value, (uint64_t)INT64_MAX);
+void sc_json_key(struct sc_buf *out, struct sc_str key) {
+    sc_json_str(out, NULL, key);
+    sc_put_u8(out, ':');
+}
+
+static inline void put_digits(struct sc_buf *out, uint64_t value) {
+    char text[20], *p = text + sizeof text;
     do {
         *--p = (char)('0' + value % 10);
         value /= 10;
     } while (value);
-    begin_value(out, name);
     sc_put_bytes(out, p, (size_t)(text + sizeof text - p));
 }
 
-void sc_rest_double(struct sc_buf *out, const char *name, double value) {
+void sc_json_int(struct sc_buf *out, const char *name, int64_t value) {
+    begin_value(out, name);
+    if (value < 0)
+        sc_put_u8(out, '-');
+    put_digits(out, value < 0 ? -(uint64_t)value : (uint64_t)value);
+}
+
+void sc_json_uint(struct sc_buf *out, const char *name, uint64_t value) {
+    begin_value(out, name);
+    put_digits(out, SC_MIN(value, (uint64_t)INT64_MAX));
+}
+
+void sc_json_quoted_uint(struct sc_buf *out, const char *name, uint64_t value) {
+    begin_value(out, name);
+    sc_put_u8(out, '"');
+    put_digits(out, value);
+    sc_put_u8(out, '"');
+}
+
+void sc_json_double(struct sc_buf *out, const char *name, double value) {
     const char *text = SC_F("%.15g", value);
-    sc_rest_literal(out, name, text);
+    sc_json_literal(out, name, text);
     if (!strpbrk(text, ".e"))
         sc_put_bytes(out, ".0", 2);
 }
 
-void sc_rest_bool(struct sc_buf *out, const char *name, bool value) {
-    sc_rest_literal(out, name, value ? "true" : "false");
+void sc_json_bool(struct sc_buf *out, const char *name, bool value) {
+    sc_json_literal(out, name, value ? "true" : "false");
 }
 
-void sc_rest_string(struct sc_buf *out, const char *name, const char *text) {
+void sc_json_str(struct sc_buf *out, const char *name, struct sc_str text) {
     begin_value(out, name);
-    sc_put_json(out, sc_str_c(text));
+    sc_put_json(out, text);
 }
 
-void sc_rest_optional(struct sc_buf *out, const char *name, const char *text) {
+void sc_json_nullable(struct sc_buf *out, const char *name, struct sc_str text) {
+    if (text.p)
+        sc_json_str(out, name, text);
+    else
+        sc_json_literal(out, name, "null");
+}
+
+void sc_json_string(struct sc_buf *out, const char *name, const char *text) {
+    sc_json_str(out, name, sc_str_c(text));
+}
+
+void sc_json_optional(struct sc_buf *out, const char *name, const char *text) {
     if (text)
-        sc_rest_string(out, name, text);
+        sc_json_string(out, name, text);
 }
 
-void sc_rest_date(struct sc_buf *out, const char *name, int64_t unix_ms) {
-    int ms = (int)((unix_ms % 1000 + 1000) % 1000);
-    time_t seconds = (time_t)(unix_ms / 1000 - (unix_ms % 1000 < 0));
-    struct tm utc = {0};
-    gmtime_r(&seconds, &utc);
-    sc_rest_literal(out, name,
-                    SC_F("\"%04d-%02d-%02dT%02d:%02d:%02d.%03dGMT\"", utc.tm_year + 1900, utc.tm_mon + 1, utc.tm_mday,
-                         utc.tm_hour, utc.tm_min, utc.tm_sec, ms));
+void sc_json_splice(struct sc_buf *out, const struct sc_buf *items) {
+    out->failed |= items->failed;
+    if (!items->n)
+        return;
+    begin_value(out, NULL);
+    sc_put_bytes(out, items->p, items->n);
 }

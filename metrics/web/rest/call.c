@@ -1,5 +1,7 @@
 #include "call.h"
 
+#include <time.h>
+
 #include <math.h>
 
 #define MAX_ANSWER_BYTES ((size_t)256 << 20)
@@ -80,6 +82,23 @@ bool sc_rest_read_quantiles(struct sc_rest_call *call, const char *otherwise, st
     }
     sc_rest_refuse(call, 400, "The parameter quantiles must be at most 101 numbers from 0 to 1, separated by commas.");
     return false;
+}
+
+void sc_rest_date(struct sc_buf *out, const char *name, int64_t unix_ms) {
+    int ms = (int)((unix_ms % 1000 + 1000) % 1000);
+    time_t seconds = (time_t)(unix_ms / 1000 - (unix_ms % 1000 < 0));
+    struct tm utc = {0};
+    gmtime_r(&seconds, &utc);
+    sc_json_literal(out, name,
+                    SC_F("\"%04d-%02d-%02dT%02d:%02d:%02d.%03dGMT\"", utc.tm_year + 1900, utc.tm_mon + 1, utc.tm_mday,
+                         utc.tm_hour, utc.tm_min, utc.tm_sec, ms));
+}
+
+void sc_rest_put_killed(struct sc_buf *out, uint64_t n_tasks) {
+    sc_json_open(out, "killedTasksSummary", '{');
+    if (n_tasks)
+        sc_json_uint(out, "killed", n_tasks);
+    sc_json_close(out, '}');
 }
 
 void sc_rest_time(struct sc_rest_call *call, const char *name, sc_ms at) {

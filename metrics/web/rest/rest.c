@@ -7,24 +7,24 @@
 /* `now_unix_ms`: up to which one that has not ended has run. */
 static void put_application(struct sc_buf *out, const struct sc_app_summary *app, int64_t now_unix_ms) {
     int64_t end = app->is_completed ? app->end_unix_ms : now_unix_ms;
-    sc_rest_open(out, NULL, '{');
-    sc_rest_string(out, "id", app->id);
-    sc_rest_string(out, "name", app->name);
-    sc_rest_open(out, "attempts", '[');
-    sc_rest_open(out, NULL, '{');
+    sc_json_open(out, NULL, '{');
+    sc_json_string(out, "id", app->id);
+    sc_json_string(out, "name", app->name);
+    sc_json_open(out, "attempts", '[');
+    sc_json_open(out, NULL, '{');
     sc_rest_date(out, "startTime", app->start_unix_ms);
     sc_rest_date(out, "endTime", app->is_completed ? end : -1);
     sc_rest_date(out, "lastUpdated", app->updated_unix_ms);
-    sc_rest_integer(out, "duration", end > app->start_unix_ms ? (uint64_t)end - (uint64_t)app->start_unix_ms : 0);
-    sc_rest_string(out, "sparkUser", app->user);
-    sc_rest_bool(out, "completed", app->is_completed);
-    sc_rest_string(out, "appSparkVersion", app->version);
-    sc_rest_literal(out, "startTimeEpoch", SC_F("%" PRId64, app->start_unix_ms));
-    sc_rest_literal(out, "endTimeEpoch", SC_F("%" PRId64, app->is_completed ? end : -1));
-    sc_rest_literal(out, "lastUpdatedEpoch", SC_F("%" PRId64, app->updated_unix_ms));
-    sc_rest_close(out, '}');
-    sc_rest_close(out, ']');
-    sc_rest_close(out, '}');
+    sc_json_uint(out, "duration", end > app->start_unix_ms ? (uint64_t)end - (uint64_t)app->start_unix_ms : 0);
+    sc_json_string(out, "sparkUser", app->user);
+    sc_json_bool(out, "completed", app->is_completed);
+    sc_json_string(out, "appSparkVersion", app->version);
+    sc_json_int(out, "startTimeEpoch", app->start_unix_ms);
+    sc_json_int(out, "endTimeEpoch", app->is_completed ? end : -1);
+    sc_json_int(out, "lastUpdatedEpoch", app->updated_unix_ms);
+    sc_json_close(out, '}');
+    sc_json_close(out, ']');
+    sc_json_close(out, '}');
 }
 
 void sc_rest_put_application(struct sc_buf *out, const struct sc_app_summary *app) {
@@ -66,7 +66,7 @@ static void list_applications(struct sc_rest_call *call, const struct sc_app_sum
         !read_date(call, "maxDate", &max_start) || !read_date(call, "minEndDate", &min_end) ||
         !read_date(call, "maxEndDate", &max_end))
         return;
-    sc_rest_open(call->out, NULL, '[');
+    sc_json_open(call->out, NULL, '[');
     for (size_t i = 0; i < n_apps && limit; i++) {
         const struct sc_app_summary *app = &apps[i];
         bool ends_in_range = app->is_completed ? app->end_unix_ms >= min_end && app->end_unix_ms <= max_end
@@ -77,7 +77,7 @@ static void list_applications(struct sc_rest_call *call, const struct sc_app_sum
         sc_rest_put_application(call->out, app);
         limit--;
     }
-    sc_rest_close(call->out, ']');
+    sc_json_close(call->out, ']');
 }
 
 struct sc_error *sc_rest_answer_applications(const struct sc_app_summary *apps, size_t n_apps,
@@ -91,7 +91,10 @@ struct sc_error *sc_rest_answer_version(void *arg, const struct sc_http_request 
                                         struct sc_http_response *ret) {
     struct sc_rest_call call = sc_rest_begin(request, ret);
     (void)arg;
-    sc_rest_literal(call.out, NULL, "{\"spark\":\"" SC_SPARK_VERSION "\",\"sparkc\":\"" SC_VERSION "\"}");
+    sc_json_open(call.out, NULL, '{');
+    sc_json_string(call.out, "spark", SC_SPARK_VERSION);
+    sc_json_string(call.out, "sparkc", SC_VERSION);
+    sc_json_close(call.out, '}');
     return sc_rest_end(&call);
 }
 

@@ -5,75 +5,80 @@
 
 static void put_job_ids(struct sc_rest_call *call, const char *name, const struct sc_status_execution *execution,
                         enum sc_run_state state) {
-    sc_rest_open(call->out, name, '[');
+    sc_json_open(call->out, name, '[');
     for (uint32_t i = 0; i < execution->n_jobs; i++) {
         const struct sc_status_job *job = sc_collection_find(&call->status->jobs, execution->jobs[i]);
         if (job && (job->run.state == SC_RUN_KILLED ? SC_RUN_FAILED : job->run.state) == state)
-            sc_rest_integer(call->out, NULL, execution->jobs[i]);
+            sc_json_uint(call->out, NULL, execution->jobs[i]);
     }
-    sc_rest_close(call->out, ']');
+    sc_json_close(call->out, ']');
 }
 
 static void put_metric(struct sc_buf *out, const char *name, enum sc_metric_unit unit, uint64_t value) {
-    sc_rest_open(out, NULL, '{');
-    sc_rest_string(out, "name", name);
-    sc_rest_string(out, "value", SC_AMOUNT_TEXT(unit, value));
-    sc_rest_close(out, '}');
+    sc_json_open(out, NULL, '{');
+    sc_json_string(out, "name", name);
+    sc_json_string(out, "value", SC_AMOUNT_TEXT(unit, value));
+    sc_json_close(out, '}');
 }
 
 static void put_node(struct sc_buf *out, const struct sc_plan_node *node, uint32_t id) {
-    sc_rest_open(out, NULL, '{');
-    sc_rest_integer(out, "nodeId", id);
-    sc_rest_string(out, "nodeName", node->name);
-    sc_rest_string(out, "desc", node->detail);
-    sc_rest_open(out, "metrics", '[');
+    sc_json_open(out, NULL, '{');
+    sc_json_uint(out, "nodeId", id);
+    sc_json_string(out, "nodeName", node->name);
+    sc_json_string(out, "desc", node->detail);
+    sc_json_open(out, "metrics", '[');
     if (node->has_metrics) {
         put_metric(out, "number of output rows", SC_UNIT_COUNT, node->rows);
         put_metric(out, "duration", SC_UNIT_NS, node->time_ns);
         put_metric(out, "peak memory", SC_UNIT_BYTES, node->peak_bytes);
         put_metric(out, "spill size", SC_UNIT_BYTES, node->spill_bytes);
     }
-    sc_rest_close(out, ']');
-    sc_rest_close(out, '}');
+    sc_json_close(out, ']');
+    sc_json_close(out, '}');
 }
 
 /* `plan` NULL: no nodes. */
 static void put_graph(struct sc_buf *out, const struct sc_status_plan *plan) {
     uint32_t parents[SC_PLAN_MAX_NODES], n = plan ? plan->n_nodes : 0;
     sc_plan_tree_parents(plan ? plan->nodes : NULL, n, parents);
-    sc_rest_open(out, "nodes", '[');
+    sc_json_open(out, "nodes", '[');
     for (uint32_t i = n; i--;)
         put_node(out, &plan->nodes[i], i);
-    sc_rest_close(out, ']');
-    sc_rest_open(out, "edges", '[');
-    for (uint32_t i = 0; i < n; i++)
-        if (parents[i] != SC_PLAN_NO_PARENT)
-            sc_rest_literal(out, NULL, SC_F("{\"fromId\":%" PRIu32 ",\"toId\":%" PRIu32 "}", i, parents[i]));
-    sc_rest_close(out, ']');
+    sc_json_close(out, ']');
+    sc_json_open(out, "edges", '[');
+    for (uint32_t i = 0; i < n; i++) {
+        if (parents[i] == SC_PLAN_NO_PARENT)
+            continue;
+        sc_json_open(out, NULL, '{');
+        sc_json_uint(out, "fromId", i);
+        sc_json_uint(out, "toId", parents[i]);
+        sc_json_close(out, '}');
+    }
+    sc_json_close(out, ']');
 }
 
 static void put_execution(struct sc_rest_call *call, const struct sc_status_execution *execution) {
     struct sc_buf *out = call->out;
     enum sc_run_state state = execution->run.state;
     bool has_text = execution->plan && sc_rest_flag(call, "planDescription", true);
-    sc_rest_open(out, NULL, '{');
-    sc_rest_integer(out, "id", execution->entry.key);
-    sc_rest_string(out, "status",
+    sc_json_open(out, NULL, '{');
+    sc_json_uint(out, "id", execution->entry.key);
+    sc_json_string(out, "status",
                    state == SC_RUN_RUNNING     ? "RUNNING"
                    : state == SC_RUN_SUCCEEDED ? "COMPLETED"
                                                : "FAILED");
-    sc_rest_string(out, "description", execution->description);
-    sc_rest_string(out, "planDescription", has_text ? execution->plan->text : NULL);
+    sc_json_string(out, "description", execution->description);
+    sc_json_string(out, "planDescription", has_text ? execution->plan->text : NULL);
     sc_rest_time(call, "submissionTime", execution->run.start);
-    sc_rest_integer(out, "duration", (uint64_t)sc_run_duration(&execution->run, call->now));
+    sc_json_uint(out, "duration", (uint64_t)sc_run_duration(&execution->run, call->now));
     put_job_ids(call, "runningJobIds", execution, SC_RUN_RUNNING);
     put_job_ids(call, "successJobIds", execution, SC_RUN_SUCCEEDED);
     put_job_ids(call, "failedJobIds", execution, SC_RUN_FAILED);
     put_graph(out, sc_rest_flag(call, "details", true) ? execution->plan : NULL);
-    sc_rest_string(out, "errorMessage", execution->run.error);
-    sc_rest_integer(out, "rootExecutionId", execution->entry.key);
-    sc_rest_literal(out, "modifiedConfigs", "{}");
-    sc_rest_close(out, '}');
+    sc_json_string(out, "errorMessage", execution->run.error);
+    sc_json_uint(out, "rootExecutionId", execution->entry.key);
+    sc_json_literal(out, "modifiedConfigs", "{}");
+    sc_json_close(out, '}');
 }
 
 void sc_rest_executions(struct sc_rest_call *call) {
@@ -81,10 +86,10 @@ void sc_rest_executions(struct sc_rest_call *call) {
     if (!sc_rest_count(call, "offset", &offset) || !sc_rest_count(call, "length", &length))
         return;
     struct sc_status_rows executions = sc_status_list(&call->status->executions);
-    sc_rest_open(call->out, NULL, '[');
+    sc_json_open(call->out, NULL, '[');
     for (uint64_t i = offset; i < executions.n && i - offset < length; i++)
         put_execution(call, executions.items[i].record);
-    sc_rest_close(call->out, ']');
+    sc_json_close(call->out, ']');
     sc_rest_free_rows(call, &executions);
 }
 

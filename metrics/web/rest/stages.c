@@ -22,26 +22,26 @@ struct options {
 
 static void put_task(struct sc_rest_call *call, const char *name, const struct sc_status_task *task) {
     struct sc_buf *out = call->out;
-    sc_rest_open(out, name, '{');
-    sc_rest_integer(out, "taskId", task->id);
-    sc_rest_integer(out, "index", task->index);
-    sc_rest_integer(out, "attempt", task->attempt);
-    sc_rest_integer(out, "partitionId", task->partition);
+    sc_json_open(out, name, '{');
+    sc_json_uint(out, "taskId", task->id);
+    sc_json_uint(out, "index", task->index);
+    sc_json_uint(out, "attempt", task->attempt);
+    sc_json_uint(out, "partitionId", task->partition);
     sc_rest_time(call, "launchTime", task->run.start);
-    sc_rest_integer(out, "duration", (uint64_t)sc_run_duration(&task->run, call->now));
-    sc_rest_string(out, "executorId", SC_EXECUTOR_TEXT(task->executor));
-    sc_rest_string(out, "host", sc_status_task_host(call->status, task));
-    sc_rest_string(out, "status", task_status_names[task_statuses[task->run.state]]);
-    sc_rest_string(out, "taskLocality", sc_locality_name(task->locality));
-    sc_rest_bool(out, "speculative", task->is_speculative);
-    sc_rest_literal(out, "accumulatorUpdates", "[]");
-    sc_rest_optional(out, "errorMessage", task->run.error);
+    sc_json_uint(out, "duration", (uint64_t)sc_run_duration(&task->run, call->now));
+    sc_json_string(out, "executorId", SC_EXECUTOR_TEXT(task->executor));
+    sc_json_string(out, "host", sc_status_task_host(call->status, task));
+    sc_json_string(out, "status", task_status_names[task_statuses[task->run.state]]);
+    sc_json_string(out, "taskLocality", sc_locality_name(task->locality));
+    sc_json_bool(out, "speculative", task->is_speculative);
+    sc_json_literal(out, "accumulatorUpdates", "[]");
+    sc_json_optional(out, "errorMessage", task->run.error);
     if (task->entry.is_finished)
         sc_rest_put_task_metrics(out, task);
     sc_rest_put_logs(out, sc_collection_find(&call->status->executors, task->executor));
-    sc_rest_integer(out, "schedulerDelay", 0);
-    sc_rest_integer(out, "gettingResultTime", 0);
-    sc_rest_close(out, '}');
+    sc_json_uint(out, "schedulerDelay", 0);
+    sc_json_uint(out, "gettingResultTime", 0);
+    sc_json_close(out, '}');
 }
 
 static struct sc_status_rows list_tasks(const struct sc_status_attempt *attempt, unsigned wanted) {
@@ -61,20 +61,20 @@ static struct sc_status_rows list_tasks(const struct sc_status_attempt *attempt,
 static void put_details(struct sc_rest_call *call, const struct sc_status_attempt *attempt, unsigned wanted) {
     struct sc_buf *out = call->out;
     struct sc_status_rows tasks = list_tasks(attempt, wanted), shares = sc_status_list_shares(attempt);
-    sc_rest_open(out, "tasks", '{');
+    sc_json_open(out, "tasks", '{');
     for (size_t i = 0; i < tasks.n && !out->failed; i++)
         put_task(call, SC_F("%" PRIu64, tasks.items[i].key), tasks.items[i].record);
-    sc_rest_close(out, '}');
-    sc_rest_open(out, "executorSummary", '{');
+    sc_json_close(out, '}');
+    sc_json_open(out, "executorSummary", '{');
     for (size_t i = 0; i < shares.n; i++) {
         const struct sc_status_share *share = shares.items[i].record;
-        sc_rest_open(out, SC_EXECUTOR_TEXT(share->executor), '{');
+        sc_json_open(out, SC_EXECUTOR_TEXT(share->executor), '{');
         sc_rest_put_share_metrics(out, &share->totals);
-        sc_rest_bool(out, "isBlacklistedForStage", false);
-        sc_rest_bool(out, "isExcludedForStage", false);
-        sc_rest_close(out, '}');
+        sc_json_bool(out, "isBlacklistedForStage", false);
+        sc_json_bool(out, "isExcludedForStage", false);
+        sc_json_close(out, '}');
     }
-    sc_rest_close(out, '}');
+    sc_json_close(out, '}');
     sc_rest_free_rows(call, &tasks);
     sc_rest_free_rows(call, &shares);
 }
@@ -95,27 +95,26 @@ static void put_finding(struct sc_rest_call *call, const struct sc_status_attemp
     sc_status_finding(attempt, call->now, &finding);
     if (finding.cause == SC_CAUSE_NONE)
         return;
-    sc_rest_open(call->out, "sparkcFinding", '{');
-    sc_rest_string(call->out, "cause", sc_cause_name(finding.cause));
-    sc_rest_string(call->out, "text", finding.text);
-    sc_rest_close(call->out, '}');
+    sc_json_open(call->out, "sparkcFinding", '{');
+    sc_json_string(call->out, "cause", sc_cause_name(finding.cause));
+    sc_json_string(call->out, "text", finding.text);
+    sc_json_close(call->out, '}');
 }
 
 static void put_progress(struct sc_rest_call *call, const struct sc_status_attempt *attempt) {
     struct sc_buf *out = call->out;
     const struct sc_task_totals *totals = &attempt->totals;
-    sc_rest_integer(out, "numTasks", attempt->n_tasks);
-    sc_rest_integer(out, "numActiveTasks", totals->active);
-    sc_rest_integer(out, "numCompleteTasks", totals->succeeded);
-    sc_rest_integer(out, "numFailedTasks", totals->failed);
-    sc_rest_integer(out, "numKilledTasks", totals->killed);
-    sc_rest_integer(out, "numCompletedIndices", attempt->n_done);
+    sc_json_uint(out, "numTasks", attempt->n_tasks);
+    sc_json_uint(out, "numActiveTasks", totals->active);
+    sc_json_uint(out, "numCompleteTasks", totals->succeeded);
+    sc_json_uint(out, "numFailedTasks", totals->failed);
+    sc_json_uint(out, "numKilledTasks", totals->killed);
+    sc_json_uint(out, "numCompletedIndices", attempt->n_done);
     sc_rest_time(call, "submissionTime", attempt->run.start);
     sc_rest_time(call, "firstTaskLaunchedTime", attempt->first_launch);
     sc_rest_time(call, "completionTime", attempt->run.end);
-    sc_rest_optional(out, "failureReason", attempt->run.error);
-    sc_rest_literal(out, "killedTasksSummary",
-                    totals->killed ? SC_F("{\"killed\":%" PRIu64 "}", totals->killed) : "{}");
+    sc_json_optional(out, "failureReason", attempt->run.error);
+    sc_rest_put_killed(out, totals->killed);
 }
 
 static void put_attempt(struct sc_rest_call *call, const struct sc_status_attempt *attempt,
@@ -123,27 +122,27 @@ static void put_attempt(struct sc_rest_call *call, const struct sc_status_attemp
     struct sc_buf *out = call->out;
     const struct sc_status_stage *stage = attempt->stage;
     const struct sc_status_job *job = sc_status_stage_job(call->status, stage);
-    sc_rest_open(out, NULL, '{');
-    sc_rest_string(out, "status", stage_status_names[stage_statuses[attempt->run.state]]);
-    sc_rest_integer(out, "stageId", stage->entry.key);
-    sc_rest_integer(out, "attemptId", attempt->id);
+    sc_json_open(out, NULL, '{');
+    sc_json_string(out, "status", stage_status_names[stage_statuses[attempt->run.state]]);
+    sc_json_uint(out, "stageId", stage->entry.key);
+    sc_json_uint(out, "attemptId", attempt->id);
     put_progress(call, attempt);
     sc_rest_put_stage_metrics(out, &attempt->totals);
-    sc_rest_string(out, "name", stage->name);
-    sc_rest_optional(out, "description", job ? job->description : NULL);
-    sc_rest_string(out, "details", stage->operators);
-    sc_rest_string(out, "schedulingPool", job && job->pool ? job->pool : "default");
-    sc_rest_literal(out, "rddIds", "[]");
-    sc_rest_literal(out, "accumulatorUpdates", "[]");
-    sc_rest_integer(out, "resourceProfileId", 0);
-    sc_rest_bool(out, "isShufflePushEnabled", false);
-    sc_rest_integer(out, "shuffleMergersCount", 0);
+    sc_json_string(out, "name", stage->name);
+    sc_json_optional(out, "description", job ? job->description : NULL);
+    sc_json_string(out, "details", stage->operators);
+    sc_json_string(out, "schedulingPool", job && job->pool ? job->pool : "default");
+    sc_json_literal(out, "rddIds", "[]");
+    sc_json_literal(out, "accumulatorUpdates", "[]");
+    sc_json_uint(out, "resourceProfileId", 0);
+    sc_json_bool(out, "isShufflePushEnabled", false);
+    sc_json_uint(out, "shuffleMergersCount", 0);
     put_finding(call, attempt);
     if (options->has_details)
         put_details(call, attempt, options->task_statuses);
     if (options->has_summaries)
         put_summaries(call, attempt, &options->quantiles);
-    sc_rest_close(out, '}');
+    sc_json_close(out, '}');
 }
 
 static bool read_options(struct sc_rest_call *call, bool has_details, struct options *ret) {
@@ -160,13 +159,13 @@ void sc_rest_stages(struct sc_rest_call *call) {
         !sc_rest_choices(call, "status", stage_status_names, SC_COUNTOF(stage_status_names), &wanted))
         return;
     struct sc_status_rows attempts = sc_status_list_attempts(call->status);
-    sc_rest_open(call->out, NULL, '[');
+    sc_json_open(call->out, NULL, '[');
     for (size_t i = attempts.n; i--;) {
         const struct sc_status_attempt *attempt = attempts.items[i].record;
         if (wanted >> stage_statuses[attempt->run.state] & 1)
             put_attempt(call, attempt, &options);
     }
-    sc_rest_close(call->out, ']');
+    sc_json_close(call->out, ']');
     sc_rest_free_rows(call, &attempts);
 }
 
@@ -196,10 +195,10 @@ void sc_rest_stage(struct sc_rest_call *call) {
     struct sc_status_rows attempts = {0};
     for (const struct sc_status_attempt *attempt = stage->latest; attempt; attempt = attempt->previous)
         sc_status_rows_add(&attempts, attempt->id, attempt);
-    sc_rest_open(call->out, NULL, '[');
+    sc_json_open(call->out, NULL, '[');
     for (size_t i = attempts.n; i--;)
         put_attempt(call, attempts.items[i].record, &options);
-    sc_rest_close(call->out, ']');
+    sc_json_close(call->out, ']');
     sc_rest_free_rows(call, &attempts);
 }
 
@@ -232,10 +231,10 @@ void sc_rest_task_list(struct sc_rest_call *call) {
     struct sc_status_rows tasks = list_tasks(attempt, wanted);
     if (!(order & BY_ID))
         sort_by_duration(&tasks, call->now, order & DESCENDING);
-    sc_rest_open(call->out, NULL, '[');
+    sc_json_open(call->out, NULL, '[');
     for (uint64_t i = offset; i < tasks.n && i - offset < length && !call->out->failed; i++)
         put_task(call, NULL, tasks.items[i].record);
-    sc_rest_close(call->out, ']');
+    sc_json_close(call->out, ']');
     sc_rest_free_rows(call, &tasks);
 }
 

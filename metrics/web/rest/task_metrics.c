@@ -153,10 +153,10 @@ static void put_quantiles(struct sc_buf *out, const struct field *field, const s
         sc_status_rows_add(&sorted, value_of(field, &one), record);
     }
     sc_status_rows_sort(&sorted);
-    sc_rest_open(out, field->name, '[');
+    sc_json_open(out, field->name, '[');
     for (size_t i = 0; i < subject->quantiles->n; i++)
-        sc_rest_double(out, NULL, sorted.n ? (double)sc_status_quantile(&sorted, subject->quantiles->items[i]) : 0);
-    sc_rest_close(out, ']');
+        sc_json_double(out, NULL, sorted.n ? (double)sc_status_quantile(&sorted, subject->quantiles->items[i]) : 0);
+    sc_json_close(out, ']');
     out->failed |= sorted.failed;
     sc_status_rows_free(&sorted);
 }
@@ -164,24 +164,24 @@ static void put_quantiles(struct sc_buf *out, const struct field *field, const s
 static void put_fields(struct sc_buf *out, const struct field *fields, size_t n, const struct subject *subject) {
     for (const struct field *field = fields; field < fields + n; field++) {
         if (field->source == OPEN)
-            sc_rest_open(out, field->name, '{');
+            sc_json_open(out, field->name, '{');
         else if (field->source == CLOSE)
-            sc_rest_close(out, '}');
+            sc_json_close(out, '}');
         else if (subject->rows)
             put_quantiles(out, field, subject);
         else
-            sc_rest_integer(out, field->name, value_of(field, subject));
+            sc_json_uint(out, field->name, value_of(field, subject));
     }
 }
 
 #define PUT_FIELDS(out, fields, subject) put_fields(out, fields, SC_COUNTOF(fields), subject)
 
 void sc_rest_put_own_metrics(struct sc_buf *out, const struct sc_task_metrics *metrics) {
-    sc_rest_open(out, "sparkcMetrics", '{');
+    sc_json_open(out, "sparkcMetrics", '{');
     for (enum sc_task_metric i = 0; i < SC_TM_COUNT; i++)
         if (metrics->v[i])
-            sc_rest_integer(out, sc_task_metric_info(i)->name, metrics->v[i]);
-    sc_rest_close(out, '}');
+            sc_json_uint(out, sc_task_metric_info(i)->name, metrics->v[i]);
+    sc_json_close(out, '}');
 }
 
 void sc_rest_put_stage_metrics(struct sc_buf *out, const struct sc_task_totals *totals) {
@@ -200,29 +200,29 @@ void sc_rest_put_share_metrics(struct sc_buf *out, const struct sc_task_totals *
 static void put_nested(struct sc_buf *out, const char *push_name, const struct subject *subject) {
     PUT_FIELDS(out, common_fields, subject);
     PUT_FIELDS(out, nested_fields, subject);
-    sc_rest_open(out, push_name, '{');
+    sc_json_open(out, push_name, '{');
     PUT_FIELDS(out, push_fields, subject);
-    sc_rest_close(out, '}');
+    sc_json_close(out, '}');
 }
 
 void sc_rest_put_task_metrics(struct sc_buf *out, const struct sc_status_task *task) {
     const struct subject subject = {.task = task};
     struct sc_task_metrics metrics;
-    sc_rest_open(out, "taskMetrics", '{');
+    sc_json_open(out, "taskMetrics", '{');
     put_nested(out, "shufflePushReadMetrics", &subject);
     PUT_FIELDS(out, task_fields, &subject);
-    sc_rest_close(out, '}');
+    sc_json_close(out, '}');
     for (enum sc_task_metric i = 0; i < SC_TM_COUNT; i++)
         metrics.v[i] = sc_status_task_metric(task, i);
     sc_rest_put_own_metrics(out, &metrics);
 }
 
 static void open_distribution(struct sc_buf *out, const char *name, const struct sc_rest_quantiles *quantiles) {
-    sc_rest_open(out, name, '{');
-    sc_rest_open(out, "quantiles", '[');
+    sc_json_open(out, name, '{');
+    sc_json_open(out, "quantiles", '[');
     for (size_t i = 0; i < quantiles->n; i++)
-        sc_rest_double(out, NULL, quantiles->items[i]);
-    sc_rest_close(out, ']');
+        sc_json_double(out, NULL, quantiles->items[i]);
+    sc_json_close(out, ']');
 }
 
 void sc_rest_put_task_quantiles(struct sc_rest_call *call, const char *name, const struct sc_status_rows *tasks,
@@ -231,7 +231,7 @@ void sc_rest_put_task_quantiles(struct sc_rest_call *call, const char *name, con
     open_distribution(call->out, name, quantiles);
     put_nested(call->out, "shufflePushReadMetricsDist", &subject);
     PUT_FIELDS(call->out, task_quantile_fields, &subject);
-    sc_rest_close(call->out, '}');
+    sc_json_close(call->out, '}');
 }
 
 void sc_rest_put_share_quantiles(struct sc_rest_call *call, const struct sc_status_rows *shares,
@@ -239,5 +239,5 @@ void sc_rest_put_share_quantiles(struct sc_rest_call *call, const struct sc_stat
     const struct subject subject = {.rows = shares, .are_shares = true, .quantiles = quantiles};
     open_distribution(call->out, "executorMetricsDistributions", quantiles);
     PUT_FIELDS(call->out, share_fields, &subject);
-    sc_rest_close(call->out, '}');
+    sc_json_close(call->out, '}');
 }
