@@ -4,42 +4,26 @@
 enum { STRING_BYTES_MAX = 1 << 20, MESSAGE_BYTES_MAX = 8192 };
 
 void sc_log_begin(struct sc_buf *out, const char *event_name) {
-    sc_put_fmt(out, "{\"Event\":\"%s\"", event_name);
+    sc_json_open(out, NULL, '{');
+    sc_json_string(out, "Event", event_name);
 }
 
 void sc_log_end(struct sc_buf *out) {
-    SC_LOG_PUT(out, "}\n");
+    sc_json_close(out, '}');
+    sc_put_u8(out, '\n');
 }
 
-static void put_key(struct sc_buf *out, const char *key) {
-    SC_LOG_PUT(out, ",\"");
-    sc_put_bytes(out, key, strlen(key));
-    SC_LOG_PUT(out, "\":");
-}
-
-static void put_bounded(struct sc_buf *out, const char *text, size_t bytes_max) {
-    sc_put_json(out, (struct sc_str){text, text ? strnlen(text, bytes_max) : 0});
+static struct sc_str bounded(const char *text, size_t bytes_max) {
+    return (struct sc_str){text, text ? strnlen(text, bytes_max) : 0};
 }
 
 void sc_log_put_string(struct sc_buf *out, const char *key, const char *value) {
-    put_key(out, key);
-    put_bounded(out, value, STRING_BYTES_MAX);
+    sc_json_str(out, key, bounded(value, STRING_BYTES_MAX));
 }
 
 void sc_log_put_optional(struct sc_buf *out, const char *key, const char *value) {
     if (value)
         sc_log_put_string(out, key, value);
-}
-
-void sc_log_put_integer(struct sc_buf *out, const char *key, uint64_t value) {
-    char digits[20];
-    size_t at = sizeof digits;
-    value = SC_MIN(value, (uint64_t)INT64_MAX); /* a Java long */
-    do
-        digits[--at] = (char)('0' + value % 10);
-    while (value /= 10);
-    put_key(out, key);
-    sc_put_bytes(out, digits + at, sizeof digits - at);
 }
 
 void sc_log_put_message(struct sc_buf *out, const char *key, const struct sc_error *error) {
@@ -49,8 +33,7 @@ void sc_log_put_message(struct sc_buf *out, const char *key, const struct sc_err
         sc_error_message(error, message, sizeof message);
         sc_put_fmt(&text, "%s[%s] %s", depth ? "\nCaused by: " : "", sc_error_name(error), message);
     }
-    put_key(out, key);
-    sc_put_json(out, (struct sc_str){(const char *)text.p, text.n});
+    sc_json_str(out, key, (struct sc_str){(const char *)text.p, text.n});
     out->failed |= text.failed;
     sc_buf_free(&text);
 }
@@ -59,20 +42,20 @@ void sc_log_put_message(struct sc_buf *out, const char *key, const struct sc_err
 void sc_log_put_error(struct sc_buf *out, const struct sc_error *error) {
     if (!error)
         return;
-    SC_LOG_PUT(out, ",\"error\":[");
+    sc_json_open(out, "error", '[');
     for (unsigned depth = 0; error && depth < SC_LOG_CAUSES_MAX; error = error->cause, depth++) {
-        sc_put_fmt(out, "%s{\"class\":\"%s\"", depth ? "," : "", sc_error_name(error));
+        sc_json_open(out, NULL, '{');
+        sc_json_string(out, "class", sc_error_name(error));
         sc_log_put_string(out, "template", sc_error_class_info(error->cls)->text);
-        SC_LOG_PUT(out, ",\"parameters\":{");
+        sc_json_open(out, "parameters", '{');
         for (uint32_t i = 0; i < error->n_params; i++) {
-            sc_put_bytes(out, ",", i > 0);
-            sc_put_json(out, sc_str_c(error->params[i].name));
-            sc_put_u8(out, ':');
-            put_bounded(out, error->params[i].value, MESSAGE_BYTES_MAX);
+            sc_json_key(out, sc_str_c(error->params[i].name));
+            sc_json_str(out, NULL, bounded(error->params[i].value, MESSAGE_BYTES_MAX));
         }
-        SC_LOG_PUT(out, "}}");
+        sc_json_close(out, '}');
+        sc_json_close(out, '}');
     }
-    sc_put_u8(out, ']');
+    sc_json_close(out, ']');
 }
 
 /* The log's first line goes before what was encoded while the application had no id yet. */
@@ -96,36 +79,35 @@ static void encode_app_start(struct sc_log_encoder *encoder, const struct sc_eve
     sc_log_begin(out, sc_event_name(event->type));
     sc_log_put_string(out, "App Name", event->text);
     sc_log_put_string(out, "App ID", app->id);
-    sc_log_put_integer(out, "Timestamp", (uint64_t)app->unix_ms);
+    sc_json_uint(out, "Timestamp", (uint64_t)app->unix_ms);
     sc_log_put_string(out, "User", app->user);
     sc_log_end(out);
 }
 
 static void put_properties(struct sc_buf *out, const char *key, const struct sc_property *properties, size_t n) {
-    put_key(out, key);
-    sc_put_u8(out, '{');
+    sc_json_open(out, key, '{');
     for (size_t i = 0; i < n; i++) {
-        sc_put_bytes(out, ",", i > 0);
-        put_bounded(out, properties[i].key, MESSAGE_BYTES_MAX);
-        sc_put_u8(out, ':');
-        put_bounded(out, properties[i].value, STRING_BYTES_MAX);
+        sc_json_key(out, bounded(properties[i].key, MESSAGE_BYTES_MAX));
+        sc_log_put_string(out, NULL, properties[i].value);
     }
-    sc_put_u8(out, '}');
+    sc_json_close(out, '}');
 }
 
 static void encode_environment(struct sc_buf *out, const struct sc_environment_info *environment) {
     sc_log_begin(out, sc_event_name(SC_EV_ENVIRONMENT));
-    SC_LOG_PUT(out, ",\"JVM Information\":{}");
+    sc_json_literal(out, "JVM Information", "{}");
     put_properties(out, "Spark Properties", environment->settings, environment->n_settings);
     put_properties(out, "System Properties", environment->runtime, environment->n_runtime);
-    SC_LOG_PUT(out, ",\"Hadoop Properties\":{},\"Metrics Properties\":{},\"Classpath Entries\":{}");
+    sc_json_literal(out, "Hadoop Properties", "{}");
+    sc_json_literal(out, "Metrics Properties", "{}");
+    sc_json_literal(out, "Classpath Entries", "{}");
     sc_log_end(out);
 }
 
 static void begin_executor_event(struct sc_buf *out, const struct sc_event *event, uint64_t unix_ms) {
     sc_log_begin(out, sc_event_name(event->type));
-    sc_log_put_integer(out, "Timestamp", unix_ms);
-    sc_put_fmt(out, ",\"Executor ID\":\"%" PRIu32 "\"", event->executor);
+    sc_json_uint(out, "Timestamp", unix_ms);
+    sc_json_quoted_uint(out, "Executor ID", event->executor);
 }
 
 static void encode_executor_added(struct sc_buf *out, const struct sc_event *event, uint64_t unix_ms) {
@@ -137,29 +119,40 @@ static void encode_executor_added(struct sc_buf *out, const struct sc_event *eve
     if (info->stderr_url)
         urls[n_urls++] = (struct sc_property){"stderr", info->stderr_url};
     begin_executor_event(out, event, unix_ms);
-    sc_put_fmt(out, ",\"Executor Info\":{\"Total Cores\":%" PRIu64, event->count);
+    sc_json_open(out, "Executor Info", '{');
+    sc_json_uint(out, "Total Cores", event->count);
     sc_log_put_string(out, "Host", event->text);
     put_properties(out, "Log Urls", urls, n_urls);
-    sc_put_fmt(out, "},\"sparkc\":{\"memoryBytes\":%" PRIu64 "}", info->memory_bytes);
+    sc_json_close(out, '}');
+    sc_json_open(out, "sparkc", '{');
+    sc_json_uint(out, "memoryBytes", info->memory_bytes);
+    sc_json_close(out, '}');
     sc_log_end(out);
 }
 
 static void encode_dataset(struct sc_buf *out, const struct sc_dataset_info *dataset, uint64_t unix_ms) {
     sc_log_begin(out, SC_LOG_DATASET_EVENT);
-    sc_log_put_integer(out, "Timestamp", unix_ms);
-    sc_log_put_integer(out, "id", dataset->id);
+    sc_json_uint(out, "Timestamp", unix_ms);
+    sc_json_uint(out, "id", dataset->id);
     sc_log_put_optional(out, "name", dataset->name);
     sc_log_put_optional(out, "storageLevel", dataset->storage_level);
-    sc_log_put_integer(out, "partitions", dataset->partitions);
-    SC_LOG_PUT(out, ",\"blocks\":[");
+    sc_json_uint(out, "partitions", dataset->partitions);
+    sc_json_open(out, "blocks", '[');
     for (uint32_t i = 0; i < dataset->n_blocks; i++) {
-        sc_put_fmt(out, "%s{\"executor\":%" PRIu32, i ? "," : "", dataset->blocks[i].executor);
-        sc_log_put_integer(out, "partitions", dataset->blocks[i].partitions);
-        sc_log_put_integer(out, "memoryBytes", dataset->blocks[i].memory_bytes);
-        sc_log_put_integer(out, "diskBytes", dataset->blocks[i].disk_bytes);
-        sc_put_u8(out, '}');
+        sc_json_open(out, NULL, '{');
+        sc_json_uint(out, "executor", dataset->blocks[i].executor);
+        sc_json_uint(out, "partitions", dataset->blocks[i].partitions);
+        sc_json_uint(out, "memoryBytes", dataset->blocks[i].memory_bytes);
+        sc_json_uint(out, "diskBytes", dataset->blocks[i].disk_bytes);
+        sc_json_close(out, '}');
     }
-    sc_put_u8(out, ']');
+    sc_json_close(out, ']');
+    sc_log_end(out);
+}
+
+static void encode_dataset_removed(struct sc_buf *out, const struct sc_dataset_info *dataset) {
+    sc_log_begin(out, sc_event_name(SC_EV_DATASET_REMOVED));
+    sc_json_uint(out, "RDD ID", dataset->id);
     sc_log_end(out);
 }
 
@@ -167,24 +160,24 @@ static void encode_session(struct sc_buf *out, const struct sc_event *event, uin
     sc_log_begin(out, SC_F(SC_LOG_CONNECT_PACKAGE "%s", sc_event_name(event->type)));
     sc_log_put_string(out, "sessionId", event->session_info->id);
     sc_log_put_string(out, "userId", event->session_info->user);
-    sc_log_put_integer(out, "eventTime", unix_ms);
-    SC_LOG_PUT(out, ",\"extraTags\":{}");
+    sc_json_uint(out, "eventTime", unix_ms);
+    sc_json_literal(out, "extraTags", "{}");
     sc_log_end(out);
 }
 
 static void encode_blocks_lost(struct sc_buf *out, const struct sc_event *event, uint64_t unix_ms) {
     sc_log_begin(out, SC_LOG_BLOCKS_LOST_EVENT);
-    sc_log_put_integer(out, "Timestamp", unix_ms);
-    sc_log_put_integer(out, "job", event->job);
-    sc_log_put_integer(out, "stage", event->stage);
-    sc_log_put_integer(out, "count", event->count);
+    sc_json_uint(out, "Timestamp", unix_ms);
+    sc_json_uint(out, "job", event->job);
+    sc_json_uint(out, "stage", event->stage);
+    sc_json_uint(out, "count", event->count);
     sc_log_put_optional(out, "where", event->text);
     sc_log_end(out);
 }
 
 void sc_log_encode_dropped(struct sc_log_encoder *encoder, uint64_t n_events) {
     sc_log_begin(&encoder->lines, SC_LOG_DROPPED_EVENT);
-    sc_log_put_integer(&encoder->lines, "count", n_events);
+    sc_json_uint(&encoder->lines, "count", n_events);
     sc_log_end(&encoder->lines);
 }
 
@@ -198,7 +191,7 @@ struct sc_error *sc_log_encode(struct sc_log_encoder *encoder, const struct sc_e
     case SC_EV_APP_END:
         sc_log_encoder_release(encoder, SC_NEVER);
         sc_log_begin(out, sc_event_name(event->type));
-        sc_log_put_integer(out, "Timestamp", unix_ms);
+        sc_json_uint(out, "Timestamp", unix_ms);
         sc_log_end(out);
         break;
     case SC_EV_ENVIRONMENT:
@@ -235,8 +228,7 @@ struct sc_error *sc_log_encode(struct sc_log_encoder *encoder, const struct sc_e
         break;
     case SC_EV_DATASET_REMOVED:
         if (event->dataset)
-            sc_put_fmt(out, "{\"Event\":\"%s\",\"RDD ID\":%" PRIu64 "}\n", sc_event_name(event->type),
-                       event->dataset->id);
+            encode_dataset_removed(out, event->dataset);
         break;
     case SC_EV_STREAM_STARTED:
     case SC_EV_STREAM_PROGRESS:

@@ -21,7 +21,7 @@ struct sc_logged_job {
     struct sc_arena arena;
     uint32_t id;
     uint64_t start_unix_ms;
-    struct sc_buf properties; /* members of an object, each after a comma */
+    struct sc_buf properties; /* members of an object, without its braces */
     SC_VEC(struct stage) stages;
     struct sc_buf held;
     sc_ms release_at; /* SC_NEVER: it is released */
@@ -72,62 +72,72 @@ static uint32_t output_rdd(uint32_t stage) {
 
 /* Spark's page cannot draw an edge from a stage that the job does not list. */
 static void put_input_rdds(struct sc_buf *out, const struct sc_logged_job *job, const struct stage *stage) {
-    const char *separator = "";
     for (uint32_t i = 0; stage->is_listed && i < stage->info.n_parents; i++) {
         const struct stage *parent = find_stage(job, stage->info.parents[i]);
         if (!parent || !parent->is_listed || !parent->info.n_operators)
             continue;
-        sc_put_fmt(out, "%s%" PRIu32, separator, output_rdd(parent->info.stage));
-        separator = ",";
+        sc_json_uint(out, NULL, output_rdd(parent->info.stage));
     }
 }
 
 static void put_rdd(struct sc_buf *out, const struct sc_logged_job *job, const struct stage *stage, uint32_t position) {
     uint32_t id = output_rdd(stage->info.stage) - (stage->info.n_operators - 1 - position);
     struct sc_buf scope = {0};
-    sc_put_fmt(&scope, "{\"id\":\"%" PRIu32 "\"", id);
+    sc_json_open(&scope, NULL, '{');
+    sc_json_quoted_uint(&scope, "id", id);
     sc_log_put_string(&scope, "name", stage->info.operators[position]);
-    sc_put_u8(&scope, '}');
-    sc_put_fmt(out, "%s{\"RDD ID\":%" PRIu32 ",\"Scope\":", position ? "," : "", id);
-    sc_put_json(out, (struct sc_str){(const char *)scope.p, scope.n});
+    sc_json_close(&scope, '}');
+    sc_json_open(out, NULL, '{');
+    sc_json_uint(out, "RDD ID", id);
+    sc_json_str(out, "Scope", (struct sc_str){(const char *)scope.p, scope.n});
     out->failed |= scope.failed;
     sc_buf_free(&scope);
     sc_log_put_string(out, "Name", stage->info.operators[position]);
-    sc_log_put_integer(out, "Number of Partitions", stage->info.n_tasks);
-    SC_LOG_PUT(out, ",\"Parent IDs\":[");
+    sc_json_uint(out, "Number of Partitions", stage->info.n_tasks);
+    sc_json_open(out, "Parent IDs", '[');
     if (position)
-        sc_put_fmt(out, "%" PRIu32, id - 1);
+        sc_json_uint(out, NULL, id - 1);
     else
         put_input_rdds(out, job, stage);
-    SC_LOG_PUT(out, "],\"Callsite\":\"\",\"Storage Level\":{\"Use Disk\":false,\"Use Memory\":false,"
-                    "\"Deserialized\":false,\"Replication\":1},\"Number of Cached Partitions\":0,\"Memory Size\":0,"
-                    "\"Disk Size\":0}");
+    sc_json_close(out, ']');
+    sc_json_string(out, "Callsite", "");
+    sc_json_open(out, "Storage Level", '{');
+    sc_json_bool(out, "Use Disk", false);
+    sc_json_bool(out, "Use Memory", false);
+    sc_json_bool(out, "Deserialized", false);
+    sc_json_uint(out, "Replication", 1);
+    sc_json_close(out, '}');
+    sc_json_uint(out, "Number of Cached Partitions", 0);
+    sc_json_uint(out, "Memory Size", 0);
+    sc_json_uint(out, "Disk Size", 0);
+    sc_json_close(out, '}');
 }
 
-/* Leaves the object open. */
 static void put_stage_info(struct sc_buf *out, const struct sc_logged_job *job, const struct stage *stage,
                            uint32_t attempt) {
-    sc_put_fmt(out, "{\"Stage ID\":%" PRIu32 ",\"Details\":\"\"", stage->info.stage);
-    sc_log_put_integer(out, "Stage Attempt ID", attempt);
+    sc_json_uint(out, "Stage ID", stage->info.stage);
+    sc_json_string(out, "Details", "");
+    sc_json_uint(out, "Stage Attempt ID", attempt);
     sc_log_put_string(out, "Stage Name", stage->info.name);
-    sc_log_put_integer(out, "Number of Tasks", stage->info.n_tasks);
-    SC_LOG_PUT(out, ",\"Parent IDs\":[");
+    sc_json_uint(out, "Number of Tasks", stage->info.n_tasks);
+    sc_json_open(out, "Parent IDs", '[');
     for (uint32_t i = 0; i < stage->info.n_parents; i++)
-        sc_put_fmt(out, "%s%" PRIu32, i ? "," : "", stage->info.parents[i]);
-    SC_LOG_PUT(out, "],\"RDD Info\":[");
+        sc_json_uint(out, NULL, stage->info.parents[i]);
+    sc_json_close(out, ']');
+    sc_json_open(out, "RDD Info", '[');
     for (uint32_t i = 0; i < stage->info.n_operators; i++)
         put_rdd(out, job, stage, i);
-    sc_put_u8(out, ']');
+    sc_json_close(out, ']');
 }
 
 /* ---- jobs as JSON ---- */
 
 static void put_properties(struct sc_buf *out, const struct sc_logged_job *job, bool is_parent) {
-    SC_LOG_PUT(out, ",\"Properties\":{");
-    sc_put_bytes(out, job->properties.p + 1, job->properties.n - 1);
+    sc_json_open(out, "Properties", '{');
+    sc_json_splice(out, &job->properties);
     if (is_parent)
-        sc_put_fmt(out, ",\"" SC_LOG_PARENT_JOB_PROPERTY "\":\"%" PRIu32 "\"", job->id);
-    sc_put_u8(out, '}');
+        sc_json_quoted_uint(out, SC_LOG_PARENT_JOB_PROPERTY, job->id);
+    sc_json_close(out, '}');
 }
 
 static uint32_t own_job(const struct stage *stage) {
@@ -140,37 +150,44 @@ static void put_job_start(struct sc_buf *out, const struct sc_logged_job *job, c
     const struct stage *stages = only ? only : job->stages.v;
     size_t n_stages = only ? 1 : job->stages.n;
     sc_log_begin(out, sc_event_name(SC_EV_JOB_START));
-    sc_log_put_integer(out, "Job ID", only ? own_job(only) : job->id);
-    sc_log_put_integer(out, "Submission Time", unix_ms);
-    SC_LOG_PUT(out, ",\"Stage Infos\":[");
-    for (size_t i = 0, n = 0; i < n_stages; i++) {
+    sc_json_uint(out, "Job ID", only ? own_job(only) : job->id);
+    sc_json_uint(out, "Submission Time", unix_ms);
+    sc_json_open(out, "Stage Infos", '[');
+    for (size_t i = 0; i < n_stages; i++) {
         if (!only && !stages[i].is_listed)
             continue;
-        sc_put_bytes(out, ",", n++ > 0);
+        sc_json_open(out, NULL, '{');
         put_stage_info(out, job, &stages[i], only ? only->attempt : 0);
-        sc_put_u8(out, '}');
+        sc_json_close(out, '}');
     }
-    SC_LOG_PUT(out, "],\"Stage IDs\":[");
-    for (size_t i = 0, n = 0; i < n_stages; i++)
+    sc_json_close(out, ']');
+    sc_json_open(out, "Stage IDs", '[');
+    for (size_t i = 0; i < n_stages; i++)
         if (only || stages[i].is_listed)
-            sc_put_fmt(out, "%s%" PRIu32, n++ ? "," : "", stages[i].info.stage);
-    sc_put_u8(out, ']');
+            sc_json_uint(out, NULL, stages[i].info.stage);
+    sc_json_close(out, ']');
     put_properties(out, job, only != NULL);
     sc_log_end(out);
 }
 
 static void put_job_end(struct sc_buf *out, uint32_t id, const struct sc_error *error, uint64_t unix_ms) {
     sc_log_begin(out, sc_event_name(SC_EV_JOB_END));
-    sc_log_put_integer(out, "Job ID", id);
-    sc_log_put_integer(out, "Completion Time", unix_ms);
+    sc_json_uint(out, "Job ID", id);
+    sc_json_uint(out, "Completion Time", unix_ms);
+    sc_json_open(out, "Job Result", '{');
+    sc_json_string(out, "Result", error ? "JobFailed" : "JobSucceeded");
     if (error) {
-        SC_LOG_PUT(out, ",\"Job Result\":{\"Result\":\"JobFailed\",\"Exception\":{\"Stack Trace\":[]");
+        sc_json_open(out, "Exception", '{');
+        sc_json_literal(out, "Stack Trace", "[]");
         sc_log_put_message(out, "Message", error);
-        sc_put_fmt(out, "}},\"sparkc\":{\"job\":%" PRIu32, id);
+        sc_json_close(out, '}');
+    }
+    sc_json_close(out, '}');
+    if (error) {
+        sc_json_open(out, "sparkc", '{');
+        sc_json_uint(out, "job", id);
         sc_log_put_error(out, error);
-        sc_put_u8(out, '}');
-    } else {
-        SC_LOG_PUT(out, ",\"Job Result\":{\"Result\":\"JobSucceeded\"}");
+        sc_json_close(out, '}');
     }
     sc_log_end(out);
 }
@@ -181,7 +198,7 @@ static void encode_properties(struct sc_buf *out, const struct sc_event *event) 
     sc_log_put_optional(out, "spark.job.description", event->text);
     sc_log_put_optional(out, "spark.jobGroup.id", info->group);
     if (event->execution)
-        sc_put_fmt(out, ",\"spark.sql.execution.id\":\"%" PRIu64 "\"", event->execution - SC_LOG_FIRST_EXECUTION);
+        sc_json_quoted_uint(out, "spark.sql.execution.id", event->execution - SC_LOG_FIRST_EXECUTION);
     struct sc_buf tags = {0};
     for (uint32_t i = 0; i < info->n_tags; i++)
         sc_put_fmt(&tags, "%s%s", i ? "," : "", info->tags[i] ? info->tags[i] : "");
@@ -284,12 +301,15 @@ static void submit_stage(struct sc_buf *out, struct sc_logged_job *job, const st
         stage->has_own_job = true;
     }
     sc_log_begin(out, sc_event_name(event->type));
-    SC_LOG_PUT(out, ",\"Stage Info\":");
+    sc_json_open(out, "Stage Info", '{');
     put_stage_info(out, job, stage, event->attempt);
-    sc_log_put_integer(out, "Submission Time", unix_ms);
-    sc_put_u8(out, '}');
+    sc_json_uint(out, "Submission Time", unix_ms);
+    sc_json_close(out, '}');
     put_properties(out, job, false);
-    sc_put_fmt(out, ",\"sparkc\":{\"job\":%" PRIu32 ",\"slots\":%" PRIu32 "}", job->id, stage->info.slots);
+    sc_json_open(out, "sparkc", '{');
+    sc_json_uint(out, "job", job->id);
+    sc_json_uint(out, "slots", stage->info.slots);
+    sc_json_close(out, '}');
     sc_log_end(out);
 }
 
@@ -299,18 +319,20 @@ static void complete_stage(struct sc_buf *out, const struct sc_logged_job *job, 
     if (!stage)
         stage = &unknown;
     sc_log_begin(out, sc_event_name(event->type));
-    SC_LOG_PUT(out, ",\"Stage Info\":");
+    sc_json_open(out, "Stage Info", '{');
     put_stage_info(out, job, stage, event->attempt);
-    sc_log_put_integer(out, "Submission Time", unix_ms - (uint64_t)event->ms);
-    sc_log_put_integer(out, "Completion Time", unix_ms);
+    sc_json_uint(out, "Submission Time", unix_ms - (uint64_t)event->ms);
+    sc_json_uint(out, "Completion Time", unix_ms);
     if (event->error)
         sc_log_put_message(out, "Failure Reason", event->error);
     sc_log_put_accumulables(out, NULL, &stage->total);
-    sc_put_fmt(out, "},\"sparkc\":{\"job\":%" PRIu32, event->job);
-    sc_log_put_integer(out, "bytes", event->bytes);
-    sc_log_put_integer(out, "rows", event->rows);
+    sc_json_close(out, '}');
+    sc_json_open(out, "sparkc", '{');
+    sc_json_uint(out, "job", event->job);
+    sc_json_uint(out, "bytes", event->bytes);
+    sc_json_uint(out, "rows", event->rows);
     sc_log_put_error(out, event->error);
-    sc_put_u8(out, '}');
+    sc_json_close(out, '}');
     sc_log_end(out);
     if (stage->has_own_job && !event->error) {
         put_job_end(out, own_job(stage), NULL, unix_ms);

@@ -40,19 +40,31 @@ static void put_node(struct sc_log_encoder *encoder, const struct sc_plan_node *
     char description[DETAIL_BYTES_MAX];
     const char *name = node->name ? node->name : "", *detail = node->detail ? node->detail : "";
     snprintf(description, sizeof description, "%s%s%s", name, *detail ? " " : "", detail);
-    SC_LOG_PUT(out, "{\"metadata\":{");
+    sc_json_open(out, index ? NULL : "sparkPlanInfo", '{');
+    sc_json_open(out, "metadata", '{');
     if (node->stage != UINT32_MAX)
-        sc_put_fmt(out, "\"" SC_LOG_STAGE_KEY "\":\"%" PRIu32 "\"", node->stage);
-    sc_put_u8(out, '}');
+        sc_json_quoted_uint(out, SC_LOG_STAGE_KEY, node->stage);
+    sc_json_close(out, '}');
     sc_log_put_string(out, "nodeName", requires_child(sc_str_c(name)) ? SC_F("%.200s ", name) : name);
     sc_log_put_string(out, "simpleString", description);
-    SC_LOG_PUT(out, ",\"metrics\":[");
+    sc_json_open(out, "metrics", '[');
     uint64_t value;
-    for (enum sc_log_node_metric i = 0; i < SC_LOG_NODE_METRIC_COUNT; i++)
-        if (get_metric(node, i, &value))
-            sc_put_fmt(out, "%s{\"name\":\"%s\",\"accumulatorId\":%" PRIu64 ",\"metricType\":\"%s\"}", i ? "," : "",
-                       metrics[i][0], accumulator(encoder, index, i), metrics[i][1]);
-    SC_LOG_PUT(out, "],\"children\":[");
+    for (enum sc_log_node_metric i = 0; i < SC_LOG_NODE_METRIC_COUNT; i++) {
+        if (!get_metric(node, i, &value))
+            continue;
+        sc_json_open(out, NULL, '{');
+        sc_json_string(out, "name", metrics[i][0]);
+        sc_json_uint(out, "accumulatorId", accumulator(encoder, index, i));
+        sc_json_string(out, "metricType", metrics[i][1]);
+        sc_json_close(out, '}');
+    }
+    sc_json_close(out, ']');
+    sc_json_open(out, "children", '[');
+}
+
+static void close_node(struct sc_buf *out) {
+    sc_json_close(out, ']');
+    sc_json_close(out, '}');
 }
 
 static void put_tree(struct sc_log_encoder *encoder, const struct sc_plan_node *nodes, uint32_t n) {
@@ -61,27 +73,24 @@ static void put_tree(struct sc_log_encoder *encoder, const struct sc_plan_node *
     size_t depth = 0;
     for (uint32_t i = 0; i < n; i++) {
         for (; depth > 1 && !missing[depth - 1]; depth--) /* the root also gets the nodes of any further tree */
-            SC_LOG_PUT(out, "]}");
+            close_node(out);
         if (depth && missing[depth - 1])
             missing[depth - 1]--;
-        if (depth && !out->failed && out->p[out->n - 1] != '[')
-            sc_put_u8(out, ',');
         put_node(encoder, &nodes[i], i);
         if (depth < DEPTH_MAX) {
             missing[depth++] = nodes[i].n_children;
         } else {
             missing[depth - 1] += nodes[i].n_children;
-            SC_LOG_PUT(out, "]}");
+            close_node(out);
         }
     }
     for (; depth; depth--)
-        SC_LOG_PUT(out, "]}");
+        close_node(out);
 }
 
 static void put_plan(struct sc_log_encoder *encoder, const struct sc_plan_info *plan) {
     static const struct sc_plan_node placeholder = {"", .stage = UINT32_MAX}; /* Spark requires a root */
     sc_log_put_string(&encoder->lines, "physicalPlanDescription", plan ? plan->text : NULL);
-    SC_LOG_PUT(&encoder->lines, ",\"sparkPlanInfo\":");
     if (plan && plan->n_nodes)
         put_tree(encoder, plan->nodes, count_nodes(plan));
     else
@@ -90,21 +99,23 @@ static void put_plan(struct sc_log_encoder *encoder, const struct sc_plan_info *
 
 static void begin(struct sc_buf *out, const char *name, const struct sc_event *event) {
     sc_log_begin(out, SC_F(SC_LOG_SQL_PACKAGE "%s", name));
-    sc_log_put_integer(out, "executionId", event->execution - SC_LOG_FIRST_EXECUTION);
+    sc_json_uint(out, "executionId", event->execution - SC_LOG_FIRST_EXECUTION);
 }
 
 static void encode_start(struct sc_log_encoder *encoder, const struct sc_event *event) {
     struct sc_buf *out = &encoder->lines;
     begin(out, sc_event_name(event->type), event);
-    sc_log_put_integer(out, "rootExecutionId", event->execution - SC_LOG_FIRST_EXECUTION);
+    sc_json_uint(out, "rootExecutionId", event->execution - SC_LOG_FIRST_EXECUTION);
     sc_log_put_string(out, "description", event->text);
     put_plan(encoder, event->plan);
-    sc_log_put_integer(out, "time", (uint64_t)(encoder->epoch_ms + event->at));
-    SC_LOG_PUT(out, ",\"details\":\"\",\"modifiedConfigs\":{},\"jobTags\":[]");
+    sc_json_uint(out, "time", (uint64_t)(encoder->epoch_ms + event->at));
+    sc_json_string(out, "details", "");
+    sc_json_literal(out, "modifiedConfigs", "{}");
+    sc_json_literal(out, "jobTags", "[]");
     if (event->session) {
-        SC_LOG_PUT(out, ",\"sparkc\":{\"session\":");
-        sc_put_json(out, sc_str_c(event->session));
-        sc_put_u8(out, '}');
+        sc_json_open(out, "sparkc", '{');
+        sc_json_string(out, "session", event->session);
+        sc_json_close(out, '}');
     }
     sc_log_end(out);
 }
@@ -115,13 +126,19 @@ static void encode_final_plan(struct sc_log_encoder *encoder, const struct sc_ev
     put_plan(encoder, event->plan);
     sc_log_end(out);
     begin(out, "SparkListenerDriverAccumUpdates", event);
-    SC_LOG_PUT(out, ",\"accumUpdates\":[");
-    uint64_t value, n = 0;
-    for (uint32_t node = 0; node < count_nodes(event->plan); node++)
-        for (enum sc_log_node_metric i = 0; i < SC_LOG_NODE_METRIC_COUNT; i++)
-            if (get_metric(&event->plan->nodes[node], i, &value))
-                sc_put_fmt(out, "%s[%" PRIu64 ",%" PRIu64 "]", n++ ? "," : "", accumulator(encoder, node, i), value);
-    sc_put_u8(out, ']');
+    sc_json_open(out, "accumUpdates", '[');
+    uint64_t value;
+    for (uint32_t node = 0; node < count_nodes(event->plan); node++) {
+        for (enum sc_log_node_metric i = 0; i < SC_LOG_NODE_METRIC_COUNT; i++) {
+            if (!get_metric(&event->plan->nodes[node], i, &value))
+                continue;
+            sc_json_open(out, NULL, '[');
+            sc_json_uint(out, NULL, accumulator(encoder, node, i));
+            sc_json_uint(out, NULL, value);
+            sc_json_close(out, ']');
+        }
+    }
+    sc_json_close(out, ']');
     sc_log_end(out);
 }
 
@@ -130,11 +147,12 @@ static void encode_end(struct sc_log_encoder *encoder, const struct sc_event *ev
     if (count_nodes(event->plan))
         encode_final_plan(encoder, event);
     begin(out, sc_event_name(event->type), event);
-    sc_log_put_integer(out, "time", (uint64_t)(encoder->epoch_ms + event->at));
+    sc_json_uint(out, "time", (uint64_t)(encoder->epoch_ms + event->at));
     sc_log_put_message(out, "errorMessage", event->error);
-    sc_put_fmt(out, ",\"sparkc\":{\"durationMs\":%" PRId64, event->ms);
+    sc_json_open(out, "sparkc", '{');
+    sc_json_int(out, "durationMs", event->ms);
     sc_log_put_error(out, event->error);
-    sc_put_u8(out, '}');
+    sc_json_close(out, '}');
     sc_log_end(out);
 }
 

@@ -62,7 +62,10 @@ static void encode_progress(struct sc_log_encoder *encoder, const struct sc_even
         return;
     }
     sc_log_begin(out, SC_F(SC_LOG_STREAM_CLASS "%s", sc_event_name(event->type)));
-    sc_put_fmt(out, ",\"progress\":%s,\"sparkc\":{\"time\":%" PRId64 "}", text, encoder->epoch_ms + event->at);
+    sc_json_literal(out, "progress", text);
+    sc_json_open(out, "sparkc", '{');
+    sc_json_int(out, "time", encoder->epoch_ms + event->at);
+    sc_json_close(out, '}');
     sc_log_end(out);
     free(text);
 }
@@ -81,13 +84,14 @@ void sc_log_encode_stream(struct sc_log_encoder *encoder, const struct sc_event 
     sc_log_put_optional(out, "name", event->stream->name);
     if (event->type == SC_EV_STREAM_STARTED) {
         put_timestamp(out, encoder->epoch_ms + event->at);
-        SC_LOG_PUT(out, ",\"jobTags\":[]");
+        sc_json_literal(out, "jobTags", "[]");
     } else if (event->error) {
         sc_log_put_message(out, "exception", event->error);
         sc_log_put_string(out, "errorClassOnException", sc_error_name(event->error));
     }
-    sc_put_fmt(out, ",\"sparkc\":{\"time\":%" PRId64, encoder->epoch_ms + event->at);
+    sc_json_open(out, "sparkc", '{');
+    sc_json_int(out, "time", encoder->epoch_ms + event->at);
     sc_log_put_error(out, event->error);
-    sc_put_u8(out, '}');
+    sc_json_close(out, '}');
     sc_log_end(out);
 }

@@ -7,7 +7,7 @@
 #ifndef SC_EVENTLOG_ENCODER_H
 #define SC_EVENTLOG_ENCODER_H
 
-#include "base/json.h"
+#include "base/json_writer.h"
 #include "format.h"
 
 struct sc_logged_job;
@@ -40,20 +40,18 @@ void sc_log_encode_sql(struct sc_log_encoder *encoder, const struct sc_event *ev
 void sc_log_encode_stream(struct sc_log_encoder *encoder, const struct sc_event *event);
 /* Adds the task's metrics to `total`, those of its stage. */
 void sc_log_put_task(struct sc_buf *out, const struct sc_event *event, int64_t epoch_ms, struct sc_task_metrics *total);
-/* ,"Accumulables":[…] of a task, or of a stage if `update` is NULL. */
+/* "Accumulables":[…] of a task, or of a stage if `update` is NULL. */
 void sc_log_put_accumulables(struct sc_buf *out, const struct sc_task_metrics *update,
                              const struct sc_task_metrics *total);
 
-/* Begins a line's object. Each function that follows appends a comma and a member. */
+/* Begins a line's object. */
 void sc_log_begin(struct sc_buf *out, const char *event_name);
-void sc_log_put_string(struct sc_buf *out, const char *key, const char *value);   /* NULL: "" */
-void sc_log_put_optional(struct sc_buf *out, const char *key, const char *value); /* NULL: nothing */
-void sc_log_put_integer(struct sc_buf *out, const char *key, uint64_t value);
+/* Members whose length is bounded. */
+void sc_log_put_string(struct sc_buf *out, const char *key, const char *value);             /* NULL: "" */
+void sc_log_put_optional(struct sc_buf *out, const char *key, const char *value);           /* NULL: nothing */
 void sc_log_put_message(struct sc_buf *out, const char *key, const struct sc_error *error); /* as users see it */
 void sc_log_put_error(struct sc_buf *out, const struct sc_error *error); /* "error", for "sparkc"; NULL: nothing */
 /* Ends the line's object. */
 void sc_log_end(struct sc_buf *out);
-
-#define SC_LOG_PUT(out, literal) sc_put_bytes(out, "" literal, sizeof(literal) - 1)
 
 #endif
