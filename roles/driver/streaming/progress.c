@@ -1,5 +1,6 @@
 /* What a query tells of itself: its status, and Spark's JSON of its progress and events. */
 #include "base/json.h"
+#include "base/json_writer.h"
 #include "roles/driver/tables/options.h"
 #include "private.h"
 #include "timestamp.h"
@@ -57,20 +58,13 @@ struct sc_error *sc_stream_progress(struct sc_stream_query *q, struct sc_arena *
 
 /* ---- JSON ---- */
 
-/* ,"key":"value" */
-static void put_member(struct sc_buf *b, const char *key, struct sc_str value) {
-    sc_put_fmt(b, ",\"%s\":%s", key, value.p ? "" : "null");
-    if (value.p)
-        sc_put_json(b, value);
-}
-
 static void put_ids(struct sc_buf *b, const struct sc_stream_query *q) {
-    sc_put_fmt(b, "{\"runId\":\"%s\"", q->run_id);
-    put_member(b, "id", sc_str_c(q->id));
+    sc_json_open(b, NULL, '{');
+    sc_json_string(b, "runId", q->run_id);
+    sc_json_nullable(b, "id", sc_str_c(q->id));
 }
 
 static void put_timestamp(struct sc_buf *b, int64_t us) {
-    sc_put_u8(b, ',');
     sc_put_stream_time(b, "timestamp", us / 1000);
 }
 
@@ -82,26 +76,26 @@ static struct sc_stream_rates rates_of(const struct sc_stream_trigger *t, uint64
 }
 
 static void put_rates(struct sc_buf *b, struct sc_stream_rates r) {
-    sc_put_fmt(b, ",\"numInputRows\":%" PRIu64 ",\"inputRowsPerSecond\":%.1f,\"processedRowsPerSecond\":%.1f", r.rows,
-               r.input, r.processed);
+    sc_json_uint(b, "numInputRows", r.rows);
+    sc_json_literal(b, "inputRowsPerSecond", SC_F("%.1f", r.input));
+    sc_json_literal(b, "processedRowsPerSecond", SC_F("%.1f", r.processed));
 }
 
 static void put_source(struct sc_buf *b, const struct sc_stream_trigger *t, uint32_t i, sc_ms duration_ms) {
     const struct sc_source_batch *s = &t->sources[i];
-    sc_put_fmt(b, "%s{\"description\":", i ? "," : "");
-    sc_put_json(b, sc_str_c(t->query->sources[i].source->description));
-    put_member(b, "startOffset", s->start);
-    put_member(b, "endOffset", s->end);
-    put_member(b, "latestOffset", s->offer.latest);
+    sc_json_open(b, NULL, '{');
+    sc_json_string(b, "description", t->query->sources[i].source->description);
+    sc_json_nullable(b, "startOffset", s->start);
+    sc_json_nullable(b, "endOffset", s->end);
+    sc_json_nullable(b, "latestOffset", s->offer.latest);
     put_rates(b, rates_of(t, s->rows, duration_ms));
-    sc_put_fmt(b, ",\"metrics\":{");
+    sc_json_open(b, "metrics", '{');
     for (uint32_t m = 0; m < s->offer.n_metrics; m++) {
-        sc_put_bytes(b, ",", m > 0);
-        sc_put_json(b, s->offer.metrics[m].key);
-        sc_put_u8(b, ':');
-        sc_put_json(b, s->offer.metrics[m].value);
+        sc_json_key(b, s->offer.metrics[m].key);
+        sc_json_str(b, NULL, s->offer.metrics[m].value);
     }
-    sc_put_fmt(b, "}}");
+    sc_json_close(b, '}');
+    sc_json_close(b, '}');
 }
 
 static void put_progress(struct sc_buf *b, struct sc_stream_trigger *t, const struct sc_buf *observed) {
@@ -115,26 +109,32 @@ static void put_progress(struct sc_buf *b, struct sc_stream_trigger *t, const st
     t->duration_ms = duration_ms;
     t->rates = rates_of(t, rows, duration_ms);
     put_ids(b, q);
-    put_member(b, "name", sc_str_c(q->name));
+    sc_json_nullable(b, "name", sc_str_c(q->name));
     put_timestamp(b, t->began.of_day);
-    sc_put_fmt(b, ",\"batchId\":%" PRId64 ",\"batchDuration\":%" PRId64, t->batch_id, duration_ms);
+    sc_json_int(b, "batchId", t->batch_id);
+    sc_json_int(b, "batchDuration", duration_ms);
     put_rates(b, t->rates);
-    sc_put_fmt(b, ",\"durationMs\":{");
+    sc_json_open(b, "durationMs", '{');
     for (int i = 0; i < SC_PHASE_OF_TRIGGER_COUNT; i++)
         if (t->has_batch || i == SC_PHASE_LATEST_OFFSET)
-            sc_put_fmt(b, "\"%s\":%" PRId64 ",", phases[i], t->durations[i]);
-    sc_put_fmt(b, "\"triggerExecution\":%" PRId64 "},\"eventTime\":%s,\"stateOperators\":%s,\"sources\":[", duration_ms,
-               t->state.event_time ? t->state.event_time : "{}", t->state.operators ? t->state.operators : "[]");
+            sc_json_int(b, phases[i], t->durations[i]);
+    sc_json_int(b, "triggerExecution", duration_ms);
+    sc_json_close(b, '}');
+    sc_json_literal(b, "eventTime", t->state.event_time ? t->state.event_time : "{}");
+    sc_json_literal(b, "stateOperators", t->state.operators ? t->state.operators : "[]");
+    sc_json_open(b, "sources", '[');
     for (uint32_t i = 0; i < q->n_sources; i++)
         put_source(b, t, i, duration_ms);
-    sc_put_fmt(b, "],\"sink\":{\"description\":");
-    sc_put_json(b, sc_str_c(q->sink->description));
-    sc_put_fmt(b, ",\"numOutputRows\":%" PRId64 ",\"metrics\":{}},\"observedMetrics\":{",
-               t->has_batch ? t->output_rows : 0);
-    if (observed->n)
-        sc_put_bytes(b, observed->p, observed->n);
-    sc_put_fmt(b, "}}");
-    b->failed |= observed->failed;
+    sc_json_close(b, ']');
+    sc_json_open(b, "sink", '{');
+    sc_json_string(b, "description", q->sink->description);
+    sc_json_int(b, "numOutputRows", t->has_batch ? t->output_rows : 0);
+    sc_json_literal(b, "metrics", "{}");
+    sc_json_close(b, '}');
+    sc_json_open(b, "observedMetrics", '{');
+    sc_json_splice(b, observed);
+    sc_json_close(b, '}');
+    sc_json_close(b, '}');
 }
 
 /* ---- events ---- */
@@ -146,9 +146,10 @@ static void announce(const struct sc_stream_query *q, enum sc_stream_event event
 
 void sc_stream_announce_start(struct sc_stream_query *q, struct sc_buf *ret) {
     put_ids(ret, q);
-    put_member(ret, "name", sc_str_c(q->name));
+    sc_json_nullable(ret, "name", sc_str_c(q->name));
     put_timestamp(ret, sc_when(q->clock).of_day);
-    sc_put_fmt(ret, ",\"jobTags\":[]}");
+    sc_json_literal(ret, "jobTags", "[]");
+    sc_json_close(ret, '}');
     announce(q, SC_STREAM_STARTED, ret);
 }
 
@@ -156,9 +157,9 @@ void sc_stream_announce_end(struct sc_stream_query *q) {
     const struct sc_error *cause = q->failure ? q->failure->cause : NULL;
     struct sc_buf json = {0};
     put_ids(&json, q);
-    put_member(&json, "exception", sc_str_c(q->failure ? sc_error_param(q->failure, SC_STR("message")) : NULL));
-    put_member(&json, "errorClassOnException", sc_str_c(cause ? sc_error_name(cause) : NULL));
-    sc_put_u8(&json, '}');
+    sc_json_nullable(&json, "exception", sc_str_c(q->failure ? sc_error_param(q->failure, SC_STR("message")) : NULL));
+    sc_json_nullable(&json, "errorClassOnException", sc_str_c(cause ? sc_error_name(cause) : NULL));
+    sc_json_close(&json, '}');
     announce(q, SC_STREAM_TERMINATED, &json);
     sc_buf_free(&json);
 }
@@ -166,11 +167,13 @@ void sc_stream_announce_end(struct sc_stream_query *q) {
 static void announce_trigger(const struct sc_stream_trigger *t, const char *report) {
     struct sc_buf json = {0};
     if (t->has_batch) {
-        sc_put_fmt(&json, "{\"progress\":%s}", report);
+        sc_json_open(&json, NULL, '{');
+        sc_json_literal(&json, "progress", report);
+        sc_json_close(&json, '}');
     } else {
         put_ids(&json, t->query);
         put_timestamp(&json, t->began.of_day);
-        sc_put_u8(&json, '}');
+        sc_json_close(&json, '}');
     }
     announce(t->query, t->has_batch ? SC_STREAM_PROGRESS : SC_STREAM_IDLE, &json);
     sc_buf_free(&json);

@@ -4,7 +4,7 @@
 
 #include <time.h>
 
-#include "base/buf.h"
+#include "base/json_writer.h"
 
 /* "key":"2024-02-29T12:00:00.500Z", from milliseconds since 1970. */
 static inline void sc_put_stream_time(struct sc_buf *b, const char *key, int64_t ms) {
@@ -14,7 +14,7 @@ static inline void sc_put_stream_time(struct sc_buf *b, const char *key, int64_t
     struct tm tm;
     if (gmtime_r(&seconds, &tm))
         (void)strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%S", &tm);
-    sc_put_fmt(b, "\"%s\":\"%s.%03dZ\"", key, text, fraction);
+    sc_json_string(b, key, SC_F("%s.%03dZ", text, fraction));
 }
 
 #endif

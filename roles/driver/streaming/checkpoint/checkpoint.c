@@ -1,6 +1,6 @@
 #include "checkpoint.h"
 
-#include "base/json.h"
+#include "base/json_writer.h"
 #include "base/uuid.h"
 #include "base/vec.h"
 #include "roles/driver/tables/log.h"
@@ -41,7 +41,9 @@ static struct sc_error *create_metadata(struct sc_stream_checkpoint *c, const ch
     if (n)
         return sc_log_corrupt(&c->root, METADATA, "the file is missing, although batches have run");
     snprintf(c->id, sizeof c->id, "%s", id);
-    sc_put_fmt(&text, "{\"id\":\"%s\"}", c->id);
+    sc_json_open(&text, NULL, '{');
+    sc_json_string(&text, "id", c->id);
+    sc_json_close(&text, '}');
     return sc_log_put(&c->root, METADATA, &text);
 }
 
@@ -220,16 +222,17 @@ struct sc_error *sc_stream_checkpoint_plan(struct sc_stream_checkpoint *c, const
         if (o->p && !is_one_line(*o))
             return SC_ERR(INVALID_ARGUMENT, {"what", "Cannot log the offset of a source"},
                           {"reason", "it is not a single line"});
-    sc_put_fmt(&text, "v1\n{\"batchWatermarkMs\":%" PRId64 ",\"batchTimestampMs\":%" PRId64 ",\"conf\":{",
-               entry->watermark_ms, entry->timestamp_ms);
+    sc_put_fmt(&text, "v1\n");
+    sc_json_open(&text, NULL, '{');
+    sc_json_int(&text, "batchWatermarkMs", entry->watermark_ms);
+    sc_json_int(&text, "batchTimestampMs", entry->timestamp_ms);
+    sc_json_open(&text, "conf", '{');
     for (uint32_t i = 0; i < c->conf.n; i++) {
-        if (i)
-            sc_put_u8(&text, ',');
-        sc_put_json(&text, c->conf.v[i].key);
-        sc_put_u8(&text, ':');
-        sc_put_json(&text, c->conf.v[i].value);
+        sc_json_key(&text, c->conf.v[i].key);
+        sc_json_str(&text, NULL, c->conf.v[i].value);
     }
-    sc_put_fmt(&text, "}}");
+    sc_json_close(&text, '}');
+    sc_json_close(&text, '}');
     for (uint32_t i = 0; i < entry->n_offsets; i++) {
         struct sc_str offset = entry->offsets[i].p ? entry->offsets[i] : SC_STR(NO_OFFSET);
         sc_put_u8(&text, '\n');
@@ -243,7 +246,10 @@ struct sc_error *sc_stream_checkpoint_commit(struct sc_stream_checkpoint *c, int
                                              int64_t next_watermark_ms, const struct sc_cancel *cancel) {
     struct sc_buf text = {0};
     (void)cancel;
-    sc_put_fmt(&text, "v1\n{\"nextBatchWatermarkMs\":%" PRId64 "}", next_watermark_ms);
+    sc_put_fmt(&text, "v1\n");
+    sc_json_open(&text, NULL, '{');
+    sc_json_int(&text, "nextBatchWatermarkMs", next_watermark_ms);
+    sc_json_close(&text, '}');
     return sc_log_put(&c->commits, SC_LOG_NAME(batch_id, false), &text);
 }
 

@@ -2,27 +2,23 @@
 #include "private.h"
 #include "roles/driver/streaming/timestamp.h"
 
-static void put_time(struct sc_buf *b, const char *key, int64_t ms) {
-    sc_put_c(b, b->n > 1 ? "," : "");
-    sc_put_stream_time(b, key, ms);
-}
-
 /* As in Spark, the times are those of the first watermark that has seen rows. */
 static void put_event_time(struct sc_buf *b, const struct sc_stateful *s) {
-    sc_put_c(b, "{");
+    sc_json_open(b, NULL, '{');
     for (size_t i = 0; i < s->watermarks.n; i++) {
         const struct sc_state_report *seen = &s->watermarks.v[i].seen;
         if (!seen->rows)
             continue;
         const double mean = seen->sum_ms / (double)seen->rows;
-        put_time(b, "avg", mean > (double)seen->min_ms && mean < (double)seen->max_ms ? (int64_t)mean : seen->max_ms);
-        put_time(b, "max", seen->max_ms);
-        put_time(b, "min", seen->min_ms);
+        sc_put_stream_time(b, "avg",
+                           mean > (double)seen->min_ms && mean < (double)seen->max_ms ? (int64_t)mean : seen->max_ms);
+        sc_put_stream_time(b, "max", seen->max_ms);
+        sc_put_stream_time(b, "min", seen->min_ms);
         break;
     }
     if (s->watermarks.n)
-        put_time(b, "watermark", s->batch.watermark_ms);
-    sc_put_c(b, "}");
+        sc_put_stream_time(b, "watermark", s->batch.watermark_ms);
+    sc_json_close(b, '}');
 }
 
 /* In the order of sparkc_worker/state/store.py. */
@@ -44,7 +40,7 @@ static void put_counters(struct sc_buf *b, const struct sc_stateful_operator *o)
         uint64_t sum = 0;
         for (uint32_t i = 0; i < o->n_partitions; i++)
             sum += o->reports[i].counters[k];
-        sc_put_fmt(b, "%s\"%s\":%" PRIu64, k ? "," : "", names[k], sum);
+        sc_json_uint(b, names[k], sum);
     }
 }
 
@@ -63,19 +59,25 @@ static void put_operator(struct sc_buf *b, const struct sc_stateful_operator *o,
     }
     total->rows += sum.rows;
     total->memory_bytes += sum.memory_bytes;
-    sc_put_fmt(b, "{\"operatorName\":\"%s\",\"numRowsTotal\":%" PRIu64 ",\"numRowsUpdated\":%" PRIu64, o->name,
-               sum.rows, sum.updated);
-    sc_put_fmt(b, ",\"numRowsRemoved\":%" PRIu64 ",\"numRowsDroppedByWatermark\":%" PRIu64, sum.removed, sum.late);
-    sc_put_fmt(b, ",\"allUpdatesTimeMs\":%" PRIu64 ",\"allRemovalsTimeMs\":%" PRIu64 ",\"commitTimeMs\":%" PRIu64,
-               sum.updates_ms, sum.removals_ms, sum.commit_ms);
-    sc_put_fmt(b, ",\"memoryUsedBytes\":%" PRIu64 ",\"numShufflePartitions\":%" PRIu32, sum.memory_bytes,
-               o->n_partitions);
-    sc_put_fmt(b, ",\"numStateStoreInstances\":%" PRIu32 ",\"customMetrics\":{", o->n_partitions);
+    sc_json_open(b, NULL, '{');
+    sc_json_string(b, "operatorName", o->name);
+    sc_json_uint(b, "numRowsTotal", sum.rows);
+    sc_json_uint(b, "numRowsUpdated", sum.updated);
+    sc_json_uint(b, "numRowsRemoved", sum.removed);
+    sc_json_uint(b, "numRowsDroppedByWatermark", sum.late);
+    sc_json_uint(b, "allUpdatesTimeMs", sum.updates_ms);
+    sc_json_uint(b, "allRemovalsTimeMs", sum.removals_ms);
+    sc_json_uint(b, "commitTimeMs", sum.commit_ms);
+    sc_json_uint(b, "memoryUsedBytes", sum.memory_bytes);
+    sc_json_uint(b, "numShufflePartitions", o->n_partitions);
+    sc_json_uint(b, "numStateStoreInstances", o->n_partitions);
+    sc_json_open(b, "customMetrics", '{');
     if (sc_str_starts(sc_str_c(o->name), SC_STR("dedupe")))
-        sc_put_fmt(b, "\"numDroppedDuplicateRows\":%" PRIu64, sum.duplicates);
+        sc_json_uint(b, "numDroppedDuplicateRows", sum.duplicates);
     if (o->is_processor)
         put_counters(b, o);
-    sc_put_c(b, "}}");
+    sc_json_close(b, '}');
+    sc_json_close(b, '}');
 }
 
 static struct sc_error *keep(struct sc_arena *a, struct sc_buf *b, const char **ret) {
@@ -88,11 +90,9 @@ struct sc_error *sc_stateful_progress(const struct sc_stateful *s, struct sc_are
     struct sc_buf b = {0};
     put_event_time(&b, s);
     SC_TRY(keep(a, &b, &ret->event_time));
-    sc_put_c(&b, "[");
-    for (size_t i = s->operators.n; i-- > 0;) { /* from the sink down */
+    sc_json_open(&b, NULL, '[');
+    for (size_t i = s->operators.n; i-- > 0;) /* from the sink down */
         put_operator(&b, &s->operators.v[i], ret);
-        sc_put_c(&b, i ? "," : "");
-    }
-    sc_put_c(&b, "]");
+    sc_json_close(&b, ']');
     return keep(a, &b, &ret->operators);
 }

@@ -1,6 +1,7 @@
 #include "file_log.h"
 
 #include "base/json.h"
+#include "base/json_writer.h"
 #include "base/uri.h"
 #include "roles/common/conf/flag.h"
 #include "roles/common/storage/path.h"
@@ -64,15 +65,22 @@ static bool is_location(struct sc_str path) {
 /* ---- entries ---- */
 
 static void put_entry(const struct sc_file_log *l, struct sc_buf *b, int64_t batch_id, const struct sc_logged_file *f) {
-    sc_put_fmt(b, "\n{\"path\":");
+    sc_put_u8(b, '\n');
+    sc_json_open(b, NULL, '{');
+    sc_json_key(b, SC_STR("path"));
     put_uri(b, f->path);
-    if (l->kind == SC_FILE_LOG_SOURCE)
-        sc_put_fmt(b, ",\"timestamp\":%" PRId64 ",\"batchId\":%" PRId64 "}", f->mtime_ms, batch_id);
-    else
-        sc_put_fmt(b,
-                   ",\"size\":%" PRIu64 ",\"isDir\":false,\"modificationTime\":%" PRId64
-                   ",\"blockReplication\":1,\"blockSize\":%d,\"action\":\"add\"}",
-                   f->size, f->mtime_ms, BLOCK_BYTES);
+    if (l->kind == SC_FILE_LOG_SOURCE) {
+        sc_json_int(b, "timestamp", f->mtime_ms);
+        sc_json_int(b, "batchId", batch_id);
+    } else {
+        sc_json_uint(b, "size", f->size);
+        sc_json_bool(b, "isDir", false);
+        sc_json_int(b, "modificationTime", f->mtime_ms);
+        sc_json_uint(b, "blockReplication", 1);
+        sc_json_uint(b, "blockSize", BLOCK_BYTES);
+        sc_json_string(b, "action", "add");
+    }
+    sc_json_close(b, '}');
 }
 
 static struct sc_error *parse_entry(const struct sc_file_log *l, const char *name, struct sc_str line,
