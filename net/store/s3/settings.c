@@ -1,5 +1,5 @@
 /* Where a bucket is and how to address it, from S3A's settings, AWS's variables and its shared files. */
-#include "base/json.h"
+#include "base/json_writer.h"
 #include "base/uri.h"
 #include "net/store/protection.h"
 #include "s3.h"
@@ -193,14 +193,14 @@ static struct sc_error *read_encryption_context(struct sc_remote_call *c, struct
             sc_buf_free(&json);
             return sc_store_call_fail(c, SC_E_STORAGE_SETTING, "fs.s3a.encryption.context is not a list of KEY=VALUE");
         }
-        sc_put_u8(&json, json.n ? ',' : '{');
-        sc_put_json(&json, name);
-        sc_put_u8(&json, ':');
-        sc_put_json(&json, sc_str_trim(pair));
+        if (!json.n)
+            sc_json_open(&json, NULL, '{');
+        sc_json_key(&json, name);
+        sc_json_str(&json, NULL, sc_str_trim(pair));
     }
     if (!json.n && !json.failed)
         return NULL;
-    sc_put_u8(&json, '}');
+    sc_json_close(&json, '}');
     struct sc_str text = sc_text_take(&c->text, &json);
     s->kms_context = sc_text_base64(&c->client->text, text.p, text.n);
     return NULL;

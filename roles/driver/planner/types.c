@@ -1,5 +1,5 @@
 /* DataType messages to types and back. */
-#include "base/json.h"
+#include "base/json_writer.h"
 #include "roles/common/column/collation.h"
 #include "roles/common/column/json.h"
 #include "roles/common/value/geo.h"
@@ -153,13 +153,6 @@ static bool read_parameters(const Connect__DataType *m, struct sc_type *t) {
     }
 }
 
-static void put_member(struct sc_buf *b, const char *key, const char *value) {
-    if (!value)
-        return;
-    sc_put_fmt(b, ",\"%s\":", key);
-    sc_put_json(b, sc_str_c(value));
-}
-
 static struct sc_error *read_udt(struct sc_planner *p, const Connect__DataType__UDT *m, unsigned depth,
                                  struct sc_type *t) {
     const struct sc_type *stored;
@@ -167,11 +160,12 @@ static struct sc_error *read_udt(struct sc_planner *p, const Connect__DataType__
     if (!m->sql_type || (!m->jvm_class && !m->python_class))
         return sc_plan_invalid("a user-defined type lacks its class or the SQL type that stores it");
     SC_TRY(read_type(p, m->sql_type, depth, &stored));
-    sc_put_fmt(&json, "{\"type\":\"udt\"");
-    put_member(&json, "class", m->jvm_class);
-    put_member(&json, "pyClass", m->python_class);
-    put_member(&json, "serializedClass", m->serialized_python_class);
-    sc_put_u8(&json, '}');
+    sc_json_open(&json, NULL, '{');
+    sc_json_string(&json, "type", "udt");
+    sc_json_optional(&json, "class", m->jvm_class);
+    sc_json_optional(&json, "pyClass", m->python_class);
+    sc_json_optional(&json, "serializedClass", m->serialized_python_class);
+    sc_json_close(&json, '}');
     *t = *stored;
     t->udt = finish_text(p->a, &json);
     return t->udt.p ? NULL : sc_error_no_memory();

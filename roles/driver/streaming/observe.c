@@ -1,6 +1,6 @@
 /* DataFrame.observe on a stream. A trigger is an action (cache/action.h): the batch's job and the metrics read the same
  * rows, so neither a source nor a stateful operator runs twice. */
-#include "base/json.h"
+#include "base/json_writer.h"
 #include "private.h"
 #include "roles/driver/query/query.h"
 #include "roles/driver/session/statement.h"
@@ -45,9 +45,7 @@ static struct sc_error *put_member(struct sc_stream_query *q, const struct sc_ob
     struct sc_result *row;
     SC_TRY(sc_session_collect(q->session, o->metrics, &q->cancel, &row));
     const size_t before = out->n;
-    sc_put_bytes(out, ",", before > 0);
-    sc_put_json(out, o->name);
-    sc_put_u8(out, ':');
+    sc_json_key(out, o->name);
     struct sc_error *e = put_row(q->session, row, out);
     if (e)
         out->n = before;

@@ -1,5 +1,5 @@
 /* Errors as clients expect them: a gRPC status that names a Java exception, and the rest by FetchErrorDetails. */
-#include "base/json.h"
+#include "base/json_writer.h"
 #include "service.h"
 
 #define STATUS_MESSAGE_BYTES 1024u /* clients refuse trailers above 8 KiB, and escaping can triple it */
@@ -207,12 +207,10 @@ static void put_classes(struct sc_buf *info, const error_message *m) {
 
 static void put_parameters(struct sc_buf *info, const Connect__FetchErrorDetailsResponse__SparkThrowable *t) {
     struct sc_buf json = {.limit = STATUS_PARAMETERS_BYTES};
-    sc_put_u8(&json, '{');
-    for (size_t i = 0; i < t->n_message_parameters; i++) {
-        sc_put_fmt(&json, "%s\"%s\":", i ? "," : "", t->message_parameters[i]->key);
-        sc_put_json(&json, sc_str_c(t->message_parameters[i]->value));
-    }
-    sc_put_u8(&json, '}');
+    sc_json_open(&json, NULL, '{');
+    for (size_t i = 0; i < t->n_message_parameters; i++)
+        sc_json_string(&json, t->message_parameters[i]->key, t->message_parameters[i]->value);
+    sc_json_close(&json, '}');
     if (!json.failed)
         put_metadata(info, "messageParameters", sc_wire_bytes(&json));
     sc_buf_free(&json);

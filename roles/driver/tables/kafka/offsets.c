@@ -1,6 +1,6 @@
 #include <jansson.h>
 
-#include "base/json.h"
+#include "base/json_writer.h"
 #include "kafka.h"
 #include "roles/driver/session/run.h"
 
@@ -78,17 +78,18 @@ struct sc_error *sc_kafka_offsets_parse(struct sc_arena *a, struct sc_str json, 
 
 struct sc_error *sc_kafka_offsets_json(struct sc_arena *a, const sc_kafka_offsets *offsets, struct sc_str *ret) {
     struct sc_buf json = {0};
-    sc_put_u8(&json, '{');
+    sc_json_open(&json, NULL, '{');
     for (size_t i = 0; i < offsets->n; i++) {
         const struct sc_kafka_offset *o = &offsets->v[i];
-        bool is_first = !i || strcmp(o[-1].topic, o->topic);
-        if (is_first) {
-            sc_put_fmt(&json, "%s", i ? "}," : "");
-            sc_put_json(&json, sc_str_c(o->topic));
+        if (!i || strcmp(o[-1].topic, o->topic) != 0) {
+            sc_json_key(&json, sc_str_c(o->topic));
+            sc_json_open(&json, NULL, '{');
         }
-        sc_put_fmt(&json, "%s\"%" PRId32 "\":%" PRId64, is_first ? ":{" : ",", o->partition, o->offset);
+        sc_json_int(&json, SC_F("%" PRId32, o->partition), o->offset);
+        if (i + 1 == offsets->n || strcmp(o[1].topic, o->topic) != 0)
+            sc_json_close(&json, '}');
     }
-    sc_put_fmt(&json, "%s", offsets->n ? "}}" : "}");
+    sc_json_close(&json, '}');
     *ret = json.failed ? (struct sc_str){0} : sc_arena_str(a, (struct sc_str){(const char *)json.p, json.n});
     sc_buf_free(&json);
     return ret->p ? NULL : sc_error_no_memory();
