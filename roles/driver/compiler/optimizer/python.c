@@ -2,7 +2,7 @@
  * computes. As in Spark, it is then computed for every row, also inside a CASE branch that the row does not take. */
 #include "roles/driver/compiler/python.h"
 
-#include "roles/driver/compiler/optimizer/optimizer.h"
+#include "optimizer.h"
 
 /* The calls that one operator will compute over `input`. */
 struct extraction {

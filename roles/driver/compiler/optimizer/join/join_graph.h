@@ -2,7 +2,7 @@
 #ifndef SC_OPTIMIZER_JOIN_GRAPH_H
 #define SC_OPTIMIZER_JOIN_GRAPH_H
 
-#include "stats.h"
+#include "roles/driver/compiler/optimizer/stats.h"
 
 #define SC_JOIN_RELS_MAX 64u
 

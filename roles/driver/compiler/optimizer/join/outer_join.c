@@ -1,5 +1,5 @@
 /* EliminateOuterJoins: an outer join whose null-extended rows are dropped further up anyway is an inner one. */
-#include "optimizer.h"
+#include "roles/driver/compiler/optimizer/optimizer.h"
 
 #define FOLDED_COLUMNS_MAX 4u /* of one condition */
 

@@ -2,7 +2,7 @@
  *
  * From the root down it is noted which parts of each attribute are asked for: s.a.b asks for one field of one field of s, s IS NULL for
  * nothing but s being there, anything else for all. From the leaves up types are then cut down, and fields are numbered anew. */
-#include "optimizer.h"
+#include "roles/driver/compiler/optimizer/optimizer.h"
 #include "roles/common/serde/json/options.h"
 
 struct need {

@@ -2,7 +2,7 @@
  *
  * A node may keep more than is asked for where that costs nothing; below joins and sorts, which store rows, a projection cuts
  * the rest off. */
-#include "optimizer.h"
+#include "roles/driver/compiler/optimizer/optimizer.h"
 #include "roles/common/formats/options/options.h"
 
 static struct sc_error *prune(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need, const struct sc_logical **ret);

@@ -2,7 +2,7 @@
 #ifndef SC_OPTIMIZER_UNNEST_H
 #define SC_OPTIMIZER_UNNEST_H
 
-#include "optimizer.h"
+#include "roles/driver/compiler/optimizer/optimizer.h"
 
 struct sc_unnest {
     struct sc_opt *o;
