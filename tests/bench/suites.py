@@ -6,7 +6,7 @@ import re, sys
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "interop"))
+sys.path.insert(0, str(HERE.parent / "peers"))
 import etl  # noqa: E402
 import tpch  # noqa: E402
 import tpcds  # noqa: E402

@@ -12,7 +12,7 @@ import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests/interop"), str(ROOT / "contrib/demo")]
+sys.path[:0] = [str(ROOT / "tests/peers"), str(ROOT / "contrib/demo")]
 import tpch
 
 TABLES = """call_center catalog_page catalog_returns catalog_sales customer customer_address customer_demographics

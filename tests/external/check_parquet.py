@@ -9,7 +9,7 @@ import pyspark
 import real_spark
 from servers import avro_jar
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "interop"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "peers"))
 from script import results
 
 LEGACY = {"spark.sql.parquet.writeLegacyFormat": "true"}

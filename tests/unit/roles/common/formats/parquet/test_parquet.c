@@ -1,4 +1,4 @@
-/* The parts of the Parquet reader by themselves, and damaged files. Whole files of every kind: tests/interop/test_formats.py. */
+/* The parts of the Parquet reader by themselves, and damaged files. Whole files of every kind: tests/peers/test_formats.py. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
 /* What the Parquet writer makes, its reader gives back: random types, options and batches; lists as old writers had them; parts by themselves.
- * Other programs read such files in tests/interop/test_parquet_write.py. */
+ * Other programs read such files in tests/peers/test_parquet_write.py. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

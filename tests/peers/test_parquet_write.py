@@ -51,7 +51,7 @@ def report(ok, name, why=""):
 
 def write(source, target, *options):
     args = [x for o in options for x in ("-W", o)]
-    return subprocess.run([BUILD / "tests/interop/scan", "-w", target, *args, "parquet", source], capture_output=True, text=True, timeout=WAIT_S)
+    return subprocess.run([BUILD / "tests/peers/scan", "-w", target, *args, "parquet", source], capture_output=True, text=True, timeout=WAIT_S)
 
 
 def in_micros(t):

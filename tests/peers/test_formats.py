@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Parquet files written by pyarrow, in every type, encoding, codec and page version, and CSV, read back by build/tests/interop/scan."""
+"""Parquet files written by pyarrow, in every type, encoding, codec and page version, and CSV, read back by build/tests/peers/scan."""
 import datetime as dt, decimal, itertools, random, struct, sys, tempfile
 from pathlib import Path
 

@@ -1,4 +1,4 @@
-"""What the tests against other programs share: where the build is, those programs' modules, and tests/interop/scan."""
+"""What the tests against other programs share: where the build is, those programs' modules, and tests/peers/scan."""
 import importlib, os, subprocess, sys
 from pathlib import Path
 
@@ -21,6 +21,6 @@ def need(what, *modules):
 
 
 def scan(*args):
-    """What build/tests/interop/scan prints."""
-    p = subprocess.run([BUILD / "tests/interop/scan", *map(str, args)], capture_output=True, text=True, timeout=WAIT_S)
+    """What build/tests/peers/scan prints."""
+    p = subprocess.run([BUILD / "tests/peers/scan", *map(str, args)], capture_output=True, text=True, timeout=WAIT_S)
     return p.stdout if p.returncode == 0 else f"status {p.returncode}: {p.stderr}"
