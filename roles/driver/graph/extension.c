@@ -4,8 +4,6 @@
 #include "roles/common/proto/connect/graphframes.pb-c.h"
 #include "roles/driver/planner/unpack.h"
 
-#define TYPE_URL "type.googleapis.com/org.graphframes.connect.proto.GraphFramesAPI"
-
 static struct sc_str text_of(ProtobufCBinaryData bytes) {
     return (struct sc_str){bytes.data ? (const char *)bytes.data : "", bytes.len};
 }
@@ -172,10 +170,7 @@ static struct sc_error *dispatch(struct sc_graph *g, const Connect__Graph *m, co
 }
 
 struct sc_error *sc_graph_plan(struct sc_planner *p, const Connect__Any *extension, const struct sc_ast_rel **ret) {
-    const char *type = extension->type_url ? extension->type_url : "";
     const Connect__Graph *m;
-    if (strcmp(type, TYPE_URL) != 0)
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("the extension %s", type)});
     SC_TRY(sc_wire_unpack(&p->scratch, &connect__graph__descriptor, text_of(extension->value), (void *)&m));
     const ProtobufCFieldDescriptor *method =
         protobuf_c_message_descriptor_get_field(&connect__graph__descriptor, (unsigned)m->method_case);

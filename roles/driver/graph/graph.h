@@ -7,7 +7,7 @@
 
 struct sc_graph_call; /* compiler/graph.h */
 
-/* A Relation.extension; one that is not GraphFrames' gives UNSUPPORTED_FEATURE. It follows sc_job_begin. */
+/* GraphFrames' Relation.extension. It follows sc_job_begin. */
 struct sc_error *sc_graph_plan(struct sc_planner *p, const Connect__Any *extension, const struct sc_ast_rel **ret);
 
 /* Runs a table function, and makes its result the content of the new DataFrame `df`. What `call` refers to must

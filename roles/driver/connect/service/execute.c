@@ -1,4 +1,5 @@
 /* ExecutePlan: a relation, or one of the commands. */
+#include "extensions.h"
 #include "roles/driver/app/side_data.h"
 #include "roles/driver/cache/action.h"
 #include "roles/driver/connect/commands/caching.h"
@@ -185,7 +186,7 @@ static struct sc_error *command(struct sc_request *r, const Connect__Command *m,
 }
 
 /* These may wait for long, so they take the session's lock only when they need it. False: it is another command. */
-static bool streaming_command(struct sc_request *r, const Connect__Command *m, struct sc_error **ret) {
+static bool unlocked_command(struct sc_request *r, const Connect__Command *m, struct sc_error **ret) {
     const Connect__Command__CommandTypeCase which = m->command_type_case;
     if (which == COMMAND(WRITE_STREAM_OPERATION_START))
         *ret = sc_streams_start(r, m->write_stream_operation_start);
@@ -195,8 +196,8 @@ static bool streaming_command(struct sc_request *r, const Connect__Command *m, s
         *ret = sc_streams_manager_command(r, m->streaming_query_manager_command);
     else if (which == COMMAND(STREAMING_QUERY_LISTENER_BUS_COMMAND))
         *ret = sc_streams_listen(r, m->streaming_query_listener_bus_command);
-    else if (which == COMMAND(EXTENSION) && sc_str_eqc(sc_str_c(m->extension->type_url), SC_NEXT_BATCH))
-        *ret = sc_streams_next_batch(r, m->extension);
+    else if (which == COMMAND(EXTENSION) && sc_command_extension_of(m->extension))
+        *ret = sc_command_extension_of(m->extension)(r, m->extension);
     else
         return false;
     return true;
@@ -211,7 +212,7 @@ static struct sc_error *execute(struct sc_request *r, const Connect__ExecutePlan
     struct sc_error *e;
     SC_TRY(sc_wire_plan(r, m->plan, &plan));
     SC_TRY(sc_request_take_tags(r, m));
-    if (plan->op_type_case == CONNECT__PLAN__OP_TYPE_COMMAND && streaming_command(r, plan->command, &e))
+    if (plan->op_type_case == CONNECT__PLAN__OP_TYPE_COMMAND && unlocked_command(r, plan->command, &e))
         return e;
     sc_request_begin_execution(r, plan);
     SC_TRY(sc_request_plan(r));

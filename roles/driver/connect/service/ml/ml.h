@@ -53,4 +53,9 @@ static inline bool sc_ml_is_model(const struct sc_ml_class *cls) {
     return cls->load || sc_str_ends(sc_str_c(cls->name), SC_STR("Model"));
 }
 
+/* ---- relations.c ---- */
+
+/* `bytes`: an MlRelation. */
+struct sc_error *sc_ml_plan_relation(struct sc_request *r, ProtobufCBinaryData bytes, const struct sc_ast_rel **ret);
+
 #endif

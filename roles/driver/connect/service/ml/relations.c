@@ -1,12 +1,6 @@
-/* The relations of ML and of extensions. Their messages have their inputs as bytes, which are unpacked level by level.
- */
+/* The relations of ML. */
 #include "ml.h"
-#include "roles/driver/graph/graph.h"
 #include "roles/driver/ml/metrics/predictor.h"
-
-/* Each level may nest as deeply as a whole request and copies all levels below it, so both are bounded in total. */
-#define STACK_BYTES_MAX ((uintptr_t)32 << 20)
-#define UNPACKED_BYTES_MAX ((size_t)2 << 30)
 
 static struct sc_error *apply(struct sc_ml_call *c, struct sc_ml_object *model, const struct sc_plan_input *in,
                               const struct sc_ast_rel **ret) {
@@ -41,7 +35,7 @@ static struct sc_error *transform(struct sc_request *r, const Connect__MlRelatio
     return sc_ml_checked(c.p, apply(&c, NULL, &in, ret));
 }
 
-static struct sc_error *plan_ml(struct sc_request *r, ProtobufCBinaryData bytes, const struct sc_ast_rel **ret) {
+struct sc_error *sc_ml_plan_relation(struct sc_request *r, ProtobufCBinaryData bytes, const struct sc_ast_rel **ret) {
     Connect__MlRelation *m;
     struct sc_ml_result result;
     SC_TRY(sc_wire_unpack(&r->mem, &connect__ml_relation__descriptor,
@@ -53,17 +47,4 @@ static struct sc_error *plan_ml(struct sc_request *r, ProtobufCBinaryData bytes,
     SC_TRY(sc_ml_fetch(r, m->fetch, &result));
     *ret = result.frame;
     return *ret ? NULL : sc_plan_invalid("the attribute of an ML object is not a DataFrame");
-}
-
-struct sc_error *sc_request_plan_other(void *request, const Connect__Relation *m, const struct sc_ast_rel **ret) {
-    struct sc_request *r = request;
-    const uintptr_t here = (uintptr_t)__builtin_frame_address(0);
-    if (SC_MAX(here, r->stack_base) - SC_MIN(here, r->stack_base) > STACK_BYTES_MAX ||
-        r->mem.total + r->planner.scratch.total > UNPACKED_BYTES_MAX)
-        return SC_ERR(PLAN_CANNOT_PARSE, {"errorMsg", "its ML or graph operations are nested too deeply for the size "
-                                                      "of their input; cut the chain with localCheckpoint()"});
-    SC_TRY(sc_job_begin(&r->planner));
-    if (m->rel_type_case == CONNECT__RELATION__REL_TYPE_ML_RELATION)
-        return plan_ml(r, m->ml_relation, ret);
-    return sc_graph_plan(&r->planner, m->extension, ret);
 }
