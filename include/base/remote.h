@@ -49,7 +49,7 @@ struct sc_io_job {
     void (*run)(struct sc_io_job *job);
     /* Private. */
     struct sc_io_job *previous, *next;
-    struct sc_account *account; /* of the task that submitted it */
+    struct sc_usage_account *account; /* of the task that submitted it */
     int state;
 };
 

@@ -5,14 +5,14 @@
 
 #include "metrics/events/task_metrics.h"
 
-struct sc_account {
+struct sc_usage_account {
     _Atomic uint32_t refs;
     const struct sc_shared_counters *shared;
     _Atomic uint64_t used[SC_ROLE_COUNT][SC_U_COUNT];
 };
 
-struct sc_account *sc_account_new(const struct sc_shared_counters *shared) {
-    struct sc_account *a = calloc(1, sizeof *a);
+struct sc_usage_account *sc_account_new(const struct sc_shared_counters *shared) {
+    struct sc_usage_account *a = calloc(1, sizeof *a);
     if (!a)
         return NULL;
     atomic_init(&a->refs, 1);
@@ -20,22 +20,22 @@ struct sc_account *sc_account_new(const struct sc_shared_counters *shared) {
     return a;
 }
 
-struct sc_account *sc_account_ref(struct sc_account *a) {
+struct sc_usage_account *sc_account_ref(struct sc_usage_account *a) {
     if (a)
         atomic_fetch_add_explicit(&a->refs, 1, memory_order_relaxed);
     return a;
 }
 
-void sc_account_unref(struct sc_account *a) {
+void sc_account_unref(struct sc_usage_account *a) {
     if (a && atomic_fetch_sub(&a->refs, 1) == 1)
         free(a);
 }
 
-const struct sc_shared_counters *sc_account_shared(const struct sc_account *a) {
+const struct sc_shared_counters *sc_account_shared(const struct sc_usage_account *a) {
     return a ? a->shared : NULL;
 }
 
-void sc_account_charge(struct sc_account *a, enum sc_account_role role, const struct sc_usage_counters *before,
+void sc_account_charge(struct sc_usage_account *a, enum sc_account_role role, const struct sc_usage_counters *before,
                        const struct sc_usage_counters *after) {
     for (enum sc_usage_counter i = 0; a && i < SC_U_COUNT; i++) {
         if (after->v[i] <= before->v[i])
@@ -46,11 +46,11 @@ void sc_account_charge(struct sc_account *a, enum sc_account_role role, const st
     }
 }
 
-static uint64_t used(const struct sc_account *a, enum sc_account_role role, enum sc_usage_counter counter) {
+static uint64_t used(const struct sc_usage_account *a, enum sc_account_role role, enum sc_usage_counter counter) {
     return atomic_load_explicit(&a->used[role][counter], memory_order_relaxed);
 }
 
-static uint64_t used_by_all(const struct sc_account *a, enum sc_usage_counter counter) {
+static uint64_t used_by_all(const struct sc_usage_account *a, enum sc_usage_counter counter) {
     return used(a, SC_ROLE_COMPUTE, counter) + used(a, SC_ROLE_IO, counter) + used(a, SC_ROLE_PYTHON, counter);
 }
 
@@ -58,7 +58,7 @@ struct activity {
     uint64_t cpu_ns, run_queue_ns, disk_ns, network_ns;
 };
 
-static void add_activity(struct activity *to, const struct sc_account *a, enum sc_account_role role) {
+static void add_activity(struct activity *to, const struct sc_usage_account *a, enum sc_account_role role) {
     to->cpu_ns += used(a, role, SC_U_CPU_NS);
     to->run_queue_ns += used(a, role, SC_U_RUN_QUEUE_NS);
     to->disk_ns += used(a, role, SC_U_DISK_WAIT_NS);
@@ -82,7 +82,7 @@ static uint64_t minus(uint64_t a, uint64_t b) {
 }
 
 /* While a compute thread waits for a helper that itself waits for a CPU or a disk, that is what the task waits for. */
-static void read_times(const struct sc_account *a, uint64_t *v) {
+static void read_times(const struct sc_usage_account *a, uint64_t *v) {
     const uint64_t network_ns = used(a, SC_ROLE_COMPUTE, SC_U_NETWORK_WAIT_NS);
     const uint64_t python_ns = used(a, SC_ROLE_COMPUTE, SC_U_PYTHON_WAIT_NS);
     struct activity io = {0};
@@ -100,7 +100,7 @@ static void read_times(const struct sc_account *a, uint64_t *v) {
     v[SC_TM_PYTHON_WAIT_TIME] = minus(python_ns, python.run_queue_ns + python.disk_ns);
 }
 
-void sc_account_read(const struct sc_account *a, struct sc_task_metrics *metrics) {
+void sc_account_read(const struct sc_usage_account *a, struct sc_task_metrics *metrics) {
     uint64_t *v = metrics->v;
     if (!a)
         return;

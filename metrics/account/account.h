@@ -5,7 +5,7 @@
 
 #include "shared.h"
 
-struct sc_account;
+struct sc_usage_account;
 struct sc_task_metrics;
 
 enum sc_account_role {
@@ -17,16 +17,16 @@ enum sc_account_role {
 };
 
 /* `shared` may be NULL, and outlives every thread that works for the account. NULL: out of memory. */
-struct sc_account *sc_account_new(const struct sc_shared_counters *shared);
-struct sc_account *sc_account_ref(struct sc_account *a);
-void sc_account_unref(struct sc_account *a);
-const struct sc_shared_counters *sc_account_shared(const struct sc_account *a);
+struct sc_usage_account *sc_account_new(const struct sc_shared_counters *shared);
+struct sc_usage_account *sc_account_ref(struct sc_usage_account *a);
+void sc_account_unref(struct sc_usage_account *a);
+const struct sc_shared_counters *sc_account_shared(const struct sc_usage_account *a);
 
 /* Adds `after` minus `before`. */
-void sc_account_charge(struct sc_account *a, enum sc_account_role role, const struct sc_usage_counters *before,
+void sc_account_charge(struct sc_usage_account *a, enum sc_account_role role, const struct sc_usage_counters *before,
                        const struct sc_usage_counters *after);
 
 /* Sets the time and kernel rows of task_metrics.def, and leaves the others alone. */
-void sc_account_read(const struct sc_account *a, struct sc_task_metrics *metrics);
+void sc_account_read(const struct sc_usage_account *a, struct sc_task_metrics *metrics);
 
 #endif

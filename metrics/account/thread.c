@@ -27,7 +27,7 @@ struct clocks {
 };
 
 struct thread {
-    struct sc_account *account; /* NULL: between two tasks */
+    struct sc_usage_account *account; /* NULL: between two tasks */
     enum sc_account_role role;
     bool is_known, has_opened, has_marked;
     int schedstat;
@@ -104,7 +104,7 @@ static void take_sample(struct thread *t, uint64_t now_ns) {
     sc_shared_counters_read(t->shared, t->row, &t->sample);
 }
 
-static void bind_account(struct thread *t, struct sc_account *a, enum sc_account_role role) {
+static void bind_account(struct thread *t, struct sc_usage_account *a, enum sc_account_role role) {
     t->account = a;
     t->role = role;
     t->has_marked = false;
@@ -115,7 +115,7 @@ static void bind_account(struct thread *t, struct sc_account *a, enum sc_account
     t->row = t->shared && t->shared->rows ? sc_shared_counters_find(t->shared, gettid()) : NULL;
 }
 
-void sc_thread_enter(struct sc_account *a, enum sc_account_role role) {
+void sc_thread_enter(struct sc_usage_account *a, enum sc_account_role role) {
     struct thread *t = &self;
     if (!a)
         return;
@@ -164,14 +164,14 @@ void sc_thread_finish(void) {
     self = (struct thread){0};
 }
 
-struct sc_account *sc_thread_account(void) {
+struct sc_usage_account *sc_thread_account(void) {
     return self.account;
 }
 
 /* ---- threads of one task ---- */
 
 struct start {
-    struct sc_account *account;
+    struct sc_usage_account *account;
     enum sc_account_role role;
     uint64_t at_ns;
     void *(*run)(void *);
@@ -192,7 +192,7 @@ static void *run_thread(void *arg) {
 }
 
 int sc_thread_start(pthread_t *ret, enum sc_account_role role, void *(*run)(void *), void *arg) {
-    struct sc_account *a = self.account;
+    struct sc_usage_account *a = self.account;
     if (!a)
         return pthread_create(ret, NULL, run, arg);
     struct start *s = malloc(sizeof *s);

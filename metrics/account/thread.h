@@ -8,13 +8,13 @@
 
 /* Not nested. The caller holds a reference until it has left. Work that takes less than 0.1 ms and marks no wait is
  * charged as CPU time, without a system call. */
-void sc_thread_enter(struct sc_account *a, enum sc_account_role role);
+void sc_thread_enter(struct sc_usage_account *a, enum sc_account_role role);
 void sc_thread_leave(void);
 /* Before a thread that has entered an account exits. */
 void sc_thread_finish(void);
 
 /* The account that this thread works for, borrowed; NULL: none. */
-struct sc_account *sc_thread_account(void);
+struct sc_usage_account *sc_thread_account(void);
 
 /* pthread_create for a thread that works for the caller's account from its start to its end. */
 int sc_thread_start(pthread_t *ret, enum sc_account_role role, void *(*run)(void *), void *arg);

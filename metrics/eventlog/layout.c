@@ -65,7 +65,7 @@ static int compare_files(const void *a, const void *b) {
 }
 
 static struct sc_error *describe_rolling(const struct sc_storage *storage, struct sc_arena *arena, struct sc_str path,
-                                         struct sc_log *log) {
+                                         struct sc_logged_app *log) {
     struct sc_file_info *entries;
     size_t n;
     SC_TRY(storage->list(storage->self, arena, path, &entries, &n));
@@ -93,14 +93,15 @@ static struct sc_error *describe_rolling(const struct sc_storage *storage, struc
 }
 
 struct sc_error *sc_log_describe(const struct sc_storage *storage, struct sc_arena *arena,
-                                 const struct sc_file_info *entry, struct sc_log *ret) {
-    *ret = (struct sc_log){0};
+                                 const struct sc_file_info *entry, struct sc_logged_app *ret) {
+    *ret = (struct sc_logged_app){0};
     if (entry->is_dir)
         return describe_rolling(storage, arena, entry->path, ret);
     struct sc_log_file *file = SC_NEW(arena, struct sc_log_file);
     SC_TRY_ALLOC(file);
     *file = describe_file(entry->path);
-    *ret = (struct sc_log){file, 1, entry->size, entry->mtime_us, sc_str_ends(entry->path, SC_STR(SC_LOG_IN_PROGRESS))};
+    *ret = (struct sc_logged_app){file, 1, entry->size, entry->mtime_us,
+                                  sc_str_ends(entry->path, SC_STR(SC_LOG_IN_PROGRESS))};
     return NULL;
 }
 

@@ -25,7 +25,7 @@ struct sc_log_file {
     bool is_compacted;
 };
 
-struct sc_log {
+struct sc_logged_app {
     struct sc_log_file *files; /* to read, in order */
     size_t n_files;
     uint64_t bytes; /* of them all */
@@ -40,7 +40,7 @@ const char *sc_log_name(struct sc_arena *arena, const char *app_id);
 bool sc_log_is_candidate(const struct sc_file_info *entry);
 /* Finds the files of such an entry; the result is in `arena`. */
 struct sc_error *sc_log_describe(const struct sc_storage *storage, struct sc_arena *arena,
-                                 const struct sc_file_info *entry, struct sc_log *ret);
+                                 const struct sc_file_info *entry, struct sc_logged_app *ret);
 
 /* Normalizes a directory that the setting `key` specifies, and checks that it exists. A path without a scheme is
  * local. On an object store, where an empty directory cannot be told from none, it checks only the access.

@@ -170,7 +170,7 @@ static struct sc_error *read_file(struct reader *r, const struct sc_log_file *fi
 }
 
 static struct sc_error *read_files(struct reader *r) {
-    const struct sc_log *log = r->replay->log;
+    const struct sc_logged_app *log = r->replay->log;
     uint64_t expected = 1;
     for (size_t i = 0; i < log->n_files; i++) {
         const struct sc_log_file *file = &log->files[i];
@@ -185,7 +185,7 @@ static struct sc_error *read_files(struct reader *r) {
 }
 
 static void report_losses(struct reader *r) {
-    const struct sc_log *log = r->replay->log;
+    const struct sc_logged_app *log = r->replay->log;
     if (r->n_invalid)
         report_problem(r, "Lines that are not valid events were skipped: %" PRIu64 ".", r->n_invalid);
     if (r->n_too_large)

@@ -10,7 +10,7 @@
 
 struct sc_replay {
     const struct sc_storage *storage;
-    const struct sc_log *log;
+    const struct sc_logged_app *log;
     const struct sc_cancel *cancel; /* may be NULL */
     void (*on_event)(void *arg, const struct sc_event *event);
     void *arg;

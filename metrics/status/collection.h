@@ -17,9 +17,9 @@ struct sc_link_list {
 void sc_link_list_append(struct sc_link_list *list, struct sc_link_node *node);
 void sc_link_list_remove(struct sc_link_list *list, struct sc_link_node *node);
 
-struct sc_entry {
+struct sc_status_entry {
     struct sc_link_node node; /* first */
-    struct sc_entry *next_in_bucket;
+    struct sc_status_entry *next_in_bucket;
     uint64_t key;
     uint32_t bytes; /* what it holds of variable size */
     bool is_finished;
@@ -27,7 +27,7 @@ struct sc_entry {
 
 struct sc_collection {
     struct sc_link_list active, finished;
-    struct sc_entry **buckets;
+    struct sc_status_entry **buckets;
     size_t n_buckets, bytes;
     size_t max_active, max_finished, max_bytes;
     uint64_t n_added; /* ever */
@@ -40,9 +40,10 @@ static inline size_t sc_collection_size(const struct sc_collection *c) {
 void *sc_collection_find(const struct sc_collection *c, uint64_t key); /* NULL: there is none */
 /* A zeroed, active record of `size` bytes under a key that is not in use. NULL: out of memory. */
 void *sc_collection_add(struct sc_collection *c, uint64_t key, size_t size);
-void sc_collection_set_finished(struct sc_collection *c, struct sc_entry *entry, bool is_finished);
-void sc_collection_charge(struct sc_collection *c, struct sc_entry *entry, ptrdiff_t bytes);
-void sc_collection_delete(struct sc_collection *c, struct sc_entry *entry); /* frees it, but not what it points to */
+void sc_collection_set_finished(struct sc_collection *c, struct sc_status_entry *entry, bool is_finished);
+void sc_collection_charge(struct sc_collection *c, struct sc_status_entry *entry, ptrdiff_t bytes);
+void sc_collection_delete(struct sc_collection *c,
+                          struct sc_status_entry *entry); /* frees it, but not what it points to */
 
 /* The record to delete next for the limits to hold, or NULL if they do. */
 void *sc_collection_excess(const struct sc_collection *c);

@@ -23,7 +23,7 @@ enum sc_run_state {
 };
 
 /* The life of a job, stage attempt, task, query or session. */
-struct sc_run {
+struct sc_status_run {
     sc_ms start, end; /* or SC_TIME_UNKNOWN */
     char *error;
     enum sc_run_state state;
@@ -36,10 +36,10 @@ struct sc_task_totals {
 };
 
 struct sc_status_task {
-    struct sc_entry entry;
+    struct sc_status_entry entry;
     struct sc_link_node in_attempt;
     struct sc_status_attempt *owner;
-    struct sc_run run;
+    struct sc_status_run run;
     uint64_t id;
     uint32_t index, attempt, partition, executor, slots;
     enum sc_locality locality;
@@ -51,7 +51,7 @@ struct sc_status_task {
 
 /* What one executor did for a stage attempt. */
 struct sc_status_share {
-    struct sc_entry entry;
+    struct sc_status_entry entry;
     struct sc_link_node in_attempt;
     struct sc_status_attempt *owner;
     uint32_t executor;
@@ -64,7 +64,7 @@ struct sc_status_attempt {
     struct sc_status_stage *stage;
     uint32_t id, slots;
     uint32_t n_tasks, n_done; /* partitions, however many attempts each took */
-    struct sc_run run;
+    struct sc_status_run run;
     sc_ms first_launch;
     struct sc_task_totals totals;
     uint64_t by_locality[SC_LOCALITY_COUNT];
@@ -75,7 +75,7 @@ struct sc_status_attempt {
 };
 
 struct sc_status_stage {
-    struct sc_entry entry;            /* key: its id */
+    struct sc_status_entry entry;     /* key: its id */
     struct sc_status_attempt *latest; /* never NULL */
     char *name;
     char *operators; /* one a line, from the inputs to the output */
@@ -93,8 +93,8 @@ struct sc_job_stage {
 };
 
 struct sc_status_job {
-    struct sc_entry entry; /* key: its id */
-    struct sc_run run;
+    struct sc_status_entry entry; /* key: its id */
+    struct sc_status_run run;
     uint64_t execution; /* as in events: its execution's id + 1; 0: none */
     char *description, *group, *pool;
     char *tags; /* one a line */
@@ -116,8 +116,8 @@ struct sc_status_plan {
 };
 
 struct sc_status_execution {
-    struct sc_entry entry; /* key: its id, from 0 as in Spark */
-    struct sc_run run;
+    struct sc_status_entry entry; /* key: its id, from 0 as in Spark */
+    struct sc_status_run run;
     char *description, *session;
     struct sc_status_plan *plan; /* NULL: none */
     uint32_t *jobs, n_jobs, jobs_capacity;
@@ -125,8 +125,8 @@ struct sc_status_execution {
 };
 
 struct sc_status_executor {
-    struct sc_entry entry; /* key: its id */
-    struct sc_run run;     /* error: why it was removed */
+    struct sc_status_entry entry; /* key: its id */
+    struct sc_status_run run;     /* error: why it was removed */
     char *host, *stdout_url, *stderr_url;
     uint32_t slots;
     uint64_t memory_bytes;
@@ -135,7 +135,7 @@ struct sc_status_executor {
 };
 
 struct sc_status_dataset {
-    struct sc_entry entry; /* key: its id */
+    struct sc_status_entry entry; /* key: its id */
     char *name, *storage_level;
     uint32_t partitions, n_blocks;
     struct sc_dataset_block *blocks;
@@ -149,16 +149,16 @@ struct sc_status_batch {
 };
 
 struct sc_status_stream {
-    struct sc_entry entry; /* key: sc_status_text_key of its run id */
-    struct sc_run run;
+    struct sc_status_entry entry; /* key: sc_status_text_key of its run id */
+    struct sc_status_run run;
     char *id, *run_id, *name, *last_progress;
     uint64_t n_batches, input_rows;
     struct sc_status_batch batches[SC_STREAM_MAX_BATCHES]; /* a ring: the n-th is at n % SC_STREAM_MAX_BATCHES */
 };
 
 struct sc_status_session {
-    struct sc_entry entry; /* key: sc_status_text_key of its id */
-    struct sc_run run;
+    struct sc_status_entry entry; /* key: sc_status_text_key of its id */
+    struct sc_status_run run;
     char *id, *user;
     uint64_t n_executions;
 };
@@ -171,7 +171,7 @@ struct sc_status_properties {
 struct sc_status {
     struct sc_collection jobs, stages, tasks, shares, executions, executors, datasets, streams, sessions;
     struct sc_app_summary app; /* without its times */
-    struct sc_run run;
+    struct sc_status_run run;
     sc_ms last_event;
     int64_t unix_offset_ms;
     struct sc_arena environment_mem;
@@ -190,7 +190,7 @@ static inline int64_t sc_status_unix_ms(const struct sc_status *status, sc_ms at
 }
 
 /* 0 for one that never started. */
-static inline sc_ms sc_run_duration(const struct sc_run *run, sc_ms now) {
+static inline sc_ms sc_run_duration(const struct sc_status_run *run, sc_ms now) {
     if (run->start == SC_TIME_UNKNOWN)
         return 0;
     sc_ms end = run->end == SC_TIME_UNKNOWN ? now : run->end;

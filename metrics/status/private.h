@@ -15,20 +15,20 @@ enum {
 
 /* text.c. The setters replace *field, which is NULL without text or memory, and charge `entry` of `c` for it. */
 size_t sc_status_cut(const char *text, size_t max_bytes); /* the length that fits, ending where a character ends */
-void sc_status_set_text(struct sc_collection *c, struct sc_entry *entry, char **field, const char *text,
+void sc_status_set_text(struct sc_collection *c, struct sc_status_entry *entry, char **field, const char *text,
                         size_t max_bytes);
-void sc_status_set_lines(struct sc_collection *c, struct sc_entry *entry, char **field, const char *const *lines,
+void sc_status_set_lines(struct sc_collection *c, struct sc_status_entry *entry, char **field, const char *const *lines,
                          size_t n);
-void sc_status_set_error(struct sc_collection *c, struct sc_entry *entry, struct sc_run *run,
+void sc_status_set_error(struct sc_collection *c, struct sc_status_entry *entry, struct sc_status_run *run,
                          const struct sc_error *error);
 
-static inline void sc_run_begin(struct sc_run *run, sc_ms at) {
+static inline void sc_run_begin(struct sc_status_run *run, sc_ms at) {
     run->state = SC_RUN_RUNNING;
     run->start = at;
     run->end = SC_TIME_UNKNOWN;
 }
 
-static inline void sc_run_end(struct sc_run *run, enum sc_run_state state, sc_ms at) {
+static inline void sc_run_end(struct sc_status_run *run, enum sc_run_state state, sc_ms at) {
     run->state = state;
     run->end = at;
 }

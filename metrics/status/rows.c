@@ -65,7 +65,7 @@ void sc_status_rows_free(struct sc_status_rows *rows) {
 
 struct sc_status_rows sc_status_list_by_age(const struct sc_collection *c) {
     struct sc_status_rows rows = {0};
-    for (const struct sc_entry *entry = sc_collection_first(c); entry; entry = sc_collection_next(c, entry))
+    for (const struct sc_status_entry *entry = sc_collection_first(c); entry; entry = sc_collection_next(c, entry))
         sc_status_rows_add(&rows, entry->key, entry);
     return rows;
 }

@@ -82,11 +82,11 @@ static void app_start(struct sc_status *s, const struct sc_event *e) {
     s->unix_offset_ms = clamp_time(e->app->unix_ms) - e->at;
 }
 
-/* `run_offset`: of the struct sc_run in the collection's records. */
+/* `run_offset`: of the struct sc_status_run in the collection's records. */
 static void end_all(struct sc_collection *c, size_t run_offset, enum sc_run_state state, sc_ms at) {
     while (c->active.n) {
         void *record = sc_collection_first(c);
-        sc_run_end((struct sc_run *)(void *)((char *)record + run_offset), state, at);
+        sc_run_end((struct sc_status_run *)(void *)((char *)record + run_offset), state, at);
         sc_collection_set_finished(c, record, true);
     }
 }

@@ -15,7 +15,7 @@ uint64_t sc_status_text_key(const char *text) {
     return text ? sc_hash_bytes(text, strlen(text)) : 0;
 }
 
-void sc_status_set_text(struct sc_collection *c, struct sc_entry *entry, char **field, const char *text,
+void sc_status_set_text(struct sc_collection *c, struct sc_status_entry *entry, char **field, const char *text,
                         size_t max_bytes) {
     if (*field)
         sc_collection_charge(c, entry, -(ptrdiff_t)strlen(*field));
@@ -33,7 +33,7 @@ void sc_status_set_text(struct sc_collection *c, struct sc_entry *entry, char **
     *field = copy;
 }
 
-void sc_status_set_lines(struct sc_collection *c, struct sc_entry *entry, char **field, const char *const *lines,
+void sc_status_set_lines(struct sc_collection *c, struct sc_status_entry *entry, char **field, const char *const *lines,
                          size_t n) {
     char text[MAX_DESCRIPTION_BYTES + MAX_NAME_BYTES + 2];
     size_t used = 0;
@@ -50,7 +50,7 @@ void sc_status_set_lines(struct sc_collection *c, struct sc_entry *entry, char *
     sc_status_set_text(c, entry, field, text, MAX_DESCRIPTION_BYTES);
 }
 
-void sc_status_set_error(struct sc_collection *c, struct sc_entry *entry, struct sc_run *run,
+void sc_status_set_error(struct sc_collection *c, struct sc_status_entry *entry, struct sc_status_run *run,
                          const struct sc_error *error) {
     char text[MAX_ERROR_BYTES + 8];
     size_t used = 0;

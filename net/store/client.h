@@ -11,7 +11,7 @@
 
 #define SC_ENVIRONMENT_PREFIX "sparkc.env." /* of a setting that stands for a variable of the driver */
 
-struct sc_backend;
+struct sc_store_backend;
 struct sc_credential_cache;
 struct sc_element;
 struct sc_stores;
@@ -34,7 +34,7 @@ struct sc_retry_policy {
 };
 
 struct sc_remote_client {
-    const struct sc_backend *backend;
+    const struct sc_store_backend *backend;
     struct sc_stores *stores;
     struct sc_transport *transport;
     struct sc_libraries *libraries;
@@ -140,7 +140,7 @@ struct sc_upload {
 };
 
 /* Each function works on c->key, and allocates in c->text. Those that a backend lacks are NULL. */
-struct sc_backend {
+struct sc_store_backend {
     enum sc_storage_kind kind;
     struct sc_error *(*open)(struct sc_remote_call *c); /* reads the settings into c->client; makes no request */
     const char *const *variables;                       /* of the environment that executors need; ends with NULL */
@@ -177,7 +177,7 @@ struct sc_backend {
     bool drops_trailing_dots; /* of each name in a key, without an error */
 };
 
-extern const struct sc_backend sc_backend_azure, sc_backend_gcs, sc_backend_hdfs, sc_backend_s3, sc_backend_web;
+extern const struct sc_store_backend sc_backend_azure, sc_backend_gcs, sc_backend_hdfs, sc_backend_s3, sc_backend_web;
 
 /* ---- settings (clients.c); all give NULL for what is unset or empty ---- */
 

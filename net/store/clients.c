@@ -13,7 +13,7 @@
 
 static const struct {
     const char *name;
-    const struct sc_backend *backend;
+    const struct sc_store_backend *backend;
 } schemes[] = {
 #define SC_SCHEME(name, backend) {name, &sc_backend_##backend},
 #include "schemes.def"
@@ -31,7 +31,7 @@ struct sc_str sc_scheme_of(struct sc_str path) {
     return is_uri && !sc_str_ieqc(scheme, "file") ? scheme : SC_STR("");
 }
 
-const struct sc_backend *sc_backend_of(struct sc_str scheme) {
+const struct sc_store_backend *sc_backend_of(struct sc_str scheme) {
     for (size_t i = 0; i < SC_COUNTOF(schemes); i++)
         if (sc_str_ieqc(scheme, schemes[i].name))
             return schemes[i].backend;
@@ -168,7 +168,7 @@ static struct sc_remote_client *take_client(const struct sc_storage_view *v, str
     return NULL;
 }
 
-static struct sc_error *find_client(const struct sc_storage_view *v, const struct sc_backend *backend,
+static struct sc_error *find_client(const struct sc_storage_view *v, const struct sc_store_backend *backend,
                                     struct sc_remote_call *c) {
     c->client = take_client(v, c->path);
     if (!c->client) {
@@ -201,7 +201,7 @@ static bool has_password(struct sc_str path) {
 struct sc_error *sc_store_call_begin(const struct sc_storage_view *v, const char *action, struct sc_str path,
                                      struct sc_remote_call *ret) {
     struct sc_str scheme = sc_scheme_of(path);
-    const struct sc_backend *backend = sc_backend_of(scheme);
+    const struct sc_store_backend *backend = sc_backend_of(scheme);
     *ret = (struct sc_remote_call){
         .cancel = v->cancel, .action = action, .path = path, .key = sc_key_of(path), .hurry = v->hurry};
     if (!backend)
@@ -269,7 +269,7 @@ static struct sc_error *add_setting(struct delegation *d, struct sc_setting sett
     return setting.key.p && setting.value.p && sc_vec_push(d->mem, &d->settings, setting) ? NULL : sc_error_no_memory();
 }
 
-static struct sc_error *add_variables(struct delegation *d, const struct sc_backend *backend) {
+static struct sc_error *add_variables(struct delegation *d, const struct sc_store_backend *backend) {
     for (const char *const *name = backend->variables; name && *name; name++) {
         const char *value = getenv(*name);
         if (value && *value)

@@ -42,7 +42,7 @@ void sc_io_wait(pthread_cond_t *condition, pthread_mutex_t *lock, sc_ms most_ms)
 
 /* A thread that joins a job runs it as part of its own work. */
 static void run_for_account(struct sc_io_job *job) {
-    struct sc_account *account = job->account;
+    struct sc_usage_account *account = job->account;
     const bool is_idle = !sc_thread_account();
     if (is_idle)
         sc_thread_enter(account, SC_ROLE_IO);

@@ -25,15 +25,15 @@
 #define TAKEN_NAME "taken"  /* after the prefix; it has no numbers, so it counts as dead */
 #define CLOCK_SLACK_MS 2000 /* the server's times are in whole seconds */
 
-struct sc_lease {
+struct sc_store_lease {
     struct sc_stores *stores;
     struct sc_remote_call call; /* on the directory; it holds the client */
     sc_ms duration_ms;
     struct sc_str prefix, first; /* of all contenders' names; the path of its first file */
     struct sc_file_info first_as_listed;
     uint64_t machine;
-    uint32_t generation;   /* in the name of the file that is renewed; 0: there is none. The renewer's */
-    struct sc_lease *next; /* under the stores' lock of leases */
+    uint32_t generation;         /* in the name of the file that is renewed; 0: there is none. The renewer's */
+    struct sc_store_lease *next; /* under the stores' lock of leases */
     struct sc_cancel stop;
     pthread_t renewer;
     pthread_mutex_t lock; /* of what follows */
@@ -129,12 +129,12 @@ static struct sc_error *remove_dead(const struct contest *x, const struct sc_lis
 
 /* ---- holding ---- */
 
-static struct sc_str renewed_path(const struct sc_lease *l, struct sc_text *t) {
+static struct sc_str renewed_path(const struct sc_store_lease *l, struct sc_text *t) {
     return sc_str_c(sc_text_printf(t, SC_STR_FMT ".%" PRIu32, SC_STR_ARG(l->first), l->generation));
 }
 
 /* After the lease has run out, and `renewed` has been written. */
-static struct sc_error *look_back(struct sc_lease *l, struct sc_remote_call *c, struct sc_str renewed,
+static struct sc_error *look_back(struct sc_store_lease *l, struct sc_remote_call *c, struct sc_str renewed,
                                   enum sc_lease_state *ret) {
     const struct contest x = {c, l->prefix, l->first, l->machine};
     struct sc_listing files;
@@ -155,7 +155,7 @@ static struct sc_error *look_back(struct sc_lease *l, struct sc_remote_call *c, 
     return NULL;
 }
 
-static struct sc_error *renew_once(struct sc_lease *l, sc_ms expires_at, enum sc_lease_state *ret) {
+static struct sc_error *renew_once(struct sc_store_lease *l, sc_ms expires_at, enum sc_lease_state *ret) {
     struct sc_remote_call c = sc_store_call_for_key(&l->call, l->call.key);
     bool has_expired = boot_time_ms() >= expires_at;
     l->generation += has_expired || !l->generation;
@@ -169,13 +169,13 @@ static struct sc_error *renew_once(struct sc_lease *l, sc_ms expires_at, enum sc
 }
 
 /* Under the lease's lock. With a quarter of the lease to spare, for what the caller does next. */
-static enum sc_lease_state state_of(const struct sc_lease *l) {
+static enum sc_lease_state state_of(const struct sc_store_lease *l) {
     bool is_recent = boot_time_ms() - l->renewed_at < l->duration_ms - l->duration_ms / RENEWALS_PER_LEASE;
     return l->is_lost ? SC_LEASE_LOST : is_recent ? SC_LEASE_HELD : SC_LEASE_IN_DOUBT;
 }
 
 static void *renew(void *arg) {
-    struct sc_lease *l = arg;
+    struct sc_store_lease *l = arg;
     pthread_mutex_lock(&l->lock);
     for (sc_ms due_at = l->renewed_at + l->duration_ms / RENEWALS_PER_LEASE; !sc_cancelled(&l->stop) && !l->is_lost;) {
         sc_ms tried_at = boot_time_ms();
@@ -200,7 +200,7 @@ static void *renew(void *arg) {
 }
 
 /* Under the lease's lock. */
-static struct sc_error *await_renewal(const struct sc_storage_view *v, struct sc_lease *l) {
+static struct sc_error *await_renewal(const struct sc_storage_view *v, struct sc_store_lease *l) {
     sc_ms until = boot_time_ms() + l->call.client->retries.budget_ms;
     while (state_of(l) == SC_LEASE_IN_DOUBT && boot_time_ms() < until &&
            !(l->failure && l->failure->cls == SC_E_STORAGE_DENIED)) {
@@ -218,7 +218,7 @@ static struct sc_error *await_renewal(const struct sc_storage_view *v, struct sc
     return cause ? sc_error_because(e, cause) : e;
 }
 
-struct sc_error *sc_lease_check(const struct sc_storage_view *v, struct sc_lease *l) {
+struct sc_error *sc_lease_check(const struct sc_storage_view *v, struct sc_store_lease *l) {
     pthread_mutex_lock(&l->lock);
     struct sc_error *e = await_renewal(v, l);
     pthread_mutex_unlock(&l->lock);
@@ -228,7 +228,7 @@ struct sc_error *sc_lease_check(const struct sc_storage_view *v, struct sc_lease
 enum sc_lease_state sc_leases_above(struct sc_stores *s, struct sc_str path) {
     enum sc_lease_state worst = SC_LEASE_HELD;
     pthread_mutex_lock(&s->leases_lock);
-    for (struct sc_lease *l = s->leases; l; l = l->next) {
+    for (struct sc_store_lease *l = s->leases; l; l = l->next) {
         if (!sc_str_starts(path, l->call.path) || (path.n > l->call.path.n && path.p[l->call.path.n] != '/'))
             continue;
         pthread_mutex_lock(&l->lock);
@@ -241,7 +241,7 @@ enum sc_lease_state sc_leases_above(struct sc_stores *s, struct sc_str path) {
 }
 
 /* Files that stay expire. */
-static void free_lease(struct sc_lease *l, bool has_file) {
+static void free_lease(struct sc_store_lease *l, bool has_file) {
     sc_store_call_clean_up(&l->call);
     if (l->generation) {
         struct sc_str renewed = renewed_path(l, &l->call.text);
@@ -254,8 +254,8 @@ static void free_lease(struct sc_lease *l, bool has_file) {
     free(l);
 }
 
-void sc_lease_release(struct sc_lease *l) {
-    struct sc_lease **at = &l->stores->leases;
+void sc_lease_release(struct sc_store_lease *l) {
+    struct sc_store_lease **at = &l->stores->leases;
     pthread_mutex_lock(&l->stores->leases_lock);
     while (*at != l)
         at = &(*at)->next;
@@ -271,7 +271,7 @@ void sc_lease_release(struct sc_lease *l) {
 
 /* ---- acquiring ---- */
 
-static struct sc_error *name_lease(struct contest *x, struct sc_lease *l) {
+static struct sc_error *name_lease(struct contest *x, struct sc_store_lease *l) {
     static const char key[] = "spark.sparkc.storage.leaseDuration";
     struct sc_remote_call *c = x->directory;
     struct sc_text *t = &l->call.text;
@@ -302,7 +302,8 @@ static struct sc_error *require_deleting(const struct contest *x) {
     return NULL;
 }
 
-static struct sc_error *contend(const struct contest *x, struct sc_lease *l, bool *ret_has_file, bool *ret_has_rival) {
+static struct sc_error *contend(const struct contest *x, struct sc_store_lease *l, bool *ret_has_file,
+                                bool *ret_has_rival) {
     struct sc_listing files;
     l->renewed_at = boot_time_ms();
     struct sc_error *e = write_file(x->directory, l->first);
@@ -320,13 +321,14 @@ static struct sc_error *contend(const struct contest *x, struct sc_lease *l, boo
     return remove_dead(x, &files);
 }
 
-static struct sc_error *try_exclusive(struct sc_stores *s, struct contest *x, unsigned flags, struct sc_lease **ret) {
-    struct sc_lease *l = malloc(sizeof *l);
+static struct sc_error *try_exclusive(struct sc_stores *s, struct contest *x, unsigned flags,
+                                      struct sc_store_lease **ret) {
+    struct sc_store_lease *l = malloc(sizeof *l);
     bool has_file = false;
     bool has_rival = false;
     SC_TRY_ALLOC(l);
-    *l = (struct sc_lease){s, sc_store_call_for_key(x->directory, SC_STR("")), DEFAULT_LEASE_MS,
-                           .lock = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
+    *l = (struct sc_store_lease){s, sc_store_call_for_key(x->directory, SC_STR("")), DEFAULT_LEASE_MS,
+                                 .lock = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
     sc_clients_hold(s, l->call.client);
     struct sc_error *e = name_lease(x, l);
     if (!e && !(flags & SC_LOCK_FILE))
@@ -363,7 +365,7 @@ static struct sc_error *check_target(const struct sc_storage_view *v, struct sc_
 }
 
 static struct sc_error *try_lock(const struct sc_storage_view *v, struct sc_remote_call *c, struct sc_str path,
-                                 unsigned flags, bool *ret_is_granted, struct sc_lease **ret) {
+                                 unsigned flags, bool *ret_is_granted, struct sc_store_lease **ret) {
     struct sc_str name = flags & SC_LOCK_FILE ? sc_last_name(path) : SC_STR("");
     struct contest x = {c, sc_str_c(sc_text_printf(&c->text, SC_LEASE_PREFIX SC_STR_FMT "-", SC_STR_ARG(name))),
                         SC_STR(""), machine_id(&c->text)};
@@ -383,7 +385,7 @@ static struct sc_error *try_lock(const struct sc_storage_view *v, struct sc_remo
 }
 
 struct sc_error *sc_lease_try(const struct sc_storage_view *v, struct sc_str path, unsigned flags, bool *ret_is_granted,
-                              struct sc_lease **ret) {
+                              struct sc_store_lease **ret) {
     struct sc_remote_call c;
     struct sc_str directory = sc_without_trailing_slashes(path);
     if (flags & SC_LOCK_FILE)

@@ -9,7 +9,7 @@
 #define SC_RETRY_TOKENS 2000
 #define SC_LEASE_PREFIX ".sparkc-lease-"
 
-struct sc_lease;
+struct sc_store_lease;
 struct sc_read_cache;
 
 struct sc_storage_view {
@@ -33,13 +33,13 @@ struct sc_stores {
     pthread_mutex_t lock;             /* of the clients */
     struct sc_remote_client *clients; /* the most recently used first */
     pthread_mutex_t leases_lock;
-    struct sc_lease *leases; /* those that this process renews */
+    struct sc_store_lease *leases; /* those that this process renews */
 };
 
 /* ---- clients.c ---- */
 
-struct sc_str sc_scheme_of(struct sc_str path);               /* empty for a local path */
-const struct sc_backend *sc_backend_of(struct sc_str scheme); /* NULL if there is none */
+struct sc_str sc_scheme_of(struct sc_str path);                     /* empty for a local path */
+const struct sc_store_backend *sc_backend_of(struct sc_str scheme); /* NULL if there is none */
 struct sc_str sc_view_setting(const struct sc_storage_view *v, const char *key);
 struct sc_str sc_key_of(struct sc_str path);
 /* Holds the path's client. Call sc_store_call_end even if it fails. */
@@ -121,9 +121,9 @@ struct sc_error *sc_remote_abort_upload(void *self, struct sc_str staged);
 
 /* *ret_is_granted, with *ret NULL, for a shared lock: it only tells that no exclusive one is held. */
 struct sc_error *sc_lease_try(const struct sc_storage_view *v, struct sc_str path, unsigned flags, bool *ret_is_granted,
-                              struct sc_lease **ret);
+                              struct sc_store_lease **ret);
 /* Waits while the lease is in doubt. */
-struct sc_error *sc_lease_check(const struct sc_storage_view *v, struct sc_lease *l);
+struct sc_error *sc_lease_check(const struct sc_storage_view *v, struct sc_store_lease *l);
 enum sc_lease_state {
     SC_LEASE_HELD,
     SC_LEASE_IN_DOUBT, /* it was not renewed in time, and is being taken again */
@@ -131,7 +131,7 @@ enum sc_lease_state {
 };
 /* The worst of this process's leases in the directories above `path`; SC_LEASE_HELD without any. */
 enum sc_lease_state sc_leases_above(struct sc_stores *s, struct sc_str path);
-void sc_lease_release(struct sc_lease *l);
+void sc_lease_release(struct sc_store_lease *l);
 
 /* ---- qualify.c ---- */
 

@@ -20,7 +20,7 @@ struct sc_sink {
 
 struct sc_lock { /* or none, for a shared lock on a remote path */
     struct sc_lock *local;
-    struct sc_lease *lease;
+    struct sc_store_lease *lease;
 };
 
 static const struct sc_storage *local_of(void *self) {
@@ -34,7 +34,7 @@ static bool is_local(struct sc_str path) {
 #define LOCAL(function, ...) local_of(self)->function(local_of(self)->self, __VA_ARGS__)
 
 static enum sc_storage_kind kind(struct sc_str path) {
-    const struct sc_backend *backend = is_local(path) ? NULL : sc_backend_of(sc_scheme_of(path));
+    const struct sc_store_backend *backend = is_local(path) ? NULL : sc_backend_of(sc_scheme_of(path));
     return backend ? backend->kind : is_local(path) ? SC_STORAGE_LOCAL : SC_STORAGE_FILE_SYSTEM;
 }
 

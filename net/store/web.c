@@ -99,7 +99,7 @@ static struct sc_error *download(struct sc_remote_call *c, const struct sc_file_
     return r.received == file->size ? check_time(c, file, &r) : sc_store_call_changed(c);
 }
 
-const struct sc_backend sc_backend_web = {
+const struct sc_store_backend sc_backend_web = {
     .kind = SC_STORAGE_FILE_SYSTEM,
     .open = open_client,
     .stat = stat_file,

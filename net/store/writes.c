@@ -135,7 +135,7 @@ static struct sc_error *start_part(struct sc_remote_sink *s) {
 }
 
 static struct sc_error *end_parts(struct sc_remote_sink *s) {
-    const struct sc_backend *backend = s->call.client->backend;
+    const struct sc_store_backend *backend = s->call.client->backend;
     if (s->filling.n || !s->n_parts)
         SC_TRY(start_part(s));
     SC_TRY(collect_parts(s));
@@ -173,7 +173,7 @@ static struct sc_error *spill(struct sc_remote_sink *s) {
 }
 
 static struct sc_error *put_and_rename(struct sc_remote_sink *s) {
-    const struct sc_backend *backend = s->call.client->backend;
+    const struct sc_store_backend *backend = s->call.client->backend;
     struct sc_body body = sc_body_of(bytes_of(&s->filling));
     if (s->spool >= 0) {
         SC_TRY(spill(s));
@@ -210,7 +210,7 @@ struct sc_error *sc_remote_write(struct sc_remote_sink *s, const void *bytes, si
 }
 
 void sc_remote_abort(struct sc_remote_sink *s) {
-    const struct sc_backend *backend = s->call.client->backend;
+    const struct sc_store_backend *backend = s->call.client->backend;
     sc_cancel_set(&s->cancel, SC_CANCEL_FAILED_ELSEWHERE);
     sc_error_free(collect_parts(s));
     sc_store_call_clean_up(&s->call);
@@ -233,7 +233,7 @@ static struct sc_error *end_sink(struct sc_remote_sink *s, struct sc_error *e) {
 }
 
 static struct sc_error *commit(struct sc_remote_sink *s) {
-    const struct sc_backend *backend = s->call.client->backend;
+    const struct sc_store_backend *backend = s->call.client->backend;
     if (backend->rename)
         return put_and_rename(s);
     if (!s->has_begun)

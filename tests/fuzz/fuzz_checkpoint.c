@@ -24,7 +24,7 @@ static bool is_accepted(struct sc_error *e) {
 }
 
 static void plan_again(struct sc_stream_checkpoint *c, struct sc_arena *a, struct sc_offset_entry entry) {
-    struct sc_recovery again;
+    struct sc_stream_recovery again;
     entry.batch_id++;
     for (uint32_t i = 0; i < entry.n_conf; i++)
         must(sc_stream_checkpoint_keep(c, entry.conf[i]));
@@ -41,7 +41,7 @@ static void plan_again(struct sc_stream_checkpoint *c, struct sc_arena *a, struc
 static void recover(const char *path, struct sc_str text, struct sc_arena *a) {
     struct sim_disk *disk = sim_disk_new();
     struct sc_stream_checkpoint *c = NULL;
-    struct sc_recovery recovery;
+    struct sc_stream_recovery recovery;
     sim_disk_put(disk, "/c/metadata", SC_STR("{\"id\":\"00112233-4455-6677-8899-aabbccddeeff\"}"));
     sim_disk_put(disk, "/c/offsets/0", SC_STR(OFFSETS));
     sim_disk_put(disk, "/c/commits/0", SC_STR("v1\n{}"));

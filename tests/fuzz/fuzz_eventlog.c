@@ -12,7 +12,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     if (!size || sc_status_new(&(struct sc_status_limits){4, 4, 8, 2, 4}, &status))
         return 0;
     struct sc_log_file file = {SC_STR("log"), data[0] % SC_LOG_CODEC_COUNT};
-    struct sc_replay replay = {sc_memory_file(&memory, data + 1, size - 1), &(struct sc_log){&file, 1}, NULL,
+    struct sc_replay replay = {sc_memory_file(&memory, data + 1, size - 1), &(struct sc_logged_app){&file, 1}, NULL,
                                sc_status_event, status};
     if (sc_log_replay(&replay, &report))
         abort();

@@ -63,7 +63,7 @@ static struct sc_error *follow_rename(struct sc_history_load *load) {
 static struct sc_error *replay(struct sc_history_load *load) {
     const struct sc_history_cache *cache = load->cache;
     struct sc_history_view *view = &load->entry->view;
-    struct sc_log log;
+    struct sc_logged_app log;
     SC_TRY(follow_rename(load));
     SC_TRY(sc_log_describe(cache->storage, &load->arena, &load->source, &log));
     SC_TRY(sc_status_new(&cache->limits, &view->status));

@@ -27,7 +27,7 @@ static void summarize_event(void *arg, const struct sc_event *event) {
     summary->start_unix_ms = event->app->unix_ms;
 }
 
-static struct sc_error *summarize(struct scanner *s, const struct sc_log *log, struct sc_history_app *app) {
+static struct sc_error *summarize(struct scanner *s, const struct sc_logged_app *log, struct sc_history_app *app) {
     struct sc_replay_report report;
     app->summary = (struct sc_app_summary){0};
     struct sc_replay replay = {s->scan->storage, log, s->scan->cancel, summarize_event, &app->summary, true};
@@ -51,7 +51,7 @@ static struct sc_error *update(struct scanner *s, const struct sc_file_info *ent
     bool is_final = app->summary.is_completed && !app->is_in_progress && !app->must_read_again;
     if (is_final && app->source.mtime_us == entry->mtime_us && app->source.size == entry->size)
         return NULL;
-    struct sc_log log;
+    struct sc_logged_app log;
     SC_TRY(sc_log_describe(s->scan->storage, &s->log_arena, entry, &log));
     const uint64_t state[] = {sc_hash_bytes(entry->path.p, entry->path.n), log.bytes, (uint64_t)log.mtime_us,
                               log.n_files, log.is_in_progress};

@@ -83,7 +83,7 @@ void sc_ui_state(struct sc_ui_view *v, enum sc_run_state state) {
     sc_html(v->out, "<span class=\"badge %s\">%s</span>", states[state].tone, states[state].text);
 }
 
-void sc_ui_title(struct sc_ui_view *v, const char *title, const struct sc_run *run, const char *subtitle) {
+void sc_ui_title(struct sc_ui_view *v, const char *title, const struct sc_status_run *run, const char *subtitle) {
     sc_html(v->out, "<div class=\"title\"><h2>%s</h2>", title);
     if (run)
         sc_ui_state(v, run->state);
@@ -97,7 +97,7 @@ void sc_ui_fact(struct sc_ui_view *v, const char *label, const char *text) {
         sc_html(v->out, "<span><b>%s</b>%s</span>", label, text);
 }
 
-void sc_ui_title_end(struct sc_ui_view *v, const struct sc_run *run) {
+void sc_ui_title_end(struct sc_ui_view *v, const struct sc_status_run *run) {
     sc_html(v->out, "</div>\n");
     if (!run || !run->error)
         return;
@@ -144,7 +144,7 @@ void sc_ui_progress_cell(struct sc_ui_view *v, uint64_t done, uint64_t all, cons
         100 * sc_ui_ratio(done, all), 100 * sc_ui_ratio(totals->active, all));
 }
 
-void sc_ui_kill_button(struct sc_ui_view *v, const char *what, uint64_t id, const struct sc_run *run) {
+void sc_ui_kill_button(struct sc_ui_view *v, const char *what, uint64_t id, const struct sc_status_run *run) {
     if (!v->app->can_kill || run->state != SC_RUN_RUNNING)
         return;
     sc_html(v->out,

@@ -18,7 +18,7 @@ static const char *text_of(const struct sc_ui_column *column, const void *record
 
 static uint64_t key_of(const struct sc_ui_view *v, const struct sc_ui_column *column, const void *record) {
     const void *value = field(column, record);
-    const struct sc_run *run = value;
+    const struct sc_status_run *run = value;
     switch (column->type) {
     case SC_COLUMN_CUSTOM:
         return column->key ? column->key(v, record) : 1;
@@ -65,14 +65,14 @@ static bool is_number(const struct sc_ui_column *column) {
 /* ---- cells ---- */
 
 /* The date is left out if it is today's. */
-static void put_start(struct sc_ui_view *v, const struct sc_run *run) {
+static void put_start(struct sc_ui_view *v, const struct sc_status_run *run) {
     int64_t unix_ms = sc_status_unix_ms(v->status, run->start);
     const char *date = run->start == SC_TIME_UNKNOWN ? "" : SC_DATE_TEXT(unix_ms), *time = strchr(date, ' ');
     bool is_today = unix_ms / MS_PER_DAY == sc_status_unix_ms(v->status, v->now) / MS_PER_DAY;
     sc_html(v->out, "<td title=\"%s\">%s</td>", date, time && is_today ? time + 1 : date);
 }
 
-static void put_timeline(struct sc_ui_view *v, const struct sc_run *run) {
+static void put_timeline(struct sc_ui_view *v, const struct sc_status_run *run) {
     uint64_t span_ms = (uint64_t)sc_run_duration(v->span, v->now);
     double left = sc_ui_ratio((uint64_t)SC_MAX(run->start - v->span->start, (sc_ms)0), span_ms);
     double width = sc_ui_ratio((uint64_t)sc_run_duration(run, v->now), span_ms);
@@ -84,7 +84,7 @@ static void put_timeline(struct sc_ui_view *v, const struct sc_run *run) {
 
 static void put_number(struct sc_ui_view *v, const struct sc_ui_column *column, const void *record) {
     uint64_t value = key_of(v, column, record);
-    const struct sc_run *run = field(column, record);
+    const struct sc_status_run *run = field(column, record);
     char buffer[SC_PAGE_TEXT];
     const char *text;
     if (column->measure)
@@ -101,7 +101,7 @@ static void put_number(struct sc_ui_view *v, const struct sc_ui_column *column, 
 }
 
 static void put_cell(struct sc_ui_view *v, const struct sc_ui_column *column, const void *record) {
-    const struct sc_run *run = field(column, record);
+    const struct sc_status_run *run = field(column, record);
     if (column->cell) {
         column->cell(v, record);
     } else if (column->type == SC_COLUMN_TEXT) {
@@ -253,7 +253,7 @@ void sc_ui_table(struct sc_ui_view *v, const struct sc_ui_table *table, struct s
 
 struct sc_status_rows sc_ui_newest(const struct sc_collection *c, bool is_finished) {
     struct sc_status_rows rows = {0};
-    for (const struct sc_entry *entry = sc_collection_first(c); entry; entry = sc_collection_next(c, entry))
+    for (const struct sc_status_entry *entry = sc_collection_first(c); entry; entry = sc_collection_next(c, entry))
         if (entry->is_finished == is_finished)
             sc_status_rows_add(&rows, ~entry->key, entry);
     sc_status_rows_sort(&rows);

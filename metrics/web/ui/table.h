@@ -16,10 +16,10 @@ enum sc_ui_column_type {
     SC_COLUMN_EXECUTOR,     /* uint32_t */
     SC_COLUMN_COUNT,        /* uint64_t */
     SC_COLUMN_BYTES,        /* uint64_t */
-    SC_COLUMN_STATE,        /* struct sc_run */
-    SC_COLUMN_START,        /* struct sc_run */
-    SC_COLUMN_DURATION,     /* struct sc_run */
-    SC_COLUMN_TIMELINE,     /* struct sc_run; shown if the view has a span */
+    SC_COLUMN_STATE,        /* struct sc_status_run */
+    SC_COLUMN_START,        /* struct sc_status_run */
+    SC_COLUMN_DURATION,     /* struct sc_status_run */
+    SC_COLUMN_TIMELINE,     /* struct sc_status_run; shown if the view has a span */
     SC_COLUMN_TASK_TIME,    /* struct sc_task_totals */
     SC_COLUMN_MEASURE,      /* struct sc_task_totals */
     SC_COLUMN_TASK_MEASURE, /* the record is a task */

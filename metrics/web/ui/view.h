@@ -27,7 +27,7 @@ struct sc_ui_view {
     const struct sc_http_request *request;
     struct sc_http_response *response;
     struct sc_buf *out;
-    const struct sc_run *span; /* what the timeline cells of a table are drawn against */
+    const struct sc_status_run *span; /* what the timeline cells of a table are drawn against */
 };
 
 /* app.c. The record whose key is the parameter `id`; NULL after an error page was written. */
@@ -39,16 +39,16 @@ void sc_ui_error_page(struct sc_ui_view *v, unsigned status, const char *title, 
 void sc_ui_begin(struct sc_ui_view *v, const char *title, bool may_change);
 void sc_ui_end(struct sc_ui_view *v);
 /* The heading of a page about one record; its facts follow, then sc_ui_title_end, which shows the error. */
-void sc_ui_title(struct sc_ui_view *v, const char *title, const struct sc_run *run, const char *subtitle);
+void sc_ui_title(struct sc_ui_view *v, const char *title, const struct sc_status_run *run, const char *subtitle);
 void sc_ui_fact(struct sc_ui_view *v, const char *label, const char *text); /* NULL: nothing */
-void sc_ui_title_end(struct sc_ui_view *v, const struct sc_run *run);
+void sc_ui_title_end(struct sc_ui_view *v, const struct sc_status_run *run);
 void sc_ui_heading(struct sc_ui_view *v, const char *title, const char *note);
 void sc_ui_state(struct sc_ui_view *v, enum sc_run_state state);
 void sc_ui_cause(struct sc_ui_view *v, enum sc_cause cause);
 void sc_ui_finding(struct sc_ui_view *v, const struct sc_status_attempt *attempt, bool names_stage);
 void sc_ui_progress_cell(struct sc_ui_view *v, uint64_t done, uint64_t all, const struct sc_task_totals *totals);
 void sc_ui_kill_button(struct sc_ui_view *v, const char *what, uint64_t id,
-                       const struct sc_run *run); /* "job", "stage" */
+                       const struct sc_status_run *run); /* "job", "stage" */
 void sc_ui_data_tiles(struct sc_ui_view *v, const struct sc_task_totals *totals);
 void sc_ui_text_block(struct sc_ui_view *v, const char *title, const char *text, bool is_open);
 /* Links by id, which are plain text if the record was evicted. */

@@ -184,7 +184,7 @@ static const char *const variables[] = {"AZURE_STORAGE_CONNECTION_STRING",
                                         "AZURE_AUTHORITY_HOST",
                                         NULL};
 
-const struct sc_backend sc_backend_azure = {
+const struct sc_store_backend sc_backend_azure = {
     .kind = SC_STORAGE_OBJECTS,
     .open = sc_azure_open,
     .variables = variables,

@@ -216,7 +216,7 @@ static struct sc_error *complete_upload(struct sc_remote_call *c, const struct s
 
 static const char *const variables[] = {"STORAGE_EMULATOR_HOST", "NO_GCE_CHECK", "GCE_METADATA_HOST", NULL};
 
-const struct sc_backend sc_backend_gcs = {
+const struct sc_store_backend sc_backend_gcs = {
     .kind = SC_STORAGE_OBJECTS,
     .open = sc_gcs_open,
     .variables = variables,

@@ -201,7 +201,7 @@ static struct sc_error *rename_to(struct sc_remote_call *c, struct sc_str to_key
     return e;
 }
 
-const struct sc_backend sc_backend_hdfs = {
+const struct sc_store_backend sc_backend_hdfs = {
     .kind = SC_STORAGE_FILE_SYSTEM,
     .open = sc_hdfs_open,
     .delegate = sc_hdfs_delegate,

@@ -255,7 +255,7 @@ static const char *const variables[] = {"AWS_ACCESS_KEY_ID",
                                         "AWS_EC2_METADATA_SERVICE_ENDPOINT",
                                         NULL};
 
-const struct sc_backend sc_backend_s3 = {
+const struct sc_store_backend sc_backend_s3 = {
     .kind = SC_STORAGE_OBJECTS,
     .open = sc_s3_open,
     .variables = variables,

@@ -65,7 +65,7 @@ static struct sc_error *answer_kill(void *arg, const struct sc_http_request *q, 
     uint64_t id;
     if (!sc_conf_bool(a->o.conf, SC_K_UI_KILL_ENABLED)) return refuse(ret, 403, "spark.ui.killEnabled is false.");
     if (!sc_http_number(sc_str_c(sc_http_query(q, "id")), &id)) return refuse(ret, 400, "The parameter id must be a number.");
-    const struct sc_entry *target = sc_collection_find(is_stage ? &status->stages : &status->jobs, id);
+    const struct sc_status_entry *target = sc_collection_find(is_stage ? &status->stages : &status->jobs, id);
     if (!target) return refuse(ret, 404, SC_F("There is no %s %" PRIu64 ", or it is no longer retained.", what, id));
     const struct sc_status_job *job = is_stage ? sc_status_stage_job(status, (const void *)target) : (const void *)target;
     if (job && !target->is_finished && !a->ending) {

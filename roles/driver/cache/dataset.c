@@ -185,7 +185,7 @@ static struct sc_error *set_digest(struct sc_fill *fill) {
     return e;
 }
 
-static bool is_repeatable(const struct sc_snapshot *s) {
+static bool is_repeatable(const struct sc_dataset_snapshot *s) {
     return s && !sc_digest_eq(s->digest, (struct sc_digest){0});
 }
 
@@ -205,7 +205,7 @@ struct sc_error *sc_dataset_plan_as_is(struct sc_run *x, const struct sc_logical
 
 /* `old`: a snapshot whose plan is wanted again, so the job is planned for the executors of that time; or NULL. */
 static struct sc_error *plan_fill(struct sc_run *x, const struct sc_dataset *d, const struct sc_logical *plan,
-                                  const struct sc_snapshot *old, struct sc_fill *ret) {
+                                  const struct sc_dataset_snapshot *old, struct sc_fill *ret) {
     *ret = (struct sc_fill){0};
     if (d->lineage != SC_LINEAGE_CHUNKS)
         SC_TRY(optimize(x, d, plan, SC_READ_FILL, ret, &plan));
@@ -221,9 +221,9 @@ static struct sc_error *plan_fill(struct sc_run *x, const struct sc_dataset *d, 
 
 /* ---- filling and repairing ---- */
 
-struct state {                    /* of a dataset, as one statement has seen it */
-    struct sc_snapshot *snapshot; /* the statement holds it */
-    bool *lost;                   /* by shard */
+struct state {                            /* of a dataset, as one statement has seen it */
+    struct sc_dataset_snapshot *snapshot; /* the statement holds it */
+    bool *lost;                           /* by shard */
     uint32_t n_lost;
 };
 
@@ -289,9 +289,9 @@ static struct sc_error *begin_filling(struct sc_dataset *d, const struct sc_canc
 }
 
 /* `snapshot` NULL: the dataset stays as it is. */
-static void end_filling(struct sc_dataset *d, struct sc_snapshot *snapshot) {
+static void end_filling(struct sc_dataset *d, struct sc_dataset_snapshot *snapshot) {
     pthread_mutex_lock(&d->lock);
-    struct sc_snapshot *replaced = snapshot ? d->snapshot : NULL;
+    struct sc_dataset_snapshot *replaced = snapshot ? d->snapshot : NULL;
     if (snapshot)
         d->snapshot = snapshot;
     d->is_filling = false;
@@ -303,7 +303,7 @@ static void end_filling(struct sc_dataset *d, struct sc_snapshot *snapshot) {
 struct computation {
     struct sc_dataset *dataset;
     struct sc_arena *a;
-    const struct sc_snapshot *seen; /* what it is to replace */
+    const struct sc_dataset_snapshot *seen; /* what it is to replace */
     struct sc_fill fill;
     struct sc_retain_job job;
     struct sc_retained retained; /* zero if another statement has been faster */
@@ -313,7 +313,7 @@ struct computation {
 static struct sc_error *run_once(const struct sc_conf *conf, void *arg) {
     struct computation *c = arg;
     struct sc_dataset *d = c->dataset;
-    struct sc_snapshot *snapshot = NULL;
+    struct sc_dataset_snapshot *snapshot = NULL;
     struct sc_error *e = NULL;
     c->job.conf = conf;
     SC_TRY(begin_filling(d, c->job.cancel));
@@ -332,7 +332,7 @@ static struct sc_error *run_once(const struct sc_conf *conf, void *arg) {
  * another statement has been faster. */
 static struct sc_error *compute(struct sc_run *x, struct sc_dataset *d, const struct sc_logical *plan,
                                 const struct state *s) {
-    const struct sc_snapshot *old = is_repeatable(s->snapshot) ? s->snapshot : NULL;
+    const struct sc_dataset_snapshot *old = is_repeatable(s->snapshot) ? s->snapshot : NULL;
     struct sc_runner *runner = x->s->env.runner;
     struct computation c = {.dataset = d, .a = x->a, .seen = s->snapshot};
     c.job = (struct sc_retain_job){

@@ -49,9 +49,9 @@ struct sc_dataset {
 
     pthread_mutex_t lock; /* of all below */
     pthread_cond_t changed;
-    bool is_filling;              /* only the statement that has set it changes the snapshot */
-    struct sc_dataframe *source;  /* with a reference */
-    struct sc_snapshot *snapshot; /* likewise; NULL: it was never filled */
+    bool is_filling;                      /* only the statement that has set it changes the snapshot */
+    struct sc_dataframe *source;          /* with a reference */
+    struct sc_dataset_snapshot *snapshot; /* likewise; NULL: it was never filled */
     struct sc_dataset_owner owner;
 };
 

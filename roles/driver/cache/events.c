@@ -48,7 +48,7 @@ static uint32_t merge_blocks(struct sc_dataset_block *blocks, uint32_t n) {
     return n_merged;
 }
 
-void sc_dataset_emit_updated(const struct sc_dataset *d, const struct sc_snapshot *s) {
+void sc_dataset_emit_updated(const struct sc_dataset *d, const struct sc_dataset_snapshot *s) {
     struct sc_dataset_info info;
     struct sc_posted_event *e = event_new(d, SC_EV_DATASET_UPDATED, &info);
     if (!e)

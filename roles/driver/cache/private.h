@@ -80,7 +80,7 @@ void sc_cache_clear(struct sc_cache *c); /* but for RDDs */
 void sc_cache_refresh(struct sc_cache *c, struct sc_digest plan);
 
 /* events.c */
-void sc_dataset_emit_updated(const struct sc_dataset *d, const struct sc_snapshot *s);
+void sc_dataset_emit_updated(const struct sc_dataset *d, const struct sc_dataset_snapshot *s);
 void sc_dataset_emit_removed(const struct sc_dataset *d);
 
 /* How executors hold rows of that level. Warns of what it does not provide. */

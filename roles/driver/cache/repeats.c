@@ -142,7 +142,7 @@ static struct sc_error *build(struct search *s, struct sc_arena *a, const struct
     return sc_rewrite(&s->rewriter, s->plan, ret);
 }
 
-static struct sc_error *add_cost(struct sc_parts *parts, struct sc_part *part, double *total) {
+static struct sc_error *add_cost(struct sc_parts *parts, struct sc_shared_part *part, double *total) {
     double cost;
     SC_TRY(sc_parts_finish(parts, part));
     SC_TRY(sc_cost_of_plan(&part->opt, part->plan, &cost));

@@ -5,7 +5,8 @@
 #include "roles/driver/compiler/optimizer/reuse/reuse.h"
 
 /* The statement holds the dataset. */
-static struct sc_error *compute(struct sc_run *x, struct sc_part *part, uint32_t number, enum sc_read_mode mode) {
+static struct sc_error *compute(struct sc_run *x, struct sc_shared_part *part, uint32_t number,
+                                enum sc_read_mode mode) {
     const struct sc_relation *estimate;
     struct sc_dataset *d;
     struct sc_str cte = part->subplan->leaf.name;
@@ -25,7 +26,7 @@ static struct sc_error *compute_parts(struct sc_run *x, const struct sc_logical 
     uint32_t number = 0;
     SC_TRY(sc_parts_prepare(x->a, plan, &x->env, ret));
     for (size_t i = 0; i < ret->all.n; i++) {
-        struct sc_part *part = ret->all.v[i];
+        struct sc_shared_part *part = ret->all.v[i];
         if (!part->plan)
             continue;
         SC_TRY(sc_cancel_check(x->r->cancel));
@@ -67,7 +68,7 @@ struct sc_error *sc_reuse_optimize(struct sc_run *x, const struct sc_logical *pl
 
 /* ---- EXPLAIN ---- */
 
-static struct sc_error *explain_part(struct sc_run *x, const struct sc_part *part, struct sc_buf *to) {
+static struct sc_error *explain_part(struct sc_run *x, const struct sc_shared_part *part, struct sc_buf *to) {
     struct sc_query query;
     SC_TRY(sc_dataset_plan_as_is(x, part->plan, &query));
     const char *text = sc_query_explain(x->a, &query);

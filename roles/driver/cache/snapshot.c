@@ -14,13 +14,13 @@ static void drop_stage(struct sc_shared *shared) {
 }
 
 static void release(struct sc_shared *shared) {
-    struct sc_snapshot *s = (struct sc_snapshot *)shared;
+    struct sc_dataset_snapshot *s = (struct sc_dataset_snapshot *)shared;
     for (uint32_t i = 0; i < s->n_shards; i++)
         sc_shared_unref(s->stages[i]);
 }
 
-static struct sc_error *take_shards(struct sc_snapshot *s, const struct sc_retained *job, struct sc_shared *stage,
-                                    const struct sc_snapshot *old) {
+static struct sc_error *take_shards(struct sc_dataset_snapshot *s, const struct sc_retained *job,
+                                    struct sc_shared *stage, const struct sc_dataset_snapshot *old) {
     struct sc_arena *a = &s->shared.mem;
     SC_TRY_ALLOC(s->shards = SC_NEW_N(a, struct sc_retained_shard, job->n_shards));
     SC_TRY_ALLOC(s->stages = SC_NEW_N(a, struct sc_shared *, job->n_shards));
@@ -54,7 +54,7 @@ static void add_statistics(struct sc_col_stats *to, const struct sc_shard_column
     to->has_minmax = true;
 }
 
-static struct sc_error *add_shard(const struct sc_dataset *d, struct sc_snapshot *s,
+static struct sc_error *add_shard(const struct sc_dataset *d, struct sc_dataset_snapshot *s,
                                   const struct sc_retained_shard *shard, struct partitions *to) {
     struct sc_file_facts *facts = s->relation.files;
     struct sc_dataset_split split = {.medium = SC_MEDIUM_EXECUTOR, .executor = shard->executor, .shard = shard->id};
@@ -94,7 +94,7 @@ static uint32_t count_numbered(const struct sc_plan *root, const struct partitio
     return is_exact ? most : used;
 }
 
-static struct sc_error *make_splits(struct sc_snapshot *s, const struct partitions *p, uint32_t numbered) {
+static struct sc_error *make_splits(struct sc_dataset_snapshot *s, const struct partitions *p, uint32_t numbered) {
     struct sc_file_facts *facts = s->relation.files;
     facts->n_splits = numbered ? numbered : (uint32_t)p->all.n;
     SC_TRY_ALLOC(facts->splits = SC_NEW_N(&s->shared.mem, struct sc_split, facts->n_splits));
@@ -111,7 +111,7 @@ static struct sc_error *make_splits(struct sc_snapshot *s, const struct partitio
 }
 
 /* The pieces of a pinned partition are adjacent in one shard. */
-static struct sc_error *make_pinned(struct sc_snapshot *s, const struct partitions *p, uint32_t n_partitions,
+static struct sc_error *make_pinned(struct sc_dataset_snapshot *s, const struct partitions *p, uint32_t n_partitions,
                                     const struct sc_plan *root) {
     struct sc_pinned_splits *pinned = SC_NEW(&s->shared.mem, struct sc_pinned_splits);
     SC_TRY_ALLOC(s->relation.pinned = pinned);
@@ -133,7 +133,7 @@ static struct sc_error *make_pinned(struct sc_snapshot *s, const struct partitio
     return NULL;
 }
 
-static struct sc_error *make_options(struct sc_snapshot *s, uint32_t numbered, bool sorted) {
+static struct sc_error *make_options(struct sc_dataset_snapshot *s, uint32_t numbered, bool sorted) {
     const struct {
         const char *key;
         uint32_t value;
@@ -154,8 +154,8 @@ static struct sc_error *make_options(struct sc_snapshot *s, uint32_t numbered, b
     return NULL;
 }
 
-static struct sc_error *make_relation(const struct sc_dataset *d, const struct sc_fill *fill, struct sc_snapshot *s,
-                                      struct partitions *p) {
+static struct sc_error *make_relation(const struct sc_dataset *d, const struct sc_fill *fill,
+                                      struct sc_dataset_snapshot *s, struct partitions *p) {
     const struct sc_plan *root = fill->query.stages[fill->query.n_stages - 1].root;
     struct sc_arena *a = &s->shared.mem;
     struct sc_relation *r = &s->relation;
@@ -177,7 +177,8 @@ static struct sc_error *make_relation(const struct sc_dataset *d, const struct s
 }
 
 static struct sc_error *init(const struct sc_dataset *d, const struct sc_fill *fill, const struct sc_retained *job,
-                             struct sc_shared *stage, const struct sc_snapshot *old, struct sc_snapshot *s) {
+                             struct sc_shared *stage, const struct sc_dataset_snapshot *old,
+                             struct sc_dataset_snapshot *s) {
     struct partitions p = {0};
     s->topology = fill->topology;
     s->digest = fill->digest;
@@ -190,7 +191,7 @@ static struct sc_error *init(const struct sc_dataset *d, const struct sc_fill *f
 }
 
 struct sc_error *sc_snapshot_new(const struct sc_dataset *d, const struct sc_fill *fill, const struct sc_retained *job,
-                                 const struct sc_snapshot *old, struct sc_snapshot **ret) {
+                                 const struct sc_dataset_snapshot *old, struct sc_dataset_snapshot **ret) {
     struct retained_stage *stage = sc_shared_new(sizeof *stage, drop_stage);
     if (!stage) {
         d->runner->drop(d->runner, job->stage);
@@ -198,7 +199,7 @@ struct sc_error *sc_snapshot_new(const struct sc_dataset *d, const struct sc_fil
     }
     stage->runner = d->runner;
     stage->stage = job->stage;
-    struct sc_snapshot *s = sc_shared_new(sizeof *s, release);
+    struct sc_dataset_snapshot *s = sc_shared_new(sizeof *s, release);
     struct sc_error *e = s ? init(d, fill, job, &stage->shared, old, s) : sc_error_no_memory();
     sc_shared_unref(stage);
     if (e)

@@ -15,7 +15,7 @@ struct sc_fill {
     uint64_t *distinct;      /* by column; 0: unknown */
 };
 
-struct sc_snapshot {
+struct sc_dataset_snapshot {
     struct sc_shared shared;
     struct sc_relation relation;
     struct sc_topology topology;
@@ -29,6 +29,6 @@ struct sc_snapshot {
 /* Of a job that has finished; the shards of tasks that it did not run are those of `old`. Takes over the job's shards,
  * also when it fails. */
 struct sc_error *sc_snapshot_new(const struct sc_dataset *d, const struct sc_fill *fill, const struct sc_retained *job,
-                                 const struct sc_snapshot *old, struct sc_snapshot **ret);
+                                 const struct sc_dataset_snapshot *old, struct sc_dataset_snapshot **ret);
 
 #endif

@@ -2,7 +2,7 @@
 
 #define DELAY_MS 1000 /* tasks that were told to stop have stopped writing */
 
-void sc_cleanup_add(struct sc_cleanup *c, sc_ms now, uint32_t first_stage, uint32_t n) {
+void sc_cleanup_add(struct sc_shuffle_cleanup *c, sc_ms now, uint32_t first_stage, uint32_t n) {
     struct sc_obsolete_stages *last = c->n > c->n_due ? &c->log[c->n - 1] : NULL;
     c->files_end = SC_MAX(c->files_end, first_stage + n);
     if (last && last->at == now && last->first + last->n == first_stage) {
@@ -20,7 +20,7 @@ void sc_cleanup_add(struct sc_cleanup *c, sc_ms now, uint32_t first_stage, uint3
     c->log[c->n++] = (struct sc_obsolete_stages){first_stage, n, now};
 }
 
-void sc_cleanup_advance(struct sc_cleanup *c, const struct sc_roster *r) {
+void sc_cleanup_advance(struct sc_shuffle_cleanup *c, const struct sc_roster *r) {
     c->below = c->below_next;
     c->below_next = SC_MIN(sc_sched_oldest_stage(r->sched), c->files_end);
     c->n -= c->n_due;
@@ -30,7 +30,7 @@ void sc_cleanup_advance(struct sc_cleanup *c, const struct sc_roster *r) {
         c->n_due++;
 }
 
-void sc_cleanup_send(const struct sc_cleanup *c, struct sc_roster *r, uint64_t peer, uint32_t *told_below) {
+void sc_cleanup_send(const struct sc_shuffle_cleanup *c, struct sc_roster *r, uint64_t peer, uint32_t *told_below) {
     uint32_t stages[256];
     Sc__RemoveBlocks m = SC__REMOVE_BLOCKS__INIT;
     if (!peer)
@@ -51,6 +51,6 @@ void sc_cleanup_send(const struct sc_cleanup *c, struct sc_roster *r, uint64_t p
     *told_below = c->below;
 }
 
-void sc_cleanup_free(struct sc_cleanup *c) {
+void sc_cleanup_free(struct sc_shuffle_cleanup *c) {
     free(c->log);
 }

@@ -20,7 +20,7 @@ struct pool {
     struct sc_backend backend;
     struct sc_roster *roster;
     struct sc_pool_options o;
-    struct sc_cleanup cleanup;
+    struct sc_shuffle_cleanup cleanup;
     struct launched *first; /* the newest first */
     uint32_t streak;        /* of failures */
     sc_ms last_failure, resume;

@@ -7,13 +7,13 @@
 
 struct sc_graph {
     /* The caller sets these, zeroes the rest and calls sc_graph_begin. */
-    struct sc_planner *p; /* of the result */
+    struct sc_df_planner *p; /* of the result */
     const char *algorithm;
     struct sc_plan_input vertices, edges;
 
     const struct sc_type *id_type;
     bool is_integral;
-    struct sc_planner work; /* holds what only the computation needs, until sc_graph_end */
+    struct sc_df_planner work; /* holds what only the computation needs, until sc_graph_end */
 
     /* Set by sc_graph_number. The key of a vertex is its ID if that is an integer, and else its number. */
     uint32_t n;
@@ -125,10 +125,10 @@ struct sc_error *sc_graph_find_motif(struct sc_graph *g, struct sc_str pattern, 
 
 /* messages.c */
 /* (id, v) and (src, dst, e), where v and e are structs of all columns. */
-const struct sc_ast_rel *sc_graph_nest_vertices(struct sc_planner *p, const struct sc_ast_rel *vertices);
-const struct sc_ast_rel *sc_graph_nest_edges(struct sc_planner *p, const struct sc_ast_rel *edges);
+const struct sc_ast_rel *sc_graph_nest_vertices(struct sc_df_planner *p, const struct sc_ast_rel *vertices);
+const struct sc_ast_rel *sc_graph_nest_edges(struct sc_df_planner *p, const struct sc_ast_rel *edges);
 /* (src, edge, dst), from nested edges. */
-const struct sc_ast_rel *sc_graph_triplets(struct sc_planner *p, const struct sc_ast_rel *vertices,
+const struct sc_ast_rel *sc_graph_triplets(struct sc_df_planner *p, const struct sc_ast_rel *vertices,
                                            const struct sc_ast_rel *nested_edges);
 
 struct sc_graph_messages {

@@ -9,7 +9,7 @@
 struct sc_error *sc_graph_scan(struct sc_graph *g, const struct sc_native *f, struct sc_buf *model,
                                const struct sc_ast_rel *input, const char *columns_ddl, sc_job_rows_fn *each,
                                void *arg) {
-    struct sc_planner p;
+    struct sc_df_planner p;
     sc_job_scope(&g->work, &p);
     struct sc_error *e = sc_job_scan(&p, sc_job_map(&p, f, model, input, columns_ddl), each, arg);
     sc_planner_end(&p);
@@ -17,7 +17,7 @@ struct sc_error *sc_graph_scan(struct sc_graph *g, const struct sc_native *f, st
 }
 
 /* SC_PARTITIONING_BY_ID goes by the column `block`. */
-static const struct sc_ast_rel *repartition(struct sc_planner *p, const struct sc_ast_rel *rel,
+static const struct sc_ast_rel *repartition(struct sc_df_planner *p, const struct sc_ast_rel *rel,
                                             enum sc_partitioning how, uint32_t n) {
     struct sc_ast_repartition *r = SC_TREE_NEW(p, struct sc_ast_repartition, 1);
     struct sc_ast_sort *key = SC_TREE_NEW(p, struct sc_ast_sort, 1);
@@ -92,7 +92,7 @@ static struct sc_error *choose_ranges(struct sc_graph *g, enum sc_graph_directio
     return NULL;
 }
 
-static const struct sc_ast_rel *map_by_ranges(struct sc_planner *p, const struct sc_native *f,
+static const struct sc_ast_rel *map_by_ranges(struct sc_df_planner *p, const struct sc_native *f,
                                               enum sc_graph_direction direction, const struct sc_graph_numbers *firsts,
                                               const struct sc_ast_rel *input, const char *columns_ddl) {
     struct sc_buf model = {0};
@@ -103,7 +103,7 @@ static const struct sc_ast_rel *map_by_ranges(struct sc_planner *p, const struct
 
 struct sc_error *sc_graph_build_blocks(struct sc_graph *g, enum sc_graph_direction direction,
                                        struct sc_graph_blocks *ret) {
-    struct sc_planner *p = &g->work;
+    struct sc_df_planner *p = &g->work;
     struct sc_graph_numbers firsts = {0};
     struct sc_plan_input cached;
     SC_TRY(choose_ranges(g, direction, &firsts));

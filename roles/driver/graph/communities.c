@@ -45,7 +45,7 @@ struct sc_error *sc_graph_cores(struct sc_graph *g, const struct sc_ast_rel **re
 /* This needs neighbors of neighbors, which are not in one block, so it is made of joins. Each edge points to its end of
  * higher degree, which bounds the paths of length two by the number of edges to the power of 1.5. */
 struct sc_error *sc_graph_triangles(struct sc_graph *g, const struct sc_ast_rel **ret) {
-    struct sc_planner *p = g->p;
+    struct sc_df_planner *p = g->p;
     struct sc_plan_input counts;
     const struct sc_ast_rel *simple = SC_QUERY(
         p, "SELECT DISTINCT least(src, dst) AS a, greatest(src, dst) AS b FROM t0 WHERE src != dst", g->edges.rel);

@@ -9,7 +9,7 @@ static struct sc_str text_of(ProtobufCBinaryData bytes) {
 }
 
 /* These follow tree.h. */
-static sc_tree_expr column(struct sc_planner *p, const Connect__Graph__Column *m) {
+static sc_tree_expr column(struct sc_df_planner *p, const Connect__Graph__Column *m) {
     sc_tree_expr x = NULL;
     struct sc_error *e = sc_tree_error(p);
     if (!e && !m)
@@ -21,7 +21,7 @@ static sc_tree_expr column(struct sc_planner *p, const Connect__Graph__Column *m
     return e ? sc_tree_fail(p, e) : x;
 }
 
-static struct sc_tree_list columns(struct sc_planner *p, Connect__Graph__Column *const *m, size_t n) {
+static struct sc_tree_list columns(struct sc_df_planner *p, Connect__Graph__Column *const *m, size_t n) {
     struct sc_tree_list list = {0};
     for (size_t i = 0; i < n; i++)
         sc_tree_add(p, &list, column(p, m[i]));
@@ -29,7 +29,7 @@ static struct sc_tree_list columns(struct sc_planner *p, Connect__Graph__Column 
 }
 
 static sc_tree_expr id_array(const struct sc_graph *g, Connect__Graph__Id *const *m, size_t n) {
-    struct sc_planner *p = g->p;
+    struct sc_df_planner *p = g->p;
     struct sc_tree_list ids = {0};
     for (size_t i = 0; i < n; i++) {
         sc_tree_expr id =
@@ -95,7 +95,7 @@ static struct sc_error *parallel_page_rank(struct sc_graph *g, const Connect__Gr
 }
 
 static struct sc_error *pregel(struct sc_graph *g, const Connect__Graph__Pregel *m, const struct sc_ast_rel **ret) {
-    struct sc_planner *p = g->p;
+    struct sc_df_planner *p = g->p;
     const char *directory = sc_conf_get(sc_session_conf(p->session), "spark.checkpoint.dir");
     const struct sc_graph_pregel how = {
         .messages = {columns(p, m->send_msg_to_src, m->n_send_msg_to_src),
@@ -122,7 +122,7 @@ static struct sc_error *shortest_paths(struct sc_graph *g, const Connect__Graph_
 }
 
 static struct sc_error *dispatch(struct sc_graph *g, const Connect__Graph *m, const struct sc_ast_rel **ret) {
-    struct sc_planner *p = g->p;
+    struct sc_df_planner *p = g->p;
     switch (m->method_case) {
     case CONNECT__GRAPH__METHOD_AGGREGATE_MESSAGES:
         return aggregate_messages(g, m->aggregate_messages, ret);
@@ -169,7 +169,7 @@ static struct sc_error *dispatch(struct sc_graph *g, const Connect__Graph *m, co
     }
 }
 
-struct sc_error *sc_graph_plan(struct sc_planner *p, const Connect__Any *extension, const struct sc_ast_rel **ret) {
+struct sc_error *sc_graph_plan(struct sc_df_planner *p, const Connect__Any *extension, const struct sc_ast_rel **ret) {
     const Connect__Graph *m;
     SC_TRY(sc_wire_unpack(&p->scratch, &connect__graph__descriptor, text_of(extension->value), (void *)&m));
     const ProtobufCFieldDescriptor *method =

@@ -5,7 +5,7 @@
 
 #define RESET_PROBABILITY 0.15
 
-static sc_tree_expr literal(struct sc_planner *p, const struct sc_expr *e) {
+static sc_tree_expr literal(struct sc_df_planner *p, const struct sc_expr *e) {
     return sc_tree_literal(p, e->type, *e->value);
 }
 
@@ -47,7 +47,7 @@ static struct sc_error *dispatch(struct sc_graph *g, const struct sc_graph_call 
     }
 }
 
-static struct sc_error *run(struct sc_planner *p, const struct sc_graph_call *call, struct sc_dataframe *df) {
+static struct sc_error *run(struct sc_df_planner *p, const struct sc_graph_call *call, struct sc_dataframe *df) {
     struct sc_graph g = {p, call->name};
     SC_TRY(sc_plan_analyze(p, sc_tree_rel(p, (struct sc_ast_rel){.kind = SC_R_RESOLVED, .resolved = call->edges}),
                            &g.edges));
@@ -64,7 +64,7 @@ static struct sc_error *run(struct sc_planner *p, const struct sc_graph_call *ca
 struct sc_error *sc_graph_run_call(struct sc_session *s, const struct sc_graph_call *call,
                                    const struct sc_cancel *cancel, struct sc_dataframe *df) {
     struct sc_plan_step step = {.df = df, .plan_id = -1};
-    struct sc_planner p = {.session = s, .cancel = cancel};
+    struct sc_df_planner p = {.session = s, .cancel = cancel};
     sc_planner_begin(&p);
     p.step = &step;
     p.a = &df->shared.mem;

@@ -8,7 +8,7 @@
 struct sc_graph_call; /* compiler/graph.h */
 
 /* GraphFrames' Relation.extension. It follows sc_job_begin. */
-struct sc_error *sc_graph_plan(struct sc_planner *p, const Connect__Any *extension, const struct sc_ast_rel **ret);
+struct sc_error *sc_graph_plan(struct sc_df_planner *p, const Connect__Any *extension, const struct sc_ast_rel **ret);
 
 /* Runs a table function, and makes its result the content of the new DataFrame `df`. What `call` refers to must
  * outlive that. */

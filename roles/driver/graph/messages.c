@@ -5,15 +5,15 @@
 #define MESSAGE "_pregel_msg_"
 #define ACTIVE "_pregel_is_active"
 
-const struct sc_ast_rel *sc_graph_nest_vertices(struct sc_planner *p, const struct sc_ast_rel *vertices) {
+const struct sc_ast_rel *sc_graph_nest_vertices(struct sc_df_planner *p, const struct sc_ast_rel *vertices) {
     return SC_QUERY(p, "SELECT id, struct(*) AS v FROM t0", vertices);
 }
 
-const struct sc_ast_rel *sc_graph_nest_edges(struct sc_planner *p, const struct sc_ast_rel *edges) {
+const struct sc_ast_rel *sc_graph_nest_edges(struct sc_df_planner *p, const struct sc_ast_rel *edges) {
     return SC_QUERY(p, "SELECT src, dst, struct(*) AS e FROM t0", edges);
 }
 
-const struct sc_ast_rel *sc_graph_triplets(struct sc_planner *p, const struct sc_ast_rel *vertices,
+const struct sc_ast_rel *sc_graph_triplets(struct sc_df_planner *p, const struct sc_ast_rel *vertices,
                                            const struct sc_ast_rel *nested_edges) {
     return SC_QUERY(p,
                     "SELECT s.v AS src, t1.e AS edge, d.v AS dst "
@@ -21,18 +21,18 @@ const struct sc_ast_rel *sc_graph_triplets(struct sc_planner *p, const struct sc
                     sc_graph_nest_vertices(p, vertices), nested_edges);
 }
 
-static sc_tree_expr named_id(struct sc_planner *p, const char *end) {
+static sc_tree_expr named_id(struct sc_df_planner *p, const char *end) {
     return sc_tree_alias(p, sc_tree_field(p, sc_tree_named(p, sc_str_c(end)), SC_STR("id")), SC_STR("id"));
 }
 
 /* An expression's own alias would be an error below another. */
-static sc_tree_expr rename_to(struct sc_planner *p, sc_tree_expr x, struct sc_str name) {
+static sc_tree_expr rename_to(struct sc_df_planner *p, sc_tree_expr x, struct sc_str name) {
     return sc_tree_alias(p, x && x->kind == SC_A_ALIAS ? x->args[0] : x, name);
 }
 
 /* ---- aggregateMessages ---- */
 
-static const struct sc_ast_rel *send(struct sc_planner *p, const struct sc_ast_rel *triplets, const char *end,
+static const struct sc_ast_rel *send(struct sc_df_planner *p, const struct sc_ast_rel *triplets, const char *end,
                                      const struct sc_tree_list *parts) {
     sc_tree_expr message = parts->n == 1 ? parts->v[0] : sc_tree_call(p, "struct", parts->v, parts->n);
     return sc_tree_project(p, triplets, SC_TREE_ARGS(rename_to(p, message, SC_STR("MSG")), named_id(p, end)));
@@ -40,7 +40,7 @@ static const struct sc_ast_rel *send(struct sc_planner *p, const struct sc_ast_r
 
 struct sc_error *sc_graph_aggregate(struct sc_graph *g, const struct sc_graph_messages *m,
                                     const struct sc_ast_rel **ret) {
-    struct sc_planner *p = g->p;
+    struct sc_df_planner *p = g->p;
     struct sc_tree_list items = {0};
     if (!m->aggregates.n || (!m->to_src.n && !m->to_dst.n))
         return sc_graph_invalid(g, "it requires an aggregate, and a message to the source or the destination");
@@ -68,7 +68,7 @@ struct pregel {
 };
 
 /* Makes a checkpoint the state, so that nothing of earlier iterations is held. */
-static struct sc_error *set_state(struct sc_planner *p, struct pregel *s, const struct sc_ast_rel *from,
+static struct sc_error *set_state(struct sc_df_planner *p, struct pregel *s, const struct sc_ast_rel *from,
                                   sc_tree_expr active, sc_tree_expr value) {
     const struct sc_schema *attributes = s->g->vertices.schema;
     const struct sc_checkpoint reliable = {.is_eager = true};
@@ -92,14 +92,14 @@ static struct sc_error *set_state(struct sc_planner *p, struct pregel *s, const 
     return NULL;
 }
 
-static void add_messages(struct sc_planner *p, const char *end, const struct sc_tree_list *messages,
+static void add_messages(struct sc_df_planner *p, const char *end, const struct sc_tree_list *messages,
                          struct sc_tree_list *to) {
     for (size_t i = 0; i < messages->n; i++)
         sc_tree_add(p, to, SC_CALL(p, "struct", named_id(p, end), rename_to(p, messages->v[i], SC_STR("msg"))));
 }
 
 /* (id, MESSAGE) for each vertex that gets a message other than null. */
-static const struct sc_ast_rel *aggregate_messages(struct sc_planner *p, const struct pregel *s,
+static const struct sc_ast_rel *aggregate_messages(struct sc_df_planner *p, const struct pregel *s,
                                                    const struct sc_ast_rel *state) {
     const struct sc_graph_messages *m = &s->how->messages;
     const struct sc_ast_rel *rel = sc_graph_triplets(p, state, s->edges);
@@ -115,14 +115,14 @@ static const struct sc_ast_rel *aggregate_messages(struct sc_planner *p, const s
     return sc_tree_group(p, rel, &id, 1, SC_TREE_ARGS(id, rename_to(p, m->aggregates.v[0], SC_STR(MESSAGE))));
 }
 
-static struct sc_error *is_empty(struct sc_planner *p, const struct sc_ast_rel *rel, bool *ret) {
+static struct sc_error *is_empty(struct sc_df_planner *p, const struct sc_ast_rel *rel, bool *ret) {
     struct sc_plan_rows rows;
     SC_TRY(sc_plan_collect(p, SC_QUERY(p, "SELECT 1 FROM t0 LIMIT 1", rel), &rows));
     *ret = !rows.n;
     return NULL;
 }
 
-static struct sc_error *superstep(struct sc_planner *p, struct pregel *s) {
+static struct sc_error *superstep(struct sc_df_planner *p, struct pregel *s) {
     struct sc_plan_input state;
     struct sc_plan_input received;
     SC_TRY(sc_plan_use(p, s->state, &state));
@@ -148,7 +148,7 @@ static struct sc_error *run_pregel(struct sc_graph *g, struct pregel *s, const s
     s->edges = sc_graph_nest_edges(&g->work, in.rel);
     SC_TRY(set_state(&g->work, s, g->vertices.rel, s->how->initial_active, s->how->initial));
     for (int32_t i = 0; i < s->how->iterations && !s->is_done; i++) {
-        struct sc_planner p;
+        struct sc_df_planner p;
         sc_job_scope(&g->work, &p);
         struct sc_error *e = superstep(&p, s);
         sc_planner_end(&p);

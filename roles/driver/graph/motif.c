@@ -166,7 +166,7 @@ static bool is_bound(const struct motif *m, uint32_t element) {
 /* Makes m->sql the matches. It is over the matches t0, the vertices t1 and the edges t2. */
 static struct sc_error *advance(struct motif *m, const struct sc_ast_rel *edges, sc_tree_expr out_text,
                                 sc_tree_expr in_text) {
-    struct sc_planner *p = m->g->p;
+    struct sc_df_planner *p = m->g->p;
     SC_TRY_ALLOC(m->sql.failed ? NULL : m->sql.p);
     m->matches = sc_job_query(p, (const char *)m->sql.p, SC_TABLES(m->matches, m->vertices, edges),
                               SC_TREE_ARGS(out_text, in_text));
@@ -223,7 +223,7 @@ static struct sc_error *put_direction(struct motif *m) {
 }
 
 static struct sc_error *include_edge(struct motif *m, const struct term *t, const uint32_t ends[2], uint32_t edge) {
-    struct sc_planner *p = m->g->p;
+    struct sc_df_planner *p = m->g->p;
     const bool is_loop = ends[0] == ends[1];
     const bool is_new[] = {ends[0] != ANONYMOUS && !is_bound(m, ends[0]),
                            ends[1] != ANONYMOUS && !is_bound(m, ends[1]) && !is_loop};
@@ -322,7 +322,7 @@ static void begin_matches(struct motif *m) {
 
 /* The matches of one length and direction, with a column for every element. */
 static struct sc_error *join_alternative(struct motif *m, uint32_t hops, bool is_out) {
-    struct sc_planner *p = m->g->p;
+    struct sc_df_planner *p = m->g->p;
     const struct term *t = &m->terms[0];
     const struct term path = is_out ? *t : reversed(*t);
     const char *const names[] = {"_hop", "_pattern", "_direction"};
@@ -362,7 +362,7 @@ static struct sc_error *join_alternatives(struct motif *m) {
 }
 
 static struct sc_error *find(struct motif *m, const struct sc_ast_rel **ret) {
-    struct sc_planner *p = m->g->p;
+    struct sc_df_planner *p = m->g->p;
     struct sc_tree_list items = {0};
     SC_TRY(parse(m));
     m->vertices = sc_graph_nest_vertices(p, m->g->vertices.rel);

@@ -135,7 +135,7 @@ struct sc_error *sc_graph_grow(struct sc_graph *g) {
 /* ---- other IDs ---- */
 
 static struct sc_error *number_others(struct sc_graph *g, bool keeps_unknown) {
-    struct sc_planner *p = g->p;
+    struct sc_df_planner *p = g->p;
     struct sc_plan_rows counts;
     const struct sc_ast_rel *ids = keeps_unknown ? SC_QUERY(p, ALL_IDS, g->vertices.rel, g->edges.rel)
                                                  : SC_QUERY(p, "SELECT DISTINCT id FROM t0", g->vertices.rel);
@@ -184,7 +184,7 @@ static struct sc_error *read_keys(void *arg, const struct sc_native_batch *rows)
 }
 
 struct sc_error *sc_graph_find(struct sc_graph *g, const struct sc_ast_rel *ids, struct sc_graph_numbers *ret) {
-    struct sc_planner *p = &g->work;
+    struct sc_df_planner *p = &g->work;
     const struct sc_ast_rel *keys =
         g->is_integral ? SC_QUERY(p, "SELECT CAST(id AS BIGINT) FROM t0 ORDER BY pos", ids)
                        : SC_QUERY(p, "SELECT key FROM t0 LEFT JOIN t1 ON t0.id = t1.id ORDER BY pos", ids, g->keys.rel);
@@ -193,7 +193,7 @@ struct sc_error *sc_graph_find(struct sc_graph *g, const struct sc_ast_rel *ids,
 }
 
 struct sc_error *sc_graph_find_each(struct sc_graph *g, sc_tree_expr array, struct sc_graph_numbers *ret) {
-    struct sc_planner *p = &g->work;
+    struct sc_df_planner *p = &g->work;
     SC_TRY(sc_tree_error(g->p));
     const struct sc_ast_rel *row = sc_tree_project(p, NULL, SC_TREE_ARGS(sc_tree_alias(p, array, SC_STR("ids"))));
     return sc_graph_find(g, SC_QUERY(p, "SELECT posexplode(ids) AS (pos, id) FROM t0", row), ret);

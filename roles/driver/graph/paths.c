@@ -45,7 +45,7 @@ static struct sc_error *find_landmarks(struct sc_graph *g, sc_tree_expr array, b
 }
 
 static sc_tree_expr distinct_ids(const struct sc_graph *g, sc_tree_expr array) {
-    struct sc_planner *p = g->p;
+    struct sc_df_planner *p = g->p;
     sc_tree_expr id =
         sc_tree_cast(p, sc_tree_named(p, SC_STR("x")), g->is_integral ? sc_type_of(SC_T_LONG) : g->id_type);
     return SC_TEMPLATE(p, "array_distinct(array_compact(transform(:a, x -> :b)))", array, id);
@@ -81,7 +81,7 @@ struct sc_error *sc_graph_shortest_paths(struct sc_graph *g, sc_tree_expr landma
 
 static struct sc_error *measure_from(struct sc_graph *g, sc_tree_expr condition, enum sc_graph_direction direction,
                                      uint32_t **ret) {
-    struct sc_planner *p = &g->work;
+    struct sc_df_planner *p = &g->work;
     struct sc_graph_numbers sources;
     struct sc_graph_blocks blocks;
     struct sc_graph_rounds r = {0};
@@ -113,7 +113,7 @@ static const struct sc_ast_rel *join_paths(struct sc_graph *g, const struct sc_a
 /* Searching from both ends finds the vertices that are on a shortest path, so the joins meet no dead ends. */
 struct sc_error *sc_graph_bfs(struct sc_graph *g, sc_tree_expr from, sc_tree_expr to, int32_t max_length,
                               const struct sc_ast_rel **ret) {
-    struct sc_planner *p = g->p;
+    struct sc_df_planner *p = g->p;
     uint32_t *levels;
     uint32_t *remaining;
     uint64_t length = SC_GRAPH_NONE;

@@ -47,7 +47,7 @@ static void label_value(const struct sc_graph *g, const void *labels, uint32_t v
 
 struct sc_error *sc_graph_join_labels(struct sc_graph *g, const uint32_t *labels, const char *name, bool as_id,
                                       const struct sc_ast_rel **ret) {
-    struct sc_planner *p = g->p;
+    struct sc_df_planner *p = g->p;
     const struct sc_ast_rel *table;
     SC_TRY(sc_graph_table(g, "BIGINT", label_value, labels, &table));
     if (as_id && g->is_integral) {

@@ -6,20 +6,20 @@
 #define PIVOT_VALUES_DEFAULT 10000
 
 /* A key without its alias. An integer is a constant here, and not a position as in SQL. */
-static sc_tree_expr key_of(struct sc_planner *p, sc_tree_expr x) {
+static sc_tree_expr key_of(struct sc_df_planner *p, sc_tree_expr x) {
     if (x->kind == SC_A_ALIAS)
         x = x->args[0];
     return x->kind == SC_A_LITERAL && x->type->id == SC_T_INT ? sc_tree_cast(p, x, x->type) : x;
 }
 
-static struct sc_ast_group *groups_of(struct sc_planner *p, const sc_tree_expr *keys, size_t n, size_t spare) {
+static struct sc_ast_group *groups_of(struct sc_df_planner *p, const sc_tree_expr *keys, size_t n, size_t spare) {
     struct sc_ast_group *groups = SC_TREE_NEW(p, struct sc_ast_group, n + spare);
     for (size_t i = 0; groups && i < n; i++)
         groups[i] = (struct sc_ast_group){.kind = SC_G_EXPR, .expr = key_of(p, keys[i])};
     return groups;
 }
 
-static struct sc_error *grouping_sets(struct sc_planner *p, const Connect__Aggregate *m, struct sc_ast_group *ret) {
+static struct sc_error *grouping_sets(struct sc_df_planner *p, const Connect__Aggregate *m, struct sc_ast_group *ret) {
     struct sc_ast_group *sets = SC_NEW_N(p->a, struct sc_ast_group, m->n_grouping_sets);
     SC_TRY_ALLOC(sets);
     for (size_t i = 0; i < m->n_grouping_sets; i++) {
@@ -32,7 +32,7 @@ static struct sc_error *grouping_sets(struct sc_planner *p, const Connect__Aggre
     return NULL;
 }
 
-static struct sc_error *group(struct sc_planner *p, const Connect__Aggregate *m, const sc_tree_expr *keys,
+static struct sc_error *group(struct sc_df_planner *p, const Connect__Aggregate *m, const sc_tree_expr *keys,
                               struct sc_ast_select *s) {
     uint32_t n = (uint32_t)m->n_grouping_expressions;
     struct sc_ast_group *groups = groups_of(p, keys, n, 1);
@@ -56,7 +56,7 @@ static struct sc_error *group(struct sc_planner *p, const Connect__Aggregate *m,
 
 /* ---- pivot ---- */
 
-struct sc_error *sc_plan_pivot_values(struct sc_planner *p, const struct sc_ast_rel *from, sc_tree_expr column,
+struct sc_error *sc_plan_pivot_values(struct sc_df_planner *p, const struct sc_ast_rel *from, sc_tree_expr column,
                                       struct sc_tree_list *ret) {
     const char *said = sc_conf_get(sc_session_conf(p->session), "spark.sql.pivotMaxValues");
     long most = said ? SC_MIN(SC_MAX(strtol(said, NULL, 10), 0), INT32_MAX - 1) : PIVOT_VALUES_DEFAULT;
@@ -74,7 +74,7 @@ struct sc_error *sc_plan_pivot_values(struct sc_planner *p, const struct sc_ast_
     return NULL;
 }
 
-static struct sc_error *pivot(struct sc_planner *p, const Connect__Aggregate *m, struct sc_ast_rel *r) {
+static struct sc_error *pivot(struct sc_df_planner *p, const Connect__Aggregate *m, struct sc_ast_rel *r) {
     struct sc_tree_list values = {0};
     sc_tree_expr *column;
     if (!m->pivot)
@@ -94,7 +94,8 @@ static struct sc_error *pivot(struct sc_planner *p, const Connect__Aggregate *m,
     return NULL;
 }
 
-struct sc_error *sc_plan_aggregate(struct sc_planner *p, const Connect__Aggregate *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_aggregate(struct sc_df_planner *p, const Connect__Aggregate *m,
+                                   const struct sc_ast_rel **ret) {
     const struct sc_ast_rel *from;
     sc_tree_expr *keys;
     sc_tree_expr *aggregates;
@@ -136,7 +137,7 @@ static bool is_id(const struct sc_plan_input *ids, const struct sc_attr *column)
 }
 
 /* The ids, then the values; *ret_n_ids counts the columns that the ids have become. */
-static struct sc_error *unpivot_input(struct sc_planner *p, const Connect__Unpivot *m, struct sc_plan_input *ret,
+static struct sc_error *unpivot_input(struct sc_df_planner *p, const Connect__Unpivot *m, struct sc_plan_input *ret,
                                       uint32_t *ret_n_ids) {
     struct sc_plan_input in;
     struct sc_plan_input ids;
@@ -159,7 +160,7 @@ static struct sc_error *unpivot_input(struct sc_planner *p, const Connect__Unpiv
     return sc_plan_analyze(p, sc_tree_project(p, in.rel, items.v, items.n), ret);
 }
 
-struct sc_error *sc_plan_unpivot(struct sc_planner *p, const Connect__Unpivot *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_unpivot(struct sc_df_planner *p, const Connect__Unpivot *m, const struct sc_ast_rel **ret) {
     struct sc_plan_input in;
     struct sc_tree_list groups = {0};
     struct sc_str *value = SC_NEW(p->a, struct sc_str);

@@ -67,7 +67,7 @@ void sc_plan_cache_remember(struct sc_plan_cache *c, const struct sc_plan_digest
     *oldest = (struct recent){*d, sc_shared_ref(df), ++c->clock};
 }
 
-struct sc_error *sc_plan_find_kept(struct sc_planner *p, struct sc_str id, struct sc_dataframe **ret) {
+struct sc_error *sc_plan_find_kept(struct sc_df_planner *p, struct sc_str id, struct sc_dataframe **ret) {
     struct sc_plan_cache *c = p->cache->home;
     pthread_mutex_lock(&c->lock);
     *ret = sc_map_get(&c->kept, id);

@@ -9,7 +9,8 @@
 /* ---- names ---- */
 
 /* A name is SQL's spelling of one; what is not, like my-view, is taken as it is. `schema` may be NULL. */
-static struct sc_error *name_of(struct sc_planner *p, const char *schema, const char *text, struct sc_ast_name *ret) {
+static struct sc_error *name_of(struct sc_df_planner *p, const char *schema, const char *text,
+                                struct sc_ast_name *ret) {
     struct sc_str *parts = SC_TREE_NEW(p, struct sc_str, 3);
     struct sc_ast_name above = {0};
     SC_TRY(sc_tree_error(p));
@@ -30,12 +31,12 @@ static struct sc_error *name_of(struct sc_planner *p, const char *schema, const 
 
 /* ---- results ---- */
 
-static const struct sc_ast_rel *one_value(struct sc_planner *p, sc_tree_expr x) {
+static const struct sc_ast_rel *one_value(struct sc_df_planner *p, sc_tree_expr x) {
     return sc_tree_project(p, NULL, SC_TREE_ARGS(sc_tree_alias(p, x, SC_STR("value"))));
 }
 
 /* Makes the column `namespace` an array of its parts. */
-static struct sc_error *split_namespace(struct sc_planner *p, struct sc_plan_rows *rows) {
+static struct sc_error *split_namespace(struct sc_df_planner *p, struct sc_plan_rows *rows) {
     for (uint32_t c = 0; c < rows->schema.n; c++) {
         struct sc_field *f = &rows->schema.fields[c];
         if (!sc_str_eqc(f->name, "namespace"))
@@ -55,7 +56,7 @@ static struct sc_error *split_namespace(struct sc_planner *p, struct sc_plan_row
     return NULL;
 }
 
-static struct sc_error *describe(struct sc_planner *p, const struct sc_metadata_request *what,
+static struct sc_error *describe(struct sc_df_planner *p, const struct sc_metadata_request *what,
                                  const struct sc_ast_rel **ret) {
     struct sc_plan_rows rows;
     struct sc_result *r;
@@ -68,15 +69,15 @@ static struct sc_error *describe(struct sc_planner *p, const struct sc_metadata_
     return NULL;
 }
 
-static struct sc_error *list(struct sc_planner *p, enum sc_metadata_kind kind, const char *schema, const char *pattern,
-                             const struct sc_ast_rel **ret) {
+static struct sc_error *list(struct sc_df_planner *p, enum sc_metadata_kind kind, const char *schema,
+                             const char *pattern, const struct sc_ast_rel **ret) {
     struct sc_metadata_request what = {.kind = kind, .pattern = {pattern, pattern ? strlen(pattern) : 0}};
     if (schema)
         SC_TRY(name_of(p, NULL, schema, &what.name));
     return describe(p, &what, ret);
 }
 
-static struct sc_error *get(struct sc_planner *p, enum sc_metadata_kind kind, const char *schema, const char *name,
+static struct sc_error *get(struct sc_df_planner *p, enum sc_metadata_kind kind, const char *schema, const char *name,
                             const struct sc_ast_rel **ret) {
     struct sc_metadata_request what = {.kind = kind};
     SC_TRY(name_of(p, schema, name, &what.name));
@@ -89,7 +90,7 @@ static bool is_absence(const struct sc_error *e) {
 }
 
 /* True if the operation that returned e found its object. */
-static struct sc_error *was_found(struct sc_planner *p, struct sc_error *e, const struct sc_ast_rel **ret) {
+static struct sc_error *was_found(struct sc_df_planner *p, struct sc_error *e, const struct sc_ast_rel **ret) {
     if (e && !is_absence(e))
         return e;
     *ret = one_value(p, sc_tree_bool(p, !e));
@@ -100,7 +101,7 @@ static struct sc_error *was_found(struct sc_planner *p, struct sc_error *e, cons
 /* ---- statements ---- */
 
 /* Runs `s` on the object that `text` names; `name` is the member of `s` for it, or NULL. */
-static struct sc_error *run(struct sc_planner *p, struct sc_ast_statement *s, struct sc_ast_name *name,
+static struct sc_error *run(struct sc_df_planner *p, struct sc_ast_statement *s, struct sc_ast_name *name,
                             const char *text, const struct sc_ast_rel **ret) {
     struct sc_plan_rows rows;
     struct sc_result *r;
@@ -120,19 +121,19 @@ static struct sc_error *run(struct sc_planner *p, struct sc_ast_statement *s, st
     return e;
 }
 
-static struct sc_error *use(struct sc_planner *p, enum sc_ast_object what, const char *name,
+static struct sc_error *use(struct sc_df_planner *p, enum sc_ast_object what, const char *name,
                             const struct sc_ast_rel **ret) {
     struct sc_ast_statement s = {.kind = SC_S_USE, .use.what = (uint8_t)what};
     return run(p, &s, &s.use.name, name, ret);
 }
 
-static struct sc_error *show(struct sc_planner *p, enum sc_ast_object what, const char *table, bool as_serde,
+static struct sc_error *show(struct sc_df_planner *p, enum sc_ast_object what, const char *table, bool as_serde,
                              const struct sc_ast_rel **ret) {
     struct sc_ast_statement s = {.kind = SC_S_SHOW, .show = {.what = (uint8_t)what, .as_serde = as_serde}};
     return run(p, &s, &s.show.name, table, ret);
 }
 
-static struct sc_error *list_catalogs(struct sc_planner *p, const char *pattern, const struct sc_ast_rel **ret) {
+static struct sc_error *list_catalogs(struct sc_df_planner *p, const char *pattern, const struct sc_ast_rel **ret) {
     struct sc_ast_statement s = {.kind = SC_S_SHOW, .show = {.what = SC_O_CATALOG, .has_pattern = pattern != NULL}};
     const struct sc_ast_rel *names;
     if (pattern)
@@ -144,7 +145,7 @@ static struct sc_error *list_catalogs(struct sc_planner *p, const char *pattern,
     return NULL;
 }
 
-static struct sc_error *drop_temporary_view(struct sc_planner *p, const char *text, const struct sc_ast_rel **ret) {
+static struct sc_error *drop_temporary_view(struct sc_df_planner *p, const char *text, const struct sc_ast_rel **ret) {
     struct sc_ast_name name;
     SC_TRY(name_of(p, NULL, text, &name));
     bool dropped = (text && sc_session_drop_view(p->session, sc_str_c(text))) ||
@@ -154,13 +155,13 @@ static struct sc_error *drop_temporary_view(struct sc_planner *p, const char *te
     return NULL;
 }
 
-static struct sc_error *drop_global_view(struct sc_planner *p, const char *text, const struct sc_ast_rel **ret) {
+static struct sc_error *drop_global_view(struct sc_df_planner *p, const char *text, const struct sc_ast_rel **ret) {
     struct sc_ast_statement s = {.kind = SC_S_DROP, .is_of_catalog_api = true, .drop.what = SC_O_VIEW};
     SC_TRY(name_of(p, SC_GLOBAL_TEMP, text, &s.drop.name));
     return was_found(p, run(p, &s, NULL, text, ret), ret);
 }
 
-static struct sc_error *create_schema(struct sc_planner *p, const Connect__CreateDatabase *m,
+static struct sc_error *create_schema(struct sc_df_planner *p, const Connect__CreateDatabase *m,
                                       const struct sc_ast_rel **ret) {
     struct sc_ast_statement s = {.kind = SC_S_CREATE_SCHEMA, .create.if_not_exists = m->if_not_exists};
     struct sc_plan_options properties = {0};
@@ -173,7 +174,7 @@ static struct sc_error *create_schema(struct sc_planner *p, const Connect__Creat
     return run(p, &s, &s.create.name, m->db_name, ret);
 }
 
-static struct sc_error *declare_columns(struct sc_planner *p, const Connect__DataType *m, struct sc_ast_create *c) {
+static struct sc_error *declare_columns(struct sc_df_planner *p, const Connect__DataType *m, struct sc_ast_create *c) {
     const struct sc_type *schema;
     SC_TRY(sc_plan_type(p, m, &schema));
     if (schema->id != SC_T_STRUCT)
@@ -192,7 +193,7 @@ static struct sc_error *declare_columns(struct sc_planner *p, const Connect__Dat
 
 /* The client keeps this relation as the DataFrame of the new table and sends it again with every use. So the session
  * remembers, by an empty DataFrame under its plan ID, that it has run. */
-static struct sc_error *create_table(struct sc_planner *p, const Connect__CreateTable *m,
+static struct sc_error *create_table(struct sc_df_planner *p, const Connect__CreateTable *m,
                                      const struct sc_plan_options *options, const struct sc_ast_rel **ret) {
     struct sc_ast_statement s = {.kind = SC_S_CREATE_TABLE,
                                  .create = {.options = options->v, .n_options = (uint32_t)options->n}};
@@ -221,7 +222,7 @@ static struct sc_error *create_table(struct sc_planner *p, const Connect__Create
     return NULL;
 }
 
-static struct sc_error *create(struct sc_planner *p, const Connect__Catalog *m, const struct sc_ast_rel **ret) {
+static struct sc_error *create(struct sc_df_planner *p, const Connect__Catalog *m, const struct sc_ast_rel **ret) {
     struct sc_plan_options options = {0};
     if (m->cat_type_case == OPERATION(CREATE_TABLE)) {
         SC_PLAN_OPTIONS(p, &options, m->create_table->options, m->create_table->n_options);
@@ -234,7 +235,7 @@ static struct sc_error *create(struct sc_planner *p, const Connect__Catalog *m, 
     return create_table(p, &same, &options, ret);
 }
 
-static struct sc_error *drop(struct sc_planner *p, const Connect__Catalog *m, const struct sc_ast_rel **ret) {
+static struct sc_error *drop(struct sc_df_planner *p, const Connect__Catalog *m, const struct sc_ast_rel **ret) {
     struct sc_ast_statement s = {.kind = SC_S_DROP};
     const char *name;
     if (m->cat_type_case == OPERATION(DROP_TABLE)) {
@@ -255,7 +256,8 @@ static struct sc_error *drop(struct sc_planner *p, const Connect__Catalog *m, co
     return run(p, &s, &s.drop.name, name, ret);
 }
 
-static struct sc_error *cache_table(struct sc_planner *p, const Connect__CacheTable *m, const struct sc_ast_rel **ret) {
+static struct sc_error *cache_table(struct sc_df_planner *p, const Connect__CacheTable *m,
+                                    const struct sc_ast_rel **ret) {
     struct sc_storage_level level = {0};
     struct sc_ast_name name;
     SC_TRY(name_of(p, NULL, m->table_name, &name));
@@ -265,7 +267,7 @@ static struct sc_error *cache_table(struct sc_planner *p, const Connect__CacheTa
     return NULL;
 }
 
-static struct sc_error *is_cached(struct sc_planner *p, const char *table, const struct sc_ast_rel **ret) {
+static struct sc_error *is_cached(struct sc_df_planner *p, const char *table, const struct sc_ast_rel **ret) {
     struct sc_ast_name name;
     bool cached;
     SC_TRY(name_of(p, NULL, table, &name));
@@ -276,7 +278,7 @@ static struct sc_error *is_cached(struct sc_planner *p, const char *table, const
 
 /* ---- the operations ---- */
 
-static struct sc_error *maintain(struct sc_planner *p, const Connect__Catalog *m, const struct sc_ast_rel **ret) {
+static struct sc_error *maintain(struct sc_df_planner *p, const Connect__Catalog *m, const struct sc_ast_rel **ret) {
     struct sc_ast_statement s;
     switch (m->cat_type_case) {
     case OPERATION(RECOVER_PARTITIONS):
@@ -310,7 +312,7 @@ static struct sc_error *maintain(struct sc_planner *p, const Connect__Catalog *m
     }
 }
 
-static struct sc_error *change(struct sc_planner *p, const Connect__Catalog *m, const struct sc_ast_rel **ret) {
+static struct sc_error *change(struct sc_df_planner *p, const Connect__Catalog *m, const struct sc_ast_rel **ret) {
     switch (m->cat_type_case) {
     case OPERATION(SET_CURRENT_CATALOG):
         return use(p, SC_O_CATALOG, m->set_current_catalog->catalog_name, ret);
@@ -334,7 +336,7 @@ static struct sc_error *change(struct sc_planner *p, const Connect__Catalog *m, 
     }
 }
 
-struct sc_error *sc_plan_catalog(struct sc_planner *p, const Connect__Catalog *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_catalog(struct sc_df_planner *p, const Connect__Catalog *m, const struct sc_ast_rel **ret) {
     switch (m->cat_type_case) {
     case OPERATION(CURRENT_CATALOG):
         *ret = one_value(p, sc_tree_string(p, SC_STR(SC_CATALOG_NAME)));
@@ -382,7 +384,8 @@ struct sc_error *sc_plan_catalog(struct sc_planner *p, const Connect__Catalog *m
 
 #define REPLICATION_MAX 39 /* as in Spark */
 
-struct sc_error *sc_connect_level(struct sc_planner *p, const Connect__StorageLevel *m, struct sc_storage_level *ret) {
+struct sc_error *sc_connect_level(struct sc_df_planner *p, const Connect__StorageLevel *m,
+                                  struct sc_storage_level *ret) {
     if (!m)
         return sc_storage_level_parse(sc_session_conf(p->session), SC_STR(""), ret);
     if (m->replication < 0 || m->replication > REPLICATION_MAX)

@@ -2,7 +2,7 @@
 #include "roles/driver/compiler/analyzer/analyzer.h"
 #include "step.h"
 
-struct sc_error *sc_plan_columns(struct sc_planner *p, const struct sc_plan_input *in, const char *const *names,
+struct sc_error *sc_plan_columns(struct sc_df_planner *p, const struct sc_plan_input *in, const char *const *names,
                                  size_t n, struct sc_plan_input *ret) {
     struct sc_tree_list items = {0};
     for (size_t i = 0; i < n; i++) {
@@ -17,7 +17,7 @@ struct sc_error *sc_plan_columns(struct sc_planner *p, const struct sc_plan_inpu
 }
 
 /* A column stays the same attribute only if its name is the schema's own string. */
-static struct sc_error *renamed(struct sc_planner *p, const struct sc_plan_input *in, const struct sc_str *names,
+static struct sc_error *renamed(struct sc_df_planner *p, const struct sc_plan_input *in, const struct sc_str *names,
                                 const struct sc_ast_rel **ret) {
     struct sc_tree_list items = {0};
     for (uint32_t i = 0; i < in->schema->n; i++) {
@@ -29,13 +29,14 @@ static struct sc_error *renamed(struct sc_planner *p, const struct sc_plan_input
 }
 
 /* An input that refers to an outer query has no schema until that query is analyzed. */
-static struct sc_error *maybe_correlated(struct sc_planner *p, const Connect__Relation *r, struct sc_plan_input *ret) {
+static struct sc_error *maybe_correlated(struct sc_df_planner *p, const Connect__Relation *r,
+                                         struct sc_plan_input *ret) {
     struct sc_dataframe *df;
     SC_TRY(sc_plan_relation(p, r, &df));
     return sc_plan_use(p, df, ret);
 }
 
-static struct sc_error *aliased(struct sc_planner *p, const Connect__ToDF *m, const struct sc_ast_rel *from,
+static struct sc_error *aliased(struct sc_df_planner *p, const Connect__ToDF *m, const struct sc_ast_rel *from,
                                 const struct sc_ast_rel **ret) {
     struct sc_ast_rel *all = sc_tree_filter(p, from, NULL);
     struct sc_str *names = SC_TREE_NEW(p, struct sc_str, m->n_column_names);
@@ -47,7 +48,7 @@ static struct sc_error *aliased(struct sc_planner *p, const Connect__ToDF *m, co
     return NULL;
 }
 
-struct sc_error *sc_plan_to_df(struct sc_planner *p, const Connect__ToDF *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_to_df(struct sc_df_planner *p, const Connect__ToDF *m, const struct sc_ast_rel **ret) {
     struct sc_plan_input in;
     SC_TRY(maybe_correlated(p, m->input, &in));
     if (!in.df->resolved)
@@ -62,12 +63,12 @@ struct sc_error *sc_plan_to_df(struct sc_planner *p, const Connect__ToDF *m, con
     return renamed(p, &in, names, ret);
 }
 
-static void rename_one(const struct sc_planner *p, const char *from, const char *to, struct sc_str *name) {
+static void rename_one(const struct sc_df_planner *p, const char *from, const char *to, struct sc_str *name) {
     if (sc_tree_same_name(p, *name, sc_str_c(from)))
         *name = sc_str_c(to);
 }
 
-struct sc_error *sc_plan_rename(struct sc_planner *p, const Connect__WithColumnsRenamed *m,
+struct sc_error *sc_plan_rename(struct sc_df_planner *p, const Connect__WithColumnsRenamed *m,
                                 const struct sc_ast_rel **ret) {
     struct sc_plan_input in;
     SC_TRY(sc_plan_input(p, m->input, &in));
@@ -83,7 +84,7 @@ struct sc_error *sc_plan_rename(struct sc_planner *p, const Connect__WithColumns
     return renamed(p, &in, names, ret);
 }
 
-struct sc_error *sc_plan_with_columns(struct sc_planner *p, const Connect__WithColumns *m,
+struct sc_error *sc_plan_with_columns(struct sc_df_planner *p, const Connect__WithColumns *m,
                                       const struct sc_ast_rel **ret) {
     struct sc_plan_input in;
     uint32_t n = (uint32_t)m->n_aliases;
@@ -118,8 +119,8 @@ bool sc_plan_mark_column(const struct sc_plan_input *in, const struct sc_plan_in
 }
 
 /* A column that does not resolve drops nothing. */
-static struct sc_error *mark_dropped(struct sc_planner *p, const struct sc_plan_input *in, const Connect__Expression *m,
-                                     bool *dropped) {
+static struct sc_error *mark_dropped(struct sc_df_planner *p, const struct sc_plan_input *in,
+                                     const Connect__Expression *m, bool *dropped) {
     struct sc_plan_input probe;
     sc_tree_expr x;
     SC_TRY(sc_plan_expr(p, m, &x));
@@ -138,7 +139,7 @@ static struct sc_error *mark_dropped(struct sc_planner *p, const struct sc_plan_
     return NULL;
 }
 
-struct sc_error *sc_plan_drop(struct sc_planner *p, const Connect__Drop *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_drop(struct sc_df_planner *p, const Connect__Drop *m, const struct sc_ast_rel **ret) {
     struct sc_plan_input in;
     struct sc_tree_list items = {0};
     SC_TRY(sc_plan_input(p, m->input, &in));
@@ -158,10 +159,10 @@ struct sc_error *sc_plan_drop(struct sc_planner *p, const Connect__Drop *m, cons
 
 /* ---- to() ---- */
 
-static struct sc_error *check_fields(struct sc_planner *p, const struct sc_field *from, uint32_t n_from,
+static struct sc_error *check_fields(struct sc_df_planner *p, const struct sc_field *from, uint32_t n_from,
                                      const struct sc_type *to);
 
-static struct sc_error *check_field(struct sc_planner *p, const struct sc_field *from, const struct sc_field *to,
+static struct sc_error *check_field(struct sc_df_planner *p, const struct sc_field *from, const struct sc_field *to,
                                     struct sc_str column) {
     const char *name = SC_F("`" SC_STR_FMT "`", SC_STR_ARG(column));
     if (from->nullable && !to->nullable)
@@ -179,7 +180,7 @@ static struct sc_error *check_field(struct sc_planner *p, const struct sc_field 
                   {"expectedType", SC_F("\"%s\"", sc_type_sql(&p->scratch, to->type))});
 }
 
-static struct sc_error *check_fields(struct sc_planner *p, const struct sc_field *from, uint32_t n_from,
+static struct sc_error *check_fields(struct sc_df_planner *p, const struct sc_field *from, uint32_t n_from,
                                      const struct sc_type *to) {
     for (uint32_t i = 0; i < to->n_fields; i++) {
         const struct sc_field *wanted = &to->fields[i];
@@ -196,7 +197,7 @@ static struct sc_error *check_fields(struct sc_planner *p, const struct sc_field
     return NULL;
 }
 
-struct sc_error *sc_plan_to_schema(struct sc_planner *p, const Connect__ToSchema *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_to_schema(struct sc_df_planner *p, const Connect__ToSchema *m, const struct sc_ast_rel **ret) {
     struct sc_plan_input in;
     struct sc_tree_list items = {0};
     const struct sc_type *to;

@@ -1,14 +1,15 @@
 /* Matching columns and fields by name, for unionByName() and to(). */
 #include "step.h"
 
-uint32_t sc_plan_find_field(const struct sc_planner *p, const struct sc_field *fields, uint32_t n, struct sc_str name) {
+uint32_t sc_plan_find_field(const struct sc_df_planner *p, const struct sc_field *fields, uint32_t n,
+                            struct sc_str name) {
     uint32_t i = 0;
     while (i < n && !sc_tree_same_name(p, fields[i].name, name))
         i++;
     return i;
 }
 
-struct sc_error *sc_plan_no_column(struct sc_planner *p, const struct sc_schema *s, struct sc_str name) {
+struct sc_error *sc_plan_no_column(struct sc_df_planner *p, const struct sc_schema *s, struct sc_str name) {
     struct sc_buf names = {0};
     for (uint32_t i = 0; i < s->n; i++)
         sc_put_fmt(&names, "%s" SC_STR_FMT, i ? ", " : "", SC_STR_ARG(s->fields[i].name));
@@ -20,7 +21,7 @@ struct sc_error *sc_plan_no_column(struct sc_planner *p, const struct sc_schema 
     return e;
 }
 
-struct sc_error *sc_plan_check_distinct(struct sc_planner *p, const struct sc_field *fields, uint32_t n) {
+struct sc_error *sc_plan_check_distinct(struct sc_df_planner *p, const struct sc_field *fields, uint32_t n) {
     for (uint32_t i = 1; i < n; i++)
         if (sc_plan_find_field(p, fields, i, fields[i].name) < i)
             return SC_ERR(COLUMN_EXISTS, {"columnName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(fields[i].name))});
@@ -39,7 +40,7 @@ static bool conforms(const struct sc_type *from, const struct sc_type *to) {
     return true;
 }
 
-static sc_tree_expr conform_struct(struct sc_planner *p, sc_tree_expr x, bool nullable, const struct sc_type *from,
+static sc_tree_expr conform_struct(struct sc_df_planner *p, sc_tree_expr x, bool nullable, const struct sc_type *from,
                                    const struct sc_type *to) {
     struct sc_tree_list args = {0};
     for (uint32_t i = 0; i < to->n_fields; i++) {
@@ -59,7 +60,7 @@ static sc_tree_expr conform_struct(struct sc_planner *p, sc_tree_expr x, bool nu
     return nullable ? SC_CASE(p, SC_CALL(p, "isnotnull", x), made) : made;
 }
 
-static sc_tree_expr conform_elements(struct sc_planner *p, sc_tree_expr array, const struct sc_field *from,
+static sc_tree_expr conform_elements(struct sc_df_planner *p, sc_tree_expr array, const struct sc_field *from,
                                      const struct sc_type *to) {
     sc_tree_expr element = sc_tree_named(p, SC_STR("element"));
     struct sc_ast_expr *each =
@@ -69,7 +70,7 @@ static sc_tree_expr conform_elements(struct sc_planner *p, sc_tree_expr array, c
     return SC_CALL(p, "transform", array, each);
 }
 
-sc_tree_expr sc_plan_conform(struct sc_planner *p, sc_tree_expr x, bool nullable, const struct sc_type *from,
+sc_tree_expr sc_plan_conform(struct sc_df_planner *p, sc_tree_expr x, bool nullable, const struct sc_type *from,
                              const struct sc_type *to) {
     if (conforms(from, to))
         return x;

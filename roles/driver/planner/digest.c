@@ -30,9 +30,9 @@ static size_t member_size(ProtobufCType type) {
     }
 }
 
-static struct sc_error *digest_message(struct sc_planner *p, const ProtobufCMessage *m, struct sc_plan_digest *ret);
+static struct sc_error *digest_message(struct sc_df_planner *p, const ProtobufCMessage *m, struct sc_plan_digest *ret);
 
-static struct sc_error *mix_member(struct sc_planner *p, const ProtobufCFieldDescriptor *f, const void *member,
+static struct sc_error *mix_member(struct sc_df_planner *p, const ProtobufCFieldDescriptor *f, const void *member,
                                    struct sc_plan_digest *d) {
     if (f->type == PROTOBUF_C_TYPE_MESSAGE) {
         struct sc_plan_digest inner;
@@ -63,7 +63,7 @@ static struct sc_str key_of(const ProtobufCMessage *const *m) {
     return (struct sc_str){(const char *)m, sizeof(void *)};
 }
 
-static struct sc_error *digest_message(struct sc_planner *p, const ProtobufCMessage *m, struct sc_plan_digest *ret) {
+static struct sc_error *digest_message(struct sc_df_planner *p, const ProtobufCMessage *m, struct sc_plan_digest *ret) {
     const char *base = (const char *)m;
     *ret = (struct sc_plan_digest){{0}};
     for (unsigned i = 0; i < m->descriptor->n_fields; i++) {
@@ -86,7 +86,8 @@ static struct sc_error *digest_message(struct sc_planner *p, const ProtobufCMess
     return NULL;
 }
 
-struct sc_error *sc_plan_digest(struct sc_planner *p, const Connect__Relation *r, const struct sc_plan_digest **ret) {
+struct sc_error *sc_plan_digest(struct sc_df_planner *p, const Connect__Relation *r,
+                                const struct sc_plan_digest **ret) {
     const ProtobufCMessage *m = &r->base;
     struct sc_plan_digest unused;
     if (!sc_map_get(&p->digests, key_of(&m)))

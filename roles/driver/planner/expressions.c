@@ -1,7 +1,7 @@
 /* Expressions, but for literals and function calls. */
 #include "step.h"
 
-struct sc_error *sc_plan_name(struct sc_planner *p, const char *text, struct sc_ast_name *ret) {
+struct sc_error *sc_plan_name(struct sc_df_planner *p, const char *text, struct sc_ast_name *ret) {
     SC_VEC(struct sc_str) parts = {0};
     char *copy = sc_arena_strdup(p->a, text ? text : "");
     SC_TRY_ALLOC(copy);
@@ -25,7 +25,7 @@ struct sc_error *sc_plan_name(struct sc_planner *p, const char *text, struct sc_
     return NULL;
 }
 
-static struct sc_error *copy_names(struct sc_planner *p, char *const *names, size_t n, struct sc_ast_name *ret) {
+static struct sc_error *copy_names(struct sc_df_planner *p, char *const *names, size_t n, struct sc_ast_name *ret) {
     struct sc_str *parts = SC_NEW_N(p->a, struct sc_str, n);
     SC_TRY_ALLOC(parts);
     if (!n)
@@ -36,7 +36,7 @@ static struct sc_error *copy_names(struct sc_planner *p, char *const *names, siz
     return NULL;
 }
 
-static struct sc_error *new_node(struct sc_planner *p, enum sc_ast_expr_kind kind, const Connect__Expression *child,
+static struct sc_error *new_node(struct sc_df_planner *p, enum sc_ast_expr_kind kind, const Connect__Expression *child,
                                  struct sc_ast_expr **ret) {
     sc_tree_expr arg = NULL;
     bool is_leaf = kind == SC_A_COLUMN || kind == SC_A_STAR;
@@ -48,14 +48,14 @@ static struct sc_error *new_node(struct sc_planner *p, enum sc_ast_expr_kind kin
 
 /* ---- names ---- */
 
-static struct sc_error *attribute(struct sc_planner *p, const Connect__Expression__UnresolvedAttribute *m,
+static struct sc_error *attribute(struct sc_df_planner *p, const Connect__Expression__UnresolvedAttribute *m,
                                   struct sc_ast_expr **ret) {
     SC_TRY(new_node(p, SC_A_COLUMN, NULL, ret));
     SC_TRY(sc_plan_name(p, m->unparsed_identifier, &(*ret)->name));
     return m->has_plan_id ? sc_plan_column_owner(p, m->plan_id, *ret) : NULL;
 }
 
-static struct sc_error *star(struct sc_planner *p, const Connect__Expression__UnresolvedStar *m,
+static struct sc_error *star(struct sc_df_planner *p, const Connect__Expression__UnresolvedStar *m,
                              struct sc_ast_expr **ret) {
     SC_TRY(new_node(p, SC_A_STAR, NULL, ret));
     if (!m->unparsed_target)
@@ -68,7 +68,7 @@ static struct sc_error *star(struct sc_planner *p, const Connect__Expression__Un
 }
 
 /* `pattern` or table.`pattern`; anything else is a plain name. */
-static struct sc_error *regex(struct sc_planner *p, const Connect__Expression__UnresolvedRegex *m,
+static struct sc_error *regex(struct sc_df_planner *p, const Connect__Expression__UnresolvedRegex *m,
                               struct sc_ast_expr **ret) {
     struct sc_str text = sc_str_c(m->col_name);
     const char *open = text.n > 2 && text.p[text.n - 1] == '`' ? strchr(text.p, '`') : NULL;
@@ -86,7 +86,7 @@ static struct sc_error *regex(struct sc_planner *p, const Connect__Expression__U
     return at ? sc_plan_name(p, sc_tree_copy(p, sc_str_sub(text, 0, at - 1)).p, &(*ret)->name) : NULL;
 }
 
-struct sc_error *sc_plan_alias_expr(struct sc_planner *p, const Connect__Expression__Alias *m, sc_tree_expr *ret) {
+struct sc_error *sc_plan_alias_expr(struct sc_df_planner *p, const Connect__Expression__Alias *m, sc_tree_expr *ret) {
     struct sc_ast_expr *x;
     SC_TRY(new_node(p, SC_A_ALIAS, m->expr, &x));
     SC_TRY(copy_names(p, m->name, m->n_name, &x->name));
@@ -107,7 +107,7 @@ struct sc_error *sc_plan_alias_expr(struct sc_planner *p, const Connect__Express
     return sc_plan_metadata(p, m->metadata, declared);
 }
 
-static struct sc_error *lambda(struct sc_planner *p, const Connect__Expression__LambdaFunction *m,
+static struct sc_error *lambda(struct sc_df_planner *p, const Connect__Expression__LambdaFunction *m,
                                struct sc_ast_expr **ret) {
     char **names = SC_NEW_N(&p->scratch, char *, m->n_arguments);
     SC_TRY_ALLOC(names);
@@ -122,7 +122,7 @@ static struct sc_error *lambda(struct sc_planner *p, const Connect__Expression__
 
 /* ---- casts ---- */
 
-static struct sc_error *cast(struct sc_planner *p, const Connect__Expression__Cast *m, struct sc_ast_expr **ret) {
+static struct sc_error *cast(struct sc_df_planner *p, const Connect__Expression__Cast *m, struct sc_ast_expr **ret) {
     bool ansi = sc_conf_bool(sc_session_conf(p->session), SC_K_ANSI_ENABLED);
     if (m->eval_mode == (ansi ? CONNECT__EXPRESSION__CAST__EVAL_MODE__EVAL_MODE_LEGACY
                               : CONNECT__EXPRESSION__CAST__EVAL_MODE__EVAL_MODE_ANSI))
@@ -136,7 +136,7 @@ static struct sc_error *cast(struct sc_planner *p, const Connect__Expression__Ca
 
 /* ---- windows ---- */
 
-struct sc_error *sc_plan_sort_keys(struct sc_planner *p, Connect__Expression__SortOrder *const *m, size_t n,
+struct sc_error *sc_plan_sort_keys(struct sc_df_planner *p, Connect__Expression__SortOrder *const *m, size_t n,
                                    struct sc_ast_sort **ret) {
     SC_TRY_ALLOC(*ret = SC_NEW_N(p->a, struct sc_ast_sort, n));
     for (size_t i = 0; i < n; i++) {
@@ -151,7 +151,7 @@ struct sc_error *sc_plan_sort_keys(struct sc_planner *p, Connect__Expression__So
 }
 
 /* A client gives distances to the following rows, and negative ones to the preceding rows. */
-static struct sc_error *bound(struct sc_planner *p, const Connect__Expression__Window__WindowFrame__FrameBoundary *m,
+static struct sc_error *bound(struct sc_df_planner *p, const Connect__Expression__Window__WindowFrame__FrameBoundary *m,
                               enum sc_bound_kind unbounded, struct sc_ast_bound *ret) {
     if (!m || !m->boundary_case)
         return sc_plan_invalid("a window frame lacks a bound");
@@ -172,7 +172,7 @@ static struct sc_error *bound(struct sc_planner *p, const Connect__Expression__W
     return NULL;
 }
 
-static struct sc_error *window_spec(struct sc_planner *p, const Connect__Expression__Window *m,
+static struct sc_error *window_spec(struct sc_df_planner *p, const Connect__Expression__Window *m,
                                     struct sc_ast_window *ret, uint32_t *ret_depth) {
     sc_tree_expr *partition;
     struct sc_ast_sort *order;
@@ -194,7 +194,8 @@ static struct sc_error *window_spec(struct sc_planner *p, const Connect__Express
     return bound(p, m->frame_spec->upper, SC_BOUND_UNBOUNDED_FOLLOWING, &ret->end);
 }
 
-static struct sc_error *window(struct sc_planner *p, const Connect__Expression__Window *m, struct sc_ast_expr **ret) {
+static struct sc_error *window(struct sc_df_planner *p, const Connect__Expression__Window *m,
+                               struct sc_ast_expr **ret) {
     struct sc_ast_window *over = SC_NEW(p->a, struct sc_ast_window);
     const Connect__Expression *function = m->window_function;
     sc_tree_expr x;
@@ -216,7 +217,7 @@ static struct sc_error *window(struct sc_planner *p, const Connect__Expression__
 
 /* ---- subqueries ---- */
 
-static struct sc_error *subquery_of(struct sc_planner *p, int64_t plan_id, const struct sc_ast_query **ret) {
+static struct sc_error *subquery_of(struct sc_df_planner *p, int64_t plan_id, const struct sc_ast_query **ret) {
     const uint64_t id = (uint64_t)plan_id;
     const struct sc_ast_rel *rel;
     Connect__Relation *r = sc_map_remove(&p->references, sc_map_key_u64(&id)); /* so that it cannot include itself */
@@ -234,7 +235,7 @@ static struct sc_error *subquery_of(struct sc_planner *p, int64_t plan_id, const
     return NULL;
 }
 
-static struct sc_error *table_argument(struct sc_planner *p, const Connect__SubqueryExpression__TableArgOptions *m,
+static struct sc_error *table_argument(struct sc_df_planner *p, const Connect__SubqueryExpression__TableArgOptions *m,
                                        struct sc_ast_expr **ret) {
     struct sc_ast_more *more = SC_NEW(p->a, struct sc_ast_more);
     struct sc_ast_window *layout = SC_NEW(p->a, struct sc_ast_window);
@@ -259,7 +260,8 @@ static struct sc_error *table_argument(struct sc_planner *p, const Connect__Subq
     return NULL;
 }
 
-static struct sc_error *subquery(struct sc_planner *p, const Connect__SubqueryExpression *m, struct sc_ast_expr **ret) {
+static struct sc_error *subquery(struct sc_df_planner *p, const Connect__SubqueryExpression *m,
+                                 struct sc_ast_expr **ret) {
     sc_tree_expr *values;
     SC_TRY(sc_plan_exprs(p, m->in_subquery_values, m->n_in_subquery_values, &values));
     sc_tree_expr left =
@@ -287,7 +289,7 @@ static struct sc_error *subquery(struct sc_planner *p, const Connect__SubqueryEx
 
 /* ---- all kinds ---- */
 
-static struct sc_error *extract(struct sc_planner *p, const Connect__Expression__UnresolvedExtractValue *m,
+static struct sc_error *extract(struct sc_df_planner *p, const Connect__Expression__UnresolvedExtractValue *m,
                                 struct sc_ast_expr **ret) {
     sc_tree_expr *args;
     SC_TRY(sc_plan_exprs(p, (Connect__Expression *const[]){m->child, m->extraction}, 2, &args));
@@ -295,7 +297,7 @@ static struct sc_error *extract(struct sc_planner *p, const Connect__Expression_
     return NULL;
 }
 
-static struct sc_error *update_fields(struct sc_planner *p, const Connect__Expression__UpdateFields *m,
+static struct sc_error *update_fields(struct sc_df_planner *p, const Connect__Expression__UpdateFields *m,
                                       struct sc_ast_expr **ret) {
     struct sc_ast_expr *path;
     sc_tree_expr args[3] = {0};
@@ -309,7 +311,8 @@ static struct sc_error *update_fields(struct sc_planner *p, const Connect__Expre
     return NULL;
 }
 
-static struct sc_error *call_function(struct sc_planner *p, const Connect__CallFunction *m, struct sc_ast_expr **ret) {
+static struct sc_error *call_function(struct sc_df_planner *p, const Connect__CallFunction *m,
+                                      struct sc_ast_expr **ret) {
     sc_tree_expr *args;
     SC_TRY(sc_plan_exprs(p, m->arguments, m->n_arguments, &args));
     *ret = sc_tree_node(p, SC_A_CALL, args, m->n_arguments);
@@ -326,7 +329,7 @@ static struct sc_error *unsupported(const Connect__Expression *m) {
     return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("the expression %s", f->name)});
 }
 
-static struct sc_error *node(struct sc_planner *p, const Connect__Expression *m, struct sc_ast_expr **ret) {
+static struct sc_error *node(struct sc_df_planner *p, const Connect__Expression *m, struct sc_ast_expr **ret) {
     switch (m->expr_type_case) {
     case CONNECT__EXPRESSION__EXPR_TYPE_UNRESOLVED_ATTRIBUTE:
         return attribute(p, m->unresolved_attribute, ret);
@@ -362,7 +365,7 @@ static struct sc_error *node(struct sc_planner *p, const Connect__Expression *m,
     }
 }
 
-static struct sc_error *expression(struct sc_planner *p, const Connect__Expression *m, sc_tree_expr *ret) {
+static struct sc_error *expression(struct sc_df_planner *p, const Connect__Expression *m, sc_tree_expr *ret) {
     struct sc_ast_expr *x = NULL;
     if (!m)
         return sc_plan_invalid("an expression is missing");
@@ -387,7 +390,7 @@ static struct sc_error *expression(struct sc_planner *p, const Connect__Expressi
     return sc_tree_error(p);
 }
 
-struct sc_error *sc_plan_expr(struct sc_planner *p, const Connect__Expression *m, sc_tree_expr *ret) {
+struct sc_error *sc_plan_expr(struct sc_df_planner *p, const Connect__Expression *m, sc_tree_expr *ret) {
     SC_TRY(expression(p, m, ret));
     const Connect__Origin *origin = m->common ? m->common->origin : NULL;
     if (!p->place_of || !origin || origin->function_case != CONNECT__ORIGIN__FUNCTION_PYTHON_ORIGIN || (*ret)->at.set)
@@ -400,7 +403,7 @@ struct sc_error *sc_plan_expr(struct sc_planner *p, const Connect__Expression *m
     return NULL;
 }
 
-struct sc_error *sc_plan_exprs(struct sc_planner *p, Connect__Expression *const *m, size_t n, sc_tree_expr **ret) {
+struct sc_error *sc_plan_exprs(struct sc_df_planner *p, Connect__Expression *const *m, size_t n, sc_tree_expr **ret) {
     SC_TRY_ALLOC(*ret = SC_NEW_N(p->a, sc_tree_expr, n));
     for (size_t i = 0; i < n; i++)
         SC_TRY(sc_plan_expr(p, m[i], &(*ret)[i]));

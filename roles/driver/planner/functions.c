@@ -66,7 +66,7 @@ static const char *composition(const char *name) {
 }
 
 /* The client sends IGNORE NULLS as a last argument. */
-static sc_tree_expr nth_value(struct sc_planner *p, const sc_tree_expr *args) {
+static sc_tree_expr nth_value(struct sc_df_planner *p, const sc_tree_expr *args) {
     struct sc_ast_expr *x = sc_tree_call(p, "nth_value", args, 2);
     struct sc_ast_more *more = SC_TREE_NEW(p, struct sc_ast_more, 1);
     if (!x || !more)
@@ -79,7 +79,7 @@ static sc_tree_expr nth_value(struct sc_planner *p, const sc_tree_expr *args) {
     return x;
 }
 
-static sc_tree_expr call(struct sc_planner *p, const Connect__Expression__UnresolvedFunction *m, const char *name,
+static sc_tree_expr call(struct sc_df_planner *p, const Connect__Expression__UnresolvedFunction *m, const char *name,
                          const sc_tree_expr *args) {
     size_t n = m->n_arguments;
     if (!strcmp(name, "when") && n >= 2)
@@ -110,7 +110,7 @@ static bool is_partition_transform(const char *name) {
     return false;
 }
 
-struct sc_error *sc_plan_function(struct sc_planner *p, const Connect__Expression__UnresolvedFunction *m,
+struct sc_error *sc_plan_function(struct sc_df_planner *p, const Connect__Expression__UnresolvedFunction *m,
                                   const struct sc_ast_window *over, sc_tree_expr *ret) {
     const char *name = m->function_name ? m->function_name : "";
     const char *sql = m->is_user_defined_function ? NULL : composition(name);
@@ -126,7 +126,7 @@ struct sc_error *sc_plan_function(struct sc_planner *p, const Connect__Expressio
     return sc_tree_error(p);
 }
 
-sc_tree_expr sc_plan_over(struct sc_planner *p, sc_tree_expr x, const struct sc_ast_window *over) {
+sc_tree_expr sc_plan_over(struct sc_df_planner *p, sc_tree_expr x, const struct sc_ast_window *over) {
     if (!x || !over)
         return x;
     if (x->kind == SC_A_ALIAS)

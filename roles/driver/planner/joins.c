@@ -21,7 +21,7 @@ static struct sc_error *set_join_type(Connect__Join__JoinType type, struct sc_as
     return NULL;
 }
 
-bool sc_plan_name_sides(struct sc_planner *p, struct sc_ast_rel *join) {
+bool sc_plan_name_sides(struct sc_df_planner *p, struct sc_ast_rel *join) {
     const struct sc_ast_rel **sides[] = {&join->join.left, &join->join.right};
     for (uint32_t i = 0; i < SC_COUNTOF(sides); i++) {
         struct sc_ast_rel *side = (*sides[i])->plan_id ? NULL : sc_tree_rel(p, **sides[i]);
@@ -33,7 +33,7 @@ bool sc_plan_name_sides(struct sc_planner *p, struct sc_ast_rel *join) {
     return true;
 }
 
-sc_tree_expr sc_plan_of_side(struct sc_planner *p, sc_tree_expr column, const struct sc_ast_rel *side) {
+sc_tree_expr sc_plan_of_side(struct sc_df_planner *p, sc_tree_expr column, const struct sc_ast_rel *side) {
     struct sc_ast_expr *x = column ? SC_TREE_NEW(p, struct sc_ast_expr, 1) : NULL;
     if (x) {
         *x = *column;
@@ -42,11 +42,11 @@ sc_tree_expr sc_plan_of_side(struct sc_planner *p, sc_tree_expr column, const st
     return x;
 }
 
-bool sc_plan_allows_cross_joins(const struct sc_planner *p) {
+bool sc_plan_allows_cross_joins(const struct sc_df_planner *p) {
     return sc_conf_flag(sc_session_conf(p->session), "spark.sql.crossJoin.enabled", true);
 }
 
-struct sc_error *sc_plan_join(struct sc_planner *p, const Connect__Join *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_join(struct sc_df_planner *p, const Connect__Join *m, const struct sc_ast_rel **ret) {
     struct sc_ast_rel r = {0};
     struct sc_str *using = SC_NEW_N(p->a, struct sc_str, m->n_using_columns);
     SC_TRY_ALLOC(using);
@@ -70,7 +70,8 @@ struct sc_error *sc_plan_join(struct sc_planner *p, const Connect__Join *m, cons
 }
 
 /* A table function is called for each row on the left, so its own analysis, as a call on one row, is of no use. */
-static struct sc_error *lateral_tree(struct sc_planner *p, const Connect__Relation *r, const struct sc_ast_rel **ret) {
+static struct sc_error *lateral_tree(struct sc_df_planner *p, const Connect__Relation *r,
+                                     const struct sc_ast_rel **ret) {
     struct sc_dataframe *df;
     struct sc_plan_input in;
     SC_TRY(sc_plan_relation(p, r, &df));
@@ -79,7 +80,7 @@ static struct sc_error *lateral_tree(struct sc_planner *p, const Connect__Relati
     return NULL;
 }
 
-struct sc_error *sc_plan_lateral_join(struct sc_planner *p, const Connect__LateralJoin *m,
+struct sc_error *sc_plan_lateral_join(struct sc_df_planner *p, const Connect__LateralJoin *m,
                                       const struct sc_ast_rel **ret) {
     struct sc_ast_rel r = {0};
     const struct sc_ast_rel *right = NULL;
@@ -99,7 +100,7 @@ struct sc_error *sc_plan_lateral_join(struct sc_planner *p, const Connect__Later
     return NULL;
 }
 
-struct sc_error *sc_plan_zip(struct sc_planner *p, const Connect__Zip *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_zip(struct sc_df_planner *p, const Connect__Zip *m, const struct sc_ast_rel **ret) {
     struct sc_plan_input in[2];
     struct sc_fingerprint bases[2];
     for (int i = 0; i < 2; i++) {
@@ -116,7 +117,7 @@ struct sc_error *sc_plan_zip(struct sc_planner *p, const Connect__Zip *m, const 
 /* ---- set operations ---- */
 
 /* The type that both sides conform to: the left one's fields, then those that only the right one has. */
-static struct sc_error *merge_by_name(struct sc_planner *p, const struct sc_type *left, const struct sc_type *right,
+static struct sc_error *merge_by_name(struct sc_df_planner *p, const struct sc_type *left, const struct sc_type *right,
                                       bool allow_missing, const struct sc_type **ret) {
     *ret = left;
     if (left->id != right->id || (left->id != SC_T_STRUCT && !left->n_fields))
@@ -144,7 +145,7 @@ static struct sc_error *merge_by_name(struct sc_planner *p, const struct sc_type
     return NULL;
 }
 
-static const struct sc_ast_rel *conformed(struct sc_planner *p, const struct sc_plan_input *in,
+static const struct sc_ast_rel *conformed(struct sc_df_planner *p, const struct sc_plan_input *in,
                                           const struct sc_type *row) {
     struct sc_tree_list items = {0};
     for (uint32_t i = 0; i < row->n_fields; i++) {
@@ -159,7 +160,7 @@ static const struct sc_ast_rel *conformed(struct sc_planner *p, const struct sc_
     return sc_tree_project(p, in->rel, items.v, items.n);
 }
 
-static struct sc_error *inputs_by_name(struct sc_planner *p, const Connect__SetOperation *m,
+static struct sc_error *inputs_by_name(struct sc_df_planner *p, const Connect__SetOperation *m,
                                        const struct sc_ast_rel **ret) {
     struct sc_plan_input in[2];
     struct sc_type rows[2];
@@ -176,7 +177,7 @@ static struct sc_error *inputs_by_name(struct sc_planner *p, const Connect__SetO
     return NULL;
 }
 
-struct sc_error *sc_plan_set_operation(struct sc_planner *p, const Connect__SetOperation *m,
+struct sc_error *sc_plan_set_operation(struct sc_df_planner *p, const Connect__SetOperation *m,
                                        const struct sc_ast_rel **ret) {
     const struct sc_ast_rel **inputs = SC_NEW_N(p->a, const struct sc_ast_rel *, 2);
     SC_TRY_ALLOC(inputs);

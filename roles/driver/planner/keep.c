@@ -11,12 +11,12 @@ static void release(struct sc_shared *s) {
     sc_shared_unref(((struct trees *)s)->outer);
 }
 
-static struct trees *trees_of(const struct sc_planner *p) {
+static struct trees *trees_of(const struct sc_df_planner *p) {
     struct sc_shared *owner = p && p->a != &p->scratch ? SC_CONTAINER_OF(p->a, struct sc_shared, mem) : NULL;
     return owner && owner->release == release ? (struct trees *)owner : NULL;
 }
 
-struct sc_error *sc_plan_own_trees(struct sc_planner *p, const struct sc_planner *outer) {
+struct sc_error *sc_plan_own_trees(struct sc_df_planner *p, const struct sc_df_planner *outer) {
     struct trees *t = sc_shared_new(sizeof *t, release);
     struct trees *around = trees_of(outer);
     SC_TRY_ALLOC(t);
@@ -73,7 +73,7 @@ static struct sc_error *hold_inputs(const struct trees *t, const struct sc_ast_r
     }
 }
 
-struct sc_error *sc_plan_hold_inputs(struct sc_planner *p, struct sc_dataframe *df) {
+struct sc_error *sc_plan_hold_inputs(struct sc_df_planner *p, struct sc_dataframe *df) {
     struct trees *t = trees_of(p);
     if (!t)
         return NULL;

@@ -9,11 +9,11 @@
 
 /* Points p->a to counted memory, until the current relation is built or the planner ends. p may use the trees and
  * DataFrames of `outer`, which may be NULL. */
-struct sc_error *sc_plan_own_trees(struct sc_planner *p, const struct sc_planner *outer);
+struct sc_error *sc_plan_own_trees(struct sc_df_planner *p, const struct sc_df_planner *outer);
 /* For a new DataFrame whose tree is set. Does nothing unless the planner owns its trees. */
-struct sc_error *sc_plan_hold_inputs(struct sc_planner *p, struct sc_dataframe *df);
+struct sc_error *sc_plan_hold_inputs(struct sc_df_planner *p, struct sc_dataframe *df);
 /* sc_plan_analyze with the arguments of parameter markers, in p->a. */
-struct sc_error *sc_plan_analyze_with(struct sc_planner *p, const struct sc_ast_rel *rel, struct sc_str text,
+struct sc_error *sc_plan_analyze_with(struct sc_df_planner *p, const struct sc_ast_rel *rel, struct sc_str text,
                                       const struct sc_vars *params, struct sc_plan_input *ret);
 
 #endif

@@ -16,7 +16,7 @@ static struct typed integer(enum sc_type_id id, int64_t v) {
     return (struct typed){sc_type_of(id), {.i = v}};
 }
 
-static struct sc_error *decimal(struct sc_planner *p, const Connect__Expression__Literal__Decimal *m,
+static struct sc_error *decimal(struct sc_df_planner *p, const Connect__Expression__Literal__Decimal *m,
                                 struct typed *ret) {
     /* The text decides, as in Spark: clients send the precision and scale of a default type along. */
     const struct sc_ast_expr *x;
@@ -35,7 +35,7 @@ static struct sc_error *decimal(struct sc_planner *p, const Connect__Expression_
     return NULL;
 }
 
-static struct sc_error *time_of_day(struct sc_planner *p, const Connect__Expression__Literal__Time *m,
+static struct sc_error *time_of_day(struct sc_df_planner *p, const Connect__Expression__Literal__Time *m,
                                     struct typed *ret) {
     struct sc_type *type = SC_NEW(p->a, struct sc_type);
     SC_TRY_ALLOC(type);
@@ -48,7 +48,7 @@ static struct sc_error *time_of_day(struct sc_planner *p, const Connect__Express
     return NULL;
 }
 
-static struct sc_error *scalar(struct sc_planner *p, const literal *m, struct typed *ret) {
+static struct sc_error *scalar(struct sc_df_planner *p, const literal *m, struct typed *ret) {
     switch (m->literal_type_case) {
     case KIND(NULL):
         ret->value = (struct sc_value){.null = true};
@@ -115,11 +115,11 @@ static struct sc_error *scalar(struct sc_planner *p, const literal *m, struct ty
 
 /* ---- arrays, maps and structs: constructor calls, so that the analyzer checks their elements ---- */
 
-static struct sc_error *any_literal(struct sc_planner *p, const literal *m, const struct sc_type *expected,
+static struct sc_error *any_literal(struct sc_df_planner *p, const literal *m, const struct sc_type *expected,
                                     unsigned depth, sc_tree_expr *ret);
 
-static struct sc_error *add_element(struct sc_planner *p, const literal *m, const struct sc_type *parent, size_t field,
-                                    unsigned depth, struct sc_tree_list *to) {
+static struct sc_error *add_element(struct sc_df_planner *p, const literal *m, const struct sc_type *parent,
+                                    size_t field, unsigned depth, struct sc_tree_list *to) {
     const struct sc_type *type = parent && field < parent->n_fields ? parent->fields[field].type : NULL;
     sc_tree_expr x;
     SC_TRY(any_literal(p, m, type, depth + 1, &x));
@@ -128,7 +128,7 @@ static struct sc_error *add_element(struct sc_planner *p, const literal *m, cons
 }
 
 /* Older clients give the types inside the literal. */
-static struct sc_error *nested_type(struct sc_planner *p, const literal *m, const struct sc_type **type) {
+static struct sc_error *nested_type(struct sc_df_planner *p, const literal *m, const struct sc_type **type) {
     Connect__DataType whole = CONNECT__DATA_TYPE__INIT;
     Connect__DataType__Array array = CONNECT__DATA_TYPE__ARRAY__INIT;
     Connect__DataType__Map map = CONNECT__DATA_TYPE__MAP__INIT;
@@ -151,7 +151,7 @@ static struct sc_error *nested_type(struct sc_planner *p, const literal *m, cons
     return whole.kind_case ? sc_plan_type(p, &whole, type) : NULL;
 }
 
-static struct sc_error *nested(struct sc_planner *p, const literal *m, const struct sc_type *type, unsigned depth,
+static struct sc_error *nested(struct sc_df_planner *p, const literal *m, const struct sc_type *type, unsigned depth,
                                sc_tree_expr *ret) {
     struct sc_tree_list items = {0};
     const char *constructor = "array";
@@ -178,7 +178,7 @@ static struct sc_error *nested(struct sc_planner *p, const literal *m, const str
     return NULL;
 }
 
-static struct sc_error *any_literal(struct sc_planner *p, const literal *m, const struct sc_type *expected,
+static struct sc_error *any_literal(struct sc_df_planner *p, const literal *m, const struct sc_type *expected,
                                     unsigned depth, sc_tree_expr *ret) {
     struct typed x;
     if (!m || depth > NESTING_MAX)
@@ -191,7 +191,7 @@ static struct sc_error *any_literal(struct sc_planner *p, const literal *m, cons
     return NULL;
 }
 
-struct sc_error *sc_plan_literal(struct sc_planner *p, const literal *m, sc_tree_expr *ret) {
+struct sc_error *sc_plan_literal(struct sc_df_planner *p, const literal *m, sc_tree_expr *ret) {
     SC_TRY(any_literal(p, m, NULL, 0, ret));
     return sc_tree_error(p);
 }

@@ -13,7 +13,7 @@ static bool same_family(const struct sc_type *x, sc_tree_expr literal) {
 }
 
 /* Without names, or with "*", all columns are chosen. */
-static struct sc_error *choose(struct sc_planner *p, const struct sc_plan_input *in, char *const *names, size_t n,
+static struct sc_error *choose(struct sc_df_planner *p, const struct sc_plan_input *in, char *const *names, size_t n,
                                bool **ret) {
     bool all = !n || (n == 1 && !strcmp(names[0], "*"));
     SC_TRY_ALLOC(*ret = SC_NEW_N(&p->scratch, bool, (size_t)in->schema->n + 1));
@@ -31,7 +31,7 @@ static struct sc_error *choose(struct sc_planner *p, const struct sc_plan_input 
 }
 
 /* The input with the columns that have a new value replaced. */
-static const struct sc_ast_rel *with_values(struct sc_planner *p, const struct sc_plan_input *in,
+static const struct sc_ast_rel *with_values(struct sc_df_planner *p, const struct sc_plan_input *in,
                                             const sc_tree_expr *values) {
     struct sc_tree_list items = {0};
     for (uint32_t i = 0; i < in->schema->n; i++)
@@ -43,7 +43,7 @@ static const struct sc_ast_rel *with_values(struct sc_planner *p, const struct s
     return r;
 }
 
-static sc_tree_expr filled(struct sc_planner *p, const struct sc_plan_input *in, uint32_t i, sc_tree_expr value) {
+static sc_tree_expr filled(struct sc_df_planner *p, const struct sc_plan_input *in, uint32_t i, sc_tree_expr value) {
     const struct sc_type *type = in->schema->fields[i].type;
     sc_tree_expr x = sc_tree_column(p, in, i);
     if (is_floating(type))
@@ -51,7 +51,7 @@ static sc_tree_expr filled(struct sc_planner *p, const struct sc_plan_input *in,
     return SC_CALL(p, "coalesce", x, sc_tree_cast(p, value, type));
 }
 
-struct sc_error *sc_plan_fill_na(struct sc_planner *p, const Connect__NAFill *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_fill_na(struct sc_df_planner *p, const Connect__NAFill *m, const struct sc_ast_rel **ret) {
     struct sc_plan_input in;
     sc_tree_expr value;
     bool *chosen;
@@ -72,13 +72,13 @@ struct sc_error *sc_plan_fill_na(struct sc_planner *p, const Connect__NAFill *m,
 }
 
 /* Balanced, so that many columns do not make it deep. */
-static sc_tree_expr sum_of(struct sc_planner *p, const sc_tree_expr *terms, size_t n) {
+static sc_tree_expr sum_of(struct sc_df_planner *p, const sc_tree_expr *terms, size_t n) {
     if (n <= 1)
         return n ? terms[0] : sc_tree_int(p, 0);
     return SC_CALL(p, "+", sum_of(p, terms, n / 2), sum_of(p, terms + n / 2, n - n / 2));
 }
 
-struct sc_error *sc_plan_drop_na(struct sc_planner *p, const Connect__NADrop *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_drop_na(struct sc_df_planner *p, const Connect__NADrop *m, const struct sc_ast_rel **ret) {
     struct sc_plan_input in;
     struct sc_plan_input tested;
     struct sc_tree_list terms = {0};
@@ -104,7 +104,7 @@ struct sc_error *sc_plan_drop_na(struct sc_planner *p, const Connect__NADrop *m,
     return NULL;
 }
 
-struct sc_error *sc_plan_replace(struct sc_planner *p, const Connect__NAReplace *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_replace(struct sc_df_planner *p, const Connect__NAReplace *m, const struct sc_ast_rel **ret) {
     struct sc_plan_input in;
     bool *chosen;
     SC_TRY(sc_plan_input(p, m->input, &in));

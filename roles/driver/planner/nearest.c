@@ -13,7 +13,7 @@ static struct sc_error *join_type(const char *name, uint8_t *ret) {
 }
 
 /* LATERAL (the `count` rows of the right side that satisfy `where` and come first by `rank`). */
-static struct sc_ast_rel *best_rows(struct sc_planner *p, const struct sc_ast_rel *right, sc_tree_expr where,
+static struct sc_ast_rel *best_rows(struct sc_df_planner *p, const struct sc_ast_rel *right, sc_tree_expr where,
                                     struct sc_ast_sort rank, int32_t count) {
     const struct sc_str name = SC_STR("nearest by: rank");
     const struct sc_ast_rel *r = sc_tree_filter(p, right, where);
@@ -32,7 +32,7 @@ static struct sc_ast_rel *best_rows(struct sc_planner *p, const struct sc_ast_re
     return lateral;
 }
 
-struct sc_error *sc_plan_nearest_by(struct sc_planner *p, const Connect__NearestByJoin *m,
+struct sc_error *sc_plan_nearest_by(struct sc_df_planner *p, const Connect__NearestByJoin *m,
                                     const struct sc_ast_rel **ret) {
     struct sc_ast_rel r = {.kind = SC_R_JOIN};
     struct sc_ast_sort rank = {.desc = sc_str_ieqc(sc_str_c(m->direction), "similarity")};
@@ -53,11 +53,11 @@ struct sc_error *sc_plan_nearest_by(struct sc_planner *p, const Connect__Nearest
     return NULL;
 }
 
-static sc_tree_expr both(struct sc_planner *p, sc_tree_expr x, sc_tree_expr y) {
+static sc_tree_expr both(struct sc_df_planner *p, sc_tree_expr x, sc_tree_expr y) {
     return x ? SC_CALL(p, "and", x, y) : y;
 }
 
-static struct sc_error *as_of_condition(struct sc_planner *p, const Connect__AsOfJoin *m, struct sc_ast_rel *r) {
+static struct sc_error *as_of_condition(struct sc_df_planner *p, const Connect__AsOfJoin *m, struct sc_ast_rel *r) {
     if (m->join_expr)
         return sc_plan_expr(p, m->join_expr, &r->join.on);
     if (m->n_using_columns && !sc_plan_name_sides(p, r))
@@ -71,7 +71,8 @@ static struct sc_error *as_of_condition(struct sc_planner *p, const Connect__AsO
     return NULL;
 }
 
-struct sc_error *sc_plan_as_of_join(struct sc_planner *p, const Connect__AsOfJoin *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_as_of_join(struct sc_df_planner *p, const Connect__AsOfJoin *m,
+                                    const struct sc_ast_rel **ret) {
     struct sc_ast_rel r = {.kind = SC_R_JOIN};
     struct sc_str direction = sc_str_c(m->direction);
     bool nearest = sc_str_ieqc(direction, "nearest");

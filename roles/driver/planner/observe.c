@@ -25,7 +25,7 @@ static struct sc_error *check_expr(const struct sc_expr *e, void *arg, const str
 
 /* Spark computes the metrics while the rows pass, which rules these out. The plan is the metrics' own down to their
  * aggregation. */
-static struct sc_error *check_metrics(struct sc_planner *p, const struct sc_logical *n) {
+static struct sc_error *check_metrics(struct sc_df_planner *p, const struct sc_logical *n) {
     struct check c = {0};
     for (; n->n_children == 1; n = n->children[0]) {
         struct sc_logical copy = *n;
@@ -40,7 +40,7 @@ static struct sc_error *check_metrics(struct sc_planner *p, const struct sc_logi
     return sc_error_new(c.condition, &(struct sc_param){"expr", SC_F("\"%s\"", sql)}, 1);
 }
 
-struct sc_error *sc_plan_collect_metrics(struct sc_planner *p, const Connect__CollectMetrics *m,
+struct sc_error *sc_plan_collect_metrics(struct sc_df_planner *p, const Connect__CollectMetrics *m,
                                          const struct sc_ast_rel **ret) {
     struct sc_str name = sc_str_c(m->name);
     struct sc_plan_input in, metrics;

@@ -13,7 +13,7 @@ static void release(struct sc_shared *s) {
     sc_shared_unref(((struct owner *)s)->df);
 }
 
-static struct sc_error *keep_alive(struct sc_planner *p, struct sc_dataframe *df) {
+static struct sc_error *keep_alive(struct sc_df_planner *p, struct sc_dataframe *df) {
     const struct sc_hold *hold = &p->step->df->hold;
     for (uint32_t i = 0; i < hold->n; i++) {
         const struct sc_shared *s = hold->v[i];
@@ -26,7 +26,7 @@ static struct sc_error *keep_alive(struct sc_planner *p, struct sc_dataframe *df
     return sc_plan_hold(p, o);
 }
 
-struct sc_error *sc_plan_column_owner(struct sc_planner *p, int64_t plan_id, struct sc_ast_expr *column) {
+struct sc_error *sc_plan_column_owner(struct sc_df_planner *p, int64_t plan_id, struct sc_ast_expr *column) {
     char id[sizeof SC_PLAN_KEPT_PREFIX + 20];
     (void)snprintf(id, sizeof id, SC_PLAN_KEPT_PREFIX "%" PRId64, plan_id);
     struct sc_dataframe *df;

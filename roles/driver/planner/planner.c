@@ -4,11 +4,11 @@
 
 #define COLLECTED_BYTES_MAX ((size_t)1 << 30)
 
-void sc_planner_begin(struct sc_planner *p) {
+void sc_planner_begin(struct sc_df_planner *p) {
     p->a = &p->scratch;
 }
 
-void sc_planner_end(struct sc_planner *p) {
+void sc_planner_end(struct sc_df_planner *p) {
     sc_error_free(sc_tree_error(p));
     sc_hold_release(&p->hold);
     sc_arena_free(&p->scratch);
@@ -27,11 +27,11 @@ struct sc_error *sc_plan_id(int64_t id, uint32_t *ret) {
 
 /* ---- inputs ---- */
 
-struct sc_error *sc_plan_hold(struct sc_planner *p, void *shared) {
+struct sc_error *sc_plan_hold(struct sc_df_planner *p, void *shared) {
     return sc_hold_add(p->step ? &p->step->df->hold : &p->hold, shared);
 }
 
-static struct sc_error *add_observation(struct sc_planner *p, struct sc_observation o) {
+static struct sc_error *add_observation(struct sc_df_planner *p, struct sc_observation o) {
     for (size_t i = 0; i < p->step->observations.n; i++)
         if (p->step->observations.v[i].metrics == o.metrics)
             return NULL;
@@ -39,11 +39,11 @@ static struct sc_error *add_observation(struct sc_planner *p, struct sc_observat
     return NULL;
 }
 
-struct sc_error *sc_plan_observe(struct sc_planner *p, struct sc_str name, const struct sc_dataframe *metrics) {
+struct sc_error *sc_plan_observe(struct sc_df_planner *p, struct sc_str name, const struct sc_dataframe *metrics) {
     return add_observation(p, (struct sc_observation){sc_tree_copy(p, name), p->step->plan_id, metrics});
 }
 
-struct sc_error *sc_plan_use(struct sc_planner *p, struct sc_dataframe *df, struct sc_plan_input *ret) {
+struct sc_error *sc_plan_use(struct sc_df_planner *p, struct sc_dataframe *df, struct sc_plan_input *ret) {
     SC_TRY(sc_plan_hold(p, sc_shared_ref(df)));
     for (uint32_t i = 0; p->step && i < df->n_observations; i++)
         SC_TRY(add_observation(p, df->observations[i]));
@@ -53,7 +53,7 @@ struct sc_error *sc_plan_use(struct sc_planner *p, struct sc_dataframe *df, stru
     return sc_tree_error(p);
 }
 
-struct sc_error *sc_plan_tree(struct sc_planner *p, const Connect__Relation *r, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_tree(struct sc_df_planner *p, const Connect__Relation *r, const struct sc_ast_rel **ret) {
     struct sc_dataframe *df;
     struct sc_plan_input in;
     SC_TRY(sc_plan_relation(p, r, &df));
@@ -62,7 +62,7 @@ struct sc_error *sc_plan_tree(struct sc_planner *p, const Connect__Relation *r, 
     return NULL;
 }
 
-struct sc_error *sc_plan_input(struct sc_planner *p, const Connect__Relation *r, struct sc_plan_input *ret) {
+struct sc_error *sc_plan_input(struct sc_df_planner *p, const Connect__Relation *r, struct sc_plan_input *ret) {
     struct sc_dataframe *df;
     SC_TRY(sc_plan_relation(p, r, &df));
     if (!df->resolved)
@@ -72,11 +72,11 @@ struct sc_error *sc_plan_input(struct sc_planner *p, const Connect__Relation *r,
     return sc_plan_use(p, df, ret);
 }
 
-struct sc_error *sc_plan_analyze(struct sc_planner *p, const struct sc_ast_rel *rel, struct sc_plan_input *ret) {
+struct sc_error *sc_plan_analyze(struct sc_df_planner *p, const struct sc_ast_rel *rel, struct sc_plan_input *ret) {
     return sc_plan_analyze_with(p, rel, (struct sc_str){0}, NULL, ret);
 }
 
-struct sc_error *sc_plan_analyze_with(struct sc_planner *p, const struct sc_ast_rel *rel, struct sc_str text,
+struct sc_error *sc_plan_analyze_with(struct sc_df_planner *p, const struct sc_ast_rel *rel, struct sc_str text,
                                       const struct sc_vars *params, struct sc_plan_input *ret) {
     struct sc_dataframe *df;
     SC_TRY(sc_tree_error(p));
@@ -95,7 +95,7 @@ struct sc_error *sc_plan_analyze_with(struct sc_planner *p, const struct sc_ast_
 
 /* ---- running ---- */
 
-static struct sc_error *copy_schema(struct sc_planner *p, const struct sc_schema *from, struct sc_schema *ret) {
+static struct sc_error *copy_schema(struct sc_df_planner *p, const struct sc_schema *from, struct sc_schema *ret) {
     const struct sc_type row = {.id = SC_T_STRUCT, .n_fields = from->n, .fields = from->fields};
     const struct sc_type *copy = sc_type_copy(p->a, &row);
     SC_TRY_ALLOC(copy);
@@ -103,7 +103,7 @@ static struct sc_error *copy_schema(struct sc_planner *p, const struct sc_schema
     return NULL;
 }
 
-static struct sc_error *read_row(struct sc_planner *p, const struct sc_batch *b, uint32_t row,
+static struct sc_error *read_row(struct sc_df_planner *p, const struct sc_batch *b, uint32_t row,
                                  const struct sc_value **ret) {
     struct sc_value *values = SC_NEW_N(p->a, struct sc_value, b->n_cols);
     SC_TRY_ALLOC(values);
@@ -113,7 +113,7 @@ static struct sc_error *read_row(struct sc_planner *p, const struct sc_batch *b,
     return NULL;
 }
 
-struct sc_error *sc_plan_read_rows(struct sc_planner *p, struct sc_result *r, struct sc_plan_rows *ret) {
+struct sc_error *sc_plan_read_rows(struct sc_df_planner *p, struct sc_result *r, struct sc_plan_rows *ret) {
     SC_VEC(const struct sc_value *) rows = {0};
     size_t bytes = 0;
     SC_TRY(copy_schema(p, sc_result_schema(r), &ret->schema));
@@ -136,7 +136,7 @@ struct sc_error *sc_plan_read_rows(struct sc_planner *p, struct sc_result *r, st
     return NULL;
 }
 
-struct sc_error *sc_plan_collect(struct sc_planner *p, const struct sc_ast_rel *rel, struct sc_plan_rows *ret) {
+struct sc_error *sc_plan_collect(struct sc_df_planner *p, const struct sc_ast_rel *rel, struct sc_plan_rows *ret) {
     struct sc_plan_input in;
     struct sc_result *r;
     SC_TRY(sc_plan_analyze(p, rel, &in));
@@ -156,7 +156,7 @@ static struct sc_error *unsupported(const Connect__Relation *r) {
     return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("the DataFrame operation %s", f->name)});
 }
 
-static struct sc_error *dispatch(struct sc_planner *p, const Connect__Relation *r, const struct sc_ast_rel **ret) {
+static struct sc_error *dispatch(struct sc_df_planner *p, const Connect__Relation *r, const struct sc_ast_rel **ret) {
     switch (r->rel_type_case) {
 #define SC_RELATION(id, member, Message, handler) \
     case CONNECT__RELATION__REL_TYPE_##id:        \
@@ -171,7 +171,7 @@ static struct sc_error *dispatch(struct sc_planner *p, const Connect__Relation *
     }
 }
 
-static struct sc_error *analyze(struct sc_planner *p, const struct sc_ast_rel *rel) {
+static struct sc_error *analyze(struct sc_df_planner *p, const struct sc_ast_rel *rel) {
     struct sc_plan_step *step = p->step;
     SC_TRY(sc_tree_error(p));
     struct sc_ast_rel *root = rel->plan_id ? sc_tree_filter(p, rel, NULL) : sc_tree_rel(p, *rel);
@@ -187,7 +187,7 @@ static bool may_be_outer_reference(const struct sc_error *e) {
            e->cls == SC_E_STAR_NOT_EXPANDED;
 }
 
-static struct sc_error *finish(struct sc_planner *p, const struct sc_ast_rel *rel) {
+static struct sc_error *finish(struct sc_df_planner *p, const struct sc_ast_rel *rel) {
     struct sc_plan_step *step = p->step;
     struct sc_error *e = analyze(p, rel);
     const struct sc_ast_rel *first = step->df->tree;
@@ -203,7 +203,7 @@ static struct sc_error *finish(struct sc_planner *p, const struct sc_ast_rel *re
     return NULL;
 }
 
-static struct sc_error *build(struct sc_planner *p, const Connect__Relation *r, const struct sc_plan_digest *digest,
+static struct sc_error *build(struct sc_df_planner *p, const Connect__Relation *r, const struct sc_plan_digest *digest,
                               struct sc_dataframe **ret) {
     struct sc_plan_step step = {.plan_id = r->common && r->common->has_plan_id ? r->common->plan_id : -1};
     struct sc_plan_step *outer = p->step;
@@ -223,13 +223,13 @@ static struct sc_error *build(struct sc_planner *p, const Connect__Relation *r, 
     return e;
 }
 
-static struct sc_error *find_kept(struct sc_planner *p, const Connect__CachedRemoteRelation *m,
+static struct sc_error *find_kept(struct sc_df_planner *p, const Connect__CachedRemoteRelation *m,
                                   struct sc_dataframe **ret) {
     SC_TRY(sc_plan_find_kept(p, sc_str_c(m->relation_id), ret));
     return *ret ? NULL : SC_ERR(DATAFRAME_NOT_FOUND, {"dfId", m->relation_id});
 }
 
-struct sc_error *sc_plan_kept(struct sc_planner *p, const Connect__CachedRemoteRelation *m,
+struct sc_error *sc_plan_kept(struct sc_df_planner *p, const Connect__CachedRemoteRelation *m,
                               const struct sc_ast_rel **ret) {
     struct sc_dataframe *df;
     struct sc_plan_input in;
@@ -239,7 +239,7 @@ struct sc_error *sc_plan_kept(struct sc_planner *p, const Connect__CachedRemoteR
     return NULL;
 }
 
-static struct sc_error *find_or_build(struct sc_planner *p, const Connect__Relation *r, bool remember,
+static struct sc_error *find_or_build(struct sc_df_planner *p, const Connect__Relation *r, bool remember,
                                       struct sc_dataframe **ret) {
     const struct sc_plan_digest *digest;
     SC_TRY(sc_plan_digest(p, r, &digest));
@@ -260,7 +260,7 @@ static struct sc_error *find_or_build(struct sc_planner *p, const Connect__Relat
     return sc_map_put(&p->scratch, &p->planned, key, *ret) ? NULL : sc_error_no_memory();
 }
 
-struct sc_error *sc_plan_relation(struct sc_planner *p, const Connect__Relation *r, struct sc_dataframe **ret) {
+struct sc_error *sc_plan_relation(struct sc_df_planner *p, const Connect__Relation *r, struct sc_dataframe **ret) {
     if (!r)
         return sc_plan_invalid("a relation lacks its input");
     SC_TRY(sc_tree_error(p));

@@ -33,7 +33,7 @@ void sc_plan_cache_remove(struct sc_plan_cache *c, struct sc_str id);
 
 /* ---- planner.c ---- */
 
-struct sc_planner {
+struct sc_df_planner {
     /* The caller sets these, zeroes the rest and calls sc_planner_begin. */
     struct sc_session *session;
     struct sc_plan_cache *cache;
@@ -57,28 +57,28 @@ struct sc_planner {
     uint32_t correlated;       /* how many subqueries and lateral joins are around the relation */
 };
 
-void sc_planner_begin(struct sc_planner *p);
-void sc_planner_end(struct sc_planner *p);
+void sc_planner_begin(struct sc_df_planner *p);
+void sc_planner_end(struct sc_df_planner *p);
 
 /* *ret is held until sc_planner_end. */
-struct sc_error *sc_plan_relation(struct sc_planner *p, const Connect__Relation *r, struct sc_dataframe **ret);
+struct sc_error *sc_plan_relation(struct sc_df_planner *p, const Connect__Relation *r, struct sc_dataframe **ret);
 
 struct sc_plan_input {
     const struct sc_ast_rel *rel; /* for the handler's tree */
     struct sc_dataframe *df;      /* held by the DataFrame that is being built */
     const struct sc_schema *schema;
 };
-struct sc_error *sc_plan_input(struct sc_planner *p, const Connect__Relation *r, struct sc_plan_input *ret);
+struct sc_error *sc_plan_input(struct sc_df_planner *p, const Connect__Relation *r, struct sc_plan_input *ret);
 /* For a handler that does not look at the schema, and so works in correlated subqueries too. */
-struct sc_error *sc_plan_tree(struct sc_planner *p, const Connect__Relation *r, const struct sc_ast_rel **ret);
+struct sc_error *sc_plan_tree(struct sc_df_planner *p, const Connect__Relation *r, const struct sc_ast_rel **ret);
 /* An existing DataFrame as an input. */
-struct sc_error *sc_plan_use(struct sc_planner *p, struct sc_dataframe *df, struct sc_plan_input *ret);
+struct sc_error *sc_plan_use(struct sc_df_planner *p, struct sc_dataframe *df, struct sc_plan_input *ret);
 /* An intermediate step of a handler as an input. `rel` may be the NULL of a failed constructor, here and below. */
-struct sc_error *sc_plan_analyze(struct sc_planner *p, const struct sc_ast_rel *rel, struct sc_plan_input *ret);
+struct sc_error *sc_plan_analyze(struct sc_df_planner *p, const struct sc_ast_rel *rel, struct sc_plan_input *ret);
 /* Keeps something that is counted for as long as the tree in p->a. Takes over one reference, also when it fails. */
-struct sc_error *sc_plan_hold(struct sc_planner *p, void *shared);
+struct sc_error *sc_plan_hold(struct sc_df_planner *p, void *shared);
 /* Adds an observation to the DataFrame that is being built, under its plan ID. */
-struct sc_error *sc_plan_observe(struct sc_planner *p, struct sc_str name, const struct sc_dataframe *metrics);
+struct sc_error *sc_plan_observe(struct sc_df_planner *p, struct sc_str name, const struct sc_dataframe *metrics);
 
 struct sc_plan_rows {
     struct sc_schema schema;
@@ -86,49 +86,50 @@ struct sc_plan_rows {
     const struct sc_value **v; /* v[row][column] */
 };
 /* Runs a tree now and copies all of its rows into p->a: for results that are small. */
-struct sc_error *sc_plan_collect(struct sc_planner *p, const struct sc_ast_rel *rel, struct sc_plan_rows *ret);
+struct sc_error *sc_plan_collect(struct sc_df_planner *p, const struct sc_ast_rel *rel, struct sc_plan_rows *ret);
 /* The same for the remaining rows of a result. */
-struct sc_error *sc_plan_read_rows(struct sc_planner *p, struct sc_result *r, struct sc_plan_rows *ret);
+struct sc_error *sc_plan_read_rows(struct sc_df_planner *p, struct sc_result *r, struct sc_plan_rows *ret);
 
 /* ---- sql.c ---- */
 
 /* Runs the text of a `sql` relation, or of a with_relations around one, if it is a command: *ret is then its result,
  * which the caller frees before sc_planner_end. For a query, *ret is NULL and nothing is run. */
-struct sc_error *sc_plan_run_command(struct sc_planner *p, const Connect__Relation *r, struct sc_result **ret);
+struct sc_error *sc_plan_run_command(struct sc_df_planner *p, const Connect__Relation *r, struct sc_result **ret);
 
 /* ---- expressions.c, literals.c ---- */
 
-struct sc_error *sc_plan_expr(struct sc_planner *p, const Connect__Expression *m, const struct sc_ast_expr **ret);
-struct sc_error *sc_plan_exprs(struct sc_planner *p, Connect__Expression *const *m, size_t n,
+struct sc_error *sc_plan_expr(struct sc_df_planner *p, const Connect__Expression *m, const struct sc_ast_expr **ret);
+struct sc_error *sc_plan_exprs(struct sc_df_planner *p, Connect__Expression *const *m, size_t n,
                                const struct sc_ast_expr ***ret);
-struct sc_error *sc_plan_literal(struct sc_planner *p, const Connect__Expression__Literal *m,
+struct sc_error *sc_plan_literal(struct sc_df_planner *p, const Connect__Expression__Literal *m,
                                  const struct sc_ast_expr **ret);
 /* a.`b c` */
-struct sc_error *sc_plan_name(struct sc_planner *p, const char *text, struct sc_ast_name *ret);
+struct sc_error *sc_plan_name(struct sc_df_planner *p, const char *text, struct sc_ast_name *ret);
 
 /* ---- catalog.c ---- */
 
 struct sc_storage_level; /* cache/cache.h */
 /* `m` NULL: the session's default. */
-struct sc_error *sc_connect_level(struct sc_planner *p, const Connect__StorageLevel *m, struct sc_storage_level *ret);
+struct sc_error *sc_connect_level(struct sc_df_planner *p, const Connect__StorageLevel *m,
+                                  struct sc_storage_level *ret);
 
 /* ---- python.c ---- */
 
 /* In p->a. The message's arguments are not looked at. */
-struct sc_error *sc_plan_python_table_function(struct sc_planner *p,
+struct sc_error *sc_plan_python_table_function(struct sc_df_planner *p,
                                                const Connect__CommonInlineUserDefinedTableFunction *m,
                                                struct sc_python_function **ret);
-struct sc_error *sc_plan_python_function(struct sc_planner *p, const Connect__CommonInlineUserDefinedFunction *m,
+struct sc_error *sc_plan_python_function(struct sc_df_planner *p, const Connect__CommonInlineUserDefinedFunction *m,
                                          struct sc_python_function **ret);
 
 /* ---- types.c ---- */
 
 /* In p->a, with the fields' metadata and user-defined types. */
-struct sc_error *sc_plan_type(struct sc_planner *p, const Connect__DataType *m, const struct sc_type **ret);
+struct sc_error *sc_plan_type(struct sc_df_planner *p, const Connect__DataType *m, const struct sc_type **ret);
 /* The same for DDL ("a INT, b STRING", "array<int>") or Spark's JSON notation. */
-struct sc_error *sc_plan_type_text(struct sc_planner *p, struct sc_str text, const struct sc_type **ret);
+struct sc_error *sc_plan_type_text(struct sc_df_planner *p, struct sc_str text, const struct sc_type **ret);
 /* Sets f->comment and f->metadata from a JSON object; NULL or empty: none. */
-struct sc_error *sc_plan_metadata(struct sc_planner *p, const char *json, struct sc_field *f);
+struct sc_error *sc_plan_metadata(struct sc_df_planner *p, const char *json, struct sc_field *f);
 /* Messages for a client, in `a`. */
 struct sc_error *sc_plan_type_message(struct sc_arena *a, const struct sc_type *t, Connect__DataType **ret);
 struct sc_error *sc_plan_schema_message(struct sc_arena *a, const struct sc_schema *s, Connect__DataType **ret);
@@ -136,7 +137,7 @@ struct sc_error *sc_plan_schema_message(struct sc_arena *a, const struct sc_sche
 /* ---- the handlers of relations.def ---- */
 
 #define SC_RELATION(id, member, Message, handler) \
-    struct sc_error *handler(struct sc_planner *p, const Connect__##Message *m, const struct sc_ast_rel **ret);
+    struct sc_error *handler(struct sc_df_planner *p, const Connect__##Message *m, const struct sc_ast_rel **ret);
 #include "relations.def"
 #undef SC_RELATION
 

@@ -35,7 +35,7 @@ static struct sc_error *find_eval_type(const Connect__CommonInlineUserDefinedFun
                   {"feature", SC_F("Python functions of type %" PRId32, m->python_udf->eval_type)});
 }
 
-static struct sc_error *check_result_type(struct sc_planner *p, const struct sc_python_function *fn) {
+static struct sc_error *check_result_type(struct sc_df_planner *p, const struct sc_python_function *fn) {
     if (sc_type_has_length(fn->returns))
         return SC_ERR(UNSUPPORTED_FEATURE,
                       {"feature", SC_F("a Python function that returns %s (use STRING for CHAR and VARCHAR)",
@@ -45,7 +45,7 @@ static struct sc_error *check_result_type(struct sc_planner *p, const struct sc_
     return NULL;
 }
 
-static struct sc_error *describe(struct sc_planner *p, int32_t eval_type, const char *python_version,
+static struct sc_error *describe(struct sc_df_planner *p, int32_t eval_type, const char *python_version,
                                  ProtobufCBinaryData command, struct sc_str *ret) {
     struct sc_buf record = {0};
     sc_record_put_number(&record, "type", eval_type);
@@ -54,7 +54,7 @@ static struct sc_error *describe(struct sc_planner *p, int32_t eval_type, const 
     return sc_record_end(&record, p->a, ret);
 }
 
-static struct sc_error *make_call(struct sc_planner *p, const struct sc_python_function *fn,
+static struct sc_error *make_call(struct sc_df_planner *p, const struct sc_python_function *fn,
                                   Connect__Expression *const *arguments, size_t n, struct sc_ast_expr **ret) {
     sc_tree_expr *args;
     struct sc_ast_more *more = SC_NEW(p->a, struct sc_ast_more);
@@ -67,7 +67,7 @@ static struct sc_error *make_call(struct sc_planner *p, const struct sc_python_f
     return NULL;
 }
 
-struct sc_error *sc_plan_python_function(struct sc_planner *p, const Connect__CommonInlineUserDefinedFunction *m,
+struct sc_error *sc_plan_python_function(struct sc_df_planner *p, const Connect__CommonInlineUserDefinedFunction *m,
                                          struct sc_python_function **ret) {
     const struct eval_type *type;
     SC_TRY(find_eval_type(m, &type));
@@ -86,7 +86,7 @@ struct sc_error *sc_plan_python_function(struct sc_planner *p, const Connect__Co
     return describe(p, type->number, udf->python_ver, udf->command, &fn->record);
 }
 
-struct sc_error *sc_plan_python_call(struct sc_planner *p, const Connect__CommonInlineUserDefinedFunction *m,
+struct sc_error *sc_plan_python_call(struct sc_df_planner *p, const Connect__CommonInlineUserDefinedFunction *m,
                                      struct sc_ast_expr **ret) {
     struct sc_python_function *fn;
     SC_TRY(sc_plan_python_function(p, m, &fn));
@@ -101,7 +101,7 @@ struct sc_error *sc_plan_python_call(struct sc_planner *p, const Connect__Common
 
 enum { PICKLED_UDTF = 300, ARROW_CONVERTING_UDTF, ARROW_UDTF }; /* eval types */
 
-struct sc_error *sc_plan_python_table_function(struct sc_planner *p,
+struct sc_error *sc_plan_python_table_function(struct sc_df_planner *p,
                                                const Connect__CommonInlineUserDefinedTableFunction *m,
                                                struct sc_python_function **ret) {
     if (m->function_case != CONNECT__COMMON_INLINE_USER_DEFINED_TABLE_FUNCTION__FUNCTION_PYTHON_UDTF)
@@ -126,7 +126,7 @@ struct sc_error *sc_plan_python_table_function(struct sc_planner *p,
     return describe(p, udtf->eval_type, udtf->python_ver, udtf->command, &fn->record);
 }
 
-struct sc_error *sc_plan_python_table(struct sc_planner *p, const Connect__CommonInlineUserDefinedTableFunction *m,
+struct sc_error *sc_plan_python_table(struct sc_df_planner *p, const Connect__CommonInlineUserDefinedTableFunction *m,
                                       const struct sc_ast_rel **ret) {
     struct sc_python_function *fn;
     struct sc_ast_expr *call;
@@ -146,7 +146,7 @@ struct map_input {
     uint32_t n_keys;
 };
 
-static struct sc_error *map_rows(struct sc_planner *p, const Connect__CommonInlineUserDefinedFunction *m,
+static struct sc_error *map_rows(struct sc_df_planner *p, const Connect__CommonInlineUserDefinedFunction *m,
                                  const struct map_input *in, const struct sc_ast_rel **ret) {
     struct sc_python_function *fn;
     struct sc_buf record = {0};
@@ -170,7 +170,7 @@ static struct sc_error *map_rows(struct sc_planner *p, const Connect__CommonInli
     return NULL;
 }
 
-struct sc_error *sc_plan_map_partitions(struct sc_planner *p, const Connect__MapPartitions *m,
+struct sc_error *sc_plan_map_partitions(struct sc_df_planner *p, const Connect__MapPartitions *m,
                                         const struct sc_ast_rel **ret) {
     struct sc_plan_input in;
     if (m->is_barrier || m->has_profile_id)
@@ -180,12 +180,12 @@ struct sc_error *sc_plan_map_partitions(struct sc_planner *p, const Connect__Map
 }
 
 /* Fields are named by position, since a DataFrame may repeat a name. */
-static sc_tree_expr numbered(struct sc_planner *p, sc_tree_expr x, const char *prefix, size_t number) {
+static sc_tree_expr numbered(struct sc_df_planner *p, sc_tree_expr x, const char *prefix, size_t number) {
     return sc_tree_alias(p, x, sc_str_c(SC_F("%s%zu", prefix, number)));
 }
 
 /* The keys, and then a struct for each DataFrame: the row for that of `side`, and null for the other. */
-static struct sc_error *keyed_rows(struct sc_planner *p, const Connect__Relation *input,
+static struct sc_error *keyed_rows(struct sc_df_planner *p, const Connect__Relation *input,
                                    Connect__Expression *const *keys, uint32_t side, struct map_input *to,
                                    const struct sc_ast_rel **ret) {
     struct sc_plan_input in;
@@ -215,7 +215,7 @@ static bool worker_compares(const struct sc_type *t) {
 }
 
 /* Columns sort faster than structs: the keys, whether the row is of the first DataFrame, and the fields of each. */
-static const struct sc_ast_rel *flattened(struct sc_planner *p, const struct sc_plan_input *rows,
+static const struct sc_ast_rel *flattened(struct sc_df_planner *p, const struct sc_plan_input *rows,
                                           const struct map_input *in) {
     struct sc_tree_list items = {0};
     for (uint32_t i = 0; i < in->n_keys; i++)
@@ -229,7 +229,7 @@ static const struct sc_ast_rel *flattened(struct sc_planner *p, const struct sc_
     return sc_tree_project(p, rows->rel, items.v, items.n);
 }
 
-static struct sc_error *map_groups(struct sc_planner *p, const Connect__CommonInlineUserDefinedFunction *m,
+static struct sc_error *map_groups(struct sc_df_planner *p, const Connect__CommonInlineUserDefinedFunction *m,
                                    struct map_input *in, const struct sc_ast_rel **ret) {
     struct sc_plan_input rows;
     struct sc_tree_list items = {0};
@@ -246,7 +246,7 @@ static struct sc_error *map_groups(struct sc_planner *p, const Connect__CommonIn
     return map_rows(p, m, in, ret);
 }
 
-struct sc_error *sc_plan_group_map(struct sc_planner *p, const Connect__GroupMap *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_group_map(struct sc_df_planner *p, const Connect__GroupMap *m, const struct sc_ast_rel **ret) {
     struct map_input in = {.n = 1, .n_keys = (uint32_t)m->n_grouping_expressions};
     if (m->transform_with_state_info)
         return sc_plan_transform_with_state(p, m, ret);
@@ -256,7 +256,7 @@ struct sc_error *sc_plan_group_map(struct sc_planner *p, const Connect__GroupMap
     return map_groups(p, m->func, &in, ret);
 }
 
-struct sc_error *sc_plan_cogroup_map(struct sc_planner *p, const Connect__CoGroupMap *m,
+struct sc_error *sc_plan_cogroup_map(struct sc_df_planner *p, const Connect__CoGroupMap *m,
                                      const struct sc_ast_rel **ret) {
     struct map_input in = {.n = 2, .n_keys = (uint32_t)m->n_input_grouping_expressions};
     const struct sc_ast_rel **sides = SC_NEW_N(p->a, const struct sc_ast_rel *, 2);

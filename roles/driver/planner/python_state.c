@@ -53,7 +53,7 @@ static struct sc_error *parse_output_mode(const char *text, struct call *c) {
     return c->api == SC_PYTHON_PROCESSOR ? NULL : invalid("The output mode of the function", text, "append or update");
 }
 
-static struct sc_error *find_event_time(struct sc_planner *p, const char *name, struct call *c) {
+static struct sc_error *find_event_time(struct sc_df_planner *p, const char *name, struct call *c) {
     const struct sc_type *row = c->function->returns;
     if (!name || !*name)
         return NULL;
@@ -67,7 +67,7 @@ static struct sc_error *find_event_time(struct sc_planner *p, const char *name, 
     return NULL;
 }
 
-static struct sc_error *read_grouped(struct sc_planner *p, const Connect__Relation *input,
+static struct sc_error *read_grouped(struct sc_df_planner *p, const Connect__Relation *input,
                                      Connect__Expression *const *keys, size_t n_keys, struct grouped *ret) {
     ret->n_keys = n_keys;
     SC_TRY(sc_plan_input(p, input, &ret->in));
@@ -77,17 +77,17 @@ static struct sc_error *read_grouped(struct sc_planner *p, const Connect__Relati
 /* ---- the input ---- */
 
 /* Columns are named by position, since a DataFrame may repeat a name. */
-static void add_column(struct sc_planner *p, struct sc_tree_list *to, sc_tree_expr x) {
+static void add_column(struct sc_df_planner *p, struct sc_tree_list *to, sc_tree_expr x) {
     sc_tree_add(p, to, sc_tree_alias(p, x, sc_str_c(SC_F("_%zu", to->n))));
 }
 
-static void add_keys(struct sc_planner *p, struct sc_tree_list *to, const struct grouped *g, bool is_input) {
+static void add_keys(struct sc_df_planner *p, struct sc_tree_list *to, const struct grouped *g, bool is_input) {
     for (size_t i = 0; i < g->n_keys; i++)
         add_column(p, to, g->keys[i]);
     add_column(p, to, sc_tree_bool(p, is_input));
 }
 
-static struct sc_error *initial_rows(struct sc_planner *p, const struct call *c, struct sc_plan_input *ret) {
+static struct sc_error *initial_rows(struct sc_df_planner *p, const struct call *c, struct sc_plan_input *ret) {
     struct sc_tree_list items = {0};
     struct sc_tree_list fields = {0};
     if (sc_dataframe_is_streaming(c->initial.in.df))
@@ -109,7 +109,7 @@ static bool is_plain_key(const struct sc_type *t) {
     return is_plain && t->id != SC_T_MAP;
 }
 
-static struct sc_error *check_keys(struct sc_planner *p, const struct call *c, const struct sc_schema *rows,
+static struct sc_error *check_keys(struct sc_df_planner *p, const struct call *c, const struct sc_schema *rows,
                                    const struct sc_schema *initial) {
     bool are_alike = !initial || c->initial.n_keys == c->rows.n_keys;
     for (size_t i = 0; i < c->rows.n_keys; i++) {
@@ -126,7 +126,7 @@ static struct sc_error *check_keys(struct sc_planner *p, const struct call *c, c
                   {"reason", "it must be grouped by as many keys as the input, and of the same types"});
 }
 
-static struct sc_error *plan_input(struct sc_planner *p, const struct call *c, const struct sc_ast_rel **ret) {
+static struct sc_error *plan_input(struct sc_df_planner *p, const struct call *c, const struct sc_ast_rel **ret) {
     struct sc_tree_list items = {0};
     struct sc_plan_input rows;
     struct sc_plan_input initial = {0};
@@ -160,7 +160,7 @@ static void put_schema(struct sc_buf *record, const struct sc_schema *schema) {
     sc_record_move(record, "input", &json);
 }
 
-static struct sc_error *plan_call(struct sc_planner *p, const struct call *c, const struct sc_ast_rel **ret) {
+static struct sc_error *plan_call(struct sc_df_planner *p, const struct call *c, const struct sc_ast_rel **ret) {
     struct sc_python_function *fn = c->function;
     const struct sc_ast_rel *input;
     struct sc_buf record = {0};
@@ -185,7 +185,7 @@ static struct sc_error *plan_call(struct sc_planner *p, const struct call *c, co
     return NULL;
 }
 
-static struct sc_error *read_function(struct sc_planner *p, const Connect__CommonInlineUserDefinedFunction *m,
+static struct sc_error *read_function(struct sc_df_planner *p, const Connect__CommonInlineUserDefinedFunction *m,
                                       int32_t first_type, int32_t last_type, struct call *c) {
     SC_TRY(sc_plan_python_function(p, m, &c->function));
     if (m->python_udf->eval_type < first_type || m->python_udf->eval_type > last_type)
@@ -193,7 +193,7 @@ static struct sc_error *read_function(struct sc_planner *p, const Connect__Commo
     return NULL;
 }
 
-struct sc_error *sc_plan_apply_with_state(struct sc_planner *p, const Connect__ApplyInPandasWithState *m,
+struct sc_error *sc_plan_apply_with_state(struct sc_df_planner *p, const Connect__ApplyInPandasWithState *m,
                                           const struct sc_ast_rel **ret) {
     struct call c = {.api = SC_PYTHON_GROUP_STATE};
     SC_TRY(read_function(p, m->func, APPLY_WITH_STATE, APPLY_WITH_STATE, &c));
@@ -209,7 +209,7 @@ struct sc_error *sc_plan_apply_with_state(struct sc_planner *p, const Connect__A
     return plan_call(p, &c, ret);
 }
 
-struct sc_error *sc_plan_transform_with_state(struct sc_planner *p, const Connect__GroupMap *m,
+struct sc_error *sc_plan_transform_with_state(struct sc_df_planner *p, const Connect__GroupMap *m,
                                               const struct sc_ast_rel **ret) {
     struct call c = {.api = SC_PYTHON_PROCESSOR};
     SC_TRY(read_function(p, m->func, FIRST_TRANSFORM, LAST_TRANSFORM, &c));

@@ -7,7 +7,7 @@
 
 #define POISSON_MEAN_MAX 10000.0
 
-struct sc_error *sc_plan_project(struct sc_planner *p, const Connect__Project *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_project(struct sc_df_planner *p, const Connect__Project *m, const struct sc_ast_rel **ret) {
     const struct sc_ast_rel *from = NULL;
     sc_tree_expr *items;
     if (m->input)
@@ -19,7 +19,7 @@ struct sc_error *sc_plan_project(struct sc_planner *p, const Connect__Project *m
 
 /* filter() and sort() directly after agg() may use further aggregates, as HAVING and ORDER BY do. *ret_aggregate is
  * that aggregation, or NULL. */
-static struct sc_error *input_of(struct sc_planner *p, const Connect__Relation *r, const struct sc_ast_rel **ret,
+static struct sc_error *input_of(struct sc_df_planner *p, const Connect__Relation *r, const struct sc_ast_rel **ret,
                                  const struct sc_ast_select **ret_aggregate) {
     struct sc_dataframe *df;
     struct sc_plan_input in;
@@ -30,7 +30,7 @@ static struct sc_error *input_of(struct sc_planner *p, const Connect__Relation *
     return NULL;
 }
 
-struct sc_error *sc_plan_filter(struct sc_planner *p, const Connect__Filter *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_filter(struct sc_df_planner *p, const Connect__Filter *m, const struct sc_ast_rel **ret) {
     const struct sc_ast_rel *from;
     const struct sc_ast_select *aggregate;
     sc_tree_expr condition;
@@ -46,15 +46,15 @@ struct sc_error *sc_plan_filter(struct sc_planner *p, const Connect__Filter *m, 
     return NULL;
 }
 
-static struct sc_ast_rel *sorted(struct sc_planner *p, const struct sc_ast_rel *select, const struct sc_ast_sort *keys,
-                                 size_t n, bool global) {
+static struct sc_ast_rel *sorted(struct sc_df_planner *p, const struct sc_ast_rel *select,
+                                 const struct sc_ast_sort *keys, size_t n, bool global) {
     return sc_tree_query(p, (struct sc_ast_query){.body = select,
                                                   .order = keys,
                                                   .n_order = (uint32_t)n,
                                                   .sort_scope = global ? SC_SORT_ORDER : SC_SORT_PARTITION});
 }
 
-struct sc_error *sc_plan_sort(struct sc_planner *p, const Connect__Sort *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_sort(struct sc_df_planner *p, const Connect__Sort *m, const struct sc_ast_rel **ret) {
     const struct sc_ast_rel *from;
     const struct sc_ast_select *aggregate;
     struct sc_ast_sort *keys;
@@ -66,19 +66,19 @@ struct sc_error *sc_plan_sort(struct sc_planner *p, const Connect__Sort *m, cons
     return NULL;
 }
 
-struct sc_error *sc_plan_limit(struct sc_planner *p, const Connect__Limit *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_limit(struct sc_df_planner *p, const Connect__Limit *m, const struct sc_ast_rel **ret) {
     SC_TRY(sc_plan_tree(p, m->input, ret));
     *ret = sc_tree_limit(p, *ret, m->limit);
     return NULL;
 }
 
-struct sc_error *sc_plan_offset(struct sc_planner *p, const Connect__Offset *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_offset(struct sc_df_planner *p, const Connect__Offset *m, const struct sc_ast_rel **ret) {
     SC_TRY(sc_plan_tree(p, m->input, ret));
     *ret = sc_tree_query(p, (struct sc_ast_query){.body = *ret, .offset = sc_tree_int(p, m->offset)});
     return NULL;
 }
 
-struct sc_error *sc_plan_tail(struct sc_planner *p, const Connect__Tail *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_tail(struct sc_df_planner *p, const Connect__Tail *m, const struct sc_ast_rel **ret) {
     struct sc_plan_input in;
     struct sc_plan_rows count;
     SC_TRY(sc_plan_input(p, m->input, &in));
@@ -93,7 +93,8 @@ struct sc_error *sc_plan_tail(struct sc_planner *p, const Connect__Tail *m, cons
     return NULL;
 }
 
-struct sc_error *sc_plan_alias(struct sc_planner *p, const Connect__SubqueryAlias *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_alias(struct sc_df_planner *p, const Connect__SubqueryAlias *m,
+                               const struct sc_ast_rel **ret) {
     const struct sc_ast_rel *from;
     SC_TRY(sc_plan_tree(p, m->input, &from));
     struct sc_ast_rel *named = from->plan_id ? sc_tree_filter(p, from, NULL) : sc_tree_rel(p, *from);
@@ -105,7 +106,7 @@ struct sc_error *sc_plan_alias(struct sc_planner *p, const Connect__SubqueryAlia
 
 /* ---- samples ---- */
 
-static struct sc_tree_list columns_of(struct sc_planner *p, const struct sc_plan_input *in, uint32_t n) {
+static struct sc_tree_list columns_of(struct sc_df_planner *p, const struct sc_plan_input *in, uint32_t n) {
     struct sc_tree_list items = {0};
     for (uint32_t i = 0; i < n; i++)
         sc_tree_add(p, &items, sc_tree_column(p, in, i));
@@ -113,7 +114,7 @@ static struct sc_tree_list columns_of(struct sc_planner *p, const struct sc_plan
 }
 
 /* The splits of randomSplit() are disjoint only if each of them sees the rows in the same order. */
-static const struct sc_ast_rel *in_fixed_order(struct sc_planner *p, const struct sc_plan_input *in) {
+static const struct sc_ast_rel *in_fixed_order(struct sc_df_planner *p, const struct sc_plan_input *in) {
     struct sc_ast_sort *keys = SC_TREE_NEW(p, struct sc_ast_sort, in->schema->n);
     size_t n = 0;
     for (uint32_t i = 0; keys && i < in->schema->n; i++) {
@@ -127,7 +128,7 @@ static const struct sc_ast_rel *in_fixed_order(struct sc_planner *p, const struc
 
 /* An array with as many elements as a Poisson variable of this mean, from a uniform one: those values of the
  * distribution function that the uniform value has reached. */
-static sc_tree_expr poisson_repeats(struct sc_planner *p, double mean, sc_tree_expr uniform) {
+static sc_tree_expr poisson_repeats(struct sc_df_planner *p, double mean, sc_tree_expr uniform) {
     struct sc_tree_list steps = {0};
     double cumulative = 0;
     for (int k = 0; k < (int)(mean + 10 * sqrt(mean)) + 20; k++) {
@@ -142,7 +143,7 @@ static sc_tree_expr poisson_repeats(struct sc_planner *p, double mean, sc_tree_e
     return SC_CALL(p, "filter", sc_tree_call(p, "array", steps.v, steps.n), reached);
 }
 
-struct sc_error *sc_plan_sample(struct sc_planner *p, const Connect__Sample *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_sample(struct sc_df_planner *p, const Connect__Sample *m, const struct sc_ast_rel **ret) {
     struct sc_plan_input in;
     struct sc_plan_input drawn;
     double fraction = m->upper_bound - m->lower_bound;
@@ -171,7 +172,7 @@ struct sc_error *sc_plan_sample(struct sc_planner *p, const Connect__Sample *m, 
 
 /* ---- duplicates ---- */
 
-static struct sc_error *mark_keys(struct sc_planner *p, const Connect__Deduplicate *m, const struct sc_schema *s,
+static struct sc_error *mark_keys(struct sc_df_planner *p, const Connect__Deduplicate *m, const struct sc_schema *s,
                                   bool *is_key) {
     for (size_t k = 0; k < m->n_column_names; k++) {
         const struct sc_str name = sc_str_c(m->column_names[k]);
@@ -183,7 +184,7 @@ static struct sc_error *mark_keys(struct sc_planner *p, const Connect__Deduplica
     return NULL;
 }
 
-struct sc_error *sc_plan_deduplicate(struct sc_planner *p, const Connect__Deduplicate *m,
+struct sc_error *sc_plan_deduplicate(struct sc_df_planner *p, const Connect__Deduplicate *m,
                                      const struct sc_ast_rel **ret) {
     struct sc_plan_input in;
     if (m->all_columns_as_keys) {
@@ -227,7 +228,8 @@ struct sc_error *sc_plan_deduplicate(struct sc_planner *p, const Connect__Dedupl
 
 /* ---- hints and partitions ---- */
 
-static struct sc_error *all_columns(struct sc_planner *p, const Connect__Relation *input, struct sc_ast_select *ret) {
+static struct sc_error *all_columns(struct sc_df_planner *p, const Connect__Relation *input,
+                                    struct sc_ast_select *ret) {
     const struct sc_ast_rel *from;
     SC_TRY(sc_plan_tree(p, input, &from));
     from = sc_tree_filter(p, from, NULL);
@@ -236,7 +238,7 @@ static struct sc_error *all_columns(struct sc_planner *p, const Connect__Relatio
     return NULL;
 }
 
-struct sc_error *sc_plan_hint(struct sc_planner *p, const Connect__Hint *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_hint(struct sc_df_planner *p, const Connect__Hint *m, const struct sc_ast_rel **ret) {
     struct sc_ast_select s;
     struct sc_ast_hint *hint = SC_NEW(p->a, struct sc_ast_hint);
     sc_tree_expr *args;
@@ -251,7 +253,7 @@ struct sc_error *sc_plan_hint(struct sc_planner *p, const Connect__Hint *m, cons
 }
 
 /* `count` NULL: the session's number of partitions. */
-static struct sc_error *repartition(struct sc_planner *p, const Connect__Relation *input, const int32_t *count,
+static struct sc_error *repartition(struct sc_df_planner *p, const Connect__Relation *input, const int32_t *count,
                                     struct sc_ast_repartition how, const struct sc_ast_rel **ret) {
     struct sc_ast_select s;
     struct sc_ast_repartition *copy = SC_NEW(p->a, struct sc_ast_repartition);
@@ -267,13 +269,13 @@ static struct sc_error *repartition(struct sc_planner *p, const Connect__Relatio
     return NULL;
 }
 
-struct sc_error *sc_plan_repartition(struct sc_planner *p, const Connect__Repartition *m,
+struct sc_error *sc_plan_repartition(struct sc_df_planner *p, const Connect__Repartition *m,
                                      const struct sc_ast_rel **ret) {
     const struct sc_ast_repartition how = {.how = m->shuffle ? SC_PARTITIONING_ROUND_ROBIN : SC_PARTITIONING_COALESCE};
     return repartition(p, m->input, &m->num_partitions, how, ret);
 }
 
-struct sc_error *sc_plan_repartition_by(struct sc_planner *p, const Connect__RepartitionByExpression *m,
+struct sc_error *sc_plan_repartition_by(struct sc_df_planner *p, const Connect__RepartitionByExpression *m,
                                         const struct sc_ast_rel **ret) {
     struct sc_ast_sort *keys = SC_NEW_N(p->a, struct sc_ast_sort, m->n_partition_exprs);
     size_t n_ordered = 0;
@@ -305,18 +307,18 @@ struct sc_error *sc_plan_repartition_by(struct sc_planner *p, const Connect__Rep
 
 /* ---- table functions ---- */
 
-static struct sc_ast_rel *table_function(struct sc_planner *p, sc_tree_expr call) {
+static struct sc_ast_rel *table_function(struct sc_df_planner *p, sc_tree_expr call) {
     return sc_tree_rel(p, (struct sc_ast_rel){.kind = SC_R_FUNCTION, .function = call});
 }
 
-struct sc_error *sc_plan_range(struct sc_planner *p, const Connect__Range *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_range(struct sc_df_planner *p, const Connect__Range *m, const struct sc_ast_rel **ret) {
     const sc_tree_expr args[] = {sc_tree_long(p, m->start), sc_tree_long(p, m->end), sc_tree_long(p, m->step),
                                  sc_tree_int(p, m->num_partitions)};
     *ret = table_function(p, sc_tree_call(p, "range", args, m->has_num_partitions ? 4 : 3));
     return NULL;
 }
 
-struct sc_error *sc_plan_table_function(struct sc_planner *p, const Connect__UnresolvedTableValuedFunction *m,
+struct sc_error *sc_plan_table_function(struct sc_df_planner *p, const Connect__UnresolvedTableValuedFunction *m,
                                         const struct sc_ast_rel **ret) {
     sc_tree_expr *args;
     SC_TRY(sc_plan_exprs(p, m->arguments, m->n_arguments, &args));

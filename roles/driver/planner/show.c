@@ -4,7 +4,7 @@
 #include "roles/driver/cache/action.h"
 #include "step.h"
 
-static struct sc_error *make_text(struct sc_planner *p, const Connect__Relation *input, struct sc_show how,
+static struct sc_error *make_text(struct sc_df_planner *p, const Connect__Relation *input, struct sc_show how,
                                   struct sc_str *ret) {
     struct sc_dataframe *df;
     struct sc_plan_input from;
@@ -21,7 +21,7 @@ static struct sc_error *make_text(struct sc_planner *p, const Connect__Relation 
     return e;
 }
 
-static struct sc_error *plan_text(struct sc_planner *p, const Connect__Relation *input, struct sc_show how,
+static struct sc_error *plan_text(struct sc_df_planner *p, const Connect__Relation *input, struct sc_show how,
                                   struct sc_str name, const struct sc_ast_rel **ret) {
     struct sc_field *column = SC_NEW(p->a, struct sc_field);
     struct sc_value *text = SC_NEW(p->a, struct sc_value);
@@ -35,11 +35,11 @@ static struct sc_error *plan_text(struct sc_planner *p, const Connect__Relation 
     return NULL;
 }
 
-struct sc_error *sc_plan_show(struct sc_planner *p, const Connect__ShowString *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_show(struct sc_df_planner *p, const Connect__ShowString *m, const struct sc_ast_rel **ret) {
     const struct sc_show how = {m->vertical ? SC_SHOW_VERTICAL : SC_SHOW_GRID, m->num_rows, m->truncate};
     return plan_text(p, m->input, how, SC_STR("show_string"), ret);
 }
 
-struct sc_error *sc_plan_html(struct sc_planner *p, const Connect__HtmlString *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_html(struct sc_df_planner *p, const Connect__HtmlString *m, const struct sc_ast_rel **ret) {
     return plan_text(p, m->input, (struct sc_show){SC_SHOW_HTML, m->num_rows, m->truncate}, SC_STR("html_string"), ret);
 }

@@ -3,7 +3,7 @@
 
 typedef SC_VEC(struct sc_var) var_list;
 
-static struct sc_error *add_argument(struct sc_planner *p, const char *name, sc_tree_expr x, var_list *to) {
+static struct sc_error *add_argument(struct sc_df_planner *p, const char *name, sc_tree_expr x, var_list *to) {
     struct sc_var var = {.name = sc_tree_copy(p, sc_str_c(name)), .type = x->type, .value = x->value};
     if (x->kind != SC_A_LITERAL) {
         struct sc_plan_rows row;
@@ -17,7 +17,7 @@ static struct sc_error *add_argument(struct sc_planner *p, const char *name, sc_
     return NULL;
 }
 
-static struct sc_error *arguments(struct sc_planner *p, const Connect__SQL *m, struct sc_vars *ret) {
+static struct sc_error *arguments(struct sc_df_planner *p, const Connect__SQL *m, struct sc_vars *ret) {
     var_list vars = {0};
     sc_tree_expr x;
     for (size_t i = 0; i < m->n_named_arguments; i++) {
@@ -41,7 +41,7 @@ static struct sc_error *arguments(struct sc_planner *p, const Connect__SQL *m, s
 }
 
 /* Semicolons and comments may follow the statement. */
-static struct sc_error *check_end(struct sc_planner *p, struct sc_str text, size_t end) {
+static struct sc_error *check_end(struct sc_df_planner *p, struct sc_str text, size_t end) {
     while (end < text.n) {
         struct sc_ast_statement *next;
         size_t from = end;
@@ -56,7 +56,7 @@ static struct sc_error *check_end(struct sc_planner *p, struct sc_str text, size
     return NULL;
 }
 
-static struct sc_error *parse(struct sc_planner *p, const Connect__SQL *m, struct sc_ast_statement **ret,
+static struct sc_error *parse(struct sc_df_planner *p, const Connect__SQL *m, struct sc_ast_statement **ret,
                               const struct sc_vars **ret_params) {
     struct sc_bound *bound = SC_NEW(p->a, struct sc_bound);
     struct sc_vars args;
@@ -71,7 +71,7 @@ static struct sc_error *parse(struct sc_planner *p, const Connect__SQL *m, struc
     return check_end(p, bound->text, end);
 }
 
-struct sc_error *sc_plan_sql(struct sc_planner *p, const Connect__SQL *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_sql(struct sc_df_planner *p, const Connect__SQL *m, const struct sc_ast_rel **ret) {
     struct sc_ast_statement *s;
     const struct sc_vars *params;
     struct sc_result *r;
@@ -104,7 +104,7 @@ static struct sc_str view_name(const Connect__Relation *r) {
 
 /* Subquery expressions find the references by plan ID. SQL text finds them as temporary views, which the client has
  * given unique names; *n_views counts the references that have been handled, for drop_views. */
-static struct sc_error *add_references(struct sc_planner *p, const Connect__WithRelations *m, size_t *n_views) {
+static struct sc_error *add_references(struct sc_df_planner *p, const Connect__WithRelations *m, size_t *n_views) {
     for (size_t i = 0; i < m->n_references; i++) {
         Connect__Relation *r = m->references[i];
         uint64_t id = r->common ? (uint64_t)r->common->plan_id : 0;
@@ -122,13 +122,13 @@ static struct sc_error *add_references(struct sc_planner *p, const Connect__With
     return NULL;
 }
 
-static void drop_views(struct sc_planner *p, const Connect__WithRelations *m, size_t n_views) {
+static void drop_views(struct sc_df_planner *p, const Connect__WithRelations *m, size_t n_views) {
     for (size_t i = 0; i < n_views; i++)
         if (view_name(m->references[i]).n)
             sc_session_drop_view(p->session, view_name(m->references[i]));
 }
 
-struct sc_error *sc_plan_with_relations(struct sc_planner *p, const Connect__WithRelations *m,
+struct sc_error *sc_plan_with_relations(struct sc_df_planner *p, const Connect__WithRelations *m,
                                         const struct sc_ast_rel **ret) {
     size_t n_views = 0;
     struct sc_error *e = add_references(p, m, &n_views);
@@ -138,7 +138,7 @@ struct sc_error *sc_plan_with_relations(struct sc_planner *p, const Connect__Wit
     return e;
 }
 
-static struct sc_error *run_if_command(struct sc_planner *p, const Connect__SQL *m, struct sc_result **ret) {
+static struct sc_error *run_if_command(struct sc_df_planner *p, const Connect__SQL *m, struct sc_result **ret) {
     struct sc_ast_statement *s;
     const struct sc_vars *params;
     SC_TRY(parse(p, m, &s, &params));
@@ -149,7 +149,7 @@ static struct sc_error *run_if_command(struct sc_planner *p, const Connect__SQL 
     return e;
 }
 
-struct sc_error *sc_plan_run_command(struct sc_planner *p, const Connect__Relation *r, struct sc_result **ret) {
+struct sc_error *sc_plan_run_command(struct sc_df_planner *p, const Connect__Relation *r, struct sc_result **ret) {
     *ret = NULL;
     if (is_sql(r))
         return run_if_command(p, r->sql, ret);

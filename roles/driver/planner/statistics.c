@@ -8,7 +8,7 @@ static struct sc_error *invalid(const char *operation, const char *reason) {
     return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Invalid argument of %s", operation)}, {"reason", reason});
 }
 
-static struct sc_error *numeric_columns(struct sc_planner *p, const char *operation, const Connect__Relation *input,
+static struct sc_error *numeric_columns(struct sc_df_planner *p, const char *operation, const Connect__Relation *input,
                                         const char *const *names, size_t n, struct sc_plan_input *ret) {
     struct sc_plan_input in;
     SC_TRY(sc_plan_input(p, input, &in));
@@ -23,7 +23,7 @@ static struct sc_error *numeric_columns(struct sc_planner *p, const char *operat
 
 /* ---- summaries ---- */
 
-static sc_tree_expr statistic(struct sc_planner *p, const char *name, sc_tree_expr x, bool is_string) {
+static sc_tree_expr statistic(struct sc_df_planner *p, const char *name, sc_tree_expr x, bool is_string) {
     static const struct {
         const char *name, *sql;
     } known[] = {
@@ -45,7 +45,7 @@ static sc_tree_expr statistic(struct sc_planner *p, const char *name, sc_tree_ex
 }
 
 /* One aggregation makes an array with a struct for each statistic, and those become the rows. */
-static const struct sc_ast_rel *summary(struct sc_planner *p, const struct sc_plan_input *in,
+static const struct sc_ast_rel *summary(struct sc_df_planner *p, const struct sc_plan_input *in,
                                         const char *const *statistics, size_t n) {
     struct sc_tree_list rows = {0};
     for (size_t k = 0; k < n; k++) {
@@ -68,7 +68,8 @@ static const struct sc_ast_rel *summary(struct sc_planner *p, const struct sc_pl
     return sc_tree_project(p, one_row, SC_TREE_ARGS(SC_CALL(p, "inline", sc_tree_named(p, SC_STR("rows")))));
 }
 
-struct sc_error *sc_plan_describe(struct sc_planner *p, const Connect__StatDescribe *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_describe(struct sc_df_planner *p, const Connect__StatDescribe *m,
+                                  const struct sc_ast_rel **ret) {
     static const char *const statistics[] = {"count", "mean", "stddev", "min", "max"};
     struct sc_plan_input in;
     struct sc_plan_input chosen;
@@ -78,7 +79,8 @@ struct sc_error *sc_plan_describe(struct sc_planner *p, const Connect__StatDescr
     return NULL;
 }
 
-struct sc_error *sc_plan_summary(struct sc_planner *p, const Connect__StatSummary *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_summary(struct sc_df_planner *p, const Connect__StatSummary *m,
+                                 const struct sc_ast_rel **ret) {
     static const char *const usual[] = {"count", "mean", "stddev", "min", "25%", "50%", "75%", "max"};
     struct sc_plan_input in;
     SC_TRY(sc_plan_input(p, m->input, &in));
@@ -89,8 +91,9 @@ struct sc_error *sc_plan_summary(struct sc_planner *p, const Connect__StatSummar
 
 /* ---- pairs of columns. As in Spark, null counts as zero. ---- */
 
-static struct sc_error *of_pair(struct sc_planner *p, const char *name, const char *sql, const Connect__Relation *input,
-                                const char *const names[2], const struct sc_ast_rel **ret) {
+static struct sc_error *of_pair(struct sc_df_planner *p, const char *name, const char *sql,
+                                const Connect__Relation *input, const char *const names[2],
+                                const struct sc_ast_rel **ret) {
     struct sc_plan_input in;
     sc_tree_expr values[2];
     SC_TRY(numeric_columns(p, name, input, names, 2, &in));
@@ -101,18 +104,19 @@ static struct sc_error *of_pair(struct sc_planner *p, const char *name, const ch
     return NULL;
 }
 
-struct sc_error *sc_plan_cov(struct sc_planner *p, const Connect__StatCov *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_cov(struct sc_df_planner *p, const Connect__StatCov *m, const struct sc_ast_rel **ret) {
     return of_pair(p, "cov", "coalesce(covar_samp(:a, :b), 0D)", m->input, (const char *[]){m->col1, m->col2}, ret);
 }
 
-struct sc_error *sc_plan_corr(struct sc_planner *p, const Connect__StatCorr *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_corr(struct sc_df_planner *p, const Connect__StatCorr *m, const struct sc_ast_rel **ret) {
     if (m->method && strcmp(m->method, "pearson") != 0)
         return invalid("corr", "the only method is pearson");
     return of_pair(p, "corr", "coalesce(corr(:a, :b), CAST('NaN' AS DOUBLE))", m->input,
                    (const char *[]){m->col1, m->col2}, ret);
 }
 
-struct sc_error *sc_plan_crosstab(struct sc_planner *p, const Connect__StatCrosstab *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_crosstab(struct sc_df_planner *p, const Connect__StatCrosstab *m,
+                                  const struct sc_ast_rel **ret) {
     struct sc_plan_input in;
     struct sc_plan_input pair;
     struct sc_plan_input counts;
@@ -147,7 +151,7 @@ struct sc_error *sc_plan_crosstab(struct sc_planner *p, const Connect__StatCross
 
 /* ---- distributions ---- */
 
-struct sc_error *sc_plan_quantiles(struct sc_planner *p, const Connect__StatApproxQuantile *m,
+struct sc_error *sc_plan_quantiles(struct sc_df_planner *p, const Connect__StatApproxQuantile *m,
                                    const struct sc_ast_rel **ret) {
     struct sc_plan_input in;
     struct sc_tree_list shares = {0};
@@ -169,7 +173,7 @@ struct sc_error *sc_plan_quantiles(struct sc_planner *p, const Connect__StatAppr
 }
 
 /* Exactly the values with at least this share of the rows; Spark may add false positives. */
-static const struct sc_ast_rel *frequent(struct sc_planner *p, const struct sc_plan_input *in, uint32_t i,
+static const struct sc_ast_rel *frequent(struct sc_df_planner *p, const struct sc_plan_input *in, uint32_t i,
                                          double support, const char *name) {
     sc_tree_expr column = sc_tree_column(p, in, i);
     sc_tree_expr is_frequent =
@@ -184,7 +188,7 @@ static const struct sc_ast_rel *frequent(struct sc_planner *p, const struct sc_p
                            SC_TREE_ARGS(sc_tree_alias(p, items, sc_str_c(title))));
 }
 
-struct sc_error *sc_plan_frequent_items(struct sc_planner *p, const Connect__StatFreqItems *m,
+struct sc_error *sc_plan_frequent_items(struct sc_df_planner *p, const Connect__StatFreqItems *m,
                                         const struct sc_ast_rel **ret) {
     struct sc_plan_input in;
     struct sc_plan_input chosen;
@@ -204,7 +208,7 @@ struct sc_error *sc_plan_frequent_items(struct sc_planner *p, const Connect__Sta
     return NULL;
 }
 
-struct sc_error *sc_plan_sample_by(struct sc_planner *p, const Connect__StatSampleBy *m,
+struct sc_error *sc_plan_sample_by(struct sc_df_planner *p, const Connect__StatSampleBy *m,
                                    const struct sc_ast_rel **ret) {
     const struct sc_ast_rel *from;
     struct sc_tree_list branches = {0};

@@ -20,7 +20,7 @@ static struct sc_error *parse_delay(const char *text, int64_t *ret_ms) {
     return NULL;
 }
 
-static struct sc_ast_rel *streaming_rel(struct sc_planner *p, const struct sc_plan_input *in,
+static struct sc_ast_rel *streaming_rel(struct sc_df_planner *p, const struct sc_plan_input *in,
                                         const struct sc_tree_list *columns) {
     struct sc_ast_rel rel = {.kind = SC_R_STREAMING, .depth = in->rel->depth};
     rel.streaming.input = in->rel;
@@ -29,7 +29,7 @@ static struct sc_ast_rel *streaming_rel(struct sc_planner *p, const struct sc_pl
     return sc_tree_rel(p, rel);
 }
 
-struct sc_error *sc_plan_watermark(struct sc_planner *p, const Connect__WithWatermark *m,
+struct sc_error *sc_plan_watermark(struct sc_df_planner *p, const Connect__WithWatermark *m,
                                    const struct sc_ast_rel **ret) {
     struct sc_plan_input in;
     struct sc_plan_input time;
@@ -58,7 +58,7 @@ struct sc_error *sc_plan_watermark(struct sc_planner *p, const Connect__WithWate
     return NULL;
 }
 
-struct sc_error *sc_plan_deduplicate_stream(struct sc_planner *p, const struct sc_plan_input *in, const bool *is_key,
+struct sc_error *sc_plan_deduplicate_stream(struct sc_df_planner *p, const struct sc_plan_input *in, const bool *is_key,
                                             bool within_watermark, const struct sc_ast_rel **ret) {
     struct sc_tree_list keys = {0};
     if (!sc_dataframe_is_streaming(in->df))

@@ -2,14 +2,14 @@
 #include "step.h"
 
 struct filling {
-    struct sc_planner *p;
+    struct sc_df_planner *p;
     const sc_tree_expr *args;
     size_t n_args;
     const struct sc_ast_window *over;
 };
 
 static sc_tree_expr fill(const struct filling *f, sc_tree_expr x) {
-    struct sc_planner *p = f->p;
+    struct sc_df_planner *p = f->p;
     if (x->kind == SC_A_PARAM) {
         size_t i = x->name.n ? (size_t)(x->name.parts[0].p[0] - 'a') : f->n_args;
         return i < f->n_args ? f->args[i] : sc_tree_fail(p, sc_plan_invalid("a function has too few arguments"));
@@ -36,7 +36,7 @@ static sc_tree_expr fill(const struct filling *f, sc_tree_expr x) {
     return copy;
 }
 
-sc_tree_expr sc_tree_template(struct sc_planner *p, const char *sql, const struct sc_ast_window *over,
+sc_tree_expr sc_tree_template(struct sc_df_planner *p, const char *sql, const struct sc_ast_window *over,
                               const sc_tree_expr *args, size_t n) {
     sc_tree_expr x;
     struct sc_error *e = sc_parse_expression(p->a, NULL, sc_str_c(sql), &x);

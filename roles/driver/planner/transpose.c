@@ -4,7 +4,7 @@
 #define MAX_VALUES_KEY "spark.sql.transposeMaxValues"
 #define MAX_VALUES_DEFAULT 500
 
-static struct sc_error *index_of(struct sc_planner *p, const Connect__Transpose *m, const struct sc_plan_input *in,
+static struct sc_error *index_of(struct sc_df_planner *p, const Connect__Transpose *m, const struct sc_plan_input *in,
                                  struct sc_plan_input *ret) {
     sc_tree_expr x = in->schema->n ? sc_tree_column(p, in, 0) : NULL;
     if (m->n_index_columns > 1 || !x)
@@ -21,7 +21,7 @@ static struct sc_error *index_of(struct sc_planner *p, const Connect__Transpose 
     return NULL;
 }
 
-static struct sc_error *check_common_type(struct sc_planner *p, const struct sc_type *x, const struct sc_type *y) {
+static struct sc_error *check_common_type(struct sc_df_planner *p, const struct sc_type *x, const struct sc_type *y) {
     bool alike = x->id == y->id || x->id == SC_T_VOID || y->id == SC_T_VOID ||
                  (!sc_type_is_string(x) && !sc_type_is_string(y) && (sc_can_store(x, y) || sc_can_store(y, x)));
     if (alike)
@@ -31,8 +31,9 @@ static struct sc_error *check_common_type(struct sc_planner *p, const struct sc_
 }
 
 /* Rows of (index as a string, array of the other columns), in the order of the index. *names gets those columns. */
-static struct sc_error *collect(struct sc_planner *p, const struct sc_plan_input *in, const struct sc_plan_input *index,
-                                struct sc_tree_list *columns, struct sc_plan_rows *ret) {
+static struct sc_error *collect(struct sc_df_planner *p, const struct sc_plan_input *in,
+                                const struct sc_plan_input *index, struct sc_tree_list *columns,
+                                struct sc_plan_rows *ret) {
     const char *said = sc_conf_get(sc_session_conf(p->session), MAX_VALUES_KEY);
     long most = said ? SC_MIN(SC_MAX(strtol(said, NULL, 10), 0), INT32_MAX - 1) : MAX_VALUES_DEFAULT;
     const struct sc_type *first = NULL;
@@ -55,7 +56,8 @@ static struct sc_error *collect(struct sc_planner *p, const struct sc_plan_input
     return NULL;
 }
 
-struct sc_error *sc_plan_transpose(struct sc_planner *p, const Connect__Transpose *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_transpose(struct sc_df_planner *p, const Connect__Transpose *m,
+                                   const struct sc_ast_rel **ret) {
     struct sc_plan_input in;
     struct sc_plan_input index;
     struct sc_plan_rows from;

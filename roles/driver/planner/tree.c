@@ -1,6 +1,6 @@
 #include "tree.h"
 
-void *sc_tree_fail(struct sc_planner *p, struct sc_error *e) {
+void *sc_tree_fail(struct sc_df_planner *p, struct sc_error *e) {
     if (p->error)
         sc_error_free(e);
     else
@@ -8,18 +8,18 @@ void *sc_tree_fail(struct sc_planner *p, struct sc_error *e) {
     return NULL;
 }
 
-struct sc_error *sc_tree_error(struct sc_planner *p) {
+struct sc_error *sc_tree_error(struct sc_df_planner *p) {
     struct sc_error *e = p->error;
     p->error = NULL;
     return e;
 }
 
-void *sc_tree_alloc(struct sc_planner *p, size_t count, size_t each) {
+void *sc_tree_alloc(struct sc_df_planner *p, size_t count, size_t each) {
     void *v = p->error ? NULL : sc_arena_zalloc(p->a, count, each);
     return v ? v : sc_tree_fail(p, sc_error_no_memory());
 }
 
-struct sc_str sc_tree_copy(struct sc_planner *p, struct sc_str s) {
+struct sc_str sc_tree_copy(struct sc_df_planner *p, struct sc_str s) {
     struct sc_str copy = sc_arena_str(p->a, s);
     if (copy.p)
         return copy;
@@ -27,14 +27,14 @@ struct sc_str sc_tree_copy(struct sc_planner *p, struct sc_str s) {
     return SC_STR("");
 }
 
-void sc_tree_add(struct sc_planner *p, struct sc_tree_list *list, sc_tree_expr x) {
+void sc_tree_add(struct sc_df_planner *p, struct sc_tree_list *list, sc_tree_expr x) {
     if (!p->error && !sc_vec_push(p->a, list, x)) {
         *list = (struct sc_tree_list){0};
         sc_tree_fail(p, sc_error_no_memory());
     }
 }
 
-static bool set_depth(struct sc_planner *p, uint32_t below, uint16_t *ret) {
+static bool set_depth(struct sc_df_planner *p, uint32_t below, uint16_t *ret) {
     *ret = (uint16_t)(below + 1);
     if (below < SC_AST_DEPTH_MAX)
         return true;
@@ -45,7 +45,8 @@ static bool set_depth(struct sc_planner *p, uint32_t below, uint16_t *ret) {
 
 /* ---- expressions ---- */
 
-struct sc_ast_expr *sc_tree_node(struct sc_planner *p, enum sc_ast_expr_kind kind, const sc_tree_expr *args, size_t n) {
+struct sc_ast_expr *sc_tree_node(struct sc_df_planner *p, enum sc_ast_expr_kind kind, const sc_tree_expr *args,
+                                 size_t n) {
     struct sc_ast_expr *x = SC_TREE_NEW(p, struct sc_ast_expr, 1);
     sc_tree_expr *copy = SC_TREE_NEW(p, sc_tree_expr, n);
     uint32_t below = 0;
@@ -61,7 +62,7 @@ struct sc_ast_expr *sc_tree_node(struct sc_planner *p, enum sc_ast_expr_kind kin
     return set_depth(p, below, &x->depth) ? x : NULL;
 }
 
-static struct sc_ast_expr *with_name(struct sc_planner *p, struct sc_ast_expr *x, struct sc_str name) {
+static struct sc_ast_expr *with_name(struct sc_df_planner *p, struct sc_ast_expr *x, struct sc_str name) {
     struct sc_str *part = SC_TREE_NEW(p, struct sc_str, 1);
     if (!x || !part)
         return NULL;
@@ -78,7 +79,7 @@ static bool is_operator(const char *name) {
     return *name && strchr("+-*/%&|^~<>=!", *name);
 }
 
-struct sc_ast_expr *sc_tree_call(struct sc_planner *p, const char *name, const sc_tree_expr *args, size_t n) {
+struct sc_ast_expr *sc_tree_call(struct sc_df_planner *p, const char *name, const sc_tree_expr *args, size_t n) {
     struct sc_ast_expr *x = with_name(p, sc_tree_node(p, SC_A_CALL, args, n), sc_tree_copy(p, sc_str_c(name)));
     if (x) {
         x->form = is_operator(name) ? SC_FORM_OPERATOR : SC_FORM_CALL;
@@ -87,7 +88,7 @@ struct sc_ast_expr *sc_tree_call(struct sc_planner *p, const char *name, const s
     return x;
 }
 
-sc_tree_expr sc_tree_literal(struct sc_planner *p, const struct sc_type *t, struct sc_value v) {
+sc_tree_expr sc_tree_literal(struct sc_df_planner *p, const struct sc_type *t, struct sc_value v) {
     struct sc_ast_expr *x = sc_tree_node(p, SC_A_LITERAL, NULL, 0);
     if (x) {
         x->type = t;
@@ -96,46 +97,46 @@ sc_tree_expr sc_tree_literal(struct sc_planner *p, const struct sc_type *t, stru
     return x;
 }
 
-sc_tree_expr sc_tree_null(struct sc_planner *p, const struct sc_type *t) {
+sc_tree_expr sc_tree_null(struct sc_df_planner *p, const struct sc_type *t) {
     return sc_tree_literal(p, t, (struct sc_value){.null = true});
 }
 
-sc_tree_expr sc_tree_bool(struct sc_planner *p, bool v) {
+sc_tree_expr sc_tree_bool(struct sc_df_planner *p, bool v) {
     return sc_tree_literal(p, sc_type_of(SC_T_BOOLEAN), (struct sc_value){.i = v});
 }
 
-sc_tree_expr sc_tree_int(struct sc_planner *p, int32_t v) {
+sc_tree_expr sc_tree_int(struct sc_df_planner *p, int32_t v) {
     return sc_tree_literal(p, sc_type_of(SC_T_INT), (struct sc_value){.i = v});
 }
 
-sc_tree_expr sc_tree_long(struct sc_planner *p, int64_t v) {
+sc_tree_expr sc_tree_long(struct sc_df_planner *p, int64_t v) {
     return sc_tree_literal(p, sc_type_of(SC_T_LONG), (struct sc_value){.i = v});
 }
 
-sc_tree_expr sc_tree_double(struct sc_planner *p, double v) {
+sc_tree_expr sc_tree_double(struct sc_df_planner *p, double v) {
     return sc_tree_literal(p, sc_type_of(SC_T_DOUBLE), (struct sc_value){.f = v});
 }
 
-sc_tree_expr sc_tree_string(struct sc_planner *p, struct sc_str v) {
+sc_tree_expr sc_tree_string(struct sc_df_planner *p, struct sc_str v) {
     return sc_tree_literal(p, sc_type_of(SC_T_STRING), (struct sc_value){.s = sc_tree_copy(p, v)});
 }
 
-sc_tree_expr sc_tree_cast(struct sc_planner *p, sc_tree_expr x, const struct sc_type *t) {
+sc_tree_expr sc_tree_cast(struct sc_df_planner *p, sc_tree_expr x, const struct sc_type *t) {
     struct sc_ast_expr *cast = sc_tree_node(p, SC_A_CAST, &x, 1);
     if (cast)
         cast->type = t;
     return cast;
 }
 
-static struct sc_ast_expr *alias(struct sc_planner *p, sc_tree_expr x, struct sc_str name) {
+static struct sc_ast_expr *alias(struct sc_df_planner *p, sc_tree_expr x, struct sc_str name) {
     return with_name(p, sc_tree_node(p, SC_A_ALIAS, &x, 1), sc_tree_copy(p, name));
 }
 
-sc_tree_expr sc_tree_alias(struct sc_planner *p, sc_tree_expr x, struct sc_str name) {
+sc_tree_expr sc_tree_alias(struct sc_df_planner *p, sc_tree_expr x, struct sc_str name) {
     return alias(p, x, name);
 }
 
-sc_tree_expr sc_tree_alias_as(struct sc_planner *p, sc_tree_expr x, const struct sc_field *field) {
+sc_tree_expr sc_tree_alias_as(struct sc_df_planner *p, sc_tree_expr x, const struct sc_field *field) {
     struct sc_ast_expr *named = alias(p, x, field->name);
     struct sc_ast_more *more = SC_TREE_NEW(p, struct sc_ast_more, 1);
     if (!named || !more)
@@ -145,19 +146,19 @@ sc_tree_expr sc_tree_alias_as(struct sc_planner *p, sc_tree_expr x, const struct
     return named;
 }
 
-sc_tree_expr sc_tree_field(struct sc_planner *p, sc_tree_expr x, struct sc_str name) {
+sc_tree_expr sc_tree_field(struct sc_df_planner *p, sc_tree_expr x, struct sc_str name) {
     return with_name(p, sc_tree_node(p, SC_A_FIELD, &x, 1), sc_tree_copy(p, name));
 }
 
-sc_tree_expr sc_tree_star(struct sc_planner *p) {
+sc_tree_expr sc_tree_star(struct sc_df_planner *p) {
     return sc_tree_node(p, SC_A_STAR, NULL, 0);
 }
 
-sc_tree_expr sc_tree_named(struct sc_planner *p, struct sc_str name) {
+sc_tree_expr sc_tree_named(struct sc_df_planner *p, struct sc_str name) {
     return with_name(p, sc_tree_node(p, SC_A_COLUMN, NULL, 0), sc_tree_copy(p, name));
 }
 
-sc_tree_expr sc_tree_column(struct sc_planner *p, const struct sc_plan_input *in, uint32_t i) {
+sc_tree_expr sc_tree_column(struct sc_df_planner *p, const struct sc_plan_input *in, uint32_t i) {
     struct sc_ast_expr *x = sc_tree_node(p, SC_A_COLUMN, NULL, 0);
     if (x) {
         x->name = (struct sc_ast_name){.n = 1, .quoted = 1, .parts = &in->schema->fields[i].name};
@@ -166,7 +167,7 @@ sc_tree_expr sc_tree_column(struct sc_planner *p, const struct sc_plan_input *in
     return x;
 }
 
-bool sc_tree_same_name(const struct sc_planner *p, struct sc_str x, struct sc_str y) {
+bool sc_tree_same_name(const struct sc_df_planner *p, struct sc_str x, struct sc_str y) {
     if (!sc_str_ieq(x, y))
         return false;
     return sc_str_eq(x, y) || !sc_conf_bool(sc_session_conf(p->session), SC_K_CASE_SENSITIVE);
@@ -193,7 +194,7 @@ static uint32_t depth_below(const struct sc_ast_rel *r) {
     }
 }
 
-struct sc_ast_rel *sc_tree_rel(struct sc_planner *p, struct sc_ast_rel rel) {
+struct sc_ast_rel *sc_tree_rel(struct sc_df_planner *p, struct sc_ast_rel rel) {
     struct sc_ast_rel *r = SC_TREE_NEW(p, struct sc_ast_rel, 1);
     if (!r)
         return NULL;
@@ -201,7 +202,7 @@ struct sc_ast_rel *sc_tree_rel(struct sc_planner *p, struct sc_ast_rel rel) {
     return set_depth(p, depth_below(r), &r->depth) ? r : NULL;
 }
 
-struct sc_ast_rel *sc_tree_select(struct sc_planner *p, struct sc_ast_select s) {
+struct sc_ast_rel *sc_tree_select(struct sc_df_planner *p, struct sc_ast_select s) {
     struct sc_ast_select *copy = SC_TREE_NEW(p, struct sc_ast_select, 1);
     if (!copy)
         return NULL;
@@ -210,7 +211,7 @@ struct sc_ast_rel *sc_tree_select(struct sc_planner *p, struct sc_ast_select s) 
     return sc_tree_rel(p, (struct sc_ast_rel){.kind = SC_R_SELECT, .select = copy});
 }
 
-struct sc_ast_rel *sc_tree_query(struct sc_planner *p, struct sc_ast_query q) {
+struct sc_ast_rel *sc_tree_query(struct sc_df_planner *p, struct sc_ast_query q) {
     struct sc_ast_query *copy = SC_TREE_NEW(p, struct sc_ast_query, 1);
     if (!copy)
         return NULL;
@@ -218,23 +219,23 @@ struct sc_ast_rel *sc_tree_query(struct sc_planner *p, struct sc_ast_query q) {
     return sc_tree_rel(p, (struct sc_ast_rel){.kind = SC_R_QUERY, .see_through = true, .query = copy});
 }
 
-static const sc_tree_expr *copy_list(struct sc_planner *p, const sc_tree_expr *v, size_t n) {
+static const sc_tree_expr *copy_list(struct sc_df_planner *p, const sc_tree_expr *v, size_t n) {
     const struct sc_ast_expr *holder = sc_tree_node(p, SC_A_ROW, v, n);
     return holder ? holder->args : NULL;
 }
 
-struct sc_ast_rel *sc_tree_project(struct sc_planner *p, const struct sc_ast_rel *from, const sc_tree_expr *items,
+struct sc_ast_rel *sc_tree_project(struct sc_df_planner *p, const struct sc_ast_rel *from, const sc_tree_expr *items,
                                    size_t n) {
     items = copy_list(p, items, n);
     return sc_tree_select(p, (struct sc_ast_select){.from = from, .items = items, .n_items = (uint32_t)n});
 }
 
-struct sc_ast_rel *sc_tree_filter(struct sc_planner *p, const struct sc_ast_rel *from, sc_tree_expr condition) {
+struct sc_ast_rel *sc_tree_filter(struct sc_df_planner *p, const struct sc_ast_rel *from, sc_tree_expr condition) {
     const sc_tree_expr *star = copy_list(p, SC_TREE_ARGS(sc_tree_star(p)));
     return sc_tree_select(p, (struct sc_ast_select){.from = from, .items = star, .n_items = 1, .where = condition});
 }
 
-struct sc_ast_rel *sc_tree_group(struct sc_planner *p, const struct sc_ast_rel *from, const sc_tree_expr *keys,
+struct sc_ast_rel *sc_tree_group(struct sc_df_planner *p, const struct sc_ast_rel *from, const sc_tree_expr *keys,
                                  size_t n_keys, const sc_tree_expr *items, size_t n_items) {
     struct sc_ast_group *groups = SC_TREE_NEW(p, struct sc_ast_group, n_keys);
     for (size_t i = 0; groups && i < n_keys; i++)
@@ -247,7 +248,7 @@ struct sc_ast_rel *sc_tree_group(struct sc_planner *p, const struct sc_ast_rel *
                                                     .n_groups = (uint32_t)n_keys});
 }
 
-struct sc_ast_rel *sc_tree_sort(struct sc_planner *p, const struct sc_ast_rel *from, const struct sc_ast_sort *keys,
+struct sc_ast_rel *sc_tree_sort(struct sc_df_planner *p, const struct sc_ast_rel *from, const struct sc_ast_sort *keys,
                                 size_t n) {
     struct sc_ast_sort *order = SC_TREE_NEW(p, struct sc_ast_sort, n);
     for (size_t i = 0; order && i < n; i++)
@@ -256,10 +257,10 @@ struct sc_ast_rel *sc_tree_sort(struct sc_planner *p, const struct sc_ast_rel *f
     return sc_tree_query(p, (struct sc_ast_query){.body = all, .order = order, .n_order = (uint32_t)n});
 }
 
-struct sc_ast_rel *sc_tree_limit(struct sc_planner *p, const struct sc_ast_rel *from, int32_t rows) {
+struct sc_ast_rel *sc_tree_limit(struct sc_df_planner *p, const struct sc_ast_rel *from, int32_t rows) {
     return sc_tree_query(p, (struct sc_ast_query){.body = from, .limit = sc_tree_int(p, rows)});
 }
 
-struct sc_ast_rel *sc_tree_rows(struct sc_planner *p, const struct sc_plan_rows *rows) {
+struct sc_ast_rel *sc_tree_rows(struct sc_df_planner *p, const struct sc_plan_rows *rows) {
     return sc_tree_rel(p, (struct sc_ast_rel){.kind = SC_R_LOCAL, .local = {rows->schema, rows->n, rows->v}});
 }

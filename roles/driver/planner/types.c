@@ -46,14 +46,14 @@ static struct sc_str finish_text(struct sc_arena *a, struct sc_buf *b) {
 
 /* ---- from a client ---- */
 
-struct sc_error *sc_plan_metadata(struct sc_planner *p, const char *json, struct sc_field *f) {
+struct sc_error *sc_plan_metadata(struct sc_df_planner *p, const char *json, struct sc_field *f) {
     f->comment = f->metadata = (struct sc_str){0};
     if (!json || !*json || sc_field_set_metadata(p->a, sc_str_c(json), f))
         return NULL;
     return sc_plan_invalid("the metadata of a column is not a JSON object");
 }
 
-struct sc_error *sc_plan_type_text(struct sc_planner *p, struct sc_str text, const struct sc_type **ret) {
+struct sc_error *sc_plan_type_text(struct sc_df_planner *p, struct sc_str text, const struct sc_type **ret) {
     struct sc_str start = sc_str_trim(text);
     if (!sc_str_starts(start, SC_STR("{")) && !sc_str_starts(start, SC_STR("\""))) {
         text = sc_arena_str(p->a, text); /* the type may refer to it */
@@ -64,10 +64,10 @@ struct sc_error *sc_plan_type_text(struct sc_planner *p, struct sc_str text, con
     return *ret ? NULL : SC_ERR(INVALID_JSON_TYPE, {"invalidType", sc_arena_str(&p->scratch, text).p});
 }
 
-static struct sc_error *read_type(struct sc_planner *p, const Connect__DataType *m, unsigned depth,
+static struct sc_error *read_type(struct sc_df_planner *p, const Connect__DataType *m, unsigned depth,
                                   const struct sc_type **ret);
 
-static struct sc_error *read_fields(struct sc_planner *p, const Connect__DataType *m, unsigned depth,
+static struct sc_error *read_fields(struct sc_df_planner *p, const Connect__DataType *m, unsigned depth,
                                     struct sc_type *t) {
     size_t n = t->id == SC_T_STRUCT ? m->struct_->n_fields : t->id == SC_T_MAP ? 2 : 1;
     struct sc_field *f = SC_NEW_N(p->a, struct sc_field, n);
@@ -153,7 +153,7 @@ static bool read_parameters(const Connect__DataType *m, struct sc_type *t) {
     }
 }
 
-static struct sc_error *read_udt(struct sc_planner *p, const Connect__DataType__UDT *m, unsigned depth,
+static struct sc_error *read_udt(struct sc_df_planner *p, const Connect__DataType__UDT *m, unsigned depth,
                                  struct sc_type *t) {
     const struct sc_type *stored;
     struct sc_buf json = {0};
@@ -171,7 +171,7 @@ static struct sc_error *read_udt(struct sc_planner *p, const Connect__DataType__
     return t->udt.p ? NULL : sc_error_no_memory();
 }
 
-static struct sc_error *read_type(struct sc_planner *p, const Connect__DataType *m, unsigned depth,
+static struct sc_error *read_type(struct sc_df_planner *p, const Connect__DataType *m, unsigned depth,
                                   const struct sc_type **ret) {
     const ProtobufCFieldDescriptor *kind =
         m ? protobuf_c_message_descriptor_get_field(m->base.descriptor, (unsigned)m->kind_case) : NULL;
@@ -197,7 +197,7 @@ static struct sc_error *read_type(struct sc_planner *p, const Connect__DataType 
     return read_parameters(m, t) ? NULL : sc_plan_invalid(SC_F("a %s type has an invalid parameter", kind->name));
 }
 
-struct sc_error *sc_plan_type(struct sc_planner *p, const Connect__DataType *m, const struct sc_type **ret) {
+struct sc_error *sc_plan_type(struct sc_df_planner *p, const Connect__DataType *m, const struct sc_type **ret) {
     return read_type(p, m, 0, ret);
 }
 

@@ -38,7 +38,7 @@ static struct sc_error *list_names(struct sc_arena *a, const struct sc_stream_qu
     return NULL;
 }
 
-static struct sc_error *store_names(const struct sc_log *log, bool replaces, const char *names) {
+static struct sc_error *store_names(const struct sc_metadata_log *log, bool replaces, const char *names) {
     struct sc_buf text = {0};
     if (replaces)
         SC_TRY(sc_log_remove(log, FILE_NAME));
@@ -49,7 +49,7 @@ static struct sc_error *store_names(const struct sc_log *log, bool replaces, con
 }
 
 struct sc_error *sc_stream_order_sources(struct sc_run *x, struct sc_stream_query *q, bool is_new) {
-    const struct sc_log log = {q->storage, q->directory};
+    const struct sc_metadata_log log = {q->storage, q->directory};
     struct sc_str stored = {0};
     const char *names;
     sort_inputs(q->sources, q->n_sources);

@@ -99,7 +99,7 @@ static struct sc_error *check_source_count(const struct sc_stream_query *q, cons
 }
 
 /* A batch that was planned but not committed runs again, with the same offsets, time and watermark. */
-static struct sc_error *resume(struct sc_stream_query *q, const struct sc_recovery *r) {
+static struct sc_error *resume(struct sc_stream_query *q, const struct sc_stream_recovery *r) {
     const struct sc_offset_entry *done = r->is_committed ? &r->last : &r->previous;
     if (q->sink->next_batch_id > r->last.batch_id + 1) /* Spark would drop the batches up to there */
         return refuse_checkpoint(q,
@@ -146,7 +146,7 @@ static struct sc_error *keep_watermark_policy(struct sc_stream_query *q, const s
 }
 
 /* An earlier run may have ended between a batch that moved the watermark and the one that acts on it. */
-static bool owes_batch(const struct sc_stream_query *q, const struct sc_recovery *r) {
+static bool owes_batch(const struct sc_stream_query *q, const struct sc_stream_recovery *r) {
     return r->is_committed && q->runs_empty_batches && q->spec.trigger != SC_TRIGGER_ONCE &&
            r->next_watermark_ms > r->last.watermark_ms &&
            sc_stateful_needs_batch(q->stateful, r->last.watermark_ms, r->next_watermark_ms);
@@ -168,7 +168,7 @@ static struct sc_error *list_sources(struct sc_run *x, struct sc_stream_query *q
 static struct sc_error *open_checkpoint(struct sc_run *x, void *query) {
     struct sc_stream_query *q = query;
     struct sc_stateful_spec state = {q->spec.df->plan, q->spec.mode, q->storage, .run_id = q->run_id};
-    struct sc_recovery recovery;
+    struct sc_stream_recovery recovery;
     char new_id[SC_UUID_CHARS];
     SC_TRY(sc_uuid_new(new_id));
     SC_TRY(choose_directory(x, q));

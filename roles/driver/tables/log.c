@@ -58,7 +58,7 @@ struct sc_error *sc_log_make_directory(const struct sc_storage *s, struct sc_str
 }
 
 /* The temporary files of entries that a killed writer had begun. */
-static struct sc_error *remove_unfinished(const struct sc_log *log, struct sc_arena *a) {
+static struct sc_error *remove_unfinished(const struct sc_metadata_log *log, struct sc_arena *a) {
     struct sc_file_info *files;
     size_t n;
     SC_TRY(sc_list_if_exists(a, log->storage, log->directory, &files, &n));
@@ -70,7 +70,7 @@ static struct sc_error *remove_unfinished(const struct sc_log *log, struct sc_ar
     return NULL;
 }
 
-struct sc_error *sc_log_sync(const struct sc_log *log) {
+struct sc_error *sc_log_sync(const struct sc_metadata_log *log) {
     struct sc_arena scratch = {0};
     if (!sc_storage_is_remote(log->storage, log->directory))
         sc_error_free(remove_unfinished(log, &scratch)); /* readers ignore what stays */
@@ -113,7 +113,8 @@ static int by_batch(const void *left, const void *right) {
     return l->is_compact - r->is_compact;
 }
 
-struct sc_error *sc_log_list(const struct sc_log *log, struct sc_arena *a, struct sc_log_name **ret, size_t *ret_n) {
+struct sc_error *sc_log_list(const struct sc_metadata_log *log, struct sc_arena *a, struct sc_log_name **ret,
+                             size_t *ret_n) {
     struct sc_file_info *files;
     size_t n;
     *ret_n = 0;
@@ -125,8 +126,8 @@ struct sc_error *sc_log_list(const struct sc_log *log, struct sc_arena *a, struc
     return NULL;
 }
 
-static struct sc_error *read_whole(const struct sc_log *log, const char *name, struct sc_file *file, struct sc_arena *a,
-                                   const struct sc_cancel *cancel, struct sc_str *ret) {
+static struct sc_error *read_whole(const struct sc_metadata_log *log, const char *name, struct sc_file *file,
+                                   struct sc_arena *a, const struct sc_cancel *cancel, struct sc_str *ret) {
     const struct sc_storage *s = log->storage;
     uint64_t size = s->size(s->self, file);
     if (size > FILE_BYTES_MAX)
@@ -137,7 +138,7 @@ static struct sc_error *read_whole(const struct sc_log *log, const char *name, s
     return size ? s->read(s->self, file, 0, text, size, cancel) : NULL;
 }
 
-struct sc_error *sc_log_read(const struct sc_log *log, const char *name, struct sc_arena *a,
+struct sc_error *sc_log_read(const struct sc_metadata_log *log, const char *name, struct sc_arena *a,
                              const struct sc_cancel *cancel, struct sc_str *ret) {
     const struct sc_storage *s = log->storage;
     struct sc_file *file;
@@ -150,7 +151,7 @@ struct sc_error *sc_log_read(const struct sc_log *log, const char *name, struct 
 }
 
 /* Spark keeps a checksum beside each local file, and would hold other contents of that name against it. */
-static struct sc_error *remove_checksum(const struct sc_log *log, const char *name) {
+static struct sc_error *remove_checksum(const struct sc_metadata_log *log, const char *name) {
     struct path path;
     if (sc_storage_is_remote(log->storage, log->directory))
         return NULL;
@@ -171,7 +172,7 @@ static struct sc_error *check_absent(const struct sc_storage *s, const struct pa
     return exists ? SC_ERR(STREAM_CONCURRENT, {"path", path->text}) : NULL;
 }
 
-static struct sc_error *put(const struct sc_log *log, const char *name, const struct sc_buf *text) {
+static struct sc_error *put(const struct sc_metadata_log *log, const char *name, const struct sc_buf *text) {
     const struct sc_storage *s = log->storage;
     struct sc_sink *sink;
     struct path path;
@@ -187,13 +188,13 @@ static struct sc_error *put(const struct sc_log *log, const char *name, const st
     return e;
 }
 
-struct sc_error *sc_log_put(const struct sc_log *log, const char *name, struct sc_buf *text) {
+struct sc_error *sc_log_put(const struct sc_metadata_log *log, const char *name, struct sc_buf *text) {
     struct sc_error *e = text->failed ? sc_error_no_memory() : put(log, name, text);
     sc_buf_free(text);
     return e;
 }
 
-struct sc_error *sc_log_remove(const struct sc_log *log, const char *name) {
+struct sc_error *sc_log_remove(const struct sc_metadata_log *log, const char *name) {
     const struct sc_storage *s = log->storage;
     struct path path;
     SC_TRY(join(log->directory, name, &path));
@@ -215,14 +216,15 @@ bool sc_log_next_line(struct sc_str *text, struct sc_str *ret) {
     return true;
 }
 
-struct sc_error *sc_log_corrupt(const struct sc_log *log, const char *name, const char *reason) {
+struct sc_error *sc_log_corrupt(const struct sc_metadata_log *log, const char *name, const char *reason) {
     struct path path;
     SC_TRY(join(log->directory, name, &path));
     return SC_ERR(STREAM_CHECKPOINT, {"path", path.text}, {"reason", reason},
                   {"remedy", "Restore the file from a backup, or start the query with a new location"});
 }
 
-struct sc_error *sc_log_check_version(const struct sc_log *log, const char *name, struct sc_str *text, int newest) {
+struct sc_error *sc_log_check_version(const struct sc_metadata_log *log, const char *name, struct sc_str *text,
+                                      int newest) {
     struct sc_str line;
     struct sc_log_name version;
     if (!sc_log_next_line(text, &line))
@@ -234,7 +236,8 @@ struct sc_error *sc_log_check_version(const struct sc_log *log, const char *name
     return NULL;
 }
 
-struct sc_error *sc_log_parse_object(const struct sc_log *log, const char *name, struct sc_str line, json_t **ret) {
+struct sc_error *sc_log_parse_object(const struct sc_metadata_log *log, const char *name, struct sc_str line,
+                                     json_t **ret) {
     *ret = json_loadb(line.p, line.n, 0, NULL);
     if (json_is_object(*ret))
         return NULL;

@@ -12,7 +12,7 @@
 
 #define SC_LOG_COMPACT ".compact"
 
-struct sc_log { /* borrows its members */
+struct sc_metadata_log { /* borrows its members */
     const struct sc_storage *storage;
     struct sc_str directory;
     const struct sc_lock *lock; /* checked before each write, since a lease may expire; may be NULL */
@@ -31,16 +31,17 @@ struct sc_error *sc_log_make_directory(const struct sc_storage *s, struct sc_str
 struct sc_error *sc_log_lock(const struct sc_storage *s, struct sc_str directory, struct sc_lock **ret);
 
 /* For a writer that takes a log over: a killed one may have left an entry that a power failure would still remove. */
-struct sc_error *sc_log_sync(const struct sc_log *log);
+struct sc_error *sc_log_sync(const struct sc_metadata_log *log);
 
 /* The batches, ascending, in `a`; none if the directory is missing. Other files are ignored. */
-struct sc_error *sc_log_list(const struct sc_log *log, struct sc_arena *a, struct sc_log_name **ret, size_t *ret_n);
+struct sc_error *sc_log_list(const struct sc_metadata_log *log, struct sc_arena *a, struct sc_log_name **ret,
+                             size_t *ret_n);
 /* The whole file, in `a`. PATH_NOT_FOUND. */
-struct sc_error *sc_log_read(const struct sc_log *log, const char *name, struct sc_arena *a,
+struct sc_error *sc_log_read(const struct sc_metadata_log *log, const char *name, struct sc_arena *a,
                              const struct sc_cancel *cancel, struct sc_str *ret);
 /* Durable when it returns. STREAM_CONCURRENT if the file exists. Frees `text`, which may have failed. */
-struct sc_error *sc_log_put(const struct sc_log *log, const char *name, struct sc_buf *text);
-struct sc_error *sc_log_remove(const struct sc_log *log, const char *name); /* fine if it is absent */
+struct sc_error *sc_log_put(const struct sc_metadata_log *log, const char *name, struct sc_buf *text);
+struct sc_error *sc_log_remove(const struct sc_metadata_log *log, const char *name); /* fine if it is absent */
 
 /* The name of a batch's file, until the end of the enclosing block. */
 #define SC_LOG_NAME(batch_id, is_compact) SC_F("%" PRId64 "%s", (int64_t)(batch_id), (is_compact) ? SC_LOG_COMPACT : "")
@@ -50,11 +51,13 @@ struct sc_error *sc_log_remove(const struct sc_log *log, const char *name); /* f
 /* Takes the first line off *text; false if there is none. */
 bool sc_log_next_line(struct sc_str *text, struct sc_str *ret);
 /* Takes the line "v1" off *text, or that of a version up to `newest`. */
-struct sc_error *sc_log_check_version(const struct sc_log *log, const char *name, struct sc_str *text, int newest);
+struct sc_error *sc_log_check_version(const struct sc_metadata_log *log, const char *name, struct sc_str *text,
+                                      int newest);
 /* The caller owns *ret. */
-struct sc_error *sc_log_parse_object(const struct sc_log *log, const char *name, struct sc_str line, json_t **ret);
+struct sc_error *sc_log_parse_object(const struct sc_metadata_log *log, const char *name, struct sc_str line,
+                                     json_t **ret);
 struct sc_str sc_log_string(const json_t *value); /* borrowed; .p NULL if it is not a string */
 /* STREAM_CHECKPOINT for a file of the log. */
-struct sc_error *sc_log_corrupt(const struct sc_log *log, const char *name, const char *reason);
+struct sc_error *sc_log_corrupt(const struct sc_metadata_log *log, const char *name, const char *reason);
 
 #endif

@@ -26,7 +26,7 @@ struct item { /* one map's segment */
 };
 
 struct fetcher {
-    struct sc_prefetch *owner;
+    struct sc_shuffle_prefetch *owner;
     pthread_t thread;
     int fd; /* -1 until something overflows */
     uint64_t file_bytes;
@@ -35,7 +35,7 @@ struct fetcher {
     uint32_t items[BATCH_MAX];
 };
 
-struct sc_prefetch {
+struct sc_shuffle_prefetch {
     struct sc_prefetch_spec spec;
     struct sc_cancel cancel;
     uint32_t n_fetchers;
@@ -53,7 +53,7 @@ struct sc_prefetch {
     struct item items[];
 };
 
-struct sc_shuffle_id sc_prefetch_id(const struct sc_prefetch *p, uint32_t at) {
+struct sc_shuffle_id sc_prefetch_id(const struct sc_shuffle_prefetch *p, uint32_t at) {
     const struct sc_places *places = p->spec.places;
     struct sc_shuffle_id id = {.stage = places->stage,
                                .stage_attempt = places->stage_attempt,
@@ -69,7 +69,7 @@ struct sc_shuffle_id sc_prefetch_id(const struct sc_prefetch *p, uint32_t at) {
 
 /* Chooses the next request: the first waiting item, and those of its storage that are read soon after. False: there is
  * no room for it yet. Under the lock. */
-static bool plan_request(struct sc_prefetch *p, struct fetcher *f) {
+static bool plan_request(struct sc_shuffle_prefetch *p, struct fetcher *f) {
     const uint64_t limit = p->spec.limits.max_bytes;
     const uint64_t each = 1 + (p->n_sized ? p->sized_bytes / p->n_sized : limit / FIRST_GUESS_SHARE);
     const uint64_t most = SC_MIN(limit / (SC_PREFETCH_THREADS + 1) / each, (uint64_t)BATCH_MAX);
@@ -93,7 +93,7 @@ static bool plan_request(struct sc_prefetch *p, struct fetcher *f) {
 }
 
 /* False: there is nothing more to fetch. */
-static bool await_request(struct sc_prefetch *p, struct fetcher *f) {
+static bool await_request(struct sc_shuffle_prefetch *p, struct fetcher *f) {
     const uint32_t n = p->spec.places->n;
     bool planned = false;
     pthread_mutex_lock(&p->lock);
@@ -111,7 +111,7 @@ static bool await_request(struct sc_prefetch *p, struct fetcher *f) {
 }
 
 static struct sc_error *begin_item(struct fetcher *f, struct item *item, uint64_t bytes) {
-    struct sc_prefetch *p = f->owner;
+    struct sc_shuffle_prefetch *p = f->owner;
     pthread_mutex_lock(&p->lock);
     const bool fits = bytes <= p->spec.limits.max_bytes - p->memory_bytes;
     p->memory_bytes += fits ? bytes : 0;
@@ -134,7 +134,7 @@ static struct sc_error *begin_item(struct fetcher *f, struct item *item, uint64_
 
 static struct sc_error *take_piece(void *arg, size_t i, uint64_t total, const void *piece, size_t n) {
     struct fetcher *f = arg;
-    struct sc_prefetch *p = f->owner;
+    struct sc_shuffle_prefetch *p = f->owner;
     struct item *item = &p->items[f->items[i]];
     if (item->state == ITEM_REQUESTED)
         SC_TRY(begin_item(f, item, total));
@@ -154,7 +154,7 @@ static struct sc_error *take_piece(void *arg, size_t i, uint64_t total, const vo
     return NULL;
 }
 
-static struct sc_error *send_request(struct sc_prefetch *p, struct fetcher *f) {
+static struct sc_error *send_request(struct sc_shuffle_prefetch *p, struct fetcher *f) {
     const struct sc_block_fetch *remote = &p->spec.env->remote;
     const struct sc_place *place = &p->spec.places->v[f->items[0]];
     char text[BATCH_MAX][NAME_CHARS];
@@ -168,7 +168,7 @@ static struct sc_error *send_request(struct sc_prefetch *p, struct fetcher *f) {
 }
 
 /* Stops all fetchers and wakes the reader. Owns e, which may be NULL. */
-static void stop(struct sc_prefetch *p, uint32_t item, struct sc_error *e) {
+static void stop(struct sc_shuffle_prefetch *p, uint32_t item, struct sc_error *e) {
     pthread_mutex_lock(&p->lock);
     if (p->failed == NONE) {
         p->failed = item;
@@ -198,7 +198,7 @@ static bool is_own(const struct sc_shuffle_env *env, const struct sc_place *plac
     return !env->remote.fetch || (env->storage_id && !strcmp(place->storage_id, env->storage_id));
 }
 
-static struct sc_error *open_local(const struct sc_prefetch *p, uint32_t at, struct sc_segment *segment) {
+static struct sc_error *open_local(const struct sc_shuffle_prefetch *p, uint32_t at, struct sc_segment *segment) {
     const struct sc_shuffle_env *env = p->spec.env;
     const struct sc_place *place = &p->spec.places->v[at];
     const struct sc_shuffle_id id = sc_prefetch_id(p, at);
@@ -207,7 +207,7 @@ static struct sc_error *open_local(const struct sc_prefetch *p, uint32_t at, str
     return sc_segment_open_local(segment, &id, place->roots, place->n_roots);
 }
 
-static void release(struct sc_prefetch *p, struct item *item) {
+static void release(struct sc_shuffle_prefetch *p, struct item *item) {
     if (item->file_of) /* where this fails, the space is freed with the file */
         (void)fallocate(item->file_of->fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)item->offset,
                         (off_t)item->bytes);
@@ -219,7 +219,7 @@ static void release(struct sc_prefetch *p, struct item *item) {
     p->n_ahead--;
 }
 
-struct sc_error *sc_prefetch_next(struct sc_prefetch *p, struct sc_segment *segment, uint32_t *ret_at) {
+struct sc_error *sc_prefetch_next(struct sc_shuffle_prefetch *p, struct sc_segment *segment, uint32_t *ret_at) {
     struct item *item = &p->items[p->n_given];
     pthread_mutex_lock(&p->lock);
     if (p->n_given && item[-1].state == ITEM_READY)
@@ -243,14 +243,14 @@ struct sc_error *sc_prefetch_next(struct sc_prefetch *p, struct sc_segment *segm
     return NULL;
 }
 
-bool sc_prefetch_is_remote(const struct sc_prefetch *p, uint32_t at) {
+bool sc_prefetch_is_remote(const struct sc_shuffle_prefetch *p, uint32_t at) {
     return p->items[at].state != ITEM_LOCAL;
 }
 
 /* ---- beginning and end ---- */
 
 /* Another worker on this host may run in a container or as another user, so its files are tried first. */
-static bool is_readable(const struct sc_prefetch *p, uint32_t at) {
+static bool is_readable(const struct sc_shuffle_prefetch *p, uint32_t at) {
     const struct sc_place *place = &p->spec.places->v[at];
     if (is_own(p->spec.env, place))
         return true;
@@ -266,7 +266,7 @@ static bool is_readable(const struct sc_prefetch *p, uint32_t at) {
 }
 
 /* Links the items of each remote storage; *ret_remote is the number of those storages. */
-static struct sc_error *link_items(struct sc_prefetch *p, uint32_t *ret_remote) {
+static struct sc_error *link_items(struct sc_shuffle_prefetch *p, uint32_t *ret_remote) {
     const struct sc_places *places = p->spec.places;
     struct item **last = calloc(places->n_storages + (size_t)1, sizeof(struct item *));
     SC_TRY_ALLOC(last);
@@ -287,7 +287,7 @@ static struct sc_error *link_items(struct sc_prefetch *p, uint32_t *ret_remote) 
     return NULL;
 }
 
-static struct sc_error *start_fetchers(struct sc_prefetch *p) {
+static struct sc_error *start_fetchers(struct sc_shuffle_prefetch *p) {
     uint32_t n_remote = 0;
     SC_TRY(link_items(p, &n_remote));
     while (p->n_fetchers < SC_MIN(n_remote, SC_PREFETCH_THREADS)) {
@@ -301,8 +301,8 @@ static struct sc_error *start_fetchers(struct sc_prefetch *p) {
     return n_remote && !p->n_fetchers ? SC_ERR(OUT_OF_MEMORY, {"what", "no thread could be started"}) : NULL;
 }
 
-struct sc_error *sc_prefetch_new(const struct sc_prefetch_spec *spec, struct sc_prefetch **ret) {
-    struct sc_prefetch *p = calloc(1, sizeof *p + spec->places->n * sizeof *p->items);
+struct sc_error *sc_prefetch_new(const struct sc_prefetch_spec *spec, struct sc_shuffle_prefetch **ret) {
+    struct sc_shuffle_prefetch *p = calloc(1, sizeof *p + spec->places->n * sizeof *p->items);
     SC_TRY_ALLOC(p);
     p->spec = *spec;
     p->cancel.parent = spec->cancel;
@@ -318,7 +318,7 @@ struct sc_error *sc_prefetch_new(const struct sc_prefetch_spec *spec, struct sc_
     return e;
 }
 
-void sc_prefetch_free(struct sc_prefetch *p) {
+void sc_prefetch_free(struct sc_shuffle_prefetch *p) {
     if (!p)
         return;
     stop(p, 0, NULL);

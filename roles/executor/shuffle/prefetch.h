@@ -7,7 +7,7 @@
 
 #define SC_PREFETCH_THREADS 4u
 
-struct sc_prefetch;
+struct sc_shuffle_prefetch;
 
 struct sc_prefetch_spec { /* what it points to is borrowed until sc_prefetch_free */
     const struct sc_shuffle_env *env;
@@ -17,14 +17,14 @@ struct sc_prefetch_spec { /* what it points to is borrowed until sc_prefetch_fre
     const struct sc_cancel *cancel;
 };
 
-struct sc_error *sc_prefetch_new(const struct sc_prefetch_spec *spec, struct sc_prefetch **ret);
+struct sc_error *sc_prefetch_new(const struct sc_prefetch_spec *spec, struct sc_shuffle_prefetch **ret);
 /* Makes `segment` the next map's; the one before is void. To be called by one thread, once for each
  * place at most, and not after an error.
  * *ret_at is that map's index in places->v, or after an error that of the map which failed, which may be a later one.
  */
-struct sc_error *sc_prefetch_next(struct sc_prefetch *p, struct sc_segment *segment, uint32_t *ret_at);
-bool sc_prefetch_is_remote(const struct sc_prefetch *p, uint32_t at); /* of the map that was given last */
-struct sc_shuffle_id sc_prefetch_id(const struct sc_prefetch *p, uint32_t at);
-void sc_prefetch_free(struct sc_prefetch *p); /* cancels its fetches and waits for its threads; NULL is fine */
+struct sc_error *sc_prefetch_next(struct sc_shuffle_prefetch *p, struct sc_segment *segment, uint32_t *ret_at);
+bool sc_prefetch_is_remote(const struct sc_shuffle_prefetch *p, uint32_t at); /* of the map that was given last */
+struct sc_shuffle_id sc_prefetch_id(const struct sc_shuffle_prefetch *p, uint32_t at);
+void sc_prefetch_free(struct sc_shuffle_prefetch *p); /* cancels its fetches and waits for its threads; NULL is fine */
 
 #endif

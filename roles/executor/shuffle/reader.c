@@ -17,7 +17,7 @@ struct sc_shuffle_source {
 struct sc_block_reader {
     struct sc_shuffle_source *source;
     const struct sc_places *places;
-    struct sc_prefetch *prefetch;
+    struct sc_shuffle_prefetch *prefetch;
     uint32_t left;             /* maps that have not been begun */
     const struct sc_place *at; /* whose output is being read; NULL before the first */
     bool is_remote;            /* it was fetched */

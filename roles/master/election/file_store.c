@@ -17,7 +17,7 @@
 #define NAME_RESERVE 320u /* for the longest path below the directory */
 
 struct file_store {
-    struct sc_store store;
+    struct sc_election_store store;
     uint64_t holder;
     int old_lock, alive; /* -1: not open */
     char directory[PATH_MAX - NAME_RESERVE], objects[PATH_MAX];
@@ -273,7 +273,7 @@ static struct sc_error *put_object(const struct file_store *f, const char *path,
     return sync_directory(f->objects);
 }
 
-static struct sc_error *execute(struct sc_store *s, struct sc_store_request *q) {
+static struct sc_error *execute(struct sc_election_store *s, struct sc_store_request *q) {
     struct file_store *f = SC_CONTAINER_OF(s, struct file_store, store);
     char name[SC_OBJECT_NAME_CHARS];
     const char *path = PATH_OF(f, "objects/%s", sc_object_name(q->object, name));
@@ -294,7 +294,7 @@ static struct sc_error *execute(struct sc_store *s, struct sc_store_request *q) 
     return unlink(path) != 0 && errno != ENOENT ? failed("remove", path) : NULL;
 }
 
-static void close_store(struct sc_store *s) {
+static void close_store(struct sc_election_store *s) {
     struct file_store *f = SC_CONTAINER_OF(s, struct file_store, store);
     if (f->old_lock >= 0)
         close(f->old_lock);
@@ -303,7 +303,7 @@ static void close_store(struct sc_store *s) {
     free(f);
 }
 
-struct sc_error *sc_file_store_open(const char *directory, uint64_t holder, struct sc_store **ret) {
+struct sc_error *sc_file_store_open(const char *directory, uint64_t holder, struct sc_election_store **ret) {
     if (strlen(directory) >= PATH_MAX - NAME_RESERVE)
         return SC_ERR(IO, {"action", "open"}, {"path", directory}, {"reason", strerror(ENAMETOOLONG)});
     SC_TRY(make_directory(directory));
@@ -312,7 +312,7 @@ struct sc_error *sc_file_store_open(const char *directory, uint64_t holder, stru
         return failed("write to", directory);
     struct file_store *f = calloc(1, sizeof *f);
     SC_TRY_ALLOC(f);
-    f->store = (struct sc_store){.execute = execute, .close = close_store, .objects = f->objects};
+    f->store = (struct sc_election_store){.execute = execute, .close = close_store, .objects = f->objects};
     f->holder = holder;
     f->old_lock = f->alive = -1;
     snprintf(f->directory, sizeof f->directory, "%s", directory);

@@ -23,7 +23,7 @@ struct lane {
     enum lane_state state;
     bool is_closing;
     int done_fd; /* an eventfd */
-    struct sc_store *store;
+    struct sc_election_store *store;
     struct sc_keyring *keys;
     struct sc_store_request request;
 };

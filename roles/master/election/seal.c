@@ -86,7 +86,7 @@ static struct sc_error *unseal(const struct sc_keyring *keys, const char *path, 
     return status ? corrupt(path, "its authentication tag does not match") : NULL;
 }
 
-void sc_store_execute_sealed(struct sc_store *s, const struct sc_keyring *keys, struct sc_store_request *q) {
+void sc_store_execute_sealed(struct sc_election_store *s, const struct sc_keyring *keys, struct sc_store_request *q) {
     char name[SC_OBJECT_NAME_CHARS], path[PATH_MAX];
     snprintf(path, sizeof path, "%s/%s", s->objects, sc_object_name(q->object, name));
     q->error = q->operation == SC_STORE_PUT ? seal(keys, q) : NULL;

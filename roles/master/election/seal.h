@@ -12,6 +12,6 @@
 
 /* Executes the request, sealing what it puts and unsealing what it gets, and sets q->error. KEY_FILE: the object is
  * sealed with a key that `keys` lacks. */
-void sc_store_execute_sealed(struct sc_store *s, const struct sc_keyring *keys, struct sc_store_request *q);
+void sc_store_execute_sealed(struct sc_election_store *s, const struct sc_keyring *keys, struct sc_store_request *q);
 
 #endif

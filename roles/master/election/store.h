@@ -44,16 +44,16 @@ static inline bool sc_store_error_is_permanent(const struct sc_error *e) {
     return e->cls == SC_E_FILE_CORRUPT || e->cls == SC_E_KEY_FILE;
 }
 
-struct sc_store {
-    struct sc_error *(*execute)(struct sc_store *s, struct sc_store_request *q);
-    void (*close)(struct sc_store *s);
+struct sc_election_store {
+    struct sc_error *(*execute)(struct sc_election_store *s, struct sc_store_request *q);
+    void (*close)(struct sc_election_store *s);
     const char *objects; /* where they are, for messages */
     bool is_local;       /* for sc_lease.is_local */
 };
 
 /* Creates the directory. `holder` is this process's. */
-struct sc_error *sc_file_store_open(const char *directory, uint64_t holder, struct sc_store **ret);
+struct sc_error *sc_file_store_open(const char *directory, uint64_t holder, struct sc_election_store **ret);
 /* Checks the settings and loads libzookeeper_mt, but connects only when it is used. */
-struct sc_error *sc_zookeeper_store_open(const char *servers, const char *directory, struct sc_store **ret);
+struct sc_error *sc_zookeeper_store_open(const char *servers, const char *directory, struct sc_election_store **ret);
 
 #endif

@@ -7,7 +7,7 @@
 
 #ifndef SC_SONAME_ZOOKEEPER_MT
 
-struct sc_error *sc_zookeeper_store_open(const char *servers, const char *directory, struct sc_store **ret) {
+struct sc_error *sc_zookeeper_store_open(const char *servers, const char *directory, struct sc_election_store **ret) {
     (void)servers;
     (void)directory;
     (void)ret;
@@ -37,7 +37,7 @@ struct library {
 };
 
 struct zookeeper_store {
-    struct sc_store store;
+    struct sc_election_store store;
     struct library fn;
     zhandle_t *handle; /* NULL: not connected */
     struct sc_master_address addresses[SC_MASTERS_MAX];
@@ -238,7 +238,7 @@ static struct sc_error *execute_once(const struct zookeeper_store *z, struct sc_
 }
 
 /* Every operation may be repeated; a repeated swap is a conflict. The server that has just failed comes last. */
-static struct sc_error *execute(struct sc_store *s, struct sc_store_request *q) {
+static struct sc_error *execute(struct sc_election_store *s, struct sc_store_request *q) {
     struct zookeeper_store *z = SC_CONTAINER_OF(s, struct zookeeper_store, store);
     const bool is_connected = z->handle && z->fn.zoo_state(z->handle) == STATE_CONNECTED;
     const uint32_t first = z->handle && (is_connected || z->server == q->server) ? z->server + 1 : q->server;
@@ -256,7 +256,7 @@ static struct sc_error *execute(struct sc_store *s, struct sc_store_request *q) 
     return e;
 }
 
-static void close_store(struct sc_store *s) {
+static void close_store(struct sc_election_store *s) {
     struct zookeeper_store *z = SC_CONTAINER_OF(s, struct zookeeper_store, store);
     disconnect(z);
     free(z);
@@ -311,7 +311,7 @@ static struct sc_error *load(struct library *ret) {
     return NULL;
 }
 
-struct sc_error *sc_zookeeper_store_open(const char *servers, const char *directory, struct sc_store **ret) {
+struct sc_error *sc_zookeeper_store_open(const char *servers, const char *directory, struct sc_election_store **ret) {
     struct zookeeper_store *z = calloc(1, sizeof *z + strlen(servers) + 1);
     SC_TRY_ALLOC(z);
     struct sc_error *e = read_settings(z, servers, directory);
@@ -321,7 +321,7 @@ struct sc_error *sc_zookeeper_store_open(const char *servers, const char *direct
         free(z);
         return e;
     }
-    z->store = (struct sc_store){.execute = execute, .close = close_store, .objects = z->objects};
+    z->store = (struct sc_election_store){.execute = execute, .close = close_store, .objects = z->objects};
     memcpy(z->servers, servers, strlen(servers) + 1);
     snprintf(z->lease, sizeof z->lease, "%s/sparkc/lease", directory[1] ? directory : "");
     snprintf(z->objects, sizeof z->objects, "%s/sparkc/objects", directory[1] ? directory : "");

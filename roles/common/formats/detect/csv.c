@@ -22,7 +22,7 @@ struct csv {
 
 /* ---- separator ---- */
 
-static bool doubles_quotes(const struct sc_sample *sample, const struct sc_csv_options *o) {
+static bool doubles_quotes(const struct sc_file_sample *sample, const struct sc_csv_options *o) {
     return sc_detect_quoting(sample, o, o->quote).n_errors < sc_detect_quoting(sample, o, '\\').n_errors;
 }
 
@@ -35,7 +35,7 @@ static bool is_one_column(const struct csv *c, const struct sc_csv_shape *shape)
     return shape->may_be_one_column && c->declared.n <= 1 && !has_given_separator(c);
 }
 
-static struct sc_error *measure_with(struct csv *c, const struct sc_sample *sample, struct sc_str sep,
+static struct sc_error *measure_with(struct csv *c, const struct sc_file_sample *sample, struct sc_str sep,
                                      struct sc_csv_shape *ret) {
     struct sc_csv_options o = c->o;
     o.sep = sep;
@@ -77,7 +77,7 @@ static size_t announced_separator(struct sc_str text) {
 }
 
 /* A column of 12,50 and 7,25 under a header of one name. */
-static bool is_one_column_of_numbers(const struct csv *c, const struct sc_sample *sample) {
+static bool is_one_column_of_numbers(const struct csv *c, const struct sc_file_sample *sample) {
     struct sc_str rest = sample->text;
     bool has_comma = false;
     for (uint32_t line = 0; rest.n && line < RECORDS_MAX; line++) {
@@ -94,7 +94,8 @@ static bool is_one_column_of_numbers(const struct csv *c, const struct sc_sample
 }
 
 /* *ret: an index of `separators`, or SIZE_MAX if none is better than c->o.sep. *ret_tie: another one is as good. */
-static struct sc_error *best_separator(struct csv *c, const struct sc_sample *sample, size_t *ret, size_t *ret_tie) {
+static struct sc_error *best_separator(struct csv *c, const struct sc_file_sample *sample, size_t *ret,
+                                       size_t *ret_tie) {
     struct sc_csv_shape best;
     *ret = announced_separator(sample->text);
     *ret_tie = SIZE_MAX;
@@ -122,7 +123,7 @@ static struct sc_error *best_separator(struct csv *c, const struct sc_sample *sa
 
 static struct sc_error *check_other_separators(struct csv *c) {
     for (size_t i = 1; i < c->d->samples.n; i++) {
-        const struct sc_sample *sample = &c->d->samples.v[i];
+        const struct sc_file_sample *sample = &c->d->samples.v[i];
         struct sc_csv_shape shape;
         size_t other;
         size_t tie;
@@ -143,7 +144,7 @@ static struct sc_error *check_other_separators(struct csv *c) {
 }
 
 static struct sc_error *detect_separator(struct csv *c) {
-    const struct sc_sample *first = &c->d->samples.v[0];
+    const struct sc_file_sample *first = &c->d->samples.v[0];
     size_t best;
     size_t tie;
     if (has_given_separator(c))
@@ -172,7 +173,7 @@ static struct sc_error *detect_separator(struct csv *c) {
 
 /* A space after every separator of the first lines, as in "id, name". */
 static struct sc_error *detect_padding(struct csv *c) {
-    const struct sc_sample *first = &c->d->samples.v[0];
+    const struct sc_file_sample *first = &c->d->samples.v[0];
     const struct sc_str text = sc_str_sub(first->text, 0, 4096);
     size_t n_padded = 0;
     bool quoted = false;
@@ -200,12 +201,12 @@ static bool is_written_by_spark(const struct csv *c) {
 }
 
 static struct sc_error *detect_escape(struct csv *c) {
-    const struct sc_sample *doubled = NULL;
-    const struct sc_sample *backslash = NULL;
+    const struct sc_file_sample *doubled = NULL;
+    const struct sc_file_sample *backslash = NULL;
     if (!c->o.quote || sc_detect_given(c->d, "escape"))
         return NULL;
     for (size_t i = 0; i < c->d->samples.n; i++) {
-        const struct sc_sample *s = &c->d->samples.v[i];
+        const struct sc_file_sample *s = &c->d->samples.v[i];
         if (doubles_quotes(s, &c->o))
             doubled = doubled ? doubled : s;
         else if (!backslash && sc_detect_quoting(s, &c->o, '\\').n_escapes)
@@ -232,12 +233,12 @@ static struct sc_error *detect_escape(struct csv *c) {
 
 static struct sc_error *detect_line_breaks(struct csv *c) {
     const struct sc_detect_table *table = c->d->table;
-    const struct sc_sample *broken = NULL;
+    const struct sc_file_sample *broken = NULL;
     bool harmless = true;
     if (sc_detect_given(c->d, "multiLine") || sc_detect_given(c->d, "wholeFile") || c->o.line_end)
         return NULL;
     for (size_t i = 0; i < c->d->samples.n; i++) {
-        const struct sc_sample *s = &c->d->samples.v[i];
+        const struct sc_file_sample *s = &c->d->samples.v[i];
         struct sc_quoting quoting = sc_detect_quoting(s, &c->o, c->o.escape);
         harmless = harmless && !quoting.n_errors;
         if (!broken && quoting.n_breaks > quoting.n_errors)
@@ -271,7 +272,7 @@ static bool is_same_header(struct csv *c, const struct sc_schema *x) {
 }
 
 /* Declared names may be new names for the columns. They are matched with the header only if it has them all. */
-static void compare_with_declared(struct csv *c, const struct sc_sample *sample) {
+static void compare_with_declared(struct csv *c, const struct sc_file_sample *sample) {
     bool moved = false;
     c->declared_in_header = c->declared.n != 0;
     for (uint32_t i = 0; i < c->declared.n && c->declared_in_header; i++) {
@@ -291,7 +292,7 @@ static bool matches_by_name(const struct csv *c) {
     return c->o.header && !sc_detect_given(c->d, "enforceSchema") && (!c->declared.n || c->declared_in_header);
 }
 
-static void compare_header(struct csv *c, const struct sc_sample *sample, const struct sc_schema *header) {
+static void compare_header(struct csv *c, const struct sc_file_sample *sample, const struct sc_schema *header) {
     if (!c->header.n) {
         c->header = *header;
         compare_with_declared(c, sample);
@@ -348,7 +349,7 @@ static void count_record(struct csv *c, struct sc_csv_scan *scan, struct sc_spel
 }
 
 /* Reports the first record that has a value after the last column, unless the table deals with malformed records. */
-static void check_length(struct csv *c, const struct sc_sample *sample, const struct sc_csv_scan *scan,
+static void check_length(struct csv *c, const struct sc_file_sample *sample, const struct sc_csv_scan *scan,
                          uint32_t width) {
     bool is_handled = sc_detect_given(c->d, "mode") || c->declared.n != c->d->table->declared.n;
     for (uint32_t i = SC_MAX(width, c->declared.n); i < scan->n_fields && !c->has_long_rows && !is_handled; i++) {
@@ -363,7 +364,7 @@ static void check_length(struct csv *c, const struct sc_sample *sample, const st
 }
 
 /* A quote that is never closed takes the rest of its line, with the values of the later columns. */
-static void check_open_quote(struct csv *c, const struct sc_sample *sample, const struct sc_csv_scan *scan,
+static void check_open_quote(struct csv *c, const struct sc_file_sample *sample, const struct sc_csv_scan *scan,
                              uint32_t width) {
     if (c->has_open_quotes || !scan->n_fields || scan->n_fields >= width || sc_detect_given(c->d, "quote"))
         return;
@@ -378,7 +379,7 @@ static void check_open_quote(struct csv *c, const struct sc_sample *sample, cons
 }
 
 /* Changes the sample's text, since fields are unescaped in place. */
-static struct sc_error *read_records(struct csv *c, const struct sc_sample *sample, struct sc_csv_scan *scan,
+static struct sc_error *read_records(struct csv *c, const struct sc_file_sample *sample, struct sc_csv_scan *scan,
                                      uint32_t n_titles) {
     struct sc_spelling_counts **counts = NULL;
     struct sc_schema names = {0};
@@ -406,7 +407,7 @@ static struct sc_error *read_records(struct csv *c, const struct sc_sample *samp
     return NULL;
 }
 
-static void report_skipped_titles(const struct csv *c, const struct sc_sample *sample, uint32_t n_titles) {
+static void report_skipped_titles(const struct csv *c, const struct sc_file_sample *sample, uint32_t n_titles) {
     if (c->d->enabled)
         sc_detect_ambiguous(c->d,
                             SC_STR_FMT " is read from row %u on. What precedes it has fewer values and is skipped as a "
@@ -418,7 +419,7 @@ static struct sc_error *detect_rows(struct csv *c) {
     bool has_titles = false;
     bool said_skipped = false;
     for (size_t i = 0; i < c->d->samples.n; i++) {
-        const struct sc_sample *s = &c->d->samples.v[i];
+        const struct sc_file_sample *s = &c->d->samples.v[i];
         struct sc_csv_shape shape;
         struct sc_csv_scan scan;
         SC_TRY(sc_cancel_check(c->d->env->cancel));

@@ -72,14 +72,15 @@ static struct sc_error *read_text(struct sc_detection *d, const struct sc_file_i
 }
 
 static struct sc_error *read_start(struct sc_detection *d, const struct sc_file_info *file, struct sc_str encoding,
-                                   size_t max_bytes, struct sc_sample *sample) {
+                                   size_t max_bytes, struct sc_file_sample *sample) {
     SC_TRY(read_text(d, file, encoding, 0, max_bytes, &sample->text));
     sample->complete = sample->text.n < max_bytes;
     return NULL;
 }
 
 /* Totals stand at the end. The bytes are not decoded, which suits the encodings that extend ASCII. */
-static struct sc_error *read_tail(struct sc_detection *d, const struct sc_file_info *file, struct sc_sample *sample) {
+static struct sc_error *read_tail(struct sc_detection *d, const struct sc_file_info *file,
+                                  struct sc_file_sample *sample) {
     struct sc_str text = {0};
     if (sample->complete || strcmp(d->table->format, "csv") != 0 || file->size <= TAIL_BYTES ||
         sc_pack_of(file->path) != SC_PACK_NONE)
@@ -107,7 +108,8 @@ static void note_first(struct sc_str *first, struct sc_str value) {
 }
 
 /* Returns the encoding of a sample that was read as bytes; empty for UTF-8. */
-static struct sc_str classify(const struct sc_detection *d, const struct sc_sample *sample, struct encodings *seen) {
+static struct sc_str classify(const struct sc_detection *d, const struct sc_file_sample *sample,
+                              struct encodings *seen) {
     bool is_xml = strcmp(d->table->format, "xml") == 0;
     struct sc_str encoding = sc_encoding_sniff(SC_SNIFF_AUTO, sample->text);
     if (is_xml || strcmp(d->table->format, "json") == 0) {
@@ -126,7 +128,7 @@ static struct sc_str classify(const struct sc_detection *d, const struct sc_samp
     return encoding;
 }
 
-static struct sc_error *make_valid(struct sc_detection *d, struct sc_sample *sample, struct encodings *seen) {
+static struct sc_error *make_valid(struct sc_detection *d, struct sc_file_sample *sample, struct encodings *seen) {
     struct sc_buf valid = {0};
     if (sc_str_starts(sample->text, SC_STR("\xef\xbb\xbf")))
         sample->text = sc_str_sub(sample->text, 3, sample->text.n);
@@ -153,7 +155,7 @@ static struct sc_str given_encoding(const struct sc_detection *d) {
 static struct sc_error *take_sample(struct sc_detection *d, const struct sc_file_info *file, struct encodings *seen) {
     const char *slash = memrchr(file->path.p, '/', file->path.n);
     size_t name_at = slash ? (size_t)(slash - file->path.p) + 1 : 0;
-    struct sc_sample sample = {.name = sc_str_sub(file->path, name_at, file->path.n)};
+    struct sc_file_sample sample = {.name = sc_str_sub(file->path, name_at, file->path.n)};
     size_t max_bytes = (d->samples.n ? OTHER_SAMPLE_BYTES : FIRST_SAMPLE_BYTES) * (d->enabled ? ENABLED_SCALE : 1);
     struct sc_str encoding = given_encoding(d);
     if (sc_recode_is_utf8(encoding)) {

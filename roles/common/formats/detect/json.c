@@ -14,7 +14,7 @@ static bool has_line_end(struct sc_str s) {
 }
 
 /* Stops at the first malformed document, after which any layout would be a guess. */
-static struct layout layout_of(const struct sc_sample *sample) {
+static struct layout layout_of(const struct sc_file_sample *sample) {
     struct layout layout = {0};
     struct sc_str rest = sample->text;
     for (;;) {
@@ -76,7 +76,7 @@ struct sc_error *sc_detect_json(struct sc_detection *d) {
     if (!may_set_layout)
         return NULL;
     for (size_t i = 0; i < d->samples.n; i++) {
-        const struct sc_sample *sample = &d->samples.v[i];
+        const struct sc_file_sample *sample = &d->samples.v[i];
         struct layout layout = layout_of(sample);
         bool several = layout.n_documents > 1;
         if (multi_line && several)

@@ -8,7 +8,7 @@
 #include "roles/common/formats/csv/layout.h"
 #include "roles/common/serde/detected.h"
 
-struct sc_sample {
+struct sc_file_sample {
     struct sc_str name; /* of the file, without its directory */
     struct sc_str text; /* its start as valid UTF-8, with SC_WINDOW_SLACK zeros after it; not empty */
     bool complete;      /* the text is the whole file */
@@ -23,7 +23,7 @@ struct sc_detection {
     bool has_unseen_ends; /* some file was not sampled, or only at its start */
     const struct sc_option *given;
     uint32_t n_given;
-    SC_VEC(struct sc_sample) samples;
+    SC_VEC(struct sc_file_sample) samples;
     SC_VEC(struct sc_option) found; /* options for autoDetect to add */
 };
 
@@ -55,7 +55,7 @@ struct sc_quoting {
     uint32_t n_escapes; /* escaped quotes in the others */
     uint32_t n_breaks;  /* values with a line break */
 };
-struct sc_quoting sc_detect_quoting(const struct sc_sample *sample, const struct sc_csv_options *o, char escape);
+struct sc_quoting sc_detect_quoting(const struct sc_file_sample *sample, const struct sc_csv_options *o, char escape);
 
 /* rows.c: finds the rows of units and totals and the closing code fences, and adds them to o->skip_lines.
  * Decides o->skip_headers. */

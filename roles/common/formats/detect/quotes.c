@@ -18,7 +18,7 @@ static bool ends_field(struct sc_str text, size_t at, const struct sc_csv_option
 }
 
 /* Counts the value whose opening quote is at `open`. Returns the position after it. */
-static size_t count_value(const struct sc_sample *sample, const struct sc_csv_options *o, char escape, size_t open,
+static size_t count_value(const struct sc_file_sample *sample, const struct sc_csv_options *o, char escape, size_t open,
                           struct sc_quoting *counts) {
     const struct sc_str text = sample->text;
     uint32_t n_escapes = 0;
@@ -41,7 +41,7 @@ static size_t count_value(const struct sc_sample *sample, const struct sc_csv_op
     return i; /* that quote may open the next value */
 }
 
-struct sc_quoting sc_detect_quoting(const struct sc_sample *sample, const struct sc_csv_options *o, char escape) {
+struct sc_quoting sc_detect_quoting(const struct sc_file_sample *sample, const struct sc_csv_options *o, char escape) {
     const struct sc_str text = sample->text;
     struct sc_quoting counts = {0};
     for (size_t i = 0; o->quote && i < text.n;) {

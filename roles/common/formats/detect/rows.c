@@ -302,7 +302,7 @@ static struct sc_error *skip(struct search *s, struct sc_str line) {
     return NULL;
 }
 
-static struct sc_error *report(struct search *s, const struct sc_sample *sample, enum verdict verdict,
+static struct sc_error *report(struct search *s, const struct sc_file_sample *sample, enum verdict verdict,
                                struct sc_str line, const char *what, struct said *said) {
     if (verdict == CERTAIN && can_skip(line)) {
         if (!said->certain)
@@ -321,7 +321,7 @@ static struct sc_error *report(struct search *s, const struct sc_sample *sample,
 }
 
 /* A list of words may have the word that heads it. */
-static struct sc_error *judge_header(struct search *s, const struct sc_sample *sample, const struct table *t) {
+static struct sc_error *judge_header(struct search *s, const struct sc_file_sample *sample, const struct table *t) {
     const bool may_be_data = !t->header_is_text || (t->width == 1 && !holds_figures(&t->columns[0]));
     s->header_may_be_data |= may_be_data;
     /* Not skipped, since it may be the header of another file, and its columns may be in another order. */
@@ -340,7 +340,7 @@ static struct sc_error *judge_header(struct search *s, const struct sc_sample *s
     return NULL;
 }
 
-static struct sc_error *examine(struct search *s, const struct sc_sample *sample) {
+static struct sc_error *examine(struct search *s, const struct sc_file_sample *sample) {
     struct sc_csv_shape shape;
     struct sc_str fence = {0};
     SC_TRY(sc_csv_measure(s->o, sample->text, sample->complete, &shape));

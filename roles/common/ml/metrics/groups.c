@@ -4,7 +4,7 @@
 #include "natives.h"
 
 struct model {
-    struct sc_groups shape;
+    struct sc_metric_groups shape;
     size_t n_groups, stride;
     const double *keys, *sums;
 };
@@ -12,7 +12,7 @@ struct model {
 static struct sc_error *load(struct sc_arena *a, struct sc_reader *r, const void **ret, bool has_sums) {
     struct model *m = SC_NEW(a, struct model);
     SC_TRY_ALLOC(m);
-    const struct sc_groups *shape = sc_get_array_of(r, sizeof *shape, 1);
+    const struct sc_metric_groups *shape = sc_get_array_of(r, sizeof *shape, 1);
     if (shape)
         m->shape = *shape;
     m->stride = (size_t)m->shape.size + SC_GROUP_VECTOR;

@@ -6,7 +6,7 @@
 #include "roles/common/native/native.h"
 
 /* A model that is one array of doubles. */
-struct sc_numbers {
+struct sc_metric_numbers {
     size_t n;
     const double *v;
 };
@@ -37,7 +37,8 @@ extern const struct sc_native sc_native_ranking;
 
 /* ---- groups.c: folds of a vector, its group and a weight ---- */
 
-struct sc_groups { /* the model is this, the ascending keys, and the sums (an empty array for sc_native_group_sums) */
+struct sc_metric_groups { /* the model is this, the ascending keys, and the sums (an empty array for
+                             sc_native_group_sums) */
     uint32_t size;
     uint32_t normalizes; /* vectors are scaled to length 1 */
 };

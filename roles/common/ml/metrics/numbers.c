@@ -4,7 +4,7 @@
 #include "natives.h"
 
 struct sc_error *sc_numbers_load(struct sc_arena *a, struct sc_reader *r, const void **ret) {
-    struct sc_numbers *m = SC_NEW(a, struct sc_numbers);
+    struct sc_metric_numbers *m = SC_NEW(a, struct sc_metric_numbers);
     SC_TRY_ALLOC(m);
     m->v = sc_get_array(r, sizeof(double), &m->n);
     *ret = m;

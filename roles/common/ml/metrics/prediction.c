@@ -59,7 +59,7 @@ static struct sc_error *push_logistic(struct sc_native_call *c, const struct sc_
 }
 
 static struct sc_error *push_best_class(struct sc_native_call *c, const struct sc_native_batch *in) {
-    const struct sc_numbers *thresholds = c->model;
+    const struct sc_metric_numbers *thresholds = c->model;
     for (uint32_t i = 0; i < in->n; i++) {
         const struct sc_vector *v = &in->vectors[0][i];
         if (thresholds->n)

@@ -76,7 +76,7 @@ static struct sc_error *put_metric(struct sc_native_call *c, enum sc_summarizer_
 }
 
 static struct sc_error *push_metrics(struct sc_native_call *c, const struct sc_native_batch *in) {
-    const struct sc_numbers *metrics = c->model;
+    const struct sc_metric_numbers *metrics = c->model;
     for (uint32_t i = 0; i < in->n; i++) {
         uint32_t n;
         const struct sc_vector_summary *all = sc_native_array(in, 0, i, &n);

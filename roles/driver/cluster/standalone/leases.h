@@ -23,7 +23,7 @@ struct sc_worker_leases {
     struct sc_roster *roster;
     const struct sc_standalone_options *o;
     struct sc_worker_lease *first;
-    struct sc_cleanup cleanup;
+    struct sc_shuffle_cleanup cleanup;
     sc_ms ticked;
 };
 

@@ -8,7 +8,8 @@ static bool is_of_rdd(const Connect__Relation *r) {
     return r && r->common && sc_str_eqc(sc_str_c(r->common->source_info), "sparkc:rdd");
 }
 
-struct sc_error *sc_connect_persist(struct sc_planner *p, const Connect__Relation *r, const Connect__StorageLevel *m) {
+struct sc_error *sc_connect_persist(struct sc_df_planner *p, const Connect__Relation *r,
+                                    const Connect__StorageLevel *m) {
     struct sc_storage_level level = {0};
     struct sc_dataframe *df;
     SC_TRY(sc_connect_level(p, m, &level));
@@ -17,13 +18,13 @@ struct sc_error *sc_connect_persist(struct sc_planner *p, const Connect__Relatio
     return sc_session_persist(p->session, df, level);
 }
 
-struct sc_error *sc_connect_unpersist(struct sc_planner *p, const Connect__Relation *r) {
+struct sc_error *sc_connect_unpersist(struct sc_df_planner *p, const Connect__Relation *r) {
     struct sc_dataframe *df;
     SC_TRY(sc_plan_relation(p, r, &df));
     return sc_session_unpersist(p->session, df);
 }
 
-struct sc_error *sc_connect_storage_level(struct sc_planner *p, const Connect__Relation *r,
+struct sc_error *sc_connect_storage_level(struct sc_df_planner *p, const Connect__Relation *r,
                                           Connect__StorageLevel *ret) {
     struct sc_storage_level level;
     struct sc_dataframe *df;
@@ -38,7 +39,7 @@ struct sc_error *sc_connect_storage_level(struct sc_planner *p, const Connect__R
     return NULL;
 }
 
-struct sc_error *sc_connect_checkpoint(struct sc_planner *p, const Connect__CheckpointCommand *m, struct sc_str id,
+struct sc_error *sc_connect_checkpoint(struct sc_df_planner *p, const Connect__CheckpointCommand *m, struct sc_str id,
                                        struct sc_dataframe **ret_observed) {
     struct sc_checkpoint how = {.is_local = m->local, .is_eager = m->eager, .level = {.use_memory = true}};
     struct sc_dataframe *df;

@@ -6,10 +6,10 @@
 #include "roles/driver/planner/planner.h"
 
 /* *ret_input is the DataFrame that was written, for its observations; the planner holds it. */
-struct sc_error *sc_connect_write(struct sc_planner *p, const Connect__WriteOperation *m,
+struct sc_error *sc_connect_write(struct sc_df_planner *p, const Connect__WriteOperation *m,
                                   struct sc_dataframe **ret_input);
-struct sc_error *sc_connect_write_v2(struct sc_planner *p, const Connect__WriteOperationV2 *m,
+struct sc_error *sc_connect_write_v2(struct sc_df_planner *p, const Connect__WriteOperationV2 *m,
                                      struct sc_dataframe **ret_input);
-struct sc_error *sc_connect_create_view(struct sc_planner *p, const Connect__CreateDataFrameViewCommand *m);
+struct sc_error *sc_connect_create_view(struct sc_df_planner *p, const Connect__CreateDataFrameViewCommand *m);
 
 #endif

@@ -2,7 +2,7 @@
 #include "commands.h"
 #include "roles/driver/planner/sources/sources.h"
 
-struct sc_error *sc_connect_create_view(struct sc_planner *p, const Connect__CreateDataFrameViewCommand *m) {
+struct sc_error *sc_connect_create_view(struct sc_df_planner *p, const Connect__CreateDataFrameViewCommand *m) {
     const char *text = m->name ? m->name : "";
     struct sc_plan_input in;
     struct sc_ast_name name;

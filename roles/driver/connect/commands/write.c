@@ -5,7 +5,7 @@
 #include "roles/driver/planner/sources/sources.h"
 
 /* The format noop computes the rows and keeps none. */
-static struct sc_error *discard_rows(struct sc_planner *p, const struct sc_dataframe *df) {
+static struct sc_error *discard_rows(struct sc_df_planner *p, const struct sc_dataframe *df) {
     const struct sc_batch *b;
     struct sc_result *r;
     struct sc_error *e;
@@ -17,7 +17,7 @@ static struct sc_error *discard_rows(struct sc_planner *p, const struct sc_dataf
     return e;
 }
 
-static struct sc_error *save(struct sc_planner *p, const struct sc_dataframe *df, const struct sc_save *how) {
+static struct sc_error *save(struct sc_df_planner *p, const struct sc_dataframe *df, const struct sc_save *how) {
     SC_TRY(sc_tree_error(p));
     SC_TRY(sc_action_observe(p->session, p->cancel, df));
     if (how->method == SC_SAVE_TO_PATH && sc_provider_has(p->session, how->target.format, SC_PROVIDER_DISCARDS_ROWS))
@@ -27,13 +27,14 @@ static struct sc_error *save(struct sc_planner *p, const struct sc_dataframe *df
     return e;
 }
 
-static struct sc_error *set_table(struct sc_planner *p, const char *name, struct sc_save *how) {
+static struct sc_error *set_table(struct sc_df_planner *p, const char *name, struct sc_save *how) {
     SC_TRY(sc_plan_identifier(p, name, &how->target.name));
     how->text = sc_str_c(name);
     return NULL;
 }
 
-static struct sc_error *set_clustering(struct sc_planner *p, char *const *columns, size_t n, struct sc_ast_create *c) {
+static struct sc_error *set_clustering(struct sc_df_planner *p, char *const *columns, size_t n,
+                                       struct sc_ast_create *c) {
     struct sc_ast_name *names = SC_NEW_N(p->a, struct sc_ast_name, n);
     SC_TRY_ALLOC(names);
     for (size_t i = 0; i < n; i++)
@@ -45,7 +46,7 @@ static struct sc_error *set_clustering(struct sc_planner *p, char *const *column
     return n && c->n_bucket_columns ? SC_ERR(CLUSTER_AND_BUCKETS, {0}) : NULL;
 }
 
-static struct sc_error *set_options(struct sc_planner *p, struct sc_plan_options *options, struct sc_ast_create *c) {
+static struct sc_error *set_options(struct sc_df_planner *p, struct sc_plan_options *options, struct sc_ast_create *c) {
     struct sc_str path = sc_plan_take_option(options, "path");
     if (path.p && c->location.p && !sc_plan_path_overrides_option(p))
         return SC_ERR(PATH_OPTION_AND_SAVE, {0});
@@ -58,14 +59,14 @@ static struct sc_error *set_options(struct sc_planner *p, struct sc_plan_options
 
 /* ---- DataFrameWriter ---- */
 
-static const struct sc_str *strings(struct sc_planner *p, char *const *v, size_t n) {
+static const struct sc_str *strings(struct sc_df_planner *p, char *const *v, size_t n) {
     struct sc_str *all = SC_TREE_NEW(p, struct sc_str, n);
     for (size_t i = 0; all && i < n; i++)
         all[i] = sc_str_c(v[i]);
     return all;
 }
 
-static struct sc_error *set_layout(struct sc_planner *p, const Connect__WriteOperation *m, struct sc_ast_create *c) {
+static struct sc_error *set_layout(struct sc_df_planner *p, const Connect__WriteOperation *m, struct sc_ast_create *c) {
     struct sc_tree_list partition = {0};
     for (size_t i = 0; i < m->n_partitioning_columns; i++)
         sc_tree_add(p, &partition, sc_tree_named(p, sc_str_c(m->partitioning_columns[i])));
@@ -100,7 +101,7 @@ static struct sc_error *set_mode(const Connect__WriteOperation *m, struct sc_sav
     return NULL;
 }
 
-static struct sc_error *set_target(struct sc_planner *p, const Connect__WriteOperation *m, struct sc_save *how) {
+static struct sc_error *set_target(struct sc_df_planner *p, const Connect__WriteOperation *m, struct sc_save *how) {
     if (m->save_type_case == CONNECT__WRITE_OPERATION__SAVE_TYPE_PATH)
         how->target.location = sc_str_c(m->path);
     if (m->save_type_case != CONNECT__WRITE_OPERATION__SAVE_TYPE_TABLE)
@@ -122,7 +123,7 @@ static struct sc_error *set_target(struct sc_planner *p, const Connect__WriteOpe
     }
 }
 
-struct sc_error *sc_connect_write(struct sc_planner *p, const Connect__WriteOperation *m,
+struct sc_error *sc_connect_write(struct sc_df_planner *p, const Connect__WriteOperation *m,
                                   struct sc_dataframe **ret_input) {
     struct sc_save how = {.method = SC_SAVE_TO_PATH, .text = SC_STR("DataFrame.write")};
     struct sc_plan_options options = {0};
@@ -144,7 +145,7 @@ struct sc_error *sc_connect_write(struct sc_planner *p, const Connect__WriteOper
 /* ---- DataFrameWriterV2 ---- */
 
 /* Spark's error for what its own tables of files cannot do either. */
-static struct sc_error *refuse(struct sc_planner *p, const Connect__WriteOperationV2 *m, const struct sc_save *how) {
+static struct sc_error *refuse(struct sc_df_planner *p, const Connect__WriteOperationV2 *m, const struct sc_save *how) {
     const struct sc_metadata_request what = {.kind = SC_METADATA_TABLE, .name = how->target.name};
     struct sc_plan_rows table;
     struct sc_result *r;
@@ -167,7 +168,7 @@ static struct sc_error *refuse(struct sc_planner *p, const Connect__WriteOperati
 }
 
 /* A column, or bucket(n, column): tables of files have no other transform. */
-static struct sc_error *plan_transform(struct sc_planner *p, const Connect__Expression *m, sc_tree_expr *ret) {
+static struct sc_error *plan_transform(struct sc_df_planner *p, const Connect__Expression *m, sc_tree_expr *ret) {
     sc_tree_expr *args;
     if (m->expr_type_case != CONNECT__EXPRESSION__EXPR_TYPE_UNRESOLVED_FUNCTION)
         return sc_plan_expr(p, m, ret);
@@ -179,7 +180,7 @@ static struct sc_error *plan_transform(struct sc_planner *p, const Connect__Expr
     return sc_tree_error(p);
 }
 
-static struct sc_error *set_transforms(struct sc_planner *p, const Connect__WriteOperationV2 *m,
+static struct sc_error *set_transforms(struct sc_df_planner *p, const Connect__WriteOperationV2 *m,
                                        struct sc_ast_create *c) {
     sc_tree_expr *v = SC_NEW_N(p->a, sc_tree_expr, m->n_partitioning_columns);
     SC_TRY_ALLOC(v);
@@ -190,7 +191,7 @@ static struct sc_error *set_transforms(struct sc_planner *p, const Connect__Writ
     return NULL;
 }
 
-static struct sc_error *set_properties(struct sc_planner *p, const Connect__WriteOperationV2 *m,
+static struct sc_error *set_properties(struct sc_df_planner *p, const Connect__WriteOperationV2 *m,
                                        struct sc_ast_create *c) {
     struct sc_plan_options properties = {0};
     SC_PLAN_OPTIONS(p, &properties, m->table_properties, m->n_table_properties);
@@ -205,7 +206,7 @@ static struct sc_error *set_properties(struct sc_planner *p, const Connect__Writ
     return sc_check_properties(c->properties, c->n_properties, true);
 }
 
-struct sc_error *sc_connect_write_v2(struct sc_planner *p, const Connect__WriteOperationV2 *m,
+struct sc_error *sc_connect_write_v2(struct sc_df_planner *p, const Connect__WriteOperationV2 *m,
                                      struct sc_dataframe **ret_input) {
     struct sc_save how = {.method = SC_SAVE_AS_TABLE, .mode = SC_SAVE_ERROR_IF_EXISTS};
     struct sc_plan_options options = {0};

@@ -5,7 +5,7 @@
 #include "service.h"
 
 /* With the session's lock, after sc_job_begin. */
-typedef struct sc_error *sc_relation_extension(struct sc_planner *p, const Connect__Any *m,
+typedef struct sc_error *sc_relation_extension(struct sc_df_planner *p, const Connect__Any *m,
                                                const struct sc_ast_rel **ret);
 /* Without that lock, since it may wait for long. */
 typedef struct sc_error *sc_command_extension(struct sc_request *r, const Connect__Any *m);

@@ -139,7 +139,7 @@ struct sc_request {
     struct sc_connect_session *session; /* counted; NULL: there is none */
     struct sc_operation *operation;     /* that this request executes; NULL: none */
     enum sc_phase phase;
-    struct sc_planner planner;
+    struct sc_df_planner planner;
     struct sc_job_owner owner;
     const char *call_site; /* "collect at app.py:12"; NULL: the client has not said */
     uintptr_t stack_base;  /* where planning began */
@@ -354,7 +354,7 @@ void sc_streams_free(struct sc_connect_session *s);
 /* ---- ml/: these need the session's lock, or a session that nobody else has ---- */
 
 struct sc_error *sc_request_ml_command(struct sc_request *r, ProtobufCBinaryData bytes); /* releases the lock */
-/* The planner's plan_other; `request` is a sc_request. */
+/* extensions.c: the planner's plan_other; `request` is a sc_request. */
 struct sc_error *sc_request_plan_other(void *request, const Connect__Relation *m, const struct sc_ast_rel **ret);
 struct sc_error *sc_models_copy(const struct sc_session_models *from, struct sc_session_models *to);
 void sc_models_clear(struct sc_session_models *models);

@@ -56,13 +56,13 @@ struct sc_error *sc_request_plan(struct sc_request *r) {
         return NULL;
     SC_TRY(sc_python_state_refresh(r->session));
     sc_streams_drop_views(r);
-    r->planner = (struct sc_planner){.session = r->session->sql,
-                                     .cache = r->session->plans,
-                                     .cancel = r->cancel,
-                                     .cached_artifact = sc_artifacts_cached,
-                                     .place_of = sc_call_site_place,
-                                     .plan_other = sc_request_plan_other,
-                                     .arg = r};
+    r->planner = (struct sc_df_planner){.session = r->session->sql,
+                                        .cache = r->session->plans,
+                                        .cancel = r->cancel,
+                                        .cached_artifact = sc_artifacts_cached,
+                                        .place_of = sc_call_site_place,
+                                        .plan_other = sc_request_plan_other,
+                                        .arg = r};
     r->stack_base = (uintptr_t)__builtin_frame_address(0);
     sc_planner_begin(&r->planner);
     return NULL;

@@ -30,7 +30,8 @@ const struct sc_ast_rel *sc_clustering_as_mllib(struct sc_ml_call *c, const stru
 /* Writes the finite values of a saved vector, which must have this size. */
 struct sc_error *sc_clustering_read_vector(struct sc_ml_call *c, const struct sc_value *v, uint32_t size, double *out);
 /* Replaces *state, which is NULL or has a reference, by a checkpoint of `rel`. */
-struct sc_error *sc_clustering_advance(struct sc_planner *p, const struct sc_ast_rel *rel, struct sc_dataframe **state);
+struct sc_error *sc_clustering_advance(struct sc_df_planner *p, const struct sc_ast_rel *rel,
+                                       struct sc_dataframe **state);
 /* Runs a job that reads its own checkpoints, and starts it again a few times if one is lost. */
 struct sc_error *sc_clustering_restarting(struct sc_error *(*run)(void *arg), void *arg);
 

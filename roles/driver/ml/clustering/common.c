@@ -163,7 +163,7 @@ static const struct sc_type *mllib_type(struct sc_arena *a, const struct sc_type
 }
 
 const struct sc_ast_rel *sc_clustering_as_mllib(struct sc_ml_call *c, const struct sc_ast_rel *rows) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_plan_input in;
     struct sc_tree_list items = {0};
     struct sc_error *e = sc_plan_analyze(p, rows, &in);
@@ -193,7 +193,7 @@ struct sc_error *sc_clustering_read_vector(struct sc_ml_call *c, const struct sc
     return NULL;
 }
 
-struct sc_error *sc_clustering_advance(struct sc_planner *p, const struct sc_ast_rel *rel,
+struct sc_error *sc_clustering_advance(struct sc_df_planner *p, const struct sc_ast_rel *rel,
                                        struct sc_dataframe **state) {
     struct sc_plan_input next;
     SC_TRY(sc_job_checkpoint(p, rel, &next));

@@ -85,7 +85,7 @@ static struct sc_error *train_online(struct training *t) {
 }
 
 /* Without documents so far, it assigns the tokens at random. */
-static struct sc_error *iterate_em(struct training *t, struct sc_planner *p) {
+static struct sc_error *iterate_em(struct training *t, struct sc_df_planner *p) {
     struct sc_lda *m = t->model;
     struct sc_plan_input in = {t->corpus};
     struct sc_buf for_terms = {0}, for_documents = {0};
@@ -109,7 +109,7 @@ static struct sc_error *run_em(void *arg) {
     sc_shared_unref(t->documents);
     t->documents = NULL;
     for (int64_t iteration = 0; !e && iteration <= sc_ml_int(t->c, "maxIter"); iteration++) {
-        struct sc_planner inner;
+        struct sc_df_planner inner;
         sc_job_scope(t->c->p, &inner);
         e = iterate_em(t, &inner);
         sc_planner_end(&inner);

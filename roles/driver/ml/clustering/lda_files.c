@@ -85,7 +85,7 @@ struct sc_error *sc_lda_save_distributed(struct sc_ml_call *c, struct sc_ml_obje
         "FROM t0 LATERAL VIEW posexplode(features.values) AS i, n WHERE n != 0";
     static const char vertices_sql[] =
         "SELECT id, counts AS topicWeights FROM t0 WHERE array_max(features.values) > 0 UNION ALL SELECT * FROM t1";
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     const struct sc_lda *m = model->state;
     struct vocabulary vocabulary = {m, .terms = SC_NEW_N(p->a, uint32_t, m->n_terms)};
     struct sc_plan_input documents, terms;
@@ -146,7 +146,7 @@ struct sc_error *sc_lda_load_distributed(struct sc_ml_call *c, struct sc_ml_obje
         "topicWeights AS counts FROM t0 "
         "JOIN (SELECT srcId, sort_array(collect_list(struct(int(-1 - dstId) AS term, tokenCounts AS n))) AS e "
         "FROM t1 GROUP BY srcId) ON id = srcId";
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_plan_input vertices, edges, documents;
     json_t *line;
     SC_TRY(sc_ml_read_json(c, "oldModel/metadata", &line));

@@ -35,7 +35,7 @@ static struct sc_error *read_edges(struct sc_ml_call *c, const struct sc_ml_resu
         "FROM t0 AS t(s, d, w) WHERE (s = d AND w >= 0) IS NOT TRUE";
     static const char check[] =
         "SELECT count(*), count_if((src IS NOT NULL AND w >= 0 AND w < double('inf')) IS NOT TRUE) FROM t0";
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_plan_input in;
     struct sc_plan_rows counts;
     sc_tree_expr columns[] = {NULL, NULL, sc_tree_double(p, 1)};
@@ -50,7 +50,8 @@ static struct sc_error *read_edges(struct sc_ml_call *c, const struct sc_ml_resu
     return counts.v[0][0].i ? NULL : sc_ml_data_error(c, "there are no edges between different vertices");
 }
 
-static const struct sc_ast_rel *next_values(struct embedding *m, struct sc_planner *p, const struct sc_ast_rel *last) {
+static const struct sc_ast_rel *next_values(struct embedding *m, struct sc_df_planner *p,
+                                            const struct sc_ast_rel *last) {
     static const char start[] = "SELECT src AS id, sum(w) AS degree, if(:a, sum(w), xxhash64(src) / 9.3e18) AS x, "
                                 "0d AS previous FROM t0 GROUP BY src";
     static const char step[] =
@@ -61,7 +62,7 @@ static const struct sc_ast_rel *next_values(struct embedding *m, struct sc_plann
     return sc_job_query(p, step, SC_TABLES(m->edges.rel, last), SC_TREE_ARGS(sc_tree_double(p, m->norm)));
 }
 
-static struct sc_error *iterate(struct embedding *m, struct sc_planner *p) {
+static struct sc_error *iterate(struct embedding *m, struct sc_df_planner *p) {
     static const char measure[] = "SELECT any_value(norm), sum(abs(try_divide(x, norm) - previous)), count(*) "
                                   "FROM t0 CROSS JOIN (SELECT sum(abs(x)) AS norm FROM t0)";
     struct sc_plan_input values = {0};
@@ -86,7 +87,7 @@ static struct sc_error *embed(void *arg) {
     m->values = NULL;
     for (int64_t iteration = 0; iteration <= m->max_iterations; iteration++) {
         const double previous = m->change;
-        struct sc_planner inner;
+        struct sc_df_planner inner;
         sc_job_scope(m->c->p, &inner);
         struct sc_error *e = iterate(m, &inner);
         sc_planner_end(&inner);
@@ -100,7 +101,7 @@ static struct sc_error *embed(void *arg) {
 static struct sc_error *cluster_vertices(struct embedding *m, uint32_t k, const struct sc_ast_rel **ret) {
     /* Rounding hides the order of the additions from the hashes that choose the first centers. */
     static const char points_sql[] = "SELECT id, array(double(float(x / :a - 1))) AS point FROM t0";
-    struct sc_planner *p = m->c->p;
+    struct sc_df_planner *p = m->c->p;
     struct sc_plan_input values, points, rows;
     struct sc_ml_column point;
     struct sc_kmeans job = {k, .size = 1, .n_init_steps = 2, .max_iterations = KMEANS_ITERATIONS};

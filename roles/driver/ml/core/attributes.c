@@ -19,11 +19,11 @@ static bool is_count(const json_t *j, int64_t limit) {
     return json_is_integer(j) && json_integer_value(j) >= 0 && json_integer_value(j) <= limit;
 }
 
-static struct sc_str copy_string(struct sc_planner *p, const json_t *j) {
+static struct sc_str copy_string(struct sc_df_planner *p, const json_t *j) {
     return sc_arena_str(p->a, (struct sc_str){json_string_value(j), json_string_length(j)});
 }
 
-static struct sc_error *read_values(struct sc_planner *p, const struct sc_field *f, const json_t *list,
+static struct sc_error *read_values(struct sc_df_planner *p, const struct sc_field *f, const json_t *list,
                                     struct sc_ml_attribute *a) {
     size_t n = json_array_size(list);
     if (!json_is_array(list) || n > INT32_MAX || (a->kind == SC_ML_BINARY && n != 2))
@@ -54,7 +54,7 @@ static struct sc_error *read_statistics(const struct sc_field *f, const json_t *
     return NULL;
 }
 
-static struct sc_error *read_attribute(struct sc_planner *p, const struct sc_field *f, const json_t *j,
+static struct sc_error *read_attribute(struct sc_df_planner *p, const struct sc_field *f, const json_t *j,
                                        enum sc_ml_attribute_kind kind, struct sc_ml_attribute *a) {
     *a = (struct sc_ml_attribute){.kind = kind, .n_values = kind == SC_ML_BINARY ? 2 : 0};
     const json_t *name = json_object_get(j, "name");
@@ -95,7 +95,7 @@ static struct sc_error *parse(const struct sc_field *f, json_t **ret) {
     return is_valid ? NULL : malformed(f, "ml_attr");
 }
 
-static struct sc_error *read_single(struct sc_planner *p, const struct sc_field *f, const json_t *j,
+static struct sc_error *read_single(struct sc_df_planner *p, const struct sc_field *f, const json_t *j,
                                     struct sc_ml_attribute *ret) {
     const json_t *type = json_object_get(j, "type");
     const char *name = type ? json_string_value(type) : kind_names[SC_ML_NUMERIC];
@@ -105,7 +105,7 @@ static struct sc_error *read_single(struct sc_planner *p, const struct sc_field 
     return malformed(f, "type");
 }
 
-struct sc_error *sc_ml_stored_attribute_of(struct sc_planner *p, const struct sc_field *f,
+struct sc_error *sc_ml_stored_attribute_of(struct sc_df_planner *p, const struct sc_field *f,
                                            struct sc_ml_attribute *ret) {
     json_t *j;
     *ret = (struct sc_ml_attribute){0};
@@ -115,13 +115,13 @@ struct sc_error *sc_ml_stored_attribute_of(struct sc_planner *p, const struct sc
     return e;
 }
 
-struct sc_error *sc_ml_attribute_of(struct sc_planner *p, const struct sc_field *f, struct sc_ml_attribute *ret) {
+struct sc_error *sc_ml_attribute_of(struct sc_df_planner *p, const struct sc_field *f, struct sc_ml_attribute *ret) {
     SC_TRY(sc_ml_stored_attribute_of(p, f, ret));
     ret->name = f->name;
     return NULL;
 }
 
-static struct sc_error *read_group(struct sc_planner *p, const struct sc_field *f, const json_t *j,
+static struct sc_error *read_group(struct sc_df_planner *p, const struct sc_field *f, const json_t *j,
                                    struct sc_ml_attributes *ret) {
     const json_t *count = json_object_get(j, "num_attrs");
     const json_t *lists = json_object_get(j, "attrs");
@@ -153,7 +153,7 @@ static struct sc_error *read_group(struct sc_planner *p, const struct sc_field *
     return NULL;
 }
 
-struct sc_error *sc_ml_attributes_of(struct sc_planner *p, const struct sc_field *f, struct sc_ml_attributes *ret) {
+struct sc_error *sc_ml_attributes_of(struct sc_df_planner *p, const struct sc_field *f, struct sc_ml_attributes *ret) {
     json_t *j;
     *ret = (struct sc_ml_attributes){.size = -1};
     SC_TRY(parse(f, &j));
@@ -209,7 +209,7 @@ static json_t *attribute_json(const struct sc_ml_attribute *a, int64_t index) {
 }
 
 /* Takes the reference. */
-static struct sc_str metadata_text(struct sc_planner *p, json_t *ml_attr) {
+static struct sc_str metadata_text(struct sc_df_planner *p, json_t *ml_attr) {
     json_t *all = json_object();
     put(&all, "ml_attr", ml_attr);
     char *text = all ? json_dumps(all, JSON_COMPACT) : NULL;
@@ -221,7 +221,7 @@ static struct sc_str metadata_text(struct sc_planner *p, json_t *ml_attr) {
     return copy;
 }
 
-struct sc_str sc_ml_attribute_json(struct sc_planner *p, struct sc_ml_attribute a) {
+struct sc_str sc_ml_attribute_json(struct sc_df_planner *p, struct sc_ml_attribute a) {
     return a.kind == SC_ML_UNRESOLVED ? (struct sc_str){0} : metadata_text(p, attribute_json(&a, -1));
 }
 
@@ -243,7 +243,7 @@ static json_t *lists_json(struct sc_ml_attributes group) {
     return lists;
 }
 
-struct sc_str sc_ml_attributes_json(struct sc_planner *p, struct sc_ml_attributes group) {
+struct sc_str sc_ml_attributes_json(struct sc_df_planner *p, struct sc_ml_attributes group) {
     json_t *j = json_object();
     if (group.v)
         put(&j, "attrs", lists_json(group));

@@ -25,13 +25,14 @@ struct sc_ml_attributes {
 };
 
 /* Without metadata the kind is SC_ML_UNRESOLVED. The name is always the field's. */
-struct sc_error *sc_ml_attribute_of(struct sc_planner *p, const struct sc_field *f, struct sc_ml_attribute *ret);
+struct sc_error *sc_ml_attribute_of(struct sc_df_planner *p, const struct sc_field *f, struct sc_ml_attribute *ret);
 /* The same, but with the name in the metadata, if any. */
-struct sc_error *sc_ml_stored_attribute_of(struct sc_planner *p, const struct sc_field *f, struct sc_ml_attribute *ret);
-struct sc_error *sc_ml_attributes_of(struct sc_planner *p, const struct sc_field *f, struct sc_ml_attributes *ret);
+struct sc_error *sc_ml_stored_attribute_of(struct sc_df_planner *p, const struct sc_field *f,
+                                           struct sc_ml_attribute *ret);
+struct sc_error *sc_ml_attributes_of(struct sc_df_planner *p, const struct sc_field *f, struct sc_ml_attributes *ret);
 
 /* Metadata for sc_ml_output. Out of memory is noted in p. */
-struct sc_str sc_ml_attribute_json(struct sc_planner *p, struct sc_ml_attribute a);
-struct sc_str sc_ml_attributes_json(struct sc_planner *p, struct sc_ml_attributes group);
+struct sc_str sc_ml_attribute_json(struct sc_df_planner *p, struct sc_ml_attribute a);
+struct sc_str sc_ml_attributes_json(struct sc_df_planner *p, struct sc_ml_attributes group);
 
 #endif

@@ -18,7 +18,7 @@ static struct sc_error *missing(struct sc_ml_call *c, const struct sc_schema *s,
 /* A column of exactly that name comes first, as in Spark's schemas; else the name is a path. */
 static struct sc_error *find(struct sc_ml_call *c, const struct sc_plan_input *in, const char *name,
                              struct sc_ml_column *ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     const struct sc_str whole = sc_str_c(name);
     struct sc_ast_name path = {.n = 1, .parts = &whole};
     const struct sc_field *fields = in->schema->fields;
@@ -69,7 +69,7 @@ struct sc_error *sc_ml_column(struct sc_ml_call *c, const struct sc_plan_input *
         [SC_ML_STRING] = "string",
         [SC_ML_STRINGS] = "array<string>",
     };
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     SC_TRY(sc_tree_error(p));
     SC_TRY(find(c, in, name, ret));
     const struct sc_type *t = ret->field->type;
@@ -130,7 +130,7 @@ struct sc_error *sc_ml_column_pairs(struct sc_ml_call *c, struct sc_ml_column_pa
 
 struct sc_error *sc_ml_append(struct sc_ml_call *c, const struct sc_plan_input *in, const struct sc_ml_output *columns,
                               size_t n, struct sc_plan_input *ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_field *fields = SC_TREE_NEW(p, struct sc_field, n);
     struct sc_tree_list items = {0};
     SC_TRY(sc_tree_error(p));

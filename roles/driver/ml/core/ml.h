@@ -42,7 +42,7 @@ struct sc_ml_object {
 };
 
 struct sc_ml_call {
-    struct sc_planner *p;
+    struct sc_df_planner *p;
     const struct sc_ml_class *cls;
     const struct sc_ml_params *params;
     /* While saving and loading. */

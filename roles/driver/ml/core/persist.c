@@ -7,7 +7,7 @@
 
 #define NESTING_MAX 16u
 
-static struct sc_str path_of(struct sc_planner *p, const char *parent, const char *directory) {
+static struct sc_str path_of(struct sc_df_planner *p, const char *parent, const char *directory) {
     const char *path = sc_arena_printf(p->a, "%s/%s", parent, directory);
     if (!path)
         sc_tree_fail(p, sc_error_no_memory());
@@ -31,7 +31,7 @@ static struct sc_error *write_files(struct sc_ml_call *c, const char *directory,
 
 static struct sc_error *read_files(struct sc_ml_call *c, const char *directory, struct sc_str format,
                                    struct sc_plan_input *ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     const struct sc_str path = path_of(p, c->path, directory);
     struct sc_dataframe *df;
     SC_TRY(sc_tree_error(p));
@@ -51,7 +51,7 @@ struct sc_error *sc_ml_write(struct sc_ml_call *c, const char *directory, const 
 
 struct sc_error *sc_ml_read(struct sc_ml_call *c, const char *directory, const char *columns_ddl,
                             struct sc_plan_input *ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_tree_list items = {0};
     const struct sc_type *row = columns_ddl ? sc_job_type(p, columns_ddl) : NULL;
     SC_TRY(read_files(c, directory, SC_STR("parquet"), ret));
@@ -73,7 +73,7 @@ struct sc_error *sc_ml_read(struct sc_ml_call *c, const char *directory, const c
 
 /* ---- single rows ---- */
 
-static const struct sc_ast_rel *one_row(struct sc_planner *p, const char *ddl, const struct sc_ml_value *values) {
+static const struct sc_ast_rel *one_row(struct sc_df_planner *p, const char *ddl, const struct sc_ml_value *values) {
     const struct sc_type *type = sc_job_type(p, ddl);
     struct sc_value *row = type ? SC_TREE_NEW(p, struct sc_value, type->n_fields) : NULL;
     const struct sc_value **rows = SC_TREE_NEW(p, const struct sc_value *, 1);
@@ -150,7 +150,7 @@ struct sc_error *sc_ml_save_nested(struct sc_ml_call *c, const char *directory, 
 }
 
 struct sc_error *sc_ml_save(struct sc_ml_call *c, struct sc_ml_object *o, bool overwrite) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     SC_TRY(sc_session_vacate_path(p->session, sc_str_c(c->path), overwrite, p->cancel));
     struct sc_error *e = save_parts(c, o);
     /* A part of a model would be in the way of the next attempt. What exists already is another writer's. */

@@ -85,7 +85,7 @@ struct sc_error *sc_ml_summarize(struct sc_ml_call *c, const struct sc_ast_rel *
 static struct sc_error *count_classes(struct sc_ml_call *c, struct sc_ml_training *t) {
     static const char sql[] = "SELECT label, sum(weight) FROM t0 GROUP BY 1 "
                               "ORDER BY label = floor(label) AND label >= 0, label DESC LIMIT :a";
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_ml_attribute label;
     struct sc_plan_rows classes;
     SC_TRY(sc_ml_attribute_of(p, t->label_field, &label));
@@ -108,8 +108,8 @@ static struct sc_error *count_classes(struct sc_ml_call *c, struct sc_ml_trainin
 }
 
 /* A second copy of what the user has cached would only cost time and memory. */
-static struct sc_error *hold_rows(struct sc_planner *p, const struct sc_plan_input *data, const struct sc_ast_rel *rows,
-                                  struct sc_plan_input *ret) {
+static struct sc_error *hold_rows(struct sc_df_planner *p, const struct sc_plan_input *data,
+                                  const struct sc_ast_rel *rows, struct sc_plan_input *ret) {
     struct sc_storage_level level;
     SC_TRY(sc_session_storage_level(p->session, data->df, &level));
     return level.use_memory ? sc_plan_analyze(p, rows, ret) : sc_job_cache(p, rows, ret);
@@ -117,7 +117,7 @@ static struct sc_error *hold_rows(struct sc_planner *p, const struct sc_plan_inp
 
 struct sc_error *sc_ml_training(struct sc_ml_call *c, const struct sc_plan_input *data, enum sc_ml_labels labels,
                                 const sc_tree_expr *extra, size_t n_extra, struct sc_ml_training *ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_ml_column features;
     struct sc_ml_column label = {.x = sc_tree_double(p, 0)};
     struct sc_tree_list items = {0};

@@ -25,7 +25,7 @@ static struct sc_error *per_column(struct sc_ml_call *c, const struct sc_ml_colu
 
 static struct sc_error *binarize_column(struct sc_ml_call *c, const struct sc_plan_input *in, struct sc_str name,
                                         double threshold, struct sc_ml_output *ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_ml_column input;
     SC_TRY(sc_ml_column(c, in, name.p, SC_ML_ANY, &input));
     if (sc_type_is_vector(input.field->type)) {
@@ -118,7 +118,7 @@ const struct sc_ml_class sc_ml_bucketizer = {"feature.Bucketizer", .transform = 
 
 static struct sc_error *add_quantiles(struct sc_ml_call *c, const struct sc_plan_input *data, struct sc_str name,
                                       int64_t n_buckets, struct sc_tree_list *aggregates) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_ml_column input;
     SC_TRY(sc_ml_column(c, data, name.p, SC_ML_NUMBER, &input));
     if (n_buckets < 2 || n_buckets > BUCKETS_MAX)

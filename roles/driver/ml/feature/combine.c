@@ -57,7 +57,7 @@ static struct sc_str name_or_index(struct sc_ml_call *c, struct sc_str column, s
 static struct sc_error *infer_sizes(struct sc_ml_call *c, const struct sc_plan_input *in, const struct inputs *inputs,
                                     struct sc_ml_attributes *groups) {
     static const char remedy[] = "Specify it with VectorSizeHint";
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_tree_list sizes = {0};
     for (uint32_t i = 0; i < inputs->n; i++) {
         if (groups[i].size >= 0)
@@ -111,7 +111,7 @@ static struct sc_error *assembled_attributes(struct sc_ml_call *c, const struct 
 static struct sc_error *assemble(struct sc_ml_call *c, struct sc_ml_object *model, const struct sc_plan_input *in,
                                  const struct sc_ast_rel **ret) {
     (void)model;
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_feature_model m = {.invalid = sc_feature_handle_invalid(c)};
     struct sc_plan_input valid = *in;
     struct inputs inputs;

@@ -24,7 +24,7 @@ sc_tree_expr sc_feature_call(struct sc_ml_call *c, const struct sc_native *f, st
 #define SC_FEATURE_INPUT_SIZE (-2)
 struct sc_error *sc_feature_transform(struct sc_ml_call *c, const struct sc_plan_input *in, const struct sc_native *f,
                                       struct sc_feature_model m, int64_t size, const struct sc_ast_rel **ret);
-struct sc_str sc_feature_size_json(struct sc_planner *p, int64_t size); /* empty if it is negative */
+struct sc_str sc_feature_size_json(struct sc_df_planner *p, int64_t size); /* empty if it is negative */
 /* The rows in which none of these columns is null or NaN. */
 struct sc_error *sc_feature_drop_missing(struct sc_ml_call *c, const struct sc_plan_input *in,
                                          const struct sc_str *names, uint32_t n, struct sc_plan_input *ret);

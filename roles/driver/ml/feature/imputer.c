@@ -34,7 +34,7 @@ static struct sc_error *complete(struct sc_ml_call *c, struct sc_ml_object *mode
 }
 
 static struct sc_error *fit(struct sc_ml_call *c, const struct sc_plan_input *data, struct sc_ml_object *model) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     const char *strategy = sc_ml_string(c, "strategy");
     const char *sql = strcmp(strategy, "mean") == 0     ? "avg(:a)"
                       : strcmp(strategy, "median") == 0 ? "approx_percentile(:a, 0.5D, :b)"
@@ -60,7 +60,7 @@ static struct sc_error *fit(struct sc_ml_call *c, const struct sc_plan_input *da
 
 static struct sc_error *transform(struct sc_ml_call *c, struct sc_ml_object *model, const struct sc_plan_input *in,
                                   const struct sc_ast_rel **ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     const struct sc_plan_rows *surrogates = model->state;
     struct sc_ml_column_pairs pairs;
     SC_TRY(read_pairs(c, &pairs));
@@ -83,7 +83,7 @@ static struct sc_error *transform(struct sc_ml_call *c, struct sc_ml_object *mod
     return NULL;
 }
 
-static const struct sc_ast_rel *surrogate_rows(struct sc_planner *p, struct sc_ml_object *model) {
+static const struct sc_ast_rel *surrogate_rows(struct sc_df_planner *p, struct sc_ml_object *model) {
     struct sc_error *e = sc_plan_hold(p, sc_shared_ref(model)); /* the rows lie in it */
     return e ? sc_tree_fail(p, e) : sc_tree_rows(p, model->state);
 }

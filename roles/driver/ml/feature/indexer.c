@@ -63,7 +63,7 @@ static struct sc_error *complete(struct sc_ml_call *c, struct sc_ml_object *mode
 static struct sc_error *fit(struct sc_ml_call *c, const struct sc_plan_input *data, struct sc_ml_object *model) {
     static const char sql[] = "SELECT feature, collect_list(value) FROM (SELECT DISTINCT feature, value FROM t0) "
                               "GROUP BY feature HAVING count(*) <= :a";
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     int64_t limit = sc_ml_int(c, "maxCategories");
     struct sc_feature_model m = {.parameters = {(double)limit + 1}};
     const struct sc_ast_rel *pairs;
@@ -102,7 +102,7 @@ static void describe_feature(struct sc_ml_call *c, const struct sc_feature_model
 
 static struct sc_error *transform(struct sc_ml_call *c, struct sc_ml_object *model, const struct sc_plan_input *in,
                                   const struct sc_ast_rel **ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_feature_model m = *data_of(model);
     struct sc_ml_column input;
     struct sc_ml_attributes group;
@@ -126,7 +126,7 @@ static struct sc_error *transform(struct sc_ml_call *c, struct sc_ml_object *mod
     return NULL;
 }
 
-static struct sc_error *maps_value(struct sc_planner *p, const struct sc_ml_object *model, struct sc_ml_value *ret) {
+static struct sc_error *maps_value(struct sc_df_planner *p, const struct sc_ml_object *model, struct sc_ml_value *ret) {
     ret->type = sc_job_type(p, "MAP<INT, MAP<DOUBLE, INT>>");
     return category_maps(p->a, data_of(model), &ret->v) ? sc_tree_error(p) : sc_error_no_memory();
 }

@@ -28,7 +28,7 @@ static const struct scaler *scaler_of(const struct sc_ml_object *model) {
 /* ---- models ---- */
 
 /* As Vector.compressed. Out of memory: no values. */
-static struct sc_vector compress(struct sc_planner *p, const double *dense, uint32_t size) {
+static struct sc_vector compress(struct sc_df_planner *p, const double *dense, uint32_t size) {
     uint32_t n = 0;
     for (uint32_t i = 0; i < size; i++)
         n += dense[i] != 0;
@@ -128,7 +128,7 @@ static struct sc_error *fit_max_abs(struct sc_ml_call *c, const struct sc_plan_i
 static struct sc_error *fit_robust(struct sc_ml_call *c, const struct sc_plan_input *data, struct sc_ml_object *model) {
     static const char sql[] =
         "SELECT feature, approx_percentile(value, array(:a, 0.5D, :b), :c) FROM t0 GROUP BY feature ORDER BY feature";
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_feature_model m = {0};
     const struct sc_ast_rel *pairs;
     SC_TRY(check_order(c, "lower", "upper"));

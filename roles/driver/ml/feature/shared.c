@@ -18,7 +18,7 @@ sc_tree_expr sc_feature_call(struct sc_ml_call *c, const struct sc_native *f, st
                          n);
 }
 
-struct sc_str sc_feature_size_json(struct sc_planner *p, int64_t size) {
+struct sc_str sc_feature_size_json(struct sc_df_planner *p, int64_t size) {
     return size < 0 ? (struct sc_str){0} : sc_ml_attributes_json(p, (struct sc_ml_attributes){.size = size});
 }
 
@@ -35,7 +35,7 @@ struct sc_error *sc_feature_transform(struct sc_ml_call *c, const struct sc_plan
 }
 
 /* Balanced, because the depth of trees is limited. */
-static sc_tree_expr all_of(struct sc_planner *p, const sc_tree_expr *conditions, size_t n) {
+static sc_tree_expr all_of(struct sc_df_planner *p, const sc_tree_expr *conditions, size_t n) {
     if (n <= 1)
         return n ? conditions[0] : sc_tree_bool(p, true);
     return SC_CALL(p, "and", all_of(p, conditions, n / 2), all_of(p, conditions + n / 2, n - n / 2));
@@ -43,7 +43,7 @@ static sc_tree_expr all_of(struct sc_planner *p, const sc_tree_expr *conditions,
 
 struct sc_error *sc_feature_drop_missing(struct sc_ml_call *c, const struct sc_plan_input *in,
                                          const struct sc_str *names, uint32_t n, struct sc_plan_input *ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_tree_list conditions = {0};
     for (uint32_t i = 0; i < n; i++) {
         struct sc_ml_column column;
@@ -57,7 +57,7 @@ struct sc_error *sc_feature_drop_missing(struct sc_ml_call *c, const struct sc_p
 
 struct sc_error *sc_feature_replace(struct sc_ml_call *c, const struct sc_plan_input *in,
                                     const struct sc_ml_output *columns, uint32_t n, struct sc_plan_input *ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_tree_list items = {0};
     for (uint32_t i = 0; i < in->schema->n; i++)
         sc_tree_add(p, &items, sc_tree_column(p, in, i));

@@ -49,7 +49,7 @@ static struct sc_error *pool_blocks(void *arg, const struct sc_native_batch *row
 
 static struct sc_error *find_blocks(struct sc_ml_call *c, const struct sc_plan_input *data, double sign,
                                     struct pooling *ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_ml_column label;
     sc_tree_expr feature = NULL, weight = NULL;
     SC_TRY(read_feature(c, data, &feature));

@@ -350,7 +350,7 @@ static struct sc_error *name_predictions(struct sc_ml_call *c, const struct sc_m
 
 static struct sc_error *plan_rows(struct sc_ml_call *c, struct sc_ml_object *model, const struct sc_plan_input *data,
                                   struct sc_ml_object *summary) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct summary *s = summary->state;
     const struct sc_ast_rel *rel = NULL;
     struct sc_plan_input predictions, rows;

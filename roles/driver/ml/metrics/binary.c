@@ -26,7 +26,7 @@ static const char pr_area_sql[] =
 
 struct sc_error *sc_metrics_curve(struct sc_ml_call *c, const struct sc_ast_rel *rows, int64_t n_bins,
                                   const struct sc_ast_rel **ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_plan_input scores;
     double totals[3] = {0};
     SC_TRY(sc_job_cache(p, SC_QUERY(p, scores_sql, rows), &scores));

@@ -77,7 +77,7 @@ static struct sc_error *evaluate_binary(struct sc_ml_call *c, const struct sc_pl
 static struct sc_error *log_loss(struct sc_ml_call *c, const struct sc_plan_input *data, double *ret) {
     static const char sql[] = "SELECT try_divide(-sum(weight * IF(isnan(p), p, ln(least(greatest(p, :a), 1 - :a)))), "
                               "sum(weight)) FROM t0";
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     sc_tree_expr probabilities, label;
     const struct sc_ast_rel *rows;
     SC_TRY(sc_metrics_column(c, data, sc_ml_string(c, "probabilityCol"), SC_ML_FEATURES, &probabilities));
@@ -132,7 +132,7 @@ static struct sc_error *evaluate_multiclass(struct sc_ml_call *c, const struct s
 static struct sc_error *label_sets(struct sc_ml_call *c, const struct sc_plan_input *data,
                                    const struct sc_ast_rel **ret) {
     static const char *const params[] = {"predictionCol", "labelCol"};
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     sc_tree_expr sets[2];
     for (size_t i = 0; i < 2; i++) {
         struct sc_ml_column column;
@@ -177,7 +177,7 @@ static const struct {
 };
 
 static struct sc_error *evaluate_multilabel(struct sc_ml_call *c, const struct sc_plan_input *data, double *ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     const struct sc_ast_rel *sets = NULL;
     SC_TRY(label_sets(c, data, &sets));
     size_t i = 0;
@@ -204,7 +204,7 @@ static struct sc_error *evaluate_ranking(struct sc_ml_call *c, const struct sc_p
                                         [SC_RANK_PRECISION] = "precisionAtK",
                                         [SC_RANK_NDCG] = "ndcgAtK",
                                         [SC_RANK_RECALL] = "recallAtK"};
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     const struct sc_ast_rel *sets = NULL;
     SC_TRY(label_sets(c, data, &sets));
     size_t i = 0;
@@ -220,7 +220,7 @@ static struct sc_error *evaluate_ranking(struct sc_ml_call *c, const struct sc_p
 }
 
 static struct sc_error *evaluate_clustering(struct sc_ml_call *c, const struct sc_plan_input *data, double *ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     sc_tree_expr features, cluster, weight;
     SC_TRY(sc_metrics_column(c, data, sc_ml_string(c, "featuresCol"), SC_ML_FEATURES, &features));
     SC_TRY(number(c, data, "predictionCol", &cluster));

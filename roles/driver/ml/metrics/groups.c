@@ -8,7 +8,7 @@ struct sc_buf *sc_metrics_groups_model(struct sc_buf *b, const struct sc_metrics
 }
 
 struct sc_error *sc_metrics_groups(struct sc_ml_call *c, const struct sc_ast_rel *rows, struct sc_metrics_groups *g) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     *g = (struct sc_metrics_groups){g->shape, .stride = (size_t)g->shape.size + SC_GROUP_VECTOR};
     const size_t n_max = SC_MIN(SC_ML_CLASSES_MAX, SC_NATIVE_FOLD_MAX / g->stride);
     struct sc_plan_rows keys;

@@ -85,7 +85,7 @@ static struct sc_error *add_cells(void *arg, const struct sc_native_batch *rows)
 }
 
 static struct sc_error *chi_squared(struct sc_ml_call *c, const struct sc_ast_rel *rows, struct sc_ml_test_results *r) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct table *t = SC_NEW(p->a, struct table);
     SC_TRY_ALLOC(t);
     t->c = c;
@@ -130,7 +130,7 @@ static struct sc_error *anova(struct sc_ml_call *c, const struct sc_ast_rel *row
 
 static struct sc_error *f_value(struct sc_ml_call *c, const struct sc_ast_rel *rows, const struct sc_ml_statistics *s,
                                 struct sc_ml_test_results *r) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     const double n = (double)s->count;
     if (n < 3)
         return sc_ml_data_error(c, "the F test requires at least three rows");
@@ -152,7 +152,7 @@ static struct sc_error *f_value(struct sc_ml_call *c, const struct sc_ast_rel *r
 
 struct sc_error *sc_ml_test_features(struct sc_ml_call *c, enum sc_ml_test test, const struct sc_ast_rel *rows,
                                      struct sc_ml_test_results *ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_plan_input in;
     SC_TRY(sc_plan_analyze(p, rows, &in));
     rows = SC_METRICS_SELECT(p, in.rel, "v label", sc_tree_column(p, &in, 0),

@@ -10,7 +10,7 @@ static const char margins_sql[] =
 
 struct sc_error *sc_metrics_confusion(struct sc_ml_call *c, const struct sc_ast_rel *rows, struct sc_arena *a,
                                       struct sc_metrics_confusion *ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_plan_rows found;
     SC_TRY(sc_plan_collect(
         p, sc_job_query(p, margins_sql, &rows, 1, SC_TREE_ARGS(sc_tree_int(p, SC_ML_CLASSES_MAX + 1))), &found));

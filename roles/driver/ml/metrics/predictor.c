@@ -21,7 +21,7 @@ static struct sc_error *describe(struct sc_ml_call *c, struct sc_ml_object *mode
     return e ? e : sc_tree_error(c->p);
 }
 
-static sc_tree_expr probability(struct sc_planner *p, const struct sc_ml_predictor *d, sc_tree_expr raw) {
+static sc_tree_expr probability(struct sc_df_planner *p, const struct sc_ml_predictor *d, sc_tree_expr raw) {
     if (d->probability == SC_ML_LOGISTIC)
         return sc_job_scalar(p, &sc_native_logistic, SC_METRICS_PAIR(d->scale, 0), sc_vector_type(), &raw, 1);
     const struct sc_native *f = d->probability == SC_ML_SOFTMAX ? &sc_native_softmax : &sc_native_normalized;
@@ -44,7 +44,7 @@ static struct sc_error *raw_threshold(struct sc_ml_call *c, const struct sc_ml_p
 
 static struct sc_error *decide(struct sc_ml_call *c, const struct sc_ml_predictor *d, sc_tree_expr raw,
                                bool uses_thresholds, sc_tree_expr *ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     const double *thresholds = NULL;
     uint32_t n = 0;
     if (uses_thresholds && d->probability && sc_ml_has(c, "thresholds") && sc_ml_is_defined(c, "thresholds")) {
@@ -67,7 +67,7 @@ static struct sc_error *decide(struct sc_ml_call *c, const struct sc_ml_predicto
 }
 
 /* Spark declares predictions not to be null. */
-static sc_tree_expr non_nullable(struct sc_planner *p, sc_tree_expr x) {
+static sc_tree_expr non_nullable(struct sc_df_planner *p, sc_tree_expr x) {
     return SC_CALL(p, "coalesce", x, sc_tree_double(p, NAN));
 }
 
@@ -75,7 +75,7 @@ static sc_tree_expr non_nullable(struct sc_planner *p, sc_tree_expr x) {
 static struct sc_error *append_classes(struct sc_ml_call *c, const struct sc_ml_predictor *d, sc_tree_expr raw,
                                        const struct sc_plan_input *in, struct sc_metrics_outputs names,
                                        struct sc_plan_input *ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     sc_tree_expr prediction = NULL;
     SC_TRY(decide(c, d, raw, true, &prediction));
     const struct sc_str size = sc_ml_attributes_json(p, (struct sc_ml_attributes){.size = d->n_classes});
@@ -91,7 +91,7 @@ static struct sc_error *append_classes(struct sc_ml_call *c, const struct sc_ml_
 struct sc_error *sc_metrics_predict(struct sc_ml_call *c, struct sc_ml_object *model, const struct sc_plan_input *in,
                                     struct sc_metrics_outputs names, const struct sc_ast_rel **ret,
                                     uint32_t *ret_n_classes) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_ml_column features;
     struct sc_ml_predictor d;
     struct sc_plan_input out;
@@ -131,7 +131,7 @@ enum method { NUM_FEATURES, NUM_CLASSES, PREDICT, PREDICT_RAW, PREDICT_PROBABILI
 
 static struct sc_error *call(enum method method, struct sc_ml_call *c, struct sc_ml_object *self,
                              const struct sc_ml_result *features, struct sc_ml_result *ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_ml_predictor d;
     sc_tree_expr x = NULL;
     SC_TRY(describe(c, self, features ? sc_tree_literal(p, sc_vector_type(), features->value.v) : NULL, &d, &x));

@@ -6,7 +6,7 @@ enum { LABEL, ERROR, PREDICTION };
 
 struct sc_error *sc_ml_regression_metrics(struct sc_ml_call *c, const struct sc_ast_rel *rows, bool through_origin,
                                           struct sc_ml_regression_metrics *ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_plan_input in;
     struct sc_ml_statistics s;
     SC_TRY(sc_plan_analyze(p, rows, &in));

@@ -7,7 +7,7 @@ struct sc_buf *sc_metrics_numbers(struct sc_buf *b, const double *v, size_t n) {
 }
 
 sc_tree_expr sc_metrics_not_null(const struct sc_ml_call *c, sc_tree_expr x, const char *what) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     const char *reason = sc_arena_printf(p->a, "%s is null. Remove or fill such rows first", what);
     if (!reason)
         return sc_tree_fail(p, sc_error_no_memory());
@@ -29,11 +29,11 @@ struct sc_error *sc_metrics_column(struct sc_ml_call *c, const struct sc_plan_in
     return sc_tree_error(c->p);
 }
 
-sc_tree_expr sc_metrics_element(struct sc_planner *p, sc_tree_expr vector, sc_tree_expr index) {
+sc_tree_expr sc_metrics_element(struct sc_df_planner *p, sc_tree_expr vector, sc_tree_expr index) {
     return sc_job_scalar(p, &sc_native_element, NULL, SC_METRICS_DOUBLE, SC_TREE_ARGS(vector, index));
 }
 
-const struct sc_ast_rel *sc_metrics_select(struct sc_planner *p, const struct sc_ast_rel *from, const char *names,
+const struct sc_ast_rel *sc_metrics_select(struct sc_df_planner *p, const struct sc_ast_rel *from, const char *names,
                                            const sc_tree_expr *items, size_t n) {
     struct sc_tree_list named = {0};
     for (size_t i = 0; i < n; i++) {

@@ -17,9 +17,9 @@ sc_tree_expr sc_metrics_not_null(const struct sc_ml_call *c, sc_tree_expr x, con
 /* A column by its name, which is checked in the same way. */
 struct sc_error *sc_metrics_column(struct sc_ml_call *c, const struct sc_plan_input *in, const char *name,
                                    enum sc_ml_need need, sc_tree_expr *ret);
-sc_tree_expr sc_metrics_element(struct sc_planner *p, sc_tree_expr vector, sc_tree_expr index);
+sc_tree_expr sc_metrics_element(struct sc_df_planner *p, sc_tree_expr vector, sc_tree_expr index);
 /* A projection whose columns have these names, which are separated by spaces. */
-const struct sc_ast_rel *sc_metrics_select(struct sc_planner *p, const struct sc_ast_rel *from, const char *names,
+const struct sc_ast_rel *sc_metrics_select(struct sc_df_planner *p, const struct sc_ast_rel *from, const char *names,
                                            const sc_tree_expr *items, size_t n);
 #define SC_METRICS_SELECT(p, from, names, ...) sc_metrics_select((p), (from), (names), SC_TREE_ARGS(__VA_ARGS__))
 /* The n doubles of a query with one row. A null is an error that reports an empty input. */
@@ -29,7 +29,7 @@ struct sc_error *sc_metrics_no_rows(const struct sc_ml_call *c);
 /* ---- groups.c ---- */
 
 struct sc_metrics_groups {
-    struct sc_groups shape;
+    struct sc_metric_groups shape;
     size_t n, stride;
     double *keys, *sums; /* sums: `stride` for each group, as sc_native_group_sums makes them */
 };

@@ -25,7 +25,7 @@ static struct sc_error *begin(const struct sc_ml_call *c, const struct sc_ml_cla
 }
 
 /* One row without nulls. */
-static struct sc_error *one_row(struct sc_planner *p, const char *const *names, const struct sc_ml_value *values,
+static struct sc_error *one_row(struct sc_df_planner *p, const char *const *names, const struct sc_ml_value *values,
                                 uint32_t n, struct sc_ml_result *ret) {
     struct sc_field *fields = SC_NEW_N(p->a, struct sc_field, n);
     struct sc_value *row = SC_NEW_N(p->a, struct sc_value, n);
@@ -51,7 +51,7 @@ static const char ranks_sql[] = "SELECT transform(sort_array(collect_list(struct
                                 "GROUP BY id";
 
 static struct sc_error *rank_columns(struct sc_ml_call *c, const struct sc_ast_rel **rows) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     uint32_t size;
     struct sc_plan_input in;
     SC_TRY(sc_ml_first_size(c, *rows, &size));
@@ -121,7 +121,7 @@ static struct sc_error *chi_square_test(struct sc_ml_call *caller, struct sc_ml_
                                         const struct sc_ml_result *args, uint32_t n_args, struct sc_ml_result *ret) {
     (void)self;
     static const struct sc_ml_class cls = {"stat.ChiSquareTest"};
-    struct sc_planner *p = caller->p;
+    struct sc_df_planner *p = caller->p;
     struct request r;
     SC_TRY(begin(caller, &cls, args, &r));
     sc_tree_expr features, label;
@@ -214,7 +214,7 @@ static struct sc_error *kolmogorov_smirnov_test(struct sc_ml_call *caller, struc
                                                 struct sc_ml_result *ret) {
     (void)self;
     static const struct sc_ml_class cls = {"stat.KolmogorovSmirnovTest"};
-    struct sc_planner *p = caller->p;
+    struct sc_df_planner *p = caller->p;
     struct request r;
     SC_TRY(begin(caller, &cls, args, &r));
     struct sc_ml_call *c = &r.call;

@@ -15,7 +15,7 @@ struct summary {
 /* The columns score or prediction, label and weight. */
 static struct sc_error *select_rows(struct sc_ml_call *c, const struct summary *s, bool with_score,
                                     const struct sc_ast_rel **ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_plan_input in;
     sc_tree_expr x, label, weight = sc_tree_double(p, 1);
     SC_TRY(sc_plan_use(p, s->predictions, &in));

@@ -56,7 +56,7 @@ static SC_ML_CALLBACK(association_rules) {
         "JOIN (SELECT * FROM t0 WHERE size(items) = 1) c ON c.items = consequent "
         "WHERE try_divide(r.freq, a.freq) >= :b";
     const struct model *m = self->state;
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_plan_input itemsets;
     SC_TRY(sc_plan_use(p, m->itemsets, &itemsets));
     ret->frame = sc_job_query(
@@ -141,7 +141,7 @@ static struct sc_error *collect_rules(struct sc_ml_call *c, struct sc_ml_object 
 
 static struct sc_error *transform(struct sc_ml_call *c, struct sc_ml_object *model, const struct sc_plan_input *in,
                                   const struct sc_ast_rel **ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     const struct model *m = model->state;
     struct sc_ml_column column;
     struct sc_buf rules = {0};
@@ -175,7 +175,7 @@ static struct sc_error *save(struct sc_ml_call *c, struct sc_ml_object *model) {
 }
 
 static struct sc_error *load(struct sc_ml_call *c, struct sc_ml_object *model) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     const json_t *n_rows = json_object_get(c->metadata, "numTrainingRecords");
     struct sc_plan_input data, itemsets;
     if (!json_is_integer(n_rows) || json_integer_value(n_rows) < 0)

@@ -16,13 +16,13 @@ static struct sc_error *items_column(struct sc_ml_call *c, const struct sc_plan_
     return NULL;
 }
 
-static sc_tree_expr convert(struct sc_planner *p, const struct sc_native *f, bool of_sequences, struct sc_ml_words keys,
-                            const struct sc_type *returns, const char *column) {
+static sc_tree_expr convert(struct sc_df_planner *p, const struct sc_native *f, bool of_sequences,
+                            struct sc_ml_words keys, const struct sc_type *returns, const char *column) {
     struct sc_buf lookup = sc_ml_lookup_model(of_sequences, 0, keys.v, keys.n);
     return sc_job_scalar(p, f, &lookup, returns, SC_TREE_ARGS(sc_tree_named(p, sc_str_c(column))));
 }
 
-static struct sc_error *frequent_keys(struct sc_planner *p, const struct sc_plan_input *rows, bool of_sequences,
+static struct sc_error *frequent_keys(struct sc_df_planner *p, const struct sc_plan_input *rows, bool of_sequences,
                                       int64_t count_min, struct sc_ml_words *ret) {
     sc_tree_expr keys =
         convert(p, &sc_ml_item_keys, of_sequences, (struct sc_ml_words){0}, sc_job_type(p, "ARRAY<BINARY>"), "v");
@@ -33,8 +33,9 @@ static struct sc_error *frequent_keys(struct sc_planner *p, const struct sc_plan
     return sc_ml_collect_words(p, ranked, &p->scratch, ret);
 }
 
-static const struct sc_ast_rel *map(struct sc_planner *p, const struct sc_native *f, const struct sc_ml_mining *options,
-                                    const struct sc_ast_rel *input, const char *columns_ddl) {
+static const struct sc_ast_rel *map(struct sc_df_planner *p, const struct sc_native *f,
+                                    const struct sc_ml_mining *options, const struct sc_ast_rel *input,
+                                    const char *columns_ddl) {
     struct sc_buf model = {0};
     sc_put_array(&model, options, 1, sizeof *options);
     return sc_job_map(p, f, &model, input, columns_ddl);
@@ -42,7 +43,7 @@ static const struct sc_ast_rel *map(struct sc_planner *p, const struct sc_native
 
 struct sc_error *sc_ml_mine(struct sc_ml_call *c, const struct sc_plan_input *data, struct sc_ml_mining_request request,
                             struct sc_ml_patterns *ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     const bool of_sequences = request.of_sequences;
     struct sc_ml_column column;
     struct sc_plan_input rows, mined;

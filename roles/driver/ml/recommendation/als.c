@@ -10,7 +10,7 @@
 
 static struct sc_error *read_ratings(struct sc_ml_call *c, const struct sc_plan_input *data, struct sc_plan_input *ret,
                                      uint64_t *ret_count) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_ml_column rating = {sc_tree_double(p, 1)};
     struct sc_plan_rows count;
     sc_tree_expr user, item;
@@ -27,7 +27,7 @@ static struct sc_error *read_ratings(struct sc_ml_call *c, const struct sc_plan_
 }
 
 /* A row for each ID of a side. Its entries are sorted so that sums do not depend on the order of the input. */
-static struct sc_error *group_ratings(struct sc_planner *p, const struct sc_plan_input *ratings, uint64_t count,
+static struct sc_error *group_ratings(struct sc_df_planner *p, const struct sc_plan_input *ratings, uint64_t count,
                                       enum sc_als_role role, struct sc_als_side other, struct sc_plan_input *ret) {
     static const char sql[] = "SELECT id, sort_array(collect_list(e)) AS entries FROM t0 AS t(id, e) GROUP BY id";
     struct sc_buf ids = {0};
@@ -57,7 +57,7 @@ static void randomize(const struct sc_als_side *side, uint64_t seed, bool is_non
     }
 }
 
-static struct sc_error *solve_side(struct sc_ml_call *c, struct sc_planner *p, const struct sc_als_problem *problem,
+static struct sc_error *solve_side(struct sc_ml_call *c, struct sc_df_planner *p, const struct sc_als_problem *problem,
                                    const struct sc_plan_input *groups, const struct sc_als_side *side) {
     struct sc_buf bytes = {0};
     SC_TRY(sc_als_problem_put(p->a, &bytes, problem));
@@ -88,7 +88,7 @@ static struct sc_error *fit(struct sc_ml_call *c, const struct sc_plan_input *da
         SC_TRY(group_ratings(c->p, &ratings, count, role, sides[!role], &groups[role]));
     for (int64_t half = 0; half < 2 * n_iterations; half++) {
         const enum sc_als_role role = half % 2 ? SC_ALS_USERS : SC_ALS_ITEMS;
-        struct sc_planner inner;
+        struct sc_df_planner inner;
         problem.fixed = sides[!role];
         sc_job_scope(c->p, &inner);
         struct sc_error *e = solve_side(c, &inner, &problem, &groups[role], &sides[role]);

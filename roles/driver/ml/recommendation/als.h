@@ -18,10 +18,10 @@ struct sc_error *sc_als_id_column(struct sc_ml_call *c, const struct sc_plan_inp
 struct sc_error *sc_als_read_ids(struct sc_ml_call *c, struct sc_ml_object *model, const struct sc_ast_rel *rows,
                                  int64_t rank, struct sc_als_side *ret);
 /* Overwrites the side's factors with those in rows of an ID and an ARRAY<FLOAT>. */
-struct sc_error *sc_als_read_factors(struct sc_ml_call *c, struct sc_planner *p, const struct sc_ast_rel *rows,
+struct sc_error *sc_als_read_factors(struct sc_ml_call *c, struct sc_df_planner *p, const struct sc_ast_rel *rows,
                                      const struct sc_als_side *side);
 /* In enough partitions for every core, and in at least n_min. The column `id` is the key. */
-struct sc_error *sc_als_distribute(struct sc_planner *p, const struct sc_ast_rel *rows, uint64_t n_min,
+struct sc_error *sc_als_distribute(struct sc_df_planner *p, const struct sc_ast_rel *rows, uint64_t n_min,
                                    const struct sc_ast_rel **ret);
 struct sc_error *sc_als_publish(struct sc_ml_object *model); /* sets the attributes */
 

@@ -73,12 +73,12 @@ static struct sc_error *store_factors(void *arg, const struct sc_native_batch *r
     return NULL;
 }
 
-struct sc_error *sc_als_read_factors(struct sc_ml_call *c, struct sc_planner *p, const struct sc_ast_rel *rows,
+struct sc_error *sc_als_read_factors(struct sc_ml_call *c, struct sc_df_planner *p, const struct sc_ast_rel *rows,
                                      const struct sc_als_side *side) {
     return sc_job_scan(p, rows, store_factors, &(struct destination){c, side});
 }
 
-struct sc_error *sc_als_distribute(struct sc_planner *p, const struct sc_ast_rel *rows, uint64_t n_min,
+struct sc_error *sc_als_distribute(struct sc_df_planner *p, const struct sc_ast_rel *rows, uint64_t n_min,
                                    const struct sc_ast_rel **ret) {
     uint32_t n_cores;
     SC_TRY(sc_job_parallelism(p, &n_cores));
@@ -102,7 +102,7 @@ struct sc_error *sc_als_publish(struct sc_ml_object *model) {
 
 /* As in Spark, the ID columns become INT. */
 static const struct sc_ast_rel *with_int_ids(struct sc_ml_call *c, const struct sc_plan_input *in) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_tree_list items = {0};
     for (uint32_t i = 0; i < in->schema->n; i++) {
         const struct sc_field *field = &in->schema->fields[i];
@@ -120,7 +120,7 @@ static const struct sc_ast_rel *with_int_ids(struct sc_ml_call *c, const struct 
 static struct sc_error *transform(struct sc_ml_call *c, struct sc_ml_object *model, const struct sc_plan_input *in,
                                   const struct sc_ast_rel **ret) {
     const struct sc_als_side *sides = model->state;
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_plan_input out;
     struct sc_buf bytes = {0};
     sc_tree_expr ids[2];
@@ -171,7 +171,7 @@ static struct sc_error *select_subset(struct sc_ml_call *c, const struct sc_ast_
 /* Gives the IDs the names of their columns. */
 static struct sc_error *name_matches(struct sc_ml_call *c, const struct sc_ast_rel *matches, enum sc_als_role role,
                                      const struct sc_ast_rel **ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_type *types = SC_TREE_NEW(p, struct sc_type, 2);
     struct sc_field *fields = SC_TREE_NEW(p, struct sc_field, 3);
     const struct sc_str other = sc_tree_copy(p, sc_str_c(sc_ml_string(c, id_params[!role])));

@@ -37,7 +37,7 @@ static bool is_categorical(struct sc_ml_call *c, struct sc_str name) {
 
 static struct sc_error *hash_features(struct sc_ml_call *c, struct sc_ml_object *model SC_UNUSED,
                                       const struct sc_plan_input *in, const struct sc_ast_rel **ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     const uint32_t size = (uint32_t)sc_ml_int(c, "numFeatures");
     struct sc_tree_list features = {0};
     uint32_t n;
@@ -81,7 +81,7 @@ static struct sc_error *copy_vocabulary(struct sc_ml_object *model, const struct
 
 static struct sc_error *fit_vocabulary(struct sc_ml_call *c, const struct sc_plan_input *data,
                                        struct sc_ml_object *model) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     double least = sc_ml_double(c, "minDF"), most = sc_ml_double(c, "maxDF");
     const bool filters = sc_ml_is_set(c, "minDF") || sc_ml_is_set(c, "maxDF");
     struct sc_ml_column column;

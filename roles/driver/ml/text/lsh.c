@@ -44,7 +44,7 @@ static sc_tree_expr hashes_of(struct sc_ml_call *c, const struct lsh *m, sc_tree
     return sc_ml_apply(c->p, m->hash, family, "ARRAY<VECTOR>", vector);
 }
 
-static sc_tree_expr distance_of(struct sc_planner *p, const struct lsh *m, sc_tree_expr x, sc_tree_expr y) {
+static sc_tree_expr distance_of(struct sc_df_planner *p, const struct lsh *m, sc_tree_expr x, sc_tree_expr y) {
     return SC_TEMPLATE(p, "coalesce(:a, 0D)",
                        sc_job_scalar(p, m->distance, NULL, sc_type_of(SC_T_DOUBLE), SC_TREE_ARGS(x, y)));
 }
@@ -81,7 +81,7 @@ static struct sc_error *with_hashes(struct sc_ml_call *c, struct sc_ml_object *m
 
 /* (DataFrame, key, number of neighbors, name of the distance) */
 static SC_ML_CALLBACK(nearest_neighbors) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     const struct sc_str name = n_args > 3 ? sc_tree_copy(p, args[3].value.v.s) : SC_STR("distCol");
     struct hashed data;
     struct sc_plan_input candidates, measured;
@@ -109,7 +109,7 @@ static SC_ML_CALLBACK(nearest_neighbors) {
 /* (r, v, i, h): each row as a struct and its vector, with the hash h of each table i. */
 static struct sc_error *buckets_of(struct sc_ml_call *c, struct sc_ml_object *model, const struct sc_ast_rel *rel,
                                    const struct sc_ast_rel **ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct hashed data;
     SC_TRY(with_hashes(c, model, rel, &data));
     rel = sc_tree_project(p, data.rows.rel,
@@ -122,7 +122,7 @@ static struct sc_error *buckets_of(struct sc_ml_call *c, struct sc_ml_object *mo
 
 /* (DataFrame, DataFrame, threshold, name of the distance) */
 static SC_ML_CALLBACK(similarity_join) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     const struct sc_ast_rel *left, *right;
     SC_TRY(buckets_of(c, self, args[0].frame, &left));
     SC_TRY(buckets_of(c, self, args[1].frame, &right));

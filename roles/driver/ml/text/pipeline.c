@@ -68,7 +68,7 @@ static struct sc_error *replace_all(struct sc_arena *a, struct sc_str *s, struct
 /* The column becomes the last one. */
 static struct sc_error *rewrite(struct sc_ml_call *c, struct sc_ml_object *model, const struct sc_plan_input *in,
                                 const struct sc_ast_rel **ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     const struct stage *s = model->state;
     struct sc_ml_column column;
     struct sc_ml_attributes group;
@@ -118,7 +118,7 @@ const struct sc_ml_class sc_ml_column_pruner = {"feature.ColumnPruner", .transfo
 const struct sc_ml_class sc_ml_attribute_rewriter = {"feature.VectorAttributeRewriter", .transform = rewrite,
                                                      .save = save_rewriter, .load = load_rewriter};
 
-static struct sc_error *new_stage(struct sc_planner *p, const struct sc_ml_class *cls, const char *uid_prefix,
+static struct sc_error *new_stage(struct sc_df_planner *p, const struct sc_ml_class *cls, const char *uid_prefix,
                                   struct stage s, struct sc_ml_object **ret) {
     const struct sc_ml_value words = sc_ml_strings_value(p->a, s.words.v, s.words.n);
     SC_TRY_ALLOC(words.type);
@@ -126,11 +126,11 @@ static struct sc_error *new_stage(struct sc_planner *p, const struct sc_ml_class
     return set_stage(*ret, s.column, &words.v);
 }
 
-struct sc_error *sc_ml_new_pruner(struct sc_planner *p, struct sc_ml_words columns, struct sc_ml_object **ret) {
+struct sc_error *sc_ml_new_pruner(struct sc_df_planner *p, struct sc_ml_words columns, struct sc_ml_object **ret) {
     return new_stage(p, &sc_ml_column_pruner, "columnPruner", (struct stage){SC_STR(""), columns}, ret);
 }
 
-struct sc_error *sc_ml_new_rewriter(struct sc_planner *p, struct sc_str column, struct sc_ml_words replacements,
+struct sc_error *sc_ml_new_rewriter(struct sc_df_planner *p, struct sc_str column, struct sc_ml_words replacements,
                                     struct sc_ml_object **ret) {
     return new_stage(p, &sc_ml_attribute_rewriter, "vectorAttrRewriter", (struct stage){column, replacements}, ret);
 }
@@ -143,14 +143,14 @@ struct sc_error *sc_ml_pipeline_add(struct sc_ml_pipeline *pipeline, struct sc_m
     return NULL;
 }
 
-struct sc_error *sc_ml_stage_apply(struct sc_planner *p, struct sc_ml_object *stage, struct sc_plan_input *rows) {
+struct sc_error *sc_ml_stage_apply(struct sc_df_planner *p, struct sc_ml_object *stage, struct sc_plan_input *rows) {
     struct sc_ml_call c = {p, stage->cls, &stage->params};
     const struct sc_ast_rel *out;
     SC_TRY(stage->cls->transform(&c, stage->cls->load ? stage : NULL, rows, &out));
     return sc_plan_analyze(p, out, rows);
 }
 
-struct sc_error *sc_ml_pipeline_apply(struct sc_planner *p, const struct sc_ml_pipeline *pipeline,
+struct sc_error *sc_ml_pipeline_apply(struct sc_df_planner *p, const struct sc_ml_pipeline *pipeline,
                                       struct sc_plan_input *rows) {
     for (size_t i = 0; i < pipeline->stages.n; i++)
         SC_TRY(sc_ml_stage_apply(p, pipeline->stages.v[i], rows));

@@ -31,7 +31,7 @@ static void describe_terms(struct sc_buf *text, const struct sc_value *terms) {
 }
 
 /* From the values of SAVED_COLUMNS. */
-static struct sc_error *set_formula(struct sc_planner *p, struct sc_ml_object *model, const struct sc_value *row) {
+static struct sc_error *set_formula(struct sc_df_planner *p, struct sc_ml_object *model, const struct sc_value *row) {
     struct sc_arena *a = &model->shared.mem;
     struct model *m = model->state;
     const struct sc_type *terms_type = sc_job_type(p, "ARRAY<ARRAY<STRING>>");
@@ -87,7 +87,7 @@ static struct sc_ml_value strings_value(const struct fitting *f, const struct sc
 /* Fits the stage if it is an estimator, and applies it. */
 static struct sc_error *add_stage(struct fitting *f, const struct sc_ml_class *cls, const char *uid_prefix,
                                   const struct sc_ml_named_value *params) {
-    struct sc_planner *p = f->c->p;
+    struct sc_df_planner *p = f->c->p;
     struct sc_ml_object *stage;
     SC_TRY(sc_ml_blank_object(p, cls, sc_ml_unique_name(p, uid_prefix), &stage));
     for (; params->name; params++)
@@ -224,7 +224,7 @@ static struct sc_error *assemble(struct fitting *f, const struct sc_ml_formula *
     return sc_ml_pipeline_add(f->pipeline, pruner);
 }
 
-static struct sc_error *keep_formula(struct sc_planner *p, struct sc_ml_object *model,
+static struct sc_error *keep_formula(struct sc_df_planner *p, struct sc_ml_object *model,
                                      const struct sc_ml_formula *formula) {
     struct sc_value *terms = SC_NEW_N(p->a, struct sc_value, formula->terms.n);
     SC_TRY_ALLOC(terms);

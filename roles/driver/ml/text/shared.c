@@ -26,7 +26,7 @@ static struct sc_error *add_words(void *arg, const struct sc_native_batch *rows)
     return list->words.n <= INT32_MAX / 2 ? NULL : sc_error_no_memory();
 }
 
-struct sc_error *sc_ml_collect_words(struct sc_planner *p, const struct sc_ast_rel *rel, struct sc_arena *a,
+struct sc_error *sc_ml_collect_words(struct sc_df_planner *p, const struct sc_ast_rel *rel, struct sc_arena *a,
                                      struct sc_ml_words *ret) {
     struct word_list list = {&p->scratch, a};
     SC_TRY(sc_job_scan(p, rel, add_words, &list));
@@ -37,8 +37,8 @@ struct sc_error *sc_ml_collect_words(struct sc_planner *p, const struct sc_ast_r
     return NULL;
 }
 
-sc_tree_expr sc_ml_apply(struct sc_planner *p, const struct sc_native *f, struct sc_buf model, const char *returns_ddl,
-                         sc_tree_expr x) {
+sc_tree_expr sc_ml_apply(struct sc_df_planner *p, const struct sc_native *f, struct sc_buf model,
+                         const char *returns_ddl, sc_tree_expr x) {
     return sc_job_scalar(p, f, &model, sc_job_type(p, returns_ddl), &x, 1);
 }
 
@@ -52,12 +52,12 @@ struct sc_error *sc_ml_append_vectors(struct sc_ml_call *c, const struct sc_plan
     return sc_ml_append_output(c, in, x, sc_ml_attributes_json(c->p, (struct sc_ml_attributes){.size = size}), ret);
 }
 
-const struct sc_ast_rel *sc_ml_select_values(struct sc_planner *p, const struct sc_plan_input *in, sc_tree_expr x) {
+const struct sc_ast_rel *sc_ml_select_values(struct sc_df_planner *p, const struct sc_plan_input *in, sc_tree_expr x) {
     return sc_tree_project(p, in->rel, SC_TREE_ARGS(sc_tree_alias(p, x, SC_STR("v"))));
 }
 
-const struct sc_ast_rel *sc_ml_unpivot(struct sc_planner *p, const struct sc_plan_input *in, const sc_tree_expr *values,
-                                       size_t n, sc_tree_expr extra) {
+const struct sc_ast_rel *sc_ml_unpivot(struct sc_df_planner *p, const struct sc_plan_input *in,
+                                       const sc_tree_expr *values, size_t n, sc_tree_expr extra) {
     sc_tree_expr all = sc_tree_alias(p, n == 1 ? values[0] : sc_tree_call(p, "array", values, n), SC_STR("a"));
     const struct sc_ast_rel *rows =
         sc_tree_project(p, in->rel, SC_TREE_ARGS(all, sc_tree_alias(p, extra, SC_STR("extra"))));
@@ -65,7 +65,7 @@ const struct sc_ast_rel *sc_ml_unpivot(struct sc_planner *p, const struct sc_pla
         p, n == 1 ? "SELECT 0 AS i, a AS v, extra FROM t0" : "SELECT posexplode(a) AS (i, v), extra FROM t0", rows);
 }
 
-const struct sc_ast_rel *sc_ml_partition(struct sc_planner *p, const struct sc_ast_rel *rel, uint32_t n,
+const struct sc_ast_rel *sc_ml_partition(struct sc_df_planner *p, const struct sc_ast_rel *rel, uint32_t n,
                                          const char *key) {
     struct sc_ast_repartition *how = SC_TREE_NEW(p, struct sc_ast_repartition, 1);
     struct sc_ast_sort *by = SC_TREE_NEW(p, struct sc_ast_sort, 1);
@@ -78,21 +78,21 @@ const struct sc_ast_rel *sc_ml_partition(struct sc_planner *p, const struct sc_a
     return sc_tree_select(p, (struct sc_ast_select){.repartition = how, .n_items = 1, .items = all, .from = rel});
 }
 
-struct sc_error *sc_ml_blank_object(struct sc_planner *p, const struct sc_ml_class *cls, const char *uid,
+struct sc_error *sc_ml_blank_object(struct sc_df_planner *p, const struct sc_ml_class *cls, const char *uid,
                                     struct sc_ml_object **ret) {
     SC_TRY_ALLOC(uid);
     struct sc_ml_call blank = {.p = p, .cls = cls, .params = &(struct sc_ml_params){.uid = uid}};
     return sc_ml_object_new(&blank, cls, ret);
 }
 
-struct sc_error *sc_ml_return_object(struct sc_planner *p, struct sc_ml_object *o, struct sc_ml_result *ret) {
+struct sc_error *sc_ml_return_object(struct sc_df_planner *p, struct sc_ml_object *o, struct sc_ml_result *ret) {
     *ret = (struct sc_ml_result){.objects = SC_NEW(p->a, struct sc_ml_object *), .n_objects = 1};
     SC_TRY_ALLOC(ret->objects);
     ret->objects[0] = o;
     return NULL;
 }
 
-const char *sc_ml_unique_name(struct sc_planner *p, const char *prefix) {
+const char *sc_ml_unique_name(struct sc_df_planner *p, const char *prefix) {
     uint64_t bits;
     randombytes_buf(&bits, sizeof bits);
     const struct sc_str name = sc_tree_copy(p, sc_str_c(SC_F("%s_%012" PRIx64, prefix, bits >> 16)));

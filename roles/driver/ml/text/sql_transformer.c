@@ -18,7 +18,7 @@ static struct sc_error *substitute(struct sc_arena *a, const char *statement, co
 
 static struct sc_error *transform(struct sc_ml_call *c, struct sc_ml_object *model SC_UNUSED,
                                   const struct sc_plan_input *in, const struct sc_ast_rel **ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     const char *view = sc_ml_unique_name(p, "sql"), *statement = sc_ml_string(c, "statement");
     struct sc_str text;
     struct sc_plan_input out;

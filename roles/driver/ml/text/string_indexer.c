@@ -29,7 +29,7 @@ static struct sc_error *label_column(struct sc_ml_call *c, const struct sc_plan_
 }
 
 static struct sc_error *fit(struct sc_ml_call *c, const struct sc_plan_input *data, struct sc_ml_object *model) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_ml_column_pairs columns;
     struct sc_tree_list values = {0};
     struct sc_plan_rows rows;
@@ -65,7 +65,8 @@ static struct sc_error *fit(struct sc_ml_call *c, const struct sc_plan_input *da
     return set_labels(c, model, &(struct sc_value){.items = arrays, .n_items = columns.n});
 }
 
-static struct sc_str nominal_metadata(struct sc_planner *p, struct sc_str name, struct sc_ml_words labels, bool keep) {
+static struct sc_str nominal_metadata(struct sc_df_planner *p, struct sc_str name, struct sc_ml_words labels,
+                                      bool keep) {
     struct sc_str *values = SC_TREE_NEW(p, struct sc_str, (size_t)labels.n + 1);
     if (!values)
         return (struct sc_str){0};
@@ -87,7 +88,7 @@ static bool has_column(struct sc_ml_call *c, const struct sc_plan_input *in, con
 static struct sc_error *transform(struct sc_ml_call *c, struct sc_ml_object *model, const struct sc_plan_input *in,
                                   const struct sc_ast_rel **ret) {
     const struct indexer *m = model->state;
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_ml_column_pairs columns;
     struct sc_tree_list conditions = {0};
     struct sc_plan_input kept = *in, out;
@@ -119,7 +120,7 @@ static struct sc_error *transform(struct sc_ml_call *c, struct sc_ml_object *mod
     return NULL;
 }
 
-static struct sc_ml_value labels_array(struct sc_planner *p, const struct indexer *m) {
+static struct sc_ml_value labels_array(struct sc_df_planner *p, const struct indexer *m) {
     struct sc_ml_value *arrays = SC_TREE_NEW(p, struct sc_ml_value, m->n_columns);
     const struct sc_type *element = sc_job_type(p, "ARRAY<STRING>");
     if (!arrays || !element)

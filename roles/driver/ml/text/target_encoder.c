@@ -85,7 +85,7 @@ static struct sc_error *set_feature(struct sc_ml_call *c, struct sc_arena *a, co
 }
 
 static struct sc_error *fit(struct sc_ml_call *c, const struct sc_plan_input *data, struct sc_ml_object *model) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_ml_column_pairs columns;
     struct sc_ml_column column;
     struct sc_tree_list values = {0};

@@ -61,7 +61,7 @@ static const struct {
 #undef SC_STOP_WORDS
 };
 
-static struct sc_error *stop_words_of(struct sc_planner *p, struct sc_str language, struct sc_ml_value *ret) {
+static struct sc_error *stop_words_of(struct sc_df_planner *p, struct sc_str language, struct sc_ml_value *ret) {
     for (size_t i = 0; i < SC_COUNTOF(default_stop_words); i++) {
         if (!sc_str_eqc(language, default_stop_words[i].language))
             continue;
@@ -93,7 +93,7 @@ static sc_tree_expr fold_case(struct sc_ml_call *c, sc_tree_expr words) {
 }
 
 static struct sc_error *folded_stop_words(struct sc_ml_call *c, struct sc_ml_words *ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_ml_value words = {0};
     struct sc_plan_rows folded;
     if (sc_ml_is_defined(c, "stopWords"))
@@ -108,7 +108,7 @@ static struct sc_error *folded_stop_words(struct sc_ml_call *c, struct sc_ml_wor
 
 static struct sc_error *remove_stop_words(struct sc_ml_call *c, struct sc_ml_object *model SC_UNUSED,
                                           const struct sc_plan_input *in, const struct sc_ast_rel **ret) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct sc_ml_column_pairs columns;
     struct sc_ml_words stop_words;
     struct sc_plan_input out;

@@ -104,7 +104,7 @@ static struct sc_error *average_copies(void *arg, const struct sc_native_batch *
 }
 
 static struct sc_error *iterate(struct training *t, const struct sc_ast_rel *sentences) {
-    struct sc_planner scope;
+    struct sc_df_planner scope;
     struct sc_buf network = {0};
     sc_put_array(&network, &t->options, 1, sizeof t->options);
     sc_put_array(&network, t->parents, t->n_nodes - 1, sizeof *t->parents);
@@ -119,7 +119,7 @@ static struct sc_error *iterate(struct training *t, const struct sc_ast_rel *sen
 }
 
 static struct sc_error *train(struct training *t, const struct sc_plan_input *data, sc_tree_expr words) {
-    struct sc_planner *p = t->c->p;
+    struct sc_df_planner *p = t->c->p;
     const struct word2vec *m = t->model->state;
     const int64_t n_iterations = sc_ml_int(t->c, "maxIter");
     struct sc_plan_input sentences;
@@ -140,7 +140,7 @@ static struct sc_error *train(struct training *t, const struct sc_plan_input *da
 }
 
 static struct sc_error *fit(struct sc_ml_call *c, const struct sc_plan_input *data, struct sc_ml_object *model) {
-    struct sc_planner *p = c->p;
+    struct sc_df_planner *p = c->p;
     struct training t = {c, model,
                          .options = {.seed = sc_ml_int(c, "seed"),
                                      .size = (uint32_t)sc_ml_int(c, "vectorSize"),

@@ -147,7 +147,7 @@ static struct sc_error *count_rows(struct sc_dtree_trainer *t, const struct sc_a
 
 static struct sc_error *choose_bins(struct sc_dtree_trainer *t, const struct sc_ast_rel *rows,
                                     const struct sc_field *features) {
-    struct sc_planner *p = t->c->p;
+    struct sc_df_planner *p = t->c->p;
     uint32_t *n_categories = SC_NEW_N(p->a, uint32_t, t->n_features);
     SC_TRY_ALLOC(n_categories);
     SC_TRY(read_categories(t, features, n_categories));
@@ -165,7 +165,7 @@ static struct sc_error *choose_bins(struct sc_dtree_trainer *t, const struct sc_
 
 struct sc_error *sc_dtree_make_blocks(struct sc_dtree_trainer *t, const struct sc_ast_rel *rows,
                                       const struct sc_field *features) {
-    struct sc_planner *p = t->c->p;
+    struct sc_df_planner *p = t->c->p;
     SC_TRY(count_rows(t, rows));
     t->max_bins = (uint32_t)SC_MIN((uint64_t)sc_ml_int(t->c, "maxBins"), t->n_rows);
     /* Spark's rule: it keeps two bins for each of the 2^(n-1) - 1 splits. */

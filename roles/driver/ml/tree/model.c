@@ -98,7 +98,7 @@ static struct sc_buf serialize(const struct sc_dtree_model *m, enum output outpu
 
 /* ---- prediction ---- */
 
-static sc_tree_expr output_of(struct sc_planner *p, const struct sc_dtree_model *m, enum output output,
+static sc_tree_expr output_of(struct sc_df_planner *p, const struct sc_dtree_model *m, enum output output,
                               sc_tree_expr features) {
     struct sc_buf model = serialize(m, output, SC_DTREE_NO_LOSS);
     if (m->family == SC_DTREE_SINGLE)
@@ -106,7 +106,7 @@ static sc_tree_expr output_of(struct sc_planner *p, const struct sc_dtree_model 
     return sc_job_scalar(p, &sc_dtree_predict_each, &model, sc_vector_type(), &features, 1);
 }
 
-static struct sc_str leaf_metadata(struct sc_planner *p, const struct sc_dtree_model *m) {
+static struct sc_str leaf_metadata(struct sc_df_planner *p, const struct sc_dtree_model *m) {
     struct sc_ml_attribute *leaves = SC_TREE_NEW(p, struct sc_ml_attribute, m->n_trees);
     if (!leaves)
         return (struct sc_str){0};

@@ -12,7 +12,7 @@ static bool is_word_at(const char *text, const char *at, const char *word) {
 }
 
 /* t with the user-defined types in place of the structs that store them. */
-static const struct sc_type *with_udts(struct sc_planner *p, const struct sc_type *t) {
+static const struct sc_type *with_udts(struct sc_df_planner *p, const struct sc_type *t) {
     if (sc_type_is_vector(t))
         return sc_vector_type();
     if (sc_type_is_matrix(t))
@@ -32,7 +32,7 @@ static const struct sc_type *with_udts(struct sc_planner *p, const struct sc_typ
     return copy;
 }
 
-const struct sc_type *sc_job_type(struct sc_planner *p, const char *ddl) {
+const struct sc_type *sc_job_type(struct sc_df_planner *p, const char *ddl) {
     struct sc_buf text = {0};
     const struct sc_type *t = NULL;
     for (const char *at = ddl; *at; at++) {
@@ -54,7 +54,7 @@ const struct sc_type *sc_job_type(struct sc_planner *p, const char *ddl) {
 
 /* ---- native functions ---- */
 
-static const struct sc_ast_native *bind_model(struct sc_planner *p, const struct sc_native *f, struct sc_buf *model,
+static const struct sc_ast_native *bind_model(struct sc_df_planner *p, const struct sc_native *f, struct sc_buf *model,
                                               const struct sc_type *returns) {
     struct sc_buf none = {0};
     struct sc_ast_native *native = SC_TREE_NEW(p, struct sc_ast_native, 1);
@@ -74,7 +74,7 @@ static const struct sc_ast_native *bind_model(struct sc_planner *p, const struct
     return returns ? native : NULL;
 }
 
-sc_tree_expr sc_job_scalar(struct sc_planner *p, const struct sc_native *f, struct sc_buf *model,
+sc_tree_expr sc_job_scalar(struct sc_df_planner *p, const struct sc_native *f, struct sc_buf *model,
                            const struct sc_type *returns, const sc_tree_expr *args, size_t n) {
     const struct sc_ast_native *native = bind_model(p, f, model, returns);
     struct sc_ast_expr *call = sc_tree_call(p, f->name, args, n);
@@ -86,7 +86,7 @@ sc_tree_expr sc_job_scalar(struct sc_planner *p, const struct sc_native *f, stru
     return call;
 }
 
-const struct sc_ast_rel *sc_job_map(struct sc_planner *p, const struct sc_native *f, struct sc_buf *model,
+const struct sc_ast_rel *sc_job_map(struct sc_df_planner *p, const struct sc_native *f, struct sc_buf *model,
                                     const struct sc_ast_rel *input, const char *columns_ddl) {
     const struct sc_ast_native *native = bind_model(p, f, model, sc_job_type(p, columns_ddl));
     if (!native || !input)
@@ -96,7 +96,8 @@ const struct sc_ast_rel *sc_job_map(struct sc_planner *p, const struct sc_native
 
 /* ---- constant queries ---- */
 
-static struct sc_error *bind_arguments(struct sc_planner *p, const sc_tree_expr *args, size_t n, struct sc_vars *ret) {
+static struct sc_error *bind_arguments(struct sc_df_planner *p, const sc_tree_expr *args, size_t n,
+                                       struct sc_vars *ret) {
     static const char names[] = "abcdefghijklmnopqrstuvwxyz";
     struct sc_var *vars = SC_NEW_N(p->a, struct sc_var, n);
     SC_TRY_ALLOC(vars);
@@ -110,7 +111,7 @@ static struct sc_error *bind_arguments(struct sc_planner *p, const sc_tree_expr 
 }
 
 /* The tables become common table expressions, before the query's own. */
-static const struct sc_ast_rel *with_tables(struct sc_planner *p, struct sc_ast_query q,
+static const struct sc_ast_rel *with_tables(struct sc_df_planner *p, struct sc_ast_query q,
                                             const struct sc_ast_rel *const *tables, size_t n) {
     struct sc_ast_cte *ctes = SC_TREE_NEW(p, struct sc_ast_cte, n + q.n_ctes);
     for (size_t i = 0; ctes && i < n; i++) {
@@ -125,7 +126,7 @@ static const struct sc_ast_rel *with_tables(struct sc_planner *p, struct sc_ast_
     return sc_tree_query(p, q);
 }
 
-static struct sc_error *query(struct sc_planner *p, const char *sql, const struct sc_ast_rel *const *tables,
+static struct sc_error *query(struct sc_df_planner *p, const char *sql, const struct sc_ast_rel *const *tables,
                               size_t n_tables, const sc_tree_expr *args, size_t n_args, struct sc_plan_input *ret) {
     struct sc_vars *params = SC_TREE_NEW(p, struct sc_vars, 1);
     const struct sc_str text = sc_tree_copy(p, sc_str_c(sql));
@@ -139,7 +140,7 @@ static struct sc_error *query(struct sc_planner *p, const char *sql, const struc
     return sc_plan_analyze_with(p, with_tables(p, *s->query, tables, n_tables), text, n_args ? params : NULL, ret);
 }
 
-const struct sc_ast_rel *sc_job_query(struct sc_planner *p, const char *sql, const struct sc_ast_rel *const *tables,
+const struct sc_ast_rel *sc_job_query(struct sc_df_planner *p, const char *sql, const struct sc_ast_rel *const *tables,
                                       size_t n_tables, const sc_tree_expr *args, size_t n_args) {
     struct sc_plan_input in = {0};
     struct sc_error *e = query(p, sql, tables, n_tables, args, n_args, &in);

@@ -5,12 +5,12 @@
 #include "roles/driver/planner/keep.h"
 #include "roles/driver/session/output_directory.h"
 
-struct sc_error *sc_job_begin(struct sc_planner *p) {
+struct sc_error *sc_job_begin(struct sc_df_planner *p) {
     return sc_plan_own_trees(p, p);
 }
 
-void sc_job_scope(const struct sc_planner *outer, struct sc_planner *inner) {
-    *inner = (struct sc_planner){
+void sc_job_scope(const struct sc_df_planner *outer, struct sc_df_planner *inner) {
+    *inner = (struct sc_df_planner){
         .session = outer->session,
         .cache = outer->cache,
         .cancel = outer->cancel,
@@ -22,7 +22,7 @@ void sc_job_scope(const struct sc_planner *outer, struct sc_planner *inner) {
     inner->error = sc_plan_own_trees(inner, outer);
 }
 
-struct sc_error *sc_job_parallelism(struct sc_planner *p, uint32_t *ret) {
+struct sc_error *sc_job_parallelism(struct sc_df_planner *p, uint32_t *ret) {
     struct sc_runner *runner = sc_session_env(p->session)->runner;
     struct sc_topology topology;
     SC_TRY(runner->topology(runner, sc_session_conf(p->session), p->cancel, &topology));
@@ -30,7 +30,7 @@ struct sc_error *sc_job_parallelism(struct sc_planner *p, uint32_t *ret) {
     return NULL;
 }
 
-void sc_job_warn(struct sc_planner *p, const char *format, ...) {
+void sc_job_warn(struct sc_df_planner *p, const char *format, ...) {
     char text[SC_WARNING_MAX_BYTES];
     va_list args;
     va_start(args, format);
@@ -41,7 +41,7 @@ void sc_job_warn(struct sc_planner *p, const char *format, ...) {
 
 /* ---- datasets ---- */
 
-static struct sc_error *fill(struct sc_planner *q, const struct sc_ast_rel *rel, bool keeps_lineage,
+static struct sc_error *fill(struct sc_df_planner *q, const struct sc_ast_rel *rel, bool keeps_lineage,
                              struct sc_dataframe **ret) {
     const struct sc_checkpoint how = {keeps_lineage, .is_local = true, .is_eager = true, .level = {.use_memory = true}};
     struct sc_plan_input in;
@@ -49,9 +49,9 @@ static struct sc_error *fill(struct sc_planner *q, const struct sc_ast_rel *rel,
     return sc_session_checkpoint(q->session, in.df, &how, q->cancel, ret);
 }
 
-static struct sc_error *retain(struct sc_planner *p, const struct sc_ast_rel *rel, bool keeps_lineage,
+static struct sc_error *retain(struct sc_df_planner *p, const struct sc_ast_rel *rel, bool keeps_lineage,
                                struct sc_plan_input *ret) {
-    struct sc_planner q;
+    struct sc_df_planner q;
     struct sc_dataframe *df = NULL;
     SC_TRY(sc_tree_error(p));
     sc_job_scope(p, &q);
@@ -63,11 +63,11 @@ static struct sc_error *retain(struct sc_planner *p, const struct sc_ast_rel *re
     return e;
 }
 
-struct sc_error *sc_job_cache(struct sc_planner *p, const struct sc_ast_rel *rel, struct sc_plan_input *ret) {
+struct sc_error *sc_job_cache(struct sc_df_planner *p, const struct sc_ast_rel *rel, struct sc_plan_input *ret) {
     return retain(p, rel, true, ret);
 }
 
-struct sc_error *sc_job_checkpoint(struct sc_planner *p, const struct sc_ast_rel *rel, struct sc_plan_input *ret) {
+struct sc_error *sc_job_checkpoint(struct sc_df_planner *p, const struct sc_ast_rel *rel, struct sc_plan_input *ret) {
     return retain(p, rel, false, ret);
 }
 
@@ -88,7 +88,7 @@ static struct sc_error *read_result(struct sc_result *r, struct sc_arena *batch_
     }
 }
 
-static struct sc_error *scan(struct sc_planner *q, const struct sc_ast_rel *rel, sc_job_rows_fn *each, void *arg) {
+static struct sc_error *scan(struct sc_df_planner *q, const struct sc_ast_rel *rel, sc_job_rows_fn *each, void *arg) {
     struct sc_plan_input in;
     struct sc_result *r;
     SC_TRY(sc_plan_analyze(q, rel, &in));
@@ -98,8 +98,8 @@ static struct sc_error *scan(struct sc_planner *q, const struct sc_ast_rel *rel,
     return e;
 }
 
-struct sc_error *sc_job_scan(struct sc_planner *p, const struct sc_ast_rel *rel, sc_job_rows_fn *each, void *arg) {
-    struct sc_planner q;
+struct sc_error *sc_job_scan(struct sc_df_planner *p, const struct sc_ast_rel *rel, sc_job_rows_fn *each, void *arg) {
+    struct sc_df_planner q;
     SC_TRY(sc_tree_error(p));
     sc_job_scope(p, &q);
     struct sc_error *e = scan(&q, rel, each, arg);
@@ -131,7 +131,7 @@ static struct sc_error *merge_rows(void *arg, const struct sc_native_batch *rows
     return NULL;
 }
 
-static struct sc_error *fold(struct sc_planner *q, const struct sc_ast_rel *rel, struct merger *m) {
+static struct sc_error *fold(struct sc_df_planner *q, const struct sc_ast_rel *rel, struct merger *m) {
     SC_TRY(sc_tree_error(q));
     SC_TRY(sc_native_load(q->a, rel->native.function->bound, &m->call));
     const struct sc_native *f = m->call.function;
@@ -144,9 +144,9 @@ static struct sc_error *fold(struct sc_planner *q, const struct sc_ast_rel *rel,
     return scan(q, rel, merge_rows, m);
 }
 
-struct sc_error *sc_job_fold(struct sc_planner *p, const struct sc_native *f, struct sc_buf *model,
+struct sc_error *sc_job_fold(struct sc_df_planner *p, const struct sc_native *f, struct sc_buf *model,
                              const struct sc_ast_rel *input, double *out, size_t n) {
-    struct sc_planner q;
+    struct sc_df_planner q;
     sc_job_scope(p, &q);
     struct merger m = {.n = n, .a = q.a};
     m.total = out;

@@ -22,7 +22,7 @@ static size_t find_metric(sc_tree_expr x) {
     return i;
 }
 
-static sc_tree_expr invalid_metrics(struct sc_planner *p) {
+static sc_tree_expr invalid_metrics(struct sc_df_planner *p) {
     return sc_tree_fail(p, SC_ERR(ML_INPUT, {"operator", "Summarizer"},
                                   {"reason", "the metrics must be one or more of mean, sum, variance, std, count, "
                                              "numNonZeros, max, min, normL2 and normL1"}));
@@ -36,7 +36,7 @@ static struct sc_str shown(sc_tree_expr x) {
     return is_one ? SC_STR("1.0") : SC_STR("");
 }
 
-static sc_tree_expr named(struct sc_planner *p, sc_tree_expr x, struct sc_str vector, struct sc_str weight) {
+static sc_tree_expr named(struct sc_df_planner *p, sc_tree_expr x, struct sc_str vector, struct sc_str weight) {
     if (!vector.n || !weight.n)
         return x;
     const char *name =
@@ -44,7 +44,7 @@ static sc_tree_expr named(struct sc_planner *p, sc_tree_expr x, struct sc_str ve
     return name ? sc_tree_alias(p, x, sc_str_c(name)) : sc_tree_fail(p, sc_error_no_memory());
 }
 
-sc_tree_expr sc_plan_summarizer(struct sc_planner *p, const sc_tree_expr *args, size_t n,
+sc_tree_expr sc_plan_summarizer(struct sc_df_planner *p, const sc_tree_expr *args, size_t n,
                                 const struct sc_ast_window *over) {
     const uint32_t n_metrics = n == 3 && args[0]->kind == SC_A_CALL ? args[0]->n_args : 0;
     if (!n_metrics || n_metrics > METRICS_MAX)

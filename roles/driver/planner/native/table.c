@@ -10,7 +10,7 @@ struct table {
     struct sc_arena mem;
 };
 
-static struct sc_error *add_rows(struct sc_planner *p, struct table *t, struct sc_local_rows *rows) {
+static struct sc_error *add_rows(struct sc_df_planner *p, struct table *t, struct sc_local_rows *rows) {
     struct sc_build *columns = SC_NEW_N(&t->mem, struct sc_build, t->schema.n);
     struct sc_batch b = {.n_cols = t->schema.n, .cols = SC_NEW_N(&t->mem, struct sc_vec, t->schema.n)};
     if (!columns || !b.cols)
@@ -33,7 +33,7 @@ static struct sc_error *add_rows(struct sc_planner *p, struct table *t, struct s
     return NULL;
 }
 
-static struct sc_error *make_frame(struct sc_planner *p, struct table *t, struct sc_dataframe *df) {
+static struct sc_error *make_frame(struct sc_df_planner *p, struct table *t, struct sc_dataframe *df) {
     struct sc_local_rows *rows;
     struct sc_dataset *d = NULL;
     SC_TRY(sc_local_rows_new(p->session, &t->schema, &rows));
@@ -46,7 +46,7 @@ static struct sc_error *make_frame(struct sc_planner *p, struct table *t, struct
     return sc_session_analyze_leaf(p->session, df, &d->leaf, p->cancel);
 }
 
-struct sc_error *sc_job_table(struct sc_planner *p, const char *columns_ddl, uint64_t n_rows, sc_job_fill_fn *fill,
+struct sc_error *sc_job_table(struct sc_df_planner *p, const char *columns_ddl, uint64_t n_rows, sc_job_fill_fn *fill,
                               void *arg, struct sc_plan_input *ret) {
     const struct sc_type *row = sc_job_type(p, columns_ddl);
     struct sc_dataframe *df;

@@ -46,7 +46,7 @@ static struct sc_error *add_batches(struct sc_result *r, struct sample *s) {
     }
 }
 
-static struct sc_error *take_sample(struct sc_planner *p, const struct sc_plan_texts *texts, struct sample *s) {
+static struct sc_error *take_sample(struct sc_df_planner *p, const struct sc_plan_texts *texts, struct sample *s) {
     struct sc_result *r;
     SC_TRY(sc_session_collect(p->session, texts->records.df, p->cancel, &r));
     struct sc_error *e = add_batches(r, s);
@@ -55,7 +55,7 @@ static struct sc_error *take_sample(struct sc_planner *p, const struct sc_plan_t
     return e;
 }
 
-static struct sc_forms_env forms_env(struct sc_planner *p) {
+static struct sc_forms_env forms_env(struct sc_df_planner *p) {
     const char *zone = sc_conf_str(sc_session_conf(p->session), SC_K_TIME_ZONE);
     return (struct sc_forms_env){.a = p->a, .zone_name = sc_str_c(zone)};
 }
@@ -66,7 +66,7 @@ static struct sc_error *malformed(const char *record, size_t n) {
 }
 
 /* The format's own last step, as for two files: one with the records, one with the column for malformed ones. */
-static struct sc_error *settle(struct sc_planner *p, const struct sc_plan_texts *texts, const struct sc_type *rows,
+static struct sc_error *settle(struct sc_df_planner *p, const struct sc_plan_texts *texts, const struct sc_type *rows,
                                struct sc_str corrupt, const struct sc_type **ret) {
     bool is_json = texts->format == CONNECT__PARSE__PARSE_FORMAT__PARSE_FORMAT_JSON;
     const struct sc_format *f = sc_format_find(is_json ? SC_STR("json") : SC_STR("xml"));
@@ -95,7 +95,7 @@ static struct sc_error *add_json(struct sample *base, char *record, size_t n) {
     return ok || s->options.forms.mode != SC_FAILFAST ? NULL : malformed(record, n);
 }
 
-static struct sc_error *infer_json(struct sc_planner *p, const struct sc_plan_texts *texts,
+static struct sc_error *infer_json(struct sc_df_planner *p, const struct sc_plan_texts *texts,
                                    const struct sc_type **ret) {
     const struct sc_forms_env env = forms_env(p);
     struct json_sample s = {.base.add = add_json};
@@ -141,7 +141,8 @@ static struct sc_error *add_xml(struct sample *base, char *record, size_t n) {
     return NULL;
 }
 
-static struct sc_error *infer_xml(struct sc_planner *p, const struct sc_plan_texts *texts, const struct sc_type **ret) {
+static struct sc_error *infer_xml(struct sc_df_planner *p, const struct sc_plan_texts *texts,
+                                  const struct sc_type **ret) {
     const struct sc_forms_env env = forms_env(p);
     struct xml_sample s = {.base.add = add_xml, .a = p->a, .rows = sc_type_of(SC_T_VOID)};
     SC_TRY(sc_xml_options_read(&env, texts->options.v, (uint32_t)texts->options.n, &s.options));
@@ -154,7 +155,7 @@ static struct sc_error *infer_xml(struct sc_planner *p, const struct sc_plan_tex
     return e ? e : settle(p, texts, s.rows, keeps_corrupt ? s.options.forms.corrupt : SC_STR(""), ret);
 }
 
-struct sc_error *sc_plan_infer_schema(struct sc_planner *p, const struct sc_plan_texts *texts,
+struct sc_error *sc_plan_infer_schema(struct sc_df_planner *p, const struct sc_plan_texts *texts,
                                       const struct sc_type **ret) {
     bool is_json = texts->format == CONNECT__PARSE__PARSE_FORMAT__PARSE_FORMAT_JSON;
     return is_json ? infer_json(p, texts, ret) : infer_xml(p, texts, ret);
@@ -171,7 +172,7 @@ struct csv_sample {
     struct sc_csv_guess *guesses;
 };
 
-static struct sc_error *open_csv(struct sc_planner *p, const struct sc_plan_options *options, struct csv_sample *s) {
+static struct sc_error *open_csv(struct sc_df_planner *p, const struct sc_plan_options *options, struct csv_sample *s) {
     const struct sc_forms_env env = forms_env(p);
     SC_TRY(sc_csv_options_read(&env, options->v, (uint32_t)options->n, &s->options));
     s->options.one_record = true;
@@ -194,8 +195,8 @@ static struct sc_error *add_csv(struct sample *base, char *record, size_t n) {
     return NULL;
 }
 
-struct sc_error *sc_plan_csv_columns(struct sc_planner *p, const struct sc_plan_options *options, struct sc_str record,
-                                     struct sc_schema *ret) {
+struct sc_error *sc_plan_csv_columns(struct sc_df_planner *p, const struct sc_plan_options *options,
+                                     struct sc_str record, struct sc_schema *ret) {
     struct csv_sample s = {0};
     char *copy = with_slack(p->a, record);
     SC_TRY_ALLOC(copy);
@@ -207,7 +208,8 @@ struct sc_error *sc_plan_csv_columns(struct sc_planner *p, const struct sc_plan_
     return e;
 }
 
-struct sc_error *sc_plan_infer_csv(struct sc_planner *p, const struct sc_plan_texts *texts, struct sc_schema *columns) {
+struct sc_error *sc_plan_infer_csv(struct sc_df_planner *p, const struct sc_plan_texts *texts,
+                                   struct sc_schema *columns) {
     struct csv_sample s = {.base.add = add_csv, .n_columns = columns->n};
     SC_TRY_ALLOC(s.guesses = SC_NEW_N(p->a, struct sc_csv_guess, columns->n));
     SC_TRY(open_csv(p, &texts->options, &s));

@@ -24,7 +24,7 @@ static struct sc_schema schema_of(const struct sc_type *row) {
     return (struct sc_schema){row->n_fields, (struct sc_field *)(uintptr_t)row->fields};
 }
 
-static struct sc_error *open_stream(struct sc_planner *p, struct batches *in) {
+static struct sc_error *open_stream(struct sc_df_planner *p, struct batches *in) {
     bool is_first = !in->reader;
     sc_ipc_reader_free(in->reader);
     in->reader = NULL;
@@ -41,7 +41,7 @@ static struct sc_error *open_stream(struct sc_planner *p, struct batches *in) {
 }
 
 /* *ret is NULL at the end. */
-static struct sc_error *next_batch(struct sc_planner *p, struct batches *in, const struct sc_batch **ret) {
+static struct sc_error *next_batch(struct sc_df_planner *p, struct batches *in, const struct sc_batch **ret) {
     SC_TRY(sc_cancel_check(p->cancel));
     SC_TRY(sc_ipc_reader_next(in->reader, ret));
     while (!*ret && in->n_streams) {
@@ -70,7 +70,7 @@ static const struct sc_type *with_nulls(struct sc_arena *a, const struct sc_type
 }
 
 /* The columns of `from`, cast to the types of `to`. */
-static struct sc_error *cast_columns(struct sc_planner *p, const struct sc_ast_rel *from, const struct sc_schema *to,
+static struct sc_error *cast_columns(struct sc_df_planner *p, const struct sc_ast_rel *from, const struct sc_schema *to,
                                      const struct sc_ast_rel **ret) {
     struct sc_plan_input in;
     struct sc_tree_list items = {0};
@@ -106,7 +106,8 @@ static struct sc_error *check_width(const struct sc_schema *declared, const stru
         SC_F("local data has %" PRIu32 " columns, but its schema has %" PRIu32, actual->n_fields, declared->n));
 }
 
-static struct sc_error *apply_schema(struct sc_planner *p, const struct sc_type *declared, struct sc_plan_rows *rows) {
+static struct sc_error *apply_schema(struct sc_df_planner *p, const struct sc_type *declared,
+                                     struct sc_plan_rows *rows) {
     const struct sc_type actual = row_type(&rows->schema);
     const struct sc_schema schema = schema_of(declared);
     SC_TRY(check_width(&schema, &actual));
@@ -126,7 +127,7 @@ static struct sc_error *apply_schema(struct sc_planner *p, const struct sc_type 
 
 /* ---- batches to a relation ---- */
 
-static struct sc_error *read_rows(struct sc_planner *p, struct batches *in, struct sc_plan_rows *ret) {
+static struct sc_error *read_rows(struct sc_df_planner *p, struct batches *in, struct sc_plan_rows *ret) {
     SC_VEC(const struct sc_value *) rows = {0};
     const struct sc_batch *b;
     SC_TRY(next_batch(p, in, &b));
@@ -147,7 +148,7 @@ static struct sc_error *read_rows(struct sc_planner *p, struct batches *in, stru
 }
 
 /* `declared` is a struct, or NULL for the schema of the batches. */
-static struct sc_error *relation_of_batches(struct sc_planner *p, struct batches *in, const struct sc_type *declared,
+static struct sc_error *relation_of_batches(struct sc_df_planner *p, struct batches *in, const struct sc_type *declared,
                                             const struct sc_ast_rel **ret) {
     struct sc_plan_rows rows = {0};
     const struct sc_type own = row_type(&in->schema);
@@ -192,7 +193,7 @@ static struct sc_error *add_batch(struct sc_local_rows *rows, const struct sc_sc
 }
 
 /* The batches are those of `result`, or else of `in`. */
-static struct sc_error *add_batches(struct sc_planner *p, struct batches *in, struct sc_result *result,
+static struct sc_error *add_batches(struct sc_df_planner *p, struct batches *in, struct sc_result *result,
                                     const struct sc_schema *schema, struct sc_local_rows *rows) {
     for (;;) {
         const struct sc_batch *b;
@@ -203,7 +204,7 @@ static struct sc_error *add_batches(struct sc_planner *p, struct batches *in, st
     }
 }
 
-static struct sc_error *make_dataset(struct sc_planner *p, struct batches *in, struct sc_result *result,
+static struct sc_error *make_dataset(struct sc_df_planner *p, struct batches *in, struct sc_result *result,
                                      const struct sc_schema *schema, const struct sc_ast_rel **ret) {
     struct sc_local_rows *rows;
     struct sc_dataset *d = NULL;
@@ -219,7 +220,7 @@ static struct sc_error *make_dataset(struct sc_planner *p, struct batches *in, s
 }
 
 /* As relation_of_batches. */
-static struct sc_error *dataset_of_batches(struct sc_planner *p, struct batches *in, const struct sc_type *declared,
+static struct sc_error *dataset_of_batches(struct sc_df_planner *p, struct batches *in, const struct sc_type *declared,
                                            const struct sc_ast_rel **ret) {
     const struct sc_type actual = row_type(&in->schema);
     const struct sc_schema schema = declared ? schema_of(declared) : in->schema;
@@ -245,7 +246,7 @@ static bool is_large(const struct sc_str *streams, size_t n) {
 }
 
 /* A type other than a struct is that of the one column "value". */
-static struct sc_error *parse_declared(struct sc_planner *p, struct sc_str text, const struct sc_type **ret) {
+static struct sc_error *parse_declared(struct sc_df_planner *p, struct sc_str text, const struct sc_type **ret) {
     SC_TRY(sc_plan_type_text(p, text, ret));
     if ((*ret)->id == SC_T_STRUCT && !(*ret)->udt.n)
         return NULL;
@@ -259,7 +260,7 @@ static struct sc_error *parse_declared(struct sc_planner *p, struct sc_str text,
     return NULL;
 }
 
-static struct sc_error *plan_streams(struct sc_planner *p, const struct sc_str *streams, size_t n,
+static struct sc_error *plan_streams(struct sc_df_planner *p, const struct sc_str *streams, size_t n,
                                      struct sc_str schema_text, const struct sc_ast_rel **ret) {
     const struct sc_type *declared = NULL;
     if (schema_text.n)
@@ -280,17 +281,18 @@ static struct sc_error *plan_streams(struct sc_planner *p, const struct sc_str *
 
 /* ---- handlers ---- */
 
-struct sc_error *sc_plan_local(struct sc_planner *p, const Connect__LocalRelation *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_local(struct sc_df_planner *p, const Connect__LocalRelation *m,
+                               const struct sc_ast_rel **ret) {
     const struct sc_str stream = {(const char *)m->data.data, m->data.len};
     return plan_streams(p, &stream, m->has_data ? 1 : 0, sc_str_c(m->schema), ret);
 }
 
-static struct sc_error *find_artifact(struct sc_planner *p, const char *hash, struct sc_str *ret) {
+static struct sc_error *find_artifact(struct sc_df_planner *p, const char *hash, struct sc_str *ret) {
     *ret = p->cached_artifact ? p->cached_artifact(p->arg, sc_str_c(hash)) : (struct sc_str){0};
     return ret->p ? NULL : SC_ERR(LOCAL_RELATION_NOT_CACHED, {"hash", hash});
 }
 
-struct sc_error *sc_plan_cached_local(struct sc_planner *p, const Connect__CachedLocalRelation *m,
+struct sc_error *sc_plan_cached_local(struct sc_df_planner *p, const Connect__CachedLocalRelation *m,
                                       const struct sc_ast_rel **ret) {
     struct sc_str bytes;
     SC_TRY(find_artifact(p, m->hash, &bytes));
@@ -302,7 +304,7 @@ struct sc_error *sc_plan_cached_local(struct sc_planner *p, const Connect__Cache
     return e;
 }
 
-struct sc_error *sc_plan_chunked_local(struct sc_planner *p, const Connect__ChunkedCachedLocalRelation *m,
+struct sc_error *sc_plan_chunked_local(struct sc_df_planner *p, const Connect__ChunkedCachedLocalRelation *m,
                                        const struct sc_ast_rel **ret) {
     struct sc_str *streams = SC_NEW_N(&p->scratch, struct sc_str, m->n_datahashes);
     struct sc_str schema_text = {0};

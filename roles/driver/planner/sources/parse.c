@@ -18,19 +18,19 @@ static struct sc_str option(const struct parse *x, const char *key) {
     return o ? o->value : (struct sc_str){0};
 }
 
-static sc_tree_expr record(struct sc_planner *p, const struct parse *x) {
+static sc_tree_expr record(struct sc_df_planner *p, const struct parse *x) {
     return sc_tree_column(p, &x->texts.records, 0);
 }
 
-static struct sc_error *keep_records(struct sc_planner *p, struct parse *x, sc_tree_expr condition) {
+static struct sc_error *keep_records(struct sc_df_planner *p, struct parse *x, sc_tree_expr condition) {
     return sc_plan_analyze(p, sc_tree_filter(p, x->texts.records.rel, condition), &x->texts.records);
 }
 
-static sc_tree_expr matches(struct sc_planner *p, sc_tree_expr text, const char *pattern) {
+static sc_tree_expr matches(struct sc_df_planner *p, sc_tree_expr text, const char *pattern) {
     return SC_CALL(p, "rlike", text, sc_tree_string(p, sc_str_c(pattern)));
 }
 
-static struct sc_error *set_options(struct sc_planner *p, const Connect__Parse *m, struct parse *x) {
+static struct sc_error *set_options(struct sc_df_planner *p, const Connect__Parse *m, struct parse *x) {
     struct sc_plan_options *options = &x->texts.options;
     const struct sc_conf *conf = sc_session_conf(p->session);
     const char *corrupt = sc_conf_get(conf, "spark.sql." CORRUPT_OPTION);
@@ -51,7 +51,7 @@ static struct sc_error *set_options(struct sc_planner *p, const Connect__Parse *
 }
 
 /* Null and blank strings are no records. */
-static struct sc_error *set_records(struct sc_planner *p, const Connect__Parse *m, struct parse *x) {
+static struct sc_error *set_records(struct sc_df_planner *p, const Connect__Parse *m, struct parse *x) {
     struct sc_plan_input in;
     SC_TRY(sc_plan_input(p, m->input, &in));
     if (in.schema->n != 1)
@@ -67,7 +67,7 @@ static struct sc_error *set_records(struct sc_planner *p, const Connect__Parse *
     return keep_records(p, x, matches(p, record(p, x), "\\S"));
 }
 
-static const struct sc_type *struct_of(struct sc_planner *p, const struct sc_field *fields, uint32_t n) {
+static const struct sc_type *struct_of(struct sc_df_planner *p, const struct sc_field *fields, uint32_t n) {
     struct sc_type *t = SC_TREE_NEW(p, struct sc_type, 1);
     if (t)
         *t = (struct sc_type){.id = SC_T_STRUCT, .n_fields = n, .fields = fields};
@@ -76,7 +76,7 @@ static const struct sc_type *struct_of(struct sc_planner *p, const struct sc_fie
 
 /* ---- CSV ---- */
 
-static struct sc_error *check_header(struct sc_planner *p, const struct parse *x, const struct sc_schema *header) {
+static struct sc_error *check_header(struct sc_df_planner *p, const struct parse *x, const struct sc_schema *header) {
     uint32_t at = 0;
     bool same = true;
     for (uint32_t i = 0; i < x->schema->n_fields && same; i++) {
@@ -91,7 +91,7 @@ static struct sc_error *check_header(struct sc_planner *p, const struct parse *x
 }
 
 /* As in Spark, every record that equals the header is dropped. */
-static struct sc_error *prepare_csv(struct sc_planner *p, struct parse *x) {
+static struct sc_error *prepare_csv(struct sc_df_planner *p, struct parse *x) {
     struct sc_csv_options o;
     struct sc_plan_rows first;
     struct sc_schema columns = {0};
@@ -118,7 +118,7 @@ static struct sc_error *prepare_csv(struct sc_planner *p, struct parse *x) {
 
 /* ---- parsing ---- */
 
-static sc_tree_expr call_parser(struct sc_planner *p, const struct parse *x, const struct sc_type *t) {
+static sc_tree_expr call_parser(struct sc_df_planner *p, const struct parse *x, const struct sc_type *t) {
     struct sc_tree_list items = {0};
     struct sc_buf json = {0};
     for (size_t i = 0; i < x->texts.options.n; i++) {
@@ -133,7 +133,7 @@ static sc_tree_expr call_parser(struct sc_planner *p, const struct parse *x, con
 }
 
 /* A JSON array is one row for each of its elements; if it cannot be parsed, it is one malformed record. */
-static sc_tree_expr parse_rows(struct sc_planner *p, const struct parse *x, const struct sc_type *row) {
+static sc_tree_expr parse_rows(struct sc_df_planner *p, const struct parse *x, const struct sc_type *row) {
     const struct sc_field element = {.type = row, .nullable = true};
     const struct sc_type array = {.id = SC_T_ARRAY, .n_fields = 1, .fields = &element};
     sc_tree_expr one = call_parser(p, x, row);
@@ -144,7 +144,7 @@ static sc_tree_expr parse_rows(struct sc_planner *p, const struct parse *x, cons
 }
 
 /* Malformed records are recognized by their column, which is added if the schema lacks it. */
-static const struct sc_type *with_corrupt_column(struct sc_planner *p, const struct parse *x) {
+static const struct sc_type *with_corrupt_column(struct sc_df_planner *p, const struct parse *x) {
     uint32_t n = x->schema->n_fields;
     struct sc_str name = option(x, CORRUPT_OPTION);
     struct sc_field *fields = SC_TREE_NEW(p, struct sc_field, (size_t)n + 1);
@@ -159,7 +159,7 @@ static const struct sc_type *with_corrupt_column(struct sc_planner *p, const str
     return struct_of(p, fields, n + 1);
 }
 
-static struct sc_error *parse_records(struct sc_planner *p, struct parse *x, const struct sc_ast_rel **ret) {
+static struct sc_error *parse_records(struct sc_df_planner *p, struct parse *x, const struct sc_ast_rel **ret) {
     bool drops = sc_str_ieqc(option(x, "mode"), "DROPMALFORMED");
     const struct sc_type *row = drops ? with_corrupt_column(p, x) : x->schema;
     struct sc_tree_list columns = {0};
@@ -181,7 +181,7 @@ static struct sc_error *parse_records(struct sc_planner *p, struct parse *x, con
     return NULL;
 }
 
-struct sc_error *sc_plan_parse(struct sc_planner *p, const Connect__Parse *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_parse(struct sc_df_planner *p, const Connect__Parse *m, const struct sc_ast_rel **ret) {
     static const char *const names[][2] = {
         [CONNECT__PARSE__PARSE_FORMAT__PARSE_FORMAT_CSV] = {"csv", "from_csv"},
         [CONNECT__PARSE__PARSE_FORMAT__PARSE_FORMAT_JSON] = {"json", "from_json"},

@@ -4,7 +4,7 @@
 #include "roles/driver/streaming/query.h"
 #include "sources.h"
 
-void sc_plan_set_option(struct sc_planner *p, struct sc_plan_options *to, const char *key, struct sc_str value) {
+void sc_plan_set_option(struct sc_df_planner *p, struct sc_plan_options *to, const char *key, struct sc_str value) {
     const struct sc_option o = {sc_tree_copy(p, key ? sc_str_c(key) : SC_STR("")),
                                 sc_tree_copy(p, value.p ? value : SC_STR(""))};
     sc_plan_take_option(to, key ? key : "");
@@ -23,21 +23,21 @@ struct sc_str sc_plan_take_option(struct sc_plan_options *from, const char *key)
     return (struct sc_str){0};
 }
 
-struct sc_error *sc_plan_format(struct sc_planner *p, const char *source, struct sc_str *ret) {
+struct sc_error *sc_plan_format(struct sc_df_planner *p, const char *source, struct sc_str *ret) {
     struct sc_str name = sc_tree_copy(p, source ? sc_str_c(source) : SC_STR(""));
     SC_TRY(sc_tree_error(p));
     *ret = sc_format_short_name(name);
     return sc_format_check_implemented(name);
 }
 
-struct sc_error *sc_plan_identifier(struct sc_planner *p, const char *text, struct sc_ast_name *ret) {
+struct sc_error *sc_plan_identifier(struct sc_df_planner *p, const char *text, struct sc_ast_name *ret) {
     struct sc_str copy = sc_tree_copy(p, text ? sc_str_c(text) : SC_STR(""));
     SC_TRY(sc_tree_error(p));
     SC_TRY(sc_parse_name(p->a, sc_session_conf(p->session), copy, ret));
     return ret->n ? NULL : SC_ERR(INVALID_PLAN, {"reason", "a table, schema or function has no name"});
 }
 
-static struct sc_error *read_table(struct sc_planner *p, const Connect__Read__NamedTable *m,
+static struct sc_error *read_table(struct sc_df_planner *p, const Connect__Read__NamedTable *m,
                                    const struct sc_ast_rel **ret) {
     struct sc_plan_options options = {0};
     struct sc_ast_name name;
@@ -50,11 +50,11 @@ static struct sc_error *read_table(struct sc_planner *p, const Connect__Read__Na
     return NULL;
 }
 
-bool sc_plan_path_overrides_option(const struct sc_planner *p) {
+bool sc_plan_path_overrides_option(const struct sc_df_planner *p) {
     return sc_conf_flag(sc_session_conf(p->session), "spark.sql.legacy.pathOptionBehavior.enabled", false);
 }
 
-static struct sc_error *describe_files(struct sc_planner *p, const Connect__Read__DataSource *m,
+static struct sc_error *describe_files(struct sc_df_planner *p, const Connect__Read__DataSource *m,
                                        struct sc_file_source *ret) {
     const char *usual = sc_conf_shown(sc_session_conf(p->session), SC_STR("spark.sql.sources.default"));
     struct sc_plan_options options = {0};
@@ -82,7 +82,7 @@ static struct sc_error *describe_files(struct sc_planner *p, const Connect__Read
     return sc_tree_error(p);
 }
 
-static struct sc_error *open_files(struct sc_planner *p, const Connect__Read *m, struct sc_dataframe *df,
+static struct sc_error *open_files(struct sc_df_planner *p, const Connect__Read *m, struct sc_dataframe *df,
                                    const struct sc_type **ret_schema) {
     struct sc_file_source source = {0};
     SC_TRY(describe_files(p, m->data_source, &source));
@@ -90,7 +90,7 @@ static struct sc_error *open_files(struct sc_planner *p, const Connect__Read *m,
     return sc_session_read_files(p->session, df, &source, p->cancel);
 }
 
-static struct sc_error *source_name(struct sc_planner *p, const char *text, struct sc_str *ret) {
+static struct sc_error *source_name(struct sc_df_planner *p, const char *text, struct sc_str *ret) {
     static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_";
     if (text && (!*text || text[strspn(text, allowed)]))
         return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("The source name '%.100s'", text)},
@@ -99,7 +99,7 @@ static struct sc_error *source_name(struct sc_planner *p, const char *text, stru
     return NULL;
 }
 
-static struct sc_error *open_stream(struct sc_planner *p, const Connect__Read *m, struct sc_dataframe *df) {
+static struct sc_error *open_stream(struct sc_df_planner *p, const Connect__Read *m, struct sc_dataframe *df) {
     struct sc_stream_read from = {0};
     struct sc_file_source source = {0};
     struct sc_plan_options options = {0};
@@ -123,8 +123,8 @@ static struct sc_error *open_stream(struct sc_planner *p, const Connect__Read *m
 }
 
 /* Partition columns come last, except that Spark reads a streaming query's output in the order of a given schema. */
-static struct sc_error *order_columns(struct sc_planner *p, const struct sc_type *given, const struct sc_plan_input *in,
-                                      const struct sc_ast_rel **ret) {
+static struct sc_error *order_columns(struct sc_df_planner *p, const struct sc_type *given,
+                                      const struct sc_plan_input *in, const struct sc_ast_rel **ret) {
     struct sc_tree_list columns = {0};
     bool is_moved = false;
     bool is_output = false;
@@ -150,7 +150,7 @@ static struct sc_error *order_columns(struct sc_planner *p, const struct sc_type
     return NULL;
 }
 
-static struct sc_error *read_leaf(struct sc_planner *p, const Connect__Read *m, const struct sc_ast_rel **ret) {
+static struct sc_error *read_leaf(struct sc_df_planner *p, const Connect__Read *m, const struct sc_ast_rel **ret) {
     struct sc_arena *outer = p->a;
     struct sc_dataframe *df;
     struct sc_plan_input in;
@@ -166,7 +166,7 @@ static struct sc_error *read_leaf(struct sc_planner *p, const Connect__Read *m, 
     return order_columns(p, given, &in, ret);
 }
 
-struct sc_error *sc_plan_read(struct sc_planner *p, const Connect__Read *m, const struct sc_ast_rel **ret) {
+struct sc_error *sc_plan_read(struct sc_df_planner *p, const Connect__Read *m, const struct sc_ast_rel **ret) {
     bool is_plain_name = m->read_type_case == CONNECT__READ__READ_TYPE_NAMED_TABLE;
     if (is_plain_name && m->is_streaming) {
         struct sc_ast_name name;

@@ -13,7 +13,7 @@ struct sc_plan_options { /* zero is empty */
 /* ---- read.c ---- */
 
 /* Copies its arguments, and notes a failure as tree.h does. Replaces an option of that key, whatever its case. */
-void sc_plan_set_option(struct sc_planner *p, struct sc_plan_options *to, const char *key, struct sc_str value);
+void sc_plan_set_option(struct sc_df_planner *p, struct sc_plan_options *to, const char *key, struct sc_str value);
 /* For the entries of a map<string, string>, which have another type in each message. */
 #define SC_PLAN_OPTIONS(p, to, entries, count)          \
     for (size_t entry_ = 0; entry_ < (count); entry_++) \
@@ -21,11 +21,11 @@ void sc_plan_set_option(struct sc_planner *p, struct sc_plan_options *to, const 
 /* Removes an option and returns its value; .p NULL: there is none. */
 struct sc_str sc_plan_take_option(struct sc_plan_options *from, const char *key);
 /* May the path of load() or save() replace the option `path`? */
-bool sc_plan_path_overrides_option(const struct sc_planner *p);
+bool sc_plan_path_overrides_option(const struct sc_df_planner *p);
 /* The short name of a data source; empty if none is given. UNSUPPORTED_FEATURE for those that only Spark has. */
-struct sc_error *sc_plan_format(struct sc_planner *p, const char *source, struct sc_str *ret);
+struct sc_error *sc_plan_format(struct sc_df_planner *p, const char *source, struct sc_str *ret);
 /* The name of a table, schema or function as SQL spells it. Its place is in `text`. */
-struct sc_error *sc_plan_identifier(struct sc_planner *p, const char *text, struct sc_ast_name *ret);
+struct sc_error *sc_plan_identifier(struct sc_df_planner *p, const char *text, struct sc_ast_name *ret);
 
 /* ---- infer.c ---- */
 
@@ -36,12 +36,13 @@ struct sc_plan_texts {
 };
 
 /* The struct type that JSON or XML records have in common. All are read on the driver, one batch at a time. */
-struct sc_error *sc_plan_infer_schema(struct sc_planner *p, const struct sc_plan_texts *texts,
+struct sc_error *sc_plan_infer_schema(struct sc_df_planner *p, const struct sc_plan_texts *texts,
                                       const struct sc_type **ret);
 /* The columns that a CSV record names, or has if the options specify no header: all are strings. */
-struct sc_error *sc_plan_csv_columns(struct sc_planner *p, const struct sc_plan_options *options, struct sc_str record,
-                                     struct sc_schema *ret);
+struct sc_error *sc_plan_csv_columns(struct sc_df_planner *p, const struct sc_plan_options *options,
+                                     struct sc_str record, struct sc_schema *ret);
 /* Widens those columns to the types of the records. */
-struct sc_error *sc_plan_infer_csv(struct sc_planner *p, const struct sc_plan_texts *texts, struct sc_schema *columns);
+struct sc_error *sc_plan_infer_csv(struct sc_df_planner *p, const struct sc_plan_texts *texts,
+                                   struct sc_schema *columns);
 
 #endif

@@ -14,7 +14,7 @@
 
 struct sc_stream_checkpoint {
     struct sc_arena mem;
-    struct sc_log root, offsets, commits;
+    struct sc_metadata_log root, offsets, commits;
     struct sc_lock *lock;
     char id[SC_UUID_CHARS];
     SC_VEC(struct sc_option) conf;
@@ -47,7 +47,7 @@ static struct sc_error *create_metadata(struct sc_stream_checkpoint *c, const ch
     return sc_log_put(&c->root, METADATA, &text);
 }
 
-static struct sc_error *open_log(struct sc_stream_checkpoint *c, struct sc_str name, struct sc_log *ret) {
+static struct sc_error *open_log(struct sc_stream_checkpoint *c, struct sc_str name, struct sc_metadata_log *ret) {
     *ret = c->root;
     SC_TRY_ALLOC((ret->directory = sc_path_join(&c->mem, c->root.directory, name)).p);
     SC_TRY(ret->storage->make_dir(ret->storage->self, ret->directory));
@@ -115,8 +115,8 @@ static struct sc_error *copy_conf(struct sc_arena *a, json_t *conf, struct sc_of
 }
 
 /* An absent time is 0, as in Spark. */
-static struct sc_error *get_time(const struct sc_log *log, const char *name, const json_t *object, const char *key,
-                                 int64_t *ret) {
+static struct sc_error *get_time(const struct sc_metadata_log *log, const char *name, const json_t *object,
+                                 const char *key, int64_t *ret) {
     const json_t *value = json_object_get(object, key);
     *ret = json_integer_value(value);
     if (!value || (json_is_integer(value) && *ret >= -TIME_MS_MAX && *ret <= TIME_MS_MAX))
@@ -124,7 +124,7 @@ static struct sc_error *get_time(const struct sc_log *log, const char *name, con
     return sc_log_corrupt(log, name, SC_F("its %s is not a time in milliseconds", key));
 }
 
-static struct sc_error *parse_batch_metadata(const struct sc_log *log, const char *name, struct sc_arena *a,
+static struct sc_error *parse_batch_metadata(const struct sc_metadata_log *log, const char *name, struct sc_arena *a,
                                              struct sc_str line, struct sc_offset_entry *ret) {
     json_t *object;
     SC_TRY(sc_log_parse_object(log, name, line, &object));
@@ -141,7 +141,7 @@ static bool is_one_line(struct sc_str offset) {
     return offset.n && !memchr(offset.p, '\n', offset.n) && !memchr(offset.p, '\r', offset.n);
 }
 
-static struct sc_error *read_offsets(const struct sc_log *log, int64_t batch_id, struct sc_arena *a,
+static struct sc_error *read_offsets(const struct sc_metadata_log *log, int64_t batch_id, struct sc_arena *a,
                                      const struct sc_cancel *cancel, struct sc_offset_entry *ret) {
     const char *name = SC_LOG_NAME(batch_id, false);
     SC_VEC(struct sc_str) offsets = {0};
@@ -165,7 +165,7 @@ static struct sc_error *read_offsets(const struct sc_log *log, int64_t batch_id,
     return offsets.n ? NULL : sc_log_corrupt(log, name, "it ends before the offsets");
 }
 
-static struct sc_error *read_commit(const struct sc_log *log, int64_t batch_id, struct sc_arena *a,
+static struct sc_error *read_commit(const struct sc_metadata_log *log, int64_t batch_id, struct sc_arena *a,
                                     const struct sc_cancel *cancel, int64_t *ret_watermark_ms) {
     const char *name = SC_LOG_NAME(batch_id, false);
     struct sc_str text;
@@ -182,12 +182,12 @@ static struct sc_error *read_commit(const struct sc_log *log, int64_t batch_id, 
 }
 
 struct sc_error *sc_stream_checkpoint_recover(struct sc_stream_checkpoint *c, struct sc_arena *a,
-                                              const struct sc_cancel *cancel, struct sc_recovery *ret) {
+                                              const struct sc_cancel *cancel, struct sc_stream_recovery *ret) {
     struct sc_log_name *planned;
     struct sc_log_name *committed;
     size_t n_planned;
     size_t n_committed;
-    *ret = (struct sc_recovery){.last.batch_id = -1, .previous.batch_id = -1};
+    *ret = (struct sc_stream_recovery){.last.batch_id = -1, .previous.batch_id = -1};
     SC_TRY(sc_log_list(&c->offsets, a, &planned, &n_planned));
     SC_TRY(sc_log_list(&c->commits, a, &committed, &n_committed));
     int64_t last = n_planned ? planned[n_planned - 1].batch_id : -1;
@@ -253,7 +253,7 @@ struct sc_error *sc_stream_checkpoint_commit(struct sc_stream_checkpoint *c, int
     return sc_log_put(&c->commits, SC_LOG_NAME(batch_id, false), &text);
 }
 
-static struct sc_error *purge_listed(const struct sc_log *log, int64_t before) {
+static struct sc_error *purge_listed(const struct sc_metadata_log *log, int64_t before) {
     struct sc_arena scratch = {0};
     struct sc_log_name *batches = NULL;
     size_t n = 0;

@@ -18,7 +18,7 @@ struct sc_offset_entry {
     uint32_t n_conf, n_offsets;
 };
 
-struct sc_recovery {
+struct sc_stream_recovery {
     struct sc_offset_entry last, previous; /* the latest batch that was planned, and the one before it */
     bool is_committed;                     /* `last` is in the commit log */
     int64_t next_watermark_ms;             /* of the latest commit; 0: there is none */
@@ -34,7 +34,7 @@ const char *sc_stream_checkpoint_id(const struct sc_stream_checkpoint *c);
 
 /* *ret lies in `a`. */
 struct sc_error *sc_stream_checkpoint_recover(struct sc_stream_checkpoint *c, struct sc_arena *a,
-                                              const struct sc_cancel *cancel, struct sc_recovery *ret);
+                                              const struct sc_cancel *cancel, struct sc_stream_recovery *ret);
 /* Adds a copy of the setting to the `conf` of every later entry of the offset log. */
 struct sc_error *sc_stream_checkpoint_keep(struct sc_stream_checkpoint *c, struct sc_option setting);
 /* Both are durable when they return, and never replace a file. */

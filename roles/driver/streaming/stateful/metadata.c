@@ -8,12 +8,12 @@
 #define SPARK_OPERATOR_DIRECTORY "0/0" /* every operator of Spark's has a partition 0 */
 #define VERSION 1
 
-static struct sc_error *refuse(const struct sc_log *log, const char *reason) {
+static struct sc_error *refuse(const struct sc_metadata_log *log, const char *reason) {
     return SC_ERR(STREAM_CHECKPOINT, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(log->directory))}, {"reason", reason},
                   {"remedy", "Restore the query, or start it with a new checkpoint"});
 }
 
-static struct sc_error *write_file(const struct sc_stateful *s, const struct sc_log *log) {
+static struct sc_error *write_file(const struct sc_stateful *s, const struct sc_metadata_log *log) {
     struct sc_buf text = {0};
     json_t *operators = json_array();
     for (size_t i = 0; i < s->operators.n; i++) {
@@ -43,7 +43,8 @@ static bool are_same_keys(const char *a, const char *b) {
     }
 }
 
-static struct sc_error *compare(const struct sc_log *log, const struct sc_stateful_operator *o, json_t *stored) {
+static struct sc_error *compare(const struct sc_metadata_log *log, const struct sc_stateful_operator *o,
+                                json_t *stored) {
     const char *name;
     const char *keys;
     const char *values;
@@ -58,7 +59,7 @@ static struct sc_error *compare(const struct sc_log *log, const struct sc_statef
     return NULL;
 }
 
-static struct sc_error *adopt(struct sc_stateful *s, const struct sc_log *log, const json_t *stored) {
+static struct sc_error *adopt(struct sc_stateful *s, const struct sc_metadata_log *log, const json_t *stored) {
     const json_t *operators = json_object_get(stored, "operators");
     const json_int_t n_partitions = json_integer_value(json_object_get(stored, "partitions"));
     if (!json_is_array(operators) || n_partitions < 1 || n_partitions > SC_STATE_PARTITIONS_MAX)
@@ -72,7 +73,8 @@ static struct sc_error *adopt(struct sc_stateful *s, const struct sc_log *log, c
     return NULL;
 }
 
-static struct sc_error *check_absence(const struct sc_stateful *s, const struct sc_log *log, struct sc_arena *a) {
+static struct sc_error *check_absence(const struct sc_stateful *s, const struct sc_metadata_log *log,
+                                      struct sc_arena *a) {
     const struct sc_str path = sc_path_join(a, log->directory, SC_STR(SPARK_OPERATOR_DIRECTORY));
     struct sc_file_info *entries;
     size_t n;
@@ -89,7 +91,7 @@ static struct sc_error *check_absence(const struct sc_stateful *s, const struct 
 }
 
 struct sc_error *sc_stateful_reconcile(struct sc_stateful *s, struct sc_run *x) {
-    const struct sc_log log = {s->spec.storage, s->spec.directory};
+    const struct sc_metadata_log log = {s->spec.storage, s->spec.directory};
     struct sc_str text = {0};
     json_t *stored;
     SC_TRY(sc_ignore_not_found(sc_log_read(&log, FILE_NAME, x->a, x->r->cancel, &text)));

@@ -215,7 +215,7 @@ static void close_rate(struct sc_stream_source *s) {
 }
 
 static struct sc_error *find_creation_time(struct rate *r, struct sc_run *x) {
-    const struct sc_log log = {r->context->storage, r->context->directory};
+    const struct sc_metadata_log log = {r->context->storage, r->context->directory};
     struct sc_str text = {0};
     struct sc_buf file = {0};
     SC_TRY(sc_ignore_not_found(sc_log_read(&log, "0", x->a, x->r->cancel, &text)));

@@ -13,7 +13,7 @@
 struct kafka_source {
     struct sc_stream_source base; /* first */
     const struct sc_kafka_options *options;
-    struct sc_log log;
+    struct sc_metadata_log log;
     enum sc_trigger trigger;
     struct sc_arena mem;
     struct sc_kafka_client *client;  /* NULL until it is needed */

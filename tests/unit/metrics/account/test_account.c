@@ -67,7 +67,7 @@ static void spin(uint64_t ns) {
 }
 
 static void run_task(void (*load)(void), const struct sc_shared_counters *shared) {
-    struct sc_account *a = sc_account_new(shared);
+    struct sc_usage_account *a = sc_account_new(shared);
     const uint64_t began_ns = clock_ns(CLOCK_MONOTONIC);
     sc_thread_enter(a, SC_ROLE_COMPUTE);
     load();
@@ -288,7 +288,7 @@ static void helpers_explain_a_wait_in_proportion(void **state) {
     const struct sc_usage_counters io = {{[SC_U_CPU_NS] = 40, [SC_U_RUN_QUEUE_NS] = 120, [SC_U_NETWORK_WAIT_NS] = 240}};
     const struct sc_usage_counters python = {{[SC_U_CPU_NS] = 300, [SC_U_RUN_QUEUE_NS] = 200, [SC_U_DISK_WAIT_NS] = 7}};
     struct sc_task_metrics m = {{[SC_TM_INPUT_ROWS] = 5}};
-    struct sc_account *a = sc_account_new(NULL);
+    struct sc_usage_account *a = sc_account_new(NULL);
     (void)state;
     sc_account_charge(a, SC_ROLE_COMPUTE, &zero, &compute);
     sc_account_charge(a, SC_ROLE_IO, &zero, &io);

@@ -26,7 +26,7 @@ struct fixture {
     struct sc_buf written, replayed; /* the events as text */
     char warning[SC_WARNING_MAX_BYTES];
     atomic_int n_warnings;
-    struct sc_log log;
+    struct sc_logged_app log;
     struct sc_replay_report report;
 };
 
@@ -181,7 +181,7 @@ static const struct sc_buf *replay(struct fixture *f) {
 
 static void replay_bytes(struct fixture *f, enum sc_log_codec codec, const void *bytes, size_t n) {
     struct sc_memory_file memory;
-    f->log = (struct sc_log){&(struct sc_log_file){SC_STR("log"), codec}, 1};
+    f->log = (struct sc_logged_app){&(struct sc_log_file){SC_STR("log"), codec}, 1};
     replay_log(f, sc_memory_file(&memory, bytes, n));
     f->log.files = NULL;
 }
@@ -537,7 +537,7 @@ static void a_missing_or_compacted_file_is_reported(void **state) {
     f->options.target.file_bytes_max = 2048;
     run_application(f);
     replay(f);
-    const struct sc_log whole = f->log;
+    const struct sc_logged_app whole = f->log;
     assert_true(whole.n_files > 10); /* so that they sort as numbers */
     assert_int_equal(unlink(whole.files[2].path.p), 0);
     assert_int_equal(count(replay(f), "ApplicationEnd"), 1);

@@ -57,9 +57,9 @@ struct sc_error *sc_an_name_below(struct sc_frame *f, const struct sc_ast_expr *
 /* ---- missing.c ---- */
 /* filter(), sort() and repartition() reach columns that were projected away; the others only hidden ones. */
 bool sc_an_reaches_dropped(const struct sc_frame *f);
-enum sc_recovery { SC_THROUGH_UNARY, SC_THROUGH_JOINS };
+enum sc_an_recovery { SC_THROUGH_UNARY, SC_THROUGH_JOINS };
 /* Can the FROM's plan be made to return this attribute from further down? If so, it will: see sc_an_widen. */
-struct sc_error *sc_an_recover(struct sc_frame *f, uint32_t id, enum sc_recovery how, struct sc_attr *ret,
+struct sc_error *sc_an_recover(struct sc_frame *f, uint32_t id, enum sc_an_recovery how, struct sc_attr *ret,
                                bool *ret_found);
 /* The same for the _metadata of the files that a DataFrame's rows come from. */
 struct sc_error *sc_an_recover_origin(struct sc_frame *f, struct sc_attr *ret, bool *ret_found);

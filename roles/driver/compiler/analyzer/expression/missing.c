@@ -51,7 +51,7 @@ static bool returns_right_side(const struct sc_logical *join) {
     return join->join.type != SC_JOIN_SEMI && join->join.type != SC_JOIN_ANTI;
 }
 
-static bool find_below(const struct sc_logical *n, uint32_t id, enum sc_recovery how, struct sc_attr *ret) {
+static bool find_below(const struct sc_logical *n, uint32_t id, enum sc_an_recovery how, struct sc_attr *ret) {
     while (!find_attr(n, id) && can_widen(n))
         n = n->children[0];
     const struct sc_attr *own = find_attr(n, id);
@@ -68,7 +68,7 @@ static bool find_below(const struct sc_logical *n, uint32_t id, enum sc_recovery
     return false;
 }
 
-struct sc_error *sc_an_recover(struct sc_frame *f, uint32_t id, enum sc_recovery how, struct sc_attr *ret,
+struct sc_error *sc_an_recover(struct sc_frame *f, uint32_t id, enum sc_an_recovery how, struct sc_attr *ret,
                                bool *found) {
     const struct sc_logical *n = f->is_dataframe_join ? f->from->plan : plan_of(f);
     *found = n && find_below(n, id, how, ret);

@@ -10,7 +10,7 @@ struct walk {
     struct sc_rewriter rewriter;
 };
 
-static struct sc_part *part_of(const struct sc_parts *parts, const struct sc_logical *n) {
+static struct sc_shared_part *part_of(const struct sc_parts *parts, const struct sc_logical *n) {
     const struct sc_subplan *subplan = sc_subplan_of(n);
     return subplan ? sc_map_get(&parts->by_subplan, SC_ADDRESS_KEY(subplan)) : NULL;
 }
@@ -20,7 +20,7 @@ static struct sc_part *part_of(const struct sc_parts *parts, const struct sc_log
 /* Attribute ids start from 1 in each, since the optimizer's tables grow with the highest one. */
 static struct sc_error *add_part(struct walk *w, const struct sc_subplan *subplan, const struct sc_logical *plan) {
     struct sc_parts *parts = w->parts;
-    struct sc_part *part = SC_NEW(parts->a, struct sc_part);
+    struct sc_shared_part *part = SC_NEW(parts->a, struct sc_shared_part);
     uint32_t next_id = 1;
     struct walk inner = {parts, {.a = parts->a, .replace = w->rewriter.replace, .next_id = &next_id}};
     SC_TRY_ALLOC(part);
@@ -57,13 +57,13 @@ static const struct sc_expr *by_position(struct sc_arena *a, const struct sc_exp
 }
 
 static const struct sc_expr *to_attribute(struct sc_arena *a, const struct sc_expr *e, void *arg) {
-    const struct sc_part *part = arg;
+    const struct sc_shared_part *part = arg;
     return e->kind == SC_X_COLUMN ? sc_opt_attr(a, &part->plan->out[e->col]) : e;
 }
 
 static struct sc_error *note_readers(struct sc_parts *parts, const struct sc_logical *n) {
     bool is_filtered = n->op == SC_L_FILTER && sc_subplan_of(n->children[0]);
-    struct sc_part *part = part_of(parts, is_filtered ? n->children[0] : n);
+    struct sc_shared_part *part = part_of(parts, is_filtered ? n->children[0] : n);
     struct sc_exprs preds = {0};
     for (uint32_t i = 0; !part && i < n->n_children; i++)
         SC_TRY(note_readers(parts, n->children[i]));
@@ -78,7 +78,7 @@ static struct sc_error *note_readers(struct sc_parts *parts, const struct sc_log
     return NULL;
 }
 
-static struct sc_error *find_common(struct sc_arena *a, struct sc_part *part) {
+static struct sc_error *find_common(struct sc_arena *a, struct sc_shared_part *part) {
     const struct sc_exprs *first = &part->readers.v[0];
     for (size_t i = 0; i < first->n; i++) {
         bool is_common = true;
@@ -91,7 +91,7 @@ static struct sc_error *find_common(struct sc_arena *a, struct sc_part *part) {
 }
 
 /* The predicates of one reader that are not common and refer only to `columns`; NULL: to any. */
-static struct sc_error *own_predicates(struct sc_part *part, size_t reader, const struct sc_ids *columns,
+static struct sc_error *own_predicates(struct sc_shared_part *part, size_t reader, const struct sc_ids *columns,
                                        struct sc_exprs *ret) {
     const struct sc_exprs *all = &part->readers.v[reader];
     for (size_t i = 0; i < all->n; i++) {
@@ -104,7 +104,8 @@ static struct sc_error *own_predicates(struct sc_part *part, size_t reader, cons
 }
 
 /* Appends the OR of what the readers require of these columns, if each requires something. */
-static struct sc_error *add_alternatives(struct sc_part *part, const struct sc_ids *columns, struct sc_exprs *to) {
+static struct sc_error *add_alternatives(struct sc_shared_part *part, const struct sc_ids *columns,
+                                         struct sc_exprs *to) {
     struct sc_arena *a = part->opt.a;
     struct sc_exprs alternatives = {0};
     for (size_t r = 0; r < part->readers.n; r++) {
@@ -121,7 +122,7 @@ static struct sc_error *add_alternatives(struct sc_part *part, const struct sc_i
 }
 
 /* The OR over each single column is implied by the whole one, but passes aggregates and windows that stop the whole. */
-static struct sc_error *combine_predicates(struct sc_part *part, struct sc_exprs *ret) {
+static struct sc_error *combine_predicates(struct sc_shared_part *part, struct sc_exprs *ret) {
     struct sc_arena *a = part->opt.a;
     struct sc_ids candidates = {0};
     for (size_t i = 0; i < part->common.n; i++)
@@ -141,7 +142,7 @@ static struct sc_error *combine_predicates(struct sc_part *part, struct sc_exprs
     return add_alternatives(part, NULL, ret);
 }
 
-static struct sc_error *filter_body(struct sc_part *part) {
+static struct sc_error *filter_body(struct sc_shared_part *part) {
     struct sc_exprs preds = {0};
     SC_TRY(find_common(part->opt.a, part));
     SC_TRY(combine_predicates(part, &preds));
@@ -151,7 +152,7 @@ static struct sc_error *filter_body(struct sc_part *part) {
     return NULL;
 }
 
-static struct sc_error *push_predicates(struct sc_parts *parts, struct sc_part *part) {
+static struct sc_error *push_predicates(struct sc_parts *parts, struct sc_shared_part *part) {
     if (part->subplan && !part->readers.n) {
         part->plan = NULL;
         return NULL;
@@ -167,7 +168,7 @@ static struct sc_error *push_predicates(struct sc_parts *parts, struct sc_part *
 
 static struct sc_error *drop_common(struct sc_opt *o, const struct sc_logical *n, void *parts,
                                     const struct sc_logical **ret) {
-    const struct sc_part *part = n->op == SC_L_FILTER ? part_of(parts, n->children[0]) : NULL;
+    const struct sc_shared_part *part = n->op == SC_L_FILTER ? part_of(parts, n->children[0]) : NULL;
     struct sc_exprs kept = {0};
     *ret = n;
     if (!part)
@@ -184,7 +185,7 @@ static struct sc_error *drop_common(struct sc_opt *o, const struct sc_logical *n
 
 /* Readers may have gone with the columns that nobody reads, so they are counted again. */
 static void note_columns(const struct sc_parts *parts, const struct sc_logical *n) {
-    struct sc_part *part = part_of(parts, n);
+    struct sc_shared_part *part = part_of(parts, n);
     for (uint32_t i = 0; part && i < n->n_out; i++)
         part->is_read[n->relation.columns[i]] = true;
     if (part)
@@ -193,7 +194,7 @@ static void note_columns(const struct sc_parts *parts, const struct sc_logical *
         note_columns(parts, n->children[i]);
 }
 
-static struct sc_error *project_body(struct sc_part *part) {
+static struct sc_error *project_body(struct sc_shared_part *part) {
     struct sc_logical read = {0};
     SC_TRY_ALLOC(read.out = SC_NEW_N(part->opt.a, struct sc_attr, part->plan->n_out));
     for (uint32_t c = 0; c < part->plan->n_out; c++) {
@@ -206,7 +207,7 @@ static struct sc_error *project_body(struct sc_part *part) {
     return NULL;
 }
 
-static struct sc_error *push_columns(struct sc_parts *parts, struct sc_part *part) {
+static struct sc_error *push_columns(struct sc_parts *parts, struct sc_shared_part *part) {
     if (part->subplan && !part->n_readers) {
         part->plan = NULL;
         return NULL;
@@ -235,7 +236,7 @@ struct sc_error *sc_parts_prepare(struct sc_arena *a, const struct sc_logical *q
 
 static struct sc_error *read_rows(struct sc_opt *o, const struct sc_logical *n, void *parts,
                                   const struct sc_logical **ret) {
-    const struct sc_part *part = part_of(parts, n);
+    const struct sc_shared_part *part = part_of(parts, n);
     *ret = n;
     if (!part)
         return NULL;
@@ -249,14 +250,14 @@ static struct sc_error *read_rows(struct sc_opt *o, const struct sc_logical *n, 
     return NULL;
 }
 
-struct sc_error *sc_parts_finish(struct sc_parts *parts, struct sc_part *part) {
+struct sc_error *sc_parts_finish(struct sc_parts *parts, struct sc_shared_part *part) {
     SC_TRY(sc_opt_map_plan(&part->opt, part->plan, read_rows, parts, &part->plan));
     part->opt.stats = NULL; /* they may be those of references */
     SC_TRY(sc_opt_run_rules(&part->opt, SC_RULES_COST, &part->plan));
     return part->subplan ? NULL : sc_opt_name_output(&part->opt, parts->query, &part->plan);
 }
 
-struct sc_error *sc_part_estimate(struct sc_part *part, const struct sc_relation **ret) {
+struct sc_error *sc_part_estimate(struct sc_shared_part *part, const struct sc_relation **ret) {
     struct sc_opt *o = &part->opt;
     const struct sc_logical *plan = part->plan;
     struct sc_relation *r = SC_NEW(o->a, struct sc_relation);

@@ -11,7 +11,7 @@
 #include "roles/driver/compiler/optimizer/stats.h"
 #include "roles/driver/compiler/subplan.h"
 
-struct sc_part {
+struct sc_shared_part {
     const struct sc_subplan *subplan; /* NULL: the query */
     const struct sc_logical *plan;    /* NULL: nothing reads it any more */
     struct sc_opt opt;
@@ -26,8 +26,8 @@ struct sc_part {
 struct sc_parts {
     struct sc_arena *a;
     const struct sc_compile_env *env;
-    const struct sc_logical *query; /* as analyzed */
-    SC_VEC(struct sc_part *) all;   /* each after those that it reads, so the query is last */
+    const struct sc_logical *query;      /* as analyzed */
+    SC_VEC(struct sc_shared_part *) all; /* each after those that it reads, so the query is last */
     struct sc_map by_subplan;
 };
 
@@ -35,9 +35,9 @@ struct sc_parts {
 struct sc_error *sc_parts_prepare(struct sc_arena *a, const struct sc_logical *query, const struct sc_compile_env *env,
                                   struct sc_parts *ret);
 /* Makes part->plan what sc_optimize would return. The parts before it must have their `rows`. */
-struct sc_error *sc_parts_finish(struct sc_parts *parts, struct sc_part *part);
+struct sc_error *sc_parts_finish(struct sc_parts *parts, struct sc_shared_part *part);
 /* The size and columns of a finished part, as far as they can be estimated. */
-struct sc_error *sc_part_estimate(struct sc_part *part, const struct sc_relation **ret);
+struct sc_error *sc_part_estimate(struct sc_shared_part *part, const struct sc_relation **ret);
 
 /* ---- cost.c: rough processor times in nanoseconds, only for comparing plans of one query ---- */
 

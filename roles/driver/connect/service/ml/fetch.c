@@ -106,7 +106,7 @@ static struct sc_error *common_attribute(struct sc_ml_call *c, struct sc_ml_obje
     return NULL;
 }
 
-static struct sc_error *call_object(struct sc_planner *p, struct sc_ml_object *o, struct invocation *call,
+static struct sc_error *call_object(struct sc_df_planner *p, struct sc_ml_object *o, struct invocation *call,
                                     struct sc_ml_result *ret) {
     struct sc_ml_call c = {.p = p, .cls = o->cls, .params = &o->params};
     const struct sc_ml_method *method = find_method(o->cls, call->name);
@@ -123,7 +123,7 @@ static struct sc_error *call_object(struct sc_planner *p, struct sc_ml_object *o
     return call->n_args ? no_attribute(o->cls, call->name) : common_attribute(&c, o, call->name, ret);
 }
 
-static struct sc_error *call_chain(struct sc_planner *p, struct sc_ml_object *o, struct invocation *calls, size_t n,
+static struct sc_error *call_chain(struct sc_df_planner *p, struct sc_ml_object *o, struct invocation *calls, size_t n,
                                    struct sc_ml_result *ret) {
     for (size_t i = 0; i + 1 < n; i++) {
         SC_TRY(call_object(p, o, &calls[i], ret));

@@ -124,7 +124,7 @@ struct sc_error *sc_ml_read_literal(struct sc_arena *a, const literal *m, struct
 
 struct sc_error *sc_ml_call_with(struct sc_request *r, const struct sc_ml_class *cls, const struct sc_ml_params *base,
                                  const Connect__MlParams *m, struct sc_ml_call *ret) {
-    struct sc_planner *p = &r->planner;
+    struct sc_df_planner *p = &r->planner;
     struct sc_ml_params *params = SC_NEW(p->a, struct sc_ml_params);
     SC_TRY_ALLOC(params);
     SC_TRY(sc_ml_params_copy(p->a, cls, base, params));

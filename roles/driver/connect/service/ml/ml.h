@@ -27,7 +27,7 @@ struct sc_error *sc_model_claim(struct sc_request *r, const Connect__ObjectRef *
 /* Ends the claim, unless m is NULL, and returns sc_ml_checked(e). */
 struct sc_error *sc_model_release(struct sc_request *r, struct sc_model *m, struct sc_error *e);
 /* The outcome of a callback that returned e. An error that it noted in the planner came first, and so prevails. */
-struct sc_error *sc_ml_checked(struct sc_planner *p, struct sc_error *e);
+struct sc_error *sc_ml_checked(struct sc_df_planner *p, struct sc_error *e);
 
 /* ---- literals.c ---- */
 

@@ -93,7 +93,7 @@ struct sc_error *sc_model_claim(struct sc_request *r, const Connect__ObjectRef *
     return NULL;
 }
 
-struct sc_error *sc_ml_checked(struct sc_planner *p, struct sc_error *e) {
+struct sc_error *sc_ml_checked(struct sc_df_planner *p, struct sc_error *e) {
     struct sc_error *noted = sc_tree_error(p);
     if (!noted)
         return e;

@@ -44,7 +44,7 @@ static struct sc_error *set_trigger(const message *m, struct sc_stream_spec *spe
     }
 }
 
-static struct sc_error *set_target(struct sc_planner *p, const message *m, struct sc_stream_spec *spec) {
+static struct sc_error *set_target(struct sc_df_planner *p, const message *m, struct sc_stream_spec *spec) {
     const char *format = m->format;
     struct sc_plan_options options = {0};
     SC_PLAN_OPTIONS(p, &options, m->options, m->n_options);
@@ -65,7 +65,7 @@ static struct sc_error *set_target(struct sc_planner *p, const message *m, struc
     return m->foreach_writer || m->foreach_batch ? NULL : sc_plan_format(p, format, &spec->format);
 }
 
-static struct sc_error *set_clustering(struct sc_planner *p, const message *m, struct sc_stream_spec *spec) {
+static struct sc_error *set_clustering(struct sc_df_planner *p, const message *m, struct sc_stream_spec *spec) {
     struct sc_ast_name *names = SC_NEW_N(p->a, struct sc_ast_name, m->n_clustering_column_names);
     SC_TRY_ALLOC(names);
     if (m->n_clustering_column_names && m->n_partitioning_column_names)
@@ -78,7 +78,7 @@ static struct sc_error *set_clustering(struct sc_planner *p, const message *m, s
 }
 
 /* Into p->a. */
-static struct sc_error *describe(struct sc_planner *p, const message *m, struct sc_stream_spec *spec) {
+static struct sc_error *describe(struct sc_df_planner *p, const message *m, struct sc_stream_spec *spec) {
     struct sc_str *partition_by = SC_NEW_N(p->a, struct sc_str, m->n_partitioning_column_names);
     SC_TRY_ALLOC(partition_by);
     for (size_t i = 0; i < m->n_partitioning_column_names; i++)
@@ -143,7 +143,7 @@ static void release_run(struct sc_shared *shared) {
 }
 
 static struct sc_error *specify(struct sc_request *r, const message *m, struct sc_stream_context *c) {
-    struct sc_planner *p = &r->planner;
+    struct sc_df_planner *p = &r->planner;
     c->session = r->session;
     c->spec = (struct sc_stream_spec){.owner = &c->shared, .listener = sc_streams_on_event, .listener_arg = c};
     SC_TRY(sc_plan_relation(p, m->input, &c->spec.df));

@@ -26,7 +26,7 @@ struct sc_logged_files {
 };
 
 struct sc_file_log { /* has nothing to free */
-    struct sc_log log;
+    struct sc_metadata_log log;
     enum sc_file_log_kind kind;
     sc_ms retention_ms; /* compaction forgets data files that are older; 0: none */
     int64_t latest;     /* batch; -1: the log is empty */

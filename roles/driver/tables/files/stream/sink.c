@@ -130,7 +130,7 @@ static void close_sink(struct sc_stream_sink *sink) {
 }
 
 static struct sc_error *take_log(struct file_sink *s) {
-    struct sc_log *log = &s->log.log;
+    struct sc_metadata_log *log = &s->log.log;
     SC_TRY(sc_log_make_directory(log->storage, log->directory));
     SC_TRY(sc_log_lock(log->storage, log->directory, &s->lock));
     log->lock = s->lock;
@@ -171,7 +171,7 @@ static struct sc_error *begin_log(struct sc_stream_sink *sink, struct sc_session
 static struct sc_error *open_log(struct file_sink *s, struct sc_run *x, const struct sc_table *t,
                                  const struct sc_cancel *token) {
     const struct sc_setting finishes = {SC_STR(SC_STORE_FINISHES), SC_STR("true")};
-    struct sc_log *log = &s->log.log;
+    struct sc_metadata_log *log = &s->log.log;
     struct sc_output output;
     SC_TRY_ALLOC(s->table = sc_table_copy(t));
     SC_TRY(sc_run_output(x, t, &output)); /* gives x->reader.storage the table's options */

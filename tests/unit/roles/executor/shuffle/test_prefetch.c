@@ -99,7 +99,7 @@ static void check_segment(struct sc_segment *segment, uint32_t map, uint32_t n_b
 
 /* Reads up to the first error; *ret_at is its map. */
 static struct sc_error *read_all(struct world *w, uint32_t *ret_at) {
-    struct sc_prefetch *p = NULL;
+    struct sc_shuffle_prefetch *p = NULL;
     struct sc_segment segment;
     struct sc_error *e = NULL;
     sc_segment_init(&segment, &w->env, &w->cancel);
@@ -163,7 +163,7 @@ static void a_failure_names_its_map(void **state) {
 static void fetches_run_in_parallel_and_can_be_cancelled(void **state) {
     (void)state;
     struct world *w = new_world(48 << 20);
-    struct sc_prefetch *p = NULL;
+    struct sc_shuffle_prefetch *p = NULL;
     struct sc_segment segment;
     uint32_t at;
     w->hangs = true;

@@ -23,19 +23,19 @@ static int remove_directory(void **state) {
     return system(SC_F("rm -r %s", directory));
 }
 
-static struct sc_store *open_store(uint64_t holder) {
-    struct sc_store *s = NULL;
+static struct sc_election_store *open_store(uint64_t holder) {
+    struct sc_election_store *s = NULL;
     assert_null(sc_file_store_open(directory, holder, &s));
     return s;
 }
 
-static struct sc_store_request read_lease(struct sc_store *s) {
+static struct sc_store_request read_lease(struct sc_election_store *s) {
     struct sc_store_request q = {.operation = SC_STORE_READ_LEASE};
     assert_null(s->execute(s, &q));
     return q;
 }
 
-static bool swap(struct sc_store *s, struct sc_lease expected, uint64_t holder) {
+static bool swap(struct sc_election_store *s, struct sc_lease expected, uint64_t holder) {
     struct sc_store_request q = {.operation = SC_STORE_SWAP_LEASE, .expected = expected};
     q.lease =
         (struct sc_lease){.epoch = 1, .sequence = expected.sequence + 1, .holder = holder, .is_local = s->is_local};
@@ -66,7 +66,7 @@ static void only_the_exact_text_is_a_lease(void **state) {
 }
 
 static void a_swap_from_an_old_value_is_a_conflict(void **state) {
-    struct sc_store *a = open_store(1), *b = open_store(2);
+    struct sc_election_store *a = open_store(1), *b = open_store(2);
     (void)state;
     const struct sc_lease none = read_lease(b).lease;
     assert_true(swap(a, none, 1));
@@ -82,7 +82,7 @@ static void a_swap_from_an_old_value_is_a_conflict(void **state) {
 
 static void *race(void *arg) {
     const uint64_t holder = *(uint64_t *)arg;
-    struct sc_store *s = open_store(holder);
+    struct sc_election_store *s = open_store(holder);
     for (int won = 0; won < SWAPS_EACH;)
         won += swap(s, read_lease(s).lease, holder);
     s->close(s);
@@ -99,12 +99,12 @@ static void no_value_is_swapped_twice(void **state) {
     }
     for (size_t i = 0; i < RACERS; i++)
         pthread_join(threads[i], NULL);
-    struct sc_store *s = open_store(9);
+    struct sc_election_store *s = open_store(9);
     assert_int_equal(read_lease(s).lease.sequence, RACERS * SWAPS_EACH);
     s->close(s);
 }
 
-static void expect_get(struct sc_store *s, const struct sc_keyring *keys, uint64_t number, const char *error) {
+static void expect_get(struct sc_election_store *s, const struct sc_keyring *keys, uint64_t number, const char *error) {
     struct sc_store_request q = {.operation = SC_STORE_GET, .object = {1, number}};
     sc_store_execute_sealed(s, keys, &q);
     assert_string_equal(q.error ? sc_error_name(q.error) : q.is_missing ? "missing" : "", error);
@@ -114,7 +114,7 @@ static void expect_get(struct sc_store *s, const struct sc_keyring *keys, uint64
 }
 
 static void objects_open_only_unchanged_and_with_their_key(void **state) {
-    struct sc_store *s = open_store(1);
+    struct sc_election_store *s = open_store(1);
     struct sc_keyring *keys, *other;
     struct sc_store_request put = {.operation = SC_STORE_PUT, .object = {1, 1}};
     (void)state;
@@ -146,7 +146,7 @@ static void invalid_zookeeper_settings_are_named(void **state) {
                                            {"zk:1", "/a/../b", ".dir"}};
     (void)state;
     for (size_t i = 0; i < SC_COUNTOF(cases); i++) {
-        struct sc_store *s;
+        struct sc_election_store *s;
         struct sc_error *e = sc_zookeeper_store_open(cases[i][0], cases[i][1], &s);
         assert_true(e && e->cls == SC_E_CONFIG_INVALID && strstr(sc_error_param(e, SC_STR("confName")), cases[i][2]));
         sc_error_free(e);

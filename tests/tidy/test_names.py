@@ -1,0 +1,54 @@
+#!/usr/bin/env python3
+"""A tag names one type, and code asks for the capabilities of providers and formats instead of testing their names."""
+
+import re
+import sys
+from collections import defaultdict
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(ROOT / "tests/support"))
+from processes import run_tests
+
+SOURCES = {
+    str(path.relative_to(ROOT)): path.read_text()
+    for top in ("cmd", "include", "metrics", "net", "roles")
+    for path in (ROOT / top).rglob("*.[ch]")
+}
+# Opaque handles, which each implementation of an interface defines for itself.
+HANDLES = {"file", "lock", "manager", "sink"}
+# Release 0.1.0 had two types of each name, and its files are not renamed.
+OLDER = {"block_reader", "call", "frame", "node", "opt", "process", "run", "storage", "stream", "verdict", "worker"}
+# The formats themselves, and the translation of Hive's SerDes to them.
+KNOW_FORMATS = ("roles/common/formats/", "roles/driver/tables/files/serde.c", "roles/driver/compiler/parser/serde.c")
+
+
+def repeated_tags(sources):
+    homes = defaultdict(list)
+    for path, text in sources.items():
+        for tag in re.findall(r"\b(?:struct|union|enum) sc_(\w+) \{", text):
+            homes[tag].append(path)
+    return {f"sc_{tag}": paths for tag, paths in homes.items() if tag not in HANDLES and len(paths) > 1 + (tag in OLDER)}
+
+
+def tested_names(sources):
+    rows = "".join((ROOT / "roles/common" / f).read_text() for f in ("formats/formats.def", "plan/providers.def"))
+    names = "|".join(name.replace("_", "-") for name in re.findall(r'^SC_\w+\("?([\w-]+)', rows, re.M))
+    test = rf'(?:eqc?|cmp)\([^,;]*(?:format|provider|f->name)[^,;]*,\s*(?:SC_STR\()?(?:"(?:{names})"|SC_(?:{names})_FORMAT)'
+    outside = (path for path in sources if not path.startswith(KNOW_FORMATS))
+    return [f"{path}: {found}" for path in outside for found in re.findall(test, sources[path], re.I)]
+
+
+def a_tag_names_one_type(_):
+    assert repeated_tags({"a.h": "struct sc_log {", "b.c": "enum sc_log {"})
+    assert repeated_tags(dict.fromkeys("abc", "struct sc_run {"))
+    assert not (found := repeated_tags(SOURCES)), found
+
+
+def nothing_tests_the_name_of_a_provider_or_format(_):
+    assert tested_names({"a.c": 'sc_str_ieqc(t->format, "parquet")'})
+    assert tested_names({"a.c": "sc_str_eqc(p->scan.format, SC_KAFKA_FORMAT)"})
+    assert not (found := tested_names(SOURCES)), f"use sc_provider_has or sc_format_has: {found}"
+
+
+sys.exit(run_tests(a_tag_names_one_type, nothing_tests_the_name_of_a_provider_or_format))
