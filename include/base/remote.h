@@ -7,6 +7,7 @@
 #define SC_BASE_REMOTE_H
 
 #include "base/storage.h"
+#include "base/uri.h"
 
 enum sc_storage_kind {
     SC_STORAGE_LOCAL,
@@ -114,29 +115,6 @@ static inline enum sc_storage_kind sc_storage_kind(const struct sc_storage *s, s
 
 static inline bool sc_storage_is_remote(const struct sc_storage *s, struct sc_str path) {
     return sc_storage_kind(s, path) != SC_STORAGE_LOCAL;
-}
-
-/* The scheme and authority of a URI, "s3a://bucket"; empty for a path without both. */
-static inline struct sc_str sc_uri_root(struct sc_str path) {
-    size_t end = 0;
-    while (end < path.n && path.p[end] != ':' && path.p[end] != '/')
-        end++;
-    if (!end || !sc_str_starts(sc_str_sub(path, end, path.n), SC_STR("://")))
-        return SC_STR("");
-    for (end += 3; end < path.n && path.p[end] != '/';)
-        end++;
-    return sc_str_sub(path, 0, end);
-}
-
-static inline bool sc_uri_is_http(struct sc_str path) {
-    return (path.n > 7 && sc_str_ieqc(sc_str_sub(path, 0, 7), "http://")) ||
-           (path.n > 8 && sc_str_ieqc(sc_str_sub(path, 0, 8), "https://"));
-}
-
-/* A URL without its query, which may hold a signature. Other paths stay whole. */
-static inline struct sc_str sc_uri_without_query(struct sc_str path) {
-    const char *query = sc_uri_is_http(path) ? memchr(path.p, '?', path.n) : NULL;
-    return query ? sc_str_sub(path, 0, (size_t)(query - path.p)) : path;
 }
 
 /* Spark reads nothing whose name begins with _ or ., except the directory of a partition such as _day=1. */
