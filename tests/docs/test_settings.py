@@ -80,8 +80,16 @@ def every_key_has_one_row_and_a_description_if_it_acts():
             yield f"{setting.key} has no description"
 
 
+def a_default_in_the_source_is_that_of_the_table():
+    defaults = {setting.key: setting.default for setting in SETTINGS}
+    for key, default in re.findall(r'"(spark\.[\w.]+)",\s*(true|false)\)', SOURCE):
+        if defaults.get(key) != default:
+            yield f"the source takes {key} to be {default} by default, and its row {defaults.get(key)}"
+
+
 sys.exit(
     report(
+        a_default_in_the_source_is_that_of_the_table,
         a_registry_key_acts_exactly_if_the_source_uses_it,
         a_spark_key_acts_exactly_if_the_source_names_it,
         every_key_that_the_source_names_is_in_a_table,
