@@ -4,14 +4,13 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/vec.h"
 #include "cmd/api/hadoop.h"
 #include "cmd/api/scratch.h"
+#include "net/daemon/child.h"
 #include "python_files.h"
 
 #define CLEANUP_SIGNAL SIGUSR1 /* contrib/python/sparkc/launch.py sends it too */
@@ -21,6 +20,7 @@ struct launch {
     struct sc_arena mem;
     struct sc_conf *conf;
     struct sc_scratch scratch;
+    pid_t pid; /* of this process, which becomes Python */
     char binary[PATH_MAX];
     SC_VEC(const char *) argv;
 };
@@ -96,30 +96,31 @@ static struct sc_error *unpack(struct launch *l) {
 }
 
 /* All signals are blocked. It keeps standard error open, so that whoever reads that to its end finds nothing left. */
-static _Noreturn void clean_up_after(pid_t parent, struct sc_scratch *scratch) {
+static int clean_up_afterwards(void *arg) {
+    struct launch *l = arg;
     sigset_t wanted;
     sigemptyset(&wanted);
     sigaddset(&wanted, CLEANUP_SIGNAL);
-    (void)setsid(); /* a SIGKILL for the process group must not reach it */
-    (void)prctl(PR_SET_PDEATHSIG, CLEANUP_SIGNAL);
-    close(STDIN_FILENO);
-    close(STDOUT_FILENO);
-    for (siginfo_t info; getppid() == parent;)
-        if (sigwaitinfo(&wanted, &info) > 0 && info.si_pid == parent)
+    for (siginfo_t info; getppid() == l->pid;)
+        if (sigwaitinfo(&wanted, &info) > 0 && info.si_pid == l->pid)
             break;
-    sc_scratch_remove(scratch, false);
-    _exit(0);
+    sc_scratch_remove(&l->scratch, false);
+    return 0;
 }
 
 static struct sc_error *start_cleanup(struct launch *l, pid_t *ret) {
+    const struct sc_child cleanup = {
+        .descriptors = SC_CHILD_MAP(SC_CHILD_CLOSED, SC_CHILD_CLOSED),
+        .keeps_other_descriptors = true, /* the scratch directory's lock */
+        .group = SC_CHILD_NEW_SESSION,   /* a SIGKILL for the process group must not reach it */
+        .signals = SC_CHILD_KEEP_SIGNALS,
+        .parent_death_signal = CLEANUP_SIGNAL,
+    };
     sigset_t all, before;
-    pid_t parent = getpid();
     sigfillset(&all);
     sigprocmask(SIG_SETMASK, &all, &before);
-    *ret = fork();
-    if (*ret == 0)
-        clean_up_after(parent, &l->scratch);
-    struct sc_error *e = *ret < 0 ? failed("start a process to remove", l->scratch.path) : NULL;
+    errno = sc_child_fork(&cleanup, clean_up_afterwards, l, ret);
+    struct sc_error *e = errno ? failed("start a process to remove", l->scratch.path) : NULL;
     sigprocmask(SIG_SETMASK, &before, NULL);
     return e;
 }
@@ -226,11 +227,11 @@ static struct sc_error *become_python(struct launch *l, pid_t *ret_cleanup) {
 }
 
 struct sc_error *sc_python_exec(struct sc_conf *conf, const struct sc_python_launch *options) {
-    struct launch l = {.options = options, .conf = conf, .scratch = {.lock = -1}};
+    struct launch l = {.options = options, .conf = conf, .scratch = {.lock = -1}, .pid = getpid()};
     pid_t cleanup = -1;
     struct sc_error *e = become_python(&l, &cleanup);
-    if (cleanup > 0 && !kill(cleanup, SIGKILL))
-        (void)waitpid(cleanup, NULL, 0);
+    if (cleanup > 0)
+        sc_child_kill(cleanup);
     sc_scratch_remove(&l.scratch, false);
     sc_arena_free(&l.mem);
     return e;

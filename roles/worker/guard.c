@@ -12,6 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "net/daemon/child.h"
 #include "net/loop/loop.h"
 #include "net/secure/keys.h"
 #include "processes.h"
@@ -75,17 +76,6 @@ static struct sc_error *command_line(struct sc_arena *a, const char *program, co
     return NULL;
 }
 
-static _Noreturn void become_driver(char **argv, pid_t guard) {
-    sigset_t none;
-    sigemptyset(&none);
-    sigprocmask(SIG_SETMASK, &none, NULL);
-    close(SC_START_LIFELINE_FD);
-    if (setpgid(0, 0) == 0 && prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == guard)
-        execv(argv[0], argv);
-    dprintf(STDERR_FILENO, "cannot run %s: %s\n", argv[0], strerror(errno));
-    _exit(127);
-}
-
 static struct sc_error *watch_signals(struct guard *g) {
     sigset_t set;
     sigemptyset(&set);
@@ -108,11 +98,10 @@ static struct sc_error *start_driver(struct guard *g, struct sc_arena *a, const 
     g->lease_until = start->lease_until_ms;
     if (sc_now(sc_system_clock()) >= g->lease_until)
         return SC_ERR(CANCELLED, {"reason", "the driver's lease with the master expired before it started"});
-    pid_t self = getpid();
-    g->driver = fork();
-    if (g->driver == 0)
-        become_driver(argv, self);
-    return g->driver < 0 ? failed("start") : NULL;
+    const struct sc_child driver = {(const char *const *)argv, .keeps_other_descriptors = true,
+                                    .group = SC_CHILD_NEW_GROUP, .parent_death_signal = SIGKILL};
+    errno = fcntl(g->lifeline, F_SETFD, FD_CLOEXEC) ? errno : sc_child_spawn(&driver, &g->driver);
+    return errno ? failed("start") : NULL;
 }
 
 /* ---- waiting ---- */

@@ -13,7 +13,14 @@ from . import programs
 from .supervisor import ROOT
 
 C_SUFFIXES = (".c", ".h", ".def", ".inc")
-C_CHECKS = ["tidy/test_layout", "tidy/test_tidy", "tidy/test_terms", "docs/test_reference", "fuzz/test_seeds"]
+C_CHECKS = [
+    "tidy/test_layout",
+    "tidy/test_tidy",
+    "tidy/test_terms",
+    "tidy/test_processes",
+    "docs/test_reference",
+    "fuzz/test_seeds",
+]
 
 
 def git(root, *arguments):

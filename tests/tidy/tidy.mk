@@ -5,6 +5,7 @@ tidy: $(OBJ) ## layers, sizes, headers and forbidden calls
 	SC_BUILD=$(abspath $(BUILD)) python3 tests/tidy/test_tidy.py
 	SC_BUILD=$(abspath $(BUILD)) python3 tests/tidy/test_names.py
 	SC_BUILD=$(abspath $(BUILD)) python3 tests/tidy/test_layout.py
+	python3 tests/tidy/test_processes.py
 
 # Linters, for the files that release 0.1.0 did not have. `make test` runs them through test_lint.py.
 DEPS_LINT := clang-format clang-tidy

@@ -6,11 +6,11 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "artifacts.h"
+#include "net/daemon/child.h"
 #include "net/loop/loop.h"
 #include "roles/common/plan/plan.h"
 #include "roles/common/proto/artifacts.h"
@@ -64,13 +64,9 @@ static int start_unpacker(const struct environment *env, int output, pid_t *ret)
                                 (const char *)env->copy.p,
                                 (const char *)env->directory.p,
                                 NULL};
-    posix_spawn_file_actions_t files;
-    posix_spawn_file_actions_init(&files); /* it cannot fail in glibc */
-    int e = posix_spawn_file_actions_adddup2(&files, output, STDERR_FILENO);
-    e = e ? e : posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-    e = e ? e : posix_spawnp(ret, argv[0], &files, NULL, (char *const *)(uintptr_t)argv, environ);
-    posix_spawn_file_actions_destroy(&files);
-    return e;
+    const struct sc_child unpacker = {argv, .descriptors = SC_CHILD_MAP(SC_CHILD_INHERITED, SC_CHILD_INHERITED, output),
+                                      .signals = SC_CHILD_KEEP_SIGNALS};
+    return sc_child_spawn(&unpacker, ret);
 }
 
 /* Until the unpacker's end. `text` gets the last that it has said. */

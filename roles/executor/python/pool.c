@@ -6,7 +6,6 @@
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -15,6 +14,7 @@
 
 #include "accumulators.h"
 #include "base/arena.h"
+#include "net/daemon/child.h"
 #include "python_worker_files.h"
 
 #define DAEMONS_MAX 16u
@@ -23,10 +23,8 @@
 #define IDLE_BUFFER_BYTES ((size_t)4 << 20)
 #define SOCKET_BUFFER_BYTES (4 << 20) /* or what the kernel grants: a batch in it keeps the other side busy */
 #define EXIT_WAIT_MS 2000
-#define CONTROL_FD 3
-#define SOURCES_FD 4
 
-/* The sources are paths and texts with a NUL after each. */
+/* Descriptor 3 is the control socket. 4 has the sources: paths and texts with a NUL after each. */
 static const char bootstrap[] = "s=open(4,'rb').read().decode().split('\\0');s=dict(zip(s[::2],s[1::2]));m={};"
                                 "exec(s['sparkc_worker/bootstrap.py'],m);m['main'](s)";
 
@@ -113,34 +111,13 @@ static const char **make_environment(struct sc_arena *a, const char *const *vari
 }
 
 /* In a process group of its own, since Ctrl-C is for the driver. What it prints goes to our standard error. */
-static int describe_child(posix_spawn_file_actions_t *files, posix_spawnattr_t *how, int control, int sources) {
-    sigset_t none, all;
-    sigemptyset(&none);
-    sigfillset(&all);
-    int e = posix_spawnattr_setflags(how, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETPGROUP);
-    e = e ? e : posix_spawnattr_setsigmask(how, &none);
-    e = e ? e : posix_spawnattr_setsigdefault(how, &all);
-    e = e ? e : posix_spawn_file_actions_adddup2(files, control, CONTROL_FD);
-    e = e ? e : posix_spawn_file_actions_adddup2(files, sources, SOURCES_FD);
-    e = e ? e : posix_spawn_file_actions_addopen(files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-    e = e ? e : posix_spawn_file_actions_adddup2(files, STDERR_FILENO, STDOUT_FILENO);
-    return e ? e : posix_spawn_file_actions_addclosefrom_np(files, SOURCES_FD + 1);
-}
-
 static int spawn(struct daemon *d, const char *const *variables, int control, int sources) {
     const char *const argv[] = {d->interpreter, "-u", "-c", bootstrap, NULL};
     struct sc_arena a = {0};
-    posix_spawn_file_actions_t files;
-    posix_spawnattr_t how;
-    posix_spawn_file_actions_init(&files); /* neither can fail in glibc */
-    posix_spawnattr_init(&how);
-    const char **environment = make_environment(&a, variables);
-    int e = environment ? describe_child(&files, &how, control, sources) : ENOMEM;
-    if (!e)
-        e = posix_spawnp(&d->pid, argv[0], &files, &how, (char *const *)(uintptr_t)argv,
-                         (char *const *)(uintptr_t)environment);
-    posix_spawnattr_destroy(&how);
-    posix_spawn_file_actions_destroy(&files);
+    const struct sc_child daemon = {argv, make_environment(&a, variables),
+                                    SC_CHILD_MAP(SC_CHILD_NULL, STDERR_FILENO, SC_CHILD_INHERITED, control, sources),
+                                    .group = SC_CHILD_NEW_GROUP};
+    const int e = daemon.environment ? sc_child_spawn(&daemon, &d->pid) : ENOMEM;
     sc_arena_free(&a);
     return e;
 }
@@ -149,7 +126,7 @@ static int start_daemon(struct daemon *d, const char *interpreter, const char *c
     int pair[2];
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair))
         return errno;
-    int sources = memfd_create("sparkc_worker", MFD_CLOEXEC); /* opened last, so it is not CONTROL_FD */
+    int sources = memfd_create("sparkc_worker", MFD_CLOEXEC);
     int e = sources < 0 ? errno : write_sources(sources);
     *d = (struct daemon){.interpreter = strdup(interpreter), .control = pair[0]};
     if (!e)

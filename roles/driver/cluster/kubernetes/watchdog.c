@@ -38,8 +38,9 @@ static int spawn(const char *binary, struct sc_str order, struct sc_k8s_watchdog
     int ends[2];
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends))
         return errno;
-    const struct sc_child process = {(const char *const[]){binary, SC_K8S_WATCHDOG_COMMAND, NULL}, .input = ends[1],
-                                     .output = -1, .is_detached = true};
+    const struct sc_child process = {(const char *const[]){binary, SC_K8S_WATCHDOG_COMMAND, NULL},
+                                     .descriptors = SC_CHILD_MAP(ends[1], SC_CHILD_NULL, SC_CHILD_NULL),
+                                     .group = SC_CHILD_NEW_SESSION};
     pid_t pid = 0;
     int failure = sc_child_spawn(&process, &pid);
     close(ends[1]);

@@ -4,26 +4,15 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "container.h"
 #include "diagnostics.h"
+#include "net/daemon/child.h"
 
 #define TAIL_BYTES 2048
-
-static _Noreturn void become_driver(pid_t master, char *const *argv, char *const *environment) {
-    static const char failure[] = "sparkc: cannot run the driver\n";
-    sigset_t none;
-    sigemptyset(&none);
-    sigprocmask(SIG_SETMASK, &none, NULL);
-    (void)signal(SIGPIPE, SIG_DFL);
-    if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == master)
-        execve(argv[0], argv, environment);
-    _exit(write(STDERR_FILENO, failure, sizeof failure - 1) < 0 ? 126 : 127);
-}
 
 static struct sc_error *start(struct sc_arena *a, const Sc__Yarn__Orders *orders, uint16_t master_port, pid_t *ret) {
     char binary[PATH_MAX];
@@ -41,11 +30,10 @@ static struct sc_error *start(struct sc_arena *a, const Sc__Yarn__Orders *orders
                                 SC_YARN_BUNDLE_NAME,
                                 NULL};
     SC_TRY_ALLOC(argv[5]);
-    pid_t master = getpid();
-    *ret = realpath("/proc/self/exe", binary) ? fork() : -1;
-    if (*ret == 0)
-        become_driver(master, (char *const *)(uintptr_t)argv, environment);
-    return *ret < 0 ? SC_ERR(IO, {"action", "run"}, {"path", "sparkc driver"}, {"reason", strerror(errno)}) : NULL;
+    const struct sc_child driver = {argv, (const char *const *)environment, .keeps_other_descriptors = true,
+                                    .signals = SC_CHILD_KEEP_IGNORED, .parent_death_signal = SIGKILL};
+    const int failure = realpath("/proc/self/exe", binary) ? sc_child_spawn(&driver, ret) : errno;
+    return failure ? SC_ERR(IO, {"action", "run"}, {"path", "sparkc driver"}, {"reason", strerror(failure)}) : NULL;
 }
 
 struct sc_error *sc_yarn_driver_start(const Sc__Yarn__Orders *orders, uint16_t master_port, pid_t *ret) {

@@ -129,7 +129,7 @@ static struct sc_str run(struct sc_k8s_builder *b, const json_t *access, const s
         fail(b, access, SC_F("cannot be started: %s", strerror(errno)));
         return output;
     }
-    const struct sc_child process = {arguments, environment, .input = -1, .output = ends[1]};
+    const struct sc_child process = {arguments, environment, SC_CHILD_MAP(SC_CHILD_NULL, ends[1])};
     pid_t pid = 0;
     int failure = sc_child_spawn(&process, &pid);
     close(ends[1]);

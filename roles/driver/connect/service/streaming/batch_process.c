@@ -79,7 +79,7 @@ static int spawn(const char *python, const struct sc_buf *job, struct sc_batch_p
     const int fd = memfd_create("foreachBatch", MFD_CLOEXEC);
     int failure = fd < 0 ? errno : fill(fd, job);
     if (!failure)
-        failure = sc_child_spawn(&(struct sc_child){arguments, NULL, fd, ends[1], false}, &pid);
+        failure = sc_child_spawn(&(struct sc_child){arguments, NULL, SC_CHILD_MAP(fd, ends[1])}, &pid);
     p->pid = failure ? 0 : pid;
     if (fd >= 0)
         close(fd);
