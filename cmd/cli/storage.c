@@ -1,15 +1,19 @@
 /* sparkc storage: remote files for the Python side of RDDs and of an application's files, over standard input and
- * output (contrib/python/sparkc/storage.py).
+ * output (contrib/python/sparkc/storage.py). It also commits the files of an RDD, local ones too; a write that has not
+ * been committed when the input ends, or a message without strings arrives, is aborted.
  *
  * A message is a count and that many strings, each after its length; all are 32 bits, little-endian. A request begins
  * with an operation's name. A response begins with an error's name and message, or with two empty strings. */
+#include <signal.h>
 #include <unistd.h>
 
 #include "cmd/api/hadoop.h"
+#include "cmd/api/warnings.h"
 #include "cmd/cmd.h"
 #include "net/store/store.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/storage/storage.h"
+#include "roles/driver/commit/parts.h"
 
 #define WORDS_MAX 65536u
 #define WORD_BYTES_MAX ((uint32_t)64 << 20)
@@ -21,6 +25,8 @@ struct server {
     const struct sc_storage *storage;
     struct sc_sink *sink;
     bool is_upload;
+    struct sc_parts *parts;
+    struct sc_warnings *warnings;
     struct sc_str *words;
     uint32_t n_words;
     struct sc_buf results;
@@ -139,31 +145,54 @@ static struct sc_error *finish(struct server *x) {
     return NULL;
 }
 
-static struct sc_error *complete(struct server *x) {
-    return x->storage->remote->complete_upload(x->storage->self, x->words[0], x->words[1]);
+/* A new directory and, if it is set, the timeout of locks. Gives the staging directory. */
+static struct sc_error *begin(struct server *x) {
+    struct sc_str staging;
+    if (x->warnings)
+        return SC_ERR(PROTOCOL, {"peer", "Python"}, {"reason", "it has begun a second write"});
+    if (x->n_words > 1)
+        SC_TRY(sc_conf_set(&x->conf, sc_str_c(sc_conf_info(SC_K_LOCK_TIMEOUT)->key), x->words[1], "the application"));
+    SC_TRY(sc_warnings_new(stderr, &x->warnings));
+    const struct sc_locker locker = {x->storage ? x->storage : sc_storage_local(), NULL, sc_warnings_sink(x->warnings),
+                                     sc_conf_int(&x->conf, SC_K_LOCK_TIMEOUT)};
+    SC_TRY(sc_parts_begin(&x->mem, &locker, x->words[0], &x->parts, &staging));
+    give(x, staging);
+    return NULL;
 }
 
-static struct sc_error *abort_upload(struct server *x) {
-    return x->storage->remote->abort_upload(x->storage->self, x->words[0]);
+static struct sc_error *require_parts(const struct server *x) {
+    return x->parts ? NULL : SC_ERR(PROTOCOL, {"peer", "Python"}, {"reason", "it has begun no write"});
 }
 
-static struct sc_error *move(struct server *x) {
-    return x->storage->move(x->storage->self, x->words[0], x->words[1]);
+/* The staged names and upload tokens of the next partitions. */
+static struct sc_error *add(struct server *x) {
+    SC_TRY(require_parts(x));
+    if (x->n_words % 2)
+        return SC_ERR(PROTOCOL, {"peer", "Python"}, {"reason", "it has sent a name without a token"});
+    for (uint32_t i = 0; i < x->n_words; i += 2)
+        SC_TRY(sc_parts_add(x->parts, x->words[i], x->words[i + 1]));
+    return NULL;
 }
 
-static struct sc_error *remove_tree(struct server *x) {
-    return x->storage->remove(x->storage->self, x->words[0]);
+/* The value of SC_MARK_SUCCESS_KEY. */
+static struct sc_error *commit(struct server *x) {
+    SC_TRY(require_parts(x));
+    struct sc_error *e = sc_parts_commit(x->parts, sc_str_ieqc(sc_str_trim(x->words[0]), "false"));
+    sc_parts_end(x->parts);
+    x->parts = NULL;
+    return e;
 }
 
 static const struct {
     const char *name;
     uint32_t n_arguments;
+    bool needs_settings;
     struct sc_error *(*run)(struct server *x);
 } operations[] = {
-    {"configure", 0, configure}, {"delegate", 0, delegate}, {"locate", 1, locate},      {"expand", 1, expand},
-    {"list", 1, list},           {"read", 6, read_range},   {"create", 2, create},      {"write", 1, write_bytes},
-    {"finish", 0, finish},       {"complete", 2, complete}, {"abort", 1, abort_upload}, {"move", 2, move},
-    {"remove", 1, remove_tree},
+    {"configure", 0, false, configure}, {"delegate", 0, true, delegate}, {"locate", 1, true, locate},
+    {"expand", 1, true, expand},        {"list", 1, true, list},         {"read", 6, true, read_range},
+    {"create", 2, true, create},        {"write", 1, true, write_bytes}, {"finish", 0, true, finish},
+    {"begin", 1, false, begin},         {"add", 0, false, add},          {"commit", 1, false, commit},
 };
 
 /* ---- messages ---- */
@@ -195,7 +224,8 @@ static struct sc_error *run(struct server *x) {
     struct sc_str name = *x->words++;
     x->n_words--;
     for (size_t i = 0; i < SC_COUNTOF(operations); i++)
-        if (sc_str_eqc(name, operations[i].name) && x->n_words >= operations[i].n_arguments && (x->storage || !i))
+        if (sc_str_eqc(name, operations[i].name) && x->n_words >= operations[i].n_arguments &&
+            (x->storage || !operations[i].needs_settings))
             return operations[i].run(x);
     return SC_ERR(PROTOCOL, {"peer", "Python"}, {"reason", "its request is not valid"});
 }
@@ -225,10 +255,13 @@ int sc_cmd_storage(int argc, char **argv) {
     struct server x = {0};
     if (argc > 1 || isatty(STDIN_FILENO))
         return sc_cmd_usage(argv[0], "this command is started by Python applications");
+    (void)signal(SIGPIPE, SIG_IGN); /* it cleans up after a Python that has died */
     while (receive(&x) && respond(&x)) {
     }
     if (x.sink)
         x.storage->abort(x.storage->self, x.sink);
+    sc_parts_end(x.parts);
+    sc_warnings_free(x.warnings);
     sc_stores_free(x.stores);
     sc_buf_free(&x.results);
     sc_conf_free(&x.conf);

@@ -249,6 +249,10 @@ spark.range(10).selectExpr("id", "id % 2 p").write.partitionBy("p").parquet(url 
 spark.range(10, 12).selectExpr("id", "2 p").write.mode("append").partitionBy("p").parquet(url + "/frame")
 frame = spark.read.parquet(url + "/frame")
 print(frame.where("p > 0").count(), all(f.startswith(url) for f in frame.inputFiles()))
+try:
+    sc.parallelize([1, 0], 1).map(lambda x: 1 / x).saveAsTextFile(url + "/lines")
+except Exception as error:
+    assert "ZeroDivisionError" in str(error), error
 sc.parallelize(range(5), 2).map(doubling.double).saveAsTextFile(url + "/lines")
 print(sc.textFile(url + "/lines").map(int).sum(), len(sc.wholeTextFiles(url + "/lines").collect()))
 sc.addFile(url + "/doubling.py")
@@ -263,6 +267,7 @@ def pyspark_program_in_the_store(s):
     done = s.run([*s.command("submit", None), "--py-files", f"{app}/doubling.py", f"{app}/main.py", app])
     assert done.stdout.splitlines() == ["7 True", "20 2", "def"], (done.stdout, done.stderr[-1500:])
     assert s.ids("app/frame") == list(range(12))
+    assert sorted(s.leftovers("app/lines")) == ["app/lines/part-00000", "app/lines/part-00001"]
 
 
 def transient_faults(s):

@@ -1,4 +1,4 @@
-"""The files of RDDs on the driver: lists and splits them as Hadoop does, and commits those that tasks have written."""
+"""The files of RDDs on the driver: lists and splits them as Hadoop does, and has the engine commit new ones."""
 
 from __future__ import annotations
 
@@ -6,13 +6,13 @@ import contextlib
 import glob
 import os
 import re
-import shutil
 from collections.abc import Callable, Iterator
 
 from . import remote
+from .binary import find_binary
 from .errors import unsupported
 from .rdd_errors import job_error
-from .storage import StorageError, is_reference, name_of
+from .storage import Output, Storage, StorageError, is_reference, name_of, path_of
 
 Split = tuple[str, int, int]  # a path or a reference (storage.py), a start and an end
 
@@ -21,6 +21,8 @@ SPLIT_SLACK = 1.1  # the last split may be so much larger
 OPEN_COST_BYTES, PARTITION_BYTES_MAX = 4 << 20, 128 << 20
 CODECS = {"org.apache.hadoop.io.compress.GzipCodec": ".gz", "org.apache.hadoop.io.compress.BZip2Codec": ".bz2"}
 OTHER_EXTENSIONS = (".deflate", ".lz4", ".snappy", ".zst")
+MARK_SUCCESS = "mapreduce.fileoutputcommitter.marksuccessfuljobs"
+LOCK_TIMEOUT = "spark.sparkc.warehouse.lockTimeout"
 
 
 @contextlib.contextmanager
@@ -150,25 +152,29 @@ def extension_of(codec: str | None) -> str:
     return CODECS[codec] if codec else ""
 
 
-def save(path: str, write: Callable[[str], list[bytes]]) -> None:
-    """`write` runs a job that writes to a directory, and returns the name of each partition's file."""
-    directory = output_directory(os.fspath(path))
+def _claim(storage: Storage, directory: str) -> bool:
+    """False if it exists. Only a local directory can be created exclusively."""
     if is_reference(directory):
-        with _as_job_errors():
-            return remote.save(directory, write)
-    staging = os.path.join(directory, "_temporary")
+        return storage.entries(path_of(directory)) is None
     try:
         os.makedirs(directory)
     except FileExistsError:
-        raise job_error("PATH_ALREADY_EXISTS", f"Output directory file:{directory} already exists") from None
-    try:
-        os.mkdir(staging)
-        for part, name in enumerate(map(bytes.decode, write(staging))):
-            extension = os.path.splitext(name)[1]
-            os.rename(os.path.join(staging, name), os.path.join(directory, f"part-{part:05}{extension}"))
-        shutil.rmtree(staging, ignore_errors=True)  # an attempt that was given up may still write
-        if remote.marks_success():
-            open(os.path.join(directory, "_SUCCESS"), "x").close()
-    except BaseException:
-        shutil.rmtree(directory, ignore_errors=True)
-        raise
+        return False
+    return True
+
+
+def save(path: str, write: Callable[[str], list[bytes]]) -> None:
+    """`write` runs a job that writes to a directory, and returns the name of each partition's file."""
+    directory = output_directory(os.fspath(path))
+    exists = StorageError("PATH_ALREADY_EXISTS", f"Output directory {name_of(directory)} already exists")
+    with _as_job_errors(), contextlib.closing(Output(find_binary())) as output:
+        settings = remote.application_settings()  # while the process starts
+        if is_reference(directory):
+            output.configure(remote.storage_settings(settings))
+        if not _claim(output, directory):
+            raise exists
+        results = write(output.begin(directory, settings.get(LOCK_TIMEOUT)))
+        try:
+            output.commit(results, str(settings.get(f"spark.hadoop.{MARK_SUCCESS}", settings.get(MARK_SUCCESS, True))))
+        except StorageError as error:
+            raise (exists if error.condition == exists.condition else error) from None

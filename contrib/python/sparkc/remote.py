@@ -1,24 +1,22 @@
-"""Remote paths on the driver: the settings that apply to them, downloads, and the listing and committing for RDDs."""
+"""Remote paths on the driver: the settings that apply to them, downloads, and the listing for RDDs."""
 
 from __future__ import annotations
 
-import contextlib
 import json
 import os
 import re
 import shutil
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Mapping
 
 from .binary import find_binary
-from .storage import LOCAL, OBJECTS, Reader, Storage, StorageError, facts_of, path_of
+from .storage import LOCAL, OBJECTS, Reader, Storage
 
-MARK_SUCCESS = "mapreduce.fileoutputcommitter.marksuccessfuljobs"
 PREFIXES = ("spark.hadoop.", "spark.sparkc.storage.", "fs.", "dfs.", "google.cloud.auth.", "hadoop.security.")
 REDACTED = "*********(redacted)"
 SCHEME = re.compile(r"(?!file:|local:)[a-zA-Z][\w+.-]*:/")
 
 
-def _application_settings() -> Mapping[str, str]:
+def application_settings() -> Mapping[str, str]:
     from . import application  # it imports PySpark, which must wait until --py-files are in place
 
     if not (running := application.current()):
@@ -27,10 +25,13 @@ def _application_settings() -> Mapping[str, str]:
     return {**running.settings, **{key: value for key, value in shown.items() if value != REDACTED}}
 
 
+def storage_settings(settings: Mapping[str, str]) -> dict[str, str]:
+    return {key: str(value) for key, value in settings.items() if key.startswith(PREFIXES)}
+
+
 def _connect(settings: Mapping[str, str] | None = None) -> Storage:
     """Without `settings`, by those of the running application."""
-    chosen = _application_settings() if settings is None else settings
-    return Storage(find_binary(), {k: str(v) for k, v in chosen.items() if k.startswith(PREFIXES)})
+    return Storage(find_binary(), storage_settings(application_settings() if settings is None else settings))
 
 
 def _reference(storage: Storage, path: str, **facts: object) -> Callable[[str, str], str]:
@@ -64,11 +65,6 @@ def download(uri: str, target: str, recursive: bool, settings: Mapping[str, str]
 # ---- RDDs ----
 
 
-def marks_success() -> bool:
-    settings = _application_settings()
-    return str(settings.get(f"spark.hadoop.{MARK_SUCCESS}", settings.get(MARK_SUCCESS))).strip().lower() != "false"
-
-
 def list_files(pattern: str) -> list[tuple[str, int]] | None:
     """References with sizes, and -1 for a directory in one that has matched. None: the path is local."""
     if not may_be_remote(pattern):
@@ -95,41 +91,3 @@ def directory(path: str) -> str | None:
             return None
         storage.entries(path)  # so that there is a delegation token to hand on
         return _reference(storage, path, uploads=int(kind) == OBJECTS)(path, "")
-
-
-def _discard(storage: Storage, staging: str, uploads: bool) -> None:
-    for staged, _ in (storage.entries(staging) or []) if uploads else []:
-        storage.ask("abort", staged)
-    storage.ask("remove", staging)
-
-
-@contextlib.contextmanager
-def _undone_on_failure(storage: Storage, staging: str, uploads: bool) -> Iterator[list[str]]:
-    published: list[str] = []
-    try:
-        yield published
-    except BaseException:
-        with contextlib.suppress(StorageError):
-            _discard(storage, staging, uploads)
-            for path in published if uploads else [os.path.dirname(staging)]:
-                storage.ask("remove", path)
-        raise
-
-
-def save(reference: str, write: Callable[[str], list[bytes]]) -> None:
-    """Each task returns its file's name in the staging directory, a space, and the token of an upload."""
-    path, uploads = path_of(reference), facts_of(reference)["uploads"]
-    with _connect() as storage:
-        if storage.entries(path) is not None:
-            raise StorageError("PATH_ALREADY_EXISTS", f"Output directory {path} already exists")
-        with _undone_on_failure(storage, f"{path}/_temporary", uploads) as published:
-            for part, result in enumerate(write(f"{reference}/_temporary")):
-                name, _, token = result.decode().partition(" ")
-                published.append(f"{path}/part-{part:05}{os.path.splitext(name)[1]}")
-                if uploads:
-                    storage.ask("complete", published[-1], bytes.fromhex(token))
-                else:
-                    storage.ask("move", f"{path}/_temporary/{name}", published[-1])
-            _discard(storage, f"{path}/_temporary", uploads)
-            if marks_success():
-                storage.write(f"{path}/_SUCCESS", iter(()))

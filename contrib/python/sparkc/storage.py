@@ -9,14 +9,17 @@ from __future__ import annotations
 import contextlib
 import io
 import json
+import os
 import struct
 import subprocess
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from typing import IO, Any
 
 LOCAL, FILE_SYSTEM, OBJECTS = range(3)  # enum sc_storage_kind
 LENGTH = struct.Struct("<I")
 BUFFER_BYTES = 1 << 20
+FILES_PER_REQUEST = 4096
+ABORT_TIMEOUT_S = 600
 
 
 class StorageError(OSError):
@@ -48,13 +51,22 @@ def facts_of(reference: str) -> dict[str, Any]:
 class Storage(contextlib.AbstractContextManager["Storage"]):
     """For one thread at a time."""
 
-    def __init__(self, binary: str, settings: Mapping[str, str]) -> None:
-        self._process = subprocess.Popen([binary, "storage"], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    _has_own_session = False
+
+    def __init__(self, binary: str, settings: Mapping[str, str] | None = None) -> None:
+        """Until it has settings, it reaches no remote storage."""
+        self._process = subprocess.Popen(
+            [binary, "storage"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=self._has_own_session
+        )
         try:
-            self.ask("configure", *(word for pair in settings.items() for word in pair))
+            if settings is not None:
+                self.configure(settings)
         except BaseException:
             self.close()
             raise
+
+    def configure(self, settings: Mapping[str, str]) -> None:
+        self.ask("configure", *(word for pair in settings.items() for word in pair))
 
     def close(self) -> None:
         self._process.kill()
@@ -72,11 +84,12 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
     def ask(self, *words: str | bytes) -> list[bytes]:
         """The wait ends with the request, which has the engine's own deadlines."""
         assert self._process.stdin
-        self._process.stdin.write(LENGTH.pack(len(words)))
-        for word in words:
-            data = word.encode(errors="surrogateescape") if isinstance(word, str) else word
-            self._process.stdin.writelines((LENGTH.pack(len(data)), data))
-        self._process.stdin.flush()
+        with contextlib.suppress(BrokenPipeError):  # reading reports it
+            self._process.stdin.write(LENGTH.pack(len(words)))
+            for word in words:
+                data = word.encode(errors="surrogateescape") if isinstance(word, str) else word
+                self._process.stdin.writelines((LENGTH.pack(len(data)), data))
+            self._process.stdin.flush()
         [count] = LENGTH.unpack(self._take(LENGTH.size))
         condition, message, *results = (self._take(*LENGTH.unpack(self._take(LENGTH.size))) for _ in range(count))
         if condition:
@@ -97,12 +110,41 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
             return None
 
     def write(self, path: str, chunks: Iterator[bytes], staged: str = "") -> bytes:
-        """With `staged`, the file appears only when the returned token is given to `complete`."""
+        """With `staged`, the file appears only when the returned token is committed."""
         self.ask("create", path, staged)
         for chunk in chunks:
             for at in range(0, len(chunk), BUFFER_BYTES):
                 self.ask("write", chunk[at : at + BUFFER_BYTES])
         return self.ask("finish")[0]
+
+
+class Output(Storage):
+    """One write of an RDD's files (roles/driver/commit/parts.h). Closing it without a commit aborts it."""
+
+    _has_own_session = True  # Ctrl-C, or a signal for the driver's process group, must leave it to clean up
+
+    def begin(self, directory: str, lock_timeout: str | None) -> str:
+        """Of a local path or a reference. Returns the staging directory, in the same form."""
+        path = path_of(directory) if is_reference(directory) else os.fsencode(directory)
+        [staging] = self.ask("begin", path, *([] if lock_timeout is None else [str(lock_timeout)]))
+        return f"{directory}/{os.path.basename(staging).decode()}"
+
+    def commit(self, results: Sequence[bytes], marks_success: str) -> None:
+        """A task's result is its file's staged name and, after a space, the token of an upload in hexadecimal."""
+        for at in range(0, len(results), FILES_PER_REQUEST):
+            words: list[str | bytes] = []
+            for result in results[at : at + FILES_PER_REQUEST]:
+                name, _, token = result.decode().partition(" ")
+                words += name, bytes.fromhex(token)
+            self.ask("add", *words)
+        self.ask("commit", marks_success)
+
+    def close(self) -> None:
+        try:
+            self._process.communicate(LENGTH.pack(0), ABORT_TIMEOUT_S)  # a fork of the driver may keep the pipe open
+        except subprocess.TimeoutExpired:
+            self._process.kill()
+            self._process.wait()
 
 
 class Reader(io.RawIOBase):

@@ -2,6 +2,7 @@
 
 #include "base/map.h"
 #include "base/uuid.h"
+#include "marks.h"
 #include "net/store/store.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/upload.h"
@@ -76,6 +77,10 @@ static struct sc_error *remove_staging(struct sc_commit *c) {
         if (e)
             sc_warn(c->locker.warner, "The write is complete, but its journal " SC_STR_FMT " could not be deleted. "
                     "The next write or REFRESH of that directory deletes it.", SC_STR_ARG(c->evidence[0]));
+        if (e && c->uploads && c->journal.omits_stamp) { /* by the stamp, readers know that the journal is applied */
+            c->journal.omits_stamp = false;
+            sc_error_free(sc_marks_write(c->a, s, c->path, &c->journal));
+        }
         SC_TRY(e);
         SC_TRY(s->sync(s->self, c->folder));
     }
@@ -165,7 +170,8 @@ static struct sc_error *plan_renames(struct sc_commit *c, const char *suffix) {
     for (size_t i = 0; i < c->files.n; i++) {
         const struct sc_commit_file *f = &c->files.v[i];
         struct sc_str location = f->location.n ? f->location : f->partition;
-        const char *name = sc_arena_printf(c->a, "part-%05zu-%s" SC_STR_FMT "%sc000%s", i, c->id, SC_STR_ARG(f->bucket), f->partition.n || f->bucket.n ? "." : "-",
+        const char *name = f->final_name ? f->final_name :
+                           sc_arena_printf(c->a, "part-%05zu-%s" SC_STR_FMT "%sc000%s", i, c->id, SC_STR_ARG(f->bucket), f->partition.n || f->bucket.n ? "." : "-",
                                            f->suffix ? f->suffix : suffix);
         SC_TRY_ALLOC(name);
         struct sc_journal_move move = {sc_path_join(c->a, sc_path_base(c->folder), f->name),
@@ -214,6 +220,12 @@ struct sc_error *sc_commit_apply(struct sc_commit *c) {
         c->journaled = kept != NULL;
         sc_error_free(kept);
         return e;
+    }
+    if (e && c->journaled && c->rolls_back) { /* unless another writer may be completing it */
+        struct sc_error *kept = sc_lock_check(c->storage, c->directory);
+        kept = kept ? kept : c->storage->remove(c->storage->self, c->evidence[0]);
+        c->journaled = kept != NULL;
+        sc_error_free(kept);
     }
     if (e && c->journaled)
         return sc_error_because(SC_ERR(INCOMPLETE_COMMIT, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(c->path))},

@@ -24,6 +24,7 @@ struct sc_commit_file {
     struct sc_str location;  /* of its partition, relative to the table or absolute; empty: `partition` is */
     const char *suffix;      /* of its name; NULL: the commit's */
     struct sc_str path, upload; /* on an object store: where it was uploaded to, and the token that completes that */
+    const char *final_name;  /* NULL: Spark SQL's, with its number and the commit's ID */
 };
 
 struct sc_commit {
@@ -39,6 +40,7 @@ struct sc_commit {
     SC_VEC(struct sc_str) removals;    /* whole paths */
     SC_VEC(struct sc_str) directories; /* of partitions that exist afterwards even without files; as `location` */
     bool omits_success;
+    bool rolls_back; /* if a step fails, even after the commit point; only without removals */
     /* After sc_commit_plan: once the write has committed, at least one of these paths exists. */
     struct sc_str evidence[2];
     /* Private. */

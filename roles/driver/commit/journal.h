@@ -29,6 +29,7 @@ struct sc_journal {
     /* Not stored. */
     struct sc_str id; /* of the commit, as in the name of its staging directory */
     bool omits_success;
+    bool omits_stamp; /* marks.h */
 };
 
 struct sc_error *sc_journal_write(const struct sc_storage *s, struct sc_str path, const struct sc_journal *j);

@@ -33,7 +33,7 @@ static struct sc_error *replace_stamp(struct sc_arena *a, const struct sc_storag
 
 struct sc_error *sc_marks_write(struct sc_arena *a, const struct sc_storage *s, struct sc_str table,
                                 const struct sc_journal *j) {
-    if (j->has_uploads || (j->omits_success && sc_storage_is_remote(s, table)))
+    if (!j->omits_stamp && (j->has_uploads || (j->omits_success && sc_storage_is_remote(s, table))))
         SC_TRY(replace_stamp(a, s, table, j));
     return j->omits_success ? NULL : write_empty(s, sc_path_join(a, table, SC_STR(SC_SUCCESS_FILE)));
 }

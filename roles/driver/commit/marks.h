@@ -3,7 +3,7 @@
  * _SUCCESS is for other programs, several of which take it for data unless it is empty. Readers of a remote directory
  * hold no lock, and need to see that a commit has overlapped their listing. An empty object keeps its ETag and may keep
  * its time, so on an object store, and wherever _SUCCESS is switched off, a stamp named after the commit replaces the
- * previous one. */
+ * previous one. The first commit to a directory may omit it, since _SUCCESS is new there. */
 #ifndef SC_DRIVER_MARKS_H
 #define SC_DRIVER_MARKS_H
 
