@@ -120,7 +120,7 @@ static _Noreturn void become_child(const struct child_start *s, pid_t parent) {
         give_up(s);
     if (s->run)
         _exit(s->run(s->arg));
-    if (strchr(p->arguments[0], '/')) /* execvpe would give a damaged binary to the shell */
+    if (strchr(p->arguments[0], '/')) /* execvpe would give a corrupt binary to the shell */
         execve(p->arguments[0], arguments_of(p), environment_of(p));
     else
         execvpe(p->arguments[0], arguments_of(p), environment_of(p));

@@ -28,12 +28,15 @@ def repeated_tags(sources):
     for path, text in sources.items():
         for tag in re.findall(r"\b(?:struct|union|enum) sc_(\w+) \{", text):
             homes[tag].append(path)
-    return {f"sc_{tag}": paths for tag, paths in homes.items() if tag not in HANDLES and len(paths) > 1 + (tag in OLDER)}
+    return {
+        f"sc_{tag}": paths for tag, paths in homes.items() if tag not in HANDLES and len(paths) > 1 + (tag in OLDER)
+    }
 
 
 def tested_names(sources):
     rows = "".join((ROOT / "roles/common" / f).read_text() for f in ("formats/formats.def", "plan/providers.def"))
-    names = "|".join(name.replace("_", "-") for name in re.findall(r'^SC_\w+\("?([\w-]+)', rows, re.M))
+    listed = set(re.findall(r'^SC_\w+\("?([\w-]+)', rows, re.M)) - {"range"}  # a node of plans, as datasets are
+    names = "|".join(name.replace("_", "-") for name in listed)
     test = rf'(?:eqc?|cmp)\([^,;]*(?:format|provider|f->name)[^,;]*,\s*(?:SC_STR\()?(?:"(?:{names})"|SC_(?:{names})_FORMAT)'
     outside = (path for path in sources if not path.startswith(KNOW_FORMATS))
     return [f"{path}: {found}" for path in outside for found in re.findall(test, sources[path], re.I)]

@@ -1,6 +1,7 @@
 /* Native functions: the steps of machine learning and graph algorithms that run on executors.
  *
- * The driver binds a function to a model, which is any bytes, and puts it into a plan (roles/driver/planner/native/job.h) as
+ * The driver binds a function to a model, which is any bytes, and puts it into a plan
+ * (roles/driver/planner/native/job.h) as
  *
  *   a scalar   an expression: one value for each row;
  *   a map      an operator: any number of rows for each partition;

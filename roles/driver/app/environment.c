@@ -3,9 +3,9 @@
 #include <unistd.h>
 
 #include "private.h"
+#include "redaction.h"
 #include "roles/common/conf/redact.h"
 #include "roles/common/value/string/regex.h"
-#include "redaction.h"
 
 #define VALUE_BYTES_MAX ((size_t)16 << 10)
 

@@ -1,6 +1,6 @@
 /* Whose a job is, for the listener bus and for FAIR scheduling. One thread: that of the statement. */
-#ifndef SC_SESSION_OWNER_H
-#define SC_SESSION_OWNER_H
+#ifndef SC_APP_OWNER_H
+#define SC_APP_OWNER_H
 
 #include "base/clock.h"
 #include "base/error.h"

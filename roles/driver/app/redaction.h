@@ -1,6 +1,6 @@
 /* Settings as SET, the web UI and the event log show them. One thread at a time. */
-#ifndef SC_SESSION_REDACTION_H
-#define SC_SESSION_REDACTION_H
+#ifndef SC_APP_REDACTION_H
+#define SC_APP_REDACTION_H
 
 #include "roles/common/conf/conf.h"
 

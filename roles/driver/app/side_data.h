@@ -1,7 +1,7 @@
 /* Side data: what Python jobs exchange with executors apart from plans and rows. Any thread but the application's loop,
  * between its start and its stop. With `app` NULL nothing is shared or collected. */
-#ifndef SC_DRIVER_APP_SIDE_H
-#define SC_DRIVER_APP_SIDE_H
+#ifndef SC_APP_SIDE_DATA_H
+#define SC_APP_SIDE_DATA_H
 
 #include "base/buf.h"
 #include "base/cancel.h"

@@ -1,10 +1,10 @@
 #include <time.h>
 
 #include "private.h"
+#include "ranges.h"
 #include "reuse.h"
 #include "roles/driver/compiler/optimizer/stats.h"
 #include "roles/driver/compiler/pinning/pinning.h"
-#include "ranges.h"
 #include "roles/driver/tables/provider.h"
 #include "snapshot.h"
 

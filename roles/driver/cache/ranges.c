@@ -2,10 +2,10 @@
  * tasks, and is the whole input if that is small. */
 #include "ranges.h"
 
-#include "roles/driver/session/run.h"
 #include "roles/common/functions/misc/partition.h"
 #include "roles/driver/compiler/optimizer/stats.h"
 #include "roles/driver/compiler/shuffle.h"
+#include "roles/driver/session/run.h"
 
 #define OVERSAMPLING 3 /* as in Spark */
 #define SAMPLE_ROWS_MAX 1000000

@@ -2,8 +2,8 @@
  *
  * A job of its own samples the keys, and the bounds become constants of the plan. So every attempt of every task
  * agrees on them, and the rows are exchanged like those of any other partition id. */
-#ifndef SC_SESSION_RANGES_H
-#define SC_SESSION_RANGES_H
+#ifndef SC_CACHE_RANGES_H
+#define SC_CACHE_RANGES_H
 
 #include "dataset.h"
 

@@ -1,8 +1,8 @@
 /* Function calls. Most have their SQL name and arguments. Operators are spelled as the parser would spell them, and
  * the internal functions of pyspark.pandas are made of others. */
+#include "native/summarizer.h"
 #include "native/vectors.h"
 #include "step.h"
-#include "native/summarizer.h"
 
 static const struct {
     const char *client, *sql;

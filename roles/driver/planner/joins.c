@@ -1,6 +1,6 @@
 /* Operations on two DataFrames: joins and set operations. */
-#include "roles/driver/cache/fingerprint.h"
 #include "roles/common/conf/flag.h"
+#include "roles/driver/cache/fingerprint.h"
 #include "step.h"
 
 #define JOIN_TYPE(name) CONNECT__JOIN__JOIN_TYPE__JOIN_TYPE_##name

@@ -2,8 +2,8 @@
  *
  * What sc_plan_analyze returns normally borrows from the planner. After sc_plan_own_trees it holds all that it needs:
  * the memory of the planner's trees, and the DataFrames that it reads. Threading is the planner's. */
-#ifndef SC_CONNECT_KEEP_H
-#define SC_CONNECT_KEEP_H
+#ifndef SC_PLANNER_KEEP_H
+#define SC_PLANNER_KEEP_H
 
 #include "step.h"
 

@@ -1,6 +1,6 @@
 /* One relation after another: finding it in the caches, calling its handler, analyzing the tree. */
-#include "roles/common/expr/eval/program.h"
 #include "keep.h"
+#include "roles/common/expr/eval/program.h"
 
 #define COLLECTED_BYTES_MAX ((size_t)1 << 30)
 

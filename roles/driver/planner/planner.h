@@ -6,8 +6,8 @@
  *
  * A planner serves one request, on the thread that has the session. Requests are borrowed: a handler copies what its
  * tree needs into p->a. */
-#ifndef SC_CONNECT_PLANNER_H
-#define SC_CONNECT_PLANNER_H
+#ifndef SC_PLANNER_PLANNER_H
+#define SC_PLANNER_PLANNER_H
 
 #include "base/map.h"
 #include "base/vec.h"

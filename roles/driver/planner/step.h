@@ -1,6 +1,6 @@
 /* Private to the planner: the relation that is being built, and what its files share. */
-#ifndef SC_CONNECT_STEP_H
-#define SC_CONNECT_STEP_H
+#ifndef SC_PLANNER_STEP_H
+#define SC_PLANNER_STEP_H
 
 #include "tree.h"
 

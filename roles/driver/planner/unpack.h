@@ -1,6 +1,6 @@
 /* Unpacking of Protocol Buffers, also for the planners of extensions, whose messages have plans as bytes. */
-#ifndef SC_CONNECT_UNPACK_H
-#define SC_CONNECT_UNPACK_H
+#ifndef SC_PLANNER_UNPACK_H
+#define SC_PLANNER_UNPACK_H
 
 #include <protobuf-c/protobuf-c.h>
 

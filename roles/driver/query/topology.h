@@ -1,6 +1,6 @@
 /* Which executors a query is planned for. */
-#ifndef SC_SESSION_TOPOLOGY_H
-#define SC_SESSION_TOPOLOGY_H
+#ifndef SC_QUERY_TOPOLOGY_H
+#define SC_QUERY_TOPOLOGY_H
 
 #include "roles/common/conf/conf.h"
 #include "roles/driver/compiler/logical.h"

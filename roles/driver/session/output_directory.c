@@ -1,8 +1,8 @@
 /* Making sure that nothing is at a path. */
-#include "run.h"
-#include "roles/common/conf/storage.h"
-#include "statement.h"
 #include "output_directory.h"
+#include "roles/common/conf/storage.h"
+#include "run.h"
+#include "statement.h"
 
 struct request {
     struct sc_str path;

@@ -1,6 +1,6 @@
 /* For those who save a directory of several parts. Follows session.h. */
-#ifndef SC_SESSION_VACATE_H
-#define SC_SESSION_VACATE_H
+#ifndef SC_SESSION_OUTPUT_DIRECTORY_H
+#define SC_SESSION_OUTPUT_DIRECTORY_H
 
 #include "session.h"
 

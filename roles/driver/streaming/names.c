@@ -1,8 +1,8 @@
 /* Named sources (DataStreamReader.name). The offset log knows sources by their position, so named ones are put in the
  * order of their names, wherever the plan has them. CHECKPOINT/_sparkc_sources has the line "v1" and then those names.
  */
-#include "roles/driver/tables/log.h"
 #include "private.h"
+#include "roles/driver/tables/log.h"
 
 #define FILE_NAME "_sparkc_sources"
 #define VERSION 1

@@ -2,10 +2,10 @@
  * rows, so neither a source nor a stateful operator runs twice. */
 #include "base/json_writer.h"
 #include "private.h"
-#include "roles/driver/query/query.h"
-#include "roles/driver/session/statement.h"
 #include "roles/common/serde/json/write.h"
 #include "roles/driver/cache/action.h"
+#include "roles/driver/query/query.h"
+#include "roles/driver/session/statement.h"
 
 #define REASON_BYTES_MAX 1024
 

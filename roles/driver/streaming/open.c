@@ -1,7 +1,5 @@
 /* What a query opens before its first batch: the sink, the checkpoint, the state and the sources. */
 #include "base/uuid.h"
-#include "roles/driver/tables/log.h"
-#include "roles/driver/tables/options.h"
 #include "private.h"
 #include "roles/common/conf/flag.h"
 #include "roles/common/conf/storage.h"
@@ -9,6 +7,8 @@
 #include "roles/driver/session/sharing.h"
 #include "roles/driver/session/statement.h"
 #include "roles/driver/tables/files/stream/overlap.h"
+#include "roles/driver/tables/log.h"
+#include "roles/driver/tables/options.h"
 
 #define REPORTS_MAX 100000
 #define WATERMARK_POLICY "spark.sql.streaming.multipleWatermarkPolicy"

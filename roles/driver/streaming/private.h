@@ -12,7 +12,6 @@
 #include "roles/driver/tables/source.h"
 #include "stateful/stateful.h"
 
-
 struct sc_source_state {
     struct sc_source_context context;
     struct sc_stream_source *source;

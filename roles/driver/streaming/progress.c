@@ -1,8 +1,8 @@
 /* What a query tells of itself: its status, and Spark's JSON of its progress and events. */
 #include "base/json.h"
 #include "base/json_writer.h"
-#include "roles/driver/tables/options.h"
 #include "private.h"
+#include "roles/driver/tables/options.h"
 #include "timestamp.h"
 
 void sc_stream_set_status(struct sc_stream_query *q, const char *message, bool is_trigger_active) {

@@ -2,8 +2,8 @@
 #include <time.h>
 
 #include "private.h"
-#include "roles/driver/session/statement.h"
 #include "roles/driver/app/side_data.h"
+#include "roles/driver/session/statement.h"
 
 #define STACK_BYTES ((size_t)64 << 20) /* the compiler recurses over plans */
 #define CANCEL_POLL_MS 20              /* cancel tokens wake nobody */

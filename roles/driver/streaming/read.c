@@ -1,9 +1,9 @@
 /* DataStreamReader: a DataFrame whose leaf is a streaming source. */
-#include "roles/driver/tables/files/stream/sink_log.h"
 #include "private.h"
+#include "roles/driver/compiler/subplan.h"
 #include "roles/driver/session/statement.h"
 #include "roles/driver/tables/files/remote.h"
-#include "roles/driver/compiler/subplan.h"
+#include "roles/driver/tables/files/stream/sink_log.h"
 #include "roles/driver/tables/provider.h"
 
 #define ASSUMED_ROWS 1000u /* only so that no rule takes the leaf for empty */

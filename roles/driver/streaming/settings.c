@@ -1,6 +1,6 @@
 /* What a query takes from its session's settings. */
-#include "roles/driver/tables/options.h"
 #include "private.h"
+#include "roles/driver/tables/options.h"
 
 struct sc_error *sc_stream_duration_setting(const struct sc_conf *conf, const char *key, sc_ms *ret) {
     const char *text = sc_conf_get(conf, key);

@@ -1,9 +1,9 @@
 /* Batches whose rows need no reader: a plan computes them, or the driver has them. */
-#ifndef SC_STREAMING_GENERATED_H
-#define SC_STREAMING_GENERATED_H
+#ifndef SC_TABLES_GENERATED_H
+#define SC_TABLES_GENERATED_H
 
-#include "source.h"
 #include "provider.h"
+#include "source.h"
 
 struct sc_generator { /* the first member of what a batch needs, in the trigger's arena */
     /* A plan with the output of `relation`, a RELATION node that may lack some of the source's columns. */

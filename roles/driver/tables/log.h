@@ -2,8 +2,8 @@
  *
  * No storage here can create a file only if it is absent, so a writer holds the directory's lock (sc_log_lock) and
  * looks before it writes. One thread at a time. */
-#ifndef SC_STREAMING_LOG_H
-#define SC_STREAMING_LOG_H
+#ifndef SC_TABLES_LOG_H
+#define SC_TABLES_LOG_H
 
 #include <jansson.h>
 

@@ -1,6 +1,6 @@
 /* Options of streaming sources and sinks. Keys ignore case, and the last of equal ones counts. */
-#ifndef SC_STREAMING_OPTIONS_H
-#define SC_STREAMING_OPTIONS_H
+#ifndef SC_TABLES_OPTIONS_H
+#define SC_TABLES_OPTIONS_H
 
 #include "base/error.h"
 #include "base/warn.h"

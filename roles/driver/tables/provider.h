@@ -96,7 +96,8 @@ struct sc_provider {
     /* ---- reading ---- */
     /* The schema and the statistics, as of now. The relation lasts as long as the statement's arena and hold. */
     struct sc_error *(*open)(struct sc_run *x, const struct sc_table *t, const struct sc_relation **ret);
-    /* The splits of one scan of a relation that `open` has returned, perhaps to an earlier statement. */
+    /* The splits of one scan of a relation that names this provider, and that an earlier statement may have opened.
+     * NULL if `open` returns only the relations of another. */
     struct sc_error *(*scan)(struct sc_run *x, const struct sc_scan_request *request, struct sc_scan_reply *reply);
 
     /* ---- writing, for a provider that reads ---- */

@@ -1,6 +1,6 @@
 /* Streaming sinks. After a crash the last batch may come again, with the same ID and the same input. */
-#ifndef SC_STREAMING_SINK_H
-#define SC_STREAMING_SINK_H
+#ifndef SC_TABLES_SINK_H
+#define SC_TABLES_SINK_H
 
 #include "roles/driver/session/dataframe.h"
 #include "source.h"

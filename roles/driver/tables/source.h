@@ -3,8 +3,8 @@
  *
  * `x` is a statement of the query's own session that lasts for one trigger: results go to x->a, and x->r->cancel ends
  * every wait. All methods but `describe` run on the query's thread. */
-#ifndef SC_STREAMING_SOURCE_H
-#define SC_STREAMING_SOURCE_H
+#ifndef SC_TABLES_SOURCE_H
+#define SC_TABLES_SOURCE_H
 
 #include "provider.h"
 

@@ -6,13 +6,13 @@
 #include <unistd.h>
 
 #include "api/access.h"
+#include "api/sleep.h"
+#include "api/watch.h"
 #include "cleanup.h"
 #include "net/daemon/child.h"
 #include "net/loop/loop.h"
 #include "net/loop/socket.h"
-#include "api/sleep.h"
 #include "state.h"
-#include "api/watch.h"
 
 #define SEND_TIMEOUT_MS 30000
 #define PARENT_POLL_MS 1000

@@ -2,8 +2,8 @@
 #ifndef SC_MESOS_CLIENT_H
 #define SC_MESOS_CLIENT_H
 
-#include "net/loop/socket.h"
 #include "net/http/client/transport.h"
+#include "net/loop/socket.h"
 #include "settings.h"
 
 struct sc_mesos_client {

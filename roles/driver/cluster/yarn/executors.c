@@ -8,8 +8,8 @@
 #include "container.h"
 #include "diagnostics.h"
 #include "link.h"
-#include "net/loop/socket.h"
 #include "net/http/client/text.h"
+#include "net/loop/socket.h"
 #include "settings.h"
 #include "submission.h"
 

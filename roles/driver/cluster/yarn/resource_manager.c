@@ -1,8 +1,8 @@
 #include "resource_manager.h"
 
 #include "diagnostics.h"
-#include "net/loop/loop.h"
 #include "net/http/client/text.h"
+#include "net/loop/loop.h"
 
 #define POLL_MS 20
 #define CONTAINER_NUMBER_BITS 40

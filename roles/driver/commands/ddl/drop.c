@@ -1,6 +1,6 @@
 /* DROP of schemas, tables and views. Only the files of managed tables are removed. */
-#include "roles/common/storage/path.h"
 #include "roles/common/conf/flag.h"
+#include "roles/common/storage/path.h"
 #include "roles/driver/commands/shared.h"
 
 static struct sc_error *add_table(struct sc_run *x, const struct sc_table *t, struct sc_change *change) {

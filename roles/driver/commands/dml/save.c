@@ -6,11 +6,11 @@
 #include "roles/common/storage/path.h"
 #include "roles/driver/cache/cache.h"
 #include "roles/driver/cache/file_index.h"
-#include "roles/driver/compiler/parser/clauses.h"
 #include "roles/driver/commands/io.h"
+#include "roles/driver/commands/shared.h"
+#include "roles/driver/compiler/parser/clauses.h"
 #include "roles/driver/tables/files/relations.h"
 #include "roles/driver/tables/provider.h"
-#include "roles/driver/commands/shared.h"
 
 /* ---- what the DataFrame read ---- */
 

@@ -1,7 +1,7 @@
 /* Schemas, tables, columns and functions as spark.catalog describes them. */
+#include "roles/driver/commands/io.h"
 #include "roles/driver/commands/shared.h"
 #include "roles/driver/compiler/python.h"
-#include "roles/driver/commands/io.h"
 
 #define NONE ((struct sc_str){0})
 

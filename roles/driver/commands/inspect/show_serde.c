@@ -1,8 +1,8 @@
 /* SHOW CREATE TABLE for Hive tables, in Hive's syntax. */
-#include "roles/common/conf/redact.h"
 #include "roles/common/column/collation.h"
-#include "roles/driver/tables/files/serde.h"
+#include "roles/common/conf/redact.h"
 #include "roles/driver/commands/shared.h"
+#include "roles/driver/tables/files/serde.h"
 
 static void put(struct sc_buf *b, const char *text) {
     sc_put_bytes(b, text, strlen(text));

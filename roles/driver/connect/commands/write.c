@@ -1,6 +1,6 @@
 /* DataFrameWriter and DataFrameWriterV2. */
-#include "roles/driver/cache/action.h"
 #include "commands.h"
+#include "roles/driver/cache/action.h"
 #include "roles/driver/compiler/parser/clauses.h"
 #include "roles/driver/planner/sources/sources.h"
 

@@ -3,8 +3,8 @@
  *
  * Everything takes the planner of the request, and follows planner/tree.h: a constructor that fails returns
  * NULL and notes its error, which the next function that returns an error reports. */
-#ifndef SC_DRIVER_NATIVE_JOB_H
-#define SC_DRIVER_NATIVE_JOB_H
+#ifndef SC_PLANNER_NATIVE_JOB_H
+#define SC_PLANNER_NATIVE_JOB_H
 
 #include "roles/common/native/native.h"
 #include "roles/driver/planner/step.h"

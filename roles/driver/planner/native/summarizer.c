@@ -1,8 +1,8 @@
 /* aggregate_metrics(array(names...), vector, weight), which is the Summarizer of pyspark.ml. */
 #include "summarizer.h"
 
-#include "roles/common/ml/metrics/natives.h"
 #include "job.h"
+#include "roles/common/ml/metrics/natives.h"
 
 #define METRICS_MAX 100u
 

@@ -1,6 +1,6 @@
 /* Private to the planner. */
-#ifndef SC_CONNECT_SUMMARIZER_H
-#define SC_CONNECT_SUMMARIZER_H
+#ifndef SC_PLANNER_NATIVE_SUMMARIZER_H
+#define SC_PLANNER_NATIVE_SUMMARIZER_H
 
 #include "roles/driver/planner/tree.h"
 

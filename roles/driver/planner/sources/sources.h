@@ -1,6 +1,6 @@
 /* What readers, writers and catalog operations share. Results are in p->a. */
-#ifndef SC_CONNECT_SOURCES_H
-#define SC_CONNECT_SOURCES_H
+#ifndef SC_PLANNER_SOURCES_SOURCES_H
+#define SC_PLANNER_SOURCES_SOURCES_H
 
 #include "roles/driver/commands/io.h"
 #include "roles/driver/planner/tree.h"

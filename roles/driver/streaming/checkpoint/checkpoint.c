@@ -3,8 +3,8 @@
 #include "base/json_writer.h"
 #include "base/uuid.h"
 #include "base/vec.h"
-#include "roles/driver/tables/log.h"
 #include "roles/common/storage/path.h"
+#include "roles/driver/tables/log.h"
 
 #define METADATA "metadata"
 #define NO_OFFSET "-"

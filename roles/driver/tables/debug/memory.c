@@ -5,8 +5,8 @@
 #include "roles/driver/cache/dataset.h"
 #include "roles/driver/query/query.h"
 #include "roles/driver/tables/options.h"
-#include "roles/driver/tables/sink.h"
 #include "roles/driver/tables/provider.h"
+#include "roles/driver/tables/sink.h"
 
 #define ASSUMED_ROWS 1000u
 

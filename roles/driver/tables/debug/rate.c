@@ -4,8 +4,8 @@
  * {"offset":NEXT_VALUE,"timestamp":MS_OF_THE_NEXT_BATCH}. */
 #include <jansson.h>
 
-#include "roles/driver/tables/generated.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
+#include "roles/driver/tables/generated.h"
 #include "roles/driver/tables/log.h"
 #include "roles/driver/tables/options.h"
 

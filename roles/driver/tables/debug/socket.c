@@ -8,8 +8,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "roles/driver/tables/generated.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
+#include "roles/driver/tables/generated.h"
 #include "roles/driver/tables/options.h"
 
 #define BATCH_BYTES_MAX ((size_t)1 << 20)

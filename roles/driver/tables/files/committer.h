@@ -1,6 +1,6 @@
 /* What the settings of Hadoop's output committers say about a write. Private to the directory. */
-#ifndef SC_SESSION_COMMITTER_H
-#define SC_SESSION_COMMITTER_H
+#ifndef SC_TABLES_FILES_COMMITTER_H
+#define SC_TABLES_FILES_COMMITTER_H
 
 #include "write.h"
 

@@ -8,8 +8,8 @@
 #include "remote.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/path.h"
-#include "stream/sink_log.h"
 #include "roles/driver/catalog/transaction.h"
+#include "stream/sink_log.h"
 
 #define FEW_FILES 64u      /* all their footers come in the time of two requests, and give exact statistics */
 #define FEW_PARTITIONS 16u /* likewise */

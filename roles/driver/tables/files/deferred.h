@@ -2,8 +2,8 @@
  *
  * Opening one finds its partition columns and as many levels of directories as their types depend on, and takes the
  * schema and a size estimate from one partition. Its relation has no files, and so proves nothing to the optimizer. */
-#ifndef SC_CATALOG_DEFERRED_H
-#define SC_CATALOG_DEFERRED_H
+#ifndef SC_TABLES_FILES_DEFERRED_H
+#define SC_TABLES_FILES_DEFERRED_H
 
 #include "roles/driver/catalog/catalog.h"
 

@@ -1,9 +1,9 @@
 /* Partition pruning before any file is listed: the filters of a scan, on the values in a directory's name. */
+#include "deferred.h"
 #include "files.h"
 #include "roles/common/formats/scan/folders.h"
 #include "roles/common/formats/scan/prune.h"
 #include "roles/common/value/datetime/zone.h"
-#include "deferred.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
 #include "roles/driver/session/run.h"
 

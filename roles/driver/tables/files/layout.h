@@ -1,6 +1,6 @@
 /* Private to the directory: the partition directories of a remote table, listed level by level. In the arena given. */
-#ifndef SC_CATALOG_LAYOUT_H
-#define SC_CATALOG_LAYOUT_H
+#ifndef SC_TABLES_FILES_LAYOUT_H
+#define SC_TABLES_FILES_LAYOUT_H
 
 #include "base/remote.h"
 #include "base/vec.h"

@@ -1,6 +1,6 @@
 /* mergeSchema: one schema that holds the columns and nested fields of several files. */
-#ifndef SC_CATALOG_MERGE_H
-#define SC_CATALOG_MERGE_H
+#ifndef SC_TABLES_FILES_MERGE_H
+#define SC_TABLES_FILES_MERGE_H
 
 #include "roles/common/column/type.h"
 

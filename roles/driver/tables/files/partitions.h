@@ -1,6 +1,6 @@
 /* The partitions and files of a table. Results are in the arena given; nothing here takes a lock. */
-#ifndef SC_CATALOG_PARTITIONS_H
-#define SC_CATALOG_PARTITIONS_H
+#ifndef SC_TABLES_FILES_PARTITIONS_H
+#define SC_TABLES_FILES_PARTITIONS_H
 
 #include "base/remote.h"
 #include "roles/driver/catalog/catalog.h"

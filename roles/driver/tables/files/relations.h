@@ -1,6 +1,6 @@
 /* What the files of a table hold, cached until they change. */
-#ifndef SC_CATALOG_RELATIONS_H
-#define SC_CATALOG_RELATIONS_H
+#ifndef SC_TABLES_FILES_RELATIONS_H
+#define SC_TABLES_FILES_RELATIONS_H
 
 #include "base/remote.h"
 #include "folders.h"

@@ -1,9 +1,9 @@
 /* Listing a table's paths on remote storage, where readers hold no lock. */
-#ifndef SC_CATALOG_REMOTE_H
-#define SC_CATALOG_REMOTE_H
+#ifndef SC_TABLES_FILES_REMOTE_H
+#define SC_TABLES_FILES_REMOTE_H
 
-#include "roles/driver/catalog/catalog.h"
 #include "roles/common/storage/walk.h"
+#include "roles/driver/catalog/catalog.h"
 #include "roles/driver/commit/lock.h"
 
 /* A scope for one table: its storage has the table's fs.* options, and its remote paths are probed. In `a`. */

@@ -1,9 +1,9 @@
 /* What a Hive table's properties mean for its files. Any thread. */
-#ifndef SC_CATALOG_SERDE_H
-#define SC_CATALOG_SERDE_H
+#ifndef SC_TABLES_FILES_SERDE_H
+#define SC_TABLES_FILES_SERDE_H
 
-#include "roles/driver/catalog/catalog.h"
 #include "roles/common/formats/names.h"
+#include "roles/driver/catalog/catalog.h"
 
 /* NULL unless t is a Hive table in a format that has a SerDe. */
 const struct sc_serde *sc_table_serde(const struct sc_table *t);

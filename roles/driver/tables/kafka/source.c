@@ -3,8 +3,8 @@
  * is read from 0. So a subscribed partition stays in the offsets even while Kafka does not list it. */
 #include "roles/driver/tables/source.h"
 
-#include "roles/driver/tables/log.h"
 #include "kafka.h"
+#include "roles/driver/tables/log.h"
 
 #define INITIAL "0"
 #define IDLE_RETRY_MS_MAX 100

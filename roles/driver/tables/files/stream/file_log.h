@@ -2,12 +2,12 @@
  *
  * Each batch has a file with one line for each data file. Every so many batches, N.compact has those of all batches so
  * far, and older files of the log may go. One thread at a time. */
-#ifndef SC_STREAMING_FILE_LOG_H
-#define SC_STREAMING_FILE_LOG_H
+#ifndef SC_TABLES_FILES_STREAM_FILE_LOG_H
+#define SC_TABLES_FILES_STREAM_FILE_LOG_H
 
 #include "base/vec.h"
-#include "roles/driver/tables/log.h"
 #include "roles/common/conf/conf.h"
+#include "roles/driver/tables/log.h"
 
 #define SC_SINK_LOG_NAME "_spark_metadata"
 

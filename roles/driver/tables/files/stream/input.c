@@ -1,16 +1,16 @@
 /* The options and the schema of a stream of files, which a path or a table names. */
-#include "roles/driver/tables/columns.h"
-#include "roles/driver/tables/files/files.h"
-#include "roles/driver/tables/files/relations.h"
-#include "source.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/formats/names.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/glob.h"
 #include "roles/common/storage/path.h"
+#include "roles/driver/tables/columns.h"
+#include "roles/driver/tables/files/files.h"
+#include "roles/driver/tables/files/relations.h"
 #include "roles/driver/tables/files/serde.h"
 #include "roles/driver/tables/options.h"
 #include "roles/driver/tables/provider.h"
+#include "source.h"
 
 #define OWNER "the file source"
 #define DEFAULT_MAX_AGE_MS (INT64_C(7) * 24 * 3600 * 1000)

@@ -1,8 +1,8 @@
 #include "overlap.h"
 
-#include "source.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/path.h"
+#include "source.h"
 
 static bool is_listed(const struct sc_table *t, struct sc_str directory) {
     struct sc_str below;

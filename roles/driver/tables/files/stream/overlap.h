@@ -1,6 +1,6 @@
 /* Keeps a query from reading the files that it writes. */
-#ifndef SC_STREAMING_SOURCES_OVERLAP_H
-#define SC_STREAMING_SOURCES_OVERLAP_H
+#ifndef SC_TABLES_FILES_STREAM_OVERLAP_H
+#define SC_TABLES_FILES_STREAM_OVERLAP_H
 
 #include "roles/driver/tables/source.h"
 

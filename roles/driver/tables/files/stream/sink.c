@@ -1,22 +1,22 @@
 /* The file sink, for a path or a table. A batch's files are moved into the directory, where nobody reads them until the
  * batch's entry in _spark_metadata names them; that entry also tells a restarted query that the batch is there. */
+#include "file_log.h"
 #include "net/store/store.h"
+#include "overlap.h"
 #include "roles/common/formats/names.h"
 #include "roles/common/storage/path.h"
+#include "roles/driver/compiler/analyzer/types/coerce.h"
+#include "roles/driver/compiler/analyzer/types/types.h"
+#include "roles/driver/compiler/optimizer/optimizer.h"
 #include "roles/driver/query/query.h"
 #include "roles/driver/session/dispatcher.h"
 #include "roles/driver/tables/columns.h"
 #include "roles/driver/tables/files/files.h"
 #include "roles/driver/tables/files/relations.h"
 #include "roles/driver/tables/files/write.h"
-#include "roles/driver/compiler/analyzer/types/coerce.h"
-#include "roles/driver/compiler/analyzer/types/types.h"
-#include "roles/driver/compiler/optimizer/optimizer.h"
-#include "file_log.h"
 #include "roles/driver/tables/options.h"
-#include "roles/driver/tables/sink.h"
-#include "overlap.h"
 #include "roles/driver/tables/provider.h"
+#include "roles/driver/tables/sink.h"
 
 #define OWNER "the file sink"
 #define TEXT(s) SC_F(SC_STR_FMT, SC_STR_ARG(s))

@@ -1,10 +1,10 @@
 #include "sink_log.h"
 
-#include "roles/driver/tables/files/remote.h"
+#include "file_log.h"
 #include "roles/common/conf/flag.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/path.h"
-#include "file_log.h"
+#include "roles/driver/tables/files/remote.h"
 
 /* False if the probe ended too early to tell. An object store lists in the order of names. */
 static bool probe_tells(const struct sc_probe *probe, struct sc_str log, bool is_ordered, bool *ret) {

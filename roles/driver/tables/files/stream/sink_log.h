@@ -1,7 +1,7 @@
 /* Directories that a streaming query writes. Their files are those that the log in _spark_metadata names; others are
  * left from batches that did not commit. */
-#ifndef SC_STREAMING_SINK_LOG_H
-#define SC_STREAMING_SINK_LOG_H
+#ifndef SC_TABLES_FILES_STREAM_SINK_LOG_H
+#define SC_TABLES_FILES_STREAM_SINK_LOG_H
 
 #include "base/map.h"
 #include "base/storage.h"

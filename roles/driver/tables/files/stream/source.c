@@ -3,6 +3,7 @@
 #include "source.h"
 
 #include "base/map.h"
+#include "file_log.h"
 #include "roles/common/conf/flag.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/serde/forms.h"
@@ -10,7 +11,6 @@
 #include "roles/driver/tables/files/relations.h"
 #include "roles/driver/tables/files/remote.h"
 #include "sink_log.h"
-#include "file_log.h"
 
 #define EAGER_POLLS 100 /* listings without a new file, before the source slows down */
 #define IDLE_POLL_MS 200

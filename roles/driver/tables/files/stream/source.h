@@ -1,6 +1,6 @@
 /* Private to the file source: what files_input.c finds out, and files.c follows. */
-#ifndef SC_STREAMING_SOURCES_FILES_H
-#define SC_STREAMING_SOURCES_FILES_H
+#ifndef SC_TABLES_FILES_STREAM_SOURCE_H
+#define SC_TABLES_FILES_STREAM_SOURCE_H
 
 #include "roles/driver/tables/source.h"
 
