@@ -33,7 +33,7 @@ def files_select_their_programs(_):
     for path, wanted, unwanted in [
         ("roles/executor/operators/join/new.c", "join/test_join.c test_golden.py test_layout.py", "test_sort.c"),
         ("roles/common/functions/math/new.c", "functions/test_kernels.c sql/test_functions.py", "test_nested.c"),
-        ("roles/driver/streaming/sinks/new.c", "test_streaming_files.py", "test_golden.py"),
+        ("roles/driver/tables/files/stream/new.c", "test_streaming_files.py", "test_golden.py"),
         ("tests/python/test_io.py", "test_io.py", "test_udfs.py"),
         ("tests/python/rdd_cases.py", "test_rdd.py", "test_udfs.py"),
         ("tests/support/deployment.py", "test_deploy.py", "test_udfs.py"),

@@ -68,9 +68,9 @@ struct sc_fact_request; /* compile.h */
 struct sc_provider;     /* tables/provider.h */
 struct sc_table;        /* catalog/catalog.h */
 
-struct sc_deferred;     /* catalog/deferred.h */
+struct sc_deferred;     /* tables/files/deferred.h */
 struct sc_file_index;   /* cache/file_index.h */
-struct sc_stream_input; /* streaming/source.h */
+struct sc_stream_input; /* tables/source.h */
 struct sc_state_op;     /* plan/stateful.h */
 
 /* Of a dataset that was pinned when it was filled: a split for each of its partitions that has rows. */

@@ -144,7 +144,7 @@ static struct sc_repartition ranges(const struct sc_planner *p, uint32_t count, 
     return how;
 }
 
-/* Gathers the rows of a single partition; or sorts and cuts ranges that could not be sampled (session/ranges.h). */
+/* Gathers the rows of a single partition; or sorts and cuts ranges that could not be sampled (cache/ranges.h). */
 static struct sc_error *in_one_task(struct sc_planner *p, const struct sc_logical *n, struct sc_repartition how,
                                     struct sc_frag *f) {
     const struct sc_logical_repartition *r = &n->repartition;

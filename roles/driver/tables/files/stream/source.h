@@ -1,4 +1,4 @@
-/* Private to the file source: what files_input.c finds out, and files.c follows. */
+/* Private to the file source: what input.c finds out, and source.c follows. */
 #ifndef SC_TABLES_FILES_STREAM_SOURCE_H
 #define SC_TABLES_FILES_STREAM_SOURCE_H
 
