@@ -25,7 +25,7 @@ struct server {
     const struct sc_storage *storage;
     struct sc_sink *sink;
     bool is_upload;
-    struct sc_parts *parts;
+    struct sc_part_files *parts;
     struct sc_warnings *warnings;
     struct sc_str *words;
     uint32_t n_words;
@@ -155,7 +155,7 @@ static struct sc_error *begin(struct server *x) {
     SC_TRY(sc_warnings_new(stderr, &x->warnings));
     const struct sc_locker locker = {x->storage ? x->storage : sc_storage_local(), NULL, sc_warnings_sink(x->warnings),
                                      sc_conf_int(&x->conf, SC_K_LOCK_TIMEOUT)};
-    SC_TRY(sc_parts_begin(&x->mem, &locker, x->words[0], &x->parts, &staging));
+    SC_TRY(sc_part_files_begin(&x->mem, &locker, x->words[0], &x->parts, &staging));
     give(x, staging);
     return NULL;
 }
@@ -170,15 +170,15 @@ static struct sc_error *add(struct server *x) {
     if (x->n_words % 2)
         return SC_ERR(PROTOCOL, {"peer", "Python"}, {"reason", "it has sent a name without a token"});
     for (uint32_t i = 0; i < x->n_words; i += 2)
-        SC_TRY(sc_parts_add(x->parts, x->words[i], x->words[i + 1]));
+        SC_TRY(sc_part_files_add(x->parts, x->words[i], x->words[i + 1]));
     return NULL;
 }
 
 /* The value of SC_MARK_SUCCESS_KEY. */
 static struct sc_error *commit(struct server *x) {
     SC_TRY(require_parts(x));
-    struct sc_error *e = sc_parts_commit(x->parts, sc_str_ieqc(sc_str_trim(x->words[0]), "false"));
-    sc_parts_end(x->parts);
+    struct sc_error *e = sc_part_files_commit(x->parts, sc_str_ieqc(sc_str_trim(x->words[0]), "false"));
+    sc_part_files_end(x->parts);
     x->parts = NULL;
     return e;
 }
@@ -260,7 +260,7 @@ int sc_cmd_storage(int argc, char **argv) {
     }
     if (x.sink)
         x.storage->abort(x.storage->self, x.sink);
-    sc_parts_end(x.parts);
+    sc_part_files_end(x.parts);
     sc_warnings_free(x.warnings);
     sc_stores_free(x.stores);
     sc_buf_free(&x.results);

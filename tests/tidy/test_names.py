@@ -37,7 +37,8 @@ def tested_names(sources):
     rows = "".join((ROOT / "roles/common" / f).read_text() for f in ("formats/formats.def", "plan/providers.def"))
     listed = set(re.findall(r'^SC_\w+\("?([\w-]+)', rows, re.M)) - {"range"}  # a node of plans, as datasets are
     names = "|".join(name.replace("_", "-") for name in listed)
-    test = rf'(?:eqc?|cmp)\([^,;]*(?:format|provider|f->name)[^,;]*,\s*(?:SC_STR\()?(?:"(?:{names})"|SC_(?:{names})_FORMAT)'
+    comparison = r"(?:eqc?|cmp)\([^,;]*(?:format|provider|f->name)[^,;]*,\s*"
+    test = rf'{comparison}(?:SC_STR\()?(?:"(?:{names})"|SC_(?:{names})_FORMAT)'
     outside = (path for path in sources if not path.startswith(KNOW_FORMATS))
     return [f"{path}: {found}" for path in outside for found in re.findall(test, sources[path], re.I)]
 

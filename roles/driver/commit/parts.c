@@ -6,7 +6,7 @@
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/storage.h"
 
-struct sc_parts {
+struct sc_part_files {
     struct sc_commit commit;
     struct sc_storage unsynced;
 };
@@ -34,9 +34,9 @@ static struct sc_error *check_empty(struct sc_arena *a, const struct sc_storage 
     return n ? already_exists(path) : NULL;
 }
 
-struct sc_error *sc_parts_begin(struct sc_arena *a, const struct sc_locker *l, struct sc_str path,
-                                struct sc_parts **ret, struct sc_str *ret_staging) {
-    struct sc_parts *p = SC_NEW(a, struct sc_parts);
+struct sc_error *sc_part_files_begin(struct sc_arena *a, const struct sc_locker *l, struct sc_str path,
+                                     struct sc_part_files **ret, struct sc_str *ret_staging) {
+    struct sc_part_files *p = SC_NEW(a, struct sc_part_files);
     struct sc_locker locker = *l;
     SC_TRY_ALLOC(p);
     SC_TRY_ALLOC((path = sc_arena_str(a, path)).p);
@@ -49,7 +49,7 @@ struct sc_error *sc_parts_begin(struct sc_arena *a, const struct sc_locker *l, s
     }
     struct sc_error *e = sc_commit_begin(a, &locker, path, SC_CONTENTS, SC_RECOVER_INSIDE, &p->commit);
     if (e) {
-        sc_parts_end(p);
+        sc_part_files_end(p);
         return e;
     }
     p->commit.rolls_back = true;
@@ -64,7 +64,7 @@ static bool is_staged_name(struct sc_str name) {
            !memchr(name.p, 0, name.n) && !sc_str_eqc(name, SC_STAGING_OWNER) && !sc_str_eqc(name, SC_STAGING_JOURNAL);
 }
 
-struct sc_error *sc_parts_add(struct sc_parts *p, struct sc_str name, struct sc_str upload) {
+struct sc_error *sc_part_files_add(struct sc_part_files *p, struct sc_str name, struct sc_str upload) {
     struct sc_commit *c = &p->commit;
     if (!is_staged_name(name) || c->uploads != (upload.n > 0))
         return SC_ERR(PROTOCOL, {"peer", "a task"}, {"reason", "its result is not a staged file"});
@@ -85,7 +85,7 @@ static struct sc_error *check_first(const struct sc_commit *c) {
     return found.n ? already_exists(c->path) : NULL;
 }
 
-struct sc_error *sc_parts_commit(struct sc_parts *p, bool omits_success) {
+struct sc_error *sc_part_files_commit(struct sc_part_files *p, bool omits_success) {
     struct sc_commit *c = &p->commit;
     c->omits_success = omits_success;
     SC_TRY(sc_commit_lock(c));
@@ -104,7 +104,7 @@ static struct sc_error *remove_directory(const struct sc_commit *c) {
     return marker.n ? s->remote->remove_files(s->self, &marker, 1) : sc_error_no_memory();
 }
 
-void sc_parts_end(struct sc_parts *p) {
+void sc_part_files_end(struct sc_part_files *p) {
     if (!p)
         return;
     sc_commit_end(&p->commit);

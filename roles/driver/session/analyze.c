@@ -61,6 +61,19 @@ struct sc_error *sc_run_analyze_whole(struct sc_run *x, const struct sc_table *t
     return sc_run_analyze(x, s->query, ret);
 }
 
+/* The child that has the attribute `id`, which is the plan's column *i and then the child's; NULL: there is none. */
+static const struct sc_logical *child_with(const struct sc_logical *plan, uint32_t id, uint32_t *i) {
+    if (!plan->n_children || plan->op == SC_L_UNION)
+        return NULL;
+    if (*i < plan->children[0]->n_out && plan->children[0]->out[*i].id == id)
+        return plan->children[0]; /* most columns keep their position */
+    for (uint32_t c = 0; c < plan->n_children; c++)
+        for (*i = 0; *i < plan->children[c]->n_out; ++*i)
+            if (plan->children[c]->out[*i].id == id)
+                return plan->children[c];
+    return NULL;
+}
+
 /* The relation and its column that a plan's column is a copy of; NULL: it is computed. */
 static const struct sc_relation *origin(const struct sc_logical *plan, uint32_t i, uint32_t *ret) {
     for (;;) {
@@ -78,17 +91,9 @@ static const struct sc_relation *origin(const struct sc_logical *plan, uint32_t 
                 return NULL;
             id = plan->exprs.exprs[i]->col;
         }
-        const struct sc_logical *below = NULL,
-                                *first = plan->n_children && plan->op != SC_L_UNION ? plan->children[0] : NULL;
-        if (first && i < first->n_out && first->out[i].id == id)
-            below = first; /* most columns stay in their place */
-        for (uint32_t c = 0; c < plan->n_children && !below && plan->op != SC_L_UNION; c++)
-            for (uint32_t k = 0; k < plan->children[c]->n_out && !below; k++)
-                if (plan->children[c]->out[k].id == id)
-                    below = plan->children[c], i = k;
-        if (!below)
+        plan = child_with(plan, id, &i);
+        if (!plan)
             return NULL;
-        plan = below;
     }
 }
 
