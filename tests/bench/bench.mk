@@ -92,7 +92,7 @@ else ifeq ($(SUITE),graph)
 else ifeq ($(SUITE),python)
 	$(BENCH_VENV)/bin/python tests/bench/bench_python.py $(BIN) $(SCALE) $(RUNS) $(ENGINES) '$(QUERIES)'
 else
-	$(if $(MEMORY),MEMORY=$(MEMORY)) $(BENCH_VENV)/bin/python tests/bench/bench.py --build $(BUILD) --suite $(SUITE) --scale $(SCALE) --runs $(RUNS) --engines $(ENGINES) --queries '$(QUERIES)'
+	$(if $(MEMORY),MEMORY=$(MEMORY),env -u MEMORY) $(BENCH_VENV)/bin/python tests/bench/bench.py --build $(BUILD) --suite $(SUITE) --scale $(SCALE) --runs $(RUNS) --engines $(ENGINES) --queries '$(QUERIES)'
 endif
 bench-small: all $(BENCH_VENV)/ready ## start-up, latency, idle memory, size
 	$(BENCH_VENV)/bin/python tests/bench/bench.py --build $(BUILD) --small

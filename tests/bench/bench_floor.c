@@ -53,21 +53,13 @@ static sc_ms clock_ms(void *self) {
 static sc_us clock_us(void *self) { return clock_ms(self) * 1000; }
 
 static struct sc_error *counted_read(void *self, struct sc_file *f, uint64_t off, void *buf, size_t n, const struct sc_cancel *cancel) {
-    struct counted *c = self;
+    struct counted *c = &storage;
     double begun = now_ns();
-    struct sc_error *e = c->real->read(c->real->self, f, off, buf, n, cancel);
+    struct sc_error *e = c->real->read(self, f, off, buf, n, cancel);
     c->ns += now_ns() - begun;
     c->bytes += (double)n;
     return e;
 }
-static struct sc_error *counted_list(void *self, struct sc_arena *a, struct sc_str path, struct sc_file_info **ret, size_t *ret_n) {
-    return ((struct counted *)self)->real->list(((struct counted *)self)->real->self, a, path, ret, ret_n);
-}
-static struct sc_error *counted_open(void *self, struct sc_str path, const struct sc_cancel *cancel, struct sc_file **ret) {
-    return ((struct counted *)self)->real->open(((struct counted *)self)->real->self, path, cancel, ret);
-}
-static uint64_t counted_size(void *self, const struct sc_file *f) { return ((struct counted *)self)->real->size(((struct counted *)self)->real->self, f); }
-static void counted_close(void *self, struct sc_file *f) { ((struct counted *)self)->real->close(((struct counted *)self)->real->self, f); }
 
 /* Every page of the scan's columns, decompressed. */
 static void load_pages(const struct sc_scan *scan, const struct sc_split *split, const struct sc_reader_env *env) {
@@ -220,9 +212,8 @@ int main(int argc, char **argv) {
         fprintf(stderr, "usage: bench_floor FOLDER QUERY.sql...\n");
         return 2;
     }
-    storage = (struct counted){
-        .base = {.list = counted_list, .open = counted_open, .read = counted_read, .size = counted_size, .close = counted_close, .self = &storage},
-        .real = sc_storage_local()};
+    storage = (struct counted){.base = *sc_storage_local(), .real = sc_storage_local()};
+    storage.base.read = counted_read;
     must(sc_file_cache_new(64, &files));
     must(sc_catalog_new(&catalog));
     must(sc_session_new(&(struct sc_session_env){.catalog = catalog, .runner = &runner, .storage = &storage.base, .files = files, .clock = &clock, .user = SC_STR("bench")}, &s));
