@@ -107,7 +107,7 @@ def sql_with_libraries_loaded_on_first_use():
 def every_library_loads():
     """Only the Python image can call dlopen on request, and its first layer is the small image's."""
     root = unpacked(SMALL)[0]
-    names = re.findall(r'"(.*)"', (BUILD / "gen/sonames.h").read_text())
+    names = re.findall(r'SC_SONAME_\w+ "(.*)"', (BUILD / "gen/sonames.h").read_text())
     program = "import ctypes, sys; [ctypes.CDLL(n) for n in sys.argv[1:]]; print(open('/proc/self/maps').read())"
     before, after = (
         {word for line in container(PYTHON, "-c", program, *n, entrypoint=["python3"]) for word in line.split()[5:]}

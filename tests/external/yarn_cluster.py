@@ -88,7 +88,7 @@ def libraries_of(*programs):
 def hidden_from_nodes():
     """sparkc, pyspark, and all its libraries but those of Java and of the tools that a NodeManager runs."""
     known = subprocess.check_output(["ldconfig", "-p"], text=True)
-    names = re.findall(r'"(.*)"', (servers.BUILD / "gen/sonames.h").read_text())
+    names = re.findall(r'SC_SONAME_\w+ "(.*)"', (servers.BUILD / "gen/sonames.h").read_text())
     lazy = {os.path.realpath(re.search(rf"\s{re.escape(name)} .* => (\S+)", known)[1]) for name in names}
     tools = [f"/usr/bin/{name}" for name in ("bash", "tar", "gzip", "find", "ls", "mkdir", "ln", "cp", "id", "kill")]
     java = Path(os.path.realpath("/usr/bin/java")).parents[1]
