@@ -16,6 +16,9 @@ BUILD = Path(os.environ.get("SC_BUILD", "build")).resolve()
 
 IGNORED = {
     "spark.authenticate": "true",
+    "spark.databricks.delta.retentionDurationCheck.enabled": "false",
+    "spark.delta.logStore.class": "org.example.LogStore",
+    "spark.sql.catalog.spark_catalog": "org.example.Catalog",
     "spark.storage.decommission.fallbackStorage.path": "/fallback/",
     "spark.eventLog.logBlockUpdates.enabled": "TRUE",
     "spark.executor.heartbeatInterval": "3s",
@@ -71,6 +74,7 @@ def options_warn_without_showing_values(directory):
     lines = warnings(directory, *as_options(IGNORED))
     assert keys_of(lines) == sorted(IGNORED), lines
     assert "hunter2" not in "".join(lines)
+    assert all("is not implemented" in line for line in lines), lines
 
 
 def a_properties_file_warns_unless_an_option_restores_the_default(directory):

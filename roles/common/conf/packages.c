@@ -33,3 +33,29 @@ bool sc_conf_has_package(const struct sc_conf *c, const char *artifact) {
         if (is_artifact(behind(next(&jars), '/'), name)) return true;
     return false;
 }
+
+static bool is_delta_artifact(struct sc_str s) {
+    return is_artifact(s, SC_STR("delta-spark")) || is_artifact(s, SC_STR("delta-core")) || is_artifact(s, SC_STR("delta-storage"));
+}
+
+static bool is_delta_item(struct sc_str key, struct sc_str item) {
+    const struct sc_str group = SC_STR("io.delta:");
+    if (sc_str_eqc(key, "spark.sql.extensions"))
+        return sc_str_eqc(item, "io.delta.sql.DeltaSparkSessionExtension");
+    if (sc_str_eqc(key, "spark.sql.catalog.spark_catalog"))
+        return sc_str_eqc(item, "org.apache.spark.sql.delta.catalog.DeltaCatalog");
+    if (sc_str_eqc(key, "spark.jars.packages"))
+        return sc_str_starts(item, group) && is_delta_artifact(sc_str_sub(item, group.n, item.n));
+    return sc_str_eqc(key, "spark.jars") && is_delta_artifact(behind(item, '/'));
+}
+
+bool sc_conf_only_enables_delta(struct sc_str key, struct sc_str value) {
+    bool has_items = false;
+    while (value.n) {
+        struct sc_str item = next(&value);
+        if (item.n && !is_delta_item(key, item))
+            return false;
+        has_items |= item.n > 0;
+    }
+    return has_items;
+}

@@ -4,6 +4,7 @@
 #include "roles/common/column/collation.h"
 #include "roles/common/conf/flag.h"
 #include "roles/common/conf/ignored.h"
+#include "roles/common/conf/packages.h"
 #include "roles/common/conf/redact.h"
 #include "roles/common/value/datetime/zone.h"
 #include "roles/common/value/string/regex.h"
@@ -171,7 +172,10 @@ static struct sc_error *put(struct sc_run *x, struct sc_str name, struct sc_str 
     struct sc_str key = own_key(name);
     bool zone = sc_str_eqc(key, "spark.sql.session.timeZone");
     if (is_variable(x, name)) return SC_ERR(SET_OF_VARIABLE, {"variableName", SC_F(SC_STR_FMT, SC_STR_ARG(name))});
-    SC_TRY(check_changeable(key, rejects_core_keys(x)));
+    if (!sc_conf_only_enables_delta(key, value)) /* a client's builder sends these to a session that is already running */
+        SC_TRY(check_changeable(key, rejects_core_keys(x)));
+    else if (sc_str_starts(key, SC_STR("spark.jars"))) /* storing it would hide the application's packages */
+        return row(x, name, value);
     SC_TRY(check_word(key, value));
     if (sc_str_eqc(key, "spark.sql.defaultPath")) SC_TRY(sc_run_check_path(x, value));
     if (zone && !value.n) { /* SET TIME ZONE LOCAL */
