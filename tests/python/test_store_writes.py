@@ -39,6 +39,15 @@ def test_partition_values_that_end_with_a_dot(tmp_path, make):
     """)
 
 
+@every_store
+def test_an_overwrite_replaces_a_partition_outside_the_table(tmp_path, make):
+    assert make(tmp_path).sql("""
+    CREATE TABLE t (v INT, p INT) USING csv PARTITIONED BY (p) LOCATION '@/t';
+    ALTER TABLE t ADD PARTITION (p = 1) LOCATION '@/outside';
+    INSERT INTO t VALUES (1, 1); INSERT OVERWRITE t VALUES (2, 1); SELECT v FROM t
+    """) == ["2"]
+
+
 def test_paths_that_azure_would_rename(tmp_path):
     store = azure(tmp_path)
     for path in ("out.", "a./out"):

@@ -260,10 +260,12 @@ static struct sc_str location_of(const struct sc_partition *p) {
 }
 
 static bool is_cleared(const struct plan *p, struct sc_str location) {
+    /* The parents of a URI end with "" too, which stands for the table's directory. */
+    const bool is_outside = sc_path_is_absolute(location) && !sc_path_is_within(location, p->table.path, NULL);
     for (; location.n && !sc_str_eqc(location, "/"); location = sc_path_parent(location))
         if (sc_map_get(&p->cleared, location))
             return true;
-    return !location.n && sc_map_get(&p->cleared, SC_STR(""));
+    return !is_outside && !location.n && sc_map_get(&p->cleared, SC_STR(""));
 }
 
 static struct sc_error *clear(struct plan *p, struct sc_str location) {
