@@ -13,6 +13,7 @@
 #include "net/store/store.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/storage/storage.h"
+#include "roles/common/storage/table_formats.h"
 #include "roles/driver/commit/parts.h"
 
 #define WORDS_MAX 65536u
@@ -145,6 +146,11 @@ static struct sc_error *finish(struct server *x) {
     return NULL;
 }
 
+/* A directory to be written. Apart from `begin`, since a local one is created before that. */
+static struct sc_error *check(struct server *x) {
+    return sc_table_formats_check_write(&x->request, x->storage ? x->storage : sc_storage_local(), x->words[0]);
+}
+
 /* A new directory and, if it is set, the timeout of locks. Gives the staging directory. */
 static struct sc_error *begin(struct server *x) {
     struct sc_str staging;
@@ -193,6 +199,7 @@ static const struct {
     {"expand", 1, true, expand},        {"list", 1, true, list},         {"read", 6, true, read_range},
     {"create", 2, true, create},        {"write", 1, true, write_bytes}, {"finish", 0, true, finish},
     {"begin", 1, false, begin},         {"add", 0, false, add},          {"commit", 1, false, commit},
+    {"check", 1, false, check},
 };
 
 /* ---- messages ---- */

@@ -51,7 +51,8 @@ def test_what_cannot_act_is_refused(tmp_path, make, key, value):
     named = key.removesuffix(".algorithm")
     done = store.refuses(f"{local}; {overwrite('out')}", REFUSED, named, HADOOP_CONF_DIR=site(tmp_path, {key: value}))
     assert done.stdout.split() == ["7"] and KEY not in done.stderr
-    assert not requests_of(store)
+    # A umask forbids only writing, and the target is listed before that.
+    assert [request.command for request in requests_of(store)] in ([], ["GET"] if "umask" in key else [])
 
 
 def test_refusals_hold_for_every_source_and_only_their_bucket(tmp_path):

@@ -171,6 +171,7 @@ def save(path: str, write: Callable[[str], list[bytes]]) -> None:
         settings = remote.application_settings()  # while the process starts
         if is_reference(directory):
             output.configure(remote.storage_settings(settings))
+        output.ask("check", path_of(directory))
         if not _claim(output, directory):
             raise exists
         results = write(output.begin(directory, settings.get(LOCK_TIMEOUT)))

@@ -1,6 +1,7 @@
 /* Making sure that nothing is at a path. */
 #include "output_directory.h"
 #include "roles/common/conf/storage.h"
+#include "roles/common/storage/table_formats.h"
 #include "run.h"
 #include "statement.h"
 
@@ -19,6 +20,7 @@ static struct sc_error *vacate(struct sc_run *x, void *arg) {
         return SC_ERR(INVALID_ARGUMENT, {"what", "Cannot save"}, {"reason", "the path is empty"});
     SC_TRY(sc_run_locate(x, &path));
     SC_TRY(sc_storage_with_conf(x->a, x->s->env.storage, &x->s->conf, x->r->cancel, &storage));
+    SC_TRY(sc_table_formats_check_write(x->a, storage, path));
     struct sc_error *e = storage->list(storage->self, x->a, path, &entries, &n);
     if (e)
         return sc_ignore_not_found(e);

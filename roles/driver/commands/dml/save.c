@@ -4,6 +4,7 @@
 #include "roles/common/formats/names.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/path.h"
+#include "roles/common/storage/table_formats.h"
 #include "roles/driver/cache/cache.h"
 #include "roles/driver/cache/file_index.h"
 #include "roles/driver/commands/io.h"
@@ -159,6 +160,7 @@ static struct sc_error *replace_file(struct sc_run *x, const struct sc_table *t,
     const struct sc_storage *s = x->reader.storage;
     struct sc_table beside = *t;
     char uuid[37];
+    SC_TRY(sc_table_formats_check_write(x->a, s, sc_path_parent(t->path)));
     SC_TRY(sc_uuid_new(uuid));
     beside.path = sc_path_join(x->a, sc_path_parent(t->path), sc_str_c(SC_F(".replacement-%s", uuid)));
     SC_TRY_ALLOC(beside.path.p);

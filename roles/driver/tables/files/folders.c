@@ -12,6 +12,7 @@
 #include "roles/common/storage/partition.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/storage.h"
+#include "roles/common/storage/table_formats.h"
 #include "stream/sink_log.h"
 
 #define MAX_COLUMNS 64u
@@ -364,5 +365,15 @@ struct sc_error *sc_folders_add(struct sc_arena *a, const struct sc_table *t, co
     }
     r->schema = s;
     r->in_folders = in;
+    return NULL;
+}
+
+struct sc_error *sc_folders_warn_of_table_format(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t) {
+    if (!sc_format_has(t->format, SC_FORMAT_COLUMNAR)) /* such tables keep their rows in columnar files */
+        return NULL;
+    for (size_t i = 0; i <= t->n_more_paths; i++) {
+        struct sc_str path = i ? t->more_paths[i - 1] : t->path;
+        SC_TRY(sc_table_formats_warn_of_read(a, s->env->storage, s->env->warner, path, sc_scope_probe(s, path)));
+    }
     return NULL;
 }

@@ -5,6 +5,7 @@
 #include "roles/common/conf/storage.h"
 #include "roles/common/storage/partition.h"
 #include "roles/common/storage/path.h"
+#include "roles/common/storage/table_formats.h"
 #include "roles/driver/cache/cache.h"
 #include "stream/sink_log.h"
 #include "write.h"
@@ -80,6 +81,7 @@ struct sc_error *sc_run_check_empty(struct sc_run *x, const struct sc_table *t) 
         n--;
     if (!n)
         return NULL;
+    SC_TRY(sc_table_formats_check_write(x->a, x->reader.storage, t->path)); /* the advice below is to overwrite it */
     const char *path = sc_arena_printf(x->a, "'" SC_STR_FMT "'", SC_STR_ARG(t->path));
     SC_TRY_ALLOC(path);
     if (t->external)
@@ -241,10 +243,18 @@ static struct sc_error *clear_objects(struct sc_run *x, struct sc_commit *c, str
     return NULL;
 }
 
+/* sc_run_write_begin has checked the table's directory, but a partition may be located elsewhere. */
+static struct sc_error *check_outside(struct sc_run *x, const struct sc_commit *c, struct sc_str location) {
+    if (!sc_path_is_absolute(location) || sc_path_is_within(location, c->path, NULL))
+        return NULL;
+    return sc_table_formats_check_write(x->a, x->reader.storage, location);
+}
+
 struct sc_error *sc_run_clear(struct sc_run *x, struct sc_commit *c, struct sc_str directory) {
     struct sc_file_info *v;
     size_t n;
     SC_TRY_ALLOC(directory.p);
+    SC_TRY(check_outside(x, c, directory));
     if (c->uploads)
         return clear_objects(x, c, directory);
     SC_TRY(sc_list_if_exists(x->a, c->storage, directory, &v, &n));
@@ -285,7 +295,9 @@ static struct sc_error *note_written(struct plan *p, struct sc_str name, struct 
     const struct sc_partition added = {name, sc_str_eq(*ret_location, name) ? SC_STR("") : *ret_location};
     if (!known)
         SC_TRY_ALLOC(sc_vec_push(p->x->a, &p->partitions, added));
-    return p->o->replace == SC_REPLACE_ALL || p->o->replace == SC_REPLACE_PARTITIONS ? clear(p, *ret_location) : NULL;
+    if (p->o->replace == SC_REPLACE_ALL || p->o->replace == SC_REPLACE_PARTITIONS)
+        return clear(p, *ret_location);
+    return check_outside(p->x, p->c, *ret_location);
 }
 
 static struct sc_error *shared_directory(struct plan *p, const struct sc_partition *victim) {
@@ -312,6 +324,7 @@ static struct sc_error *carry_over(struct plan *p, bool *ret_changed) {
             *ret_changed = true;
             if (is_cleared(p, location_of(old)))
                 continue;
+            SC_TRY(check_outside(p->x, p->c, location_of(old)));
             struct sc_str directory = sc_partition_directory(p->x->a, &p->table, old);
             SC_TRY_ALLOC(directory.p ? sc_vec_push(p->x->a, &p->change.obsolete, directory) : NULL);
         } else if (taken || (!written && is_cleared(p, location_of(old)))) {
@@ -405,6 +418,8 @@ struct sc_error *sc_run_write_begin(struct sc_run *x, const struct sc_output *o,
     struct sc_str marks_success;
     *c = (struct sc_commit){.storage = x->reader.storage};
     SC_TRY(sc_storage_setting(x->a, x->reader.storage, SC_MARK_SUCCESS_KEY, &marks_success));
+    if (!o->publisher) /* a stream has checked when it started */
+        SC_TRY(sc_table_formats_check_write(x->a, x->reader.storage, o->path));
     /* Under the catalog's lock: an interrupted change of the table is completed first, and a dropped table gets no new
      * directory. */
     if (is_in_catalog(o->table) && !o->creates)

@@ -546,6 +546,7 @@ static struct sc_error *get(struct sc_relation_cache *c, struct sc_arena *scratc
     struct sc_folders folders;
     uint32_t n = 0;
     SC_TRY(sc_scope_for_table(scratch, s, t, &s));
+    SC_TRY(sc_folders_warn_of_table_format(scratch, s, t));
     SC_TRY(sc_deferred_open(c, s, hold, t, ret));
     if (*ret)
         return NULL;

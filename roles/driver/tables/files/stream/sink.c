@@ -3,8 +3,10 @@
 #include "file_log.h"
 #include "net/store/store.h"
 #include "overlap.h"
+#include "roles/common/conf/storage.h"
 #include "roles/common/formats/names.h"
 #include "roles/common/storage/path.h"
+#include "roles/common/storage/table_formats.h"
 #include "roles/driver/compiler/analyzer/types/coerce.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
@@ -175,6 +177,7 @@ static struct sc_error *open_log(struct file_sink *s, struct sc_run *x, const st
     struct sc_output output;
     SC_TRY_ALLOC(s->table = sc_table_copy(t));
     SC_TRY(sc_run_output(x, t, &output)); /* gives x->reader.storage the table's options */
+    SC_TRY(sc_table_formats_check_write(x->a, x->reader.storage, t->path));
     log->storage = x->reader.storage;
     if (log->storage->remote) /* the statement's view ends with it */
         SC_TRY(log->storage->remote->bind(log->storage->self, &s->mem, &finishes, 1, token, &log->storage));
@@ -356,6 +359,14 @@ static struct sc_error *find_or_create(struct sc_run *x, const struct sc_stream_
     if (*ret)
         return NULL;
     SC_TRY(add_options(x->a, spec, &given));
+    if (c->location.n) { /* a query that is refused must not leave a table */
+        const struct sc_storage *storage;
+        struct sc_str path = c->location;
+        SC_TRY(sc_run_locate(x, &path));
+        SC_TRY(
+            sc_storage_with_options(x->a, x->reader.storage, given.options, given.n_options, x->r->cancel, &storage));
+        SC_TRY(sc_table_formats_check_write(x->a, storage, path));
+    }
     create.create.options = given.options;
     create.create.n_options = given.n_options;
     SC_TRY(x->s->dispatcher->run(x, &create));

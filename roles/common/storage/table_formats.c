@@ -1,0 +1,177 @@
+#include "table_formats.h"
+
+#include "path.h"
+
+#define DELTA_LOG "_delta_log"
+#define ICEBERG_METADATA "metadata"
+#define ICEBERG_DATA "data"
+
+enum format { PLAIN = 0, DELTA = 1, ICEBERG = 2 };
+
+struct search {
+    struct sc_arena *a;
+    const struct sc_storage *storage;
+    struct sc_str root, log, metadata; /* the directory at hand, and two that may be in it */
+    enum format found;
+};
+
+static struct sc_error *set_root(struct search *x, struct sc_str root) {
+    x->root = root;
+    x->log = sc_path_join(x->a, root, SC_STR(DELTA_LOG));
+    x->metadata = sc_path_join(x->a, root, SC_STR(ICEBERG_METADATA));
+    return x->log.p && x->metadata.p ? NULL : sc_error_no_memory();
+}
+
+/* ---- what a listing shows ---- */
+
+static bool shows(const struct sc_listing *l, struct sc_str directory) {
+    for (size_t i = 0; i < l->n; i++)
+        if (sc_path_is_within(l->v[i].path, directory, NULL))
+            return true;
+    return false;
+}
+
+/* An object store lists in the order of names. */
+static bool may_omit(const struct search *x, const struct sc_listing *l, struct sc_str directory) {
+    if (l->is_complete)
+        return false;
+    if (!l->n || sc_storage_kind(x->storage, directory) != SC_STORAGE_OBJECTS)
+        return true;
+    return sc_str_cmp(sc_str_sub(l->v[l->n - 1].path, 0, directory.n), directory) <= 0;
+}
+
+/* The directory alone proves nothing: a saved ML model has one of that name. */
+static bool shows_iceberg(const struct search *x, const struct sc_listing *l) {
+    for (size_t i = 0; i < l->n; i++) {
+        struct sc_str name;
+        if (sc_path_is_within(l->v[i].path, x->metadata, &name) && !memchr(name.p, '/', name.n) &&
+            (sc_str_ends(name, SC_STR(".metadata.json")) || sc_str_eqc(name, "version-hint.text")))
+            return true;
+    }
+    return false;
+}
+
+/* ---- one directory ---- */
+
+/* A policy may allow writing below a prefix without listing what is above it. */
+static struct sc_error *first_page(const struct search *x, struct sc_str directory, const char *prefix,
+                                   struct sc_listing *ret) {
+    const struct sc_find how = {sc_str_c(prefix), .limit = SC_PROBE_ENTRIES};
+    struct sc_error *e = x->storage->remote->find(x->storage->self, x->a, directory, &how, ret);
+    if (!e || (e->cls != SC_E_STORAGE_DENIED && e->cls != SC_E_PATH_NOT_FOUND))
+        return e;
+    sc_error_free(e);
+    *ret = (struct sc_listing){.is_complete = true};
+    return NULL;
+}
+
+static struct sc_error *find_remote_log(struct search *x, const struct sc_listing *top) {
+    struct sc_listing log = {0};
+    const bool is_shown = shows(top, x->log);
+    if (!is_shown && may_omit(x, top, x->log))
+        SC_TRY(first_page(x, x->log, "", &log));
+    x->found = is_shown || log.n ? DELTA : PLAIN;
+    return NULL;
+}
+
+static struct sc_error *examine_remote(struct search *x, unsigned formats) {
+    struct sc_listing l;
+    SC_TRY(first_page(x, x->root, "", &l));
+    if (formats & DELTA)
+        SC_TRY(find_remote_log(x, &l));
+    if (x->found || !(formats & ICEBERG) || !(shows(&l, x->metadata) || may_omit(x, &l, x->metadata)))
+        return NULL;
+    SC_TRY(first_page(x, x->metadata, "", &l));
+    if (!l.is_complete && !shows_iceberg(x, &l)) /* 00001-….metadata.json sorts before the manifests, v1.… after */
+        SC_TRY(first_page(x, x->metadata, "v", &l));
+    x->found = shows_iceberg(x, &l) ? ICEBERG : PLAIN;
+    return NULL;
+}
+
+static struct sc_error *examine_local(struct search *x, unsigned formats) {
+    struct sc_listing l = {0};
+    bool has_log = false;
+    struct sc_error *e = formats & DELTA ? sc_path_exists(x->storage, x->log, &has_log) : NULL;
+    if (e) { /* if the root itself is at fault, listing it gives the better message */
+        sc_error_free(e);
+        SC_TRY(sc_list_if_exists(x->a, x->storage, x->root, &l.v, &l.n));
+        has_log = shows(&l, x->log);
+    }
+    if (has_log) {
+        x->found = DELTA;
+    } else if (formats & ICEBERG) {
+        SC_TRY(sc_list_if_exists(x->a, x->storage, x->metadata, &l.v, &l.n));
+        x->found = shows_iceberg(x, &l) ? ICEBERG : PLAIN;
+    }
+    return NULL;
+}
+
+/* ---- a path and the directories above it ---- */
+
+/* The formats in which `path` would be a part of the directory above it. Metadata may be read as what it is. */
+static unsigned formats_of_part(struct sc_str path, bool writes) {
+    const struct sc_str name = sc_path_base(path);
+    if (memchr(name.p, '=', name.n) || (!writes && sc_storage_is_pattern(name)))
+        return DELTA | ICEBERG;
+    if (sc_str_eqc(name, ICEBERG_DATA) || (writes && sc_str_eqc(name, ICEBERG_METADATA)))
+        return ICEBERG;
+    return writes && sc_str_eqc(name, DELTA_LOG) ? DELTA : PLAIN;
+}
+
+static struct sc_error *search_upwards(struct search *x, struct sc_str path, bool writes) {
+    if (!path.n || sc_uri_is_http(path))
+        return NULL;
+    SC_TRY(sc_path_normalize(x->a, &path));
+    const size_t shortest = SC_MAX(sc_uri_root(path).n, (size_t)1);
+    for (unsigned formats = DELTA | ICEBERG; formats && !x->found && path.n >= shortest; path = sc_path_parent(path)) {
+        SC_TRY(set_root(x, path));
+        SC_TRY(sc_storage_is_remote(x->storage, path) ? examine_remote(x, formats) : examine_local(x, formats));
+        formats &= formats_of_part(path, writes);
+    }
+    return NULL;
+}
+
+static struct sc_error *search_probe(struct search *x, struct sc_str path, const struct sc_probe *probe) {
+    if (!probe || probe->found != SC_PROBE_DIRECTORY)
+        return NULL;
+    SC_TRY(set_root(x, path));
+    SC_TRY(find_remote_log(x, &probe->entries));
+    if (!x->found && shows_iceberg(x, &probe->entries))
+        x->found = ICEBERG;
+    return NULL;
+}
+
+struct sc_error *sc_table_formats_check_write(struct sc_arena *a, const struct sc_storage *s, struct sc_str path) {
+    struct search x = {a, s};
+    SC_TRY(search_upwards(&x, path, true));
+    if (!x.found)
+        return NULL;
+    const char *target = sc_arena_strndup(a, path.p, path.n);
+    const char *root = sc_arena_strndup(a, x.root.p, x.root.n);
+    if (!target || !root)
+        return sc_error_no_memory();
+    if (x.found == DELTA)
+        return SC_ERR(DELTA_INVALID_FORMAT, {"path", target}, {"deltaRootPath", root});
+    return SC_ERR(ICEBERG_INVALID_FORMAT, {"path", target}, {"tablePath", root});
+}
+
+struct sc_error *sc_table_formats_warn_of_read(struct sc_arena *a, const struct sc_storage *s,
+                                               const struct sc_warner *w, struct sc_str path,
+                                               const struct sc_probe *probe) {
+    struct search x = {a, s};
+    if (!w)
+        return NULL;
+    struct sc_error *e =
+        sc_storage_is_remote(s, path) ? search_probe(&x, path, probe) : search_upwards(&x, path, false);
+    if (e && e->cls == SC_E_OUT_OF_MEMORY)
+        return e;
+    sc_error_free(e);
+    if (x.found)
+        sc_warn(w,
+                "Files of the %s table " SC_STR_FMT
+                " are read as plain Parquet, so rows that were removed from the table may appear. %s",
+                x.found == DELTA ? "Delta" : "Iceberg", SC_STR_ARG(x.root),
+                x.found == DELTA ? "Read that path with format(\"delta\")."
+                                 : "Iceberg is not supported yet: export the table with an engine that supports it.");
+    return NULL;
+}

@@ -1,0 +1,21 @@
+/* The directories of Delta Lake and Iceberg tables. Their metadata says which files count, so reading them as plain
+ * files gives wrong rows, and writing plain files there damages them. Any thread; `a` takes temporary data.
+ *
+ * A path belongs to such a table if it is its root or is below it through partition directories (k=v), patterns or the
+ * format's own directories. Other subdirectories, where checkpoints are often kept, do not. */
+#ifndef SC_STORAGE_TABLE_FORMATS_H
+#define SC_STORAGE_TABLE_FORMATS_H
+
+#include "base/warn.h"
+#include "walk.h"
+
+/* DELTA_INVALID_FORMAT or ICEBERG_INVALID_FORMAT if `path`, which need not exist, belongs to one; or the storage's
+ * error. A remote directory that may not be listed counts as plain. */
+struct sc_error *sc_table_formats_check_write(struct sc_arena *a, const struct sc_storage *s, struct sc_str path);
+/* Warns if `path`, which is read as Parquet, belongs to one. To save requests, a remote path is recognized only if it
+ * is the root and has a `probe`. Fails only without memory: the read itself reports what is wrong with the storage. */
+struct sc_error *sc_table_formats_warn_of_read(struct sc_arena *a, const struct sc_storage *s,
+                                               const struct sc_warner *w, struct sc_str path,
+                                               const struct sc_probe *probe);
+
+#endif
