@@ -3,14 +3,14 @@ DEPS_BUILD := gcc make ccache pkg-config python3 python3-venv protobuf-c-compile
   libnanomsg-dev libbpf-dev libsystemd-dev libuv1-dev libnghttp2-dev libprotobuf-c-dev libmicrohttpd-dev libssl-dev \
   libsodium-dev libsnappy-dev liblz4-dev libzstd-dev libbrotli-dev zlib1g-dev libxxhash-dev libpcre2-dev libicu-dev \
   libedit-dev libjansson-dev libcmocka-dev libxml2-dev libbz2-dev liblzma-dev libyaml-dev libcurl4-openssl-dev \
-  libgsasl-dev librdkafka-dev libopenblas-dev liblapacke-dev libzookeeper-mt-dev tzdata
+  libgsasl-dev librdkafka-dev libopenblas-dev liblapacke-dev libroaring-dev libzookeeper-mt-dev tzdata
 
 LIBS := -lnanomsg -lbpf -lsystemd -luv -lnghttp2 -lprotobuf-c -lmicrohttpd -lssl -lcrypto -lsodium -lsnappy -llz4 -lzstd \
   -lbrotlidec -lxxhash -lpcre2-8 -ledit -ljansson -lz -ldl -lm
 
 # Loaded on first use with dlopen. For each -lNAME, sonames.h defines SC_SONAME_NAME and the packages get a dependency.
 LAZY_LIBS := -lbpf -lbrotlienc -lbz2 -lcrypto -lcurl -ledit -lgsasl -licui18n -licuuc -llapacke -llzma -lmicrohttpd \
-  -lnanomsg -lopenblas -lpcre2-8 -lrdkafka -lssl -lsystemd -lxml2 -lyaml -lzookeeper_mt
+  -lnanomsg -lopenblas -lpcre2-8 -lrdkafka -lroaring -lssl -lsystemd -lxml2 -lyaml -lzookeeper_mt
 ifeq ($(ZOOKEEPER),no)
   LAZY_LIBS := $(filter-out -lzookeeper_mt,$(LAZY_LIBS))
 endif

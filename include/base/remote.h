@@ -30,6 +30,8 @@ struct sc_find {
      * whose paths end with a slash, and hidden directories of a file system. */
     bool is_recursive;
     size_t limit; /* gives up beyond about so many entries; 0: never */
+    struct sc_str
+        after; /* a store may omit the names that sort before this one, which itself must not exist; may be empty */
 };
 
 struct sc_listing {

@@ -16,6 +16,14 @@ struct sc_file_info {
     uint64_t version;   /* differs when the file was replaced, as a hash of its ETag does; 0: size and time must tell */
 };
 
+/* The version of a file that a table's log lists. Such a file is never replaced, and its time in the log need not be
+ * the storage's, so only its size is checked. The versions of storages are odd. */
+#define SC_VERSION_IMMUTABLE 2u
+
+static inline bool sc_file_is_replaced(const struct sc_file_info *listed, uint64_t version) {
+    return listed->version && listed->version != SC_VERSION_IMMUTABLE && version && version != listed->version;
+}
+
 struct sc_remote_ops; /* base/remote.h */
 
 struct sc_file; /* an open file for reading; shareable between threads */

@@ -107,7 +107,7 @@ static struct sc_error *check_read(struct sc_remote_call *c, const struct sc_pro
     const struct sc_remote_response *r = &o->response;
     struct sc_file_info now = {0};
     uint64_t version = sc_version_of(sc_response_header(r, p->version_header));
-    bool is_other = version && o->file->version && version != o->file->version && !c->client->ignores_versions;
+    bool is_other = sc_file_is_replaced(o->file, version) && !c->client->ignores_versions;
     if (is_other || (r->status == 206 && sc_file_info_of(r, &now) && now.size != o->file->size))
         return sc_store_call_changed(c);
     if (has_unnamed_gzip(c, o))
@@ -227,6 +227,11 @@ struct sc_error *sc_store_call_send(struct sc_remote_call *c, const struct sc_pr
 const char *sc_list_page_prefix(struct sc_remote_call *c, const struct sc_list_page *page) {
     return sc_text_printf(&c->text, SC_STR_FMT "%s" SC_STR_FMT, SC_STR_ARG(c->key), c->key.n ? "/" : "",
                           SC_STR_ARG(page->how->prefix));
+}
+
+struct sc_str sc_list_page_start(struct sc_remote_call *c, const struct sc_list_page *page) {
+    const struct sc_find how = {.prefix = page->how->after};
+    return sc_str_c(sc_list_page_prefix(c, &(struct sc_list_page){.how = &how}));
 }
 
 struct sc_error *sc_list_page_add(struct sc_remote_call *c, struct sc_list_page *page, struct sc_str name,

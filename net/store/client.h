@@ -226,6 +226,7 @@ uint64_t sc_version_of(struct sc_str tag); /* 0 for an empty one */
 bool sc_file_info_of(const struct sc_remote_response *r, struct sc_file_info *ret);
 /* What the keys of a listing begin with: the directory's, a slash, and the prefix asked for. */
 const char *sc_list_page_prefix(struct sc_remote_call *c, const struct sc_list_page *page);
+struct sc_str sc_list_page_start(struct sc_remote_call *c, const struct sc_list_page *page); /* the key of `after` */
 /* `name` is relative to the directory; that of a directory ends with a slash. */
 struct sc_error *sc_list_page_add(struct sc_remote_call *c, struct sc_list_page *page, struct sc_str name,
                                   struct sc_file_info info);

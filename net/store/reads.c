@@ -471,6 +471,7 @@ void sc_remote_release(void *self, struct sc_prefetch *p) {
 
 static bool is_same(const struct sc_remote_file *f, const struct sc_file_info *info, uint64_t hash) {
     return f->hash == hash && info->version && f->info.version == info->version && f->info.size == info->size &&
+           (info->version != SC_VERSION_IMMUTABLE || f->info.mtime_us == info->mtime_us) &&
            sc_str_eq(f->info.path, info->path);
 }
 

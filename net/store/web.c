@@ -82,7 +82,7 @@ static struct sc_error *check_time(struct sc_remote_call *c, const struct sc_fil
                                    const struct sc_remote_response *r) {
     struct sc_file_info now = {0};
     (void)sc_file_info_of(r, &now);
-    bool is_other = file->version ? now.version && now.version != file->version : now.mtime_us != file->mtime_us;
+    bool is_other = file->version ? sc_file_is_replaced(file, now.version) : now.mtime_us != file->mtime_us;
     return is_other ? sc_store_call_changed(c) : NULL;
 }
 

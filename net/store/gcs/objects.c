@@ -140,6 +140,8 @@ static struct sc_error *list(struct sc_remote_call *c, struct sc_list_page *page
                              sc_text_encode(t, sc_str_c(sc_list_page_prefix(c, page))),
                              page->how->is_recursive ? "" : "&delimiter=%2F", page->token.n ? "&pageToken=" : "",
                              sc_text_encode(t, page->token));
+    if (page->how->after.n)
+        o.query = sc_text_printf(t, "%s&startOffset=%s", o.query, sc_text_encode(t, sc_list_page_start(c, page)));
     SC_TRY(send_operation(c, &o));
     struct sc_error *e = add_entries(c, page, o.json);
     json_decref(o.json);

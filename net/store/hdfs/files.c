@@ -105,7 +105,7 @@ static struct sc_error *read_range(struct sc_remote_call *c, const struct sc_fil
     if (failure && (failure->cls != SC_E_STORAGE_FAILED || !c->server_time_us))
         return failure;
     struct sc_error *e = stat_file(c, &now);
-    if (!e && (now.size != file->size || (file->version && now.version != file->version)))
+    if (!e && (now.size != file->size || sc_file_is_replaced(file, now.version)))
         e = sc_store_call_changed(c);
     if (!e)
         return failure;

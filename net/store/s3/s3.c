@@ -52,6 +52,8 @@ static struct sc_error *list(struct sc_remote_call *c, struct sc_list_page *page
     const char *query = sc_text_printf(t, "%s%sencoding-type=url&list-type=2&max-keys=%zu&prefix=%s", resume,
                                        page->how->is_recursive ? "" : "delimiter=%2F&", most,
                                        sc_text_encode(t, sc_str_c(sc_list_page_prefix(c, page))));
+    if (page->how->after.n && !page->token.n)
+        query = sc_text_printf(t, "%s&start-after=%s", query, sc_text_encode(t, sc_list_page_start(c, page)));
     struct sc_remote_operation o = sc_s3_operation(c, "GET", SC_STR(""), query);
     struct sc_error *e = sc_s3_query(c, &o, "ListBucketResult", &result);
     if (e && e->cls == SC_E_PATH_NOT_FOUND) { /* a missing prefix has an empty listing */

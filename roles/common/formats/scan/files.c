@@ -89,7 +89,8 @@ static struct sc_error *check_unchanged(const struct sc_reader_env *env, const s
     struct sc_file_info *info = NULL;
     size_t n = 0;
     struct sc_error *e = env->storage->list(env->storage->self, &a, f->path, &info, &n);
-    bool same = !e && n == 1 && info->size == f->size && info->mtime_us == f->mtime_us && env->storage->size(env->storage->self, f->file) == f->size;
+    bool same = !e && n == 1 && info->size == f->size && (info->mtime_us == f->mtime_us || f->version == SC_VERSION_IMMUTABLE) &&
+                env->storage->size(env->storage->self, f->file) == f->size;
     sc_arena_free(&a);
     if (e || same) return e;
     return SC_ERR(FILE_CHANGED, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(f->path))});

@@ -1,6 +1,7 @@
 #include "folders.h"
 
 #include "files.h"
+#include "roles/common/formats/snapshot/entry.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/value/text.h"
 #include "roles/common/value/datetime/zone.h"
@@ -137,7 +138,8 @@ const struct sc_type *sc_folder_wider(struct sc_arena *a, const struct sc_type *
 /* ---- reading ----
  *
  * The format's reader gets a scan without such columns and the filters that can do without them. Its batches then get a constant
- * vector for each, and the other filters run here. */
+ * vector for each, and the other filters run here. A file is not opened if its entry (snapshot/entry.h) or its constants make that
+ * unnecessary. */
 
 struct reader {
     struct sc_scan_reader base;
@@ -156,6 +158,8 @@ struct reader {
     struct sc_vec *cols;
     const struct sc_zone *zone;
     struct sc_batch batch;
+    bool reads_file;            /* for the current split; else */
+    uint64_t counted;           /* so many rows of constants are left of it */
 };
 
 static struct reader *reader_of(struct sc_scan_reader *r) { return SC_CONTAINER_OF(r, struct reader, base); }
@@ -347,10 +351,45 @@ static void reader_close(struct sc_scan_reader *base) {
 
 static struct sc_error *reader_open(const struct sc_scan *scan, const struct sc_split *split, const struct sc_reader_env *env, struct sc_scan_reader **ret);
 
+static bool passes_row_filters(const struct reader *r, const struct sc_file_entry *entry) {
+    for (uint32_t i = 0, row; i < r->rest_env.n_row_filters; i++) {
+        const struct sc_row_filter *f = r->rest_env.row_filters[i];
+        if (!(f->is_idle && f->is_idle(f)) && r->cols[f->col].form == SC_CONST && !f->pick(f, &r->cols[f->col], NULL, 1, &row))
+            return false;
+    }
+    for (uint32_t i = 0; i < r->env.n_row_filters; i++) {
+        const struct sc_row_filter *f = r->env.row_filters[i];
+        const struct sc_col_stats bounds = sc_file_entry_bounds(entry, r->files.columns[f->col]);
+        if (bounds.has_minmax && !f->may_pass(f, &bounds, 1))
+            return false;
+    }
+    return true;
+}
+
+static struct sc_error *take_split(struct reader *r, const struct sc_split *split) {
+    struct sc_file_entry entry;
+    SC_TRY(sc_file_entry_of(split, &entry));
+    SC_TRY(set_constants(r, split));
+    const bool passes = passes_row_filters(r, &entry), is_counted = entry.is_counted && !r->files.table.n;
+    r->reads_file = passes && !(is_counted && !r->files.n_filters);
+    r->counted = passes && !r->reads_file ? split->rows : 0;
+    return NULL;
+}
+
 static struct sc_error *reader_reopen(struct sc_scan_reader *base, const struct sc_split *split) {
     struct reader *r = reader_of(base);
-    SC_TRY(set_constants(r, split));
-    return r->format->reopen(r->inner, split);
+    SC_TRY(take_split(r, split));
+    if (!r->reads_file)
+        return NULL;
+    return r->inner ? r->format->reopen(r->inner, split) : r->format->open(&r->files, split, &r->env, &r->inner);
+}
+
+static struct sc_error *next_counted(struct reader *r, struct sc_batch **ret) {
+    const uint64_t most = r->env.batch_rows ? SC_MIN(r->env.batch_rows, SC_BATCH_ROWS_MAX) : SC_BATCH_ROWS;
+    r->batch = (struct sc_batch){.rows = (uint32_t)SC_MIN(r->counted, most)};
+    r->counted -= r->batch.rows;
+    *ret = r->batch.rows ? &r->batch : NULL;
+    return sc_cancel_check(r->env.cancel);
 }
 
 static struct sc_error *run_rest(struct reader *r, struct sc_batch *b) {
@@ -364,7 +403,7 @@ static struct sc_error *reader_next(struct sc_scan_reader *base, struct sc_batch
     for (;;) {
         struct sc_batch *b;
         *ret = NULL;
-        SC_TRY(r->format->next(r->inner, &b));
+        SC_TRY(r->reads_file ? r->format->next(r->inner, &b) : next_counted(r, &b));
         if (!b) return NULL;
         for (uint32_t i = 0; i < b->n_cols; i++) r->cols[r->outer[i]] = b->cols[i];
         r->batch = *b;
@@ -385,6 +424,8 @@ static struct sc_error *reader_prefetch(const struct sc_scan *scan, const struct
     r->format = sc_format_find(scan->format);
     struct sc_error *e = set_up(r, env);
     if (!e)
+        e = take_split(r, splits);
+    if (!e && r->reads_file)
         e = sc_format_prefetch(r->format, &r->files, splits, n, &r->env, ret);
     reader_close(&r->base);
     return e;
@@ -400,8 +441,7 @@ static struct sc_error *reader_open(const struct sc_scan *scan, const struct sc_
     r->scan = scan;
     r->format = sc_format_find(scan->format);
     struct sc_error *e = set_up(r, env);
-    if (!e) e = set_constants(r, split);
-    if (!e) e = r->format->open(&r->files, split, &r->env, &r->inner);
+    if (!e) e = reader_reopen(&r->base, split);
     if (e) reader_close(&r->base);
     else *ret = &r->base;
     return e;
@@ -411,5 +451,5 @@ const struct sc_format *sc_format_of_scan(const struct sc_scan *scan) {
     const struct sc_format *f = sc_format_find(scan->format);
     for (uint32_t i = 0; f && i < scan->table.n; i++)
         if (scan->columns[i] == SC_COLUMN_IN_FOLDERS) return &in_folders;
-    return f;
+    return f && sc_option_find(scan->options, scan->n_options, SC_SNAPSHOT_OPTION) ? &in_folders : f;
 }

@@ -7,7 +7,7 @@
 
 struct sc_zone;
 
-/* What reads a scan: the format's own reader, wrapped where columns stand in folders. NULL when there is no such format. */
+/* What reads a scan: the format's own reader, wrapped where columns stand in folders or splits have entries. NULL when there is no such format. */
 const struct sc_format *sc_format_of_scan(const struct sc_scan *scan);
 
 /* The value that a folder's text stands for, in the type's usual physical type (16 bytes of room). False when it is none. Strings refer to s. */

@@ -64,7 +64,7 @@ static enum sc_verdict against_literal(enum sc_fn fn, const struct sc_expr *col,
     switch (fn) {
     case SC_F_EQ:
     case SC_F_EQ_NULL: return lo > 0 || hi < 0 ? SC_NONE_PASS : SC_SOME_PASS;
-    case SC_F_NE: return all && (lo > 0 || hi < 0) ? SC_ALL_PASS : SC_SOME_PASS;
+    case SC_F_NE: return !lo && !hi ? SC_NONE_PASS : all && (lo > 0 || hi < 0) ? SC_ALL_PASS : SC_SOME_PASS;
     case SC_F_LT: return lo >= 0 ? SC_NONE_PASS : all && hi < 0 ? SC_ALL_PASS : SC_SOME_PASS;
     case SC_F_LE: return lo > 0 ? SC_NONE_PASS : all && hi <= 0 ? SC_ALL_PASS : SC_SOME_PASS;
     case SC_F_GT: return hi <= 0 ? SC_NONE_PASS : all && lo > 0 ? SC_ALL_PASS : SC_SOME_PASS;

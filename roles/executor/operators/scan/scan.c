@@ -122,6 +122,8 @@ static void leave_split(struct scan_state *s) {
 /* With ignoreCorruptFiles or ignoreMissingFiles such an error only ends the split. */
 static struct sc_error *unless_skipped(struct scan_state *s, struct sc_error *e) {
     bool skip = e && ((s->op->skips_corrupt && (e->cls == SC_E_FILE_CORRUPT || e->cls == SC_E_IO)) || (s->op->skips_missing && e->cls == SC_E_PATH_NOT_FOUND));
+    if (!skip && e && e->cls == SC_E_PATH_NOT_FOUND && s->op->splits->version == SC_VERSION_IMMUTABLE)
+        return sc_error_because(SC_ERR(DATA_FILE_MISSING, {"path", sc_error_param(e, SC_STR("path"))}), e);
     if (!skip) return sc_error_hide_queries(e);
     sc_error_free(e);
     leave_split(s);

@@ -8,6 +8,7 @@ struct maker {
     struct sc_pq_nest *nest;
     const struct sc_pq_nest_env *env;
     const char *reason;
+    const struct sc_column_mapping *mapping; /* of the type being made; may be NULL */
 };
 
 static struct sc_error *mismatch(struct maker *m, const struct sc_pq_node *n, const struct sc_type *want) {
@@ -51,6 +52,15 @@ static uint32_t find_field(const struct sc_pq_meta *m, uint32_t node, struct sc_
     return other;
 }
 
+static uint32_t find_mapped(const struct sc_pq_meta *m, uint32_t node, const struct sc_column_mapping *field) {
+    if (field->id == SC_NO_ID)
+        return find_field(m, node, field->physical_name);
+    for (uint32_t i = 0, c = node + 1; i < m->nodes[node].n_children; i++, c = m->nodes[c].next)
+        if (m->nodes[c].has_id && m->nodes[c].id == field->id)
+            return c;
+    return 0;
+}
+
 /* A leaf below `node` that is read for its levels only. */
 static struct sc_error *add_witness(struct maker *m, uint32_t node, uint32_t *ret) {
     const struct sc_pq_meta *meta = m->nest->meta;
@@ -66,6 +76,7 @@ static struct sc_error *add_witness(struct maker *m, uint32_t node, uint32_t *re
 
 static struct sc_error *make_fields(struct maker *m, uint32_t node, const struct sc_type *want, struct sc_pq_shape *s) {
     const struct sc_pq_meta *meta = m->nest->meta;
+    const struct sc_column_mapping *mapping = m->mapping;
     bool has_any = false;
     s->kind = SC_PQ_FIELDS;
     s->n = want->n_fields;
@@ -73,7 +84,8 @@ static struct sc_error *make_fields(struct maker *m, uint32_t node, const struct
     s->child = SC_NEW_N(&m->nest->mem, struct sc_pq_shape, want->n_fields);
     SC_TRY_ALLOC(s->child);
     for (uint32_t i = 0; i < want->n_fields && !m->reason; i++) {
-        uint32_t c = find_field(meta, node, want->fields[i].name);
+        m->mapping = sc_column_mapping_find(mapping, want->fields[i].name, i);
+        uint32_t c = m->mapping ? find_mapped(meta, node, m->mapping) : find_field(meta, node, want->fields[i].name);
         s->child[i] = (struct sc_pq_shape){.kind = SC_PQ_ABSENT, .type = want->fields[i].type};
         has_any |= c != 0;
         if (!c || (meta->nodes[c].is_leaf && meta->nodes[c].logical == SC_PQ_NULL)) continue;
@@ -112,7 +124,11 @@ static struct sc_error *make_items(struct maker *m, uint32_t repeated, const uin
     s->n = want->n_fields;
     s->child = SC_NEW_N(&m->nest->mem, struct sc_pq_shape, want->n_fields);
     SC_TRY_ALLOC(s->child);
-    for (uint32_t i = 0; i < want->n_fields && !m->reason; i++) SC_TRY(make(m, children[i], false, want->fields[i].type, &s->child[i]));
+    const struct sc_column_mapping *mapping = m->mapping;
+    for (uint32_t i = 0; i < want->n_fields && !m->reason; i++) {
+        m->mapping = mapping && i < mapping->n_children ? &mapping->children[i] : NULL;
+        SC_TRY(make(m, children[i], false, want->fields[i].type, &s->child[i]));
+    }
     s->leaf = s->child[0].leaf;
     return NULL;
 }
@@ -152,7 +168,7 @@ struct sc_error *sc_pq_nest_new(const struct sc_pq_nest_env *env, uint32_t node,
     SC_TRY_ALLOC(n);
     n->meta = env->file->meta;
     n->path = env->file->path;
-    struct maker m = {n, env, NULL};
+    struct maker m = {n, env, NULL, env->mapping};
     const struct sc_pq_node *c = &n->meta->nodes[node];
     uint32_t end = c->next < n->meta->n_nodes ? n->meta->nodes[c->next].leaf : n->meta->n_leaves;
     n->leaves = SC_NEW_N(&n->mem, struct sc_pq_levels, count(want, end - c->leaf));

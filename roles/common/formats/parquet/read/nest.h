@@ -4,6 +4,7 @@
 #define SC_PARQUET_NEST_H
 
 #include "levels.h"
+#include "roles/common/formats/snapshot/mapping.h"
 
 struct sc_pq_shape {
     enum { SC_PQ_LEAF, SC_PQ_FIELDS, SC_PQ_ITEMS, SC_PQ_PAIR, SC_PQ_ABSENT } kind; /* FIELDS: a struct; ITEMS: a list or map; PAIR: a variant: its value, its names, then what of it is shredded */
@@ -32,6 +33,7 @@ struct sc_pq_nest_env {
     uint32_t batch_rows;
     struct sc_pq_calendar *calendar;
     bool nulls_missing_structs; /* settings.h */
+    const struct sc_column_mapping *mapping; /* of the column; may be NULL */
 };
 
 /* For column `node` of the file, read as `want`. *reason names what does not go together, and *ret stays NULL then. Free with

@@ -12,6 +12,7 @@
 #include "roles/common/formats/scan/folders.h"
 #include "roles/common/formats/scan/prune.h"
 #include "roles/common/formats/scan/stages.h"
+#include "roles/common/formats/snapshot/entry.h"
 #include "column.h"
 #include "index.h"
 #include "nest.h"
@@ -26,6 +27,7 @@ struct column {
     struct sc_pq_nest *nest; /* instead of `file` for a nested column, which is always read for whole windows */
     uint32_t leaf;      /* its chunk in a row group */
     uint32_t node;
+    const struct sc_column_mapping *mapping; /* may be NULL */
     bool is_missing;    /* the file has no such column: all null, or the value that it was added with */
     bool has_value;     /* that value is not null */
     bool is_filtered;   /* a filter names it */
@@ -64,6 +66,13 @@ struct reader {
     struct sc_vec *missing;      /* the same for columns that a file lacks */
     uint32_t *all;               /* a selection of every row */
     struct sc_batch batch;
+    uint64_t file_rows;
+    uint64_t group_start, next_start; /* rows of the file before the current row group, and before the next */
+    struct sc_str payload;            /* of the split, in payload_mem */
+    struct sc_arena payload_mem;
+    struct sc_file_entry entry;       /* decoded from it */
+    uint64_t *deleted;                /* a bit for each row of the file; NULL until a window needs it */
+    uint32_t *undeleted;              /* a window's selection */
 };
 
 static struct reader *reader_of(struct sc_scan_reader *r) { return SC_CONTAINER_OF(r, struct reader, base); }
@@ -101,9 +110,22 @@ static uint32_t find_id(const struct sc_pq_meta *m, struct sc_str id) {
     return i;
 }
 
+static struct sc_error *find_mapped(const struct reader *r, const struct sc_column_mapping *column, uint32_t guess, uint32_t *ret) {
+    bool has_ids = false;
+    if (column->id == SC_NO_ID)
+        return find_column(r, column->physical_name, guess, ret);
+    for (*ret = 0; *ret < r->meta->schema.n; ++*ret) {
+        const struct sc_pq_node *n = &r->meta->nodes[r->meta->columns[*ret]];
+        if (n->has_id && n->id == column->id)
+            return NULL;
+        has_ids |= n->has_id;
+    }
+    return has_ids ? NULL : unsupported(r, "columns without field IDs, in a table that maps its columns by ID");
+}
+
 static struct sc_error *bind_nested(struct reader *r, struct column *c, const struct sc_field *f) {
     struct sc_pq_nest_env env = {&r->env, &r->codecs, r->file, r->batch_rows, &r->calendar,
-                                 sc_pq_nulls_missing_structs(r->scan->options, r->scan->n_options)};
+                                 sc_pq_nulls_missing_structs(r->scan->options, r->scan->n_options), c->mapping};
     const char *reason = NULL;
     SC_TRY(sc_pq_nest_new(&env, c->node, f->type, &c->nest, &reason));
     r->has_nest = true;
@@ -115,7 +137,8 @@ static struct sc_error *bind_column(struct reader *r, uint32_t i) {
     const struct sc_field *f = &r->scan->table.fields[i];
     uint32_t at = 0;
     const struct sc_option *id = sc_option_find(r->scan->options, r->scan->n_options, SC_F(SC_ID_OPTION "%u", r->scan->columns ? r->scan->columns[i] : i));
-    if (id) at = find_id(r->meta, id->value);
+    if (c->mapping) SC_TRY(find_mapped(r, c->mapping, r->scan->columns ? r->scan->columns[i] : i, &at));
+    else if (id) at = find_id(r->meta, id->value);
     else SC_TRY(find_column(r, f->name, r->scan->columns ? r->scan->columns[i] : i, &at));
     c->is_missing = at == r->meta->schema.n || (r->meta->schema.fields[at].type && r->meta->schema.fields[at].type->id == SC_T_VOID);
     r->window[i] = r->out[i] = r->missing[i];
@@ -151,6 +174,31 @@ static void tell_row_filters(const struct reader *r) {
     }
 }
 
+static struct sc_error *take_entry(struct reader *r, const struct sc_split *split, bool is_same_file) {
+    if (is_same_file && sc_str_eq(r->payload, split->payload))
+        return NULL;
+    free(r->deleted);
+    r->deleted = NULL;
+    r->file_rows = 0;
+    for (uint32_t g = 0; g < r->meta->n_groups; g++)
+        if (__builtin_add_overflow(r->file_rows, r->meta->groups[g].rows, &r->file_rows))
+            return sc_pq_corrupt(r->file->path, 0, "its row count overflows");
+    sc_arena_reset(&r->payload_mem);
+    SC_TRY_ALLOC((r->payload = split->payload.n ? sc_arena_str(&r->payload_mem, split->payload) : SC_STR("")).p);
+    return sc_file_entry_of(&(struct sc_split){.payload = r->payload}, &r->entry);
+}
+
+/* The row of the file at one end of a split: see sc_file_entry.span. */
+static uint64_t boundary(const struct reader *r, uint64_t at) {
+    uint64_t start = 0;
+    if (!r->entry.span)
+        return at;
+    const uint64_t row = (uint64_t)((unsigned __int128)at * r->file_rows / r->entry.span);
+    for (uint32_t g = 0; g < r->meta->n_groups && start + r->meta->groups[g].rows / 2 < row; g++)
+        start += r->meta->groups[g].rows;
+    return start;
+}
+
 /* Takes the split's file and matches its columns to the scan's. */
 static struct sc_error *take_split(struct reader *r, const struct sc_split *split) {
     struct sc_table_file *old = r->file;
@@ -161,10 +209,12 @@ static struct sc_error *take_split(struct reader *r, const struct sc_split *spli
     else r->file = old;
     SC_TRY(e);
     r->meta = r->file->meta;
-    r->skip = split->off;
-    r->wanted = split->len;
+    SC_TRY(take_entry(r, split, same));
+    r->skip = r->next_start = boundary(r, split->off);
+    r->wanted = boundary(r, split->off + split->len) - r->skip;
     r->rows = 0;
     for (r->group = 0; r->group < r->meta->n_groups && r->skip >= r->meta->groups[r->group].rows; r->group++) r->skip -= r->meta->groups[r->group].rows;
+    r->next_start -= r->skip;
     if (same) return NULL;
     sc_arena_reset(&r->file_mem);
     SC_TRY(sc_pq_calendar_of(&r->file_mem, r->meta, r->scan->options, r->scan->n_options, r->env.time_zone, &r->calendar));
@@ -172,7 +222,7 @@ static struct sc_error *take_split(struct reader *r, const struct sc_split *spli
         r->cols[i].file.pages.file = r->file;
         SC_TRY(bind_column(r, i));
     }
-    if (r->skips_data)
+    if (r->skips_data && !sc_file_entry_deletes(&r->entry)) /* the footer counts deleted rows too */
         tell_row_filters(r);
     return NULL;
 }
@@ -217,7 +267,10 @@ static struct sc_error *set_up(struct reader *r, const struct sc_split *split) {
     r->places = SC_NEW_N(&r->mem, struct sc_pq_place, n);
     if (!r->cols || !r->stats || !r->window || !r->out || !r->missing || !r->all || !r->places) return sc_error_no_memory();
     for (uint32_t i = 0; i < r->batch_rows; i++) r->all[i] = i;
+    const struct sc_column_mapping *mapping;
+    SC_TRY(sc_column_mapping_of(&r->mem, r->scan, &mapping));
     for (uint32_t i = 0; i < n; i++) {
+        r->cols[i].mapping = sc_column_mapping_find(mapping, r->scan->table.fields[i].name, r->scan->columns ? r->scan->columns[i] : i);
         SC_TRY(set_missing(r, i));
         r->cols[i].file.pages.env = &r->env;
         r->cols[i].file.pages.codecs = &r->codecs;
@@ -240,6 +293,8 @@ static void reader_close(struct sc_scan_reader *base) {
     sc_stages_free(&r->stages);
     sc_pq_codecs_free(&r->codecs);
     sc_table_file_put(r->file);
+    free(r->deleted);
+    sc_arena_free(&r->payload_mem);
     sc_arena_free(&r->file_mem);
     sc_arena_free(&r->look_mem);
     sc_arena_free(&r->mem);
@@ -336,6 +391,8 @@ static struct sc_error *next_group(struct reader *r) {
             return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Invalid split of " SC_STR_FMT, SC_STR_ARG(r->file->path))}, {"reason", "the file has fewer rows than the split expects"});
         const struct sc_pq_group *g = &r->meta->groups[r->group++];
         uint64_t skip = r->skip, rows = SC_MIN(g->rows - skip, r->wanted);
+        r->group_start = r->next_start;
+        r->next_start += g->rows;
         r->wanted -= rows;
         r->skip = 0;
         if (!rows || (r->skips_data && !may_pass(r, g))) continue;
@@ -409,12 +466,33 @@ static bool is_by_code(const struct reader *r, const struct sc_scan_stage *st, c
     return st->dict_id == c->file.dict->dict.id || c->file.dict->dict.n <= r->few * sc_batch_count(b) / b->rows;
 }
 
-/* Runs the stages over the next `rows` rows: b tells which pass. */
+/* `first`: the window's first row in the file. */
+static struct sc_error *drop_deleted(struct reader *r, uint64_t first, struct sc_batch *b) {
+    if (!sc_batch_count(b))
+        return NULL;
+    if (!r->undeleted)
+        SC_TRY_ALLOC(r->undeleted = SC_NEW_N(&r->mem, uint32_t, r->batch_rows));
+    if (!r->deleted)
+        SC_TRY(sc_file_entry_deleted_rows(&r->env, &r->entry, r->file->path, r->file_rows, &r->deleted));
+    b->n_sel = sc_select_undeleted(r->deleted, first, b->sel, sc_batch_count(b), r->undeleted);
+    b->sel = b->n_sel == b->rows ? NULL : r->undeleted;
+    return NULL;
+}
+
+/* Runs the stages over the next `rows` rows: b tells which pass. Filters are fastest without a selection, so deleted rows are
+ * dropped late, but before a filter could fail on one. */
 static struct sc_error *filter_window(struct reader *r, uint32_t rows, struct sc_batch *b) {
     *b = (struct sc_batch){.rows = rows, .n_cols = r->scan->table.n, .cols = r->window};
+    const uint64_t first = r->group_start + r->end - r->rows;
+    bool has_deleted = sc_file_entry_deletes(&r->entry);
     for (uint32_t s = 0; s < r->stages.n && (!b->sel || b->n_sel); s++) {
         const struct sc_scan_stage *st = &r->stages.v[s];
         if (st->is_off || (st->row_filter && st->row_filter->is_idle && st->row_filter->is_idle(st->row_filter))) continue;
+        if (has_deleted && !st->is_safe && !st->row_filter) {
+            SC_TRY(drop_deleted(r, first, b));
+            has_deleted = false;
+            if (!sc_batch_count(b)) break;
+        }
         bool codes = st->n_cols && is_by_code(r, st, b);
         for (uint32_t j = 0; j < st->n_cols; j++) SC_TRY(read_filtered(r, st->cols[j], b, codes));
         if (codes && r->cols[st->cols[0]].window.form == SC_DICT && is_by_code(r, st, b)) {
@@ -426,7 +504,7 @@ static struct sc_error *filter_window(struct reader *r, uint32_t rows, struct sc
         for (uint32_t j = 0; j < st->n_cols; j++) show_values(r, st->cols[j]);
         SC_TRY(sc_stages_run(&r->stages, s, b));
     }
-    return NULL;
+    return has_deleted ? drop_deleted(r, first, b) : NULL;
 }
 
 /* Does the column leave with the window? One that was for the filters only may have rows to pass over. */
@@ -476,7 +554,7 @@ static void skip_window(struct reader *r, uint32_t rows) {
 /* Notes which rows of the file the batch gets from this window, whose first one is `first` in its group. */
 static void tell_rows(const struct reader *r, uint64_t first, const struct sc_batch *b, bool whole) {
     int64_t *to = r->env.row_numbers ? r->env.row_numbers + r->batch.rows : NULL;
-    for (uint32_t g = 0; to && g + 1 < r->group; g++) first += r->meta->groups[g].rows;
+    first += r->group_start;
     for (uint32_t i = 0; to && i < (whole ? b->rows : sc_batch_count(b)); i++) to[i] = (int64_t)(first + (whole ? i : sc_batch_row(b, i)));
 }
 

@@ -1,0 +1,23 @@
+/* Column mapping: what a table's fields are called in its files. Immutable; any thread. */
+#ifndef SC_SNAPSHOT_MAPPING_H
+#define SC_SNAPSHOT_MAPPING_H
+
+#include "roles/common/formats/format.h"
+
+/* A tree in the shape of a type: a child for each field of a struct, one for an array's elements, two for a map. */
+struct sc_column_mapping {
+    struct sc_str name, physical_name;
+    int64_t id; /* the field ID that it is found by; SC_NO_ID: it is found by physical_name */
+    uint32_t n_children;
+    struct sc_column_mapping *children;
+};
+
+void sc_column_mapping_encode(struct sc_buf *b, const struct sc_column_mapping *m);
+/* In `a`, borrowing from the scan's options. NULL if all fields have their own names. */
+struct sc_error *sc_column_mapping_of(struct sc_arena *a, const struct sc_scan *scan,
+                                      const struct sc_column_mapping **ret);
+/* The child with this name; the search begins at `guess`. NULL if there is none, or if m is NULL. */
+const struct sc_column_mapping *sc_column_mapping_find(const struct sc_column_mapping *m, struct sc_str name,
+                                                       uint32_t guess);
+
+#endif
