@@ -37,6 +37,7 @@ DRIVER_ORDER = [
     ["cache"],
     ["query"],
     ["tables/files"],
+    ["tables/snapshot"],
     ["commands", "streaming", "tables/*"],
     ["planner"],
     ["graph", "ml"],

@@ -39,7 +39,8 @@ static struct sc_error *scan_of(struct sc_arena *a, const struct sc_logical *n, 
 struct lineage {
     struct sc_rewriter rewriter;
     const struct sc_cache_entry *entry;
-    uint64_t files; /* of its tables of the catalog */
+    uint64_t files;    /* of its tables of the catalog */
+    uint64_t versions; /* of its tables that have a log */
     bool has_other_files;
 };
 
@@ -55,6 +56,7 @@ static struct sc_error *use_cached_files(struct sc_rewriter *r, const struct sc_
     if (!own || !own->table)
         return NULL;
     SC_TRY(sc_fingerprint(n, NULL, NULL, &f));
+    l->versions += own->is_versioned ? own->deferred_hash : 0;
     l->files += own->index || own->deferred ? 0 : f.files;
     for (size_t i = 0; i < l->entry->inputs.n && index != own->index; i++)
         if (sc_digest_eq(l->entry->inputs.v[i].scan, f.plan))
@@ -91,7 +93,7 @@ static struct sc_error *read_cached(struct rewrite *w, const struct match *m, co
     if (m->entry->inputs.n)
         SC_TRY(sc_rewrite(&l.rewriter, plan, &plan));
     uint64_t files = l.files;
-    SC_TRY(sc_cache_dataset(x, m->entry, plan, &files, &d));
+    SC_TRY(sc_cache_dataset(x, m->entry, plan, l.versions, &files, &d));
     if (!d)
         return NULL;
     if (l.has_other_files || files != l.files)

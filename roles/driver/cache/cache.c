@@ -217,12 +217,15 @@ uint64_t sc_cache_clock(struct sc_cache *c) {
 }
 
 struct sc_error *sc_cache_dataset(const struct sc_run *x, struct sc_cache_entry *entry, const struct sc_logical *plan,
-                                  uint64_t *files, struct sc_dataset **ret) {
+                                  uint64_t versions, uint64_t *files, struct sc_dataset **ret) {
     struct sc_cache *c = x->s->env.runner->cache;
     struct sc_error *e = NULL;
     pthread_mutex_lock(&c->lock);
     const bool is_current = x->cache_clock >= entry->refreshed_at;
+    if (is_current && entry->versions != versions)
+        forget_rows(entry);
     if (is_current && !entry->dataset) {
+        entry->versions = versions;
         e = new_dataset(c, entry, plan, &entry->dataset);
         entry->files = *files;
     }

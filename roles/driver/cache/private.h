@@ -39,6 +39,7 @@ struct sc_cache_entry { /* counted; a cached plan */
     struct sc_cache_entry *next;
     struct sc_dataset *dataset; /* NULL: none yet */
     uint64_t files;             /* that its tables of the catalog had when the dataset was made */
+    uint64_t versions;          /* likewise, of its tables that have a log */
     uint64_t refreshed_at;      /* the cache's clock */
 };
 
@@ -67,9 +68,10 @@ struct sc_error *sc_cache_add(struct sc_session *s, struct sc_cached_plan plan, 
 /* A reference to the plan's entry, or NULL. */
 struct sc_cache_entry *sc_cache_find(struct sc_cache *c, struct sc_digest plan);
 /* A reference to the entry's dataset; NULL if the statement may have listed tables before they last
- * changed. *files is a hash of what it has found in them, and becomes that of the dataset. */
+ * changed. *files is a hash of what it has found in them, and becomes that of the dataset. `versions` is a hash of the
+ * versions of its tables that have a log: rows of other versions are dropped. */
 struct sc_error *sc_cache_dataset(const struct sc_run *x, struct sc_cache_entry *entry, const struct sc_logical *plan,
-                                  uint64_t *files, struct sc_dataset **ret);
+                                  uint64_t versions, uint64_t *files, struct sc_dataset **ret);
 
 enum sc_cache_scope { SC_CACHE_PLAN_ONLY, SC_CACHE_WITH_DEPENDENTS };
 void sc_cache_remove(struct sc_cache *c, struct sc_digest plan, enum sc_cache_scope scope);

@@ -5,6 +5,7 @@
 
 #include "base/vec.h"
 #include "caches.h"
+#include "roles/common/plan/table_formats.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/path.h"
 #include "warehouse.h"
@@ -333,6 +334,8 @@ static struct sc_error *files_fact(const struct sc_scope *s, struct sc_arena *a,
     const struct sc_fact_request *what = &ret->what;
     struct sc_table with = *t;
     ret->kind = SC_FACT_RELATION;
+    if (what->needs_versions && !sc_is_table_format(t->format)) /* the analyzer reports it */
+        return s->open(s->open_arg, t, &ret->relation);
     for (uint32_t i = 0; i < what->n_options; i++) {
         const struct sc_option *own = sc_option_find(t->options, t->n_options, SC_F(SC_STR_FMT, SC_STR_ARG(what->options[i].key)));
         if (own && !sc_str_eq(own->value, what->options[i].value))
@@ -361,6 +364,8 @@ struct sc_error *sc_catalog_fact(struct sc_catalog *c, const struct sc_scope *s,
     const struct sc_str *parts = what->parts + (3 - SC_MIN(what->n_parts, 3u));
     const struct sc_table *t;
     *ret = (struct sc_fact){.what = *what, .kind = SC_FACT_ABSENT};
+    if (what->is_path && sc_is_table_format(parts[0]))
+        return files_fact(s, a, &(struct sc_table){.format = parts[0], .path = parts[1], .external = true}, ret);
     if (what->is_path) {
         if (what->n_parts != 2 || !sc_format_find(parts[0])) return NULL;
         struct sc_table files = {.format = parts[0], .path = parts[1], .external = true};

@@ -90,6 +90,8 @@ struct sc_table {
     bool analyzed;              /* ANALYZE TABLE found this: */
     uint64_t n_rows, n_bytes;   /* of its files; it counts as long as they have this size */
     uint32_t n_partition;       /* the last so many columns stand in the names of folders */
+    uint32_t n_partition_names; /* only of a table format's description, which is never stored: its partition columns */
+    const struct sc_str *partition_names;
     bool tracks_partitions;     /* it has exactly those below; else, as in release 0.1.0, the directories under `path` decide */
     uint32_t n_partitions;
     struct sc_partition *partitions; /* sorted by name */

@@ -17,6 +17,18 @@ struct sc_error *sc_run_overwrites_dynamically(struct sc_run *x, const struct sc
 /* UNSUPPORTED_OVERWRITE if the statement's query reads t (insert.c). */
 struct sc_error *sc_run_check_unread(struct sc_run *x, const struct sc_table *t);
 
+/* ---- ddl/adopt.c ---- */
+/* Makes t a name for the table that a table format has at t->path. What `c` declares must agree with that. */
+struct sc_error *sc_run_adopt_table(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t);
+
+/* ---- inspect/table_formats.c ---- */
+/* As sc_run_find, but a table of a table format is as its log describes it. */
+struct sc_error *sc_run_find_described(struct sc_run *x, const struct sc_ast_name *name, const struct sc_table **ret);
+/* DESCRIBE HISTORY and DETAIL. *ret_done false: the statement is about a column of a table with such a name. */
+struct sc_error *sc_run_describe_aspect(struct sc_run *x, const struct sc_ast_statement *s, bool *ret_done);
+/* SHOW PARTITIONS of a table that has partition_names. */
+struct sc_error *sc_run_show_logged_partitions(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_table *t);
+
 /* ---- provided.c: tables of other providers than files ---- */
 /* Completes t, which has the statement's format, path, options and columns. With a query, the columns are left out. */
 struct sc_error *sc_run_define_provided(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t);

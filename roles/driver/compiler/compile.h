@@ -35,6 +35,8 @@ struct sc_vars {
 
 struct sc_python_session;
 
+struct sc_opt; /* optimizer/optimizer.h */
+
 struct sc_compile_env {
     const struct sc_conf *conf;  /* spark.sql.* */
     int64_t now_us;              /* when the statement began, microseconds since 1970 UTC */
@@ -51,6 +53,9 @@ struct sc_compile_env {
     const struct sc_str *files;   /* absolute paths of ADD FILE, for TRANSFORM */
     uint32_t n_files;
     const struct sc_python_session *python; /* python.h; NULL: the session has no Python client */
+    /* Gives relations better statistics once their filters are known, before the rules that compare costs. May be NULL. */
+    struct sc_error *(*estimate)(void *arg, struct sc_opt *o, const struct sc_logical **plan);
+    void *estimate_arg;
 };
 
 /* The type of a new table's column: under spark.sql.charAsVarchar, with VARCHAR for CHAR. NULL: out of memory. */
@@ -102,6 +107,7 @@ struct sc_fact_request {
     const struct sc_graph_call *graph; /* with is_bytes: the result of a graph algorithm instead, as `resolved` */
     bool lasting;                /* the name stands in a view that outlives the session: temporary views and functions do not count */
     bool is_path;                /* parquet.`/x` or an unnamed relation of CREATE VIEW … USING */
+    bool needs_versions;         /* its options stand for AS OF or table_changes, and are only for a table format */
     uint32_t n_options;
     const struct sc_option *options; /* t WITH (k = v): for this query, on top of the table's own */
 };

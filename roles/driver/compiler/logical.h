@@ -68,7 +68,6 @@ struct sc_fact_request; /* compile.h */
 struct sc_provider;     /* tables/provider.h */
 struct sc_table;        /* catalog/catalog.h */
 
-struct sc_deferred;     /* tables/files/deferred.h */
 struct sc_file_index;   /* cache/file_index.h */
 struct sc_stream_input; /* tables/source.h */
 struct sc_state_op;     /* plan/stateful.h */
@@ -97,8 +96,12 @@ struct sc_relation {
     const struct sc_provider *provider; /* chooses the splits of each scan; opaque likewise. NULL: all those of `files` */
     struct sc_str provider_state;       /* whatever it needs for that beyond the members above */
     /* Set if the files are not listed until a scan is planned: `files` is then empty, and `analyzed_rows` an estimate. */
-    const struct sc_deferred *deferred;
+    const void *deferred;   /* the provider's */
     uint64_t deferred_hash; /* changes when they are known to have */
+    uint64_t deferred_bytes; /* their size; 0: unknown */
+    bool is_versioned;      /* it is a version of a table with a log, which deferred_hash identifies */
+    const struct sc_fact_request *latest; /* how a plan that is kept asks for its newest version, if not by name; NULL: it keeps this one */
+    const struct sc_type *origin_type;    /* of its column _metadata; NULL: that of its format */
     /* Set if it is a streaming source, which has rows only in a micro-batch; opaque to the compiler. */
     const struct sc_stream_input *stream;
     const struct sc_pinned_splits *pinned; /* may be NULL */

@@ -12,6 +12,8 @@ static void begin(struct sc_run *x) {
     x->cache_clock = sc_cache_clock(x->s->env.runner->cache);
     x->scope.open = sc_provider_open;
     x->scope.open_arg = x;
+    x->env.estimate = sc_run_estimate_scans;
+    x->env.estimate_arg = x;
 }
 
 static struct sc_error *run(struct sc_run *x, const struct sc_ast_statement *s) {

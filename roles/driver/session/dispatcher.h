@@ -6,7 +6,7 @@
 #include "run.h"
 
 struct sc_dispatcher {
-    /* Sets x->cache_clock and x->scope.open, before the statement reads the catalog. */
+    /* Sets x->cache_clock, x->scope.open and x->env.estimate, before the statement reads the catalog. */
     void (*begin)(struct sc_run *x);
     /* Runs a query or a command as part of x. */
     struct sc_error *(*run)(struct sc_run *x, const struct sc_ast_statement *s);

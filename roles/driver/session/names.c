@@ -1,3 +1,4 @@
+#include "roles/common/plan/table_formats.h"
 #include "run.h"
 #include "roles/common/value/string/regex.h"
 #include "roles/common/storage/path.h"
@@ -34,7 +35,7 @@ static uint32_t names_of(struct sc_ast_statement *s, struct sc_ast_name *ret[2])
     case SC_S_CREATE_SCHEMA: return ret[0] = &s->create.name, 1;
     case SC_S_DROP: return ret[0] = &s->drop.name, 1;
     case SC_S_SHOW: return ret[0] = &s->show.name, ret[1] = &s->show.schema, 2;
-    case SC_S_DESCRIBE: return ret[0] = &s->describe.name, 1;
+    case SC_S_DESCRIBE: return ret[0] = &s->describe.name, ret[1] = &s->describe.subject, 2;
     case SC_S_CREATE_FUNCTION: return ret[0] = &s->function.name, 1;
     case SC_S_USE: return ret[0] = &s->use.name, 1;
     case SC_S_INSERT: return ret[0] = &s->insert.name, 1;
@@ -66,7 +67,18 @@ struct sc_error *sc_run_names(struct sc_run *x, const struct sc_ast_statement **
     return NULL;
 }
 
+static struct sc_error *table_at_path(struct sc_arena *a, struct sc_str format, struct sc_str path, const struct sc_table **ret) {
+    struct sc_table *t = SC_NEW(a, struct sc_table);
+    SC_TRY_ALLOC(*ret = t);
+    *t = (struct sc_table){.external = true, .schema = format, .name = path, .format = format, .n_options = 1};
+    SC_TRY_ALLOC(t->options = SC_NEW(a, struct sc_option));
+    *t->options = (struct sc_option){SC_STR("path"), path};
+    return NULL;
+}
+
 struct sc_error *sc_run_find(struct sc_run *x, const struct sc_ast_name *n, const struct sc_table **ret) {
+    if (sc_names_table_path(n->parts, n->n))
+        return table_at_path(x->a, n->parts[n->n - 2], n->parts[n->n - 1], ret);
     SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, n->parts, n->n, ret));
     return *ret ? NULL : sc_run_not_found(x, n);
 }

@@ -163,7 +163,7 @@ struct sc_error *sc_run_check_path(struct sc_run *x, struct sc_str value); /* of
 /* ---- names.c ---- */
 /* Computes the names that IDENTIFIER() stands for: *s becomes a copy if there are any. */
 struct sc_error *sc_run_names(struct sc_run *x, const struct sc_ast_statement **s);
-/* The table or view of a name in a statement; TABLE_NOT_FOUND. */
+/* The table or view of a name in a statement; TABLE_NOT_FOUND. A table format's path gives one that is not stored, nor counted. */
 struct sc_error *sc_run_find(struct sc_run *x, const struct sc_ast_name *n, const struct sc_table **ret);
 /* The same for changing it: unless it is temporary, the catalog is locked first. */
 struct sc_error *sc_run_find_locked(struct sc_run *x, const struct sc_ast_name *n, const struct sc_table **ret);

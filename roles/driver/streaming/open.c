@@ -42,6 +42,7 @@ static struct sc_error *open_sink(struct sc_run *x, void *query) {
     struct sc_stream_query *q = query;
     struct sc_str format = q->spec.format;
     const struct sc_table *t;
+    SC_TRY(sc_refuse_table_format(x->s, format, "streaming to"));
     if (!q->spec.table.n)
         return sc_provider_of(x->s, format, SC_USE_SINK)->open_sink(x, &q->spec, &q->sink);
     SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, q->spec.table.parts, q->spec.table.n, &t));

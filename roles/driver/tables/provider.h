@@ -19,6 +19,7 @@ struct sc_scan_request {
     uint32_t n_filters;
     uint64_t limit;     /* only the first so many rows are read; SC_SCAN_NO_LIMIT whenever there are filters */
     struct sc_opt *opt; /* for new nodes and attributes */
+    const bool *used;   /* for `estimate`, whose node still has all columns: those that the query uses */
 };
 
 struct sc_scan_reply {
@@ -78,6 +79,13 @@ struct sc_stream_spec;
  * the sink. The options include checkpointLocation, which is not the sink's. */
 typedef struct sc_error *sc_sink_open(struct sc_run *x, const struct sc_stream_spec *spec, struct sc_stream_sink **ret);
 
+enum sc_metadata_table { SC_TABLE_HISTORY, SC_TABLE_DETAIL };
+
+struct sc_metadata_rows {
+    struct sc_schema schema;
+    SC_VEC(const struct sc_value *) rows;
+};
+
 enum sc_provider_capability {
     /* A table is a directory: commands manage its location, partitions and buckets, and DROP may remove it. */
     SC_PROVIDER_DIRECTORY = 1 << 0,
@@ -111,7 +119,18 @@ struct sc_provider {
     /* Removes what the tasks have staged. Takes the error that has ended the write, and returns the one to report. */
     struct sc_error *(*abort)(struct sc_run *x, struct sc_table_write *w, struct sc_error *cause);
 
+    /* ---- required of a table format, whose tables have the option `path` and keep their own definitions ---- */
+    /* t as it is now: with its absolute, NUL-terminated `path`, columns, partition_names, properties and comment. */
+    struct sc_error *(*describe)(struct sc_run *x, const struct sc_table *t, struct sc_table *ret);
+    /* `limit` is for the history, which begins with the newest version. */
+    struct sc_error *(*inspect)(struct sc_run *x, const struct sc_table *t, enum sc_metadata_table what, uint64_t limit,
+                                struct sc_metadata_rows *ret);
+
     /* ---- each of the rest is optional by itself ---- */
+    /* Before costs are compared: a relation with the same schema and better statistics, which may lack rows that
+     * fail the filters. */
+    struct sc_error *(*estimate)(struct sc_run *x, const struct sc_scan_request *request,
+                                 const struct sc_relation **ret);
     /* DataFrameReader.load. Without it, the paths reach `open` as the option `path` or `paths`. */
     struct sc_error *(*load)(struct sc_run *x, const struct sc_file_source *from, const struct sc_relation **ret);
     /* As `open`, but `hold` alone keeps the relation. With it, a refresh reaches existing DataFrames (file_index.h). */
@@ -146,9 +165,15 @@ struct sc_error *sc_format_check_implemented(struct sc_str format);
 static inline bool sc_table_is_provided(const struct sc_table *t) {
     return !t->is_view && !t->temporary && t->name.n && !t->path.n;
 }
+/* The provider of this format if it is a table format, else NULL. */
+const struct sc_provider *sc_table_format_of(const struct sc_session *s, struct sc_str format);
+/* UNSUPPORTED_FEATURE if it is one: "`operation` FORMAT tables". */
+struct sc_error *sc_refuse_table_format(const struct sc_session *s, struct sc_str format, const char *operation);
 /* For sc_scope.open; `run` is the statement. */
 struct sc_error *sc_provider_open(void *run, const struct sc_table *t, const struct sc_relation **ret);
 
+/* For sc_compile_env.estimate; `run` is the statement (scan.c). */
+struct sc_error *sc_run_estimate_scans(void *run, struct sc_opt *o, const struct sc_logical **plan);
 /* Gives each relation of an optimized plan its splits (scan.c). */
 struct sc_error *sc_run_plan_scans(struct sc_run *x, const struct sc_logical **plan);
 

@@ -1,4 +1,4 @@
-/* The step between the optimizer and the physical planner in which providers choose the splits of their scans. */
+/* The steps of planning in which providers estimate their scans, and then choose the splits. */
 #include "provider.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
 #include "roles/driver/session/run.h"
@@ -6,6 +6,7 @@
 struct walk {
     struct sc_run *x;
     struct sc_opt opt;
+    struct sc_ids used; /* the attributes of relations that the query needs */
 };
 
 static bool needs_splits(const struct sc_logical *n) {
@@ -20,18 +21,79 @@ static const struct sc_expr *by_position(struct sc_arena *a, const struct sc_exp
     return e;
 }
 
+static struct sc_error *make_request(struct walk *w, const struct sc_logical *relation,
+                                     const struct sc_expr *const *preds, uint32_t n, struct sc_scan_request *ret) {
+    const struct sc_expr **filters = SC_NEW_N(w->x->a, const struct sc_expr *, n);
+    SC_TRY_ALLOC(filters);
+    *ret = (struct sc_scan_request){relation, filters, n, SC_SCAN_NO_LIMIT, &w->opt};
+    for (uint32_t i = 0; i < n; i++)
+        SC_TRY_ALLOC(filters[i] = sc_expr_map(w->x->a, preds[i], by_position, ret));
+    return NULL;
+}
+
+/* ---- estimates ---- */
+
+static bool wants_estimate(const struct sc_logical *n) {
+    return needs_splits(n) && n->relation.rel->provider->estimate;
+}
+
+static bool any_wants_estimate(const struct sc_logical *n) {
+    for (uint32_t i = 0; i < n->n_children; i++)
+        if (any_wants_estimate(n->children[i]))
+            return true;
+    return wants_estimate(n);
+}
+
+static struct sc_error *note_used(struct sc_opt *o, const struct sc_logical *n, void *used,
+                                  const struct sc_logical **ret) {
+    *ret = n;
+    return n->op != SC_L_RELATION || sc_ids_add_out(o->a, used, n) ? NULL : sc_error_no_memory();
+}
+
+/* `filter` is n's parent if that is a FILTER, else NULL. */
+static struct sc_error *estimate(struct walk *w, const struct sc_logical *n, const struct sc_logical *filter,
+                                 const struct sc_logical **ret) {
+    struct sc_logical *copy = SC_NEW(w->opt.a, struct sc_logical);
+    struct sc_scan_request request;
+    SC_TRY_ALLOC(*ret = copy);
+    *copy = *n;
+    SC_TRY_ALLOC(copy->children = SC_NEW_N(w->opt.a, const struct sc_logical *, n->n_children));
+    for (uint32_t i = 0; i < n->n_children; i++)
+        SC_TRY(estimate(w, n->children[i], n->op == SC_L_FILTER ? n : NULL, &copy->children[i]));
+    if (!wants_estimate(n))
+        return NULL;
+    SC_TRY(make_request(w, n, filter ? filter->filter.preds : NULL, filter ? filter->filter.n_preds : 0, &request));
+    bool *used = SC_NEW_N(w->x->a, bool, n->n_out);
+    SC_TRY_ALLOC(request.used = used);
+    for (uint32_t i = 0; i < n->n_out; i++)
+        used[i] = sc_ids_has(&w->used, n->out[i].id);
+    return n->relation.rel->provider->estimate(w->x, &request, &copy->relation.rel);
+}
+
+struct sc_error *sc_run_estimate_scans(void *run, struct sc_opt *o, const struct sc_logical **plan) {
+    const struct sc_logical *pruned;
+    if (!any_wants_estimate(*plan))
+        return NULL;
+    o->stats = NULL;
+    struct walk w = {run, *o};
+    SC_TRY(sc_opt_prune_columns(&w.opt, *plan, &pruned));
+    SC_TRY(sc_opt_map_plan(&w.opt, pruned, note_used, &w.used, &pruned));
+    SC_TRY(estimate(&w, *plan, NULL, plan));
+    return sc_opt_is_excluded(o->env, "RefineNullability") ? NULL : sc_opt_refine_nullability(o, *plan, plan);
+}
+
+/* ---- splits ---- */
+
 /* *ret is the relation's rows that pass all of `preds`. */
 static struct sc_error *plan_scan(struct walk *w, const struct sc_logical *relation, const struct sc_expr *const *preds,
                                   uint32_t n, uint64_t limit, const struct sc_logical **ret) {
     struct sc_arena *a = w->x->a;
-    const struct sc_expr **filters = SC_NEW_N(a, const struct sc_expr *, n);
-    struct sc_scan_request request = {relation, filters, n, limit, &w->opt};
+    struct sc_scan_request request;
     struct sc_scan_reply reply = {.applied = SC_NEW_N(a, bool, n)};
     struct sc_exprs remaining = {0};
-    if (!filters || !reply.applied)
-        return sc_error_no_memory();
-    for (uint32_t i = 0; i < n; i++)
-        SC_TRY_ALLOC(filters[i] = sc_expr_map(a, preds[i], by_position, &request));
+    SC_TRY_ALLOC(reply.applied);
+    SC_TRY(make_request(w, relation, preds, n, &request));
+    request.limit = limit;
     SC_TRY(relation->relation.rel->provider->scan(w->x, &request, &reply));
     for (uint32_t i = 0; i < n; i++)
         if (!reply.applied[i])

@@ -1,4 +1,5 @@
 /* ALTER, COMMENT ON and MSCK REPAIR: a table changes by a new description of it in the place of the old one. */
+#include "roles/common/plan/table_formats.h"
 #include "roles/common/value/datetime/zone.h"
 #include "roles/common/formats/scan/folders.h"
 #include "roles/driver/commands/shared.h"
@@ -294,6 +295,8 @@ struct sc_error *sc_run_alter(struct sc_run *x, const struct sc_ast_statement *s
     if (s->what == SC_O_SCHEMA) return alter_schema(x, s);
     SC_TRY(sc_run_find_locked(x, &s->name, &c.old));
     SC_TRY(check_kind(&c));
+    if (s->action != SC_ALTER_RENAME || sc_names_table_path(s->name.parts, s->name.n))
+        SC_TRY(sc_refuse_table_format(x->s, c.old->format, "ALTER TABLE on"));
     c.t = *c.old;
     switch (s->action) {
     case SC_ALTER_RENAME: return rename_table(&c);

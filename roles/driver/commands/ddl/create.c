@@ -266,6 +266,7 @@ static struct sc_error *create_like(struct sc_run *x, const struct sc_ast_create
     t->sort_columns = from->sort_columns;
     t->tracks_partitions = t->n_partition > 0;
     if (!t->format.n && !c->stored_as.n && !from->is_view) {
+        SC_TRY(sc_refuse_table_format(x->s, from->format, "creating"));
         t->format = from->format;
         t->hive = from->hive;
     }

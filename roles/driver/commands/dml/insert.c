@@ -10,7 +10,7 @@
 
 static struct sc_error *writable(struct sc_run *x, const struct sc_ast_name *name, const char *what, const struct sc_table **ret) {
     SC_TRY(sc_run_find(x, name, ret));
-    if (!(*ret)->is_view) return NULL;
+    if (!(*ret)->is_view) return sc_refuse_table_format(x->s, (*ret)->format, SC_F("%s on", what));
     return sc_error_at(SC_ERR(NOT_A_TABLE, {"operation", what}, {"viewName", sc_table_name(x->a, *ret)}), name->at);
 }
 
@@ -207,6 +207,7 @@ struct sc_error *sc_run_modify(struct sc_run *x, const struct sc_ast_statement *
     const struct sc_logical *plan;
     const struct sc_table *t;
     SC_TRY(sc_run_find(x, &s->modify.name, &t));
+    SC_TRY(sc_refuse_table_format(x->s, t->format, SC_F("%s on", s->modify.what)));
     SC_TRY(sc_run_analyze(x, s->modify.reads, &plan));
     for (uint32_t i = 0; i < s->modify.n_targets; i++) {
         const struct sc_ast_expr column = {.kind = SC_A_COLUMN, .depth = 1, .name = s->modify.targets[i], .at = s->modify.targets[i].at}, *items[] = {&column};

@@ -355,6 +355,8 @@ static struct sc_error *save(struct sc_run *x, const struct sc_dataframe *df, co
     SC_TRY_ALLOC(c.query = sc_dataframe_query(x->a, df));
     if (!df->schema.n)
         return SC_ERR(EMPTY_SCHEMA_WRITTEN, {"format", c.format.n ? SC_F(SC_STR_FMT, SC_STR_ARG(c.format)) : "files"});
+    if (how->method != SC_SAVE_INSERT_INTO)
+        SC_TRY(sc_refuse_table_format(x->s, c.format, "writing"));
     bool is_files = sc_format_is_files(x, c.format);
     if (c.location.n && is_files)
         SC_TRY(locate_target(x, &c.location));

@@ -136,7 +136,7 @@ static struct sc_error *details(struct sc_run *x, const struct sc_table *t) {
     SC_TRY(detail(x, "Catalog", SC_STR(SC_CATALOG_NAME)));
     SC_TRY(detail(x, "Database", t->schema));
     SC_TRY(detail(x, "Table", t->name));
-    SC_TRY(created(x, t));
+    if (t->created_us) SC_TRY(created(x, t)); /* not of a table that is named by its path */
     SC_TRY(detail(x, "Last Access", SC_STR("UNKNOWN")));
     SC_TRY(detail(x, "Created By", SC_STR("sparkc " SC_VERSION)));
     SC_TRY(detail(x, "Type", sc_run_table_type(t)));
@@ -297,7 +297,7 @@ static struct sc_error *describe_table(struct sc_run *x, const struct sc_ast_sta
     uint32_t n;
     if (s->describe.as_json && !s->describe.extended) return SC_ERR(JSON_NOT_EXTENDED, {"tableName", SC_F(SC_STR_FMT, SC_STR_ARG(sc_ast_text(s, s->describe.name.at)))});
     if (s->describe.as_json && s->describe.column.n) return SC_ERR(JSON_OF_COLUMN, {0});
-    SC_TRY(sc_run_find(x, &s->describe.name, &t));
+    SC_TRY(sc_run_find_described(x, &s->describe.name, &t));
     SC_TRY(sc_run_table_columns(x, t, &v, &n));
     if (s->describe.column.n && s->describe.n_partition) return SC_ERR(PARTITION_OF_COLUMN, {0});
     if (s->describe.column.n) return describe_column(x, s, t, v, n);
@@ -312,10 +312,13 @@ static struct sc_error *describe_table(struct sc_run *x, const struct sc_ast_sta
     }
     SC_TRY(sc_run_columns(x, table_info));
     SC_TRY(column_rows(x, v, n));
-    if (t->n_partition) {
+    if (t->n_partition || t->n_partition_names) {
         SC_TRY(detail(x, "# Partition Information", SC_STR("")));
         SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("# col_name"), SC_STR("data_type"), SC_STR("comment")}));
         SC_TRY(column_rows(x, v + n - t->n_partition, t->n_partition));
+        for (uint32_t p = 0; p < t->n_partition_names; p++)
+            for (uint32_t i = 0; i < n; i++)
+                if (sc_str_eq(v[i].name, t->partition_names[p])) SC_TRY(column_rows(x, &v[i], 1));
     }
     SC_TRY(sc_run_cluster_rows(x, t));
     if (s->describe.n_partition) {
@@ -370,6 +373,9 @@ static struct sc_error *describe_schema(struct sc_run *x, const struct sc_ast_st
 }
 
 struct sc_error *sc_run_describe(struct sc_run *x, const struct sc_ast_statement *s) {
+    bool is_done = false;
+    if (s->describe.aspect) SC_TRY(sc_run_describe_aspect(x, s, &is_done));
+    if (is_done) return NULL;
     switch (s->describe.what) {
     case SC_O_SCHEMA: return describe_schema(x, s);
     case SC_O_FUNCTION: return sc_run_describe_function(x, s);
@@ -526,6 +532,7 @@ static void create_spread(struct sc_buf *b, const struct sc_table *t) {
         sc_run_put_name(b, t->columns[i].name);
     }
     put(b, t->n_partition ? ")\n" : "");
+    put_names(b, "PARTITIONED BY (", t->partition_names, t->n_partition_names);
     if (sc_run_is_clustered(t)) { /* the property may have been unset since */
         put(b, "PARTITIONED BY (cluster_by(");
         for (uint32_t i = 0; i < t->n_cluster; i++) sc_put_fmt(b, "%s" SC_STR_FMT, i ? ", " : "", SC_STR_ARG(t->cluster[i]));

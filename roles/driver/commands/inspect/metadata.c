@@ -89,7 +89,7 @@ static struct sc_error *columns(struct sc_run *x, const struct sc_metadata_reque
     uint32_t n;
     SC_TRY(sc_run_columns(x, (const char *const[]){"~name", "~description", "~dataType", "?nullable", "?isPartition",
                                                    "?isBucket", "?isCluster", NULL}));
-    SC_TRY(sc_run_find(x, &what->name, &t));
+    SC_TRY(sc_run_find_described(x, &what->name, &t));
     SC_TRY(sc_run_table_columns(x, t, &v, &n));
     for (uint32_t i = 0; i < n; i++) {
         const char *type = sc_type_name(x->a, v[i].type);
@@ -101,7 +101,8 @@ static struct sc_error *columns(struct sc_run *x, const struct sc_metadata_reque
         if (failed)
             return sc_error_no_memory();
         SC_TRY(sc_run_row(x, (struct sc_str[]){v[i].name, or_null(v[i].comment), sc_str_c(type), flag(v[i].nullable),
-                                               flag(i >= n - t->n_partition),
+                                               flag(i >= n - t->n_partition ||
+                                                    is_among(v[i].name, t->partition_names, t->n_partition_names)),
                                                flag(is_among(v[i].name, t->bucket_columns, t->n_bucket_columns)),
                                                flag(clusters)}));
     }

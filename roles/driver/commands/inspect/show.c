@@ -130,7 +130,7 @@ static struct sc_error *show_functions(struct sc_run *x, const struct sc_ast_sta
 static struct sc_error *show_properties(struct sc_run *x, const struct sc_ast_statement *s) {
     const struct sc_table *t;
     bool found = false;
-    SC_TRY(sc_run_find(x, &s->show.name, &t));
+    SC_TRY(sc_run_find_described(x, &s->show.name, &t));
     size_t first = s->show.has_pattern && has_old_columns(x); /* 1: the value alone */
     SC_TRY(sc_run_columns(x, (const char *const[]){"key", "value", NULL} + first));
     for (uint32_t i = 0; i < t->n_properties; i++) {
@@ -150,8 +150,9 @@ static struct sc_error *show_partitions(struct sc_run *x, const struct sc_ast_st
     const struct sc_table *t;
     struct sc_part *v;
     uint32_t n;
-    SC_TRY(sc_run_find(x, &s->show.name, &t));
+    SC_TRY(sc_run_find_described(x, &s->show.name, &t));
     if (t->is_view || t->temporary) return sc_error_at(SC_ERR(NOT_A_TABLE, {"operation", "SHOW PARTITIONS"}, {"viewName", sc_table_name(x->a, t)}), s->show.name.at);
+    if (t->n_partition_names) return sc_run_show_logged_partitions(x, s, t);
     if (!t->n_partition) return SC_ERR(PARTITION_SCHEMA_EMPTY, {"name", sc_table_name(x->a, t)});
     SC_TRY(sc_run_require_values(s->show.partition, s->show.n_partition));
     SC_TRY(sc_run_partitions(x, t, s->show.partition, s->show.n_partition, &v, &n));
@@ -188,7 +189,7 @@ struct sc_error *sc_run_show(struct sc_run *x, const struct sc_ast_statement *s)
     case SC_O_PARTITION: return show_partitions(x, s);
     case SC_O_PROPERTIES: return show_properties(x, s);
     case SC_O_CREATE:
-        SC_TRY(sc_run_find(x, &s->show.name, &t));
+        SC_TRY(sc_run_find_described(x, &s->show.name, &t));
         if (t->temporary) return sc_error_at(SC_ERR(PERMANENT_VIEW_WANTED, {"operation", "SHOW CREATE TABLE"}, {"viewName", sc_table_name(x->a, t)}), s->show.name.at);
         if (s->show.as_serde ? sc_table_serde(t) != NULL : sc_run_needs_serde_syntax(t))
             return sc_run_show_serde(x, t);

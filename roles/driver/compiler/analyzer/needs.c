@@ -3,7 +3,9 @@
 #include "expression/expression.h"
 #include "functions/functions.h"
 #include "relation/relation.h"
+#include "roles/common/plan/table_formats.h"
 #include "roles/driver/compiler/needs.h"
+#include "versions.h"
 
 /* ---- names of tables ------------------------------------------------------------------------------------------------------- */
 
@@ -35,8 +37,9 @@ struct sc_error *sc_an_request(struct sc_an *an, const struct sc_around *around,
         return sc_error_at(SC_ERR(SINGLE_NAMESPACE, {"sessionCatalog", "spark_catalog"}, {"namespace", sc_an_quote(an, name->parts, name->n - 1)}), name->at);
     *ret = (struct sc_fact_request){.n_parts = name->n, .schema = around->schema, .lasting = around->lasting, .n_options = r->table.n_options, .options = r->table.options};
     memcpy(ret->parts + 3 - name->n, name->parts, name->n * sizeof *name->parts);
-    ret->is_path = name->n == 2 && sc_format_find(name->parts[0]) != NULL;
-    return NULL;
+    ret->is_path = (name->n == 2 && sc_format_find(name->parts[0]) != NULL) || sc_names_table_path(name->parts, name->n);
+    if (ret->is_path) ret->n_parts = 2;
+    return sc_an_time_travel(an, around, r, ret);
 }
 
 static bool same_options(const struct sc_fact_request *x, const struct sc_fact_request *y) {
@@ -240,7 +243,10 @@ static struct sc_error *walk_rel(const struct walk *w, const struct sc_ast_rel *
     case SC_R_VALUES:
         for (uint32_t i = 0; i < r->values.n; i++) SC_TRY(walk_expr(w, r->values.rows[i], around));
         return NULL;
-    case SC_R_FUNCTION: return walk_expr(w, r->function, around);
+    case SC_R_FUNCTION:
+        SC_TRY(walk_expr(w, r->function, around));
+        SC_TRY(sc_an_changes_table(w->an, around, r, &r));
+        return r ? walk_table(w, r, around) : NULL;
     case SC_R_SELECT: return walk_select(w, r->select, around);
     case SC_R_SETOP:
         for (uint32_t i = 0; i < r->setop.n; i++) SC_TRY(walk_rel(w, r->setop.inputs[i], around));

@@ -87,6 +87,8 @@ struct sc_error *sc_opt_name_output(struct sc_opt *o, const struct sc_logical *l
 
 struct sc_error *sc_opt_run_rules(struct sc_opt *o, enum sc_rule_phase phase, const struct sc_logical **plan) {
     enum sc_rule_phase at = SC_RULES_REWRITE;
+    if (phase == SC_RULES_COST && o->env->estimate)
+        SC_TRY(o->env->estimate(o->env->estimate_arg, o, plan));
     for (size_t i = 0; i < SC_COUNTOF(rules); i++) {
         if (rules[i].fn == sc_opt_reorder_joins)
             at = SC_RULES_COST;

@@ -284,6 +284,7 @@ struct sc_ast_rel {
             uint32_t n_options;               /* t WITH (k = v) */
             const struct sc_option *options;
             const struct sc_ast_expr *version, *timestamp; /* VERSION AS OF, TIMESTAMP AS OF */
+            bool reads_changes;               /* it stands for a call of table_changes */
         } table;
         const struct sc_ast_query *query;
         const struct sc_resolved *resolved;
@@ -709,6 +710,10 @@ struct sc_ast_statement {
             uint32_t n_partition;
             const struct sc_ast_partition *partition;
             const struct sc_ast_query *query;
+            /* DESCRIBE HISTORY or DETAIL of `subject`. If `column` is set too, the words can also mean DESCRIBE t c. */
+            enum { SC_DESCRIBE_PLAIN, SC_DESCRIBE_HISTORY, SC_DESCRIBE_DETAIL } aspect;
+            struct sc_ast_name subject;
+            uint64_t limit;
         } describe;
         struct {
             uint8_t mode;           /* enum sc_ast_explain */

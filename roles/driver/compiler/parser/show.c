@@ -1,5 +1,6 @@
 /* SHOW and DESCRIBE. */
 #include "parser.h"
+#include "roles/common/plan/table_formats.h"
 
 static struct sc_error *in_schema(struct sc_parser *p, struct sc_ast_name *ret) {
     return sc_p_take_kw(p, SC_KW_IN) || sc_p_take_kw(p, SC_KW_FROM) ? sc_p_name(p, ret) : NULL;
@@ -143,11 +144,38 @@ static struct sc_error *describe_table(struct sc_parser *p, struct sc_ast_statem
     return NULL;
 }
 
+static bool begins_aspect(const struct sc_parser *p) {
+    const struct sc_tok *next = sc_p_ahead(p, 1);
+    return (sc_p_is_word(p, 0, "HISTORY") || sc_p_is_word(p, 0, "DETAIL")) && next->kw != SC_KW_AS && next->kw != SC_KW_PARTITION &&
+           (sc_p_is_string(p, next) || sc_p_is_name(p, next));
+}
+
+/* HISTORY {name | 'path'} [LIMIT n], DETAIL {name | 'path'} */
+static struct sc_error *describe_aspect(struct sc_parser *p, struct sc_ast_statement *s) {
+    const uint32_t from = p->at + 1;
+    s->describe.what = SC_O_TABLE;
+    s->describe.aspect = sc_p_is_word(p, 0, "HISTORY") ? SC_DESCRIBE_HISTORY : SC_DESCRIBE_DETAIL;
+    s->describe.limit = UINT64_MAX;
+    SC_TRY(sc_p_dotted(p, &s->describe.name));
+    if (sc_p_is_string(p, sc_p_tok(p))) {
+        struct sc_str *parts = SC_NEW_N(p->a, struct sc_str, 2);
+        SC_TRY_ALLOC(parts);
+        SC_TRY(sc_p_string(p, &parts[1]));
+        SC_TRY(sc_table_path_name(p->a, parts[1], parts));
+        s->describe.subject = (struct sc_ast_name){.n = 2, .parts = parts, .at = sc_p_place(p, from)};
+    } else {
+        SC_TRY(sc_p_name(p, &s->describe.subject));
+        if (sc_p_is(p, SC_TK_END) && !s->describe.subject.identifier) s->describe.column = s->describe.subject;
+    }
+    return s->describe.aspect == SC_DESCRIBE_HISTORY && sc_p_take_kw(p, SC_KW_LIMIT) ? sc_p_uint(p, INT32_MAX, &s->describe.limit) : NULL;
+}
+
 struct sc_error *sc_p_describe(struct sc_parser *p, struct sc_ast_statement *s) {
     struct sc_ast_query *q;
     s->kind = SC_S_DESCRIBE;
     sc_p_next(p);
     const struct sc_tok *next = sc_p_ahead(p, 1);
+    if (begins_aspect(p)) return describe_aspect(p, s);
     if (sc_p_is_kw(p, SC_KW_FUNCTION) && next->kind != SC_TK_END && next->kind != SC_TK_DOT) {
         sc_p_next(p);
         return describe_function(p, s);

@@ -7,6 +7,8 @@
 
 #include "roles/driver/catalog/catalog.h"
 
+struct sc_deferred; /* an sc_relation's `deferred` */
+
 /* May a directory hold rows that the scan wants? It has values (.p NULL: null) for the first n partition columns. */
 struct sc_partition_filter {
     struct sc_error *(*may_pass)(const struct sc_partition_filter *f, const struct sc_field *columns,

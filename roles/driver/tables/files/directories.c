@@ -15,6 +15,14 @@ struct pruner {
     struct sc_arena scratch;
 };
 
+struct sc_col_stats sc_partition_value(const struct sc_type *type, struct sc_str text, const struct sc_zone *zone) {
+    struct sc_col_stats s = {.nulls = !text.p};
+    s.has_minmax = text.p && sc_folder_stat(type, text, zone, &s.min);
+    s.max = s.min;
+    s.has_nulls = s.has_minmax || !text.p; /* a value that is not valid is for the reader to report */
+    return s;
+}
+
 static void describe(struct pruner *p, const struct sc_field *columns, const struct sc_str *values, uint32_t n) {
     const struct sc_logical *scan = p->request->relation;
     for (uint32_t i = 0; i < scan->n_out; i++) {
@@ -24,48 +32,50 @@ static void describe(struct pruner *p, const struct sc_field *columns, const str
         while (c < n && !sc_str_ieq(columns[c].name, name))
             c++;
         *s = (struct sc_col_stats){0};
-        if (c == n || !sc_type_eq(columns[c].type, scan->out[i].type))
-            continue;
-        s->has_minmax = values[c].p && sc_folder_stat(columns[c].type, values[c], p->zone, &s->min);
-        s->max = s->min;
-        s->has_nulls = s->has_minmax || !values[c].p; /* a value that is not valid is for the reader to report */
-        s->nulls = !values[c].p;
+        if (c < n && sc_type_eq(columns[c].type, scan->out[i].type))
+            *s = sc_partition_value(columns[c].type, values[c], p->zone);
     }
 }
 
-static bool has_value(const struct sc_expr *e, void *arg) {
-    return e->kind != SC_X_COLUMN || ((const struct pruner *)arg)->stats[e->col].has_nulls;
+static bool has_value(const struct sc_expr *e, void *values) {
+    return e->kind != SC_X_COLUMN || ((const struct sc_col_stats *)values)[e->col].has_nulls;
 }
 
-static const struct sc_expr *as_literal(struct sc_arena *a, const struct sc_expr *e, void *arg) {
+static const struct sc_expr *as_literal(struct sc_arena *a, const struct sc_expr *e, void *values) {
     if (e->kind != SC_X_COLUMN)
         return e;
-    const struct sc_col_stats *s = &((const struct pruner *)arg)->stats[e->col];
+    const struct sc_col_stats *s = &((const struct sc_col_stats *)values)[e->col];
     return s->nulls ? sc_opt_null(a, e->type) : sc_expr_literal(a, e->type, s->min);
 }
 
 /* For what statistics cannot judge, such as year(day) = 2024. A filter that fails is left to fail on the rows. */
-static bool folds_to_false(struct pruner *p, const struct sc_expr *filter) {
-    struct sc_opt opt = {&p->scratch, p->request->opt->env, p->request->opt->next_id};
-    sc_arena_reset(&p->scratch);
-    const struct sc_expr *constant = sc_expr_map(&p->scratch, filter, as_literal, p);
-    struct sc_error *e = constant ? sc_opt_simplify(&opt, constant, &constant) : sc_error_no_memory();
+static bool folds_to_false(struct sc_opt *opt, const struct sc_expr *filter, struct sc_col_stats *values) {
+    const struct sc_expr *constant = sc_expr_map(opt->a, filter, as_literal, values);
+    struct sc_error *e = constant ? sc_opt_simplify(opt, constant, &constant) : sc_error_no_memory();
     bool is_false = !e && sc_opt_is_false(constant);
     sc_error_free(e);
     return is_false;
+}
+
+bool sc_partition_may_pass(struct sc_arena *scratch, const struct sc_scan_request *request,
+                           struct sc_col_stats *values) {
+    struct sc_opt opt = {scratch, request->opt->env, request->opt->next_id};
+    for (uint32_t i = 0; i < request->n_filters; i++) {
+        const struct sc_expr *filter = request->filters[i];
+        enum sc_verdict verdict = sc_expr_is_safe(filter) ? sc_prune(filter, values, 1) : SC_SOME_PASS;
+        if (verdict == SC_NONE_PASS || (verdict == SC_SOME_PASS && sc_expr_walk(filter, has_value, values) &&
+                                        folds_to_false(&opt, filter, values)))
+            return false;
+    }
+    return true;
 }
 
 static struct sc_error *may_pass(const struct sc_partition_filter *f, const struct sc_field *columns,
                                  const struct sc_str *values, uint32_t n, bool *ret) {
     struct pruner *p = SC_CONTAINER_OF((uintptr_t)f, struct pruner, base);
     describe(p, columns, values, n);
-    *ret = true;
-    for (uint32_t i = 0; i < p->request->n_filters && *ret; i++) {
-        const struct sc_expr *filter = p->request->filters[i];
-        enum sc_verdict verdict = sc_expr_is_safe(filter) ? sc_prune(filter, p->stats, 1) : SC_SOME_PASS;
-        *ret = verdict != SC_NONE_PASS &&
-               !(verdict == SC_SOME_PASS && sc_expr_walk(filter, has_value, p) && folds_to_false(p, filter));
-    }
+    sc_arena_reset(&p->scratch);
+    *ret = sc_partition_may_pass(&p->scratch, p->request, p->stats);
     return NULL;
 }
 

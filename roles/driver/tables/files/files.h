@@ -21,6 +21,13 @@ struct sc_error *sc_files_find_buckets(struct sc_run *x, struct sc_logical *node
 struct sc_error *sc_files_list_deferred(struct sc_run *x, const struct sc_scan_request *request,
                                         const struct sc_relation **ret);
 
+struct sc_zone;
+/* The statistics of one row with this value (.p NULL: null), borrowing from it; unknown if it is invalid. */
+struct sc_col_stats sc_partition_value(const struct sc_type *type, struct sc_str text, const struct sc_zone *zone);
+/* `values`, which stay unchanged, are such statistics by column of the scan, and zero for other columns. */
+bool sc_partition_may_pass(struct sc_arena *scratch, const struct sc_scan_request *request,
+                           struct sc_col_stats *values);
+
 /* ---- load.c ---- */
 struct sc_error *sc_files_load(struct sc_run *x, const struct sc_file_source *from, const struct sc_relation **ret);
 /* The table that those files are, in the statement's arena. It has columns only if `from` has a schema. */

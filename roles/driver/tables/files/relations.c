@@ -65,6 +65,10 @@ static void refresh_cache(void *c) { atomic_fetch_add(&((struct sc_relation_cach
 static void destroy_cache(void *c) { sc_relation_cache_free(c); }
 static const struct sc_catalog_cache_kind cache_kind = {create_cache, refresh_cache, destroy_cache};
 
+struct sc_error *sc_catalog_relation_cache(struct sc_catalog *catalog, struct sc_relation_cache **ret) {
+    return sc_catalog_cache(catalog, &cache_kind, (void **)ret);
+}
+
 uint64_t sc_relation_cache_refreshes(struct sc_relation_cache *c) {
     return atomic_load(&c->refreshes);
 }
@@ -570,7 +574,7 @@ struct sc_error *sc_catalog_check_format(const struct sc_conf *conf, struct sc_s
 struct sc_error *sc_catalog_relation(struct sc_catalog *catalog, const struct sc_scope *s, struct sc_hold *hold, const struct sc_table *t,
                                      const struct sc_relation **ret) {
     struct sc_relation_cache *c;
-    SC_TRY(sc_catalog_cache(catalog, &cache_kind, (void **)&c));
+    SC_TRY(sc_catalog_relation_cache(catalog, &c));
     struct sc_arena scratch = {0};
     if (!sc_table_serde(t)) /* Hive's Avro needs no package */
         SC_TRY(sc_catalog_check_format(s->conf, t->format));

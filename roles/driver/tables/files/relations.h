@@ -15,6 +15,7 @@ struct sc_error *sc_catalog_relation(struct sc_catalog *c, const struct sc_scope
 struct sc_relation_cache;
 struct sc_error *sc_relation_cache_new(struct sc_relation_cache **ret);
 void sc_relation_cache_free(struct sc_relation_cache *c);
+struct sc_error *sc_catalog_relation_cache(struct sc_catalog *catalog, struct sc_relation_cache **ret); /* borrowed */
 
 /* Each is cached apart from the others. */
 enum sc_files_choice { SC_FILES_ALL, SC_FILES_SAMPLED, SC_FILES_PRUNED };

@@ -64,7 +64,8 @@ struct sc_error *sc_catalog_probe(struct sc_catalog *c, struct sc_scope *s, stru
     for (const struct sc_fact_request *what = needs; n > 1 && what < needs + n; what++) {
         const struct sc_table *t = NULL;
         struct sc_str path = what->parts[2];
-        if (what->is_routine || what->is_python_call || what->is_bytes || what->n_options)
+        if (what->is_routine || what->is_python_call || what->is_bytes || what->n_options ||
+            (what->is_path && !sc_format_find(what->parts[1])))
             continue;
         struct sc_scope scope = *s;
         scope.path = what->schema.n ? what->schema : s->path;

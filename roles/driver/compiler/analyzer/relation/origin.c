@@ -55,7 +55,7 @@ struct sc_error *sc_an_add_origin(struct sc_an *an, const struct sc_relation **r
         return NULL; /* its rows come from no file */
     for (uint32_t i = 0; i < r->schema.n; i++)
         if (sc_an_name_eq(an, r->schema.fields[i].name, SC_ORIGIN_COLUMN)) return NULL; /* a column of its own comes first */
-    const struct sc_type *type = sc_origin_type(an->a, sc_format_has(r->format, SC_FORMAT_ROW_INDEX));
+    const struct sc_type *type = r->origin_type ? r->origin_type : sc_origin_type(an->a, sc_format_has(r->format, SC_FORMAT_ROW_INDEX));
     SC_TRY_ALLOC(type);
     return sc_relation_append_origin(an->a, (struct sc_field){SC_ORIGIN_COLUMN, type, false}, rel);
 }

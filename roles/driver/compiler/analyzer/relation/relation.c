@@ -4,6 +4,7 @@
 #include "roles/driver/compiler/analyzer/expression/expression.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
 #include "roles/driver/compiler/analyzer/functions/native.h"
+#include "roles/driver/compiler/analyzer/versions.h"
 
 /* ---- columns ---------------------------------------------------------------------------------------------------------------------- */
 
@@ -83,6 +84,7 @@ static struct sc_error *relation(struct sc_an *an, const struct sc_relation *rel
     SC_TRY_ALLOC(l);
     l->relation.rel = rel;
     l->relation.columns = columns;
+    if (rel->is_versioned && !(table && rel->latest)) table = rel->latest;
     if (table && an->keeps) SC_TRY(sc_an_note_table(an, table, &l->relation.table));
     const struct sc_logical *plan = l;
     SC_TRY(sc_an_pad_relation(an, &plan));
@@ -152,31 +154,8 @@ static struct sc_error *cte(struct sc_an *an, const struct sc_cte_scope *c, stru
     return apply_alias(ret, &c->cte->alias, c->cte->at);
 }
 
-/* t TIMESTAMP AS OF x: x must at least be a time. */
-static struct sc_error *check_time(struct sc_an *an, const struct sc_around *around, const struct sc_ast_expr *x) {
-    struct sc_frame f = {.an = an, .around = *around, .clause = SC_CL_CONSTANT};
-    struct sc_typed t;
-    struct sc_error *e = sc_an_expr(&f, x, &t);
-    if (e && (e->cls == SC_E_COLUMN_NOT_FOUND || e->cls == SC_E_COLUMN_NOT_FOUND_BARE)) {
-        sc_error_free(e);
-        return sc_error_at(SC_ERR(TIME_TRAVEL_COLUMNS), x->at);
-    }
-    if (e) return e;
-    const char *sql = sc_an_sql(an, t.label);
-    if (!sc_expr_is_deterministic(t.e)) return sc_error_at(SC_ERR(TIME_TRAVEL_VOLATILE, {"expr", sql}), x->at);
-    bool text = sc_type_is_string(t.e->type), time = t.e->type->id == SC_T_DATE || t.e->type->id == SC_T_TIMESTAMP || t.e->type->id == SC_T_TIMESTAMP_NTZ;
-    if (sc_an_is_constant(t.e) && text) {
-        struct sc_ast_expr cast = {.kind = SC_A_CAST, .try_cast = true, .type = sc_type_of(SC_T_TIMESTAMP), .n_args = 1, .args = &x, .depth = (uint16_t)(x->depth + 1), .at = x->at};
-        SC_TRY(sc_an_expr(&f, &cast, &t));
-        SC_TRY(sc_an_fold(an, t.e, &t.e));
-        text = !t.e->value->null;
-    }
-    return text || time || x->kind == SC_A_SUBQUERY ? NULL : sc_error_at(SC_ERR(TIME_TRAVEL_INPUT, {"expr", sql}), x->at);
-}
-
 static struct sc_error *table(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r, struct sc_source *ret) {
-    bool travels = r->table.version || r->table.timestamp;
-    if (r->table.timestamp) SC_TRY(check_time(an, around, r->table.timestamp));
+    bool travels = r->table.version || r->table.timestamp || r->table.reads_changes;
     SC_TRY(sc_an_named_table(an, around, &r));
     const struct sc_cte_scope *c = sc_an_find_cte(an, around, &r->table.name);
     const struct sc_ast_name *name = &r->table.name;
@@ -184,7 +163,14 @@ static struct sc_error *table(struct sc_an *an, const struct sc_around *around, 
     struct sc_fact_request want;
     SC_TRY(sc_an_request(an, around, r, &want));
     const struct sc_fact *f = sc_an_fact(an, &want);
-    if (travels && (c || want.is_path || (f && f->kind != SC_FACT_ABSENT))) return sc_error_at(SC_ERR(TIME_TRAVEL, {"relationId", sc_an_quote(an, name->parts, name->n)}), r->at);
+    const bool has_versions = !c && f && f->kind == SC_FACT_RELATION && f->relation->is_versioned;
+    if (travels && !has_versions && (c || want.is_path || (f && f->kind != SC_FACT_ABSENT))) {
+        const char *quoted = sc_an_quote(an, name->parts, name->n);
+        return sc_error_at(r->table.reads_changes ? SC_ERR(TABLE_OPERATION, {"tableName", quoted}, {"operation", "table_changes"})
+                                                  : SC_ERR(TIME_TRAVEL, {"relationId", quoted}), r->at);
+    }
+    if (has_versions && r->table.timestamp && r->table.timestamp->kind == SC_A_SUBQUERY)
+        return sc_an_unsupported("a subquery in TIMESTAMP AS OF; set a variable to it", r->table.timestamp->at);
     if ((!f || f->kind == SC_FACT_ABSENT) && name->n > 2 && !sc_names_session(name->parts, name->n) && (name->n > 3 || !sc_str_ieqc(name->parts[0], "spark_catalog")))
         return sc_error_at(SC_ERR(SINGLE_NAMESPACE, {"sessionCatalog", "spark_catalog"}, {"namespace", sc_an_quote(an, name->parts, name->n - 1)}), r->at);
     if (!f || f->kind == SC_FACT_ABSENT)
@@ -196,7 +182,7 @@ static struct sc_error *table(struct sc_an *an, const struct sc_around *around, 
     qualify(f, &want, ret);
     if (!an->keeps || want.is_path) return NULL;
     if (stored && f->kind == SC_FACT_RELATION) {
-        identify(ret);
+        if (!has_versions || !want.n_options) identify(ret);
         return NULL;
     }
     const struct sc_str view_name = sc_arena_str(an->a, want.parts[2]);
@@ -215,13 +201,19 @@ static struct sc_error *subquery(struct sc_an *an, const struct sc_around *aroun
     return ret->n_origin ? sc_an_take_origin(an, ret) : NULL;
 }
 
+static struct sc_error *function(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r, struct sc_source *ret) {
+    const struct sc_ast_rel *changes;
+    SC_TRY(sc_an_changes_table(an, around, r, &changes));
+    return changes ? table(an, around, changes, ret) : sc_an_table_function(an, around, r, ret);
+}
+
 static struct sc_error *dispatch(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r, struct sc_source *ret) {
     switch (r->kind) {
     case SC_R_TABLE: return table(an, around, r, ret);
     case SC_R_QUERY: return subquery(an, around, r, ret);
     case SC_R_JOIN: return r->join.zip ? sc_an_zip(an, around, r, ret) : sc_an_join(an, around, r, ret);
     case SC_R_VALUES: return sc_an_values(an, around, r, ret);
-    case SC_R_FUNCTION: return sc_an_table_function(an, around, r, ret);
+    case SC_R_FUNCTION: return function(an, around, r, ret);
     case SC_R_SELECT: return sc_an_select(an, around, r->select, NULL, ret);
     case SC_R_SETOP: return sc_an_setop(an, around, r, ret);
     case SC_R_LATERAL_VIEW: return sc_an_lateral_view(an, around, r, ret);

@@ -166,6 +166,14 @@ static bool find_field(const struct sc_an *an, const struct sc_schema *s, const 
     return false;
 }
 
+/* The types are equal. */
+static bool gains_nulls(const struct sc_field *was, const struct sc_field *now) {
+    for (uint32_t i = 0; i < was->type->n_fields; i++)
+        if (gains_nulls(&was->type->fields[i], &now->type->fields[i]))
+            return true;
+    return now->nullable && !was->nullable;
+}
+
 /* Points a RELATION node at the files that its table has now. */
 static struct sc_error *refresh_table(struct sc_an *an, struct sc_logical *n) {
     const struct sc_fact_request *table = n->relation.table;
@@ -181,7 +189,10 @@ static struct sc_error *refresh_table(struct sc_an *an, struct sc_logical *n) {
     SC_TRY_ALLOC(columns);
     for (uint32_t i = 0; i < n->n_out; i++) {
         const struct sc_field *field = &was->schema.fields[n->relation.columns[i]];
-        if (!find_field(an, &now->schema, field, &columns[i]))
+        const bool is_found = find_field(an, &now->schema, field, &columns[i]);
+        if (was->is_versioned && (!is_found || gains_nulls(field, &now->schema.fields[columns[i]])))
+            return SC_ERR(DELTA_SCHEMA_CHANGED, {"column", sc_an_quote(an, &field->name, 1)}, {"tableName", name});
+        if (!is_found)
             return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Cannot read the table %s", name)},
                           {"reason", SC_F("its column " SC_STR_FMT " has been dropped or changed since the DataFrame "
                                           "was created; create the DataFrame again",

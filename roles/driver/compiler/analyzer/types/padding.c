@@ -97,7 +97,7 @@ static bool has_padded_value(const struct sc_file_facts *file, const struct sc_f
 /* Padding hides a column from pruning, so a partition column is left alone when its directories show no need. */
 static bool needs_padding(const struct sc_relation *rel, uint32_t column) {
     const struct sc_field *field = &rel->schema.fields[column];
-    if (field->type->id != SC_T_CHAR || !rel->in_folders || !rel->in_folders[column])
+    if (field->type->id != SC_T_CHAR || rel->is_versioned || !rel->in_folders || !rel->in_folders[column])
         return sc_type_has(field->type, SC_T_CHAR);
     for (uint32_t i = 0; i < rel->n_files; i++)
         if (!has_padded_value(&rel->files[i], field))

@@ -1,0 +1,30 @@
+#include "table_formats.h"
+
+static const char *const names[] = {
+#define SC_TABLE_FORMAT(id) #id,
+#define SC_PROVIDER(id)
+#define SC_PROVIDER_OPERATORS SC_PROVIDER
+#define SC_PROVIDER_MISSING(...)
+#include "providers.def"
+};
+
+bool sc_is_table_format(struct sc_str format) {
+    for (size_t i = 0; i < SC_COUNTOF(names); i++)
+        if (sc_str_ieqc(format, names[i]))
+            return true;
+    return false;
+}
+
+struct sc_error *sc_table_path_name(struct sc_arena *a, struct sc_str path, struct sc_str ret[2]) {
+    ret[0] = sc_str_c(names[0]);
+    ret[1] = path;
+    if (!sc_names_table_path(ret, 2))
+        SC_TRY_ALLOC((ret[1] = sc_str_c(sc_arena_printf(a, "./" SC_STR_FMT, SC_STR_ARG(path)))).p);
+    return NULL;
+}
+
+bool sc_names_table_path(const struct sc_str *parts, uint32_t n) {
+    if (n == 3 && sc_str_ieqc(parts[0], "spark_catalog"))
+        return sc_names_table_path(parts + 1, 2);
+    return n == 2 && sc_is_table_format(parts[0]) && parts[1].n && memchr(parts[1].p, '/', parts[1].n);
+}

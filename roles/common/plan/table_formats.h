@@ -1,0 +1,22 @@
+/* What the compiler and the catalog know of table formats (providers.def). Any thread. */
+#ifndef SC_PLAN_TABLE_FORMATS_H
+#define SC_PLAN_TABLE_FORMATS_H
+
+#include "base/error.h"
+
+/* The options that AS OF and table_changes stand for. */
+#define SC_VERSION_AS_OF "versionAsOf"
+#define SC_TIMESTAMP_AS_OF "timestampAsOf"
+#define SC_READ_CHANGES "readChangeFeed"
+#define SC_STARTING_VERSION "startingVersion"
+#define SC_STARTING_TIMESTAMP "startingTimestamp"
+#define SC_ENDING_VERSION "endingVersion"
+#define SC_ENDING_TIMESTAMP "endingTimestamp"
+
+bool sc_is_table_format(struct sc_str format);
+/* The name, in `a`, of a path that comes without a format, as in DESCRIBE HISTORY '/path'. It has the first row's. */
+struct sc_error *sc_table_path_name(struct sc_arena *a, struct sc_str path, struct sc_str ret[2]);
+/* Is the name [spark_catalog.]format.`path`? Without a slash it is a table in a schema that has a format's name. */
+bool sc_names_table_path(const struct sc_str *parts, uint32_t n);
+
+#endif

@@ -1,0 +1,99 @@
+#include "tree.h"
+
+#include "base/json.h"
+#include "roles/common/value/text.h"
+
+/* False: out of memory. The tokenizer bounds the depth. */
+static bool read_value(struct sc_arena *a, struct json *j, struct sc_json_tree *node) {
+    struct json_token t = {0};
+    json_read(j, &t);
+    node->kind = (enum json_kind)t.kind;
+    if (j->broken || t.kind == JK_NULL)
+        return true;
+    if (t.kind != JK_OBJECT && t.kind != JK_ARRAY)
+        return (node->text = json_text(j, &t, a)).p != NULL;
+    const bool is_object = t.kind == JK_OBJECT;
+    struct sc_json_tree **link = &node->first;
+    for (bool first = true; json_more(j, is_object ? '}' : ']', &first); link = &(*link)->next) {
+        if (is_object && !json_name(j, &t))
+            return true;
+        *link = SC_NEW(a, struct sc_json_tree);
+        if (!*link || (is_object && !((*link)->key = json_text(j, &t, a)).p) || !read_value(a, j, *link))
+            return false;
+    }
+    return true;
+}
+
+struct sc_error *sc_json_tree_parse(struct sc_arena *a, struct sc_str text, const struct sc_json_tree **ret) {
+    static const struct sc_json_syntax syntax = {.no_single_quotes = true};
+    *ret = NULL;
+    if (!text.n || text.n > SC_JSON_BYTES_MAX)
+        return NULL;
+    char *copy = sc_arena_alloc(a, text.n + SC_JSON_SLACK);
+    struct sc_json_tree *root = SC_NEW(a, struct sc_json_tree);
+    if (!copy || !root)
+        return sc_error_no_memory();
+    text.p = memcpy(copy, text.p, text.n);
+    memset(copy + text.n, 0, SC_JSON_SLACK);
+    struct sc_json_index index;
+    bool is_indexed = false;
+    sc_json_index_init(&index);
+    struct sc_error *e = sc_json_index_make(&index, &syntax, &text.p, text.n, &is_indexed);
+    if (!e && is_indexed) {
+        struct json j = json_start(&index, copy, text.n, &syntax);
+        if (!read_value(a, &j, root))
+            e = sc_error_no_memory();
+        else if (!j.broken && json_ends(&j))
+            *ret = root;
+    }
+    sc_json_index_free(&index);
+    return e;
+}
+
+static void put_value(struct sc_buf *b, const struct sc_json_tree *node) {
+    const bool is_object = node->kind == JK_OBJECT;
+    if (node->kind == JK_STRING) {
+        sc_put_json(b, node->text);
+    } else if (!is_object && node->kind != JK_ARRAY) {
+        const struct sc_str word = node->text.p ? node->text : SC_STR("null");
+        sc_put_bytes(b, word.p, word.n);
+    } else {
+        sc_put_u8(b, is_object ? '{' : '[');
+        for (const struct sc_json_tree *child = node->first; child; child = child->next) {
+            if (is_object) {
+                sc_put_json(b, child->key);
+                sc_put_u8(b, ':');
+            }
+            put_value(b, child);
+            if (child->next)
+                sc_put_u8(b, ',');
+        }
+        sc_put_u8(b, is_object ? '}' : ']');
+    }
+}
+
+struct sc_error *sc_json_tree_text(struct sc_arena *a, const struct sc_json_tree *node, struct sc_str *ret) {
+    struct sc_buf b = {0};
+    put_value(&b, node);
+    return sc_buf_finish(&b, a, ret);
+}
+
+const struct sc_json_tree *sc_json_member(const struct sc_json_tree *object, struct sc_str key) {
+    for (const struct sc_json_tree *m = object && object->kind == JK_OBJECT ? object->first : NULL; m; m = m->next)
+        if (sc_str_eq(m->key, key))
+            return m->kind == JK_NULL ? NULL : m;
+    return NULL;
+}
+
+int64_t sc_json_get_integer(const struct sc_json_tree *object, const char *key, int64_t otherwise) {
+    const struct sc_str text = sc_json_get_text(object, key);
+    int64_t value;
+    return text.n && sc_parse_i64(text, false, &value) ? value : otherwise;
+}
+
+uint32_t sc_json_count(const struct sc_json_tree *first) {
+    uint32_t n = 0;
+    for (; first; first = first->next)
+        n++;
+    return n;
+}

@@ -1,0 +1,70 @@
+/* CREATE TABLE over the existing table of a table format. The catalog keeps only its path, since others may change the
+ * rest. */
+#include "base/name_index.h"
+#include "roles/common/formats/options/options.h"
+#include "roles/common/serde/forms.h"
+#include "roles/driver/commands/shared.h"
+#include "roles/driver/tables/provider.h"
+
+static struct sc_error *check_columns(struct sc_run *x, const struct sc_table *t, const struct sc_table *existing) {
+    struct sc_field *fields = SC_NEW_N(x->a, struct sc_field, existing->n_columns);
+    struct sc_hash_index index = {0};
+    bool is_same = t->n_columns == existing->n_columns;
+    SC_TRY_ALLOC(fields);
+    for (uint32_t i = 0; i < existing->n_columns; i++) {
+        const struct sc_table_column *c = &existing->columns[i];
+        const uint32_t at = sc_names_exact(x->a, &index, SC_NAMES(t->columns, t->n_columns, name), c->name);
+        fields[i] = (struct sc_field){c->name, c->type};
+        is_same &= at < t->n_columns && sc_type_eq(t->columns[at].type, c->type) &&
+                   (t->columns[at].nullable || !c->nullable) &&
+                   (!t->columns[at].comment.n || sc_str_eq(t->columns[at].comment, c->comment));
+    }
+    const char *type =
+        sc_type_name(x->a, &(struct sc_type){SC_T_STRUCT, .n_fields = existing->n_columns, .fields = fields});
+    SC_TRY_ALLOC(type);
+    return is_same ? NULL : SC_ERR(DELTA_OTHER_SCHEMA, {"path", existing->path.p}, {"existing", type});
+}
+
+static bool has_same_partitioning(const struct sc_ast_create *c, const struct sc_table *existing) {
+    bool is_same = c->n_partition + c->n_partition_columns == existing->n_partition_names;
+    for (uint32_t i = 0; is_same && i < c->n_partition; i++)
+        is_same = c->partition[i]->kind == SC_A_COLUMN && c->partition[i]->name.n == 1 &&
+                  sc_str_ieq(c->partition[i]->name.parts[0], existing->partition_names[i]);
+    for (uint32_t i = 0; is_same && i < c->n_partition_columns; i++)
+        is_same = sc_str_ieq(c->partition_columns[i].name, existing->partition_names[i]);
+    return is_same;
+}
+
+static struct sc_error *check_properties(const struct sc_table *t, const struct sc_table *existing) {
+    for (uint32_t i = 0; i < t->n_properties; i++) {
+        const char *key = SC_F(SC_STR_FMT, SC_STR_ARG(t->properties[i].key));
+        const struct sc_option *own = sc_option_find(existing->properties, existing->n_properties, key);
+        if (!own || !sc_str_eq(own->value, t->properties[i].value))
+            return SC_ERR(DELTA_OTHER_PROPERTY, {"path", existing->path.p}, {"key", key});
+    }
+    return NULL;
+}
+
+struct sc_error *sc_run_adopt_table(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
+    struct sc_table existing;
+    if (c->query || c->like.n || !t->path.n || (c->or_replace && !t->temporary))
+        return sc_refuse_table_format(x->s, t->format, "creating or replacing");
+    if (c->n_bucket_columns || c->n_cluster)
+        return sc_refuse_table_format(x->s, t->format, "bucketing or clustering");
+    SC_TRY(sc_run_locate(x, &t->path));
+    SC_TRY(sc_run_location(x, t->path, &t->path));
+    SC_TRY(sc_options_append(x->a, &t->options, &t->n_options, SC_STR("path"), t->path));
+    t->path = SC_STR("");
+    struct sc_error *e = sc_table_format_of(x->s, t->format)->describe(x, t, &existing);
+    if (e && t->n_columns && (e->cls == SC_E_DELTA_TABLE_NOT_FOUND || e->cls == SC_E_PATH_NOT_FOUND))
+        return sc_error_because(sc_refuse_table_format(x->s, t->format, "creating"), e);
+    SC_TRY(e);
+    if (t->n_columns)
+        SC_TRY(check_columns(x, t, &existing));
+    if (((t->n_columns && !t->temporary) || c->n_partition) && !has_same_partitioning(c, &existing))
+        return SC_ERR(DELTA_OTHER_PARTITIONING, {"path", existing.path.p});
+    SC_TRY(check_properties(t, &existing));
+    t->n_columns = t->n_partition = t->n_properties = 0;
+    t->external = true;
+    return NULL;
+}

@@ -1,0 +1,169 @@
+/* The names of a log's files. */
+#include "log.h"
+#include "roles/common/storage/path.h"
+
+#define VERSION_DIGITS 20u
+#define PART_DIGITS 10u
+#define POINTER_BYTES_MAX ((uint64_t)16 << 20)
+
+static bool take(struct sc_str *name, const char *text) {
+    if (!sc_str_starts(*name, sc_str_c(text)))
+        return false;
+    *name = sc_str_sub(*name, strlen(text), name->n);
+    return true;
+}
+
+static bool take_number(struct sc_str *name, size_t digits, int64_t *ret) {
+    *ret = 0;
+    for (size_t i = 0; i < digits; i++) {
+        if (i == name->n || name->p[i] < '0' || name->p[i] > '9' || *ret >= SC_DELTA_VERSION_MAX / 10)
+            return false;
+        *ret = *ret * 10 + (name->p[i] - '0');
+    }
+    *name = sc_str_sub(*name, digits, name->n);
+    return true;
+}
+
+struct checkpoint_name {
+    int64_t version, part, n_parts; /* all 0: it is no checkpoint */
+};
+
+/* N.checkpoint.parquet, N.checkpoint.PART.PARTS.parquet, or N.checkpoint.UUID.json or .parquet. */
+static struct checkpoint_name parse_checkpoint(const struct sc_file_info *file) {
+    struct sc_str name = sc_path_base(file->path);
+    struct checkpoint_name c;
+    if (file->is_dir || !take_number(&name, VERSION_DIGITS, &c.version) || !take(&name, ".checkpoint."))
+        return (struct checkpoint_name){0};
+    const char *dot = memchr(name.p, '.', name.n);
+    const struct sc_str extension = dot ? sc_str_sub(name, (size_t)(dot - name.p) + 1, name.n) : name;
+    if (sc_str_eqc(extension, "parquet") || (dot && sc_str_eqc(extension, "json")))
+        return (struct checkpoint_name){c.version, 1, 1};
+    const bool is_part = take_number(&name, PART_DIGITS, &c.part) && take(&name, ".") &&
+                         take_number(&name, PART_DIGITS, &c.n_parts) && sc_str_eqc(name, ".parquet");
+    return is_part ? c : (struct checkpoint_name){0};
+}
+
+/* `files` begins with its first part. Those of another attempt, with another count, may lie between its parts. */
+static struct sc_error *add_checkpoint(struct sc_delta_log *log, struct checkpoint_name first,
+                                       const struct sc_file_info *files, size_t n) {
+    const struct sc_str version = sc_str_sub(sc_path_base(files->path), 0, VERSION_DIGITS);
+    SC_VEC(struct sc_file_info) parts = {0};
+    for (size_t i = 0; i < n && (int64_t)parts.n < first.n_parts && sc_str_starts(sc_path_base(files[i].path), version);
+         i++) {
+        const struct checkpoint_name c = parse_checkpoint(&files[i]);
+        if (c.n_parts == first.n_parts && c.part == (int64_t)parts.n + 1)
+            SC_TRY_ALLOC(sc_vec_push(log->a, &parts, files[i]));
+    }
+    if (!parts.n || (int64_t)parts.n < first.n_parts)
+        return NULL;
+    log->latest = first.version;
+    SC_TRY_ALLOC(sc_vec_push(log->a, &log->checkpoints,
+                             ((struct sc_delta_checkpoint){first.version, parts.v, (uint32_t)parts.n})));
+    return NULL;
+}
+
+struct sc_error *sc_delta_log_list(struct sc_delta_log *log, int64_t from) {
+    const struct sc_storage *s = log->env.storage;
+    const struct sc_find how = {.prefix = SC_STR("0"), .after = sc_str_c(from ? SC_F("%020" PRId64, from) : "")};
+    const bool is_remote = sc_storage_is_remote(s, log->directory);
+    struct sc_listing files = {0};
+    *log = (struct sc_delta_log){log->a,         log->env,     log->root,
+                                 log->directory, .latest = -1, .is_whole = !from || !is_remote};
+    SC_TRY(is_remote ? s->remote->find(s->self, log->a, log->directory, &how, &files)
+                     : sc_list_if_exists(log->a, s, log->directory, &files.v, &files.n));
+    for (size_t i = 0; i < files.n; i++) {
+        const struct checkpoint_name checkpoint = parse_checkpoint(&files.v[i]);
+        struct sc_str name = sc_path_base(files.v[i].path);
+        struct sc_delta_commit commit = {.file = files.v[i]};
+        if (checkpoint.part == 1)
+            SC_TRY(add_checkpoint(log, checkpoint, files.v + i, files.n - i));
+        if (commit.file.is_dir || !take_number(&name, VERSION_DIGITS, &commit.version) || !sc_str_eqc(name, ".json"))
+            continue;
+        log->latest = commit.version;
+        SC_TRY_ALLOC(sc_vec_push(log->a, &log->commits, commit));
+    }
+    return NULL;
+}
+
+static struct sc_error *read_pointer(const struct sc_delta_log *log, const struct sc_json_tree **ret) {
+    const struct sc_storage *s = log->env.storage;
+    const struct sc_str path = sc_path_join(log->a, log->directory, SC_STR("_last_checkpoint"));
+    struct sc_file *f;
+    SC_TRY_ALLOC(path.p);
+    SC_TRY(s->open(s->self, path, log->env.cancel, &f));
+    const size_t size = SC_MIN(s->size(s->self, f), POINTER_BYTES_MAX);
+    char *text = sc_arena_alloc(log->a, size);
+    struct sc_error *e = text ? sc_reader_env_read(&log->env, f, 0, text, size) : sc_error_no_memory();
+    s->close(s->self, f);
+    return e ? e : sc_json_tree_parse(log->a, (struct sc_str){text, size}, ret);
+}
+
+int64_t sc_delta_last_checkpoint(const struct sc_delta_log *log) {
+    const struct sc_json_tree *pointer = NULL;
+    sc_error_free(read_pointer(log, &pointer));
+    const int64_t version = sc_json_get_integer(pointer, "version", 0);
+    return version < 0 ? 0 : version;
+}
+
+static int by_version(const void *version, const void *commit) {
+    const int64_t a = *(const int64_t *)version, b = ((const struct sc_delta_commit *)commit)->version;
+    return (a > b) - (a < b);
+}
+
+const struct sc_delta_commit *sc_delta_find_commit(const struct sc_delta_log *log, int64_t version) {
+    return log->commits.n ? bsearch(&version, log->commits.v, log->commits.n, sizeof *log->commits.v, by_version)
+                          : NULL;
+}
+
+struct sc_error *sc_delta_commit_range(const struct sc_delta_log *log, int64_t first, int64_t last,
+                                       const struct sc_delta_commit **ret) {
+    int64_t version = first;
+    *ret = sc_delta_find_commit(log, first);
+    while (version <= last && sc_delta_find_commit(log, version))
+        version++;
+    if (version > last)
+        return NULL;
+    const char *path = sc_arena_printf(log->a, "%s/%020" PRId64 ".json", log->directory.p, version);
+    SC_TRY_ALLOC(path);
+    return version ? SC_ERR(DELTA_LOG_GAP, {"path", path}) : SC_ERR(DELTA_LOG_TRUNCATED, {"path", path});
+}
+
+int64_t sc_delta_earliest(const struct sc_delta_log *log) {
+    return sc_delta_find_commit(log, 0) || !log->checkpoints.n ? 0 : log->checkpoints.v->version;
+}
+
+static bool has_scheme(struct sc_str uri) {
+    size_t n = 0;
+    while (n < uri.n && sc_uri_is_unreserved((unsigned char)uri.p[n]))
+        n++;
+    return n && sc_str_starts(sc_str_sub(uri, n, uri.n), SC_STR(":/"));
+}
+
+struct sc_error *sc_delta_resolve(struct sc_arena *a, struct sc_str directory, struct sc_str uri, struct sc_str *ret) {
+    const bool is_relative = uri.n && uri.p[0] != '/' && !has_scheme(uri);
+    const struct sc_str base = is_relative ? directory : has_scheme(uri) ? SC_STR("") : sc_uri_root(directory);
+    char *path = sc_arena_alloc(a, base.n + uri.n + 2);
+    SC_TRY_ALLOC(path);
+    memcpy(path, base.p, base.n);
+    path[base.n] = '/';
+    size_t n = base.n + (is_relative && !sc_str_ends(base, SC_STR("/")));
+    n += sc_uri_decode(path + n, uri, false);
+    *ret = (struct sc_str){uri.n && strlen(path) == n ? path : NULL, n};
+    if (is_relative || !ret->p)
+        return NULL;
+    SC_TRY(sc_path_normalize(a, ret));
+    SC_TRY_ALLOC((*ret = sc_arena_str(a, *ret)).p);
+    return NULL;
+}
+
+struct sc_error *sc_delta_stat(const struct sc_delta_log *log, struct sc_str path, struct sc_file_info *ret) {
+    const struct sc_storage *s = log->env.storage;
+    struct sc_listing found;
+    if (sc_storage_is_remote(s, path))
+        return s->remote->stat(s->self, path, ret);
+    SC_TRY(s->list(s->self, log->a, path, &found.v, &found.n));
+    if (found.n != 1 || !sc_str_eq(found.v->path, path))
+        return SC_ERR(PATH_NOT_FOUND, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(path))});
+    *ret = *found.v;
+    return NULL;
+}

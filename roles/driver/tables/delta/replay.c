@@ -1,0 +1,139 @@
+/* Action reconciliation. The newest commit is read first, so that only live files are kept. */
+#include "snapshot.h"
+
+struct decision { /* the newest action on a logical file */
+    int64_t version;
+    struct sc_data_file *file; /* NULL: it is removed */
+};
+
+struct replay {
+    struct sc_delta_visitor visitor;
+    struct sc_delta_snapshot *result;
+    struct sc_arena mem;
+    struct sc_arena *segment;
+    struct sc_map decisions; /* by the file's key */
+    SC_VEC(const struct sc_data_file *) files;
+    int64_t protocol_version, metadata_version, clustering_version; /* where the result's were found */
+};
+
+static struct sc_error *visit_file(struct replay *r, const struct sc_json_tree *action) {
+    struct sc_delta_visitor *v = &r->visitor;
+    struct sc_str key;
+    SC_TRY(sc_delta_file_key(v, action, &key));
+    struct decision *d = sc_map_get(&r->decisions, key);
+    if (d && d->version > v->version)
+        return NULL;
+    if (!d && (!(d = SC_NEW(&r->mem, struct decision)) || !sc_map_put(&r->mem, &r->decisions, key, d)))
+        return sc_error_no_memory();
+    *d = (struct decision){v->version};
+    return sc_str_eqc(action->key, "add") ? sc_delta_data_file(v, action, r->segment, &d->file) : NULL;
+}
+
+static struct sc_error *keep_newest(struct replay *r, const struct sc_json_tree *action, int64_t *version,
+                                    struct sc_delta_action *to) {
+    if (*version > r->visitor.version)
+        return NULL;
+    *version = r->visitor.version;
+    return sc_delta_keep_action(&r->visitor, action, r->segment, to);
+}
+
+static struct sc_error *visit(struct sc_delta_visitor *v, const struct sc_json_tree *action) {
+    struct replay *r = SC_CONTAINER_OF(v, struct replay, visitor);
+    if (sc_str_eqc(action->key, "add") || sc_str_eqc(action->key, "remove"))
+        return visit_file(r, action);
+    if (sc_str_eqc(action->key, "protocol"))
+        return keep_newest(r, action, &r->protocol_version, &r->result->metadata.protocol);
+    if (sc_str_eqc(action->key, "metaData"))
+        return keep_newest(r, action, &r->metadata_version, &r->result->metadata.action);
+    if (sc_str_eqc(action->key, "domainMetadata") && sc_str_eqc(sc_json_get_text(action, "domain"), "delta.clustering"))
+        return keep_newest(r, action, &r->clustering_version, &r->result->clustering);
+    return NULL;
+}
+
+static int by_time_and_path(const void *x, const void *y) {
+    const struct sc_data_file *a = *(const struct sc_data_file *const *)x, *b = *(const struct sc_data_file *const *)y;
+    return a->mtime_us == b->mtime_us ? sc_str_cmp(a->path, b->path) : a->mtime_us < b->mtime_us ? -1 : 1;
+}
+
+/* Merges the added files with those of the base on which no action has decided. */
+static struct sc_error *collect_files(struct replay *r, const struct sc_delta_snapshot *base) {
+    struct sc_delta_snapshot *s = r->result;
+    const size_t n_old = base ? base->n_files : 0;
+    size_t next = 0;
+    for (uint32_t i = 0; i < r->decisions.live; i++) {
+        const struct decision *d = r->decisions.entries[i].value;
+        if (d->file)
+            SC_TRY_ALLOC(sc_vec_push(&r->mem, &r->files, d->file));
+    }
+    if (r->files.n + n_old > UINT32_MAX)
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "tables with more than 4 billion files"});
+    if (r->files.n)
+        qsort(r->files.v, r->files.n, sizeof(const struct sc_data_file *), by_time_and_path);
+    s->n_stored += r->files.n;
+    SC_TRY_ALLOC(s->files = SC_NEW_N(&s->shared.mem, const struct sc_data_file *, r->files.n + n_old));
+    for (size_t i = 0; i < n_old; i++) {
+        struct sc_str key;
+        SC_TRY(sc_delta_data_file_key(&r->mem, base->files[i], &key));
+        while (next < r->files.n && by_time_and_path(&r->files.v[next], &base->files[i]) < 0)
+            s->files[s->n_files++] = r->files.v[next++];
+        if (!sc_map_get(&r->decisions, key))
+            s->files[s->n_files++] = base->files[i];
+    }
+    while (next < r->files.n)
+        s->files[s->n_files++] = r->files.v[next++];
+    return NULL;
+}
+
+static struct sc_error *inherit(struct sc_delta_snapshot *s, const struct sc_delta_snapshot *base) {
+    s->metadata = (struct sc_delta_metadata){base->metadata.protocol, base->metadata.action};
+    s->clustering = base->clustering;
+    s->n_stored = base->n_stored;
+    for (uint32_t i = 0; i < base->segments.n; i++)
+        SC_TRY(sc_hold_add(&s->segments, sc_shared_ref(base->segments.v[i])));
+    return NULL;
+}
+
+static struct sc_error *replay(struct replay *r, const struct sc_delta_snapshot *base,
+                               const struct sc_delta_checkpoint *checkpoint) {
+    const struct sc_delta_log *log = r->visitor.log;
+    const int64_t first = base ? base->version + 1 : checkpoint ? checkpoint->version + 1 : 0;
+    const struct sc_delta_commit *commits;
+    struct sc_delta_snapshot *s = r->result;
+    struct sc_shared *segment = sc_shared_new(sizeof *segment, NULL);
+    SC_TRY_ALLOC(segment);
+    SC_TRY(sc_hold_add(&s->segments, segment));
+    r->segment = &segment->mem;
+    SC_TRY_ALLOC((s->root = sc_arena_str(&s->shared.mem, log->root)).p);
+    SC_TRY(sc_delta_commit_range(log, first, s->version, &commits));
+    if (base)
+        SC_TRY(inherit(s, base));
+    SC_TRY(sc_delta_read_commits(&r->visitor, commits, (size_t)(s->version + 1 - first)));
+    if (checkpoint)
+        SC_TRY(sc_delta_read_checkpoint(&r->visitor, checkpoint));
+    if (!s->metadata.protocol.tree || !s->metadata.action.tree) {
+        const char *path = sc_arena_str(&r->mem, checkpoint ? checkpoint->parts->path : commits->file.path).p;
+        SC_TRY_ALLOC(path);
+        return SC_ERR(DELTA_LOG_CORRUPT, {"path", path}, {"reason", "it lacks the action protocol or metaData"});
+    }
+    SC_TRY(sc_delta_metadata_parse(&s->shared.mem, log, &s->metadata));
+    return collect_files(r, base);
+}
+
+static void release(struct sc_shared *shared) {
+    sc_hold_release(&((struct sc_delta_snapshot *)shared)->segments);
+}
+
+struct sc_error *sc_delta_replay(const struct sc_delta_log *log, const struct sc_delta_snapshot *base,
+                                 const struct sc_delta_checkpoint *checkpoint, int64_t version,
+                                 struct sc_delta_snapshot **ret) {
+    struct replay r = {{visit, .log = log}, sc_shared_new(sizeof **ret, release)};
+    SC_TRY_ALLOC(r.result);
+    r.result->version = version;
+    struct sc_error *e = replay(&r, base, checkpoint);
+    sc_arena_free(&r.mem);
+    if (e)
+        sc_shared_unref(r.result);
+    else
+        *ret = r.result;
+    return e;
+}

@@ -1,0 +1,34 @@
+/* One version of a Delta table. Snapshots are immutable and counted, and any thread may use them. */
+#ifndef SC_DELTA_SNAPSHOT_H
+#define SC_DELTA_SNAPSHOT_H
+
+#include "actions.h"
+#include "metadata.h"
+
+#define SC_DELTA_LATEST (-1)
+
+struct sc_delta_snapshot {
+    struct sc_shared shared;
+    struct sc_str root;
+    int64_t version;
+    uint64_t stamp; /* of the log's file for that version: another table at the same path has another */
+    struct sc_delta_metadata metadata;
+    struct sc_delta_action clustering; /* the domainMetadata of delta.clustering */
+    const struct sc_data_file **files; /* by time and path, whichever checkpoint they came from */
+    uint32_t n_files;
+    /* Actions lie in segments, which later snapshots share. */
+    struct sc_hold segments;
+    uint64_t n_stored; /* files in those, removed ones included */
+};
+
+/* Lists the log unless that has been done, and reads what the catalog has not cached. `hold` keeps the result. */
+struct sc_error *sc_delta_snapshot_get(struct sc_catalog *catalog, struct sc_delta_log *log, int64_t version,
+                                       struct sc_hold *hold, const struct sc_delta_snapshot **ret);
+
+/* Applies the commits up to `version` to `base`, or to `checkpoint`, or to nothing if both are NULL. The caller gets a
+ * reference (replay.c). */
+struct sc_error *sc_delta_replay(const struct sc_delta_log *log, const struct sc_delta_snapshot *base,
+                                 const struct sc_delta_checkpoint *checkpoint, int64_t version,
+                                 struct sc_delta_snapshot **ret);
+
+#endif
