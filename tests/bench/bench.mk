@@ -49,7 +49,7 @@ MEMORY ?= $(if $(filter sort,$(SUITE)),160m)
 SQL_ENGINES := sparkc,duckdb,polars,sail,spark
 ifeq ($(SUITE),etl)
 SQL_ENGINES := sparkc,duckdb
-else ifeq ($(SUITE),s3)
+else ifneq ($(filter s3 lakehouse,$(SUITE)),)
 SQL_ENGINES := sparkc,polars,sail
 endif
 PYTHON_ENGINES := sparkc,sail,spark,plain
@@ -69,6 +69,9 @@ endef
 $(foreach s,h2o clickbench sort csv json parquet,$(eval $(call BENCH_SUITE,$s)))
 $(eval $(call BENCH_SUITE,etl))
 $(BUILD)/bench-etl-$(SCALE)/ready: tests/bench/etl.py
+$(BUILD)/bench-lakehouse-%/ready: tests/bench/lakehouse.py tests/support/delta_log.py $(BENCH_VENV)/ready $(BUILD)/tpch-%/ready FORCE
+	$(call cached,$$(cat $(filter %.py,$^) tests/sql/tpch/q*.sql tests/bench/requirements.txt tests/requirements.txt | sha256sum),\
+	    $(BENCH_VENV)/bin/python $< "$$1" $(BUILD)/tpch-$*)
 
 # The streaming and graph suites share Spark, its Kafka connector and the broker with `make interop`.
 ifneq ($(filter streaming graph,$(SUITE)),)
@@ -78,11 +81,13 @@ BENCH_NEEDS = $(BENCH_VENV)/ready $(if $(filter python ml,$(SUITE)),,$(BENCH_DAT
 endif
 
 .PHONY: bench bench-small
-bench: all $(BENCH_NEEDS) ## against other engines; SUITE=tpch|tpcds|h2o|clickbench|sort|csv|json|parquet|etl|connect|python|s3|streaming|ml|graph SCALE= RUNS= ENGINES=sparkc,duckdb or cluster,sparkc EXECUTORS=2 QUERIES=1,6 MEMORY=512m ROWS=
+bench: all $(BENCH_NEEDS) ## against other engines; SUITE=tpch|tpcds|h2o|clickbench|sort|csv|json|parquet|etl|connect|python|s3|lakehouse|streaming|ml|graph SCALE= RUNS= ENGINES=sparkc,duckdb or cluster,sparkc EXECUTORS=2 QUERIES=1,6 MEMORY=512m ROWS=
 ifeq ($(SUITE),connect)
 	$(BENCH_VENV)/bin/python tests/bench/bench_connect.py $(BIN) $(BUILD)/tpch-$(SCALE) $(RUNS) $(ENGINES)
 else ifeq ($(SUITE),s3)
 	SC_BUILD=$(BUILD) $(BENCH_VENV)/bin/python tests/bench/bench_s3.py $(BIN) $(BUILD)/tpch-$(SCALE) $(RUNS) $(ENGINES) '$(QUERIES)'
+else ifeq ($(SUITE),lakehouse)
+	$(BENCH_VENV)/bin/python tests/bench/bench_lakehouse.py $(BIN) $(BUILD)/bench-lakehouse-$(SCALE) $(RUNS) $(ENGINES) '$(QUERIES)'
 else ifeq ($(SUITE),streaming)
 	SC_BUILD=$(BUILD) $(BUILD)/spark-venv/bin/python tests/bench/bench_streaming.py $(BIN) $(SCALE) $(RUNS) $(ENGINES) '$(QUERIES)'
 else ifeq ($(SUITE),ml)

@@ -50,22 +50,22 @@ def cell(v):
 NUMBER = re.compile(r"-?\d+(\.(\d+))?([eE][-+]?\d+)?$")
 
 
-def differ(mine, theirs):
+def differ(mine, theirs, slack=0.51):
     """A printed cell against DuckDB's value. A decimal of ours may be a double of theirs, rounded here to its last digit."""
     theirs, m = cell(theirs), NUMBER.match(mine)
     if not m or not isinstance(theirs, float):
         return mine != theirs
-    last = 0.51 * 10.0 ** -len(m.group(2) or "") if m.group(2) and not m.group(3) else 0
+    last = slack * 10.0 ** -len(m.group(2) or "") if m.group(2) and not m.group(3) else 0
     return not math.isclose(float(mine), theirs, rel_tol=1e-9, abs_tol=max(last, 1e-9))
 
 
-def same(mine, theirs):
+def same(mine, theirs, slack=0.51):
     """None when the printed rows equal DuckDB's, else the first difference. Sorted, since ties leave the order open."""
     if len(mine) != len(theirs):
         return f"{len(mine)} rows instead of {len(theirs)}"
     text = lambda row: [f"{c:.2f}" if isinstance(c, float) else c for c in row]
     ours = sorted(mine, key=lambda r: text([float(c) if NUMBER.match(c) else c for c in r]))
     for a, b in zip(ours, sorted(theirs, key=lambda r: text([cell(c) for c in r]))):
-        if len(a) != len(b) or any(differ(x, y) for x, y in zip(a, b)):
+        if len(a) != len(b) or any(differ(x, y, slack) for x, y in zip(a, b)):
             return f"row {a} instead of {b}"
     return None
