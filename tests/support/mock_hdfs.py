@@ -1,4 +1,4 @@
-"""As much of WebHDFS as reading one file needs. The server is both the NameNode and its DataNode."""
+"""As much of WebHDFS as reading needs. The server is both the NameNode and its DataNode."""
 
 import json
 from urllib.parse import parse_qsl, unquote, urlsplit
@@ -11,23 +11,30 @@ def exception(status, name, message=""):
 
 
 class MockHdfs:
-    """`objects` maps the names of files in the root directory to bytes."""
+    """`objects` maps the paths of files, without the first slash, to bytes."""
 
     def __init__(self):
         self.objects = {}
         self.server = MockServer(self.answer)
         self.url = self.server.url
 
+    def status(self, name, suffix=""):
+        kind = "FILE" if name in self.objects else "DIRECTORY"
+        return {"type": kind, "length": len(self.objects.get(name, b"")), "modificationTime": 1, "pathSuffix": suffix}
+
     def answer(self, request):
         url = urlsplit(request.path)
         name, query = unquote(url.path.removeprefix("/webhdfs/v1/")), dict(parse_qsl(url.query))
-        if name not in self.objects:
+        prefix = name.rstrip("/") + "/"
+        children = sorted({key.removeprefix(prefix).split("/")[0] for key in self.objects if key.startswith(prefix)})
+        if name not in self.objects and not children:
             return exception(404, "FileNotFoundException")
-        status = {"type": "FILE", "length": len(self.objects[name]), "modificationTime": 1, "pathSuffix": ""}
         if query["op"] == "GETFILESTATUS":
-            return 200, json.dumps({"FileStatus": status})
+            return 200, json.dumps({"FileStatus": self.status(name)})
         if query["op"] == "LISTSTATUS_BATCH":
-            return 200, json.dumps({"DirectoryListing": {"partialListing": {"FileStatuses": {"FileStatus": [status]}}}})
+            listed = [self.status(prefix + child, child) for child in children if child > query.get("startAfter", "")]
+            statuses = {"FileStatus": listed if children else [self.status(name)]}
+            return 200, json.dumps({"DirectoryListing": {"partialListing": {"FileStatuses": statuses}}})
         if query["op"] != "OPEN":
             return 200, "{}"
         if "datanode" not in query:
