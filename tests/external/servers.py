@@ -24,6 +24,7 @@ S3_KEY, S3_SECRET = "testkey", "testsecret"
 AZURE_ACCOUNT, AZURE_KEY = "test", "dGVzdGtleQ=="
 HADOOP_ARTIFACTS = [f"org.apache.hadoop:hadoop-client-{part}:3.5.0" for part in ("minicluster", "api", "runtime")]
 HADOOP_ARTIFACTS.append("org.slf4j:slf4j-reload4j:1.7.36")
+DELTA_ARTIFACT, DELTA_PYSPARK = "io.delta:delta-spark_2.13:4.4.1", "pyspark==4.2.0"
 
 
 def installed(program, *command, **env):
@@ -73,6 +74,18 @@ def avro_jar(version):
     """PySpark does not include the Avro data source."""
     copy = (f"-Dartifact=org.apache.spark:spark-avro_2.13:{version}", f"-DoutputDirectory={SERVERS}/avro")
     return installed(f"avro/spark-avro_2.13-{version}.jar", "mvn", "-q", "dependency:copy", *copy)
+
+
+def delta_class_path():
+    lib = jars("delta", [DELTA_ARTIFACT])
+    return ":".join(str(jar) for jar in sorted(lib.iterdir()) if jar.name.startswith(("delta-", "unitycatalog-")))
+
+
+def delta_pyspark():
+    """A directory for PYTHONPATH, with the release of Spark that Delta Lake is built for."""
+    name = keyed("pyspark", DELTA_PYSPARK)
+    pip = ("/usr/bin/python3", "-m", "pip", "install", "-q", "--upgrade", f"--target={SERVERS / name}")
+    return installed(name, *pip, DELTA_PYSPARK)
 
 
 def image_wheels():
