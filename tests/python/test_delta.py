@@ -4,6 +4,7 @@ import json
 import math
 import os
 import shutil
+from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, date, datetime
 from decimal import Decimal
 
@@ -12,6 +13,7 @@ import pyarrow.parquet as pq
 import pytest
 import stores
 from pyspark.errors import PySparkException
+from pyspark.sql import functions as F
 from support.delta_log import CHECKPOINTS, DAY_MS, INT, LONG, START_MS, TEXT, VARIANT, Table, field, record
 
 ID = {"id": LONG}
@@ -101,6 +103,66 @@ def test_a_table_of_the_catalog_follows_the_log(spark, tmp_path):
     assert ids(spark, "followed VERSION AS OF 1") == [0, 1]
     spark.sql("DROP TABLE followed")
     assert ids(spark, t) == [0, 1, 2, 3]
+
+
+def test_a_declared_table_must_agree_with_the_log(spark, tmp_path):
+    t = with_checkpoint(tmp_path)
+    for definition, error in (
+        ("(p STRING, id INT) USING delta PARTITIONED BY (p)", "SCHEME_MISMATCH"),
+        ("(p STRING, id BIGINT NOT NULL) USING delta PARTITIONED BY (p)", "SCHEME_MISMATCH"),
+        ("(p STRING, id BIGINT) USING delta", "DIFFERENT_PARTITIONING"),
+        ("USING delta TBLPROPERTIES (a = 'b')", "DIFFERENT_PROPERTY"),
+    ):
+        with pytest.raises(PySparkException, match=error):
+            spark.sql(f"CREATE TABLE declared {definition} LOCATION '{tmp_path}'")
+    spark.sql(f"CREATE TABLE declared (id BIGINT, p STRING) USING delta PARTITIONED BY (p) LOCATION '{tmp_path}'")
+    for name in ("declared", t):
+        assert [r[0] for r in rows(spark, f"DESCRIBE {name}") if r[0][0] != "#"] == ["p", "id", "p"]
+        assert rows(spark, f"SHOW PARTITIONS {name}") == [("even",), ("odd: 50%",)]
+        assert rows(spark, f"SHOW PARTITIONS {name} PARTITION (p = 'even')") == [("even",)]
+    assert spark.catalog.tableExists(str(t)) and not spark.catalog.tableExists(f"delta.`{tmp_path}/no`")
+
+
+def test_deltas_words_remain_ordinary_names(local):
+    local.sql("CREATE SCHEMA delta")
+    local.sql("CREATE TABLE delta.t USING parquet AS SELECT 1 AS id")
+    local.sql("CREATE TEMP VIEW history AS TABLE delta.t")
+    assert rows(local, "DESCRIBE history id")[0] == ("col_name", "id")
+    local.sql("CREATE TEMPORARY FUNCTION table_changes(t STRING, v INT) RETURNS TABLE RETURN SELECT v AS id")
+    assert ids(local, "table_changes('t', 7)") == [7]
+    local.sql("DROP TEMPORARY FUNCTION table_changes")
+    refuses(local, "history VERSION AS OF 0", "TIME_TRAVEL")
+    refuses(local, "table_changes('delta.t', 0)", "TABLE_OPERATION")
+
+
+def test_a_partition_directory_is_a_filter(spark, tmp_path):
+    t = with_checkpoint(tmp_path / "a=b")
+    assert ids(spark, f"delta.`{t.path}/p=odd%3A 50%25`") == [11, 13, 21]
+    for path in ("p=none", "id=2", "missing"):
+        refuses(spark, f"delta.`{t.path}/{path}`", "PATH_NOT_FOUND")
+
+
+def test_dataframes_and_caches_follow_the_log(spark, tmp_path):
+    t = Table(tmp_path, ID, features=VECTORS, properties=FEED)
+    add = append(t, 0, 1, 2)
+    options = [{}, {"versionAsOf": 0}, {"readChangeFeed": True, "startingVersion": 0}]
+    frames = [spark.read.load(str(tmp_path), "delta", **o) for o in options]
+    frames += [df.where("id < 2").cache() for df in frames]
+    assert [df.count() for df in frames] == [3, 3, 3, 2, 2, 2]
+    t.delete(add, [0])
+    t.commit()
+    assert [df.count() for df in frames] == [2, 3, 4, 1, 2, 3]
+    t.alter({"other": LONG})
+    t.commit()
+    with pytest.raises(PySparkException, match="DELTA_SCHEMA_CHANGE_SINCE_ANALYSIS"):
+        frames[0].collect()
+
+
+def test_older_files_replace_a_damaged_checkpoint(tmp_path):
+    t = counting(tmp_path / "t")
+    DAMAGE["truncated"](path := t.checkpoint()[0])
+    done = stores.Store(tmp_path, None, "", {}).attempt(f"SELECT sum(id) FROM {t}")
+    assert done.stdout.split() == ["3"] and path.name in done.stderr
 
 
 def with_checkpoint(path, kind="classic"):
@@ -277,6 +339,41 @@ def test_no_query_sees_deleted_rows(spark, sparse, query, expected):
     assert [value for (value,) in rows(spark, query.replace("@", str(sparse)))] == expected
 
 
+def test_random_values_do_not_depend_on_the_columns_read(spark, sparse):
+    df = spark.table(str(sparse))
+    numbered = df.select("*", F.monotonically_increasing_id().alias("n"), F.rand(1).alias("r"))
+    assert numbered.select("n", "r").toArrow() == numbered.toArrow().select(["n", "r"])
+    assert df.sample(0.1, 1).count() == len(df.sample(0.1, 1).toArrow())
+
+
+@pytest.mark.parametrize("has_count", [True, False])
+def test_large_files_are_split_without_their_footers(spark, tmp_path, has_count):
+    t = Table(tmp_path, ID, features=VECTORS)
+    add = t.write({"id": range(1000)}, row_group_size=70)
+    data = t.file(add).read_bytes()
+    with t.file(add).open("r+b") as file:  # a hole, and the footer again
+        file.seek(300 << 20)
+        add["size"] = (300 << 20) + file.write(data)
+    add |= t.delete(add, range(0, 1000, 3)) | ({} if has_count else {"stats": None})
+    del t.pending[-2:]
+    for n in range(69):
+        os.link(t.file(add), tmp_path / f"{n}.parquet")
+        t.pending.append({"add": add | {"path": f"{n}.parquet"}})
+    t.commit()
+    assert ids(spark, t) == sorted([n for n in range(1000) if n % 3] * 70)
+    assert rows(spark, f"SELECT count(*) FROM {t}") == [(666 * 70,)]
+    assert rows(spark, f"SELECT count(DISTINCT p) > 300 FROM (SELECT spark_partition_id() p FROM {t})") == [(True,)]
+
+
+def test_row_ids_are_stored_or_implied(spark, tmp_path):
+    properties = {"delta.enableRowTracking": "true", "delta.rowTracking.materializedRowIdColumnName": "kept"}
+    t = Table(tmp_path, ID, features=VECTORS, properties=properties)
+    add = t.write(pa.table({"id": [0, 1, 2], "kept": [None, 7, None]}))
+    t.delete(add | {"baseRowId": 100, "defaultRowCommitVersion": 4}, [0])
+    t.commit()
+    assert rows(spark, f"SELECT _metadata.row_id, _metadata.row_commit_version FROM {t}") == [(7, 4), (102, 4)]
+
+
 def test_caches_keep_versions_apart(local, tmp_path):
     t = Table(tmp_path, ID, features=VECTORS)
     add = append(t, 0, 1, 2)
@@ -372,6 +469,14 @@ def test_variants(spark, tmp_path, feature):
     assert rows(spark, f"SELECT typeof(v), variant_get(v, '$', 'int'), to_json(l[0]) FROM {t}") == [("variant", 7, "7")]
 
 
+def test_char_is_padded_at_every_level(spark, tmp_path):
+    key = "__CHAR_VARCHAR_TYPE_STRING"
+    t = Table(tmp_path, [field("c", TEXT, {key: "char(3)"}), field("s", record(c=TEXT), {key: "struct<c:char(2)>"})])
+    t.write({"c": ["a"], "s": [("b",)]})
+    t.commit()
+    assert rows(spark, f"SELECT c, s.c FROM {t} WHERE c = 'a'") == [("a  ", "b ")]
+
+
 # ---- skipping ----
 
 
@@ -406,7 +511,9 @@ def only_one_file_exists(path, checkpoint):
     ],
 )
 def test_skipped_files_are_not_opened(spark, tmp_path, condition, checkpoint):
-    assert ids(spark, only_one_file_exists(tmp_path, checkpoint), f"WHERE {condition}") == [10, 11]
+    t = only_one_file_exists(tmp_path, checkpoint)
+    assert ids(spark, t, f"WHERE {condition}") == [10, 11]
+    assert len(spark.table(str(t)).where(condition).inputFiles()) == 1
 
 
 @pytest.mark.parametrize(("key", "kind", "expected"), [("id", LONG, [10]), ("k", INT, [10, 11])])
@@ -567,6 +674,46 @@ def test_remote_stores(tmp_path, make):
     store.mock.objects.update(contents(tmp_path / "root"))
     queries = "SELECT id FROM delta.`@/t` ORDER BY id; SELECT sum(id) FROM delta.`@/t` VERSION AS OF 1 WHERE p > 'f'"
     assert store.sql(queries) == [*map(str, LEFT), "68"]
+
+
+def test_a_remote_log_is_listed_from_the_cached_version(spark, tmp_path):
+    store, t = stores.s3(tmp_path), counting(tmp_path / "root/t")
+    requests = getattr(store.mock, "server", store.mock).requests
+
+    def read():
+        store.mock.objects.clear(), requests.clear()
+        store.mock.objects.update(contents(tmp_path / "root"))
+        return sorted(row.id for row in spark.read.load(f"{store.url}/t", "delta", **store.conf).collect())
+
+    assert read() == [0, 1, 2]
+    append(t, 3)
+    assert read() == [0, 1, 2, 3]
+    others = [r.path for r in requests if "_delta_log" in r.path and "start-after" not in r.path]
+    assert others == [f"/bucket/t/_delta_log/{3:020}.json"]
+    for versions in (2, 5):  # another table, with fewer and then with more versions
+        shutil.rmtree(t.path)
+        counting(t.path, versions, seed=versions)
+        assert read() == list(range(versions))
+
+
+def test_threads_read_while_another_commits(spark, tmp_path):
+    t = counting(tmp_path / "source", 30)
+    shutil.copytree(t.path, copy := tmp_path / "copy", ignore=shutil.ignore_patterns("*.json"))
+
+    def read(version):
+        session = spark.newSession() if version % 2 else spark
+        newest = ids(session, f"delta.`{copy}`")
+        assert newest == list(range(len(newest))) and len(newest) > version
+        assert ids(session, f"delta.`{copy}@v{version // 2}`") == newest[: version // 2 + 1]
+
+    with ThreadPoolExecutor(4) as pool:
+        reads = []
+        for version in range(30):
+            t.log_file(version).rename(copy / "_delta_log" / t.log_file(version).name)
+            reads.append(pool.submit(read, version))
+            reads[max(version - 3, 0)].result()
+        for pending in reads:
+            pending.result()
 
 
 def test_two_executors(remote, tmp_path):

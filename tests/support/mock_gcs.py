@@ -76,7 +76,7 @@ class MockGcs:
 
     def list(self, query):
         items, prefixes, prefix = [], set(), query.get("prefix", "")
-        for name in sorted(n for n in self.objects if n.startswith(prefix)):
+        for name in sorted(n for n in self.objects if n.startswith(prefix) and n >= query.get("startOffset", "")):
             first, slash, _ = name[len(prefix) :].partition("/")
             if slash and "delimiter" in query:
                 prefixes.add(prefix + first + slash)

@@ -73,7 +73,7 @@ class MockS3:
 
     def list(self, query):
         entries, prefix = {}, query["prefix"]
-        for key in sorted(k for k in self.objects if k.startswith(prefix)):
+        for key in sorted(k for k in self.objects if k.startswith(prefix) and k > query.get("start-after", "")):
             name, slash, _ = key[len(prefix) :].partition("/")
             data, modified = self.objects[key], time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(self.times.get(key, 1)))
             if slash and "delimiter" in query:

@@ -20,6 +20,9 @@ struct sc_scan_request {
     uint64_t limit;     /* only the first so many rows are read; SC_SCAN_NO_LIMIT whenever there are filters */
     struct sc_opt *opt; /* for new nodes and attributes */
     const bool *used;   /* for `estimate`, whose node still has all columns: those that the query uses */
+    /* Random values, row IDs or a cache may depend on which split a row is in, so that must not depend on the columns.
+     */
+    bool keeps_layout;
 };
 
 struct sc_scan_reply {

@@ -7,6 +7,7 @@ struct walk {
     struct sc_run *x;
     struct sc_opt opt;
     struct sc_ids used; /* the attributes of relations that the query needs */
+    bool keeps_layout;  /* of the node at hand, as in sc_scan_request */
 };
 
 static bool needs_splits(const struct sc_logical *n) {
@@ -25,7 +26,7 @@ static struct sc_error *make_request(struct walk *w, const struct sc_logical *re
                                      const struct sc_expr *const *preds, uint32_t n, struct sc_scan_request *ret) {
     const struct sc_expr **filters = SC_NEW_N(w->x->a, const struct sc_expr *, n);
     SC_TRY_ALLOC(filters);
-    *ret = (struct sc_scan_request){relation, filters, n, SC_SCAN_NO_LIMIT, &w->opt};
+    *ret = (struct sc_scan_request){relation, filters, n, SC_SCAN_NO_LIMIT, &w->opt, .keeps_layout = w->keeps_layout};
     for (uint32_t i = 0; i < n; i++)
         SC_TRY_ALLOC(filters[i] = sc_expr_map(w->x->a, preds[i], by_position, ret));
     return NULL;
@@ -58,8 +59,11 @@ static struct sc_error *estimate(struct walk *w, const struct sc_logical *n, con
     SC_TRY_ALLOC(*ret = copy);
     *copy = *n;
     SC_TRY_ALLOC(copy->children = SC_NEW_N(w->opt.a, const struct sc_logical *, n->n_children));
-    for (uint32_t i = 0; i < n->n_children; i++)
+    const bool keeps_layout = sc_logical_pins_input(n, w->keeps_layout);
+    for (uint32_t i = 0; i < n->n_children; i++) {
+        w->keeps_layout = keeps_layout;
         SC_TRY(estimate(w, n->children[i], n->op == SC_L_FILTER ? n : NULL, &copy->children[i]));
+    }
     if (!wants_estimate(n))
         return NULL;
     SC_TRY(make_request(w, n, filter ? filter->filter.preds : NULL, filter ? filter->filter.n_preds : 0, &request));
@@ -75,7 +79,7 @@ struct sc_error *sc_run_estimate_scans(void *run, struct sc_opt *o, const struct
     if (!any_wants_estimate(*plan))
         return NULL;
     o->stats = NULL;
-    struct walk w = {run, *o};
+    struct walk w = {run, *o, .keeps_layout = true};
     SC_TRY(sc_opt_prune_columns(&w.opt, *plan, &pruned));
     SC_TRY(sc_opt_map_plan(&w.opt, pruned, note_used, &w.used, &pruned));
     SC_TRY(estimate(&w, *plan, NULL, plan));
@@ -118,13 +122,16 @@ static struct sc_error *visit(struct walk *w, const struct sc_logical *n, uint64
     SC_TRY_ALLOC(*ret = copy);
     *copy = *n;
     SC_TRY_ALLOC(copy->children = SC_NEW_N(w->x->a, const struct sc_logical *, n->n_children));
-    for (uint32_t i = 0; i < n->n_children; i++)
+    const bool keeps_layout = sc_logical_pins_input(n, w->keeps_layout);
+    for (uint32_t i = 0; i < n->n_children; i++) {
+        w->keeps_layout = keeps_layout;
         SC_TRY(visit(w, n->children[i], rows_read(n), &copy->children[i]));
+    }
     return NULL;
 }
 
 struct sc_error *sc_run_plan_scans(struct sc_run *x, const struct sc_logical **plan) {
-    struct walk w = {.x = x};
+    struct walk w = {.x = x, .keeps_layout = true};
     SC_TRY(sc_opt_init(&w.opt, x->a, &x->env, *plan));
     return visit(&w, *plan, SC_SCAN_NO_LIMIT, plan);
 }

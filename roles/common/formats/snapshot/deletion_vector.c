@@ -29,7 +29,7 @@ struct decoder {
 
 static struct sc_error *invalid(const struct decoder *d, const char *reason) {
     struct sc_arena a = {0};
-    const char *path = sc_arena_str(&a, d->vector->is_inline ? SC_STR("the log") : d->vector->location).p;
+    const char *path = sc_arena_str(&a, d->vector->is_inline ? SC_STR("its table") : d->vector->location).p;
     const char *data = sc_arena_str(&a, d->data_path).p;
     struct sc_error *e = path && data ? SC_ERR(DELETION_VECTOR, {"path", path}, {"dataPath", data}, {"reason", reason})
                                       : sc_error_no_memory();
@@ -84,45 +84,53 @@ static struct sc_error *decode(struct decoder *d, struct sc_reader r) {
     return invalid(d, SC_F("it has %" PRIu64 " rows, and the log says %" PRIu64, d->count, d->vector->cardinality));
 }
 
-static struct sc_error *decode_frame(struct decoder *d, struct sc_reader r) {
-    const uint32_t size = __builtin_bswap32(sc_get_u32(&r));
-    if (size != d->vector->size)
-        return invalid(d, "its size differs from that in the log");
-    const unsigned char *bytes = sc_get_bytes(&r, size);
-    if (__builtin_bswap32(sc_get_u32(&r)) != crc32(0, bytes, size))
-        return invalid(d, "its checksum does not match");
-    return decode(d, sc_reader(bytes, size));
-}
-
-static struct sc_error *read_frame(struct decoder *d, const struct sc_reader_env *env, struct sc_file *f) {
+static struct sc_error *read_frame(struct sc_arena *a, const struct decoder *d, const struct sc_reader_env *env,
+                                   struct sc_file *f, struct sc_str *ret) {
     const struct sc_deletion_vector *v = d->vector;
     const uint64_t file_size = env->storage->size(env->storage->self, f);
     if (v->size > INT32_MAX || v->offset > file_size || v->size + FRAME_BYTES > file_size - v->offset)
         return invalid(d, "the file ends before the vector does");
-    void *frame = malloc(v->size + FRAME_BYTES);
+    void *frame = sc_arena_alloc(a, v->size + FRAME_BYTES);
     SC_TRY_ALLOC(frame);
-    struct sc_error *e = sc_reader_env_read(env, f, v->offset, frame, v->size + FRAME_BYTES);
-    if (!e)
-        e = decode_frame(d, sc_reader(frame, v->size + FRAME_BYTES));
-    free(frame);
-    return e;
+    SC_TRY(sc_reader_env_read(env, f, v->offset, frame, v->size + FRAME_BYTES));
+    struct sc_reader r = sc_reader(frame, v->size + FRAME_BYTES);
+    if (__builtin_bswap32(sc_get_u32(&r)) != v->size || !v->size)
+        return invalid(d, "its size differs from that in the log");
+    const unsigned char *bytes = sc_get_bytes(&r, v->size);
+    if (__builtin_bswap32(sc_get_u32(&r)) != crc32(0, bytes, (uInt)v->size))
+        return invalid(d, "its checksum does not match");
+    *ret = (struct sc_str){(const char *)bytes, v->size};
+    return NULL;
+}
+
+struct sc_error *sc_deletion_vector_fetch(struct sc_arena *a, const struct sc_reader_env *env, struct sc_str data_path,
+                                          struct sc_deletion_vector *v) {
+    const struct decoder d = {v, data_path};
+    struct sc_file *f;
+    if (v->is_inline || !v->location.n)
+        return NULL;
+    struct sc_error *e = env->storage->open(env->storage->self, v->location, env->cancel, &f);
+    if (!e) {
+        e = read_frame(a, &d, env, f, &v->location);
+        env->storage->close(env->storage->self, f);
+    }
+    v->is_inline = !e;
+    if (!e || (e->cls != SC_E_PATH_NOT_FOUND && e->cls != SC_E_IO && e->cls != SC_E_FILE_CORRUPT))
+        return e;
+    const char *reason = e->cls == SC_E_PATH_NOT_FOUND ? "the file does not exist" : "the file is unreadable";
+    return sc_error_because(invalid(&d, reason), e);
 }
 
 struct sc_error *sc_deletion_vector_read(const struct sc_reader_env *env, const struct sc_deletion_vector *v,
                                          struct sc_str data_path, uint64_t rows, uint64_t *bits) {
     struct decoder d = {v, data_path, rows, bits};
-    struct sc_file *f;
-    if (v->is_inline)
-        return decode(&d, sc_reader(v->location.p, v->location.n));
-    struct sc_error *e = env->storage->open(env->storage->self, v->location, env->cancel, &f);
-    if (!e) {
-        e = read_frame(&d, env, f);
-        env->storage->close(env->storage->self, f);
-    }
-    if (!e || (e->cls != SC_E_PATH_NOT_FOUND && e->cls != SC_E_IO && e->cls != SC_E_FILE_CORRUPT))
-        return e;
-    const char *reason = e->cls == SC_E_PATH_NOT_FOUND ? "the file does not exist" : "the file is unreadable";
-    return sc_error_because(invalid(&d, reason), e);
+    struct sc_deletion_vector fetched = *v;
+    struct sc_arena a = {0};
+    struct sc_error *e = sc_deletion_vector_fetch(&a, env, data_path, &fetched);
+    if (!e)
+        e = decode(&d, sc_reader(fetched.location.p, fetched.location.n));
+    sc_arena_free(&a);
+    return e;
 }
 
 uint32_t sc_select_undeleted(const uint64_t *bits, uint64_t first, const uint32_t *sel, uint32_t n, uint32_t *out) {

@@ -16,6 +16,9 @@ struct sc_deletion_vector { /* zeroed: there is none */
  * of `data_path`, is DELETION_VECTOR: ignoreCorruptFiles and ignoreMissingFiles do not apply to it. */
 struct sc_error *sc_deletion_vector_read(const struct sc_reader_env *env, const struct sc_deletion_vector *v,
                                          struct sc_str data_path, uint64_t rows, uint64_t *bits);
+/* Makes v inline, with its bytes in `a`; the errors are the same. */
+struct sc_error *sc_deletion_vector_fetch(struct sc_arena *a, const struct sc_reader_env *env, struct sc_str data_path,
+                                          struct sc_deletion_vector *v);
 
 /* Writes those of sel[0 … n) (NULL: 0 … n-1) to `out` whose bit `first` + row is clear, and returns their number. */
 uint32_t sc_select_undeleted(const uint64_t *bits, uint64_t first, const uint32_t *sel, uint32_t n, uint32_t *out);

@@ -1,5 +1,9 @@
 #include "entry.h"
 
+#include "base/buf_arena.h"
+
+#define FETCHED_BYTES_MAX ((uint64_t)256 << 10)
+
 void sc_file_entry_put_bounds(struct sc_buf *bounds, uint32_t column, const struct sc_col_stats *stats) {
     if (!stats->has_minmax)
         return;
@@ -81,4 +85,17 @@ struct sc_error *sc_file_entry_deleted_rows(const struct sc_reader_env *env, con
     else
         *ret = bits;
     return e;
+}
+
+struct sc_error *sc_file_entry_fetch(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_split *split,
+                                     struct sc_str *ret) {
+    struct sc_file_entry entry;
+    struct sc_buf b = {0};
+    SC_TRY(sc_file_entry_of(split, &entry));
+    if (!sc_file_entry_deletes(&entry) || SC_MAX(entry.deleted.size, entry.selected.size) > FETCHED_BYTES_MAX)
+        return NULL;
+    SC_TRY(sc_deletion_vector_fetch(a, env, split->path, &entry.deleted));
+    SC_TRY(sc_deletion_vector_fetch(a, env, split->path, &entry.selected));
+    sc_file_entry_encode(&b, &entry);
+    return sc_buf_finish(&b, a, ret);
 }

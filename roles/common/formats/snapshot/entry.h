@@ -29,6 +29,11 @@ void sc_file_entry_encode(struct sc_buf *b, const struct sc_file_entry *entry);
 /* The result borrows from the split, and is zeroed for one without a payload. */
 struct sc_error *sc_file_entry_of(const struct sc_split *split, struct sc_file_entry *ret);
 
+/* A payload in `a` that can replace the split's and has its vectors inline. *ret is unchanged if they are large, or if
+ * there are none. */
+struct sc_error *sc_file_entry_fetch(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_split *split,
+                                     struct sc_str *ret);
+
 static inline bool sc_file_entry_deletes(const struct sc_file_entry *entry) {
     return entry->deleted.location.n || entry->selected.location.n;
 }

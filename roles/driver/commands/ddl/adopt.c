@@ -6,7 +6,8 @@
 #include "roles/driver/commands/shared.h"
 #include "roles/driver/tables/provider.h"
 
-static struct sc_error *check_columns(struct sc_run *x, const struct sc_table *t, const struct sc_table *existing) {
+static struct sc_error *check_columns(struct sc_run *x, const struct sc_ast_create *create, const struct sc_table *t,
+                                      const struct sc_table *existing) {
     struct sc_field *fields = SC_NEW_N(x->a, struct sc_field, existing->n_columns);
     struct sc_hash_index index = {0};
     bool is_same = t->n_columns == existing->n_columns;
@@ -16,7 +17,7 @@ static struct sc_error *check_columns(struct sc_run *x, const struct sc_table *t
         const uint32_t at = sc_names_exact(x->a, &index, SC_NAMES(t->columns, t->n_columns, name), c->name);
         fields[i] = (struct sc_field){c->name, c->type};
         is_same &= at < t->n_columns && sc_type_eq(t->columns[at].type, c->type) &&
-                   (t->columns[at].nullable || !c->nullable) &&
+                   !(at < create->n_columns && create->columns[at].not_null && c->nullable) &&
                    (!t->columns[at].comment.n || sc_str_eq(t->columns[at].comment, c->comment));
     }
     const char *type =
@@ -60,7 +61,7 @@ struct sc_error *sc_run_adopt_table(struct sc_run *x, const struct sc_ast_create
         return sc_error_because(sc_refuse_table_format(x->s, t->format, "creating"), e);
     SC_TRY(e);
     if (t->n_columns)
-        SC_TRY(check_columns(x, t, &existing));
+        SC_TRY(check_columns(x, c, t, &existing));
     if (((t->n_columns && !t->temporary) || c->n_partition) && !has_same_partitioning(c, &existing))
         return SC_ERR(DELTA_OTHER_PARTITIONING, {"path", existing.path.p});
     SC_TRY(check_properties(t, &existing));

@@ -2,6 +2,7 @@
 #include "base/name_index.h"
 #include "roles/common/column/collation.h"
 #include "roles/common/formats/format.h"
+#include "roles/common/plan/table_formats.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/glob.h"
 #include "roles/common/storage/path.h"
@@ -321,6 +322,7 @@ static struct sc_error *create_table(struct sc_run *x, const struct sc_ast_creat
     struct sc_table t;
     const struct sc_table *old;
     SC_TRY(common(x, c, &t));
+    if (sc_names_table_path(c->name.parts, c->name.n)) SC_TRY(sc_refuse_table_format(x->s, t.schema, "creating"));
     SC_TRY(check_beyond(x, c, &t));
     SC_TRY(sc_run_check_name(t.name, c->name.at));
     struct sc_str parts[] = {SC_STR(SC_CATALOG_NAME), t.schema, t.name};

@@ -216,6 +216,7 @@ static struct sc_error *put(struct sc_run *x, struct sc_buf *b, const struct sc_
         for (uint32_t i = 0; i < t->n_partition; i++) names[i] = v[n - t->n_partition + i].name;
         list(b, "partition_columns", names, t->n_partition);
     }
+    if (t->n_partition_names) list(b, "partition_columns", t->partition_names, t->n_partition_names);
     if (!t->collation) text(b, "collation", SC_STR("UTF8_BINARY"));
     sc_put_u8(b, '}');
     return NULL;

@@ -1,4 +1,5 @@
 /* Schemas, tables, columns and functions as spark.catalog describes them. */
+#include "roles/common/plan/table_formats.h"
 #include "roles/driver/commands/io.h"
 #include "roles/driver/commands/shared.h"
 #include "roles/driver/compiler/python.h"
@@ -64,8 +65,11 @@ static struct sc_error *tables(struct sc_run *x, const struct sc_metadata_reques
     SC_TRY(sc_run_columns(x, (const char *const[]){"~name", "~catalog", "~namespace", "~description", "~tableType",
                                                    "?isTemporary", NULL}));
     if (what->kind == SC_METADATA_TABLE) {
-        SC_TRY(sc_run_find(x, &what->name, &t));
-        return table_row(x, t);
+        const bool is_path = sc_names_table_path(what->name.parts, what->name.n); /* only its log tells if it exists */
+        struct sc_error *e = (is_path ? sc_run_find_described : sc_run_find)(x, &what->name, &t);
+        if (e && (e->cls == SC_E_PATH_NOT_FOUND || e->cls == SC_E_DELTA_TABLE_NOT_FOUND))
+            return sc_error_because(sc_run_not_found(x, &what->name), e);
+        return e ? e : table_row(x, t);
     }
     SC_TRY(sc_run_schema(x, &what->name, &schema));
     SC_TRY(sc_catalog_tables(x->s->env.catalog, x->a, &x->r->hold, schema, &v, &n));

@@ -1,6 +1,7 @@
 /* SHOW. */
 #include "roles/common/conf/redact.h"
 #include "roles/common/expr/function.h"
+#include "roles/common/plan/table_formats.h"
 #include "roles/driver/tables/files/serde.h"
 #include "roles/driver/commands/shared.h"
 #include "roles/driver/compiler/python.h"
@@ -191,6 +192,7 @@ struct sc_error *sc_run_show(struct sc_run *x, const struct sc_ast_statement *s)
     case SC_O_CREATE:
         SC_TRY(sc_run_find_described(x, &s->show.name, &t));
         if (t->temporary) return sc_error_at(SC_ERR(PERMANENT_VIEW_WANTED, {"operation", "SHOW CREATE TABLE"}, {"viewName", sc_table_name(x->a, t)}), s->show.name.at);
+        if (sc_names_table_path(s->show.name.parts, s->show.name.n)) return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "SHOW CREATE TABLE of a path"});
         if (s->show.as_serde ? sc_table_serde(t) != NULL : sc_run_needs_serde_syntax(t))
             return sc_run_show_serde(x, t);
         if (s->show.as_serde && !t->is_view) return sc_error_at(SC_ERR(SERDE_OF_DATA_SOURCE, {"tableName", sc_table_name(x->a, t)}), s->show.name.at);

@@ -184,24 +184,46 @@ static struct sc_error *add_relation(struct sc_request *r, const struct sc_relat
     return e;
 }
 
-static struct sc_error *add_files(struct sc_request *r, const struct sc_logical *n, struct sc_map *uris,
-                                  struct sc_map *subplans) {
+struct input_files {
+    struct sc_map uris, subplans;
+    bool takes_versioned; /* only those relations, else only the others */
+    bool has_versioned;
+};
+
+static struct sc_error *add_files(struct sc_request *r, const struct sc_logical *n, struct input_files *to) {
     const struct sc_subplan *shared = sc_subplan_of(n);
-    if (shared && !sc_map_get(subplans, SC_ADDRESS_KEY(shared))) {
-        if (!sc_map_put(&r->mem, subplans, SC_ADDRESS_KEY(shared), uris))
+    if (shared && !sc_map_get(&to->subplans, SC_ADDRESS_KEY(shared))) {
+        if (!sc_map_put(&r->mem, &to->subplans, SC_ADDRESS_KEY(shared), to))
             return sc_error_no_memory();
-        return add_files(r, shared->body, uris, subplans);
+        return add_files(r, shared->body, to);
     }
-    if (n->op == SC_L_RELATION)
-        SC_TRY(add_relation(r, n->relation.rel, uris));
+    to->has_versioned |= n->op == SC_L_RELATION && n->relation.rel->is_versioned;
+    if (n->op == SC_L_RELATION && n->relation.rel->is_versioned == to->takes_versioned)
+        SC_TRY(add_relation(r, n->relation.rel, &to->uris));
     for (uint32_t i = 0; i < n->n_children; i++)
-        SC_TRY(add_files(r, n->children[i], uris, subplans));
+        SC_TRY(add_files(r, n->children[i], to));
     return NULL;
 }
 
+/* As in Spark, only tables with a log leave out the files that filters skip. */
+static struct sc_error *add_versioned_files(struct sc_request *r, const struct sc_dataframe *df,
+                                            struct input_files *to) {
+    const struct sc_logical *plan;
+    struct sc_hold hold = {0};
+    struct sc_error *e = sc_session_skip_files(r->planner.session, &r->mem, &hold, r->cancel, df, &plan);
+    to->takes_versioned = true;
+    if (!e)
+        e = add_files(r, plan, to);
+    sc_hold_release(&hold);
+    return e;
+}
+
 struct sc_error *sc_describe_files(struct sc_request *r, const struct sc_dataframe *df, char ***ret, size_t *ret_n) {
-    struct sc_map uris = {0};
-    SC_TRY(add_files(r, df->plan, &uris, &(struct sc_map){0}));
+    struct input_files files = {0};
+    SC_TRY(add_files(r, df->plan, &files));
+    if (files.has_versioned)
+        SC_TRY(add_versioned_files(r, df, &files));
+    const struct sc_map uris = files.uris;
     SC_TRY_ALLOC(*ret = SC_NEW_N(&r->mem, char *, uris.n));
     for (*ret_n = 0; *ret_n < uris.n; ++*ret_n)
         (*ret)[*ret_n] = uris.entries[*ret_n].value;

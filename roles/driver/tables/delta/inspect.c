@@ -193,15 +193,12 @@ static struct sc_error *detail_as_json(struct sc_delta_table *d, const struct sc
     const struct sc_json_tree *domain = NULL;
     struct sc_str location, name = sc_json_get_text(s->metadata.action.tree, "name");
     struct sc_buf b = {0};
-    int64_t modified_us = 0;
     uint64_t bytes = 0;
     SC_TRY(sc_run_location(d->x, d->log.root, &location));
     if (t->schema.n && !sc_names_table_path((struct sc_str[]){t->schema, t->name}, 2))
         SC_TRY_ALLOC((name = sc_str_c(sc_arena_printf(a, SC_CATALOG_NAME "." SC_STR_FMT "." SC_STR_FMT,
                                                       SC_STR_ARG(t->schema), SC_STR_ARG(t->name))))
                          .p);
-    if (commit)
-        SC_TRY(sc_delta_commit_time(&d->history, commit, NULL, &modified_us));
     if (!sc_str_eqc(sc_json_get_text(s->clustering.tree, "removed"), "true"))
         SC_TRY(sc_json_tree_parse(a, sc_json_get_text(s->clustering.tree, "configuration"), &domain));
     for (uint32_t i = 0; i < s->n_files; i++)
@@ -211,7 +208,7 @@ static struct sc_error *detail_as_json(struct sc_delta_table *d, const struct sc
     sc_json_nullable(&b, "name", name);
     sc_json_str(&b, "location", location);
     if (commit)
-        sc_json_int(&b, "lastModified", modified_us / 1000);
+        sc_json_int(&b, "lastModified", commit->file.mtime_us / 1000);
     sc_json_uint(&b, "numFiles", s->n_files);
     sc_json_uint(&b, "sizeInBytes", bytes);
     put_metadata(a, &b, &s->metadata);

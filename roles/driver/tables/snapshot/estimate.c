@@ -48,7 +48,7 @@ static struct sc_error *read_footers(struct estimator *e) {
     struct sc_listing files = {0};
     const struct sc_relation *plain;
     SC_TRY_ALLOC(s->set.footers = SC_NEW_N(s->x->a, const struct sc_file_facts *, s->set.n_files));
-    if (!e->data.n || !s->set.n_files)
+    if ((!e->data.n && !s->request->keeps_layout) || !s->set.n_files)
         return NULL;
     SC_TRY(choose_footers(e, chosen, &files));
     struct sc_error *error = sc_file_set_inspect(s->x, s->relation->table, &files, &plain);

@@ -57,10 +57,6 @@ static struct sc_error *make_payload(struct splitter *p, const struct sc_data_fi
     return sc_buf_finish(&payload, p->scan.x->a, ret);
 }
 
-static bool is_counted(const struct splitter *p, uint32_t file) {
-    return !p->reads_files && p->has_exact_counts && sc_data_file_live_rows(p->scan.set.files[file]) >= 0;
-}
-
 static const struct sc_file_facts *footer_of(const struct splitter *p, uint32_t file) {
     return p->scan.set.footers ? p->scan.set.footers[file] : NULL;
 }
@@ -71,13 +67,19 @@ static uint32_t count_splits(const struct splitter *p, uint32_t file) {
     return (uint32_t)SC_MIN(p->scan.set.files[file]->size / SPLIT_BYTES + 1, FILE_SPLITS_MAX);
 }
 
+/* Counted splits have equal shares of the rows, which those that are read do not. */
+static bool is_counted(const struct splitter *p, uint32_t file) {
+    return !p->reads_files && p->has_exact_counts && !footer_of(p, file) &&
+           sc_data_file_live_rows(p->scan.set.files[file]) >= 0 &&
+           (!p->scan.request->keeps_layout || count_splits(p, file) == 1);
+}
+
 static struct sc_error *add_splits(struct splitter *p, uint32_t number) {
     const struct sc_data_file *file = p->scan.set.files[number];
     const struct sc_file_facts *footer = footer_of(p, number);
     const uint32_t n = count_splits(p, number);
     const uint64_t rows = sc_data_file_estimated_rows(file), share = rows / SC_MAX(n, 1u);
-    const struct sc_file_entry entry = {.span = footer ? 0 : (share + 1) * n,
-                                        .is_counted = !footer && is_counted(p, number)};
+    const struct sc_file_entry entry = {.span = footer ? 0 : (share + 1) * n, .is_counted = is_counted(p, number)};
     struct sc_str partition, payload;
     SC_TRY(name_partition(&p->scan, file, &partition));
     SC_TRY(make_payload(p, file, entry, &payload));

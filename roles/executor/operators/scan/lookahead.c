@@ -4,6 +4,7 @@
 
 #include "base/vec.h"
 #include "roles/common/formats/scan/files.h"
+#include "roles/common/formats/snapshot/entry.h"
 
 #define BATCH_BYTES ((uint64_t)32 << 20) /* of a file, with all its columns */
 #define WINDOW_BYTES ((uint64_t)1 << 30)
@@ -15,6 +16,8 @@ struct batch {
     uint32_t from, n, unfinished; /* splits */
     uint64_t bytes_before;
     struct sc_prefetch *prefetch;
+    struct sc_arena mem;
+    struct sc_str payload; /* in `mem`: that of its splits, with their deletion vectors; empty: their own */
 };
 
 struct sc_lookahead {
@@ -36,13 +39,16 @@ static void announce(struct sc_io_job *job) {
     const struct sc_lookahead *l = b->owner;
     if (!sc_cancelled(&l->cancel) && sc_storage_is_remote(l->env.storage, l->splits[b->from].path))
         sc_error_free(sc_format_prefetch(l->format, l->scan, l->splits + b->from, b->n, &l->env, &b->prefetch));
+    if (b->prefetch)
+        sc_error_free(sc_file_entry_fetch(&b->mem, &l->env, &l->splits[b->from], &b->payload));
 }
 
 /* A file's size is shared by its splits here, whose own lengths may count rows. */
 static struct sc_error *make_batches(struct sc_lookahead *l, uint32_t n_splits) {
     uint64_t bytes = 0;
     for (uint32_t from = 0, to = 0; from < n_splits; from = to) {
-        while (to < n_splits && sc_str_eq(l->splits[to].path, l->splits[from].path))
+        while (to < n_splits && sc_str_eq(l->splits[to].path, l->splits[from].path) &&
+               sc_str_eq(l->splits[to].payload, l->splits[from].payload))
             to++;
         uint64_t each = l->splits[from].file_size / SC_MAX(to - from, 1u) + 1;
         uint32_t most = (uint32_t)SC_MAX(BATCH_BYTES / each, (uint64_t)1);
@@ -98,6 +104,7 @@ void sc_lookahead_free(struct sc_lookahead *l) {
     for (size_t i = l->submitted; i-- > 0;) {
         s->remote->join(s->self, &l->batches.v[i].job);
         s->remote->release(s->self, l->batches.v[i].prefetch);
+        sc_arena_free(&l->batches.v[i].mem);
     }
     sc_arena_free(&l->mem);
     free(l);
@@ -125,6 +132,11 @@ void sc_lookahead_enter(struct sc_lookahead *l, uint32_t split) {
     s->remote->join(s->self, &l->batches.v[l->batch_of[split]].job);
 }
 
+struct sc_str sc_lookahead_payload(const struct sc_lookahead *l, uint32_t split) {
+    const struct sc_str fetched = l->batches.v[l->batch_of[split]].payload;
+    return fetched.n ? fetched : l->splits[split].payload;
+}
+
 void sc_lookahead_leave(struct sc_lookahead *l, uint32_t split) {
     struct batch *b = &l->batches.v[l->batch_of[split]];
     pthread_mutex_lock(&l->lock);
@@ -134,4 +146,6 @@ void sc_lookahead_leave(struct sc_lookahead *l, uint32_t split) {
         return;
     l->env.storage->remote->release(l->env.storage->self, b->prefetch);
     b->prefetch = NULL;
+    b->payload = (struct sc_str){0};
+    sc_arena_free(&b->mem);
 }

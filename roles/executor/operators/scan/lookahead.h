@@ -21,4 +21,7 @@ void sc_lookahead_start(struct sc_lookahead *l);
 void sc_lookahead_enter(struct sc_lookahead *l, uint32_t split);
 void sc_lookahead_leave(struct sc_lookahead *l, uint32_t split);
 
+/* Of a split that has been entered, until it is left: its payload, which may now include its deletion vectors. */
+struct sc_str sc_lookahead_payload(const struct sc_lookahead *l, uint32_t split);
+
 #endif

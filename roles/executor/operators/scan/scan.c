@@ -32,6 +32,7 @@ struct scan_state {
     struct sc_reader_env env;
     const struct sc_row_filter **filters;
     struct sc_scan_reader *reader;
+    struct sc_split split; /* the reader's */
     bool ended; /* the reader's split is read to its end */
     bool is_counted;
     uint32_t entered; /* the split that the lookahead was told of, from 1; 0: none */
@@ -137,9 +138,11 @@ static struct sc_error *morsel(void *state, uint64_t m) {
     if (!m || !sc_str_eq(s->op->splits[m].path, s->op->splits[m - 1].path))
         sc_task_counters_add(s->op->counters, SC_TM_INPUT_FILES, 1);
     move_lookahead(s, (uint32_t)m + 1);
-    if (again) return unless_skipped(s, s->op->format->reopen(s->reader, &s->op->splits[m]));
+    s->split = s->op->splits[m];
+    if (s->op->lookahead) s->split.payload = sc_lookahead_payload(s->op->lookahead, (uint32_t)m);
+    if (again) return unless_skipped(s, s->op->format->reopen(s->reader, &s->split));
     leave_split(s);
-    return unless_skipped(s, s->op->format->open(s->op->scan, &s->op->splits[m], &s->env, &s->reader));
+    return unless_skipped(s, s->op->format->open(s->op->scan, &s->split, &s->env, &s->reader));
 }
 
 static struct sc_error *next(void *state, struct sc_batch **ret) {
