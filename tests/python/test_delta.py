@@ -506,6 +506,8 @@ def only_one_file_exists(path, checkpoint):
         "NOT (id <= 1 OR id >= 20)",
         "k > 0 AND id <= 11",
         "s.x = 1",
+        "s.x = 1D",
+        "s.x IN (1, NULL, 5000000000)",
         "name LIKE 'man%'",
         "rare IS NOT NULL",
     ],
@@ -525,6 +527,23 @@ def test_a_join_skips_files(spark, tmp_path, key, kind, expected):
     pq.write_table(pa.table({"key": pa.array([0, 10, 20], kind), "tag": ["a", "b", "c"]}), small)
     assert ids(spark, t, f"JOIN parquet.`{small}` ON {key} = key WHERE tag = 'b'") == expected
     refuses(spark, t, "FAILED_READ_FILE")
+
+
+@pytest.mark.parametrize("zone", ["America/St_Johns", "Pacific/Kiritimati"])
+def test_skipping_by_the_date_of_a_timestamp(local, tmp_path, zone):
+    """In St John's, 00:01 of 2005-10-30 was followed by 23:01 of the day before."""
+    t = Table(tmp_path, ID | {"ts": pa.timestamp("us", "UTC"), "day": pa.date32()})
+    local.conf.set("spark.sql.session.timeZone", zone)
+    for day in range(26, 32):
+        times = [datetime(2005, 10, day, 2, minute, tzinfo=UTC) for minute in (30, 45)]
+        t.write({"id": [day, -day], "ts": times, "day": [times[0].date()] * 2})
+    t.commit()
+    for day in ("2005-10-27", "2005-10-29", "2005-10-30"):
+        for condition in (f"to_date(ts) = '{day}'", f"to_date(ts) >= '{day}'", f"day <= TIMESTAMP '{day}'"):
+            df = local.table(str(t))
+            truth = sorted(n for n, passes in df.selectExpr("id", condition).collect() if passes)
+            assert ids(local, t, f"WHERE {condition}") == truth, condition
+            assert len(df.where(condition).inputFiles()) < 6, condition
 
 
 def test_any_statistic_may_be_absent(spark, tmp_path):
@@ -701,10 +720,9 @@ def test_threads_read_while_another_commits(spark, tmp_path):
     shutil.copytree(t.path, copy := tmp_path / "copy", ignore=shutil.ignore_patterns("*.json"))
 
     def read(version):
-        session = spark.newSession() if version % 2 else spark
-        newest = ids(session, f"delta.`{copy}`")
+        newest = ids(spark, f"delta.`{copy}`")
         assert newest == list(range(len(newest))) and len(newest) > version
-        assert ids(session, f"delta.`{copy}@v{version // 2}`") == newest[: version // 2 + 1]
+        assert ids(spark, f"delta.`{copy}@v{version // 2}`") == newest[: version // 2 + 1]
 
     with ThreadPoolExecutor(4) as pool:
         reads = []

@@ -6,12 +6,12 @@
 #include "metadata.h"
 #include "roles/common/formats/scan/folders.h"
 #include "roles/common/formats/scan/prune.h"
+#include "roles/common/value/datetime/calendar.h"
 #include "roles/common/value/text.h"
 
 #define STRING_PREFIX_LENGTH 32
 #define MINUTE_US INT64_C(60000000)
-#define DAY_US (MINUTE_US * 60 * 24)
-#define WHOLE_MINUTE_ZONES_US (DAY_US * 365 * 3) /* since 1973, no time zone's offset has seconds */
+#define WHOLE_MINUTE_ZONES_US (SC_DAY_US * 365 * 3) /* since 1973, no time zone's offset has seconds */
 #define DOUBLE_EXACT_BITS 48
 
 /* In each function, `side` is -1 for a minimum and 1 for a maximum. */
@@ -23,7 +23,7 @@ static bool parse_timestamp(struct sc_str text, bool is_instant, int side, int64
         return false;
     int64_t error_us = side > 0 || *ret <= 0 ? 999 : 0;
     if (is_instant && !sc_str_ends(text, SC_STR("Z")) && !has_offset)
-        error_us = DAY_US;
+        error_us = SC_DAY_US;
     else if (is_instant && *ret < WHOLE_MINUTE_ZONES_US && has_offset)
         error_us = MINUTE_US;
     return !__builtin_add_overflow(*ret, side * error_us, ret);

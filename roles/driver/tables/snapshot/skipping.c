@@ -1,17 +1,24 @@
 /* Which files a scan's filters leave, by the log alone. */
+#include "derived.h"
 #include "private.h"
 #include "roles/common/formats/scan/prune.h"
 #include "roles/common/value/datetime/zone.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
 #include "roles/driver/tables/files/files.h"
 
-/* The filters are rewritten for sc_prune: each data column or nested field that they name becomes a column behind
+struct derivation {
+    struct sc_derived how;
+    uint32_t column;
+};
+
+/* The filters are rewritten for sc_prune: each data column, nested field or derived expression becomes a column behind
  * those of the scan. */
 struct skipper {
     struct sc_set_scan *scan;
     SC_VEC(const struct sc_statistics_column *) fields;
     SC_VEC(const struct sc_column_mapping *) mappings; /* by field */
     SC_VEC(uint32_t) constants;                        /* the scan's columns of that kind that filters name */
+    SC_VEC(struct derivation) derivations;             /* each after those that it uses */
     struct sc_exprs filters;
     struct sc_col_stats *stats; /* of the file at hand, by column of the rewritten filters */
     struct sc_map verdicts;     /* by partition values: the address of one of `answers` */
@@ -71,16 +78,31 @@ static const struct sc_expr *rewrite_column(struct sc_arena *a, struct skipper *
     return c->kind == SC_SET_ORIGIN || sc_vec_push(a, &k->constants, e->col) ? e : NULL;
 }
 
+static const struct sc_expr *derive(struct sc_arena *a, struct skipper *k, const struct sc_expr *e) {
+    static const struct sc_type nothing = {SC_T_VOID};
+    static const struct sc_statistics_column placeholder = {.type = &nothing};
+    struct derivation d = {.column = k->scan->n_columns + (uint32_t)k->fields.n};
+    if (!sc_derived_init(a, e, &d.how))
+        return NULL;
+    if (!d.how.expr)
+        return e;
+    if (!sc_vec_push(a, &k->derivations, d) || !sc_vec_push(a, &k->fields, &placeholder) ||
+        !sc_vec_push(a, &k->mappings, NULL))
+        return NULL;
+    const struct sc_expr *column = sc_expr_column(a, d.column, e->type, true, e->name);
+    return column && d.how.literals ? sc_expr_call(a, SC_F_IS_NOT_NULL, e->type, &column, 1) : column;
+}
+
 static const struct sc_expr *rewrite(struct sc_arena *a, const struct sc_expr *e, void *arg) {
     struct skipper *k = arg;
     if (e->kind == SC_X_COLUMN)
         return rewrite_column(a, k, e);
-    if (e->kind != SC_X_CALL || !e->n_args || e->args[0]->kind != SC_X_COLUMN || e->args[0]->col < k->scan->n_columns)
+    if (!e->n_args || e->args[0]->kind != SC_X_COLUMN || e->args[0]->col < k->scan->n_columns)
         return e;
-    if (e->fn == SC_F_STARTS_WITH)
+    if (e->kind == SC_X_CALL && e->fn == SC_F_STARTS_WITH)
         return prefix_range(a, e);
-    if (e->fn != SC_F_FIELD || e->args[0]->type->id != SC_T_STRUCT)
-        return e;
+    if (e->kind != SC_X_CALL || e->fn != SC_F_FIELD || e->args[0]->type->id != SC_T_STRUCT)
+        return derive(a, k, e);
     const uint32_t parent = e->args[0]->col - k->scan->n_columns;
     const struct sc_str name = e->args[0]->type->fields[e->col].name;
     const struct sc_column_mapping *m = sc_column_mapping_find(k->mappings.v[parent], name, e->col);
@@ -93,7 +115,7 @@ static struct sc_error *rewrite_filters(struct skipper *k) {
     for (uint32_t i = 0; i < request->n_filters; i++) {
         const struct sc_expr *filter = sc_expr_map(x->a, request->filters[i], rewrite, k);
         SC_TRY_ALLOC(filter);
-        if (sc_expr_is_safe(request->filters[i]) && !sc_opt_is_excluded(&x->env, "DataSkipping"))
+        if (sc_expr_is_deterministic(request->filters[i]) && !sc_opt_is_excluded(&x->env, "DataSkipping"))
             SC_TRY_ALLOC(sc_vec_push(x->a, &k->filters, filter));
     }
     SC_TRY_ALLOC(k->stats = SC_NEW_N(x->a, struct sc_col_stats, k->scan->n_columns + k->fields.n));
@@ -132,6 +154,10 @@ static struct sc_error *judge(struct skipper *k, const struct sc_data_file *file
     for (size_t i = 0; i < k->constants.n; i++)
         k->stats[k->constants.v[i]].nulls *= rows;
     SC_TRY(sc_set_scan_statistics(k->scan, file, k->fields.v, (uint32_t)k->fields.n, k->stats + k->scan->n_columns));
+    for (size_t i = 0; i < k->derivations.n; i++) {
+        const struct derivation *d = &k->derivations.v[i];
+        k->stats[d->column] = sc_derived_statistics(&d->how, &k->stats[d->how.expr->args[0]->col], rows, k->scan->zone);
+    }
     for (size_t i = 0; i < k->filters.n && *ret; i++)
         *ret = sc_prune(k->filters.v[i], k->stats, rows) != SC_NONE_PASS;
     return NULL;
