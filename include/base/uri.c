@@ -81,8 +81,10 @@ static int hex_value(char digit) {
 }
 
 size_t sc_uri_decode(char *to, struct sc_str text, bool is_form) {
-    size_t n = 0;
-    for (size_t i = 0; i < text.n; i++) {
+    size_t n = is_form || !text.n || memchr(text.p, '%', text.n) ? 0 : text.n;
+    if (n)
+        memmove(to, text.p, n);
+    for (size_t i = n; i < text.n; i++) {
         const char *p = text.p + i;
         if (*p == '%' && text.n - i > 2 && hex_value(p[1]) >= 0 && hex_value(p[2]) >= 0) {
             to[n++] = (char)(hex_value(p[1]) * 16 + hex_value(p[2]));

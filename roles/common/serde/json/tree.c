@@ -3,28 +3,73 @@
 #include "base/json.h"
 #include "roles/common/value/text.h"
 
+/* A document within a string has an escaped quote every few bytes, and seldom another escape. json_text searches for
+ * each, which takes longer than this loop. */
+static struct sc_str read_text(struct sc_arena *a, struct json *j, const struct json_token *t) {
+    char *out = sc_arena_alloc(a, t->text.n);
+    size_t n = 0;
+    bool has_other_escapes = false;
+    for (const char *p = t->text.p, *end = p + t->text.n; out && p < end; p++) {
+        const bool is_backslash = *p == '\\';
+        has_other_escapes |= is_backslash & (p[1] != '"');
+        out[n] = *p;
+        n += !is_backslash;
+    }
+    return out && !has_other_escapes ? (struct sc_str){out, n} : json_text(j, t, a);
+}
+
+static bool is_wanted(const struct sc_json_projection *p, const struct json *j, struct sc_str key) {
+    if (j->depth != p->depth)
+        return true;
+    for (uint32_t i = 0; i < p->n_keys; i++)
+        if (sc_str_eq(key, p->keys[i]))
+            return true;
+    return false;
+}
+
+static void skip_value(struct json *j) {
+    struct json_token t = {0};
+    if (!json_peek(j)) { /* a number or word, which ends at the next mark */
+        j->pos = *j->at;
+        return;
+    }
+    json_read(j, &t);
+    if (t.kind == JK_OBJECT || t.kind == JK_ARRAY)
+        json_skip(j, &t, NULL);
+}
+
 /* False: out of memory. The tokenizer bounds the depth. */
-static bool read_value(struct sc_arena *a, struct json *j, struct sc_json_tree *node) {
+static bool read_value(struct sc_arena *a, struct json *j, const struct sc_json_projection *p,
+                       struct sc_json_tree *node) {
     struct json_token t = {0};
     json_read(j, &t);
     node->kind = (enum json_kind)t.kind;
     if (j->broken || t.kind == JK_NULL)
         return true;
     if (t.kind != JK_OBJECT && t.kind != JK_ARRAY)
-        return (node->text = json_text(j, &t, a)).p != NULL;
+        return (node->text = t.escaped ? read_text(a, j, &t) : t.text).p != NULL;
     const bool is_object = t.kind == JK_OBJECT;
     struct sc_json_tree **link = &node->first;
-    for (bool first = true; json_more(j, is_object ? '}' : ']', &first); link = &(*link)->next) {
-        if (is_object && !json_name(j, &t))
-            return true;
-        *link = SC_NEW(a, struct sc_json_tree);
-        if (!*link || (is_object && !((*link)->key = json_text(j, &t, a)).p) || !read_value(a, j, *link))
+    for (bool first = true; json_more(j, is_object ? '}' : ']', &first) && (!is_object || json_name(j, &t));) {
+        const struct sc_str key = !is_object ? SC_STR("") : t.escaped ? json_text(j, &t, a) : t.text;
+        if (key.p && !is_wanted(p, j, key)) {
+            skip_value(j);
+            continue;
+        }
+        if (!key.p || !(*link = SC_NEW(a, struct sc_json_tree)) || !read_value(a, j, p, *link))
             return false;
+        (*link)->key = key;
+        link = &(*link)->next;
     }
     return true;
 }
 
 struct sc_error *sc_json_tree_parse(struct sc_arena *a, struct sc_str text, const struct sc_json_tree **ret) {
+    return sc_json_tree_project(a, text, &(struct sc_json_projection){0}, ret);
+}
+
+struct sc_error *sc_json_tree_project(struct sc_arena *a, struct sc_str text, const struct sc_json_projection *p,
+                                      const struct sc_json_tree **ret) {
     static const struct sc_json_syntax syntax = {.no_single_quotes = true};
     *ret = NULL;
     if (!text.n || text.n > SC_JSON_BYTES_MAX)
@@ -41,7 +86,7 @@ struct sc_error *sc_json_tree_parse(struct sc_arena *a, struct sc_str text, cons
     struct sc_error *e = sc_json_index_make(&index, &syntax, &text.p, text.n, &is_indexed);
     if (!e && is_indexed) {
         struct json j = json_start(&index, copy, text.n, &syntax);
-        if (!read_value(a, &j, root))
+        if (!read_value(a, &j, p, root))
             e = sc_error_no_memory();
         else if (!j.broken && json_ends(&j))
             *ret = root;

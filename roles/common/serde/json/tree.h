@@ -15,6 +15,17 @@ struct sc_json_tree {
 
 /* The tree refers to nothing of `text`. *ret is NULL if that is not JSON; NaN and Infinity count as numbers. */
 struct sc_error *sc_json_tree_parse(struct sc_arena *a, struct sc_str text, const struct sc_json_tree **ret);
+
+struct sc_json_projection {
+    uint32_t depth; /* 1: the root's members; 0: nothing is left out */
+    const struct sc_str *keys;
+    uint32_t n_keys;
+};
+
+/* The same, but at one depth only members with those keys are kept, and the others are not fully validated. */
+struct sc_error *sc_json_tree_project(struct sc_arena *a, struct sc_str text, const struct sc_json_projection *p,
+                                      const struct sc_json_tree **ret);
+
 /* As compact text in `a`. */
 struct sc_error *sc_json_tree_text(struct sc_arena *a, const struct sc_json_tree *node, struct sc_str *ret);
 

@@ -12,6 +12,7 @@
 #define STRING_PREFIX_LENGTH 32
 #define MINUTE_US INT64_C(60000000)
 #define WHOLE_MINUTE_ZONES_US (SC_DAY_US * 365 * 3) /* since 1973, no time zone's offset has seconds */
+#define PROJECTED_COLUMNS_MAX 8u
 #define DOUBLE_EXACT_BITS 48
 
 /* In each function, `side` is -1 for a minimum and 1 for a maximum. */
@@ -98,13 +99,25 @@ static const struct sc_json_tree *find(const struct sc_json_tree *values, const 
     return sc_json_member(c->parent ? find(values, c->parent) : values, c->physical_name);
 }
 
+static struct sc_error *parse_columns(struct sc_arena *a, struct sc_str text,
+                                      const struct sc_statistics_column *const *columns, uint32_t n,
+                                      const struct sc_json_tree **ret) {
+    struct sc_str names[PROJECTED_COLUMNS_MAX] = {0};
+    if (n > PROJECTED_COLUMNS_MAX)
+        return sc_json_tree_parse(a, text, ret);
+    for (uint32_t i = 0; i < n; i++)
+        for (const struct sc_statistics_column *c = columns[i]; c; c = c->parent)
+            names[i] = c->physical_name;
+    return sc_json_tree_project(a, text, &(struct sc_json_projection){2, names, n}, ret);
+}
+
 struct sc_error *sc_delta_read_statistics(struct sc_arena *a, const struct sc_file_set *set,
                                           const struct sc_data_file *file,
                                           const struct sc_statistics_column *const *columns, uint32_t n,
                                           struct sc_col_stats *ret) {
     const struct sc_delta_metadata *m = set->format_state;
     const struct sc_json_tree *root;
-    SC_TRY(sc_json_tree_parse(a, file->statistics, &root));
+    SC_TRY(parse_columns(a, file->statistics, columns, n, &root));
     const struct sc_json_tree *minima = sc_json_get(root, "minValues"), *maxima = sc_json_get(root, "maxValues");
     for (uint32_t i = 0; i < n; i++) {
         const struct sc_type *type = columns[i]->type;
