@@ -374,7 +374,7 @@ void sc_tls_farewell(struct sc_tls *t) {
 
 const unsigned char *sc_tls_waiting(const struct sc_tls *t, size_t *ret_n) {
     *ret_n = t->out.n - t->out_sent;
-    return t->out.p + t->out_sent;
+    return t->out.p ? t->out.p + t->out_sent : NULL;
 }
 
 void sc_tls_sent(struct sc_tls *t, size_t n) {

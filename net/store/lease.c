@@ -142,7 +142,7 @@ static struct sc_error *look_back(struct sc_store_lease *l, struct sc_remote_cal
     bool has_first = false;
     bool has_others = false;
     SC_TRY(find_rival(&x, &files, &has_rival));
-    for (const struct sc_file_info *f = files.v; f < files.v + files.n; f++) {
+    for (const struct sc_file_info *f = files.v; f && f < files.v + files.n; f++) {
         if (!is_own(&x, f))
             has_others = true;
         else if (sc_str_eq(f->path, l->first)) /* a late copy of the first request could have made it anew */

@@ -199,7 +199,7 @@ static struct sc_error *match_pattern(struct sc_arena *a, const struct sc_storag
         struct level now = next;
         next = (struct level){s};
         SC_TRY(sc_storage_for_each(a, s, path, now.matches.n, list_match, &now));
-        for (const struct match *m = now.matches.v; m < now.matches.v + now.matches.n; m++) {
+        for (const struct match *m = now.matches.v; m && m < now.matches.v + now.matches.n; m++) {
             struct sc_str wanted = m->pattern.n ? first_name(m->pattern) : m->pattern;
             struct sc_str rest = sc_str_sub(m->pattern, wanted.n + 1, m->pattern.n);
             for (const struct sc_file_info *f = m->found.v; m->found.n && f < m->found.v + m->found.n; f++) {

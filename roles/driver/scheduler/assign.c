@@ -219,7 +219,7 @@ static bool has_free_slot(const struct sc_sched *s) {
 
 /* The same, counting excluded executors, where pinned tasks may still run. */
 static bool has_free_holder(const struct sc_sched *s) {
-    for (const struct executor *e = s->execs.v; e < s->execs.v + s->execs.n; e++)
+    for (const struct executor *e = s->execs.v; e && e < s->execs.v + s->execs.n; e++)
         if (e->up && !e->is_draining && e->busy < e->slots && s->places.v[e->place].state == SC_STORAGE_ALIVE)
             return true;
     return false;
@@ -394,7 +394,7 @@ static void recall(struct sc_sched *s, sc_ms now, struct job *j, struct stage *s
 void sc_sched_tick(struct sc_sched *s, sc_ms now) {
     uint32_t idle = 0;
     sc_sched_expire_exclusions(s, now);
-    for (const struct executor *e = s->execs.v; e < s->execs.v + s->execs.n; e++) idle += usable(s, e, 1) ? e->slots - e->busy : 0;
+    for (const struct executor *e = s->execs.v; e && e < s->execs.v + s->execs.n; e++) idle += usable(s, e, 1) ? e->slots - e->busy : 0;
     for (struct job *j = s->jobs; j && idle; j = j->next)
         for (uint32_t i = 0; i < j->n_stages && !j->ended; i++) recall(s, now, j, &j->stages[i], idle);
     sc_sched_assign(s, now);

@@ -107,7 +107,7 @@ static void strike(struct sc_sched *s, sc_ms now, uint32_t index) {
              SC_F("%" PRIu32 " tasks failed there and succeeded elsewhere.", e->strikes));
     sc_sched_refresh(s, index);
     uint32_t n_excluded = 0;
-    for (const struct executor *o = s->execs.v; o < s->execs.v + s->execs.n; o++)
+    for (const struct executor *o = s->execs.v; o && o < s->execs.v + s->execs.n; o++)
         n_excluded += o->up && o->excluded_until && o->place == e->place;
     if (n_excluded >= limits->max_failed_executors)
         exclude_place(s, now, e->place, SC_F("%" PRIu32 " of its executors are excluded.", n_excluded));
@@ -155,7 +155,7 @@ bool sc_sched_judge_disk(struct sc_sched *s, sc_ms now, uint32_t place, struct s
 }
 
 void sc_sched_forgive_disks(struct sc_sched *s) {
-    for (struct place *p = s->places.v; p < s->places.v + s->places.n; p++)
+    for (struct place *p = s->places.v; p && p < s->places.v + s->places.n; p++)
         if (!p->is_isolated)
             sc_sched_readmit(s, p);
 }
@@ -172,7 +172,7 @@ static void evacuate_stage(struct sc_sched *s, sc_ms now, struct job *j, struct 
 }
 
 static void isolate(struct sc_sched *s, sc_ms now, uint32_t place, uint32_t accuser, const char *reason) {
-    for (struct place *p = s->places.v; p < s->places.v + s->places.n; p++)
+    for (struct place *p = s->places.v; p && p < s->places.v + s->places.n; p++)
         if (p->is_isolated && p->accuser == place)
             sc_sched_readmit(s, p);
     if (!exclude_place(s, now, place, reason))
@@ -188,7 +188,7 @@ static void isolate(struct sc_sched *s, sc_ms now, uint32_t place, uint32_t accu
 
 /* Whether it alone has failed to reach a worker that has answered the driver since. */
 static bool has_accused_before(const struct sc_sched *s, uint32_t place) {
-    for (const struct place *p = s->places.v; p < s->places.v + s->places.n; p++)
+    for (const struct place *p = s->places.v; p && p < s->places.v + s->places.n; p++)
         if (p->is_isolated && p->accuser == place && p->heard > p->isolated_since)
             return true;
     return false;
@@ -232,13 +232,13 @@ void sc_sched_note_status(struct sc_sched *s, uint32_t id) {
 void sc_sched_expire_exclusions(struct sc_sched *s, sc_ms now) {
     const bool all = !has_other(s, SC_NO_PLACE, SC_NO_EXECUTOR);
     s->may_have_stalled = false;
-    for (struct executor *e = s->execs.v; e < s->execs.v + s->execs.n; e++) {
+    for (struct executor *e = s->execs.v; e && e < s->execs.v + s->execs.n; e++) {
         if (all || e->excluded_until <= now)
             e->excluded_until = 0;
         e->is_stalled &= !all;
         s->may_have_stalled |= e->up && e->is_stalled;
     }
-    for (struct place *p = s->places.v; p < s->places.v + s->places.n; p++)
+    for (struct place *p = s->places.v; p && p < s->places.v + s->places.n; p++)
         if (all || p->excluded_until <= now)
             sc_sched_readmit(s, p);
     sc_sched_refresh_all(s);

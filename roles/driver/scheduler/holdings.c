@@ -130,7 +130,7 @@ void sc_sched_retire_storage(struct sc_sched *s, sc_ms now, const char *storage_
 }
 
 struct place *sc_sched_reusable_place(struct sc_sched *s) {
-    for (struct place *p = s->places.v; p < s->places.v + s->places.n; p++)
+    for (struct place *p = s->places.v; p && p < s->places.v + s->places.n; p++)
         if (p->is_retired && (!s->jobs || s->jobs->id >= p->retired_before))
             return p;
     return NULL;
