@@ -365,6 +365,13 @@ def test_large_files_are_split_without_their_footers(spark, tmp_path, has_count)
     assert rows(spark, f"SELECT count(DISTINCT p) > 300 FROM (SELECT spark_partition_id() p FROM {t})") == [(True,)]
 
 
+def test_positions_beyond_the_rows_are_ignored(spark, tmp_path):
+    t = Table(tmp_path, ID, features=VECTORS)
+    t.delete(append(t, 0, 1, 2), [1, 3, 2**33], "i")
+    t.commit()
+    assert ids(spark, t) == [0, 2]
+
+
 def test_row_ids_are_stored_or_implied(spark, tmp_path):
     properties = {"delta.enableRowTracking": "true", "delta.rowTracking.materializedRowIdColumnName": "kept"}
     t = Table(tmp_path, ID, features=VECTORS, properties=properties)

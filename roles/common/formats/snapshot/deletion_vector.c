@@ -25,6 +25,7 @@ struct decoder {
     uint64_t high;  /* the upper half of the current bitmap's positions */
     uint64_t least; /* that the next position may be */
     uint64_t count;
+    bool is_past_rows; /* the remaining positions name no row */
 };
 
 static struct sc_error *invalid(const struct decoder *d, const char *reason) {
@@ -41,7 +42,8 @@ static struct sc_error *invalid(const struct decoder *d, const char *reason) {
 static bool add_position(uint32_t low, void *arg) {
     struct decoder *d = arg;
     const uint64_t position = d->high << 32 | low;
-    if (position < d->least || position >= d->rows)
+    d->is_past_rows = position >= d->rows;
+    if (position < d->least || d->is_past_rows)
         return false;
     d->bits[position / 64] |= (uint64_t)1 << position % 64;
     d->least = position + 1;
@@ -58,7 +60,7 @@ static struct sc_error *add_bitmap(struct decoder *d, struct sc_reader *r) {
         return invalid(d, "it is not a valid Roaring bitmap");
     const bool is_valid = d->library.roaring_iterate(bitmap, add_position, d);
     d->library.roaring_bitmap_free(bitmap);
-    return is_valid ? NULL : invalid(d, "a position is out of order, or beyond the last row of the data file");
+    return is_valid || d->is_past_rows ? NULL : invalid(d, "its positions are out of order");
 }
 
 static struct sc_error *decode(struct decoder *d, struct sc_reader r) {
@@ -79,7 +81,7 @@ static struct sc_error *decode(struct decoder *d, struct sc_reader r) {
         d->high = magic == PORTABLE_MAGIC ? key_or_size : i;
         SC_TRY(add_bitmap(d, &r));
     }
-    if (d->count == d->vector->cardinality)
+    if (d->is_past_rows ? d->count < d->vector->cardinality : d->count == d->vector->cardinality)
         return NULL;
     return invalid(d, SC_F("it has %" PRIu64 " rows, and the log says %" PRIu64, d->count, d->vector->cardinality));
 }

@@ -12,8 +12,9 @@ struct sc_deletion_vector { /* zeroed: there is none */
     uint64_t cardinality;
 };
 
-/* Sets the bit of each position in `bits`, which has SC_BITS_WORDS(rows) words. Damage, or a position beyond the rows
- * of `data_path`, is DELETION_VECTOR: ignoreCorruptFiles and ignoreMissingFiles do not apply to it. */
+/* Sets the bit of each position in `bits`, which has SC_BITS_WORDS(rows) words. As in Delta, positions beyond the rows
+ * of `data_path` are ignored. Damage is DELETION_VECTOR: ignoreCorruptFiles and ignoreMissingFiles do not apply to it.
+ */
 struct sc_error *sc_deletion_vector_read(const struct sc_reader_env *env, const struct sc_deletion_vector *v,
                                          struct sc_str data_path, uint64_t rows, uint64_t *bits);
 /* Makes v inline, with its bytes in `a`; the errors are the same. */
