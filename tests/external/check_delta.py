@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
-"""Spark writes Delta tables; Spark and sparkc must then give the same schemas and rows, or the same error classes.
+"""Spark writes Delta tables; Spark and sparkc must then give the same schemas and rows, or the same error classes,
+but for the KNOWN differences.
 
 `check_delta.py DIRECTORY [GROUP...]` keeps the tables and the answers there, and starts Spark only for what is missing.
 """
 
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -40,6 +42,36 @@ SETTINGS = {
     "spark.sql.artifact.isolation.enabled": "false",
     "spark.sql.ui.explainMode": "simple",
     "spark.sql.sources.parallelPartitionDiscovery.parallelism": "1",
+}
+# The differences of docs/delta.md, by the end of a probe's name: our error class, our row count, or SAME_ROWS.
+SAME_ROWS = "only the nullability of a field differs"
+KNOWN = {
+    "load declared": SAME_ROWS,
+    "load declared {'versionAsOf': 4}": SAME_ROWS,
+    "_metadata FROM delta.`~/tracked`": SAME_ROWS,
+    "`~/tracked` VERSION AS OF 1": SAME_ROWS,
+    # Descriptions.
+    "DESCRIBE delta.`~/types`": 17,
+    "DESCRIBE delta.`~/declared`": 4,
+    "DESCRIBE EXTENDED named": 18,
+    "DESCRIBE EXTENDED delta.`~/plain`": 17,
+    "input_file_name() FROM delta.`~/cloned`": 6,
+    "_metadata FROM delta.`~/plain`": 2,
+    # What only Spark refuses.
+    "table_changes('delta.`~/widened`', 0)": 3,
+    "load declared {'versionAsOf': 3}": 2,
+    "t3 USING delta PARTITIONED BY (p) LOCATION '~/scratch/named'": 0,
+    "(team = 'a') LOCATION '~/scratch/owned'": 0,
+    "user schema id bigint, p int, v string": 2,
+    # Errors.
+    "SHOW PARTITIONS delta.`~/declared`": "INVALID_PARTITION_OPERATION.PARTITION_SCHEMA_IS_EMPTY",
+    "HISTORY delta.`~/missing`": "PATH_NOT_FOUND",
+    "DETAIL delta.`~/missing`": "PATH_NOT_FOUND",
+    "'~/scratch/empty'": "DELTA_TABLE_NOT_FOUND",
+    "VERSION AS OF -1": "DELTA_TIME_TRAVEL_INVALID_BEGIN_VALUE",
+    "{'versionAsOf': -1}": "DELTA_TIME_TRAVEL_INVALID_BEGIN_VALUE",
+    "@20241301000000000": "DELTA_TIMESTAMP_INVALID",
+    **{f"feed`', {start})": "DELTA_VERSION_INVALID" for start in (-1, "NULL", 1.5)},
 }
 
 
@@ -100,6 +132,17 @@ def is_same_error(ours, theirs):
     return bool(ours) if is_unnamed else ours == theirs
 
 
+def without_internals(name, answer):
+    """Spark's private field metadata is not compared, nor are more than the names and types of a command's columns."""
+
+    def visit(node):
+        if name.startswith(("DESCRIBE", "SHOW")):
+            node = {key: value for key, value in node.items() if key not in ("metadata", "nullable")}
+        return {key: value for key, value in node.items() if not key.startswith("__")}
+
+    return answer | {"schema": [text(json.loads(field, object_hook=visit)) for field in answer.get("schema", [])]}
+
+
 def difference(got, want):
     def outcome(a):
         return f"{a['error']} ({a['message'][:150]})" if "error" in a else f"{len(a['rows'])} rows"
@@ -118,6 +161,17 @@ def difference(got, want):
     return "\n  ".join(problems)
 
 
+def judge(name, got, theirs):
+    """sparkc is never stale, so its caches and collected DataFrames must give what Spark's fresh plans do."""
+    fresh = re.sub(r"^cached_\w+", "uncached", name).replace("the collected DataFrame", "a DataFrame derived from it")
+    got, want = without_internals(name, got), without_internals(name, theirs[fresh])
+    known = next((outcome for end, outcome in KNOWN.items() if name.endswith(end)), None)
+    if known is None or known == SAME_ROWS:
+        return difference(got | {"schema": want["schema"]} if known else got, want)
+    outcome = got["error"] if "error" in got else len(got["rows"])
+    return None if outcome == known else f"{outcome} instead of the known difference, {known}"
+
+
 def run(launcher, engine, directory, groups, **env):
     env |= {"TZ": "UTC", "LC_ALL": "C.UTF-8", "PYSPARK_PYTHON": sys.executable, "SC_BUILD": str(servers.BUILD)}
     command = [*launcher, Path(__file__).resolve(), "--record", engine, directory, *groups]
@@ -133,7 +187,7 @@ def compare(directory, *groups):
     for group in groups:
         ours, theirs = (json.loads((directory / f"{e}-{group}.json").read_text()) for e in ("sparkc", "spark"))
         for name, got in ours.items():
-            problem = difference(got, theirs[name])
+            problem = judge(name, got, theirs)
             print(f"not ok {group}: {name}\n  {problem}" if problem else f"ok {group}: {name}")
             failed |= bool(problem)
     return failed

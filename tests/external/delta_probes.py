@@ -187,7 +187,7 @@ class Probes:
             yield f"inputFiles of {table} where {condition}", partial(self.input_files, table, condition)
 
     def input_files(self, table, condition):
-        return self.load(table)[1]().where(condition).inputFiles()
+        return [name.replace("file:///", "file:/") for name in self.load(table)[1]().where(condition).inputFiles()]
 
     def staleness(self):
         for kind in ("uncached", "cached_frame", "cached_table"):

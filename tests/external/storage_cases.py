@@ -17,6 +17,7 @@ from servers import BUILD, ROOT
 
 sys.path.insert(0, str(ROOT / "contrib/demo"))
 from cluster import Cluster
+from delta_log import LONG, TEXT, Table
 from fault_proxy import TRANSIENT
 from harness import WAIT_S, environment
 
@@ -104,6 +105,22 @@ def reads_what_others_wrote(s):
     assert s.sql("SELECT max(id) FROM parquet.`@/theirs/b.parquet`") == ["9"]
     assert s.sql("SELECT count(*) FROM parquet.`@/theirs*/[bc].parquet`") == ["11"]
     s.refuses("SELECT * FROM parquet.`@/their`", "PATH_NOT_FOUND")
+
+
+def reads_a_delta_table(s):
+    root = Path(tempfile.mkdtemp(dir=STATE.name))
+    t = Table(root / "lake", {"p": TEXT, "id": LONG}, ["p"], ["deletionVectors", "v2Checkpoint"])
+    for n in range(4):
+        t.delete(t.write({"id": [100, n]}, {"p": f"{n} %+"}), [0])
+        t.commit()
+        if n == 2:
+            t.checkpoint("v2-json")
+    s.put_many({str(path.relative_to(root)): path.read_bytes() for path in root.rglob("*") if path.is_file()})
+    total = "SELECT sum(id) FROM delta.`@/lake`"
+    s.refuses(overwrite("lake", "SELECT 1"), "DELTA_INVALID_FORMAT")
+    assert s.sql(f"{total}; {total} WHERE p = '2 %+'; {total} VERSION AS OF 1") == ["6", "2", "1"]
+    assert len(s.sql("DESCRIBE HISTORY '@/lake'")) == 4
+    s.refuses("SELECT * FROM delta.`@/lak`", "PATH_NOT_FOUND")
 
 
 def others_read_what_we_wrote(s):
@@ -377,6 +394,7 @@ def killed_at_every_request(s):
 
 COMMON = [
     reads_what_others_wrote,
+    reads_a_delta_table,
     others_read_what_we_wrote,
     file_of_several_parts,
     every_format,
