@@ -114,7 +114,7 @@ static struct sc_error *declare_columns(struct sc_arena *a, const struct sc_rela
 
 /* Files that would give other columns are read with those that the plans have. */
 static struct sc_error *list(struct sc_run *x, const struct sc_relation *was, struct listing *l) {
-    struct sc_table t = *was->table;
+    struct sc_table t = sc_table_borrow(was->table);
     const size_t n_reads = x->txn.reads.n;
     struct sc_error *e = was->provider->list(x, &l->hold, &t, &l->relation);
     if (e ? e->cls == SC_E_UNABLE_TO_INFER_SCHEMA : !has_columns_of(l->relation, was)) {

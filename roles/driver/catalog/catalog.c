@@ -332,7 +332,7 @@ static struct sc_error *view_fact(struct sc_arena *a, const struct sc_table *t, 
 /* The files with the table's options and those that the query gives, which may not differ where both say something. */
 static struct sc_error *files_fact(const struct sc_scope *s, struct sc_arena *a, const struct sc_table *t, struct sc_fact *ret) {
     const struct sc_fact_request *what = &ret->what;
-    struct sc_table with = *t;
+    struct sc_table with = sc_table_borrow(t);
     ret->kind = SC_FACT_RELATION;
     if (what->needs_versions && !sc_is_table_format(t->format)) /* the analyzer reports it */
         return s->open(s->open_arg, t, &ret->relation);

@@ -115,6 +115,13 @@ struct sc_table {
     uint16_t collation;         /* DEFAULT COLLATION, which the columns have already; 0: none */
 };
 
+/* A shallow copy that is not counted. Copying the whole struct would race with other threads' references. */
+static inline struct sc_table sc_table_borrow(const struct sc_table *t) {
+    struct sc_table copy = {0};
+    memcpy((char *)&copy + sizeof t->shared, (const char *)t + sizeof t->shared, sizeof *t - sizeof t->shared);
+    return copy;
+}
+
 /* Names as the catalog writes them in messages: `spark_catalog`.`s`.`t`, or `t`. In `a`; NULL when memory is exhausted. */
 const char *sc_table_name(struct sc_arena *a, const struct sc_table *t);
 

@@ -146,7 +146,7 @@ struct sc_error *sc_txn_note_read(struct sc_txn *t, const struct sc_table *table
         t->epoch = w->changes.epoch;
         t->snapshot = w->changes.last;
     }
-    const struct sc_txn_read read = {*table, w->changes.last, files};
+    const struct sc_txn_read read = {sc_table_borrow(table), w->changes.last, files};
     t->torn |=
         is_in_catalog(table) && sc_changes_stamp(&w->changes, sc_entry_of_table(table), SC_STAMP_CHANGED) > t->snapshot;
     pthread_mutex_unlock(&w->mutex);

@@ -297,7 +297,7 @@ struct sc_error *sc_run_alter(struct sc_run *x, const struct sc_ast_statement *s
     SC_TRY(check_kind(&c));
     if (s->action != SC_ALTER_RENAME || sc_names_table_path(s->name.parts, s->name.n))
         SC_TRY(sc_refuse_table_format(x->s, c.old->format, "ALTER TABLE on"));
-    c.t = *c.old;
+    c.t = sc_table_borrow(c.old);
     switch (s->action) {
     case SC_ALTER_RENAME: return rename_table(&c);
     case SC_ALTER_ADD_COLUMNS: return add_columns(&c);

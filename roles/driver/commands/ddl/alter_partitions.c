@@ -131,7 +131,7 @@ static struct sc_error *add_partitions(struct alter *c) {
 }
 
 static struct sc_error *mark_dropped(struct alter *c, const struct sc_ast_parts *spec) {
-    struct sc_table listed = *c->old; /* the directory is locked already */
+    struct sc_table listed = sc_table_borrow(c->old); /* the directory is locked already */
     const struct sc_partition *existing = NULL;
     struct sc_part *v = NULL;
     struct sc_str name;
@@ -280,7 +280,7 @@ static void remove_empty_parents(struct alter *c, struct sc_str directory) {
 }
 
 static struct sc_error *commit(struct alter *c) {
-    struct sc_table t = *c->old;
+    struct sc_table t = sc_table_borrow(c->old);
     if (!c->partitions.n && !c->removed.n && !c->converts)
         return NULL;
     for (uint32_t i = 0; i < c->n_had; i++)

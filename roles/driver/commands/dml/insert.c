@@ -138,7 +138,7 @@ static struct sc_error *insert(struct sc_run *x, const struct sc_ast_statement *
     if (in->replace_where)
         return sc_error_at(SC_ERR(REPLACE_WHERE, {"tableName", sc_table_name(x->a, t)}), in->name.at);
     if (!sc_format_is_files(x, t->format))
-        return insert_provided(x, s, *t);
+        return insert_provided(x, s, sc_table_borrow(t));
     size_t reads = x->txn.reads.n;
     SC_TRY(as_written(x, &t));
     SC_TRY(sc_run_target(x, t, &to));

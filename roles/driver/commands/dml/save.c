@@ -158,7 +158,7 @@ static struct sc_error *is_plain_file(struct sc_run *x, struct sc_str path, bool
 /* The rows may come from the file, so it goes only when they are complete in a hidden directory beside it. */
 static struct sc_error *replace_file(struct sc_run *x, const struct sc_table *t, const struct sc_logical *plan) {
     const struct sc_storage *s = x->reader.storage;
-    struct sc_table beside = *t;
+    struct sc_table beside = sc_table_borrow(t);
     char uuid[37];
     SC_TRY(sc_table_formats_check_write(x->a, s, sc_path_parent(t->path)));
     SC_TRY(sc_uuid_new(uuid));

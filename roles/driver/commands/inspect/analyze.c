@@ -104,7 +104,7 @@ static struct sc_error *count(struct sc_run *x, struct sc_table *t, const bool *
 }
 
 static struct sc_error *analyze(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_table *old) {
-    struct sc_table t = *old;
+    struct sc_table t = sc_table_borrow(old);
     const struct sc_table_column *v;
     struct sc_file_info *files;
     uint32_t n_files = 0;
@@ -120,7 +120,7 @@ static struct sc_error *analyze(struct sc_run *x, const struct sc_ast_statement 
     if (!s->analyze.noscan) SC_TRY(count(x, &t, wanted));
     const struct sc_table *now;
     SC_TRY(sc_run_unchanged(x, old, &now)); /* only the statistics are this statement's to change */
-    struct sc_table next = *now;
+    struct sc_table next = sc_table_borrow(now);
     next.n_bytes = t.n_bytes;
     next.n_rows = s->analyze.noscan ? now->n_rows : t.n_rows;
     next.analyzed |= !s->analyze.noscan;
@@ -189,7 +189,7 @@ static struct sc_error *analyze_partitions(struct sc_run *x, const struct sc_ast
     SC_TRY_ALLOC(facts);
     for (uint32_t i = 0; i < n; i++) SC_TRY(analyze_partition(x, s, old, &found[i], &facts[i]));
     SC_TRY(sc_run_unchanged(x, old, &now));
-    struct sc_table t = *now;
+    struct sc_table t = sc_table_borrow(now);
     SC_TRY_ALLOC(t.part_facts = SC_NEW_N(x->a, struct sc_option, (size_t)now->n_part_facts + n));
     if (now->n_part_facts) memcpy(t.part_facts, now->part_facts, now->n_part_facts * sizeof *t.part_facts);
     for (uint32_t i = 0; i < n; i++) {

@@ -53,7 +53,7 @@ struct sc_error *sc_delta_describe(struct sc_run *x, const struct sc_table *t, s
     const struct sc_delta_metadata *m = &snapshot->metadata;
     const struct sc_str comment = sc_json_get_text(m->action.tree, "description");
     struct sc_str *names = SC_NEW_N(x->a, struct sc_str, m->n_partition);
-    *ret = *t;
+    *ret = sc_table_borrow(t);
     ret->path = d.log.root;
     ret->comment = comment.n ? comment : t->comment;
     ret->options = d.options.v;

@@ -79,7 +79,7 @@ struct opening {
 };
 
 static struct sc_error *sample_partitions(struct opening *o) {
-    struct sc_table one = *o->table;
+    struct sc_table one = sc_table_borrow(o->table);
     uint32_t n = 0;
     one.n_partitions = 1;
     for (uint32_t i = 0; i < SAMPLE_TRIES && !n; i++) {
@@ -109,7 +109,7 @@ static struct sc_error *find_sample(void *arg, uint64_t stamp) {
 
 static struct sc_error *declare_columns(struct sc_deferred *d) {
     const struct sc_schema *schema = &d->relation.schema;
-    struct sc_table t = *d->relation.table;
+    struct sc_table t = sc_table_borrow(d->relation.table);
     if (!t.n_columns) {
         SC_TRY_ALLOC(t.columns = SC_NEW_N(&d->shared.mem, struct sc_table_column, schema->n));
         for (; t.n_columns < schema->n; t.n_columns++)

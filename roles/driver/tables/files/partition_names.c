@@ -41,7 +41,7 @@ struct sc_error *sc_partition_value_with_exponent(struct sc_arena *a, const stru
 
 struct sc_error *sc_partition_name_with_exponents(struct sc_arena *a, const struct sc_table *t, struct sc_str *name) {
     struct sc_str values[SC_PARTITION_COLUMNS_MAX];
-    struct sc_table leading = *t;
+    struct sc_table leading = sc_table_borrow(t);
     struct sc_buf b = {0};
     if (!name->n)
         return NULL;

@@ -578,7 +578,7 @@ struct sc_error *sc_catalog_relation(struct sc_catalog *catalog, const struct sc
     struct sc_arena scratch = {0};
     if (!sc_table_serde(t)) /* Hive's Avro needs no package */
         SC_TRY(sc_catalog_check_format(s->conf, t->format));
-    struct sc_table files = *t;
+    struct sc_table files = sc_table_borrow(t);
     files.format = sc_format_short_name(t->format);
     struct sc_error *e = sc_table_file_options(&scratch, s->conf, s->env->warner, t, &files.options, &files.n_options);
     if (!e)

@@ -382,7 +382,7 @@ struct sc_error *sc_sink_table(struct sc_run *x, const struct sc_stream_spec *sp
     SC_TRY(check_mode(spec, c.format));
     SC_TRY(find_or_create(x, spec, &c, &found));
     SC_TRY(check_table(x, spec, found));
-    struct sc_table t = *found;
+    struct sc_table t = sc_table_borrow(found);
     SC_TRY(sc_run_table_columns(x, found, &columns, &t.n_columns));
     t.columns = (struct sc_table_column *)(uintptr_t)columns; /* not written */
     SC_TRY(check_columns(x, &c, &t));
