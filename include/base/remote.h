@@ -103,6 +103,10 @@ struct sc_remote_ops {
     /* Exactly these files or markers, all of one bucket; missing ones are fine. */
     struct sc_error *(*remove_files)(void *self, const struct sc_str *paths, size_t n);
 
+    /* STORAGE_SETTING if the store would let `put_if_absent` replace a file, which that checks too. The first call for
+     * a bucket writes and removes a hidden object in `directory`. */
+    struct sc_error *(*check_put_if_absent)(void *self, struct sc_str directory);
+
     /* A remote lock is a lease, which this process renews. An error if it may have expired. Of any lock, or NULL. */
     struct sc_error *(*check_lock)(void *self, const struct sc_lock *lock);
 

@@ -79,6 +79,12 @@ struct sc_storage {
      * without reading all names. Links to directories may be missing if `path` also has files that are not hidden. May be NULL. */
     struct sc_error *(*list_dirs)(void *self, struct sc_arena *arena, struct sc_str path, struct sc_str known, struct sc_file_info **ret,
                                   size_t *ret_n);
+    /* As `list` of a local directory, but only the entries whose names do not sort before `first`. May be NULL. */
+    struct sc_error *(*list_from)(void *self, struct sc_arena *arena, struct sc_str path, const char *first, struct sc_file_info **ret,
+                                  size_t *ret_n);
+    /* Creates the file, whole and durably, unless it exists. No other writer may put the same `content`, by which a lost
+     * reply is resolved. After STORAGE_OUTCOME_UNKNOWN the file may exist, or yet appear; after other errors it is not ours. */
+    struct sc_error *(*put_if_absent)(void *self, struct sc_str path, struct sc_str content, bool *ret_created);
     void *self;
     const struct sc_remote_ops *remote; /* NULL: it has only local files */
 };

@@ -54,6 +54,7 @@ struct sc_remote_client {
     struct sc_credential_cache *credentials;
     atomic_bool has_answered;
     atomic_bool is_understood;      /* it has sent a whole document, so it is the right kind of server */
+    atomic_bool honours_conditions; /* it has refused to replace an object */
     _Atomic uint64_t may_delete_in; /* the hash of a directory where that was last allowed */
     /* The table's (clients.c), under its lock. */
     struct sc_remote_client *next;
@@ -155,6 +156,7 @@ struct sc_store_backend {
     struct sc_error *(*locate)(struct sc_remote_call *c, struct sc_arena *a, struct sc_block_hosts **ret,
                                size_t *ret_n);
     struct sc_error *(*put)(struct sc_remote_call *c, struct sc_body body);
+    struct sc_error *(*put_new)(struct sc_remote_call *c, struct sc_body body); /* fails if the key exists */
     struct sc_error *(*remove)(struct sc_remote_call *c); /* one object, or a file system's tree; fine if absent */
 
     /* File systems. */
@@ -198,6 +200,7 @@ struct sc_error *sc_store_call_parse_number(struct sc_remote_call *c, const char
 /* On the client of `like`, for messages about the same path. End it with sc_store_call_free. */
 struct sc_remote_call sc_store_call_for_key(const struct sc_remote_call *like, struct sc_str key);
 void sc_store_call_free(struct sc_remote_call *c);
+struct sc_str sc_store_call_temporary_key(struct sc_remote_call *c); /* unique, hidden, and beside c->key (writes.c) */
 /* For what follows a failure or a cancellation. */
 static inline void sc_store_call_clean_up(struct sc_remote_call *c) {
     c->cancel = c->hurry = NULL;

@@ -117,6 +117,11 @@ void sc_remote_abort(struct sc_remote_sink *s);
 struct sc_error *sc_remote_complete_upload(void *self, struct sc_str path, struct sc_str token);
 struct sc_error *sc_remote_abort_upload(void *self, struct sc_str staged);
 
+/* ---- conditional.c ---- */
+
+struct sc_error *sc_remote_put_if_absent(void *self, struct sc_str path, struct sc_str content, bool *ret_created);
+struct sc_error *sc_remote_check_put_if_absent(void *self, struct sc_str directory);
+
 /* ---- lease.c ---- */
 
 /* *ret_is_granted, with *ret NULL, for a shared lock: it only tells that no exclusive one is held. */

@@ -62,6 +62,16 @@ static struct sc_error *make_dir(void *self, struct sc_str path) {
     return is_local(path) ? LOCAL(make_dir, path) : sc_remote_make_directory(self, path);
 }
 
+static struct sc_error *list_from(void *self, struct sc_arena *a, struct sc_str path, const char *first,
+                                  struct sc_file_info **ret, size_t *ret_n) {
+    return LOCAL(list_from, a, path, first, ret, ret_n);
+}
+
+static struct sc_error *put_if_absent(void *self, struct sc_str path, struct sc_str content, bool *ret_created) {
+    return is_local(path) ? LOCAL(put_if_absent, path, content, ret_created)
+                          : sc_remote_put_if_absent(self, path, content, ret_created);
+}
+
 static struct sc_error *move(void *self, struct sc_str from, struct sc_str to) {
     return is_local(from) && is_local(to) ? LOCAL(move, from, to) : sc_remote_move(self, from, to);
 }
@@ -300,6 +310,7 @@ static const struct sc_remote_ops remote_ops = {
     .complete_upload = sc_remote_complete_upload,
     .abort_upload = sc_remote_abort_upload,
     .remove_files = sc_remote_remove_files,
+    .check_put_if_absent = sc_remote_check_put_if_absent,
     .check_lock = check_lock,
     .submit = submit,
     .join = join,
@@ -323,6 +334,8 @@ static const struct sc_storage storage_ops = {
     .try_lock = try_lock,
     .unlock = unlock,
     .list_dirs = list_dirs,
+    .list_from = list_from,
+    .put_if_absent = put_if_absent,
     .remote = &remote_ops,
 };
 

@@ -41,8 +41,7 @@ static struct sc_str bytes_of(const struct sc_buf *b) {
     return b->n ? (struct sc_str){(const char *)b->p, b->n} : SC_STR("");
 }
 
-/* Beside the file, and hidden. */
-static struct sc_str temporary_key(struct sc_remote_call *c) {
+struct sc_str sc_store_call_temporary_key(struct sc_remote_call *c) {
     size_t directory = c->key.n - sc_last_name(c->key).n;
     return sc_str_c(sc_text_printf(&c->text, "%.*s.%s.tmp", (int)directory, c->key.p, sc_text_unique(&c->text)));
 }
@@ -58,7 +57,7 @@ static struct sc_error *set_up(const struct sc_storage_view *v, struct sc_remote
     c->path = sc_str_c(sc_text_copy(&c->text, path));
     c->key = sc_key_of(c->path);
     s->upload.is_deferred = staged.n > 0;
-    s->upload.staged = staged.n ? sc_str_c(sc_text_copy(&c->text, sc_key_of(staged))) : temporary_key(c);
+    s->upload.staged = staged.n ? sc_str_c(sc_text_copy(&c->text, sc_key_of(staged))) : sc_store_call_temporary_key(c);
     return c->text.failed ? sc_error_no_memory() : NULL;
 }
 

@@ -46,6 +46,8 @@ class MockAzure:
 
     def put(self, request, key, query):
         data = request.body
+        if request.headers["If-None-Match"] == "*" and key in self.objects:
+            return refusal(409, "BlobAlreadyExists")
         if query.get("comp") == "block":
             self.blocks[key, query["blockid"]] = data
             return 201, ""

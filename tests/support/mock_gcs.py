@@ -54,6 +54,8 @@ class MockGcs:
 
     def put(self, request, composed, query):
         name, data = composed or query["name"], request.body
+        if query.get("ifGenerationMatch") == "0" and name in self.objects:
+            return refusal(412, "Precondition failed")
         if composed:
             sources = [source["name"] for source in json.loads(data)["sourceObjects"]]
             if any(self.keys[source] != key_of(request) for source in sources):

@@ -61,6 +61,8 @@ class MockS3:
 
     def object(self, request, key):
         if request.command == "PUT":
+            if request.headers["If-None-Match"] == "*" and key in self.objects:
+                return 412, element("Error", Code="PreconditionFailed")
             self.objects[key], self.times[key] = request.body, time.time()
             return 200, ""
         if key not in self.objects:

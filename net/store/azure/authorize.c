@@ -148,8 +148,9 @@ static struct sc_error *sign(struct sc_remote_call *c, const char *encoded_key, 
         return sc_store_call_fail(c, SC_E_STORAGE_SETTING, "the value of fs.azure.account.key is not valid base64");
     sc_sort_headers(request);
     /* The standard headers that are never sent stand as empty lines. */
-    sc_put_fmt(&text, "%s\n\n\n%s\n\n%s\n\n\n\n\n\n\n", request->method,
-               request->body.size ? SC_F("%" PRIu64, request->body.size) : "", header_of(request, "content-type"));
+    sc_put_fmt(&text, "%s\n\n\n%s\n\n%s\n\n\n\n%s\n\n\n", request->method,
+               request->body.size ? SC_F("%" PRIu64, request->body.size) : "", header_of(request, "content-type"),
+               header_of(request, "if-none-match"));
     for (uint32_t i = 0; i < request->n_headers; i++)
         if (!strncmp(request->headers[i].name, "x-ms-", strlen("x-ms-")))
             sc_put_fmt(&text, "%s:%s\n", request->headers[i].name, request->headers[i].value);

@@ -110,6 +110,13 @@ static struct sc_error *list(struct sc_remote_call *c, struct sc_list_page *page
 
 /* ---- writing ---- */
 
+static struct sc_error *put_new(struct sc_remote_call *c, struct sc_body body) {
+    struct sc_remote_operation o = {{"PUT", .body = body}};
+    sc_add_header(&o.request, "x-ms-blob-type", "BlockBlob");
+    sc_add_header(&o.request, "if-none-match", "*");
+    return send_to(c, c->key, &o);
+}
+
 static struct sc_error *put(struct sc_remote_call *c, struct sc_body body) {
     struct sc_remote_operation o = {{"PUT", .body = body}};
     sc_add_header(&o.request, "x-ms-blob-type", "BlockBlob");
@@ -192,6 +199,7 @@ const struct sc_store_backend sc_backend_azure = {
     .list = list,
     .read = read_range,
     .put = put,
+    .put_new = put_new,
     .remove = remove_blob,
     .part_bytes = BLOCK_BYTES,
     .begin_upload = begin_upload,

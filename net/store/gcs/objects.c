@@ -150,15 +150,20 @@ static struct sc_error *list(struct sc_remote_call *c, struct sc_list_page *page
 
 /* ---- writing ---- */
 
-static struct sc_error *put_at(struct sc_remote_call *c, struct sc_str key, struct sc_body body) {
+static struct sc_error *put_at(struct sc_remote_call *c, struct sc_str key, struct sc_body body,
+                               const char *condition) {
     struct sc_remote_operation o = {{"POST", .body = body}, resource_of(c, "/upload", SC_STR(""))};
-    o.query = sc_text_printf(&c->text, "uploadType=media&name=%s", sc_text_encode(&c->text, key));
+    o.query = sc_text_printf(&c->text, "uploadType=media&name=%s%s", sc_text_encode(&c->text, key), condition);
     sc_add_header(&o.request, "content-type", "application/octet-stream");
     return send_with_key(c, &o);
 }
 
+static struct sc_error *put_new(struct sc_remote_call *c, struct sc_body body) {
+    return put_at(c, c->key, body, "&ifGenerationMatch=0");
+}
+
 static struct sc_error *put(struct sc_remote_call *c, struct sc_body body) {
-    return put_at(c, c->key, body);
+    return put_at(c, c->key, body, "");
 }
 
 static struct sc_error *remove_object(struct sc_remote_call *c) {
@@ -179,7 +184,7 @@ static struct sc_str part_key(struct sc_remote_call *c, const struct sc_upload *
 static struct sc_error *put_part(struct sc_remote_call *c, const struct sc_upload *u, uint32_t part,
                                  struct sc_str bytes, struct sc_str *ret_tag) {
     *ret_tag = sc_str_c(sc_text_printf(&c->text, ".%" PRIu32, part));
-    return put_at(c, part_key(c, u, *ret_tag), sc_body_of(bytes));
+    return put_at(c, part_key(c, u, *ret_tag), sc_body_of(bytes), "");
 }
 
 static struct sc_error *compose(struct sc_remote_call *c, const struct sc_upload *u, size_t from, size_t n,
@@ -226,6 +231,7 @@ const struct sc_store_backend sc_backend_gcs = {
     .list = list,
     .read = read_range,
     .put = put,
+    .put_new = put_new,
     .remove = remove_object,
     .part_bytes = PART_BYTES,
     .begin_upload = begin_upload,

@@ -186,6 +186,24 @@ static struct sc_error *make_directory(struct sc_remote_call *c) {
                            NULL);
 }
 
+/* A file is visible while it is written, so it gets its name afterwards. */
+static struct sc_error *put_new(struct sc_remote_call *c, struct sc_body body) {
+    struct sc_remote_call temporary = sc_store_call_for_key(c, sc_store_call_temporary_key(c));
+    const char *query =
+        sc_text_printf(&c->text, "op=RENAME&renameoptions=NONE&destination=%%2F%s", sc_text_encode(&c->text, c->key));
+    if (c->text.failed)
+        return sc_error_no_memory();
+    struct sc_error *e = put(&temporary, body);
+    if (!e)
+        e = sc_namenode_ask(&temporary, "PUT", query, NULL);
+    c->attempts = temporary.attempts;
+    sc_store_call_clean_up(&temporary);
+    if (e)
+        sc_error_free(c->client->backend->remove(&temporary));
+    sc_store_call_free(&temporary);
+    return e;
+}
+
 /* With an option, a failure is an exception and a directory is never moved into the target. */
 static struct sc_error *rename_to(struct sc_remote_call *c, struct sc_str to_key) {
     struct sc_file_info moved = {0};
@@ -210,6 +228,7 @@ const struct sc_store_backend sc_backend_hdfs = {
     .read = read_range,
     .locate = locate,
     .put = put,
+    .put_new = put_new,
     .remove = remove_tree,
     .make_directory = make_directory,
     .rename = rename_to,

@@ -78,7 +78,7 @@ static struct sc_error *fail_by_code(struct sc_remote_call *c, const struct sc_r
     if (sc_text_is_one_of(code, "SlowDown Throttling ThrottlingException KMS.ThrottlingException RequestLimitExceeded"))
         c->retry = SC_RETRY_THROTTLED;
     else if (sc_text_is_one_of(code, "InternalError RequestTimeout OperationAborted IncompleteBody BadDigest") ||
-             (is_late && !sc_text_is_one_of(code, lasting)))
+             sc_str_eqc(code, "ConditionalRequestConflict") || (is_late && !sc_text_is_one_of(code, lasting)))
         c->retry = SC_RETRY_LATER;
     if (asks_for_md5(r, code)) {
         atomic_store(&((struct sc_s3 *)c->client->state)->requires_md5, true);

@@ -95,6 +95,14 @@ static struct sc_error *put_at(struct sc_remote_call *c, struct sc_str key, stru
     return sc_s3_send(c, &o);
 }
 
+static struct sc_error *put_new(struct sc_remote_call *c, struct sc_body body) {
+    struct sc_remote_operation o = sc_s3_operation(c, "PUT", c->key, NULL);
+    o.request.body = body;
+    add_object_headers(c, &o.request);
+    sc_add_header(&o.request, "if-none-match", "*");
+    return sc_s3_send(c, &o);
+}
+
 static struct sc_error *put(struct sc_remote_call *c, struct sc_body body) {
     return put_at(c, c->key, body);
 }
@@ -265,6 +273,7 @@ const struct sc_store_backend sc_backend_s3 = {
     .list = list,
     .read = read_range,
     .put = put,
+    .put_new = put_new,
     .remove = remove_object,
     .part_bytes = PART_BYTES,
     .remove_batch = remove_batch,

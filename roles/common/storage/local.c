@@ -79,7 +79,7 @@ static struct sc_error *entry_error(struct sc_str directory, const char *name, i
 }
 
 /* The entries of an open folder; those that vanish meanwhile and dangling links are left out. */
-static struct sc_error *list_dir(struct sc_arena *arena, DIR *d, struct sc_str path, struct sc_file_info **ret, size_t *ret_n) {
+static struct sc_error *list_dir(struct sc_arena *arena, DIR *d, struct sc_str path, const char *first, struct sc_file_info **ret, size_t *ret_n) {
     struct sc_file_info *v = NULL;
     size_t n = 0, cap = 0;
     const char *slash = path.n && path.p[path.n - 1] == '/' ? "" : "/";
@@ -89,7 +89,7 @@ static struct sc_error *list_dir(struct sc_arena *arena, DIR *d, struct sc_str p
         if (!e && errno) return io_error("list", SC_F(SC_STR_FMT, SC_STR_ARG(path)), errno);
         if (!e) break;
         struct stat st;
-        if (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0) continue;
+        if (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0 || strcmp(e->d_name, first) < 0) continue;
         if (fstatat(dirfd(d), e->d_name, &st, 0) != 0) {
             if (has_vanished(errno) || (errno == EACCES && (e->d_name[0] == '.' || e->d_name[0] == '_'))) continue;
             return entry_error(path, e->d_name, errno);
@@ -111,7 +111,7 @@ static struct sc_error *list_dir(struct sc_arena *arena, DIR *d, struct sc_str p
     return NULL;
 }
 
-static struct sc_error *local_list(void *self, struct sc_arena *arena, struct sc_str path, struct sc_file_info **ret, size_t *ret_n) {
+static struct sc_error *local_list_from(void *self, struct sc_arena *arena, struct sc_str path, const char *first, struct sc_file_info **ret, size_t *ret_n) {
     (void)self;
     char name[PATH_MAX];
     struct stat st;
@@ -120,7 +120,7 @@ static struct sc_error *local_list(void *self, struct sc_arena *arena, struct sc
     if (S_ISDIR(st.st_mode)) {
         DIR *d = opendir(name);
         if (!d) return io_error("list", SC_F(SC_STR_FMT, SC_STR_ARG(path)), errno);
-        struct sc_error *e = list_dir(arena, d, path, ret, ret_n);
+        struct sc_error *e = list_dir(arena, d, path, first, ret, ret_n);
         closedir(d);
         return e;
     }
@@ -131,6 +131,10 @@ static struct sc_error *local_list(void *self, struct sc_arena *arena, struct sc
     **ret = info_of(copy, &st);
     *ret_n = 1;
     return NULL;
+}
+
+static struct sc_error *local_list(void *self, struct sc_arena *arena, struct sc_str path, struct sc_file_info **ret, size_t *ret_n) {
+    return local_list_from(self, arena, path, "", ret, ret_n);
 }
 
 /* How many subdirectories an open directory has besides `known`, by its link count; negative if the file system does not tell.
@@ -365,6 +369,44 @@ static struct sc_error *local_commit(void *self, struct sc_sink *s, enum sc_dura
     return err;
 }
 
+/* 0 or an errno. Some file systems have only hard links, others only the flag. */
+static int name_exclusively(const struct sc_sink *s) {
+    struct stat own, named;
+    if (fstat(s->fd, &own) != 0)
+        return errno;
+    int e = linkat(s->dir, s->temp, s->dir, s->name, 0) != 0 ? errno : 0;
+    if (e == EPERM || e == EOPNOTSUPP || e == ENOSYS)
+        e = renameat2(s->dir, s->temp, s->dir, s->name, RENAME_NOREPLACE) != 0 ? errno : 0;
+    /* After a lost reply NFS repeats the request, which then fails. */
+    return e && fstatat(s->dir, s->name, &named, 0) == 0 && named.st_ino == own.st_ino ? 0 : e;
+}
+
+static struct sc_error *commit_if_absent(const struct sc_sink *s, bool *ret_created) {
+    if (SC_WAIT(DISK, fsync(s->fd)) != 0)
+        return io_error("write", s->path, errno);
+    int e = name_exclusively(s);
+    *ret_created = !e;
+    if (e == EINVAL || e == ENOSYS || e == EOPNOTSUPP)
+        return SC_ERR(STORAGE_SETTING, {"action", "create"}, {"path", s->path},
+                      {"reason", "its file system has neither hard links nor RENAME_NOREPLACE; use another, or the URI of a mounted store"});
+    if (!e && SC_WAIT(DISK, fsync(s->dir)) != 0)
+        e = errno;
+    if (!e || e == EEXIST)
+        return NULL;
+    struct sc_error *cause = io_error("create", s->path, e);
+    return *ret_created || e == EIO || e == ETIMEDOUT ? sc_error_because(SC_ERR(STORAGE_OUTCOME_UNKNOWN, {"path", s->path}), cause) : cause;
+}
+
+static struct sc_error *local_put_if_absent(void *self, struct sc_str path, struct sc_str content, bool *ret_created) {
+    struct sc_sink *s = NULL;
+    SC_TRY(local_create(self, path, &s));
+    struct sc_error *e = local_write(self, s, content.p, content.n);
+    if (!e)
+        e = commit_if_absent(s, ret_created);
+    local_abort(self, s);
+    return e;
+}
+
 /* ---- folders and names ---- */
 
 static struct sc_error *local_make_dir(void *self, struct sc_str path) {
@@ -513,6 +555,7 @@ const struct sc_storage *sc_storage_local(void) {
         .create = local_create, .write = local_write, .commit = local_commit, .abort = local_abort,
         .make_dir = local_make_dir, .move = local_move, .remove = local_remove, .sync = local_sync,
         .remove_empty = local_remove_empty, .try_lock = local_try_lock, .unlock = local_unlock, .list_dirs = local_list_dirs,
+        .list_from = local_list_from, .put_if_absent = local_put_if_absent,
     };
     return &local;
 }
