@@ -100,6 +100,7 @@ struct sc_writer_env {
     const struct sc_cancel *cancel;
     const char *time_zone;    /* session's zone */
     uint64_t memory_bytes;    /* most that may wait in memory before it goes to the sink; 0: the format's own measure */
+    struct sc_buf *statistics; /* `finish` appends those of a table's data file (snapshot/data_file.h); may be NULL */
 };
 
 /* What a file holds that was finished. */

@@ -112,9 +112,9 @@ struct sc_write {
 
 /* Columns that come out of it: a row for each file. */
 enum { SC_WRITTEN_ORDER, SC_WRITTEN_FILE, SC_WRITTEN_PARTITION, SC_WRITTEN_ROWS, SC_WRITTEN_BYTES,
-       SC_WRITTEN_PATH, SC_WRITTEN_UPLOAD, SC_WRITTEN_COLUMNS };
+       SC_WRITTEN_PATH, SC_WRITTEN_UPLOAD, SC_WRITTEN_STATISTICS, SC_WRITTEN_COLUMNS };
 /* Where its first row stood among all, name in `folder`, "a=1/b=2" ("a=1/b=2/_00003", "_00003" for bucket 3), rows, bytes;
- * of an upload also its final path and its token. In `a`. */
+ * of an upload also its final path and its token; of a table format's data file its statistics. In `a`. */
 struct sc_error *sc_written_schema(struct sc_arena *a, struct sc_schema *ret);
 bool sc_written_is(const struct sc_schema *s);
 

@@ -8,7 +8,7 @@ static const struct {
 } columns[SC_WRITTEN_COLUMNS] = {
     [SC_WRITTEN_ORDER] = {"order", SC_T_LONG}, [SC_WRITTEN_FILE] = {"file", SC_T_STRING}, [SC_WRITTEN_PARTITION] = {"partition", SC_T_STRING},
     [SC_WRITTEN_ROWS] = {"rows", SC_T_LONG},   [SC_WRITTEN_BYTES] = {"bytes", SC_T_LONG},
-    [SC_WRITTEN_PATH] = {"path", SC_T_STRING}, [SC_WRITTEN_UPLOAD] = {"upload", SC_T_BINARY},
+    [SC_WRITTEN_PATH] = {"path", SC_T_STRING}, [SC_WRITTEN_UPLOAD] = {"upload", SC_T_BINARY}, [SC_WRITTEN_STATISTICS] = {"statistics", SC_T_BINARY},
 };
 
 struct sc_error *sc_written_schema(struct sc_arena *a, struct sc_schema *ret) {

@@ -25,6 +25,7 @@ struct sc_commit_file {
     const char *suffix;      /* of its name; NULL: the commit's */
     struct sc_str path, upload; /* on an object store: where it was uploaded to, and the token that completes that */
     const char *final_name;  /* NULL: Spark SQL's, with its number and the commit's ID */
+    struct sc_str statistics; /* for a table format's log */
 };
 
 struct sc_commit {

@@ -84,7 +84,8 @@ struct sc_error *sc_files_add_results(struct sc_run *x, struct sc_table_write *w
                                    number(b, SC_WRITTEN_ORDER, row), number(b, SC_WRITTEN_ROWS, row), number(b, SC_WRITTEN_BYTES, row)};
         f.path = sc_arena_str(x->a, text(b, SC_WRITTEN_PATH, row));
         f.upload = sc_arena_str(x->a, text(b, SC_WRITTEN_UPLOAD, row));
-        if (!f.name.p || !f.partition.p || !f.path.p || !f.upload.p) return sc_error_no_memory();
+        f.statistics = sc_arena_str(x->a, text(b, SC_WRITTEN_STATISTICS, row));
+        if (!f.statistics.p || !f.name.p || !f.partition.p || !f.path.p || !f.upload.p) return sc_error_no_memory();
         split_bucket(&f);
         if (w->exponents)
             SC_TRY(sc_partition_name_with_exponents(x->a, w->output.table, &f.partition));

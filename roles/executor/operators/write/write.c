@@ -19,6 +19,7 @@ struct done { /* a finished file */
     uint64_t order, rows, bytes;
     struct sc_str name, partition;
     struct sc_str path, upload; /* empty unless it goes to an object store */
+    struct sc_str statistics;
 };
 
 struct write {
@@ -43,6 +44,7 @@ struct write_state {
     uint64_t order, rows;
     char name[40];
     struct sc_str path; /* where its upload goes */
+    struct sc_buf statistics;
     uint32_t n_files;
     struct sc_frame frame; /* as a source */
     size_t next;
@@ -67,7 +69,7 @@ static struct sc_error *sink_open(struct sc_node *node, struct sc_worker *w, voi
         if (bytes == BUFFER_MIN) return sc_error_no_memory();
         bytes = SC_MAX(bytes / 2, BUFFER_MIN);
     }
-    s->env = (struct sc_writer_env){x->spec->storage, &x->cancel, x->spec->time_zone, bytes};
+    s->env = (struct sc_writer_env){x->spec->storage, &x->cancel, x->spec->time_zone, bytes, &s->statistics};
     SC_TRY(sc_storage_with_options(&s->mem, s->env.storage, node->plan->write.options, node->plan->write.n_options, &x->cancel, &s->env.storage));
     SC_TRY_ALLOC(s->all = SC_NEW_N(&s->mem, uint32_t, x->cap_rows));
     for (uint32_t i = 0; i < x->cap_rows; i++) s->all[i] = i;
@@ -123,6 +125,7 @@ static struct sc_error *file_finish(void *state) {
     struct sc_sink *sink = s->sink;
     if (!sink) return NULL;
     s->writer = NULL;
+    s->statistics.n = 0;
     SC_TRY(op->format->finish(writer, &w)); /* the sink is aborted at the end */
     s->sink = NULL;
     struct sc_str upload = SC_STR("");
@@ -132,8 +135,8 @@ static struct sc_error *file_finish(void *state) {
     sc_task_counters_add(op->node.exec->spec->counters, SC_TM_OUTPUT_BYTES, w.bytes);
     pthread_mutex_lock(&op->lock);
     struct done d = {s->order, w.rows, w.bytes, sc_arena_str(&op->mem, sc_str_c(s->name)), sc_arena_str(&op->mem, text_of(&s->partition)),
-                     sc_arena_str(&op->mem, s->path), sc_arena_str(&op->mem, upload)};
-    bool ok = d.name.p && d.partition.p && d.path.p && d.upload.p && sc_vec_push(&op->mem, &op->done, d);
+                     sc_arena_str(&op->mem, s->path), sc_arena_str(&op->mem, upload), sc_arena_str(&op->mem, text_of(&s->statistics))};
+    bool ok = d.name.p && d.partition.p && d.path.p && d.upload.p && d.statistics.p && !s->statistics.failed && sc_vec_push(&op->mem, &op->done, d);
     pthread_mutex_unlock(&op->lock);
     return ok ? NULL : sc_error_no_memory();
 }
@@ -206,6 +209,7 @@ static void close(void *state) {
     bank->give(bank, s->env.memory_bytes);
     sc_buf_free(&s->partition);
     sc_buf_free(&s->folder);
+    sc_buf_free(&s->statistics);
     sc_arena_free(&s->mem);
     free(s);
 }
@@ -246,6 +250,7 @@ static struct sc_error *next(void *state, struct sc_batch **ret) {
         ((int64_t *)v[SC_WRITTEN_BYTES].data)[i] = (int64_t)d->bytes;
         ((struct sc_strv *)v[SC_WRITTEN_PATH].data)[i] = sc_strv_make(d->path.p, (uint32_t)d->path.n);
         ((struct sc_strv *)v[SC_WRITTEN_UPLOAD].data)[i] = sc_strv_make(d->upload.p, (uint32_t)d->upload.n);
+        ((struct sc_strv *)v[SC_WRITTEN_STATISTICS].data)[i] = sc_strv_make(d->statistics.p, (uint32_t)d->statistics.n);
     }
     s->frame.b.rows = n;
     *ret = n ? &s->frame.b : NULL;

@@ -194,6 +194,7 @@ static void put_node(struct sc_buf *b, const struct sc_pq_node *n, bool root) {
         sc_thrift_put_int(b, &last, 7, SC_THRIFT_I32, n->scale);
         sc_thrift_put_int(b, &last, 8, SC_THRIFT_I32, n->precision);
     }
+    if (n->has_id) sc_thrift_put_int(b, &last, 9, SC_THRIFT_I32, n->id);
     if (n->logical != SC_PQ_PLAIN_TYPE && !is_map_entry(n)) put_logical(b, &last, n);
     sc_thrift_put_end(b);
 }

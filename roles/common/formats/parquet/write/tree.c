@@ -1,8 +1,12 @@
 #include "tree.h"
 
+#include "roles/common/formats/snapshot/data_file.h"
+#include "roles/common/serde/json/tree.h"
+
 #define MAX_LEVELS 56 /* levels are bytes, paths are bounded, and so is the depth that readers take */
 
 struct maker {
+    struct sc_arena *a;
     const struct sc_pq_write_options *o;
     struct sc_pq_tree *t;
     struct sc_str column; /* top-level one, for messages */
@@ -80,7 +84,14 @@ static struct sc_error *add_node(struct maker *m, uint32_t up, struct sc_str nam
                                  uint8_t rep);
 
 static struct sc_error *add_field(struct maker *m, uint32_t up, struct sc_str name, const struct sc_field *f) {
-    return add_node(m, up, name, f->type, f->nullable ? SC_PQ_OPTIONAL : SC_PQ_REQUIRED);
+    struct sc_pq_node *node = &m->t->nodes[m->t->n_nodes];
+    const struct sc_json_tree *metadata;
+    SC_TRY(add_node(m, up, name, f->type, f->nullable ? SC_PQ_OPTIONAL : SC_PQ_REQUIRED));
+    SC_TRY(sc_json_tree_parse(m->a, f->metadata, &metadata));
+    const int64_t id = sc_json_get_integer(metadata, SC_FIELD_ID_KEY, SC_NO_ID);
+    node->has_id = id >= INT32_MIN && id <= INT32_MAX;
+    node->id = node->has_id ? (int32_t)id : 0;
+    return NULL;
 }
 
 static struct sc_error *add_legacy_list(struct maker *m, uint32_t up, struct sc_str name, const struct sc_type *t,
@@ -154,7 +165,7 @@ struct sc_error *sc_pq_tree_make(struct sc_arena *a, const struct sc_schema *s, 
     *ret = (struct sc_pq_tree){.nodes = SC_NEW_N(a, struct sc_pq_node, most), .leaves = SC_NEW_N(a, uint32_t, most),
                                .types = SC_NEW_N(a, const struct sc_type *, most), .parents = SC_NEW_N(a, uint32_t, most)};
     if (!ret->nodes || !ret->parents || !ret->leaves || !ret->types) return sc_error_no_memory();
-    struct maker m = {.o = o, .t = ret};
+    struct maker m = {.a = a, .o = o, .t = ret};
     ret->n_nodes = 1;
     ret->nodes[0] = (struct sc_pq_node){.name = SC_STR("spark_schema"), .n_children = s->n};
     for (uint32_t i = 0; i < s->n; i++) {

@@ -5,6 +5,8 @@
 #include "roles/common/formats/parquet/meta/bloom.h"
 #include "footer.h"
 #include "roles/common/formats/parquet/read/reader.h"
+#include "roles/common/formats/snapshot/data_file.h"
+#include "totals.h"
 
 struct writer {
     struct sc_file_writer base;
@@ -16,6 +18,7 @@ struct writer {
     struct sc_arena mem, batch; /* the file's; one batch's */
     struct sc_pq_tree tree;
     struct sc_pq_chunk_out *chunks; /* one a leaf */
+    struct sc_pq_total *totals;     /* likewise, for a table's data file; else NULL */
     SC_VEC(struct sc_pq_done_group) groups;
     uint64_t at, rows, group_rows; /* bytes written; rows of finished groups, of this one */
 };
@@ -83,7 +86,11 @@ static struct sc_error *set_up_chunk(struct writer *w, uint32_t leaf) {
 static struct sc_error *set_up(struct writer *w, const struct sc_option *options, uint32_t n_options) {
     SC_TRY(sc_pq_write_options_read(options, n_options, &w->o));
     SC_TRY(sc_pq_calendar_of(&w->mem, NULL, options, n_options, w->env->time_zone, &w->calendar));
+    const struct sc_schema *physical;
+    SC_TRY(sc_data_file_schema(&w->mem, w->schema, options, n_options, &physical));
+    if (physical) w->schema = physical;
     SC_TRY(sc_pq_tree_make(&w->mem, w->schema, &w->o, &w->tree));
+    if (physical) SC_TRY(sc_pq_totals_new(&w->mem, &w->tree, &w->totals));
     w->chunks = SC_NEW_N(&w->mem, struct sc_pq_chunk_out, w->tree.n_leaves);
     SC_TRY_ALLOC(w->chunks);
     for (uint32_t i = 0; i < w->tree.n_leaves; i++) SC_TRY(set_up_chunk(w, i));
@@ -125,6 +132,7 @@ static struct sc_error *end_group(struct writer *w) {
         SC_TRY(sc_cancel_check(w->env->cancel));
         SC_TRY(sc_pq_chunk_end(c, &dict));
         SC_TRY(sc_pq_done_make(&w->mem, c, &dict, w->at, &g.chunks[i]));
+        if (w->totals) SC_TRY(sc_pq_total_add_chunk(&w->mem, &w->totals[i], c));
         SC_TRY(put_bytes(w, dict.p, dict.n));
         for (size_t p = 0; p < c->pages.n; p++) SC_TRY(put_bytes(w, c->pages.v[p].p, c->pages.v[p].n));
         sc_pq_chunk_clear(c);
@@ -136,7 +144,9 @@ static struct sc_error *end_group(struct writer *w) {
 }
 
 static struct sc_error *put_leaf(void *ctx, uint32_t leaf, const struct sc_vec *v, const struct sc_pq_slots *s) {
-    return sc_pq_chunk_put(&((struct writer *)ctx)->chunks[leaf], v, s);
+    struct writer *w = ctx;
+    if (w->totals) sc_pq_total_add_slots(&w->totals[leaf], s);
+    return sc_pq_chunk_put(&w->chunks[leaf], v, s);
 }
 
 struct sc_error *sc_pq_put(struct sc_file_writer *base, const struct sc_batch *b) {
@@ -176,7 +186,7 @@ static struct sc_error *declared_schema(struct writer *w, struct sc_schema *ret)
         if (sc_str_eqc(w->o.all[i].key, SC_SCHEMA_OPTION))
             json = w->o.all[i].value;
     *ret = *w->schema;
-    if (!json.n)
+    if (!json.n || w->totals)
         return NULL;
     if (!sc_schema_from_json(&w->mem, json, ret) || ret->n != w->schema->n)
         return SC_ERR(INVALID_ARGUMENT, {"what", SC_SCHEMA_OPTION}, {"reason", "it is not the schema of the rows"});
@@ -195,6 +205,7 @@ static struct sc_error *end_file(struct writer *w) {
     struct sc_schema schema;
     SC_TRY(end_group(w));
     SC_TRY(put_indexes(w));
+    for (uint32_t i = 0; w->totals && w->env->statistics && i < w->tree.n_leaves; i++) sc_pq_total_put(w->env->statistics, &w->totals[i]);
     SC_TRY(declared_schema(w, &schema));
     sc_pq_footer_put(&b, &w->tree, &schema, w->groups.v, (uint32_t)w->groups.n, w->o.packer.codec, &w->calendar);
     sc_put_u32(&b, (uint32_t)b.n);

@@ -1,0 +1,23 @@
+/* What a table format and the writers of its data files tell each other. Any thread. */
+#ifndef SC_SNAPSHOT_DATA_FILE_H
+#define SC_SNAPSHOT_DATA_FILE_H
+
+#include "roles/common/formats/format.h"
+
+/* An option of the write: the files' schema as JSON. It has the shape of the rows, with physical names and with field
+ * IDs in the metadata. With it, a writer reports the statistics of each column or nested field that lies only below
+ * structs and is none itself, depth first. */
+#define SC_DATA_FILE_SCHEMA_OPTION "sparkc.dataFileSchema"
+#define SC_FIELD_ID_KEY "parquet.field.id"
+#define SC_DATA_FILE_BOUND_BYTES 512u /* longer strings are reported by their prefixes, even as maxima */
+
+/* The option's schema in `a`; NULL without it. */
+struct sc_error *sc_data_file_schema(struct sc_arena *a, const struct sc_schema *rows, const struct sc_option *options,
+                                     uint32_t n_options, const struct sc_schema **ret);
+
+/* The statistics of one field. Without bounds, it has a NaN, only nulls, or no order. */
+void sc_data_file_put_statistics(struct sc_buf *b, const struct sc_type *type, const struct sc_col_stats *stats);
+/* Strings borrow from the reader's bytes. */
+struct sc_col_stats sc_data_file_get_statistics(struct sc_reader *r, const struct sc_type *type);
+
+#endif
