@@ -56,6 +56,7 @@ struct sc_compile_env {
     /* Gives relations better statistics once their filters are known, before the rules that compare costs. May be NULL. */
     struct sc_error *(*estimate)(void *arg, struct sc_opt *o, const struct sc_logical **plan);
     void *estimate_arg;
+    uint32_t used_ids; /* attribute IDs up to this one are those of an SC_R_PLAN */
 };
 
 /* The type of a new table's column: under spark.sql.charAsVarchar, with VARCHAR for CHAR. NULL: out of memory. */
@@ -237,6 +238,7 @@ struct sc_target {
     uint32_t n;
     const struct sc_target_column *columns;
     uint32_t n_partition;        /* the last so many */
+    bool only_defaults;          /* the query keeps its columns, which the table's provider matches */
 };
 
 /* Analyses an INSERT: its query, with DEFAULT filled in, and the values of PARTITION (a = 1), become all columns of the table in

@@ -59,8 +59,9 @@ static struct sc_error *add_columns(struct alter *c) {
     const struct sc_ast_alter *s = c->s;
     struct sc_table_column *outer;
     SC_TRY(own_columns(c, s->n_columns));
-    if (s->n_column_names) {
-        SC_TRY(find_column(c, s->column_names, &outer));
+    for (uint32_t i = 0; i < s->n_columns; i++) {
+        if (!s->columns[i].parent.n) continue;
+        SC_TRY(find_column(c, &s->columns[i].parent, &outer));
         return cannot(c, "ADD COLUMN with a qualified name");
     }
     for (uint32_t i = 0; i < s->n_columns; i++) {
@@ -69,7 +70,7 @@ static struct sc_error *add_columns(struct alter *c) {
         for (uint32_t k = 0; k < c->t.n_columns; k++)
             if (sc_str_ieq(c->t.columns[k].name, from->name)) return sc_error_at(SC_ERR(COLUMN_EXISTS, {"columnName", quoted(c->x->a, from->name)}), from->at);
         if (from->not_null) return sc_error_at(SC_ERR(NOT_NULL_ADDED), from->at);
-        if (from->beyond) return cannot(c, from->beyond);
+        if (sc_ast_column_beyond(from)) return cannot(c, sc_ast_column_beyond(from));
         memmove(&c->t.columns[at + 1], &c->t.columns[at], c->t.n_partition * sizeof *c->t.columns);
         c->t.columns[at] = (struct sc_table_column){from->name, from->type, true, from->comment};
         SC_TRY(sc_run_collate(c->x->a, c->old->collation, &c->t.columns[at].type));
@@ -84,14 +85,16 @@ static struct sc_error *add_columns(struct alter *c) {
 }
 
 static struct sc_error *change_column(struct alter *c, const struct sc_ast_statement *st) {
-    const struct sc_ast_change *to = &c->s->change;
+    const struct sc_ast_change *to = c->s->changes;
+    const bool moves = to->position.first || to->position.after.p;
     struct sc_table_column *col = NULL;
-    if (!to->type && !to->comment.p && !to->set_not_null && !to->drop_not_null && !to->move && !to->drop_default && !to->default_value)
+    if (to->sync_identity) return cannot(c, "SYNC IDENTITY");
+    if (!to->type && !to->comment.p && !to->set_not_null && !to->drop_not_null && !moves && !to->drop_default && !to->default_value)
         return sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", "ALTER TABLE … CHANGE COLUMN must specify TYPE, SET, DROP, COMMENT, FIRST or AFTER"}), st->at);
     SC_TRY(own_columns(c, 0));
     SC_TRY(find_column(c, &c->s->column_names[0], &col));
-    if (to->several) return cannot(c, "ALTER COLUMN of several columns");
-    if (to->move) return cannot(c, "ALTER COLUMN ... FIRST | AFTER");
+    if (c->s->n_column_names > 1) return cannot(c, "ALTER COLUMN of several columns");
+    if (moves) return cannot(c, "ALTER COLUMN ... FIRST | AFTER");
     if (to->set_not_null || to->drop_not_null) return cannot(c, to->set_not_null ? "ALTER COLUMN ... SET NOT NULL" : "ALTER COLUMN ... DROP NOT NULL");
     if (col >= c->t.columns + c->t.n_columns - c->t.n_partition)
         return sc_error_at(SC_ERR(ALTER_PARTITION_COLUMN, {"tableName", sc_table_name(c->x->a, c->old)}, {"columnName", quoted(c->x->a, col->name)}), st->at);
@@ -235,7 +238,7 @@ static const char *operation(const struct sc_ast_alter *s) {
         [SC_ALTER_SET_PROPERTIES] = "ALTER TABLE ... SET TBLPROPERTIES", [SC_ALTER_UNSET_PROPERTIES] = "ALTER TABLE ... UNSET TBLPROPERTIES",
         [SC_ALTER_SET_LOCATION] = "ALTER TABLE ... SET LOCATION ...", [SC_ALTER_ADD_PARTITIONS] = "ALTER TABLE ... ADD PARTITION ...",
         [SC_ALTER_DROP_PARTITIONS] = "ALTER TABLE ... DROP PARTITION ...", [SC_ALTER_RENAME_PARTITION] = "ALTER TABLE ... RENAME TO PARTITION",
-        [SC_ALTER_RECOVER] = "ALTER TABLE ... RECOVER PARTITIONS", [SC_ALTER_QUERY] = "ALTER VIEW ... AS", [SC_ALTER_VIEW_MODE] = "ALTER VIEW ... WITH SCHEMA", [SC_ALTER_COMMENT] = "COMMENT ON TABLE", [SC_ALTER_COLLATION] = "ALTER TABLE ... DEFAULT COLLATION", [SC_ALTER_OTHER] = "ALTER", [SC_ALTER_SERDE] = "ALTER TABLE ... SET SERDEPROPERTIES", [SC_ALTER_CLUSTER] = "ALTER TABLE ... CLUSTER BY"};
+        [SC_ALTER_RECOVER] = "ALTER TABLE ... RECOVER PARTITIONS", [SC_ALTER_QUERY] = "ALTER VIEW ... AS", [SC_ALTER_VIEW_MODE] = "ALTER VIEW ... WITH SCHEMA", [SC_ALTER_COMMENT] = "COMMENT ON TABLE", [SC_ALTER_COLLATION] = "ALTER TABLE ... DEFAULT COLLATION", [SC_ALTER_ADD_CONSTRAINT] = "ADD CONSTRAINT", [SC_ALTER_DROP_CONSTRAINT] = "DROP CONSTRAINT", [SC_ALTER_SERDE] = "ALTER TABLE ... SET SERDEPROPERTIES", [SC_ALTER_CLUSTER] = "ALTER TABLE ... CLUSTER BY"};
     return names[s->action];
 }
 
@@ -270,7 +273,7 @@ static struct sc_error *alter_schema(struct sc_run *x, const struct sc_ast_alter
     else if (s->action == SC_ALTER_COMMENT) info.comment = s->text.p ? s->text : SC_STR("");
     else if (s->action == SC_ALTER_SET_LOCATION) SC_TRY((info.location = s->text, sc_run_locate(x, &info.location)));
     else if (s->action == SC_ALTER_SET_PROPERTIES || s->action == SC_ALTER_UNSET_PROPERTIES) SC_TRY(properties(x, s, &info.comment, &info.properties, &info.n_properties));
-    else return SC_ERR(UNSUPPORTED_FEATURE, {"feature", s->action == SC_ALTER_OTHER ? s->text.p : "this form of ALTER SCHEMA"});
+    else return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "this form of ALTER SCHEMA"});
     return sc_txn_put(&x->txn, sc_entry_of_schema(&info));
 }
 
@@ -326,7 +329,8 @@ struct sc_error *sc_run_alter(struct sc_run *x, const struct sc_ast_statement *s
     case SC_ALTER_CLUSTER:
         SC_TRY(sc_run_cluster_by(x, s->column_names, s->n_column_names, s->name.at, &c.t));
         return store(x, &c.t);
-    case SC_ALTER_OTHER: return cannot(&c, s->text.p);
+    case SC_ALTER_ADD_CONSTRAINT:
+    case SC_ALTER_DROP_CONSTRAINT: return cannot(&c, operation(s));
     default: return sc_run_alter_partitions(x, s, c.old, operation(s));
     }
 }

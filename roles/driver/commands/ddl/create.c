@@ -282,8 +282,8 @@ static struct sc_error *create_like(struct sc_run *x, const struct sc_ast_create
 
 /* Constraints, generated columns, REPLACE TABLE. */
 static struct sc_error *check_beyond(struct sc_run *x, const struct sc_ast_create *c, const struct sc_table *t) {
-    const char *what = c->beyond;
-    for (uint32_t i = 0; i < c->n_columns && !what; i++) what = c->columns[i].beyond;
+    const char *what = !c->redefines ? c->beyond : c->query ? "REPLACE TABLE AS SELECT" : "REPLACE TABLE";
+    for (uint32_t i = 0; i < c->n_columns && !what; i++) what = sc_ast_column_beyond(&c->columns[i]);
     if (what) return sc_error_at(SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", what}), c->name.at);
     if (c->external && !c->location.p && !c->like.n) return sc_error_at(SC_ERR(EXTERNAL_WITHOUT_LOCATION), c->name.at);
     if (c->n_cluster && (c->n_partition || c->n_partition_columns)) return sc_error_at(SC_ERR(CLUSTER_AND_PARTITION), c->name.at);

@@ -229,7 +229,7 @@ static struct sc_error *run(struct sc_an *an, const struct sc_ast_statement *s, 
 }
 
 static struct sc_an begin(struct sc_arena *a, const struct sc_compile_env *env, const struct sc_facts *facts) {
-    struct sc_an an = {.a = a, .env = env, .facts = facts, .next_id = 1};
+    struct sc_an an = {.a = a, .env = env, .facts = facts, .next_id = env->used_ids + 1};
     an.types = sc_an_lattice(a, env->conf);
     return an;
 }

@@ -31,19 +31,19 @@ static struct sc_error *partitions(struct sc_parser *p, struct sc_ast_alter *s) 
 }
 
 /* ADD COLUMN a.b int: the struct that gets a field. */
-static struct sc_error *parent(struct sc_parser *p, struct sc_ast_alter *s) {
-    struct sc_ast_name *n = NULL;
+static struct sc_error *parent(struct sc_parser *p, struct sc_ast_name *n) {
     uint32_t from = p->at;
     while (sc_p_ahead(p, 1)->kind == SC_TK_DOT) {
-        if (!n) SC_TRY_ALLOC(n = SC_NEW(p->a, struct sc_ast_name));
         SC_TRY(sc_p_push_part(p, n));
         n->at = sc_p_place(p, from);
         sc_p_next(p);
     }
-    if (!n) return NULL;
-    s->column_names = n;
-    s->n_column_names = 1;
     return NULL;
+}
+
+static struct sc_error *position(struct sc_parser *p, struct sc_ast_position *ret) {
+    ret->first = sc_p_take_kw(p, SC_KW_FIRST);
+    return !ret->first && sc_p_take_kw(p, SC_KW_AFTER) ? sc_p_ident(p, &ret->after) : NULL;
 }
 
 /* ADD COLUMNS (a int, b string), ADD COLUMN a int [FIRST | AFTER b] */
@@ -53,31 +53,22 @@ static struct sc_error *add_columns(struct sc_parser *p, struct sc_ast_alter *s)
     bool list = sc_p_take(p, SC_TK_LPAREN);
     do {
         struct sc_ast_column c;
-        struct sc_str after;
-        SC_TRY(parent(p, s));
+        struct sc_ast_name outer = {0};
+        SC_TRY(parent(p, &outer));
         SC_TRY(sc_p_column(p, true, &c));
+        SC_TRY(position(p, &c.position));
+        c.parent = outer;
         SC_TRY_ALLOC(sc_vec_push(p->a, &v, c));
-        s->change.move |= sc_p_take_kw(p, SC_KW_FIRST);
-        if (sc_p_take_kw(p, SC_KW_AFTER)) {
-            s->change.move = true;
-            SC_TRY(sc_p_ident(p, &after));
-        }
     } while (sc_p_take(p, SC_TK_COMMA));
     s->columns = v.v;
     s->n_columns = (uint32_t)v.n;
     return list ? sc_p_expect(p, SC_TK_RPAREN) : NULL;
 }
 
-static struct sc_error *other(struct sc_ast_alter *s, const char *what) {
-    s->action = SC_ALTER_OTHER;
-    s->text = sc_str_c(what);
-    return NULL;
-}
-
 static struct sc_error *add(struct sc_parser *p, struct sc_ast_alter *s) {
-    const char *constraint = NULL;
-    SC_TRY(sc_p_constraint(p, true, &constraint));
-    if (constraint) return other(s, "ADD CONSTRAINT");
+    s->action = SC_ALTER_ADD_CONSTRAINT;
+    SC_TRY(sc_p_constraint(p, true, &s->constraint));
+    if (s->constraint.kind) return NULL;
     if (sc_p_take_kw(p, SC_KW_COLUMN) || sc_p_take_kw(p, SC_KW_COLUMNS)) return add_columns(p, s);
     s->action = SC_ALTER_ADD_PARTITIONS;
     s->if_not_exists = sc_p_take_kw2(p, SC_KW_IF, SC_KW_NOT);
@@ -86,12 +77,13 @@ static struct sc_error *add(struct sc_parser *p, struct sc_ast_alter *s) {
 }
 
 static struct sc_error *drop(struct sc_parser *p, struct sc_ast_alter *s) {
-    struct sc_str name;
+    if (sc_p_words(p, "FEATURE")) return sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", "ALTER TABLE ... DROP FEATURE"}), sc_p_place(p, p->at));
     if (sc_p_take_kw(p, SC_KW_CONSTRAINT)) {
-        sc_p_take_if_exists(p);
-        SC_TRY(sc_p_ident(p, &name));
+        s->action = SC_ALTER_DROP_CONSTRAINT;
+        s->if_exists = sc_p_take_if_exists(p);
+        SC_TRY(sc_p_ident(p, &s->constraint.name));
         if (!sc_p_take_kw(p, SC_KW_CASCADE)) sc_p_take_kw(p, SC_KW_RESTRICT);
-        return other(s, "DROP CONSTRAINT");
+        return NULL;
     }
     if (sc_p_take_kw(p, SC_KW_COLUMN) || sc_p_take_kw(p, SC_KW_COLUMNS)) {
         s->action = SC_ALTER_DROP_COLUMNS;
@@ -108,12 +100,11 @@ static struct sc_error *drop(struct sc_parser *p, struct sc_ast_alter *s) {
 /* One thing that ALTER COLUMN a says of it, or nothing. */
 static struct sc_error *change(struct sc_parser *p, struct sc_str name, struct sc_ast_change *c) {
     struct sc_ast_expr *e;
-    struct sc_str after;
     if (sc_p_take_kw(p, SC_KW_TYPE)) return sc_p_type(p, &c->type);
     if (sc_p_take_kw(p, SC_KW_COMMENT)) return sc_p_string(p, &c->comment);
     if ((c->set_not_null = sc_p_take_kw2(p, SC_KW_SET, SC_KW_NOT)) || (c->drop_not_null = sc_p_take_kw2(p, SC_KW_DROP, SC_KW_NOT))) return sc_p_expect_kw(p, SC_KW_NULL);
-    if ((c->drop_default = sc_p_take_kw2(p, SC_KW_DROP, SC_KW_DEFAULT)) || (c->move = sc_p_take_kw(p, SC_KW_FIRST))) return NULL;
-    if ((c->move = sc_p_take_kw(p, SC_KW_AFTER))) return sc_p_ident(p, &after);
+    if ((c->drop_default = sc_p_take_kw2(p, SC_KW_DROP, SC_KW_DEFAULT)) || (c->sync_identity = sc_p_take_kw2(p, SC_KW_SYNC, SC_KW_IDENTITY))) return NULL;
+    if (sc_p_is_kw(p, SC_KW_FIRST) || sc_p_is_kw(p, SC_KW_AFTER)) return position(p, &c->position);
     if (sc_p_take_kw2(p, SC_KW_SET, SC_KW_DEFAULT)) {
         SC_TRY(sc_p_expr(p, &e));
         c->default_value = e;
@@ -127,28 +118,24 @@ static struct sc_error *change(struct sc_parser *p, struct sc_str name, struct s
     c->new_name = col.name;
     c->type = col.type;
     c->comment = col.comment;
-    c->move = sc_p_take_kw(p, SC_KW_FIRST);
-    if (!sc_p_take_kw(p, SC_KW_AFTER)) return NULL;
-    c->move = true;
-    return sc_p_ident(p, &after);
+    return position(p, &c->position);
 }
 
 static struct sc_error *alter_column(struct sc_parser *p, struct sc_ast_alter *s) {
-    struct sc_ast_name *name = SC_NEW(p->a, struct sc_ast_name);
-    SC_TRY_ALLOC(name);
+    SC_VEC(struct sc_ast_name) names = {0};
+    SC_VEC(struct sc_ast_change) changes = {0};
     s->action = SC_ALTER_COLUMN;
     sc_p_take_kw(p, SC_KW_COLUMN);
-    SC_TRY(sc_p_dotted(p, name));
-    s->column_names = name;
-    s->n_column_names = 1;
-    SC_TRY(change(p, name->n ? name->parts[name->n - 1] : SC_STR(""), &s->change));
-    while (sc_p_take(p, SC_TK_COMMA)) { /* several at once are not for tables of files: the first one is named */
-        struct sc_ast_name more;
+    do {
+        struct sc_ast_name name;
         struct sc_ast_change c = {0};
-        SC_TRY(sc_p_dotted(p, &more));
-        SC_TRY(change(p, more.n ? more.parts[more.n - 1] : SC_STR(""), &c));
-        s->change.several = true;
-    }
+        SC_TRY(sc_p_dotted(p, &name));
+        SC_TRY(change(p, name.n ? name.parts[name.n - 1] : SC_STR(""), &c));
+        if (!sc_vec_push(p->a, &names, name) || !sc_vec_push(p->a, &changes, c)) return sc_error_no_memory();
+    } while (sc_p_take(p, SC_TK_COMMA));
+    s->column_names = names.v;
+    s->changes = changes.v;
+    s->n_column_names = (uint32_t)names.n;
     return NULL;
 }
 

@@ -24,6 +24,7 @@ struct sc_ast_column;
 struct sc_ast_query;
 struct sc_ast_window;
 struct sc_relation; /* ../logical.h */
+struct sc_logical;
 struct sc_resolved; /* ../compile.h */
 struct sc_python_function; /* ../python.h */
 
@@ -183,6 +184,7 @@ enum sc_ast_rel_kind {
     SC_R_PYTHON,       /* python: rows that a function makes of the input's */
     SC_R_STREAMING,    /* streaming: withWatermark or dropDuplicates of a streaming DataFrame */
     SC_R_NATIVE,       /* native: rows that a native map or fold makes of the input's */
+    SC_R_PLAN,         /* plan: one that this statement has analyzed; see sc_compile_env.used_ids */
     SC_R_KIND_COUNT
 };
 
@@ -289,6 +291,7 @@ struct sc_ast_rel {
         const struct sc_ast_query *query;
         const struct sc_resolved *resolved;
         const struct sc_relation *relation;
+        const struct sc_logical *plan;
         struct { const struct sc_ast_rel *input; const struct sc_python_function *function; } python;
         struct { const struct sc_ast_rel *input; const struct sc_ast_native *function; } native;
         struct {
@@ -408,6 +411,7 @@ enum sc_ast_statement_kind {
     SC_S_MODIFY, /* UPDATE, DELETE, MERGE */
     SC_S_LOAD,
     SC_S_RESOURCES, /* ADD JAR, LIST FILES, … */
+    SC_S_CONVERT,   /* CONVERT TO DELTA, as `create` with a name, a format and partition columns */
     SC_S_KIND_COUNT
 };
 
@@ -423,7 +427,7 @@ enum sc_ast_alter_action {
     SC_ALTER_DROP_COLUMNS,    /* column_names */
     SC_ALTER_RENAME_COLUMN,   /* column_names[0], text */
     SC_ALTER_REPLACE_COLUMNS, /* columns */
-    SC_ALTER_COLUMN,          /* column_names[0], change */
+    SC_ALTER_COLUMN,          /* column_names, and one of `changes` for each */
     SC_ALTER_SET_PROPERTIES,  /* options */
     SC_ALTER_UNSET_PROPERTIES, /* options: keys */
     SC_ALTER_SET_LOCATION,    /* text, parts[0] */
@@ -437,15 +441,27 @@ enum sc_ast_alter_action {
     SC_ALTER_COLLATION,       /* DEFAULT COLLATION: collation */
     SC_ALTER_SERDE,           /* SET SERDEPROPERTIES: options; SET SERDE: text */
     SC_ALTER_CLUSTER,         /* CLUSTER BY: column_names, none for NONE */
-    SC_ALTER_OTHER,           /* text: what tables of files cannot do */
+    SC_ALTER_ADD_CONSTRAINT,  /* constraint */
+    SC_ALTER_DROP_CONSTRAINT, /* constraint.name, if_exists */
+};
+
+struct sc_ast_position { /* of a column; zero: none is given */
+    bool first;
+    struct sc_str after;
+};
+
+struct sc_ast_constraint {
+    const char *kind;    /* "CHECK constraint" */
+    struct sc_str name;  /* may be empty */
+    struct sc_str check; /* the tokens of an enforced condition, with a space between each two; else empty */
 };
 
 struct sc_ast_change { /* of ALTER COLUMN: what was said */
     const struct sc_type *type;
     struct sc_str new_name;         /* Hive's CHANGE a b int; else empty */
     struct sc_str comment;          /* .p NULL: none */
-    bool set_not_null, drop_not_null, move, drop_default;
-    bool several;                   /* columns were changed at once */
+    bool set_not_null, drop_not_null, drop_default, sync_identity;
+    struct sc_ast_position position;
     const struct sc_ast_expr *default_value;
 };
 
@@ -468,7 +484,8 @@ struct sc_ast_alter {
     const struct sc_ast_name *column_names;
     const struct sc_option *options;
     const struct sc_ast_parts *parts;
-    struct sc_ast_change change;
+    const struct sc_ast_change *changes;
+    struct sc_ast_constraint constraint;
     struct sc_str text;
     const struct sc_ast_query *query;
     struct sc_str query_text;
@@ -478,6 +495,7 @@ struct sc_ast_alter {
 struct sc_ast_insert {
     struct sc_ast_name name;            /* n 0 and no `identifier`: a directory */
     bool overwrite, if_not_exists, by_name;
+    bool evolves_schema;                /* WITH SCHEMA EVOLUTION */
     bool hive;                          /* DIRECTORY without USING */
     bool is_local;                      /* LOCAL DIRECTORY */
     uint32_t n_partition;
@@ -509,16 +527,30 @@ struct sc_ast_resources {
     const struct sc_str *paths;
 };
 
+struct sc_ast_identity {
+    int64_t start, step;
+    bool is_always; /* else BY DEFAULT */
+};
+
 struct sc_ast_column { /* of CREATE TABLE and CREATE VIEW */
     struct sc_str name;
     const struct sc_type *type; /* NULL in a view that is a query */
     bool not_null;
     struct sc_str comment;
     const struct sc_ast_expr *default_value;
-    const char *beyond;         /* what was said that tables of files cannot have: "generated columns", "CHECK constraint"; NULL: nothing */
+    const char *beyond;         /* the kind of its constraint: "CHECK constraint"; NULL: it has none */
     struct sc_error_place at;
     struct sc_str metadata;     /* as a field's */
+    struct sc_str generated;    /* the expression of GENERATED ALWAYS AS, as written; else empty */
+    const struct sc_ast_identity *identity;
+    struct sc_ast_name parent;  /* ADD COLUMN a.b.c: a.b */
+    struct sc_ast_position position;
 };
+
+/* What of it tables of files cannot have; NULL: nothing. */
+static inline const char *sc_ast_column_beyond(const struct sc_ast_column *c) {
+    return c->beyond ? c->beyond : c->identity ? "identity columns" : c->generated.n ? "generated columns" : NULL;
+}
 
 enum sc_ast_object { /* what SHOW, DROP, DESCRIBE, REFRESH and USE are about */
     SC_O_TABLE,     /* SHOW TABLES; DESCRIBE [TABLE] t; REFRESH TABLE t */
@@ -565,7 +597,11 @@ struct sc_ast_create {
     const struct sc_str *bucket_columns, *sort_columns;
     uint32_t n_cluster;             /* CLUSTER BY (…) */
     const struct sc_ast_name *cluster;
-    const char *beyond;             /* as a column's: a constraint of the table, REPLACE TABLE; NULL: nothing */
+    const char *beyond;             /* as a column's: a constraint of the table; NULL: nothing */
+    bool redefines;                 /* or_replace is [CREATE OR] REPLACE TABLE, and not a DataFrameWriter's overwrite */
+    bool must_exist;                /* REPLACE TABLE without CREATE OR */
+    bool omits_statistics;          /* CONVERT … NO STATISTICS */
+    const struct sc_ast_rel *clone; /* SHALLOW CLONE: a TABLE; NULL: none */
     struct sc_str stored_as;        /* the format of a Hive table, whose SerDe properties are `options`; empty: none */
     struct sc_ast_name like;        /* CREATE TABLE … LIKE; n 0: none */
     const struct sc_ast_query *query; /* AS …; NULL: none */

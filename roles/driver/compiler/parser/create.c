@@ -228,7 +228,7 @@ static struct sc_error *temporary_table(struct sc_parser *p, uint32_t from, stru
 struct sc_error *sc_p_create(struct sc_parser *p, struct sc_ast_statement *s) {
     struct sc_ast_create *c = &s->create;
     uint32_t from = p->at;
-    c->or_replace = sc_p_is_kw(p, SC_KW_REPLACE);
+    c->must_exist = c->or_replace = sc_p_is_kw(p, SC_KW_REPLACE);
     sc_p_next(p);
     c->or_replace |= sc_p_take_kw2(p, SC_KW_OR, SC_KW_REPLACE);
     c->global = sc_p_take_kw(p, SC_KW_GLOBAL);
@@ -244,7 +244,7 @@ struct sc_error *sc_p_create(struct sc_parser *p, struct sc_ast_statement *s) {
         s->kind = SC_S_CREATE_TABLE;
         SC_TRY(create_table(p, c));
         if (c->temporary) return temporary_table(p, from, s);
-        if (c->or_replace) c->beyond = c->query ? "REPLACE TABLE AS SELECT" : "REPLACE TABLE";
+        c->redefines = c->or_replace;
         return NULL;
     }
     if ((k == SC_KW_SCHEMA || k == SC_KW_DATABASE || k == SC_KW_NAMESPACE) && p->at == from + 2) {

@@ -147,6 +147,7 @@ struct sc_error *sc_p_ctes(struct sc_parser *p, struct sc_ast_query *q); /* WITH
 struct sc_error *sc_p_select(struct sc_parser *p, struct sc_ast_rel **ret);
 struct sc_error *sc_p_from(struct sc_parser *p, struct sc_ast_rel **ret); /* behind FROM */
 struct sc_error *sc_p_primary_relation(struct sc_parser *p, struct sc_ast_rel **ret); /* one table, query or function, with its alias */
+struct sc_error *sc_p_time_travel(struct sc_parser *p, struct sc_ast_rel *table); /* VERSION AS OF 1, or nothing */
 struct sc_error *sc_p_values(struct sc_parser *p, struct sc_ast_rel **ret); /* behind VALUES */
 struct sc_error *sc_p_join(struct sc_parser *p, struct sc_ast_rel *left, struct sc_ast_rel **ret); /* *ret NULL: no join follows */
 bool sc_p_begins_nearest(const struct sc_parser *p);
@@ -177,12 +178,13 @@ struct sc_error *sc_p_native_alter(const struct sc_parser *p, bool of_partition)
 bool sc_p_take_schema(struct sc_parser *p); /* SCHEMA, DATABASE, NAMESPACE */
 bool sc_p_take_if_exists(struct sc_parser *p);
 struct sc_error *sc_p_create(struct sc_parser *p, struct sc_ast_statement *ret);
+struct sc_error *sc_p_convert(struct sc_parser *p, struct sc_ast_statement *ret);
 /* a int NOT NULL COMMENT 'x', or without a type for a view that is a query; and a list of them in parentheses */
 struct sc_error *sc_p_column(struct sc_parser *p, bool typed, struct sc_ast_column *ret);
 struct sc_error *sc_p_columns(struct sc_parser *p, bool typed, const struct sc_ast_column **ret, uint32_t *ret_n);
 /* The same with constraints between them; *constraint: what the last one is called, or left alone. */
 struct sc_error *sc_p_table_elements(struct sc_parser *p, bool typed, const struct sc_ast_column **ret, uint32_t *ret_n, const char **constraint);
-struct sc_error *sc_p_constraint(struct sc_parser *p, bool of_table, const char **ret); /* *ret stays NULL when none begins here */
+struct sc_error *sc_p_constraint(struct sc_parser *p, bool of_table, struct sc_ast_constraint *ret); /* ret->kind stays NULL when none begins here */
 struct sc_error *sc_p_view_mode(struct sc_parser *p, uint8_t *ret); /* WITH SCHEMA BINDING | COMPENSATION | [TYPE] EVOLUTION, or nothing */
 struct sc_error *sc_p_default_collation(struct sc_parser *p, uint16_t *ret); /* DEFAULT COLLATION name, or nothing */
 bool sc_p_begins_insert(const struct sc_parser *p);

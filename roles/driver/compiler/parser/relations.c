@@ -88,7 +88,7 @@ struct sc_error *sc_p_sample(struct sc_parser *p, struct sc_ast_rel *r) {
 /* ---- tables and the like ---- */
 
 /* [FOR] VERSION AS OF x, [FOR] TIMESTAMP AS OF x */
-static struct sc_error *time_travel(struct sc_parser *p, struct sc_ast_rel *r) {
+struct sc_error *sc_p_time_travel(struct sc_parser *p, struct sc_ast_rel *r) {
     uint32_t i = sc_p_is_kw(p, SC_KW_FOR);
     enum sc_kw k = (enum sc_kw)sc_p_ahead(p, i)->kw;
     bool version = k == SC_KW_VERSION || k == SC_KW_SYSTEM_VERSION, time = k == SC_KW_TIMESTAMP || k == SC_KW_SYSTEM_TIME;
@@ -113,7 +113,7 @@ static struct sc_error *table(struct sc_parser *p, uint32_t from, struct sc_ast_
     }
     SC_TRY(sc_p_rel(p, SC_R_TABLE, from, ret));
     (*ret)->table.name = name;
-    SC_TRY(time_travel(p, *ret));
+    SC_TRY(sc_p_time_travel(p, *ret));
     if (!sc_p_is_kw(p, SC_KW_WITH) || sc_p_ahead(p, 1)->kind != SC_TK_LPAREN) return NULL;
     sc_p_next(p);
     return sc_p_options(p, &(*ret)->table.options, &(*ret)->table.n_options);

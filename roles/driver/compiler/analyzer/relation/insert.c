@@ -334,6 +334,8 @@ struct sc_error *sc_an_insert(struct sc_an *an, const struct sc_around *around, 
     SC_TRY(with_defaults(&x, s->insert.query, &q));
     SC_TRY(sc_default_misplaced(sc_an_query(an, around, q, &rows), q));
     SC_TRY(sc_an_exact(an, &rows));
+    *ret = rows;
+    if (to->only_defaults) return NULL;
     SC_TRY(x.s->by_name ? order_by_name(&x, &rows) : check_count(&x, &rows));
     return project(&x, around, &rows, ret);
 }

@@ -225,6 +225,7 @@ static struct sc_error *dispatch(struct sc_an *an, const struct sc_around *aroun
     case SC_R_PYTHON: return sc_an_python_map(an, around, r, ret);
     case SC_R_STREAMING: return sc_an_streaming(an, around, r, ret);
     case SC_R_LOCAL: return sc_an_local(an, r, ret);
+    case SC_R_PLAN: return sc_an_source_of(an, r->plan, ret);
     case SC_R_RELATION: return relation(an, r->relation, NULL, ret);
     default: return sc_an_unsupported("this kind of relation", r->at);
     }
