@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""TPC-H over Parquet, Delta, and Delta with deletion vectors; then a selective query on a table of many files.
+"""TPC-H over Parquet, Delta, and Delta with deletion vectors; a selective query on many files; writing.
 
-usage: bench_lakehouse.py SPARKC DATA RUNS ENGINE,… [QUERY,…]   (ENGINE: sparkc polars sail; QUERY: 1 to 22, planning)
+usage: bench_lakehouse.py SPARKC DATA RUNS ENGINE,… [QUERY,…]
+ENGINE: sparkc polars sail. QUERY: 1 to 22, planning, writing.
 
 lakehouse.py makes DATA. Each variant has a process, and they take turns at every run of a query, because a machine's
 speed drifts. A failed query or a wrong answer is reported and has no time; if it is sparkc's, the exit status is 1.
@@ -19,6 +20,7 @@ import tempfile
 import time
 from pathlib import Path
 
+from delta_writing import APPENDS, append_times, write_times
 from lakehouse import FILES, WANTED_ID, tpch
 
 VARIANTS = {"parquet": "parquet", "delta": "delta", "vectors": "delta"}  # and their formats
@@ -41,7 +43,15 @@ def polars():
     def register(name, kind, path):
         context.register(name, scan_delta(path) if kind == "delta" else pl.scan_parquet(path))
 
-    return register, lambda text: context.execute(text).collect().rows()
+    def write(kind, path, text):
+        rows = context.execute(text)
+        return (
+            rows.sink_delta(path)
+            if kind == "delta"
+            else rows.sink_parquet(f"{path}/0.parquet", compression="snappy", mkdir=True)
+        )
+
+    return register, lambda text: context.execute(text).collect().rows(), write
 
 
 def sail():
@@ -56,15 +66,21 @@ def sail():
     def register(name, kind, path):
         spark.read.load(path, kind).createOrReplaceTempView(name)
 
-    return register, lambda text: spark.sql(text).collect()
+    return (
+        register,
+        lambda text: spark.sql(text).collect(),
+        lambda kind, path, text: spark.sql(text).write.save(path, kind),
+    )
 
 
-def serve(register, query):
+def serve(register, query, write):
     """Answers each line of the input as `sparkc sql` does."""
     for line in sys.stdin:
         begun, text, rows = time.perf_counter(), line.rstrip(";\n"), []
         if view := re.match(r"CREATE TEMPORARY VIEW (\w+) USING (\w+) OPTIONS \(path '(.*)'\)", text):
             register(*view.groups())
+        elif created := re.match(r"CREATE TABLE \w+ USING (\w+) LOCATION '(.*)' AS (.*)", text):
+            write(*created.groups())
         elif table := re.search(r"(delta)\.`(.*)`", text):
             register("t", *table.groups())
             rows = query(text.replace(table[0], "t"))
@@ -186,6 +202,19 @@ def compare_planning(engines, data, runs):
             show(f"{log:<11}{engine}", [best(column) for column in zip(*results, strict=True)])
 
 
+def compare_writing(engines, data, runs):
+    times = write_times(Session, engines, data / "parquet/lineitem", runs)
+    print(f"\nwriting lineitem, best of {len(runs)}, seconds; sparkc's target for the ratio is 1.1\n")
+    show("", ["parquet", "delta", "ratio"])
+    for engine in engines:
+        parquet, delta = (best(times[engine, kind]) for kind in ("parquet", "delta"))
+        show(engine, [parquet, delta, delta / parquet])
+    early, late = append_times(Session, runs)
+    print(f"\nappending a row, median of {len(runs)}, milliseconds; the target for the ratio is 1.5\n")
+    show("", ["10th", f"{APPENDS}th", "ratio"])
+    show("sparkc", [early * 1000, late * 1000, late / early])
+
+
 def main():
     data, runs, engines = Path(sys.argv[2]).resolve(), range(int(sys.argv[3])), sys.argv[4].split(",")
     names = " ".join(sys.argv[5:]).replace(",", " ").split()
@@ -193,6 +222,8 @@ def main():
         compare_tpch(engines, data, runs, queries)
     if not names or "planning" in names:
         compare_planning(engines, data, runs)
+    if not names or "writing" in names:
+        compare_writing(engines, data, runs)
     return "sparkc" in failed_engines
 
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Spark writes Delta tables; Spark and sparkc must then give the same schemas and rows, or the same error classes,
-but for the KNOWN differences.
+but for the KNOWN differences. Without arguments, delta_writes.py follows.
 
 `check_delta.py DIRECTORY [GROUP...]` keeps the tables and the answers there, and starts Spark only for what is missing.
 """
@@ -67,7 +67,6 @@ KNOWN = {
     "SHOW PARTITIONS delta.`~/declared`": "INVALID_PARTITION_OPERATION.PARTITION_SCHEMA_IS_EMPTY",
     "HISTORY delta.`~/missing`": "PATH_NOT_FOUND",
     "DETAIL delta.`~/missing`": "PATH_NOT_FOUND",
-    "'~/scratch/empty'": "DELTA_TABLE_NOT_FOUND",
     "VERSION AS OF -1": "DELTA_TIME_TRAVEL_INVALID_BEGIN_VALUE",
     "{'versionAsOf': -1}": "DELTA_TIME_TRAVEL_INVALID_BEGIN_VALUE",
     "@20241301000000000": "DELTA_TIMESTAMP_INVALID",
@@ -172,9 +171,8 @@ def judge(name, got, theirs):
     return None if outcome == known else f"{outcome} instead of the known difference, {known}"
 
 
-def run(launcher, engine, directory, groups, **env):
+def run(command, **env):
     env |= {"TZ": "UTC", "LC_ALL": "C.UTF-8", "PYSPARK_PYTHON": sys.executable, "SC_BUILD": str(servers.BUILD)}
-    command = [*launcher, Path(__file__).resolve(), "--record", engine, directory, *groups]
     with tempfile.TemporaryDirectory() as scratch:
         subprocess.run(command, cwd=scratch, env=os.environ | env, timeout=TIMEOUT_S, check=True)
 
@@ -182,8 +180,13 @@ def run(launcher, engine, directory, groups, **env):
 def compare(directory, *groups):
     directory, groups, failed = Path(directory).resolve(), groups or Probes.GROUPS, False
     if missing := [group for group in groups if not (directory / f"spark-{group}.json").exists()]:
-        run([sys.executable], "spark", directory, missing, PYTHONPATH=str(servers.delta_pyspark()))
-    run([servers.BUILD / "sparkc", "submit", "--master", "local[2]"], "sparkc", directory, groups)
+        run(
+            [sys.executable, __file__, "--record", "spark", directory, *missing],
+            PYTHONPATH=str(servers.delta_pyspark()),
+        )
+    run(
+        [servers.BUILD / "sparkc", "submit", "--master", "local[2]", __file__, "--record", "sparkc", directory, *groups]
+    )
     for group in groups:
         ours, theirs = (json.loads((directory / f"{e}-{group}.json").read_text()) for e in ("sparkc", "spark"))
         for name, got in ours.items():
@@ -197,7 +200,9 @@ def main(arguments):
     if arguments[:1] == ["--record"]:
         return record(*arguments[1:])
     with tempfile.TemporaryDirectory(prefix="sc-delta-") as scratch:
-        return compare(*(arguments or [scratch]))
+        failed = compare(*(arguments or [scratch]))
+    writes = [sys.executable, Path(__file__).with_name("delta_writes.py")]
+    return failed if arguments else subprocess.run(writes, timeout=2 * TIMEOUT_S).returncode or failed
 
 
 if __name__ == "__main__":

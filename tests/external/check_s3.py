@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """S3 against MinIO, with pyarrow as the other client. Credential services are mocks on loopback."""
 
+import contextlib
 import datetime
 import json
 import re
@@ -203,7 +204,8 @@ def no_upload_is_left_open(s):
         assert "<Code>NoSuchUpload</Code>" in parts, (key, parts)
 
 
-def main():
+@contextlib.contextmanager
+def minio_store():
     with servers.minio() as port:
         until("MinIO", lambda: servers.responds(f"http://127.0.0.1:{port}/minio/health/cluster"))
         endpoint = {"endpoint_override": f"127.0.0.1:{port}", "scheme": "http", "region": "us-east-1"}
@@ -211,9 +213,11 @@ def main():
         arrow.create_dir("data")
         proxy = FaultProxy(port)
         conf = {"endpoint": proxy.url, "path.style.access": "true", "access.key": S3_KEY, "secret.key": S3_SECRET}
-        store = cases.Store(
-            "s3a://data", {S3A + k: v for k, v in conf.items()}, cases.ArrowClient(arrow, "data"), proxy
-        )
+        yield cases.Store("s3a://data", {S3A + k: v for k, v in conf.items()}, cases.ArrowClient(arrow, "data"), proxy)
+
+
+def main():
+    with minio_store() as store:
         store.put_ids("one/a.parquet", [1, 2])
         own = [static_credentials, container_credentials_are_refreshed, instance_role, web_identity, assumed_role]
         own += [mistakes_name_the_setting, certificate, secrets_stay_hidden, directory_markers]

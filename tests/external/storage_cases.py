@@ -123,6 +123,28 @@ def reads_a_delta_table(s):
     s.refuses("SELECT * FROM delta.`@/lak`", "PATH_NOT_FOUND")
 
 
+def writes_a_delta_table(s):
+    """Another writer takes version 1 first, and the reply for version 2 is lost."""
+    table, pending = "delta.`@/written`", [1, 2]
+    s.sql(f"CREATE TABLE {table} USING delta PARTITIONED BY (p) AS SELECT 1 id, 'a %+' p")
+
+    def interfere(request, headers):
+        if not pending or not request.startswith(("PUT", "POST")) or f"{pending[0]:020}.json" not in request:
+            return None
+        if pending.pop(0) == 2:
+            return "lost response"
+        s.sql(f"INSERT INTO {table} VALUES (2, 'b')")
+        return None
+
+    s.proxy.reset(interfere)
+    s.sql(f"INSERT INTO {table} VALUES (3, 'a %+'), (4, 'a %+')")
+    s.sql(f"""ALTER TABLE {table} SET TBLPROPERTIES (delta.checkpointInterval = 2);
+        INSERT INTO {table} REPLACE WHERE id > 3 VALUES (5, NULL)""")
+    assert not pending and s.sql(f"SELECT id FROM {table} ORDER BY id") == ["1", "2", "3", "5"]
+    others = [key for key in s.leftovers("written") if "/_delta_log/0" not in key]
+    assert others == ["written/_delta_log/_last_checkpoint"], others
+
+
 def others_read_what_we_wrote(s):
     s.sql(overwrite("ours", "SELECT id FROM range(0, 1000, 1, 4)"))
     assert s.ids("ours") == list(range(1000))
@@ -395,6 +417,7 @@ def killed_at_every_request(s):
 COMMON = [
     reads_what_others_wrote,
     reads_a_delta_table,
+    writes_a_delta_table,
     others_read_what_we_wrote,
     file_of_several_parts,
     every_format,

@@ -8,7 +8,12 @@
 /* ---- commands/dml/save.c ---- */
 
 enum sc_save_mode { SC_SAVE_ERROR_IF_EXISTS, SC_SAVE_IGNORE, SC_SAVE_APPEND, SC_SAVE_OVERWRITE };
-enum sc_save_method { SC_SAVE_TO_PATH, SC_SAVE_AS_TABLE, SC_SAVE_INSERT_INTO };
+enum sc_save_method {
+    SC_SAVE_TO_PATH,
+    SC_SAVE_AS_TABLE,
+    SC_SAVE_INSERT_INTO,
+    SC_SAVE_WRITE_TO, /* by name to an existing table, which must be of a table format */
+};
 
 struct sc_save {
     enum sc_save_method method;
@@ -17,6 +22,10 @@ struct sc_save {
      * Partitions are columns or transforms. */
     struct sc_ast_create target;
     struct sc_str text; /* that places in `target` refer to */
+    /* Only for table formats. */
+    const struct sc_ast_expr
+        *condition; /* of the rows that SC_SAVE_WRITE_TO overwrites; NULL: the partitions that it writes */
+    bool evolves_schema;
 };
 
 /* Writes all of df's rows, or none. */

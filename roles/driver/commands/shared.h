@@ -4,6 +4,7 @@
 
 #include "commands.h"
 #include "roles/driver/query/query.h"
+#include "roles/driver/tables/change.h"
 #include "roles/driver/tables/columns.h"
 #include "roles/driver/tables/files/write.h"
 
@@ -16,6 +17,19 @@ struct sc_error *sc_run_move_directory(struct sc_run *x, struct sc_str from, str
 struct sc_error *sc_run_overwrites_dynamically(struct sc_run *x, const struct sc_output *o, bool *ret);
 /* UNSUPPORTED_OVERWRITE if the statement's query reads t (insert.c). */
 struct sc_error *sc_run_check_unread(struct sc_run *x, const struct sc_table *t);
+
+/* ---- ddl/table_formats.c ---- */
+/* Hands it to the format of its table, with the catalog unlocked. */
+struct sc_error *sc_run_change(struct sc_run *x, struct sc_table_change change);
+/* t has the statement's name, format, path and options. `old` is what the catalog has under that name, or NULL. */
+struct sc_error *sc_run_create_in_format(struct sc_run *x, const struct sc_ast_create *c, const struct sc_table *old, struct sc_table *t);
+struct sc_error *sc_run_alter_in_format(struct sc_run *x, const struct sc_ast_alter *s, const struct sc_table *t);
+/* An error unless the location is empty or t's. */
+struct sc_error *sc_run_check_location(struct sc_run *x, const struct sc_table *t, struct sc_str location);
+/* An error if t is of a table format. */
+struct sc_error *sc_run_require_files(struct sc_run *x, const struct sc_table *t, const char *command);
+/* Makes t external, with its path as an option. */
+struct sc_error *sc_run_point_at(struct sc_run *x, struct sc_table *t, struct sc_str path);
 
 /* ---- ddl/adopt.c ---- */
 /* Makes t a name for the table that a table format has at t->path. What `c` declares must agree with that. */
@@ -65,7 +79,6 @@ struct sc_error *sc_run_partition_error(struct sc_run *x, enum sc_error_class cl
 struct sc_error *sc_run_cluster_by(struct sc_run *x, const struct sc_ast_name *v, uint32_t n, struct sc_error_place at, struct sc_table *t);
 bool sc_run_is_clustered(const struct sc_table *t); /* by nothing, too, once it was said */
 struct sc_error *sc_run_cluster_rows(struct sc_run *x, const struct sc_table *t); /* what DESCRIBE tells of it */
-void sc_run_put_name(struct sc_buf *b, struct sc_str s); /* a, `b c` (describe.c) */
 
 /* ---- describe_json.c ---- */
 /* `part` NULL: the whole table, with its columns v. */

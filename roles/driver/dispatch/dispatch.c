@@ -31,6 +31,8 @@ static struct sc_error *run(struct sc_run *x, const struct sc_ast_statement *s) 
         return s->drop.what == SC_O_FUNCTION ? sc_run_drop_function(x, s) : sc_run_uncaching(x, s, sc_run_drop);
     case SC_S_CREATE_FUNCTION:
         return sc_run_create_function(x, s);
+    case SC_S_CONVERT:
+        return sc_run_convert(x, &s->create);
     case SC_S_INSERT:
         return sc_run_insert(x, s);
     case SC_S_TRUNCATE:

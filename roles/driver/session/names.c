@@ -31,6 +31,7 @@ struct sc_error *sc_run_not_found(struct sc_run *x, const struct sc_ast_name *n)
 static uint32_t names_of(struct sc_ast_statement *s, struct sc_ast_name *ret[2]) {
     switch (s->kind) {
     case SC_S_CREATE_TABLE: return ret[0] = &s->create.name, ret[1] = &s->create.like, 2;
+    case SC_S_CONVERT:
     case SC_S_CREATE_VIEW:
     case SC_S_CREATE_SCHEMA: return ret[0] = &s->create.name, 1;
     case SC_S_DROP: return ret[0] = &s->drop.name, 1;

@@ -163,3 +163,19 @@ struct sc_error *sc_run_check_types(struct sc_run *x, const struct sc_table *t) 
     }
     return NULL;
 }
+
+static bool is_plain(struct sc_str s) {
+    for (size_t i = 0; i < s.n; i++)
+        if (!(sc_lower(s.p[i]) >= 'a' && sc_lower(s.p[i]) <= 'z') && !(s.p[i] >= '0' && s.p[i] <= '9') && s.p[i] != '_') return false;
+    return s.n && !(s.p[0] >= '0' && s.p[0] <= '9');
+}
+
+void sc_run_put_name(struct sc_buf *b, struct sc_str s) {
+    bool plain = is_plain(s);
+    sc_put_bytes(b, "`", !plain);
+    for (size_t i = 0; i < s.n; i++) {
+        if (s.p[i] == '`') sc_put_u8(b, '`');
+        sc_put_u8(b, (uint8_t)s.p[i]);
+    }
+    sc_put_bytes(b, "`", !plain);
+}

@@ -15,6 +15,7 @@ struct sc_error *sc_run_default(struct sc_run *x, const char *statement, struct 
 struct sc_error *sc_run_partition_by(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t);
 /* Can the table's format hold its columns? */
 struct sc_error *sc_run_check_types(struct sc_run *x, const struct sc_table *t);
+void sc_run_put_name(struct sc_buf *b, struct sc_str s); /* a, `b c` */
 
 /* ---- schema.c ---- */
 /* Columns of a table or view, declared or as its files have them. In the run's arena. */

@@ -74,8 +74,9 @@ struct sc_table_write {
     const struct sc_buckets *buckets; /* of those files */
 };
 
-struct sc_source_kind; /* source.h */
-struct sc_stream_sink; /* sink.h, like the next */
+struct sc_table_change; /* change.h */
+struct sc_source_kind;  /* source.h */
+struct sc_stream_sink;  /* sink.h, like the next */
 struct sc_stream_spec;
 
 /* Checks the mode and the options. `x` is a statement of the user's session, which ends soon after; `spec` outlives
@@ -128,6 +129,8 @@ struct sc_provider {
     /* `limit` is for the history, which begins with the newest version. */
     struct sc_error *(*inspect)(struct sc_run *x, const struct sc_table *t, enum sc_metadata_table what, uint64_t limit,
                                 struct sc_metadata_rows *ret);
+    /* Makes the change, with its jobs. After an error, the rows and the definition are as before. */
+    struct sc_error *(*change)(struct sc_run *x, const struct sc_table_change *change);
 
     /* ---- each of the rest is optional by itself ---- */
     /* Before costs are compared: a relation with the same schema and better statistics, which may lack rows that

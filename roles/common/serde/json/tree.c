@@ -142,3 +142,32 @@ uint32_t sc_json_count(const struct sc_json_tree *first) {
         n++;
     return n;
 }
+
+struct sc_error *sc_json_object_parse(struct sc_arena *a, struct sc_str text, struct sc_json_tree *ret) {
+    const struct sc_json_tree *parsed;
+    SC_TRY(sc_json_tree_parse(a, text, &parsed));
+    *ret = (struct sc_json_tree){JK_OBJECT, .first = parsed && parsed->kind == JK_OBJECT ? parsed->first : NULL};
+    return NULL;
+}
+
+static struct sc_json_tree **link_to(struct sc_json_tree *object, struct sc_str key) {
+    struct sc_json_tree **link = &object->first;
+    while (*link && !sc_str_eq((*link)->key, key))
+        link = &(*link)->next;
+    return link;
+}
+
+struct sc_error *sc_json_set(struct sc_arena *a, struct sc_json_tree *object, struct sc_str key, enum json_kind kind,
+                             struct sc_str text) {
+    struct sc_json_tree **link = link_to(object, key);
+    if (!*link)
+        SC_TRY_ALLOC(*link = SC_NEW(a, struct sc_json_tree));
+    **link = (struct sc_json_tree){kind, sc_arena_str(a, key), sc_arena_str(a, text), .next = (*link)->next};
+    return (*link)->key.p && (*link)->text.p ? NULL : sc_error_no_memory();
+}
+
+void sc_json_remove(struct sc_json_tree *object, struct sc_str key) {
+    struct sc_json_tree **link = link_to(object, key);
+    if (*link)
+        *link = (*link)->next;
+}

@@ -26,6 +26,14 @@ struct sc_json_projection {
 struct sc_error *sc_json_tree_project(struct sc_arena *a, struct sc_str text, const struct sc_json_projection *p,
                                       const struct sc_json_tree **ret);
 
+/* An object that may be changed: the members of `text` if that is one, else none. */
+struct sc_error *sc_json_object_parse(struct sc_arena *a, struct sc_str text, struct sc_json_tree *ret);
+/* Adds or replaces a member, with copies of the strings. For a kind other than JK_STRING, `text` is a scalar as
+ * written, or is ignored. */
+struct sc_error *sc_json_set(struct sc_arena *a, struct sc_json_tree *object, struct sc_str key, enum json_kind kind,
+                             struct sc_str text);
+void sc_json_remove(struct sc_json_tree *object, struct sc_str key); /* the member keeps its `next` */
+
 /* As compact text in `a`. */
 struct sc_error *sc_json_tree_text(struct sc_arena *a, const struct sc_json_tree *node, struct sc_str *ret);
 

@@ -1,7 +1,6 @@
 /* CREATE TABLE over the existing table of a table format. The catalog keeps only its path, since others may change the
  * rest. */
 #include "base/name_index.h"
-#include "roles/common/formats/options/options.h"
 #include "roles/common/serde/forms.h"
 #include "roles/driver/commands/shared.h"
 #include "roles/driver/tables/provider.h"
@@ -46,26 +45,29 @@ static struct sc_error *check_properties(const struct sc_table *t, const struct 
     return NULL;
 }
 
+static struct sc_error *check_clustering(struct sc_run *x, const struct sc_ast_create *c,
+                                         const struct sc_table *existing) {
+    struct sc_table declared = {.columns = existing->columns, .n_columns = existing->n_columns};
+    SC_TRY(sc_run_cluster_by(x, c->cluster, c->n_cluster, c->name.at, &declared));
+    const struct sc_option *own =
+        sc_option_find(existing->properties, existing->n_properties, declared.properties->key.p);
+    return own && sc_str_ieq(own->value, declared.properties->value)
+               ? NULL
+               : SC_ERR(DELTA_CLUSTER_MISMATCH, {"path", existing->path.p});
+}
+
 struct sc_error *sc_run_adopt_table(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
     struct sc_table existing;
-    if (c->query || c->like.n || !t->path.n || (c->or_replace && !t->temporary))
-        return sc_refuse_table_format(x->s, t->format, "creating or replacing");
-    if (c->n_bucket_columns || c->n_cluster)
-        return sc_refuse_table_format(x->s, t->format, "bucketing or clustering");
-    SC_TRY(sc_run_locate(x, &t->path));
-    SC_TRY(sc_run_location(x, t->path, &t->path));
-    SC_TRY(sc_options_append(x->a, &t->options, &t->n_options, SC_STR("path"), t->path));
-    t->path = SC_STR("");
-    struct sc_error *e = sc_table_format_of(x->s, t->format)->describe(x, t, &existing);
-    if (e && t->n_columns && (e->cls == SC_E_DELTA_TABLE_NOT_FOUND || e->cls == SC_E_PATH_NOT_FOUND))
-        return sc_error_because(sc_refuse_table_format(x->s, t->format, "creating"), e);
-    SC_TRY(e);
+    if (t->path.n)
+        SC_TRY(sc_run_point_at(x, t, t->path));
+    SC_TRY(sc_table_format_of(x->s, t->format)->describe(x, t, &existing));
+    if (c->n_cluster)
+        SC_TRY(check_clustering(x, c, &existing));
     if (t->n_columns)
         SC_TRY(check_columns(x, c, t, &existing));
     if (((t->n_columns && !t->temporary) || c->n_partition) && !has_same_partitioning(c, &existing))
         return SC_ERR(DELTA_OTHER_PARTITIONING, {"path", existing.path.p});
     SC_TRY(check_properties(t, &existing));
     t->n_columns = t->n_partition = t->n_properties = 0;
-    t->external = true;
     return NULL;
 }

@@ -298,8 +298,8 @@ struct sc_error *sc_run_alter(struct sc_run *x, const struct sc_ast_statement *s
     if (s->what == SC_O_SCHEMA) return alter_schema(x, s);
     SC_TRY(sc_run_find_locked(x, &s->name, &c.old));
     SC_TRY(check_kind(&c));
-    if (s->action != SC_ALTER_RENAME || sc_names_table_path(s->name.parts, s->name.n))
-        SC_TRY(sc_refuse_table_format(x->s, c.old->format, "ALTER TABLE on"));
+    if (!c.old->temporary && sc_table_format_of(x->s, c.old->format) && (s->action != SC_ALTER_RENAME || sc_names_table_path(s->name.parts, s->name.n)))
+        return sc_run_alter_in_format(x, s, c.old);
     c.t = sc_table_borrow(c.old);
     switch (s->action) {
     case SC_ALTER_RENAME: return rename_table(&c);

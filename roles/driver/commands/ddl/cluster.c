@@ -67,7 +67,7 @@ struct sc_error *sc_run_cluster_by(struct sc_run *x, const struct sc_ast_name *v
 bool sc_run_is_clustered(const struct sc_table *t) { return sc_option_find(t->properties, t->n_properties, PROPERTY) != NULL; }
 
 struct sc_error *sc_run_cluster_rows(struct sc_run *x, const struct sc_table *t) {
-    if (!sc_run_is_clustered(t)) return NULL;
+    if (!sc_run_is_clustered(t) || sc_table_format_of(x->s, t->format)) return NULL;
     SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("# Clustering Information"), SC_STR(""), SC_STR("")}));
     SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("# col_name"), SC_STR("data_type"), SC_STR("comment")}));
     for (uint32_t i = 0; i < t->n_cluster; i++) {

@@ -267,7 +267,6 @@ static struct sc_error *create_like(struct sc_run *x, const struct sc_ast_create
     t->sort_columns = from->sort_columns;
     t->tracks_partitions = t->n_partition > 0;
     if (!t->format.n && !c->stored_as.n && !from->is_view) {
-        SC_TRY(sc_refuse_table_format(x->s, from->format, "creating"));
         t->format = from->format;
         t->hive = from->hive;
     }
@@ -284,7 +283,7 @@ static struct sc_error *create_like(struct sc_run *x, const struct sc_ast_create
 static struct sc_error *check_beyond(struct sc_run *x, const struct sc_ast_create *c, const struct sc_table *t) {
     const char *what = !c->redefines ? c->beyond : c->query ? "REPLACE TABLE AS SELECT" : "REPLACE TABLE";
     for (uint32_t i = 0; i < c->n_columns && !what; i++) what = sc_ast_column_beyond(&c->columns[i]);
-    if (what) return sc_error_at(SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", what}), c->name.at);
+    if (what && !sc_table_format_of(x->s, t->format)) return sc_error_at(SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", what}), c->name.at);
     if (c->external && !c->location.p && !c->like.n) return sc_error_at(SC_ERR(EXTERNAL_WITHOUT_LOCATION), c->name.at);
     if (c->n_cluster && (c->n_partition || c->n_partition_columns)) return sc_error_at(SC_ERR(CLUSTER_AND_PARTITION), c->name.at);
     return c->n_cluster && c->n_bucket_columns ? sc_error_at(SC_ERR(CLUSTER_AND_BUCKETS), c->name.at) : NULL;
@@ -318,18 +317,32 @@ static struct sc_error *create_provided(struct sc_run *x, const struct sc_ast_cr
     return sc_run_store(x, t, c->or_replace, c->if_not_exists);
 }
 
+/* Gives t the table format that its path, LIKE or the session's default implies, if there is one. */
+static void imply_table_format(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
+    struct sc_str format = sc_str_c(sc_conf_shown(&x->s->conf, SC_STR("spark.sql.sources.default")));
+    const struct sc_table *like = NULL;
+    if (t->format.n || c->stored_as.n) return;
+    if (c->like.n) sc_error_free(sc_run_find(x, &c->like, &like)); /* that is reported later */
+    if (like && !like->is_view) format = like->format;
+    if (sc_names_table_path(c->name.parts, c->name.n)) format = t->schema;
+    if (sc_table_format_of(x->s, format)) t->format = format;
+}
+
 static struct sc_error *create_table(struct sc_run *x, const struct sc_ast_create *c) {
     struct sc_table t;
     const struct sc_table *old;
     SC_TRY(common(x, c, &t));
-    if (sc_names_table_path(c->name.parts, c->name.n)) SC_TRY(sc_refuse_table_format(x->s, t.schema, "creating"));
+    imply_table_format(x, c, &t);
     SC_TRY(check_beyond(x, c, &t));
-    SC_TRY(sc_run_check_name(t.name, c->name.at));
+    if (!sc_names_table_path(c->name.parts, c->name.n) || !sc_str_ieq(t.format, t.schema)) SC_TRY(sc_run_check_name(t.name, c->name.at));
     struct sc_str parts[] = {SC_STR(SC_CATALOG_NAME), t.schema, t.name};
     SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, parts, 3, &old));
+    if (old && c->clone && !c->or_replace && !c->if_not_exists) return SC_ERR(DELTA_CLONE_EXISTS, {"relationName", sc_table_name(x->a, old)});
     if (old && !c->or_replace) return c->if_not_exists ? NULL : SC_ERR(TABLE_EXISTS, {"relationName", sc_table_name(x->a, old)});
     SC_TRY(split_options(x, c, &t));
     SC_TRY(typed_columns(x, c, &t));
+    if (sc_table_format_of(x->s, t.format))
+        return sc_run_create_in_format(x, c, old, &t);
     if (!sc_format_is_files(x, t.format))
         return create_provided(x, c, old, &t);
     if (c->like.n) return create_like(x, c, &t);

@@ -10,7 +10,7 @@
 
 static struct sc_error *writable(struct sc_run *x, const struct sc_ast_name *name, const char *what, const struct sc_table **ret) {
     SC_TRY(sc_run_find(x, name, ret));
-    if (!(*ret)->is_view) return sc_refuse_table_format(x->s, (*ret)->format, SC_F("%s on", what));
+    if (!(*ret)->is_view) return NULL;
     return sc_error_at(SC_ERR(NOT_A_TABLE, {"operation", what}, {"viewName", sc_table_name(x->a, *ret)}), name->at);
 }
 
@@ -127,14 +127,25 @@ static struct sc_error *insert_provided(struct sc_run *x, const struct sc_ast_st
     return NULL;
 }
 
+static struct sc_error *insert_in_format(struct sc_run *x, struct sc_ast_insert in, const struct sc_table *t) {
+    if (in.if_not_exists)
+        return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "INSERT OVERWRITE ... IF NOT EXISTS"});
+    in.overwrite |= in.replace_where != NULL;
+    return sc_run_change(x, (struct sc_table_change){SC_CHANGE_INSERT, t, .insert = &in});
+}
+
 static struct sc_error *insert(struct sc_run *x, const struct sc_ast_statement *s) {
     const struct sc_ast_insert *in = &s->insert;
     const struct sc_logical *plan;
     const struct sc_table *t;
     struct sc_target to;
     struct sc_output o;
-    if (!in->name.n && !in->name.identifier) return insert_directory(x, s);
+    if (!in->name.n && !in->name.identifier) return in->evolves_schema ? SC_ERR(SCHEMA_EVOLUTION, {0}) : insert_directory(x, s);
     SC_TRY(writable(x, &in->name, "INSERT", &t));
+    if (sc_table_format_of(x->s, t->format))
+        return insert_in_format(x, *in, t);
+    if (in->evolves_schema)
+        return SC_ERR(SCHEMA_EVOLUTION, {0});
     if (in->replace_where)
         return sc_error_at(SC_ERR(REPLACE_WHERE, {"tableName", sc_table_name(x->a, t)}), in->name.at);
     if (!sc_format_is_files(x, t->format))
@@ -193,6 +204,8 @@ struct sc_error *sc_run_truncate(struct sc_run *x, const struct sc_ast_statement
     SC_TRY(sc_run_require_values(s->truncate.partition, s->truncate.n_partition));
     SC_TRY(sc_txn_lock(&x->txn));
     SC_TRY(writable(x, &s->truncate.name, "TRUNCATE TABLE", &t));
+    if (sc_table_format_of(x->s, t->format))
+        return s->truncate.n_partition ? SC_ERR(DELTA_TRUNCATE_PARTITION, {"path", sc_table_name(x->a, t)}) : sc_run_change(x, (struct sc_table_change){SC_CHANGE_TRUNCATE, t});
     if (t->external) return sc_error_at(SC_ERR(TRUNCATE_EXTERNAL, {"tableName", sc_table_name(x->a, t)}), s->truncate.name.at);
     if (s->truncate.n_partition && !t->n_partition) return sc_error_at(SC_ERR(TRUNCATE_NOT_PARTITIONED, {"tableName", sc_table_name(x->a, t)}), s->truncate.name.at);
     if (t->n_partition) SC_TRY(sc_run_partitions(x, t, s->truncate.partition, s->truncate.n_partition, &there, &n));

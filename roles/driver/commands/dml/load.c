@@ -21,6 +21,7 @@ static struct sc_error *check_target(struct sc_run *x, const struct sc_ast_load 
     SC_TRY_ALLOC(name);
     if (t->is_view || t->temporary)
         return SC_ERR(NOT_A_TABLE, {"operation", "LOAD DATA"}, {"viewName", name});
+    SC_TRY(sc_run_require_files(x, t, "LOAD DATA"));
     if (!t->hive)
         return SC_ERR(TABLE_OPERATION, {"tableName", name},
                       {"operation", "LOAD DATA into a data source table; use INSERT, or a table with STORED AS"});

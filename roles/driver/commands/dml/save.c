@@ -188,8 +188,6 @@ static struct sc_error *save_to_path(struct sc_run *x, enum sc_save_mode mode, c
                          .options = (struct sc_option *)(uintptr_t)c->options, /* not written */
                          .n_options = c->n_options};
     const struct sc_logical *plan;
-    if (!t.format.n)
-        t.format = sc_format_short_name(sc_str_c(sc_conf_shown(&x->s->conf, SC_STR("spark.sql.sources.default"))));
     SC_TRY(sc_catalog_check_format(&x->s->conf, t.format));
     if (!t.path.n)
         return SC_ERR(PATH_MISSING, {0});
@@ -304,6 +302,47 @@ static struct sc_error *check_width(struct sc_run *x, const struct sc_dataframe 
                       (struct sc_param){"existingTableSchema", joined_columns(x->a, columns, n)});
 }
 
+/* ---- table formats ---- */
+
+static struct sc_ast_insert rows_of(const struct sc_save *how, const struct sc_ast_create *c) {
+    return (struct sc_ast_insert){.overwrite = how->mode == SC_SAVE_OVERWRITE,
+                                  .by_name = true,
+                                  .evolves_schema = how->evolves_schema,
+                                  .replace_where = how->condition,
+                                  .query = c->query,
+                                  .options = c->options,
+                                  .n_options = c->n_options};
+}
+
+static struct sc_error *save_in_format(struct sc_run *x, const struct sc_save *how, const struct sc_ast_create *c) {
+    const struct sc_table t = {.external = true, .format = c->format, .path = c->location};
+    const struct sc_ast_insert rows = rows_of(how, c);
+    struct sc_table_change change = {SC_CHANGE_SAVE, &t, c, &rows};
+    if (how->mode == SC_SAVE_ERROR_IF_EXISTS || how->mode == SC_SAVE_IGNORE)
+        change.if_exists = how->mode == SC_SAVE_IGNORE ? SC_IF_EXISTS_SKIP : SC_IF_EXISTS_FAIL;
+    return t.path.n ? sc_run_change(x, change) : SC_ERR(PATH_MISSING, {0});
+}
+
+static struct sc_error *write_by_name(struct sc_run *x, const struct sc_save *how, const struct sc_ast_create *c,
+                                      const struct sc_table *t) {
+    const struct sc_ast_insert rows = rows_of(how, c);
+    if (c->n_bucket_columns)
+        return SC_ERR(DELTA_BUCKETS, {"path", sc_table_name(x->a, t)});
+    SC_TRY(check_files(x, &(struct sc_ast_create){.format = c->format}, t));
+    SC_TRY(sc_run_check_location(x, t, c->location));
+    return sc_run_change(x, (struct sc_table_change){SC_CHANGE_INSERT, t, c, &rows,
+                                                     .overwrites_partitions = rows.overwrite && !how->condition});
+}
+
+static struct sc_error *write_to(struct sc_run *x, const struct sc_save *how, const struct sc_ast_create *c) {
+    const struct sc_table *t;
+    SC_TRY(sc_run_find(x, &c->name, &t));
+    if (t->is_view || t->temporary)
+        return SC_ERR(WRITE_TO_VIEW, {"name", sc_table_name(x->a, t)});
+    return sc_table_format_of(x->s, t->format) ? write_by_name(x, how, c, t)
+                                               : SC_ERR(REPLACE_WHERE, {"tableName", sc_table_name(x->a, t)});
+}
+
 /* ---- tables ---- */
 
 static struct sc_error *insert(struct sc_run *x, const struct sc_ast_create *c, struct sc_ast_insert how) {
@@ -317,13 +356,18 @@ static struct sc_error *insert(struct sc_run *x, const struct sc_ast_create *c, 
 }
 
 /* A temporary view of the same name is not meant. */
-static struct sc_error *save_as_table(struct sc_run *x, const struct sc_dataframe *df, enum sc_save_mode mode,
+static struct sc_error *save_as_table(struct sc_run *x, const struct sc_dataframe *df, const struct sc_save *how,
                                       const struct sc_ast_create *c) {
+    const enum sc_save_mode mode = how->mode;
     struct sc_str parts[3] = {SC_STR(SC_CATALOG_NAME)};
     const struct sc_table *t = NULL;
     SC_TRY(sc_run_split(x, &c->name, &parts[1], &parts[2]));
     if (mode == SC_SAVE_APPEND)
         SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, parts, 3, &t));
+    if (t && !t->temporary && sc_table_format_of(x->s, t->format))
+        return write_by_name(x, how, c, t);
+    if (how->evolves_schema)
+        return SC_ERR(SCHEMA_EVOLUTION, {0});
     if (!t) {
         struct sc_ast_statement s = {.kind = SC_S_CREATE_TABLE, .text = x->text, .create = *c};
         s.create.if_not_exists = mode == SC_SAVE_IGNORE;
@@ -355,8 +399,14 @@ static struct sc_error *save(struct sc_run *x, const struct sc_dataframe *df, co
     SC_TRY_ALLOC(c.query = sc_dataframe_query(x->a, df));
     if (!df->schema.n)
         return SC_ERR(EMPTY_SCHEMA_WRITTEN, {"format", c.format.n ? SC_F(SC_STR_FMT, SC_STR_ARG(c.format)) : "files"});
-    if (how->method != SC_SAVE_INSERT_INTO)
-        SC_TRY(sc_refuse_table_format(x->s, c.format, "writing"));
+    if (how->method == SC_SAVE_WRITE_TO)
+        return write_to(x, how, &c);
+    if (how->method == SC_SAVE_TO_PATH && !c.format.n)
+        c.format = sc_format_short_name(sc_str_c(sc_conf_shown(&x->s->conf, SC_STR("spark.sql.sources.default"))));
+    if (how->method == SC_SAVE_TO_PATH && sc_table_format_of(x->s, c.format))
+        return save_in_format(x, how, &c);
+    if (how->method == SC_SAVE_TO_PATH && how->evolves_schema)
+        return SC_ERR(SCHEMA_EVOLUTION, {0});
     bool is_files = sc_format_is_files(x, c.format);
     if (c.location.n && is_files)
         SC_TRY(locate_target(x, &c.location));
@@ -365,13 +415,16 @@ static struct sc_error *save(struct sc_run *x, const struct sc_dataframe *df, co
     if (how->method == SC_SAVE_TO_PATH)
         return (is_files ? save_to_path : save_to_provider)(x, how->mode, &c);
     if (how->method == SC_SAVE_INSERT_INTO)
-        return insert(x, &c, (struct sc_ast_insert){.name = c.name, .overwrite = how->mode == SC_SAVE_OVERWRITE});
-    struct sc_error *e = save_as_table(x, df, how->mode, &c);
+        return insert(x, &c,
+                      (struct sc_ast_insert){.name = c.name,
+                                             .overwrite = how->mode == SC_SAVE_OVERWRITE,
+                                             .evolves_schema = how->evolves_schema});
+    struct sc_error *e = save_as_table(x, df, how, &c);
     if (!e || e->cls != SC_E_TABLE_EXISTS || how->mode != SC_SAVE_APPEND)
         return e;
     sc_error_free(e); /* another appender has created it meanwhile */
     sc_txn_unlock(&x->txn);
-    return save_as_table(x, df, how->mode, &c);
+    return save_as_table(x, df, how, &c);
 }
 
 struct sc_error *sc_session_save(struct sc_session *s, const struct sc_dataframe *df, const struct sc_save *how,

@@ -468,22 +468,6 @@ static struct sc_error *create_options(struct sc_run *x, struct sc_buf *b, const
     return NULL;
 }
 
-static bool is_plain(struct sc_str s) {
-    for (size_t i = 0; i < s.n; i++)
-        if (!(sc_lower(s.p[i]) >= 'a' && sc_lower(s.p[i]) <= 'z') && !(s.p[i] >= '0' && s.p[i] <= '9') && s.p[i] != '_') return false;
-    return s.n && !(s.p[0] >= '0' && s.p[0] <= '9');
-}
-
-void sc_run_put_name(struct sc_buf *b, struct sc_str s) {
-    bool plain = is_plain(s);
-    put(b, plain ? "" : "`");
-    for (size_t i = 0; i < s.n; i++) {
-        if (s.p[i] == '`') put(b, "`");
-        sc_put_u8(b, (uint8_t)s.p[i]);
-    }
-    put(b, plain ? "" : "`");
-}
-
 /* A type as CREATE TABLE has to say it: strings with their collation, whatever the schema's default one is by then. */
 static struct sc_error *put_type(struct sc_run *x, struct sc_buf *b, const struct sc_type *t) {
     const char *sql = t->id == SC_T_ARRAY ? "ARRAY<" : t->id == SC_T_MAP ? "MAP<" : t->id == SC_T_STRUCT ? "STRUCT<" : sc_type_sql(x->a, t);

@@ -117,11 +117,40 @@ static struct sc_error *table_clause(struct sc_parser *p, struct sc_ast_create *
     return NULL;
 }
 
+/* SHALLOW CLONE t [VERSION AS OF 1] [TBLPROPERTIES (…)] [LOCATION '…'] */
+static struct sc_error *shallow_clone(struct sc_parser *p, struct sc_ast_create *c) {
+    struct sc_ast_rel *source;
+    bool more;
+    if (!sc_p_take_word(p, "shallow"))
+        return sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", "deep clones; use SHALLOW CLONE or AS SELECT"}), sc_p_place(p, p->at));
+    sc_p_next(p);
+    SC_TRY(sc_p_rel(p, SC_R_TABLE, p->at, &source));
+    SC_TRY(sc_p_dotted(p, &source->table.name));
+    SC_TRY(sc_p_time_travel(p, source));
+    c->clone = source;
+    c->format = SC_STR("delta");
+    while (sc_p_is_kw(p, SC_KW_TBLPROPERTIES) || sc_p_is_kw(p, SC_KW_LOCATION)) SC_TRY(table_clause(p, c, &more));
+    return NULL;
+}
+
+/* CONVERT TO DELTA t [NO STATISTICS] [PARTITIONED BY (a int)] */
+struct sc_error *sc_p_convert(struct sc_parser *p, struct sc_ast_statement *s) {
+    struct sc_ast_create *c = &s->create;
+    s->kind = SC_S_CONVERT;
+    c->format = SC_STR("delta");
+    p->at += 2;
+    if (!sc_p_take_word(p, c->format.p)) return sc_p_unexpected(p);
+    SC_TRY(sc_p_name(p, &c->name));
+    if ((c->omits_statistics = sc_p_take_word(p, "no"))) SC_TRY(sc_p_expect_kw(p, SC_KW_STATISTICS));
+    return sc_p_take_kw2(p, SC_KW_PARTITIONED, SC_KW_BY) ? sc_p_columns(p, true, &c->partition_columns, &c->n_partition_columns) : NULL;
+}
+
 static struct sc_error *create_table(struct sc_parser *p, struct sc_ast_create *c) {
     struct sc_p_storage storage = {0};
     bool more;
     SC_TRY(if_not_exists(p, &c->if_not_exists));
     SC_TRY(sc_p_name(p, &c->name));
+    if (!c->temporary && (sc_p_words(p, "SHALLOW CLONE") || sc_p_words(p, "DEEP CLONE") || sc_p_words(p, "CLONE"))) return shallow_clone(p, c);
     if (sc_p_take_kw(p, SC_KW_LIKE)) SC_TRY(sc_p_name(p, &c->like));
     if (sc_p_is(p, SC_TK_LPAREN) && !sc_p_begins_query(p, 1)) SC_TRY(sc_p_table_elements(p, true, &c->columns, &c->n_columns, &c->beyond));
     SC_TRY(provider(p, c));

@@ -60,6 +60,7 @@ static struct sc_error *table(struct sc_parser *p, struct sc_ast_insert *s) {
     struct sc_ast_expr *e;
     sc_p_take_kw(p, SC_KW_TABLE);
     SC_TRY(sc_p_name(p, &s->name));
+    if (sc_p_words(p, "BY NAME REPLACE WHERE")) s->by_name = sc_p_take_kw2(p, SC_KW_BY, SC_KW_NAME);
     if (sc_p_take_kw2(p, SC_KW_REPLACE, SC_KW_WHERE)) {
         SC_TRY(sc_p_expr(p, &e));
         s->replace_where = e;
@@ -103,6 +104,8 @@ static struct sc_error *add_ctes(struct sc_parser *p, uint32_t from, const struc
 /* Up to the query. */
 static struct sc_error *target(struct sc_parser *p, struct sc_ast_insert *s) {
     SC_TRY(sc_p_expect_kw(p, SC_KW_INSERT));
+    s->evolves_schema = sc_p_take_kw2(p, SC_KW_WITH, SC_KW_SCHEMA);
+    if (s->evolves_schema) SC_TRY(sc_p_expect_kw(p, SC_KW_EVOLUTION));
     s->overwrite = sc_p_take_kw(p, SC_KW_OVERWRITE);
     if (!s->overwrite) SC_TRY(sc_p_expect_kw(p, SC_KW_INTO));
     bool is_dir = s->overwrite && (sc_p_is_kw(p, SC_KW_DIRECTORY) || (sc_p_is_kw(p, SC_KW_LOCAL) && sc_p_ahead_kw(p, 1, SC_KW_DIRECTORY)));

@@ -127,8 +127,7 @@ struct sc_error *sc_connect_write(struct sc_df_planner *p, const Connect__WriteO
                                   struct sc_dataframe **ret_input) {
     struct sc_save how = {.method = SC_SAVE_TO_PATH, .text = SC_STR("DataFrame.write")};
     struct sc_plan_options options = {0};
-    if (m->with_schema_evolution)
-        return SC_ERR(SCHEMA_EVOLUTION, {0});
+    how.evolves_schema = m->with_schema_evolution;
     SC_TRY(sc_plan_format(p, m->source, &how.target.format));
     SC_TRY(set_mode(m, &how));
     SC_TRY(set_target(p, m, &how));
@@ -144,27 +143,27 @@ struct sc_error *sc_connect_write(struct sc_df_planner *p, const Connect__WriteO
 
 /* ---- DataFrameWriterV2 ---- */
 
-/* Spark's error for what its own tables of files cannot do either. */
-static struct sc_error *refuse(struct sc_df_planner *p, const Connect__WriteOperationV2 *m, const struct sc_save *how) {
-    const struct sc_metadata_request what = {.kind = SC_METADATA_TABLE, .name = how->target.name};
-    struct sc_plan_rows table;
-    struct sc_result *r;
-    if (m->mode == CONNECT__WRITE_OPERATION_V2__MODE__MODE_REPLACE ||
-        m->mode == CONNECT__WRITE_OPERATION_V2__MODE__MODE_CREATE_OR_REPLACE)
-        return SC_ERR(TABLE_OPERATION, {"tableName", m->table_name},
-                      {"operation", "REPLACE TABLE AS SELECT; use write.mode(\"overwrite\").saveAsTable"});
-    if (m->mode < CONNECT__WRITE_OPERATION_V2__MODE__MODE_OVERWRITE ||
-        m->mode > CONNECT__WRITE_OPERATION_V2__MODE__MODE_APPEND)
+static struct sc_error *set_mode_v2(struct sc_df_planner *p, const Connect__WriteOperationV2 *m, struct sc_save *how) {
+    switch (m->mode) {
+    case CONNECT__WRITE_OPERATION_V2__MODE__MODE_CREATE:
+        return NULL;
+    case CONNECT__WRITE_OPERATION_V2__MODE__MODE_REPLACE:
+    case CONNECT__WRITE_OPERATION_V2__MODE__MODE_CREATE_OR_REPLACE:
+        how->mode = SC_SAVE_OVERWRITE;
+        how->target.redefines = true;
+        how->target.must_exist = m->mode == CONNECT__WRITE_OPERATION_V2__MODE__MODE_REPLACE;
+        return NULL;
+    case CONNECT__WRITE_OPERATION_V2__MODE__MODE_APPEND:
+    case CONNECT__WRITE_OPERATION_V2__MODE__MODE_OVERWRITE:
+    case CONNECT__WRITE_OPERATION_V2__MODE__MODE_OVERWRITE_PARTITIONS:
+        how->method = SC_SAVE_WRITE_TO;
+        how->mode = m->mode == CONNECT__WRITE_OPERATION_V2__MODE__MODE_APPEND ? SC_SAVE_APPEND : SC_SAVE_OVERWRITE;
+        return m->mode == CONNECT__WRITE_OPERATION_V2__MODE__MODE_OVERWRITE
+                   ? sc_plan_expr(p, m->overwrite_condition, &how->condition)
+                   : NULL;
+    default:
         return SC_ERR(INVALID_PLAN, {"reason", "a write has an unknown mode"});
-    SC_TRY(sc_session_metadata(p->session, &what, p->cancel, &r));
-    struct sc_error *e = sc_plan_read_rows(p, r, &table);
-    sc_result_free(r);
-    SC_TRY(e);
-    enum { TABLE_TYPE = 4 };
-    struct sc_str type = table.v[0][TABLE_TYPE].s;
-    if (!sc_str_eqc(type, "MANAGED") && !sc_str_eqc(type, "EXTERNAL"))
-        return SC_ERR(WRITE_TO_VIEW, {"name", m->table_name});
-    return SC_ERR(REPLACE_WHERE, {"tableName", m->table_name});
+    }
 }
 
 /* A column, or bucket(n, column): tables of files have no other transform. */
@@ -212,10 +211,8 @@ struct sc_error *sc_connect_write_v2(struct sc_df_planner *p, const Connect__Wri
     struct sc_plan_options options = {0};
     SC_TRY(set_table(p, m->table_name, &how));
     SC_TRY(sc_plan_relation(p, m->input, ret_input));
-    if (m->mode != CONNECT__WRITE_OPERATION_V2__MODE__MODE_CREATE)
-        return refuse(p, m, &how);
-    if (m->with_schema_evolution)
-        return SC_ERR(SCHEMA_EVOLUTION, {0});
+    SC_TRY(set_mode_v2(p, m, &how));
+    how.evolves_schema = m->with_schema_evolution;
     SC_TRY(set_properties(p, m, &how.target));
     SC_TRY(set_transforms(p, m, &how.target));
     SC_TRY(set_clustering(p, m->clustering_columns, m->n_clustering_columns, &how.target));

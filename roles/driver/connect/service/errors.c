@@ -13,6 +13,8 @@ typedef Connect__FetchErrorDetailsResponse__Error error_message;
 /* ---- the exception ---- */
 
 #define JAVA_RUNTIME "java.lang.RuntimeException"
+#define DELTA_CONFLICT(name) \
+    "io.delta.exceptions." name "Exception", "io.delta.exceptions.DeltaConcurrentModificationException", JAVA_RUNTIME
 #define EXCEPTIONS(X)                                                                                                  \
     X(PARSE, "org.apache.spark.sql.catalyst.parser.ParseException", "org.apache.spark.sql.AnalysisException")          \
     X(ANALYSIS, "org.apache.spark.sql.AnalysisException")                                                              \
@@ -35,6 +37,12 @@ typedef Connect__FetchErrorDetailsResponse__Error error_message;
     X(UNSUPPORTED, "org.apache.spark.SparkUnsupportedOperationException", "java.lang.UnsupportedOperationException",   \
       JAVA_RUNTIME)                                                                                                    \
     X(UPGRADE, "org.apache.spark.SparkUpgradeException", JAVA_RUNTIME)                                                 \
+    X(CONCURRENT_APPEND, DELTA_CONFLICT("ConcurrentAppend"))                                                           \
+    X(CONCURRENT_DELETE_READ, DELTA_CONFLICT("ConcurrentDeleteRead"))                                                  \
+    X(CONCURRENT_DELETE_DELETE, DELTA_CONFLICT("ConcurrentDeleteDelete"))                                              \
+    X(CONCURRENT_TRANSACTION, DELTA_CONFLICT("ConcurrentTransaction"))                                                 \
+    X(METADATA_CHANGED, DELTA_CONFLICT("MetadataChanged"))                                                             \
+    X(PROTOCOL_CHANGED, DELTA_CONFLICT("ProtocolChanged"))                                                             \
     X(SPARK, "org.apache.spark.SparkException")
 
 enum exception {

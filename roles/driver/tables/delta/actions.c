@@ -133,14 +133,26 @@ static struct sc_error *count_rows(struct sc_arena *scratch, struct sc_str stati
     return NULL;
 }
 
+static struct sc_error *keep_spelling(const struct sc_json_tree *action, struct sc_arena *a, struct sc_delta_file *f) {
+    const struct sc_str uri = sc_json_get_text(action, "path"), path = f->file.path;
+    struct sc_str vector = {0};
+    SC_TRY_ALLOC(f->uri = sc_str_ends(path, uri) ? path.p + path.n - uri.n : sc_arena_str(a, uri).p);
+    if (f->file.deleted)
+        SC_TRY(sc_json_tree_text(a, sc_json_get(action, "deletionVector"), &vector));
+    f->vector = vector.p;
+    return NULL;
+}
+
 struct sc_error *sc_delta_data_file(struct sc_delta_visitor *v, const struct sc_json_tree *action, struct sc_arena *a,
                                     struct sc_data_file **ret) {
     const struct sc_json_tree *parsed = sc_json_get(action, "stats_parsed");
     const struct sc_str statistics = sc_json_get_text(action, "stats");
     const int64_t size = sc_json_get_integer(action, "size", sc_str_eqc(action->key, "remove") ? 0 : -1);
-    struct sc_data_file *file = SC_NEW(a, struct sc_data_file);
-    SC_TRY_ALLOC(*ret = file);
+    struct sc_delta_file *logged = SC_NEW(a, struct sc_delta_file);
+    SC_TRY_ALLOC(logged);
+    struct sc_data_file *file = *ret = &logged->file;
     SC_TRY(parse_identity(v, action, a, file));
+    SC_TRY(keep_spelling(action, a, logged));
     if (size < 0 || __builtin_mul_overflow(sc_json_get_integer(action, "modificationTime", 0), 1000, &file->mtime_us))
         return sc_delta_corrupt(v, "has no valid size or modificationTime");
     file->size = (uint64_t)size;

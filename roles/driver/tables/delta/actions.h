@@ -9,6 +9,17 @@
 #define SC_DELTA_BASE_ROW_ID "__delta_base_row_id"
 #define SC_DELTA_DEFAULT_ROW_VERSION "__delta_default_row_commit_version"
 
+/* Each data file of a snapshot is one of these. Other readers match a removal to it by spelling. */
+struct sc_delta_file {
+    struct sc_data_file file;
+    const char *uri;
+    const char *vector; /* its deletionVector as JSON; may be NULL */
+};
+
+static inline const struct sc_delta_file *sc_delta_file_of(const struct sc_data_file *file) {
+    return (const struct sc_delta_file *)file;
+}
+
 /* What identifies the logical file: its path and its deletion vector. In v->scratch. */
 struct sc_error *sc_delta_file_key(struct sc_delta_visitor *v, const struct sc_json_tree *action, struct sc_str *ret);
 struct sc_error *sc_delta_data_file_key(struct sc_arena *a, const struct sc_data_file *file, struct sc_str *ret);

@@ -33,6 +33,7 @@ static size_t format_scalar(const struct sc_vec *v, uint32_t at, char *text) {
     case SC_T_TIMESTAMP:
     case SC_T_TIMESTAMP_NTZ:
         n = sc_text_timestamp(text, (int64_t)sc_int_at(values, v->phys, at), NULL);
+        *(char *)memchr(text, ' ', n) = 'T';
         text[n] = 'Z';
         return n + (v->type->id == SC_T_TIMESTAMP);
     default:
@@ -62,7 +63,7 @@ static struct sc_error *to_container(struct sc_arena *a, const struct sc_vec *v,
     return NULL;
 }
 
-/* All scalars become strings. The tree borrows from v. */
+/* The tree borrows from v. */
 static struct sc_error *to_node(struct sc_arena *a, const struct sc_vec *v, uint32_t row, struct sc_json_tree *ret) {
     char text[SC_TEXT_MAX + 1];
     ret->kind = JK_NULL;
@@ -78,7 +79,11 @@ static struct sc_error *to_node(struct sc_arena *a, const struct sc_vec *v, uint
         ret->text = sc_strv_str(&((const struct sc_strv *)sc_vec_values(v))[at]);
     else
         return NULL;
-    ret->kind = JK_STRING;
+    const bool is_number = n && sc_type_is_numeric(v->type) && text[n - 1] <= '9'; /* not NaN or Infinity */
+    ret->kind = is_number                       ? JK_NUMBER
+                : v->type->id != SC_T_BOOLEAN   ? JK_STRING
+                : sc_str_eqc(ret->text, "true") ? JK_TRUE
+                                                : JK_FALSE;
     return NULL;
 }
 
@@ -98,11 +103,11 @@ static struct sc_error *visit_batch(struct reader *r, const struct sc_schema *sc
 
 /* ---- files ---- */
 
-static struct sc_error *choose_columns(struct sc_arena *a, const struct sc_schema *all, struct sc_schema *ret) {
-    static const char *const kinds[] = {"add", "metaData", "protocol", "sidecar", "domainMetadata"};
-    SC_TRY_ALLOC(ret->fields = SC_NEW_N(a, struct sc_field, all->n));
+static struct sc_error *choose_columns(struct reader *r, const struct sc_schema *all, struct sc_schema *ret) {
+    static const char *const kinds[] = {"add", "metaData", "protocol", "sidecar", "domainMetadata", "txn", "remove"};
+    SC_TRY_ALLOC(ret->fields = SC_NEW_N(&r->mem, struct sc_field, all->n));
     for (uint32_t i = 0; i < all->n; i++)
-        for (size_t k = 0; k < SC_COUNTOF(kinds); k++)
+        for (size_t k = 0; k < SC_COUNTOF(kinds) - !r->user->wants_tombstones; k++)
             if (sc_str_eqc(all->fields[i].name, kinds[k]))
                 ret->fields[ret->n++] = all->fields[i];
     return NULL;
@@ -121,7 +126,7 @@ static struct sc_error *read_parquet(struct reader *r, const struct sc_reader_en
     r->base.line = 0;
     r->base.scratch = &r->row_mem;
     SC_TRY(format->inspect(&r->mem, env, &file, options, scan.n_options, &facts));
-    SC_TRY(choose_columns(&r->mem, &facts.schema, &scan.table));
+    SC_TRY(choose_columns(r, &facts.schema, &scan.table));
     const struct sc_split whole = {file.path, 0, facts.rows, file.size, file.mtime_us, file.version};
     if (!scan.table.n) /* a sidecar may have only tombstones */
         return sc_file_column(&facts, SC_STR("remove"), 0) < facts.schema.n
@@ -157,7 +162,7 @@ static struct sc_error *visit(struct sc_delta_visitor *v, const struct sc_json_t
     r->user->path = v->path;
     r->user->line = v->line;
     r->user->scratch = v->scratch;
-    return sc_str_eqc(action->key, "remove") ? NULL : r->user->visit(r->user, action);
+    return sc_str_eqc(action->key, "remove") && !r->user->wants_tombstones ? NULL : r->user->visit(r->user, action);
 }
 
 static struct sc_error *read_files(struct reader *r, const struct sc_reader_env *env,

@@ -76,8 +76,13 @@ static struct sc_error *read_commit(struct sc_delta_visitor *v, const struct sc_
     struct lines l = {v};
     struct sc_table_file *f;
     SC_TRY(sc_table_file_get(&v->log->env, commit->file, NULL, &f));
-    *v = (struct sc_delta_visitor){
-        v->visit, v->end_commit, v->log, .version = commit->version, .path = commit->file.path, .scratch = &l.scratch};
+    *v = (struct sc_delta_visitor){v->visit,
+                                   v->end_commit,
+                                   v->log,
+                                   v->wants_tombstones,
+                                   .version = commit->version,
+                                   .path = commit->file.path,
+                                   .scratch = &l.scratch};
     struct sc_error *e = read_lines(&l, f);
     v->scratch = NULL;
     sc_table_file_put(f);

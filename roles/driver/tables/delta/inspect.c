@@ -29,9 +29,55 @@ static struct sc_error *add_property(const char *key, const char *value, struct 
     return key && value ? NULL : sc_error_no_memory();
 }
 
-static struct sc_error *describe_properties(struct sc_arena *a, const struct sc_delta_metadata *m, struct sc_table *t) {
+/* The domain has a list of physical names for each column. They become a dotted name or, without a member, a list. */
+static void put_clustering(struct sc_buf *b, const char *member, const struct sc_delta_metadata *m,
+                           const struct sc_json_tree *domain) {
+    sc_json_open(b, member, '[');
+    for (const struct sc_json_tree *column = sc_json_get_first(domain, "clusteringColumns"); column;
+         column = column->next) {
+        const struct sc_column_mapping *at = &m->columns;
+        struct sc_buf name = {0};
+        for (const struct sc_json_tree *part = column->first; part; part = part->next) {
+            uint32_t i = 0;
+            while (i < at->n_children && !sc_str_eq(at->children[i].physical_name, part->text))
+                i++;
+            if (i == at->n_children)
+                break;
+            at = &at->children[i];
+            if (member)
+                sc_put_fmt(&name, "%s" SC_STR_FMT, name.n ? "." : "", SC_STR_ARG(at->name));
+            else
+                sc_json_str(&name, NULL, at->name);
+        }
+        if (member) {
+            sc_json_nullable(b, NULL, (struct sc_str){(const char *)name.p, name.n});
+        } else {
+            sc_json_open(b, NULL, '[');
+            sc_json_splice(b, &name);
+            sc_json_close(b, ']');
+        }
+        b->failed |= name.failed;
+        sc_buf_free(&name);
+    }
+    sc_json_close(b, ']');
+}
+
+static struct sc_error *describe_clustering(struct sc_arena *a, const struct sc_delta_snapshot *s, struct sc_table *t) {
+    const struct sc_json_tree *domain;
+    struct sc_buf b = {0};
+    struct sc_str text;
+    SC_TRY(sc_delta_domain(a, s, SC_DELTA_CLUSTERING_DOMAIN, &domain));
+    if (!domain)
+        return NULL;
+    put_clustering(&b, NULL, &s->metadata, domain);
+    SC_TRY(sc_buf_finish(&b, a, &text));
+    return add_property("clusteringColumns", text.p, t);
+}
+
+static struct sc_error *describe_properties(struct sc_arena *a, const struct sc_delta_snapshot *s, struct sc_table *t) {
+    const struct sc_delta_metadata *m = &s->metadata;
     const struct sc_json_tree *p = m->properties ? m->properties->first : NULL;
-    SC_TRY_ALLOC(t->properties = SC_NEW_N(a, struct sc_option, sc_json_count(p) + m->features.n + 2));
+    SC_TRY_ALLOC(t->properties = SC_NEW_N(a, struct sc_option, sc_json_count(p) + m->features.n + 3));
     for (t->n_properties = 0; p; p = p->next)
         if (p->key.p && p->text.p && !sc_str_eqc(p->key, "delta.minReaderVersion") &&
             !sc_str_eqc(p->key, "delta.minWriterVersion"))
@@ -41,6 +87,7 @@ static struct sc_error *describe_properties(struct sc_arena *a, const struct sc_
                             t));
     SC_TRY(add_property("delta.minReaderVersion", sc_arena_printf(a, "%" PRId64, m->reader_version), t));
     SC_TRY(add_property("delta.minWriterVersion", sc_arena_printf(a, "%" PRId64, m->writer_version), t));
+    SC_TRY(describe_clustering(a, s, t));
     qsort(t->properties, t->n_properties, sizeof *t->properties, by_key);
     return NULL;
 }
@@ -67,7 +114,7 @@ struct sc_error *sc_delta_describe(struct sc_run *x, const struct sc_table *t, s
         ret->columns[ret->n_columns] =
             (struct sc_table_column){f->name, f->type, f->nullable, f->comment, .metadata = f->metadata};
     }
-    return describe_properties(x->a, m, ret);
+    return describe_properties(x->a, snapshot, ret);
 }
 
 /* ---- rows from JSON ---- */
@@ -141,29 +188,6 @@ static struct sc_error *list_history(struct sc_delta_table *d, uint64_t limit, s
 
 /* ---- detail ---- */
 
-/* The domain has a list of physical names for each column. */
-static void put_clustering(struct sc_buf *b, const struct sc_delta_metadata *m, const struct sc_json_tree *domain) {
-    sc_json_open(b, "clusteringColumns", '[');
-    for (const struct sc_json_tree *column = sc_json_get_first(domain, "clusteringColumns"); column;
-         column = column->next) {
-        const struct sc_column_mapping *at = &m->columns;
-        struct sc_buf name = {0};
-        for (const struct sc_json_tree *part = column->first; part; part = part->next) {
-            uint32_t i = 0;
-            while (i < at->n_children && !sc_str_eq(at->children[i].physical_name, part->text))
-                i++;
-            if (i == at->n_children)
-                break;
-            at = &at->children[i];
-            sc_put_fmt(&name, "%s" SC_STR_FMT, name.n ? "." : "", SC_STR_ARG(at->name));
-        }
-        sc_json_nullable(b, NULL, (struct sc_str){(const char *)name.p, name.n});
-        b->failed |= name.failed;
-        sc_buf_free(&name);
-    }
-    sc_json_close(b, ']');
-}
-
 static void put_metadata(struct sc_arena *a, struct sc_buf *b, const struct sc_delta_metadata *m) {
     sc_json_nullable(b, "id", sc_json_get_text(m->action.tree, "id"));
     sc_json_nullable(b, "description", sc_json_get_text(m->action.tree, "description"));
@@ -199,8 +223,7 @@ static struct sc_error *detail_as_json(struct sc_delta_table *d, const struct sc
         SC_TRY_ALLOC((name = sc_str_c(sc_arena_printf(a, SC_CATALOG_NAME "." SC_STR_FMT "." SC_STR_FMT,
                                                       SC_STR_ARG(t->schema), SC_STR_ARG(t->name))))
                          .p);
-    if (!sc_str_eqc(sc_json_get_text(s->clustering.tree, "removed"), "true"))
-        SC_TRY(sc_json_tree_parse(a, sc_json_get_text(s->clustering.tree, "configuration"), &domain));
+    SC_TRY(sc_delta_domain(a, s, SC_DELTA_CLUSTERING_DOMAIN, &domain));
     for (uint32_t i = 0; i < s->n_files; i++)
         bytes += s->files[i]->size;
     sc_json_open(&b, NULL, '{');
@@ -212,7 +235,7 @@ static struct sc_error *detail_as_json(struct sc_delta_table *d, const struct sc
     sc_json_uint(&b, "numFiles", s->n_files);
     sc_json_uint(&b, "sizeInBytes", bytes);
     put_metadata(a, &b, &s->metadata);
-    put_clustering(&b, &s->metadata, domain);
+    put_clustering(&b, "clusteringColumns", &s->metadata, domain);
     sc_json_close(&b, '}');
     return sc_buf_finish(&b, a, ret);
 }

@@ -53,7 +53,8 @@ struct sc_delta_visitor {
     struct sc_error *(*visit)(struct sc_delta_visitor *v, const struct sc_json_tree *action);
     struct sc_error *(*end_commit)(struct sc_delta_visitor *v); /* may be NULL */
     const struct sc_delta_log *log;
-    bool skips_rest; /* `visit` sets it if it needs no more of this commit */
+    bool wants_tombstones; /* of checkpoints too */
+    bool skips_rest;       /* `visit` sets it if it needs no more of this commit */
     /* Set for each call. */
     int64_t version;
     struct sc_str path;
@@ -63,7 +64,7 @@ struct sc_delta_visitor {
 
 /* Commits are visited from the last to the first, the actions of each in their order. */
 struct sc_error *sc_delta_read_commits(struct sc_delta_visitor *v, const struct sc_delta_commit *commits, size_t n);
-/* With its sidecars. Actions that readers have no use for, such as tombstones, may be left out. */
+/* With its sidecars. */
 struct sc_error *sc_delta_read_checkpoint(struct sc_delta_visitor *v, const struct sc_delta_checkpoint *checkpoint);
 struct sc_error *sc_delta_corrupt(const struct sc_delta_visitor *v, const char *problem); /* "has no path" */
 

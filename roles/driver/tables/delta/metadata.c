@@ -1,14 +1,7 @@
 #include "metadata.h"
 
-#define READER_VERSION_MAX 3
-#define WRITER_VERSION_WITH_FEATURES 7
-
-static const struct feature {
-    const char *name;
-    enum { READ, ASK_CATALOG } handling;
-    int reader_version, writer_version;
-} features[] = {
-#define SC_FEATURE(...) {__VA_ARGS__},
+const struct sc_delta_feature sc_delta_features[SC_DELTA_FEATURES] = {
+#define SC_FEATURE(id, name, scope, ...) {name, SC_DELTA_FOR_##scope, __VA_ARGS__},
 #include "features.def"
 #undef SC_FEATURE
 };
@@ -34,10 +27,11 @@ bool sc_delta_is_enabled(const struct sc_delta_metadata *m, const char *property
 }
 
 static struct sc_error *check_feature(const struct sc_delta_log *log, struct sc_str name) {
-    for (const struct feature *f = features; f < features + SC_COUNTOF(features); f++)
+    for (const struct sc_delta_feature *f = sc_delta_features; f < sc_delta_features + SC_DELTA_FEATURES; f++)
         if (sc_str_ieqc(name, f->name))
-            return f->handling == READ ? NULL
-                                       : SC_ERR(DELTA_CATALOG_MANAGED, {"path", log->root.p}, {"feature", f->name});
+            return f->scope != SC_DELTA_FOR_CATALOG
+                       ? NULL
+                       : SC_ERR(DELTA_CATALOG_MANAGED, {"path", log->root.p}, {"feature", f->name});
     return SC_ERR(DELTA_READER_FEATURE, {"path", log->root.p},
                   {"feature", name.n ? SC_F(SC_STR_FMT, SC_STR_ARG(name)) : "''"});
 }
@@ -54,9 +48,8 @@ static struct sc_error *list_features(struct sc_arena *a, const struct sc_delta_
     for (const struct sc_json_tree *f = sc_json_get_first(m->protocol.tree, "writerFeatures"); f; f = f->next)
         if (f->text.n)
             SC_TRY_ALLOC(sc_vec_push(a, &m->features, f->text));
-    for (const struct feature *f = features; f < features + SC_COUNTOF(features); f++)
-        if (f->writer_version && f->reader_version <= m->reader_version && f->writer_version <= m->writer_version &&
-            m->writer_version < WRITER_VERSION_WITH_FEATURES)
+    for (const struct sc_delta_feature *f = sc_delta_features; f < sc_delta_features + SC_DELTA_FEATURES; f++)
+        if (sc_delta_versions_imply(m->reader_version, m->writer_version, f))
             SC_TRY_ALLOC(sc_vec_push(a, &m->features, sc_str_c(f->name)));
     size_t n = 0;
     if (m->features.n)
@@ -76,7 +69,7 @@ struct sc_error *sc_delta_metadata_parse(struct sc_arena *a, const struct sc_del
     const struct sc_json_tree *required = sc_json_get(m->protocol.tree, "readerFeatures");
     if (m->reader_version < 0 || (required && required->kind != JK_ARRAY))
         return SC_ERR(DELTA_LOG_CORRUPT, {"path", m->protocol.path}, {"reason", "its protocol is invalid"});
-    if (m->reader_version > READER_VERSION_MAX)
+    if (m->reader_version > SC_DELTA_READER_VERSION)
         return SC_ERR(DELTA_READER_VERSION, {"path", log->root.p}, {"version", SC_F("%" PRId64, m->reader_version)});
     SC_TRY(list_features(a, log, m));
     m->properties = sc_json_get(m->action.tree, "configuration");

@@ -5,6 +5,29 @@
 #include "log.h"
 #include "roles/common/formats/snapshot/mapping.h"
 
+/* The greatest versions, which list their features. */
+#define SC_DELTA_READER_VERSION 3
+#define SC_DELTA_WRITER_VERSION 7
+
+enum sc_delta_feature_id {
+#define SC_FEATURE(id, ...) SC_DELTA_FEATURE_##id,
+#include "features.def"
+#undef SC_FEATURE
+    SC_DELTA_FEATURES
+};
+
+struct sc_delta_feature {
+    const char *name;
+    enum { SC_DELTA_FOR_WRITERS, SC_DELTA_FOR_ALL, SC_DELTA_FOR_CATALOG } scope;
+    int reader_version, writer_version;
+};
+extern const struct sc_delta_feature sc_delta_features[SC_DELTA_FEATURES];
+
+static inline bool sc_delta_versions_imply(int64_t reader, int64_t writer, const struct sc_delta_feature *f) {
+    return f->writer_version && f->reader_version <= reader && f->writer_version <= writer &&
+           writer < SC_DELTA_WRITER_VERSION;
+}
+
 struct sc_delta_action {             /* a copy of one */
     const struct sc_json_tree *tree; /* NULL: there is none */
     const char *path;                /* of the file that has it */

@@ -75,7 +75,7 @@ static struct sc_error *open_table(struct sc_run *x, const struct sc_table *t, c
     SC_TRY_ALLOC(*ret = r);
     SC_TRY(sc_delta_table_open(x, t, &d));
     SC_TRY(d.reads_changes ? open_changes(&d, t, r) : open_version(&d, t, r));
-    return check_columns(&d, t, &r->schema);
+    return !r->schema.n ? SC_ERR(DELTA_NO_SCHEMA, {"path", d.path.p}) : check_columns(&d, t, &r->schema);
 }
 
 const struct sc_provider sc_provider_delta = {
@@ -84,6 +84,7 @@ const struct sc_provider sc_provider_delta = {
     .scan = sc_delta_scan,
     .describe = sc_delta_describe,
     .inspect = sc_delta_inspect,
+    .change = sc_delta_change,
     .estimate = sc_file_set_estimate,
     .list_deferred = sc_file_set_list,
 };

@@ -13,7 +13,7 @@ struct replay {
     struct sc_arena *segment;
     struct sc_map decisions; /* by the file's key */
     SC_VEC(const struct sc_data_file *) files;
-    int64_t protocol_version, metadata_version, clustering_version; /* where the result's were found */
+    int64_t protocol_version, metadata_version; /* where the result's were found */
 };
 
 static struct sc_error *visit_file(struct replay *r, const struct sc_json_tree *action) {
@@ -37,6 +37,19 @@ static struct sc_error *keep_newest(struct replay *r, const struct sc_json_tree 
     return sc_delta_keep_action(&r->visitor, action, r->segment, to);
 }
 
+/* An entry may be the base's, so it is replaced and never changed. */
+static struct sc_error *keep_by_key(struct replay *r, const struct sc_json_tree *action, const char *member,
+                                    struct sc_map *to) {
+    const struct sc_str key = sc_json_get_text(action, member);
+    struct sc_delta_keyed_action *kept = key.p ? sc_map_get(to, key) : NULL;
+    if (!key.p || (kept && kept->version > r->visitor.version))
+        return NULL;
+    if (!(kept = SC_NEW(r->segment, struct sc_delta_keyed_action)) ||
+        !sc_map_put(&r->result->shared.mem, to, key, kept))
+        return sc_error_no_memory();
+    return keep_newest(r, action, &kept->version, &kept->action);
+}
+
 static struct sc_error *visit(struct sc_delta_visitor *v, const struct sc_json_tree *action) {
     struct replay *r = SC_CONTAINER_OF(v, struct replay, visitor);
     if (sc_str_eqc(action->key, "add") || sc_str_eqc(action->key, "remove"))
@@ -45,9 +58,9 @@ static struct sc_error *visit(struct sc_delta_visitor *v, const struct sc_json_t
         return keep_newest(r, action, &r->protocol_version, &r->result->metadata.protocol);
     if (sc_str_eqc(action->key, "metaData"))
         return keep_newest(r, action, &r->metadata_version, &r->result->metadata.action);
-    if (sc_str_eqc(action->key, "domainMetadata") && sc_str_eqc(sc_json_get_text(action, "domain"), "delta.clustering"))
-        return keep_newest(r, action, &r->clustering_version, &r->result->clustering);
-    return NULL;
+    if (sc_str_eqc(action->key, "domainMetadata"))
+        return keep_by_key(r, action, "domain", &r->result->domains);
+    return sc_str_eqc(action->key, "txn") ? keep_by_key(r, action, "appId", &r->result->transactions) : NULL;
 }
 
 static int by_time_and_path(const void *x, const void *y) {
@@ -84,9 +97,17 @@ static struct sc_error *collect_files(struct replay *r, const struct sc_delta_sn
     return NULL;
 }
 
+static struct sc_error *copy_entries(struct sc_arena *a, const struct sc_map *from, struct sc_map *to) {
+    for (uint32_t i = 0; i < from->n; i++)
+        if (!sc_map_put(a, to, from->entries[i].key, from->entries[i].value))
+            return sc_error_no_memory();
+    return NULL;
+}
+
 static struct sc_error *inherit(struct sc_delta_snapshot *s, const struct sc_delta_snapshot *base) {
     s->metadata = (struct sc_delta_metadata){base->metadata.protocol, base->metadata.action};
-    s->clustering = base->clustering;
+    SC_TRY(copy_entries(&s->shared.mem, &base->transactions, &s->transactions));
+    SC_TRY(copy_entries(&s->shared.mem, &base->domains, &s->domains));
     s->n_stored = base->n_stored;
     for (uint32_t i = 0; i < base->segments.n; i++)
         SC_TRY(sc_hold_add(&s->segments, sc_shared_ref(base->segments.v[i])));

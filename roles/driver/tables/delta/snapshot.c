@@ -11,7 +11,6 @@
 #define SEGMENTS_MAX 1000u
 #define REMOVED_FILES_SLACK 1000u
 #define CHECKPOINT_WORTH_COMMITS 100
-#define OLDER_CHECKPOINTS 2u /* that are tried in place of a damaged one */
 
 struct cache {
     pthread_mutex_t lock;
@@ -82,8 +81,7 @@ static size_t checkpoints_up_to(const struct sc_delta_log *log, int64_t version)
     return n;
 }
 
-/* 0: the log has no file for that version. */
-static uint64_t stamp_of(const struct sc_delta_log *log, int64_t version) {
+uint64_t sc_delta_stamp(const struct sc_delta_log *log, int64_t version) {
     const struct sc_delta_commit *commit = sc_delta_find_commit(log, version);
     const size_t n = checkpoints_up_to(log, version);
     if (!commit && !(n && log->checkpoints.v[n - 1].version == version))
@@ -104,8 +102,7 @@ static bool is_worth_extending(const struct sc_delta_log *log, const struct sc_d
            (!n || log->checkpoints.v[n - 1].version - s->version <= CHECKPOINT_WORTH_COMMITS);
 }
 
-/* Could other files of the log, or a later listing, do better? */
-static bool is_damage(const struct sc_error *e) {
+bool sc_delta_is_damage(const struct sc_error *e) {
     static const enum sc_error_class classes[] = {SC_E_DELTA_LOG_CORRUPT, SC_E_DELTA_LOG_GAP, SC_E_DELTA_LOG_TRUNCATED,
                                                   SC_E_FILE_CORRUPT,      SC_E_FILE_CHANGED,  SC_E_FORMAT_UNSUPPORTED,
                                                   SC_E_PATH_NOT_FOUND};
@@ -120,11 +117,11 @@ static struct sc_error *replay_from_checkpoint(const struct sc_delta_log *log, i
                                                struct sc_delta_snapshot **ret) {
     size_t n = checkpoints_up_to(log, version);
     struct sc_error *e = sc_delta_replay(log, NULL, n ? &log->checkpoints.v[n - 1] : NULL, version, ret);
-    for (unsigned tries = 0; is_damage(e) && n && tries < OLDER_CHECKPOINTS; tries++) {
+    for (unsigned tries = 0; sc_delta_is_damage(e) && n && tries < SC_DELTA_OLDER_CHECKPOINTS; tries++) {
         n--;
         struct sc_error *again = sc_delta_replay(log, NULL, n ? &log->checkpoints.v[n - 1] : NULL, version, ret);
         char why[SC_WARNING_MAX_BYTES / 2];
-        if (is_damage(again)) {
+        if (sc_delta_is_damage(again)) {
             sc_error_free(again);
             continue;
         }
@@ -155,14 +152,14 @@ static struct sc_error *load(const struct sc_delta_log *log, struct sc_delta_sna
         return SC_ERR(DELTA_VERSION_NOT_FOUND, {"path", log->root.p}, {"version", SC_F("%" PRId64, version)},
                       {"earliest", SC_F("%" PRId64, sc_delta_earliest(log))},
                       {"latest", SC_F("%" PRId64, log->latest)});
-    const bool is_valid = cached && cached->stamp == stamp_of(log, cached->version);
+    const bool is_valid = cached && cached->stamp == sc_delta_stamp(log, cached->version);
     if (is_valid && cached->version == version) {
         *ret = sc_shared_ref(cached);
         return NULL;
     }
     SC_TRY(is_valid && is_worth_extending(log, cached, version) ? sc_delta_replay(log, cached, NULL, version, ret)
                                                                 : replay_from_checkpoint(log, version, ret));
-    (*ret)->stamp = stamp_of(log, version);
+    (*ret)->stamp = sc_delta_stamp(log, version);
     return NULL;
 }
 
@@ -171,10 +168,12 @@ static struct sc_error *list_and_load(struct sc_delta_log *log, struct sc_delta_
                                       struct sc_delta_snapshot **ret) {
     if (log->is_whole)
         return load(log, cached, version, ret);
-    const bool omits = version == SC_DELTA_LATEST && sc_storage_kind(log->env.storage, log->root) == SC_STORAGE_OBJECTS;
+    const enum sc_storage_kind kind = sc_storage_kind(log->env.storage, log->root);
+    const bool omits =
+        version == SC_DELTA_LATEST && (kind == SC_STORAGE_OBJECTS || (kind == SC_STORAGE_LOCAL && cached));
     SC_TRY(sc_delta_log_list(log, !omits ? 0 : cached ? cached->version : sc_delta_last_checkpoint(log)));
     struct sc_error *e = load(log, cached, version, ret);
-    if (log->latest >= 0 ? !is_damage(e) : log->is_whole)
+    if (log->latest >= 0 ? !sc_delta_is_damage(e) : log->is_whole)
         return e;
     sc_error_free(e);
     SC_TRY(sc_delta_log_list(log, 0));
@@ -194,4 +193,13 @@ struct sc_error *sc_delta_snapshot_get(struct sc_catalog *catalog, struct sc_del
     sc_shared_unref(cached);
     *ret = s;
     return e ? e : sc_hold_add(hold, s);
+}
+
+struct sc_error *sc_delta_domain(struct sc_arena *a, const struct sc_delta_snapshot *s, const char *domain,
+                                 const struct sc_json_tree **ret) {
+    const struct sc_delta_keyed_action *kept = s ? sc_map_get(&s->domains, sc_str_c(domain)) : NULL;
+    *ret = NULL;
+    if (!kept || sc_str_eqc(sc_json_get_text(kept->action.tree, "removed"), "true"))
+        return NULL;
+    return sc_json_tree_parse(a, sc_json_get_text(kept->action.tree, "configuration"), ret);
 }

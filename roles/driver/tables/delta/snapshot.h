@@ -6,6 +6,15 @@
 #include "metadata.h"
 
 #define SC_DELTA_LATEST (-1)
+#define SC_DELTA_OLDER_CHECKPOINTS 2u /* that are tried in place of a damaged one */
+
+#define SC_DELTA_CLUSTERING_DOMAIN "delta.clustering"
+#define SC_DELTA_ROW_TRACKING_DOMAIN "delta.rowTracking"
+
+struct sc_delta_keyed_action {
+    struct sc_delta_action action;
+    int64_t version; /* where it was found */
+};
 
 struct sc_delta_snapshot {
     struct sc_shared shared;
@@ -13,7 +22,8 @@ struct sc_delta_snapshot {
     int64_t version;
     uint64_t stamp; /* of the log's file for that version: another table at the same path has another */
     struct sc_delta_metadata metadata;
-    struct sc_delta_action clustering; /* the domainMetadata of delta.clustering */
+    struct sc_map transactions,
+        domains; /* the newest txn by appId and domainMetadata by domain, as sc_delta_keyed_action */
     const struct sc_data_file **files; /* by time and path, whichever checkpoint they came from */
     uint32_t n_files;
     /* Actions lie in segments, which later snapshots share. */
@@ -30,5 +40,14 @@ struct sc_error *sc_delta_snapshot_get(struct sc_catalog *catalog, struct sc_del
 struct sc_error *sc_delta_replay(const struct sc_delta_log *log, const struct sc_delta_snapshot *base,
                                  const struct sc_delta_checkpoint *checkpoint, int64_t version,
                                  struct sc_delta_snapshot **ret);
+
+/* The domain's configuration, in `a`; NULL if it has none, or if s is NULL. */
+struct sc_error *sc_delta_domain(struct sc_arena *a, const struct sc_delta_snapshot *s, const char *domain,
+                                 const struct sc_json_tree **ret);
+/* By the last listing; 0: that has no file for the version. */
+uint64_t sc_delta_stamp(const struct sc_delta_log *log, int64_t version);
+
+/* Could other files of the log, or a later listing, do better? */
+bool sc_delta_is_damage(const struct sc_error *e);
 
 #endif

@@ -89,7 +89,7 @@ static struct sc_error *take_partition(struct sc_delta_table *d) {
     return no_memory ? sc_error_no_memory() : NULL;
 }
 
-struct sc_error *sc_delta_table_open(struct sc_run *x, const struct sc_table *t, struct sc_delta_table *ret) {
+struct sc_error *sc_delta_table_locate(struct sc_run *x, const struct sc_table *t, struct sc_delta_table *ret) {
     *ret = (struct sc_delta_table){x, {x->a, x->reader}};
     struct sc_delta_log *log = &ret->log;
     log->env.files = NULL; /* the log's files are read once */
@@ -97,14 +97,21 @@ struct sc_error *sc_delta_table_open(struct sc_run *x, const struct sc_table *t,
         SC_TRY(take_option(ret, &t->options[i]));
     struct sc_str root = t->path.n ? t->path : log->root;
     if (!root.n)
-        return SC_ERR(INVALID_ARGUMENT, {"what", "Cannot read the Delta table"}, {"reason", "no path is specified"});
-    SC_TRY(sc_run_locate(x, &root));
+        return SC_ERR(INVALID_ARGUMENT, {"what", "Cannot open the Delta table"}, {"reason", "no path is specified"});
+    if (t->external || t->temporary || !t->name.n) /* the warehouse need not be on fs.defaultFS */
+        SC_TRY(sc_run_locate(x, &root));
     SC_TRY(sc_path_normalize(x->a, &root));
     SC_TRY(set_root(log, root));
     SC_TRY(sc_storage_with_options(x->a, x->reader.storage, t->options, t->n_options, x->r->cancel, &log->env.storage));
     SC_TRY(sc_zone_load(x->a, sc_str_c(x->reader.time_zone ? x->reader.time_zone : "UTC"), &ret->zone));
     if (ret->as_of.version.p && ret->as_of.timestamp.p)
         return SC_ERR(DELTA_TIME_TRAVEL_BOTH, {"path", log->root.p});
+    ret->path = log->root;
+    return NULL;
+}
+
+struct sc_error *sc_delta_table_open(struct sc_run *x, const struct sc_table *t, struct sc_delta_table *ret) {
+    SC_TRY(sc_delta_table_locate(x, t, ret));
     SC_TRY(take_suffix(ret));
     return take_partition(ret);
 }

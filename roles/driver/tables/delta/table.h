@@ -24,6 +24,8 @@ struct sc_delta_table {
 };
 
 /* Takes t's options apart. *ret must stay in place. */
+struct sc_error *sc_delta_table_locate(struct sc_run *x, const struct sc_table *t, struct sc_delta_table *ret);
+/* The same, and the end of the path may name a version or a partition. */
 struct sc_error *sc_delta_table_open(struct sc_run *x, const struct sc_table *t, struct sc_delta_table *ret);
 struct sc_error *sc_delta_table_history(struct sc_delta_table *d);
 /* SC_DELTA_LATEST if the point is not given. */
@@ -37,5 +39,7 @@ struct sc_error *sc_delta_table_as_of(struct sc_delta_table *d, const struct sc_
 struct sc_error *sc_delta_describe(struct sc_run *x, const struct sc_table *t, struct sc_table *ret);
 struct sc_error *sc_delta_inspect(struct sc_run *x, const struct sc_table *t, enum sc_metadata_table what,
                                   uint64_t limit, struct sc_metadata_rows *ret);
+
+struct sc_error *sc_delta_change(struct sc_run *x, const struct sc_table_change *change); /* write/transaction.c */
 
 #endif

@@ -24,6 +24,9 @@ struct sc_statistics_column { /* a column, or a field below structs */
     const struct sc_type *type;
 };
 
+/* .p NULL: null, as is the empty text in any type but strings and binaries. */
+struct sc_str sc_data_file_constant(const struct sc_data_file *file, const struct sc_statistics_column *column);
+
 struct sc_file_set;
 
 /* The log's statistics of n columns, in `a`; `ret` is zeroed before. Bounds must hold for the undeleted rows. `nulls`
@@ -52,6 +55,17 @@ struct sc_error *sc_file_set_keep_partition(struct sc_arena *a, struct sc_file_s
  * Parquet and for storage. r->deferred becomes the set. */
 struct sc_error *sc_file_set_open(struct sc_run *x, const struct sc_file_set *set, struct sc_str root,
                                   struct sc_option *options, uint32_t n_options, struct sc_relation *r);
+
+struct sc_data_files { /* as SC_VEC */
+    const struct sc_data_file **v;
+    size_t n, cap;
+};
+
+/* Is it a set of the table at `root`? */
+bool sc_file_set_is_at(const struct sc_relation *r, struct sc_str root);
+/* For an analyzed plan that reads the table at `root`: could its filters leave rows of these files (overlap.c)? */
+struct sc_error *sc_file_set_would_read(struct sc_run *x, const struct sc_logical *plan, struct sc_str root,
+                                        struct sc_data_files files, bool *ret);
 
 /* The provider's methods for such relations. */
 struct sc_error *sc_file_set_estimate(struct sc_run *x, const struct sc_scan_request *request,

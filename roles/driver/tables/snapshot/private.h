@@ -28,8 +28,6 @@ struct sc_error *sc_set_scan_statistics(struct sc_set_scan *s, const struct sc_d
                                         const struct sc_statistics_column *const *columns, uint32_t n,
                                         struct sc_col_stats *ret);
 
-/* .p NULL: null, as is the empty text in any type but strings and binaries. */
-struct sc_str sc_data_file_constant(const struct sc_data_file *file, const struct sc_statistics_column *column);
 int64_t sc_data_file_live_rows(const struct sc_data_file *file); /* negative: unknown */
 uint64_t sc_data_file_estimated_rows(const struct sc_data_file *file);
 /* The relation of some files as plain Parquet, with their footers; cached. `table` is that of the set's relation. */

@@ -1,0 +1,34 @@
+/* What a command asks of a table format. Everything is borrowed; threading is that of provider.h. */
+#ifndef SC_TABLES_CHANGE_H
+#define SC_TABLES_CHANGE_H
+
+#include "provider.h"
+
+enum sc_table_change_kind {
+    SC_CHANGE_INSERT,  /* `insert`, whose values are cast. `create`, if set, has a layout that must be the table's */
+    SC_CHANGE_SAVE,    /* the same without casts, and `create` defines the table if there is none */
+    SC_CHANGE_CREATE,  /* `create`, which may replace the table, with `insert` for its query or `source` for LIKE */
+    SC_CHANGE_CLONE,   /* `create` and `source`, whose options may name a version */
+    SC_CHANGE_CONVERT, /* `create` and `source` */
+    SC_CHANGE_ALTER,   /* `alter` */
+    SC_CHANGE_TRUNCATE,
+};
+
+struct sc_table_change {
+    enum sc_table_change_kind kind;
+    const struct sc_table *table; /* with its location and the options of its storage */
+    const struct sc_ast_create *create;
+    const struct sc_ast_insert *insert;
+    const struct sc_ast_alter *alter;
+    const struct sc_table *source;
+    enum { SC_IF_EXISTS_CHANGE, SC_IF_EXISTS_FAIL, SC_IF_EXISTS_SKIP } if_exists;
+    bool is_of_dataframe;
+    bool overwrites_partitions; /* only those that get rows, whatever the options and settings */
+    bool enters_catalog;        /* `table` is stored with the commit; only CONVERT replaces an entry */
+};
+
+/* Calls commit(arg), which creates the file `evidence`, so that after a crash the catalog agrees with it. */
+struct sc_error *sc_table_change_commit(struct sc_run *x, const struct sc_table_change *change,
+                                        struct sc_error *(*commit)(void *arg), void *arg, struct sc_str evidence);
+
+#endif

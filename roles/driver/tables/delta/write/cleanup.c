@@ -1,0 +1,71 @@
+/* Deleting the expired files of a log. What stays begins with a checkpoint. */
+#include "commit.h"
+#include "definition.h"
+#include "roles/common/storage/path.h"
+#include "roles/common/value/datetime/calendar.h"
+#include "roles/common/value/text.h"
+
+#define VERSION_DIGITS 20u
+
+struct sc_error *sc_delta_delete_files(const struct sc_storage *s, struct sc_texts paths) {
+    if (paths.n && sc_storage_kind(s, paths.v[0]) == SC_STORAGE_OBJECTS)
+        return s->remote->remove_files(s->self, paths.v, paths.n);
+    for (size_t i = 0; i < paths.n; i++)
+        SC_TRY(s->remove(s->self, paths.v[i]));
+    return NULL;
+}
+
+/* As in Delta, files expire at midnight UTC, so a log is cleaned once a day. */
+static int64_t first_retained(const struct sc_delta_transaction *t) {
+    const struct sc_delta_log *log = &t->table.log;
+    const int64_t since_ms = sc_delta_retained_since_ms(t, "delta.logRetentionDuration", "30 days");
+    const int64_t since_us = since_ms > 0 ? since_ms * 1000 / SC_DAY_US * SC_DAY_US : INT64_MIN;
+    size_t n = 0;
+    while (n < log->commits.n && log->commits.v[n].version < t->version && log->commits.v[n].file.mtime_us < since_us)
+        n++;
+    return n ? log->commits.v[n - 1].version + 1 : 0;
+}
+
+/* The newest checkpoint up to `version` that can be read, or 0. That of the transaction is not listed. */
+static int64_t find_base(const struct sc_delta_transaction *t, int64_t version) {
+    const struct sc_delta_log *log = &t->table.log;
+    if (version == t->version)
+        return version;
+    for (size_t n = log->checkpoints.n;
+         n && log->commits.n && log->checkpoints.v[n - 1].version > log->commits.v->version; n--) {
+        const struct sc_delta_checkpoint *c = &log->checkpoints.v[n - 1];
+        struct sc_delta_snapshot *readable = NULL;
+        if (c->version <= version)
+            sc_error_free(sc_delta_replay(log, NULL, c, c->version, &readable));
+        if (!readable)
+            continue;
+        sc_shared_unref(readable);
+        return c->version;
+    }
+    return 0;
+}
+
+struct sc_error *sc_delta_clean_log(const struct sc_delta_transaction *t) {
+    const struct sc_delta_log *log = &t->table.log;
+    struct sc_texts commits = {0}, others = {0};
+    struct sc_listing all;
+    if (sc_str_ieqc(sc_json_get_text(&t->properties, "delta.enableExpiredLogCleanup"), "false"))
+        return NULL;
+    const int64_t base = find_base(t, first_retained(t));
+    if (!base || base < sc_json_get_integer(&t->properties, "delta.requireCheckpointProtectionBeforeVersion", 0))
+        return NULL;
+    SC_TRY(sc_list_if_exists(t->a, log->env.storage, log->directory, &all.v, &all.n));
+    for (size_t i = 0; i < all.n; i++) {
+        struct sc_str name = sc_path_base(all.v[i].path);
+        int64_t version;
+        name = sc_str_sub(name, sc_str_starts(name, SC_STR(".")),
+                          name.n); /* checksums of Hadoop, and files of dead writers */
+        if (all.v[i].is_dir || name.n <= VERSION_DIGITS || name.p[VERSION_DIGITS] != '.' ||
+            !sc_parse_i64(sc_str_sub(name, 0, VERSION_DIGITS), false, &version) || version >= base)
+            continue;
+        struct sc_texts *list = name.n == VERSION_DIGITS + strlen(".json") ? &commits : &others;
+        SC_TRY_ALLOC(sc_vec_push(t->a, list, all.v[i].path));
+    }
+    SC_TRY(sc_delta_delete_files(log->env.storage, commits)); /* no commit may outlast the checkpoint before it */
+    return sc_delta_delete_files(log->env.storage, others);
+}

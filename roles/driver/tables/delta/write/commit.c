@@ -1,0 +1,111 @@
+#include "commit.h"
+
+#define RETRY_MINUTES 10
+#define STALE_LISTINGS_MAX 100u /* that lack a version which could not be created */
+#define CHECKPOINT_INTERVAL 10
+
+static struct sc_str commit_path(struct sc_arena *a, const struct sc_delta_transaction *t) {
+    return sc_str_c(sc_arena_printf(a, "%s/%020" PRId64 ".json", t->table.log.directory.p, t->version));
+}
+
+/* The next name is also free if the table has been dropped or created anew, or if its log has been cleaned. */
+static struct sc_error *check_same_table(const struct sc_delta_transaction *t, const struct sc_delta_log *log) {
+    struct sc_delta_log again = *log;
+    const struct sc_delta_snapshot *now;
+    if (!t->snapshot || sc_delta_stamp(log, t->snapshot->version) == t->snapshot->stamp)
+        return NULL;
+    SC_TRY(sc_delta_snapshot_get(t->x->s->env.catalog, &again, SC_DELTA_LATEST, &t->x->r->hold, &now));
+    if (log->latest >= t->version - 1 && sc_str_eq(sc_json_get_text(now->metadata.action.tree, "id"),
+                                                   sc_json_get_text(t->snapshot->metadata.action.tree, "id")))
+        return NULL;
+    return SC_DELTA_ERR(t, METADATA_CHANGED, "a new table in the place");
+}
+
+/* In-commit timestamps ascend, whatever the writers' clocks say. */
+static struct sc_error *choose_time(const struct sc_delta_transaction *t, const struct sc_delta_log *log,
+                                    int64_t *ret_ms) {
+    const struct sc_delta_commit *last = sc_delta_find_commit(log, t->version - 1);
+    const struct sc_json_tree **info;
+    *ret_ms = sc_delta_now_ms(t);
+    if (!last || !sc_delta_is_on(t, "delta.enableInCommitTimestamps"))
+        return NULL;
+    SC_TRY(sc_delta_commit_infos(log, last, 1, &info));
+    const int64_t before_ms = sc_json_get_integer(*info, "inCommitTimestamp", last->file.mtime_us / 1000);
+    *ret_ms = SC_MAX(*ret_ms, before_ms + (before_ms < INT64_MAX));
+    return NULL;
+}
+
+static struct sc_error *attempt(struct sc_delta_transaction *t, struct sc_delta_log *log, struct sc_buf *content) {
+    const struct sc_storage *s = log->env.storage;
+    int64_t time_ms;
+    SC_TRY(sc_cancel_check(log->env.cancel));
+    SC_TRY(sc_delta_log_list(log, t->snapshot ? t->snapshot->version : 0));
+    SC_TRY(check_same_table(t, log));
+    if (log->latest >= t->version)
+        SC_TRY(sc_delta_rebase(t, log));
+    SC_TRY(choose_time(t, log, &time_ms));
+    SC_TRY(sc_delta_put_actions(t, time_ms, content));
+    const struct sc_str path = commit_path(log->a, t);
+    SC_TRY_ALLOC(path.p);
+    if (!t->snapshot) {
+        SC_TRY(s->make_dir(s->self, log->directory));
+        SC_TRY(s->sync(s->self, log->root));
+    }
+    struct sc_error *e =
+        s->put_if_absent(s->self, path, (struct sc_str){(const char *)content->p, content->n}, &t->is_committed);
+    t->is_committed |= e && (e->cls == SC_E_STORAGE_OUTCOME_UNKNOWN || e->cls == SC_E_OUT_OF_MEMORY);
+    return e;
+}
+
+/* Each lost attempt is another writer's progress, so there is no pause. */
+static struct sc_error *take_version(void *arg) {
+    struct sc_delta_transaction *t = arg;
+    const sc_ms deadline = sc_now(t->x->s->env.clock) + (sc_ms)RETRY_MINUTES * 60 * 1000;
+    for (unsigned stale = 0; t->operation && !t->is_committed;) {
+        const int64_t version = t->version;
+        struct sc_delta_log log = t->table.log;
+        struct sc_arena mem = {0};
+        struct sc_buf content = {0};
+        if (sc_now(t->x->s->env.clock) > deadline)
+            return SC_DELTA_ERR(t, COMMIT_RETRIES, SC_F("%d minutes", RETRY_MINUTES));
+        if (stale > STALE_LISTINGS_MAX)
+            return SC_ERR(DELTA_LOG_CORRUPT, {"path", commit_path(t->a, t).p},
+                          {"reason", "the name is taken, but is not listed as a file"});
+        log.a = &mem;
+        struct sc_error *e = attempt(t, &log, &content);
+        sc_buf_free(&content);
+        sc_arena_free(&mem);
+        SC_TRY(e);
+        stale = t->version == version ? stale + 1 : 0;
+    }
+    return NULL;
+}
+
+static struct sc_error *maintain_log(struct sc_delta_transaction *t) {
+    const int64_t interval = sc_json_get_integer(&t->properties, "delta.checkpointInterval", 0);
+    if (!t->version || t->version % (interval > 0 ? interval : CHECKPOINT_INTERVAL))
+        return NULL;
+    SC_TRY(sc_delta_log_list(&t->table.log, 0));
+    SC_TRY(sc_delta_write_checkpoint(t));
+    return sc_delta_clean_log(t);
+}
+
+struct sc_error *sc_delta_commit(struct sc_delta_transaction *t) {
+    const struct sc_str path = commit_path(t->a, t);
+    char why[SC_WARNING_MAX_BYTES / 2];
+    SC_TRY_ALLOC(path.p);
+    if (t->removed.n) {
+        SC_TRY(sc_delta_add_metric(t, "numRemovedFiles", t->removed.n));
+        SC_TRY(sc_delta_add_metric(t, "numRemovedBytes", sc_delta_bytes_of(t->removed)));
+    }
+    SC_TRY(sc_table_change_commit(t->x, t->change, take_version, t, path));
+    struct sc_error *e = t->is_committed ? maintain_log(t) : NULL;
+    if (!e)
+        return NULL;
+    sc_error_message(e, why, sizeof why);
+    sc_error_free(e);
+    sc_warn(t->x->reader.warner,
+            "Version %" PRId64 " of %s is committed, but its checkpoint or the clean-up of the log has failed: %s",
+            t->version, t->table.path.p, why);
+    return NULL;
+}

@@ -1,0 +1,26 @@
+/* Adding a version to the log, and the upkeep that follows. It follows transaction.h. */
+#ifndef SC_WRITE_COMMIT_H
+#define SC_WRITE_COMMIT_H
+
+#include "transaction.h"
+
+/* Takes the next free version, unless one of the commits since t->snapshot conflicts. A checkpoint that fails is only a
+ * warning. */
+struct sc_error *sc_delta_commit(struct sc_delta_transaction *t);
+
+/* ---- its parts ---- */
+
+bool sc_delta_is_blind_append(const struct sc_delta_transaction *t);
+enum sc_delta_isolation { SC_DELTA_SERIALIZABLE, SC_DELTA_WRITE_SERIALIZABLE, SC_DELTA_SNAPSHOT_ISOLATION };
+enum sc_delta_isolation sc_delta_isolation_of(const struct sc_delta_transaction *t);
+/* Checks the listed commits from t->version on, and moves t->version and t->last_row_id past them (conflicts.c). */
+struct sc_error *sc_delta_rebase(struct sc_delta_transaction *t, const struct sc_delta_log *log);
+/* The file of t->version, which the caller frees (actions.c). */
+struct sc_error *sc_delta_put_actions(struct sc_delta_transaction *t, int64_t time_ms, struct sc_buf *to);
+/* Of t->version; the log is listed whole (checkpoint.c). */
+struct sc_error *sc_delta_write_checkpoint(struct sc_delta_transaction *t);
+/* After that (cleanup.c). */
+struct sc_error *sc_delta_clean_log(const struct sc_delta_transaction *t);
+struct sc_error *sc_delta_delete_files(const struct sc_storage *s, struct sc_texts paths); /* of one store */
+
+#endif

@@ -1,0 +1,224 @@
+/* Appends and overwrites: which of the query's columns goes where, and the order of the steps. */
+#include "definition.h"
+#include "options.h"
+#include "replace.h"
+#include "roles/common/conf/flag.h"
+#include "roles/driver/compiler/optimizer/optimizer.h"
+#include "rows.h"
+
+struct insert {
+    struct sc_delta_transaction *t;
+    const struct sc_ast_insert *s;
+    struct sc_delta_write_options o;
+    bool defines;                    /* the query's columns become the table's */
+    struct sc_delta_column *rows;    /* the query's columns, and those that PARTITION gives a value */
+    struct sc_delta_columns targets; /* of the query's first columns; the others go by name */
+    sc_sql partition;                /* the condition that PARTITION stands for; may be NULL */
+    const struct sc_logical *plan;
+};
+
+/* ---- columns ---- */
+
+static struct sc_error *add_static_value(struct insert *in, const struct sc_ast_partition *part) {
+    struct sc_arena *a = in->t->a;
+    struct sc_delta_column *c = sc_delta_child(a, in->t->row, part->name), *given;
+    if (!sc_delta_is_among(in->t->partition, c))
+        return sc_error_at(SC_DELTA_ERR(in->t, NOT_PARTITION_COLUMN, SC_DELTA_TEXT(part->name)), part->at);
+    if (!part->value)
+        return NULL;
+    const struct sc_field field = sc_delta_column_field(a, c, SC_DELTA_AS_ROWS);
+    SC_TRY(sc_delta_column_add(a, in->rows, &field, false, &given));
+    given->value = part->value;
+    const sc_sql test = SC_SQL_CALL(a, "<=>", sc_sql_column(a, c->name), sc_sql_cast(a, part->value, field.type));
+    SC_TRY_ALLOC(in->partition = in->partition ? SC_SQL_CALL(a, "and", in->partition, test) : test);
+    return NULL;
+}
+
+static struct sc_error *list_targets(struct insert *in) {
+    struct sc_delta_transaction *t = in->t;
+    for (uint32_t i = 0; i < in->s->n_partition; i++)
+        SC_TRY(add_static_value(in, &in->s->partition[i]));
+    for (uint32_t i = 0; i < in->s->n_columns; i++) {
+        struct sc_delta_column *c;
+        SC_TRY(sc_delta_require_column(t, &in->s->columns[i], &c));
+        if (c->parent != t->row)
+            return SC_DELTA_ERR(t, NOT_ALLOWED, "nested fields in the column list of an INSERT");
+        if (sc_delta_is_among(in->targets, c))
+            return SC_ERR(COLUMN_EXISTS, {"columnName", sc_delta_column_path(t->a, c)});
+        SC_TRY_ALLOC(sc_vec_push(t->a, &in->targets, c));
+    }
+    SC_DELTA_EACH(c, t->row->children)
+        if (!in->s->n_columns && !in->s->by_name && !sc_delta_child(t->a, in->rows, c->name))
+            SC_TRY_ALLOC(sc_vec_push(t->a, &in->targets, c));
+    return NULL;
+}
+
+static struct sc_error *analyze(struct insert *in) {
+    struct sc_delta_transaction *t = in->t;
+    struct sc_target_column *columns = SC_NEW_N(t->a, struct sc_target_column, in->targets.n);
+    struct sc_target target = {t->table.path.p, 0, columns, .only_defaults = true};
+    const struct sc_ast_statement statement = {SC_S_INSERT, t->x->text, .insert = {.query = in->s->query}};
+    SC_TRY_ALLOC(columns);
+    SC_DELTA_EACH(c, in->targets)
+        columns[target.n++] =
+            (struct sc_target_column){c->name, c->type, sc_json_get_text(&c->metadata, SC_DELTA_DEFAULT)};
+    SC_TRY(sc_run_analyze_insert(t->x, &statement, target.n ? &target : NULL, &in->plan));
+    if (in->plan->n_out < in->targets.n)
+        return SC_DELTA_COLUMN_ERR(t, INSERT_ARITY, in->targets.v[in->plan->n_out]);
+    if (in->s->n_columns && in->plan->n_out > target.n)
+        return SC_ERR(INSERT_TOO_MANY_COLUMNS, {"tableName", target.name},
+                      {"tableColumns", SC_F("(%u listed)", target.n)},
+                      {"dataColumns", SC_F("%u columns", in->plan->n_out)});
+    return NULL;
+}
+
+/* Their names may repeat, so they are numbered. */
+static struct sc_error *take_columns(struct insert *in) {
+    struct sc_arena *a = in->t->a;
+    const struct sc_logical *plan = in->plan;
+    const struct sc_expr **exprs = SC_NEW_N(a, const struct sc_expr *, plan->n_out);
+    struct sc_attr *out = SC_NEW_N(a, struct sc_attr, plan->n_out);
+    struct sc_opt o;
+    if (!exprs || !out)
+        return sc_error_no_memory();
+    SC_TRY(sc_opt_init(&o, a, &in->t->x->env, plan));
+    for (uint32_t i = 0; i < plan->n_out; i++) {
+        const struct sc_attr *from = &plan->out[i];
+        struct sc_field field = from->declared ? *from->declared : (struct sc_field){0};
+        struct sc_delta_column *c;
+        field.name = i < in->targets.n ? in->targets.v[i]->name : from->name;
+        field.type = sc_char_as_varchar(a, &in->t->x->s->conf, sc_run_declared_type(plan, i));
+        SC_TRY(sc_delta_column_add(a, in->rows, &field, false, &c));
+        if (!(in->t->features & SC_DELTA_BIT(COLUMN_DEFAULTS)))
+            sc_json_remove(&c->metadata, SC_STR(SC_DELTA_DEFAULT));
+        out[i] =
+            (struct sc_attr){o.next_id++, sc_str_c(sc_arena_printf(a, "column%u", i + 1)), from->type, from->nullable};
+        SC_TRY_ALLOC(c->value = sc_sql_column(a, out[i].name));
+        SC_TRY_ALLOC(exprs[i] = sc_opt_attr(a, from));
+    }
+    SC_TRY_ALLOC(in->plan = sc_opt_project(&o, plan, exprs, out, plan->n_out));
+    return NULL;
+}
+
+static bool differs(struct sc_delta_columns given, struct sc_delta_columns own) {
+    return given.n && (given.n != own.n || memcmp(given.v, own.v, own.n * sizeof(struct sc_delta_column *)) != 0);
+}
+
+static struct sc_error *check_layout(struct sc_delta_transaction *t) {
+    const struct sc_ast_create *c = t->change->create;
+    struct sc_delta_columns given;
+    SC_TRY(sc_delta_find_partition(t, &given));
+    if (differs(given, t->partition))
+        return SC_DELTA_ERR(t, PARTITION_MISMATCH, NULL);
+    SC_TRY(sc_delta_find_clustering(t, c->cluster, c->n_cluster, &given));
+    return differs(given, t->clustering) ? SC_DELTA_ERR(t, CLUSTER_MISMATCH, NULL) : NULL;
+}
+
+/* As in Delta, SQL matches nested fields by position even BY NAME, unless the schema may evolve. */
+static struct sc_error *match_columns(struct insert *in) {
+    struct sc_delta_transaction *t = in->t;
+    const struct sc_delta_matching how = {
+        .casts = t->change->kind == SC_CHANGE_INSERT,
+        .matches_fields_by_name =
+            (in->s->by_name || in->s->n_columns) && (t->change->is_of_dataframe || in->o.merges_schema),
+        .evolves = in->o.merges_schema || in->defines,
+    };
+    if (in->defines)
+        SC_TRY_ALLOC(t->row = sc_delta_new_row(t->a));
+    SC_TRY(sc_delta_match(t, in->rows, how));
+    if (t->change->create)
+        SC_TRY(in->defines ? sc_delta_set_columns(t, t->row) : check_layout(t));
+    return t->is_redefined && t->only_rearranges ? SC_DELTA_ERR(t, DATA_CHANGE, NULL) : sc_delta_finish_definition(t);
+}
+
+/* ---- the transaction ---- */
+
+/* A version that the query names cannot change. */
+static struct sc_error *note_reads(const struct insert *in) {
+    struct sc_delta_transaction *t = in->t;
+    bool is_read = false;
+    for (size_t i = 0; t->snapshot && i < t->x->facts.n; i++) {
+        const struct sc_relation *r = t->x->facts.v[i].relation;
+        if (!r || !r->latest || !sc_file_set_is_at(r, t->table.log.root))
+            continue;
+        is_read = true;
+        t->reads_other_version |= r->deferred_hash != t->snapshot->stamp;
+    }
+    return !is_read || sc_vec_push(t->a, &t->queries, in->plan) ? NULL : sc_error_no_memory();
+}
+
+static struct sc_error *plan_removal(struct insert *in) {
+    struct sc_delta_transaction *t = in->t;
+    in->o.is_dynamic &= t->partition.n > 0;
+    if (in->o.is_dynamic && in->o.overwrites_schema)
+        return SC_DELTA_ERR(t, SCHEMA_DYNAMIC, NULL);
+    if (in->partition && !in->o.is_dynamic)
+        in->o.predicate = (struct sc_delta_expression){SC_STR("PARTITION"), SC_STR("..."), in->partition};
+    if (in->o.predicate.tree)
+        SC_TRY(sc_delta_check_predicate(t, in->o.predicate.tree));
+    return sc_delta_check_removable(t);
+}
+
+static struct sc_error *remove_old_rows(const struct insert *in) {
+    struct sc_delta_transaction *t = in->t;
+    if (in->o.predicate.tree)
+        return sc_delta_remove_where(t, in->o.predicate.tree, in->o.output);
+    t->reads_added_partitions = in->o.is_dynamic;
+    return in->o.is_dynamic ? sc_delta_in_added_partitions(t, sc_delta_live_files(t), &t->removed)
+                            : sc_delta_remove_all(t);
+}
+
+/* A write that changes nothing gets no operation. */
+static struct sc_error *describe(const struct insert *in, struct sc_data_files files) {
+    static const char *const modes[] = {
+        [SC_IF_EXISTS_CHANGE] = "Append", [SC_IF_EXISTS_FAIL] = "ErrorIfExists", [SC_IF_EXISTS_SKIP] = "Ignore"};
+    struct sc_delta_transaction *t = in->t;
+    const struct sc_ast_create *c = t->change->create;
+    int64_t rows = 0;
+    for (size_t i = 0; i < files.n; i++)
+        rows += files.v[i]->rows;
+    SC_TRY(sc_delta_add_metric(t, "numFiles", files.n));
+    SC_TRY(sc_delta_add_metric(t, "numOutputRows", (uint64_t)rows));
+    SC_TRY(sc_delta_add_metric(t, "numOutputBytes", sc_delta_bytes_of(files)));
+    if (t->change->kind == SC_CHANGE_CREATE || (c && c->or_replace && !in->o.predicate.tree))
+        return sc_delta_describe_creation(t);
+    if (t->added.n || t->removed.n || t->is_redefined || t->app_id.p)
+        t->operation = "WRITE";
+    SC_TRY(sc_delta_set_text(t->a, &t->parameters, "mode",
+                             sc_str_c(in->s->overwrite ? "Overwrite" : modes[t->change->if_exists])));
+    if (in->o.predicate.tree && !in->partition)
+        SC_TRY(sc_delta_set_text(t->a, &t->parameters, "predicate", in->o.predicate.text));
+    return sc_delta_add_columns_parameter(t, "partitionBy",
+                                          c && c->n_partition ? t->partition : (struct sc_delta_columns){0});
+}
+
+static bool is_repeated(const struct sc_delta_transaction *t) {
+    const struct sc_delta_keyed_action *last =
+        t->snapshot && t->app_id.p ? sc_map_get(&t->snapshot->transactions, t->app_id) : NULL;
+    return last && sc_json_get_integer(last->action.tree, "version", -1) >= t->app_version;
+}
+
+struct sc_error *sc_delta_insert(struct sc_delta_transaction *t) {
+    struct insert in = {t, t->change->insert, .rows = sc_delta_new_row(t->a)};
+    const bool is_new = !t->snapshot || t->change->kind == SC_CHANGE_CREATE;
+    SC_TRY_ALLOC(in.rows);
+    SC_TRY(sc_delta_read_options(t, &in.o));
+    if (is_repeated(t))
+        return NULL;
+    in.defines = is_new || in.o.overwrites_schema;
+    SC_TRY(is_new ? sc_delta_start_definition(t) : list_targets(&in));
+    SC_TRY(analyze(&in));
+    SC_TRY(note_reads(&in));
+    SC_TRY(take_columns(&in));
+    SC_TRY(match_columns(&in));
+    if (in.s->overwrite)
+        SC_TRY(plan_removal(&in));
+    const bool is_checked =
+        in.o.predicate.tree &&
+        sc_conf_flag(&t->x->s->conf, "spark.databricks.delta.replaceWhere.constraintCheck.enabled", true);
+    SC_TRY(sc_delta_write_rows(t, in.plan, is_checked ? &in.o.predicate : NULL, in.o.output));
+    const struct sc_data_files inserted = t->added;
+    if (in.s->overwrite)
+        SC_TRY(remove_old_rows(&in));
+    return describe(&in, inserted);
+}

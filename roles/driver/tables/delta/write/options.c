@@ -1,0 +1,123 @@
+#include "definition.h"
+#include "options.h"
+#include "roles/common/conf/flag.h"
+#include "roles/common/conf/storage.h"
+#include "roles/common/formats/options/options.h"
+#include "roles/common/serde/forms.h"
+#include "roles/common/value/text.h"
+
+/* .p NULL: neither is set. `setting` may be NULL. */
+static struct sc_str text_of(const struct sc_delta_transaction *t, const char *key, const char *setting) {
+    const struct sc_option *o = sc_option_find(t->change->insert->options, t->change->insert->n_options, key);
+    return o ? o->value : sc_str_c(setting ? sc_conf_get(&t->x->s->conf, setting) : NULL);
+}
+
+static struct sc_error *read_flag(const struct sc_delta_transaction *t, const char *key, const char *setting,
+                                  bool *value) {
+    const struct sc_str text = text_of(t, key, setting);
+    if (!text.p)
+        return NULL;
+    *value = sc_str_ieqc(text, "true");
+    return *value || sc_str_ieqc(text, "false") ? NULL : SC_DELTA_ERR(t, OPTION, key, "true or false");
+}
+
+static void warn_ignored(const struct sc_delta_transaction *t, const char *key, const char *reason) {
+    sc_warn(t->x->reader.warner, "The option %s of the write to %s is ignored: %s.", key, t->table.path.p, reason);
+}
+
+static bool is_one_of(struct sc_str key, const char *const *keys) {
+    while (*keys && !sc_str_ieqc(key, *keys))
+        keys++;
+    return *keys != NULL;
+}
+
+static struct sc_error *sort_option(const struct sc_delta_transaction *t, struct sc_option o,
+                                    struct sc_delta_output *to) {
+    static const char *const own[] = {"mergeSchema",  "overwriteSchema",
+                                      "replaceWhere", "partitionOverwriteMode",
+                                      "dataChange",   "txnAppId",
+                                      "txnVersion",   "userMetadata",
+                                      "path",         NULL};
+    static const char *const refused[] = {"replaceOn", "replaceUsing", NULL}, *const hints[] = {"optimizeWrite",
+                                                                                                "autoCompact", NULL};
+    if (is_one_of(o.key, refused))
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("Delta's option " SC_STR_FMT, SC_STR_ARG(o.key))});
+    if (is_one_of(o.key, hints)) {
+        if (!sc_str_ieqc(o.value, "false"))
+            warn_ignored(t, SC_DELTA_TEXT(o.key), "use repartition to get fewer files");
+    } else if (sc_delta_key_after(o.key, "delta.").p) {
+        if (t->snapshot && t->change->kind != SC_CHANGE_CREATE &&
+            !sc_str_ieq(sc_json_get_text(&t->properties, SC_DELTA_TEXT(o.key)), o.value))
+            warn_ignored(t, SC_DELTA_TEXT(o.key), "the properties of an existing table change by ALTER TABLE");
+    } else if (!is_one_of(o.key, own)) {
+        return sc_options_append(t->a, &to->options, &to->n_options, o.key, o.value);
+    }
+    return NULL;
+}
+
+static struct sc_error *read_identity(struct sc_delta_transaction *t) {
+    const bool has_own = text_of(t, "txnAppId", NULL).p || text_of(t, "txnVersion", NULL).p;
+    const struct sc_str version = text_of(t, "txnVersion", has_own ? NULL : "spark.databricks.delta.write.txnVersion");
+    t->app_id = text_of(t, "txnAppId", has_own ? NULL : "spark.databricks.delta.write.txnAppId");
+    if (version.p && (!sc_parse_i64(version, false, &t->app_version) || t->app_version < 0))
+        return SC_DELTA_ERR(t, OPTION, "txnVersion", "a non-negative integer");
+    if (!version.p != !t->app_id.p)
+        return SC_DELTA_ERR(t, IDEMPOTENT_OPTIONS, NULL);
+    if (version.p && !has_own &&
+        sc_conf_flag(&t->x->s->conf, "spark.databricks.delta.write.txnVersion.autoReset.enabled", false))
+        return SC_ERR(UNSUPPORTED_FEATURE,
+                      {"feature", "resetting spark.databricks.delta.write.txnVersion after each write"});
+    return NULL;
+}
+
+static struct sc_error *read_replacement(const struct sc_delta_transaction *t, struct sc_delta_write_options *o) {
+    const sc_sql given = t->change->insert->replace_where;
+    const struct sc_str text = text_of(t, "replaceWhere", NULL);
+    const bool replaces_table = t->change->kind == SC_CHANGE_CREATE;
+    const struct sc_str mode =
+        text_of(t, "partitionOverwriteMode",
+                given || text.p || replaces_table ? NULL : "spark.sql.sources.partitionOverwriteMode");
+    if (mode.p && !sc_str_ieqc(mode, "static") && !sc_str_ieqc(mode, "dynamic"))
+        return SC_DELTA_ERR(t, OPTION, "partitionOverwriteMode", "STATIC or DYNAMIC");
+    o->is_dynamic = t->change->overwrites_partitions || sc_str_ieqc(mode, "dynamic");
+    o->predicate = (struct sc_delta_expression){SC_STR("WHERE"),
+                                                given && !t->change->is_of_dataframe
+                                                    ? sc_str_sub(t->x->text, given->at.start, given->at.stop)
+                                                : text.p ? text
+                                                         : SC_STR("the condition"),
+                                                given};
+    if (text.p && given)
+        return SC_DELTA_ERR(t, OPTION, "replaceWhere", "left out, since the write has its own condition");
+    if ((text.p || given) && o->is_dynamic)
+        return SC_DELTA_ERR(t, PREDICATE_DYNAMIC, NULL);
+    if (replaces_table && t->snapshot && (text.p || o->is_dynamic))
+        return SC_DELTA_ERR(t, NOT_ALLOWED, "keeping some rows when it is replaced; use an overwrite");
+    return text.p ? sc_delta_parse(t, text, &o->predicate.tree) : NULL;
+}
+
+struct sc_error *sc_delta_read_options(struct sc_delta_transaction *t, struct sc_delta_write_options *ret) {
+    const struct sc_ast_insert *insert = t->change->insert;
+    bool changes_data = true;
+    *ret = (struct sc_delta_write_options){0};
+    for (uint32_t i = 0; i < insert->n_options; i++)
+        if (!sc_is_file_system_key(insert->options[i].key)) /* the table has them */
+            SC_TRY(sort_option(t, insert->options[i], &ret->output));
+    for (size_t i = 0; i < t->table.options.n; i++)
+        SC_TRY(sort_option(t, t->table.options.v[i], &ret->output));
+    SC_TRY(read_flag(t, "mergeSchema", "spark.databricks.delta.schema.autoMerge.enabled", &ret->merges_schema));
+    SC_TRY(read_flag(t, "overwriteSchema", NULL, &ret->overwrites_schema));
+    SC_TRY(read_flag(t, "dataChange", NULL, &changes_data));
+    ret->merges_schema |= insert->evolves_schema;
+    t->only_rearranges = !changes_data;
+    if (text_of(t, "userMetadata", NULL).p)
+        t->user_metadata = text_of(t, "userMetadata", NULL);
+    if (insert->overwrite)
+        SC_TRY(read_replacement(t, ret));
+    else if (text_of(t, "replaceWhere", NULL).p)
+        warn_ignored(t, "replaceWhere", "it needs the mode overwrite");
+    if (ret->overwrites_schema && (!insert->overwrite || ret->predicate.tree || t->change->kind == SC_CHANGE_INSERT)) {
+        warn_ignored(t, "overwriteSchema", "it needs save or saveAsTable to overwrite all rows");
+        ret->overwrites_schema = false;
+    }
+    return read_identity(t);
+}

@@ -1,0 +1,19 @@
+/* The options of a write, with the settings that are their defaults. It follows transaction.h. */
+#ifndef SC_WRITE_OPTIONS_H
+#define SC_WRITE_OPTIONS_H
+
+#include "expressions.h"
+#include "files.h"
+
+struct sc_delta_write_options {
+    struct sc_delta_output output;
+    bool merges_schema, overwrites_schema;
+    bool is_dynamic;                      /* an overwrite replaces only the partitions that get rows */
+    struct sc_delta_expression predicate; /* else only the rows that meet this; .tree NULL: all */
+};
+
+/* Also sets the transaction's only_rearranges, app_id, app_version and user_metadata. Warns of options that cannot act.
+ */
+struct sc_error *sc_delta_read_options(struct sc_delta_transaction *t, struct sc_delta_write_options *ret);
+
+#endif

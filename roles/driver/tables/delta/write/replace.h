@@ -1,0 +1,14 @@
+/* What an overwrite removes. It follows transaction.h. */
+#ifndef SC_WRITE_REPLACE_H
+#define SC_WRITE_REPLACE_H
+
+#include "files.h"
+
+struct sc_error *sc_delta_check_removable(const struct sc_delta_transaction *t);
+struct sc_error *sc_delta_remove_all(struct sc_delta_transaction *t);
+/* Checks a condition for sc_delta_remove_where before rows are written. */
+struct sc_error *sc_delta_check_predicate(const struct sc_delta_transaction *t, sc_sql predicate);
+/* After the new rows are written. The other rows of a file go to new files. */
+struct sc_error *sc_delta_remove_where(struct sc_delta_transaction *t, sc_sql predicate, struct sc_delta_output to);
+
+#endif

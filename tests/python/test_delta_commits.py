@@ -1,0 +1,172 @@
+"""Delta commits among other writers, on faulty stores, and in processes that are killed."""
+
+import itertools
+import json
+import os
+import shutil
+import signal
+import subprocess
+
+import pytest
+import stores
+from support.delta_writers import check_no_commit_is_lost
+from support.harness import WAIT_S, environment
+
+T = "delta.`@/t`"
+CREATE = f"CREATE TABLE {T} USING delta PARTITIONED BY (p) {{}} AS SELECT id, id p FROM range(2)"
+IDS = f"SELECT id FROM {T} ORDER BY id"
+OBJECT_STORES = [stores.s3, stores.azure, stores.gcs]
+DYNAMIC = "SET spark.sql.sources.partitionOverwriteMode=dynamic; "
+ONCE = "SET spark.databricks.delta.write.txnAppId=a; SET spark.databricks.delta.write.txnVersion=1; "
+
+
+def local(directory):
+    return stores.Store(directory, None, str(directory), {})
+
+
+def append(n, p=0):
+    return f"INSERT INTO {T} VALUES ({n}, {p})"
+
+
+def overwrite(n, p):
+    return f"INSERT OVERWRITE {T} PARTITION (p = {p}) VALUES ({n})"
+
+
+def is_commit(request, version=1):
+    return request.command in ("PUT", "POST") and f"{version:020}.json" in request.path
+
+
+def at_commit(store, action, version=1):
+    """action(request) runs once, before the store sees that request, and may answer it."""
+    pending = [action]
+    store.mock.server.interfere = lambda r: pending.pop()(r) if pending and is_commit(r, version) else None
+
+
+def lose_to(store, statement, version=1):
+    def win(_):
+        store.sql(statement)
+
+    at_commit(store, win, version)
+
+
+def actions(store, kind):
+    lines = (line for key, data in sorted(store.mock.objects.items()) if ".json" in key for line in data.splitlines())
+    return [action[kind] for action in map(json.loads, lines) if kind in action]
+
+
+def assert_no_orphans(store):
+    others = {key for key in store.mock.objects if not key.startswith("t/_delta_log/0")}
+    assert others == {f"t/{add['path']}" for add in actions(store, "add")}
+
+
+def test_eight_writers_lose_no_commit(tmp_path):
+    check_no_commit_is_lost(local(tmp_path).sql, str(tmp_path / "t"))
+
+
+@pytest.mark.parametrize(
+    ("ours", "winner", "error", "ids"),
+    [
+        (append(5), overwrite(6, 0), "", "156"),
+        (overwrite(5, 0), overwrite(6, 1), "", "56"),
+        (DYNAMIC + overwrite(5, 0), append(6, 1), "", "156"),
+        (f"INSERT INTO {T} SELECT id + 5, p FROM {T} WHERE p = 0", append(6, 1), "", "0156"),
+        (f"INSERT INTO {T} REPLACE WHERE id < 1 VALUES (0, 3)", append(6), "", "016"),
+        (overwrite(5, 0), append(6), "ConcurrentAppendException", "016"),
+        (DYNAMIC + overwrite(5, 2), append(6, 2), "ConcurrentAppendException", "016"),
+        (f"INSERT OVERWRITE {T} VALUES (5, 0)", append(6, 2), "ConcurrentAppendException", "016"),
+        (f"INSERT INTO {T} SELECT (SELECT max(id) FROM {T}), 0", append(6), "ConcurrentAppendException", "016"),
+        (f"ALTER TABLE {T} ADD CONSTRAINT c CHECK (id < 5)", append(6), "ConcurrentAppendException", "016"),
+        (overwrite(5, 0), f"TRUNCATE TABLE {T}", "ConcurrentDeleteReadException", ""),
+        (append(5), f"ALTER TABLE {T} ADD COLUMN z INT", "MetadataChangedException", "01"),
+        (append(5), f"ALTER TABLE {T} ADD CONSTRAINT c CHECK (id < 5)", "ProtocolChangedException", "01"),
+        (ONCE + append(5), ONCE + append(6), "ConcurrentTransactionException", "016"),
+    ],
+)
+def test_conflicts(tmp_path, ours, winner, error, ids):
+    store = stores.s3(tmp_path)
+    store.sql(CREATE.format(""))
+    lose_to(store, winner)
+    done = store.attempt(ours)
+    assert done.returncode == bool(error) and error in done.stderr, done.stderr
+    assert store.sql(IDS) == list(ids)
+    assert_no_orphans(store)
+
+
+def test_a_dataframe_of_the_table_is_a_read(tmp_path):
+    store = stores.s3(tmp_path)
+    store.sql(CREATE.format(""))
+    lose_to(store, append(6))
+    store.program("""
+        df = spark.read.load("@/t", "delta").cache()
+        assert df.count() == 2
+        fails(lambda: df.write.save("@/t", "delta", "append"), "io.delta.exceptions.ConcurrentAppendException")
+    """)
+
+
+def test_one_of_two_creators_wins(tmp_path):
+    store = stores.s3(tmp_path)
+    lose_to(store, CREATE.format(""), 0)
+    store.refuses(CREATE.format(""), "DELTA_PROTOCOL_CHANGED")
+    assert store.sql(IDS) == ["0", "1"]
+    assert_no_orphans(store)
+
+
+@pytest.mark.parametrize("make", OBJECT_STORES)
+def test_a_retry_gets_later_row_ids_and_a_later_time(tmp_path, make):
+    store = make(tmp_path)
+    store.sql(CREATE.format("TBLPROPERTIES (delta.enableRowTracking = true, delta.enableInCommitTimestamps = true)"))
+    lose_to(store, append(6))
+    store.sql(append(5))
+    tracked = f"SELECT id, _metadata.row_id, _metadata.row_commit_version FROM {T} WHERE id > 1 ORDER BY id"
+    assert store.sql(tracked) == ["5\t3\t2", "6\t2\t1"]
+    first, second, third = (info["inCommitTimestamp"] for info in actions(store, "commitInfo"))
+    assert first < second < third
+
+
+@pytest.mark.parametrize("make", OBJECT_STORES)
+def test_a_lost_reply_commits_once(tmp_path, make):
+    store = make(tmp_path)
+    store.sql(CREATE.format(""))
+    at_commit(store, lambda request: store.mock.server.answer(request) and (500, ""))
+    assert store.sql(f"{append(5)}; {IDS}") == ["0", "1", "5"]
+    assert len(actions(store, "commitInfo")) == 2
+
+
+def test_an_unknown_outcome_keeps_the_files(tmp_path):
+    store, delayed = stores.s3(tmp_path), []
+    store.sql(CREATE.format(""))
+    at_commit(store, lambda request: delayed.append(request.body) or (400, ""))
+    store.refuses(append(5), "COMMIT_STATE_UNKNOWN")
+    store.mock.objects[f"t/_delta_log/{1:020}.json"] = delayed[0]
+    assert store.sql(IDS) == ["0", "1", "5"]
+
+
+def test_stores_that_cannot_order_commits_are_refused(tmp_path):
+    store = stores.s3(tmp_path)
+    coordinated = {"spark.delta.logStore.s3a.impl": "io.delta.storage.S3DynamoDBLogStore"}
+    store.refuses(CREATE.format(""), "DELTA_UNSUPPORTED_FEATURES_FOR_WRITE", "S3DynamoDBLogStore", conf=coordinated)
+    store.mock.server.interfere = lambda request: request.headers.__delitem__("If-None-Match")
+    store.refuses(CREATE.format(""), "INVALID_STORAGE_CONFIGURATION", "ignores conditions")
+    assert not store.mock.objects
+
+
+def test_a_killed_writer_leaves_the_old_version_or_the_new(tmp_path):
+    store, outcomes = local(tmp_path), set()
+    store.sql(CREATE.format("TBLPROPERTIES (delta.checkpointInterval = 1, delta.logRetentionDuration = '1 day')"))
+    os.utime(tmp_path / f"t/_delta_log/{0:020}.json", (1, 1))
+    original = (tmp_path / "t").rename(tmp_path / "original")
+    statement = f"INSERT OVERWRITE delta.`{tmp_path}/t` VALUES (5, 0), (6, 2)"
+    env = environment(tmp_path) | {"ASAN_OPTIONS": "detect_leaks=0"}  # that check fails under ptrace
+    for call in "fsync", "linkat", "?rename", "?renameat", "?unlink", "unlinkat":
+        for ordinal in itertools.count(1):
+            shutil.rmtree(tmp_path / "t", ignore_errors=True)
+            shutil.copytree(original, tmp_path / "t")
+            strace = ["strace", "-fo", os.devnull, f"--trace={call}", f"--inject={call}:signal=KILL:when={ordinal}"]
+            done = subprocess.run(
+                [*strace, stores.SPARKC, "sql", "-S", "-e", statement], env=env, cwd=tmp_path, timeout=WAIT_S
+            )
+            if done.returncode == 0:
+                break
+            assert done.returncode == -signal.SIGKILL
+            outcomes.add("".join(store.sql(f"{append(9)}; {IDS}")))
+    assert outcomes == {"019", "569"}
