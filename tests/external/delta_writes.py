@@ -40,7 +40,8 @@ TURNS = [
 ]
 LEFT = sorted(set(range(34)) - {1, 4, 5, 11, 12, 21})
 QUESTIONS = [
-    "SELECT id FROM $ VERSION AS OF 6 WHERE s.ts >= timestamp_micros(33033) AND s.d >= 0.000000033 AND text > repeat('é', 32)",
+    "SELECT id FROM $ VERSION AS OF 6 WHERE s.ts >= timestamp_micros(33033) AND s.d >= 0.000000033 "
+    "AND text > repeat('é', 32)",
     "SELECT id, _change_type, _commit_version FROM table_changes('$', 0)",
     "SELECT min(id), max(id), count(*) FROM $",
 ]

@@ -106,7 +106,7 @@ def test_a_dataframe_of_the_table_is_a_read(tmp_path):
 def test_one_of_two_creators_wins(tmp_path):
     store = stores.s3(tmp_path)
     lose_to(store, CREATE.format(""), 0)
-    store.refuses(CREATE.format(""), "DELTA_PROTOCOL_CHANGED")
+    store.refuses(f"CREATE TABLE {T} (other INT) USING delta", "DELTA_PROTOCOL_CHANGED")
     assert store.sql(IDS) == ["0", "1"]
     assert_no_orphans(store)
 

@@ -51,6 +51,7 @@ def test_deltalake_reads_all_types(spark, tmp_path, partition_by):
 
 def test_each_removes_the_files_of_the_other_in_odd_partitions(spark, tmp_path):
     values = [None, " a b ", "a+b", "a%20b", "a/b", "a=b", "a:b", "#?&", "*[a]{b,c}", "'\"\\", "é🐢", "..", "_x"]
+    values += [f"x{chr(code)}y" for code in range(33, 127) if not chr(code).isalnum()]
     write_deltalake(
         tmp_path, pa.table({"p": values * 2, "id": [0] * len(values) + [1] * len(values)}), partition_by=["p"]
     )
@@ -156,7 +157,8 @@ def test_the_log_is_not_cleaned_up_to_a_damaged_checkpoint(spark, tmp_path):
 
 def check_random_writes(spark, path, features):
     t, model, rng = f"delta.`{path}`", [], random.Random(features)
-    spark.sql(f"""CREATE TABLE {t} (p BIGINT GENERATED ALWAYS AS (id DIV 10000), key BIGINT GENERATED ALWAYS AS IDENTITY,
+    spark.sql(f"""CREATE TABLE {t} (p BIGINT GENERATED ALWAYS AS (id DIV 10000),
+        key BIGINT GENERATED ALWAYS AS IDENTITY,
         id BIGINT NOT NULL, s STRUCT<a: STRING, b: BIGINT>) USING delta PARTITIONED BY (p)
         TBLPROPERTIES (delta.checkpointInterval = 3, {features})""")
     spark.table(t).cache()

@@ -225,7 +225,10 @@ static struct sc_error *dispatch(struct sc_an *an, const struct sc_around *aroun
     case SC_R_PYTHON: return sc_an_python_map(an, around, r, ret);
     case SC_R_STREAMING: return sc_an_streaming(an, around, r, ret);
     case SC_R_LOCAL: return sc_an_local(an, r, ret);
-    case SC_R_PLAN: return sc_an_source_of(an, r->plan, ret);
+    case SC_R_PLAN:
+        for (const struct sc_attr *c = r->plan->out; c < r->plan->out + r->plan->n_out; c++)
+            if (c->declared) SC_TRY(sc_an_char_column(an, c->id, c->declared->type));
+        return sc_an_source_of(an, r->plan, ret);
     case SC_R_RELATION: return relation(an, r->relation, NULL, ret);
     default: return sc_an_unsupported("this kind of relation", r->at);
     }

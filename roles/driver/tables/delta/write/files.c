@@ -10,8 +10,9 @@
 #include "roles/driver/tables/files/write.h"
 #include "statistics.h"
 
+/* No more is escaped than must be: delta-rs spells a path anew when it removes the file, and compares the texts. */
 static bool stays_in_uri(unsigned char byte) {
-    return sc_uri_is_unreserved_or_slash(byte) || byte == '=';
+    return sc_uri_is_unreserved_or_slash(byte) || (byte && strchr("!$&'()*+,;=@", byte));
 }
 
 static struct sc_error *make_uri(struct sc_arena *a, struct sc_str start, struct sc_str path, struct sc_str *ret) {

@@ -213,7 +213,7 @@ struct sc_error *sc_delta_clone(struct sc_delta_transaction *t) {
 
 struct sc_error *sc_delta_report_clone(struct sc_delta_transaction *t) {
     const char *sql = SC_F("SELECT %" PRIu64 "L source_table_size, %zuL source_num_of_files, 0L num_removed_files, 0L "
-                                             "num_copied_files, 0L removed_files_size, 0L copied_files_size",
+                           "num_copied_files, 0L removed_files_size, 0L copied_files_size",
                            sc_delta_bytes_of(t->added), t->added.n);
     struct sc_ast_statement *s;
     size_t end;

@@ -19,6 +19,17 @@ struct insert {
 
 /* ---- columns ---- */
 
+/* The value that a partition column holds after it was given `value`. */
+static sc_sql as_stored(struct sc_arena *a, const struct sc_delta_column *c, sc_sql value) {
+    const struct sc_type *sized = sc_delta_column_field(a, c, SC_DELTA_AS_SIZED).type;
+    value = sc_sql_cast(a, value, sc_delta_column_field(a, c, SC_DELTA_AS_ROWS).type);
+    if (!sized || sized->id != SC_T_CHAR)
+        return sized ? value : NULL;
+    const sc_sql least = sc_sql_literal(a, SC_T_INT, (struct sc_value){.i = sized->length});
+    const sc_sql given = SC_SQL_CALL(a, "length", value), length = SC_SQL_CALL(a, "greatest", least, given);
+    return SC_SQL_CALL(a, "rpad", value, length);
+}
+
 static struct sc_error *add_static_value(struct insert *in, const struct sc_ast_partition *part) {
     struct sc_arena *a = in->t->a;
     struct sc_delta_column *c = sc_delta_child(a, in->t->row, part->name), *given;
@@ -29,7 +40,7 @@ static struct sc_error *add_static_value(struct insert *in, const struct sc_ast_
     const struct sc_field field = sc_delta_column_field(a, c, SC_DELTA_AS_ROWS);
     SC_TRY(sc_delta_column_add(a, in->rows, &field, false, &given));
     given->value = part->value;
-    const sc_sql test = SC_SQL_CALL(a, "<=>", sc_sql_column(a, c->name), sc_sql_cast(a, part->value, field.type));
+    const sc_sql test = SC_SQL_CALL(a, "<=>", sc_sql_column(a, c->name), as_stored(a, c, part->value));
     SC_TRY_ALLOC(in->partition = in->partition ? SC_SQL_CALL(a, "and", in->partition, test) : test);
     return NULL;
 }

@@ -62,15 +62,17 @@ static struct sc_error *add_to_partition(const struct sc_delta_transaction *t, c
 static struct sc_error *remove_partitions(struct sc_delta_transaction *t, sc_sql predicate) {
     struct sc_schema schema = {1, SC_NEW_N(t->a, struct sc_field, t->partition.n + 1)};
     struct partitions all = {0};
+    struct sc_ast_rel rows = {SC_R_PLAN}; /* whose CHAR columns are compared with padding */
     struct sc_texts chosen;
     SC_TRY_ALLOC(schema.fields);
     schema.fields[0] = (struct sc_field){sc_str_c(t->id.text), sc_type_of(SC_T_LONG)};
     SC_DELTA_EACH(c, t->partition)
-        schema.fields[schema.n++] = (struct sc_field){c->name, c->type, true};
+        SC_TRY_ALLOC((schema.fields[schema.n++] = sc_delta_column_field(t->a, c, SC_DELTA_AS_SIZED)).type);
     for (uint32_t i = 0; i < t->snapshot->n_files; i++)
         SC_TRY(add_to_partition(t, t->snapshot->files[i], &all));
-    SC_TRY(sc_select_texts(t->x, (struct sc_ast_rel){SC_R_LOCAL, .local = {schema, all.rows.n, all.rows.v}},
-                           sc_sql_column(t->a, schema.fields->name), predicate, &chosen));
+    SC_TRY(sc_select_from(t->x, (struct sc_ast_rel){SC_R_LOCAL, .local = {schema, all.rows.n, all.rows.v}},
+                          (struct sc_ast_select){0}, &rows.plan));
+    SC_TRY(sc_select_texts(t->x, rows, sc_sql_column(t->a, schema.fields->name), predicate, &chosen));
     for (size_t i = 0; all.files.n && i < chosen.n; i++) {
         const struct sc_data_files *files = all.files.entries[strtoul(chosen.v[i].p, NULL, 10)].value;
         for (size_t k = 0; k < files->n; k++)

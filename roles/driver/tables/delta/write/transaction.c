@@ -140,11 +140,13 @@ struct sc_error *sc_delta_add_metric(struct sc_delta_transaction *t, const char 
 
 /* Other writers of such a table commit in DynamoDB, and may replace a file that a conditional write has created. */
 static struct sc_error *check_log_store(const struct sc_delta_transaction *t) {
-    for (const struct sc_conf *layer = &t->x->s->conf; layer && sc_str_starts(t->table.log.root, SC_STR("s3")); layer = layer->below)
+    for (const struct sc_conf *layer = &t->x->s->conf; layer && sc_str_starts(t->table.log.root, SC_STR("s3"));
+         layer = layer->below)
         for (uint32_t i = 0; i < layer->values.n; i++) {
             const struct sc_map_entry *e = &layer->values.entries[i];
             if (sc_str_ends(sc_str_c(e->value), SC_STR("S3DynamoDBLogStore")))
-                return SC_DELTA_ERR(t, WRITER_FEATURE, SC_F("the S3DynamoDBLogStore of " SC_STR_FMT, SC_STR_ARG(e->key)));
+                return SC_DELTA_ERR(t, WRITER_FEATURE,
+                                    SC_F("the S3DynamoDBLogStore of " SC_STR_FMT, SC_STR_ARG(e->key)));
         }
     return NULL;
 }
