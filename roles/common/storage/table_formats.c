@@ -2,7 +2,6 @@
 
 #include "path.h"
 
-#define DELTA_LOG "_delta_log"
 #define ICEBERG_METADATA "metadata"
 #define ICEBERG_DATA "data"
 
@@ -17,7 +16,7 @@ struct search {
 
 static struct sc_error *set_root(struct search *x, struct sc_str root) {
     x->root = root;
-    x->log = sc_path_join(x->a, root, SC_STR(DELTA_LOG));
+    x->log = sc_path_join(x->a, root, SC_STR(SC_DELTA_LOG_DIRECTORY));
     x->metadata = sc_path_join(x->a, root, SC_STR(ICEBERG_METADATA));
     return x->log.p && x->metadata.p ? NULL : sc_error_no_memory();
 }
@@ -115,7 +114,7 @@ static unsigned formats_of_part(struct sc_str path, bool writes) {
         return DELTA | ICEBERG;
     if (sc_str_eqc(name, ICEBERG_DATA) || (writes && sc_str_eqc(name, ICEBERG_METADATA)))
         return ICEBERG;
-    return writes && sc_str_eqc(name, DELTA_LOG) ? DELTA : PLAIN;
+    return writes && sc_str_eqc(name, SC_DELTA_LOG_DIRECTORY) ? DELTA : PLAIN;
 }
 
 static struct sc_error *search_upwards(struct search *x, struct sc_str path, bool writes) {

@@ -9,6 +9,8 @@
 #include "base/warn.h"
 #include "walk.h"
 
+#define SC_DELTA_LOG_DIRECTORY "_delta_log"
+
 /* DELTA_INVALID_FORMAT or ICEBERG_INVALID_FORMAT if `path`, which need not exist, belongs to one; or the storage's
  * error. A remote directory that may not be listed counts as plain. */
 struct sc_error *sc_table_formats_check_write(struct sc_arena *a, const struct sc_storage *s, struct sc_str path);

@@ -5,6 +5,7 @@
 #include "marks.h"
 #include "net/store/store.h"
 #include "roles/common/storage/path.h"
+#include "roles/common/storage/table_formats.h"
 #include "roles/common/storage/upload.h"
 #include "uploads.h"
 
@@ -13,8 +14,10 @@
 /* Under the directory's lock, so that no sweep sees the staging directory before it has an owner. */
 static struct sc_error *create_staging(struct sc_commit *c, struct sc_str owner) {
     const struct sc_storage *s = c->locker.storage;
+    /* A sweep that knows the only subdirectory need not read the names of all files. */
+    const struct sc_str known = c->is_staged ? sc_path_base(c->folder) : SC_STR(SC_DELTA_LOG_DIRECTORY);
     SC_TRY(s->make_dir(s->self, c->path));
-    SC_TRY(sc_commit_lock(c));
+    SC_TRY(sc_directory_lock_to_commit(&c->locker, c->path, c->recovery, known, &c->directory));
     struct sc_error *e = c->uploads ? NULL : s->make_dir(s->self, c->folder);
     c->is_staged = true;
     if (!e)

@@ -35,11 +35,25 @@ static struct sc_error *choose_time(const struct sc_delta_transaction *t, const 
     return NULL;
 }
 
-static struct sc_error *attempt(struct sc_delta_transaction *t, struct sc_delta_log *log, struct sc_buf *content) {
+/* Reading a local log's names costs more the longer it is. A log is cleaned oldest first, so while the version that was
+ * read is there, a successor of it is too, and will make the attempt fail. */
+static bool can_skip_listing(const struct sc_delta_transaction *t, const struct sc_delta_log *log) {
+    const struct sc_delta_commit *read = sc_delta_find_commit(log, t->version - 1);
+    struct sc_file_info now = {0};
+    if (!read || sc_storage_is_remote(log->env.storage, log->root))
+        return false;
+    sc_error_free(sc_delta_stat(log, read->file.path, &now));
+    return now.path.n && now.size == read->file.size && now.mtime_us == read->file.mtime_us &&
+           now.version == read->file.version;
+}
+
+static struct sc_error *attempt(struct sc_delta_transaction *t, struct sc_delta_log *log, bool is_first,
+                                struct sc_buf *content) {
     const struct sc_storage *s = log->env.storage;
     int64_t time_ms;
     SC_TRY(sc_cancel_check(log->env.cancel));
-    SC_TRY(sc_delta_log_list(log, t->snapshot ? t->snapshot->version : 0));
+    if (!is_first || !can_skip_listing(t, log))
+        SC_TRY(sc_delta_log_list(log, t->snapshot ? t->snapshot->version : 0));
     SC_TRY(check_same_table(t, log));
     if (log->latest >= t->version)
         SC_TRY(sc_delta_rebase(t, log));
@@ -61,7 +75,7 @@ static struct sc_error *attempt(struct sc_delta_transaction *t, struct sc_delta_
 static struct sc_error *take_version(void *arg) {
     struct sc_delta_transaction *t = arg;
     const sc_ms deadline = sc_now(t->x->s->env.clock) + (sc_ms)RETRY_MINUTES * 60 * 1000;
-    for (unsigned stale = 0; t->operation && !t->is_committed;) {
+    for (unsigned tries = 0, stale = 0; t->operation && !t->is_committed; tries++) {
         const int64_t version = t->version;
         struct sc_delta_log log = t->table.log;
         struct sc_arena mem = {0};
@@ -72,7 +86,7 @@ static struct sc_error *take_version(void *arg) {
             return SC_ERR(DELTA_LOG_CORRUPT, {"path", commit_path(t->a, t).p},
                           {"reason", "the name is taken, but is not listed as a file"});
         log.a = &mem;
-        struct sc_error *e = attempt(t, &log, &content);
+        struct sc_error *e = attempt(t, &log, !tries, &content);
         sc_buf_free(&content);
         sc_arena_free(&mem);
         SC_TRY(e);
