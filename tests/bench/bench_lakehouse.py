@@ -209,10 +209,10 @@ def compare_writing(engines, data, runs):
     for engine in engines:
         parquet, delta = (best(times[engine, kind]) for kind in ("parquet", "delta"))
         show(engine, [parquet, delta, delta / parquet])
-    early, late = append_times(Session, runs)
     print(f"\nappending a row, median of {len(runs)}, milliseconds; the target for the ratio is 1.5\n")
     show("", ["10th", f"{APPENDS}th", "ratio"])
-    show("sparkc", [early * 1000, late * 1000, late / early])
+    for name, (early, late) in append_times(Session, runs).items():
+        show(f"{name} of ten", [early * 1000, late * 1000, late / early])
 
 
 def main():

@@ -25,8 +25,8 @@ def write_times(open_session, engines, source, runs):
 
 
 def append_times(open_session, runs):
-    """Mean seconds of the ten appends around the tenth and around the 1,000th, which include a checkpoint each."""
-    results = []
+    """Seconds of the ten appends around the tenth and around the 1,000th. One of each ten writes a checkpoint."""
+    results = {"median": [], "mean": [], "slowest": []}
     for _ in runs:
         with tempfile.TemporaryDirectory() as scratch, open_session("sparkc", "appending") as session:
             young, old = (f"delta.`{scratch}/{name}`" for name in ("young", "old"))
@@ -35,8 +35,9 @@ def append_times(open_session, runs):
                 for n in range(count - AROUND):
                     append(session, table, n)
             turns = [[append(session, table, n) for table in (young, old)] for n in range(2 * AROUND)]
-            results.append([statistics.mean(column) for column in zip(*turns, strict=True)])
-    return [statistics.median(column) for column in zip(*results, strict=True)]
+            for rows, summary in zip(results.values(), (statistics.median, statistics.mean, max), strict=True):
+                rows.append([summary(column) for column in zip(*turns, strict=True)])
+    return {name: [statistics.median(column) for column in zip(*rows, strict=True)] for name, rows in results.items()}
 
 
 def append(session, table, n):

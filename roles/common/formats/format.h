@@ -127,6 +127,7 @@ enum sc_format_flag {
     SC_FORMAT_LINES = 1 << 9,           /* its only column is `value STRING` */
     SC_FORMAT_WHOLE_FILES = 1 << 10,    /* a row is a file */
     SC_FORMAT_GENERATED = 1 << 11,      /* internal: it has splits but no files */
+    SC_FORMAT_TABLE_DATA = 1 << 12,     /* a table format can take over its files as they are */
 };
 
 struct sc_format {

@@ -224,7 +224,7 @@ struct sc_error *sc_run_convert(struct sc_run *x, const struct sc_ast_create *c)
     SC_TRY(find_source(x, &c->name, &source));
     if (sc_str_ieq(source.format, c->format))
         return sc_table_format_of(x->s, c->format)->describe(x, &source, &entry);
-    if (source.temporary || !sc_str_ieqc(source.format, "parquet"))
+    if (source.temporary || !sc_format_has(source.format, SC_FORMAT_TABLE_DATA))
         return SC_ERR(DELTA_CONVERT_FORMAT,
                       {"name", SC_F(SC_STR_FMT, SC_STR_ARG(sc_str_sub(x->text, c->name.at.start, c->name.at.stop)))});
     if (sc_glob_has(source.path))

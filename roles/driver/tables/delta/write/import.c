@@ -199,7 +199,7 @@ struct sc_error *sc_delta_convert(struct sc_delta_transaction *t) {
 }
 
 struct sc_error *sc_delta_clone(struct sc_delta_transaction *t) {
-    if (!is_delta(t->change->source) && !sc_str_ieqc(t->change->source->format, "parquet"))
+    if (!is_delta(t->change->source) && !sc_format_has(t->change->source->format, SC_FORMAT_TABLE_DATA))
         return SC_DELTA_ERR(t, CLONE_SOURCE, source_name(t));
     if (sc_delta_live_files(t).n)
         return SC_DELTA_ERR(t, CLONE_NOT_EMPTY, NULL);
