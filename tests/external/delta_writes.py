@@ -119,7 +119,8 @@ def record(spark):
 
 
 def eight_writers_lose_no_commit(s):
-    options = {"endpoint": s.proxy.url, "access_key_id": servers.S3_KEY, "secret_access_key": servers.S3_SECRET}
+    endpoint = f"http://127.0.0.1:{s.proxy.upstream}"  # deltalake holds the GIL while it reads, which stops the proxy
+    options = {"endpoint": endpoint, "access_key_id": servers.S3_KEY, "secret_access_key": servers.S3_SECRET}
     check_no_commit_is_lost(s.sql, f"{s.url}/shared", options | {"region": "us-east-1", "allow_http": "true"})
 
 
