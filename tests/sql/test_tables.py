@@ -28,6 +28,11 @@ select * from t | 7,seven,7.0
 truncate table t
 select count(*) from t | 0
 drop table t
+create table t (a array<array<struct<x int, y bigint>>>, m map<struct<x int, y int>, struct<x int, y int>>)
+insert into t by name select array(array(s, null), null) a, map(s, s) m from (select named_struct('y', id + 2, 'x', 1) s from range(1))
+insert into t by name select array(array(named_struct('y', 2, 'z', 1))) a | !INCOMPATIBLE_DATA_FOR_TABLE.EXTRA_COLUMNS
+select a[0][0].x, a[0][0].y, a[0][1], a[1], map_keys(m)[0].x, map_values(m)[0].y from t | 1,2,NULL,NULL,1,2
+drop table t
 create table p (a int, d date, k string) partitioned by (d, k)
 insert into p values (1, date'2024-01-01', 'x'), (2, date'2024-01-01', 'y/z'), (3, null, '')
 insert into p partition (d = '2024-01-02', k = 'x') select 4

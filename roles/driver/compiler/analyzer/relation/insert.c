@@ -12,6 +12,7 @@ struct insert {
     uint32_t n_order;                 /* columns of the table that the query's columns go to, one after another */
     uint32_t *order;
     struct sc_hash_index by_name; /* of the columns of the table */
+    uint32_t n_vars;              /* parameters of the lambdas around the value that is being arranged */
 };
 
 #define NONE UINT32_MAX
@@ -245,11 +246,39 @@ static uint32_t find_field(const struct insert *x, const struct sc_type *t, stru
     return i;
 }
 
+static struct sc_error *arrange_fields(struct insert *x, const struct sc_type *to, const struct sc_expr *e, const struct sc_expr **ret);
+
+/* The structs among the elements of an array, or among the keys (item 0) or values of a map. */
+static struct sc_error *arrange_items(struct insert *x, const struct sc_type *to, uint32_t item, const struct sc_expr **e) {
+    struct sc_arena *a = x->an->a;
+    const struct sc_type *from = (*e)->type;
+    const struct sc_expr *vars[2], *body;
+    struct sc_field *fields = SC_NEW_N(a, struct sc_field, from->n_fields);
+    struct sc_type *type = SC_NEW(a, struct sc_type);
+    if (!fields || !type) return sc_error_no_memory();
+    for (uint32_t i = 0; i < from->n_fields; i++) {
+        fields[i] = from->fields[i];
+        SC_TRY_ALLOC(vars[i] = sc_expr_var(a, x->n_vars + i, fields[i].type, fields[i].nullable, sc_str_c(i ? "y" : "x")));
+    }
+    x->n_vars += from->n_fields;
+    SC_TRY(arrange_fields(x, to->fields[item].type, vars[item], &body));
+    x->n_vars -= from->n_fields;
+    if (body == vars[item]) return NULL;
+    fields[item].type = body->type;
+    *type = (struct sc_type){.id = from->id, .n_fields = from->n_fields, .fields = fields};
+    const struct sc_expr *args[] = {*e, sc_expr_lambda(a, body, vars, from->n_fields)};
+    SC_TRY_ALLOC(args[1]);
+    SC_TRY_ALLOC(*e = sc_expr_call(a, from->id == SC_T_ARRAY ? SC_F_TRANSFORM : item ? SC_F_TRANSFORM_VALUES : SC_F_TRANSFORM_KEYS, type, args, 2));
+    return NULL;
+}
+
 /* BY NAME counts inside of structs too: e with its fields in the order of `to`. */
 static struct sc_error *arrange_fields(struct insert *x, const struct sc_type *to, const struct sc_expr *e, const struct sc_expr **ret) {
     struct sc_arena *a = x->an->a;
     const struct sc_type *from = e->type;
     *ret = e;
+    for (uint32_t i = 0; from->id == to->id && (to->id == SC_T_ARRAY || to->id == SC_T_MAP) && i < to->n_fields; i++)
+        SC_TRY(arrange_items(x, to, i, ret));
     if (from->id != SC_T_STRUCT || to->id != SC_T_STRUCT) return NULL;
     const struct sc_expr **args = SC_NEW_N(a, const struct sc_expr *, to->n_fields);
     struct sc_field *fields = SC_NEW_N(a, struct sc_field, to->n_fields);
