@@ -336,7 +336,7 @@ static void alter(FILE *f, const struct sc_ast_alter *s) {
     }
     for (uint32_t i = 0; i < s->n_parts; i++) partition(f, s->parts[i].v, s->parts[i].n);
     options(f, s->options, s->n_options, " options ");
-    if (s->change.comment.p) fprintf(f, " --" SC_STR_FMT, SC_STR_ARG(s->change.comment));
+    if (s->changes && s->changes->comment.p) fprintf(f, " --" SC_STR_FMT, SC_STR_ARG(s->changes->comment));
     if (s->text.p) fprintf(f, " <" SC_STR_FMT ">", SC_STR_ARG(s->text));
 }
 
