@@ -19,8 +19,8 @@ static struct sc_error *partitions(struct sc_parser *p, struct sc_ast_alter *s) 
     SC_VEC(struct sc_ast_parts) v = {0};
     do {
         struct sc_ast_parts part = {0};
-        if (!sc_p_is_kw(p, SC_KW_PARTITION)) return sc_p_unexpected(p);
         SC_TRY(sc_p_partition(p, &part.v, &part.n));
+        if (!part.n) return sc_p_unexpected(p);
         if (sc_p_take_kw(p, SC_KW_LOCATION)) SC_TRY(sc_p_string(p, &part.location));
         SC_TRY_ALLOC(sc_vec_push(p->a, &v, part));
         sc_p_take(p, SC_TK_COMMA);
