@@ -155,6 +155,32 @@ def test_the_log_is_not_cleaned_up_to_a_damaged_checkpoint(spark, tmp_path):
     assert [spark.table(f"delta.`{tmp_path}@v{version}`").count() for version in (5, 6)] == [5, 6]
 
 
+def test_a_log_is_cleaned_whenever_its_oldest_commit_has_expired(spark, tmp_path):
+    t, log = f"delta.`{tmp_path}`", tmp_path / "_delta_log"
+    spark.sql(f"CREATE TABLE {t} (id INT) USING delta TBLPROPERTIES (delta.checkpointInterval = 1)")
+    for oldest in (0, 0, 1, 2, 2, 2, 4, 4):
+        for file in log.glob("*.json"):
+            if int(file.stem) < oldest:
+                os.utime(file, (1, 1))
+        spark.sql(f"INSERT INTO {t} VALUES (1)")
+        assert min(int(file.stem) for file in log.glob("*.json")) == oldest
+
+
+@pytest.mark.parametrize(
+    ("name", "content"),
+    [(f"{4:020}.checkpoint.parquet", "PAR1"), *(("_last_checkpoint", f'{{"version":{n}}}') for n in (5, 6, "x"))],
+)
+def test_a_checkpoint_is_whole_after_a_damaged_one(spark, tmp_path, name, content):
+    t = f"delta.`{tmp_path}`"
+    spark.sql(f"CREATE TABLE {t} (id INT) USING delta TBLPROPERTIES (delta.checkpointInterval = 2)")
+    for version in range(1, 6):
+        spark.sql(f"INSERT INTO {t} VALUES ({version})")
+    (tmp_path / "_delta_log" / name).write_text(content)
+    spark.sql(f"INSERT INTO {t} VALUES (6)")
+    keep_only_the_last_checkpoint(spark, tmp_path)
+    assert sorted(peer_query(tmp_path, "SELECT id FROM t")) == [(n,) for n in range(1, 7)]
+
+
 def check_random_writes(spark, path, features):
     t, model, rng = f"delta.`{path}`", [], random.Random(features)
     spark.sql(f"""CREATE TABLE {t} (p BIGINT GENERATED ALWAYS AS (id DIV 10000),

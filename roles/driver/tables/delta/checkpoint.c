@@ -51,6 +51,8 @@ static struct sc_error *to_container(struct sc_arena *a, const struct sc_vec *v,
     ret->kind = is_struct || is_map ? JK_OBJECT : JK_ARRAY;
     for (uint32_t i = 0; i < items.n; i++) {
         struct sc_json_tree key = {.text = is_struct ? v->type->fields[i].name : SC_STR("")};
+        if (is_struct && sc_vec_is_null(&v->child[i], at))
+            continue;
         if (sc_str_eqc(key.text, "stats_parsed") && sc_json_get(ret, "stats"))
             continue;
         if (is_map)

@@ -107,6 +107,10 @@ int64_t sc_delta_last_checkpoint(const struct sc_delta_log *log) {
     return version < 0 ? 0 : version;
 }
 
+struct sc_str sc_delta_commit_path(const struct sc_delta_log *log, int64_t version) {
+    return sc_str_c(sc_arena_printf(log->a, "%s/%020" PRId64 ".json", log->directory.p, version));
+}
+
 static int by_version(const void *version, const void *commit) {
     const int64_t a = *(const int64_t *)version, b = ((const struct sc_delta_commit *)commit)->version;
     return (a > b) - (a < b);
@@ -125,7 +129,7 @@ struct sc_error *sc_delta_commit_range(const struct sc_delta_log *log, int64_t f
         version++;
     if (version > last)
         return NULL;
-    const char *path = sc_arena_printf(log->a, "%s/%020" PRId64 ".json", log->directory.p, version);
+    const char *path = sc_delta_commit_path(log, version).p;
     SC_TRY_ALLOC(path);
     return version ? SC_ERR(DELTA_LOG_GAP, {"path", path}) : SC_ERR(DELTA_LOG_TRUNCATED, {"path", path});
 }

@@ -36,6 +36,7 @@ struct sc_delta_log {
 struct sc_error *sc_delta_log_list(struct sc_delta_log *log, int64_t from);
 /* The version that _last_checkpoint names; 0 if that is missing or unreadable. */
 int64_t sc_delta_last_checkpoint(const struct sc_delta_log *log);
+struct sc_str sc_delta_commit_path(const struct sc_delta_log *log, int64_t version); /* in log->a; .p NULL: no memory */
 const struct sc_delta_commit *sc_delta_find_commit(const struct sc_delta_log *log, int64_t version); /* or NULL */
 /* The commits from `first` to `last`, which may be none. An error names the first that is missing. */
 struct sc_error *sc_delta_commit_range(const struct sc_delta_log *log, int64_t first, int64_t last,

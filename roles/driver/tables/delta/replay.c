@@ -6,6 +6,11 @@ struct decision { /* the newest action on a logical file */
     struct sc_data_file *file; /* NULL: it is removed */
 };
 
+struct sc_delta_segment {
+    struct sc_shared shared;
+    struct sc_delta_segment *older; /* a reference, or NULL */
+};
+
 struct replay {
     struct sc_delta_visitor visitor;
     struct sc_delta_snapshot *result;
@@ -109,9 +114,13 @@ static struct sc_error *inherit(struct sc_delta_snapshot *s, const struct sc_del
     SC_TRY(copy_entries(&s->shared.mem, &base->transactions, &s->transactions));
     SC_TRY(copy_entries(&s->shared.mem, &base->domains, &s->domains));
     s->n_stored = base->n_stored;
-    for (uint32_t i = 0; i < base->segments.n; i++)
-        SC_TRY(sc_hold_add(&s->segments, sc_shared_ref(base->segments.v[i])));
+    s->segment->older = sc_shared_ref(base->segment);
+    s->n_segments += base->n_segments;
     return NULL;
+}
+
+static void release_segment(struct sc_shared *shared) {
+    sc_shared_unref(((struct sc_delta_segment *)shared)->older);
 }
 
 static struct sc_error *replay(struct replay *r, const struct sc_delta_snapshot *base,
@@ -120,10 +129,9 @@ static struct sc_error *replay(struct replay *r, const struct sc_delta_snapshot 
     const int64_t first = base ? base->version + 1 : checkpoint ? checkpoint->version + 1 : 0;
     const struct sc_delta_commit *commits;
     struct sc_delta_snapshot *s = r->result;
-    struct sc_shared *segment = sc_shared_new(sizeof *segment, NULL);
-    SC_TRY_ALLOC(segment);
-    SC_TRY(sc_hold_add(&s->segments, segment));
-    r->segment = &segment->mem;
+    SC_TRY_ALLOC(s->segment = sc_shared_new(sizeof *s->segment, release_segment));
+    s->n_segments = 1;
+    r->segment = &s->segment->shared.mem;
     SC_TRY_ALLOC((s->root = sc_arena_str(&s->shared.mem, log->root)).p);
     SC_TRY(sc_delta_commit_range(log, first, s->version, &commits));
     if (base)
@@ -141,7 +149,7 @@ static struct sc_error *replay(struct replay *r, const struct sc_delta_snapshot 
 }
 
 static void release(struct sc_shared *shared) {
-    sc_hold_release(&((struct sc_delta_snapshot *)shared)->segments);
+    sc_shared_unref(((struct sc_delta_snapshot *)shared)->segment);
 }
 
 struct sc_error *sc_delta_replay(const struct sc_delta_log *log, const struct sc_delta_snapshot *base,

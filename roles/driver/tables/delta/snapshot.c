@@ -97,7 +97,7 @@ static bool is_worth_extending(const struct sc_delta_log *log, const struct sc_d
     struct sc_error *gap = sc_delta_commit_range(log, s->version + 1, version, &commits);
     const bool has_commits = !gap;
     sc_error_free(gap);
-    return has_commits && s->segments.n < SEGMENTS_MAX &&
+    return has_commits && s->n_segments < SEGMENTS_MAX &&
            s->n_stored <= (uint64_t)s->n_files * 2 + REMOVED_FILES_SLACK &&
            (!n || log->checkpoints.v[n - 1].version - s->version <= CHECKPOINT_WORTH_COMMITS);
 }
@@ -160,14 +160,15 @@ static struct sc_error *load(const struct sc_delta_log *log, struct sc_delta_sna
     SC_TRY(is_valid && is_worth_extending(log, cached, version) ? sc_delta_replay(log, cached, NULL, version, ret)
                                                                 : replay_from_checkpoint(log, version, ret));
     (*ret)->stamp = sc_delta_stamp(log, version);
+    (*ret)->oldest_commit = log->is_whole && log->commits.n ? log->commits.v->version
+                            : is_valid                      ? cached->oldest_commit
+                                                            : 0;
     return NULL;
 }
 
 /* The first listing omits old versions, and may have raced with commits or with a clean-up. */
 static struct sc_error *list_and_load(struct sc_delta_log *log, struct sc_delta_snapshot *cached, int64_t version,
                                       struct sc_delta_snapshot **ret) {
-    if (log->is_whole)
-        return load(log, cached, version, ret);
     const enum sc_storage_kind kind = sc_storage_kind(log->env.storage, log->root);
     const bool omits =
         version == SC_DELTA_LATEST && (kind == SC_STORAGE_OBJECTS || (kind == SC_STORAGE_LOCAL && cached));
@@ -180,19 +181,29 @@ static struct sc_error *list_and_load(struct sc_delta_log *log, struct sc_delta_
     return load(log, cached, version, ret);
 }
 
-struct sc_error *sc_delta_snapshot_get(struct sc_catalog *catalog, struct sc_delta_log *log, int64_t version,
-                                       struct sc_hold *hold, const struct sc_delta_snapshot **ret) {
+static struct sc_error *get(struct sc_catalog *catalog, struct sc_delta_log *log, bool is_listed, int64_t version,
+                            struct sc_hold *hold, const struct sc_delta_snapshot **ret) {
     static const struct sc_catalog_cache_kind kind = {create_cache, clear_cache, destroy_cache};
     struct sc_delta_snapshot *s = NULL;
     struct cache *c;
     SC_TRY(sc_catalog_cache(catalog, &kind, (void **)&c));
     struct sc_delta_snapshot *cached = find_cached(c, log->root, version == SC_DELTA_LATEST ? INT64_MAX : version);
-    struct sc_error *e = list_and_load(log, cached, version, &s);
+    struct sc_error *e = is_listed ? load(log, cached, version, &s) : list_and_load(log, cached, version, &s);
     if (s)
         keep(c, s, version == SC_DELTA_LATEST ? cached : NULL);
     sc_shared_unref(cached);
     *ret = s;
     return e ? e : sc_hold_add(hold, s);
+}
+
+struct sc_error *sc_delta_snapshot_get(struct sc_catalog *catalog, struct sc_delta_log *log, int64_t version,
+                                       struct sc_hold *hold, const struct sc_delta_snapshot **ret) {
+    return get(catalog, log, log->is_whole, version, hold, ret);
+}
+
+struct sc_error *sc_delta_snapshot_as_listed(struct sc_catalog *catalog, struct sc_delta_log *log, int64_t version,
+                                             struct sc_hold *hold, const struct sc_delta_snapshot **ret) {
+    return get(catalog, log, true, version, hold, ret);
 }
 
 struct sc_error *sc_delta_domain(struct sc_arena *a, const struct sc_delta_snapshot *s, const char *domain,

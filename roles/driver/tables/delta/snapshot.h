@@ -27,13 +27,18 @@ struct sc_delta_snapshot {
     const struct sc_data_file **files; /* by time and path, whichever checkpoint they came from */
     uint32_t n_files;
     /* Actions lie in segments, which later snapshots share. */
-    struct sc_hold segments;
-    uint64_t n_stored; /* files in those, removed ones included */
+    struct sc_delta_segment *segment; /* the newest; each refers to the one before */
+    uint32_t n_segments;
+    uint64_t n_stored;     /* files in those, removed ones included */
+    int64_t oldest_commit; /* the log has none before it, but may have lost this one too */
 };
 
 /* Lists the log unless that has been done, and reads what the catalog has not cached. `hold` keeps the result. */
 struct sc_error *sc_delta_snapshot_get(struct sc_catalog *catalog, struct sc_delta_log *log, int64_t version,
                                        struct sc_hold *hold, const struct sc_delta_snapshot **ret);
+/* The same by the last listing, even if that omits old versions. */
+struct sc_error *sc_delta_snapshot_as_listed(struct sc_catalog *catalog, struct sc_delta_log *log, int64_t version,
+                                             struct sc_hold *hold, const struct sc_delta_snapshot **ret);
 
 /* Applies the commits up to `version` to `base`, or to `checkpoint`, or to nothing if both are NULL. The caller gets a
  * reference (replay.c). */

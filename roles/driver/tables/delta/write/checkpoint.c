@@ -113,7 +113,9 @@ static struct sc_error *write_pointer(const struct writer *w) {
 struct sc_error *sc_delta_write_checkpoint(struct sc_delta_transaction *t) {
     const struct sc_delta_log *log = &t->table.log;
     const struct sc_delta_snapshot *snapshot;
-    SC_TRY(sc_delta_table_snapshot(&t->table, t->version == log->latest ? SC_DELTA_LATEST : t->version, &snapshot));
+    SC_TRY(sc_delta_snapshot_as_listed(t->x->s->env.catalog, &t->table.log,
+                                       t->version == log->latest ? SC_DELTA_LATEST : t->version, &t->x->r->hold,
+                                       &snapshot));
     size_t n = log->checkpoints.n;
     while (n && log->checkpoints.v[n - 1].version >= t->version)
         n--;

@@ -16,10 +16,25 @@ struct sc_error *sc_delta_delete_files(const struct sc_storage *s, struct sc_tex
 }
 
 /* As in Delta, files expire at midnight UTC, so a log is cleaned once a day. */
+static int64_t retained_since_us(const struct sc_delta_transaction *t) {
+    const int64_t since_ms = sc_delta_retained_since_ms(t, "delta.logRetentionDuration", "30 days");
+    return since_ms > 0 ? since_ms * 1000 / SC_DAY_US * SC_DAY_US : INT64_MIN;
+}
+
+bool sc_delta_may_have_expired(const struct sc_delta_transaction *t) {
+    const struct sc_delta_log *log = &t->table.log;
+    struct sc_file_info oldest = {0};
+    if (sc_str_ieqc(sc_json_get_text(&t->properties, "delta.enableExpiredLogCleanup"), "false"))
+        return false;
+    const struct sc_str path = sc_delta_commit_path(log, t->snapshot ? t->snapshot->oldest_commit : 0);
+    if (path.p)
+        sc_error_free(sc_delta_stat(log, path, &oldest));
+    return !oldest.path.n || oldest.mtime_us < retained_since_us(t);
+}
+
 static int64_t first_retained(const struct sc_delta_transaction *t) {
     const struct sc_delta_log *log = &t->table.log;
-    const int64_t since_ms = sc_delta_retained_since_ms(t, "delta.logRetentionDuration", "30 days");
-    const int64_t since_us = since_ms > 0 ? since_ms * 1000 / SC_DAY_US * SC_DAY_US : INT64_MIN;
+    const int64_t since_us = retained_since_us(t);
     size_t n = 0;
     while (n < log->commits.n && log->commits.v[n].version < t->version && log->commits.v[n].file.mtime_us < since_us)
         n++;
@@ -49,8 +64,6 @@ struct sc_error *sc_delta_clean_log(const struct sc_delta_transaction *t) {
     const struct sc_delta_log *log = &t->table.log;
     struct sc_texts commits = {0}, others = {0};
     struct sc_listing all;
-    if (sc_str_ieqc(sc_json_get_text(&t->properties, "delta.enableExpiredLogCleanup"), "false"))
-        return NULL;
     const int64_t base = find_base(t, first_retained(t));
     if (!base || base < sc_json_get_integer(&t->properties, "delta.requireCheckpointProtectionBeforeVersion", 0))
         return NULL;

@@ -4,10 +4,6 @@
 #define STALE_LISTINGS_MAX 100u /* that lack a version which could not be created */
 #define CHECKPOINT_INTERVAL 10
 
-static struct sc_str commit_path(struct sc_arena *a, const struct sc_delta_transaction *t) {
-    return sc_str_c(sc_arena_printf(a, "%s/%020" PRId64 ".json", t->table.log.directory.p, t->version));
-}
-
 /* The next name is also free if the table has been dropped or created anew, or if its log has been cleaned. */
 static struct sc_error *check_same_table(const struct sc_delta_transaction *t, const struct sc_delta_log *log) {
     struct sc_delta_log again = *log;
@@ -59,7 +55,7 @@ static struct sc_error *attempt(struct sc_delta_transaction *t, struct sc_delta_
         SC_TRY(sc_delta_rebase(t, log));
     SC_TRY(choose_time(t, log, &time_ms));
     SC_TRY(sc_delta_put_actions(t, time_ms, content));
-    const struct sc_str path = commit_path(log->a, t);
+    const struct sc_str path = sc_delta_commit_path(log, t->version);
     SC_TRY_ALLOC(path.p);
     if (!t->snapshot) {
         SC_TRY(s->make_dir(s->self, log->directory));
@@ -83,7 +79,7 @@ static struct sc_error *take_version(void *arg) {
         if (sc_now(t->x->s->env.clock) > deadline)
             return SC_DELTA_ERR(t, COMMIT_RETRIES, SC_F("%d minutes", RETRY_MINUTES));
         if (stale > STALE_LISTINGS_MAX)
-            return SC_ERR(DELTA_LOG_CORRUPT, {"path", commit_path(t->a, t).p},
+            return SC_ERR(DELTA_LOG_CORRUPT, {"path", sc_delta_commit_path(&t->table.log, t->version).p},
                           {"reason", "the name is taken, but is not listed as a file"});
         log.a = &mem;
         struct sc_error *e = attempt(t, &log, !tries, &content);
@@ -99,13 +95,20 @@ static struct sc_error *maintain_log(struct sc_delta_transaction *t) {
     const int64_t interval = sc_json_get_integer(&t->properties, "delta.checkpointInterval", 0);
     if (!t->version || t->version % (interval > 0 ? interval : CHECKPOINT_INTERVAL))
         return NULL;
-    SC_TRY(sc_delta_log_list(&t->table.log, 0));
-    SC_TRY(sc_delta_write_checkpoint(t));
-    return sc_delta_clean_log(t);
+    const bool cleans = sc_delta_may_have_expired(t);
+    const int64_t from = cleans ? 0 : sc_delta_last_checkpoint(&t->table.log);
+    SC_TRY(sc_delta_log_list(&t->table.log, from < t->version ? from : 0));
+    struct sc_error *e = sc_delta_write_checkpoint(t);
+    if (sc_delta_is_damage(e) && !t->table.log.is_whole) {
+        sc_error_free(e);
+        SC_TRY(sc_delta_log_list(&t->table.log, 0));
+        e = sc_delta_write_checkpoint(t);
+    }
+    return e || !cleans ? e : sc_delta_clean_log(t);
 }
 
 struct sc_error *sc_delta_commit(struct sc_delta_transaction *t) {
-    const struct sc_str path = commit_path(t->a, t);
+    const struct sc_str path = sc_delta_commit_path(&t->table.log, t->version);
     char why[SC_WARNING_MAX_BYTES / 2];
     SC_TRY_ALLOC(path.p);
     if (t->removed.n) {

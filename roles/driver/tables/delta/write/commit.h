@@ -17,9 +17,11 @@ enum sc_delta_isolation sc_delta_isolation_of(const struct sc_delta_transaction 
 struct sc_error *sc_delta_rebase(struct sc_delta_transaction *t, const struct sc_delta_log *log);
 /* The file of t->version, which the caller frees (actions.c). */
 struct sc_error *sc_delta_put_actions(struct sc_delta_transaction *t, int64_t time_ms, struct sc_buf *to);
-/* Of t->version; the log is listed whole (checkpoint.c). */
+/* Of t->version, by the last listing (checkpoint.c). */
 struct sc_error *sc_delta_write_checkpoint(struct sc_delta_transaction *t);
-/* After that (cleanup.c). */
+/* Whether the log is worth listing whole and cleaning, by its oldest commit alone (cleanup.c). */
+bool sc_delta_may_have_expired(const struct sc_delta_transaction *t);
+/* If so, after the checkpoint. */
 struct sc_error *sc_delta_clean_log(const struct sc_delta_transaction *t);
 struct sc_error *sc_delta_delete_files(const struct sc_storage *s, struct sc_texts paths); /* of one store */
 
