@@ -106,11 +106,12 @@ static struct sc_error *visit_batch(struct reader *r, const struct sc_schema *sc
 /* ---- files ---- */
 
 static struct sc_error *choose_columns(struct reader *r, const struct sc_schema *all, struct sc_schema *ret) {
-    static const char *const kinds[] = {"add", "metaData", "protocol", "sidecar", "domainMetadata", "txn", "remove"};
+    static const char *const of_state[] = {"add", "sidecar", "metaData", "protocol", "domainMetadata", "txn", NULL};
+    static const char *const of_files[] = {"add", "sidecar", "remove", NULL};
     SC_TRY_ALLOC(ret->fields = SC_NEW_N(&r->mem, struct sc_field, all->n));
     for (uint32_t i = 0; i < all->n; i++)
-        for (size_t k = 0; k < SC_COUNTOF(kinds) - !r->user->wants_tombstones; k++)
-            if (sc_str_eqc(all->fields[i].name, kinds[k]))
+        for (const char *const *kind = r->user->copies_files ? of_files : of_state; *kind; kind++)
+            if (sc_str_eqc(all->fields[i].name, *kind))
                 ret->fields[ret->n++] = all->fields[i];
     return NULL;
 }
@@ -130,8 +131,8 @@ static struct sc_error *read_parquet(struct reader *r, const struct sc_reader_en
     SC_TRY(format->inspect(&r->mem, env, &file, options, scan.n_options, &facts));
     SC_TRY(choose_columns(r, &facts.schema, &scan.table));
     const struct sc_split whole = {file.path, 0, facts.rows, file.size, file.mtime_us, file.version};
-    if (!scan.table.n) /* a sidecar may have only tombstones */
-        return sc_file_column(&facts, SC_STR("remove"), 0) < facts.schema.n
+    if (!scan.table.n) /* a sidecar may have only tombstones, and an empty table no files */
+        return sc_file_column(&facts, r->user->copies_files ? SC_STR("protocol") : SC_STR("remove"), 0) < facts.schema.n
                    ? NULL
                    : sc_delta_corrupt(&r->base, "has no actions");
     if (sc_storage_is_remote(env->storage, file.path))
@@ -164,7 +165,7 @@ static struct sc_error *visit(struct sc_delta_visitor *v, const struct sc_json_t
     r->user->path = v->path;
     r->user->line = v->line;
     r->user->scratch = v->scratch;
-    return sc_str_eqc(action->key, "remove") && !r->user->wants_tombstones ? NULL : r->user->visit(r->user, action);
+    return sc_str_eqc(action->key, "remove") && !r->user->copies_files ? NULL : r->user->visit(r->user, action);
 }
 
 static struct sc_error *read_files(struct reader *r, const struct sc_reader_env *env,

@@ -79,7 +79,7 @@ static struct sc_error *read_commit(struct sc_delta_visitor *v, const struct sc_
     *v = (struct sc_delta_visitor){v->visit,
                                    v->end_commit,
                                    v->log,
-                                   v->wants_tombstones,
+                                   v->copies_files,
                                    .version = commit->version,
                                    .path = commit->file.path,
                                    .scratch = &l.scratch};

@@ -140,6 +140,8 @@ int64_t sc_delta_earliest(const struct sc_delta_log *log) {
 
 static bool has_scheme(struct sc_str uri) {
     size_t n = 0;
+    if (!uri.n || !memchr(uri.p, ':', uri.n))
+        return false;
     while (n < uri.n && sc_uri_is_unreserved((unsigned char)uri.p[n]))
         n++;
     return n && sc_str_starts(sc_str_sub(uri, n, uri.n), SC_STR(":/"));

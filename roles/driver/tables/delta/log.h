@@ -54,8 +54,8 @@ struct sc_delta_visitor {
     struct sc_error *(*visit)(struct sc_delta_visitor *v, const struct sc_json_tree *action);
     struct sc_error *(*end_commit)(struct sc_delta_visitor *v); /* may be NULL */
     const struct sc_delta_log *log;
-    bool wants_tombstones; /* of checkpoints too */
-    bool skips_rest;       /* `visit` sets it if it needs no more of this commit */
+    bool copies_files; /* of checkpoints it needs the tombstones too, and nothing but actions on files */
+    bool skips_rest;   /* `visit` sets it if it needs no more of this commit */
     /* Set for each call. */
     int64_t version;
     struct sc_str path;

@@ -113,10 +113,20 @@ static void put_value(struct sc_delta_action_file *f, struct sc_build *b, const 
     sc_build_close(b);
 }
 
+/* A batch for each kind of action, so that the many fields of the other kinds are constants. */
 static struct sc_error *flush(struct sc_delta_action_file *f) {
-    struct sc_vec rows;
-    SC_TRY(sc_build_end(&f->rows, &rows));
-    SC_TRY(f->writer->format->put(f->writer, &(struct sc_batch){f->rows.n, rows.n_child, rows.child}));
+    struct sc_vec *columns = SC_NEW_N(&f->batch, struct sc_vec, f->schema.n);
+    SC_TRY_ALLOC(columns);
+    for (uint32_t i = 0; i < f->schema.n; i++)
+        SC_TRY(sc_vec_null(&f->batch, f->schema.fields[i].type, &columns[i]));
+    for (uint32_t i = 0; i < f->schema.n; i++) {
+        const struct sc_build *kind = &f->rows.child[i];
+        const struct sc_vec nulls = columns[i];
+        SC_TRY(sc_build_end(kind, &columns[i]));
+        if (kind->n)
+            SC_TRY(f->writer->format->put(f->writer, &(struct sc_batch){kind->n, f->schema.n, columns}));
+        columns[i] = nulls;
+    }
     sc_build_reset(&f->rows);
     sc_arena_reset(&f->batch);
     return NULL;
@@ -146,11 +156,15 @@ struct sc_error *sc_delta_action_file_put(struct sc_delta_action_file *f, const 
     struct sc_json_tree unchanged = {JK_FALSE, SC_STR("dataChange"), SC_STR("false"), .next = action->first},
                         members[3];
     struct sc_json_tree column = {JK_OBJECT, sc_str_c(kind), .first = &unchanged};
-    if (f->rows.n == BATCH_ROWS)
+    const uint32_t i = sc_build_field(&f->rows, column.key);
+    if (i == f->schema.n)
+        return f->rows.failed ? sc_error_no_memory()
+                              : SC_ERR(INTERNAL_ERROR, {"message", "A checkpoint has no column for an action."});
+    if (f->rows.child[i].n == BATCH_ROWS)
         SC_TRY(flush(f));
     if (sc_str_eqc(column.key, "add"))
         SC_TRY(complete_add(f, &column, members));
-    put_value(f, &f->rows, &(struct sc_json_tree){JK_OBJECT, .first = &column});
+    put_value(f, &f->rows.child[i], &column);
     return NULL;
 }
 

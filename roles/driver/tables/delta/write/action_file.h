@@ -14,7 +14,7 @@ struct sc_delta_action_file {
     struct sc_sink *sink;
     struct sc_file_writer *writer;
     struct sc_arena mem, batch;
-    struct sc_build rows;
+    struct sc_build rows; /* only its fields are filled, each with the actions of one kind */
 };
 
 /* With the columns that the table's properties ask for. *ret must stay in place; close it also after an error. */

@@ -120,7 +120,7 @@ struct sc_error *sc_delta_write_checkpoint(struct sc_delta_transaction *t) {
     while (n && log->checkpoints.v[n - 1].version >= t->version)
         n--;
     for (unsigned tries = 0;; tries++, n--) {
-        struct writer w = {{visit, .log = log, .wants_tombstones = true},
+        struct writer w = {{visit, .log = log, .copies_files = true},
                            t,
                            snapshot,
                            sc_delta_retained_since_ms(t, "delta.deletedFileRetentionDuration", "7 days")};
