@@ -38,26 +38,23 @@ static void put_run(struct sc_buf *b, uint32_t value, uint32_t n, unsigned width
 
 void sc_pq_put_runs(struct sc_buf *b, const uint32_t *v, uint32_t n, unsigned width) {
     uint32_t from = 0, i = 0; /* [from, i) waits to be packed */
-    while (i < n) {
-        uint32_t stop = i + 1;
-        while (stop < n && v[stop] == v[i]) stop++;
-        uint32_t fill = (8 - (i - from) % 8) % 8; /* packed groups are whole: the run lends what lacks */
-        if (stop - i < MIN_RUN + fill) {
+    while (n - i >= MIN_RUN) { /* packed groups are whole, so a run begins only where a group would */
+        uint32_t stop = i + MIN_RUN, differ = 0;
+        for (size_t k = 0; k < MIN_RUN; k++) differ |= v[i + k] ^ v[i];
+        if (differ) {
             i = stop;
             continue;
         }
-        i += fill;
+        while (stop < n && v[stop] == v[i]) stop++;
         if (i > from) put_packed(b, v + from, i - from, width);
         put_run(b, v[i], stop - i, width);
         from = i = stop;
     }
-    if (i > from) put_packed(b, v + from, i - from, width);
+    if (n > from) put_packed(b, v + from, n - from, width);
 }
 
 void sc_pq_put_levels(struct sc_buf *b, const uint8_t *v, uint32_t n, unsigned width) {
-    uint32_t same = 0;
-    while (same < n && v[same] == v[0]) same++;
-    if (same == n) { /* the usual page: nothing is null */
+    if (!n || memcmp(v, v + 1, n - 1) == 0) { /* the usual page: nothing is null */
         if (n) put_run(b, v[0], n, width);
         return;
     }

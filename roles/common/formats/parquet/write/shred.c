@@ -115,7 +115,9 @@ struct sc_error *sc_pq_shred(struct sc_arena *a, const struct sc_pq_tree *t, uin
     struct sc_pq_slots s;
     SC_TRY(make_slots(a, n, &s));
     for (uint32_t i = 0; i < n; i++) s.row[i] = sel ? sel[i] : i;
-    memset(s.def, 0, n);
+    const struct sc_pq_node *top = &t->nodes[node];
+    const bool is_dense = top->is_leaf && !v->valid && v->phys != SC_P_NONE; /* every slot has a value */
+    memset(s.def, is_dense && top->repetition == SC_PQ_OPTIONAL, n);
     memset(s.rep, 0, n);
-    return walk(&w, node, v, &s);
+    return is_dense ? leaf(ctx, top->leaf, v, &s) : walk(&w, node, v, &s);
 }
