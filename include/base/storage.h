@@ -82,6 +82,8 @@ struct sc_storage {
     /* As `list` of a local directory, but only the entries whose names do not sort before `first`. May be NULL. */
     struct sc_error *(*list_from)(void *self, struct sc_arena *arena, struct sc_str path, const char *first, struct sc_file_info **ret,
                                   size_t *ret_n);
+    /* When a local directory last gained or lost a name, in microseconds since 1970; 0 if that is unknown. May be NULL. */
+    int64_t (*directory_time)(void *self, struct sc_str path);
     /* Creates the file, whole and durably, unless it exists. No other writer may put the same `content`, by which a lost
      * reply is resolved. After STORAGE_OUTCOME_UNKNOWN the file may exist, or yet appear; after other errors it is not ours. */
     struct sc_error *(*put_if_absent)(void *self, struct sc_str path, struct sc_str content, bool *ret_created);

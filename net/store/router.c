@@ -67,6 +67,10 @@ static struct sc_error *list_from(void *self, struct sc_arena *a, struct sc_str 
     return LOCAL(list_from, a, path, first, ret, ret_n);
 }
 
+static int64_t directory_time(void *self, struct sc_str path) {
+    return is_local(path) && local_of(self)->directory_time ? LOCAL(directory_time, path) : 0;
+}
+
 static struct sc_error *put_if_absent(void *self, struct sc_str path, struct sc_str content, bool *ret_created) {
     return is_local(path) ? LOCAL(put_if_absent, path, content, ret_created)
                           : sc_remote_put_if_absent(self, path, content, ret_created);
@@ -335,6 +339,7 @@ static const struct sc_storage storage_ops = {
     .unlock = unlock,
     .list_dirs = list_dirs,
     .list_from = list_from,
+    .directory_time = directory_time,
     .put_if_absent = put_if_absent,
     .remote = &remote_ops,
 };

@@ -181,6 +181,22 @@ def test_a_checkpoint_is_whole_after_a_damaged_one(spark, tmp_path, name, conten
     assert sorted(peer_query(tmp_path, "SELECT id FROM t")) == [(n,) for n in range(1, 7)]
 
 
+def test_a_writer_sees_what_happened_to_the_log_since_its_commit(spark, tmp_path):
+    t, log = f"delta.`{tmp_path}`", tmp_path / "_delta_log"
+    spark.sql(f"CREATE TABLE {t} USING delta AS SELECT 0 id")
+    spark.sql(f"INSERT INTO {t} VALUES (1)")
+    DeltaTable(tmp_path).delete("id = 0")
+    spark.sql(f"INSERT INTO {t} SELECT id + 10 FROM {t}")
+    assert sorted(peer_query(tmp_path, "SELECT id FROM t")) == [(1,), (11,)]
+    for value in (1, 11):
+        DeltaTable(tmp_path).delete(f"id = {value}")
+    (log / f"{4:020}.json").unlink()
+    before = files_of(tmp_path)
+    with pytest.raises(PySparkException, match="DELTA_VERSIONS_NOT_CONTIGUOUS"):
+        spark.sql(f"INSERT INTO {t} VALUES (2)")
+    assert files_of(tmp_path) == before
+
+
 def check_random_writes(spark, path, features):
     t, model, rng = f"delta.`{path}`", [], random.Random(features)
     spark.sql(f"""CREATE TABLE {t} (p BIGINT GENERATED ALWAYS AS (id DIV 10000),

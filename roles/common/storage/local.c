@@ -137,6 +137,20 @@ static struct sc_error *local_list(void *self, struct sc_arena *arena, struct sc
     return local_list_from(self, arena, path, "", ret, ret_n);
 }
 
+/* Opening makes NFS ask its server. Programs can set the time of modification, but not that of change. */
+static int64_t local_directory_time(void *self, struct sc_str path) {
+    (void)self;
+    char name[PATH_MAX];
+    struct stat st;
+    struct sc_error *e = local_name(path, name);
+    const int fd = e ? -1 : open(name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    sc_error_free(e);
+    if (fd < 0) return 0;
+    const bool is_known = fstat(fd, &st) == 0 && st.st_ctim.tv_nsec; /* whole seconds are too coarse */
+    close(fd);
+    return is_known ? st.st_ctim.tv_sec * INT64_C(1000000) + st.st_ctim.tv_nsec / 1000 : 0;
+}
+
 /* How many subdirectories an open directory has besides `known`, by its link count; negative if the file system does not tell.
  * Btrfs, merged overlays and ext4 beyond 65,000 report one link; network file systems may report anything. */
 static int64_t count_dirs(int fd, const char *known) {
@@ -555,7 +569,7 @@ const struct sc_storage *sc_storage_local(void) {
         .create = local_create, .write = local_write, .commit = local_commit, .abort = local_abort,
         .make_dir = local_make_dir, .move = local_move, .remove = local_remove, .sync = local_sync,
         .remove_empty = local_remove_empty, .try_lock = local_try_lock, .unlock = local_unlock, .list_dirs = local_list_dirs,
-        .list_from = local_list_from, .put_if_absent = local_put_if_absent,
+        .list_from = local_list_from, .directory_time = local_directory_time, .put_if_absent = local_put_if_absent,
     };
     return &local;
 }

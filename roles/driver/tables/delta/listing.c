@@ -87,6 +87,18 @@ struct sc_error *sc_delta_log_list(struct sc_delta_log *log, int64_t from) {
     return NULL;
 }
 
+struct sc_error *sc_delta_log_probe(struct sc_delta_log *log, int64_t from) {
+    *log = (struct sc_delta_log){log->a, log->env, log->root, log->directory, .latest = -1};
+    for (struct sc_delta_commit commit = {from};; log->latest = commit.version++) {
+        const struct sc_str path = sc_delta_commit_path(log, commit.version);
+        SC_TRY_ALLOC(path.p);
+        struct sc_error *e = sc_delta_stat(log, path, &commit.file);
+        if (e)
+            return sc_ignore_not_found(e);
+        SC_TRY_ALLOC(sc_vec_push(log->a, &log->commits, commit));
+    }
+}
+
 static struct sc_error *read_pointer(const struct sc_delta_log *log, const struct sc_json_tree **ret) {
     const struct sc_storage *s = log->env.storage;
     const struct sc_str path = sc_path_join(log->a, log->directory, SC_STR("_last_checkpoint"));

@@ -39,6 +39,8 @@ static void destroy_cache(void *c) {
     free(c);
 }
 
+static const struct sc_catalog_cache_kind cache_kind = {create_cache, clear_cache, destroy_cache};
+
 /* A reference to the newest one up to `version`, or NULL. */
 static struct sc_delta_snapshot *find_cached(struct cache *c, struct sc_str root, int64_t version) {
     struct sc_delta_snapshot *best = NULL;
@@ -70,6 +72,20 @@ static void keep(struct cache *c, struct sc_delta_snapshot *s, const struct sc_d
     memcpy(c->v, kept, sizeof kept);
     c->n = n;
     pthread_mutex_unlock(&c->lock);
+}
+
+static int64_t log_time_us(const struct sc_delta_log *log) {
+    const struct sc_storage *s = log->env.storage;
+    return s->directory_time ? s->directory_time(s->self, log->directory) : 0;
+}
+
+void sc_delta_note_commit(struct sc_catalog *catalog, const struct sc_delta_log *log) {
+    struct cache *c = NULL;
+    sc_error_free(sc_catalog_cache(catalog, &cache_kind, (void **)&c));
+    struct sc_delta_snapshot *newest = c ? find_cached(c, log->root, INT64_MAX) : NULL;
+    if (newest)
+        newest->log_time_us = log_time_us(log);
+    sc_shared_unref(newest);
 }
 
 /* ---- loading ---- */
@@ -172,7 +188,11 @@ static struct sc_error *list_and_load(struct sc_delta_log *log, struct sc_delta_
     const enum sc_storage_kind kind = sc_storage_kind(log->env.storage, log->root);
     const bool omits =
         version == SC_DELTA_LATEST && (kind == SC_STORAGE_OBJECTS || (kind == SC_STORAGE_LOCAL && cached));
-    SC_TRY(sc_delta_log_list(log, !omits ? 0 : cached ? cached->version : sc_delta_last_checkpoint(log)));
+    const int64_t noted_us = omits && cached ? cached->log_time_us : 0;
+    if (noted_us && noted_us == log_time_us(log))
+        SC_TRY(sc_delta_log_probe(log, cached->version));
+    else
+        SC_TRY(sc_delta_log_list(log, !omits ? 0 : cached ? cached->version : sc_delta_last_checkpoint(log)));
     struct sc_error *e = load(log, cached, version, ret);
     if (log->latest >= 0 ? !sc_delta_is_damage(e) : log->is_whole)
         return e;
@@ -183,10 +203,9 @@ static struct sc_error *list_and_load(struct sc_delta_log *log, struct sc_delta_
 
 static struct sc_error *get(struct sc_catalog *catalog, struct sc_delta_log *log, bool is_listed, int64_t version,
                             struct sc_hold *hold, const struct sc_delta_snapshot **ret) {
-    static const struct sc_catalog_cache_kind kind = {create_cache, clear_cache, destroy_cache};
     struct sc_delta_snapshot *s = NULL;
     struct cache *c;
-    SC_TRY(sc_catalog_cache(catalog, &kind, (void **)&c));
+    SC_TRY(sc_catalog_cache(catalog, &cache_kind, (void **)&c));
     struct sc_delta_snapshot *cached = find_cached(c, log->root, version == SC_DELTA_LATEST ? INT64_MAX : version);
     struct sc_error *e = is_listed ? load(log, cached, version, &s) : list_and_load(log, cached, version, &s);
     if (s)

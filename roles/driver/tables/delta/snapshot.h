@@ -29,8 +29,9 @@ struct sc_delta_snapshot {
     /* Actions lie in segments, which later snapshots share. */
     struct sc_delta_segment *segment; /* the newest; each refers to the one before */
     uint32_t n_segments;
-    uint64_t n_stored;     /* files in those, removed ones included */
-    int64_t oldest_commit; /* the log has none before it, but may have lost this one too */
+    uint64_t n_stored;           /* files in those, removed ones included */
+    int64_t oldest_commit;       /* the log has none before it, but may have lost this one too */
+    _Atomic int64_t log_time_us; /* the cache's own, which does change: see sc_delta_note_commit; 0: none */
 };
 
 /* Lists the log unless that has been done, and reads what the catalog has not cached. `hold` keeps the result. */
@@ -39,6 +40,9 @@ struct sc_error *sc_delta_snapshot_get(struct sc_catalog *catalog, struct sc_del
 /* The same by the last listing, even if that omits old versions. */
 struct sc_error *sc_delta_snapshot_as_listed(struct sc_catalog *catalog, struct sc_delta_log *log, int64_t version,
                                              struct sc_hold *hold, const struct sc_delta_snapshot **ret);
+/* A writer that found no gap in the log has finished with it. Until a local log's directory changes, the next snapshot
+ * is found without a listing, whose cost would grow with the log. */
+void sc_delta_note_commit(struct sc_catalog *catalog, const struct sc_delta_log *log);
 
 /* Applies the commits up to `version` to `base`, or to `checkpoint`, or to nothing if both are NULL. The caller gets a
  * reference (replay.c). */

@@ -116,9 +116,13 @@ struct sc_error *sc_delta_commit(struct sc_delta_transaction *t) {
         SC_TRY(sc_delta_add_metric(t, "numRemovedBytes", sc_delta_bytes_of(t->removed)));
     }
     SC_TRY(sc_table_change_commit(t->x, t->change, take_version, t, path));
-    struct sc_error *e = t->is_committed ? maintain_log(t) : NULL;
-    if (!e)
+    if (!t->is_committed)
         return NULL;
+    struct sc_error *e = maintain_log(t);
+    if (!e) {
+        sc_delta_note_commit(t->x->s->env.catalog, &t->table.log);
+        return NULL;
+    }
     sc_error_message(e, why, sizeof why);
     sc_error_free(e);
     sc_warn(t->x->reader.warner,
