@@ -4,6 +4,7 @@ import json
 import os
 import random
 from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
 
 import pyarrow as pa
 import pyarrow.parquet as pq
@@ -195,6 +196,33 @@ def test_a_writer_sees_what_happened_to_the_log_since_its_commit(spark, tmp_path
     with pytest.raises(PySparkException, match="DELTA_VERSIONS_NOT_CONTIGUOUS"):
         spark.sql(f"INSERT INTO {t} VALUES (2)")
     assert files_of(tmp_path) == before
+
+
+def test_threads_of_one_driver_read_their_own_appends(spark, tmp_path):
+    t = f"delta.`{tmp_path}`"
+    spark.sql(f"CREATE TABLE {t} (writer INT, n INT) USING delta")
+
+    def write(writer):
+        for n in range(10):
+            spark.sql(f"INSERT INTO {t} VALUES ({writer}, {n})")
+            assert spark.table(t).where(f"writer = {writer}").count() == n + 1
+
+    with ThreadPoolExecutor(4) as pool:
+        list(pool.map(write, range(4)))
+    assert sorted(peer_query(tmp_path, "SELECT * FROM t")) == [(writer, n) for writer in range(4) for n in range(10)]
+
+
+def test_a_checkpoint_of_several_batches(spark, tmp_path):
+    t = f"delta.`{tmp_path}`"
+    spark.sql(f"CREATE TABLE {t} (id BIGINT) USING delta TBLPROPERTIES (delta.checkpointInterval = 1)")
+    spark.range(1100).write.format("delta").mode("append").option("maxRecordsPerFile", 1).save(str(tmp_path))
+    for n in (0, 30):
+        spark.sql(f"INSERT INTO {t} REPLACE WHERE id >= {n} AND id < {n + 30} VALUES ({n})")
+    checkpoint = pq.read_table(tmp_path / f"_delta_log/{3:020}.checkpoint.parquet").to_pylist()
+    kinds = Counter(" ".join(kind for kind in row if row[kind]) for row in checkpoint)
+    assert kinds == {"add": 1042, "remove": 60, "metaData": 1, "protocol": 1}
+    keep_only_the_last_checkpoint(spark, tmp_path)
+    assert rows(spark.table(t)) == Counter((n,) for n in (0, 30, *range(60, 1100)))
 
 
 def check_random_writes(spark, path, features):
