@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Spark writes Delta tables; Spark and sparkc must then give the same schemas and rows, or the same error classes,
-but for the KNOWN differences. Without arguments, delta_writes.py follows.
+but for the KNOWN differences.
 
 `check_delta.py DIRECTORY [GROUP...]` keeps the tables and the answers there, and starts Spark only for what is missing.
 """
@@ -200,9 +200,7 @@ def main(arguments):
     if arguments[:1] == ["--record"]:
         return record(*arguments[1:])
     with tempfile.TemporaryDirectory(prefix="sc-delta-") as scratch:
-        failed = compare(*(arguments or [scratch]))
-    writes = [sys.executable, Path(__file__).with_name("delta_writes.py")]
-    return failed if arguments else subprocess.run(writes, timeout=2 * TIMEOUT_S).returncode or failed
+        return compare(*(arguments or [scratch]))
 
 
 if __name__ == "__main__":

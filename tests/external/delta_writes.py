@@ -1,4 +1,4 @@
-"""The part of check_delta.py about writing. By itself, it takes the names of some of its checks.
+"""The part of `make interop ONLY=delta` about writing. By itself, it takes the names of some of its checks.
 
 `delta_writes.py --record` writes Spark's answers into tests/support/delta_scenarios.txt.
 """
