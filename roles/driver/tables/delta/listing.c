@@ -70,7 +70,7 @@ struct sc_error *sc_delta_log_list(struct sc_delta_log *log, int64_t from) {
     *log = (struct sc_delta_log){log->a,         log->env,     log->root,
                                  log->directory, .latest = -1, .is_whole = !from || !(is_remote || s->list_from)};
     SC_TRY(is_remote ? s->remote->find(s->self, log->a, log->directory, &how, &files)
-           : log->is_whole
+           : !from || !s->list_from
                ? sc_list_if_exists(log->a, s, log->directory, &files.v, &files.n)
                : sc_ignore_not_found(s->list_from(s->self, log->a, log->directory, how.after.p, &files.v, &files.n)));
     for (size_t i = 0; i < files.n; i++) {

@@ -1,5 +1,5 @@
 /* ALTER TABLE for properties, constraints and clustering. */
-#include "commit.h"
+#include "log/commit.h"
 #include "definition.h"
 #include "expressions.h"
 #include "files.h"

@@ -38,9 +38,9 @@ struct sc_delta_column {
     struct sc_hash_index by_name;
 };
 
-#define SC_DELTA_EACH(column, list)                                 \
-    for (struct sc_delta_column * column, **column##_at = (list).v; \
-         (list).n && column##_at < (list).v + (list).n && (column = *column##_at, true); column##_at++)
+#define SC_DELTA_EACH(column, list)                                   \
+    for (struct sc_delta_column * (column), **column##_at = (list).v; \
+         (list).n && column##_at < (list).v + (list).n && ((column) = *column##_at, true); column##_at++)
 
 /* The tree of a table. */
 struct sc_error *sc_delta_columns_load(struct sc_arena *a, const struct sc_delta_metadata *m,

@@ -1,5 +1,5 @@
 #include "base/json_writer.h"
-#include "commit.h"
+#include "log/commit.h"
 #include "definition.h"
 #include "net/store/store.h"
 #include "replace.h"

@@ -31,14 +31,14 @@ struct sc_delta_transaction {
     struct sc_delta_metadata metadata; /* as of sc_delta_finish_definition */
 
     /* What concurrent commits must not have changed. */
-    bool reads_all, reads_added_partitions;
     SC_VEC(const struct sc_logical *) queries;
+    bool reads_all, reads_added_partitions;
     bool reads_other_version; /* a query may have seen rows that were added since `snapshot` */
 
     /* The actions. All files are sc_delta_file. */
+    bool only_rearranges; /* dataChange is false */
     struct sc_data_files added, removed, changes;
     struct sc_data_files written; /* those that are deleted unless it commits */
-    bool only_rearranges;         /* dataChange is false */
     struct sc_str app_id;         /* .p NULL: it has no txn action */
     int64_t app_version;
     int64_t last_row_id;                     /* -1: none is taken */

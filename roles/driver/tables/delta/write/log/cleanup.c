@@ -1,6 +1,6 @@
 /* Deleting the expired files of a log. What stays begins with a checkpoint. */
 #include "commit.h"
-#include "definition.h"
+#include "roles/driver/tables/delta/write/definition.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/value/datetime/calendar.h"
 #include "roles/common/value/text.h"

@@ -1,8 +1,8 @@
 /* Adding a version to the log, and the upkeep that follows. It follows transaction.h. */
-#ifndef SC_WRITE_COMMIT_H
-#define SC_WRITE_COMMIT_H
+#ifndef SC_LOG_COMMIT_H
+#define SC_LOG_COMMIT_H
 
-#include "transaction.h"
+#include "roles/driver/tables/delta/write/transaction.h"
 
 /* Takes the next free version, unless one of the commits since t->snapshot conflicts. A checkpoint that fails is only a
  * warning. */

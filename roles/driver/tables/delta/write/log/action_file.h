@@ -1,9 +1,9 @@
 /* A Parquet file with an action in each row. It follows transaction.h. */
-#ifndef SC_WRITE_ACTION_FILE_H
-#define SC_WRITE_ACTION_FILE_H
+#ifndef SC_LOG_ACTION_FILE_H
+#define SC_LOG_ACTION_FILE_H
 
 #include "roles/common/column/build.h"
-#include "transaction.h"
+#include "roles/driver/tables/delta/write/transaction.h"
 
 struct sc_delta_action_file {
     struct sc_written written; /* after sc_delta_action_file_commit */

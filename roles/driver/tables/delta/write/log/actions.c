@@ -1,8 +1,8 @@
 /* The lines of a commit. */
 #include "base/json_writer.h"
 #include "commit.h"
-#include "definition.h"
-#include "files.h"
+#include "roles/driver/tables/delta/write/definition.h"
+#include "roles/driver/tables/delta/write/files.h"
 #include "roles/common/value/text.h"
 
 static void open_action(struct sc_buf *b, const char *kind) {

@@ -1,6 +1,6 @@
 /* Delta's rules for whether a transaction may follow commits that it has not seen. */
 #include "commit.h"
-#include "files.h"
+#include "roles/driver/tables/delta/write/files.h"
 
 struct winners {
     struct sc_delta_visitor visitor;

@@ -1,7 +1,7 @@
 #include "action_file.h"
 #include "roles/common/formats/scan/folders.h"
 #include "roles/driver/tables/columns.h"
-#include "statistics.h"
+#include "roles/driver/tables/delta/write/statistics.h"
 
 #define BATCH_ROWS 1024u
 #define GROUP_BYTES ((uint64_t)32 << 20)

@@ -2,7 +2,7 @@
  * are live. Their actions and the tombstones are copied from the log, since a snapshot keeps only what readers need. */
 #include "action_file.h"
 #include "commit.h"
-#include "definition.h"
+#include "roles/driver/tables/delta/write/definition.h"
 #include "roles/common/storage/path.h"
 
 struct writer {
