@@ -1,6 +1,6 @@
 #include "pack.h"
 
-#define MIN_RUN 8u       /* fewer equal values are packed with their neighbours */
+#define MIN_RUN 8u       /* a packed group: fewer equal values are packed with their neighbours */
 #define BLOCK 128u       /* values of a block of differences */
 #define MINI 32u
 
