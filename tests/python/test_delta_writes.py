@@ -198,6 +198,21 @@ def test_a_writer_sees_what_happened_to_the_log_since_its_commit(spark, tmp_path
     assert files_of(tmp_path) == before
 
 
+def test_a_gap_that_opens_during_a_write_is_not_filled(spark, tmp_path):
+    t, log = f"delta.`{tmp_path}`", tmp_path / "_delta_log"
+    spark.sql(f"CREATE TABLE {t} (id BIGINT) USING delta")
+
+    def commit_beyond_a_gap(batches):
+        (log / f"{2:020}.json").write_text('{"commitInfo":{}}')
+        yield from batches
+
+    source = spark.range(0, 1, 1, 1).mapInArrow(commit_beyond_a_gap, "id BIGINT")
+    with pytest.raises(PySparkException, match="DELTA_VERSIONS_NOT_CONTIGUOUS"):
+        source.write.format("delta").mode("append").save(str(tmp_path))
+    assert sorted(int(file.stem) for file in log.glob("*.json")) == [0, 2]
+    assert not list(tmp_path.rglob("*.parquet"))
+
+
 def test_threads_of_one_driver_read_their_own_appends(spark, tmp_path):
     t = f"delta.`{tmp_path}`"
     spark.sql(f"CREATE TABLE {t} (writer INT, n INT) USING delta")

@@ -99,6 +99,11 @@ struct sc_error *sc_delta_log_probe(struct sc_delta_log *log, int64_t from) {
     }
 }
 
+int64_t sc_delta_log_time_us(const struct sc_delta_log *log) {
+    const struct sc_storage *s = log->env.storage;
+    return s->directory_time ? s->directory_time(s->self, log->directory) : 0;
+}
+
 static struct sc_error *read_pointer(const struct sc_delta_log *log, const struct sc_json_tree **ret) {
     const struct sc_storage *s = log->env.storage;
     const struct sc_str path = sc_path_join(log->a, log->directory, SC_STR("_last_checkpoint"));

@@ -36,6 +36,8 @@ struct sc_delta_log {
 struct sc_error *sc_delta_log_list(struct sc_delta_log *log, int64_t from);
 /* The same without reading the directory: it finds only consecutive commits, so neither checkpoints nor a gap. */
 struct sc_error *sc_delta_log_probe(struct sc_delta_log *log, int64_t from);
+/* When its directory last changed; 0 if that is unknown, as on remote storage. */
+int64_t sc_delta_log_time_us(const struct sc_delta_log *log);
 /* The version that _last_checkpoint names; 0 if that is missing or unreadable. */
 int64_t sc_delta_last_checkpoint(const struct sc_delta_log *log);
 struct sc_str sc_delta_commit_path(const struct sc_delta_log *log, int64_t version); /* in log->a; .p NULL: no memory */

@@ -1,6 +1,6 @@
 /* Where a snapshot starts from: a cached one, a checkpoint, or the first commit.
  *
- * Sessions share the cache, but each statement lists the log with its own credentials before it gets an entry. */
+ * Sessions share the cache, but each statement lists a remote log with its own credentials before it gets an entry. */
 #include "snapshot.h"
 
 #include "roles/common/storage/path.h"
@@ -74,17 +74,12 @@ static void keep(struct cache *c, struct sc_delta_snapshot *s, const struct sc_d
     pthread_mutex_unlock(&c->lock);
 }
 
-static int64_t log_time_us(const struct sc_delta_log *log) {
-    const struct sc_storage *s = log->env.storage;
-    return s->directory_time ? s->directory_time(s->self, log->directory) : 0;
-}
-
 void sc_delta_note_commit(struct sc_catalog *catalog, const struct sc_delta_log *log) {
     struct cache *c = NULL;
     sc_error_free(sc_catalog_cache(catalog, &cache_kind, (void **)&c));
     struct sc_delta_snapshot *newest = c ? find_cached(c, log->root, INT64_MAX) : NULL;
     if (newest)
-        newest->log_time_us = log_time_us(log);
+        newest->log_time_us = sc_delta_log_time_us(log);
     sc_shared_unref(newest);
 }
 
@@ -189,7 +184,7 @@ static struct sc_error *list_and_load(struct sc_delta_log *log, struct sc_delta_
     const bool omits =
         version == SC_DELTA_LATEST && (kind == SC_STORAGE_OBJECTS || (kind == SC_STORAGE_LOCAL && cached));
     const int64_t noted_us = omits && cached ? cached->log_time_us : 0;
-    if (noted_us && noted_us == log_time_us(log))
+    if (noted_us && noted_us == sc_delta_log_time_us(log))
         SC_TRY(sc_delta_log_probe(log, cached->version));
     else
         SC_TRY(sc_delta_log_list(log, !omits ? 0 : cached ? cached->version : sc_delta_last_checkpoint(log)));

@@ -34,7 +34,7 @@ struct sc_delta_snapshot {
     _Atomic int64_t log_time_us; /* the cache's own, which does change: see sc_delta_note_commit; 0: none */
 };
 
-/* Lists the log unless that has been done, and reads what the catalog has not cached. `hold` keeps the result. */
+/* Finds the log's end unless it is listed whole, and reads what the catalog has not cached. `hold` keeps the result. */
 struct sc_error *sc_delta_snapshot_get(struct sc_catalog *catalog, struct sc_delta_log *log, int64_t version,
                                        struct sc_hold *hold, const struct sc_delta_snapshot **ret);
 /* The same by the last listing, even if that omits old versions. */

@@ -48,6 +48,7 @@ struct sc_error *sc_delta_begin(struct sc_run *x, const struct sc_table_change *
     ret->user_metadata = sc_str_c(sc_conf_get(&x->s->conf, "spark.databricks.delta.commitInfo.userMetadata"));
     SC_TRY(sc_uuid_new(ret->id.text));
     SC_TRY(locate(ret));
+    ret->log_time_us = sc_delta_log_time_us(&ret->table.log);
     struct sc_error *e = sc_delta_table_snapshot(&ret->table, SC_DELTA_LATEST, &ret->snapshot);
     const bool is_missing =
         e && ret->table.log.latest < 0 && (e->cls == SC_E_DELTA_TABLE_NOT_FOUND || e->cls == SC_E_PATH_NOT_FOUND);

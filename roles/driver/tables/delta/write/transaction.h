@@ -17,6 +17,7 @@ struct sc_delta_transaction {
     const struct sc_table_change *change;
     struct sc_delta_table table;
     const struct sc_delta_snapshot *snapshot; /* NULL: the table is new */
+    int64_t log_time_us;                      /* sc_delta_log_time_us before that was read */
     struct sc_uuid id;
 
     /* The definition (definition.h). */

@@ -31,12 +31,12 @@ static struct sc_error *choose_time(const struct sc_delta_transaction *t, const 
     return NULL;
 }
 
-/* Reading a local log's names costs more the longer it is. A log is cleaned oldest first, so while the version that was
- * read is there, a successor of it is too, and will make the attempt fail. */
+/* Reading a local log's names costs more the longer it is. A commit that the directory's time is too coarse to show
+ * still makes the attempt fail. */
 static bool can_skip_listing(const struct sc_delta_transaction *t, const struct sc_delta_log *log) {
     const struct sc_delta_commit *read = sc_delta_find_commit(log, t->version - 1);
     struct sc_file_info now = {0};
-    if (!read || sc_storage_is_remote(log->env.storage, log->root))
+    if (!read || !t->log_time_us || t->log_time_us != sc_delta_log_time_us(log))
         return false;
     sc_error_free(sc_delta_stat(log, read->file.path, &now));
     return now.path.n && now.size == read->file.size && now.mtime_us == read->file.mtime_us &&
