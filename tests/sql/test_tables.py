@@ -33,6 +33,11 @@ insert into t by name select array(array(s, null), null) a, map(s, s) m from (se
 insert into t by name select array(array(named_struct('y', 2, 'z', 1))) a | !INCOMPATIBLE_DATA_FOR_TABLE.EXTRA_COLUMNS
 select a[0][0].x, a[0][0].y, a[0][1], a[1], map_keys(m)[0].x, map_values(m)[0].y from t | 1,2,NULL,NULL,1,2
 drop table t
+create table t (l array<struct<a bigint, s struct<x int, y int>>>)
+insert into t by name select array(named_struct('a', 1, 's', named_struct('x', 2, 'y', 3))) l
+insert into t by name select array(named_struct('a', 1, 's', named_struct('y', 3, 'x', 2))) l
+select l[0].a, l[0].s.x, l[0].s.y, count(*) from t group by all | 1,2,3,2
+drop table t
 create table p (a int, d date, k string) partitioned by (d, k)
 insert into p values (1, date'2024-01-01', 'x'), (2, date'2024-01-01', 'y/z'), (3, null, '')
 insert into p partition (d = '2024-01-02', k = 'x') select 4

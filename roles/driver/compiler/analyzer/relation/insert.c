@@ -1,6 +1,7 @@
 /* INSERT: from the columns of a query to those of a table. */
 #include "relation.h"
 #include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/types/items.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
 
 /* Where the values of the table's columns come from. */
@@ -255,20 +256,15 @@ static struct sc_error *arrange_items(struct insert *x, const struct sc_type *to
     const struct sc_expr *vars[2], *body;
     struct sc_field *fields = SC_NEW_N(a, struct sc_field, from->n_fields);
     struct sc_type *type = SC_NEW(a, struct sc_type);
-    if (!fields || !type) return sc_error_no_memory();
-    for (uint32_t i = 0; i < from->n_fields; i++) {
-        fields[i] = from->fields[i];
-        SC_TRY_ALLOC(vars[i] = sc_expr_var(a, x->n_vars + i, fields[i].type, fields[i].nullable, sc_str_c(i ? "y" : "x")));
-    }
+    if (!fields || !type || !sc_item_vars(a, from, x->n_vars, vars)) return sc_error_no_memory();
+    memcpy(fields, from->fields, from->n_fields * sizeof *fields);
     x->n_vars += from->n_fields;
     SC_TRY(arrange_fields(x, to->fields[item].type, vars[item], &body));
     x->n_vars -= from->n_fields;
     if (body == vars[item]) return NULL;
     fields[item].type = body->type;
     *type = (struct sc_type){.id = from->id, .n_fields = from->n_fields, .fields = fields};
-    const struct sc_expr *args[] = {*e, sc_expr_lambda(a, body, vars, from->n_fields)};
-    SC_TRY_ALLOC(args[1]);
-    SC_TRY_ALLOC(*e = sc_expr_call(a, from->id == SC_T_ARRAY ? SC_F_TRANSFORM : item ? SC_F_TRANSFORM_VALUES : SC_F_TRANSFORM_KEYS, type, args, 2));
+    SC_TRY_ALLOC(*e = sc_transform_items(a, type, *e, item, vars, body));
     return NULL;
 }
 
@@ -287,13 +283,17 @@ static struct sc_error *arrange_fields(struct insert *x, const struct sc_type *t
     for (uint32_t i = 0; i < from->n_fields; i++)
         if (find_field(x, to, from->fields[i].name) == to->n_fields)
             return SC_ERR(INSERT_EXTRA_COLUMNS, {"tableName", x->to->name}, {"extraColumns", quote(x, from->fields[i].name)});
+    bool is_arranged = from->n_fields == to->n_fields;
     for (uint32_t i = 0; i < to->n_fields; i++) {
         uint32_t k = find_field(x, from, to->fields[i].name);
         if (k == from->n_fields) return NULL; /* assign() refuses what lacks fields */
-        SC_TRY_ALLOC(args[i] = sc_expr_field(a, e, k));
-        SC_TRY(arrange_fields(x, to->fields[i].type, args[i], &args[i]));
+        const struct sc_expr *field = sc_expr_field(a, e, k);
+        SC_TRY_ALLOC(field);
+        SC_TRY(arrange_fields(x, to->fields[i].type, field, &args[i]));
+        is_arranged &= k == i && args[i] == field && sc_str_eq(from->fields[k].name, to->fields[i].name);
         fields[i] = (struct sc_field){to->fields[i].name, args[i]->type, args[i]->nullable};
     }
+    if (is_arranged) return NULL;
     *type = (struct sc_type){.id = SC_T_STRUCT, .n_fields = to->n_fields, .fields = fields};
     const struct sc_expr *parts[] = {sc_expr_call(a, SC_F_IS_NULL, sc_type_of(SC_T_BOOLEAN), &e, 1), sc_expr_literal(a, type, (struct sc_value){.null = true}),
                                      sc_expr_call(a, SC_F_NAMED_STRUCT, type, args, to->n_fields)};

@@ -1,4 +1,5 @@
 /* CHAR(n) on read: files of other writers may hold shorter values, which are padded. Longer ones stay as they are. */
+#include "items.h"
 #include "types.h"
 #include "roles/common/conf/flag.h"
 
@@ -51,15 +52,10 @@ static const struct sc_expr *pad_items(struct sc_arena *a, const struct sc_expr 
     uint32_t n = declared->id == SC_T_MAP ? 2 : 1;
     if (!e || !sc_type_has(declared->fields[item].type, SC_T_CHAR))
         return e;
-    for (uint32_t i = 0; i < n; i++) {
-        vars[i] = sc_expr_var(a, first_var + i, e->type->fields[i].type, e->type->fields[i].nullable, SC_STR("x"));
-        if (!vars[i])
-            return NULL;
-    }
+    if (!sc_item_vars(a, e->type, first_var, vars))
+        return NULL;
     const struct sc_expr *body = pad(a, vars[item], declared->fields[item].type, first_var + n);
-    const struct sc_expr *lambda = body ? sc_expr_lambda(a, body, vars, n) : NULL;
-    enum sc_fn fn = n == 1 ? SC_F_TRANSFORM : item ? SC_F_TRANSFORM_VALUES : SC_F_TRANSFORM_KEYS;
-    return lambda ? sc_expr_call2(a, fn, e->type, e, lambda) : NULL;
+    return sc_transform_items(a, e->type, e, item, vars, body);
 }
 
 static const struct sc_expr *pad(struct sc_arena *a, const struct sc_expr *e, const struct sc_type *declared,
