@@ -650,25 +650,6 @@ def test_tables_that_are_refused(spark, tmp_path):
     refuses(spark, t, "DELTA_TABLE_NOT_FOUND")
 
 
-@pytest.mark.parametrize(
-    "statement",
-    [
-        "DELETE FROM @ WHERE id = 1",
-        "UPDATE @ SET id = 9",
-        "MERGE INTO @ t USING range(2) s ON s.id = t.id WHEN MATCHED THEN DELETE",
-    ],
-)
-def test_statements_that_change_rows_are_refused(spark, tmp_path, statement):
-    t, before = counting(tmp_path), contents(tmp_path)
-    spark.sql("DROP TABLE IF EXISTS named")
-    spark.sql(f"CREATE TABLE named USING delta LOCATION '{tmp_path}'")
-    for name in ("named", str(t)):
-        with pytest.raises(PySparkException, match="UNSUPPORTED_FEATURE"):
-            spark.sql(statement.replace("@", name))
-    assert contents(tmp_path) == before
-    assert rows(spark, "SELECT * FROM named ORDER BY id") == [(0,), (1,), (2,)]
-
-
 def test_streams_are_refused(spark, tmp_path):
     t, rate = counting(tmp_path / "t"), spark.readStream.load(format="rate")
     path, before = str(t.path), contents(t.path)

@@ -375,7 +375,7 @@ static void forget_source(struct sc_dataset *d) {
 /* An executor may be lost before the job that it took part in has ended, so each job is followed by another look. */
 static struct sc_error *complete(struct sc_run *x, struct sc_dataset *d, const struct sc_logical *plan,
                                  struct state *s) {
-    if (d->lineage == SC_LINEAGE_DATAFRAME) {
+    if (d->lineage == SC_LINEAGE_DATAFRAME && !plan) {
         SC_TRY(analyze_source(x, d, &plan));
         SC_TRY(look(x, d, s));
         if (!plan && !is_complete(s))

@@ -69,6 +69,27 @@ struct sc_error *sc_materialize_end(struct sc_materialization *m) {
     return e;
 }
 
+struct sc_error *sc_materialize_once(struct sc_run *x, struct sc_str name, const struct sc_logical *plan,
+                                     const struct sc_relation **ret, uint64_t *ret_rows) {
+    const struct sc_schema schema = {plan->n_out, SC_NEW_N(x->a, struct sc_field, plan->n_out)};
+    const struct sc_relation *filled;
+    struct sc_dataset *d;
+    struct sc_cache *c;
+    SC_TRY_ALLOC(schema.fields);
+    for (uint32_t i = 0; i < schema.n; i++)
+        schema.fields[i] = (struct sc_field){plan->out[i].name, plan->out[i].type, plan->out[i].nullable};
+    SC_TRY(sc_cache_of(x->s, &c));
+    SC_TRY(sc_dataset_new(c, name, &schema, &d));
+    SC_TRY(sc_hold_add(&x->r->hold, d));
+    atomic_store(&c->has_leaves, true);
+    d->lineage = SC_LINEAGE_DATAFRAME; /* as a local checkpoint that has forgotten its source */
+    SC_TRY(sc_dataset_read(x, d, plan, SC_READ_FILL, &filled));
+    *ret = &d->leaf;
+    if (ret_rows)
+        *ret_rows = filled->files->rows;
+    return NULL;
+}
+
 /* ---- readers ---- */
 
 struct request {

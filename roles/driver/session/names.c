@@ -44,7 +44,7 @@ static uint32_t names_of(struct sc_ast_statement *s, struct sc_ast_name *ret[2])
     case SC_S_LOAD: return ret[0] = &s->load.name, 1;
     case SC_S_ALTER: return ret[0] = &s->alter.name, ret[1] = &s->alter.to, 2;
     case SC_S_ANALYZE: return ret[0] = &s->analyze.name, ret[1] = &s->analyze.schema, 2;
-    case SC_S_MODIFY: return ret[0] = &s->modify.name, 1;
+    case SC_S_MAINTAIN: return ret[0] = &s->maintenance.name, 1;
     case SC_S_CACHE:
     case SC_S_UNCACHE: return ret[0] = &s->cache.name, 1;
     case SC_S_REFRESH: return ret[0] = &s->refresh.name, 1;

@@ -10,6 +10,7 @@ enum sc_table_change_kind {
     SC_CHANGE_CREATE,  /* `create`, which may replace the table, with `insert` for its query or `source` for LIKE */
     SC_CHANGE_CLONE,   /* `create` and `source`, whose options may name a version */
     SC_CHANGE_CONVERT, /* `create` and `source` */
+    SC_CHANGE_ROWS,    /* only within a format, for row_change.h */
     SC_CHANGE_ALTER,   /* `alter` */
     SC_CHANGE_TRUNCATE,
 };

@@ -74,9 +74,10 @@ struct sc_table_write {
     const struct sc_buckets *buckets; /* of those files */
 };
 
-struct sc_table_change; /* change.h */
-struct sc_source_kind;  /* source.h */
-struct sc_stream_sink;  /* sink.h, like the next */
+struct sc_table_change;   /* change.h */
+struct sc_row_operations; /* row_change.h */
+struct sc_source_kind;    /* source.h */
+struct sc_stream_sink;    /* sink.h, like the next */
 struct sc_stream_spec;
 
 /* Checks the mode and the options. `x` is a statement of the user's session, which ends soon after; `spec` outlives
@@ -145,10 +146,11 @@ struct sc_provider {
     /* Required if its relations can be `deferred`: one with all files of r, held by `hold`; NULL if there are none. */
     struct sc_error *(*list_deferred)(struct sc_run *x, struct sc_hold *hold, const struct sc_relation *r,
                                       const struct sc_relation **ret);
-    const struct sc_source_kind *source;       /* readStream.load */
-    const struct sc_source_kind *table_source; /* readStream.table */
-    sc_sink_open *open_sink;                   /* writeStream.start */
-    sc_sink_open *open_table_sink;             /* writeStream.toTable, which creates a missing table */
+    const struct sc_row_operations *row_operations; /* DELETE, UPDATE and MERGE, for a table format */
+    const struct sc_source_kind *source;            /* readStream.load */
+    const struct sc_source_kind *table_source;      /* readStream.table */
+    sc_sink_open *open_sink;                        /* writeStream.start */
+    sc_sink_open *open_table_sink;                  /* writeStream.toTable, which creates a missing table */
 };
 
 #define SC_PROVIDER(id) extern const struct sc_provider sc_provider_##id;

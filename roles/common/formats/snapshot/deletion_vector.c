@@ -8,13 +8,23 @@
 
 #define PORTABLE_MAGIC 1681511377u
 #define NATIVE_MAGIC 1681511376u /* not in the protocol, but Delta reads it, and its early versions wrote it */
-#define FRAME_BYTES 8u           /* in a file: the length before a vector and the checksum after it */
+#define FILE_VERSION 1
+#define FRAME_BYTES 8u /* in a file: the length before a vector and the checksum after it */
 
 struct roaring {
 #define SC_FN(name) __typeof__(name) *(name);
 #include "roaring.def"
 #undef SC_FN
 };
+
+static struct sc_error *load_library(struct roaring *ret) {
+    static const char *const names[] = {
+#define SC_FN(name) #name,
+#include "roaring.def"
+#undef SC_FN
+    };
+    return sc_lazy_load(SC_SONAME_ROARING, names, SC_COUNTOF(names), ret);
+}
 
 struct decoder {
     const struct sc_deletion_vector *vector;
@@ -64,12 +74,7 @@ static struct sc_error *add_bitmap(struct decoder *d, struct sc_reader *r) {
 }
 
 static struct sc_error *decode(struct decoder *d, struct sc_reader r) {
-    static const char *const names[] = {
-#define SC_FN(name) #name,
-#include "roaring.def"
-#undef SC_FN
-    };
-    struct sc_error *e = sc_lazy_load(SC_SONAME_ROARING, names, SC_COUNTOF(names), &d->library);
+    struct sc_error *e = load_library(&d->library);
     if (e)
         return sc_error_because(invalid(d, "the library " SC_SONAME_ROARING " is not installed"), e);
     const uint32_t magic = sc_get_u32(&r);
@@ -133,6 +138,51 @@ struct sc_error *sc_deletion_vector_read(const struct sc_reader_env *env, const 
         e = decode(&d, sc_reader(fetched.location.p, fetched.location.n));
     sc_arena_free(&a);
     return e;
+}
+
+static void put_bitmap(const struct roaring *library, const uint64_t *bits, size_t n_words, struct sc_buf *to) {
+    roaring_bitmap_t *bitmap = library->roaring_bitmap_create_with_capacity(0);
+    if (!bitmap) {
+        to->failed = true;
+        return;
+    }
+    for (size_t i = 0; i < n_words; i++) {
+        uint32_t positions[64], n = 0;
+        for (uint64_t word = bits[i]; word; word &= word - 1)
+            positions[n++] = (uint32_t)i * 64 + (uint32_t)__builtin_ctzll(word);
+        if (n)
+            library->roaring_bitmap_add_many(bitmap, n, positions);
+    }
+    library->roaring_bitmap_run_optimize(bitmap);
+    char *bytes = malloc(library->roaring_bitmap_portable_size_in_bytes(bitmap));
+    to->failed |= !bytes;
+    if (bytes)
+        sc_put_bytes(to, bytes, library->roaring_bitmap_portable_serialize(bitmap, bytes));
+    free(bytes);
+    library->roaring_bitmap_free(bitmap);
+}
+
+struct sc_error *sc_deletion_vector_encode(const uint64_t *bits, size_t n_words, struct sc_buf *to) {
+    const size_t bitmap_words = ((uint64_t)1 << 32) / 64, n_bitmaps = (n_words + bitmap_words - 1) / bitmap_words;
+    struct roaring library;
+    SC_TRY(load_library(&library));
+    sc_put_u32(to, PORTABLE_MAGIC);
+    sc_put_u64(to, n_bitmaps);
+    for (uint32_t i = 0; i < n_bitmaps; i++) {
+        sc_put_u32(to, i);
+        put_bitmap(&library, bits + i * bitmap_words, SC_MIN(bitmap_words, n_words - i * bitmap_words), to);
+    }
+    return to->failed ? sc_error_no_memory() : NULL;
+}
+
+uint64_t sc_deletion_vector_append(struct sc_buf *file, struct sc_str encoded) {
+    if (!file->n)
+        sc_put_u8(file, FILE_VERSION);
+    const uint64_t offset = file->n;
+    sc_put_u32(file, __builtin_bswap32((uint32_t)encoded.n));
+    sc_put_bytes(file, encoded.p, encoded.n);
+    sc_put_u32(file, __builtin_bswap32((uint32_t)crc32(0, (const unsigned char *)encoded.p, (uInt)encoded.n)));
+    return offset;
 }
 
 uint32_t sc_select_undeleted(const uint64_t *bits, uint64_t first, const uint32_t *sel, uint32_t n, uint32_t *out) {

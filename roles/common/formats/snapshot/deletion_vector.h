@@ -21,6 +21,11 @@ struct sc_error *sc_deletion_vector_read(const struct sc_reader_env *env, const 
 struct sc_error *sc_deletion_vector_fetch(struct sc_arena *a, const struct sc_reader_env *env, struct sc_str data_path,
                                           struct sc_deletion_vector *v);
 
+/* Appends the bytes of an inline vector with these bits. */
+struct sc_error *sc_deletion_vector_encode(const uint64_t *bits, size_t n_words, struct sc_buf *to);
+/* Adds such bytes, at most INT32_MAX, to the content of a file of vectors, and returns their `offset`. */
+uint64_t sc_deletion_vector_append(struct sc_buf *file, struct sc_str encoded);
+
 /* Writes those of sel[0 … n) (NULL: 0 … n-1) to `out` whose bit `first` + row is clear, and returns their number. */
 uint32_t sc_select_undeleted(const uint64_t *bits, uint64_t first, const uint32_t *sel, uint32_t n, uint32_t *out);
 

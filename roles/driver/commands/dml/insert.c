@@ -214,21 +214,3 @@ struct sc_error *sc_run_truncate(struct sc_run *x, const struct sc_ast_statement
     }
     return truncate(x, t, there, n);
 }
-
-/* Files are written once; what is mistyped is told before that. */
-struct sc_error *sc_run_modify(struct sc_run *x, const struct sc_ast_statement *s) {
-    const struct sc_logical *plan;
-    const struct sc_table *t;
-    SC_TRY(sc_run_find(x, &s->modify.name, &t));
-    SC_TRY(sc_refuse_table_format(x->s, t->format, SC_F("%s on", s->modify.what)));
-    SC_TRY(sc_run_analyze(x, s->modify.reads, &plan));
-    for (uint32_t i = 0; i < s->modify.n_targets; i++) {
-        const struct sc_ast_expr column = {.kind = SC_A_COLUMN, .depth = 1, .name = s->modify.targets[i], .at = s->modify.targets[i].at}, *items[] = {&column};
-        const struct sc_ast_rel *from = s->modify.reads->body->select->from;
-        struct sc_ast_select select = {.n_items = 1, .items = items, .from = from->kind == SC_R_JOIN ? from->join.left : from};
-        struct sc_ast_rel body = {.kind = SC_R_SELECT, .depth = (uint16_t)(select.from->depth + 1), .at = column.at, .select = &select};
-        const struct sc_ast_query q = {.at = column.at, .depth = (uint16_t)(body.depth + 1), .body = &body};
-        SC_TRY(sc_run_analyze(x, &q, &plan));
-    }
-    return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", s->modify.what});
-}

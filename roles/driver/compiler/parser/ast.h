@@ -412,6 +412,7 @@ enum sc_ast_statement_kind {
     SC_S_LOAD,
     SC_S_RESOURCES, /* ADD JAR, LIST FILES, … */
     SC_S_CONVERT,   /* CONVERT TO DELTA, as `create` with a name, a format and partition columns */
+    SC_S_MAINTAIN,  /* OPTIMIZE, REORG, RESTORE, VACUUM, GENERATE */
     SC_S_KIND_COUNT
 };
 
@@ -508,6 +509,43 @@ struct sc_ast_insert {
     const struct sc_option *options;
     const struct sc_ast_query *query;
     const struct sc_ast_insert *more;   /* FROM t INSERT … INSERT …: the next one */
+};
+
+struct sc_ast_assignment {
+    struct sc_ast_name column;       /* n 0: by position, in INSERT VALUES */
+    const struct sc_ast_expr *value; /* the bare word DEFAULT included */
+};
+
+enum sc_ast_match { SC_MATCHED, SC_NOT_MATCHED, SC_NOT_MATCHED_BY_SOURCE, SC_MATCH_KINDS };
+
+struct sc_ast_clause { /* WHEN … THEN. It inserts if it is SC_NOT_MATCHED, and else deletes or updates */
+    uint8_t match;     /* enum sc_ast_match */
+    bool deletes, is_star;
+    uint32_t n_assignments;
+    const struct sc_ast_assignment *assignments;
+    const struct sc_ast_expr *condition;
+};
+
+/* MERGE. UPDATE and DELETE have no source, and one SC_MATCHED clause without a condition. */
+struct sc_ast_modify {
+    const struct sc_ast_rel *target, *source;
+    const struct sc_ast_expr *condition; /* ON, WHERE */
+    const struct sc_ast_query *with;     /* only its CTEs count */
+    const struct sc_ast_clause *clauses;
+    uint32_t n_clauses;
+    bool evolves_schema;
+};
+
+struct sc_ast_maintenance {
+    enum { SC_MAINTAIN_OPTIMIZE, SC_MAINTAIN_PURGE, SC_MAINTAIN_RESTORE, SC_MAINTAIN_VACUUM, SC_MAINTAIN_GENERATE } action;
+    bool is_full, is_lite, is_dry_run, has_retention;
+    struct sc_ast_name name;
+    const struct sc_ast_expr *where;
+    uint32_t n_zorder;
+    const struct sc_ast_name *zorder;
+    const struct sc_ast_expr *version, *timestamp; /* RESTORE */
+    double retention_hours;
+    struct sc_str mode; /* GENERATE */
 };
 
 struct sc_ast_load { /* LOAD DATA */
@@ -708,13 +746,8 @@ struct sc_ast_statement {
             uint32_t n_partition;
             const struct sc_ast_partition *partition;
         } analyze;
-        struct {
-            const char *what;            /* "UPDATE TABLE" … */
-            struct sc_ast_name name;
-            const struct sc_ast_query *reads; /* a query with the same table, source, conditions and values: what is wrong there is wrong here */
-            uint32_t n_targets;
-            const struct sc_ast_name *targets; /* columns assigned */
-        } modify;
+        struct sc_ast_modify modify;
+        struct sc_ast_maintenance maintenance;
         struct {
             struct sc_ast_name name;
             uint32_t n_partition;

@@ -144,12 +144,19 @@ static struct sc_error *several(struct sc_parser *p, const struct sc_ast_query *
     }
 }
 
+static bool begins_modify(const struct sc_tok *t) { return t->kw == SC_KW_MERGE || t->kw == SC_KW_UPDATE || t->kw == SC_KW_DELETE; }
+
 struct sc_error *sc_p_insert(struct sc_parser *p, struct sc_ast_statement *st) {
     struct sc_ast_insert *s = &st->insert;
     struct sc_ast_query with = {0}, *q;
     uint32_t from = p->at;
     st->kind = SC_S_INSERT;
     if (sc_p_is_kw(p, SC_KW_WITH)) SC_TRY(sc_p_ctes(p, &with));
+    if (begins_modify(sc_p_ahead(p, 0))) {
+        SC_TRY_ALLOC(st->modify.with = q = SC_NEW(p->a, struct sc_ast_query));
+        *q = with;
+        return sc_p_modify(p, st);
+    }
     if (sc_p_is_kw(p, SC_KW_FROM)) return several(p, &with, s);
     SC_TRY(target(p, s));
     SC_TRY(sc_p_query(p, &q));
@@ -158,13 +165,16 @@ struct sc_error *sc_p_insert(struct sc_parser *p, struct sc_ast_statement *st) {
     return NULL;
 }
 
-/* WITH a AS (…) INSERT …, FROM a INSERT …: is what begins here no query? */
+/* WITH a AS (…) INSERT … or MERGE …, FROM a INSERT …: is what begins here no query? */
 bool sc_p_begins_insert(const struct sc_parser *p) {
     uint32_t depth = 0;
+    bool is_in_ctes = true;
     if (!sc_p_is_kw(p, SC_KW_WITH) && !sc_p_is_kw(p, SC_KW_FROM)) return sc_p_is_kw(p, SC_KW_INSERT);
     for (uint32_t i = p->at; i + 1 < p->n; i++) {
         const struct sc_tok *t = &p->v[i];
         if (!depth && t->kw == SC_KW_INSERT && (t[1].kw == SC_KW_INTO || t[1].kw == SC_KW_OVERWRITE)) return true;
+        if (!depth && t->kw == SC_KW_FROM) is_in_ctes = false;
+        if (!depth && is_in_ctes && begins_modify(t) && t[-1].kind == SC_TK_RPAREN) return true;
         if (!depth && (t->kw == SC_KW_SELECT || t->kw == SC_KW_VALUES)) return false;
         depth += t->kind == SC_TK_LPAREN;
         depth -= t->kind == SC_TK_RPAREN && depth;

@@ -1,5 +1,6 @@
 #include "actions.h"
 
+#include "base/uuid.h"
 #include "roles/common/storage/path.h"
 
 #define UUID_Z85_CHARS 20u
@@ -7,17 +8,19 @@
 
 /* ---- deletion vectors ---- */
 
-/* https://rfc.zeromq.org/spec/32/. `to` has room for four bytes for every five characters. */
+/* https://rfc.zeromq.org/spec/32/ */
+static const char z85_digits[] =
+    "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.-:+=^!/*?&<>()[]{}@%$#";
+
+/* `to` has room for four bytes for every five characters. */
 static bool decode_z85(struct sc_str text, unsigned char *to) {
-    static const char digits[] =
-        "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.-:+=^!/*?&<>()[]{}@%$#";
     for (size_t at = 0; at + 5 <= text.n; at += 5) {
         uint32_t word = 0; /* it may wrap around, as in Delta */
         for (size_t i = 0; i < 5; i++) {
-            const char *digit = memchr(digits, text.p[at + i], sizeof digits - 1);
+            const char *digit = memchr(z85_digits, text.p[at + i], sizeof z85_digits - 1);
             if (!digit)
                 return false;
-            word = word * 85 + (uint32_t)(digit - digits);
+            word = word * 85 + (uint32_t)(digit - z85_digits);
         }
         for (int shift = 24; shift >= 0; shift -= 8)
             *to++ = (unsigned char)(word >> shift);
@@ -41,6 +44,23 @@ static struct sc_error *path_of_uuid(struct sc_arena *a, struct sc_str root, str
     }
     sc_put_bytes(&b, ".bin", strlen(".bin"));
     return sc_buf_finish(&b, a, ret);
+}
+
+struct sc_error *sc_delta_name_vector_file(struct sc_arena *a, struct sc_str root, struct sc_str *ret_name,
+                                           struct sc_str *ret_path) {
+    char uuid[SC_UUID_CHARS], name[UUID_Z85_CHARS];
+    const char *at = uuid;
+    SC_TRY(sc_uuid_new(uuid));
+    for (size_t group = 0; group < sizeof name; group += 5) {
+        char hex[9] = {0};
+        for (size_t i = 0; i < 8; at++)
+            if (*at != '-')
+                hex[i++] = *at;
+        for (size_t i = 5, word = strtoul(hex, NULL, 16); i--; word /= 85)
+            name[group + i] = z85_digits[word % 85];
+    }
+    SC_TRY_ALLOC((*ret_name = sc_arena_str(a, (struct sc_str){name, sizeof name})).p);
+    return path_of_uuid(a, root, *ret_name, ret_path);
 }
 
 static struct sc_error *parse_vector(struct sc_delta_visitor *v, const struct sc_json_tree *descriptor,

@@ -27,4 +27,8 @@ struct sc_error *sc_delta_data_file_key(struct sc_arena *a, const struct sc_data
 struct sc_error *sc_delta_data_file(struct sc_delta_visitor *v, const struct sc_json_tree *action, struct sc_arena *a,
                                     struct sc_data_file **ret);
 
+/* For a new file of deletion vectors: its pathOrInlineDv and its path, NUL-terminated. */
+struct sc_error *sc_delta_name_vector_file(struct sc_arena *a, struct sc_str root, struct sc_str *ret_name,
+                                           struct sc_str *ret_path);
+
 #endif

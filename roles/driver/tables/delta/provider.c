@@ -1,4 +1,5 @@
 /* The provider's row, and the relation that a name or a path stands for. */
+#include "modify/modify.h"
 #include "relation.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/plan/table_formats.h"
@@ -85,6 +86,7 @@ const struct sc_provider sc_provider_delta = {
     .describe = sc_delta_describe,
     .inspect = sc_delta_inspect,
     .change = sc_delta_change,
+    .row_operations = &sc_delta_row_operations,
     .estimate = sc_file_set_estimate,
     .list_deferred = sc_file_set_list,
 };

@@ -1,5 +1,5 @@
 #include "roles/driver/compiler/optimizer/optimizer.h"
-#include "roles/driver/query/query.h"
+#include "roles/driver/compiler/subplan.h"
 #include "select.h"
 
 static struct sc_ast_expr *new_node(struct sc_arena *a, enum sc_ast_expr_kind kind, struct sc_str name,
@@ -42,6 +42,14 @@ sc_sql sc_sql_true(struct sc_arena *a) {
     return sc_sql_literal(a, SC_T_BOOLEAN, (struct sc_value){.i = true});
 }
 
+sc_sql sc_sql_int(struct sc_arena *a, int64_t value) {
+    return sc_sql_literal(a, SC_T_INT, (struct sc_value){.i = value});
+}
+
+sc_sql sc_sql_null(struct sc_arena *a, const struct sc_type *type) {
+    return sc_sql_cast(a, sc_sql_literal(a, SC_T_VOID, (struct sc_value){.null = true}), type);
+}
+
 sc_sql sc_sql_string(struct sc_arena *a, struct sc_str text) {
     return text.p ? sc_sql_literal(a, SC_T_STRING, (struct sc_value){.s = text}) : NULL;
 }
@@ -62,8 +70,8 @@ struct sc_error *sc_sql_add(struct sc_arena *a, struct sc_sql_list *list, sc_sql
     return item && sc_vec_push(a, list, item) ? NULL : sc_error_no_memory();
 }
 
-struct sc_error *sc_select_from(struct sc_run *x, struct sc_ast_rel from, struct sc_ast_select select,
-                                const struct sc_logical **ret) {
+struct sc_error *sc_select_query(struct sc_run *x, struct sc_ast_rel from, struct sc_ast_select select,
+                                 struct sc_ast_query query, const struct sc_logical **ret) {
     static const struct sc_ast_expr star = {.kind = SC_A_STAR, .depth = 1};
     static const sc_sql all[] = {&star};
     const struct sc_ast_rel body = {.kind = SC_R_SELECT, .depth = 2, .select = &select};
@@ -76,9 +84,16 @@ struct sc_error *sc_select_from(struct sc_run *x, struct sc_ast_rel from, struct
         select.n_items = 1;
     }
     x->env.used_ids = ids.next_id;
-    struct sc_error *e = sc_run_analyze(x, &(struct sc_ast_query){.depth = 3, .body = &body}, ret);
+    query.depth = 3;
+    query.body = &body;
+    struct sc_error *e = sc_run_analyze(x, &query, ret);
     x->env.used_ids = 0;
     return e;
+}
+
+struct sc_error *sc_select_from(struct sc_run *x, struct sc_ast_rel from, struct sc_ast_select select,
+                                const struct sc_logical **ret) {
+    return sc_select_query(x, from, select, (struct sc_ast_query){0}, ret);
 }
 
 struct sc_error *sc_select(struct sc_run *x, struct sc_sql_list items, const struct sc_logical **plan) {
@@ -92,32 +107,62 @@ struct sc_error *sc_select_where(struct sc_run *x, sc_sql condition, const struc
                           plan);
 }
 
-static struct sc_error *add_texts(struct sc_arena *a, const struct sc_batch *b, struct sc_texts *to) {
-    for (uint32_t i = 0; i < sc_batch_count(b); i++) {
-        const uint32_t row = sc_batch_row(b, i);
-        if (sc_vec_is_null(b->cols, row))
-            continue;
-        const struct sc_strv *values = sc_vec_values(b->cols);
-        const struct sc_str text = sc_arena_str(a, sc_strv_str(&values[sc_vec_index(b->cols, row)]));
-        SC_TRY_ALLOC(text.p ? sc_vec_push(a, to, text) : NULL);
-    }
-    return NULL;
+struct sc_error *sc_select_renumber(struct sc_arena *a, uint32_t *next_id, const struct sc_logical **plan) {
+    return sc_rewrite(&(struct sc_rewriter){a, .next_id = next_id}, *plan, plan);
 }
 
-struct sc_error *sc_select_texts(struct sc_run *x, struct sc_ast_rel from, sc_sql item, sc_sql condition,
-                                 struct sc_texts *ret) {
-    const struct sc_logical *plan;
-    const struct sc_batch *b;
-    struct sc_cursor *cursor;
-    struct sc_error *e = NULL;
-    *ret = (struct sc_texts){0};
-    SC_TRY_ALLOC(condition);
-    SC_TRY_ALLOC(item = sc_sql_cast(x->a, item, sc_type_of(SC_T_STRING)));
-    SC_TRY(sc_select_from(
-        x, from, (struct sc_ast_select){.distinct = true, .n_items = 1, .items = &item, .where = condition}, &plan));
-    SC_TRY(sc_run_job(x, plan, NULL, NULL, &cursor));
-    while (!e && !(e = cursor->next(cursor, &b)) && b)
-        e = add_texts(x->a, b, ret);
-    cursor->close(cursor);
+struct sc_error *sc_select_union(struct sc_run *x, const struct sc_logical *more, const struct sc_logical **plan) {
+    struct sc_opt ids;
+    if (!*plan) {
+        *plan = more;
+        return NULL;
+    }
+    SC_TRY(sc_opt_init(&ids, x->a, &x->env, *plan));
+    SC_TRY(sc_select_renumber(x->a, &ids.next_id, &more));
+    const struct sc_ast_rel *inputs[] = {&(struct sc_ast_rel){SC_R_PLAN, .plan = *plan},
+                                         &(struct sc_ast_rel){SC_R_PLAN, .plan = more}};
+    const struct sc_ast_rel body = {SC_R_SETOP, .depth = 2, .setop = {SC_SET_UNION, true, 2, inputs}};
+    x->env.used_ids = ids.next_id;
+    struct sc_error *e = sc_run_analyze(x, &(struct sc_ast_query){.depth = 3, .body = &body}, plan);
+    x->env.used_ids = 0;
     return e;
+}
+
+bool sc_store_policy_is(const struct sc_run *x, const char *policy) {
+    return sc_str_ieqc(sc_str_c(sc_conf_get(x->env.conf, "spark.sql.storeAssignmentPolicy")), policy);
+}
+
+struct sc_error *sc_select_for_storing(struct sc_run *x, struct sc_sql_list items, const struct sc_logical **plan) {
+    struct sc_conf conf = {.below = x->env.conf};
+    struct sc_error *e = sc_conf_set(&conf, SC_STR("spark.sql.ansi.enabled"),
+                                     sc_str_c(sc_store_policy_is(x, "legacy") ? "false" : "true"), "a write");
+    x->env.conf = &conf;
+    if (!e)
+        e = sc_select(x, items, plan);
+    x->env.conf = conf.below;
+    sc_conf_free(&conf);
+    return e;
+}
+
+struct sc_error *sc_select_lengths(struct sc_run *x, const struct sc_type *sized, const struct sc_logical **plan) {
+    const uint32_t n = (*plan)->n_out;
+    if (!sc_type_has_length(sized))
+        return NULL;
+    const struct sc_expr **exprs = SC_NEW_N(x->a, const struct sc_expr *, n);
+    struct sc_attr *out = SC_NEW_N(x->a, struct sc_attr, n);
+    struct sc_opt o;
+    if (!exprs || !out)
+        return sc_error_no_memory();
+    SC_TRY(sc_opt_init(&o, x->a, &x->env, *plan));
+    for (uint32_t i = 0; i < n; i++) {
+        out[i] = (*plan)->out[i];
+        SC_TRY_ALLOC(exprs[i] = sc_opt_attr(x->a, &out[i]));
+        if (i >= sized->n_fields || !sc_type_has_length(sized->fields[i].type))
+            continue;
+        SC_TRY_ALLOC(exprs[i] = sc_expr_cast(x->a, exprs[i], sized->fields[i].type, SC_ANSI));
+        SC_TRY_ALLOC(exprs[i] = sc_expr_cast(x->a, exprs[i], out[i].type, SC_ANSI));
+        out[i] = (struct sc_attr){o.next_id++, out[i].name, out[i].type, true, .declared = &sized->fields[i]};
+    }
+    SC_TRY_ALLOC(*plan = sc_opt_project(&o, *plan, exprs, out, n));
+    return NULL;
 }

@@ -4,22 +4,11 @@
 
 #define RAISED "A row violates the table's constraint number "
 
-struct constraint {
-    enum sc_error_class cls;
-    const char *name;
-};
-
-struct checks {
-    struct sc_delta_transaction *t;
-    SC_VEC(struct constraint) all;
-    struct sc_sql_list branches; /* of a CASE */
-};
-
 sc_sql sc_delta_value_of(struct sc_arena *a, const struct sc_delta_column *c) {
     return c->parent->parent ? SC_SQL(a, FIELD, c->name, sc_delta_value_of(a, c->parent)) : sc_sql_column(a, c->name);
 }
 
-static struct sc_error *add(struct checks *k, struct constraint constraint, sc_sql is_violated,
+static struct sc_error *add(struct sc_delta_checks *k, struct sc_delta_constraint constraint, sc_sql is_violated,
                             struct sc_delta_columns shown) {
     struct sc_arena *a = k->t->a;
     struct sc_sql_list message = {0};
@@ -61,7 +50,8 @@ static sc_sql has_null(struct sc_arena *a, const struct sc_delta_column *c, sc_s
 }
 
 /* As in Delta, and unlike in standard SQL, a condition that is null is violated. */
-static struct sc_error *add_expression(struct checks *k, enum sc_error_class cls, const struct sc_delta_expression *e) {
+static struct sc_error *add_expression(struct sc_delta_checks *k, enum sc_error_class cls,
+                                       const struct sc_delta_expression *e) {
     struct sc_arena *a = k->t->a;
     const sc_sql condition =
         e->generated ? SC_SQL_CALL(a, "<=>", sc_sql_column(a, e->generated->name), e->tree) : e->tree;
@@ -70,17 +60,17 @@ static struct sc_error *add_expression(struct checks *k, enum sc_error_class cls
     struct sc_delta_columns used = {0};
     SC_TRY_ALLOC(condition);
     SC_TRY(sc_delta_references(k->t, condition, &used));
-    return add(k, (struct constraint){cls, name}, sc_sql_is_not_true(a, condition), used);
+    return add(k, (struct sc_delta_constraint){cls, name}, sc_sql_is_not_true(a, condition), used);
 }
 
-static struct sc_error *list_checks(struct checks *k) {
+static struct sc_error *list_checks(struct sc_delta_checks *k) {
     struct sc_arena *a = k->t->a;
     struct sc_delta_expressions expressions;
     struct sc_delta_columns all = {0};
     SC_TRY(sc_delta_descendants(a, k->t->row, &all));
     SC_DELTA_EACH(c, all)
         if (!c->nullable && c->type->id != SC_T_VOID)
-            SC_TRY(add(k, (struct constraint){SC_E_DELTA_NOT_NULL, sc_delta_column_path(a, c)},
+            SC_TRY(add(k, (struct sc_delta_constraint){SC_E_DELTA_NOT_NULL, sc_delta_column_path(a, c)},
                        has_null(a, k->t->row, NULL, c), (struct sc_delta_columns){0}));
     SC_TRY(sc_delta_list_expressions(k->t, &expressions));
     for (size_t i = 0; i < expressions.n; i++)
@@ -90,7 +80,7 @@ static struct sc_error *list_checks(struct checks *k) {
 }
 
 /* NULL if it is none of theirs. */
-static struct sc_error *violation_in(const struct checks *k, const struct sc_error *e) {
+static struct sc_error *violation_in(const struct sc_delta_checks *k, const struct sc_error *e) {
     const char *message = sc_error_param(e, SC_STR("errorMessage"));
     char *values;
     if (e->cls == SC_E_EXCEED_LIMIT_LENGTH)
@@ -103,16 +93,20 @@ static struct sc_error *violation_in(const struct checks *k, const struct sc_err
                         : NULL;
 }
 
-struct sc_error *sc_delta_write_checked(struct sc_delta_transaction *t, const struct sc_logical *plan,
-                                        const struct sc_delta_expression *predicate, struct sc_delta_output to) {
-    struct checks k = {t};
-    SC_TRY(list_checks(&k));
+struct sc_error *sc_delta_check_rows(struct sc_delta_transaction *t, const struct sc_delta_expression *predicate,
+                                     const struct sc_logical **plan, struct sc_delta_checks *ret) {
+    *ret = (struct sc_delta_checks){t};
+    SC_TRY(list_checks(ret));
     if (predicate)
-        SC_TRY(add_expression(&k, SC_E_DELTA_PREDICATE_MISMATCH, predicate));
-    SC_TRY(sc_sql_add(t->a, &k.branches, sc_sql_true(t->a)));
-    if (k.all.n)
-        SC_TRY(sc_select_where(t->x, sc_sql_node(t->a, SC_A_CASE, SC_STR(""), k.branches.v, k.branches.n), &plan));
-    struct sc_error *e = sc_delta_write_files(t, plan, to), *violation = e ? violation_in(&k, e) : NULL;
+        SC_TRY(add_expression(ret, SC_E_DELTA_PREDICATE_MISMATCH, predicate));
+    SC_TRY(sc_sql_add(t->a, &ret->branches, sc_sql_true(t->a)));
+    return ret->all.n
+               ? sc_select_where(t->x, sc_sql_node(t->a, SC_A_CASE, SC_STR(""), ret->branches.v, ret->branches.n), plan)
+               : NULL;
+}
+
+struct sc_error *sc_delta_explain_violation(const struct sc_delta_checks *k, struct sc_error *e) {
+    struct sc_error *violation = e ? violation_in(k, e) : NULL;
     if (!violation)
         return e;
     sc_error_free(e);

@@ -212,11 +212,11 @@ struct sc_error *sc_delta_clone(struct sc_delta_transaction *t) {
 }
 
 struct sc_error *sc_delta_report_clone(struct sc_delta_transaction *t) {
-    const char *sql = SC_F("SELECT %" PRIu64 "L source_table_size, %zuL source_num_of_files, 0L num_removed_files, 0L "
-                           "num_copied_files, 0L removed_files_size, 0L copied_files_size",
-                           sc_delta_bytes_of(t->added), t->added.n);
-    struct sc_ast_statement *s;
-    size_t end;
-    SC_TRY(sc_parse(t->a, NULL, sc_str_c(sql), 0, &s, &end));
-    return sc_run_query(t->x, s->query);
+    const struct sc_named_count counts[] = {{"source_table_size", sc_delta_bytes_of(t->added)},
+                                            {"source_num_of_files", t->added.n},
+                                            {"num_removed_files"},
+                                            {"num_copied_files"},
+                                            {"removed_files_size"},
+                                            {"copied_files_size"}};
+    return sc_select_counts(t->x, counts, SC_COUNTOF(counts));
 }

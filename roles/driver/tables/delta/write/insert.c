@@ -144,20 +144,6 @@ static struct sc_error *match_columns(struct insert *in) {
 
 /* ---- the transaction ---- */
 
-/* A version that the query names cannot change. */
-static struct sc_error *note_reads(const struct insert *in) {
-    struct sc_delta_transaction *t = in->t;
-    bool is_read = false;
-    for (size_t i = 0; t->snapshot && i < t->x->facts.n; i++) {
-        const struct sc_relation *r = t->x->facts.v[i].relation;
-        if (!r || !r->latest || !sc_file_set_is_at(r, t->table.log.root))
-            continue;
-        is_read = true;
-        t->reads_other_version |= r->deferred_hash != t->snapshot->stamp;
-    }
-    return !is_read || sc_vec_push(t->a, &t->queries, in->plan) ? NULL : sc_error_no_memory();
-}
-
 static struct sc_error *plan_removal(struct insert *in) {
     struct sc_delta_transaction *t = in->t;
     in->o.is_dynamic &= t->partition.n > 0;
@@ -203,23 +189,17 @@ static struct sc_error *describe(const struct insert *in, struct sc_data_files f
                                           c && c->n_partition ? t->partition : (struct sc_delta_columns){0});
 }
 
-static bool is_repeated(const struct sc_delta_transaction *t) {
-    const struct sc_delta_keyed_action *last =
-        t->snapshot && t->app_id.p ? sc_map_get(&t->snapshot->transactions, t->app_id) : NULL;
-    return last && sc_json_get_integer(last->action.tree, "version", -1) >= t->app_version;
-}
-
 struct sc_error *sc_delta_insert(struct sc_delta_transaction *t) {
     struct insert in = {t, t->change->insert, .rows = sc_delta_new_row(t->a)};
     const bool is_new = !t->snapshot || t->change->kind == SC_CHANGE_CREATE;
     SC_TRY_ALLOC(in.rows);
     SC_TRY(sc_delta_read_options(t, &in.o));
-    if (is_repeated(t))
+    if (sc_delta_is_repeated(t))
         return NULL;
     in.defines = is_new || in.o.overwrites_schema;
     SC_TRY(is_new ? sc_delta_start_definition(t) : list_targets(&in));
     SC_TRY(analyze(&in));
-    SC_TRY(note_reads(&in));
+    SC_TRY(sc_delta_note_reads(t, in.plan));
     SC_TRY(take_columns(&in));
     SC_TRY(match_columns(&in));
     if (in.s->overwrite)

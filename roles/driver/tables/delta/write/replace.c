@@ -15,7 +15,7 @@ struct sc_error *sc_delta_remove_all(struct sc_delta_transaction *t) {
     return sc_delta_check_removable(t);
 }
 
-static struct sc_error *selects_partitions(const struct sc_delta_transaction *t, sc_sql predicate, bool *ret) {
+struct sc_error *sc_delta_selects_partitions(const struct sc_delta_transaction *t, sc_sql predicate, bool *ret) {
     struct sc_delta_columns used = {0};
     SC_TRY(sc_delta_references(t, predicate, &used));
     *ret = true;
@@ -32,7 +32,7 @@ struct sc_error *sc_delta_check_predicate(const struct sc_delta_transaction *t, 
         return SC_DELTA_ERR(t, PREDICATE_RANDOM, NULL);
     if (analyzed->type->id != SC_T_BOOLEAN)
         return SC_DELTA_ERR(t, OPTION, "replaceWhere", "a boolean expression");
-    SC_TRY(selects_partitions(t, predicate, &is_by_partition));
+    SC_TRY(sc_delta_selects_partitions(t, predicate, &is_by_partition));
     return t->only_rearranges && !is_by_partition ? SC_DELTA_ERR(t, PREDICATE_DATA_CHANGE, NULL) : NULL;
 }
 
@@ -59,7 +59,7 @@ static struct sc_error *add_to_partition(const struct sc_delta_transaction *t, c
     return sc_vec_push(t->a, files, file) ? NULL : sc_error_no_memory();
 }
 
-static struct sc_error *remove_partitions(struct sc_delta_transaction *t, sc_sql predicate) {
+struct sc_error *sc_delta_find_partitions(struct sc_delta_transaction *t, sc_sql predicate, struct sc_data_files *to) {
     struct sc_schema schema = {1, SC_NEW_N(t->a, struct sc_field, t->partition.n + 1)};
     struct partitions all = {0};
     struct sc_ast_rel rows = {SC_R_PLAN}; /* whose CHAR columns are compared with padding */
@@ -76,7 +76,7 @@ static struct sc_error *remove_partitions(struct sc_delta_transaction *t, sc_sql
     for (size_t i = 0; all.files.n && i < chosen.n; i++) {
         const struct sc_data_files *files = all.files.entries[strtoul(chosen.v[i].p, NULL, 10)].value;
         for (size_t k = 0; k < files->n; k++)
-            SC_TRY_ALLOC(sc_vec_push(t->a, &t->removed, files->v[k]));
+            SC_TRY_ALLOC(sc_vec_push(t->a, to, files->v[k]));
     }
     return NULL;
 }
@@ -111,19 +111,18 @@ static struct sc_error *write_changes(struct sc_delta_transaction *t, struct sc_
     return files.n ? sc_delta_copy_rows(t, files, condition, (struct sc_sql_list){&column, 1}, to) : NULL;
 }
 
-/* Rows that move keep their IDs and versions in hidden columns. */
-static struct sc_error *keep_other_rows(struct sc_delta_transaction *t, sc_sql predicate, struct sc_delta_output to) {
+struct sc_error *sc_delta_row_tracking_columns(const struct sc_delta_transaction *t, struct sc_sql_list *ret) {
     static const char *const columns[][2] = {{SC_DELTA_ROW_ID_COLUMN, "row_id"},
                                              {SC_DELTA_ROW_VERSION_COLUMN, "row_commit_version"}};
-    struct sc_sql_list hidden = {0};
+    *ret = (struct sc_sql_list){0};
     for (size_t i = 0; i < SC_COUNTOF(columns) && sc_delta_is_on(t, "delta.enableRowTracking"); i++) {
         const struct sc_str name = sc_json_get_text(&t->properties, columns[i][0]);
         const sc_sql value = SC_SQL(t->a, FIELD, sc_str_c(columns[i][1]), sc_sql_column(t->a, SC_STR("_metadata")));
         if (!name.n || sc_delta_child(t->a, t->row, name) || sc_delta_child(t->a, t->row, SC_STR("_metadata")))
             return SC_DELTA_ERR(t, PROPERTY_VALUE, columns[i][0], "set, and no column may have that name or _metadata");
-        SC_TRY(sc_sql_add(t->a, &hidden, SC_SQL(t->a, ALIAS, name, value)));
+        SC_TRY(sc_sql_add(t->a, ret, SC_SQL(t->a, ALIAS, name, value)));
     }
-    return sc_delta_copy_rows(t, t->removed, sc_sql_is_not_true(t->a, predicate), hidden, to);
+    return NULL;
 }
 
 struct sc_error *sc_delta_remove_where(struct sc_delta_transaction *t, sc_sql predicate, struct sc_delta_output to) {
@@ -135,9 +134,9 @@ struct sc_error *sc_delta_remove_where(struct sc_delta_transaction *t, sc_sql pr
     SC_TRY(sc_delta_rows_of(t, sc_delta_live_files(t), &table));
     SC_TRY(sc_select_from(t->x, table, (struct sc_ast_select){.where = predicate}, &read));
     SC_TRY_ALLOC(sc_vec_push(t->a, &t->queries, read));
-    SC_TRY(selects_partitions(t, predicate, &is_by_partition));
+    SC_TRY(sc_delta_selects_partitions(t, predicate, &is_by_partition));
     if (is_by_partition)
-        return remove_partitions(t, predicate);
+        return sc_delta_find_partitions(t, predicate, &t->removed);
     SC_TRY(remove_touched_files(t, table, predicate));
     if (!t->removed.n)
         return NULL;
@@ -147,5 +146,7 @@ struct sc_error *sc_delta_remove_where(struct sc_delta_transaction *t, sc_sql pr
         SC_TRY(write_changes(t, t->removed, predicate, "delete", to));
         SC_TRY(write_changes(t, t->added, sc_sql_true(t->a), "insert", to));
     }
-    return keep_other_rows(t, predicate, to);
+    struct sc_sql_list hidden;
+    SC_TRY(sc_delta_row_tracking_columns(t, &hidden));
+    return sc_delta_copy_rows(t, t->removed, sc_sql_is_not_true(t->a, predicate), hidden, to);
 }

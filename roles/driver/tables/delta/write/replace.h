@@ -11,4 +11,11 @@ struct sc_error *sc_delta_check_predicate(const struct sc_delta_transaction *t, 
 /* After the new rows are written. The other rows of a file go to new files. */
 struct sc_error *sc_delta_remove_where(struct sc_delta_transaction *t, sc_sql predicate, struct sc_delta_output to);
 
+/* Does it use only partition columns? */
+struct sc_error *sc_delta_selects_partitions(const struct sc_delta_transaction *t, sc_sql predicate, bool *ret);
+/* Adds the live files that meet such a predicate. */
+struct sc_error *sc_delta_find_partitions(struct sc_delta_transaction *t, sc_sql predicate, struct sc_data_files *to);
+/* The aliases under which rows that move keep their ID and their version; none without row tracking. */
+struct sc_error *sc_delta_row_tracking_columns(const struct sc_delta_transaction *t, struct sc_sql_list *ret);
+
 #endif

@@ -1,5 +1,4 @@
 #include "definition.h"
-#include "roles/driver/compiler/optimizer/optimizer.h"
 #include "rows.h"
 
 /* ---- nested values ---- */
@@ -23,7 +22,7 @@ static sc_sql cast_to(struct sc_arena *a, sc_sql value, const struct sc_delta_co
 }
 
 static sc_sql null_of(struct sc_arena *a, const struct sc_delta_column *c) {
-    return cast_to(a, sc_sql_literal(a, SC_T_VOID, (struct sc_value){.null = true}), c);
+    return sc_sql_null(a, sc_delta_column_field(a, c, SC_DELTA_AS_ROWS).type);
 }
 
 static sc_sql arrange(struct sc_arena *a, const struct sc_delta_column *c, sc_sql value);
@@ -89,7 +88,7 @@ static struct sc_error *number_rows(const struct sc_delta_transaction *t, const 
                           ret);
 }
 
-static struct sc_error *advance_identities(struct sc_delta_transaction *t, int64_t rows) {
+struct sc_error *sc_delta_advance_identities(struct sc_delta_transaction *t, int64_t rows) {
     bool has_advanced = false;
     SC_DELTA_EACH(c, t->row->children) {
         int64_t last;
@@ -104,14 +103,27 @@ static struct sc_error *advance_identities(struct sc_delta_transaction *t, int64
 
 /* ---- columns ---- */
 
-static struct sc_error *fill_in(const struct sc_delta_transaction *t, const struct sc_delta_column *c, sc_sql *ret) {
-    const struct sc_str usual = sc_json_get_text(&c->metadata, SC_DELTA_DEFAULT);
+static bool allows_explicit_identity(const struct sc_delta_column *c) {
+    return sc_str_eqc(sc_json_get_text(&c->metadata, SC_DELTA_IDENTITY("allowExplicitInsert")), "true");
+}
+
+struct sc_error *sc_delta_rule_of(const struct sc_delta_transaction *t, const struct sc_delta_column *c,
+                                  struct sc_row_rule *ret) {
+    const struct sc_str usual = sc_json_get_text(&c->metadata, SC_DELTA_DEFAULT),
+                        generation = sc_json_get_text(&c->metadata, SC_DELTA_GENERATION);
+    *ret = (struct sc_row_rule){.allows_explicit_identity = allows_explicit_identity(c)};
     if (step_of(c))
-        return number_rows(t, c, ret);
+        return number_rows(t, c, &ret->identity);
     if (usual.n && t->features & SC_DELTA_BIT(COLUMN_DEFAULTS))
-        return sc_delta_parse(t, usual, ret);
-    *ret = null_of(t->a, c);
-    if (sc_json_get(&c->metadata, SC_DELTA_GENERATION))
+        return sc_delta_parse(t, usual, &ret->default_value);
+    return generation.p ? sc_delta_parse(t, generation, &ret->generation) : NULL;
+}
+
+static struct sc_error *fill_in(const struct sc_delta_transaction *t, const struct sc_delta_column *c, sc_sql *ret) {
+    struct sc_row_rule rule;
+    SC_TRY(sc_delta_rule_of(t, c, &rule));
+    *ret = rule.identity ? rule.identity : rule.default_value ? rule.default_value : null_of(t->a, c);
+    if (rule.identity || rule.default_value || rule.generation)
         return NULL;
     if (t->change->kind == SC_CHANGE_SAVE && sc_delta_is_among(t->partition, c))
         return SC_DELTA_COLUMN_ERR(t, NO_PARTITION_COLUMN, c);
@@ -144,7 +156,7 @@ static struct sc_error *check_assignment(const struct sc_delta_transaction *t, c
                                          bool is_strict) {
     if (!c->source)
         return NULL;
-    if (step_of(c) && !sc_str_eqc(sc_json_get_text(&c->metadata, SC_DELTA_IDENTITY("allowExplicitInsert")), "true"))
+    if (step_of(c) && !allows_explicit_identity(c))
         return SC_DELTA_COLUMN_ERR(t, IDENTITY_GIVEN, c);
     if (is_strict && !c->children.n && !sc_type_is_string(c->type) && !sc_up_casts(c->source->type, c->type))
         return SC_ERR(INSERT_CANNOT_CAST, {"tableName", t->table.path.p}, {"colName", sc_delta_column_path(t->a, c)},
@@ -154,46 +166,18 @@ static struct sc_error *check_assignment(const struct sc_delta_transaction *t, c
     return NULL;
 }
 
-/* The casts follow spark.sql.storeAssignmentPolicy, whatever the session's mode. */
 static struct sc_error *convert(const struct sc_delta_transaction *t, const struct sc_logical **plan) {
-    struct sc_conf conf = {.below = t->x->env.conf};
-    const struct sc_str policy = sc_str_c(sc_conf_get(&conf, "spark.sql.storeAssignmentPolicy"));
     struct sc_sql_list items;
     SC_DELTA_EACH(c, t->row->children)
-        SC_TRY(check_assignment(t, c, sc_str_ieqc(policy, "strict")));
+        SC_TRY(check_assignment(t, c, sc_store_policy_is(t->x, "strict")));
     SC_TRY(list_items(t, &items));
-    struct sc_error *e = sc_conf_set(&conf, SC_STR("spark.sql.ansi.enabled"),
-                                     sc_str_c(sc_str_ieqc(policy, "legacy") ? "false" : "true"), "a write");
-    t->x->env.conf = &conf;
-    if (!e)
-        e = sc_select(t->x, items, plan);
-    t->x->env.conf = conf.below;
-    sc_conf_free(&conf);
-    return e;
+    return sc_select_for_storing(t->x, items, plan);
 }
 
-/* No query can cast to CHAR or VARCHAR, which checks and pads. */
-static struct sc_error *apply_lengths(const struct sc_delta_transaction *t, const struct sc_logical **plan) {
+struct sc_error *sc_delta_apply_lengths(const struct sc_delta_transaction *t, const struct sc_logical **plan) {
     const struct sc_type *row = sc_delta_column_field(t->a, t->row, SC_DELTA_AS_SIZED).type;
-    const struct sc_expr **exprs = SC_NEW_N(t->a, const struct sc_expr *, (*plan)->n_out);
-    struct sc_attr *out = SC_NEW_N(t->a, struct sc_attr, (*plan)->n_out);
-    struct sc_opt o;
-    if (!row || !exprs || !out)
-        return sc_error_no_memory();
-    if (!sc_type_has_length(row))
-        return NULL;
-    SC_TRY(sc_opt_init(&o, t->a, &t->x->env, *plan));
-    for (uint32_t i = 0; i < row->n_fields; i++) {
-        out[i] = (*plan)->out[i];
-        SC_TRY_ALLOC(exprs[i] = sc_opt_attr(t->a, &out[i]));
-        if (!sc_type_has_length(row->fields[i].type))
-            continue;
-        SC_TRY_ALLOC(exprs[i] = sc_expr_cast(t->a, exprs[i], row->fields[i].type, SC_ANSI));
-        SC_TRY_ALLOC(exprs[i] = sc_expr_cast(t->a, exprs[i], out[i].type, SC_ANSI));
-        out[i] = (struct sc_attr){o.next_id++, out[i].name, out[i].type, true, .declared = &row->fields[i]};
-    }
-    SC_TRY_ALLOC(*plan = sc_opt_project(&o, *plan, exprs, out, row->n_fields));
-    return NULL;
+    SC_TRY_ALLOC(row);
+    return sc_select_lengths(t->x, row, plan);
 }
 
 static struct sc_error *generate(const struct sc_delta_transaction *t, const struct sc_logical **plan) {
@@ -211,28 +195,28 @@ static struct sc_error *generate(const struct sc_delta_transaction *t, const str
     if (!is_needed)
         return NULL;
     SC_TRY(sc_select(t->x, items, plan));
-    return apply_lengths(t, plan);
+    return sc_delta_apply_lengths(t, plan);
 }
 
 struct sc_error *sc_delta_write_rows(struct sc_delta_transaction *t, const struct sc_logical *plan,
                                      const struct sc_delta_expression *predicate, struct sc_delta_output to) {
     const size_t first = t->added.n;
+    struct sc_delta_checks checks;
     int64_t rows = 0;
     SC_TRY(convert(t, &plan));
-    SC_TRY(apply_lengths(t, &plan));
+    SC_TRY(sc_delta_apply_lengths(t, &plan));
     SC_TRY(generate(t, &plan));
-    SC_TRY(sc_delta_write_checked(t, plan, predicate, to));
+    SC_TRY(sc_delta_check_rows(t, predicate, &plan, &checks));
+    SC_TRY(sc_delta_explain_violation(&checks, sc_delta_write_files(t, plan, to)));
     for (size_t i = first; i < t->added.n; i++)
         rows += t->added.v[i]->rows;
-    return advance_identities(t, rows);
+    return sc_delta_advance_identities(t, rows);
 }
 
-struct sc_error *sc_delta_copy_rows(struct sc_delta_transaction *t, struct sc_data_files files, sc_sql condition,
-                                    struct sc_sql_list hidden, struct sc_delta_output to) {
+struct sc_error *sc_delta_select_stored(struct sc_delta_transaction *t, struct sc_ast_rel from, sc_sql condition,
+                                        struct sc_sql_list hidden, const struct sc_logical **ret) {
     struct sc_delta_column *rows;
-    const struct sc_logical *plan;
     struct sc_sql_list items;
-    struct sc_ast_rel from;
     SC_TRY_ALLOC(condition);
     SC_TRY(sc_delta_columns_load(t->a, &t->metadata, &rows));
     SC_DELTA_EACH(c, rows->children)
@@ -241,8 +225,15 @@ struct sc_error *sc_delta_copy_rows(struct sc_delta_transaction *t, struct sc_da
     SC_TRY(list_items(t, &items));
     for (size_t i = 0; i < hidden.n; i++)
         SC_TRY(sc_sql_add(t->a, &items, hidden.v[i]));
+    return sc_select_from(
+        t->x, from, (struct sc_ast_select){.n_items = (uint32_t)items.n, .items = items.v, .where = condition}, ret);
+}
+
+struct sc_error *sc_delta_copy_rows(struct sc_delta_transaction *t, struct sc_data_files files, sc_sql condition,
+                                    struct sc_sql_list hidden, struct sc_delta_output to) {
+    const struct sc_logical *plan;
+    struct sc_ast_rel from;
     SC_TRY(sc_delta_rows_of(t, files, &from));
-    SC_TRY(sc_select_from(
-        t->x, from, (struct sc_ast_select){.n_items = (uint32_t)items.n, .items = items.v, .where = condition}, &plan));
+    SC_TRY(sc_delta_select_stored(t, from, condition, hidden, &plan));
     return sc_delta_write_files(t, plan, to);
 }

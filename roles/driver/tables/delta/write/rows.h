@@ -4,6 +4,7 @@
 
 #include "expressions.h"
 #include "files.h"
+#include "roles/driver/tables/row_change.h"
 
 /* Converts the plan's columns, as sc_delta_match has matched them, computes the missing ones, checks the rows and
  * writes them. Each must also meet `predicate`, unless that is NULL. */
@@ -13,12 +14,35 @@ struct sc_error *sc_delta_write_rows(struct sc_delta_transaction *t, const struc
  * columns. */
 struct sc_error *sc_delta_copy_rows(struct sc_delta_transaction *t, struct sc_data_files files, sc_sql condition,
                                     struct sc_sql_list hidden, struct sc_delta_output to);
+/* The plan for that, over any relation that has the columns of t->metadata. */
+struct sc_error *sc_delta_select_stored(struct sc_delta_transaction *t, struct sc_ast_rel from, sc_sql condition,
+                                        struct sc_sql_list hidden, const struct sc_logical **ret);
+/* As sc_select_lengths, for such a plan. Constraints then compare CHAR values with padding. */
+struct sc_error *sc_delta_apply_lengths(const struct sc_delta_transaction *t, const struct sc_logical **plan);
+struct sc_error *sc_delta_rule_of(const struct sc_delta_transaction *t, const struct sc_delta_column *c,
+                                  struct sc_row_rule *ret);
+/* After so many rows have been numbered by the rules of the columns that have no `source`. */
+struct sc_error *sc_delta_advance_identities(struct sc_delta_transaction *t, int64_t rows);
 
 /* ---- constraints.c ---- */
 
 sc_sql sc_delta_value_of(struct sc_arena *a, const struct sc_delta_column *c); /* which is in no collection */
-/* As sc_delta_write_files, unless a row violates a constraint of the table or the predicate. */
-struct sc_error *sc_delta_write_checked(struct sc_delta_transaction *t, const struct sc_logical *plan,
-                                        const struct sc_delta_expression *predicate, struct sc_delta_output to);
+
+struct sc_delta_constraint {
+    enum sc_error_class cls;
+    const char *name;
+};
+
+struct sc_delta_checks {
+    struct sc_delta_transaction *t;
+    SC_VEC(struct sc_delta_constraint) all;
+    struct sc_sql_list branches; /* of a CASE */
+};
+
+/* Makes the plan fail if a row violates a constraint of the table or the predicate, which may be NULL. */
+struct sc_error *sc_delta_check_rows(struct sc_delta_transaction *t, const struct sc_delta_expression *predicate,
+                                     const struct sc_logical **plan, struct sc_delta_checks *ret);
+/* Takes the error of that plan's job, or NULL, and returns the one to report. */
+struct sc_error *sc_delta_explain_violation(const struct sc_delta_checks *k, struct sc_error *e);
 
 #endif

@@ -112,6 +112,25 @@ struct sc_error *sc_delta_aggregate(struct sc_delta_transaction *t, sc_sql aggre
     return NULL;
 }
 
+/* A version that the query names cannot change. */
+struct sc_error *sc_delta_note_reads(struct sc_delta_transaction *t, const struct sc_logical *plan) {
+    bool is_read = false;
+    for (size_t i = 0; t->snapshot && i < t->x->facts.n; i++) {
+        const struct sc_relation *r = t->x->facts.v[i].relation;
+        if (!r || !r->latest || !sc_file_set_is_at(r, t->table.log.root))
+            continue;
+        is_read = true;
+        t->reads_other_version |= r->deferred_hash != t->snapshot->stamp;
+    }
+    return !is_read || sc_vec_push(t->a, &t->queries, plan) ? NULL : sc_error_no_memory();
+}
+
+bool sc_delta_is_repeated(const struct sc_delta_transaction *t) {
+    const struct sc_delta_keyed_action *last =
+        t->snapshot && t->app_id.p ? sc_map_get(&t->snapshot->transactions, t->app_id) : NULL;
+    return last && sc_json_get_integer(last->action.tree, "version", -1) >= t->app_version;
+}
+
 /* ---- the history ---- */
 
 struct sc_error *sc_delta_add_parameter(struct sc_delta_transaction *t, const char *key,
@@ -152,11 +171,15 @@ static struct sc_error *check_log_store(const struct sc_delta_transaction *t) {
     return NULL;
 }
 
-static struct sc_error *prepare(struct sc_delta_transaction *t) {
+struct sc_error *sc_delta_check_store(const struct sc_delta_transaction *t) {
     const struct sc_storage *s = t->table.log.env.storage;
     SC_TRY(check_log_store(t));
-    if (sc_storage_is_remote(s, t->table.log.root))
-        SC_TRY(s->remote->check_put_if_absent(s->self, t->table.log.directory));
+    return sc_storage_is_remote(s, t->table.log.root) ? s->remote->check_put_if_absent(s->self, t->table.log.directory)
+                                                      : NULL;
+}
+
+static struct sc_error *prepare(struct sc_delta_transaction *t) {
+    SC_TRY(sc_delta_check_store(t));
     switch (t->change->kind) {
     case SC_CHANGE_CLONE:
         return sc_delta_clone(t);
@@ -194,6 +217,13 @@ static void roll_back(const struct sc_delta_transaction *t) {
     sc_error_free(s->remove_empty(s->self, log->root));
 }
 
+struct sc_error *sc_delta_end(struct sc_delta_transaction *t, struct sc_error *failure) {
+    struct sc_error *e = failure ? failure : sc_delta_commit(t);
+    if (e && !t->is_committed)
+        roll_back(t);
+    return e;
+}
+
 struct sc_error *sc_delta_change(struct sc_run *x, const struct sc_table_change *change) {
     struct sc_delta_transaction t;
     SC_TRY(sc_delta_begin(x, change, &t));
@@ -202,10 +232,6 @@ struct sc_error *sc_delta_change(struct sc_run *x, const struct sc_table_change 
     if (t.snapshot && change->if_exists == SC_IF_EXISTS_FAIL)
         return change->kind == SC_CHANGE_SAVE ? SC_DELTA_ERR(&t, PATH_EXISTS, NULL)
                                               : SC_DELTA_ERR(&t, NON_EMPTY_LOCATION, NULL);
-    struct sc_error *e = prepare(&t);
-    if (!e)
-        e = sc_delta_commit(&t);
-    if (e && !t.is_committed)
-        roll_back(&t);
-    return e || change->kind != SC_CHANGE_CLONE ? e : sc_delta_report_clone(&t);
+    SC_TRY(sc_delta_end(&t, prepare(&t)));
+    return change->kind != SC_CHANGE_CLONE ? NULL : sc_delta_report_clone(&t);
 }

@@ -73,6 +73,10 @@ static inline int64_t sc_delta_now_ms(const struct sc_delta_transaction *t) {
 /* Refuses a table that has a feature which this writer lacks. *ret must stay in place. */
 struct sc_error *sc_delta_begin(struct sc_run *x, const struct sc_table_change *change,
                                 struct sc_delta_transaction *ret);
+/* Before anything is written: can the storage commit safely? */
+struct sc_error *sc_delta_check_store(const struct sc_delta_transaction *t);
+/* Commits if `failure` is NULL, and else returns it. Without a commit, the written files are deleted. */
+struct sc_error *sc_delta_end(struct sc_delta_transaction *t, struct sc_error *failure);
 /* The files of the version that it starts from. */
 struct sc_data_files sc_delta_live_files(const struct sc_delta_transaction *t);
 uint64_t sc_delta_bytes_of(struct sc_data_files files);
@@ -82,6 +86,9 @@ struct sc_error *sc_delta_rows_of(struct sc_delta_transaction *t, struct sc_data
  */
 struct sc_error *sc_delta_aggregate(struct sc_delta_transaction *t, sc_sql aggregate, sc_sql condition,
                                     struct sc_str *ret);
+/* It depends on this analyzed plan, if the statement has read the table. */
+struct sc_error *sc_delta_note_reads(struct sc_delta_transaction *t, const struct sc_logical *plan);
+bool sc_delta_is_repeated(const struct sc_delta_transaction *t); /* by its app_id and app_version */
 /* For the history. A tree becomes its JSON text. */
 struct sc_error *sc_delta_add_parameter(struct sc_delta_transaction *t, const char *key,
                                         const struct sc_json_tree *value);

@@ -100,7 +100,8 @@ static struct sc_error *put_add(struct sc_buf *b, const struct sc_delta_transact
         sc_json_int(b, "baseRowId", *last_row_id + 1);
         *last_row_id += file->rows;
     }
-    if (last_row_id)
+    if (last_row_id && !(t->change->kind == SC_CHANGE_ROWS &&
+                         put_constant(b, "defaultRowCommitVersion", file, SC_DELTA_DEFAULT_ROW_VERSION)))
         sc_json_int(b, "defaultRowCommitVersion", t->version);
     close_action(b);
     return NULL;

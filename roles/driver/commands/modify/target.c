@@ -1,0 +1,53 @@
+#include "modify.h"
+#include "roles/common/formats/options/options.h"
+
+/* Is each column that of the child with the same position and name? */
+static bool changes_no_column(const struct sc_logical *n) {
+    const struct sc_logical *child = n->children[0];
+    for (uint32_t i = 0; i < n->n_out && !n->exprs.pads_chars; i++)
+        if (i == child->n_out || n->exprs.exprs[i]->kind != SC_X_COLUMN || n->exprs.exprs[i]->col != child->out[i].id ||
+            !sc_str_ieq(n->out[i].name, child->out[i].name))
+            return false;
+    return true;
+}
+
+/* NULL unless the plan is the newest version of a table with a log. */
+static const struct sc_fact_request *table_behind(const struct sc_logical *plan) {
+    while (plan->op == SC_L_PROJECT && changes_no_column(plan))
+        plan = plan->children[0];
+    return plan->op == SC_L_RELATION && plan->relation.rel->is_versioned ? plan->relation.rel->latest : NULL;
+}
+
+static struct sc_error *table_of(struct sc_arena *a, const struct sc_fact_request *path, const struct sc_table **ret) {
+    struct sc_table *t = SC_NEW(a, struct sc_table);
+    SC_TRY_ALLOC(*ret = t);
+    *t =
+        (struct sc_table){.external = true, .schema = path->parts[1], .name = path->parts[2], .format = path->parts[1]};
+    for (uint32_t i = 0; i < path->n_options; i++)
+        SC_TRY(sc_options_append(a, &t->options, &t->n_options, path->options[i].key, path->options[i].value));
+    return sc_options_append(a, &t->options, &t->n_options, SC_STR("path"), t->name);
+}
+
+static struct sc_error *find_named(const struct sc_modify *m, struct sc_ast_name name, const struct sc_table **ret) {
+    const struct sc_ast_query *with = m->s->with;
+    if (name.identifier)
+        SC_TRY(sc_analyze_name(m->a, &(struct sc_ast_statement){.text = m->x->text}, &m->s->target->table.name,
+                               &m->x->env, &name));
+    for (uint32_t i = 0; with && name.n == 1 && i < with->n_ctes; i++)
+        if (sc_str_ieq(with->ctes[i].alias.name, name.parts[0]))
+            return sc_error_at(SC_ERR(MODIFY_TARGET, {"name", sc_modify_operation(m->s)}), name.at);
+    return sc_run_find(m->x, &name, ret);
+}
+
+struct sc_error *sc_modify_find_target(struct sc_modify *m, const struct sc_table **ret) {
+    *ret = NULL;
+    if (m->s->target->kind == SC_R_TABLE)
+        SC_TRY(find_named(m, m->s->target->table.name, ret));
+    SC_TRY(sc_select_from(m->x, *m->s->target, (struct sc_ast_select){0}, &m->target));
+    if ((!*ret || ((*ret)->is_view && (*ret)->temporary)) && table_behind(m->target))
+        SC_TRY(table_of(m->a, table_behind(m->target), ret));
+    if (!*ret)
+        return SC_ERR(MODIFY_TARGET, {"name", sc_modify_operation(m->s)});
+    SC_TRY_ALLOC(m->name = sc_table_name(m->a, *ret));
+    return NULL;
+}
