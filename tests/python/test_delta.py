@@ -650,18 +650,6 @@ def test_tables_that_are_refused(spark, tmp_path):
     refuses(spark, t, "DELTA_TABLE_NOT_FOUND")
 
 
-def test_streams_are_refused(spark, tmp_path):
-    t, rate = counting(tmp_path / "t"), spark.readStream.load(format="rate")
-    path, before = str(t.path), contents(t.path)
-    for action in (
-        lambda: rate.writeStream.start(path, "delta", checkpointLocation=str(tmp_path / "checkpoint")),
-        lambda: spark.readStream.load(path, "delta").writeStream.start(format="noop"),
-    ):
-        with pytest.raises(PySparkException, match="UNSUPPORTED_FEATURE"):
-            action()
-    assert contents(t.path) == before
-
-
 # ---- stores and clusters ----
 
 

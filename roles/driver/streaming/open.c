@@ -42,7 +42,6 @@ static struct sc_error *open_sink(struct sc_run *x, void *query) {
     struct sc_stream_query *q = query;
     struct sc_str format = q->spec.format;
     const struct sc_table *t;
-    SC_TRY(sc_refuse_table_format(x->s, format, "streaming to"));
     if (!q->spec.table.n)
         return sc_provider_of(x->s, format, SC_USE_SINK)->open_sink(x, &q->spec, &q->sink);
     SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, q->spec.table.parts, q->spec.table.n, &t));
@@ -197,6 +196,7 @@ struct sc_error *sc_stream_prepare(struct sc_stream_query *q, struct sc_session 
     if (!q->sink)
         SC_TRY(sc_session_statement(user, cancel, SC_STR(""), open_sink, q));
     SC_TRY(sc_session_statement(q->session, cancel, SC_STR(""), open_checkpoint, q));
+    q->sink->query_id = q->id;
     return q->sink->publish ? q->sink->publish(q->sink, user, cancel) : NULL;
 }
 

@@ -23,7 +23,7 @@ static const struct sc_provider unbound = {.scan = refuse_scan};
 static struct sc_error *choose_kind(struct sc_run *x, struct sc_stream_input *input) {
     if (!input->read.table.n) {
         input->kind = sc_provider_of(x->s, input->read.format, SC_USE_SOURCE)->source;
-        return sc_refuse_table_format(x->s, input->read.format, "streaming from");
+        return NULL;
     }
     if (input->read.schema && input->read.schema->n_fields)
         return SC_ERR(INVALID_ARGUMENT, {"what", "Cannot read the table"}, {"reason", "it has its own schema"});
@@ -31,7 +31,6 @@ static struct sc_error *choose_kind(struct sc_run *x, struct sc_stream_input *in
     if (input->table->is_view)
         return SC_ERR(UNSUPPORTED_FEATURE,
                       {"feature", "readStream.table on a view that is not a temporary one of a stream"});
-    SC_TRY(sc_refuse_table_format(x->s, input->table->format, "streaming from"));
     input->kind = sc_provider_of(x->s, input->table->format, SC_USE_TABLE)->table_source;
     return input->kind
                ? NULL

@@ -67,11 +67,6 @@ const struct sc_provider *sc_table_format_of(const struct sc_session *s, struct 
     return p->describe ? p : NULL;
 }
 
-struct sc_error *sc_refuse_table_format(const struct sc_session *s, struct sc_str format, const char *operation) {
-    const struct sc_provider *p = sc_table_format_of(s, format);
-    return p ? SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("%s %s tables", operation, p->name)}) : NULL;
-}
-
 struct sc_error *sc_provider_open(void *run, const struct sc_table *t, const struct sc_relation **ret) {
     struct sc_run *x = run;
     return sc_provider_of(x->s, t->format, SC_USE_TABLE)->open(x, t, ret);

@@ -45,8 +45,12 @@ struct sc_stream_sink {            /* the first member of a sink's state */
     struct sc_error *(*publish)(struct sc_stream_sink *s, struct sc_session *user, const struct sc_cancel *cancel);
     int64_t next_batch_id; /* when it was opened: it skips the batches before this one */
     bool takes_origin;     /* the plan may have one more column, that of sc_logical_append_origin */
+    const char *query_id;  /* the same in every run of a checkpoint; the query sets it before the first batch */
 };
 
 #define SC_SINK_SKIPPED (-2)
+
+/* The writer as CREATE TABLE IF NOT EXISTS would spell it, without options. In x->a. */
+struct sc_error *sc_sink_definition(struct sc_run *x, const struct sc_stream_spec *spec, struct sc_ast_create *ret);
 
 #endif

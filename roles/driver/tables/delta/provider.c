@@ -3,6 +3,7 @@
 #include "relation.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/plan/table_formats.h"
+#include "stream/stream.h"
 
 static struct sc_error *check_columns(const struct sc_delta_table *d, const struct sc_table *t,
                                       const struct sc_schema *s) {
@@ -89,4 +90,8 @@ const struct sc_provider sc_provider_delta = {
     .row_operations = &sc_delta_row_operations,
     .estimate = sc_file_set_estimate,
     .list_deferred = sc_file_set_list,
+    .source = &sc_delta_source,
+    .table_source = &sc_delta_source,
+    .open_sink = sc_delta_open_sink,
+    .open_table_sink = sc_delta_open_sink,
 };

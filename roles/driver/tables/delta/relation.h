@@ -4,7 +4,7 @@
 
 #include "changes.h"
 
-/* All but the name and `latest`. `changes` is NULL for the snapshot's own rows. */
+/* All but the name and `latest`. `changes` is NULL for the snapshot's own rows. It borrows the snapshot. */
 struct sc_error *sc_delta_relation(struct sc_delta_table *d, const struct sc_delta_snapshot *snapshot,
                                    const struct sc_delta_changes *changes, struct sc_relation *ret);
 /* The provider's method. */

@@ -70,6 +70,10 @@ static struct sc_error *analyze(struct insert *in) {
     struct sc_target target = {t->table.path.p, 0, columns, .only_defaults = true};
     const struct sc_ast_statement statement = {SC_S_INSERT, t->x->text, .insert = {.query = in->s->query}};
     SC_TRY_ALLOC(columns);
+    if (in->s->query->body->kind == SC_R_PLAN) { /* a micro-batch, whose columns go by name */
+        in->plan = in->s->query->body->plan;
+        return NULL;
+    }
     SC_DELTA_EACH(c, in->targets)
         columns[target.n++] =
             (struct sc_target_column){c->name, c->type, sc_json_get_text(&c->metadata, SC_DELTA_DEFAULT)};

@@ -1,0 +1,134 @@
+/* DataStreamReader: the options and the schema. */
+#include "private.h"
+#include "roles/common/formats/options/options.h"
+#include "roles/common/plan/table_formats.h"
+#include "roles/common/value/string/regex.h"
+#include "roles/driver/tables/options.h"
+
+#define DEFAULT_MAX_FILES 1000
+
+static struct sc_error *bad_option(const struct sc_delta_table *d, struct sc_str key, const char *expected) {
+    return SC_ERR(DELTA_SOURCE_OPTION, {"path", d->log.root.p}, {"name", SC_F(SC_STR_FMT, SC_STR_ARG(key))},
+                  {"detail", expected});
+}
+
+static bool *flag_named(struct sc_delta_input *in, struct sc_str key) {
+    if (sc_str_ieqc(key, "ignoreChanges") || sc_str_ieqc(key, "ignoreFileDeletion"))
+        return &in->ignores_changes;
+    if (sc_str_ieqc(key, "ignoreDeletes"))
+        return &in->ignores_deletes;
+    if (sc_str_ieqc(key, "skipChangeCommits"))
+        return &in->skips_changes;
+    return sc_str_ieqc(key, "failOnDataLoss") ? &in->fails_on_loss : NULL;
+}
+
+static struct sc_error *check_implemented(struct sc_option o) {
+    static const char *const missing[] = {"schemaTrackingLocation",    "schemaLocation",
+                                          "streamingSourceTrackingId", "allowSourceColumnRename",
+                                          "allowSourceColumnDrop",     "allowSourceColumnTypeChange",
+                                          "withEventTimeOrder"};
+    for (size_t i = 0; i < SC_COUNTOF(missing); i++)
+        if (sc_str_ieqc(o.key, missing[i]))
+            return SC_ERR(UNSUPPORTED_FEATURE,
+                          {"feature", SC_F("the option %s of streams from Delta tables", missing[i])});
+    return NULL;
+}
+
+static struct sc_error *check_pattern(const struct sc_delta_table *d, struct sc_option o) {
+    struct sc_regex *pattern;
+    struct sc_error *e = sc_regex_open(o.value, "excludeRegex", &pattern);
+    if (!e)
+        sc_regex_close(pattern);
+    if (!e || e->cls == SC_E_OUT_OF_MEMORY)
+        return e;
+    sc_error_free(e);
+    return bad_option(d, o.key, "a regular expression");
+}
+
+static struct sc_error *take_option(const struct sc_delta_table *d, struct sc_option o, struct sc_delta_input *in) {
+    bool *flag = flag_named(in, o.key);
+    if (flag) {
+        *flag = sc_str_ieqc(o.value, "true");
+        return *flag || sc_str_ieqc(o.value, "false") ? NULL : bad_option(d, o.key, "true or false");
+    }
+    if (sc_str_ieqc(o.key, "maxFilesPerTrigger"))
+        return sc_stream_parse_int(o.value, &in->max_files) && in->max_files > 0
+                   ? NULL
+                   : bad_option(d, o.key, "a positive integer");
+    if (sc_str_ieqc(o.key, "maxBytesPerTrigger"))
+        return sc_parse_bytes(o.value, 1, &in->max_bytes) && in->max_bytes > 0
+                   ? NULL
+                   : bad_option(d, o.key, "a positive size such as 10g");
+    if (sc_str_ieqc(o.key, "excludeRegex")) {
+        in->excluded = o.value;
+        return check_pattern(d, o);
+    }
+    if (sc_str_ieqc(o.key, "withEventTimeOrder") && sc_str_ieqc(o.value, "false"))
+        return NULL;
+    SC_TRY(check_implemented(o));
+    return sc_options_append(d->x->a, &in->table.options, &in->table.n_options, o.key, o.value);
+}
+
+static struct sc_error *check_range(const struct sc_delta_table *d) {
+    int64_t version;
+    if (d->as_of.version.p || d->as_of.timestamp.p)
+        return SC_ERR(DELTA_CHANGES_TIME_TRAVEL, {"path", d->log.root.p});
+    if (d->partition.n)
+        return SC_ERR(DELTA_NOT_ALLOWED, {"path", d->log.root.p},
+                      {"name", "streams from a partition's directory; load its root, with a filter"});
+    if (d->start.version.p && d->start.timestamp.p)
+        return SC_ERR(DELTA_SOURCE_START_BOTH, {"path", d->log.root.p});
+    if (d->start.version.p && !sc_str_ieqc(d->start.version, "latest") &&
+        (!sc_stream_parse_int(d->start.version, &version) || version < 0))
+        return bad_option(d, SC_STR(SC_STARTING_VERSION), "a non-negative integer or latest");
+    if (d->end.version.p || d->end.timestamp.p)
+        sc_warn(d->x->reader.warner,
+                "The options " SC_ENDING_VERSION " and " SC_ENDING_TIMESTAMP " have no effect on the stream from %s.",
+                d->path.p);
+    return NULL;
+}
+
+static struct sc_error *read_options(struct sc_run *x, const struct sc_stream_input *input, struct sc_delta_input *in) {
+    const struct sc_stream_read *read = &input->read;
+    struct sc_table t = input->table ? sc_table_borrow(input->table) : (struct sc_table){.path = read->path};
+    struct sc_delta_table d;
+    for (uint32_t i = 0; i < read->n_options; i++)
+        SC_TRY(sc_options_append(x->a, &t.options, &t.n_options, read->options[i].key, read->options[i].value));
+    SC_TRY(sc_delta_table_open(x, &t, &d));
+    SC_TRY(check_range(&d));
+    SC_TRY(sc_run_location(x, d.log.root, &in->table.path));
+    in->fails_on_loss = true;
+    for (uint32_t i = 0; i < t.n_options; i++)
+        SC_TRY(take_option(&d, t.options[i], in));
+    if (!in->max_files)
+        in->max_files = in->max_bytes ? INT64_MAX : DEFAULT_MAX_FILES;
+    if (!in->max_bytes)
+        in->max_bytes = INT64_MAX;
+    if (d.reads_changes && in->skips_changes)
+        sc_warn(x->reader.warner, "The option skipChangeCommits has no effect on the change data feed of %s.",
+                d.path.p);
+    return NULL;
+}
+
+static struct sc_error *describe(struct sc_run *x, struct sc_stream_input *input) {
+    struct sc_delta_input *in = SC_NEW(x->a, struct sc_delta_input);
+    const struct sc_type *given = input->read.schema;
+    const struct sc_delta_changes none = {0};
+    struct sc_delta_table d;
+    struct sc_relation r;
+    SC_TRY_ALLOC(input->details = in);
+    SC_TRY(read_options(x, input, in));
+    SC_TRY(sc_delta_table_locate(x, &in->table, &d));
+    SC_TRY(sc_delta_table_snapshot(&d, SC_DELTA_LATEST, &in->described));
+    if (!in->described->metadata.schema.n)
+        return SC_ERR(DELTA_NO_SCHEMA, {"path", d.path.p});
+    SC_TRY(sc_delta_relation(&d, in->described, d.reads_changes ? &none : NULL, &r));
+    if (given && given->n_fields)
+        return SC_ERR(DELTA_USER_SCHEMA, {"path", d.path.p});
+    const char *name = sc_arena_printf(x->a, "DeltaSource[" SC_STR_FMT "]", SC_STR_ARG(in->table.path));
+    SC_TRY_ALLOC(name);
+    input->relation = (struct sc_relation){sc_str_c(name), r.format, .schema = r.schema, .origin_type = r.origin_type};
+    return NULL;
+}
+
+const struct sc_source_kind sc_delta_source = {describe, sc_delta_open_source};
