@@ -21,6 +21,7 @@ struct sc_error *sc_run_metric_view(struct sc_run *x, const struct sc_ast_create
 /* ---- commands ---- */
 struct sc_error *sc_run_create(struct sc_run *x, const struct sc_ast_statement *s);
 struct sc_error *sc_run_convert(struct sc_run *x, const struct sc_ast_create *c);
+struct sc_error *sc_run_maintain(struct sc_run *x, const struct sc_ast_maintenance *m);
 struct sc_error *sc_run_drop(struct sc_run *x, const struct sc_ast_statement *s);
 /* The last part of a schema's name; an error of class `cls` if more than the catalog precedes it. */
 struct sc_error *sc_run_schema_name(struct sc_run *x, const struct sc_ast_name *n, enum sc_error_class cls,

@@ -33,6 +33,8 @@ static struct sc_error *run(struct sc_run *x, const struct sc_ast_statement *s) 
         return sc_run_create_function(x, s);
     case SC_S_CONVERT:
         return sc_run_convert(x, &s->create);
+    case SC_S_MAINTAIN:
+        return sc_run_maintain(x, &s->maintenance);
     case SC_S_INSERT:
         return sc_run_insert(x, s);
     case SC_S_TRUNCATE:

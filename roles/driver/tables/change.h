@@ -5,13 +5,14 @@
 #include "provider.h"
 
 enum sc_table_change_kind {
-    SC_CHANGE_INSERT,  /* `insert`, whose values are cast. `create`, if set, has a layout that must be the table's */
-    SC_CHANGE_SAVE,    /* the same without casts, and `create` defines the table if there is none */
-    SC_CHANGE_CREATE,  /* `create`, which may replace the table, with `insert` for its query or `source` for LIKE */
-    SC_CHANGE_CLONE,   /* `create` and `source`, whose options may name a version */
-    SC_CHANGE_CONVERT, /* `create` and `source` */
-    SC_CHANGE_ROWS,    /* only within a format, for row_change.h */
-    SC_CHANGE_ALTER,   /* `alter` */
+    SC_CHANGE_INSERT,   /* `insert`, whose values are cast. `create`, if set, has a layout that must be the table's */
+    SC_CHANGE_SAVE,     /* the same without casts, and `create` defines the table if there is none */
+    SC_CHANGE_CREATE,   /* `create`, which may replace the table, with `insert` for its query or `source` for LIKE */
+    SC_CHANGE_CLONE,    /* `create` and `source`, whose options may name a version */
+    SC_CHANGE_CONVERT,  /* `create` and `source` */
+    SC_CHANGE_ROWS,     /* only within a format, for row_change.h */
+    SC_CHANGE_MAINTAIN, /* `maintenance`; the format sets the statement's result */
+    SC_CHANGE_ALTER,    /* `alter` */
     SC_CHANGE_TRUNCATE,
 };
 
@@ -21,6 +22,7 @@ struct sc_table_change {
     const struct sc_ast_create *create;
     const struct sc_ast_insert *insert;
     const struct sc_ast_alter *alter;
+    const struct sc_ast_maintenance *maintenance;
     const struct sc_table *source;
     enum { SC_IF_EXISTS_CHANGE, SC_IF_EXISTS_FAIL, SC_IF_EXISTS_SKIP } if_exists;
     bool is_of_dataframe;

@@ -7,6 +7,7 @@
 #include "roles/common/storage/glob.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/commands/shared.h"
+#include "roles/driver/compiler/parser/clauses.h"
 
 struct sc_error *sc_run_change(struct sc_run *x, struct sc_table_change change) {
     change.is_of_dataframe = change.insert && change.insert->query->body->kind == SC_R_RESOLVED;
@@ -264,4 +265,18 @@ struct sc_error *sc_run_alter_in_format(struct sc_run *x, const struct sc_ast_al
     if (s->action == SC_ALTER_SET_LOCATION && !s->n_parts && !sc_names_table_path(s->name.parts, s->name.n))
         return set_location(x, t, s->text);
     return sc_run_change(x, (struct sc_table_change){SC_CHANGE_ALTER, t, .alter = s});
+}
+
+/* ---- OPTIMIZE, REORG, RESTORE, VACUUM, GENERATE ---- */
+
+struct sc_error *sc_run_maintain(struct sc_run *x, const struct sc_ast_maintenance *m) {
+    const char *operation = sc_maintenance_word(m);
+    const struct sc_table *t;
+    SC_TRY(sc_run_find(x, &m->name, &t));
+    if (t->is_view || t->temporary)
+        return sc_error_at(SC_ERR(NOT_A_TABLE, {"viewName", sc_table_name(x->a, t)}, {"operation", operation}),
+                           m->name.at);
+    if (!sc_table_format_of(x->s, t->format))
+        return sc_error_at(SC_ERR(DELTA_TABLE_ONLY, {"path", sc_table_name(x->a, t)}, {"name", operation}), m->name.at);
+    return sc_run_change(x, (struct sc_table_change){SC_CHANGE_MAINTAIN, t, .maintenance = m});
 }

@@ -10,4 +10,6 @@ struct sc_error *sc_check_properties(const struct sc_option *v, uint32_t n, bool
 /* If the format is "hive", replaces it and its options by the file format and SerDe properties that they select. */
 struct sc_error *sc_resolve_hive_format(struct sc_arena *a, const struct sc_conf *conf, struct sc_ast_create *c);
 
+const char *sc_maintenance_word(const struct sc_ast_maintenance *m); /* the first of its statement */
+
 #endif

@@ -231,6 +231,11 @@ struct sc_error *sc_p_format(struct sc_parser *p, struct sc_str *ret); /* after 
 struct sc_error *sc_p_resources(struct sc_parser *p, struct sc_ast_statement *s); /* ADD, LIST */
 struct sc_error *sc_p_load(struct sc_parser *p, struct sc_ast_statement *s);
 
+/* ---- maintenance.c ---- */
+bool sc_p_begins_maintenance(const struct sc_parser *p);
+struct sc_error *sc_p_maintenance(struct sc_parser *p, struct sc_ast_statement *s);
+struct sc_error *sc_p_name_or_path(struct sc_parser *p, struct sc_ast_name *ret); /* 'path' is delta.`path` */
+
 /* ---- asof.c ---- */
 bool sc_p_has_asof(const struct sc_parser *p);                /* before the first token is taken */
 bool sc_p_begins_asof(const struct sc_parser *p, uint32_t i); /* ASOF JOIN, i tokens ahead */

@@ -1,6 +1,5 @@
 /* SHOW and DESCRIBE. */
 #include "parser.h"
-#include "roles/common/plan/table_formats.h"
 
 static struct sc_error *in_schema(struct sc_parser *p, struct sc_ast_name *ret) {
     return sc_p_take_kw(p, SC_KW_IN) || sc_p_take_kw(p, SC_KW_FROM) ? sc_p_name(p, ret) : NULL;
@@ -152,17 +151,12 @@ static bool begins_aspect(const struct sc_parser *p) {
 
 /* HISTORY {name | 'path'} [LIMIT n], DETAIL {name | 'path'} */
 static struct sc_error *describe_aspect(struct sc_parser *p, struct sc_ast_statement *s) {
-    const uint32_t from = p->at + 1;
     s->describe.what = SC_O_TABLE;
     s->describe.aspect = sc_p_is_word(p, 0, "HISTORY") ? SC_DESCRIBE_HISTORY : SC_DESCRIBE_DETAIL;
     s->describe.limit = UINT64_MAX;
     SC_TRY(sc_p_dotted(p, &s->describe.name));
     if (sc_p_is_string(p, sc_p_tok(p))) {
-        struct sc_str *parts = SC_NEW_N(p->a, struct sc_str, 2);
-        SC_TRY_ALLOC(parts);
-        SC_TRY(sc_p_string(p, &parts[1]));
-        SC_TRY(sc_table_path_name(p->a, parts[1], parts));
-        s->describe.subject = (struct sc_ast_name){.n = 2, .parts = parts, .at = sc_p_place(p, from)};
+        SC_TRY(sc_p_name_or_path(p, &s->describe.subject));
     } else {
         SC_TRY(sc_p_name(p, &s->describe.subject));
         if (sc_p_is(p, SC_TK_END) && !s->describe.subject.identifier) s->describe.column = s->describe.subject;

@@ -330,6 +330,7 @@ struct sc_error *sc_p_statement(struct sc_parser *p, struct sc_ast_statement *s)
     case SC_KW_TRUNCATE: return sc_p_truncate(p, s);
     default:
         if (sc_p_words(p, "CONVERT TO")) return sc_p_convert(p, s);
+        if (sc_p_begins_maintenance(p)) return sc_p_maintenance(p, s);
         if (sc_p_begins_insert(p)) return sc_p_insert(p, s);
         s->kind = SC_S_QUERY;
         SC_TRY(sc_p_query(p, &q));

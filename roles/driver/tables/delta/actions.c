@@ -163,6 +163,19 @@ static struct sc_error *keep_spelling(const struct sc_json_tree *action, struct 
     return NULL;
 }
 
+static struct sc_error *keep_clustering(const struct sc_json_tree *action, struct sc_arena *a,
+                                        struct sc_delta_file *f) {
+    const struct sc_str provider = sc_json_get_text(action, "clusteringProvider");
+    const struct sc_json_tree *tags = provider.n ? sc_json_get(action, "tags") : NULL;
+    struct sc_str text;
+    if (!tags)
+        return NULL;
+    SC_TRY(sc_json_tree_text(a, tags, &text));
+    SC_TRY_ALLOC(f->clustering_provider = sc_arena_str(a, provider).p);
+    f->tags = text.p;
+    return NULL;
+}
+
 struct sc_error *sc_delta_data_file(struct sc_delta_visitor *v, const struct sc_json_tree *action, struct sc_arena *a,
                                     struct sc_data_file **ret) {
     const struct sc_json_tree *parsed = sc_json_get(action, "stats_parsed");
@@ -173,6 +186,7 @@ struct sc_error *sc_delta_data_file(struct sc_delta_visitor *v, const struct sc_
     struct sc_data_file *file = *ret = &logged->file;
     SC_TRY(parse_identity(v, action, a, file));
     SC_TRY(keep_spelling(action, a, logged));
+    SC_TRY(keep_clustering(action, a, logged));
     if (size < 0 || __builtin_mul_overflow(sc_json_get_integer(action, "modificationTime", 0), 1000, &file->mtime_us))
         return sc_delta_corrupt(v, "has no valid size or modificationTime");
     file->size = (uint64_t)size;

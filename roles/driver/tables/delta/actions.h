@@ -13,7 +13,8 @@
 struct sc_delta_file {
     struct sc_data_file file;
     const char *uri;
-    const char *vector; /* its deletionVector as JSON; may be NULL */
+    const char *vector;                     /* its deletionVector as JSON; may be NULL */
+    const char *clustering_provider, *tags; /* the latter as JSON; both NULL unless the file is clustered */
 };
 
 static inline const struct sc_delta_file *sc_delta_file_of(const struct sc_data_file *file) {

@@ -4,6 +4,7 @@
 #include "roles/common/formats/scan/folders.h"
 #include "roles/common/plan/table_formats.h"
 #include "roles/common/value/text.h"
+#include "roles/driver/query/query.h"
 #include "table.h"
 
 #define HISTORY_COLUMNS                                                                                      \
@@ -164,6 +165,22 @@ static struct sc_error *set_columns(struct sc_arena *a, const char *ddl, struct 
     SC_TRY(sc_parse_schema(a, NULL, sc_str_c(ddl), &row));
     ret->schema = (struct sc_schema){row->n_fields, (struct sc_field *)(uintptr_t)row->fields}; /* not written */
     return NULL;
+}
+
+struct sc_error *sc_delta_report(struct sc_run *x, const char *ddl, struct sc_buf *json) {
+    struct sc_metadata_rows all = {0};
+    const struct sc_json_tree *array;
+    struct sc_str text;
+    SC_TRY(sc_buf_finish(json, x->a, &text));
+    SC_TRY(sc_json_tree_parse(x->a, text, &array));
+    SC_TRY(set_columns(x->a, ddl, &all));
+    for (const struct sc_json_tree *object = array->first; object; object = object->next) {
+        struct sc_value *row;
+        SC_TRY(to_fields(x->a, object, all.schema.fields, all.schema.n, &row));
+        SC_TRY_ALLOC(sc_vec_push(x->a, &all.rows, row));
+    }
+    const struct sc_ast_rel body = {.kind = SC_R_LOCAL, .depth = 1, .local = {all.schema, all.rows.n, all.rows.v}};
+    return sc_run_query(x, &(struct sc_ast_query){.depth = 2, .body = &body});
 }
 
 /* ---- history ---- */

@@ -39,7 +39,10 @@ struct sc_error *sc_delta_table_as_of(struct sc_delta_table *d, const struct sc_
 struct sc_error *sc_delta_describe(struct sc_run *x, const struct sc_table *t, struct sc_table *ret);
 struct sc_error *sc_delta_inspect(struct sc_run *x, const struct sc_table *t, enum sc_metadata_table what,
                                   uint64_t limit, struct sc_metadata_rows *ret);
+/* Makes a JSON array of objects, which it frees, the statement's result, with the columns of `ddl`. */
+struct sc_error *sc_delta_report(struct sc_run *x, const char *ddl, struct sc_buf *json);
 
-struct sc_error *sc_delta_change(struct sc_run *x, const struct sc_table_change *change); /* write/transaction.c */
+struct sc_error *sc_delta_maintain(struct sc_run *x, const struct sc_table_change *change); /* maintenance/ */
+struct sc_error *sc_delta_change(struct sc_run *x, const struct sc_table_change *change);   /* write/transaction.c */
 
 #endif

@@ -44,6 +44,8 @@ struct sc_error *sc_delta_unset_property(struct sc_delta_transaction *t, struct 
 struct sc_str sc_delta_key_after(struct sc_str key, const char *prefix); /* in any case; .p NULL: it begins otherwise */
 /* Refuses those that give a writer duties which this one cannot fulfil. */
 struct sc_error *sc_delta_check_duties(const struct sc_delta_transaction *t);
+/* Negative if the property is invalid. */
+int64_t sc_delta_period_ms(const struct sc_delta_transaction *t, const char *property, const char *otherwise);
 /* When the period of that property began. INT64_MIN if it is invalid, or is missing without a default. */
 int64_t sc_delta_retained_since_ms(const struct sc_delta_transaction *t, const char *property, const char *otherwise);
 

@@ -40,9 +40,13 @@ static int64_t parse_period_ms(struct sc_str text) {
     return period.days * (SC_DAY_US / 1000) + period.micros / 1000;
 }
 
-int64_t sc_delta_retained_since_ms(const struct sc_delta_transaction *t, const char *property, const char *otherwise) {
+int64_t sc_delta_period_ms(const struct sc_delta_transaction *t, const char *property, const char *otherwise) {
     const struct sc_str text = sc_json_get_text(&t->properties, property);
-    const int64_t period_ms = parse_period_ms(text.p ? text : sc_str_c(otherwise));
+    return parse_period_ms(text.p ? text : sc_str_c(otherwise));
+}
+
+int64_t sc_delta_retained_since_ms(const struct sc_delta_transaction *t, const char *property, const char *otherwise) {
+    const int64_t period_ms = sc_delta_period_ms(t, property, otherwise);
     return period_ms < 0 ? INT64_MIN : sc_delta_now_ms(t) - period_ms;
 }
 

@@ -226,6 +226,8 @@ struct sc_error *sc_delta_end(struct sc_delta_transaction *t, struct sc_error *f
 
 struct sc_error *sc_delta_change(struct sc_run *x, const struct sc_table_change *change) {
     struct sc_delta_transaction t;
+    if (change->kind == SC_CHANGE_MAINTAIN)
+        return sc_delta_maintain(x, change);
     SC_TRY(sc_delta_begin(x, change, &t));
     if (t.snapshot && change->if_exists == SC_IF_EXISTS_SKIP)
         return NULL;

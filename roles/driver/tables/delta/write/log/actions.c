@@ -18,7 +18,7 @@ static void put_texts(struct sc_buf *b, const char *name, const struct sc_json_t
     sc_json_open(b, name, '{');
     for (const struct sc_json_tree *member = object->first; member; member = member->next) {
         sc_json_key(b, member->key);
-        sc_json_str(b, NULL, member->text);
+        sc_json_nullable(b, NULL, member->kind == JK_NULL ? (struct sc_str){0} : member->text);
     }
     sc_json_close(b, '}');
 }
@@ -39,7 +39,7 @@ static void put_info(struct sc_buf *b, const struct sc_delta_transaction *t, int
     put_texts(b, "operationMetrics", &t->metrics);
     if (t->user_metadata.p)
         sc_json_str(b, "userMetadata", t->user_metadata);
-    if (sc_delta_is_on(t, "delta.enableRowTracking") && !(t->only_rearranges && t->removed.n))
+    if (sc_delta_is_on(t, "delta.enableRowTracking") && !(t->change->insert && t->only_rearranges && t->removed.n))
         sc_json_literal(b, "tags", "{\"delta.rowTracking.preserved\":\"true\"}");
     sc_json_string(b, "engineInfo", "sparkc/" SC_VERSION);
     sc_json_string(b, "txnId", t->id.text);
@@ -92,6 +92,10 @@ static struct sc_error *put_add(struct sc_buf *b, const struct sc_delta_transact
     sc_json_int(b, "modificationTime", file->mtime_us / 1000);
     if (file->statistics.n)
         sc_json_str(b, "stats", file->statistics);
+    if (sc_delta_file_of(file)->tags) {
+        sc_json_literal(b, "tags", sc_delta_file_of(file)->tags);
+        sc_json_string(b, "clusteringProvider", sc_delta_file_of(file)->clustering_provider);
+    }
     if (last_row_id && !put_constant(b, "baseRowId", file, SC_DELTA_BASE_ROW_ID)) {
         if (file->rows < 0)
             return SC_DELTA_ERR(t, ROW_IDS_NEED_COUNTS, file->path.p);
@@ -100,8 +104,8 @@ static struct sc_error *put_add(struct sc_buf *b, const struct sc_delta_transact
         sc_json_int(b, "baseRowId", *last_row_id + 1);
         *last_row_id += file->rows;
     }
-    if (last_row_id && !(t->change->kind == SC_CHANGE_ROWS &&
-                         put_constant(b, "defaultRowCommitVersion", file, SC_DELTA_DEFAULT_ROW_VERSION)))
+    if (last_row_id && (t->change->kind == SC_CHANGE_CLONE || /* whose versions are another table's */
+                        !put_constant(b, "defaultRowCommitVersion", file, SC_DELTA_DEFAULT_ROW_VERSION)))
         sc_json_int(b, "defaultRowCommitVersion", t->version);
     close_action(b);
     return NULL;

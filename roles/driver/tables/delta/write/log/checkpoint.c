@@ -87,27 +87,32 @@ static struct sc_error *write_file(struct writer *w, const struct sc_delta_check
     return sc_delta_action_file_commit(&w->file);
 }
 
-static struct sc_error *write_pointer(const struct writer *w) {
-    const struct sc_delta_log *log = w->visitor.log;
+struct sc_error *sc_delta_put_file(const struct sc_delta_log *log, struct sc_str directory, const char *name,
+                                   struct sc_str content) {
     const struct sc_storage *s = log->env.storage;
-    const struct sc_str path = sc_path_join(log->a, log->directory, SC_STR("_last_checkpoint"));
-    const struct sc_str checksum = sc_path_join(log->a, log->directory, SC_STR("._last_checkpoint.crc"));
-    const char *text = SC_F("{\"version\":%" PRId64 ",\"size\":%" PRIu64 ",\"sizeInBytes\":%" PRIu64
-                            ",\"numOfAddFiles\":%" PRIu32 "}\n",
-                            w->snapshot->version, w->file.written.rows, w->file.written.bytes, w->n_added);
+    const struct sc_str path = sc_path_join(log->a, directory, sc_str_c(name));
+    const struct sc_str checksum = sc_path_join(log->a, directory, sc_str_c(SC_F(".%s.crc", name)));
     struct sc_sink *sink;
     if (!path.p || !checksum.p)
         return sc_error_no_memory();
-    if (sc_delta_last_checkpoint(log) > w->snapshot->version)
-        return NULL;
     if (!sc_storage_is_remote(s, path)) /* Hadoop would check the new file against it */
         SC_TRY(s->remove(s->self, checksum));
     SC_TRY(s->create(s->self, path, &sink));
-    struct sc_error *e = s->write(s->self, sink, text, strlen(text));
+    struct sc_error *e = s->write(s->self, sink, content.p, content.n);
     if (!e)
         return s->commit(s->self, sink, SC_CONTENTS);
     s->abort(s->self, sink);
     return e;
+}
+
+static struct sc_error *write_pointer(const struct writer *w) {
+    const struct sc_delta_log *log = w->visitor.log;
+    const char *text = SC_F("{\"version\":%" PRId64 ",\"size\":%" PRIu64 ",\"sizeInBytes\":%" PRIu64
+                            ",\"numOfAddFiles\":%" PRIu32 "}\n",
+                            w->snapshot->version, w->file.written.rows, w->file.written.bytes, w->n_added);
+    if (sc_delta_last_checkpoint(log) > w->snapshot->version)
+        return NULL;
+    return sc_delta_put_file(log, log->directory, "_last_checkpoint", sc_str_c(text));
 }
 
 struct sc_error *sc_delta_write_checkpoint(struct sc_delta_transaction *t) {

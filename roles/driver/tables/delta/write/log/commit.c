@@ -111,7 +111,7 @@ struct sc_error *sc_delta_commit(struct sc_delta_transaction *t) {
     const struct sc_str path = sc_delta_commit_path(&t->table.log, t->version);
     char why[SC_WARNING_MAX_BYTES / 2];
     SC_TRY_ALLOC(path.p);
-    if (t->removed.n && t->change->kind != SC_CHANGE_ROWS) {
+    if (t->removed.n && t->change->kind != SC_CHANGE_ROWS && !sc_json_get(&t->metrics, "numRemovedFiles")) {
         SC_TRY(sc_delta_add_metric(t, "numRemovedFiles", t->removed.n));
         SC_TRY(sc_delta_add_metric(t, "numRemovedBytes", sc_delta_bytes_of(t->removed)));
     }

@@ -19,6 +19,9 @@ struct sc_error *sc_delta_rebase(struct sc_delta_transaction *t, const struct sc
 struct sc_error *sc_delta_put_actions(struct sc_delta_transaction *t, int64_t time_ms, struct sc_buf *to);
 /* Of t->version, by the last listing (checkpoint.c). */
 struct sc_error *sc_delta_write_checkpoint(struct sc_delta_transaction *t);
+/* Creates or replaces a file in a directory that exists. */
+struct sc_error *sc_delta_put_file(const struct sc_delta_log *log, struct sc_str directory, const char *name,
+                                   struct sc_str content);
 /* Whether the log is worth listing whole and cleaning, by its oldest commit alone (cleanup.c). */
 bool sc_delta_may_have_expired(const struct sc_delta_transaction *t);
 /* If so, after the checkpoint. */

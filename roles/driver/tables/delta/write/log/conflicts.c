@@ -68,6 +68,9 @@ static struct sc_error *visit(struct sc_delta_visitor *v, const struct sc_json_t
         return conflict(w->t, SC_E_DELTA_PROTOCOL_CHANGED, v->version, v->version);
     if (sc_str_eqc(action->key, "txn") && w->t->app_id.p && sc_str_eq(sc_json_get_text(action, "appId"), w->t->app_id))
         return conflict(w->t, SC_E_DELTA_CONCURRENT_TRANSACTION, v->version, v->version);
+    if (sc_str_eqc(sc_json_get_text(action, "operation"), "VACUUM START") && !strcmp(w->t->operation, "RESTORE") &&
+        w->t->added.n) /* which may be deleting those files */
+        return conflict(w->t, SC_E_DELTA_CONCURRENT_DELETE_READ, v->version, v->version);
     w->has_metadata |= sc_str_eqc(action->key, "metaData");
     w->is_blind_append |=
         sc_str_eqc(action->key, "commitInfo") && sc_str_eqc(sc_json_get_text(action, "isBlindAppend"), "true");

@@ -1,0 +1,31 @@
+#include "maintenance.h"
+
+#include "roles/driver/compiler/parser/clauses.h"
+
+struct sc_error *sc_delta_group_file(struct sc_arena *a, struct sc_map *groups, struct sc_str key,
+                                     const struct sc_data_file *file) {
+    struct sc_data_files *files = sc_map_get(groups, key);
+    if (!files && (!(files = SC_NEW(a, struct sc_data_files)) || !sc_map_put(a, groups, key, files)))
+        return sc_error_no_memory();
+    return sc_vec_push(a, files, file) ? NULL : sc_error_no_memory();
+}
+
+struct sc_error *sc_delta_maintain(struct sc_run *x, const struct sc_table_change *change) {
+    struct sc_delta_transaction t;
+    struct sc_error *e = sc_delta_begin(x, change, &t);
+    if (e && t.table.log.latest < 0 && (e->cls == SC_E_DELTA_TABLE_NOT_FOUND || e->cls == SC_E_PATH_NOT_FOUND)) {
+        sc_error_free(e);
+        /* Delta has one class for delta.`path` and another for 'path'. */
+        return change->maintenance->name.quoted
+                   ? SC_DELTA_ERR(&t, MISSING_TABLE, NULL)
+                   : SC_DELTA_ERR(&t, TABLE_ONLY, sc_maintenance_word(change->maintenance));
+    }
+    SC_TRY(e);
+    if (change->maintenance->action == SC_MAINTAIN_GENERATE)
+        return sc_delta_generate(&t);
+    SC_TRY(sc_delta_finish_definition(&t));
+    if (change->maintenance->action == SC_MAINTAIN_VACUUM)
+        return sc_delta_vacuum(&t);
+    SC_TRY(sc_delta_check_store(&t));
+    return change->maintenance->action == SC_MAINTAIN_RESTORE ? sc_delta_restore(&t) : sc_delta_optimize(&t);
+}

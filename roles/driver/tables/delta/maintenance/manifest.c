@@ -1,0 +1,72 @@
+/* GENERATE lists the files of each partition for engines that cannot read the log. */
+#include "maintenance.h"
+#include "roles/common/storage/partition.h"
+#include "roles/common/storage/path.h"
+#include "roles/driver/tables/delta/write/files.h"
+#include "roles/driver/tables/delta/write/log/commit.h"
+
+#define MODE "symlink_format_manifest"
+#define FILE_NAME "manifest"
+
+static struct sc_error *add_file(const struct sc_delta_transaction *t, struct sc_str top,
+                                 const struct sc_data_file *file, struct sc_map *directories) {
+    struct sc_str directory;
+    struct sc_buf b = {0};
+    if (file->deleted)
+        return SC_DELTA_ERR(t, GENERATE_VECTORS, NULL);
+    sc_put_bytes(&b, top.p, top.n);
+    SC_DELTA_EACH(c, t->partition) {
+        sc_put_u8(&b, '/');
+        sc_partition_put(&b, c->name, sc_delta_constant(file, c->name));
+    }
+    SC_TRY(sc_buf_finish(&b, t->a, &directory));
+    return sc_delta_group_file(t->a, directories, directory, file);
+}
+
+static struct sc_error *write_manifest(const struct sc_delta_transaction *t, struct sc_str directory,
+                                       const struct sc_data_files *files) {
+    const struct sc_storage *s = t->table.log.env.storage;
+    struct sc_buf b = {0};
+    struct sc_str text;
+    SC_TRY(sc_cancel_check(t->table.log.env.cancel));
+    for (size_t i = 0; i < files->n; i++)
+        sc_put_fmt(&b, "%s%s\n", files->v[i]->path.p[0] == '/' ? "file:" : "", files->v[i]->path.p);
+    SC_TRY(sc_buf_finish(&b, t->a, &text));
+    SC_TRY(s->make_dir(s->self, directory));
+    return sc_delta_put_file(&t->table.log, directory, FILE_NAME, text);
+}
+
+static struct sc_error *delete_stale(const struct sc_delta_transaction *t, struct sc_str top,
+                                     const struct sc_map *directories) {
+    const struct sc_storage *s = t->table.log.env.storage;
+    struct sc_delta_entries all, stale = {0};
+    SC_TRY(sc_delta_walk(t, top, &all));
+    for (size_t i = 0; i < all.found.n; i++) {
+        const struct sc_str path = all.found.v[i].path;
+        if (sc_str_eqc(sc_path_base(path), FILE_NAME) && !sc_map_get(directories, sc_path_parent(path)))
+            SC_TRY_ALLOC(sc_vec_push(t->a, &stale.found, all.found.v[i]));
+    }
+    SC_TRY(sc_delta_delete_entries(t, &stale));
+    for (size_t i = 0; i < stale.found.n; i++)
+        for (struct sc_str above = sc_path_parent(stale.found.v[i].path); above.n > top.n;
+             above = sc_path_parent(above))
+            SC_TRY(s->remove_empty(s->self, above));
+    return NULL;
+}
+
+struct sc_error *sc_delta_generate(struct sc_delta_transaction *t) {
+    const struct sc_str top = sc_path_join(t->a, t->table.log.root, SC_STR("_" MODE));
+    struct sc_data_files whole_table = {0};
+    struct sc_map directories = {0};
+    if (!sc_str_ieqc(t->change->maintenance->mode, MODE))
+        return SC_DELTA_ERR(t, GENERATE_MODE, SC_DELTA_TEXT(t->change->maintenance->mode));
+    if (t->metadata.is_mapped)
+        return SC_DELTA_ERR(t, GENERATE_MAPPING, NULL);
+    if (!top.p || (!t->partition.n && !sc_map_put(t->a, &directories, top, &whole_table)))
+        return sc_error_no_memory();
+    for (uint32_t i = 0; i < t->snapshot->n_files; i++)
+        SC_TRY(add_file(t, top, t->snapshot->files[i], &directories));
+    for (uint32_t i = 0; i < directories.n; i++)
+        SC_TRY(write_manifest(t, directories.entries[i].key, directories.entries[i].value));
+    return delete_stale(t, top, &directories);
+}

@@ -1,0 +1,140 @@
+#include "optimize.h"
+
+#include "roles/common/value/text.h"
+#include "roles/driver/tables/delta/write/expressions.h"
+#include "roles/driver/tables/delta/write/replace.h"
+
+#define SETTING(name) "spark.databricks.delta.optimize." name
+#define FILE_BYTES ((int64_t)1 << 30)
+#define CUBE_BYTES (100 * FILE_BYTES)
+#define DELETED_RATIO 0.05
+
+static struct sc_error *read_size(const struct sc_conf *conf, const char *key, int64_t bytes, uint64_t *ret) {
+    const char *text = sc_conf_get(conf, key);
+    if (text && (!sc_parse_bytes(sc_str_c(text), 1, &bytes) || bytes < 0))
+        return SC_ERR(CONF_REQUIREMENT, {"confName", key}, {"confValue", text},
+                      {"confRequirement", "it must be a number of bytes"});
+    *ret = (uint64_t)SC_MAX(bytes, 1);
+    return NULL;
+}
+
+static struct sc_error *read_settings(struct sc_delta_optimization *o) {
+    const struct sc_conf *conf = &o->t->x->s->conf;
+    const char *key = SETTING("maxDeletedRowsRatio"), *text = sc_conf_get(conf, key);
+    double ratio = DELETED_RATIO;
+    if (text && !(sc_parse_f64(sc_str_c(text), &ratio) && ratio >= 0 && ratio <= 1))
+        return SC_ERR(CONF_REQUIREMENT, {"confName", key}, {"confValue", text},
+                      {"confRequirement", "it must be from 0 to 1"});
+    o->max_deleted_ratio = ratio;
+    SC_TRY(read_size(conf, SETTING("minFileSize"), FILE_BYTES, &o->min_file_bytes));
+    SC_TRY(read_size(conf, SETTING("maxFileSize"), FILE_BYTES, &o->max_file_bytes));
+    return read_size(conf, SETTING("clustering.mergeStrategy.minCubeSize.threshold"), CUBE_BYTES, &o->min_cube_bytes);
+}
+
+static struct sc_error *add_zorder_column(struct sc_delta_optimization *o, const struct sc_ast_name *name) {
+    const struct sc_delta_transaction *t = o->t;
+    struct sc_delta_column *c = sc_delta_column_find(t->a, t->row, name);
+    if (!c || sc_delta_is_in_collection(c))
+        return SC_DELTA_ERR(t, ZORDER_COLUMN, SC_DELTA_TEXT(name->parts[name->n - 1]));
+    if (sc_delta_is_among(t->partition, c))
+        return SC_DELTA_COLUMN_ERR(t, ZORDER_PARTITION, c);
+    if ((!c->is_indexed || c->children.n) &&
+        sc_conf_flag(&t->x->s->conf, SETTING("zorder.checkStatsCollection.enabled"), true))
+        return SC_DELTA_COLUMN_ERR(t, ZORDER_STATISTICS, c);
+    return sc_vec_push(t->a, &o->order, c) ? NULL : sc_error_no_memory();
+}
+
+static struct sc_error *choose_order(struct sc_delta_optimization *o, const struct sc_ast_maintenance *m) {
+    struct sc_delta_transaction *t = o->t;
+    if (t->features & SC_DELTA_BIT(CLUSTERING) && (m->where || m->n_zorder))
+        return m->where ? SC_DELTA_ERR(t, CLUSTER_PREDICATE, NULL) : SC_DELTA_ERR(t, CLUSTER_ZORDER, NULL);
+    if (m->is_full && !t->clustering.n)
+        return SC_DELTA_ERR(t, OPTIMIZE_FULL, NULL);
+    for (uint32_t i = 0; i < m->n_zorder; i++)
+        SC_TRY(add_zorder_column(o, &m->zorder[i]));
+    SC_TRY(sc_delta_add_columns_parameter(t, "zOrderBy", o->order));
+    SC_TRY(sc_delta_add_columns_parameter(t, "clusterBy", t->clustering));
+    SC_TRY(sc_delta_set_text(t->a, &t->parameters, "auto", SC_STR("false")));
+    if (t->clustering.n)
+        SC_TRY(sc_delta_set_text(t->a, &t->parameters, "isFull", sc_str_c(m->is_full ? "true" : "false")));
+    return NULL;
+}
+
+static struct sc_error *order_by_clustering(struct sc_delta_optimization *o) {
+    struct sc_buf b = {0};
+    o->clusters = true;
+    o->order = o->t->clustering;
+    sc_json_open(&b, NULL, '[');
+    SC_DELTA_EACH(c, o->order)
+        sc_json_string(&b, NULL, sc_delta_column_path(o->t->a, c));
+    sc_json_close(&b, ']');
+    return sc_buf_finish(&b, o->t->a, &o->cube_columns);
+}
+
+static struct sc_error *choose_partitions(struct sc_delta_optimization *o, sc_sql where) {
+    struct sc_delta_transaction *t = o->t;
+    struct sc_delta_columns used = {0};
+    if (!where) {
+        o->considered = sc_delta_live_files(t);
+        return sc_delta_set_text(t->a, &t->parameters, "predicate", SC_STR("[]"));
+    }
+    if (sc_ast_has_query(where))
+        return SC_DELTA_ERR(t, PREDICATE_SUBQUERY, NULL);
+    SC_TRY(sc_delta_references(t, where, &used));
+    SC_DELTA_EACH(c, used)
+        if (!sc_delta_is_among(t->partition, c))
+            return SC_DELTA_COLUMN_ERR(t, PARTITION_PREDICATE, c);
+    struct sc_json_tree text = {JK_STRING, .text = sc_str_sub(t->x->text, where->at.start, where->at.stop)};
+    SC_TRY(sc_delta_add_parameter(t, "predicate", &(struct sc_json_tree){JK_ARRAY, .first = &text}));
+    struct sc_error *e = sc_delta_find_partitions(t, where, &o->considered);
+    if (!e || e->cls != SC_E_COLUMN_NOT_FOUND)
+        return e;
+    struct sc_error *refusal = SC_DELTA_ERR(t, PARTITION_PREDICATE, sc_error_param(e, SC_STR("objectName")));
+    sc_error_free(e);
+    return refusal;
+}
+
+static struct sc_error *tag_cube(const struct sc_delta_optimization *o) {
+    struct sc_delta_transaction *t = o->t;
+    struct sc_buf b = {0};
+    struct sc_str tags;
+    sc_json_open(&b, NULL, '{');
+    sc_json_string(&b, SC_DELTA_CUBE_ID, t->id.text);
+    sc_json_str(&b, SC_DELTA_CUBE_COLUMNS, o->cube_columns);
+    sc_json_close(&b, '}');
+    SC_TRY(sc_buf_finish(&b, t->a, &tags));
+    for (size_t i = 0; i < t->added.n; i++) {
+        struct sc_delta_file *tagged = SC_NEW(t->a, struct sc_delta_file);
+        SC_TRY_ALLOC(tagged);
+        *tagged = *sc_delta_file_of(t->added.v[i]);
+        tagged->clustering_provider = SC_DELTA_CLUSTERING_PROVIDER;
+        tagged->tags = tags.p;
+        t->added.v[i] = &tagged->file;
+    }
+    return NULL;
+}
+
+static struct sc_error *rewrite(const struct sc_delta_optimization *o) {
+    o->t->operation = o->purges ? "REORG" : "OPTIMIZE";
+    o->t->only_rearranges = true;
+    SC_TRY(sc_delta_rewrite_bins(o));
+    if (o->clusters)
+        SC_TRY(tag_cube(o));
+    return sc_delta_add_optimize_metrics(o->t);
+}
+
+struct sc_error *sc_delta_optimize(struct sc_delta_transaction *t) {
+    const struct sc_ast_maintenance *m = t->change->maintenance;
+    struct sc_delta_optimization o = {t, sc_delta_now_ms(t), .purges = m->action == SC_MAINTAIN_PURGE};
+    SC_TRY(read_settings(&o));
+    SC_TRY(o.purges ? sc_delta_set_text(t->a, &t->parameters, "applyPurge", SC_STR("true")) : choose_order(&o, m));
+    if (t->clustering.n)
+        SC_TRY(order_by_clustering(&o));
+    if (o.order.n > SC_DELTA_Z_BITS)
+        return SC_DELTA_ERR(t, NOT_ALLOWED, SC_F("an order by more than %u columns", SC_DELTA_Z_BITS));
+    SC_TRY(choose_partitions(&o, m->where));
+    SC_TRY(sc_delta_pack_bins(&o));
+    if (o.bins.n)
+        SC_TRY(sc_delta_end(t, rewrite(&o)));
+    return sc_delta_report_optimization(&o);
+}
