@@ -161,7 +161,6 @@ struct sc_error *sc_p_select_items(struct sc_parser *p, struct sc_ast_select *s)
 /* Does TRANSFORM(…) … USING '…' begin `i` tokens ahead, SELECT before it allowed, or one of its older forms? Reads it up to its FROM; s: the rows it reads. */
 bool sc_p_begins_transform(const struct sc_parser *p, uint32_t i);
 struct sc_error *sc_p_transform(struct sc_parser *p, struct sc_ast_select *s, struct sc_ast_rel **ret);
-struct sc_error *sc_p_command(struct sc_parser *p, const struct sc_str **ret, uint32_t *ret_n); /* a string's words (command.c) */
 struct sc_error *sc_p_group_by(struct sc_parser *p, struct sc_ast_select *s); /* behind GROUP BY */
 struct sc_error *sc_p_select_height(struct sc_parser *p, struct sc_ast_rel *r);
 struct sc_error *sc_p_organisation(struct sc_parser *p, struct sc_ast_query *q, struct sc_ast_rel *body); /* ORDER BY … LIMIT … */
