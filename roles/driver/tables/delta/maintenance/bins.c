@@ -116,7 +116,8 @@ static struct sc_error *add_bin(struct sc_delta_optimization *o, struct sc_data_
         SC_TRY_ALLOC(sc_vec_push(o->t->a, &o->t->removed, files.v[i]));
     }
     n_outputs = SC_MIN(n_outputs, rows);
-    const struct sc_delta_bin bin = {files, n_outputs ? (uint32_t)SC_MIN(n_outputs, (uint64_t)SC_REPARTITION_MAX) : 1};
+    const struct sc_delta_bin bin = {files, n_outputs ? (uint32_t)SC_MIN(n_outputs, (uint64_t)SC_REPARTITION_MAX) : 1,
+                                     rows};
     return sc_vec_push(o->t->a, &o->bins, bin) ? NULL : sc_error_no_memory();
 }
 

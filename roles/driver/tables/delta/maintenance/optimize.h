@@ -14,6 +14,7 @@
 struct sc_delta_bin { /* files of one partition whose rows are merged */
     struct sc_data_files files;
     uint32_t n_outputs; /* 1 unless the rows are ordered */
+    uint64_t rows;      /* at most */
 };
 
 struct sc_delta_optimization {
