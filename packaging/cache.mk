@@ -19,7 +19,10 @@ endif
 # The recipe of a target DIRECTORY/ready, which depends on FORCE: $(call cached,key,command that fills "$$1")
 cached = $(Q)bash packaging/cached.sh $(@D) "$(1)" '$(2)'
 # The same for a Python environment, whose requirements are the first prerequisite.
-venv = $(call cached,$$(python3 -c 'import sys; print(sys.version + sys.base_prefix)'; grep -v '^\#' $<),\
-    python3 -m venv "$$1" && "$$1/bin/pip" install -q --disable-pip-version-check -r $<)
+# Those of a prerequisite *-unchecked.txt are installed without their dependencies.
+unchecked = $(filter %-unchecked.txt,$^)
+venv = $(call cached,$$(python3 -c 'import sys; print(sys.version + sys.base_prefix)'; grep -hv '^\#' $< $(unchecked)),\
+    python3 -m venv "$$1" && "$$1/bin/pip" install -q --disable-pip-version-check -r $<$(if $(unchecked),\
+    && "$$1/bin/pip" install -q --disable-pip-version-check --no-deps -r $(unchecked)))
 
 .PHONY: FORCE cache-link

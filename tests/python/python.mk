@@ -2,7 +2,7 @@
 CONNECT_VENV := $(BUILD)/connect-venv
 TEST_NEEDS += $(CONNECT_VENV)/ready
 
-$(CONNECT_VENV)/ready: tests/python/requirements.txt FORCE
+$(CONNECT_VENV)/ready: tests/python/requirements.txt tests/python/requirements-unchecked.txt FORCE
 	$(venv)
 
 .PHONY: pyspark

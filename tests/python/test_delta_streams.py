@@ -124,7 +124,7 @@ def test_options(t, read, options, expected):
         ({"startingTimestamp": "2100-01-01"}, "DELTA_TIMESTAMP_GREATER_THAN_COMMIT"),
         ({"startingVersion": 0, "startingTimestamp": "2000-01-01"}, "BOTH_SET"),
         ({"versionAsOf": 0}, "DELTA_UNSUPPORTED_TIME_TRAVEL_VIEWS"),
-        ({"schema": "id long"}, "DELTA_UNSUPPORTED_SCHEMA_DURING_READ"),
+        ({"schema": "other long"}, "DELTA_READ_SOURCE_SCHEMA_CONFLICT"),
         ({"schemaTrackingLocation": "x"}, "UNSUPPORTED_FEATURE"),
         ({"withEventTimeOrder": True}, "UNSUPPORTED_FEATURE"),
     ],

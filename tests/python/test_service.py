@@ -441,7 +441,7 @@ def test_errors_in_running_name_their_origin(spark):
 
 
 def test_later_features_are_named(client):
-    for command in ("merge_into_table_command", "pipeline_command"):
+    for command in ("execute_external_command", "pipeline_command"):
         stream = client.execute(plan={"command": {command: {}}})[1]
         assert condition(lambda s=stream: s) == "UNSUPPORTED_FEATURE"
         assert command in stream.details()

@@ -15,6 +15,7 @@ from pyspark.sql import functions
 
 FILE = Path(__file__).with_suffix(".txt")
 UNNAMED = "error without a class"
+WITH_ROWS = ("SELECT", "TABLE", "SHOW", "DESCRIBE", "DELETE", "UPDATE", "MERGE", "WITH")
 
 
 @dataclass
@@ -132,7 +133,7 @@ class Run:
         if calls:
             calls = calls.replace("write.", "write.format('delta').")
             frame = eval(f"frame.{calls}", {"frame": frame, "F": functions})
-        return [rows_text(frame)] if frame and text.startswith(("SELECT", "TABLE", "SHOW", "DESCRIBE")) else []
+        return [rows_text(frame)] if frame and text.startswith(WITH_ROWS) else []
 
     def answer(self, step):
         self.message = ""

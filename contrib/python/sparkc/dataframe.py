@@ -25,6 +25,7 @@ from .errors import no_jvm, no_rdds
 KEEP = "sparkc:keep"
 # Relations that PySpark builds only to run them at once. Analyzing a catalog operation could also perform it.
 ACTIONS = frozenset(["show_string", "html_string", "tail", "cov", "corr", "approx_quantile", "catalog"])
+ACTION_PLANS: set[type] = set()  # the same, among the plans of extensions
 # Plans over these may be all that keeps much memory in use, so they are released sooner.
 DATA = frozenset(
     ["cached_local_relation", "chunked_cached_local_relation", "cached_remote_relation", "ml_relation", "extension"]
@@ -125,7 +126,7 @@ def _cannot_fail(plan: Any) -> bool:
 
 def _analyze(plan: Any, client: Client) -> Any:
     """Returns the plan to use instead."""
-    if isinstance(plan, _Serialized):
+    if isinstance(plan, _Serialized) or type(plan) in ACTION_PLANS:
         return plan
     _thread.saw_outer, _thread.commands = False, frozenset()
     relation = plan.plan(client)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import importlib.util
 import os
 import sys
@@ -73,7 +74,24 @@ def _bind_graphs(module: ModuleType) -> None:
     graphs.patch(module.GraphFrameConnect)
 
 
-LIBRARIES = {"pyspark.ml": _bind_ml, "graphframes.connect.graphframes_client": _bind_graphs}
+def _bind_delta(module: ModuleType) -> None:
+    from .parity import delta
+
+    delta.patch(module)
+
+
+def _bind_delta_exceptions(module: ModuleType) -> None:
+    """A program that only uses SQL would not load the part of delta-spark that raises them."""
+    with contextlib.suppress(Exception):  # some releases lack it or cannot load it; DeltaTable then says so
+        importlib.import_module("delta.connect")
+
+
+LIBRARIES = {
+    "pyspark.ml": _bind_ml,
+    "graphframes.connect.graphframes_client": _bind_graphs,
+    "delta.connect.tables": _bind_delta,
+    "delta.tables": _bind_delta_exceptions,
+}
 PATCHES = {"pyspark": _bind, **LIBRARIES}
 
 

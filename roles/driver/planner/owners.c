@@ -32,11 +32,11 @@ struct sc_error *sc_plan_column_owner(struct sc_df_planner *p, int64_t plan_id, 
     struct sc_dataframe *df;
     SC_TRY(sc_plan_id(plan_id, &column->plan_id));
     SC_TRY(sc_plan_find_kept(p, sc_str_c(id), &df));
-    if (!df || !p->step || p->correlated) /* in a subquery, it may mean the outer query's column */
+    if (!df || p->correlated) /* in a subquery, it may mean the outer query's column */
         return NULL;
     struct sc_ast_more *more = SC_NEW(p->a, struct sc_ast_more);
     SC_TRY_ALLOC(more);
     more->owner = &df->resolved->lineage;
     column->more = more;
-    return keep_alive(p, df);
+    return p->step ? keep_alive(p, df) : NULL;
 }

@@ -124,7 +124,7 @@ static struct sc_error *run(struct sc_session *s, const struct sc_ast_statement 
     struct sc_run x;
     SC_TRY(sc_run_begin(s, r, &r->mem, tree->text, &x));
     if (tree->text.n) x.owner = &x.own;
-    bool yields = tree->kind == SC_S_QUERY || tree->kind == SC_S_INSERT || tree->kind == SC_S_CREATE_TABLE;
+    bool yields = tree->kind == SC_S_QUERY || tree->kind == SC_S_INSERT || tree->kind == SC_S_CREATE_TABLE || tree->kind == SC_S_MODIFY || tree->kind == SC_S_MAINTAIN;
     yields &= !x.env.vars; /* it borrows their values */
     s->exclusive += !yields;
     struct sc_error *e = s->dispatcher->run(&x, tree);

@@ -75,7 +75,7 @@ struct sc_table_write {
 };
 
 struct sc_table_change;   /* change.h */
-struct sc_row_operations; /* row_change.h */
+struct sc_row_operations; /* snapshot/row_change.h */
 struct sc_source_kind;    /* source.h */
 struct sc_stream_sink;    /* sink.h, like the next */
 struct sc_stream_spec;
@@ -175,8 +175,6 @@ static inline bool sc_table_is_provided(const struct sc_table *t) {
 }
 /* The provider of this format if it is a table format, else NULL. */
 const struct sc_provider *sc_table_format_of(const struct sc_session *s, struct sc_str format);
-/* UNSUPPORTED_FEATURE if it is one: "`operation` FORMAT tables". */
-struct sc_error *sc_refuse_table_format(const struct sc_session *s, struct sc_str format, const char *operation);
 /* For sc_scope.open; `run` is the statement. */
 struct sc_error *sc_provider_open(void *run, const struct sc_table *t, const struct sc_relation **ret);
 

@@ -276,7 +276,12 @@ struct sc_error *sc_run_maintain(struct sc_run *x, const struct sc_ast_maintenan
     if (t->is_view || t->temporary)
         return sc_error_at(SC_ERR(NOT_A_TABLE, {"viewName", sc_table_name(x->a, t)}, {"operation", operation}),
                            m->name.at);
-    if (!sc_table_format_of(x->s, t->format))
-        return sc_error_at(SC_ERR(DELTA_TABLE_ONLY, {"path", sc_table_name(x->a, t)}, {"name", operation}), m->name.at);
+    if (!sc_table_format_of(x->s, t->format)) {
+        const struct sc_param params[] = {{"path", sc_table_name(x->a, t)}, {"name", operation}};
+        const enum sc_error_class cls = m->action == SC_MAINTAIN_RESTORE ? SC_E_DELTA_TABLE_ONLY
+                                        : m->action == SC_MAINTAIN_PURGE ? SC_E_DELTA_NOT_A_TABLE
+                                                                         : SC_E_DELTA_ONLY_OPERATION;
+        return sc_error_at(sc_error_new(cls, params, SC_COUNTOF(params)), m->name.at);
+    }
     return sc_run_change(x, (struct sc_table_change){SC_CHANGE_MAINTAIN, t, .maintenance = m});
 }

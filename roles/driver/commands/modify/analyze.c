@@ -50,6 +50,18 @@ static struct sc_error *list_items(const struct sc_modify *m, enum sc_ast_match 
     return sc_sql_add(m->a, items, sc_sql_node(m->a, SC_A_STAR, SC_STR(""), NULL, 0));
 }
 
+/* A SELECT passes _metadata on behind its items, and a second projection cuts it off. */
+static struct sc_error *drop_hidden_columns(struct sc_arena *a, const struct sc_logical **plan) {
+    const struct sc_logical *outer = *plan;
+    if (outer->op != SC_L_PROJECT || outer->children[0]->op != SC_L_PROJECT || !sc_opt_passes_on(outer))
+        return NULL;
+    struct sc_logical *items = SC_NEW(a, struct sc_logical);
+    SC_TRY_ALLOC(*plan = items);
+    *items = *outer->children[0];
+    items->n_out = outer->n_out;
+    return NULL;
+}
+
 static struct sc_error *analyze_items(const struct sc_modify *m, enum sc_ast_match match, struct sc_sql_list items,
                                       const struct sc_logical **ret) {
     const struct sc_ast_modify *s = m->s;
@@ -66,11 +78,16 @@ static struct sc_error *analyze_items(const struct sc_modify *m, enum sc_ast_mat
     struct sc_ast_query query = s->with ? *s->with : (struct sc_ast_query){0};
     SC_TRY_ALLOC(condition);
     query.body = &(struct sc_ast_rel){SC_R_SELECT, .depth = 3, .select = &select};
+    m->x->env.seed = sc_mix64(m->x->env.seed); /* or uuid() would have the same values in each branch */
     struct sc_error *e = sc_run_analyze(m->x, &query, ret);
-    if (e ? e->cls != SC_E_NO_GROUP_BY && e->cls != SC_E_NOT_IN_OPERATOR
+    if (!e)
+        SC_TRY(drop_hidden_columns(m->a, ret));
+    if (e ? e->cls != SC_E_NO_GROUP_BY && e->cls != SC_E_AGGREGATE_IN_WHERE && e->cls != SC_E_NOT_IN_OPERATOR
           : (*ret)->op == SC_L_PROJECT && (*ret)->children[0]->op == (s->source ? SC_L_JOIN : SC_L_FILTER))
         return e;
-    struct sc_error *misplaced = SC_MODIFY_ERR(m, AGGREGATE, {"name", sc_modify_operation(s)});
+    struct sc_error *misplaced =
+        s->source ? SC_ERR(MODIFY_AGGREGATE, {"path", m->name})
+                  : SC_ERR(NOT_IN_OPERATOR, {"invalidExprSqls", "An aggregate, window or generator function"});
     return e ? sc_error_because(misplaced, e) : misplaced;
 }
 
@@ -89,7 +106,8 @@ static struct sc_error *note_conditions(const struct sc_modify *m, const struct 
     SC_TRY_ALLOC(condition);
     if (!sc_expr_is_deterministic(cases) ||
         !(m->s->source ? sc_expr_walk(condition, is_repeatable, NULL) : sc_expr_is_deterministic(condition)))
-        return SC_MODIFY_ERR(m, RANDOM, {"name", sc_modify_operation(m->s)});
+        return m->s->source ? SC_ERR(MODIFY_RANDOM, {"path", m->name})
+                            : SC_ERR(DELTA_PREDICATE_RANDOM, {"path", m->name});
     if (m->s->condition)
         SC_TRY_ALLOC(m->change->condition = sc_expr_sql(m->a, condition));
     for (uint32_t i = 0; cases->kind == SC_X_CASE && i + 1 < cases->n_args; i += 2) {

@@ -136,7 +136,7 @@ static struct sc_error *assign(struct sc_modify *m, const struct assignment *one
     for (uint32_t depth = 0; depth < one->column.n && !slot->is_assigned; depth++) {
         if (depth && c->match == SC_NOT_MATCHED)
             return SC_MODIFY_ERR(m, NESTED_INSERT, {"name", TEXT(parts[0])});
-        if (depth && (type->id != SC_T_STRUCT || type->udt.n))
+        if (depth && type->n_fields && (type->id != SC_T_STRUCT || type->udt.n))
             return SC_MODIFY_ERR(m, NOT_STRUCT, {"name", TEXT(parts[depth - 1])});
         const uint32_t i = sc_modify_find_field(type, parts[depth]);
         if (i == type->n_fields)
@@ -149,6 +149,8 @@ static struct sc_error *assign(struct sc_modify *m, const struct assignment *one
     if (slot->is_assigned && c->is_star)
         return SC_ERR(AMBIGUOUS_REFERENCE, {"name", TEXT(parts[0])},
                       {"referenceNames", "several columns of the source"});
+    if (slot->is_assigned && c->match == SC_NOT_MATCHED)
+        return SC_MODIFY_ERR(m, INSERT_TWICE, {"name", TEXT(parts[0])});
     if (slot->is_assigned || slot->fields)
         return SC_MODIFY_ERR(m, CONFLICT, {"name", TEXT(parts[0])});
     slot->is_assigned = true;
@@ -170,7 +172,7 @@ static struct sc_error *check_row(const struct sc_modify *m, const struct sc_ast
         if (rule->identity && slots[i].value && !rule->allows_explicit_identity)
             return SC_ERR(DELTA_IDENTITY_GIVEN, {"path", m->name}, {"name", TEXT(name)});
         if (c->is_star && !slots[i].is_assigned && !m->change->evolves_schema && !rule->identity && !rule->generation)
-            return SC_MODIFY_ERR(m, UNRESOLVED, {"name", TEXT(name)}, {"detail", "source"});
+            return SC_MODIFY_ERR(m, UNRESOLVED, {"name", TEXT(name)});
     }
     return NULL;
 }

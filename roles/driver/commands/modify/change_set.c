@@ -224,5 +224,8 @@ struct sc_error *sc_modify_store_changes(struct sc_modify *m) {
         SC_TRY(plan_branch(&planners[i], &source, &branch));
         SC_TRY(sc_select_union(m->x, branch, &plan));
     }
-    return sc_materialize_once(m->x, SC_STR("the changed rows"), plan, &m->change->rows, NULL);
+    struct sc_error *e = sc_materialize_once(m->x, SC_STR("the changed rows"), plan, &m->change->rows, NULL);
+    const bool is_of_own_cast =
+        e && !e->at.stop && (e->cls == SC_E_CAST_OVERFLOW || e->cls == SC_E_NUMERIC_OUT_OF_RANGE);
+    return is_of_own_cast ? sc_error_because(SC_ERR(MODIFY_OVERFLOW, {"path", m->name}), e) : e;
 }

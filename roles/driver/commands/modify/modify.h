@@ -2,7 +2,7 @@
 #ifndef SC_MODIFY_MODIFY_H
 #define SC_MODIFY_MODIFY_H
 
-#include "roles/driver/tables/row_change.h"
+#include "roles/driver/tables/snapshot/row_change.h"
 
 #define SC_MODIFY_CLAUSE SC_STR("__sparkc_clause") /* the index of the clause that applies; null: none */
 #define SC_MODIFY_VALUE_FORMAT "__sparkc_value_%u" /* by index in a branch's `values` */

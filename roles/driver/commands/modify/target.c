@@ -18,6 +18,12 @@ static const struct sc_fact_request *table_behind(const struct sc_logical *plan)
     return plan->op == SC_L_RELATION && plan->relation.rel->is_versioned ? plan->relation.rel->latest : NULL;
 }
 
+static bool reads_table_format(const struct sc_logical *plan) {
+    while (plan->n_children)
+        plan = plan->children[0];
+    return plan->op == SC_L_RELATION && plan->relation.rel->is_versioned;
+}
+
 static struct sc_error *table_of(struct sc_arena *a, const struct sc_fact_request *path, const struct sc_table **ret) {
     struct sc_table *t = SC_NEW(a, struct sc_table);
     SC_TRY_ALLOC(*ret = t);
@@ -46,7 +52,7 @@ struct sc_error *sc_modify_find_target(struct sc_modify *m, const struct sc_tabl
     SC_TRY(sc_select_from(m->x, *m->s->target, (struct sc_ast_select){0}, &m->target));
     if ((!*ret || ((*ret)->is_view && (*ret)->temporary)) && table_behind(m->target))
         SC_TRY(table_of(m->a, table_behind(m->target), ret));
-    if (!*ret)
+    if (!*ret || ((*ret)->is_view && reads_table_format(m->target)))
         return SC_ERR(MODIFY_TARGET, {"name", sc_modify_operation(m->s)});
     SC_TRY_ALLOC(m->name = sc_table_name(m->a, *ret));
     return NULL;

@@ -541,6 +541,7 @@ struct sc_ast_maintenance {
     bool is_full, is_lite, is_dry_run, has_retention;
     struct sc_ast_name name;
     const struct sc_ast_expr *where;
+    struct sc_str where_text; /* if the statement has no text; else .p NULL */
     uint32_t n_zorder;
     const struct sc_ast_name *zorder;
     const struct sc_ast_expr *version, *timestamp; /* RESTORE */

@@ -33,8 +33,8 @@ static struct sc_error *set_table(struct sc_df_planner *p, const char *name, str
     return NULL;
 }
 
-static struct sc_error *set_clustering(struct sc_df_planner *p, char *const *columns, size_t n,
-                                       struct sc_ast_create *c) {
+struct sc_error *sc_connect_set_clustering(struct sc_df_planner *p, char *const *columns, size_t n,
+                                           struct sc_ast_create *c) {
     struct sc_ast_name *names = SC_NEW_N(p->a, struct sc_ast_name, n);
     SC_TRY_ALLOC(names);
     for (size_t i = 0; i < n; i++)
@@ -84,7 +84,7 @@ static struct sc_error *set_layout(struct sc_df_planner *p, const Connect__Write
         c->n_sort_columns = (uint32_t)m->n_sort_column_names;
         c->sort_columns = strings(p, m->sort_column_names, c->n_sort_columns);
     }
-    return set_clustering(p, m->clustering_columns, m->n_clustering_columns, c);
+    return sc_connect_set_clustering(p, m->clustering_columns, m->n_clustering_columns, c);
 }
 
 static struct sc_error *set_mode(const Connect__WriteOperation *m, struct sc_save *how) {
@@ -215,7 +215,7 @@ struct sc_error *sc_connect_write_v2(struct sc_df_planner *p, const Connect__Wri
     how.evolves_schema = m->with_schema_evolution;
     SC_TRY(set_properties(p, m, &how.target));
     SC_TRY(set_transforms(p, m, &how.target));
-    SC_TRY(set_clustering(p, m->clustering_columns, m->n_clustering_columns, &how.target));
+    SC_TRY(sc_connect_set_clustering(p, m->clustering_columns, m->n_clustering_columns, &how.target));
     SC_PLAN_OPTIONS(p, &options, m->options, m->n_options);
     SC_TRY(set_options(p, &options, &how.target));
     return save(p, *ret_input, &how);

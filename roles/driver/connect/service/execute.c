@@ -136,7 +136,6 @@ static struct sc_error *unsupported(const Connect__Command *m) {
         const char *feature;
     } features[] = {
         {COMMAND(CREATE_RESOURCE_PROFILE_COMMAND), "resource profiles"},
-        {COMMAND(MERGE_INTO_TABLE_COMMAND), "DataFrame.mergeInto"},
         {COMMAND(EXECUTE_EXTERNAL_COMMAND), "external command runners"},
         {COMMAND(PIPELINE_COMMAND), "declarative pipelines"},
         {COMMAND(EXTENSION), "Spark Connect extensions"},
@@ -164,6 +163,12 @@ static struct sc_error *command(struct sc_request *r, const Connect__Command *m,
         return changed(r, sc_connect_write(&r->planner, m->write_operation, ret_observed));
     case COMMAND(WRITE_OPERATION_V2):
         return changed(r, sc_connect_write_v2(&r->planner, m->write_operation_v2, ret_observed));
+    case COMMAND(MERGE_INTO_TABLE_COMMAND):
+        return changed(r, sc_connect_merge_into(&r->planner, m->merge_into_table_command, ret_observed));
+    case COMMAND(EXTENSION): {
+        sc_change_extension *change = sc_change_extension_of(m->extension, false);
+        return change ? changed(r, change(&r->planner, m->extension, NULL, ret_observed)) : unsupported(m);
+    }
     case COMMAND(CREATE_DATAFRAME_VIEW):
         return changed(r, sc_connect_create_view(&r->planner, m->create_dataframe_view));
     case COMMAND(REGISTER_FUNCTION):
@@ -205,6 +210,36 @@ static bool unlocked_command(struct sc_request *r, const Connect__Command *m, st
 
 /* ---- the call ---- */
 
+/* *ret stays NULL unless the relation stands for a change. */
+static struct sc_error *run_change(struct sc_request *r, const Connect__Relation *m, struct sc_dataframe **ret,
+                                   struct sc_dataframe **ret_observed) {
+    sc_change_extension *change = m && m->rel_type_case == CONNECT__RELATION__REL_TYPE_EXTENSION
+                                      ? sc_change_extension_of(m->extension, true)
+                                      : NULL;
+    const struct sc_ast_rel *rows = NULL;
+    struct sc_plan_input report;
+    struct sc_error *e = change ? change(&r->planner, m->extension, &rows, ret_observed) : NULL;
+    if (!e && !rows)
+        return NULL;
+    SC_TRY(changed(r, e));
+    SC_TRY(sc_plan_analyze(&r->planner, rows, &report));
+    *ret = report.df;
+    return NULL;
+}
+
+static struct sc_error *relation(struct sc_request *r, const Connect__ExecutePlanRequest *m,
+                                 const Connect__Relation *root, struct sc_dataframe **ret_observed) {
+    struct sc_dataframe *df = NULL;
+    SC_TRY(run_change(r, root, &df, ret_observed));
+    if (df)
+        return sc_results_send(r, m, df);
+    SC_TRY(sc_plan_relation(&r->planner, root, &df));
+    SC_TRY(sc_action_observe(r->session->sql, r->cancel, *ret_observed = df));
+    struct sc_error *e = sc_results_send(r, m, df);
+    sc_context_add_sql(r, root, df, e);
+    return e;
+}
+
 static struct sc_error *execute(struct sc_request *r, const Connect__ExecutePlanRequest *m, struct sc_action *action,
                                 Connect__ExecutePlanResponse *last) {
     const Connect__Plan *plan;
@@ -217,15 +252,8 @@ static struct sc_error *execute(struct sc_request *r, const Connect__ExecutePlan
     sc_request_begin_execution(r, plan);
     SC_TRY(sc_request_plan(r));
     sc_action_begin(action, r->session->sql, r->cancel);
-    if (plan->op_type_case == CONNECT__PLAN__OP_TYPE_COMMAND) {
-        SC_TRY(command(r, plan->command, &df));
-    } else {
-        SC_TRY(sc_plan_relation(&r->planner, plan->root, &df));
-        SC_TRY(sc_action_observe(r->session->sql, r->cancel, df));
-        e = sc_results_send(r, m, df);
-        sc_context_add_sql(r, plan->root, df, e);
-        SC_TRY(e);
-    }
+    SC_TRY(plan->op_type_case == CONNECT__PLAN__OP_TYPE_COMMAND ? command(r, plan->command, &df)
+                                                                : relation(r, m, plan->root, &df));
     sc_action_seal(action);
     return df ? sc_observations_add(r, df, last) : NULL;
 }

@@ -2,6 +2,7 @@
 #include "extensions.h"
 
 #include "ml/ml.h"
+#include "roles/driver/connect/delta/delta.h"
 #include "roles/driver/graph/graph.h"
 
 /* Each level may nest as deeply as a whole request and copies all levels below it, so both are bounded in total. */
@@ -12,9 +13,11 @@ static const struct extension {
     const char *type_url;
     sc_relation_extension *plan;
     sc_command_extension *run;
+    sc_change_extension *change;
 } extensions[] = {
 #define SC_RELATION_EXTENSION(type_url, handler) {type_url, handler, NULL},
 #define SC_COMMAND_EXTENSION(type_url, handler) {type_url, NULL, handler},
+#define SC_CHANGE_EXTENSION(type_url, handler, of_other_relations) {type_url, of_other_relations, NULL, handler},
 #include "extensions.def"
 };
 
@@ -27,6 +30,11 @@ static struct extension find(const Connect__Any *m) {
 
 sc_command_extension *sc_command_extension_of(const Connect__Any *m) {
     return find(m).run;
+}
+
+sc_change_extension *sc_change_extension_of(const Connect__Any *m, bool is_relation) {
+    const struct extension found = find(m);
+    return is_relation == (found.plan != NULL) ? found.change : NULL;
 }
 
 struct sc_error *sc_request_plan_other(void *request, const Connect__Relation *m, const struct sc_ast_rel **ret) {

@@ -84,7 +84,9 @@ static struct sc_error *choose_partitions(struct sc_delta_optimization *o, sc_sq
     SC_DELTA_EACH(c, used)
         if (!sc_delta_is_among(t->partition, c))
             return SC_DELTA_COLUMN_ERR(t, PARTITION_PREDICATE, c);
-    struct sc_json_tree text = {JK_STRING, .text = sc_str_sub(t->x->text, where->at.start, where->at.stop)};
+    struct sc_json_tree text = {JK_STRING, .text = t->change->maintenance->where_text};
+    if (!text.text.p)
+        text.text = sc_str_sub(t->x->text, where->at.start, where->at.stop);
     SC_TRY(sc_delta_add_parameter(t, "predicate", &(struct sc_json_tree){JK_ARRAY, .first = &text}));
     struct sc_error *e = sc_delta_find_partitions(t, where, &o->considered);
     if (!e || e->cls != SC_E_COLUMN_NOT_FOUND)

@@ -128,20 +128,13 @@ static struct sc_error *commit_and_report(struct sc_delta_transaction *t, struct
         {"removedFilesSize", "removed_files_size", sc_delta_bytes_of(t->removed)},
         {"restoredFilesSize", "restored_files_size", sc_delta_bytes_of(t->added)},
     };
-    const char *ddl = "";
-    struct sc_buf b = {0};
+    struct sc_named_count row[SC_COUNTOF(counts)];
     for (size_t i = 0; i < SC_COUNTOF(counts); i++) {
         SC_TRY(sc_delta_add_metric(t, counts[i].metric, counts[i].value));
-        SC_TRY_ALLOC(ddl = sc_arena_printf(t->a, "%s%s%s BIGINT", ddl, i ? ", " : "", counts[i].column));
+        row[i] = (struct sc_named_count){counts[i].column, counts[i].value};
     }
     SC_TRY(sc_delta_end(t, NULL));
-    sc_json_open(&b, NULL, '[');
-    sc_json_open(&b, NULL, '{');
-    for (size_t i = 0; i < SC_COUNTOF(counts); i++)
-        sc_json_uint(&b, counts[i].column, counts[i].value);
-    sc_json_close(&b, '}');
-    sc_json_close(&b, ']');
-    return sc_delta_report(t->x, ddl, &b);
+    return sc_select_counts(t->x, row, SC_COUNTOF(row));
 }
 
 struct sc_error *sc_delta_restore(struct sc_delta_transaction *t) {

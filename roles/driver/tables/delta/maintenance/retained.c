@@ -7,7 +7,6 @@
 #include <sys/stat.h>
 
 static bool is_spelled_as_listed(struct sc_str path, struct sc_str root) {
-
     return sc_path_is_within(path, root, NULL) && !strstr(path.p + root.n - 1, "/./") &&
            !strstr(path.p + root.n - 1, "/../") && !strstr(path.p + root.n, "//");
 }

@@ -55,16 +55,11 @@ static struct sc_error *evolve(struct sc_row_change *c, const struct sc_type *co
     struct sc_delta_modify *m = (struct sc_delta_modify *)c;
     struct sc_delta_transaction *t = &m->t;
     struct sc_delta_column *source = sc_delta_new_row(t->a), *added;
-    struct sc_delta_columns all = {0};
     SC_TRY_ALLOC(source);
     for (uint32_t i = 0; i < columns->n_fields; i++)
         SC_TRY(sc_delta_column_add(t->a, source, &columns->fields[i], false, &added));
     SC_TRY(sc_delta_match(t, source,
                           (struct sc_delta_matching){.casts = true, .matches_fields_by_name = true, .evolves = true}));
-    SC_TRY(sc_delta_descendants(t->a, t->row, &all));
-    SC_DELTA_EACH(column, all)
-        if (column->is_new && column->type->id == SC_T_VOID)
-            return SC_ERR(MODIFY_VOID, {"path", c->name}, {"name", sc_delta_column_path(t->a, column)});
     return describe_columns(m);
 }
 

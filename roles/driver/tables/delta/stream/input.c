@@ -119,12 +119,16 @@ static struct sc_error *describe(struct sc_run *x, struct sc_stream_input *input
     SC_TRY_ALLOC(input->details = in);
     SC_TRY(read_options(x, input, in));
     SC_TRY(sc_delta_table_locate(x, &in->table, &d));
-    SC_TRY(sc_delta_table_snapshot(&d, SC_DELTA_LATEST, &in->described));
+    struct sc_error *e = sc_delta_table_snapshot(&d, SC_DELTA_LATEST, &in->described);
+    if (e && (e->cls == SC_E_PATH_NOT_FOUND || e->cls == SC_E_DELTA_TABLE_NOT_FOUND))
+        return sc_error_because(SC_ERR(DELTA_SOURCE_MISSING, {"path", d.path.p}), e);
+    SC_TRY(e);
     if (!in->described->metadata.schema.n)
         return SC_ERR(DELTA_NO_SCHEMA, {"path", d.path.p});
     SC_TRY(sc_delta_relation(&d, in->described, d.reads_changes ? &none : NULL, &r));
-    if (given && given->n_fields)
-        return SC_ERR(DELTA_USER_SCHEMA, {"path", d.path.p});
+    if (given && given->n_fields &&
+        !sc_type_eq(given, &(struct sc_type){SC_T_STRUCT, .n_fields = r.schema.n, .fields = r.schema.fields}))
+        return SC_ERR(DELTA_SOURCE_USER_SCHEMA, {"path", d.path.p});
     const char *name = sc_arena_printf(x->a, "DeltaSource[" SC_STR_FMT "]", SC_STR_ARG(in->table.path));
     SC_TRY_ALLOC(name);
     input->relation = (struct sc_relation){sc_str_c(name), r.format, .schema = r.schema, .origin_type = r.origin_type};

@@ -15,9 +15,14 @@ static struct sc_str find_missing(const struct sc_column_mapping *of, const stru
 }
 
 static struct sc_error *schema_changed(const struct sc_delta_table *d, int64_t version, struct sc_str column) {
-    return SC_ERR(DELTA_SOURCE_SCHEMA, {"path", d->log.root.p}, {"name", SC_F("%" PRId64, version)},
-                  {"detail", column.p ? SC_F("only one of them has `" SC_STR_FMT "`", SC_STR_ARG(column))
-                                      : "a type, a NOT NULL constraint or the partitioning differs"});
+    const struct sc_param params[] = {{"path", d->log.root.p},
+                                      {"name", SC_F("%" PRId64, version)},
+                                      {"detail", column.p
+                                                     ? SC_F("only one of them has `" SC_STR_FMT "`", SC_STR_ARG(column))
+                                                     : "a type, a NOT NULL constraint or the partitioning differs"}};
+    const bool has_start = d->start.version.p || d->start.timestamp.p;
+    return sc_error_new(has_start ? SC_E_DELTA_SOURCE_SCHEMA_AT_START : SC_E_DELTA_SOURCE_SCHEMA, params,
+                        SC_COUNTOF(params));
 }
 
 /* An older version may lack columns, which are then null, and may have narrower types. */

@@ -4,7 +4,7 @@
 
 #include "expressions.h"
 #include "files.h"
-#include "roles/driver/tables/row_change.h"
+#include "roles/driver/tables/snapshot/row_change.h"
 
 /* Converts the plan's columns, as sc_delta_match has matched them, computes the missing ones, checks the rows and
  * writes them. Each must also meet `predicate`, unless that is NULL. */

@@ -190,7 +190,7 @@ struct sc_error *sc_delta_put_actions(struct sc_delta_transaction *t, int64_t ti
         open_file_action(to, "cdc", &t->metadata, t->changes.v[i], false);
         close_action(to);
     }
-    if (tracks_rows && t->added.n)
+    if (tracks_rows && t->added.n && (last_row_id > t->last_row_id || t->change->kind != SC_CHANGE_ROWS))
         put_domain(to, SC_DELTA_ROW_TRACKING_DOMAIN,
                    sc_str_c(SC_F("{\"rowIdHighWaterMark\":%" PRId64 "}", last_row_id)));
     return to->failed ? sc_error_no_memory() : NULL;

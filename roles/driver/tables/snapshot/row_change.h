@@ -3,7 +3,7 @@
 #ifndef SC_TABLES_ROW_CHANGE_H
 #define SC_TABLES_ROW_CHANGE_H
 
-#include "snapshot/select.h"
+#include "select.h"
 
 /* Columns beside the table's own. */
 #define SC_ROW_FILE SC_STR("__sparkc_file")         /* INT: the format's number of a data file */

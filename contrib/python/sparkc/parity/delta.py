@@ -1,0 +1,87 @@
+"""Where the Connect client of delta-spark differs from its classic DeltaTable."""
+
+from __future__ import annotations
+
+import copy
+from typing import Any
+
+from pyspark.sql.connect.dataframe import DataFrame
+from pyspark.sql.types import StructField, StructType
+
+from ..client import Client
+from ..dataframe import ACTION_PLANS
+from ..errors import unsupported
+from .override import Method, override, spread
+
+ACTIONS = "ConvertToDelta DeleteFromTable IsDeltaTable MergeIntoTable OptimizeTable RestoreTable UpdateTable"
+
+
+def _run(plan: Any, session: Any) -> Any:
+    """The client would pass the report through pandas, which loses its types."""
+    table, schema = DataFrame(plan, session)._to_table()
+    return session.createDataFrame(table, schema)
+
+
+def _on_copy(stock: Any, builder: Any, *args: Any, **kwargs: Any) -> Any:
+    """A classic merge builder never changes."""
+    other = copy.copy(builder)
+    vars(other).update({name: list(value) for name, value in vars(builder).items() if isinstance(value, list)})
+    return stock.__func__(other, *args, **kwargs)
+
+
+def _without_result(stock: Method, table: Any, *args: Any, **kwargs: Any) -> None:
+    stock(*args, **kwargs)
+
+
+def _vacuum(stock: Method, table: Any, *args: Any, **kwargs: Any) -> Any:
+    stock(*args, **kwargs)
+    return table._spark.createDataFrame([], StructType())
+
+
+def _add_columns(stock: Method, builder: Any, cols: Any) -> Any:
+    """The client drops their metadata. roles/driver/connect/delta/commands.c unwraps them."""
+    if not isinstance(cols, StructType | list) or not all(isinstance(c, StructField) for c in cols):
+        return stock(cols)
+    for c in cols:
+        builder.addColumn("", StructType([c]), c.nullable, (c.metadata or {}).get("delta.generationExpression"))
+    return builder
+
+
+def _table_class(module: Any) -> type:
+    class DeltaTable(module.DeltaTable, module.LocalDeltaTable):  # type: ignore[misc]
+        def __init__(self, *args: Any, **kwargs: Any) -> None:
+            super().__init__(*args, **kwargs)
+            if isinstance(self._spark._client, Client) and self._hadoopConf:
+                raise unsupported("hadoopConf of DeltaTable.forPath", "Set its keys with spark.conf.set.")
+            self._plan = self.toDF()._plan
+
+        @classmethod
+        def isDeltaTable(cls, sparkSession: Any, identifier: str) -> bool:
+            return bool(super().isDeltaTable(sparkSession, identifier))
+
+    override(DeltaTable, "delete", "update")(_without_result)
+    override(DeltaTable, "vacuum")(_vacuum)
+    return DeltaTable
+
+
+def patch(module: Any) -> None:
+    ACTION_PLANS.update(getattr(module, name) for name in ACTIONS.split())
+    module.DeltaTable = _table_class(module)
+    steps = [name for name in vars(module.DeltaMergeBuilder) if name.startswith(("when", "with"))]
+    override(module.DeltaMergeBuilder, *steps)(_on_copy)
+    override(module.DeltaTableBuilder, "addColumns")(_add_columns)
+    # The client would not wait for the metrics of an observed source.
+    module.MergeIntoTable.observations = property(lambda plan: plan._source.observations)
+
+    @override(module.DeltaMergeBuilder, "execute")
+    def merge(stock: Method, b: Any) -> Any:
+        actions = b._matchedActions, b._notMatchedActions, b._notMatchedBySourceActions
+        return _run(
+            module.MergeIntoTable(b._target, b._source, b._condition, *actions, b._with_schema_evolution), b._spark
+        )
+
+    @override(module.DeltaOptimizeBuilder, "executeCompaction", "executeZOrderBy")
+    def optimize(stock: Method, builder: Any, *cols: Any) -> Any:
+        return _run(
+            module.OptimizeTable(builder._table._to_proto(), builder._partitionFilters, spread(cols)), builder._spark
+        )

@@ -1,0 +1,122 @@
+"""DeltaTable of the stock package delta-spark, and DataFrame.mergeInto."""
+
+import pytest
+from delta.connect import DeltaTable, plan
+from programs import SESSION, output
+from pyspark.errors import PySparkException
+from pyspark.sql import Observation
+from pyspark.sql import functions as F
+from pyspark.sql.connect.dataframe import DataFrame
+from test_delta_maintenance import create
+
+
+@pytest.fixture
+def table(spark, tmp_path):
+    create(spark, tmp_path / "t", "PARTITIONED BY (p)", "SELECT id, 0 n, id % 2 p FROM range(0, 4, 1, 2)")
+    return DeltaTable.forPath(spark, str(tmp_path / "t"))
+
+
+def counts(table):
+    return dict(table.toDF().select("id", "n").collect())
+
+
+def test_each_call_is_one_change(spark, table):
+    merge = table.alias("t").merge(spark.range(3, 5).alias("s"), "t.id = s.id")
+    merge.whenMatchedUpdate(set={"t.n": "n + 1"}).whenNotMatchedInsert(values={"id": "id", "n": F.lit(9)})
+    assert [merge.execute().first() for _ in range(2)] == [(2, 1, 0, 1), (2, 2, 0, 0)]
+    table.update("id = 0", {"n": "5"})
+    table.delete(F.col("id") == 1)
+    assert counts(table) == {0: 5, 2: 0, 3: 2, 4: 10}
+    table.restoreToVersion(1)
+    assert [row.operation for row in table.history(5).collect()] == ["RESTORE", "DELETE", "UPDATE", "MERGE", "MERGE"]
+
+
+def test_analysis_changes_nothing(spark, table):
+    change = DataFrame(plan.DeleteFromTable(table._plan, None), spark)
+    for action in lambda: change.schema, change.explain, change.cache, change.count:
+        with pytest.raises(PySparkException, match="UNSUPPORTED_FEATURE"):
+            action()
+    assert len(counts(table)) == 4
+
+
+def test_merge_into(spark, table, tmp_path):
+    spark.sql(f"CREATE TABLE target USING delta LOCATION '{tmp_path}/t'")
+    seen = Observation()
+    source = spark.range(2, 6).selectExpr("id", "7 n", "'x' more").observe(seen, F.count("*").alias("n"))
+    writer = source.mergeInto("target", F.col("target.id") == source.id).withSchemaEvolution()
+    with pytest.raises(PySparkException, match="NO_MERGE_ACTION"):
+        spark.range(1).mergeInto("target", F.lit(True)).merge()
+    writer.whenMatched(source.id == 2).delete().whenMatched().updateAll()
+    writer.whenNotMatched(source.id == 4).insert({"id": source.id}).whenNotMatched().insertAll()
+    writer.whenNotMatchedBySource(F.col("id") == 0).update({"n": F.lit(1)}).whenNotMatchedBySource().delete().merge()
+    assert sorted(spark.table("target").drop("p").collect()) == [
+        (0, 1, None),
+        (3, 7, "x"),
+        (4, None, None),
+        (5, 7, "x"),
+    ]
+    assert seen.get == {"n": 4}
+
+
+def test_builders_and_clones(spark, table, tmp_path):
+    path = str(tmp_path / "a`b")
+    for begin in DeltaTable.create, DeltaTable.createIfNotExists, DeltaTable.replace:
+        made = begin(spark).location(path).addColumn("c", "VARCHAR(2)", False).clusterBy("c").execute()
+    assert made.detail().first().clusteringColumns == ["c"] and made.history().count() == 2
+    DeltaTable.createOrReplace(spark).location(str(tmp_path / "new")).addColumn("c", "INT").execute()
+    table.delete("p = 0")
+    assert len(counts(table.cloneAtVersion(0, str(tmp_path / "old"), True))) == 4
+    table.clone("cloned", True, properties={"k": "v"}).delete("id = 1")
+    assert [len(counts(t)) for t in (table, DeltaTable.forName(spark, "cloned"))] == [2, 1]
+    table.toDF().write.parquet(str(tmp_path / "plain"), partitionBy="p")
+    assert counts(DeltaTable.convertToDelta(spark, f"parquet.`{tmp_path}/plain`", "p BIGINT")) == counts(table)
+    for refused in lambda: table.clone("deep"), lambda: table.dropFeatureSupport("appendOnly"):
+        with pytest.raises(PySparkException, match="UNSUPPORTED_FEATURE"):
+            refused()
+
+
+def test_classic_programs(sandbox):
+    program = """
+        from concurrent.futures import ThreadPoolExecutor
+
+        import pytest
+        from delta.exceptions import ConcurrentAppendException
+        from delta.tables import *
+        from pyspark.errors import AnalysisException
+        from pyspark.sql import Observation, types as T
+
+        assert DeltaTable.isDeltaTable(spark, "t") is False
+        pytest.raises(AnalysisException, DeltaTable.forPath, spark, "t")
+        schema = T.StructType().add("id", "long", False, {"comment": "key", "unit": 1}).add("p", "long")
+        table = DeltaTable.create().location("t").addColumns(schema).partitionedBy("p").execute()
+        assert isinstance(table, DeltaTable) and table.toDF().schema == schema, table.toDF().schema
+        pytest.raises(NotImplementedError, DeltaTable.forPath, spark, "t", {"fs.x": "y"})
+
+        seen = Observation()
+        rows = spark.range(4).withColumn("p", F.lit(0)).observe(seen, F.count("*").alias("n"))
+        merge = table.alias("t").merge(rows.alias("s"), table.toDF().id == rows.id)
+        merge.whenMatchedDelete()
+        assert [merge.whenNotMatchedInsertAll().execute().first()[0] for _ in range(2)] == [4, 0]
+        assert seen.get == {"n": 4}
+
+        # The source is made of the target, as in delta 482.
+        own = table.toDF().where("id = 0").alias("s")
+        table.alias("t").merge(own, "t.id = s.id + 1").whenMatchedUpdate(set={"p": "s.id + 5"}).execute()
+        assert table.update("id = 3", {"id": F.udf(lambda n: n * 2, "long")("id")}) is None
+        assert sorted(table.toDF().collect()) == [(0, 0), (1, 5), (2, 0), (6, 0)]
+        assert table.optimize().where("p = 5").executeZOrderBy(["id"]).first().metrics.numFilesAdded == 1
+        assert table.history(1).first().operationParameters["predicate"] == '["p = 5"]'
+        assert table.vacuum(200).count() == 0
+
+        def upsert(batch, _):
+            table.alias("t").merge(batch.alias("s"), "t.id = s.id").whenNotMatchedInsertAll().execute()
+
+        spark.sql("SELECT 9L id, 0L p").write.save("in", "delta")
+        stream = spark.readStream.load("in", "delta").writeStream
+        stream.foreachBatch(upsert).trigger(availableNow=True).start().awaitTermination()
+        assert table.toDF().count() == 5
+        with pytest.raises(ConcurrentAppendException), ThreadPoolExecutor(4) as pool:
+            list(pool.map(lambda _: table.update(set={"id": "id + 1"}), range(1000)))
+        print("done")
+    """
+    assert output(sandbox.submit(SESSION, program)) == ["done"]
