@@ -20,3 +20,12 @@ SELECT year(o_orderdate) AS year, month(o_orderdate) AS month, count(*) AS late
 FROM orders
 WHERE o_orderpriority = '1-URGENT' AND EXISTS (SELECT 1 FROM lineitem WHERE l_orderkey = o_orderkey AND l_receiptdate > l_commitdate + INTERVAL '60' DAY)
 GROUP BY ALL ORDER BY late DESC, year, month LIMIT 5;
+
+-- A Delta table of each customer's orders until 1992, into which those of the next year are merged.
+CREATE TABLE delta.`${SCRATCH}/totals` USING delta AS
+SELECT o_custkey AS customer, count(*) AS orders FROM orders WHERE year(o_orderdate) <= 1992 GROUP BY ALL;
+MERGE INTO delta.`${SCRATCH}/totals` AS totals
+USING (SELECT o_custkey AS customer, count(*) AS orders FROM orders WHERE year(o_orderdate) = 1993 GROUP BY ALL) AS new
+ON totals.customer = new.customer
+WHEN MATCHED THEN UPDATE SET orders = totals.orders + new.orders
+WHEN NOT MATCHED THEN INSERT *;

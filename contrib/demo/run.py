@@ -40,7 +40,7 @@ def main():
     try:
         print(f"{BOLD}Started a master at {cluster.url} and two workers{PLAIN} in {time.monotonic() - started:.2f} s\n")
         app = cluster.folder / "app.sql"
-        app.write_text((Path(__file__).parent / "app.sql").read_text().replace("${DATA}", str(DATA)))
+        app.write_text((Path(__file__).parent / "app.sql").read_text().replace("${DATA}", str(DATA)).replace("${SCRATCH}", str(cluster.folder)))
         begun = time.monotonic()
         r = cluster.run("submit", "--master", cluster.url, "--conf", "spark.sql.cli.print.header=true", "--executor-memory", "512m", str(app),
                         capture_output=True, text=True)
@@ -49,7 +49,7 @@ def main():
             raise SystemExit(f"the application failed:\n{r.stdout}{r.stderr}")
         answers, times = r.stdout.splitlines(), re.findall(r"Time taken: (\S+) seconds, Fetched (\d+)", r.stderr)
         for seconds, rows in times:
-            print(f"{rows} rows in {seconds} s")
+            print(f"MERGE INTO a Delta table in {seconds} s" if answers[0].startswith("num_affected_rows") else f"{rows} rows in {seconds} s")
             table(answers[:int(rows) + 1])
             answers = answers[int(rows) + 1:]
         print(f"{BOLD}The application finished in {took:.2f} s{PLAIN}\n", flush=True)

@@ -49,7 +49,9 @@ MEMORY ?= $(if $(filter sort,$(SUITE)),160m)
 SQL_ENGINES := sparkc,duckdb,polars,sail,spark
 ifeq ($(SUITE),etl)
 SQL_ENGINES := sparkc,duckdb
-else ifneq ($(filter s3 lakehouse,$(SUITE)),)
+else ifeq ($(SUITE),lakehouse)
+SQL_ENGINES := sparkc,polars,sail,spark
+else ifeq ($(SUITE),s3)
 SQL_ENGINES := sparkc,polars,sail
 endif
 PYTHON_ENGINES := sparkc,sail,spark,plain
@@ -87,7 +89,7 @@ ifeq ($(SUITE),connect)
 else ifeq ($(SUITE),s3)
 	SC_BUILD=$(BUILD) $(BENCH_VENV)/bin/python tests/bench/bench_s3.py $(BIN) $(BUILD)/tpch-$(SCALE) $(RUNS) $(ENGINES) '$(QUERIES)'
 else ifeq ($(SUITE),lakehouse)
-	$(BENCH_VENV)/bin/python tests/bench/bench_lakehouse.py $(BIN) $(BUILD)/bench-lakehouse-$(SCALE) $(RUNS) $(ENGINES) '$(QUERIES)'
+	SC_BUILD=$(BUILD) $(BENCH_VENV)/bin/python tests/bench/bench_lakehouse.py $(BIN) $(BUILD)/bench-lakehouse-$(SCALE) $(RUNS) $(ENGINES) '$(QUERIES)'
 else ifeq ($(SUITE),streaming)
 	SC_BUILD=$(BUILD) $(BUILD)/spark-venv/bin/python tests/bench/bench_streaming.py $(BIN) $(SCALE) $(RUNS) $(ENGINES) '$(QUERIES)'
 else ifeq ($(SUITE),ml)

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""TPC-H over Parquet, Delta, and Delta with deletion vectors; a selective query on many files; writing.
+"""TPC-H over Parquet, Delta, and Delta with deletion vectors; a selective query on many files; writing; MERGE.
 
 usage: bench_lakehouse.py SPARKC DATA RUNS ENGINE,… [QUERY,…]
-ENGINE: sparkc polars sail. QUERY: 1 to 22, planning, writing.
+ENGINE: sparkc polars sail, and spark for merge. QUERY: 1 to 22, planning, writing, merge.
 
 lakehouse.py makes DATA. Each variant has a process, and they take turns at every run of a query, because a machine's
 speed drifts. A failed query or a wrong answer is reported and has no time; if it is sparkc's, the exit status is 1.
@@ -20,6 +20,7 @@ import tempfile
 import time
 from pathlib import Path
 
+from delta_merging import merge_times
 from delta_writing import APPENDS, append_times, write_times
 from lakehouse import FILES, WANTED_ID, tpch
 
@@ -51,7 +52,14 @@ def polars():
             else rows.sink_parquet(f"{path}/0.parquet", compression="snappy", mkdir=True)
         )
 
-    return register, lambda text: context.execute(text).collect().rows(), write
+    def query(text):
+        if not (merge := re.match(r"MERGE INTO delta.`(.*)` t USING (\w+) s ON (.*?) WHEN", text)):
+            return context.execute(text).collect().rows()
+        source = context.execute(f"SELECT * FROM {merge[2]}").collect()
+        merger = DeltaTable(merge[1]).merge(source, merge[3], "s", "t")
+        return merger.when_matched_update_all().when_not_matched_insert_all().execute().items()
+
+    return register, query, write
 
 
 def sail():
@@ -62,7 +70,32 @@ def sail():
     server.start()
     spark = SparkSession.builder.remote(f"sc://localhost:{server.listening_address[1]}").getOrCreate()
     spark.server = server
+    return pyspark_engine(spark)
 
+
+def spark():
+    """The release that Delta Lake is built for, as `make interop ONLY=delta` installs it."""
+    sys.path[:0] = [str(Path(__file__).parents[1] / name) for name in ("external", "support")]
+    import servers
+
+    sys.path.insert(0, str(servers.delta_pyspark()))
+    os.environ["SPARK_HOME"] = f"{sys.path[0]}/pyspark"
+    import real_spark
+
+    settings = {
+        "spark.master": "local[*]",
+        "spark.driver.memory": "8g",
+        "spark.driver.extraJavaOptions": "",
+        "spark.driver.extraClassPath": servers.delta_class_path(),
+        "spark.sql.shuffle.partitions": "8",
+        "spark.databricks.delta.snapshotPartitions": "2",
+        "spark.sql.extensions": "io.delta.sql.DeltaSparkSessionExtension",
+        "spark.sql.catalog.spark_catalog": "org.apache.spark.sql.delta.catalog.DeltaCatalog",
+    }
+    return pyspark_engine(real_spark.start(servers.BUILD / "bench-scratch", settings))
+
+
+def pyspark_engine(spark):
     def register(name, kind, path):
         spark.read.load(path, kind).createOrReplaceTempView(name)
 
@@ -81,7 +114,7 @@ def serve(register, query, write):
             register(*view.groups())
         elif created := re.match(r"CREATE TABLE \w+ USING (\w+) LOCATION '(.*)' AS (.*)", text):
             write(*created.groups())
-        elif table := re.search(r"(delta)\.`(.*)`", text):
+        elif table := re.search(r"(?<!INTO )(delta)\.`(.*)`", text):
             register("t", *table.groups())
             rows = query(text.replace(table[0], "t"))
         else:
@@ -127,7 +160,7 @@ class Session(contextlib.AbstractContextManager):
                 self.start()
             took, rows = self.ask(text)
             slack = 1.01 if self.engine == "sail" else 0.51  # in the last digit: Sail truncates quotients
-            if not (problem := tpch.same(rows, expected, slack)):
+            if expected is None or not (problem := tpch.same(rows, expected, slack)):
                 return took
         except EOFError as e:
             problem = e
@@ -215,9 +248,25 @@ def compare_writing(engines, data, runs):
         show(f"{name} of ten", [early * 1000, late * 1000, late / early])
 
 
+def compare_merging(engines, data, runs):
+    print(f"\nMERGE of 1 % into lineitem, best of {len(runs)}; sparkc's targets are 10 for Spark and 2 for others\n")
+    show("", ["seconds", "ratio", "peak MB"])
+    for engine, variant, seconds, peak_mb in merge_times(Session, engines, data / "parquet/lineitem", runs):
+        if engine == engines[0]:
+            first = best(seconds)
+        if math.isnan(best(seconds)):
+            failed_engines.add(engine)
+        show(
+            f"{variant:<11}{engine}", [best(seconds), best(seconds) / first, math.nan if engine == "spark" else peak_mb]
+        )
+
+
 def main():
     data, runs, engines = Path(sys.argv[2]).resolve(), range(int(sys.argv[3])), sys.argv[4].split(",")
     names = " ".join(sys.argv[5:]).replace(",", " ").split()
+    if not names or "merge" in names:
+        compare_merging(engines, data, runs)
+    engines = [engine for engine in engines if engine != "spark"]
     if queries := [n for n in tpch.QUERIES if not names or str(n) in names or f"q{n}" in names]:
         compare_tpch(engines, data, runs, queries)
     if not names or "planning" in names:
@@ -231,7 +280,7 @@ if __name__ == "__main__":
     if len(sys.argv) > 2:
         sys.exit(main())
     try:
-        serve(*{"polars": polars, "sail": sail}[sys.argv[1]]())
+        serve(*{"polars": polars, "sail": sail, "spark": spark}[sys.argv[1]]())
     except BaseException as e:  # a panic of Rust is no Exception
         print(repr(e), flush=True)
     os._exit(0)  # servers in threads would keep it
