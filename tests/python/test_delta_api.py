@@ -22,6 +22,7 @@ def counts(table):
 
 def test_each_call_is_one_change(spark, table):
     merge = table.alias("t").merge(spark.range(3, 5).alias("s"), "t.id = s.id")
+    merge.whenMatchedUpdate(set={})
     merge.whenMatchedUpdate(set={"t.n": "n + 1"}).whenNotMatchedInsert(values={"id": "id", "n": F.lit(9)})
     assert [merge.execute().first() for _ in range(2)] == [(2, 1, 0, 1), (2, 2, 0, 0)]
     table.update("id = 0", {"n": "5"})
@@ -91,6 +92,8 @@ def test_classic_programs(sandbox):
         table = DeltaTable.create().location("t").addColumns(schema).partitionedBy("p").execute()
         assert isinstance(table, DeltaTable) and table.toDF().schema == schema, table.toDF().schema
         pytest.raises(NotImplementedError, DeltaTable.forPath, spark, "t", {"fs.x": "y"})
+
+        assert DeltaTable.create().tableName("bare").execute().history().count() == 1
 
         seen = Observation()
         rows = spark.range(4).withColumn("p", F.lit(0)).observe(seen, F.count("*").alias("n"))

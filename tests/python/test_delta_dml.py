@@ -14,10 +14,11 @@ import stores
 from deltalake import write_deltalake
 from engines import executors, kill
 from pyspark.errors import PySparkException
+from pyspark.ml.linalg import Vectors
 from support import delta_model
 from support.delta_writers import peer_query
 from support.harness import WAIT_S, until
-from test_delta_commits import IDS, OBJECT_STORES, ONCE, T, append, assert_no_orphans, lose_to
+from test_delta_commits import IDS, OBJECT_STORES, ONCE, T, append, assert_no_orphans, local, lose_to
 from test_delta_maintenance import create
 from test_delta_peer import OTHERS, PRIMITIVES, plain, rows
 from test_delta_writes import FEATURES, files_of
@@ -40,7 +41,8 @@ def engine_of(spark):
 
 
 def assert_same(spark, query, other):
-    assert not spark.sql(f"(({query}) EXCEPT ALL ({other})) UNION ALL (({other}) EXCEPT ALL ({query}))").take(3)
+    summary = "SELECT count(*), sum(hash(string(struct(*)))) FROM ({})"
+    assert spark.sql(summary.format(query)).first() == spark.sql(summary.format(other)).first()
 
 
 @pytest.mark.parametrize("seed", range(int(os.environ.get("SC_SEEDS", 3))))
@@ -216,6 +218,13 @@ def test_small_changes_keep_one_file_in_order(spark, tmp_path):
     assert len(spark.table(t).inputFiles()) == 1
 
 
+def test_a_wide_table(spark, tmp_path):
+    names = [f"c{i}" for i in range(2000)]
+    t = create(spark, tmp_path, "", f"SELECT {', '.join(f'0 {name}' for name in names)}")
+    spark.sql(f"UPDATE {t} t SET {', '.join(f't.{name} = {i}' for i, name in enumerate(names))}")
+    assert spark.table(t).collect() == [tuple(range(2000))]
+
+
 def test_files_without_statistics(spark, tmp_path):
     t = create(spark, tmp_path, "TBLPROPERTIES (delta.enableDeletionVectors = true)", "FROM range(0, 6, 1, 3)")
     log = tmp_path / f"_delta_log/{0:020}.json"
@@ -225,6 +234,30 @@ def test_files_without_statistics(spark, tmp_path):
     assert sorted(peer_query(tmp_path, "SELECT * FROM t")) == [(3,), (4,), (5,)]
     assert not list(tmp_path.glob("*.bin"))
     assert spark.sql(f"DELETE FROM {t}").first() == (3,)
+
+
+def test_a_wrong_row_count_stops_a_rewrite(spark, tmp_path):
+    t = create(spark, tmp_path, "", "FROM range(0, 6, 1, 2)")
+    log = tmp_path / f"_delta_log/{0:020}.json"
+    log.write_text(log.read_text().replace(r"numRecords\":3", r"numRecords\":30"))
+    for statement in f"DELETE FROM {t} WHERE id = 1", f"OPTIMIZE {t}":
+        with pytest.raises(PySparkException, match="by its numRecords"):
+            spark.sql(statement)
+
+
+def test_a_hint_reaches_the_join(tmp_path):
+    source = "SELECT /*+ BROADCAST(r) */ id, 0 p FROM range(3, 6) r WHERE id < 5"
+    done = local(tmp_path).attempt(f"{CREATE.format('')}; MERGE INTO {T} t USING ({source}) s ON t.id = s.id {UPSERT}")
+    assert done.stdout.split() == list("2101") and "WARN" not in done.stderr
+
+
+def test_user_defined_types(spark, tmp_path, layout):
+    vectors = [(n, Vectors.dense([n])) for n in range(4)]
+    spark.createDataFrame(vectors, ["id", "v"]).createOrReplaceTempView("vectors")
+    t = create(spark, tmp_path, layout, "SELECT * FROM vectors WHERE id < 3")
+    spark.sql(f"MERGE INTO {t} t USING (SELECT * FROM vectors WHERE id > 1) s ON t.id = s.id {UPSERT}")
+    spark.sql(f"UPDATE {t} SET id = id WHERE id = 0")
+    assert sorted(spark.table(t).collect()) == vectors
 
 
 def test_partitions_are_deleted_unread(spark, tmp_path, layout):

@@ -114,6 +114,20 @@ def test_a_grid_is_cut_into_squares(spark, tmp_path, partitioned):
         assert [x % 16 for x in data["x"][:10]] == [0, 0, 1, 1, 0, 0, 1, 1, 2, 2]
 
 
+@pytest.mark.parametrize("columns", ["k", "k, s"])
+def test_sampled_and_skewed_rows_make_even_files(anywhere, tmp_path, columns):
+    spark, query = (
+        anywhere,
+        "SELECT id, if(id % 4 = 0, id, NULL) k, md5(string(k)) s, id DIV 200000 p FROM range(400000)",
+    )
+    t = create(spark, tmp_path, "PARTITIONED BY (p)", query)
+    spark.conf.set(SETTING + "optimize.maxFileSize", spark.sql(f"DESC DETAIL {t}").first().sizeInBytes // 21)
+    spark.sql(f"OPTIMIZE {t} ZORDER BY {columns}")
+    assert max(json.loads(add["stats"])["numRecords"] for add in last_actions(tmp_path, "add")) < 45000
+    assert len(spark.table(t).where("k = 100000").inputFiles()) <= 4
+    assert spark.table(t).count() == 400000 and spark.sql(f"{query} EXCEPT TABLE {t}").isEmpty()
+
+
 def test_clustering_is_incremental(spark, tmp_path):
     clauses = "CLUSTER BY (n) TBLPROPERTIES (delta.checkpointInterval = 1)"
     t = create(spark, tmp_path, clauses, "SELECT id, -id n FROM range(0, 9, 1, 3)")
@@ -210,6 +224,7 @@ def test_vacuum_spares_what_is_needed_or_foreign(spark, tmp_path):
     (t.path / "out").symlink_to(tmp_path / "other")
     before, expected = files_of(tmp_path), ids(spark, t)
     spark.sql(UNCHECKED)
+    spark.conf.set(SETTING + "vacuum.retentionWindowIgnore.enabled", False)
     listed = {row.path for row in spark.sql(f"VACUUM {t} DRY RUN RETAIN 1 HOURS").collect()}
     assert listed == {f"file:{path}" for path in strays | {t.file(removed)}} and files_of(tmp_path) == before
     spark.sql(f"VACUUM {t} LITE RETAIN 1 HOURS")
@@ -217,6 +232,15 @@ def test_vacuum_spares_what_is_needed_or_foreign(spark, tmp_path):
     spark.sql(f"VACUUM '{tmp_path}/link' FULL RETAIN 0.5 HOURS")
     assert before - files_of(tmp_path) == strays | {t.file(removed)}
     assert ids(spark, t) == expected
+
+
+def test_a_short_retention_yields_to_that_of_the_table(spark, tmp_path):
+    t = create(spark, tmp_path, "", "SELECT 1 id")
+    for days in 2, 9:
+        (tmp_path / f"stray{days}").touch()
+        os.utime(tmp_path / f"stray{days}", (time.time() - days * DAY_S,) * 2)
+    spark.sql(f"VACUUM {t} RETAIN 1 HOURS")
+    assert [file.name for file in tmp_path.glob("stray*")] == ["stray2"]
 
 
 def test_vacuum_retains_longer_than_checkpoints(spark, tmp_path):
@@ -274,7 +298,7 @@ def test_manifests_follow_the_partitions(spark, tmp_path):
         ("RESTORE {} VERSION AS OF 1", "DELTA_CANNOT_RESTORE_TABLE_VERSION"),
         ("RESTORE {} TIMESTAMP AS OF '2000-01-01'", "DELTA_CANNOT_RESTORE_TIMESTAMP_EARLIER"),
         ("RESTORE {} TIMESTAMP AS OF '9000-01-01'", "DELTA_CANNOT_RESTORE_TIMESTAMP_GREATER"),
-        ("VACUUM {} RETAIN 167 HOURS", "DELTA_VACUUM_RETENTION_PERIOD_TOO_SHORT"),
+        ("VACUUM {} RETAIN 0 HOURS", "DELTA_VACUUM_RETENTION_PERIOD_TOO_SHORT"),
         ("VACUUM {} RETAIN -1 HOURS", "DELTA_VACUUM_RETENTION_PERIOD_NEGATIVE"),
         ("VACUUM {} RETAIN NaN HOURS", "PARSE_SYNTAX_ERROR"),
         ("VACUUM {} LITE FULL", "DUPLICATE_CLAUSES"),

@@ -5,6 +5,7 @@ from __future__ import annotations
 import copy
 from typing import Any
 
+from pyspark.errors import AnalysisException
 from pyspark.sql.connect.dataframe import DataFrame
 from pyspark.sql.types import StructField, StructType
 
@@ -53,7 +54,11 @@ def _table_class(module: Any) -> type:
             super().__init__(*args, **kwargs)
             if isinstance(self._spark._client, Client) and self._hadoopConf:
                 raise unsupported("hadoopConf of DeltaTable.forPath", "Set its keys with spark.conf.set.")
-            self._plan = self.toDF()._plan
+            try:
+                self._plan = self.toDF()._plan
+            except AnalysisException as error:
+                if error.getCondition() != "DELTA_SCHEMA_NOT_PROVIDED":  # a write will give the table its columns
+                    raise
 
         @classmethod
         def isDeltaTable(cls, sparkSession: Any, identifier: str) -> bool:

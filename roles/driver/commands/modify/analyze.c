@@ -25,8 +25,8 @@ static sc_sql as_item(struct sc_arena *a, sc_sql value) {
 
 /* None if there is no such clause. */
 static struct sc_error *list_items(const struct sc_modify *m, enum sc_ast_match match, struct sc_sql_list *items) {
-    static const enum sc_error_class not_last[] = {SC_E_MERGE_MATCHED_LAST, SC_E_MERGE_NOT_MATCHED_LAST,
-                                                   SC_E_MERGE_BY_SOURCE_LAST};
+    static const enum sc_error_class not_last[] = {SC_E_MODIFY_MATCHED_LAST, SC_E_MODIFY_NOT_MATCHED_LAST,
+                                                   SC_E_MODIFY_BY_SOURCE_LAST};
     struct sc_sql_list cases = {0};
     bool is_exhaustive = false;
     for (uint32_t i = 0; i < m->s->n_clauses; i++) {

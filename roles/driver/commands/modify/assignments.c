@@ -26,24 +26,43 @@ static bool is_column(const struct sc_modify *m, struct sc_str name) {
 
 /* ---- names ---- */
 
-/* The column may be new, so the analyzer is asked about the table's first one in its place. */
-static struct sc_error *strip_qualifiers(struct sc_modify *m, struct sc_ast_name *name) {
-    for (uint32_t n = SC_MIN(name->n - 1, QUALIFIERS_MAX); n; n--) {
-        struct sc_str parts[QUALIFIERS_MAX + 1];
-        const struct sc_expr *column;
-        if (is_column(m, name->parts[0]) && !is_column(m, name->parts[n]))
-            continue;
-        memcpy(parts, name->parts, n * sizeof *parts);
-        parts[n] = m->target->out->name;
-        struct sc_error *e = sc_modify_resolve_column(m, (struct sc_ast_name){n + 1, .parts = parts}, &column);
-        if (e && e->cls == SC_E_OUT_OF_MEMORY)
-            return e;
-        if (!e && column->kind == SC_X_COLUMN) {
-            name->parts += n;
-            name->n -= n;
+static bool is_same_name(struct sc_ast_name x, struct sc_ast_name y) {
+    bool is_same = x.n == y.n;
+    for (uint32_t i = 0; is_same && i < x.n; i++)
+        is_same = sc_str_eq(x.parts[i], y.parts[i]);
+    return is_same;
+}
+
+/* Does it name the target? The assigned column may be new, so the analyzer is asked about the table's first one. */
+static struct sc_error *is_qualifier(struct sc_modify *m, struct sc_ast_name prefix, bool *ret) {
+    struct sc_str parts[QUALIFIERS_MAX + 1];
+    const struct sc_expr *column;
+    for (size_t i = 0; i < m->prefixes.n; i++)
+        if (is_same_name(m->prefixes.v[i].name, prefix)) {
+            *ret = m->prefixes.v[i].is_qualifier;
             return NULL;
         }
-        sc_error_free(e);
+    memcpy(parts, prefix.parts, prefix.n * sizeof *parts);
+    parts[prefix.n] = m->target->out->name;
+    struct sc_error *e = sc_modify_resolve_column(m, (struct sc_ast_name){prefix.n + 1, .parts = parts}, &column);
+    if (e && e->cls == SC_E_OUT_OF_MEMORY)
+        return e;
+    *ret = !e && column->kind == SC_X_COLUMN;
+    sc_error_free(e);
+    return sc_vec_push(m->a, &m->prefixes, ((struct sc_modify_prefix){prefix, *ret})) ? NULL : sc_error_no_memory();
+}
+
+static struct sc_error *strip_qualifiers(struct sc_modify *m, struct sc_ast_name *name) {
+    for (uint32_t n = 1; n < name->n && n <= QUALIFIERS_MAX; n++) {
+        bool is_found = false;
+        if (!is_column(m, name->parts[0]) || is_column(m, name->parts[n]))
+            SC_TRY(is_qualifier(m, (struct sc_ast_name){n, .parts = name->parts}, &is_found));
+        /* In db.db.column, the first part alone names the table too. */
+        if (is_found && (is_column(m, name->parts[n]) || !sc_str_ieq(name->parts[n], name->parts[n - 1]))) {
+            name->parts += n;
+            name->n -= n;
+            break;
+        }
     }
     return NULL;
 }

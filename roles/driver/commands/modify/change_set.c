@@ -100,8 +100,22 @@ struct sc_error *sc_modify_whole_files(struct sc_modify *m, const struct sc_logi
 
 struct stored_source {
     const struct sc_relation *relation;
-    SC_VEC(uint32_t) columns; /* for each of its own, the position in the analyzed source */
+    const struct sc_logical *hint; /* the node that was meant for its join with the target; may be NULL */
+    SC_VEC(uint32_t) columns;      /* for each of its own, the position in the analyzed source */
 };
+
+static struct sc_error *take_hint(struct sc_opt *o, const struct sc_logical **plan, const struct sc_logical **ret) {
+    const struct sc_logical *n = *plan;
+    if (n->op != SC_L_HINT && n->op != SC_L_PROJECT && n->op != SC_L_FILTER)
+        return NULL;
+    *plan = n->children[0];
+    SC_TRY(take_hint(o, plan, ret));
+    if (n->op == SC_L_HINT)
+        *ret = n;
+    else
+        SC_TRY_ALLOC(*plan = *ret ? sc_opt_with_children(o, n, plan) : n);
+    return NULL;
+}
 
 /* With the columns that some branch uses, and a constant, since there may be none. */
 static struct sc_error *store_source(struct planner *all, size_t n, struct stored_source *ret) {
@@ -122,6 +136,7 @@ static struct sc_error *store_source(struct planner *all, size_t n, struct store
         SC_TRY(add_attribute(all, &items, plan->out[i], sc_opt_attr(all->o.a, &plan->out[i])));
     }
     SC_TRY(add_named(all, &items, SC_MODIFY_CLAUSE, sc_expr_bool(all->o.a, true)));
+    SC_TRY(take_hint(&all->o, &plan, &ret->hint));
     SC_TRY(project(all, items, &plan));
     return sc_materialize_once(all->m->x, SC_STR("the source of MERGE"), plan, &ret->relation,
                                &all->m->change->n_source_rows);
@@ -164,6 +179,8 @@ static struct sc_error *join_inputs(struct planner *p, const struct stored_sourc
     const struct sc_logical *inputs[2] = {0};
     SC_TRY(read_target(p, &inputs[p->match == SC_NOT_MATCHED]));
     SC_TRY(read_source(p, stored, &inputs[p->match != SC_NOT_MATCHED]));
+    if (stored->hint && p->match != SC_NOT_MATCHED) /* an anti-join cannot broadcast the side that it returns */
+        SC_TRY_ALLOC(inputs[1] = sc_opt_with_children(&p->o, stored->hint, &inputs[1]));
     SC_TRY_ALLOC(*ret = sc_opt_join(&p->o, type, inputs[0], inputs[1], p->rows->join.condition));
     return NULL;
 }
@@ -218,8 +235,10 @@ struct sc_error *sc_modify_store_changes(struct sc_modify *m) {
     for (enum sc_ast_match match = SC_MATCHED; match < SC_MATCH_KINDS; match++)
         if (m->branches[match].plan)
             SC_TRY(begin(m, match, &planners[n++]));
+    const sc_ms begun_ms = sc_now(m->x->s->env.clock);
     if (n && planners->source)
         SC_TRY(store_source(planners, n, &source));
+    m->change->source_ms = sc_now(m->x->s->env.clock) - begun_ms;
     for (size_t i = 0; i < n; i++) {
         SC_TRY(plan_branch(&planners[i], &source, &branch));
         SC_TRY(sc_select_union(m->x, branch, &plan));

@@ -52,8 +52,6 @@ static struct sc_error *report(const struct sc_modify *m, const struct sc_row_ch
 }
 
 struct sc_error *sc_run_modify(struct sc_run *x, const struct sc_ast_statement *s) {
-    if (!s->modify.n_clauses)
-        return SC_ERR(MERGE_NO_ACTION);
     for (unsigned attempts = 1;; attempts++) {
         struct sc_modify m = {x, x->a, &s->modify};
         struct sc_error *e = attempt(&m);

@@ -29,6 +29,11 @@ struct sc_modify_slot {
     struct sc_modify_slot *fields; /* if only some of them are assigned */
 };
 
+struct sc_modify_prefix { /* of an assigned name */
+    struct sc_ast_name name;
+    bool is_qualifier;
+};
+
 struct sc_modify {
     struct sc_run *x;
     struct sc_arena *a;
@@ -38,7 +43,8 @@ struct sc_modify {
     const struct sc_row_operations *operations;
     struct sc_row_change *change;
     struct sc_modify_branch branches[SC_MATCH_KINDS];
-    struct sc_modify_slot *rows; /* by clause */
+    struct sc_modify_slot *rows;              /* by clause */
+    SC_VEC(struct sc_modify_prefix) prefixes; /* that were analyzed, at a cost that grows with the columns */
 };
 
 /* target.c: sets `target` and `name`. */

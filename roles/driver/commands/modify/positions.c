@@ -1,4 +1,4 @@
-/* Executors turn the change set into bitmaps, so the driver gets at most one bit for each row of the affected files. */
+/* Executors turn the change set into bitmaps, so the driver gets about one bit for each row of the affected files. */
 #include "modify.h"
 
 #define BUCKET_ROWS 32768 /* of bitmap_construct_agg */

@@ -76,5 +76,5 @@ struct sc_error *sc_connect_merge_into(struct sc_df_planner *p, const Connect__M
                 return sc_plan_invalid("an action of a merge is another expression");
             SC_TRY(sc_connect_clause(p, actions[match][i]->merge_action, match, &clauses[s.modify.n_clauses++]));
         }
-    return sc_connect_run(p, s, NULL);
+    return s.modify.n_clauses ? sc_connect_run(p, s, NULL) : SC_ERR(MERGE_NO_ACTION);
 }

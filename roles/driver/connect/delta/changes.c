@@ -32,6 +32,11 @@ static struct sc_error *plan_clause(struct sc_df_planner *p, const Connect__Delt
                              match, ret);
 }
 
+/* Delta leaves it out, so later clauses get its rows. */
+static bool is_empty_update(const Connect__DeltaRelation__Action *m) {
+    return m->kind_case == CONNECT__DELTA_RELATION__ACTION__KIND_UPDATE_ACTION && !m->update_action->n_assignments;
+}
+
 static struct sc_error *merge(struct sc_df_planner *p, const Connect__DeltaRelation__Merge *m,
                               const struct sc_ast_rel **ret, struct sc_dataframe **ret_source) {
     Connect__DeltaRelation__Action *const *actions[] = {m->matched_actions, m->not_matched_actions,
@@ -45,8 +50,9 @@ static struct sc_error *merge(struct sc_df_planner *p, const Connect__DeltaRelat
     SC_TRY(sc_connect_set_source(p, m->source, m->condition, &s.modify, ret_source));
     for (enum sc_ast_match match = SC_MATCHED; match < SC_MATCH_KINDS; match++)
         for (size_t i = 0; i < counts[match]; i++)
-            SC_TRY(plan_clause(p, actions[match][i], match, &clauses[s.modify.n_clauses++]));
-    return sc_connect_run(p, s, ret);
+            if (!is_empty_update(actions[match][i]))
+                SC_TRY(plan_clause(p, actions[match][i], match, &clauses[s.modify.n_clauses++]));
+    return s.modify.n_clauses ? sc_connect_run(p, s, ret) : SC_ERR(MODIFY_NO_CLAUSE);
 }
 
 static struct sc_error *restore(struct sc_df_planner *p, const Connect__DeltaRelation__Restore *m,

@@ -31,9 +31,10 @@ static struct sc_error *create(struct sc_df_planner *p, const Connect__DeltaComm
     struct sc_plan_options properties = {0};
     struct sc_tree_list partition = {0};
     SC_TRY_ALLOC(columns);
-    if (m->mode < MODE(CREATE) || m->mode > MODE(CREATE_OR_REPLACE) || (!m->table_name && !m->location))
-        return SC_ERR(INVALID_ARGUMENT, {"what", "Cannot create the Delta table"},
-                      {"reason", "it needs a mode, and tableName() or location()"});
+    if (m->mode < MODE(CREATE) || m->mode > MODE(CREATE_OR_REPLACE))
+        return sc_plan_invalid("the builder of a Delta table has no mode");
+    if (!m->table_name && !m->location)
+        return SC_ERR(DELTA_BUILDER_NO_NAME);
     for (size_t i = 0; i < m->n_columns; i++)
         SC_TRY(plan_column(p, m->columns[i], &columns[i]));
     for (size_t i = 0; i < m->n_partitioning_columns; i++)

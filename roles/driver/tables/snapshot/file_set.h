@@ -18,6 +18,8 @@ struct sc_data_file {
     struct sc_str statistics; /* in the table format's own encoding */
 };
 
+int64_t sc_data_file_live_rows(const struct sc_data_file *file); /* negative: unknown */
+
 struct sc_statistics_column { /* a column, or a field below structs */
     const struct sc_statistics_column *parent;
     struct sc_str physical_name;

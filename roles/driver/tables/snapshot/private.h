@@ -28,7 +28,6 @@ struct sc_error *sc_set_scan_statistics(struct sc_set_scan *s, const struct sc_d
                                         const struct sc_statistics_column *const *columns, uint32_t n,
                                         struct sc_col_stats *ret);
 
-int64_t sc_data_file_live_rows(const struct sc_data_file *file); /* negative: unknown */
 uint64_t sc_data_file_estimated_rows(const struct sc_data_file *file);
 /* The relation of some files as plain Parquet, with their footers; cached. `table` is that of the set's relation. */
 struct sc_error *sc_file_set_inspect(struct sc_run *x, const struct sc_table *table, const struct sc_listing *files,

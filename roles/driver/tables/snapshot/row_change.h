@@ -52,6 +52,7 @@ struct sc_row_change {
      * only whole files are deleted. */
     const struct sc_relation *rows;
     uint64_t counts[SC_ROW_ACTIONS], n_source_rows;
+    sc_ms source_ms;      /* that storing it took */
     bool uses_identities; /* at most one value of each for each inserted row */
 };
 
@@ -74,7 +75,7 @@ struct sc_row_operations {
                               struct sc_row_change **ret);
     /* Extends `row` and `rules` by what this struct has more, and may widen types. */
     struct sc_error *(*evolve)(struct sc_row_change *c, const struct sc_type *columns);
-    /* At most once for each file. `bits` has its deleted and updated positions, and lasts for the call; NULL: all. */
+    /* At most once for each file. `bits` has its deleted and updated positions, and lasts for the call; none: all. */
     struct sc_error *(*remove_rows)(struct sc_row_change *c, uint32_t file, const uint64_t *bits, size_t n_words);
     struct sc_error *(*write)(struct sc_row_change *c);
     /* Commits if `failure` is NULL. Else it cleans up, takes that, and returns the error to report. */

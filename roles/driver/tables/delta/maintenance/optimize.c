@@ -4,7 +4,6 @@
 #include "roles/driver/tables/delta/write/expressions.h"
 #include "roles/driver/tables/delta/write/replace.h"
 
-#define SETTING(name) "spark.databricks.delta.optimize." name
 #define FILE_BYTES ((int64_t)1 << 30)
 #define CUBE_BYTES (100 * FILE_BYTES)
 #define DELETED_RATIO 0.05
@@ -20,15 +19,16 @@ static struct sc_error *read_size(const struct sc_conf *conf, const char *key, i
 
 static struct sc_error *read_settings(struct sc_delta_optimization *o) {
     const struct sc_conf *conf = &o->t->x->s->conf;
-    const char *key = SETTING("maxDeletedRowsRatio"), *text = sc_conf_get(conf, key);
+    const char *key = "spark.databricks.delta.optimize.maxDeletedRowsRatio", *text = sc_conf_get(conf, key);
     double ratio = DELETED_RATIO;
     if (text && !(sc_parse_f64(sc_str_c(text), &ratio) && ratio >= 0 && ratio <= 1))
         return SC_ERR(CONF_REQUIREMENT, {"confName", key}, {"confValue", text},
                       {"confRequirement", "it must be from 0 to 1"});
     o->max_deleted_ratio = ratio;
-    SC_TRY(read_size(conf, SETTING("minFileSize"), FILE_BYTES, &o->min_file_bytes));
-    SC_TRY(read_size(conf, SETTING("maxFileSize"), FILE_BYTES, &o->max_file_bytes));
-    return read_size(conf, SETTING("clustering.mergeStrategy.minCubeSize.threshold"), CUBE_BYTES, &o->min_cube_bytes);
+    SC_TRY(read_size(conf, "spark.databricks.delta.optimize.minFileSize", FILE_BYTES, &o->min_file_bytes));
+    SC_TRY(read_size(conf, "spark.databricks.delta.optimize.maxFileSize", FILE_BYTES, &o->max_file_bytes));
+    return read_size(conf, "spark.databricks.delta.optimize.clustering.mergeStrategy.minCubeSize.threshold", CUBE_BYTES,
+                     &o->min_cube_bytes);
 }
 
 static struct sc_error *add_zorder_column(struct sc_delta_optimization *o, const struct sc_ast_name *name) {
@@ -38,8 +38,8 @@ static struct sc_error *add_zorder_column(struct sc_delta_optimization *o, const
         return SC_DELTA_ERR(t, ZORDER_COLUMN, SC_DELTA_TEXT(name->parts[name->n - 1]));
     if (sc_delta_is_among(t->partition, c))
         return SC_DELTA_COLUMN_ERR(t, ZORDER_PARTITION, c);
-    if ((!c->is_indexed || c->children.n) &&
-        sc_conf_flag(&t->x->s->conf, SETTING("zorder.checkStatsCollection.enabled"), true))
+    if ((!c->is_indexed || c->children.n || c->type->id == SC_T_VARIANT) &&
+        sc_conf_flag(&t->x->s->conf, "spark.databricks.delta.optimize.zorder.checkStatsCollection.enabled", true))
         return SC_DELTA_COLUMN_ERR(t, ZORDER_STATISTICS, c);
     return sc_vec_push(t->a, &o->order, c) ? NULL : sc_error_no_memory();
 }
@@ -120,6 +120,7 @@ static struct sc_error *rewrite(const struct sc_delta_optimization *o) {
     o->t->operation = o->purges ? "REORG" : "OPTIMIZE";
     o->t->only_rearranges = true;
     SC_TRY(sc_delta_rewrite_bins(o));
+    SC_TRY(sc_delta_check_row_count(o->t, o->t->removed, 0));
     if (o->clusters)
         SC_TRY(tag_cube(o));
     return sc_delta_add_optimize_metrics(o->t);

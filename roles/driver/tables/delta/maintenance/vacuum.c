@@ -5,6 +5,7 @@
 #define HOURS_MAX 1e9 /* longer than any file has existed */
 #define DRY_RUN_ROWS 1000u
 #define RETENTION "delta.deletedFileRetentionDuration"
+#define IGNORES_HOURS "spark.databricks.delta.vacuum.retentionWindowIgnore.enabled"
 
 struct vacuum {
     struct sc_delta_transaction *t;
@@ -26,6 +27,14 @@ static struct sc_error *choose_retention(struct vacuum *v) {
     if (!(v->how->retention_hours >= 0))
         return SC_DELTA_ERR(t, RETENTION_NEGATIVE, NULL);
     v->retention_ms = (int64_t)(SC_MIN(v->how->retention_hours, HOURS_MAX) * HOUR_MS);
+    if (v->how->retention_hours > 0 && v->retention_ms < v->default_ms &&
+        sc_conf_flag(&t->x->s->conf, IGNORES_HOURS, true)) {
+        sc_warn(t->x->reader.warner,
+                "VACUUM retains %g hours of %s instead of %g. Lower the table's " RETENTION ", or set " IGNORES_HOURS
+                " to false.",
+                (double)v->default_ms / HOUR_MS, t->table.path.p, v->how->retention_hours);
+        v->retention_ms = v->default_ms;
+    }
     if (v->checks_retention && v->retention_ms < v->default_ms)
         return SC_DELTA_ERR(t, RETENTION_SHORT, SC_F("%g", (double)v->default_ms / HOUR_MS));
     return NULL;

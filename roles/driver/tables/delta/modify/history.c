@@ -70,7 +70,8 @@ static struct sc_error *add_metrics(struct sc_delta_modify *m) {
         {"numTargetDeletionVectorsRemoved", "numDeletionVectorsRemoved", n_removed_vectors},
         {"numTargetDeletionVectorsUpdated", "numDeletionVectorsUpdated", m->n_updated_vectors},
         {"executionTimeMs", "executionTimeMs", (uint64_t)(now_ms - m->begun_ms)},
-        {"scanTimeMs", "scanTimeMs", (uint64_t)(m->scanned_ms - m->begun_ms)},
+        {"materializeSourceTimeMs", NULL, (uint64_t)c->source_ms},
+        {"scanTimeMs", "scanTimeMs", (uint64_t)(m->scanned_ms - m->begun_ms - c->source_ms)},
         {"rewriteTimeMs", "rewriteTimeMs", (uint64_t)(now_ms - m->scanned_ms)},
     };
     for (size_t i = 0; i < SC_COUNTOF(metrics); i++)

@@ -130,5 +130,6 @@ static struct sc_error *write_changes(struct sc_delta_modify *m) {
 /* Readers derive the changes of a commit that only inserts. */
 struct sc_error *sc_delta_rewrite(struct sc_delta_modify *m) {
     SC_TRY(write_data(m));
+    SC_TRY(sc_delta_check_row_count(&m->t, m->copied, count_new_rows(m)));
     return m->change.needs_old_values && m->t.removed.n ? write_changes(m) : NULL;
 }

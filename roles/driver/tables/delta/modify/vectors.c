@@ -97,9 +97,9 @@ struct sc_error *sc_delta_remove_rows(struct sc_row_change *c, uint32_t file, co
         return SC_ERR(INTERNAL_ERROR, {"message", "A changed row names an unknown file."});
     const struct sc_data_file *f = m->numbered.v[file];
     SC_TRY_ALLOC(sc_vec_push(m->t.a, &m->t.removed, f));
-    if (!bits)
+    if (!n_words)
         return NULL;
-    const size_t n_all = SC_MAX(n_words, f->deleted && f->rows > 0 ? SC_BITS_WORDS(f->rows) : 0);
+    const size_t n_all = SC_MAX(n_words, f->deleted && f->rows > 0 ? SC_BITS_WORDS(f->rows) : 1);
     uint64_t *all = calloc(n_all, sizeof *all);
     SC_TRY_ALLOC(all);
     struct sc_error *e = add_to_vector(m, f, memcpy(all, bits, n_words * sizeof *bits), n_all);

@@ -153,3 +153,20 @@ struct sc_error *sc_delta_write_files(struct sc_delta_transaction *t, const stru
     output.publisher = &job.publisher;
     return sc_run_write(t->x, plan, &output);
 }
+
+struct sc_error *sc_delta_check_row_count(const struct sc_delta_transaction *t, struct sc_data_files copied,
+                                          uint64_t n_new) {
+    uint64_t expected = n_new, written = 0;
+    for (size_t i = 0; i < copied.n; i++) {
+        if (sc_data_file_live_rows(copied.v[i]) < 0)
+            return NULL;
+        expected += (uint64_t)sc_data_file_live_rows(copied.v[i]);
+    }
+    for (size_t i = 0; i < t->added.n; i++)
+        written += (uint64_t)t->added.v[i]->rows;
+    if (written == expected)
+        return NULL;
+    return SC_ERR(DELTA_LOG_CORRUPT, {"path", t->table.log.root.p},
+                  {"reason", SC_F("by its numRecords, the rewritten files should have %" PRIu64 " rows, not %" PRIu64,
+                                  expected, written)});
+}

@@ -14,6 +14,9 @@ struct sc_delta_output {
  * hidden ones behind them. */
 struct sc_error *sc_delta_write_files(struct sc_delta_transaction *t, const struct sc_logical *plan,
                                       struct sc_delta_output to);
+/* A last guard against lost or doubled rows: do the added files have the undeleted rows of `copied`, and n_new more? */
+struct sc_error *sc_delta_check_row_count(const struct sc_delta_transaction *t, struct sc_data_files copied,
+                                          uint64_t n_new);
 
 /* A file as this table's log would name it. Its path is absolute; what it points to is shared. */
 struct sc_error *sc_delta_new_file(const struct sc_delta_transaction *t, struct sc_data_file file,
