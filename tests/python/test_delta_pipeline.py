@@ -3,13 +3,16 @@
 import os
 import signal
 import time
+from collections import Counter
 
 import pytest
 from engines import executors, kill
-from programs import SESSION
+from programs import SESSION, output
 from support.delta_writers import peer_query
 from support.harness import WAIT_S
 from test_delta_maintenance import create
+from test_delta_peer import rows
+from test_delta_writes import FEATURES
 
 BATCHES, KEYS, ROWS = 40, 1000, 200_000
 PROGRAM = """
@@ -63,3 +66,30 @@ def test_each_change_is_made_once(spark, sandbox, cluster, tmp_path, has_vectors
     assert dict(
         peer_query(tmp_path / "totals", "SELECT k, sum(n) FROM t WHERE k >= 0 GROUP BY k HAVING count(*) = 1")
     ) == {k: sum(range(k, ROWS, KEYS)) for k in range(KEYS)}
+
+
+def test_a_replica_follows_the_change_feed(spark, sandbox, tmp_path):
+    clauses = f"PARTITIONED BY (p) TBLPROPERTIES ({FEATURES}, delta.enableInCommitTimestamps = true)"
+    original = create(spark, tmp_path / "original", clauses, "SELECT id, 0 v, id % 3 p FROM range(0, 30000, 1, 3)")
+    replica = create(spark, tmp_path / "replica", "CLUSTER BY (id)", f"TABLE {original} LIMIT 0")
+    program = f"""
+        def apply(batch, _):
+            batch.where("_change_type <> 'update_preimage'").createOrReplaceTempView("changes")
+            batch.sparkSession.sql('''MERGE INTO {replica} t USING (SELECT * FROM changes
+                QUALIFY row_number() OVER (PARTITION BY id ORDER BY _commit_version DESC, _change_type DESC) = 1) s
+                ON t.id = s.id WHEN MATCHED AND _change_type = 'delete' THEN DELETE WHEN MATCHED THEN UPDATE SET *
+                WHEN NOT MATCHED AND _change_type <> 'delete' THEN INSERT *''')
+            batch.sparkSession.sql("OPTIMIZE {replica}")
+
+        feed = spark.readStream.load("original", "delta", readChangeFeed=True)
+        query = feed.writeStream.foreachBatch(apply).start()
+        for n in range(3):
+            spark.sql("UPDATE {original} SET v = v + 1, p = p + 1 WHERE id % 7 = ?", [n])
+            spark.sql("DELETE FROM {original} WHERE id % 101 = ?", [n])
+            spark.sql("OPTIMIZE {original} ZORDER BY id, v")
+            spark.sql("DELETE FROM {original} WHERE p = ?", [n])
+            spark.sql("RESTORE {original} VERSION AS OF " + str(6 * n + 1))
+        query.processAllAvailable()
+    """
+    output(sandbox.submit(SESSION, program))
+    assert rows(spark.table(replica)) == rows(spark.table(original)) != Counter()
