@@ -16,11 +16,14 @@ from test_delta_writes import FEATURES
 
 BATCHES, KEYS, ROWS = 40, 1000, 200_000
 PROGRAM = """
+    import os, time
     from delta import DeltaTable
 
     totals = DeltaTable.forPath(spark, "totals")
 
     def add(batch, number):
+        while os.path.exists(f"hold{number}"):
+            time.sleep(0.01)
         batch.sparkSession.conf.set("spark.databricks.delta.write.txnAppId", "totals")
         batch.sparkSession.conf.set("spark.databricks.delta.write.txnVersion", number)
         table = DeltaTable.forPath(batch.sparkSession, "totals").alias("t")
@@ -45,6 +48,10 @@ def test_each_change_is_made_once(spark, sandbox, cluster, tmp_path, has_vectors
     sandbox.env["SPARK_LOCAL_DIRS"] = str(tmp_path)  # killed processes do not clean up
     options = ["--master", cluster.url, "--executor-memory", "512m"]
 
+    holds = [tmp_path / f"hold{batch}" for batch in (29, 24, 19, 13, 8)]  # so that the stream cannot outrun a kill
+    for hold in holds:
+        hold.touch()
+
     def reach(app, name):
         deadline = time.monotonic() + WAIT_S
         while not (tmp_path / name).exists():
@@ -57,11 +64,13 @@ def test_each_change_is_made_once(spark, sandbox, cluster, tmp_path, has_vectors
             driver = sandbox.server_pid()
             reach(app, sign)
             os.kill(driver, signal.SIGKILL)
+            holds.pop().unlink()
     with sandbox.started(SESSION, PROGRAM, options=options) as app:
         for batch, worker in (20, "worker-1"), (25, "worker-2"):
             reach(app, f"checkpoint/offsets/{batch}")
             time.sleep(0.03)
             kill(executors(cluster, worker))
+            holds.pop().unlink()
         assert app.wait(WAIT_S) == 0, app.stderr.read()
     assert dict(
         peer_query(tmp_path / "totals", "SELECT k, sum(n) FROM t WHERE k >= 0 GROUP BY k HAVING count(*) = 1")
