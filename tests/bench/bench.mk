@@ -75,6 +75,11 @@ $(BUILD)/bench-lakehouse-%/ready: tests/bench/lakehouse.py tests/support/delta_l
 	$(call cached,$$(cat $(filter %.py,$^) tests/sql/tpch/q*.sql tests/bench/requirements.txt tests/requirements.txt | sha256sum),\
 	    $(BENCH_VENV)/bin/python $< "$$1" $(BUILD)/tpch-$*)
 
+# The MERGE makes its own tables, and the others take long at a large scale.
+ifeq ($(SUITE) $(QUERIES),lakehouse merge)
+BENCH_DATA := $(BUILD)/tpch-$(SCALE)/ready
+endif
+
 # The streaming and graph suites share Spark, its Kafka connector and the broker with `make interop`.
 ifneq ($(filter streaming graph,$(SUITE)),)
 BENCH_NEEDS = $(BUILD)/spark-venv/ready
@@ -89,7 +94,7 @@ ifeq ($(SUITE),connect)
 else ifeq ($(SUITE),s3)
 	SC_BUILD=$(BUILD) $(BENCH_VENV)/bin/python tests/bench/bench_s3.py $(BIN) $(BUILD)/tpch-$(SCALE) $(RUNS) $(ENGINES) '$(QUERIES)'
 else ifeq ($(SUITE),lakehouse)
-	SC_BUILD=$(BUILD) $(BENCH_VENV)/bin/python tests/bench/bench_lakehouse.py $(BIN) $(BUILD)/bench-lakehouse-$(SCALE) $(RUNS) $(ENGINES) '$(QUERIES)'
+	SC_BUILD=$(BUILD) $(BENCH_VENV)/bin/python tests/bench/bench_lakehouse.py $(BIN) $(dir $(BENCH_DATA)) $(RUNS) $(ENGINES) '$(QUERIES)'
 else ifeq ($(SUITE),streaming)
 	SC_BUILD=$(BUILD) $(BUILD)/spark-venv/bin/python tests/bench/bench_streaming.py $(BIN) $(SCALE) $(RUNS) $(ENGINES) '$(QUERIES)'
 else ifeq ($(SUITE),ml)

@@ -3,6 +3,7 @@
 
 usage: bench_lakehouse.py SPARKC DATA RUNS ENGINE,… [QUERY,…]
 ENGINE: sparkc polars sail, and spark for merge. QUERY: 1 to 22, planning, writing, merge.
+For merge alone, DATA may be the TPC-H files.
 
 lakehouse.py makes DATA. Each variant has a process, and they take turns at every run of a query, because a machine's
 speed drifts. A failed query or a wrong answer is reported and has no time; if it is sparkc's, the exit status is 1.
@@ -251,7 +252,8 @@ def compare_writing(engines, data, runs):
 def compare_merging(engines, data, runs):
     print(f"\nMERGE of 1 % into lineitem, best of {len(runs)}; sparkc's targets are 10 for Spark and 2 for others\n")
     show("", ["seconds", "ratio", "peak MB"])
-    for engine, variant, seconds, peak_mb in merge_times(Session, engines, data / "parquet/lineitem", runs):
+    lineitem = data / ("parquet/lineitem" if (data / "parquet").exists() else "lineitem.parquet")
+    for engine, variant, seconds, peak_mb in merge_times(Session, engines, lineitem, runs):
         if engine == engines[0]:
             first = best(seconds)
         if math.isnan(best(seconds)):
