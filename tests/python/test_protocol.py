@@ -3,6 +3,7 @@
 import subprocess
 
 import pytest
+from delta.connect import proto as delta_proto
 from google.protobuf import any_pb2, descriptor_pb2
 from graphframes.connect.proto import graphframes_pb2
 from pyspark.sql.connect import proto
@@ -60,7 +61,7 @@ def oneof(message, field):
 def test_messages_have_the_clients_fields(ours, theirs):
     assert len(ours[0]) > 200
     for name, message in ours[0].items():
-        if name.split(".")[0] == "Graph":  # GraphFrames' own
+        if name.split(".")[0] == "Graph" or name.startswith("Delta"):  # of extensions
             continue
         original = theirs[0][name]
         assert {f.name: f.number for f in message.field} == {f.name: f.number for f in original.field}, name
@@ -95,9 +96,30 @@ def test_graph_messages_have_fields_of_graphframes(ours):
     assert {name for name in ours[0] if name.startswith("Graph.")} - seen == {"Graph.Input"}
 
 
+def test_delta_messages_have_fields_of_delta_spark(ours):
+    """Some stand for several of the package's, and so have more fields."""
+    pending, seen = (
+        [(m.name, m) for m in (delta_proto.DeltaRelation.DESCRIPTOR, delta_proto.DeltaCommand.DESCRIPTOR)],
+        set(),
+    )
+    while pending:
+        name, original = pending.pop()
+        for field in ours[0][name].field:
+            if other := original.fields_by_number.get(field.number):
+                seen.add((name, field.name))
+                assert (field.name, field.type) == (other.name, other.type), name
+                if field.type == Field.TYPE_MESSAGE and type_name(field).startswith("Delta"):
+                    pending.append((type_name(field), other.message_type))
+    assert seen == {(name, f.name) for name, m in ours[0].items() if name.startswith("Delta") for f in m.field}
+    modes = {f"MODE_{v.name}": v.number for v in ours[1]["DeltaCommand.Create.Mode"].value}
+    assert modes == dict(delta_proto.CreateDeltaTable.Mode.items())
+
+
 def test_enums_have_the_clients_values(ours, theirs):
     assert len(ours[1]) > 10
     for name, enum in ours[1].items():
+        if name.startswith("Delta"):
+            continue
         assert {v.name: v.number for v in enum.value} == {v.name: v.number for v in theirs[1][name].value}, name
         assert enum.value[0].number == 0, f"{name}: proto2 takes the first value as the default"
 

@@ -16,7 +16,7 @@ BUILD = Path(os.environ.get("SC_BUILD", "build")).resolve()
 
 IGNORED = {
     "spark.authenticate": "true",
-    "spark.databricks.delta.retentionDurationCheck.enabled": "false",
+    "spark.databricks.delta.autoCompact.enabled": "true",
     "spark.delta.logStore.class": "org.example.LogStore",
     "spark.sql.catalog.spark_catalog": "org.example.Catalog",
     "spark.storage.decommission.fallbackStorage.path": "/fallback/",
