@@ -1,5 +1,5 @@
 /* sparkc storage: remote files for the Python side of RDDs and of an application's files, over standard input and
- * output (contrib/python/sparkc/storage.py). It also commits the files of an RDD, local ones too; a write that has not
+ * output (sparkc_shared/storage.py). It also commits the files of an RDD, local ones too; a write that has not
  * been committed when the input ends, or a message without strings arrives, is aborted.
  *
  * A message is a count and that many strings, each after its length; all are 32 bits, little-endian. A request begins

@@ -1,12 +1,13 @@
 # The Python files that the binary carries.
-PYTHON_FILES := $(sort $(wildcard contrib/python/sparkc/*.py contrib/python/sparkc/parity/*.py contrib/python/site/*.py))
+python_packages = $(sort $(wildcard $(1:%=contrib/python/%/*.py) $(1:%=contrib/python/%/*/*.py)))
+PYTHON_FILES := $(call python_packages,site sparkc sparkc_shared)
 
 $(BUILD)/gen/python_files.h: contrib/python/embed.py $(PYTHON_FILES)
 	@mkdir -p $(@D)
 	$(call say,GEN,$@)
 	$(Q)python3 $< contrib/python $(PYTHON_FILES) >$@
 
-PYTHON_WORKER_FILES := $(sort $(wildcard contrib/python/sparkc_worker/*.py contrib/python/sparkc_worker/state/*.py))
+PYTHON_WORKER_FILES := $(call python_packages,sparkc_shared sparkc_worker)
 
 $(BUILD)/gen/python_worker_files.h: contrib/python/embed.py $(PYTHON_WORKER_FILES)
 	@mkdir -p $(@D)

@@ -113,7 +113,9 @@ def entry_points() -> str:
 def contents(parts: Path, tag: str) -> Iterator[tuple[str, Path | str]]:
     """A name in the wheel, and its file or text."""
     package = ROOT / "contrib/python/sparkc"
-    for path in sorted([*package.rglob("*.py"), package / "py.typed"]):
+    for path in sorted(
+        [*package.rglob("*.py"), package / "py.typed", *package.with_name("sparkc_shared").glob("*.py")]
+    ):
         yield str(path.relative_to(package.parent)), path
     yield f"{NAME}.data/scripts/sparkc", parts / "sparkc"
     libraries = needed_libraries(parts / "libsparkc.so.0", parts / "lazy.so")

@@ -181,9 +181,9 @@ def test_approximate_actions(sc):
 
 
 def test_an_estimate_from_some_partitions(sc, monkeypatch):
-    from sparkc import rdd_approximate
+    from sparkc.rdd import approximate
 
-    monkeypatch.setattr(rdd_approximate, "_sample", lambda *_: [(8.0, 2), (10.0, 2), (12.0, 2)])
+    monkeypatch.setattr(approximate, "_sample", lambda *_: [(8.0, 2), (10.0, 2), (12.0, 2)])
     total, mean = sc.range(1, numSlices=12).sumApprox(0), sc.range(1, numSlices=12).meanApprox(0)
     assert (total, total.low, total.high) == pytest.approx((120, 120 - 12 * 1.96, 120 + 12 * 1.96), abs=0.01)
     assert (mean, mean.high, mean.confidence) == pytest.approx((5, 5 + 1.96 / 2, 0.95), abs=0.01)

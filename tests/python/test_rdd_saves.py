@@ -202,7 +202,7 @@ def test_many_files_and_invalid_requests(sandbox: Sandbox) -> None:
         import os
         from pathlib import Path
         from sparkc.binary import find_binary
-        from sparkc.storage import FILES_PER_REQUEST, Output
+        from sparkc_shared.storage import FILES_PER_REQUEST, Output
 
         def save(path, staged, results):
             with Output(find_binary()) as output:

@@ -17,6 +17,7 @@ import weakref
 from typing import TYPE_CHECKING, Any
 
 import pyspark
+from sparkc_shared.patching import replace
 
 from . import files, uploads
 from .errors import error
@@ -129,4 +130,4 @@ def upload_again(application: Application) -> None:
 def patch() -> None:
     """After `pyspark.broadcast` exists."""
     _from_digest.__module__ = "pyspark.broadcast"
-    vars(sys.modules["pyspark.broadcast"])["_from_digest"] = _from_digest
+    replace(sys.modules["pyspark.broadcast"], "_from_digest", _from_digest, or_add=True)

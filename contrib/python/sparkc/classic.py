@@ -17,6 +17,7 @@ import pyspark.find_spark_home
 import pyspark.sql.utils
 import pyspark.util
 from pyspark.sql import HiveContext, SparkSession, SQLContext
+from sparkc_shared.patching import replace
 
 from . import application as applications
 from . import broadcast, launch
@@ -89,8 +90,8 @@ class _ActiveContext:
 def _add_module(name: str, cls: type) -> None:
     module = sys.modules[f"pyspark.{name}"] = types.ModuleType(f"pyspark.{name}")
     setattr(module, cls.__name__, cls)
-    setattr(pyspark, name, module)
-    setattr(pyspark, cls.__name__, cls)
+    replace(pyspark, name, module, or_add=True)
+    replace(pyspark, cls.__name__, cls, or_add=True)
 
 
 def _patch_context() -> None:
@@ -101,14 +102,15 @@ def _patch_context() -> None:
         _add_module("context", SparkContext)
         _add_module("files", SparkFiles)
         _add_module("broadcast", broadcast.Broadcast)
-        pyspark.SQLContext, pyspark.HiveContext = SQLContext, HiveContext
+        replace(pyspark, "SQLContext", SQLContext, or_add=True)
+        replace(pyspark, "HiveContext", HiveContext, or_add=True)
         return
     # The classes keep their identity, since the program may have imported them already.
-    StockContext.__new__ = staticmethod(lambda cls, *args, **kwargs: object.__new__(SparkContext))
-    StockContext.getOrCreate = SparkContext.getOrCreate
-    StockContext.setSystemProperty = SparkContext.setSystemProperty
-    StockContext._active_spark_context = _ActiveContext()
-    pyspark.SparkFiles.getRootDirectory = staticmethod(SparkFiles.getRootDirectory)
+    replace(StockContext, "__new__", staticmethod(lambda cls, *args, **kwargs: object.__new__(SparkContext)))
+    replace(StockContext, "getOrCreate", SparkContext.getOrCreate)
+    replace(StockContext, "setSystemProperty", SparkContext.setSystemProperty)
+    replace(StockContext, "_active_spark_context", _ActiveContext())
+    replace(pyspark.SparkFiles, "getRootDirectory", staticmethod(SparkFiles.getRootDirectory))
 
 
 def _patch_sql_context() -> None:
@@ -125,15 +127,18 @@ def _patch_sql_context() -> None:
     def from_catalog(name: str) -> Callable[..., Any]:
         return lambda self, *args, **kwargs: getattr(self.sparkSession.catalog, name)(*args, **kwargs)
 
-    SQLContext.__init__ = HiveContext.__init__ = __init__
-    SQLContext.getOrCreate = classmethod(lambda cls, sc=None: cls(sc or SparkContext.getOrCreate()))
-    SQLContext.readStream = property(lambda self: self.sparkSession.readStream)
-    SQLContext.streams = property(lambda self: self.sparkSession.streams)
-    SQLContext.tables = tables
-    SQLContext.tableNames = lambda self, dbName=None: [row.tableName for row in tables(self, dbName).collect()]
+    replace(SQLContext, "__init__", __init__)
+    replace(HiveContext, "__init__", __init__)
+    replace(SQLContext, "getOrCreate", classmethod(lambda cls, sc=None: cls(sc or SparkContext.getOrCreate())))
+    replace(SQLContext, "readStream", property(lambda self: self.sparkSession.readStream))
+    replace(SQLContext, "streams", property(lambda self: self.sparkSession.streams))
+    replace(SQLContext, "tables", tables)
+    replace(
+        SQLContext, "tableNames", lambda self, dbName=None: [row.tableName for row in tables(self, dbName).collect()]
+    )
     for name in ("cacheTable", "uncacheTable", "clearCache"):
-        setattr(SQLContext, name, from_catalog(name))
-    HiveContext.refreshTable = from_catalog("refreshTable")
+        replace(SQLContext, name, from_catalog(name))
+    replace(HiveContext, "refreshTable", from_catalog("refreshTable"))
 
 
 def _inheriting(target: Callable[..., Any]) -> Callable[..., Any]:
@@ -166,21 +171,22 @@ def _patch_threads() -> None:
         session = session or SparkSession.builder.getOrCreate()
         initialize(self, _inheriting(target), *args, session=session, **kwargs)
 
-    pyspark.inheritable_thread_target = pyspark.util.inheritable_thread_target = inheritable_thread_target
-    pyspark.InheritableThread.__init__ = __init__
+    replace(pyspark, "inheritable_thread_target", inheritable_thread_target)
+    replace(pyspark.util, "inheritable_thread_target", inheritable_thread_target)
+    replace(pyspark.InheritableThread, "__init__", __init__)
 
 
 def _patch_spark_home() -> None:
     """pyspark-client has no such directory, and assertDataFrameEqual ends the process for lack of it."""
     if StockContext is object:
         for module in pyspark.find_spark_home, pyspark.sql.utils:
-            module._find_spark_home = lambda: os.environ.get("SPARK_HOME", pyspark.__path__[0])
+            replace(module, "_find_spark_home", lambda: os.environ.get("SPARK_HOME", pyspark.__path__[0]))
 
 
 def patch() -> None:
-    SparkSession.Builder.getOrCreate = _get_or_create
-    SparkSession.Builder.create = _create
-    SparkSession.__new__ = staticmethod(_new_session)
+    replace(SparkSession.Builder, "getOrCreate", _get_or_create)
+    replace(SparkSession.Builder, "create", _create)
+    replace(SparkSession, "__new__", staticmethod(_new_session))
     _patch_context()
     broadcast.patch()
     _patch_sql_context()

@@ -98,7 +98,7 @@ class SparkContext(StockContext):  # type: ignore[misc]
             caller = sys._getframe(1).f_globals.get("__name__", "")
             if name == "_jsc" and not caller.startswith("pyspark."):
                 return JavaSparkContext(self._application)
-            raise no_jvm(name, caller)
+            raise no_jvm(name, module=caller)
         return object.__getattribute__(self, name)
 
     # ---- RDDs ----
@@ -106,7 +106,7 @@ class SparkContext(StockContext):  # type: ignore[misc]
     @functools.cached_property
     def _rdds(self) -> Any:
         """It has the RDD_METHODS."""
-        from .rdd import RddContext
+        from .rdd.context import RddContext
 
         return RddContext(self, *self._serialization)
 

@@ -17,6 +17,7 @@ from pyspark.sql.connect import plan as plans
 from pyspark.sql.connect import proto
 from pyspark.sql.connect.column import Column
 from pyspark.sql.connect.dataframe import DataFrame
+from sparkc_shared.patching import replace
 
 from .broadcast import Command
 from .client import RELEASE_WEIGHT, Client
@@ -153,7 +154,7 @@ def _patch_constructor() -> None:
         if isinstance(client, Client) and not _thread.in_action and not _cannot_fail(plan):
             self._plan = _analyze(plan, client)
 
-    DataFrame.__init__ = __init__
+    replace(DataFrame, "__init__", __init__)
 
 
 def _as_action(method: Callable[..., Any]) -> Callable[..., Any]:
@@ -234,7 +235,8 @@ def _patch_column_access() -> None:
             self.select(item)  # a nested field or another spelling; or else the server's error
         return _owned(self, self._col(item))
 
-    DataFrame.__getattr__, DataFrame.__getitem__ = __getattr__, __getitem__
+    replace(DataFrame, "__getattr__", __getattr__)
+    replace(DataFrame, "__getitem__", __getitem__)
 
 
 def checkpoint(df: Any, command: Any) -> Any:
@@ -263,9 +265,9 @@ def _patch_checkpoints() -> None:
         else:
             release_now(self)
 
-    plans.CachedRemoteRelation.__del__ = __del__
-    DataFrame.checkpoint = functools.wraps(DataFrame.checkpoint)(_checkpoint)
-    DataFrame.localCheckpoint = functools.wraps(DataFrame.localCheckpoint)(_local_checkpoint)
+    replace(plans.CachedRemoteRelation, "__del__", __del__)
+    replace(DataFrame, "checkpoint", functools.wraps(DataFrame.checkpoint)(_checkpoint))
+    replace(DataFrame, "localCheckpoint", functools.wraps(DataFrame.localCheckpoint)(_local_checkpoint))
 
 
 def _rdd(self: object) -> None:
@@ -276,6 +278,11 @@ def _to_json(self: object, use_unicode: bool = True) -> None:
     raise no_rdds("DataFrame.toJSON")
 
 
+def refuse_rdds() -> None:
+    replace(DataFrame, "rdd", property(_rdd), or_add=True)
+    replace(DataFrame, "toJSON", _to_json, or_add=True)
+
+
 def patch() -> None:
     _patch_constructor()
     _patch_column_access()
@@ -284,9 +291,7 @@ def patch() -> None:
     for name in ("isEmpty", "isLocal", "inputFiles", "semanticHash"):
         method = getattr(DataFrame, name)
         if hasattr(method, "cache_info"):
-            setattr(DataFrame, name, method.__wrapped__)
-    DataFrame.count = _as_action(DataFrame.count)
-    DataFrame.isEmpty = _as_action(DataFrame.isEmpty)
-    DataFrame.rdd = property(_rdd)
-    DataFrame.toJSON = _to_json
-    Column.outer = _outer
+            replace(DataFrame, name, method.__wrapped__)
+    replace(DataFrame, "count", _as_action(DataFrame.count))
+    replace(DataFrame, "isEmpty", _as_action(DataFrame.isEmpty))
+    replace(Column, "outer", _outer)

@@ -36,11 +36,19 @@ def no_rdds(name: str) -> Exception:
     return unsupported(f"RDDs ({name}) with pyspark-client, which lacks their code", remedy)
 
 
-def no_jvm(name: str, module: str = "") -> Exception:
-    """An AttributeError, so that libraries which probe for the JVM with hasattr take their other path.
+def no_jvm(name: str, remedy: str = "", module: str = "") -> Exception:
+    """An AttributeError, so that libraries which probe for a member with hasattr take their other path.
 
     `module` is the one that has asked.
     """
     if library := JVM_LIBRARIES.get(".".join(module.split(".")[:2])):
         return unsupported(*library)
-    return error("PySparkAttributeError", "JVM_ATTRIBUTE_NOT_SUPPORTED", f"`{name}` requires a JVM; sparkc has none.")
+    message = f"`{name}` requires a JVM; sparkc has none. {remedy or 'Use the Python API of PySpark.'}"
+    return error("PySparkAttributeError", "JVM_ATTRIBUTE_NOT_SUPPORTED", message)
+
+
+def java_error(java_class: str, message: str) -> Exception:
+    """What classic PySpark raises when a method of the JVM throws an exception of that class."""
+    from .rdd.errors import Py4JJavaError
+
+    return Py4JJavaError(None, f"{java_class}: {message}")

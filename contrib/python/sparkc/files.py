@@ -98,7 +98,7 @@ def add(
     else:
         raise IsADirectoryError(f"Cannot add the directory {source}: use addFile(path, recursive=True).")
     if kind == ARCHIVES:
-        from . import archives
+        from sparkc_shared import archives
 
         try:
             archives.unpack(copy, os.path.join(directory(), name))

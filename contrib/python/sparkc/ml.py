@@ -12,6 +12,7 @@ from pyspark.ml import Pipeline, PipelineModel, feature, tuning, util
 from pyspark.ml.param import Params
 from pyspark.ml.wrapper import JavaParams, JavaWrapper
 from pyspark.sql.connect.session import SparkSession
+from sparkc_shared.patching import replace
 
 from .errors import unsupported
 
@@ -34,7 +35,7 @@ def _patch_active_session() -> None:
             return cls._get_default_session()
         return session
 
-    SparkSession.getActiveSession = classmethod(getActiveSession)
+    replace(SparkSession, "getActiveSession", classmethod(getActiveSession))
 
 
 def _with_keywords(method: Any) -> Any:
@@ -49,7 +50,7 @@ def _patch_keywords(cls: Any, dropping: Any) -> None:
     """Over Connect, methods that return a DataFrame drop their keyword arguments. `dropping` is the code that does."""
     for name, member in list(vars(cls).items()):
         if inspect.isfunction(member) and member.__code__ is dropping:
-            setattr(cls, name, _with_keywords(member))
+            replace(cls, name, _with_keywords(member))
     for subclass in cls.__subclasses__():
         _patch_keywords(subclass, dropping)
 
@@ -100,14 +101,14 @@ def _patch_metadata() -> None:
                 param["isJson"] = json.dumps(param["isJson"])
         return json.dumps(metadata, separators=(",", ":"))
 
-    util.DefaultParamsWriter._get_metadata_to_save = staticmethod(get_metadata_to_save)
+    replace(util.DefaultParamsWriter, "_get_metadata_to_save", staticmethod(get_metadata_to_save))
 
 
 def patch() -> None:
     _patch_active_session()
     _patch_keywords(JavaWrapper, util.try_remote_attribute_relation(patch).__code__)
     _patch_metadata()
-    util.MLWriter._handleOverwrite = _handle_overwrite
-    util.MLWriter.format = _format
-    feature.HashingTF.indexOf = _index_of
-    JavaParams.clear = Params.clear  # over Connect it does nothing
+    replace(util.MLWriter, "_handleOverwrite", _handle_overwrite)
+    replace(util.MLWriter, "format", _format, or_add=True)
+    replace(feature.HashingTF, "indexOf", _index_of)
+    replace(JavaParams, "clear", Params.clear)  # over Connect it does nothing

@@ -8,8 +8,9 @@ import re
 import shutil
 from collections.abc import Callable, Mapping
 
+from sparkc_shared.storage import LOCAL, OBJECTS, Reader, Storage
+
 from .binary import find_binary
-from .storage import LOCAL, OBJECTS, Reader, Storage
 
 PREFIXES = ("spark.hadoop.", "spark.sparkc.storage.", "fs.", "dfs.", "google.cloud.auth.", "hadoop.security.")
 REDACTED = "*********(redacted)"

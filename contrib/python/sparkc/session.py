@@ -17,6 +17,7 @@ import pyspark.errors.utils
 from pyspark.sql import SparkSession as ClassicSession
 from pyspark.sql.connect.catalog import Catalog
 from pyspark.sql.connect.session import SparkSession as ConnectSession
+from sparkc_shared.patching import replace
 
 from . import call_site, dataframe, parity, streaming, uploads  # noqa: F401
 from .application import Application
@@ -117,7 +118,9 @@ def _inherit_from_classic(module: str, classic_name: str, connect_name: str) -> 
     classic = getattr(importlib.import_module(f"pyspark.sql.{module}"), classic_name)
     connect = getattr(importlib.import_module(f"pyspark.sql.connect.{module}"), connect_name)
     both = type(connect_name, (connect, classic), {"__module__": connect.__module__, "__doc__": connect.__doc__})
-    connect.__new__ = staticmethod(lambda cls, *args, **kwargs: object.__new__(both if cls is connect else cls))
+    replace(
+        connect, "__new__", staticmethod(lambda cls, *args, **kwargs: object.__new__(both if cls is connect else cls))
+    )
 
 
 def _patch_create_table() -> None:
@@ -129,7 +132,7 @@ def _patch_create_table() -> None:
         create(self, tableName, *args, **kwargs)
         return self._sparkSession.table(tableName)
 
-    Catalog.createTable = createTable
+    replace(Catalog, "createTable", createTable)
 
 
 def _patch_call_sites() -> None:
@@ -142,7 +145,7 @@ def _patch_call_sites() -> None:
         _, frame = call_site.find()
         return f"{frame.f_code.co_filename}:{frame.f_lineno}" if frame else ""
 
-    pyspark.errors.utils._capture_call_site = capture_call_site
+    replace(pyspark.errors.utils, "_capture_call_site", capture_call_site)
 
 
 for names in CLASSIC_CLASSES:
@@ -151,8 +154,11 @@ _patch_create_table()
 _patch_call_sites()
 dataframe.patch()
 streaming.patch()
-if StockContext is not object:  # pyspark-client has no RDDs
-    from . import rdd, rdd_dataframes
+if StockContext is object:  # pyspark-client
+    dataframe.refuse_rdds()
+else:
+    from .rdd import context as rdd_context
+    from .rdd import dataframes as rdd_dataframes
 
-    rdd.patch()
+    rdd_context.patch()
     rdd_dataframes.patch()

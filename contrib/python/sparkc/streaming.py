@@ -22,6 +22,7 @@ from pyspark.sql.connect.plan import CachedRemoteRelation
 from pyspark.sql.connect.session import SparkSession
 from pyspark.sql.connect.streaming.query import StreamingQuery, StreamingQueryListenerBus, StreamingQueryManager
 from pyspark.sql.connect.streaming.readwriter import DataStreamWriter
+from sparkc_shared.patching import replace
 
 from .client import Client
 
@@ -163,7 +164,7 @@ def _patch_manager() -> None:
         if _is_ours(session):
             self._sqlb = _ListenerBus(session)
 
-    StreamingQueryManager.__init__ = __init__
+    replace(StreamingQueryManager, "__init__", __init__)
 
 
 def _patch_writer() -> None:
@@ -194,10 +195,11 @@ def _patch_writer() -> None:
             _start_thread(f"foreachBatch of {query.name or query.id}", own, work)
         return query
 
-    DataStreamWriter.foreachBatch, DataStreamWriter._start_internal = foreachBatch, _start_internal
+    replace(DataStreamWriter, "foreachBatch", foreachBatch)
+    replace(DataStreamWriter, "_start_internal", _start_internal)
 
 
 def patch() -> None:
     _patch_manager()
     _patch_writer()
-    StreamingQuery.name = property(lambda self: self._name or None)  # the manager reports no name as ""
+    replace(StreamingQuery, "name", property(lambda self: self._name or None))  # the manager reports no name as ""

@@ -11,8 +11,8 @@ from collections.abc import Callable
 from typing import Any, TypeVar
 
 import pyspark
+from sparkc_shared import archives
 
-from . import archives
 from .protocol import Channel, Record
 
 DIGEST_CHARS = 64

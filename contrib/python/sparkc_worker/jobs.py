@@ -7,9 +7,9 @@ import sys
 from collections.abc import Callable
 
 from pyspark.errors import PySparkRuntimeError
+from sparkc_shared import arrow_rows
 
 from . import (
-    arrow_rows,
     artifacts,
     data_sources,
     foreach,

@@ -1,4 +1,4 @@
-"""Runs a stage of an RDD as the function of a mapInArrow. sparkc/rdd_plans.py makes its plan.
+"""Runs a stage of an RDD as the function of a mapInArrow. sparkc/rdd/plans.py makes its plan.
 
 A partition is a stream of PySpark's frames (a length, then that many bytes), which comes in chunks cut anywhere.
 """
@@ -19,10 +19,10 @@ from typing import Any
 import pyarrow as pa
 import pyspark
 from pyspark.serializers import AutoBatchedSerializer, BatchedSerializer
+from sparkc_shared.rdd_layout import MARKER, SCHEMA, Row, cut, marker, to_columns
 
 from . import rdd_files, rdd_rows, tasks
 from .frames import Chunks, frame, open_chunks, read_elements, read_frames
-from .rdd_layout import MARKER, SCHEMA, Row, cut, marker, to_columns
 
 BUFFER_BYTES = 4 << 20
 BATCH_ROWS = 8192

@@ -15,8 +15,9 @@ import zlib
 from collections.abc import Callable, Iterator
 from typing import IO, Any
 
+from sparkc_shared.storage import Storage, facts_of, is_reference, name_of, open_reference, path_of
+
 from .frames import CHUNK_BYTES, LENGTH, Chunks, frame, open_chunks, read_exactly, read_frames, read_length
-from .storage import Storage, facts_of, is_reference, name_of, open_reference, path_of
 
 Split = tuple[str, int, int]
 

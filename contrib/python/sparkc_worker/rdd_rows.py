@@ -9,9 +9,9 @@ from typing import Any
 import pyarrow as pa
 from pyspark.sql.pandas.types import to_arrow_type
 from pyspark.sql.types import NullType, StructField, StructType
+from sparkc_shared.arrow_rows import call_with_known, to_rows
 
 from . import rows
-from .arrow_rows import call_with_known, to_rows
 
 BATCH_ROWS = 4096
 

@@ -19,9 +19,9 @@ from pyspark.sql import types
 from pyspark.sql.conversion import ArrowTableToRowsConversion, LocalDataToArrowConversion
 from pyspark.sql.pandas.types import to_arrow_type
 from pyspark.util import fail_on_stopiteration
+from sparkc_shared.arrow_rows import call_with_known, with_microseconds
 
 from . import lists, stock
-from .arrow_rows import call_with_known, with_microseconds
 from .job import Function, Job
 
 Converter = Callable[[Any], Any]

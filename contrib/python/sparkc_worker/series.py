@@ -12,6 +12,7 @@ from typing import Any
 import numpy as np
 import pyarrow as pa
 from pyspark.sql import conversion, types
+from sparkc_shared.patching import replace
 
 NUMBERS = {
     types.BooleanType: np.dtype("bool"),
@@ -87,7 +88,7 @@ def _patch_to_arrow(owner: Any) -> None:
         arrays = None if options.get("prefers_large_types") else _from_pandas(data, schema)
         return pa.RecordBatch.from_arrays(arrays, schema.names) if arrays else convert(data, schema, **options)
 
-    owner.convert = staticmethod(shortcut)
+    replace(owner, "convert", staticmethod(shortcut))
 
 
 def _to_series(array: Any, name: str) -> Any:
@@ -114,7 +115,7 @@ def _patch_to_pandas(owner: Any) -> None:
             return list(map(_to_series, columns, batch.schema.names))
         return convert(batch, *arguments, **options)
 
-    owner.to_pandas = staticmethod(shortcut)
+    replace(owner, "to_pandas", staticmethod(shortcut))
 
 
 def install() -> None:

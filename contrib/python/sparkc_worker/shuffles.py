@@ -8,6 +8,8 @@ import os
 import sys
 from collections.abc import Hashable
 
+from sparkc_shared.patching import replace
+
 
 def portable_hash(key: Hashable) -> int:
     """PySpark's spends most of its time looking for PYTHONHASHSEED, which the executor has set."""
@@ -31,4 +33,4 @@ def get_used_memory() -> int:
 def install() -> None:
     for name, ours in ("pyspark.core.rdd", portable_hash), ("pyspark.shuffle", get_used_memory):
         if module := sys.modules.get(name):  # pyspark-client has no core
-            setattr(module, ours.__name__, functools.update_wrapper(ours, getattr(module, ours.__name__)))
+            replace(module, ours.__name__, functools.update_wrapper(ours, getattr(module, ours.__name__)))

@@ -18,8 +18,9 @@ import pyarrow as pa
 import pyspark
 from pyspark import worker
 from pyspark.sql.pandas.serializers import ArrowStreamSerializer
+from sparkc_shared.arrow_rows import map_leaves
+from sparkc_shared.patching import replace
 
-from .arrow_rows import map_leaves
 from .job import Function, Job
 
 VERSION = tuple(int(part) for part in pyspark.__version__.split(".")[:2])
@@ -86,7 +87,8 @@ def _patch_serializer() -> None:
             stream.emit(batch)
         return None
 
-    ArrowStreamSerializer.load_stream, ArrowStreamSerializer.dump_stream = load_stream, dump_stream
+    replace(ArrowStreamSerializer, "load_stream", load_stream)
+    replace(ArrowStreamSerializer, "dump_stream", dump_stream)
 
 
 _patch_serializer()

@@ -23,7 +23,7 @@ def describe(error: BaseException, job: Job | None) -> bytes:
     is_simplified = is_on("spark.sql.execution.pyspark.udf.simplifiedTraceback.enabled", True)
     is_hidden = is_on("spark.sql.execution.pyspark.udf.hideTraceback.enabled", False)
     summary = traceback.TracebackException.from_exception(error, capture_locals=has_locals)
-    frames = [frame for frame in summary.stack if not frame.filename.startswith("<sparkc_worker/")]
+    frames = [frame for frame in summary.stack if not frame.filename.startswith("<sparkc_")]
     own = [frame for frame in frames if not frame.filename.startswith(PYSPARK_DIRECTORY)]
     summary.stack[:] = own if own and is_simplified else frames
     lines = list(summary.format_exception_only() if is_hidden else summary.format())

@@ -60,7 +60,7 @@ static int start_unpacker(const struct environment *env, int output, pid_t *ret)
     const char *const argv[] = {UNPACKER,
                                 "-I",
                                 "-c",
-                                sc_python_source("sparkc_worker/archives.py"),
+                                sc_python_source("sparkc_shared/archives.py"),
                                 (const char *)env->copy.p,
                                 (const char *)env->directory.p,
                                 NULL};

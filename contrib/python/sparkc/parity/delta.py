@@ -8,6 +8,7 @@ from typing import Any
 from pyspark.errors import AnalysisException
 from pyspark.sql.connect.dataframe import DataFrame
 from pyspark.sql.types import StructField, StructType
+from sparkc_shared.patching import replace
 
 from ..client import Client
 from ..dataframe import ACTION_PLANS
@@ -71,12 +72,12 @@ def _table_class(module: Any) -> type:
 
 def patch(module: Any) -> None:
     ACTION_PLANS.update(getattr(module, name) for name in ACTIONS.split())
-    module.DeltaTable = _table_class(module)
+    replace(module, "DeltaTable", _table_class(module))
     steps = [name for name in vars(module.DeltaMergeBuilder) if name.startswith(("when", "with"))]
     override(module.DeltaMergeBuilder, *steps)(_on_copy)
     override(module.DeltaTableBuilder, "addColumns")(_add_columns)
     # The client would not wait for the metrics of an observed source.
-    module.MergeIntoTable.observations = property(lambda plan: plan._source.observations)
+    replace(module.MergeIntoTable, "observations", property(lambda plan: plan._source.observations))
 
     @override(module.DeltaMergeBuilder, "execute")
     def merge(stock: Method, b: Any) -> Any:

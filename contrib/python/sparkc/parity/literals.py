@@ -15,6 +15,7 @@ from pyspark.sql.connect import functions as F
 from pyspark.sql.connect.column import Column
 from pyspark.sql.connect.expressions import LiteralExpression
 from pyspark.sql.connect.window import WindowSpec
+from sparkc_shared.patching import replace
 
 from ..client import Client
 from .override import Method, override, plain
@@ -32,9 +33,9 @@ def _patch_operands() -> None:
     def _bin_op(name: str, self: Any, other: Any, reverse: bool = False) -> Any:
         return binary(name, self, _operand(other), reverse and name not in ("+", "*"))
 
-    columns._bin_op = _bin_op
-    columns._to_expr = lambda value: to_expression(_operand(value))
-    F.when = functools.wraps(when)(lambda condition, value: when(condition, plain(value)))
+    replace(columns, "_bin_op", _bin_op)
+    replace(columns, "_to_expr", lambda value: to_expression(_operand(value)))
+    replace(F, "when", functools.wraps(when)(lambda condition, value: when(condition, plain(value))))
 
 
 @override(Column, "__eq__")
@@ -66,7 +67,8 @@ def _patch_literals() -> None:
     def _infer_type(value: Any) -> Any:
         return types.TimestampType() if isinstance(value, datetime.datetime) and value.tzinfo else infer(value)
 
-    LiteralExpression.to_plan, LiteralExpression._infer_type = to_plan, staticmethod(_infer_type)
+    replace(LiteralExpression, "to_plan", to_plan)
+    replace(LiteralExpression, "_infer_type", staticmethod(_infer_type))
 
 
 def _allow_deep_expressions() -> None:

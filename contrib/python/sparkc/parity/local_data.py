@@ -17,8 +17,9 @@ from pyspark.sql import DataFrame, types
 from pyspark.sql.connect.session import SparkSession
 from pyspark.sql.conversion import LocalDataToArrowConversion
 from pyspark.sql.pandas.types import from_arrow_schema
+from sparkc_shared.arrow_rows import call_with_known
+from sparkc_shared.patching import replace
 
-from ..arrow_rows import call_with_known
 from . import local_rows
 from .override import Method, is_on, override
 
@@ -64,7 +65,7 @@ def _patch_conversion() -> None:
     def unless_converted(data: Any, *args: Any, **kwargs: Any) -> Any:
         return data[0].table if data and isinstance(data[0], _Converted) else convert(data, *args, **kwargs)
 
-    LocalDataToArrowConversion.convert = staticmethod(unless_converted)
+    replace(LocalDataToArrowConversion, "convert", staticmethod(unless_converted))
 
 
 def _is_row(value: Any) -> bool:

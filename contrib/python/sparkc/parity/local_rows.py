@@ -19,8 +19,8 @@ import numpy as np
 import pyarrow as pa
 from pyspark.sql import types
 from pyspark.sql.pandas.types import _deduplicate_field_names, to_arrow_type
+from sparkc_shared.arrow_rows import call_with_known
 
-from ..arrow_rows import call_with_known
 from ..errors import error
 from .override import plain
 

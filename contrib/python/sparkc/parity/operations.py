@@ -9,6 +9,7 @@ from pyspark.sql import SQLContext
 from pyspark.sql.connect import functions as F
 from pyspark.sql.connect import plan as plans
 from pyspark.sql.connect.dataframe import DataFrame
+from sparkc_shared.patching import replace
 
 from ..client import Client
 from .override import Method, override, plain, spread
@@ -103,4 +104,4 @@ def _to(stock: Method, df: Any, schema: Any) -> Any:
     return result
 
 
-DataFrame.sql_ctx = property(lambda df: SQLContext(df._session.sparkContext, df._session))
+replace(DataFrame, "sql_ctx", property(lambda df: SQLContext(df._session.sparkContext, df._session)), or_add=True)

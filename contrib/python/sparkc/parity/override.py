@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 import numpy as np
+from sparkc_shared.patching import replace
 
 from ..client import Client
 
@@ -27,7 +28,7 @@ def _is_remote(value: Any) -> bool:
 def override(cls: type, *names: str) -> Callable[[Method], Method]:
     """The decorated function gets the stock method, bound, and then that method's own arguments."""
 
-    def replace(name: str, replacement: Method) -> None:
+    def install(name: str, replacement: Method) -> None:
         stock = getattr(cls, name)
 
         @functools.wraps(stock)
@@ -36,11 +37,11 @@ def override(cls: type, *names: str) -> Callable[[Method], Method]:
                 return stock(self, *args, **kwargs)
             return replacement(stock.__get__(self), self, *args, **kwargs)
 
-        setattr(cls, name, method)
+        replace(cls, name, method)
 
     def decorate(replacement: Method) -> Method:
         for name in names:
-            replace(name, replacement)
+            install(name, replacement)
         return replacement
 
     return decorate

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import importlib
 from collections.abc import Iterator
 from typing import Any
 
@@ -11,8 +10,8 @@ from pyspark.sql import types
 from pyspark.sql.connect import functions as F
 from pyspark.sql.connect.dataframe import DataFrame
 from pyspark.sql.pandas.types import _create_converter_to_pandas
+from sparkc_shared import arrow_rows
 
-from .. import arrow_rows
 from .local_data import ARROW
 from .override import Method, is_on, override
 
@@ -40,8 +39,7 @@ def _foreach_partition(stock: Method, df: Any, f: Method) -> None:
     binary_as_bytes = not hasattr(DataFrame, "_get_binary_as_bytes") or df._get_binary_as_bytes()
 
     def foreach_partition_func(batches: Iterator[Any]) -> Iterator[Any]:
-        to_rows = importlib.import_module("sparkc_worker.arrow_rows").to_rows
-        f(row for batch in batches for row in to_rows([batch], schema, binary_as_bytes))
+        f(row for batch in batches for row in arrow_rows.to_rows([batch], schema, binary_as_bytes))
         return iter(())
 
     (df if schema else df.select(F.lit(None))).mapInArrow(foreach_partition_func, types.StructType()).collect()

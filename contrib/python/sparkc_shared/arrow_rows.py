@@ -15,6 +15,8 @@ import pyarrow as pa
 from pyspark.sql.conversion import ArrowTableToRowsConversion
 from pyspark.sql.types import TimestampType
 
+from .patching import replace
+
 
 def call_with_known(function: Callable[..., Any], *args: Any, **options: Any) -> Any:
     """With those of the options that this version of PySpark has."""
@@ -22,17 +24,17 @@ def call_with_known(function: Callable[..., Any], *args: Any, **options: Any) ->
     return function(*args, **{key: value for key, value in options.items() if key in known})
 
 
-def map_leaves(t: Any, replace: Callable[[Any], Any]) -> Any:
+def map_leaves(t: Any, convert: Callable[[Any], Any]) -> Any:
     """The Arrow type with each type in it that is not nested replaced."""
 
     def of(field: Any) -> Any:
-        return field.with_type(map_leaves(field.type, replace))
+        return field.with_type(map_leaves(field.type, convert))
 
     if pa.types.is_struct(t):
         return pa.struct(map(of, t))
     if pa.types.is_map(t):
         return pa.map_(of(t.key_field), of(t.item_field))
-    return pa.list_(of(t.value_field)) if pa.types.is_list(t) else replace(t)
+    return pa.list_(of(t.value_field)) if pa.types.is_list(t) else convert(t)
 
 
 def with_microseconds(array: Any) -> Any:
@@ -60,5 +62,5 @@ def patch() -> None:
             table = pa.Table.from_arrays(list(map(with_microseconds, table.columns)), table.column_names)
         return convert(table, *args, **options)
 
-    ArrowTableToRowsConversion._create_converter = staticmethod(create_converter)
-    ArrowTableToRowsConversion.convert = staticmethod(convert_table)
+    replace(ArrowTableToRowsConversion, "_create_converter", staticmethod(create_converter))
+    replace(ArrowTableToRowsConversion, "convert", staticmethod(convert_table))

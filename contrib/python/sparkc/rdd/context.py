@@ -1,4 +1,4 @@
-"""Runs PySpark's own RDD class without a JVM: the context that it talks to, and the methods that need a socket."""
+"""The context that PySpark's RDD class talks to, and the methods that need a socket."""
 
 from __future__ import annotations
 
@@ -18,20 +18,21 @@ from pyspark.core import rdd as stock_rdd
 from pyspark.core.context import SparkContext as StockContext
 from pyspark.serializers import AutoBatchedSerializer, BatchedSerializer, CPickleSerializer, NoOpSerializer
 from pyspark.sql.connect.session import SparkSession
+from sparkc_shared.patching import replace
 
-from . import rdd_approximate, rdd_files
-from .broadcast import Command
-from .errors import HADOOP_REMEDY, driver_only, no_jvm, unsupported
-from .hadoop import HadoopConfiguration
-from .rdd_errors import job_error
-from .rdd_files import Split
-from .rdd_functions import is_by_element
-from .rdd_jobs import Scheduler
-from .rdd_lineage import Collection, Node, Transform, union_of
-from .rdd_plans import Call, in_worker
+from ..broadcast import Command
+from ..errors import HADOOP_REMEDY, driver_only, no_jvm, unsupported
+from ..hadoop import HadoopConfiguration
+from . import approximate, files
+from .errors import job_error
+from .files import Split
+from .functions import is_by_element
+from .jobs import Scheduler
+from .lineage import Collection, Node, Transform, union_of
+from .plans import Call, in_worker
 
 if TYPE_CHECKING:
-    from .context import SparkContext
+    from ..context import SparkContext
 
 INLINE_COMMAND_BYTES_MAX = 1 << 20
 REFUSED = {
@@ -181,22 +182,22 @@ class RddContext:
         least = minPartitions or self.defaultMinPartitions
         delimiter = HadoopConfiguration(self.scheduler.application).get("textinputformat.record.delimiter")
         reader = ("read_delimited", delimiter.encode()) if delimiter else ("read_lines",)
-        return self._read(name, lambda: rdd_files.split(name, least), *reader, use_unicode)
+        return self._read(name, lambda: files.split(name, least), *reader, use_unicode)
 
     def pickleFile(self, name: str, minPartitions: int | None = None) -> Any:
         least = minPartitions or self.defaultMinPartitions
-        return self._read(name, lambda: rdd_files.split(name, least), "read_pickles", CPickleSerializer().loads)
+        return self._read(name, lambda: files.split(name, least), "read_pickles", CPickleSerializer().loads)
 
     def wholeTextFiles(self, path: str, minPartitions: int | None = None, use_unicode: bool = True) -> Any:
         least = minPartitions or self.defaultMinPartitions
-        return self._read(path, lambda: rdd_files.combine_texts(path, least), "read_whole_text", use_unicode)
+        return self._read(path, lambda: files.combine_texts(path, least), "read_whole_text", use_unicode)
 
     def binaryFiles(self, path: str, minPartitions: int | None = None) -> Any:
         parallelism = max(minPartitions or 0, self.defaultParallelism)
-        return self._read(path, lambda: rdd_files.combine_binaries(path, parallelism), "read_whole_binary")
+        return self._read(path, lambda: files.combine_binaries(path, parallelism), "read_whole_binary")
 
     def binaryRecords(self, path: str, recordLength: int) -> Any:
-        return self._read(path, lambda: rdd_files.split_records(path, recordLength), "read_records", recordLength)
+        return self._read(path, lambda: files.split_records(path, recordLength), "read_records", recordLength)
 
     def runJob(
         self, rdd: Any, partitionFunc: Any, partitions: Sequence[int] | None = None, allowLocal: bool = False
@@ -241,22 +242,22 @@ def _refusal(name: str) -> Callable[..., None]:
     return refuse
 
 
-def replace(cls: type, name: str, method: Callable[..., Any]) -> None:
+def _replace_method(name: str, method: Callable[..., Any]) -> None:
     """The method keeps PySpark's documentation."""
-    original = getattr(cls, name)
+    original = getattr(RDD, name)
     method.__doc__, method.__module__ = original.__doc__, original.__module__
-    setattr(cls, name, method)
+    replace(RDD, name, method)
 
 
 def patch() -> None:
-    stock_rdd._wrap_function = _wrap_function
-    stock_rdd.SCCallSiteSync = contextlib.nullcontext
-    RDD.context = property(lambda rdd: rdd.ctx.context, doc=RDD.context.__doc__)
-    replace(RDD, "collect", lambda rdd: _collect(rdd))
-    replace(RDD, "collectWithJobGroup", _collect_with_job_group)
-    replace(RDD, "toLocalIterator", _to_local_iterator)
-    replace(RDD, "sumApprox", rdd_approximate.total)
-    replace(RDD, "meanApprox", rdd_approximate.mean)
-    replace(RDD, "countApproxDistinct", rdd_approximate.count_distinct)
+    replace(stock_rdd, "_wrap_function", _wrap_function)
+    replace(stock_rdd, "SCCallSiteSync", contextlib.nullcontext)
+    replace(RDD, "context", property(lambda rdd: rdd.ctx.context, doc=RDD.context.__doc__))
+    _replace_method("collect", lambda rdd: _collect(rdd))
+    _replace_method("collectWithJobGroup", _collect_with_job_group)
+    _replace_method("toLocalIterator", _to_local_iterator)
+    _replace_method("sumApprox", approximate.total)
+    _replace_method("meanApprox", approximate.mean)
+    _replace_method("countApproxDistinct", approximate.count_distinct)
     for name in REFUSED:
-        replace(RDD, name, _refusal(name))
+        _replace_method(name, _refusal(name))

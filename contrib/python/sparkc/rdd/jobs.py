@@ -14,13 +14,13 @@ from typing import Any, TypeVar
 from pyspark import StorageLevel
 from pyspark.errors.exceptions.connect import PythonException, SparkConnectException
 
-from . import rdd_files
-from .application import JOB_GROUP, Application
-from .broadcast import Command
-from .rdd_errors import Py4JJavaError, job_error
-from .rdd_lineage import Collection, Node, Transform, parents_first
-from .rdd_plans import Branch, Planner
-from .rdd_status import Jobs
+from ..application import JOB_GROUP, Application
+from ..broadcast import Command
+from . import files
+from .errors import Py4JJavaError, job_error
+from .lineage import Collection, Node, Transform, parents_first
+from .plans import Branch, Planner
+from .status import Jobs
 
 ATTEMPTS_MAX = 4  # of a job whose local checkpoints are lost again and again
 CHECKPOINT_LOST = "CHECKPOINT_RDD_BLOCK_ID_NOT_FOUND"
@@ -104,12 +104,12 @@ class Scheduler:
             return [names[part] for part in range(count)]
 
         assert node.checkpoint_dir
-        rdd_files.save(node.checkpoint_dir, write)
-        files = Transform(Collection(self, lambda: [b""] * count), ("load", node.checkpoint_dir))
-        files.kind = "ReliableCheckpointRDD"
-        node.parents, node.session, node.is_checkpointed = (files,), None, True
+        files.save(node.checkpoint_dir, write)
+        saved = Transform(Collection(self, lambda: [b""] * count), ("load", node.checkpoint_dir))
+        saved.kind = "ReliableCheckpointRDD"
+        node.parents, node.session, node.is_checkpointed = (saved,), None, True
         node.kept.clear()
-        return self._lower(files, planner)
+        return self._lower(saved, planner)
 
     def _lower(self, last: Node, planner: Planner) -> list[Branch]:
         lowered: dict[Node, list[Branch]] = {}

@@ -16,8 +16,8 @@ from pyspark.core.rdd import BoundedFloat, portable_hash
 from pyspark.sql.connect import functions as F
 from pyspark.sql.types import LongType
 
-from .rdd_errors import job_error
-from .rdd_jobs import classic_errors
+from .errors import job_error
+from .jobs import classic_errors
 
 SKETCH_ERROR_MIN, SKETCH_ERROR_MAX = 0.005, 0.39  # for less, the sketch is larger than most sets of values
 CANCEL_INTERVAL_S = 0.05

@@ -11,7 +11,7 @@ from typing import Any, NoReturn
 
 from pyspark.core.status import SparkJobInfo, SparkStageInfo, StatusTracker
 
-from .errors import unsupported
+from ..errors import unsupported
 
 JOBS_MAX = 1000  # the latest are remembered
 

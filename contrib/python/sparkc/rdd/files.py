@@ -8,11 +8,12 @@ import os
 import re
 from collections.abc import Callable, Iterator
 
-from . import remote
-from .binary import find_binary
-from .errors import unsupported
-from .rdd_errors import job_error
-from .storage import Output, Storage, StorageError, is_reference, name_of, path_of
+from sparkc_shared.storage import Output, Storage, StorageError, is_reference, name_of, path_of
+
+from .. import remote
+from ..binary import find_binary
+from ..errors import unsupported
+from .errors import job_error
 
 Split = tuple[str, int, int]  # a path or a reference (storage.py), a start and an end
 

@@ -21,14 +21,15 @@ from pyspark.sql.connect.plan import LogicalPlan
 from pyspark.sql.connect.readwriter import DataFrameReader
 from pyspark.sql.connect.session import SparkSession
 from pyspark.sql.connect.types import pyspark_types_to_proto_types
+from sparkc_shared.patching import replace
 
-from .client import Client
-from .dataframe import checkpoint
-from .errors import unsupported
-from .parity.local_data import inference, renamed
-from .rdd_jobs import Scheduler, classic_errors, of_rdd
-from .rdd_lineage import Inputs, Node
-from .rdd_plans import Branch, Planner, Rows, arranged, in_worker
+from ..client import Client
+from ..dataframe import checkpoint
+from ..errors import unsupported
+from ..parity.local_data import inference, renamed
+from .jobs import Scheduler, classic_errors, of_rdd
+from .lineage import Inputs, Node
+from .plans import Branch, Planner, Rows, arranged, in_worker
 
 PARTITIONS_MAX = 1024  # of a DataFrame that has not been repartitioned
 ENGINE_PARTITION = "CAST(shiftright(seq, 33) AS INT)"  # of a monotonically_increasing_id
@@ -212,9 +213,9 @@ def _parsing_rdds(read: Callable[..., Any]) -> Callable[..., Any]:
 
 
 def patch() -> None:
-    DataFrame.rdd = property(_rdd)
-    DataFrame.toJSON = _to_json
-    RDD.toDF = _to_df
-    SparkSession.createDataFrame = _accepting_rdds(SparkSession.createDataFrame)
+    replace(DataFrame, "rdd", property(_rdd), or_add=True)
+    replace(DataFrame, "toJSON", _to_json, or_add=True)
+    replace(RDD, "toDF", _to_df, or_add=True)
+    replace(SparkSession, "createDataFrame", _accepting_rdds(SparkSession.createDataFrame))
     for name in PARSE_FORMATS:
-        setattr(DataFrameReader, name, _parsing_rdds(getattr(DataFrameReader, name)))
+        replace(DataFrameReader, name, _parsing_rdds(getattr(DataFrameReader, name)))

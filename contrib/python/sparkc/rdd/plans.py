@@ -21,8 +21,7 @@ from pyspark.sql.connect.column import Column
 from pyspark.sql.connect.dataframe import DataFrame
 from pyspark.sql.connect.expressions import Expression
 from pyspark.sql.pandas.types import from_arrow_schema
-
-from . import rdd_layout
+from sparkc_shared import rdd_layout
 
 SCHEMA = from_arrow_schema(rdd_layout.SCHEMA)
 # The engine walks a plan as a tree, in which what is used twice counts twice. Larger plans are cut by a checkpoint.

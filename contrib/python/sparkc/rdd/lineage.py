@@ -11,15 +11,15 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any
 
 from pyspark import StorageLevel
+from sparkc_shared.storage import name_of
 
-from . import rdd_files
-from .errors import no_jvm
-from .rdd_errors import job_error
-from .rdd_plans import SAME_PARTITION, Branch, Call, Planner, count_of
-from .storage import name_of
+from ..errors import no_jvm
+from . import files
+from .errors import job_error
+from .plans import SAME_PARTITION, Branch, Call, Planner, count_of
 
 if TYPE_CHECKING:
-    from .rdd_jobs import Kept, Scheduler
+    from .jobs import Kept, Scheduler
 
 BRANCHES_MAX = 16
 Inputs = Sequence[list[Branch]]  # of each parent
@@ -140,7 +140,7 @@ class Node:
         return self
 
     def saveAsTextFile(self, path: str, codec: str | None = None) -> None:
-        self._save(path, "text", rdd_files.extension_of(codec))
+        self._save(path, "text", files.extension_of(codec))
 
     def saveAsObjectFile(self, path: str) -> None:
         self._save(path, "pickle", "")
@@ -149,7 +149,7 @@ class Node:
         def write(directory: str) -> list[bytes]:
             return self.scheduler.run(Transform(self, ("save", directory, file_format, extension)), range(self.count))
 
-        rdd_files.save(path, write)
+        files.save(path, write)
 
     def persist(self, level: Any) -> None:
         if self.level and repr(self.level) != repr(level) and not self.is_local_checkpoint:
@@ -174,9 +174,7 @@ class Node:
         if not parent:
             raise job_error("CHECKPOINT_DIRECTORY_NOT_SET", "Checkpoint directory has not been set in the SparkContext")
         if not self.checkpoint_dir:
-            self.checkpoint_dir = os.path.join(
-                rdd_files.output_directory(parent), str(uuid.uuid4()), f"rdd-{self.number}"
-            )
+            self.checkpoint_dir = os.path.join(files.output_directory(parent), str(uuid.uuid4()), f"rdd-{self.number}")
 
     def localCheckpoint(self) -> None:
         """The lineage stays, so unlike in Spark a lost partition is computed again."""

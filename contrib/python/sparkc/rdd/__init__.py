@@ -1,0 +1,1 @@
+"""Runs PySpark's own RDD class without a JVM."""

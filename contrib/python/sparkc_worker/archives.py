@@ -1,1 +1,0 @@
-../sparkc/archives.py

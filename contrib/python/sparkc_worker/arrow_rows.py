@@ -1,1 +1,0 @@
-../sparkc/arrow_rows.py

@@ -1,1 +1,0 @@
-../sparkc/rdd_layout.py
