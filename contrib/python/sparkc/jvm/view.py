@@ -1,0 +1,115 @@
+"""`_jvm` and `_gateway`: the way from a Java name to its implementation (classes.py)."""
+
+from __future__ import annotations
+
+import importlib
+from typing import TYPE_CHECKING, Any
+
+from ..errors import no_jvm
+from .classes import CLASSES, DEFAULT_IMPORTS, remedy_for
+from .objects import JavaObject
+
+if TYPE_CHECKING:
+    from ..application import Application
+
+ZEROS = {"boolean": False, "byte": 0, "short": 0, "int": 0, "long": 0, "float": 0.0, "double": 0.0, "char": "\0"}
+
+
+class JavaClass:
+    """Constructs, and has the static members."""
+
+    def __init__(self, name: str) -> None:
+        module, _, member = CLASSES[name].rpartition(".")
+        self._fqn = name
+        self._implementation = getattr(importlib.import_module(f"{__package__}.{module}"), member)
+
+    def __call__(self, *arguments: Any) -> Any:
+        return self._implementation(*arguments)
+
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("_"):
+            raise AttributeError(name)
+        if not hasattr(self._implementation, name):
+            raise no_jvm(f"{self._fqn}.{name}", getattr(self._implementation, "_remedy", "") or remedy_for(self._fqn))
+        return getattr(self._implementation, name)
+
+
+class JavaPackage:
+    def __init__(self, name: str) -> None:
+        self._fqn = name
+
+    def __call__(self, *arguments: Any) -> Any:
+        raise no_jvm(self._fqn, remedy_for(self._fqn))
+
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("_"):
+            raise AttributeError(name)
+        return _find(f"{self._fqn}.{name}")
+
+
+def _find(name: str) -> JavaClass | JavaPackage:
+    """By Java's convention, a name with a capital is that of a class."""
+    if name in CLASSES:
+        return JavaClass(name)
+    if any(part[:1].isupper() for part in name.split(".")):
+        raise no_jvm(name, remedy_for(name))
+    return JavaPackage(name)
+
+
+class _Imports:
+    """In the place of py4j's connection, so that `java_import` works however early the program has imported it."""
+
+    def __init__(self) -> None:
+        self.names = list(DEFAULT_IMPORTS)
+
+    def send_command(self, command: str) -> str:
+        match command.split("\n"):
+            case ["j", "i", _, name, "e", ""]:
+                if name not in self.names:
+                    self.names.append(name)
+                return "yv"  # success, void
+        raise no_jvm("py4j's GatewayClient.send_command")
+
+    def qualify(self, name: str) -> str:
+        single = [full for full in reversed(self.names) if full.endswith(f".{name}")]
+        wild = [full[:-1] + name for full in self.names if full.endswith(".*") and full[:-1] + name in CLASSES]
+        return (single + wild + [name])[0]
+
+
+class View:
+    _id = "rj"
+
+    def __init__(self, application: Application) -> None:
+        self._application = application
+        self._gateway_client = _Imports()
+
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("_"):
+            raise AttributeError(name)
+        return _find(self._gateway_client.qualify(name))
+
+
+class Gateway(JavaObject):
+    _java_name = "py4j.JavaGateway"
+
+    def __init__(self, application: Application) -> None:
+        self._application = application
+        self.jvm = View(application)
+
+    def new_jvm_view(self, name: str = "custom jvm") -> View:
+        return View(self._application)
+
+    def new_array(self, java_class: JavaClass | JavaPackage, length: int, *inner: int) -> Any:
+        if inner:
+            return [self.new_array(java_class, *inner) for _ in range(length)]
+        return bytearray(length) if java_class._fqn == "byte" else [ZEROS.get(java_class._fqn)] * length
+
+    def shutdown(self, raise_exception: bool = False) -> None:
+        """The application cannot be reached afterwards in Spark, either."""
+        self._application.stop()
+
+    def close(self, keep_callback_server: bool = False, close_callback_server_connections: bool = False) -> None:
+        """py4j drops its idle connections and opens new ones on demand; here there are none to drop."""
+
+    def shutdown_callback_server(self, raise_exception: bool = False) -> None:
+        """As in py4j when none has been started."""
