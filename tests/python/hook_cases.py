@@ -79,7 +79,7 @@ def test_mistakes_are_raised_where_they_are_made(spark):
     ]:
         with pytest.raises(AnalysisException):
             mistake()
-    assert hasattr(df, "id") and not hasattr(df, "nope") and not hasattr(df, "_jdf")
+    assert hasattr(df, "id") and not hasattr(df, "nope")
     assert df.select(df["ID"], df["s.x"]).first() == (1, 2)
 
 
@@ -174,7 +174,7 @@ def test_context(spark, tmp_path):
         else:
             with pytest.raises(PySparkException, match="UNSUPPORTED_FEATURE.*install"):
                 use()
-    assert not hasattr(sc, "_jvm") and not hasattr(spark, "_jvm")
+    assert sc._jvm is spark._jvm
 
 
 def test_checkpoint(spark, tmp_path):

@@ -66,7 +66,7 @@ def test_partitions_and_their_order(sc):
     assert sc.emptyRDD().reduceByKey(add).collect() == [] and parts(sc.emptyRDD().repartition(2)) == [[], []]
     assert sc.runJob(sc.range(6, numSlices=3), list, [2, 0]) == [4, 5, 0, 1]
     assert list(sc.range(9, numSlices=3).toLocalIterator(prefetchPartitions=True)) == list(range(9))
-    assert sc.range(1).context is sc and not hasattr(sc, "_jvm")
+    assert sc.range(1).context is sc
 
 
 def test_the_partitions_of_small_inputs_run_at_the_same_time(spark, sc, tmp_path):

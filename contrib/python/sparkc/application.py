@@ -15,6 +15,7 @@ from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING
 
 from . import broadcast, files, launch, submit_arguments
+from .jvm import system
 from .server import Server
 
 if TYPE_CHECKING:
@@ -49,6 +50,11 @@ class _ThreadState(threading.local):
         self.batch_run_id: str | None = None  # of the query whose foreachBatch function the thread runs
 
 
+def spark_properties() -> dict[str, str]:
+    """The system properties that are settings."""
+    return {key: value for key, value in system.properties.items() if key.startswith("spark.")}
+
+
 def property_tag(key: str, value: str) -> str:
     """A local property travels as a tag of Spark Connect, which cannot hold a comma."""
     return f"sparkc-{TAGGED_PROPERTIES[key]}-{str(value).encode(errors='replace').hex()}"
@@ -71,7 +77,7 @@ def _without_collection() -> Iterator[None]:
 
 class Application:
     def __init__(self, options: Mapping[str, str]) -> None:
-        options = {**submit_arguments.settings(), **options}
+        options = {**submit_arguments.settings(), **spark_properties(), **options}
         self.settings = {"spark.app.name": "pyspark-shell", **launch.settings(), **options}
         self.start_time_ms = int(time.time() * 1000)
         self.thread = _ThreadState()
@@ -146,7 +152,7 @@ class Application:
                     if "CANNOT_MODIFY" not in str(error):
                         raise
                     refused.append(key)
-        refused = [key for key in refused if options[key] != self.settings.get(key)]
+        refused = [key for key in refused if options[key] != {"spark.master": "local[*]", **self.settings}.get(key)]
         if refused and self.server.shows_warnings:
             print(f"WARN: The session already exists, so these are ignored: {', '.join(refused)}.", file=sys.stderr)
 

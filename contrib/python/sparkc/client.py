@@ -15,10 +15,12 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any, NoReturn
 
 import grpc
+from pyspark.errors import PySparkException
 from pyspark.sql.connect import proto
 from pyspark.sql.connect.client import DefaultChannelBuilder, SparkConnectClient
 
 from . import accumulators, call_site
+from .classic.exceptions import as_classic
 from .errors import driver_only
 
 if TYPE_CHECKING:
@@ -27,6 +29,7 @@ if TYPE_CHECKING:
 # Kept plans are released when their weights reach this.
 RELEASE_WEIGHT = 128
 CACHED_READS_MAX = 1024
+CHANGING = b"spark.sparkc.app."  # facts of the running application
 READS = ("get", "get_with_default", "get_option", "is_modifiable")
 # These may wait for as long as the program runs, and no cancellation of jobs is meant for them.
 STREAMING = ("write_stream_operation_start", "streaming_query_command", "streaming_query_manager_command")
@@ -106,7 +109,7 @@ class Client(SparkConnectClient):  # type: ignore[misc]
         result = None if self.is_closed else reads.get(key)
         if result is None:
             result = super().config(operation)
-            if len(reads) < CACHED_READS_MAX:
+            if len(reads) < CACHED_READS_MAX and CHANGING not in key:
                 reads[key] = result
         return result
 
@@ -182,7 +185,11 @@ class Client(SparkConnectClient):  # type: ignore[misc]
         if broken and (failure := self.server.failure()):
             self._closed = True
             raise failure from None
-        super()._handle_error(error, *args, **kwargs)
+        try:
+            super()._handle_error(error, *args, **kwargs)
+        except PySparkException as converted:
+            as_classic(converted)
+            raise
 
     def responses(self, command: Any) -> Iterator[Any]:
         """The raw answers of ExecutePlan. PySpark's own loop switches the garbage collector off while it waits."""

@@ -7,7 +7,8 @@ import getpass
 import os
 import re
 import sys
-from collections.abc import Callable, Iterable
+import types
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
 import pyspark
@@ -16,10 +17,14 @@ from . import accumulators, files, uploads
 from . import application as applications
 from .application import JOB_GROUP, JOB_TAGS, QUIET_LEVELS, Application, property_tag
 from .broadcast import Broadcast
-from .errors import HADOOP_REMEDY, error, no_jvm, no_rdds, unsupported
-from .hadoop import JavaSparkContext
+from .classic.callers import JvmMember
+from .errors import HADOOP_REMEDY, error, no_rdds, unsupported
+from .jvm import log4j
+from .jvm.system import System
+from .jvm.view import Gateway
 from .remote import may_be_remote
 
+EXECUTOR_ENV = "spark.executorEnv."
 LOG_LEVELS = ("ALL", "TRACE", "DEBUG", "INFO", "WARN", *QUIET_LEVELS)
 RDD_METHODS = """
     binaryFiles binaryRecords emptyRDD parallelize pickleFile range runJob statusTracker textFile union wholeTextFiles
@@ -28,10 +33,28 @@ HADOOP_METHODS = "hadoopFile hadoopRDD newAPIHadoopFile newAPIHadoopRDD sequence
 
 # pyspark-client has no such class.
 StockContext: Any = getattr(pyspark, "SparkContext", object)
+STOCK_RDD_METHODS: dict[str, Any] = {name: getattr(StockContext, name, None) for name in RDD_METHODS}
 
 
-class SparkContext(StockContext):  # type: ignore[misc]
-    """A view of the running application."""
+def active() -> SparkContext | None:
+    application = applications.current()
+    return SparkContext.of(application) if application else None
+
+
+class _ActiveContext:
+    def __get__(self, instance: object, owner: type) -> SparkContext | None:
+        return active()
+
+
+class SparkContext:
+    """A view of the running application. If PySpark has a class of this name, that gets these members."""
+
+    _active_spark_context = _ActiveContext()
+    _gateway = JvmMember(lambda self: self._java_gateway, active)
+    _jvm = JvmMember(lambda self: self._java_gateway.jvm, active)
+    _jsc = JvmMember(lambda self: self._java_context if self._application.server.is_running else None)
+    pythonVer = "{}.{}".format(*sys.version_info)
+    profiler_collector = None
 
     _application: Application
     _serialization: tuple[int, object] = (0, None)  # of RDDs: the batch size and the serializer
@@ -55,7 +78,7 @@ class SparkContext(StockContext):  # type: ignore[misc]
         options = dict(conf.getAll()) if conf else {}
         named = {"spark.master": master, "spark.app.name": appName, "spark.home": sparkHome}
         options.update({key: value for key, value in named.items() if value})
-        options.update({f"spark.executorEnv.{name}": value for name, value in (environment or {}).items()})
+        options.update({EXECUTOR_ENV + name: value for name, value in (environment or {}).items()})
         with applications.lock:
             if running := applications.current():
                 raise ValueError(f"Cannot run multiple SparkContexts at once; existing {self.of(running)!r}")
@@ -66,11 +89,14 @@ class SparkContext(StockContext):  # type: ignore[misc]
     def _attach(self, application: Application) -> None:
         self._application = application
         application.context = self
+        for name, member in RESET_BY_FIXTURES.items():
+            if vars(PublicContext)[name] is None:
+                setattr(PublicContext, name, member)
 
     @staticmethod
     def of(application: Application) -> SparkContext:
         if application.context is None:
-            object.__new__(SparkContext)._attach(application)
+            object.__new__(PublicContext)._attach(application)
         assert application.context
         return application.context
 
@@ -93,13 +119,29 @@ class SparkContext(StockContext):  # type: ignore[misc]
     def _repr_html_(self) -> str:
         return self._application.session._repr_html_()
 
-    def __getattribute__(self, name: str) -> Any:
-        if name in ("_jsc", "_jvm", "_gateway"):  # the class has them as None
-            caller = sys._getframe(1).f_globals.get("__name__", "")
-            if name == "_jsc" and not caller.startswith("pyspark."):
-                return JavaSparkContext(self._application)
-            raise no_jvm(name, module=caller)
-        return object.__getattribute__(self, name)
+    # ---- the JVM ----
+
+    @functools.cached_property
+    def _java_gateway(self) -> Gateway:
+        return Gateway(self._application)
+
+    @functools.cached_property
+    def _java_context(self) -> Any:
+        from .jvm.spark_context import JavaSparkContext
+
+        return JavaSparkContext(self)
+
+    @classmethod
+    def setSystemProperty(cls, key: str, value: str) -> None:
+        System.setProperty(key, value)
+
+    @classmethod
+    def getSystemProperty(cls, key: str) -> str | None:
+        return System.getProperty(key)
+
+    @classmethod
+    def _ensure_initialized(cls, instance: Any = None, gateway: Any = None, conf: Any = None) -> None:
+        """PySpark's would launch the JVM. The engine starts with the first context."""
 
     # ---- RDDs ----
 
@@ -120,13 +162,28 @@ class SparkContext(StockContext):  # type: ignore[misc]
         value: str | None = self._application.session.conf.get(key, None)
         return value
 
-    @property
+    @functools.cached_property
     def appName(self) -> str:
         return self._application.settings["spark.app.name"]
 
-    @property
+    @functools.cached_property
     def master(self) -> str:
         return self._application.settings.get("spark.master") or self._setting("spark.master") or "local[*]"
+
+    @functools.cached_property
+    def sparkHome(self) -> str | None:
+        return self._application.settings.get("spark.home")
+
+    @property
+    def pythonExec(self) -> str:
+        return self._setting("spark.pyspark.python") or os.environ.get("PYSPARK_PYTHON", "python3")
+
+    @property
+    def environment(self) -> Mapping[str, str]:
+        """Of the Python workers, which cannot change any more."""
+        settings = self._application.settings.items()
+        named = {key.removeprefix(EXECUTOR_ENV): value for key, value in settings if key.startswith(EXECUTOR_ENV)}
+        return types.MappingProxyType({"PYTHONHASHSEED": "0", **named})
 
     @property
     def version(self) -> str:
@@ -166,7 +223,7 @@ class SparkContext(StockContext):  # type: ignore[misc]
 
     def getConf(self) -> Any:
         settings = {**self._application.session.conf.getAll, **self._application.settings}
-        return pyspark.SparkConf().setAll(list(settings.items())).setMaster(self.master)
+        return pyspark.SparkConf(False).setAll(list(settings.items())).setMaster(self.master)
 
     @functools.cached_property
     def _conf(self) -> Any:
@@ -178,7 +235,7 @@ class SparkContext(StockContext):  # type: ignore[misc]
         if logLevel.upper() not in LOG_LEVELS:
             message = f"The log level '{logLevel}' is not one of {', '.join(LOG_LEVELS)}."
             raise error("IllegalArgumentException", "INVALID_LOG_LEVEL", message)
-        self._application.server.shows_warnings = logLevel.upper() not in QUIET_LEVELS
+        log4j.set_root_level(self._application, logLevel.upper())
 
     # ---- files ----
 
@@ -275,6 +332,10 @@ class SparkContext(StockContext):  # type: ignore[misc]
             session.interruptAll()
 
 
+PublicContext: Any = SparkContext if StockContext is object else StockContext
+RESET_BY_FIXTURES = {name: vars(SparkContext)[name] for name in ("_active_spark_context", "_gateway", "_jvm")}
+
+
 class SparkFiles:
     """Finds the files that were added with --files or addFile."""
 
@@ -295,7 +356,7 @@ def _refusal(make_error: Callable[[str], Exception], name: str) -> Callable[...,
 
 
 def _rdd_method(name: str) -> Callable[..., Any]:
-    @functools.wraps(getattr(StockContext, name))
+    @functools.wraps(STOCK_RDD_METHODS[name])
     def method(self: SparkContext, *args: Any, **kwargs: Any) -> Any:
         return getattr(self._rdds, name)(*args, **kwargs)
 
@@ -308,5 +369,3 @@ for _name in HADOOP_METHODS:
     setattr(SparkContext, _name, _refusal(lambda name: unsupported(f"Hadoop formats ({name})", HADOOP_REMEDY), _name))
 for _name in ("dump_profiles", "show_profiles"):
     setattr(SparkContext, _name, _refusal(lambda name: unsupported(name, "Use cProfile in the function."), _name))
-for _name in ("setSystemProperty", "getSystemProperty"):
-    setattr(SparkContext, _name, _refusal(lambda name: unsupported(name, "Use SparkConf."), _name))

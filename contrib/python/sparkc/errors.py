@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import cast
-
 import pyspark.errors
 
 HADOOP_REMEDY = "RDDs have text, binary and pickle files; use DataFrames for other formats."
@@ -16,7 +14,9 @@ JVM_LIBRARIES = {
 
 def error(kind: str, condition: str, message: str) -> Exception:
     """`kind` names a class of pyspark.errors."""
-    return cast(Exception, getattr(pyspark.errors, kind)(message=message, errorClass=condition, messageParameters={}))
+    from .classic.exceptions import as_classic
+
+    return as_classic(getattr(pyspark.errors, kind)(message=message, errorClass=condition, messageParameters={}))
 
 
 def unsupported(feature: str, remedy: str) -> Exception:
@@ -49,6 +49,6 @@ def no_jvm(name: str, remedy: str = "", module: str = "") -> Exception:
 
 def java_error(java_class: str, message: str) -> Exception:
     """What classic PySpark raises when a method of the JVM throws an exception of that class."""
-    from .rdd.errors import Py4JJavaError
+    from .classic.exceptions import as_classic
 
-    return Py4JJavaError(None, f"{java_class}: {message}")
+    return as_classic(pyspark.errors.PySparkException(message), java_class)

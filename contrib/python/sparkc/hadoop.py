@@ -4,9 +4,7 @@ from __future__ import annotations
 
 import os
 import re
-from typing import TYPE_CHECKING, Any
-
-from .errors import no_jvm
+from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     from .application import Application
@@ -55,14 +53,3 @@ class HadoopConfiguration:
                 break
             text = text[: found.start()] + value + text[found.end() :]
         return text
-
-
-class JavaSparkContext:
-    def __init__(self, application: Application) -> None:
-        self._application = application
-
-    def hadoopConfiguration(self) -> HadoopConfiguration:
-        return HadoopConfiguration(self._application)
-
-    def __getattr__(self, name: str) -> Any:
-        raise no_jvm(f"_jsc.{name}")

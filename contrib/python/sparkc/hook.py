@@ -6,7 +6,7 @@ import contextlib
 import importlib.util
 import os
 import sys
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from importlib.machinery import ModuleSpec
 from types import ModuleType
 
@@ -57,9 +57,10 @@ def _bind(pyspark: ModuleType) -> None:
         )
     if _release(pyspark) > NEWEST:
         print(f"WARN: sparkc supports PySpark 4.0 to 4.3; {pyspark.__version__} may not work.", file=sys.stderr)
-    from . import classic
+    from .classic import callers, entrances, exceptions, forwarding, members
 
-    classic.patch()
+    for part in callers, exceptions, forwarding, members, entrances:
+        part.patch()
 
 
 def _bind_ml(module: ModuleType) -> None:
@@ -92,11 +93,18 @@ LIBRARIES = {
     "delta.connect.tables": _bind_delta,
     "delta.tables": _bind_delta_exceptions,
 }
-PATCHES = {"pyspark": _bind, **LIBRARIES}
+_waiting: dict[str, list[Callable[[ModuleType], None]]] = {}
+
+
+def after_import(name: str, bind: Callable[[ModuleType], None]) -> None:
+    """Calls `bind` with the module: now if it is loaded, and whenever it has been imported."""
+    if name in sys.modules:
+        bind(sys.modules[name])
+    _waiting.setdefault(name, []).append(bind)
 
 
 class _Finder:
-    """Leaves the finding to the other finders, and acts when a module of PATCHES has been imported."""
+    """Leaves the finding to the other finders, and acts when an awaited module has been imported."""
 
     def __init__(self) -> None:
         self.searching = False
@@ -104,7 +112,7 @@ class _Finder:
     def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
         if name == "pyspark.sql.connect":
             _check_dependencies()
-        if name not in PATCHES or self.searching:
+        if name not in _waiting or self.searching:
             return None
         self.searching = True  # Python holds the import lock while it asks a finder
         try:
@@ -136,7 +144,8 @@ class _Loader:
     def exec_module(self, module: ModuleType) -> None:
         module.__loader__ = self.spec.loader = self.loader
         self.loader.exec_module(module)
-        PATCHES[self.spec.name](module)
+        for bind in _waiting[self.spec.name]:
+            bind(module)
 
 
 def install() -> None:
@@ -152,11 +161,7 @@ def install() -> None:
         raise RuntimeError("sparkc.install() was called while Spark is running: call it earlier, or stop Spark first")
     if os.environ.pop("SPARK_REMOTE", None):
         print("WARN: SPARK_REMOTE is ignored; use --remote or builder.remote() to reach a server.", file=sys.stderr)
-    if pyspark:
-        _bind(pyspark)
-    # Functions, Column and Window choose their implementation by this.
-    os.environ["SPARK_CONNECT_MODE_ENABLED"] = "1"
-    for name, bind in LIBRARIES.items():
-        if name in sys.modules:
-            bind(sys.modules[name])
+    after_import("pyspark", _bind)
     sys.meta_path.insert(0, _Finder())
+    for name, bind in LIBRARIES.items():
+        after_import(name, bind)

@@ -1,4 +1,4 @@
-"""The session that programs get: a Connect session that is also a pyspark.sql.SparkSession.
+"""What the members of pyspark.sql.SparkSession forward to.
 
 Importing this module imports PySpark's Connect client, and patches it.
 """
@@ -8,7 +8,6 @@ from __future__ import annotations
 import contextlib
 import functools
 import html
-import importlib
 import sys
 from typing import Any
 
@@ -21,31 +20,14 @@ from sparkc_shared.patching import replace
 
 from . import call_site, dataframe, parity, streaming, uploads  # noqa: F401
 from .application import Application
+from .classic.callers import JvmMember
 from .client import Client
 from .context import SparkContext, StockContext
 from .errors import no_jvm
-
-# Module below pyspark.sql and pyspark.sql.connect, and the class's name in each. DataFrame, Column and WindowSpec
-# need no entry: their Connect classes are subclasses already.
-CLASSIC_CLASSES = [
-    ("catalog", "Catalog", "Catalog"),
-    ("conf", "RuntimeConfig", "RuntimeConf"),
-    ("group", "GroupedData", "GroupedData"),
-    ("observation", "Observation", "Observation"),
-    ("readwriter", "DataFrameReader", "DataFrameReader"),
-    ("readwriter", "DataFrameWriter", "DataFrameWriter"),
-    ("readwriter", "DataFrameWriterV2", "DataFrameWriterV2"),
-    ("streaming.query", "StreamingQuery", "StreamingQuery"),
-    ("streaming.query", "StreamingQueryManager", "StreamingQueryManager"),
-    ("streaming.readwriter", "DataStreamReader", "DataStreamReader"),
-    ("streaming.readwriter", "DataStreamWriter", "DataStreamWriter"),
-    ("udf", "UDFRegistration", "UDFRegistration"),
-]
+from .jvm import spark_session
 
 
-class SparkSession(ConnectSession, ClassicSession):  # type: ignore[misc]
-    Builder = ClassicSession.Builder
-    builder = vars(ClassicSession)["builder"]
+class SparkSession(ConnectSession):  # type: ignore[misc]
     _client: Client
 
     def __init__(self, *args: Any, **kwargs: Any) -> None:
@@ -53,7 +35,7 @@ class SparkSession(ConnectSession, ClassicSession):  # type: ignore[misc]
 
     @classmethod
     def connect(cls, application: Application, session_id: str | None = None) -> SparkSession:
-        self = object.__new__(cls)
+        self: SparkSession = object.__new__(ClassicSession)
         self._client = Client(application, session_id)
         self._session_id = self._client._session_id
         application.sessions.add(self)
@@ -67,12 +49,14 @@ class SparkSession(ConnectSession, ClassicSession):  # type: ignore[misc]
         return self
 
     def activate(self) -> None:
+        ClassicSession._instantiatedSession = ClassicSession._activeSession = self
         if ConnectSession._get_default_session() is None:
             ConnectSession._default_session = self
         if ConnectSession.getActiveSession() is None:
             ConnectSession._active_session.session = self
 
     def disconnect(self) -> None:
+        ClassicSession._instantiatedSession = ClassicSession._activeSession = None
         self._client.close()
 
     def stop(self) -> None:
@@ -101,26 +85,26 @@ class SparkSession(ConnectSession, ClassicSession):  # type: ignore[misc]
     def _sc(self) -> SparkContext:
         return self.sparkContext
 
+    _jsc = JvmMember(lambda self: self.sparkContext._java_context)
+    _jvm = JvmMember(lambda self: self.sparkContext._java_gateway.jvm)
+    _jsparkSession = JvmMember(spark_session.SparkSession)
+
+    @property
+    def _jconf(self) -> spark_session.SQLConf:
+        return spark_session.SQLConf(self.conf)
+
     def __getattr__(self, name: str) -> Any:
-        if name == "_jsc" and not sys._getframe(1).f_globals.get("__name__", "").startswith("pyspark."):
-            return self.sparkContext._jsc
-        if name in ("_jsc", "_jconf", "_jvm", "_jsparkSession"):
+        if name in ("_jsc", "_jvm", "_jsparkSession"):
             raise no_jvm(name)
         return object.__getattribute__(self, name)
+
+    def _parse_ddl(self, ddl: str) -> Any:
+        """Protobuf refuses a proxy of a string."""
+        return super()._parse_ddl(ddl.encode().decode())
 
     def _repr_html_(self) -> str:
         context = self.sparkContext
         return f"<b>SparkSession</b> on sparkc: {html.escape(f'{context.appName}, {context.master}')}"
-
-
-def _inherit_from_classic(module: str, classic_name: str, connect_name: str) -> None:
-    """Makes the Connect class construct instances of a class that derives from both."""
-    classic = getattr(importlib.import_module(f"pyspark.sql.{module}"), classic_name)
-    connect = getattr(importlib.import_module(f"pyspark.sql.connect.{module}"), connect_name)
-    both = type(connect_name, (connect, classic), {"__module__": connect.__module__, "__doc__": connect.__doc__})
-    replace(
-        connect, "__new__", staticmethod(lambda cls, *args, **kwargs: object.__new__(both if cls is connect else cls))
-    )
 
 
 def _patch_create_table() -> None:
@@ -148,8 +132,6 @@ def _patch_call_sites() -> None:
     replace(pyspark.errors.utils, "_capture_call_site", capture_call_site)
 
 
-for names in CLASSIC_CLASSES:
-    _inherit_from_classic(*names)
 _patch_create_table()
 _patch_call_sites()
 dataframe.patch()

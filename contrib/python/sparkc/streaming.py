@@ -24,6 +24,7 @@ from pyspark.sql.connect.streaming.query import StreamingQuery, StreamingQueryLi
 from pyspark.sql.connect.streaming.readwriter import DataStreamWriter
 from sparkc_shared.patching import replace
 
+from .classic.exceptions import as_classic
 from .client import Client
 
 NEXT_BATCH = "sparkc/next-batch"
@@ -202,4 +203,6 @@ def _patch_writer() -> None:
 def patch() -> None:
     _patch_manager()
     _patch_writer()
+    exception = StreamingQuery.exception
+    replace(StreamingQuery, "exception", lambda self: (error := exception(self)) and as_classic(error))
     replace(StreamingQuery, "name", property(lambda self: self._name or None))  # the manager reports no name as ""

@@ -1,5 +1,6 @@
 /* Jobs whose rows stay with the executors: the runner's `retain`, `drop` and `find_lost`. */
 #include "private.h"
+#include "survey.h"
 #include "roles/common/plan/explain.h"
 
 static struct sc_error *copy_shards(const struct sc_job_result *result, struct sc_arena *a, struct sc_retained *ret) {
@@ -68,36 +69,23 @@ void sc_app_drop(struct sc_runner *r, uint32_t stage) {
         free(d);
 }
 
-struct survey {
-    struct sc_app *app;
+struct losses {
     const struct sc_retained_shard *shards;
     uint32_t n;
     bool *lost;
-    bool done;
 };
 
-static void survey_on_loop(void *arg) {
-    struct survey *s = arg;
-    struct sc_app *app = s->app;
-    for (uint32_t i = 0; i < s->n; i++)
-        s->lost[i] = !sc_sched_holds_shards(sc_core_sched(app->core), s->shards[i].executor);
-    pthread_mutex_lock(&app->lock);
-    s->done = true;
-    pthread_cond_broadcast(&app->changed);
-    pthread_mutex_unlock(&app->lock);
+static void find_losses(struct sc_app *app, void *arg) {
+    const struct losses *l = arg;
+    for (uint32_t i = 0; i < l->n; i++)
+        l->lost[i] = !sc_sched_holds_shards(sc_core_sched(app->core), l->shards[i].executor);
 }
 
 struct sc_error *sc_app_find_lost(struct sc_runner *r, const struct sc_retained_shard *shards, uint32_t n, bool *ret) {
-    struct survey s = {SC_CONTAINER_OF(r, struct sc_app, runner), shards, n, ret};
-    if (!s.app->o.master) {
+    struct sc_app *app = SC_CONTAINER_OF(r, struct sc_app, runner);
+    if (!app->o.master) {
         memset(ret, 0, n * sizeof *ret);
         return NULL;
     }
-    if (!sc_loop_post(s.app->loop, survey_on_loop, &s))
-        return sc_error_no_memory();
-    pthread_mutex_lock(&s.app->lock);
-    while (!s.done) /* the loop's thread never blocks */
-        sc_app_wait_a_little(s.app);
-    pthread_mutex_unlock(&s.app->lock);
-    return NULL;
+    return sc_app_survey(app, find_losses, &(struct losses){shards, n, ret});
 }

@@ -88,6 +88,7 @@ void sc_roster_register(struct sc_roster *r, uint64_t peer, const Sc__RegisterEx
         return;
     }
     x->slots = m->slots;
+    snprintf(x->host, sizeof x->host, "%s", m->host);
     snprintf(x->storage_id, sizeof x->storage_id, "%s", m->storage_id);
     set_phase(r, x, SC_EXECUTOR_UP);
     Sc__ExecutorRegistered ok = SC__EXECUTOR_REGISTERED__INIT;

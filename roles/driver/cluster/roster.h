@@ -25,7 +25,7 @@ struct sc_roster_entry { /* it stays for a while after its end: what was said of
     bool is_cut_off;  /* its worker is silent too */
     sc_ms
         silent_ms; /* since its last message; counted in ticks, so that a pause of the driver is not held against it */
-    char worker_id[128], storage_id[SC_STORAGE_ID_CHARS];
+    char host[256], worker_id[128], storage_id[SC_STORAGE_ID_CHARS];
     /* For dynamic allocation. */
     sc_ms active;
     uint64_t launches;

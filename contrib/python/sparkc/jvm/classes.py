@@ -11,6 +11,11 @@ CLASSES = {
     "org.apache.logging.log4j.Level": "log4j.Level",
     "org.apache.logging.log4j.LogManager": "log4j.LogManager2",
     "org.apache.logging.log4j.core.config.Configurator": "log4j.Configurator",
+    "org.apache.spark.sql.SparkSession": "spark_session.SparkSession",
+    "org.apache.spark.sql.api.python.PythonSQLUtils": "dataset.PythonSQLUtils",
+    "org.apache.spark.sql.execution.ExplainMode": "dataset.ExplainMode",
+    "org.apache.spark.sql.types.DataType": "data_types.DataType",
+    "org.apache.spark.sql.types.StructType": "data_types.DataType",
     "org.slf4j.LoggerFactory": "log4j.LoggerFactory",
 }
 # Those of py4j and of PySpark's launch_gateway.

@@ -17,6 +17,7 @@ from pyspark.sql.connect.expressions import LiteralExpression
 from pyspark.sql.connect.window import WindowSpec
 from sparkc_shared.patching import replace
 
+from .. import application as applications
 from ..client import Client
 from .override import Method, override, plain
 
@@ -47,6 +48,18 @@ def _equals(stock: Method, column: Any, other: Any) -> Any:
 def _alias(stock: Method, column: Any, *alias: str, **kwargs: Any) -> Any:
     """The client would keep the caller's dictionary of metadata."""
     return stock(*alias, **copy.deepcopy(kwargs))
+
+
+_valid_types: set[str] = set()
+
+
+@override(Column, "cast", "astype", "try_cast")
+def _cast(stock: Method, column: Any, dataType: Any) -> Any:
+    """Libraries validate the name of a type by casting to it."""
+    if isinstance(dataType, str) and dataType not in _valid_types and (application := applications.current()):
+        application.session._parse_ddl(dataType)
+        _valid_types.add(dataType)
+    return stock(dataType)
 
 
 @override(WindowSpec, "rowsBetween", "rangeBetween")

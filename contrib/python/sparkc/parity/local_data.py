@@ -120,7 +120,7 @@ def _from_pandas(stock: Method, session: Any, data: Any, schema: Any, verifies: 
         except Exception as e:
             if isinstance(e, SparkConnectException) or data.empty or not is_on(session, FALLBACK):
                 raise
-            warnings.warn(f"createDataFrame converts row by row, because Arrow failed: {e}", stacklevel=5)
+            warnings.warn(f"createDataFrame converts row by row, because Arrow failed: {e}", stacklevel=7)
     return _from_pandas_rows(stock, session, data, schema, verifies)
 
 

@@ -8,6 +8,7 @@ from typing import Any
 from pyspark.sql.connect.readwriter import DataFrameReader, DataFrameWriter, DataFrameWriterV2
 from pyspark.sql.connect.streaming.readwriter import DataStreamReader, DataStreamWriter
 
+from ..classic.exceptions import as_classic
 from ..errors import error
 from .override import Method, override, spread
 
@@ -39,15 +40,26 @@ def _load(stock: Method, reader: Any, /, path: Any = None, *args: Any, **options
     return stock(list(path) if isinstance(path, tuple) else path, *args, **options)
 
 
+@override(DataFrameReader, "schema")
+@override(DataStreamReader, "schema")
+def _schema(stock: Method, reader: Any, schema: Any) -> Any:
+    if isinstance(schema, str) and schema and not schema.lstrip().startswith("{"):
+        reader._client._parse_ddl(schema)  # a mistake raises here
+    return stock(schema)
+
+
 @override(DataFrameReader, "table")
 def _table(stock: Method, reader: Any, tableName: str) -> Any:
     if reader._schema:
-        warnings.warn(f"The reader's schema is ignored: the table {tableName} has its own.", stacklevel=3)
+        warnings.warn(f"The reader's schema is ignored: the table {tableName} has its own.", stacklevel=4)
     return stock(tableName)
 
 
 @override(DataFrameWriter, "mode")
 def _mode(stock: Method, writer: Any, saveMode: str | None) -> Any:
+    if saveMode and saveMode.lower() not in (*MODES, "append", "error", "ignore", "overwrite"):
+        message = f"The save mode '{saveMode}' is not one of append, overwrite, ignore and error."
+        raise as_classic(error("PySparkValueError", "INVALID_SAVE_MODE", message), "AnalysisException")
     return stock(saveMode and MODES.get(saveMode.lower(), saveMode))
 
 

@@ -15,12 +15,12 @@ from typing import TYPE_CHECKING, Any
 import pyspark
 from pyspark import RDD, Accumulator, Broadcast, StorageLevel, cloudpickle
 from pyspark.core import rdd as stock_rdd
-from pyspark.core.context import SparkContext as StockContext
 from pyspark.serializers import AutoBatchedSerializer, BatchedSerializer, CPickleSerializer, NoOpSerializer
 from pyspark.sql.connect.session import SparkSession
 from sparkc_shared.patching import replace
 
 from ..broadcast import Command
+from ..context import STOCK_RDD_METHODS
 from ..errors import HADOOP_REMEDY, driver_only, no_jvm, unsupported
 from ..hadoop import HadoopConfiguration
 from . import approximate, files
@@ -129,11 +129,11 @@ class _Jvm:
 
 
 class RddContext:
-    """What an RDD has as its `ctx`. The program's SparkContext has no `_jvm`, so that libraries find none."""
+    """What an RDD has as its `ctx`."""
 
     _jvm = _Jvm()
     profiler_collector = None
-    parallelize, range = StockContext.parallelize, StockContext.range
+    parallelize, range = STOCK_RDD_METHODS["parallelize"], STOCK_RDD_METHODS["range"]
 
     def __init__(self, context: SparkContext, batch_size: int, serializer: Any) -> None:
         self.context = context

@@ -2,31 +2,21 @@
 
 from __future__ import annotations
 
-import types
-
-from py4j import protocol
 from pyspark.errors import PySparkException
 
+from ..classic.exceptions import SPARK_EXCEPTION, as_classic, py4j_class
 
-class Py4JJavaError(protocol.Py4JJavaError, PySparkException):  # type: ignore[misc]
-    __module__ = protocol.__name__  # tracebacks name it as classic PySpark's do
-
-    def __init__(self, condition: str | None, message: str) -> None:
-        PySparkException.__init__(self, message=message, errorClass=condition, messageParameters={})
-        self.args, self.errmsg = (message,), message
-        self.java_exception = types.SimpleNamespace(toString=self.__str__, getMessage=self.__str__)
-
-    def __str__(self) -> str:
-        return self.errmsg
-
-    def __reduce__(self) -> tuple[object, ...]:
-        return _restore, (self.getCondition(), self.errmsg)
+JAVA_CLASSES = {
+    "PATH_ALREADY_EXISTS": "org.apache.hadoop.mapred.FileAlreadyExistsException",
+    "PATH_NOT_FOUND": "org.apache.hadoop.mapred.InvalidInputException",
+    "PYTHON_EXCEPTION": "org.apache.spark.api.python.PythonException",
+}
 
 
-def _restore(condition: str | None, message: str) -> Exception:
-    """Pickle would look for the class in py4j."""
-    return Py4JJavaError(condition, message)
+def failure(condition: str | None, text: str) -> Exception:
+    error = PySparkException(message=text, errorClass=condition, messageParameters={})
+    return as_classic(error, JAVA_CLASSES.get(condition or "", SPARK_EXCEPTION), also=py4j_class())
 
 
 def job_error(condition: str, message: str) -> Exception:
-    return Py4JJavaError(condition, f"[{condition}] {message}")
+    return failure(condition, f"[{condition}] {message}")

@@ -17,7 +17,7 @@ from pyspark.errors.exceptions.connect import PythonException, SparkConnectExcep
 from ..application import JOB_GROUP, Application
 from ..broadcast import Command
 from . import files
-from .errors import Py4JJavaError, job_error
+from .errors import failure, job_error
 from .lineage import Collection, Node, Transform, parents_first
 from .plans import Branch, Planner
 from .status import Jobs
@@ -56,7 +56,7 @@ def classic_errors() -> Iterator[None]:
         yield
     except SparkConnectException as error:
         condition = "PYTHON_EXCEPTION" if isinstance(error, PythonException) else error.getCondition()
-        raise Py4JJavaError(condition, str(error)) from None
+        raise failure(condition, error.getMessage()) from None
 
 
 class Scheduler:

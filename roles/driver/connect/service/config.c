@@ -1,4 +1,5 @@
 /* Config: spark.conf. */
+#include "roles/driver/app/survey.h"
 #include "roles/driver/session/sharing.h"
 #include "service.h"
 
@@ -63,6 +64,11 @@ static struct sc_error *count_cores(struct answer *out, const char **ret) {
     return NULL;
 }
 
+static struct sc_error *list_executors(struct answer *out, const char **ret) {
+    SC_TRY(count_cores(out, ret)); /* it waits for them */
+    return sc_app_list_executors(out->request->server->options.app, &out->request->mem, ret);
+}
+
 static struct sc_error *find_web_url(struct answer *out, const char **ret) {
     struct sc_runner *engine = out->request->server->options.env.runner;
     *ret = "";
@@ -74,6 +80,8 @@ static struct sc_error *get(struct answer *out, char *const *keys, size_t n, boo
         const char *value = explicit_value(out, keys[i]);
         if (sc_str_eqc(sc_str_c(keys[i]), "spark.sparkc.app.cores"))
             SC_TRY(count_cores(out, &value));
+        if (sc_str_eqc(sc_str_c(keys[i]), "spark.sparkc.app.executors") && out->request->server->options.app)
+            SC_TRY(list_executors(out, &value));
         if (sc_str_eqc(sc_str_c(keys[i]), "spark.sparkc.app.uiUrl"))
             SC_TRY(find_web_url(out, &value));
         if (!value)

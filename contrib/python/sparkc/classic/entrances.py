@@ -19,10 +19,10 @@ import pyspark.util
 from pyspark.sql import HiveContext, SparkSession, SQLContext
 from sparkc_shared.patching import replace
 
-from . import application as applications
-from . import broadcast, launch
-from .context import SparkContext, SparkFiles, StockContext
-from .errors import error
+from .. import application as applications
+from .. import broadcast, launch
+from ..context import PublicContext, SparkContext, SparkFiles, StockContext, active
+from ..errors import error
 
 HIVE = {"spark.sql.catalogImplementation": "hive"}
 
@@ -41,16 +41,18 @@ def _remote_builder(options: Mapping[str, str]) -> Any:
         return None
     from pyspark.sql.connect.session import SparkSession as ConnectSession
 
+    os.environ["SPARK_CONNECT_MODE_ENABLED"] = "1"  # as PySpark's builder does
     return ConnectSession.builder.config(map={**launch.settings(), **options})
 
 
 def _default_session(options: Mapping[str, str]) -> Any:
     with applications.lock:
         application = applications.get_or_start(options)
-        active = SparkSession.getActiveSession()
-        if active is not application.session and active in application.sessions:
-            application.apply(active, options)
-            return active
+        SparkContext.of(application)
+        own = SparkSession.getActiveSession()
+        if own is not application.session and own in application.sessions:
+            application.apply(own, options)
+            return own
         return application.default_session(options)
 
 
@@ -73,18 +75,13 @@ def _create(builder: Any) -> Any:
         return session
 
 
-def _new_session(cls: type, sparkContext: Any, jsparkSession: None = None, options: Any = None) -> Any:
-    if not isinstance(sparkContext, SparkContext) or sparkContext._application is not applications.current():
+def _new_session(cls: type, sparkContext: Any, jsparkSession: Any = None, options: Any = None) -> Any:
+    if not isinstance(sparkContext, PublicContext) or sparkContext._application is not applications.current():
         raise error("PySparkRuntimeError", "SESSION_OR_CONTEXT_NOT_EXISTS", "The SparkContext is not running.")
-    return _default_session(options or {})
-
-
-class _ActiveContext:
-    """SparkContext._active_spark_context, which libraries read."""
-
-    def __get__(self, instance: object, owner: type) -> SparkContext | None:
-        application = applications.current()
-        return SparkContext.of(application) if application else None
+    if jsparkSession is None:
+        return _default_session(options or {})
+    jsparkSession._python.client.application.apply(jsparkSession._python, options or {})
+    return jsparkSession._python
 
 
 def _add_module(name: str, cls: type) -> None:
@@ -98,7 +95,6 @@ def _patch_context() -> None:
     for pickled in SparkFiles, SparkFiles.get, SparkFiles.getRootDirectory:
         pickled.__module__ = "pyspark.files"  # where workers find theirs
     if StockContext is object:
-        SparkContext._active_spark_context = _ActiveContext()
         _add_module("context", SparkContext)
         _add_module("files", SparkFiles)
         _add_module("broadcast", broadcast.Broadcast)
@@ -106,20 +102,25 @@ def _patch_context() -> None:
         replace(pyspark, "HiveContext", HiveContext, or_add=True)
         return
     # The classes keep their identity, since the program may have imported them already.
-    replace(StockContext, "__new__", staticmethod(lambda cls, *args, **kwargs: object.__new__(SparkContext)))
-    replace(StockContext, "getOrCreate", SparkContext.getOrCreate)
-    replace(StockContext, "setSystemProperty", SparkContext.setSystemProperty)
-    replace(StockContext, "_active_spark_context", _ActiveContext())
+    for name, member in vars(SparkContext).items():
+        if callable(member) or not name.startswith("__"):
+            replace(StockContext, name, member, or_add=True, listed_as="*")
     replace(pyspark.SparkFiles, "getRootDirectory", staticmethod(SparkFiles.getRootDirectory))
 
 
 def _patch_sql_context() -> None:
     """Replaces the methods that call the JVM; the others delegate to the session already."""
 
-    def __init__(self: Any, sparkContext: Any, sparkSession: Any = None, *jvm_context: None) -> None:
-        self._sc = sparkContext
+    def __init__(self: Any, sparkContext: Any, sparkSession: Any = None, jsqlContext: None = None) -> None:
+        self._sc = getattr(sparkContext, "sparkContext", sparkContext)  # many programs pass a session
         options = HIVE if isinstance(self, HiveContext) else {}
-        self.sparkSession = sparkSession or SparkSession(sparkContext, options=options)
+        self.sparkSession = sparkSession or SparkSession(self._sc, options=options)
+        self._jsc, self._jvm = self._sc._java_context, self._sc._java_gateway.jvm
+
+    def getOrCreate(cls: Any, sc: Any = None) -> Any:
+        if not (isinstance(cls._instantiatedContext, cls) and cls._instantiatedContext._sc is active()):
+            cls._instantiatedContext = cls(sc or SparkContext.getOrCreate())
+        return cls._instantiatedContext
 
     def tables(self: Any, dbName: str | None = None) -> Any:
         return self.sparkSession.sql("SHOW TABLES" + (f" IN `{dbName.replace('`', '``')}`" if dbName else ""))
@@ -129,8 +130,7 @@ def _patch_sql_context() -> None:
 
     replace(SQLContext, "__init__", __init__)
     replace(HiveContext, "__init__", __init__)
-    replace(SQLContext, "getOrCreate", classmethod(lambda cls, sc=None: cls(sc or SparkContext.getOrCreate())))
-    replace(SQLContext, "readStream", property(lambda self: self.sparkSession.readStream))
+    replace(SQLContext, "getOrCreate", classmethod(getOrCreate))
     replace(SQLContext, "streams", property(lambda self: self.sparkSession.streams))
     replace(SQLContext, "tables", tables)
     replace(
@@ -139,6 +139,24 @@ def _patch_sql_context() -> None:
     for name in ("cacheTable", "uncacheTable", "clearCache"):
         replace(SQLContext, name, from_catalog(name))
     replace(HiveContext, "refreshTable", from_catalog("refreshTable"))
+
+
+def _patch_conf() -> None:
+    """Spark's JVM has the settings that it was launched with as system properties, and a new SparkConf loads those."""
+    initialize = pyspark.SparkConf.__init__
+
+    @functools.wraps(initialize)
+    def __init__(self: Any, loadDefaults: bool = True, _jvm: Any = None, _jconf: Any = None) -> None:
+        initialize(self)
+        if _jconf is not None:
+            self.setAll(_jconf._python.getAll())
+        elif loadDefaults:
+            if context := active():
+                self.setAll((launch.settings() or context._application.settings).items())
+                self.setIfMissing("spark.master", context.master)
+            self.setAll(applications.spark_properties().items())
+
+    replace(pyspark.SparkConf, "__init__", __init__)
 
 
 def _inheriting(target: Callable[..., Any]) -> Callable[..., Any]:
@@ -190,5 +208,6 @@ def patch() -> None:
     _patch_context()
     broadcast.patch()
     _patch_sql_context()
+    _patch_conf()
     _patch_threads()
     _patch_spark_home()

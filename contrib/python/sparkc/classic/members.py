@@ -1,0 +1,137 @@
+"""The members of the classic classes that do not simply forward: constructors, `schema`, `conf` and `repr`."""
+
+from __future__ import annotations
+
+import functools
+from collections.abc import Callable
+from typing import Any
+
+from pyspark import sql
+from pyspark.sql.streaming import DataStreamReader, DataStreamWriter
+from pyspark.util import is_remote_only
+from sparkc_shared.patching import replace
+
+from ..errors import no_jvm
+from ..hook import after_import
+from .callers import JvmMember, connect_caller, is_really_remote
+
+
+def _session(session_or_context: Any) -> Any:
+    return getattr(session_or_context, "sparkSession", session_or_context)
+
+
+def _construct_as(cls: type, make: Callable[..., Any]) -> None:
+    """`make` has the parameters of the classic constructor, and returns the object that the new one is to equal."""
+
+    def __init__(self: Any, *args: Any, **kwargs: Any) -> None:
+        vars(self).update(vars(make(*args, **kwargs)))
+
+    replace(cls, "__init__", __init__)
+
+
+def _python_object(java_object: Any, constructor: str) -> Any:
+    if not hasattr(java_object, "_python"):
+        raise no_jvm(f"{constructor}({type(java_object).__name__})", "Pass the _jdf or _jc of another one.")
+    return java_object._python
+
+
+def _dataframe(jdf: Any, sql_ctx: Any) -> Any:
+    from pyspark.sql.connect.dataframe import DataFrame
+
+    df = _python_object(jdf, "DataFrame")
+    return DataFrame(df._plan, df._session)  # a Dataset runs in the session that made it
+
+
+class _ProgramsOwn:
+    """The program always gets the same object, and may change or mock it. PySpark's client gets another."""
+
+    def __init__(self, cls: type, name: str, for_client: Callable[[Any], Any] = lambda value: value) -> None:
+        self._make, self._key, self._for_client = vars(cls)[name], f"_programs_{name}", for_client
+
+    def __get__(self, instance: Any, owner: type) -> Any:
+        if instance is None:
+            return self._make.__get__(None, owner)
+        if connect_caller():
+            return self._for_client(self._make.__get__(instance, owner))
+        if self._key not in vars(instance):
+            vars(instance).setdefault(self._key, self._make.__get__(instance, owner))
+        return vars(instance)[self._key]
+
+
+def _beyond_mocks(conf: Any) -> Any:
+    from pyspark.sql.connect.conf import RuntimeConf
+
+    plain = object.__new__(RuntimeConf)
+    plain.__dict__ = vars(conf)
+    return plain
+
+
+def _follow_schema(cls: type, name: str, describe: Callable[[Any], Any]) -> None:
+    forwarded = vars(cls)[name]
+
+    def get(df: Any) -> Any:
+        schema = None if connect_caller() else vars(df).get("_programs_schema")
+        return forwarded.__get__(df, cls) if schema is None else list(map(describe, schema.fields))
+
+    replace(cls, name, property(get, doc=forwarded.__doc__))
+
+
+def _patch_dataframe(cls: type) -> None:
+    _construct_as(cls, _dataframe)
+    replace(cls, "schema", _ProgramsOwn(cls, "schema"))
+    _follow_schema(cls, "columns", lambda field: field.name)
+    _follow_schema(cls, "dtypes", lambda field: (field.name, field.dataType.simpleString()))
+
+
+def _java_dataset(df: Any) -> Any:
+    from ..jvm.dataset import Dataset
+
+    if not hasattr(df._session, "sparkContext"):  # of a remote server
+        raise no_jvm("_jdf")
+    return Dataset(df)
+
+
+class _JvmMembers:
+    """Of a DataFrame."""
+
+    _jdf = JvmMember(_java_dataset)
+    _sc = JvmMember(lambda df: df._session.sparkContext)
+
+
+def _java_column(column: Any) -> Any:
+    from ..jvm.column import Column
+
+    return Column(column)
+
+
+def _patch_column(cls: Any) -> None:
+    forwarded = cls.__repr__
+
+    @functools.wraps(forwarded)
+    def __repr__(self: Any) -> Any:
+        """pyspark.pandas compares columns by Connect's text, which omits less."""
+        return forwarded(self) if connect_caller() or is_really_remote() else f"Column<'{_java_column(self)}'>"
+
+    _construct_as(cls, lambda jc: _python_object(jc, "Column"))
+    replace(cls, "__repr__", __repr__)
+    _add_java_column(cls)
+
+
+def _add_java_column(cls: type) -> None:
+    replace(cls, "_jc", property(_java_column), or_add=True)
+
+
+def patch() -> None:
+    _construct_as(sql.DataFrameReader, lambda spark: _session(spark).read)
+    _construct_as(DataStreamReader, lambda spark: _session(spark).readStream)
+    _construct_as(sql.DataFrameWriter, lambda df: df.write)
+    _construct_as(sql.DataFrameWriterV2, lambda df, table: df.writeTo(table))
+    _construct_as(DataStreamWriter, lambda df: df.writeStream)
+    replace(sql.SparkSession, "conf", _ProgramsOwn(sql.SparkSession, "conf", _beyond_mocks))
+    for name in "_jdf", "_sc":
+        replace(sql.DataFrame, name, vars(_JvmMembers)[name], or_add=True)
+    if is_remote_only():
+        after_import("pyspark.sql.connect.column", lambda module: _add_java_column(module.Column))
+    else:
+        _patch_dataframe(sql.classic.dataframe.DataFrame)
+        _patch_column(sql.classic.column.Column)
