@@ -1,6 +1,6 @@
-/* sparkc storage: remote files for the Python side of RDDs and of an application's files, over standard input and
- * output (sparkc_shared/storage.py). It also commits the files of an RDD, local ones too; a write that has not
- * been committed when the input ends, or a message without strings arrives, is aborted.
+/* sparkc storage: remote files for the Python side of RDDs, of an application's files and of Hadoop's FileSystem, over
+ * standard input and output (sparkc_shared/storage.py). It also commits the files of an RDD, local ones too; a write
+ * that has not been committed when the input ends, or a message without strings arrives, is aborted.
  *
  * A message is a count and that many strings, each after its length; all are 32 bits, little-endian. A request begins
  * with an operation's name. A response begins with an error's name and message, or with two empty strings. */
@@ -12,6 +12,7 @@
 #include "cmd/cmd.h"
 #include "net/store/store.h"
 #include "roles/common/conf/storage.h"
+#include "roles/common/storage/glob.h"
 #include "roles/common/storage/storage.h"
 #include "roles/common/storage/table_formats.h"
 #include "roles/driver/commit/parts.h"
@@ -189,17 +190,96 @@ static struct sc_error *commit(struct server *x) {
     return e;
 }
 
+/* ---- Hadoop's FileSystem: paths are remote, and never patterns ---- */
+
+/* After give_file's two strings, "d" for a directory or else "f". */
+static void give_entry(struct server *x, const struct sc_file_info *f) {
+    give_file(x, f);
+    give(x, f->is_dir ? SC_STR("d") : SC_STR("f"));
+}
+
+static struct sc_error *status(struct server *x) {
+    struct sc_file_info info;
+    SC_TRY(x->storage->remote->stat(x->storage->self, x->words[0], &info));
+    give_entry(x, &info);
+    return NULL;
+}
+
+/* A directory, and is_recursive and limit of struct sc_find. */
+static struct sc_error *find(struct server *x) {
+    const struct sc_find how = {SC_STR(""), .is_recursive = number(x, 1) != 0, .limit = (size_t)number(x, 2)};
+    struct sc_listing found;
+    SC_TRY(x->storage->remote->find(x->storage->self, &x->request, x->words[0], &how, &found));
+    for (size_t i = 0; i < found.n; i++)
+        give_entry(x, &found.v[i]);
+    return NULL;
+}
+
+static struct sc_error *make_directory(struct server *x) {
+    return x->storage->remote->mark_directory(x->storage->self, x->words[0]);
+}
+
+static struct sc_error *move(struct server *x) {
+    return x->storage->remote->move_new(x->storage->self, x->words[0], x->words[1]);
+}
+
+static struct sc_error *remove_tree(struct server *x) {
+    return x->storage->remove(x->storage->self, x->words[0]);
+}
+
+static struct sc_error *remove_empty(struct server *x) {
+    return x->storage->remove_empty(x->storage->self, x->words[0]);
+}
+
+static struct sc_error *remove_files(struct server *x) {
+    return x->storage->remote->remove_files(x->storage->self, x->words, x->n_words);
+}
+
+static struct sc_error *braces(struct server *x) {
+    struct sc_str *patterns;
+    size_t n;
+    SC_TRY(sc_glob_braces(&x->request, x->words[0], &patterns, &n));
+    for (size_t i = 0; i < n; i++)
+        give(x, patterns[i]);
+    return NULL;
+}
+
+/* A pattern and names. Gives those that match. */
+static struct sc_error *match(struct server *x) {
+    for (uint32_t i = 1; i < x->n_words; i++)
+        if (sc_glob_match(x->words[0], x->words[i]))
+            give(x, x->words[i]);
+    return NULL;
+}
+
 static const struct {
     const char *name;
     uint32_t n_arguments;
     bool needs_settings;
     struct sc_error *(*run)(struct server *x);
 } operations[] = {
-    {"configure", 0, false, configure}, {"delegate", 0, true, delegate}, {"locate", 1, true, locate},
-    {"expand", 1, true, expand},        {"list", 1, true, list},         {"read", 6, true, read_range},
-    {"create", 2, true, create},        {"write", 1, true, write_bytes}, {"finish", 0, true, finish},
-    {"begin", 1, false, begin},         {"add", 0, false, add},          {"commit", 1, false, commit},
+    {"configure", 0, false, configure},
+    {"delegate", 0, true, delegate},
+    {"locate", 1, true, locate},
+    {"expand", 1, true, expand},
+    {"list", 1, true, list},
+    {"read", 6, true, read_range},
+    {"create", 2, true, create},
+    {"write", 1, true, write_bytes},
+    {"finish", 0, true, finish},
+    {"begin", 1, false, begin},
+    {"add", 0, false, add},
+    {"commit", 1, false, commit},
     {"check", 1, false, check},
+    {"status", 1, true, status},
+    {"find", 3, true, find},
+    {"mkdir", 1, true, make_directory},
+    {"move", 2, true, move},
+    {"remove_tree", 1, true, remove_tree},
+    {"remove_empty", 1, true, remove_empty},
+    {"remove_files", 1, true, remove_files},
+    {"braces", 1, false, braces},
+    {"match", 1, false, match},
 };
 
 /* ---- messages ---- */

@@ -102,6 +102,10 @@ struct sc_remote_ops {
     struct sc_error *(*abort_upload)(void *self, struct sc_str staged);
     /* Exactly these files or markers, all of one bucket; missing ones are fine. */
     struct sc_error *(*remove_files)(void *self, const struct sc_str *paths, size_t n);
+    /* As `make_dir`, but an object store gets a marker, so that the directory exists while it is empty. */
+    struct sc_error *(*mark_directory)(void *self, struct sc_str path);
+    /* As `move`, but fails if `to` exists. */
+    struct sc_error *(*move_new)(void *self, struct sc_str from, struct sc_str to);
 
     /* STORAGE_SETTING if the store would let `put_if_absent` replace a file, which that checks too. The first call for
      * a bucket writes and removes a hidden object in `directory`. */

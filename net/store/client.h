@@ -161,11 +161,12 @@ struct sc_store_backend {
 
     /* File systems. */
     struct sc_error *(*make_directory)(struct sc_remote_call *c);
-    struct sc_error *(*rename)(struct sc_remote_call *c, struct sc_str to_key);
+    struct sc_error *(*rename)(struct sc_remote_call *c, struct sc_str to_key, bool replaces);
     struct sc_error *(*remove_empty)(struct sc_remote_call *c);
 
     /* Object stores. */
     size_t part_bytes;
+    struct sc_error *(*put_marker)(struct sc_remote_call *c); /* without it, a directory's marker is "key/" */
     struct sc_error *(*remove_batch)(struct sc_remote_call *c, const struct sc_str *keys, size_t n); /* n <= 1,000 */
     struct sc_error *(*begin_upload)(struct sc_remote_call *c, struct sc_upload *u);                 /* sets the id */
     /* Parts count from 0, and several are sent at once: only u->id and u->staged may be read. */

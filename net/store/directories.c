@@ -60,6 +60,31 @@ struct sc_error *sc_remote_make_directory(void *self, struct sc_str path) {
     return sc_store_call_end(v->stores, &c, e);
 }
 
+static struct sc_str marker_of(struct sc_remote_call *c) {
+    return sc_str_c(sc_text_printf(&c->text, SC_STR_FMT "/", SC_STR_ARG(c->key)));
+}
+
+static struct sc_error *mark_directory(struct sc_remote_call *c) {
+    const struct sc_store_backend *backend = c->client->backend;
+    SC_TRY(sc_store_call_require_creatable(c));
+    if (backend->make_directory)
+        return backend->make_directory(c);
+    if (!c->key.n)
+        return NULL;
+    SC_TRY(require_no_object(c));
+    if (backend->put_marker)
+        return backend->put_marker(c);
+    c->key = marker_of(c);
+    return c->text.failed ? sc_error_no_memory() : backend->put(c, sc_body_of(SC_STR("")));
+}
+
+struct sc_error *sc_remote_mark_directory(void *self, struct sc_str path) {
+    const struct sc_storage_view *v = self;
+    struct sc_remote_call c;
+    struct sc_error *e = sc_store_call_begin(v, "create the directory", sc_without_trailing_slashes(path), &c);
+    return sc_store_call_end(v->stores, &c, e ? e : mark_directory(&c));
+}
+
 /* ---- removing ---- */
 
 struct removal {
@@ -111,10 +136,6 @@ struct sc_error *sc_store_call_remove_prefix(struct sc_stores *s, struct sc_remo
     for (size_t i = 0; i < below.n; i++)
         keys[i] = sc_key_of(below.v[i].path);
     return remove_keys(s, c, keys, below.n);
-}
-
-static struct sc_str marker_of(struct sc_remote_call *c) {
-    return sc_str_c(sc_text_printf(&c->text, SC_STR_FMT "/", SC_STR_ARG(c->key)));
 }
 
 static struct sc_error *remove_tree(struct sc_stores *s, struct sc_remote_call *c) {
@@ -176,13 +197,13 @@ struct sc_error *sc_remote_remove_files(void *self, const struct sc_str *paths, 
 
 /* ---- moving ---- */
 
-static struct sc_error *move(struct sc_stores *s, struct sc_remote_call *c, struct sc_str to) {
+static struct sc_error *move(struct sc_stores *s, struct sc_remote_call *c, struct sc_str to, bool replaces) {
     struct sc_file_info moved = {0};
     if (!c->client->backend->rename || !sc_str_eq(sc_uri_root(c->path), sc_uri_root(to)))
         return SC_ERR(UNSUPPORTED_FEATURE,
                       {"feature", "moving a directory in an object store or between file systems, which cannot be "
                                   "atomic; copy the rows with CREATE TABLE … AS SELECT or INSERT instead"});
-    SC_TRY(c->client->backend->rename(c, sc_key_of(to)));
+    SC_TRY(c->client->backend->rename(c, sc_key_of(to), replaces));
     if (memchr(sc_last_name(to).p, '.', sc_last_name(to).n)) /* a data file: no table's name has a dot */
         return NULL;
     /* The lease of a directory has moved with it, and would keep others waiting until it expires. */
@@ -198,5 +219,12 @@ struct sc_error *sc_remote_move(void *self, struct sc_str from, struct sc_str to
     struct sc_remote_call c;
     struct sc_error *e =
         sc_store_call_begin(v, "move", sc_without_trailing_slashes(sc_scheme_of(from).n ? from : to), &c);
-    return sc_store_call_end(v->stores, &c, e ? e : move(v->stores, &c, sc_scheme_of(from).n ? to : from));
+    return sc_store_call_end(v->stores, &c, e ? e : move(v->stores, &c, sc_scheme_of(from).n ? to : from, true));
+}
+
+struct sc_error *sc_remote_move_new(void *self, struct sc_str from, struct sc_str to) {
+    const struct sc_storage_view *v = self;
+    struct sc_remote_call c;
+    struct sc_error *e = sc_store_call_begin(v, "move", sc_without_trailing_slashes(from), &c);
+    return sc_store_call_end(v->stores, &c, e ? e : move(v->stores, &c, to, false));
 }

@@ -81,6 +81,8 @@ struct sc_str sc_last_name(struct sc_str path);
 struct sc_error *sc_store_call_require_creatable(struct sc_remote_call *c);
 /* An object store has no directories to make, but fails like the others if the path is a file. */
 struct sc_error *sc_remote_make_directory(void *self, struct sc_str path);
+struct sc_error *sc_remote_mark_directory(void *self, struct sc_str path);
+struct sc_error *sc_remote_move_new(void *self, struct sc_str from, struct sc_str to);
 struct sc_error *sc_remote_move(void *self, struct sc_str from, struct sc_str to);
 struct sc_error *sc_remote_remove(void *self, struct sc_str path);
 struct sc_error *sc_remote_remove_empty(void *self, struct sc_str path);

@@ -181,7 +181,7 @@ static struct sc_error *put_and_rename(struct sc_remote_sink *s) {
     struct sc_remote_call c = sc_store_call_for_key(&s->call, s->upload.staged);
     struct sc_error *e = backend->put(&c, body);
     if (!e)
-        e = backend->rename(&c, s->call.key);
+        e = backend->rename(&c, s->call.key, true);
     sc_store_call_clean_up(&c);
     if (e && e->cls != SC_E_STORAGE_FAILED) /* else the server would fail this too, and as slowly */
         sc_error_free(backend->remove(&c));

@@ -54,6 +54,8 @@ class MockAzure:
         if query.get("comp") == "blocklist":
             data = b"".join(self.blocks[key, block] for block in re.findall("<Latest>(.*?)<", data.decode()))
         self.objects[key], self.times[key] = data, time.time()
+        if request.headers["x-ms-meta-hdi_isfolder"]:
+            self.directories.add(key)
         while self.is_hierarchical and (key := key.rpartition("/")[0]):
             self.directories.add(key)
             self.objects[key] = b""

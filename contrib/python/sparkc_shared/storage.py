@@ -72,6 +72,10 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
         self._process.kill()
         self._process.communicate()
 
+    @property
+    def is_running(self) -> bool:
+        return self._process.poll() is None
+
     def __exit__(self, *exception: object) -> None:
         self.close()
 
@@ -118,10 +122,21 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
         return self.ask("finish")[0]
 
 
-class Output(Storage):
-    """One write of an RDD's files (roles/driver/commit/parts.h). Closing it without a commit aborts it."""
+class WritingStorage(Storage):
+    """Closing it aborts what it has not finished writing."""
 
     _has_own_session = True  # Ctrl-C, or a signal for the driver's process group, must leave it to clean up
+
+    def close(self) -> None:
+        try:
+            self._process.communicate(LENGTH.pack(0), ABORT_TIMEOUT_S)  # a fork of the driver may keep the pipe open
+        except subprocess.TimeoutExpired:
+            self._process.kill()
+            self._process.wait()
+
+
+class Output(WritingStorage):
+    """One write of an RDD's files (roles/driver/commit/parts.h). Closing it without a commit aborts it."""
 
     def begin(self, directory: str, lock_timeout: str | None) -> str:
         """Of a local path or a reference. Returns the staging directory, in the same form."""
@@ -138,13 +153,6 @@ class Output(Storage):
                 words += name, bytes.fromhex(token)
             self.ask("add", *words)
         self.ask("commit", marks_success)
-
-    def close(self) -> None:
-        try:
-            self._process.communicate(LENGTH.pack(0), ABORT_TIMEOUT_S)  # a fork of the driver may keep the pipe open
-        except subprocess.TimeoutExpired:
-            self._process.kill()
-            self._process.wait()
 
 
 class Reader(io.RawIOBase):

@@ -123,6 +123,22 @@ static struct sc_error *put(struct sc_remote_call *c, struct sc_body body) {
     return send_to(c, c->key, &o);
 }
 
+/* It has the directory's own name, so it must not replace a file that has appeared there. */
+static struct sc_error *put_marker(struct sc_remote_call *c) {
+    struct sc_remote_operation o = {{"PUT", .body = sc_body_of(SC_STR(""))}};
+    struct sc_file_info info = {0};
+    sc_add_header(&o.request, "x-ms-blob-type", "BlockBlob");
+    sc_add_header(&o.request, "x-ms-meta-hdi_isfolder", "true");
+    sc_add_header(&o.request, "if-none-match", "*");
+    struct sc_error *e = send_to(c, c->key, &o);
+    if (e && c->server_time_us)
+        sc_error_free(stat_blob(c, &info));
+    if (!info.is_dir)
+        return e;
+    sc_error_free(e);
+    return NULL;
+}
+
 static struct sc_error *remove_at(struct sc_remote_call *c, struct sc_str key) {
     struct sc_remote_operation o = {{"DELETE"}};
     struct sc_error *e = send_to(c, key, &o);
@@ -202,6 +218,7 @@ const struct sc_store_backend sc_backend_azure = {
     .put_new = put_new,
     .remove = remove_blob,
     .part_bytes = BLOCK_BYTES,
+    .put_marker = put_marker,
     .begin_upload = begin_upload,
     .put_part = put_part,
     .complete_upload = complete_upload,

@@ -205,10 +205,10 @@ static struct sc_error *put_new(struct sc_remote_call *c, struct sc_body body) {
 }
 
 /* With an option, a failure is an exception and a directory is never moved into the target. */
-static struct sc_error *rename_to(struct sc_remote_call *c, struct sc_str to_key) {
+static struct sc_error *rename_to(struct sc_remote_call *c, struct sc_str to_key, bool replaces) {
     struct sc_file_info moved = {0};
-    const char *query = sc_text_printf(&c->text, "op=RENAME&renameoptions=OVERWRITE&destination=%%2F%s",
-                                       sc_text_encode(&c->text, to_key));
+    const char *query = sc_text_printf(&c->text, "op=RENAME&renameoptions=%s&destination=%%2F%s",
+                                       replaces ? "OVERWRITE" : "NONE", sc_text_encode(&c->text, to_key));
     struct sc_error *e = sc_namenode_ask(c, "PUT", query, NULL);
     if (!e || e->cls != SC_E_PATH_NOT_FOUND || c->attempts < 2)
         return e;

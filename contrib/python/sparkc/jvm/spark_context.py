@@ -7,7 +7,7 @@ from typing import Any
 
 from ..application import JOB_GROUP
 from ..errors import no_jvm
-from ..hadoop import HadoopConfiguration
+from .hadoop.configuration import HadoopConfiguration
 from .objects import JavaObject
 from .scala import Map, Option, Seq
 from .wrapper import Wrapper, names

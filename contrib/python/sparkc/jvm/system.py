@@ -10,6 +10,7 @@ import time
 from typing import Any
 
 from ..errors import java_error
+from .containers import HashMap, Properties
 from .objects import JavaObject
 from .values import text_of
 
@@ -65,6 +66,16 @@ class PrintStream(JavaObject):
         """Nothing is buffered."""
 
 
+class _SystemProperties(Properties):
+    def __setitem__(self, key: str, value: str) -> None:
+        System.setProperty(key, value)
+        super().__setitem__(key, value)
+
+    def remove(self, key: Any) -> Any:
+        System.clearProperty(key)
+        return super().remove(key)
+
+
 class System(JavaObject):
     _java_name = "java.lang.System"
     _remedy = "Use Python's os, sys and time."
@@ -85,12 +96,16 @@ class System(JavaObject):
         return previous
 
     @staticmethod
+    def getProperties() -> Properties:
+        return _SystemProperties(all_properties())
+
+    @staticmethod
     def clearProperty(key: str) -> str | None:
         return properties.pop(key, None)
 
     @staticmethod
     def getenv(name: str | None = None) -> Any:
-        return dict(os.environ) if name is None else os.environ.get(name)
+        return HashMap(os.environ) if name is None else os.environ.get(name)
 
     @staticmethod
     def currentTimeMillis() -> int:

@@ -22,7 +22,7 @@ from sparkc_shared.patching import replace
 from ..broadcast import Command
 from ..context import STOCK_RDD_METHODS
 from ..errors import HADOOP_REMEDY, driver_only, no_jvm, unsupported
-from ..hadoop import HadoopConfiguration
+from ..jvm.hadoop.configuration import HadoopConfiguration
 from . import approximate, files
 from .errors import job_error
 from .files import Split

@@ -1,0 +1,1 @@
+"""Hadoop's Configuration and FileSystem, over local files and the engine's stores."""

@@ -1,0 +1,99 @@
+"""Local files. No checksum files are written, but those that Hadoop has left are hidden, and never go stale."""
+
+from __future__ import annotations
+
+import contextlib
+import io
+import os
+import shutil
+import stat
+from typing import IO
+
+from .path import Path
+from .status import FileStatus
+from .store import Store
+
+
+def _checksum_of(path: Path) -> str:
+    return os.path.join(os.path.dirname(path._path), f".{path.getName()}.crc")
+
+
+def _drop_checksum(path: Path) -> None:
+    if os.path.isfile(_checksum_of(path)):
+        os.unlink(_checksum_of(path))
+
+
+class _Output(io.BufferedWriter):
+    def sync(self) -> None:
+        self.flush()
+        os.fsync(self.fileno())
+
+
+class LocalStore(Store):
+    def __init__(self, hides_checksums: bool = True) -> None:
+        self._hides_checksums = hides_checksums
+
+    def status(self, path: Path) -> FileStatus | None:
+        try:
+            found = os.stat(path._path)
+        except (FileNotFoundError, NotADirectoryError):
+            return None
+        return FileStatus(path, stat.S_ISDIR(found.st_mode), found.st_size, found.st_mtime_ns // 1_000_000)
+
+    def children(self, directory: Path) -> list[FileStatus]:
+        names = sorted(os.listdir(directory._path))
+        shown = (n for n in names if not (self._hides_checksums and n.startswith(".") and n.endswith(".crc")))
+        return [status for name in shown if (status := self.status(directory._child(name)))]
+
+    def make_directory(self, path: Path) -> None:
+        os.makedirs(path._path, exist_ok=True)
+
+    def delete(self, path: Path, recursive: bool) -> bool:
+        if not os.path.lexists(path._path):
+            return False
+        if os.path.islink(path._path) or not os.path.isdir(path._path):
+            os.unlink(path._path)
+            _drop_checksum(path)
+        elif recursive:
+            shutil.rmtree(path._path)
+        elif os.listdir(path._path):
+            raise OSError(f"Directory {path._path} is not empty")
+        else:
+            os.rmdir(path._path)
+        return True
+
+    def rename(self, source: Path, target: Path) -> bool:
+        """Like the file system that Spark's distribution has for `file:`, it does not replace a file."""
+        if os.path.isfile(target._path):
+            return False
+        if self.require(source).isDirectory():
+            with contextlib.suppress(OSError):
+                os.rename(source._path, target._path)  # which takes the place of an empty directory
+                return True
+        if os.path.isdir(target._path):
+            target = target._child(source.getName())
+        if os.path.lexists(target._path):
+            return False
+        if f"{os.path.realpath(target._path)}/".startswith(f"{os.path.realpath(source._path)}/"):
+            raise OSError(f"Cannot move {source} to its subdirectory {target}")
+        os.makedirs(os.path.dirname(target._path), exist_ok=True)
+        _drop_checksum(target)
+        shutil.move(source._path, target._path)
+        _drop_checksum(source)
+        return True
+
+    def open(self, file: FileStatus) -> IO[bytes]:
+        return io.BufferedReader(io.FileIO(file.getPath()._path))
+
+    def create(self, path: Path, overwrite: bool) -> _Output:
+        os.makedirs(os.path.dirname(path._path), exist_ok=True)
+        _drop_checksum(path)
+        return _Output(io.FileIO(path._path, "w" if overwrite else "x"))
+
+    def append(self, file: FileStatus) -> _Output:
+        _drop_checksum(file.getPath())
+        return _Output(io.FileIO(file.getPath()._path, "a"))
+
+    def put(self, path: Path, contents: IO[bytes]) -> None:
+        with self.create(path, overwrite=True) as file:
+            shutil.copyfileobj(contents, file, 1 << 20)

@@ -1,0 +1,96 @@
+"""UUID, TimeZone, Runtime and Thread."""
+
+from __future__ import annotations
+
+import os
+import time
+import uuid
+import zoneinfo
+
+from .. import application as applications
+from ..errors import no_jvm
+from .exceptions import illegal_argument
+from .objects import JavaObject
+from .values import Value
+
+ZONE_KEY = "spark.sql.session.timeZone"
+
+
+class UUID(Value):
+    _java_name = "java.util.UUID"
+    _remedy = "Use Python's uuid."
+
+    def __init__(self, high: int, low: int) -> None:
+        self._value = uuid.UUID(int=high % 2**64 << 64 | low % 2**64)
+
+    @staticmethod
+    def randomUUID() -> UUID:
+        return UUID(*divmod(uuid.uuid4().int, 2**64))
+
+    @staticmethod
+    def fromString(text: str) -> UUID:
+        try:
+            return UUID(*divmod(uuid.UUID(text).int, 2**64))
+        except ValueError:
+            raise illegal_argument(f"Invalid UUID string: {text}") from None
+
+    def toString(self) -> str:
+        return str(self._value)
+
+
+class TimeZone(Value):
+    _java_name = "java.util.TimeZone"
+    _remedy = f"Use Python's zoneinfo, or {ZONE_KEY}."
+    _default: TimeZone | None = None
+
+    def __init__(self, name: str) -> None:
+        self._name = name
+
+    @staticmethod
+    def getTimeZone(name: str) -> TimeZone:
+        if not name.startswith(("GMT", "UTC")) and name not in zoneinfo.available_timezones():
+            raise no_jvm(f"java.util.TimeZone.getTimeZone({name!r})", "Name a region, such as America/New_York.")
+        return TimeZone(name)
+
+    @staticmethod
+    def getDefault() -> TimeZone:
+        linked = os.path.realpath("/etc/localtime").partition("zoneinfo/")[2]
+        return TimeZone._default or TimeZone(os.environ.get("TZ", "").lstrip(":") or linked or "UTC")
+
+    @staticmethod
+    def setDefault(zone: TimeZone | None) -> None:
+        """In Spark it is the zone of the sessions that have not chosen one."""
+        previous, TimeZone._default = TimeZone._default, zone
+        application = applications.current()
+        if not application or ZONE_KEY in application.settings:
+            return
+        name = application.late_settings[ZONE_KEY] = TimeZone.getDefault().getID()
+        for session in list(application.sessions):
+            if session.conf.get(ZONE_KEY, None) in (None, previous and previous.getID()):
+                session.conf.set(ZONE_KEY, name)
+
+    def getID(self) -> str:
+        return self._name
+
+    toString = getID
+
+
+class Runtime(JavaObject):
+    _java_name = "java.lang.Runtime"
+    _remedy = "There is no heap to measure: read spark.driver.memory, or use Python's resource and subprocess."
+
+    @staticmethod
+    def getRuntime() -> Runtime:
+        return Runtime()
+
+    def availableProcessors(self) -> int:
+        return len(os.sched_getaffinity(0))
+
+
+class Thread(JavaObject):
+    _java_name = "java.lang.Thread"
+    _remedy = "Use Python's threading."
+
+    @staticmethod
+    def sleep(milliseconds: int) -> None:
+        time.sleep(milliseconds / 1000)
