@@ -401,7 +401,7 @@ def test_functions_cannot_use_sessions_or_dataframes(spark, sc):
 
 
 def test_what_is_not_supported(sc):
-    from pyspark.mllib.stat import Statistics
+    from pyspark.mllib.clustering import KMeans
     from pyspark.streaming import StreamingContext
 
     rdd = sc.range(1)
@@ -410,7 +410,7 @@ def test_what_is_not_supported(sc):
         lambda: rdd.saveAsSequenceFile("f"),
         lambda: sc.sequenceFile("f"),
         lambda: sc.textFile("ftp://host/f").count(),
-        lambda: Statistics.colStats(rdd),
+        lambda: KMeans.train(rdd, 2),
         lambda: StreamingContext(sc, 1),
     ):
         with pytest.raises(PySparkException, match="UNSUPPORTED_FEATURE"):

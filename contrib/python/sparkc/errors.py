@@ -7,7 +7,7 @@ import pyspark.errors
 HADOOP_REMEDY = "RDDs have text, binary and pickle files; use DataFrames for other formats."
 # Parts of PySpark that consist of calls to the JVM.
 JVM_LIBRARIES = {
-    "pyspark.mllib": ("the RDD-based pyspark.mllib", "Use pyspark.ml, which works on DataFrames."),
+    "pyspark.mllib": ("the models and generators of pyspark.mllib", "Use pyspark.ml, which works on DataFrames."),
     "pyspark.streaming": ("DStreams, which are streams of RDDs", "Use Structured Streaming (spark.readStream)."),
 }
 

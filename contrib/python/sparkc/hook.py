@@ -69,6 +69,13 @@ def _bind_ml(module: ModuleType) -> None:
     ml.patch()
 
 
+def _bind_mllib(module: ModuleType) -> None:
+    if _is_installed("pyspark.core"):  # pyspark-client can import only its vectors
+        from .mllib import binding
+
+        binding.patch()
+
+
 def _bind_graphs(module: ModuleType) -> None:
     from .parity import graphs
 
@@ -89,6 +96,7 @@ def _bind_delta_exceptions(module: ModuleType) -> None:
 
 LIBRARIES = {
     "pyspark.ml": _bind_ml,
+    "pyspark.mllib": _bind_mllib,
     "graphframes.connect.graphframes_client": _bind_graphs,
     "delta.connect.tables": _bind_delta,
     "delta.tables": _bind_delta_exceptions,

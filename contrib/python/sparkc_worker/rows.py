@@ -20,6 +20,7 @@ from pyspark.sql.conversion import ArrowTableToRowsConversion, LocalDataToArrowC
 from pyspark.sql.pandas.types import to_arrow_type
 from pyspark.util import fail_on_stopiteration
 from sparkc_shared.arrow_rows import call_with_known, with_microseconds
+from sparkc_shared.java_text import java_double
 
 from . import lists, stock
 from .job import Function, Job
@@ -47,21 +48,12 @@ def _decimal(t: Any) -> Converter:
     return convert
 
 
-def _java_double(v: float) -> str:
-    if not math.isfinite(v):
-        return str(decimal.Decimal(v))
-    if not v or 1e-3 <= abs(v) < 1e7:
-        return repr(v)
-    digits, _, exponent = f"{decimal.Decimal(repr(v)).normalize(decimal.Context()):E}".partition("E")
-    return f"{digits}{'' if '.' in digits else '.0'}E{int(exponent)}"
-
-
 def _string(v: Any) -> Any:
     """As Java would print the unpickled value."""
     if v is None or isinstance(v, str):
         return v
     if isinstance(v, float):
-        return _java_double(float(v))
+        return java_double(float(v))
     if isinstance(v, list):
         return "[" + ", ".join("null" if item is None else _string(item) for item in v) + "]"
     if isinstance(v, dict):
