@@ -24,7 +24,7 @@ struct sc_app_flags {
 
 #define SC_APP_OPTIONS(f)                                                                                                        \
     {.help = "Application options:"},                                                                                    \
-    {"--master", NULL, "URL", NULL, "local, local[N], local[*] (default), spark://HOST:PORT, k8s://HOST:PORT, yarn or mesos://HOST:PORT", &(f).master},              \
+    {"--master", NULL, "URL", NULL, "local, local[N], local[*] (default), local-cluster[N,CORES,MIB], spark://HOST:PORT, k8s://HOST:PORT, yarn or mesos://HOST:PORT", &(f).master},              \
     {"--deploy-mode", NULL, "MODE", NULL, "where the driver runs: client (default), or for sparkc submit cluster", &(f).deploy_mode},                                       \
     {"--name", NULL, "NAME", NULL, "application name", &(f).name},                                                          \
     {"--conf", "-c", "KEY=VALUE", NULL, "set a configuration property; repeatable", NULL, &(f).conf},                                        \

@@ -14,6 +14,7 @@
 #include "roles/common/formats/format.h"
 #include "hadoop.h"
 #include "roles/common/conf/storage.h"
+#include "roles/driver/cluster/local_cluster.h"
 #include "roles/driver/dispatch/dispatch.h"
 
 /* Tables that outlive the application, as with Hive's metastore. */
@@ -32,6 +33,7 @@ struct sc_error *sc_client_start_engine(struct sc_client *c, const char *default
     SC_TRY(sc_warnings_new(c->keeps_warnings ? NULL : stderr, &c->warnings));
     sc_conf_warn_all_ignored(sc_warnings_sink(c->warnings), &c->conf);
     SC_TRY(sc_hadoop_configure(&c->conf));
+    SC_TRY(sc_local_cluster_configure(&c->conf));
     const struct sc_engine_options options = {name ? name : default_name, &c->bus, sc_warnings_sink(c->warnings), sc_interrupt_token(), c->uses_python};
     SC_TRY(sc_engine_start(&c->conf, &options, &c->engine));
     SC_TRY(sc_catalog_new(&c->catalog));

@@ -81,6 +81,7 @@ static struct sc_error *take_plan(struct sc_executor *x, const Sc__StagePlan *m)
     x->plans = p;
     SC_TRY(sc_broadcasts_new(&p->broadcasts));
     SC_TRY(share_files(x, p));
+    SC_TRY_ALLOC(p->barrier_addresses = sc_arena_strdup(&p->mem, m->barrier_addresses));
     SC_TRY(bind_storage(x->o.storage, m, p));
     if (m->hash.len != sizeof p->hash) return protocol("a plan's hash has the wrong length");
     return p->bytes.p && (!zone || p->time_zone) ? take_retention(x, m, p) : sc_error_no_memory();
@@ -163,6 +164,7 @@ static struct sc_error *fill_task(struct sc_executor *x, struct task *t, const S
     p->refs++;
     pthread_mutex_unlock(&x->lock);
     t->plan = p;
+    t->barrier.addresses = p->barrier_addresses;
     t->n_partitions = (uint32_t)d->n_partitions;
     t->partitions = SC_NEW_N(&t->mem, uint32_t, d->n_partitions);
     t->splits = SC_NEW_N(&t->mem, struct sc_split, d->n_splits);
@@ -274,6 +276,7 @@ static void driver_message(struct sc_link *l, uint32_t type, const void *msg, si
         case SC_MSG_MapOutputs: e = take_places(x, (Sc__MapOutputs *)m); break;
         case SC_MSG_LaunchTasks: e = take_launch(x, (Sc__LaunchTasks *)m); break;
         case SC_MSG_CancelTasks: take_cancel(x, (Sc__CancelTasks *)m); break;
+        case SC_MSG_BarrierReply: sc_executor_take_barrier_reply(x, (Sc__BarrierReply *)m); break;
         case SC_MSG_JobEnded: take_job_end(x, (Sc__JobEnded *)m); break;
         case SC_MSG_DropShards: sc_shard_store_drop(x->shards, ((Sc__DropShards *)m)->stage); break;
         case SC_MSG_DropState: sc_state_registry_evict(x->states, sc_str_c(((Sc__DropState *)m)->run_id)); break;
@@ -362,6 +365,11 @@ struct sc_error *sc_executor_new(const struct sc_executor_options *o, struct sc_
     }
     pthread_mutex_init(&x->lock, NULL);
     pthread_cond_init(&x->wake, NULL);
+    pthread_condattr_t monotonic;
+    pthread_condattr_init(&monotonic);
+    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+    pthread_cond_init(&x->answered, &monotonic);
+    pthread_condattr_destroy(&monotonic);
     *ret = x;
     return NULL;
 }
@@ -440,6 +448,7 @@ void sc_executor_free(struct sc_executor *x) {
     sc_artifact_store_free(x->artifacts);
     pthread_mutex_destroy(&x->lock);
     pthread_cond_destroy(&x->wake);
+    pthread_cond_destroy(&x->answered);
     sc_cipher_wipe(&x->cipher);
     sc_arena_free(&x->mem);
     free(x->threads);

@@ -4,6 +4,7 @@
 
 #include <pthread.h>
 
+#include "barrier.h"
 #include "base/vec.h"
 #include "executor.h"
 #include "metrics/events/task_metrics.h"
@@ -29,6 +30,7 @@ struct plan {
     pthread_mutex_t lock;  /* of stage */
     struct sc_stage *stage;
     const char *time_zone;
+    const char *barrier_addresses;
     const struct sc_storage *storage; /* with the job's settings */
     uint32_t batch_rows;
     bool compress;
@@ -53,6 +55,7 @@ struct task {
     struct sc_places *skewed;  /* in mem: what it reads of places[skew_input], which it replaces; or NULL */
     uint32_t skew_input;
     struct sc_cancel cancel;
+    struct sc_barrier barrier;
     const struct sc_storage *storage; /* its plan's, with `cancel` */
     struct sc_task_metrics metrics;   /* sent with the status */
     Sc__TaskStatus status;     /* what it reports; in mem */
@@ -75,6 +78,7 @@ struct sc_executor {
 
     pthread_mutex_t lock;      /* of all below */
     pthread_cond_t wake;
+    pthread_cond_t answered;   /* a barrier's call */
     struct task *queue, **queue_end, *running, *done;
     uint32_t n_threads, n_idle, n_running, n_queued;
     uint32_t n_express;        /* of those that run */
@@ -93,6 +97,8 @@ void sc_executor_run_task(struct task *t);
 void sc_executor_fail_task(struct task *t, struct sc_error *e); /* owns e */
 /* data_metrics.c: after the plan has run, also if it failed. It consumes the rows of spec->metrics. */
 void sc_executor_add_data_metrics(struct task *t, const struct sc_task_spec *spec);
+/* barrier.c */
+void sc_executor_take_barrier_reply(struct sc_executor *x, const Sc__BarrierReply *m);
 /* transfer.c: requests about whole blocks, which run on block threads. */
 struct sc_error *sc_executor_start_transfer(struct sc_executor *x, uint32_t type, const void *msg, size_t n);
 /* executor.c: reports what is done; on the loop's thread. */

@@ -88,7 +88,7 @@ static struct sc_error *run_plan(struct task *t, const struct sc_stage *st, stru
         .cancel = &t->cancel, .time_zone = t->plan->time_zone, .local_dirs = o->local_dirs, .batch_rows = t->plan->batch_rows,
         .python = t->x->python, .stage_number = t->status.stage, .attempt = t->status.attempt,
         .shards = t->x->shards, .states = t->x->states, .index = t->index, .metrics = metrics, .n_metrics = n_metrics,
-        .counters = &counters, .warner = &warnings.sink};
+        .barrier = &t->barrier, .counters = &counters, .warner = &warnings.sink};
     sc_task_warnings_begin(&warnings);
     struct sc_error *e = sc_task_warnings_end(&warnings, run_with_accumulators(t, &spec), &t->mem, &t->status);
     const struct sc_lost *lost = sc_shuffle_source_lost(source);

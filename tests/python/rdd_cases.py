@@ -406,7 +406,6 @@ def test_what_is_not_supported(sc):
 
     rdd = sc.range(1)
     for use in (
-        rdd.barrier,
         lambda: rdd.saveAsSequenceFile("f"),
         lambda: sc.sequenceFile("f"),
         lambda: sc.textFile("ftp://host/f").count(),

@@ -210,7 +210,7 @@ class SparkContext:
         """spark.default.parallelism, or else the local slots, or else the cores of the executors."""
         if configured := self._setting("spark.default.parallelism"):
             return int(configured)
-        if local := re.match(r"local(?:\[(\d+|\*))?", self.master):
+        if local := re.match(r"local(?!-)(?:\[(\d+|\*))?", self.master):
             return len(os.sched_getaffinity(0)) if local[1] == "*" else int(local[1] or 1)
         return max(2, int(self._application.session.conf.get("spark.sparkc.app.cores")))
 

@@ -18,7 +18,7 @@ from pyspark.sql.connect.catalog import Catalog
 from pyspark.sql.connect.session import SparkSession as ConnectSession
 from sparkc_shared.patching import replace
 
-from . import call_site, dataframe, parity, streaming, uploads  # noqa: F401
+from . import call_site, dataframe, parity, resources, streaming, uploads  # noqa: F401
 from .application import Application
 from .classic.callers import JvmMember
 from .client import Client
@@ -135,12 +135,15 @@ def _patch_call_sites() -> None:
 _patch_create_table()
 _patch_call_sites()
 dataframe.patch()
+resources.patch()
 streaming.patch()
 if StockContext is object:  # pyspark-client
     dataframe.refuse_rdds()
 else:
     from .rdd import context as rdd_context
     from .rdd import dataframes as rdd_dataframes
+    from .rdd import stages as rdd_stages
 
     rdd_context.patch()
     rdd_dataframes.patch()
+    rdd_stages.patch()

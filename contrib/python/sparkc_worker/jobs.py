@@ -72,7 +72,7 @@ def _check_python_version(job: Job) -> None:
 
 def _run(job: Job) -> None:
     _check_python_version(job)
-    tasks.begin(job.record)
+    tasks.begin(job.channel, job.record)
     RUNNERS[job.functions[0].eval_type](job)
     for _ in job.batches():  # what the function has left unread
         pass

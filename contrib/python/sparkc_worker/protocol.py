@@ -25,7 +25,8 @@ class Kind(enum.IntEnum):
     FETCH = 8
     FETCHED = 9
     STATE = 10
-    STARTED = 11
+    BARRIER = 11
+    STARTED = 12
 
 
 class Channel:

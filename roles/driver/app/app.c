@@ -111,11 +111,19 @@ static uint32_t max_failures(const struct sc_app *a) {
     return a->o.max_failures ? a->o.max_failures : (uint32_t)sc_conf_int(a->o.conf, SC_K_TASK_MAX_FAILURES);
 }
 
+static struct sc_barrier_limits read_barrier_limits(const struct sc_app *a) {
+    const struct sc_conf *c = a->o.conf;
+    const sc_ms interval_ms = SC_MIN(sc_conf_int(c, SC_K_BARRIER_CHECK_INTERVAL), (sc_ms)INT32_MAX);
+    const uint32_t fixed = sc_conf_bool(c, SC_K_DYNAMIC_ENABLED) ? 0 : (uint32_t)sc_conf_int(c, SC_K_EXECUTOR_INSTANCES);
+    return (struct sc_barrier_limits){sc_conf_int(c, SC_K_BARRIER_SYNC_TIMEOUT), interval_ms * sc_conf_int(c, SC_K_BARRIER_CHECK_FAILURES),
+                                      a->o.master ? fixed : 1};
+}
+
 static struct sc_error *make_core(struct sc_app *a) {
     const struct sc_conf *c = a->o.conf;
     struct sc_core_options o = {
         .limits = {.max_failures = max_failures(a), .max_stage_attempts = 4,
-                   .fails_fast = a->o.fails_fast,
+                   .fails_fast = a->o.fails_fast, .barrier = read_barrier_limits(a), .task_cpus = (uint32_t)sc_conf_int(c, SC_K_TASK_CPUS),
                    .max_partition_bytes = (uint64_t)sc_conf_int(c, SC_K_MAX_PARTITION_BYTES), .coalesce_bytes = (uint64_t)sc_conf_int(c, SC_K_ADVISORY_PARTITION_BYTES)},
         .bus = &a->bus, .warner = a->o.warner, .done = on_done, .removed = on_removed, .arg = a};
     SC_TRY(read_fault_settings(c, &o.limits));

@@ -25,8 +25,8 @@ struct sc_error *sc_app_choose_backend(struct sc_app *a) {
     const struct sc_manager_class *manager = sc_manager_find(a->o.master);
     if (!manager)
         return invalid(a, SC_K_MASTER,
-                       "expected local, local[N], local[*], spark://HOST:PORT[,HOST:PORT], k8s://HOST:PORT, yarn or "
-                       "mesos://HOST:PORT");
+                       "expected local, local[N], local[*], local-cluster[N,CORES,MIB], spark://HOST:PORT[,HOST:PORT], "
+                       "k8s://HOST:PORT, yarn or mesos://HOST:PORT");
     a->manager_ops = manager->executors;
     if (!a->manager_ops)
         return sc_master_url_parse(a->o.master, "the application", a->masters, &a->n_masters);

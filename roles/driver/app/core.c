@@ -19,7 +19,7 @@ static void act_done(void *arg, uint32_t job, const struct sc_job_result *result
     c->o.done(c->o.arg, job, result, why);
 }
 
-static void act_excluded(void *arg, const char *message) {
+static void act_warn(void *arg, const char *message) {
     struct sc_core *c = arg;
     sc_warn(c->o.warner, "%s", message);
 }
@@ -46,7 +46,7 @@ struct sc_error *sc_core_new(const struct sc_core_options *o, struct sc_core **r
     c->roster.aborted = o->removed;
     c->roster.arg = o->arg;
     sc_allocation_init(&c->allocation, &c->roster, &o->allocation);
-    const struct sc_sched_actions act = {act_send, act_done, act_forget, c, act_excluded};
+    const struct sc_sched_actions act = {act_send, act_done, act_forget, c, act_warn};
     c->o.limits.growth_limit = o->allocation.is_on ? o->allocation.most : 0;
     struct sc_error *e = sc_sched_new(&c->o.limits, &act, o->bus, &c->roster.sched);
     if (!e) e = sc_decommission_new(&c->roster, &o->decommission);
@@ -85,6 +85,9 @@ static bool on_executor_message(struct sc_roster *r, uint64_t peer, uint32_t typ
     case SC_MSG_StatusUpdate:
         if (x) show_warnings(r, (const Sc__StatusUpdate *)m);
         if (x) sc_sched_status(r->sched, r->now.ms, x->id, (const Sc__StatusUpdate *)m);
+        return true;
+    case SC_MSG_BarrierCall:
+        if (x) sc_sched_barrier_call(r->sched, r->now.ms, x->id, (const Sc__BarrierCall *)m);
         return true;
     case SC_MSG_ExecutorDecommissioning:
         if (x && r->decommission) sc_decommission_executor(r->decommission, x);

@@ -62,8 +62,8 @@ static bool needs_successor(const struct sc_allocation *a) {
 static void adjust_target(struct sc_allocation *a, uint32_t n_executors) {
     const sc_ms now = a->roster->now.ms;
     const struct sc_sched_counts counts = sc_sched_counts(a->roster->sched);
-    const double tasks = (double)counts.pending + counts.running;
-    uint64_t needed = (uint64_t)ceil(tasks * a->limits.ratio / a->slots_each);
+    const double slots = (double)counts.pending + counts.running + (double)counts.extra_slots;
+    uint64_t needed = (uint64_t)ceil(slots * a->limits.ratio / a->slots_each);
     if (counts.unfinished_jobs || now < a->demanded || needs_successor(a))
         needed = SC_MAX(needed, (uint64_t)1);
     if (counts.pending && !a->has_backlog)

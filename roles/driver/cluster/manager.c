@@ -15,7 +15,8 @@ const struct sc_manager_class *sc_manager_find(const char *master) {
     };
     for (size_t i = 0; i < SC_COUNTOF(managers); i++) {
         struct sc_str prefix = sc_str_c(managers[i].prefix);
-        if (sc_str_ends(prefix, SC_STR("://")) ? sc_str_starts(sc_str_c(master), prefix) : sc_str_eqc(prefix, master))
+        const bool is_open = sc_str_ends(prefix, SC_STR("://")) || sc_str_ends(prefix, SC_STR("["));
+        if (is_open ? sc_str_starts(sc_str_c(master), prefix) : sc_str_eqc(prefix, master))
             return managers[i].manager;
     }
     return NULL;

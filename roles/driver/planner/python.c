@@ -4,6 +4,7 @@
  * keys, a group travels as one row with the list of its rows, which must fit in memory. A cogroup is a union. */
 #include "roles/driver/compiler/python.h"
 
+#include "profile.h"
 #include "roles/common/column/json.h"
 #include "roles/common/plan/record.h"
 #include "step.h"
@@ -144,6 +145,8 @@ struct map_input {
     const struct sc_schema *schemas[2]; /* of the DataFrames whose rows the function gets: plans keep no names */
     bool has_groups, is_sorted;
     uint32_t n_keys;
+    bool is_barrier;
+    uint32_t cpus; /* of a task; 0: the default */
 };
 
 static struct sc_error *map_rows(struct sc_df_planner *p, const Connect__CommonInlineUserDefinedFunction *m,
@@ -159,6 +162,10 @@ static struct sc_error *map_rows(struct sc_df_planner *p, const Connect__CommonI
         sc_record_put_number(&record, "groups", in->n);
     if (in->is_sorted)
         sc_record_put_number(&record, "sorted", 1);
+    if (in->is_barrier)
+        sc_record_put_number(&record, "barrier", 1);
+    if (in->cpus)
+        sc_record_put_number(&record, "cpus", in->cpus);
     sc_record_put_number(&record, "keys", in->n_keys);
     for (size_t i = 0; i < in->n; i++) {
         struct sc_buf json = {0};
@@ -173,10 +180,10 @@ static struct sc_error *map_rows(struct sc_df_planner *p, const Connect__CommonI
 struct sc_error *sc_plan_map_partitions(struct sc_df_planner *p, const Connect__MapPartitions *m,
                                         const struct sc_ast_rel **ret) {
     struct sc_plan_input in;
-    if (m->is_barrier || m->has_profile_id)
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", m->is_barrier ? "barrier execution" : "resource profiles"});
+    uint32_t cpus;
+    SC_TRY(sc_profile_cpus(m->profile_id, &cpus));
     SC_TRY(sc_plan_input(p, m->input, &in));
-    return map_rows(p, m->func, &(struct map_input){in.rel, 1, {in.schema}}, ret);
+    return map_rows(p, m->func, &(struct map_input){in.rel, 1, {in.schema}, .is_barrier = m->is_barrier, .cpus = cpus}, ret);
 }
 
 /* Fields are named by position, since a DataFrame may repeat a name. */

@@ -12,6 +12,7 @@ enum { INLINE_ALL = 64 << 20, INLINE_MIN = 4 << 10, INLINE_MAX = 1 << 20 }; /* b
  * as take QUEUE_MS, but of what is left at most half is shared out, so that all slots end together. */
 static uint32_t depth(const struct sc_sched *s, const struct stage *st) {
     if (s->limits.fair.is_on) return 1; /* a queue would keep the slot from other jobs */
+    if (s->forbids_queues) return 1; /* an executor would run them in slots that are taken or reserved */
     if (st->plan->gang || st->dataset || !st->n_ran) return 1; /* splits of a dataset may carry its rows */
     uint64_t more = QUEUE_MS * st->n_ran / SC_MAX(st->ran_ms, (uint64_t)1), share = (st->n_tasks - st->n_done - st->n_on) / (2 * SC_MAX(s->counts.slots, 1u));
     return 1 + (uint32_t)SC_MIN(SC_MIN(more, share), (uint64_t)QUEUE_MAX - 1);
@@ -33,6 +34,18 @@ static uint32_t next_usable(const struct sc_sched *s, uint32_t k, uint32_t each)
     return n;
 }
 
+/* For a task that occupies several slots. */
+static uint32_t choose_wide(const struct sc_sched *s, const struct stage *st, const struct task *t) {
+    uint32_t found = SC_NO_EXECUTOR;
+    for (uint32_t i = 0; i < s->execs.n; i++) {
+        const struct executor *e = &s->execs.v[i];
+        if (!sc_sched_is_available(s, e) || sc_sched_free_slots(e) < st->cpus) continue;
+        if (i != t->avoid && sc_sched_locality(st, t, e) != SC_ANY_HOST) return i;
+        if (found == SC_NO_EXECUTOR || found == t->avoid) found = i;
+    }
+    return found;
+}
+
 /* The executor for a task: one that has its file, else the next free one in turn; the one it left last only when
  * no other is free. `each`: tasks a slot may have. SC_NO_EXECUTOR: none is free. */
 static uint32_t choose(struct sc_sched *s, const struct stage *st, const struct task *t, uint32_t each) {
@@ -41,8 +54,10 @@ static uint32_t choose(struct sc_sched *s, const struct stage *st, const struct 
         uint32_t holder = sc_sched_find_holder(s, t->pin.executor);
         if (holder == SC_NO_EXECUTOR) return holder;
         const struct executor *e = &s->execs.v[holder]; /* even if it is excluded */
+        if (st->cpus > 1 && sc_sched_free_slots(e) < SC_MIN(st->cpus, e->slots)) return SC_NO_EXECUTOR;
         return e->busy < e->slots * each && !e->is_draining && s->places.v[e->place].state == SC_STORAGE_ALIVE ? holder : SC_NO_EXECUTOR;
     }
+    if (st->cpus > 1) return choose_wide(s, st, t);
     const uint32_t preferred = sc_sched_preferred(s, t);
     if (preferred != SC_NO_EXECUTOR && usable(s, &s->execs.v[preferred], each)) return preferred;
     const uint32_t best_rank = sc_sched_best_rank(s, t);
@@ -97,6 +112,7 @@ static bool prepare(struct sc_sched *s, struct job *j, struct stage *st, uint32_
         m.hash = (ProtobufCBinaryData){sizeof st->hash, st->hash};
         m.conf = j->conf;
         m.n_conf = j->n_conf;
+        if (st->is_barrier) m.barrier_addresses = (char *)(uintptr_t)st->barrier.addresses;
         if (st == &j->stages[j->n_stages - 1]) {
             m.retention = j->retention.level;
             if (j->retention.directory)
@@ -120,6 +136,7 @@ struct round {
     struct launch *first, *last;
     struct job *starved; /* of memory for a task's launch */
     uint64_t quota; /* tasks that may still start */
+    bool is_reserved; /* the free slots are kept for a stage that waits for more */
 };
 
 static bool add_launch(struct sc_sched *s, struct round *to, uint32_t exec, Sc__TaskDescriptor *d) {
@@ -145,7 +162,7 @@ static bool describe(struct sc_arena *a, struct job *j, struct stage *st, uint32
     d->stage_attempt = st->attempt;
     d->task = index;
     d->attempt = t->attempt;
-    d->width = SC_MAX(t->slots, 1u);
+    d->width = SC_MAX(t->slots / st->cpus, 1u);
     d->express = !t->slots;
     d->skew_input = t->map_to ? st->plan->sizing.skew_input : 0;
     d->map_from = t->map_from;
@@ -180,7 +197,7 @@ static bool start_attempt(struct sc_sched *s, sc_ms now, struct round *to, struc
     next.rival = (struct rival){t->state == TASK_ON, t->attempt, t->executor, t->started, t->label};
     next.attempt = next.launches++;
     next.executor = x;
-    next.slots = express ? 0 : st->plan->gang ? e->slots - e->busy : 1;
+    next.slots = express ? 0 : st->plan->gang ? e->slots - e->busy : SC_MIN(st->cpus, e->slots);
     next.label = (struct attempt_label){s->next_attempt, next.slots, next.rival.is_on};
     next.started = now;
     next.state = TASK_ON;
@@ -204,9 +221,9 @@ static bool start_attempt(struct sc_sched *s, sc_ms now, struct round *to, struc
 /* Puts one pending task on an executor. False: no slot is free, or memory is short. */
 static bool place_task(struct sc_sched *s, sc_ms now, struct round *to, struct job *j, struct stage *st, uint32_t index, uint32_t each) {
     const struct task *t = &st->tasks[index];
-    uint32_t x = choose(s, st, t, j->is_small && !st->n_on ? 1 : each);
+    uint32_t x = to->is_reserved ? SC_NO_EXECUTOR : choose(s, st, t, j->is_small && !st->n_on ? 1 : each);
     bool express = x == SC_NO_EXECUTOR;
-    if (express) x = sc_sched_choose_express(s, j, t);
+    if (express && !sc_sched_needs_free_slots(st)) x = sc_sched_choose_express(s, j, t);
     if (x == SC_NO_EXECUTOR) return false;
     if (start_attempt(s, now, to, j, st, index, x, express)) return true;
     to->starved = j;
@@ -258,8 +275,24 @@ static bool place_pending(struct sc_sched *s, sc_ms now, struct round *to, struc
     return true;
 }
 
+/* All tasks or none, so that two such stages never wait for each other. False: it waits for slots. */
+static bool launch_barrier(struct sc_sched *s, sc_ms now, struct round *to, struct job *j, struct stage *st) {
+    if (st->barrier.is_launched) return true;
+    if (to->is_reserved || !sc_sched_place_barrier(s, st)) {
+        to->is_reserved = true;
+        return false;
+    }
+    bool ok = sc_sched_open_barrier(s, j, st);
+    for (uint32_t i = 0; i < st->n_tasks && ok; i++) ok = start_attempt(s, now, to, j, st, i, st->tasks[i].executor, false);
+    if (!ok) to->starved = j;
+    to->quota--;
+    return true;
+}
+
 /* False: the slots are full. */
 static bool fill(struct sc_sched *s, sc_ms now, struct round *to, struct job *j, struct stage *st) {
+    if (st->lacks_slots) return true;
+    if (st->is_barrier) return launch_barrier(s, now, to, j, st);
     uint32_t delayed = 0;
     const uint32_t running = st->n_on;
     bool has_room = place_pending(s, now, to, j, st, &delayed);
@@ -278,6 +311,7 @@ static bool inputs_done(const struct job *j, const struct stage *st) {
 /* Cuts the stage and lets its tasks run. */
 static struct sc_error *start_stage(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st) {
     if (!st->tasks) SC_TRY(sc_sched_cut(s, j, st));
+    s->forbids_queues |= sc_sched_needs_free_slots(st);
     st->state = STAGE_RUNNING;
     st->scan_from = 0;
     sc_sched_emit_stage_start(s, now, j, st);
@@ -302,6 +336,9 @@ static bool start_stages(struct sc_sched *s, sc_ms now, struct job *j) {
         else if (!sc_sched_check_pins(s, now, j, st))
             break;
     }
+    for (uint32_t i = 0; i < j->n_stages && !j->ended; i++)
+        if (j->stages[i].state == STAGE_RUNNING && (failure = sc_sched_check_needs(s, now, &j->stages[i])))
+            sc_sched_end(s, now, j, failure);
     return !j->ended;
 }
 
@@ -349,9 +386,20 @@ static void assign_in_order(struct sc_sched *s, sc_ms now, struct round *round) 
     }
 }
 
+static void watch_stages(struct sc_sched *s, sc_ms now) {
+    if (!s->forbids_queues) return;
+    s->forbids_queues = false;
+    for (struct job *j = s->jobs; j; j = j->next)
+        for (struct stage *st = j->stages; st < j->stages + j->n_stages && !j->ended; st++) {
+            s->forbids_queues |= sc_sched_needs_free_slots(st);
+            sc_sched_watch_barrier(s, now, j, st);
+        }
+}
+
 void sc_sched_assign(struct sc_sched *s, sc_ms now) {
     struct round round = {.quota = UINT64_MAX};
     s->now = now;
+    watch_stages(s, now);
     if (!s->counts.executors) return; /* waits for resources: shown as pending, can be cancelled */
     (s->limits.fair.is_on ? assign_fairly : assign_in_order)(s, now, &round);
     send_launches(s, &round);
@@ -382,7 +430,7 @@ void sc_sched_stop_attempt(struct sc_sched *s, sc_ms now, struct job *j, struct 
 
 /* Takes tasks that wait behind others, the last first, from executors that have more than they have slots. */
 static void recall(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, uint32_t most) {
-    for (uint32_t i = st->n_tasks; i-- > 0 && most > 0;) {
+    for (uint32_t i = st->n_tasks; i-- > 0 && most > 0 && !sc_sched_needs_free_slots(st);) {
         struct task *t = &st->tasks[i];
         if (t->state != TASK_ON || !t->slots || t->pin.scan || t->affinity.waits || s->execs.v[t->executor].busy <= s->execs.v[t->executor].slots) continue;
         t->avoid = t->executor;

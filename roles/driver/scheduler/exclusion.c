@@ -71,8 +71,8 @@ static void announce(const struct sc_sched *s, const char *who, const char *host
     char text[MESSAGE_CHARS];
     snprintf(text, sizeof text, "%s on %s gets no tasks for %" PRId64 " s (spark.excludeOnFailure.timeout): %s", who,
              host, (s->limits.exclusion.timeout_ms + 999) / 1000, reason);
-    if (s->act.excluded)
-        s->act.excluded(s->act.arg, text);
+    if (s->act.warn)
+        s->act.warn(s->act.arg, text);
 }
 
 static bool exclude_place(struct sc_sched *s, sc_ms now, uint32_t place, const char *reason) {

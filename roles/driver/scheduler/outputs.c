@@ -16,10 +16,10 @@ static void undo(struct stage *st, struct task *t) {
     sc_sched_remove_sizes(st, t);
 }
 
-/* Every task of the stage again, under a new attempt, so that what the old ones still say is not heard. */
-static void restart(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st) {
+void sc_sched_restart(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, const char *reason) {
     sc_sched_stop_stage(s, now, j, st, "the stage is being retried");
-    sc_sched_emit_stage_cancelled(s, now, j, st, "its input was lost and may differ when it is recomputed");
+    sc_sched_emit_stage_cancelled(s, now, j, st, reason);
+    sc_sched_reset_barrier(st);
     for (uint32_t i = 0; i < st->n_tasks; i++) undo(st, &st->tasks[i]);
     st->attempt++;
     st->generation++;
@@ -35,7 +35,7 @@ static bool restart_downstream(struct sc_sched *s, sc_ms now, struct job *j, uin
         struct stage *st = &j->stages[i];
         again[i] = i == from;
         for (uint32_t k = 0; k < st->n_inputs; k++) again[i] |= again[st->inputs[k]];
-        if (again[i] && st->tasks) restart(s, now, j, st);
+        if (again[i] && st->tasks) sc_sched_restart(s, now, j, st, "its input was lost and may differ when it is recomputed");
     }
     return true;
 }

@@ -23,6 +23,7 @@ struct sc_error *sc_sched_new(const struct sc_sched_limits *limits, const struct
 
 static void free_job(struct sc_sched *s, struct job *j) {
     sc_sched_leave_pool(s, j);
+    for (uint32_t i = 0; i < j->n_stages; i++) sc_sched_reset_barrier(&j->stages[i]);
     struct sc_arena mem = j->mem; /* the job lies in its own arena */
     sc_arena_free(&mem);
 }
@@ -476,6 +477,10 @@ struct sc_sched_counts sc_sched_counts(const struct sc_sched *s) {
     c.pending = 0;
     for (const struct job *j = s->jobs; j; j = j->next) c.unfinished_jobs += !j->ended;
     for (const struct job *j = s->jobs; j; j = j->next)
-        for (uint32_t i = 0; i < j->n_stages && !j->ended; i++) c.pending += j->stages[i].n_tasks - j->stages[i].n_done - j->stages[i].n_on;
+        for (uint32_t i = 0; i < j->n_stages && !j->ended; i++) {
+            const struct stage *st = &j->stages[i];
+            c.pending += st->n_tasks - st->n_done - st->n_on;
+            if (st->cpus > 1) c.extra_slots += (uint64_t)(st->n_tasks - st->n_done) * (st->cpus - 1);
+        }
     return c;
 }

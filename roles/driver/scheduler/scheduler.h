@@ -33,6 +33,12 @@ struct sc_speculation_limits { /* spark.speculation.* */
     sc_ms threshold_ms; /* 0: none */
 };
 
+struct sc_barrier_limits {
+    sc_ms sync_ms;          /* spark.barrier.sync.timeout */
+    sc_ms slots_wait_ms;    /* for more executors, if a stage does not fit on those that there are */
+    uint32_t max_executors; /* with so many there is nothing to wait for; 0: not known */
+};
+
 #define SC_DEFAULT_POOL "default"
 
 struct sc_fair_pool {
@@ -59,6 +65,8 @@ struct sc_sched_limits {
     sc_ms locality_wait_ms;      /* spark.locality.wait */
     uint32_t growth_limit;       /* of executors, under dynamic allocation; else 0 */
     struct sc_fair_limits fair;
+    struct sc_barrier_limits barrier;
+    uint32_t task_cpus;          /* spark.task.cpus; 0 is 1 */
     bool fails_fast;             /* an exception of a user's function ends the job at once */
 };
 
@@ -92,7 +100,7 @@ struct sc_sched_actions {
      * was told to stop had written more. */
     void (*forget)(void *arg, uint32_t job, uint32_t first_stage, uint32_t n);
     void *arg;
-    void (*excluded)(void *arg, const char *message); /* an executor or worker, for the user; may be NULL */
+    void (*warn)(void *arg, const char *message); /* for the user; may be NULL */
 };
 
 struct sc_error *sc_sched_new(const struct sc_sched_limits *limits, const struct sc_sched_actions *actions, const struct sc_bus *bus,
@@ -174,6 +182,7 @@ void sc_sched_epoch(struct sc_sched *s, uint64_t epoch);
 void sc_sched_tick(struct sc_sched *s, sc_ms now);
 
 void sc_sched_status(struct sc_sched *s, sc_ms now, uint32_t executor, const Sc__StatusUpdate *u);
+void sc_sched_barrier_call(struct sc_sched *s, sc_ms now, uint32_t executor, const Sc__BarrierCall *call);
 
 /* Files of stages with a lower number than this one are needed by nobody. */
 uint32_t sc_sched_oldest_stage(const struct sc_sched *s);
@@ -183,6 +192,7 @@ struct sc_sched_counts {
     uint32_t jobs, executors, slots, running, pending;
     uint64_t tasks_done, tasks_failed, blocks_lost;
     uint32_t unfinished_jobs;
+    uint64_t extra_slots; /* that running and pending tasks need beyond one each */
 };
 struct sc_sched_counts sc_sched_counts(const struct sc_sched *s);
 

@@ -170,7 +170,7 @@ static struct sc_error *add_up_inputs(struct job *j, const struct stage *st, str
 
 static struct sc_error *coalesce(const struct packing *p, const struct stage *st, uint32_t from, uint32_t to) {
     /* The tasks of streaming state are the same in every batch, whatever its size, so that they can stay in place. */
-    const bool is_fixed = st->plan->sizing.no_coalescing || sc_sched_state_key(st->plan->root);
+    const bool is_fixed = st->is_barrier || st->plan->sizing.no_coalescing || sc_sched_state_key(st->plan->root);
     for (; is_fixed && from < to; from++)
         SC_TRY_ALLOC(sc_vec_push(p->a, p->shares, ((struct sc_share){from, from + 1})));
     return pack(p, from, to);

@@ -59,7 +59,8 @@ static uint32_t choose_rival(const struct sc_sched *s, const struct task *t) {
     sc_sched_note_failure(s, &moved, t->executor, false);
     const uint32_t best_rank = sc_sched_best_rank(s, &moved);
     for (uint32_t i = 0; i < s->execs.n; i++)
-        if (i != t->executor && sc_bit(s->has_room.v, i) && sc_sched_suits(&moved, &s->execs.v[i], best_rank))
+        if (i != t->executor && sc_bit(s->has_room.v, i) && sc_sched_free_slots(&s->execs.v[i]) >= t->slots &&
+            sc_sched_suits(&moved, &s->execs.v[i], best_rank))
             return i;
     return SC_NO_EXECUTOR;
 }
@@ -68,7 +69,7 @@ static void speculate_stage(struct sc_sched *s, sc_ms now, struct job *j, struct
     const sc_ms slow = slow_ms(s, st);
     for (uint32_t i = 0; i < st->n_tasks && slow != SC_NEVER; i++) {
         const struct task *t = &st->tasks[i];
-        if (t->state != TASK_ON || t->rival.is_on || t->pin.scan || t->slots != 1 || now - t->started <= slow)
+        if (t->state != TASK_ON || t->rival.is_on || t->pin.scan || t->slots != st->cpus || now - t->started <= slow)
             continue;
         if (t->failures && t->failures + 1 >= s->limits.max_failures) /* a failing rival must not end the job */
             continue;
@@ -81,6 +82,7 @@ static void speculate_stage(struct sc_sched *s, sc_ms now, struct job *j, struct
 void sc_sched_speculate(struct sc_sched *s, sc_ms now) {
     for (struct job *j = s->jobs; j && s->limits.speculation.is_on; j = j->next)
         for (uint32_t i = 0; i < j->n_stages && !j->ended; i++)
-            if (j->stages[i].state == STAGE_RUNNING && j->stages[i].n_on && !j->stages[i].plan->gang)
+            if (j->stages[i].state == STAGE_RUNNING && j->stages[i].n_on && !j->stages[i].plan->gang &&
+                !j->stages[i].is_barrier)
                 speculate_stage(s, now, j, &j->stages[i]);
 }

@@ -31,7 +31,7 @@ struct attempt_label { /* as events know an attempt */
     bool is_speculative;
 };
 
-struct rival { /* the second of two attempts that run at once; each holds one slot */
+struct rival { /* the second of two attempts that run at once; each holds as many slots */
     bool is_on;
     uint32_t attempt, executor;
     sc_ms started;
@@ -83,6 +83,19 @@ struct locations { /* of a stage's output, as MapOutputs has them */
     SC_VEC(uint32_t) places;
 };
 
+struct barrier { /* of one attempt of a barrier stage (barrier.c) */
+    bool is_launched;
+    const char *addresses; /* as StagePlan has them */
+    /* The call in progress. */
+    struct sc_arena mem;
+    ProtobufCBinaryData *messages; /* by task; data NULL: it has not called yet */
+    uint32_t n_waiting;
+    size_t bytes;
+    bool gathers;
+    sc_ms since;
+    const char *failure; /* the answer to all further calls: the tasks are no longer in step */
+};
+
 struct stage {
     const struct sc_stage *plan;
     uint8_t state;
@@ -113,6 +126,11 @@ struct stage {
     bool is_submitted;
     bool is_waiting;      /* for local slots, while others are idle */
     sc_ms waiting_since;
+    uint32_t cpus;        /* slots for each task; of a gang, for each thread */
+    bool is_barrier;
+    bool lacks_slots;     /* it does not fit on the executors that there are */
+    sc_ms lacking_since;
+    struct barrier barrier;
     struct locations locations;
     SC_VEC(uint32_t) plan_sent;   /* by executor: 1 when it has the plan */
     SC_VEC(uint32_t) places_sent; /* by executor: generation + 1 that it knows */
@@ -214,6 +232,7 @@ struct sc_sched {
     SC_VEC(struct place) places;
     SC_VEC(uint64_t) has_room; /* a bit for each executor: it is available and has a free slot */
     uint32_t n_expected;       /* sc_sched_expect */
+    bool forbids_queues;       /* some job has a stage that needs free slots */
     bool may_have_stalled;     /* false: no executor is stalled */
     struct affinity *affinities; /* NULL until the first streaming task has succeeded */
     uint64_t affinity_writes;
@@ -231,6 +250,22 @@ uint32_t sc_sched_planned_slots(const struct sc_sched *s);
 /* A slot's share of `total` input bytes, but at least `least` unless the stage runs Python, whose time per byte can be
  * anything. */
 uint64_t sc_sched_task_bytes(const struct sc_sched *s, const struct stage *st, uint64_t total, uint64_t least);
+
+/* needs.c */
+void sc_sched_find_needs(const struct sc_sched *s, struct stage *st); /* sets cpus and is_barrier */
+/* Its tasks neither queue up behind others nor run beyond the slots. */
+static inline bool sc_sched_needs_free_slots(const struct stage *st) { return st->is_barrier || st->cpus > 1; }
+static inline uint32_t sc_sched_free_slots(const struct executor *e) { return e->slots - SC_MIN(e->busy, e->slots); }
+/* Of a stage that runs: sets lacks_slots, and fails once there is no point in waiting for executors. */
+struct sc_error *sc_sched_check_needs(struct sc_sched *s, sc_ms now, struct stage *st);
+
+/* barrier.c */
+/* Sets the executor of every task, if all fit now. */
+bool sc_sched_place_barrier(const struct sc_sched *s, struct stage *st);
+bool sc_sched_open_barrier(const struct sc_sched *s, struct job *j, struct stage *st); /* after that; false: out of memory */
+/* Starts the stage over if one of its tasks has to, and answers calls that can never complete. */
+void sc_sched_watch_barrier(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st);
+void sc_sched_reset_barrier(struct stage *st);
 
 /* adapt.c */
 /* Plans the job again if a stage has finished, and adds the stages that can start now. */
@@ -343,6 +378,8 @@ void sc_sched_stop_rival(struct sc_sched *s, sc_ms now, struct job *j, struct st
 bool sc_sched_send_locations(struct sc_sched *s, struct job *j, struct stage *st, uint32_t executor);
 
 /* outputs.c */
+/* Every task of the stage again, under a new attempt, so that what the old ones still say is not heard. */
+void sc_sched_restart(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, const char *reason);
 /* All that lay there is gone: what is still needed of it is made again. */
 void sc_sched_lose_place(struct sc_sched *s, sc_ms now, uint32_t place);
 /* The output of task `map` could not be read. */

@@ -147,6 +147,10 @@ static void failed(struct sc_sched *s, sc_ms now, struct job *j, struct stage *s
         sc_error_free(e);
         return;
     }
+    if (st->is_barrier && st->attempt + 1 >= s->limits.max_stage_attempts) { /* whichever task has failed each time */
+        sc_sched_end(s, now, j, e);
+        return;
+    }
     if (e->cls == SC_E_PYTHON_EXCEPTION && retries_exception(s, t, e)) {
         sc_error_free(e);
         return;

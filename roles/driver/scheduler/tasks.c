@@ -43,6 +43,7 @@ static struct sc_error *repeat_share(const struct job *j, struct stage *st, uint
 struct sc_error *sc_sched_cut(struct sc_sched *s, struct job *j, struct stage *st) {
     struct sc_shares splits = {0}, parts = {0};
     bool repeats = j->n_shares && st == &j->stages[j->n_stages - 1];
+    sc_sched_find_needs(s, st);
     if (!st->plan->gang && !repeats) {
         SC_TRY(sc_shares_of_splits(s, j, st, &splits));
         SC_TRY(sc_shares_of_partitions(s, j, st, &parts));

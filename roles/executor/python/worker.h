@@ -21,6 +21,7 @@ enum sc_python_frame_kind {
     SC_PYTHON_FETCH,    /* an artifact's digest; the worker then waits for the next kind */
     SC_PYTHON_FETCHED,  /* to the worker: the path of its copy; empty if the driver does not have it */
     SC_PYTHON_STATE,    /* in both directions: operators/python/store.h */
+    SC_PYTHON_BARRIER,  /* in both directions: a call and its answer (executor/barrier.h) */
     SC_PYTHON_STARTED,  /* a worker's first frame, which sc_python_exchange keeps: its process ID, as a u32 */
     SC_PYTHON_EXITED,   /* not on the wire: how the worker ended, as its daemon says; empty if that is gone too */
 };

@@ -16,6 +16,7 @@ struct sc_shard_store; /* dataset/store.h */
 struct sc_python_pool; /* python/pool.h */
 struct sc_broadcasts;  /* operators/join/broadcast.h */
 struct sc_state_registry; /* state/store.h */
+struct sc_barrier;        /* barrier.h */
 struct sc_warner;         /* base/warn.h */
 
 /* Where a task's rows go. put is called by `width` threads, each with its own number; batches are borrowed.
@@ -58,6 +59,7 @@ struct sc_task_spec {
     struct sc_broadcasts *broadcasts; /* hash tables that the stage's tasks share; NULL: each task builds its own */
     struct sc_python_pool *python;   /* NULL: plans with Python functions fail */
     uint32_t stage_number, attempt;  /* as control messages have them, for Python's TaskContext */
+    struct sc_barrier *barrier;      /* NULL: plans of barrier stages fail */
     uint32_t iteration; /* of the recursion whose step it runs, from 0 */
     struct sc_task_output *output;
     struct sc_memory *memory;

@@ -41,8 +41,6 @@ REFUSED = {
     "saveAsNewAPIHadoopDataset": HADOOP_REMEDY,
     "saveAsNewAPIHadoopFile": HADOOP_REMEDY,
     "saveAsSequenceFile": HADOOP_REMEDY,
-    "barrier": "Use mapPartitions, if the tasks need not run at the same time.",
-    "withResources": "Set the executors' cores and memory for the whole application.",
 }
 
 
@@ -102,7 +100,7 @@ class _Jvm:
 
     class PythonRDD:
         def __new__(cls, parent: Node, step: Call, preserves_partitioning: bool, is_barrier: bool) -> Any:
-            return Transform(parent, step, preserves_partitioning)
+            return Transform(parent, step, preserves_partitioning, is_barrier)
 
         @staticmethod
         def valueOfPair(node: Node) -> Node:

@@ -68,7 +68,14 @@ class DataFrameRows(Node):
     def __init__(self, scheduler: Scheduler, df: Any) -> None:
         super().__init__(scheduler)
         self.session = df._session
-        self._df = df.toDF(*(f"_{i}" for i in range(len(df.columns))))
+        self.source = df
+
+    def rows(self) -> Any:
+        return self.source
+
+    @functools.cached_property
+    def _df(self) -> Any:
+        return self.rows().toDF(*(f"_{i}" for i in range(len(self.source.columns))))
 
     @functools.cached_property
     def _numbered(self) -> Any:
@@ -88,10 +95,18 @@ class DataFrameRows(Node):
     def count_partitions(self) -> int:
         return len(self._starts)
 
-    def lower(self, planner: Planner, inputs: Inputs) -> list[Branch]:
+    def _placed(self) -> Any:
         part = f"{_position(self._starts, 0, self.count)} AS part"
-        rows = self._numbered.selectExpr(part, "0 AS source", "seq", *self._df.columns)
-        rows = rows.unionByName(planner.markers(self.count), allowMissingColumns=True)
+        return self._numbered.selectExpr(part, "0 AS source", "seq", *self._df.columns)
+
+    def repartitioned(self) -> Any:
+        """The DataFrame, with exactly the partitions of this RDD."""
+        if isinstance(self._starts, range):  # it states them itself
+            return self.source
+        return arranged(self._placed(), self.count).select(*self._df.columns).toDF(*self.source.columns)
+
+    def lower(self, planner: Planner, inputs: Inputs) -> list[Branch]:
+        rows = self._placed().unionByName(planner.markers(self.count), allowMissingColumns=True)
         return [Branch(Rows(arranged(rows, self.count)), self.count, reader=("arrow",))]
 
 

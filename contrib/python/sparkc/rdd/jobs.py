@@ -19,7 +19,7 @@ from ..broadcast import Command
 from . import files
 from .errors import failure, job_error
 from .lineage import Collection, Node, Transform, parents_first
-from .plans import Branch, Planner
+from .plans import Branch, Planner, with_profile
 from .status import Jobs
 
 ATTEMPTS_MAX = 4  # of a job whose local checkpoints are lost again and again
@@ -116,17 +116,18 @@ class Scheduler:
 
         def is_done(node: Node) -> bool:
             if node not in lowered and (kept := self._kept(node, planner)):
-                lowered[node] = kept
+                lowered[node] = with_profile(kept, node.profile)
             return node in lowered
 
         for node in parents_first(last, is_done):
             inputs = [lowered[parent] for parent in node.parents]
             branches = inputs[0] if node.is_checkpointed else node.lower(planner, inputs)
+            branches = with_profile(branches, node.profile)
             if node.checkpoint_dir and not node.is_checkpointed:
                 branches = self._checkpoint(node, planner, branches)
             if branches and (node.level or (node.is_shuffle and not node.is_checkpointed)):
                 branches = self._keep(node, planner, branches)
-            lowered[node] = branches
+            lowered[node] = with_profile(branches, node.profile)
         return lowered[last]
 
     def _attempt(self, node: Node, session: Any, finish: Callable[[Planner, list[Branch]], T]) -> T:

@@ -40,6 +40,8 @@ def parents_first(last: Node, is_done: Callable[[Node], bool]) -> Iterator[Node]
 class Node:
     kind = "RDD"
     is_shuffle = False  # its partitions are kept, whatever its storage level
+    is_barrier = False
+    profile: Any = None  # a ResourceProfile
     width = 1  # the frames of one element
     partitioner: tuple[int, int] | None = None
 
@@ -93,10 +95,7 @@ class Node:
         return types.SimpleNamespace(size=lambda: self.count)
 
     def isBarrier(self) -> bool:
-        return False
-
-    def getResourceProfile(self) -> None:
-        return None
+        return self.is_barrier
 
     def name(self) -> str | None:
         return self.label
@@ -219,13 +218,14 @@ class Collection(Node):
 class Transform(Node):
     kind = "PythonRDD"
 
-    def __init__(self, parent: Node, step: Call, preserves_partitioning: bool = False) -> None:
+    def __init__(self, parent: Node, step: Call, preserves_partitioning: bool = False, is_barrier: bool = False) -> None:
         super().__init__(parent.scheduler, parent)
-        self.step = step
+        self.step, self.is_barrier = step, is_barrier
         self.partitioner = parent.partitioner if preserves_partitioning else None
 
     def lower(self, planner: Planner, inputs: Inputs) -> list[Branch]:
-        return [branch.then(*self.step) for branch in inputs[0]]
+        branches = planner.in_barrier(inputs[0]) if self.is_barrier else inputs[0]
+        return [branch.then(*self.step) for branch in branches]
 
 
 class Shuffle(Node):
@@ -275,7 +275,9 @@ class Union(_Combination):
         branches: list[Branch] = []
         for own in inputs:
             before = count_of(branches)
-            branches.extend(branch.moved(before) for branch in own)
+            # The tasks of a barrier stage keep their numbers.
+            movable = planner.computed(own) if any(branch.is_barrier for branch in own) else own
+            branches.extend(branch.moved(before) for branch in movable)
         return planner.computed(branches) if len(branches) > BRANCHES_MAX else branches
 
 

@@ -23,6 +23,9 @@ from pyspark.sql.connect.expressions import Expression
 from pyspark.sql.pandas.types import from_arrow_schema
 from sparkc_shared import rdd_layout
 
+from ..resources import task_cpus
+from .errors import job_error
+
 SCHEMA = from_arrow_schema(rdd_layout.SCHEMA)
 # The engine walks a plan as a tree, in which what is used twice counts twice. Larger plans are cut by a checkpoint.
 STAGES_MAX = 48
@@ -83,6 +86,8 @@ class Branch:
     reader: Call = ("bytes",)
     steps: tuple[Call, ...] = ()  # each has the offset of its own RDD after its name
     is_numbered: bool = True  # the engine knows the partitions, so its cache does not cut them anew
+    is_barrier: bool = False
+    profile: Any = None  # a ResourceProfile
 
     def then(self, name: str, *arguments: Any) -> Branch:
         return dataclasses.replace(self, steps=(*self.steps, (name, self.offset, *arguments)))
@@ -94,6 +99,9 @@ class Branch:
         parts = sorted({p - self.offset for p in partitions if 0 <= p - self.offset < self.count})
         if len(parts) in (0, self.count):
             return [self] if parts else []
+        if self.is_barrier:
+            message = "A barrier stage must run all its partitions, so use collect() in place of take() or first()."
+            raise job_error("UNSUPPORTED_CALL", message)
         is_range = parts[-1] - parts[0] < len(parts)
         wanted = F.col("part").between(parts[0], parts[-1]) if is_range else F.col("part").isin(parts)
         return [dataclasses.replace(self, rows=self.rows.then(self.rows.df.where(wanted)))]
@@ -101,6 +109,14 @@ class Branch:
 
 def count_of(branches: Sequence[Branch]) -> int:
     return sum(branch.count for branch in branches)
+
+
+def with_profile(branches: list[Branch], profile: Any) -> list[Branch]:
+    """Of several profiles in one stage, the one with the most cores holds."""
+    if profile is None:
+        return branches
+    _ = profile.id  # it may be refused, even if another holds
+    return [dataclasses.replace(b, profile=max(profile, b.profile or profile, key=task_cpus)) for b in branches]
 
 
 def union(inputs: Sequence[Rows]) -> Rows:
@@ -141,7 +157,7 @@ class Planner:
     def empty(self, count: int) -> list[Branch]:
         if not count:
             return []
-        is_spread = count > 1 and not self.session.sparkContext.master.startswith("local")
+        is_spread = count > 1 and self.session.sparkContext.master.partition("[")[0] != "local"
         markers = self.markers(count, min(RANGE_NUMBERS_EACH, RANGE_NUMBERS_MAX // count + 1) if is_spread else 1)
         return [Branch(Rows(markers.selectExpr("*", "CAST(NULL AS BINARY) AS data")), count, is_numbered=not is_spread)]
 
@@ -165,7 +181,7 @@ class Planner:
             "serial": next(_serial_numbers),  # equal plans would share an entry of the cache
             **output,
         }
-        df = branch.rows.df.mapInArrow(in_worker("rdd", "run", plan), output.get("schema", SCHEMA))
+        df = branch.rows.df.mapInArrow(in_worker("rdd", "run", plan), output.get("schema", SCHEMA), branch.is_barrier, branch.profile)
         return Rows(df, branch.rows.stages + 1, branch.rows.is_cut)
 
     def route(self, branches: Sequence[Branch], route: Call, source: int | None, markers: int) -> list[Rows]:
@@ -188,6 +204,14 @@ class Planner:
         if len(branches) != 1 or not branches[0].is_numbered:
             return self.exchange([(branches, SAME_PARTITION, 0)], count)
         return [Branch(_bounded(self.route(branches, SAME_PARTITION, 0, count)[0]), count)]
+
+    def in_barrier(self, branches: list[Branch]) -> list[Branch]:
+        """The same partitions as at most one branch, whose tasks all run at once."""
+        count = count_of(branches)
+        if _engine_partitions(self.session, count) < count:
+            message = f"A barrier stage of {count} partitions far exceeds the default parallelism. Repartition it."
+            raise job_error("JOB_ABORTED", message)
+        return [dataclasses.replace(b, is_barrier=True) for b in (self.computed(branches) if len(branches) > 1 else branches)]
 
     def collect(self, branches: Sequence[Branch]) -> dict[int, bytes]:
         """The partitions that have data."""

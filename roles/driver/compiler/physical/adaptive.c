@@ -1,6 +1,7 @@
 /* The planner's entry, and its iterations while a query runs (stages.h). */
 #include "physical.h"
 #include "roles/common/conf/flag.h"
+#include "roles/driver/compiler/barrier.h"
 #include "roles/driver/compiler/python.h"
 
 #define STAGES_PER_NODE 4u     /* at most: two exchanges for each input of a join */
@@ -145,10 +146,18 @@ void sc_physical_defer_write(struct sc_adaptive *adaptive, const struct sc_write
     r->buckets = *b;
 }
 
+/* Its tasks are a stage of their own, even on one executor. */
+static bool has_barrier(const struct sc_logical *n) {
+    for (uint32_t i = 0; i < n->n_children; i++)
+        if (has_barrier(n->children[i]))
+            return true;
+    return sc_logical_is_barrier(n);
+}
+
 struct sc_error *sc_plan_physical(struct sc_arena *a, const struct sc_logical *plan, const struct sc_compile_env *env,
                                   const struct sc_topology *topology, struct sc_query *ret) {
     struct sc_planner p = {
-        .env = env, .topology = *topology, .gang = topology->executors <= 1, .excluded = read_excluded(env)};
+        .env = env, .topology = *topology, .gang = topology->executors <= 1 && !has_barrier(plan), .excluded = read_excluded(env)};
     SC_TRY(sc_opt_init(&p.o, a, env, plan));
     if (p.gang) {
         SC_TRY(sc_physical_draft(&p, plan));

@@ -130,6 +130,10 @@ struct sc_error *sc_physical_append_position(struct sc_planner *p, const struct 
 struct sc_error *sc_physical_scatter(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f);
 struct sc_error *sc_physical_reunite(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f);
 
+/* The first ends f's stage, and has a task read each of its partitions. The second ends that stage and keeps the partitions. */
+struct sc_error *sc_physical_enter_barrier(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f);
+struct sc_error *sc_physical_leave_barrier(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f);
+
 /* python.c: both Python operators. */
 struct sc_error *sc_physical_python(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *f);
 

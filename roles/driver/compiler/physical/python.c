@@ -6,6 +6,7 @@
 #include "roles/common/conf/flag.h"
 #include "roles/common/plan/python_state.h"
 #include "roles/common/plan/stateful.h"
+#include "roles/driver/compiler/barrier.h"
 
 #define BATCH_BYTES_MAX ((int64_t)64 << 20) /* whatever the setting allows: several batches are in memory at once */
 /* Functions of groups never see these batches. Small ones stay in the cache, and let the worker begin early. */
@@ -81,6 +82,8 @@ static struct sc_error *add_operator(struct sc_planner *p, const struct sc_logic
     put_worker_policy(record, p->env);
     sc_record_put_number(record, "batch bytes", (int64_t)batch_bytes(conf));
     sc_record_put_number(record, "attempts", p->topology.attempts);
+    const int64_t cpus = n->op == SC_L_PYTHON_MAP ? sc_record_number(n->python_map.record, "cpus") : 0;
+    sc_record_put_number(record, "cpus", cpus ? cpus : sc_conf_int(conf, SC_K_TASK_CPUS));
     if (session)
         sc_put_bytes(record, session->record.p, session->record.n);
     SC_TRY(sc_record_end(record, p->o.a, &job.record));
@@ -134,6 +137,15 @@ static struct sc_error *map(struct sc_planner *p, const struct sc_logical *n, do
     sc_record_put_number(&record, "once", sc_record_number(n->python_map.record, "once"));
     f->n_keys = 0;
     return add_operator(p, n, rows, job, &record, f);
+}
+
+static struct sc_error *map_in_barrier(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *f) {
+    struct sc_buf record = {0};
+    SC_TRY(sc_physical_enter_barrier(p, n->children[0], f));
+    sc_record_put(&record, "function", n->python_map.record);
+    sc_record_put_number(&record, "barrier", 1);
+    SC_TRY(add_operator(p, n, rows, (struct sc_python_job){.name = n->python_map.name}, &record, f));
+    return sc_physical_leave_barrier(p, n, f);
 }
 
 /* ---- the rows of a function of groups; partitions and order are added only here, so that no rule can undo them ----
@@ -279,6 +291,8 @@ struct sc_error *sc_physical_python(struct sc_planner *p, const struct sc_logica
     if (sc_logical_sorts_groups(n) || (n->op == SC_L_PYTHON_MAP && sc_python_state_api(n->python_map.record)))
         return map_sorted(p, n, rows, f);
     SC_TRY(sc_physical_lower(p, n->children[0], f));
+    if (sc_logical_is_barrier(n))
+        return map_in_barrier(p, n, rows, f);
     const bool scatters = is_worth_scattering(p, f);
     SC_TRY((n->op == SC_L_PYTHON_MAP ? map : evaluate)(p, n, rows, scatters, f));
     return scatters ? sc_physical_reunite(p, n, f) : NULL;

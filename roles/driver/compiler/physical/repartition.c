@@ -264,6 +264,25 @@ struct sc_error *sc_physical_reunite(struct sc_planner *p, const struct sc_logic
     return add_operator(p, n, how, f);
 }
 
+/* ---- barrier stages, which hold nothing else: no limit, union or cache can then leave out or add a task ---- */
+
+struct sc_error *sc_physical_enter_barrier(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f) {
+    const uint32_t stated = sc_plan_partition_count(f->root);
+    const uint32_t count = stated ? stated : SC_MAX(sc_plan_morsel_count(f->root), 1u);
+    struct sc_sort_key *id;
+    if (p->gang)
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "barrier mode inside a recursive query"});
+    if (count > SHUFFLE_PARTITIONS_MAX)
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("a barrier stage of over %u partitions", SHUFFLE_PARTITIONS_MAX)});
+    SC_TRY(append_id(p, n, current_partition(p->o.a), f, &id));
+    SC_TRY(shuffle_by_id(p, id, count, count, f));
+    return sc_physical_arrange(p, n->out, n->n_out, f);
+}
+
+struct sc_error *sc_physical_leave_barrier(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f) {
+    return by_id(p, n, current_partition(p->o.a), f->n_parts, f);
+}
+
 /* ---- sorting within partitions ---- */
 
 /* A key over a projection's output as one over its input, if it is a column or a cast of one on both sides. */

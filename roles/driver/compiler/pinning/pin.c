@@ -1,6 +1,7 @@
 /* Afterwards position-dependent calls stand only in projections right above a Pin, so no other operator or rule has to
  * mind them. Those in a join's condition or over correlated rows have no input that could be pinned, and stay. */
 #include "private.h"
+#include "roles/driver/compiler/barrier.h"
 #include "roles/driver/compiler/shuffle.h"
 
 static bool stop_at_positional(const struct sc_expr *e, void *unused) {
@@ -177,9 +178,19 @@ static struct sc_error *pin_input_of(struct sc_pinner *p, const struct sc_logica
     return NULL;
 }
 
+static struct sc_error *pin_barrier(struct sc_pinner *p, const struct sc_logical *n, const struct sc_logical **ret) {
+    struct sc_pinned input;
+    SC_TRY(sc_rewrite_below(&p->rewriter, n, &n));
+    SC_TRY(sc_pin(p, n->children[0], &input));
+    SC_TRY_ALLOC(*ret = sc_opt_with_children(&p->o, n, &input.plan));
+    return NULL;
+}
+
 static struct sc_error *rewrite(struct sc_rewriter *w, const struct sc_logical *n, const struct sc_logical **ret) {
     struct sc_pinner *p = SC_CONTAINER_OF(w, struct sc_pinner, rewriter);
     struct sc_ids outer = {0};
+    if (sc_logical_is_barrier(n))
+        return pin_barrier(p, n, ret);
     if (n->n_children != 1 || !sc_logical_any_expr(n, is_positional))
         return NULL;
     SC_TRY(sc_opt_plan_outer(&p->o, n, &outer));
@@ -196,7 +207,7 @@ struct search {
 static struct sc_error *look_at(struct sc_rewriter *w, const struct sc_logical *n, const struct sc_logical **ret) {
     struct search *s = SC_CONTAINER_OF(w, struct search, rewriter);
     *ret = NULL;
-    s->is_found |= sc_logical_any_expr(n, is_positional);
+    s->is_found |= sc_logical_is_barrier(n) || sc_logical_any_expr(n, is_positional);
     for (uint32_t i = 0; i < n->n_out; i++)
         s->next_id = SC_MAX(s->next_id, n->out[i].id + 1);
     return NULL;

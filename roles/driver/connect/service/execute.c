@@ -5,6 +5,7 @@
 #include "roles/driver/connect/commands/caching.h"
 #include "roles/driver/connect/commands/commands.h"
 #include "roles/driver/tables/python/registry.h"
+#include "roles/driver/planner/profile.h"
 #include "service.h"
 
 #define COMMAND(name) CONNECT__COMMAND__COMMAND_TYPE_##name
@@ -88,6 +89,16 @@ static struct sc_error *get_resources(struct sc_request *r) {
     Connect__GetResourcesCommandResult result = CONNECT__GET_RESOURCES_COMMAND_RESULT__INIT;
     response.response_type_case = RESPONSE(GET_RESOURCES_COMMAND_RESULT);
     response.get_resources_command_result = &result;
+    return send_unlocked(r, &response);
+}
+
+static struct sc_error *create_profile(struct sc_request *r, const Connect__CreateResourceProfileCommand *m) {
+    Connect__ExecutePlanResponse response = CONNECT__EXECUTE_PLAN_RESPONSE__INIT;
+    Connect__CreateResourceProfileCommandResult result = CONNECT__CREATE_RESOURCE_PROFILE_COMMAND_RESULT__INIT;
+    SC_TRY(sc_profile_id(sc_session_conf(r->session->sql), m->profile, &result.profile_id));
+    result.has_profile_id = true;
+    response.response_type_case = RESPONSE(CREATE_RESOURCE_PROFILE_COMMAND_RESULT);
+    response.create_resource_profile_command_result = &result;
     return send_unlocked(r, &response);
 }
 
@@ -183,6 +194,8 @@ static struct sc_error *command(struct sc_request *r, const Connect__Command *m,
         return remove_relations(r, m->remove_cached_remote_relation_command);
     case COMMAND(GET_RESOURCES_COMMAND):
         return get_resources(r);
+    case COMMAND(CREATE_RESOURCE_PROFILE_COMMAND):
+        return create_profile(r, m->create_resource_profile_command);
     case COMMAND(ML_COMMAND):
         return sc_request_ml_command(r, m->ml_command);
     default:

@@ -1,4 +1,6 @@
-/* Each morsel that has rows is one job of a Python worker. Batches are sent as they fill and results are passed on as
+/* Each morsel that has rows is one job of a Python worker; in a barrier stage also one without.
+ *
+ * Batches are sent as they fill and results are passed on as
  * they come, so the operators before and after this one run while the worker computes. The thread waits only when the
  * socket cannot take what it has to send, and at the end of the morsel; it always reads meanwhile, so neither side can
  * block the other. */
@@ -8,6 +10,7 @@
 #include "net/loop/loop.h"
 #include "roles/common/arrow/ipc.h"
 #include "roles/common/plan/record.h"
+#include "roles/executor/barrier.h"
 #include "roles/executor/operators/operator.h"
 #include "roles/executor/python/accumulators.h"
 #include "roles/executor/python/artifacts.h"
@@ -26,6 +29,7 @@ struct python_op {
     struct sc_field nullable_list;
     sc_ms idle_timeout_ms; /* 0: none */
     bool reuses_workers;
+    bool is_barrier;
 };
 
 struct python_state {
@@ -89,9 +93,10 @@ static struct sc_error *put_result_schema(const struct python_state *s, struct s
 static struct sc_error *begin_job(struct python_state *s, const struct sc_batch *in) {
     const struct sc_task_spec *task = s->w->exec->spec;
     end_job(s, false); /* the rest of an earlier morsel was not wanted */
-    if (!task->python)
+    if (!task->python || (s->op->is_barrier && !task->barrier))
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "Python functions outside an executor"});
-    SC_TRY(sc_python_store_open(&s->store, s->w->exec, s->job->record, in));
+    if (in)
+        SC_TRY(sc_python_store_open(&s->store, s->w->exec, s->job->record, in));
     SC_TRY(new_writer(s, &s->op->arguments, &s->writer));
     char interpreter[PATH_MAX];
     SC_TRY(sc_python_find_interpreter(task->python, s->job, &s->w->exec->cancel, interpreter));
@@ -104,6 +109,8 @@ static struct sc_error *begin_job(struct python_state *s, const struct sc_batch 
     sc_record_put_number(record, "stage", task->stage_number);
     sc_record_put_number(record, "partition", (int64_t)(s->w->partition & INT32_MAX));
     sc_record_put_number(record, "attempt", task->attempt);
+    if (s->op->is_barrier)
+        sc_record_put(record, "addresses", sc_str_c(task->barrier->addresses));
     sc_artifact_store_describe(sc_python_artifacts(task->python), s->job->session, record);
     sc_put_bytes(record, s->job->record.p, s->job->record.n);
     SC_TRY(put_result_schema(s, record));
@@ -251,7 +258,17 @@ static struct sc_error *fetch_artifact(struct python_state *s, struct sc_str dig
     return sc_python_frame_end(s->worker);
 }
 
+static struct sc_error *wait_at_barrier(struct python_state *s, struct sc_str call) {
+    if (!s->op->is_barrier)
+        return misbehaved("it waits for other tasks outside a barrier stage");
+    sc_python_frame_begin(s->worker, SC_PYTHON_BARRIER);
+    SC_TRY(sc_barrier_wait(s->w->exec->spec->barrier, call, &s->w->exec->cancel, &s->worker->out));
+    return sc_python_frame_end(s->worker);
+}
+
 static struct sc_error *on_frame(struct python_state *s, struct sc_python_frame f) {
+    if (f.kind == SC_PYTHON_BARRIER)
+        return wait_at_barrier(s, f.bytes);
     if (f.kind == SC_PYTHON_FETCH)
         return fetch_artifact(s, f.bytes);
     if (f.kind == SC_PYTHON_STATE)
@@ -332,6 +349,8 @@ static struct sc_error *drain(void *state, uint64_t morsel, bool first, struct s
     (void)morsel;
     if (s->worker && s->order != s->w->order)
         end_job(s, false);
+    if (!s->worker && first && s->op->is_barrier)
+        SC_TRY(begin_job(s, NULL));
     if (s->worker && first) {
         if (sc_ipc_writer_rows(s->writer))
             SC_TRY(send_batch(s));
@@ -377,6 +396,7 @@ struct sc_error *sc_python_new(struct sc_exec *x, const struct sc_plan *p, const
     op->used = child_used[0];
     op->idle_timeout_ms = sc_record_number(p->python.record, "idle timeout ms");
     op->reuses_workers = !sc_record_number(p->python.record, "single use");
+    op->is_barrier = sc_record_number(p->python.record, "barrier");
     op->arguments = (struct sc_schema){in->n - n_passed, in->fields + n_passed};
     if (p->python.skips_repeats) {
         op->nullable_list = in->fields[n_passed];
