@@ -13,10 +13,12 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from operator import add
 
+import pandas as pd
 import pytest
 from py4j.protocol import Py4JJavaError
-from pyspark import StorageLevel, TaskContext
+from pyspark import BarrierTaskContext, StorageLevel, TaskContext
 from pyspark.errors import PySparkException
+from pyspark.resource import ResourceProfileBuilder, TaskResourceRequests
 from pyspark.sql import Row, SparkSession
 from pyspark.sql import functions as F
 from pyspark.sql.types import IntegerType
@@ -398,6 +400,56 @@ def test_functions_cannot_use_sessions_or_dataframes(spark, sc):
     ):
         with pytest.raises(pickle.PicklingError, match="CONTEXT_ONLY_VALID_ON_DRIVER"):
             use()
+
+
+def test_barrier_stages(sc):
+    def gather(index, values):
+        context = BarrierTaskContext.get()
+        assert index == context.partitionId() == TaskContext.get().partitionId()
+        yield "+".join(context.allGather(str(sum(values))))
+
+    def gathered(rdd):
+        return rdd.barrier().mapPartitionsWithIndex(gather)
+
+    rdd = gathered(sc.parallelize([1, 2, 3, 4], 2))
+    assert rdd.glom().collect() == [["3+7"], ["3+7"]]
+    assert gathered(sc.parallelize([5], 2)).collect() == ["0+5"] * 2
+    assert gathered(sc.range(4).keyBy(int).partitionBy(2).values()).collect() == ["2+4"] * 2
+    assert rdd.map(lambda text: (text, 1)).reduceByKey(add, 3).first() == ("3+7", 2)
+    assert rdd.toDF("string").count() == 2
+    with pytest.raises(Py4JJavaError, match="(?i)barrier"):
+        rdd.first()
+    # Spark refuses these.
+    assert gathered(sc.parallelize([1], 1) + sc.parallelize([2], 1)).collect() == ["1+2"] * 2
+    assert (rdd + rdd).collect() == ["3+7"] * 4
+    assert rdd.coalesce(1).first() == "3+7"
+    assert rdd.cache().count() == 2
+
+
+def test_a_barrier_includes_the_function_of_a_dataframe(spark):
+    def gather(batches):
+        sizes = BarrierTaskContext.get().allGather(str(sum(map(len, batches))))
+        yield pd.DataFrame({"sizes": ["+".join(sizes)]})
+
+    for df in (spark.range(8).repartition(2), spark.range(8, numPartitions=2)):
+        rdd = df.mapInPandas(gather, "sizes string").rdd.barrier().mapPartitions(lambda rows: rows)
+        assert rdd.getNumPartitions() == 2
+        assert rdd.collect() == [("4+4",)] * 2
+
+
+def test_resource_profiles(sc):
+    def cpus(requests):
+        rdd = sc.range(2, numSlices=2).withResources(ResourceProfileBuilder().require(requests).build)
+        assert rdd.getResourceProfile().taskResources.keys() == requests.requests.keys()
+        return rdd.map(lambda _: TaskContext.get().cpus()).collect()
+
+    most = 2 if sc.master == "local[2]" else 1
+    assert sc.range(1).getResourceProfile() is None
+    assert cpus(TaskResourceRequests().cpus(most)) == [most] * 2
+    with pytest.raises(Py4JJavaError, match=f"needs {most + 1} cores"):
+        cpus(TaskResourceRequests().cpus(most + 1))
+    with pytest.raises(Py4JJavaError, match="UNSUPPORTED_FEATURE.*gpu"):
+        cpus(TaskResourceRequests().resource("gpu", 1))
 
 
 def test_what_is_not_supported(sc):

@@ -77,7 +77,7 @@ def modules():
     found |= {f"core:{m}": ("doctest", f"pyspark.core.{m}") for m in ("rdd", "context", "broadcast")}
     found |= {"core:accumulators": ("doctest", "pyspark.accumulators"), "core:test_rdd": ("unittest", CORE_TESTS)}
     for path in sorted((UNPACKED / ML_TESTS.replace(".", "/")).glob("test_parity_*.py")):
-        if "torch" not in path.stem:  # they require PyTorch and barrier execution
+        if "torch" not in path.stem:  # they require PyTorch
             found["ml:" + path.stem.removeprefix("test_parity_")] = ("unittest", f"{ML_TESTS}.{path.stem}")
     found["ml:cache"] = ("unittest", f"{ML_TESTS}.test_connect_cache")
     found |= {"examples:" + p.stem.removesuffix("_example"): ("example", p.stem) for p in sorted(EXAMPLES.glob("*.py"))}

@@ -134,7 +134,7 @@ def test_a_killed_executor_reruns_all_tasks(remote, cluster, tmp_path):
     with ThreadPoolExecutor(1) as pool:
         job = pool.submit(said, stuck_once(remote, tmp_path))
         until("both tasks", lambda: len(list(tmp_path.iterdir())) == 2)
-        kill(executors(cluster, *(name for name in cluster.processes if name != "master"))[:1])
+        kill(executors(cluster, "worker-1"))
         assert job.result() == ["['True', 'True']"] * 2
 
 

@@ -13,8 +13,13 @@ from sparkc_shared.patching import replace
 def _register(profile: Any) -> int:
     """The server refuses requests that it cannot meet."""
     message = proto.ResourceProfile(
-        executor_resources={name: {"resource_name": name, "amount": request.amount} for name, request in profile.executorResources.items()},
-        task_resources={name: {"resource_name": name, "amount": request.amount} for name, request in profile.taskResources.items()},
+        executor_resources={
+            name: {"resource_name": name, "amount": request.amount}
+            for name, request in profile.executorResources.items()
+        },
+        task_resources={
+            name: {"resource_name": name, "amount": request.amount} for name, request in profile.taskResources.items()
+        },
     )
     return int(SparkSession.active().client._create_profile(message))
 

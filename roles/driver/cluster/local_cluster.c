@@ -44,7 +44,8 @@ static int64_t chosen_or(const struct sc_conf *conf, enum sc_conf_key key, int64
 }
 
 static struct sc_error *set(struct sc_conf *conf, enum sc_conf_key key, int64_t n, const char *unit) {
-    return sc_conf_set(conf, sc_str_c(sc_conf_info(key)->key), sc_str_c(SC_F("%" PRId64 "%s", n, unit)), "spark.master");
+    return sc_conf_set(conf, sc_str_c(sc_conf_info(key)->key), sc_str_c(SC_F("%" PRId64 "%s", n, unit)),
+                       "spark.master");
 }
 
 struct sc_error *sc_local_cluster_configure(struct sc_conf *conf) {
@@ -61,7 +62,8 @@ struct sc_error *sc_local_cluster_configure(struct sc_conf *conf) {
     const int64_t cores = chosen_or(conf, SC_K_EXECUTOR_CORES, worker_cores);
     const int64_t mib = SC_MAX(chosen_or(conf, SC_K_EXECUTOR_MEMORY, worker_mib << 20) >> 20, (int64_t)1);
     const int64_t most = workers * SC_MIN(worker_cores / cores, worker_mib / mib);
-    const enum sc_conf_key count = sc_conf_bool(conf, SC_K_DYNAMIC_ENABLED) ? SC_K_DYNAMIC_MAX : SC_K_EXECUTOR_INSTANCES;
+    const enum sc_conf_key count =
+        sc_conf_bool(conf, SC_K_DYNAMIC_ENABLED) ? SC_K_DYNAMIC_MAX : SC_K_EXECUTOR_INSTANCES;
     if (!most)
         return invalid_master(conf, "a worker has less than spark.executor.cores or spark.executor.memory");
     SC_TRY(set(conf, SC_K_EXECUTOR_CORES, cores, ""));
@@ -132,7 +134,9 @@ static struct sc_error *spawn(const struct sc_manager *m, struct process *p) {
                                    .group = SC_CHILD_NEW_SESSION};
     const int failure = e ? 0 : sc_child_spawn(&child, &p->pid);
     sc_arena_free(&a);
-    return failure ? SC_ERR(IO, {"action", "start an executor with"}, {"path", arguments[0]}, {"reason", strerror(failure)}) : e;
+    return failure
+               ? SC_ERR(IO, {"action", "start an executor with"}, {"path", arguments[0]}, {"reason", strerror(failure)})
+               : e;
 }
 
 static void terminate(struct process *p) {

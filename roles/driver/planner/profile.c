@@ -11,14 +11,16 @@ static struct sc_error *check_executor_request(const struct sc_conf *conf, const
         return NULL;
     return SC_ERR(UNSUPPORTED_FEATURE,
                   {"feature", SC_F("the executor request %.40s=%" PRId64 " in a resource profile (all executors have "
-                                   "spark.executor.cores and spark.executor.memory)", name, amount)});
+                                   "spark.executor.cores and spark.executor.memory)",
+                                   name, amount)});
 }
 
 static struct sc_error *read_task_request(const char *name, double amount, int32_t *ret_cpus) {
     if (strcmp(name, "cpus") != 0 || !(amount >= 1 && amount <= CPUS_MAX) || amount > (int32_t)amount)
         return SC_ERR(UNSUPPORTED_FEATURE,
                       {"feature", SC_F("the task request %.40s=%g in a resource profile (a task can request only "
-                                       "cpus, a whole number from 1 to %d)", name, amount, CPUS_MAX)});
+                                       "cpus, a whole number from 1 to %d)",
+                                       name, amount, CPUS_MAX)});
     *ret_cpus = (int32_t)amount;
     return NULL;
 }

@@ -183,7 +183,8 @@ struct sc_error *sc_plan_map_partitions(struct sc_df_planner *p, const Connect__
     uint32_t cpus;
     SC_TRY(sc_profile_cpus(m->profile_id, &cpus));
     SC_TRY(sc_plan_input(p, m->input, &in));
-    return map_rows(p, m->func, &(struct map_input){in.rel, 1, {in.schema}, .is_barrier = m->is_barrier, .cpus = cpus}, ret);
+    return map_rows(p, m->func, &(struct map_input){in.rel, 1, {in.schema}, .is_barrier = m->is_barrier, .cpus = cpus},
+                    ret);
 }
 
 /* Fields are named by position, since a DataFrame may repeat a name. */

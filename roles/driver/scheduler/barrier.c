@@ -89,7 +89,8 @@ static const char *join_call(sc_ms now, struct stage *st, const Sc__BarrierCall 
     b->bytes += call->message.len;
     if (b->bytes > GATHERED_BYTES_MAX)
         return "The messages of allGather() exceed 48 MiB in total.";
-    char *copy = sc_arena_strndup(&b->mem, call->message.len ? (const char *)call->message.data : "", call->message.len);
+    char *copy =
+        sc_arena_strndup(&b->mem, call->message.len ? (const char *)call->message.data : "", call->message.len);
     b->messages[call->task] = (ProtobufCBinaryData){call->message.len, (uint8_t *)copy};
     b->n_waiting++;
     return copy ? NULL : no_memory;
@@ -114,7 +115,8 @@ void sc_sched_watch_barrier(struct sc_sched *s, sc_ms now, struct job *j, struct
     if (b->is_launched && st->n_on + st->n_done < st->n_tasks)
         sc_sched_restart(s, now, j, st, "a task of the barrier stage has to run again");
     else if (b->n_waiting && st->n_done)
-        reply(s, st, "Another task has finished without this call. All must call barrier() and allGather() equally often.");
+        reply(s, st,
+              "Another task has finished without this call. All must call barrier() and allGather() equally often.");
     else if (b->n_waiting && now - b->since >= s->limits.barrier.sync_ms)
         reply(s, st, "Not all tasks reached the barrier within spark.barrier.sync.timeout.");
 }

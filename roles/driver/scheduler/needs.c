@@ -34,7 +34,8 @@ static struct capacity capacity_for(const struct sc_sched *s, const struct stage
 static struct sc_error *wait_for_executors(struct sc_sched *s, sc_ms now, struct stage *st, struct capacity c) {
     const struct sc_barrier_limits *limits = &s->limits.barrier;
     const bool is_new = !st->lacks_slots;
-    const bool is_hopeless = limits->max_executors && s->counts.executors >= limits->max_executors && c.up < st->n_tasks;
+    const bool is_hopeless =
+        limits->max_executors && s->counts.executors >= limits->max_executors && c.up < st->n_tasks;
     const char *lack = SC_F("a barrier stage must run its %" PRIu32 " tasks at once, but there are slots for %" PRIu64,
                             st->n_tasks, c.available);
     if (is_new)
@@ -43,7 +44,8 @@ static struct sc_error *wait_for_executors(struct sc_sched *s, sc_ms now, struct
     if (is_hopeless || now - st->lacking_since >= limits->slots_wait_ms)
         return SC_ERR(JOB_ABORTED, {"reason", SC_F("%.128s; repartition its input, or add cores", lack)});
     if (is_new && s->act.warn)
-        s->act.warn(s->act.arg, SC_F("Waiting up to %" PRId64 " s for executors: %.128s.", limits->slots_wait_ms / 1000, lack));
+        s->act.warn(s->act.arg,
+                    SC_F("Waiting up to %" PRId64 " s for executors: %.128s.", limits->slots_wait_ms / 1000, lack));
     return NULL;
 }
 
@@ -52,8 +54,10 @@ struct sc_error *sc_sched_check_needs(struct sc_sched *s, sc_ms now, struct stag
         return NULL;
     const struct capacity c = capacity_for(s, st);
     if (!c.up && !s->n_expected)
-        return SC_ERR(JOB_ABORTED, {"reason", SC_F("a task needs %" PRIu32 " cores, and no executor has that many; lower "
-                                                   "spark.task.cpus or the cpus of the resource profile", st->cpus)});
+        return SC_ERR(JOB_ABORTED,
+                      {"reason", SC_F("a task needs %" PRIu32 " cores, and no executor has that many; lower "
+                                      "spark.task.cpus or the cpus of the resource profile",
+                                      st->cpus)});
     if (st->is_barrier && c.available < st->n_tasks)
         return wait_for_executors(s, now, st, c);
     st->lacks_slots = !c.up;

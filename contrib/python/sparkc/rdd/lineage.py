@@ -218,7 +218,9 @@ class Collection(Node):
 class Transform(Node):
     kind = "PythonRDD"
 
-    def __init__(self, parent: Node, step: Call, preserves_partitioning: bool = False, is_barrier: bool = False) -> None:
+    def __init__(
+        self, parent: Node, step: Call, preserves_partitioning: bool = False, is_barrier: bool = False
+    ) -> None:
         super().__init__(parent.scheduler, parent)
         self.step, self.is_barrier = step, is_barrier
         self.partitioner = parent.partitioner if preserves_partitioning else None

@@ -181,7 +181,9 @@ class Planner:
             "serial": next(_serial_numbers),  # equal plans would share an entry of the cache
             **output,
         }
-        df = branch.rows.df.mapInArrow(in_worker("rdd", "run", plan), output.get("schema", SCHEMA), branch.is_barrier, branch.profile)
+        df = branch.rows.df.mapInArrow(
+            in_worker("rdd", "run", plan), output.get("schema", SCHEMA), branch.is_barrier, branch.profile
+        )
         return Rows(df, branch.rows.stages + 1, branch.rows.is_cut)
 
     def route(self, branches: Sequence[Branch], route: Call, source: int | None, markers: int) -> list[Rows]:
@@ -211,7 +213,10 @@ class Planner:
         if _engine_partitions(self.session, count) < count:
             message = f"A barrier stage of {count} partitions far exceeds the default parallelism. Repartition it."
             raise job_error("JOB_ABORTED", message)
-        return [dataclasses.replace(b, is_barrier=True) for b in (self.computed(branches) if len(branches) > 1 else branches)]
+        return [
+            dataclasses.replace(b, is_barrier=True)
+            for b in (self.computed(branches) if len(branches) > 1 else branches)
+        ]
 
     def collect(self, branches: Sequence[Branch]) -> dict[int, bytes]:
         """The partitions that have data."""

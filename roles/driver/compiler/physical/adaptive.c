@@ -156,8 +156,10 @@ static bool has_barrier(const struct sc_logical *n) {
 
 struct sc_error *sc_plan_physical(struct sc_arena *a, const struct sc_logical *plan, const struct sc_compile_env *env,
                                   const struct sc_topology *topology, struct sc_query *ret) {
-    struct sc_planner p = {
-        .env = env, .topology = *topology, .gang = topology->executors <= 1 && !has_barrier(plan), .excluded = read_excluded(env)};
+    struct sc_planner p = {.env = env,
+                           .topology = *topology,
+                           .gang = topology->executors <= 1 && !has_barrier(plan),
+                           .excluded = read_excluded(env)};
     SC_TRY(sc_opt_init(&p.o, a, env, plan));
     if (p.gang) {
         SC_TRY(sc_physical_draft(&p, plan));

@@ -139,7 +139,8 @@ static struct sc_error *map(struct sc_planner *p, const struct sc_logical *n, do
     return add_operator(p, n, rows, job, &record, f);
 }
 
-static struct sc_error *map_in_barrier(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *f) {
+static struct sc_error *map_in_barrier(struct sc_planner *p, const struct sc_logical *n, double rows,
+                                       struct sc_frag *f) {
     struct sc_buf record = {0};
     SC_TRY(sc_physical_enter_barrier(p, n->children[0], f));
     sc_record_put(&record, "function", n->python_map.record);

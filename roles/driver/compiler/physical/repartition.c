@@ -273,7 +273,8 @@ struct sc_error *sc_physical_enter_barrier(struct sc_planner *p, const struct sc
     if (p->gang)
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "barrier mode inside a recursive query"});
     if (count > SHUFFLE_PARTITIONS_MAX)
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("a barrier stage of over %u partitions", SHUFFLE_PARTITIONS_MAX)});
+        return SC_ERR(UNSUPPORTED_FEATURE,
+                      {"feature", SC_F("a barrier stage of over %u partitions", SHUFFLE_PARTITIONS_MAX)});
     SC_TRY(append_id(p, n, current_partition(p->o.a), f, &id));
     SC_TRY(shuffle_by_id(p, id, count, count, f));
     return sc_physical_arrange(p, n->out, n->n_out, f);
