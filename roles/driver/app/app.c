@@ -31,6 +31,10 @@ static struct sc_when now(struct sc_app *a) { return sc_when(sc_loop_clock(a->lo
 
 static void on_message(void *arg, uint64_t peer, uint32_t type, const ProtobufCMessage *m) {
     struct sc_app *a = arg;
+    if (type == SC_MSG_BarrierCall && !a->o.master && !a->ticks_locally && !a->ending) {
+        a->ticks_locally = true;
+        sc_timer_start(a->tick, 1000, 1000);
+    }
     sc_app_emit_start(a);
     if (type == SC_MSG_FetchArtifact && sc_core_is_executor(a->core, peer))
         sc_app_serve_artifact(a, peer, (const Sc__FetchArtifact *)m);

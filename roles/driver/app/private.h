@@ -61,6 +61,7 @@ struct sc_app {
     struct sc_error *executor_lost; /* in local mode; made in advance, since the cause may be a lack of memory */
     struct sc_peers peers;
     struct sc_timer *tick;
+    bool ticks_locally; /* local mode has no deadline to watch before a task waits at a barrier */
     struct sc_rpc_server *server;
     struct wait *submitting; /* its job may end before its number is known */
     struct sc_keyring *app_keys;
