@@ -72,7 +72,7 @@ CONTENTS = """
 
     put("log")
     if is_s3:
-        fails(lambda: fs.append(at("log")), "UnsupportedOperationException")
+        fails(lambda: fs.append(at("log")), "Append is not supported")
     else:
         first, second = fs.append(at("log")), fs.append(at("log"))
         first.writeBytes("1"), first.hflush()

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import decimal
 import json
-import math
 from collections.abc import Callable, Sequence
 from typing import Any
 

@@ -66,7 +66,10 @@ class _Collection(_Sized):
         return item in self
 
     def addAll(self, items: Iterable[Any]) -> bool:
-        return sum(self.add(item) for item in list(items)) > 0
+        before = self.size()
+        for item in list(items):
+            self.add(item)
+        return self.size() > before
 
     def iterator(self: Any) -> Iterator:
         return Iterator(self)
@@ -109,11 +112,6 @@ class HashSet(_Collection, set[Any]):
 
     def __init__(self, items_or_capacity: Iterable[Any] | int = ()) -> None:
         super().__init__(ArrayList(items_or_capacity))
-
-    def add(self, item: object) -> bool:  # type: ignore[override]
-        is_new = item not in self
-        super().add(item)
-        return is_new
 
     def __repr__(self) -> str:
         return repr(set(self))

@@ -106,7 +106,7 @@ def set_root_level(application: applications.Application, name: str) -> None:
 class Logger(Value):
     _java_name = "org.apache.log4j.Logger"
     _remedy = LOGGING
-    _root_name = "root"
+    _root_name = ROOT
 
     def __init__(self, name: Any) -> None:
         """Of a name or a class."""
@@ -123,7 +123,8 @@ class Logger(Value):
     def getEffectiveLevel(self) -> Level:
         return _effective_level(self._name)
 
-    getLevel = getEffectiveLevel
+    def getLevel(self) -> Level | None:
+        return _levels.get(self._name) if self._name else self.getEffectiveLevel()
 
     def isEnabledFor(self, level: Level) -> bool:
         return level.isGreaterOrEqual(self.getEffectiveLevel())
@@ -156,7 +157,7 @@ class Logger(Value):
 
 class Logger2(Logger):
     _java_name = "org.apache.logging.log4j.core.Logger"
-    _root_name = ROOT
+    getLevel = Logger.getEffectiveLevel
 
 
 class Slf4jLogger(Logger):

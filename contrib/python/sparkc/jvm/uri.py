@@ -61,7 +61,8 @@ class URI(Value):
             raise java_error("java.net.URISyntaxException", fault)
         self._scheme, self._authority, self._path, self._query, self._fragment = _parts(self._text).groups()
         server = SERVER.fullmatch(self._authority or "")
-        self._user, self._host, self._port = server.groups() if server else (None, None, None)
+        parts: tuple[str | None, ...] = server.groups() if server else (None, None, None)
+        self._user, self._host, self._port = parts
 
     @staticmethod
     def create(text: str) -> URI:

@@ -58,16 +58,14 @@ class TimeZone(Value):
         return TimeZone._default or TimeZone(os.environ.get("TZ", "").lstrip(":") or linked or "UTC")
 
     @staticmethod
-    def setDefault(zone: TimeZone | None) -> None:
-        """In Spark it is the zone of the sessions that have not chosen one."""
-        previous, TimeZone._default = TimeZone._default, zone
+    def setDefault(zone: TimeZone) -> None:
+        """The engine has its default from its start, so only a zone that is in effect already is accepted."""
         application = applications.current()
-        if not application or ZONE_KEY in application.settings:
-            return
-        name = application.late_settings[ZONE_KEY] = TimeZone.getDefault().getID()
-        for session in list(application.sessions):
-            if session.conf.get(ZONE_KEY, None) in (None, previous and previous.getID()):
-                session.conf.set(ZONE_KEY, name)
+        if not application or application.session.conf.get(ZONE_KEY).removeprefix("Etc/") != str(zone).removeprefix(
+            "Etc/"
+        ):
+            raise no_jvm("java.util.TimeZone.setDefault", f"Set {ZONE_KEY} to {zone} first, or TZ before the start.")
+        TimeZone._default = zone
 
     def getID(self) -> str:
         return self._name

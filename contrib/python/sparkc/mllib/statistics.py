@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import copy
 import functools
 import math
 from typing import Any
@@ -23,6 +22,10 @@ def _vectors(rdd: Any) -> Any:
     return frame_of(rdd.map(lambda vector: (vector.asML(),)), StructType().add("features", VectorUDT()))
 
 
+def _copy(value: Any) -> Any:
+    return value if isinstance(value, int) else DenseVector(value.toArray().copy())
+
+
 class Summary(JavaObject):
     _java_name = "org.apache.spark.mllib.stat.MultivariateStatisticalSummary"
 
@@ -30,7 +33,7 @@ class Summary(JavaObject):
         rows = _vectors(rdd)
         [values] = rows.select(Summarizer.metrics(*SUMMARIES).summary(rows.features)).first()
         for name, value in zip(SUMMARIES, values, strict=True):  # the caller may change the array that it gets
-            setattr(self, name.replace("Zeros", "zeros"), functools.partial(copy.deepcopy, value))
+            setattr(self, name.replace("Zeros", "zeros"), functools.partial(_copy, value))
 
 
 def correlation(x: Any, *rest: Any) -> Any:

@@ -70,7 +70,7 @@ class Configuration(JavaObject):
         self._defaults[name] = text
 
     def _storage_settings(self) -> dict[str, str]:
-        """Over the application's: Hadoop's cache gives a program with a blank one the file system that Spark has made."""
+        """Over the application's: Hadoop's cache gives even a blank one the file system that Spark has made."""
         site = _site(_directory())
         own = {name: text for name, text in self._defaults.items() if site.get(name) != text} | self._values
         inherited = remote.storage_settings(remote.application_settings())

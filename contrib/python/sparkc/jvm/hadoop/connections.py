@@ -1,4 +1,4 @@
-"""A pool of `sparkc storage` processes: programs get a FileSystem for each call, from any thread, and never close it."""
+"""A pool of `sparkc storage` processes: programs get a FileSystem for each call and never close it."""
 
 from __future__ import annotations
 

@@ -228,12 +228,13 @@ class FileSystem(JavaObject):
     def copyFromLocalFile(self, *arguments: Any) -> None:
         """[delete the source, [overwrite,]] source, target."""
         *flags, source, target = arguments
-        deletes, overwrites = (*flags, *(False, True)[len(flags) :])
+        deletes, overwrites = flags + [False, True][len(flags) :]
         FileUtil.copy(self.getLocal(self._conf), source, self, target, deletes, overwrites, self._conf)
 
     def copyToLocalFile(self, *arguments: Any) -> None:
         """[delete the source,] source, target [, without checksums, as it always is here]."""
-        deletes, source, target = arguments[:3] if isinstance(arguments[0], bool) else (False, *arguments)
+        deletes = arguments[0] is True
+        source, target = arguments[1:3] if isinstance(arguments[0], bool) else arguments
         FileUtil.copy(self, source, self.getLocal(self._conf), target, deletes, self._conf)
 
     def moveFromLocalFile(self, source: Path, target: Path) -> None:

@@ -63,7 +63,7 @@ class LocalStore(Store):
         return True
 
     def rename(self, source: Path, target: Path) -> bool:
-        """Like the file system that Spark's distribution has for `file:`, it does not replace a file."""
+        """Like the file system that Spark's distribution has for `file:`, it refuses a target that is a file."""
         if os.path.isfile(target._path):
             return False
         if self.require(source).isDirectory():
@@ -72,15 +72,27 @@ class LocalStore(Store):
                 return True
         if os.path.isdir(target._path):
             target = target._child(source.getName())
-        if os.path.lexists(target._path):
-            return False
-        if f"{os.path.realpath(target._path)}/".startswith(f"{os.path.realpath(source._path)}/"):
-            raise OSError(f"Cannot move {source} to its subdirectory {target}")
-        os.makedirs(os.path.dirname(target._path), exist_ok=True)
-        _drop_checksum(target)
-        shutil.move(source._path, target._path)
-        _drop_checksum(source)
+        origin, goal = os.path.realpath(source._path), os.path.realpath(target._path)
+        if origin == goal:
+            return True
+        if os.path.commonpath((origin, goal)) in (origin, goal):
+            raise OSError(f"Cannot move {source} to {target}: one contains the other")
+        self._merge(source, target)
         return True
+
+    def _merge(self, source: Path, target: Path) -> None:
+        if not os.path.isdir(target._path):
+            os.makedirs(os.path.dirname(target._path), exist_ok=True)
+            _drop_checksum(target)
+            shutil.move(source._path, target._path)
+            _drop_checksum(source)
+        elif os.path.islink(source._path) or not os.path.isdir(source._path):
+            raise FileExistsError(f"Cannot move {source} onto the directory {target}")
+        else:
+            for name in os.listdir(source._path):
+                if os.path.lexists(source._child(name)._path):  # a checksum goes with its file
+                    self._merge(source._child(name), target._child(name))
+            os.rmdir(source._path)
 
     def open(self, file: FileStatus) -> IO[bytes]:
         return io.BufferedReader(io.FileIO(file.getPath()._path))

@@ -49,6 +49,7 @@ class Path(Value):
         self._scheme: str = scheme
         self._authority: str = authority
         self._path: str = "" if path == "." else path
+        self._has_empty_authority = not more and str(first).startswith(f"{scheme}:///")  # which only toUri shows
 
     def _with(self, path: str) -> Path:
         return Path(self._scheme, self._authority, path)
@@ -66,7 +67,8 @@ class Path(Value):
         return (self._scheme and f"{self._scheme}:") + (self._authority and f"//{self._authority}") + self._path
 
     def toUri(self) -> URI:
-        return URI(self._scheme, self._authority, self._path, None, None)
+        uri = URI(self._scheme, self._authority, self._path, None, None)
+        return URI(str(uri).replace(":/", ":///", 1)) if self._has_empty_authority else uri
 
     def getName(self) -> str:
         return posixpath.basename(self._path)

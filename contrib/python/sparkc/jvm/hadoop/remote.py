@@ -92,7 +92,7 @@ class RemoteStore(Store):
         found: dict[str, FileStatus] = {}
         for name, listed, kind in self._entries("find", str(directory), "0", "0"):
             if name in found and found[name].getLen():  # an object, and a prefix of the same name
-                name += "/"  # noqa: PLW2901
+                name += "/"
             found[name] = _status(directory._child(name.removesuffix("/").rpartition("/")[2]), listed, kind)
         return list(found.values())
 

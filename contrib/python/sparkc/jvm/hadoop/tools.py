@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 import pyspark
 
+from ...errors import java_error
 from .. import readers
 from ..exceptions import throws_io
 from ..objects import JavaObject
@@ -40,6 +41,8 @@ def _copy(origin: Store, status: FileStatus, store: Store, target: Path, overwri
     ):
         raise OSError(f"Cannot copy {source} to itself or its subdirectory: {target}")
     if status.isFile():
+        if not overwrite and store.status(target):
+            raise java_error("org.apache.hadoop.fs.PathExistsException", f"Target {target} already exists")
         store.check_writable(target, overwrite)
         with origin.open(status) as contents:
             store.put(target, contents)
