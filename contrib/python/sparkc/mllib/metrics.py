@@ -105,7 +105,8 @@ class MulticlassMetrics(JavaObject):
 
     def confusionMatrix(self) -> Any:
         labels = self.labels()
-        return DenseMatrix(len(labels), len(labels), [self._cells.get((a, p), 0.0) for p in labels for a in labels])
+        cells = [self._cells.get((a, p), 0.0) for p in labels for a in labels]
+        return DenseMatrix(len(labels), len(labels), cells, 0)  # it prints as 0 in Spark, not as False
 
     def precision(self, label: float) -> float:
         return self._hits(label) / (self._predicted[label] or 1.0)

@@ -19,37 +19,35 @@ class RankingMetrics(JavaObject):
         require(len(rdd.first()) in (2, 3), "A row must have predictions, labels and optionally their relevances.")
         self._rdd = rdd
 
-    def _mean(self, k: int | None, score: Callable[[list[int], int, Any], float]) -> float:
-        """`score` gets the ranks of the hits among the first k, counted from 1, the number of labels, and the row."""
+    def _mean(self, k: int | None, score: Callable[[list[int], int], float]) -> float:
+        """`score` gets the ranks of the hits among the first k, counted from 1, and the number of labels."""
         require(k is None or k > 0, "The ranking position k must be positive.")
 
         def of_row(row: Any) -> float:
             labels = set(row[1])
             ranks = [rank for rank, item in enumerate(row[0][:k], 1) if item in labels]
-            return score(ranks, len(labels), row) if labels else 0.0
+            return score(ranks, len(labels)) if labels else 0.0
 
         return float(self._rdd.map(of_row).mean())
 
     def precisionAt(self, k: int) -> float:
-        return self._mean(k, lambda ranks, n, row: len(ranks) / k)
+        return self._mean(k, lambda ranks, n: len(ranks) / k)
 
     def recallAt(self, k: int) -> float:
-        return self._mean(k, lambda ranks, n, row: len(ranks) / n)
+        return self._mean(k, lambda ranks, n: len(ranks) / n)
 
     def meanAveragePrecisionAt(self, k: int | None = None) -> float:
-        return self._mean(k, lambda ranks, n, row: sum(i / rank for i, rank in enumerate(ranks, 1)) / min(n, k or n))
+        return self._mean(k, lambda ranks, n: sum(i / rank for i, rank in enumerate(ranks, 1)) / min(n, k or n))
 
     meanAveragePrecision = meanAveragePrecisionAt
 
     def ndcgAt(self, k: int) -> float:
-        def score(ranks: list[int], n: int, row: Any) -> float:
-            gains = [2.0**value - 1 for value in row[2]] if len(row) > 2 and len(row[2]) else [1.0] * len(row[1])
-            gain_of = dict(zip(row[1], gains, strict=False))
-            best = sum(gains[i] / math.log(i + 2) for i in range(min(n, k)))  # the labels come in their ideal order
-            found: float = sum(gain_of.get(row[0][rank - 1], 0.0) / math.log(rank + 1) for rank in ranks)
-            return found / best if best else 0.0
+        """Relevance is binary: PySpark does not pass a third column on, either."""
 
-        return self._mean(k, score)
+        def gain(ranks: Iterable[int]) -> float:
+            return sum(1 / math.log(rank + 1) for rank in ranks)
+
+        return self._mean(k, lambda ranks, n: gain(ranks) / gain(range(1, min(n, k) + 1)))
 
 
 class MultilabelMetrics(JavaObject):
