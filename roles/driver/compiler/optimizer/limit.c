@@ -46,12 +46,30 @@ struct sc_error *sc_opt_push_down_limits(struct sc_opt *o, const struct sc_logic
 
 /* ---- sorts ---- */
 
-static struct sc_error *unsorted(struct sc_opt *o, const struct sc_logical *n, bool seen, const struct sc_logical **ret) {
-    if (n->op == SC_L_SORT && !seen) return unsorted(o, n->children[0], false, ret);
+enum visibility { UNSEEN, SEEN_IN_TIES, SEEN };
+
+/* Who sees the order of the rows that n reads, given who sees that of its own. */
+static enum visibility seen_below(const struct sc_logical *n, enum visibility seen) {
+    if (!sc_logical_is_deterministic(n))
+        return SEEN;
+    if (n->op == SC_L_AGGREGATE) /* collect_list(a) FROM (… ORDER BY a) */
+        return sc_logical_ignores_order(n) ? UNSEEN : SEEN;
+    if (n->op == SC_L_SORT)
+        return SEEN_IN_TIES;
+    /* Spark keeps a sort below these, so programs come to rely on it for the ties of a later one. */
+    if (seen == SEEN_IN_TIES && (n->op == SC_L_EXPAND || n->op == SC_L_GENERATE || n->op == SC_L_UNION))
+        return SEEN;
     enum sc_logical_order order = sc_logical_info(n)->order;
-    if (order != SC_L_ORDER_PASSES) seen = order == SC_L_ORDER_NEEDS;
-    if (n->op == SC_L_AGGREGATE) seen = !sc_logical_ignores_order(n); /* collect_list(a) FROM (… ORDER BY a) */
-    seen |= !sc_logical_is_deterministic(n);
+    if (order == SC_L_ORDER_PASSES)
+        return seen;
+    return order == SC_L_ORDER_NEEDS ? SEEN : UNSEEN;
+}
+
+static struct sc_error *unsorted(struct sc_opt *o, const struct sc_logical *n, enum visibility seen,
+                                 const struct sc_logical **ret) {
+    if (n->op == SC_L_SORT && seen != SEEN)
+        return unsorted(o, n->children[0], seen, ret);
+    seen = seen_below(n, seen);
     const struct sc_logical **children = SC_NEW_N(o->a, const struct sc_logical *, SC_MAX(n->n_children, 1u));
     SC_TRY_ALLOC(children);
     for (uint32_t i = 0; i < n->n_children; i++) SC_TRY(unsorted(o, n->children[i], seen, &children[i]));
@@ -59,4 +77,6 @@ static struct sc_error *unsorted(struct sc_opt *o, const struct sc_logical *n, b
     return NULL;
 }
 
-struct sc_error *sc_opt_eliminate_sorts(struct sc_opt *o, const struct sc_logical *in, const struct sc_logical **ret) { return unsorted(o, in, true, ret); }
+struct sc_error *sc_opt_eliminate_sorts(struct sc_opt *o, const struct sc_logical *in, const struct sc_logical **ret) {
+    return unsorted(o, in, SEEN, ret);
+}
