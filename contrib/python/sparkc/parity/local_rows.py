@@ -1,13 +1,15 @@
 """Rows of Python values as an Arrow table.
 
 What classic PySpark accepts is converted as it does. A number of another class is accepted too, if nothing of it is
-lost. Any other value raises classic PySpark's error, or without verification becomes null.
+lost. Any other value raises classic PySpark's error, or without verification becomes null, or zero where a number
+cannot be null.
 """
 
 from __future__ import annotations
 
 import array
 import contextlib
+import dataclasses
 import datetime
 import decimal
 import operator
@@ -17,6 +19,7 @@ from typing import Any
 
 import numpy as np
 import pyarrow as pa
+from pyspark.errors import PySparkException
 from pyspark.sql import types
 from pyspark.sql.pandas.types import _deduplicate_field_names, to_arrow_type
 from sparkc_shared.arrow_rows import call_with_known
@@ -34,6 +37,32 @@ CLASSES |= {"date": datetime.date, **dict.fromkeys(BITS, int)}
 # pyarrow takes integers for these, in the units that they are stored in.
 TEMPORAL = {"DateType": datetime.date, "TimeType": datetime.time, "DayTimeIntervalType": datetime.timedelta}
 SURROGATE = re.compile("[\ud800-\udfff]")
+# The JVM keeps these as primitives, and reads a null as zero.
+PRIMITIVE: tuple[type, ...] = (types.IntegralType, types.FloatType, types.DoubleType, types.BooleanType)
+PRIMITIVE += (types.DateType, types.TimestampType, types.TimestampNTZType, types.DayTimeIntervalType)
+
+
+@dataclasses.dataclass
+class UnreadableRows(Exception):
+    """Rows that were not verified do not fit their schema. results.py leaves the errors to the actions."""
+
+    table: Any  # with blanks for what does not fit
+    schema: Any
+    of_rows: str | None
+    of_columns: dict[int, str]
+
+
+def _blank(t: Any) -> Any:
+    """A value of this type of Arrow."""
+    if pa.types.is_struct(t):
+        return tuple(_blank(field.type) for field in t)
+    if pa.types.is_nested(t):
+        return []
+    return {pa.string(): "", pa.binary(): b"", pa.bool_(): False, pa.null(): None}.get(t, 0)
+
+
+def _arrow_type(t: Any) -> Any:
+    return call_with_known(to_arrow_type, _deduplicate_field_names(t), timezone="UTC")
 
 
 def _exactly(cls: type, value: Any) -> Any:
@@ -118,10 +147,15 @@ def _field_name(field: Any, parent: str | None) -> str:
     return f"field {field.name} in {parent}" if parent else f"field {field.name}"
 
 
-def _values_of(t: Any, row: Any, name: str | None) -> Any:
+def _drops_extra_values(t: Any) -> bool:
+    """Classic PySpark zips a row with its fields if it has to convert any of them."""
+    return any(field.needConversion() or types._need_converter(field.dataType) for field in t)
+
+
+def _values_of(t: Any, row: Any, name: str | None, verifies: bool) -> Any:
     """The fields of a struct, in order."""
     if isinstance(row, (tuple, list, np.ndarray, np.void, range, array.array)):
-        if len(row) != len(t.names):
+        if len(row) != len(t.names) and (verifies or len(row) < len(t.names) or not _drops_extra_values(t)):
             types._make_type_verifier(t, name=name)(tuple(row))
         return row
     if not isinstance(row, dict) and (not hasattr(row, "__dict__") or isinstance(row, types.VariantVal)):
@@ -142,7 +176,9 @@ def _nested(t: Any, name: str | None, verifies: bool) -> Converter | None:
         return lambda v: [(key(k), item(x)) for k, x in v.items()] if isinstance(v, dict) else UNFIT
     if isinstance(t, types.StructType):
         fields = [_converter(f.dataType, f.nullable, _field_name(f, name), verifies) for f in t]
-        return lambda v: v if (v := _values_of(t, v, name)) is UNFIT else tuple(f(v[i]) for i, f in enumerate(fields))
+        return lambda v: (
+            v if (v := _values_of(t, v, name, verifies)) is UNFIT else tuple(f(v[i]) for i, f in enumerate(fields))
+        )
     return None
 
 
@@ -160,6 +196,8 @@ def _converter(t: Any, nullable: bool, name: str | None, verifies: bool) -> Conv
         result = None if value is None else convert(value)
         if result is not None and result is not UNFIT:
             return result
+        if not nullable and not verifies and isinstance(t, PRIMITIVE):
+            return _blank(_arrow_type(t))
         if not nullable or (verifies and result is UNFIT):
             raise _refusal(t, nullable, name, value)
         return None
@@ -169,15 +207,15 @@ def _converter(t: Any, nullable: bool, name: str | None, verifies: bool) -> Conv
 
 def _column(field: Any, values: list[Any], verifies: bool) -> Any:
     t = field.dataType
-    arrow_type = call_with_known(to_arrow_type, _deduplicate_field_names(t), timezone="UTC")
+    arrow_type = _arrow_type(t)
     if set(map(type, values)) <= {CLASSES.get(t.typeName()), field.nullable and type(None)}:
         with contextlib.suppress(OverflowError, ValueError):
             return pa.array(values, arrow_type)
     return pa.array(list(map(_converter(t, field.nullable, _field_name(field, None), verifies), values)), arrow_type)
 
 
-def _row(schema: Any, row: Any) -> Any:
-    values = (None,) * len(schema) if row is None else _values_of(schema, row, None)
+def _row(schema: Any, row: Any, verifies: bool) -> Any:
+    values = (None,) * len(schema) if row is None else _values_of(schema, row, None, verifies)
     if values is UNFIT:
         raise _refusal(schema, False, None, row)
     return values
@@ -185,6 +223,19 @@ def _row(schema: Any, row: Any) -> Any:
 
 def to_table(rows: Sequence[Any], schema: Any, verifies: bool) -> Any:
     n = len(schema)
-    rows = [row if isinstance(row, tuple) and len(row) == n else _row(schema, row) for row in rows]
-    columns = [_column(field, list(map(operator.itemgetter(i), rows)), verifies) for i, field in enumerate(schema)]
-    return pa.table(columns, schema.names) if n else pa.Table.from_struct_array(pa.array([{}] * len(rows)))
+    of_rows, of_columns, columns = None, {}, []
+    deferred = () if verifies else PySparkException
+    try:
+        rows = [row if isinstance(row, tuple) and len(row) == n else _row(schema, row, verifies) for row in rows]
+    except deferred as e:
+        of_rows, rows = str(e), [(None,) * n]
+    for i, field in enumerate(schema):
+        try:
+            columns.append(_column(field, list(map(operator.itemgetter(i), rows)), verifies))
+        except deferred as e:
+            of_columns[i], t = of_rows or str(e), _arrow_type(field.dataType)
+            columns.append(pa.array([_blank(t)] * len(rows), t))
+    table = pa.table(columns, schema.names) if n else pa.Table.from_struct_array(pa.array([{}] * len(rows)))
+    if of_rows or of_columns:
+        raise UnreadableRows(table, schema, of_rows, of_columns)
+    return table
