@@ -8,6 +8,10 @@ DBT_VENV := $(BUILD)/dbt-venv
 $(DBT_VENV)/ready: tests/external/dbt/requirements.txt FORCE
 	$(venv)
 
+PROJECTS_VENV := $(BUILD)/projects-venv
+$(PROJECTS_VENV)/ready: tests/external/projects/requirements.txt FORCE
+	$(venv)
+
 # A check starts several JVMs, and one wait may cover a whole application of Spark's. Kubernetes takes ten minutes.
 interop: export SC_TEST_WAIT ?= 300
 interop: export SC_TEST_DEADLINE ?= 1200
@@ -29,6 +33,7 @@ interop: DEPS += $(if $(filter ui,$(INTEROP)),chromium chromium-driver)
 interop: deps ## compare with a real Spark and JVM; ONLY=name runs tests/external/check_name.py
 	@$(MAKE) --no-print-directory all $(SPARK_VENV)/ready $(BUILD)/tests/unit/roles/common/value/test_regex
 	$(if $(filter dbt,$(INTEROP)),@$(MAKE) --no-print-directory $(DBT_VENV)/ready)
+	$(if $(filter projects,$(INTEROP)),@$(MAKE) --no-print-directory $(PROJECTS_VENV)/ready)
 	$(if $(filter kubernetes image,$(INTEROP)),@$(MAKE) --no-print-directory image)
 	$(RUN_TESTS) --command $(SPARK_VENV)/bin/python tests/external/install.py $(INTEROP)
 	$(RUN_TESTS) --no-network --jobs 1 $(INTEROP:%=tests/external/check_%.py) \

@@ -13,6 +13,7 @@ from first_release import released_binary
 from kubernetes import node
 from mesos import cluster
 from processes import Skip
+from projects.suites import SUITES
 
 
 def clients():
@@ -33,6 +34,7 @@ INSTALLERS = {
     "kubernetes": [node.install],
     "mesos": [cluster.install],
     "parquet": [lambda: servers.avro_jar(pyspark.__version__)],
+    "projects": [servers.delta_class_path, *(suite.archive for suite in SUITES)],
     "s3": [servers.minio_program],
     "standalone": [released_binary],
     "streaming_examples": [kafka_broker.broker_jars],
