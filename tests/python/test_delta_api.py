@@ -123,3 +123,23 @@ def test_classic_programs(sandbox):
         print("done")
     """
     assert output(sandbox.submit(SESSION, program)) == ["done"]
+
+
+def test_mocks_of_the_classic_classes_take_effect(sandbox):
+    program = """
+        from unittest import mock
+
+        from delta.tables import DeltaMergeBuilder, DeltaOptimizeBuilder, DeltaTable
+
+        spark.range(3).write.save("t", "delta")
+        table = DeltaTable.forPath(spark, "t")
+        with mock.patch("delta.DeltaTable.delete") as delete:
+            table.delete("id = 0")
+        delete.assert_called_once_with("id = 0")
+        with mock.patch.object(DeltaMergeBuilder, "execute", return_value="mocked"):
+            print(table.merge(spark.range(1), "true").whenMatchedDelete().execute())
+        with mock.patch.object(DeltaTable, "delete", autospec=True, side_effect=DeltaTable.delete) as spy:
+            table.delete("id = 1")
+        print(spy.call_count, table.toDF().count(), isinstance(table.optimize(), DeltaOptimizeBuilder))
+    """
+    assert output(sandbox.submit(SESSION, program)) == ["mocked", "1 2 True"]

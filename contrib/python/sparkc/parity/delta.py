@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import copy
+import inspect
 from typing import Any
 
 from pyspark.errors import AnalysisException
@@ -50,13 +51,13 @@ def _add_columns(stock: Method, builder: Any, cols: Any) -> Any:
 
 
 def _table_class(module: Any) -> type:
-    class DeltaTable(module.DeltaTable, module.LocalDeltaTable):  # type: ignore[misc]
+    class DeltaTable(module.DeltaTable):  # type: ignore[misc]
         def __init__(self, *args: Any, **kwargs: Any) -> None:
             super().__init__(*args, **kwargs)
             if isinstance(self._spark._client, Client) and self._hadoopConf:
                 raise unsupported("hadoopConf of DeltaTable.forPath", "Set its keys with spark.conf.set.")
             try:
-                self._plan = self.toDF()._plan
+                self._plan = super().toDF()._plan
             except AnalysisException as error:
                 if error.getCondition() != "DELTA_SCHEMA_NOT_PROVIDED":  # a write will give the table its columns
                     raise
@@ -68,6 +69,27 @@ def _table_class(module: Any) -> type:
     override(DeltaTable, "delete", "update")(_without_result)
     override(DeltaTable, "vacuum")(_vacuum)
     return DeltaTable
+
+
+class _MethodOf:
+    """Whatever the class has under that name at the time of the call."""
+
+    def __init__(self, cls: type, name: str) -> None:
+        self._cls, self._name = cls, name
+
+    def __get__(self, instance: Any, owner: type) -> Any:
+        member = vars(self._cls)[self._name]
+        return member.__get__(instance, owner) if hasattr(type(member), "__get__") else member
+
+
+def _as_classic(connect: type, classic: type) -> type:
+    """A subclass of both whose methods live in the classic class, which is the one that programs mock."""
+    members: dict[str, Any] = {"__module__": classic.__module__}
+    for name, method in inspect.getmembers(connect, inspect.isfunction):
+        if not name.startswith("_") and name in vars(classic):
+            replace(classic, name, method)
+            members[name] = _MethodOf(classic, name)
+    return type(classic.__name__, (connect, classic), members)
 
 
 def patch(module: Any) -> None:
@@ -91,3 +113,6 @@ def patch(module: Any) -> None:
         return _run(
             module.OptimizeTable(builder._table._to_proto(), builder._partitionFilters, spread(cols)), builder._spark
         )
+
+    for name in "DeltaTable", "DeltaMergeBuilder", "DeltaTableBuilder", "DeltaOptimizeBuilder":
+        replace(module, name, _as_classic(getattr(module, name), getattr(module, f"Local{name}")))
