@@ -13,7 +13,7 @@ from sparkc_shared.arrow_rows import call_with_known, to_rows
 
 from . import rows
 
-BATCH_ROWS = 4096
+FIRST_BATCH_ROWS, BATCH_ROWS = 100, 4096
 
 
 def encode(batch: Any) -> bytes:
@@ -28,12 +28,26 @@ def decode(schema: Any, binary_as_bytes: bool, data: bytes) -> Any:
     return to_rows(pa.ipc.open_stream(data), schema, binary_as_bytes)
 
 
+def _batched(values: Iterator[Any]) -> Iterator[list[Any]]:
+    """The first is short, and the values before an error come before it: a limit may need no more than those."""
+    for size in itertools.chain([FIRST_BATCH_ROWS], itertools.repeat(BATCH_ROWS)):
+        batch: list[Any] = []
+        try:
+            batch.extend(itertools.islice(values, size))
+        except Exception:
+            if batch:
+                yield batch
+            raise
+        if not batch:
+            return
+        yield batch
+
+
 def to_batches(values: Iterable[Any], schema: Any) -> Iterator[Any]:
     """As in Spark, a value that was not verified and has the wrong type becomes null."""
     as_tuple = StructType([StructField(name, NullType()) for name in schema.names]).toInternal
     writers = [rows.to_arrow(f.dataType, call_with_known(to_arrow_type, f.dataType, timezone="UTC")) for f in schema]
-    iterator = iter(values)
-    while batch := [as_tuple(value) or (None,) * len(writers) for value in itertools.islice(iterator, BATCH_ROWS)]:
+    for batch in _batched(as_tuple(value) or (None,) * len(writers) for value in values):
         if lengths := set(map(len, batch)) - {len(writers)}:
             raise ValueError(
                 f"[STRUCT_ARRAY_LENGTH_MISMATCH] A row has {min(lengths)} values, but the schema has {len(writers)} "

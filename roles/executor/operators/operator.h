@@ -96,6 +96,9 @@ struct sc_sink_fns {
      * round 0, 1, … until it gives no jobs; each round's jobs (0 … n-1) run in any order by any thread. May be NULL. */
     struct sc_error *(*finish)(struct sc_node *node, uint32_t round, uint64_t *ret_jobs);
     struct sc_error *(*job)(struct sc_node *node, struct sc_worker *w, uint32_t round, uint64_t i);
+    /* A user's function has raised in this morsel, which ends next. Owns `e`, for `finish` to return unless the rows before it
+     * suffice. NULL: the task fails at once. */
+    void (*defer)(void *state, struct sc_error *e);
 };
 
 /* What a hash join looks for in one column of its probe side. The builder hands it down to the scan that the column comes

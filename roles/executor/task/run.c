@@ -204,6 +204,12 @@ static struct sc_error *drain(struct chain *c, uint32_t i, uint64_t m, enum sc_f
     return NULL;
 }
 
+static struct sc_error *end_morsel(struct chain *c, enum sc_flow *flow) {
+    const struct sc_pipe *p = c->pipe;
+    set_place(c->run, c->w.thread, p, NONE);
+    return p->sink->sink->morsel_end ? p->sink->sink->morsel_end(c->sink, flow) : NULL;
+}
+
 static struct sc_error *run_morsel(struct chain *c, uint64_t m, enum sc_flow *flow) {
     struct sc_pipe *p = c->pipe;
     c->w.order = (uint64_t)p->rank << 40 | m;
@@ -224,8 +230,7 @@ static struct sc_error *run_morsel(struct chain *c, uint64_t m, enum sc_flow *fl
     }
     for (uint32_t i = 0; i < p->n_ops; i++)
         if (p->ops[i]->transform->drain) SC_TRY(drain(c, i, m, flow));
-    set_place(c->run, c->w.thread, p, NONE);
-    return p->sink->sink->morsel_end ? p->sink->sink->morsel_end(c->sink, flow) : NULL;
+    return end_morsel(c, flow);
 }
 
 static struct sc_error *chain_open(struct chain *c) {
@@ -288,6 +293,11 @@ static struct sc_error *join_pipe(struct run *r, struct sc_pipe *p, uint32_t thr
     for (uint64_t m; !e && flow != SC_DONE && take_morsel(r, p, thread, &m);) {
         flow = SC_NEED_INPUT;
         e = run_morsel(&c, m, &flow);
+        if (e && e->cls == SC_E_PYTHON_EXCEPTION && p->sink->sink->defer) {
+            p->sink->sink->defer(c.sink, e);
+            flow = SC_DONE;
+            e = end_morsel(&c, &flow);
+        }
     }
     if (!e && p->sink->sink->combine) e = p->sink->sink->combine(c.sink);
     charge(&c, p->n_ops + 1, NULL);

@@ -23,6 +23,8 @@ struct limit {
     struct part *parts;
     size_t n_parts, cap_parts;
     atomic_bool enough;
+    struct sc_error *failure; /* of the first morsel that has failed */
+    uint64_t failed_order;
 };
 
 struct limit_state {
@@ -86,12 +88,38 @@ static struct sc_error *morsel_end(void *state, enum sc_flow *flow) {
     bool ok = !p.n || part_add(op, p);
     for (size_t i = 0; i < op->n_parts; i++)
         if (op->parts[i].order < complete) have += op->parts[i].n;
+    const bool is_decided = have >= op->want || (op->failure && op->failed_order < complete);
     pthread_mutex_unlock(&op->lock);
-    if (have >= op->want) {
+    if (is_decided) {
         atomic_store_explicit(&op->enough, true, memory_order_relaxed);
         *flow = SC_DONE;
     }
     return ok ? NULL : sc_error_no_memory();
+}
+
+/* Spark reads one partition after another, and never meets an error behind the rows that it returns. */
+static void defer(void *state, struct sc_error *e) {
+    const struct limit_state *s = state;
+    struct limit *op = s->op;
+    pthread_mutex_lock(&op->lock);
+    if (op->failure && op->failed_order < s->w->order) {
+        sc_error_free(e);
+    } else {
+        sc_error_free(op->failure);
+        op->failure = e;
+        op->failed_order = s->w->order;
+    }
+    pthread_mutex_unlock(&op->lock);
+}
+
+static struct sc_error *check_failure(struct limit *op) {
+    struct sc_error *e = op->failure;
+    uint64_t have = 0;
+    for (size_t i = 0; e && i < op->n_parts; i++)
+        if (op->parts[i].order <= op->failed_order) have += op->parts[i].n;
+    if (have >= op->want) return NULL;
+    op->failure = NULL;
+    return e;
 }
 
 static void close(void *state) {
@@ -110,13 +138,14 @@ static struct sc_error *finish(struct sc_node *node, uint32_t round, uint64_t *r
     struct limit *op = (struct limit *)node;
     (void)round;
     *ret_jobs = 0;
+    SC_TRY(check_failure(op));
     if (op->n_parts) qsort(op->parts, op->n_parts, sizeof *op->parts, by_order);
     for (uint32_t i = 0; i < node->exec->width; i++)
         if (op->rows[i].layout) sc_rows_seal(&op->rows[i]);
     return NULL;
 }
 
-static const struct sc_sink_fns sink = {open, push, morsel_end, NULL, close, finish, NULL};
+static const struct sc_sink_fns sink = {open, push, morsel_end, NULL, close, finish, .defer = defer};
 
 static struct sc_error *start(struct sc_node *node, uint64_t *ret_morsels) {
     *ret_morsels = ((struct limit *)node)->n_parts ? 1 : 0;
@@ -171,6 +200,7 @@ static void release(struct sc_node *node) {
     struct limit *op = (struct limit *)node;
     for (uint32_t i = 0; i < node->exec->width; i++) sc_rows_free(&op->rows[i]);
     free(op->parts);
+    sc_error_free(op->failure);
     pthread_mutex_destroy(&op->lock);
 }
 
