@@ -120,7 +120,9 @@ static struct sc_error *add_directory(struct sc_arena *a, struct sc_managed *m, 
     char absolute[PATH_MAX];
     const char *given = sc_arena_str(a, parent).p;
     SC_TRY_ALLOC(given);
-    char *root = realpath(given, absolute) ? sc_arena_printf(a, "%s/sparkc-executor-XXXXXX", absolute) : NULL;
+    char *root = realpath(given, absolute) ? sc_arena_printf(a, "%s/" SC_EXECUTOR_DIRECTORY_FMT "XXXXXX", absolute,
+                                                             m->launch.app_id, m->launch.executor_id)
+                                           : NULL;
     if (!root || !mkdtemp(root))
         return SC_ERR(IO, {"action", "create a directory for shuffle and spill files in"}, {"path", given},
                       {"reason", strerror(errno)});

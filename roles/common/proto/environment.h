@@ -24,4 +24,7 @@
 #define SC_ENV_HOST "SPARKC_EXECUTOR_HOST"    /* its node's name, for locality; default: its address */
 #define SC_ENV_LOCAL_DIRS "SPARK_LOCAL_DIRS"  /* comma-separated; default: the working directory */
 
+/* The start of the name of its directory in each of those, by the application's ID and its own. */
+#define SC_EXECUTOR_DIRECTORY_FMT "sparkc-executor-%s-%u-"
+
 #endif

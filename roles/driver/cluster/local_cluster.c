@@ -1,6 +1,7 @@
 /* An executor ends with its link to the driver and removes its files, so nothing outlives a driver that is killed. */
 #include "local_cluster.h"
 
+#include <dirent.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
@@ -13,6 +14,7 @@
 #include "net/daemon/child.h"
 #include "net/loop/loop.h"
 #include "roles/common/proto/environment.h"
+#include "roles/common/storage/storage.h"
 
 #define LOOPBACK "127.0.0.1"
 #define WORKERS_MAX 256
@@ -172,6 +174,31 @@ static bool tend(const struct sc_manager *m, struct process *p) {
     return false;
 }
 
+static void remove_matching(struct sc_str parent, const char *prefix) {
+    const struct sc_storage *local = sc_storage_local();
+    struct sc_arena a = {0};
+    const char *name = sc_arena_str(&a, parent).p;
+    DIR *directory = name ? opendir(name) : NULL;
+    for (const struct dirent *entry; directory && (entry = readdir(directory));) {
+        const bool matches = sc_str_starts(sc_str_c(entry->d_name), sc_str_c(prefix));
+        const char *path = matches ? sc_arena_printf(&a, "%s/%s", name, entry->d_name) : NULL;
+        if (path)
+            sc_error_free(local->remove(local->self, sc_str_c(path)));
+    }
+    if (directory)
+        closedir(directory);
+    sc_arena_free(&a);
+}
+
+/* One that was killed has left them. */
+static void remove_directories(const struct sc_manager *m, uint32_t executor) {
+    for (const char *p = sc_conf_str(m->context->conf, SC_K_LOCAL_DIR); *p;) {
+        const size_t n = strcspn(p, ",");
+        remove_matching(sc_str_trim((struct sc_str){p, n}), SC_F(SC_EXECUTOR_DIRECTORY_FMT, m->app_id, executor));
+        p += n + (p[n] == ',');
+    }
+}
+
 static void *supervise(void *arg) {
     struct sc_manager *m = arg;
     for (;; (void)poll(NULL, 0, POLL_MS)) {
@@ -182,7 +209,10 @@ static void *supervise(void *arg) {
                 continue;
             }
             *at = p->next;
+            pthread_mutex_unlock(&m->lock); /* `at` stays valid: others only add to the list */
+            remove_directories(m, p->executor);
             free(p);
+            pthread_mutex_lock(&m->lock);
         }
         const bool is_over = m->is_stopping && !m->processes;
         pthread_mutex_unlock(&m->lock);
