@@ -60,7 +60,9 @@ def main():
     suites = [suite for suite in SUITES if arguments.project in (None, suite.name)]
     with ThreadPoolExecutor(2) as pool:
         verdicts, rows = zip(*pool.map(lambda suite: check(suite, arguments), suites), strict=True)
-    print(ROW.format("project", "tests", "must pass", "passed", "share", "seconds"), *rows, sep="\n")
+    table = "\n".join([ROW.format("project", "tests", "must pass", "passed", "share", "seconds"), *rows])
+    (LOGS / "table.txt").write_text(table + "\n")  # for make: the runner hides the output of a check that passes
+    print(table)
     print(f"pytest's output is in {LOGS}")
     return not all(verdicts)
 

@@ -38,3 +38,4 @@ interop: deps ## compare with a real Spark and JVM; ONLY=name runs tests/externa
 	$(RUN_TESTS) --command $(SPARK_VENV)/bin/python tests/external/install.py $(INTEROP)
 	$(RUN_TESTS) --no-network --jobs 1 $(INTEROP:%=tests/external/check_%.py) \
 	    $(if $(filter delta,$(INTEROP)),tests/external/delta_writes.py tests/external/delta_turns.py)
+	$(if $(filter projects,$(INTEROP)),@cat $(BUILD)/projects/table.txt)

@@ -13,7 +13,8 @@ MEET = """
 
     def executors(tasks):
         rdd = spark.sparkContext.range(0, numSlices=tasks).barrier()
-        return len(set(rdd.mapPartitions(lambda _: [i.address for i in BarrierTaskContext.get().getTaskInfos()]).collect()))
+        infos = rdd.mapPartitions(lambda _: BarrierTaskContext.get().getTaskInfos()).collect()
+        return len({info.address for info in infos})
 """
 WAIT = "print(executors(2), flush=True)\ninput()\nprint(executors(2))\n"
 OPTIONS = ["--master", "local-cluster[2,1,512]"]
@@ -24,6 +25,12 @@ def test_through_the_builder(sandbox):
     result = sandbox.submit(session, MEET, "print(spark.sparkContext.defaultParallelism, executors(4))\nexecutors(5)")
     assert result.stdout == "4 2\n", result.stderr
     assert "5 tasks at once, but there are slots for 4" in result.stderr
+
+
+def test_the_address_of_the_driver_is_a_setting(sandbox):
+    """Trainers start their trackers there."""
+    program = "print(spark.sparkContext.getConf().get('spark.driver.host'))"
+    assert output(sandbox.submit(SESSION, program, options=OPTIONS)) == ["127.0.0.1"]
 
 
 def test_smaller_executors_divide_a_worker(sandbox):

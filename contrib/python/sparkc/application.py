@@ -5,6 +5,8 @@ from __future__ import annotations
 import atexit
 import contextlib
 import gc
+import itertools
+import json
 import os
 import sys
 import threading
@@ -12,7 +14,7 @@ import time
 import weakref
 from collections import deque
 from collections.abc import Iterator, Mapping
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from . import broadcast, files, launch, submit_arguments
 from .jvm import system
@@ -20,6 +22,7 @@ from .server import Server
 
 if TYPE_CHECKING:
     from .context import SparkContext
+    from .rdd.lineage import Node
     from .session import SparkSession
 
 QUIET_LEVELS = ("ERROR", "FATAL", "OFF")
@@ -39,15 +42,23 @@ ENGINE_DEFAULTS = {
 }
 # Their executors are unlikely to have this interpreter, so they use PYSPARK_PYTHON or python3, as in Spark.
 FOREIGN_MASTERS = ("k8s://", "yarn", "mesos://")
+# Spark adds these to the settings as it starts.
+FACTS = ("spark.app.id", "spark.app.startTime", "spark.driver.host", "spark.executor.id", "spark.submit.deployMode")
 
 lock = threading.RLock()
 _current: Application | None = None
+_reported_facts: set[tuple[str, str]] = set()
 
 
 class _ThreadState(threading.local):
     def __init__(self) -> None:
         self.properties: dict[str, str] = {}
         self.batch_run_id: str | None = None  # of the query whose foreachBatch function the thread runs
+
+
+def _without_facts(options: Mapping[str, str]) -> dict[str, str]:
+    """Programs start an application with the `sc.getConf()` of the one before."""
+    return {key: value for key, value in options.items() if key not in FACTS or (key, value) not in _reported_facts}
 
 
 def spark_properties() -> dict[str, str]:
@@ -77,9 +88,12 @@ def _without_collection() -> Iterator[None]:
 
 class Application:
     def __init__(self, options: Mapping[str, str]) -> None:
-        options = {**submit_arguments.settings(), **spark_properties(), **options}
+        options = {**submit_arguments.settings(), **spark_properties(), **_without_facts(options)}
         self.settings = {"spark.app.name": "pyspark-shell", **launch.settings(), **options}
         self.start_time_ms = int(time.time() * 1000)
+        self.directory = os.getcwd()  # the engine's, whatever the program changes to
+        self.rdd_numbers = itertools.count()
+        self.persisted_rdds: weakref.WeakSet[Node] = weakref.WeakSet()
         self.thread = _ThreadState()
         self.sessions: weakref.WeakSet[SparkSession] = weakref.WeakSet()
         self.unused_sessions: deque[str] = deque()  # IDs of collected ones, which the server has yet to release
@@ -143,6 +157,7 @@ class Application:
         """Sets those of a builder's options that can still change."""
         from pyspark.errors import AnalysisException
 
+        options = _without_facts(options)
         refused = [k for k in ("spark.master",) if k in options]
         for key, value in options.items():
             if key not in ("spark.master", "spark.app.name", *CLIENT_SETTINGS):
@@ -155,6 +170,20 @@ class Application:
         refused = [key for key in refused if options[key] != {"spark.master": "local[*]", **self.settings}.get(key)]
         if refused and self.server.shows_warnings:
             print(f"WARN: The session already exists, so these are ignored: {', '.join(refused)}.", file=sys.stderr)
+
+    def _engine_value(self, key: str) -> str:
+        return str(self.session.client.get_configs(key)[0])
+
+    def processes(self) -> list[dict[str, Any]]:
+        """The driver, and the executors that have registered. In local mode the driver has the slots."""
+        return list(json.loads(self._engine_value("spark.sparkc.app.executors")))
+
+    def facts(self) -> dict[str, str]:
+        """Those of FACTS that the user has not set."""
+        values = self._engine_value(FACTS[0]), str(self.start_time_ms), self.processes()[0]["host"], "driver", "client"
+        found = {key: value for key, value in zip(FACTS, values, strict=True) if key not in self.settings}
+        _reported_facts.update(found.items())
+        return found
 
     def tags(self, call_site: str) -> list[str]:
         """Of the queries that this thread starts."""

@@ -221,14 +221,27 @@ class SparkContext:
     def sparkUser(self) -> str:
         return os.environ.get("SPARK_USER") or getpass.getuser()
 
+    def _all_settings(self) -> dict[str, str]:
+        application = self._application
+        return {
+            **application.facts(),
+            **application.session.conf.getAll,
+            **application.settings,
+            "spark.master": self.master,
+        }
+
     def getConf(self) -> Any:
-        settings = {**self._application.session.conf.getAll, **self._application.settings}
-        return pyspark.SparkConf(False).setAll(list(settings.items())).setMaster(self.master)
+        changed = set(self._conf.getAll()) - self._first_settings.items()
+        return pyspark.SparkConf(False).setAll([*self._all_settings().items(), *changed])
 
     @functools.cached_property
     def _conf(self) -> Any:
-        """As in Spark, a change to it reaches only the Python code of RDDs."""
-        return self.getConf()
+        """As in Spark, a change to it reaches only `getConf` and the Python code of RDDs."""
+        return pyspark.SparkConf(False).setAll(list(self._first_settings.items()))
+
+    @functools.cached_property
+    def _first_settings(self) -> dict[str, str]:
+        return self._all_settings()
 
     def setLogLevel(self, logLevel: str) -> None:
         """The engine logs only warnings and errors; ERROR, FATAL and OFF silence the warnings."""

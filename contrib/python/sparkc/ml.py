@@ -5,13 +5,11 @@ from __future__ import annotations
 import functools
 import inspect
 import json
-import sys
 from typing import Any
 
 from pyspark.ml import Pipeline, PipelineModel, feature, tuning, util
 from pyspark.ml.param import Params
 from pyspark.ml.wrapper import JavaParams, JavaWrapper
-from pyspark.sql.connect.session import SparkSession
 from sparkc_shared.patching import replace
 
 from .errors import unsupported
@@ -22,20 +20,6 @@ VALIDATORS = (
     tuning.TrainValidationSplit,
     tuning.TrainValidationSplitModel,
 )
-
-
-def _patch_active_session() -> None:
-    """Models ask for the session of their thread, and one that the program has started has none."""
-    active = SparkSession.getActiveSession
-
-    @functools.wraps(active)
-    def getActiveSession(cls: Any) -> Any:
-        session = active()
-        if session is None and sys._getframe(1).f_globals.get("__name__", "").startswith("pyspark.ml."):
-            return cls._get_default_session()
-        return session
-
-    replace(SparkSession, "getActiveSession", classmethod(getActiveSession))
 
 
 def _with_keywords(method: Any) -> Any:
@@ -105,7 +89,6 @@ def _patch_metadata() -> None:
 
 
 def patch() -> None:
-    _patch_active_session()
     _patch_keywords(JavaWrapper, util.try_remote_attribute_relation(patch).__code__)
     _patch_metadata()
     replace(util.MLWriter, "_handleOverwrite", _handle_overwrite)

@@ -18,7 +18,7 @@ from pyspark.sql.connect.catalog import Catalog
 from pyspark.sql.connect.session import SparkSession as ConnectSession
 from sparkc_shared.patching import replace
 
-from . import call_site, dataframe, parity, resources, streaming, uploads  # noqa: F401
+from . import call_site, dataframe, parity, resources, streaming, uploads
 from .application import Application
 from .classic.callers import JvmMember
 from .client import Client
@@ -59,6 +59,10 @@ class SparkSession(ConnectSession):  # type: ignore[misc]
         ClassicSession._instantiatedSession = ClassicSession._activeSession = None
         self._client.close()
 
+    def __del__(self) -> None:
+        if "_original" not in vars(self):  # an instance of the program's subclass shares that one's client
+            ConnectSession.__del__(self)
+
     def stop(self) -> None:
         """Stops the application, with all of its sessions."""
         self._client.application.stop()
@@ -97,6 +101,12 @@ class SparkSession(ConnectSession):  # type: ignore[misc]
         if name in ("_jsc", "_jvm", "_jsparkSession"):
             raise no_jvm(name)
         return object.__getattribute__(self, name)
+
+    def _inferSchemaFromList(self, data: Any, names: Any = None, configs: Any = None) -> Any:
+        return parity.local_data.infer_schema(self, data, names or ())
+
+    def _inferSchema(self, rdd: Any, samplingRatio: float | None = None, names: Any = None) -> Any:
+        return rdd_dataframes.infer_schema(self, rdd, names or (), samplingRatio)
 
     def _parse_ddl(self, ddl: str) -> Any:
         """Protobuf refuses a proxy of a string."""

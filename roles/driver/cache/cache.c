@@ -1,3 +1,4 @@
+#include "base/json.h"
 #include "file_index.h"
 #include "private.h"
 #include "roles/common/storage/glob.h"
@@ -251,6 +252,36 @@ static void unlink_entry(struct sc_cache *c, struct sc_cache_entry **at) {
     atomic_fetch_sub(&c->n_entries, 1);
     forget_rows(entry);
     sc_shared_unref(entry);
+}
+
+#define LISTED_ID(entry) SC_F("%016" PRIx64 "%016" PRIx64, (entry)->plan.high, (entry)->plan.low)
+
+struct sc_error *sc_cache_list(struct sc_cache *c, struct sc_arena *a, const char **ret) {
+    struct sc_buf b = {0};
+    sc_put_fmt(&b, "[");
+    pthread_mutex_lock(&c->lock);
+    for (const struct sc_cache_entry *entry = c->entries; entry; entry = entry->next) {
+        if (!entry->dataset || entry->level.is_of_rdd)
+            continue;
+        sc_put_fmt(&b, "%s{\"id\":\"%s\",\"name\":", b.n > 1 ? "," : "", LISTED_ID(entry));
+        sc_put_json(&b, entry->name);
+        sc_put_fmt(&b, "}");
+    }
+    pthread_mutex_unlock(&c->lock);
+    sc_put_fmt(&b, "]");
+    *ret = b.failed ? NULL : sc_arena_strndup(a, (const char *)b.p, b.n);
+    sc_buf_free(&b);
+    return *ret ? NULL : sc_error_no_memory();
+}
+
+void sc_cache_remove_listed(struct sc_cache *c, struct sc_str id) {
+    pthread_mutex_lock(&c->lock);
+    struct sc_cache_entry **at = &c->entries;
+    while (*at && !sc_str_eqc(id, LISTED_ID(*at)))
+        at = &(*at)->next;
+    if (*at)
+        unlink_entry(c, at);
+    pthread_mutex_unlock(&c->lock);
 }
 
 void sc_cache_remove(struct sc_cache *c, struct sc_digest plan, enum sc_cache_scope scope) {

@@ -79,9 +79,15 @@ def _new_session(cls: type, sparkContext: Any, jsparkSession: Any = None, option
     if not isinstance(sparkContext, PublicContext) or sparkContext._application is not applications.current():
         raise error("PySparkRuntimeError", "SESSION_OR_CONTEXT_NOT_EXISTS", "The SparkContext is not running.")
     if jsparkSession is None:
-        return _default_session(options or {})
-    jsparkSession._python.client.application.apply(jsparkSession._python, options or {})
-    return jsparkSession._python
+        session = _default_session(options or {})
+    else:
+        session = jsparkSession._python
+        session.client.application.apply(session, options or {})
+    if isinstance(session, cls):
+        return session
+    own: Any = object.__new__(cls)
+    vars(own).update(vars(session), _original=session)
+    return own
 
 
 def _add_module(name: str, cls: type) -> None:

@@ -76,9 +76,20 @@ def _follow_schema(cls: type, name: str, describe: Callable[[Any], Any]) -> None
     replace(cls, name, property(get, doc=forwarded.__doc__))
 
 
+def _collect_as_arrow(df: Any, split_batches: bool = False, empty_list_if_zero_records: bool = True) -> list[Any]:
+    """The way to Arrow before Spark 4, which Polars and DuckDB users take."""
+    import pyarrow as pa
+
+    table = df.toArrow()
+    if table.num_rows:
+        return list(table.to_batches())
+    return [] if empty_list_if_zero_records else [pa.RecordBatch.from_pylist([], table.schema)]
+
+
 def _patch_dataframe(cls: type) -> None:
     _construct_as(cls, _dataframe)
     replace(cls, "schema", _ProgramsOwn(cls, "schema"))
+    replace(cls, "_collect_as_arrow", _collect_as_arrow)
     _follow_schema(cls, "columns", lambda field: field.name)
     _follow_schema(cls, "dtypes", lambda field: (field.name, field.dataType.simpleString()))
 
@@ -121,7 +132,30 @@ def _add_java_column(cls: type) -> None:
     replace(cls, "_jc", property(_java_column), or_add=True)
 
 
+def _written(writer: Any) -> Any:
+    """A mock of `save` finds the rows here. Connect's writer has the plan under the same name."""
+    from pyspark.sql.connect.dataframe import DataFrame
+
+    return DataFrame(vars(writer)["_df"], writer._spark)
+
+
+def _patch_active_session(module: Any) -> None:
+    """Models and `toDDL` ask for the session of their thread, and one that the program has started has none."""
+    active = module.SparkSession.getActiveSession
+
+    @functools.wraps(active)
+    def getActiveSession(cls: Any) -> Any:
+        falls_back = connect_caller().startswith(("pyspark.ml.", "pyspark.sql.types"))
+        return active() or (cls._get_default_session() if falls_back else None)
+
+    replace(module.SparkSession, "getActiveSession", classmethod(getActiveSession))
+
+
 def patch() -> None:
+    after_import("pyspark.sql.connect.session", _patch_active_session)
+    replace(sql.DataFrameWriter, "_df", property(_written), or_add=True)
+    replace(sql.DataFrameReader, "_spark", property(lambda reader: reader._client), or_add=True)
+    replace(sql.GroupedData, "session", property(lambda grouped: grouped._df._session), or_add=True)
     _construct_as(sql.DataFrameReader, lambda spark: _session(spark).read)
     _construct_as(DataStreamReader, lambda spark: _session(spark).readStream)
     _construct_as(sql.DataFrameWriter, lambda df: df.write)
@@ -135,3 +169,4 @@ def patch() -> None:
     else:
         _patch_dataframe(sql.classic.dataframe.DataFrame)
         _patch_column(sql.classic.column.Column)
+        replace(sql.classic.column, "_create_column_from_name", lambda name: _java_column(sql.functions.col(name)))

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import math
 import re
 from collections.abc import Iterable
-from decimal import Decimal
 from typing import Any
 
 from pyspark.sql import Window, types
 from pyspark.sql.connect import expressions as E
+from sparkc_shared.java_text import java_double
 
 from .data_types import identifier, sql_of
 from .values import text_of
@@ -23,22 +22,13 @@ DEFAULTS["lead"] = DEFAULTS["lag"]
 NAME_PART = re.compile(r"`((?:[^`]|``)*)`|([^.]+)")
 
 
-def _double(value: float) -> str:
-    if not math.isfinite(value):
-        return repr(value).replace("nan", "NaN").replace("inf", "Infinity")
-    if value == 0 or 1e-3 <= abs(value) < 1e7:
-        return repr(value)
-    digits, _, exponent = f"{Decimal(repr(value)).normalize():E}".partition("E")
-    return f"{digits if '.' in digits else digits + '.0'}E{int(exponent)}"
-
-
 def _literal(value: Any, t: Any) -> str:
     if value is None:
         return "NULL"
     if isinstance(value, str):
         return "'" + value.replace("\\", "\\\\").replace("'", "\\'") + "'"
     if isinstance(value, float):
-        return _double(float(value))
+        return java_double(float(value))
     if isinstance(t, (types.TimestampType, types.TimestampNTZType)):
         return re.sub(r"0{1,5}$", "", t.fromInternal(value).isoformat(" ", "microseconds"))
     return text_of(t.fromInternal(value)) + ("L" if isinstance(t, types.LongType) else "")

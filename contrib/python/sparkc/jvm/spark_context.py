@@ -5,8 +5,9 @@ from __future__ import annotations
 import json
 from typing import Any
 
-from ..application import JOB_GROUP
+from ..application import JOB_GROUP, Application
 from ..errors import no_jvm
+from .containers import HashMap
 from .hadoop.configuration import HadoopConfiguration
 from .objects import JavaObject
 from .scala import Map, Option, Seq
@@ -39,8 +40,28 @@ class MemoryStatus(JavaObject):
 
 
 def _processes(context: Any) -> list[dict[str, Any]]:
-    """The driver, and the executors that have registered. In local mode the driver has the slots."""
-    return list(json.loads(context._application.session.conf.get("spark.sparkc.app.executors")))
+    context._application.session.conf.get("spark.sparkc.app.cores")  # which waits for the first executor
+    return list(context._application.processes())
+
+
+class CachedPlan(JavaObject):
+    """Spark keeps the rows of a cached DataFrame or table in an RDD."""
+
+    _java_name = "org.apache.spark.api.java.JavaRDD"
+    _remedy = REST_API
+
+    def __init__(self, application: Application, entry: dict[str, str]) -> None:
+        self._application, self._entry, self._number = application, entry, next(application.rdd_numbers)
+
+    def id(self) -> int:
+        return self._number
+
+    def name(self) -> str:
+        return f"In-memory table {self._entry['name'].replace('`', '')}" if self._entry["name"] else "DataFrame"
+
+    def unpersist(self, blocking: bool = False) -> CachedPlan:
+        self._application.session.client.release(f"cached:{self._entry['id']}")
+        return self
 
 
 class StatusTracker(Wrapper):
@@ -106,7 +127,7 @@ class SparkContext(_Context):
         return not self._python._application.server.is_running
 
     def deployMode(self) -> str:
-        return self._python._setting("spark.submit.deployMode") or "client"
+        return str(self._python._setting("spark.submit.deployMode"))
 
     def getCheckpointDir(self) -> Option:
         return Option(self._python.getCheckpointDir())
@@ -120,6 +141,9 @@ class SparkContext(_Context):
     def listJars(self) -> Seq:
         """None is ever loaded."""
         return Seq([])
+
+    def getPersistentRDDs(self) -> Map:
+        return Map(self._python._java_context.getPersistentRDDs())
 
     def getExecutorIds(self) -> Seq:
         return Seq(process["id"] for process in _processes(self._python)[1:])
@@ -138,6 +162,17 @@ class SparkContext(_Context):
 
 class JavaSparkContext(_Context):
     _java_name = "org.apache.spark.api.java.JavaSparkContext"
+
+    def __init__(self, context: Any) -> None:
+        super().__init__(context)
+        self._cached: dict[str, CachedPlan] = {}  # so that they keep their numbers
+
+    def getPersistentRDDs(self) -> HashMap:
+        application = self._python._application
+        entries = json.loads(application.session.conf.get("spark.sparkc.app.cached"))
+        self._cached = {e["id"]: self._cached.get(e["id"]) or CachedPlan(application, e) for e in entries}
+        rdds = [node for node in application.persisted_rdds if node.level]
+        return HashMap({rdd.id(): rdd for rdd in [*rdds, *self._cached.values()]})
 
     def sc(self) -> SparkContext:
         return SparkContext(self._python)

@@ -8,6 +8,7 @@ from pyspark import sql
 
 from .data_types import DataType, quoted
 from .dataset import Dataset, Plan, QueryExecution
+from .hadoop.configuration import Configuration, HadoopConfiguration
 from .scala import Option
 from .spark_context import SparkContext
 from .wrapper import Wrapper, names
@@ -104,6 +105,12 @@ class SessionState(Wrapper):
 
     def conf(self) -> SQLConf:
         return SQLConf(self._python.conf)
+
+    def newHadoopConf(self) -> Configuration:
+        conf = Configuration(HadoopConfiguration(self._python.client.application))
+        for key, value in self._python.conf.getAll.items():
+            conf.set(key, value)
+        return conf
 
     def executePlan(self, plan: Plan, mode: str = "ALL") -> QueryExecution:
         return QueryExecution(plan._python)

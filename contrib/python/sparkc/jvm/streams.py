@@ -8,6 +8,7 @@ from typing import Any
 
 from ..errors import java_error
 from .exceptions import throws_io
+from .file import File
 from .objects import JavaObject
 from .text import Charset, codec_of
 
@@ -193,7 +194,7 @@ class FileInputStream(InputStream):
     _java_name = "java.io.FileInputStream"
 
     def __init__(self, file: object) -> None:
-        super().__init__(io.BufferedReader(io.FileIO(str(file))))
+        super().__init__(io.BufferedReader(io.FileIO(File(str(file))._located)))
 
 
 @throws_io
@@ -201,4 +202,4 @@ class FileOutputStream(OutputStream):
     _java_name = "java.io.FileOutputStream"
 
     def __init__(self, file: object, appends: bool = False) -> None:
-        super().__init__(io.BufferedWriter(io.FileIO(str(file), "a" if appends else "w")))
+        super().__init__(io.BufferedWriter(io.FileIO(File(str(file))._located, "a" if appends else "w")))

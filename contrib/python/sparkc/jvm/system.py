@@ -24,6 +24,13 @@ def user_name() -> str:
         return "?"
 
 
+def working_directory() -> str:
+    """A relative path must mean the same as to the engine, also after `os.chdir`."""
+    from ..application import current
+
+    return application.directory if (application := current()) else os.getcwd()
+
+
 def all_properties() -> dict[str, str]:
     """Without java.version and the like, which would describe a JVM."""
     from .. import launch
@@ -38,7 +45,7 @@ def all_properties() -> dict[str, str]:
         "os.name": machine.sysname,
         "os.version": machine.release,
         "path.separator": os.pathsep,
-        "user.dir": os.getcwd(),
+        "user.dir": working_directory(),
         "user.home": os.path.expanduser("~"),
         "user.name": user_name(),
         **launch.settings(),

@@ -61,9 +61,8 @@ class TimeZone(Value):
     def setDefault(zone: TimeZone) -> None:
         """The engine has its default from its start, so only a zone that is in effect already is accepted."""
         application = applications.current()
-        if not application or application.session.conf.get(ZONE_KEY).removeprefix("Etc/") != str(zone).removeprefix(
-            "Etc/"
-        ):
+        current = application.session.conf.get(ZONE_KEY) if application else ""
+        if current.removeprefix("Etc/") != str(zone).removeprefix("Etc/"):
             raise no_jvm("java.util.TimeZone.setDefault", f"Set {ZONE_KEY} to {zone} first, or TZ before the start.")
         TimeZone._default = zone
 

@@ -44,6 +44,15 @@ def inference(session: Any, names: Sequence[str]) -> Method:
     )
 
 
+def infer_schema(session: Any, rows: Sequence[Any], names: Sequence[str]) -> Any:
+    if not rows:
+        raise PySparkValueError(errorClass="CANNOT_INFER_EMPTY_SCHEMA", messageParameters={})
+    schema = functools.reduce(types._merge_type, map(inference(session, names), rows))
+    if types._has_nulltype(schema):
+        raise PySparkValueError(errorClass="CANNOT_DETERMINE_TYPE", messageParameters={})
+    return schema
+
+
 def renamed(schema: Any, names: Sequence[str]) -> Any:
     """The names may be fewer than the fields."""
     if len(names) > len(schema):
@@ -84,9 +93,7 @@ def _from_rows(stock: Method, session: Any, rows: list[Any], schema: Any, verifi
         return stock(rows, schema)
     if isinstance(schema, types.StructType):
         return stock([_Converted(local_rows.to_table(rows, schema, verifies))], schema)
-    inferred = functools.reduce(types._merge_type, map(inference(session, schema or ()), rows))
-    if types._has_nulltype(inferred):
-        raise PySparkValueError(errorClass="CANNOT_DETERMINE_TYPE", messageParameters={})
+    inferred = infer_schema(session, rows, schema or ())
     return stock([_Converted(local_rows.to_table(rows, inferred, verifies))], renamed(inferred, schema or ()))
 
 

@@ -127,7 +127,7 @@ def _to_json(df: Any, use_unicode: bool = True) -> Any:
 # ---- createDataFrame ----
 
 
-def _infer(session: Any, rdd: Any, names: Sequence[str], ratio: float | None) -> Any:
+def infer_schema(session: Any, rdd: Any, names: Sequence[str], ratio: float | None) -> Any:
     infer = inference(session, names)
     if ratio is not None:
         return (rdd.sample(False, float(ratio)) if ratio < 0.99 else rdd).map(infer).reduce(types._merge_type)
@@ -147,7 +147,7 @@ def _as_rows(session: Any, rdd: Any, schema: Any, ratio: float | None, verifies:
     if isinstance(schema, str):
         schema = session._parse_ddl(schema)
     if schema is None or isinstance(schema, (list, tuple)):
-        inferred = _infer(session, rdd, schema or (), ratio)
+        inferred = infer_schema(session, rdd, schema or (), ratio)
         return rdd.map(types._create_converter(inferred)), renamed(inferred, schema or ())
     if not isinstance(schema, types.DataType):
         raise PySparkTypeError(f"The schema must be a DataType, a string or a list, not {type(schema).__name__}.")

@@ -5,7 +5,6 @@ from __future__ import annotations
 import collections
 import contextlib
 import copy
-import itertools
 import threading
 import weakref
 from collections.abc import Callable, Iterator, Sequence
@@ -64,7 +63,6 @@ class Scheduler:
 
     def __init__(self, application: Application) -> None:
         self.application = application
-        self.rdd_numbers = itertools.count()
         self.jobs = Jobs()
         self.unused: collections.deque[Any] = collections.deque()
         self.losses = 0

@@ -48,7 +48,7 @@ class Node:
     def __init__(self, scheduler: Scheduler, *parents: Node) -> None:
         self.scheduler = scheduler
         self.parents = parents
-        self.number = next(scheduler.rdd_numbers)
+        self.number = next(scheduler.application.rdd_numbers)
         self.label: str | None = None
         self.level: Any = None
         self.kept: dict[Any, Kept] = {}  # by session
@@ -155,8 +155,9 @@ class Node:
             message = "Cannot change storage level of an RDD after it was already assigned a level"
             raise job_error("UNSUPPORTED_CALL", message)
         self.level = level if level.useMemory or level.useDisk else None
+        self.scheduler.application.persisted_rdds.add(self)
 
-    def unpersist(self, blocking: bool) -> None:
+    def unpersist(self, blocking: bool = False) -> None:
         self.level = None
         if not self.is_shuffle:
             self.scheduler.release([self])

@@ -1,5 +1,6 @@
 /* Config: spark.conf. */
 #include "roles/driver/app/survey.h"
+#include "roles/driver/cache/cache.h"
 #include "roles/driver/session/sharing.h"
 #include "service.h"
 
@@ -64,26 +65,29 @@ static struct sc_error *count_cores(struct answer *out, const char **ret) {
     return NULL;
 }
 
-static struct sc_error *list_executors(struct answer *out, const char **ret) {
-    SC_TRY(count_cores(out, ret)); /* it waits for them */
-    return sc_app_list_executors(out->request->server->options.app, &out->request->mem, ret);
-}
-
 static struct sc_error *find_web_url(struct answer *out, const char **ret) {
     struct sc_runner *engine = out->request->server->options.env.runner;
     *ret = "";
     return engine->web_url ? engine->web_url(engine, out->request->cancel, ret) : NULL;
 }
 
+/* Leaves *ret alone for any other key. */
+static struct sc_error *find_fact(struct answer *out, struct sc_str key, const char **ret) {
+    struct sc_request *r = out->request;
+    struct sc_cache *cache = r->server->options.env.runner->cache;
+    if (sc_str_eqc(key, "spark.sparkc.app.cached") && cache)
+        return sc_cache_list(cache, &r->mem, ret);
+    if (sc_str_eqc(key, "spark.sparkc.app.cores"))
+        return count_cores(out, ret);
+    if (sc_str_eqc(key, "spark.sparkc.app.executors") && r->server->options.app)
+        return sc_app_list_executors(r->server->options.app, &r->mem, ret);
+    return sc_str_eqc(key, "spark.sparkc.app.uiUrl") ? find_web_url(out, ret) : NULL;
+}
+
 static struct sc_error *get(struct answer *out, char *const *keys, size_t n, bool must_exist) {
     for (size_t i = 0; i < n; i++) {
         const char *value = explicit_value(out, keys[i]);
-        if (sc_str_eqc(sc_str_c(keys[i]), "spark.sparkc.app.cores"))
-            SC_TRY(count_cores(out, &value));
-        if (sc_str_eqc(sc_str_c(keys[i]), "spark.sparkc.app.executors") && out->request->server->options.app)
-            SC_TRY(list_executors(out, &value));
-        if (sc_str_eqc(sc_str_c(keys[i]), "spark.sparkc.app.uiUrl"))
-            SC_TRY(find_web_url(out, &value));
+        SC_TRY(find_fact(out, sc_str_c(keys[i]), &value));
         if (!value)
             value = value_of_older_name(out, keys[i]);
         if (!value)

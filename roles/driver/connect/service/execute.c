@@ -2,6 +2,7 @@
 #include "extensions.h"
 #include "roles/driver/app/side_data.h"
 #include "roles/driver/cache/action.h"
+#include "roles/driver/cache/cache.h"
 #include "roles/driver/connect/commands/caching.h"
 #include "roles/driver/connect/commands/commands.h"
 #include "roles/driver/tables/python/registry.h"
@@ -119,14 +120,18 @@ static struct sc_error *checkpoint(struct sc_request *r, const Connect__Checkpoi
 }
 
 /* The ID may be a comma-separated list, so that our Python hook releases many DataFrames in one call. The hook also
- * releases broadcast variables here, since the protocol has no call that removes an artifact. */
+ * releases broadcast variables and entries of the cache here, since the protocol has no call for those. */
 static struct sc_error *remove_relations(struct sc_request *r, const Connect__RemoveCachedRemoteRelationCommand *m) {
+    const struct sc_str cached = SC_STR("cached:");
+    struct sc_cache *cache = r->server->options.env.runner->cache;
     if (!m->relation || !m->relation->relation_id)
         return SC_ERR(INVALID_PLAN, {"reason", "the command to release a DataFrame has no ID"});
     for (const char *id = m->relation->relation_id; *id; id += strspn(id, ",")) {
         size_t n = strcspn(id, ",");
         sc_plan_cache_remove(r->session->plans, (struct sc_str){id, n});
         SC_TRY(sc_artifacts_release(r, (struct sc_str){id, n}));
+        if (cache && sc_str_starts((struct sc_str){id, n}, cached))
+            sc_cache_remove_listed(cache, (struct sc_str){id + cached.n, n - cached.n});
         id += n;
     }
     return NULL;

@@ -11,6 +11,7 @@ from ..containers import Iterator
 from ..exceptions import illegal_argument, throws_io
 from ..objects import JavaObject
 from ..streams import InputStream, OutputStream
+from ..system import working_directory
 from ..uri import URI
 from . import globs
 from .configuration import Configuration
@@ -36,7 +37,7 @@ class FileSystem(JavaObject):
     def __init__(self, root: Path, store: Store, conf: Configuration) -> None:
         self._root, self._store, self._conf = root, store, conf
         self._is_local = isinstance(store, LocalStore)
-        self._working = root._with(os.getcwd()) if self._is_local else self.getHomeDirectory()
+        self._working = root._with(working_directory()) if self._is_local else self.getHomeDirectory()
         self._temporary: list[Path] = []
 
     @staticmethod
