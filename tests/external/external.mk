@@ -4,12 +4,9 @@ INTEROP = $(or $(ONLY),$(patsubst tests/external/check_%.py,%,$(sort $(wildcard 
 $(SPARK_VENV)/ready: tests/external/requirements.txt FORCE
 	$(venv)
 
-DBT_VENV := $(BUILD)/dbt-venv
-$(DBT_VENV)/ready: tests/external/dbt/requirements.txt FORCE
-	$(venv)
-
-PROJECTS_VENV := $(BUILD)/projects-venv
-$(PROJECTS_VENV)/ready: tests/external/projects/requirements.txt FORCE
+# These checks have an environment of their own.
+OWN_VENVS := dbt projects trainers
+$(OWN_VENVS:%=$(BUILD)/%-venv/ready): $(BUILD)/%-venv/ready: tests/external/%/requirements.txt FORCE
 	$(venv)
 
 # A check starts several JVMs, and one wait may cover a whole application of Spark's. Kubernetes takes ten minutes.
@@ -31,11 +28,9 @@ interop: DEPS += $(if $(filter kubernetes,$(INTEROP)),libseccomp2)
 interop: DEPS += $(if $(filter mesos,$(INTEROP)),libsvn1 libapr1 libsasl2-2)
 interop: DEPS += $(if $(filter ui,$(INTEROP)),chromium chromium-driver)
 interop: deps ## compare with a real Spark and JVM; ONLY=name runs tests/external/check_name.py
-	@$(MAKE) --no-print-directory all $(SPARK_VENV)/ready $(BUILD)/tests/unit/roles/common/value/test_regex
-	$(if $(filter dbt,$(INTEROP)),@$(MAKE) --no-print-directory $(DBT_VENV)/ready)
-	$(if $(filter projects,$(INTEROP)),@$(MAKE) --no-print-directory $(PROJECTS_VENV)/ready)
+	@$(MAKE) --no-print-directory all $(SPARK_VENV)/ready $(BUILD)/tests/unit/roles/common/value/test_regex \
+	    $(patsubst %,$(BUILD)/%-venv/ready,$(filter $(OWN_VENVS),$(INTEROP)))
 	$(if $(filter kubernetes image,$(INTEROP)),@$(MAKE) --no-print-directory image)
 	$(RUN_TESTS) --command $(SPARK_VENV)/bin/python tests/external/install.py $(INTEROP)
 	$(RUN_TESTS) --no-network --jobs 1 $(INTEROP:%=tests/external/check_%.py) \
 	    $(if $(filter delta,$(INTEROP)),tests/external/delta_writes.py tests/external/delta_turns.py)
-	$(if $(filter projects,$(INTEROP)),@cat $(BUILD)/projects/table.txt)

@@ -5,6 +5,7 @@ import shutil
 import sys
 
 import check_clients
+import check_versions
 import kafka_broker
 import pyspark
 import servers
@@ -39,6 +40,7 @@ INSTALLERS = {
     "standalone": [released_binary],
     "streaming_examples": [kafka_broker.broker_jars],
     "upgrade": [released_binary],
+    "versions": [check_versions.install],
     "yarn": [yarn_cluster.class_path],
 }
 

@@ -81,11 +81,16 @@ def delta_class_path():
     return ":".join(str(jar) for jar in sorted(lib.iterdir()) if jar.name.startswith(("delta-", "unitycatalog-")))
 
 
-def delta_pyspark():
-    """A directory for PYTHONPATH, with the release of Spark that Delta Lake is built for."""
-    name = keyed("pyspark", DELTA_PYSPARK)
+def other_pyspark(requirement):
+    """A directory for PYTHONPATH. The dependencies are those of the interpreter."""
+    name = keyed("pyspark", requirement)
     pip = ("/usr/bin/python3", "-m", "pip", "install", "-q", "--upgrade", f"--target={SERVERS / name}")
-    return installed(name, *pip, DELTA_PYSPARK)
+    return installed(name, *pip, "--no-deps", requirement)
+
+
+def delta_pyspark():
+    """The release of Spark that Delta Lake is built for."""
+    return other_pyspark(DELTA_PYSPARK)
 
 
 def image_wheels():

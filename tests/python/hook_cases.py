@@ -4,17 +4,20 @@ import contextlib
 import functools
 import gc
 import operator
+import pickle
 import threading
 from datetime import datetime
 from decimal import Decimal
 from importlib.util import find_spec
 from pathlib import Path
+from unittest import mock
 
 import pandas as pd
 import pyspark
 import pytest
 from pyspark import SparkConf, SparkContext, SparkFiles
 from pyspark.errors import AnalysisException, PySparkException
+from pyspark.errors.exceptions import captured, connect
 from pyspark.sql import Observation, SparkSession, SQLContext, Window
 from pyspark.sql import functions as F
 
@@ -273,6 +276,60 @@ def test_pandas_data_that_arrow_cannot_convert(spark):
     other.conf.set("spark.sql.execution.arrow.pyspark.fallback.enabled", False)
     with pytest.raises((TypeError, ValueError)):
         other.createDataFrame(data)
+
+
+def test_the_libraries_of_pyspark_can_be_patched(spark):
+    from pyspark.ml.feature import Tokenizer
+
+    assert Tokenizer(inputCol="s", outputCol="w").transform(spark.sql("SELECT 'a b' s")).first().w == ["a", "b"]
+    if find_spec("pyspark.core"):
+        from pyspark.mllib.evaluation import MulticlassMetrics
+
+        assert MulticlassMetrics(spark.sparkContext.parallelize([(0.0, 0.0), (1.0, 0.0)])).accuracy == 0.5
+
+
+@pytest.mark.parametrize("module", ["pyspark.sql", "pyspark.sql.connect.readwriter"])
+def test_a_mocked_writer_does_not_write(spark, tmp_path, module):
+    with mock.patch(f"{module}.DataFrameWriter.parquet") as fake:
+        spark.range(1).write.mode("append").parquet(str(tmp_path))
+    assert fake.call_args == mock.call(str(tmp_path)) and not list(tmp_path.iterdir())
+
+
+def test_an_error_has_the_classes_of_both_clients(spark):
+    with pytest.raises(connect.AnalysisException) as raised:
+        spark.table("nope")
+    for error in raised.value, pickle.loads(pickle.dumps(raised.value)):
+        assert isinstance(error, captured.AnalysisException) and error.getSqlState() == "42P01"
+        assert str(error).startswith(f"[{error.getCondition()}]")
+
+
+def test_members_of_the_jvm(spark, tmp_path, monkeypatch):
+    df = spark.range(1)
+    assert df._jdf.schema().simpleString() == "struct<id:bigint>" and (df.id + 1)._jc.toString() == "+(id, 1)"
+    for owner, remedy in (df._jdf, "DataFrame"), (df.id._jc, "Column"), (spark._jsc.sc(), "SparkContext"):
+        with pytest.raises(AttributeError, match=f"org.apache.spark.*other.*Use.*{remedy}"):
+            owner.other()
+    monkeypatch.chdir(tmp_path)
+    df.write.csv("relative")
+    path = spark._jvm.org.apache.hadoop.fs.Path("relative")
+    assert path.getFileSystem(spark._jsc.hadoopConfiguration()).delete(path, True)
+
+
+def test_a_fixture_resets_pysparks_globals_and_reuses_the_settings(stopped, capfd):
+    first = SparkContext("local[1]", "first")
+    conf, inner, first_id = first.getConf().setAppName("second"), first._jsc.sc(), first.applicationId
+    first.stop()
+    assert first._jsc is None and inner.isStopped() and SparkSession._instantiatedSession is None
+    first._jvm.System.clearProperty("spark.driver.port")
+    SparkContext._gateway = SparkContext._jvm = SparkContext._active_spark_context = None
+
+    class Own(SparkContext):
+        pass
+
+    second = Own(conf=conf)
+    assert SparkContext._active_spark_context is second and SparkContext._jvm is second._gateway.jvm
+    assert (type(second), second.appName) == (Own, "second") and second.applicationId != first_id
+    assert "WARN" not in capfd.readouterr().err
 
 
 def test_context_first(stopped):

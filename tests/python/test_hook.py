@@ -3,7 +3,7 @@
 import sys
 from pathlib import Path
 
-from programs import output
+from programs import SESSION, output
 from server import ROOT, SPARKC
 
 CASES = str(Path(__file__).with_name("hook_cases.py"))
@@ -33,3 +33,27 @@ def test_install_after_the_import_of_pyspark(sandbox):
     env = installed(sandbox) | {"SPARK_CONF_DIR": "conf", "SPARK_REMOTE": "sc://localhost:1"}
     result = sandbox.run(sys.executable, sandbox.write("app.py", program), **env)
     assert output(result) == ["3 yes"] and "SPARK_REMOTE is ignored" in result.stderr
+
+
+def test_what_the_program_patches_before_its_session_stays_patched(sandbox):
+    program = """
+        from unittest import mock
+        from pyspark.sql import DataFrameWriter, SparkSession
+        sql = SparkSession.sql
+        SparkSession.sql = lambda self, text: sql(self, text.replace("production", "range(3)"))
+        with mock.patch.object(DataFrameWriter, "csv"):
+            df = SparkSession.builder.getOrCreate().sql("FROM production")
+            df.write.csv("out")
+        df.write.csv("out")
+        print(df.sparkSession.read.csv("out").count())
+    """
+    assert output(sandbox.submit(program)) == ["3"]
+
+
+def test_a_package_can_be_shown_spark_connect(sandbox):
+    program = """
+        from pyspark.sql import connect, is_remote
+        print(is_remote(), isinstance(spark, connect.session.SparkSession), hasattr(spark, "_jvm"))
+    """
+    sandbox.env["SPARKC_CONNECT_PACKAGES"] = "other,__main__"
+    assert output(sandbox.submit(SESSION, program)) == ["True True False"]
