@@ -19,7 +19,7 @@ static struct sc_error *read_task_request(const char *name, double amount, int32
     if (strcmp(name, "cpus") != 0 || !(amount >= 1 && amount <= CPUS_MAX) || amount > (int32_t)amount)
         return SC_ERR(UNSUPPORTED_FEATURE,
                       {"feature", SC_F("the task request %.40s=%g in a resource profile (a task can request only "
-                                       "cpus, a whole number from 1 to %d)",
+                                       "cpus, an integer from 1 to %d)",
                                        name, amount, CPUS_MAX)});
     *ret_cpus = (int32_t)amount;
     return NULL;

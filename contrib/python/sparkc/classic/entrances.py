@@ -137,6 +137,7 @@ def _patch_sql_context() -> None:
     replace(SQLContext, "__init__", __init__)
     replace(HiveContext, "__init__", __init__)
     replace(SQLContext, "getOrCreate", classmethod(getOrCreate))
+    replace(SQLContext, "readStream", property(lambda self: self.sparkSession.readStream))
     replace(SQLContext, "streams", property(lambda self: self.sparkSession.streams))
     replace(SQLContext, "tables", tables)
     replace(

@@ -86,7 +86,22 @@ def _collect_as_arrow(df: Any, split_batches: bool = False, empty_list_if_zero_r
     return [] if empty_list_if_zero_records else [pa.RecordBatch.from_pylist([], table.schema)]
 
 
+def _keep_released_signatures(cls: type) -> None:
+    """tests/compat lists these two with the parameter names of 0.2.0."""
+    rdd, to_json = vars(cls)["rdd"], vars(cls)["toJSON"]
+
+    def toJSON(df: Any, use_unicode: bool = True) -> Any:
+        return to_json(df) if use_unicode else to_json(df, use_unicode)  # the stock Connect method takes none
+
+    toJSON.__doc__ = to_json.__doc__
+    cached = functools.cached_property(lambda df: rdd.__get__(df, cls))
+    cached.__set_name__(cls, "rdd")
+    replace(cls, "rdd", cached)
+    replace(cls, "toJSON", toJSON)
+
+
 def _patch_dataframe(cls: type) -> None:
+    _keep_released_signatures(cls)
     _construct_as(cls, _dataframe)
     replace(cls, "schema", _ProgramsOwn(cls, "schema"))
     replace(cls, "_collect_as_arrow", _collect_as_arrow)
