@@ -4,9 +4,9 @@
 #include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "base/condition.h"
 #include "base/remote.h"
 #include "encoder.h"
 #include "net/loop/loop.h"
@@ -43,12 +43,7 @@ static sc_ms now_ms(void) {
 
 /* Under the lock. */
 static void wait_until(struct sc_log_writer *w, sc_ms deadline) {
-    struct timespec at;
-    clock_gettime(CLOCK_MONOTONIC, &at);
-    int64_t ns = at.tv_nsec + SC_MAX(deadline - now_ms(), (sc_ms)1) * 1000000;
-    at.tv_sec += ns / 1000000000;
-    at.tv_nsec = ns % 1000000000;
-    pthread_cond_timedwait(&w->changed, &w->lock, &at);
+    sc_cond_wait_for(&w->changed, &w->lock, SC_MAX(deadline - now_ms(), (sc_ms)1));
 }
 
 /* Under the lock. Frees `e`. */
@@ -232,11 +227,7 @@ struct sc_error *sc_log_writer_new(const struct sc_log_writer_options *options, 
     struct sc_when now = sc_when(sc_system_clock());
     w->options = *options;
     w->encoder = (struct sc_log_encoder){.epoch_ms = now.of_day / 1000 - now.ms, .hold_ms = options->limits.hold_ms};
-    pthread_condattr_t attributes;
-    pthread_condattr_init(&attributes);
-    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    pthread_cond_init(&w->changed, &attributes);
-    pthread_condattr_destroy(&attributes);
+    sc_cond_init(&w->changed);
     pthread_mutex_init(&w->lock, NULL);
     struct sc_error *e = start(w);
     if (e)

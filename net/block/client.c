@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/condition.h"
 #include "metrics/account/wait.h"
 #include "net/block/block.h"
 #include "net/loop/loop.h"
@@ -222,14 +223,7 @@ static struct conn *take_idle(struct sc_block_client *b, const char *peer) {
 }
 
 static void wait_a_little(struct sc_block_client *b) {
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    t.tv_nsec += LOOK_MS * 1000000;
-    if (t.tv_nsec >= 1000000000) {
-        t.tv_nsec -= 1000000000;
-        t.tv_sec++;
-    }
-    SC_WAIT(NETWORK, pthread_cond_timedwait(&b->freed, &b->lock, &t));
+    SC_WAIT(NETWORK, sc_cond_wait_for(&b->freed, &b->lock, LOOK_MS));
 }
 
 /* An idle connection, or the right to open one (*ret NULL). */
@@ -400,11 +394,7 @@ struct sc_error *sc_block_client_new(const struct sc_block_client_options *o, st
     if (!c->o.unreachable_ms) c->o.unreachable_ms = 5000;
     c->keys = sc_keyring_ref(o->keys);
     c->clock = sc_system_clock();
-    pthread_condattr_t a;
-    pthread_condattr_init(&a);
-    pthread_condattr_setclock(&a, CLOCK_MONOTONIC);
-    pthread_cond_init(&c->freed, &a);
-    pthread_condattr_destroy(&a);
+    sc_cond_init(&c->freed);
     pthread_mutex_init(&c->lock, NULL);
     *ret = c;
     return NULL;

@@ -1,4 +1,5 @@
 /* The life of a call: its handler, its cancellation and its deadlines. */
+#include "base/condition.h"
 #include "net/grpc/connection.h"
 
 struct sc_grpc_call *sc_grpc_call_new(struct sc_grpc_connection *c, int32_t stream) {
@@ -12,7 +13,7 @@ struct sc_grpc_call *sc_grpc_call_new(struct sc_grpc_connection *c, int32_t stre
         .progress_at = sc_grpc_now(),
     };
     STAILQ_INIT(&call->request.queue);
-    sc_grpc_cond_init(&call->changed);
+    sc_cond_init(&call->changed);
     LIST_INSERT_HEAD(&c->calls, call, link);
     c->n_calls++;
     return call;
@@ -99,7 +100,7 @@ struct sc_error *sc_grpc_call_wait(struct sc_grpc_call *c, sc_ms waiting_since, 
         return SC_ERR(DEADLINE, {"timeout", SC_F("%" PRId64 " ms", stall_ms)}, {"peer", connection->peer_name},
                       {"what", what});
     }
-    sc_grpc_cond_wait(&c->changed, &connection->lock, deadline);
+    sc_cond_wait_until(&c->changed, &connection->lock, deadline);
     return sc_cancel_check(&c->cancel);
 }
 

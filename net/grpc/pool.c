@@ -2,6 +2,7 @@
 
 #include <sys/queue.h>
 
+#include "base/condition.h"
 #include "net/loop/loop.h"
 
 /* Plans are unpacked and analyzed by recursion. Only the pages that are touched cost memory. */
@@ -26,19 +27,6 @@ struct sc_grpc_pool {
     bool stopping;
 };
 
-void sc_grpc_cond_init(pthread_cond_t *cond) {
-    pthread_condattr_t attr;
-    pthread_condattr_init(&attr);
-    pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
-    pthread_cond_init(cond, &attr);
-    pthread_condattr_destroy(&attr);
-}
-
-void sc_grpc_cond_wait(pthread_cond_t *cond, pthread_mutex_t *lock, sc_ms deadline) {
-    const struct timespec until = {.tv_sec = deadline / 1000, .tv_nsec = deadline % 1000 * 1000000};
-    pthread_cond_timedwait(cond, lock, &until);
-}
-
 static void join(struct worker *w) {
     if (!w)
         return;
@@ -54,7 +42,7 @@ static void await_work(struct worker *w) {
     w->fn = NULL;
     LIST_INSERT_HEAD(&p->idle, w, link);
     while (!w->fn && !p->stopping && sc_now(sc_system_clock()) < deadline)
-        sc_grpc_cond_wait(&w->wake, &p->lock, deadline);
+        sc_cond_wait_until(&w->wake, &p->lock, deadline);
     if (!w->fn)
         LIST_REMOVE(w, link);
 }
@@ -84,7 +72,7 @@ static bool start_worker(struct sc_grpc_pool *p, void (*fn)(void *arg), void *ar
     if (!w)
         return false;
     *w = (struct worker){.pool = p, .fn = fn, .arg = arg};
-    sc_grpc_cond_init(&w->wake);
+    sc_cond_init(&w->wake);
     pthread_attr_t attr;
     pthread_attr_init(&attr);
     bool started = !pthread_attr_setstacksize(&attr, STACK_BYTES) && !pthread_create(&w->thread, &attr, work, w);

@@ -16,8 +16,4 @@ bool sc_grpc_pool_run(struct sc_grpc_pool *p, void (*fn)(void *arg), void *arg);
 /* Waits for the functions that run. NULL is fine. */
 void sc_grpc_pool_free(struct sc_grpc_pool *p);
 
-/* For conditions whose deadlines are those of sc_system_clock. The wait may end early. */
-void sc_grpc_cond_init(pthread_cond_t *cond);
-void sc_grpc_cond_wait(pthread_cond_t *cond, pthread_mutex_t *lock, sc_ms deadline);
-
 #endif

@@ -2,6 +2,7 @@
  * records that were fetched ahead; it starts with the first of them. */
 #include <pthread.h>
 
+#include "base/condition.h"
 #include "private.h"
 
 #define IDLE_MAX 64u
@@ -18,8 +19,10 @@ struct sc_kafka_pool {
 
 struct sc_kafka_pool *sc_kafka_pool_new(void) {
     struct sc_kafka_pool *pool = malloc(sizeof *pool);
-    if (pool)
-        *pool = (struct sc_kafka_pool){.lock = PTHREAD_MUTEX_INITIALIZER, .wake = PTHREAD_COND_INITIALIZER};
+    if (pool) {
+        *pool = (struct sc_kafka_pool){.lock = PTHREAD_MUTEX_INITIALIZER};
+        sc_cond_init(&pool->wake);
+    }
     return pool;
 }
 
@@ -60,8 +63,7 @@ static void *expire(void *arg) {
     struct sc_kafka_pool *pool = arg;
     pthread_mutex_lock(&pool->lock);
     while (!pool->is_closing) {
-        const struct timespec until = {.tv_sec = sc_kafka_now_ms() / 1000 + (pool->idle ? 1 : 30)};
-        (void)pthread_cond_clockwait(&pool->wake, &pool->lock, CLOCK_MONOTONIC, &until);
+        sc_cond_wait_for(&pool->wake, &pool->lock, pool->idle ? 1000 : 30000);
         for (struct sc_kafka_client *c = pool->idle; c; c = c->next)
             if (sc_kafka_now_ms() - c->idle_since_ms >= REST_MS)
                 sc_kafka_cursor_rest(c);

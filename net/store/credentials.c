@@ -1,5 +1,6 @@
 #include "credentials.h"
 
+#include "base/condition.h"
 #include "jobs.h"
 #include "net/loop/loop.h"
 #include "net/http/client/xml.h"
@@ -24,8 +25,10 @@ struct sc_credential_cache {
 
 struct sc_credential_cache *sc_credential_cache_new(void) {
     struct sc_credential_cache *cache = malloc(sizeof *cache);
-    if (cache)
-        *cache = (struct sc_credential_cache){PTHREAD_MUTEX_INITIALIZER, PTHREAD_COND_INITIALIZER};
+    if (cache) {
+        *cache = (struct sc_credential_cache){PTHREAD_MUTEX_INITIALIZER};
+        sc_cond_init(&cache->fetched);
+    }
     return cache;
 }
 

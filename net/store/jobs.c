@@ -3,6 +3,7 @@
 #include <signal.h>
 #include <time.h>
 
+#include "base/condition.h"
 #include "metrics/account/thread.h"
 #include "metrics/account/wait.h"
 
@@ -32,12 +33,7 @@ bool sc_io_start_thread(pthread_t *thread, void *(*run)(void *), void *arg) {
 }
 
 void sc_io_wait(pthread_cond_t *condition, pthread_mutex_t *lock, sc_ms most_ms) {
-    struct timespec until;
-    clock_gettime(CLOCK_REALTIME, &until);
-    int64_t ns = until.tv_nsec + most_ms % 1000 * 1000000;
-    until.tv_sec += most_ms / 1000 + ns / 1000000000;
-    until.tv_nsec = ns % 1000000000;
-    SC_WAIT(NETWORK, pthread_cond_timedwait(condition, lock, &until));
+    SC_WAIT(NETWORK, sc_cond_wait_for(condition, lock, most_ms));
 }
 
 /* A thread that joins a job runs it as part of its own work. */

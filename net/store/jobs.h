@@ -29,6 +29,6 @@ bool sc_io_withdraw(struct sc_io_pool *p, struct sc_io_job *job);        /* fals
 
 /* With all signals blocked. False: the system has no thread to give. */
 bool sc_io_start_thread(pthread_t *thread, void *(*run)(void *), void *arg);
-void sc_io_wait(pthread_cond_t *condition, pthread_mutex_t *lock, sc_ms most_ms);
+void sc_io_wait(pthread_cond_t *condition, pthread_mutex_t *lock, sc_ms most_ms); /* after sc_cond_init */
 
 #endif

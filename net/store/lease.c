@@ -15,6 +15,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/condition.h"
 #include "base/map.h"
 #include "net/loop/loop.h"
 #include "private.h"
@@ -328,7 +329,8 @@ static struct sc_error *try_exclusive(struct sc_stores *s, struct contest *x, un
     bool has_rival = false;
     SC_TRY_ALLOC(l);
     *l = (struct sc_store_lease){s, sc_store_call_for_key(x->directory, SC_STR("")), DEFAULT_LEASE_MS,
-                                 .lock = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
+                                 .lock = PTHREAD_MUTEX_INITIALIZER};
+    sc_cond_init(&l->changed);
     sc_clients_hold(s, l->call.client);
     struct sc_error *e = name_lease(x, l);
     if (!e && !(flags & SC_LOCK_FILE))

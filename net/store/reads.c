@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <unistd.h>
 
+#include "base/condition.h"
 #include "base/map.h"
 #include "metrics/account/wait.h"
 #include "private.h"
@@ -512,7 +513,7 @@ struct sc_error *sc_read_cache_new(struct sc_stores *s, uint64_t budget_bytes, s
     SC_TRY_ALLOC(*ret = calloc(1, sizeof **ret));
     (*ret)->stores = s;
     (*ret)->lock = (pthread_mutex_t)PTHREAD_MUTEX_INITIALIZER;
-    (*ret)->loaded = (pthread_cond_t)PTHREAD_COND_INITIALIZER;
+    sc_cond_init(&(*ret)->loaded);
     (*ret)->budget = budget_bytes;
     return NULL;
 }

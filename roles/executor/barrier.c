@@ -1,12 +1,12 @@
 #include "barrier.h"
 
+#include "base/condition.h"
 #include "metrics/account/wait.h"
 #include "private.h"
 #include "roles/common/plan/record.h"
 #include "roles/common/proto/messages.h"
 
-#define WAIT_NS 20000000 /* how soon a cancelled token is seen */
-#define NS_PER_S 1000000000
+#define WAIT_MS 20 /* how soon a cancelled token is seen */
 #define MESSAGE_BYTES_MAX ((size_t)48 << 20)
 
 /* ---- the loop's thread, which alone frees tasks ---- */
@@ -55,21 +55,13 @@ void sc_executor_take_barrier_reply(struct sc_executor *x, const Sc__BarrierRepl
 
 /* ---- the task's thread ---- */
 
-static void wait_a_little(struct sc_executor *x) {
-    struct timespec until;
-    clock_gettime(CLOCK_MONOTONIC, &until);
-    until.tv_sec += (until.tv_nsec + WAIT_NS) / NS_PER_S;
-    until.tv_nsec = (until.tv_nsec + WAIT_NS) % NS_PER_S;
-    SC_WAIT(NETWORK, pthread_cond_timedwait(&x->answered, &x->lock, &until));
-}
-
 static struct sc_error *call_driver(struct sc_barrier *b, const struct sc_cancel *cancel) {
     struct sc_executor *x = SC_CONTAINER_OF(b, struct task, barrier)->x;
     pthread_mutex_lock(&x->lock);
     b->phase = SC_BARRIER_WANTED;
     struct sc_error *e = sc_loop_post(x->o.loop, send_calls, x) ? NULL : sc_error_no_memory();
     while (!e && b->phase != SC_BARRIER_ANSWERED) {
-        wait_a_little(x);
+        SC_WAIT(NETWORK, sc_cond_wait_for(&x->answered, &x->lock, WAIT_MS));
         e = sc_cancel_check(cancel);
     }
     pthread_mutex_unlock(&x->lock);

@@ -1,6 +1,7 @@
 /* The executor's side of the conversation with its driver; everything here runs on the loop's thread. */
 #include "executor.h"
 
+#include "base/condition.h"
 #include "private.h"
 #include "roles/executor/python/artifacts.h"
 #include "roles/executor/python/pool.h"
@@ -365,11 +366,7 @@ struct sc_error *sc_executor_new(const struct sc_executor_options *o, struct sc_
     }
     pthread_mutex_init(&x->lock, NULL);
     pthread_cond_init(&x->wake, NULL);
-    pthread_condattr_t monotonic;
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    pthread_cond_init(&x->answered, &monotonic);
-    pthread_condattr_destroy(&monotonic);
+    sc_cond_init(&x->answered);
     *ret = x;
     return NULL;
 }

@@ -1,3 +1,4 @@
+#include "base/condition.h"
 #include "net/loop/post.h"
 #include "private.h"
 
@@ -233,11 +234,7 @@ struct sc_runner *sc_app_runner(struct sc_app *a) { return &a->runner; }
 /* ---- the sessions' side ------------------------------------------------------------------------------------------------- */
 
 void sc_app_wait_a_little(struct sc_app *a) { /* under a->lock; cancel tokens wake nobody, so we look again */
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    t.tv_nsec += 20 * 1000000;
-    if (t.tv_nsec >= 1000000000) t.tv_sec++, t.tv_nsec -= 1000000000;
-    pthread_cond_timedwait(&a->changed, &a->lock, &t);
+    sc_cond_wait_for(&a->changed, &a->lock, 20);
 }
 
 static void demand_on_loop(void *arg) {
@@ -474,11 +471,7 @@ struct sc_error *sc_app_start(const struct sc_app_options *o, struct sc_app **re
     a->o = *o;
     pthread_mutex_init(&a->shared_lock, NULL);
     pthread_mutex_init(&a->lock, NULL);
-    pthread_condattr_t clock;
-    pthread_condattr_init(&clock);
-    pthread_condattr_setclock(&clock, CLOCK_MONOTONIC);
-    pthread_cond_init(&a->changed, &clock);
-    pthread_condattr_destroy(&clock);
+    sc_cond_init(&a->changed);
     struct sc_error *e = start(a);
     if (e)
         sc_app_stop(a, true);

@@ -1,5 +1,4 @@
-#include <time.h>
-
+#include "base/condition.h"
 #include "private.h"
 #include "ranges.h"
 #include "reuse.h"
@@ -8,9 +7,8 @@
 #include "roles/driver/tables/provider.h"
 #include "snapshot.h"
 
-#define ATTEMPTS_MAX 8u   /* of a job whose datasets are lost again and again */
-#define WAIT_NS 20000000L /* cancel tokens wake nobody */
-#define NS_PER_S 1000000000L
+#define ATTEMPTS_MAX 8u /* of a job whose datasets are lost again and again */
+#define WAIT_MS 20      /* cancel tokens wake nobody */
 #define IDENTITY "identity"
 
 static void release(struct sc_shared *shared) {
@@ -56,13 +54,9 @@ static struct sc_error *describe(struct sc_dataset *d, uint32_t number, struct s
 struct sc_error *sc_dataset_new(struct sc_cache *c, struct sc_str name, const struct sc_schema *schema,
                                 struct sc_dataset **ret) {
     struct sc_dataset *d = sc_shared_new(sizeof *d, release);
-    pthread_condattr_t clock;
     SC_TRY_ALLOC(d);
     pthread_mutex_init(&d->lock, NULL);
-    pthread_condattr_init(&clock);
-    pthread_condattr_setclock(&clock, CLOCK_MONOTONIC);
-    pthread_cond_init(&d->changed, &clock);
-    pthread_condattr_destroy(&clock);
+    sc_cond_init(&d->changed);
     d->runner = c->runner;
     d->retention.level = SC_RETAIN_MEMORY;
     struct sc_error *e = describe(d, atomic_fetch_add(&c->next_dataset, 1), name, schema);
@@ -270,11 +264,7 @@ static struct sc_error *ask_for_lost(struct sc_arena *a, const struct state *s, 
 }
 
 void sc_dataset_wait(struct sc_dataset *d) {
-    struct timespec until;
-    clock_gettime(CLOCK_MONOTONIC, &until);
-    until.tv_sec += (until.tv_nsec + WAIT_NS) / NS_PER_S;
-    until.tv_nsec = (until.tv_nsec + WAIT_NS) % NS_PER_S;
-    pthread_cond_timedwait(&d->changed, &d->lock, &until);
+    sc_cond_wait_for(&d->changed, &d->lock, WAIT_MS);
 }
 
 static struct sc_error *begin_filling(struct sc_dataset *d, const struct sc_cancel *cancel) {

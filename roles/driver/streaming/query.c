@@ -1,6 +1,7 @@
 /* A query's thread, which fires its triggers, and what other threads ask of it. */
 #include <time.h>
 
+#include "base/condition.h"
 #include "private.h"
 #include "roles/driver/app/side_data.h"
 #include "roles/driver/session/statement.h"
@@ -8,8 +9,6 @@
 #define STACK_BYTES ((size_t)64 << 20) /* the compiler recurses over plans */
 #define CANCEL_POLL_MS 20              /* cancel tokens wake nobody */
 #define SOURCE_WAIT_MS 100
-#define NS_PER_MS 1000000
-#define NS_PER_S 1000000000
 
 struct sc_error *sc_output_mode_parse(struct sc_str text, enum sc_output_mode *ret) {
     static const char *const names[] = {"append", "update", "complete"};
@@ -23,11 +22,7 @@ struct sc_error *sc_output_mode_parse(struct sc_str text, enum sc_output_mode *r
 
 /* With the lock. */
 static void wait_for_change(struct sc_stream_query *q, sc_ms ms) {
-    struct timespec until;
-    clock_gettime(CLOCK_MONOTONIC, &until);
-    int64_t ns = until.tv_nsec + ms % 1000 * NS_PER_MS;
-    until = (struct timespec){until.tv_sec + ms / 1000 + ns / NS_PER_S, ns % NS_PER_S};
-    (void)pthread_cond_clockwait(&q->changed, &q->lock, CLOCK_MONOTONIC, &until);
+    sc_cond_wait_for(&q->changed, &q->lock, ms);
 }
 
 /* ---- the thread ---- */
@@ -144,7 +139,7 @@ struct sc_error *sc_stream_create(struct sc_session *user, struct sc_session *ow
         return sc_error_no_memory();
     }
     pthread_mutex_init(&q->lock, NULL);
-    pthread_cond_init(&q->changed, NULL);
+    sc_cond_init(&q->changed);
     q->spec = *spec;
     q->spec.token = &q->cancel;
     sc_shared_ref(spec->df);

@@ -10,9 +10,9 @@
 #include <fcntl.h>
 #include <pthread.h>
 #include <sys/mman.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "base/condition.h"
 #include "spill.h"
 
 #define REGION_BYTES ((size_t)32 << 20)
@@ -67,7 +67,7 @@ struct sc_error *sc_memory_new(size_t limit_bytes, struct sc_memory **ret) {
     m->budget = m->limit = limit_bytes;
     m->statm = -1;
     pthread_mutex_init(&m->lock, NULL);
-    pthread_cond_init(&m->changed, NULL);
+    sc_cond_init(&m->changed);
     *ret = m;
     return NULL;
 }
@@ -290,12 +290,7 @@ static struct sc_error *make_room(struct sc_memory *m, size_t bytes, bool must) 
 /* Lets others go on for a moment. */
 static struct sc_error *wait_for_others(struct sc_pool *p) {
     struct sc_memory *m = p->m;
-    struct timespec until;
-    clock_gettime(CLOCK_REALTIME, &until);
-    until.tv_nsec += WAIT_MS * 1000000;
-    until.tv_sec += until.tv_nsec / 1000000000;
-    until.tv_nsec %= 1000000000;
-    pthread_cond_timedwait(&m->changed, &m->lock, &until);
+    sc_cond_wait_for(&m->changed, &m->lock, WAIT_MS);
     return sc_cancel_check(p->cancel);
 }
 

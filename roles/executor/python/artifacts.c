@@ -7,6 +7,7 @@
 #include <pthread.h>
 #include <sys/stat.h>
 
+#include "base/condition.h"
 #include "base/map.h"
 #include "metrics/account/wait.h"
 #include "net/loop/loop.h"
@@ -15,8 +16,7 @@
 #include "roles/common/proto/messages.h"
 #include "roles/common/storage/storage.h"
 
-#define WAIT_NS 20000000 /* how soon a cancelled token is seen */
-#define NS_PER_S 1000000000
+#define WAIT_MS 20 /* how soon a cancelled token is seen */
 #define CHUNK_TIMEOUT_MS 120000
 #define COPY_MODE 0555 /* Spark makes added files executable; sessions share the copy, so nobody may write */
 
@@ -49,11 +49,7 @@ static struct sc_error *invalid(const char *peer, const char *reason) {
 }
 
 static void wait_a_little(struct sc_artifact_store *s) {
-    struct timespec until;
-    clock_gettime(CLOCK_MONOTONIC, &until);
-    until.tv_sec += (until.tv_nsec + WAIT_NS) / NS_PER_S;
-    until.tv_nsec = (until.tv_nsec + WAIT_NS) % NS_PER_S;
-    SC_WAIT(NETWORK, pthread_cond_timedwait(&s->changed, &s->lock, &until));
+    SC_WAIT(NETWORK, sc_cond_wait_for(&s->changed, &s->lock, WAIT_MS));
 }
 
 static struct download *find_download(const struct sc_artifact_store *s, const char *digest) {
@@ -290,11 +286,7 @@ struct sc_error *sc_artifact_store_new(const struct sc_artifact_store_options *o
         free(s);
         return sc_error_no_memory();
     }
-    pthread_condattr_t clock;
-    pthread_condattr_init(&clock);
-    pthread_condattr_setclock(&clock, CLOCK_MONOTONIC);
-    pthread_cond_init(&s->changed, &clock);
-    pthread_condattr_destroy(&clock);
+    sc_cond_init(&s->changed);
     pthread_mutex_init(&s->lock, NULL);
     *ret = s;
     return NULL;

@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <time.h>
 
+#include "base/condition.h"
 #include "metrics/account/thread.h"
 #include "pipeline.h"
 #include "roles/common/formats/format.h"
@@ -480,12 +481,7 @@ static void *work(void *thread) {
     while (r->left && !r->error) {
         struct sc_error *e = NULL;
         if (!step(r, me, &e)) {
-            struct timespec until;
-            clock_gettime(CLOCK_REALTIME, &until);
-            until.tv_nsec += WAIT_MS * 1000000;
-            until.tv_sec += until.tv_nsec / 1000000000;
-            until.tv_nsec %= 1000000000;
-            pthread_cond_timedwait(&r->changed, &r->lock, &until);
+            sc_cond_wait_for(&r->changed, &r->lock, WAIT_MS);
             e = sc_cancel_check(&r->x.cancel);
         }
         if (!e) continue;
@@ -534,7 +530,7 @@ struct sc_error *sc_task_run(const struct sc_task_spec *t) {
     r.x.env = (struct sc_eval_env){.time_zone = t->time_zone, .batch_rows = r.x.cap_rows};
     r.x.env.repeats_calls = !sc_optimizes(t->stage->excluded, SC_OPTIMIZE_SUBEXPRESSIONS);
     pthread_mutex_init(&r.lock, NULL);
-    pthread_cond_init(&r.changed, NULL);
+    sc_cond_init(&r.changed);
     struct sc_error *e = sc_pool_new(t->memory, t->local_dirs, &r.x.cancel, &r.x.pool);
     if (!e) {
         r.x.env.bank = sc_pool_bank(r.x.pool);

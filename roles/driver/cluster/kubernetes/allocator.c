@@ -1,5 +1,6 @@
 #include <time.h>
 
+#include "base/condition.h"
 #include "executors.h"
 #include "net/loop/loop.h"
 
@@ -220,13 +221,8 @@ void *sc_k8s_run_allocator(void *executors) {
     pthread_mutex_lock(&a.m->lock);
     while (!sc_cancelled(&a.m->stopping)) {
         sc_ms wait_ms = step(&a);
-        if (!wait_ms)
-            continue;
-        struct timespec until;
-        clock_gettime(CLOCK_MONOTONIC, &until);
-        int64_t ns = until.tv_nsec + wait_ms * 1000000;
-        until = (struct timespec){until.tv_sec + ns / 1000000000, ns % 1000000000};
-        (void)pthread_cond_clockwait(&a.m->changed, &a.m->lock, CLOCK_MONOTONIC, &until);
+        if (wait_ms)
+            sc_cond_wait_for(&a.m->changed, &a.m->lock, wait_ms);
     }
     pthread_mutex_unlock(&a.m->lock);
     return NULL;

@@ -3,6 +3,7 @@
 #include <time.h>
 
 #include "api/access.h"
+#include "base/condition.h"
 #include "net/loop/socket.h"
 #include "pod.h"
 #include "roles/common/proto/environment.h"
@@ -307,8 +308,8 @@ static struct sc_error *start(const struct sc_manager_context *c, const struct s
                               struct sc_manager **ret) {
     struct sc_k8s_executors *m = malloc(sizeof *m);
     SC_TRY_ALLOC(m);
-    *m = (struct sc_k8s_executors){
-        *c, spec, events, .held.conf = c->conf, .lock = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
+    *m = (struct sc_k8s_executors){*c, spec, events, .held.conf = c->conf, .lock = PTHREAD_MUTEX_INITIALIZER};
+    sc_cond_init(&m->changed);
     sc_k8s_client_init(&m->client, sc_k8s_access(&m->held, c->master, SC_K8S_CLIENT));
     read_settings(m);
     if (sc_k8s_check(&m->held, check_driver_address(m)))

@@ -1,5 +1,6 @@
 /* The subscriber thread holds the event stream and renews it. The sender thread makes the queued calls in order, and
  * keeps the time. Both run the framework under the lock, which neither holds during a request. */
+#include "base/condition.h"
 #include "client.h"
 #include "framework.h"
 #include "net/loop/loop.h"
@@ -324,10 +325,10 @@ static struct sc_error *start(const struct sc_manager_context *c, const struct s
     *m = (struct sc_manager){
         .context = *c,
         .lock = PTHREAD_MUTEX_INITIALIZER,
-        .changed = PTHREAD_COND_INITIALIZER,
         .framework = {.context = &m->context, .spec = spec, .events = events, .settings = &m->settings},
         .subscription.parent = &m->stopping,
     };
+    sc_cond_init(&m->changed);
     sc_mesos_client_init(&m->client, &m->settings);
     struct sc_error *e = register_framework(m, ret_app_id);
     if (e)

@@ -4,6 +4,7 @@
  * to whichever call is attached: normally that same one, which then writes each before it produces the next. Responses
  * stay in the queue until the client releases them or the retry buffer is full. Everything here is under the server's
  * mutex. */
+#include "base/condition.h"
 #include "roles/common/proto/messages.h"
 #include "service.h"
 
@@ -278,7 +279,7 @@ static struct sc_error *add(struct sc_connect_session *s, struct sc_operation *o
 struct sc_error *sc_operation_begin(struct sc_request *r, const Connect__ExecutePlanRequest *m) {
     struct sc_operation *op = calloc(1, sizeof *op);
     SC_TRY_ALLOC(op);
-    sc_connect_cond_init(&op->changed);
+    sc_cond_init(&op->changed);
     struct sc_error *e = configure(op, r, m);
     if (!e) {
         pthread_mutex_lock(&r->server->mutex);

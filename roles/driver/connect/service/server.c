@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <sys/random.h>
 
+#include "base/condition.h"
 #include "service.h"
 
 #define SERVICE "/spark.connect.SparkConnectService/"
@@ -18,25 +19,8 @@ int64_t sc_connect_setting(const struct sc_connect *c, enum sc_conf_key key) {
     return sc_conf_int(c->options.env.conf, key);
 }
 
-void sc_connect_cond_init(pthread_cond_t *cond) {
-    pthread_condattr_t attr;
-    pthread_condattr_init(&attr);
-    pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
-    pthread_cond_init(cond, &attr);
-    pthread_condattr_destroy(&attr);
-}
-
-static void wait_for(struct sc_connect *c, pthread_cond_t *cond, long ms) {
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    t.tv_nsec += ms * 1000000;
-    t.tv_sec += t.tv_nsec / 1000000000;
-    t.tv_nsec %= 1000000000;
-    pthread_cond_timedwait(cond, &c->mutex, &t);
-}
-
 void sc_connect_wait(struct sc_connect *c, pthread_cond_t *cond) {
-    wait_for(c, cond, WAIT_MS);
+    sc_cond_wait_for(cond, &c->mutex, WAIT_MS);
 }
 
 struct sc_uuid sc_connect_new_uuid(struct sc_connect *c) {
@@ -169,7 +153,7 @@ static void *reap(void *arg) {
     struct sc_connect *c = arg;
     pthread_mutex_lock(&c->mutex);
     while (!sc_cancelled(&c->shutdown)) {
-        wait_for(c, &c->stopping, REAP_INTERVAL_MS);
+        sc_cond_wait_for(&c->stopping, &c->mutex, REAP_INTERVAL_MS);
         pthread_mutex_unlock(&c->mutex);
         sc_connect_expire(c, false);
         pthread_mutex_lock(&c->mutex);
@@ -192,8 +176,8 @@ struct sc_error *sc_connect_new(const struct sc_connect_options *o, struct sc_co
     c->options = *o;
     c->random = random;
     pthread_mutex_init(&c->mutex, NULL);
-    sc_connect_cond_init(&c->stopping);
-    sc_connect_cond_init(&c->model_released);
+    sc_cond_init(&c->stopping);
+    sc_cond_init(&c->model_released);
     *ret = c;
     return NULL;
 }

@@ -159,7 +159,6 @@ struct sc_error *sc_request_reply(struct sc_request *r, ProtobufCMessage *respon
 struct sc_error *sc_request_invalid(const char *reason);
 sc_ms sc_connect_now(const struct sc_connect *c);
 int64_t sc_connect_setting(const struct sc_connect *c, enum sc_conf_key key);
-void sc_connect_cond_init(pthread_cond_t *cond);
 /* These two require the mutex. The wait is short, because cancellation tokens wake nobody. */
 void sc_connect_wait(struct sc_connect *c, pthread_cond_t *cond);
 struct sc_uuid sc_connect_new_uuid(struct sc_connect *c);

@@ -1,4 +1,5 @@
 /* The registry of sessions, and the lock by which the threads of a client share one. */
+#include "base/condition.h"
 #include "roles/driver/dispatch/dispatch.h"
 #include "roles/driver/scheduler/progress.h"
 #include "roles/driver/session/sharing.h"
@@ -168,8 +169,8 @@ static struct sc_error *session_new(struct sc_connect *c, const struct sc_uuid *
     s->runner = (struct sc_runner){.topology = unlocked_topology, .run = unlocked_run, .yield = yield};
     s->runner.evict_state = evict_state;
     s->runner.cache = c->options.env.runner->cache;
-    sc_connect_cond_init(&s->unlocked);
-    sc_connect_cond_init(&s->streams.changed);
+    sc_cond_init(&s->unlocked);
+    sc_cond_init(&s->streams.changed);
     pthread_mutex_lock(&c->mutex);
     s->server_side_id = sc_connect_new_uuid(c);
     pthread_mutex_unlock(&c->mutex);

@@ -1,12 +1,11 @@
 #include "broadcast.h"
 
 #include <pthread.h>
-#include <time.h>
 
+#include "base/condition.h"
 #include "join.h"
 
-#define WAIT_NS 20000000 /* how soon a waiting task sees that it is cancelled */
-#define NS_PER_S 1000000000
+#define WAIT_MS 20 /* how soon a waiting task sees that it is cancelled */
 
 enum state { EMPTY, BUILDING, READY, TOO_LARGE };
 
@@ -131,12 +130,8 @@ static struct sc_join_broadcast *find(struct sc_broadcasts *b, uint32_t id) {
 static struct sc_error *await(struct sc_join_broadcast *t, struct sc_join *join, const bool *used) {
     struct sc_broadcasts *b = t->owner;
     while (t->state == BUILDING) {
-        struct timespec until;
         SC_TRY(sc_cancel_check(&join->node.exec->cancel));
-        clock_gettime(CLOCK_MONOTONIC, &until);
-        until.tv_sec += (until.tv_nsec + WAIT_NS) / NS_PER_S;
-        until.tv_nsec = (until.tv_nsec + WAIT_NS) % NS_PER_S;
-        pthread_cond_timedwait(&b->changed, &b->lock, &until);
+        sc_cond_wait_for(&b->changed, &b->lock, WAIT_MS);
     }
     if (t->state != EMPTY)
         return NULL;
@@ -211,13 +206,9 @@ void sc_join_leave_broadcast(struct sc_join_broadcast *b) {
 
 struct sc_error *sc_broadcasts_new(struct sc_broadcasts **ret) {
     struct sc_broadcasts *b = *ret = calloc(1, sizeof *b);
-    pthread_condattr_t clock;
     SC_TRY_ALLOC(b);
     pthread_mutex_init(&b->lock, NULL);
-    pthread_condattr_init(&clock);
-    pthread_condattr_setclock(&clock, CLOCK_MONOTONIC);
-    pthread_cond_init(&b->changed, &clock);
-    pthread_condattr_destroy(&clock);
+    sc_cond_init(&b->changed);
     return NULL;
 }
 
