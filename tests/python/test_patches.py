@@ -17,7 +17,18 @@ def test_the_list_is_complete(sandbox):
         def patches(ignored):
             from sparkc_shared.patching import applied
             return list(applied)
-        print(*sorted({*patches(0), *spark.sparkContext.range(1).flatMap(patches).collect()}), sep="\\n")
+        from pyspark.sql import functions, types, udtf
+        @functions.udtf(useArrow=True)
+        class Patches:
+            @staticmethod
+            def analyze():
+                return udtf.AnalyzeResult(types.StructType().add(" ".join(patches(0)), "string"))
+            def eval(self):
+                return zip(patches(0))
+        table = Patches()
+        in_workers = spark.sparkContext.range(1).flatMap(patches).collect()
+        in_workers += table.columns[0].split() + [row[0] for row in table.collect()]
+        print(*sorted({*patches(0), *in_workers}), sep="\\n")
     """
     lines = [*HEADER.splitlines(), *output(sandbox.submit(SESSION, program))]
     if "SC_RECORD" in os.environ:

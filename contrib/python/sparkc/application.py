@@ -16,7 +16,7 @@ from collections import deque
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
-from . import broadcast, files, launch, submit_arguments
+from . import broadcast, files, launch, paths, submit_arguments
 from .jvm import system
 from .server import Server
 
@@ -91,7 +91,7 @@ class Application:
         options = {**submit_arguments.settings(), **spark_properties(), **_without_facts(options)}
         self.settings = {"spark.app.name": "pyspark-shell", **launch.settings(), **options}
         self.start_time_ms = int(time.time() * 1000)
-        self.directory = os.getcwd()  # the engine's, whatever the program changes to
+        paths.engine_starts_here()
         self.rdd_numbers = itertools.count()
         self.persisted_rdds: weakref.WeakSet[Node] = weakref.WeakSet()
         self.thread = _ThreadState()

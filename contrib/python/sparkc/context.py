@@ -13,7 +13,7 @@ from typing import Any
 
 import pyspark
 
-from . import accumulators, files, uploads
+from . import accumulators, files, paths, uploads
 from . import application as applications
 from .application import JOB_GROUP, JOB_TAGS, QUIET_LEVELS, Application, property_tag
 from .broadcast import Broadcast
@@ -256,7 +256,7 @@ class SparkContext:
         directory = (
             os.fspath(dirName)
             if ":" in os.fspath(dirName) or may_be_remote(os.fspath(dirName))
-            else os.path.abspath(dirName)
+            else paths.absolute(dirName)
         )
         for session in list(self._application.sessions):
             session.conf.set("spark.checkpoint.dir", directory)

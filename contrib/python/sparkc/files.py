@@ -8,6 +8,8 @@ import os
 import sys
 from collections.abc import Mapping
 
+from . import paths
+
 FILES, MODULES, ARCHIVES = "files", "pyfiles", "archives"  # kinds of artifacts
 
 _directory: str | None = None
@@ -58,13 +60,13 @@ def _locate(uri: str) -> tuple[str, str]:
     from urllib.parse import unquote, urlsplit
 
     parts = urlsplit(uri)
-    if os.path.exists(uri):
+    if os.path.exists(paths.absolute(uri)):
         path, name = uri, ""
     elif parts.scheme in ("", "file", "local"):
         path, name = unquote(parts.path), parts.fragment
     else:
         return uri.partition("#")[0], os.path.basename(parts.fragment or parts.path.rstrip("/"))
-    path = os.path.abspath(path)
+    path = paths.absolute(path)
     return path, os.path.basename(name or path)
 
 

@@ -12,6 +12,7 @@ from typing import Any, TypeVar
 
 import pyspark
 from sparkc_shared import archives
+from sparkc_shared.patching import replace
 
 from .protocol import Channel, Record
 
@@ -48,9 +49,10 @@ def stock_class(module: str, substitute: type) -> Any:
     """The class of that name in PySpark. pyspark-client has none, and gets the substitute."""
     name = substitute.__name__
     if not hasattr(pyspark, name):
-        setattr(pyspark, module, sys.modules.setdefault(f"pyspark.{module}", types.ModuleType(f"pyspark.{module}")))
-        setattr(getattr(pyspark, module), name, substitute)
-        setattr(pyspark, name, substitute)
+        holder = sys.modules.setdefault(f"pyspark.{module}", types.ModuleType(f"pyspark.{module}"))
+        replace(pyspark, module, holder, or_add=True)
+        for owner in holder, pyspark:
+            replace(owner, name, substitute, or_add=True)
     return getattr(pyspark, name)
 
 

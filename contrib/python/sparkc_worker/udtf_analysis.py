@@ -13,6 +13,7 @@ import pyarrow as pa
 from pyspark import worker
 from pyspark.sql import types
 from pyspark.sql.udtf import AnalyzeArgument
+from sparkc_shared.patching import replace
 
 from . import frames, rows, stock, tracebacks
 from .job import Job
@@ -52,7 +53,8 @@ def _call(job: Job) -> tuple[bytes, bytes]:
     if stock.VERSION < (4, 2):
         replaced |= dict.fromkeys(SETUP_BEFORE_4_2, lambda _: None)
         replaced |= {"handle_worker_exception": _raise_again, "_accumulatorRegistry": {}}
-    vars(analyze_udtf).update(replaced)
+    for name, value in replaced.items():
+        replace(analyze_udtf, name, value)
     request = stock.pack_bytes(function.record["name"]) + stock.pack_bytes(function.command)
     reply = io.BytesIO()
     main = analyze_udtf.main if stock.VERSION < (4, 2) else analyze_udtf._main

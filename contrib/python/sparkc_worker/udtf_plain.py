@@ -11,6 +11,7 @@ from typing import Any
 
 import pyarrow as pa
 from pyspark import worker
+from sparkc_shared.patching import replace
 
 PLAIN_CLASSES = {"long": int, "integer": int, "double": float, "boolean": bool, "string": str}
 
@@ -39,11 +40,11 @@ class Runs:
             self._eval, self._offsets = original(*args)
             return self.eval, []
 
-        worker.wrap_kwargs_support = wrap
+        replace(worker, "wrap_kwargs_support", wrap)
         try:
             return read_udtf()
         finally:
-            worker.wrap_kwargs_support = original
+            replace(worker, "wrap_kwargs_support", original)
 
     def ticks(self) -> Iterator[Any]:
         """PySpark's input: a row for each run."""

@@ -49,7 +49,7 @@ COUNTERPARTS = {
 SELF_CALLING = ("DataFrameReader", "DataFrameWriter", "DataStreamReader", "DataStreamWriter")
 
 
-def _bound(member: Any, instance: Any, owner: type) -> Any:
+def bound(member: Any, instance: Any, owner: type) -> Any:
     return member.__get__(instance, owner) if hasattr(type(member), "__get__") else member
 
 
@@ -146,7 +146,7 @@ class _Pair:
                 target = object.__new__(self.connect)
                 target.__dict__ = instance.__dict__
             try:
-                result = _bound(member, target, self.classic)(*args, **kwargs)
+                result = bound(member, target, self.classic)(*args, **kwargs)
             except PySparkException as error:
                 as_classic(error)
                 raise
@@ -163,7 +163,7 @@ class _Attribute:
 
     def __get__(self, instance: Any, owner: type) -> Any:
         is_inspection = instance is None and not self._pair.namespaces
-        return _bound(self._stock if is_inspection else self._pair.find(self._name, self._stock), instance, owner)
+        return bound(self._stock if is_inspection else self._pair.find(self._name, self._stock), instance, owner)
 
 
 def patch() -> None:

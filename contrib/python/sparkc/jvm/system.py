@@ -10,6 +10,7 @@ import time
 from typing import Any
 
 from ..errors import java_error
+from ..paths import working_directory
 from .containers import HashMap, Properties
 from .objects import JavaObject
 from .values import text_of
@@ -22,13 +23,6 @@ def user_name() -> str:
         return pwd.getpwuid(os.getuid()).pw_name
     except KeyError:  # common in containers
         return "?"
-
-
-def working_directory() -> str:
-    """A relative path must mean the same as to the engine, also after `os.chdir`."""
-    from ..application import current
-
-    return application.directory if (application := current()) else os.getcwd()
 
 
 def all_properties() -> dict[str, str]:

@@ -11,6 +11,7 @@ from pyspark.sql.connect.dataframe import DataFrame
 from pyspark.sql.types import StructField, StructType
 from sparkc_shared.patching import replace
 
+from ..classic.forwarding import bound
 from ..client import Client
 from ..dataframe import ACTION_PLANS
 from ..errors import unsupported
@@ -78,8 +79,7 @@ class _MethodOf:
         self._cls, self._name = cls, name
 
     def __get__(self, instance: Any, owner: type) -> Any:
-        member = vars(self._cls)[self._name]
-        return member.__get__(instance, owner) if hasattr(type(member), "__get__") else member
+        return bound(vars(self._cls)[self._name], instance, owner)
 
 
 def _as_classic(connect: type, classic: type) -> type:

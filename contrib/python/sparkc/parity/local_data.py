@@ -14,6 +14,7 @@ import pyarrow as pa
 from pyspark.errors import PySparkValueError
 from pyspark.errors.exceptions.connect import SparkConnectException
 from pyspark.sql import DataFrame, types
+from pyspark.sql.connect import functions as F
 from pyspark.sql.connect.session import SparkSession
 from pyspark.sql.conversion import LocalDataToArrowConversion
 from pyspark.sql.pandas.types import from_arrow_schema
@@ -81,6 +82,19 @@ def _is_row(value: Any) -> bool:
     return isinstance(value, (tuple, list, dict)) or hasattr(value, "__dict__")
 
 
+def _failing_when_read(df: Any, rows: local_rows.UnreadableRows) -> Any:
+    def column(i: int, field: Any) -> Any:
+        value = F.col(f"_{i}")
+        if i in rows.of_columns:  # this form keeps the type and the nullability
+            value = F.when(F.raise_error(rows.of_columns[i]).isNull(), value).otherwise(value)
+        return value.alias(field.name, metadata=field.metadata)
+
+    numbered = df.toDF(*(f"_{i}" for i in range(len(df.columns))))
+    if rows.of_rows:
+        numbered = numbered.where(F.raise_error(rows.of_rows).isNull())
+    return numbered.select(*(column(i, field) for i, field in enumerate(df.schema)))
+
+
 def _from_rows(stock: Method, session: Any, rows: list[Any], schema: Any, verifies: bool) -> Any:
     if isinstance(schema, types.DataType) and not isinstance(schema, types.StructType):
         has_rows = isinstance(schema, types.AtomicType) and all(
@@ -91,10 +105,14 @@ def _from_rows(stock: Method, session: Any, rows: list[Any], schema: Any, verifi
         rows = list(zip(rows))
     if not rows:
         return stock(rows, schema)
-    if isinstance(schema, types.StructType):
-        return stock([_Converted(local_rows.to_table(rows, schema, verifies))], schema)
-    inferred = infer_schema(session, rows, schema or ())
-    return stock([_Converted(local_rows.to_table(rows, inferred, verifies))], renamed(inferred, schema or ()))
+    of_rows = schema
+    if not isinstance(schema, types.StructType):
+        of_rows = infer_schema(session, rows, schema or ())
+        schema = renamed(of_rows, schema or ())
+    try:
+        return stock([_Converted(local_rows.to_table(rows, of_rows, verifies))], schema)
+    except local_rows.UnreadableRows as unreadable:  # without verifySchema, Spark finds them only in an action
+        return _failing_when_read(stock([_Converted(unreadable.table)], schema), unreadable)
 
 
 def _names_of(data: Any, given: Sequence[str] | None) -> list[str]:

@@ -44,10 +44,9 @@ PRIMITIVE += (types.DateType, types.TimestampType, types.TimestampNTZType, types
 
 @dataclasses.dataclass
 class UnreadableRows(Exception):
-    """Rows that were not verified do not fit their schema. results.py leaves the errors to the actions."""
+    """Rows that were not verified do not fit their schema. local_data.py leaves the errors to the actions."""
 
     table: Any  # with blanks for what does not fit
-    schema: Any
     of_rows: str | None
     of_columns: dict[int, str]
 
@@ -237,5 +236,5 @@ def to_table(rows: Sequence[Any], schema: Any, verifies: bool) -> Any:
             columns.append(pa.array([_blank(t)] * len(rows), t))
     table = pa.table(columns, schema.names) if n else pa.Table.from_struct_array(pa.array([{}] * len(rows)))
     if of_rows or of_columns:
-        raise UnreadableRows(table, schema, of_rows, of_columns)
+        raise UnreadableRows(table, of_rows, of_columns)
     return table

@@ -1,4 +1,4 @@
-"""The rows and errors that actions give to the program."""
+"""The rows that actions give to the program."""
 
 from __future__ import annotations
 
@@ -9,36 +9,11 @@ import pandas as pd
 from pyspark.sql import types
 from pyspark.sql.connect import functions as F
 from pyspark.sql.connect.dataframe import DataFrame
-from pyspark.sql.connect.session import SparkSession
 from pyspark.sql.pandas.types import _create_converter_to_pandas
 from sparkc_shared import arrow_rows
 
-from .local_data import ARROW, renamed
-from .local_rows import UnreadableRows
+from .local_data import ARROW
 from .override import Method, is_on, override
-
-
-def _failing_when_read(df: Any, rows: UnreadableRows) -> Any:
-    def column(i: int, field: Any) -> Any:
-        value = F.col(f"_{i}")
-        if i in rows.of_columns:  # this form keeps the type and the nullability
-            value = F.when(F.raise_error(rows.of_columns[i]).isNull(), value).otherwise(value)
-        return value.alias(field.name, metadata=field.metadata)
-
-    numbered = df.toDF(*(f"_{i}" for i in range(len(df.columns))))
-    if rows.of_rows:
-        numbered = numbered.where(F.raise_error(rows.of_rows).isNull())
-    return numbered.select(*(column(i, field) for i, field in enumerate(df.schema)))
-
-
-@override(SparkSession, "createDataFrame")
-def _create(stock: Method, session: Any, data: Any, schema: Any = None, *args: Any, **kwargs: Any) -> Any:
-    """Without verifySchema, Spark finds what does not fit only when an action reads it."""
-    try:
-        return stock(data, schema, *args, **kwargs)
-    except UnreadableRows as rows:
-        struct = renamed(rows.schema, schema) if isinstance(schema, (list, tuple)) else rows.schema
-        return _failing_when_read(stock(rows.table, struct), rows)
 
 
 @override(DataFrame, "toPandas")

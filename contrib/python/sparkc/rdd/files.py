@@ -13,6 +13,7 @@ from sparkc_shared.storage import Output, Storage, StorageError, is_reference, n
 from .. import remote
 from ..binary import find_binary
 from ..errors import unsupported
+from ..paths import absolute
 from .errors import job_error
 
 Split = tuple[str, int, int]  # a path or a reference (storage.py), a start and an end
@@ -44,7 +45,7 @@ def _local_path(path: str) -> str:
     path = re.sub(r"^file:(//(localhost)?(?=/))?", "", os.fspath(path))
     if not path:
         raise job_error("INVALID_PARAMETER_VALUE", "Can not create a Path from an empty string")
-    return os.path.abspath(path)
+    return absolute(path)
 
 
 # ---- reading ----

@@ -7,11 +7,11 @@ import os
 from typing import Any
 
 from ...errors import java_error, no_jvm
+from ...paths import working_directory
 from ..containers import Iterator
 from ..exceptions import illegal_argument, throws_io
 from ..objects import JavaObject
 from ..streams import InputStream, OutputStream
-from ..system import working_directory
 from ..uri import URI
 from . import globs
 from .configuration import Configuration
