@@ -20,6 +20,7 @@ from cluster import Cluster
 from delta_log import LONG, TEXT, Table
 from fault_proxy import TRANSIENT
 from harness import WAIT_S, environment
+from store_programs import FILE_SYSTEM, FILE_SYSTEM_CHECKS, program
 
 STATE = tempfile.TemporaryDirectory()
 ENV = environment(STATE.name) | {"PYSPARK_PYTHON": sys.executable}
@@ -309,6 +310,13 @@ def pyspark_program_in_the_store(s):
     assert sorted(s.leftovers("app/lines")) == ["app/lines/part-00000", "app/lines/part-00001"]
 
 
+def hadoops_file_system(s):
+    for name, text in FILE_SYSTEM_CHECKS.items():
+        path = temporary_file(f"{name}.py", program(FILE_SYSTEM + text, f"{s.url}/jvm/{name}"))
+        done = s.run([*s.command("submit", None), path])
+        assert done.returncode == 0, done.stderr[-1500:]
+
+
 def transient_faults(s):
     for fault in TRANSIENT:
         seen = set()
@@ -432,6 +440,7 @@ COMMON = [
     concurrent_appends,
     on_a_cluster,
     pyspark_program_in_the_store,
+    hadoops_file_system,
     transient_faults,
     stalled_request,
     retries_have_a_limit,

@@ -8,6 +8,7 @@ from pathlib import Path
 
 from server import ROOT
 from support.harness import WAIT_S, environment
+from support.store_programs import program
 
 sys.path.append(str(ROOT / "tests/support"))
 from mock_azure import MockAzure
@@ -17,19 +18,6 @@ from mock_s3 import MockS3
 from mock_server import MockServer
 
 SPARKC = Path(os.environ.get("SC_BUILD", "build")).resolve() / "sparkc"
-SESSION = "from pyspark.sql import SparkSession\nspark = SparkSession.builder.getOrCreate()\n"
-HELPERS = """
-def fails(action, *words):
-    try:
-        action()
-    except Exception as e:
-        assert all(word in str(e) for word in words), e
-    else:
-        raise AssertionError(f"no error with {words}")
-
-def rows(df):
-    return sorted(map(tuple, df.collect()))
-"""
 
 
 class Store:
@@ -60,7 +48,7 @@ class Store:
 
     def program(self, text, conf=None, **env):
         path = self.directory / "program.py"
-        path.write_text(SESSION + HELPERS + "if True:\n" + text.replace("@/", self.url + "/"))
+        path.write_text(program(text, self.url))
         done = self.run("submit", [path], conf or {}, env)
         assert done.returncode == 0, done.stderr
         return done

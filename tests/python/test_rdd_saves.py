@@ -11,8 +11,9 @@ from typing import Any
 
 import pytest
 from programs import SESSION, Sandbox, output
-from stores import HELPERS, Store, azure, gcs, hierarchical_azure, read, s3
+from stores import Store, azure, gcs, hierarchical_azure, read, s3
 from support.harness import WAIT_S, until
+from support.store_programs import HELPERS
 from test_hook import installed
 
 SAVED = {"out/_SUCCESS": b"", **{f"out/part-0000{i}": b"%d\n" % i for i in range(3)}}

@@ -64,6 +64,7 @@ class RemoteStore(Store):
     """With directories and an atomic rename: HDFS."""
 
     closes_at_exit = True  # as the shutdown hook of HDFS's client does
+    below_a_file: type[OSError] = NotADirectoryError
 
     def __init__(self, settings: Mapping[str, str]) -> None:
         self._settings = settings
@@ -109,7 +110,7 @@ class RemoteStore(Store):
         if not status:
             self._check_ancestors(parent)
         elif status.isFile():
-            raise NotADirectoryError(f"Parent path is not a directory: {parent}")
+            raise self.below_a_file(f"Parent path is not a directory: {parent}")
 
     def make_directory(self, path: Path) -> None:
         if not (status := self.status(path)):
@@ -139,6 +140,7 @@ class RemoteStore(Store):
             target = target._child(source.getName())
         if source._contains(target):
             return source == target
+        self._check_ancestors(target)
         return not self.status(target) and self.is_directory(Path(target, "..")) and self._move(status, target)
 
     def _move(self, source: FileStatus, target: Path) -> bool:
@@ -232,6 +234,11 @@ class GcsStore(ObjectStore):
 
 
 class S3Store(ObjectStore):
+    below_a_file = FileExistsError
+
+    def children(self, directory: Path) -> list[FileStatus]:
+        return sorted(super().children(directory), key=FileStatus.isDirectory)
+
     def create(self, path: Path, overwrite: bool) -> Any:
         return _Upload(self, path)
 
@@ -241,18 +248,18 @@ class S3Store(ObjectStore):
     def rename(self, source: Path, target: Path) -> bool:
         """A directory takes the place of an empty one rather than moving into it, and parents need not exist."""
         status = self.require(source)
-        if status.isFile() and self.is_directory(target):
+        if moves_into := status.isFile() and self.is_directory(target):
             target = target._child(source.getName())
         if source._contains(target):
             return source == target and status.isFile()
         if existing := self.status(target):
-            if existing.isFile():
+            if existing.isFile() and not moves_into:
                 raise FileExistsError(f"Failed to rename {source} to {target}; destination file exists")
-            if status.isFile() or self._has_entries(target):
+            if existing.isDirectory() and (moves_into or self._has_entries(target)):
                 return False
         try:
             self._check_ancestors(target)
-        except NotADirectoryError:
+        except self.below_a_file:
             return False
         return self._move(status, target)
 
