@@ -159,8 +159,23 @@ static struct sc_error *check_staged(struct sc_commit *c) {
                   {"reason", "its staged files were removed, or its executors do not share this directory"});
 }
 
+/* Each directory's files are numbered from 0, because programs look for part-00000. The end of the UUID keeps the names
+ * of one commit distinct even so: two locations may be the same directory. NULL: out of memory. */
+static const char *file_name(struct sc_commit *c, size_t i, struct sc_str location, const char *suffix, struct sc_map *counts) {
+    const struct sc_commit_file *f = &c->files.v[i];
+    const struct sc_str directory = location.n ? location : c->path;
+    size_t *count = sc_map_get(counts, directory);
+    if (!count && (!(count = SC_NEW(c->a, size_t)) || !sc_map_put(c->a, counts, directory, count)))
+        return NULL;
+    const size_t number = (*count)++;
+    const int kept = (int)strlen(c->id) - 8;
+    const uint32_t end = (uint32_t)(strtoul(c->id + kept, NULL, 16) + i - number);
+    return sc_arena_printf(c->a, "part-%05zu-%.*s%08" PRIx32 SC_STR_FMT "%sc000%s", number, kept, c->id, end, SC_STR_ARG(f->bucket),
+                           f->partition.n || f->bucket.n ? "." : "-", f->suffix ? f->suffix : suffix);
+}
+
 static struct sc_error *plan_renames(struct sc_commit *c, const char *suffix) {
-    struct sc_map seen = {0};
+    struct sc_map seen = {0}, counts = {0};
     SC_TRY(check_staged(c));
     if (c->files.n) qsort(c->files.v, c->files.n, sizeof *c->files.v, by_order);
     for (size_t i = 0; i < c->removals.n; i++) {
@@ -173,9 +188,7 @@ static struct sc_error *plan_renames(struct sc_commit *c, const char *suffix) {
     for (size_t i = 0; i < c->files.n; i++) {
         const struct sc_commit_file *f = &c->files.v[i];
         struct sc_str location = f->location.n ? f->location : f->partition;
-        const char *name = f->final_name ? f->final_name :
-                           sc_arena_printf(c->a, "part-%05zu-%s" SC_STR_FMT "%sc000%s", i, c->id, SC_STR_ARG(f->bucket), f->partition.n || f->bucket.n ? "." : "-",
-                                           f->suffix ? f->suffix : suffix);
+        const char *name = f->final_name ? f->final_name : file_name(c, i, location, suffix, &counts);
         SC_TRY_ALLOC(name);
         struct sc_journal_move move = {sc_path_join(c->a, sc_path_base(c->folder), f->name),
                                        location.n ? sc_path_join(c->a, location, sc_str_c(name)) : sc_str_c(name)};
