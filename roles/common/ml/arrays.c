@@ -36,6 +36,7 @@ static struct sc_error *to_vector(struct sc_native_call *c, const struct sc_nati
 }
 
 const struct sc_native sc_native_doubles_to_vector = {"array_to_vector", SC_NATIVE_SCALAR, "D?", .push = to_vector};
-const struct sc_native sc_native_vector_to_doubles = {"vector_to_array", SC_NATIVE_SCALAR, "v", .push = to_doubles};
+const struct sc_native sc_native_vector_to_doubles = {"vector_to_array", SC_NATIVE_SCALAR, "v", .push = to_doubles,
+                                                      .is_not_nullable = true};
 const struct sc_native sc_native_vector_to_floats = {"vector_to_array(float32)", SC_NATIVE_SCALAR, "v",
-                                                     .push = to_floats};
+                                                     .push = to_floats, .is_not_nullable = true};

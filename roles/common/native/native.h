@@ -84,6 +84,7 @@ struct sc_native {
     size_t (*fold_size)(const void *model);
     /* Folds: adds those of a later partition, both from at least one row. NULL: element by element. */
     void (*merge)(const void *model, double *into, const double *from);
+    bool is_not_nullable; /* of a scalar's result, where Spark declares it so */
 };
 
 #define SC_NATIVE_FOLD_MAX ((size_t)1 << 27) /* doubles */

@@ -37,7 +37,7 @@ struct sc_error *sc_an_native_call(struct sc_frame *f, const struct sc_ast_expr 
     SC_TRY_ALLOC(ret->e = call);
     SC_TRY_ALLOC(ret->label = sc_label_of(a, x->n_args > SHOWN_ARGS_MAX ? "@, ...)" : "@)", label));
     call->name = sc_str_c(function->name);
-    call->nullable = true;
+    call->nullable = !function->is_not_nullable;
     return NULL;
 }
 
