@@ -33,6 +33,11 @@ static const struct sc_conf_info *find_other(struct sc_str key) {
     return NULL;
 }
 
+const struct sc_conf_info *sc_conf_find_documented(struct sc_str key) {
+    const struct sc_conf_info *info = sc_conf_find(key);
+    return info || !sc_str_starts(key, SC_STR("spark.sql.")) ? info : find_other(key);
+}
+
 /* The longest pattern that matches. */
 static const struct sc_conf_info *find_pattern(struct sc_str key) {
     const struct sc_conf_info *best = NULL;

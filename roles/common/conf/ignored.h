@@ -11,4 +11,7 @@ void sc_conf_warn_ignored(const struct sc_warner *w, struct sc_str key, struct s
 /* The same for every key that a layer of `c` sets and no higher layer overrides. */
 void sc_conf_warn_all_ignored(const struct sc_warner *w, const struct sc_conf *c);
 
+/* Like sc_conf_find, but it also knows the `spark.sql.` keys whose values are not checked. Those have no type. */
+const struct sc_conf_info *sc_conf_find_documented(struct sc_str key);
+
 #endif

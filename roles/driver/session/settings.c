@@ -52,6 +52,8 @@ static struct sc_error *value_of(struct sc_arena *a, const struct sc_conf *conf,
     const char *v = *ret = sc_conf_shown(conf, key);
     bool size = i && (i->type == SC_CONF_BYTES || i->type == SC_CONF_MIB), span = i && (i->type == SC_CONF_MS || i->type == SC_CONF_SEC);
     int64_t n;
+    const struct sc_conf_info *unchecked = v || i ? NULL : sc_conf_find_documented(key);
+    if (unchecked) *ret = unchecked->default_value;
     if (!v || !i || v != i->default_value) return NULL;
     if (size && sc_parse_bytes(sc_str_c(v), i->type == SC_CONF_MIB ? 1 << 20 : 1, &n)) SC_TRY_ALLOC(*ret = sc_arena_printf(a, "%" PRId64 "b", n));
     if (span && sc_parse_ms(sc_str_c(v), i->type == SC_CONF_SEC ? 1000 : 1, &n)) SC_TRY_ALLOC(*ret = sc_arena_printf(a, "%" PRId64 "ms", n));
@@ -239,7 +241,7 @@ struct sc_error *sc_session_unset(struct sc_session *s, struct sc_str key) {
 
 bool sc_setting_is_modifiable(struct sc_str key) {
     struct sc_error *e = check_changeable(key, true);
-    bool modifiable = !e && sc_conf_find(key) && !sc_str_eqc(key, "spark.master") && !sc_str_eqc(key, "spark.app.name");
+    bool modifiable = !e && sc_conf_find_documented(key) && !sc_str_eqc(key, "spark.master") && !sc_str_eqc(key, "spark.app.name");
     sc_error_free(e);
     return modifiable;
 }

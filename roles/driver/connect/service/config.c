@@ -1,4 +1,5 @@
 /* Config: spark.conf. */
+#include "roles/common/conf/ignored.h"
 #include "roles/driver/app/survey.h"
 #include "roles/driver/cache/cache.h"
 #include "roles/driver/session/sharing.h"
@@ -94,7 +95,7 @@ static struct sc_error *get(struct answer *out, char *const *keys, size_t n, boo
             value = client_default(keys[i]);
         if (!value)
             SC_TRY(sc_session_default_setting(&out->request->mem, sc_str_c(keys[i]), &value));
-        if (!value && must_exist && !sc_conf_find(sc_str_c(keys[i])))
+        if (!value && must_exist && !sc_conf_find_documented(sc_str_c(keys[i])))
             return SC_ERR(CONFIG_NOT_FOUND, {"sqlConf", SC_F("\"%s\"", keys[i])});
         SC_TRY(add_pair(out, keys[i], value));
     }
