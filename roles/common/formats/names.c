@@ -3,6 +3,14 @@
 #define SPARK_SQL "org.apache.spark.sql."
 #define SOURCES SPARK_SQL "execution.datasources."
 
+struct sc_str sc_format_title(struct sc_str name) {
+    static const char *const titles[] = {"Avro", "CSV", "JSON", "Parquet", "XML"};
+    for (size_t i = 0; i < SC_COUNTOF(titles); i++)
+        if (sc_str_ieq(name, sc_str_c(titles[i])))
+            return sc_str_c(titles[i]);
+    return name;
+}
+
 struct sc_str sc_format_short_name(struct sc_str name) {
     static const struct {
         const char *format, *name;

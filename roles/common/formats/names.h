@@ -6,6 +6,8 @@
 
 /* "parquet" for org.apache.spark.sql.parquet, and so on. Any other name is returned as it is. */
 struct sc_str sc_format_short_name(struct sc_str name);
+/* "Parquet" for parquet, as Spark's messages spell it. Any other name is returned as it is. */
+struct sc_str sc_format_title(struct sc_str name);
 
 /* One way in which Hive stores a table. */
 struct sc_serde {

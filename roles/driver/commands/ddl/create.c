@@ -2,6 +2,7 @@
 #include "base/name_index.h"
 #include "roles/common/column/collation.h"
 #include "roles/common/formats/format.h"
+#include "roles/common/formats/names.h"
 #include "roles/common/plan/table_formats.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/glob.h"
@@ -359,7 +360,7 @@ static struct sc_error *create_table(struct sc_run *x, const struct sc_ast_creat
     SC_TRY(sc_run_partition_by(x, c, &t));
     SC_TRY(check_defaults(&t));
     SC_TRY(sc_run_check_types(x, &t));
-    if (!t.n_columns && !t.external) return SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", SC_F(SC_STR_FMT, SC_STR_ARG(t.format))}, {"path", "(no path specified)"});
+    if (!t.n_columns && !t.external) return SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", SC_F(SC_STR_FMT, SC_STR_ARG(sc_format_title(t.format)))}, {"path", "(no path specified)"});
     /* As in Spark, declared columns without PARTITIONED BY leave the partitions to the directories. */
     bool follows_directories = t.n_columns && !t.n_partition;
     if (t.external && !t.n_partition && !t.hive)
@@ -435,7 +436,7 @@ static struct sc_error *create_view_of_files(struct sc_run *x, const struct sc_a
     }
     SC_TRY(sc_catalog_check_format(&x->s->conf, t->format));
     SC_TRY(sc_run_check_types(x, t));
-    if (!t->path.n && !t->n_columns) return SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", SC_F(SC_STR_FMT, SC_STR_ARG(t->format))}, {"path", "(the option path is missing)"});
+    if (!t->path.n && !t->n_columns) return SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", SC_F(SC_STR_FMT, SC_STR_ARG(sc_format_title(t->format)))}, {"path", "(the option path is missing)"});
     if (t->n_columns && t->path.n && !t->n_partition)
         SC_TRY(sc_run_discover_partitioning(x, t));
     SC_TRY(sc_provider_open(x, t, &rel));

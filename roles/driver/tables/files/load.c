@@ -17,7 +17,7 @@ struct sc_error *sc_files_take_columns(struct sc_run *x, struct sc_table *t) {
     struct sc_error *e = sc_catalog_relation(x->s->env.catalog, &x->scope, &x->r->hold, t, &rel);
     if (e && e->cls == SC_E_PATH_NOT_FOUND) {
         sc_error_free(e);
-        e = SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", SC_F(SC_STR_FMT, SC_STR_ARG(t->format))},
+        e = SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", SC_F(SC_STR_FMT, SC_STR_ARG(sc_format_title(t->format)))},
                    {"path", SC_F(SC_STR_FMT, SC_STR_ARG(t->path))});
     }
     SC_TRY(e);
@@ -128,7 +128,7 @@ struct sc_error *sc_files_load(struct sc_run *x, const struct sc_file_source *fr
     struct sc_table t;
     SC_TRY(sc_run_table_of_files(x, from, &t));
     if (!t.path.n && !t.n_columns)
-        return SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", SC_F(SC_STR_FMT, SC_STR_ARG(t.format))},
+        return SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", SC_F(SC_STR_FMT, SC_STR_ARG(sc_format_title(t.format)))},
                       {"path", "(no path specified)"});
     const uint32_t n_held = x->r->hold.n;
     SC_TRY(sc_catalog_relation(x->s->env.catalog, &x->scope, &x->r->hold, &t, ret));

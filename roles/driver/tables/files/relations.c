@@ -13,6 +13,7 @@
 #include "roles/common/conf/flag.h"
 #include "roles/common/conf/packages.h"
 #include "roles/common/formats/detect/detect.h"
+#include "roles/common/formats/names.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/serde/avro/type.h"
 #include "roles/common/serde/forms.h"
@@ -195,7 +196,7 @@ static struct sc_error *schema(struct sc_arena *a, const struct sc_scope *s, con
     for (uint32_t i = 0; i < r->n_files && !has_schema; i++)
         has_schema = r->files[i].schema.n || !r->files[i].rows_known; /* else it is empty: see look */
     if (!has_schema)
-        return SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", SC_F(SC_STR_FMT, SC_STR_ARG(t->format))}, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(t->path))});
+        return SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", SC_F(SC_STR_FMT, SC_STR_ARG(sc_format_title(t->format)))}, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(t->path))});
     if (f && f->merge) {
         SC_TRY(f->merge(a, r->files, r->n_files, r->options, r->n_options, &r->schema));
         return check_names(a, s, &r->schema);
