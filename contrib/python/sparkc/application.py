@@ -42,8 +42,16 @@ ENGINE_DEFAULTS = {
 }
 # Their executors are unlikely to have this interpreter, so they use PYSPARK_PYTHON or python3, as in Spark.
 FOREIGN_MASTERS = ("k8s://", "yarn", "mesos://")
+WAREHOUSE = "spark.sql.warehouse.dir"
 # Spark adds these to the settings as it starts.
-FACTS = ("spark.app.id", "spark.app.startTime", "spark.driver.host", "spark.executor.id", "spark.submit.deployMode")
+FACTS = (
+    "spark.app.id",
+    "spark.app.startTime",
+    "spark.driver.host",
+    "spark.executor.id",
+    "spark.submit.deployMode",
+    WAREHOUSE,
+)
 
 lock = threading.RLock()
 _current: Application | None = None
@@ -178,10 +186,21 @@ class Application:
         """The driver, and the executors that have registered. In local mode the driver has the slots."""
         return list(json.loads(self._engine_value("spark.sparkc.app.executors")))
 
+    def warehouse(self) -> str:
+        """A URI. In a LOCATION clause a relative path would mean another directory."""
+        from .remote import may_be_remote
+
+        path = self._engine_value(WAREHOUSE)
+        return path if path.startswith("file:") or may_be_remote(path) else f"file:{paths.absolute(path)}"
+
     def facts(self) -> dict[str, str]:
         """Those of FACTS that the user has not set."""
         values = self._engine_value(FACTS[0]), str(self.start_time_ms), self.processes()[0]["host"], "driver", "client"
-        found = {key: value for key, value in zip(FACTS, values, strict=True) if key not in self.settings}
+        found = {
+            key: value
+            for key, value in zip(FACTS, (*values, self.warehouse()), strict=True)
+            if key not in self.settings
+        }
         _reported_facts.update(found.items())
         return found
 

@@ -14,7 +14,7 @@ import threading
 from collections import deque
 from collections.abc import Mapping
 
-from . import launch
+from . import launch, paths
 from .binary import find_binary
 from .errors import error
 
@@ -60,6 +60,7 @@ class Server:
                 stdin=properties,
                 stdout=subprocess.PIPE,
                 stderr=subprocess.PIPE,
+                cwd=paths.working_directory(),
                 pass_fds=[watched],
                 env={**env, "SPARK_CONNECT_AUTHENTICATE_TOKEN": self.token, "SPARKC_SERVES_ITS_PARENT": "1"},
                 start_new_session=True,  # signals from the terminal are the program's to handle

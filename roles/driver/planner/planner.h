@@ -92,6 +92,11 @@ struct sc_error *sc_plan_read_rows(struct sc_df_planner *p, struct sc_result *r,
 
 /* ---- sql.c ---- */
 
+/* If r is a `sql` relation whose common.source_info is one of these, parses its text and does nothing else with it. */
+#define SC_PLAN_PARSE_STATEMENT "sparkc:parse-statement"
+#define SC_PLAN_PARSE_EXPRESSION "sparkc:parse-expression"
+struct sc_error *sc_plan_check_syntax(struct sc_df_planner *p, const Connect__Relation *r, bool *ret_checked);
+
 /* Runs the text of a `sql` relation, or of a with_relations around one, if it is a command: *ret is then its result,
  * which the caller frees before sc_planner_end. For a query, *ret is NULL and nothing is run. */
 struct sc_error *sc_plan_run_command(struct sc_df_planner *p, const Connect__Relation *r, struct sc_result **ret);

@@ -56,13 +56,17 @@ static struct sc_error *check_end(struct sc_df_planner *p, struct sc_str text, s
     return NULL;
 }
 
+static struct sc_str text_of(const Connect__SQL *m) {
+    return (struct sc_str){m->query.data ? (const char *)m->query.data : "", m->query.len};
+}
+
 static struct sc_error *parse(struct sc_df_planner *p, const Connect__SQL *m, struct sc_ast_statement **ret,
                               const struct sc_vars **ret_params) {
     struct sc_bound *bound = SC_NEW(p->a, struct sc_bound);
     struct sc_vars args;
     size_t end;
     SC_TRY_ALLOC(bound);
-    bound->text = (struct sc_str){m->query.data ? (const char *)m->query.data : "", m->query.len};
+    bound->text = text_of(m);
     SC_TRY(arguments(p, m, &args));
     if (args.n)
         SC_TRY(sc_bind_markers(p->a, bound->text, &args, bound));
@@ -91,11 +95,25 @@ struct sc_error *sc_plan_sql(struct sc_df_planner *p, const Connect__SQL *m, con
     return e;
 }
 
-/* ---- with_relations ---- */
-
 static bool is_sql(const Connect__Relation *r) {
     return r && r->rel_type_case == CONNECT__RELATION__REL_TYPE_SQL;
 }
+
+struct sc_error *sc_plan_check_syntax(struct sc_df_planner *p, const Connect__Relation *r, bool *ret_checked) {
+    struct sc_str mark = is_sql(r) && r->common ? sc_str_c(r->common->source_info) : SC_STR("");
+    struct sc_ast_statement *statement;
+    const struct sc_ast_expr *expression;
+    const struct sc_vars *params;
+    *ret_checked = true;
+    if (sc_str_eqc(mark, SC_PLAN_PARSE_STATEMENT))
+        return parse(p, r->sql, &statement, &params);
+    if (sc_str_eqc(mark, SC_PLAN_PARSE_EXPRESSION))
+        return sc_parse_expression(p->a, sc_session_conf(p->session), text_of(r->sql), &expression);
+    *ret_checked = false;
+    return NULL;
+}
+
+/* ---- with_relations ---- */
 
 static struct sc_str view_name(const Connect__Relation *r) {
     bool named = r->rel_type_case == CONNECT__RELATION__REL_TYPE_SUBQUERY_ALIAS;

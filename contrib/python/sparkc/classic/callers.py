@@ -21,6 +21,15 @@ from ..errors import no_jvm
 CONNECT_PACKAGES = {"pyspark", "sparkc", "sparkc_shared", "delta", "graphframes"}
 CONNECT_PACKAGES.update(os.environ.get("SPARKC_CONNECT_PACKAGES", "").replace(",", " ").split())
 
+# Functions of PySpark that programs use beside `_jvm`.
+JVM_HELPERS = {
+    "get_active_spark_context",
+    "_to_seq",
+    "_to_list",
+    "_create_column_from_name",
+    "_create_column_from_literal",
+}
+
 # With pyspark-client, and once the program has connected to a server by its address.
 is_really_remote: Callable[[], bool] = pyspark.sql.utils.is_remote
 
@@ -43,6 +52,8 @@ class JvmMember:
 
     def __get__(self, instance: Any, owner: type) -> Any:
         caller = connect_caller()
+        if caller and sys._getframe(1).f_code.co_name in JVM_HELPERS:
+            caller = ""
         if instance is None:
             instance = None if caller else self._current()
             return instance and self._get(instance)

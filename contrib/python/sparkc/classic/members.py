@@ -154,6 +154,18 @@ def _written(writer: Any) -> Any:
     return DataFrame(vars(writer)["_df"], writer._spark)
 
 
+def _java_catalog(catalog: Any) -> Any:
+    from ..jvm.spark_session import Catalog
+
+    return Catalog(catalog)
+
+
+def _java_conf(conf: Any) -> Any:
+    from ..jvm.spark_session import RuntimeConfig
+
+    return RuntimeConfig(conf)
+
+
 def _patch_active_session(module: Any) -> None:
     """Models and `toDDL` ask for the session of their thread, and one that the program has started has none."""
     active = module.SparkSession.getActiveSession
@@ -171,6 +183,8 @@ def patch() -> None:
     replace(sql.DataFrameWriter, "_df", property(_written), or_add=True)
     replace(sql.DataFrameReader, "_spark", property(lambda reader: reader._client), or_add=True)
     replace(sql.GroupedData, "session", property(lambda grouped: grouped._df._session), or_add=True)
+    replace(sql.Catalog, "_jcatalog", property(_java_catalog), or_add=True)
+    replace(sql.conf.RuntimeConfig, "_jconf", property(_java_conf), or_add=True)
     _construct_as(sql.DataFrameReader, lambda spark: _session(spark).read)
     _construct_as(DataStreamReader, lambda spark: _session(spark).readStream)
     _construct_as(sql.DataFrameWriter, lambda df: df.write)
@@ -184,4 +198,3 @@ def patch() -> None:
     else:
         _patch_dataframe(sql.classic.dataframe.DataFrame)
         _patch_column(sql.classic.column.Column)
-        replace(sql.classic.column, "_create_column_from_name", lambda name: _java_column(sql.functions.col(name)))

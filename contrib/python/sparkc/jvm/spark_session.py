@@ -9,6 +9,7 @@ from pyspark import sql
 from .data_types import DataType, quoted
 from .dataset import Dataset, Plan, QueryExecution
 from .hadoop.configuration import Configuration, HadoopConfiguration
+from .parser import Parser
 from .scala import Option
 from .spark_context import SparkContext
 from .wrapper import Wrapper, names
@@ -83,6 +84,10 @@ class SQLConf(Wrapper):
     _java_name = "org.apache.spark.sql.internal.SQLConf"
     _remedy = RuntimeConfig._remedy
 
+    @staticmethod
+    def get() -> SQLConf:
+        return SQLConf(sql.SparkSession.active().conf)
+
     def getConfString(self, key: str, *default: str | None) -> Any:
         return self._python.get(key, *default)
 
@@ -105,6 +110,9 @@ class SessionState(Wrapper):
 
     def conf(self) -> SQLConf:
         return SQLConf(self._python.conf)
+
+    def sqlParser(self) -> Parser:
+        return Parser(self._python)
 
     def newHadoopConf(self) -> Configuration:
         conf = Configuration(HadoopConfiguration(self._python.client.application))
@@ -139,6 +147,11 @@ class SparkSession(Wrapper):
     @staticmethod
     def getActiveSession() -> Option:
         session = sql.SparkSession.getActiveSession()
+        return Option(session and SparkSession(session))
+
+    @staticmethod
+    def getDefaultSession() -> Option:
+        session = sql.SparkSession._instantiatedSession
         return Option(session and SparkSession(session))
 
     def sql(self, text: str) -> Dataset:

@@ -5,13 +5,14 @@ from __future__ import annotations
 from typing import Any
 
 from pyspark._globals import _NoValue
-from pyspark.sql import SQLContext
+from pyspark.sql import Column, SQLContext
 from pyspark.sql.connect import functions as F
 from pyspark.sql.connect import plan as plans
 from pyspark.sql.connect.dataframe import DataFrame
 from sparkc_shared.patching import replace
 
 from ..client import Client
+from ..errors import error
 from .override import Method, override, plain, spread
 
 EXACT_INTEGER_MAX = 1 << 53  # in a double
@@ -19,6 +20,14 @@ EXACT_INTEGER_MAX = 1 << 53  # in a double
 
 def _is_empty(columns: Any) -> bool:
     return isinstance(columns, (list, tuple)) and not columns
+
+
+@override(DataFrame, "filter", "where")
+def _filter(stock: Method, df: Any, condition: Any) -> Any:
+    if not isinstance(condition, (str, Column)):
+        message = f"The condition must be a Column or a str, not {type(condition).__name__}."
+        raise error("PySparkTypeError", "NOT_COLUMN_OR_STR", message)
+    return stock(condition)
 
 
 @override(DataFrame, "dropna")

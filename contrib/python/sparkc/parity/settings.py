@@ -6,14 +6,15 @@ from typing import Any
 
 from pyspark.sql.connect.conf import RuntimeConf
 
-from ..application import FACTS
+from ..application import FACTS, WAREHOUSE
 from .override import Method, override
-
-ALWAYS_SET = ("spark.master", "spark.sql.warehouse.dir")  # so the caller's default does not apply
 
 
 @override(RuntimeConf, "get")
 def _get(stock: Method, conf: Any, key: str, *args: Any, **kwargs: Any) -> Any:
+    """These keys are always set, so the caller's default does not apply."""
+    if key == WAREHOUSE:
+        return conf._client.application.warehouse()
     if key in FACTS:
         return stock(key, conf._client.application.facts().get(key))
-    return stock(key) if key in ALWAYS_SET else stock(key, *args, **kwargs)
+    return stock(key) if key == "spark.master" else stock(key, *args, **kwargs)

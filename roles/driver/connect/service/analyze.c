@@ -105,9 +105,15 @@ static struct sc_error *semantic_hash(struct sc_request *r, const Connect__Plan 
 
 /* Our Python hook also asks this of every new DataFrame, to have mistakes reported. */
 static struct sc_error *is_streaming(struct sc_request *r, const Connect__Plan *plan, response *out) {
+    const Connect__Relation *relation;
     struct sc_dataframe *df;
-    SC_TRY(dataframe_of(r, plan, &df));
+    bool is_only_parsed;
+    SC_TRY(relation_of(r, plan, &relation));
     SC_TRY_ALLOC(ANSWER(r, out, IS_STREAMING, is_streaming));
+    SC_TRY(sc_plan_check_syntax(&r->planner, relation, &is_only_parsed));
+    if (is_only_parsed)
+        return NULL;
+    SC_TRY(sc_plan_relation(&r->planner, relation, &df));
     out->is_streaming->is_streaming = out->is_streaming->has_is_streaming = sc_dataframe_is_streaming(df);
     return NULL;
 }
