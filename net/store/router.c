@@ -260,6 +260,25 @@ static struct sc_error *expand_setting(struct sc_arena *a, const struct sc_stora
     return s->value.p && !scratch.failed ? NULL : sc_error_no_memory();
 }
 
+/* By the last value of each key, and not by their order: a client sends the same options in any. */
+static struct sc_error *identify(struct sc_arena *scratch, struct sc_storage_view *v) {
+    struct sc_map seen = {0};
+    for (size_t i = v->n_settings; i--;) {
+        const struct sc_setting *s = &v->settings[i];
+        char *lower = sc_arena_alloc(scratch, s->key.n + 1);
+        SC_TRY_ALLOC(lower);
+        for (size_t k = 0; k < s->key.n; k++)
+            lower[k] = sc_lower(s->key.p[k]);
+        const struct sc_str key = {lower, s->key.n};
+        if (sc_map_get(&seen, key))
+            continue;
+        if (!sc_map_put(scratch, &seen, key, v))
+            return sc_error_no_memory();
+        v->identity += sc_mix64(sc_mix64(sc_hash_bytes(key.p, key.n)) ^ sc_hash_bytes(s->value.p, s->value.n));
+    }
+    return NULL;
+}
+
 static struct sc_error *bind_view(void *self, struct sc_arena *a, const struct sc_setting *settings, size_t n,
                                   const struct sc_cancel *cancel, const struct sc_storage **ret) {
     const struct sc_storage_view *from = self;
@@ -275,12 +294,12 @@ static struct sc_error *bind_view(void *self, struct sc_arena *a, const struct s
     SC_TRY_ALLOC(v->settings = SC_NEW_N(a, struct sc_setting, from->n_settings + n));
     SC_TRY(add_settings(a, v, from->settings, from->n_settings));
     SC_TRY(add_settings(a, v, settings, n));
-    for (size_t i = 0; i < v->n_settings; i++) {
-        struct sc_setting *s = &v->settings[i];
-        SC_TRY(expand_setting(a, v, s));
-        v->identity = sc_mix64(v->identity ^ sc_hash_bytes(s->key.p, s->key.n));
-        v->identity = sc_mix64(v->identity ^ sc_hash_bytes(s->value.p, s->value.n));
-    }
+    for (size_t i = 0; i < v->n_settings; i++)
+        SC_TRY(expand_setting(a, v, &v->settings[i]));
+    struct sc_arena scratch = {0};
+    struct sc_error *e = identify(&scratch, v);
+    sc_arena_free(&scratch);
+    SC_TRY(e);
     *ret = &v->storage;
     return NULL;
 }

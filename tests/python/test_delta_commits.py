@@ -150,6 +150,20 @@ def test_stores_that_cannot_order_commits_are_refused(tmp_path):
     assert not store.mock.objects
 
 
+def test_a_store_is_probed_once_in_whatever_order_its_settings_come(tmp_path):
+    store = stores.s3(tmp_path)
+    text = """
+    settings = [("fs.s3a.access.key", "other"), ("fs.s3a.secret.key", "secret")]
+    for order in settings, settings[::-1]:
+        session = spark.newSession()
+        for setting in order:
+            session.conf.set(*setting)
+        session.range(1).write.save("@/t", "delta", "append")
+    """
+    store.program(text)
+    assert len({r.path for r in store.mock.server.requests if r.path.endswith(".tmp")}) == 1
+
+
 def test_a_killed_writer_leaves_the_old_version_or_the_new(tmp_path):
     store, outcomes = local(tmp_path), set()
     store.sql(CREATE.format("TBLPROPERTIES (delta.checkpointInterval = 1, delta.logRetentionDuration = '1 day')"))
