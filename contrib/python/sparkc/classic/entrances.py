@@ -97,6 +97,15 @@ def _add_module(name: str, cls: type) -> None:
     replace(pyspark, cls.__name__, cls, or_add=True)
 
 
+def _keep_documentation(stock: Any, member: Any) -> None:
+    """For help() and PySpark's doctests."""
+    stock, member = (getattr(each, "__func__", each) for each in (stock, member))
+    if all(isinstance(each, (types.FunctionType, property)) for each in (stock, member)):
+        member.__doc__ = stock.__doc__
+        if isinstance(member, types.FunctionType):
+            member.__module__ = StockContext.__module__
+
+
 def _patch_context() -> None:
     for pickled in SparkFiles, SparkFiles.get, SparkFiles.getRootDirectory:
         pickled.__module__ = "pyspark.files"  # where workers find theirs
@@ -110,6 +119,7 @@ def _patch_context() -> None:
     # The classes keep their identity, since the program may have imported them already.
     for name, member in vars(SparkContext).items():
         if callable(member) or not name.startswith("__"):
+            _keep_documentation(vars(StockContext).get(name), member)
             replace(StockContext, name, member, or_add=True, listed_as="*")
     replace(pyspark.SparkFiles, "getRootDirectory", staticmethod(SparkFiles.getRootDirectory))
 

@@ -39,6 +39,7 @@ def all_properties() -> dict[str, str]:
         "os.name": machine.sysname,
         "os.version": machine.release,
         "path.separator": os.pathsep,
+        "SPARK_SUBMIT": "true",  # PySpark always starts Spark through spark-submit
         "user.dir": working_directory(),
         "user.home": os.path.expanduser("~"),
         "user.name": user_name(),
