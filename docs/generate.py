@@ -173,7 +173,7 @@ def settings_page() -> Iterator[str]:
     yield (
         "Sizes take a unit (`512m`, `4g`), as do durations (`500ms`, `30s`, `5min`). A bare number means bytes or\n"
         "milliseconds unless the type shows another unit. The value of an *unchecked* key is not type-checked when it\n"
-        "is set, and `SET` does not show its default."
+        "is set, and `SET` shows its default only if it begins with `spark.sql.`."
     )
     sections = [*sorted(SETTING_SECTIONS), "Not implemented", "Has no meaning here"]
     yield contents(sections)
