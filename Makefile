@@ -28,8 +28,9 @@ SAN    ?=
 WARN   := -Wall -Wextra -Werror -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith -Wvla -Wundef \
           -Wno-missing-field-initializers -Wno-unknown-warning-option -Wno-format-truncation
 # The version script hides symbols, not the compiler, because the tests' library exports all of them.
+# A signed char and no fused multiply-add make results on arm64 equal to those on x86-64, and to Java's.
 CFLAGS += -std=c17 $(OPT) $(WARN) -fPIC -fno-semantic-interposition -fno-strict-aliasing -fno-omit-frame-pointer \
-          -ffunction-sections -fdata-sections -pthread
+          -fsigned-char -ffp-contract=off -ffunction-sections -fdata-sections -pthread
 CPPFLAGS += -D_GNU_SOURCE -DSC_VERSION='"$(VERSION)"' -Iinclude -I. -I$(BUILD)/gen
 LDFLAGS += -pthread -Wl,--gc-sections -Wl,--as-needed -Wl,-z,relro
 ifneq ($(SAN),)
