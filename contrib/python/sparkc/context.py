@@ -30,6 +30,8 @@ RDD_METHODS = """
     binaryFiles binaryRecords emptyRDD parallelize pickleFile range runJob statusTracker textFile union wholeTextFiles
 """.split()
 HADOOP_METHODS = "hadoopFile hadoopRDD newAPIHadoopFile newAPIHadoopRDD sequenceFile".split()
+PROFILER_METHODS = ("dump_profiles", "show_profiles")
+PROFILER_REMEDY = "Use cProfile in the function."
 
 # pyspark-client has no such class.
 StockContext: Any = getattr(pyspark, "SparkContext", object)
@@ -380,5 +382,5 @@ for _name in RDD_METHODS:
     setattr(SparkContext, _name, _refusal(no_rdds, _name) if StockContext is object else _rdd_method(_name))
 for _name in HADOOP_METHODS:
     setattr(SparkContext, _name, _refusal(lambda name: unsupported(f"Hadoop formats ({name})", HADOOP_REMEDY), _name))
-for _name in ("dump_profiles", "show_profiles"):
-    setattr(SparkContext, _name, _refusal(lambda name: unsupported(name, "Use cProfile in the function."), _name))
+for _name in PROFILER_METHODS:
+    setattr(SparkContext, _name, _refusal(lambda name: unsupported(name, PROFILER_REMEDY), _name))
