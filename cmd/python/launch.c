@@ -89,9 +89,18 @@ static struct sc_error *write_settings(struct launch *l) {
     return e;
 }
 
+bool sc_python_file(size_t i, const char **ret_path, const char **ret_text) {
+    if (i >= SC_COUNTOF(python_files))
+        return false;
+    *ret_path = python_files[i].path;
+    *ret_text = python_files[i].text;
+    return true;
+}
+
 static struct sc_error *unpack(struct launch *l) {
     for (size_t i = 0; i < SC_COUNTOF(python_files); i++)
-        SC_TRY(write_file(l, python_files[i].path, python_files[i].text, strlen(python_files[i].text)));
+        if (!sc_str_starts(sc_str_c(python_files[i].path), SC_STR("sparkc_check/")))
+            SC_TRY(write_file(l, python_files[i].path, python_files[i].text, strlen(python_files[i].text)));
     return write_settings(l);
 }
 
@@ -132,6 +141,15 @@ static const char *variable(const char *name) {
     return value && *value ? value : NULL;
 }
 
+const char *sc_python_default_interpreter(struct sc_arena *a, const char *binary) {
+    /* Installed from a wheel, the binary uses the virtual environment that it is in, activated or not. */
+    int n = (int)(strrchr(binary, '/') - binary);
+    const char *marker = sc_arena_printf(a, "%.*s/../pyvenv.cfg", n, binary);
+    if (!marker)
+        return NULL;
+    return access(marker, F_OK) ? "python3" : sc_arena_printf(a, "%.*s/python3", n, binary);
+}
+
 /* In Spark's order. NULL: out of memory. */
 static const char *find_interpreter(struct launch *l) {
     const char *chosen[] = {sc_conf_get(l->conf, "spark.pyspark.driver.python"),
@@ -140,12 +158,7 @@ static const char *find_interpreter(struct launch *l) {
     for (size_t i = 0; i < SC_COUNTOF(chosen); i++)
         if (chosen[i])
             return chosen[i];
-    /* Installed from a wheel, the binary uses the virtual environment that it is in, activated or not. */
-    int n = (int)(strrchr(l->binary, '/') - l->binary);
-    const char *marker = sc_arena_printf(&l->mem, "%.*s/../pyvenv.cfg", n, l->binary);
-    if (!marker)
-        return NULL;
-    return access(marker, F_OK) ? "python3" : sc_arena_printf(&l->mem, "%.*s/python3", n, l->binary);
+    return sc_python_default_interpreter(&l->mem, l->binary);
 }
 
 static struct sc_error *add_argument(struct launch *l, const char *word) {

@@ -17,4 +17,9 @@ struct sc_python_launch {
 /* Returns only on failure. The process must not have started threads. */
 struct sc_error *sc_python_exec(struct sc_conf *conf, const struct sc_python_launch *options);
 
+/* The files of contrib/python that the binary carries; false behind the last. */
+bool sc_python_file(size_t i, const char **ret_path, const char **ret_text);
+/* The interpreter when no setting or variable names one. `binary` is an absolute path. NULL: out of memory. */
+const char *sc_python_default_interpreter(struct sc_arena *a, const char *binary);
+
 #endif

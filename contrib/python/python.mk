@@ -1,6 +1,6 @@
 # The Python files that the binary carries.
 python_packages = $(sort $(wildcard $(1:%=contrib/python/%/*.py) $(1:%=contrib/python/%/*/*.py) $(1:%=contrib/python/%/*/*/*.py)))
-PYTHON_FILES := $(call python_packages,site sparkc sparkc_shared)
+PYTHON_FILES := $(call python_packages,site sparkc sparkc_check sparkc_shared)
 
 $(BUILD)/gen/python_files.h: contrib/python/embed.py $(PYTHON_FILES)
 	@mkdir -p $(@D)

@@ -42,7 +42,7 @@ DRIVER_ORDER = [
     ["planner"],
     ["graph", "ml"],
     ["dispatch"],
-    ["connect"],
+    ["check", "connect"],
 ]
 ORDERS = {"roles/common/": COMMON_ORDER, "roles/driver/": DRIVER_ORDER}
 RANK = {role + d: i for role, order in ORDERS.items() for i, row in enumerate(order) for d in row}

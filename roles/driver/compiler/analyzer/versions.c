@@ -82,10 +82,13 @@ struct sc_error *sc_an_time_travel(struct sc_an *an, const struct sc_around *aro
 
 /* ---- table_changes(table, start[, end]) ---- */
 
+bool sc_an_is_table_changes(struct sc_str name) {
+    return sc_str_ieqc(name, "table_changes") || sc_str_ieqc(name, "table_changes_by_path");
+}
+
 static bool is_changes_call(const struct sc_an *an, const struct sc_around *around, const struct sc_ast_name *name) {
     struct sc_fact_request routine;
-    if (name->identifier || name->n != 1 ||
-        !(sc_str_ieqc(name->parts[0], "table_changes") || sc_str_ieqc(name->parts[0], "table_changes_by_path")))
+    if (name->identifier || name->n != 1 || !sc_an_is_table_changes(name->parts[0]))
         return false;
     for (uint32_t i = 0; an->env->python && i < an->env->python->n_functions; i++)
         if (sc_str_ieq(an->env->python->functions[i]->name, name->parts[0]))

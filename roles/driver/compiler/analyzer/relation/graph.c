@@ -123,6 +123,13 @@ static struct sc_error *request_result(struct sc_an *an, const struct sc_ast_exp
     return invalid(call, x, "it has not run yet");
 }
 
+bool sc_an_is_graph_table(struct sc_str name) {
+    for (size_t i = 0; i < SC_COUNTOF(signatures); i++)
+        if (sc_str_ieqc(name, signatures[i].name))
+            return true;
+    return false;
+}
+
 struct sc_error *sc_an_graph_table(struct sc_an *an, const struct sc_around *around, const struct sc_ast_expr *x,
                                    struct sc_source *ret, bool *ret_found) {
     struct sc_frame f = {.an = an, .around = *around, .clause = SC_CL_CONSTANT};

@@ -103,6 +103,7 @@ struct sc_error *sc_an_table_function(struct sc_an *an, const struct sc_around *
                                       struct sc_source *ret);
 /* (a, b) and struct(a, b) are rows of two columns, in VALUES and before IN (query) */
 bool sc_an_is_row(const struct sc_ast_expr *x);
+bool sc_an_names_time_window(struct sc_str name);
 bool sc_an_gives_table(struct sc_str name); /* range and its like, which stand in a FROM only */
 
 /* ---- python_table.c ---- */

@@ -8,10 +8,12 @@
 
 static const struct sc_type *of(enum sc_type_id id) { return sc_type_of(id); }
 
+bool sc_an_names_time_window(struct sc_str name) { return sc_str_ieqc(name, "session_window") || sc_str_ieqc(name, "window"); }
+
 static bool is_time_window(const struct sc_ast_expr *x, bool *session) {
     if (x->kind != SC_A_CALL || x->name.n != 1) return false;
     *session = sc_str_ieqc(x->name.parts[0], "session_window");
-    return *session || sc_str_ieqc(x->name.parts[0], "window");
+    return sc_an_names_time_window(x->name.parts[0]);
 }
 
 /* ---- arguments -------------------------------------------------------------------------------------------------------------- */

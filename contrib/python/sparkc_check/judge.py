@@ -1,0 +1,190 @@
+"""Turns uses into findings, by asking the engine. The public methods other than `run` are the kinds of uses."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+
+from . import dialects, sql
+from .engine import Answer
+from .project import HOLE, Project, Severity, Use
+
+RUN_IT = "Run this part under `sparkc submit` or `pytest --sparkc`."
+OTHER_SOURCE = "Use a built-in format (docs/data-sources.md), or write a Python data source."
+SOURCE_REMEDIES = {
+    "orc": "Convert the files to Parquet, or read them with pyarrow.orc in a Python data source.",
+    "jdbc": "Use the database's Python driver, in a Python data source or in mapInPandas.",
+}
+NO_JAR = "Remove it if sparkc has the feature built in, as it has Kafka and S3; else port its code to Python or SQL."
+JAR_SETTINGS = ("spark.jars", "spark.jars.packages")
+
+
+class Judge:
+    def __init__(self, project: Project) -> None:
+        self._project, self._engine = project, project.engine
+        self._later: list[Use] = []
+
+    def run(self) -> None:
+        """Settings come first, for they change the grammar. What SQL names comes last, for SQL also defines."""
+        project = self._project
+        project.data_sources |= {name.lower() for name in project.source_classes.values()}
+        if project.registered_classes - project.source_classes.keys():
+            project.data_sources.add(HOLE)
+        for use in sorted(dict.fromkeys(project.uses), key=lambda use: use.kind != "setting"):
+            getattr(self, use.kind)(use, *use.words)
+        for use in self._later:
+            getattr(self, use.kind)(use, *use.words)
+        self._summarize_other_dialects()
+
+    def _add(self, use: Use, severity: Severity, rule: str, message: str, remedy: str = "") -> None:
+        if severity == "blocker" and not use.is_certain:
+            severity, message = "unchecked", f"If this is meant for Spark: {message}"
+        self._project.add(use.place, severity, rule, message, remedy)
+
+    def _relay(self, use: Use, rule: str, answer: Answer, remedy: str = "") -> None:
+        for item in answer:
+            if item["kind"] == "error":
+                self._add(use, "blocker", rule, item["message"], remedy)
+            elif item["kind"] == "warning":
+                self._add(use, "warning", rule, item["message"])
+
+    # ---- SQL ----
+
+    def _statements(self, use: Use, statements: Iterable[sql.Statement]) -> None:
+        for statement in statements:
+            for item in statement.items:
+                line = use.place.line + item["line"]
+                place = use.place._replace(line=min(line, use.last_line or line))
+                part = Use(item["kind"], place, tuple(item["words"]), use.is_certain)
+                if item["kind"] == "error":
+                    self._sql_error(part, item["class"], item["message"], statement.has_holes)
+                elif item["kind"] == "definition":
+                    self._project.functions.add(part.words[-1].lower())
+                elif item["kind"] == "setting":
+                    self.setting(part, *part.words)
+                else:
+                    self._later.append(part)
+
+    def _sql_error(self, use: Use, condition: str, message: str, has_holes: bool) -> None:
+        is_unsupported = condition == "UNSUPPORTED_FEATURE"
+        if has_holes and (HOLE in message or not is_unsupported):
+            self._add(use, "unchecked", "sql", "Too much of this SQL is built at run time.", RUN_IT)
+        else:
+            remedy = "Rewrite it; docs/limits.md lists what is missing." if is_unsupported else "Use Spark 4's syntax."
+            self._add(use, "blocker", "sql", message, remedy)
+
+    def sql(self, use: Use, text: str) -> None:
+        if text.strip(f"{HOLE} \n;") or HOLE not in text:
+            self._statements(use, sql.statements(self._engine, text))
+        else:
+            self._add(use, "unchecked", "sql", "This SQL is built at run time.", RUN_IT)
+
+    def sql_file(self, use: Use, text: str) -> None:
+        is_certain = use.is_certain or dialects.is_for_spark(self._project, use.place.path, text)
+        self.sql(use._replace(is_certain=is_certain), sql.without_templates(text))
+
+    def _summarize_other_dialects(self) -> None:
+        """One finding for each file that shows no sign of Spark, however many it has."""
+        files = {use.place.path for use in self._project.uses if use.kind == "sql_file"}
+        seen = set()
+        for finding in sorted(self._project.findings):
+            if finding.place.path in files and finding.message.startswith("If this is meant for Spark"):
+                self._project.findings.remove(finding)
+                if finding.place.path not in seen:
+                    seen.add(finding.place.path)
+                    remedy = "It may be in another dialect. Name the file on the command line to check it as Spark SQL."
+                    self._project.findings.add(finding._replace(rule="dialect", remedy=remedy))
+
+    def expression(self, use: Use, text: str) -> None:
+        if text.strip(f"{HOLE} "):
+            self._statements(use, [sql.expression(self._engine, text)])
+        elif use.is_certain and HOLE in text:
+            self._add(use, "unchecked", "sql", "This SQL expression is built at run time.", RUN_IT)
+
+    def call(self, use: Use, name: str) -> None:
+        if self._engine.ask("function", name):
+            self._later.append(use._replace(kind="function", words=tuple(name.split("."))))
+
+    def function(self, use: Use, *parts: str) -> None:
+        name, known = ".".join(parts), self._project.functions
+        if parts[-1].lower() in known:
+            return
+        if HOLE in name:
+            self._add(use, "unchecked", "function", "The name of a function is computed.", RUN_IT)
+        elif any(HOLE in pattern and _may_match(pattern, parts[-1].lower()) for pattern in known):
+            message = f"The function `{name}` is not built in; it may be one that is registered under a computed name."
+            self._add(use, "unchecked", "function", message, RUN_IT)
+        else:
+            message = f"The function `{name}` is not built in, and the checked files do not register it."
+            self._add(use, "blocker", "function", message, "Define it in Python or SQL, or see docs/functions.md.")
+
+    def table(self, use: Use, first: str, second: str) -> None:
+        if "/" in second:
+            self.source(use, first)
+            self.path(use, second)
+
+    def catalog(self, use: Use, name: str) -> None:
+        if HOLE not in name:
+            message = f"The catalog `{name}` does not exist: spark_catalog is the only catalog."
+            self._add(use, "blocker", "catalog", message, "Name tables as schema.table, or by their path.")
+
+    def jar(self, use: Use, path: str) -> None:
+        self._add(use, "warning", "jar", f"{path} is not loaded: sparkc runs no Java code.", NO_JAR)
+
+    def archive(self, use: Use, path: str) -> None:
+        self._add(use, "warning", "sql", f"ADD ARCHIVE {path} has no effect.", "Unpack it, and use ADD FILE.")
+
+    # ---- data ----
+
+    def source(self, use: Use, name: str, *options: str) -> None:
+        known = self._project.data_sources
+        if HOLE in name:
+            self._add(use, "unchecked", "source", "The name of a data source is computed.", RUN_IT)
+        elif name.lower() not in known:
+            answer = self._engine.ask("source", name, *[option for option in options[:1000] if HOLE not in option])
+            is_unknown = any(item.get("class") == "DATA_SOURCE_NOT_FOUND" for item in answer)
+            if is_unknown and any(HOLE in pattern for pattern in known):
+                message = f"The data source {name} is not built in; it may be one that the project registers."
+                self._add(use, "unchecked", "source", message, RUN_IT)
+            elif is_unknown:
+                self._add(use, "blocker", "source", f"sparkc has no data source {name}.", OTHER_SOURCE)
+            else:
+                self._relay(use, "source", answer, SOURCE_REMEDIES.get(name.lower(), OTHER_SOURCE))
+
+    def option(self, use: Use, name: str, format_name: str) -> None:
+        if HOLE not in name and format_name.lower() not in self._project.data_sources:
+            answer = self._engine.ask("source", format_name, name)
+            self._relay(use, "option", [item for item in answer if item["kind"] == "warning"])
+
+    def path(self, use: Use, path: str) -> None:
+        if scheme := re.match(r"([A-Za-z][\w+.-]+):/", path):
+            self._relay(use, "path", self._engine.ask("scheme", scheme[1]), "Use a file system of docs/storage.md.")
+
+    # ---- the rest ----
+
+    def setting(self, use: Use, key: str, value: str) -> None:
+        if HOLE in key:
+            self._add(use, "unchecked", "setting", f"The name of the setting {key} is computed.")
+        elif key in JAR_SETTINGS:
+            for item in filter(None, map(str.strip, value.split(","))):
+                self._package(use, key, item)
+        elif HOLE in value:
+            self._relay(use, "setting", self._engine.ask("key", key))
+        else:
+            self._relay(use, "setting", self._engine.ask("setting", key, value), "Correct the value.")
+
+    def _package(self, use: Use, key: str, item: str) -> None:
+        built_in = re.findall(r"spark-\w+", self._engine.submit_options["--packages"].help)
+        if item == HOLE:
+            self._add(use, "unchecked", "jar", f"The value of {key} is computed; sparkc loads no JAR.")
+            return
+        is_delta = any(answer["kind"] == "built_in" for answer in self._engine.ask("setting", key, item))
+        if not is_delta and not any(name in item for name in built_in):
+            self.jar(use, item)
+
+    def ml(self, use: Use, name: str) -> None:
+        self._relay(use, "ml", self._engine.ask("ml", name), "docs/ml.md lists the classes.")
+
+
+def _may_match(pattern: str, name: str) -> bool:
+    return name.startswith(pattern.partition(HOLE)[0]) and name.endswith(pattern.rpartition(HOLE)[2])

@@ -1,0 +1,85 @@
+"""Which parts of PySpark and of other libraries are calls to the JVM."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from .jvm import CALL
+from .tables import Tables
+
+OTHER_DATAFRAMES = ("pandas", "polars", "pyarrow", "duckdb", "snowflake", "dask", "ibis", "daft", "sqlframe")
+LEAVES_SPARK = ("toPandas", "toArrow", "collect", "pandas_api", "rdd", "sparkContext", "SparkContext")
+# Those of the names of `from module import *` that have a rule.
+STARRED = {
+    "pyspark.sql.functions": ("expr", "call_function", "call_udf"),
+    "pyspark.streaming": ("StreamingContext",),
+}
+# Python packages that wrap a JAR.
+WRAPPERS = {
+    "awsglue": "Use a SparkSession and DataFrames in place of GlueContext and DynamicFrames.",
+    "pydeequ": "Express the checks as aggregates, or use a library in Python such as pandera.",
+    "sparknlp": "Call a Python library from a pandas_udf.",
+    "synapse": "Use pyspark.ml or xgboost.spark.",
+}
+DBUTILS = (
+    "dbutils exists only on Databricks.",
+    "Use Hadoop's FileSystem (docs/jvm.md) for files, and arguments or the environment for widgets and secrets.",
+)
+PANDAS_FORMATS = {
+    "read_orc": "orc",
+    "to_orc": "orc",
+    "read_sql": "jdbc",
+    "read_sql_query": "jdbc",
+    "read_sql_table": "jdbc",
+}
+ML_MODULES = ("classification", "clustering", "evaluation", "feature", "fpm", "recommendation", "regression")
+ML_IN_PYTHON = ("OneVsRest", "Model", "Summary")  # the ends of names
+
+
+def refusal_of_import(dotted: str) -> tuple[str, str] | None:
+    root = dotted.partition(".")[0]
+    if root not in WRAPPERS or dotted.startswith("awsglue.utils") or (root == "synapse" and ".ml" not in dotted):
+        return None
+    return f"{root} is a wrapper of JVM code, which sparkc cannot run.", WRAPPERS[root]
+
+
+def format_of(names: Sequence[str]) -> str:
+    """The data source behind a method of the pandas API on Spark."""
+    is_on_spark = tuple(names[:2]) == ("pyspark", "pandas") or "pandas_api" in names
+    return PANDAS_FORMATS.get(names[-1], "") if is_on_spark and "to_pandas" not in names else ""
+
+
+def _calls_mllib_model(names: Sequence[str], cls: str) -> bool:
+    module, method = names[2], names[-1]
+    if module in ("evaluation", "stat", "common") or (module == "linalg" and "distributed" not in names):
+        return False
+    if module == "linalg":
+        return method == cls and cls.endswith("Matrix")
+    if module == "util":
+        return cls.endswith("Generator")
+    is_transformer = method == "transform" and cls in ("Normalizer", "ElementwiseProduct")
+    is_trained = method.startswith("train") and not cls.startswith("Streaming")
+    return module == "random" or is_transformer or is_trained or method in ("fit", "load")
+
+
+def refusal_of_call(tables: Tables, names: Sequence[str]) -> tuple[str, str] | None:
+    """`names` begin with pyspark."""
+    cls = next((name for name in names if name[:1].isupper()), "")
+    # Only the first method counts: what follows it is a member of its result.
+    if not cls or sum(name != CALL for name in names[names.index(cls) :]) > 2:
+        return None
+    if names[1] == "streaming" and cls == "StreamingContext" and names[-1] in (cls, "getOrCreate"):
+        feature, remedy = tables.get("errors", "JVM_LIBRARIES")["pyspark.streaming"]
+        return f"sparkc does not support {feature}.", remedy
+    if names[1] == "mllib" and len(names) > 3 and _calls_mllib_model(names, cls):
+        replacements = tables.get("mllib.binding", "REPLACEMENTS")
+        replacement = next((f".{text}" for part, text in replacements.items() if part in cls), "")
+        return f"sparkc does not support this part of pyspark.mllib ({cls}).", f"Use pyspark.ml{replacement}."
+    return None
+
+
+def ml_class(names: Sequence[str]) -> str:
+    """The class of the JVM that this call constructs, as in clustering.KMeans."""
+    if len(names) != 4 or names[1] != "ml" or names[2] not in ML_MODULES or names[3].endswith(ML_IN_PYTHON):
+        return ""
+    return f"{names[2]}.{names[3]}" if names[3][0].isupper() else ""

@@ -1,0 +1,363 @@
+"""`sparkc check`: its findings beside what the engine does, and the files that projects have."""
+
+import json
+import os
+import re
+
+import pytest
+from programs import SESSION, output
+from server import SPARKC
+
+PRELUDE = SESSION + "sc = spark.sparkContext\ndf = spark.range(3)\n"
+# A program, and a part of the error that the engine gives.
+REFUSED = [
+    ("df.write.orc('o')", "ORC"),
+    ("w = df.write.mode('overwrite')\nw.format('org.apache.spark.sql.hive.orc').save('o')", "ORC"),
+    ("spark.read.jdbc('jdbc:none', 't').count()", "JDBC"),
+    ("spark.read.format('iceberg').load('t').count()", "DATA_SOURCE_NOT_FOUND"),
+    ("spark.read.parquet('dbfs:/mnt/t').count()", "dbfs"),
+    ("spark.sql('CREATE TABLE o (a INT) STORED AS ORC')", "UNSUPPORTED_FEATURE"),
+    ("spark.sql('CREATE TABLE o (a INT) USING orc')", "ORC"),
+    ("spark.sql(\"CREATE FUNCTION f AS 'a.B'\")", "Java classes"),
+    ("spark.sql(f'SELECT no_such({len(df.columns)})').collect()", "UNRESOLVED_ROUTINE"),
+    ("spark.sql('SELECT 1 +').collect()", "PARSE_SYNTAX_ERROR"),
+    ("spark.sql('USE main.sales')", "NOT_FOUND"),
+    ("spark.table('main.sales.orders').count()", "main"),
+    ("df.select(F.expr('array(no_such(id))')).collect()", "UNRESOLVED_ROUTINE"),
+    ("df.selectExpr('id', 'no_such(id) AS x').collect()", "UNRESOLVED_ROUTINE"),
+    ("df.where('no_such(id)').collect()", "UNRESOLVED_ROUTINE"),
+    ("spark.conf.set('spark.sql.shuffle.partitions', 'many')", "INVALID_CONF_VALUE"),
+    ("spark.udf.registerJavaFunction('f', 'a.B')", "UNSUPPORTED_FEATURE"),
+    ("jvm = sc._jvm\njvm.java.sql.DriverManager.getConnection('x')", "java.sql.DriverManager"),
+    ("spark._jvm.java.lang.System.loadLibrary('x')", "loadLibrary"),
+    ("sc._jsc.sc().listenerBus()", "listenerBus"),
+    ("df._jdf.queryExecution().optimizedPlan().children()", "children"),
+    ("sc.sequenceFile('x')", "sequenceFile"),
+    ("sc.show_profiles()", "show_profiles"),
+    ("sc.statusTracker().getExecutorInfos()", "getExecutorInfos"),
+    ("df.rdd.saveAsSequenceFile('x')", "saveAsSequenceFile"),
+    ("from pyspark.streaming import StreamingContext as S\nS(sc, 1)", "DStreams"),
+    ("from pyspark.mllib import clustering\nclustering.KMeans.train(sc.parallelize([[1.0]]), 1)", "clustering.KMeans"),
+    ("from pyspark.mllib.random import RandomRDDs\nRandomRDDs.normalRDD(sc, 1)", "pyspark.mllib"),
+]
+ACCEPTED = """
+    from py4j.java_gateway import java_import
+    from pyspark.ml.feature import Tokenizer
+    from pyspark.mllib.feature import HashingTF
+    from pyspark.mllib.stat import Statistics
+    from pyspark.sql.datasource import DataSource, DataSourceReader
+
+    class Reader(DataSourceReader):
+        def read(self, partition):
+            yield (1,)
+
+    class Ones(DataSource):
+        @classmethod
+        def name(cls):
+            return "ones"
+        def schema(self):
+            return "a int"
+        def reader(self, schema):
+            return Reader()
+
+    spark.dataSource.register(Ones)
+    spark.read.format("ones").load().collect()
+    spark.udf.register("twice", lambda x: 2 * x, "long")
+    spark.sql("CREATE TEMPORARY FUNCTION thrice(x INT) RETURNS INT RETURN 3 * x")
+    df.write.format("com.databricks.spark.csv").option("header", True).save("c")
+    df.write.format("delta").option("overwriteSchema", True).saveAsTable("d")
+    df.write.format("noop").mode("append").save()
+    limit, table = len(df.columns), df.columns[0][1]
+    spark.sql(f"SELECT twice(id), thrice(1), nvl(id, 0) FROM {table} TABLESAMPLE ({limit} ROWS)").collect()
+    spark.sql("SELECT count(*) FROM {} GROUP BY window(now(), '1 day')".format("spark_catalog.default.d")).collect()
+    spark.conf.set("spark.sql.ansi.doubleQuotedIdentifiers", True)
+    spark.sql('SELECT 1 AS "a b"').collect()
+    java_import(sc._jvm, "org.apache.hadoop.fs.*")
+    path = sc._jvm.Path("c")
+    assert path.getFileSystem(sc._jsc.hadoopConfiguration()).exists(path)
+    sc._jvm.org.apache.log4j.LogManager.getLogger("a").debug(df._jdf.queryExecution().toString())
+    Tokenizer(inputCol="s", outputCol="w").transform(df.selectExpr("'a b' AS s")).collect()
+    Statistics.colStats(sc.parallelize([HashingTF(4).transform(["a"])])).mean()
+    print("done")
+"""
+
+
+def check(sandbox, *paths, **env):
+    result = sandbox.run(SPARKC, "check", "--json", *(paths or ["."]), **env)
+    assert result.stderr == ""
+    report = json.loads(result.stdout)
+    assert result.returncode == int(report["summary"]["blockers"] > 0)
+    return report["findings"]
+
+
+def brief(findings):
+    return [" ".join(str(f[k]) for k in ("path", "cell", "line", "severity", "rule") if f[k]) for f in findings]
+
+
+def test_the_engine_refuses_each_blocker(sandbox):
+    for i, (code, _) in enumerate(REFUSED):
+        sandbox.write(f"cases/{i:02}.py", PRELUDE, code)
+    found = [(f["path"], f["line"], f["severity"]) for f in check(sandbox, "cases")]
+    assert found == [(f"cases/{i:02}.py", 5 + code.count("\n"), "blocker") for i, (code, _) in enumerate(REFUSED)]
+    program = """
+        import glob
+        for path in sorted(glob.glob("cases/*.py")):
+            try:
+                exec(open(path).read(), {})
+                print("it ran")
+            except Exception as e:
+                print(repr(str(e)))
+    """
+    errors = output(sandbox.submit(program))
+    assert [(code, error) for (code, part), error in zip(REFUSED, errors, strict=True) if part not in error] == []
+
+
+def test_the_engine_runs_what_is_accepted(sandbox):
+    result = sandbox.submit(PRELUDE, ACCEPTED)
+    assert output(result) == ["done"] and "WARN" not in result.stderr
+    assert check(sandbox, "app.py") == []
+
+
+def test_warnings_are_the_engines(sandbox):
+    program = """
+        spark.conf.set("spark.sql.shufle.partitions", 4)
+        spark.conf.set("spark.sql.catalog.lake", "a.B")
+        df.write.option("haeder", True).csv("c")
+    """
+    result = sandbox.submit(PRELUDE, program)
+    warned = [f"WARN: {f['message']}" for f in check(sandbox, "app.py") if f["severity"] == "warning"]
+    assert len(warned) == 3 and warned == result.stderr.splitlines()
+
+
+def test_every_documented_function_and_ml_class_is_known(sandbox):
+    from pyspark import ml
+
+    names = [row[0] for row in map(str.split, output(sandbox.run(SPARKC, "sql", "-S", "-e", "SHOW FUNCTIONS")))]
+    calls = [f"F.call_function({name!r})\n" for name in names if re.fullmatch(r"\w+", name)]
+    modules = "classification clustering evaluation feature fpm recommendation regression".split()
+    classes = [f"pyspark.ml.{m}.{name}()\n" for m in modules for name in getattr(ml, m).__all__ if name != "Evaluator"]
+    assert len(calls) > 400 and len(classes) > 100
+    sandbox.write("a.py", SESSION, "import pyspark\n", *calls, *classes, "pyspark.ml.feature.Novel()\n")
+    assert [f["message"] for f in check(sandbox)] == ["Not supported by sparkc: org.apache.spark.ml.feature.Novel."]
+
+
+def test_other_libraries_cause_no_blocker(sandbox):
+    program = """
+        import duckdb, pandas as pd, pytest, sqlite3
+        pd.read_orc("a").to_orc("b")
+        df.toPandas().to_orc("b")
+        sqlite3.connect("a").execute("PRAGMA foreign_keys")
+        duckdb.sql("SUMMARIZE t")
+        "{}".format("orc")
+        open("a").read().format("orc")
+        with pytest.raises(Exception):
+            spark.sql("SELEC")
+        def f(con):
+            con.sql("PRAGMA x")
+        try:
+            sc._jvm.com.acme.Probe
+        except Exception:
+            pass
+    """
+    sandbox.write("a.py", PRELUDE, program)
+    sandbox.write("pg.sql", "CREATE EXTENSION a;\nCREATE TABLE t (id SERIAL);\nSELECT nextval('s');\n")
+    assert brief(check(sandbox)) == ["a.py 16 unchecked sql", "a.py 18 warning jvm", "pg.sql 1 unchecked dialect"]
+    assert brief(check(sandbox, "pg.sql")) == [
+        "pg.sql 1 blocker sql",
+        "pg.sql 2 blocker sql",
+        "pg.sql 3 blocker function",
+    ]
+
+
+def test_strings_are_followed(sandbox):
+    program = '''\
+        def f(name, n, clause):
+            spark.sql(QUERY.format(t=name))
+            q = "SELECT 1"
+            if n:
+                q = "SELECT one()"
+            spark.sql(q)
+            spark.sql(f"SELECT two() FROM {name} {clause} LIMIT {n}")
+            spark.sql("SELECT three(%s)" % n)
+            spark.read.format(name)
+            spark.sql(f"{clause} TABLE {name}")
+        QUERY = """
+            SELECT 'é', a,
+                four(b)
+            FROM {t}"""
+    '''
+    sandbox.write("a.py", program)
+    assert brief(check(sandbox)) == [
+        "a.py 6 unchecked sql",
+        "a.py 7 blocker function",
+        "a.py 8 blocker function",
+        "a.py 9 unchecked source",
+        "a.py 10 unchecked sql",
+        "a.py 13 blocker function",
+    ]
+
+
+def test_sql_files(sandbox):
+    sandbox.write("udfs.py", "spark.udf.register('Mine', f)\n")
+    sandbox.write(
+        "a.sql", "SET spark.sql.catalog.x=y;\n-- a;\nSELECT mine(';')\nFROM ${db}.t\nWHERE nope(${n});\nADD JAR a.jar"
+    )
+    model = """\
+        {{ config(materialized='table') }}
+        SELECT {% if a %} x {% else %} y {% endif %},
+            nope(1)
+        FROM {{ ref('a') }} {# no; #}
+    """
+    sandbox.write("models/m.sql", model)
+    sandbox.write("requirements.txt", "dbt-spark\n")
+    assert brief(check(sandbox)) == [
+        "a.sql 1 warning setting",
+        "a.sql 5 blocker function",
+        "a.sql 6 warning jar",
+        "models/m.sql 3 blocker function",
+    ]
+
+
+def test_notebooks(sandbox):
+    sources = [
+        "%pip install pyspark==2.4.8\nr = spark.read",
+        "x = 1\nr.orc('a')",
+        "%%sql\nSELECT\nnope()",
+        "%%scala\n1",
+    ]
+    cells = [{"cell_type": "markdown", "source": "nope("}] + [{"cell_type": "code", "source": [s]} for s in sources]
+    sandbox.write("a.ipynb", json.dumps({"cells": cells}))
+    exported = """\
+        # Databricks notebook source
+        dbutils.fs.ls("/")
+
+        # COMMAND ----------
+
+        # DBTITLE 1,A title
+        # MAGIC %sql
+        # MAGIC SELECT nope()
+
+        # COMMAND ----------
+
+        # MAGIC %md
+        # MAGIC Words (
+    """
+    sandbox.write("b.py", exported)
+    assert brief(check(sandbox)) == [
+        "a.ipynb 2 1 blocker version",
+        "a.ipynb 3 2 blocker source",
+        "a.ipynb 4 3 blocker function",
+        "a.ipynb 5 1 blocker language",
+        "b.py 1 2 blocker databricks",
+        "b.py 2 8 blocker function",
+    ]
+
+
+def test_commands_settings_and_jvm_code(sandbox):
+    script = """\
+        #!/bin/sh
+        pip install pyspark --upgrade
+        JARS=lib/a.jar
+        "$SPARK_HOME/bin/spark-submit" --master yarn --queue q \\
+            --packages io.delta:delta-spark_2.13:4.0.0,org.apache.spark:spark-avro_2.13:4.0.0 \\
+            --jars $JARS \\
+            --conf "spark.sql.extensions=a.B" \\
+            --class a.Main \\
+            app.jar --nope
+        spark-submit --nope a.py # spark-submit b.jar
+        spark-submit --py-files a.zip a.py --class x
+    """
+    sandbox.write("run", script)
+    sandbox.write("spark-defaults.conf", "# a\nspark.executor.memory \\\n  2g\nspark.sql.ansi.enabled=maybe\n")
+    sandbox.write("lib/a.jar", "")
+    sandbox.write("A.scala", "package a\nimport org.apache.spark.sql._\n")
+    sandbox.write("B.java", "import java.util.List;\n")
+    assert brief(check(sandbox)) == [
+        "A.scala 2 blocker language",
+        "lib/a.jar warning jar",
+        "run 6 warning jar",
+        "run 7 warning setting",
+        "run 8 warning submit",
+        "run 9 blocker submit",
+        "run 10 blocker submit",
+        "spark-defaults.conf 4 blocker setting",
+    ]
+
+
+@pytest.mark.parametrize(
+    "name, line, severities",
+    [
+        ("requirements.txt", "pyspark[sql]==3.3.2 ; python_version < '4'", ["blocker"]),
+        ("requirements.txt", "pyspark>=3.1,<3.4", ["blocker"]),
+        ("requirements.txt", "pyspark~=3.2.0", ["blocker"]),
+        ("requirements.txt", "pyspark>=2.4\npyspark<4.1\nmy-pyspark==1.0\n# pyspark==2.0", []),
+        ("requirements.txt", "pyspark==9.0.0", ["warning"]),
+        ("pyproject.toml", 'pyspark = "^2.4"', ["blocker"]),
+        ("pyproject.toml", 'dependencies = ["pyspark==4.0.1", "a==1"]', []),
+        ("pyproject.toml", 'old = ["pyspark>=3.3,<3.4"]\nnew = ["pyspark>=4"]', ["warning"]),
+        ("Pipfile", 'pyspark = {version = "==3.0.1"}', ["blocker"]),
+    ],
+)
+def test_pinned_versions(sandbox, name, line, severities):
+    sandbox.write(name, line)
+    assert [f["severity"] for f in check(sandbox)] == severities
+
+
+def test_odd_files(sandbox):
+    here, code = sandbox.directory, "# é\r\nspark.read.orc('a')\r\n"
+    for encoding in "utf-8-sig", "utf-16", "latin-1":
+        (here / f"{encoding}.py").write_bytes(code.encode(encoding))
+    for skipped in ".git", "env", "old":
+        sandbox.write(f"{skipped}/a.py", code)
+    sandbox.write("env/pyvenv.cfg", "")
+    sandbox.write("big.py", "#" * (3 << 20))
+    sandbox.write("deep.py", "a = " + "+".join("a" * 200_000))
+    sandbox.write("doubles.py", "a = 'x'\n" + "a = a + a\n" * 100)
+    sandbox.write("nested.hql", "SELECT " + "CASE " * 60 + "1" + " WHEN 1 THEN 1 WHEN 2 THEN 2 END" * 60)
+    sandbox.write("two.py", "\nprint 1")
+    sandbox.write("wrong.ipynb", '{"cells": 1}')
+    (here / "loop").symlink_to(".")
+    (here / "self.py").symlink_to("self.py")
+    os.mkfifo(here / "pipe.py")
+    assert brief(check(sandbox, "--exclude", "old", ".")) == [
+        "big.py unchecked file",
+        "deep.py 1 unchecked file",
+        "latin-1.py 2 blocker source",
+        "self.py unchecked file",
+        "two.py 2 unchecked file",
+        "utf-16.py 2 blocker source",
+        "utf-8-sig.py 2 blocker source",
+        "wrong.ipynb unchecked file",
+    ]
+
+
+def test_text_shows_no_control_characters_or_passwords(sandbox):
+    sandbox.write("a\n\x1b[2J.py", r"spark.read.format('\x1b]0;\u202e')")
+    sandbox.write("b.sh", "spark-submit --jars https://me:hunter2@example.invalid/a.jar a.py")
+    result = sandbox.run(SPARKC, "check", ".")
+    lines = result.stdout.split("\n")
+    assert result.returncode == 1 and all(line.isprintable() for line in lines) and "hunter2" not in result.stdout
+    assert lines[2] == r"a\n\x1b[2J.py:1: blocker: sparkc has no data source \x1b]0;\u202e. [source]"
+    assert lines[-2] == "2 files read: 1 blocker, 1 warning, 0 unchecked"
+
+
+def test_nothing_is_imported_or_written(sandbox):
+    for name in "ast", "json", "sitecustomize", "sparkc_check/__init__":
+        sandbox.write(f"{name}.py", "open('imported', 'w')\n")
+    before = sorted(sandbox.directory.rglob("*"))
+    assert check(sandbox, PYTHONPATH=".", TMPDIR=str(sandbox.scratch)) == []
+    assert sorted(sandbox.directory.rglob("*")) == before
+
+
+@pytest.mark.parametrize(
+    "arguments, env, message",
+    [
+        ([], {}, "missing path"),
+        (["--nope", "."], {}, "unknown option"),
+        (["absent"], {}, "'absent' does not exist"),
+        (["."], {"PYSPARK_PYTHON": "no-python"}, "set PYSPARK_PYTHON"),
+    ],
+)
+def test_bad_usage(sandbox, arguments, env, message):
+    result = sandbox.run(SPARKC, "check", *arguments, **env)
+    assert (result.returncode, result.stdout) == (2, "") and message in result.stderr
