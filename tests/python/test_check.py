@@ -16,8 +16,8 @@ REFUSED = [
     ("spark.read.jdbc('jdbc:none', 't').count()", "JDBC"),
     ("spark.read.format('iceberg').load('t').count()", "DATA_SOURCE_NOT_FOUND"),
     ("spark.read.parquet('dbfs:/mnt/t').count()", "dbfs"),
-    ("spark.sql('CREATE TABLE o (a INT) STORED AS ORC')", "UNSUPPORTED_FEATURE"),
-    ("spark.sql('CREATE TABLE o (a INT) USING orc')", "ORC"),
+    ("spark.sql('CREATE TABLE o (a INT) STORED AS ORC')", "ORC"),
+    ("spark.sql('CREATE TABLE o (a INT) USING orc')", "orc"),
     ("spark.sql(\"CREATE FUNCTION f AS 'a.B'\")", "Java classes"),
     ("spark.sql(f'SELECT no_such({len(df.columns)})').collect()", "UNRESOLVED_ROUTINE"),
     ("spark.sql('SELECT 1 +').collect()", "PARSE_SYNTAX_ERROR"),
@@ -65,8 +65,10 @@ ACCEPTED = """
     spark.udf.register("twice", lambda x: 2 * x, "long")
     spark.sql("CREATE TEMPORARY FUNCTION thrice(x INT) RETURNS INT RETURN 3 * x")
     df.write.format("com.databricks.spark.csv").option("header", True).save("c")
-    df.write.format("delta").option("overwriteSchema", True).saveAsTable("d")
+    df.write.format("delta").option("overwriteSchema", True).saveAsTable("d", mode="overwrite")
     df.write.format("noop").mode("append").save()
+    spark.sql("CREATE TABLE h (a INT) ROW FORMAT DELIMITED FIELDS TERMINATED BY ',' STORED AS TEXTFILE")
+    spark.sql("INSERT OVERWRITE DIRECTORY 'out' STORED AS PARQUET SELECT * FROM h")
     limit, table = len(df.columns), df.columns[0][1]
     spark.sql(f"SELECT twice(id), thrice(1), nvl(id, 0) FROM {table} TABLESAMPLE ({limit} ROWS)").collect()
     spark.sql("SELECT count(*) FROM {} GROUP BY window(now(), '1 day')".format("spark_catalog.default.d")).collect()

@@ -220,8 +220,8 @@ static void walk_step(struct walk *w, const struct sc_ast_step *step) {
 
 static void walk_create(struct walk *w, const struct sc_ast_statement *s) {
     put_table(w, &s->create.name);
-    if (!s->create.stored_as.n) /* the parser has judged those, and their options are a SerDe's */
-        put_source(w, s->at, s->create.format, s->create.options, s->create.n_options);
+    put_source(w, s->at, s->create.stored_as, NULL, 0); /* its options are a SerDe's */
+    put_source(w, s->at, s->create.format, s->create.options, s->create.n_options);
     put_path(w, s->at, s->create.location);
     walk_query(w, s->create.query);
 }
@@ -229,8 +229,7 @@ static void walk_create(struct walk *w, const struct sc_ast_statement *s) {
 static void walk_insert(struct walk *w, const struct sc_ast_statement *s) {
     for (const struct sc_ast_insert *insert = &s->insert; insert; insert = insert->more) {
         put_table(w, &insert->name);
-        if (!insert->hive)
-            put_source(w, s->at, insert->format, insert->options, insert->n_options);
+        put_source(w, s->at, insert->format, insert->options, insert->hive ? 0 : insert->n_options);
         put_path(w, s->at, insert->directory);
         walk_query(w, insert->query);
     }
