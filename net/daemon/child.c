@@ -10,6 +10,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/old_glibc.h"
+
 #define CANNOT_RUN 127
 
 struct child_start {

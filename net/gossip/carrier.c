@@ -9,6 +9,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/old_glibc.h"
+
 enum { BURST = 64 };
 #define START_MS 10000
 #define END_MS 500

@@ -9,7 +9,7 @@
 
 #define SCRAM_FIXED_VERSION 0x020601ff /* earlier ones send a nonce that Kafka 4 rejects */
 #define DESTROY_WAIT_S 1
-#define DEBIAN_AUTHORITIES "/usr/lib/ssl/certs"
+#define DEBIAN_BUNDLE "/usr/lib/ssl/cert.pem" /* a link to the system's, since Debian 12 */
 
 /* What librdkafka's callbacks get. It lasts as long as the handle, which may outlive its client. */
 struct sc_kafka_link {
@@ -75,7 +75,7 @@ static struct sc_error *set(struct sc_kafka_client *c, rd_kafka_conf_t *conf, co
 static bool should_search_authorities(struct sc_str settings) {
     const char *file = getenv("SSL_CERT_FILE"), *directory = getenv("SSL_CERT_DIR");
     return !sc_kafka_find_setting(settings, "ssl.ca.location") && !sc_kafka_find_setting(settings, "ssl.ca.pem") &&
-           !(file && *file) && !(directory && *directory) && access(DEBIAN_AUTHORITIES, R_OK) != 0;
+           !(file && *file) && !(directory && *directory) && access(DEBIAN_BUNDLE, R_OK) != 0;
 }
 
 static struct sc_error *configure(struct sc_kafka_client *c, rd_kafka_conf_t *conf) {

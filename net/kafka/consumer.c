@@ -143,14 +143,16 @@ static struct sc_error *check_silence(struct sc_kafka_client *c, struct wait *w,
     return first <= r->from && r->to <= end ? NULL : confirm_loss(c, w, cancel);
 }
 
+#define AUTO_OFFSET_RESET (-140) /* RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET, which the header of 1.6.0 lacks */
+
 /* A message that is not a record. */
 static struct sc_error *take_event(struct sc_kafka_client *c, struct wait *w, const struct sc_cancel *cancel) {
     const rd_kafka_message_t *m = c->cursor.message;
-    switch (m->err) {
+    switch ((int)m->err) {
     case RD_KAFKA_RESP_ERR__PARTITION_EOF:
         c->cursor.log_end = m->offset;
         return NULL;
-    case RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET:
+    case AUTO_OFFSET_RESET:
     case RD_KAFKA_RESP_ERR_OFFSET_OUT_OF_RANGE:
     case RD_KAFKA_RESP_ERR_BROKER_NOT_AVAILABLE:
     case RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE:

@@ -244,7 +244,8 @@ static int no_password(char *to, int capacity, int writing, void *arg) {
 
 static struct sc_error *unusable_file(const char *path, const char *expected) {
     unsigned long code = lib.fn.ERR_get_error();
-    const char *text = ERR_SYSTEM_ERROR(code) ? strerror(ERR_GET_REASON(code)) : lib.fn.ERR_reason_error_string(code);
+    const bool is_errno = ERR_GET_LIB(code) == ERR_LIB_SYS;
+    const char *text = is_errno ? strerror(ERR_GET_REASON(code)) : lib.fn.ERR_reason_error_string(code);
     return SC_ERR(IO, {"action", "read the TLS file"}, {"path", path},
                   {"reason", SC_F("%s (expected %s)", text ? text : "not valid", expected)});
 }

@@ -31,6 +31,7 @@ def certificates(tmp_path_factory):
     [
         (RED_HAT, "broker", None, True),
         (SUSE, "broker", None, True),
+        ("/etc/ssl/certs/ca-certificates.crt", "broker", None, True),
         (RED_HAT, "stranger", None, False),
         (RED_HAT, "stranger", "broker", True),
         (RED_HAT, "broker", "stranger", False),
@@ -48,6 +49,8 @@ def test_authorities_of_other_distributions(certificates, tmp_path, bundle, inst
         listed = ", ".join(f"'{key}' '{value}'" for key, value in options.items())
         sql = f"CREATE TEMP VIEW t USING kafka OPTIONS ({listed}); SELECT count(*) FROM t"
         script = f"{HIDE}; install -D {certificates / installed}.pem {bundle}; "
+        if bundle.endswith("ca-certificates.crt"):  # as on Debian 11: OpenSSL has a link to the directory alone
+            script += "ln -s /etc/ssl/certs /usr/lib/ssl; "
         script += shlex.join(["exec", SPARKC, "sql", "-S", "--master", "local[1]", "-e", sql])
         done = subprocess.run(
             [*UNSHARE, script], cwd=tmp_path, env=env, capture_output=True, text=True, timeout=WAIT_S, check=False

@@ -3,6 +3,7 @@
 #define CURL_DISABLE_TYPECHECK /* its macros would call libcurl by name */
 #include <curl/curl.h>
 #include <errno.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -41,6 +42,7 @@ struct exchange {
     bool has_overflowed, is_stopped;
     bool reads_bundle, has_skipped_bundle;
     int file_errno;
+    int authorities_fd; /* see open_authorities */
     char message[CURL_ERROR_SIZE];
 };
 
@@ -205,6 +207,9 @@ static int on_seek(void *arg, curl_off_t offset, int origin) {
 
 /* ---- options ---- */
 
+#define SET(option, value) (void)x->f->curl_easy_setopt(x->easy, option, value)
+
+#if CURL_AT_LEAST_VERSION(7, 80, 0)
 static int on_sending(void *arg, char *remote_address, char *local_address, int remote_port, int local_port) {
     struct exchange *x = arg;
     (void)remote_address, (void)local_address, (void)remote_port, (void)local_port;
@@ -212,7 +217,26 @@ static int on_sending(void *arg, char *remote_address, char *local_address, int 
     return CURL_PREREQFUNC_OK;
 }
 
-#define SET(option, value) (void)x->f->curl_easy_setopt(x->easy, option, value)
+static void count_requests(struct exchange *x) {
+    SET(CURLOPT_PREREQFUNCTION, on_sending);
+    SET(CURLOPT_PREREQDATA, x);
+}
+#else
+/* The method tells a request from a proxy's CONNECT, and from the rest of headers that were sent in parts. */
+static int on_trace(CURL *easy, curl_infotype kind, char *bytes, size_t n, void *arg) {
+    struct exchange *x = arg;
+    (void)easy;
+    if (kind == CURLINFO_HEADER_OUT && sc_str_starts((struct sc_str){bytes, n}, sc_str_c(x->request->method)))
+        x->response->n_sent++;
+    return 0;
+}
+
+static void count_requests(struct exchange *x) {
+    SET(CURLOPT_DEBUGFUNCTION, on_trace);
+    SET(CURLOPT_DEBUGDATA, x);
+    SET(CURLOPT_VERBOSE, 1L);
+}
+#endif
 
 static sc_ms shortened(const struct sc_remote_request *request, sc_ms timeout_ms) {
     return request->timeout_ms ? SC_MIN(request->timeout_ms, timeout_ms) : timeout_ms;
@@ -221,6 +245,33 @@ static sc_ms shortened(const struct sc_remote_request *request, sc_ms timeout_ms
 static void set_pem(struct exchange *x, CURLoption option, struct sc_str pem) {
     struct curl_blob blob = {.data = (void *)(uintptr_t)pem.p, .len = pem.n, .flags = CURL_BLOB_COPY};
     SET(option, &blob);
+}
+
+/* Before 7.77 libcurl reads authorities only from a file. The caller closes *ret_fd unless it is negative. */
+static struct sc_error *open_authorities(struct sc_str pem, int *ret_fd) {
+    *ret_fd = -1;
+    if (!pem.n || CURL_AT_LEAST_VERSION(7, 77, 0))
+        return NULL;
+    *ret_fd = memfd_create("authorities", MFD_CLOEXEC);
+    if (*ret_fd >= 0 && write(*ret_fd, pem.p, pem.n) == (ssize_t)pem.n)
+        return NULL;
+    return SC_ERR(IO, {"action", "write"}, {"path", "a copy of the certificate authorities in memory"},
+                  {"reason", strerror(errno)});
+}
+
+static void set_only_authorities(struct exchange *x, struct sc_str pem) {
+    SET(CURLOPT_CAPATH, (const char *)NULL);
+#if CURL_AT_LEAST_VERSION(7, 77, 0)
+    SET(CURLOPT_CAINFO, (const char *)NULL);
+    set_pem(x, CURLOPT_CAINFO_BLOB, pem);
+#else
+    (void)pem;
+    SET(CURLOPT_CAINFO, SC_F("/proc/self/fd/%d", x->authorities_fd));
+    /* libcurl reuses connections and sessions by this path, which may name other authorities next time. */
+    SET(CURLOPT_FRESH_CONNECT, 1L);
+    SET(CURLOPT_FORBID_REUSE, 1L);
+    SET(CURLOPT_SSL_SESSIONID_CACHE, 0L);
+#endif
 }
 
 /* libcurl knows only the paths of the distribution that it was built for, which need not be this one. */
@@ -253,9 +304,7 @@ static void set_tls(struct exchange *x, const struct sc_route *route) {
         SET(CURLOPT_SSL_VERIFYHOST, 0L);
     }
     if (route->ca_pem.n) {
-        SET(CURLOPT_CAINFO, (const char *)NULL);
-        SET(CURLOPT_CAPATH, (const char *)NULL);
-        set_pem(x, CURLOPT_CAINFO_BLOB, route->ca_pem);
+        set_only_authorities(x, route->ca_pem);
     } else if (route->ca_file) {
         SET(CURLOPT_CAINFO, route->ca_file);
     } else {
@@ -310,8 +359,7 @@ static void set_handling(struct exchange *x) {
     SET(CURLOPT_OPENSOCKETFUNCTION, open_socket);
     SET(CURLOPT_HEADERFUNCTION, on_header);
     SET(CURLOPT_HEADERDATA, x);
-    SET(CURLOPT_PREREQFUNCTION, on_sending);
-    SET(CURLOPT_PREREQDATA, x);
+    count_requests(x);
     SET(CURLOPT_WRITEFUNCTION, on_content);
     SET(CURLOPT_WRITEDATA, x);
     SET(CURLOPT_READFUNCTION, on_send);
@@ -399,7 +447,9 @@ static struct sc_error *perform(struct exchange *x, CURLM *multi, sc_ms silence_
 static struct sc_error *run(struct exchange *x, struct sc_connection *c, const struct sc_route *route,
                             const struct sc_cancel *cancel, struct sc_text *text) {
     struct curl_slist *headers = NULL;
-    struct sc_error *e = make_headers(x, text, &headers);
+    struct sc_error *e = open_authorities(route->ca_pem, &x->authorities_fd);
+    if (!e)
+        e = make_headers(x, text, &headers);
     set_handling(x);
     set_route(x, route);
     set_request(x);
@@ -413,6 +463,8 @@ static struct sc_error *run(struct exchange *x, struct sc_connection *c, const s
     }
     x->f->curl_easy_reset(c->easy);
     x->f->curl_slist_free_all(headers);
+    if (x->authorities_fd >= 0)
+        close(x->authorities_fd);
     return e;
 }
 

@@ -44,6 +44,11 @@ double sc_squared_distance(const double *x, const double *y, size_t n);
 #else
 #define SC_SIMD
 #endif
+/* GCC before 12 cannot dispatch on a level of x86-64. */
+#if defined(__x86_64__) && !defined(__clang__) && !defined(__SANITIZE_THREAD__) && __GNUC__ < 12
+#undef SC_SIMD
+#define SC_SIMD __attribute__((target_clones("fma", "default"), optimize("O3", "fp-contract=fast")))
+#endif
 
 /* ---- as SQL values ---- */
 

@@ -7,9 +7,19 @@
 
 #include "sonames.h"
 
+#if OPENSSL_VERSION_NUMBER >= 0x30000000L
+#define FETCHING(F) F(EVP_MD_fetch) F(EVP_MD_free)
+#define FETCH_DIGEST(c, name) (c)->EVP_MD_fetch_(NULL, name, NULL)
+#define FREE_DIGEST(c) (c)->EVP_MD_free_((c)->md)
+#else /* its digests are constants */
+#define FETCHING(F)
+#define FETCH_DIGEST(c, name) (EVP_MD *)(uintptr_t)(c)->EVP_get_digestbyname_(name)
+#define FREE_DIGEST(c) (void)(c)
+#endif
+
 #define FUNCTIONS(F)                                                                                                                             \
     F(EVP_get_digestbyname) F(HMAC) F(RAND_bytes) F(EVP_get_cipherbyname) F(EVP_CIPHER_CTX_new) F(EVP_CIPHER_CTX_free) F(EVP_CipherInit_ex) \
-    F(EVP_CIPHER_CTX_ctrl) F(EVP_CipherUpdate) F(EVP_CipherFinal_ex) F(EVP_MD_fetch) F(EVP_MD_free) F(EVP_MD_CTX_new) F(EVP_MD_CTX_free) \
+    F(EVP_CIPHER_CTX_ctrl) F(EVP_CipherUpdate) F(EVP_CipherFinal_ex) FETCHING(F) F(EVP_MD_CTX_new) F(EVP_MD_CTX_free) \
     F(EVP_DigestInit_ex) F(EVP_DigestUpdate) F(EVP_DigestFinal_ex) F(OPENSSL_init_crypto)
 
 struct sc_crypto {
@@ -41,7 +51,7 @@ struct sc_error *sc_crypto_open(struct sc_crypto **ret) {
 
 void sc_crypto_close(struct sc_crypto *c) {
     if (c && c->digest) c->EVP_MD_CTX_free_(c->digest);
-    if (c && c->md) c->EVP_MD_free_(c->md);
+    if (c && c->md) FREE_DIGEST(c);
     free(c); /* the library stays: it has handlers for the end of threads */
 }
 
@@ -49,8 +59,8 @@ unsigned sc_crypto_digest(struct sc_crypto *c, const char *name, struct sc_str d
     unsigned n = 0;
     if (!c->digest) c->digest = c->EVP_MD_CTX_new_();
     if (c->name != name) {
-        c->EVP_MD_free_(c->md);
-        c->md = c->EVP_MD_fetch_(NULL, c->name = name, NULL);
+        FREE_DIGEST(c);
+        c->md = FETCH_DIGEST(c, c->name = name);
     }
     if (!c->digest || !c->md || !c->EVP_DigestInit_ex_(c->digest, c->md, NULL) || !c->EVP_DigestUpdate_(c->digest, data.p, data.n)) return 0;
     return c->EVP_DigestFinal_ex_(c->digest, out, &n) ? n : 0;

@@ -2,6 +2,7 @@
 #include <math.h>
 
 #include "registry.h"
+#include "roles/common/serde/json/old_jansson.h"
 #include "roles/common/value/text.h"
 
 #define ARRAY_OF(element)                                                     \

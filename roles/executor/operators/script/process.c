@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/arena.h"
+#include "base/old_glibc.h"
 
 static void shut(int *fd) {
     if (*fd >= 0) close(*fd);

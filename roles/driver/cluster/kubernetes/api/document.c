@@ -4,6 +4,7 @@
 #include <yaml.h>
 
 #include "base/lazy.h"
+#include "roles/common/serde/json/old_jansson.h"
 #include "sonames.h"
 
 #define DEPTH_MAX 64u
