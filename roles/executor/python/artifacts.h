@@ -5,12 +5,11 @@
 
 #include "base/buf.h"
 #include "base/cancel.h"
+#include "roles/common/proto/control.pb-c.h"
 
 struct sc_artifact_store;
 struct sc_link;
 struct sc_loop;
-struct Sc__ArtifactChunk;
-struct Sc__DropArtifact;
 
 struct sc_artifact_store_options { /* all is borrowed for the store's life */
     struct sc_loop *loop;
@@ -35,7 +34,7 @@ struct sc_error *sc_artifact_store_get(struct sc_artifact_store *s, struct sc_st
 
 /* ---- the loop's thread; errors are PROTOCOL ---- */
 
-struct sc_error *sc_artifact_store_receive(struct sc_artifact_store *s, const struct Sc__ArtifactChunk *m);
-struct sc_error *sc_artifact_store_drop(struct sc_artifact_store *s, const struct Sc__DropArtifact *m);
+struct sc_error *sc_artifact_store_receive(struct sc_artifact_store *s, const Sc__ArtifactChunk *m);
+struct sc_error *sc_artifact_store_drop(struct sc_artifact_store *s, const Sc__DropArtifact *m);
 
 #endif
