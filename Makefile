@@ -31,6 +31,8 @@ WARN   := -Wall -Wextra -Werror -Wshadow -Wstrict-prototypes -Wmissing-prototype
 # A signed char and no fused multiply-add make results on arm64 equal to those on x86-64, and to Java's.
 CFLAGS += -std=c17 $(OPT) $(WARN) -fPIC -fno-semantic-interposition -fno-strict-aliasing -fno-omit-frame-pointer \
           -fsigned-char -ffp-contract=off -ffunction-sections -fdata-sections -pthread
+# GCC 10 cannot combine target_clones with the local aliases that -fno-semantic-interposition gives exported functions.
+CFLAGS_roles_common_linalg_vector = $(if $(filter 10 10.%,$(shell $(CC) -dumpversion)),-fsemantic-interposition)
 CPPFLAGS += -D_GNU_SOURCE -DSC_VERSION='"$(VERSION)"' -Iinclude -I. -I$(BUILD)/gen
 LDFLAGS += -pthread -Wl,--gc-sections -Wl,--as-needed -Wl,-z,relro
 ifneq ($(SAN),)
@@ -55,7 +57,7 @@ LIB_SO := $(BUILD)/libsparkc.so
 BIN    := $(BUILD)/sparkc
 
 .PHONY: all
-all: $(BIN) ## build build/sparkc and build/libsparkc.so (the default)
+all: $(BIN) $(LIB_SO) ## build build/sparkc and build/libsparkc.so (the default)
 
 ifneq ($(filter deps,$(MAKECMDGOALS)),) # `make deps all`: one after the other, whatever -j says
 $(GEN_C) $(GEN_H) $(SKEL): | deps
@@ -104,23 +106,29 @@ $(LIB_SO): $(OBJ) packaging/libsparkc.map
 	$(Q)$(CC) $(CFLAGS) -shared -Wl,-z,defs -Wl,-soname,libsparkc.so.0 -Wl,--version-script=packaging/libsparkc.map -o $@ $(OBJ) $(LDFLAGS) $(LIBS)
 	@ln -sf libsparkc.so $(BUILD)/libsparkc.so.0
 
-$(BIN): $(BUILD)/obj/cmd/main.o $(LIB_SO)
+# The program has the library's soname and exports, so the loader binds a submitted shared object to the running engine.
+PROGRAM_PARTS := $(BUILD)/obj/cmd/main.o $(OBJ) packaging/libsparkc.map
+link_program = $(CC) $(CFLAGS) -pie -Wl,--export-dynamic,-soname,libsparkc.so.0,--version-script=packaging/libsparkc.map \
+    -o $@ $(filter %.o,$(PROGRAM_PARTS)) $(LDFLAGS) $(PROGRAM_LIBS)
+
+$(BIN): $(PROGRAM_PARTS)
 	$(call say,LINK,$@)
-	$(Q)$(CC) $(CFLAGS) -o $@ $(BUILD)/obj/cmd/main.o $(LDFLAGS) -L$(BUILD) -lsparkc $(RPATH)
+	$(Q)$(link_program) $(RPATH)
 
 # ---- eBPF programs: compiled once to an object that carries its own relocations; left out where the tools are missing -------
 BPFTOOL ?= $(firstword $(shell command -v bpftool) $(wildcard /usr/sbin/bpftool))
+# Ubuntu's bpftool is a wrapper, which fails without the tools of the running kernel.
 BPF_ARGS = -O2 -g -target bpf -mcpu=v3 -Wall -Iinclude -I. -I/usr/include/$(shell gcc -dumpmachine)
 
 $(SKEL): $(BPF) metrics/bpf/maps.bpf.h metrics/bpf/sched.h metrics/account/counters.h
 	@mkdir -p $(@D)
 	$(call say,BPF,$@)
-	$(Q)if [ -n "$(BPFTOOL)" ] && command -v $(CLANG) >/dev/null; then \
+	$(Q)if [ -n "$(BPFTOOL)" ] && $(BPFTOOL) version >/dev/null 2>&1 && command -v $(CLANG) >/dev/null; then \
 	    $(foreach f,$(BPF),$(CLANG) $(BPF_ARGS) -c -o $(BUILD)/gen/$(f:.c=.debug.o) $f &&) \
 	    $(BPFTOOL) gen object $(@D)/programs.bpf.o $(BPF:%.c=$(BUILD)/gen/%.debug.o) && \
 	    $(BPFTOOL) gen skeleton $(@D)/programs.bpf.o name programs_bpf > $@; \
 	else \
-	    echo '  eBPF programs: left out, since clang or bpftool is missing'; \
+	    echo '  eBPF programs: left out, since clang or a working bpftool is missing'; \
 	    echo 'static inline const void *programs_bpf__elf_bytes(size_t *n) { return *n = 0, (void *)0; }' > $@; \
 	fi
 

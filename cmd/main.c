@@ -1,4 +1,7 @@
-/* The thin main of the sparkc binary: everything is in libsparkc. */
+/* The main of the sparkc program, which is linked with the objects of libsparkc. */
+#include "cmd/api/installation.h"
 #include "sparkc.h"
+
+const char sc_program_marker = 0;
 
 int main(int argc, char **argv) { return sparkc_main(argc, argv); }

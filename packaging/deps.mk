@@ -1,12 +1,23 @@
 # What sparkc builds with, all from the distribution: one apt call, skipped when everything is there.
-DEPS_BUILD := gcc make ccache pkg-config python3 python3-venv protobuf-c-compiler clang bpftool \
+DEPS_BUILD := gcc make ccache pkg-config python3 python3-venv protobuf-c-compiler clang \
   libnanomsg-dev libbpf-dev libsystemd-dev libuv1-dev libnghttp2-dev libprotobuf-c-dev libmicrohttpd-dev libssl-dev \
   libsodium-dev libsnappy-dev liblz4-dev libzstd-dev libbrotli-dev zlib1g-dev libxxhash-dev libpcre2-dev libicu-dev \
   libedit-dev libjansson-dev libcmocka-dev libxml2-dev libbz2-dev liblzma-dev libyaml-dev libcurl4-openssl-dev \
   libgsasl-dev librdkafka-dev libopenblas-dev liblapacke-dev libroaring-dev libzookeeper-mt-dev tzdata
+# Installed where apt has them. On Ubuntu bpftool is only a virtual package.
+DEPS_OPTIONAL := bpftool
 
 LIBS := -lnanomsg -lbpf -lsystemd -luv -lnghttp2 -lprotobuf-c -lmicrohttpd -lssl -lcrypto -lsodium -lsnappy -llz4 -lzstd \
   -lbrotlidec -lxxhash -lpcre2-8 -ledit -ljansson -lz -ldl -lm
+
+# The program contains the libraries that it needs at start, where their archives are installed, so that a copy of it
+# runs with glibc alone. Distributions' packages say STATIC=no, to get security updates without a new build.
+STATIC ?= yes
+STATIC_LIBS := uv uv_a nghttp2 protobuf-c sodium snappy+stdc++ lz4 zstd brotlidec+brotlicommon xxhash jansson z
+archives = $(foreach name,$(subst +, ,$(1)),$(shell $(CC) -print-file-name=lib$(name).a))
+if_all_found = $(if $(filter-out /%,$(1)),,$(1))
+ARCHIVES = $(if $(filter yes,$(STATIC)),$(foreach group,$(STATIC_LIBS),$(call if_all_found,$(call archives,$(group)))))
+PROGRAM_LIBS = $(ARCHIVES) $(if $(filter yes,$(STATIC)),-static-libgcc) $(LIBS)
 
 # Loaded on first use with dlopen. For each -lNAME, sonames.h defines SC_SONAME_NAME and the packages get a dependency.
 LAZY_LIBS := -lbpf -lbrotlienc -lbz2 -lcrypto -lcurl -ledit -lgsasl -licui18n -licuuc -llapacke -llzma -lmicrohttpd \
@@ -23,10 +34,13 @@ SUDO := $(shell [ "$$(id -u)" = 0 ] || echo sudo)
 
 DEPS = $(DEPS_BUILD)
 APT := -q -o Acquire::Retries=3 -o DPkg::Lock::Timeout=300
-INSTALLED = dpkg-query -W -f '$${db:Status-Status} $${Package}\n' $(DEPS) 2>/dev/null | sed -n 's/^installed //p'
+INSTALLED = dpkg-query -W -f '$${db:Status-Status} $${Package}\n' $(DEPS) $(DEPS_OPTIONAL) 2>/dev/null | sed -n 's/^installed //p'
+AVAILABLE = LC_ALL=C apt-cache policy $(DEPS_OPTIONAL) 2>/dev/null | awk '/^[^ ]/ { name = $$1 } /Candidate: [^(]/ { print name }' | tr -d :
 
 .PHONY: deps
 deps: ## install missing dependencies with apt
-	@missing=$$(printf '%s\n' $(DEPS) | grep -vxF "$$($(INSTALLED))"); \
+	@installed=$$($(INSTALLED)); \
+	optional=$$(printf '%s\n' $(DEPS_OPTIONAL) | grep -qvxF "$$installed" && $(AVAILABLE)); \
+	missing=$$(printf '%s\n' $(DEPS) $$optional | grep -vxF "$$installed"); \
 	if [ -n "$$missing" ]; then echo "installing:" $$missing; \
-	    $(SUDO) apt-get $(APT) update && $(SUDO) env DEBIAN_FRONTEND=noninteractive apt-get $(APT) install -y --no-install-recommends $$missing; fi
+	    $(SUDO) apt-get $(APT) update && $(SUDO) env DEBIAN_FRONTEND=noninteractive apt-get $(APT) install -y --no-install-recommends $$missing $$($(AVAILABLE)); fi

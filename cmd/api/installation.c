@@ -3,6 +3,7 @@
 #include <dlfcn.h>
 #include <limits.h>
 #include <stdlib.h>
+#include <sys/auxv.h>
 #include <unistd.h>
 
 #include "base/str.h"
@@ -12,7 +13,8 @@ const char *sc_find_binary(struct sc_arena *a) {
     static const char *const from_library[] = {"sparkc", "../bin/sparkc", "../../bin/sparkc"};
     char path[PATH_MAX];
     Dl_info library;
-    if (realpath("/proc/self/exe", path) && sc_str_ends(sc_str_c(path), SC_STR("/sparkc")))
+    const bool is_this_process = &sc_program_marker && getauxval(AT_BASE); /* whatever the file is named */
+    if (realpath("/proc/self/exe", path) && (is_this_process || sc_str_ends(sc_str_c(path), SC_STR("/sparkc"))))
         return sc_arena_strdup(a, path);
     const char *slash = dladdr(from_library, &library) ? strrchr(library.dli_fname, '/') : NULL;
     for (size_t i = 0; slash && i < SC_COUNTOF(from_library); i++) {

@@ -9,8 +9,8 @@ BUILD_IMAGE = /usr/bin/python3 -B packaging/image/build.py $(BUILD)
 image small-image: DEPS += binutils ca-certificates netbase openssl
 image: DEPS += python3-pip
 small-image: deps ## build the container image without Python in $(BUILD)/image
-	@$(MAKE) --no-print-directory $(BIN) $(BUILD)/lazy.so
+	@$(MAKE) --no-print-directory $(BIN) $(LIB_SO) $(BUILD)/lazy.so
 	$(Q)$(BUILD_IMAGE) '$(IMAGE)'
 image: deps ## build both container images in $(BUILD)/image
-	@$(MAKE) --no-print-directory $(BIN) $(BUILD)/lazy.so
+	@$(MAKE) --no-print-directory $(BIN) $(LIB_SO) $(BUILD)/lazy.so
 	$(Q)$(BUILD_IMAGE) '$(IMAGE)' --python '$(PYTHON_IMAGE)' $(addprefix --requirements ,$(IMAGE_REQUIREMENTS))

@@ -47,7 +47,7 @@ that embed sparkc and for applications run by "sparkc submit".
 %autosetup
 
 %build
-%global layout PREFIX=%{_prefix} LIBDIR=%{_libdir} UNITDIR=%{_unitdir} SYSCONFDIR=%{_sysconfdir} RPATH= WARN=-Wall OPT= CACHE= %{!?with_zookeeper:ZOOKEEPER=no}
+%global layout PREFIX=%{_prefix} LIBDIR=%{_libdir} UNITDIR=%{_unitdir} SYSCONFDIR=%{_sysconfdir} RPATH= STATIC=no WARN=-Wall OPT= CACHE= %{!?with_zookeeper:ZOOKEEPER=no}
 %set_build_flags
 %make_build all %{layout}
 

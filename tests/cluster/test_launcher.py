@@ -127,9 +127,7 @@ def main():
     if os.getuid() != 0:
         print("skip executors_run_as_another_user: only root can start them so")
         return 0
-    for name in "sparkc", "libsparkc.so":  # where nobody may read it
-        shutil.copy(BUILD / name, TMP)
-    (TMP / "libsparkc.so.0").symlink_to("libsparkc.so")
+    shutil.copy(BUILD / "sparkc", TMP)  # where nobody may read it
     with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as listener, open(TMP / "launcher.log", "w") as log:
         listener.bind(str(TMP / "socket"))
         listener.listen()

@@ -166,7 +166,7 @@ def reproducible_and_incremental():
     run(*command, *names, umask=0o077, env=os.environ | {"PIP_NO_INDEX": "1", "PIP_FIND_LINKS": str(image_wheels())})
     for name in (SMALL, PYTHON):
         run("cmp", archive(name), archive(name, build))
-    (build / "libsparkc.so").touch()
+    (build / "sparkc").touch()
     assert re.findall(r"LAYER (\w+)", run(*command, *names)) == ["sparkc"]
     assert "docker.io/library/mine:latest" in run(*command, "mine")
     refused = subprocess.run([*command, "Not A Name"], capture_output=True, text=True, check=False)

@@ -347,8 +347,9 @@ def runtime_archive(c):
     absent = {name for name, soname in lazy if not (c.directory / "installed/lib" / soname).exists()}
     assert absent == {"BPF", "EDIT", "NANOMSG", "SYSTEMD", "ZOOKEEPER_MT"}, absent
     assert c.sql(COUNT, *conf(yarn_archive=f"local:{c.directory}/installed")).finish() == COUNTED
-    (c.directory / "installed/lib/libuv.so.1").unlink()
-    c.sql(COUNT, *conf(yarn_archive=f"local:{c.directory}/installed")).finish(1, "exitCode: 127", "libuv.so.1")
+    assert not (c.directory / "installed/lib/libsparkc.so.0").exists()
+    (c.directory / "installed/bin/sparkc").unlink()
+    c.sql(COUNT, *conf(yarn_archive=f"local:{c.directory}/installed")).finish(1, "exitCode: 127", "bin/sparkc")
 
 
 def staging_without_hdfs(c):

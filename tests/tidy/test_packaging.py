@@ -16,6 +16,20 @@ class Skip(Exception):
     pass
 
 
+APPLICATION = r"""
+#include <sparkc.h>
+#include <stdio.h>
+int sparkc_application(sparkc_session *session, int argc, char **argv) {
+    struct ArrowArrayStream rows;
+    if (!sparkc_sql(session, "SELECT 1", &rows, NULL)) return 1;
+    rows.release(&rows);
+    FILE *maps = fopen("/proc/self/maps", "r");
+    for (int c; (c = getc(maps)) != EOF;) putchar(c);
+    return 0;
+}
+"""
+
+
 def run(*words, **kw):
     if not shutil.which(words[0]):
         raise Skip(f"{words[0]} is not installed")
@@ -44,6 +58,26 @@ def installed_files_work(tmp):
     (home / "etc/default/sparkc").write_text("mine")
     make("install", f"DESTDIR={tmp}", "PREFIX=/opt/sparkc")
     assert (home / "etc/default/sparkc").read_text() == "mine", "installing again overwrites settings"
+
+
+def a_copy_of_the_program_runs_applications(tmp):
+    """The application is linked as with earlier releases. A library that the loader could find must stay unused."""
+    program = shutil.copy(BUILD / "sparkc", tmp / "renamed")
+    needed = re.findall(r"NEEDED.*\[(\S+)\]", run("readelf", "-d", program))
+    assert all(re.match(r"ld-|lib(c|m|dl|rt|pthread|[a-z]+san|gcc_s)\.so", name) for name in needed), needed
+    run("gcc", "-shared", "-fPIC", f"-I{ROOT}/include", "-o", tmp / "app.so", "-xc", "-", f"-L{BUILD}", "-lsparkc", input=APPLICATION)
+    assert "[libsparkc.so.0]" in run("readelf", "-d", tmp / "app.so")
+    for path in "", str(BUILD):
+        maps = run(program, "submit", "--master", "local[1]", tmp / "app.so", env={"LD_LIBRARY_PATH": path}, cwd=tmp)
+        assert "app.so" in maps and "libsparkc" not in maps, maps
+    exported = [re.findall(r" T (\w+)", run("nm", "-D", file)) for file in (program, BUILD / "libsparkc.so")]
+    assert exported[0] == exported[1] and "sparkc_sql" in exported[0], exported
+
+
+def a_failing_bpftool_leaves_ebpf_out(tmp):
+    skeleton = tmp / "gen/metrics/bpf/programs.skel.h"
+    assert "left out" in run("make", "-s", "-C", ROOT, f"BUILD={tmp}", "BPFTOOL=false", skeleton)
+    assert "programs_bpf__elf_bytes" in skeleton.read_text()
 
 
 def units_are_hardened(tmp):
@@ -100,7 +134,8 @@ def packages_build_with_what_make_deps_installs(tmp):
 
 def main():
     failed = 0
-    for test in (installed_files_work, units_are_hardened, metrics_that_rules_and_dashboards_name_exist, prometheus_accepts_its_configuration,
+    for test in (installed_files_work, a_copy_of_the_program_runs_applications, a_failing_bpftool_leaves_ebpf_out,
+                 units_are_hardened, metrics_that_rules_and_dashboards_name_exist, prometheus_accepts_its_configuration,
                  packages_depend_on_libraries_loaded_by_name, packages_build_with_what_make_deps_installs,
                  library_names_come_from_the_build, packages_require_lazy_libraries_and_time_zones):
         name = test.__name__.replace("_", " ")

@@ -101,16 +101,13 @@ static struct sc_error *add_library(struct sc_yarn_runtime *r, const char *sonam
     return e;
 }
 
-static struct sc_error *add_own_library(struct sc_yarn_runtime *r) {
+/* In a program of the C API they are those of libsparkc, which needs all that bin/sparkc does. */
+static struct sc_error *add_linked_libraries(struct sc_yarn_runtime *r) {
     static const char anchor = 0;
     struct link_map *self = NULL;
     Dl_info info;
     if (!dladdr1(&anchor, &info, (void **)&self, RTLD_DL_LINKMAP) || !self)
         return SC_ERR(INTERNAL_ERROR, {"message", "The loader does not know libsparkc."});
-    const char *strings = string_table(self);
-    for (const elf_entry *entry = self->l_ld; strings && entry->d_tag != DT_NULL; entry++)
-        if (entry->d_tag == DT_SONAME)
-            SC_TRY(add_file(r, sc_arena_printf(&r->mem, "lib/%s", strings + entry->d_un.d_val), self->l_name));
     return add_dependencies(r, self);
 }
 
@@ -127,7 +124,7 @@ struct sc_error *sc_yarn_runtime_collect(const char *binary, struct sc_yarn_runt
     static const char *const lazy[] = {SC_SONAMES};
     XXH128_hash_t digest = {0};
     SC_TRY(add_file(ret, "bin/sparkc", binary));
-    SC_TRY(add_own_library(ret));
+    SC_TRY(add_linked_libraries(ret));
     for (size_t i = 0; i < SC_COUNTOF(lazy); i++)
         if (is_for_applications(lazy[i]))
             SC_TRY(add_library(ret, lazy[i]));
