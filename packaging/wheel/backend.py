@@ -1,11 +1,15 @@
 #!/usr/bin/env python3
 """The PEP 517 build backend: it runs make and packs the result. It needs nothing from a package index.
 
-The wheel installs bin/sparkc, its libraries in lib/sparkc, and the package in contrib/python.
+The wheel installs bin/sparkc, its libraries in libexec/sparkc, and the package in contrib/python. `pip install --target`
+would drop a directory lib. This file runs on Python 3.9.
 
 usage: backend.py PARTS-DIRECTORY OUTPUT-DIRECTORY      (after `make wheel-parts`)
 """
 
+from __future__ import annotations
+
+import ast
 import base64
 import hashlib
 import os
@@ -17,17 +21,54 @@ import subprocess
 import sys
 import tarfile
 import tempfile
-import tomllib
 import zipfile
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 ROOT = Path(__file__).resolve().parents[2]
-PROJECT = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
+
+
+def read_project(text: str) -> dict[str, Any]:
+    """The [project] tables, without Python 3.11's tomllib. Each value is a string or a list of them, on one line."""
+    project: dict[str, Any] = {}
+    table = None
+    for number, line in enumerate(text.splitlines(), 1):
+        if header := re.fullmatch(r"\[+(.*?)\]+", line):
+            first, *keys = header[1].split(".")
+            table = project if first == "project" else None
+            for key in keys:
+                table = None if table is None else table.setdefault(key, {})
+        elif table is not None and line and not line.startswith("#"):
+            key, _, value = line.partition(" = ")
+            try:
+                table[key] = ast.literal_eval(value)
+            except (SyntaxError, ValueError):
+                raise SystemExit(f"pyproject.toml:{number}: write a string or a list of strings on one line") from None
+    return project
+
+
+PROJECT = read_project((ROOT / "pyproject.toml").read_text())
 VERSION = (ROOT / "VERSION").read_text().strip()
 NAME = f"{PROJECT['name']}-{VERSION}"
 # Every system that a manylinux wheel installs on has these.
-SYSTEM_LIBRARY = re.compile(r"(ld-linux.*|lib(c|m|dl|rt|pthread|resolv|gcc_s|stdc\+\+))\.so")
+SYSTEM_LIBRARY = re.compile(r"(ld-linux.*|lib(c|m|dl|rt|pthread|resolv|util|gcc_s|stdc\+\+))\.so")
+# The last version of each of GCC's symbol families that manylinux_2_N guarantees, by N.
+GCC_VERSIONS = {
+    17: {"GLIBCXX": (3, 4, 19), "CXXABI": (1, 3, 7), "GCC": (4, 8, 0)},
+    28: {"GLIBCXX": (3, 4, 24), "CXXABI": (1, 3, 11), "GCC": (7, 0, 0)},
+    31: {"GLIBCXX": (3, 4, 28), "CXXABI": (1, 3, 12), "GCC": (7, 0, 0)},
+    34: {"GLIBCXX": (3, 4, 29), "CXXABI": (1, 3, 13), "GCC": (7, 0, 0)},
+    35: {"GLIBCXX": (3, 4, 30), "CXXABI": (1, 3, 13), "GCC": (12, 0, 0)},
+    39: {"GLIBCXX": (3, 4, 33), "CXXABI": (1, 3, 15), "GCC": (14, 0, 0)},
+}
+# PySpark installs scripts of these names into bin. Sharing them, either package would overwrite or uninstall the other's.
+SPARK_SCRIPTS = {"spark-submit": "submit", "spark-sql": "sql", "pyspark": "shell"}
+SPARK_SCRIPT = """#!/bin/sh
+sparkc=$(dirname "$(readlink -f "$0")")/../../../bin/sparkc
+[ "$*" != --version ] || exec "$sparkc" --version
+exec "$sparkc" {} "$@"
+"""
 
 
 # ---- build dependencies ----
@@ -74,6 +115,28 @@ def needed_libraries(*objects: Path) -> dict[str, Path]:
     return {name: Path(path) for name, path in found if not SYSTEM_LIBRARY.match(os.path.basename(name))}
 
 
+def platform_tag(objects: list[Path]) -> str:
+    """That of the oldest systems which have every symbol version that the objects need."""
+    command: list[str | Path] = ["readelf", "--version-info", "--wide", *objects]
+    listing = subprocess.run(command, capture_output=True, text=True, check=True, env={**os.environ, "LC_ALL": "C"})
+    needed = set(re.findall(r"Name: (GLIBC|GLIBCXX|CXXABI|GCC)_(\S+) +Flags", listing.stdout))
+    if not any(family == "GLIBC" for family, _ in needed):
+        return f"linux_{platform.machine()}"
+    return f"manylinux_2_{max(oldest_glibc(*version) for version in needed)}_{platform.machine()}"
+
+
+def oldest_glibc(family: str, version: str) -> int:
+    """As a minor version. For a symbol version that is not known here, only this system's is certain."""
+    if re.fullmatch(r"[\d.]+", version):
+        numbers = tuple(map(int, version.split(".")))
+        if family == "GLIBC":
+            return max(numbers[1], min(GCC_VERSIONS))
+        for glibc, last in GCC_VERSIONS.items():
+            if numbers <= last[family]:
+                return glibc
+    return int(platform.libc_ver()[1].split(".")[1])
+
+
 def licenses(libraries: list[Path]) -> Iterator[tuple[str, Path]]:
     """The copyright files of the bundled libraries, where dpkg knows them, and the license texts that they cite."""
     if not shutil.which("dpkg-query"):
@@ -110,7 +173,7 @@ def entry_points() -> str:
     )
 
 
-def contents(parts: Path, tag: str) -> Iterator[tuple[str, Path | str]]:
+def contents(parts: Path, libraries: dict[str, Path], tag: str) -> Iterator[tuple[str, Path | str]]:
     """A name in the wheel, and its file or text."""
     package = ROOT / "contrib/python/sparkc"
     for path in sorted(
@@ -118,10 +181,13 @@ def contents(parts: Path, tag: str) -> Iterator[tuple[str, Path | str]]:
     ):
         yield str(path.relative_to(package.parent)), path
     yield f"{NAME}.data/scripts/sparkc", parts / "sparkc"
-    libraries = needed_libraries(parts / "libsparkc.so.0", parts / "lazy.so")
-    for name, path in sorted({**libraries, "libsparkc.so.0": parts / "libsparkc.so.0"}.items()):
-        yield f"{NAME}.data/data/lib/sparkc/{name}", path
-    for name, path in [("LICENSE", ROOT / "LICENSE"), *licenses(list(libraries.values()))]:
+    for name, command in SPARK_SCRIPTS.items():
+        yield f"{NAME}.data/data/libexec/sparkc/bin/{name}", SPARK_SCRIPT.format(command)
+    # lazy.so tells auditwheel what the program loads, and from where.
+    for name, path in sorted({**libraries, "lazy.so": parts / "lazy.so"}.items()):
+        yield f"{NAME}.data/data/libexec/sparkc/{name}", path
+    archives = map(Path, (parts / "archives.txt").read_text().split())
+    for name, path in [("LICENSE", ROOT / "LICENSE"), *licenses([*libraries.values(), *archives])]:
         yield f"{NAME}.dist-info/licenses/{name}", path
     yield f"{NAME}.dist-info/METADATA", metadata()
     yield f"{NAME}.dist-info/entry_points.txt", entry_points()
@@ -129,19 +195,18 @@ def contents(parts: Path, tag: str) -> Iterator[tuple[str, Path | str]]:
 
 
 def pack(parts: Path, output: Path, compression_level: int = 6) -> Path:
-    libc, version = platform.libc_ver()
-    system = f"manylinux_{version.replace('.', '_')}" if libc == "glibc" else "linux"
-    tag = f"py3-none-{system}_{platform.machine()}"
+    libraries = needed_libraries(parts / "sparkc", parts / "lazy.so")
+    tag = "py3-none-" + platform_tag([parts / "sparkc", *libraries.values()])
     output.mkdir(parents=True, exist_ok=True)
     wheel, record = output / f"{NAME}-{tag}.whl", []
     with zipfile.ZipFile(wheel, "w") as archive:
 
         def add(name: str, data: bytes) -> None:
             entry = zipfile.ZipInfo(name)
-            entry.external_attr = (0o100755 if ".data/scripts/" in name else 0o100644) << 16
+            entry.external_attr = (0o100755 if re.search("/(scripts|bin)/", name) else 0o100644) << 16
             archive.writestr(entry, data, zipfile.ZIP_DEFLATED, compression_level)
 
-        for name, source in contents(parts, tag):
+        for name, source in contents(parts, libraries, tag):
             data = source.encode() if isinstance(source, str) else source.read_bytes()
             digest = base64.urlsafe_b64encode(hashlib.sha256(data).digest()).decode().rstrip("=")
             record.append(f"{name},sha256={digest},{len(data)}\n")

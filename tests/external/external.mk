@@ -31,6 +31,7 @@ interop: deps ## compare with a real Spark and JVM; ONLY=name runs tests/externa
 	@$(MAKE) --no-print-directory all $(SPARK_VENV)/ready $(BUILD)/tests/unit/roles/common/value/test_regex \
 	    $(patsubst %,$(BUILD)/%-venv/ready,$(filter $(OWN_VENVS),$(INTEROP)))
 	$(if $(filter kubernetes image,$(INTEROP)),@$(MAKE) --no-print-directory image)
+	$(if $(filter wheel,$(INTEROP)),@$(MAKE) --no-print-directory portable-wheel)
 	$(RUN_TESTS) --command $(SPARK_VENV)/bin/python tests/external/install.py $(INTEROP)
 	$(RUN_TESTS) --no-network --jobs 1 $(INTEROP:%=tests/external/check_%.py) \
 	    $(if $(filter delta,$(INTEROP)),tests/external/delta_writes.py tests/external/delta_turns.py)

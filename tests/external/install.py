@@ -6,6 +6,7 @@ import sys
 
 import check_clients
 import check_versions
+import check_wheel
 import kafka_broker
 import pyspark
 import servers
@@ -41,6 +42,7 @@ INSTALLERS = {
     "streaming_examples": [kafka_broker.broker_jars],
     "upgrade": [released_binary],
     "versions": [check_versions.install],
+    "wheel": [check_wheel.auditwheel],
     "yarn": [yarn_cluster.class_path],
 }
 

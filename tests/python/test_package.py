@@ -26,10 +26,7 @@ def venv(tmp_path_factory):
         "-s",
         "wheel-parts",
         f"BUILD={BUILD.resolve()}",
-        "-o",
-        f"{BUILD.resolve()}/libsparkc.so",
-        "-o",
-        f"{BUILD.resolve()}/obj/cmd/main.o",
+        *(f"--old-file={path}" for path in (BUILD.resolve() / "obj").rglob("*.o") if "/obj/tests/" not in str(path)),
         cwd=ROOT,
     )
     compression_level = "0"

@@ -9,7 +9,7 @@ def find_binary() -> str:
     if chosen := os.environ.get("SPARKC_BINARY"):
         return chosen
     for prefix in Path(__file__).parents:  # where the wheel puts it
-        if (prefix / "lib/sparkc/libsparkc.so.0").exists() and (prefix / "bin/sparkc").exists():
+        if (prefix / "libexec/sparkc/lazy.so").exists() and (prefix / "bin/sparkc").exists():
             return str(prefix / "bin/sparkc")
     if found := shutil.which("sparkc"):
         return found
