@@ -13,8 +13,8 @@ LIBS := -lnanomsg -lbpf -lsystemd -luv -lnghttp2 -lprotobuf-c -lmicrohttpd -lssl
 # The program contains the libraries that it needs at start, where their archives are installed, so that a copy of it
 # runs with glibc alone. Distributions' packages say STATIC=no, to get security updates without a new build.
 STATIC ?= yes
-STATIC_LIBS := uv uv_a nghttp2 protobuf-c sodium snappy+stdc++ lz4 zstd brotlidec+brotlicommon xxhash jansson z
-archives = $(foreach name,$(subst +, ,$(1)),$(shell $(CC) -print-file-name=lib$(name).a))
+STATIC_LIBS := uv uv_a nghttp2 protobuf-c sodium snappy:stdc++ lz4 zstd brotlidec:brotlicommon xxhash jansson z
+archives = $(foreach name,$(subst :, ,$(1)),$(shell $(CC) -print-file-name=lib$(name).a))
 if_all_found = $(if $(filter-out /%,$(1)),,$(1))
 ARCHIVES = $(if $(filter yes,$(STATIC)),$(foreach group,$(STATIC_LIBS),$(call if_all_found,$(call archives,$(group)))))
 PROGRAM_LIBS = $(ARCHIVES) $(if $(filter yes,$(STATIC)),-static-libgcc) $(LIBS)
