@@ -8,6 +8,7 @@
 #include "sonames.h"
 
 #define SCRAM_FIXED_VERSION 0x020601ff /* earlier ones send a nonce that Kafka 4 rejects */
+#define IDLE_LIMIT_VERSION 0x010700ff
 #define DESTROY_WAIT_S 1
 #define DEBIAN_BUNDLE "/usr/lib/ssl/cert.pem" /* a link to the system's, since Debian 12 */
 
@@ -78,6 +79,12 @@ static bool should_search_authorities(struct sc_str settings) {
            !(file && *file) && !(directory && *directory) && access(DEBIAN_BUNDLE, R_OK) != 0;
 }
 
+/* librdkafka before 1.7 never closes an idle connection. The default is left out there, and another limit is an error. */
+static bool is_default_idle_limit_unknown(const struct sc_kafka_client *c, const char *name, const char *value) {
+    return !strcmp(name, "connections.max.idle.ms") && c->fn.rd_kafka_version() < IDLE_LIMIT_VERSION &&
+           (!strcmp(value, "180000") || !strcmp(value, "0"));
+}
+
 static struct sc_error *configure(struct sc_kafka_client *c, rd_kafka_conf_t *conf) {
     const char *end = c->settings.p + c->settings.n;
     for (const char *name = c->settings.p; name < end;) {
@@ -88,7 +95,7 @@ static struct sc_error *configure(struct sc_kafka_client *c, rd_kafka_conf_t *co
             c->timeout_ms = strtol(value, NULL, 10);
         else if (!strcmp(name, SC_KAFKA_MAX_BLOCK))
             c->max_block_ms = strtol(value, NULL, 10);
-        else
+        else if (!is_default_idle_limit_unknown(c, name, value))
             SC_TRY(set(c, conf, name, value));
         name = value + strlen(value) + 1;
     }
