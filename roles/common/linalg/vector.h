@@ -38,9 +38,11 @@ double sc_dot(const double *x, const double *y, size_t n);
 void sc_axpy(double factor, const double *x, double *y, size_t n);
 double sc_squared_distance(const double *x, const double *y, size_t n);
 
-/* Before a function whose loops should be vectorized: it is compiled for AVX2 with FMA, and for any CPU. */
+/* Before a function whose loops should be vectorized: it is compiled for AVX2 with FMA and any x86-64, or NEON. */
 #if defined(__x86_64__) && !defined(__clang__) && !defined(__SANITIZE_THREAD__)
 #define SC_SIMD __attribute__((target_clones("arch=x86-64-v3", "default"), optimize("O3", "fp-contract=fast")))
+#elif defined(__aarch64__) && !defined(__clang__)
+#define SC_SIMD __attribute__((optimize("O3", "fp-contract=fast")))
 #else
 #define SC_SIMD
 #endif

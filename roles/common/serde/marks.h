@@ -26,6 +26,28 @@ SC_MARKS_AVX2 static inline uint64_t sc_marks_equal_avx2(const char *p, char c) 
     __m256i x = _mm256_set1_epi8(c);
     return sc_marks_of(_mm256_cmpeq_epi8(sc_marks_load(p), x), _mm256_cmpeq_epi8(sc_marks_load(p + 32), x));
 }
+#elif defined __aarch64__
+#include <arm_neon.h>
+
+/* NEON has no movemask. These loads deal the bytes out to four vectors in turn, so that shifts gather neighbours into a nibble. */
+static inline uint8x16x4_t sc_marks_load(const char *p) { return vld4q_u8((const uint8_t *)p); }
+/* Of the four vectors' comparisons. */
+static inline uint64_t sc_marks_of(uint8x16_t a, uint8x16_t b, uint8x16_t c, uint8x16_t d) {
+    uint8x16_t high = vsriq_n_u8(vsriq_n_u8(d, c, 1), vsriq_n_u8(b, a, 1), 2), both = vsriq_n_u8(high, high, 4);
+    return vget_lane_u64(vreinterpret_u64_u8(vshrn_n_u16(vreinterpretq_u16_u8(both), 4)), 0);
+}
+static inline uint64_t sc_marks_equal_neon(const char *p, char c) {
+    uint8x16x4_t v = sc_marks_load(p);
+    uint8x16_t x = vdupq_n_u8((uint8_t)c);
+    return sc_marks_of(vceqq_u8(v.val[0], x), vceqq_u8(v.val[1], x), vceqq_u8(v.val[2], x), vceqq_u8(v.val[3], x));
+}
+#endif
+
+/* The fastest that needs no test of the processor. */
+#ifdef __aarch64__
+#define sc_marks_equal_baseline sc_marks_equal_neon
+#else
+#define sc_marks_equal_baseline sc_marks_equal_plain
 #endif
 
 /* From each opening quote up to its partner, without that. *open: all ones while a quote of the bytes before is; set for those that follow. */

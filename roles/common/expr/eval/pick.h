@@ -4,6 +4,8 @@
 
 #ifdef __SSE2__
 #include <emmintrin.h>
+#elif defined __aarch64__
+#include <arm_neon.h>
 #endif
 
 #include "base/attr.h"
@@ -41,6 +43,16 @@ static inline uint32_t sc_pick(const struct sc_pick_table *t, const uint8_t *x, 
             _mm_storeu_si128((__m128i *)(void *)(out + k + 4), _mm_add_epi32(_mm_unpackhi_epi16(places, zero), base));
             k += t->count[m];
         }
+    }
+#elif defined __aarch64__
+    for (; i + 8 <= n; i += 8) {
+        uint64_t bytes;
+        __builtin_memcpy(&bytes, x + i, 8);
+        unsigned m = (unsigned)(bytes * UINT64_C(0x0102040810204080) >> 56) ^ (flip ? 255 : 0); /* bit j: byte j */
+        uint16x8_t places = vmovl_u8(vld1_u8(t->places[m]));
+        vst1q_u32(out + k, vaddw_u16(vdupq_n_u32(i), vget_low_u16(places)));
+        vst1q_u32(out + k + 4, vaddw_high_u16(vdupq_n_u32(i), places));
+        k += t->count[m];
     }
 #else
     (void)t;

@@ -110,6 +110,18 @@ __attribute__((target("avx2"))) static size_t find_avx2(const char *p, size_t n,
     }
     return n;
 }
+#elif defined __aarch64__
+#include <arm_neon.h>
+static size_t find_neon(const char *p, size_t n, char a, char b) {
+    uint8x16_t x = vdupq_n_u8((uint8_t)a), y = vdupq_n_u8((uint8_t)b);
+    size_t i = 0;
+    for (; n - i >= 16; i += 16) {
+        uint8x16_t v = vld1q_u8((const uint8_t *)p + i), hits = vceqq_u8(v, x) | vceqq_u8(v, y);
+        uint64_t nibbles = vget_lane_u64(vreinterpret_u64_u8(vshrn_n_u16(vreinterpretq_u16_u8(hits), 4)), 0); /* one for each byte */
+        if (nibbles) return i + (size_t)__builtin_ctzll(nibbles) / 4;
+    }
+    return i + find_plain(p + i, n - i, a, b);
+}
 #endif
 
 /* Where the first line end at or behind `at` begins, and how long it is. False: the window ends before that is known. At the end of
@@ -125,6 +137,8 @@ static bool line_end(const struct sc_window *w, size_t at, size_t *ret, size_t *
     size_t n = w->n - at;
 #ifdef __x86_64__
     size_t i = at + (n && __builtin_cpu_supports("avx2") ? find_avx2 : find_plain)(w->buf + at, n, '\n', '\r');
+#elif defined __aarch64__
+    size_t i = at + find_neon(w->buf + at, n, '\n', '\r');
 #else
     size_t i = at + find_plain(w->buf + at, n, '\n', '\r');
 #endif

@@ -85,10 +85,10 @@ INLINE void find_records(struct sc_csv_index *x, const struct sc_csv_options *o,
     }
 }
 
-static void records_plain(struct sc_csv_index *x, const struct sc_csv_options *o, uint32_t n, uint32_t most, uint64_t bytes) {
-    find_records(x, o, n, most, bytes, sc_marks_equal_plain);
+static void records_baseline(struct sc_csv_index *x, const struct sc_csv_options *o, uint32_t n, uint32_t most, uint64_t bytes) {
+    find_records(x, o, n, most, bytes, sc_marks_equal_baseline);
 }
-static void make_plain(struct sc_csv_index *x, const struct sc_csv_options *o, uint32_t n, uint32_t most, uint64_t bytes) { make(x, o, n, most, bytes, sc_marks_equal_plain); }
+static void make_baseline(struct sc_csv_index *x, const struct sc_csv_options *o, uint32_t n, uint32_t most, uint64_t bytes) { make(x, o, n, most, bytes, sc_marks_equal_baseline); }
 #ifdef __x86_64__
 SC_MARKS_AVX2 static void make_avx2(struct sc_csv_index *x, const struct sc_csv_options *o, uint32_t n, uint32_t most, uint64_t bytes) { make(x, o, n, most, bytes, sc_marks_equal_avx2); }
 SC_MARKS_AVX2 static void records_avx2(struct sc_csv_index *x, const struct sc_csv_options *o, uint32_t n, uint32_t most, uint64_t bytes) {
@@ -97,7 +97,7 @@ SC_MARKS_AVX2 static void records_avx2(struct sc_csv_index *x, const struct sc_c
 #endif
 
 static void index_with(struct sc_csv_index *x, const struct sc_csv_scan *s, uint32_t most, uint64_t bytes, bool fields) {
-    __typeof__(&make_plain) best = fields ? make_plain : records_plain;
+    __typeof__(&make_baseline) best = fields ? make_baseline : records_baseline;
 #ifdef __x86_64__
     if (sc_marks_have_avx2()) best = fields ? make_avx2 : records_avx2;
 #endif

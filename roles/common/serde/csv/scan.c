@@ -5,13 +5,13 @@
 #include "../marks.h"
 
 /* A bit for each of 64 bytes that equals a, b or c. */
-static uint64_t find_plain(const char *p, char a, char b, char c) { return sc_marks_equal_plain(p, a) | sc_marks_equal_plain(p, b) | sc_marks_equal_plain(p, c); }
+static uint64_t find_baseline(const char *p, char a, char b, char c) { return sc_marks_equal_baseline(p, a) | sc_marks_equal_baseline(p, b) | sc_marks_equal_baseline(p, c); }
 #ifdef __x86_64__
 SC_MARKS_AVX2 static uint64_t find_avx2(const char *p, char a, char b, char c) { return sc_marks_equal_avx2(p, a) | sc_marks_equal_avx2(p, b) | sc_marks_equal_avx2(p, c); }
 #endif
 
 void sc_csv_scan_init(struct sc_csv_scan *s, const struct sc_csv_options *o) {
-    *s = (struct sc_csv_scan){.options = o, .find = find_plain, .block = SIZE_MAX};
+    *s = (struct sc_csv_scan){.options = o, .find = find_baseline, .block = SIZE_MAX};
 #ifdef __x86_64__
     if (sc_marks_have_avx2()) s->find = find_avx2;
 #endif
@@ -193,7 +193,7 @@ struct sc_str sc_csv_text(const struct sc_csv_scan *s, struct sc_csv_field *f) {
         own.buf = f->p;
         own.n = f->n;
         own.block = SIZE_MAX;
-        own.find = find_plain;
+        own.find = find_baseline;
         take_quoted(&own, 0, f->p + 1, &q);
         f->p += !q.plain;
         f->n = (uint32_t)q.n;

@@ -47,6 +47,20 @@ SC_MARKS_AVX2 static inline struct marks marks_avx2(const char *p) {
     return (struct marks){sc_marks_equal_avx2(p, '"'), sc_marks_equal_avx2(p, '\\'), sc_marks_of(punct(a), punct(b)), sc_marks_equal_avx2(p, '\''),
                           sc_marks_of(_mm256_cmpeq_epi8(_mm256_max_epu8(a, last), last), _mm256_cmpeq_epi8(_mm256_max_epu8(b, last), last))};
 }
+#elif defined __aarch64__
+static inline uint8x16_t punct(uint8x16_t v) { /* [ and ] are { and } without a bit */
+    uint8x16_t low = v | vdupq_n_u8(0x20);
+    return vceqq_u8(low, vdupq_n_u8('{')) | vceqq_u8(low, vdupq_n_u8('}')) | vceqq_u8(v, vdupq_n_u8(':')) | vceqq_u8(v, vdupq_n_u8(','));
+}
+
+static inline uint8x16_t control(uint8x16_t v) { return vcltq_u8(v, vdupq_n_u8(0x20)); }
+
+static inline struct marks marks_neon(const char *p) {
+    uint8x16x4_t v = sc_marks_load(p);
+    uint8x16_t a = v.val[0], b = v.val[1], c = v.val[2], d = v.val[3];
+    return (struct marks){sc_marks_equal_neon(p, '"'), sc_marks_equal_neon(p, '\\'), sc_marks_of(punct(a), punct(b), punct(c), punct(d)),
+                          sc_marks_equal_neon(p, '\''), sc_marks_of(control(a), control(b), control(c), control(d))};
+}
 #endif
 
 /* What one block leaves for the next. */
@@ -91,12 +105,16 @@ __attribute__((always_inline)) static inline uint32_t *put_marks(uint32_t *to, s
 PASS(pass_plain, marks_plain)
 #ifdef __x86_64__
 SC_MARKS_AVX2 PASS(pass_avx2, marks_avx2)
+#elif defined __aarch64__
+PASS(pass_neon, marks_neon)
 #endif
 
 void sc_json_index_init(struct sc_json_index *x) {
     *x = (struct sc_json_index){0};
 #ifdef __x86_64__
-    x->avx2 = sc_marks_have_avx2();
+    x->simd = sc_marks_have_avx2();
+#elif defined __aarch64__
+    x->simd = true;
 #endif
 }
 
@@ -198,7 +216,9 @@ struct sc_error *sc_json_index_make(struct sc_json_index *x, const struct sc_jso
         SC_TRY(reserve(x, (uint32_t)(end - from) + SC_MARKS_SPARE));
         uint32_t *to = x->at + x->n;
 #ifdef __x86_64__
-        to = x->avx2 ? pass_avx2(to, *p, from, end, n, s->control_chars, &c) : pass_plain(to, *p, from, end, n, s->control_chars, &c);
+        to = x->simd ? pass_avx2(to, *p, from, end, n, s->control_chars, &c) : pass_plain(to, *p, from, end, n, s->control_chars, &c);
+#elif defined __aarch64__
+        to = (x->simd ? pass_neon : pass_plain)(to, *p, from, end, n, s->control_chars, &c);
 #else
         to = pass_plain(to, *p, from, end, n, s->control_chars, &c);
 #endif

@@ -23,7 +23,7 @@ struct sc_json_index {
     char *copy;   /* of a text that had to be changed: comments blanked */
     size_t copy_cap;
     bool slashes; /* the text has backslashes */
-    bool avx2;
+    bool simd;
 };
 
 void sc_json_index_init(struct sc_json_index *x);

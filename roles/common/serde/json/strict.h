@@ -11,6 +11,8 @@
 
 #ifdef __SSE2__
 #include <emmintrin.h>
+#elif defined __aarch64__
+#include <arm_neon.h>
 #endif
 
 #define JSON_STRICT_DEPTH_MAX 32u
@@ -33,6 +35,21 @@ JSON_INLINE uint32_t json_stops(const char *p, char a, char b, char most) {
     __m128i v = json_load(p), low = _mm_cmpeq_epi8(_mm_min_epu8(v, _mm_set1_epi8(most)), v);
     __m128i named = _mm_or_si128(_mm_cmpeq_epi8(v, _mm_set1_epi8(a)), _mm_cmpeq_epi8(v, _mm_set1_epi8(b)));
     return (uint32_t)_mm_movemask_epi8(_mm_or_si128(low, named));
+}
+#elif defined __aarch64__
+JSON_INLINE uint32_t json_bits_of(uint8x16_t comparison) {
+    uint8x16_t bits = comparison & vreinterpretq_u8_u64(vdupq_n_u64(UINT64_C(0x8040201008040201)));
+    return vaddvq_u16(vreinterpretq_u16_u8(vzip1q_u8(bits, vextq_u8(bits, bits, 8))));
+}
+
+JSON_INLINE uint32_t json_same_bytes(const char *p, const char *q) {
+    return json_bits_of(vceqq_u8(vld1q_u8((const uint8_t *)p), vld1q_u8((const uint8_t *)q)));
+}
+
+JSON_INLINE uint32_t json_stops(const char *p, char a, char b, char most) {
+    uint8x16_t v = vld1q_u8((const uint8_t *)p);
+    uint8x16_t named = vceqq_u8(v, vdupq_n_u8((uint8_t)a)) | vceqq_u8(v, vdupq_n_u8((uint8_t)b));
+    return json_bits_of(named | vcleq_u8(v, vdupq_n_u8((uint8_t)most)));
 }
 #else
 JSON_INLINE uint32_t json_same_bytes(const char *p, const char *q) {

@@ -7,6 +7,8 @@
 #include <string.h>
 #ifdef __SSE2__
 #include <emmintrin.h>
+#elif defined __aarch64__
+#include <arm_neon.h>
 #endif
 
 #include "base/str.h"
@@ -30,6 +32,21 @@ static inline const char *sc_find(struct sc_str hay, struct sc_str needle) {
             }
             if (i + 16 >= places) return NULL;
             i = SC_MIN(i + 16, places - 16); /* the last block overlaps the one before */
+        }
+    }
+#elif defined __aarch64__
+    if (places >= 16) {
+        const uint8x16_t first = vdupq_n_u8((uint8_t)needle.p[0]), last = vdupq_n_u8((uint8_t)needle.p[m - 1]);
+        for (;;) {
+            const uint8_t *at = (const uint8_t *)hay.p + i;
+            uint8x16_t both = vceqq_u8(vld1q_u8(at), first) & vceqq_u8(vld1q_u8(at + m - 1), last);
+            uint64_t nibbles = vget_lane_u64(vreinterpret_u64_u8(vshrn_n_u16(vreinterpretq_u16_u8(both), 4)), 0); /* one for each place */
+            for (uint64_t hits = nibbles & UINT64_C(0x1111111111111111); hits; hits &= hits - 1) {
+                const char *p = hay.p + i + __builtin_ctzll(hits) / 4;
+                if (memcmp(p + 1, needle.p + 1, m - 1) == 0) return p;
+            }
+            if (i + 16 >= places) return NULL;
+            i = SC_MIN(i + 16, places - 16);
         }
     }
 #endif

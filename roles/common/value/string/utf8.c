@@ -30,9 +30,7 @@ static bool is_valid_scalar(struct sc_str s) {
     return true;
 }
 
-#ifdef __x86_64__
-#include <immintrin.h>
-
+#if defined __x86_64__ || defined __aarch64__
 /* The lookup algorithm of Keiser and Lemire, "Validating UTF-8 In Less Than One Instruction Per Byte" (2021). Each bit
  * is one kind of error; a pair of bytes has it if the tables for three of its nibbles all have it. */
 enum {
@@ -61,6 +59,10 @@ static const uint8_t second_high[16] = {
     TAIL | OVERLONG_3 | OVERLONG_4, TAIL | OVERLONG_3 | LARGE, TAIL | SURROGATE | LARGE, TAIL | SURROGATE | LARGE,
     SHORT, SHORT, SHORT, SHORT};
 /* clang-format on */
+#endif
+
+#ifdef __x86_64__
+#include <immintrin.h>
 
 #define AVX2 __attribute__((target("avx2")))
 
@@ -100,12 +102,51 @@ AVX2 static bool is_valid_avx2(struct sc_str s) {
         errors |= errors_at(tail + 3 + k);
     return _mm256_testz_si256(errors, errors);
 }
+#elif defined __aarch64__
+#include <arm_neon.h>
+
+static inline uint8x16_t load(const char *p) {
+    return vld1q_u8((const uint8_t *)p);
+}
+
+/* Nonzero where a byte of v does not fit the three bytes before it. */
+static inline uint8x16_t errors_in(uint8x16_t before, uint8x16_t v) {
+    uint8x16_t previous = vextq_u8(before, v, 15);
+    uint8x16_t pairs = vqtbl1q_u8(vld1q_u8(first_high), vshrq_n_u8(previous, 4)) &
+                       vqtbl1q_u8(vld1q_u8(first_low), previous & vdupq_n_u8(0x0f)) &
+                       vqtbl1q_u8(vld1q_u8(second_high), vshrq_n_u8(v, 4));
+    uint8x16_t third = vqsubq_u8(vextq_u8(before, v, 14), vdupq_n_u8(0xe0 - 0x80));
+    uint8x16_t fourth = vqsubq_u8(vextq_u8(before, v, 13), vdupq_n_u8(0xf0 - 0x80));
+    return ((third | fourth) & vdupq_n_u8(0x80)) ^ pairs;
+}
+
+/* The last bytes are checked in a copy that is padded with zeros, which also show a character that is cut off. */
+static bool is_valid_neon(struct sc_str s) {
+    uint8x16_t errors = vdupq_n_u8(0), before = errors;
+    size_t i = 0;
+    for (; s.n - i >= 64; i += 64) {
+        uint8x16_t a = load(s.p + i), b = load(s.p + i + 16), c = load(s.p + i + 32), d = load(s.p + i + 48);
+        if (vmaxvq_u8(before | a | b | c | d) >= 0x80)
+            errors |= errors_in(before, a) | errors_in(a, b) | errors_in(b, c) | errors_in(c, d);
+        before = d;
+    }
+    char tail[64] = {0};
+    memcpy(tail, s.p + i, s.n - i);
+    for (size_t k = 0; k <= s.n - i; k += 16) {
+        errors |= errors_in(before, load(tail + k));
+        before = load(tail + k);
+    }
+    return !vmaxvq_u8(errors);
+}
 #endif
 
 bool sc_utf8_is_valid(struct sc_str s) {
 #ifdef __x86_64__
     if (s.n >= 32 && __builtin_cpu_supports("avx2"))
         return is_valid_avx2(s);
+#elif defined __aarch64__
+    if (s.n >= 32)
+        return is_valid_neon(s);
 #endif
     return is_valid_scalar(s);
 }

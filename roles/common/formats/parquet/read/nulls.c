@@ -99,6 +99,41 @@ __attribute__((target("popcnt"))) static uint32_t positions_popcnt(const uint64_
                                                                    uint32_t n_sel, uint32_t *positions) {
     return find_positions(valid, sel, n_sel, positions);
 }
+#elif defined __aarch64__
+#include <arm_neon.h>
+
+/* For the bits m of four rows: how many values precede row i, and the bytes that its lane of `size` bytes takes.
+ * A table lookup gives zero for an index out of range. */
+#define BEFORE(m, i) ((0x4332322132212110u >> 4 * ((m) & ((1 << (i)) - 1))) & 7)
+#define LANE4(m, i) ((m) >> (i) & 1 ? 0x03020100u + 0x04040404u * BEFORE(m, i) : UINT32_MAX)
+#define LANE8(m, i) ((m) >> (i) & 1 ? 0x0706050403020100u + 0x0808080808080808u * BEFORE(m, i) : UINT64_MAX)
+#define ROW(lane, m) \
+    { lane(m, 0), lane(m, 1), lane(m, 2), lane(m, 3) }
+#define ROWS4(lane, m) ROW(lane, m), ROW(lane, (m) + 1), ROW(lane, (m) + 2), ROW(lane, (m) + 3)
+#define ROWS(lane) ROWS4(lane, 0), ROWS4(lane, 4), ROWS4(lane, 8), ROWS4(lane, 12)
+
+/* Four rows at a time. n is a multiple of 4, and size is 4 or 8. */
+__attribute__((always_inline)) static inline void spread_neon(uint8_t *values, size_t size, const uint64_t *valid,
+                                                              uint32_t at, uint32_t n, uint32_t ones) {
+    static const uint32_t sources4[16][4] = {ROWS(LANE4)};
+    static const uint64_t sources8[16][4] = {ROWS(LANE8)};
+    while (n > ones) {
+        n -= 4;
+        uint32_t bits;
+        memcpy(&bits, (const unsigned char *)valid + (at + n) / 8, sizeof bits);
+        bits = bits >> (at + n) % 8 & 15;
+        ones -= (uint32_t)(BEFORE(bits, 4));
+        const uint8_t *from = values + ones * size;
+        uint8_t *to = values + n * size;
+        if (size == 4) {
+            vst1q_u8(to, vqtbl1q_u8(vld1q_u8(from), vld1q_u8((const uint8_t *)sources4[bits])));
+        } else {
+            uint8x16x2_t v = {{vld1q_u8(from), vld1q_u8(from + 16)}};
+            vst1q_u8(to, vqtbl2q_u8(v, vld1q_u8((const uint8_t *)sources8[bits])));
+            vst1q_u8(to + 16, vqtbl2q_u8(v, vld1q_u8((const uint8_t *)sources8[bits] + 16)));
+        }
+    }
+}
 #endif
 
 void sc_pq_spread(void *values, uint32_t size, const uint64_t *valid, uint32_t at, uint32_t n, uint32_t ones) {
@@ -106,6 +141,16 @@ void sc_pq_spread(void *values, uint32_t size, const uint64_t *valid, uint32_t a
     if ((size == 4 || size == 8) && __builtin_cpu_supports("avx2")) {
         uint32_t whole = n / 8 * 8;
         spread_avx2(values, size, valid, at, whole, spread_plain(values, size, valid, at, n, whole, ones));
+        return;
+    }
+#elif defined __aarch64__
+    if (size == 4 || size == 8) {
+        uint32_t whole = n / 4 * 4;
+        ones = spread_plain(values, size, valid, at, n, whole, ones);
+        if (size == 4)
+            spread_neon(values, 4, valid, at, whole, ones);
+        else
+            spread_neon(values, 8, valid, at, whole, ones);
         return;
     }
 #endif
