@@ -7,6 +7,7 @@
 
 #include "agg.h"
 #include "roles/common/column/collation.h"
+#include "roles/common/value/saturate.h"
 
 struct gathered {
     char *p;
@@ -229,7 +230,7 @@ static void put_percentile(const struct sc_expr *e, const struct sorted *s, doub
     double r = low == high || x == y ? x : (high - place) * x + (place - low) * y;
     if (out->phys == SC_P_F64) ((double *)out->data)[i] = r;
     else if (out->phys == SC_P_I32) ((int32_t *)out->data)[i] = (int32_t)r;
-    else ((int64_t *)out->data)[i] = (int64_t)r;
+    else ((int64_t *)out->data)[i] = sc_saturate_i64(r);
 }
 
 static struct sc_error *finish_percentile(const struct sc_agg_fn *f, void *const *states, uint32_t n, struct sc_vec *out) {

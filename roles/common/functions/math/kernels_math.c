@@ -4,6 +4,7 @@
 #include "roles/common/value/datetime/calendar.h"
 #include "roles/common/value/decimal.h"
 #include "roles/common/expr/eval/kernel.h"
+#include "roles/common/value/saturate.h"
 #include "roles/common/value/text.h"
 
 /* NULL: the row becomes null, in every mode. */
@@ -145,9 +146,8 @@ INTEGER(int32_t, INT32_MAX)
 INTEGER(int64_t, INT64_MAX)
 #undef INTEGER
 
-/* As Java's cast: NaN is 0, what is too large becomes the greatest. */
 static inline int32_t to_long(double x, int64_t *r) {
-    *r = x != x ? 0 : x >= 0x1p63 ? INT64_MAX : x < -0x1p63 ? INT64_MIN : (int64_t)x;
+    *r = sc_saturate_i64(x);
     return 0;
 }
 static inline int32_t f_ceil(double x, int64_t *r) { return to_long(ceil(x), r); }

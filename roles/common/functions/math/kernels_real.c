@@ -2,6 +2,7 @@
 #include <math.h>
 
 #include "roles/common/expr/eval/kernel.h"
+#include "roles/common/value/saturate.h"
 
 static struct sc_error *to_null(const struct sc_call *c, uint32_t i) { /* in every mode */
     (void)c;
@@ -113,7 +114,8 @@ static struct sc_error *k_width_bucket(struct sc_call *c) {
             continue;
         }
         if (low > high) v = -v, low = -low, high = -high;
-        *o = v < low ? 0 : v >= high ? n + 1 : (int64_t)((double)n * (v - low) / (high - low)) + 1;
+        /* The product can overflow; Spark's sum then wraps around. */
+        *o = v < low ? 0 : v >= high ? n + 1 : (int64_t)((uint64_t)sc_saturate_i64((double)n * (v - low) / (high - low)) + 1);
     }
     return NULL;
 }

@@ -4,6 +4,7 @@
 #include "roles/common/sketch/hll.h"
 #include "roles/common/expr/eval/kernel.h"
 #include "roles/common/sketch/theta.h"
+#include "roles/common/value/saturate.h"
 
 static struct sc_error *theta_at(struct sc_call *c, uint32_t k, uint32_t i, struct sc_theta *ret) {
     bool no_memory;
@@ -16,7 +17,7 @@ static struct sc_error *k_estimate(struct sc_call *c) {
     SC_EACH(c, i) {
         struct sc_theta t;
         SC_TRY(theta_at(c, 0, i, &t));
-        ((int64_t *)c->out)[i] = (int64_t)round(sc_theta_estimate(&t));
+        ((int64_t *)c->out)[i] = sc_saturate_i64(round(sc_theta_estimate(&t)));
     }
     return NULL;
 }
@@ -47,7 +48,7 @@ static struct sc_error *k_hll_estimate(struct sc_call *c) {
     SC_EACH(c, i) {
         struct sc_str s;
         SC_TRY(hll_at(c, 0, i, &s));
-        ((int64_t *)c->out)[i] = (int64_t)floor(sc_hll_estimate(s) + 0.5);
+        ((int64_t *)c->out)[i] = sc_saturate_i64(floor(sc_hll_estimate(s) + 0.5));
     }
     return NULL;
 }
