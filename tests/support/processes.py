@@ -35,15 +35,15 @@ class Daemon:
 
 
 class Scratch:
-    """`wrapper` is a command that runs its arguments; `conf` holds settings."""
+    """`wrapper` is a command that runs its arguments; `program` is another build; `conf` holds settings."""
 
     def __init__(self, directory):
         self.directory = directory
         self.processes = []
 
-    def start(self, *arguments, env=None, wrapper=(), **options):
+    def start(self, *arguments, env=None, wrapper=(), program=SPARKC, **options):
         variables = {**environment(self.directory), **(env or {})}
-        command = [str(word) for word in (*wrapper, SPARKC, *arguments)]
+        command = [str(word) for word in (*wrapper, program, *arguments)]
         self.processes.append(subprocess.Popen(command, env=variables, cwd=self.directory, **options))
         return self.processes[-1]
 

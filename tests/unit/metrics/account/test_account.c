@@ -27,6 +27,7 @@
 #include "roles/common/proto/usage.h"
 #include "roles/executor/python/usage.h"
 #include "tests/support/process.h"
+#include "tests/support/skip.h"
 
 #define MS UINT64_C(1000000)
 #define MIB ((size_t)1 << 20)
@@ -123,8 +124,7 @@ static const uint64_t *measure(struct sc_meter *meter, void (*load)(void)) {
     struct sc_meter_descriptors d;
     int channel[2];
     int status;
-    if (!meter)
-        skip();
+    SKIP_IF(!meter, "eBPF programs cannot be loaded here");
     *out = (struct outcome){0};
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, channel), 0);
     const pid_t pid = checked_fork();
@@ -321,8 +321,7 @@ static void use_a_disk(void) {
 
 static void disk_bytes_requests_and_faults_are_counted(void **state) {
     const uint64_t *v = measure(*state, use_a_disk);
-    if (!out->reaped.ru_oublock) /* no block device, or no direct I/O */
-        skip();
+    SKIP_IF(!out->reaped.ru_oublock, "no block device, or no direct I/O");
     assert_in_range(v[SC_TM_DISK_WRITE_BYTES], DISK_WRITES * MIB, (uint64_t)out->reaped.ru_oublock * 512);
     assert_in_range(v[SC_TM_DISK_READ_BYTES], MIB, (uint64_t)out->reaped.ru_inblock * 512);
     assert_in_range(v[SC_TM_MAJOR_FAULTS], 1, out->reaped.ru_majflt);
@@ -364,8 +363,8 @@ static void send_over_a_lossy_link(void) {
     const struct sock_fprog drop_all = {1, &(struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 0)};
     char bytes[1000] = {0};
     uint32_t counted = 0;
-    int client;
-    int server;
+    int client = -1;
+    int server = -1;
     int local[2];
     require(!socketpair(AF_UNIX, SOCK_STREAM, 0, local) && send(local[0], bytes, 7, 0) == 7); /* not the network */
     connect_on_loopback(&client, &server);

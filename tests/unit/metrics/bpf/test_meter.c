@@ -129,7 +129,7 @@ static void figures_grow_with_work_by_ebpf(void **state) {
     if (e) {
         char text[512];
         sc_error_message(e, text, sizeof text);
-        print_message("no eBPF here: %s\n", text);
+        print_message("skip %s: no eBPF here: %s\n", __func__, text);
         sc_error_free(e);
         sc_meter_free(m);
         skip();

@@ -6,6 +6,7 @@
 #include <cmocka.h>
 
 #include "tests/support/http.h"
+#include "tests/support/skip.h"
 
 static const char *text(struct sc_buf *b, const struct sc_snapshot *s, bool openmetrics) {
     b->n = 0;
@@ -103,6 +104,7 @@ static void *run(void *loop) {
 
 static void the_page_tells_of_its_process(void **state) {
     (void)state;
+    SKIP_UNDER_QEMU("shows zeros in /proc/self/stat");
     struct sc_loop *loop;
     struct sc_http_server *s;
     struct sc_registry r = {0};

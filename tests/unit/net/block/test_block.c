@@ -15,6 +15,7 @@
 #include "net/block/block.h"
 #include "net/loop/loop.h"
 #include "net/loop/socket.h"
+#include "tests/support/skip.h"
 #include "tests/support/wait.h"
 
 enum { FILE_BYTES = 5000000 };
@@ -161,6 +162,7 @@ static void *fetch_thread(void *arg) {
 
 static void many_threads_share_few_connections(void **state) {
     (void)state;
+    SKIP_UNDER_QEMU("encrypts too slowly for the fetches' timeout");
     uint16_t port = 0;
     struct sc_block_server *s = serve(&port);
     struct sc_block_client *c = client(w.cluster, 3);

@@ -10,6 +10,7 @@
 
 #include "net/daemon/child.h"
 #include "tests/support/process.h"
+#include "tests/support/skip.h"
 #include "tests/support/wait.h"
 
 #include <setjmp.h>
@@ -125,6 +126,7 @@ static void signals(void **state) {
 }
 
 static void failures(void **state) {
+    SKIP_UNDER_QEMU("turns vfork into fork, so posix_spawn cannot report errors");
     struct sc_child child = {WORDS("/dev/null/program")};
     pid_t pid = 0;
     int ends[2];
@@ -158,6 +160,7 @@ static int leave_orphan(void *waits) {
 
 static void parent_death(void **state) {
     (void)state;
+    SKIP_UNDER_QEMU("lacks PR_SET_CHILD_SUBREAPER");
     assert_int_equal(prctl(PR_SET_CHILD_SUBREAPER, 1), 0);
     for (int i = 0; i < 20; i++) {
         int ends[2];

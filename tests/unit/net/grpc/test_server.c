@@ -13,6 +13,7 @@
 #include "base/buf.h"
 #include "net/grpc/server.h"
 #include "net/loop/socket.h"
+#include "tests/support/skip.h"
 #include "tests/support/wait.h"
 
 /* ---- the server ---- */
@@ -324,8 +325,7 @@ static void a_token_is_checked_before_the_body(void **state) {
 
 static void another_user_requires_the_token(void **state) {
     (void)state;
-    if (geteuid() != 0)
-        skip();
+    SKIP_IF(geteuid() != 0, "only root can become another user");
     start((struct sc_grpc_options){.token = "secret", .trust_own_user = true});
     setfsuid(12345); /* the owner of new sockets */
     struct client *other = new_client();

@@ -12,6 +12,7 @@
 
 #include "../../../support/http.h"
 #include "net/http/http.h"
+#include "tests/support/skip.h"
 
 #define NOBODY 65534
 
@@ -118,8 +119,7 @@ static void the_server_may_stop_before_the_answer(void **state) {
 
 static void public_pages_do_not_open_a_confidential_route(void **state) {
     (void)state;
-    if (geteuid() != 0)
-        skip();
+    SKIP_IF(geteuid() != 0, "only root can become another user");
     setfsuid(NOBODY); /* the owner of this thread's new sockets */
     const int page = status_of("GET /page", NULL), log = status_of("GET /log", NULL);
     const int with_token = status_of("GET /log", "Host: localhost\r\nAuthorization: Bearer s3cret\r\n");

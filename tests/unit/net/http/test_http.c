@@ -16,6 +16,7 @@
 
 #include "../../../support/http.h"
 #include "net/http/http.h"
+#include "tests/support/skip.h"
 
 static struct {
     struct sc_loop *loop;
@@ -129,7 +130,7 @@ static void a_name_that_is_not_ours_gets_nothing(void **state) {
 
 static void another_user_of_this_machine_reads_only_what_is_open(void **state) {
     (void)state;
-    if (geteuid() != 0) skip();
+    SKIP_IF(geteuid() != 0, "only root can become another user");
     setfsuid(65534); /* this thread's new sockets belong to nobody */
     struct http_reply open = http_ask(w.port, "GET /metrics", NULL, NULL), closed = http_ask(w.port, "GET /json", NULL, NULL),
                       token = http_ask(w.port, "GET /json", "Host: localhost\r\nAuthorization: Bearer s3cret\r\n", NULL);

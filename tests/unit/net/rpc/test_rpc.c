@@ -15,6 +15,7 @@
 #include "net/loop/socket.h"
 #include "net/rpc/rpc.h"
 #include "tests/support/process.h"
+#include "tests/support/skip.h"
 #include "tests/support/wait.h"
 
 struct end { /* what one side has seen */
@@ -139,6 +140,7 @@ static void pair_close(struct pair *p) {
 
 static void both_say_hello_then_talk_then_part(void **state) {
     (void)state;
+    SKIP_UNDER_QEMU("cannot encrypt 5 MB in the second that a closing link has");
     struct pair p;
     pair_open(&p);
     pair_listen(&p);

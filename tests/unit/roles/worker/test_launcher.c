@@ -18,6 +18,7 @@
 #include <cmocka.h>
 
 #include "tests/support/process.h"
+#include "tests/support/skip.h"
 #include "tests/support/wait.h"
 
 #define NOBODY 65534
@@ -281,7 +282,7 @@ static void children_do_not_outlive_a_killed_worker(void **state) {
 static void executors_cannot_read_what_is_the_workers(void **state) {
     struct fix *f = *state;
     char path[128];
-    if (getuid()) skip();
+    SKIP_IF(getuid(), "only root can become another user");
     snprintf(path, sizeof path, "%s/secret", f->dir);
     close(open(path, O_WRONLY | O_CREAT, 0600));
     begin(f, "/proc/self/exe", "spy");
