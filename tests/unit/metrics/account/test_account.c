@@ -382,6 +382,7 @@ static void send_over_a_lossy_link(void) {
 }
 
 static void traffic_and_retransmits_are_counted_once(void **state) {
+    SKIP_UNDER_QEMU("returns only the first bytes of TCP_INFO");
     const uint64_t *v = measure(*state, send_over_a_lossy_link);
     assert_int_equal(v[SC_TM_NETWORK_SENT_BYTES], 1024);
     assert_int_equal(v[SC_TM_NETWORK_RECEIVED_BYTES], 1000);
