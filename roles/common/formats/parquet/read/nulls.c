@@ -105,8 +105,8 @@ __attribute__((target("popcnt"))) static uint32_t positions_popcnt(const uint64_
 /* For the bits m of four rows: how many values precede row i, and the bytes that its lane of `size` bytes takes.
  * A table lookup gives zero for an index out of range. */
 #define BEFORE(m, i) ((0x4332322132212110u >> 4 * ((m) & ((1 << (i)) - 1))) & 7)
-#define LANE4(m, i) ((m) >> (i) & 1 ? 0x03020100u + 0x04040404u * BEFORE(m, i) : UINT32_MAX)
-#define LANE8(m, i) ((m) >> (i) & 1 ? 0x0706050403020100u + 0x0808080808080808u * BEFORE(m, i) : UINT64_MAX)
+#define LANE4(m, i) ((m) >> (i)&1 ? 0x03020100u + 0x04040404u * BEFORE(m, i) : UINT32_MAX)
+#define LANE8(m, i) ((m) >> (i)&1 ? 0x0706050403020100u + 0x0808080808080808u * BEFORE(m, i) : UINT64_MAX)
 #define ROW(lane, m) \
     { lane(m, 0), lane(m, 1), lane(m, 2), lane(m, 3) }
 #define ROWS4(lane, m) ROW(lane, m), ROW(lane, (m) + 1), ROW(lane, (m) + 2), ROW(lane, (m) + 3)
