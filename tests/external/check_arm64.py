@@ -72,6 +72,7 @@ def assert_same(what: object, got: list[Any], expected: list[Any]) -> None:
 def session(scratch: Scratch, program: Path, master: str = "local[2]", *options: str) -> Iterator[SparkSession]:
     """All of a case's servers have one warehouse."""
     settings = ["spark.sql.session.timeZone=UTC", "spark.sql.shuffle.partitions=4", "spark.ui.enabled=false"]
+    settings += ["spark.sql.catalogImplementation=hive", "spark.jars.packages=org.apache.spark:spark-avro_2.13:4.2.0"]
     arguments = ["--port", "0", "--master", master, *options, *(word for s in settings for word in ("--conf", s))]
     python = {"PYSPARK_PYTHON": sys.executable}
     server = scratch.start("connect", *arguments, program=program, env=python, stdout=subprocess.PIPE, text=True)

@@ -53,6 +53,13 @@ static void put_number(struct sc_buf *b, const struct spec *s, const char *text)
     if (fill && s->left) put_n(b, ' ', fill);
 }
 
+/* As Java. printf would show the sign of a NaN, which depends on the processor that computed it. */
+static void put_not_finite(struct sc_buf *b, struct spec s, double x) {
+    s.zero = s.group = false;
+    if (isnan(x)) s.plus = s.blank = false;
+    put_number(b, &s, isnan(x) ? "NaN" : x < 0 ? "-Infinity" : "Infinity");
+}
+
 static void put_text(struct sc_buf *b, const struct spec *s, struct sc_str text) {
     if (s->precision >= 0) text.n = sc_skip_chars(text, s->precision);
     size_t n = sc_chars(text), fill = s->width > n ? s->width - n : 0;
@@ -133,6 +140,7 @@ static struct sc_error *put_spec(struct sc_call *c, uint32_t row, struct sc_buf 
     case 'e':
     case 'g':
         if (!real) break;
+        if (!isfinite(real_at(v, row))) return put_not_finite(b, *s, real_at(v, row)), NULL;
         if (kind == 'f')
             (void)fixed(text, sizeof text, v, row, precision);
         else if (kind == 'e')
