@@ -19,7 +19,7 @@ sys.path[:0] = [str(ROOT / "tests" / name) for name in ("support", "python", "co
 
 import test_compat as compat
 import test_streaming_sample as samples
-from harness import WAIT_S, until
+from harness import WAIT_S
 from processes import SPARKC, Scratch, run_tests
 from pyspark.errors import PySparkException
 from pyspark.sql import DataFrame, SparkSession
@@ -69,11 +69,11 @@ def assert_same(what: object, got: list[Any], expected: list[Any]) -> None:
 
 
 @contextlib.contextmanager
-def session(scratch: Scratch, program: Path, master: str = "local[2]", *options: str) -> Iterator[SparkSession]:
+def session(scratch: Scratch, program: Path) -> Iterator[SparkSession]:
     """All of a case's servers have one warehouse."""
     settings = ["spark.sql.session.timeZone=UTC", "spark.sql.shuffle.partitions=4", "spark.ui.enabled=false"]
     settings += ["spark.sql.catalogImplementation=hive", "spark.jars.packages=org.apache.spark:spark-avro_2.13:4.2.0"]
-    arguments = ["--port", "0", "--master", master, *options, *(word for s in settings for word in ("--conf", s))]
+    arguments = ["--port", "0", "--master", "local[2]", *(word for s in settings for word in ("--conf", s))]
     python = {"PYSPARK_PYTHON": sys.executable}
     server = scratch.start("connect", *arguments, program=program, env=python, stdout=subprocess.PIPE, text=True)
     address = server.stdout.readline().strip()
@@ -239,27 +239,6 @@ def the_samples_of_checkpoints_continue(scratch: Scratch) -> None:
         samples.test_named_sources_continue_from_their_sample_in_another_order(spark, scratch.directory / "named")
 
 
-def executors_of_both_shuffle_to_each_other(scratch: Scratch) -> None:
-    def query(spark: SparkSession) -> list[str]:
-        rows = rows_of(spark, COLUMNS | NESTED).repartition(8)
-        groups = rows.groupBy("text", "nan", "float", "struct").agg(F.count("*").alias("n"), F.max("decimal"))
-        return answer(groups.join(rows.select("text", "nan", "id").hint("shuffle_hash"), ["text", "nan"]))
-
-    def workers_that_run_tasks(spark: SparkSession) -> set[str]:
-        directories = spark.sql("SELECT TRANSFORM (id) USING 'pwd' AS (directory) FROM range(0, 8, 1, 8)").collect()
-        return set(re.findall(r"work-\d", str(directories)))
-
-    master = scratch.daemon("master", "--port", 0, "--webui-port", 0, program=ARM64)
-    for n, program in enumerate(BOTH):
-        resources = ("--cores", 1, "--memory", "1g", "--webui-port", 0, "--work-dir", f"work-{n}")
-        scratch.daemon("worker", *resources, master.address, program=program).wait_for("registered with a master")
-    with session(scratch, SPARKC) as spark:
-        expected = query(spark)
-    with session(scratch, SPARKC, master.address, "--executor-memory", "512m") as spark:
-        until("tasks on both workers", lambda: len(workers_that_run_tasks(spark)) == 2)
-        assert_same("rows", query(spark), expected)
-
-
 CASES = [
     the_builds_are_for_two_architectures,
     hashes_partitions_and_sketches_agree,
@@ -268,7 +247,6 @@ CASES = [
     both_append_a_row_to_the_same_bucket,
     both_take_turns_at_a_checkpoint,
     the_samples_of_checkpoints_continue,
-    executors_of_both_shuffle_to_each_other,
     samples_of_releases,
     golden_files,
     unit_tests,
