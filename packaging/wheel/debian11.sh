@@ -4,8 +4,6 @@
 # usage: debian11.sh create DIRECTORY [PACKAGE...]       creates it if necessary, and installs the packages
 #        debian11.sh run DIRECTORY [PATH:TARGET...] -- COMMAND...     runs a command there, with PATH mounted on TARGET
 set -euo pipefail
-MIRROR=${MIRROR:-http://deb.debian.org/debian}
-SECURITY_MIRROR=${SECURITY_MIRROR:-$MIRROR-security}
 
 # In a mount namespace, so that no mount outlives the command and `make clean` cannot follow one.
 enter() {
@@ -39,10 +37,12 @@ leave_out_lost_updates() {
 create() {
     if [ ! -e "$root/bootstrapped" ]; then
         rm -rf --one-file-system "$root"
-        debootstrap --variant=minbase bullseye "$root" "$MIRROR"
+        debootstrap --variant=minbase bullseye "$root" ${MIRROR:+"$MIRROR"}
         touch "$root/bootstrapped"
     fi
     [ "$(cat "$root/packages" 2>/dev/null)" != "$*" ] || return 0
+    MIRROR=${MIRROR:-$(awk '{ print $2; exit }' "$root/etc/apt/sources.list")} # debootstrap's default
+    SECURITY_MIRROR=${SECURITY_MIRROR:-$MIRROR-security}
     printf 'deb %s main\n' "$MIRROR bullseye" "$SECURITY_MIRROR bullseye-security" >"$root/etc/apt/sources.list"
     printf '#!/bin/sh\nexit 101\n' | install /dev/stdin "$root/usr/sbin/policy-rc.d" # no service starts in here
     echo force-unsafe-io >"$root/etc/dpkg/dpkg.cfg.d/unsafe-io"
