@@ -32,7 +32,7 @@ static inline const char *sigabbrev_np(int number) {
 #endif
 
 #if !__GLIBC_PREREQ(2, 34)
-/* Closes the open descriptors in the range, or has `files` do so. Returns an errno. Async-signal-safe without `files`. */
+/* Closes the descriptors in the range, or has `files` do so. Returns an errno. Async-signal-safe without `files`. */
 static inline int sc_close_listed(unsigned first, unsigned last, posix_spawn_file_actions_t *files) {
     _Alignas(struct dirent64) char entries[2048];
     const int list = open("/proc/self/fd", O_RDONLY | O_DIRECTORY | O_CLOEXEC);

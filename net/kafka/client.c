@@ -79,7 +79,7 @@ static bool should_search_authorities(struct sc_str settings) {
            !(file && *file) && !(directory && *directory) && access(DEBIAN_BUNDLE, R_OK) != 0;
 }
 
-/* librdkafka before 1.7 never closes an idle connection. The default is left out there, and another limit is an error. */
+/* librdkafka before 1.7 never closes an idle connection. There the default is left out; another limit is an error. */
 static bool is_default_idle_limit_unknown(const struct sc_kafka_client *c, const char *name, const char *value) {
     return !strcmp(name, "connections.max.idle.ms") && c->fn.rd_kafka_version() < IDLE_LIMIT_VERSION &&
            (!strcmp(value, "180000") || !strcmp(value, "0"));

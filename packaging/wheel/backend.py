@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """The PEP 517 build backend: it runs make and packs the result. It needs nothing from a package index.
 
-The wheel installs bin/sparkc, its libraries in libexec/sparkc, and the package in contrib/python. `pip install --target`
-would drop a directory lib. This file runs on Python 3.9.
+The wheel installs bin/sparkc, its libraries in libexec/sparkc, and the package in contrib/python. `pip install
+--target` would drop a directory lib. This file runs on Python 3.9.
 
 usage: backend.py PARTS-DIRECTORY OUTPUT-DIRECTORY      (after `make wheel-parts`)
 """
@@ -62,7 +62,7 @@ GCC_VERSIONS = {
     35: {"GLIBCXX": (3, 4, 30), "CXXABI": (1, 3, 13), "GCC": (12, 0, 0)},
     39: {"GLIBCXX": (3, 4, 33), "CXXABI": (1, 3, 15), "GCC": (14, 0, 0)},
 }
-# PySpark installs scripts of these names into bin. Sharing them, either package would overwrite or uninstall the other's.
+# PySpark installs scripts of these names into bin. There, each package would overwrite or remove the other's.
 SPARK_SCRIPTS = {"spark-submit": "submit", "spark-sql": "sql", "pyspark": "shell"}
 SPARK_SCRIPT = """#!/bin/sh
 sparkc=$(dirname "$(readlink -f "$0")")/../../../bin/sparkc

@@ -122,7 +122,7 @@ def uninstalling_leaves_the_scripts_of_pyspark(directory: Path) -> None:
 
 
 def certificates_of_each_distribution(directory: Path) -> None:
-    """The tests of the ordinary build, with the wheel's program and so with Debian 11's curl, OpenSSL and librdkafka."""
+    """The tests of the ordinary build, with the wheel's program and so Debian 11's curl, OpenSSL and librdkafka."""
     (directory / "sparkc").symlink_to(install_with_target(directory) / "bin/sparkc")
     tests = [ROOT / "tests/python" / name for name in ("test_store_credentials.py", "test_streaming_kafka_trust.py")]
     pytest = [sys.executable, "-m", "pytest", "-q", "-pno:cacheprovider", "-k", "authorities or bundle"]
