@@ -9,6 +9,7 @@
 #include "cmd/cli/options.h"
 #include "net/loop/loop.h"
 #include "roles/common/conf/ignored.h"
+#include "roles/common/conf/spark3.h"
 #include "roles/common/serde/print.h"
 #include "roles/common/value/datetime/zone.h"
 #include "roles/common/formats/format.h"
@@ -31,6 +32,7 @@ static struct sc_error *open_catalog(struct sc_client *c) {
 struct sc_error *sc_client_start_engine(struct sc_client *c, const char *default_name, struct sc_session_env *ret) {
     const char *name = sc_conf_str(&c->conf, SC_K_APP_NAME), *user = getenv("USER");
     SC_TRY(sc_warnings_new(c->keeps_warnings ? NULL : stderr, &c->warnings));
+    SC_TRY(sc_conf_apply_spark_version(&c->conf));
     sc_conf_warn_all_ignored(sc_warnings_sink(c->warnings), &c->conf);
     SC_TRY(sc_hadoop_configure(&c->conf));
     SC_TRY(sc_local_cluster_configure(&c->conf));

@@ -94,9 +94,12 @@ static sc_tree_expr call(struct sc_df_planner *p, const Connect__Expression__Unr
         return sc_plan_array_to_vector(p, args, n);
     if (!strcmp(name, "ewm"))
         return sc_tree_fail(p, SC_ERR(UNSUPPORTED_FEATURE, {"feature", "exponentially weighted windows (ewm)"}));
-    struct sc_ast_expr *x = sc_tree_call(p, sql_name(name), args, n);
+    const bool is_unary_minus = n == 1 && !strcmp(name, "-");
+    struct sc_ast_expr *x = sc_tree_call(p, is_unary_minus ? "negative" : sql_name(name), args, n);
     if (!x)
         return NULL;
+    if (is_unary_minus)
+        x->form = SC_FORM_OPERATOR;
     x->distinct = m->is_distinct;
     struct sc_error *e = m->is_user_defined_function ? sc_plan_name(p, name, &x->name) : NULL;
     return e ? sc_tree_fail(p, e) : x;

@@ -6,6 +6,7 @@
 #include "roles/common/conf/ignored.h"
 #include "roles/common/conf/packages.h"
 #include "roles/common/conf/redact.h"
+#include "roles/common/conf/spark3.h"
 #include "roles/common/value/datetime/zone.h"
 #include "roles/common/value/string/regex.h"
 #include "sharing.h"
@@ -76,7 +77,7 @@ static bool is_technical(struct sc_str key) {
                                            "spark.sql.hive.convert", "spark.sql.view.maxNestedViewDepth", "spark.sql.warehouse.dir"};
     for (size_t i = 0; i < SC_COUNTOF(prefixes); i++)
         if (sc_str_starts(key, sc_str_c(prefixes[i]))) return true;
-    return !sc_str_starts(key, SC_STR("spark.sql."));
+    return !sc_str_starts(key, SC_STR("spark.sql.")) && !sc_str_eqc(key, SC_SPARK_VERSION_KEY);
 }
 
 struct sc_error *sc_run_settings(struct sc_run *x, struct sc_str *ret) {
@@ -117,7 +118,7 @@ static struct sc_error *verbose(struct sc_run *x) {
 /* What the cluster was started with cannot change under a running session. */
 static struct sc_error *check_changeable(struct sc_str key, bool rejects_core) {
     static const char *const fixed[] = {"spark.sql.warehouse.dir", "spark.sql.catalogImplementation", "spark.sql.extensions", "spark.sql.queryExecutionListeners",
-                                        "spark.sql.cache.serializer", "spark.sql.ui.retainedExecutions"};
+                                        "spark.sql.cache.serializer", "spark.sql.ui.retainedExecutions", SC_SPARK_VERSION_KEY};
     const char *name = SC_F("\"" SC_STR_FMT "\"", SC_STR_ARG(key));
     if (sc_str_eqc(key, "spark.master") || sc_str_eqc(key, "spark.app.name")) return NULL; /* Spark lets them be said: nothing changes */
     for (size_t i = 0; i < SC_COUNTOF(fixed); i++)
@@ -156,7 +157,7 @@ static struct sc_error *check_word(struct sc_str key, struct sc_str value) {
                  {"spark.sql.binaryOutputStyle", "BASE64, BASIC, HEX, HEX_DISCRETE, UTF-8"},
                  {"spark.sql.error.messageFormat", "MINIMAL, PRETTY, STANDARD"},
                  {"spark.sql.legacy.ctePrecedencePolicy", "CORRECTED, EXCEPTION, LEGACY"},
-                 {"spark.sql.parquet.compression.codec", "none, uncompressed, snappy, gzip, lzo, lz4, brotli, zstd, lz4_raw"},
+                 {"spark.sql.parquet.compression.codec", "none, uncompressed, snappy, gzip, lzo, lz4, brotli, zstd, lz4_raw, lz4raw"},
                  {"spark.sql.parquet.outputTimestampType", "INT96, TIMESTAMP_MICROS, TIMESTAMP_MILLIS"},
                  {"spark.sql.orc.compression.codec", "none, uncompressed, snappy, zlib, lzo, zstd, lz4, brotli"},
                  {"spark.sql.avro.compression.codec", "uncompressed, deflate, snappy, bzip2, xz, zstandard"}};
@@ -171,7 +172,7 @@ static struct sc_error *check_word(struct sc_str key, struct sc_str value) {
 
 static struct sc_error *put(struct sc_run *x, struct sc_str name, struct sc_str value) {
     if (sc_str_eqc(name, "mapred.reduce.tasks") || sc_str_eqc(name, "mapreduce.job.reduces")) name = SC_STR("spark.sql.shuffle.partitions"); /* Hadoop's words for it */
-    struct sc_str key = own_key(name);
+    struct sc_str key = sc_conf_current_key(&x->s->conf, own_key(name));
     bool zone = sc_str_eqc(key, "spark.sql.session.timeZone");
     if (is_variable(x, name)) return SC_ERR(SET_OF_VARIABLE, {"variableName", SC_F(SC_STR_FMT, SC_STR_ARG(name))});
     if (!sc_conf_only_enables_delta(key, value)) /* a client's builder sends these to a session that is already running */
@@ -204,7 +205,7 @@ struct sc_error *sc_run_set(struct sc_run *x, const struct sc_ast_statement *s) 
     if (s->set.mode == SC_SET_LIST) return list(x);
     if (s->set.mode == SC_SET_PUT) return put(x, s->set.key, s->set.value);
     const char *v;
-    SC_TRY(value_of(x->a, &x->s->conf, own_key(s->set.key), &v));
+    SC_TRY(value_of(x->a, &x->s->conf, sc_conf_current_key(&x->s->conf, own_key(s->set.key)), &v));
     return row(x, s->set.key, sc_str_c(v ? v : UNDEFINED));
 }
 
@@ -235,7 +236,7 @@ struct sc_error *sc_session_set(struct sc_session *s, struct sc_str key, struct 
 
 struct sc_error *sc_session_unset(struct sc_session *s, struct sc_str key) {
     SC_TRY(check_changeable(key, rejects_core_keys(&(struct sc_run){.s = s})));
-    sc_conf_unset(&s->conf, key);
+    sc_conf_unset(&s->conf, sc_conf_current_key(&s->conf, key));
     return NULL;
 }
 
@@ -247,6 +248,7 @@ bool sc_setting_is_modifiable(struct sc_str key) {
 }
 
 const char *sc_session_explicit_setting(const struct sc_session *s, struct sc_str key, bool is_shared) {
+    key = sc_conf_current_key(&s->conf, key);
     for (const struct sc_conf *c = &s->conf; c; c = c->below) {
         const char *value = sc_map_get(&c->values, key);
         if (value)

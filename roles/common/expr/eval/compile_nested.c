@@ -41,7 +41,7 @@ static struct sc_expr *cast_item(struct sc_arena *a, const struct sc_expr *cast,
     struct sc_expr *e = sc_expr_cast(a, item, to, (enum sc_expr_mode)cast->mode);
     if (!e) return NULL;
     e->at = cast->at;
-    e->legacy = cast->legacy;
+    e->legacy = cast->legacy && (to->n_fields || sc_type_is_string(to)); /* it is about strings */
     e->zone = cast->zone;
     return e;
 }

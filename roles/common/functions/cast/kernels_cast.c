@@ -227,7 +227,7 @@ static struct sc_error *k_exact(struct sc_call *c) {
     SC_EACH(c, i) {
         sc_i128 v;
         unsigned scale;
-        bool wraps = c->e->mode == SC_LEGACY && c->e->args[0]->type->id == SC_T_DECIMAL && c->e->type->id >= SC_T_BYTE && c->e->type->id <= SC_T_LONG; /* the low bits stand there */
+        bool wraps = c->e->mode == SC_LEGACY && (c->e->args[0]->type->id == SC_T_DECIMAL || c->e->legacy) && c->e->type->id >= SC_T_BYTE && c->e->type->id <= SC_T_LONG; /* the low bits stand there */
         exact_at(c, i, &v, &scale);
         if (!put_exact(c, i, v, scale) && !wraps) SC_TRY(sc_call_fail(c, i, sc_cast_overflow(c, i)));
     }

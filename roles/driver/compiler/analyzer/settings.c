@@ -3,6 +3,7 @@
 #include "roles/common/column/collation.h"
 #include "roles/common/conf/flag.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
+#include "roles/common/conf/spark3.h"
 
 /* "key=value", separated as schemas are (sc_path_next). */
 static struct sc_error *read(struct sc_an *an, struct sc_str text, struct sc_conf *ret) {
@@ -132,5 +133,7 @@ void sc_an_bind_settings(const struct sc_an *an, struct sc_expr *e) {
     if (e->kind != SC_X_CAST) e->legacy = is_legacy_call(an, (enum sc_fn)e->fn);
     else if (e->args[0]->type->n_fields)
         e->legacy = sc_an_setting(an, "spark.sql.legacy.castComplexTypesToString.enabled", false);
+    else if (e->args[0]->type->id == SC_T_TIMESTAMP && e->type->id >= SC_T_BYTE && e->type->id < SC_T_LONG)
+        e->legacy = sc_conf_is_spark3(an->env->conf); /* there an overflow wraps around */
     e->zone = own_zone(an, e);
 }

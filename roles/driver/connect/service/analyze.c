@@ -1,5 +1,5 @@
 /* AnalyzePlan: questions about a DataFrame that do not run it. */
-#include "base/spark_version.h"
+#include "roles/common/conf/spark3.h"
 #include "roles/driver/cache/fingerprint.h"
 #include "roles/driver/connect/commands/caching.h"
 #include "roles/driver/streaming/query.h"
@@ -120,7 +120,7 @@ static struct sc_error *is_streaming(struct sc_request *r, const Connect__Plan *
 
 static struct sc_error *spark_version(struct sc_request *r, response *out) {
     SC_TRY_ALLOC(ANSWER(r, out, SPARK_VERSION, spark_version));
-    out->spark_version->version = sc_wire_borrow(SC_SPARK_VERSION);
+    out->spark_version->version = sc_wire_borrow(sc_conf_spark_version(r->server->options.env.conf));
     return NULL;
 }
 

@@ -22,6 +22,7 @@ static const struct {
               {"lz4_raw", ".lz4raw", LZ4_RAW, 0}, {"brotli", ".br", BROTLI, 1}, {"zstd", ".zstd", ZSTD, 3}};
 
 struct sc_error *sc_pq_packer_choose(struct sc_str name, struct sc_pq_packer *ret, const char **ret_suffix) {
+    if (sc_str_ieqc(name, "lz4raw")) name = SC_STR("lz4_raw"); /* Spark 3.5's name */
     for (size_t i = 0; i < SC_COUNTOF(codecs); i++) {
         if (!sc_str_ieqc(name, codecs[i].name)) continue;
         *ret = (struct sc_pq_packer){.codec = codecs[i].codec, .level = codecs[i].level};

@@ -1,6 +1,7 @@
 #include "roles/driver/compiler/analyzer/analyzer.h"
 
 #include "base/buf.h"
+#include "roles/common/conf/spark3.h"
 
 const struct sc_label *sc_label_join(struct sc_arena *a, const struct sc_label_part *parts, uint32_t n) {
     struct sc_label *l = SC_NEW(a, struct sc_label);
@@ -145,6 +146,18 @@ static const struct {
     {"extract", 2, -1, "extract(@1 FROM @2)"},
 };
 
+/* Those that Spark 3.5 shows differently. */
+static const struct {
+    const char *name;
+    uint32_t n;
+    const char *fmt;
+} spark3_shapes[] = {
+    {"between", 3, "((@1 >= @2) AND (@1 <= @3))"},
+    {"current_database", 0, "current_database()"},
+    {"current_schema", 0, "current_database()"},
+    {"user", 0, "current_user()"},
+};
+
 /* Shown in capitals: what Spark's classes are called, unless another of their names was used. */
 static const struct {
     const char *name;
@@ -221,6 +234,9 @@ const struct sc_label *sc_label_call(const struct sc_call *c) {
     if (c->ast->more && c->ast->more->nulls && (c->fn == SC_F_FIRST || c->fn == SC_F_LAST)) name = sc_str_c(sc_fn_info(c->fn)->name); /* whatever it was called */
     if (c->n >= 2 && sc_str_ieqc(name, "and")) return chain(c, "AND", 0, c->n);
     if (c->n >= 2 && sc_str_ieqc(name, "or")) return chain(c, "OR", 0, c->n);
+    for (size_t i = 0; i < SC_COUNTOF(spark3_shapes); i++)
+        if (spark3_shapes[i].n == c->n && sc_str_ieqc(name, spark3_shapes[i].name) && sc_conf_is_spark3(c->f->an->env->conf))
+            return shaped(c, spark3_shapes[i].fmt);
     if (is_usual_escape(c, name)) return shaped(c, "@1 LIKE @2");
     for (size_t i = 0; i < SC_COUNTOF(shapes); i++)
         if ((!shapes[i].n || (uint32_t)shapes[i].n == c->n) && (shapes[i].form < 0 || shapes[i].form == c->ast->form) && sc_str_ieqc(name, shapes[i].name))

@@ -1,7 +1,7 @@
 /* Literals that need the session: DATE '…' and kin, and functions with one value for a statement. */
 #include "expression.h"
 
-#include "base/spark_version.h"
+#include "roles/common/conf/spark3.h"
 #include "roles/common/value/datetime/calendar.h"
 #include "roles/common/value/text.h"
 #include "roles/common/value/datetime/zone.h"
@@ -141,7 +141,10 @@ struct sc_error *sc_an_stable(struct sc_frame *f, enum sc_fn fn, const struct sc
     case SC_F_CURRENT_USER: v.s = an->env->user; break;
     case SC_F_CURRENT_DATABASE: v.s = an->env->schema; break;
     case SC_F_CURRENT_PATH: v.s = an->env->path_text; break;
-    case SC_F_VERSION: v.s = SC_STR(SC_SPARK_VERSION " sparkc-" SC_VERSION); break;
+    case SC_F_VERSION:
+        v.s = sc_str_c(sc_arena_printf(an->a, "%s sparkc-" SC_VERSION, sc_conf_spark_version(sc_an_session_env(an)->conf)));
+        SC_TRY_ALLOC(v.s.p);
+        break;
     default: return SC_ERR(INTERNAL_ERROR, {"message", sc_fn_info(fn)->name});
     }
     struct sc_expr *e = sc_expr_literal(an->a, t, v);

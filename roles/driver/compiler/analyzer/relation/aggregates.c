@@ -3,6 +3,7 @@
 #include "roles/common/expr/expr_index.h"
 #include "roles/driver/compiler/analyzer/expression/expression.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
+#include "roles/common/conf/spark3.h"
 
 static bool visit_no_aggregate(const struct sc_expr *e, void *ctx) {
     (void)ctx;
@@ -134,7 +135,8 @@ struct sc_error *sc_an_group_by(struct sc_grouping *g, const struct sc_typed *gr
         if (!sc_vec_push(g->an->a, &g->exprs, e) || !sc_vec_push(g->an->a, &g->out, a)) return sc_error_no_memory();
         g->n_groups++;
     }
-    if (!g->sets || (!n && g->sets->n == 1)) return NULL; /* GROUPING SETS (()) gives one row, also of none */
+    /* GROUPING SETS (()) gives one row, also of none; in Spark 3.5 it does not. */
+    if (!g->sets || (!n && g->sets->n == 1 && !sc_conf_is_spark3(g->an->env->conf))) return NULL;
     g->n_sets_groups = g->n_groups++;
     const struct sc_attr set = sc_an_attr(g->an, SC_STR("spark_grouping_id"), sc_type_of(SC_T_LONG), false);
     const struct sc_expr *e = sc_an_column(g->an, &set);

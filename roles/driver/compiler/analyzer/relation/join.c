@@ -2,6 +2,7 @@
 #include "relation.h"
 #include "roles/driver/compiler/analyzer/expression/expression.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
+#include "roles/common/conf/spark3.h"
 
 static struct sc_error *join_node(struct sc_an *an, uint8_t type, const struct sc_logical *left, const struct sc_logical *right,
                                   const struct sc_expr *condition, struct sc_logical **ret) {
@@ -66,11 +67,13 @@ static struct sc_error *using_keys(struct sc_an *an, const struct sc_ast_rel *j,
                                    struct key **ret, uint32_t *ret_n) {
     uint32_t n = 0, cap = j->join.natural ? l->n : j->join.n_using;
     struct key *keys = SC_NEW_N(an->a, struct key, cap);
+    const bool by_spelling = sc_conf_is_spark3(an->env->conf); /* whatever spark.sql.caseSensitive says */
     SC_TRY_ALLOC(keys);
     for (uint32_t i = 0; i < cap; i++) {
         struct sc_str name = j->join.natural ? l->cols[i].attr.name : j->join.using[i];
         bool there = !j->join.natural;
-        for (uint32_t k = 0; k < r->n && !there; k++) there = !r->cols[k].hidden && sc_an_name_eq(an, r->cols[k].attr.name, name);
+        for (uint32_t k = 0; k < r->n && !there; k++)
+            there = !r->cols[k].hidden && (by_spelling ? sc_str_eq(r->cols[k].attr.name, name) : sc_an_name_eq(an, r->cols[k].attr.name, name));
         for (uint32_t k = 0; k < n && j->join.natural; k++) there &= !sc_an_name_eq(an, keys[k].name, name); /* once, though the left side has it twice */
         if (!there || (j->join.natural && l->cols[i].hidden)) continue;
         keys[n].name = name;

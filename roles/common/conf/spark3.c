@@ -1,0 +1,71 @@
+#include "spark3.h"
+
+#include "base/spark_version.h"
+
+static const struct {
+    const char *key, *value;
+} defaults[] = {
+#define SC_SPARK3(key, value) {key, value},
+#include "spark3.def"
+#undef SC_SPARK3
+};
+
+static const struct {
+    const char *key, *successor;
+} renamed[] = {
+    {"spark.sql.legacy.avro.datetimeRebaseModeInRead", "spark.sql.avro.datetimeRebaseModeInRead"},
+    {"spark.sql.legacy.avro.datetimeRebaseModeInWrite", "spark.sql.avro.datetimeRebaseModeInWrite"},
+    {"spark.sql.legacy.parquet.datetimeRebaseModeInRead", "spark.sql.parquet.datetimeRebaseModeInRead"},
+    {"spark.sql.legacy.parquet.datetimeRebaseModeInWrite", "spark.sql.parquet.datetimeRebaseModeInWrite"},
+    {"spark.sql.legacy.parquet.int96RebaseModeInRead", "spark.sql.parquet.int96RebaseModeInRead"},
+    {"spark.sql.legacy.parquet.int96RebaseModeInWrite", "spark.sql.parquet.int96RebaseModeInWrite"},
+};
+
+/* NULL unless a layer has it. sc_conf_get would fall back to the registry's default. */
+static const char *explicit_value(const struct sc_conf *c, const char *key) {
+    const char *value = NULL;
+    for (; c && !value; c = c->below)
+        value = sc_map_get(&c->values, sc_str_c(key));
+    return value;
+}
+
+bool sc_conf_is_spark3(const struct sc_conf *c) {
+    const char *version = explicit_value(c, SC_SPARK_VERSION_KEY);
+    return version && !strncmp(version, "3.5", 3) && (!version[3] || version[3] == '.');
+}
+
+const char *sc_conf_spark_version(const struct sc_conf *c) {
+    if (!sc_conf_is_spark3(c))
+        return SC_SPARK_VERSION;
+    const char *version = explicit_value(c, SC_SPARK_VERSION_KEY);
+    return version[3] ? version : "3.5.0";
+}
+
+struct sc_str sc_conf_current_key(const struct sc_conf *c, struct sc_str key) {
+    for (size_t i = 0; i < SC_COUNTOF(renamed); i++)
+        if (sc_str_eqc(key, renamed[i].key) && sc_conf_is_spark3(c))
+            return sc_str_c(renamed[i].successor);
+    return key;
+}
+
+static struct sc_error *set_if_missing(struct sc_conf *c, const char *key, const char *value) {
+    if (!value || explicit_value(c, key))
+        return NULL;
+    return sc_conf_set(c, sc_str_c(key), sc_str_c(value), SC_SPARK_VERSION_KEY);
+}
+
+struct sc_error *sc_conf_apply_spark_version(struct sc_conf *c) {
+    const char *version = explicit_value(c, SC_SPARK_VERSION_KEY);
+    if (!version || !strcmp(version, "4"))
+        return NULL;
+    if (!sc_conf_is_spark3(c))
+        return SC_ERR(CONFIG_INVALID, {"confValue", version}, {"confName", SC_SPARK_VERSION_KEY},
+                      {"source", "configuration"}, {"reason", "expected 4, 3.5 or a release such as 3.5.6"});
+    for (size_t i = 0; i < SC_COUNTOF(renamed); i++) {
+        SC_TRY(set_if_missing(c, renamed[i].successor, explicit_value(c, renamed[i].key)));
+        sc_conf_unset(c, sc_str_c(renamed[i].key));
+    }
+    for (size_t i = 0; i < SC_COUNTOF(defaults); i++)
+        SC_TRY(set_if_missing(c, defaults[i].key, defaults[i].value));
+    return NULL;
+}
