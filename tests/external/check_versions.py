@@ -1,27 +1,123 @@
 #!/usr/bin/env python3
-"""Applies every patch and runs the hook's tests with the other supported versions of PySpark."""
+"""Runs one set of programs with each supported version of PySpark, and more with 3.5 on Python 3.9.
 
+usage: check_versions.py [WORD...]      (the cases with one of the words in their names)
+"""
+
+import functools
+import json
 import os
 import subprocess
 import sys
+import tempfile
+from pathlib import Path
 
 import servers
-from harness import WAIT_S
+from harness import DEADLINE_S, environment
 
+ROOT = servers.ROOT
+SPARKC = servers.BUILD / "sparkc"
+CLASSIC = ROOT / "tests/python/classic"
 REQUIREMENTS = ["pyspark==4.0.1", "pyspark==4.1.1", "pyspark==4.2.0", "pyspark-client==4.0.1", "pyspark-client==4.3.0"]
+PACKAGES_3 = "pyspark[connect]==3.5.10 delta-spark==3.3.3 pandas==2.3.3 pyarrow==21.0.0 numpy==1.26.4 pytest==8.4.2"
+DELTA_3 = "io.delta:delta-spark_2.12:3.3.3"
+# The files of CLASSIC that have Spark 3.5's answers, apart from delta.txt.
+ANSWERS_3 = """arguments classes column_text columns exceptions jvm_classes jvm_files jvm_spark local_data programs
+    row_order schemas spark3 unverified_rows""".split()
+DOCTESTS_3 = """accumulators broadcast context rdd sql.avro.functions sql.catalog sql.column sql.conf sql.context
+    sql.dataframe sql.functions sql.group sql.observation sql.pandas.conversion sql.pandas.group_ops sql.pandas.map_ops
+    sql.protobuf.functions sql.readwriter sql.session sql.streaming.query sql.streaming.readwriter sql.types sql.udf
+    sql.udtf sql.window""".split()
+DOCTEST_FAILURES_3 = Path(__file__).with_name("doctest-failures-3.5.txt")
+
+
+def python_with_spark_3():
+    name = servers.keyed("python39", PACKAGES_3)
+    create = ("micromamba", "create", "-y", "-p", servers.SERVERS / name, "-c", "conda-forge", "python=3.9", "pip")
+    python = servers.installed(f"{name}/bin/python", *create)
+    servers.installed(f"{name}/bin/pyspark", python, "-m", "pip", "install", "-q", *PACKAGES_3.split())
+    return python
+
+
+def delta_jars():
+    return ":".join(map(str, sorted(servers.jars("delta", [DELTA_3]).glob("delta-*"))))
 
 
 def install():
-    return [servers.other_pyspark(requirement) for requirement in REQUIREMENTS]
+    return [*map(servers.other_pyspark, REQUIREMENTS), python_with_spark_3(), delta_jars()]
+
+
+def succeeds(*command, **variables):
+    with tempfile.TemporaryDirectory() as scratch:
+        env = environment(scratch) | {"TZ": "UTC", "SPARK_HOME": scratch} | variables
+        return not subprocess.run(command, env=env, cwd=scratch, timeout=DEADLINE_S).returncode
+
+
+def gives_the_answers(names, python, path="", master="local[2]"):
+    files = [CLASSIC / f"{name}.txt" for name in names]
+    submit = [SPARKC, "submit", "--master", master, CLASSIC / "answers.py"]
+    return succeeds(*submit, *files, PYSPARK_PYTHON=str(python), PYTHONPATH=str(path))
+
+
+def passes_the_hooks_tests(path):
+    command = [sys.executable, "-m", "pytest", "-q", "-pno:cacheprovider", ROOT / "tests/python/test_hook.py"]
+    return not subprocess.run(command, env=os.environ | {"SC_CLIENT_PATH": str(path)}, timeout=DEADLINE_S).returncode
+
+
+def doctest_results(module):
+    with tempfile.TemporaryDirectory() as scratch:
+        results, selection = Path(scratch, "results"), Path(scratch, "selection")
+        results.touch()
+        selection.touch()
+        runner = [ROOT / "tests/python/suite_runner.py", "doctest", f"pyspark.{module}", results, selection]
+        if not succeeds(SPARKC, "submit", "--master", "local[4]", *runner, PYSPARK_PYTHON=str(python_with_spark_3())):
+            return {module: {"status": "failed", "detail": "its process failed"}}
+        return {result["name"]: result for result in map(json.loads, results.read_text().splitlines())}
+
+
+def passes_the_doctests_of_3():
+    results = {name: result for module in DOCTESTS_3 for name, result in doctest_results(module).items()}
+    failed = {name for name, result in results.items() if result["status"] == "failed"}
+    passed = sum(result["status"] == "passed" for result in results.values())
+    expected = {line.split()[0] for line in DOCTEST_FAILURES_3.read_text().splitlines() if line.startswith("pyspark")}
+    for name in sorted(failed - expected):
+        print(f"FAILED {name}\n{results[name]['detail']}")
+    print(f"doctests of 3.5: {passed} passed and {len(failed)} failed; no longer failing: {sorted(expected - failed)}")
+    return failed <= expected and passed >= 0.95 * (passed + len(failed))
+
+
+def spark_3_gives_the_answers(*names, **variables):
+    command = [Path(__file__).with_name("check_classic.py"), *(CLASSIC / f"{name}.txt" for name in names)]
+    return succeeds(python_with_spark_3(), *command, SPARK_HOME="", **variables)
+
+
+def cases():
+    for requirement in REQUIREMENTS:
+        path = servers.other_pyspark(requirement)
+        yield f"hook with {requirement}", functools.partial(passes_the_hooks_tests, path)
+        if "client" not in requirement:  # it has no RDDs
+            yield (
+                f"programs with {requirement}",
+                functools.partial(gives_the_answers, ["programs"], sys.executable, path),
+            )
+    yield "programs with pyspark==4.3.0", lambda: gives_the_answers(["programs"], sys.executable)
+    python = python_with_spark_3()
+    for name in *ANSWERS_3, "delta":
+        yield f"{name} with pyspark==3.5", functools.partial(gives_the_answers, [name], python)
+    cluster = "local-cluster[2,1,1024]"
+    yield "two executors with pyspark==3.5", lambda: gives_the_answers(["programs", "delta"], python, master=cluster)
+    yield "doctests of pyspark==3.5", passes_the_doctests_of_3
+    yield "the recorded answers are Spark's", lambda: spark_3_gives_the_answers(*ANSWERS_3)
+    yield "the recorded answers are Delta's", lambda: spark_3_gives_the_answers(SC_DELTA_JARS=delta_jars())
 
 
 def main():
     failed = False
-    command = [sys.executable, "-m", "pytest", "-q", "-pno:cacheprovider", servers.ROOT / "tests/python/test_hook.py"]
-    for requirement, path in zip(REQUIREMENTS, install(), strict=True):
-        status = subprocess.run(command, env=os.environ | {"SC_CLIENT_PATH": str(path)}, timeout=WAIT_S).returncode
-        print(f"{'not ok' if status else 'ok'} {requirement}", flush=True)
-        failed |= bool(status)
+    for name, passes in cases():
+        if any(word in name for word in sys.argv[1:] or [""]):
+            has_passed = passes()
+            print(f"{'ok' if has_passed else 'not ok'} {name}", flush=True)
+            failed |= not has_passed
     return failed
 
 

@@ -305,6 +305,13 @@ def test_pinned_versions(sandbox, name, line, severities):
     assert [f["severity"] for f in check(sandbox)] == severities
 
 
+@pytest.mark.parametrize(("pin", "severities"), [("==3.5.6", ["blocker"]), (">=3.5", [])])
+def test_ml_needs_pyspark_4(sandbox, pin, severities):
+    sandbox.write("p/requirements.txt", f"pyspark{pin}\n")
+    sandbox.write("p/job.py", "from pyspark.ml.clustering import KMeans\nKMeans(k=2)\n")
+    assert [finding["severity"] for finding in check(sandbox, "p")] == severities
+
+
 def test_odd_files(sandbox):
     here, code = sandbox.directory, "# é\r\nspark.read.orc('a')\r\n"
     for encoding in "utf-8-sig", "utf-16", "latin-1":

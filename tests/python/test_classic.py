@@ -11,4 +11,6 @@ DIRECTORY = Path(__file__).with_name("classic")
 
 @pytest.mark.parametrize("name", sorted(path.name for path in DIRECTORY.glob("*.txt")))
 def test_answers(sandbox, name):
-    output(sandbox.run(SPARKC, "submit", "--master", "local[2]", DIRECTORY / "answers.py", DIRECTORY / name, TZ="UTC"))
+    version = ["--conf", "spark.sparkc.sparkVersion=3.5"] if name == "spark3.txt" else []
+    program = DIRECTORY / "answers.py", DIRECTORY / name
+    output(sandbox.run(SPARKC, "submit", "--master", "local[2]", *version, *program, TZ="UTC"))

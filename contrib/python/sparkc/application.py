@@ -16,6 +16,10 @@ from collections import deque
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
+import pyspark
+from sparkc_shared import versions
+from sparkc_shared.python39 import zip
+
 from . import broadcast, files, launch, paths, submit_arguments
 from .jvm import system
 from .server import Server
@@ -117,6 +121,8 @@ class Application:
 
     def _start(self) -> None:
         defaults = dict(ENGINE_DEFAULTS)
+        if versions.IS_SPARK_3:
+            defaults["spark.sparkc.sparkVersion"] = pyspark.__version__
         if not self.settings.get("spark.master", "").startswith(FOREIGN_MASTERS):
             defaults["spark.pyspark.python"] = os.environ.get("PYSPARK_PYTHON") or sys.executable
         self.server = Server(defaults | {k: v for k, v in self.settings.items() if k not in CLIENT_SETTINGS})

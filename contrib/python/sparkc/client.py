@@ -16,8 +16,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 
 import grpc
 from pyspark.errors import PySparkException
-from pyspark.sql.connect import proto
-from pyspark.sql.connect.client import DefaultChannelBuilder, SparkConnectClient
+from sparkc_shared import versions
 
 from . import accumulators, call_site
 from .classic.exceptions import as_classic
@@ -25,6 +24,11 @@ from .errors import driver_only
 
 if TYPE_CHECKING:
     from .application import Application
+
+if versions.IS_SPARK_3:  # whatever patches the Connect client imports this module first
+    from .pyspark35 import connect  # noqa: F401
+
+proto, stock = map(versions.module, ("pyspark.sql.connect.proto", "pyspark.sql.connect.client"))
 
 # Kept plans are released when their weights reach this.
 RELEASE_WEIGHT = 128
@@ -38,7 +42,7 @@ CLASSIC_TAG = "sparkc:classic"  # interruptAll() does not stop a query that was 
 QUERY = re.compile(r"[\s(]*(select|values|table)\b", re.IGNORECASE)
 
 
-class _Channel(DefaultChannelBuilder):  # type: ignore[misc]
+class _Channel(stock.DefaultChannelBuilder):  # type: ignore[misc, name-defined]
     """Sends the token as plain metadata: gRPC's call credentials would start a thread for every call."""
 
     def __init__(self, port: int, token: str, session_id: str | None) -> None:
@@ -58,6 +62,8 @@ class _Channel(DefaultChannelBuilder):  # type: ignore[misc]
 def _is_query(command: Any) -> bool:
     if not command.HasField("sql_command"):
         return False
+    if versions.IS_SPARK_3:
+        return QUERY.match(command.sql_command.sql) is not None
     relation = command.sql_command.input
     if relation.HasField("with_relations"):
         relation = relation.with_relations.root
@@ -70,11 +76,11 @@ def _outlives_its_input(command: Any) -> bool:
     if kind == "checkpoint_command":
         return not command.checkpoint_command.eager
     if kind == "sql_command":
-        return bool(command.sql_command.input.HasField("with_relations"))
+        return not versions.IS_SPARK_3 and command.sql_command.input.HasField("with_relations")
     return kind in ("create_dataframe_view", "register_function", "register_table_function", STREAMING[0])
 
 
-class Client(SparkConnectClient):  # type: ignore[misc]
+class Client(stock.SparkConnectClient):  # type: ignore[misc, name-defined]
     def __init__(self, application: Application, session_id: str | None = None) -> None:
         server = application.server
         super().__init__(_Channel(server.port, server.token, session_id), use_reattachable_execute=False)
@@ -115,10 +121,10 @@ class Client(SparkConnectClient):  # type: ignore[misc]
 
     def execute_command(self, command: Any, observations: Any = None) -> Any:
         if _is_query(command):  # the server would only send it back; its DataFrame is analyzed next
-            return None, {}, None
+            return versions.command_result({})
         self._pin_functions(command)
         if (kind := command.WhichOneof("command_type")) in STREAMING:
-            return None, {f"{kind}_result": self._streaming_result(command, kind)}, None
+            return versions.command_result({f"{kind}_result": self._streaming_result(command, kind)})
         if kind == "ml_command":
             self._delete_collected_models()
         try:
@@ -195,7 +201,7 @@ class Client(SparkConnectClient):  # type: ignore[misc]
         """The raw answers of ExecutePlan. PySpark's own loop switches the garbage collector off while it waits."""
         request = super()._execute_plan_request_with_metadata()
         request.tags[:] = [CLASSIC_TAG]
-        request.plan.command.CopyFrom(command)
+        request.plan.command.MergeFromString(command.SerializeToString())
         call = self._stub.ExecutePlan(request, metadata=self._builder.metadata())
         try:
             for response in call:
@@ -261,6 +267,7 @@ class Client(SparkConnectClient):  # type: ignore[misc]
     def release(self, ids: str) -> None:
         request = super()._execute_plan_request_with_metadata()
         request.ClearField("tags")
-        request.plan.command.remove_cached_remote_relation_command.relation.relation_id = ids
+        command = proto.Command(remove_cached_remote_relation_command={"relation": {"relation_id": ids}})
+        request.plan.command.MergeFromString(command.SerializeToString())
         with contextlib.suppress(grpc.RpcError):  # the next request reports a broken connection
             list(self._stub.ExecutePlan(request, metadata=self._builder.metadata()))

@@ -17,6 +17,7 @@ from pyspark.sql.connect import plan as plans
 from pyspark.sql.connect import proto
 from pyspark.sql.connect.column import Column
 from pyspark.sql.connect.dataframe import DataFrame
+from sparkc_shared import versions
 from sparkc_shared.patching import replace
 
 from .broadcast import Command
@@ -107,7 +108,7 @@ def _inputs(plan: Any) -> list[Any]:
 
 def _is_correlated(plan: Any) -> bool:
     """A subquery, or the right side of a lateral join, finds its outer query in this plan."""
-    inputs = [plan.left] if isinstance(plan, plans.LateralJoin) else _inputs(plan)
+    inputs = [plan.left] if type(plan).__name__ == "LateralJoin" else _inputs(plan)
     return any(isinstance(p, _Correlated) for p in inputs)
 
 
@@ -241,7 +242,8 @@ def _patch_column_access() -> None:
 
 def checkpoint(df: Any, command: Any) -> Any:
     """PySpark would forget the observations, and bind the result to the active session, which may be another."""
-    _, properties, df._execution_info = df._session.client.execute_command(command, df._plan.observations)
+    _, properties, *info = df._session.client.execute_command(command, df._plan.observations)
+    df._execution_info = info[0] if info else None
     result = properties["checkpoint_command_result"]
     result._session = result._plan._spark_session = df._session
     return result
@@ -294,4 +296,5 @@ def patch() -> None:
             replace(DataFrame, name, method.__wrapped__)
     replace(DataFrame, "count", _as_action(DataFrame.count))
     replace(DataFrame, "isEmpty", _as_action(DataFrame.isEmpty))
-    replace(Column, "outer", _outer)
+    if versions.has("outer"):
+        replace(Column, "outer", _outer)

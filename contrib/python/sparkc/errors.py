@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pyspark.errors
+import sparkc_shared.versions  # noqa: F401  (it gives the errors of 3.5 their keywords)
 
 HADOOP_REMEDY = "RDDs have text, binary and pickle files; use DataFrames for other formats."
 # Parts of PySpark that consist of calls to the JVM.

@@ -10,7 +10,7 @@ from collections.abc import Callable, Sequence
 from importlib.machinery import ModuleSpec
 from types import ModuleType
 
-OLDEST, NEWEST = (4, 0), (4, 3)
+OLDEST, NEWEST = (3, 5), (4, 3)
 # What PySpark's Connect client imports: module, package.
 CONNECT_DEPENDENCIES = {
     "pandas": "pandas",
@@ -40,37 +40,65 @@ def _is_installed(module: str) -> bool:
 def _check_dependencies() -> None:
     pyspark = sys.modules["pyspark"]
     wanted = CONNECT_DEPENDENCIES | ({"zstandard": "zstandard"} if _release(pyspark) >= (4, 1) else {})
+    if _release(pyspark) < (4, 0) and sys.version_info >= (3, 12):
+        wanted["distutils"] = "setuptools"
     missing = [package for module, package in wanted.items() if not _is_installed(module)]
     if missing:
-        package = "pyspark[connect]" if _is_installed("pyspark.core") else "pyspark-client"
+        from sparkc_shared.versions import IS_CLIENT_ONLY
+
+        package = "pyspark-client" if IS_CLIENT_ONLY else "pyspark[connect]"
+        extra = " setuptools" if "setuptools" in missing else ""  # it is no dependency of the package
         raise ImportError(
             f"sparkc uses PySpark's Connect client, which requires {', '.join(missing)}. "
-            f"Run: {_pip(f'{package}=={pyspark.__version__}')}"
+            f"Run: {_pip(f'{package}=={pyspark.__version__}')}{extra}"
         )
+
+
+def _survive_forks() -> None:
+    """Python 3.9 starts a subprocess with fork(), in which gRPC's default poller at times aborts the child."""
+    if sys.version_info < (3, 10):
+        os.environ.setdefault("GRPC_POLL_STRATEGY", "poll")
+        os.environ.setdefault("GRPC_VERBOSITY", "ERROR")  # this poller logs each fork
 
 
 def _bind(pyspark: ModuleType) -> None:
     if _release(pyspark) < OLDEST:
         raise ImportError(
-            f"sparkc requires PySpark 4.0 or later, but {os.path.dirname(pyspark.__file__ or '')} is "
-            f"{pyspark.__version__}. Run: {_pip('pyspark[connect]>=4')}"
+            f"sparkc requires PySpark 3.5 or later, but {os.path.dirname(pyspark.__file__ or '')} is "
+            f"{pyspark.__version__}. Run: {_pip('pyspark[connect]>=3.5')}"
         )
     if _release(pyspark) > NEWEST:
-        print(f"WARN: sparkc supports PySpark 4.0 to 4.3; {pyspark.__version__} may not work.", file=sys.stderr)
+        print(f"WARN: sparkc supports PySpark 3.5 to 4.3; {pyspark.__version__} may not work.", file=sys.stderr)
+    _survive_forks()
+    from sparkc_shared.versions import IS_SPARK_3
+
     from .classic import callers, entrances, exceptions, forwarding, members
 
+    if IS_SPARK_3:
+        from .pyspark35 import classic
+
+        classic.patch()
     for part in callers, exceptions, forwarding, members, entrances:
         part.patch()
 
 
 def _bind_ml(module: ModuleType) -> None:
-    from . import ml
+    from sparkc_shared.versions import IS_SPARK_3
 
-    ml.patch()
+    if IS_SPARK_3:
+        from .pyspark35 import classic
+
+        classic.refuse_ml()
+    else:
+        from . import ml
+
+        ml.patch()
 
 
 def _bind_mllib(module: ModuleType) -> None:
-    if _is_installed("pyspark.core"):  # pyspark-client can import only its vectors
+    from sparkc_shared.versions import IS_CLIENT_ONLY
+
+    if not IS_CLIENT_ONLY:  # pyspark-client can import only its vectors
         from .mllib import binding
 
         binding.patch()

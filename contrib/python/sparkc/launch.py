@@ -8,6 +8,8 @@ import os
 import signal
 import sys
 
+from sparkc_shared.python39 import zip
+
 from . import files, hook
 
 # None in a process that sparkc did not launch.

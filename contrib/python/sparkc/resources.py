@@ -5,9 +5,11 @@ from __future__ import annotations
 from typing import Any
 
 from pyspark.resource import ResourceProfile
-from pyspark.sql.connect import proto
 from pyspark.sql.connect.session import SparkSession
+from sparkc_shared import versions
 from sparkc_shared.patching import replace
+
+proto = versions.module("pyspark.sql.connect.proto")
 
 
 def _register(profile: Any) -> int:

@@ -16,6 +16,7 @@ import pyspark.errors.utils
 from pyspark.sql import SparkSession as ClassicSession
 from pyspark.sql.connect.catalog import Catalog
 from pyspark.sql.connect.session import SparkSession as ConnectSession
+from sparkc_shared import versions
 from sparkc_shared.patching import replace
 
 from . import call_site, dataframe, parity, resources, streaming, uploads
@@ -143,7 +144,8 @@ def _patch_call_sites() -> None:
 
 
 _patch_create_table()
-_patch_call_sites()
+if not versions.IS_SPARK_3:
+    _patch_call_sites()
 dataframe.patch()
 resources.patch()
 streaming.patch()

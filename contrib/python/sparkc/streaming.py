@@ -16,16 +16,18 @@ import weakref
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from pyspark.sql.connect import proto
 from pyspark.sql.connect.dataframe import DataFrame
 from pyspark.sql.connect.plan import CachedRemoteRelation
 from pyspark.sql.connect.session import SparkSession
 from pyspark.sql.connect.streaming.query import StreamingQuery, StreamingQueryListenerBus, StreamingQueryManager
 from pyspark.sql.connect.streaming.readwriter import DataStreamWriter
+from sparkc_shared import versions
 from sparkc_shared.patching import replace
 
 from .classic.exceptions import as_classic
 from .client import Client
+
+proto = versions.module("pyspark.sql.connect.proto")
 
 NEXT_BATCH = "sparkc/next-batch"
 IN_CLIENT = "sparkc:client"

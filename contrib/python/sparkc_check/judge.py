@@ -183,6 +183,9 @@ class Judge:
             self.jar(use, item)
 
     def ml(self, use: Use, name: str) -> None:
+        if self._project.requires_spark_3:
+            message = f"sparkc does not support pyspark.ml.{name} with PySpark 3.5, which this project requires."
+            self._add(use, "blocker", "ml", message, self._project.tables.get("pyspark35.classic", "ML_REMEDY"))
         self._relay(use, "ml", self._engine.ask("ml", name), "docs/ml.md lists the classes.")
 
 

@@ -49,6 +49,7 @@ class Project:
         self.registered_classes: set[str] = set()
         self.spark_sql_files: set[str] = set()  # names that programs or commands of Spark mention
         self.uses_dbt_spark = False
+        self.requires_spark_3 = False  # a file allows 3.5, and nothing later
 
     def add(self, place: Place, severity: Severity, rule: str, message: str, remedy: str = "") -> None:
         self.findings.add(Finding(place, severity, rule, message.replace(HOLE, "{...}"), remedy))

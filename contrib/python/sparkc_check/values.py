@@ -44,7 +44,7 @@ class Mapping(NamedTuple):
     pairs: tuple[tuple[Value, Value], ...]
 
 
-Value = Union[Text, Chain, Items, Mapping, None]  # noqa: UP007
+Value = Union[Text, Chain, Items, Mapping, None]
 
 
 class Call(NamedTuple):

@@ -43,6 +43,7 @@ def _judge(project: Project, pins: list[Pin]) -> None:
     # Pins that exclude each other are for different environments, as in a matrix of tests.
     shared = [release for release in RELEASES if all(release in pin.allowed for pin in pins)]
     has_alternative = not shared and any(max(pin.allowed) >= oldest for pin in pins)
+    project.requires_spark_3 |= bool(pins and shared) and oldest <= max(shared) < (4, 0)
     for place, text, allowed in pins:
         if max(allowed) < oldest and has_alternative:
             project.add(

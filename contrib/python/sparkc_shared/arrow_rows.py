@@ -12,10 +12,12 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 import pyarrow as pa
-from pyspark.sql.conversion import ArrowTableToRowsConversion
 from pyspark.sql.types import TimestampType
 
+from . import versions
 from .patching import replace
+
+ArrowTableToRowsConversion = versions.module("pyspark.sql.conversion").ArrowTableToRowsConversion
 
 
 def call_with_known(function: Callable[..., Any], *args: Any, **options: Any) -> Any:

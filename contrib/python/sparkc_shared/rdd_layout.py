@@ -7,15 +7,17 @@ without data, so that a function is called for empty partitions too.
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import Any
+from typing import Any, Optional
 
 import pyarrow as pa
+
+from .python39 import zip
 
 SCHEMA = pa.schema([("part", pa.int32()), ("source", pa.int32()), ("seq", pa.int64()), ("data", pa.binary())])
 MARKER = -1  # as a source
 ROW_BYTES_MAX = 256 << 10
 
-Row = tuple[int, int, int, bytes | None]
+Row = tuple[int, int, int, Optional[bytes]]
 
 
 def marker(part: int) -> Row:

@@ -15,6 +15,8 @@ import subprocess
 from collections.abc import Iterator, Mapping, Sequence
 from typing import IO, Any
 
+from .python39 import zip
+
 LOCAL, FILE_SYSTEM, OBJECTS = range(3)  # enum sc_storage_kind
 LENGTH = struct.Struct("<I")
 BUFFER_BYTES = 1 << 20

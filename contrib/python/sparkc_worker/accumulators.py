@@ -26,7 +26,7 @@ class Updates:
     def send_before_batch(self) -> None:
         """A limit may end the job after any batch. Large values go only before batches 1, 2, 4 and so on."""
         self._n_batches += 1
-        if _accumulatorRegistry and (self._is_cheap or self._n_batches.bit_count() == 1):
+        if _accumulatorRegistry and (self._is_cheap or self._n_batches & (self._n_batches - 1) == 0):
             packed = self.pack()
             self._is_cheap = len(packed) <= CHEAP_BYTES
             self._channel.send(Kind.UPDATES, packed)

@@ -12,7 +12,7 @@ from importlib.machinery import ModuleSpec
 from types import ModuleType
 
 CONTROL_FD = 3
-OLDEST = (3, 10)
+OLDEST = (3, 9)
 UNUSABLE = 6  # protocol.py, which an older Python may not compile
 
 

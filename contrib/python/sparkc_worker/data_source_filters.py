@@ -10,6 +10,7 @@ from typing import Any
 
 from pyspark.errors import PySparkValueError
 from pyspark.sql import datasource
+from sparkc_shared.python39 import zip
 
 from .protocol import Record
 

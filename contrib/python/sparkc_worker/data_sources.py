@@ -13,7 +13,6 @@ import pyarrow as pa
 from pyspark import TaskContext
 from pyspark.errors import PySparkAssertionError, PySparkRuntimeError
 from pyspark.serializers import CloudPickleSerializer
-from pyspark.sql.conversion import ArrowTableToRowsConversion
 from pyspark.sql.datasource import (
     CaseInsensitiveDict,
     DataSource,
@@ -25,11 +24,13 @@ from pyspark.sql.datasource import (
 )
 from pyspark.sql.types import DataType, StructType
 from pyspark.sql.worker.plan_data_source_read import records_to_arrow_batches
+from sparkc_shared.python39 import zip
 
 from . import stock, tracebacks
 from .data_source_filters import push_filters
 from .job import Job
 from .protocol import LENGTH, Record, pack_record
+from .rows import to_rows
 
 PICKLER = CloudPickleSerializer()
 TRACEBACK_BYTES_MAX = 32 << 10  # its end, as for other functions
@@ -63,7 +64,7 @@ def schema_of(record: Record) -> StructType:
 def create(job: Job) -> None:
     source = create_source(job.functions[0].record)
     schema = source.schema()
-    expect(isinstance(schema, str | DataType), "'schema' to return a StructType or a DDL string", schema)
+    expect(isinstance(schema, (str, DataType)), "'schema' to return a StructType or a DDL string", schema)
     key, text = ("ddl", schema) if isinstance(schema, str) else ("json", schema.json())
     job.reply(pack_record([(key, text.encode()), ("instance", PICKLER.dumps(source))]))
 
@@ -127,13 +128,6 @@ def plan_write(job: Job) -> None:
     writer = create_source(record).writer(schema, bool(int(record["overwrite"])))
     expect(isinstance(writer, DataSourceWriter), "an instance of DataSourceWriter", writer)
     job.reply(PICKLER.dumps((writer, schema)))
-
-
-def to_rows(job: Job, batches: Iterable[Any], schema: StructType) -> Iterator[Any]:
-    as_bytes = job.is_on("spark.sql.execution.pyspark.binaryAsBytes", True)
-    options: dict[str, Any] = {"binary_as_bytes": as_bytes} if stock.VERSION >= (4, 1) else {}
-    for batch in batches:
-        yield from ArrowTableToRowsConversion.convert(pa.Table.from_batches([batch]), schema, **options)
 
 
 def _write(job: Job, arriving: Iterable[Any]) -> Any:

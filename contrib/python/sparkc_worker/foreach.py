@@ -8,7 +8,7 @@ from pyspark import worker
 from pyspark.sql.types import StructType
 from pyspark.util import fail_on_stopiteration
 
-from . import data_sources, stock, tasks
+from . import rows, stock, tasks
 from .job import Job
 
 EVAL_TYPE = 1200
@@ -21,4 +21,4 @@ def run(job: Job) -> None:
     function = worker.pickleSer.loads(job.functions[0].command)[0]
     schema = StructType.fromJson(json.loads(record["input"]))
     batches = (stock.as_declared(job, batch.columns, schema.names) for batch in job.batches())
-    fail_on_stopiteration(function)(job.partition, data_sources.to_rows(job, batches, schema))
+    fail_on_stopiteration(function)(job.partition, rows.to_rows(job, batches, schema))

@@ -7,6 +7,8 @@ import struct
 from collections.abc import Iterator
 from typing import IO, Any
 
+from sparkc_shared.python39 import zip
+
 CHUNK_BYTES = 256 << 10
 LENGTH = struct.Struct("!i")
 

@@ -8,6 +8,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
 import pyarrow as pa
+from sparkc_shared.python39 import pairwise, zip
 
 from . import sorted_groups, stock
 from .job import Job
@@ -69,7 +70,7 @@ def run_aggregate(job: Job) -> None:
         for batch in job.batches():
             lists = batch.column(0)
             starts = [*itertools.compress(itertools.count(), lists.is_valid().to_pylist()), len(lists)]
-            repeats.extend(end - start for start, end in itertools.pairwise(starts))
+            repeats.extend(end - start for start, end in pairwise(starts))
             for group in _groups(job, lists.drop_null() if lists.null_count else lists, None):
                 yield [_in_batches(job, [group])]
 

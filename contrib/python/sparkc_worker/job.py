@@ -9,6 +9,7 @@ from typing import Any
 
 import pyarrow as pa
 from pyspark.errors import PySparkRuntimeError
+from sparkc_shared.python39 import zip
 
 from .accumulators import Updates
 from .protocol import Channel, Kind, Record

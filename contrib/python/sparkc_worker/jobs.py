@@ -3,28 +3,14 @@
 from __future__ import annotations
 
 import faulthandler
+import importlib
 import sys
 from collections.abc import Callable
 
 from pyspark.errors import PySparkRuntimeError
-from sparkc_shared import arrow_rows
+from sparkc_shared import arrow_rows, versions
 
-from . import (
-    artifacts,
-    data_sources,
-    foreach,
-    groups,
-    pandas_groups,
-    rows,
-    series,
-    shuffles,
-    stock,
-    stream_sources,
-    tasks,
-    tracebacks,
-    udtf,
-    udtf_analysis,
-)
+from . import artifacts, foreach, groups, pandas_groups, rows, series, shuffles, stock, tasks, tracebacks, udtf
 from .broadcasts import Broadcasts
 from .job import Job
 from .protocol import Channel, Kind, Record
@@ -34,9 +20,8 @@ IDLE_S = 60  # longer than the executor keeps an idle worker
 
 def _run_with_state(job: Job) -> None:
     """Imported here, so that no other job waits for PySpark's streaming package."""
-    from .state import group_state, processor
-
-    (group_state if job.functions[0].eval_type == 208 else processor).run(job)
+    name = "group_state" if job.functions[0].eval_type == 208 else "processor"
+    importlib.import_module(f"{__package__}.state.{name}").run(job)
 
 
 # By PySpark's PythonEvalType.
@@ -50,11 +35,12 @@ RUNNERS: dict[int, Callable[[Job], None]] = {
     **dict.fromkeys((206, 209, 210, 215, 216), groups.run_grouped_map),
     **dict.fromkeys((208, 211, 212, 213, 214), _run_with_state),
     **dict.fromkeys((300, 301, 302), udtf.run),
-    1000: udtf_analysis.run,
-    **data_sources.RUNNERS,
-    **stream_sources.RUNNERS,
     foreach.EVAL_TYPE: foreach.run,
 }
+if not versions.IS_SPARK_3:
+    from . import data_sources, stream_sources, udtf_analysis
+
+    RUNNERS |= {1000: udtf_analysis.run, **data_sources.RUNNERS, **stream_sources.RUNNERS}
 
 arrow_rows.patch()
 shuffles.install()

@@ -9,12 +9,16 @@ from typing import Any
 
 import pyarrow as pa
 from pyspark import worker
-from pyspark.sql import conversion, types
+from pyspark.sql import types
 from pyspark.util import fail_on_stopiteration
+from sparkc_shared import versions
+from sparkc_shared.python39 import pairwise
 
 from . import groups, series, sorted_groups, stock
 from .job import Job
 from .results import Results
+
+conversion = versions.module("pyspark.sql.conversion")
 
 # A value of these types is converted in the same way whatever its neighbours are; of the next, unless one is null.
 ALWAYS_ALIKE = (
@@ -44,7 +48,7 @@ def to_series(batch: Any, conf: Any) -> Any:
 def _frames(rows: Any, lengths: Sequence[int], conf: Any) -> Iterator[Any]:
     import pandas as pd
 
-    bounds = itertools.pairwise(itertools.accumulate(lengths, initial=0))
+    bounds = pairwise(itertools.accumulate(lengths, initial=0))
     if len(lengths) == 1 or not can_be_cut(rows):
         yield from (pd.concat(to_series(rows[start:end], conf), axis=1) for start, end in bounds)
         return

@@ -10,6 +10,8 @@ from collections import deque
 from collections.abc import Iterable
 from typing import Any
 
+from sparkc_shared.python39 import zip
+
 HEADER = struct.Struct("<II")
 LENGTH = struct.Struct("<I")
 

@@ -19,6 +19,7 @@ from typing import Any
 import pyarrow as pa
 import pyspark
 from pyspark.serializers import AutoBatchedSerializer, BatchedSerializer
+from sparkc_shared.python39 import zip
 from sparkc_shared.rdd_layout import MARKER, SCHEMA, Row, cut, marker, to_columns
 
 from . import rdd_files, rdd_rows, tasks

@@ -10,6 +10,7 @@ import pyarrow as pa
 from pyspark.sql.pandas.types import to_arrow_type
 from pyspark.sql.types import NullType, StructField, StructType
 from sparkc_shared.arrow_rows import call_with_known, to_rows
+from sparkc_shared.python39 import zip
 
 from . import rows
 

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from typing import Any
 
 import pyarrow as pa
+from sparkc_shared.python39 import zip
 
 from .job import Job
 

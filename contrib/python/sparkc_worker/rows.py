@@ -8,18 +8,19 @@ from __future__ import annotations
 
 import decimal
 import json
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any
 
 import pyarrow as pa
 from pyspark import worker
 from pyspark.errors import PySparkValueError
 from pyspark.sql import types
-from pyspark.sql.conversion import ArrowTableToRowsConversion, LocalDataToArrowConversion
 from pyspark.sql.pandas.types import to_arrow_type
 from pyspark.util import fail_on_stopiteration
-from sparkc_shared.arrow_rows import call_with_known, with_microseconds
+from sparkc_shared import arrow_rows, versions
+from sparkc_shared.arrow_rows import ArrowTableToRowsConversion, call_with_known, with_microseconds
 from sparkc_shared.java_text import java_double
+from sparkc_shared.python39 import zip
 
 from . import lists, stock
 from .job import Function, Job
@@ -118,6 +119,12 @@ def to_python(job: Job, t: Any) -> Callable[[Any], list[Any]]:
     return values
 
 
+def to_rows(job: Job, batches: Iterable[Any], schema: Any) -> Iterator[Any]:
+    as_bytes = job.is_on("spark.sql.execution.pyspark.binaryAsBytes", True)
+    for batch in batches:
+        yield from arrow_rows.to_rows([batch], schema, as_bytes)
+
+
 def internal_to_arrow(t: Any, arrow_type: Any) -> Callable[[list[Any]], Any]:
     """From results of t.toInternal to an array of type t."""
     coerce = coercion(t)
@@ -138,7 +145,7 @@ def to_arrow(t: Any, arrow_type: Any) -> Callable[[list[Any]], Any]:
 
 def _to_arrow_by_coercion(t: Any, conf: Any) -> Callable[[list[Any]], Any]:
     arrow_type = to_arrow_type(t, timezone="UTC", prefers_large_types=conf.use_large_var_types)
-    convert = LocalDataToArrowConversion._create_converter(
+    convert = versions.module("pyspark.sql.conversion").LocalDataToArrowConversion._create_converter(
         t, none_on_identity=True, int_to_decimal_coercion_enabled=conf.int_to_decimal_coercion_enabled
     )
 
@@ -181,7 +188,7 @@ def _run(job: Job, writer: Callable[[Any, Any], Callable[[list[Any]], Any]]) -> 
     steps = []
     for function, field in zip(job.functions, job.result_schema, strict=True):
         call, returns = worker.pickleSer.loads(function.command)
-        if profiler := job.settings.get(stock.PROFILER):
+        if profiler := stock.profiler_of(job):
             call = stock.profiled(profiler, call, function)
         steps.append((_caller(function, call), writer(returns, field.type)))
     for batch in job.batches():

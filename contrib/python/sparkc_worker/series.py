@@ -11,8 +11,12 @@ from typing import Any
 
 import numpy as np
 import pyarrow as pa
-from pyspark.sql import conversion, types
+from pyspark.sql import types
+from sparkc_shared import versions
 from sparkc_shared.patching import replace
+from sparkc_shared.python39 import zip
+
+conversion = versions.module("pyspark.sql.conversion")
 
 NUMBERS = {
     types.BooleanType: np.dtype("bool"),

@@ -13,6 +13,7 @@ from typing import Any
 import numpy as np
 import pyarrow as pa
 import pyarrow.compute as pc
+from sparkc_shared.python39 import zip
 
 from .job import Job
 

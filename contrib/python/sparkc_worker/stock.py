@@ -18,14 +18,16 @@ import pyarrow as pa
 import pyspark
 from pyspark import worker
 from pyspark.sql.pandas.serializers import ArrowStreamSerializer
+from sparkc_shared import versions
 from sparkc_shared.arrow_rows import map_leaves
 from sparkc_shared.patching import replace
+from sparkc_shared.python39 import zip
 
 from .job import Function, Job
 
-VERSION = tuple(int(part) for part in pyspark.__version__.split(".")[:2])
-if VERSION < (4, 0):
-    raise ImportError(f"PySpark {pyspark.__version__} is too old, and 4.0 or later is required")
+VERSION = versions.RELEASE
+if VERSION < (3, 5):
+    raise ImportError(f"PySpark {pyspark.__version__} is too old, and 3.5 or later is required")
 
 # The versions whose code the shortcuts in rows.py, series.py and pandas_groups.py are known to equal.
 HAS_SHORTCUTS = VERSION in ((4, 2), (4, 3))
@@ -120,6 +122,11 @@ def _profile_id(function: Function) -> int:
     return zlib.crc32(pack_arguments(function.arguments), zlib.crc32(function.command))
 
 
+def profiler_of(job: Job) -> str | None:
+    """The setting is one of Spark 4."""
+    return job.settings.get(PROFILER) if VERSION >= (4, 0) else None
+
+
 def profiled(profiler: str, call: Any, function: Function) -> Any:
     wrap = worker.wrap_memory_profiler if profiler.lower() == "memory" else worker.wrap_perf_profiler
     takes_type = "eval_type" in inspect.signature(wrap).parameters
@@ -145,8 +152,8 @@ def runner_conf(job: Job) -> Any:
 
 def _read_udfs(job: Job, arguments: Sequence[Arguments]) -> Any:
     eval_type, settings = job.functions[0].eval_type, DEFAULTS | job.settings
-    has_keywords = VERSION >= (4, 2) or eval_type not in WITHOUT_KEYWORDS
-    profiler = settings.get(PROFILER)
+    has_keywords = VERSION >= (4, 2) or (VERSION >= (4, 0) and eval_type not in WITHOUT_KEYWORDS)
+    profiler = profiler_of(job)
     udfs = []
     for function, own in zip(job.functions, arguments, strict=True):
         udf = pack_arguments(own, has_keywords) + pack_int(1) + pack_bytes(function.command)
@@ -155,7 +162,7 @@ def _read_udfs(job: Job, arguments: Sequence[Arguments]) -> Any:
     if VERSION < (4, 2):
         types = pack_bytes(job.record["arguments"]) if VERSION >= (4, 1) and eval_type == 101 else b""
         profiling = b"\1" + pack_bytes(profiler.encode()) if profiler else b"\0"
-        header = pack_settings(settings) + types + profiling
+        header = pack_settings(settings) + types + (profiling if VERSION >= (4, 0) else b"")
         return worker.read_udfs(worker.pickleSer, io.BytesIO(header + packed), eval_type)
     confs = make_confs(settings, {"input_type": job.record.text("arguments")})
     if "infile" in inspect.signature(worker.read_udfs).parameters:

@@ -16,6 +16,7 @@ from typing import Any
 import pyarrow as pa
 from pyspark import worker
 from pyspark.sql import types
+from sparkc_shared.python39 import zip
 
 from . import rows, stock, udtf_plain
 from .job import Job, as_structs
@@ -163,6 +164,9 @@ def _read_udtf(job: Job, input_schema: Any) -> Any:
     analysis = b"".join(b"\1" + stock.pack_bytes(result) for result in record.all("analysis")) or b"\0"
     packed = stock.pack_arguments(function.arguments) + _pack_integers(record.all("partition key")) + analysis
     packed += b"".join(map(stock.pack_bytes, (function.command, record["returns"], record["name"])))
+    if stock.VERSION < (4, 0):
+        packed = stock.pack_arguments(function.arguments, has_keywords=False)
+        packed += stock.pack_bytes(function.command) + stock.pack_bytes(record["returns"])
     settings = stock.DEFAULTS | job.settings
     if stock.VERSION < (4, 2):
         header = b"" if eval_type == PICKLED else stock.pack_settings(settings)

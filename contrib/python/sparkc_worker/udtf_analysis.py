@@ -14,6 +14,7 @@ from pyspark import worker
 from pyspark.sql import types
 from pyspark.sql.udtf import AnalyzeArgument
 from sparkc_shared.patching import replace
+from sparkc_shared.python39 import zip
 
 from . import frames, rows, stock, tracebacks
 from .job import Job

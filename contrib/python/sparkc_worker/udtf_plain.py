@@ -12,6 +12,7 @@ from typing import Any
 import pyarrow as pa
 from pyspark import worker
 from sparkc_shared.patching import replace
+from sparkc_shared.python39 import zip
 
 PLAIN_CLASSES = {"long": int, "integer": int, "double": float, "boolean": bool, "string": str}
 

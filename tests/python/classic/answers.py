@@ -11,9 +11,15 @@ import tempfile
 import warnings
 from pathlib import Path
 
+import pyspark
 from pyspark.sql import DataFrame, SparkSession, types
 
-PROMPT, CONTINUATION, OURS = ">>> ", "... ", "sparkc: "
+PROMPT, CONTINUATION = ">>> ", "... "
+# The prefixes of the answers that differ from Spark 4's.
+OURS, SPARK_3, OURS_3 = PREFIXES = "sparkc: ", "3.5: ", "sparkc 3.5: "
+IS_SPARK_3 = pyspark.__version__.startswith("3.")
+OF_SPARK_3 = ("delta", "spark3")  # the files whose only answers are those of 3.5
+NOTHING, VARIES = "(nothing)", "(varies)"
 CASE_DEADLINE_S = 60
 IMPORTS = """
 import gc, glob, os, pathlib, shutil
@@ -31,11 +37,27 @@ class Case:
     comments: list
     code: list
     answer: str = ""
-    ours: str = ""
+    others: dict = dataclasses.field(default_factory=dict)  # by prefix
 
     def lines(self):
         code = [(CONTINUATION if i else PROMPT) + line for i, line in enumerate(self.code)]
-        return [*self.comments, *code, *filter(None, [self.answer, self.ours and OURS + self.ours])]
+        others = [prefix + self.others[prefix] for prefix in PREFIXES if prefix in self.others]
+        return [*self.comments, *code, *filter(None, [self.answer]), *others]
+
+    def expected(self):
+        """Where only Spark 3.5 refuses a program, sparkc may run it as Spark 4 does."""
+        ours = self.others if "sparkc" in sys.modules else {}
+        in_4 = ours.get(OURS, self.answer)
+        in_3 = ours.get(OURS_3, self.others.get(SPARK_3, in_4)).replace(NOTHING, "").replace(VARIES, in_4)
+        return [in_4] if not IS_SPARK_3 else [in_3, in_4] if ours and in_3 == "raises" else [in_3]
+
+    def record(self, answer, is_first):
+        if is_first:
+            self.answer = answer
+        elif answer != self.answer:
+            self.others[SPARK_3] = answer or NOTHING
+        else:
+            self.others.pop(SPARK_3, None)
 
 
 def parse(path):
@@ -46,8 +68,8 @@ def parse(path):
             comments = []
         elif line.startswith(CONTINUATION):
             cases[-1].code.append(line.removeprefix(CONTINUATION))
-        elif line.startswith(OURS):
-            cases[-1].ours = line.removeprefix(OURS)
+        elif prefix := next(filter(line.startswith, PREFIXES), None):
+            cases[-1].others[prefix] = line.removeprefix(prefix)
         elif not line or line.startswith("#"):
             comments.append(line)
         else:
@@ -58,7 +80,7 @@ def parse(path):
 def type_text(t, nullable=True):
     if isinstance(t, types.StructType):
         metadata = [dict(sorted(item for item in f.metadata.items() if not item[0].startswith("__"))) for f in t]
-        fields = (f"{f.name}:{type_text(f.dataType, f.nullable)}{m or ''}" for f, m in zip(t, metadata, strict=True))
+        fields = (f"{f.name}:{type_text(f.dataType, f.nullable)}{metadata[i] or ''}" for i, f in enumerate(t))
         text = f"<{', '.join(fields)}>"
     elif isinstance(t, types.ArrayType):
         text = f"[{type_text(t.elementType, t.containsNull)}]"
@@ -109,14 +131,17 @@ def check(spark, path, records=False):
     exec(IMPORTS, scope)
     cases, wrong = parse(path), []
     for case in cases:
+        if IS_SPARK_3 and "sparkc" not in sys.modules and case.others.get(SPARK_3) == VARIES:
+            continue
         faulthandler.dump_traceback_later(CASE_DEADLINE_S, exit=True)
-        with warnings.catch_warnings(action="ignore"):
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore")
             answer, error = run(case, scope)
         faulthandler.cancel_dump_traceback_later()
-        if answer != (("sparkc" in sys.modules and case.ours) or case.answer):
+        if answer not in case.expected():
             reason = f" {type(error).__name__} {str(error)[:200]!r}" if error else ""
             wrong.append("\n".join([*case.lines()[len(case.comments) :], f"{answer}{reason}"]))
-        case.answer = answer
+        case.record(answer, not IS_SPARK_3 or path.stem in OF_SPARK_3)
     if records:
         path.write_text("".join(f"{line}\n" for case in cases for line in case.lines()))
     return wrong

@@ -14,11 +14,14 @@ from collections.abc import Callable
 from typing import Any
 
 import pyspark.sql.utils
+from sparkc_shared import versions
 from sparkc_shared.patching import replace
 
 from ..errors import no_jvm
 
-CONNECT_PACKAGES = {"pyspark", "sparkc", "sparkc_shared", "delta", "graphframes"}
+CONNECT_PACKAGES = {"pyspark", "sparkc", "sparkc_shared", "graphframes"}
+if not versions.IS_SPARK_3:  # delta-spark 3 only calls the JVM
+    CONNECT_PACKAGES.add("delta")
 CONNECT_PACKAGES.update(os.environ.get("SPARKC_CONNECT_PACKAGES", "").replace(",", " ").split())
 
 # Functions of PySpark that programs use beside `_jvm`.

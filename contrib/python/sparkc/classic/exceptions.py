@@ -7,6 +7,7 @@ from typing import Any
 
 from pyspark.errors import PySparkException
 from pyspark.errors.exceptions import base, captured
+from sparkc_shared import versions
 from sparkc_shared.patching import replace
 
 from ..jvm.objects import JavaObject
@@ -23,12 +24,23 @@ JAVA_CLASSES = {
     "INVALID_FORMAT.MISMATCH_INPUT": ILLEGAL_ARGUMENT,
     "NOT_NUMERIC_COLUMNS": "org.apache.spark.sql.AnalysisException",
     "SCALAR_SUBQUERY_TOO_MANY_ROWS": SPARK_EXCEPTION,
+    "UNKNOWN_EXPLAIN_MODE": ILLEGAL_ARGUMENT,
     "_LEGACY_ERROR_TEMP_2047": ILLEGAL_ARGUMENT,  # no path
     "_LEGACY_ERROR_TEMP_3016": SPARK_EXCEPTION,  # no checkpoint directory
 }
 # The Connect client refuses bad values of these itself; the classic one leaves that to the JVM.
 JVM_CHECKED_ARGUMENTS = ("explain_mode", "numPartitions")
 CONNECT_MODULE = "pyspark.errors.exceptions.connect"
+# Spark 3.5 may wrap these in a SparkException when a task raises them.
+RAISED_BY_TASKS = (
+    "PythonException",
+    "ArithmeticException",
+    "ArrayIndexOutOfBoundsException",
+    "DateTimeException",
+    "NumberFormatException",
+    "SparkRuntimeException",
+    "SparkUpgradeException",
+)
 
 
 class Throwable(JavaObject):
@@ -106,13 +118,21 @@ def _java_class_of(error: Any) -> str | None:
     return SPARK_EXCEPTION if kind.__module__ == CONNECT_MODULE else None
 
 
+def _describe(error: Any, desc: str, stack_trace: Any, cause: Any) -> None:
+    error._desc, error._stackTrace, error._cause = desc, stack_trace, cause
+    if versions.IS_SPARK_3:  # where they are public
+        error.desc, error.stackTrace, error.cause = desc, stack_trace, cause
+
+
 def as_classic(error: Any, java_class: str | None = None, *, also: Any = None) -> Exception:
     """Changes the class of a PySparkException in place, if in Spark it comes from the JVM."""
     java_class = java_class or _java_class_of(error)
     if java_class and not hasattr(error, "_is_classic"):
         message = str(error)
+        if versions.IS_SPARK_3 and java_class in RAISED_BY_TASKS:
+            also = py4j_class()
         added = tuple(dict.fromkeys(filter(None, [also, _captured_class(java_class) or py4j_class()])))
-        error._desc, error._stackTrace, error._cause = message, "", None
+        _describe(error, message, "", None)
         error._origin = Throwable(java_class, message, error.getCondition())
         if py4j_class() in added:
             error.errmsg, error.java_exception = message, error._origin
@@ -126,10 +146,11 @@ def patch() -> None:
     """Every method of CapturedException calls the JVM."""
 
     def __init__(self: Any, desc: Any = None, stackTrace: Any = None, cause: Any = None, origin: Any = None) -> None:
-        self._desc = origin.getMessage() if desc is None else desc
-        self._stackTrace, self._cause, self._origin = stackTrace, cause, origin
+        _describe(self, origin.getMessage() if desc is None else desc, stackTrace, cause)
+        self._origin = origin
         PySparkException.__init__(self, self._desc)
 
     replace(captured.CapturedException, "__init__", __init__)
-    for name in "__str__", "getCondition", "getMessage", "getMessageParameters", "getQueryContext", "getSqlState":
+    only_here = ("getErrorClass",) if versions.IS_SPARK_3 else ("getQueryContext",)
+    for name in "__str__", "getCondition", "getMessage", "getMessageParameters", "getSqlState", *only_here:
         replace(captured.CapturedException, name, getattr(PySparkException, name))

@@ -12,7 +12,7 @@ import inspect
 from typing import Any
 
 from pyspark.errors import PySparkException
-from pyspark.util import is_remote_only
+from sparkc_shared import versions
 from sparkc_shared.patching import replace
 
 from ..hook import after_import
@@ -62,7 +62,7 @@ class _Pair:
 
     def __init__(self, classic_name: str, connect_name: str) -> None:
         module, _, name = classic_name.rpartition(".")
-        self.classic = classic = getattr(importlib.import_module(module), name)
+        self.classic = classic = getattr(versions.module(module), name)
         self.module, _, self.name = connect_name.rpartition(".")
         self.namespaces: list[Any] = []  # of the counterpart and those of its bases that the classic class lacks
         for name in dir(classic):
@@ -169,5 +169,6 @@ class _Attribute:
 def patch() -> None:
     _Pair("pyspark.sql.session.SparkSession", "sparkc.session.SparkSession")
     for classic, connect in COUNTERPARTS.items():
-        if not (classic.startswith("classic.") and is_remote_only()):  # pyspark-client lacks that package
+        is_absent = classic.startswith("classic.") and versions.IS_CLIENT_ONLY
+        if not is_absent and versions.has(connect.rpartition(".")[2]):
             _Pair(f"pyspark.sql.{classic}", f"pyspark.sql.connect.{connect}")

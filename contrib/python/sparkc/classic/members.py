@@ -8,7 +8,7 @@ from typing import Any
 
 from pyspark import sql
 from pyspark.sql.streaming import DataStreamReader, DataStreamWriter
-from pyspark.util import is_remote_only
+from sparkc_shared import versions
 from sparkc_shared.patching import replace
 
 from ..errors import no_jvm
@@ -24,7 +24,10 @@ def _construct_as(cls: type, make: Callable[..., Any]) -> None:
     """`make` has the parameters of the classic constructor, and returns the object that the new one is to equal."""
 
     def __init__(self: Any, *args: Any, **kwargs: Any) -> None:
-        vars(self).update(vars(make(*args, **kwargs)))
+        made = make(*args, **kwargs)
+        vars(self).update(vars(made))
+        if type(self) is cls is sql.Column:  # in 3.5, where Connect's methods accept only their own class
+            self.__class__ = type(made)
 
     replace(cls, "__init__", __init__)
 
@@ -80,7 +83,7 @@ def _collect_as_arrow(df: Any, split_batches: bool = False, empty_list_if_zero_r
     """The way to Arrow before Spark 4, which Polars and DuckDB users take."""
     import pyarrow as pa
 
-    table = df.toArrow()
+    table = df._to_table()[0] if versions.IS_SPARK_3 else df.toArrow()
     if table.num_rows:
         return list(table.to_batches())
     return [] if empty_list_if_zero_records else [pa.RecordBatch.from_pylist([], table.schema)]
@@ -193,8 +196,8 @@ def patch() -> None:
     replace(sql.SparkSession, "conf", _ProgramsOwn(sql.SparkSession, "conf", _beyond_mocks))
     for name in "_jdf", "_sc":
         replace(sql.DataFrame, name, vars(_JvmMembers)[name], or_add=True)
-    if is_remote_only():
+    if versions.IS_CLIENT_ONLY:
         after_import("pyspark.sql.connect.column", lambda module: _add_java_column(module.Column))
     else:
-        _patch_dataframe(sql.classic.dataframe.DataFrame)
-        _patch_column(sql.classic.column.Column)
+        _patch_dataframe(versions.module("pyspark.sql.classic.dataframe").DataFrame)
+        _patch_column(versions.module("pyspark.sql.classic.column").Column)

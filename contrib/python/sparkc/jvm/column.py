@@ -8,6 +8,7 @@ from typing import Any
 
 from pyspark.sql import Window, types
 from pyspark.sql.connect import expressions as E
+from sparkc_shared import versions
 from sparkc_shared.java_text import java_double
 
 from .data_types import identifier, sql_of
@@ -22,11 +23,15 @@ DEFAULTS["lead"] = DEFAULTS["lag"]
 NAME_PART = re.compile(r"`((?:[^`]|``)*)`|([^.]+)")
 
 
-def _literal(value: Any, t: Any) -> str:
+def string_literal(value: str) -> str:
+    return "'" + value.replace("\\", "\\\\").replace("'", "\\'") + "'"
+
+
+def literal_text(value: Any, t: Any) -> str:
     if value is None:
         return "NULL"
     if isinstance(value, str):
-        return "'" + value.replace("\\", "\\\\").replace("'", "\\'") + "'"
+        return string_literal(value)
     if isinstance(value, float):
         return java_double(float(value))
     if isinstance(t, (types.TimestampType, types.TimestampNTZType)):
@@ -34,13 +39,13 @@ def _literal(value: Any, t: Any) -> str:
     return text_of(t.fromInternal(value)) + ("L" if isinstance(t, types.LongType) else "")
 
 
-def _reference(name: str, is_resolved: bool) -> str:
+def reference(name: str, is_resolved: bool) -> str:
     parts = [plain or inner.replace("``", "`") for inner, plain in NAME_PART.findall(name)]
     return ".".join(identifier(part) if is_resolved or "." in part else part for part in parts)
 
 
 def _call(name: str, arguments: Iterable[Any]) -> str:
-    texts = list(map(_text, arguments))
+    texts = list(map(text, arguments))
     texts += filter(None, DEFAULTS.get(name, [])[len(texts) :])
     if name in ("rand", "randn"):
         texts = [seed.removesuffix("L") + "L" for seed in texts]
@@ -55,7 +60,7 @@ def _bound(offset: int, suffix: str) -> str:
 
 def _window(window: Any) -> str:
     lists = ("PARTITION", window._partitionSpec), ("ORDER", window._orderSpec)
-    clauses = [f"{word} BY {', '.join(map(_text, items))}" for word, items in lists if items]
+    clauses = [f"{word} BY {', '.join(map(text, items))}" for word, items in lists if items]
     if frame := window._frame:
         unit, suffix = ("ROWS", "") if frame._isRowFrame else ("RANGE", "L")
         clauses.append(f"{unit} BETWEEN {_bound(frame._start, suffix)} AND {_bound(frame._end, suffix)}")
@@ -66,40 +71,44 @@ def _one_or_tuple(texts: list[str]) -> str:
     return texts[0] if len(texts) == 1 else f"({', '.join(texts)})"
 
 
-def _text(e: Any) -> str:
-    match e:
-        case E.ColumnReference():
-            return _reference(e._unparsed_identifier, e._plan_id is not None)
-        case E.UnresolvedStar():
-            return f"{e._unparsed_target}.*" if e._unparsed_target else "*"
-        case E.LiteralExpression():
-            return _literal(e._value, e._dataType)
-        case E.ColumnAlias():
-            return f"{_text(e._child)} AS {_one_or_tuple(list(e._alias))}"
-        case E.UnresolvedFunction(_name="!="):
-            return f"!({_call('==', e._args)})"
-        case E.UnresolvedFunction() | E.CallFunction():
-            return _call(e._name, e._args)
-        case E.CommonInlineUserDefinedFunction():
-            return f"{e._function_name}({', '.join(map(_text, e._arguments))})"
-        case E.CastExpression():
-            t = types.DataType.fromDDL(e._data_type) if isinstance(e._data_type, str) else e._data_type
-            return f"{'TRY_' if e._eval_mode == 'try' else ''}CAST({_text(e._expr)} AS {sql_of(t)})"
-        case E.SortOrder():
-            return f"{_text(e._child)} {'ASC' if e._ascending else 'DESC'} NULLS {'FIRST' if e._nullsFirst else 'LAST'}"
-        case E.CaseWhen():
-            branches = "".join(f" WHEN {_text(condition)} THEN {_text(value)}" for condition, value in e._branches)
-            return f"CASE{branches}{'' if e._else_value is None else ' ELSE ' + _text(e._else_value)} END"
-        case E.UnresolvedExtractValue():
-            return f"{_text(e._child)}[{_text(e._extraction)}]"
-        case E.WithField():
-            return f"update_field({_text(e._structExpr)}, {e._fieldName}, {_text(e._valueExpr)})"
-        case E.DropField():
-            return f"drop_field({_text(e._structExpr)}, {e._fieldName})"
-        case E.LambdaFunction():
-            return f"{_one_or_tuple(list(map(_text, e._arguments)))} -> {_text(e._function)}"
-        case E.WindowExpression():
-            return f"{_text(e._windowFunction)} OVER ({_window(e._windowSpec)})"
+def text(e: Any) -> str:
+    if versions.IS_SPARK_3:
+        from ..pyspark35 import column_text
+
+        if (older := column_text.text(e)) is not None:
+            return older
+    if isinstance(e, E.ColumnReference):
+        return reference(e._unparsed_identifier, e._plan_id is not None)
+    if isinstance(e, E.UnresolvedStar):
+        return f"{e._unparsed_target}.*" if e._unparsed_target else "*"
+    if isinstance(e, E.LiteralExpression):
+        return literal_text(e._value, e._dataType)
+    if isinstance(e, E.ColumnAlias):
+        return f"{text(e._child)} AS {_one_or_tuple(list(e._alias))}"
+    if isinstance(e, E.UnresolvedFunction) and e._name == "!=":
+        return f"!({_call('==', e._args)})"
+    if isinstance(e, (E.UnresolvedFunction, E.CallFunction)):
+        return _call(e._name, e._args)
+    if isinstance(e, E.CommonInlineUserDefinedFunction):
+        return f"{e._function_name}({', '.join(map(text, e._arguments))})"
+    if isinstance(e, E.CastExpression):
+        t = types._parse_datatype_string(e._data_type) if isinstance(e._data_type, str) else e._data_type
+        return f"{'TRY_' if e._eval_mode == 'try' else ''}CAST({text(e._expr)} AS {sql_of(t)})"
+    if isinstance(e, E.SortOrder):
+        return f"{text(e._child)} {'ASC' if e._ascending else 'DESC'} NULLS {'FIRST' if e._nullsFirst else 'LAST'}"
+    if isinstance(e, E.CaseWhen):
+        branches = "".join(f" WHEN {text(condition)} THEN {text(value)}" for condition, value in e._branches)
+        return f"CASE{branches}{'' if e._else_value is None else ' ELSE ' + text(e._else_value)} END"
+    if isinstance(e, E.UnresolvedExtractValue):
+        return f"{text(e._child)}[{text(e._extraction)}]"
+    if isinstance(e, E.WithField):
+        return f"update_field({text(e._structExpr)}, {e._fieldName}, {text(e._valueExpr)})"
+    if isinstance(e, E.DropField):
+        return f"drop_field({text(e._structExpr)}, {e._fieldName})"
+    if isinstance(e, E.LambdaFunction):
+        return f"{_one_or_tuple(list(map(text, e._arguments)))} -> {text(e._function)}"
+    if isinstance(e, E.WindowExpression):
+        return f"{text(e._windowFunction)} OVER ({_window(e._windowSpec)})"
     return repr(e)
 
 
@@ -108,7 +117,7 @@ class Column(Wrapper):
     _remedy = "Use the methods of pyspark.sql.Column; df.select(column).columns has its name."
 
     def toString(self) -> str:
-        return _text(self._python._expr)
+        return text(self._python._expr)
 
     def equals(self, other: object) -> bool:
         """The classic text omits DISTINCT, and Connect's the quotes of strings."""

@@ -6,7 +6,8 @@ import json
 import re
 from typing import Any
 
-from pyspark.sql import types
+from pyspark.sql import SparkSession, types
+from sparkc_shared import versions
 
 from .wrapper import Wrapper, names
 
@@ -33,7 +34,7 @@ def sql_of(t: Any) -> str:
 class DataType(Wrapper):
     _java_name = "org.apache.spark.sql.types.DataType"
     _remedy = "Use df.schema and pyspark.sql.types."
-    _same = names("fieldNames simpleString toDDL treeString typeName")
+    _same = names("fieldNames simpleString typeName")
 
     @staticmethod
     def fromJson(text: str) -> DataType:
@@ -41,13 +42,23 @@ class DataType(Wrapper):
 
     @staticmethod
     def fromDDL(text: str) -> DataType:
-        return DataType(types.DataType.fromDDL(text))
+        return DataType(types._parse_datatype_string(text))
 
     def json(self) -> str:
         return json.dumps(self._python.jsonValue(), separators=(",", ":"), ensure_ascii=False)
 
     def sql(self) -> str:
         return sql_of(self._python)
+
+    def toDDL(self) -> str:
+        if versions.IS_SPARK_3:
+            return ",".join(field.toDDL() for field in self.fields())
+        return str(self._python.toDDL())
+
+    def treeString(self, *depth: int) -> str:
+        if versions.IS_SPARK_3:
+            return str(SparkSession.active().createDataFrame([], self._python)._tree_string(*depth))
+        return str(self._python.treeString(*depth))
 
     def catalogString(self) -> str:
         return str(self._python.simpleString())
@@ -83,7 +94,12 @@ class StructField(Wrapper):
         return DataType(self._python.dataType)
 
     def toDDL(self) -> str:
-        return str(types.StructType([self._python]).toDDL())
+        field = self._python
+        if not versions.IS_SPARK_3:
+            return str(types.StructType([field]).toDDL())
+        text = f"{identifier(field.name)} {sql_of(field.dataType)}{'' if field.nullable else ' NOT NULL'}"
+        comment = field.metadata.get("comment")
+        return text if comment is None else text + " COMMENT '" + comment.replace("'", "\\'") + "'"
 
     def toString(self) -> str:
         return f"StructField({self.name()},{self.dataType()},{str(self.nullable()).lower()})"

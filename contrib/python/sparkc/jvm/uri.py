@@ -47,16 +47,17 @@ class URI(Value):
     _remedy = "Use urllib.parse."
 
     def __init__(self, *arguments: Any) -> None:
-        match arguments:
-            case (str(text),):
-                self._text = text
-            case (scheme, host, path, fragment):
-                self._text = _compose(scheme, host, path, None, fragment)
-            case (scheme, user, host, port, path, query, fragment):
-                authority = (f"{user}@" if user else "") + (host or "") + (f":{port}" if port >= 0 else "")
-                self._text = _compose(scheme, authority, path, query, fragment)
-            case _:
-                self._text = _compose(*arguments)
+        if len(arguments) == 1 and isinstance(arguments[0], str):
+            self._text = arguments[0]
+        elif len(arguments) == 4:
+            scheme, host, path, fragment = arguments
+            self._text = _compose(scheme, host, path, None, fragment)
+        elif len(arguments) == 7:
+            scheme, user, host, port, path, query, fragment = arguments
+            authority = (f"{user}@" if user else "") + (host or "") + (f":{port}" if port >= 0 else "")
+            self._text = _compose(scheme, authority, path, query, fragment)
+        else:
+            self._text = _compose(*arguments)
         if fault := _fault(self._text):
             raise java_error("java.net.URISyntaxException", fault)
         self._scheme, self._authority, self._path, self._query, self._fragment = _parts(self._text).groups()

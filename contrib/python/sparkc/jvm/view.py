@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import importlib
+import re
 from typing import TYPE_CHECKING, Any
 
 from ..errors import no_jvm
@@ -21,7 +22,7 @@ class JavaClass:
     def __init__(self, name: str) -> None:
         module, _, member = CLASSES[name].rpartition(".")
         self._fqn = name
-        self._implementation = getattr(importlib.import_module(f"{__package__}.{module}"), member)
+        self._implementation = getattr(importlib.import_module(f".{module}", __package__), member)
 
     def __call__(self, *arguments: Any) -> Any:
         return self._implementation(*arguments)
@@ -63,12 +64,12 @@ class _Imports:
         self.names = list(DEFAULT_IMPORTS)
 
     def send_command(self, command: str) -> str:
-        match command.split("\n"):
-            case ["j", "i", _, name, "e", ""]:
-                if name not in self.names:
-                    self.names.append(name)
-                return "yv"  # success, void
-        raise no_jvm("py4j's GatewayClient.send_command")
+        java_import = re.fullmatch(r"j\ni\n.*\n(.*)\ne\n", command)
+        if not java_import:
+            raise no_jvm("py4j's GatewayClient.send_command")
+        if java_import[1] not in self.names:
+            self.names.append(java_import[1])
+        return "yv"  # success, void
 
     def qualify(self, name: str) -> str:
         single = [full for full in reversed(self.names) if full.endswith(f".{name}")]

@@ -74,7 +74,7 @@ def _compare(hypothesis: str, observed: Any, expected: Any, freedom: int) -> Res
 
 
 def chi_squared(observed: Any, expected: Any = None) -> Result | list[Result]:
-    if not isinstance(observed, Vector | Matrix):
+    if not isinstance(observed, (Vector, Matrix)):
         schema = StructType().add("features", VectorUDT()).add("label", "double")
         rows = frame_of(observed.map(lambda point: (point.features.asML(), point.label)), schema)
         found = sorted(ChiSquareTest.test(rows, "features", "label", True).collect())

@@ -11,6 +11,7 @@ from pyspark.ml.linalg import VectorUDT
 from pyspark.ml.stat import Correlation, Summarizer
 from pyspark.mllib.linalg import DenseVector
 from pyspark.sql.types import StructType
+from sparkc_shared.python39 import zip
 
 from ..jvm.objects import JavaObject
 from .support import frame_of, require

@@ -44,7 +44,7 @@ def _vacuum(stock: Method, table: Any, *args: Any, **kwargs: Any) -> Any:
 
 def _add_columns(stock: Method, builder: Any, cols: Any) -> Any:
     """The client drops their metadata. roles/driver/connect/delta/commands.c unwraps them."""
-    if not isinstance(cols, StructType | list) or not all(isinstance(c, StructField) for c in cols):
+    if not isinstance(cols, (StructType, list)) or not all(isinstance(c, StructField) for c in cols):
         return stock(cols)
     for c in cols:
         builder.addColumn("", StructType([c]), c.nullable, (c.metadata or {}).get("delta.generationExpression"))

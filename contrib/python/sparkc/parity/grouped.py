@@ -45,7 +45,7 @@ def _in_trie_order(keys: list[str], shift: int = 0) -> list[str]:
     return [key for each in sorted(slots, key=lambda s: len(s) > 1) for key in _in_trie_order(each, shift + TRIE_BITS)]
 
 
-def _in_jvm_order(keys: list[str]) -> list[str]:
+def in_jvm_order(keys: list[str]) -> list[str]:
     """A dictionary becomes a Java HashMap and then a Scala Map, and programs use the resulting columns by position."""
     keys = sorted(keys, key=lambda key: (_java_hash(key) ^ _java_hash(key) >> 16) % 16)
     return keys if len(keys) <= SCALA_SMALL_MAP_MAX else _in_trie_order(keys)
@@ -55,7 +55,7 @@ def _in_jvm_order(keys: list[str]) -> list[str]:
 def _agg(stock: Method, grouped: Any, *exprs: Any) -> Any:
     if len(exprs) != 1 or not isinstance(names := exprs[0], dict):
         return stock(*exprs)
-    return stock({key: AGGREGATE_NAMES.get(names[key].lower(), names[key]) for key in _in_jvm_order(list(names))})
+    return stock({key: AGGREGATE_NAMES.get(names[key].lower(), names[key]) for key in in_jvm_order(list(names))})
 
 
 @override(DataFrame, "agg")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import inspect
 import warnings
 from collections.abc import Sequence
 from typing import Any, NamedTuple
@@ -16,16 +17,18 @@ from pyspark.errors.exceptions.connect import SparkConnectException
 from pyspark.sql import DataFrame, types
 from pyspark.sql.connect import functions as F
 from pyspark.sql.connect.session import SparkSession
-from pyspark.sql.conversion import LocalDataToArrowConversion
 from pyspark.sql.pandas.types import from_arrow_schema
+from sparkc_shared import versions
 from sparkc_shared.arrow_rows import call_with_known
 from sparkc_shared.patching import replace
+from sparkc_shared.python39 import zip
 
 from . import local_rows
 from .override import Method, is_on, override
 
 ARROW = "spark.sql.execution.arrow.pyspark.enabled"
 FALLBACK = "spark.sql.execution.arrow.pyspark.fallback.enabled"
+SAFELY = "spark.sql.execution.pandas.convertToArrowArraySafely"
 INFERENCE_SETTINGS = {
     "infer_dict_as_struct": "spark.sql.pyspark.inferNestedDictAsStruct.enabled",
     "infer_array_from_first_element": "spark.sql.pyspark.legacy.inferArrayTypeFromFirstElement.enabled",
@@ -39,7 +42,8 @@ def _prefers_ntz(session: Any) -> bool:
 
 def inference(session: Any, names: Sequence[str]) -> Method:
     """From a row to its schema. It can be pickled."""
-    options = {name: is_on(session, key) for name, key in INFERENCE_SETTINGS.items()}
+    known = inspect.signature(types._infer_schema).parameters
+    options = {name: is_on(session, key) for name, key in INFERENCE_SETTINGS.items() if name in known}
     return functools.partial(
         types._infer_schema, names=list(names) or None, prefer_timestamp_ntz=_prefers_ntz(session), **options
     )
@@ -70,12 +74,13 @@ class _Converted(NamedTuple):
 
 
 def _patch_conversion() -> None:
-    convert = LocalDataToArrowConversion.convert
+    conversion = versions.module("pyspark.sql.conversion").LocalDataToArrowConversion
+    convert = conversion.convert
 
     def unless_converted(data: Any, *args: Any, **kwargs: Any) -> Any:
         return data[0].table if data and isinstance(data[0], _Converted) else convert(data, *args, **kwargs)
 
-    replace(LocalDataToArrowConversion, "convert", staticmethod(unless_converted))
+    replace(conversion, "convert", staticmethod(unless_converted))
 
 
 def _is_row(value: Any) -> bool:
@@ -179,8 +184,9 @@ def _create(
     try:
         return _from_pandas(stock, session, data, schema, verifies)
     except (TypeError, ValueError):
-        with contextlib.suppress(Exception):  # the server takes more than Spark does, such as any uint64
-            return stock(data, schema)
+        if is_on(session, SAFELY):  # or the stock method would truncate what Spark refuses
+            with contextlib.suppress(Exception):  # the server takes more than Spark does, such as any uint64
+                return stock(data, schema)
         raise
 
 

@@ -22,7 +22,9 @@ import pyarrow as pa
 from pyspark.errors import PySparkException
 from pyspark.sql import types
 from pyspark.sql.pandas.types import _deduplicate_field_names, to_arrow_type
+from sparkc_shared import versions
 from sparkc_shared.arrow_rows import call_with_known
+from sparkc_shared.java_text import java_double
 
 from ..errors import error
 from .override import plain
@@ -36,6 +38,7 @@ CLASSES: dict[str, type] = {"boolean": bool, "float": float, "double": float, "s
 CLASSES |= {"date": datetime.date, **dict.fromkeys(BITS, int)}
 # pyarrow takes integers for these, in the units that they are stored in.
 TEMPORAL = {"DateType": datetime.date, "TimeType": datetime.time, "DayTimeIntervalType": datetime.timedelta}
+VARIANT = getattr(types, "VariantVal", ())  # since 4.0
 SURROGATE = re.compile("[\ud800-\udfff]")
 # The JVM keeps these as primitives, and reads a null as zero.
 PRIMITIVE: tuple[type, ...] = (types.IntegralType, types.FloatType, types.DoubleType, types.BooleanType)
@@ -104,6 +107,8 @@ def _decimal(t: Any, name: str | None) -> Converter:
 
 
 def _string(value: Any) -> str:
+    if versions.IS_SPARK_3 and isinstance(value, float):  # which leaves the conversion to the JVM
+        return java_double(float(value))
     return str(value).lower() if isinstance(value, bool) else SURROGATE.sub("\ufffd", str(value))
 
 
@@ -157,7 +162,7 @@ def _values_of(t: Any, row: Any, name: str | None, verifies: bool) -> Any:
         if len(row) != len(t.names) and (verifies or len(row) < len(t.names) or not _drops_extra_values(t)):
             types._make_type_verifier(t, name=name)(tuple(row))
         return row
-    if not isinstance(row, dict) and (not hasattr(row, "__dict__") or isinstance(row, types.VariantVal)):
+    if not isinstance(row, dict) and (not hasattr(row, "__dict__") or isinstance(row, VARIANT)):
         return UNFIT
     return tuple(map((row if isinstance(row, dict) else vars(row)).get, t.names))
 

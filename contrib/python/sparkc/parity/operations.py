@@ -10,6 +10,7 @@ from pyspark.sql.connect import functions as F
 from pyspark.sql.connect import plan as plans
 from pyspark.sql.connect.dataframe import DataFrame
 from sparkc_shared.patching import replace
+from sparkc_shared.python39 import zip
 
 from ..client import Client
 from ..errors import error

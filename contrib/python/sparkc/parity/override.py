@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 import numpy as np
+from sparkc_shared import versions
 from sparkc_shared.patching import replace
 
 from ..client import Client
@@ -40,7 +41,7 @@ def override(cls: type, *names: str) -> Callable[[Method], Method]:
         replace(cls, name, method)
 
     def decorate(replacement: Method) -> Method:
-        for name in names:
+        for name in filter(versions.has, names):
             install(name, replacement)
         return replacement
 

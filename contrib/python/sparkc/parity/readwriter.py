@@ -7,6 +7,7 @@ from typing import Any
 
 from pyspark.sql.connect.readwriter import DataFrameReader, DataFrameWriter, DataFrameWriterV2
 from pyspark.sql.connect.streaming.readwriter import DataStreamReader, DataStreamWriter
+from sparkc_shared import versions
 
 from ..classic.exceptions import as_classic
 from ..errors import error
@@ -23,12 +24,12 @@ def _options_of(owner: Any) -> Any:
 
 def _option(stock: Method, owner: Any, key: str, value: Any) -> Any:
     """The last spelling of a key wins, and the protocol's maps have no order."""
-    if value is None:
+    if value is None and not (versions.IS_SPARK_3 and isinstance(owner, DataFrameReader)):  # there it unsets the key
         return owner
     options = _options_of(owner)
     for other in [each for each in options if each.lower() == key.lower()]:
         del options[other]
-    return stock(key, value)
+    return owner if value is None else stock(key, value)
 
 
 for cls in DataFrameReader, DataFrameWriter, DataFrameWriterV2, DataStreamReader, DataStreamWriter:

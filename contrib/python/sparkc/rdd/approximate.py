@@ -12,12 +12,14 @@ from concurrent import futures
 from typing import Any
 
 import pyspark
-from pyspark.core.rdd import BoundedFloat, portable_hash
 from pyspark.sql.connect import functions as F
 from pyspark.sql.types import LongType
+from sparkc_shared import versions
 
 from .errors import job_error
 from .jobs import classic_errors
+
+stock = versions.module("pyspark.core.rdd")
 
 SKETCH_ERROR_MIN, SKETCH_ERROR_MAX = 0.005, 0.39  # for less, the sketch is larger than most sets of values
 CANCEL_INTERVAL_S = 0.05
@@ -34,7 +36,7 @@ def count_distinct(rdd: Any, relativeSD: float = 0.05) -> int:
         F.count_distinct("value") if is_exact else F.approx_count_distinct("value", min(relativeSD, SKETCH_ERROR_MAX))
     )
     with classic_errors():
-        return int(session.createDataFrame(rdd.map(portable_hash), LongType()).agg(count).first()[0])
+        return int(session.createDataFrame(rdd.map(stock.portable_hash), LongType()).agg(count).first()[0])
 
 
 def _sample(rdd: Any, timeout_ms: int, confidence: float) -> list[Totals]:
@@ -75,12 +77,12 @@ def _bounded(estimate: float, residuals: list[float], scale: float, partitions: 
     """`estimate` is off by `scale` times the mean of the residuals, which are a sample of the partitions'."""
     n = len(residuals)
     if n == partitions:
-        return BoundedFloat(estimate, 1.0, estimate, estimate)
+        return stock.BoundedFloat(estimate, 1.0, estimate, estimate)
     margin = math.inf
     if n > 1 and confidence < 1 and math.isfinite(estimate):
         deviation = statistics.stdev(residuals) * math.sqrt((1 - n / partitions) / n)
         margin = scale * deviation * statistics.NormalDist().inv_cdf((1 + confidence) / 2)
-    return BoundedFloat(estimate, confidence if n else 0.0, estimate - margin, estimate + margin)
+    return stock.BoundedFloat(estimate, confidence if n else 0.0, estimate - margin, estimate + margin)
 
 
 def total(rdd: Any, timeout: int, confidence: float = 0.95) -> Any:
@@ -93,7 +95,7 @@ def mean(rdd: Any, timeout: int, confidence: float = 0.95) -> Any:
     sample = _sample(rdd, timeout, confidence)
     count = sum(n for _, n in sample)
     if not count:
-        return BoundedFloat(0.0, 0.0, -math.inf, math.inf)
+        return stock.BoundedFloat(0.0, 0.0, -math.inf, math.inf)
     estimate = sum(each for each, _ in sample) / count
     residuals = [each - estimate * n for each, n in sample]
     return _bounded(estimate, residuals, len(sample) / count, rdd.getNumPartitions(), confidence)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import io
-import itertools
 import pickle
 import struct
 import types
@@ -14,10 +13,11 @@ from typing import TYPE_CHECKING, Any
 
 import pyspark
 from pyspark import RDD, Accumulator, Broadcast, StorageLevel, cloudpickle
-from pyspark.core import rdd as stock_rdd
 from pyspark.serializers import AutoBatchedSerializer, BatchedSerializer, CPickleSerializer, NoOpSerializer
 from pyspark.sql.connect.session import SparkSession
+from sparkc_shared import versions
 from sparkc_shared.patching import replace
+from sparkc_shared.python39 import pairwise
 
 from ..broadcast import Command
 from ..context import STOCK_RDD_METHODS
@@ -92,7 +92,7 @@ def _slices(frames: bytes, count: int) -> list[bytes]:
     while starts[-1] < len(frames):
         starts.append(starts[-1] + 4 + struct.unpack_from("!i", frames, starts[-1])[0])
     bounds = [starts[i * (len(starts) - 1) // count] for i in range(count + 1)]
-    return [frames[start:end] for start, end in itertools.pairwise(bounds)]
+    return [frames[start:end] for start, end in pairwise(bounds)]
 
 
 class _Jvm:
@@ -121,9 +121,12 @@ class _Jvm:
         return None
 
     def __getattr__(self, name: str) -> Any:
+        java_class = types.SimpleNamespace(forName=str)
+        if name == "java":  # 3.5 asks for one part at a time
+            return types.SimpleNamespace(lang=types.SimpleNamespace(Class=java_class))
         if name != "java.lang.Class":
             raise no_jvm(f"_jvm.{name}")
-        return types.SimpleNamespace(forName=str)
+        return java_class
 
 
 class RddContext:
@@ -248,6 +251,7 @@ def _replace_method(name: str, method: Callable[..., Any]) -> None:
 
 
 def patch() -> None:
+    stock_rdd = versions.module("pyspark.core.rdd")
     replace(stock_rdd, "_wrap_function", _wrap_function)
     replace(stock_rdd, "SCCallSiteSync", contextlib.nullcontext)
     replace(RDD, "context", property(lambda rdd: rdd.ctx.context, doc=RDD.context.__doc__))

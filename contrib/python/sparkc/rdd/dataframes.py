@@ -15,21 +15,24 @@ from pyspark.serializers import NoOpSerializer
 from pyspark.sql import SparkSession as ClassicSession
 from pyspark.sql import types
 from pyspark.sql.connect import functions as F
-from pyspark.sql.connect import proto
 from pyspark.sql.connect.dataframe import DataFrame
 from pyspark.sql.connect.plan import LogicalPlan
 from pyspark.sql.connect.readwriter import DataFrameReader
 from pyspark.sql.connect.session import SparkSession
 from pyspark.sql.connect.types import pyspark_types_to_proto_types
+from sparkc_shared import versions
 from sparkc_shared.patching import replace
 
 from ..client import Client
 from ..dataframe import checkpoint
 from ..errors import unsupported
 from ..parity.local_data import inference, renamed
+from ..parity.results import has_bytes
 from .jobs import Scheduler, classic_errors, of_rdd
 from .lineage import Inputs, Node
 from .plans import Branch, Planner, Rows, arranged, in_worker
+
+proto = versions.module("pyspark.sql.connect.proto")
 
 PARTITIONS_MAX = 1024  # of a DataFrame that has not been repartitioned
 ENGINE_PARTITION = "CAST(shiftright(seq, 33) AS INT)"  # of a monotonically_increasing_id
@@ -113,9 +116,8 @@ class DataFrameRows(Node):
 def _rdd(df: Any) -> Any:
     if "_lazy_rdd" not in vars(df):
         context = _context_of(df._session)
-        binary_as_bytes = not hasattr(DataFrame, "_get_binary_as_bytes") or df._get_binary_as_bytes()
         batches = RDD(DataFrameRows(context.scheduler, df), context, NoOpSerializer())
-        df._lazy_rdd = batches.flatMap(in_worker("rdd_rows", "decode", df.schema, binary_as_bytes))
+        df._lazy_rdd = batches.flatMap(in_worker("rdd_rows", "decode", df.schema, has_bytes(df)))
     return df._lazy_rdd
 
 
@@ -232,5 +234,5 @@ def patch() -> None:
     replace(DataFrame, "toJSON", _to_json, or_add=True)
     replace(RDD, "toDF", _to_df, or_add=True)
     replace(SparkSession, "createDataFrame", _accepting_rdds(SparkSession.createDataFrame))
-    for name in PARSE_FORMATS:
+    for name in filter(versions.has, PARSE_FORMATS):
         replace(DataFrameReader, name, _parsing_rdds(getattr(DataFrameReader, name)))

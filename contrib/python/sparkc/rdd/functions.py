@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
-STOCK_MODULE = "pyspark.core.rdd"
+from sparkc_shared import versions
+
+STOCK_MODULE = versions.module_name("pyspark.core.rdd")
 # Their functions only pass a partition to the functions in their closures.
 WRAPPERS = {"PipelinedRDD.__init__", "RDD.mapPartitions"}
 # Their functions ignore the partition's number, and call those of the program only with elements.

@@ -22,6 +22,7 @@ from pyspark.sql.connect.dataframe import DataFrame
 from pyspark.sql.connect.expressions import Expression
 from pyspark.sql.pandas.types import from_arrow_schema
 from sparkc_shared import rdd_layout
+from sparkc_shared.python39 import zip
 
 from ..resources import task_cpus
 from .errors import job_error

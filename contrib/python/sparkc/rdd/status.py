@@ -9,9 +9,11 @@ import itertools
 from collections.abc import Iterator
 from typing import Any, NoReturn
 
-from pyspark.core.status import SparkJobInfo, SparkStageInfo, StatusTracker
+from sparkc_shared import versions
 
 from ..errors import unsupported
+
+stock = versions.module("pyspark.core.status")
 
 JOBS_MAX = 1000  # the latest are remembered
 
@@ -25,7 +27,7 @@ class _Job:
     status: str = "RUNNING"
 
 
-class Jobs(StatusTracker):  # type: ignore[misc]
+class Jobs(stock.StatusTracker):  # type: ignore[misc, name-defined]
     def __init__(self) -> None:
         self._numbers = itertools.count()
         self._jobs: collections.deque[_Job] = collections.deque(maxlen=JOBS_MAX)
@@ -54,7 +56,7 @@ class Jobs(StatusTracker):  # type: ignore[misc]
 
     def getJobInfo(self, jobId: int) -> Any:
         job = self._find(jobId)
-        return job and SparkJobInfo(jobId, [jobId], job.status)
+        return job and stock.SparkJobInfo(jobId, [jobId], job.status)
 
     def getStageInfo(self, stageId: int) -> Any:
         """All tasks have the status of their job."""
@@ -62,7 +64,7 @@ class Jobs(StatusTracker):  # type: ignore[misc]
         if job is None:
             return None
         counts = [job.tasks if job.status == status else 0 for status in ("RUNNING", "SUCCEEDED", "FAILED")]
-        return SparkStageInfo(stageId, 0, job.name, job.tasks, *counts)
+        return stock.SparkStageInfo(stageId, 0, job.name, job.tasks, *counts)
 
     def getExecutorInfos(self) -> NoReturn:
         raise unsupported("StatusTracker.getExecutorInfos", "Use the status pages.")

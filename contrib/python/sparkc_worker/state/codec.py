@@ -18,6 +18,7 @@ import numpy as np
 import pyarrow as pa
 from pyspark.errors import PySparkRuntimeError
 from pyspark.sql import types
+from sparkc_shared.python39 import zip
 
 from .. import lists, rows
 

@@ -9,13 +9,17 @@ from typing import Any
 import pyarrow as pa
 import pyarrow.compute as pc
 from pyspark.errors import PySparkRuntimeError, PySparkTypeError
-from pyspark.sql import conversion, types
+from pyspark.sql import types
 from pyspark.sql.pandas import serializers
 from pyspark.sql.pandas.types import to_arrow_type
+from sparkc_shared import versions
+from sparkc_shared.python39 import zip
 
 from .. import lists, pandas_groups, series, stock
 from ..results import Results
 from .inputs import Chunk, Input, Piece
+
+conversion = versions.module("pyspark.sql.conversion")
 
 HELD_ROWS = 1024
 

@@ -11,6 +11,7 @@ from pyspark import worker
 from pyspark.sql import types
 from pyspark.sql.streaming.state import GroupState
 from pyspark.util import fail_on_stopiteration
+from sparkc_shared.python39 import zip
 
 from ..job import Job
 from ..results import Results

@@ -8,6 +8,7 @@ from typing import Any
 
 from pyspark.errors import PySparkRuntimeError
 from pyspark.sql.streaming.stateful_processor import StatefulProcessorHandle
+from sparkc_shared.python39 import zip
 
 from . import codec, ddl
 from .catalog import Catalog

@@ -7,6 +7,7 @@ from typing import Any
 
 from pyspark.errors import PySparkRuntimeError
 from pyspark.sql.streaming import stateful_processor as api
+from sparkc_shared.python39 import zip
 
 from . import catalog, codec
 from .store import NEVER, Figure, Store

@@ -9,6 +9,8 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 from xml.etree import ElementTree
 
+from sparkc_shared.python39 import zip
+
 from ... import remote
 from ...errors import java_error
 from ..containers import ArrayList, HashMap, Iterator

@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from concurrent.futures import ThreadPoolExecutor
 from typing import IO, Any, cast
 
+from sparkc_shared.python39 import zip
 from sparkc_shared.storage import BUFFER_BYTES, FILES_PER_REQUEST, Reader, Storage, StorageError
 
 from ...errors import java_error

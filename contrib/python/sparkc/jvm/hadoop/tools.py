@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from .file_system import FileSystem
 
 # The Hadoop that each release of Spark comes with, from the newest on.
-HADOOP_VERSIONS = {(4, 2): "3.5.0", (4, 1): "3.4.2", (4, 0): "3.4.1"}
+HADOOP_VERSIONS = {(4, 2): "3.5.0", (4, 1): "3.4.2", (4, 0): "3.4.1", (3, 5): "3.3.4"}
 
 
 def _identity(store: Store, path: Path) -> Path:

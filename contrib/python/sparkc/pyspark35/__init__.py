@@ -1,0 +1,1 @@
+"""What PySpark 3.5 lacks."""
