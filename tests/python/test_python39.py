@@ -16,7 +16,7 @@ def missing_imports(source):
             imported |= {alias.name for alias in node.names}
         elif isinstance(node, ast.Call):
             name = ast.unparse(node.func)
-            if name.endswith("pairwise") or (name == "zip" and node.keywords):
+            if name.endswith(("pairwise", ".total")) or (name == "zip" and node.keywords):
                 used.add(name)
     return used - imported
 

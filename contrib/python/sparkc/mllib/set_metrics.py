@@ -68,7 +68,7 @@ class MultilabelMetrics(JavaObject):
                 parts = {"hit": predicted & actual, "extra": predicted - actual, "missed": actual - predicted}
                 for kind, part in parts.items():
                     counts[kind].update(part)
-                counts["shapes"][tuple(part.total() for part in parts.values())] += 1
+                counts["shapes"][tuple(sum(part.values()) for part in parts.values())] += 1
                 counts["exact"][list(predictions) == list(labels)] += 1
             yield counts
 
@@ -76,15 +76,15 @@ class MultilabelMetrics(JavaObject):
 
     def _mean(self, score: Callable[[int, int, int], float]) -> float:
         shapes = self._counts["shapes"]
-        return ratio(sum(score(*shape) * n for shape, n in shapes.items()), shapes.total())
+        return ratio(sum(score(*shape) * n for shape, n in shapes.items()), sum(shapes.values()))
 
     def _share(self, label: float, errors: str) -> float:
         hits = of_label(self._counts["hit"], label)
         return ratio(hits, hits + self._counts[errors][label])
 
     def _micro(self, *errors: str) -> float:
-        hits = self._counts["hit"].total() * len(errors)
-        return ratio(hits, hits + sum(self._counts[kind].total() for kind in errors))
+        hits = sum(self._counts["hit"].values()) * len(errors)
+        return ratio(hits, hits + sum(sum(self._counts[kind].values()) for kind in errors))
 
     def precision(self, label: float | None = None) -> float:
         if label is None:
@@ -105,7 +105,7 @@ class MultilabelMetrics(JavaObject):
         return self._mean(lambda hit, extra, missed: ratio(hit, hit + extra + missed))
 
     def subsetAccuracy(self) -> float:
-        return ratio(self._counts["exact"][True], self._counts["exact"].total())
+        return ratio(self._counts["exact"][True], sum(self._counts["exact"].values()))
 
     def hammingLoss(self) -> float:
         labels = self._counts["hit"] | self._counts["missed"]
