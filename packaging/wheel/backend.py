@@ -52,7 +52,7 @@ PROJECT = read_project((ROOT / "pyproject.toml").read_text())
 VERSION = (ROOT / "VERSION").read_text().strip()
 NAME = f"{PROJECT['name']}-{VERSION}"
 # Every system that a manylinux wheel installs on has these.
-SYSTEM_LIBRARY = re.compile(r"(ld-linux.*|lib(c|m|dl|rt|pthread|resolv|util|gcc_s|stdc\+\+))\.so")
+SYSTEM_LIBRARY = re.compile(r"(ld-linux.*|lib(c|m|dl|rt|pthread|anl|resolv|util|gcc_s|stdc\+\+))\.so")
 # The last version of each of GCC's symbol families that manylinux_2_N guarantees, by N.
 GCC_VERSIONS = {
     17: {"GLIBCXX": (3, 4, 19), "CXXABI": (1, 3, 7), "GCC": (4, 8, 0)},

@@ -89,7 +89,7 @@ def sql_and_a_cluster_on_glibc_2_31(directory: Path) -> None:
     loaded = {p for log in directory.glob("loaded.*") for p in re.findall(r"calling init: (\S+)", log.read_text())}
     bundled = {Path(path).name.split(".")[0] for path in loaded if path.startswith("/scratch/venv/")}
     assert {"libnanomsg", "libssl", "libicui18n", "libxml2"} <= bundled, loaded
-    allowed = r"/scratch/venv/|/(ld-|lib(c|m|dl|rt|pthread|resolv|gcc_s|stdc\+\+|nss_\w+|systemd|bpf|elf)\.so)"
+    allowed = r"/scratch/venv/|/(ld-|lib(c|m|dl|rt|pthread|anl|resolv|gcc_s|stdc\+\+|nss_\w+|systemd|bpf|elf)\.so)"
     assert not [path for path in loaded if not re.search(allowed, path)], loaded
 
 
