@@ -128,7 +128,7 @@ static struct sc_error *setting(struct request *r) {
 }
 
 static struct sc_error *key(struct request *r) {
-    sc_conf_warn_ignored(&r->warner, r->args[0], SC_STR("a value that is no default"));
+    sc_conf_warn_ignored(&r->warner, r->args[0], SC_STR("any value but the default"));
     return NULL;
 }
 
