@@ -88,7 +88,9 @@ def passes_the_doctests_of_3():
 
 def spark_3_gives_the_answers(*names, **variables):
     command = [Path(__file__).with_name("check_classic.py"), *(CLASSIC / f"{name}.txt" for name in names)]
-    return succeeds(python_with_spark_3(), *command, SPARK_HOME="", **variables)
+    python = python_with_spark_3()
+    home = python.parents[1] / "lib/python3.9/site-packages/pyspark"
+    return succeeds(python, *command, SPARK_HOME=str(home), **variables)
 
 
 def cases():
