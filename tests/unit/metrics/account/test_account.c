@@ -38,7 +38,7 @@ struct outcome { /* shared with the child */
     struct sc_task_metrics task;
     struct sc_usage process;
     struct rusage reaped;
-    uint64_t elapsed_ns, expected;
+    uint64_t elapsed_ns, expected, thread_cpu_ns;
     uint32_t from_ebpf;
 };
 
@@ -186,11 +186,12 @@ static void compute_beside_hog(void) {
     sc_wait_end(0);
     stop_hog(thread);
     out->expected = run_queue_ns(gettid()) - before_ns;
+    out->thread_cpu_ns = clock_ns(CLOCK_THREAD_CPUTIME_ID); /* under an emulator, well above what it has spun */
 }
 
 static void a_contended_cpu_is_run_queue_time(void **state) {
     const uint64_t *v = measure(*state, compute_beside_hog);
-    assert_in_range(v[SC_TM_CPU_TIME], 36 * MS, 50 * MS);
+    assert_in_range(v[SC_TM_CPU_TIME], 36 * MS, out->thread_cpu_ns + 10 * MS);
     assert_true(out->expected > 0 && v[SC_TM_RUN_QUEUE_TIME] >= out->expected / 10 * 9);
     assert_true(v[SC_TM_DISK_WAIT_TIME] < v[SC_TM_RUN_QUEUE_TIME] / 2);
     assert_true(five_times(v) <= out->elapsed_ns);
