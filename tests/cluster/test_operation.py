@@ -88,12 +88,12 @@ def executors_get_their_environment(scratch):
 def a_message_of_the_dynamic_loader_reaches_the_user(scratch):
     master = scratch.daemon("master")
     worker = scratch.daemon("worker", "--memory", "2g", master.address)
-    (scratch.directory / "libuv.so.1").write_text("truncated")
+    (scratch.directory / "libm.so.6").write_text("truncated")
     setting = f"spark.executorEnv.LD_LIBRARY_PATH={scratch.directory}"
     result = scratch.run("sql", "-S", "--master", master.address, "-c", setting, "-e", QUERY)
-    assert result.returncode == 1 and re.search(r"JOB_ABORTED.*code 127: .*libuv.so.1", result.stderr), result
+    assert result.returncode == 1 and re.search(r"JOB_ABORTED.*code 127: .*libm.so.6", result.stderr), result
     assert result.stderr.count("WARN: An executor failed to start") == 1, result
-    assert "libuv.so.1" in worker.log()
+    assert "libm.so.6" in worker.log()
 
 
 def unusable_tls_files_are_reported(scratch):

@@ -167,7 +167,9 @@ class Shell:
 
 def run_block(shell, block):
     if block.marker.startswith("test: file "):
-        (shell.directory / block.marker.removeprefix("test: file ")).write_text(block.text)
+        path = shell.directory / block.marker.removeprefix("test: file ")
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(block.text)
         return
     if block.language != "console" or block.marker not in ("", "test: retry"):
         raise Failure("an example must be a console block or be marked '<!-- not run: REASON -->'")

@@ -2,6 +2,8 @@
 
 #include "base/spark_version.h"
 
+#include <stdio.h>
+
 static const struct {
     const char *key, *value;
 } defaults[] = {
@@ -10,15 +12,14 @@ static const struct {
 #undef SC_SPARK3
 };
 
-static const struct {
-    const char *key, *successor;
-} renamed[] = {
-    {"spark.sql.legacy.avro.datetimeRebaseModeInRead", "spark.sql.avro.datetimeRebaseModeInRead"},
-    {"spark.sql.legacy.avro.datetimeRebaseModeInWrite", "spark.sql.avro.datetimeRebaseModeInWrite"},
-    {"spark.sql.legacy.parquet.datetimeRebaseModeInRead", "spark.sql.parquet.datetimeRebaseModeInRead"},
-    {"spark.sql.legacy.parquet.datetimeRebaseModeInWrite", "spark.sql.parquet.datetimeRebaseModeInWrite"},
-    {"spark.sql.legacy.parquet.int96RebaseModeInRead", "spark.sql.parquet.int96RebaseModeInRead"},
-    {"spark.sql.legacy.parquet.int96RebaseModeInWrite", "spark.sql.parquet.int96RebaseModeInWrite"},
+#define PREFIX "spark.sql."
+#define LEGACY_PREFIX PREFIX "legacy."
+
+/* Spark 3.5 also takes these with LEGACY_PREFIX. */
+static const char *const renamed[] = {
+    "spark.sql.avro.datetimeRebaseModeInRead",    "spark.sql.avro.datetimeRebaseModeInWrite",
+    "spark.sql.parquet.datetimeRebaseModeInRead", "spark.sql.parquet.datetimeRebaseModeInWrite",
+    "spark.sql.parquet.int96RebaseModeInRead",    "spark.sql.parquet.int96RebaseModeInWrite",
 };
 
 /* NULL unless a layer has it. sc_conf_get would fall back to the registry's default. */
@@ -42,9 +43,12 @@ const char *sc_conf_spark_version(const struct sc_conf *c) {
 }
 
 struct sc_str sc_conf_current_key(const struct sc_conf *c, struct sc_str key) {
+    if (!sc_str_starts(key, SC_STR(LEGACY_PREFIX)) || !sc_conf_is_spark3(c))
+        return key;
+    const struct sc_str name = sc_str_sub(key, strlen(LEGACY_PREFIX), key.n);
     for (size_t i = 0; i < SC_COUNTOF(renamed); i++)
-        if (sc_str_eqc(key, renamed[i].key) && sc_conf_is_spark3(c))
-            return sc_str_c(renamed[i].successor);
+        if (sc_str_eqc(name, renamed[i] + strlen(PREFIX)))
+            return sc_str_c(renamed[i]);
     return key;
 }
 
@@ -62,8 +66,10 @@ struct sc_error *sc_conf_apply_spark_version(struct sc_conf *c) {
         return SC_ERR(CONFIG_INVALID, {"confValue", version}, {"confName", SC_SPARK_VERSION_KEY},
                       {"source", "configuration"}, {"reason", "expected 4, 3.5 or a release such as 3.5.6"});
     for (size_t i = 0; i < SC_COUNTOF(renamed); i++) {
-        SC_TRY(set_if_missing(c, renamed[i].successor, explicit_value(c, renamed[i].key)));
-        sc_conf_unset(c, sc_str_c(renamed[i].key));
+        char older[128];
+        snprintf(older, sizeof older, LEGACY_PREFIX "%s", renamed[i] + strlen(PREFIX));
+        SC_TRY(set_if_missing(c, renamed[i], explicit_value(c, older)));
+        sc_conf_unset(c, sc_str_c(older));
     }
     for (size_t i = 0; i < SC_COUNTOF(defaults); i++)
         SC_TRY(set_if_missing(c, defaults[i].key, defaults[i].value));
