@@ -45,10 +45,13 @@ def test_an_interpreter_that_is_too_old_is_named(tmp_path):
     old.chmod(0o755)
     with connect_server("--master", "local[1]", env={"PYSPARK_PYTHON": str(old)}) as server:
         spark = SparkSession.builder.remote(server.url).create()
-        for _ in range(2):
-            with pytest.raises(PySparkException, match=r"NOT_STARTED.* on localhost: it is Python 3\.8, .* need 3\.10"):
-                spark.range(1).select(F.udf(lambda: 1)()).collect()
-        spark.stop()
+        message = r"NOT_STARTED.* on localhost: it is Python 3\.8, .* need 3\.9 "
+        try:
+            for _ in range(2):
+                with pytest.raises(PySparkException, match=message):
+                    spark.range(1).select(F.udf(lambda: 1)()).collect()
+        finally:  # a client that outlives its server retries for ten minutes
+            spark.stop()
 
 
 def test_an_idle_worker_is_killed(spark):
