@@ -47,7 +47,7 @@ RUNS  ?= 3
 # The rows to sort take 1.6 GB.
 MEMORY ?= $(if $(filter sort,$(SUITE)),160m)
 SQL_ENGINES := sparkc,duckdb,polars,sail,spark
-ifeq ($(SUITE),etl)
+ifneq ($(filter etl events tpcds clickbench h2o,$(SUITE)),)
 SQL_ENGINES := sparkc,duckdb
 else ifeq ($(SUITE),lakehouse)
 SQL_ENGINES := sparkc,polars,sail,spark
@@ -64,13 +64,14 @@ ENGINES ?= $(if $(filter python,$(SUITE)),$(PYTHON_ENGINES),$(SQL_ENGINES))
 BENCH_DATA = $(BUILD)/$(if $(filter tpch connect s3,$(SUITE)),tpch,bench-$(SUITE))-$(SCALE)/ready
 
 define BENCH_SUITE
-$(BUILD)/bench-$1-%/ready: tests/bench/suites.py $(BENCH_VENV)/ready $(if $(filter csv json parquet etl,$1),$(BUILD)/tpch-%/ready) FORCE
+$(BUILD)/bench-$1-%/ready: tests/bench/suites.py $(BENCH_VENV)/ready $(if $(filter csv json parquet etl shuffled,$1),$(BUILD)/tpch-%/ready) FORCE
 	$$(call cached,$$$$(cat $$(filter %.py,$$^) tests/bench/requirements.txt tests/requirements.txt | sha256sum),\
 	    $(BENCH_VENV)/bin/python tests/bench/suites.py $1 "$$$$1" $$* $(BUILD)/tpch-$$*)
 endef
-$(foreach s,h2o clickbench sort csv json parquet,$(eval $(call BENCH_SUITE,$s)))
+$(foreach s,h2o clickbench sort csv json parquet shuffled events,$(eval $(call BENCH_SUITE,$s)))
 $(eval $(call BENCH_SUITE,etl))
 $(BUILD)/bench-etl-$(SCALE)/ready: tests/bench/etl.py
+$(BUILD)/bench-events-$(SCALE)/ready: tests/bench/events.py
 $(BUILD)/bench-lakehouse-%/ready: tests/bench/lakehouse.py tests/support/delta_log.py $(BENCH_VENV)/ready $(BUILD)/tpch-%/ready FORCE
 	$(call cached,$$(cat $(filter %.py,$^) tests/sql/tpch/q*.sql tests/bench/requirements.txt tests/requirements.txt | sha256sum),\
 	    $(BENCH_VENV)/bin/python $< "$$1" $(BUILD)/tpch-$*)
@@ -88,7 +89,7 @@ BENCH_NEEDS = $(BENCH_VENV)/ready $(if $(filter python ml,$(SUITE)),,$(BENCH_DAT
 endif
 
 .PHONY: bench bench-small
-bench: all $(BENCH_NEEDS) ## against other engines; SUITE=tpch|tpcds|h2o|clickbench|sort|csv|json|parquet|etl|connect|python|s3|lakehouse|streaming|ml|graph SCALE= RUNS= ENGINES=sparkc,duckdb or cluster,sparkc EXECUTORS=2 QUERIES=1,6 MEMORY=512m ROWS=
+bench: all $(BENCH_NEEDS) ## against other engines; SUITE=tpch|shuffled|events|tpcds|h2o|clickbench|sort|csv|json|parquet|etl|connect|python|s3|lakehouse|streaming|ml|graph SCALE= RUNS= ENGINES=sparkc,duckdb or cluster,sparkc EXECUTORS=2 QUERIES=1,6 MEMORY=512m ROWS=
 ifeq ($(SUITE),connect)
 	$(BENCH_VENV)/bin/python tests/bench/bench_connect.py $(BIN) $(BUILD)/tpch-$(SCALE) $(RUNS) $(ENGINES)
 else ifeq ($(SUITE),s3)

@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
-"""Benchmarks, printed as tables; nothing is asserted.
+"""Benchmarks, printed as tables. A query that fails, or whose answers differ, fails the run; no time does.
 
 usage: bench.py --build DIR [--suite tpch] [--scale 1] [--runs 3] [--engines sparkc,cluster,duckdb,polars,sail,spark] [--queries 1,6] [--small]
 
---suite: tpch, tpcds, h2o, clickbench, sort, csv, json, parquet (suites.py), etl. MEMORY=512m in the environment limits sparkc and DuckDB. The engine
+--suite: tpch, shuffled, tpcds, h2o, clickbench, sort, csv, json, parquet (suites.py), etl, events. MEMORY=512m in the environment limits sparkc and DuckDB. The engine
 "cluster" is sparkc on EXECUTORS workers (2) of one core: --engines cluster,sparkc tells what that costs. --small: start-up, a cluster's first answer, latency, idle memory, size. Engines take turns, each in a process of its own, on the
-same files and cores; peak memory is that of the engine's largest process.
+same files and cores (CORES=2 takes the first two); peak memory is that of the engine's largest process.
 """
-import argparse, json, os, re, statistics, subprocess, sys, time
+import argparse, json, os, re, shutil, statistics, subprocess, sys, time
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -49,23 +49,41 @@ def gigabytes(path):
     return path.stat().st_size / 1e9 if path.is_file() else sum(f.stat().st_size for f in path.rglob("*") if f.is_file()) / 1e9
 
 
+def faults(results, scratch):
+    """A line for each query that an engine has failed, or has answered otherwise than DuckDB or else the last engine."""
+    import answers
+    judge = next((r for r in results if r["engine"] == "duckdb"), results[-1])
+    for r in results:
+        for q, took in r["times"].items():
+            if took is None:
+                yield f"{r['engine']} failed {q}"
+            elif r is not judge and judge["times"][q] is not None:
+                why = answers.difference(scratch / r["engine"] / q, scratch / judge["engine"] / q, r["tolerances"][q])
+                if why:
+                    yield f"{r['engine']} differs from {judge['engine']} in {q}: {why}"
+
+
 def table(a):
     data = a.build / (f"tpch-{a.scale}" if a.suite == "tpch" else f"bench-{a.suite}-{a.scale}")
-    results = [r for r in (run_engine(e, a, data) for e in a.engines.split(",")) if r]
+    try:
+        results = [run_engine(e, a, data) for e in a.engines.split(",")]
+        wrong = list(faults(results, a.build / "bench-scratch")) if all(results) else ["an engine did not run"]
+    finally:
+        shutil.rmtree(a.build / "bench-scratch", ignore_errors=True)
+    if wrong:
+        sys.exit("\n".join(wrong))
     names, queries = [r["engine"] for r in results], list(results[0]["times"])
-    show = lambda t: f"{t:9.3f}" if t is not None else "        -"
-    print(f"\n{a.suite} at scale {a.scale}, {gigabytes(data):.2f} GB, best of {a.runs}, seconds, 2 cores"
+    show = lambda t: f"{t:9.3f}"
+    print(f"\n{a.suite} at scale {a.scale}, {gigabytes(data):.2f} GB, best of {a.runs}, seconds, {len(os.sched_getaffinity(0))} cores"
           f"{', memory limited to ' + os.environ['MEMORY'] if 'MEMORY' in os.environ else ''}\n\nquery  " + "".join(f"{n:>10}" for n in names) + "   ratio to the best other")
     for q in queries:
         row = [r["times"][q] for r in results]
         others = [t for t in row[1:] if t]
         print(f"{q:<7}" + "".join(" " + show(t) for t in row) + (f"   {row[0] / min(others):5.2f}" if others and row[0] else ""))
-    both = [q for q in queries if all(r["times"][q] for r in results)]
-    totals = [sum(r["times"][q] for q in both) for r in results]
-    print("total  " + "".join(" " + show(t) for t in totals) + (f"   {totals[0] / min(totals[1:]):5.2f}" if both and totals[1:] else "") +
-          (f"   ({len(both)} queries that all of them answer)" if len(both) < len(queries) else ""))
-    if both and results[1:]:
-        ratios = [results[0]["times"][q] / min(r["times"][q] for r in results[1:]) for q in both]
+    totals = [sum(r["times"].values()) for r in results]
+    print("total  " + "".join(" " + show(t) for t in totals) + (f"   {totals[0] / min(totals[1:]):5.2f}" if totals[1:] else ""))
+    if results[1:]:
+        ratios = [max(results[0]["times"][q], 0.001) / min(r["times"][q] for r in results[1:]) for q in queries]
         print("geometric mean of the ratios".ljust(7 + 10 * len(results)) + f"   {statistics.geometric_mean(ratios):5.2f}")
     if a.suite in ("csv", "json", "parquet"):
         print("GB/s   " + "".join(f" {gigabytes(data) / r['times']['all'] if r['times'].get('all') else 0:9.2f}" for r in results) + "   (all columns)")
@@ -119,6 +137,8 @@ def main():
     p.add_argument("--small", action="store_true")
     a = p.parse_args()
     a.build = a.build.resolve()
+    if os.environ.get("CORES"):
+        os.sched_setaffinity(0, sorted(os.sched_getaffinity(0))[:int(os.environ["CORES"])])
     small_figures(a) if a.small else table(a)
 
 

@@ -2,12 +2,15 @@
 
 usage: engines.py ENGINE SPARKC SUITE DATA SCRATCH RUNS QUERY…   (ENGINE: sparkc cluster duckdb polars sail spark)
 
-Each query runs RUNS times in one session; the best time counts. Reading the rows is part of it. "WRITE path: query" writes Parquet.
+Each query runs RUNS times in one session, on the cores that this process may use; the best time counts. The clock stops when the last row has
+reached the client: as text from sparkc, as Arrow from the others. "WRITE format path: query" writes files. The answer to each query is left in
+SCRATCH/ENGINE/QUERY for answers.py.
 """
-import json, os, re, resource, shutil, subprocess, sys, time
+import json, mmap, os, re, resource, shutil, subprocess, sys, time
 from pathlib import Path
 
 import etl
+import events
 import suites
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "contrib/demo"))
@@ -17,28 +20,41 @@ CSV_COLUMNS = ("l_orderkey bigint, l_partkey bigint, l_suppkey bigint, l_linenum
                "l_receiptdate date, l_shipinstruct string, l_shipmode string, l_comment string")
 
 
+CORES = len(os.sched_getaffinity(0))
+END_OF_ROWS = "end of rows"
+
+
 def written(query):
-    m = re.match(r"WRITE (\S+): (.*)", query, re.S)
+    """The format, the emptied directory and the query of a WRITE."""
+    m = re.match(r"WRITE (\w+) (\S+): (.*)", query, re.S)
     if m:
-        shutil.rmtree(m.group(1), ignore_errors=True)
-    return m
+        shutil.rmtree(m.group(2), ignore_errors=True)
+    return m and m.groups()
 
 
-def measure(runs, queries, execute):
-    """execute(text) runs a statement and takes its rows; a query that an engine cannot run counts as null."""
+def keep(rows, directory):
+    import pyarrow.parquet
+    directory.mkdir()
+    pyarrow.parquet.write_table(rows.rename_columns([f"c{i}" for i in range(rows.num_columns)]), directory / "rows.parquet")
+
+
+def measure(runs, queries, execute, answers):
+    """execute(text, write) runs a statement and returns its rows as an Arrow table; a query that fails counts as null."""
     times = {}
     for name, before, query, after in queries:
         try:
             for s in before:
-                execute(s)
+                execute(s, None)
             for _ in range(runs):
-                written(query)
+                write, rows = written(query), None
                 begun = time.perf_counter()
-                execute(query)
+                rows = execute(query, write)
                 took = time.perf_counter() - begun
                 times[name] = min(times.get(name) or took, took)
+            if not write:
+                keep(rows, answers / name)
             for s in after:
-                execute(s)
+                execute(s, None)
         except Exception as e:
             times[name] = None
             print(f"{name}: {str(e).splitlines()[0][:200]}", file=sys.stderr)
@@ -48,44 +64,61 @@ def measure(runs, queries, execute):
 MEMORY = os.environ.get("MEMORY", "8g")
 
 
-def sparkc_run(command, text, env=None):
-    r = subprocess.run([*command, "-f", "-"], input=text, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True, env=env)
+def sparkc_run(command, text, env=None, stdout=subprocess.DEVNULL):
+    r = subprocess.run([*command, "-f", "-"], input=text, stdout=stdout, stderr=subprocess.PIPE, text=True, env=env)
     return r, [float(s) for s in re.findall(r"Time taken: (\S+) seconds", r.stderr)]
 
 
-def cluster(binary, tables, runs, queries):
-    """sparkc with a master and EXECUTORS workers, each with one executor of one core; a single executor has two."""
+def keep_printed(path, queries, answers):
+    """The last run of each query has printed its rows between two marks."""
+    mark, end = f"{END_OF_ROWS}\n".encode(), 0
+    with open(path, "rb") as f, mmap.mmap(f.fileno(), 0, prot=mmap.PROT_READ) as printed:
+        for name, _, query, _ in queries:
+            start = printed.find(mark, end) + len(mark)
+            end = printed.find(mark, start) + len(mark)
+            if not query.startswith("WRITE "):
+                (answers / name).mkdir()
+                with open(answers / name / "rows.tsv", "wb") as rows:
+                    for at in range(start, end - len(mark), 1 << 20):
+                        rows.write(printed[at:min(at + (1 << 20), end - len(mark))])
+    os.unlink(path)
+
+
+def cluster(binary, tables, runs, queries, answers):
+    """sparkc with a master and EXECUTORS workers, each with one executor of one core; a single executor has all."""
     from cluster import Cluster
     executors = int(os.environ.get("EXECUTORS") or 2)
-    c = Cluster(binary, workers=executors, cores=2 if executors == 1 else 1, memory=MEMORY)
+    c = Cluster(binary, workers=executors, cores=CORES if executors == 1 else 1, memory=MEMORY)
     try:
         c.wait_for_workers(executors)
-        return sparkc(binary, tables, runs, queries, ("--master", c.url, "--executor-memory", MEMORY), c.env)
+        return sparkc(binary, tables, runs, queries, answers, ("--master", c.url, "--executor-memory", MEMORY), c.env)
     finally:
         c.stop()
 
 
-def sparkc(binary, tables, runs, queries, where=("--driver-memory", MEMORY), env=None):
+def sparkc(binary, tables, runs, queries, answers, where=("--master", f"local[{CORES}]", "--driver-memory", MEMORY), env=None):
     """Times as the program says them: one process for all, or one for each query when some fail."""
     views = "".join(f"CREATE TEMPORARY VIEW {t}{f' ({CSV_COLUMNS})' if f == 'csv' else ''} USING {f} OPTIONS (path '{path}');\n" for t, (f, path) in tables.items())
 
     def text(group):
         out = views
         for name, before, query, after in group:
-            m = written(query)
-            one = f"INSERT OVERWRITE DIRECTORY '{m.group(1)}' USING parquet {m.group(2)}" if m else query
-            out += "".join(f"{s};\n" for s in (*before, *[one] * runs, *after))
+            w, mark = written(query), f"SELECT '{END_OF_ROWS}'"
+            one = f"INSERT OVERWRITE DIRECTORY '{w[1]}' USING {w[0]}{' OPTIONS (header true)' if w[0] == 'csv' else ''} {w[2]}" if w else query
+            out += "".join(f"{s};\n" for s in (*before, *[one] * (runs - 1), mark, one, mark, *after))
         return out
 
     def times(group):
-        r, said = sparkc_run((binary, "sql", *where), text(group), env)
+        with open(answers / "printed", "w") as printed:
+            r, said = sparkc_run((binary, "sql", *where), text(group), env, printed)
         if r.returncode:
             return None, r.stderr
+        keep_printed(answers / "printed", group, answers)
         best, at = {}, len(tables)
         for name, before, _, after in group:
             at += len(before)
-            best[name] = min(said[at:at + runs])
-            at += runs + len(after)
+            best[name] = min([*said[at:at + runs - 1], said[at + runs]])
+            at += runs + 2 + len(after)
         return best, None
 
     best, failed = times(queries)
@@ -100,78 +133,91 @@ def sparkc(binary, tables, runs, queries, where=("--driver-memory", MEMORY), env
     return best
 
 
-def duckdb(tables, runs, queries):
+def duckdb(tables, runs, queries, answers):
     import duckdb as engine
-    db = engine.connect(config={"threads": 2, **({"memory_limit": os.environ["MEMORY"].upper() + "B"} if "MEMORY" in os.environ else {})})
+    db = engine.connect(config={"threads": CORES, **({"memory_limit": os.environ["MEMORY"].upper() + "B"} if "MEMORY" in os.environ else {})})
+    db.execute("SET parquet_metadata_cache = true")  # sparkc keeps footers too
     for t, (f, path) in tables.items():
+        path += "/*.parquet" if os.path.isdir(path) else ""
         names = re.findall(r"(l_\w+)", CSV_COLUMNS)
         db.execute(f"CREATE VIEW {t} AS SELECT * FROM read_{f}('{path}'{f', names={names}' if f == 'csv' else ''})")
 
-    def execute(s):
-        m = re.match(r"WRITE (\S+): (.*)", s, re.S)
-        if m:
-            os.makedirs(m.group(1))
-            return db.execute(f"COPY ({m.group(2)}) TO '{m.group(1)}/rows.parquet'").fetchall()
-        return db.execute(s.replace("`", '"').replace("'$1'", "'\\1'").replace("\\\\", "\\")).fetchall()
-    return measure(runs, queries, execute)
+    def execute(s, write):
+        if write:
+            os.makedirs(write[1])
+            return db.execute(f"COPY ({write[2]}) TO '{write[1]}/rows.{write[0]}'")
+        rows = db.sql(s.replace("`", '"').replace("'$1'", "'\\1'").replace("\\\\", "\\"))
+        return None if rows is None else rows.to_arrow_table()
+    return measure(runs, queries, execute, answers)
 
 
-def polars(tables, runs, queries):
+def polars(tables, runs, queries, answers):
     import polars as pl
     scan = {"parquet": pl.scan_parquet, "json": pl.scan_ndjson,
             "csv": lambda p: pl.scan_csv(p, has_header=False, new_columns=re.findall(r"(l_\w+)", CSV_COLUMNS), try_parse_dates=True)}
     context = pl.SQLContext({t: scan[f](path) for t, (f, path) in tables.items()}, eager=False)
 
-    def execute(s):
-        m = re.match(r"WRITE (\S+): (.*)", s, re.S)
-        frame = context.execute(m.group(2) if m else s)
-        if m:
-            os.makedirs(m.group(1))
-            frame.sink_parquet(f"{m.group(1)}/rows.parquet")
+    def execute(s, write):
+        frame = context.execute(write[2] if write else s)
+        if write:
+            os.makedirs(write[1])
+            getattr(frame, "sink_" + write[0].replace("json", "ndjson"))(f"{write[1]}/rows.{write[0]}")
         elif frame is not None:
-            frame.collect().rows()
-    return measure(runs, queries, execute)
+            return frame.collect().to_arrow(compat_level=pl.CompatLevel.newest())  # no copy
+    return measure(runs, queries, execute, answers)
 
 
-def spark_session(session, tables, runs, queries):
+def spark_session(session, tables, runs, queries, answers):
     for t, (f, path) in tables.items():
         reader = session.read.schema(CSV_COLUMNS) if f == "csv" else session.read
         reader.format(f).load(path).createOrReplaceTempView(t)
 
-    def execute(s):
-        m = re.match(r"WRITE (\S+): (.*)", s, re.S)
-        session.sql(m.group(2)).write.parquet(m.group(1)) if m else session.sql(s).collect()
-    return measure(runs, queries, execute)
+    def execute(s, write):
+        if write:
+            return session.sql(write[2]).write.format(write[0]).options(**{"header": True} if write[0] == "csv" else {}).save(write[1])
+        return session.sql(s).toArrow()
+    return measure(runs, queries, execute, answers)
 
 
-def spark(tables, runs, queries):
+def spark(tables, runs, queries, answers):
     from pyspark.sql import SparkSession
-    session = SparkSession.builder.master("local[2]").config("spark.driver.memory", "8g").config("spark.ui.enabled", "false").getOrCreate()
+    session = SparkSession.builder.master(f"local[{CORES}]").config(map={
+        "spark.driver.memory": "8g", "spark.driver.maxResultSize": "0", "spark.ui.enabled": "false", "spark.sql.shuffle.partitions": CORES,
+        "spark.sql.autoBroadcastJoinThreshold": "64m"}).getOrCreate()
     session.sparkContext.setLogLevel("OFF")
-    return spark_session(session, tables, runs, queries)
+    return spark_session(session, tables, runs, queries, answers)
 
 
-def sail(tables, runs, queries):
+def sail(tables, runs, queries, answers):
     from pysail.spark import SparkConnectServer
     from pyspark.sql import SparkSession
     server = SparkConnectServer()
     server.start()
-    return spark_session(SparkSession.builder.remote(f"sc://localhost:{server.listening_address[1]}").getOrCreate(), tables, runs, queries)
+    return spark_session(SparkSession.builder.remote(f"sc://localhost:{server.listening_address[1]}").getOrCreate(), tables, runs, queries, answers)
+
+
+def suite_queries(engine, suite, data, answers):
+    if suite == "events":
+        return events.queries(engine, answers)
+    return etl.queries(engine, data, answers) if suite == "etl" else suites.queries(suite, answers)
 
 
 def main():
     engine, binary, suite, data, scratch, runs = *sys.argv[1:6], int(sys.argv[6])
     names = sys.argv[7:]
-    every = etl.queries(engine, data, f"{scratch}/{engine}") if suite == "etl" else suites.queries(suite, f"{scratch}/{engine}")
+    answers = Path(scratch, engine)
+    shutil.rmtree(answers, ignore_errors=True)
+    answers.mkdir(parents=True)
+    every = suite_queries(engine, suite, data, answers)
     queries = [q for q in every if not names or q[0] in names or q[0].lstrip("q") in names]
     tables = suites.tables(suite, data)
     if suite == "tpcds" and engine == "duckdb":
         queries = suites.tpcds.duckdb_queries(queries)
     run = globals()[engine]
-    times = run(binary, tables, runs, queries) if engine in ("sparkc", "cluster") else run(tables, runs, queries)
-    shutil.rmtree(f"{scratch}/{engine}", ignore_errors=True)
+    times = run(binary, tables, runs, queries, answers) if engine in ("sparkc", "cluster") else run(tables, runs, queries, answers)
+    tolerances = {name: suites.tolerance(suite, name, query) for name, _, query, _ in queries}
     used = [resource.getrusage(w) for w in (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN)]
-    print(json.dumps({"engine": engine, "times": times, "cpu_s": sum(u.ru_utime + u.ru_stime for u in used)}), flush=True)
+    print(json.dumps({"engine": engine, "times": times, "tolerances": tolerances, "cpu_s": sum(u.ru_utime + u.ru_stime for u in used)}), flush=True)
     os._exit(0)  # servers in threads would keep it
 
 

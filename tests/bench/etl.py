@@ -33,7 +33,7 @@ EVENTS = {
 
 class Step(NamedTuple):
     name: str
-    output: str  # parquet, csv, or rows for the client
+    output: str  # parquet, csv, json, or rows for the client
     spark: str
     duckdb: str = ""  # empty: the same text
 
@@ -189,19 +189,12 @@ def text_views(data, is_duckdb):
 
 def statement(step, is_duckdb, scratch):
     query = step.duckdb if is_duckdb and step.duckdb else step.spark
-    if step.output == "rows":
-        return query
-    if step.output == "parquet":
-        return f"WRITE {scratch}/{step.name}: {query}"
-    if is_duckdb:
-        return f"COPY ({query}) TO '{scratch}/{step.name}.csv'"
-    return f"INSERT OVERWRITE DIRECTORY '{scratch}/{step.name}' USING csv OPTIONS (header true) {query}"
+    return query if step.output == "rows" else f"WRITE {step.output} {scratch}/{step.name}: {query}"
 
 
 def queries(engine, data, scratch):
     """As suites.queries, in the engine's dialect."""
     is_duckdb = engine == "duckdb"
-    Path(scratch).mkdir(parents=True, exist_ok=True)
     views = text_views(data, is_duckdb)
     return [(s.name, views if s.name in ("csv", "json") else [], statement(s, is_duckdb, scratch), []) for s in STEPS]
 

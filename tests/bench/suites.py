@@ -8,10 +8,11 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "peers"))
 import etl  # noqa: E402
+import events  # noqa: E402
 import tpch  # noqa: E402
 import tpcds  # noqa: E402
 
-SUITES = ("tpch", "tpcds", "h2o", "clickbench", "sort", "csv", "json", "parquet")
+SUITES = ("tpch", "shuffled", "tpcds", "h2o", "clickbench", "sort", "csv", "json", "parquet")
 
 
 def split(text):
@@ -28,16 +29,23 @@ def tpch_query(n):
 def queries(suite, scratch):
     if suite == "tpcds":
         return tpcds.queries()
-    if suite == "tpch":
+    if suite in ("tpch", "shuffled"):
         return [tpch_query(n) for n in tpch.QUERIES]
     if suite in ("h2o", "clickbench"):
         return [(f"q{i}", [], q, []) for i, q in enumerate(split((HERE / f"{suite}.sql").read_text()), 1)]
     if suite == "sort":  # written, since nobody looks at that many rows; every engine writes Parquet
-        return [(name, [], f"WRITE {scratch}/{name}: SELECT * FROM rows ORDER BY {keys}", []) for name, keys in
+        return [(name, [], f"WRITE parquet {scratch}/{name}: SELECT * FROM rows ORDER BY {keys}", []) for name, keys in
                 (("number", "k"), ("text", "s"), ("several", "s DESC, d, k"))]
     return [("count", [], "SELECT count(*) FROM lineitem", []),
             ("three", [], "SELECT sum(l_quantity), max(l_shipdate), min(l_shipmode) FROM lineitem", []),
             ("all", [], "SELECT " + ", ".join(f"max({c})" for c in LINEITEM) + " FROM lineitem WHERE l_linenumber % 9 > 0", [])]  # every row, but no footer tells
+
+
+def tolerance(suite, name, query):
+    """For answers.difference. ClickBench's LIMITs cut through ties, so any of several rows is right."""
+    if suite == "clickbench" and "LIMIT" in query:
+        return None
+    return events.TOLERANCES.get(name, 1e-9) if suite == "events" else 1e-9
 
 
 LINEITEM = ("l_orderkey l_partkey l_suppkey l_linenumber l_quantity l_extendedprice l_discount l_tax l_returnflag l_linestatus l_shipdate "
@@ -47,7 +55,9 @@ LINEITEM = ("l_orderkey l_partkey l_suppkey l_linenumber l_quantity l_extendedpr
 def tables(suite, data):
     if suite == "tpcds":
         return tpcds.tables(data)
-    if suite == "tpch":
+    if suite == "events":
+        return events.tables(data)
+    if suite in ("tpch", "shuffled"):
         return {t: ("parquet", f"{data}/{t}.parquet") for t in tpch.TABLES}
     if suite == "etl":
         return etl.tables(data)
@@ -116,6 +126,12 @@ def lineitem(db, out, suite, source):
     db.execute(f"COPY (SELECT * FROM read_parquet('{source}/lineitem.parquet')) TO '{out}/lineitem.{suite}' ({how})")
 
 
+def shuffled(db, out, source):
+    """TPC-H's tables in no order and with zstd."""
+    for t in tpch.TABLES:
+        db.execute(f"COPY (SELECT t.* FROM '{source}/{t}.parquet' t ORDER BY hash(t)) TO '{out}/{t}.parquet' (COMPRESSION zstd)")
+
+
 def make(suite, out, scale, source):
     """Tables in the folder `out`; source: TPC-H's at that scale."""
     import duckdb
@@ -126,6 +142,10 @@ def make(suite, out, scale, source):
         lineitem(db, out, suite, source)
     elif suite == "etl":
         etl.make(db, out, source)
+    elif suite == "events":
+        events.make(db, out, float(scale))
+    elif suite == "shuffled":
+        shuffled(db, out, source)
     else:
         globals()[suite](db, out, float(scale))
 
