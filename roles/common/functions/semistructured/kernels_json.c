@@ -1,6 +1,6 @@
 /* JSON in strings: to values and back, its type, and parts of it by path. */
 #include "roles/common/serde/json/infer.h"
-#include "roles/common/serde/json/path.h"
+#include "roles/common/serde/json/lookup.h"
 #include "roles/common/serde/json/read.h"
 #include "roles/common/serde/json/write.h"
 #include "texts.h"
@@ -35,7 +35,8 @@ struct local {
     struct sc_json_reader reader;
     struct sc_json_syntax plain;
     struct sc_buf out;
-    struct sc_json_path path; /* of the text at path_text */
+    struct sc_json_match match; /* of the path at path_text */
+    struct sc_json_lookup lookup;
     struct sc_str path_text;
     bool is_path;
     struct sc_json_match *matches; /* several paths: the valid ones */
@@ -50,6 +51,8 @@ static void local_free(struct sc_local *base) {
     free((void *)(uintptr_t)l->path_text.p);
     for (uint32_t i = 0; i < l->n_matches; i++) sc_buf_free(&l->matches[i].out);
     sc_buf_free(&l->text);
+    sc_buf_free(&l->match.out);
+    sc_json_lookup_free(&l->lookup);
     free(l->matches);
     free(l->fields);
     free(l);
@@ -159,7 +162,7 @@ static struct sc_error *take_path(struct local *l, struct sc_str text) {
     if (text.n) memcpy(copy, text.p, text.n);
     free((void *)(uintptr_t)l->path_text.p);
     l->path_text = (struct sc_str){copy, text.n};
-    l->is_path = sc_json_path_parse(l->path_text, &l->path);
+    l->is_path = sc_json_path_parse(l->path_text, &l->match.path);
     return NULL;
 }
 
@@ -170,12 +173,15 @@ static struct sc_error *k_get_json_object(struct sc_call *c) {
         struct json j;
         bool ok = true;
         SC_TRY(take_path(l, sc_texts_arg(c, 1, i)));
-        l->out.n = 0;
-        if (l->is_path) SC_TRY(index_text(c, l, sc_texts_arg(c, 0, i), &j, &ok));
-        ok = ok && l->is_path && sc_json_path_get(&j, &l->path, c->heap, &l->out);
-        if (l->out.failed) return sc_error_no_memory();
-        if (!ok) sc_call_null(c, i);
-        else if (!sc_call_text(c, i, (const char *)l->out.p, l->out.n)) return sc_error_no_memory();
+        struct sc_json_match *m = &l->match;
+        if (l->is_path && !sc_json_lookup(&l->lookup, sc_texts_arg(c, 0, i), m, 1, c->heap)) {
+            m->out.n = 0;
+            SC_TRY(index_text(c, l, sc_texts_arg(c, 0, i), &j, &ok));
+            m->found = ok && sc_json_path_get(&j, &m->path, c->heap, &m->out);
+        }
+        if (m->out.failed) return sc_error_no_memory();
+        if (!l->is_path || !m->found) sc_call_null(c, i);
+        else if (!sc_call_text(c, i, (const char *)m->out.p, m->out.n)) return sc_error_no_memory();
     }
     return NULL;
 }
@@ -208,9 +214,11 @@ static struct sc_error *k_get_json_objects(struct sc_call *c) {
     if (!l->matches) SC_TRY(take_paths(c->e, l));
     SC_EACH(c, i) {
         struct json j;
-        bool ok;
-        SC_TRY(index_briefly(l, sc_texts_arg(c, 0, i), &j, &ok));
-        if (ok) sc_json_paths_get(&j, l->matches, l->n_matches, c->heap);
+        bool ok = sc_json_lookup(&l->lookup, sc_texts_arg(c, 0, i), l->matches, l->n_matches, c->heap);
+        if (!ok) {
+            SC_TRY(index_briefly(l, sc_texts_arg(c, 0, i), &j, &ok));
+            if (ok) sc_json_paths_get(&j, l->matches, l->n_matches, c->heap);
+        }
         struct sc_build *fields = sc_call_open(c, i);
         for (uint32_t f = 0, k = 0; f + 1 < c->n_args; f++) {
             const struct sc_json_match *m = k < l->n_matches && l->fields[k] == f ? &l->matches[k++] : NULL;

@@ -2,6 +2,7 @@
 #include "texts.h"
 #include "roles/common/serde/variant/cast.h"
 #include "roles/common/serde/variant/edit.h"
+#include "roles/common/serde/variant/parse.h"
 #include "roles/common/serde/variant/text.h"
 #include "roles/common/value/datetime/zone.h"
 
@@ -10,6 +11,7 @@ struct local {
     struct sc_json_index index;
     struct sc_json_syntax syntax;
     struct sc_variant_build build;
+    struct sc_variant_parser *parser;
     struct sc_buf out;
 };
 
@@ -17,6 +19,7 @@ static void local_free(struct sc_local *base) {
     struct local *l = SC_CONTAINER_OF(base, struct local, base);
     sc_json_index_free(&l->index);
     sc_variant_build_free(&l->build);
+    sc_variant_parser_free(l->parser);
     sc_buf_free(&l->out);
     free(l);
 }
@@ -70,8 +73,11 @@ static struct sc_error *k_parse_json(struct sc_call *c) {
     struct local *l;
     bool tries = c->e->fn == SC_F_TRY_PARSE_JSON;
     SC_TRY(local_of(c, &l));
+    if (!l->parser) SC_TRY_ALLOC(l->parser = sc_variant_parser_new());
     SC_EACH(c, i) {
-        struct sc_str s = sc_texts_arg(c, 0, i);
+        struct sc_str s = sc_texts_arg(c, 0, i), packed = sc_variant_parse(l->parser, s);
+        if (packed.p && !sc_call_text(c, i, packed.p, packed.n)) return sc_error_no_memory();
+        if (packed.p) continue;
         bool ok = true;
         struct sc_error *e = parse(c, l, s, &ok);
         if (e && e->cls != SC_E_OUT_OF_MEMORY && tries) {
@@ -112,17 +118,38 @@ static struct sc_error *bad_cast(const struct sc_call *c, const struct sc_varian
     return sc_error_at(e, c->e->at);
 }
 
+#define PATH_STEPS_MAX 16u
+
+struct path {
+    struct sc_str names[PATH_STEPS_MAX];
+    uint64_t indexes[PATH_STEPS_MAX];
+    uint32_t n;
+};
+
+/* False: it is no path, or a long one. */
+static bool parse_path(struct sc_str text, struct path *ret) {
+    size_t at = 1;
+    if (!text.n || text.p[0] != '$') return false;
+    for (ret->n = 0; at < text.n && ret->n < PATH_STEPS_MAX; ret->n++)
+        if (!sc_variant_step(text, &at, &ret->names[ret->n], &ret->indexes[ret->n])) return false;
+    return at == text.n;
+}
+
 /* variant_get(v, path [, type]), try_variant_get, and casts. */
 static struct sc_error *k_variant_get(struct sc_call *c) {
     struct sc_texts_rows r;
     bool cast = c->e->kind == SC_X_CAST, tries = cast ? c->e->mode == SC_TRY : c->e->fn == SC_F_TRY_VARIANT_GET;
+    struct path steps = {0};
+    const bool is_parsed = cast || (c->args[1].form == SC_CONST && parse_path(sc_texts_arg(c, 1, 0), &steps));
     SC_TRY(sc_texts_rows_open(c, &r));
+    sc_build_reserve(&r.values, c->n);
     SC_EACH(c, i) {
         struct sc_variant v, part;
         bool found = true;
         if (!sc_variant_open(sc_texts_arg(c, 0, i), &v)) return damaged(c);
         part = v;
-        if (!cast && !sc_variant_path(&v, sc_texts_arg(c, 1, i), &part, &found)) {
+        for (uint32_t k = 0; is_parsed && found && k < steps.n; k++) found = sc_variant_descend(&part, steps.names[k], (uint32_t)steps.indexes[k]);
+        if (!is_parsed && !sc_variant_path(&v, sc_texts_arg(c, 1, i), &part, &found)) {
             struct sc_str path = sc_texts_arg(c, 1, i);
             return sc_error_at(SC_ERR(INVALID_VARIANT_PATH, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(path))}, {"functionName", SC_F("`%s`", sc_fn_info((enum sc_fn)c->e->fn)->name)}), c->e->at);
         }

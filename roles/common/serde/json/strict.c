@@ -46,13 +46,14 @@ const char *json_strict_scalar(const char *p, struct json_token *t) {
     return end;
 }
 
-/* A name and its colon. */
-static const char *name(const char *p, struct json_token *t) {
-    p = json_spaces(p);
-    if (*p != '"' || !(p = json_strict_string(p, t)))
+const char *json_strict_copy(struct sc_buf *room, struct sc_str text) {
+    char *copy = (char *)sc_buf_reserve(room, text.n + 1 + SC_JSON_SLACK);
+    if (!copy)
         return NULL;
-    p = json_spaces(p);
-    return *p == ':' ? json_spaces(p + 1) : NULL;
+    if (text.n)
+        memcpy(copy, text.p, text.n);
+    memset(copy + text.n, 0, 1 + SC_JSON_SLACK);
+    return copy;
 }
 
 const char *json_strict_skip(const char *p, uint32_t depth) {
@@ -65,8 +66,8 @@ const char *json_strict_skip(const char *p, uint32_t depth) {
     if (p[1] == close)
         return p + 2;
     do {
-        p = close == '}' ? name(p + 1, &t) : json_spaces(p + 1);
-        if (!p || !(p = json_strict_skip(p, depth + 1)))
+        p = close == '}' ? json_strict_name(p + 1, &t) : json_spaces(p + 1);
+        if (!p || !(p = *p == '"' ? json_strict_string(p, &t) : json_strict_skip(p, depth + 1)))
             return NULL;
         p = json_spaces(p);
     } while (*p == ',');
@@ -83,7 +84,7 @@ static struct json_key *add_key(struct sc_arena *a, struct json_keys *keys, stru
 
 const char *json_find_key(struct sc_arena *a, struct json_keys *keys, const char *p, struct json_key **key) {
     struct json_token t;
-    const char *value = name(p, &t);
+    const char *value = json_strict_name(p, &t);
     if (!value || t.escaped)
         return NULL;
     struct json_key *k = sc_map_get(&keys->by_name, t.text);

@@ -5,6 +5,7 @@
 #ifndef SC_JSON_STRICT_H
 #define SC_JSON_STRICT_H
 
+#include "base/buf.h"
 #include "base/map.h"
 #include "roles/common/value/numeral.h"
 #include "token.h"
@@ -67,6 +68,9 @@ JSON_INLINE uint32_t json_stops(const char *p, char a, char b, char most) {
 }
 #endif
 
+/* A copy of a text, with its end and slack, in a buffer that stays empty. NULL: out of memory. */
+const char *json_strict_copy(struct sc_buf *room, struct sc_str text);
+
 /* ---- values: each function returns what follows the one at p ---- */
 
 JSON_INLINE const char *json_spaces(const char *p) {
@@ -97,6 +101,15 @@ JSON_INLINE const char *json_strict_string(const char *quote, struct json_token 
     t->text.p = quote + 1;
     t->text.n = (size_t)(p - quote - 1);
     return p + 1;
+}
+
+/* A name and its colon. */
+JSON_INLINE const char *json_strict_name(const char *p, struct json_token *t) {
+    p = json_spaces(p);
+    if (*p != '"' || !(p = json_strict_string(p, t)))
+        return NULL;
+    p = json_spaces(p);
+    return *p == ':' ? json_spaces(p + 1) : NULL;
 }
 
 /* A number that numeral.h reads, as most are. */

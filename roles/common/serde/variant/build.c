@@ -257,20 +257,29 @@ struct sc_error *sc_variant_from_json(struct sc_variant_build *b, struct json *j
 
 /* ---- packing ---- */
 
+static size_t names_bytes(const struct sc_str *names, uint32_t n) {
+    size_t bytes = 0;
+    for (uint32_t i = 0; i < n; i++) bytes += names[i].n;
+    return bytes;
+}
+
+void sc_variant_put_names(struct sc_buf *out, const struct sc_str *names, uint32_t n) {
+    unsigned size = width_of((uint32_t)SC_MAX(names_bytes(names, n), (size_t)n));
+    sc_put_u8(out, (uint8_t)(1 | (size - 1) << 6));
+    put_le(out, n, size);
+    for (uint32_t i = 0, at = 0; i <= n; i++) {
+        put_le(out, at, size);
+        if (i < n) at += (uint32_t)names[i].n;
+    }
+    for (uint32_t i = 0; i < n; i++) sc_put_bytes(out, names[i].p, names[i].n);
+}
+
 struct sc_error *sc_variant_pack(struct sc_variant_build *b, struct sc_buf *out) {
-    size_t text = 0;
-    for (uint32_t i = 0; i < b->n_names; i++) text += b->names[i].n;
-    if (b->value.n > BYTES_MAX || text > BYTES_MAX) return SC_ERR(VARIANT_SIZE_LIMIT, {"sizeLimit", "128.0 MiB"}, {"functionName", "`parse_json`"});
-    unsigned size = width_of((uint32_t)SC_MAX(text, (size_t)b->n_names));
+    if (b->value.n > BYTES_MAX || names_bytes(b->names, b->n_names) > BYTES_MAX)
+        return SC_ERR(VARIANT_SIZE_LIMIT, {"sizeLimit", "128.0 MiB"}, {"functionName", "`parse_json`"});
     put_le(out, b->value.n, 4);
     sc_put_bytes(out, b->value.p, b->value.n);
-    sc_put_u8(out, (uint8_t)(1 | (size - 1) << 6));
-    put_le(out, b->n_names, size);
-    for (uint32_t i = 0, at = 0; i <= b->n_names; i++) {
-        put_le(out, at, size);
-        if (i < b->n_names) at += (uint32_t)b->names[i].n;
-    }
-    for (uint32_t i = 0; i < b->n_names; i++) sc_put_bytes(out, b->names[i].p, b->names[i].n);
+    sc_variant_put_names(out, b->names, b->n_names);
     return out->failed || b->value.failed ? sc_error_no_memory() : NULL;
 }
 

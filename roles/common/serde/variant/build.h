@@ -48,6 +48,8 @@ struct sc_error *sc_variant_close_items(struct sc_variant_build *b, struct sc_va
 /* Puts the JSON value of which t was taken; look at j->broken. */
 struct sc_error *sc_variant_from_json(struct sc_variant_build *b, struct json *j, const struct json_token *t);
 
+/* Appends the dictionary of these names. */
+void sc_variant_put_names(struct sc_buf *out, const struct sc_str *names, uint32_t n);
 /* The column's value: appended to out. VARIANT_SIZE_LIMIT beyond 128 MiB. */
 struct sc_error *sc_variant_pack(struct sc_variant_build *b, struct sc_buf *out);
 /* One part of another variant as a value of its own. */

@@ -2,18 +2,15 @@
 
 #include <math.h>
 
+#include "roles/common/column/short_string.h"
 #include "roles/common/value/datetime/calendar.h"
+#include "roles/common/value/decimal.h"
 #include "roles/common/value/text.h"
 #include "text.h"
 
 /* ---- from variants ---- */
 
 static bool put_text(const struct sc_variant *v, const struct sc_zone *zone, struct sc_build *to) {
-    struct sc_variant_value x = sc_variant_read(v);
-    if (x.kind == SC_V_STRING) {
-        sc_build_str(to, x.s);
-        return true;
-    }
     struct sc_buf text = {0};
     bool ok = sc_variant_json(v, zone, true, &text) && !text.failed;
     struct sc_str s = ok ? sc_arena_str(to->a, (struct sc_str){(const char *)text.p, text.n}) : (struct sc_str){0};
@@ -47,7 +44,12 @@ static bool to_double(const struct sc_variant_value *x, double *ret) {
     case SC_V_LONG: *ret = (double)x->i; return true;
     case SC_V_FLOAT:
     case SC_V_DOUBLE: *ret = x->d; return true;
-    case SC_V_DECIMAL: return sc_parse_f64((struct sc_str){text, sc_text_decimal(text, x->unscaled, x->scale)}, ret);
+    case SC_V_DECIMAL:
+        if (x->scale <= 18 && x->unscaled >= -((sc_i128)1 << 53) && x->unscaled <= (sc_i128)1 << 53) { /* both are exact, so it rounds once */
+            *ret = (double)(int64_t)x->unscaled / (double)(int64_t)sc_pow10[x->scale];
+            return true;
+        }
+        return sc_parse_f64((struct sc_str){text, sc_text_decimal(text, x->unscaled, x->scale)}, ret);
     case SC_V_STRING: return sc_parse_f64(x->s, ret);
     case SC_V_TIMESTAMP: *ret = (double)x->i / 1e6; return true;
     default: return false;
@@ -171,6 +173,11 @@ bool sc_variant_get(const struct sc_variant *v, const struct sc_zone *zone, stru
         return true;
     }
     if (x.kind == SC_V_BAD) return false;
+    if (sc_type_is_string(t) && x.kind == SC_V_STRING) {
+        struct sc_strv *slot = sc_build_slot(to);
+        if (slot) sc_strv_store(slot, x.s.p, (uint32_t)x.s.n, (const char *)v->v + v->n);
+        return true;
+    }
     if (sc_type_is_string(t)) return put_text(v, zone, to);
     if (x.kind >= SC_V_ARRAY) {
         if (x.kind == SC_V_ARRAY ? t->id == SC_T_ARRAY : t->id == SC_T_MAP && sc_type_is_string(t->fields[0].type)) return put_items(v, &x, zone, to);

@@ -117,10 +117,7 @@ bool sc_variant_path(const struct sc_variant *v, struct sc_str path, struct sc_v
         struct sc_str name;
         uint64_t index;
         if (!sc_variant_step(path, &i, &name, &index)) return false;
-        if (!*found) continue;
-        struct sc_variant from = *ret;
-        struct sc_variant_value x = sc_variant_read(&from);
-        *found = name.p ? x.kind == SC_V_OBJECT && sc_variant_field(&from, &x, name, ret) : x.kind == SC_V_ARRAY && sc_variant_item(&from, &x, (uint32_t)index, NULL, ret);
+        *found = *found && sc_variant_descend(ret, name, (uint32_t)index);
     }
     return true;
 }

@@ -2,8 +2,10 @@
 
 #include "roles/common/value/decimal.h"
 
-static uint64_t le(const uint8_t *p, unsigned n) {
+static inline uint64_t le(const uint8_t *p, unsigned n) {
     uint64_t v = 0;
+    if (SC_LIKELY(n == 1)) return *p;
+    if (n == 4) return memcpy(&v, p, 4), v; /* little-endian */
     for (unsigned i = 0; i < n; i++) v |= (uint64_t)p[i] << (8 * i);
     return v;
 }
@@ -63,7 +65,7 @@ static struct sc_variant_value primitive(const struct sc_variant *v, unsigned ty
     return r;
 }
 
-static struct sc_variant_value container(const struct sc_variant *v, bool object) {
+static inline struct sc_variant_value container(const struct sc_variant *v, bool object) {
     unsigned h = v->v[0] >> 2, large = object ? h >> 4 & 1 : h >> 2 & 1, size = large ? 4 : 1;
     struct sc_variant_value r = {.kind = object ? SC_V_OBJECT : SC_V_ARRAY, .offset_size = (uint8_t)((h & 3) + 1), .id_size = object ? (uint8_t)((h >> 2 & 3) + 1) : 0};
     if (v->n < 1 + size) return (struct sc_variant_value){0};
@@ -83,7 +85,7 @@ struct sc_variant_value sc_variant_read(const struct sc_variant *v) {
     return basic == 1 ? bytes_of(v, SC_V_STRING, 1, h) : container(v, basic == 2);
 }
 
-static bool name_of(const struct sc_variant *v, uint64_t id, struct sc_str *ret) {
+static inline bool name_of(const struct sc_variant *v, uint64_t id, struct sc_str *ret) {
     unsigned size = (v->meta[0] >> 6) + 1u;
     uint64_t n = v->n_meta > size ? le(v->meta + 1, size) : 0, text = 1 + size + (n + 1) * size;
     if (id >= n || text > v->n_meta) return false;
@@ -94,7 +96,7 @@ static bool name_of(const struct sc_variant *v, uint64_t id, struct sc_str *ret)
     return true;
 }
 
-bool sc_variant_item(const struct sc_variant *v, const struct sc_variant_value *x, uint32_t i, struct sc_str *name, struct sc_variant *ret) {
+static inline bool item_of(const struct sc_variant *v, const struct sc_variant_value *x, uint32_t i, struct sc_str *name, struct sc_variant *ret) {
     if (i >= x->n) return false;
     uint64_t from = le(v->v + x->offsets + (size_t)i * x->offset_size, x->offset_size);
     if (from >= v->n - x->data) return false;
@@ -103,19 +105,34 @@ bool sc_variant_item(const struct sc_variant *v, const struct sc_variant_value *
     return true;
 }
 
+bool sc_variant_item(const struct sc_variant *v, const struct sc_variant_value *x, uint32_t i, struct sc_str *name, struct sc_variant *ret) {
+    return item_of(v, x, i, name, ret);
+}
+
 /* Fields lie in the order of their names. */
-bool sc_variant_field(const struct sc_variant *v, const struct sc_variant_value *x, struct sc_str name, struct sc_variant *ret) {
+static inline bool field_of(const struct sc_variant *v, const struct sc_variant_value *x, struct sc_str name, struct sc_variant *ret) {
     uint32_t lo = 0, hi = x->n;
     while (lo < hi) {
         uint32_t mid = lo + (hi - lo) / 2;
         struct sc_str s;
-        if (!sc_variant_item(v, x, mid, &s, ret)) return false;
-        int c = sc_str_cmp(s, name);
-        if (!c) return true;
+        if (!name_of(v, le(v->v + x->ids + (size_t)mid * x->id_size, x->id_size), &s)) return false;
+        int c = s.n && name.n ? (unsigned char)s.p[0] - (unsigned char)name.p[0] : 0;
+        if (!c && !(c = sc_str_cmp(s, name))) return item_of(v, x, mid, NULL, ret);
         if (c < 0) lo = mid + 1;
         else hi = mid;
     }
     return false;
+}
+
+bool sc_variant_field(const struct sc_variant *v, const struct sc_variant_value *x, struct sc_str name, struct sc_variant *ret) {
+    return field_of(v, x, name, ret);
+}
+
+bool sc_variant_descend(struct sc_variant *v, struct sc_str name, uint32_t index) {
+    if (!v->n || (v->v[0] & 3) != (name.p ? 2 : 3)) return false;
+    const struct sc_variant from = *v;
+    const struct sc_variant_value x = container(&from, name.p != NULL);
+    return name.p ? field_of(&from, &x, name, v) : item_of(&from, &x, index, NULL, v);
 }
 
 uint32_t sc_variant_size(const struct sc_variant *v) {

@@ -37,6 +37,8 @@ struct sc_variant_value sc_variant_read(const struct sc_variant *v);
 bool sc_variant_item(const struct sc_variant *v, const struct sc_variant_value *x, uint32_t i, struct sc_str *name, struct sc_variant *ret);
 /* The field of an object; false when there is none. */
 bool sc_variant_field(const struct sc_variant *v, const struct sc_variant_value *x, struct sc_str name, struct sc_variant *ret);
+/* Moves *v to its field of that name or, where name.p is NULL, to that element; false when there is none. */
+bool sc_variant_descend(struct sc_variant *v, struct sc_str name, uint32_t index);
 /* How many bytes the value really has; 0 when it is damaged. */
 uint32_t sc_variant_size(const struct sc_variant *v);
 
