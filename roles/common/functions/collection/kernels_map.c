@@ -3,6 +3,7 @@
 #include "roles/common/column/short_string.h"
 #include "roles/common/expr/eval/nested.h"
 #include "roles/common/value/string/regex.h"
+#include "roles/common/value/string/utf8.h"
 
 static struct sc_error *k_part(struct sc_call *c) { /* map_keys, map_values */
     bool values = c->e->fn == SC_F_MAP_VALUES;
@@ -150,17 +151,6 @@ static int only_character(struct sc_str pattern) {
     return is_literal && last < 0x80 ? last : -1;
 }
 
-static bool is_ascii(struct sc_str s) {
-    uint64_t all = 0, word;
-    size_t i = 0;
-    for (; i + 8 <= s.n; i += 8) {
-        memcpy(&word, s.p + i, 8);
-        all |= word;
-    }
-    for (; i < s.n; i++) all |= (unsigned char)s.p[i];
-    return !(all & UINT64_C(0x8080808080808080));
-}
-
 static void split_at(struct sc_str s, int separator, int64_t limit, struct sc_build *to) {
     const char *p = s.p, *end = s.p + s.n;
     for (int64_t n = 1;; n++) {
@@ -176,7 +166,7 @@ static struct sc_error *k_split(struct sc_call *c) {
     int separator = c->args[1].form == SC_CONST ? only_character(sc_arg_str(c, 1, 0)) : -1;
     SC_EACH(c, i) {
         struct sc_regex *r;
-        if (separator >= 0 && is_ascii(sc_arg_str(c, 0, i))) { /* other strings may have invalid UTF-8 to replace */
+        if (separator >= 0 && sc_utf8_is_valid(sc_arg_str(c, 0, i))) { /* invalid bytes are to be replaced */
             split_at(sc_arg_str(c, 0, i), separator, SC_ARG(c, int32_t, 2, i), sc_call_open(c, i));
             continue;
         }

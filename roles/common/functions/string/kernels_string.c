@@ -104,25 +104,46 @@ static struct sc_error *map_case(struct sc_call *c, struct sc_str s, bool upper,
     return sc_case_map(((struct case_local *)*c->local)->map, c->heap, s, ret, ret_n);
 }
 
+#define EACH_BYTE(b) (UINT64_C(0x0101010101010101) * (unsigned char)(b))
+
+static inline uint64_t word_at(const char *p) {
+    uint64_t word;
+    memcpy(&word, p, sizeof word);
+    return word;
+}
+
+/* These two take whole words, of which the last overlaps the one before. */
+static inline bool is_ascii(struct sc_str s) {
+    uint64_t all = s.n >= 8 ? word_at(s.p + s.n - 8) : 0;
+    for (size_t k = 0; k + 8 < s.n; k += 8) all |= word_at(s.p + k);
+    for (size_t k = 0; s.n < 8 && k < s.n; k++) all |= (unsigned char)s.p[k];
+    return !(all & EACH_BYTE(0x80));
+}
+
+/* Gives the 26 letters from `first` on the other case. */
+static inline void flip_letters(char *to, struct sc_str s, char first) {
+    for (size_t k = 0; s.n < 8 && k < s.n; k++) to[k] = (char)(s.p[k] ^ ((unsigned char)(s.p[k] - first) < 26) << 5);
+    for (size_t k = 0; s.n >= 8 && k < s.n; k += 8) {
+        const size_t at = SC_MIN(k, s.n - 8);
+        uint64_t word = word_at(s.p + at);
+        word ^= ((word + EACH_BYTE(0x80 - first)) & ~(word + EACH_BYTE(0x80 - first - 26)) & EACH_BYTE(0x80)) >> 2;
+        memcpy(to + at, &word, sizeof word);
+    }
+}
+
 static struct sc_error *k_case(struct sc_call *c) {
     bool upper = c->e->fn == SC_F_UPPER;
-    char from = upper ? 'a' : 'A', flip = 'a' ^ 'A';
     SC_EACH(c, i) {
         struct sc_str s = sc_arg_str(c, 0, i);
-        char small[SC_STRV_INLINE], *to = s.n > SC_STRV_INLINE ? room(c, s.n) : small, all = 0;
-        SC_TRY_ALLOC(to);
-        for (size_t k = 0; k < s.n; k++) {
-            char x = s.p[k];
-            all |= x;
-            to[k] = (unsigned char)(x - from) < 26 ? x ^ flip : x;
-        }
-        if (all & 0x80) {
-            size_t n;
+        char small[SC_STRV_INLINE], *to = small;
+        size_t n = s.n;
+        if (!is_ascii(s)) {
             SC_TRY(map_case(c, s, upper, &to, &n));
-            put(c, i, to, n);
         } else {
-            put(c, i, to, s.n);
+            if (n > SC_STRV_INLINE) SC_TRY_ALLOC(to = room(c, n));
+            flip_letters(to, s, upper ? 'a' : 'A');
         }
+        put(c, i, to, n);
     }
     return NULL;
 }

@@ -2,20 +2,30 @@
 
 #include "../print.h"
 
+typedef signed char bytes16 __attribute__((vector_size(16)));
+
 /* Its top bits are not all clear when one of the eight bytes is c. */
 static inline uint64_t has_byte(uint64_t word, char c) {
     const uint64_t ones = UINT64_C(0x0101010101010101), x = word ^ ones * (unsigned char)c;
     return (x - ones) & ~x & ones << 7;
 }
 
-/* How many bytes at the start, in whole words, are none of the four. */
+/* How many bytes at the start are surely none of the four. The last step overlaps the one before. */
 static inline size_t skip_words(struct sc_str s, char a, char b, char c, char d) {
     size_t i = 0;
-    for (uint64_t word; i + 8 <= s.n; i += 8) {
-        memcpy(&word, s.p + i, 8);
+    for (; s.n >= sizeof(bytes16) && i < s.n; i += sizeof(bytes16)) {
+        bytes16 v;
+        uint64_t hits[2];
+        memcpy(&v, s.p + SC_MIN(i, s.n - sizeof v), sizeof v);
+        v = (v == a) | (v == b) | (v == c) | (v == d);
+        memcpy(hits, &v, sizeof v);
+        if (hits[0] | hits[1]) return i;
+    }
+    for (uint64_t word; s.n >= 8 && i < s.n; i += 8) {
+        memcpy(&word, s.p + SC_MIN(i, s.n - 8), 8);
         if (has_byte(word, a) | has_byte(word, b) | has_byte(word, c) | has_byte(word, d)) break;
     }
-    return i;
+    return SC_MIN(i, s.n);
 }
 
 static bool wants_quotes(const struct sc_csv_options *o, struct sc_str s, bool first) {

@@ -15,8 +15,32 @@ struct ctx {
 
 static void put_value(struct ctx *c, const struct sc_vec *v, uint32_t row);
 
+/* Copies `bytes` of at most 8. True if one of them needs an escape. */
+static inline bool copy_word(unsigned char *to, const char *from, size_t bytes) {
+    const uint64_t ones = UINT64_C(0x0101010101010101);
+    uint64_t word = ones * 'a';
+    memcpy(&word, from, bytes);
+    memcpy(to, &word, bytes);
+    return ((word - ones * 0x20) | ((word ^ ones * '"') - ones) | ((word ^ ones * '\\') - ones)) & ~word & ones << 7;
+}
+
+/* Copies s in words that may overlap. False if it needs escapes. */
+static inline bool copy_plain(unsigned char *to, struct sc_str s) {
+    if (s.n < 4) return !s.n || !(copy_word(to, s.p, 1) | copy_word(to + s.n / 2, s.p + s.n / 2, 1) | copy_word(to + s.n - 1, s.p + s.n - 1, 1));
+    if (s.n < 8) return !(copy_word(to, s.p, 4) | copy_word(to + s.n - 4, s.p + s.n - 4, 4));
+    for (size_t i = 0; i + 8 < s.n; i += 8)
+        if (copy_word(to + i, s.p + i, 8)) return false;
+    return !copy_word(to + s.n - 8, s.p + s.n - 8, 8);
+}
+
 void sc_json_put_string(struct sc_buf *out, struct sc_str s) {
     static const char hex[] = "0123456789ABCDEF";
+    unsigned char *to = sc_buf_reserve(out, s.n + 2);
+    if (to && copy_plain(to + 1, s)) {
+        to[0] = to[s.n + 1] = '"';
+        out->n += s.n + 2;
+        return;
+    }
     sc_put_u8(out, '"');
     for (size_t i = 0, from = 0; i <= s.n; i++) {
         unsigned char c = i < s.n ? (unsigned char)s.p[i] : 0;
@@ -32,14 +56,14 @@ void sc_json_put_string(struct sc_buf *out, struct sc_str s) {
 }
 
 /* Between the parts of an object or array: commas, and new lines when it is to be pretty. */
-static void open_part(struct ctx *c, bool first) {
+static inline void open_part(struct ctx *c, bool first) {
     if (!first) sc_put_u8(c->out, ',');
     if (!c->o->pretty) return;
     sc_put_u8(c->out, '\n');
     for (uint32_t i = 0; i < c->depth; i++) sc_put_bytes(c->out, "  ", 2);
 }
 
-static void put_name(struct ctx *c, struct sc_str name) {
+static inline void put_name(struct ctx *c, struct sc_str name) {
     sc_json_put_string(c->out, name);
     if (c->o->pretty) sc_put_bytes(c->out, " : ", 3);
     else sc_put_u8(c->out, ':');
@@ -113,6 +137,10 @@ static void put_key_text(struct sc_buf *text, const struct sc_vec *v, uint32_t r
 }
 
 static void put_key(struct ctx *c, const struct sc_vec *keys, uint32_t row) {
+    if (keys->type->id == SC_T_STRING && !sc_vec_is_null(keys, row)) {
+        put_name(c, sc_strv_str((const struct sc_strv *)sc_vec_values(keys) + sc_vec_index(keys, row)));
+        return;
+    }
     struct sc_buf text = {0};
     put_key_text(&text, keys, row);
     put_name(c, (struct sc_str){(const char *)text.p, text.n});

@@ -13,8 +13,13 @@ static inline size_t sc_char_bytes(const char *p, const char *end) {
 }
 
 static inline size_t sc_chars(struct sc_str s) {
-    size_t n = 0;
-    for (size_t i = 0; i < s.n; i++) n += ((unsigned char)s.p[i] & 0xc0) != 0x80;
+    const uint64_t ones = UINT64_C(0x0101010101010101);
+    size_t n = 0, i = 0;
+    for (uint64_t word; i + 8 <= s.n; i += 8) {
+        memcpy(&word, s.p + i, 8);
+        n += ((~word >> 7 | word >> 6) & ones) * ones >> 56;
+    }
+    for (; i < s.n; i++) n += ((unsigned char)s.p[i] & 0xc0) != 0x80;
     return n;
 }
 

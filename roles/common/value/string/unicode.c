@@ -1,5 +1,7 @@
 #include "unicode.h"
 
+#include "utf8.h"
+
 #include <dlfcn.h>
 #include <unicode/ucasemap.h>
 #include <unicode/uchar.h>
@@ -12,7 +14,14 @@
 #define TEXT(x) TEXT_(x)
 #define MAJOR TEXT(U_ICU_VERSION_MAJOR_NUM)
 
+struct mapped { /* what a character becomes */
+    char bytes[3];
+    uint8_t n; /* 0: not yet known; more than 3: ICU has to see the whole string */
+};
+
 struct sc_case_map {
+    enum sc_case kind;
+    struct mapped *known; /* by code point, for the Basic Multilingual Plane */
     void *lib;
     UCaseMap *map;
     void (*close)(UCaseMap *map);
@@ -26,6 +35,7 @@ struct sc_error *sc_case_map_open(enum sc_case kind, struct sc_case_map **ret) {
     struct sc_case_map *m = calloc(1, sizeof *m);
     SC_TRY_ALLOC(m);
     UErrorCode status = U_ZERO_ERROR;
+    m->kind = kind;
     m->lib = dlopen(SC_SONAME_ICUUC, RTLD_NOW | RTLD_LOCAL);
     UCaseMap *(*open)(const char *locale, uint32_t options, UErrorCode *status) =
         (UCaseMap * (*)(const char *, uint32_t, UErrorCode *))(uintptr_t)symbol(m, "ucasemap_open_" MAJOR);
@@ -48,7 +58,44 @@ void sc_case_map_close(struct sc_case_map *m) {
     if (!m) return;
     if (m->map) m->close(m->map);
     if (m->lib) dlclose(m->lib);
+    free(m->known);
     free(m);
+}
+
+#define BMP_CHARS 0x10000u
+#define CAPITAL_SIGMA 0x3a3u  /* its lower case depends on its place in the word */
+#define CASELESS_FROM 0x1f000u /* emoji and ideographs */
+
+static void learn(struct sc_case_map *m, uint32_t c, const char *from, size_t n) {
+    UErrorCode status = U_ZERO_ERROR;
+    char text[16] = {0};
+    int32_t length = m->run(m->map, text, sizeof text, from, (int32_t)n, &status);
+    memcpy(m->known[c].bytes, text, sizeof m->known[c].bytes);
+    m->known[c].n = U_FAILURE(status) || length < 1 || (c == CAPITAL_SIGMA && m->kind == SC_CASE_LOWER) ? UINT8_MAX : (uint8_t)length;
+}
+
+/* Character by character, from what ICU has said of each. Returns the result's end, or NULL if ICU has to see s. */
+static char *map_by_table(struct sc_case_map *m, struct sc_str s, char *to) {
+    if (m->kind == SC_CASE_TITLE || (!m->known && !(m->known = calloc(BMP_CHARS, sizeof *m->known))) || !sc_utf8_is_valid(s)) return NULL;
+    for (const unsigned char *p = (const unsigned char *)s.p, *end = p + s.n; p < end;) {
+        uint32_t c = *p, n = 1;
+        if (c >= 0xf0) {
+            if (((c & 7) << 18 | (p[1] & 63u) << 12) < CASELESS_FROM) return NULL;
+            to = mempcpy(to, p, 4);
+            p += 4;
+            continue;
+        }
+        if (c >= 0xe0) c = (c & 15) << 12 | (p[1] & 63u) << 6 | (p[2] & 63u), n = 3;
+        else if (c >= 0x80) c = (c & 31) << 6 | (p[1] & 63u), n = 2;
+        if (SC_UNLIKELY(!m->known[c].n)) learn(m, c, (const char *)p, n);
+        const struct mapped *x = &m->known[c];
+        if (SC_UNLIKELY(x->n > sizeof x->bytes)) return NULL;
+        const uint8_t length = x->n;
+        memcpy(to, x, sizeof *x);
+        to += length;
+        p += n;
+    }
+    return to;
 }
 
 struct sc_error *sc_case_map(struct sc_case_map *m, struct sc_arena *a, struct sc_str s, char **ret, size_t *ret_n) {
@@ -56,6 +103,11 @@ struct sc_error *sc_case_map(struct sc_case_map *m, struct sc_arena *a, struct s
     size_t cap = s.n * 3 + 8; /* no character grows more */
     *ret = s.n < INT32_MAX / 4 ? sc_arena_alloc(a, cap) : NULL;
     SC_TRY_ALLOC(*ret);
+    const char *end = map_by_table(m, s, *ret);
+    if (end) {
+        *ret_n = (size_t)(end - *ret);
+        return NULL;
+    }
     int32_t n = m->run(m->map, *ret, (int32_t)cap, s.p, (int32_t)s.n, &status);
     if (U_FAILURE(status)) return SC_ERR(INTERNAL_ERROR, {"message", SC_F("ICU could not map the case of a string: status %d.", (int)status)});
     *ret_n = (size_t)n;
