@@ -6,15 +6,17 @@
 
 #include <math.h>
 
+#include "order.h"
+
 #define LEAST 8u /* capacity of a level */
 enum { EMPTY = 1, SORTED = 2, SINGLE = 4 };
 
-static int compare(const struct sc_kll *s, union sc_kll_item a, union sc_kll_item b) { return s->kind == SC_KLL_LONG ? (a.i > b.i) - (a.i < b.i) : (a.d > b.d) - (a.d < b.d); }
-static int by_long(const void *a, const void *b) { return (*(const int64_t *)a > *(const int64_t *)b) - (*(const int64_t *)a < *(const int64_t *)b); }
+static inline int compare(const struct sc_kll *s, union sc_kll_item a, union sc_kll_item b) { return s->kind == SC_KLL_LONG ? (a.i > b.i) - (a.i < b.i) : (a.d > b.d) - (a.d < b.d); }
 static int by_double(const void *a, const void *b) { return (*(const double *)a > *(const double *)b) - (*(const double *)a < *(const double *)b); }
 
 static void sort(const struct sc_kll *s, union sc_kll_item *v, uint32_t n) {
-    if (n) qsort(v, n, sizeof *v, s->kind == SC_KLL_LONG ? by_long : by_double);
+    if (n && s->kind == SC_KLL_LONG) sc_keys_sort(&v->i, n);
+    else if (n) qsort(v, n, sizeof *v, by_double);
 }
 
 /* k for the highest level, two thirds of it for each one below. */
@@ -47,16 +49,20 @@ struct sc_error *sc_kll_init(struct sc_kll *s, enum sc_kll_kind kind, uint32_t k
     return raise_levels(s, 1, heap);
 }
 
-static struct sc_error *put(struct sc_kll *s, uint32_t level, union sc_kll_item v, struct sc_agg_heap *heap) {
+static struct sc_error *make_room(struct sc_kll_level *l, uint32_t n, struct sc_agg_heap *heap) {
+    if (n <= l->cap - l->n) return NULL;
+    const size_t cap = SC_MAX(SC_MAX((size_t)l->cap * 2, (size_t)l->n + n), 4u);
+    union sc_kll_item *more = sc_agg_room(heap, cap * sizeof *more);
+    SC_TRY_ALLOC(more);
+    if (l->n) memcpy(more, l->v, l->n * sizeof *more);
+    l->v = more;
+    l->cap = (uint32_t)cap;
+    return NULL;
+}
+
+static inline struct sc_error *put(struct sc_kll *s, uint32_t level, union sc_kll_item v, struct sc_agg_heap *heap) {
     struct sc_kll_level *l = &s->level[level];
-    if (l->n == l->cap) {
-        uint32_t cap = l->cap ? l->cap * 2 : 4;
-        union sc_kll_item *more = sc_agg_room(heap, cap * sizeof *more);
-        SC_TRY_ALLOC(more);
-        if (l->n) memcpy(more, l->v, l->n * sizeof *more);
-        l->v = more;
-        l->cap = cap;
-    }
+    if (l->n == l->cap) SC_TRY(make_room(l, 1, heap));
     l->v[l->n++] = v;
     return NULL;
 }
@@ -85,7 +91,7 @@ static struct sc_error *compress(struct sc_kll *s, struct sc_agg_heap *heap) {
     return NULL;
 }
 
-static void note(struct sc_kll *s, union sc_kll_item min, union sc_kll_item max) {
+static inline void note(struct sc_kll *s, union sc_kll_item min, union sc_kll_item max) {
     if (!s->n || compare(s, min, s->min) < 0) s->min = min;
     if (!s->n || compare(s, max, s->max) > 0) s->max = max;
 }
@@ -103,8 +109,10 @@ struct sc_error *sc_kll_merge(struct sc_kll *s, const struct sc_kll *other, stru
     note(s, other->min, other->max);
     s->n += other->n;
     SC_TRY(raise_levels(s, other->levels, heap));
-    for (uint32_t l = 0; l < other->levels; l++)
+    for (uint32_t l = 0; l < other->levels; l++) {
+        SC_TRY(make_room(&s->level[l], other->level[l].n, heap));
         for (uint32_t i = 0; i < other->level[l].n; i++) SC_TRY(put(s, l, other->level[l].v[i], heap));
+    }
     return compress(s, heap);
 }
 
@@ -116,12 +124,50 @@ double sc_kll_rank(const struct sc_kll *s, union sc_kll_item v) {
     return below / (double)s->n;
 }
 
+/* Selection among the levels' items, which lie one level after another: each round halves the level that has most left. */
+static int64_t select_weighted(const struct sc_kll *s, int64_t *items, double rank) {
+    int64_t *left[SC_KLL_LEVELS], best = s->max.i;
+    uint32_t n[SC_KLL_LEVELS] = {0}, low[SC_KLL_LEVELS];
+    double below = 0;
+    for (uint32_t l = 0; l < s->levels; items += n[l++]) left[l] = items, n[l] = s->level[l].n;
+    for (;;) {
+        uint32_t most = 0;
+        for (uint32_t l = 1; l < s->levels; l++) most = n[l] > n[most] ? l : most;
+        if (!n[most]) return best;
+        const int64_t pivot = sc_keys_select(left[most], n[most], n[most] / 2);
+        double weight = below;
+        for (uint32_t l = 0; l < s->levels; l++) {
+            low[l] = (uint32_t)sc_keys_partition(left[l], n[l], pivot, true);
+            weight += (double)low[l] * (double)(UINT64_C(1) << l);
+        }
+        const bool is_enough = weight / (double)s->n >= rank;
+        if (is_enough) best = pivot;
+        else below = weight;
+        for (uint32_t l = 0; l < s->levels; l++) {
+            n[l] = is_enough ? (uint32_t)sc_keys_partition(left[l], low[l], pivot, false) : n[l] - low[l];
+            left[l] += is_enough ? 0 : low[l];
+        }
+    }
+}
+
+/* Of a sketch that still has all its values. */
+static int64_t select_exact(int64_t *items, uint32_t n, double rank) {
+    uint32_t k = (uint32_t)SC_MIN(SC_MAX(rank * n - 2, 0), n - 1);
+    while (k + 1 < n && (double)(k + 1) / n < rank) k++;
+    return sc_keys_select(items, n, k);
+}
+
 struct sc_error *sc_kll_quantile(const struct sc_kll *s, double rank, union sc_kll_item *ret) {
     uint32_t n = 0;
     union sc_kll_item *all = calloc(retained(s), sizeof *all);
     SC_TRY_ALLOC(all);
     for (uint32_t l = 0; l < s->levels; l++)
         for (uint32_t i = 0; i < s->level[l].n; i++) all[n++] = s->level[l].v[i];
+    if (s->kind == SC_KLL_LONG) {
+        ret->i = s->levels == 1 ? select_exact(&all->i, n, rank) : select_weighted(s, &all->i, rank);
+        free(all);
+        return NULL;
+    }
     sort(s, all, n);
     uint32_t low = 0, high = n - 1; /* ranks rise */
     while (low < high) {
@@ -162,7 +208,10 @@ void sc_kll_write(const struct sc_kll *s, struct sc_buf *out) {
     put_item(s, out, s->min);
     put_item(s, out, s->max);
     for (uint32_t l = 0; l < s->levels; l++)
-        for (uint32_t i = 0; i < s->level[l].n; i++) put_item(s, out, s->level[l].v[i]);
+        if (s->kind == SC_KLL_FLOAT)
+            for (uint32_t i = 0; i < s->level[l].n; i++) put_item(s, out, s->level[l].v[i]);
+        else
+            sc_put_bytes(out, s->level[l].v, s->level[l].n * sizeof *s->level[l].v);
 }
 
 static union sc_kll_item get_item(enum sc_kll_kind kind, struct sc_reader *r) {
@@ -201,6 +250,7 @@ bool sc_kll_read(struct sc_arena *a, enum sc_kll_kind kind, struct sc_str s, str
     ret->max = get_item(kind, &r);
     for (uint32_t l = 0; l < ret->levels; l++) {
         if (from[l + 1] < from[l] || from[l + 1] - from[l] > sc_get_left(&r)) return false;
+        if ((*ret_no_memory = make_room(&ret->level[l], from[l + 1] - from[l], &heap.base) != NULL)) return false;
         for (uint32_t i = from[l]; i < from[l + 1] && !r.failed; i++)
             if ((*ret_no_memory = put(ret, l, get_item(kind, &r), &heap.base) != NULL)) return false;
     }

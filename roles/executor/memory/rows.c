@@ -403,6 +403,33 @@ struct sc_error *sc_rows_unpack(const struct sc_rowcol *c, unsigned char *const 
 #define SAME(a, b) (*(a) == *(b))
 #define SAME16(x, y) ((x)->a == (y)->a && (x)->b == (y)->b)
 
+static inline uint64_t difference16(const char *a, const char *b, size_t at) {
+    pair16 x, y;
+    memcpy(&x, a + at, sizeof x);
+    memcpy(&y, b + at, sizeof y);
+    return (x.a ^ y.a) | (x.b ^ y.b);
+}
+
+/* sc_strv_eq without a call for identifiers such as UUIDs and digests. */
+static inline bool same_string(const struct sc_strv *a, const struct sc_strv *b) {
+    const size_t n = a->n;
+    if (n < 16 || n > 48 || b->n != n) return sc_strv_eq(a, b);
+    return !(difference16(a->ptr, b->ptr, 0) | difference16(a->ptr, b->ptr, (n - 16) / 2) | difference16(a->ptr, b->ptr, n - 16));
+}
+
+/* The bytes of long keys lie apart from their rows. A few pairs tell whether the keys are long. */
+static void prefetch_strings(const struct sc_rowcol *c, unsigned char *const *ptrs, const uint32_t *idx, uint32_t n) {
+    enum { SAMPLE = 8 };
+    bool any = false;
+    for (uint32_t i = 0; i < n && (any || i < SAMPLE); i++) {
+        const struct sc_strv *s = (const void *)(ptrs[idx[i]] + c->off);
+        if (sc_row_null(c, ptrs[idx[i]]) || s->n <= SC_STRV_INLINE) continue;
+        __builtin_prefetch(s->ptr);
+        __builtin_prefetch(s->ptr + s->n - 1);
+        any = true;
+    }
+}
+
 /* The pairs of a vector without nulls. */
 #define MATCH(T, eq)                                                        \
     SC_EACH(T, vec, n, rows[idx[i]], {                                         \
@@ -425,7 +452,7 @@ static inline __attribute__((always_inline)) uint32_t match_nulls_of(uint32_t si
         bool a = sc_vec_is_null(vec, rows[k]), b = sc_row_null(c, ptrs[k]), same = a && b;
         if (!a && !b) {
             const void *x = data + (size_t)sc_vec_index(vec, rows[k]) * size, *y = ptrs[k] + c->off;
-            same = c->phys == SC_P_STR ? sc_strv_eq(x, y) : memcmp(x, y, size) == 0;
+            same = c->phys == SC_P_STR ? same_string(x, y) : memcmp(x, y, size) == 0;
         }
         if (miss) miss[missed] = k;
         missed += !same;
@@ -469,7 +496,7 @@ static inline __attribute__((always_inline)) uint32_t match_values(const struct 
                                                                    uint32_t n, uint32_t *miss, uint32_t *n_miss) {
     uint32_t kept = 0, missed = 0;
     if (c->phys == SC_P_STR)
-        MATCH(struct sc_strv, sc_strv_eq);
+        MATCH(struct sc_strv, same_string);
     else
         switch (sc_phys_size(c->phys)) {
         case 1: MATCH(uint8_t, SAME); break;
@@ -485,6 +512,7 @@ static inline __attribute__((always_inline)) uint32_t match_values(const struct 
 uint32_t sc_rows_match(const struct sc_rowcol *column, bool has_null, const struct sc_vec *vec, const uint32_t *rows,
                        unsigned char *const *ptrs, uint32_t *idx, uint32_t n, uint32_t *miss, uint32_t *n_miss) {
     const struct sc_rowcol c = *column;
+    if (c.phys == SC_P_STR) prefetch_strings(&c, ptrs, idx, n);
     if (sc_vec_all_null(vec) || sc_vec_some_null(vec)) return match_nulls(&c, vec, rows, ptrs, idx, n, miss, n_miss);
     return has_null ? match_values(&c, true, vec, rows, ptrs, idx, n, miss, n_miss) : match_values(&c, false, vec, rows, ptrs, idx, n, miss, n_miss);
 }

@@ -35,6 +35,7 @@ struct compile {
 
 struct sc_error *sc_c_reg(struct compile *c, const struct sc_type *t, unsigned phys, uint32_t *ret);
 struct sc_error *sc_c_step(struct compile *c, struct step s, const uint32_t *args, uint32_t n);
+/* `no` may be NULL. */
 struct sc_error *sc_c_split(struct compile *c, const struct sc_expr *e, enum split_test test, uint32_t sel, uint32_t reg, uint32_t *yes, uint32_t *no);
 struct sc_error *sc_c_expr(struct compile *c, const struct sc_expr *e, uint32_t sel, uint32_t *ret);
 

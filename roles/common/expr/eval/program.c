@@ -246,8 +246,8 @@ static struct sc_error *compile_logic(struct compile *c, const struct sc_expr *e
 
 struct sc_error *sc_c_split(struct compile *c, const struct sc_expr *e, enum split_test test, uint32_t sel, uint32_t reg, uint32_t *yes, uint32_t *no) {
     SC_TRY(new_sel(c, sel, yes));
-    SC_TRY(new_sel(c, sel, no));
-    return sc_c_step(c, (struct step){.kind = STEP_SPLIT, .sel = sel, .e = e, .test = (uint8_t)test, .yes = *yes, .no = *no}, &reg, 1);
+    if (no) SC_TRY(new_sel(c, sel, no));
+    return sc_c_step(c, (struct step){.kind = STEP_SPLIT, .sel = sel, .e = e, .test = (uint8_t)test, .yes = *yes, .no = no ? *no : NO_SEL}, &reg, 1);
 }
 
 static struct sc_error *blend(struct compile *c, const struct sc_expr *e, const struct sc_expr *value, uint32_t sel, uint32_t out, bool first) {
@@ -256,17 +256,21 @@ static struct sc_error *blend(struct compile *c, const struct sc_expr *e, const 
     return sc_c_step(c, (struct step){.kind = first ? STEP_FIRST : STEP_BLEND, .sel = sel, .out = out, .e = e}, &arg, 1);
 }
 
+/* An ELSE that is a literal, or missing, comes first and for all rows, so that those left over need not be listed. */
 static struct sc_error *compile_case(struct compile *c, const struct sc_expr *e, uint32_t sel, uint32_t *ret) {
+    const struct sc_expr *otherwise = e->n_args & 1 ? e->args[e->n_args - 1] : NULL;
+    const bool is_preset = !otherwise || otherwise->kind == SC_X_LITERAL;
     SC_TRY(sc_c_reg(c, e->type, e->phys, ret));
+    if (!otherwise) SC_TRY(sc_c_step(c, (struct step){.kind = STEP_FIRST, .sel = sel, .out = *ret, .e = e}, NULL, 0));
+    else if (is_preset) SC_TRY(blend(c, e, otherwise, sel, *ret, true));
     for (uint32_t i = 0; i + 1 < e->n_args; i += 2) {
-        uint32_t when, yes, no;
+        uint32_t when, yes, no = NO_SEL;
         SC_TRY(sc_c_expr(c, e->args[i], sel, &when));
-        SC_TRY(sc_c_split(c, e, IS_TRUE, sel, when, &yes, &no));
-        SC_TRY(blend(c, e, e->args[i + 1], yes, *ret, i == 0));
+        SC_TRY(sc_c_split(c, e, IS_TRUE, sel, when, &yes, is_preset && i + 3 >= e->n_args ? NULL : &no));
+        SC_TRY(blend(c, e, e->args[i + 1], yes, *ret, i == 0 && !is_preset));
         sel = no;
     }
-    if (e->n_args & 1) return blend(c, e, e->args[e->n_args - 1], sel, *ret, false);
-    return sc_c_step(c, (struct step){.kind = STEP_NULL, .sel = sel, .out = *ret, .e = e}, NULL, 0);
+    return is_preset ? NULL : blend(c, e, otherwise, sel, *ret, false);
 }
 
 static struct sc_error *compile_coalesce(struct compile *c, const struct sc_expr *e, uint32_t sel, uint32_t *ret) {

@@ -522,7 +522,9 @@ static struct sc_error *run_blend(struct sc_run *r, const struct step *s) {
     }
     if (!sel->n) return NULL;
     if (!v || (v->form == SC_CONST && sc_vec_is_null(v, 0))) {
-        for (uint32_t k = 0; k < sel->n; k++) sc_bit_clear(out->valid, sel->rows ? sel->rows[k] : k);
+        const uint32_t whole = sel->rows ? 0 : sel->n / 64;
+        memset(out->valid, 0, whole * sizeof *out->valid);
+        for (uint32_t k = whole * 64; k < sel->n; k++) sc_bit_clear(out->valid, sel->rows ? sel->rows[k] : k);
         return NULL;
     }
     sc_vec_gather(v, sel->rows, sel->n, out->data, false);

@@ -13,9 +13,8 @@ enum step_kind {
     STEP_KERNEL, /* out = kernel(args) */
     STEP_RETYPE, /* out = args[0] under another type of equal bits */
     STEP_SPLIT,  /* rows of `sel` by args[0] into selections yes and no; `test` says which are which */
-    STEP_FIRST,  /* out = args[0] in a buffer of its own: begins a value that further steps add to */
+    STEP_FIRST,  /* out = args[0], or null, in a buffer of its own: begins a value that further steps add to */
     STEP_BLEND,  /* out = args[0], for the rows of `sel` only */
-    STEP_NULL,   /* out = null, for the rows of `sel` */
     STEP_MERGE,  /* arrays, maps and structs: out = args[k] for the rows of sels[k], the last that has the row; else null */
     STEP_FIELD,  /* out = field e->col of args[0] */
     STEP_AND,    /* out = out and args[0] */

@@ -18,7 +18,8 @@ static struct sc_error *keep(struct sc_agg_heap *heap, struct sc_str v, struct s
 }
 
 static bool wins(const struct sc_agg_fn *f, const struct state *s, struct sc_str by) {
-    int order = s->has ? sc_str_cmp(by, sc_strv_str(&s->by)) : 0;
+    int order = s->has && by.n >= sizeof s->by.prefix && s->by.n > SC_STRV_INLINE ? memcmp(by.p, s->by.prefix, sizeof s->by.prefix) : 0;
+    if (s->has && !order) order = sc_str_cmp(by, sc_strv_str(&s->by)); /* those bytes are seldom in the cache */
     if (s->has && !order) return f->agg->n_args == 2;
     return f->agg->fn == SC_F_MAX_BY ? order >= 0 : order <= 0;
 }

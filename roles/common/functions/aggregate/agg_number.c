@@ -54,9 +54,10 @@ static struct sc_error *update_count(const struct sc_agg_fn *f, void *const *sta
         *(int64_t *)states[0] += n;
         return NULL;
     }
-    for (uint32_t i = 0; i < n; i++) {
+    for (uint32_t i = 0; i < n && !nulls; i++) ++*(int64_t *)states[i];
+    for (uint32_t i = 0; i < n && nulls; i++) {
         int64_t one = 1;
-        for (uint32_t a = 0; nulls && a < n_args; a++) one &= !sc_agg_is_null(&args[a], sel, i);
+        for (uint32_t a = 0; a < n_args; a++) one &= !sc_agg_is_null(&args[a], sel, i);
         *(int64_t *)states[i] += one;
     }
     return NULL;

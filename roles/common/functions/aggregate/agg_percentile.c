@@ -5,6 +5,7 @@
 
 #include "agg.h"
 #include "roles/common/expr/eval/nested.h"
+#include "roles/common/sketch/order.h"
 
 #define PART_MIN 4u /* values */
 #define PART_MAX 4096u
@@ -109,65 +110,11 @@ static void to_keys(int64_t *x, uint64_t n) {
     for (uint64_t i = 0; i < n; i++) x[i] = sc_agg_real_key(((const double *)(const void *)x)[i]);
 }
 
-/* Those below `pivot` (or up to it) come first; how many. Without a branch that depends on the values. */
-static uint64_t split(int64_t *x, uint64_t n, int64_t pivot, bool with) {
-    uint64_t low = 0;
-    int64_t bound = pivot + with;
-    for (uint64_t i = 0; i < n; i++) {
-        int64_t t = x[i];
-        x[i] = x[low];
-        x[low] = t;
-        low += t < bound;
-    }
-    return low;
-}
-
-static int by_key(const void *a, const void *b) {
-    int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
-    return (x > y) - (x < y);
-}
-
-static int64_t middle(int64_t a, int64_t b, int64_t c) { return SC_MAX(SC_MIN(a, b), SC_MIN(SC_MAX(a, b), c)); }
-
-/* x[k] = what would stand there if x were sorted; nothing greater before it, nothing smaller behind. */
-static int64_t select_key(int64_t *x, uint64_t n, uint64_t k) {
-    enum { FEW = 24, TRIES = 64 };
-    for (uint32_t tries = 0; n > FEW && tries < TRIES; tries++) {
-        int64_t pivot = middle(middle(x[0], x[n / 8], x[n / 4]), middle(x[n / 8 * 3], x[n / 2], x[n / 8 * 5]), middle(x[n / 4 * 3], x[n / 8 * 7], x[n - 1]));
-        uint64_t low = split(x, n, pivot, false);
-        if (k < low) {
-            n = low;
-            continue;
-        }
-        x += low;
-        n -= low;
-        k -= low;
-        if (low) continue;
-        if (pivot == INT64_MAX) return pivot; /* so are all others */
-        low = split(x, n, pivot, true); /* it is the least: all that are equal to it leave together */
-        if (k < low) return pivot;
-        x += low;
-        n -= low;
-        k -= low;
-    }
-    if (n > FEW) {
-        qsort(x, n, sizeof *x, by_key);
-        return x[k];
-    }
-    for (uint64_t i = 1; i < n; i++) {
-        int64_t v = x[i];
-        uint64_t at = i;
-        for (; at && x[at - 1] > v; at--) x[at] = x[at - 1];
-        x[at] = v;
-    }
-    return x[k];
-}
-
 /* Between the two values that p stands between. */
 static double between(int64_t *x, uint64_t n, double p) {
     double at = p * (double)(n - 1), low = floor(at), high = ceil(at);
     uint64_t k = (uint64_t)low;
-    int64_t a = select_key(x, n, k), b = a;
+    int64_t a = sc_keys_select(x, n, k), b = a;
     if (high > low) {
         b = x[k + 1]; /* none behind the k-th is smaller */
         for (uint64_t i = k + 2; i < n; i++) b = SC_MIN(b, x[i]);

@@ -318,6 +318,7 @@ static struct sc_error *add_row(const struct sc_agg_fn *f, const struct sc_sketc
 static struct sc_error *update(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, const uint32_t *sel, uint32_t n,
                                struct sc_agg_heap *heap) {
     const struct sc_sketch_fns *k = sketch_of(f->agg);
+    if (k->update) return k->update(f, states, args, sel, n, heap);
     struct sc_agg_keyed keyed;
     struct sc_error *e = sc_agg_keyed_open(&keyed, f->agg->args[0]->type);
     for (uint32_t i = 0; i < n && !e; i++) e = add_row(f, k, states[i], args, n_args, sel ? sel[i] : i, &keyed, heap);

@@ -29,6 +29,8 @@ struct sc_sketch_fns {
     struct sc_error *(*result)(const struct sc_agg_fn *f, const union sc_sketch *s, struct sc_build *to); /* NULL: the bytes are */
     bool joins; /* it begins with its first sketch */
     bool nulls; /* they count */
+    /* Optional, instead of `begin` and `add` for each row. */
+    struct sc_error *(*update)(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *arg, const uint32_t *sel, uint32_t n, struct sc_agg_heap *heap);
 };
 
 /* agg_summary.c. NULL: it is none of those, or has other types. Arguments behind the first are literals. */

@@ -34,6 +34,19 @@ static struct sc_error *kll_add(const struct sc_agg_fn *f, union sc_sketch *s, c
     return sc_kll_add(s->kll, v, heap);
 }
 
+static struct sc_error *percentile_update(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *arg, const uint32_t *sel, uint32_t n,
+                                          struct sc_agg_heap *heap) {
+    const bool is_double = arg->phys == SC_P_F64 && arg->form == SC_FLAT;
+    for (uint32_t i = 0; i < n; i++) {
+        const uint32_t row = sel ? sel[i] : i;
+        union sc_sketch *s = states[i];
+        if (sc_vec_is_null(arg, row)) continue;
+        if (!s->any) SC_TRY(kll_begin(f, s, heap));
+        SC_TRY(is_double ? sc_kll_add(s->kll, (union sc_kll_item){sc_agg_real_key(((const double *)arg->data)[row])}, heap) : kll_add(f, s, arg, row, heap));
+    }
+    return NULL;
+}
+
 static struct sc_error *kll_merge(const struct sc_agg_fn *f, union sc_sketch *s, struct sc_str bytes, struct sc_agg_heap *heap) {
     struct sc_arena room = {0};
     struct sc_kll other;
@@ -238,7 +251,7 @@ static struct sc_str bits_bytes(const struct sc_agg_fn *f, const union sc_sketch
 
 #define KINDS(name, ...) {SC_F_##name##_BIGINT, __VA_ARGS__}, {SC_F_##name##_FLOAT, __VA_ARGS__}, {SC_F_##name##_DOUBLE, __VA_ARGS__}
 static const struct sc_sketch_fns summaries[] = {
-    {SC_F_APPROX_PERCENTILE, kll_begin, kll_add, kll_merge, kll_bytes, percentiles},
+    {SC_F_APPROX_PERCENTILE, kll_begin, kll_add, kll_merge, kll_bytes, percentiles, .update = percentile_update},
     KINDS(KLL_SKETCH_AGG, kll_begin, kll_add, kll_merge, kll_bytes),
     KINDS(KLL_MERGE_AGG, kll_begin, NULL, kll_merge, kll_bytes),
     {SC_F_HISTOGRAM_NUMERIC, bins_begin, bins_add, bins_merge, bins_bytes, bins_result},

@@ -97,6 +97,36 @@ static struct sc_error *update_filtered(struct agg_state *s, uint32_t a, const s
     return passed ? c->fn.update(&c->fn, m->states, args, c->n_args, m->sel, passed, &m->heap) : NULL;
 }
 
+/* Does the function leave out the nulls of its one argument, and may that have some? */
+static bool meets_nulls(const struct sc_agg_call *c, const struct sc_vec *arg) {
+    const enum sc_fn fn = (enum sc_fn)c->fn.agg->fn;
+    const bool skips = fn == SC_F_COUNT || fn == SC_F_SUM || fn == SC_F_AVG || fn == SC_F_MIN || fn == SC_F_MAX;
+    return skips && c->n_args == 1 && arg->valid && arg->form != SC_CONST && arg->phys != SC_P_NONE;
+}
+
+/* Only the rows with a value reach the function: sum(CASE WHEN … END) has few. `rows` NULL: the first n. */
+static struct sc_error *update_present(struct agg_state *s, const struct sc_agg_call *c, const uint32_t *rows, uint32_t n,
+                                       unsigned char *const *groups) {
+    struct sc_agg_mover *m = &s->mover;
+    struct sc_vec arg = s->vals[c->col];
+    const size_t offset = c->state;
+    uint32_t *present = m->sel, k = 0;
+    void **states = m->states;
+    for (uint32_t first = 0; !rows && first < n; first += 64)
+        for (uint64_t bits = arg.valid[first / 64] & UINT64_MAX >> (64 - SC_MIN(n - first, 64u)); bits; bits &= bits - 1) {
+            const uint32_t row = first + (uint32_t)__builtin_ctzll(bits);
+            present[k] = row;
+            states[k++] = groups[row] + offset;
+        }
+    for (uint32_t i = 0; rows && i < n; i++) {
+        present[k] = rows[i];
+        states[k] = groups[i] + offset;
+        k += sc_bit(arg.valid, rows[i]);
+    }
+    arg.valid = NULL;
+    return k ? c->fn.update(&c->fn, states, &arg, 1, k == n ? rows : present, k, &m->heap) : NULL;
+}
+
 static struct sc_error *update(struct agg_state *s, const struct sc_batch *in, const uint32_t *sel, uint32_t n,
                                unsigned char *const *groups) {
     struct sc_aggregate *op = s->op;
@@ -108,6 +138,10 @@ static struct sc_error *update(struct agg_state *s, const struct sc_batch *in, c
         struct sc_agg_call *c = &op->aggs[a];
         if (c->filter) {
             SC_TRY(update_filtered(s, a, in, sel, n, groups));
+            continue;
+        }
+        if (meets_nulls(c, &s->vals[c->col])) {
+            SC_TRY(update_present(s, c, rows, n, groups));
             continue;
         }
         sc_agg_states(c, groups, n, m->states);

@@ -22,7 +22,16 @@ static inline bool NAME(less)(const struct sc_sort_form *f, const uint64_t *a, c
 
 static inline void NAME(swap)(const struct sc_sort_form *f, uint64_t *a, uint64_t *b) {
     (void)f;
-    for (uint32_t w = 0; w < STRIDE; w++) {
+    const uint32_t stride = STRIDE;
+    uint32_t w = 0;
+    for (; !WORDS && w + 2 <= stride; w += 2) {
+        uint64_t x[2], y[2];
+        memcpy(x, a + w, sizeof x);
+        memcpy(y, b + w, sizeof y);
+        memcpy(a + w, y, sizeof y);
+        memcpy(b + w, x, sizeof x);
+    }
+    for (; w < stride; w++) {
         uint64_t t = a[w];
         a[w] = b[w];
         b[w] = t;
@@ -106,6 +115,7 @@ static void NAME(spread)(const struct sc_sort_form *f, uint64_t *e, uint64_t n, 
             for (left -= ends[d] - next[d]; p < end; p += STRIDE) {
                 uint64_t *to = e + next[p[w] >> shift & mask]++ * STRIDE;
                 __builtin_prefetch((const void *)((uintptr_t)to + 128), 1);
+                if (!WORDS) __builtin_prefetch((const void *)((uintptr_t)to + 192), 1);
                 NAME(swap)(f, p, to);
             }
         }

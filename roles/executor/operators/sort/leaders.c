@@ -104,6 +104,14 @@ static void narrow(struct sc_leaders *l, struct sc_vec *key, const uint32_t *sel
     key->data = l->narrowed;
 }
 
+/* Storing such a row costs many look-ups, so that refusing even a few pays. */
+static bool has_nested_columns(const struct sc_layout *layout) {
+    for (uint32_t c = 0; c < layout->n; c++)
+        if (sc_rowcol_packed(&layout->cols[c]))
+            return true;
+    return false;
+}
+
 static bool still_pays(struct sc_leaders *l) {
     const struct sc_exec *x = l->op->node.exec;
     size_t bytes = sc_rows_bytes(&l->table.rows);
@@ -111,7 +119,7 @@ static bool still_pays(struct sc_leaders *l) {
         return false;
     if (l->seen < TRIAL_ROWS)
         return true;
-    bool pays = bytes <= CACHED_BYTES || l->passed <= l->seen / 2;
+    bool pays = has_nested_columns(l->op->layout) || bytes <= CACHED_BYTES || l->passed <= l->seen / 2;
     l->seen = l->passed = 0;
     return pays;
 }
