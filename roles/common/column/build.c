@@ -131,16 +131,23 @@ void sc_build_copy(struct sc_build *b, const struct sc_vec *v, uint32_t row) {
 }
 
 void sc_build_range(struct sc_build *b, const struct sc_vec *v, uint32_t from, uint32_t n) {
-    bool whole = v->form == SC_FLAT && !v->valid && v->phys == b->phys && b->size && v->phys != SC_P_LIST;
+    bool whole = v->form == SC_FLAT && v->phys == b->phys && b->size && v->phys != SC_P_LIST;
     if (!whole || n < 4) {
         for (uint32_t i = 0; i < n; i++) sc_build_copy(b, v, from + i);
         return;
     }
     while (b->cap - b->n < n)
         if (!sc_build_grow_(b)) return;
-    memcpy((char *)b->data + (size_t)b->n * b->size, (const char *)v->data + (size_t)from * b->size, (size_t)n * b->size);
-    for (uint32_t i = 0; b->valid && i < n; i++) sc_bit_set(b->valid, b->n + i);
-    b->n += n;
+    const uint32_t first = b->n;
+    memcpy((char *)b->data + (size_t)first * b->size, (const char *)v->data + (size_t)from * b->size, (size_t)n * b->size);
+    for (uint32_t i = 0; (v->valid || b->valid) && i < n; i++) {
+        b->n = first + i;
+        if (v->valid && !sc_bit(v->valid, from + i))
+            sc_build_null(b);
+        else if (b->valid)
+            sc_bit_set(b->valid, b->n);
+    }
+    b->n = first + n;
 }
 
 struct sc_error *sc_build_end(const struct sc_build *b, struct sc_vec *ret) {

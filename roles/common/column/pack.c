@@ -1,5 +1,7 @@
 #include "pack.h"
 
+#include "short_string.h"
+
 enum { END, ITEM_NULL, ITEM };
 enum { STR_END = 1, STR_ZERO = 255 };
 
@@ -69,9 +71,31 @@ static inline bool put_word_item(struct sc_buf *b, const struct sc_vec *v, uint3
     return true;
 }
 
+/* A bit for the first zero byte of a word, and perhaps for later ones. */
+static inline uint64_t zero_bytes(uint64_t word) { return (word - UINT64_C(0x0101010101010101)) & ~word & UINT64_C(0x8080808080808080); }
+
+/* The same for a string that lies in its view and has no zero byte. */
+static inline bool put_short_item(struct sc_buf *b, const struct sc_vec *v, uint32_t row) {
+    const struct sc_strv *s = (const struct sc_strv *)sc_vec_values(v) + sc_vec_index(v, row);
+    if (s->n > SC_STRV_INLINE || b->failed || b->limit || b->cap - b->n < SC_STRV_INLINE + 3) return false;
+    uint64_t head, tail = 0;
+    memcpy(&head, (const char *)s + offsetof(struct sc_strv, prefix), 8);
+    memcpy(&tail, s->rest + 4, 4);
+    const unsigned length = zero_bytes(head) ? (unsigned)__builtin_ctzll(zero_bytes(head)) / 8 : 8 + (unsigned)__builtin_ctzll(zero_bytes(tail)) / 8;
+    if (length != s->n) return false;
+    unsigned char *to = b->p + b->n;
+    *to++ = ITEM;
+    memcpy(to, &head, 8);
+    memcpy(to + 8, &tail, 4);
+    to[length] = 0;
+    to[length + 1] = STR_END;
+    b->n += length + 3;
+    return true;
+}
+
 static inline void put_item(struct sc_buf *b, const struct sc_vec *v, uint32_t row, bool key) {
     bool null = sc_vec_is_null(v, row);
-    if (!null && put_word_item(b, v, row, key)) return;
+    if (!null && (v->phys == SC_P_STR ? put_short_item(b, v, row) : put_word_item(b, v, row, key))) return;
     sc_put_u8(b, null ? ITEM_NULL : ITEM);
     if (!null) sc_pack(b, v, row, key);
 }
@@ -151,8 +175,17 @@ static inline unsigned __int128 get_be(const unsigned char **p, uint32_t bytes) 
 
 static uint64_t bits_float(uint64_t u, uint64_t sign) { return u & sign ? u ^ sign : ~u; }
 
+/* There is one. */
+static inline const unsigned char *next_zero(const unsigned char *p, const unsigned char *end) {
+    for (uint64_t word, i = 0; i < 2 && end - p >= 8; i++, p += 8) {
+        memcpy(&word, p, 8);
+        if (zero_bytes(word)) return p + __builtin_ctzll(zero_bytes(word)) / 8;
+    }
+    return memchr(p, 0, (size_t)(end - p));
+}
+
 static void get_string(struct sc_build *b, const unsigned char **p, const unsigned char *end) {
-    const unsigned char *from = *p, *zero = memchr(from, 0, (size_t)(end - from));
+    const unsigned char *from = *p, *zero = next_zero(from, end);
     size_t zeros = 0;
     while (zero[1] == STR_ZERO) {
         zeros++;
@@ -161,7 +194,8 @@ static void get_string(struct sc_build *b, const unsigned char **p, const unsign
     *p = zero + 2;
     size_t n = (size_t)(zero - from) - zeros;
     if (!zeros) {
-        sc_build_str(b, (struct sc_str){(const char *)from, n});
+        struct sc_strv *to = sc_build_slot(b);
+        if (to) sc_strv_store(to, (const char *)from, (uint32_t)n, (const char *)end);
         return;
     }
     char *copy = sc_arena_alloc(b->a, n);
@@ -185,6 +219,11 @@ static inline void get_item(struct sc_build *b, const unsigned char **p, const u
     } else if (b->phys == SC_P_I64 || b->phys == SC_P_F64) { /* the commonest, without a call */
         uint64_t u = (uint64_t)get_be(p, 8);
         SC_BUILD_PUT(b, uint64_t, b->phys == SC_P_I64 ? u ^ sign : bits_float(u, sign));
+    } else if (b->phys == SC_P_I32) {
+        uint32_t u;
+        memcpy(&u, *p, 4);
+        *p += 4;
+        SC_BUILD_PUT(b, uint32_t, __builtin_bswap32(u) ^ UINT32_C(1) << 31);
     } else {
         get_value(b, p, end);
     }

@@ -146,6 +146,13 @@ struct sc_error *sc_call_check_keys(struct sc_call *c) {
 
 /* ---- picking ---- */
 
+static inline void copy_value(void *to, const void *from, uint32_t size) {
+    if (size == 16) memcpy(to, from, 16); /* constant sizes need no call */
+    else if (size == 8) memcpy(to, from, 8);
+    else if (size == 4) memcpy(to, from, 4);
+    else if (size) memcpy(to, from, size);
+}
+
 struct sc_error *sc_call_pick(struct sc_call *c, const struct sc_vec *v, const uint32_t *rows) {
     uint32_t size = sc_phys_size((enum sc_phys)c->e->phys);
     const char *from = sc_vec_values(v);
@@ -153,8 +160,8 @@ struct sc_error *sc_call_pick(struct sc_call *c, const struct sc_vec *v, const u
     SC_EACH(c, i) {
         if (rows[i] == SC_NO_ROW || sc_vec_is_null(v, rows[i]))
             sc_call_null(c, i);
-        else if (size)
-            memcpy((char *)c->out + (size_t)i * size, from + (size_t)sc_vec_index(v, rows[i]) * size, size);
+        else
+            copy_value((char *)c->out + (size_t)i * size, from + (size_t)sc_vec_index(v, rows[i]) * size, size);
     }
     if (c->e->phys == SC_P_LIST) { /* views into the same items */
         c->child = v->child;

@@ -4,6 +4,7 @@
 #include "roles/common/functions/datetime/moment.h"
 #include "roles/common/expr/eval/nested.h"
 #include "roles/common/functions/math/random.h"
+#include "search.h"
 
 #define ELEMENTS_MAX (INT64_C(1) << 28) /* of one array that is made from a number */
 
@@ -56,9 +57,20 @@ static bool set_find(struct set *s, unsigned which, uint32_t row, uint64_t hash,
 /* What the elements are compared by: themselves, or the array behind all others that holds their collation keys. */
 static struct sc_items keys_of(const struct sc_call *c, uint32_t k, uint32_t arrays, uint32_t row) { return sc_call_items(c, c->n_args > arrays ? k + arrays : k, row); }
 
+#define FEW_ELEMENTS 12u /* comparing all pairs of them is cheaper than a set */
+
+/* False: the array is long, or may have nulls. */
+static bool put_few_distinct(struct sc_items l, struct sc_build *to) {
+    if (l.n > FEW_ELEMENTS || l.v->valid || l.v->phys == SC_P_NONE) return false;
+    for (uint32_t j = 0; j < l.n; j++)
+        if (sc_items_find((struct sc_items){.v = l.v, .off = l.off, .n = j}, l.v, l.off + j) == j) sc_build_copy(to, l.v, l.off + j);
+    return true;
+}
+
 static struct sc_error *k_distinct(struct sc_call *c) { /* array_distinct, array_union */
     SC_EACH(c, i) {
         struct sc_build *to = sc_call_open(c, i);
+        if (c->n_args == 1 && put_few_distinct(sc_call_items(c, 0, i), to)) continue;
         struct set s = {0};
         uint32_t n = 0, arrays = c->e->fn == SC_F_ARRAY_DISTINCT || c->e->fn == SC_F_ARRAY_DISTINCT_BY ? 1 : 2;
         for (uint32_t k = 0; k < arrays; k++) n += sc_call_items(c, k, i).n;
@@ -125,14 +137,9 @@ static struct sc_error *k_contains(struct sc_call *c) { /* array_contains, array
     bool position = c->e->fn == SC_F_ARRAY_POSITION;
     SC_EACH(c, i) {
         struct sc_items l = sc_call_items(c, 0, i);
-        uint32_t at = 0;
+        uint32_t found = sc_items_find(l, &c->args[1], i), at = found < l.n ? found + 1 : 0;
         bool null = false;
-        for (uint32_t j = 0; j < l.n && !at; j++) {
-            if (sc_vec_is_null(l.v, l.off + j))
-                null = true;
-            else if (sc_vec_compare(l.v, l.off + j, &c->args[1], i) == 0)
-                at = j + 1;
-        }
+        for (uint32_t j = 0; j < l.n && !at && (l.v->valid || l.v->phys == SC_P_NONE); j++) null |= sc_vec_is_null(l.v, l.off + j);
         if (position)
             ((int64_t *)c->out)[i] = at;
         else

@@ -5,26 +5,58 @@
 
 /* ---- the lambda's value for many elements ---- */
 
+#define RUN_BLOCK 8u
+
 /* Up to three parameters: rows of vectors, or (vector NULL) the numbers themselves. */
 struct places {
     struct sc_call *c;
     const struct sc_vec *from[3];
-    bool lacking;                   /* some rows are SC_NO_ROW: null */
+    uint32_t n_params;
     uint32_t n;
-    uint32_t at[3][SC_LAMBDA_ROWS];
-    uint32_t row[SC_LAMBDA_ROWS];   /* of the batch */
+    uint32_t at[3][SC_LAMBDA_ROWS + RUN_BLOCK]; /* SC_NO_ROW: null */
+    uint32_t row[SC_LAMBDA_ROWS + RUN_BLOCK];   /* of the batch */
     struct sc_build values;         /* what the lambda gave, in the order in which places were added */
 };
 
-static struct sc_error *begin(struct sc_call *c, const struct sc_type *result, struct places **ret) {
+static struct sc_error *begin(struct sc_call *c, const struct sc_type *result, uint64_t expected, struct places **ret) {
     struct places *p = *ret = sc_arena_alloc(c->heap, sizeof *p);
     SC_TRY_ALLOC(p);
     p->c = c;
     p->from[0] = p->from[1] = p->from[2] = NULL;
-    p->lacking = false;
+    p->n_params = ((const struct sc_lambdas *)c->state)->v[0].n_params;
     p->n = 0;
     sc_lambda_forget(c);
-    return sc_build_init(&p->values, c->heap, result);
+    SC_TRY(sc_build_init(&p->values, c->heap, result));
+    sc_build_reserve(&p->values, (uint32_t)SC_MIN(expected, UINT32_MAX));
+    return NULL;
+}
+
+/* How many elements the arrays of argument k have in the rows to compute. */
+static uint64_t count_items(const struct sc_call *c, uint32_t k) {
+    uint64_t n = 0;
+    SC_EACH(c, i) n += sc_arg_is_null(c, k, i) ? 0 : sc_call_items(c, k, i).n;
+    return n;
+}
+
+/* Rows from `from` on, without a copy. ret->type is NULL when that cannot be, since bitmaps are shared by whole words. */
+static struct sc_error *slice(struct sc_arena *a, const struct sc_vec *v, uint32_t from, struct sc_vec *ret) {
+    *ret = *v;
+    if (v->form == SC_CONST || v->phys == SC_P_NONE) return NULL;
+    if (v->form == SC_DICT || (v->valid && from % 64)) {
+        ret->type = NULL;
+        return NULL;
+    }
+    if (v->valid) ret->valid += from / 64;
+    if (v->phys != SC_P_STRUCT) {
+        ret->data = (char *)v->data + (size_t)from * sc_phys_size((enum sc_phys)v->phys);
+        return NULL;
+    }
+    SC_TRY_ALLOC(ret->child = SC_NEW_N(a, struct sc_vec, v->n_child));
+    for (uint32_t i = 0; i < v->n_child && ret->type; i++) {
+        SC_TRY(slice(a, &v->child[i], from, &ret->child[i]));
+        if (!ret->child[i].type) ret->type = NULL;
+    }
+    return NULL;
 }
 
 static struct sc_error *param(struct places *p, uint32_t k, struct sc_vec *ret) {
@@ -34,7 +66,15 @@ static struct sc_error *param(struct places *p, uint32_t k, struct sc_vec *ret) 
         *ret = (struct sc_vec){.type = sc_type_of(SC_T_INT), .phys = SC_P_I32, .data = p->at[k]};
         return NULL;
     }
-    if (!p->lacking) return sc_vec_take(p->c->heap, v, p->at[k], p->n, ret);
+    const uint32_t *at = p->at[k];
+    uint32_t gaps = 0, lacking = 0;
+    for (uint32_t i = 0, n = p->n; i < n; i++) {
+        gaps |= at[i] ^ (at[0] + i);
+        lacking |= at[i] == SC_NO_ROW;
+    }
+    if (!gaps && !lacking) SC_TRY(slice(p->c->heap, v, at[0], ret));
+    if (!gaps && !lacking && ret->type) return NULL;
+    if (!lacking) return sc_vec_take(p->c->heap, v, at, p->n, ret);
     SC_TRY(sc_build_init(&b, p->c->heap, v->type));
     for (uint32_t i = 0; i < p->n; i++) {
         if (p->at[k][i] == SC_NO_ROW)
@@ -48,7 +88,7 @@ static struct sc_error *param(struct places *p, uint32_t k, struct sc_vec *ret) 
 static struct sc_error *flush(struct places *p) {
     struct sc_vec params[3], v;
     if (!p->n) return NULL;
-    for (uint32_t k = 0; k < 3; k++) SC_TRY(param(p, k, &params[k]));
+    for (uint32_t k = 0; k < SC_MIN(p->n_params, 3u); k++) SC_TRY(param(p, k, &params[k]));
     SC_TRY(sc_lambda_run(p->c, 0, params, p->row, p->n, &v));
     sc_build_range(&p->values, &v, 0, p->n);
     p->n = 0;
@@ -63,24 +103,41 @@ static inline struct sc_error *add(struct places *p, uint32_t row, uint32_t x, u
     return ++p->n == SC_LAMBDA_ROWS ? flush(p) : NULL;
 }
 
+/* n places whose first two parameters count up from x and y. */
+static inline struct sc_error *add_run(struct places *p, uint32_t row, uint32_t x, uint32_t y, uint32_t n) {
+    for (uint32_t m; n; n -= m, x += m, y += m) {
+        uint32_t *xs = p->at[0] + p->n, *ys = p->at[1] + p->n, *rows = p->row + p->n, k = 0;
+        m = SC_MIN(n, SC_LAMBDA_ROWS - p->n);
+        do { /* in whole blocks: a loop as long as the array would be mispredicted */
+            for (uint32_t j = 0; j < RUN_BLOCK; j++) {
+                xs[k + j] = x + k + j;
+                ys[k + j] = y + k + j;
+                rows[k + j] = row;
+            }
+        } while ((k += RUN_BLOCK) < m);
+        if ((p->n += m) == SC_LAMBDA_ROWS) SC_TRY(flush(p));
+    }
+    return NULL;
+}
+
 /* The lambda for every element (with its index) or entry of the first argument, row after row. */
 static struct sc_error *each_item(struct sc_call *c, const struct sc_type *result, struct sc_vec *ret) {
     const struct sc_vec *v = &c->args[0];
     struct places *p;
-    SC_TRY(begin(c, result, &p));
+    SC_TRY(begin(c, result, count_items(c, 0), &p));
     p->from[0] = &v->child[0];
     bool map = v->n_child > 1;
     if (map) p->from[1] = &v->child[1];
     SC_EACH(c, i) {
         if (sc_vec_is_null(v, i)) continue;
         struct sc_items l = sc_call_items(c, 0, i);
-        for (uint32_t k = 0; k < l.n; k++) SC_TRY(add(p, i, l.off + k, map ? l.off + k : k, 0));
+        SC_TRY(add_run(p, i, l.off, map ? l.off : 0, l.n));
     }
     SC_TRY(flush(p));
     return sc_build_end(&p->values, ret);
 }
 
-static bool is_true(const struct sc_vec *v, uint32_t i) { return !sc_vec_is_null(v, i) && ((const uint8_t *)v->data)[i]; }
+static bool is_true(const struct sc_vec *v, uint32_t i) { return ((const uint8_t *)v->data)[i]; } /* a builder makes nulls zero */
 
 /* The kernels see null arguments, since what a lambda takes from outside may be null: is one of the first n? */
 static bool null_row(struct sc_call *c, uint32_t n, uint32_t row) {
@@ -124,18 +181,28 @@ static struct sc_error *k_transform_map(struct sc_call *c) {
 }
 
 static struct sc_error *k_filter(struct sc_call *c) {
+    const struct sc_vec *v = &c->args[0];
+    struct sc_listv *o = c->out;
     struct sc_vec keep;
-    uint32_t at = 0;
+    uint32_t at = 0, n = 0;
     SC_TRY(each_item(c, sc_type_of(SC_T_BOOLEAN), &keep));
+    uint32_t *kept = sc_arena_alloc(c->heap, (count_items(c, 0) + 1) * sizeof *kept);
+    SC_TRY_ALLOC(kept);
     SC_EACH(c, i) {
-        if (null_row(c, 1, i)) continue;
-        struct sc_items l = sc_call_items(c, 0, i);
-        struct sc_build *to = sc_call_open(c, i);
+        struct sc_items l = null_row(c, 1, i) ? (struct sc_items){0} : sc_call_items(c, 0, i);
+        const uint32_t first = n;
         for (uint32_t k = 0; k < l.n; k++) {
-            if (!is_true(&keep, at++)) continue;
-            sc_build_copy(&to[0], l.v, l.off + k);
-            if (l.values) sc_build_copy(&to[1], l.values, l.off + k);
+            kept[n] = l.off + k;
+            n += is_true(&keep, at++);
         }
+        o[i] = (struct sc_listv){first, n - first};
+    }
+    if (!at) return NULL; /* a null need not have children */
+    SC_TRY_ALLOC(c->child = SC_NEW_N(c->heap, struct sc_vec, v->n_child));
+    c->child_rows = n;
+    for (uint32_t k = 0; k < v->n_child; k++) {
+        SC_TRY(sc_vec_take(c->heap, &v->child[k], kept, n, &c->child[k]));
+        if (c->child[k].form == SC_CONST) SC_TRY(sc_vec_flatten(c->heap, &c->child[k], n, NULL, 0, &c->child[k]));
     }
     return NULL;
 }
@@ -166,16 +233,19 @@ static struct sc_error *k_zip_with(struct sc_call *c) {
     struct sc_listv *o = c->out;
     struct places *p;
     uint32_t from = 0;
-    SC_TRY(begin(c, c->e->type->fields[0].type, &p));
+    SC_TRY(begin(c, c->e->type->fields[0].type, 0, &p));
     p->from[0] = &c->args[0].child[0];
     p->from[1] = &c->args[1].child[0];
-    p->lacking = true;
+    uint64_t total = 0;
+    SC_EACH(c, i) total += null_row(c, 2, i) ? 0 : SC_MAX(sc_call_items(c, 0, i).n, sc_call_items(c, 1, i).n);
+    sc_build_reserve(&p->values, (uint32_t)SC_MIN(total, UINT32_MAX));
     SC_EACH(c, i) {
         o[i] = (struct sc_listv){from, 0};
         if (null_row(c, 2, i)) continue;
         struct sc_items x = sc_call_items(c, 0, i), y = sc_call_items(c, 1, i);
         o[i].n = SC_MAX(x.n, y.n);
-        for (uint32_t k = 0; k < o[i].n; k++) SC_TRY(add(p, i, k < x.n ? x.off + k : SC_NO_ROW, k < y.n ? y.off + k : SC_NO_ROW, 0));
+        SC_TRY(add_run(p, i, x.off, y.off, SC_MIN(x.n, y.n)));
+        for (uint32_t k = SC_MIN(x.n, y.n); k < o[i].n; k++) SC_TRY(add(p, i, k < x.n ? x.off + k : SC_NO_ROW, k < y.n ? y.off + k : SC_NO_ROW, 0));
         from += o[i].n;
     }
     SC_TRY(flush(p));
@@ -197,7 +267,7 @@ static struct sc_error *k_map_zip_with(struct sc_call *c) {
     struct sc_build keys;
     struct sc_vec *child = SC_NEW_N(c->heap, struct sc_vec, 2);
     SC_TRY_ALLOC(child);
-    SC_TRY(begin(c, c->e->type->fields[1].type, &p));
+    SC_TRY(begin(c, c->e->type->fields[1].type, 0, &p));
     SC_TRY(sc_build_init(&keys, c->heap, c->e->type->fields[0].type));
     SC_EACH(c, i) { /* the keys first: the lambda takes them from one vector */
         o[i].off = keys.n;
@@ -212,7 +282,6 @@ static struct sc_error *k_map_zip_with(struct sc_call *c) {
     p->from[0] = &child[0];
     p->from[1] = &c->args[0].child[1];
     p->from[2] = &c->args[1].child[1];
-    p->lacking = true;
     SC_EACH(c, i) {
         if (!sc_bit(c->valid, i)) continue;
         struct sc_items x = sc_call_items(c, 0, i), y = sc_call_items(c, 1, i);
@@ -245,6 +314,26 @@ static int longest_first(const void *a, const void *b) {
     return x->n != y->n ? (x->n < y->n ? 1 : -1) : (x->row > y->row) - (x->row < y->row);
 }
 
+/* By counting, unless an array is long. Rows ascend. */
+static void sort_longest_first(struct length *rows, uint32_t n) {
+    enum { LENGTHS = 256 };
+    uint32_t starts[LENGTHS] = {0}, all = 0, any = UINT32_MAX;
+    struct length unsorted[SC_LAMBDA_ROWS];
+    for (uint32_t i = 0; i < n; i++) all |= rows[i].n, any &= rows[i].n;
+    if (all == any) return;
+    if (all >= LENGTHS) {
+        qsort(rows, n, sizeof *rows, longest_first);
+        return;
+    }
+    memcpy(unsorted, rows, n * sizeof *rows);
+    for (uint32_t i = 0; i < n; i++) starts[rows[i].n]++;
+    for (uint32_t length = all + 1, sum = 0; length-- > 0;) {
+        sum += starts[length];
+        starts[length] = sum - starts[length];
+    }
+    for (uint32_t i = 0; i < n; i++) rows[starts[unsorted[i].n]++] = unsorted[i];
+}
+
 /* Rows from `from` on have seen all their elements. */
 static struct sc_error *finish_rows(struct reduce *r, struct sc_vec *value, uint32_t from, uint32_t to) {
     struct sc_batch kept;
@@ -263,15 +352,18 @@ static struct sc_error *reduce_rows(struct reduce *r) {
     struct sc_call *c = r->c;
     uint32_t row[SC_LAMBDA_ROWS], at[SC_LAMBDA_ROWS], turn = 0, active = r->n;
     struct sc_vec value;
-    qsort(r->rows, r->n, sizeof *r->rows, longest_first);
-    for (uint32_t i = 0; i < r->n; i++) row[i] = r->rows[i].row;
+    sort_longest_first(r->rows, r->n);
+    for (uint32_t i = 0; i < r->n; i++) {
+        row[i] = r->rows[i].row;
+        at[i] = sc_call_items(c, 0, row[i]).off - 1;
+    }
     SC_TRY(sc_vec_take(c->heap, &c->args[1], row, r->n, &value));
     for (uint32_t k = 0;; k++) {
         uint32_t left = active;
         while (left && r->rows[left - 1].n <= k) left--;
         SC_TRY(finish_rows(r, &value, left, active));
         if (!(active = left)) break;
-        for (uint32_t i = 0; i < active; i++) at[i] = sc_call_items(c, 0, row[i]).off + k;
+        for (uint32_t i = 0; i < active; i++) at[i]++;
         struct sc_vec params[2] = {value}, next;
         struct sc_batch kept;
         struct sc_arena *to = &r->mem[turn ^= 1];

@@ -1,5 +1,5 @@
 /* Arrays, maps and structs: making them, their elements and sizes. */
-#include "roles/common/expr/eval/nested.h"
+#include "search.h"
 
 static struct sc_error *k_array(struct sc_call *c) {
     SC_EACH(c, i) {
@@ -54,9 +54,8 @@ static struct sc_error *k_value(struct sc_call *c) {
     SC_TRY_ALLOC(rows);
     SC_EACH(c, i) {
         struct sc_items m = sc_call_items(c, 0, i);
-        rows[i] = SC_NO_ROW;
-        for (uint32_t k = 0; k < m.n && rows[i] == SC_NO_ROW; k++)
-            if (sc_vec_compare(m.v, m.off + k, &c->args[1], i) == 0) rows[i] = m.off + k;
+        uint32_t at = sc_items_find(m, &c->args[1], i);
+        rows[i] = at < m.n ? m.off + at : SC_NO_ROW;
     }
     return sc_call_pick(c, &c->args[0].child[1], rows);
 }

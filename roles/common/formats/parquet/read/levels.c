@@ -2,6 +2,7 @@
 
 #include "roles/common/formats/parquet/codec/encodings.h"
 #include "roles/common/formats/parquet/codec/pack.h"
+#include "slots.h"
 
 #define CHUNK 256u
 
@@ -21,6 +22,7 @@ void sc_pq_levels_free(struct sc_pq_levels *l) {
     sc_buf_free(&l->def);
     sc_buf_free(&l->rep);
     sc_buf_free(&l->values);
+    sc_buf_free(&l->codes);
 }
 
 void sc_pq_levels_start(struct sc_pq_levels *l, const struct sc_pq_chunk *chunk) {
@@ -34,12 +36,14 @@ void sc_pq_levels_start(struct sc_pq_levels *l, const struct sc_pq_chunk *chunk)
 /* ---- levels of a page ---- */
 
 static bool decode(struct sc_pq_runs *r, uint32_t n, uint8_t most, struct sc_pq_buf *to) {
-    uint32_t v[CHUNK], top = 0;
+    uint32_t v[CHUNK] = {0}, top = 0;
     if (!sc_pq_buf_reserve(to, n)) return false;
     for (uint32_t i = 0; i < n;) {
         uint32_t k = SC_MIN(n - i, CHUNK);
         if (!sc_pq_runs_read(r, k, v, &top) || top > most) return false;
-        for (uint32_t j = 0; j < k; j++) to->p[i + j] = (unsigned char)v[j];
+        uint8_t bytes[CHUNK];
+        for (uint32_t j = 0; j < CHUNK; j++) bytes[j] = (uint8_t)v[j]; /* a constant length vectorises */
+        memcpy(to->p + i, bytes, k);
         i += k;
     }
     return true;
@@ -75,37 +79,39 @@ bool sc_pq_levels_load(struct sc_pq_levels *l, const struct sc_pq_header *h, sc_
 
 /* How many slots from l->at on belong to the next `rows` rows, as far as this page goes; *begun: how many of those begin here. */
 static uint32_t slots_of(const struct sc_pq_levels *l, uint64_t rows, uint64_t *begun) {
-    uint32_t i = l->at;
-    if (!l->max_rep) {
-        *begun = SC_MIN(rows, (uint64_t)(l->n - l->at));
-        return (uint32_t)*begun;
-    }
-    const unsigned char *rep = l->page_rep.p;
-    uint64_t n = 0;
-    for (; i < l->n; i++) {
-        if (rep[i]) continue;
-        if (n == rows) break;
-        n++;
-    }
-    *begun = n;
-    return i - l->at;
+    if (l->max_rep) return sc_pq_slots_of_rows(l->page_rep.p + l->at, l->n - l->at, rows, begun);
+    *begun = SC_MIN(rows, (uint64_t)(l->n - l->at));
+    return (uint32_t)*begun;
 }
 
 static uint32_t count_values(const struct sc_pq_levels *l, uint32_t slots) {
-    uint32_t n = 0;
-    if (!l->max_def) return slots;
-    for (uint32_t i = 0; i < slots; i++) n += l->page_def.p[l->at + i] == l->max_def;
-    return n;
+    return l->max_def ? sc_pq_count_level(l->page_def.p + l->at, slots, l->max_def) : slots;
+}
+
+/* The column goes on without its dictionary. */
+static void drop_codes(struct sc_pq_levels *l) {
+    const uint32_t n = (uint32_t)(l->codes.n / sizeof(uint32_t));
+    if (n && sc_buf_reserve(&l->values, (size_t)n * l->out.size)) {
+        sc_pq_gather(l->values.p, l->dict->data, (const uint32_t *)(const void *)l->codes.p, n, l->out.size);
+        l->values.n = (size_t)n * l->out.size;
+    }
+    l->codes.n = 0;
 }
 
 static struct sc_error *read_values(struct sc_pq_levels *l, uint32_t n) {
     for (uint32_t k; n; n -= k) {
         k = SC_MIN(n, l->cap);
         SC_TRY(sc_pq_column_values(&l->col, k, &l->out));
+        if (l->keeps_codes && !l->values.n && l->out.form == SC_DICT && !l->out.is_inner) {
+            l->dict = l->out.dict;
+            sc_put_bytes(&l->codes, l->out.codes, (size_t)k * sizeof *l->out.codes);
+            continue;
+        }
+        drop_codes(l);
         sc_pq_out_flatten(&l->out);
         sc_put_bytes(&l->values, l->out.data, (size_t)k * l->out.size);
     }
-    return l->values.failed ? sc_error_no_memory() : NULL;
+    return l->values.failed || l->codes.failed ? sc_error_no_memory() : NULL;
 }
 
 /* Moves `rows` rows on, keeping their slots and values or not. A row may go on in the next page. */
@@ -136,7 +142,7 @@ struct sc_error *sc_pq_levels_read(struct sc_pq_levels *l, uint32_t rows) {
     l->pending = 0;
     if (skip) SC_TRY(pass(l, skip, false));
     sc_pq_pages_release(&l->col.pages); /* none of those was needed */
-    l->def.n = l->rep.n = l->values.n = 0;
+    l->def.n = l->rep.n = l->values.n = l->codes.n = 0;
     l->slots = 0;
     return pass(l, rows, true);
 }

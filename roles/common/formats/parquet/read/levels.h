@@ -12,6 +12,7 @@ struct sc_pq_levels {
     struct sc_pq_column col;
     uint32_t leaf; /* of the file */
     uint8_t max_def, max_rep;
+    bool keeps_codes; /* the owner takes them */
     uint32_t cap;  /* values that one call of the column gives at most */
     struct sc_pq_out out;
     /* The loaded page: slots [at, n) are still to come. */
@@ -21,6 +22,8 @@ struct sc_pq_levels {
     uint64_t pending; /* rows skipped, not yet passed over */
     /* The rows that were read last. */
     struct sc_buf def, rep, values; /* a byte a slot each; values of out.size bytes, one after another */
+    struct sc_buf codes;            /* instead of values, if it is not empty: 32 bits each, into `dict` */
+    struct sc_dict *dict;
     uint32_t slots;
 };
 

@@ -1,5 +1,8 @@
 #include "nest.h"
 
+#include "nulls.h"
+#include "slots.h"
+
 #define NO_LEAF UINT32_MAX
 
 /* ---- the shape: which nodes of the file make which part of the type; the same rules as in schema.c ---- */
@@ -9,6 +12,7 @@ struct maker {
     const struct sc_pq_nest_env *env;
     const char *reason;
     const struct sc_column_mapping *mapping; /* of the type being made; may be NULL */
+    bool in_variant;
 };
 
 static struct sc_error *mismatch(struct maker *m, const struct sc_pq_node *n, const struct sc_type *want) {
@@ -35,6 +39,7 @@ static struct sc_error *add_leaf(struct maker *m, uint32_t node, const struct sc
     l->leaf = n->leaf;
     l->max_def = n->max_def;
     l->max_rep = n->max_rep;
+    l->keeps_codes = !n->max_rep && !m->in_variant && sc_type_is_string(want);
     s->is_uuid = n->logical == SC_PQ_UUID;
     m->nest->n_leaves++;
     return sc_pq_levels_init(l, (uint8_t)sc_phys_size(sc_phys_of(want)), m->env->batch_rows);
@@ -152,7 +157,13 @@ static struct sc_error *make(struct maker *m, uint32_t node, bool repeated, cons
         if (meta->nodes[rep].n_children != 2) return mismatch(m, n, want);
         return make_items(m, rep, (uint32_t[]){rep + 1, meta->nodes[rep + 1].next}, want, s);
     }
-    if (want->id == SC_T_VARIANT) return make_variant(m, node, s);
+    if (want->id == SC_T_VARIANT) {
+        const bool was_in_variant = m->in_variant;
+        m->in_variant = true;
+        struct sc_error *e = make_variant(m, node, s);
+        m->in_variant = was_in_variant;
+        return e;
+    }
     return want->id == SC_T_STRUCT && n->n_children ? make_fields(m, node, want, s) : mismatch(m, n, want);
 }
 
@@ -203,80 +214,67 @@ static struct sc_error *corrupt(const struct sc_pq_nest *n, const struct sc_pq_s
     return sc_pq_corrupt(n->path, n->leaves[s->leaf].col.at, "the repetition and definition levels of a nested column are inconsistent");
 }
 
-static uint8_t level(const struct sc_buf *b, uint8_t most, uint32_t i) { return most ? b->p[i] : 0; }
+/* The leaf's slots that begin a row of s. It has definition levels. */
+static struct sc_pq_slots rows_of(const struct sc_pq_nest *n, const struct sc_pq_shape *s, uint8_t rep, uint8_t def) {
+    const struct sc_pq_levels *l = &n->leaves[s->leaf];
+    return (struct sc_pq_slots){l->max_rep ? l->rep.p : NULL, l->def.p, l->slots, rep, def};
+}
 
-static struct sc_error *new_bits(struct sc_arena *a, uint32_t rows, uint64_t **ret) {
-    *ret = SC_NEW_N(a, uint64_t, SC_BITS_WORDS(rows) + 1);
-    return *ret ? NULL : sc_error_no_memory();
+/* Checks that there are so many rows, and gives `ret` bits if any is null. *ret_n: those that are not. */
+static struct sc_error *find_nulls(struct sc_pq_nest *n, const struct sc_pq_shape *s, const struct sc_pq_slots *slots, uint32_t rows, struct sc_vec *ret,
+                                   uint32_t *ret_n) {
+    if (sc_pq_slots_count(slots, 0) != rows) return corrupt(n, s);
+    *ret_n = s->def > slots->def ? sc_pq_slots_count(slots, s->def) : rows;
+    if (*ret_n == rows) return NULL;
+    SC_TRY_ALLOC(ret->valid = SC_NEW_N(&n->rows, uint64_t, SC_BITS_WORDS(rows) + 2));
+    sc_pq_slots_mark(slots, s->def, ret->valid);
+    return NULL;
 }
 
 /* Moves the values to their rows; *ret is valid until the leaf is read again. */
 static struct sc_error *build_leaf(struct sc_pq_nest *n, const struct sc_pq_shape *s, uint8_t def, uint32_t rows, struct sc_vec *ret) {
-    struct sc_pq_levels *l = &n->leaves[s->leaf];
-    uint32_t size = l->out.size, have = size ? (uint32_t)(l->values.n / size) : 0, row = 0, from = 0;
-    *ret = (struct sc_vec){.type = s->type, .phys = l->col.conv.phys, .data = l->values.p};
-    if (have == rows && (!l->max_def || rows == l->slots)) return NULL; /* nothing is null */
-    unsigned char *data = sc_arena_alloc(&n->rows, (size_t)rows * size);
-    SC_TRY_ALLOC(data);
-    SC_TRY(new_bits(&n->rows, rows, &ret->valid));
-    ret->data = data;
-    for (uint32_t i = 0; i < l->slots; i++) {
-        uint8_t d = level(&l->def, l->max_def, i);
-        if (d < def) continue;
-        if (row == rows || (d == l->max_def && from == have)) return corrupt(n, s);
-        if (d == l->max_def) {
-            memcpy(data + (size_t)row * size, l->values.p + (size_t)from++ * size, size);
-            sc_bit_set(ret->valid, row);
-        } else {
-            memset(data + (size_t)row * size, 0, size);
-        }
-        row++;
+    const struct sc_pq_levels *l = &n->leaves[s->leaf];
+    const struct sc_buf *from = l->codes.n ? &l->codes : &l->values;
+    const struct sc_pq_slots slots = rows_of(n, s, UINT8_MAX, def);
+    uint32_t size = l->codes.n ? (uint32_t)sizeof(uint32_t) : l->out.size, values = l->slots;
+    void *data = from->p;
+    *ret = (struct sc_vec){.type = s->type, .phys = l->col.conv.phys};
+    if (l->max_def) SC_TRY(find_nulls(n, s, &slots, rows, ret, &values));
+    if (from->n != (size_t)values * size || (!ret->valid && values != rows)) return corrupt(n, s);
+    if (ret->valid || !data) {
+        SC_TRY_ALLOC(data = sc_arena_alloc(&n->rows, sc_round_up(rows, 64) * size));
+        if (from->n) memcpy(data, from->p, from->n);
+        if (ret->valid && size) sc_pq_spread(data, size, ret->valid, 0, rows, values);
     }
-    return row == rows ? NULL : corrupt(n, s);
+    if (l->codes.n) {
+        ret->form = SC_DICT;
+        ret->codes = data;
+        ret->dict = l->dict;
+    } else {
+        ret->data = data;
+    }
+    return NULL;
 }
 
 static struct sc_error *build(struct sc_pq_nest *n, const struct sc_pq_shape *s, uint8_t rep, uint8_t def, uint32_t rows, struct sc_vec *ret);
 
 static struct sc_error *build_fields(struct sc_pq_nest *n, const struct sc_pq_shape *s, uint8_t rep, uint8_t def, uint32_t rows, struct sc_vec *ret) {
-    const struct sc_pq_levels *l = &n->leaves[s->leaf];
-    uint32_t row = 0;
-    if (s->def > def) {
-        SC_TRY(new_bits(&n->rows, rows, &ret->valid));
-        for (uint32_t i = 0; i < l->slots; i++) {
-            uint8_t d = level(&l->def, l->max_def, i);
-            if (level(&l->rep, l->max_rep, i) > rep || d < def) continue;
-            if (row == rows) return corrupt(n, s);
-            if (d >= s->def) sc_bit_set(ret->valid, row);
-            row++;
-        }
-        if (row != rows) return corrupt(n, s);
-    }
+    const struct sc_pq_slots slots = rows_of(n, s, rep, def);
+    uint32_t structs;
+    if (s->def > def) SC_TRY(find_nulls(n, s, &slots, rows, ret, &structs));
     for (uint32_t i = 0; i < s->n; i++) SC_TRY(build(n, &s->child[i], rep, def, rows, &ret->child[i]));
     return NULL;
 }
 
 static struct sc_error *build_items(struct sc_pq_nest *n, const struct sc_pq_shape *s, uint8_t rep, uint8_t def, uint32_t rows, struct sc_vec *ret) {
-    const struct sc_pq_levels *l = &n->leaves[s->leaf];
-    struct sc_listv *v = sc_arena_alloc(&n->rows, (size_t)rows * sizeof *v);
-    uint32_t row = 0, items = 0;
+    const struct sc_pq_slots slots = rows_of(n, s, rep, def);
+    struct sc_listv *v = ret->data = sc_arena_alloc(&n->rows, ((size_t)rows + 1) * sizeof *v);
+    uint32_t lists;
     SC_TRY_ALLOC(v);
-    ret->data = v;
-    if (s->def > def) SC_TRY(new_bits(&n->rows, rows, &ret->valid));
-    for (uint32_t i = 0; i < l->slots; i++) {
-        uint8_t r = level(&l->rep, l->max_rep, i), d = level(&l->def, l->max_def, i);
-        if (r <= rep && d >= def) {
-            if (row == rows) return corrupt(n, s);
-            if (ret->valid && d >= s->def) sc_bit_set(ret->valid, row);
-            v[row++] = (struct sc_listv){items, 0};
-        }
-        if (r > s->item_rep || d < s->item_def) continue;
-        if (!row) return corrupt(n, s);
-        v[row - 1].n++;
-        items++;
-    }
-    if (row != rows) return corrupt(n, s);
-    ret->child_rows = items;
-    for (uint32_t i = 0; i < s->n; i++) SC_TRY(build(n, &s->child[i], s->item_rep, s->item_def, items, &ret->child[i]));
+    SC_TRY(find_nulls(n, s, &slots, rows, ret, &lists));
+    ret->child_rows = sc_pq_slots_lists(&slots, s->item_rep, s->item_def, v);
+    if (v[0].off) return corrupt(n, s);
+    for (uint32_t i = 0; i < s->n; i++) SC_TRY(build(n, &s->child[i], s->item_rep, s->item_def, ret->child_rows, &ret->child[i]));
     return NULL;
 }
 

@@ -16,7 +16,17 @@ struct cut {
     const uint32_t *at; /* of each field that it had: where it is now; NULL: where it was */
 };
 
+/* A lambda around the expression at hand. */
+struct scope {
+    const struct sc_expr *lambda;
+    uint32_t element;           /* its argument that is the parameter for an array's element; 0: none is */
+    struct need need;           /* of that */
+    const struct sc_type *type; /* likewise, once it is cut down */
+    struct scope *up;
+};
+
 struct pruner {
+    struct scope *scope;
     struct sc_opt *o;
     struct need *needs;            /* per attribute */
     const struct sc_type **types;  /* per attribute: what it was cut down to, or NULL */
@@ -69,8 +79,45 @@ static struct sc_error *use_item(struct pruner *p, const struct sc_expr *e, cons
     return use(p, e->args[1], &all);
 }
 
+/* The argument of `call` that is a lambda of the elements of its first, and of nothing else of it; 0: none is. */
+static uint32_t element_lambda(const struct sc_expr *call) {
+    if (call->kind != SC_X_CALL || call->n_args < 2 || call->args[0]->type->id != SC_T_ARRAY) return 0;
+    bool each = call->fn == SC_F_TRANSFORM || call->fn == SC_F_FILTER || call->fn == SC_F_EXISTS || call->fn == SC_F_FORALL;
+    uint32_t at = each ? 1 : call->fn == SC_F_AGGREGATE && call->n_args > 2 ? 2 : 0;
+    return at && call->args[at]->kind == SC_X_LAMBDA && call->args[at]->n_args > at ? at : 0; /* aggregate's has it second */
+}
+
+/* The scope whose element a variable is; NULL for other parameters. */
+static struct scope *element_of(const struct pruner *p, const struct sc_expr *var) {
+    for (struct scope *s = p->scope; s; s = s->up)
+        for (uint32_t i = 1; i < s->lambda->n_args; i++)
+            if (s->lambda->args[i]->col == var->col) return i == s->element ? s : NULL;
+    return NULL;
+}
+
+static struct sc_error *use_body(struct pruner *p, struct scope *s) {
+    s->up = p->scope;
+    p->scope = s;
+    struct sc_error *e = use(p, s->lambda->args[0], &all);
+    p->scope = s->up;
+    return e;
+}
+
+/* The elements are read as far as the lambda does, and whoever gets those that filter keeps. */
+static struct sc_error *use_elements(struct pruner *p, const struct sc_expr *e, uint32_t at, const struct need *need) {
+    struct scope s = {.lambda = e->args[at], .element = at};
+    struct need up;
+    for (uint32_t i = 1; i < e->n_args; i++) SC_TRY(i == at ? use_body(p, &s) : use(p, e->args[i], &all));
+    SC_TRY(wrap(p, e->args[0]->type, 0, &s.need, &up));
+    if (e->fn == SC_F_FILTER) SC_TRY(merge(p, &up, need, e->args[0]->type));
+    return use(p, e->args[0], &up);
+}
+
 static struct sc_error *use(struct pruner *p, const struct sc_expr *e, const struct need *need) {
     if (e->kind == SC_X_COLUMN) return merge(p, &p->needs[e->col], need, e->type);
+    if (e->kind == SC_X_VAR && element_of(p, e)) return merge(p, &element_of(p, e)->need, need, e->type);
+    if (e->kind == SC_X_LAMBDA) return use_body(p, &(struct scope){.lambda = e});
+    if (element_lambda(e)) return use_elements(p, e, element_lambda(e), need);
     if (e->kind == SC_X_CALL) {
         switch (e->fn) {
         case SC_F_FIELD: return use_field(p, e, need);
@@ -203,8 +250,10 @@ static struct sc_expr *retyped(struct sc_arena *a, const struct sc_expr *e, cons
     return x;
 }
 
-static const struct sc_expr *renumber(struct sc_arena *a, const struct sc_expr *e, void *ctx) {
-    const struct pruner *p = ctx;
+static const struct sc_expr *renumber(struct sc_arena *a, const struct sc_expr *e, const struct pruner *p) {
+    const struct scope *s = e->kind == SC_X_VAR ? element_of(p, e) : NULL;
+    if (s) return cut_of(p, s->type) ? retyped(a, e, s->type) : e;
+    if (element_lambda(e) && e->fn == SC_F_FILTER && cut_of(p, e->args[0]->type)) return retyped(a, e, e->args[0]->type);
     if (e->kind == SC_X_COLUMN) return p->types[e->col] ? retyped(a, e, p->types[e->col]) : e;
     if (e->kind != SC_X_CALL || (e->fn != SC_F_FIELD && e->fn != SC_F_ITEM && e->fn != SC_F_ELEMENT_AT)) return e;
     const struct sc_type *t = e->args[0]->type;
@@ -218,8 +267,36 @@ static const struct sc_expr *renumber(struct sc_arena *a, const struct sc_expr *
     return x;
 }
 
+/* As sc_expr_map, but a lambda learns the type of the elements from the array before it. `s`: how it gets them. */
+static const struct sc_expr *renumber_tree(struct pruner *p, const struct sc_expr *e, struct scope s) {
+    struct sc_arena *a = p->o->a;
+    const struct sc_expr **args = NULL, *filter = e->filter;
+    const uint32_t at = element_lambda(e);
+    bool ok = true;
+    s.lambda = e;
+    s.up = p->scope;
+    if (e->kind == SC_X_LAMBDA) p->scope = &s;
+    for (uint32_t i = 0; i < e->n_args && ok; i++) {
+        struct scope inner = {0};
+        if (at && i == at) inner = (struct scope){.element = at, .type = (args ? args : e->args)[0]->type->fields[0].type};
+        const struct sc_expr *arg = renumber_tree(p, e->args[i], inner);
+        if (arg != e->args[i] && !args && (args = SC_NEW_N(a, const struct sc_expr *, e->n_args))) memcpy(args, e->args, e->n_args * sizeof *args);
+        ok = arg && (args || arg == e->args[i]);
+        if (args) args[i] = arg;
+    }
+    p->scope = s.up;
+    if (!ok || (filter && !(filter = renumber_tree(p, filter, (struct scope){0})))) return NULL;
+    if (!args && filter == e->filter) return renumber(a, e, p);
+    struct sc_expr *copy = retyped(a, e, e->type);
+    if (!copy) return NULL;
+    if (args) copy->args = args;
+    copy->filter = filter;
+    return renumber(a, copy, p);
+}
+
 static struct sc_error *renumber_expr(struct sc_opt *o, const struct sc_expr *e, void *ctx, const struct sc_expr **ret) {
-    SC_TRY_ALLOC(*ret = sc_expr_map(o->a, e, renumber, ctx));
+    (void)o;
+    SC_TRY_ALLOC(*ret = renumber_tree(ctx, e, (struct scope){0}));
     return NULL;
 }
 
