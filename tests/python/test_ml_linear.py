@@ -182,3 +182,43 @@ def test_saved_models_predict_the_same(spark, tmp_path, estimator, params, label
 def test_bad_input(spark, estimator, params, labels, message):
     with pytest.raises(PySparkException, match=message):
         estimator(**params).fit(frame(spark, labels))
+
+
+def spread_out(spark, labels, size):
+    """The features of X among many that are always zero."""
+    places = [3, 31, 32, 1000, size - 2, size - 1]
+    rows = [(Vectors.sparse(size, places, v), float(y), float(w)) for v, y, w in zip(X, labels, W, strict=True)]
+    return spark.createDataFrame(rows, ["features", "label", "w"]).repartition(3), places
+
+
+@pytest.mark.parametrize(
+    ("estimator", "labels"),
+    [
+        (lambda: LogisticRegression(regParam=0.05, elasticNetParam=0.5), BINARY),
+        (lambda: LogisticRegression(regParam=0.05, standardization=False), CLASSES),
+        (lambda: LinearSVC(regParam=0.05), BINARY),
+        (lambda: LinearRegression(regParam=0.05, solver="l-bfgs"), Y),
+    ],
+)
+def test_features_that_are_always_zero_change_nothing(spark, estimator, labels):
+    def coefficients(model):
+        return np.atleast_2d((model.coefficientMatrix if labels is CLASSES else model.coefficients).toArray())
+
+    data, places = spread_out(spark, labels, 2**20)
+    wide, narrow = (estimator().setWeightCol("w").setMaxIter(6).fit(rows) for rows in (data, frame(spark, labels)))
+    assert wide.numFeatures == 2**20
+    assert coefficients(wide)[:, places] == pytest.approx(coefficients(narrow), abs=1e-9)
+    assert np.count_nonzero(coefficients(wide)) == np.count_nonzero(coefficients(narrow))
+    history = [(m.summary() if callable(m.summary) else m.summary).objectiveHistory for m in (wide, narrow)]
+    assert history[0] == pytest.approx(history[1])
+
+
+def test_wide_vectors_are_still_validated(spark):
+    good = (Vectors.sparse(2**20, [5], [1.0]), 1.0)
+    for bad, reason in (
+        (Vectors.sparse(2**20, [9], [math.nan]), "NaN"),
+        (Vectors.dense([1.0]), "mismatch"),
+        (None, "Null"),
+    ):
+        with pytest.raises(PySparkException, match=reason):
+            LogisticRegression().fit(spark.createDataFrame([good, (bad, 0.0)], ["features", "label"]))

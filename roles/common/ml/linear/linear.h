@@ -37,6 +37,17 @@ enum sc_linear_loss_kind {
  * intercepts and by the scale (Weibull: its logarithm), and then that of the loss. */
 extern const struct sc_native sc_linear_loss;
 
+/* ---- occupied.c: these have models of their own, which begin with the size of the vectors as a u32 ---- */
+
+static inline size_t sc_occupied_words(uint32_t size) {
+    return ((size_t)size + 31) / 32;
+}
+/* A fold of (features): words of 32 bits, in which those of the features that are ever nonzero are set; and then 1 if
+ * a vector is null or has another size. */
+extern const struct sc_native sc_linear_occupied;
+/* A scalar of (features), whose model goes on with an array of those words: a sparse vector of the features set. */
+extern const struct sc_native sc_linear_narrow;
+
 /* ---- gram.c ---- */
 
 enum sc_linear_gram_kind { SC_GRAM_LABELS, SC_GRAM_GLM_START, SC_GRAM_GLM_STEP };

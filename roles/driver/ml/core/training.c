@@ -115,14 +115,13 @@ static struct sc_error *hold_rows(struct sc_df_planner *p, const struct sc_plan_
     return level.use_memory ? sc_plan_analyze(p, rows, ret) : sc_job_cache(p, rows, ret);
 }
 
-struct sc_error *sc_ml_training(struct sc_ml_call *c, const struct sc_plan_input *data, enum sc_ml_labels labels,
-                                const sc_tree_expr *extra, size_t n_extra, struct sc_ml_training *ret) {
+struct sc_error *sc_ml_training_rows(struct sc_ml_call *c, const struct sc_plan_input *data, enum sc_ml_labels labels,
+                                     const sc_tree_expr *extra, size_t n_extra, struct sc_ml_training *ret) {
     struct sc_df_planner *p = c->p;
     struct sc_ml_column features;
     struct sc_ml_column label = {.x = sc_tree_double(p, 0)};
     struct sc_tree_list items = {0};
     sc_tree_expr weight;
-    const double *sums;
     SC_TRY(sc_ml_param_column(c, data, "featuresCol", SC_ML_FEATURES, &features));
     if (labels != SC_ML_UNLABELED)
         SC_TRY(sc_ml_param_column(c, data, "labelCol", SC_ML_NUMBER, &label));
@@ -133,12 +132,25 @@ struct sc_error *sc_ml_training(struct sc_ml_call *c, const struct sc_plan_input
     sc_tree_add(p, &items, sc_tree_alias(p, label.x, SC_STR("label")));
     for (size_t i = 0; i < n_extra; i++)
         sc_tree_add(p, &items, extra[i]);
-    SC_TRY(hold_rows(p, data, sc_tree_project(p, data->rel, items.v, items.n), &ret->rows));
-    const struct sc_plan_input *rows = &ret->rows;
+    return hold_rows(p, data, sc_tree_project(p, data->rel, items.v, items.n), &ret->rows);
+}
+
+struct sc_error *sc_ml_training_summarize(struct sc_ml_call *c, enum sc_ml_labels labels, struct sc_ml_training *t) {
+    struct sc_df_planner *p = c->p;
+    const double *sums;
+    const struct sc_plan_input *rows = &t->rows;
     const struct sc_ast_rel *first_three = sc_tree_project(
         p, rows->rel, SC_TREE_ARGS(sc_tree_column(p, rows, 0), sc_tree_column(p, rows, 1), sc_tree_column(p, rows, 2)));
-    SC_TRY(summarize(c, first_three, SC_MOMENTS_TRAINING, &ret->features, &sums));
-    ret->label_mean = sums[SC_MOMENTS_LABEL_MEAN];
-    ret->label_variance = variance_of(&ret->features, sums[SC_MOMENTS_LABEL_DEVIATIONS]);
-    return labels == SC_ML_CLASS_LABELS ? count_classes(c, ret) : NULL;
+    SC_TRY(summarize(c, first_three, SC_MOMENTS_TRAINING, &t->features, &sums));
+    t->label_mean = sums[SC_MOMENTS_LABEL_MEAN];
+    t->label_variance = variance_of(&t->features, sums[SC_MOMENTS_LABEL_DEVIATIONS]);
+    if (!t->kept_features)
+        t->n_features = t->features.size;
+    return labels == SC_ML_CLASS_LABELS ? count_classes(c, t) : NULL;
+}
+
+struct sc_error *sc_ml_training(struct sc_ml_call *c, const struct sc_plan_input *data, enum sc_ml_labels labels,
+                                const sc_tree_expr *extra, size_t n_extra, struct sc_ml_training *ret) {
+    SC_TRY(sc_ml_training_rows(c, data, labels, extra, n_extra, ret));
+    return sc_ml_training_summarize(c, labels, ret);
 }

@@ -36,10 +36,17 @@ struct sc_ml_training {
     double label_mean, label_variance;                   /* weighted; unbiased */
     uint32_t n_classes;          /* SC_ML_CLASS_LABELS: by the metadata, or else the greatest label + 1 */
     const double *class_weights; /* the sum of the weights of each */
+    uint32_t n_features;         /* of the user's vectors */
+    /* If `rows` and `features` have only some of those: the user's index of each, ascending. Else NULL. */
+    const uint32_t *kept_features;
 };
 /* Reads featuresCol, labelCol and, if the class has it, weightCol. ML_INVALID_DATA names what is wrong with the rows,
  * or that there are none of positive weight. */
 struct sc_error *sc_ml_training(struct sc_ml_call *c, const struct sc_plan_input *data, enum sc_ml_labels labels,
                                 const sc_tree_expr *extra, size_t n_extra, struct sc_ml_training *ret);
+/* The same in two steps. After the first, only the fields and the rows are set, and these are not validated. */
+struct sc_error *sc_ml_training_rows(struct sc_ml_call *c, const struct sc_plan_input *data, enum sc_ml_labels labels,
+                                     const sc_tree_expr *extra, size_t n_extra, struct sc_ml_training *ret);
+struct sc_error *sc_ml_training_summarize(struct sc_ml_call *c, enum sc_ml_labels labels, struct sc_ml_training *t);
 
 #endif

@@ -139,13 +139,13 @@ static struct sc_error *fit_logistic(struct sc_ml_call *c, const struct sc_plan_
     struct sc_ml_history history = {&zero, 1};
     struct sc_ml_training t;
     struct sc_linear *m = NULL;
-    SC_TRY(sc_ml_training(c, data, SC_ML_CLASS_LABELS, NULL, 0, &t));
+    const bool is_bounded = sc_ml_is_set(c, lower_names[0]) || sc_ml_is_set(c, upper_names[0]);
+    SC_TRY(sc_linear_training(c, data, SC_ML_CLASS_LABELS, !is_bounded, &t));
     SC_TRY(check_thresholds(c, t.n_classes));
     const char *family = sc_ml_string(c, "family");
     if (!strcmp(family, "binomial") && t.n_classes > 2)
         return sc_ml_data_error(c, "the binomial family only supports 1 or 2 classes, and there are %u", t.n_classes);
-    SC_TRY(
-        init_logistic(c, model, t.n_classes, t.n_classes > 2 || !strcmp(family, "multinomial"), t.features.size, &m));
+    SC_TRY(init_logistic(c, model, t.n_classes, t.n_classes > 2 || !strcmp(family, "multinomial"), t.n_features, &m));
     SC_TRY(train_logistic(c, &t, m, &history));
     return sc_ml_summarize_classifier(c, model, data, history.values, history.n);
 }
@@ -218,11 +218,11 @@ static struct sc_error *fit_svc(struct sc_ml_call *c, const struct sc_plan_input
     struct sc_ml_history history;
     struct sc_ml_training t;
     struct sc_linear *m = NULL;
-    SC_TRY(sc_ml_training(c, data, SC_ML_CLASS_LABELS, NULL, 0, &t));
+    SC_TRY(sc_linear_training(c, data, SC_ML_CLASS_LABELS, true, &t));
     if (t.n_classes != 2)
         return sc_ml_data_error(c, "only binary classification is supported, and the labels have %u classes",
                                 t.n_classes);
-    SC_TRY(sc_linear_init(c, model, 2, 1, t.features.size, &m));
+    SC_TRY(sc_linear_init(c, model, 2, 1, t.n_features, &m));
     const struct sc_linear_objective o = {&t,
                                           SC_LOSS_HINGE,
                                           0,

@@ -48,6 +48,13 @@ struct sc_error *sc_linear_predictor(struct sc_ml_call *c, struct sc_ml_object *
 struct sc_error *sc_linear_save(struct sc_ml_call *c, const struct sc_linear *m, bool has_scale);
 struct sc_error *sc_linear_read(struct sc_ml_call *c, struct sc_ml_object *model, uint32_t n_classes, bool has_scale);
 
+/* ---- narrow.c ---- */
+
+/* sc_ml_training for sc_linear_minimize. With `may_narrow`, wide rows may lose the features that are always zero, which
+ * is only right if their coefficients start at 0 and have no bounds. */
+struct sc_error *sc_linear_training(struct sc_ml_call *c, const struct sc_plan_input *data, enum sc_ml_labels labels,
+                                    bool may_narrow, struct sc_ml_training *ret);
+
 /* ---- objective.c ---- */
 
 /* Penalized empirical risk. The solver sees features that are scaled to unit variance, and centered if there is an

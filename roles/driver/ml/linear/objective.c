@@ -122,8 +122,8 @@ static void choose_start(const struct risk *r, const struct sc_ml_problem *probl
             x[r->n_coefficients + k] += x[k * d + j] * r->inverse_std[j] * r->center[j];
 }
 
-struct sc_error *sc_linear_minimize(struct sc_ml_call *c, const struct sc_linear_objective *o, struct sc_linear *m,
-                                    struct sc_ml_history *ret) {
+static struct sc_error *minimize(struct sc_ml_call *c, const struct sc_linear_objective *o, struct sc_linear *m,
+                                 struct sc_ml_history *ret) {
     const struct sc_ml_statistics *features = &o->training->features;
     struct risk r = {c, o, m, .n_coefficients = (size_t)m->n_rows * m->n_features};
     r.n_intercepts = o->fit_intercept && o->loss != SC_LOSS_SQUARED ? m->n_rows : 0;
@@ -150,5 +150,22 @@ struct sc_error *sc_linear_minimize(struct sc_ml_call *c, const struct sc_linear
     if (!isfinite(ret->values[ret->n - 1]))
         return sc_ml_failure(c, "the objective is not finite; rescale the features, labels or weights");
     unscale(&r, x);
+    return NULL;
+}
+
+struct sc_error *sc_linear_minimize(struct sc_ml_call *c, const struct sc_linear_objective *o, struct sc_linear *m,
+                                    struct sc_ml_history *ret) {
+    const uint32_t *kept = o->training->kept_features;
+    struct sc_linear *narrow = NULL;
+    if (!kept)
+        return minimize(c, o, m, ret);
+    SC_TRY(sc_linear_new(c, c->p->a, m->n_rows, o->training->features.size, &narrow));
+    memcpy(narrow->intercepts, m->intercepts, m->n_rows * sizeof *m->intercepts);
+    SC_TRY(minimize(c, o, narrow, ret));
+    for (size_t k = 0; k < m->n_rows; k++)
+        for (size_t j = 0; j < narrow->n_features; j++)
+            m->coefficients[k * m->n_features + kept[j]] = narrow->coefficients[k * narrow->n_features + j];
+    memcpy(m->intercepts, narrow->intercepts, m->n_rows * sizeof *m->intercepts);
+    m->scale = narrow->scale;
     return NULL;
 }

@@ -62,8 +62,8 @@ static struct sc_error *fit_linear(struct sc_ml_call *c, const struct sc_plan_in
     struct sc_linear_fit fit = {.history = {&zero, 1}};
     struct sc_ml_training t;
     struct sc_linear *m = NULL;
-    SC_TRY(sc_ml_training(c, data, SC_ML_REAL_LABELS, NULL, 0, &t));
-    SC_TRY(sc_linear_init(c, model, 0, 1, t.features.size, &m));
+    SC_TRY(sc_linear_training(c, data, SC_ML_REAL_LABELS, !is_huber && !is_normal, &t)); /* Huber's start at 1 */
+    SC_TRY(sc_linear_init(c, model, 0, 1, t.n_features, &m));
     m->is_compressed = true;
     if (is_normal || (!is_huber && !strcmp(solver, "auto") && m->n_features <= SC_NORMAL_FEATURES_MAX))
         SC_TRY(train_by_normal_equations(c, &t, m, &fit));
