@@ -17,7 +17,8 @@
 struct sc_subplan {
     struct sc_relation leaf; /* its name, which may be empty, and the body's columns */
     const struct sc_logical *body;
-    bool is_volatile; /* computing it twice may give other rows */
+    bool is_volatile;     /* computing it twice may give other rows */
+    bool is_of_dataframe; /* all copies of the DataFrame refer to this one */
 };
 
 /* These two return NULL when out of memory. `out` is borrowed, and has an attribute for each column of the body. */

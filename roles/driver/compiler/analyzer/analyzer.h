@@ -64,6 +64,7 @@ struct sc_lineage {
     uint32_t n_cols, n_inputs;
     const struct sc_column *cols;
     const struct sc_lineage_ref *inputs;
+    const struct sc_lineage *renumbers; /* in place of inputs: the same relation and columns with other ids (doubling.c) */
 };
 
 struct sc_an_missing { /* a column that a block names though its FROM has projected it away */
@@ -78,6 +79,13 @@ struct sc_an_indexed { /* columns that a block looks names up in, and that stay 
     uint32_t n;
     struct sc_hash_index by_name;
     struct sc_an_indexed *up; /* of the blocks around */
+};
+
+struct sc_an_doubling { /* of the sc_resolved that the plan includes (doubling.c) */
+    uint32_t n_inputs;
+    uint32_t n_before;          /* the most doublings of any */
+    uint32_t oldest_of_largest; /* the least oldest_plan_id of those that have so many */
+    bool doubles;               /* two of those have the same */
 };
 
 struct sc_an {
@@ -112,6 +120,8 @@ struct sc_an {
     uint32_t depth;                       /* of the deepest sc_resolved that the plan includes */
     SC_VEC(struct sc_str) view_names;              /* as an sc_resolved's `views` */
     struct sc_str root_view;                       /* likewise */
+    struct sc_an_doubling doubling;
+    struct sc_map dataframe_subplans;     /* their copies, which all relations that have them share (resolved.c) */
     bool keeps;                           /* the result is an sc_resolved */
     const struct sc_ast_rel *root;        /* of that result */
     bool reads_clock;
@@ -200,6 +210,8 @@ struct sc_resolved {
     struct sc_source source; /* the visible columns come first */
     struct sc_lineage_ref lineage;
     uint32_t next_id, n_nodes, n_rounds, depth;
+    uint32_t n_doublings;    /* how often a DataFrame was combined with itself on the way to this one (doubling.c) */
+    uint32_t oldest_plan_id; /* among the sources of its most doubled part: equal ones tell a common descent */
     bool reads_clock;
     const char *time_zone; /* of the session when it was analyzed */
     uint32_t n_chars, n_tables, n_views;

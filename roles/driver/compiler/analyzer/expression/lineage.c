@@ -7,6 +7,7 @@
  * what the lineage leaves open is decided by the column's identity. */
 #include "expression.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
+#include "roles/driver/compiler/subplan.h"
 
 /* In order of preference. */
 enum reach {
@@ -91,8 +92,35 @@ static void merge(struct hit other, struct hit *best) {
     best->is_tied = is_tied;
 }
 
-static struct sc_error *search(struct sc_an *an, struct sc_lineage_ref ref, const struct sc_ast_expr *x,
-                               struct hit *ret) {
+/* Many ways lead to a relation that renumbers another, so the hit below each is remembered. */
+struct known_hits {
+    struct sc_arena mem;
+    struct sc_map by_relation;
+};
+
+static struct sc_error *search_from(struct sc_an *an, struct known_hits *known, struct sc_lineage_ref ref,
+                                    const struct sc_ast_expr *x, struct hit *ret);
+
+static struct sc_error *search_renumbered(struct sc_an *an, struct known_hits *known, struct sc_lineage_ref ref,
+                                          const struct sc_ast_expr *x, struct hit *ret) {
+    const struct sc_lineage *below = ref.node->renumbers;
+    struct hit *h = sc_map_get(&known->by_relation, SC_ADDRESS_KEY(below));
+    if (!h) {
+        SC_TRY_ALLOC(h = SC_NEW(&known->mem, struct hit));
+        SC_TRY(search_from(an, known, (struct sc_lineage_ref){.node = below}, x, h));
+        if (!sc_map_put(&known->mem, &known->by_relation, SC_ADDRESS_KEY(below), h))
+            return sc_error_no_memory();
+    }
+    const struct sc_source columns = sc_lineage_columns(below);
+    const struct sc_column *c = h->reach >= REACH_HIDDEN ? find_hit(an, &columns, 0, h) : NULL;
+    *ret = *h;
+    ret->id = c ? ref.node->cols[c - below->cols].attr.id + ref.shift : 0;
+    ret->replaced_id = 0;
+    return NULL;
+}
+
+static struct sc_error *search_from(struct sc_an *an, struct known_hits *known, struct sc_lineage_ref ref,
+                                    const struct sc_ast_expr *x, struct hit *ret) {
     const struct sc_lineage *l = ref.node;
     const struct sc_source own = sc_lineage_columns(l);
     *ret = (struct hit){0};
@@ -107,10 +135,12 @@ static struct sc_error *search(struct sc_an *an, struct sc_lineage_ref ref, cons
         ret->name = c ? c->attr.name : (struct sc_str){0};
         return NULL;
     }
+    if (l->renumbers)
+        return search_renumbered(an, known, ref, x, ret);
     for (uint32_t i = 0; i < l->n_inputs; i++) {
         const struct sc_lineage_ref input = sc_lineage_input(ref, i);
         struct hit h;
-        SC_TRY(search(an, input, x, &h));
+        SC_TRY(search_from(an, known, input, x, &h));
         if (l->by_position && !i)
             move_by_position(an, ref, input, &h);
         pass_through(an, &own, ref.shift, &h);
@@ -118,6 +148,14 @@ static struct sc_error *search(struct sc_an *an, struct sc_lineage_ref ref, cons
     }
     ret->direct = false;
     return NULL;
+}
+
+static struct sc_error *search(struct sc_an *an, struct sc_lineage_ref ref, const struct sc_ast_expr *x,
+                               struct hit *ret) {
+    struct known_hits known = {0};
+    struct sc_error *e = search_from(an, &known, ref, x, ret);
+    sc_arena_free(&known.mem);
+    return e;
 }
 
 static struct sc_error *search_inputs(struct sc_frame *f, const struct sc_ast_expr *x, struct hit *ret) {

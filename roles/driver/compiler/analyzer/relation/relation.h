@@ -25,6 +25,10 @@ struct sc_error *sc_an_take_origin(struct sc_an *an, struct sc_source *s); /* sh
 struct sc_error *sc_an_keep(struct sc_an *an, const struct sc_source *s, const struct sc_resolved **ret);
 /* One more occurrence of it, with attribute ids of its own. */
 struct sc_error *sc_an_import(struct sc_an *an, const struct sc_resolved *r, bool read_only, struct sc_source *ret);
+/* ../doubling.c: the first for each relation that is imported; the second may turn what is kept into a shared subplan.
+ */
+void sc_an_count_doublings(struct sc_an *an, const struct sc_resolved *input);
+struct sc_error *sc_an_limit_doublings(struct sc_an *an, struct sc_resolved *r);
 /* Notes that the plan reads this catalog table; *ret is for the RELATION node. */
 struct sc_error *sc_an_note_table(struct sc_an *an, const struct sc_fact_request *table,
                                   const struct sc_fact_request **ret);

@@ -99,7 +99,7 @@ struct sc_error *sc_an_keep(struct sc_an *an, const struct sc_source *s, const s
         .n_cols = s->n, .cols = r->source.cols, .n_inputs = (uint32_t)an->inputs.n, .inputs = an->inputs.v};
     r->lineage = an->inputs.n == 1 ? an->inputs.v[0] : (struct sc_lineage_ref){.node = unnamed};
     *ret = r;
-    return NULL;
+    return sc_an_limit_doublings(an, r);
 }
 
 /* ---- copying ---- */
@@ -108,6 +108,7 @@ struct copy {
     struct sc_an *an;
     uint32_t shift;         /* of attribute ids */
     uint32_t round_shift;   /* of the numbers of recursions */
+    bool refreshes;         /* it is not only for other ids and numbers */
     const char *zone;       /* that the relation was analyzed in, if the session now has another; else NULL */
     struct sc_error *error; /* why copy_leaf returned NULL */
     struct sc_map subplans; /* their copies */
@@ -205,12 +206,16 @@ static struct sc_error *refresh_table(struct sc_an *an, struct sc_logical *n) {
 
 static struct sc_error *copy_subplan(struct copy *c, struct sc_logical *reference) {
     const struct sc_subplan *from = sc_subplan_of(reference);
-    struct sc_subplan *to = sc_map_get(&c->subplans, SC_ADDRESS_KEY(from));
+    if (from->is_of_dataframe && !c->refreshes)
+        return NULL;
+    struct copy unshifted = {.an = c->an, .refreshes = true, .zone = c->zone};
+    struct sc_map *copies = from->is_of_dataframe ? &c->an->dataframe_subplans : &c->subplans;
+    struct sc_subplan *to = sc_map_get(copies, SC_ADDRESS_KEY(from));
     if (!to) {
         SC_TRY_ALLOC(to = SC_NEW(c->an->a, struct sc_subplan));
         *to = *from;
-        SC_TRY(copy_plan(c, from->body, &to->body));
-        if (!sc_map_put(c->an->a, &c->subplans, SC_ADDRESS_KEY(from), to))
+        SC_TRY(copy_plan(from->is_of_dataframe ? &unshifted : c, from->body, &to->body));
+        if (!sc_map_put(c->an->a, copies, SC_ADDRESS_KEY(from), to))
             return sc_error_no_memory();
     }
     reference->relation.rel = &to->leaf;
@@ -246,6 +251,8 @@ static struct sc_error *copy_plan(struct copy *c, const struct sc_logical *from,
 struct sc_error *sc_an_import(struct sc_an *an, const struct sc_resolved *r, bool read_only, struct sc_source *ret) {
     struct copy c = {.an = an, .shift = an->next_id - 1, .round_shift = an->n_rounds};
     c.zone = strcmp(r->time_zone, session_zone(an)) != 0 ? r->time_zone : NULL;
+    c.refreshes = c.zone || (!an->keeps && (r->n_tables || r->reads_clock));
+    sc_an_count_doublings(an, r);
     an->n_nodes += r->n_nodes;
     SC_TRY(sc_an_too_big(an));
     if (r->next_id > UINT32_MAX / 2 - c.shift)
@@ -255,7 +262,7 @@ struct sc_error *sc_an_import(struct sc_an *an, const struct sc_resolved *r, boo
     an->depth = SC_MAX(an->depth, r->depth);
     an->reads_clock |= r->reads_clock;
     *ret = r->source;
-    if (c.shift || c.round_shift || c.zone || (!an->keeps && (r->n_tables || r->reads_clock)))
+    if (c.shift || c.round_shift || c.refreshes)
         SC_TRY(copy_plan(&c, r->source.plan, &ret->plan));
     if (c.shift || !read_only)
         SC_TRY_ALLOC(ret->cols = SC_NEW_N(an->a, struct sc_column, ret->n));
