@@ -72,6 +72,23 @@ def range_join():
     return joined(rng.choice(JOINS), on, f"coalesce({on}, false)")  # which DuckDB asks of every pair
 
 
+def or_join():
+    def equality():
+        kind = rng.choice("nfds")
+        x, y = rng.sample([f"a.{kind}{rng.randrange(2)}", f"b.{kind}{rng.randrange(2)}"], 2)
+        return f"({x} {rng.choice(['=', '=', 'IS NOT DISTINCT FROM'])} {y})"
+
+    def disjunct(depth):
+        beside = rng.choice([equality(), comparison(rng.choice("nfds")), "a.k > 1", "b.k IS NULL", either(depth - 1) if depth else "true"])
+        return rng.choice([equality(), f"({equality()} AND {beside})", f"({beside} AND {equality()})"])
+
+    def either(depth):
+        return "(" + " OR ".join([disjunct(depth) for _ in range(rng.randint(2, 4))] + rng.choice([[], [], ["b.id = 9"], ["a.n0 IS NULL"]])) + ")"
+
+    on = either(1) + rng.choice(["", "", " AND a.k = b.k", " AND a.k IS NOT DISTINCT FROM b.k", f" AND {comparison('n')} AND {comparison('f')}"])
+    return joined(rng.choice(JOINS), on, f"coalesce({on}, false)")
+
+
 def asof_join():
     c, op, left = rng.choice("nfds") + "0", rng.choice(["<", "<=", ">", ">="]), rng.random() < 0.5
     on = " AND ".join(rng.sample(["a.k = b.k", "b.id % 3 > 0", "a.id % 5 > 0", "(a.id + b.id) % 7 = 0", "true"], 2))
@@ -86,6 +103,13 @@ for t, n in (("a", 700), ("b", 900)):
     table(t, n, f"nullif(h % 4, 0) k, {values(0)}, {values(1)}")
 agree("range_joins", [range_join() for _ in range(60)])
 agree("range_joins_in_small_batches", [range_join() for _ in range(12)], "--conf", "spark.sparkc.batchSize=7")
+agree("or_joins", [or_join() for _ in range(50)])
+agree("or_joins_in_small_batches", [or_join() for _ in range(10)], "--conf", "spark.sparkc.batchSize=7")
+says("a_disjunct_that_overflows_is_an_error", "SELECT count(*) FROM a JOIN b ON a.id = b.id OR a.id = b.n0 + 1", "ARITHMETIC_OVERFLOW")
+for name, on in {"guarded_by_both_sides": "a.id = b.id OR (a.id + b.id < 0 AND a.n0 + 1 = b.n0 + 1)",
+                 "collated": "concat('x', a.id) COLLATE UTF8_LCASE = concat('X', b.id) OR a.id = b.id + 5000",
+                 "nested": "array(struct(a.id, -0.0D)) = array(struct(b.id, 0.0D)) OR a.id = b.id + 5000"}.items():
+    says(f"or_join_{name}", f"SELECT count(*) FROM a JOIN b ON {on}", r"^700\n$")
 agree("asof_joins", [asof_join() for _ in range(40)])
 says("a_bound_that_overflows_is_an_error", "SELECT count(*) FROM a JOIN b ON a.id < b.n0 + 1", "ARITHMETIC_OVERFLOW")
 says("but_not_where_no_pair_asks_for_it", "SELECT count(*) FROM a JOIN b ON a.id + b.id < 0 AND a.id < b.n0 + 1", r"^0\n$")

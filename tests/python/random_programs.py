@@ -50,6 +50,12 @@ PARTS = {
     ],
     "PARSE": ["parse('s')", "F.col('s').cast('long')", "F.to_number('s', F.lit('99')).cast('long')"],
     "KEYED": ["{1}.groupBy('id').agg(F.max('k').alias('k'), F.min('v').alias('v'), F.max('s').alias('s'))"],
+    "EITHER": [  # few rows match each, whatever the inputs are
+        "a.id = b.id OR a.v = b.id + 50",
+        "a.id = b.id OR a.id = b.v OR (a.s = b.s AND a.v = b.v AND a.k != b.k)",
+        "a.k = b.k AND (a.id = b.id + 1 OR a.v = b.id)",
+        "(a.k != 0 AND a.id div a.k = b.id) OR a.id IN (b.v, b.id * 2) OR (b.id = 7 AND b.k IS NULL)",
+    ],
     "DRAW": ["withColumn('<v|v|k>', F.expr('bigint($RANDOM)'))"],
 }
 SOURCES = [
@@ -111,6 +117,9 @@ COMBINING = [
     "spark.sql('SELECT * FROM {{a}} a WHERE <NOT |>EXISTS (SELECT 1 FROM {{b}} b WHERE a.id = b.id AND a.k != b.v)',"
     " a={0}, b={1})",
     "spark.sql('SELECT id, k, (SELECT max(v) FROM {{b}} b WHERE a.k = b.k) v, s FROM {{a}} a', a={0}, b={1})",
+    "{0}.alias('a').join({1}.alias('b'), F.expr('$EITHER'), '<semi|anti>')",
+    "{0}.alias('a').join($KEYED.alias('b'), F.expr('$EITHER'), '<inner|left|right|full>')"
+    ".select('a.id', 'a.k', 'b.v', 'b.s')",
     "{0}.<union|union|exceptAll|intersect>({1})",
     "joined({0}, $KEYED, '<inner|left|left|right|full>')<|.filter($TEST)>",
     "joined($KEYED<|.filter('id % 50 = 3')>, {0}, '<inner|inner|left|right>')<|.filter($TEST)>",

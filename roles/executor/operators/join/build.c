@@ -1,4 +1,5 @@
 /* Building a join's operator and its right side. The protocol is in join.h. */
+#include "disjuncts.h"
 #include "merge.h"
 #include "range.h"
 #include "roles/executor/memory/each.h"
@@ -148,13 +149,13 @@ static uint32_t choose_ways(const struct sc_join *op, size_t bytes) {
     return ways;
 }
 
-static struct sc_error *try_range(struct sc_join *op) {
+static struct sc_error *try_condition(struct sc_join *op) {
     struct sc_arena mem = {0};
     struct sc_join_pages pages = {0};
     struct sc_error *e = NULL;
     for (uint32_t t = 0; t < op->node.exec->width; t++)
         for (uint32_t p = 0; p < op->sides[t].rows.n_pages && !e; p++) e = sc_join_pages_add(&mem, &pages, &op->sides[t].rows, p);
-    if (!e) e = sc_range_build(op, &pages, &op->dir);
+    if (!e) e = sc_join_dir_of_condition(op, &pages, &op->dir);
     sc_arena_free(&mem);
     return e;
 }
@@ -191,7 +192,7 @@ static struct sc_error *prepare(struct sc_join *op, uint64_t *ret_jobs) {
         for (uint32_t c = 0; c < op->layout->n; c++) op->has_null[c] |= s->rows.has_null[c];
     }
     SC_TRY(sc_join_filters_init(op));
-    if (op->bounds && op->rows >= SC_RANGE_ROWS_MIN) op->loop = false;
+    if (sc_join_searches(op) && op->rows >= SC_RANGE_ROWS_MIN) op->loop = false;
     if (op->loop || !op->rows) return NULL;
     if (op->filter_only) return fill_filters(op);
     uint32_t ways = choose_ways(op, bytes);
@@ -209,8 +210,8 @@ static struct sc_error *prepare(struct sc_join *op, uint64_t *ret_jobs) {
         SC_TRY(sc_rows_pin_all(&op->sides[t].rows));
         *ret_jobs += (op->sides[t].rows.n_pages + JOB_PAGES - 1) / JOB_PAGES;
     }
-    if (op->bounds) SC_TRY(try_range(op));
-    if (op->dir.range) return NULL;
+    if (sc_join_searches(op)) SC_TRY(try_condition(op));
+    if (sc_join_dir_is_of_condition(&op->dir)) return NULL;
     bool direct = op->n_keys == 1 && op->integer[0] && !op->null_safe;
     return sc_join_dir_init(&op->dir, &op->node.mem, op->rows, direct ? min : 1, direct ? max : 0);
 }
@@ -263,7 +264,7 @@ static struct sc_error *job(struct sc_node *node, struct sc_worker *w, uint32_t 
         }
         for (uint32_t p = (uint32_t)i * JOB_PAGES; p < r->n_pages && p < (i + 1) * JOB_PAGES; p++) {
             sc_join_filters_fill_page(op, r, p);
-            if (!op->dir.range) sc_join_dir_insert(&op->dir, op, sc_rows_first(r, p), r->pages[p].n, node->exec->width > 1);
+            if (!sc_join_dir_is_of_condition(&op->dir)) sc_join_dir_insert(&op->dir, op, sc_rows_first(r, p), r->pages[p].n, node->exec->width > 1);
         }
         return NULL;
     }
@@ -383,6 +384,23 @@ static struct sc_error *columns_new(struct sc_exec *x, struct sc_join *op, const
     return probe_layout_new(x, op, p, child_used[0]);
 }
 
+struct sides {
+    uint32_t n_left;
+    bool seen[2];
+};
+
+static bool note_side(const struct sc_expr *e, void *ctx) {
+    struct sides *s = ctx;
+    if (e->kind == SC_X_COLUMN) s->seen[e->col >= s->n_left] = true;
+    return true;
+}
+
+bool sc_join_reads_only(const struct sc_join *j, const struct sc_expr *e, bool build_side) {
+    struct sides s = {j->n_left};
+    sc_expr_walk(e, note_side, &s);
+    return s.seen[build_side] && !s.seen[!build_side];
+}
+
 static bool is_integer(const struct sc_expr *e) {
     enum sc_phys p = sc_phys_of(e->type);
     return p == SC_P_I8 || p == SC_P_I16 || p == SC_P_I32 || p == SC_P_I64;
@@ -416,6 +434,7 @@ static struct sc_error *join_new(struct sc_exec *x, const struct sc_plan *p, con
     }
     if (!p->join.condition) return NULL;
     if (sc_optimizes(x->spec->stage->excluded, SC_OPTIMIZE_RANGE_JOINS)) SC_TRY(sc_range_bounds_find(x, op, p->join.condition));
+    if (sc_optimizes(x->spec->stage->excluded, SC_OPTIMIZE_DISJUNCTIVE_JOINS)) SC_TRY(sc_disjuncts_find(x, op, p->join.condition));
     return sc_program_compile(&x->arena, &p->join.condition, 1, &x->env, &op->condition);
 }
 

@@ -1,5 +1,9 @@
 /* The directory of a join's build rows: see join.h. */
+#include <math.h>
+
+#include "base/rand.h"
 #include "base/vec.h"
+#include "disjuncts.h"
 #include "merge.h"
 #include "range.h"
 #include "roles/executor/memory/each.h"
@@ -18,7 +22,35 @@ struct sc_error *sc_join_pages_add(struct sc_arena *a, struct sc_join_pages *to,
     return NULL;
 }
 
-size_t sc_join_dir_bytes(const struct sc_join *j, uint64_t rows) { return rows * (j->bounds ? SC_RANGE_ROW_BYTES : 2 * sizeof(uint64_t)); }
+size_t sc_join_dir_bytes(const struct sc_join *j, uint64_t rows) {
+    return rows * (j->disjuncts ? sc_disjuncts_row_bytes(j->disjuncts) : j->bounds ? SC_RANGE_ROW_BYTES : 2 * sizeof(uint64_t));
+}
+
+static int by_value(const void *a, const void *b) { return (*(const uint64_t *)a > *(const uint64_t *)b) - (*(const uint64_t *)a < *(const uint64_t *)b); }
+
+/* Do rows share their keys with many others? Equal hashes among 4 sqrt(n) of them tell, as birthdays do. */
+static struct sc_error *has_long_chains(const struct sc_join *j, const struct sc_join_pages *pages, bool *ret) {
+    uint64_t most = 8 * (uint64_t)sqrt((double)pages->rows), step = 4 * pages->rows / most + 1, n = 0, at = 0, pairs = 0;
+    uint64_t *hashes = calloc(most, sizeof *hashes);
+    struct sc_rand random;
+    SC_TRY_ALLOC(hashes);
+    sc_rand_seed(&random, pages->rows);
+    for (size_t p = 0; p < pages->n && n < most; at -= pages->v[p++].n)
+        for (; at < pages->v[p].n && n < most; at += 1 + sc_rand_below(&random, step))
+            memcpy(&hashes[n++], pages->v[p].first + at * j->layout->row_bytes, sizeof *hashes);
+    qsort(hashes, n, sizeof *hashes, by_value);
+    for (uint64_t i = 1, run = 0; i < n; i++) pairs += run = hashes[i] == hashes[i - 1] ? run + 1 : 0;
+    free(hashes);
+    *ret = 2 * (double)pairs * (double)pages->rows >= SC_RANGE_ROWS_MIN * (double)n * (double)n;
+    return NULL;
+}
+
+struct sc_error *sc_join_dir_of_condition(struct sc_join *j, const struct sc_join_pages *pages, struct sc_join_dir *d) {
+    bool worth = sc_join_searches(j) && (!j->n_keys || pages->rows >= SC_RANGE_ROWS_MIN);
+    if (worth && j->n_keys) SC_TRY(has_long_chains(j, pages, &worth));
+    if (worth && j->disjuncts) SC_TRY(sc_disjunct_chains_build(j, pages, d));
+    return worth && !d->chains ? sc_range_build(j, pages, d) : NULL;
+}
 
 struct sc_error *sc_join_dir_init(struct sc_join_dir *d, struct sc_account *mem, uint64_t rows, int64_t min, int64_t max) {
     uint64_t span = (uint64_t)max - (uint64_t)min;
@@ -38,10 +70,12 @@ struct sc_error *sc_join_dir_init(struct sc_join_dir *d, struct sc_account *mem,
 void sc_join_dir_free(struct sc_join_dir *d, struct sc_account *mem) {
     if (d->slots) sc_mem_free(mem, d->slots, d->n * sizeof *d->slots);
     sc_range_free(d->range, mem);
+    sc_disjunct_chains_free(d->chains, mem);
     sc_merge_free(d->merge);
     d->merge = NULL;
     d->slots = NULL;
     d->range = NULL;
+    d->chains = NULL;
 }
 
 /* A null in a key that is not null-safe: never found. */

@@ -21,6 +21,7 @@
  * A string key that comes as codes of a dictionary looks up each value once (codes.c).
  * A nested loop join has no directory: every build row is compared with every probe row, page by page.
  * Where the condition compares the sides by order and keys are missing or shared by many rows, the directory is a sorted one: range.h.
+ * Where it requires one of several equalities, there are chains for each: disjuncts.h.
  * Sides that do not fit but come in the order of a key need no partitions: merge.h. */
 #ifndef SC_EXECUTOR_JOIN_H
 #define SC_EXECUTOR_JOIN_H
@@ -50,6 +51,7 @@ struct sc_join_dir {
     int64_t min;
     struct sc_range *range; /* instead of all the above; or NULL */
     struct sc_merge *merge; /* likewise */
+    struct sc_disjunct_chains *chains; /* likewise */
 };
 
 struct sc_join_pages { /* pinned build rows */
@@ -70,7 +72,7 @@ struct sc_join_side { /* of a thread, while building */
 struct sc_join {
     struct sc_node node;
     uint8_t type;          /* enum sc_join_type */
-    bool loop, null_aware; /* loop: no directory; a join without keys ceases to be one when it gets a sorted directory */
+    bool loop, null_aware; /* loop: no directory; a join without keys ceases to be one when it gets one for its condition */
     bool met;              /* rows have the byte at SC_JOIN_MET */
     bool filter_only;      /* as in the plan: it has no directory */
     bool must_fit;         /* it is built for sharing, so it does not spill … */
@@ -82,6 +84,7 @@ struct sc_join {
     const bool *null_safe; /* NULL: none */
     struct sc_program *left_keys, *right_keys, *condition;
     const struct sc_range_bounds *bounds; /* of the condition; NULL: none */
+    const struct sc_disjuncts *disjuncts; /* likewise */
     const struct sc_layout *layout; /* of build rows: keys, then other columns */
     uint32_t *stored;               /* right's column for each of the layout behind the keys */
     struct sc_join_cols out, early; /* columns that come out, without those that the condition needs before: `early` */
@@ -107,8 +110,12 @@ static inline bool sc_join_keeps_right(uint8_t t) {
     return t == SC_JOIN_RIGHT || t == SC_JOIN_FULL || t == SC_JOIN_RIGHT_SEMI || t == SC_JOIN_RIGHT_ANTI;
 }
 static inline uint32_t sc_join_way(const struct sc_join *j, uint64_t hash) { return (uint32_t)(hash >> 8) & (j->ways - 1); }
+static inline bool sc_join_searches(const struct sc_join *j) { return j->bounds || j->disjuncts; } /* by its condition */
+static inline bool sc_join_dir_is_of_condition(const struct sc_join_dir *d) { return d->range || d->chains; }
 
 /* ---- build.c ---- */
+/* Does a part of the condition read columns of that side, and none of the other? */
+bool sc_join_reads_only(const struct sc_join *j, const struct sc_expr *e, bool build_side);
 /* Moves the build rows of one thread into partitions. */
 struct sc_error *sc_join_spread(struct sc_join *j, uint32_t thread);
 
@@ -118,6 +125,8 @@ void sc_join_leave_broadcast(struct sc_join_broadcast *b);
 /* ---- dir.c ---- */
 struct sc_error *sc_join_pages_add(struct sc_arena *a, struct sc_join_pages *to, const struct sc_rows *r, uint32_t page);
 size_t sc_join_dir_bytes(const struct sc_join *j, uint64_t rows); /* about */
+/* Makes d->range or d->chains of these pinned rows; neither where keys tell rows apart well enough. */
+struct sc_error *sc_join_dir_of_condition(struct sc_join *j, const struct sc_join_pages *pages, struct sc_join_dir *d);
 /* Room for the rows, by key when `min` and `max` allow it (min > max: unknown). */
 struct sc_error *sc_join_dir_init(struct sc_join_dir *d, struct sc_account *mem, uint64_t rows, int64_t min, int64_t max);
 void sc_join_dir_free(struct sc_join_dir *d, struct sc_account *mem);
@@ -159,6 +168,8 @@ void sc_join_filters_free(struct sc_join *j);
 
 /* ---- probe.c ---- */
 struct sc_error *sc_join_frame_init(const struct sc_join *j, struct sc_arena *mem, struct sc_frame *ret); /* left's columns, right's, the mark */
+/* Puts what the condition reads of n build rows into such a frame. */
+struct sc_error *sc_join_frame_load(const struct sc_join *j, struct sc_frame *frame, unsigned char *const *rows, uint32_t n);
 struct sc_join_probe;
 struct sc_error *sc_join_probe_new(struct sc_join *j, struct sc_join_probe **ret);
 void sc_join_probe_free(struct sc_join_probe *p);

@@ -2,6 +2,7 @@
  * order of the probe rows, keeps those that match, and puts them out. Where every probe row has at most one match the
  * columns of the probe side are passed on as they are, and build columns are written beside them; else both are gathered.
  * What depends on a row having no match, or any, comes out after the last round. */
+#include "disjuncts.h"
 #include "merge.h"
 #include "range.h"
 #include "roles/executor/memory/each.h"
@@ -22,6 +23,7 @@ struct sc_join_probe {
     unsigned char **open_heads;
     struct sc_join_codes codes;
     struct sc_range_probe *range;
+    struct sc_disjunct_probe *disjuncts;
     struct sc_merge_probe *merge;
     bool refused;          /* the batch, by the merge: nothing has come of it */
     bool exact;            /* open_heads match, and nothing else in their chains does */
@@ -51,6 +53,15 @@ struct sc_error *sc_join_frame_init(const struct sc_join *op, struct sc_arena *m
     return sc_frame_init(ret, mem, types, n + 1, op->node.exec->cap_rows);
 }
 
+struct sc_error *sc_join_frame_load(const struct sc_join *j, struct sc_frame *frame, unsigned char *const *rows, uint32_t n) {
+    frame->b.rows = n;
+    for (uint32_t i = 0; i < j->early.n_right; i++) {
+        const struct sc_join_col *c = &j->early.right[i];
+        SC_TRY(sc_frame_get(frame, c->out, &j->layout->cols[c->row], j->has_null[c->row], rows, n, NULL));
+    }
+    return NULL;
+}
+
 struct sc_error *sc_join_probe_new(struct sc_join *op, struct sc_join_probe **ret) {
     struct sc_join_probe *p = calloc(1, sizeof *p);
     SC_TRY_ALLOC(p);
@@ -59,6 +70,7 @@ struct sc_error *sc_join_probe_new(struct sc_join *op, struct sc_join_probe **re
     *p = (struct sc_join_probe){.op = op, .dir = &op->dir, .cap = cap, .own_found = true, .last = true};
     SC_TRY(sc_join_frame_init(op, &p->mem, &p->frame));
     if (op->bounds) SC_TRY(sc_range_probe_new(op, &p->mem, &p->range));
+    if (op->disjuncts) SC_TRY(sc_disjunct_probe_new(op, &p->mem, &p->disjuncts));
     SC_TRY_ALLOC(p->vals = SC_NEW_N(&p->mem, struct sc_vec, op->n_keys));
     SC_TRY_ALLOC(p->keys = SC_NEW_N(&p->mem, struct sc_vec, op->n_keys));
     SC_TRY_ALLOC(p->key_heap = sc_arena_child(&p->mem));
@@ -85,6 +97,7 @@ void sc_join_probe_free(struct sc_join_probe *p) {
     loop_unpin(p);
     sc_join_codes_free(&p->codes);
     sc_range_probe_free(p->range);
+    sc_disjunct_probe_free(p->disjuncts);
     sc_merge_probe_free(p->merge);
     sc_run_free(p->keys_run);
     sc_run_free(p->condition_run);
@@ -150,34 +163,36 @@ static struct sc_error *begin(struct sc_join_probe *p, struct sc_batch *in) {
         return NULL;
     }
     SC_TRY(eval_keys(p, in));
-    if (!p->dir->slots && !p->dir->range && !p->merge) return NULL;
+    if (!p->dir->slots && !sc_join_dir_is_of_condition(p->dir) && !p->merge) return NULL;
     n = with_keys(p, sel, n, p->idx);
     if (p->merge) {
         p->over = p->refused = !sc_merge_begin(p->merge, p->keys, p->idx, n);
         p->tail_due &= !p->refused;
         return NULL;
     }
-    if (op->n_keys == 1 && !op->null_safe && !p->dir->direct && !p->dir->range && sc_join_codes_begin(&p->codes, &p->keys[0])) {
+    if (op->n_keys == 1 && !op->null_safe && !p->dir->direct && !sc_join_dir_is_of_condition(p->dir) && sc_join_codes_begin(&p->codes, &p->keys[0])) {
         const struct sc_join_scratch s = {p->at, p->rows, p->ptrs, p->hash};
         p->n_open = sc_join_codes_look(&p->codes, p->dir, op, &p->keys[0], p->idx, n, &s, p->open_rows, p->open_heads, &p->exact);
         return NULL;
     }
     if (!p->dir->direct)
         for (uint32_t k = 0; k < op->n_keys; k++) sc_vec_hash(&p->keys[k], p->idx, n, k > 0, p->hash);
-    p->n_open = p->dir->range ? sc_range_look(p->range, p->dir->range, in, p->hash, p->idx, n, p->open_rows, p->open_heads)
-                              : sc_join_dir_look(p->dir, &p->keys[0], p->hash, p->idx, n, p->open_rows, p->open_heads);
+    p->n_open = p->dir->range    ? sc_range_look(p->range, p->dir->range, in, p->hash, p->idx, n, p->open_rows, p->open_heads)
+                : p->dir->chains ? sc_disjunct_look(p->disjuncts, p->dir->chains, in, p->hash, p->idx, n, p->open_rows, p->open_heads)
+                                 : sc_join_dir_look(p->dir, &p->keys[0], p->hash, p->idx, n, p->open_rows, p->open_heads);
     for (uint32_t i = 0; i < p->n_open; i++) __builtin_prefetch(p->open_heads[i]);
     return NULL;
 }
 
 /* The build row that comes after b for a probe row. */
-static inline unsigned char *follow(struct sc_join_probe *p, const struct sc_range *range, uint32_t row, const unsigned char *b) {
-    return range ? sc_range_next(p->range, range, row) : sc_join_next(b);
+static inline unsigned char *follow(struct sc_join_probe *p, bool searches, uint32_t row, const unsigned char *b) {
+    if (!searches) return sc_join_next(b);
+    return p->dir->range ? sc_range_next(p->range, p->dir->range, row) : sc_disjunct_next(p->disjuncts, p->dir->chains, row);
 }
 
 /* A few rows of every chain, and twice as many in the next round: most chains end with the first. */
 static void next_few_pairs(struct sc_join_probe *p) {
-    const struct sc_range *range = p->dir->range;
+    bool searches = sc_join_dir_is_of_condition(p->dir);
     uint32_t n = 0, open = 0;
     for (uint32_t i = 0; i < p->n_open; i++) {
         uint32_t row = p->open_rows[i];
@@ -186,7 +201,7 @@ static void next_few_pairs(struct sc_join_probe *p) {
         for (uint32_t k = 0; b && k < p->burst && n < p->cap; k++, n++) {
             p->rows[n] = row;
             p->ptrs[n] = b;
-            b = follow(p, range, row, b);
+            b = follow(p, searches, row, b);
         }
         p->open_rows[open] = row;
         p->open_heads[open] = b;
@@ -199,11 +214,11 @@ static void next_few_pairs(struct sc_join_probe *p) {
 }
 
 static void next_pairs(struct sc_join_probe *p) {
-    const struct sc_range *range = p->dir->range;
+    bool searches = sc_join_dir_is_of_condition(p->dir);
     uint32_t n = 0, i = p->open_at;
     for (; i < p->n_open && n < p->cap; i++) {
         unsigned char *b = p->open_heads[i];
-        for (; b && n < p->cap; b = follow(p, range, p->open_rows[i], b), n++) {
+        for (; b && n < p->cap; b = follow(p, searches, p->open_rows[i], b), n++) {
             p->rows[n] = p->open_rows[i];
             p->ptrs[n] = b;
         }

@@ -1,8 +1,5 @@
 #include "range.h"
 
-#include <math.h>
-
-#include "base/rand.h"
 #include "roles/common/column/collation.h"
 #include "roles/executor/operators/sort/sort.h"
 
@@ -38,23 +35,6 @@ struct sc_range {
 
 /* ---- The condition ---- */
 
-struct sides {
-    uint32_t n_left;
-    bool seen[2];
-};
-
-static bool note_side(const struct sc_expr *e, void *ctx) {
-    struct sides *s = ctx;
-    if (e->kind == SC_X_COLUMN) s->seen[e->col >= s->n_left] = true;
-    return true;
-}
-
-static bool is_of(const struct sc_join *j, const struct sc_expr *e, enum side side) {
-    struct sides s = {j->n_left};
-    sc_expr_walk(e, note_side, &s);
-    return s.seen[side] && !s.seen[!side];
-}
-
 static bool is_call(const struct sc_expr *e, enum sc_fn fn) { return e->kind == SC_X_CALL && e->fn == fn; }
 
 static bool have_words(const struct sc_type *a, const struct sc_type *b) {
@@ -82,9 +62,9 @@ static bool read_bound(const struct sc_join *j, const struct sc_expr *e, struct 
     }
     bool less = is_call(e, SC_F_LT) || is_call(e, SC_F_LE);
     if (!less && !is_call(e, SC_F_GT) && !is_call(e, SC_F_GE)) return false;
-    bool build_first = is_of(j, e->args[0], BUILD);
+    bool build_first = sc_join_reads_only(j, e->args[0], true);
     const struct sc_expr *probe = e->args[build_first], *build = e->args[!build_first];
-    if (!is_of(j, probe, PROBE) || !is_of(j, build, BUILD) || !have_words(probe->type, build->type) || !sc_expr_is_deterministic(e)) return false;
+    if (!sc_join_reads_only(j, probe, false) || !sc_join_reads_only(j, build, true) || !have_words(probe->type, build->type) || !sc_expr_is_deterministic(e)) return false;
     *ret = (struct bound){{probe, build}, .turned = less != build_first, .strict = e->fn == SC_F_LT || e->fn == SC_F_GT};
     for (int s = 0; or_null && s < 2; s++) ret->null_matches[s] = sc_expr_eq(or_null, ret->value[s]);
     return !or_null || ret->null_matches[PROBE] || ret->null_matches[BUILD];
@@ -111,6 +91,8 @@ struct sc_error *sc_range_bounds_find(struct sc_exec *x, struct sc_join *j, cons
     j->bounds = b->n ? b : NULL;
     return NULL;
 }
+
+bool sc_range_is_band(const struct sc_range_bounds *b) { return b && b->n == 2 && b->v[0].turned != b->v[1].turned; }
 
 /* ---- Words ---- */
 
@@ -154,25 +136,6 @@ static void put_words(const struct sc_range_bounds *bounds, enum side side, stru
 
 /* ---- Building ---- */
 
-static int by_value(const void *a, const void *b) { return (*(const uint64_t *)a > *(const uint64_t *)b) - (*(const uint64_t *)a < *(const uint64_t *)b); }
-
-/* Do rows share their keys with many others? Equal hashes among 4 sqrt(n) of them tell, as birthdays do. */
-static struct sc_error *has_long_chains(const struct sc_join *j, const struct sc_join_pages *pages, bool *ret) {
-    uint64_t most = 8 * (uint64_t)sqrt((double)pages->rows), step = 4 * pages->rows / most + 1, n = 0, at = 0, pairs = 0;
-    uint64_t *hashes = calloc(most, sizeof *hashes);
-    struct sc_rand random;
-    SC_TRY_ALLOC(hashes);
-    sc_rand_seed(&random, pages->rows);
-    for (size_t p = 0; p < pages->n && n < most; at -= pages->v[p++].n)
-        for (; at < pages->v[p].n && n < most; at += 1 + sc_rand_below(&random, step))
-            memcpy(&hashes[n++], pages->v[p].first + at * j->layout->row_bytes, sizeof *hashes);
-    qsort(hashes, n, sizeof *hashes, by_value);
-    for (uint64_t i = 1, run = 0; i < n; i++) pairs += run = hashes[i] == hashes[i - 1] ? run + 1 : 0;
-    free(hashes);
-    *ret = 2 * (double)pairs * (double)pages->rows >= SC_RANGE_ROWS_MIN * (double)n * (double)n;
-    return NULL;
-}
-
 static struct sc_error *fill(const struct sc_join *j, const struct sc_join_pages *pages, struct sc_arena *mem, struct sc_run *run, struct entry *to) {
     struct sc_frame frame;
     SC_TRY(sc_join_frame_init(j, mem, &frame));
@@ -182,15 +145,12 @@ static struct sc_error *fill(const struct sc_join *j, const struct sc_join_pages
         unsigned char *row = pages->v[p].first;
         SC_TRY(sc_cancel_check(&j->node.exec->cancel));
         for (uint32_t left = pages->v[p].n, n; left; left -= n, to += n) {
-            frame.b.rows = n = SC_MIN(left, frame.cap);
+            n = SC_MIN(left, frame.cap);
             for (uint32_t i = 0; i < n; i++, row += j->layout->row_bytes) {
                 to[i].row = rows[i] = row;
                 memcpy(&to[i].hash, row, sizeof to[i].hash);
             }
-            for (uint32_t i = 0; i < j->early.n_right; i++) {
-                const struct sc_join_col *c = &j->early.right[i];
-                SC_TRY(sc_frame_get(&frame, c->out, &j->layout->cols[c->row], j->has_null[c->row], rows, n, NULL));
-            }
+            SC_TRY(sc_join_frame_load(j, &frame, rows, n));
             put_words(j->bounds, BUILD, run, &frame.b, to);
         }
     }
@@ -213,9 +173,6 @@ static void make_tree(struct sc_range *r) {
 struct sc_error *sc_range_build(struct sc_join *j, const struct sc_join_pages *pages, struct sc_join_dir *d) {
     _Static_assert((SC_RANGE_ROW_BYTES - sizeof(struct entry)) * (FAN - 1) >= sizeof(uint64_t), "room for the tree");
     const struct sc_cancel *cancel = &j->node.exec->cancel;
-    bool worth = j->bounds && (!j->n_keys || pages->rows >= SC_RANGE_ROWS_MIN);
-    if (worth && j->n_keys) SC_TRY(has_long_chains(j, pages, &worth));
-    if (!worth) return NULL;
     size_t bytes = sizeof(struct sc_range) + pages->rows * SC_RANGE_ROW_BYTES;
     void *p;
     SC_TRY(sc_mem_alloc(&j->node.mem, bytes, &p));

@@ -17,8 +17,9 @@
 
 /* Sets j->bounds, or leaves it NULL when the condition has no such comparison. */
 struct sc_error *sc_range_bounds_find(struct sc_exec *x, struct sc_join *j, const struct sc_expr *condition);
+bool sc_range_is_band(const struct sc_range_bounds *b); /* they close in from both ends; NULL: no */
 
-/* Makes d->range of these build rows, which are pinned and in no chain; leaves it NULL where keys tell rows apart well enough. */
+/* Makes d->range of these build rows, which are pinned and in no chain. */
 struct sc_error *sc_range_build(struct sc_join *j, const struct sc_join_pages *pages, struct sc_join_dir *d);
 void sc_range_free(struct sc_range *r, struct sc_account *mem); /* NULL is fine */
 

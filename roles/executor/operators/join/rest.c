@@ -1,5 +1,5 @@
 /* What a join puts out after the last probe: see join.h, step 4. */
-#include "range.h"
+#include "join.h"
 
 struct rest_state {
     struct sc_join *op;
@@ -133,8 +133,8 @@ static struct sc_error *piece_next(struct rest_state *s) {
     bool last = s->to.thread == width;
     sc_join_probe_pass(s->probe, &s->dir, s->found, last);
     if (!pages->rows) return NULL;
-    SC_TRY(sc_range_build(op, pages, &s->dir));
-    if (s->dir.range) return NULL;
+    SC_TRY(sc_join_dir_of_condition(op, pages, &s->dir));
+    if (sc_join_dir_is_of_condition(&s->dir)) return NULL;
     SC_TRY(sc_join_dir_init(&s->dir, &op->node.mem, pages->rows, 1, 0));
     for (size_t i = 0; i < pages->n; i++) sc_join_dir_insert(&s->dir, op, pages->v[i].first, pages->v[i].n, false);
     return NULL;
