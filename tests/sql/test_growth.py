@@ -32,7 +32,7 @@ def many(text, n, between=", "):
     return between.join(text.format(i=i, next=i + 1) for i in range(n))
 
 
-def run(script, *options):
+def run(script, *options, env=None):
     """Returns what the script prints, errors included, and the peak resident memory in MiB."""
     Path("script.sql").write_text(script)
     # A child starts with its parent's peak, so a small Python stands between this process and the one that is measured.
@@ -46,13 +46,13 @@ def run(script, *options):
         stderr=subprocess.STDOUT,
         text=True,
         timeout=WAIT_S,
-        env=environment(Path.cwd()),
+        env=env or environment(Path.cwd()),
     ).stdout.splitlines()
     return "\n".join(out[:-1]), int(out[-1]) >> 10
 
 
-def expect(name, script, want, *options, most_mib=None):
-    got, mib = run(script, *options)
+def expect(name, script, want, *options, most_mib=None, env=None):
+    got, mib = run(script, *options, env=env)
     check(name, got.startswith(want) if want.startswith("[") else got == want, got)
     if most_mib and not SANITIZED:
         check(f"{name}_memory", mib <= most_mib, f"{mib} MiB")
@@ -117,6 +117,73 @@ def long_statements():
     expect("unions", f"SELECT count(*), sum(a) FROM ({branches} UNION ALL {branches})", f"3000\t{2 * 1500**2}")
 
 
+def or_joins():
+    """Comparing all pairs would take hours."""
+    n = 300000
+    sides = f"(SELECT id x, id * 2 y FROM range({n})) a {{}} JOIN (SELECT id x, id * 3 y FROM range({n})) b"
+    either = "a.x = b.x + 200000 OR a.y = b.y"
+    pairs = {(x + 200000, x) for x in range(n - 200000)} | {(x * 3 // 2, x) for x in range(0, n * 2 // 3, 2)}
+    left, right = (n - len({pair[side] for pair in pairs}) for side in (0, 1))
+    counts = {"INNER": len(pairs), "LEFT": len(pairs) + left, "RIGHT": len(pairs) + right, "SEMI": n - left}
+    counts |= {"FULL": len(pairs) + left + right, "ANTI": left}
+    script = "".join(f"SELECT count(*) FROM {sides.format(kind)} ON {either};" for kind in counts)
+    want = "\n".join(map(str, counts.values()))
+    expect("or_joins", script, want)
+    expect("or_joins_in_pieces", script, want, "--driver-memory", "16m")
+    cluster = Cluster(SPARKC, 2, cores=1)
+    try:
+        expect("or_joins_on_executors", script, want, "--master", cluster.url, env=cluster.env)
+    finally:
+        cluster.stop()
+    count = f"SELECT count(*) FROM range({n}) a "
+    join = count + f"JOIN range({n}) b ON "
+    for name, query, rows in (
+        ("exists", count + f"WHERE EXISTS (SELECT 1 FROM range({n}) b WHERE a.id = b.id + 9 OR a.id = -b.id)", n - 8),
+        ("in_list", join + "a.id IN (b.id, b.id + 1, b.id)", 2 * n - 1),
+        ("shared_key", join + "a.id % 2 = b.id % 2 AND (a.id = b.id OR a.id = b.id + 2)", 2 * n - 2),
+        ("one_side", join + "a.id = b.id OR b.id = 5", 2 * n - 1),
+        ("guard", join + "a.id = b.id OR (a.id > 0 AND 2 * a.id * a.id div a.id = b.id)", n + n // 2 - 1),
+        ("earlier_disjunct", join + "a.id = 0 OR a.id * a.id div a.id = b.id", 2 * n - 1),
+        ("band", join + "a.id BETWEEN b.id AND b.id + 1 AND (a.id % 2 = b.id % 2 OR a.id % 3 = b.id % 3)", n),
+        ("many", join + many("a.id = b.id + {i} * 10000", 30, " OR "), sum(range(10000, n + 1, 10000))),
+        ("three_tables", join + f"a.id = b.id OR a.id = -b.id JOIN range({n}) c ON c.id = b.id OR c.id = -b.id", n),
+    ):
+        expect(f"or_join_{name}", query, str(rows))
+
+
+def view_chains():
+    """Too little memory to analyze the views below, so each definition must do without."""
+    columns = many("c{i} + 1 c{i}", 300)
+    for name, create in (("temporary", "CREATE TEMPORARY VIEW"), ("stored", "CREATE VIEW")):
+        chain = f"CREATE TABLE {name} USING parquet AS SELECT {many('{i} c{i}', 300)};\n"
+        chain += f"{create} v0 AS SELECT * FROM {name};\n"
+        chain += many(f"{create} v{{next}} AS SELECT {columns} FROM v{{i}};", 99, "\n")
+        expect(f"{name}_view_chain", chain + "SELECT c7 FROM v3", "10", "--driver-memory", "16m")
+
+
+def changes_below_views():
+    base = "CREATE TEMPORARY VIEW a AS SELECT 1 x; CREATE TEMPORARY VIEW b AS SELECT * FROM a;"
+    base += "CREATE TEMPORARY VIEW c AS SELECT x FROM b;"
+    top = "CREATE TEMPORARY VIEW d AS SELECT x FROM c;"
+    replace = "CREATE OR REPLACE TEMPORARY VIEW a AS SELECT "
+    expect("view_over_dropped", base + "DROP VIEW a;" + top, "[TABLE_OR_VIEW_NOT_FOUND]")
+    expect("view_over_replaced", base + replace + "1 y;" + top, "[INCOMPATIBLE_VIEW_SCHEMA_CHANGE]")
+    expect("view_cycle", base + replace + "x FROM c", "[RECURSIVE_VIEW]")
+    expect("stored_over_temporary", base + "CREATE VIEW s AS SELECT x FROM c", "[INVALID_TEMP_OBJ_REFERENCE]")
+    deep = many("CREATE TEMPORARY VIEW v{next} AS SELECT x FROM v{i};", 101, "")
+    expect("views_too_deep", "CREATE TEMPORARY VIEW v0 AS SELECT 1 x;" + deep, "[VIEW_EXCEED_MAX_NESTED_DEPTH]")
+    write = f"INSERT OVERWRITE DIRECTORY '{Path('below').resolve()}' USING parquet SELECT "
+    files = write + f"1 x; CREATE TEMPORARY VIEW b AS SELECT x FROM parquet.`{Path('below').resolve()}`;"
+    files += "CREATE TEMPORARY VIEW c AS SELECT x FROM b;"
+    expect("view_over_other_files", files + write + "1 y;" + top, "[UNRESOLVED_COLUMN")
+    table = "CREATE TABLE described (x CHAR(3) COMMENT 'why') USING parquet;"
+    table += "CREATE TEMPORARY VIEW b AS SELECT * FROM described; CREATE TEMPORARY VIEW c AS SELECT x FROM b;"
+    got, _ = run(table + top + "DESCRIBE d")
+    check("view_keeps_declarations", got.split() == ["x", "char(3)", "why"], got)
+    hidden = table.replace("described", "hidden") + "CREATE TEMPORARY VIEW hidden AS SELECT 1 y;"
+    expect("view_over_hidden_table", hidden + top, "[INCOMPATIBLE_VIEW_SCHEMA")
+
+
 def inserts():
     table = Path("table").resolve()
     create = f"CREATE TABLE p (a INT) USING parquet LOCATION '{table}';\n"
@@ -178,6 +245,8 @@ def executor_limit():
 
 with tempfile.TemporaryDirectory() as folder:
     os.chdir(folder)
-    for group in (wide_tables, large_files, long_statements, inserts, driver_limit, executor_limit):
+    for group in (wide_tables, large_files, long_statements, or_joins, view_chains, changes_below_views):
+        group()
+    for group in (inserts, driver_limit, executor_limit):
         group()
 sys.exit(failures != 0)

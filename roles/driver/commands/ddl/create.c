@@ -1,5 +1,6 @@
 /* CREATE of schemas, tables and views. */
 #include "base/name_index.h"
+#include "known_views.h"
 #include "roles/common/column/collation.h"
 #include "roles/common/formats/format.h"
 #include "roles/common/formats/names.h"
@@ -456,7 +457,7 @@ static struct sc_error *view_mode(struct sc_run *x, const struct sc_ast_create *
 
 static struct sc_error *create_view(struct sc_run *x, const struct sc_ast_create *c) {
     const struct sc_ast_query *q = c->query;
-    const struct sc_logical *plan;
+    struct sc_view_analysis analysis;
     const struct sc_table *old = NULL;
     struct sc_table t;
     SC_TRY(common(x, c, &t));
@@ -466,7 +467,8 @@ static struct sc_error *create_view(struct sc_run *x, const struct sc_ast_create
     x->env.collation = t.collation;
     t.view_text = c->query_text;
     if (c->is_metric) SC_TRY(sc_run_metric_view(x, c, &t, &q));
-    SC_TRY(sc_run_analyze(x, q, &plan));
+    SC_TRY(sc_run_analyze_view(x, q, &analysis));
+    const struct sc_logical *plan = analysis.plan;
     if (!c->temporary) SC_TRY(sc_run_check_lasting(x, "VIEW", sc_table_name(x->a, &t), c->name.at));
     if (c->n_columns && c->n_columns != plan->n_out) return mismatch(x, c, plan, &t);
     SC_TRY(sc_run_view_columns(x, c->n_columns ? c->columns : NULL, plan, c->name.at, &t));
@@ -481,6 +483,7 @@ static struct sc_error *create_view(struct sc_run *x, const struct sc_ast_create
     if (c->or_replace) SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, local ? parts + 2 : parts, local ? 1 : 3, &old));
     if (old && !old->is_view && !c->temporary) return sc_error_at(SC_ERR(NOT_A_VIEW, {"operation", "CREATE OR REPLACE VIEW"}, {"tableName", sc_table_name(x->a, old)}), c->name.at);
     if (old && old->temporary == c->temporary) SC_TRY(sc_run_check_cycle(x, old, c->name.at));
+    if (!c->is_metric) SC_TRY(sc_run_remember_view(x, &t, &analysis));
     return put_view(x, c, &t);
 }
 
