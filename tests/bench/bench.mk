@@ -59,6 +59,8 @@ ifeq ($(SUITE),ml)
 ENGINES ?= sparkc,spark,sklearn
 else ifeq ($(SUITE),graph)
 ENGINES ?= sparkc,spark,networkit
+else ifeq ($(SUITE),programs)
+ENGINES ?= sparkc,spark
 endif
 ENGINES ?= $(if $(filter python,$(SUITE)),$(PYTHON_ENGINES),$(SQL_ENGINES))
 BENCH_DATA = $(BUILD)/$(if $(filter tpch connect s3,$(SUITE)),tpch,bench-$(SUITE))-$(SCALE)/ready
@@ -85,11 +87,11 @@ endif
 ifneq ($(filter streaming graph,$(SUITE)),)
 BENCH_NEEDS = $(BUILD)/spark-venv/ready
 else
-BENCH_NEEDS = $(BENCH_VENV)/ready $(if $(filter python ml,$(SUITE)),,$(BENCH_DATA))
+BENCH_NEEDS = $(BENCH_VENV)/ready $(if $(filter python programs ml,$(SUITE)),,$(BENCH_DATA))
 endif
 
 .PHONY: bench bench-small
-bench: all $(BENCH_NEEDS) ## against other engines; SUITE=tpch|shuffled|events|tpcds|h2o|clickbench|sort|csv|json|parquet|etl|connect|python|s3|lakehouse|streaming|ml|graph SCALE= RUNS= ENGINES=sparkc,duckdb or cluster,sparkc EXECUTORS=2 QUERIES=1,6 MEMORY=512m ROWS=
+bench: all $(BENCH_NEEDS) ## against other engines; SUITE=tpch|shuffled|events|tpcds|h2o|clickbench|sort|csv|json|parquet|etl|connect|python|programs|s3|lakehouse|streaming|ml|graph SCALE= RUNS= ENGINES=sparkc,duckdb or cluster,sparkc EXECUTORS=2 QUERIES=1,6 MEMORY=512m ROWS=
 ifeq ($(SUITE),connect)
 	$(BENCH_VENV)/bin/python tests/bench/bench_connect.py $(BIN) $(BUILD)/tpch-$(SCALE) $(RUNS) $(ENGINES)
 else ifeq ($(SUITE),s3)
@@ -102,6 +104,8 @@ else ifeq ($(SUITE),ml)
 	$(BENCH_VENV)/bin/python tests/bench/bench_ml.py $(BIN) --rows $(or $(ROWS),1000000) --runs $(RUNS) --engines $(ENGINES) --algorithms '$(QUERIES)'
 else ifeq ($(SUITE),graph)
 	$(BUILD)/spark-venv/bin/python tests/bench/bench_graph.py $(BIN) $(SCALE) $(RUNS) $(ENGINES)
+else ifeq ($(SUITE),programs)
+	$(BENCH_VENV)/bin/python tests/bench/bench_programs.py $(BIN) $(SCALE) $(RUNS) $(ENGINES) '$(QUERIES)'
 else ifeq ($(SUITE),python)
 	$(BENCH_VENV)/bin/python tests/bench/bench_python.py $(BIN) $(SCALE) $(RUNS) $(ENGINES) '$(QUERIES)'
 else

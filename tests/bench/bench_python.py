@@ -25,6 +25,8 @@ WARM_UP_SHARE = 0.1
 QUERY_DEADLINE_S = 300
 # By default, Spark 4.2.0 hangs in a udf of a Parquet column: it sends a schema that its worker does not expect.
 SPARK_WORKAROUND = ("--conf", "spark.sql.execution.arrow.pythonUDF.columnarInput.enabled=false")
+# What somebody would set who runs Spark on one machine. sparkc gets the same.
+TUNING = {"spark.sql.shuffle.partitions": CORES, "spark.sql.execution.arrow.pyspark.enabled": "true"}
 IMPORTS = {"first-row": "pyspark.worker, pyarrow", "first-pandas": "pyspark.worker, pyarrow, pandas"}
 
 
@@ -74,6 +76,7 @@ def launcher(engine, binary, scratch):
     """Yields the command that starts a program, and its environment."""
     env = ENVIRONMENT | {"PYSPARK_PYTHON": sys.executable}
     options = ["--master", f"local[{CORES}]", "--driver-memory", "8g"]
+    options += [word for key, value in TUNING.items() for word in ("--conf", f"{key}={value}")]
     if engine == "sail":
         with connect_server(engine, binary, scratch) as (_, url):
             yield [sys.executable], env | {"SPARK_REMOTE": url}
@@ -83,10 +86,10 @@ def launcher(engine, binary, scratch):
         yield [binary, "submit", *options] if engine == "sparkc" else [sys.executable], env
 
 
-def run_program(engine, binary, scratch, runs, queries):
+def run_program(engine, binary, scratch, runs, queries, jobs="python_jobs.py"):
     """The results of the queries that it has finished."""
     mode = "plain" if engine == "plain" else "spark"
-    arguments = [HERE / "python_jobs.py", mode, scratch, str(runs), str(os.getpid()), *queries]
+    arguments = [HERE / jobs, mode, scratch, str(runs), str(os.getpid()), *queries]
     with launcher(engine, binary, scratch) as (command, env), tempfile.TemporaryFile("w+") as log:
         options = {"stdout": subprocess.PIPE, "stderr": log, "text": True, "start_new_session": True}
         with subprocess.Popen([*command, *arguments], cwd=scratch, env=env, **options) as program:
@@ -142,7 +145,9 @@ def report(results, queries):
         ours = column("sparkc")
         return lambda query: compare(ours(query), other(query)) if ours(query) and other(query) else None
 
-    times = {engine: column(engine) for engine in results} | {"calls": column("plain", "calls")}
+    times = {engine: column(engine) for engine in results}
+    if "plain" in results:
+        times["calls"] = column("plain", "calls")
     print_table("seconds", queries, times)
     print_table("CPU seconds", queries, {engine: column(engine, "cpu") for engine in results})
     print_table("sparkc's time divided by", queries, {name: versus(c) for name, c in times.items() if name != "sparkc"})
@@ -163,10 +168,11 @@ def problems(results, queries):
             yield f"The answers to {query} differ: {answers}"
 
 
-def main(binary, scale, runs, engines, queries=""):
-    engines, queries = engines.split(","), queries.split(",") if queries else list(QUERIES)
-    if unknown := (set(engines) - set(ENGINES)) | (set(queries) - set(QUERIES)):
-        return f"Unknown: {', '.join(unknown)}. Engines: {', '.join(ENGINES)}. Queries: {', '.join(QUERIES)}."
+def compare(all_engines, all_queries, generate, measure, binary, scale, runs, engines, queries=""):
+    """Runs a suite, which the first four arguments describe. Returns the exit status."""
+    engines, queries = engines.split(","), queries.split(",") if queries else list(all_queries)
+    if unknown := (set(engines) - set(all_engines)) | (set(queries) - set(all_queries)):
+        return f"Unknown: {', '.join(unknown)}. Engines: {', '.join(all_engines)}. Queries: {', '.join(all_queries)}."
     results = {}
     with tempfile.TemporaryDirectory() as scratch:
         generate(Path(scratch, "full"), float(scale))
@@ -179,4 +185,4 @@ def main(binary, scale, runs, engines, queries=""):
 
 
 if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]))
+    sys.exit(compare(ENGINES, QUERIES, generate, measure, *sys.argv[1:]))

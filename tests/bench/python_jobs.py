@@ -186,13 +186,16 @@ def measure(run, query, data, root):
     return {"query": query, "seconds": took, "cpu": cpu_seconds(root) - before, **result}
 
 
+def print_best(results):
+    print(json.dumps(min(results, key=operator.itemgetter("seconds"))), flush=True)
+
+
 def main(mode, data, runs, root, *queries):
     with in_plain_python() if mode == "plain" else in_spark() as run:
         for query in queries:
             if query not in FIRST:
                 run(query, f"{data}/warm-up")
-            results = [measure(run, query, f"{data}/full", root) for _ in range(int(runs))]
-            print(json.dumps(min(results, key=operator.itemgetter("seconds"))), flush=True)
+            print_best(measure(run, query, f"{data}/full", root) for _ in range(int(runs)))
 
 
 if __name__ == "__main__":
