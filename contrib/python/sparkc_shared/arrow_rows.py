@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import functools
 import inspect
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from typing import Any
 
 import pyarrow as pa
@@ -43,11 +43,6 @@ def with_microseconds(array: Any) -> Any:
     """For the converters of ArrowTableToRowsConversion."""
     t = map_leaves(array.type, lambda t: pa.int64() if pa.types.is_timestamp(t) and t.tz and t.unit == "us" else t)
     return array if t == array.type else array.cast(t)
-
-
-def to_rows(batches: Iterable[Any], schema: Any, binary_as_bytes: bool) -> Any:
-    table = pa.Table.from_batches(batches)
-    return call_with_known(ArrowTableToRowsConversion.convert, table, schema, binary_as_bytes=binary_as_bytes)
 
 
 def patch() -> None:

@@ -11,6 +11,7 @@ from typing import Any
 
 import numpy as np
 import pyarrow as pa
+from sparkc_shared.row_columns import HAS_FAST_PYLIST
 
 # The code of the modules struct and memoryview, and the one class whose values every conversion keeps as they are.
 NUMBERS = {
@@ -22,7 +23,6 @@ NUMBERS = {
     pa.float64(): ("d", float),
 }
 CLASSES = {t: of for t, (_, of) in NUMBERS.items()} | {pa.bool_(): bool, pa.string(): str}
-HAS_FAST_PYLIST = int(pa.__version__.partition(".")[0]) > 25  # before, it makes a pyarrow scalar of each value
 
 
 def to_list(array: Any) -> list[Any]:

@@ -6,6 +6,7 @@ A partition is a stream of PySpark's frames (a length, then that many bytes), wh
 from __future__ import annotations
 
 import collections
+import contextlib
 import io
 import itertools
 import operator
@@ -22,7 +23,7 @@ from pyspark.serializers import AutoBatchedSerializer, BatchedSerializer
 from sparkc_shared.python39 import zip
 from sparkc_shared.rdd_layout import MARKER, SCHEMA, Row, cut, marker, to_columns
 
-from . import rdd_files, rdd_rows, tasks
+from . import rdd_files, rdd_loops, rdd_rows, tasks
 from .frames import Chunks, frame, open_chunks, read_elements, read_frames
 
 BUFFER_BYTES = 4 << 20
@@ -131,8 +132,11 @@ class _Unpickler(pickle.Unpickler):
         super().__init__(io.BytesIO(pickled))
         self._shared = shared
 
-    def persistent_load(self, number: int) -> Any:
-        return self._shared[number]
+    def persistent_load(self, reference: int | Call) -> Any:
+        """A shared variable, or what takes the place of a function of PySpark."""
+        if isinstance(reference, int):
+            return self._shared[reference]
+        return getattr(rdd_loops, reference[0])(*reference[1:])
 
 
 def _apply(index: int, chunks: Chunks, command: Any, shared: Sequence[Any]) -> tuple[Iterable[Any], Any]:
@@ -327,4 +331,5 @@ def run(plan: dict[str, Any], batches: Iterable[Any]) -> Iterator[Any]:
             "contain PySpark's own code, so install the same minor version on both."
         )
     stage, partitions = _Stage(plan), _Partitions(batches)
-    return stage.convert(partitions) if "schema" in plan else _batches(stage.route(partitions))
+    with rdd_loops.fewer_collections() if plan["fewer collections"] else contextlib.nullcontext():
+        yield from stage.convert(partitions) if "schema" in plan else _batches(stage.route(partitions))

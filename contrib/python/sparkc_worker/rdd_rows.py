@@ -9,8 +9,9 @@ from typing import Any
 import pyarrow as pa
 from pyspark.sql.pandas.types import to_arrow_type
 from pyspark.sql.types import NullType, StructField, StructType
-from sparkc_shared.arrow_rows import call_with_known, to_rows
+from sparkc_shared.arrow_rows import call_with_known
 from sparkc_shared.python39 import zip
+from sparkc_shared.row_columns import to_rows
 
 from . import rows
 
@@ -24,9 +25,9 @@ def encode(batch: Any) -> bytes:
     return bytes(stream.getvalue().to_pybytes())
 
 
-def decode(schema: Any, binary_as_bytes: bool, data: bytes) -> Any:
+def decode(schema: Any, binary_as_bytes: bool, by_column: bool, data: bytes) -> Any:
     """The Rows of an encoded batch."""
-    return to_rows(pa.ipc.open_stream(data), schema, binary_as_bytes)
+    return to_rows(pa.ipc.open_stream(data), schema, binary_as_bytes, by_column)
 
 
 def _batched(values: Iterator[Any]) -> Iterator[list[Any]]:

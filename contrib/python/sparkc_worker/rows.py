@@ -17,7 +17,7 @@ from pyspark.errors import PySparkValueError
 from pyspark.sql import types
 from pyspark.sql.pandas.types import to_arrow_type
 from pyspark.util import fail_on_stopiteration
-from sparkc_shared import arrow_rows, versions
+from sparkc_shared import optimizations, row_columns, versions
 from sparkc_shared.arrow_rows import ArrowTableToRowsConversion, call_with_known, with_microseconds
 from sparkc_shared.java_text import java_double
 from sparkc_shared.python39 import zip
@@ -121,8 +121,9 @@ def to_python(job: Job, t: Any) -> Callable[[Any], list[Any]]:
 
 def to_rows(job: Job, batches: Iterable[Any], schema: Any) -> Iterator[Any]:
     as_bytes = job.is_on("spark.sql.execution.pyspark.binaryAsBytes", True)
+    by_column = optimizations.is_allowed(optimizations.COLUMNAR_RESULTS, job.settings.get(optimizations.SETTING))
     for batch in batches:
-        yield from arrow_rows.to_rows([batch], schema, as_bytes)
+        yield from row_columns.to_rows([batch], schema, as_bytes, by_column)
 
 
 def internal_to_arrow(t: Any, arrow_type: Any) -> Callable[[list[Any]], Any]:

@@ -11,6 +11,8 @@ from collections.abc import Hashable
 from sparkc_shared import versions
 from sparkc_shared.patching import replace
 
+ATOMS = frozenset((str, int, float))
+
 
 def portable_hash(key: Hashable) -> int:
     """PySpark's spends most of its time looking for PYTHONHASHSEED, which the executor has set."""
@@ -18,7 +20,7 @@ def portable_hash(key: Hashable) -> int:
         return 0 if key is None else hash(key)
     h = 0x345678
     for item in key:
-        h = (h ^ portable_hash(item)) * 1000003 & sys.maxsize
+        h = (h ^ (hash(item) if type(item) in ATOMS else portable_hash(item))) * 1000003 & sys.maxsize
     return h ^ len(key)
 
 

@@ -20,15 +20,19 @@ from pyspark.sql.connect.session import SparkSession
 from pyspark.sql.pandas.types import from_arrow_schema
 from sparkc_shared import versions
 from sparkc_shared.arrow_rows import call_with_known
+from sparkc_shared.optimizations import COLUMNAR_LOCAL_DATA
 from sparkc_shared.patching import replace
 from sparkc_shared.python39 import zip
 
-from . import local_rows
-from .override import Method, is_on, override
+from . import local_columns, local_pandas, local_rows
+from .override import Method, is_allowed, is_on, override
 
 ARROW = "spark.sql.execution.arrow.pyspark.enabled"
 FALLBACK = "spark.sql.execution.arrow.pyspark.fallback.enabled"
 SAFELY = "spark.sql.execution.pandas.convertToArrowArraySafely"
+DICT_AS_MAP = "spark.sql.execution.pandas.inferPandasDictAsMap"
+LARGE_TYPES = "spark.sql.execution.arrow.useLargeVarTypes"
+ZONE = "spark.sql.session.timeZone"
 INFERENCE_SETTINGS = {
     "infer_dict_as_struct": "spark.sql.pyspark.inferNestedDictAsStruct.enabled",
     "infer_array_from_first_element": "spark.sql.pyspark.legacy.inferArrayTypeFromFirstElement.enabled",
@@ -49,10 +53,24 @@ def inference(session: Any, names: Sequence[str]) -> Method:
     )
 
 
+def _sample(session: Any, rows: Sequence[Any], names: Sequence[str]) -> Sequence[Any]:
+    """Rows that have the same schema as all. Merging goes by name, so it mixes the fields that share one."""
+    if not is_allowed(session, COLUMNAR_LOCAL_DATA) or _prefers_ntz(session):
+        return rows
+    if any(
+        is_on(session, INFERENCE_SETTINGS[name]) for name in ("infer_dict_as_struct", "infer_array_from_first_element")
+    ):
+        return rows
+    if (typical := local_columns.typical_row(rows)) is None:
+        return rows
+    every_name = [*names, *(f"_{i + 1}" for i in range(len(names), len(typical)))]
+    return [typical] if len(set(every_name)) == len(every_name) else rows
+
+
 def infer_schema(session: Any, rows: Sequence[Any], names: Sequence[str]) -> Any:
     if not rows:
         raise PySparkValueError(errorClass="CANNOT_INFER_EMPTY_SCHEMA", messageParameters={})
-    schema = functools.reduce(types._merge_type, map(inference(session, names), rows))
+    schema = functools.reduce(types._merge_type, map(inference(session, names), _sample(session, rows, names)))
     if types._has_nulltype(schema):
         raise PySparkValueError(errorClass="CANNOT_DETERMINE_TYPE", messageParameters={})
     return schema
@@ -114,8 +132,9 @@ def _from_rows(stock: Method, session: Any, rows: list[Any], schema: Any, verifi
     if not isinstance(schema, types.StructType):
         of_rows = infer_schema(session, rows, schema or ())
         schema = renamed(of_rows, schema or ())
+    by_column = is_allowed(session, COLUMNAR_LOCAL_DATA)
     try:
-        return stock([_Converted(local_rows.to_table(rows, of_rows, verifies))], schema)
+        return stock([_Converted(local_rows.to_table(rows, of_rows, verifies, by_column))], schema)
     except local_rows.UnreadableRows as unreadable:  # without verifySchema, Spark finds them only in an action
         return _failing_when_read(stock([_Converted(unreadable.table)], schema), unreadable)
 
@@ -127,17 +146,34 @@ def _names_of(data: Any, given: Sequence[str] | None) -> list[str]:
 
 
 def _from_pandas_rows(stock: Method, session: Any, data: Any, schema: Any, verifies: bool) -> Any:
-    zone = session.conf.get("spark.sql.session.timeZone")
+    zone = session.conf.get(ZONE)
     rows = call_with_known(session._convert_from_pandas, data, schema, zone, prefer_timestamp_ntz=_prefers_ntz(session))
     rows = [tuple(None if value is pd.NA or value is pd.NaT else value for value in row) for row in rows]
     return _from_rows(stock, session, rows, _names_of(data, None) if schema is None else schema, verifies)
 
 
+def _converted_once(session: Any, data: Any, schema: Any) -> tuple[Any, Any] | None:
+    """The table and its schema. None leaves the data, and any error about it, to PySpark."""
+    if not (local_pandas.IS_KNOWN and is_allowed(session, COLUMNAR_LOCAL_DATA)) or data.empty:
+        return None
+    if is_on(session, LARGE_TYPES) or is_on(session, DICT_AS_MAP):
+        return None
+    zone, is_safe, prefers_ntz = session.conf.get(ZONE), is_on(session, SAFELY), _prefers_ntz(session)
+    with contextlib.suppress(Exception):
+        columns = local_pandas.Columns(data)
+        if not isinstance(schema, types.DataType):
+            schema = renamed(from_arrow_schema(columns.infer(), prefers_ntz), _names_of(data, schema))
+        return columns.to_table(schema, zone, is_safe), schema
+    return None
+
+
 def _from_pandas_by_arrow(stock: Method, session: Any, data: Any, schema: Any) -> Any:
+    if converted := _converted_once(session, data, schema):
+        return stock([_Converted(converted[0])], converted[1])
     if isinstance(schema, types.DataType) or data.empty:
         return stock(data, schema)
     names = _names_of(data, schema)
-    if is_on(session, "spark.sql.execution.pandas.inferPandasDictAsMap"):
+    if is_on(session, DICT_AS_MAP):
         return stock(data).toDF(*names)
     inferred = from_arrow_schema(pa.Schema.from_pandas(data, preserve_index=False), _prefers_ntz(session))
     return stock(data, renamed(inferred, names))

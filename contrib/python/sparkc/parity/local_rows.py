@@ -27,15 +27,13 @@ from sparkc_shared.arrow_rows import call_with_known
 from sparkc_shared.java_text import java_double
 
 from ..errors import error
+from . import local_columns
 from .override import plain
 
 Converter = Callable[[Any], Any]
 UNFIT = object()  # what a converter returns for a value that is not of its type
 
 BITS = {"byte": 8, "short": 16, "integer": 32, "long": 64}
-# pyarrow converts the values of exactly these classes by itself.
-CLASSES: dict[str, type] = {"boolean": bool, "float": float, "double": float, "string": str, "binary": bytes}
-CLASSES |= {"date": datetime.date, **dict.fromkeys(BITS, int)}
 # pyarrow takes integers for these, in the units that they are stored in.
 TEMPORAL = {"DateType": datetime.date, "TimeType": datetime.time, "DayTimeIntervalType": datetime.timedelta}
 VARIANT = getattr(types, "VariantVal", ())  # since 4.0
@@ -209,12 +207,11 @@ def _converter(t: Any, nullable: bool, name: str | None, verifies: bool) -> Conv
     return checked
 
 
-def _column(field: Any, values: list[Any], verifies: bool) -> Any:
+def _column(field: Any, values: list[Any], verifies: bool, by_column: bool) -> Any:
     t = field.dataType
     arrow_type = _arrow_type(t)
-    if set(map(type, values)) <= {CLASSES.get(t.typeName()), field.nullable and type(None)}:
-        with contextlib.suppress(OverflowError, ValueError):
-            return pa.array(values, arrow_type)
+    if by_column and (whole := local_columns.to_array(field, arrow_type, values)) is not None:
+        return whole
     return pa.array(list(map(_converter(t, field.nullable, _field_name(field, None), verifies), values)), arrow_type)
 
 
@@ -225,17 +222,20 @@ def _row(schema: Any, row: Any, verifies: bool) -> Any:
     return values
 
 
-def to_table(rows: Sequence[Any], schema: Any, verifies: bool) -> Any:
+def to_table(rows: Sequence[Any], schema: Any, verifies: bool, by_column: bool) -> Any:
     n = len(schema)
     of_rows, of_columns, columns = None, {}, []
     deferred = () if verifies else PySparkException
+    regular = local_columns.columns_of(rows, schema.names) if by_column else None
     try:
-        rows = [row if isinstance(row, tuple) and len(row) == n else _row(schema, row, verifies) for row in rows]
+        if not regular:
+            rows = [row if isinstance(row, tuple) and len(row) == n else _row(schema, row, verifies) for row in rows]
     except deferred as e:
         of_rows, rows = str(e), [(None,) * n]
     for i, field in enumerate(schema):
         try:
-            columns.append(_column(field, list(map(operator.itemgetter(i), rows)), verifies))
+            values = regular[i] if regular else list(map(operator.itemgetter(i), rows))
+            columns.append(_column(field, values, verifies, by_column))
         except deferred as e:
             of_columns[i], t = of_rows or str(e), _arrow_type(field.dataType)
             columns.append(pa.array([_blank(t)] * len(rows), t))

@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 import numpy as np
-from sparkc_shared import versions
+from sparkc_shared import optimizations, versions
 from sparkc_shared.patching import replace
 
 from ..client import Client
@@ -57,6 +57,10 @@ def spread(arguments: Sequence[Any]) -> Sequence[Any]:
     """A single list stands for its elements."""
     is_list = len(arguments) == 1 and isinstance(arguments[0], Sequence) and not isinstance(arguments[0], str)
     return tuple(arguments[0]) if is_list else arguments
+
+
+def is_allowed(session: Any, optimization: str) -> bool:
+    return optimizations.is_allowed(optimization, session.conf.get(optimizations.SETTING, None))
 
 
 def is_on(session: Any, key: str) -> bool:

@@ -16,6 +16,7 @@ from pyspark import RDD, Accumulator, Broadcast, StorageLevel, cloudpickle
 from pyspark.serializers import AutoBatchedSerializer, BatchedSerializer, CPickleSerializer, NoOpSerializer
 from pyspark.sql.connect.session import SparkSession
 from sparkc_shared import versions
+from sparkc_shared.optimizations import RDD_LOOPS
 from sparkc_shared.patching import replace
 from sparkc_shared.python39 import pairwise
 
@@ -23,10 +24,11 @@ from ..broadcast import Command
 from ..context import STOCK_RDD_METHODS
 from ..errors import HADOOP_REMEDY, driver_only, no_jvm, unsupported
 from ..jvm.hadoop.configuration import HadoopConfiguration
+from ..parity.override import is_allowed
 from . import approximate, files
 from .errors import job_error
 from .files import Split
-from .functions import is_by_element
+from .functions import is_by_element, quicker
 from .jobs import Scheduler
 from .lineage import Collection, Node, Transform, union_of
 from .plans import Call, in_worker
@@ -47,11 +49,14 @@ REFUSED = {
 class _CommandPickler(cloudpickle.CloudPickler):  # type: ignore[misc]
     """Leaves shared variables out. They are pickled with the stage's function, where they are looked for."""
 
-    def __init__(self, file: io.BytesIO) -> None:
+    def __init__(self, file: io.BytesIO, has_own_loops: bool) -> None:
         super().__init__(file)
+        self._has_own_loops = has_own_loops
         self.shared: list[Any] = []
 
-    def persistent_id(self, value: Any) -> int | None:
+    def persistent_id(self, value: Any) -> int | Call | None:
+        if type(value) in (types.FunctionType, types.MethodType):
+            return quicker(value) if self._has_own_loops else None
         if isinstance(value, SparkSession):
             raise driver_only()
         if not isinstance(value, (Broadcast, Accumulator)):
@@ -63,7 +68,7 @@ class _CommandPickler(cloudpickle.CloudPickler):  # type: ignore[misc]
 def _wrap_function(context: Any, function: Any, deserializer: Any, serializer: Any, profiler: None = None) -> Call:
     """As in Spark, the closure is captured now, and not when a job runs."""
     file = io.BytesIO()
-    pickler = _CommandPickler(file)
+    pickler = _CommandPickler(file, is_allowed(context._application.session, RDD_LOOPS))
     try:
         pickler.dump((function, profiler, deserializer, serializer))
     except pickle.PickleError:

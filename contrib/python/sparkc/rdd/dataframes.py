@@ -27,7 +27,7 @@ from ..client import Client
 from ..dataframe import checkpoint
 from ..errors import unsupported
 from ..parity.local_data import inference, renamed
-from ..parity.results import has_bytes
+from ..parity.results import has_bytes, is_by_column
 from .jobs import Scheduler, classic_errors, of_rdd
 from .lineage import Inputs, Node
 from .plans import Branch, Planner, Rows, arranged, in_worker
@@ -117,7 +117,7 @@ def _rdd(df: Any) -> Any:
     if "_lazy_rdd" not in vars(df):
         context = _context_of(df._session)
         batches = RDD(DataFrameRows(context.scheduler, df), context, NoOpSerializer())
-        df._lazy_rdd = batches.flatMap(in_worker("rdd_rows", "decode", df.schema, has_bytes(df)))
+        df._lazy_rdd = batches.flatMap(in_worker("rdd_rows", "decode", df.schema, has_bytes(df), is_by_column(df)))
     return df._lazy_rdd
 
 

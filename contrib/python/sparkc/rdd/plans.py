@@ -22,8 +22,10 @@ from pyspark.sql.connect.dataframe import DataFrame
 from pyspark.sql.connect.expressions import Expression
 from pyspark.sql.pandas.types import from_arrow_schema
 from sparkc_shared import rdd_layout
+from sparkc_shared.optimizations import RDD_LOOPS
 from sparkc_shared.python39 import zip
 
+from ..parity.override import is_allowed
 from ..resources import task_cpus
 from .errors import job_error
 
@@ -179,6 +181,7 @@ class Planner:
             "reader": branch.reader,
             "steps": branch.steps,
             "properties": self._properties,
+            "fewer collections": is_allowed(self.session, RDD_LOOPS),
             "serial": next(_serial_numbers),  # equal plans would share an entry of the cache
             **output,
         }

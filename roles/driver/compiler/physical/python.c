@@ -21,6 +21,7 @@ static void put_settings(struct sc_buf *record, const struct sc_compile_env *env
         "spark.sql.execution.arrow.useLargeVarTypes",
         "spark.sql.execution.pandas.convertToArrowArraySafely",
         "spark.sql.execution.pyspark.binaryAsBytes",
+        "spark.sql.optimizer.excludedRules",
         "spark.sql.execution.pyspark.udf.hideTraceback.enabled",
         "spark.sql.execution.pyspark.udf.simplifiedTraceback.enabled",
         "spark.sql.execution.pyspark.udf.tracebackWithLocals.enabled",

@@ -1,0 +1,40 @@
+"""The optimizations of the Python side. Like the engine's, each is turned off by its name in a setting."""
+
+from __future__ import annotations
+
+import contextlib
+import datetime
+import gc
+import time
+from collections.abc import Iterator
+
+SETTING = "spark.sql.optimizer.excludedRules"
+COLUMNAR_RESULTS = "ColumnarResults"  # row_columns.py, sparkc/parity/results.py
+COLUMNAR_LOCAL_DATA = "ColumnarLocalData"  # sparkc/parity/local_columns.py
+RDD_LOOPS = "RddLoops"  # sparkc_worker/rdd_loops.py
+
+EPOCH = datetime.datetime(1970, 1, 1)
+
+
+def is_allowed(name: str, excluded: str | None) -> bool:
+    """`excluded` is the value of the setting."""
+    return {name, "*"}.isdisjoint(item.strip().rpartition(".")[2] for item in (excluded or "").split(","))
+
+
+@contextlib.contextmanager
+def collector_paused() -> Iterator[None]:
+    """For code that makes many containers and no cycles. The collector would search them again and again."""
+    was_enabled = gc.isenabled()
+    gc.disable()
+    try:
+        yield
+    finally:
+        if was_enabled:
+            gc.enable()
+
+
+def is_local_time_utc() -> bool:
+    """The zone right/UTC has the same name, but counts leap seconds."""
+    late = 2**31 - 1
+    is_named_utc = time.localtime(0).tm_zone == time.localtime(late).tm_zone == "UTC"
+    return is_named_utc and datetime.datetime.fromtimestamp(late) == EPOCH + datetime.timedelta(seconds=late)
