@@ -25,8 +25,8 @@ static inline void sc_buf_free(struct sc_buf *b) {
     *b = (struct sc_buf){.limit = b->limit};
 }
 
-/* Room for n more bytes at the end, not yet counted in b->n; NULL (and failed) when that is not to be had. */
-static inline unsigned char *sc_buf_reserve(struct sc_buf *b, size_t n) {
+/* Apart from sc_buf_reserve, which is then small enough to be inlined everywhere. */
+__attribute__((noinline, unused)) static unsigned char *sc_buf_grow_(struct sc_buf *b, size_t n) {
     size_t need, limit = b->limit ? b->limit : (size_t)1 << 30;
     if (b->failed) return NULL;
     if (!sc_size_add(b->n, n, &need) || need > limit) {
@@ -44,6 +44,12 @@ static inline unsigned char *sc_buf_reserve(struct sc_buf *b, size_t n) {
         b->cap = cap;
     }
     return b->p + b->n;
+}
+
+/* Room for n more bytes at the end, not yet counted in b->n; NULL (and failed) when that is not to be had. */
+static inline unsigned char *sc_buf_reserve(struct sc_buf *b, size_t n) {
+    const bool has_room = b->p && !b->failed && b->n < b->cap && n <= b->cap - b->n;
+    return SC_LIKELY(has_room && (!b->limit || b->n + n <= b->limit)) ? b->p + b->n : sc_buf_grow_(b, n);
 }
 
 static inline void sc_put_bytes(struct sc_buf *b, const void *p, size_t n) {

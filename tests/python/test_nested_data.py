@@ -15,6 +15,7 @@ SCHEMA = pa.schema(
         ("items", pa.list_(ITEM)),
         ("xs", pa.list_(pa.int64())),
         ("ys", pa.list_(pa.int64())),
+        ("long", pa.list_(pa.int64())),
         ("geo", pa.struct([("city", pa.string()), ("zip", pa.int32())])),
     ]
 )
@@ -36,7 +37,14 @@ def random_rows(null_share):
     def row(i):
         city = f"city {rng.randrange(7 if i % 3000 < 2000 else 10**6)}"  # outgrows its dictionary
         geo = maybe({"city": maybe(city), "zip": i})
-        return {"id": i, "items": some(item), "xs": some(digit), "ys": some(digit), "geo": geo}
+        return {
+            "id": i,
+            "items": some(item),
+            "xs": some(digit),
+            "ys": some(digit),
+            "long": [*range(i % 50 + 1)],
+            "geo": geo,
+        }
 
     def digit():
         return rng.randrange(10)
@@ -96,6 +104,7 @@ CASES = [
     ),
     ("aggregate(xs, 0L, (s, x) -> (s * 3 + x) % 1009)", "xs", horner),
     ("zip_with(xs, ys, (x, y) -> x * y)", "xs ys", product),
+    ("aggregate(zip_with(long, long, (x, y) -> x * y), 0L, (s, x) -> s + x)", "long", lambda a: sum(x * x for x in a)),
     ("array_distinct(xs)", "xs", lambda a: list(dict.fromkeys(a))),
     ("array_contains(xs, 3L)", "xs", lambda a: 3 in a or (None if None in a else False)),
     ("upper(geo.city)", "geo", lambda g: g["city"] and g["city"].upper()),

@@ -1,5 +1,7 @@
 #include "runs.h"
 
+#include <string.h>
+
 #include "bits.h"
 
 void sc_pq_runs_init(struct sc_pq_runs *r, const unsigned char *p, size_t n, unsigned width, sc_pq_unpack_fn *unpack) {
@@ -100,6 +102,33 @@ bool sc_pq_runs_read(struct sc_pq_runs *r, uint32_t n, uint32_t *out, uint32_t *
         n -= k;
     }
     *most = top;
+    return true;
+}
+
+/* Eight values of `width` bits, which begin a word, as its bytes. */
+static inline uint64_t spread_to_bytes(uint64_t x, unsigned width) {
+    const uint64_t four = (UINT64_C(1) << 4 * width) - 1, two = ((UINT64_C(1) << 2 * width) - 1) * UINT64_C(0x100000001);
+    const uint64_t one = ((UINT64_C(1) << width) - 1) * UINT64_C(0x0001000100010001);
+    x = (x & four) | (x >> 4 * width & four) << 32;
+    x = (x & two) | (x >> 2 * width & two) << 16;
+    return (x & one) | (x >> width & one) << 8;
+}
+
+bool sc_pq_runs_bytes(struct sc_pq_runs *r, uint32_t n, uint8_t *out) {
+    const unsigned width = r->width;
+    for (uint32_t k; n; n -= k, out += k) {
+        if (!r->left && !next_run(r)) return false;
+        const unsigned char *bits = r->bits;
+        k = SC_MIN(n, r->left);
+        if (!bits) memset(out, (int)r->value, k);
+        for (uint32_t i = 0; bits && i < k; i += 8, bits += width) {
+            uint64_t word;
+            memcpy(&word, bits, sizeof word);
+            word = spread_to_bytes(word, width);
+            memcpy(out + i, &word, sizeof word);
+        }
+        advance(r, k);
+    }
     return true;
 }
 

@@ -29,6 +29,8 @@ bool sc_pq_runs_init_packed(struct sc_pq_runs *r, const unsigned char *p, size_t
 bool sc_pq_runs_read(struct sc_pq_runs *r, uint32_t n, uint32_t *out, uint32_t *most);
 /* Moves n values on; out gets those at the n_pick ascending places pick[] < n. `scratch` has room for n values. */
 bool sc_pq_runs_pick(struct sc_pq_runs *r, uint32_t n, const uint32_t *pick, uint32_t n_pick, uint32_t *out, uint32_t *scratch, uint32_t *most);
+/* The first n values of a new reader of width 1 to 8, a byte each. `out` has room for 8 more. */
+bool sc_pq_runs_bytes(struct sc_pq_runs *r, uint32_t n, uint8_t *out);
 bool sc_pq_runs_skip(struct sc_pq_runs *r, uint32_t n);
 /* Width 1: the next n values become bits [at, at + n) of `to`, and *ones their number of ones. */
 bool sc_pq_runs_bits(struct sc_pq_runs *r, uint32_t n, uint64_t *to, uint32_t at, uint32_t *ones);

@@ -4,8 +4,6 @@
 #include "roles/common/formats/parquet/codec/pack.h"
 #include "slots.h"
 
-#define CHUNK 256u
-
 struct sc_error *sc_pq_levels_init(struct sc_pq_levels *l, uint8_t size, uint32_t cap) {
     l->cap = cap;
     l->col.nested = l;
@@ -36,17 +34,7 @@ void sc_pq_levels_start(struct sc_pq_levels *l, const struct sc_pq_chunk *chunk)
 /* ---- levels of a page ---- */
 
 static bool decode(struct sc_pq_runs *r, uint32_t n, uint8_t most, struct sc_pq_buf *to) {
-    uint32_t v[CHUNK] = {0}, top = 0;
-    if (!sc_pq_buf_reserve(to, n)) return false;
-    for (uint32_t i = 0; i < n;) {
-        uint32_t k = SC_MIN(n - i, CHUNK);
-        if (!sc_pq_runs_read(r, k, v, &top) || top > most) return false;
-        uint8_t bytes[CHUNK];
-        for (uint32_t j = 0; j < CHUNK; j++) bytes[j] = (uint8_t)v[j]; /* a constant length vectorises */
-        memcpy(to->p + i, bytes, k);
-        i += k;
-    }
-    return true;
+    return sc_pq_buf_reserve(to, (size_t)n + 8) && sc_pq_runs_bytes(r, n, to->p) && sc_pq_greatest_level(to->p, n) <= most;
 }
 
 /* Levels that lead the page's values, and moves the page past them. */

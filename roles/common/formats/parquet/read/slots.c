@@ -4,6 +4,13 @@
 
 #define BLOCK 128u /* slots, whose count fits a byte */
 
+uint8_t sc_pq_greatest_level(const uint8_t *levels, size_t n) {
+    uint8_t most = 0;
+    for (size_t i = 0; i < n; i++)
+        most = levels[i] > most ? levels[i] : most;
+    return most;
+}
+
 uint32_t sc_pq_count_level(const uint8_t *levels, uint32_t n, uint8_t level) {
     uint32_t sum = 0, at = 0;
     for (; n - at >= BLOCK; at += BLOCK) {
@@ -64,10 +71,26 @@ void sc_pq_slots_mark(const struct sc_pq_slots *s, uint8_t def, uint64_t *valid)
     *valid = word;
 }
 
+#define LONG_LIST 12u /* slots on average, from which it pays to jump to the next row */
+
+/* Where every slot is an item, as in embeddings, a list begins at each repetition level 0. */
+static uint32_t find_full_lists(const struct sc_pq_slots *s, struct sc_listv *lists) {
+    uint32_t rows = 0;
+    for (const uint8_t *p = s->reps, *end = p + s->n; (p = memchr(p, 0, (size_t)(end - p))); p++)
+        lists[rows++].off = (uint32_t)(p - s->reps);
+    return rows;
+}
+
 uint32_t sc_pq_slots_lists(const struct sc_pq_slots *s, uint8_t item_rep, uint8_t item_def, struct sc_listv *lists) {
     const uint8_t *defs = s->defs, *reps = s->reps, rep = s->rep, def = s->def;
     uint32_t rows = 0, items = 0;
-    for (uint32_t i = 0, n = s->n; i < n; i++) {
+    const struct sc_pq_slots of_items = {reps, defs, s->n, item_rep, item_def};
+    if (s->n && !rep && sc_pq_count_level(reps, s->n, 0) <= s->n / LONG_LIST &&
+        sc_pq_slots_count(&of_items, 0) == s->n) {
+        rows = find_full_lists(s, lists);
+        items = s->n;
+    }
+    for (uint32_t i = items, n = s->n; i < n; i++) {
         const uint8_t r = reps[i], d = defs[i];
         lists[rows].off = items;
         rows += (r <= rep) & (d >= def);

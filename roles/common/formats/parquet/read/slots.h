@@ -13,6 +13,7 @@ struct sc_pq_slots {
     uint8_t rep, def;
 };
 
+uint8_t sc_pq_greatest_level(const uint8_t *levels, size_t n);
 uint32_t sc_pq_count_level(const uint8_t *levels, uint32_t n, uint8_t level);
 
 /* How many of n slots belong to the first `rows` rows that begin among them; *ret_begun: how many do begin. */
