@@ -28,7 +28,7 @@ static unsigned char *head_row(const struct sc_pairs *p, uint32_t i) {
 
 struct sc_error *sc_pairs_new(struct sc_exec *x, struct sc_aggregate *op) {
     uint32_t n = op->n_groups, size = n ? sc_phys_size(op->layout->cols[n - 1].phys) : 0; /* nested values lie there as strings */
-    if (op->n_aggs || op->from_states || op->to_states || !size || size > 8) return NULL;
+    if (op->n_aggs || !size || size > 8) return NULL;
     struct sc_pairs_op *q = SC_NEW(&x->arena, struct sc_pairs_op);
     SC_TRY_ALLOC(q);
     SC_TRY_ALLOC(q->threads = SC_NEW_N(&x->arena, struct sc_pairs, x->width));
