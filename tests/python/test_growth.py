@@ -67,3 +67,14 @@ for estimator in (LogisticRegression, LinearSVC, LinearRegression):
     print(estimator(maxIter=20).fit(rows).transform(rows).filter('abs(prediction - label) < 0.1').count())
 """
     assert run(sandbox, program) == ["600"] * 3
+
+
+def test_a_chain_of_unions_still_knows_its_files(sandbox):
+    program = """
+spark.range(3).coalesce(1).write.parquet('t')
+df = spark.read.parquet('t')
+for _ in range(7):
+    df = df.union(df)
+print(df.select(F.input_file_name().alias('f')).filter("f LIKE '%.parquet'").count())
+"""
+    assert run(sandbox, program) == [str(3 * 2**7)]

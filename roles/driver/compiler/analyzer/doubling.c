@@ -24,11 +24,21 @@ void sc_an_count_doublings(struct sc_an *an, const struct sc_resolved *input) {
     d->n_inputs++;
 }
 
-/* Readers of a subplan lose the order and partitioning of its rows, and the hints about them. */
+/* Could input_file_name() above n tell where a row comes from? It can through a union. */
+static bool knows_files(const struct sc_logical *n) {
+    if (n->op == SC_L_AGGREGATE || n->op == SC_L_JOIN || sc_subplan_of(n))
+        return false;
+    for (uint32_t i = 0; i < n->n_children; i++)
+        if (knows_files(n->children[i]))
+            return true;
+    return n->op == SC_L_RELATION;
+}
+
+/* Readers of a subplan lose the files, order and partitioning of its rows, and the hints about them. */
 static bool promises_only_rows(const struct sc_logical *n) {
     while (n->op == SC_L_PROJECT || n->op == SC_L_FILTER)
         n = n->children[0];
-    return n->n_children > 1 || n->op == SC_L_AGGREGATE || sc_subplan_of(n);
+    return (n->n_children > 1 && !knows_files(n)) || n->op == SC_L_AGGREGATE || sc_subplan_of(n);
 }
 
 struct numbers {
