@@ -56,12 +56,19 @@ PARTS = {
         "a.k = b.k AND (a.id = b.id + 1 OR a.v = b.id)",
         "(a.k != 0 AND a.id div a.k = b.id) OR a.id IN (b.v, b.id * 2) OR (b.id = 7 AND b.k IS NULL)",
     ],
+    "NESTED": [
+        "r.k",
+        "get(transform(rs, x -> x.k), 0)",
+        "get(filter(rs, x -> x.k != 3), 0).v",
+        "aggregate(rs, 0L, (total, x) -> total + x.v)",
+    ],
     "DRAW": ["withColumn('<v|v|k>', F.expr('bigint($RANDOM)'))"],
 }
 SOURCES = [
     "spark.read.parquet(data + '/<sorted|sorted|scattered>')",
     "spark.read.parquet(data + '/<sorted|scattered>')",
     "spark.read.schema(SCHEMA).parquet(data + '/partitioned').select(COLUMNS)",
+    "spark.read.parquet(data + '/nested').selectExpr('id', '$NESTED k', '$NESTED v', '<r.s|get(rs, 0).s> s')",
     "spark.read.csv(data + '/text', SCHEMA, header=True)",
     "spark.createDataFrame(table(range(0, <40|900|9000>, 3)), SCHEMA)",
     "spark.range(<900|0, 900, 1, 5|0, 3, 1, 4>)"
@@ -147,13 +154,16 @@ def table(ids):
 
 
 def write_tables(directory):
-    for name in ("sorted", "scattered", "text"):
+    for name in ("sorted", "scattered", "text", "nested"):
         (directory / name).mkdir()
     for n in range(FILES):
         ids = range(n * FILE_ROWS, (n + 1) * FILE_ROWS)
         scattered = table([i * 37 % 1000 for i in ids])
         parquet.write_table(table(ids), directory / f"sorted/{n}.parquet", row_group_size=GROUP_ROWS)
         parquet.write_table(scattered, directory / f"scattered/{n}.parquet", row_group_size=GROUP_ROWS)
+        records = scattered.drop_columns("id").to_pylist()
+        nested = {"id": scattered["id"], "r": records, "rs": [records[i:][: i % 4] for i in range(FILE_ROWS)]}
+        parquet.write_table(pa.table(nested), directory / f"nested/{n}.parquet", row_group_size=GROUP_ROWS)
         csv.write_csv(scattered, directory / f"text/{n}.csv")
         (directory / f"partitioned/k={n}").mkdir(parents=True)
         parquet.write_table(table(ids).drop_columns("k"), directory / f"partitioned/k={n}/0.parquet")
