@@ -103,6 +103,8 @@ static struct sc_error *share(struct sc_arena *a, struct numbers *numbers, struc
 
 struct sc_error *sc_an_limit_doublings(struct sc_an *an, struct sc_resolved *r) {
     const struct sc_an_doubling *d = &an->doubling;
+    if (!an->root) /* no DataFrame, but the argument of a graph function in SQL */
+        return NULL;
     r->n_doublings = d->n_before + d->doubles;
     r->oldest_plan_id = d->n_inputs ? d->oldest_of_largest : an->root->plan_id;
     if (r->n_doublings < DOUBLINGS_MAX || d->n_inputs < 2 || !promises_only_rows(r->source.plan))
