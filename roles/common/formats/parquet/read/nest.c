@@ -215,13 +215,13 @@ static struct sc_error *corrupt(const struct sc_pq_nest *n, const struct sc_pq_s
 }
 
 /* The leaf's slots that begin a row of s. It has definition levels. */
-static struct sc_pq_slots rows_of(const struct sc_pq_nest *n, const struct sc_pq_shape *s, uint8_t rep, uint8_t def) {
+static struct sc_pq_slot_rows rows_of(const struct sc_pq_nest *n, const struct sc_pq_shape *s, uint8_t rep, uint8_t def) {
     const struct sc_pq_levels *l = &n->leaves[s->leaf];
-    return (struct sc_pq_slots){l->max_rep ? l->rep.p : NULL, l->def.p, l->slots, rep, def};
+    return (struct sc_pq_slot_rows){l->max_rep ? l->rep.p : NULL, l->def.p, l->slots, rep, def};
 }
 
 /* Checks that there are so many rows, and gives `ret` bits if any is null. *ret_n: those that are not. */
-static struct sc_error *find_nulls(struct sc_pq_nest *n, const struct sc_pq_shape *s, const struct sc_pq_slots *slots, uint32_t rows, struct sc_vec *ret,
+static struct sc_error *find_nulls(struct sc_pq_nest *n, const struct sc_pq_shape *s, const struct sc_pq_slot_rows *slots, uint32_t rows, struct sc_vec *ret,
                                    uint32_t *ret_n) {
     if (sc_pq_slots_count(slots, 0) != rows) return corrupt(n, s);
     *ret_n = s->def > slots->def ? sc_pq_slots_count(slots, s->def) : rows;
@@ -235,7 +235,7 @@ static struct sc_error *find_nulls(struct sc_pq_nest *n, const struct sc_pq_shap
 static struct sc_error *build_leaf(struct sc_pq_nest *n, const struct sc_pq_shape *s, uint8_t def, uint32_t rows, struct sc_vec *ret) {
     const struct sc_pq_levels *l = &n->leaves[s->leaf];
     const struct sc_buf *from = l->codes.n ? &l->codes : &l->values;
-    const struct sc_pq_slots slots = rows_of(n, s, UINT8_MAX, def);
+    const struct sc_pq_slot_rows slots = rows_of(n, s, UINT8_MAX, def);
     uint32_t size = l->codes.n ? (uint32_t)sizeof(uint32_t) : l->out.size, values = l->slots;
     void *data = from->p;
     *ret = (struct sc_vec){.type = s->type, .phys = l->col.conv.phys};
@@ -259,7 +259,7 @@ static struct sc_error *build_leaf(struct sc_pq_nest *n, const struct sc_pq_shap
 static struct sc_error *build(struct sc_pq_nest *n, const struct sc_pq_shape *s, uint8_t rep, uint8_t def, uint32_t rows, struct sc_vec *ret);
 
 static struct sc_error *build_fields(struct sc_pq_nest *n, const struct sc_pq_shape *s, uint8_t rep, uint8_t def, uint32_t rows, struct sc_vec *ret) {
-    const struct sc_pq_slots slots = rows_of(n, s, rep, def);
+    const struct sc_pq_slot_rows slots = rows_of(n, s, rep, def);
     uint32_t structs;
     if (s->def > def) SC_TRY(find_nulls(n, s, &slots, rows, ret, &structs));
     for (uint32_t i = 0; i < s->n; i++) SC_TRY(build(n, &s->child[i], rep, def, rows, &ret->child[i]));
@@ -267,7 +267,7 @@ static struct sc_error *build_fields(struct sc_pq_nest *n, const struct sc_pq_sh
 }
 
 static struct sc_error *build_items(struct sc_pq_nest *n, const struct sc_pq_shape *s, uint8_t rep, uint8_t def, uint32_t rows, struct sc_vec *ret) {
-    const struct sc_pq_slots slots = rows_of(n, s, rep, def);
+    const struct sc_pq_slot_rows slots = rows_of(n, s, rep, def);
     struct sc_listv *v = ret->data = sc_arena_alloc(&n->rows, ((size_t)rows + 1) * sizeof *v);
     uint32_t lists;
     SC_TRY_ALLOC(v);

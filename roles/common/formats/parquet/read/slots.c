@@ -40,7 +40,7 @@ uint32_t sc_pq_slots_of_rows(const uint8_t *reps, uint32_t n, uint64_t rows, uin
     return at;
 }
 
-uint32_t sc_pq_slots_count(const struct sc_pq_slots *s, uint8_t def) {
+uint32_t sc_pq_slots_count(const struct sc_pq_slot_rows *s, uint8_t def) {
     const uint8_t least = SC_MAX(s->def, def), rep = s->reps ? s->rep : UINT8_MAX;
     uint32_t sum = 0;
     for (uint32_t at = 0, n; at < s->n; at += n) {
@@ -54,7 +54,7 @@ uint32_t sc_pq_slots_count(const struct sc_pq_slots *s, uint8_t def) {
     return sum;
 }
 
-void sc_pq_slots_mark(const struct sc_pq_slots *s, uint8_t def, uint64_t *valid) {
+void sc_pq_slots_mark(const struct sc_pq_slot_rows *s, uint8_t def, uint64_t *valid) {
     const uint8_t *defs = s->defs, *reps = s->reps ? s->reps : defs;
     const uint8_t row_rep = s->reps ? s->rep : UINT8_MAX, row_def = s->def;
     uint64_t word = 0;
@@ -74,17 +74,18 @@ void sc_pq_slots_mark(const struct sc_pq_slots *s, uint8_t def, uint64_t *valid)
 #define LONG_LIST 12u /* slots on average, from which it pays to jump to the next row */
 
 /* Where every slot is an item, as in embeddings, a list begins at each repetition level 0. */
-static uint32_t find_full_lists(const struct sc_pq_slots *s, struct sc_listv *lists) {
+static uint32_t find_full_lists(const struct sc_pq_slot_rows *s, struct sc_listv *lists) {
     uint32_t rows = 0;
     for (const uint8_t *p = s->reps, *end = p + s->n; (p = memchr(p, 0, (size_t)(end - p))); p++)
         lists[rows++].off = (uint32_t)(p - s->reps);
     return rows;
 }
 
-uint32_t sc_pq_slots_lists(const struct sc_pq_slots *s, uint8_t item_rep, uint8_t item_def, struct sc_listv *lists) {
+uint32_t sc_pq_slots_lists(const struct sc_pq_slot_rows *s, uint8_t item_rep, uint8_t item_def,
+                           struct sc_listv *lists) {
     const uint8_t *defs = s->defs, *reps = s->reps, rep = s->rep, def = s->def;
     uint32_t rows = 0, items = 0;
-    const struct sc_pq_slots of_items = {reps, defs, s->n, item_rep, item_def};
+    const struct sc_pq_slot_rows of_items = {reps, defs, s->n, item_rep, item_def};
     if (s->n && !rep && sc_pq_count_level(reps, s->n, 0) <= s->n / LONG_LIST &&
         sc_pq_slots_count(&of_items, 0) == s->n) {
         rows = find_full_lists(s, lists);

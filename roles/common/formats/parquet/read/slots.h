@@ -7,7 +7,7 @@
 
 /* The slots that begin a row of some vector: a repetition level of at most `rep`, a definition level of at least
  * `def`. */
-struct sc_pq_slots {
+struct sc_pq_slot_rows {
     const uint8_t *reps, *defs; /* reps NULL: all are 0 */
     uint32_t n;
     uint8_t rep, def;
@@ -20,13 +20,13 @@ uint32_t sc_pq_count_level(const uint8_t *levels, uint32_t n, uint8_t level);
 uint32_t sc_pq_slots_of_rows(const uint8_t *reps, uint32_t n, uint64_t rows, uint64_t *ret_begun);
 
 /* The rows whose definition level is also at least `def`. */
-uint32_t sc_pq_slots_count(const struct sc_pq_slots *s, uint8_t def);
+uint32_t sc_pq_slots_count(const struct sc_pq_slot_rows *s, uint8_t def);
 
 /* Sets the bits of those rows. `valid` is zero, with a word to spare. */
-void sc_pq_slots_mark(const struct sc_pq_slots *s, uint8_t def, uint64_t *valid);
+void sc_pq_slots_mark(const struct sc_pq_slot_rows *s, uint8_t def, uint64_t *valid);
 
 /* A list for each row, of the slots that begin an item. `lists` has a place to spare, and s->reps is not NULL. Returns
  * the number of items, which includes any before the first row. */
-uint32_t sc_pq_slots_lists(const struct sc_pq_slots *s, uint8_t item_rep, uint8_t item_def, struct sc_listv *lists);
+uint32_t sc_pq_slots_lists(const struct sc_pq_slot_rows *s, uint8_t item_rep, uint8_t item_def, struct sc_listv *lists);
 
 #endif
