@@ -43,12 +43,12 @@ def _rows(df: Any, table: Any, schema: Any) -> list[Any]:
 
 
 @override(DataFrame, "collect")
-def _collect(stock: Method, df: Any) -> list[Any]:
+def collect(stock: Method, df: Any) -> list[Any]:  # jobs are described by this name (call_site.py)
     return _rows(df, *df._to_table())
 
 
 @override(DataFrame, "toLocalIterator")
-def _to_local_iterator(stock: Method, df: Any, prefetchPartitions: bool = False) -> Iterator[Any]:
+def toLocalIterator(stock: Method, df: Any, prefetchPartitions: bool = False) -> Iterator[Any]:
     if versions.IS_SPARK_3 or not is_by_column(df):
         yield from stock(prefetchPartitions)
         return
