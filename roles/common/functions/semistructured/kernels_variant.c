@@ -126,7 +126,7 @@ struct path {
     uint32_t n;
 };
 
-/* False: it is no path, or a long one. */
+/* False if the path is invalid or too long. */
 static bool parse_path(struct sc_str text, struct path *ret) {
     size_t at = 1;
     if (!text.n || text.p[0] != '$') return false;

@@ -62,7 +62,7 @@ static const char *walk_container(struct search *s, const char *at, uint64_t pat
         if (!(at = is_object ? json_strict_name(at + 1, &name) : json_spaces(at + 1)) || (is_object && name.escaped))
             return NULL;
         uint64_t inner = following(s, paths, depth, is_object ? &name.text : NULL, index++);
-        if (is_object && *at == 'n') /* a member that is null is no match */
+        if (is_object && *at == 'n') /* as in Spark, the search goes on past a member whose value is null */
             inner = 0;
         if (!(at = inner ? walk(s, at, inner, depth + 1) : skip(at, depth + 1)))
             return NULL;
