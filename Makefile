@@ -33,6 +33,10 @@ CFLAGS += -std=c17 $(OPT) $(WARN) -fPIC -fno-semantic-interposition -fno-strict-
           -fsigned-char -ffp-contract=off -ffunction-sections -fdata-sections -pthread
 # GCC 10 cannot combine target_clones with the local aliases that -fno-semantic-interposition gives exported functions.
 CFLAGS_roles_common_linalg_vector = $(if $(filter 10 10.%,$(shell $(CC) -dumpversion)),-fsemantic-interposition)
+# Skylake and its successors run a loop up to a fifth slower if a jump in it crosses 32 bytes. Clang's flag, or GNU as's.
+ALIGN_JUMPS = $(shell for f in -mbranches-within-32B-boundaries -Wa,-mbranches-within-32B-boundaries; do \
+                $(CC) -Werror $$f -c -x c -o /dev/null /dev/null 2>/dev/null && echo $$f && break; done)
+$(BUILD)/obj/roles/common/formats/parquet/%.o $(BUILD)/obj/roles/executor/operators/%.o: private CFLAGS += $(ALIGN_JUMPS)
 CPPFLAGS += -D_GNU_SOURCE -DSC_VERSION='"$(VERSION)"' -Iinclude -I. -I$(BUILD)/gen
 LDFLAGS += -pthread -Wl,--gc-sections -Wl,--as-needed -Wl,-z,relro
 ifneq ($(SAN),)

@@ -28,7 +28,7 @@ static uint32_t pick_bloom(const struct sc_key_filter *f, const struct sc_vec *v
 
 /* For 64 rows at a time: which pass, as bits; then their numbers. What lies outside looks at bit n, which is never set. */
 #define PICK(T)                                                                             \
-    for (uint32_t from = 0; from < n; from += 64) {                                         \
+    for (uint32_t from = done; from < n; from += 64) {                                      \
         const uint32_t *part = sel ? sel + from : NULL, left = SC_MIN(n - from, 64u);       \
         uint64_t pass = 0;                                                                  \
         SC_EACH(T, v_, left, part ? part[i] : from + i, {                                      \
@@ -42,11 +42,45 @@ static uint32_t pick_bloom(const struct sc_key_filter *f, const struct sc_vec *v
         }                                                                                   \
     }
 
+#ifdef __x86_64__
+/* As PICK, for the first n values of a flat vector: the frequent case, by itself for speed. n is a multiple of 64. */
+#define PICK_FLAT(T)                                                                                                 \
+    __attribute__((target("bmi,bmi2"))) static uint32_t pick_flat_##T(const struct sc_key_filter *f, const T *v, uint32_t n, uint32_t *out) { \
+        const uint64_t *bits = f->bits, min = (uint64_t)f->min, outside = f->n;                                      \
+        uint32_t m = 0;                                                                                              \
+        for (uint32_t from = 0; from < n; from += 64, v += 64) {                                                     \
+            uint64_t pass = 0;                                                                                       \
+            _Pragma("GCC unroll 16") for (size_t i = 64; i-- > 0;) {                                                 \
+                uint64_t at = SC_MIN((uint64_t)(int64_t)v[i] - min, outside);                                        \
+                pass = pass * 2 + (bits[at >> 6] >> (at & 63) & 1);                                                  \
+            }                                                                                                        \
+            for (; pass; pass &= pass - 1) out[m++] = from + (uint32_t)__builtin_ctzll(pass);                        \
+        }                                                                                                            \
+        return m;                                                                                                    \
+    }
+PICK_FLAT(int32_t)
+PICK_FLAT(int64_t)
+#endif
+
+/* Picks among the first *done rows, if there is a fast way. */
+static uint32_t pick_flat(const struct sc_key_filter *f, const struct sc_vec *v, uint32_t n, uint32_t *out, uint32_t *done) {
+#ifdef __x86_64__
+    if (v->form == SC_FLAT && (v->phys == SC_P_I32 || v->phys == SC_P_I64) && __builtin_cpu_supports("bmi2")) {
+        *done = n / 64 * 64;
+        return v->phys == SC_P_I32 ? pick_flat_int32_t(f, v->data, *done, out) : pick_flat_int64_t(f, v->data, *done, out);
+    }
+#else
+    (void)f, (void)v, (void)n, (void)out, (void)done;
+#endif
+    return 0;
+}
+
 static uint32_t pick(const struct sc_row_filter *base, const struct sc_vec *v_, const uint32_t *sel, uint32_t n, uint32_t *out) {
     const struct sc_key_filter *f = (const struct sc_key_filter *)base;
-    uint32_t m = 0, k = 0;
+    uint32_t m = 0, k = 0, done = 0;
     if (sc_vec_all_null(v_)) return 0;
     if (f->bloom) return pick_bloom(f, v_, sel, n, out);
+    if (!sel) m = pick_flat(f, v_, n, out, &done);
     switch (v_->phys) {
     case SC_P_I8: PICK(int8_t) break;
     case SC_P_I16: PICK(int16_t) break;

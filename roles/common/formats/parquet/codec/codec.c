@@ -6,6 +6,7 @@
 #include <zstd.h>
 
 #include "snappy.h"
+#include "zstd_page.h"
 
 static bool copy(struct sc_pq_codecs *c, const unsigned char *from, size_t n, unsigned char *to, size_t plain) {
     (void)c;
@@ -21,7 +22,8 @@ static bool snappy(struct sc_pq_codecs *c, const unsigned char *from, size_t n, 
 
 static bool zstd(struct sc_pq_codecs *c, const unsigned char *from, size_t n, unsigned char *to, size_t plain) {
     if (!c->zstd) c->zstd = ZSTD_createDCtx();
-    return c->zstd && ZSTD_decompressDCtx(c->zstd, to, plain, from, n) == plain;
+    if (!c->zstd) return false;
+    return sc_zstd_page_decode(c->zstd, from, n, to, plain) || ZSTD_decompressDCtx(c->zstd, to, plain, from, n) == plain;
 }
 
 static bool lz4(struct sc_pq_codecs *c, const unsigned char *from, size_t n, unsigned char *to, size_t plain) {

@@ -18,6 +18,7 @@
 /* Room that the fast loop leaves at both ends: more than an element reads or writes, with what it moves too much. */
 #define IN_MARGIN 96
 #define OUT_MARGIN 192
+#define FOUR_MAX 32 /* the fourth of four pairs begins within so many bytes */
 
 struct copy {
     uint32_t mask; /* of the offset bytes behind the tag */
@@ -36,7 +37,12 @@ static const struct copy copies[256] = {COPY64(0), COPY64(64), COPY64(128), COPY
 struct state {
     const unsigned char *ip, *in_end;
     unsigned char *op, *out, *out_end;
+    const unsigned char *sized; /* see find_sizes */
+    size_t n_sized;
+    unsigned char sizes[1024];
 };
+
+typedef void eights_fn(struct state *s, const unsigned char *in_stop, const unsigned char *out_stop);
 
 static inline uint64_t load(const unsigned char *p) {
     uint64_t w;
@@ -158,6 +164,7 @@ WIDE static inline __attribute__((always_inline)) void find_eight(const unsigned
 }
 
 static inline __attribute__((always_inline)) void put_eight(unsigned char *op, const struct eight *e, unsigned n) {
+#pragma GCC unroll 4
     for (unsigned i = 0; i < n; i++) {
         uint64_t v = (load(op + e->from[i]) & e->keep[i]) | e->low[i];
         memcpy(op + (size_t)i * 8, &v, 8);
@@ -186,10 +193,78 @@ WIDE static void eights_wide(struct state *s, const unsigned char *in_stop, cons
     s->op = op;
 }
 
-static bool is_wide(void) { return __builtin_cpu_supports("avx512vbmi"); }
+#define AVX2 __attribute__((target("avx2")))
+
+AVX2 static inline __m256i load32(const unsigned char *p) { return _mm256_loadu_si256((const __m256i *)(const void *)p); }
+
+/* For each place from `ip` on: the bytes of a pair that begins there. */
+AVX2 static void find_sizes(struct state *s, const unsigned char *ip, size_t n) {
+    const __m256i three = _mm256_set1_epi8(3);
+    for (size_t i = 0; i < n; i += 32) {
+        __m256i b = load32(ip + i), odd = _mm256_slli_epi16(b, 5), upper = _mm256_slli_epi16(b, 4);
+        __m256i tag = _mm256_blendv_epi8(_mm256_blendv_epi8(load32(ip + i + 2), load32(ip + i + 3), odd),
+                                         _mm256_blendv_epi8(load32(ip + i + 4), load32(ip + i + 5), odd), upper);
+        __m256i size = _mm256_add_epi8(_mm256_and_si256(_mm256_srli_epi16(b, 2), three), _mm256_and_si256(tag, three));
+        _mm256_storeu_si256((__m256i *)(void *)(s->sizes + i), _mm256_add_epi8(size, three));
+    }
+    s->sized = ip;
+    s->n_sized = n;
+}
+
+/* As find_eight, for the four pairs that begin the lanes of `w`. Returns how many of them are such pairs. */
+AVX2 static inline unsigned find_four(__m256i w, __m256i have, struct eight *ret) {
+#define LANES(x) _mm256_set1_epi64x(x)
+    __m256i low4 = w & LANES(12), low8 = low4 + low4, t = _mm256_srlv_epi64(_mm256_srli_epi64(w, 16), low8);
+    __m256i lit = _mm256_slli_epi64(w & LANES(0xf3), 8) | low4; /* too great for either sum if it is no such literal */
+    __m256i is1 = _mm256_cmpeq_epi64((t & LANES(0x1f)) + lit, LANES(13)), is2 = _mm256_cmpeq_epi64((t & LANES(0xff)) + lit, LANES(26));
+    __m256i off = _mm256_srli_epi64(t, 8) & LANES(0xffff);
+    off = (off & (is2 | LANES(0xff))) | (_mm256_slli_epi64(t & LANES(0xe0), 3) & is1);
+    __m256i ok = _mm256_andnot_si256(_mm256_cmpgt_epi64(off, have), (is1 | is2) & _mm256_cmpgt_epi64(off, LANES(7)));
+    __m256i keep = _mm256_sllv_epi64(LANES(-256), low8);
+    _mm256_store_si256((__m256i *)(void *)ret->from, _mm256_set_epi64x(24, 16, 8, 0) - off);
+    _mm256_store_si256((__m256i *)(void *)ret->keep, keep);
+    _mm256_store_si256((__m256i *)(void *)ret->low, _mm256_andnot_si256(keep, _mm256_srli_epi64(w, 8)));
+    __asm__("" : "+m"(*ret)); /* loading the lanes is cheaper than extracting them */
+    return (unsigned)__builtin_ctz(~(unsigned)_mm256_movemask_pd(_mm256_castsi256_pd(ok)));
+#undef LANES
+}
+
+/* With the sizes known, the way from a pair to the next is one load and one addition. */
+AVX2 static void eights_avx2(struct state *s, const unsigned char *in_stop, const unsigned char *out_stop) {
+    const unsigned char *ip = s->ip;
+    unsigned char *op = s->op;
+    __m256i have = _mm256_set1_epi64x(op - s->out) + _mm256_set_epi64x(24, 16, 8, 0);
+    for (unsigned n = 4; n == 4 && ip < in_stop && op < out_stop;) {
+        if (!s->sized || (size_t)(ip - s->sized) + FOUR_MAX >= s->n_sized)
+            find_sizes(s, ip, SC_MIN((size_t)(in_stop - ip) + FOUR_MAX, sizeof s->sizes));
+        const unsigned char *in = s->sized, *sizes = s->sizes;
+        size_t a = (size_t)(ip - in), stop = s->n_sized - FOUR_MAX;
+        do {
+            size_t b = a + sizes[a], c = b + sizes[b], d = c + sizes[c];
+            struct eight e;
+            n = find_four(_mm256_set_epi64x((int64_t)load(in + d), (int64_t)load(in + c), (int64_t)load(in + b), (int64_t)load(in + a)), have, &e);
+            if (SC_UNLIKELY(n < 4)) {
+                put_eight(op, &e, n);
+                a = n == 0 ? a : n == 1 ? b : n == 2 ? c : d;
+                op += (size_t)n * 8;
+                break;
+            }
+            put_eight(op, &e, 4);
+            a = d + sizes[d];
+            op += 32;
+            have += _mm256_set1_epi64x(32);
+        } while (a < stop && op < out_stop);
+        ip = in + a;
+    }
+    s->ip = ip;
+    s->op = op;
+}
+
+static eights_fn *best_eights(void) {
+    return __builtin_cpu_supports("avx512vbmi") ? eights_wide : __builtin_cpu_supports("avx2") ? eights_avx2 : eights;
+}
 #else
-#define eights_wide eights
-static bool is_wide(void) { return false; }
+static eights_fn *best_eights(void) { return eights; }
 #endif
 
 /* As long as there is room at both ends. */
@@ -226,12 +301,11 @@ static bool run_any(struct state *s, const unsigned char *in_stop, const unsigne
 }
 
 /* Tries both ways in turn; the general one for longer each time that the other finds nothing. */
-static bool run(struct state *s, bool wide) {
+static bool run(struct state *s, eights_fn *put_eights) {
     const unsigned char *in_stop = s->in_end - IN_MARGIN, *out_stop = s->out_end - OUT_MARGIN;
     for (size_t stretch = 1; s->ip < in_stop && s->op < out_stop;) {
         const unsigned char *begin = s->op;
-        if (wide) eights_wide(s, in_stop, out_stop);
-        else eights(s, in_stop, out_stop);
+        put_eights(s, in_stop, out_stop);
         size_t got = (size_t)(s->op - begin);
         stretch = got >= 32 ? 1 : SC_MIN(stretch * 2, (size_t)8192);
         while (s->ip < in_stop && s->op < out_stop) {
@@ -242,7 +316,7 @@ static bool run(struct state *s, bool wide) {
     return true;
 }
 
-static bool decode(const unsigned char *from, size_t n, unsigned char *to, size_t plain, bool wide) {
+static bool decode(const unsigned char *from, size_t n, unsigned char *to, size_t plain, eights_fn *put_eights) {
     struct state s = {from, from + n, to, to, to + plain};
     uint64_t len = 0;
     for (unsigned shift = 0;; shift += 7) {
@@ -251,11 +325,11 @@ static bool decode(const unsigned char *from, size_t n, unsigned char *to, size_
         if (!(*s.ip++ & 0x80)) break;
     }
     if (len != plain) return false;
-    if (n > IN_MARGIN && plain > OUT_MARGIN && !run(&s, wide)) return false;
+    if (n > IN_MARGIN && plain > OUT_MARGIN && !run(&s, put_eights)) return false;
     while (s.ip < s.in_end && s.op < s.out_end)
         if (!step(&s)) return false;
     return s.ip == s.in_end && s.op == s.out_end;
 }
 
-bool sc_snappy_decode(const unsigned char *from, size_t n, unsigned char *to, size_t plain) { return decode(from, n, to, plain, is_wide()); }
-bool sc_snappy_decode_portable(const unsigned char *from, size_t n, unsigned char *to, size_t plain) { return decode(from, n, to, plain, false); }
+bool sc_snappy_decode(const unsigned char *from, size_t n, unsigned char *to, size_t plain) { return decode(from, n, to, plain, best_eights()); }
+bool sc_snappy_decode_portable(const unsigned char *from, size_t n, unsigned char *to, size_t plain) { return decode(from, n, to, plain, eights); }

@@ -369,6 +369,7 @@ struct sc_error *sc_pq_column_pick(struct sc_pq_column *c, uint32_t n, const uin
         SC_TRY(settle(c));
         uint32_t from = i;
         const uint32_t *pick = sel + i;
+        if (sel[n_sel - 1] - base < c->left) i = n_sel;
         while (i < n_sel && sel[i] - base < c->left) i++;
         uint32_t k = i == n_sel ? sel[i - 1] + 1 - base : c->left; /* rows behind the last one wanted wait */
         if (base) {
