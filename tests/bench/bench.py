@@ -31,10 +31,13 @@ def run_engine(engine, a, data):
     p = subprocess.Popen([sys.executable, Path(__file__).parent / "engines.py", engine, a.build / "sparkc", a.suite, data, a.build / "bench-scratch", str(a.runs), *a.queries],
                          stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
     peak = 0
-    while p.poll() is None:
+    while True:
         peak = max(peak, largest_mb(p.pid))
-        time.sleep(0.05)
-    out, err = p.communicate()
+        try:
+            out, err = p.communicate(timeout=0.05)  # an engine would wait for a full pipe
+            break
+        except subprocess.TimeoutExpired:
+            pass
     for line in err.splitlines()[-24:]:
         if re.match(r"\w+: ", line):
             print(f"  {engine} {line}", file=sys.stderr)

@@ -25,6 +25,7 @@ PROGRAM = """
     stream = spark.readStream.schema("id long").parquet("t").writeStream.format("noop").queryName("copy")
     query = stream.trigger(availableNow=True).start()
     query.awaitTermination()
+    spark.range(3).toPandas()
     while any(execution["status"] == "RUNNING" for execution in get("sql")):
         time.sleep(0.01)
     pages = {path: get(path) for path in ("jobs", "stages", "sql", "executors", "storage/rdd", "environment")}
@@ -41,13 +42,13 @@ def test_a_program_describes_its_jobs(sandbox, cluster):
     got = json.loads(text)
 
     executions = sorted(got["sql"], key=lambda execution: execution["id"])
-    descriptions = ["collect at app.py:12", "déjà vu", "count at app.py:19", "Batch 0 of copy"]
+    descriptions = ["collect at app.py:12", "déjà vu", "count at app.py:19", "Batch 0 of copy", "toPandas at app.py:23"]
     assert [execution["description"] for execution in executions] == descriptions
-    assert [len(execution["successJobIds"]) for execution in executions] == [1, 1, 2, 1]
+    assert [len(execution["successJobIds"]) for execution in executions] == [1, 1, 2, 1, 1]
 
     jobs = sorted(got["jobs"], key=lambda job: job["jobId"])
     assert (jobs[1]["jobGroup"], jobs[1]["jobTags"]) == ("a, group", ["nightly"])
-    assert jobs[-1]["jobGroup"] == got["run"]
+    assert jobs[-2]["jobGroup"] == got["run"]
 
     scan, final = sorted(got["stages"], key=lambda stage: stage["stageId"])[:2]
     assert scan["inputRecords"] == 3000000

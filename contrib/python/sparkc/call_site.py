@@ -6,10 +6,17 @@ import os
 import sys
 from inspect import CO_NESTED
 from types import FrameType
+from typing import Any
 
 import pyspark
 
 LIBRARIES = (os.path.dirname(pyspark.__file__) + os.sep, os.path.dirname(__file__) + os.sep)
+
+
+def name_wrapper(wrapper: Any, name: str) -> None:
+    """Makes the wrapper's frames count as those of the method `name`."""
+    code = wrapper.__code__
+    wrapper.__code__ = code.replace(co_name=name, co_flags=code.co_flags & ~CO_NESTED)
 
 
 def find() -> tuple[str, FrameType | None]:

@@ -10,6 +10,7 @@ import numpy as np
 from sparkc_shared import optimizations, versions
 from sparkc_shared.patching import replace
 
+from .. import call_site
 from ..client import Client
 
 Method = Callable[..., Any]
@@ -38,6 +39,7 @@ def override(cls: type, *names: str) -> Callable[[Method], Method]:
                 return stock(self, *args, **kwargs)
             return replacement(stock.__get__(self), self, *args, **kwargs)
 
+        call_site.name_wrapper(method, name)
         replace(cls, name, method)
 
     def decorate(replacement: Method) -> Method:

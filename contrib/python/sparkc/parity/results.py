@@ -43,10 +43,11 @@ def _rows(df: Any, table: Any, schema: Any) -> list[Any]:
 
 
 @override(DataFrame, "collect")
-def collect(stock: Method, df: Any) -> list[Any]:  # jobs are described by this name (call_site.py)
+def _collect(stock: Method, df: Any) -> list[Any]:
     return _rows(df, *df._to_table())
 
 
+# A generator runs after its wrapper has returned, so its own name describes the job.
 @override(DataFrame, "toLocalIterator")
 def toLocalIterator(stock: Method, df: Any, prefetchPartitions: bool = False) -> Iterator[Any]:
     if versions.IS_SPARK_3 or not is_by_column(df):
