@@ -405,7 +405,10 @@ static bool get_dict(struct load *l, struct sc_vec *v, uint32_t n) {
     if (!codes || !to || !get_ints(l, SC_P_I32, n, codes)) return false;
     for (uint32_t i = 0; i < n; i++) {
         if (codes[i] >= entries) return false;
-        memcpy(to + i * size, from + codes[i] * size, size);
+        if (size == sizeof(struct sc_strv)) /* a constant size saves a call for each row */
+            memcpy(to + i * size, from + codes[i] * size, sizeof(struct sc_strv));
+        else
+            memcpy(to + i * size, from + codes[i] * size, size);
     }
     return true;
 }

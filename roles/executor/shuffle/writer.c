@@ -12,6 +12,7 @@
 #include "roles/common/shuffle/files.h"
 #include "roles/common/expr/eval/program.h"
 #include "roles/executor/memory/rows.h"
+#include "dictionary.h"
 #include "shuffle.h"
 
 #define HEAD 8u /* bytes before a row's columns: its partition, u32 */
@@ -36,6 +37,7 @@ struct sc_map_writer {
     uint64_t *hash;            /* SC_BATCH_ROWS_MAX of each */
     uint32_t *part;
     unsigned char **ptrs;
+    uint32_t *pauses;          /* by column: dictionary.h */
     uint64_t next_robin;
     uint64_t n_rows, *data_bytes; /* written; by partition */
     const char *path;          /* of the data file */
@@ -165,16 +167,20 @@ static struct sc_error *write_partition(struct sc_map_writer *w, struct sc_arena
     for (uint64_t at = 0; at < n; at += b->rows) {
         b->rows = (uint32_t)SC_MIN(n - at, (uint64_t)SC_BATCH_ROWS_MAX);
         sc_arena_reset(heap);
+        uint64_t saved = 0; /* by dictionaries; the reader's operators copy each row's strings all the same */
         for (uint32_t c = 0; c < b->n_cols; c++) {
             const struct sc_rowcol *col = &w->layout->cols[c];
-            if (sc_rowcol_packed(col))
+            if (sc_rowcol_packed(col)) {
                 SC_TRY(sc_rows_unpack(col, rows + at, b->rows, NULL, 0, heap, &b->cols[c]));
-            else
-                sc_rows_get(col, rows + at, b->rows, NULL, &b->cols[c]);
+                continue;
+            }
+            b->cols[c].form = SC_FLAT;
+            sc_rows_get(col, rows + at, b->rows, NULL, &b->cols[c]);
+            if (w->spec.compress && col->phys == SC_P_STR) SC_TRY(sc_shuffle_try_dictionary(heap, &b->cols[c], b->rows, &w->pauses[c], &saved));
         }
         size_t start = buf->n;
         SC_TRY(sc_block_write(buf, b, w->spec.compress ? SC_CODEC_LZ4 : SC_CODEC_NONE));
-        *ret_data_bytes += SC_MAX((uint64_t)b->rows * SC_MAX(w->layout->row_bytes - HEAD, 1u), sc_block_raw_size(buf->p + start));
+        *ret_data_bytes += SC_MAX((uint64_t)b->rows * SC_MAX(w->layout->row_bytes - HEAD, 1u), sc_block_raw_size(buf->p + start) + saved);
         if (w->spec.env->cipher) SC_TRY(sc_cipher_encrypt_block(w->spec.env->cipher, &w->spec.id, buf, start));
         *ret_size += buf->n - start;
         w->n_rows += b->rows;
@@ -244,7 +250,8 @@ static struct sc_error *init(struct sc_map_writer *w) {
     w->part = SC_NEW_N(&w->arena, uint32_t, SC_BATCH_ROWS_MAX);
     w->ptrs = SC_NEW_N(&w->arena, unsigned char *, SC_BATCH_ROWS_MAX);
     w->data_bytes = SC_NEW_N(&w->arena, uint64_t, w->spec.stage->n_partitions);
-    if (!w->data_bytes || !types || !w->hash || !w->part || !w->ptrs) return sc_error_no_memory();
+    w->pauses = SC_NEW_N(&w->arena, uint32_t, s->n);
+    if (!w->pauses || !w->data_bytes || !types || !w->hash || !w->part || !w->ptrs) return sc_error_no_memory();
     for (uint32_t i = 0; i < s->n; i++) types[i] = s->fields[i].type;
     SC_TRY(sc_pool_new(w->spec.memory, w->spec.local_dirs, NULL, &w->pool));
     w->account.pool = w->pool;
