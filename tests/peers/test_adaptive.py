@@ -26,6 +26,11 @@ TABLES = {
     "sparse": "SELECT CASE WHEN i % 1000 > 0 THEN i END AS id FROM range(100000) t(i)",
     "words": "SELECT CASE WHEN i % 97 > 0 THEN 'w' || (hash(i) % 50000) END AS word, i FROM range(200000) t(i)",
 }
+# In several files. Half of the rows have one `site`, which no statistic shows, and most have no `campaign`.
+VISITS = """SELECT i % 3 AS file, CASE WHEN i % 101 > 0 THEN 'p' || hash(i) % 2000 END AS page,
+    CASE WHEN hash(i, 1) % 2 = 0 THEN 7 ELSE hash(i, 2) % 2000 END::INT AS site,
+    CASE WHEN hash(i, 3) % 5 = 0 THEN hash(i, 4) % 2000 END::INT AS campaign, (hash(i, 5) % 3)::INT AS device,
+    CASE WHEN i % 89 > 0 THEN hash(i, 6) % 20000 END::INT AS part FROM range(150000) t(i)"""
 
 
 class Engine:
@@ -39,6 +44,9 @@ class Engine:
             self.duck.execute(f"CREATE TABLE {name} AS {query}")
             self.duck.execute(f"COPY {name} TO '{path}' (ROW_GROUP_SIZE 4096)")
             self.views.append(f"CREATE TEMP VIEW {name} USING parquet OPTIONS (path '{path}')")
+        self.duck.execute(f"CREATE TABLE visits AS {VISITS}")
+        self.duck.execute(f"COPY visits TO '{directory}/visits' (FORMAT parquet, PARTITION_BY file)")
+        self.views.append(f"CREATE TEMP VIEW visits USING parquet OPTIONS (path '{directory}/visits')")
 
     def run(self, statements, settings, memory="256m"):
         command = ["sql", "-S", "--master", self.cluster.url, "--executor-memory", memory, "-f", "-"]
@@ -175,6 +183,50 @@ def a_skewed_partition_is_divided(e):
         assert "skewed partitions" not in e.plan(query.format("INNER"), {**NO_BROADCAST, **settings})
 
 
+def hashed_by(plan):
+    """The keys of each shuffle, from the last to the first."""
+    return re.findall(r"hashpartitioning\(\[(.*?)\]", plan)
+
+
+def two_aggregates_share_a_shuffle(e):
+    distinct = "SELECT page, count(DISTINCT part), count(*), sum(site) FROM visits GROUP BY page"
+    nested = "SELECT p, max(n) FROM (SELECT page p, count(*) n FROM visits GROUP BY part, page) GROUP BY p"
+    joined = "SELECT size, page, count(DISTINCT site) FROM visits LEFT JOIN parts USING (part) GROUP BY size, page"
+    for plan, keys in zip(e.plans(distinct, nested, joined), ("page", "page", "size, page"), strict=True):
+        assert hashed_by(plan) == [keys] and "partial" not in plan, plan
+    for setting in ({"optimizer.excludedRules": "SharedShuffles"}, {"adaptive.enabled": "false"}):
+        plan = e.plan(distinct, {f"spark.sql.{key}": value for key, value in setting.items()})
+        assert hashed_by(plan) == ["page", "page, part"], plan
+    for key in ("device", "campaign", "site % 1000"):  # few groups, a large one, an unknown number
+        plan = e.plan(f"SELECT {key}, count(DISTINCT part) FROM visits GROUP BY 1")
+        assert hashed_by(plan)[-1].endswith(", part"), plan
+
+
+def a_skewed_shared_shuffle_is_divided(e):
+    query = "SELECT site, count(DISTINCT part) n, count(*), max(page) FROM visits GROUP BY site"
+    assert hashed_by(e.run([f"EXPLAIN {query}"], {})[0]) == ["site"]
+    plan = e.plan(query)
+    assert hashed_by(plan) == ["site", "site, part", "site"], plan
+    assert figure(plan, r"hashpartitioning\(\[site, part", "of skewed partitions") >= 2, plan
+    join = "SELECT count(*), sum(n), sum(size) FROM ({}) v {} JOIN parts ON v.{} = parts.part"
+    even = "SELECT part, count(DISTINCT page) n FROM visits GROUP BY part"
+    joins = [join.format(q, kind, key) for q, key in ((query, "site"), (even, "part")) for kind in ("INNER", "FULL")]
+    e.check(joins, NO_BROADCAST)
+
+
+def repeated_strings_survive_a_shuffle(e):
+    texts = {  # blocks with a dictionary, and without
+        "few": "CASE WHEN n % 7 > 0 THEN repeat('é', (n % 40)::INT) END",
+        "prefixed": "'a long common prefix ' || n % 100",
+        "mixed": "CASE WHEN n < 200000 THEN 'same' ELSE 'n' || n END",
+        "absent": "CASE WHEN n < 0 THEN 'x' END",
+    }
+    rows = f"SELECT n, {', '.join(f'{text} AS {name}' for name, text in texts.items())} FROM skewed"
+    ranked = f"SELECT *, row_number() OVER (PARTITION BY n % 5 ORDER BY n) r FROM ({rows})"
+    queries = [f"SELECT {c}, sum(r) FROM ({ranked}) WHERE r % 3 = 0 GROUP BY {c}" for c in texts]
+    e.check(queries, {"spark.sql.files.maxPartitionBytes": "1m"})
+
+
 def a_union_of_scans_is_not_shuffled(e):
     plan = e.plan("SELECT id FROM orders UNION ALL SELECT n FROM skewed WHERE part = 9 UNION ALL SELECT id FROM orders")
     assert "Exchange" not in plan and figure(plan, "ResultStage", "tasks") > 1, plan
@@ -291,6 +343,9 @@ TESTS = (
     an_input_that_turns_out_large_is_shuffled,
     runtime_filters_cross_stages,
     a_skewed_partition_is_divided,
+    two_aggregates_share_a_shuffle,
+    a_skewed_shared_shuffle_is_divided,
+    repeated_strings_survive_a_shuffle,
     a_union_of_scans_is_not_shuffled,
     equal_subplans_share_an_exchange,
     sorts_are_divided_by_a_sample,

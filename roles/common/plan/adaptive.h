@@ -12,7 +12,8 @@ struct sc_conf;
 struct sc_stage_output {
     bool is_complete; /* the rest is set */
     uint64_t rows;
-    uint64_t data_bytes; /* about what the rows take in memory */
+    uint64_t data_bytes;  /* about what the rows take in memory */
+    double largest_share; /* of the stored bytes, in one partition */
 };
 
 struct sc_adaptive {

@@ -31,10 +31,20 @@ void sc_sched_record_task(struct job *j, struct stage *st, const struct sc_task_
         sc_diagnosis_add(st->profile.tasks, task, duration_ms);
 }
 
+static double largest_share(const struct stage *st) {
+    uint64_t largest = 0;
+    uint64_t total = 0;
+    for (uint32_t p = 0; st->part_bytes && p < st->plan->n_partitions; p++) {
+        largest = SC_MAX(largest, st->part_bytes[p]);
+        total += st->part_bytes[p];
+    }
+    return total ? (double)largest / (double)total : 0;
+}
+
 void sc_sched_sum_up(const struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, uint64_t written) {
     struct sc_op_figures *f = &j->figures[st->plan->root->id];
     uint64_t *by_executor = st->plan->gang ? NULL : calloc(s->execs.n, sizeof *by_executor);
-    st->output = (struct sc_stage_output){.is_complete = true};
+    st->output = (struct sc_stage_output){.is_complete = true, .largest_share = largest_share(st)};
     memset(&f->stage, 0, sizeof f->stage);
     st->profile.number = st->wire;
     st->profile.slots = s->counts.slots;

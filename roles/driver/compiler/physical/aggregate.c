@@ -99,7 +99,10 @@ static bool keys_are_counted(const struct sc_plan *n, const struct sc_expr *cons
 static struct sc_error *lower_input(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f,
                                     const struct sc_expr ***groups, const struct sc_expr ***aggs) {
     uint32_t n_groups = n->exprs.n_groups;
+    const struct sc_logical *outer = p->aggregate;
+    p->aggregate = n;
     SC_TRY(sc_physical_lower(p, n->children[0], f));
+    p->aggregate = outer;
     SC_TRY(sc_physical_bind_all(p, n->exprs.exprs, n_groups, f, groups));
     return sc_physical_bind_all(p, n->exprs.exprs + n_groups, n->n_out - n_groups, f, aggs);
 }
@@ -136,12 +139,18 @@ struct sc_error *sc_physical_aggregate(struct sc_planner *p, const struct sc_log
     bool together = sc_frag_is_one(f);
     if (!from_states) SC_TRY(sc_frag_keep_together(p, f, n->exprs.exprs, n_groups, &together));
     rows = SC_MIN(rows * SC_MAX(sc_frag_correction(f), 1), p->gang ? rows : f->rows);
-    if (!together && !from_states && n_groups && rows > PARTIAL_MOST * f->rows && keys_are_counted(f->root, groups, n_groups)) { /* hardly two rows a group */
-        SC_TRY(sc_exchange_hash(p, f, groups, n->exprs.exprs, n_groups, sc_exchange_parts(p, f->bytes)));
-        together = true;
+    if (!together && !from_states && n_groups && rows > PARTIAL_MOST * f->rows) { /* hardly two rows a group */
+        enum sc_sharing sharing;
+        SC_TRY(sc_physical_share_shuffle(p, p->aggregate, n, groups, f, &sharing));
+        together = sharing == SC_SHARING_TOGETHER;
+        if (sharing == SC_SHARING_NONE && keys_are_counted(f->root, groups, n_groups)) {
+            SC_TRY(sc_exchange_hash(p, f, groups, n->exprs.exprs, n_groups, sc_exchange_parts(p, f->bytes)));
+            together = true;
+        }
     }
     if (together) {
         SC_TRY(aggregate(p, n, from_states ? SC_AGG_FINAL : SC_AGG_COMPLETE, groups, aggs, n->out, n->n_out, rows, f));
+        SC_TRY(sc_physical_keep_hashing(p, n, f));
         return reuse(p, f);
     }
     struct sc_attr *out = NULL;

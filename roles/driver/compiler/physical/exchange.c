@@ -73,6 +73,7 @@ static struct sc_error *recognize(const struct sc_planner *p, struct sc_draft *d
     if (!d->has_size)
         return NULL;
     d->rows = SC_MAX((double)output->rows, 1);
+    d->largest_share = output->largest_share;
     f->correction = d->stage.output == SC_OUT_SINGLE ? 1 : sc_frag_correction(f) * d->rows / SC_MAX(f->rows, 1);
     f->is_filtered |= was->is_filtered;
     f->rows = d->rows;

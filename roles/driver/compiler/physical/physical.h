@@ -33,6 +33,7 @@ struct sc_planner {
     struct sc_hash_index grouped_index;
     uint32_t n_shared;
     const struct sc_logical *last_sort; /* whose order is the result's: its rows may come from several tasks */
+    const struct sc_logical *aggregate; /* the nearest one above the node that is being lowered; NULL: none */
     SC_VEC(const struct sc_logical *) claimed_hints; /* join hints that a join above them has taken */
 };
 
@@ -86,6 +87,19 @@ struct sc_error *sc_physical_partial(struct sc_planner *p, const struct sc_logic
  * states, and returns its functions, bound. Else *ret_calls is NULL and nothing is lowered. */
 struct sc_error *sc_physical_grouping_sets(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f,
                                            const struct sc_expr ***ret_calls);
+
+/* shared_shuffle.c */
+enum sc_sharing {
+    SC_SHARING_NONE,     /* nothing was done */
+    SC_SHARING_TOGETHER, /* the rows are together for both aggregates */
+    SC_SHARING_SKEWED,   /* they were shuffled, but are together for neither */
+};
+/* May shuffle f, the input of the aggregate `inner` with the bound keys `groups`, by the keys of `outer` (or NULL). */
+struct sc_error *sc_physical_share_shuffle(struct sc_planner *p, const struct sc_logical *outer,
+                                           const struct sc_logical *inner, const struct sc_expr *const *groups,
+                                           struct sc_frag *f, enum sc_sharing *ret);
+/* Notes which keys of the complete aggregate n, the root of f, have the values that its input was hashed by. */
+struct sc_error *sc_physical_keep_hashing(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f);
 
 /* adaptive.c: makes the final plan end with this write. */
 void sc_physical_defer_write(struct sc_adaptive *adaptive, const struct sc_write *w, const struct sc_buckets *b);
