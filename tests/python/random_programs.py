@@ -69,6 +69,7 @@ SOURCES = [
     "spark.read.parquet(data + '/<sorted|scattered>')",
     "spark.read.schema(SCHEMA).parquet(data + '/partitioned').select(COLUMNS)",
     "spark.read.parquet(data + '/nested').selectExpr('id', '$NESTED k', '$NESTED v', '<r.s|get(rs, 0).s> s')",
+    "<rejoined(spark.read.parquet(data + '/sorted'))|through_views(spark, data + '/scattered', $N)>",
     "spark.read.csv(data + '/text', SCHEMA, header=True)",
     "spark.createDataFrame(table(range(0, <40|900|9000>, 3)), SCHEMA)",
     "spark.range(<900|0, 900, 1, 5|0, 3, 1, 4>)"
@@ -89,6 +90,7 @@ PLAIN = [
     "{0}.distinct()",
     "{0}.<groupBy|rollup>('k', 's').agg(F.max('id').alias('id'), F.<sum|count_distinct>('v').alias('v'))"
     ".select(COLUMNS)",
+    "{0}.groupBy('id').agg(F.<count|sum>_distinct('<v|k>').alias('k'), F.sum('v').alias('v'), F.max('s').alias('s'))",
     "{0}.withColumn('v', F.<row_number()|lag('id')>.over(Window.partitionBy(<'k'|>).orderBy(COLUMNS)).cast('long'))",
     "{0}.withColumn('v', F.<rank()|count('v')>.over(Window.partitionBy('s').orderBy('k')).cast('long'))"
     "<|.filter('v = 1')>",
@@ -173,6 +175,21 @@ def joined(left, right, how):
     return left.select("id", "k").join(right.select("id", "v", "s"), "id", how)
 
 
+def rejoined(df):
+    """Just enough self-joins for the plan to be shared. The ids must be unique."""
+    for _ in range(5):
+        df = joined(df.alias("a"), df.alias("b"), "inner")
+    return df
+
+
+def through_views(spark, path, step):
+    """Replaces views that others were defined over."""
+    spark.sql(f"CREATE OR REPLACE TEMPORARY VIEW v0 AS SELECT id, k, v + {step} v, s FROM parquet.`{path}`")
+    for i in range(3):
+        spark.sql(f"CREATE OR REPLACE TEMPORARY VIEW v{i + 1} AS SELECT id, v k, k v, s FROM v{i}")
+    return spark.sql("SELECT * FROM v3")
+
+
 def namespace(spark, data):
     functions = {
         "label": F.udf(lambda s: s or "none"),
@@ -184,6 +201,7 @@ def namespace(spark, data):
         "parse": F.udf(lambda s: int(s), "long"),
     }
     names = {"F": F, "Window": Window, "COLUMNS": COLUMNS, "SCHEMA": SCHEMA, "table": table, "joined": joined}
+    names |= {"rejoined": rejoined, "through_views": through_views}
     return {"spark": spark, "data": str(data), **functions, **names}
 
 
@@ -208,10 +226,11 @@ def generate(seed):
     """Returns a program and its settings."""
     draw = random.Random(seed)
     program = {f"d{i}": Step(expand(draw, draw.choice(SOURCES))) for i in range(2)}
+    has_positions = not any("rejoined" in step.template for step in program.values())  # sharing changes them
     for _ in range(draw.randint(2, 9)):
         may_combine = sum(len(step.inputs) == 2 for step in program.values()) < COMBINING_STEPS_MAX
         names = list(program)
-        weights = [5, 4, 8 * program[names[-1]].is_positional, 2 * may_combine]
+        weights = [5, 4 * has_positions, 8 * program[names[-1]].is_positional, 2 * may_combine]
         kind = draw.choices([PLAIN, POSITIONAL, SELECTIVE, COMBINING], weights)[0]
         inputs = [names[-1], draw.choice(names)] if kind is COMBINING else [names[-1]]
         draw.shuffle(inputs)

@@ -29,6 +29,14 @@ def test_chain_of_self_joins(sandbox, step):
     assert sum("Join" in line or "Union" in line for line in lines) <= 3 * 40
 
 
+def test_sharing_of_chains_can_be_turned_off(sandbox):
+    off = "spark.conf.set('spark.sql.optimizer.excludedRules', 'ShareSelfJoins,ReuseSubplans')\n"
+    ask = "print(df.agg(F.sum('v')).first()[0])\ndf.explain()"
+    shared, whole = (run(sandbox, setting, chain("aliases", 6), ask) for setting in ("", off))
+    assert shared[0] == whole[0] == str(45 * 2**6)
+    assert sum("Join" in line for line in shared) < sum("Join" in line for line in whole) == 2**6 - 1
+
+
 def test_chain_follows_its_table_and_can_be_cached(sandbox):
     create = 'spark.sql("CREATE TABLE t USING parquet AS SELECT 1L id, 1L v")\n'
     ask = (

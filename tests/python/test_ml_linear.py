@@ -213,6 +213,19 @@ def test_features_that_are_always_zero_change_nothing(spark, estimator, labels):
     assert history[0] == pytest.approx(history[1])
 
 
+def test_narrowing_can_be_turned_off(spark):
+    data, _ = spread_out(spark, BINARY, 2**15)
+    estimator = LogisticRegression(regParam=0.05, maxIter=6)
+    narrowed = estimator.fit(data)
+    spark.conf.set("spark.sql.optimizer.excludedRules", "NarrowFeatures")
+    try:
+        whole = estimator.fit(data)
+    finally:
+        spark.conf.unset("spark.sql.optimizer.excludedRules")
+    assert narrowed.coefficients.toArray() == pytest.approx(whole.coefficients.toArray(), abs=1e-9)
+    assert narrowed.intercept == pytest.approx(whole.intercept)
+
+
 def test_wide_vectors_are_still_validated(spark):
     good = (Vectors.sparse(2**20, [5], [1.0]), 1.0)
     for bad, reason in (

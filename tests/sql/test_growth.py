@@ -159,6 +159,10 @@ def view_chains():
         chain += f"{create} v0 AS SELECT * FROM {name};\n"
         chain += many(f"{create} v{{next}} AS SELECT {columns} FROM v{{i}};", 99, "\n")
         expect(f"{name}_view_chain", chain + "SELECT c7 FROM v3", "10", "--driver-memory", "16m")
+        if name == "temporary":
+            off = ("--conf", "spark.sql.optimizer.excludedRules=RememberViews")
+            chain = chain.replace(name, "forgotten") + "SELECT c7 FROM v3"
+            expect("forgotten_view_chain", chain, "[UNABLE_TO_ACQUIRE_MEMORY", "--driver-memory", "16m", *off)
 
 
 def changes_below_views():

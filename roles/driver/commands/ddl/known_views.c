@@ -5,6 +5,7 @@
 #include "roles/driver/catalog/caches.h"
 #include "roles/driver/compiler/analyzer/analyzer.h"
 #include "roles/driver/compiler/builtins.h"
+#include "roles/driver/compiler/excluded.h"
 #include "roles/driver/compiler/python.h"
 #include "roles/driver/session/dispatcher.h"
 
@@ -144,6 +145,10 @@ static bool is_plain_session(const struct sc_run *x) {
            !sc_conf_flag(x->env.conf, "spark.sql.legacy.useCurrentConfigsForView", false);
 }
 
+static bool may_remember(const struct sc_run *x) {
+    return !sc_excludes(x->env.conf, SC_OPTIMIZE_REMEMBER_VIEWS) && is_plain_session(x);
+}
+
 /* ---- remembering ---- */
 
 static struct sc_error *copy_input(struct sc_arena *a, const struct sc_fact *f, bool is_lasting, struct input *ret) {
@@ -182,7 +187,7 @@ static struct sc_error *describe(const struct sc_run *x, const struct sc_table *
 
 struct sc_error *sc_run_remember_view(struct sc_run *x, const struct sc_table *view,
                                       const struct sc_view_analysis *an) {
-    bool is_plain = !x->variable && x->facts.n <= INPUTS_MAX && is_plain_session(x);
+    bool is_plain = !x->variable && x->facts.n <= INPUTS_MAX && may_remember(x);
     for (size_t i = 0; is_plain && i < x->facts.n; i++)
         is_plain = is_plain_fact(x, &x->facts.v[i]);
     if (!is_plain)
@@ -337,7 +342,7 @@ static struct sc_error *analyze_over_stand_ins(struct attempt *at, const struct 
 struct sc_error *sc_run_analyze_view(struct sc_run *x, const struct sc_ast_query *q, struct sc_view_analysis *ret) {
     struct attempt at = {x};
     *ret = (struct sc_view_analysis){0};
-    if (!x->facts.n && is_plain_session(x))
+    if (!x->facts.n && may_remember(x))
         sc_error_free(analyze_over_stand_ins(&at, q, &ret->plan)); /* the full analysis words it, or succeeds */
     if (ret->plan) {
         ret->depth = at.depth + 1;

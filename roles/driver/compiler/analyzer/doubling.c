@@ -4,6 +4,7 @@
  * a shared subplan (subplan.h), and the DataFrame a single reference to it, whose ids start from 1 again. This happens
  * only at a step with several inputs, since few names can reach a column that was dropped below one. */
 #include "relation/relation.h"
+#include "roles/driver/compiler/excluded.h"
 #include "roles/driver/compiler/subplan.h"
 
 /* Most programs stay below the first number, and the optimizer sees all of their plan. A chain that has got so far is
@@ -107,7 +108,8 @@ struct sc_error *sc_an_limit_doublings(struct sc_an *an, struct sc_resolved *r) 
         return NULL;
     r->n_doublings = d->n_before + d->doubles;
     r->oldest_plan_id = d->n_inputs ? d->oldest_of_largest : an->root->plan_id;
-    if (r->n_doublings < DOUBLINGS_MAX || d->n_inputs < 2 || !promises_only_rows(r->source.plan))
+    if (r->n_doublings < DOUBLINGS_MAX || d->n_inputs < 2 || !promises_only_rows(r->source.plan) ||
+        sc_excludes(sc_an_session_env(an)->conf, SC_OPTIMIZE_SHARE_SELF_JOINS))
         return NULL;
     struct numbers numbers = {calloc(r->next_id, sizeof *numbers.of), 1};
     SC_TRY_ALLOC(numbers.of);

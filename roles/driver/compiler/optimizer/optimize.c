@@ -1,4 +1,5 @@
 #include "optimizer.h"
+#include "roles/driver/compiler/excluded.h"
 #include "roles/driver/compiler/subplan.h"
 
 static const struct {
@@ -11,23 +12,7 @@ static const struct {
 #undef SC_RULE
 };
 
-/* Is the rule in a list like "a,org.apache.spark.sql.catalyst.optimizer.b"? */
-bool sc_opt_is_excluded(const struct sc_compile_env *env, const char *name) {
-    const char *list = sc_conf_str(env->conf, SC_K_EXCLUDED_RULES);
-    for (struct sc_str left = sc_str_c(list); left.n;) {
-        const char *comma = memchr(left.p, ',', left.n);
-        size_t n = comma ? (size_t)(comma - left.p) : left.n;
-        struct sc_str item = sc_str_trim(sc_str_sub(left, 0, n));
-        for (size_t i = item.n; i > 0; i--)
-            if (item.p[i - 1] == '.') {
-                item = sc_str_sub(item, i, item.n);
-                break;
-            }
-        if (sc_str_eqc(item, name) || sc_str_eqc(item, "*")) return true;
-        left = sc_str_sub(left, n + (comma != NULL), left.n);
-    }
-    return false;
-}
+bool sc_opt_is_excluded(const struct sc_compile_env *env, const char *name) { return sc_excludes_name(env->conf, name); }
 
 /* Finds the highest id, and refuses plans that the rules could not walk. */
 struct survey {

@@ -3,6 +3,7 @@
  * Such a feature has the coefficient 0 and adds nothing to any sum of the solver. But each pass costs every partition
  * time for all features, and the solver keeps some 25 arrays of them. */
 #include "model.h"
+#include "roles/driver/compiler/excluded.h"
 
 /* With fewer features, or fewer than half of them unused, a second copy of the rows costs more than it saves. */
 #define NARROWED_FEATURES_MIN (1U << 15)
@@ -59,7 +60,7 @@ static struct sc_error *narrow(struct sc_ml_call *c, struct sc_ml_training *t) {
 struct sc_error *sc_linear_training(struct sc_ml_call *c, const struct sc_plan_input *data, enum sc_ml_labels labels,
                                     bool may_narrow, struct sc_ml_training *ret) {
     SC_TRY(sc_ml_training_rows(c, data, labels, NULL, 0, ret));
-    if (may_narrow)
+    if (may_narrow && !sc_excludes(sc_session_conf(c->p->session), SC_OPTIMIZE_NARROW_FEATURES))
         SC_TRY(narrow(c, ret));
     return sc_ml_training_summarize(c, labels, ret);
 }
