@@ -15,10 +15,11 @@
 
 #include <string.h>
 
-/* Room that the fast loop leaves at both ends: more than an element reads or writes, with what it moves too much. */
-#define IN_MARGIN 96
+/* Room that the fast loop leaves at both ends: more than an element reads or writes, with what it moves too much.
+ * Looking ahead reads up to 52 bytes of the slack behind the input. */
+#define IN_MARGIN 128
 #define OUT_MARGIN 192
-#define FOUR_MAX 32 /* the fourth of four pairs begins within so many bytes */
+#define AHEAD_MAX 144 /* bytes of sixteen pairs, valid or not */
 
 struct copy {
     uint32_t mask; /* of the offset bytes behind the tag */
@@ -39,7 +40,7 @@ struct state {
     unsigned char *op, *out, *out_end;
     const unsigned char *sized; /* see find_sizes */
     size_t n_sized;
-    unsigned char sizes[1024];
+    unsigned char sizes[2048];
 };
 
 typedef void eights_fn(struct state *s, const unsigned char *in_stop, const unsigned char *out_stop);
@@ -164,7 +165,7 @@ WIDE static inline __attribute__((always_inline)) void find_eight(const unsigned
 }
 
 static inline __attribute__((always_inline)) void put_eight(unsigned char *op, const struct eight *e, unsigned n) {
-#pragma GCC unroll 4
+#pragma GCC unroll 8
     for (unsigned i = 0; i < n; i++) {
         uint64_t v = (load(op + e->from[i]) & e->keep[i]) | e->low[i];
         memcpy(op + (size_t)i * 8, &v, 8);
@@ -211,50 +212,73 @@ AVX2 static void find_sizes(struct state *s, const unsigned char *ip, size_t n) 
     s->n_sized = n;
 }
 
-/* As find_eight, for the four pairs that begin the lanes of `w`. Returns how many of them are such pairs. */
-AVX2 static inline unsigned find_four(__m256i w, __m256i have, struct eight *ret) {
-#define LANES(x) _mm256_set1_epi64x(x)
-    __m256i low4 = w & LANES(12), low8 = low4 + low4, t = _mm256_srlv_epi64(_mm256_srli_epi64(w, 16), low8);
-    __m256i lit = _mm256_slli_epi64(w & LANES(0xf3), 8) | low4; /* too great for either sum if it is no such literal */
-    __m256i is1 = _mm256_cmpeq_epi64((t & LANES(0x1f)) + lit, LANES(13)), is2 = _mm256_cmpeq_epi64((t & LANES(0xff)) + lit, LANES(26));
-    __m256i off = _mm256_srli_epi64(t, 8) & LANES(0xffff);
-    off = (off & (is2 | LANES(0xff))) | (_mm256_slli_epi64(t & LANES(0xe0), 3) & is1);
-    __m256i ok = _mm256_andnot_si256(_mm256_cmpgt_epi64(off, have), (is1 | is2) & _mm256_cmpgt_epi64(off, LANES(7)));
-    __m256i keep = _mm256_sllv_epi64(LANES(-256), low8);
-    _mm256_store_si256((__m256i *)(void *)ret->from, _mm256_set_epi64x(24, 16, 8, 0) - off);
-    _mm256_store_si256((__m256i *)(void *)ret->keep, keep);
-    _mm256_store_si256((__m256i *)(void *)ret->low, _mm256_andnot_si256(keep, _mm256_srli_epi64(w, 8)));
+/* The low halves of eight lanes. */
+AVX2 static inline __m256i low_halves(__m256i a, __m256i b) {
+    return _mm256_permute4x64_epi64(_mm256_castps_si256(_mm256_shuffle_ps(_mm256_castsi256_ps(a), _mm256_castsi256_ps(b), 0x88)), 0xd8);
+}
+
+/* Sets keep and low for the four pairs from `first` on, which begin the lanes of w. Returns the lanes from the copies' tags on. */
+AVX2 static inline __m256i split_four(__m256i w, unsigned first, struct eight *ret) {
+    __m256i low8 = _mm256_slli_epi64(w & _mm256_set1_epi64x(12), 1), keep = _mm256_sllv_epi64(_mm256_set1_epi64x(-256), low8);
+    _mm256_store_si256((__m256i *)(void *)(ret->keep + first), keep);
+    _mm256_store_si256((__m256i *)(void *)(ret->low + first), _mm256_andnot_si256(keep, _mm256_srli_epi64(w, 8)));
+    return _mm256_srlv_epi64(_mm256_srli_epi64(w, 16), low8);
+}
+
+/* As find_eight, for the pairs that begin the lanes of w0 and w1. Returns a bit for each that is such a pair. */
+AVX2 static inline unsigned check_eight(__m256i w0, __m256i w1, __m256i have, struct eight *ret) {
+#define ALL(x) _mm256_set1_epi32(x)
+    __m256i t = low_halves(split_four(w0, 0, ret), split_four(w1, 4, ret)), w = low_halves(w0, w1);
+    __m256i lit = _mm256_slli_epi32(w & ALL(0xf3), 8) | (w & ALL(12)); /* too great for either sum if it is no such literal */
+    __m256i is1 = _mm256_cmpeq_epi32(_mm256_add_epi32(t & ALL(0x1f), lit), ALL(13));
+    __m256i is2 = _mm256_cmpeq_epi32(_mm256_add_epi32(t & ALL(0xff), lit), ALL(26));
+    __m256i off = (_mm256_srli_epi32(t, 8) & (_mm256_srli_epi32(is2, 16) | ALL(0xff))) | (_mm256_slli_epi32(t & ALL(0xe0), 3) & is1);
+    __m256i ok = _mm256_andnot_si256(_mm256_cmpgt_epi32(off, have), (is1 | is2) & _mm256_cmpgt_epi32(off, ALL(7)));
+    __m256i from = _mm256_sub_epi32(_mm256_set_epi32(56, 48, 40, 32, 24, 16, 8, 0), off);
+    _mm256_store_si256((__m256i *)(void *)ret->from, _mm256_cvtepi32_epi64(_mm256_castsi256_si128(from)));
+    _mm256_store_si256((__m256i *)(void *)(ret->from + 4), _mm256_cvtepi32_epi64(_mm256_extracti128_si256(from, 1)));
     __asm__("" : "+m"(*ret)); /* loading the lanes is cheaper than extracting them */
-    return (unsigned)__builtin_ctz(~(unsigned)_mm256_movemask_pd(_mm256_castsi256_pd(ok)));
-#undef LANES
+    return (unsigned)_mm256_movemask_ps(_mm256_castsi256_ps(ok));
+#undef ALL
+}
+
+/* The four pairs from *at on, which it passes. */
+AVX2 static inline __m256i load_four(const unsigned char *in, const unsigned char *sizes, size_t *at) {
+    size_t a = *at, b = a + sizes[a], c = b + sizes[b], d = c + sizes[c];
+    *at = d + sizes[d];
+    return _mm256_set_epi64x((int64_t)load(in + d), (int64_t)load(in + c), (int64_t)load(in + b), (int64_t)load(in + a));
 }
 
 /* With the sizes known, the way from a pair to the next is one load and one addition. */
 AVX2 static void eights_avx2(struct state *s, const unsigned char *in_stop, const unsigned char *out_stop) {
     const unsigned char *ip = s->ip;
     unsigned char *op = s->op;
-    __m256i have = _mm256_set1_epi64x(op - s->out) + _mm256_set_epi64x(24, 16, 8, 0);
-    for (unsigned n = 4; n == 4 && ip < in_stop && op < out_stop;) {
-        if (!s->sized || (size_t)(ip - s->sized) + FOUR_MAX >= s->n_sized)
-            find_sizes(s, ip, SC_MIN((size_t)(in_stop - ip) + FOUR_MAX, sizeof s->sizes));
+    for (unsigned ok = 0xff; ok == 0xff && ip < in_stop && op < out_stop;) {
+        if (!s->sized || (size_t)(ip - s->sized) + AHEAD_MAX >= s->n_sized)
+            find_sizes(s, ip, SC_MIN((size_t)(in_stop - ip) + AHEAD_MAX, sizeof s->sizes));
         const unsigned char *in = s->sized, *sizes = s->sizes;
-        size_t a = (size_t)(ip - in), stop = s->n_sized - FOUR_MAX;
-        do {
-            size_t b = a + sizes[a], c = b + sizes[b], d = c + sizes[c];
+        size_t at = (size_t)(ip - in), stop = s->n_sized - AHEAD_MAX;
+        __m256i have = _mm256_add_epi32(_mm256_set1_epi32((int)SC_MIN(op - s->out, (ptrdiff_t)UINT16_MAX)), _mm256_set_epi32(56, 48, 40, 32, 24, 16, 8, 0));
+        size_t ahead = at;
+        __m256i next0 = load_four(in, sizes, &ahead), next1 = load_four(in, sizes, &ahead);
+        while (at < stop && op < out_stop) { /* finds the next eight while it puts these together */
             struct eight e;
-            n = find_four(_mm256_set_epi64x((int64_t)load(in + d), (int64_t)load(in + c), (int64_t)load(in + b), (int64_t)load(in + a)), have, &e);
-            if (SC_UNLIKELY(n < 4)) {
+            size_t next = ahead;
+            __m256i w0 = next0, w1 = next1;
+            next0 = load_four(in, sizes, &ahead);
+            next1 = load_four(in, sizes, &ahead);
+            if (SC_UNLIKELY((ok = check_eight(w0, w1, have, &e)) != 0xff)) {
+                unsigned n = (unsigned)__builtin_ctz(~ok);
                 put_eight(op, &e, n);
-                a = n == 0 ? a : n == 1 ? b : n == 2 ? c : d;
-                op += (size_t)n * 8;
+                for (; n; n--, op += 8) at += sizes[at];
                 break;
             }
-            put_eight(op, &e, 4);
-            a = d + sizes[d];
-            op += 32;
-            have += _mm256_set1_epi64x(32);
-        } while (a < stop && op < out_stop);
-        ip = in + a;
+            put_eight(op, &e, 8);
+            at = next;
+            op += 64;
+            have = _mm256_add_epi32(have, _mm256_set1_epi32(64));
+        }
+        ip = in + at;
     }
     s->ip = ip;
     s->op = op;
