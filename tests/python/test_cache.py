@@ -237,6 +237,7 @@ def test_a_shared_subplan_follows_its_table(local, tmp_path):
     assert len(df.inputFiles()) == 1
     local.sql("INSERT INTO followed VALUES (7)")
     assert df.count() == 4 and df.union(df).count() == 8
+    assert len(df.select("id").inputFiles()) == 2  # the client remembers the answer for df itself
     local.sql("DROP TABLE followed")
 
 

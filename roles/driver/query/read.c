@@ -107,16 +107,16 @@ struct sc_error *sc_session_list_files(struct sc_session *s, struct sc_arena *a,
     return NULL;
 }
 
-struct sc_error *sc_session_skip_files(struct sc_session *s, struct sc_arena *a, struct sc_hold *hold,
-                                       const struct sc_cancel *cancel, const struct sc_dataframe *df,
-                                       const struct sc_logical **ret) {
+struct sc_error *sc_session_current_plan(struct sc_session *s, struct sc_arena *a, struct sc_hold *hold,
+                                         const struct sc_cancel *cancel, const struct sc_dataframe *df, bool optimized,
+                                         const struct sc_logical **ret) {
     struct sc_result statement = {.hold = *hold, .cancel = cancel};
     const struct sc_ast_query *query = sc_dataframe_query(a, df);
     struct sc_run x;
     SC_TRY_ALLOC(query);
     SC_TRY(sc_run_begin(s, &statement, a, SC_STR(""), &x));
     struct sc_error *e = sc_run_analyze(&x, query, ret);
-    if (!e)
+    if (!e && optimized)
         e = sc_optimize(a, *ret, &x.env, ret);
     sc_run_end(&x, e);
     *hold = statement.hold;

@@ -206,12 +206,13 @@ static struct sc_error *add_files(struct sc_request *r, const struct sc_logical 
 }
 
 /* As in Spark, only tables with a log leave out the files that filters skip. */
-static struct sc_error *add_versioned_files(struct sc_request *r, const struct sc_dataframe *df,
-                                            struct input_files *to) {
+static struct sc_error *add_current_files(struct sc_request *r, const struct sc_dataframe *df, bool versioned,
+                                          struct input_files *to) {
     const struct sc_logical *plan;
     struct sc_hold hold = {0};
-    struct sc_error *e = sc_session_skip_files(r->planner.session, &r->mem, &hold, r->cancel, df, &plan);
-    to->takes_versioned = true;
+    struct sc_error *e = sc_session_current_plan(r->planner.session, &r->mem, &hold, r->cancel, df, versioned, &plan);
+    to->takes_versioned = versioned;
+    to->subplans = (struct sc_map){0};
     if (!e)
         e = add_files(r, plan, to);
     sc_hold_release(&hold);
@@ -220,9 +221,9 @@ static struct sc_error *add_versioned_files(struct sc_request *r, const struct s
 
 struct sc_error *sc_describe_files(struct sc_request *r, const struct sc_dataframe *df, char ***ret, size_t *ret_n) {
     struct input_files files = {0};
-    SC_TRY(add_files(r, df->plan, &files));
+    SC_TRY(add_current_files(r, df, false, &files));
     if (files.has_versioned)
-        SC_TRY(add_versioned_files(r, df, &files));
+        SC_TRY(add_current_files(r, df, true, &files));
     const struct sc_map uris = files.uris;
     SC_TRY_ALLOC(*ret = SC_NEW_N(&r->mem, char *, uris.n));
     for (*ret_n = 0; *ret_n < uris.n; ++*ret_n)
