@@ -22,6 +22,8 @@ CSV_COLUMNS = ("l_orderkey bigint, l_partkey bigint, l_suppkey bigint, l_linenum
 
 CORES = len(os.sched_getaffinity(0))
 END_OF_ROWS = "end of rows"
+# Spark trims values by default, and the other engines do not.
+CSV_WRITE_OPTIONS = {"header": "true", "ignoreLeadingWhiteSpace": "false", "ignoreTrailingWhiteSpace": "false"}
 
 
 def written(query):
@@ -100,11 +102,13 @@ def sparkc(binary, tables, runs, queries, answers, where=("--master", f"local[{C
     """Times as the program says them: one process for all, or one for each query when some fail."""
     views = "".join(f"CREATE TEMPORARY VIEW {t}{f' ({CSV_COLUMNS})' if f == 'csv' else ''} USING {f} OPTIONS (path '{path}');\n" for t, (f, path) in tables.items())
 
+    csv_options = ", ".join(f"{key} {value}" for key, value in CSV_WRITE_OPTIONS.items())
+
     def text(group):
         out = views
         for name, before, query, after in group:
             w, mark = written(query), f"SELECT '{END_OF_ROWS}'"
-            one = f"INSERT OVERWRITE DIRECTORY '{w[1]}' USING {w[0]}{' OPTIONS (header true)' if w[0] == 'csv' else ''} {w[2]}" if w else query
+            one = f"INSERT OVERWRITE DIRECTORY '{w[1]}' USING {w[0]}{f' OPTIONS ({csv_options})' if w[0] == 'csv' else ''} {w[2]}" if w else query
             out += "".join(f"{s};\n" for s in (*before, *[one] * (runs - 1), mark, one, mark, *after))
         return out
 
@@ -174,7 +178,7 @@ def spark_session(session, tables, runs, queries, answers):
 
     def execute(s, write):
         if write:
-            return session.sql(write[2]).write.format(write[0]).options(**{"header": True} if write[0] == "csv" else {}).save(write[1])
+            return session.sql(write[2]).write.format(write[0]).options(**CSV_WRITE_OPTIONS if write[0] == "csv" else {}).save(write[1])
         return session.sql(s).toArrow()
     return measure(runs, queries, execute, answers)
 
