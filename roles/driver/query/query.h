@@ -32,7 +32,7 @@ void sc_session_check_options(const struct sc_session *s, struct sc_str format, 
 /* Replaces a relation by one that has all the files that a scan of it would read now, held by `hold`. */
 struct sc_error *sc_session_list_files(struct sc_session *s, struct sc_arena *a, struct sc_hold *hold,
                                        const struct sc_cancel *cancel, const struct sc_relation **relation);
-/* The plan over the tables as they are now, in `a`. If it is optimized, its relations lack the files that filters skip. */
+/* The plan over the tables as they are now, in `a`. If optimized, its relations lack the files that filters skip. */
 struct sc_error *sc_session_current_plan(struct sc_session *s, struct sc_arena *a, struct sc_hold *hold,
                                          const struct sc_cancel *cancel, const struct sc_dataframe *df, bool optimized,
                                          const struct sc_logical **ret);
