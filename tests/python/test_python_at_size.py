@@ -80,6 +80,23 @@ def test_groups_across_batches(anywhere, key):
         assert sorted(map(tuple, result.collect())) == expected
 
 
+def test_strings_in_several_chunks(local):
+    """As pandas 3 has all strings of a large group."""
+
+    def twice(rows):
+        rows = rows.astype({"s": "string[pyarrow]"})
+        return pd.concat([rows, rows])
+
+    df = local.range(100).selectExpr("id % 2 AS k", "string(id) AS s")
+    groups = df.groupBy("k")
+    for result in (
+        groups.applyInPandas(twice, df.schema),
+        groups.cogroup(groups).applyInPandas(lambda rows, _: twice(rows), df.schema),
+        df.mapInPandas(lambda frames: map(twice, frames), df.schema),
+    ):
+        assert sorted(result.collect()) == sorted(df.collect() * 2)
+
+
 @pytest.mark.parametrize("rows", [300_000, 3_000_000])  # in ranges of keys, and by their hashes
 def test_rows_of_a_group_keep_their_order(anywhere, rows):
     df = anywhere.range(rows, numPartitions=4).withColumn("k", F.col("id") % 2)

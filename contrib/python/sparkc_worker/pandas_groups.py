@@ -90,14 +90,6 @@ def _to_arrow(returns: Any, conf: Any) -> Callable[[Any], list[Any]]:
     return columns
 
 
-def _join_strings(rows: Any) -> Any:
-    """pandas 3 keeps the chunks of a string column, and PySpark cannot convert a result that has several."""
-    for i, field in enumerate(rows.schema):
-        if field.type in (pa.string(), pa.large_string()) and rows.column(i).num_chunks > 1:
-            rows = rows.set_column(i, field, rows.select([i]).combine_chunks().column(0))
-    return rows
-
-
 def run(job: Job) -> None:
     names = job.functions[0].inputs[0]
     if not names or not stock.allows_shortcuts(job):
@@ -110,7 +102,7 @@ def run(job: Job) -> None:
     with Results(job) as results:
         for batch, further in sorted_groups.read(job):
             columns = (part.columns[-1].flatten().flatten() for part in itertools.chain([batch], further))
-            rows = _join_strings(pa.Table.from_batches([stock.as_declared(job, each, names) for each in columns]))
+            rows = pa.Table.from_batches([stock.as_declared(job, each, names) for each in columns])
             lengths = groups.lengths(batch.columns[-1]) if len(batch) > 1 else [len(rows)]
             keys = _keys(batch.select(range(batch.num_columns - 1)), conf)
             for frame in _frames(rows, lengths, conf):

@@ -85,12 +85,30 @@ def _from_pandas(data: Any, schema: Any) -> list[Any] | None:
     return _from_columns((each.values for each in data), schema)
 
 
+def _in_one_chunk(data: Any) -> Any:
+    """pandas 3 keeps strings in Arrow's chunks, and PySpark cannot convert a column that has several."""
+    import pandas as pd
+
+    if isinstance(data, Sequence):
+        return list(map(_in_one_chunk, data))
+    if isinstance(data, pd.DataFrame):
+        for i, (_, column) in enumerate(data.items()):
+            if (joined := _in_one_chunk(column)) is not column:
+                data = data.copy(deep=False)
+                data.isetitem(i, joined.array)
+    elif isinstance(data, pd.Series) and getattr(getattr(data.array, "_pa_array", None), "num_chunks", 0) > 1:
+        return pd.Series(pd.array(data.array._pa_array.combine_chunks(), data.dtype), data.index, name=data.name)
+    return data
+
+
 def _patch_to_arrow(owner: Any) -> None:
     convert = owner.convert
 
     def shortcut(data: Any, schema: Any, **options: Any) -> Any:
         arrays = None if options.get("prefers_large_types") else _from_pandas(data, schema)
-        return pa.RecordBatch.from_arrays(arrays, schema.names) if arrays else convert(data, schema, **options)
+        if arrays:
+            return pa.RecordBatch.from_arrays(arrays, schema.names)
+        return convert(_in_one_chunk(data), schema, **options)
 
     replace(owner, "convert", staticmethod(shortcut))
 
