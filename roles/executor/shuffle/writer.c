@@ -1,6 +1,6 @@
 /* Map output: rows gather in row pages with their partition's number before them; a run is sorted by partition (counting sort
  * over row pointers), turned into blocks and written. One run, the usual case, is the data file at once; several are joined
- * partition by partition when the task commits. */
+ * partition by partition when the task commits. A single partition goes straight to the data file, in runs that stay in the cache. */
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -43,7 +43,7 @@ struct sc_map_writer {
     const char *path;          /* of the data file */
     int fd, runs_fd;
     bool committed;
-    uint64_t runs_end;
+    uint64_t runs_end, single_size;
     SC_VEC(struct run) runs;
     pthread_mutex_t lock;      /* threads of one task take turns */
 };
@@ -224,6 +224,13 @@ static struct sc_error *spill_run(struct sc_map_writer *w) {
     return NULL;
 }
 
+static struct sc_error *open_data_file(struct sc_map_writer *w) {
+    if (w->fd >= 0) return NULL;
+    SC_TRY(sc_shuffle_create(&w->arena, w->spec.env->roots, w->spec.env->n_roots, &w->spec.id, &w->path));
+    w->fd = open(w->path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0660);
+    return w->fd < 0 ? SC_ERR(IO, {"action", "create"}, {"path", w->path}, {"reason", strerror(errno)}) : NULL;
+}
+
 static struct sc_error *put_locked(struct sc_map_writer *w, const struct sc_batch *b) {
     uint32_t n = sc_batch_count(b);
     if (!n) return NULL;
@@ -231,7 +238,11 @@ static struct sc_error *put_locked(struct sc_map_writer *w, const struct sc_batc
     SC_TRY(sc_rows_extend(&w->rows, n, w->ptrs));
     for (uint32_t i = 0; i < n; i++) memcpy(w->ptrs[i], &w->part[i], sizeof w->part[i]);
     for (uint32_t c = 0; c < w->layout->n; c++) SC_TRY(sc_rows_put(&w->rows, c, &b->cols[c], b->sel, n, w->ptrs));
-    return sc_rows_bytes(&w->rows) > SC_SHUFFLE_RUN_BYTES ? spill_run(w) : NULL;
+    const bool is_full = sc_rows_bytes(&w->rows) > SC_SHUFFLE_RUN_BYTES;
+    if (w->spec.stage->n_partitions > 1) return is_full ? spill_run(w) : NULL;
+    if (!is_full && w->rows.n < SC_BATCH_ROWS_MAX) return NULL;
+    SC_TRY(open_data_file(w));
+    return write_run(w, w->fd, &w->single_size);
 }
 
 static struct sc_error *writer_put(struct sc_task_output *o, uint32_t thread, uint64_t order, const struct sc_batch *b) {
@@ -291,11 +302,9 @@ static struct sc_error *join_runs(struct sc_map_writer *w, uint64_t *sizes) {
 }
 
 struct sc_error *sc_map_writer_commit(struct sc_map_writer *w, uint64_t *sizes) {
-    const struct sc_shuffle_env *env = w->spec.env;
-    SC_TRY(sc_shuffle_create(&w->arena, env->roots, env->n_roots, &w->spec.id, &w->path));
-    w->fd = open(w->path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0660);
-    if (w->fd < 0) return SC_ERR(IO, {"action", "create"}, {"path", w->path}, {"reason", strerror(errno)});
+    SC_TRY(open_data_file(w));
     memset(sizes, 0, w->spec.stage->n_partitions * sizeof *sizes);
+    sizes[0] = w->single_size;
     if (w->runs.n) {
         SC_TRY(spill_run(w));
         SC_TRY(join_runs(w, sizes));
