@@ -278,6 +278,7 @@ static void driver_message(struct sc_link *l, uint32_t type, const void *msg, si
         case SC_MSG_LaunchTasks: e = take_launch(x, (Sc__LaunchTasks *)m); break;
         case SC_MSG_CancelTasks: take_cancel(x, (Sc__CancelTasks *)m); break;
         case SC_MSG_BarrierReply: sc_executor_take_barrier_reply(x, (Sc__BarrierReply *)m); break;
+        case SC_MSG_PeekResult: e = sc_executor_take_peek(x, (Sc__PeekResult *)m); break;
         case SC_MSG_JobEnded: take_job_end(x, (Sc__JobEnded *)m); break;
         case SC_MSG_DropShards: sc_shard_store_drop(x->shards, ((Sc__DropShards *)m)->stage); break;
         case SC_MSG_DropState: sc_state_registry_evict(x->states, sc_str_c(((Sc__DropState *)m)->run_id)); break;

@@ -56,6 +56,7 @@ struct task {
     uint32_t skew_input;
     struct sc_cancel cancel;
     struct sc_barrier barrier;
+    struct sc_result_writer *result; /* while the driver may peek at it; under x->lock */
     const struct sc_storage *storage; /* its plan's, with `cancel` */
     struct sc_task_metrics metrics;   /* sent with the status */
     Sc__TaskStatus status;     /* what it reports; in mem */
@@ -97,6 +98,9 @@ void sc_executor_run_task(struct task *t);
 void sc_executor_fail_task(struct task *t, struct sc_error *e); /* owns e */
 /* data_metrics.c: after the plan has run, also if it failed. It consumes the rows of spec->metrics. */
 void sc_executor_add_data_metrics(struct task *t, const struct sc_task_spec *spec);
+/* peek.c */
+void sc_executor_allow_peek(struct task *t, struct sc_result_writer *w); /* NULL: no longer */
+struct sc_error *sc_executor_take_peek(struct sc_executor *x, const Sc__PeekResult *m);
 /* barrier.c */
 void sc_executor_take_barrier_reply(struct sc_executor *x, const Sc__BarrierReply *m);
 /* transfer.c: requests about whole blocks, which run on block threads. */

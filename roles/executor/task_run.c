@@ -157,7 +157,9 @@ static struct sc_error *run_result(struct task *t, const struct sc_stage *st, co
     struct sc_result_writer *w = NULL;
     struct sc_result_blocks r = {0};
     SC_TRY(sc_result_writer_new(spec, &w));
+    sc_executor_allow_peek(t, w);
     struct sc_error *e = run_plan(t, st, sc_result_writer_output(w));
+    sc_executor_allow_peek(t, NULL);
     if (!e) e = sc_result_writer_commit(w, &r);
     if (!e) e = take_result(t, &r);
     t->metrics.v[SC_TM_RESULT_ROWS] = r.rows;

@@ -39,6 +39,8 @@ static void on_message(void *arg, uint64_t peer, uint32_t type, const ProtobufCM
     sc_app_emit_start(a);
     if (type == SC_MSG_FetchArtifact && sc_core_is_executor(a->core, peer))
         sc_app_serve_artifact(a, peer, (const Sc__FetchArtifact *)m);
+    else if (type == SC_MSG_ResultBlocks && sc_core_is_executor(a->core, peer))
+        sc_app_take_blocks(a, (const Sc__ResultBlocks *)m);
     else
         sc_core_message(a->core, now(a), peer, type, m);
     publish(a);
@@ -354,9 +356,10 @@ static void watch_progress(struct sc_app *a, struct wait *w) {
 
 struct sc_error *sc_app_wait(struct sc_app *a, struct wait *w, const struct sc_cancel *cancel) {
     bool cancelling = false;
+    struct sc_error *early_error = NULL;
     pthread_mutex_lock(&a->lock);
     while (!w->done || !w->begun) {
-        if (!cancelling && w->submitted && sc_cancelled(cancel)) {
+        if (!cancelling && w->submitted && (early_error || sc_cancelled(cancel))) {
             struct sc_error *e = post(a, cancel_on_loop, (struct call){.job = w->job});
             cancelling = !e; /* else: tried again in a moment */
             sc_error_free(e);
@@ -364,12 +367,17 @@ struct sc_error *sc_app_wait(struct sc_app *a, struct wait *w, const struct sc_c
         sc_app_wait_a_little(a);
         if (w->watch && w->submitted && !w->done)
             watch_progress(a, w);
+        if (w->early.cursor && w->submitted && !w->done)
+            early_error = sc_app_poll_early(a, w);
     }
     w->watch = NULL;
+    w->early.cursor = NULL;
     struct sc_error *e = w->why;
     w->why = NULL;
     pthread_mutex_unlock(&a->lock);
-    return e;
+    if (!early_error) return e;
+    sc_error_free(e);
+    return early_error;
 }
 
 static void release_on_loop(void *arg) {
@@ -422,6 +430,7 @@ void sc_app_forget(struct sc_app *a, struct wait *w) {
     if (*at) *at = w->next;
     pthread_mutex_unlock(&a->lock);
     sc_error_free(w->why);
+    sc_buf_free(&w->early.blocks);
     sc_arena_free(&w->mem);
     free(w);
 }
@@ -451,9 +460,17 @@ static struct sc_error *run_watched(struct sc_runner *r, const struct sc_query *
     w->origin = origin;
     w->watch = watch;
     w->report_at = watch ? sc_now(sc_loop_clock(a->loop)) + watch->interval_ms : 0;
-    struct sc_error *e = sc_app_submit(a, w, cancel);
-    if (!e) e = sc_app_cursor(a, w, cancel, ret);
-    if (e) sc_app_forget(a, w);
+    struct sc_cursor *cursor;
+    struct sc_error *e = sc_app_cursor(a, w, cancel, &cursor);
+    if (e) {
+        free(w);
+        return e;
+    }
+    sc_app_begin_early(a, w, cursor);
+    if ((e = sc_app_submit(a, w, cancel)))
+        cursor->close(cursor);
+    else
+        *ret = cursor;
     return e;
 }
 

@@ -1,5 +1,7 @@
-/* A finished job's rows: the parts of its result in order, from memory or from where they are stored. A stored part that cannot be
+/* A job's rows: the parts of its result in order, from memory or from where they are stored. A stored part that cannot be
  * fetched is made again, unless some of it was given already: a rerun gives the same rows, but not always in the same order. */
+#include <xxhash.h>
+
 #include "private.h"
 #include "roles/common/column/block.h"
 
@@ -15,11 +17,16 @@ struct cursor {
     uint32_t part, block;    /* next block of the part */
     bool given;              /* the session has had blocks of the part */
     bool open;               /* the segment is at this part */
+    const struct sc_job_result *first_parts; /* in place of the result, while the job runs */
+    uint32_t n_early, n_skipped;             /* blocks that were given while their task ran; those of its result that stand for them */
+    uint64_t early_hash, skipped_hash;
 };
+
+static const struct sc_job_result *result_of(const struct cursor *c) { return c->first_parts ? c->first_parts : c->wait->result; }
 
 static struct sc_error *next_stored(struct cursor *c, const struct sc_job_part *p, const void **ret, size_t *ret_n) {
     if (!c->open) {
-        const struct sc_job_result *r = c->wait->result;
+        const struct sc_job_result *r = result_of(c);
         struct sc_shuffle_id id = {.stage = r->stage, .stage_attempt = r->stage_attempt, .map = p->map, .attempt = p->attempt};
         SC_TRY(sc_segment_open(&c->segment, &id, p->storage_id, p->host, p->port));
         c->open = true;
@@ -29,7 +36,7 @@ static struct sc_error *next_stored(struct cursor *c, const struct sc_job_part *
 
 /* Waits until the part is there again. */
 static struct sc_error *make_again(struct cursor *c, struct sc_error *why) {
-    if (why->cls != SC_E_FETCH_FAILED || c->given) return why;
+    if (why->cls != SC_E_FETCH_FAILED || c->given || c->first_parts) return why;
     sc_error_free(why);
     c->open = false;
     sc_app_result_lost(c->app, c->wait, c->part, c->part > 0);
@@ -39,8 +46,8 @@ static struct sc_error *make_again(struct cursor *c, struct sc_error *why) {
 /* The next block of any part; *ret_n = 0 at the end. */
 static struct sc_error *next_block(struct cursor *c, const void **ret, size_t *ret_n) {
     *ret_n = 0;
-    while (c->part < c->wait->result->n_parts) {
-        const struct sc_job_part *p = &c->wait->result->parts[c->part];
+    while (c->part < result_of(c)->n_parts) {
+        const struct sc_job_part *p = &result_of(c)->parts[c->part];
         if (p->stored) {
             struct sc_error *e = next_stored(c, p, ret, ret_n);
             if (e) {
@@ -63,17 +70,69 @@ static struct sc_error *next_block(struct cursor *c, const void **ret, size_t *r
     return NULL;
 }
 
+/* If the task had to run again, its result need not begin with what its first attempt has given. */
+static struct sc_error *skip_early_blocks(struct cursor *c) {
+    for (; c->n_skipped < c->n_early; c->n_skipped++) {
+        const void *p = NULL;
+        size_t n = 0;
+        SC_TRY(next_block(c, &p, &n));
+        c->skipped_hash = XXH3_64bits_withSeed(p, n, c->skipped_hash);
+    }
+    if (c->skipped_hash == c->early_hash) return NULL;
+    return SC_ERR(JOB_ABORTED, {"reason", "a task failed after its first rows were returned, and its next attempt did not begin "
+                                          "with the same rows; run the query again"});
+}
+
+static struct sc_error *decode(struct cursor *c, const void *p, size_t n) {
+    sc_arena_reset(&c->batch_arena);
+    return sc_block_read(&c->batch_arena, &c->wait->query->out, p, n, "the result", &c->batch);
+}
+
 static struct sc_error *cursor_next(struct sc_cursor *cursor, const struct sc_batch **ret) {
     struct cursor *c = SC_CONTAINER_OF(cursor, struct cursor, cursor);
     const void *p = NULL;
     size_t n = 0;
     *ret = NULL;
     SC_TRY(sc_cancel_check(c->cancel));
+    SC_TRY(skip_early_blocks(c));
     SC_TRY(next_block(c, &p, &n));
     if (!n) return NULL;
-    sc_arena_reset(&c->batch_arena);
-    SC_TRY(sc_block_read(&c->batch_arena, &c->wait->query->out, p, n, "the result", &c->batch));
+    SC_TRY(decode(c, p, n));
     *ret = &c->batch;
+    return NULL;
+}
+
+static struct sc_error *give_batch(struct cursor *c) {
+    struct sc_early_rows *to = c->wait->origin.early;
+    to->has_begun = true;
+    return to->put(to, &c->batch);
+}
+
+struct sc_error *sc_app_give_parts(struct sc_cursor *cursor, const struct sc_job_result *first_parts, bool *ret_is_lost) {
+    struct cursor *c = SC_CONTAINER_OF(cursor, struct cursor, cursor);
+    const struct sc_batch *b;
+    struct sc_error *e = NULL;
+    c->first_parts = first_parts;
+    while (!e && c->part < first_parts->n_parts)
+        if (!(e = cursor_next(cursor, &b)) && b) e = give_batch(c);
+    c->first_parts = NULL;
+    *ret_is_lost = e && e->cls == SC_E_FETCH_FAILED && !c->given;
+    if (!*ret_is_lost) return e;
+    sc_error_free(e);
+    c->open = false;
+    return NULL;
+}
+
+struct sc_error *sc_app_give_blocks(struct sc_cursor *cursor, const struct sc_buf *blocks, uint32_t *ret_n_blocks) {
+    struct cursor *c = SC_CONTAINER_OF(cursor, struct cursor, cursor);
+    for (size_t at = 0, n; at < blocks->n; at += n) {
+        n = SC_MIN(sc_block_size(blocks->p + at, blocks->n - at), blocks->n - at);
+        SC_TRY(decode(c, blocks->p + at, n));
+        SC_TRY(give_batch(c));
+        c->early_hash = XXH3_64bits_withSeed(blocks->p + at, n, c->early_hash);
+        c->n_early++;
+    }
+    *ret_n_blocks = c->n_early;
     return NULL;
 }
 

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 
+struct sc_batch;
 struct sc_execution;
 
 /* Spark's local properties. Each may be zero; all are borrowed. */
@@ -24,9 +25,18 @@ struct sc_job_owner {
     struct sc_execution *execution; /* set by the runner with the first job; end it with sc_execution_end */
 };
 
+/* Takes the first rows of a result while its job still runs, on the thread that waits for the job. The job's cursor
+ * begins after them. */
+struct sc_early_rows {
+    /* `b` is borrowed; NULL: no more rows are ready for now. An error ends the job. */
+    struct sc_error *(*put)(struct sc_early_rows *self, const struct sc_batch *b);
+    bool has_begun; /* set by the runner: the query cannot be run again */
+};
+
 struct sc_job_origin {
-    struct sc_job_owner *owner; /* may be NULL */
-    const char *description;    /* NULL: the owner's */
+    struct sc_job_owner *owner;  /* may be NULL */
+    const char *description;     /* NULL: the owner's */
+    struct sc_early_rows *early; /* NULL: all rows come from the cursor */
 };
 
 /* Frees it; NULL is fine. `why`, NULL after success, stays the caller's. */

@@ -13,6 +13,15 @@
 #include "roles/driver/cluster/standalone/backend.h"
 #include "roles/driver/scheduler/progress.h"
 
+struct early { /* early.c; under a->lock */
+    struct sc_cursor *cursor; /* of the job; NULL: rows wait for its end */
+    sc_ms ask_at;
+    bool is_asking;
+    struct sc_job_result parts; /* that have finished in a row */
+    struct sc_buf blocks;       /* of the running task, which follow the first n_blocks */
+    uint32_t n_blocks;
+};
+
 /* A job as the session's thread waits for it. */
 struct wait {
     struct wait *next;
@@ -38,6 +47,7 @@ struct wait {
     bool has_progress;                /* that has not been reported yet */
     struct sc_job_progress progress;
     uint64_t collector;               /* that gets its accumulator updates; 0: none */
+    struct early early;
 };
 
 struct sc_app_events { /* events.c */
@@ -163,8 +173,19 @@ void sc_app_stop_backend(struct sc_app *a, bool failed);                        
 struct sc_error *sc_app_choose_addresses(struct sc_app *a); /* sets host and bind_host; may look names up */
 struct sc_error *sc_app_listen_error(const struct sc_app *a, struct sc_error *cause); /* adds the remedy */
 
-/* cursor.c: takes over a finished job. */
+/* cursor.c */
+/* After success, closing the cursor forgets w. Its own functions are for when the job has succeeded. */
 struct sc_error *sc_app_cursor(struct sc_app *a, struct wait *w, const struct sc_cancel *cancel, struct sc_cursor **ret);
+/* Before that, these give rows to w->origin.early: of the parts that it has not had yet, unless one cannot be fetched, */
+struct sc_error *sc_app_give_parts(struct sc_cursor *cursor, const struct sc_job_result *first_parts, bool *ret_is_lost);
+/* or of further blocks of the only task. *ret_n_blocks counts all of those. */
+struct sc_error *sc_app_give_blocks(struct sc_cursor *cursor, const struct sc_buf *blocks, uint32_t *ret_n_blocks);
+
+/* early.c */
+void sc_app_begin_early(struct sc_app *a, struct wait *w, struct sc_cursor *cursor); /* before the job is submitted */
+/* Under a->lock, which it releases to give rows. After an error, or once there can be none, w->early.cursor is NULL. */
+struct sc_error *sc_app_poll_early(struct sc_app *a, struct wait *w);
+void sc_app_take_blocks(struct sc_app *a, const Sc__ResultBlocks *m); /* on the loop's thread */
 
 /* web.c */
 struct sc_error *sc_app_web_start(struct sc_app *a); /* before the core is made */

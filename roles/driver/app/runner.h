@@ -52,7 +52,7 @@ struct sc_retained {
 struct sc_runner {
     /* What to plan for. Waits for a first executor; cancelled by `cancel`, given up after spark.network.timeout without one. */
     struct sc_error *(*topology)(struct sc_runner *r, const struct sc_conf *conf, const struct sc_cancel *cancel, struct sc_topology *ret);
-    /* Runs the query to its end. `q` must stay until the cursor is closed. When `cancel` is set the call returns within 100 ms and
+    /* Runs the query to its end; meanwhile origin.early may get rows. `q` must stay until the cursor is closed. When `cancel` is set the call returns within 100 ms and
      * nothing of the job is left. */
     struct sc_error *(*run)(struct sc_runner *r, const struct sc_query *q, const struct sc_conf *conf, struct sc_job_origin origin,
                             const struct sc_cancel *cancel, struct sc_cursor **ret);

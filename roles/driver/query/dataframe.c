@@ -16,8 +16,14 @@ static struct sc_error *collect(struct sc_session *s, const struct sc_dataframe 
 
 struct sc_error *sc_session_collect(struct sc_session *s, const struct sc_dataframe *df, const struct sc_cancel *cancel,
                                     struct sc_result **ret) {
+    return sc_session_stream(s, df, NULL, cancel, ret);
+}
+
+struct sc_error *sc_session_stream(struct sc_session *s, const struct sc_dataframe *df, struct sc_early_rows *early,
+                                   const struct sc_cancel *cancel, struct sc_result **ret) {
     struct sc_result *r = sc_result_new(s, cancel);
     SC_TRY_ALLOC(r);
+    r->early = early;
     struct sc_error *e = collect(s, df, r);
     if (e)
         sc_result_free(r);

@@ -66,7 +66,8 @@ static void hide_secrets(char *text, const struct sc_write *to) {
 
 /* Plans into *q and runs; again if a dataset that it reads loses partitions meanwhile. */
 static struct sc_error *run_job(struct sc_run *x, const struct sc_logical *analyzed, const struct sc_write *to,
-                                const struct sc_buckets *buckets, struct sc_query *q, struct sc_cursor **ret) {
+                                const struct sc_buckets *buckets, struct sc_early_rows *early, struct sc_query *q,
+                                struct sc_cursor **ret) {
     struct sc_runner *runner = x->s->env.runner;
     char *description = sc_arena_strndup(x->a, x->text.p, x->text.n);
     const struct sc_logical *optimized;
@@ -81,8 +82,8 @@ static struct sc_error *run_job(struct sc_run *x, const struct sc_logical *analy
             continue;
         if (to)
             SC_TRY(sc_plan_write(x->a, to, buckets, q));
-        e = runner->run(runner, q, &x->s->conf, (struct sc_job_origin){x->owner}, x->r->cancel, ret);
-    } while (sc_dataset_should_retry(&e, &attempts));
+        e = runner->run(runner, q, &x->s->conf, (struct sc_job_origin){.owner = x->owner, .early = early}, x->r->cancel, ret);
+    } while (!(early && early->has_begun) && sc_dataset_should_retry(&e, &attempts));
     if (!e && x->on_job) {
         uint32_t n = 0;
         const struct sc_op_figures *figures = (*ret)->figures(*ret, &n);
@@ -97,14 +98,14 @@ struct sc_error *sc_run_job(struct sc_run *x, const struct sc_logical *analyzed,
     struct sc_write write = to ? *to : (struct sc_write){0};
     if (to)
         SC_TRY(declare_schema(x->a, analyzed, &write));
-    return run_job(x, analyzed, to ? &write : NULL, buckets, q, ret);
+    return run_job(x, analyzed, to ? &write : NULL, buckets, NULL, q, ret);
 }
 
 struct sc_error *sc_run_query(struct sc_run *x, const struct sc_ast_query *q) {
     const struct sc_logical *analyzed;
     struct sc_result *r = x->r;
     SC_TRY(sc_run_analyze(x, q, &analyzed));
-    SC_TRY(run_job(x, analyzed, NULL, NULL, &r->query, &r->cursor));
+    SC_TRY(run_job(x, analyzed, NULL, NULL, r->early, &r->query, &r->cursor));
     r->schema = r->query.out;
     return NULL;
 }

@@ -17,6 +17,9 @@ struct sc_error *sc_run_explain(struct sc_run *x, const struct sc_ast_statement 
 /* Runs it. The result holds df, and its schema is df's. */
 struct sc_error *sc_session_collect(struct sc_session *s, const struct sc_dataframe *df, const struct sc_cancel *cancel,
                                     struct sc_result **ret);
+/* The same, but the result has only the rows that `early` has not taken while the query ran. */
+struct sc_error *sc_session_stream(struct sc_session *s, const struct sc_dataframe *df, struct sc_early_rows *early,
+                                   const struct sc_cancel *cancel, struct sc_result **ret);
 enum sc_view_scope { SC_VIEW_OF_SESSION, SC_VIEW_GLOBAL };
 /* A temporary view that holds the DataFrame. */
 struct sc_error *sc_session_create_view(struct sc_session *s, struct sc_dataframe *df, struct sc_str name,

@@ -40,7 +40,7 @@ void sc_sched_free(struct sc_sched *s) {
     free(s);
 }
 
-static struct job *find_job(struct sc_sched *s, uint32_t id) {
+struct job *sc_sched_find_job(const struct sc_sched *s, uint32_t id) {
     struct job *j = s->jobs;
     while (j && j->id != id && j->event_id != id) j = j->next;
     return j;
@@ -229,23 +229,24 @@ void sc_sched_stop_stage(struct sc_sched *s, sc_ms now, struct job *j, struct st
     sc_arena_free(&scratch);
 }
 
-/* Says where each part lies now. */
+struct sc_error *sc_sched_describe_part(const struct sc_sched *s, struct job *j, struct task *t, struct sc_job_part *ret) {
+    if (t->result.stored) {
+        const struct place *p = &s->places.v[t->place];
+        t->result.storage_id = sc_arena_strdup(&j->mem, p->id);
+        t->result.host = sc_arena_strdup(&j->mem, p->host);
+        t->result.port = p->port;
+        if (!t->result.storage_id || !t->result.host) return sc_error_no_memory();
+    }
+    *ret = t->result;
+    ret->share = (struct sc_task_share){t->split_from, t->split_to, t->part_from, t->part_to};
+    return NULL;
+}
+
 static struct sc_error *give_result(struct sc_sched *s, struct job *j) {
     struct stage *last = &j->stages[j->n_stages - 1];
     struct sc_job_part *parts = SC_NEW_N(&j->mem, struct sc_job_part, last->n_tasks);
     SC_TRY_ALLOC(parts);
-    for (uint32_t i = 0; i < last->n_tasks; i++) {
-        struct task *t = &last->tasks[i];
-        if (t->result.stored) {
-            const struct place *p = &s->places.v[t->place];
-            t->result.storage_id = sc_arena_strdup(&j->mem, p->id); /* copies: whoever reads them is another thread */
-            t->result.host = sc_arena_strdup(&j->mem, p->host);
-            t->result.port = p->port;
-            if (!t->result.storage_id || !t->result.host) return sc_error_no_memory();
-        }
-        parts[i] = t->result;
-        parts[i].share = (struct sc_task_share){t->split_from, t->split_to, t->part_from, t->part_to};
-    }
+    for (uint32_t i = 0; i < last->n_tasks; i++) SC_TRY(sc_sched_describe_part(s, j, &last->tasks[i], &parts[i]));
     j->result = (struct sc_job_result){last->wire, last->attempt, last->n_tasks, parts, j->n_figures, j->figures};
     return NULL;
 }
@@ -263,7 +264,7 @@ void sc_sched_end(struct sc_sched *s, sc_ms now, struct job *j, struct sc_error 
 }
 
 void sc_sched_cancel(struct sc_sched *s, sc_ms now, uint32_t job, struct sc_error *why) {
-    struct job *j = find_job(s, job);
+    struct job *j = sc_sched_find_job(s, job);
     if (!j) {
         sc_error_free(why);
         return;
@@ -273,7 +274,7 @@ void sc_sched_cancel(struct sc_sched *s, sc_ms now, uint32_t job, struct sc_erro
 }
 
 const struct sc_str *sc_sched_accumulator_updates(struct sc_sched *s, uint32_t job, size_t *ret_n) {
-    const struct job *j = find_job(s, job);
+    const struct job *j = sc_sched_find_job(s, job);
     *ret_n = j && j->result.parts ? j->accumulator_updates.n : 0;
     return *ret_n ? j->accumulator_updates.v : NULL;
 }

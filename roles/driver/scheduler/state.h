@@ -159,6 +159,8 @@ struct job {
     bool ended;        /* done was called; waits for release */
     bool given;        /* rows of the result were handed out: they must stay true */
     struct sc_job_result result;
+    struct sc_job_part *early; /* early.c: copies of the first n_early parts, which never change */
+    uint32_t n_early;
     struct sc_op_figures *figures; /* what tasks that ended well have told */
     uint32_t n_figures;
     SC_VEC(struct sc_str) accumulator_updates;
@@ -389,6 +391,9 @@ bool sc_sched_inputs_there(struct sc_sched *s, sc_ms now, struct job *j, struct 
 
 /* scheduler.c */
 struct sc_error *sc_sched_add_stages(struct job *j, const struct sc_query *q); /* those that it does not have yet */
+struct job *sc_sched_find_job(const struct sc_sched *s, uint32_t id); /* also by its number in events; or NULL */
+/* The result of a finished task, with where it lies now. Its strings are copies, since another thread reads them. */
+struct sc_error *sc_sched_describe_part(const struct sc_sched *s, struct job *j, struct task *t, struct sc_job_part *ret);
 void sc_sched_end(struct sc_sched *s, sc_ms now, struct job *j, struct sc_error *why); /* why NULL: it is complete */
 void sc_sched_unplace(struct sc_sched *s, struct stage *st, struct task *t); /* a task that is TASK_ON gives its slots back; a rival goes on in its place */
 /* All tasks of the stage that run go back to the queue, and their executors are told to stop them. */

@@ -63,6 +63,7 @@ struct sc_result {
     uint64_t rows;
     struct sc_query query;
     struct sc_cursor *cursor; /* of a query */
+    struct sc_early_rows *early; /* takes the rows that are ready before its job ends; may be NULL */
     SC_VEC(struct sc_str) cells; /* of a command: row after row; .p NULL is null */
     size_t next_cell;
     struct sc_arena batch_mem;

@@ -10,6 +10,9 @@
 #include "roles/common/shuffle/files.h"
 #include "shuffle.h"
 
+#define PEEK_BYTES ((size_t)2 << 20)
+#define PEEK_BLOCK_MAX ((size_t)32 << 20) /* it must fit in a message */
+
 struct block {
     uint64_t order, off;
     uint32_t seq, len; /* seq: as they came, for equal orders */
@@ -21,10 +24,13 @@ struct sc_result_writer {
     struct sc_arena arena;
     pthread_mutex_t lock;
     SC_VEC(struct block) blocks;
+    size_t n_final;        /* so many of them are in their final place */
+    uint64_t complete;     /* no block with a lower order is to come */
     struct sc_buf mem;     /* until it outgrows inline_bytes */
     uint64_t end, rows;
     int fd;                /* then everything is here */
     const char *path;
+    bool failed;           /* a block is noted that was not written */
     bool committed;
 };
 
@@ -58,6 +64,7 @@ static struct sc_error *result_put(struct sc_task_output *o, uint32_t thread, ui
         pthread_mutex_lock(&w->lock);
         struct block at = {order, w->end, (uint32_t)w->blocks.n, (uint32_t)buf.n};
         e = sc_vec_push(&w->arena, &w->blocks, at) ? append(w, &buf) : sc_error_no_memory();
+        w->failed |= e != NULL;
         w->end += buf.n;
         w->rows += sc_batch_count(b);
         pthread_mutex_unlock(&w->lock);
@@ -70,6 +77,46 @@ static int by_order(const void *a, const void *b) {
     const struct block *x = a, *y = b;
     if (x->order != y->order) return x->order < y->order ? -1 : 1;
     return (x->seq > y->seq) - (x->seq < y->seq);
+}
+
+static void result_advance(struct sc_task_output *o, uint64_t order) {
+    struct sc_result_writer *w = SC_CONTAINER_OF(o, struct sc_result_writer, out);
+    pthread_mutex_lock(&w->lock);
+    w->complete = SC_MAX(w->complete, order);
+    pthread_mutex_unlock(&w->lock);
+}
+
+/* Blocks of the order `complete` itself are final too: one thread makes them, in sequence. */
+static void place_final_blocks(struct sc_result_writer *w) {
+    const size_t from = w->n_final;
+    for (size_t i = from; i < w->blocks.n; i++) {
+        const struct block b = w->blocks.v[i];
+        if (b.order > w->complete) continue;
+        w->blocks.v[i] = w->blocks.v[w->n_final];
+        w->blocks.v[w->n_final++] = b;
+    }
+    if (w->n_final > from) qsort(w->blocks.v + from, w->n_final - from, sizeof *w->blocks.v, by_order);
+}
+
+static bool read_block(const struct sc_result_writer *w, const struct block *b, struct sc_buf *out) {
+    unsigned char *plain = b->len <= PEEK_BLOCK_MAX ? sc_buf_reserve(out, (size_t)b->len * (w->spec.env->cipher ? 2 : 1)) : NULL;
+    if (!plain) return false;
+    unsigned char *stored = w->spec.env->cipher ? plain + b->len : plain;
+    if (w->fd < 0)
+        memcpy(stored, w->mem.p + b->off, b->len);
+    else if (pread(w->fd, stored, b->len, (off_t)b->off) != (ssize_t)b->len)
+        return false;
+    const size_t n = w->spec.env->cipher ? sc_cipher_decrypt_block(w->spec.env->cipher, &w->spec.id, stored, b->len, plain) : b->len;
+    out->n += n;
+    return n > 0;
+}
+
+void sc_result_writer_peek(struct sc_result_writer *w, size_t first, struct sc_buf *out) {
+    pthread_mutex_lock(&w->lock);
+    if (first >= w->n_final) place_final_blocks(w);
+    for (size_t i = first; !w->failed && i < w->n_final && out->n < PEEK_BYTES; i++)
+        if (!read_block(w, &w->blocks.v[i], out)) break;
+    pthread_mutex_unlock(&w->lock);
 }
 
 /* The file again with its blocks in order, unless they are already. */
@@ -92,7 +139,7 @@ static struct sc_error *reorder(struct sc_result_writer *w) {
 struct sc_error *sc_result_writer_new(const struct sc_shuffle_spec *spec, struct sc_result_writer **ret) {
     struct sc_result_writer *w = calloc(1, sizeof *w);
     SC_TRY_ALLOC(w);
-    w->out.put = result_put;
+    w->out = (struct sc_task_output){result_put, spec->stage->gang ? result_advance : NULL};
     w->spec = *spec;
     w->fd = -1;
     pthread_mutex_init(&w->lock, NULL);

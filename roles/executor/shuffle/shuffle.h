@@ -39,6 +39,9 @@ void sc_map_writer_free(struct sc_map_writer *w); /* removes what was not commit
 struct sc_result_writer;
 struct sc_error *sc_result_writer_new(const struct sc_shuffle_spec *spec, struct sc_result_writer **ret);
 struct sc_task_output *sc_result_writer_output(struct sc_result_writer *w);
+/* While the task runs, on any thread: appends blocks whose place in the result is final, from number `first` on, up to a few MiB.
+ * Appends nothing if they cannot be read; the committed result has them all. */
+void sc_result_writer_peek(struct sc_result_writer *w, size_t first, struct sc_buf *out);
 struct sc_result_blocks {
     bool stored;
     uint64_t rows, bytes;

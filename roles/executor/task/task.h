@@ -25,6 +25,8 @@ struct sc_warner;         /* base/warn.h */
  * number of its split; a sort at the root counts its own. */
 struct sc_task_output {
     struct sc_error *(*put)(struct sc_task_output *o, uint32_t thread, uint64_t order, const struct sc_batch *b);
+    /* No more rows will come with an order below this one. Calls of different threads may overtake each other. May be NULL. */
+    void (*advance)(struct sc_task_output *o, uint64_t order);
 };
 
 /* Blocks that earlier stages wrote, for READ leaves. next gives one whole block (column/block.h) or *ret_n = 0 at the end;

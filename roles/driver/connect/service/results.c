@@ -13,6 +13,7 @@
 #define ROWS_KEY "spark.sql.execution.arrow.maxRecordsPerBatch"
 
 struct sender {
+    struct sc_early_rows early;
     struct sc_request *request;
     struct sc_ipc_writer *writer;
     Connect__DataType *schema; /* NULL once it is sent */
@@ -137,6 +138,13 @@ static struct sc_error *add_rows(struct sender *s, const struct sc_batch *b) {
     return NULL;
 }
 
+static struct sc_error *send_early(struct sc_early_rows *early, const struct sc_batch *b) {
+    struct sender *s = SC_CONTAINER_OF(early, struct sender, early);
+    if (b)
+        return add_rows(s, b);
+    return sc_ipc_writer_rows(s->writer) ? flush(s) : NULL;
+}
+
 static struct sc_error *send_rows(struct sender *s, struct sc_result *rows) {
     for (;;) {
         const struct sc_batch *b;
@@ -152,14 +160,16 @@ struct sc_error *sc_results_send(struct sc_request *r, const Connect__ExecutePla
                                  const struct sc_dataframe *df) {
     const char *rows_setting = sc_session_explicit_setting(r->session->sql, SC_STR(ROWS_KEY), false);
     long long rows_max = rows_setting ? strtoll(rows_setting, NULL, 10) : 0;
-    struct sender s = {
-        .request = r, .batch_rows_max = rows_max > 0 ? (uint64_t)rows_max : INT32_MAX, .chunk_bytes = chunk_bytes(m)};
+    struct sender s = {.early = {.put = send_early},
+                       .request = r,
+                       .batch_rows_max = rows_max > 0 ? (uint64_t)rows_max : INT32_MAX,
+                       .chunk_bytes = chunk_bytes(m)};
     struct sc_ipc_options options;
     struct sc_result *rows = NULL;
     SC_TRY(ipc_options(r, &options));
     SC_TRY(sc_plan_schema_message(&r->mem, &df->schema, &s.schema));
     SC_TRY(sc_ipc_writer_new(&df->schema, &options, &s.writer));
-    struct sc_error *e = sc_session_collect(r->session->sql, df, r->cancel, &rows);
+    struct sc_error *e = sc_session_stream(r->session->sql, df, &s.early, r->cancel, &rows);
     sc_request_unlock(r);
     if (!e) {
         r->phase = SC_PHASE_EXECUTION;

@@ -122,6 +122,8 @@ static struct sc_error *unlocked_run(struct sc_runner *runner, const struct sc_q
     struct sc_runner *engine = s->server->options.env.runner;
     struct pause pause;
     SC_TRY(pause_begin(s, conf, &pause));
+    if (pause.request->locked) /* a slow client would keep the session's other threads waiting */
+        origin.early = NULL;
     const struct sc_job_watch watch = {sc_conf_int(&pause.conf, SC_K_CONNECT_PROGRESS_INTERVAL), sc_results_progress,
                                        pause.request};
     if (engine->run_watched && watch.interval_ms > 0 && pause.request->operation && !pause.request->locked)

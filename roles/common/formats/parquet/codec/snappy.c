@@ -229,7 +229,7 @@ AVX2 static inline __m256i split_four(__m256i w, unsigned first, struct eight *r
 AVX2 static inline unsigned check_eight(__m256i w0, __m256i w1, __m256i have, struct eight *ret) {
 #define ALL(x) _mm256_set1_epi32(x)
     __m256i t = low_halves(split_four(w0, 0, ret), split_four(w1, 4, ret)), w = low_halves(w0, w1);
-    __m256i lit = _mm256_slli_epi32(w & ALL(0xf3), 8) | (w & ALL(12)); /* too great for either sum if it is no such literal */
+    __m256i lit = _mm256_slli_epi32(w & ALL(0xf3), 8) | (w & ALL(12)); /* any other tag makes both sums below too large */
     __m256i is1 = _mm256_cmpeq_epi32(_mm256_add_epi32(t & ALL(0x1f), lit), ALL(13));
     __m256i is2 = _mm256_cmpeq_epi32(_mm256_add_epi32(t & ALL(0xff), lit), ALL(26));
     __m256i off = (_mm256_srli_epi32(t, 8) & (_mm256_srli_epi32(is2, 16) | ALL(0xff))) | (_mm256_slli_epi32(t & ALL(0xe0), 3) & is1);
