@@ -129,6 +129,7 @@ struct sc_error *sc_opt_extend(struct sc_opt *o, const struct sc_logical *n, con
 /* Applies `fn` to every expression of one node. */
 typedef struct sc_error *(*sc_opt_expr_fn)(struct sc_opt *o, const struct sc_expr *e, void *ctx, const struct sc_expr **ret);
 struct sc_error *sc_opt_map_exprs(struct sc_opt *o, const struct sc_logical *n, sc_opt_expr_fn fn, void *ctx, const struct sc_logical **ret);
+struct sc_error *sc_opt_node_refs(struct sc_opt *o, const struct sc_logical *n, struct sc_ids *columns); /* of all its expressions */
 /* Every node below and at n, children first: `fn` gets it with its children mapped. Subqueries are not entered. */
 typedef struct sc_error *(*sc_opt_node_fn)(struct sc_opt *o, const struct sc_logical *n, void *ctx, const struct sc_logical **ret);
 struct sc_error *sc_opt_map_plan(struct sc_opt *o, const struct sc_logical *n, sc_opt_node_fn fn, void *ctx, const struct sc_logical **ret);

@@ -43,7 +43,7 @@ static void set(struct sc_opt *o, uint32_t id, struct sc_attr_stats s) {
     o->stats->attrs[id] = s;
 }
 
-static double width(const struct sc_type *t) {
+double sc_stats_width(const struct sc_type *t) {
     uint32_t n = sc_phys_size(sc_phys_of(t));
     return sc_phys_of(t) == SC_P_STR ? 16 + 12 : n ? n : 16;
 }
@@ -85,7 +85,7 @@ static const struct sc_col_stats *column_of(const struct sc_file_facts *f, const
 
 static struct sc_attr_stats relation_attr(const struct sc_relation *r, uint32_t column, double rows) {
     const struct sc_field *c = &r->schema.fields[column];
-    struct sc_attr_stats s = {.has_range = true, .has_exact = true, .of_rows = rows, .bytes = width(c->type)};
+    struct sc_attr_stats s = {.has_range = true, .has_exact = true, .of_rows = rows, .bytes = sc_stats_width(c->type)};
     double most = 0, sum = 0, nulls = 0;
     bool counted = r->n_files > 0;
     for (uint32_t i = 0; i < r->n_files; i++) {
@@ -378,7 +378,7 @@ static struct sc_error *join_rows(struct sc_opt *o, const struct sc_logical *n, 
 
 static struct sc_attr_stats of_expr(const struct sc_opt *o, const struct sc_expr *e, double rows) {
     if (e->kind == SC_X_COLUMN && sc_stats_attr(o, e->col)->known) return *sc_stats_attr(o, e->col);
-    struct sc_attr_stats s = {.distinct = e->kind == SC_X_LITERAL ? 1 : e->kind == SC_X_CALL && e->fn == SC_F_YEAR ? 7 : rows, .of_rows = rows, .bytes = width(e->type)};
+    struct sc_attr_stats s = {.distinct = e->kind == SC_X_LITERAL ? 1 : e->kind == SC_X_CALL && e->fn == SC_F_YEAR ? 7 : rows, .of_rows = rows, .bytes = sc_stats_width(e->type)};
     s.has_exact = sc_stats_range(o, e, &s.lo, &s.hi);
     s.has_range = s.has_exact || (e->kind == SC_X_LITERAL && number(e->value, e->type, &s.min));
     if (s.has_exact) s.min = scaled(s.lo, e->type), s.max = scaled(s.hi, e->type);
@@ -417,7 +417,7 @@ static double combinations(const struct sc_opt *o, const struct sc_logical *n, d
 static double aggregate(struct sc_opt *o, const struct sc_logical *n, double in) {
     double groups = n->exprs.n_groups ? fmin(combinations(o, n, in), in) : 1;
     for (uint32_t i = 0; i < n->n_out; i++) {
-        struct sc_attr_stats s = i < n->exprs.n_groups ? of_expr(o, n->exprs.exprs[i], in) : (struct sc_attr_stats){.aggregate = true, .distinct = groups, .bytes = width(n->out[i].type)};
+        struct sc_attr_stats s = i < n->exprs.n_groups ? of_expr(o, n->exprs.exprs[i], in) : (struct sc_attr_stats){.aggregate = true, .distinct = groups, .bytes = sc_stats_width(n->out[i].type)};
         s.distinct = fmin(sc_stats_distinct_left(&s), groups);
         s.filtered_rows = s.filtered_distinct = 0;
         s.of_rows = groups;
@@ -448,7 +448,7 @@ static double unite(struct sc_opt *o, const struct sc_logical *n, double rows) {
 
 static void values(struct sc_opt *o, const struct sc_logical *n) {
     for (uint32_t i = 0; i < n->n_out; i++) {
-        struct sc_attr_stats s = {.distinct = (double)n->values.n_rows, .of_rows = (double)n->values.n_rows, .bytes = width(n->out[i].type)};
+        struct sc_attr_stats s = {.distinct = (double)n->values.n_rows, .of_rows = (double)n->values.n_rows, .bytes = sc_stats_width(n->out[i].type)};
         for (uint64_t r = 0; r < n->values.n_rows; r++) {
             sc_i128 x;
             if (n->values.rows[r][i].null) continue;
@@ -504,7 +504,7 @@ static struct sc_error *estimate(struct sc_opt *o, const struct sc_logical *n, d
     default: break;
     }
     for (uint32_t i = sc_logical_first_own(n); i < n->n_out; i++)
-        set(o, n->out[i].id, (struct sc_attr_stats){.distinct = *ret, .of_rows = *ret, .bytes = width(n->out[i].type)});
+        set(o, n->out[i].id, (struct sc_attr_stats){.distinct = *ret, .of_rows = *ret, .bytes = sc_stats_width(n->out[i].type)});
     return NULL;
 }
 

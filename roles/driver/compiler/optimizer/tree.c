@@ -388,3 +388,13 @@ static bool is_repeatable(const struct sc_logical *n, bool is_pinned) {
 }
 
 bool sc_opt_is_repeatable(const struct sc_logical *n) { return is_repeatable(n, false); }
+
+static struct sc_error *add_refs(struct sc_opt *o, const struct sc_expr *e, void *columns, const struct sc_expr **ret) {
+    *ret = e;
+    return sc_opt_refs(o, e, columns, NULL);
+}
+
+struct sc_error *sc_opt_node_refs(struct sc_opt *o, const struct sc_logical *n, struct sc_ids *columns) {
+    const struct sc_logical *same;
+    return sc_opt_map_exprs(o, n, add_refs, columns, &same);
+}

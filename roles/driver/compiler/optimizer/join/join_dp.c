@@ -7,10 +7,15 @@
 #define BUILD 3.0
 #define PROBE 1.0
 #define GIVE 1.0
+/* And each byte of it that is used above the joins. Among equal trees, the one that joins wide rows last wins, which also
+ * leaves the most for EagerAggregate. */
+#define BUILD_BYTE (1.0 / 16)
+#define GIVE_BYTE (1.0 / 512)
 
 struct set {
     double rows, cost;
     uint32_t left; /* one half; 0: no tree is known */
+    double width;
 };
 
 struct best {
@@ -46,6 +51,10 @@ static bool tied(const struct best *b, uint32_t x, uint32_t y) {
     return false;
 }
 
+static double join_cost(const struct set *built, const struct set *probing) {
+    return (BUILD + BUILD_BYTE * built->width) * built->rows + PROBE * probing->rows;
+}
+
 static struct sc_error *solve(struct best *b, uint32_t all) {
     struct set *s = &b->sets[all];
     uint32_t lowest = all & (0 - all);
@@ -56,8 +65,9 @@ static struct sc_error *solve(struct best *b, uint32_t all) {
             const struct sc_join_rel left = {NULL, x, l->rows}, right = {NULL, all ^ x, r->rows};
             bool linked;
             SC_TRY(sc_join_estimate(b->g, &left, &right, &s->rows, &linked));
+            s->width = l->width + r->width;
         }
-        double cost = l->cost + r->cost + BUILD * SC_MIN(l->rows, r->rows) + PROBE * SC_MAX(l->rows, r->rows) + GIVE * s->rows;
+        double cost = l->cost + r->cost + SC_MIN(join_cost(l, r), join_cost(r, l)) + (GIVE + GIVE_BYTE * s->width) * s->rows;
         if (s->left && cost >= s->cost) continue;
         s->cost = cost;
         s->left = x;
@@ -85,7 +95,7 @@ struct sc_error *sc_join_order_best(struct sc_join_graph *g, struct sc_join_rel 
     for (uint32_t i = 0; i < n; i++) {
         rels[i] = g->rels.v[i];
         SC_TRY(sc_join_drop_early(g, &rels[i]));
-        b.sets[1u << i] = (struct set){rels[i].rows, 0, 1u << i};
+        b.sets[1u << i] = (struct set){rels[i].rows, 0, 1u << i, g->widths[i]};
     }
     for (uint32_t s = 1; s <= all; s++)
         if (s & (s - 1)) SC_TRY(solve(&b, s));

@@ -32,7 +32,9 @@ struct sc_join_semi { /* a semi or anti join on top of some relations: it only d
 
 struct sc_join_graph {
     struct sc_opt *o;
+    struct sc_ids *used; /* attributes that operators above read */
     struct sc_ids ids[SC_JOIN_RELS_MAX];
+    double widths[SC_JOIN_RELS_MAX]; /* bytes of those in a row */
     SC_VEC(struct sc_join_rel) rels;
     SC_VEC(struct sc_join_pred) preds;
     SC_VEC(struct sc_join_member) members;

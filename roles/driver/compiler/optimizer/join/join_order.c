@@ -4,7 +4,7 @@
  * joins on top of the cluster only drop rows and are placed anew too. */
 #include "join_graph.h"
 
-static struct sc_error *reorder(struct sc_opt *o, const struct sc_logical *n, const struct sc_logical **ret);
+static struct sc_error *reorder(struct sc_opt *o, const struct sc_logical *n, struct sc_ids *used, const struct sc_logical **ret);
 
 #define ALLOC(ok) SC_TRY_ALLOC((ok) ? (void *)g : NULL)
 
@@ -40,7 +40,9 @@ static bool has_filtering_join(const struct sc_logical *n) {
 static struct sc_error *add_rel(struct sc_join_graph *g, const struct sc_logical *n) {
     struct sc_join_rel r = {.mask = (uint64_t)1 << g->rels.n};
     ALLOC(sc_ids_add_out(g->o->a, &g->ids[g->rels.n], n));
-    SC_TRY(reorder(g->o, n, &r.plan));
+    for (uint32_t i = 0; i < n->n_out; i++)
+        if (sc_ids_has(g->used, n->out[i].id)) g->widths[g->rels.n] += sc_stats_width(n->out[i].type);
+    SC_TRY(reorder(g->o, n, g->used, &r.plan));
     SC_TRY_ALLOC(sc_vec_push(g->o->a, &g->rels, r));
     return NULL;
 }
@@ -64,7 +66,7 @@ static struct sc_error *take_apart(struct sc_join_graph *g, const struct sc_logi
     }
     if (only_drops(n)) {
         const struct sc_logical *children[] = {n->children[0], NULL};
-        SC_TRY(reorder(g->o, n->children[1], &children[1]));
+        SC_TRY(reorder(g->o, n->children[1], g->used, &children[1]));
         SC_TRY_ALLOC(n = sc_opt_with_children(g->o, n, children));
         SC_TRY(take_input(g, n, 0, reserve, preds));
         SC_TRY_ALLOC(sc_vec_push(a, &g->semis, ((struct sc_join_semi){.join = n})));
@@ -269,12 +271,13 @@ static struct sc_error *take_unsafe_keys(struct sc_join_graph *g, const struct s
     return NULL;
 }
 
-static struct sc_error *order(struct sc_opt *o, const struct sc_logical *n, const struct sc_logical **ret) {
+static struct sc_error *order(struct sc_opt *o, const struct sc_logical *n, struct sc_ids *used, const struct sc_logical **ret) {
     struct sc_join_graph *g = SC_NEW(o->a, struct sc_join_graph);
     struct sc_exprs preds = {0};
     struct sc_join_rel all;
     SC_TRY_ALLOC(g);
     g->o = o;
+    g->used = used;
     struct sc_exprs unsafe = {0};
     for (uint32_t i = 0; n->op == SC_L_FILTER && i < n->filter.n_preds; i++)
         ALLOC(sc_opt_split(o->a, n->filter.preds[i], sc_expr_is_safe(n->filter.preds[i]) ? &preds : &unsafe));
@@ -295,15 +298,34 @@ static struct sc_error *order(struct sc_opt *o, const struct sc_logical *n, cons
     return NULL;
 }
 
-static struct sc_error *reorder(struct sc_opt *o, const struct sc_logical *n, const struct sc_logical **ret) {
-    if (only_drops(n) || (n->op == SC_L_JOIN && n->join.type == SC_JOIN_INNER)) return order(o, n, ret);
+/* Adds what n reads of its children. Columns are pruned later, and this only has to tell wide rows from narrow ones. */
+static struct sc_error *use_inputs(struct sc_opt *o, const struct sc_logical *n, struct sc_ids *used) {
+    if (n->op != SC_L_PROJECT && n->op != SC_L_EXPAND && n->op != SC_L_UNION) return sc_opt_node_refs(o, n, used);
+    for (uint32_t i = 0; i < n->n_out; i++) {
+        if (!sc_ids_has(used, n->out[i].id)) continue;
+        if (n->op == SC_L_PROJECT) SC_TRY(sc_opt_refs(o, n->exprs.exprs[i], used, NULL));
+        for (uint32_t k = 0; n->op == SC_L_EXPAND && k < n->expand.n_sets; k++)
+            SC_TRY(sc_opt_refs(o, n->expand.exprs[(size_t)k * n->n_out + i], used, NULL));
+        for (uint32_t c = 0; n->op == SC_L_UNION && c < n->n_children; c++)
+            SC_TRY_ALLOC(sc_ids_add(o->a, used, n->children[c]->out[i].id) ? n : NULL);
+    }
+    return NULL;
+}
+
+static struct sc_error *reorder(struct sc_opt *o, const struct sc_logical *n, struct sc_ids *used, const struct sc_logical **ret) {
+    if (only_drops(n) || (n->op == SC_L_JOIN && n->join.type == SC_JOIN_INNER)) return order(o, n, used, ret);
     if (n->op == SC_L_FILTER && sc_logical_is_deterministic(n) && n->children[0]->op == SC_L_JOIN && (only_drops(n->children[0]) || n->children[0]->join.type == SC_JOIN_INNER))
-        return order(o, n, ret);
+        return order(o, n, used, ret);
+    if (n->n_children) SC_TRY(use_inputs(o, n, used));
     const struct sc_logical **children = SC_NEW_N(o->a, const struct sc_logical *, SC_MAX(n->n_children, 1u));
     SC_TRY_ALLOC(children);
-    for (uint32_t i = 0; i < n->n_children; i++) SC_TRY(reorder(o, n->children[i], &children[i]));
+    for (uint32_t i = 0; i < n->n_children; i++) SC_TRY(reorder(o, n->children[i], used, &children[i]));
     SC_TRY_ALLOC(*ret = sc_opt_with_children(o, n, children));
     return NULL;
 }
 
-struct sc_error *sc_opt_reorder_joins(struct sc_opt *o, const struct sc_logical *in, const struct sc_logical **ret) { return reorder(o, in, ret); }
+struct sc_error *sc_opt_reorder_joins(struct sc_opt *o, const struct sc_logical *in, const struct sc_logical **ret) {
+    struct sc_ids used = {0};
+    SC_TRY_ALLOC(sc_ids_add_out(o->a, &used, in) ? in : NULL);
+    return reorder(o, in, &used, ret);
+}

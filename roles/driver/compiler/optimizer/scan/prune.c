@@ -128,18 +128,11 @@ static struct sc_error *prune_union(struct sc_opt *o, const struct sc_logical *n
     return NULL;
 }
 
-/* Its rounds read all of its columns. */
-static struct sc_error *need_refs(struct sc_opt *o, const struct sc_expr *e, void *need, const struct sc_expr **ret) {
-    *ret = e;
-    return sc_opt_refs(o, e, need, NULL);
-}
-
 /* An operator that keeps its own columns and expressions: only its input shrinks, as far as its row in logical_ops.def allows. */
 static struct sc_error *prune_input(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need,
                                     const struct sc_logical **ret) {
     bool by_position = sc_logical_info(n)->input == SC_L_INPUT_BY_POSITION;
     const struct sc_logical **children = SC_NEW_N(o->a, const struct sc_logical *, n->n_children);
-    const struct sc_logical *same;
     SC_TRY_ALLOC(children);
     for (uint32_t i = 0; i < n->n_children; i++) {
         struct sc_ids below = {0};
@@ -147,7 +140,7 @@ static struct sc_error *prune_input(struct sc_opt *o, const struct sc_logical *n
             SC_TRY_ALLOC(sc_ids_add_out(o->a, &below, n->children[i]) ? n : NULL);
         } else {
             SC_TRY_ALLOC(sc_ids_add_all(o->a, &below, need) ? n : NULL);
-            SC_TRY(sc_opt_map_exprs(o, n, need_refs, &below, &same));
+            SC_TRY(sc_opt_node_refs(o, n, &below));
         }
         SC_TRY(prune(o, n->children[i], &below, &children[i]));
         if (by_position)
