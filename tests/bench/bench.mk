@@ -91,7 +91,7 @@ BENCH_NEEDS = $(BENCH_VENV)/ready $(if $(filter python programs ml,$(SUITE)),,$(
 endif
 
 .PHONY: bench bench-small
-bench: all $(BENCH_NEEDS) ## against other engines; SUITE=tpch|shuffled|events|tpcds|h2o|clickbench|sort|csv|json|parquet|etl|connect|python|programs|s3|lakehouse|streaming|ml|graph SCALE= RUNS= ENGINES=sparkc,duckdb or cluster,sparkc EXECUTORS=2 QUERIES=1,6 MEMORY=512m ROWS=
+bench: all $(BENCH_NEEDS) ## against other engines; SUITE=tpch|shuffled|events|tpcds|h2o|clickbench|sort|csv|json|parquet|etl|connect|python|programs|s3|lakehouse|streaming|ml|graph SCALE= RUNS= ROUNDS= ENGINES=sparkc,duckdb or cluster,sparkc EXECUTORS=2 QUERIES=1,6 MEMORY=512m ROWS=
 ifeq ($(SUITE),connect)
 	$(BENCH_VENV)/bin/python tests/bench/bench_connect.py $(BIN) $(BUILD)/tpch-$(SCALE) $(RUNS) $(ENGINES)
 else ifeq ($(SUITE),s3)

@@ -48,6 +48,18 @@ def run_engine(engine, a, data):
     return {**json.loads(lines[-1]), "peak": peak}
 
 
+def run_in_turns(a, data):
+    """The engines take ROUNDS turns, so that a drift of the machine's speed does not favour one of them."""
+    rounds = [[run_engine(e, a, data) for e in a.engines.split(",")] for _ in range(int(os.environ.get("ROUNDS") or 1))]
+    return [best_of(turns) if all(turns) else None for turns in zip(*rounds)]
+
+
+def best_of(turns):
+    by_query = {q: [turn["times"][q] for turn in turns] for q in turns[0]["times"]}
+    return {**turns[0], "times": {q: None if None in took else min(took) for q, took in by_query.items()},
+            "cpu_s": sum(turn["cpu_s"] for turn in turns), "peak": max(turn["peak"] for turn in turns)}
+
+
 def gigabytes(path):
     return path.stat().st_size / 1e9 if path.is_file() else sum(f.stat().st_size for f in path.rglob("*") if f.is_file()) / 1e9
 
@@ -69,7 +81,7 @@ def faults(results, scratch):
 def table(a):
     data = a.build / (f"tpch-{a.scale}" if a.suite == "tpch" else f"bench-{a.suite}-{a.scale}")
     try:
-        results = [run_engine(e, a, data) for e in a.engines.split(",")]
+        results = run_in_turns(a, data)
         wrong = list(faults(results, a.build / "bench-scratch")) if all(results) else ["an engine did not run"]
     finally:
         shutil.rmtree(a.build / "bench-scratch", ignore_errors=True)

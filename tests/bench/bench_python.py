@@ -177,9 +177,11 @@ def compare(all_engines, all_queries, generate, measure, binary, scale, runs, en
     with tempfile.TemporaryDirectory() as scratch:
         generate(Path(scratch, "full"), float(scale))
         generate(Path(scratch, "warm-up"), float(scale) * WARM_UP_SHARE)
-        for engine in engines:
+        for engine in engines * int(os.environ.get("ROUNDS") or 1):
             print(f"running {engine}", file=sys.stderr, flush=True)
-            results[engine] = measure(engine, os.path.abspath(binary), scratch, int(runs), queries)
+            turn = measure(engine, os.path.abspath(binary), scratch, int(runs), queries)
+            best = results.get(engine, turn)
+            results[engine] = {q: min(best[q], turn[q], key=lambda r: r["seconds"]) for q in best if q in turn}
     report(results, queries)
     return "\n".join(problems(results, queries)) or 0
 

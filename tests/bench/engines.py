@@ -189,7 +189,11 @@ def spark(tables, runs, queries, answers):
         "spark.driver.memory": "8g", "spark.driver.maxResultSize": "0", "spark.ui.enabled": "false", "spark.sql.shuffle.partitions": CORES,
         "spark.sql.autoBroadcastJoinThreshold": "64m"}).getOrCreate()
     session.sparkContext.setLogLevel("OFF")
-    return spark_session(session, tables, runs, queries, answers)
+    times, jvm = spark_session(session, tables, runs, queries, answers), session.sparkContext._gateway.proc
+    session.stop()
+    jvm.stdin.close()  # it ends then, and its CPU time counts once it has been waited for
+    jvm.wait(60)
+    return times
 
 
 def sail(tables, runs, queries, answers):
