@@ -74,6 +74,7 @@ struct sc_table {
     bool external;              /* tables: LOCATION or a path was given */
     struct sc_str schema;       /* empty: a session's temporary view */
     struct sc_str name;
+    struct sc_str catalog;      /* a named catalog, and then it is never stored; empty: SC_CATALOG_NAME */
     struct sc_str comment;
     int64_t created_us;
     uint32_t n_columns;         /* files: as declared, 0: the files tell. Views: of the result */

@@ -102,6 +102,8 @@ struct sc_relation {
     bool is_versioned;      /* it is a version of a table with a log, which deferred_hash identifies */
     const struct sc_fact_request *latest; /* how a plan that is kept asks for its newest version, if not by name; NULL: it keeps this one */
     const struct sc_type *origin_type;    /* of its column _metadata; NULL: that of its format */
+    /* Hidden columns that its provider computes. Where a query names one, all follow the relation's own in `schema`. */
+    struct sc_schema metadata_columns;
     /* Set if it is a streaming source, which has rows only in a micro-batch; opaque to the compiler. */
     const struct sc_stream_input *stream;
     const struct sc_pinned_splits *pinned; /* may be NULL */

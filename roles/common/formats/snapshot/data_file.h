@@ -20,4 +20,16 @@ void sc_data_file_put_statistics(struct sc_buf *b, const struct sc_type *type, c
 /* Strings borrow from the reader's bytes. */
 struct sc_col_stats sc_data_file_get_statistics(struct sc_reader *r, const struct sc_type *type);
 
+/* An option in place of SC_DATA_FILE_SCHEMA_OPTION: an encoded sc_column_mapping in the shape of the rows. The writer
+ * then reports the metrics of the same fields. */
+#define SC_DATA_FILE_MAPPING_OPTION "sparkc.dataFileMapping"
+
+struct sc_field_metrics {
+    struct sc_col_stats stats; /* the bounds leave NaN out; those of a UUID are its 16 bytes */
+    uint64_t nans, bytes;      /* the latter as stored */
+};
+
+/* Strings borrow from the reader's bytes. */
+struct sc_field_metrics sc_data_file_get_metrics(struct sc_reader *r, const struct sc_type *type);
+
 #endif

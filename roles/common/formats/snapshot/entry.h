@@ -7,6 +7,17 @@
 /* The option of every scan whose splits have such payloads. Its value is a column mapping (mapping.h), or empty. */
 #define SC_SNAPSHOT_OPTION "sparkc.snapshot"
 
+struct sc_delete_file { /* with the columns file_path and pos, sorted by both */
+    struct sc_str path, format;
+    uint64_t size; /* bytes */
+};
+
+struct sc_position_deletes { /* Iceberg's delete files that may name rows of one data file; zeroed: there are none */
+    struct sc_str data_path; /* as they spell it */
+    struct sc_delete_file *files;
+    uint32_t n_files;
+};
+
 struct sc_file_entry {
     /* If not 0, the file was split without its footer: `off` and `len` are shares of this number, and a split has the
      * row groups whose middles lie in its share of the rows. */

@@ -10,6 +10,16 @@ struct sc_column_mapping {
     int64_t id; /* the field ID that it is found by; SC_NO_ID: it is found by physical_name */
     uint32_t n_children;
     struct sc_column_mapping *children;
+    /* ---- Iceberg ---- */
+    uint32_t n_aliases; /* its names in a file without field IDs */
+    struct sc_str *aliases;
+    struct sc_str initial; /* its value in files without it, as sc_single_value_decode takes it; .p NULL: null */
+    uint32_t fixed_size;   /* bytes of a BINARY that is stored as a fixed type; else 0 */
+    bool is_uuid;          /* a STRING that is stored as 16 bytes */
+    bool is_required;      /* for writing */
+    /* Of the root: a file without field IDs is read by aliases or, if the mapping has none, by the position of its
+     * top-level columns, whose IDs then count from 1. */
+    bool has_fallback;
 };
 
 void sc_column_mapping_encode(struct sc_buf *b, const struct sc_column_mapping *m);

@@ -16,6 +16,7 @@ struct sc_data_file {
     struct sc_option *constants; /* the values of partition columns, by physical name; a missing one is null */
     uint32_t n_constants;
     struct sc_str statistics; /* in the table format's own encoding */
+    const struct sc_position_deletes *position_deletes; /* may be NULL */
 };
 
 int64_t sc_data_file_live_rows(const struct sc_data_file *file); /* negative: unknown */
@@ -44,6 +45,7 @@ struct sc_file_set {
     const struct sc_column_mapping *mapping; /* may be NULL */
     sc_statistics_reader *read_statistics;
     const void *format_state;
+    struct sc_str format; /* of all its files: Parquet, which is the default, ORC or Avro */
     const struct sc_file_facts **footers; /* private: by file, where one was read; may be NULL */
 };
 

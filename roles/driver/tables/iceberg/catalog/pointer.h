@@ -1,0 +1,38 @@
+/* The pointer to an Iceberg table's current metadata file, which its catalog keeps and swaps atomically. A table outside
+ * an Iceberg catalog is a directory with numbered metadata files, or one such file, which cannot be changed. Threading
+ * and memory are those of tables/provider.h. */
+#ifndef SC_ICEBERG_POINTER_H
+#define SC_ICEBERG_POINTER_H
+
+#include "roles/driver/tables/provider.h"
+
+/* An option of a table that is named with one more part: "snapshots", "branch_audit", "tag_v1", "at_timestamp_1",
+ * "snapshot_id_1", "changes". A path has it after a '#'. */
+#define SC_ICEBERG_SELECTOR "sparkc.iceberg.selector"
+
+struct sc_iceberg_version {
+    struct sc_str path;     /* of the metadata file; NUL-terminated */
+    struct sc_str json;     /* its text, decompressed */
+    struct sc_str selector; /* SC_ICEBERG_SELECTOR, or that of the path; may be empty */
+    int64_t number;         /* the catalog's own */
+    /* For the table's files: t's options, and the catalog's settings and vended credentials as file system keys. */
+    struct sc_option *options;
+    uint32_t n_options;
+    const struct sc_storage *storage; /* with those */
+};
+
+/* ICEBERG_TABLE_NOT_FOUND if there is none. The text is not parsed. */
+struct sc_error *sc_iceberg_load(struct sc_run *x, const struct sc_table *t, struct sc_iceberg_version *ret);
+
+/* For a table that does not exist yet: `json` is empty, and `path` is the table's location. That is `wanted` (LOCATION),
+ * unless it is empty or the catalog refuses it. `metadata` is a draft without a location, for catalogs that need one. */
+struct sc_error *sc_iceberg_stage(struct sc_run *x, const struct sc_table *t, struct sc_str wanted,
+                                  struct sc_str metadata, struct sc_iceberg_version *ret);
+
+/* Makes `json` the version after `base`, which is from one of the two functions above. *ret_won is false if another
+ * writer was first. After STORAGE_OUTCOME_UNKNOWN the commit may have happened; after other errors it has not. The
+ * function maintains "metadata-log" and removes old metadata files, as the table's properties say. */
+struct sc_error *sc_iceberg_swap(struct sc_run *x, const struct sc_table *t, const struct sc_iceberg_version *base,
+                                 struct sc_str json, bool *ret_won);
+
+#endif
