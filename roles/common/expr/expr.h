@@ -6,6 +6,7 @@
 #define SC_EXPR_EXPR_H
 
 #include "roles/common/column/vector.h"
+#include "roles/common/value/value.h"
 
 enum sc_expr_kind {
     SC_X_COLUMN,   /* `col`: in logical plans the attribute's id, in physical plans the ordinal in the child's output */
@@ -32,19 +33,6 @@ enum sc_fn {
 #include "functions.def"
 #undef SC_FN
     SC_FN_TOTAL
-};
-
-struct sc_value { /* of a literal; which member counts is told by the expression's phys */
-    bool null;
-    union {
-        int64_t i; /* BOOL, I8 … I64 */
-        sc_i128 i128;
-        double f;  /* F32 (exactly representable), F64 */
-        struct sc_str s;
-        struct sc_interval interval;
-    };
-    const struct sc_value *items; /* LIST (a map: key, value, key, …), STRUCT */
-    uint32_t n_items;
 };
 
 /* A deep copy of a value of type t into `a`; false when memory is exhausted. */

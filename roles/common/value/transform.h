@@ -3,6 +3,7 @@
 #define SC_VALUE_TRANSFORM_H
 
 #include "roles/common/column/vector.h"
+#include "value.h"
 
 enum sc_transform_kind {
     SC_TRANSFORM_UNKNOWN,
@@ -23,9 +24,10 @@ struct sc_transform {
 
 /* From the name in table metadata: "bucket[16]", "day". */
 struct sc_transform sc_transform_parse(struct sc_str text);
-/* NULL if it does not apply to that type. DAY gives a DATE, and UNKNOWN a STRING. */
+/* NULL if it does not apply to that type. DAY gives a DATE, and UNKNOWN a STRING. TINYINT and SMALLINT count as INT. */
 const struct sc_type *sc_transform_type(struct sc_transform t, const struct sc_type *source);
-/* For a type that it applies to. A string borrows from v. */
+/* For a type that it applies to. A string borrows from v. UNKNOWN gives a null. A truncated negative decimal can exceed
+ * its precision, and a truncated integer near the minimum wraps around. */
 struct sc_value sc_transform_apply(struct sc_transform t, const struct sc_type *source, struct sc_value v);
 
 #endif
