@@ -129,6 +129,7 @@ static struct sc_error *walk_call(const struct walk *w, const struct sc_ast_expr
     struct sc_ast_name name = x->name;
     if (name.identifier) SC_TRY(sc_an_identifier(an, around, &x->name, &name));
     if (!name.n || name.n > 3 || x->form == SC_FORM_OPERATOR || (name.n == 1 && sc_an_is_builtin(name.parts[0]))) return NULL;
+    if (sc_an_is_iceberg_function(an, &name)) return NULL;
     sc_an_routine_request(around, &name, &r);
     const struct sc_fact *f = sc_an_fact(an, &r);
     if (!f) return want(an, &r);

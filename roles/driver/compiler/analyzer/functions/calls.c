@@ -330,6 +330,7 @@ static struct sc_error *unwrap_udt(struct sc_frame *f, const struct sc_ast_expr 
 struct sc_error *sc_an_call(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret) {
     if (!x->name.n) return sc_an_unsupported("IDENTIFIER() for functions", x->at);
     if (sc_an_is_update_fields(x)) return sc_an_update_fields(f, x, ret);
+    if (sc_an_is_iceberg_function(f->an, &x->name)) return sc_an_iceberg_call(f, x, ret);
     if (x->n_args == 1 && sc_str_eqc(x->name.parts[0], "internal unwrap_udt")) return unwrap_udt(f, x, ret);
     if (x->form == SC_FORM_KEYWORD && !x->n_args) { /* CURRENT_DATE may be a column */
         bool found;

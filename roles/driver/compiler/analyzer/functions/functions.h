@@ -35,6 +35,11 @@ struct sc_error *sc_an_keys_behind(struct sc_call *c); /* of an array's elements
 bool sc_an_is_update_fields(const struct sc_ast_expr *call);
 struct sc_error *sc_an_update_fields(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret);
 
+/* ---- iceberg.c ---- */
+/* Is it one of Iceberg's partition transforms: catalog.system.bucket, or __iceberg_bucket in a tree without text? */
+bool sc_an_is_iceberg_function(const struct sc_an *an, const struct sc_ast_name *name);
+struct sc_error *sc_an_iceberg_call(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret);
+
 /* ---- geo.c ---- */
 struct sc_error *sc_an_type_geo(struct sc_call *c);
 
