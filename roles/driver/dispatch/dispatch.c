@@ -16,6 +16,14 @@ static void begin(struct sc_run *x) {
     x->env.estimate_arg = x;
 }
 
+/* No catalog has procedures. */
+static struct sc_error *call(const struct sc_ast_statement *s) {
+    const struct sc_str name = sc_ast_text(s, s->call.name.at);
+    return sc_error_at(
+        SC_ERR(ROUTINE_NOT_FOUND, {"routineName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(name))}, {"searchPath", "[]"}),
+        s->call.name.at);
+}
+
 static struct sc_error *run(struct sc_run *x, const struct sc_ast_statement *s) {
     SC_TRY(sc_run_names(x, &s));
     switch (s->kind) {
@@ -35,6 +43,8 @@ static struct sc_error *run(struct sc_run *x, const struct sc_ast_statement *s) 
         return sc_run_convert(x, &s->create);
     case SC_S_MAINTAIN:
         return sc_run_maintain(x, &s->maintenance);
+    case SC_S_CALL:
+        return call(s);
     case SC_S_INSERT:
         return sc_run_insert(x, s);
     case SC_S_TRUNCATE:

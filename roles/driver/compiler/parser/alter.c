@@ -1,7 +1,7 @@
 /* ALTER TABLE, VIEW, SCHEMA; COMMENT ON, MSCK REPAIR, ANALYZE. */
 #include "parser.h"
 
-static struct sc_error *column_names(struct sc_parser *p, struct sc_ast_alter *s) {
+struct sc_error *sc_p_column_names(struct sc_parser *p, struct sc_ast_alter *s) {
     SC_VEC(struct sc_ast_name) v = {0};
     bool list = sc_p_take(p, SC_TK_LPAREN);
     do {
@@ -88,7 +88,7 @@ static struct sc_error *drop(struct sc_parser *p, struct sc_ast_alter *s) {
     if (sc_p_take_kw(p, SC_KW_COLUMN) || sc_p_take_kw(p, SC_KW_COLUMNS)) {
         s->action = SC_ALTER_DROP_COLUMNS;
         s->if_exists = sc_p_take_if_exists(p);
-        return column_names(p, s);
+        return sc_p_column_names(p, s);
     }
     s->action = SC_ALTER_DROP_PARTITIONS;
     s->if_exists = sc_p_take_if_exists(p);
@@ -167,7 +167,7 @@ static struct sc_error *rename_to(struct sc_parser *p, struct sc_ast_alter *s) {
         return sc_p_name(p, &s->to);
     }
     SC_TRY(sc_p_expect_kw(p, SC_KW_COLUMN));
-    SC_TRY(column_names(p, s));
+    SC_TRY(sc_p_column_names(p, s));
     s->action = SC_ALTER_RENAME_COLUMN;
     SC_TRY(sc_p_expect_kw(p, SC_KW_TO));
     return sc_p_ident(p, &s->text);
@@ -202,8 +202,10 @@ static struct sc_error *new_query(struct sc_parser *p, struct sc_ast_alter *s) {
 }
 
 static struct sc_error *action(struct sc_parser *p, struct sc_ast_alter *s) {
-    bool table = s->what == SC_O_TABLE;
+    bool table = s->what == SC_O_TABLE, is_extension = false;
     if (table) SC_TRY(sc_p_native_alter(p, false));
+    if (table) SC_TRY(sc_p_iceberg_alter(p, s, &is_extension));
+    if (is_extension) return NULL;
     if (sc_p_take_kw(p, SC_KW_SET)) return set(p, s);
     if (sc_p_take_kw(p, SC_KW_RENAME)) return rename_to(p, s);
     if (sc_p_take_kw(p, SC_KW_UNSET)) {
@@ -236,7 +238,7 @@ static struct sc_error *action(struct sc_parser *p, struct sc_ast_alter *s) {
     }
     if (sc_p_take_kw2(p, SC_KW_CLUSTER, SC_KW_BY)) {
         s->action = SC_ALTER_CLUSTER;
-        if (sc_p_is(p, SC_TK_LPAREN)) return column_names(p, s);
+        if (sc_p_is(p, SC_TK_LPAREN)) return sc_p_column_names(p, s);
         return sc_str_ieqc(sc_p_text(p, sc_p_tok(p)), "none") ? (sc_p_next(p), NULL) : sc_p_unexpected(p);
     }
     return sc_p_unexpected(p);

@@ -413,6 +413,7 @@ enum sc_ast_statement_kind {
     SC_S_RESOURCES, /* ADD JAR, LIST FILES, … */
     SC_S_CONVERT,   /* CONVERT TO DELTA, as `create` with a name, a format and partition columns */
     SC_S_MAINTAIN,  /* OPTIMIZE, REORG, RESTORE, VACUUM, GENERATE */
+    SC_S_CALL,      /* of a procedure */
     SC_S_KIND_COUNT
 };
 
@@ -444,6 +445,37 @@ enum sc_ast_alter_action {
     SC_ALTER_CLUSTER,         /* CLUSTER BY: column_names, none for NONE */
     SC_ALTER_ADD_CONSTRAINT,  /* constraint */
     SC_ALTER_DROP_CONSTRAINT, /* constraint.name, if_exists */
+    /* Iceberg's extensions; they come last. */
+    SC_ALTER_ADD_PARTITION_FIELD,     /* field; text: its name, .p NULL without AS */
+    SC_ALTER_DROP_PARTITION_FIELD,    /* old_field */
+    SC_ALTER_REPLACE_PARTITION_FIELD, /* old_field, field, text */
+    SC_ALTER_WRITE_ORDER,             /* distribution, order; an empty order removes the table's */
+    SC_ALTER_SET_IDENTIFIER_FIELDS,   /* column_names */
+    SC_ALTER_DROP_IDENTIFIER_FIELDS,  /* column_names */
+    SC_ALTER_PUT_REFERENCE,           /* CREATE or REPLACE BRANCH or TAG: reference, if_not_exists */
+    SC_ALTER_DROP_REFERENCE,          /* reference.name, reference.is_tag, if_exists */
+};
+
+static inline bool sc_ast_alter_is_extension(unsigned action) { return action >= SC_ALTER_ADD_PARTITION_FIELD; }
+
+/* What ALTER TABLE … WRITE makes of the property write.distribution-mode. */
+enum sc_ast_distribution {
+    SC_DISTRIBUTION_KEPT,  /* LOCALLY ORDERED BY alone */
+    SC_DISTRIBUTION_NONE,  /* UNORDERED alone */
+    SC_DISTRIBUTION_HASH,  /* DISTRIBUTED BY PARTITION, with any order */
+    SC_DISTRIBUTION_RANGE, /* ORDERED BY alone */
+};
+
+struct sc_ast_reference { /* a branch or tag */
+    struct sc_str name;
+    bool is_tag;
+    bool creates, replaces; /* both: CREATE OR REPLACE */
+    bool has_snapshot;      /* AS OF VERSION */
+    int64_t snapshot_id;
+    /* Positive, or 0 when not given. The last two are of WITH SNAPSHOT RETENTION, which only a branch has. */
+    int64_t max_age_ms; /* RETAIN */
+    int64_t max_snapshot_age_ms;
+    int32_t min_snapshots;
 };
 
 struct sc_ast_position { /* of a column; zero: none is given */
@@ -490,6 +522,18 @@ struct sc_ast_alter {
     struct sc_str text;
     const struct sc_ast_query *query;
     struct sc_str query_text;
+    /* These and the keys of `order` are transforms: a COLUMN, or a CALL with a name of one part over COLUMNs and LITERALs. */
+    const struct sc_ast_expr *field, *old_field;
+    uint8_t distribution;           /* enum sc_ast_distribution */
+    uint32_t n_order;
+    const struct sc_ast_sort *order;
+    struct sc_ast_reference reference;
+};
+
+struct sc_ast_procedure_call { /* CALL name(1, b => 2) */
+    struct sc_ast_name name;
+    uint32_t n_args, n_positional;
+    const struct sc_ast_expr *const *args; /* NAMED_ARG from n_positional on; a name may be repeated */
 };
 
 /* INSERT INTO t, INSERT OVERWRITE t, INSERT OVERWRITE DIRECTORY. */
@@ -736,6 +780,7 @@ struct sc_ast_statement {
         struct sc_ast_create create;
         struct sc_ast_insert insert;
         struct sc_ast_alter alter;
+        struct sc_ast_procedure_call call;
         struct sc_ast_load load;
         struct sc_ast_resources resources;
         struct {

@@ -331,6 +331,14 @@ struct sc_error *sc_p_sort_items(struct sc_parser *p, const struct sc_ast_sort *
     return sc_p_sort_list(p, true, ret, ret_n);
 }
 
+void sc_p_sort_direction(struct sc_parser *p, struct sc_ast_sort *s) {
+    s->desc = sc_p_take_kw(p, SC_KW_DESC);
+    if (!s->desc) sc_p_take_kw(p, SC_KW_ASC);
+    s->nulls_last = s->desc;
+    if (sc_p_take_kw2(p, SC_KW_NULLS, SC_KW_LAST)) s->nulls_last = true;
+    else if (sc_p_take_kw2(p, SC_KW_NULLS, SC_KW_FIRST)) s->nulls_last = false;
+}
+
 struct sc_error *sc_p_sort_list(struct sc_parser *p, bool several, const struct sc_ast_sort **ret, uint32_t *ret_n) {
     SC_VEC(struct sc_ast_sort) v = {0};
     do {
@@ -338,11 +346,7 @@ struct sc_error *sc_p_sort_list(struct sc_parser *p, bool several, const struct 
         struct sc_ast_expr *e;
         SC_TRY(sc_p_expr(p, &e));
         struct sc_ast_sort s = {.expr = e};
-        s.desc = sc_p_take_kw(p, SC_KW_DESC);
-        if (!s.desc) sc_p_take_kw(p, SC_KW_ASC);
-        s.nulls_last = s.desc;
-        if (sc_p_take_kw2(p, SC_KW_NULLS, SC_KW_LAST)) s.nulls_last = true;
-        else if (sc_p_take_kw2(p, SC_KW_NULLS, SC_KW_FIRST)) s.nulls_last = false;
+        sc_p_sort_direction(p, &s);
         s.at = sc_p_place(p, from);
         SC_TRY_ALLOC(sc_vec_push(p->a, &v, s));
     } while (several && sc_p_take(p, SC_TK_COMMA));

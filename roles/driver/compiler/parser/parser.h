@@ -136,6 +136,7 @@ struct sc_error *sc_p_str_literal(struct sc_parser *p, uint32_t from, struct sc_
 /* Raises a node's height over that of a child, or PARSE_DEPTH. */
 struct sc_error *sc_p_height(const struct sc_parser *p, uint16_t *depth, uint32_t child);
 struct sc_error *sc_p_sort_list(struct sc_parser *p, bool several, const struct sc_ast_sort **ret, uint32_t *ret_n);
+void sc_p_sort_direction(struct sc_parser *p, struct sc_ast_sort *s); /* [ASC | DESC] [NULLS FIRST | LAST] */
 struct sc_error *sc_p_sort_height(struct sc_parser *p, uint16_t *depth, const struct sc_ast_sort *v, uint32_t n);
 struct sc_error *sc_p_window_height(struct sc_parser *p, uint16_t *depth, const struct sc_ast_window *w);
 
@@ -190,6 +191,7 @@ bool sc_p_begins_insert(const struct sc_parser *p);
 struct sc_error *sc_p_insert(struct sc_parser *p, struct sc_ast_statement *ret);
 struct sc_error *sc_p_truncate(struct sc_parser *p, struct sc_ast_statement *ret);
 struct sc_error *sc_p_alter(struct sc_parser *p, struct sc_ast_statement *ret);
+struct sc_error *sc_p_column_names(struct sc_parser *p, struct sc_ast_alter *s); /* a, b.c, with or without parentheses */
 struct sc_error *sc_p_comment_on(struct sc_parser *p, struct sc_ast_statement *ret);
 struct sc_error *sc_p_repair(struct sc_parser *p, struct sc_ast_statement *ret);
 struct sc_error *sc_p_analyze(struct sc_parser *p, struct sc_ast_statement *ret);
@@ -234,6 +236,10 @@ struct sc_error *sc_p_load(struct sc_parser *p, struct sc_ast_statement *s);
 bool sc_p_begins_maintenance(const struct sc_parser *p);
 struct sc_error *sc_p_maintenance(struct sc_parser *p, struct sc_ast_statement *s);
 struct sc_error *sc_p_name_or_path(struct sc_parser *p, struct sc_ast_name *ret); /* 'path' is delta.`path` */
+
+/* ---- iceberg.c ---- */
+/* Behind ALTER TABLE t. *ret_found: one of Iceberg's extensions begins here, and has been read. */
+struct sc_error *sc_p_iceberg_alter(struct sc_parser *p, struct sc_ast_alter *s, bool *ret_found);
 
 /* ---- asof.c ---- */
 bool sc_p_has_asof(const struct sc_parser *p);                /* before the first token is taken */

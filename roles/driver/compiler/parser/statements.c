@@ -180,17 +180,24 @@ bool sc_p_take_schema(struct sc_parser *p) {
 
 bool sc_p_take_if_exists(struct sc_parser *p) { return sc_p_take_kw2(p, SC_KW_IF, SC_KW_EXISTS); }
 
-/* CALL p(a, b => c): there are no procedures. */
-static struct sc_error *call(struct sc_parser *p) {
+/* CALL p(a, b => c) */
+static struct sc_error *call(struct sc_parser *p, struct sc_ast_statement *s) {
     struct sc_ast_name name;
     struct sc_ast_expr *e;
     uint32_t from = p->at + 1;
     sc_p_next(p);
     SC_TRY(sc_p_dotted(p, &name));
     if (!sc_p_is(p, SC_TK_LPAREN)) return sc_p_unexpected(p);
-    SC_TRY(sc_p_call(p, from, name, &e));
-    if (!sc_p_is(p, SC_TK_END)) return sc_p_unexpected(p);
-    return sc_error_at(SC_ERR(ROUTINE_NOT_FOUND, {"routineName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(sc_str_sub(p->text, name.at.start, name.at.stop)))}, {"searchPath", "[]"}), name.at);
+    SC_TRY(sc_p_table_call(p, from, name, &e));
+    s->kind = SC_S_CALL;
+    s->call = (struct sc_ast_procedure_call){name, e->n_args, 0, e->args};
+    for (uint32_t i = 0; i < e->n_args; i++) {
+        if (e->args[i]->kind == SC_A_NAMED_ARG) continue;
+        if (s->call.n_positional++ == i) continue;
+        const struct sc_str text = sc_str_sub(p->text, name.at.start, name.at.stop);
+        return sc_error_at(SC_ERR(POSITIONAL_AFTER_NAMED, {"routineName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(text))}, {"parameterName", "an argument"}), e->args[i]->at);
+    }
+    return NULL;
 }
 
 static struct sc_error *unsupported(struct sc_parser *p) {
@@ -314,7 +321,7 @@ struct sc_error *sc_p_statement(struct sc_parser *p, struct sc_ast_statement *s)
     case SC_KW_CLEAR: return uncache(p, s);
     case SC_KW_REFRESH: return refresh(p, s);
     case SC_KW_REPLACE: return sc_p_create(p, s);
-    case SC_KW_CALL: return call(p);
+    case SC_KW_CALL: return call(p, s);
     case SC_KW_LIST:
     case SC_KW_ADD: return sc_p_resources(p, s);
     case SC_KW_LOAD: return sc_p_load(p, s);
