@@ -104,6 +104,8 @@ struct sc_relation {
     const struct sc_type *origin_type;    /* of its column _metadata; NULL: that of its format */
     /* Hidden columns that its provider computes. Where a query names one, all follow the relation's own in `schema`. */
     struct sc_schema metadata_columns;
+    bool shows_metadata_columns;    /* `schema` has them (analyzer/relation/origin.h) … */
+    uint32_t first_metadata_column; /* … from this ordinal on */
     /* Set if it is a streaming source, which has rows only in a micro-batch; opaque to the compiler. */
     const struct sc_stream_input *stream;
     const struct sc_pinned_splits *pinned; /* may be NULL */

@@ -72,6 +72,7 @@ struct sc_an_missing { /* a column that a block names though its FROM has projec
     struct sc_attr attr;
     const struct sc_logical *leaf; /* the relation that gets it as its _metadata; NULL: some node has it */
     const char *file_field; /* it is this field of `_metadata` in whichever tables the rows come from; else NULL */
+    const struct sc_field *metadata_column; /* it is this one of the leaf's metadata_columns; else NULL */
 };
 
 struct sc_an_indexed { /* columns that a block looks names up in, and that stay as they are meanwhile */
@@ -106,6 +107,7 @@ struct sc_an {
     const struct sc_var *variable; /* of the session, that the query refers to */
     uint32_t n_rounds;             /* Recurse nodes */
     bool asks_origin;              /* something is said of the files that rows come from (origin.c) */
+    bool asks_metadata_columns;    /* one of a table format's hidden columns is named (origin.c) */
     bool asks_stream_origin;       /* only the files of streaming sources count for that */
     SC_VEC(struct sc_an_view) views;
     SC_VEC(struct sc_an_sub) subs;
@@ -188,6 +190,7 @@ struct sc_column {
     bool hidden;                /* a key of JOIN … USING: only its qualified name reaches it, and * leaves it out */
     bool time_window;           /* what window() stands for: * leaves it out */
     bool origin;                /* _metadata: hidden, but for who names it */
+    bool is_metadata_column;    /* with `origin`: not _metadata, but one of its relation's metadata_columns */
     bool measure;               /* of a metric view: only measure() reads it (metrics.c) */
     bool is_replacement;        /* fillna() or replace() has put it in the place of the column that had its qualifier */
     uint32_t same;              /* columns with the same number are the same value: no ambiguity between them */
