@@ -114,6 +114,11 @@ static struct sc_error *bind_source(struct sc_rewriter *w, const struct sc_logic
     *scan = *n;
     scan->relation.rel = t->sources[i].relation;
     const struct sc_schema *analyzed = &n->relation.rel->schema;
+    if (n->relation.rel->shows_metadata_columns) {
+        SC_TRY(sc_relation_show_metadata_columns(w->a, &scan->relation.rel));
+        if (!scan->relation.rel->shows_metadata_columns)
+            return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "metadata columns of this streaming source"});
+    }
     if (analyzed->n > scan->relation.rel->schema.n) /* the query asks for `_metadata` */
         return sc_relation_append_origin(w->a, analyzed->fields[analyzed->n - 1], &scan->relation.rel);
     return NULL;

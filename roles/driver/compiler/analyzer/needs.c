@@ -157,6 +157,7 @@ static struct sc_error *walk_window(const struct walk *w, const struct sc_ast_wi
 static struct sc_error *walk_expr(const struct walk *w, const struct sc_ast_expr *x, const struct sc_around *around) {
     if (!x) return NULL;
     w->an->asks_origin |= sc_an_asks_origin(x);
+    w->an->asks_metadata_columns |= sc_an_asks_metadata_column(x);
     if (x->kind == SC_A_CALL) SC_TRY(walk_call(w, x, around));
     const struct sc_ast_expr *operand = x->kind == SC_A_CASE ? sc_an_case_operand(x) : NULL;
     SC_TRY(walk_expr(w, operand, around));

@@ -6,6 +6,7 @@
 #include "private.h"
 #include "roles/common/formats/scan/origin.h"
 #include "roles/common/plan/dataset.h"
+#include "roles/driver/compiler/analyzer/relation/origin.h"
 
 #define VALUE_BYTES 8.0
 #define LOOKUP_BYTES_MAX 10485760.0 /* the default of Spark's broadcast threshold */
@@ -43,6 +44,9 @@ static bool is_stable(struct survey *s, const struct sc_expr *e) {
 static bool is_stable_output(struct survey *s, const struct sc_logical *n, uint32_t i) {
     bool stable = true;
     if (sc_str_eq(n->out[i].name, SC_ORIGIN_COLUMN)) /* it is there only if an operator above asks for it */
+        return false;
+    if (n->op == SC_L_RELATION &&
+        sc_relation_is_metadata_column(n->relation.rel, n->relation.columns[i])) /* likewise */
         return false;
     switch (n->op) {
     case SC_L_PROJECT:

@@ -1,6 +1,7 @@
 /* Names that a DataFrame operation finds in the DataFrames that its input was made of: columns that were projected
  * away or replaced, and the keys that a join by name has hidden. */
 #include "expression.h"
+#include "roles/driver/compiler/analyzer/relation/origin.h"
 
 /* The hidden keys that have a qualifier. */
 struct keys {
@@ -67,6 +68,22 @@ static struct sc_error *use_key(struct sc_frame *f, const struct sc_ast_expr *x,
     return *found ? sc_an_use_column(f, x, &attr, k.n_parts, ret) : NULL;
 }
 
+static struct sc_error *use_metadata_column(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret,
+                                            bool *found) {
+    SC_VEC(uint32_t) ids = {0};
+    uint32_t skip = 0;
+    while (skip < x->name.n && !sc_is_metadata_column_name(x->name.parts[skip]))
+        skip++;
+    if (skip >= SC_MIN(x->name.n, 4u) || !f->from)
+        return NULL;
+    if (!skip)
+        return sc_an_use_metadata_column(f, x, NULL, ret, found);
+    for (uint32_t i = 0; i < f->from->n; i++)
+        if (sc_an_qualified(f->an, &f->from->cols[i], x->name.parts, skip))
+            SC_TRY_ALLOC(sc_vec_push(f->an->a, &ids, f->from->cols[i].attr.id));
+    return sc_an_use_metadata_column(f, x, &(struct sc_an_hint){ids.v, ids.n, skip}, ret, found);
+}
+
 struct sc_error *sc_an_name_below(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret, bool *found) {
     *found = false;
     for (size_t i = f->an->inputs.n; i-- > 0;) {
@@ -88,5 +105,7 @@ struct sc_error *sc_an_name_below(struct sc_frame *f, const struct sc_ast_expr *
         }
     }
     SC_TRY(use_key(f, x, ret, found));
+    if (!*found)
+        SC_TRY(use_metadata_column(f, x, ret, found));
     return *found ? NULL : sc_an_use_origin(f, x, ret, found);
 }

@@ -65,8 +65,16 @@ struct sc_error *sc_an_recover(struct sc_frame *f, uint32_t id, enum sc_an_recov
 struct sc_error *sc_an_recover_origin(struct sc_frame *f, struct sc_attr *ret, bool *ret_found);
 struct sc_error *sc_an_use_origin(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret,
                                   bool *ret_found); /* if x names it */
-/* The same through unions and joins, for one field of it, which is null in rows of no file. Returns in *ret_files how
- * many files one row may come from; *ret is set only if that is 1. */
+struct sc_an_hint { /* which table of a join is meant: the one that has any of these attributes */
+    const uint32_t *ids;
+    size_t n_ids;
+    uint32_t n_qualifier; /* the parts of the name that said so; 0: it was taken from a DataFrame, as in df["_file"] */
+};
+/* If x names one of the metadata_columns of a table below a DataFrame, that is recovered. `hint` may be NULL. */
+struct sc_error *sc_an_use_metadata_column(struct sc_frame *f, const struct sc_ast_expr *x,
+                                           const struct sc_an_hint *hint, struct sc_typed *ret, bool *ret_found);
+/* As sc_an_recover_origin, through unions and joins, for one field of it, which is null in rows of no file. Returns in
+ * *ret_files how many files one row may come from; *ret is set only if that is 1. */
 struct sc_error *sc_an_recover_file_field(struct sc_frame *f, const char *field, const struct sc_type *type,
                                           struct sc_attr *ret, uint32_t *ret_files);
 /* Adds what was recovered for `from` to *plan, which is from->plan or a chain of nodes over it. */

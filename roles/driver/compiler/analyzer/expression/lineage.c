@@ -6,6 +6,7 @@
  * In classic PySpark such a column is an attribute. The client that stands in for it also gives the column's owner, so
  * what the lineage leaves open is decided by the column's identity. */
 #include "expression.h"
+#include "roles/driver/compiler/analyzer/relation/origin.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
 #include "roles/driver/compiler/subplan.h"
 
@@ -306,6 +307,22 @@ static struct sc_error *in_outer(struct sc_frame *outer, const struct sc_ast_exp
     return sc_an_outer(outer, &there, ret);
 }
 
+/* The columns of x's DataFrame tell which table of a join it is. */
+static struct sc_error *use_metadata_column(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret,
+                                            bool *found) {
+    SC_VEC(uint32_t) ids = {0};
+    struct sc_ast_expr nth = *x;
+    for (nth.ordinal = 1;; nth.ordinal++) {
+        struct hit h;
+        SC_TRY(locate(f, &nth, &h));
+        if (h.is_tied)
+            return unresolved(f->an, SC_E_DATAFRAME_COLUMN_AMBIGUOUS, x);
+        if (h.reach <= REACH_NO_COLUMN)
+            return sc_an_use_metadata_column(f, x, &(struct sc_an_hint){ids.v, ids.n, 0}, ret, found);
+        SC_TRY_ALLOC(sc_vec_push(f->an->a, &ids, h.id));
+    }
+}
+
 struct sc_error *sc_an_dataframe_column(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret) {
     struct hit h;
     struct sc_column c;
@@ -324,7 +341,8 @@ struct sc_error *sc_an_dataframe_column(struct sc_frame *f, const struct sc_ast_
     }
     if (h.reach != REACH_NO_COLUMN)
         return unresolved(f->an, SC_E_DATAFRAME_COLUMN, x);
-    SC_TRY(sc_an_use_origin(f, x, ret, &found));
+    SC_TRY(x->name.n && sc_is_metadata_column_name(x->name.parts[0]) ? use_metadata_column(f, x, ret, &found)
+                                                                     : sc_an_use_origin(f, x, ret, &found));
     return found ? NULL : sc_an_not_found(f->an, f->from, x);
 }
 

@@ -2,6 +2,7 @@
  * df.select("a").orderBy("b"). They are carried up through the projections in between. */
 #include "expression.h"
 #include "roles/common/formats/scan/origin.h"
+#include "roles/driver/compiler/analyzer/relation/origin.h"
 #include "roles/driver/compiler/analyzer/relation/relation.h"
 #include "roles/driver/compiler/subplan.h"
 
@@ -30,6 +31,14 @@ static const struct sc_attr *find_attr(const struct sc_logical *n, uint32_t id) 
     for (uint32_t i = 0; i < n->n_out; i++)
         if (n->out[i].id == id)
             return &n->out[i];
+    return NULL;
+}
+
+/* The output of a RELATION for a column of its schema; NULL: it does not read that. */
+static const struct sc_attr *output_of(const struct sc_logical *leaf, uint32_t ordinal) {
+    for (uint32_t i = leaf->n_out; i-- > 0;)
+        if (leaf->relation.columns[i] == ordinal)
+            return &leaf->out[i];
     return NULL;
 }
 
@@ -85,16 +94,18 @@ struct sc_error *sc_an_recover_origin(struct sc_frame *f, struct sc_attr *ret, b
         return NULL;
     for (size_t i = 0; i < an->missing.n; i++) {
         *ret = an->missing.v[i].attr;
-        if (an->missing.v[i].leaf == leaf && an->missing.v[i].from == f->from)
+        if (an->missing.v[i].leaf == leaf && an->missing.v[i].from == f->from && !an->missing.v[i].metadata_column)
             return NULL;
     }
     const struct sc_relation *rel = leaf->relation.rel;
     SC_TRY(sc_an_add_origin(an, &rel));
     const struct sc_field *last = &rel->schema.fields[rel->schema.n - 1];
     if (rel == leaf->relation.rel) { /* an earlier operation has asked for it, or it is a column of the files */
-        *ret = leaf->out[leaf->n_out - 1];
-        *found = sc_str_eq(last->name, SC_ORIGIN_COLUMN) && rel->in_folders && rel->in_folders[rel->schema.n - 1];
-        return *found ? note(f, ret, NULL) : NULL;
+        const struct sc_attr *there = sc_relation_shows_origin(rel) ? output_of(leaf, rel->schema.n - 1) : NULL;
+        if (!(*found = there != NULL))
+            return NULL;
+        *ret = *there;
+        return note(f, ret, NULL);
     }
     *ret = sc_an_attr(an, last->name, last->type, last->nullable);
     return note(f, ret, leaf);
@@ -107,6 +118,109 @@ struct sc_error *sc_an_use_origin(struct sc_frame *f, const struct sc_ast_expr *
         SC_TRY(sc_an_recover_origin(f, &attr, found));
     return *found ? sc_an_use_column(f, x, &attr, 0, ret) : NULL;
 }
+
+/* ---- the metadata columns of a table format ---- */
+
+struct table_search {
+    const struct sc_an *an;
+    struct sc_str name;
+    const struct sc_an_hint *hint;
+    uint32_t n_found;
+    const struct sc_logical *leaf; /* the last that was found */
+    uint32_t index;                /* among its metadata_columns */
+    bool is_null_extended;
+};
+
+static bool returns_any(const struct sc_logical *leaf, const struct sc_an_hint *hint) {
+    for (size_t i = 0; i < hint->n_ids; i++)
+        if (find_attr(leaf, hint->ids[i]))
+            return true;
+    return false;
+}
+
+static void search_tables(struct table_search *s, const struct sc_logical *n, bool is_joined, bool is_null_extended) {
+    while (n->op != SC_L_AGGREGATE && can_widen(n))
+        n = n->children[0];
+    for (int side = 0; n->op == SC_L_JOIN && side <= returns_right_side(n); side++)
+        search_tables(s, n->children[side], true,
+                      is_null_extended || n->join.type == SC_JOIN_FULL ||
+                          n->join.type == (side ? SC_JOIN_LEFT : SC_JOIN_RIGHT));
+    if (n->op != SC_L_RELATION || !n->n_out)
+        return;
+    if (s->hint && (is_joined || s->hint->n_qualifier) && !returns_any(n, s->hint))
+        return;
+    const struct sc_schema *columns = &n->relation.rel->metadata_columns;
+    for (uint32_t i = 0; i < columns->n; i++)
+        if (sc_an_name_eq(s->an, columns->fields[i].name, s->name))
+            *s = (struct table_search){s->an, s->name, s->hint, s->n_found + 1, n, i, is_null_extended};
+}
+
+static struct sc_error *recover_metadata_column(struct sc_frame *f, const struct table_search *s, struct sc_attr *ret,
+                                                bool *found) {
+    struct sc_an *an = f->an;
+    const struct sc_relation *rel = s->leaf->relation.rel;
+    const struct sc_field *field = &rel->metadata_columns.fields[s->index];
+    const struct sc_attr *there =
+        rel->shows_metadata_columns ? output_of(s->leaf, rel->first_metadata_column + s->index) : NULL;
+    if (there)
+        return sc_an_recover(f, there->id, SC_THROUGH_JOINS, ret, found);
+    *found = true;
+    for (size_t i = 0; i < an->missing.n; i++) {
+        const struct sc_an_missing *m = &an->missing.v[i];
+        *ret = m->attr;
+        if (m->from == f->from && m->leaf == s->leaf && m->metadata_column == field)
+            return NULL;
+    }
+    *ret = sc_an_attr(an, field->name, field->type, field->nullable || s->is_null_extended);
+    SC_TRY_ALLOC(
+        sc_vec_push(an->a, &an->missing, ((struct sc_an_missing){f->from, *ret, s->leaf, .metadata_column = field})));
+    return NULL;
+}
+
+struct sc_error *sc_an_use_metadata_column(struct sc_frame *f, const struct sc_ast_expr *x,
+                                           const struct sc_an_hint *hint, struct sc_typed *ret, bool *found) {
+    const struct sc_logical *plan = f->is_dataframe_join ? f->from->plan : plan_of(f);
+    const uint32_t skip = hint ? hint->n_qualifier : 0;
+    struct table_search s = {f->an, x->name.parts[skip], hint};
+    struct sc_attr attr;
+    *found = false;
+    if (plan)
+        search_tables(&s, plan, false, false);
+    if (s.n_found > 1)
+        return sc_error_at(SC_ERR(AMBIGUOUS_REFERENCE, {"name", sc_an_quote(f->an, x->name.parts, skip + 1)},
+                                  {"referenceNames", "a metadata column of several tables"}),
+                           x->at);
+    if (s.n_found)
+        SC_TRY(recover_metadata_column(f, &s, &attr, found));
+    return *found ? sc_an_use_column(f, x, &attr, skip, ret) : NULL;
+}
+
+/* Widening copies nodes, so a table is known by its first column. */
+static bool reaches_table(const struct sc_logical *n, const struct sc_logical *leaf) {
+    while (can_widen(n))
+        n = n->children[0];
+    if (n->op == SC_L_JOIN)
+        return reaches_table(n->children[0], leaf) || reaches_table(n->children[1], leaf);
+    return n->op == SC_L_RELATION && n->n_out && n->out[0].id == leaf->out[0].id;
+}
+
+/* The last output of n, a copy of m's leaf, is new. */
+static struct sc_error *add_metadata_column(struct sc_an *an, const struct sc_an_missing *m, struct sc_logical *n) {
+    const struct sc_relation *was = n->relation.rel;
+    uint32_t *columns = SC_NEW_N(an->a, uint32_t, n->n_out);
+    SC_TRY_ALLOC(columns);
+    SC_TRY(sc_relation_show_metadata_columns(an->a, &n->relation.rel));
+    const struct sc_relation *now = n->relation.rel;
+    for (uint32_t i = 0; i + 1 < n->n_out; i++) { /* `_metadata` moves back */
+        columns[i] = n->relation.columns[i];
+        columns[i] += columns[i] < now->first_metadata_column ? 0 : now->schema.n - was->schema.n;
+    }
+    columns[n->n_out - 1] = now->first_metadata_column + (uint32_t)(m->metadata_column - now->metadata_columns.fields);
+    n->relation.columns = columns;
+    return NULL;
+}
+
+/* ---- fields of `_metadata`, and widening ---- */
 
 static bool has_origin(const struct sc_an *an, const struct sc_relation *rel) {
     return (rel->holds_origin || sc_format_find(rel->format)) && (rel->stream || !an->asks_stream_origin);
@@ -209,10 +323,12 @@ static struct sc_error *read_file_field(struct sc_an *an, const struct sc_an_mis
     const struct sc_field *last = &rel->schema.fields[rel->schema.n - 1];
     if (rel != table->relation.rel)
         SC_TRY(widen(an, &(struct sc_an_missing){.attr = sc_an_attr(an, last->name, last->type, false)}, plan));
-    const struct sc_expr *origin = sc_an_column(an, &(*plan)->out[(*plan)->n_out - 1]);
-    SC_TRY_ALLOC(origin);
     const bool is_origin = rel->holds_origin || (rel->in_folders && rel->in_folders[rel->schema.n - 1]);
-    for (uint32_t i = 0; is_origin && i < origin->type->n_fields; i++)
+    const struct sc_attr *attr = is_origin ? output_of(*plan, rel->schema.n - 1) : NULL;
+    const struct sc_expr *origin = NULL;
+    if (attr)
+        SC_TRY_ALLOC(origin = sc_an_column(an, attr));
+    for (uint32_t i = 0; origin && i < origin->type->n_fields; i++)
         if (sc_str_eqc(origin->type->fields[i].name, m->file_field))
             SC_TRY_ALLOC(e = sc_expr_field(an->a, origin, i));
     return project_last(an, table, m, e, plan);
@@ -241,14 +357,15 @@ static struct sc_error *widen(struct sc_an *an, const struct sc_an_missing *m, c
         return SC_ERR(INTERNAL_ERROR, {"message", "A column that was projected away cannot be recovered."});
     const uint32_t side =
         from->op == SC_L_JOIN &&
-        !(m->file_field ? files_per_row(an, from->children[0])
-                        : find_below(from->children[0], m->attr.id, SC_THROUGH_JOINS, &(struct sc_attr){0}));
+        !(m->file_field        ? files_per_row(an, from->children[0])
+          : m->metadata_column ? reaches_table(from->children[0], m->leaf)
+                               : find_below(from->children[0], m->attr.id, SC_THROUGH_JOINS, &(struct sc_attr){0}));
     const bool is_last = side || sc_logical_info(from)->output == SC_L_OUTPUT_OWN;
     SC_TRY(insert_output(an, &m->attr, is_last ? from->n_out : from->children[0]->n_out, plan, &to));
     if (side && !returns_right_side(from)) /* only its condition wants the column */
         to->n_out--;
     if (from->op == SC_L_RELATION)
-        return add_origin(an, to);
+        return m->metadata_column ? add_metadata_column(an, m, to) : add_origin(an, to);
     if (from->op == SC_L_UNION) {
         for (uint32_t i = 0; i < to->n_children; i++)
             SC_TRY(widen_branch(an, *m, &to->children[i]));

@@ -47,15 +47,18 @@ static struct sc_error *match(struct sc_an *an, const struct sc_source *from, co
     while (known && (known->cols != from->cols || known->n != from->n)) known = known->up;
     const struct sc_names names = SC_NAMES(from->cols, from->n, attr.name);
     struct sc_hash_index *index = known ? &known->by_name : NULL;
+    const struct sc_column *rival = NULL; /* of a metadata column; any ordinary column takes precedence over both */
     for (uint32_t i = first_named(an, index, names, x->name.parts[skip]); i < from->n; i = next_named(index, names, i)) {
         const struct sc_column *c = &from->cols[i];
         if ((c->hidden && !skip && !c->origin) || !sc_an_name_eq(an, c->attr.name, x->name.parts[skip]) || !sc_an_qualified(an, c, x->name.parts, skip)) continue;
-        if (!*ret)
+        if (!*ret || (*ret)->is_metadata_column > c->is_metadata_column)
             *ret = c;
-        else if ((*ret)->same != c->same)
+        else if ((*ret)->same != c->same && !c->is_metadata_column)
             return sc_an_ambiguous(an, x, *ret, c);
+        else if ((*ret)->same != c->same)
+            rival = c;
     }
-    return NULL;
+    return rival && (*ret)->is_metadata_column ? sc_an_ambiguous(an, x, *ret, rival) : NULL;
 }
 
 struct sc_error *sc_an_fields(struct sc_frame *f, const struct sc_ast_expr *x, uint32_t from, struct sc_typed *base) {

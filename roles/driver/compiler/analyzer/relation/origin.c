@@ -1,5 +1,6 @@
 /* What a query asks of the files that its rows come from: the column _metadata, which tables over files have besides their own, and the functions
- * input_file_name(), …, which are fields of it. Only where a statement names one of them do tables get the column. */
+ * input_file_name(), …, which are fields of it. Only where a statement names one of them do tables get the column.
+ * The metadata columns of a table format, such as Iceberg's _file and _pos, are treated alike. */
 #include "origin.h"
 
 #include "roles/common/formats/scan/origin.h"
@@ -27,25 +28,65 @@ bool sc_an_asks_origin(const struct sc_ast_expr *x) {
     return false;
 }
 
-struct sc_error *sc_relation_append_origin(struct sc_arena *a, struct sc_field origin, const struct sc_relation **rel) {
-    const struct sc_relation *r = *rel;
+bool sc_is_metadata_column_name(struct sc_str name) {
+    static const char *const names[] = {"_file", "_pos", "_spec_id", "_partition", "_deleted", "_row_id", "_last_updated_sequence_number"};
+    for (size_t i = 0; name.n && name.p[0] == '_' && i < SC_COUNTOF(names); i++)
+        if (sc_str_ieqc(name, names[i])) return true;
+    return false;
+}
+
+bool sc_an_asks_metadata_column(const struct sc_ast_expr *x) {
+    for (uint32_t i = 0; (x->kind == SC_A_COLUMN || x->kind == SC_A_STAR) && i < x->name.n; i++)
+        if (sc_is_metadata_column_name(x->name.parts[i])) return true;
+    return false;
+}
+
+/* A copy of r with more columns from ordinal `at` on; NULL when memory is exhausted. */
+static struct sc_relation *insert_columns(struct sc_arena *a, const struct sc_relation *r, uint32_t at, struct sc_schema more, bool are_in_folders) {
+    const size_t n = (size_t)r->schema.n + more.n;
     struct sc_relation *x = SC_NEW(a, struct sc_relation);
-    struct sc_field *fields = SC_NEW_N(a, struct sc_field, (size_t)r->schema.n + 1);
-    bool *in_folders = SC_NEW_N(a, bool, (size_t)r->schema.n + 1);
-    uint64_t *distinct = SC_NEW_N(a, uint64_t, (size_t)r->schema.n + 1);
-    if (!x || !fields || !in_folders || !distinct) return sc_error_no_memory();
+    struct sc_field *fields = SC_NEW_N(a, struct sc_field, n);
+    bool *in_folders = SC_NEW_N(a, bool, n);
+    uint64_t *distinct = SC_NEW_N(a, uint64_t, n);
+    struct sc_str *comments = r->comments ? SC_NEW_N(a, struct sc_str, n) : NULL;
+    if (!x || !fields || !in_folders || !distinct || (r->comments && !comments)) return NULL;
     for (uint32_t i = 0; i < r->schema.n; i++) {
-        fields[i] = r->schema.fields[i];
-        in_folders[i] = r->in_folders && r->in_folders[i];
-        distinct[i] = r->distinct ? r->distinct[i] : 0;
+        const uint32_t to = i < at ? i : i + more.n;
+        fields[to] = r->schema.fields[i];
+        in_folders[to] = r->in_folders && r->in_folders[i];
+        distinct[to] = r->distinct ? r->distinct[i] : 0;
+        if (comments) comments[to] = r->comments[i];
     }
-    fields[r->schema.n] = origin;
-    in_folders[r->schema.n] = true;
+    for (uint32_t i = 0; i < more.n; i++) {
+        fields[at + i] = more.fields[i];
+        in_folders[at + i] = are_in_folders;
+    }
     *x = *r;
-    x->schema = (struct sc_schema){r->schema.n + 1, fields};
+    x->schema = (struct sc_schema){(uint32_t)n, fields};
     x->in_folders = in_folders;
     x->distinct = distinct;
-    *rel = x;
+    x->comments = comments;
+    return x;
+}
+
+struct sc_error *sc_relation_append_origin(struct sc_arena *a, struct sc_field origin, const struct sc_relation **rel) {
+    SC_TRY_ALLOC(*rel = insert_columns(a, *rel, (*rel)->schema.n, (struct sc_schema){1, &origin}, true));
+    return NULL;
+}
+
+bool sc_relation_shows_origin(const struct sc_relation *rel) {
+    const uint32_t last = rel->schema.n - 1;
+    return rel->schema.n && rel->in_folders && rel->in_folders[last] && sc_str_eq(rel->schema.fields[last].name, SC_ORIGIN_COLUMN);
+}
+
+struct sc_error *sc_relation_show_metadata_columns(struct sc_arena *a, const struct sc_relation **rel) {
+    const struct sc_relation *r = *rel;
+    if (r->shows_metadata_columns || !r->metadata_columns.n) return NULL;
+    const uint32_t own = r->schema.n - (sc_relation_shows_origin(r) && r->schema.fields[r->schema.n - 1].type->id == SC_T_STRUCT);
+    struct sc_relation *x = insert_columns(a, r, own, r->metadata_columns, false);
+    SC_TRY_ALLOC(*rel = x);
+    x->shows_metadata_columns = true;
+    x->first_metadata_column = own;
     return NULL;
 }
 
@@ -81,7 +122,7 @@ struct sc_error *sc_an_origin_call(struct sc_call *c) {
     size_t i = 0;
     while (functions[i].fn != c->fn) i++;
     for (uint32_t k = 0; from && k < from->n; k++) {
-        if (!from->cols[k].origin) continue;
+        if (!from->cols[k].origin || from->cols[k].is_metadata_column) continue;
         if (hit) return sc_error_at(SC_ERR(INPUT_FILE_OF_SEVERAL, {"expr", sc_an_sql(c->f->an, c->label)}), c->ast->at);
         hit = &from->cols[k];
     }
@@ -111,7 +152,8 @@ struct sc_error *sc_an_pass_origin(struct sc_an *an, const struct sc_source *fro
         if (!from->cols[i].origin) continue;
         out[*n] = sc_an_attr(an, from->cols[i].attr.name, from->cols[i].attr.type, from->cols[i].attr.nullable);
         SC_TRY_ALLOC(exprs[*n] = sc_an_column(an, &from->cols[i].attr));
-        ret->origin[ret->n_origin++] = (struct sc_column){.attr = out[(*n)++], .same = from->cols[i].same, .hidden = true, .origin = true};
+        ret->origin[ret->n_origin++] = (struct sc_column){.attr = out[(*n)++], .same = from->cols[i].same, .hidden = true, .origin = true,
+                                                          .is_metadata_column = from->cols[i].is_metadata_column};
     }
     return NULL;
 }

@@ -1,5 +1,7 @@
 /* Relations of a FROM: tables, views, common table expressions, table functions; aliases. */
 #include "relation.h"
+
+#include "origin.h"
 #include "roles/driver/compiler/analyzer/functions/functions.h"
 #include "roles/driver/compiler/analyzer/expression/expression.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
@@ -66,7 +68,8 @@ static struct sc_error *declare(struct sc_an *an, const struct sc_relation *rel,
 /* `table`: its name in the catalog, or NULL. */
 static struct sc_error *relation(struct sc_an *an, const struct sc_relation *rel, const struct sc_fact_request *table,
                                  struct sc_source *ret) {
-    uint32_t own = rel->schema.n - rel->holds_origin;
+    uint32_t own = rel->shows_metadata_columns ? rel->first_metadata_column : rel->schema.n - rel->holds_origin;
+    if (an->asks_metadata_columns) SC_TRY(sc_relation_show_metadata_columns(an->a, &rel));
     if (an->asks_origin) SC_TRY(sc_an_add_origin(an, &rel));
     uint32_t n = rel->schema.n;
     struct sc_attr *out = SC_NEW_N(an->a, struct sc_attr, n);
@@ -91,7 +94,10 @@ static struct sc_error *relation(struct sc_an *an, const struct sc_relation *rel
     for (uint32_t i = 0; i < n; i++)
         SC_TRY(sc_an_char_column(an, plan->out[i].id, rel->schema.fields[i].type));
     SC_TRY(sc_an_source_of(an, plan, ret));
-    if (n > own) ret->cols[own].hidden = ret->cols[own].origin = true;
+    for (uint32_t i = own; i < n; i++) {
+        ret->cols[i].hidden = ret->cols[i].origin = true;
+        ret->cols[i].is_metadata_column = sc_relation_is_metadata_column(rel, i);
+    }
     return NULL;
 }
 

@@ -10,7 +10,8 @@ static inline size_t sc_an_count_outer_refs(const struct sc_around *around) {
 }
 
 /* ---- origin.c ---- */
-bool sc_an_asks_origin(const struct sc_ast_expr *x); /* of itself, not of what is in it */
+bool sc_an_asks_origin(const struct sc_ast_expr *x);          /* of itself, not of what is in it */
+bool sc_an_asks_metadata_column(const struct sc_ast_expr *x); /* likewise */
 /* the relation with a column more, unless it has one of that name */
 struct sc_error *sc_an_add_origin(struct sc_an *an, const struct sc_relation **rel);
 struct sc_error *sc_an_origin_call(struct sc_call *c);

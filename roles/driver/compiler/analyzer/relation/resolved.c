@@ -4,6 +4,7 @@
  * is a copy whose attribute ids are shifted past those in use. So is an occurrence in a statement that runs, when its
  * tables or the current time must be brought up to date, and one after the session has changed its time zone. */
 #include "relation.h"
+#include "origin.h"
 #include "roles/common/formats/scan/origin.h"
 #include "roles/driver/compiler/analyzer/expression/expression.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
@@ -184,13 +185,19 @@ static struct sc_error *refresh_table(struct sc_an *an, struct sc_logical *n) {
         return SC_ERR(TABLE_NOT_FOUND, {"relationName", name});
     const struct sc_relation *was = n->relation.rel;
     const struct sc_relation *now = fact->relation;
+    if (was->shows_metadata_columns)
+        SC_TRY(sc_relation_show_metadata_columns(an->a, &now));
     if (was->schema.n && sc_str_eq(was->schema.fields[was->schema.n - 1].name, SC_ORIGIN_COLUMN))
         SC_TRY(sc_an_add_origin(an, &now));
     uint32_t *columns = SC_NEW_N(an->a, uint32_t, n->n_out);
     SC_TRY_ALLOC(columns);
     for (uint32_t i = 0; i < n->n_out; i++) {
         const struct sc_field *field = &was->schema.fields[n->relation.columns[i]];
-        const bool is_found = find_field(an, &now->schema, field, &columns[i]);
+        const bool is_metadata = sc_relation_is_metadata_column(was, n->relation.columns[i]);
+        const bool is_found = find_field(an, is_metadata ? &now->metadata_columns : &now->schema, field, &columns[i]) &&
+                              (is_metadata || !sc_relation_is_metadata_column(now, columns[i]));
+        if (is_metadata)
+            columns[i] += now->first_metadata_column;
         if (was->is_versioned && (!is_found || gains_nulls(field, &now->schema.fields[columns[i]])))
             return SC_ERR(DELTA_SCHEMA_CHANGED, {"column", sc_an_quote(an, &field->name, 1)}, {"tableName", name});
         if (!is_found)

@@ -550,7 +550,8 @@ static struct sc_column shown_column(const struct block *b, const struct sc_attr
 static struct sc_error *project(struct block *b, struct sc_source *ret) {
     struct sc_an *an = b->an;
     uint32_t n = (uint32_t)b->items.n, all = n;
-    size_t room = (size_t)n + b->n_keys + (an->asks_origin ? b->from.n : 0);
+    const bool asks_hidden = an->asks_origin || an->asks_metadata_columns;
+    size_t room = (size_t)n + b->n_keys + (asks_hidden ? b->from.n : 0);
     const struct sc_expr **exprs = SC_NEW_N(an->a, const struct sc_expr *, room);
     struct sc_attr *out = SC_NEW_N(an->a, struct sc_attr, room);
     ret->cols = SC_NEW_N(an->a, struct sc_column, n);
@@ -587,7 +588,7 @@ static struct sc_error *project(struct block *b, struct sc_source *ret) {
     ret->n = n;
     ret->n_origin = 0;
     ret->metrics = NULL;
-    if (an->asks_origin && !b->aggregated && !b->s->distinct) SC_TRY(sc_an_pass_origin(an, &b->from, exprs, out, &all, ret));
+    if (asks_hidden && !b->aggregated && !b->s->distinct) SC_TRY(sc_an_pass_origin(an, &b->from, exprs, out, &all, ret));
     return sc_an_project(an, b->plan, exprs, out, all, &ret->plan);
 }
 
