@@ -75,3 +75,16 @@ struct sc_col_stats sc_data_file_get_statistics(struct sc_reader *r, const struc
     }
     return r->failed ? (struct sc_col_stats){0} : stats;
 }
+
+void sc_data_file_put_metrics(struct sc_buf *b, const struct sc_type *type, const struct sc_field_metrics *metrics) {
+    sc_data_file_put_statistics(b, type, &metrics->stats);
+    sc_put_varint(b, metrics->nans);
+    sc_put_varint(b, metrics->bytes);
+}
+
+struct sc_field_metrics sc_data_file_get_metrics(struct sc_reader *r, const struct sc_type *type) {
+    struct sc_field_metrics metrics = {.stats = sc_data_file_get_statistics(r, type)};
+    metrics.nans = sc_get_varint(r);
+    metrics.bytes = sc_get_varint(r);
+    return r->failed ? (struct sc_field_metrics){0} : metrics;
+}

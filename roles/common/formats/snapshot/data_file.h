@@ -29,6 +29,7 @@ struct sc_field_metrics {
     uint64_t nans, bytes;      /* the latter as stored */
 };
 
+void sc_data_file_put_metrics(struct sc_buf *b, const struct sc_type *type, const struct sc_field_metrics *metrics);
 /* Strings borrow from the reader's bytes. */
 struct sc_field_metrics sc_data_file_get_metrics(struct sc_reader *r, const struct sc_type *type);
 

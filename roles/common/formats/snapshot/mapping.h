@@ -23,6 +23,9 @@ struct sc_column_mapping {
 };
 
 void sc_column_mapping_encode(struct sc_buf *b, const struct sc_column_mapping *m);
+/* In `a`, borrowing from `bytes`. */
+struct sc_error *sc_column_mapping_decode(struct sc_arena *a, struct sc_str bytes,
+                                          const struct sc_column_mapping **ret);
 /* In `a`, borrowing from the scan's options. NULL if all fields have their own names. */
 struct sc_error *sc_column_mapping_of(struct sc_arena *a, const struct sc_scan *scan,
                                       const struct sc_column_mapping **ret);

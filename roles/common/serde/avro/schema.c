@@ -7,8 +7,9 @@
 static const char *const kinds[SC_AVRO_KINDS] = {"null", "boolean", "int", "long", "float", "double", "bytes", "string", "record", "enum", "fixed", "array", "map", "union"};
 
 /* Members of a schema or field that mean something; others are passed over. */
-enum key { TYPE, NAME, SPACE, FIELDS, ITEMS, VALUES, SYMBOLS, SIZE, LOGICAL, PRECISION, SCALE, DEFAULT, ALIASES, SQL, KEYS };
-static const char *const keys[KEYS] = {"type", "name", "namespace", "fields", "items", "values", "symbols", "size", "logicalType", "precision", "scale", "default", "aliases", SC_AVRO_SQL};
+enum key { TYPE, NAME, SPACE, FIELDS, ITEMS, VALUES, SYMBOLS, SIZE, LOGICAL, PRECISION, SCALE, DEFAULT, ALIASES, SQL, FIELD_ID, ELEMENT_ID, KEY_ID, VALUE_ID, KEYS };
+static const char *const keys[KEYS] = {"type", "name", "namespace", "fields", "items", "values", "symbols", "size", "logicalType", "precision", "scale", "default", "aliases", SC_AVRO_SQL,
+                                       "field-id", "element-id", "key-id", "value-id"};
 
 struct members {
     struct json at[KEYS]; /* before the value; p NULL: there is none */
@@ -72,6 +73,11 @@ static bool number_of(const struct members *m, enum key k, uint32_t *ret) {
     if (t.kind != JK_NUMBER || !t.integral || !json_number(&t, &d) || d < 0 || d > INT32_MAX) return false;
     *ret = (uint32_t)d;
     return true;
+}
+
+static int64_t id_of(const struct members *m, enum key k) {
+    uint32_t id;
+    return number_of(m, k, &id) ? (int64_t)id : INT64_MIN;
 }
 
 /* An array of texts. */
@@ -150,6 +156,7 @@ static struct sc_error *take_field(struct parser *p, struct json *j, struct sc_s
     if (!is_name(f->name)) return bad(SC_F("'%.*s' is not a valid field name", (int)SC_MIN(f->name.n, (size_t)100), f->name.p));
     SC_TRY(member_schema(p, &m, TYPE, space, &f->type));
     SC_TRY(texts_of(p, &m, ALIASES, &f->aliases, &f->n_aliases));
+    f->id = id_of(&m, FIELD_ID);
     if (m.at[DEFAULT].p) {
         struct json d = m.at[DEFAULT];
         struct json_token t = json_next(&d);
@@ -198,6 +205,9 @@ static struct sc_error *take_named(struct parser *p, const struct members *m, st
 
 static struct sc_error *take_one(struct parser *p, const struct members *m, enum key k, struct sc_str space, struct sc_avro *s) {
     s->n = 1;
+    s->element_id = id_of(m, ELEMENT_ID);
+    s->key_id = id_of(m, KEY_ID);
+    s->value_id = id_of(m, VALUE_ID);
     s->of = SC_NEW(p->a, const struct sc_avro *);
     SC_TRY_ALLOC(s->of);
     return member_schema(p, m, k, space, s->of);

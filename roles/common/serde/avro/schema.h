@@ -26,6 +26,7 @@ struct sc_avro_field {
     struct sc_str otherwise; /* the default, as JSON; empty: none */
     uint32_t n_aliases;
     const struct sc_str *aliases;
+    int64_t id;              /* Iceberg's field-id; INT64_MIN: none */
 };
 
 struct sc_avro {
@@ -41,6 +42,7 @@ struct sc_avro {
     const struct sc_str *aliases;
     struct sc_str sql;           /* SC_AVRO_SQL; empty: none */
     struct sc_str otherwise;     /* ENUM: the symbol for those that are not known */
+    int64_t element_id, key_id, value_id; /* ARRAY, MAP: Iceberg's attributes; INT64_MIN: none */
 };
 
 /* Everything lies in `a`. A record may contain itself: the tree is a graph. Where the text is no schema, the error says why. */

@@ -224,6 +224,7 @@ static struct sc_error *of_nested(struct sc_arena *a, const struct sc_type *t, s
         SC_TRY_ALLOC(f);
         for (uint32_t i = 0; i < t->n_fields; i++) {
             f[i].name = t->fields[i].name;
+            f[i].id = INT64_MIN;
             SC_TRY(sc_avro_of_type(a, t->fields[i].type, t->fields[i].nullable, &f[i].type));
         }
         s->fields = f;
@@ -232,6 +233,7 @@ static struct sc_error *of_nested(struct sc_arena *a, const struct sc_type *t, s
     }
     const struct sc_field *item = &t->fields[t->id == SC_T_MAP];
     s->n = 1;
+    s->element_id = s->key_id = s->value_id = INT64_MIN;
     SC_TRY_ALLOC(s->of = SC_NEW(a, const struct sc_avro *));
     return sc_avro_of_type(a, item->type, item->nullable, s->of);
 }
