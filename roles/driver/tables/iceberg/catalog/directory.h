@@ -1,0 +1,18 @@
+/* A table as a directory whose newest metadata/vN.metadata.json is current. Threading and memory are those of
+ * tables/provider.h. */
+#ifndef SC_ICEBERG_DIRECTORY_H
+#define SC_ICEBERG_DIRECTORY_H
+
+#include "pointer.h"
+
+#define SC_ICEBERG_FIXED_VERSION (-1) /* the `number` of a file that was named itself */
+
+/* Has it a numbered metadata file? */
+struct sc_error *sc_iceberg_directory_is_table(struct sc_arena *a, const struct sc_storage *s, struct sc_str directory,
+                                               bool *ret);
+/* These are pointer.h's functions, for a `v` that has its storage, and the directory as its path. */
+struct sc_error *sc_iceberg_directory_load(struct sc_run *x, struct sc_iceberg_version *v);
+struct sc_error *sc_iceberg_directory_swap(struct sc_run *x, const struct sc_table *t,
+                                           const struct sc_iceberg_version *base, struct sc_str json, bool *ret_won);
+
+#endif

@@ -1,0 +1,28 @@
+/* A table's metadata files as every catalog that stores them treats them. Threading and memory are those of
+ * tables/provider.h. */
+#ifndef SC_ICEBERG_METADATA_FILE_H
+#define SC_ICEBERG_METADATA_FILE_H
+
+#include "pointer.h"
+
+#define SC_ICEBERG_METADATA_SUFFIX ".metadata.json"
+
+/* Sets v->json from v->path and v->storage, whatever the file's compression. PATH_NOT_FOUND. */
+struct sc_error *sc_iceberg_read_metadata(struct sc_run *x, struct sc_iceberg_version *v);
+
+struct sc_iceberg_next_file {
+    struct sc_str bytes;
+    bool is_gzipped;
+    int64_t updated_ms;
+    SC_VEC(struct sc_str) obsolete; /* files to remove after the commit, the oldest first; all beside the base */
+};
+
+/* The file for `json` as the successor of `base`, with "metadata-log" brought up to date. The codec is that of the
+ * base, if there is one: writers that compete for its successor must agree on the file's name. */
+struct sc_error *sc_iceberg_next_file(struct sc_run *x, const struct sc_iceberg_version *base, struct sc_str json,
+                                      struct sc_iceberg_next_file *ret);
+/* Does the "metadata-log" of v have a file of this base name and "last-updated-ms"? */
+struct sc_error *sc_iceberg_descends_from(const struct sc_iceberg_version *v, struct sc_str name, int64_t updated_ms,
+                                          bool *ret);
+
+#endif
