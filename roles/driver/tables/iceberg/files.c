@@ -1,0 +1,218 @@
+/* Loading manifest lists and manifests. A manifest never changes, so all sessions share what was parsed of it. */
+#include "roles/driver/catalog/caches.h"
+#include "table.h"
+
+#define FILE_BYTES_MAX ((uint64_t)1 << 30)
+#define CACHED_BYTES ((size_t)256 << 20) /* of one generation */
+
+struct cached {
+    struct sc_shared shared;
+    struct sc_iceberg_entries entries;
+    struct sc_iceberg_manifests manifests;
+};
+
+struct generation {
+    struct sc_arena mem;
+    struct sc_map files; /* to struct cached */
+    size_t bytes;
+};
+
+/* When the young generation is full, the old one goes with whatever has not been used since it was young. */
+struct cache {
+    pthread_mutex_t lock;
+    struct generation young, old;
+};
+
+static void clear(struct generation *g) {
+    for (uint32_t i = 0; i < g->files.n; i++)
+        sc_shared_unref(g->files.entries[i].value);
+    sc_arena_free(&g->mem);
+    *g = (struct generation){0};
+}
+
+static struct sc_error *create_cache(void **ret) {
+    struct cache *c = calloc(1, sizeof *c);
+    SC_TRY_ALLOC(*ret = c);
+    c->lock = (pthread_mutex_t)PTHREAD_MUTEX_INITIALIZER;
+    return NULL;
+}
+
+static void refresh_cache(void *cache) {
+    struct cache *c = cache;
+    pthread_mutex_lock(&c->lock);
+    clear(&c->young);
+    clear(&c->old);
+    pthread_mutex_unlock(&c->lock);
+}
+
+static void destroy_cache(void *cache) {
+    refresh_cache(cache);
+    pthread_mutex_destroy(&((struct cache *)cache)->lock);
+    free(cache);
+}
+
+static const struct sc_catalog_cache_kind cache_kind = {create_cache, refresh_cache, destroy_cache};
+
+/* The lock is held. Without memory the file is simply not kept. */
+static void keep(struct cache *c, struct sc_str key, struct cached *file) {
+    if (sc_map_get(&c->young.files, key))
+        return;
+    if (c->young.bytes > CACHED_BYTES) {
+        clear(&c->old);
+        c->old = c->young;
+        c->young = (struct generation){0};
+    }
+    if (!sc_map_put(&c->young.mem, &c->young.files, key, file))
+        return;
+    sc_shared_ref(file);
+    c->young.bytes += file->shared.mem.total;
+}
+
+struct sc_error *sc_iceberg_read_file(const struct sc_iceberg_table *t, struct sc_arena *a, struct sc_str path,
+                                      struct sc_str *ret) {
+    const struct sc_storage *s = t->version.storage;
+    struct sc_file *f;
+    SC_TRY(s->open(s->self, path, t->x->r->cancel, &f));
+    const uint64_t size = s->size(s->self, f);
+    char *bytes = size <= FILE_BYTES_MAX ? sc_arena_alloc(a, size + 1) : NULL;
+    struct sc_error *e = size > FILE_BYTES_MAX ? SC_ICEBERG_LACKS(t, "a metadata file of more than 1 GiB")
+                         : !bytes              ? sc_error_no_memory()
+                         : size                ? s->read(s->self, f, 0, bytes, size, t->x->r->cancel)
+                                               : NULL;
+    s->close(s->self, f);
+    *ret = (struct sc_str){bytes, size};
+    return e;
+}
+
+static struct sc_error *parse_manifest(const struct sc_iceberg_table *t, struct sc_iceberg_manifest manifest,
+                                       struct sc_str bytes, struct cached *to) {
+    struct sc_arena *a = &to->shared.mem;
+    int64_t counts[SC_COUNTOF(manifest.files)] = {0};
+    SC_TRY(sc_iceberg_manifest_read(a, &t->metadata, &manifest, bytes, &to->entries));
+    SC_TRY_ALLOC(sc_vec_push(a, &to->manifests, ((struct sc_iceberg_manifest){.spec_id = manifest.spec_id})));
+    for (size_t i = 0; i < to->entries.n; i++) {
+        struct sc_iceberg_entry *e = (struct sc_iceberg_entry *)(uintptr_t)to->entries.v[i]; /* not yet shared */
+        if (e->key_metadata.n)
+            return SC_ICEBERG_LACKS(t, "encryption");
+        SC_TRY(sc_iceberg_resolve(t, a, e->path, &e->file.path));
+        e->file.statistics = e->path; /* they are read from the entry; this only says that there are some */
+        counts[e->status]++;
+    }
+    /* A file that is cut between two blocks is still valid Avro. */
+    if (manifest.length > (int64_t)bytes.n && (manifest.files[SC_ICEBERG_ADDED] != counts[SC_ICEBERG_ADDED] ||
+                                               manifest.files[SC_ICEBERG_EXISTING] != counts[SC_ICEBERG_EXISTING]))
+        return SC_ERR(ICEBERG_METADATA, {"path", manifest.path.p}, {"reason", "it is shorter than its list says"});
+    return NULL;
+}
+
+/* `manifest` NULL: the file is a list. */
+static struct sc_error *parse_file(const struct sc_iceberg_table *t, struct sc_str written,
+                                   const struct sc_iceberg_manifest *manifest, struct cached *to) {
+    struct sc_arena temporary = {0};
+    struct sc_str path, bytes;
+    SC_TRY(sc_iceberg_resolve(t, t->a, written, &path));
+    struct sc_error *e = sc_iceberg_read_file(t, &temporary, path, &bytes);
+    if (!e)
+        e = manifest ? parse_manifest(t, *manifest, bytes, to)
+                     : sc_iceberg_list_read(&to->shared.mem, path.p, bytes, &to->manifests);
+    sc_arena_free(&temporary);
+    return e;
+}
+
+static struct sc_error *load(const struct sc_iceberg_table *t, struct sc_str path,
+                             const struct sc_iceberg_manifest *manifest, const struct cached **ret) {
+    const struct sc_iceberg_manifest facts = manifest ? *manifest : (struct sc_iceberg_manifest){.length = -1};
+    const struct sc_str key =
+        sc_str_c(sc_arena_printf(t->a, "%s %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 " " SC_STR_FMT " " SC_STR_FMT,
+                                 t->root.p, facts.length, facts.sequence, facts.snapshot_id, facts.first_row_id,
+                                 SC_STR_ARG(sc_json_get_text(t->metadata.document, "table-uuid")), SC_STR_ARG(path)));
+    struct cache *c;
+    SC_TRY_ALLOC(key.p);
+    SC_TRY(sc_cancel_check(t->x->r->cancel));
+    SC_TRY(sc_catalog_cache(t->x->s->env.catalog, &cache_kind, (void **)&c));
+    pthread_mutex_lock(&c->lock);
+    struct cached *file = sc_map_get(&c->young.files, key);
+    const bool is_cached = file || (file = sc_map_get(&c->old.files, key));
+    if (is_cached)
+        sc_shared_ref(file);
+    pthread_mutex_unlock(&c->lock);
+    SC_TRY_ALLOC(*ret = file = is_cached ? file : sc_shared_new(sizeof *file, NULL));
+    SC_TRY(sc_hold_add(&t->x->r->hold, file));
+    if (!is_cached)
+        SC_TRY(parse_file(t, path, manifest, file));
+    pthread_mutex_lock(&c->lock);
+    keep(c, key, file);
+    pthread_mutex_unlock(&c->lock);
+    return NULL;
+}
+
+/* Version 1 may name the manifests in the snapshot itself. */
+static struct sc_error *add_unlisted(const struct sc_iceberg_table *t, const struct sc_iceberg_snapshot *snapshot,
+                                     struct sc_str path, struct sc_iceberg_manifests *to) {
+    const int64_t none = SC_ICEBERG_NONE;
+    struct sc_iceberg_manifest m = {sc_arena_str(t->a, path),    .spec_id = none,
+                                    .snapshot_id = snapshot->id, .first_row_id = none,
+                                    .files = {none, none, none}, .rows = {none, none, none}};
+    const struct cached *file;
+    SC_TRY_ALLOC(m.path.p);
+    SC_TRY(load(t, m.path, &m, &file));
+    m.spec_id = file->manifests.v->spec_id;
+    SC_TRY_ALLOC(sc_vec_push(t->a, to, m));
+    return NULL;
+}
+
+struct sc_error *sc_iceberg_manifests_of(const struct sc_iceberg_table *t, const struct sc_iceberg_snapshot *snapshot,
+                                         struct sc_iceberg_manifests *ret) {
+    const struct sc_str list = snapshot ? sc_json_get_text(snapshot->json, "manifest-list") : SC_STR("");
+    const struct cached *file;
+    *ret = (struct sc_iceberg_manifests){0};
+    if (snapshot && !list.n && !sc_json_get(snapshot->json, "manifests"))
+        return SC_ERR(ICEBERG_METADATA, {"path", t->metadata.path}, {"reason", "a snapshot has no manifest list"});
+    SC_JSON_EACH(path, snapshot && !list.n ? snapshot->json : NULL, "manifests")
+        SC_TRY(add_unlisted(t, snapshot, path->text, ret));
+    if (!list.n)
+        return NULL;
+    SC_TRY(load(t, list, NULL, &file));
+    for (const struct sc_iceberg_manifest *m = file->manifests.v; ret->n < file->manifests.n; m++) {
+        if (m->key_metadata.n)
+            return SC_ICEBERG_LACKS(t, "encryption");
+        if (!sc_iceberg_spec_by_id(&t->metadata, m->spec_id))
+            return SC_ERR(ICEBERG_METADATA, {"path", m->path.p}, {"reason", "the table lacks its partition spec"});
+        SC_TRY_ALLOC(sc_vec_push(t->a, ret, *m));
+    }
+    /* Likewise, a list that is cut after its header would make the table look empty. */
+    return !ret->n && sc_json_get_integer(snapshot->summary, "total-data-files", 0) > 0
+               ? SC_ERR(ICEBERG_METADATA, {"path", sc_arena_str(t->a, list).p},
+                        {"reason", "it has no manifest, but its snapshot has files"})
+               : NULL;
+}
+
+struct sc_error *sc_iceberg_entries_of(const struct sc_iceberg_table *t, const struct sc_iceberg_manifest *manifest,
+                                       struct sc_iceberg_entries *ret) {
+    const struct cached *file;
+    SC_TRY(load(t, manifest->path, manifest, &file));
+    *ret = file->entries;
+    return NULL;
+}
+
+struct sc_error *sc_iceberg_files_of(const struct sc_iceberg_table *t, struct sc_iceberg_manifests manifests,
+                                     struct sc_iceberg_files *ret) {
+    *ret = (struct sc_iceberg_files){0};
+    for (size_t i = 0; i < manifests.n; i++) {
+        const struct sc_iceberg_manifest *m = &manifests.v[i];
+        struct sc_iceberg_entries entries = {0}, *to = m->content ? &ret->deletes : &ret->data;
+        if (m->files[SC_ICEBERG_ADDED] || m->files[SC_ICEBERG_EXISTING])
+            SC_TRY(sc_iceberg_entries_of(t, m, &entries));
+        for (size_t k = 0; k < entries.n; k++)
+            if (entries.v[k]->status != SC_ICEBERG_DELETED)
+                SC_TRY_ALLOC(sc_vec_push(t->a, to, entries.v[k]));
+    }
+    return NULL;
+}
+
+struct sc_error *sc_iceberg_live_files(const struct sc_iceberg_table *t, const struct sc_iceberg_snapshot *snapshot,
+                                       struct sc_iceberg_files *ret) {
+    struct sc_iceberg_manifests manifests;
+    SC_TRY(sc_iceberg_manifests_of(t, snapshot, &manifests));
+    return sc_iceberg_files_of(t, manifests, ret);
+}
