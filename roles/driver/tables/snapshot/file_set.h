@@ -65,6 +65,8 @@ struct sc_data_files { /* as SC_VEC */
     size_t n, cap;
 };
 
+/* The files of the request's set that its filters leave. */
+struct sc_error *sc_file_set_skip(struct sc_run *x, const struct sc_scan_request *request, struct sc_data_files *ret);
 /* Is it a set of the table at `root`? */
 bool sc_file_set_is_at(const struct sc_relation *r, struct sc_str root);
 /* For an analyzed plan that reads the table at `root`: could its filters leave rows of these files (overlap.c)? */
