@@ -17,8 +17,8 @@ struct sc_error *sc_uuid_new(char ret[SC_UUID_CHARS]) {
     b[6] = (unsigned char)(0x70 | part >> 8);
     b[7] = (unsigned char)part;
     b[8] = (unsigned char)((b[8] & 0x3f) | 0x80);
-    for (int i = 0, n = 0; i < 16; i++)
-        n += snprintf(ret + n, 4, "%s%02x", i == 4 || i == 6 || i == 8 || i == 10 ? "-" : "", b[i]);
+    const struct sc_uuid id = sc_uuid_of_bytes(b);
+    memcpy(ret, id.text, sizeof id.text);
     return NULL;
 }
 
@@ -45,5 +45,38 @@ bool sc_uuid_parse(const char *text, struct sc_uuid *ret) {
     if (!text || !sc_uuid_is_valid(sc_str_c(text)))
         return false;
     memcpy(ret->text, text, sizeof ret->text);
+    return true;
+}
+
+static bool follows_hyphen(unsigned byte) {
+    return byte == 4 || byte == 6 || byte == 8 || byte == 10;
+}
+
+struct sc_uuid sc_uuid_of_bytes(const void *bytes) {
+    static const char digits[] = "0123456789abcdef";
+    const unsigned char *from = bytes;
+    struct sc_uuid id = {0};
+    char *to = id.text;
+    for (unsigned i = 0; i < SC_UUID_BYTES; i++) {
+        if (follows_hyphen(i))
+            *to++ = '-';
+        *to++ = digits[from[i] >> 4];
+        *to++ = digits[from[i] & 0xf];
+    }
+    return id;
+}
+
+static int digit_value(char c) {
+    return c <= '9' ? c - '0' : sc_lower(c) - 'a' + 10;
+}
+
+bool sc_uuid_to_bytes(struct sc_str text, void *ret) {
+    const char *from = text.p;
+    if (!sc_uuid_is_valid(text))
+        return false;
+    for (unsigned i = 0; i < SC_UUID_BYTES; i++, from += 2) {
+        from += follows_hyphen(i);
+        ((unsigned char *)ret)[i] = (unsigned char)(digit_value(from[0]) << 4 | digit_value(from[1]));
+    }
     return true;
 }

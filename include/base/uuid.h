@@ -6,6 +6,7 @@
 #include "base/rand.h"
 
 #define SC_UUID_CHARS 37 /* with the NUL */
+#define SC_UUID_BYTES 16u
 
 struct sc_uuid {
     char text[SC_UUID_CHARS];
@@ -21,5 +22,9 @@ struct sc_uuid sc_uuid_random(struct sc_rand *random);
 bool sc_uuid_is_valid(struct sc_str text);
 /* Copies a valid UUID as it is spelled. False, with *ret unchanged, for other text and for NULL. */
 bool sc_uuid_parse(const char *text, struct sc_uuid *ret);
+
+/* Between the text, in lower case, and SC_UUID_BYTES bytes in its order. False for a text that is not valid. */
+struct sc_uuid sc_uuid_of_bytes(const void *bytes);
+bool sc_uuid_to_bytes(struct sc_str text, void *ret);
 
 #endif
