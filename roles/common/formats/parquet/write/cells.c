@@ -7,7 +7,7 @@
 
 enum sc_pq_cell sc_pq_cell_of(const struct sc_pq_node *leaf) {
     static const uint8_t cells[SC_PQ_TYPE_COUNT] = {SC_PQ_C_BOOL, SC_PQ_C_I32, SC_PQ_C_I64, SC_PQ_C_MOMENT, SC_PQ_C_F32, SC_PQ_C_F64, SC_PQ_C_STR, SC_PQ_C_I128};
-    return (enum sc_pq_cell)cells[leaf->type];
+    return sc_pq_is_fixed_binary(leaf) ? SC_PQ_C_STR : (enum sc_pq_cell)cells[leaf->type];
 }
 
 uint32_t sc_pq_cell_size(enum sc_pq_cell c) {
@@ -78,7 +78,8 @@ static void put_strings(struct sc_buf *b, const struct sc_strv *s, uint32_t n) {
 
 void sc_pq_cells_put(struct sc_buf *b, enum sc_pq_cell c, uint32_t width, const void *cells, uint32_t n) {
     if (c == SC_PQ_C_STR) {
-        put_strings(b, cells, n);
+        if (!width) put_strings(b, cells, n);
+        for (uint32_t i = 0; width && i < n; i++) sc_put_bytes(b, sc_strv_ptr((const struct sc_strv *)cells + i), width);
         return;
     }
     if (c != SC_PQ_C_I128 && c != SC_PQ_C_MOMENT) {
@@ -202,7 +203,7 @@ struct sc_str sc_pq_bound_bytes(struct sc_arena *a, enum sc_pq_cell c, const str
         char *p = sc_arena_strndup(a, sc_strv_ptr(&v->s), v->s.n);
         size_t n = v->s.n;
         if (!p) return (struct sc_str){0};
-        if (n > most) {
+        if (n > most && !leaf->length) {
             *exact = false;
             n = cut(p, most, is_max, leaf->logical == SC_PQ_STRING);
             if (!n && is_max) return (struct sc_str){0};

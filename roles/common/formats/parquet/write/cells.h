@@ -26,6 +26,7 @@ struct sc_pq_range {
     union sc_pq_value min, max;
 };
 
+static inline bool sc_pq_is_fixed_binary(const struct sc_pq_node *leaf) { return leaf->type == SC_PQ_FIXED && leaf->logical != SC_PQ_DECIMAL; }
 enum sc_pq_cell sc_pq_cell_of(const struct sc_pq_node *leaf);
 uint32_t sc_pq_cell_size(enum sc_pq_cell c); /* bytes */
 

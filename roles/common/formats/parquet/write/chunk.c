@@ -112,7 +112,7 @@ static struct sc_error *leave_dictionary(struct sc_pq_chunk_out *c) {
 /* Values in their encoding, appended to `raw`. */
 static void encode_values(struct sc_pq_chunk_out *c, uint8_t *encoding) {
     struct sc_buf *b = &c->raw;
-    uint32_t width = c->cell == SC_PQ_C_I128 ? (uint32_t)c->leaf->length : 0;
+    uint32_t width = (uint32_t)c->leaf->length;
     *encoding = SC_PQ_PLAIN;
     if (!c->values) return;
     if (c->is_dict) {

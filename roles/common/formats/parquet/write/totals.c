@@ -1,3 +1,5 @@
+#include <math.h>
+
 #include "roles/common/formats/snapshot/data_file.h"
 #include "totals.h"
 
@@ -24,6 +26,7 @@ struct sc_error *sc_pq_total_add_chunk(struct sc_arena *a, struct sc_pq_total *t
     if (!total->node || !total->node->is_leaf)
         return NULL;
     total->nulls += chunk->all_nulls;
+    total->bytes += chunk->packed_bytes;
     for (size_t i = 0; i < chunk->pages.n; i++) {
         const struct sc_pq_range *page = &chunk->pages.v[i].range;
         union sc_pq_value bounds[] = {page->min, page->max};
@@ -68,4 +71,46 @@ void sc_pq_total_put(struct sc_buf *b, const struct sc_pq_total *total) {
         stats.max = value_of(total, &total->range.max);
     }
     sc_data_file_put_statistics(b, total->type, &stats);
+}
+
+static bool is_real(const struct sc_pq_total *total) {
+    return total->node && (total->type->id == SC_T_FLOAT || total->type->id == SC_T_DOUBLE);
+}
+
+void sc_pq_total_add_reals(struct sc_pq_total *total, const struct sc_vec *v, const struct sc_pq_slots *slots) {
+    if (!is_real(total))
+        return;
+    const void *values = sc_vec_values(v);
+    for (uint32_t i = 0; i < slots->n; i++) {
+        if (slots->row[i] == SC_PQ_NO_ROW)
+            continue;
+        const uint32_t at = sc_vec_index(v, slots->row[i]);
+        const double x = v->phys == SC_P_F32 ? (double)((const float *)values)[at] : ((const double *)values)[at];
+        total->nans += isnan(x) != 0;
+        if (x == 0)
+            total->has_zero[signbit(x) != 0] = true;
+    }
+}
+
+static struct sc_value bound_of(const struct sc_pq_total *total, bool is_max) {
+    struct sc_value v = value_of(total, is_max ? &total->range.max : &total->range.min);
+    if (total->type->id == SC_T_TIME)
+        v.i *= 1000; /* the file has microseconds */
+    if (is_real(total) && v.f == 0)
+        v.f = (is_max ? total->has_zero[0] : !total->has_zero[1]) ? 0.0 : -0.0;
+    return v;
+}
+
+void sc_pq_total_put_metrics(struct sc_buf *b, const struct sc_pq_total *total) {
+    struct sc_field_metrics metrics = {0};
+    if (!total->node)
+        return;
+    if (total->node->is_leaf)
+        metrics = (struct sc_field_metrics){
+            {.has_minmax = total->range.set, .has_nulls = true, .nulls = total->nulls}, total->nans, total->bytes};
+    if (metrics.stats.has_minmax) {
+        metrics.stats.min = bound_of(total, false);
+        metrics.stats.max = bound_of(total, true);
+    }
+    sc_data_file_put_metrics(b, total->type, &metrics);
 }

@@ -9,7 +9,8 @@ struct sc_pq_total { /* one for each leaf */
      * NULL: none. */
     const struct sc_pq_node *node;
     const struct sc_type *type;
-    uint64_t nulls;
+    uint64_t nulls, nans, bytes;
+    bool has_zero[2]; /* by its sign bit; ranges take both zeros for equal */
     struct sc_pq_range range;
 };
 
@@ -19,5 +20,9 @@ void sc_pq_total_add_slots(struct sc_pq_total *total, const struct sc_pq_slots *
 struct sc_error *sc_pq_total_add_chunk(struct sc_arena *a, struct sc_pq_total *total,
                                        const struct sc_pq_chunk_out *chunk);
 void sc_pq_total_put(struct sc_buf *b, const struct sc_pq_total *total);
+
+/* Metrics in place of statistics, for which each batch is added here too. */
+void sc_pq_total_add_reals(struct sc_pq_total *total, const struct sc_vec *v, const struct sc_pq_slots *slots);
+void sc_pq_total_put_metrics(struct sc_buf *b, const struct sc_pq_total *total);
 
 #endif

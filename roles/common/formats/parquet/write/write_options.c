@@ -1,6 +1,8 @@
 #include "write_options.h"
 
 #include "roles/common/conf/conf.h"
+#include "roles/common/formats/snapshot/data_file.h"
+#include "roles/common/serde/forms.h"
 
 static struct sc_error *bad(const struct sc_option *o, const char *reason) {
     return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Invalid option " SC_STR_FMT " = '" SC_STR_FMT "'", SC_STR_ARG(o->key), SC_STR_ARG(o->value))}, {"reason", reason});
@@ -83,5 +85,11 @@ struct sc_error *sc_pq_write_options_read(const struct sc_option *o, uint32_t n,
     for (size_t i = 0; i < SC_COUNTOF(codec) && !named; i++) named = sc_pq_option_for(ret, codec[i], (struct sc_str){0}, &name);
     SC_TRY(sc_pq_packer_choose(name, &ret->packer, &ret->suffix));
     for (uint32_t i = 0; i < n; i++) SC_TRY(read_one(&o[i], ret));
+    ret->mapping = sc_option_find(o, n, SC_DATA_FILE_MAPPING_OPTION);
+    if (ret->mapping) { /* Iceberg prescribes these */
+        ret->timestamps = SC_PQ_AS_MICROS;
+        ret->legacy_layout = false;
+        ret->annotates_variants = true;
+    }
     return NULL;
 }

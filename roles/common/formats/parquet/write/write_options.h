@@ -15,6 +15,7 @@ struct sc_pq_write_options {
     bool v2, checksums;
     bool annotates_variants;
     bool legacy_layout;           /* tree.h */
+    const struct sc_option *mapping; /* SC_DATA_FILE_MAPPING_OPTION; may be NULL */
     const struct sc_option *all;  /* as given: some are for one column */
     uint32_t n;
 };

@@ -4,6 +4,7 @@
 #include "roles/common/column/json.h"
 #include "roles/common/formats/parquet/meta/bloom.h"
 #include "footer.h"
+#include "mapped.h"
 #include "roles/common/formats/parquet/read/reader.h"
 #include "roles/common/formats/snapshot/data_file.h"
 #include "totals.h"
@@ -83,14 +84,24 @@ static struct sc_error *set_up_chunk(struct writer *w, uint32_t leaf) {
     return sc_pq_chunk_init(c);
 }
 
-static struct sc_error *set_up(struct writer *w, const struct sc_option *options, uint32_t n_options) {
-    SC_TRY(sc_pq_write_options_read(options, n_options, &w->o));
+static struct sc_error *lay_out(struct writer *w, const struct sc_option *options, uint32_t n_options) {
     SC_TRY(sc_pq_calendar_of(&w->mem, NULL, options, n_options, w->env->time_zone, &w->calendar));
     const struct sc_schema *physical;
     SC_TRY(sc_data_file_schema(&w->mem, w->schema, options, n_options, &physical));
     if (physical) w->schema = physical;
     SC_TRY(sc_pq_tree_make(&w->mem, w->schema, &w->o, &w->tree));
-    if (physical) SC_TRY(sc_pq_totals_new(&w->mem, &w->tree, &w->totals));
+    return physical ? sc_pq_totals_new(&w->mem, &w->tree, &w->totals) : NULL;
+}
+
+static struct sc_error *lay_out_mapped(struct writer *w) {
+    w->calendar = (struct sc_pq_calendar){.mode = {SC_REBASE_CORRECTED, SC_REBASE_CORRECTED}, .writing = true};
+    SC_TRY(sc_pq_mapped_tree(&w->mem, w->schema, w->o.mapping, &w->o, &w->schema, &w->tree));
+    return sc_pq_totals_new(&w->mem, &w->tree, &w->totals);
+}
+
+static struct sc_error *set_up(struct writer *w, const struct sc_option *options, uint32_t n_options) {
+    SC_TRY(sc_pq_write_options_read(options, n_options, &w->o));
+    SC_TRY(w->o.mapping ? lay_out_mapped(w) : lay_out(w, options, n_options));
     w->chunks = SC_NEW_N(&w->mem, struct sc_pq_chunk_out, w->tree.n_leaves);
     SC_TRY_ALLOC(w->chunks);
     for (uint32_t i = 0; i < w->tree.n_leaves; i++) SC_TRY(set_up_chunk(w, i));
@@ -146,7 +157,12 @@ static struct sc_error *end_group(struct writer *w) {
 static struct sc_error *put_leaf(void *ctx, uint32_t leaf, const struct sc_vec *v, const struct sc_pq_slots *s) {
     struct writer *w = ctx;
     if (w->totals) sc_pq_total_add_slots(&w->totals[leaf], s);
-    return sc_pq_chunk_put(&w->chunks[leaf], v, s);
+    if (w->o.mapping) sc_pq_total_add_reals(&w->totals[leaf], v, s);
+    if (!sc_pq_is_fixed_binary(w->chunks[leaf].leaf)) return sc_pq_chunk_put(&w->chunks[leaf], v, s);
+    struct sc_vec bytes = *v;
+    struct sc_pq_slots slots = *s;
+    SC_TRY(sc_pq_fixed_binary_values(&w->batch, w->chunks[leaf].leaf, &bytes, &slots));
+    return sc_pq_chunk_put(&w->chunks[leaf], &bytes, &slots);
 }
 
 struct sc_error *sc_pq_put(struct sc_file_writer *base, const struct sc_batch *b) {
@@ -205,7 +221,8 @@ static struct sc_error *end_file(struct writer *w) {
     struct sc_schema schema;
     SC_TRY(end_group(w));
     SC_TRY(put_indexes(w));
-    for (uint32_t i = 0; w->totals && w->env->statistics && i < w->tree.n_leaves; i++) sc_pq_total_put(w->env->statistics, &w->totals[i]);
+    for (uint32_t i = 0; w->totals && w->env->statistics && i < w->tree.n_leaves; i++)
+        (w->o.mapping ? sc_pq_total_put_metrics : sc_pq_total_put)(w->env->statistics, &w->totals[i]);
     SC_TRY(declared_schema(w, &schema));
     sc_pq_footer_put(&b, &w->tree, &schema, w->groups.v, (uint32_t)w->groups.n, w->o.packer.codec, &w->calendar);
     sc_put_u32(&b, (uint32_t)b.n);
