@@ -2,6 +2,8 @@
 #include "roles/common/formats/io/window.h"
 #include "avro.h"
 #include "container.h"
+#include "mapped.h"
+#include "roles/common/formats/snapshot/split_entry.h"
 #include "roles/common/serde/avro/read.h"
 
 #define EMPTY_MAX 65536u                /* records without bytes in a block: else a few bytes could ask for years of rows */
@@ -27,6 +29,9 @@ struct reader {
     struct sc_build rows;
     struct sc_scan_stages stages;
     struct sc_batch batch;
+    const struct sc_column_mapping *mapping; /* may be NULL */
+    struct sc_split_entry split;
+    uint64_t position;               /* records of the split before the next batch */
 };
 
 static struct reader *reader_of(struct sc_scan_reader *r) { return SC_CONTAINER_OF(r, struct reader, base); }
@@ -128,6 +133,9 @@ static struct sc_error *plan(struct reader *r) {
     bool nullable;
     sc_arena_reset(&r->plan);
     SC_TRY(schemas(&r->plan, r->file, &r->options, &written, &wanted));
+    SC_TRY(sc_avro_calendar_of(&r->plan, &header_of(r->file)->origin, r->scan->options, r->scan->n_options,
+                               r->env.time_zone, &r->calendar));
+    if (r->mapping) return sc_avro_resolve_mapped(&r->plan, r->file->path, written, r->mapping, &r->row, &r->how);
     SC_TRY(sc_avro_sql_type(&r->plan, wanted, &r->options, &t, &nullable));
     for (uint32_t i = 0; i < r->row.n_fields; i++)
         for (uint32_t k = 0; k < t->n_fields; k++) {
@@ -136,8 +144,6 @@ static struct sc_error *plan(struct reader *r) {
             return SC_ERR(FORMAT_UNSUPPORTED, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(r->file->path))},
                           {"feature", SC_F("%s for the column " SC_STR_FMT ", where the query expects %s", sc_type_sql(&r->plan, t->fields[k].type), SC_STR_ARG(f->name), sc_type_sql(&r->plan, f->type))});
         }
-    SC_TRY(sc_avro_calendar_of(&r->plan, &header_of(r->file)->origin, r->scan->options, r->scan->n_options,
-                               r->env.time_zone, &r->calendar));
     return sc_avro_resolve(&r->plan, written, wanted, &r->options, &r->row, &r->how);
 }
 
@@ -175,10 +181,13 @@ static struct sc_error *reader_reopen(struct sc_scan_reader *base, const struct 
     struct sc_table_file *f, *old = r->file;
     SC_TRY(sc_table_file_get(&r->env, sc_split_file(s), sc_avro_load, &f));
     r->file = f;
-    r->left = 0;
+    r->left = r->position = 0;
     r->end = s->off + s->len;
     sc_table_file_put(old);
     if (f != old) SC_TRY(plan(r));
+    SC_TRY(sc_split_entry_take(&r->split, s, f == old));
+    if (s->off && (r->env.row_numbers || sc_file_entry_deletes(&r->split.entry)))
+        return SC_ERR(INTERNAL_ERROR, {"message", "A scan needs row positions in the middle of an Avro file."});
     return find_marker(r, s->off);
 }
 
@@ -220,6 +229,16 @@ static struct sc_error *fill(struct reader *r) {
     return NULL;
 }
 
+/* Tells the positions of the batch's rows, and drops the deleted ones. */
+static struct sc_error *pass_positions(struct reader *r) {
+    const uint64_t first = r->position;
+    r->position += r->batch.rows;
+    for (uint32_t i = 0; r->env.row_numbers && i < r->batch.rows; i++) r->env.row_numbers[i] = (int64_t)(first + i);
+    if (!sc_file_entry_deletes(&r->split.entry)) return NULL;
+    if (r->position > r->split.entry.rows) return SC_ERR(FILE_CHANGED, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(r->file->path))});
+    return sc_split_entry_drop_deleted(&r->split, &r->env, r->file->path, r->split.entry.rows, first, &r->batch);
+}
+
 static struct sc_error *reader_next(struct sc_scan_reader *base, struct sc_batch **ret) {
     struct reader *r = reader_of(base);
     struct sc_vec v;
@@ -231,6 +250,7 @@ static struct sc_error *reader_next(struct sc_scan_reader *base, struct sc_batch
         SC_TRY(sc_build_end(&r->rows, &v));
         SC_TRY(sc_avro_rebase_vector(&r->calendar, &v, r->rows.n));
         r->batch = (struct sc_batch){.rows = r->rows.n, .n_cols = r->row.n_fields, .cols = v.child};
+        SC_TRY(pass_positions(r));
         for (uint32_t s = 0; s < r->stages.n && sc_batch_count(&r->batch); s++)
             if (!r->stages.v[s].is_off) SC_TRY(sc_stages_run(&r->stages, s, &r->batch));
         if (sc_batch_count(&r->batch)) *ret = &r->batch;
@@ -242,6 +262,7 @@ static void reader_close(struct sc_scan_reader *base) {
     if (!base) return;
     struct reader *r = reader_of(base);
     sc_table_file_put(r->file);
+    sc_split_entry_free(&r->split);
     sc_stages_free(&r->stages);
     sc_buf_free(&r->plain);
     free(r->packed);
@@ -257,6 +278,7 @@ static struct sc_error *reader_open(const struct sc_scan *scan, const struct sc_
     *r = (struct reader){.base.format = &sc_format_avro, .scan = scan, .env = *env, .row = {.id = SC_T_STRUCT, .n_fields = scan->table.n, .fields = scan->table.fields}};
     r->batch_rows = env->batch_rows ? SC_MIN(env->batch_rows, SC_BATCH_ROWS_MAX) : SC_BATCH_ROWS;
     struct sc_error *e = sc_avro_options_read(scan->options, scan->n_options, &r->options);
+    if (!e) e = sc_column_mapping_of(&r->mem, scan, &r->mapping);
     if (!e) e = sc_stages_init(&r->mem, scan, &r->env, r->batch_rows, &r->stages);
     if (!e) e = reader_reopen(&r->base, split);
     if (e) reader_close(&r->base);

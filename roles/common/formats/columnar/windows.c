@@ -2,6 +2,7 @@
 
 #include "roles/common/formats/scan/folders.h"
 #include "roles/common/formats/scan/prune.h"
+#include "roles/common/formats/snapshot/mapped_values.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/value/datetime/zone.h"
 
@@ -37,8 +38,10 @@ static struct sc_error *set_missing(struct sc_scan_windows *w, uint32_t i, struc
     const struct sc_option *o =
         sc_option_find(w->scan->options, w->scan->n_options, SC_F(SC_MISSING_OPTION SC_STR_FMT, SC_STR_ARG(f->name)));
     const struct sc_zone *zone;
+    const struct sc_column_mapping *mapping = w->cols[i].mapping;
+    w->cols[i].has_value = o || (mapping && mapping->initial.p);
     if (!o)
-        return sc_vec_null(&w->mem, f->type, &w->missing[i]);
+        return sc_mapped_default(&w->mem, mapping, f->type, path, &w->missing[i]);
     void *value = sc_arena_zalloc(&w->mem, 1, 16);
     SC_TRY_ALLOC(value);
     SC_TRY(sc_zone_load(&w->mem, sc_str_c(w->env.time_zone ? w->env.time_zone : "UTC"), &zone));
@@ -46,7 +49,6 @@ static struct sc_error *set_missing(struct sc_scan_windows *w, uint32_t i, struc
         return sc_file_unsupported(path, SC_F("an invalid default value for column " SC_STR_FMT, SC_STR_ARG(f->name)));
     w->missing[i] =
         (struct sc_vec){.type = f->type, .phys = (uint8_t)sc_phys_of(f->type), .form = SC_CONST, .data = value};
-    w->cols[i].has_value = true;
     return NULL;
 }
 
@@ -80,7 +82,10 @@ struct sc_error *sc_windows_init(struct sc_scan_windows *w, const struct sc_wind
         return sc_error_no_memory();
     for (uint32_t i = 0; i < w->batch_rows; i++)
         w->all[i] = i;
+    SC_TRY(sc_column_mapping_of(&w->mem, scan, &w->mapping));
     for (uint32_t i = 0; i < n; i++) {
+        const uint32_t ordinal = scan->columns ? scan->columns[i] : i;
+        w->cols[i].mapping = sc_column_mapping_find(w->mapping, scan->table.fields[i].name, ordinal);
         SC_TRY(set_missing(w, i, path));
         w->cols[i].is_used = !env->used || env->used[i];
     }

@@ -12,6 +12,7 @@
 
 #include "roles/common/formats/parquet/read/out.h"
 #include "roles/common/formats/scan/stages.h"
+#include "roles/common/formats/snapshot/mapping.h"
 
 struct sc_row_span {
     uint64_t from, to; /* rows of a group */
@@ -26,6 +27,7 @@ struct sc_window_column {
     bool is_used;     /* it leaves the scan */
     bool is_read;     /* `window` has the rows of this window */
     struct sc_pq_out window, out;
+    const struct sc_column_mapping *mapping; /* may be NULL */
 };
 
 struct sc_scan_windows;
@@ -56,8 +58,9 @@ struct sc_scan_windows {
     struct sc_reader_env env;
     struct sc_arena mem; /* lasts as long as the reader */
     uint32_t batch_rows;
-    bool skips_data;       /* by statistics, indexes and dictionaries */
-    bool has_deleted_rows; /* set by the format for each split */
+    bool skips_data;                         /* by statistics, indexes and dictionaries */
+    bool has_deleted_rows;                   /* set by the format for each split */
+    const struct sc_column_mapping *mapping; /* of the table; may be NULL */
     struct sc_window_column *cols;
     struct sc_col_stats *stats; /* one for each column, filled by the format for sc_windows_may_pass */
     struct sc_scan_stages stages;

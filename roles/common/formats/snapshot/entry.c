@@ -1,6 +1,7 @@
 #include "entry.h"
 
 #include "base/buf_arena.h"
+#include "position_deletes.h"
 
 #define FETCHED_BYTES_MAX ((uint64_t)256 << 10)
 
@@ -52,6 +53,8 @@ void sc_file_entry_encode(struct sc_buf *b, const struct sc_file_entry *entry) {
     put_vector(b, &entry->deleted);
     put_vector(b, &entry->selected);
     sc_put_str(b, entry->bounds);
+    sc_put_str(b, entry->position_deletes);
+    sc_put_varint(b, entry->rows);
 }
 
 struct sc_error *sc_file_entry_of(const struct sc_split *split, struct sc_file_entry *ret) {
@@ -64,6 +67,8 @@ struct sc_error *sc_file_entry_of(const struct sc_split *split, struct sc_file_e
     get_vector(&r, &ret->deleted);
     get_vector(&r, &ret->selected);
     ret->bounds = sc_get_str(&r);
+    ret->position_deletes = sc_get_str(&r);
+    ret->rows = sc_get_varint(&r);
     return r.failed || sc_get_left(&r) ? SC_ERR(INTERNAL_ERROR, {"message", "A split has an invalid payload."}) : NULL;
 }
 
@@ -80,6 +85,8 @@ struct sc_error *sc_file_entry_deleted_rows(const struct sc_reader_env *env, con
     }
     if (!e && entry->deleted.location.n)
         e = sc_deletion_vector_read(env, &entry->deleted, data_path, rows, bits);
+    if (!e && entry->position_deletes.n)
+        e = sc_position_deletes_read(env, entry->position_deletes, rows, bits);
     if (e)
         free(bits);
     else
@@ -92,7 +99,8 @@ struct sc_error *sc_file_entry_fetch(struct sc_arena *a, const struct sc_reader_
     struct sc_file_entry entry;
     struct sc_buf b = {0};
     SC_TRY(sc_file_entry_of(split, &entry));
-    if (!sc_file_entry_deletes(&entry) || SC_MAX(entry.deleted.size, entry.selected.size) > FETCHED_BYTES_MAX)
+    if ((!entry.deleted.location.n && !entry.selected.location.n) ||
+        SC_MAX(entry.deleted.size, entry.selected.size) > FETCHED_BYTES_MAX)
         return NULL;
     SC_TRY(sc_deletion_vector_fetch(a, env, split->path, &entry.deleted));
     SC_TRY(sc_deletion_vector_fetch(a, env, split->path, &entry.selected));

@@ -20,12 +20,14 @@ struct sc_position_deletes { /* Iceberg's delete files that may name rows of one
 
 struct sc_file_entry {
     /* If not 0, the file was split without its footer: `off` and `len` are shares of this number, and a split has the
-     * row groups whose middles lie in its share of the rows. */
+     * row groups or stripes whose middles lie in its share of the rows. Avro's splits are always bytes. */
     uint64_t span;
     bool is_counted; /* the scan needs nothing of the file but the split's `rows`, which is exact */
     struct sc_deletion_vector deleted;
     struct sc_deletion_vector selected; /* if there is one, all other rows count as deleted */
     struct sc_str bounds;               /* of sc_file_entry_put_bounds */
+    struct sc_str position_deletes;     /* of sc_position_deletes_encode */
+    uint64_t rows;                      /* with the deleted ones, for a format whose files do not state them; else 0 */
 };
 
 static inline bool sc_file_entry_keeps_bounds(const struct sc_type *type) {
@@ -46,7 +48,7 @@ struct sc_error *sc_file_entry_fetch(struct sc_arena *a, const struct sc_reader_
                                      struct sc_str *ret);
 
 static inline bool sc_file_entry_deletes(const struct sc_file_entry *entry) {
-    return entry->deleted.location.n || entry->selected.location.n;
+    return entry->deleted.location.n || entry->selected.location.n || entry->position_deletes.n;
 }
 /* A bit for each of the file's rows, set if it must not be read. The caller frees it. */
 struct sc_error *sc_file_entry_deleted_rows(const struct sc_reader_env *env, const struct sc_file_entry *entry,

@@ -1,6 +1,7 @@
 #include "mapping.h"
 
 #include "entry.h"
+#include "roles/common/formats/columnar/windows.h"
 #include "roles/common/serde/forms.h"
 
 #define DEPTH_MAX 128u
@@ -89,4 +90,32 @@ const struct sc_column_mapping *sc_column_mapping_find(const struct sc_column_ma
             return child;
     }
     return NULL;
+}
+
+struct sc_error *sc_column_mapping_lookup(const struct sc_column_mapping *root, struct sc_str path, bool file_has_ids,
+                                          enum sc_field_lookup *ret) {
+    bool needs_ids = false, has_aliases = false;
+    *ret = SC_FIELDS_BY_ID;
+    for (uint32_t i = 0; root && !file_has_ids && i < root->n_children; i++) {
+        needs_ids |= root->children[i].id != SC_NO_ID;
+        has_aliases |= root->children[i].n_aliases > 0;
+    }
+    if (!needs_ids)
+        return NULL;
+    if (!root->has_fallback)
+        return sc_file_unsupported(path, "columns without field IDs, in a table that maps its columns by ID");
+    *ret = has_aliases ? SC_FIELDS_BY_ALIAS : SC_FIELDS_BY_POSITION;
+    return NULL;
+}
+
+bool sc_column_mapping_matches(const struct sc_column_mapping *field, enum sc_field_lookup lookup,
+                               struct sc_stored_field stored) {
+    if (field->id == SC_NO_ID || (lookup == SC_FIELDS_BY_POSITION && !stored.position))
+        return sc_str_eq(field->physical_name, stored.name);
+    if (lookup != SC_FIELDS_BY_ALIAS)
+        return field->id == (lookup == SC_FIELDS_BY_ID ? stored.id : stored.position);
+    for (uint32_t i = 0; i < field->n_aliases; i++)
+        if (sc_str_eq(field->aliases[i], stored.name))
+            return true;
+    return false;
 }

@@ -33,4 +33,19 @@ struct sc_error *sc_column_mapping_of(struct sc_arena *a, const struct sc_scan *
 const struct sc_column_mapping *sc_column_mapping_find(const struct sc_column_mapping *m, struct sc_str name,
                                                        uint32_t guess);
 
+/* How the fields of one file are found. By position, nested fields are found by their names. */
+enum sc_field_lookup { SC_FIELDS_BY_ID, SC_FIELDS_BY_ALIAS, SC_FIELDS_BY_POSITION };
+
+struct sc_stored_field {
+    struct sc_str name;
+    int64_t id;        /* or SC_NO_ID */
+    uint32_t position; /* of a top-level column, from 1; else 0 */
+};
+
+/* `root` may be NULL. FORMAT_UNSUPPORTED names `path` if the mapping needs field IDs that the file lacks. */
+struct sc_error *sc_column_mapping_lookup(const struct sc_column_mapping *root, struct sc_str path, bool file_has_ids,
+                                          enum sc_field_lookup *ret);
+bool sc_column_mapping_matches(const struct sc_column_mapping *field, enum sc_field_lookup lookup,
+                               struct sc_stored_field stored);
+
 #endif

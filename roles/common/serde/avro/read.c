@@ -2,6 +2,8 @@
 
 #include "roles/common/value/decimal.h"
 #include "base/buf.h"
+#include "base/calendar.h"
+#include "base/uuid.h"
 
 #define EMPTY_MAX 65536u /* elements that take no bytes, in one value: else a few bytes could ask for any memory */
 #define NESTED_MAX 500u  /* values inside each other that are passed over */
@@ -101,6 +103,9 @@ static void put_whole(struct ctx *x, const struct sc_avro_step *s, struct sc_bui
         bool time = to->type->id == SC_T_TIME;
         if (__builtin_mul_overflow(v, INT64_C(1000), &v) || (time && (v < 0 || v >= INT64_C(86400000000000)))) fail(x, "a time or timestamp is out of range");
         SC_BUILD_PUT(to, int64_t, v);
+    } else if (s->as == SC_AVRO_AS_MIDNIGHT) {
+        if (__builtin_mul_overflow(v, SC_DAY_US, &v)) fail(x, "a date is out of range");
+        SC_BUILD_PUT(to, int64_t, v);
     } else if (s->as == SC_AVRO_AS_DAYS) {
         SC_BUILD_PUT(to, int32_t, (int32_t)(v / INT64_C(86400000)));
     } else if (to->phys == SC_P_I64) {
@@ -148,10 +153,33 @@ static void put_decimal(struct ctx *x, struct sc_str s, const struct sc_avro_ste
     }
 }
 
+static void put_uuid(struct sc_str bytes, struct sc_build *to) {
+    struct sc_uuid *id = SC_NEW(to->a, struct sc_uuid);
+    to->failed |= !id;
+    if (!id) return;
+    *id = sc_uuid_of_bytes(bytes.p);
+    sc_build_str(to, (struct sc_str){id->text, SC_UUID_CHARS - 1});
+}
+
+/* As columns hold variants: the value's length in 4 bytes, the value, the metadata. */
+static void put_variant(struct ctx *x, struct sc_build *to) {
+    const struct sc_str metadata = take(x, sc_get_svarint(&x->in));
+    const struct sc_str value = take(x, sc_get_svarint(&x->in));
+    if (x->in.failed) return;
+    char *p = sc_arena_alloc(to->a, 4 + value.n + metadata.n);
+    to->failed |= !p;
+    if (!p) return;
+    memcpy(p, &(uint32_t){(uint32_t)value.n}, 4);
+    memcpy(p + 4, value.p, value.n);
+    memcpy(p + 4 + value.n, metadata.p, metadata.n);
+    sc_build_str(to, (struct sc_str){p, 4 + value.n + metadata.n});
+}
+
 static void put_text(struct ctx *x, const struct sc_avro_step *s, struct sc_build *to) {
     struct sc_str t = take(x, s->kind == SC_AVRO_FIXED ? s->from->size : sc_get_svarint(&x->in));
     if (x->in.failed) return;
     if (s->as == SC_AVRO_AS_DECIMAL || s->as == SC_AVRO_AS_ROUNDED) put_decimal(x, t, s, to);
+    else if (s->as == SC_AVRO_AS_UUID) put_uuid(t, to);
     else sc_build_str(to, t);
 }
 
@@ -171,11 +199,22 @@ static void put_record(struct ctx *x, const struct sc_avro_step *s, struct sc_bu
     }
     for (uint32_t i = 0; i < s->n_defaults && !x->in.failed; i++) {
         const struct sc_avro_default *d = &s->defaults[i];
+        if (d->value) {
+            sc_build_copy(&to->child[d->child], d->value, 0);
+            continue;
+        }
         struct ctx own = {.in = sc_reader(d->bytes.p, d->bytes.n), .empty = x->empty};
         get(&own, d->how, &to->child[d->child]);
         if (own.in.failed) fail(x, own.fault ? own.fault : "a default value cannot be decoded");
     }
     if (!x->in.failed) sc_build_close(to);
+}
+
+static void put_entry(struct ctx *x, const struct sc_avro_step *entry, struct sc_build *map) {
+    const struct sc_build *keys = &map->child[0];
+    get(x, &entry->of[0], &map->child[0]);
+    if (!x->in.failed && !keys->failed && keys->valid && !sc_bit(keys->valid, keys->n - 1)) fail(x, "a map has a null key");
+    get(x, &entry->of[1], &map->child[1]);
 }
 
 static void put_items(struct ctx *x, const struct sc_avro_step *s, struct sc_build *to) {
@@ -184,11 +223,12 @@ static void put_items(struct ctx *x, const struct sc_avro_step *s, struct sc_bui
         for (; n > 0 && !x->in.failed && !to->child[0].failed; n--) {
             const unsigned char *before = x->in.p;
             if (map) sc_build_str(&to->child[0], take(x, sc_get_svarint(&x->in)));
-            get(x, s->of, &to->child[map]);
+            if (s->as == SC_AVRO_AS_ENTRIES) put_entry(x, s->of, to);
+            else get(x, s->of, &to->child[map]);
             count_empty(x, before);
         }
     if (x->in.failed) return;
-    if (map) sc_build_last_wins(to);
+    if (map || s->as == SC_AVRO_AS_ENTRIES) sc_build_last_wins(to);
     sc_build_close(to);
 }
 
@@ -219,7 +259,10 @@ static void get(struct ctx *x, const struct sc_avro_step *s, struct sc_build *to
     case SC_AVRO_FLOAT:
     case SC_AVRO_DOUBLE: put_real(x, s, to); break;
     case SC_AVRO_ENUM: put_symbol(x, s, to); break;
-    case SC_AVRO_RECORD: put_record(x, s, to); break;
+    case SC_AVRO_RECORD:
+        if (s->as == SC_AVRO_AS_VARIANT) put_variant(x, to);
+        else put_record(x, s, to);
+        break;
     case SC_AVRO_ARRAY:
     case SC_AVRO_MAP: put_items(x, s, to); break;
     case SC_AVRO_UNION: put_branch(x, s, to); break;

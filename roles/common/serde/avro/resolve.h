@@ -11,14 +11,20 @@ enum sc_avro_as { /* how a scalar is kept */
     SC_AVRO_AS_DECIMAL,
     SC_AVRO_AS_ROUNDED, /* a decimal in a narrower type: rounded, and null if it does not fit */
     SC_AVRO_AS_DAYS,    /* a long as a date: it counts milliseconds */
+    SC_AVRO_AS_MIDNIGHT, /* a date as a timestamp */
+    SC_AVRO_AS_UUID,    /* 16 bytes as text */
+    SC_AVRO_AS_ENTRIES, /* an array of records with a key and a value as a map */
+    SC_AVRO_AS_VARIANT, /* a record with the bytes of its metadata and its value */
 };
 
 struct sc_avro_step;
+struct sc_vec;
 
 struct sc_avro_default { /* a field that the bytes lack: as if they had these */
     uint32_t child;
     struct sc_str bytes;
     const struct sc_avro_step *how;
+    const struct sc_vec *value; /* a constant in place of those two; may be NULL */
 };
 
 #define SC_AVRO_NOWHERE UINT32_MAX

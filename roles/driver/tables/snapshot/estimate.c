@@ -48,7 +48,8 @@ static struct sc_error *read_footers(struct estimator *e) {
     struct sc_listing files = {0};
     const struct sc_relation *plain;
     SC_TRY_ALLOC(s->set.footers = SC_NEW_N(s->x->a, const struct sc_file_facts *, s->set.n_files));
-    if ((!e->data.n && !s->request->keeps_layout) || !s->set.n_files)
+    if ((!e->data.n && !s->request->keeps_layout) || !s->set.n_files ||
+        !sc_format_has(s->relation->format, SC_FORMAT_STATISTICS))
         return NULL;
     SC_TRY(choose_footers(e, chosen, &files));
     struct sc_error *error = sc_file_set_inspect(s->x, s->relation->table, &files, &plain);
@@ -133,7 +134,8 @@ static struct sc_error *add_footer(const struct sc_set_scan *s, const struct sc_
         if (at == footer->schema.n)
             continue;
         to->col_bytes[c->ordinal] = footer->col_bytes[at];
-        if (!footer->stats || !sc_type_eq(footer->schema.fields[at].type, c->statistics.type))
+        if (!footer->stats || (c->mapping && c->mapping->is_uuid) ||
+            !sc_type_eq(footer->schema.fields[at].type, c->statistics.type))
             continue;
         to->stats[c->ordinal] = footer->stats[at];
         for (uint32_t k = 0; k < footer->n_sorted; k++)

@@ -1,6 +1,8 @@
 #include "base/buf_arena.h"
 #include "private.h"
 #include "roles/common/formats/options/options.h"
+#include "roles/common/formats/scan/origin.h"
+#include "roles/common/serde/forms.h"
 #include "roles/driver/tables/files/relations.h"
 #include "roles/driver/tables/files/remote.h"
 
@@ -15,13 +17,15 @@ struct sc_str sc_data_file_constant(const struct sc_data_file *file, const struc
 }
 
 int64_t sc_data_file_live_rows(const struct sc_data_file *file) {
-    if (file->rows < 0 || file->selected)
+    if (file->rows < 0 || file->selected || (file->position_deletes && file->position_deletes->n_files))
         return -1;
     return file->rows - (int64_t)(file->deleted ? file->deleted->cardinality : 0);
 }
 
 uint64_t sc_data_file_estimated_rows(const struct sc_data_file *file) {
-    const int64_t rows = file->selected ? (int64_t)file->selected->cardinality : sc_data_file_live_rows(file);
+    const int64_t undeleted =
+        file->rows < 0 ? -1 : file->rows - (int64_t)(file->deleted ? file->deleted->cardinality : 0);
+    const int64_t rows = file->selected ? (int64_t)file->selected->cardinality : undeleted;
     return rows >= 0 ? (uint64_t)rows : file->size / ASSUMED_ROW_BYTES + 1;
 }
 
@@ -37,16 +41,38 @@ struct sc_error *sc_file_set_inspect(struct sc_run *x, const struct sc_table *ta
                                 files->n ? SC_FILES_PRUNED : SC_FILES_ALL, ret);
 }
 
+/* Iceberg's files mean the same in every session. As options, these take the place of its settings. */
+static struct sc_error *pin_settings(struct sc_arena *a, struct sc_table *table) {
+    static const char *const pinned[][2] = {{"datetimeRebaseMode", "CORRECTED"},
+                                            {"int96RebaseMode", "CORRECTED"},
+                                            {"spark.sql.parquet.int96TimestampConversion", "false"},
+                                            {"spark.sql.parquet.int96AsTimestamp", "true"},
+                                            {"spark.sql.legacy.parquet.returnNullStructIfAllFieldsMissing", "false"}};
+    for (size_t i = 0; i < SC_COUNTOF(pinned); i++)
+        if (!sc_option_find(table->options, table->n_options, pinned[i][0]))
+            SC_TRY(sc_options_append(a, &table->options, &table->n_options, sc_str_c(pinned[i][0]),
+                                     sc_str_c(pinned[i][1])));
+    return NULL;
+}
+
 struct sc_error *sc_file_set_open(struct sc_run *x, const struct sc_file_set *set, struct sc_str root,
                                   struct sc_option *options, uint32_t n_options, struct sc_relation *r) {
     struct sc_table_column placeholder = {SC_STR(""), sc_type_of(SC_T_INT)}; /* so that no schema is inferred */
-    const struct sc_table table = {.format = SC_STR("parquet"),
-                                   .path = root,
-                                   .n_columns = 1,
-                                   .columns = &placeholder,
-                                   .n_options = n_options,
-                                   .options = options};
+    const struct sc_format *format = sc_format_find(set->format.n ? set->format : SC_STR("parquet"));
+    if (!format || !(format->flags & SC_FORMAT_SELF_DESCRIBING))
+        return SC_ERR(UNSUPPORTED_FEATURE,
+                      {"feature", SC_F("data files in the format " SC_STR_FMT, SC_STR_ARG(set->format))});
+    struct sc_table table = {.format = sc_str_c(format->name),
+                             .path = root,
+                             .n_columns = 1,
+                             .columns = &placeholder,
+                             .n_options = n_options,
+                             .options = options};
     const struct sc_relation *plain; /* has the options that the session's settings imply */
+    if (set->format.n || (set->mapping && set->mapping->has_fallback))
+        SC_TRY(pin_settings(x->a, &table));
+    if (!r->origin_type && !(format->flags & SC_FORMAT_ROW_INDEX)) /* Spark's plain ORC and Avro have no row_index */
+        SC_TRY_ALLOC(r->origin_type = sc_origin_type(x->a, true));
     SC_TRY(sc_file_set_inspect(x, &table, &(struct sc_listing){0}, &plain));
     r->table = plain->table;
     r->format = plain->format;

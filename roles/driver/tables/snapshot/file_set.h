@@ -1,4 +1,4 @@
-/* A set of Parquet files that a table's log lists, as a relation. Sets are immutable once opened, and lie in the
+/* A set of data files that a table's log lists, as a relation. Sets are immutable once opened, and lie in the
  * statement's arena; its hold must keep the files. Threading and errors are those of tables/provider.h. */
 #ifndef SC_SNAPSHOT_FILE_SET_H
 #define SC_SNAPSHOT_FILE_SET_H
@@ -15,7 +15,7 @@ struct sc_data_file {
     const struct sc_deletion_vector *deleted, *selected; /* as in sc_file_entry; may be NULL */
     struct sc_option *constants; /* the values of partition columns, by physical name; a missing one is null */
     uint32_t n_constants;
-    struct sc_str statistics; /* in the table format's own encoding */
+    struct sc_str statistics;                           /* in the table format's own encoding */
     const struct sc_position_deletes *position_deletes; /* may be NULL */
 };
 
@@ -45,7 +45,7 @@ struct sc_file_set {
     const struct sc_column_mapping *mapping; /* may be NULL */
     sc_statistics_reader *read_statistics;
     const void *format_state;
-    struct sc_str format; /* of all its files: Parquet, which is the default, ORC or Avro */
+    struct sc_str format;                 /* of all its files: Parquet, which is the default, ORC or Avro */
     const struct sc_file_facts **footers; /* private: by file, where one was read; may be NULL */
 };
 
@@ -56,7 +56,7 @@ struct sc_error *sc_file_set_keep_partition(struct sc_arena *a, struct sc_file_s
                                             const struct sc_zone *zone);
 
 /* Completes r, of which the caller has set name, schema, in_folders, provider and deferred_hash. The options are for
- * Parquet and for storage. r->deferred becomes the set. */
+ * the format and for storage. r->deferred becomes the set. */
 struct sc_error *sc_file_set_open(struct sc_run *x, const struct sc_file_set *set, struct sc_str root,
                                   struct sc_option *options, uint32_t n_options, struct sc_relation *r);
 

@@ -29,7 +29,8 @@ struct sc_error *sc_set_scan_statistics(struct sc_set_scan *s, const struct sc_d
                                         struct sc_col_stats *ret);
 
 uint64_t sc_data_file_estimated_rows(const struct sc_data_file *file);
-/* The relation of some files as plain Parquet, with their footers; cached. `table` is that of the set's relation. */
+/* The relation of some files as plain files of their format, with their footers; cached. `table` is that of the set's
+ * relation. */
 struct sc_error *sc_file_set_inspect(struct sc_run *x, const struct sc_table *table, const struct sc_listing *files,
                                      const struct sc_relation **ret);
 

@@ -1,6 +1,7 @@
 /* The splits of a scan, with what their readers need of the log. */
 #include "base/buf_arena.h"
 #include "private.h"
+#include "roles/common/formats/snapshot/position_deletes.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/partition.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
@@ -14,7 +15,8 @@ struct splitter {
     SC_VEC(uint32_t) key_ordinals;
     struct sc_col_stats *bounds; /* of those, for the file at hand */
     bool has_exact_counts;       /* no file is ignored */
-    bool reads_files;
+    bool reads_files, reads_origin;
+    bool splits_bytes; /* the format has no footer: positions are known only from the start of a file */
     struct sc_logical *node;
 };
 
@@ -44,11 +46,16 @@ static struct sc_error *name_partition(const struct sc_set_scan *s, const struct
 
 static struct sc_error *make_payload(struct splitter *p, const struct sc_data_file *file, struct sc_file_entry entry,
                                      struct sc_str *ret) {
-    struct sc_buf bounds = {0}, payload = {0};
+    struct sc_buf bounds = {0}, deletes = {0}, payload = {0};
     SC_TRY(sc_set_scan_statistics(&p->scan, file, p->keys.v, (uint32_t)p->keys.n, p->bounds));
     for (size_t i = 0; i < p->keys.n; i++)
         sc_file_entry_put_bounds(&bounds, p->key_ordinals.v[i], &p->bounds[i]);
     SC_TRY(sc_buf_finish(&bounds, p->scan.scratch, &entry.bounds));
+    if (file->position_deletes)
+        sc_position_deletes_encode(&deletes, file->position_deletes);
+    SC_TRY(sc_buf_finish(&deletes, p->scan.scratch, &entry.position_deletes));
+    if (p->splits_bytes && file->rows > 0)
+        entry.rows = (uint64_t)file->rows;
     if (file->deleted)
         entry.deleted = *file->deleted;
     if (file->selected)
@@ -64,7 +71,10 @@ static const struct sc_file_facts *footer_of(const struct splitter *p, uint32_t 
 static uint32_t count_splits(const struct splitter *p, uint32_t file) {
     if (footer_of(p, file))
         return footer_of(p, file)->n_splits;
-    return (uint32_t)SC_MIN(p->scan.set.files[file]->size / SPLIT_BYTES + 1, FILE_SPLITS_MAX);
+    const struct sc_data_file *f = p->scan.set.files[file];
+    if (p->splits_bytes && (p->reads_origin || f->deleted || sc_data_file_live_rows(f) < 0))
+        return 1;
+    return (uint32_t)SC_MIN(f->size / SPLIT_BYTES + 1, FILE_SPLITS_MAX);
 }
 
 /* Counted splits have equal shares of the rows, which those that are read do not. */
@@ -79,15 +89,16 @@ static struct sc_error *add_splits(struct splitter *p, uint32_t number) {
     const struct sc_file_facts *footer = footer_of(p, number);
     const uint32_t n = count_splits(p, number);
     const uint64_t rows = sc_data_file_estimated_rows(file), share = rows / SC_MAX(n, 1u);
-    const struct sc_file_entry entry = {.span = footer ? 0 : (share + 1) * n, .is_counted = is_counted(p, number)};
+    const uint64_t step = (p->splits_bytes ? file->size / n : share) + 1;
+    const struct sc_file_entry entry = {.span = footer ? 0 : step * n, .is_counted = is_counted(p, number)};
     struct sc_str partition, payload;
     SC_TRY(name_partition(&p->scan, file, &partition));
     SC_TRY(make_payload(p, file, entry, &payload));
     for (uint32_t i = 0; i < n; i++) {
         struct sc_split *split = &p->node->relation.splits[p->node->relation.n_splits++];
         *split =
-            footer ? footer->splits[i] : (struct sc_split){file->path, (share + 1) * i, share + 1,
-                                                           file->size, file->mtime_us,  .rows = share + (i < rows % n)};
+            footer ? footer->splits[i] : (struct sc_split){file->path, step * i,       step,
+                                                           file->size, file->mtime_us, .rows = share + (i < rows % n)};
         split->version = SC_VERSION_IMMUTABLE;
         split->partition = partition;
         split->payload = payload;
@@ -111,9 +122,11 @@ static uint32_t files_needed(const struct splitter *p) {
 static struct sc_error *set_up(struct splitter *p) {
     const struct sc_set_scan *s = &p->scan;
     const struct sc_relation *r = s->relation;
+    p->splits_bytes = !sc_format_has(r->format, SC_FORMAT_COLUMNAR);
     p->has_exact_counts = !sc_option_is_on(r->options, r->n_options, "ignoreCorruptFiles") &&
                           !sc_option_is_on(r->options, r->n_options, "ignoreMissingFiles");
     for (const struct sc_set_column *c = s->columns; c < s->columns + s->n_columns; c++) {
+        p->reads_origin |= c->kind == SC_SET_ORIGIN;
         p->reads_files |= c->kind != SC_SET_CONSTANT;
         if (c->kind != SC_SET_DATA || !sc_file_entry_keeps_bounds(c->statistics.type) ||
             sc_opt_is_excluded(&s->x->env, "DataSkipping"))

@@ -2,6 +2,7 @@
 #include "tail.h"
 
 #include "roles/common/column/json.h"
+#include "roles/common/serde/forms.h"
 
 #define DEPTH_MAX 63u     /* with the row, as many levels as a plan's types may have */
 #define HIVE_11_SCALE 10u /* Hive 0.11's decimals have no precision and scale */
@@ -27,6 +28,21 @@ static struct sc_error *annotated_type(struct sc_arena *a, struct sc_str message
         if (t && t->id >= SC_T_TIMESTAMP_NTZ && t->id <= SC_T_INTERVAL_DT && sc_phys_of(t) == sc_phys_of(*type))
             *type = t;
     }
+    return NULL;
+}
+
+static struct sc_error *read_field_id(struct sc_orc_tail *t, struct sc_str message, struct sc_orc_node *node) {
+    struct sc_orc_list attributes;
+    node->field_id = SC_NO_ID;
+    SC_TRY(sc_orc_list_read(&t->mem, message, SC_ORC_TYPE_ATTRIBUTE, &attributes));
+    for (uint32_t i = 0; i < attributes.n; i++) {
+        struct sc_orc_message pair;
+        int64_t id;
+        sc_orc_message_read(attributes.v[i], &pair);
+        if (sc_str_eqc(pair.bytes[SC_ORC_PAIR_KEY], "iceberg.id") && sc_forms_int(pair.bytes[SC_ORC_PAIR_VALUE], &id))
+            node->field_id = id;
+    }
+    t->has_field_ids |= node->field_id != SC_NO_ID;
     return NULL;
 }
 
@@ -96,6 +112,7 @@ static struct sc_error *add_node(struct builder *b, unsigned depth) {
     if (!stated || !children)
         return sc_error_no_memory();
     node->children = children;
+    SC_TRY(read_field_id(t, message, node));
     sc_orc_numbers_read(message, SC_ORC_TYPE_SUBTYPES, stated, node->n_children);
     for (uint32_t i = 0; i < node->n_children && !b->problem; i++) {
         children[i] = t->n_nodes;

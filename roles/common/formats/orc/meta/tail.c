@@ -132,6 +132,7 @@ static struct sc_error *read_footer(struct loader *l) {
     SC_TRY(sc_orc_read_schema(t, types, &problem));
     if (problem)
         return corrupt(l, l->footer.at, problem);
+    t->is_proleptic |= t->has_field_ids; /* Iceberg stores proleptic values, and leaves the library's default label */
     if (t->nodes->kind != SC_ORC_STRUCT)
         return unsupported(l, "rows that are not structs");
     SC_TRY(sc_orc_list_read(&t->mem, footer, SC_ORC_FOOTER_STATISTICS, &t->statistics));

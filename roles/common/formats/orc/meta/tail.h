@@ -16,6 +16,7 @@ struct sc_orc_node {
     uint32_t n_children;
     const uint32_t *children;
     const struct sc_type *type; /* Spark's, with a field for each child; VOID where it has none, as for a union */
+    int64_t field_id;           /* Iceberg's, or SC_NO_ID */
 };
 
 struct sc_orc_stripe_info {
@@ -35,6 +36,7 @@ struct sc_orc_tail {
     uint64_t writer, writer_version;
     struct sc_str software;
     bool is_proleptic; /* else dates before 1582 are Julian */
+    bool has_field_ids;
     struct sc_orc_node *nodes;
     uint32_t n_nodes; /* at least one: the root, a struct */
     struct sc_orc_stripe_info *stripes;

@@ -5,6 +5,7 @@
 #include "roles/common/formats/columnar/windows.h"
 #include "roles/common/formats/parquet/codec/bits.h"
 #include "roles/common/formats/parquet/read/nulls.h"
+#include "roles/common/formats/snapshot/mapped_values.h"
 
 #define VECTOR_ROWS_MAX (SC_BUILD_BYTES_MAX / 16) /* elements of the arrays of one batch */
 
@@ -24,27 +25,58 @@ static struct sc_error *mismatch(struct sc_arena *a, const struct sc_orc_column 
         path_of(c), SC_F("%s in column " SC_STR_FMT ", where the query expects %s", has, SC_STR_ARG(name), wanted));
 }
 
+uint32_t sc_orc_find_mapped(const struct sc_orc_context *context, const struct sc_orc_node *parent,
+                            const struct sc_column_mapping *field) {
+    const struct sc_orc_node *nodes = sc_orc_tail_of(&context->stripe)->nodes;
+    uint32_t at = 0;
+    for (; at < parent->n_children; at++) {
+        const struct sc_stored_field stored = {parent->type->fields[at].name, nodes[parent->children[at]].field_id,
+                                               parent == nodes ? at + 1 : 0};
+        if (sc_column_mapping_matches(field, context->lookup, stored))
+            break;
+    }
+    return at;
+}
+
+/* Iceberg's types are stored otherwise than Spark's: https://iceberg.apache.org/spec/#orc */
+static struct sc_error *bind_leaf(struct sc_arena *a, const struct sc_column_mapping *mapping, struct sc_str name,
+                                  struct sc_orc_column *c) {
+    const struct sc_type *stored = c->node->type;
+    const bool is_local = mapping && c->type->id == SC_T_TIMESTAMP_NTZ;
+    c->is_converted_by_mapping =
+        mapping && ((mapping->is_uuid && stored->id == SC_T_BINARY && sc_type_is_string(c->type)) ||
+                    (stored->id == SC_T_LONG && c->type->id == SC_T_TIME) || (stored->id == SC_T_DATE && is_local));
+    if (c->is_converted_by_mapping ||
+        !(sc_orc_is_stored_as(stored, c->type) || (is_local && stored->id == SC_T_TIMESTAMP)))
+        c->decoded = stored;
+    c->size = (uint8_t)sc_phys_size(sc_phys_of(c->decoded));
+    const bool is_readable = c->decoded == c->type || c->is_converted_by_mapping || sc_orc_can_convert(stored, c->type);
+    return is_readable ? NULL : mismatch(a, c, name);
+}
+
 struct sc_error *sc_orc_column_bind(struct sc_arena *a, struct sc_orc_context *context, uint32_t id,
-                                    const struct sc_type *type, struct sc_str name, struct sc_orc_column *c) {
+                                    const struct sc_type *type, const struct sc_column_mapping *mapping,
+                                    struct sc_str name, struct sc_orc_column *c) {
     const struct sc_orc_node *node = &sc_orc_tail_of(&context->stripe)->nodes[id];
     *c = (struct sc_orc_column){context, id, node, sc_orc_decoder_of(node->kind), type, .decoded = type};
-    if (c->decoder) {
-        if (!sc_orc_is_stored_as(node->type, type))
-            c->decoded = node->type;
-        c->size = (uint8_t)sc_phys_size(sc_phys_of(c->decoded));
-        return c->decoded == type || sc_orc_can_convert(node->type, type) ? NULL : mismatch(a, c, name);
-    }
+    if (c->decoder)
+        return bind_leaf(a, mapping, name, c);
     if (node->type->id != type->id || type->id == SC_T_VOID)
         return mismatch(a, c, name);
     SC_TRY_ALLOC(c->children = SC_NEW_N(a, struct sc_orc_column, type->n_fields));
     for (uint32_t i = 0; i < type->n_fields; i++) {
         const struct sc_field *f = &type->fields[i];
+        const struct sc_column_mapping *child = mapping && i < mapping->n_children ? &mapping->children[i] : NULL;
         uint32_t at = i;
-        if (type->id == SC_T_STRUCT)
+        if (type->id == SC_T_STRUCT && (child = sc_column_mapping_find(mapping, f->name, i)))
+            at = sc_orc_find_mapped(context, node, child);
+        else if (type->id == SC_T_STRUCT)
             SC_TRY(sc_find_file_field(path_of(c), node->type->fields, node->n_children, f->name, i, &at));
         c->children[i].type = f->type;
         if (at < node->n_children)
-            SC_TRY(sc_orc_column_bind(a, context, node->children[at], f->type, name, &c->children[i]));
+            SC_TRY(sc_orc_column_bind(a, context, node->children[at], f->type, child, name, &c->children[i]));
+        else
+            SC_TRY(sc_mapped_default(a, child, f->type, path_of(c), &c->children[i].missing));
     }
     return NULL;
 }
@@ -161,6 +193,8 @@ static struct sc_error *read_leaf(struct sc_arena *a, struct sc_orc_column *c, s
     if (rows.valid)
         sc_pq_spread(out.data, c->size, rows.valid, 0, rows.n, rows.values);
     v->data = out.data;
+    if (c->is_converted_by_mapping)
+        return sc_mapped_convert(a, c->type, path_of(c), rows.n, v);
     return c->decoded == c->type ? NULL : sc_orc_convert(a, c->context->zone, c->type, rows.n, v);
 }
 
@@ -189,8 +223,10 @@ static struct sc_error *read_lengths(struct sc_arena *a, struct sc_orc_column *c
 }
 
 static struct sc_error *read_rows(struct sc_arena *a, struct sc_orc_column *c, struct rows rows, struct sc_vec *v) {
-    if (!c->node)
-        return sc_vec_null(a, c->type, v);
+    if (!c->node) {
+        *v = c->missing;
+        return NULL;
+    }
     SC_TRY(read_present(a, c, &rows));
     *v = (struct sc_vec){.type = c->decoded, .phys = (uint8_t)sc_phys_of(c->decoded), .valid = rows.valid};
     if (c->decoder)

@@ -12,15 +12,17 @@
 #include "roles/common/formats/orc/meta/stripe.h"
 #include "roles/common/formats/parquet/read/dict.h"
 #include "roles/common/formats/parquet/read/out.h"
+#include "roles/common/formats/snapshot/mapping.h"
 
 /* What the columns of a reader share. */
 struct sc_orc_context {
     struct sc_orc_stripe stripe;
     const struct sc_zone *zone; /* in which TIMESTAMP values are read */
-    uint32_t capacity;          /* rows of the buffers below: the most that one call reads from a stream */
-    uint64_t *bits;             /* of PRESENT */
-    uint32_t *positions;        /* of picked values */
-    void *scratch;              /* 8 bytes a row, and SC_ORC_VARINT_SLACK more rows */
+    enum sc_field_lookup lookup;
+    uint32_t capacity;   /* rows of the buffers below: the most that one call reads from a stream */
+    uint64_t *bits;      /* of PRESENT */
+    uint32_t *positions; /* of picked values */
+    void *scratch;       /* 8 bytes a row, and SC_ORC_VARINT_SLACK more rows */
 };
 
 struct sc_orc_column;
@@ -52,6 +54,8 @@ struct sc_orc_column {
     const struct sc_type *decoded;        /* `type`, unless values are converted after decoding */
     uint8_t size;                         /* bytes of a decoded value */
     struct sc_orc_column *children;       /* one for each field of `type` */
+    bool is_converted_by_mapping;         /* with sc_mapped_convert */
+    struct sc_vec missing;                /* the constant of a field that the file lacks */
 
     struct sc_orc_input present, data, second;
     bool has_dictionary, is_dictionary_read;
@@ -66,10 +70,15 @@ struct sc_orc_column {
     struct sc_arena batch_mem;               /* of sc_orc_column_read_vector */
 };
 
-/* Binds a zeroed column to node `id` of the context's file, and the fields of structs by their names. `name` is for
- * messages. FORMAT_UNSUPPORTED if it cannot be read as `type`. Children are in `a`. Free it also after an error. */
+/* Binds a zeroed column to node `id` of the context's file, and the fields of structs by their names or by
+ * `mapping`, which may be NULL. `name` is for messages. FORMAT_UNSUPPORTED if it cannot be read as `type`. Children are
+ * in `a`. Free it also after an error. */
 struct sc_error *sc_orc_column_bind(struct sc_arena *a, struct sc_orc_context *context, uint32_t id,
-                                    const struct sc_type *type, struct sc_str name, struct sc_orc_column *c);
+                                    const struct sc_type *type, const struct sc_column_mapping *mapping,
+                                    struct sc_str name, struct sc_orc_column *c);
+/* The position of a mapped field among those of a struct; parent->n_children if it has none. */
+uint32_t sc_orc_find_mapped(const struct sc_orc_context *context, const struct sc_orc_node *parent,
+                            const struct sc_column_mapping *field);
 void sc_orc_column_free(struct sc_orc_column *c);
 
 /* Can sc_orc_column_read read it? Only such columns have the values that the statistics describe. */

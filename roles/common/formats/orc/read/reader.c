@@ -5,6 +5,7 @@
 #include "roles/common/formats/orc/codec/varints.h"
 #include "roles/common/formats/orc/meta/statistics.h"
 #include "roles/common/formats/orc/write/writer.h"
+#include "roles/common/formats/snapshot/split_entry.h"
 #include "roles/common/serde/forms.h"
 #include "row_groups.h"
 
@@ -20,6 +21,7 @@ struct reader {
     struct sc_orc_column *columns; /* one for each of the scan's */
     struct sc_arena file_mem, spans_mem;
     struct sc_row_span left; /* rows of the file that the split has after the current stripe */
+    struct sc_split_entry split;
 };
 
 static struct reader *reader_of(struct sc_scan_reader *r) {
@@ -43,7 +45,9 @@ static struct sc_error *find_column(const struct reader *r, uint32_t i, bool is_
     const struct sc_type *row = sc_orc_tail_of(&r->context.stripe)->nodes->type;
     const uint32_t ordinal = scan->columns ? scan->columns[i] : i;
     *ret = SC_MIN(ordinal, row->n_fields);
-    if (is_positional)
+    if (r->w.cols[i].mapping)
+        *ret = sc_orc_find_mapped(&r->context, sc_orc_tail_of(&r->context.stripe)->nodes, r->w.cols[i].mapping);
+    if (is_positional || r->w.cols[i].mapping)
         return NULL;
     SC_TRY(sc_find_file_field(r->file->path, row->fields, row->n_fields, scan->table.fields[i].name, ordinal, ret));
     if (*ret == row->n_fields && is_transactional(row))
@@ -82,23 +86,25 @@ static void tell_row_filters(const struct reader *r, const struct sc_orc_tail *t
 static struct sc_error *bind_columns(struct reader *r) {
     const struct sc_scan *scan = r->w.scan;
     const struct sc_orc_tail *t = r->file->meta;
-    const bool is_positional = sc_orc_is_positional(t, scan->options, scan->n_options);
+    const bool is_positional = !r->w.mapping && sc_orc_is_positional(t, scan->options, scan->n_options);
     uint64_t row_bytes = 1;
     if (is_positional)
         SC_TRY(check_width(r));
+    SC_TRY(sc_column_mapping_lookup(r->w.mapping, r->file->path, t->has_field_ids, &r->context.lookup));
     for (uint32_t i = 0; i < scan->table.n; i++) {
         const struct sc_field *f = &scan->table.fields[i];
         struct sc_orc_column *c = &r->columns[i];
         uint32_t at = 0;
         SC_TRY(find_column(r, i, is_positional, &at));
         if (at < t->nodes->n_children) {
-            SC_TRY(sc_orc_column_bind(&r->file_mem, &r->context, t->nodes->children[at], f->type, f->name, c));
+            SC_TRY(sc_orc_column_bind(&r->file_mem, &r->context, t->nodes->children[at], f->type, r->w.cols[i].mapping,
+                                      f->name, c));
             row_bytes += SC_MIN(sc_orc_column_bytes(t, c->id) / SC_MAX(t->rows, (uint64_t)1), BATCH_BYTES);
         }
         sc_windows_bind(&r->w, i, !c->node, c->node && !sc_orc_column_is_flat(c));
     }
     r->w.batch_rows = (uint32_t)SC_MIN((uint64_t)r->batch_rows, BATCH_BYTES / row_bytes + 1);
-    if (r->w.skips_data)
+    if (r->w.skips_data && !r->w.has_deleted_rows) /* the statistics count deleted rows too */
         tell_row_filters(r, t);
     return NULL;
 }
@@ -112,22 +118,38 @@ static void drop_file(struct reader *r) {
     r->file = NULL;
 }
 
+/* The row of the file at one end of a split: see sc_file_entry.span. */
+static uint64_t boundary(const struct sc_orc_tail *t, uint64_t span, uint64_t at) {
+    if (!span)
+        return at;
+    const unsigned __int128 row = (unsigned __int128)at * t->rows / span;
+    for (const struct sc_orc_stripe_info *s = t->stripes; s < t->stripes + t->n_stripes; s++)
+        if (s->first_row + s->rows / 2 >= row)
+            return s->first_row;
+    return t->rows;
+}
+
 static struct sc_error *reopen(struct sc_scan_reader *base, const struct sc_split *split) {
     struct reader *r = reader_of(base);
     struct sc_table_file *file;
     SC_TRY(sc_table_file_get(&r->w.env, sc_split_file(split), sc_orc_load_tail, &file));
-    if (file == r->file) {
+    const bool is_same_file = file == r->file;
+    if (is_same_file) {
         sc_table_file_put(file);
     } else {
         drop_file(r);
         r->file = file;
         r->context.stripe.source = sc_orc_source_of(&r->w.env, file);
-        SC_TRY(bind_columns(r));
     }
-    const uint64_t rows = sc_orc_tail_of(&r->context.stripe)->rows;
-    if (split->off > rows || split->len > rows - split->off)
+    SC_TRY(sc_split_entry_take(&r->split, split, is_same_file));
+    r->w.has_deleted_rows = sc_file_entry_deletes(&r->split.entry);
+    if (!is_same_file)
+        SC_TRY(bind_columns(r));
+    const struct sc_orc_tail *t = r->file->meta;
+    const uint64_t span = r->split.entry.span, end = span ? span : t->rows;
+    if (split->off > end || split->len > end - split->off)
         return SC_ERR(FILE_CHANGED, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(split->path))});
-    r->left = (struct sc_row_span){split->off, split->off + split->len};
+    r->left = (struct sc_row_span){boundary(t, span, split->off), boundary(t, span, split->off + split->len)};
     r->w.rows = 0;
     return NULL;
 }
@@ -202,6 +224,12 @@ static bool holds_too_much(struct sc_scan_windows *w) {
     return false;
 }
 
+static struct sc_error *drop_deleted(struct sc_scan_windows *w, uint64_t first, struct sc_batch *b) {
+    struct reader *r = owner_of(w);
+    return sc_split_entry_drop_deleted(&r->split, &w->env, r->file->path, sc_orc_tail_of(&r->context.stripe)->rows,
+                                       first, b);
+}
+
 /* ---- the reader ---- */
 
 static void close_reader(struct sc_scan_reader *base) {
@@ -211,14 +239,15 @@ static void close_reader(struct sc_scan_reader *base) {
     drop_file(r);
     sc_arena_free(&r->file_mem);
     sc_arena_free(&r->spans_mem);
+    sc_split_entry_free(&r->split);
     sc_windows_free(&r->w);
     free(r);
 }
 
 static struct sc_error *set_up(struct reader *r, const struct sc_scan *scan, const struct sc_split *split,
                                const struct sc_reader_env *env) {
-    static const struct sc_window_ops ops = {next_stripe, read_column, read_vector,   skip_rows,
-                                             dictionary,  release,     holds_too_much};
+    static const struct sc_window_ops ops = {next_stripe, read_column, read_vector,    skip_rows,
+                                             dictionary,  release,     holds_too_much, drop_deleted};
     const struct sc_option *zone = sc_option_find(scan->options, scan->n_options, SC_ORC_ZONE_OPTION);
     struct sc_orc_context *x = &r->context;
     struct sc_arena *a = &r->w.mem;
@@ -231,7 +260,7 @@ static struct sc_error *set_up(struct reader *r, const struct sc_scan *scan, con
     r->columns = SC_NEW_N(a, struct sc_orc_column, scan->table.n);
     if (!x->bits || !x->positions || !x->scratch || !r->columns)
         return sc_error_no_memory();
-    if (zone)
+    if (zone && !r->w.mapping) /* Iceberg reads the wall clock as that of UTC */
         SC_TRY(sc_zone_load(a, zone->value, &x->zone));
     return reopen(&r->base, split);
 }

@@ -1,6 +1,7 @@
 #include "nest.h"
 
 #include "nulls.h"
+#include "roles/common/formats/snapshot/mapped_values.h"
 #include "slots.h"
 
 #define NO_LEAF UINT32_MAX
@@ -39,7 +40,8 @@ static struct sc_error *add_leaf(struct maker *m, uint32_t node, const struct sc
     l->leaf = n->leaf;
     l->max_def = n->max_def;
     l->max_rep = n->max_rep;
-    l->keeps_codes = !n->max_rep && !m->in_variant && sc_type_is_string(want);
+    s->spells_uuid = sc_pq_is_mapped_uuid(n, m->mapping, want);
+    l->keeps_codes = !s->spells_uuid && !n->max_rep && !m->in_variant && sc_type_is_string(want);
     s->is_uuid = n->logical == SC_PQ_UUID;
     m->nest->n_leaves++;
     return sc_pq_levels_init(l, (uint8_t)sc_phys_size(sc_phys_of(want)), m->env->batch_rows);
@@ -57,11 +59,11 @@ static uint32_t find_field(const struct sc_pq_meta *m, uint32_t node, struct sc_
     return other;
 }
 
-static uint32_t find_mapped(const struct sc_pq_meta *m, uint32_t node, const struct sc_column_mapping *field) {
+static uint32_t find_mapped(const struct sc_pq_meta *m, uint32_t node, const struct sc_column_mapping *field, enum sc_field_lookup lookup) {
     if (field->id == SC_NO_ID)
         return find_field(m, node, field->physical_name);
     for (uint32_t i = 0, c = node + 1; i < m->nodes[node].n_children; i++, c = m->nodes[c].next)
-        if (m->nodes[c].has_id && m->nodes[c].id == field->id)
+        if (sc_column_mapping_matches(field, lookup, sc_pq_stored_field(&m->nodes[c], 0)))
             return c;
     return 0;
 }
@@ -79,6 +81,12 @@ static struct sc_error *add_witness(struct maker *m, uint32_t node, uint32_t *re
     return NULL;
 }
 
+static struct sc_error *add_default(struct maker *m, struct sc_pq_shape *s) {
+    struct sc_vec *value = SC_NEW(&m->nest->mem, struct sc_vec);
+    SC_TRY_ALLOC(s->value = value);
+    return sc_mapped_default(&m->nest->mem, m->mapping, s->type, m->nest->path, value);
+}
+
 static struct sc_error *make_fields(struct maker *m, uint32_t node, const struct sc_type *want, struct sc_pq_shape *s) {
     const struct sc_pq_meta *meta = m->nest->meta;
     const struct sc_column_mapping *mapping = m->mapping;
@@ -90,9 +98,10 @@ static struct sc_error *make_fields(struct maker *m, uint32_t node, const struct
     SC_TRY_ALLOC(s->child);
     for (uint32_t i = 0; i < want->n_fields && !m->reason; i++) {
         m->mapping = sc_column_mapping_find(mapping, want->fields[i].name, i);
-        uint32_t c = m->mapping ? find_mapped(meta, node, m->mapping) : find_field(meta, node, want->fields[i].name);
+        uint32_t c = m->mapping ? find_mapped(meta, node, m->mapping, m->env->lookup) : find_field(meta, node, want->fields[i].name);
         s->child[i] = (struct sc_pq_shape){.kind = SC_PQ_ABSENT, .type = want->fields[i].type};
         has_any |= c != 0;
+        if (!c && m->mapping && m->mapping->initial.p) SC_TRY(add_default(m, &s->child[i]));
         if (!c || (meta->nodes[c].is_leaf && meta->nodes[c].logical == SC_PQ_NULL)) continue;
         SC_TRY(make(m, c, meta->nodes[c].repetition == SC_PQ_REPEATED, want->fields[i].type, &s->child[i]));
         if (s->leaf == NO_LEAF) s->leaf = s->child[i].leaf;
@@ -253,7 +262,7 @@ static struct sc_error *build_leaf(struct sc_pq_nest *n, const struct sc_pq_shap
     } else {
         ret->data = data;
     }
-    return NULL;
+    return s->spells_uuid ? sc_mapped_convert(&n->rows, s->type, n->path, rows, ret) : NULL;
 }
 
 static struct sc_error *build(struct sc_pq_nest *n, const struct sc_pq_shape *s, uint8_t rep, uint8_t def, uint32_t rows, struct sc_vec *ret);
@@ -309,6 +318,10 @@ static struct sc_error *build_variants(struct sc_pq_nest *n, const struct sc_pq_
 }
 
 static struct sc_error *build(struct sc_pq_nest *n, const struct sc_pq_shape *s, uint8_t rep, uint8_t def, uint32_t rows, struct sc_vec *ret) {
+    if (s->value) {
+        *ret = *s->value;
+        return NULL;
+    }
     if (s->kind == SC_PQ_ABSENT) return sc_vec_null(&n->rows, s->type, ret);
     if (s->kind == SC_PQ_LEAF) return build_leaf(n, s, def, rows, ret);
     *ret = (struct sc_vec){.type = s->type, .phys = sc_phys_of(s->type), .child = SC_NEW_N(&n->rows, struct sc_vec, s->n), .n_child = s->n};

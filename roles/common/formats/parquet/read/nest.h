@@ -12,6 +12,8 @@ struct sc_pq_shape {
     uint8_t def;                /* from this definition level on it is not null */
     uint8_t item_def, item_rep; /* ITEMS: levels of the repeated node */
     bool is_uuid;
+    bool spells_uuid;           /* LEAF: its bytes become text */
+    const struct sc_vec *value; /* ABSENT: the field's default; NULL: null */
     uint32_t leaf;              /* of sc_pq_nest.leaves: whose levels tell its rows */
     uint32_t n;
     struct sc_pq_shape *child;
@@ -34,7 +36,15 @@ struct sc_pq_nest_env {
     struct sc_pq_calendar *calendar;
     bool nulls_missing_structs; /* settings.h */
     const struct sc_column_mapping *mapping; /* of the column; may be NULL */
+    enum sc_field_lookup lookup;
 };
+
+static inline struct sc_stored_field sc_pq_stored_field(const struct sc_pq_node *n, uint32_t position) {
+    return (struct sc_stored_field){n->name, n->has_id ? n->id : SC_NO_ID, position};
+}
+static inline bool sc_pq_is_mapped_uuid(const struct sc_pq_node *leaf, const struct sc_column_mapping *mapping, const struct sc_type *want) {
+    return mapping && mapping->is_uuid && leaf->type == SC_PQ_FIXED && sc_type_is_string(want);
+}
 
 /* For column `node` of the file, read as `want`. *reason names what does not go together, and *ret stays NULL then. Free with
  * sc_pq_nest_free. */

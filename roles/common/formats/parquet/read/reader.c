@@ -5,7 +5,7 @@
 #include "roles/common/serde/forms.h"
 
 #include "roles/common/formats/columnar/windows.h"
-#include "roles/common/formats/snapshot/entry.h"
+#include "roles/common/formats/snapshot/split_entry.h"
 #include "column.h"
 #include "index.h"
 #include "nest.h"
@@ -20,7 +20,6 @@ struct column {
     struct sc_pq_nest *nest; /* instead of `file` for a nested column, which is always read for whole windows */
     uint32_t leaf;      /* its chunk in a row group */
     uint32_t node;
-    const struct sc_column_mapping *mapping; /* may be NULL */
 };
 
 struct reader {
@@ -38,11 +37,8 @@ struct reader {
     struct sc_pq_codecs codecs;
     uint64_t file_rows;
     uint64_t next_start;              /* rows of the file before the next row group */
-    struct sc_str payload;            /* of the split, in payload_mem */
-    struct sc_arena payload_mem;
-    struct sc_file_entry entry;       /* decoded from it */
-    uint64_t *deleted;                /* a bit for each row of the file; NULL until a window needs it */
-    uint32_t *undeleted;              /* a window's selection */
+    struct sc_split_entry split;
+    enum sc_field_lookup lookup;
 };
 
 static struct reader *reader_of(struct sc_scan_reader *r) { return SC_CONTAINER_OF(r, struct reader, base); }
@@ -64,21 +60,24 @@ static uint32_t find_id(const struct sc_pq_meta *m, struct sc_str id) {
 }
 
 static struct sc_error *find_mapped(const struct reader *r, const struct sc_column_mapping *column, uint32_t guess, uint32_t *ret) {
-    bool has_ids = false;
     if (column->id == SC_NO_ID)
         return find_column(r, column->physical_name, guess, ret);
-    for (*ret = 0; *ret < r->meta->schema.n; ++*ret) {
-        const struct sc_pq_node *n = &r->meta->nodes[r->meta->columns[*ret]];
-        if (n->has_id && n->id == column->id)
-            return NULL;
-        has_ids |= n->has_id;
-    }
-    return has_ids ? NULL : unsupported(r, "columns without field IDs, in a table that maps its columns by ID");
+    for (*ret = 0; *ret < r->meta->schema.n; ++*ret)
+        if (sc_column_mapping_matches(column, r->lookup, sc_pq_stored_field(&r->meta->nodes[r->meta->columns[*ret]], *ret + 1)))
+            break;
+    return NULL;
+}
+
+static struct sc_error *choose_lookup(struct reader *r) {
+    bool has_ids = false;
+    for (uint32_t i = 0; i < r->meta->schema.n; i++)
+        has_ids |= r->meta->nodes[r->meta->columns[i]].has_id;
+    return r->w.scan->table.n ? sc_column_mapping_lookup(r->w.mapping, r->file->path, has_ids, &r->lookup) : NULL;
 }
 
 static struct sc_error *bind_nested(struct reader *r, struct column *c, const struct sc_field *f) {
     struct sc_pq_nest_env env = {&r->w.env, &r->codecs, r->file, r->w.batch_rows, &r->calendar,
-                                 sc_pq_nulls_missing_structs(r->w.scan->options, r->w.scan->n_options), c->mapping};
+                                 sc_pq_nulls_missing_structs(r->w.scan->options, r->w.scan->n_options), r->w.cols[c - r->cols].mapping, r->lookup};
     const char *reason = NULL;
     SC_TRY(sc_pq_nest_new(&env, c->node, f->type, &c->nest, &reason));
     return reason ? unsupported(r, SC_F("the nested column " SC_STR_FMT " with %s", SC_STR_ARG(f->name), reason)) : NULL;
@@ -89,7 +88,8 @@ static struct sc_error *bind_column(struct reader *r, uint32_t i) {
     const struct sc_field *f = &r->w.scan->table.fields[i];
     uint32_t at = 0;
     const struct sc_option *id = sc_option_find(r->w.scan->options, r->w.scan->n_options, SC_F(SC_ID_OPTION "%u", r->w.scan->columns ? r->w.scan->columns[i] : i));
-    if (c->mapping) SC_TRY(find_mapped(r, c->mapping, r->w.scan->columns ? r->w.scan->columns[i] : i, &at));
+    const struct sc_column_mapping *mapping = r->w.cols[i].mapping;
+    if (mapping) SC_TRY(find_mapped(r, mapping, r->w.scan->columns ? r->w.scan->columns[i] : i, &at));
     else if (id) at = find_id(r->meta, id->value);
     else SC_TRY(find_column(r, f->name, r->w.scan->columns ? r->w.scan->columns[i] : i, &at));
     sc_pq_nest_free(c->nest);
@@ -101,7 +101,8 @@ static struct sc_error *bind_column(struct reader *r, uint32_t i) {
     c->node = r->meta->columns[at];
     const struct sc_pq_node *n = &r->meta->nodes[c->node];
     const struct sc_type *has = r->meta->schema.fields[at].type;
-    sc_windows_bind(&r->w, i, false, has && (!n->is_leaf || n->max_rep));
+    /* Read as nested columns are, a UUID is never judged by the statistics or dictionaries of its bytes. */
+    sc_windows_bind(&r->w, i, false, has && (!n->is_leaf || n->max_rep || sc_pq_is_mapped_uuid(n, mapping, f->type)));
     if (r->w.cols[i].is_nested) return bind_nested(r, c, f);
     if (!has) return unsupported(r, SC_F("a type for column " SC_STR_FMT " that has no Spark SQL equivalent", SC_STR_ARG(f->name)));
     c->leaf = n->leaf;
@@ -128,26 +129,20 @@ static void tell_row_filters(const struct reader *r) {
     }
 }
 
-static struct sc_error *take_entry(struct reader *r, const struct sc_split *split, bool is_same_file) {
-    if (is_same_file && sc_str_eq(r->payload, split->payload))
-        return NULL;
-    free(r->deleted);
-    r->deleted = NULL;
+static struct sc_error *count_rows(struct reader *r) {
     r->file_rows = 0;
     for (uint32_t g = 0; g < r->meta->n_groups; g++)
         if (__builtin_add_overflow(r->file_rows, r->meta->groups[g].rows, &r->file_rows))
             return sc_pq_corrupt(r->file->path, 0, "its row count overflows");
-    sc_arena_reset(&r->payload_mem);
-    SC_TRY_ALLOC((r->payload = split->payload.n ? sc_arena_str(&r->payload_mem, split->payload) : SC_STR("")).p);
-    return sc_file_entry_of(&(struct sc_split){.payload = r->payload}, &r->entry);
+    return NULL;
 }
 
 /* The row of the file at one end of a split: see sc_file_entry.span. */
 static uint64_t boundary(const struct reader *r, uint64_t at) {
     uint64_t start = 0;
-    if (!r->entry.span)
+    if (!r->split.entry.span)
         return at;
-    const uint64_t row = (uint64_t)((unsigned __int128)at * r->file_rows / r->entry.span);
+    const uint64_t row = (uint64_t)((unsigned __int128)at * r->file_rows / r->split.entry.span);
     for (uint32_t g = 0; g < r->meta->n_groups && start + r->meta->groups[g].rows / 2 < row; g++)
         start += r->meta->groups[g].rows;
     return start;
@@ -163,14 +158,16 @@ static struct sc_error *take_split(struct reader *r, const struct sc_split *spli
     else r->file = old;
     SC_TRY(e);
     r->meta = r->file->meta;
-    SC_TRY(take_entry(r, split, same));
-    r->w.has_deleted_rows = sc_file_entry_deletes(&r->entry);
+    if (!same) SC_TRY(count_rows(r));
+    SC_TRY(sc_split_entry_take(&r->split, split, same));
+    r->w.has_deleted_rows = sc_file_entry_deletes(&r->split.entry);
     r->skip = r->next_start = boundary(r, split->off);
     r->wanted = boundary(r, split->off + split->len) - r->skip;
     r->w.rows = 0;
     for (r->group = 0; r->group < r->meta->n_groups && r->skip >= r->meta->groups[r->group].rows; r->group++) r->skip -= r->meta->groups[r->group].rows;
     r->next_start -= r->skip;
     if (same) return NULL;
+    SC_TRY(choose_lookup(r));
     sc_arena_reset(&r->file_mem);
     SC_TRY(sc_pq_calendar_of(&r->file_mem, r->meta, r->w.scan->options, r->w.scan->n_options, r->w.env.time_zone, &r->calendar));
     for (uint32_t i = 0; i < r->w.scan->table.n; i++) {
@@ -185,14 +182,11 @@ static struct sc_error *take_split(struct reader *r, const struct sc_split *spli
 static const struct sc_window_ops window_ops;
 
 static struct sc_error *set_up(struct reader *r, const struct sc_scan *scan, const struct sc_split *split, const struct sc_reader_env *env) {
-    const struct sc_column_mapping *mapping;
     SC_TRY(sc_windows_init(&r->w, &window_ops, scan, env, split->path, sc_pq_skips_data(scan->options, scan->n_options)));
     r->cols = SC_NEW_N(&r->w.mem, struct column, scan->table.n);
     r->places = SC_NEW_N(&r->w.mem, struct sc_pq_place, scan->table.n);
     if (!r->cols || !r->places) return sc_error_no_memory();
-    SC_TRY(sc_column_mapping_of(&r->w.mem, scan, &mapping));
     for (uint32_t i = 0; i < scan->table.n; i++) {
-        r->cols[i].mapping = sc_column_mapping_find(mapping, scan->table.fields[i].name, scan->columns ? scan->columns[i] : i);
         r->cols[i].file.pages.env = &r->w.env;
         r->cols[i].file.pages.codecs = &r->codecs;
         SC_TRY(sc_pq_column_init(&r->cols[i].file, r->w.batch_rows));
@@ -209,8 +203,7 @@ static void reader_close(struct sc_scan_reader *base) {
     }
     sc_pq_codecs_free(&r->codecs);
     sc_table_file_put(r->file);
-    free(r->deleted);
-    sc_arena_free(&r->payload_mem);
+    sc_split_entry_free(&r->split);
     sc_arena_free(&r->file_mem);
     sc_arena_free(&r->look_mem);
     sc_windows_free(&r->w);
@@ -340,13 +333,7 @@ static bool holds_too_much(struct sc_scan_windows *w) {
 
 static struct sc_error *drop_deleted(struct sc_scan_windows *w, uint64_t first, struct sc_batch *b) {
     struct reader *r = owner_of(w);
-    if (!r->undeleted)
-        SC_TRY_ALLOC(r->undeleted = SC_NEW_N(&r->w.mem, uint32_t, r->w.batch_rows));
-    if (!r->deleted)
-        SC_TRY(sc_file_entry_deleted_rows(&r->w.env, &r->entry, r->file->path, r->file_rows, &r->deleted));
-    b->n_sel = sc_select_undeleted(r->deleted, first, b->sel, sc_batch_count(b), r->undeleted);
-    b->sel = b->n_sel == b->rows ? NULL : r->undeleted;
-    return NULL;
+    return sc_split_entry_drop_deleted(&r->split, &w->env, r->file->path, r->file_rows, first, b);
 }
 
 static const struct sc_window_ops window_ops = {next_group, read_column, read_nested, skip_column, dictionary, release_pages, holds_too_much, drop_deleted};
