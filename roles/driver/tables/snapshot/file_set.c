@@ -2,7 +2,6 @@
 #include "private.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/formats/scan/origin.h"
-#include "roles/common/serde/forms.h"
 #include "roles/driver/tables/files/relations.h"
 #include "roles/driver/tables/files/remote.h"
 
@@ -41,17 +40,24 @@ struct sc_error *sc_file_set_inspect(struct sc_run *x, const struct sc_table *ta
                                 files->n ? SC_FILES_PRUNED : SC_FILES_ALL, ret);
 }
 
-/* Iceberg's files mean the same in every session. As options, these take the place of its settings. */
-static struct sc_error *pin_settings(struct sc_arena *a, struct sc_table *table) {
-    static const char *const pinned[][2] = {{"datetimeRebaseMode", "CORRECTED"},
-                                            {"int96RebaseMode", "CORRECTED"},
-                                            {"spark.sql.parquet.int96TimestampConversion", "false"},
-                                            {"spark.sql.parquet.int96AsTimestamp", "true"},
-                                            {"spark.sql.legacy.parquet.returnNullStructIfAllFieldsMissing", "false"}};
-    for (size_t i = 0; i < SC_COUNTOF(pinned); i++)
-        if (!sc_option_find(table->options, table->n_options, pinned[i][0]))
-            SC_TRY(sc_options_append(a, &table->options, &table->n_options, sc_str_c(pinned[i][0]),
-                                     sc_str_c(pinned[i][1])));
+static bool changes_values(struct sc_str option) {
+    static const char *const keys[] = {"datetimeRebaseMode", "int96RebaseMode",
+                                       "spark.sql.parquet.int96TimestampConversion",
+                                       "spark.sql.legacy.parquet.returnNullStructIfAllFieldsMissing"};
+    for (size_t i = 0; i < SC_COUNTOF(keys); i++)
+        if (sc_str_ieqc(option, keys[i]))
+            return true;
+    return false;
+}
+
+/* Iceberg's files have the same values in every session. */
+static struct sc_error *drop_value_options(struct sc_arena *a, struct sc_relation *r) {
+    SC_VEC(struct sc_option) kept = {0};
+    for (uint32_t i = 0; i < r->n_options; i++)
+        if (!changes_values(r->options[i].key))
+            SC_TRY_ALLOC(sc_vec_push(a, &kept, r->options[i]));
+    r->options = kept.v;
+    r->n_options = (uint32_t)kept.n;
     return NULL;
 }
 
@@ -62,15 +68,13 @@ struct sc_error *sc_file_set_open(struct sc_run *x, const struct sc_file_set *se
     if (!format || !(format->flags & SC_FORMAT_SELF_DESCRIBING))
         return SC_ERR(UNSUPPORTED_FEATURE,
                       {"feature", SC_F("data files in the format " SC_STR_FMT, SC_STR_ARG(set->format))});
-    struct sc_table table = {.format = sc_str_c(format->name),
-                             .path = root,
-                             .n_columns = 1,
-                             .columns = &placeholder,
-                             .n_options = n_options,
-                             .options = options};
+    const struct sc_table table = {.format = sc_str_c(format->name),
+                                   .path = root,
+                                   .n_columns = 1,
+                                   .columns = &placeholder,
+                                   .n_options = n_options,
+                                   .options = options};
     const struct sc_relation *plain; /* has the options that the session's settings imply */
-    if (set->format.n || (set->mapping && set->mapping->has_fallback))
-        SC_TRY(pin_settings(x->a, &table));
     if (!r->origin_type && !(format->flags & SC_FORMAT_ROW_INDEX)) /* Spark's plain ORC and Avro have no row_index */
         SC_TRY_ALLOC(r->origin_type = sc_origin_type(x->a, true));
     SC_TRY(sc_file_set_inspect(x, &table, &(struct sc_listing){0}, &plain));
@@ -78,6 +82,8 @@ struct sc_error *sc_file_set_open(struct sc_run *x, const struct sc_file_set *se
     r->format = plain->format;
     r->options = plain->options;
     r->n_options = plain->n_options;
+    if (set->format.n || (set->mapping && set->mapping->has_fallback))
+        SC_TRY(drop_value_options(x->a, r));
     r->deferred = set;
     r->is_versioned = true;
     r->deferred_bytes = !set->n_files;
