@@ -1,6 +1,7 @@
 #include "base/buf_arena.h"
 #include "private.h"
 #include "roles/common/formats/options/options.h"
+#include "roles/common/formats/scan/origin.h"
 #include "roles/driver/tables/files/relations.h"
 #include "roles/driver/tables/files/remote.h"
 
@@ -15,13 +16,15 @@ struct sc_str sc_data_file_constant(const struct sc_data_file *file, const struc
 }
 
 int64_t sc_data_file_live_rows(const struct sc_data_file *file) {
-    if (file->rows < 0 || file->selected)
+    if (file->rows < 0 || file->selected || (file->position_deletes && file->position_deletes->n_files))
         return -1;
     return file->rows - (int64_t)(file->deleted ? file->deleted->cardinality : 0);
 }
 
 uint64_t sc_data_file_estimated_rows(const struct sc_data_file *file) {
-    const int64_t rows = file->selected ? (int64_t)file->selected->cardinality : sc_data_file_live_rows(file);
+    const int64_t undeleted =
+        file->rows < 0 ? -1 : file->rows - (int64_t)(file->deleted ? file->deleted->cardinality : 0);
+    const int64_t rows = file->selected ? (int64_t)file->selected->cardinality : undeleted;
     return rows >= 0 ? (uint64_t)rows : file->size / ASSUMED_ROW_BYTES + 1;
 }
 
@@ -37,21 +40,50 @@ struct sc_error *sc_file_set_inspect(struct sc_run *x, const struct sc_table *ta
                                 files->n ? SC_FILES_PRUNED : SC_FILES_ALL, ret);
 }
 
+static bool changes_values(struct sc_str option) {
+    static const char *const keys[] = {"datetimeRebaseMode", "int96RebaseMode",
+                                       "spark.sql.parquet.int96TimestampConversion",
+                                       "spark.sql.legacy.parquet.returnNullStructIfAllFieldsMissing"};
+    for (size_t i = 0; i < SC_COUNTOF(keys); i++)
+        if (sc_str_ieqc(option, keys[i]))
+            return true;
+    return false;
+}
+
+/* Iceberg's files have the same values in every session. */
+static struct sc_error *drop_value_options(struct sc_arena *a, struct sc_relation *r) {
+    SC_VEC(struct sc_option) kept = {0};
+    for (uint32_t i = 0; i < r->n_options; i++)
+        if (!changes_values(r->options[i].key))
+            SC_TRY_ALLOC(sc_vec_push(a, &kept, r->options[i]));
+    r->options = kept.v;
+    r->n_options = (uint32_t)kept.n;
+    return NULL;
+}
+
 struct sc_error *sc_file_set_open(struct sc_run *x, const struct sc_file_set *set, struct sc_str root,
                                   struct sc_option *options, uint32_t n_options, struct sc_relation *r) {
     struct sc_table_column placeholder = {SC_STR(""), sc_type_of(SC_T_INT)}; /* so that no schema is inferred */
-    const struct sc_table table = {.format = SC_STR("parquet"),
+    const struct sc_format *format = sc_format_find(set->format.n ? set->format : SC_STR("parquet"));
+    if (!format || !(format->flags & SC_FORMAT_SELF_DESCRIBING))
+        return SC_ERR(UNSUPPORTED_FEATURE,
+                      {"feature", SC_F("data files in the format " SC_STR_FMT, SC_STR_ARG(set->format))});
+    const struct sc_table table = {.format = sc_str_c(format->name),
                                    .path = root,
                                    .n_columns = 1,
                                    .columns = &placeholder,
                                    .n_options = n_options,
                                    .options = options};
     const struct sc_relation *plain; /* has the options that the session's settings imply */
+    if (!r->origin_type && !(format->flags & SC_FORMAT_ROW_INDEX)) /* Spark's plain ORC and Avro have no row_index */
+        SC_TRY_ALLOC(r->origin_type = sc_origin_type(x->a, true));
     SC_TRY(sc_file_set_inspect(x, &table, &(struct sc_listing){0}, &plain));
     r->table = plain->table;
     r->format = plain->format;
     r->options = plain->options;
     r->n_options = plain->n_options;
+    if (set->format.n || (set->mapping && set->mapping->has_fallback))
+        SC_TRY(drop_value_options(x->a, r));
     r->deferred = set;
     r->is_versioned = true;
     r->deferred_bytes = !set->n_files;
