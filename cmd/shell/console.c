@@ -124,8 +124,11 @@ static void take_line(struct console *k, const char *line) {
 }
 
 static const char *prompt(const struct console *k, char buf[200]) {
-    struct sc_str schema = sc_session_schema(k->client->session);
+    struct sc_arena a = {0};
+    struct sc_str catalog, schema = SC_STR("");
+    sc_error_free(sc_session_current(k->client->session, &a, &catalog, &schema));
     int n = snprintf(buf, 200, "spark-sql (%.*s)> ", (int)SC_MIN(schema.n, 150), schema.p);
+    sc_arena_free(&a);
     if (k->text.n) memset(buf, ' ', (size_t)n - 2);
     return buf;
 }

@@ -1,5 +1,6 @@
 #include "ignored.h"
 
+#include "catalogs.h"
 #include "packages.h"
 #include "storage.h"
 
@@ -161,7 +162,7 @@ static bool is_default(const struct sc_conf_info *info, struct sc_str value) {
 }
 
 void sc_conf_warn_ignored(const struct sc_warner *w, struct sc_str key, struct sc_str value) {
-    if (!w || sc_conf_only_enables_built_in(key, value))
+    if (!w || sc_conf_only_enables_built_in(key, value) || sc_is_known_catalog_setting(key, value))
         return;
     size_t prefix = sc_str_starts(key, SC_STR(SC_HADOOP_PREFIX)) ? strlen(SC_HADOOP_PREFIX) : 0;
     if ((prefix || sc_is_file_system_key(key)) && is_known_hadoop_key(sc_str_sub(key, prefix, key.n)))

@@ -49,6 +49,18 @@ static bool is_delta_item(struct sc_str key, struct sc_str item) {
     return sc_str_eqc(key, "spark.jars") && is_delta_artifact(behind(item, '/'));
 }
 
+static bool is_iceberg_item(struct sc_str key, struct sc_str item) {
+    static const char *const artifacts[] = {"iceberg-spark-runtime", "iceberg-aws-bundle", "iceberg-azure-bundle", "iceberg-gcp-bundle"};
+    const struct sc_str group = SC_STR("org.apache.iceberg:");
+    const bool is_package = sc_str_eqc(key, "spark.jars.packages") && sc_str_starts(item, group);
+    if (sc_str_eqc(key, "spark.sql.extensions"))
+        return sc_str_eqc(item, "org.apache.iceberg.spark.extensions.IcebergSparkSessionExtensions");
+    for (size_t i = 0; i < SC_COUNTOF(artifacts) && (is_package || sc_str_eqc(key, "spark.jars")); i++)
+        if (is_artifact(is_package ? sc_str_sub(item, group.n, item.n) : behind(item, '/'), sc_str_c(artifacts[i])))
+            return true;
+    return false;
+}
+
 static bool is_jdbc_driver(struct sc_str key, struct sc_str item) {
     static const char *const drivers[] = {"postgresql", "mysql-connector", "mariadb-java-client", "sqlite-jdbc", "mssql-jdbc", "jcc"};
     const bool is_file = sc_str_eqc(key, "spark.jars") || sc_str_ends(key, SC_STR(".extraClassPath"));
@@ -66,7 +78,7 @@ bool sc_conf_only_enables_built_in(struct sc_str key, struct sc_str value) {
     bool has_items = false;
     while (value.n) {
         struct sc_str item = next(&value);
-        if (item.n && !is_delta_item(key, item) && !is_jdbc_driver(key, item))
+        if (item.n && !is_delta_item(key, item) && !is_iceberg_item(key, item) && !is_jdbc_driver(key, item))
             return false;
         has_items |= item.n > 0;
     }

@@ -7,7 +7,7 @@
 
 /* Is the artifact among spark.jars.packages (org.apache.spark:spark-avro_2.13:4.2.0) or spark.jars (/x/spark-avro_2.13-4.2.0.jar)? */
 bool sc_conf_has_package(const struct sc_conf *c, const char *artifact);
-/* Does the setting name Delta Lake's extension, catalog or packages, or JDBC drivers, and nothing else? Spark needs those; sparkc does not. */
+/* Does the setting name Delta Lake's extension, catalog or packages, Iceberg's extension or packages, or JDBC drivers, and nothing else? Spark needs those; sparkc does not. */
 bool sc_conf_only_enables_built_in(struct sc_str key, struct sc_str value);
 
 #endif

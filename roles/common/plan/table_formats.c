@@ -28,3 +28,22 @@ bool sc_names_table_path(const struct sc_str *parts, uint32_t n) {
         return sc_names_table_path(parts + 1, 2);
     return n == 2 && sc_is_table_format(parts[0]) && parts[1].n && memchr(parts[1].p, '/', parts[1].n);
 }
+
+bool sc_is_iceberg_selector(struct sc_str part) {
+    static const char *const tables[] = {
+        "all_data_files",       "all_delete_files", "all_entries",      "all_files", "all_manifests", "changes",
+        "data_files",           "delete_files",     "entries",          "files",     "history",       "manifests",
+        "metadata_log_entries", "partitions",       "position_deletes", "refs",      "snapshots"};
+    static const char *const prefixes[] = {"at_timestamp_", "branch_", "snapshot_id_", "tag_"};
+    for (size_t i = 0; i < SC_COUNTOF(tables); i++)
+        if (sc_str_ieqc(part, tables[i]))
+            return true;
+    for (size_t i = 0; i < SC_COUNTOF(prefixes); i++)
+        if (part.n > strlen(prefixes[i]) && sc_str_starts(part, sc_str_c(prefixes[i])))
+            return true;
+    return false;
+}
+
+bool sc_path_is_table_name(struct sc_str format, struct sc_str path) {
+    return sc_is_iceberg(format) && path.n && !memchr(path.p, '/', path.n);
+}

@@ -13,6 +13,20 @@
 #define SC_ENDING_VERSION "endingVersion"
 #define SC_ENDING_TIMESTAMP "endingTimestamp"
 
+#define SC_ICEBERG_FORMAT "iceberg"
+/* An option of a table that is named with one more part: "snapshots", "branch_audit", "tag_v1", "at_timestamp_1",
+ * "snapshot_id_1", "changes". A path has it after a '#'. */
+#define SC_ICEBERG_SELECTOR "sparkc.iceberg.selector"
+
+static inline bool sc_is_iceberg(struct sc_str format) {
+    return sc_str_ieqc(format, SC_ICEBERG_FORMAT);
+}
+
+/* By its spelling; the provider checks what it means. */
+bool sc_is_iceberg_selector(struct sc_str part);
+/* Is the path of load() or save() in fact a table's name? */
+bool sc_path_is_table_name(struct sc_str format, struct sc_str path);
+
 bool sc_is_table_format(struct sc_str format);
 /* The name, in `a`, of a path that comes without a format, as in DESCRIBE HISTORY '/path'. It has the first row's. */
 struct sc_error *sc_table_path_name(struct sc_arena *a, struct sc_str path, struct sc_str ret[2]);

@@ -3,6 +3,7 @@
 #include "file_index.h"
 #include "private.h"
 #include "roles/driver/compiler/analyzer/analyzer.h"
+#include "roles/driver/session/catalogs.h"
 #include "roles/driver/session/dispatcher.h"
 
 /* With its hidden columns, as the plans that are built on it contain it. */
@@ -287,10 +288,10 @@ static struct sc_error *add_target(struct sc_run *x, const struct sc_table *t, s
 
 static struct sc_error *add_schema(struct sc_run *x, const struct sc_ast_name *name, struct targets *to) {
     const struct sc_table **tables;
-    struct sc_str schema;
+    struct sc_namespace ns;
     uint32_t n;
-    SC_TRY(sc_run_schema(x, name, &schema));
-    SC_TRY(sc_catalog_tables(x->s->env.catalog, x->a, &x->r->hold, schema, &tables, &n));
+    SC_TRY(sc_run_find_namespace(x, name, &ns));
+    SC_TRY(ns.catalog->ops->list_tables(x, &ns, &tables, &n));
     for (uint32_t i = 0; i < n && (to->all.v || !to->all.n); i++)
         sc_error_free(add_target(x, tables[i], to));
     return NULL;
@@ -332,10 +333,12 @@ static void uncache_target(struct sc_cache *c, const struct sc_ast_statement *s,
 static struct sc_error *follow(struct sc_run *x, const struct sc_ast_statement *s, const struct target *old) {
     struct sc_cache *c = x->s->env.runner->cache;
     bool renames = s->kind == SC_S_ALTER && s->alter.action == SC_ALTER_RENAME;
-    const struct sc_str parts[] = {old->table->schema,
-                                   renames ? s->alter.to.parts[s->alter.to.n - 1] : old->table->name};
-    uint32_t first = old->table->schema.n ? 0 : 1;
-    const struct sc_ast_name name = {.n = 2 - first, .parts = parts + first};
+    struct sc_table after = sc_table_borrow(old->table);
+    struct sc_name_parts parts;
+    if (renames)
+        after.name = s->alter.to.parts[s->alter.to.n - 1];
+    SC_TRY(sc_table_name_parts(x->a, &after, &parts));
+    const struct sc_ast_name name = {.n = parts.n, .parts = parts.v};
     struct targets now = {0};
     const struct sc_table *t;
     if (s->kind != SC_S_DROP && !replaces_sql_view(s, old->table)) {

@@ -375,8 +375,14 @@ struct sc_error *sc_catalog_fact(struct sc_catalog *c, const struct sc_scope *s,
     struct sc_scope scope = *s;
     if (what->schema.n) scope.path = what->schema; /* of the view that the name stands in */
     if (what->lasting) scope.temporary = NULL;
-    SC_TRY(sc_txn_read_begin(s->txn)); /* ends as soon as the files are listed */
-    struct sc_error *e = sc_catalog_find(c, &scope, hold, parts, what->n_parts, &t);
+    const struct sc_name_parts name = sc_request_name(what);
+    if (!what->is_of_named_catalog || name.n == 1 || sc_names_session(name.v, name.n))
+        SC_TRY(sc_txn_read_begin(s->txn)); /* ends as soon as the files are listed */
+    struct sc_error *e = s->find ? s->find(s->open_arg, &scope, name, &t) : sc_catalog_find(c, &scope, hold, name.v, name.n, &t);
+    if (!e && t && t->catalog.n)
+        sc_txn_read_end(s->txn);
+    if (!e && t && !t->temporary && (t->catalog.n || sc_is_iceberg(t->format)))
+        e = sc_table_name_parts(a, t, &ret->full_name);
     if (!e && t) {
         ret->of_session = !t->schema.n;
         e = t->is_view ? view_fact(a, t, ret) : files_fact(s, a, t, ret);

@@ -14,6 +14,7 @@
 #include "roles/driver/compiler/compile.h"
 
 #define SC_CATALOG_NAME "spark_catalog"
+#define SC_ROOT_NAMESPACE "." /* the `schema` of a table directly in a named catalog */
 #define SC_INFORMATION_SCHEMA "information_schema"
 #define SC_GLOBAL_TEMP "global_temp" /* the schema of global temporary views */
 
@@ -72,7 +73,7 @@ struct sc_table {
     bool is_view;               /* has `view_text`; else files */
     bool temporary;
     bool external;              /* tables: LOCATION or a path was given */
-    struct sc_str schema;       /* empty: a session's temporary view */
+    struct sc_str schema;       /* empty: a session's temporary view. In a named catalog: sc_table_namespace */
     struct sc_str name;
     struct sc_str catalog;      /* a named catalog, and then it is never stored; empty: SC_CATALOG_NAME */
     struct sc_str comment;
@@ -125,6 +126,18 @@ static inline struct sc_table sc_table_borrow(const struct sc_table *t) {
 
 /* Names as the catalog writes them in messages: `spark_catalog`.`s`.`t`, or `t`. In `a`; NULL when memory is exhausted. */
 const char *sc_table_name(struct sc_arena *a, const struct sc_table *t);
+/* Its parts, with the selector last. */
+struct sc_error *sc_table_name_parts(struct sc_arena *a, const struct sc_table *t, struct sc_name_parts *ret);
+struct sc_str sc_table_selector(const struct sc_table *t); /* SC_ICEBERG_SELECTOR; empty: none */
+
+static inline struct sc_str sc_table_catalog(const struct sc_table *t) {
+    return t->catalog.n ? t->catalog : SC_STR(SC_CATALOG_NAME);
+}
+
+/* For display. That of a named catalog is as sc_name_join writes it. */
+static inline struct sc_str sc_table_namespace(const struct sc_table *t) {
+    return t->catalog.n && sc_str_eqc(t->schema, SC_ROOT_NAMESPACE) ? SC_STR("") : t->schema;
+}
 
 /* Tables sorted by name. */
 struct sc_table_set {
@@ -187,6 +200,8 @@ struct sc_scope {
     struct sc_txn *txn;              /* the statement's; NULL: files are listed without locks */
     /* Asks a table's provider for its relation, with `open_arg`; sc_catalog_fact's arena and hold own the answer. */
     struct sc_error *(*open)(void *arg, const struct sc_table *t, const struct sc_relation **ret);
+    /* For sc_catalog_fact, also with `open_arg`: as sc_catalog_find, in all catalogs. NULL: there is only this one. */
+    struct sc_error *(*find)(void *arg, const struct sc_scope *s, struct sc_name_parts name, const struct sc_table **ret);
     void *open_arg;
     /* For remote storage. */
     const struct sc_map *probes; /* path to sc_probe: what has just been seen there; may be NULL */

@@ -1,6 +1,8 @@
 /* Tables as counted, immutable values, and sorted sets of them. */
 #include "base/error.h"
 #include "catalog.h"
+#include "roles/common/plan/table_formats.h"
+#include "roles/common/serde/forms.h"
 
 void *sc_shared_new(size_t size, void (*release)(struct sc_shared *s)) {
     struct sc_arena a = {0};
@@ -42,7 +44,27 @@ void sc_hold_release(struct sc_hold *h) {
     *h = (struct sc_hold){0};
 }
 
+struct sc_str sc_table_selector(const struct sc_table *t) {
+    const struct sc_option *o = sc_option_find(t->options, t->n_options, SC_ICEBERG_SELECTOR);
+    return o ? o->value : SC_STR("");
+}
+
+struct sc_error *sc_table_name_parts(struct sc_arena *a, const struct sc_table *t, struct sc_name_parts *ret) {
+    const struct sc_str catalog = sc_table_catalog(t), last[] = {t->name, sc_table_selector(t)};
+    struct sc_name_parts namespace = {&t->schema, t->schema.n > 0};
+    *ret = (struct sc_name_parts){&catalog, namespace.n};
+    if (t->catalog.n) SC_TRY(sc_name_split(a, sc_table_namespace(t), &namespace));
+    SC_TRY(sc_name_append(a, ret, namespace));
+    return sc_name_append(a, ret, (struct sc_name_parts){last, last[1].n ? 2 : 1});
+}
+
 const char *sc_table_name(struct sc_arena *a, const struct sc_table *t) {
+    if (t->catalog.n || sc_table_selector(t).n) {
+        struct sc_name_parts name;
+        struct sc_error *e = sc_table_name_parts(a, t, &name);
+        sc_error_free(e);
+        return e ? NULL : sc_name_join(a, name, true).p;
+    }
     if (!t->schema.n) return sc_arena_printf(a, "`" SC_STR_FMT "`", SC_STR_ARG(t->name));
     return sc_arena_printf(a, "`%s`.`" SC_STR_FMT "`.`" SC_STR_FMT "`", SC_CATALOG_NAME, SC_STR_ARG(t->schema), SC_STR_ARG(t->name));
 }
@@ -118,7 +140,8 @@ struct sc_table *sc_table_copy(const struct sc_table *from) {
     struct sc_table *t = SC_NEW(&a, struct sc_table);
     if (!t) return NULL;
     *t = *from;
-    if (!lower(&a, &t->schema) || !lower(&a, &t->name) || !copy_str(&a, &t->comment) || !copy_str(&a, &t->format) || !copy_str(&a, &t->path) ||
+    bool (*copy_name)(struct sc_arena *, struct sc_str *) = t->catalog.n ? copy_str : lower;
+    if (!copy_name(&a, &t->schema) || !copy_name(&a, &t->name) || !copy_str(&a, &t->catalog) || !copy_str(&a, &t->comment) || !copy_str(&a, &t->format) || !copy_str(&a, &t->path) ||
         !copy_str(&a, &t->view_text) || !copy_str(&a, &t->view_schema) || !copy_str(&a, &t->view_settings) || !copy_str(&a, &t->metric_text) || !copy_options(&a, &t->options, t->n_options) ||
         !copy_options(&a, &t->properties, t->n_properties) || !copy_options(&a, &t->part_facts, t->n_part_facts) || !copy_columns(&a, &t->columns, t->n_columns) ||
         !copy_names(&a, &t->bucket_columns, t->n_bucket_columns) || !copy_names(&a, &t->sort_columns, t->n_sort_columns) ||

@@ -121,7 +121,7 @@ void sc_txn_read_end(struct sc_txn *t) {
 }
 
 static bool is_in_catalog(const struct sc_table *table) {
-    return table->schema.n && !table->temporary;
+    return table->schema.n && !table->catalog.n && !table->temporary;
 }
 
 static struct sc_error *check_finished(const struct sc_txn *t, const struct sc_table *table) {

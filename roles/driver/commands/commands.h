@@ -2,7 +2,9 @@
 #ifndef SC_COMMANDS_COMMANDS_H
 #define SC_COMMANDS_COMMANDS_H
 
-#include "roles/driver/session/run.h"
+#include "roles/driver/session/catalogs.h"
+
+extern const struct sc_catalog_ops sc_warehouse_ops; /* of spark_catalog */
 
 /* ---- definitions ---- */
 /* Strings without a collation of their own get the default one; 0: none. */

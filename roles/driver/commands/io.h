@@ -34,7 +34,7 @@ struct sc_error *sc_session_save(struct sc_session *s, const struct sc_dataframe
 
 /* ---- commands/inspect/metadata.c ---- */
 
-/* The columns are those of spark.catalog's classes, except that `namespace` is one string, empty for no parts. */
+/* The columns are those of spark.catalog's classes, except that `namespace` is one string (sc_name_join). */
 enum sc_metadata_kind {
     SC_METADATA_SCHEMAS,   /* all */
     SC_METADATA_SCHEMA,    /* the one that is named */

@@ -18,7 +18,12 @@ struct sc_error *sc_run_overwrites_dynamically(struct sc_run *x, const struct sc
 /* UNSUPPORTED_OVERWRITE if the statement's query reads t (insert.c). */
 struct sc_error *sc_run_check_unread(struct sc_run *x, const struct sc_table *t);
 
+/* Applies ALTER SCHEMA to a description (alter.c). */
+struct sc_error *sc_run_alter_schema_info(struct sc_run *x, const struct sc_ast_alter *s, struct sc_schema_info *info);
+
 /* ---- ddl/table_formats.c ---- */
+/* CREATE TABLE in a named catalog. */
+struct sc_error *sc_run_create_named(struct sc_run *x, const struct sc_ast_create *c);
 /* Hands it to the format of its table, with the catalog unlocked. */
 struct sc_error *sc_run_change(struct sc_run *x, struct sc_table_change change);
 /* t has the statement's name, format, path and options. `old` is what the catalog has under that name, or NULL. */
@@ -40,6 +45,10 @@ struct sc_error *sc_run_adopt_table(struct sc_run *x, const struct sc_ast_create
 struct sc_error *sc_run_find_described(struct sc_run *x, const struct sc_ast_name *name, const struct sc_table **ret);
 /* DESCRIBE HISTORY and DETAIL. *ret_done false: the statement is about a column of a table with such a name. */
 struct sc_error *sc_run_describe_aspect(struct sc_run *x, const struct sc_ast_statement *s, bool *ret_done);
+/* The rows of DESCRIBE for all partition_names of a described table, as transforms. */
+struct sc_error *sc_run_describe_transforms(struct sc_run *x, const struct sc_table *t);
+/* Is one of a described table's partition_names a column, and not a transform such as days(ts)? */
+bool sc_is_partition_column(const struct sc_table *t, struct sc_str name);
 /* SHOW PARTITIONS of a table that has partition_names. */
 struct sc_error *sc_run_show_logged_partitions(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_table *t);
 

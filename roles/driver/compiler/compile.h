@@ -10,6 +10,7 @@
 
 #include "logical.h"
 #include "roles/common/conf/conf.h"
+#include "roles/common/plan/table_names.h"
 
 struct sc_ast_statement; /* parser/ast.h */
 
@@ -95,6 +96,14 @@ static inline bool sc_path_next(struct sc_str *path, struct sc_str *ret) {
     *path = part ? (struct sc_str){part + 1, path->n - n - 1} : (struct sc_str){0};
     return more;
 }
+/* The entry that is a namespace of a named catalog, which is then the current one (plan/table_names.h); empty: none is. */
+static inline struct sc_str sc_path_namespace(struct sc_str path) {
+    for (struct sc_str entry; sc_path_next(&path, &entry);)
+        if (sc_is_marked(entry)) return entry;
+    return SC_STR("");
+}
+/* Is a name with this first part one of spark_catalog, whatever the current catalog? */
+static inline bool sc_names_session_catalog(struct sc_str first) { return sc_str_ieqc(first, "spark_catalog") || sc_str_ieqc(first, "global_temp"); }
 static inline struct sc_str sc_env_path(const struct sc_compile_env *e) { return e->path.n ? e->path : e->schema; }
 
 /* A name that the analyzer could not resolve from the facts it was given. */
@@ -111,7 +120,13 @@ struct sc_fact_request {
     bool needs_versions;         /* its options stand for AS OF or table_changes, and are only for a table format */
     uint32_t n_options;
     const struct sc_option *options; /* t WITH (k = v): for this query, on top of the table's own */
+    bool is_of_named_catalog;    /* unless a temporary view has the name. Case matters, and several parts begin with the catalog */
+    struct sc_name_parts longer; /* all parts of a table's name that has more than 3; else none */
 };
+
+static inline struct sc_name_parts sc_request_name(const struct sc_fact_request *r) {
+    return r->longer.n ? r->longer : (struct sc_name_parts){r->parts + 3 - r->n_parts, r->n_parts};
+}
 
 /* How a view follows the tables below it when their columns change: WITH SCHEMA … */
 enum sc_view_mode {
@@ -148,6 +163,7 @@ struct sc_fact {
     uint8_t view_mode;           /* enum sc_view_mode */
     bool lasting;                /* the view outlives the session */
     bool of_session;             /* a temporary view that is not global: it is in no schema */
+    struct sc_name_parts full_name; /* of a table of a named catalog or of Iceberg, which is asked for by name again; else none */
     bool is_metric;              /* a metric view: its query has the dimensions, by which it is grouped, and behind them the measures */
 };
 

@@ -1,6 +1,7 @@
 /* Which function runs each kind of statement. */
 #include "dispatch.h"
 
+#include "catalogs.h"
 #include "facts.h"
 #include "roles/driver/cache/cache.h"
 #include "roles/driver/commands/commands.h"
@@ -81,6 +82,6 @@ static struct sc_error *run(struct sc_run *x, const struct sc_ast_statement *s) 
 }
 
 struct sc_error *sc_session_new(const struct sc_session_env *env, struct sc_session **ret) {
-    static const struct sc_dispatcher dispatcher = {begin, run, sc_run_find_facts};
+    static const struct sc_dispatcher dispatcher = {begin, run, sc_run_find_facts, sc_run_open_catalog};
     return sc_session_create(env, &dispatcher, ret);
 }

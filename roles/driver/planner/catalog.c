@@ -1,4 +1,5 @@
 /* spark.catalog. An operation runs while it is planned, and its relation is the rows that it returned. */
+#include "roles/common/conf/catalogs.h"
 #include "roles/driver/cache/cache.h"
 #include "roles/driver/compiler/parser/clauses.h"
 #include "sources/sources.h"
@@ -11,13 +12,13 @@
 /* A name is SQL's spelling of one; what is not, like my-view, is taken as it is. `schema` may be NULL. */
 static struct sc_error *name_of(struct sc_df_planner *p, const char *schema, const char *text,
                                 struct sc_ast_name *ret) {
-    struct sc_str *parts = SC_TREE_NEW(p, struct sc_str, 3);
     struct sc_ast_name above = {0};
-    SC_TRY(sc_tree_error(p));
     if (schema)
         SC_TRY(name_of(p, NULL, schema, &above));
-    if (above.n > 2)
+    if (above.n > 2 && !sc_conf_is_named_catalog(sc_session_conf(p->session), above.parts[0]))
         return SC_ERR(SCHEMA_NOT_FOUND, {"schemaName", schema});
+    struct sc_str *parts = SC_TREE_NEW(p, struct sc_str, above.n + 1);
+    SC_TRY(sc_tree_error(p));
     struct sc_error *e = schema ? NULL : sc_plan_identifier(p, text, ret);
     if (!schema && (!e || e->cls == SC_E_OUT_OF_MEMORY))
         return e;
@@ -35,6 +36,19 @@ static const struct sc_ast_rel *one_value(struct sc_df_planner *p, sc_tree_expr 
     return sc_tree_project(p, NULL, SC_TREE_ARGS(sc_tree_alias(p, x, SC_STR("value"))));
 }
 
+static struct sc_error *split_cell(struct sc_df_planner *p, struct sc_value *cell) {
+    struct sc_name_parts name;
+    if (cell->null)
+        return NULL;
+    SC_TRY(sc_name_split(p->a, cell->s, &name));
+    struct sc_value *parts = SC_NEW_N(p->a, struct sc_value, name.n);
+    SC_TRY_ALLOC(parts);
+    for (uint32_t i = 0; i < name.n; i++)
+        parts[i].s = name.v[i];
+    *cell = (struct sc_value){.items = parts, .n_items = name.n};
+    return NULL;
+}
+
 /* Makes the column `namespace` an array of its parts. */
 static struct sc_error *split_namespace(struct sc_df_planner *p, struct sc_plan_rows *rows) {
     for (uint32_t c = 0; c < rows->schema.n; c++) {
@@ -43,15 +57,9 @@ static struct sc_error *split_namespace(struct sc_df_planner *p, struct sc_plan_
             continue;
         const struct sc_field element = {.type = f->type, .nullable = true};
         f->type = sc_type_copy(p->a, &(struct sc_type){.id = SC_T_ARRAY, .n_fields = 1, .fields = &element});
-        struct sc_value *parts = SC_NEW_N(p->a, struct sc_value, rows->n);
-        if (!f->type || !parts)
-            return sc_error_no_memory();
-        for (uint64_t r = 0; r < rows->n; r++) {
-            struct sc_value *cell = (struct sc_value *)(uintptr_t)&rows->v[r][c];
-            parts[r] = *cell;
-            if (!cell->null)
-                *cell = (struct sc_value){.items = &parts[r], .n_items = parts[r].s.n > 0};
-        }
+        SC_TRY_ALLOC(f->type);
+        for (uint64_t r = 0; r < rows->n; r++)
+            SC_TRY(split_cell(p, (struct sc_value *)(uintptr_t)&rows->v[r][c]));
     }
     return NULL;
 }
@@ -337,12 +345,12 @@ static struct sc_error *change(struct sc_df_planner *p, const Connect__Catalog *
 }
 
 struct sc_error *sc_plan_catalog(struct sc_df_planner *p, const Connect__Catalog *m, const struct sc_ast_rel **ret) {
+    struct sc_str catalog, namespace;
     switch (m->cat_type_case) {
     case OPERATION(CURRENT_CATALOG):
-        *ret = one_value(p, sc_tree_string(p, SC_STR(SC_CATALOG_NAME)));
-        return NULL;
     case OPERATION(CURRENT_DATABASE):
-        *ret = one_value(p, sc_tree_string(p, sc_session_schema(p->session)));
+        SC_TRY(sc_session_current(p->session, p->a, &catalog, &namespace));
+        *ret = one_value(p, sc_tree_string(p, m->cat_type_case == OPERATION(CURRENT_CATALOG) ? catalog : namespace));
         return NULL;
     case OPERATION(LIST_CATALOGS):
         return list_catalogs(p, m->list_catalogs->pattern, ret);

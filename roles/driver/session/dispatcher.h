@@ -5,6 +5,8 @@
 
 #include "run.h"
 
+struct sc_open_catalog; /* catalogs.h */
+
 struct sc_dispatcher {
     /* Sets x->cache_clock, x->scope.open and x->env.estimate, before the statement reads the catalog. */
     void (*begin)(struct sc_run *x);
@@ -12,6 +14,8 @@ struct sc_dispatcher {
     struct sc_error *(*run)(struct sc_run *x, const struct sc_ast_statement *s);
     /* Appends what an unfinished analysis needs to x->facts. */
     struct sc_error *(*find_facts)(struct sc_run *x, const struct sc_analysis *an);
+    /* Completes a catalog that has its name and options. The class may be empty for spark_catalog. */
+    struct sc_error *(*open_catalog)(struct sc_run *x, struct sc_str class_name, struct sc_open_catalog *catalog);
 };
 
 /* `dispatcher` is static. Free the session with sc_session_free. */

@@ -1,5 +1,5 @@
 #include "roles/common/plan/table_formats.h"
-#include "run.h"
+#include "catalogs.h"
 #include "roles/common/value/string/regex.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/storage.h"
@@ -21,7 +21,7 @@ static struct sc_error *check_catalog(struct sc_run *x, const struct sc_ast_name
 }
 
 struct sc_error *sc_run_not_found(struct sc_run *x, const struct sc_ast_name *n) {
-    if (!sc_names_session(n->parts, n->n)) SC_TRY(check_catalog(x, n, 3));
+    if (!sc_names_session(n->parts, n->n) && !sc_run_is_named_table(x, n)) SC_TRY(check_catalog(x, n, 3));
     const char *name = quoted(x->a, n);
     SC_TRY_ALLOC(name);
     return sc_error_at(SC_ERR(TABLE_NOT_FOUND, {"relationName", name}), n->at);
@@ -80,7 +80,7 @@ static struct sc_error *table_at_path(struct sc_arena *a, struct sc_str format, 
 struct sc_error *sc_run_find(struct sc_run *x, const struct sc_ast_name *n, const struct sc_table **ret) {
     if (sc_names_table_path(n->parts, n->n))
         return table_at_path(x->a, n->parts[n->n - 2], n->parts[n->n - 1], ret);
-    SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, n->parts, n->n, ret));
+    SC_TRY(sc_run_lookup(x, &x->scope, n->parts, n->n, ret));
     return *ret ? NULL : sc_run_not_found(x, n);
 }
 
@@ -92,6 +92,7 @@ struct sc_error *sc_run_temporary_name(const char *kind, const struct sc_ast_nam
 }
 
 struct sc_error *sc_run_split(struct sc_run *x, const struct sc_ast_name *n, struct sc_str *schema, struct sc_str *name) {
+    if (sc_run_is_named_table(x, n)) return sc_run_not_in_catalog(x, n);
     SC_TRY(check_catalog(x, n, 3));
     *name = n->parts[n->n - 1];
     *schema = n->n > 1 ? n->parts[n->n - 2] : x->scope.schema;
@@ -100,6 +101,7 @@ struct sc_error *sc_run_split(struct sc_run *x, const struct sc_ast_name *n, str
 
 struct sc_error *sc_run_schema(struct sc_run *x, const struct sc_ast_name *n, struct sc_str *ret) {
     struct sc_schema_info info;
+    if (sc_run_is_named_namespace(x, n)) return sc_run_not_in_catalog(x, n);
     SC_TRY(check_catalog(x, n, 2));
     *ret = n->n ? n->parts[n->n - 1] : x->scope.schema;
     if (sc_str_ieqc(*ret, SC_GLOBAL_TEMP) || sc_str_ieqc(*ret, SC_INFORMATION_SCHEMA)) return NULL;
@@ -173,7 +175,7 @@ bool sc_pattern_match(struct sc_str pattern, struct sc_str s) {
 
 struct sc_error *sc_run_find_locked(struct sc_run *x, const struct sc_ast_name *n, const struct sc_table **ret) {
     SC_TRY(sc_run_find(x, n, ret));
-    if ((*ret)->temporary)
+    if ((*ret)->temporary || (*ret)->catalog.n)
         return NULL;
     SC_TRY(sc_txn_lock(&x->txn));
     return sc_run_find(x, n, ret);

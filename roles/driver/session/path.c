@@ -1,5 +1,6 @@
 /* SET PATH: the schemas in which names without one are looked up. An entry is written as current_path() shows it; the current schema, which
  * may change, is an empty one. Entries stand on lines of their own. */
+#include "roles/common/conf/catalogs.h"
 #include "run.h"
 
 typedef SC_VEC(struct sc_str) entries;
@@ -46,6 +47,8 @@ static struct sc_error *add_name(struct sc_run *x, const struct sc_ast_name *n, 
     }
     SC_TRY_ALLOC(text);
     if (n->n < 2) return sc_error_at(SC_ERR(PATH_SCHEMA_REFERENCE, {"qualifiedName", text}), n->at);
+    if (sc_conf_is_named_catalog(&x->s->conf, n->parts[0]))
+        return sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", "a namespace of a named catalog in the path, except as CURRENT_SCHEMA"}), n->at);
     return add(x, v, sc_str_c(text));
 }
 
@@ -68,6 +71,7 @@ static struct sc_error *read(struct sc_run *x, struct sc_str text, bool of_setti
 
 /* The entry with the current schema filled in. */
 static struct sc_str shown(struct sc_run *x, struct sc_str entry) {
+    if (!entry.n && sc_is_marked(x->env.schema)) return sc_str_sub(x->env.schema, strlen(SC_NAMESPACE_MARK), x->env.schema.n);
     const char *q = is_plain(x->env.schema) ? "" : "`";
     return entry.n ? entry : sc_str_c(sc_arena_printf(x->a, SC_CATALOG_NAME ".%s" SC_STR_FMT "%s", q, SC_STR_ARG(x->env.schema), q));
 }
@@ -120,6 +124,8 @@ struct sc_error *sc_run_path(struct sc_run *x) {
         if (schema.p) schemas = sc_arena_printf(x->a, "%s%s" SC_STR_FMT, schemas, *schemas ? SC_PATH_PART : "", SC_STR_ARG(schema));
     }
     if (!text || !schemas) return sc_error_no_memory();
+    if (sc_is_marked(x->env.schema) && !sc_path_namespace(sc_str_c(schemas)).n) /* the path also tells the current catalog */
+        SC_TRY_ALLOC(schemas = sc_arena_printf(x->a, "%s" SC_PATH_PART SC_STR_FMT, schemas, SC_STR_ARG(x->env.schema)));
     x->env.path_text = sc_str_c(text);
     x->env.path = *schemas ? sc_str_c(schemas) : SC_STR(SC_PATH_PART); /* no schema at all */
     x->scope.path = x->env.path;

@@ -36,7 +36,8 @@ struct sc_session {
     struct sc_table_set temporary;
     struct sc_borrowed_views borrowed;
     struct sc_function_set functions; /* temporary ones */
-    struct sc_str schema; /* current; malloc'ed */
+    struct sc_str schema; /* current, or a marked namespace (plan/table_names.h); malloc'ed */
+    bool has_chosen_catalog; /* spark.sql.defaultCatalog no longer counts */
     char *path;           /* SET PATH (path.c); NULL: the default one */
     uint64_t statements;
     uint64_t seed;        /* of its DataFrames; 0 before the first */
@@ -97,6 +98,8 @@ struct sc_result *sc_result_new(struct sc_session *s, const struct sc_cancel *ca
 struct sc_error *sc_run_begin(struct sc_session *s, struct sc_result *r, struct sc_arena *a, struct sc_str text,
                               struct sc_run *x);
 void sc_run_end(struct sc_run *x, const struct sc_error *why); /* why NULL: it has succeeded */
+
+/* ---- current.c ---- */
 struct sc_error *sc_run_use(struct sc_run *x, const struct sc_ast_statement *s);
 
 /* ---- sharing.c ---- */
@@ -166,13 +169,13 @@ struct sc_error *sc_run_check_path(struct sc_run *x, struct sc_str value); /* of
 struct sc_error *sc_run_names(struct sc_run *x, const struct sc_ast_statement **s);
 /* The table or view of a name in a statement; TABLE_NOT_FOUND. A table format's path gives one that is not stored, nor counted. */
 struct sc_error *sc_run_find(struct sc_run *x, const struct sc_ast_name *n, const struct sc_table **ret);
-/* The same for changing it: unless it is temporary, the catalog is locked first. */
+/* The same for changing it: if it is stored in spark_catalog, that is locked first. */
 struct sc_error *sc_run_find_locked(struct sc_run *x, const struct sc_ast_name *n, const struct sc_table **ret);
 /* Locks the catalog, and gives what it has under t's name now; NULL if nothing. */
 struct sc_error *sc_run_current(struct sc_run *x, const struct sc_table *t, const struct sc_table **ret);
 /* Stores a table or view under its name, in the session or in the catalog. TABLE_EXISTS unless a flag says otherwise. */
 struct sc_error *sc_run_store(struct sc_run *x, const struct sc_table *t, bool or_replace, bool if_not_exists);
-/* Takes a name apart: schema (the current one when not said) and last part. CATALOG_NOT_FOUND for another catalog. */
+/* Takes a name apart: schema (the current one when not said) and last part. Like the next, only for spark_catalog (catalogs.h). */
 struct sc_error *sc_run_split(struct sc_run *x, const struct sc_ast_name *n, struct sc_str *schema, struct sc_str *name);
 /* The name of a schema: its last part; the current one when n is 0. Checks that it exists. */
 struct sc_error *sc_run_schema(struct sc_run *x, const struct sc_ast_name *n, struct sc_str *ret);

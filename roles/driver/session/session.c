@@ -1,5 +1,6 @@
 #include "session.h"
 
+#include "catalogs.h"
 #include "dispatcher.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/conf/time_zone.h"
@@ -43,35 +44,12 @@ void sc_session_free(struct sc_session *s) {
 
 const struct sc_session_env *sc_session_env(const struct sc_session *s) { return &s->env; }
 const struct sc_conf *sc_session_conf(const struct sc_session *s) { return &s->conf; }
-struct sc_str sc_session_schema(const struct sc_session *s) { return s->schema; }
-
-/* ---- small commands ---- */
-
-struct sc_error *sc_run_use(struct sc_run *x, const struct sc_ast_statement *s) {
-    struct sc_str name;
-    if (s->use.what == SC_O_CATALOG) {
-        if (s->use.name.n == 1 && sc_str_ieqc(s->use.name.parts[0], SC_CATALOG_NAME)) return NULL;
-        return sc_error_at(SC_ERR(CATALOG_NOT_FOUND, {"catalogName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(sc_ast_text(s, s->use.name.at)))}), s->use.name.at);
-    }
-    struct sc_error *e = sc_run_schema(x, &s->use.name, &name);
-    if (e && s->use.name.n == 1 && sc_str_ieqc(s->use.name.parts[0], SC_CATALOG_NAME)) { /* USE spark_catalog */
-        sc_error_free(e);
-        return NULL;
-    }
-    if (e && e->cls == SC_E_CATALOG_NOT_FOUND) {
-        sc_error_free(e);
-        e = sc_error_at(SC_ERR(SCHEMA_NOT_FOUND, {"schemaName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(sc_ast_text(s, s->use.name.at)))}), s->use.name.at);
-    }
-    SC_TRY(e);
-    char *copy = strndup(name.p, name.n);
-    SC_TRY_ALLOC(copy);
-    for (size_t i = 0; i < name.n; i++) copy[i] = sc_lower(copy[i]);
-    free((char *)(uintptr_t)x->s->schema.p);
-    x->s->schema = (struct sc_str){copy, name.n};
-    return NULL;
-}
 
 /* ---- running ---- */
+
+static struct sc_error *find(void *run, const struct sc_scope *scope, struct sc_name_parts name, const struct sc_table **ret) {
+    return sc_run_lookup(run, scope, name.v, name.n, ret);
+}
 
 struct sc_error *sc_run_begin(struct sc_session *s, struct sc_result *r, struct sc_arena *a, struct sc_str text,
                               struct sc_run *x) {
@@ -79,12 +57,14 @@ struct sc_error *sc_run_begin(struct sc_session *s, struct sc_result *r, struct 
     const char *zone = sc_conf_str(&s->conf, SC_K_TIME_ZONE);
     const struct sc_storage *storage = s->env.storage;
     struct sc_error *unbound = sc_storage_with_conf(a, s->env.storage, &s->conf, r->cancel, &storage);
+    struct sc_str schema = {0};
+    if (!unbound) unbound = sc_session_current_schema(s, a, &schema);
     *x = (struct sc_run){.s = s, .r = r, .a = a, .text = text};
     x->env = (struct sc_compile_env){.conf = &s->conf, .now_us = now, .seed = sc_mix64((uint64_t)now + s->statements++), .time_zone = zone,
-                                    .schema = sc_arena_str(a, s->schema), .user = s->env.user, .warner = s->env.warner};
+                                    .schema = schema, .user = s->env.user, .warner = s->env.warner};
     x->reader = (struct sc_reader_env){.storage = storage, .files = s->env.files, .cancel = r->cancel, .time_zone = zone,
                                       .warner = s->env.warner};
-    x->scope = (struct sc_scope){.temporary = &s->temporary, .borrowed = s->borrowed, .schema = x->env.schema, .conf = &s->conf, .env = &x->reader, .txn = &x->txn};
+    x->scope = (struct sc_scope){.temporary = &s->temporary, .borrowed = s->borrowed, .schema = x->env.schema, .conf = &s->conf, .env = &x->reader, .txn = &x->txn, .find = find};
     x->txn = (struct sc_txn){.catalog = s->env.catalog, .a = a,
                             .locker = {storage, r->cancel, s->env.warner, sc_conf_int(&s->conf, SC_K_LOCK_TIMEOUT)}};
     s->dispatcher->begin(x);
@@ -95,7 +75,6 @@ struct sc_error *sc_run_begin(struct sc_session *s, struct sc_result *r, struct 
     x->env.files = s->resources.paths[SC_RESOURCE_FILE].v;
     x->env.n_files = (uint32_t)s->resources.paths[SC_RESOURCE_FILE].n;
     SC_TRY(unbound);
-    SC_TRY_ALLOC(x->env.schema.p);
     SC_TRY(sc_txn_begin(&x->txn));
     SC_TRY(sc_run_path(x));
     x->env.params = s->next_params ? s->next_params : s->params;

@@ -24,7 +24,9 @@ struct sc_session_env {
 struct sc_session; /* made by sc_session_new (dispatch/dispatch.h) */
 void sc_session_free(struct sc_session *s);
 const struct sc_conf *sc_session_conf(const struct sc_session *s);
-struct sc_str sc_session_schema(const struct sc_session *s); /* the current one; until the next statement */
+/* What current_catalog() and current_schema() return, in `a`. */
+struct sc_error *sc_session_current(const struct sc_session *s, struct sc_arena *a, struct sc_str *ret_catalog,
+                                    struct sc_str *ret_namespace);
 /* What the session was created with. */
 const struct sc_session_env *sc_session_env(const struct sc_session *s);
 /* Statements that begin from now on get the owner's properties. If it has a text, their jobs are also its own, except

@@ -57,6 +57,7 @@ struct sc_error *sc_session_copy_state(const struct sc_session *from, struct sc_
     free((char *)(uintptr_t)to->schema.p);
     to->schema.p = schema;
     to->schema.n = from->schema.n;
+    to->has_chosen_catalog = from->has_chosen_catalog;
     if (from->path)
         SC_TRY_ALLOC(to->path = strdup(from->path));
     for (uint32_t i = 0; i < from->temporary.n; i++)

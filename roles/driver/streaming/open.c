@@ -4,6 +4,7 @@
 #include "roles/common/conf/flag.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/serde/forms.h"
+#include "roles/driver/session/catalogs.h"
 #include "roles/driver/session/sharing.h"
 #include "roles/driver/session/statement.h"
 #include "roles/driver/tables/files/stream/overlap.h"
@@ -44,9 +45,14 @@ static struct sc_error *open_sink(struct sc_run *x, void *query) {
     const struct sc_table *t;
     if (!q->spec.table.n)
         return sc_provider_of(x->s, format, SC_USE_SINK)->open_sink(x, &q->spec, &q->sink);
-    SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, q->spec.table.parts, q->spec.table.n, &t));
+    SC_TRY(sc_run_lookup(x, &x->scope, q->spec.table.parts, q->spec.table.n, &t));
     if (t && (t->is_view || t->temporary))
         return SC_ERR(WRITE_TO_VIEW, {"name", sc_table_name(x->a, t)});
+    if (!t && sc_run_is_named_table(x, &q->spec.table)) {
+        struct sc_namespace ns;
+        SC_TRY(sc_run_namespace_for(x, &q->spec.table, &ns));
+        format = ns.catalog->format;
+    }
     if (!format.n)
         format = sc_str_c(sc_conf_shown(&x->s->conf, SC_STR("spark.sql.sources.default")));
     sc_sink_open *open = sc_provider_of(x->s, t ? t->format : format, SC_USE_TABLE)->open_table_sink;

@@ -91,7 +91,7 @@ static struct sc_error *transforms(struct sc_run *x, const struct sc_ast_create 
         bool bucket = call && e->n_args > 1 && sc_str_ieqc(e->name.parts[0], "bucket") && e->args[0]->kind == SC_A_LITERAL;
         bool same = !call || (e->n_args == 1 && sc_str_ieqc(e->name.parts[0], "identity"));
         if (last->kind != SC_A_COLUMN || last->name.n != 1 || (!same && !bucket))
-            return sc_error_at(SC_ERR(PARTITION_TRANSFORM, {"transform", SC_F(SC_STR_FMT, SC_STR_ARG(sc_str_sub(x->text, e->at.start, e->at.stop)))}), e->at);
+            return sc_error_at(SC_ERR(PARTITION_TRANSFORM, {"transform", SC_F(SC_STR_FMT, SC_STR_ARG(e->at.stop || !e->name.n ? sc_str_sub(x->text, e->at.start, e->at.stop) : e->name.parts[0]))}), e->at);
         if (!bucket) {
             names[(*n)++] = last->name.parts[0];
             continue;

@@ -1,6 +1,7 @@
 /* CREATE TABLE over the existing table of a table format. The catalog keeps only its path, since others may change the
  * rest. */
 #include "base/name_index.h"
+#include "roles/common/plan/table_formats.h"
 #include "roles/common/serde/forms.h"
 #include "roles/driver/commands/shared.h"
 #include "roles/driver/tables/provider.h"
@@ -56,18 +57,30 @@ static struct sc_error *check_clustering(struct sc_run *x, const struct sc_ast_c
                : SC_ERR(DELTA_CLUSTER_MISMATCH, {"path", existing->path.p});
 }
 
+static struct sc_error *check_declared(struct sc_run *x, const struct sc_ast_create *c, const struct sc_table *t,
+                                       const struct sc_table *existing) {
+    if (c->n_cluster)
+        SC_TRY(check_clustering(x, c, existing));
+    if (t->n_columns)
+        SC_TRY(check_columns(x, c, t, existing));
+    if (c->n_bucket_columns ||
+        (((t->n_columns && !t->temporary) || c->n_partition) && !has_same_partitioning(c, existing)))
+        return SC_ERR(DELTA_OTHER_PARTITIONING, {"path", existing->path.p});
+    return check_properties(t, existing);
+}
+
 struct sc_error *sc_run_adopt_table(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
     struct sc_table existing;
     if (t->path.n)
         SC_TRY(sc_run_point_at(x, t, t->path));
     SC_TRY(sc_table_format_of(x->s, t->format)->describe(x, t, &existing));
-    if (c->n_cluster)
-        SC_TRY(check_clustering(x, c, &existing));
-    if (t->n_columns)
-        SC_TRY(check_columns(x, c, t, &existing));
-    if (((t->n_columns && !t->temporary) || c->n_partition) && !has_same_partitioning(c, &existing))
-        return SC_ERR(DELTA_OTHER_PARTITIONING, {"path", existing.path.p});
-    SC_TRY(check_properties(t, &existing));
+    struct sc_error *e = check_declared(x, c, t, &existing);
+    if (e && !e->fixed && sc_is_iceberg(t->format)) {
+        sc_error_free(e);
+        return SC_ERR(ICEBERG_OPERATION, {"operation", "register"}, {"tableName", existing.path.p},
+                      {"reason", "it exists, so leave out the columns, partitioning and properties"});
+    }
+    SC_TRY(e);
     t->n_columns = t->n_partition = t->n_properties = 0;
     return NULL;
 }

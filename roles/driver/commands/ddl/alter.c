@@ -141,45 +141,27 @@ static struct sc_error *set_options(struct alter *c) {
 
 /* ---- names and properties ---- */
 
-static struct sc_error *move_table(void *arg) {
-    const struct alter *c = arg;
-    return sc_run_move_directory(c->x, c->old->path, c->t.path);
-}
-
-/* A managed table's directory moves with it. */
+/* As in Spark, a name without a namespace stays in the table's, and one without a catalog in its catalog. */
 static struct sc_error *rename_in_catalog(struct alter *c) {
-    struct sc_entry entries[] = {sc_entry_of_table(&c->t), {SC_ENTRY_TABLE, c->old->schema, c->old->name}};
-    struct sc_change change = {.entries = {.v = entries, .n = SC_COUNTOF(entries)}};
-    const struct sc_table *other;
-    struct sc_lock *lock;
-    bool occupied;
-    SC_TRY(sc_run_check_name(c->t.name, c->s->to.at));
-    SC_TRY(sc_run_current(c->x, &c->t, &other));
-    if (other)
-        return SC_ERR(TABLE_EXISTS, {"relationName", sc_table_name(c->x->a, other)});
-    if (c->old->is_view || c->old->external)
-        return sc_txn_commit(&c->x->txn, &change);
-    SC_TRY(sc_run_managed_path(c->x, c->old->schema, c->t.name, &c->t.path));
-    SC_TRY(sc_run_vacate(c->x, c->t.path, &occupied));
-    if (occupied) {
-        SC_TRY(sc_run_check_empty(c->x, &c->t));
-        return SC_ERR(WRITE_CONFLICT, {"table", sc_table_name(c->x->a, c->old)}, {"reason", "a table of the new name is being written"});
+    const struct sc_ast_name *name = &c->s->to;
+    struct sc_namespace from;
+    SC_TRY(sc_run_namespace_of(c->x, c->old, &from));
+    struct sc_namespace to = from;
+    if (c->old->catalog.n && name->n > 1) {
+        const uint32_t first = sc_str_eq(name->parts[0], c->old->catalog);
+        to.name = (struct sc_name_parts){name->parts + first, name->n - 1 - first};
     }
-    change.decide = move_table;
-    change.decide_arg = c;
-    change.evidence[0] = c->t.path;
-    SC_TRY(sc_directory_lock_to_write(&c->x->txn.locker, c->old->path, sc_table_recovery(c->old), &lock));
-    struct sc_error *e = sc_txn_commit(&c->x->txn, &change);
-    c->x->reader.storage->unlock(c->x->reader.storage->self, lock);
-    return e;
+    return from.catalog->ops->rename_table(c->x, &from, c->old, &to, name);
 }
 
 static struct sc_error *rename_table(struct alter *c) {
     const struct sc_ast_name *to = &c->s->to;
     const char *new = SC_F(SC_STR_FMT, SC_STR_ARG(sc_str_sub(c->x->text, to->at.start, to->at.stop)));
-    struct sc_str schema;
+    const struct sc_str schema = to->n > 1 ? to->parts[to->n - 2] : c->old->schema;
+    if (c->old->catalog.n) return rename_in_catalog(c);
     if (to->n > 2 && !sc_str_ieqc(to->parts[0], SC_CATALOG_NAME)) return sc_error_at(SC_ERR(NAME_TOO_LONG, {"identifier", new}, {"limit", "2"}), to->at);
-    SC_TRY(sc_run_split(c->x, to, &schema, &c->t.name));
+    if (to->n > 3) SC_TRY(sc_run_split(c->x, to, &(struct sc_str){0}, &c->t.name)); /* the error for it */
+    c->t.name = to->parts[to->n - 1];
     if (!c->old->schema.n) {
         if (to->n > 1) return sc_error_at(SC_ERR(RENAME_VIEW_ACROSS, {"oldName", quoted(c->x->a, c->old->name)}, {"newName", new}), to->at);
         SC_TRY(sc_table_set_put(&c->x->s->temporary, &c->t, false, false));
@@ -263,18 +245,19 @@ static struct sc_error *set_location(struct alter *c) {
 
 /* ---- all ---- */
 
-static struct sc_error *alter_schema(struct sc_run *x, const struct sc_ast_alter *s) {
-    struct sc_schema_info info;
-    struct sc_str name;
-    SC_TRY(sc_txn_lock(&x->txn));
-    SC_TRY(sc_run_schema(x, &s->name, &name));
-    SC_TRY(sc_catalog_schema(x->s->env.catalog, x->a, name, &info));
-    if (s->action == SC_ALTER_COLLATION) info.collation = s->collation;
-    else if (s->action == SC_ALTER_COMMENT) info.comment = s->text.p ? s->text : SC_STR("");
-    else if (s->action == SC_ALTER_SET_LOCATION) SC_TRY((info.location = s->text, sc_run_locate(x, &info.location)));
-    else if (s->action == SC_ALTER_SET_PROPERTIES || s->action == SC_ALTER_UNSET_PROPERTIES) SC_TRY(properties(x, s, &info.comment, &info.properties, &info.n_properties));
+struct sc_error *sc_run_alter_schema_info(struct sc_run *x, const struct sc_ast_alter *s, struct sc_schema_info *info) {
+    if (s->action == SC_ALTER_COLLATION) info->collation = s->collation;
+    else if (s->action == SC_ALTER_COMMENT) info->comment = s->text.p ? s->text : SC_STR("");
+    else if (s->action == SC_ALTER_SET_LOCATION) SC_TRY((info->location = s->text, sc_run_locate(x, &info->location)));
+    else if (s->action == SC_ALTER_SET_PROPERTIES || s->action == SC_ALTER_UNSET_PROPERTIES) SC_TRY(properties(x, s, &info->comment, &info->properties, &info->n_properties));
     else return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "this form of ALTER SCHEMA"});
-    return sc_txn_put(&x->txn, sc_entry_of_schema(&info));
+    return NULL;
+}
+
+static struct sc_error *alter_schema(struct sc_run *x, const struct sc_ast_alter *s) {
+    struct sc_namespace ns;
+    SC_TRY(sc_run_find_namespace(x, &s->name, &ns));
+    return ns.catalog->ops->alter_namespace(x, &ns, s);
 }
 
 /* ALTER TABLE is for tables and ALTER VIEW for views. */
@@ -298,6 +281,7 @@ struct sc_error *sc_run_alter(struct sc_run *x, const struct sc_ast_statement *s
     if (s->what == SC_O_SCHEMA) return alter_schema(x, s);
     SC_TRY(sc_run_find_locked(x, &s->name, &c.old));
     SC_TRY(check_kind(&c));
+    SC_TRY(sc_run_require_whole(x, c.old, "ALTER TABLE"));
     if (!c.old->temporary && sc_table_format_of(x->s, c.old->format) && (s->action != SC_ALTER_RENAME || sc_names_table_path(s->name.parts, s->name.n)))
         return sc_run_alter_in_format(x, s, c.old);
     c.t = sc_table_borrow(c.old);

@@ -84,7 +84,8 @@ static struct sc_error *common(struct sc_run *x, const struct sc_ast_create *c, 
                            .properties = (struct sc_option *)(uintptr_t)c->properties, .n_properties = c->n_properties, /* copied, not written */
                            .temporary = c->temporary};
     if (c->temporary && !c->global) return sc_run_temporary_name("VIEW", &c->name, &t->name);
-    SC_TRY(sc_run_split(x, &c->name, &t->schema, &t->name));
+    const struct sc_str global[] = {SC_STR(SC_GLOBAL_TEMP), c->name.parts[c->name.n - 1]}; /* whatever the current catalog */
+    SC_TRY(sc_run_split(x, c->global && c->name.n == 1 && sc_is_marked(x->scope.schema) ? &(struct sc_ast_name){.n = 2, .parts = global} : &c->name, &t->schema, &t->name));
     if (c->temporary || !sc_str_ieqc(t->schema, SC_GLOBAL_TEMP)) return NULL;
     return sc_error_at(SC_ERR(SCHEMA_NOT_FOUND, {"schemaName", "`" SC_CATALOG_NAME "`.`" SC_GLOBAL_TEMP "`"}), c->name.at);
 }
@@ -258,6 +259,7 @@ static struct sc_error *create_like(struct sc_run *x, const struct sc_ast_create
     const struct sc_table *from;
     uint32_t n;
     SC_TRY(sc_run_find_locked(x, &c->like, &from));
+    if (from->catalog.n) SC_TRY(sc_txn_lock(&x->txn));
     SC_TRY(sc_run_table_columns(x, from, &v, &n));
     t->columns = (struct sc_table_column *)(uintptr_t)v; /* copied, not written */
     t->n_columns = n;
@@ -333,12 +335,14 @@ static void imply_table_format(struct sc_run *x, const struct sc_ast_create *c, 
 static struct sc_error *create_table(struct sc_run *x, const struct sc_ast_create *c) {
     struct sc_table t;
     const struct sc_table *old;
+    struct sc_namespace ns;
+    if (sc_run_is_named_table(x, &c->name)) return sc_run_create_named(x, c);
     SC_TRY(common(x, c, &t));
     imply_table_format(x, c, &t);
     SC_TRY(check_beyond(x, c, &t));
     if (!sc_names_table_path(c->name.parts, c->name.n) || !sc_str_ieq(t.format, t.schema)) SC_TRY(sc_run_check_name(t.name, c->name.at));
-    struct sc_str parts[] = {SC_STR(SC_CATALOG_NAME), t.schema, t.name};
-    SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, parts, 3, &old));
+    SC_TRY(sc_run_namespace_of(x, &t, &ns));
+    SC_TRY(ns.catalog->ops->find_table(x, &ns, t.name, &old));
     if (old && c->clone && !c->or_replace && !c->if_not_exists) return SC_ERR(DELTA_CLONE_EXISTS, {"relationName", sc_table_name(x->a, old)});
     if (old && !c->or_replace) return c->if_not_exists ? NULL : SC_ERR(TABLE_EXISTS, {"relationName", sc_table_name(x->a, old)});
     SC_TRY(split_options(x, c, &t));
@@ -410,7 +414,7 @@ struct sc_error *sc_run_check_lasting(struct sc_run *x, const char *obj, const c
         bool is_of_session = q->is_routine && (q->n_parts == 1 || sc_names_session(q->parts + 3 - q->n_parts, q->n_parts));
         if (is_of_session && sc_python_registered_either(x->env.python, q->parts[2]))
             return temp_reference(obj, name, "FUNCTION", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(q->parts[2])), at);
-        if (!q->is_path && !q->is_routine && !q->is_python_call && !q->graph && q->n_parts <= 3)
+        if (!q->is_path && !q->is_routine && !q->is_python_call && !q->graph && !x->facts.v[i].full_name.n)
             SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, q->parts + 3 - q->n_parts, q->n_parts, &t));
         if (t && t->temporary) return temp_reference(obj, name, "VIEW", sc_table_name(x->a, t), at);
     }
@@ -496,28 +500,26 @@ struct sc_error *sc_run_schema_name(struct sc_run *x, const struct sc_ast_name *
     return sc_error_at(sc_error_new(cls, params, SC_COUNTOF(params)), n->at);
 }
 
-static struct sc_error *create_schema(struct sc_run *x, const struct sc_schema_info *info, bool if_not_exists) {
-    struct sc_schema_info existing;
-    SC_TRY(sc_txn_lock(&x->txn));
-    struct sc_error *e = sc_catalog_schema(x->s->env.catalog, x->a, info->name, &existing);
-    if (!e)
-        return sc_catalog_create_schema(x->s->env.catalog, info, if_not_exists); /* the error for it */
-    if (e->cls != SC_E_SCHEMA_NOT_FOUND)
-        return e;
+static struct sc_error *create_namespace(struct sc_run *x, const struct sc_ast_create *c) {
+    struct sc_schema_info info = {{0}, c->comment, c->location, c->n_properties, (struct sc_option *)(uintptr_t)c->properties, c->collation};
+    struct sc_namespace ns;
+    struct sc_str name;
+    SC_TRY(sc_run_namespace(x, &c->name, &ns));
+    if (!sc_namespace_is_named(&ns)) {
+        SC_TRY(sc_run_schema_name(x, &c->name, SC_E_ONE_PART_SCHEMA, &name));
+        SC_TRY(sc_run_check_name(name, c->name.at));
+        if (sc_str_ieqc(name, SC_GLOBAL_TEMP)) return SC_ERR(RESERVED_SCHEMA, {"database", SC_GLOBAL_TEMP});
+    }
+    if (c->location.p && !c->location.n) return SC_ERR(EMPTY_LOCATION, {"location", ""});
+    SC_TRY(sc_storage_locate(x->a, x->reader.storage, &info.location));
+    struct sc_error *e = ns.catalog->ops->create_namespace(x, &ns, &info);
+    if (!e || e->cls != SC_E_SCHEMA_EXISTS || !c->if_not_exists) return e;
     sc_error_free(e);
-    return sc_txn_put(&x->txn, sc_entry_of_schema(info));
+    return NULL;
 }
 
 struct sc_error *sc_run_create(struct sc_run *x, const struct sc_ast_statement *s) {
     const struct sc_ast_create *c = &s->create;
     if (s->kind == SC_S_CREATE_TABLE) return create_table(x, c);
-    if (s->kind == SC_S_CREATE_VIEW) return create_view(x, c);
-    struct sc_str name;
-    SC_TRY(sc_run_schema_name(x, &c->name, SC_E_ONE_PART_SCHEMA, &name));
-    SC_TRY(sc_run_check_name(name, c->name.at));
-    if (sc_str_ieqc(name, SC_GLOBAL_TEMP)) return sc_error_at(SC_ERR(RESERVED_SCHEMA, {"database", SC_GLOBAL_TEMP}), c->name.at);
-    if (c->location.p && !c->location.n) return sc_error_at(SC_ERR(EMPTY_LOCATION, {"location", ""}), c->name.at);
-    struct sc_schema_info info = {name, c->comment, c->location, c->n_properties, (struct sc_option *)(uintptr_t)c->properties, c->collation};
-    SC_TRY(sc_storage_locate(x->a, x->reader.storage, &info.location));
-    return sc_error_at(create_schema(x, &info, c->if_not_exists), c->name.at);
+    return s->kind == SC_S_CREATE_VIEW ? create_view(x, c) : sc_error_at(create_namespace(x, c), c->name.at);
 }

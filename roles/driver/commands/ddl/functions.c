@@ -1,4 +1,5 @@
 /* CREATE FUNCTION and DROP FUNCTION. */
+#include "roles/common/conf/catalogs.h"
 #include "roles/driver/compiler/python.h"
 #include "roles/driver/commands/commands.h"
 #include "roles/common/expr/function.h"
@@ -167,7 +168,9 @@ struct sc_error *sc_run_drop_function(struct sc_run *x, const struct sc_ast_stat
     const struct sc_ast_name *n = &s->drop.name;
     struct sc_ast_name own = {.n = 1, .parts = &n->parts[n->n - 1], .at = n->at};
     if (s->drop.temporary && sc_names_session(n->parts, n->n)) n = &own;
-    SC_TRY(sc_run_split(x, n, &schema, &name));
+    name = n->parts[n->n - 1];
+    schema = SC_STR(SC_SESSION_SCOPE);
+    if (!s->drop.temporary || n->n > 1 || !sc_is_marked(x->scope.schema)) SC_TRY(sc_run_split(x, n, &schema, &name));
     bool is_python = n->n == 1 && sc_python_registered_either(x->env.python, name);
     if (!s->drop.temporary && n->n == 1 && (is_python || sc_function_set_get(&x->s->functions, SC_STR(""), name)))
         return sc_error_at(SC_ERR(FUNCTION_IS_TEMPORARY, {"name", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(name))}), n->at);
@@ -195,7 +198,9 @@ struct sc_error *sc_run_routine_fact(struct sc_run *x, const struct sc_fact_requ
     const struct sc_function *own = session ? sc_function_set_get(&x->s->functions, SC_STR(""), name) : NULL;
     if (own) SC_TRY(sc_hold_add(&x->r->hold, sc_shared_ref((void *)(uintptr_t)own)));
     ret->routine = own ? &own->routine : NULL;
-    if (!own) SC_TRY(sc_catalog_function(x->s->env.catalog, &x->r->hold, schema, name, &ret->routine));
+    const struct sc_str first = what->parts[3 - what->n_parts];
+    bool is_elsewhere = what->n_parts > 1 && (sc_conf_is_named_catalog(&x->s->conf, first) || (sc_path_namespace(what->schema).n && !sc_names_session_catalog(first)));
+    if (!own && !is_elsewhere) SC_TRY(sc_catalog_function(x->s->env.catalog, &x->r->hold, schema, name, &ret->routine));
     if (ret->routine) ret->kind = SC_FACT_ROUTINE;
     return NULL;
 }

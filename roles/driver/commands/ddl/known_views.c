@@ -219,7 +219,7 @@ static struct sc_error *ask_for_view(struct sc_run *x, const struct sc_fact_requ
     *ret = (struct sc_fact){0};
     scope.path = r->schema.n ? r->schema : scope.path;
     scope.temporary = r->lasting ? NULL : scope.temporary;
-    if (!r->is_path)
+    if (!r->is_path && !r->longer.n)
         SC_TRY(sc_catalog_find(x->s->env.catalog, &scope, &x->r->hold, r->parts + 3 - r->n_parts, r->n_parts, &t));
     return t && t->is_view ? sc_catalog_fact(x->s->env.catalog, &x->scope, x->a, &x->r->hold, r, ret) : NULL;
 }

@@ -11,8 +11,10 @@
 
 struct sc_error *sc_run_change(struct sc_run *x, struct sc_table_change change) {
     change.is_of_dataframe = change.insert && change.insert->query->body->kind == SC_R_RESOLVED;
+    const struct sc_provider *format = sc_table_format_of(x->s, change.table->format);
     sc_txn_unlock(&x->txn);
-    return sc_table_format_of(x->s, change.table->format)->change(x, &change);
+    return format ? format->change(x, &change)
+                  : SC_ERR(DATA_SOURCE_NOT_FOUND, {"provider", SC_F(SC_STR_FMT, SC_STR_ARG(change.table->format))});
 }
 
 struct sc_error *sc_run_require_files(struct sc_run *x, const struct sc_table *t, const char *command) {
@@ -44,9 +46,16 @@ struct sc_error *sc_run_check_location(struct sc_run *x, const struct sc_table *
     struct sc_str own;
     if (!location.n)
         return NULL;
-    SC_TRY(directory_of(x, t, &own));
+    struct sc_table described;
+    if (t->catalog.n)
+        SC_TRY(sc_table_format_of(x->s, t->format)->describe(x, t, &described));
+    SC_TRY(directory_of(x, t->catalog.n ? &described : t, &own));
     SC_TRY(directory_of(x, &(struct sc_table){.external = true, .path = location}, &location));
-    return sc_str_eq(own, location) ? NULL : SC_ERR(DELTA_LOCATION_MISMATCH, {"path", own.p}, {"name", location.p});
+    if (sc_str_eq(own, location))
+        return NULL;
+    return sc_is_iceberg(t->format) ? SC_ERR(ICEBERG_OPERATION, {"operation", "write"}, {"tableName", own.p},
+                                             {"reason", "the statement gives it another location"})
+                                    : SC_ERR(DELTA_LOCATION_MISMATCH, {"path", own.p}, {"name", location.p});
 }
 
 /* What the catalog keeps of t, without a location. */
@@ -67,7 +76,9 @@ static struct sc_error *check_empty(struct sc_run *x, const struct sc_table *t) 
     SC_TRY(sc_list_if_exists(x->a, storage, path, &all.v, &all.n));
     for (size_t i = 0; i < all.n; i++)
         if (!sc_directory_is_staging(&all.v[i]))
-            return SC_ERR(DELTA_NON_EMPTY_LOCATION, {"path", path.p});
+            return sc_is_iceberg(t->format) ? SC_ERR(ICEBERG_OPERATION, {"operation", "create"}, {"tableName", path.p},
+                                                     {"reason", "its directory is not empty"})
+                                            : SC_ERR(DELTA_NON_EMPTY_LOCATION, {"path", path.p});
     return NULL;
 }
 
@@ -75,7 +86,7 @@ static struct sc_error *is_table(struct sc_run *x, const struct sc_table *t, boo
     struct sc_table described;
     struct sc_error *e = sc_table_format_of(x->s, t->format)->describe(x, t, &described);
     *ret = !e;
-    if (!e || e->cls != SC_E_DELTA_TABLE_NOT_FOUND)
+    if (!e || (e->cls != SC_E_DELTA_TABLE_NOT_FOUND && e->cls != SC_E_ICEBERG_TABLE_NOT_FOUND))
         return sc_ignore_not_found(e);
     sc_error_free(e);
     return NULL;
@@ -125,7 +136,7 @@ static struct sc_error *check_clauses(struct sc_run *x, const struct sc_ast_crea
         beyond = "being replaced with a table of another format; drop or convert it first";
     if (beyond)
         return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", beyond});
-    if (c->n_bucket_columns)
+    if (c->n_bucket_columns && !sc_is_iceberg(t->format))
         return SC_ERR(DELTA_BUCKETS, {"path", sc_table_name(x->a, t)});
     if (c->query && (c->n_columns || c->n_partition_columns))
         return SC_ERR(
@@ -134,7 +145,7 @@ static struct sc_error *check_clauses(struct sc_run *x, const struct sc_ast_crea
     return NULL;
 }
 
-/* A DataFrameWriter's overwrite keeps the table's definition. */
+/* A DataFrameWriter's overwrite keeps the definition of a Delta table, and replaces that of an Iceberg table. */
 static struct sc_error *define(struct sc_run *x, const struct sc_ast_create *c, const struct sc_table *t,
                                bool enters_catalog) {
     const struct sc_ast_insert rows = {.overwrite = c->or_replace,
@@ -142,14 +153,17 @@ static struct sc_error *define(struct sc_run *x, const struct sc_ast_create *c, 
                                        .query = c->query,
                                        .options = c->options,
                                        .n_options = c->n_options};
-    struct sc_table_change change = {c->clone                         ? SC_CHANGE_CLONE
-                                     : c->or_replace && !c->redefines ? SC_CHANGE_SAVE
-                                                                      : SC_CHANGE_CREATE,
+    const bool keeps_definition = c->or_replace && !c->redefines && !sc_is_iceberg(t->format);
+    struct sc_table_change change = {c->clone           ? SC_CHANGE_CLONE
+                                     : keeps_definition ? SC_CHANGE_SAVE
+                                                        : SC_CHANGE_CREATE,
                                      t,
                                      c,
                                      c->query ? &rows : NULL,
                                      .if_exists = c->or_replace ? SC_IF_EXISTS_CHANGE : SC_IF_EXISTS_FAIL,
                                      .enters_catalog = enters_catalog};
+    if (t->catalog.n && c->if_not_exists)
+        change.if_exists = SC_IF_EXISTS_SKIP;
     struct sc_table source;
     if (c->clone || c->like.n) {
         SC_TRY(c->clone ? find_cloned(x, c->clone, &source) : find_source(x, &c->like, &source));
@@ -181,7 +195,7 @@ static struct sc_error *create_external(struct sc_run *x, const struct sc_ast_cr
         SC_TRY(check_empty(x, entry));
     if (exists && !is_named && !c->or_replace)
         return SC_ERR(TABLE_EXISTS, {"relationName", sc_table_name(x->a, t)});
-    if (!exists || c->query || c->clone || c->like.n || c->must_exist)
+    if (!exists || c->query || c->clone || c->like.n || c->must_exist || (c->or_replace && sc_is_iceberg(t->format)))
         return define(x, c, entry, is_named);
     t->path = is_named ? t->path : t->name;
     SC_TRY(sc_run_adopt_table(x, c, t));
@@ -192,7 +206,7 @@ static struct sc_error *create_external(struct sc_run *x, const struct sc_ast_cr
 static struct sc_error *after_race(struct sc_run *x, const struct sc_ast_create *c, const struct sc_table *t,
                                    struct sc_error *e) {
     const struct sc_table *winner = NULL;
-    if (e && e->cls == SC_E_DELTA_NON_EMPTY_LOCATION)
+    if (e && (e->cls == SC_E_DELTA_NON_EMPTY_LOCATION || e->cls == SC_E_ICEBERG_OPERATION))
         sc_error_free(sc_run_current(x, t, &winner));
     if (!winner && !(e && e->cls == SC_E_TABLE_EXISTS))
         return e;
@@ -217,6 +231,27 @@ struct sc_error *sc_run_create_in_format(struct sc_run *x, const struct sc_ast_c
     SC_TRY(make_entry(x, t, &entry));
     return after_race(
         x, c, t, is_named && !t->external ? create_managed(x, c, &entry) : create_external(x, c, t, &entry, is_named));
+}
+
+struct sc_error *sc_run_create_named(struct sc_run *x, const struct sc_ast_create *c) {
+    const struct sc_str name = c->name.parts[c->name.n - 1];
+    const struct sc_str format = c->stored_as.n ? c->stored_as : c->format;
+    const struct sc_table *t, *old;
+    struct sc_namespace ns;
+    SC_TRY(sc_run_namespace_for(x, &c->name, &ns));
+    SC_TRY(sc_namespace_table(x, &ns, name, &t));
+    if (format.n && !sc_str_ieq(format, t->format))
+        return sc_error_at(SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)},
+                                  {"operation", SC_F("the format " SC_STR_FMT "; its catalog has only " SC_STR_FMT,
+                                                     SC_STR_ARG(format), SC_STR_ARG(t->format))}),
+                           c->name.at);
+    if (c->location.p && !c->location.n)
+        return sc_error_at(SC_ERR(EMPTY_LOCATION, {"location", ""}), c->name.at);
+    SC_TRY(check_clauses(x, c, NULL, t));
+    SC_TRY(ns.catalog->ops->find_table(x, &ns, name, &old));
+    if (old && !c->or_replace)
+        return c->if_not_exists ? NULL : SC_ERR(TABLE_EXISTS, {"relationName", sc_table_name(x->a, old)});
+    return !old && c->must_exist ? sc_run_not_found(x, &c->name) : define(x, c, t, false);
 }
 
 struct sc_error *sc_run_convert(struct sc_run *x, const struct sc_ast_create *c) {
@@ -262,7 +297,8 @@ static struct sc_error *set_location(struct sc_run *x, const struct sc_table *t,
 struct sc_error *sc_run_alter_in_format(struct sc_run *x, const struct sc_ast_alter *s, const struct sc_table *t) {
     if (s->action == SC_ALTER_RECOVER)
         return sc_run_require_files(x, t, "Recovering partitions");
-    if (s->action == SC_ALTER_SET_LOCATION && !s->n_parts && !sc_names_table_path(s->name.parts, s->name.n))
+    if (s->action == SC_ALTER_SET_LOCATION && !s->n_parts && !sc_is_iceberg(t->format) &&
+        !sc_names_table_path(s->name.parts, s->name.n))
         return set_location(x, t, s->text);
     return sc_run_change(x, (struct sc_table_change){SC_CHANGE_ALTER, t, .alter = s});
 }

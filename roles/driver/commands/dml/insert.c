@@ -1,4 +1,5 @@
 /* INSERT and TRUNCATE. */
+#include "roles/common/plan/table_formats.h"
 #include "roles/driver/commands/shared.h"
 
 #include "roles/common/conf/storage.h"
@@ -202,8 +203,10 @@ struct sc_error *sc_run_truncate(struct sc_run *x, const struct sc_ast_statement
     struct sc_part *there = NULL;
     uint32_t n = 0;
     SC_TRY(sc_run_require_values(s->truncate.partition, s->truncate.n_partition));
-    SC_TRY(sc_txn_lock(&x->txn));
+    if (!sc_run_is_named_table(x, &s->truncate.name) || s->truncate.name.n == 1) SC_TRY(sc_txn_lock(&x->txn));
     SC_TRY(writable(x, &s->truncate.name, "TRUNCATE TABLE", &t));
+    if (s->truncate.n_partition && sc_is_iceberg(t->format))
+        return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "TRUNCATE of a partition; use DELETE"});
     if (sc_table_format_of(x->s, t->format))
         return s->truncate.n_partition ? SC_ERR(DELTA_TRUNCATE_PARTITION, {"path", sc_table_name(x->a, t)}) : sc_run_change(x, (struct sc_table_change){SC_CHANGE_TRUNCATE, t});
     if (t->external) return sc_error_at(SC_ERR(TRUNCATE_EXTERNAL, {"tableName", sc_table_name(x->a, t)}), s->truncate.name.at);

@@ -2,6 +2,7 @@
 #include "base/map.h"
 #include "base/uuid.h"
 #include "roles/common/formats/names.h"
+#include "roles/common/plan/table_formats.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/table_formats.h"
@@ -335,12 +336,13 @@ static struct sc_error *save_in_format(struct sc_run *x, const struct sc_save *h
 static struct sc_error *write_by_name(struct sc_run *x, const struct sc_save *how, const struct sc_ast_create *c,
                                       const struct sc_table *t) {
     const struct sc_ast_insert rows = rows_of(how, c);
-    if (c->n_bucket_columns)
+    const bool is_dynamic = how->method == SC_SAVE_WRITE_TO && rows.overwrite && !how->condition;
+    if (c->n_bucket_columns && !sc_is_iceberg(t->format))
         return SC_ERR(DELTA_BUCKETS, {"path", sc_table_name(x->a, t)});
     SC_TRY(check_files(x, &(struct sc_ast_create){.format = c->format}, t));
     SC_TRY(sc_run_check_location(x, t, c->location));
-    return sc_run_change(x, (struct sc_table_change){SC_CHANGE_INSERT, t, c, &rows,
-                                                     .overwrites_partitions = rows.overwrite && !how->condition});
+    return sc_run_change(x,
+                         (struct sc_table_change){SC_CHANGE_INSERT, t, c, &rows, .overwrites_partitions = is_dynamic});
 }
 
 static struct sc_error *write_to(struct sc_run *x, const struct sc_save *how, const struct sc_ast_create *c) {
@@ -370,9 +372,16 @@ static struct sc_error *save_as_table(struct sc_run *x, const struct sc_datafram
     const enum sc_save_mode mode = how->mode;
     struct sc_str parts[3] = {SC_STR(SC_CATALOG_NAME)};
     const struct sc_table *t = NULL;
-    SC_TRY(sc_run_split(x, &c->name, &parts[1], &parts[2]));
+    struct sc_namespace ns;
+    if (mode == SC_SAVE_APPEND && c->name.n > 1 && sc_is_iceberg_selector(c->name.parts[c->name.n - 1]))
+        SC_TRY(sc_run_lookup(x, &x->scope, c->name.parts, c->name.n, &t));
+    if (t && sc_table_selector(t).n)
+        return write_by_name(x, how, c, t);
+    SC_TRY(sc_run_namespace_for(x, &c->name, &ns));
+    parts[1] = ns.name.n ? ns.name.v[0] : SC_STR("");
+    parts[2] = c->name.parts[c->name.n - 1];
     if (mode == SC_SAVE_APPEND)
-        SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, parts, 3, &t));
+        SC_TRY(ns.catalog->ops->find_table(x, &ns, parts[2], &t));
     if (t && !t->temporary && sc_table_format_of(x->s, t->format))
         return write_by_name(x, how, c, t);
     if (how->evolves_schema)
@@ -381,7 +390,8 @@ static struct sc_error *save_as_table(struct sc_run *x, const struct sc_datafram
         struct sc_ast_statement s = {.kind = SC_S_CREATE_TABLE, .text = x->text, .create = *c};
         s.create.if_not_exists = mode == SC_SAVE_IGNORE;
         s.create.or_replace = mode == SC_SAVE_OVERWRITE;
-        SC_TRY(sc_resolve_hive_format(x->a, &x->s->conf, &s.create));
+        if (!sc_namespace_is_named(&ns))
+            SC_TRY(sc_resolve_hive_format(x->a, &x->s->conf, &s.create));
         return sc_run_create(x, &s);
     }
     if (t->is_view || t->temporary)
@@ -403,6 +413,18 @@ static struct sc_error *locate_target(struct sc_run *x, struct sc_str *path) {
     return NULL;
 }
 
+/* save() to the name of a table. As in Spark, appending and overwriting need one that exists. */
+static struct sc_error *save_by_name(struct sc_run *x, const struct sc_dataframe *df, const struct sc_save *how,
+                                     struct sc_ast_create c) {
+    SC_TRY(sc_parse_name(x->a, &x->s->conf, c.location, &c.name));
+    if (!c.name.n)
+        return SC_ERR(PATH_MISSING, {0});
+    c.name.at = (struct sc_error_place){0};
+    c.location = (struct sc_str){0};
+    return how->mode == SC_SAVE_APPEND || how->mode == SC_SAVE_OVERWRITE ? write_to(x, how, &c)
+                                                                         : save_as_table(x, df, how, &c);
+}
+
 static struct sc_error *save(struct sc_run *x, const struct sc_dataframe *df, const struct sc_save *how) {
     struct sc_ast_create c = how->target;
     SC_TRY_ALLOC(c.query = sc_dataframe_query(x->a, df));
@@ -412,11 +434,13 @@ static struct sc_error *save(struct sc_run *x, const struct sc_dataframe *df, co
         return write_to(x, how, &c);
     if (how->method == SC_SAVE_TO_PATH && !c.format.n)
         c.format = sc_format_short_name(sc_str_c(sc_conf_shown(&x->s->conf, SC_STR("spark.sql.sources.default"))));
+    if (how->method == SC_SAVE_TO_PATH && sc_path_is_table_name(c.format, c.location))
+        return save_by_name(x, df, how, c);
     if (how->method == SC_SAVE_TO_PATH && sc_table_format_of(x->s, c.format))
         return save_in_format(x, how, &c);
     if (how->method == SC_SAVE_TO_PATH && how->evolves_schema)
         return SC_ERR(SCHEMA_EVOLUTION, {0});
-    bool is_files = sc_format_is_files(x, c.format);
+    bool is_files = sc_format_is_files(x, c.format) && !sc_run_is_named_table(x, &c.name);
     if (c.location.n && is_files)
         SC_TRY(locate_target(x, &c.location));
     if (how->mode == SC_SAVE_OVERWRITE)

@@ -2,6 +2,7 @@
 #include <time.h>
 
 #include "roles/common/conf/redact.h"
+#include "roles/common/plan/table_formats.h"
 #include "roles/common/storage/storage.h"
 #include "roles/driver/commands/shared.h"
 #include "roles/common/column/collation.h"
@@ -93,7 +94,9 @@ static struct sc_error *view_details(struct sc_run *x, const struct sc_table *t)
     SC_TRY(take(x, &b, &names));
     struct sc_str path = t->view_schema, schema;
     sc_path_next(&path, &schema);
-    char *where = sc_arena_printf(x->a, "%s." SC_STR_FMT, SC_CATALOG_NAME, SC_STR_ARG(schema));
+    struct sc_str catalog;
+    SC_TRY(sc_schema_show(x->a, schema, &catalog, &schema));
+    char *where = sc_arena_printf(x->a, SC_STR_FMT "%s" SC_STR_FMT, SC_STR_ARG(catalog), schema.n ? "." : "", SC_STR_ARG(schema));
     SC_TRY_ALLOC(where);
     SC_TRY(detail(x, "View Text", t->view_text));
     SC_TRY(detail(x, "View Original Text", t->view_text));
@@ -129,10 +132,31 @@ struct sc_str sc_run_table_type(const struct sc_table *t) {
     return t->is_view || t->temporary ? SC_STR("VIEW") : t->external ? SC_STR("EXTERNAL") : SC_STR("MANAGED");
 }
 
+static struct sc_error *joined_name(struct sc_run *x, const struct sc_table *t, struct sc_str *ret) {
+    struct sc_name_parts name;
+    SC_TRY(sc_table_name_parts(x->a, t, &name));
+    *ret = sc_name_join(x->a, name, false);
+    return ret->p ? NULL : sc_error_no_memory();
+}
+
+/* Spark's form for a table of a catalog plugin. */
+static struct sc_error *named_details(struct sc_run *x, const struct sc_table *t) {
+    struct sc_str name, path;
+    SC_TRY(joined_name(x, t, &name));
+    SC_TRY(sc_run_location(x, t->path, &path));
+    SC_TRY(detail(x, "Name", name));
+    SC_TRY(detail(x, "Type", sc_run_table_type(t)));
+    if (t->comment.n) SC_TRY(detail(x, "Comment", t->comment));
+    SC_TRY(detail(x, "Location", path));
+    SC_TRY(detail(x, "Provider", t->format));
+    return options_detail(x, "Table Properties", t->properties, t->n_properties, false);
+}
+
 static struct sc_error *details(struct sc_run *x, const struct sc_table *t) {
     struct sc_str path;
     SC_TRY(detail(x, "", SC_STR("")));
     SC_TRY(detail(x, "# Detailed Table Information", SC_STR("")));
+    if (t->catalog.n) return named_details(x, t);
     SC_TRY(detail(x, "Catalog", SC_STR(SC_CATALOG_NAME)));
     SC_TRY(detail(x, "Database", t->schema));
     SC_TRY(detail(x, "Table", t->name));
@@ -307,13 +331,18 @@ static struct sc_error *describe_table(struct sc_run *x, const struct sc_ast_sta
     struct sc_part *part = NULL;
     if (s->describe.n_partition && t->n_partition_names) return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "DESC PARTITION"});
     if (s->describe.n_partition && !t->n_partition) return SC_ERR(PARTITIONS_UNKNOWN, {"action", "DESC PARTITION"}, {"tableName", sc_table_name(x->a, t)});
+    if (s->describe.as_json && t->catalog.n) return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "DESCRIBE AS JSON"});
     if (s->describe.as_json) {
         if (s->describe.n_partition) SC_TRY(find_partition(x, s->describe.partition, s->describe.n_partition, s->at, t, &part));
         return sc_run_describe_json(x, t, v, n, part);
     }
     SC_TRY(sc_run_columns(x, table_info));
     SC_TRY(column_rows(x, v, n));
-    if (t->n_partition || t->n_partition_names) {
+    bool has_transforms = false;
+    for (uint32_t p = 0; p < t->n_partition_names; p++) has_transforms |= !sc_is_partition_column(t, t->partition_names[p]);
+    if (has_transforms) {
+        SC_TRY(sc_run_describe_transforms(x, t));
+    } else if (t->n_partition || t->n_partition_names) {
         SC_TRY(detail(x, "# Partition Information", SC_STR("")));
         SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("# col_name"), SC_STR("data_type"), SC_STR("comment")}));
         SC_TRY(column_rows(x, v + n - t->n_partition, t->n_partition));
@@ -345,20 +374,20 @@ static struct sc_error *describe_query(struct sc_run *x, const struct sc_ast_que
 
 static struct sc_error *describe_schema(struct sc_run *x, const struct sc_ast_statement *s) {
     struct sc_schema_info info;
-    struct sc_str name;
-    SC_TRY(sc_run_schema(x, &s->describe.name, &name));
+    struct sc_namespace ns;
+    SC_TRY(sc_run_find_namespace(x, &s->describe.name, &ns));
+    const bool is_named = sc_namespace_is_named(&ns);
     static const char *const old_names[] = {"database_description_item", "database_description_value", NULL};
     SC_TRY(sc_run_columns(x, sc_run_setting(x, "spark.sql.legacy.keepCommandOutputSchema", false) ? old_names : name_info));
-    SC_TRY(sc_catalog_schema(x->s->env.catalog, x->a, name, &info));
-    SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Catalog Name"), SC_STR(SC_CATALOG_NAME)}));
+    SC_TRY(ns.catalog->ops->describe_namespace(x, &ns, &info));
+    SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Catalog Name"), is_named ? ns.catalog->name : SC_STR(SC_CATALOG_NAME)}));
     SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Namespace Name"), info.name}));
-    SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Comment"), info.comment.p ? info.comment : SC_STR("")}));
+    if (!is_named || info.comment.n) SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Comment"), info.comment.p ? info.comment : SC_STR("")}));
     struct sc_str where;
     if (info.collation) SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Collation"), sc_str_c(sc_collation_name(x->a, info.collation))}));
-    SC_TRY(sc_run_schema_path(x, &info, &info.location));
     SC_TRY(sc_run_location(x, info.location, &where));
     SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Location"), where}));
-    SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Owner"), x->s->env.user}));
+    if (!is_named) SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Owner"), x->s->env.user}));
     if (!s->describe.extended) return NULL;
     struct sc_buf b = {0};
     struct sc_str text;
@@ -495,6 +524,7 @@ static struct sc_error *create_columns(struct sc_run *x, struct sc_buf *b, const
         sc_run_put_name(b, v[i].name);
         if (!t->is_view) put(b, " ");
         if (!t->is_view) SC_TRY(put_type(x, b, v[i].type));
+        if (!v[i].nullable && sc_is_iceberg(t->format)) put(b, " NOT NULL");
         if (v[i].default_sql.p) sc_put_fmt(b, " DEFAULT " SC_STR_FMT, SC_STR_ARG(v[i].default_sql));
         if (v[i].comment.n) put(b, " COMMENT ");
         if (v[i].comment.n) put_quoted(b, v[i].comment);
@@ -517,7 +547,12 @@ static void create_spread(struct sc_buf *b, const struct sc_table *t) {
         sc_run_put_name(b, t->columns[i].name);
     }
     put(b, t->n_partition ? ")\n" : "");
-    put_names(b, "PARTITIONED BY (", t->partition_names, t->n_partition_names);
+    for (uint32_t i = 0; i < t->n_partition_names; i++) {
+        put(b, i ? ", " : "PARTITIONED BY (");
+        if (sc_is_partition_column(t, t->partition_names[i])) sc_run_put_name(b, t->partition_names[i]);
+        else sc_put_bytes(b, t->partition_names[i].p, t->partition_names[i].n);
+    }
+    put(b, t->n_partition_names ? ")\n" : "");
     if (sc_run_is_clustered(t)) { /* the property may have been unset since */
         put(b, "PARTITIONED BY (cluster_by(");
         for (uint32_t i = 0; i < t->n_cluster; i++) sc_put_fmt(b, "%s" SC_STR_FMT, i ? ", " : "", SC_STR_ARG(t->cluster[i]));
@@ -530,8 +565,10 @@ static void create_spread(struct sc_buf *b, const struct sc_table *t) {
 }
 
 static struct sc_error *create_text(struct sc_run *x, struct sc_buf *b, const struct sc_table *t) {
-    struct sc_str path;
-    sc_put_fmt(b, "CREATE %s%s" SC_STR_FMT "." SC_STR_FMT, t->is_view ? "VIEW " : "TABLE ", t->is_view ? "" : SC_CATALOG_NAME ".", SC_STR_ARG(t->schema), SC_STR_ARG(t->name));
+    struct sc_str path, name;
+    SC_TRY(joined_name(x, t, &name));
+    if (t->catalog.n) sc_put_fmt(b, "CREATE TABLE " SC_STR_FMT, SC_STR_ARG(name));
+    else sc_put_fmt(b, "CREATE %s%s" SC_STR_FMT "." SC_STR_FMT, t->is_view ? "VIEW " : "TABLE ", t->is_view ? "" : SC_CATALOG_NAME ".", SC_STR_ARG(t->schema), SC_STR_ARG(t->name));
     SC_TRY(create_columns(x, b, t));
     if (!t->is_view) {
         sc_put_fmt(b, "USING " SC_STR_FMT "\n", SC_STR_ARG(t->format));

@@ -151,7 +151,7 @@ static struct sc_error *view(struct sc_run *x, struct sc_buf *b, const struct sc
     if (t->metric_text.n) return NULL;
     if (!t->temporary) text(b, "view_original_text", t->view_text);
     if (sc_conf_bool(&x->s->conf, SC_K_VIEW_BINDING)) text(b, "view_schema_mode", sc_str_c(sc_run_view_mode(t)));
-    text(b, "view_catalog_and_namespace", sc_str_c(SC_F("%s." SC_STR_FMT, SC_CATALOG_NAME, SC_STR_ARG(schema))));
+    text(b, "view_catalog_and_namespace", sc_is_marked(schema) ? sc_str_sub(schema, strlen(SC_NAMESPACE_MARK), schema.n) : sc_str_c(SC_F("%s." SC_STR_FMT, SC_CATALOG_NAME, SC_STR_ARG(schema))));
     list(b, "view_query_output_columns", names, t->n_columns);
     return NULL;
 }

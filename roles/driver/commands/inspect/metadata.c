@@ -20,59 +20,70 @@ static bool matches(const struct sc_metadata_request *what, struct sc_str name) 
 
 /* ---- schemas ---- */
 
-static struct sc_error *schema_row(struct sc_run *x, const struct sc_schema_info *info) {
+static struct sc_error *schema_row(struct sc_run *x, const struct sc_namespace *ns) {
+    const bool is_named = sc_namespace_is_named(ns);
+    struct sc_schema_info info;
     struct sc_str location;
-    struct sc_str description = info->comment.n ? info->comment : SC_STR("");
-    if (!description.n && sc_str_eqc(info->name, "default"))
+    SC_TRY(ns->catalog->ops->describe_namespace(x, ns, &info));
+    struct sc_str description = info.comment.n ? info.comment : is_named ? NONE : SC_STR("");
+    if (!is_named && !description.n && sc_str_eqc(info.name, "default"))
         description = SC_STR("default database");
-    SC_TRY(sc_run_schema_path(x, info, &location));
-    SC_TRY(sc_run_location(x, location, &location));
-    return sc_run_row(x, (struct sc_str[]){info->name, SC_STR(SC_CATALOG_NAME), description, location});
+    SC_TRY(sc_run_location(x, info.location, &location));
+    return sc_run_row(
+        x, (struct sc_str[]){info.name, is_named ? ns->catalog->name : SC_STR(SC_CATALOG_NAME), description, location});
 }
 
 static struct sc_error *schemas(struct sc_run *x, const struct sc_metadata_request *what) {
-    struct sc_schema_info *v;
-    struct sc_schema_info one;
-    struct sc_str name;
-    uint32_t n;
+    struct sc_namespace ns;
+    struct sc_name_parts all;
     SC_TRY(sc_run_columns(x, (const char *const[]){"~name", "~catalog", "~description", "~locationUri", NULL}));
     if (what->kind == SC_METADATA_SCHEMA) {
-        SC_TRY(sc_run_schema(x, &what->name, &name));
-        SC_TRY(sc_catalog_schema(x->s->env.catalog, x->a, name, &one));
-        return schema_row(x, &one);
+        SC_TRY(sc_run_find_namespace(x, &what->name, &ns));
+        return schema_row(x, &ns);
     }
-    SC_TRY(sc_catalog_schemas(x->s->env.catalog, x->a, &v, &n));
-    for (uint32_t i = 0; i < n; i++)
-        if (matches(what, v[i].name))
-            SC_TRY(schema_row(x, &v[i]));
+    SC_TRY(sc_run_namespace(x, &(struct sc_ast_name){0}, &ns));
+    ns.name.n = 0;
+    SC_TRY(ns.catalog->ops->list_namespaces(x, &ns, &all));
+    for (uint32_t i = 0; i < all.n; i++) {
+        struct sc_error *e =
+            matches(what, all.v[i]) ? schema_row(x, &(struct sc_namespace){ns.catalog, {&all.v[i], 1}}) : NULL;
+        if (e && e->cls != SC_E_SCHEMA_NOT_FOUND) /* it may have been dropped since */
+            return e;
+        sc_error_free(e);
+    }
     return NULL;
 }
 
 /* ---- tables ---- */
 
 static struct sc_error *table_row(struct sc_run *x, const struct sc_table *t) {
+    const struct sc_provider *format = t->catalog.n ? sc_table_format_of(x->s, t->format) : NULL;
+    struct sc_table described = {.comment = t->comment};
+    if (format)
+        SC_TRY(format->describe(x, t, &described));
     return sc_run_row(x,
-                      (struct sc_str[]){t->name, t->temporary ? NONE : SC_STR(SC_CATALOG_NAME),
-                                        t->schema.n ? t->schema : SC_STR(""), or_null(t->comment),
+                      (struct sc_str[]){t->name, t->temporary ? NONE : sc_table_catalog(t),
+                                        t->schema.n ? sc_table_namespace(t) : SC_STR(""), or_null(described.comment),
                                         t->temporary ? SC_STR("TEMPORARY") : sc_run_table_type(t), flag(t->temporary)});
 }
 
 static struct sc_error *tables(struct sc_run *x, const struct sc_metadata_request *what) {
     const struct sc_table **v;
     const struct sc_table *t;
-    struct sc_str schema;
+    struct sc_namespace ns;
     uint32_t n;
     SC_TRY(sc_run_columns(x, (const char *const[]){"~name", "~catalog", "~namespace", "~description", "~tableType",
                                                    "?isTemporary", NULL}));
     if (what->kind == SC_METADATA_TABLE) {
         const bool is_path = sc_names_table_path(what->name.parts, what->name.n); /* only its log tells if it exists */
         struct sc_error *e = (is_path ? sc_run_find_described : sc_run_find)(x, &what->name, &t);
-        if (e && (e->cls == SC_E_PATH_NOT_FOUND || e->cls == SC_E_DELTA_TABLE_NOT_FOUND))
+        if (e && (e->cls == SC_E_PATH_NOT_FOUND || e->cls == SC_E_DELTA_TABLE_NOT_FOUND ||
+                  e->cls == SC_E_ICEBERG_TABLE_NOT_FOUND))
             return sc_error_because(sc_run_not_found(x, &what->name), e);
         return e ? e : table_row(x, t);
     }
-    SC_TRY(sc_run_schema(x, &what->name, &schema));
-    SC_TRY(sc_catalog_tables(x->s->env.catalog, x->a, &x->r->hold, schema, &v, &n));
+    SC_TRY(sc_run_find_namespace(x, &what->name, &ns));
+    SC_TRY(ns.catalog->ops->list_tables(x, &ns, &v, &n));
     for (uint32_t i = 0; i < n + x->s->temporary.n; i++) {
         t = i < n ? v[i] : x->s->temporary.v[i - n];
         if (matches(what, t->name) && (what->kind == SC_METADATA_TABLES || t->is_view || t->temporary))
@@ -151,7 +162,8 @@ static struct sc_error *functions(struct sc_run *x, const struct sc_metadata_req
     const struct sc_str prefix = SC_STR(SC_CATALOG_NAME ".");
     struct sc_str schema = NONE;
     if (what->kind == SC_METADATA_FUNCTIONS) {
-        SC_TRY(sc_run_schema(x, &what->name, &schema));
+        if (!sc_run_is_named_namespace(x, &what->name))
+            SC_TRY(sc_run_schema(x, &what->name, &schema));
         SC_TRY(sc_run_show(x, &show));
     }
     const struct sc_str *names = x->r->cells.v;
@@ -162,9 +174,10 @@ static struct sc_error *functions(struct sc_run *x, const struct sc_metadata_req
     if (what->kind == SC_METADATA_FUNCTION)
         return function_row(x, &what->name);
     for (size_t i = 0; i < n; i++) {
-        const struct sc_str parts[] = {schema, sc_str_sub(names[i], prefix.n + schema.n + 1, names[i].n)};
+        const struct sc_str parts[] = {SC_STR(SC_CATALOG_NAME), schema,
+                                       sc_str_sub(names[i], prefix.n + schema.n + 1, names[i].n)};
         bool qualified = sc_str_starts(names[i], prefix);
-        SC_TRY(function_row(x, &(struct sc_ast_name){.n = qualified ? 2 : 1, .parts = qualified ? parts : &names[i]}));
+        SC_TRY(function_row(x, &(struct sc_ast_name){.n = qualified ? 3 : 1, .parts = qualified ? parts : &names[i]}));
     }
     return NULL;
 }

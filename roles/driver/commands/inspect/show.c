@@ -29,36 +29,59 @@ static struct sc_error *show_partition(struct sc_run *x, const struct sc_ast_sta
 static struct sc_error *show_tables(struct sc_run *x, const struct sc_ast_statement *s) {
     const struct sc_table **v;
     uint32_t n;
-    struct sc_str schema;
+    struct sc_namespace ns;
     bool views = s->show.what == SC_O_VIEW;
     if (s->show.n_partition) return show_partition(x, s);
     const char *first = !views && has_old_columns(x) ? "database" : "namespace";
     SC_TRY(sc_run_columns(x, (const char *const[]){first, views ? "viewName" : "tableName", "?isTemporary", s->show.extended ? "information" : NULL, NULL}));
     x->r->style = s->show.extended ? SC_RESULT_ROWS : SC_RESULT_NAMES;
-    SC_TRY(sc_run_schema(x, &s->show.schema, &schema));
-    SC_TRY(sc_catalog_tables(x->s->env.catalog, x->a, &x->r->hold, schema, &v, &n));
+    SC_TRY(sc_run_find_namespace(x, &s->show.schema, &ns));
+    if (s->show.extended && sc_namespace_is_named(&ns)) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "SHOW TABLE EXTENDED in a named catalog; use DESCRIBE EXTENDED"});
+    SC_TRY(ns.catalog->ops->list_tables(x, &ns, &v, &n));
     for (uint32_t i = 0; i < n + x->s->temporary.n; i++) {
         const struct sc_table *t = i < n ? v[i] : x->s->temporary.v[i - n];
         if (!wanted(s, t->name) || (views && !t->is_view && !t->temporary)) continue;
         struct sc_str information = {0};
         if (s->show.extended) SC_TRY(sc_run_table_information(x, t, &information));
-        SC_TRY(sc_run_row(x, (struct sc_str[]){t->schema, t->name, t->temporary ? SC_STR("true") : SC_STR("false"), information}));
+        SC_TRY(sc_run_row(x, (struct sc_str[]){sc_table_namespace(t), t->name, t->temporary ? SC_STR("true") : SC_STR("false"), information}));
     }
     return NULL;
 }
 
+/* Those directly below the namespace that is named, or below the root of the current catalog. */
 static struct sc_error *show_schemas(struct sc_run *x, const struct sc_ast_statement *s) {
-    struct sc_schema_info *v;
-    uint32_t n;
+    const struct sc_ast_name *in = &s->show.schema;
+    struct sc_namespace parent;
+    struct sc_name_parts children;
     SC_TRY(sc_run_columns(x, (const char *const[]){has_old_columns(x) ? "databaseName" : "namespace", NULL}));
-    if (s->show.schema.n && !sc_str_ieqc(s->show.schema.parts[0], SC_CATALOG_NAME)) { /* schemas hold none */
-        struct sc_str schema;
-        return sc_run_schema(x, &s->show.schema, &schema);
+    const bool is_root = !in->n || sc_str_ieqc(in->parts[0], SC_CATALOG_NAME);
+    SC_TRY((is_root ? sc_run_namespace : sc_run_find_namespace)(x, in, &parent));
+    if (is_root) parent.name.n = 0;
+    SC_TRY(parent.catalog->ops->list_namespaces(x, &parent, &children));
+    for (uint32_t i = 0; i < children.n; i++) {
+        struct sc_name_parts whole = parent.name;
+        SC_TRY(sc_name_append(x->a, &whole, (struct sc_name_parts){&children.v[i], 1}));
+        const struct sc_str name = sc_namespace_is_named(&parent) ? sc_name_join(x->a, whole, false) : children.v[i];
+        SC_TRY_ALLOC(name.p);
+        if (wanted(s, name)) SC_TRY(sc_run_row(x, &name));
     }
-    SC_TRY(sc_catalog_schemas(x->s->env.catalog, x->a, &v, &n));
-    for (uint32_t i = 0; i < n; i++)
-        if (wanted(s, v[i].name)) SC_TRY(sc_run_row(x, &v[i].name));
     return NULL;
+}
+
+static struct sc_error *show_catalogs(struct sc_run *x, const struct sc_ast_statement *s) {
+    struct sc_name_parts names;
+    SC_TRY(sc_run_columns(x, (const char *const[]){"catalog", NULL}));
+    SC_TRY(sc_run_catalog_names(x, &names));
+    for (uint32_t i = 0; i < names.n; i++)
+        if (wanted(s, names.v[i])) SC_TRY(sc_run_row(x, &names.v[i]));
+    return NULL;
+}
+
+static struct sc_error *show_current(struct sc_run *x) {
+    struct sc_str cells[2];
+    SC_TRY(sc_run_columns(x, (const char *const[]){"catalog", "namespace", NULL}));
+    SC_TRY(sc_schema_show(x->a, x->scope.schema, &cells[0], &cells[1]));
+    return sc_run_row(x, cells);
 }
 
 static struct sc_error *show_columns(struct sc_run *x, const struct sc_ast_statement *s) {
@@ -70,8 +93,12 @@ static struct sc_error *show_columns(struct sc_run *x, const struct sc_ast_state
     if (in->n && name.n > 1 && !sc_str_ieq(name.parts[name.n - 2], in->parts[in->n - 1]))
         return sc_error_at(SC_ERR(SHOW_COLUMNS_CONFLICT, {"namespaceA", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(in->parts[in->n - 1]))},
                                   {"namespaceB", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(name.parts[name.n - 2]))}), in->at);
-    struct sc_str parts[2] = {in->n ? in->parts[in->n - 1] : (struct sc_str){0}, name.n ? name.parts[name.n - 1] : (struct sc_str){0}};
-    if (in->n) name = (struct sc_ast_name){.n = 2, .parts = parts, .at = name.at};
+    if (in->n && name.n) {
+        const uint32_t first = sc_is_marked(x->scope.schema) || sc_run_is_named_namespace(x, in) ? 0 : in->n - 1;
+        struct sc_name_parts whole = {in->parts + first, in->n - first};
+        SC_TRY(sc_name_append(x->a, &whole, (struct sc_name_parts){&name.parts[name.n - 1], 1}));
+        if (!sc_run_is_named_table(x, &name) || name.n <= whole.n) name = (struct sc_ast_name){.n = whole.n, .parts = whole.v, .at = name.at};
+    }
     SC_TRY(sc_run_find(x, &name, &t));
     SC_TRY(sc_run_table_columns(x, t, &v, &n));
     SC_TRY(sc_run_columns(x, (const char *const[]){"col_name", NULL}));
@@ -112,8 +139,9 @@ static struct sc_error *show_functions(struct sc_run *x, const struct sc_ast_sta
 #undef SC_NAME
     };
     name_list names = {0};
-    struct sc_str schema;
-    SC_TRY(sc_run_schema(x, &s->show.schema, &schema));
+    struct sc_namespace ns;
+    SC_TRY(sc_run_find_namespace(x, &s->show.schema, &ns));
+    const struct sc_str schema = sc_namespace_is_named(&ns) ? SC_STR(SC_NAMESPACE_MARK) : ns.name.v[0]; /* which has none */
     SC_TRY(sc_run_columns(x, (const char *const[]){"function", NULL}));
     for (unsigned f = 0; f < SC_FN_TOTAL && s->show.functions != SC_SHOW_USER; f++) {
         const char *name = sc_fn_info((enum sc_fn)f)->name;
@@ -141,7 +169,7 @@ static struct sc_error *show_properties(struct sc_run *x, const struct sc_ast_st
         found = true;
     }
     if (found || !s->show.has_pattern || t->temporary) return NULL;
-    const char *text = sc_arena_printf(x->a, "Table " SC_CATALOG_NAME "." SC_STR_FMT "." SC_STR_FMT " does not have property: " SC_STR_FMT, SC_STR_ARG(t->schema),
+    const char *text = sc_arena_printf(x->a, "Table " SC_STR_FMT "." SC_STR_FMT "." SC_STR_FMT " does not have property: " SC_STR_FMT, SC_STR_ARG(sc_table_catalog(t)), SC_STR_ARG(sc_table_namespace(t)),
                                        SC_STR_ARG(t->name), SC_STR_ARG(s->show.pattern));
     SC_TRY_ALLOC(text);
     return sc_run_row(x, (struct sc_str[]){s->show.pattern, sc_str_c(text)} + first);
@@ -153,6 +181,7 @@ static struct sc_error *show_partitions(struct sc_run *x, const struct sc_ast_st
     uint32_t n;
     SC_TRY(sc_run_find_described(x, &s->show.name, &t));
     if (t->is_view || t->temporary) return sc_error_at(SC_ERR(NOT_A_TABLE, {"operation", "SHOW PARTITIONS"}, {"viewName", sc_table_name(x->a, t)}), s->show.name.at);
+    if (sc_is_iceberg(t->format)) return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "SHOW PARTITIONS; query its metadata table `partitions`"});
     if (t->n_partition_names) return sc_run_show_logged_partitions(x, s, t);
     if (!t->n_partition) return SC_ERR(PARTITION_SCHEMA_EMPTY, {"name", sc_table_name(x->a, t)});
     SC_TRY(sc_run_require_values(s->show.partition, s->show.n_partition));
@@ -193,6 +222,7 @@ struct sc_error *sc_run_show(struct sc_run *x, const struct sc_ast_statement *s)
         SC_TRY(sc_run_find_described(x, &s->show.name, &t));
         if (t->temporary) return sc_error_at(SC_ERR(PERMANENT_VIEW_WANTED, {"operation", "SHOW CREATE TABLE"}, {"viewName", sc_table_name(x->a, t)}), s->show.name.at);
         if (sc_names_table_path(s->show.name.parts, s->show.name.n)) return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "SHOW CREATE TABLE of a path"});
+        SC_TRY(sc_run_require_whole(x, t, "SHOW CREATE TABLE"));
         if (s->show.as_serde ? sc_table_serde(t) != NULL : sc_run_needs_serde_syntax(t))
             return sc_run_show_serde(x, t);
         if (s->show.as_serde && !t->is_view) return sc_error_at(SC_ERR(SERDE_OF_DATA_SOURCE, {"tableName", sc_table_name(x->a, t)}), s->show.name.at);
@@ -200,11 +230,7 @@ struct sc_error *sc_run_show(struct sc_run *x, const struct sc_ast_statement *s)
         return sc_run_show_create(x, t);
     case SC_O_COLLATION: return show_collations(x, s);
     case SC_O_PROCEDURE: return SC_ERR(NO_PROCEDURES, {"plugin", SC_CATALOG_NAME});
-    case SC_O_CURRENT_SCHEMA:
-        SC_TRY(sc_run_columns(x, (const char *const[]){"catalog", "namespace", NULL}));
-        return sc_run_row(x, (struct sc_str[]){SC_STR(SC_CATALOG_NAME), x->scope.schema});
-    default:
-        SC_TRY(sc_run_columns(x, (const char *const[]){"catalog", NULL}));
-        return wanted(s, SC_STR(SC_CATALOG_NAME)) ? sc_run_row(x, &(struct sc_str){SC_CATALOG_NAME, strlen(SC_CATALOG_NAME)}) : NULL;
+    case SC_O_CURRENT_SCHEMA: return show_current(x);
+    default: return show_catalogs(x, s);
     }
 }

@@ -11,7 +11,23 @@ struct sc_error *sc_run_find_described(struct sc_run *x, const struct sc_ast_nam
     struct sc_table *described = SC_NEW(x->a, struct sc_table);
     SC_TRY_ALLOC(described);
     SC_TRY(format->describe(x, *ret, described));
+    described->catalog = (*ret)->catalog;
     *ret = described;
+    return NULL;
+}
+
+bool sc_is_partition_column(const struct sc_table *t, struct sc_str name) {
+    for (uint32_t i = 0; i < t->n_columns; i++)
+        if (sc_str_eq(t->columns[i].name, name))
+            return true;
+    return false;
+}
+
+struct sc_error *sc_run_describe_transforms(struct sc_run *x, const struct sc_table *t) {
+    SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR(""), SC_STR(""), SC_STR("")}));
+    SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("# Partitioning"), SC_STR(""), SC_STR("")}));
+    for (uint32_t i = 0; i < t->n_partition_names; i++)
+        SC_TRY(sc_run_row(x, (struct sc_str[]){sc_str_c(SC_F("Part %u", i)), t->partition_names[i], SC_STR("")}));
     return NULL;
 }
 

@@ -3,6 +3,7 @@
 #include "expression/expression.h"
 #include "functions/functions.h"
 #include "relation/relation.h"
+#include "roles/common/conf/catalogs.h"
 #include "roles/common/plan/table_formats.h"
 #include "roles/driver/compiler/needs.h"
 #include "versions.h"
@@ -31,13 +32,29 @@ const struct sc_cte_scope *sc_an_find_cte(const struct sc_an *an, const struct s
     return found;
 }
 
+/* Puts the current catalog before a name that is relative to it, if that is a named one. */
+static struct sc_error *name_catalog(struct sc_an *an, struct sc_name_parts *name, struct sc_fact_request *r) {
+    const struct sc_str current = sc_path_namespace(r->schema);
+    const struct sc_name_parts given = *name;
+    r->is_of_named_catalog = name->n > 1 && sc_conf_is_named_catalog(an->env->conf, name->v[0]);
+    if (r->is_of_named_catalog || !current.n || (name->n > 1 && sc_names_session_catalog(name->v[0]))) return NULL;
+    r->is_of_named_catalog = true;
+    if (name->n == 1 || sc_names_session(name->v, name->n)) return NULL;
+    SC_TRY(sc_name_unmark(an->a, current, name));
+    name->n = 1;
+    return sc_name_append(an->a, name, given);
+}
+
 struct sc_error *sc_an_request(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r, struct sc_fact_request *ret) {
-    const struct sc_ast_name *name = &r->table.name;
-    if (name->n > 3)
-        return sc_error_at(SC_ERR(SINGLE_NAMESPACE, {"sessionCatalog", "spark_catalog"}, {"namespace", sc_an_quote(an, name->parts, name->n - 1)}), name->at);
-    *ret = (struct sc_fact_request){.n_parts = name->n, .schema = around->schema, .lasting = around->lasting, .n_options = r->table.n_options, .options = r->table.options};
-    memcpy(ret->parts + 3 - name->n, name->parts, name->n * sizeof *name->parts);
-    ret->is_path = (name->n == 2 && sc_format_find(name->parts[0]) != NULL) || sc_names_table_path(name->parts, name->n);
+    struct sc_name_parts name = {r->table.name.parts, r->table.name.n};
+    *ret = (struct sc_fact_request){.schema = around->schema, .lasting = around->lasting, .n_options = r->table.n_options, .options = r->table.options};
+    ret->is_path = (name.n == 2 && sc_format_find(name.v[0]) != NULL) || sc_names_table_path(name.v, name.n);
+    if (!ret->is_path) SC_TRY(name_catalog(an, &name, ret));
+    if (name.n > 3 && !ret->is_of_named_catalog && !(name.n == 4 && sc_is_iceberg_selector(name.v[3])))
+        return sc_error_at(SC_ERR(SINGLE_NAMESPACE, {"sessionCatalog", "spark_catalog"}, {"namespace", sc_an_quote(an, name.v, name.n - 1)}), r->table.name.at);
+    if (name.n > 3) SC_TRY(sc_name_append(an->a, &ret->longer, name));
+    ret->n_parts = SC_MIN(name.n, 3u);
+    memcpy(ret->parts + 3 - ret->n_parts, name.v + name.n - ret->n_parts, ret->n_parts * sizeof *name.v);
     if (ret->is_path) ret->n_parts = 2;
     return sc_an_time_travel(an, around, r, ret);
 }
@@ -55,9 +72,13 @@ bool sc_an_same_request(const struct sc_fact_request *x, const struct sc_fact_re
     if (x->is_bytes || y->is_bytes) return x->is_bytes == y->is_bytes && x->is_python_call == y->is_python_call && sc_str_eq(x->parts[2], y->parts[2]);
     if (x->n_parts == 1 && !sc_str_ieq(x->schema, y->schema)) return false;
     if (x->is_path) return sc_str_ieq(x->parts[1], y->parts[1]) && sc_str_eq(x->parts[2], y->parts[2]);
-    for (uint32_t i = 3 - x->n_parts; i < 3; i++)
-        if (!sc_str_ieq(x->parts[i], y->parts[i])) return false;
-    return true;
+    if (x->is_of_named_catalog != y->is_of_named_catalog || x->longer.n != y->longer.n) return false;
+    const struct sc_name_parts of_x = sc_request_name(x), of_y = sc_request_name(y);
+    for (uint32_t i = 0; i < of_x.n; i++) { /* case matters in the names of branches and tags too */
+        bool is_exact = x->is_of_named_catalog || (i && i == of_x.n - 1 && sc_is_iceberg_selector(of_x.v[i]));
+        if (!(is_exact ? sc_str_eq : sc_str_ieq)(of_x.v[i], of_y.v[i])) return false;
+    }
+    return !x->is_of_named_catalog || (x->n_parts > 1 && !sc_names_session(of_x.v, of_x.n)) || sc_str_eq(x->schema, y->schema);
 }
 
 const struct sc_fact *sc_an_fact(const struct sc_an *an, const struct sc_fact_request *r) {

@@ -166,16 +166,20 @@ static struct sc_error *set_mode_v2(struct sc_df_planner *p, const Connect__Writ
     }
 }
 
-/* A column, or bucket(n, column): tables of files have no other transform. */
+/* A column or a transform, which the table checks. */
 static struct sc_error *plan_transform(struct sc_df_planner *p, const Connect__Expression *m, sc_tree_expr *ret) {
     sc_tree_expr *args;
     if (m->expr_type_case != CONNECT__EXPRESSION__EXPR_TYPE_UNRESOLVED_FUNCTION)
         return sc_plan_expr(p, m, ret);
     const Connect__Expression__UnresolvedFunction *f = m->unresolved_function;
-    if (!sc_str_eqc(sc_str_c(f->function_name), "bucket"))
+    static const char *const transforms[] = {"bucket", "years", "months", "days", "hours"};
+    size_t at = 0;
+    while (at < SC_COUNTOF(transforms) && !sc_str_eqc(sc_str_c(f->function_name), transforms[at]))
+        at++;
+    if (at == SC_COUNTOF(transforms))
         return SC_ERR(PARTITION_TRANSFORM, {"transform", f->function_name ? f->function_name : ""});
     SC_TRY(sc_plan_exprs(p, f->arguments, f->n_arguments, &args));
-    *ret = sc_tree_call(p, "bucket", args, f->n_arguments);
+    *ret = sc_tree_call(p, transforms[at], args, f->n_arguments);
     return sc_tree_error(p);
 }
 

@@ -2,6 +2,7 @@
 #include "roles/common/conf/flag.h"
 #include "roles/common/formats/names.h"
 #include "roles/common/plan/jdbc.h"
+#include "roles/common/plan/table_formats.h"
 #include "roles/driver/streaming/query.h"
 #include "sources.h"
 
@@ -122,6 +123,11 @@ static struct sc_error *open_stream(struct sc_df_planner *p, const Connect__Read
         from =
             (struct sc_stream_read){source.format, .path = source.n_paths ? source.paths[0] : SC_STR(""),
                                     .schema = source.schema, .options = source.options, .n_options = source.n_options};
+        if (sc_path_is_table_name(from.format, from.path)) {
+            SC_TRY(sc_plan_identifier(p, from.path.p, &from.table));
+            from.table.at = (struct sc_error_place){0};
+            from.path = SC_STR("");
+        }
         SC_TRY(source_name(p, m->data_source->source_name, &from.name));
     }
     SC_TRY(sc_tree_error(p));
@@ -172,6 +178,28 @@ static struct sc_error *read_leaf(struct sc_df_planner *p, const Connect__Read *
     return order_columns(p, given, &in, ret);
 }
 
+/* *ret is NULL unless the path of load() is the name of a table. */
+static struct sc_error *read_path_as_name(struct sc_df_planner *p, const Connect__Read__DataSource *m,
+                                          const struct sc_ast_rel **ret) {
+    struct sc_file_source source = {0};
+    struct sc_ast_rel table = {.kind = SC_R_TABLE};
+    const char *usual = sc_conf_shown(sc_session_conf(p->session), SC_STR("spark.sql.sources.default"));
+    *ret = NULL;
+    if (!sc_is_iceberg(sc_str_c(m->format && *m->format ? m->format : usual)))
+        return NULL;
+    SC_TRY(describe_files(p, m, &source));
+    if (source.n_paths != 1 || !sc_path_is_table_name(source.format, source.paths[0]))
+        return NULL;
+    if (source.schema && source.schema->n_fields)
+        return SC_ERR(INVALID_ARGUMENT, {"what", "Cannot read the table"}, {"reason", "it has its own schema"});
+    SC_TRY(sc_plan_identifier(p, source.paths[0].p, &table.table.name));
+    table.table.name.at = (struct sc_error_place){0};
+    table.table.options = source.options;
+    table.table.n_options = source.n_options;
+    *ret = sc_tree_rel(p, table);
+    return sc_tree_error(p);
+}
+
 struct sc_error *sc_plan_read(struct sc_df_planner *p, const Connect__Read *m, const struct sc_ast_rel **ret) {
     bool is_plain_name = m->read_type_case == CONNECT__READ__READ_TYPE_NAMED_TABLE;
     if (is_plain_name && m->is_streaming) {
@@ -182,6 +210,11 @@ struct sc_error *sc_plan_read(struct sc_df_planner *p, const Connect__Read *m, c
     }
     if (is_plain_name)
         return read_table(p, m->named_table, ret);
+    if (m->read_type_case == CONNECT__READ__READ_TYPE_DATA_SOURCE && !m->is_streaming) {
+        SC_TRY(read_path_as_name(p, m->data_source, ret));
+        if (*ret)
+            return NULL;
+    }
     if (m->read_type_case != CONNECT__READ__READ_TYPE__NOT_SET)
         return read_leaf(p, m, ret);
     return SC_ERR(INVALID_PLAN, {"reason", "a read has neither a table nor a data source"});

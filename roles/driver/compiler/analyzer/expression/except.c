@@ -4,7 +4,7 @@
 
 /* How many parts of a name say which column: with the column's tables before it, fields of it may follow. 0: another column. */
 static uint32_t column_parts(const struct sc_an *an, const struct sc_column *c, const struct sc_ast_name *name) {
-    for (uint32_t n = SC_MIN(name->n, 4u); n > 0; n--)
+    for (uint32_t n = name->n; n > 0; n--)
         if (sc_an_name_eq(an, c->attr.name, name->parts[n - 1]) && sc_an_qualified(an, c, name->parts, n - 1)) return n;
     return 0;
 }

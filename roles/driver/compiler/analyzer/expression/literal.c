@@ -137,9 +137,9 @@ struct sc_error *sc_an_stable(struct sc_frame *f, enum sc_fn fn, const struct sc
         v.s = sc_str_c(zone ? zone : "UTC");
         break;
     }
-    case SC_F_CURRENT_CATALOG: v.s = SC_STR("spark_catalog"); break;
+    case SC_F_CURRENT_CATALOG: SC_TRY(sc_schema_show(an->a, an->env->schema, &v.s, &(struct sc_str){0})); break;
     case SC_F_CURRENT_USER: v.s = an->env->user; break;
-    case SC_F_CURRENT_DATABASE: v.s = an->env->schema; break;
+    case SC_F_CURRENT_DATABASE: SC_TRY(sc_schema_show(an->a, an->env->schema, &(struct sc_str){0}, &v.s)); break;
     case SC_F_CURRENT_PATH: v.s = an->env->path_text; break;
     case SC_F_VERSION:
         v.s = sc_str_c(sc_arena_printf(an->a, "%s sparkc-" SC_VERSION, sc_conf_spark_version(sc_an_session_env(an)->conf)));

@@ -5,19 +5,31 @@
 
 /* ---- the FROM ------------------------------------------------------------------------------------------------------------ */
 
+/* The first qualifier of a table in a nested namespace stands for several parts (sc_name_mark). Without memory, the last ones. */
+static struct sc_name_parts qualifiers_of(const struct sc_an *an, const struct sc_column *c) {
+    const uint32_t n = SC_MIN(c->n_qualifier, 3u);
+    const struct sc_name_parts own = {c->qualifier + 3 - n, n};
+    struct sc_name_parts all;
+    if (n < 3 || !sc_is_marked(c->qualifier[0])) return own;
+    struct sc_error *e = sc_name_unmark(an->a, c->qualifier[0], &all);
+    if (!e) e = sc_name_append(an->a, &all, (struct sc_name_parts){c->qualifier + 1, 2});
+    sc_error_free(e);
+    return e ? own : all;
+}
+
 bool sc_an_qualified(const struct sc_an *an, const struct sc_column *c, const struct sc_str *parts, uint32_t n) {
-    if (n > c->n_qualifier) return false;
+    const struct sc_name_parts own = n < 3 ? (struct sc_name_parts){c->qualifier, 3} : qualifiers_of(an, c);
+    if (n > own.n || (n < 3 && n > c->n_qualifier)) return false;
     for (uint32_t i = 0; i < n; i++)
-        if (!sc_an_name_eq(an, c->qualifier[3 - n + i], parts[i])) return false;
+        if (!sc_an_name_eq(an, own.v[own.n - n + i], parts[i])) return false;
     return true;
 }
 
 static const char *full_name(struct sc_an *an, const struct sc_column *c) {
-    struct sc_str parts[4];
-    memcpy(parts, c->qualifier, sizeof c->qualifier);
-    parts[3] = c->attr.name;
-    uint32_t n = sc_str_eqc(c->qualifier[2], SC_AN_NO_ALIAS) ? 0 : c->n_qualifier;
-    return sc_an_quote(an, parts + 3 - n, n + 1);
+    struct sc_name_parts name = sc_str_eqc(c->qualifier[2], SC_AN_NO_ALIAS) ? (struct sc_name_parts){0} : qualifiers_of(an, c);
+    struct sc_error *e = sc_name_append(an->a, &name, (struct sc_name_parts){&c->attr.name, 1});
+    sc_error_free(e);
+    return e ? NULL : sc_an_quote(an, name.v, name.n);
 }
 
 static struct sc_error *ambiguous(struct sc_an *an, const struct sc_ast_expr *x, const char *first, const char *second) {
@@ -75,7 +87,7 @@ struct sc_error *sc_an_find_column(struct sc_an *an, const struct sc_source *fro
         *skip = 0;
         return NULL;
     }
-    for (*skip = SC_MIN(x->name.n - 1, 3u);; --*skip) { /* the longest qualifier counts */
+    for (*skip = x->name.n - 1;; --*skip) { /* the longest qualifier counts */
         SC_TRY(match(an, from, x, *skip, ret));
         if (*ret || !*skip) return NULL;
     }
@@ -211,7 +223,8 @@ static struct sc_error *in_block(struct sc_frame *f, const struct sc_ast_expr *x
 /* outer(catalog.schema.table.column) */
 static const struct sc_label *outer_label(struct sc_an *an, const struct sc_column *c) {
     const char *s = "outer(";
-    for (uint32_t i = 3u - SC_MIN(c->n_qualifier, 3u); i < 3 && s; i++) s = sc_arena_printf(an->a, "%s" SC_STR_FMT ".", s, SC_STR_ARG(c->qualifier[i]));
+    const struct sc_name_parts own = qualifiers_of(an, c);
+    for (uint32_t i = 0; i < own.n && s; i++) s = sc_arena_printf(an->a, "%s" SC_STR_FMT ".", s, SC_STR_ARG(own.v[i]));
     if (s) s = sc_arena_printf(an->a, "%s" SC_STR_FMT ")", s, SC_STR_ARG(c->attr.name));
     return s ? sc_label_text(an->a, sc_str_c(s)) : NULL;
 }

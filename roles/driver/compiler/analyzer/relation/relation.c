@@ -63,7 +63,13 @@ static struct sc_error *declare(struct sc_an *an, const struct sc_relation *rel,
     return NULL;
 }
 
-/* `table`: its name in the catalog, or NULL. */
+/* What a DataFrame asks for to see later versions; NULL: it keeps this one. */
+static const struct sc_fact_request *successor(const struct sc_fact *f, const struct sc_fact_request *stored) {
+    if (f->full_name.n) return stored->needs_versions ? NULL : stored;
+    return f->relation->is_versioned && !(stored && f->relation->latest) ? f->relation->latest : stored;
+}
+
+/* `table`: see successor. */
 static struct sc_error *relation(struct sc_an *an, const struct sc_relation *rel, const struct sc_fact_request *table,
                                  struct sc_source *ret) {
     uint32_t own = rel->schema.n - rel->holds_origin;
@@ -84,7 +90,6 @@ static struct sc_error *relation(struct sc_an *an, const struct sc_relation *rel
     SC_TRY_ALLOC(l);
     l->relation.rel = rel;
     l->relation.columns = columns;
-    if (rel->is_versioned && !(table && rel->latest)) table = rel->latest;
     if (table && an->keeps) SC_TRY(sc_an_note_table(an, table, &l->relation.table));
     const struct sc_logical *plan = l;
     SC_TRY(sc_an_pad_relation(an, &plan));
@@ -129,12 +134,22 @@ static void qualify(const struct sc_fact *f, const struct sc_fact_request *what,
     set_qualifier(s, parts, f->of_session ? 1 : what->is_path || (f->kind == SC_FACT_VIEW && !f->lasting) ? 2 : 3);
 }
 
+/* Of more than three parts, the first qualifier has all but the last two. */
+static struct sc_error *qualify_fully(struct sc_an *an, struct sc_name_parts name, struct sc_source *s) {
+    struct sc_str parts[3] = {name.v[0], name.v[name.n - 2], name.v[name.n - 1]};
+    if (name.n > 3) SC_TRY_ALLOC((parts[0] = sc_name_mark(an->a, (struct sc_name_parts){name.v, name.n - 2})).p);
+    set_qualifier(s, parts, (uint8_t)SC_MIN(name.n, 3u));
+    return NULL;
+}
+
 /* Spark resolves a table once, so spark.table("t").k is a column of every spark.table("t"). */
-static void identify(struct sc_source *table) {
+static void identify(struct sc_name_parts full_name, struct sc_source *table) {
+    uint64_t of_name = 0;
+    for (uint32_t i = 0; i < full_name.n; i++) of_name = sc_mix64(of_name ^ sc_hash_bytes(full_name.v[i].p, full_name.v[i].n));
     for (uint32_t i = 0; i < table->n; i++) {
         struct sc_column *c = &table->cols[i];
         const uint64_t of_table = (uint64_t)sc_name_hash(c->qualifier[1]) << 32 | sc_name_hash(c->qualifier[2]);
-        c->identity = sc_mix64(of_table) ^ sc_hash_bytes(c->attr.name.p, c->attr.name.n);
+        c->identity = sc_mix64(of_table ^ of_name) ^ sc_hash_bytes(c->attr.name.p, c->attr.name.n);
     }
 }
 
@@ -171,18 +186,19 @@ static struct sc_error *table(struct sc_an *an, const struct sc_around *around, 
     }
     if (has_versions && r->table.timestamp && r->table.timestamp->kind == SC_A_SUBQUERY)
         return sc_an_unsupported("a subquery in TIMESTAMP AS OF; set a variable to it", r->table.timestamp->at);
-    if ((!f || f->kind == SC_FACT_ABSENT) && name->n > 2 && !sc_names_session(name->parts, name->n) && (name->n > 3 || !sc_str_ieqc(name->parts[0], "spark_catalog")))
+    if ((!f || f->kind == SC_FACT_ABSENT) && name->n > 2 && !want.is_of_named_catalog && !sc_names_session(name->parts, name->n) && (name->n > 3 || !sc_str_ieqc(name->parts[0], "spark_catalog")))
         return sc_error_at(SC_ERR(SINGLE_NAMESPACE, {"sessionCatalog", "spark_catalog"}, {"namespace", sc_an_quote(an, name->parts, name->n - 1)}), r->at);
     if (!f || f->kind == SC_FACT_ABSENT)
         return sc_error_at(SC_ERR(TABLE_NOT_FOUND, {"relationName", sc_an_quote(an, r->table.name.parts, r->table.name.n)}), r->at);
     const struct sc_fact_request *stored = want.is_path || f->of_session ? NULL : &want;
     SC_TRY(f->is_metric              ? sc_an_metric_view(an, around, f, ret)
            : f->kind == SC_FACT_VIEW ? view(an, around, f, ret)
-                                     : relation(an, f->relation, stored, ret));
-    qualify(f, &want, ret);
+                                     : relation(an, f->relation, successor(f, stored), ret));
+    if (f->full_name.n) SC_TRY(qualify_fully(an, f->full_name, ret));
+    else qualify(f, &want, ret);
     if (!an->keeps || want.is_path) return NULL;
     if (stored && f->kind == SC_FACT_RELATION) {
-        if (!has_versions || !want.n_options) identify(ret);
+        if (!has_versions || !want.n_options) identify(f->full_name, ret);
         return NULL;
     }
     const struct sc_str view_name = sc_arena_str(an->a, want.parts[2]);
@@ -229,7 +245,7 @@ static struct sc_error *dispatch(struct sc_an *an, const struct sc_around *aroun
         for (const struct sc_attr *c = r->plan->out; c < r->plan->out + r->plan->n_out; c++)
             if (c->declared) SC_TRY(sc_an_char_column(an, c->id, c->declared->type));
         return sc_an_source_of(an, r->plan, ret);
-    case SC_R_RELATION: return relation(an, r->relation, NULL, ret);
+    case SC_R_RELATION: return relation(an, r->relation, r->relation->is_versioned ? r->relation->latest : NULL, ret);
     default: return sc_an_unsupported("this kind of relation", r->at);
     }
 }

@@ -179,7 +179,7 @@ static bool gains_nulls(const struct sc_field *was, const struct sc_field *now) 
 static struct sc_error *refresh_table(struct sc_an *an, struct sc_logical *n) {
     const struct sc_fact_request *table = n->relation.table;
     const struct sc_fact *fact = sc_an_fact(an, table);
-    const char *name = sc_an_quote(an, table->parts + 3 - table->n_parts, table->n_parts);
+    const char *name = sc_an_quote(an, sc_request_name(table).v, sc_request_name(table).n);
     if (!fact || fact->kind != SC_FACT_RELATION)
         return SC_ERR(TABLE_NOT_FOUND, {"relationName", name});
     const struct sc_relation *was = n->relation.rel;

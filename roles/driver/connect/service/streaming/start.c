@@ -1,4 +1,5 @@
 /* writeStream.start and toTable. */
+#include "roles/common/plan/table_formats.h"
 #include "roles/common/value/text.h"
 #include "roles/driver/dispatch/dispatch.h"
 #include "roles/driver/planner/sources/sources.h"
@@ -62,7 +63,15 @@ static struct sc_error *set_target(struct sc_df_planner *p, const message *m, st
     } else if (!format || !*format) {
         format = sc_conf_shown(sc_session_conf(p->session), SC_STR("spark.sql.sources.default"));
     }
-    return m->foreach_writer || m->foreach_batch ? NULL : sc_plan_format(p, format, &spec->format);
+    if (m->foreach_writer || m->foreach_batch)
+        return NULL;
+    SC_TRY(sc_plan_format(p, format, &spec->format));
+    if (!spec->table.n && sc_path_is_table_name(spec->format, spec->path)) {
+        SC_TRY(sc_plan_identifier(p, spec->path.p, &spec->table));
+        spec->table.at = (struct sc_error_place){0};
+        spec->path = (struct sc_str){0};
+    }
+    return NULL;
 }
 
 static struct sc_error *set_clustering(struct sc_df_planner *p, const message *m, struct sc_stream_spec *spec) {

@@ -46,9 +46,7 @@ static struct sc_error *list_versions(struct sc_arena *a, const struct sc_storag
         else if (number >= 0 && number == ret->newest)
             ret->has_twin = true;
     }
-    if (ret->newest >= 0)
-        SC_TRY_ALLOC(ret->path.p && (ret->path = sc_arena_str(a, ret->path)).p ? ret : NULL);
-    return NULL;
+    return ret->newest < 0 || ret->path.p ? NULL : sc_error_no_memory();
 }
 
 static struct sc_error *metadata_directory(struct sc_arena *a, struct sc_str table, struct sc_str *ret) {
@@ -100,6 +98,24 @@ struct sc_error *sc_iceberg_directory_load(struct sc_run *x, struct sc_iceberg_v
     }
 }
 
+struct sc_error *sc_iceberg_directory_remove(struct sc_arena *a, const struct sc_storage *s, struct sc_str directory) {
+    struct sc_listing files;
+    struct sc_str metadata;
+    int64_t newest = -1;
+    SC_TRY(metadata_directory(a, directory, &metadata));
+    SC_TRY(sc_list_if_exists(a, s, metadata, &files.v, &files.n));
+    for (size_t i = 0; i < files.n; i++)
+        newest = SC_MAX(newest, number_of(sc_path_base(files.v[i].path)));
+    for (int removes_newest = 0; removes_newest <= 1; removes_newest++) {
+        for (size_t i = 0; i < files.n; i++) {
+            const int64_t number = number_of(sc_path_base(files.v[i].path));
+            if (number >= 0 && (number == newest) == removes_newest)
+                SC_TRY(s->remove(s->self, files.v[i].path));
+        }
+    }
+    return s->remove(s->self, directory);
+}
+
 /* ---- committing ---- */
 
 static struct sc_error *write_hint(struct sc_arena *a, const struct sc_storage *s, struct sc_str metadata,
@@ -142,15 +158,14 @@ static struct sc_error *confirm(struct sc_run *x, const struct sc_iceberg_versio
     return counts ? NULL : SC_ERR(STORAGE_OUTCOME_UNKNOWN, {"path", ours->path.p});
 }
 
-struct sc_error *sc_iceberg_directory_swap(struct sc_run *x, const struct sc_table *t,
-                                           const struct sc_iceberg_version *base, struct sc_str json, bool *ret_won) {
+struct sc_error *sc_iceberg_directory_swap(struct sc_run *x, const struct sc_iceberg_version *base, struct sc_str json,
+                                           bool *ret_won) {
     const struct sc_storage *s = base->storage;
     struct sc_iceberg_version ours = {.number = base->json.n ? base->number + 1 : 1, .storage = s};
     struct sc_str metadata = sc_path_parent(base->path);
     struct sc_iceberg_next_file next;
     struct versions found;
     bool is_newest = false;
-    (void)t;
     *ret_won = false;
     if (base->number == SC_ICEBERG_FIXED_VERSION)
         return SC_ERR(ICEBERG_OPERATION, {"operation", "change"}, {"tableName", base->path.p},

@@ -92,11 +92,20 @@ struct sc_error *sc_iceberg_descends_from(const struct sc_iceberg_version *v, st
     return NULL;
 }
 
-/* ---- writing ---- */
-
 static struct sc_str property(const json_t *metadata, const char *key) {
     return sc_log_string(json_object_get(json_object_get(metadata, "properties"), key));
 }
+
+struct sc_error *sc_iceberg_property(struct sc_arena *a, const struct sc_iceberg_version *v, const char *key,
+                                     struct sc_str *ret) {
+    json_t *metadata;
+    SC_TRY(parse(v->path, v->json, &metadata));
+    *ret = sc_arena_str(a, property(metadata, key));
+    json_decref(metadata);
+    return ret->p ? NULL : sc_error_no_memory();
+}
+
+/* ---- writing ---- */
 
 static struct sc_error *bad_property(const char *key, const char *wanted) {
     return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Invalid table property %s", key)}, {"reason", wanted});

@@ -1,6 +1,7 @@
 #include "pointer.h"
 
 #include "directory.h"
+#include "kinds.h"
 #include "metadata_file.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/serde/forms.h"
@@ -17,7 +18,7 @@ static struct sc_error *locate(struct sc_run *x, const struct sc_table *t, struc
     const struct sc_option *option = sc_option_find(t->options, t->n_options, "path");
     struct sc_str path = t->path.n || !option ? t->path : option->value;
     const struct sc_str last = sc_path_base(path);
-    const char *mark = last.n ? memrchr(last.p, '#', last.n) : NULL;
+    const char *mark = last.n && !sc_str_ends(path, SC_STR("/")) ? memrchr(last.p, '#', last.n) : NULL;
     if (mark) {
         v->selector = sc_str_sub(path, (size_t)(mark - path.p) + 1, path.n);
         path = sc_str_sub(path, 0, (size_t)(mark - path.p));
@@ -56,25 +57,47 @@ static struct sc_error *stage_path(struct sc_run *x, const struct sc_table *t, s
 /* ---- any table ---- */
 
 static struct sc_iceberg_version version_of(const struct sc_table *t) {
-    const struct sc_option *selector = sc_option_find(t->options, t->n_options, SC_ICEBERG_SELECTOR);
     return (struct sc_iceberg_version){
-        .selector = selector ? selector->value : SC_STR(""), .options = t->options, .n_options = t->n_options};
+        .selector = sc_table_selector(t), .options = t->options, .n_options = t->n_options};
+}
+
+static struct sc_error *open_catalog(struct sc_run *x, const struct sc_table *t, struct sc_namespace *ns,
+                                     const struct sc_iceberg_catalog_kind **ret) {
+    SC_TRY(sc_run_namespace_of(x, t, ns));
+    *ret = ns->catalog->kind;
+    return NULL;
 }
 
 struct sc_error *sc_iceberg_load(struct sc_run *x, const struct sc_table *t, struct sc_iceberg_version *ret) {
+    const struct sc_iceberg_catalog_kind *kind;
+    struct sc_namespace ns;
     *ret = version_of(t);
-    return load_path(x, t, ret);
+    if (!t->catalog.n)
+        return load_path(x, t, ret);
+    SC_TRY(open_catalog(x, t, &ns, &kind));
+    SC_TRY(sc_iceberg_catalog_storage(x, ns.catalog, ret));
+    return kind->load(x, &ns, t, ret);
 }
 
 struct sc_error *sc_iceberg_stage(struct sc_run *x, const struct sc_table *t, struct sc_str wanted,
                                   struct sc_str metadata, struct sc_iceberg_version *ret) {
-    (void)wanted;
-    (void)metadata;
+    const struct sc_iceberg_catalog_kind *kind;
+    struct sc_namespace ns;
     *ret = version_of(t);
-    return stage_path(x, t, ret);
+    if (!t->catalog.n)
+        return stage_path(x, t, ret);
+    SC_TRY(open_catalog(x, t, &ns, &kind));
+    SC_TRY(sc_iceberg_catalog_storage(x, ns.catalog, ret));
+    return kind->stage(x, &ns, t, wanted, metadata, ret);
 }
 
 struct sc_error *sc_iceberg_swap(struct sc_run *x, const struct sc_table *t, const struct sc_iceberg_version *base,
                                  struct sc_str json, bool *ret_won) {
-    return sc_iceberg_directory_swap(x, t, base, json, ret_won);
+    const struct sc_iceberg_catalog_kind *kind;
+    struct sc_namespace ns;
+    *ret_won = false;
+    if (!t->catalog.n)
+        return sc_iceberg_directory_swap(x, base, json, ret_won);
+    SC_TRY(open_catalog(x, t, &ns, &kind));
+    return kind->swap(x, &ns, t, base, json, ret_won);
 }

@@ -1,14 +1,11 @@
-/* The pointer to an Iceberg table's current metadata file, which its catalog keeps and swaps atomically. A table outside
- * an Iceberg catalog is a directory with numbered metadata files, or one such file, which cannot be changed. Threading
- * and memory are those of tables/provider.h. */
+/* The pointer to an Iceberg table's current metadata file, which its catalog keeps and swaps atomically. A table
+ * outside an Iceberg catalog is a directory with numbered metadata files, or one such file, which cannot be changed.
+ * Threading and memory are those of tables/provider.h. */
 #ifndef SC_ICEBERG_POINTER_H
 #define SC_ICEBERG_POINTER_H
 
+#include "roles/common/plan/table_formats.h"
 #include "roles/driver/tables/provider.h"
-
-/* An option of a table that is named with one more part: "snapshots", "branch_audit", "tag_v1", "at_timestamp_1",
- * "snapshot_id_1", "changes". A path has it after a '#'. */
-#define SC_ICEBERG_SELECTOR "sparkc.iceberg.selector"
 
 struct sc_iceberg_version {
     struct sc_str path;     /* of the metadata file; NUL-terminated */
@@ -24,8 +21,9 @@ struct sc_iceberg_version {
 /* ICEBERG_TABLE_NOT_FOUND if there is none. The text is not parsed. */
 struct sc_error *sc_iceberg_load(struct sc_run *x, const struct sc_table *t, struct sc_iceberg_version *ret);
 
-/* For a table that does not exist yet: `json` is empty, and `path` is the table's location. That is `wanted` (LOCATION),
- * unless it is empty or the catalog refuses it. `metadata` is a draft without a location, for catalogs that need one. */
+/* For a table that does not exist yet: `json` is empty, and `path` is the table's location. That is `wanted`
+ * (LOCATION), unless it is empty or the catalog refuses it. `metadata` is a draft without a location, for catalogs that
+ * need one. */
 struct sc_error *sc_iceberg_stage(struct sc_run *x, const struct sc_table *t, struct sc_str wanted,
                                   struct sc_str metadata, struct sc_iceberg_version *ret);
 
@@ -34,5 +32,10 @@ struct sc_error *sc_iceberg_stage(struct sc_run *x, const struct sc_table *t, st
  * function maintains "metadata-log" and removes old metadata files, as the table's properties say. */
 struct sc_error *sc_iceberg_swap(struct sc_run *x, const struct sc_table *t, const struct sc_iceberg_version *base,
                                  struct sc_str json, bool *ret_won);
+
+/* The catalog's table-default.* or table-override.*, without the prefix: properties that a new or replaced table gets
+ * unless its statement has them, or in any case. A table by path has none. */
+struct sc_error *sc_iceberg_catalog_properties(struct sc_run *x, const struct sc_table *t, bool overrides,
+                                               struct sc_option **ret, uint32_t *ret_n);
 
 #endif

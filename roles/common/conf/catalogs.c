@@ -1,0 +1,82 @@
+#include "catalogs.h"
+
+#include "base/vec.h"
+#include "storage.h"
+
+#define NAME_BYTES_MAX 200u /* so that the key fits SC_F */
+
+bool sc_conf_is_named_catalog(const struct sc_conf *c, struct sc_str name) {
+    if (!c || !name.n || name.n > NAME_BYTES_MAX || memchr(name.p, '.', name.n) || memchr(name.p, 0, name.n) ||
+        sc_str_ieqc(name, "spark_catalog"))
+        return false;
+    return sc_conf_get(c, SC_F(SC_CATALOG_PREFIX SC_STR_FMT, SC_STR_ARG(name))) != NULL;
+}
+
+static int by_key(const void *a, const void *b) {
+    return sc_str_cmp(((const struct sc_option *)a)->key, ((const struct sc_option *)b)->key);
+}
+
+struct sc_error *sc_conf_with_prefix(struct sc_arena *a, const struct sc_conf *c, struct sc_str prefix,
+                                     struct sc_option **ret, uint32_t *ret_n) {
+    SC_VEC(struct sc_option) all = {0};
+    for (const struct sc_conf *layer = c; layer; layer = layer->below) {
+        for (uint32_t i = 0; i < layer->values.n; i++) {
+            const struct sc_map_entry *entry = &layer->values.entries[i];
+            if (!entry->value || !sc_str_starts(entry->key, prefix) || entry->value != sc_conf_shown(c, entry->key))
+                continue;
+            const struct sc_option o = {sc_arena_str(a, sc_str_sub(entry->key, prefix.n, entry->key.n)),
+                                        sc_arena_str(a, sc_str_c(entry->value))};
+            if (!o.key.p || !o.value.p || !sc_vec_push(a, &all, o))
+                return sc_error_no_memory();
+        }
+    }
+    if (all.n)
+        qsort(all.v, all.n, sizeof *all.v, by_key);
+    *ret = all.v;
+    *ret_n = (uint32_t)all.n;
+    return NULL;
+}
+
+struct sc_str sc_catalog_file_system_key(struct sc_str option) {
+    static const char *const keys[][2] = {
+        {"client.region", "fs.s3a.endpoint.region"},
+        {"s3.access-key-id", "fs.s3a.access.key"},
+        {"s3.endpoint", "fs.s3a.endpoint"},
+        {"s3.path-style-access", "fs.s3a.path.style.access"},
+        {"s3.secret-access-key", "fs.s3a.secret.key"},
+        {"s3.session-token", "fs.s3a.session.token"},
+    };
+    const struct sc_str hadoop = SC_STR("hadoop.");
+    const struct sc_str rest = sc_str_sub(option, hadoop.n, option.n);
+    for (size_t i = 0; i < SC_COUNTOF(keys); i++)
+        if (sc_str_eqc(option, keys[i][0]))
+            return sc_str_c(keys[i][1]);
+    return sc_str_starts(option, hadoop) && sc_is_file_system_key(rest) ? rest : SC_STR("");
+}
+
+bool sc_is_known_catalog_setting(struct sc_str key, struct sc_str value) {
+    /* Each statement asks the catalog, so there is no cache of tables to tune. */
+    static const char *const known[] = {
+        "cache-enabled", "cache.expiration-interval-ms", "catalog-impl", "default-namespace", "type", "uri",
+        "warehouse"};
+    const struct sc_str rest = sc_str_sub(key, strlen(SC_CATALOG_PREFIX), key.n);
+    if (!sc_str_starts(key, SC_STR(SC_CATALOG_PREFIX)) || !rest.n)
+        return false;
+    const char *dot = memchr(rest.p, '.', rest.n);
+    const struct sc_str name = sc_str_sub(rest, 0, dot ? (size_t)(dot - rest.p) : rest.n);
+    const struct sc_str option = sc_str_sub(rest, name.n + 1, rest.n);
+    const bool is_session = sc_str_eqc(name, "spark_catalog");
+    if (!dot)
+        return sc_str_eqc(value, is_session ? SC_ICEBERG_SESSION_CATALOG_CLASS : SC_ICEBERG_CATALOG_CLASS);
+    if (sc_str_starts(option, SC_STR(SC_TABLE_DEFAULT_PREFIX)) ||
+        sc_str_starts(option, SC_STR(SC_TABLE_OVERRIDE_PREFIX)))
+        return true;
+    if (sc_str_eqc(option, "io-impl")) /* a path's scheme chooses the storage */
+        return sc_str_starts(value, SC_STR("org.apache.iceberg."));
+    if (is_session && (sc_str_eqc(option, "warehouse") || sc_str_eqc(option, "default-namespace")))
+        return false;
+    for (size_t i = 0; i < SC_COUNTOF(known); i++)
+        if (sc_str_eqc(option, known[i]))
+            return true;
+    return !is_session && sc_catalog_file_system_key(option).n > 0;
+}

@@ -1,0 +1,169 @@
+/* spark_catalog as a catalog of session/catalogs.h: the entries of catalog/transaction.h, and the directories of
+ * managed tables, which alone are removed or moved with them. */
+#include "roles/common/plan/table_formats.h"
+#include "roles/common/storage/path.h"
+#include "roles/driver/commands/shared.h"
+
+/* ---- schemas ---- */
+
+static struct sc_error *list_namespaces(struct sc_run *x, const struct sc_namespace *parent,
+                                        struct sc_name_parts *ret) {
+    struct sc_schema_info *schemas;
+    *ret = (struct sc_name_parts){0};
+    if (parent->name.n)
+        return NULL;
+    SC_TRY(sc_catalog_schemas(x->s->env.catalog, x->a, &schemas, &ret->n));
+    struct sc_str *names = SC_NEW_N(x->a, struct sc_str, ret->n);
+    SC_TRY_ALLOC(ret->v = names);
+    for (uint32_t i = 0; i < ret->n; i++)
+        names[i] = schemas[i].name;
+    return NULL;
+}
+
+static struct sc_error *describe_namespace(struct sc_run *x, const struct sc_namespace *ns,
+                                           struct sc_schema_info *ret) {
+    SC_TRY(sc_catalog_schema(x->s->env.catalog, x->a, ns->name.v[0], ret));
+    return sc_run_schema_path(x, ret, &ret->location);
+}
+
+static struct sc_error *create_namespace(struct sc_run *x, const struct sc_namespace *ns,
+                                         const struct sc_schema_info *given) {
+    struct sc_schema_info info = *given;
+    struct sc_schema_info existing;
+    info.name = ns->name.v[0];
+    SC_TRY(sc_txn_lock(&x->txn));
+    struct sc_error *e = sc_catalog_schema(x->s->env.catalog, x->a, info.name, &existing);
+    if (!e)
+        return sc_catalog_create_schema(x->s->env.catalog, &info, false); /* the error for it */
+    if (e->cls != SC_E_SCHEMA_NOT_FOUND)
+        return e;
+    sc_error_free(e);
+    return sc_txn_put(&x->txn, sc_entry_of_schema(&info));
+}
+
+static struct sc_error *alter_namespace(struct sc_run *x, const struct sc_namespace *ns,
+                                        const struct sc_ast_alter *how) {
+    struct sc_schema_info info;
+    SC_TRY(sc_txn_lock(&x->txn));
+    SC_TRY(sc_catalog_schema(x->s->env.catalog, x->a, ns->name.v[0], &info));
+    SC_TRY(sc_run_alter_schema_info(x, how, &info));
+    return sc_txn_put(&x->txn, sc_entry_of_schema(&info));
+}
+
+static struct sc_error *add_dropped(struct sc_run *x, const struct sc_table *t, struct sc_change *change) {
+    SC_TRY_ALLOC(sc_vec_push(x->a, &change->entries, ((struct sc_entry){SC_ENTRY_TABLE, t->schema, t->name})));
+    if (t->is_view || t->external)
+        return NULL;
+    SC_TRY_ALLOC(sc_vec_push(x->a, &change->obsolete, t->path));
+    for (uint32_t i = 0; i < t->n_partitions; i++)
+        if (sc_path_is_absolute(t->partitions[i].location))
+            SC_TRY_ALLOC(sc_vec_push(x->a, &change->obsolete, t->partitions[i].location));
+    return NULL;
+}
+
+static struct sc_error *drop_namespace(struct sc_run *x, const struct sc_namespace *ns, bool cascade) {
+    struct sc_catalog *catalog = x->s->env.catalog;
+    const struct sc_str name = ns->name.v[0];
+    struct sc_change change = {0};
+    struct sc_schema_info info;
+    const struct sc_table **tables;
+    struct sc_str *functions;
+    uint32_t n_tables, n_functions;
+    SC_TRY(sc_txn_lock(&x->txn));
+    SC_TRY(sc_catalog_schema(catalog, x->a, name, &info));
+    SC_TRY(sc_catalog_tables(catalog, x->a, &x->r->hold, name, &tables, &n_tables));
+    SC_TRY(sc_catalog_functions(catalog, x->a, name, &functions, &n_functions));
+    if ((n_tables || n_functions) && !cascade)
+        return sc_catalog_drop_schema(catalog, name, false, false); /* the error for it */
+    for (uint32_t i = 0; i < n_tables; i++)
+        SC_TRY(add_dropped(x, tables[i], &change));
+    for (uint32_t i = 0; i < n_functions; i++)
+        SC_TRY_ALLOC(
+            sc_vec_push(x->a, &change.entries, ((struct sc_entry){SC_ENTRY_FUNCTION, info.name, functions[i]})));
+    SC_TRY_ALLOC(sc_vec_push(x->a, &change.entries, ((struct sc_entry){SC_ENTRY_SCHEMA, info.name, SC_STR("")})));
+    /* What else is in the directory may be an external table's, or another catalog's. One that the user named stays
+     * anyway. */
+    if (!info.location.n)
+        SC_TRY(sc_run_schema_path(x, &info, &change.remove_if_empty));
+    return sc_txn_commit(&x->txn, &change);
+}
+
+/* ---- tables ---- */
+
+static struct sc_error *list_tables(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table ***ret,
+                                    uint32_t *ret_n) {
+    return sc_catalog_tables(x->s->env.catalog, x->a, &x->r->hold, ns->name.v[0], ret, ret_n);
+}
+
+static struct sc_error *find_table(struct sc_run *x, const struct sc_namespace *ns, struct sc_str name,
+                                   const struct sc_table **ret) {
+    const struct sc_str parts[] = {SC_STR(SC_CATALOG_NAME), ns->name.v[0], name};
+    return sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, parts, SC_COUNTOF(parts), ret);
+}
+
+static struct sc_error *drop_table(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
+                                   bool purge) {
+    struct sc_change change = {0};
+    (void)ns;
+    if (purge && t->external && sc_is_iceberg(t->format)) /* Iceberg would remove its files */
+        return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)},
+                      {"operation", "PURGE, since it is external"});
+    SC_TRY(add_dropped(x, t, &change));
+    return sc_txn_commit(&x->txn, &change);
+}
+
+struct move {
+    struct sc_run *x;
+    struct sc_str from, to;
+};
+
+static struct sc_error *move_table(void *arg) {
+    const struct move *m = arg;
+    return sc_run_move_directory(m->x, m->from, m->to);
+}
+
+/* The command has checked that the schema stays. */
+static struct sc_error *rename_table(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *old,
+                                     const struct sc_namespace *to, const struct sc_ast_name *name) {
+    struct sc_table t = sc_table_borrow(old);
+    t.name = name->parts[name->n - 1];
+    struct sc_entry entries[] = {sc_entry_of_table(&t), {SC_ENTRY_TABLE, old->schema, old->name}};
+    struct sc_change change = {.entries = {.v = entries, .n = SC_COUNTOF(entries)}};
+    const struct sc_table *other;
+    struct sc_lock *lock;
+    bool occupied;
+    (void)ns;
+    (void)to;
+    SC_TRY(sc_run_check_name(t.name, name->at));
+    SC_TRY(sc_run_current(x, &t, &other));
+    if (other)
+        return SC_ERR(TABLE_EXISTS, {"relationName", sc_table_name(x->a, other)});
+    if (old->is_view || old->external || sc_is_iceberg(old->format)) /* Iceberg's metadata has absolute paths */
+        return sc_txn_commit(&x->txn, &change);
+    SC_TRY(sc_run_managed_path(x, old->schema, t.name, &t.path));
+    SC_TRY(sc_run_vacate(x, t.path, &occupied));
+    if (occupied) {
+        SC_TRY(sc_run_check_empty(x, &t));
+        return SC_ERR(WRITE_CONFLICT, {"table", sc_table_name(x->a, old)},
+                      {"reason", "a table of the new name is being written"});
+    }
+    change.decide = move_table;
+    change.decide_arg = &(struct move){x, old->path, t.path};
+    change.evidence[0] = t.path;
+    SC_TRY(sc_directory_lock_to_write(&x->txn.locker, old->path, sc_table_recovery(old), &lock));
+    struct sc_error *e = sc_txn_commit(&x->txn, &change);
+    x->reader.storage->unlock(x->reader.storage->self, lock);
+    return e;
+}
+
+const struct sc_catalog_ops sc_warehouse_ops = {
+    .list_namespaces = list_namespaces,
+    .describe_namespace = describe_namespace,
+    .create_namespace = create_namespace,
+    .alter_namespace = alter_namespace,
+    .drop_namespace = drop_namespace,
+    .list_tables = list_tables,
+    .find_table = find_table,
+    .drop_table = drop_table,
+    .rename_table = rename_table,
+};

@@ -1,0 +1,22 @@
+/* Which implementation each class of catalogs has. */
+#include "catalogs.h"
+
+#include "roles/common/conf/catalogs.h"
+#include "roles/driver/commands/commands.h"
+#include "roles/driver/tables/iceberg/catalog/kinds.h"
+
+/* Other classes than Iceberg's for spark_catalog only extend it, and get a warning when they are set. */
+struct sc_error *sc_run_open_catalog(struct sc_run *x, struct sc_str class_name, struct sc_open_catalog *catalog) {
+    const bool is_iceberg = sc_str_eqc(class_name, SC_ICEBERG_CATALOG_CLASS);
+    const struct sc_str name = catalog->name.n ? catalog->name : SC_STR(SC_CATALOG_NAME);
+    (void)x;
+    if (catalog->name.n && is_iceberg)
+        return sc_iceberg_catalog_open(catalog);
+    if (catalog->name.n || is_iceberg)
+        return SC_ERR(UNSUPPORTED_FEATURE,
+                      {"feature", SC_F("the class " SC_STR_FMT " for the catalog " SC_STR_FMT "; it can be %s",
+                                       SC_STR_ARG(class_name), SC_STR_ARG(name),
+                                       is_iceberg ? SC_ICEBERG_SESSION_CATALOG_CLASS : SC_ICEBERG_CATALOG_CLASS)});
+    catalog->ops = &sc_warehouse_ops;
+    return sc_str_eqc(class_name, SC_ICEBERG_SESSION_CATALOG_CLASS) ? sc_iceberg_check_session_catalog(catalog) : NULL;
+}

@@ -1,0 +1,211 @@
+#include "catalogs.h"
+
+#include "dispatcher.h"
+#include "roles/common/conf/catalogs.h"
+#include "roles/common/formats/options/options.h"
+#include "roles/common/plan/table_formats.h"
+
+static struct sc_name_parts one_part(const struct sc_str *part) {
+    return (struct sc_name_parts){part, 1};
+}
+
+/* ---- catalogs ---- */
+
+struct sc_error *sc_run_catalog(struct sc_run *x, struct sc_str name, const struct sc_open_catalog **ret) {
+    struct sc_open_catalog *catalog = SC_NEW(x->a, struct sc_open_catalog);
+    SC_TRY_ALLOC(*ret = catalog);
+    if (name.n && !sc_conf_is_named_catalog(&x->s->conf, name))
+        return SC_ERR(CATALOG_NOT_FOUND, {"catalogName", sc_name_join(x->a, one_part(&name), true).p});
+    const struct sc_str key = name.n ? name : SC_STR(SC_CATALOG_NAME);
+    const char *class_name = sc_conf_get(&x->s->conf, SC_F(SC_CATALOG_PREFIX SC_STR_FMT, SC_STR_ARG(key)));
+    SC_TRY_ALLOC((catalog->name = sc_arena_str(x->a, name)).p);
+    if (class_name)
+        SC_TRY(sc_conf_with_prefix(x->a, &x->s->conf, sc_str_c(SC_F(SC_CATALOG_PREFIX SC_STR_FMT ".", SC_STR_ARG(key))),
+                                   &catalog->options, &catalog->n_options));
+    return x->s->dispatcher->open_catalog(x, sc_str_trim(sc_str_c(class_name)), catalog);
+}
+
+static int by_text(const void *a, const void *b) {
+    return sc_str_cmp(*(const struct sc_str *)a, *(const struct sc_str *)b);
+}
+
+struct sc_error *sc_run_catalog_names(struct sc_run *x, struct sc_name_parts *ret) {
+    SC_VEC(struct sc_str) names = {0};
+    struct sc_option *settings;
+    uint32_t n;
+    SC_TRY(sc_conf_with_prefix(x->a, &x->s->conf, SC_STR(SC_CATALOG_PREFIX), &settings, &n));
+    SC_TRY_ALLOC(sc_vec_push(x->a, &names, SC_STR(SC_CATALOG_NAME)));
+    for (uint32_t i = 0; i < n; i++)
+        if (sc_conf_is_named_catalog(&x->s->conf, settings[i].key))
+            SC_TRY_ALLOC(sc_vec_push(x->a, &names, settings[i].key));
+    qsort(names.v, names.n, sizeof *names.v, by_text);
+    *ret = (struct sc_name_parts){names.v, (uint32_t)names.n};
+    return NULL;
+}
+
+/* ---- names ---- */
+
+/* `current` is a schema or a path. */
+static bool is_named(const struct sc_run *x, struct sc_str current, struct sc_name_parts ns) {
+    if (!ns.n)
+        return sc_path_namespace(current).n > 0;
+    return sc_conf_is_named_catalog(&x->s->conf, ns.v[0]) ||
+           (sc_path_namespace(current).n && !sc_names_session_catalog(ns.v[0]));
+}
+
+/* For a name of which is_named holds. */
+static struct sc_error *open_named(struct sc_run *x, struct sc_str current, struct sc_name_parts ns,
+                                   struct sc_namespace *ret) {
+    struct sc_name_parts whole = ns;
+    if (!ns.n || !sc_conf_is_named_catalog(&x->s->conf, ns.v[0])) {
+        SC_TRY(sc_name_unmark(x->a, sc_path_namespace(current), &whole));
+        whole.n = ns.n ? 1 : whole.n;
+        SC_TRY(sc_name_append(x->a, &whole, ns));
+    }
+    ret->name = (struct sc_name_parts){whole.v + 1, whole.n - 1};
+    return sc_run_catalog(x, whole.v[0], &ret->catalog);
+}
+
+static struct sc_error *open_schema(struct sc_run *x, struct sc_str schema, struct sc_namespace *ret) {
+    ret->name = (struct sc_name_parts){0};
+    SC_TRY(sc_name_append(x->a, &ret->name, one_part(&schema)));
+    return sc_run_catalog(x, SC_STR(""), &ret->catalog);
+}
+
+bool sc_run_is_named_namespace(const struct sc_run *x, const struct sc_ast_name *n) {
+    return is_named(x, x->scope.schema, (struct sc_name_parts){n->parts, n->n});
+}
+
+bool sc_run_is_named_table(const struct sc_run *x, const struct sc_ast_name *n) {
+    return n->n && !sc_names_table_path(n->parts, n->n) &&
+           is_named(x, x->scope.schema, (struct sc_name_parts){n->parts, n->n - 1});
+}
+
+struct sc_error *sc_run_namespace(struct sc_run *x, const struct sc_ast_name *n, struct sc_namespace *ret) {
+    return sc_run_is_named_namespace(x, n) ? open_named(x, x->scope.schema, (struct sc_name_parts){n->parts, n->n}, ret)
+                                           : open_schema(x, n->n ? n->parts[n->n - 1] : x->scope.schema, ret);
+}
+
+struct sc_error *sc_run_namespace_for(struct sc_run *x, const struct sc_ast_name *table, struct sc_namespace *ret) {
+    struct sc_str schema, name;
+    if (sc_run_is_named_table(x, table))
+        return open_named(x, x->scope.schema, (struct sc_name_parts){table->parts, table->n - 1}, ret);
+    SC_TRY(sc_run_split(x, table, &schema, &name));
+    return open_schema(x, schema, ret);
+}
+
+struct sc_error *sc_run_not_in_catalog(struct sc_run *x, const struct sc_ast_name *n) {
+    struct sc_str catalog, namespace;
+    SC_TRY(sc_schema_show(x->a, x->scope.schema, &catalog, &namespace));
+    if (n->n && sc_conf_is_named_catalog(&x->s->conf, n->parts[0]))
+        catalog = n->parts[0];
+    return sc_error_at(
+        SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("this statement in the catalog " SC_STR_FMT
+                                                     "; only " SC_CATALOG_NAME " has views, functions and statistics",
+                                                     SC_STR_ARG(catalog))}),
+        n->at);
+}
+
+/* ---- finding ---- */
+
+struct sc_error *sc_run_find_namespace(struct sc_run *x, const struct sc_ast_name *n, struct sc_namespace *ret) {
+    struct sc_schema_info info;
+    SC_TRY(sc_run_namespace(x, n, ret));
+    return sc_namespace_is_named(ret) ? sc_error_at(ret->catalog->ops->describe_namespace(x, ret, &info), n->at)
+                                      : sc_run_schema(x, n, &info.name);
+}
+
+static struct sc_error *find_in_session_catalog(struct sc_run *x, const struct sc_scope *scope,
+                                                const struct sc_str *parts, uint32_t n, const struct sc_table **ret) {
+    const struct sc_open_catalog *catalog;
+    SC_TRY(sc_catalog_find(x->s->env.catalog, scope, &x->r->hold, parts, n, ret));
+    return *ret && (*ret)->temporary ? NULL : sc_run_catalog(x, SC_STR(""), &catalog); /* it may be set to another */
+}
+
+static struct sc_error *find_named(struct sc_run *x, struct sc_str current, struct sc_name_parts name,
+                                   const struct sc_table **ret) {
+    struct sc_namespace ns;
+    SC_TRY(open_named(x, current, (struct sc_name_parts){name.v, name.n - 1}, &ns));
+    return ns.catalog->ops->find_table(x, &ns, name.v[name.n - 1], ret);
+}
+
+/* Temporary views first, and those of other sessions last. */
+static struct sc_error *search_path(struct sc_run *x, const struct sc_scope *scope, struct sc_str path,
+                                    const struct sc_str *name, const struct sc_table **ret) {
+    struct sc_scope one = *scope;
+    one.borrowed = (struct sc_borrowed_views){0};
+    one.path = SC_STR(SC_PATH_PART);
+    SC_TRY(sc_catalog_find(x->s->env.catalog, &one, &x->r->hold, name, 1, ret));
+    while (!*ret && sc_path_next(&path, &one.path))
+        if (one.path.n)
+            SC_TRY(sc_is_marked(one.path) ? find_named(x, one.path, one_part(name), ret)
+                                          : find_in_session_catalog(x, &one, name, 1, ret));
+    one = *scope;
+    one.path = SC_STR(SC_PATH_PART);
+    return *ret ? NULL : sc_catalog_find(x->s->env.catalog, &one, &x->r->hold, name, 1, ret);
+}
+
+static struct sc_error *find_whole(struct sc_run *x, const struct sc_scope *scope, const struct sc_str *parts,
+                                   uint32_t n, const struct sc_table **ret) {
+    const struct sc_str path = scope->path.n ? scope->path : scope->schema;
+    *ret = NULL;
+    if (!n)
+        return NULL;
+    if (!is_named(x, path, (struct sc_name_parts){parts, n - 1}))
+        return find_in_session_catalog(x, scope, parts, n, ret);
+    if (n == 1)
+        return search_path(x, scope, path, parts, ret);
+    if (sc_names_session(parts, n)) {
+        const struct sc_str view[] = {SC_STR("system"), parts[n - 2], parts[n - 1]};
+        SC_TRY(sc_catalog_find(x->s->env.catalog, scope, &x->r->hold, view, SC_COUNTOF(view), ret));
+    }
+    return *ret ? NULL : find_named(x, path, (struct sc_name_parts){parts, n}, ret);
+}
+
+struct sc_error *sc_run_lookup(struct sc_run *x, const struct sc_scope *scope, const struct sc_str *parts, uint32_t n,
+                               const struct sc_table **ret) {
+    const struct sc_table *whole;
+    SC_TRY(find_whole(x, scope, parts, n, ret));
+    if (*ret || n < 2 || !sc_is_iceberg_selector(parts[n - 1]))
+        return NULL;
+    SC_TRY(find_whole(x, scope, parts, n - 1, &whole));
+    if (!whole || whole->temporary || !sc_is_iceberg(whole->format))
+        return NULL;
+    struct sc_table *t = SC_NEW(x->a, struct sc_table);
+    SC_TRY_ALLOC(*ret = t);
+    *t = sc_table_borrow(whole);
+    return sc_options_append(x->a, &t->options, &t->n_options, SC_STR(SC_ICEBERG_SELECTOR), parts[n - 1]);
+}
+
+struct sc_error *sc_run_require_whole(struct sc_run *x, const struct sc_table *t, const char *operation) {
+    return sc_table_selector(t).n
+               ? SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", operation})
+               : NULL;
+}
+
+/* ---- namespaces and their tables ---- */
+
+struct sc_error *sc_run_namespace_of(struct sc_run *x, const struct sc_table *t, struct sc_namespace *ret) {
+    if (!t->catalog.n)
+        return open_schema(x, t->schema, ret);
+    SC_TRY(sc_name_split(x->a, sc_table_namespace(t), &ret->name));
+    return sc_run_catalog(x, t->catalog, &ret->catalog);
+}
+
+struct sc_error *sc_namespace_table(struct sc_run *x, const struct sc_namespace *ns, struct sc_str name,
+                                    const struct sc_table **ret) {
+    struct sc_table *t = SC_NEW(x->a, struct sc_table);
+    SC_TRY_ALLOC(*ret = t);
+    t->catalog = ns->catalog->name;
+    t->schema = ns->name.n ? sc_name_join(x->a, ns->name, false) : SC_STR(SC_ROOT_NAMESPACE);
+    t->name = sc_arena_str(x->a, name);
+    t->format = ns->catalog->format;
+    return t->schema.p && t->name.p ? NULL : sc_error_no_memory();
+}
+
+struct sc_error *sc_namespace_error(struct sc_run *x, enum sc_error_class cls, const struct sc_namespace *ns) {
+    const struct sc_str catalog = sc_namespace_is_named(ns) ? ns->catalog->name : SC_STR(SC_CATALOG_NAME);
+    struct sc_name_parts name = one_part(&catalog);
+    SC_TRY(sc_name_append(x->a, &name, ns->name));
+    return sc_error_new(cls, &(struct sc_param){"schemaName", sc_name_join(x->a, name, true).p}, 1);
+}

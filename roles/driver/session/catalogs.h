@@ -1,0 +1,106 @@
+/* The catalogs of a session: spark_catalog, and those that spark.sql.catalog.NAME sets. A catalog is opened anew from
+ * the settings for each use. Threading and memory are those of run.h; errors name the object.
+ *
+ * Names in spark_catalog ignore case, and its namespaces have one part. In the others case matters, namespaces nest,
+ * and the one without parts is the root. */
+#ifndef SC_SESSION_CATALOGS_H
+#define SC_SESSION_CATALOGS_H
+
+#include "roles/common/plan/table_names.h"
+#include "run.h"
+
+struct sc_catalog_ops;
+
+struct sc_open_catalog {
+    const struct sc_catalog_ops *ops;
+    const void *kind;          /* the implementation's own */
+    struct sc_str name;        /* empty: SC_CATALOG_NAME */
+    struct sc_str format;      /* of all its tables; empty: each has its own */
+    struct sc_option *options; /* spark.sql.catalog.NAME.*, without that */
+    uint32_t n_options;
+};
+
+struct sc_namespace {
+    const struct sc_open_catalog *catalog;
+    struct sc_name_parts name;
+};
+
+/* Tables are created and changed through their formats (tables/change.h). Where a namespace must exist and does not,
+ * the error is SCHEMA_NOT_FOUND. What a catalog cannot do is an error too, so only `call` may be NULL. */
+struct sc_catalog_ops {
+    /* The last parts of those directly below, sorted. */
+    struct sc_error *(*list_namespaces)(struct sc_run *x, const struct sc_namespace *parent, struct sc_name_parts *ret);
+    /* ret->name is for display, and ret->location is where new tables go. */
+    struct sc_error *(*describe_namespace)(struct sc_run *x, const struct sc_namespace *ns, struct sc_schema_info *ret);
+    /* SCHEMA_EXISTS. info->name is not set. */
+    struct sc_error *(*create_namespace)(struct sc_run *x, const struct sc_namespace *ns,
+                                         const struct sc_schema_info *info);
+    struct sc_error *(*alter_namespace)(struct sc_run *x, const struct sc_namespace *ns,
+                                        const struct sc_ast_alter *how);
+    /* SCHEMA_NOT_EMPTY without `cascade`. */
+    struct sc_error *(*drop_namespace)(struct sc_run *x, const struct sc_namespace *ns, bool cascade);
+
+    /* Tables and views, sorted by name. */
+    struct sc_error *(*list_tables)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table ***ret,
+                                    uint32_t *ret_n);
+    /* *ret is NULL if the table or its namespace does not exist. */
+    struct sc_error *(*find_table)(struct sc_run *x, const struct sc_namespace *ns, struct sc_str name,
+                                   const struct sc_table **ret);
+    /* These two take a table of `ns` from sc_run_find_locked. `to` is in the same catalog. */
+    struct sc_error *(*drop_table)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
+                                   bool purge);
+    struct sc_error *(*rename_table)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
+                                     const struct sc_namespace *to, const struct sc_ast_name *name);
+
+    /* Runs a CALL of a procedure in `ns`, and sets the statement's result. NULL: the catalog has none of its own. */
+    struct sc_error *(*call)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_ast_statement *call);
+};
+
+/* An empty name is spark_catalog. CATALOG_NOT_FOUND, or what is wrong with its settings. */
+struct sc_error *sc_run_catalog(struct sc_run *x, struct sc_str name, const struct sc_open_catalog **ret);
+/* spark_catalog among them; sorted. */
+struct sc_error *sc_run_catalog_names(struct sc_run *x, struct sc_name_parts *ret);
+
+static inline bool sc_namespace_is_named(const struct sc_namespace *ns) {
+    return ns->catalog->name.n > 0;
+}
+
+/* ---- from names in statements; none of these checks that anything exists but the catalog ---- */
+
+/* Is it a namespace, or a table, of a named catalog? No parts mean the current namespace. */
+bool sc_run_is_named_namespace(const struct sc_run *x, const struct sc_ast_name *n);
+bool sc_run_is_named_table(const struct sc_run *x, const struct sc_ast_name *n);
+/* For spark_catalog it has the last part alone: commands have their own errors for longer names. */
+struct sc_error *sc_run_namespace(struct sc_run *x, const struct sc_ast_name *n, struct sc_namespace *ret);
+/* The namespace in which a table or view of this name would be created. */
+struct sc_error *sc_run_namespace_for(struct sc_run *x, const struct sc_ast_name *table, struct sc_namespace *ret);
+/* UNSUPPORTED_FEATURE, for a statement that only spark_catalog takes. */
+struct sc_error *sc_run_not_in_catalog(struct sc_run *x, const struct sc_ast_name *n);
+
+/* ---- finding ---- */
+
+/* As sc_run_namespace, and it must exist. */
+struct sc_error *sc_run_find_namespace(struct sc_run *x, const struct sc_ast_name *n, struct sc_namespace *ret);
+/* The table or view of a name in any catalog; *ret NULL if there is none. An Iceberg table may be named with one more
+ * part, which becomes its option SC_ICEBERG_SELECTOR. */
+struct sc_error *sc_run_lookup(struct sc_run *x, const struct sc_scope *scope, const struct sc_str *parts, uint32_t n,
+                               const struct sc_table **ret);
+/* An error for a table that was named with a selector. */
+struct sc_error *sc_run_require_whole(struct sc_run *x, const struct sc_table *t, const char *operation);
+
+/* ---- for implementations and commands ---- */
+
+/* Of a table that is not temporary. */
+struct sc_error *sc_run_namespace_of(struct sc_run *x, const struct sc_table *t, struct sc_namespace *ret);
+/* The table of a name in a named catalog, whether or not it exists. It is not counted. */
+struct sc_error *sc_namespace_table(struct sc_run *x, const struct sc_namespace *ns, struct sc_str name,
+                                    const struct sc_table **ret);
+/* An error of a class with the parameter schemaName. */
+struct sc_error *sc_namespace_error(struct sc_run *x, enum sc_error_class cls, const struct sc_namespace *ns);
+
+/* ---- current.c ---- */
+
+/* In the form of sc_session.schema, with spark.sql.defaultCatalog applied. */
+struct sc_error *sc_session_current_schema(const struct sc_session *s, struct sc_arena *a, struct sc_str *ret);
+
+#endif

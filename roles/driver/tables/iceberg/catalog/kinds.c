@@ -1,0 +1,114 @@
+#include "kinds.h"
+
+#include "roles/common/conf/catalogs.h"
+#include "roles/common/conf/storage.h"
+#include "roles/common/formats/options/options.h"
+#include "roles/common/serde/forms.h"
+
+#define DEFAULT_TYPE "hive" /* as in Iceberg */
+
+static const struct row {
+    const char *type, *class_name;
+    const struct sc_iceberg_catalog_kind *kind; /* NULL: not implemented */
+} kinds[] = {
+    {"hadoop", "org.apache.iceberg.hadoop.HadoopCatalog", &sc_iceberg_hadoop_catalog},
+    {"rest", "org.apache.iceberg.rest.RESTCatalog", NULL},
+    {"hive", "org.apache.iceberg.hive.HiveCatalog", NULL},
+    {"glue", "org.apache.iceberg.aws.glue.GlueCatalog", NULL},
+    {"nessie", "org.apache.iceberg.nessie.NessieCatalog", NULL},
+    {"jdbc", "org.apache.iceberg.jdbc.JdbcCatalog", NULL},
+};
+
+struct sc_str sc_iceberg_catalog_option(const struct sc_open_catalog *catalog, const char *key) {
+    const struct sc_option *o = sc_option_find(catalog->options, catalog->n_options, key);
+    return o ? sc_str_trim(o->value) : SC_STR("");
+}
+
+static struct sc_error *unsupported(const struct sc_open_catalog *catalog, const char *what, struct sc_str value) {
+    const struct sc_str name = catalog->name.n ? catalog->name : SC_STR(SC_CATALOG_NAME);
+    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("%s" SC_STR_FMT " for the Iceberg catalog " SC_STR_FMT, what,
+                                                        SC_STR_ARG(value), SC_STR_ARG(name))});
+}
+
+/* *ret_type is the class if that is unknown, and then *ret is NULL. */
+static struct sc_error *find_kind(const struct sc_open_catalog *catalog, struct sc_str *ret_type,
+                                  const struct sc_iceberg_catalog_kind **ret) {
+    const struct sc_str class_name = sc_iceberg_catalog_option(catalog, "catalog-impl");
+    const struct sc_str type = sc_iceberg_catalog_option(catalog, "type");
+    *ret_type = class_name.n ? class_name : type.n ? type : SC_STR(DEFAULT_TYPE);
+    *ret = NULL;
+    if (type.n && class_name.n)
+        return SC_ERR(INVALID_ARGUMENT,
+                      {"what", SC_F("Cannot open the catalog %s", catalog->name.n ? catalog->name.p : SC_CATALOG_NAME)},
+                      {"reason", "it has both type and catalog-impl. Remove one"});
+    for (const struct row *k = kinds; k < kinds + SC_COUNTOF(kinds); k++) {
+        if (class_name.n ? sc_str_eqc(class_name, k->class_name) : sc_str_ieqc(*ret_type, k->type)) {
+            *ret_type = sc_str_c(k->type);
+            *ret = k->kind;
+        }
+    }
+    return NULL;
+}
+
+/* Without these, files would be written unencrypted or under another identity. */
+static struct sc_error *check_protection(const struct sc_open_catalog *catalog) {
+    static const char *const keys[] = {"s3.sse.type", "client.assume-role.arn", "encryption.kms-impl",
+                                       "encryption.kms-type"};
+    for (size_t i = 0; i < SC_COUNTOF(keys); i++) {
+        const struct sc_str value = sc_iceberg_catalog_option(catalog, keys[i]);
+        if (value.n && !sc_str_ieqc(value, "none"))
+            return unsupported(catalog, "the option ", sc_str_c(keys[i]));
+    }
+    return NULL;
+}
+
+struct sc_error *sc_iceberg_catalog_open(struct sc_open_catalog *catalog) {
+    const struct sc_iceberg_catalog_kind *kind;
+    struct sc_str type;
+    SC_TRY(find_kind(catalog, &type, &kind));
+    if (!kind)
+        return unsupported(catalog, "the type ", type);
+    catalog->kind = kind;
+    catalog->ops = kind->ops;
+    catalog->format = SC_STR(SC_ICEBERG_FORMAT);
+    return check_protection(catalog);
+}
+
+struct sc_error *sc_iceberg_check_session_catalog(const struct sc_open_catalog *catalog) {
+    const struct sc_iceberg_catalog_kind *kind;
+    struct sc_str type;
+    SC_TRY(find_kind(catalog, &type, &kind));
+    if (!sc_str_eqc(type, DEFAULT_TYPE))
+        return unsupported(catalog, "the type ", type);
+    if (sc_iceberg_catalog_option(catalog, "uri").n)
+        return unsupported(catalog, "a Hive metastore (the option uri)", SC_STR(""));
+    return check_protection(catalog);
+}
+
+/* Iceberg's own options win over hadoop.*. */
+struct sc_error *sc_iceberg_catalog_storage(struct sc_run *x, const struct sc_open_catalog *catalog,
+                                            struct sc_iceberg_version *v) {
+    for (int takes_hadoop = 0; takes_hadoop <= 1; takes_hadoop++) {
+        for (uint32_t i = 0; i < catalog->n_options; i++) {
+            const struct sc_option *o = &catalog->options[i];
+            const struct sc_str key = sc_catalog_file_system_key(o->key);
+            if (key.n && sc_str_starts(o->key, SC_STR("hadoop.")) == takes_hadoop &&
+                !sc_option_find(v->options, v->n_options, key.p))
+                SC_TRY(sc_options_append(x->a, &v->options, &v->n_options, key, o->value));
+        }
+    }
+    return sc_storage_with_options(x->a, x->reader.storage, v->options, v->n_options, x->r->cancel, &v->storage);
+}
+
+struct sc_error *sc_iceberg_catalog_properties(struct sc_run *x, const struct sc_table *t, bool overrides,
+                                               struct sc_option **ret, uint32_t *ret_n) {
+    const struct sc_str catalog = sc_table_catalog(t);
+    const char *prefix = sc_arena_printf(x->a, SC_CATALOG_PREFIX SC_STR_FMT ".%s", SC_STR_ARG(catalog),
+                                         overrides ? SC_TABLE_OVERRIDE_PREFIX : SC_TABLE_DEFAULT_PREFIX);
+    SC_TRY_ALLOC(prefix);
+    *ret = NULL;
+    *ret_n = 0;
+    if (!t->catalog.n && (!t->name.n || sc_names_table_path((struct sc_str[]){t->schema, t->name}, 2)))
+        return NULL;
+    return sc_conf_with_prefix(x->a, &x->s->conf, sc_str_c(prefix), ret, ret_n);
+}

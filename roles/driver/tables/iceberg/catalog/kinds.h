@@ -1,0 +1,33 @@
+/* The kinds of Iceberg catalogs, and the settings that they share. Threading and memory are those of
+ * tables/provider.h. */
+#ifndef SC_ICEBERG_KINDS_H
+#define SC_ICEBERG_KINDS_H
+
+#include "pointer.h"
+#include "roles/driver/session/catalogs.h"
+
+/* The functions are pointer.h's, for the table t of `ns`. `v` comes with its selector, options and storage. */
+struct sc_iceberg_catalog_kind {
+    const struct sc_catalog_ops *ops;
+    struct sc_error *(*load)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
+                             struct sc_iceberg_version *v);
+    struct sc_error *(*stage)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
+                              struct sc_str wanted, struct sc_str metadata, struct sc_iceberg_version *v);
+    struct sc_error *(*swap)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
+                             const struct sc_iceberg_version *base, struct sc_str json, bool *ret_won);
+};
+
+extern const struct sc_iceberg_catalog_kind sc_iceberg_hadoop_catalog;
+
+/* Sets ops, kind and format by the options `type` and `catalog-impl`. UNSUPPORTED_FEATURE names a kind that is missing.
+ */
+struct sc_error *sc_iceberg_catalog_open(struct sc_open_catalog *catalog);
+/* An error if SparkSessionCatalog is set to keep its Iceberg tables elsewhere than spark_catalog has the others. */
+struct sc_error *sc_iceberg_check_session_catalog(const struct sc_open_catalog *catalog);
+
+struct sc_str sc_iceberg_catalog_option(const struct sc_open_catalog *catalog, const char *key); /* empty: not set */
+/* Puts the catalog's file system keys among v's options, unless those have them, and sets v->storage. */
+struct sc_error *sc_iceberg_catalog_storage(struct sc_run *x, const struct sc_open_catalog *catalog,
+                                            struct sc_iceberg_version *v);
+
+#endif
