@@ -150,6 +150,7 @@ static struct sc_error *walk_call(const struct walk *w, const struct sc_ast_expr
     struct sc_ast_name name = x->name;
     if (name.identifier) SC_TRY(sc_an_identifier(an, around, &x->name, &name));
     if (!name.n || name.n > 3 || x->form == SC_FORM_OPERATOR || (name.n == 1 && sc_an_is_builtin(name.parts[0]))) return NULL;
+    if (sc_an_is_iceberg_function(an, &name)) return NULL;
     sc_an_routine_request(around, &name, &r);
     const struct sc_fact *f = sc_an_fact(an, &r);
     if (!f) return want(an, &r);
@@ -177,6 +178,7 @@ static struct sc_error *walk_window(const struct walk *w, const struct sc_ast_wi
 static struct sc_error *walk_expr(const struct walk *w, const struct sc_ast_expr *x, const struct sc_around *around) {
     if (!x) return NULL;
     w->an->asks_origin |= sc_an_asks_origin(x);
+    w->an->asks_metadata_columns |= sc_an_asks_metadata_column(x);
     if (x->kind == SC_A_CALL) SC_TRY(walk_call(w, x, around));
     const struct sc_ast_expr *operand = x->kind == SC_A_CASE ? sc_an_case_operand(x) : NULL;
     SC_TRY(walk_expr(w, operand, around));
