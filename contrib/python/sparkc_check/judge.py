@@ -12,6 +12,8 @@ from .project import HOLE, Project, Severity, Use
 RUN_IT = "Run this part under `sparkc submit` or `pytest --sparkc`."
 OTHER_SOURCE = "Use a built-in format (docs/data-sources.md), or write a Python data source."
 NO_JAR = "Remove it if sparkc has the feature built in, as it has Kafka and S3; else port its code to Python or SQL."
+CATALOG_PREFIX = "spark.sql.catalog."
+ICEBERG_CATALOG = "org.apache.iceberg.spark.SparkCatalog"
 JAR_SETTINGS = ("spark.jars", "spark.jars.packages")
 
 
@@ -19,6 +21,7 @@ class Judge:
     def __init__(self, project: Project) -> None:
         self._project, self._engine = project, project.engine
         self._later: list[Use] = []
+        self._catalogs: set[str] = set()
 
     def run(self) -> None:
         """Settings come first, for they change the grammar. What SQL names comes last, for SQL also defines."""
@@ -120,9 +123,11 @@ class Judge:
             self.path(use, second)
 
     def catalog(self, use: Use, name: str) -> None:
-        if HOLE not in name:
-            message = f"The catalog `{name}` does not exist: spark_catalog is the only catalog."
-            self._add(use, "blocker", "catalog", message, "Name tables as schema.table, or by their path.")
+        if HOLE not in name and name not in self._catalogs:
+            message = f"The checked files do not set `{name}` to be an Iceberg catalog."
+            remedy = f"Set spark.sql.catalog.{name}, or name tables as schema.table or by their path."
+            # In a named catalog, it may be the first part of a nested namespace.
+            self._add(use, "unchecked" if self._catalogs else "blocker", "catalog", message, remedy)
 
     def jar(self, use: Use, path: str) -> None:
         self._add(use, "warning", "jar", f"{path} is not loaded: sparkc runs no Java code.", NO_JAR)
@@ -159,6 +164,8 @@ class Judge:
     # ---- the rest ----
 
     def setting(self, use: Use, key: str, value: str) -> None:
+        if key.startswith(CATALOG_PREFIX) and value == ICEBERG_CATALOG:
+            self._catalogs.add(key[len(CATALOG_PREFIX) :])
         if HOLE in key:
             self._add(use, "unchecked", "setting", f"The name of the setting {key} is computed.")
         elif key in JAR_SETTINGS:

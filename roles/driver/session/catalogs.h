@@ -53,7 +53,7 @@ struct sc_catalog_ops {
                                      const struct sc_namespace *to, const struct sc_ast_name *name);
 
     /* Runs a CALL of a procedure in `ns`, and sets the statement's result. NULL: the catalog has none of its own. */
-    struct sc_error *(*call)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_ast_statement *call);
+    struct sc_error *(*call)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_ast_procedure_call *call);
 };
 
 /* An empty name is spark_catalog. CATALOG_NOT_FOUND, or what is wrong with its settings. */

@@ -44,8 +44,10 @@ static bool is_iceberg_catalog(const struct sc_conf *conf, struct sc_str name) {
 }
 
 static struct sc_str current_catalog(const struct sc_an *an) {
-    const char *name = sc_conf_get(an->env->conf, "spark.sql.defaultCatalog");
-    return sc_str_c(name ? name : "spark_catalog");
+    struct sc_str catalog, namespace;
+    struct sc_error *e = sc_schema_show(an->a, an->env->schema, &catalog, &namespace);
+    sc_error_free(e);
+    return e ? SC_STR("") : catalog;
 }
 
 bool sc_an_is_iceberg_function(const struct sc_an *an, const struct sc_ast_name *name) {
