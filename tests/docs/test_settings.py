@@ -7,7 +7,7 @@ import sys
 from reference import ROOT, generate, report
 
 # These name keys only to validate a value, which does not make a setting act.
-VALIDATION = re.compile(r"^static [^\n]*\b(check_changeable|check_word|is_delta_item)\(.*?^}", re.M | re.S)
+VALIDATION = re.compile(r"^static [^\n]*\b(check_changeable|check_word|is_\w+_item)\(.*?^}", re.M | re.S)
 # Strings that look like keys: prefixes, a property of Avro schemas, and entries stored with the settings of a view.
 NOT_SETTINGS = re.compile(
     r".*\.$|spark\.(sql\.hive\.convert|sql\.catalyst\.type|sparkc\.cached|sparkc\.collation|watermarkDelayMs)$"

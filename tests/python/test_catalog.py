@@ -171,3 +171,23 @@ def test_schemas_of_commands(spark):
         ("isTemporary", "boolean", False),
     ]
     assert columns("USE default") == []
+
+
+def test_a_named_catalog(spark, tmp_path):
+    session = spark.newSession()
+    catalog = session.catalog
+    session.conf.set("spark.sql.catalog.ice", "org.apache.iceberg.spark.SparkCatalog")
+    session.conf.set("spark.sql.catalog.ice.type", "hadoop")
+    session.conf.set("spark.sql.catalog.ice.warehouse", str(tmp_path))
+    session.sql("CREATE NAMESPACE ice.a.B")
+    assert [c.name for c in catalog.listCatalogs()] == ["ice", "spark_catalog"]
+    catalog.setCurrentCatalog("ice")
+    assert [tuple(d) for d in catalog.listDatabases()] == [("a", "ice", None, f"file:{tmp_path}/a")]
+    catalog.setCurrentDatabase("a.B")
+    assert (catalog.currentCatalog(), catalog.currentDatabase()) == ("ice", "a.B")
+    assert [catalog.databaseExists(d) for d in ("a.B", "a.b", "spark_catalog.default")] == [True, False, True]
+    assert not catalog.tableExists("t") and not catalog.tableExists("t", "ice.a.B")
+    assert catalog.listTables() == [] and catalog.listFunctions(pattern="abs")[0].name == "abs"
+    with pytest.raises(AnalysisException, match="TABLE_OR_VIEW_NOT_FOUND"):
+        session.read.format("iceberg").load("ice.a.B.t").count()
+    assert spark.catalog.currentCatalog() == "spark_catalog"

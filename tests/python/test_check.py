@@ -12,7 +12,7 @@ PRELUDE = SESSION + "sc = spark.sparkContext\ndf = spark.range(3)\n"
 # A program, and a part of the error that the engine gives.
 REFUSED = [
     ("r = spark.read.option('path', 'o')\nr.format('statestore').load().count()", "state of a streaming query"),
-    ("spark.read.format('iceberg').load('t').count()", "DATA_SOURCE_NOT_FOUND"),
+    ("spark.read.format('hudi').load('t').count()", "DATA_SOURCE_NOT_FOUND"),
     ("spark.read.parquet('dbfs:/mnt/t').count()", "dbfs"),
     ("spark.sql('CREATE TABLE o (a INT) STORED AS RCFILE')", "RCFILE"),
     ("spark.sql('CREATE TABLE o (a INT) USING hudi')", "hudi"),

@@ -37,7 +37,8 @@ static struct sc_error *choose(struct sc_session *s, struct sc_str schema) {
     for (size_t i = 0; !sc_is_marked(schema) && copy[i]; i++)
         copy[i] = sc_lower(copy[i]);
     free((char *)(uintptr_t)s->schema.p);
-    s->schema = sc_str_c(copy);
+    s->schema.p = copy;
+    s->schema.n = strlen(copy);
     s->has_chosen_catalog |= sc_is_marked(schema);
     return NULL;
 }
