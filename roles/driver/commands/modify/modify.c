@@ -55,6 +55,8 @@ struct sc_error *sc_run_modify(struct sc_run *x, const struct sc_ast_statement *
     for (unsigned attempts = 1;; attempts++) {
         struct sc_modify m = {x, x->a, &s->modify};
         struct sc_error *e = attempt(&m);
+        if (!e && m.operations->reports_no_counts)
+            return NULL;
         if (!e)
             return report(&m, m.change ? m.change : &(struct sc_row_change){0});
         if (e->cls != SC_E_CHECKPOINT_LOST || attempts == ATTEMPTS_MAX)

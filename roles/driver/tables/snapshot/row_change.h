@@ -80,6 +80,7 @@ struct sc_row_operations {
     struct sc_error *(*write)(struct sc_row_change *c);
     /* Commits if `failure` is NULL. Else it cleans up, takes that, and returns the error to report. */
     struct sc_error *(*end)(struct sc_row_change *c, struct sc_error *failure);
+    bool reports_no_counts; /* its statements have no result */
 };
 
 #endif

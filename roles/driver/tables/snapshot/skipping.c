@@ -226,6 +226,7 @@ struct sc_error *sc_set_scan_begin(struct sc_run *x, const struct sc_scan_reques
 struct sc_error *sc_file_set_skip(struct sc_run *x, const struct sc_scan_request *request, struct sc_data_files *ret) {
     struct sc_set_scan scan;
     SC_TRY(sc_set_scan_begin(x, request, &scan));
-    *ret = (struct sc_data_files){(const struct sc_data_file **)(uintptr_t)scan.set.files, scan.set.n_files, scan.set.n_files};
+    *ret = (struct sc_data_files){(const struct sc_data_file **)(uintptr_t)scan.set.files, scan.set.n_files,
+                                  scan.set.n_files};
     return NULL;
 }

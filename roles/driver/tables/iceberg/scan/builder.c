@@ -131,8 +131,10 @@ struct sc_error *sc_iceberg_builder_finish(struct sc_iceberg_builder *b, struct 
     r->schema = (struct sc_schema){(uint32_t)b->fields.n, b->fields.v};
     r->in_folders = b->is_constant.v;
     r->n_files = b->footers ? r->n_files : 0;
-    *mapping = (struct sc_column_mapping){SC_STR(""), SC_STR(""), SC_NO_ID, r->schema.n, b->mappings.v, .has_fallback = true};
-    SC_TRY(sc_iceberg_open_set(b->source, (struct sc_file_set){b->tasks.v, (uint32_t)b->tasks.n, mapping, .footers = b->footers}, r));
+    *mapping =
+        (struct sc_column_mapping){SC_STR(""), SC_STR(""), SC_NO_ID, r->schema.n, b->mappings.v, .has_fallback = true};
+    SC_TRY(sc_iceberg_open_set(
+        b->source, (struct sc_file_set){b->tasks.v, (uint32_t)b->tasks.n, mapping, .footers = b->footers}, r));
     *node = request.relation ? *request.relation : (struct sc_logical){SC_L_RELATION};
     node->n_out = (uint32_t)b->out.n;
     node->out = b->out.v;

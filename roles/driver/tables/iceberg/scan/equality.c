@@ -111,7 +111,8 @@ static struct sc_error *plan_join(struct planner *p, const struct kind *kind, st
         SC_TRY(add_test(p, &deletes, SC_F_EQ, p->partition, scan_partition(p, &deletes), &tests));
     SC_TRY(add_test(p, &deletes, SC_F_LT, p->sequence,
                     sc_iceberg_scan_number(&deletes, offsetof(struct sc_iceberg_entry, sequence)), &tests));
-    SC_TRY(sc_iceberg_builder_finish(&deletes, (struct sc_scan_request){.limit = SC_SCAN_NO_LIMIT, .opt = deletes.opt}, &plan));
+    SC_TRY(sc_iceberg_builder_finish(&deletes, (struct sc_scan_request){.limit = SC_SCAN_NO_LIMIT, .opt = deletes.opt},
+                                     &plan));
     const struct sc_expr *condition = sc_opt_join_bool(p->a, SC_F_AND, tests.v, tests.n);
     return condition && sc_vec_push(p->a, &to->deletes, plan) && sc_vec_push(p->a, &to->conditions, condition)
                ? NULL

@@ -46,7 +46,8 @@ static struct sc_error *failure(struct group *g) {
 static bool is_computed(const struct group *g, uint32_t column) {
     const struct sc_logical *node = g->request->relation;
     const uint32_t ordinal = node->relation.columns[column];
-    return ordinal >= g->b.source->schema->columns.n && sc_iceberg_is_computed(node->relation.rel->schema.fields[ordinal].name);
+    return ordinal >= g->b.source->schema->columns.n &&
+           sc_iceberg_is_computed(node->relation.rel->schema.fields[ordinal].name);
 }
 
 static struct sc_error *scan_columns(struct group *g) {
@@ -57,8 +58,8 @@ static struct sc_error *scan_columns(struct group *g) {
             SC_TRY_ALLOC(g->values[i] = sc_iceberg_scan_column(&g->b, node->relation.columns[i], node->out[i]));
     }
     for (uint32_t i = 0; i < node->n_out; i++)
-        if (is_computed(g, i) &&
-            !(g->values[i] = sc_iceberg_compute(&g->b, g->b.fields.v[node->relation.columns[i]].name, node->out[i].type)))
+        if (is_computed(g, i) && !(g->values[i] = sc_iceberg_compute(
+                                       &g->b, g->b.fields.v[node->relation.columns[i]].name, node->out[i].type)))
             return failure(g);
     return NULL;
 }
@@ -84,7 +85,8 @@ static struct sc_error *push_filters(struct group *g, bool has_joins, bool *appl
     bool is_guarded = has_joins;
     for (uint32_t i = 0; i < g->request->n_filters; i++) {
         const struct sc_expr *filter = g->request->filters[i];
-        applied[i] = !uses_computed(g, filter) && sc_expr_is_deterministic(filter) && (!is_guarded || sc_opt_is_movable(filter));
+        applied[i] =
+            !uses_computed(g, filter) && sc_expr_is_deterministic(filter) && (!is_guarded || sc_opt_is_movable(filter));
         is_guarded |= !applied[i];
         for (int k = 0; applied[i] && k < 2; k++) {
             g->is_over_scan = k;
@@ -130,7 +132,8 @@ static struct sc_error *plan_union(const struct sc_iceberg_source *source, const
     struct sc_arena *a = source->table.a;
     struct sc_logical *all = SC_NEW(a, struct sc_logical);
     SC_TRY_ALLOC(all);
-    *all = (struct sc_logical){SC_L_UNION, node->n_out, node->out, groups->n, SC_NEW_N(a, const struct sc_logical *, groups->n)};
+    *all = (struct sc_logical){SC_L_UNION, node->n_out, node->out, groups->n,
+                               SC_NEW_N(a, const struct sc_logical *, groups->n)};
     SC_TRY_ALLOC(all->children);
     for (uint32_t i = 0; i < groups->n; i++) {
         const struct sc_data_files *tasks = groups->entries[i].value;
@@ -151,13 +154,15 @@ static struct sc_error *plan_union(const struct sc_iceberg_source *source, const
 }
 
 /* Can the relation be scanned as it is? Then the planner sees an ordinary scan. */
-static bool is_plain(const struct sc_iceberg_source *source, const struct sc_logical *node, struct sc_data_files tasks) {
+static bool is_plain(const struct sc_iceberg_source *source, const struct sc_logical *node,
+                     struct sc_data_files tasks) {
     const struct sc_relation *r = node->relation.rel;
     const struct sc_iceberg_fields own = source->schema->root.children;
     for (uint32_t i = 0; i < node->n_out; i++) {
         const uint32_t ordinal = node->relation.columns[i];
         if (ordinal >= own.n ? sc_iceberg_is_computed(r->schema.fields[ordinal].name)
-                             : r->in_folders[ordinal] != sc_iceberg_is_constant(sc_iceberg_task_of(tasks.v[0])->spec, own.v[ordinal]))
+                             : r->in_folders[ordinal] !=
+                                   sc_iceberg_is_constant(sc_iceberg_task_of(tasks.v[0])->spec, own.v[ordinal]))
             return false;
     }
     return !source->manifests.n && tasks.n == sc_iceberg_set_of(r)->n_files;

@@ -26,8 +26,6 @@ struct sc_error *sc_iceberg_source_of(struct sc_run *x, const struct sc_relation
 /* Makes r, which has its columns, a relation of these files. The set needs only its files, mapping and footers. */
 struct sc_error *sc_iceberg_open_set(const struct sc_iceberg_source *source, struct sc_file_set set,
                                      struct sc_relation *r);
-/* May the files of this spec take the column from their partition? */
-bool sc_iceberg_is_constant(const struct sc_iceberg_spec *spec, const struct sc_iceberg_field *column);
 
 /* ---- prune.c ---- */
 
@@ -56,7 +54,8 @@ struct sc_iceberg_builder {
 
 /* With the columns of `like`, none of which is scanned yet. */
 struct sc_error *sc_iceberg_builder_init(const struct sc_iceberg_source *source, const struct sc_relation *like,
-                                         struct sc_opt *opt, struct sc_data_files tasks, struct sc_iceberg_builder *ret);
+                                         struct sc_opt *opt, struct sc_data_files tasks,
+                                         struct sc_iceberg_builder *ret);
 const struct sc_expr *sc_iceberg_scan_column(struct sc_iceberg_builder *b, uint32_t ordinal, struct sc_attr like);
 /* A field of any schema, which may lie below structs. */
 const struct sc_expr *sc_iceberg_scan_field(struct sc_iceberg_builder *b, const struct sc_iceberg_field *f);
@@ -74,8 +73,6 @@ struct sc_error *sc_iceberg_builder_finish(struct sc_iceberg_builder *b, struct 
 
 /* ---- hidden.c ---- */
 
-struct sc_error *sc_iceberg_metadata_columns(struct sc_arena *a, const struct sc_iceberg_metadata *m,
-                                             struct sc_schema *ret);
 bool sc_iceberg_is_computed(struct sc_str extra_column);
 const struct sc_expr *sc_iceberg_compute(struct sc_iceberg_builder *b, struct sc_str name, const struct sc_type *type);
 

@@ -73,7 +73,9 @@ static bool untruncate(struct sc_arena *a, int32_t width, const struct sc_type *
         return end;
     }
     /* The least integers wrap around when they are truncated, also if the column has been promoted since. */
-    const sc_i128 most = sc_phys_of(type) == SC_P_I128 ? (sc_i128)1 << 126 : s->max.i128 <= INT32_MAX ? INT32_MAX : INT64_MAX;
+    const sc_i128 most = sc_phys_of(type) == SC_P_I128 ? (sc_i128)1 << 126
+                         : s->max.i128 <= INT32_MAX    ? INT32_MAX
+                                                       : INT64_MAX;
     if (type->id == SC_T_BINARY || s->max.i128 > most - (width - 1) ||
         (type->id != SC_T_DECIMAL && s->min.i128 <= INT32_MAX && s->max.i128 > INT32_MAX))
         return false;
@@ -127,7 +129,8 @@ static struct sc_col_stats of_metrics(const struct sc_iceberg_entry *e, const st
                                                            sc_iceberg_bound_of(e->upper_bounds, f->id), &s);
     if (s.has_minmax && (f->type->id == SC_T_TIMESTAMP || f->type->id == SC_T_TIMESTAMP_NTZ) &&
         sc_str_ieqc(e->format, "orc"))
-        s.has_minmax = !__builtin_sub_overflow(s.min.i, 1000, &s.min.i) && !__builtin_add_overflow(s.max.i, 1000, &s.max.i);
+        s.has_minmax =
+            !__builtin_sub_overflow(s.min.i, 1000, &s.min.i) && !__builtin_add_overflow(s.max.i, 1000, &s.max.i);
     return s;
 }
 
@@ -209,7 +212,8 @@ static const struct sc_expr *project_search(const struct pruner *p, const struct
         return NULL;
     for (uint32_t i = 1; i < e->n_args; i++) {
         const struct sc_expr *x = e->args[i];
-        if (x->kind != SC_X_LITERAL || x->value->null || !sc_type_eq(x->type, f->type) || x->phys != sc_phys_of(f->type) ||
+        if (x->kind != SC_X_LITERAL || x->value->null || !sc_type_eq(x->type, f->type) ||
+            x->phys != sc_phys_of(f->type) ||
             !(args[i] = sc_expr_literal(p->a, bucket->type, sc_transform_apply(bucket->transform, f->type, *x->value))))
             return NULL;
     }
@@ -293,7 +297,8 @@ static struct sc_error *keep_buckets(struct pruner *p, bool are_tasks, struct sc
     struct sc_data_files left = {0};
     for (size_t i = 0; i < files->n; i++) {
         bool passes;
-        SC_TRY(has_bucket(p, NULL, are_tasks ? sc_iceberg_task_of(files->v[i])->entry : (const void *)files->v[i], &passes));
+        SC_TRY(has_bucket(p, NULL, are_tasks ? sc_iceberg_task_of(files->v[i])->entry : (const void *)files->v[i],
+                          &passes));
         if (passes)
             SC_TRY_ALLOC(sc_vec_push(p->a, &left, files->v[i]));
     }

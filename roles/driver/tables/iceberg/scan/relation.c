@@ -90,7 +90,8 @@ static struct sc_error *add_columns(const struct sc_iceberg_source *source, stru
         const struct sc_iceberg_manifest *m = rows.tasks.n ? NULL : &source->manifests.v[i];
         const struct sc_iceberg_spec *spec =
             m ? sc_iceberg_spec_by_id(&source->table.metadata, m->spec_id) : sc_iceberg_task_of(rows.tasks.v[i])->spec;
-        if (!(m && m->content) && !sc_map_put(a, &specs, sc_map_key_u64(&(uint64_t){(uint64_t)spec->id}), (void *)(uintptr_t)spec))
+        if (!(m && m->content) &&
+            !sc_map_put(a, &specs, sc_map_key_u64(&(uint64_t){(uint64_t)spec->id}), (void *)(uintptr_t)spec))
             return sc_error_no_memory();
     }
     for (uint32_t i = 0; i < r->schema.n; i++) {
@@ -113,7 +114,8 @@ static struct sc_error *map_columns(const struct sc_iceberg_source *source, cons
         return sc_error_no_memory();
     SC_TRY(sc_iceberg_mapping(a, source->table.name, &source->schema->root, source->names, false, root));
     for (uint32_t i = 0; i < n; i++) {
-        const struct sc_str name = (i < r->schema.n ? r->schema.fields[i] : r->metadata_columns.fields[i - r->schema.n]).name;
+        const struct sc_str name =
+            (i < r->schema.n ? r->schema.fields[i] : r->metadata_columns.fields[i - r->schema.n]).name;
         children[i] = i < root->n_children ? root->children[i] : (struct sc_column_mapping){name, name, UNUSED_ID};
     }
     root->children = children;
@@ -126,7 +128,8 @@ static void add_totals(const struct sc_iceberg_source *source, const struct sc_i
                        struct sc_relation *r) {
     for (const struct sc_iceberg_manifest *m = source->manifests.v; m < source->manifests.v + source->manifests.n; m++)
         if (!m->content)
-            r->analyzed_rows += (uint64_t)SC_MAX(m->rows[SC_ICEBERG_ADDED], 0) + (uint64_t)SC_MAX(m->rows[SC_ICEBERG_EXISTING], 0);
+            r->analyzed_rows +=
+                (uint64_t)SC_MAX(m->rows[SC_ICEBERG_ADDED], 0) + (uint64_t)SC_MAX(m->rows[SC_ICEBERG_EXISTING], 0);
     const int64_t bytes = sc_json_get_integer(snapshot->summary, "total-files-size", 0);
     r->deferred_bytes = bytes > 0 ? (uint64_t)bytes : r->analyzed_rows * ASSUMED_ROW_BYTES;
 }
@@ -139,7 +142,8 @@ static struct sc_error *make_source(const struct sc_iceberg_table *t, struct sc_
     *ret = (struct sc_iceberg_source){*t, rows.schema};
     ret->table.table = NULL;
     if (lacking)
-        return SC_ICEBERG_LACKS(t, SC_F("the type %s of %s", lacking->type_name.p, sc_iceberg_field_path(t->a, lacking)));
+        return SC_ICEBERG_LACKS(t,
+                                SC_F("the type %s of %s", lacking->type_name.p, sc_iceberg_field_path(t->a, lacking)));
     SC_TRY(sc_json_tree_parse(t->a, names, &ret->names));
     if (!ret->names || ret->names->kind != JK_ARRAY)
         return SC_ERR(ICEBERG_METADATA, {"path", t->metadata.path}, {"reason", "its name mapping is not a JSON list"});
@@ -160,7 +164,8 @@ struct sc_error *sc_iceberg_relation(const struct sc_iceberg_table *t, struct sc
         return sc_error_no_memory();
     const uint64_t identity[] = {sc_hash_bytes(t->root.p, t->root.n), (uint64_t)rows.schema->id,
                                  rows.snapshot ? (uint64_t)rows.snapshot->id : 0,
-                                 sc_hash_bytes(rows.tasks.v, rows.tasks.n * sizeof(void *)) * (rows.tasks.n ? (uint64_t)sc_when(t->x->s->env.clock).of_day : 0)};
+                                 sc_hash_bytes(rows.tasks.v, rows.tasks.n * sizeof(void *)) *
+                                     (rows.tasks.n ? (uint64_t)sc_when(t->x->s->env.clock).of_day : 0)};
     *r = (struct sc_relation){sc_str_c(t->name), .provider = &sc_provider_iceberg,
                               .deferred_hash = sc_hash_bytes(identity, sizeof identity) | 1};
     SC_TRY(make_source(t, rows, source));
@@ -201,7 +206,8 @@ static struct sc_error *list_tasks(struct sc_run *x, const struct sc_scan_reques
     source->manifests.n = 0;
     SC_TRY_ALLOC(*ret = SC_NEW(x->a, struct sc_relation));
     **ret = *r;
-    return sc_iceberg_open_set(source, (struct sc_file_set){tasks.v, (uint32_t)tasks.n, sc_iceberg_set_of(r)->mapping}, *ret);
+    return sc_iceberg_open_set(source, (struct sc_file_set){tasks.v, (uint32_t)tasks.n, sc_iceberg_set_of(r)->mapping},
+                               *ret);
 }
 
 struct sc_error *sc_iceberg_estimate(struct sc_run *x, const struct sc_scan_request *request,

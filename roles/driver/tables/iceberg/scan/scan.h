@@ -7,7 +7,7 @@
 /* Extra columns that a statement can ask for, whatever columns the table has: _pos and the row lineage. */
 #define SC_ICEBERG_LAST_UPDATED SC_STR("__sparkc_last_updated") /* beside SC_ROW_POSITION and SC_ROW_ID */
 
-struct sc_iceberg_task { /* a data file, with the deletes that may apply to it */
+struct sc_iceberg_task {      /* a data file, with the deletes that may apply to it */
     struct sc_data_file file; /* first */
     const struct sc_iceberg_entry *entry;
     const struct sc_iceberg_spec *spec;
@@ -51,6 +51,12 @@ struct sc_iceberg_partition_fields { /* as SC_VEC */
 /* The fields of all specs by ID, each with its newest name, and the struct of their values. */
 struct sc_error *sc_iceberg_partition_type(struct sc_arena *a, const struct sc_iceberg_metadata *m,
                                            struct sc_iceberg_partition_fields *ret_fields, const struct sc_type **ret);
+
+/* May the files of this spec take the column from their partition? */
+bool sc_iceberg_is_constant(const struct sc_iceberg_spec *spec, const struct sc_iceberg_field *column);
+/* _file, _pos and their kin (hidden.c). */
+struct sc_error *sc_iceberg_metadata_columns(struct sc_arena *a, const struct sc_iceberg_metadata *m,
+                                             struct sc_schema *ret);
 
 struct sc_iceberg_rows {
     const struct sc_iceberg_schema *schema;

@@ -35,15 +35,28 @@ struct sc_error *sc_iceberg_partition_text(struct sc_arena *a, const struct sc_i
     if (v->null || (sc_phys_of(f->type) == SC_P_STR && !(f->is_of_uuid && v->s.n == 16)))
         return NULL;
     switch (f->type->id) {
-    case SC_T_BOOLEAN: n = (size_t)sprintf(text, v->i ? "true" : "false"); break;
-    case SC_T_BINARY: n = spell_uuid(text, v->s); break;
+    case SC_T_BOOLEAN:
+        n = (size_t)sprintf(text, v->i ? "true" : "false");
+        break;
+    case SC_T_BINARY:
+        n = spell_uuid(text, v->s);
+        break;
     case SC_T_FLOAT:
-    case SC_T_DOUBLE: n = sc_text_f64(text, v->f); break;
-    case SC_T_DECIMAL: n = sc_text_decimal(text, v->i128, f->type->scale); break;
-    case SC_T_DATE: n = sc_text_date(text, (int32_t)v->i); break;
+    case SC_T_DOUBLE:
+        n = sc_text_f64(text, v->f);
+        break;
+    case SC_T_DECIMAL:
+        n = sc_text_decimal(text, v->i128, f->type->scale);
+        break;
+    case SC_T_DATE:
+        n = sc_text_date(text, (int32_t)v->i);
+        break;
     case SC_T_TIMESTAMP:
-    case SC_T_TIMESTAMP_NTZ: n = sc_text_timestamp(text, v->i, NULL); break;
-    default: n = f->is_of_time ? sc_text_time(text, v->i % SC_DAY_US * 1000) : sc_text_i64(text, v->i);
+    case SC_T_TIMESTAMP_NTZ:
+        n = sc_text_timestamp(text, v->i, NULL);
+        break;
+    default:
+        n = f->is_of_time ? sc_text_time(text, v->i % SC_DAY_US * 1000) : sc_text_i64(text, v->i);
     }
     if (f->type->id == SC_T_TIMESTAMP)
         text[n++] = 'Z';
@@ -193,8 +206,8 @@ static struct sc_error *make_tasks(struct delete_index *index, struct sc_iceberg
 struct sc_error *sc_iceberg_make_tasks(const struct sc_iceberg_table *t, struct sc_iceberg_files files,
                                        struct sc_data_files *ret) {
     struct delete_index index = {t};
-    struct sc_error *e = files.data.n > UINT32_MAX ? SC_ICEBERG_LACKS(t, "more than 4 billion files")
-                                                   : make_tasks(&index, files, ret);
+    struct sc_error *e =
+        files.data.n > UINT32_MAX ? SC_ICEBERG_LACKS(t, "more than 4 billion files") : make_tasks(&index, files, ret);
     sc_buf_free(&index.key);
     return e;
 }

@@ -1,0 +1,250 @@
+/* New data files. Tasks stage them as for a plain table; the metadata is the commit point, so they are moved without a
+ * journal. */
+#include "private.h"
+#include "roles/common/conf/storage.h"
+#include "roles/common/formats/options/options.h"
+#include "roles/common/formats/snapshot/data_file.h"
+#include "roles/driver/compiler/optimizer/optimizer.h"
+#include "roles/driver/query/query.h"
+#include "roles/driver/tables/files/write.h"
+
+struct job {
+    struct sc_publisher publisher; /* first */
+    struct sc_iceberg_transaction *t;
+    struct sc_iceberg_layout layout;
+    SC_VEC(struct sc_ast_sort) keys; /* of the partition, then of the sort order */
+    size_t n_partition;
+};
+
+/* ---- stored rows ---- */
+
+struct sc_schema sc_iceberg_lineage(const struct sc_iceberg_transaction *t) {
+    static const struct sc_type bigint = {SC_T_LONG};
+    static struct sc_field fields[] = {{{"__sparkc_row_id", sizeof "__sparkc_row_id" - 1}, &bigint, true},
+                                       {{"__sparkc_last_updated", sizeof "__sparkc_last_updated" - 1}, &bigint, true}};
+    return (struct sc_schema){t->table.metadata.version >= 3 ? SC_COUNTOF(fields) : 0, fields};
+}
+
+struct sc_error *sc_iceberg_rows_of(struct sc_iceberg_transaction *t, struct sc_data_files tasks,
+                                    struct sc_schema extra, struct sc_ast_rel *ret) {
+    struct sc_relation *r;
+    SC_TRY(sc_iceberg_relation(&t->table, (struct sc_iceberg_rows){t->table.metadata.schema, NULL, tasks, extra, true},
+                               &r));
+    *ret = (struct sc_ast_rel){SC_R_RELATION, .relation = r};
+    return NULL;
+}
+
+struct sc_error *sc_iceberg_check_row_count(const struct sc_iceberg_transaction *t, struct sc_data_files copied,
+                                            uint64_t n_new) {
+    uint64_t expected = n_new, written = 0;
+    for (size_t i = 0; i < copied.n; i++) {
+        if (sc_data_file_live_rows(copied.v[i]) < 0 || sc_iceberg_has_equalities(sc_iceberg_task_of(copied.v[i])))
+            return NULL;
+        expected += (uint64_t)sc_data_file_live_rows(copied.v[i]);
+    }
+    for (size_t i = 0; i < t->added.n; i++)
+        written += t->added.v[i]->content ? 0 : (uint64_t)t->added.v[i]->file.rows;
+    if (written == expected)
+        return NULL;
+    return SC_ERR(
+        ICEBERG_METADATA, {"path", t->table.metadata.path},
+        {"reason", SC_F("by its record counts, the rewritten files should have %" PRIu64 " rows, not %" PRIu64,
+                        expected, written)});
+}
+
+/* ---- the plan ---- */
+
+static struct sc_error *add_key(struct job *job, struct sc_transform transform, const struct sc_iceberg_field *source,
+                                struct sc_ast_sort key) {
+    struct sc_iceberg_transaction *t = job->t;
+    source = source ? sc_iceberg_field_by_id(t->table.metadata.schema, source->id) : NULL;
+    if (transform.kind == SC_TRANSFORM_VOID)
+        return NULL;
+    if (!source || transform.kind == SC_TRANSFORM_UNKNOWN || sc_iceberg_is_in_collection(source))
+        return SC_ICEBERG_LACKS(&t->table, "writing by a transform that is unknown, or whose column is missing");
+    SC_TRY_ALLOC(key.expr = sc_iceberg_transformed(t->a, transform, source));
+    SC_TRY_ALLOC(sc_vec_push(t->a, &job->keys, key));
+    return NULL;
+}
+
+static struct sc_error *list_keys(struct job *job) {
+    const struct sc_iceberg_metadata *m = &job->t->table.metadata;
+    const struct sc_iceberg_spec *spec = job->layout.spec;
+    const bool is_sorted = !job->layout.keeps_order;
+    for (size_t i = 0; i < spec->fields.n; i++)
+        SC_TRY(add_key(job, spec->fields.v[i].transform, spec->fields.v[i].source, (struct sc_ast_sort){0}));
+    job->n_partition = job->keys.n;
+    SC_JSON_EACH(f, is_sorted ? m->sort_order : NULL, "fields")
+        SC_TRY(
+            add_key(job, sc_transform_parse(sc_json_get_text(f, "transform")),
+                    sc_iceberg_field_by_id(m->schema, sc_json_get_integer(f, "source-id", -1)),
+                    (struct sc_ast_sort){.desc = sc_str_ieqc(sc_json_get_text(f, "direction"), "desc"),
+                                         .nulls_last = sc_str_ieqc(sc_json_get_text(f, "null-order"), "nulls-last")}));
+    return NULL;
+}
+
+/* The writer's option, else the session's setting, else the table's property. */
+static struct sc_str setting_of(const struct sc_iceberg_transaction *t, const char *option, const char *property,
+                                const char *otherwise) {
+    struct sc_str value = sc_iceberg_write_option(t, option);
+    value = value.p ? value : sc_str_c(sc_conf_get(&t->table.x->s->conf, SC_F("spark.sql.iceberg.%s", option)));
+    return value.p ? value : sc_iceberg_property(&t->table.metadata, property, otherwise);
+}
+
+static struct sc_error *distribute(struct job *job, const struct sc_logical **plan) {
+    struct sc_iceberg_transaction *t = job->t;
+    const bool is_sorted = job->keys.n > job->n_partition;
+    const struct sc_str mode =
+        setting_of(t, "distribution-mode", "write.distribution-mode", is_sorted ? "range" : "hash");
+    const bool is_range = sc_str_ieqc(mode, "range");
+    struct sc_ast_repartition *how = SC_NEW(t->a, struct sc_ast_repartition);
+    SC_TRY_ALLOC(how);
+    if (!is_range && !sc_str_ieqc(mode, "hash") && !sc_str_ieqc(mode, "none"))
+        return SC_ICEBERG_ERR(&t->table, "write to", "the distribution mode must be none, hash or range");
+    *how = (struct sc_ast_repartition){is_range ? SC_PARTITIONING_RANGE : SC_PARTITIONING_HASH, 0,
+                                       (uint32_t)(is_range ? job->keys.n : job->n_partition), job->keys.v};
+    if (job->layout.is_small)
+        *how = (struct sc_ast_repartition){SC_PARTITIONING_COALESCE, 1};
+    if (job->layout.is_small || (how->n_keys && !sc_str_ieqc(mode, "none")))
+        SC_TRY(sc_select_from(t->table.x, (struct sc_ast_rel){SC_R_PLAN, .plan = *plan},
+                              (struct sc_ast_select){.repartition = how}, plan));
+    if (!is_sorted)
+        return NULL;
+    return sc_select_query(
+        t->table.x, (struct sc_ast_rel){SC_R_PLAN, .plan = *plan}, (struct sc_ast_select){0},
+        (struct sc_ast_query){.sort_scope = SC_SORT_PARTITION, .n_order = (uint32_t)job->keys.n, .order = job->keys.v},
+        plan);
+}
+
+/* The names of partition fields may be those of columns, so the latter are numbered. */
+static struct sc_error *add_directories(struct job *job, const struct sc_logical **plan) {
+    struct sc_arena *a = job->t->a;
+    const struct sc_iceberg_spec *spec = job->layout.spec;
+    struct sc_sql_list items = {0};
+    for (uint32_t i = 0; i < (*plan)->n_out; i++)
+        SC_TRY(sc_sql_add(
+            a, &items,
+            SC_SQL(a, ALIAS, sc_str_c(sc_arena_printf(a, "__sparkc_%u", i)), sc_sql_column(a, (*plan)->out[i].name))));
+    for (size_t i = 0; i < spec->fields.n; i++)
+        if (spec->fields.v[i].transform.kind != SC_TRANSFORM_VOID)
+            SC_TRY(sc_sql_add(
+                a, &items, SC_SQL(a, ALIAS, spec->fields.v[i].name, sc_iceberg_directory_of(a, &spec->fields.v[i]))));
+    return sc_select(job->t->table.x, items, plan);
+}
+
+/* ---- the job ---- */
+
+static struct sc_error *map_columns(const struct sc_iceberg_transaction *t, uint32_t n, struct sc_column_mapping *ret) {
+    const struct sc_column_mapping lineage[] = {
+        {SC_STR("_row_id"), SC_STR("_row_id"), SC_ICEBERG_ROW_ID_ID},
+        {SC_STR("_last_updated_sequence_number"), SC_STR("_last_updated_sequence_number"), SC_ICEBERG_LAST_UPDATED_ID}};
+    struct sc_column_mapping *children = SC_NEW_N(t->a, struct sc_column_mapping, n);
+    SC_TRY_ALLOC(children);
+    SC_TRY(sc_iceberg_mapping(t->a, t->table.name, &t->table.metadata.schema->root, NULL, true, ret));
+    if (n != ret->n_children && n != ret->n_children + SC_COUNTOF(lineage))
+        return SC_ERR(INTERNAL_ERROR, {"message", "The rows for an Iceberg table have other columns than its schema."});
+    for (uint32_t i = 0; i < n; i++)
+        children[i] = i < ret->n_children ? ret->children[i] : lineage[i - ret->n_children];
+    ret->children = children;
+    ret->n_children = n;
+    return NULL;
+}
+
+struct sc_error *sc_iceberg_parquet_options(const struct sc_iceberg_transaction *t,
+                                            const struct sc_column_mapping *mapping, struct sc_option **options,
+                                            uint32_t *n_options) {
+    const struct sc_iceberg_metadata *m = &t->table.metadata;
+    const struct sc_str codec = setting_of(t, "compression-codec", "write.parquet.compression-codec", "gzip");
+    const char *level = sc_str_ieqc(codec, "zstd") ? "parquet.compression.codec.zstd.level" : "zlib.compress.level";
+    struct sc_buf b = {0};
+    struct sc_str encoded;
+    sc_column_mapping_encode(&b, mapping);
+    SC_TRY(sc_buf_finish(&b, t->a, &encoded));
+    const struct sc_option all[] = {
+        {SC_STR(SC_DATA_FILE_MAPPING_OPTION), encoded},
+        {SC_STR("spark.sql.parquet.outputTimestampType"), SC_STR("TIMESTAMP_MICROS")},
+        {SC_STR("spark.sql.parquet.datetimeRebaseModeInWrite"), SC_STR("CORRECTED")},
+        {SC_STR("compression"), codec},
+        {sc_str_c(level), setting_of(t, "compression-level", "write.parquet.compression-level", NULL)},
+        {SC_STR("parquet.block.size"), sc_iceberg_property(m, "write.parquet.row-group-size-bytes", NULL)},
+        {SC_STR("parquet.page.size"), sc_iceberg_property(m, "write.parquet.page-size-bytes", NULL)},
+        {SC_STR("parquet.page.row.count.limit"), sc_iceberg_property(m, "write.parquet.page-row-limit", NULL)},
+        {SC_STR("parquet.dictionary.page.size"), sc_iceberg_property(m, "write.parquet.dict-size-bytes", NULL)},
+    };
+    for (size_t i = 0; i < SC_COUNTOF(all); i++)
+        if (all[i].value.n)
+            SC_TRY(sc_options_append(t->a, options, n_options, all[i].key, all[i].value));
+    return NULL;
+}
+
+static struct sc_error *add_entry(const struct job *job, const struct sc_commit_file *staged, struct sc_str name) {
+    struct sc_iceberg_transaction *t = job->t;
+    struct sc_iceberg_entry *e = SC_NEW(t->a, struct sc_iceberg_entry);
+    struct sc_iceberg_path path;
+    SC_TRY(sc_iceberg_place(t, "data", name, &path));
+    if (!e || !sc_vec_push(t->a, &t->added, e) || !sc_vec_push(t->a, &t->written, path.resolved))
+        return sc_error_no_memory();
+    *e = sc_iceberg_new_entry();
+    e->file = (struct sc_data_file){path.resolved, staged->bytes, .rows = (int64_t)staged->rows};
+    e->content = SC_ICEBERG_DATA;
+    e->path = path.written;
+    e->format = SC_STR("PARQUET");
+    e->spec_id = job->layout.spec->id;
+    e->sort_order_id =
+        job->keys.n > job->n_partition ? sc_json_get_integer(t->table.metadata.sort_order, "order-id", 0) : 0;
+    SC_TRY(sc_iceberg_parse_partition(t->a, job->layout.spec, staged->partition, &e->partition));
+    return sc_iceberg_take_metrics(&t->table, staged->statistics, e);
+}
+
+static struct sc_error *publish(struct sc_publisher *publisher, struct sc_run *x, struct sc_commit *c,
+                                const char *suffix) {
+    (void)x;
+    if (!c->files.n)
+        return NULL;
+    c->omits_success = c->journal.omits_stamp = true;
+    SC_TRY(sc_commit_plan(c, suffix));
+    for (size_t i = 0; i < c->files.n; i++)
+        SC_TRY(add_entry((struct job *)publisher, &c->files.v[i], c->journal.moves.v[i].to));
+    return sc_commit_apply(c);
+}
+
+static struct sc_error *make_output(struct job *job, uint32_t n_columns, struct sc_output *ret) {
+    struct sc_iceberg_transaction *t = job->t;
+    struct sc_table *directory = SC_NEW(t->a, struct sc_table);
+    const struct sc_iceberg_version *v = &t->table.version;
+    struct sc_column_mapping mapping;
+    struct sc_iceberg_path data;
+    SC_TRY_ALLOC(directory);
+    SC_TRY(sc_iceberg_place(t, "data", SC_STR(""), &data));
+    *directory = (struct sc_table){.external = true, .format = SC_STR("parquet"), .path = data.resolved};
+    for (const struct sc_option *o = v->options; o < v->options + v->n_options; o++)
+        if (sc_is_file_system_key(o->key))
+            SC_TRY(sc_options_append(t->a, &directory->options, &directory->n_options, o->key, o->value));
+    SC_TRY(sc_run_output(t->table.x, directory, ret));
+    SC_TRY(map_columns(t, n_columns, &mapping));
+    ret->n_partition = (uint32_t)job->n_partition;
+    ret->publisher = &job->publisher;
+    return sc_iceberg_parquet_options(t, &mapping, &ret->options, &ret->n_options);
+}
+
+struct sc_error *sc_iceberg_write_rows(struct sc_iceberg_transaction *t, const struct sc_logical *plan,
+                                       struct sc_iceberg_layout layout) {
+    const struct sc_iceberg_field *lacking = t->table.metadata.schema->unsupported;
+    const struct sc_str format = setting_of(t, "write-format", "write.format.default", "parquet");
+    struct job job = {{publish}, t, layout};
+    struct sc_output output;
+    if (lacking)
+        return SC_ICEBERG_LACKS(&t->table, SC_F("the type %s of %s", lacking->type_name.p, lacking->name.p));
+    if (!sc_format_has(format, SC_FORMAT_TABLE_DATA))
+        sc_warn(t->table.x->reader.warner,
+                "The new files of %s are Parquet, not " SC_STR_FMT ": sparkc writes no other format to Iceberg tables.",
+                t->table.name, SC_STR_ARG(format));
+    job.layout.spec = layout.spec ? layout.spec : t->table.metadata.spec;
+    SC_TRY(list_keys(&job));
+    SC_TRY(make_output(&job, plan->n_out, &output));
+    SC_TRY(sc_iceberg_check_required(t, &plan));
+    if (!layout.keeps_order)
+        SC_TRY(distribute(&job, &plan));
+    SC_TRY(add_directories(&job, &plan));
+    return sc_iceberg_explain_null(t, sc_run_write(t->table.x, plan, &output));
+}

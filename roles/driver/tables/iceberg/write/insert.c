@@ -1,0 +1,259 @@
+/* Appends and overwrites. As in Spark, an overwrite removes what the table has when it commits. */
+#include "private.h"
+#include "roles/common/conf/storage.h"
+#include "roles/common/value/text.h"
+#include "roles/driver/compiler/optimizer/optimizer.h"
+#include "roles/driver/tables/iceberg/define/define.h"
+
+#define PROPERTY_PREFIX "snapshot-property."
+
+/* ---- what an overwrite removes ---- */
+
+struct sc_error *sc_iceberg_remove_all(struct sc_iceberg_transaction *t) {
+    struct sc_iceberg_files live;
+    SC_TRY(sc_iceberg_live_files(&t->table, sc_iceberg_branch_head(t), &live));
+    t->removed = live.data;
+    return NULL;
+}
+
+static struct sc_error *partition_key(struct sc_iceberg_transaction *t, const struct sc_iceberg_entry *e,
+                                      struct sc_str *ret) {
+    struct sc_buf b = {0};
+    sc_iceberg_put_partition_key(&b, sc_iceberg_spec_by_id(&t->table.metadata, e->spec_id), e->partition);
+    return sc_buf_finish(&b, t->a, ret);
+}
+
+/* As in Iceberg's library, files of other specs stay. */
+static struct sc_error *remove_partitions(struct sc_iceberg_transaction *t) {
+    struct sc_map partitions = {0};
+    struct sc_str key;
+    size_t n = 0;
+    t->is_void = !t->added.n;
+    SC_TRY(sc_iceberg_remove_all(t));
+    if (t->is_void || !sc_iceberg_spec_by_id(&t->table.metadata, t->added.v[0]->spec_id)->is_partitioned)
+        return NULL;
+    for (size_t i = 0; i < t->added.n; i++) {
+        SC_TRY(partition_key(t, t->added.v[i], &key));
+        if (!sc_map_put(t->a, &partitions, key, t))
+            return sc_error_no_memory();
+    }
+    for (size_t i = 0; i < t->removed.n; i++) {
+        SC_TRY(partition_key(t, t->removed.v[i], &key));
+        if (sc_map_get(&partitions, key))
+            t->removed.v[n++] = t->removed.v[i];
+    }
+    t->removed.n = n;
+    return NULL;
+}
+
+/* Those of the tasks, which have their index as SC_ROW_FILE, in which a row meets the condition. */
+static struct sc_error *find_files(struct sc_iceberg_transaction *t, struct sc_data_files tasks, sc_sql condition,
+                                   struct sc_texts *ret) {
+    struct sc_field number = {SC_ROW_FILE, sc_type_of(SC_T_INT), true};
+    struct sc_ast_rel from;
+    SC_TRY(sc_iceberg_rows_of(t, tasks, (struct sc_schema){1, &number}, &from));
+    return sc_select_texts(t->table.x, from, sc_sql_column(t->a, SC_ROW_FILE), condition, ret);
+}
+
+static struct sc_error *remove_matching(struct sc_iceberg_transaction *t) {
+    const sc_sql condition = t->arg;
+    struct sc_data_files tasks, matching = {0};
+    struct sc_iceberg_files live;
+    struct sc_texts found;
+    SC_TRY(sc_iceberg_live_files(&t->table, sc_iceberg_branch_head(t), &live));
+    SC_TRY(sc_iceberg_make_tasks(&t->table, live, &tasks));
+    for (size_t i = 0; i < tasks.n; i++)
+        SC_TRY(sc_iceberg_label(t->a, SC_ROW_FILE, sc_str_c(sc_arena_printf(t->a, "%zu", i)), &tasks.v[i]));
+    SC_TRY(find_files(t, tasks, condition, &found));
+    t->removed = (struct sc_iceberg_entries){0};
+    for (size_t i = 0; i < found.n; i++) {
+        const size_t at = strtoul(found.v[i].p, NULL, 10);
+        if (!sc_vec_push(t->a, &matching, tasks.v[at]) || !sc_vec_push(t->a, &t->removed, live.data.v[at]))
+            return sc_error_no_memory();
+    }
+    SC_TRY(find_files(t, matching, sc_sql_is_not_true(t->a, condition), &found));
+    return found.n
+               ? SC_ICEBERG_ERR(&t->table, "overwrite",
+                                "in one of its files some, but not all, rows meet the condition; use DELETE or MERGE")
+               : NULL;
+}
+
+static struct sc_error *choose_removal(struct sc_iceberg_transaction *t, sc_sql condition) {
+    const struct sc_str option = sc_iceberg_write_option(t, "overwrite-mode");
+    const struct sc_str setting =
+        sc_str_c(sc_conf_get(&t->table.x->s->conf, "spark.sql.sources.partitionOverwriteMode"));
+    const struct sc_ast_insert *s = t->change->insert;
+    const bool is_dynamic =
+        t->change->overwrites_partitions ||
+        (!s->replace_where &&
+         sc_str_ieqc(option.p || t->change->kind != SC_CHANGE_INSERT ? option : setting, "dynamic"));
+    if (option.p && !sc_str_ieqc(option, "dynamic") && !sc_str_ieqc(option, "static"))
+        return SC_ICEBERG_ERR(&t->table, "overwrite", "the option overwrite-mode must be static or dynamic");
+    t->operation = is_dynamic ? SC_ICEBERG_OVERWRITE : SC_ICEBERG_CHANGE;
+    t->arg = (void *)(uintptr_t)(s->replace_where ? s->replace_where : condition);
+    t->prepare = is_dynamic ? remove_partitions : t->arg ? remove_matching : sc_iceberg_remove_all;
+    return is_dynamic ? sc_json_put_text(t->a, &t->summary, "replace-partitions", SC_STR("true")) : NULL;
+}
+
+/* ---- columns ---- */
+
+static struct sc_error *analyze(struct sc_iceberg_transaction *t, struct sc_ast_insert insert,
+                                const struct sc_target *target, const struct sc_logical **ret) {
+    struct sc_run *x = t->table.x;
+    const struct sc_ast_statement statement = {SC_S_INSERT, x->text, .insert = insert};
+    struct sc_opt ids = {0};
+    if (insert.query->body->kind == SC_R_PLAN)
+        SC_TRY(sc_opt_init(&ids, t->a, &x->env, insert.query->body->plan));
+    x->env.used_ids = ids.next_id;
+    struct sc_error *e = sc_run_analyze_insert(x, &statement, target, ret);
+    x->env.used_ids = 0;
+    return e;
+}
+
+static struct sc_error *type_of_query(struct sc_iceberg_transaction *t, struct sc_type *ret) {
+    const struct sc_logical *plan;
+    SC_TRY(analyze(t, (struct sc_ast_insert){.query = t->change->insert->query}, NULL, &plan));
+    struct sc_field *fields = SC_NEW_N(t->a, struct sc_field, plan->n_out);
+    SC_TRY_ALLOC(fields);
+    for (uint32_t i = 0; i < plan->n_out; i++)
+        fields[i] = (struct sc_field){plan->out[i].name, plan->out[i].type, true,
+                                      plan->out[i].declared ? plan->out[i].declared->comment : (struct sc_str){0}};
+    *ret = (struct sc_type){SC_T_STRUCT, .n_fields = plan->n_out, .fields = fields};
+    return NULL;
+}
+
+static bool merges_schema(const struct sc_iceberg_transaction *t) {
+    const struct sc_ast_insert *s = t->change->insert;
+    struct sc_str option = sc_iceberg_write_option(t, "merge-schema");
+    option = option.p ? option : sc_iceberg_write_option(t, "mergeSchema");
+    option = option.p ? option : sc_str_c(sc_conf_get(&t->table.x->s->conf, "spark.sql.iceberg.merge-schema"));
+    return s->by_name &&
+           (s->evolves_schema || (sc_str_ieqc(option, "true") &&
+                                  sc_iceberg_is_on(&t->table.metadata, "write.spark.accept-any-schema", false)));
+}
+
+static struct sc_error *add_target(struct sc_iceberg_transaction *t, const struct sc_iceberg_field *f,
+                                   struct sc_target_column *columns, struct sc_target *to) {
+    columns[to->n] = (struct sc_target_column){f->name, f->type};
+    return sc_iceberg_default_sql(t->a, t->table.name, f, &columns[to->n++].default_sql);
+}
+
+/* For the analyzer, the columns that PARTITION gives a value come last, and those without one are ordinary. */
+static struct sc_error *make_target(struct sc_iceberg_transaction *t, struct sc_ast_insert *s, struct sc_target *ret,
+                                    sc_sql *ret_condition) {
+    const struct sc_iceberg_field *root = &t->table.metadata.schema->root;
+    const struct sc_iceberg_spec *spec = t->table.metadata.spec;
+    struct sc_target_column *columns = SC_NEW_N(t->a, struct sc_target_column, root->children.n + s->n_partition);
+    struct sc_ast_partition *fixed = SC_NEW_N(t->a, struct sc_ast_partition, s->n_partition);
+    struct sc_map is_fixed = {0};
+    if (!columns || !fixed)
+        return sc_error_no_memory();
+    *ret = (struct sc_target){t->table.name, 0, columns};
+    for (const struct sc_ast_partition *p = s->partition; p < s->partition + s->n_partition; p++) {
+        struct sc_iceberg_field *f = sc_iceberg_child(root, p->name);
+        if (!f || !sc_iceberg_is_constant(spec, f) || sc_map_get(&is_fixed, f->name))
+            return sc_error_at(SC_ERR(PARTITIONS_NOT_FOUND, {"partitionList", SC_F(SC_STR_FMT, SC_STR_ARG(p->name))},
+                                      {"tableName", t->table.name}),
+                               p->at);
+        if (!p->value)
+            continue;
+        const sc_sql test =
+            SC_SQL_CALL(t->a, "<=>", sc_sql_column(t->a, f->name), sc_sql_cast(t->a, p->value, f->type));
+        SC_TRY_ALLOC(*ret_condition = *ret_condition ? SC_SQL_CALL(t->a, "and", *ret_condition, test) : test);
+        fixed[ret->n_partition] = *p;
+        SC_TRY_ALLOC(fixed[ret->n_partition++].value = sc_sql_cast(t->a, p->value, f->type));
+        if (!sc_map_put(t->a, &is_fixed, f->name, f))
+            return sc_error_no_memory();
+    }
+    for (size_t i = 0; i < root->children.n; i++)
+        if (!sc_map_get(&is_fixed, root->children.v[i]->name))
+            SC_TRY(add_target(t, root->children.v[i], columns, ret));
+    for (uint32_t i = 0; i < is_fixed.n; i++)
+        SC_TRY(add_target(t, is_fixed.entries[i].value, columns, ret));
+    s->partition = fixed;
+    s->n_partition = ret->n_partition;
+    return NULL;
+}
+
+static struct sc_error *plan_rows(struct sc_iceberg_transaction *t, bool defines, const struct sc_logical **ret,
+                                  sc_sql *ret_condition) {
+    const struct sc_schema columns = t->table.metadata.schema->columns;
+    struct sc_ast_insert s = *t->change->insert;
+    struct sc_sql_list items = {0};
+    struct sc_target target;
+    s.by_name &= !defines;
+    s.replace_where = NULL;
+    SC_TRY(make_target(t, &s, &target, ret_condition));
+    SC_TRY(analyze(t, s, &target, ret));
+    for (uint32_t i = 0; i < columns.n && target.n_partition; i++)
+        SC_TRY(sc_sql_add(t->a, &items, sc_sql_column(t->a, columns.fields[i].name)));
+    return items.n ? sc_select(t->table.x, items, ret) : NULL;
+}
+
+/* ---- options ---- */
+
+static struct sc_error *take_option(struct sc_iceberg_transaction *t, const struct sc_option *o) {
+    static const char *const known[] = {"path",
+                                        "branch",
+                                        "mergeSchema",
+                                        "merge-schema",
+                                        "overwrite-mode",
+                                        "distribution-mode",
+                                        "compression-codec",
+                                        "compression-level",
+                                        "write-format",
+                                        "output-spec-id",
+                                        "fanout-enabled",
+                                        "check-nullability",
+                                        "check-ordering",
+                                        "checkpointLocation",
+                                        "use-table-distribution-and-ordering"};
+    if (sc_str_starts(o->key, SC_STR(PROPERTY_PREFIX)))
+        return sc_json_set(t->a, &t->summary, sc_str_sub(o->key, strlen(PROPERTY_PREFIX), o->key.n), JK_STRING,
+                           o->value);
+    if (sc_str_ieqc(o->key, "isolation-level") || sc_str_ieqc(o->key, "validate-from-snapshot-id"))
+        return SC_ICEBERG_LACKS(&t->table, SC_F("the option " SC_STR_FMT, SC_STR_ARG(o->key)));
+    for (size_t i = 0; i < SC_COUNTOF(known); i++)
+        if (sc_str_ieqc(o->key, known[i]))
+            return NULL;
+    if (!sc_is_file_system_key(o->key) && t->change->kind != SC_CHANGE_CREATE)
+        sc_warn(t->table.x->reader.warner, "The option " SC_STR_FMT " is ignored in a write to the Iceberg table %s.",
+                SC_STR_ARG(o->key), t->table.name);
+    return NULL;
+}
+
+static struct sc_error *read_options(struct sc_iceberg_transaction *t, struct sc_iceberg_layout *ret) {
+    const struct sc_ast_insert *s = t->change->insert;
+    const struct sc_str spec = sc_iceberg_write_option(t, "output-spec-id");
+    int64_t id;
+    for (uint32_t i = 0; i < s->n_options; i++)
+        SC_TRY(take_option(t, &s->options[i]));
+    *ret = (struct sc_iceberg_layout){
+        .keeps_order = sc_str_ieqc(sc_iceberg_write_option(t, "use-table-distribution-and-ordering"), "false")};
+    return !spec.p || (sc_parse_i64(spec, false, &id) && (ret->spec = sc_iceberg_spec_by_id(&t->table.metadata, id)))
+               ? NULL
+               : SC_ICEBERG_ERR(&t->table, "write to", "the option output-spec-id is not the ID of one of its specs");
+}
+
+struct sc_error *sc_iceberg_insert(struct sc_iceberg_transaction *t) {
+    const struct sc_ast_insert *s = t->change->insert;
+    const bool defines = t->is_new || t->change->kind == SC_CHANGE_CREATE;
+    const struct sc_logical *plan;
+    struct sc_iceberg_layout layout;
+    struct sc_type query;
+    sc_sql condition = NULL;
+    if (s->if_not_exists)
+        return SC_ERR(TABLE_OPERATION, {"tableName", t->table.name}, {"operation", "INSERT with IF NOT EXISTS"});
+    if (defines || merges_schema(t)) {
+        SC_TRY(type_of_query(t, &query));
+        SC_TRY(defines ? sc_iceberg_redefine(t, &query) : sc_iceberg_merge_schema(&t->table, &query, &t->is_redefined));
+    }
+    if (!defines && t->change->create)
+        SC_TRY(sc_iceberg_check_layout(&t->table, t->change->create));
+    SC_TRY(read_options(t, &layout));
+    SC_TRY(plan_rows(t, defines, &plan, &condition));
+    t->operation = SC_ICEBERG_APPEND;
+    if (!defines && (s->overwrite || s->replace_where))
+        SC_TRY(choose_removal(t, condition));
+    return sc_iceberg_write_rows(t, plan, layout);
+}

@@ -1,0 +1,63 @@
+/* Private to the directory. */
+#ifndef SC_ICEBERG_WRITE_PRIVATE_H
+#define SC_ICEBERG_WRITE_PRIVATE_H
+
+#include "transaction.h"
+
+#define SC_ICEBERG_CONFLICT(t, reason) SC_ERR(WRITE_CONFLICT, {"table", (t)->table.name}, {"reason", (reason)})
+
+/* conflicts.c: WRITE_CONFLICT unless `touched` and `reads` are the same at the branch's head as at the base. */
+struct sc_error *sc_iceberg_check_conflicts(struct sc_iceberg_transaction *t);
+
+/* snapshot.c: writes the manifests and their list, and adds the snapshot to table.metadata. */
+struct sc_error *sc_iceberg_add_snapshot(struct sc_iceberg_transaction *t, int64_t now_ms);
+
+/* summary.c: the member "summary". `removed` has the delete files that go with their data. */
+void sc_iceberg_write_summary(struct sc_iceberg_transaction *t, const struct sc_iceberg_snapshot *parent,
+                              struct sc_iceberg_entries removed, struct sc_buf *out);
+
+/* ---- partitions.c ---- */
+
+sc_sql sc_iceberg_value_of(struct sc_arena *a, const struct sc_iceberg_field *f); /* which is in no collection */
+sc_sql sc_iceberg_transformed(struct sc_arena *a, struct sc_transform t, const struct sc_iceberg_field *source);
+/* What names the directory of a row's value of f. It loses nothing, so that the next function can read it back. */
+sc_sql sc_iceberg_directory_of(struct sc_arena *a, const struct sc_iceberg_partition_field *f);
+/* From "a=1/b=2", which has the fields that are not void. */
+struct sc_error *sc_iceberg_parse_partition(struct sc_arena *a, const struct sc_iceberg_spec *spec,
+                                            struct sc_str directories, const struct sc_value **ret);
+
+/* metrics.c: sets e's maps from what a writer has reported of the current schema's columns. */
+struct sc_error *sc_iceberg_take_metrics(const struct sc_iceberg_table *t, struct sc_str reported,
+                                         struct sc_iceberg_entry *e);
+
+/* ---- required.c ---- */
+
+/* Makes the plan, which begins with the schema's columns, fail where a required field is null. */
+struct sc_error *sc_iceberg_check_required(struct sc_iceberg_transaction *t, const struct sc_logical **plan);
+/* Takes the error of that plan's job, or NULL, and returns the one to report. */
+struct sc_error *sc_iceberg_explain_null(const struct sc_iceberg_transaction *t, struct sc_error *e);
+
+/* files.c: Parquet's options, by the table's properties and the writer's options. */
+struct sc_error *sc_iceberg_parquet_options(const struct sc_iceberg_transaction *t,
+                                            const struct sc_column_mapping *mapping, struct sc_option **options,
+                                            uint32_t *n_options);
+
+/* ---- deletes.c ---- */
+
+struct sc_iceberg_puffin {        /* the file of deletion vectors that is being filled; zeroed at first */
+    struct sc_buf content, blobs; /* the latter is their list in the footer */
+    struct sc_iceberg_path path;
+    SC_VEC(struct sc_iceberg_entry *) entries; /* which get its size */
+};
+
+/* Stores a vector of the task's deleted rows, and gives its entry, which is complete after the next flush. */
+struct sc_error *sc_iceberg_add_vector(struct sc_iceberg_transaction *t, struct sc_iceberg_puffin *p,
+                                       const struct sc_iceberg_task *task, struct sc_deletion_vector *v,
+                                       const struct sc_iceberg_entry **ret);
+/* Frees the buffers, also if it fails. */
+struct sc_error *sc_iceberg_flush_vectors(struct sc_iceberg_transaction *t, struct sc_iceberg_puffin *p);
+/* Writes a position delete file with these bits, one for each of the task's rows. */
+struct sc_error *sc_iceberg_write_positions(struct sc_iceberg_transaction *t, const struct sc_iceberg_task *task,
+                                            const uint64_t *bits, const struct sc_iceberg_entry **ret);
+
+#endif

@@ -1,0 +1,265 @@
+#include <poll.h>
+
+#include "base/uuid.h"
+#include "private.h"
+#include "roles/common/serde/forms.h"
+#include "roles/common/storage/path.h"
+#include "roles/driver/tables/iceberg/define/define.h"
+
+#define RETRIES 100 /* Iceberg's library stops after 4, which a handful of writers exceed */
+#define RETRY_TIMEOUT_MS 1800000
+#define PAUSE_MAX_MS 500
+
+struct sc_str sc_iceberg_write_option(const struct sc_iceberg_transaction *t, const char *key) {
+    const struct sc_ast_insert *s = t->change->insert;
+    const struct sc_option *option = s ? sc_option_find(s->options, s->n_options, key) : NULL;
+    return option ? option->value : sc_iceberg_option(&t->table, key);
+}
+
+const struct sc_iceberg_snapshot *sc_iceberg_branch_head(const struct sc_iceberg_transaction *t) {
+    const struct sc_iceberg_snapshot *head = sc_iceberg_head(&t->table.metadata, t->branch);
+    return head ? head : sc_iceberg_head(&t->table.metadata, SC_STR(SC_ICEBERG_MAIN));
+}
+
+/* ---- files ---- */
+
+struct sc_error *sc_iceberg_place(const struct sc_iceberg_transaction *t, const char *kind, struct sc_str name,
+                                  struct sc_iceberg_path *ret) {
+    const struct sc_str own = sc_iceberg_property(&t->table.metadata, SC_F("write.%s.path", kind), "");
+    struct sc_str directory = own.n ? own : t->table.metadata.location;
+    while (directory.n > 1 && directory.p[directory.n - 1] == '/')
+        directory.n--;
+    ret->written = sc_str_c(sc_arena_printf(t->a, SC_STR_FMT "%s%s%s" SC_STR_FMT, SC_STR_ARG(directory),
+                                            own.n ? "" : "/", own.n ? "" : kind, name.n ? "/" : "", SC_STR_ARG(name)));
+    SC_TRY_ALLOC(ret->written.p);
+    return sc_iceberg_resolve(&t->table, t->a, ret->written, &ret->resolved);
+}
+
+struct sc_error *sc_iceberg_put_file(struct sc_iceberg_transaction *t, struct sc_str resolved, struct sc_str content) {
+    const struct sc_storage *s = t->table.version.storage;
+    struct sc_sink *sink;
+    SC_TRY_ALLOC(sc_vec_push(t->a, &t->written, resolved));
+    SC_TRY(s->make_dir(s->self, sc_path_parent(resolved)));
+    SC_TRY(s->create(s->self, resolved, &sink));
+    struct sc_error *e = s->write(s->self, sink, content.p, content.n);
+    if (e)
+        s->abort(s->self, sink);
+    return e ? e : s->commit(s->self, sink, SC_DURABLE);
+}
+
+/* What cannot be deleted is left for remove_orphan_files. */
+static void delete_written(struct sc_iceberg_transaction *t, size_t from) {
+    const struct sc_storage *s = t->table.version.storage;
+    for (size_t i = from; i < t->written.n; i++)
+        sc_error_free(s->remove(s->self, t->written.v[i]));
+    t->written.n = from;
+}
+
+/* A failed CREATE must leave a location that is empty. */
+static void delete_directories(const struct sc_iceberg_transaction *t, struct sc_texts files) {
+    const struct sc_storage *s = t->table.version.storage;
+    for (size_t i = 0; i < files.n; i++)
+        for (struct sc_str d = sc_path_parent(files.v[i]); sc_path_is_within(d, t->table.root, NULL);
+             d = sc_path_parent(d))
+            sc_error_free(s->remove_empty(s->self, d));
+}
+
+/* ---- the beginning ---- */
+
+static struct sc_error *choose_branch(struct sc_iceberg_transaction *t) {
+    const struct sc_str selector = t->table.version.selector, prefix = SC_STR("branch_");
+    const struct sc_str option = sc_iceberg_write_option(t, "branch"),
+                        audited = sc_str_c(sc_conf_get(&t->table.x->s->conf, "spark.wap.branch"));
+    if (selector.n && !sc_str_starts(selector, prefix))
+        return SC_ICEBERG_ERR(&t->table, "change", SC_F(SC_STR_FMT " is not a branch", SC_STR_ARG(selector)));
+    t->branch = selector.n ? sc_str_sub(selector, prefix.n, selector.n) : option;
+    if (selector.n && option.p && !sc_str_eq(option, t->branch))
+        return SC_ICEBERG_ERR(&t->table, "change", "its name and the option `branch` have different branches");
+    if (audited.n && sc_iceberg_is_on(&t->table.metadata, "write.wap.enabled", false)) {
+        if (t->branch.n && !sc_str_eq(t->branch, audited))
+            return SC_ICEBERG_ERR(&t->table, "change", "spark.wap.branch names another branch");
+        t->branch = audited;
+    }
+    SC_TRY_ALLOC((t->branch = sc_arena_str(t->a, t->branch.n ? t->branch : SC_STR(SC_ICEBERG_MAIN))).p);
+    t->base = sc_iceberg_branch_head(t);
+    return NULL;
+}
+
+struct sc_error *sc_iceberg_begin(struct sc_run *x, const struct sc_table_change *change,
+                                  struct sc_iceberg_transaction *ret) {
+    char uuid[SC_UUID_CHARS];
+    *ret = (struct sc_iceberg_transaction){
+        .a = x->a, .change = change, .branch = SC_STR(SC_ICEBERG_MAIN), .summary = {JK_OBJECT}};
+    SC_TRY(sc_uuid_new(uuid));
+    ret->snapshot_id = (int64_t)(sc_hash_bytes(uuid, sizeof uuid) >> 1 | 1);
+    struct sc_error *e = sc_iceberg_table_open(x, change->table, &ret->table);
+    ret->is_new = e && e->cls == SC_E_ICEBERG_TABLE_NOT_FOUND && change->create && !change->create->must_exist;
+    if (!ret->is_new)
+        return e ? e : choose_branch(ret);
+    sc_error_free(e);
+    return NULL;
+}
+
+struct sc_error *sc_iceberg_redefine(struct sc_iceberg_transaction *t, const struct sc_type *query) {
+    struct sc_iceberg_table *table = &t->table;
+    struct sc_iceberg_metadata *m = &table->metadata;
+    struct sc_str draft;
+    if (table->version.selector.n)
+        return SC_ICEBERG_ERR(table, "replace", "its name has a branch");
+    m->name = table->name;
+    m->path = m->path ? m->path : table->name;
+    t->is_redefined = true;
+    t->is_replaced = !t->is_new;
+    t->branch = SC_STR(SC_ICEBERG_MAIN);
+    t->base = NULL;
+    SC_TRY(sc_iceberg_define(table, t->change->create, query));
+    if (!t->is_new)
+        return NULL;
+    SC_TRY(sc_iceberg_metadata_text(t->a, m, &draft));
+    SC_TRY(sc_iceberg_stage(table->x, table->table, t->change->create->location, draft, &table->version));
+    SC_TRY(sc_json_put_text(t->a, m->document, "location", table->version.path));
+    SC_TRY(sc_iceberg_metadata_index(t->a, m));
+    return sc_iceberg_resolve(table, t->a, m->location, &table->root);
+}
+
+/* ---- the commit ---- */
+
+static struct sc_error *carry_definition(struct sc_iceberg_transaction *t, const struct sc_iceberg_table *lost) {
+    static const char *const keys[] = {
+        "format-version",  "schemas",           "current-schema-id", "last-column-id",        "partition-specs",
+        "default-spec-id", "last-partition-id", "sort-orders",       "default-sort-order-id", "properties"};
+    struct sc_iceberg_metadata *m = &t->table.metadata, before;
+    SC_TRY(sc_iceberg_metadata_parse(t->a, lost->version.path.p, lost->name, lost->version.json, &before));
+    if (!sc_json_equal(sc_json_get(before.document, "table-uuid"), sc_json_get(m->document, "table-uuid")))
+        return SC_ICEBERG_CONFLICT(t, "the table was dropped and created again");
+    if (t->operation && before.version != m->version)
+        return SC_ICEBERG_CONFLICT(t, "its format version was changed");
+    for (size_t i = 0; t->is_redefined && i < SC_COUNTOF(keys); i++) {
+        if (!sc_json_equal(sc_json_get(before.document, keys[i]), sc_json_get(m->document, keys[i])))
+            return SC_ICEBERG_CONFLICT(t, "its definition was changed");
+        SC_TRY(sc_json_put_copy(t->a, m->document, keys[i], sc_json_get(lost->metadata.document, keys[i])));
+    }
+    if (t->is_replaced) {
+        sc_json_remove(sc_json_editable(sc_json_get(m->document, "refs")), SC_STR(SC_ICEBERG_MAIN));
+        SC_TRY(sc_json_put_int(t->a, m->document, "current-snapshot-id", -1));
+    }
+    return t->is_redefined ? sc_iceberg_set_version(t->a, m, lost->metadata.version) : NULL;
+}
+
+static struct sc_error *reload(struct sc_iceberg_transaction *t) {
+    const struct sc_iceberg_table lost = t->table;
+    struct sc_iceberg_table latest;
+    SC_TRY(sc_iceberg_table_open(lost.x, lost.table, &latest));
+    t->table = latest;
+    SC_TRY(carry_definition(t, &lost));
+    return sc_iceberg_snapshot_by_id(&t->table.metadata, t->snapshot_id)
+               ? SC_ERR(STORAGE_OUTCOME_UNKNOWN, {"path", latest.version.path.p})
+               : NULL;
+}
+
+/* Iceberg's library refuses logs that go back in time. */
+static int64_t commit_time_ms(const struct sc_iceberg_transaction *t) {
+    const int64_t last = sc_json_get_integer(t->table.metadata.document, "last-updated-ms", 0);
+    return SC_MAX(sc_iceberg_now_ms(&t->table), t->is_new || last == INT64_MAX ? 0 : last + 1);
+}
+
+static struct sc_error *attempt(struct sc_iceberg_transaction *t) {
+    struct sc_iceberg_table *table = &t->table;
+    struct sc_str json;
+    if (t->prepare)
+        SC_TRY(t->prepare(t));
+    if (t->is_void)
+        return NULL;
+    const int64_t now_ms = commit_time_ms(t);
+    if (t->operation) {
+        SC_TRY(sc_iceberg_check_conflicts(t));
+        SC_TRY(sc_iceberg_add_snapshot(t, now_ms));
+    }
+    SC_TRY(sc_json_put_int(t->a, table->metadata.document, "last-updated-ms", now_ms));
+    SC_TRY(sc_iceberg_metadata_text(t->a, &table->metadata, &json));
+    SC_TRY(sc_cancel_check(table->x->r->cancel));
+    struct sc_error *e = sc_iceberg_swap(table->x, table->table, &table->version, json, &t->is_committed);
+    t->is_committed = e ? e->cls == SC_E_STORAGE_OUTCOME_UNKNOWN : t->is_committed;
+    return e;
+}
+
+static struct sc_error *commit(void *arg) {
+    struct sc_iceberg_transaction *t = arg;
+    const struct sc_json_tree *properties = t->table.metadata.properties;
+    const struct sc_clock *clock = t->table.x->s->env.clock;
+    const int64_t retries = sc_json_get_integer(properties, "commit.retry.num-retries", RETRIES);
+    const int64_t timeout_ms = sc_json_get_integer(properties, "commit.retry.total-timeout-ms", RETRY_TIMEOUT_MS);
+    const sc_ms begun_ms = sc_now(clock);
+    for (int64_t i = 0;; i++) {
+        const size_t n_kept = t->written.n;
+        SC_TRY(attempt(t));
+        if (t->is_committed || t->is_void)
+            return NULL;
+        if (t->is_new)
+            return SC_ERR(TABLE_EXISTS, {"relationName", t->table.name});
+        const uint64_t pause_ms = (uint64_t)SC_MIN(i * i, PAUSE_MAX_MS) + 1;
+        (void)poll(NULL, 0, (int)(sc_mix64((uint64_t)t->snapshot_id + (uint64_t)i) % pause_ms));
+        struct sc_error *e = reload(t);
+        t->is_committed = e && e->cls == SC_E_STORAGE_OUTCOME_UNKNOWN;
+        SC_TRY(e);
+        delete_written(t, n_kept);
+        if (i >= retries || sc_now(clock) - begun_ms > timeout_ms)
+            return SC_ICEBERG_CONFLICT(t, SC_F("other writers were first in %" PRId64 " attempts to commit", i + 1));
+    }
+}
+
+struct sc_error *sc_iceberg_end(struct sc_iceberg_transaction *t, struct sc_error *failure) {
+    const struct sc_str evidence = sc_path_join(t->a, t->table.root, SC_STR("metadata/v1.metadata.json"));
+    struct sc_error *e = failure       ? failure
+                         : !evidence.p ? sc_error_no_memory()
+                                       : sc_table_change_commit(t->table.x, t->change, commit, t, evidence);
+    const struct sc_texts written = t->written;
+    if (!t->is_committed)
+        delete_written(t, 0);
+    if (!t->is_committed && t->is_new)
+        delete_directories(t, written);
+    return e;
+}
+
+/* ---- the provider's method ---- */
+
+static struct sc_error *alter(struct sc_iceberg_transaction *t) {
+    return t->table.version.selector.n ? SC_ICEBERG_ERR(&t->table, "alter", "its name has a branch")
+                                       : sc_iceberg_alter(&t->table, t->change->alter);
+}
+
+static struct sc_error *plan_change(struct sc_iceberg_transaction *t) {
+    switch (t->change->kind) {
+    case SC_CHANGE_CREATE:
+        if (t->change->source)
+            break;
+        return t->change->insert ? sc_iceberg_insert(t) : sc_iceberg_redefine(t, NULL);
+    case SC_CHANGE_INSERT:
+    case SC_CHANGE_SAVE:
+        return sc_iceberg_insert(t);
+    case SC_CHANGE_ALTER:
+        t->prepare = alter;
+        return NULL;
+    case SC_CHANGE_TRUNCATE:
+        t->operation = SC_ICEBERG_CHANGE;
+        t->prepare = sc_iceberg_remove_all;
+        return NULL;
+    default:
+        break;
+    }
+    return SC_ERR(TABLE_OPERATION, {"tableName", t->table.name},
+                  {"operation", t->change->maintenance ? "Delta's maintenance; CALL the catalog's procedures instead"
+                                                       : "LIKE, CLONE and CONVERT"});
+}
+
+struct sc_error *sc_iceberg_change(struct sc_run *x, const struct sc_table_change *change) {
+    struct sc_iceberg_transaction t;
+    SC_TRY(sc_iceberg_begin(x, change, &t));
+    const bool is_refused = !t.is_new && change->if_exists != SC_IF_EXISTS_CHANGE;
+    struct sc_error *e =
+        is_refused ? SC_ERR(TABLE_EXISTS, {"relationName", t.table.name}) : sc_iceberg_end(&t, plan_change(&t));
+    if (!e || e->cls != SC_E_TABLE_EXISTS || change->if_exists != SC_IF_EXISTS_SKIP)
+        return e;
+    sc_error_free(e);
+    return NULL;
+}
