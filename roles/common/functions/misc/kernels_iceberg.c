@@ -9,7 +9,7 @@
     do {                                                   \
         const uint32_t last = (c)->n_args - 1;             \
         const In *restrict in = (c)->v[last];              \
-        Out *restrict out = (c)->out;                      \
+        __typeof__(Out) *restrict out = (c)->out;          \
         if (!(c)->rows && (c)->mask[last]) {               \
             for (uint32_t i = 0, n = (c)->n; i < n; i++) { \
                 const In x = in[i];                        \
