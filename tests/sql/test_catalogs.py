@@ -177,4 +177,5 @@ def main():
         print("ok", test.__name__.replace("_", " "))
 
 
-main()
+if __name__ == "__main__":
+    main()

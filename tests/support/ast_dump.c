@@ -324,6 +324,24 @@ static void insert(FILE *f, const struct sc_ast_insert *s) {
     if (s->more) insert(f, s->more);
 }
 
+static void iceberg_alter(FILE *f, const struct sc_ast_alter *s) {
+    static const char *const distributions[] = {"", " none", " hash", " range"};
+    const struct sc_ast_reference *r = &s->reference;
+    if (s->old_field) fputs(" -", f), expr(f, s->old_field);
+    if (s->field) fputs(" +", f), expr(f, s->field);
+    fputs(distributions[s->distribution], f);
+    for (uint32_t i = 0; i < s->n_order; i++) {
+        fputs(" ", f);
+        expr(f, s->order[i].expr);
+        fprintf(f, "%s%s", s->order[i].desc ? " desc" : "", s->order[i].nulls_last ? " nulls-last" : "");
+    }
+    if (!r->name.n) return;
+    fprintf(f, "%s%s%s%s %s " SC_STR_FMT, r->creates ? " create" : "", r->replaces ? " replace" : "", s->if_exists ? " if-exists" : "",
+            s->if_not_exists ? " if-not-exists" : "", r->is_tag ? "tag" : "branch", SC_STR_ARG(r->name));
+    if (r->has_snapshot) fprintf(f, " at %" PRId64, r->snapshot_id);
+    fprintf(f, " %" PRId64 " %d %" PRId64, r->max_age_ms, r->min_snapshots, r->max_snapshot_age_ms);
+}
+
 static void alter(FILE *f, const struct sc_ast_alter *s) {
     fprintf(f, "alter %d ", s->action);
     name(f, &s->name);
@@ -338,6 +356,7 @@ static void alter(FILE *f, const struct sc_ast_alter *s) {
     options(f, s->options, s->n_options, " options ");
     if (s->changes && s->changes->comment.p) fprintf(f, " --" SC_STR_FMT, SC_STR_ARG(s->changes->comment));
     if (s->text.p) fprintf(f, " <" SC_STR_FMT ">", SC_STR_ARG(s->text));
+    if (sc_ast_alter_is_extension(s->action)) iceberg_alter(f, s);
 }
 
 static void statement(FILE *f, const struct sc_ast_statement *s) {
@@ -382,6 +401,11 @@ static void statement(FILE *f, const struct sc_ast_statement *s) {
     case SC_S_REFRESH: fprintf(f, "%s ", what[s->refresh.what]); name(f, &s->refresh.name); str(f, s->refresh.path); break;
     case SC_S_INSERT: insert(f, &s->insert); break;
     case SC_S_ALTER: alter(f, &s->alter); break;
+    case SC_S_CALL:
+        fprintf(f, "call %u ", s->call.n_positional);
+        name(f, &s->call.name);
+        for (uint32_t i = 0; i < s->call.n_args; i++) fputs(" ", f), expr(f, s->call.args[i]);
+        break;
     case SC_S_TRUNCATE:
         fputs("truncate ", f);
         name(f, &s->truncate.name);

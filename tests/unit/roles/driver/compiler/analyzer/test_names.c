@@ -250,6 +250,45 @@ static void shared_syntax_does_not_explode(void **state) {
     sc_error_free(e);
 }
 
+static void metadata_columns_are_there_for_who_names_them(void **state) {
+    static const struct expected cases[] = {
+        {"select * from ice where _pos > 0 order by _file", "struct<a:int,_deleted:date>"},
+        {"select _FILE, ice._pos, i.a from ice, ice i", "AMBIGUOUS_REFERENCE @ _FILE"},
+        {"select i._file, ice._pos, i.* from ice join ice i on i._pos = ice._pos", "struct<_file:string,_pos:bigint,a:int,_deleted:date>"},
+        {"select _deleted, ice._deleted from ice", "struct<_deleted:date,_deleted:date>"},
+        {"select _file, max(_pos) m from ice group by _file", "struct<_file:string,m:bigint>"},
+        {"select s._pos, * from (select a from (select * from ice)) s", "struct<_pos:bigint,a:int>"},
+        {"with w as (select _pos, _file from ice) select x._pos, y._file from w x, w y", "struct<_pos:bigint,_file:string>"},
+        {"select _pos from (select string(_pos) _pos from ice)", "struct<_pos:string>"},
+        {"select _pos from ice, ice i, (select true _pos)", "struct<_pos:boolean>"},
+        {"select _pos, _metadata.file_size, input_file_name() f from ice", "struct<_pos:bigint,file_size:bigint,f:string>"},
+        {"select _pos from (select distinct a from ice)", "UNRESOLVED_COLUMN.WITH_SUGGESTION @ _pos"},
+        {"select _row_id from ice", "UNRESOLVED_COLUMN.WITH_SUGGESTION @ _row_id"},
+        {"select _pos from t", "UNRESOLVED_COLUMN.WITH_SUGGESTION @ _pos"},
+    };
+    static struct sc_field own[2], hidden[3];
+    static struct sc_relation ice;
+    const struct sc_logical *plan;
+    own[0] = (struct sc_field){SC_STR("a"), sc_type_of(SC_T_INT), true};
+    own[1] = (struct sc_field){SC_STR("_deleted"), sc_type_of(SC_T_DATE), true};
+    hidden[0] = (struct sc_field){SC_STR("_file"), sc_type_of(SC_T_STRING), false};
+    hidden[1] = (struct sc_field){SC_STR("_pos"), sc_type_of(SC_T_LONG), false};
+    hidden[2] = (struct sc_field){SC_STR("_deleted"), sc_type_of(SC_T_BOOLEAN), false};
+    ice = (struct sc_relation){SC_STR("ice"), SC_STR("parquet"), .schema = {2, own}, .metadata_columns = {3, hidden}};
+    assert_null(sql_catalog_add(*state, &ice));
+    check(*state, cases, SC_COUNTOF(cases));
+
+    assert_null(sql_catalog_run(*state, "select a from ice", &plan));
+    assert_ptr_equal(plan->children[0]->relation.rel, &ice);
+    assert_null(sql_catalog_run(*state, "select _metadata, _pos from ice", &plan));
+    while (plan->n_children) plan = plan->children[0];
+    const struct sc_relation *shown = plan->relation.rel;
+    assert_int_equal(shown->first_metadata_column, 2);
+    assert_int_equal(shown->schema.n, 6);
+    assert_true(sc_str_eqc(shown->schema.fields[3].name, "_pos") && !shown->in_folders[3]);
+    assert_true(sc_str_eqc(shown->schema.fields[5].name, "_metadata") && shown->in_folders[5]);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(columns_are_named_as_spark_names_them),
@@ -263,6 +302,7 @@ int main(void) {
         cmocka_unit_test(views_report_errors_in_their_own_text),
         cmocka_unit_test(views_that_name_themselves_are_refused),
         cmocka_unit_test(shared_syntax_does_not_explode),
+        cmocka_unit_test(metadata_columns_are_there_for_who_names_them),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }
