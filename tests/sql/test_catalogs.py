@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Named catalogs, as far as no table is read: namespaces, the current catalog, settings, DROP and errors."""
+"""Named catalogs: namespaces, the current catalog, names of tables and columns, settings, DROP and errors."""
 
 import json
 import os
@@ -130,6 +130,24 @@ def tables_are_listed_and_dropped(directory):
     assert not table.exists() and not root.exists()
 
 
+def tables_are_known_by_their_whole_names(directory):
+    script = """CREATE TABLE ice.a.b.T AS SELECT 1 id; CREATE TABLE ice.a.b.t AS SELECT 2 id;
+        SELECT ice.a.b.T.id, a.b.T.id, T.id FROM ice.a.b.T; SELECT ice.a.b.t.* FROM ice.a.b.t;
+        USE ice.a.b; CREATE VIEW spark_catalog.default.v AS SELECT x.id, y.id k FROM t x, a.b.T y; USE spark_catalog;
+        CACHE TABLE ice.a.b.t; UPDATE ice.a.b.t.branch_main SET id = 3; SELECT * FROM v"""
+    answers(directory, script, "1,1,1", "2", "3,1")
+    fails(directory, "SELECT other.a.b.t.id FROM ice.a.b.t", "UNRESOLVED_COLUMN")
+    fails(directory, "CREATE TABLE ice.a (id INT)", "a namespace that is not empty")
+    fails(directory, "CREATE TABLE ice.a.b.t.inner (id INT)", "inside")
+    fails(directory, "CREATE TABLE ice.a.u (id INT) LOCATION 'elsewhere'", "its own location")
+    script = "CREATE TABLE ice.p (id INT) PARTITIONED BY (bucket(4, id)); DESCRIBE ice.p; SHOW TBLPROPERTIES ice.p (k)"
+    rows = "id,int,", ",,", "# Partitioning,,", "Part 0,bucket(4, id),", "k,v"
+    answers(directory, script, *rows, settings={**HADOOP, f"{ICE}.table-default.k": "v"})
+    script = """CREATE TABLE s USING iceberg AS SELECT 1 id; ALTER TABLE s RENAME TO r;
+        SELECT * FROM spark_catalog.default.r.branch_main"""
+    answers(directory, script, "1")
+
+
 def other_catalogs_fail_by_name(directory):
     query = "SELECT * FROM ice.db.t"
     for kind in "hive", "glue", "nessie", "jdbc", "novel":
@@ -169,6 +187,7 @@ def main():
         use_changes_the_current_catalog,
         names_are_relative_to_the_current_catalog,
         tables_are_listed_and_dropped,
+        tables_are_known_by_their_whole_names,
         other_catalogs_fail_by_name,
         only_unknown_options_warn,
     ):

@@ -320,7 +320,7 @@ static struct sc_error *no_star(struct sc_frame *f, const struct sc_ast_expr *x)
 
 static bool has_table(const struct sc_frame *f, const struct sc_ast_expr *x) {
     for (uint32_t i = 0; f->from && i < f->from->n; i++)
-        if (x->name.n <= 3 && sc_an_qualified(f->an, &f->from->cols[i], x->name.parts, x->name.n)) return true;
+        if (sc_an_qualified(f->an, &f->from->cols[i], x->name.parts, x->name.n)) return true;
     return false;
 }
 
@@ -399,7 +399,7 @@ struct sc_error *sc_an_star(struct sc_frame *f, const struct sc_ast_expr *x, uin
     for (int pass = x->name.n ? 0 : 1; pass < 2 && !x->plan_id; pass++)
         for (uint32_t i = 0; i < total; i++) {
             const struct sc_column *c = &f->from->cols[i];
-            if (!c->time_window && !c->origin && c->hidden == (pass == 0) && (!x->name.n || (x->name.n <= 3 && sc_an_qualified(f->an, c, x->name.parts, x->name.n)))) cols[n++] = c;
+            if (!c->time_window && !c->origin && c->hidden == (pass == 0) && (!x->name.n || sc_an_qualified(f->an, c, x->name.parts, x->name.n))) cols[n++] = c;
         }
     if (!n && x->name.n) return no_star(f, x);
     if (x->more && x->more->pattern.p) SC_TRY(fitting(f->an, x->more->pattern, cols, &n));
