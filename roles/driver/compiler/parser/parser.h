@@ -172,7 +172,7 @@ struct sc_error *sc_p_rel(struct sc_parser *p, enum sc_ast_rel_kind kind, uint32
 
 /* ---- statements (statements.c, create.c, alter.c, insert.c, show.c) ---- */
 struct sc_error *sc_p_statement(struct sc_parser *p, struct sc_ast_statement *ret);
-/* Errors when one of Hive's own statements begins here, or one of its ALTER TABLE t [PARTITION (…)] … (native.c). */
+/* Errors when one of Hive's own statements begins here, or one of its ALTER TABLE t [PARTITION (…)] …. */
 struct sc_error *sc_p_native(const struct sc_parser *p);
 struct sc_error *sc_p_native_alter(const struct sc_parser *p, bool of_partition);
 bool sc_p_take_schema(struct sc_parser *p); /* SCHEMA, DATABASE, NAMESPACE */
