@@ -170,7 +170,7 @@ def properties_are_checked_and_shown(directory):
     assert metadata(directory)["properties"]["comment"] == "x"
     cases = [
         ("('write.delete.mode' = 'fast')", "copy-on-write"),
-        ("('write.target-file-size-bytes' = '1g')", "whole number"),
+        ("('write.target-file-size-bytes' = '1g')", "an integer"),
         ("('write.metadata.metrics.default' = 'truncate(0)')", "truncate(N)"),
         ("('sort-order' = 'id')", "reserved"),
     ]

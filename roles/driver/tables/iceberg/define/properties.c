@@ -97,7 +97,7 @@ static struct sc_error *check_value(const struct sc_iceberg_table *t, struct sc_
             return is_among(value, known[i].choices) ? NULL : bad_value(t, key, SC_F("one of %s", known[i].choices));
         return is_number_from(value, known[i].least)
                    ? NULL
-                   : bad_value(t, key, SC_F("a whole number of at least %" PRId64, known[i].least));
+                   : bad_value(t, key, SC_F("an integer of at least %" PRId64, known[i].least));
     }
     if ((is_of_column || sc_str_eqc(key, "write.metadata.metrics.default")) && !is_metrics_mode(value))
         return bad_value(t, key, "one of none, counts, truncate(N), full");
