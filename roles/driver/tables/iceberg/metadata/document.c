@@ -9,7 +9,7 @@ static struct sc_error *parse(struct sc_arena *a, struct sc_buf *json, struct sc
     return e || tree ? e : SC_ERR(INTERNAL_ERROR, {"message", "A part of a table's metadata is not valid JSON."});
 }
 
-struct sc_error *sc_json_put(struct sc_arena *a, struct sc_json_tree *object, struct sc_str key, struct sc_buf *json) {
+struct sc_error *sc_json_put_value(struct sc_arena *a, struct sc_json_tree *object, struct sc_str key, struct sc_buf *json) {
     struct sc_json_tree *value, **link = &object->first;
     SC_TRY(parse(a, json, &value));
     SC_TRY_ALLOC((value->key = sc_arena_str(a, key)).p);
@@ -28,13 +28,13 @@ struct sc_error *sc_json_put_copy(struct sc_arena *a, struct sc_json_tree *objec
         return NULL;
     }
     sc_json_write_tree(a, &json, NULL, value);
-    return sc_json_put(a, object, sc_str_c(key), &json);
+    return sc_json_put_value(a, object, sc_str_c(key), &json);
 }
 
 struct sc_error *sc_json_put_int(struct sc_arena *a, struct sc_json_tree *object, const char *key, int64_t value) {
     struct sc_buf json = {0};
     sc_json_int(&json, NULL, value);
-    return sc_json_put(a, object, sc_str_c(key), &json);
+    return sc_json_put_value(a, object, sc_str_c(key), &json);
 }
 
 struct sc_error *sc_json_put_text(struct sc_arena *a, struct sc_json_tree *object, const char *key,
@@ -48,7 +48,7 @@ struct sc_error *sc_json_container(struct sc_arena *a, struct sc_json_tree *obje
     if ((*ret = sc_json_editable(sc_json_get(object, key))) && (*ret)->kind == kind)
         return NULL;
     sc_json_literal(&json, NULL, kind == JK_OBJECT ? "{}" : "[]");
-    SC_TRY(sc_json_put(a, object, sc_str_c(key), &json));
+    SC_TRY(sc_json_put_value(a, object, sc_str_c(key), &json));
     SC_TRY_ALLOC(*ret = sc_json_editable(sc_json_get(object, key)));
     return NULL;
 }

@@ -15,7 +15,7 @@ static inline struct sc_json_tree *sc_json_editable(const struct sc_json_tree *n
 }
 
 /* These add or replace a member. `json` is one value, and is freed. */
-struct sc_error *sc_json_put(struct sc_arena *a, struct sc_json_tree *object, struct sc_str key, struct sc_buf *json);
+struct sc_error *sc_json_put_value(struct sc_arena *a, struct sc_json_tree *object, struct sc_str key, struct sc_buf *json);
 struct sc_error *sc_json_put_copy(struct sc_arena *a, struct sc_json_tree *object, const char *key,
                                   const struct sc_json_tree *value); /* NULL removes the member */
 struct sc_error *sc_json_put_int(struct sc_arena *a, struct sc_json_tree *object, const char *key, int64_t value);

@@ -213,7 +213,7 @@ static struct sc_error *complete_refs(struct sc_arena *a, struct sc_iceberg_meta
     if (current == -1)
         return NULL;
     sc_put_fmt(&b, "{\"snapshot-id\":%" PRId64 ",\"type\":\"branch\"}", current);
-    return sc_json_put(a, refs, SC_STR(SC_ICEBERG_MAIN), &b);
+    return sc_json_put_value(a, refs, SC_STR(SC_ICEBERG_MAIN), &b);
 }
 
 struct sc_error *sc_iceberg_metadata_parse(struct sc_arena *a, const char *path, const char *name, struct sc_str text,

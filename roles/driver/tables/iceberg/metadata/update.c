@@ -19,7 +19,7 @@ static struct sc_error *make_current(struct sc_arena *a, struct sc_iceberg_metad
                                      struct sc_buf *json) {
     struct sc_json_tree holder = {JK_OBJECT};
     int64_t id = list.first_id;
-    SC_TRY(sc_json_put(a, &holder, SC_STR("new"), json));
+    SC_TRY(sc_json_put_value(a, &holder, SC_STR("new"), json));
     SC_JSON_EACH(item, m->document, list.key) {
         const int64_t own = sc_json_get_integer(item, list.id_key, 0);
         if (has_same_members(item, holder.first))
@@ -158,7 +158,7 @@ struct sc_error *sc_iceberg_set_head(struct sc_arena *a, struct sc_iceberg_metad
     SC_TRY(sc_json_container(a, m->document, "refs", JK_OBJECT, &refs));
     if (!sc_json_member(refs, ref)) {
         sc_json_literal(&b, NULL, "{\"snapshot-id\":0,\"type\":\"branch\"}");
-        SC_TRY(sc_json_put(a, refs, ref, &b));
+        SC_TRY(sc_json_put_value(a, refs, ref, &b));
     }
     SC_TRY(sc_json_put_int(a, sc_json_editable(sc_json_member(refs, ref)), "snapshot-id", snapshot_id));
     if (sc_str_eqc(ref, SC_ICEBERG_MAIN) &&

@@ -72,7 +72,7 @@ void sc_iceberg_write_summary(struct sc_iceberg_transaction *t, const struct sc_
     sc_json_string(&own, "engine-version", SC_VERSION);
     sc_json_close(&own, '}');
     struct sc_json_tree holder = {JK_OBJECT};
-    struct sc_error *e = sc_json_put(t->a, &holder, SC_STR("summary"), &own);
+    struct sc_error *e = sc_json_put_value(t->a, &holder, SC_STR("summary"), &own);
     for (const struct sc_json_tree *more = t->summary.first; !e && more; more = more->next)
         if (!sc_json_member(holder.first, more->key)) /* a user's property cannot falsify a count */
             e = sc_json_set(t->a, holder.first, more->key, JK_STRING, more->text);
