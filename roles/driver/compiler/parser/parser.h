@@ -172,7 +172,7 @@ struct sc_error *sc_p_rel(struct sc_parser *p, enum sc_ast_rel_kind kind, uint32
 
 /* ---- statements (statements.c, create.c, alter.c, insert.c, show.c) ---- */
 struct sc_error *sc_p_statement(struct sc_parser *p, struct sc_ast_statement *ret);
-/* Errors when one of Hive's own statements begins here, or one of its ALTER TABLE t [PARTITION (…)] …. */
+/* Errors when one of Hive's own statements begins here, or one of its ALTER TABLE t [PARTITION (…)] … (native.c). */
 struct sc_error *sc_p_native(const struct sc_parser *p);
 struct sc_error *sc_p_native_alter(const struct sc_parser *p, bool of_partition);
 bool sc_p_take_schema(struct sc_parser *p); /* SCHEMA, DATABASE, NAMESPACE */
@@ -232,12 +232,11 @@ struct sc_error *sc_p_format(struct sc_parser *p, struct sc_str *ret); /* after 
 struct sc_error *sc_p_resources(struct sc_parser *p, struct sc_ast_statement *s); /* ADD, LIST */
 struct sc_error *sc_p_load(struct sc_parser *p, struct sc_ast_statement *s);
 
-/* ---- maintenance.c ---- */
+/* ---- table_formats.c ---- */
 bool sc_p_begins_maintenance(const struct sc_parser *p);
 struct sc_error *sc_p_maintenance(struct sc_parser *p, struct sc_ast_statement *s);
 struct sc_error *sc_p_name_or_path(struct sc_parser *p, struct sc_ast_name *ret); /* 'path' is delta.`path` */
 
-/* ---- iceberg.c ---- */
 /* Behind ALTER TABLE t. *ret_found: one of Iceberg's extensions begins here, and has been read. */
 struct sc_error *sc_p_iceberg_alter(struct sc_parser *p, struct sc_ast_alter *s, bool *ret_found);
 
