@@ -4,12 +4,15 @@
 #include "roles/common/conf/catalogs.h"
 #include "roles/driver/commands/commands.h"
 #include "roles/driver/tables/iceberg/catalog/kinds.h"
+#include "roles/driver/tables/iceberg/procedures/procedures.h"
 
 /* Other classes than Iceberg's for spark_catalog only extend it, and get a warning when they are set. */
 struct sc_error *sc_run_open_catalog(struct sc_run *x, struct sc_str class_name, struct sc_open_catalog *catalog) {
     const bool is_iceberg = sc_str_eqc(class_name, SC_ICEBERG_CATALOG_CLASS);
     const struct sc_str name = catalog->name.n ? catalog->name : SC_STR(SC_CATALOG_NAME);
     (void)x;
+    if (is_iceberg || sc_str_eqc(class_name, SC_ICEBERG_SESSION_CATALOG_CLASS))
+        catalog->call = sc_iceberg_call;
     if (catalog->name.n && is_iceberg)
         return sc_iceberg_catalog_open(catalog);
     if (catalog->name.n || is_iceberg)

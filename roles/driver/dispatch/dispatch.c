@@ -7,6 +7,7 @@
 #include "roles/driver/commands/commands.h"
 #include "roles/driver/query/query.h"
 #include "roles/driver/scripting/scripting.h"
+#include "roles/driver/session/catalogs.h"
 #include "roles/driver/session/dispatcher.h"
 
 static void begin(struct sc_run *x) {
@@ -17,9 +18,13 @@ static void begin(struct sc_run *x) {
     x->env.estimate_arg = x;
 }
 
-/* No catalog has procedures. */
-static struct sc_error *call(const struct sc_ast_statement *s) {
+static struct sc_error *call(struct sc_run *x, const struct sc_ast_statement *s) {
     const struct sc_str name = sc_ast_text(s, s->call.name.at);
+    struct sc_namespace ns = {0};
+    if (s->call.name.n)
+        SC_TRY(sc_run_namespace_for(x, &s->call.name, &ns));
+    if (ns.catalog && ns.catalog->call)
+        return ns.catalog->call(x, &ns, &s->call);
     return sc_error_at(
         SC_ERR(ROUTINE_NOT_FOUND, {"routineName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(name))}, {"searchPath", "[]"}),
         s->call.name.at);
@@ -45,7 +50,7 @@ static struct sc_error *run(struct sc_run *x, const struct sc_ast_statement *s) 
     case SC_S_MAINTAIN:
         return sc_run_maintain(x, &s->maintenance);
     case SC_S_CALL:
-        return call(s);
+        return call(x, s);
     case SC_S_INSERT:
         return sc_run_insert(x, s);
     case SC_S_TRUNCATE:

@@ -10,6 +10,7 @@
 #include "run.h"
 
 struct sc_catalog_ops;
+struct sc_namespace;
 
 struct sc_open_catalog {
     const struct sc_catalog_ops *ops;
@@ -18,6 +19,8 @@ struct sc_open_catalog {
     struct sc_str format;      /* of all its tables; empty: each has its own */
     struct sc_option *options; /* spark.sql.catalog.NAME.*, without that */
     uint32_t n_options;
+    /* Runs a CALL of a procedure in `ns`, and sets the statement's result. NULL: the catalog has none. */
+    struct sc_error *(*call)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_ast_procedure_call *call);
 };
 
 struct sc_namespace {
@@ -26,7 +29,7 @@ struct sc_namespace {
 };
 
 /* Tables are created and changed through their formats (tables/change.h). Where a namespace must exist and does not,
- * the error is SCHEMA_NOT_FOUND. What a catalog cannot do is an error too, so only `call` may be NULL. */
+ * the error is SCHEMA_NOT_FOUND. What a catalog cannot do is an error too, so none may be NULL. */
 struct sc_catalog_ops {
     /* The last parts of those directly below, sorted. */
     struct sc_error *(*list_namespaces)(struct sc_run *x, const struct sc_namespace *parent, struct sc_name_parts *ret);
@@ -51,9 +54,6 @@ struct sc_catalog_ops {
                                    bool purge);
     struct sc_error *(*rename_table)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
                                      const struct sc_namespace *to, const struct sc_ast_name *name);
-
-    /* Runs a CALL of a procedure in `ns`, and sets the statement's result. NULL: the catalog has none of its own. */
-    struct sc_error *(*call)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_ast_procedure_call *call);
 };
 
 /* An empty name is spark_catalog. CATALOG_NOT_FOUND, or what is wrong with its settings. */

@@ -1,4 +1,5 @@
 #include "maintenance.h"
+#include "roles/common/storage/partition.h"
 
 #include "roles/driver/compiler/parser/clauses.h"
 
@@ -28,4 +29,24 @@ struct sc_error *sc_delta_maintain(struct sc_run *x, const struct sc_table_chang
         return sc_delta_vacuum(&t);
     SC_TRY(sc_delta_check_store(&t));
     return change->maintenance->action == SC_MAINTAIN_RESTORE ? sc_delta_restore(&t) : sc_delta_optimize(&t);
+}
+
+static bool is_own(const void *table, struct sc_str name) {
+    const struct sc_delta_transaction *t = table;
+    struct sc_option part;
+    bool no_memory; /* then it stays */
+    if (sc_str_eqc(name, "_change_data") || sc_str_eqc(name, "_delta_index"))
+        return true;
+    if (!sc_partition_parse(t->a, name, &part.key, &part.value, &no_memory))
+        return false;
+    SC_DELTA_EACH(c, t->partition)
+        if (sc_str_eq(sc_delta_physical_name(c), part.key))
+            return true;
+    return false;
+}
+
+struct sc_error *sc_delta_walk(const struct sc_delta_transaction *t, struct sc_str directory,
+                               struct sc_table_entries *ret) {
+    const struct sc_reader_env *env = &t->table.log.env;
+    return sc_table_walk(&(struct sc_table_walker){t->a, env->storage, env->cancel, is_own, t}, directory, ret);
 }

@@ -16,15 +16,8 @@ struct sc_error *sc_delta_generate(struct sc_delta_transaction *t);
 struct sc_error *sc_delta_group_file(struct sc_arena *a, struct sc_map *groups, struct sc_str key,
                                      const struct sc_data_file *file);
 
-struct sc_delta_entries {
-    SC_VEC(struct sc_file_info) found; /* files, and the empty directories of a file system */
-    uint64_t n_directories;            /* that were searched */
-};
-
-/* What lies below a directory of the table, without hidden names, symbolic links and other tables (walk.c). */
+/* sc_table_walk, which finds the change data and the partitions too, whatever their names. */
 struct sc_error *sc_delta_walk(const struct sc_delta_transaction *t, struct sc_str directory,
-                               struct sc_delta_entries *ret);
-/* With Hadoop's checksums. A directory stays if it is no longer empty. */
-struct sc_error *sc_delta_delete_entries(const struct sc_delta_transaction *t, const struct sc_delta_entries *entries);
+                               struct sc_table_entries *ret);
 
 #endif

@@ -39,14 +39,14 @@ static struct sc_error *write_manifest(const struct sc_delta_transaction *t, str
 static struct sc_error *delete_stale(const struct sc_delta_transaction *t, struct sc_str top,
                                      const struct sc_map *directories) {
     const struct sc_storage *s = t->table.log.env.storage;
-    struct sc_delta_entries all, stale = {0};
+    struct sc_table_entries all, stale = {0};
     SC_TRY(sc_delta_walk(t, top, &all));
     for (size_t i = 0; i < all.found.n; i++) {
         const struct sc_str path = all.found.v[i].path;
         if (sc_str_eqc(sc_path_base(path), FILE_NAME) && !sc_map_get(directories, sc_path_parent(path)))
             SC_TRY_ALLOC(sc_vec_push(t->a, &stale.found, all.found.v[i]));
     }
-    SC_TRY(sc_delta_delete_entries(t, &stale));
+    SC_TRY(sc_table_delete_entries(t->a, t->table.log.env.storage, &stale));
     for (size_t i = 0; i < stale.found.n; i++)
         for (struct sc_str above = sc_path_parent(stale.found.v[i].path); above.n > top.n;
              above = sc_path_parent(above))

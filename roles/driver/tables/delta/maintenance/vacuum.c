@@ -13,7 +13,7 @@ struct vacuum {
     bool checks_retention;
     int64_t default_ms, retention_ms;
     struct sc_delta_retained retained;
-    struct sc_delta_entries garbage;
+    struct sc_table_entries garbage;
 };
 
 static struct sc_error *choose_retention(struct vacuum *v) {
@@ -95,7 +95,7 @@ static struct sc_error *record_end(const struct vacuum *v, bool is_complete) {
 static struct sc_error *delete_garbage(struct vacuum *v) {
     SC_TRY(sc_delta_update_retained(&v->retained));
     SC_TRY(spare_retained(v));
-    return sc_delta_delete_entries(v->t, &v->garbage);
+    return sc_table_delete_entries(v->t->a, v->t->table.log.env.storage, &v->garbage);
 }
 
 static struct sc_error *delete_and_record(struct vacuum *v) {

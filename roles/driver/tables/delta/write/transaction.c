@@ -207,7 +207,7 @@ static void roll_back(const struct sc_delta_transaction *t) {
     for (size_t i = 0; i < t->written.n; i++)
         if (!sc_vec_push(t->a, &paths, t->written.v[i]->path))
             return;
-    sc_error_free(sc_delta_delete_files(s, paths));
+    sc_error_free(sc_table_delete_files(s, paths));
     if (t->snapshot)
         return;
     for (size_t i = 0; i < paths.n; i++)

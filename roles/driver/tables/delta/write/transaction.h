@@ -7,6 +7,7 @@
 #include "columns.h"
 #include "roles/driver/tables/change.h"
 #include "roles/driver/tables/delta/table.h"
+#include "roles/driver/tables/snapshot/walk.h"
 
 #define SC_DELTA_BIT(feature) ((uint32_t)1 << SC_DELTA_FEATURE_##feature)
 _Static_assert(SC_DELTA_FEATURES <= 32, "a set of features is a uint32_t");

@@ -94,7 +94,7 @@ static struct sc_error *next_record(struct decoder *d, bool *ret) {
         block = is_valid ? sc_arena_str(d->a, block) : block;
         sc_buf_free(&unpacked);
         if (!is_valid)
-            return invalid(d, "a block is damaged, or the file has more than 1 GiB");
+            return invalid(d, "a block is corrupt, or the file has more than 1 GiB");
         SC_TRY_ALLOC(block.p);
         d->r = sc_reader(block.p, block.n);
         d->skips_left = block.n * SKIPS_PER_BYTE;

@@ -30,6 +30,9 @@ static inline bool sc_iceberg_has_equalities(const struct sc_iceberg_task *task)
 /* One task for each data file, in their order. */
 struct sc_error *sc_iceberg_make_tasks(const struct sc_iceberg_table *t, struct sc_iceberg_files files,
                                        struct sc_data_files *ret);
+/* Those of a snapshot, which may be NULL, each with its index as the label SC_ROW_FILE. */
+struct sc_error *sc_iceberg_numbered_tasks(const struct sc_iceberg_table *t, const struct sc_iceberg_snapshot *snapshot,
+                                           struct sc_data_files *ret);
 /* Replaces *task by a copy with one more constant: the text of an extra column. */
 struct sc_error *sc_iceberg_label(struct sc_arena *a, struct sc_str name, struct sc_str text,
                                   const struct sc_data_file **task);

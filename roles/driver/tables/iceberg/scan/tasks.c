@@ -1,7 +1,9 @@
 /* Which deletes apply to which data file, and the constants of a file's partition.
  * https://iceberg.apache.org/spec/#scan-planning */
 #include "base/calendar.h"
+#include "base/uuid.h"
 #include "roles/common/value/text.h"
+#include "roles/driver/tables/snapshot/row_change.h"
 #include "scan.h"
 
 #define VECTOR_FRAME_BYTES 8 /* its length and its checksum */
@@ -13,19 +15,12 @@ struct group { /* of delete files */
 
 struct delete_index {
     const struct sc_iceberg_table *t;
-    struct sc_map by_path, positions, equalities; /* to groups; the latter two by partition key */
-    struct group global;
+    struct sc_map by_path, positions,
+        equalities; /* to groups; the latter two by partition key, which is empty for all */
     struct sc_buf key;
 };
 
 /* ---- constants ---- */
-
-static size_t spell_uuid(char *out, struct sc_str bytes) {
-    size_t n = 0;
-    for (size_t i = 0; i < bytes.n; i++)
-        n += (size_t)sprintf(out + n, i == 4 || i == 6 || i == 8 || i == 10 ? "-%02x" : "%02x", (uint8_t)bytes.p[i]);
-    return n;
-}
 
 struct sc_error *sc_iceberg_partition_text(struct sc_arena *a, const struct sc_iceberg_partition_field *f,
                                            const struct sc_value *v, struct sc_str *ret) {
@@ -36,10 +31,10 @@ struct sc_error *sc_iceberg_partition_text(struct sc_arena *a, const struct sc_i
         return NULL;
     switch (f->type->id) {
     case SC_T_BOOLEAN:
-        n = (size_t)sprintf(text, v->i ? "true" : "false");
+        n = (size_t)snprintf(text, sizeof text, "%s", v->i ? "true" : "false");
         break;
     case SC_T_BINARY:
-        n = spell_uuid(text, v->s);
+        n = strlen(memcpy(text, sc_uuid_of_bytes((const unsigned char *)v->s.p).text, SC_UUID_CHARS));
         break;
     case SC_T_FLOAT:
     case SC_T_DOUBLE:
@@ -114,9 +109,9 @@ static struct sc_error *index_delete(struct delete_index *index, const struct sc
     struct sc_map *map = key.p ? &index->by_path : is_equality ? &index->equalities : &index->positions;
     if (!key.p)
         SC_TRY(partition_key(index, e, &key));
-    struct group *group = is_equality && !sc_iceberg_spec_by_id(&index->t->metadata, e->spec_id)->is_partitioned
-                              ? &index->global
-                              : sc_map_get(map, key);
+    if (is_equality && !sc_iceberg_spec_by_id(&index->t->metadata, e->spec_id)->is_partitioned)
+        key = SC_STR("");
+    struct group *group = sc_map_get(map, key);
     if (!group && !((group = SC_NEW(a, struct group)) && sc_map_put(a, map, key, group)))
         return sc_error_no_memory();
     group->last_sequence = SC_MAX(group->last_sequence, e->sequence);
@@ -172,7 +167,7 @@ static struct sc_error *add_deletes(struct delete_index *index, struct sc_iceber
     struct sc_str key = {0};
     if (index->positions.n || index->equalities.n)
         SC_TRY(partition_key(index, task->entry, &key));
-    const struct group *groups[] = {sc_map_get(&index->equalities, key), &index->global};
+    const struct group *groups[] = {sc_map_get(&index->equalities, key), sc_map_get(&index->equalities, SC_STR(""))};
     for (size_t i = 0; i < SC_COUNTOF(groups); i++)
         if (groups[i] && groups[i]->last_sequence > task->entry->sequence)
             task->equalities[i] = &groups[i]->files;
@@ -210,4 +205,14 @@ struct sc_error *sc_iceberg_make_tasks(const struct sc_iceberg_table *t, struct 
         files.data.n > UINT32_MAX ? SC_ICEBERG_LACKS(t, "more than 4 billion files") : make_tasks(&index, files, ret);
     sc_buf_free(&index.key);
     return e;
+}
+
+struct sc_error *sc_iceberg_numbered_tasks(const struct sc_iceberg_table *t, const struct sc_iceberg_snapshot *snapshot,
+                                           struct sc_data_files *ret) {
+    struct sc_iceberg_files live;
+    SC_TRY(sc_iceberg_live_files(t, snapshot, &live));
+    SC_TRY(sc_iceberg_make_tasks(t, live, ret));
+    for (size_t i = 0; i < ret->n; i++)
+        SC_TRY(sc_iceberg_label(t->a, SC_ROW_FILE, sc_str_c(sc_arena_printf(t->a, "%zu", i)), &ret->v[i]));
+    return NULL;
 }

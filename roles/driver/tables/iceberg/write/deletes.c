@@ -1,6 +1,8 @@
-/* Delete files, which the driver writes from bitmaps. https://iceberg.apache.org/puffin-spec/ */
+#include "deletes.h"
+
 #include "base/uuid.h"
 #include "private.h"
+#include "roles/common/formats/snapshot/position_deletes.h"
 #include "roles/common/storage/path.h"
 
 #define PUFFIN_MAGIC "PFA1"
@@ -147,8 +149,8 @@ static struct sc_error *add_bounds(struct sc_arena *a, struct sc_iceberg_entry *
     return NULL;
 }
 
-struct sc_error *sc_iceberg_write_positions(struct sc_iceberg_transaction *t, const struct sc_iceberg_task *task,
-                                            const uint64_t *bits, const struct sc_iceberg_entry **ret) {
+static struct sc_error *write_positions(struct sc_iceberg_transaction *t, const struct sc_iceberg_task *task,
+                                        const uint64_t *bits, const struct sc_iceberg_entry **ret) {
     const struct sc_storage *s = t->table.version.storage;
     struct sc_iceberg_path path;
     struct sc_written written;
@@ -168,4 +170,53 @@ struct sc_error *sc_iceberg_write_positions(struct sc_iceberg_transaction *t, co
     entry->file.size = written.bytes;
     entry->file.rows = (int64_t)written.rows;
     return add_bounds(t->a, entry);
+}
+
+/* ---- either ---- */
+
+struct sc_error *sc_iceberg_deleted_rows(const struct sc_iceberg_transaction *t, const struct sc_iceberg_task *task,
+                                         uint64_t **ret) {
+    struct sc_reader_env env = t->table.x->reader;
+    struct sc_file_entry deletes = {0};
+    struct sc_buf encoded = {0};
+    if (task->file.deleted)
+        deletes.deleted = *task->file.deleted;
+    if (task->file.position_deletes)
+        sc_position_deletes_encode(&encoded, task->file.position_deletes);
+    SC_TRY(sc_buf_finish(&encoded, t->a, &deletes.position_deletes));
+    env.storage = t->table.version.storage;
+    return sc_file_entry_deleted_rows(&env, &deletes, task->file.path, (uint64_t)task->file.rows, ret);
+}
+
+struct sc_error *sc_iceberg_encode_rows(const struct sc_iceberg_task *task, const uint64_t *bits, struct sc_buf *to,
+                                        struct sc_deletion_vector *ret) {
+    const size_t n_words = SC_BITS_WORDS((size_t)task->file.rows);
+    SC_TRY(sc_deletion_vector_encode(bits, n_words, to));
+    *ret = (struct sc_deletion_vector){{(const char *)to->p, to->n}, true, 0, to->n};
+    for (size_t i = 0; i < n_words; i++)
+        ret->cardinality += (uint64_t)__builtin_popcountll(bits[i]);
+    return NULL;
+}
+
+static struct sc_error *write_vector(struct sc_iceberg_transaction *t, struct sc_iceberg_puffin *p,
+                                     const struct sc_iceberg_task *task, const uint64_t *bits,
+                                     const struct sc_iceberg_entry **ret) {
+    struct sc_deletion_vector v;
+    struct sc_buf b = {0};
+    struct sc_error *e = sc_iceberg_encode_rows(task, bits, &b, &v);
+    if (!e)
+        e = sc_iceberg_add_vector(t, p, task, &v, ret);
+    sc_buf_free(&b);
+    return e;
+}
+
+struct sc_error *sc_iceberg_mask(struct sc_iceberg_transaction *t, struct sc_iceberg_puffin *p,
+                                 const struct sc_iceberg_task *task, const uint64_t *bits) {
+    const struct sc_iceberg_entry *e = NULL;
+    SC_TRY(t->table.metadata.version >= 3 ? write_vector(t, p, task, bits, &e) : write_positions(t, task, bits, &e));
+    SC_TRY_ALLOC(sc_vec_push(t->a, &t->added, e));
+    for (size_t i = 0; i < task->positions.n; i++)
+        if (sc_iceberg_referenced_path(task->positions.v[i]).p)
+            SC_TRY_ALLOC(sc_vec_push(t->a, &t->removed, task->positions.v[i]));
+    return NULL;
 }

@@ -34,6 +34,19 @@ struct sc_error *sc_iceberg_rows_of(struct sc_iceberg_transaction *t, struct sc_
     return NULL;
 }
 
+struct sc_error *sc_iceberg_find_tasks(struct sc_iceberg_transaction *t, struct sc_data_files numbered,
+                                       struct sc_data_files among, sc_sql condition, struct sc_data_files *ret) {
+    struct sc_field number = {SC_ROW_FILE, sc_type_of(SC_T_INT), true};
+    struct sc_ast_rel from;
+    struct sc_texts found;
+    SC_TRY(sc_iceberg_rows_of(t, among, (struct sc_schema){1, &number}, &from));
+    SC_TRY(sc_select_texts(t->table.x, from, sc_sql_column(t->a, SC_ROW_FILE), condition, &found));
+    *ret = (struct sc_data_files){0};
+    for (size_t i = 0; i < found.n; i++)
+        SC_TRY_ALLOC(sc_vec_push(t->a, ret, numbered.v[strtoul(found.v[i].p, NULL, 10)]));
+    return NULL;
+}
+
 struct sc_error *sc_iceberg_check_row_count(const struct sc_iceberg_transaction *t, struct sc_data_files copied,
                                             uint64_t n_new) {
     uint64_t expected = n_new, written = 0;
@@ -70,10 +83,12 @@ static struct sc_error *add_key(struct job *job, struct sc_transform transform, 
 static struct sc_error *list_keys(struct job *job) {
     const struct sc_iceberg_metadata *m = &job->t->table.metadata;
     const struct sc_iceberg_spec *spec = job->layout.spec;
-    const bool is_sorted = !job->layout.keeps_order;
+    const bool is_sorted = job->layout.distribution != SC_ICEBERG_AS_ORDERED && !job->layout.order;
     for (size_t i = 0; i < spec->fields.n; i++)
         SC_TRY(add_key(job, spec->fields.v[i].transform, spec->fields.v[i].source, (struct sc_ast_sort){0}));
     job->n_partition = job->keys.n;
+    for (uint32_t i = 0; job->layout.order && i < job->layout.order->n_order; i++)
+        SC_TRY_ALLOC(sc_vec_push(job->t->a, &job->keys, job->layout.order->order[i]));
     SC_JSON_EACH(f, is_sorted ? m->sort_order : NULL, "fields")
         SC_TRY(
             add_key(job, sc_transform_parse(sc_json_get_text(f, "transform")),
@@ -96,16 +111,17 @@ static struct sc_error *distribute(struct job *job, const struct sc_logical **pl
     const bool is_sorted = job->keys.n > job->n_partition;
     const struct sc_str mode =
         setting_of(t, "distribution-mode", "write.distribution-mode", is_sorted ? "range" : "hash");
-    const bool is_range = sc_str_ieqc(mode, "range");
+    const bool is_defined = job->layout.distribution == SC_ICEBERG_AS_DEFINED;
+    const bool is_range = sc_str_ieqc(mode, "range") || job->layout.distribution == SC_ICEBERG_RANGES;
     struct sc_ast_repartition *how = SC_NEW(t->a, struct sc_ast_repartition);
     SC_TRY_ALLOC(how);
     if (!is_range && !sc_str_ieqc(mode, "hash") && !sc_str_ieqc(mode, "none"))
         return SC_ICEBERG_ERR(&t->table, "write to", "the distribution mode must be none, hash or range");
-    *how = (struct sc_ast_repartition){is_range ? SC_PARTITIONING_RANGE : SC_PARTITIONING_HASH, 0,
+    *how = (struct sc_ast_repartition){is_range ? SC_PARTITIONING_RANGE : SC_PARTITIONING_HASH, job->layout.n_ranges,
                                        (uint32_t)(is_range ? job->keys.n : job->n_partition), job->keys.v};
-    if (job->layout.is_small)
+    if (job->layout.distribution == SC_ICEBERG_ONE_TASK)
         *how = (struct sc_ast_repartition){SC_PARTITIONING_COALESCE, 1};
-    if (job->layout.is_small || (how->n_keys && !sc_str_ieqc(mode, "none")))
+    if (is_defined ? how->n_keys && !sc_str_ieqc(mode, "none") : job->layout.distribution < SC_ICEBERG_AS_PLANNED)
         SC_TRY(sc_select_from(t->table.x, (struct sc_ast_rel){SC_R_PLAN, .plan = *plan},
                               (struct sc_ast_select){.repartition = how}, plan));
     if (!is_sorted)
@@ -190,8 +206,9 @@ static struct sc_error *add_entry(const struct job *job, const struct sc_commit_
     e->path = path.written;
     e->format = SC_STR("PARQUET");
     e->spec_id = job->layout.spec->id;
-    e->sort_order_id =
-        job->keys.n > job->n_partition ? sc_json_get_integer(t->table.metadata.sort_order, "order-id", 0) : 0;
+    e->sort_order_id = job->keys.n > job->n_partition && !job->layout.order
+                           ? sc_json_get_integer(t->table.metadata.sort_order, "order-id", 0)
+                           : 0;
     SC_TRY(sc_iceberg_parse_partition(t->a, job->layout.spec, staged->partition, &e->partition));
     return sc_iceberg_take_metrics(&t->table, staged->statistics, e);
 }
@@ -243,8 +260,7 @@ struct sc_error *sc_iceberg_write_rows(struct sc_iceberg_transaction *t, const s
     SC_TRY(list_keys(&job));
     SC_TRY(make_output(&job, plan->n_out, &output));
     SC_TRY(sc_iceberg_check_required(t, &plan));
-    if (!layout.keeps_order)
-        SC_TRY(distribute(&job, &plan));
+    SC_TRY(distribute(&job, &plan));
     SC_TRY(add_directories(&job, &plan));
     return sc_iceberg_explain_null(t, sc_run_write(t->table.x, plan, &output));
 }

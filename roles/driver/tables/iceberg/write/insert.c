@@ -46,32 +46,15 @@ static struct sc_error *remove_partitions(struct sc_iceberg_transaction *t) {
     return NULL;
 }
 
-/* Those of the tasks, which have their index as SC_ROW_FILE, in which a row meets the condition. */
-static struct sc_error *find_files(struct sc_iceberg_transaction *t, struct sc_data_files tasks, sc_sql condition,
-                                   struct sc_texts *ret) {
-    struct sc_field number = {SC_ROW_FILE, sc_type_of(SC_T_INT), true};
-    struct sc_ast_rel from;
-    SC_TRY(sc_iceberg_rows_of(t, tasks, (struct sc_schema){1, &number}, &from));
-    return sc_select_texts(t->table.x, from, sc_sql_column(t->a, SC_ROW_FILE), condition, ret);
-}
-
 static struct sc_error *remove_matching(struct sc_iceberg_transaction *t) {
     const sc_sql condition = t->arg;
-    struct sc_data_files tasks, matching = {0};
-    struct sc_iceberg_files live;
-    struct sc_texts found;
-    SC_TRY(sc_iceberg_live_files(&t->table, sc_iceberg_branch_head(t), &live));
-    SC_TRY(sc_iceberg_make_tasks(&t->table, live, &tasks));
-    for (size_t i = 0; i < tasks.n; i++)
-        SC_TRY(sc_iceberg_label(t->a, SC_ROW_FILE, sc_str_c(sc_arena_printf(t->a, "%zu", i)), &tasks.v[i]));
-    SC_TRY(find_files(t, tasks, condition, &found));
+    struct sc_data_files all, found;
+    SC_TRY(sc_iceberg_numbered_tasks(&t->table, sc_iceberg_branch_head(t), &all));
+    SC_TRY(sc_iceberg_find_tasks(t, all, all, condition, &found));
     t->removed = (struct sc_iceberg_entries){0};
-    for (size_t i = 0; i < found.n; i++) {
-        const size_t at = strtoul(found.v[i].p, NULL, 10);
-        if (!sc_vec_push(t->a, &matching, tasks.v[at]) || !sc_vec_push(t->a, &t->removed, live.data.v[at]))
-            return sc_error_no_memory();
-    }
-    SC_TRY(find_files(t, matching, sc_sql_is_not_true(t->a, condition), &found));
+    for (size_t i = 0; i < found.n; i++)
+        SC_TRY_ALLOC(sc_vec_push(t->a, &t->removed, sc_iceberg_task_of(found.v[i])->entry));
+    SC_TRY(sc_iceberg_find_tasks(t, all, found, sc_sql_is_not_true(t->a, condition), &found));
     return found.n
                ? SC_ICEBERG_ERR(&t->table, "overwrite",
                                 "in one of its files some, but not all, rows meet the condition; use DELETE or MERGE")
@@ -228,8 +211,8 @@ static struct sc_error *read_options(struct sc_iceberg_transaction *t, struct sc
     int64_t id;
     for (uint32_t i = 0; i < s->n_options; i++)
         SC_TRY(take_option(t, &s->options[i]));
-    *ret = (struct sc_iceberg_layout){
-        .keeps_order = sc_str_ieqc(sc_iceberg_write_option(t, "use-table-distribution-and-ordering"), "false")};
+    const bool is_as_defined = !sc_str_ieqc(sc_iceberg_write_option(t, "use-table-distribution-and-ordering"), "false");
+    *ret = (struct sc_iceberg_layout){.distribution = is_as_defined ? SC_ICEBERG_AS_DEFINED : SC_ICEBERG_AS_ORDERED};
     return !spec.p || (sc_parse_i64(spec, false, &id) && (ret->spec = sc_iceberg_spec_by_id(&t->table.metadata, id)))
                ? NULL
                : SC_ICEBERG_ERR(&t->table, "write to", "the option output-spec-id is not the ID of one of its specs");

@@ -1,6 +1,5 @@
 /* DELETE, UPDATE and MERGE: a file that loses rows is copied without them, or gets a delete file. */
-#include "private.h"
-#include "roles/common/formats/snapshot/position_deletes.h"
+#include "deletes.h"
 #include "roles/driver/compiler/parser/parser.h"
 #include "roles/driver/tables/iceberg/define/define.h"
 
@@ -55,13 +54,9 @@ static struct sc_error *plan_scan(struct modify *m) {
     const struct sc_field address[] = {
         {SC_ROW_FILE, sc_type_of(SC_T_INT), true}, {SC_ROW_POSITION, bigint, true}, {SC_ROW_ID, bigint, true}};
     SC_VEC(struct sc_field) extra = {0};
-    struct sc_iceberg_files live;
     struct sc_schema hidden;
     struct sc_ast_rel from;
-    SC_TRY(sc_iceberg_live_files(&t->table, t->base, &live));
-    SC_TRY(sc_iceberg_make_tasks(&t->table, live, &m->numbered));
-    for (size_t i = 0; i < m->numbered.n; i++)
-        SC_TRY(sc_iceberg_label(t->a, SC_ROW_FILE, sc_str_c(sc_arena_printf(t->a, "%zu", i)), &m->numbered.v[i]));
+    SC_TRY(sc_iceberg_numbered_tasks(&t->table, t->base, &m->numbered));
     SC_TRY(sc_iceberg_metadata_columns(t->a, &t->table.metadata, &hidden));
     for (size_t i = 0; i < SC_COUNTOF(address) + hidden.n; i++) {
         const struct sc_field f = i < SC_COUNTOF(address) ? address[i] : hidden.fields[i - SC_COUNTOF(address)];
@@ -131,20 +126,6 @@ static struct sc_error *copy_without(struct modify *m, const struct sc_iceberg_t
     return NULL;
 }
 
-/* The new delete file has all deleted positions, so those that were only for this data file go. */
-static struct sc_error *mask(struct modify *m, const struct sc_iceberg_task *task, const uint64_t *bits,
-                             struct sc_deletion_vector v) {
-    struct sc_iceberg_transaction *t = &m->t;
-    const struct sc_iceberg_entry *e;
-    SC_TRY(t->table.metadata.version >= 3 ? sc_iceberg_add_vector(t, &m->puffin, task, &v, &e)
-                                          : sc_iceberg_write_positions(t, task, bits, &e));
-    SC_TRY_ALLOC(sc_vec_push(t->a, &t->added, e));
-    for (size_t i = 0; i < task->positions.n; i++)
-        if (sc_iceberg_referenced_path(task->positions.v[i]).p)
-            SC_TRY_ALLOC(sc_vec_push(t->a, &t->removed, task->positions.v[i]));
-    return NULL;
-}
-
 /* `all` has a bit for each row that was deleted before. */
 static struct sc_error *remove_some(struct modify *m, const struct sc_iceberg_task *task, uint64_t *all,
                                     const uint64_t *bits, size_t n_words) {
@@ -160,10 +141,12 @@ static struct sc_error *remove_some(struct modify *m, const struct sc_iceberg_ta
     const bool stays = cardinality < (uint64_t)task->file.rows;
     if (m->copies || !stays)
         SC_TRY_ALLOC(sc_vec_push(m->t.a, &m->t.removed, task->entry));
-    struct sc_error *e = stays ? sc_deletion_vector_encode(all, n_all, &b) : NULL;
-    const struct sc_deletion_vector v = {{(const char *)b.p, b.n}, true, 0, b.n, cardinality};
-    if (!e && stays)
-        e = m->copies ? copy_without(m, task, v) : mask(m, task, all, v);
+    if (!m->copies || !stays)
+        return stays ? sc_iceberg_mask(&m->t, &m->puffin, task, all) : NULL;
+    struct sc_deletion_vector v;
+    struct sc_error *e = sc_iceberg_encode_rows(task, all, &b, &v);
+    if (!e)
+        e = copy_without(m, task, v);
     sc_buf_free(&b);
     return e;
 }
@@ -174,20 +157,11 @@ static struct sc_error *remove_rows(struct sc_row_change *c, uint32_t file, cons
     if (file >= m->numbered.n)
         return SC_ERR(INTERNAL_ERROR, {"message", "A changed row names an unknown file."});
     const struct sc_iceberg_task *task = sc_iceberg_task_of(m->numbered.v[file]);
-    struct sc_file_entry deletes = {0};
-    struct sc_reader_env env = t->table.x->reader;
-    struct sc_buf encoded = {0};
     uint64_t *all;
     SC_TRY_ALLOC(sc_vec_push(t->a, &t->touched, &task->file));
     if (!n_words)
         return sc_vec_push(t->a, &t->removed, task->entry) ? NULL : sc_error_no_memory();
-    if (task->file.deleted)
-        deletes.deleted = *task->file.deleted;
-    if (task->file.position_deletes)
-        sc_position_deletes_encode(&encoded, task->file.position_deletes);
-    SC_TRY(sc_buf_finish(&encoded, t->a, &deletes.position_deletes));
-    env.storage = t->table.version.storage;
-    SC_TRY(sc_file_entry_deleted_rows(&env, &deletes, task->file.path, (uint64_t)task->file.rows, &all));
+    SC_TRY(sc_iceberg_deleted_rows(t, task, &all));
     struct sc_error *e = remove_some(m, task, all, bits, n_words);
     free(all);
     return e;
@@ -234,9 +208,11 @@ static struct sc_error *write_change(struct sc_row_change *c) {
         SC_TRY(select_new(m, &rows));
         SC_TRY(sc_select_union(t->table.x, rows, &plan));
     }
+    const bool is_small = bytes <= SMALL_BYTES && n_new <= SMALL_ROWS;
     if (plan)
         SC_TRY(sc_iceberg_write_rows(
-            t, plan, (struct sc_iceberg_layout){.is_small = bytes <= SMALL_BYTES && n_new <= SMALL_ROWS}));
+            t, plan,
+            (struct sc_iceberg_layout){.distribution = is_small ? SC_ICEBERG_ONE_TASK : SC_ICEBERG_AS_DEFINED}));
     return sc_iceberg_check_row_count(t, m->copied, n_new);
 }
 

@@ -42,22 +42,4 @@ struct sc_error *sc_iceberg_parquet_options(const struct sc_iceberg_transaction 
                                             const struct sc_column_mapping *mapping, struct sc_option **options,
                                             uint32_t *n_options);
 
-/* ---- deletes.c ---- */
-
-struct sc_iceberg_puffin {        /* the file of deletion vectors that is being filled; zeroed at first */
-    struct sc_buf content, blobs; /* the latter is their list in the footer */
-    struct sc_iceberg_path path;
-    SC_VEC(struct sc_iceberg_entry *) entries; /* which get its size */
-};
-
-/* Stores a vector of the task's deleted rows, and gives its entry, which is complete after the next flush. */
-struct sc_error *sc_iceberg_add_vector(struct sc_iceberg_transaction *t, struct sc_iceberg_puffin *p,
-                                       const struct sc_iceberg_task *task, struct sc_deletion_vector *v,
-                                       const struct sc_iceberg_entry **ret);
-/* Frees the buffers, also if it fails. */
-struct sc_error *sc_iceberg_flush_vectors(struct sc_iceberg_transaction *t, struct sc_iceberg_puffin *p);
-/* Writes a position delete file with these bits, one for each of the task's rows. */
-struct sc_error *sc_iceberg_write_positions(struct sc_iceberg_transaction *t, const struct sc_iceberg_task *task,
-                                            const uint64_t *bits, const struct sc_iceberg_entry **ret);
-
 #endif

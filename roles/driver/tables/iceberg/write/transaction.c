@@ -75,7 +75,8 @@ static struct sc_error *choose_branch(struct sc_iceberg_transaction *t) {
     t->branch = selector.n ? sc_str_sub(selector, prefix.n, selector.n) : option;
     if (selector.n && option.p && !sc_str_eq(option, t->branch))
         return SC_ICEBERG_ERR(&t->table, "change", "its name and the option `branch` have different branches");
-    if (audited.n && sc_iceberg_is_on(&t->table.metadata, "write.wap.enabled", false)) {
+    if (audited.n && t->change->kind != SC_CHANGE_MAINTAIN &&
+        sc_iceberg_is_on(&t->table.metadata, "write.wap.enabled", false)) {
         if (t->branch.n && !sc_str_eq(t->branch, audited))
             return SC_ICEBERG_ERR(&t->table, "change", "spark.wap.branch names another branch");
         t->branch = audited;
@@ -157,8 +158,7 @@ static struct sc_error *reload(struct sc_iceberg_transaction *t) {
                : NULL;
 }
 
-/* Iceberg's library refuses logs that go back in time. */
-static int64_t commit_time_ms(const struct sc_iceberg_transaction *t) {
+int64_t sc_iceberg_commit_time_ms(const struct sc_iceberg_transaction *t) {
     const int64_t last = sc_json_get_integer(t->table.metadata.document, "last-updated-ms", 0);
     return SC_MAX(sc_iceberg_now_ms(&t->table), t->is_new || last == INT64_MAX ? 0 : last + 1);
 }
@@ -170,7 +170,7 @@ static struct sc_error *attempt(struct sc_iceberg_transaction *t) {
         SC_TRY(t->prepare(t));
     if (t->is_void)
         return NULL;
-    const int64_t now_ms = commit_time_ms(t);
+    const int64_t now_ms = sc_iceberg_commit_time_ms(t);
     if (t->operation) {
         SC_TRY(sc_iceberg_check_conflicts(t));
         SC_TRY(sc_iceberg_add_snapshot(t, now_ms));

@@ -56,6 +56,8 @@ struct sc_error *sc_iceberg_begin(struct sc_run *x, const struct sc_table_change
 struct sc_error *sc_iceberg_redefine(struct sc_iceberg_transaction *t, const struct sc_type *query);
 /* Commits if `failure` is NULL. Else, or if that fails, it deletes what was written, and returns the error. */
 struct sc_error *sc_iceberg_end(struct sc_iceberg_transaction *t, struct sc_error *failure);
+/* Now, but after the last commit: Iceberg's library refuses logs that go back in time. */
+int64_t sc_iceberg_commit_time_ms(const struct sc_iceberg_transaction *t);
 /* Of the writer, or else of the table's name; .p NULL: it is not given. */
 struct sc_str sc_iceberg_write_option(const struct sc_iceberg_transaction *t, const char *key);
 
@@ -73,8 +75,15 @@ struct sc_error *sc_iceberg_put_file(struct sc_iceberg_transaction *t, struct sc
 
 struct sc_iceberg_layout {
     const struct sc_iceberg_spec *spec; /* NULL: the default one */
-    bool keeps_order;                   /* the plan's partitions and their order become the files as they are */
-    bool is_small;                      /* one task writes all */
+    enum {
+        SC_ICEBERG_AS_DEFINED, /* by the table's distribution mode and sort order */
+        SC_ICEBERG_ONE_TASK,
+        SC_ICEBERG_RANGES,     /* n_ranges of partition and order */
+        SC_ICEBERG_AS_PLANNED, /* the plan's partitions stay, but are sorted */
+        SC_ICEBERG_AS_ORDERED, /* and so does their order */
+    } distribution;
+    uint32_t n_ranges;
+    const struct sc_ast_query *order; /* whose ORDER BY replaces the sort order; may be NULL */
 };
 
 /* Runs the plan, and adds its files. It has the current schema's columns, and may have SC_ROW_ID and
@@ -84,6 +93,9 @@ struct sc_error *sc_iceberg_write_rows(struct sc_iceberg_transaction *t, const s
 /* The live rows of these tasks: the current schema's columns, then those of `extra`. */
 struct sc_error *sc_iceberg_rows_of(struct sc_iceberg_transaction *t, struct sc_data_files tasks,
                                     struct sc_schema extra, struct sc_ast_rel *ret);
+/* Those of `among`, a part of what sc_iceberg_numbered_tasks gave, in which a row meets the condition. */
+struct sc_error *sc_iceberg_find_tasks(struct sc_iceberg_transaction *t, struct sc_data_files numbered,
+                                       struct sc_data_files among, sc_sql condition, struct sc_data_files *ret);
 /* The extra columns that rows keep when they move; none before version 3. */
 struct sc_schema sc_iceberg_lineage(const struct sc_iceberg_transaction *t);
 /* A last guard against lost or doubled rows: do the added data files have the live rows of `copied`, and n_new more?

@@ -7,14 +7,6 @@
 
 #define VERSION_DIGITS 20u
 
-struct sc_error *sc_delta_delete_files(const struct sc_storage *s, struct sc_texts paths) {
-    if (paths.n && sc_storage_kind(s, paths.v[0]) == SC_STORAGE_OBJECTS)
-        return s->remote->remove_files(s->self, paths.v, paths.n);
-    for (size_t i = 0; i < paths.n; i++)
-        SC_TRY(s->remove(s->self, paths.v[i]));
-    return NULL;
-}
-
 /* As in Delta, files expire at midnight UTC, so a log is cleaned once a day. */
 static int64_t retained_since_us(const struct sc_delta_transaction *t) {
     const int64_t since_ms = sc_delta_retained_since_ms(t, "delta.logRetentionDuration", "30 days");
@@ -79,6 +71,6 @@ struct sc_error *sc_delta_clean_log(const struct sc_delta_transaction *t) {
         struct sc_texts *list = name.n == VERSION_DIGITS + strlen(".json") ? &commits : &others;
         SC_TRY_ALLOC(sc_vec_push(t->a, list, all.v[i].path));
     }
-    SC_TRY(sc_delta_delete_files(log->env.storage, commits)); /* no commit may outlast the checkpoint before it */
-    return sc_delta_delete_files(log->env.storage, others);
+    SC_TRY(sc_table_delete_files(log->env.storage, commits)); /* no commit may outlast the checkpoint before it */
+    return sc_table_delete_files(log->env.storage, others);
 }

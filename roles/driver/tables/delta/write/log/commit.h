@@ -26,6 +26,5 @@ struct sc_error *sc_delta_put_file(const struct sc_delta_log *log, struct sc_str
 bool sc_delta_may_have_expired(const struct sc_delta_transaction *t);
 /* If so, after the checkpoint. */
 struct sc_error *sc_delta_clean_log(const struct sc_delta_transaction *t);
-struct sc_error *sc_delta_delete_files(const struct sc_storage *s, struct sc_texts paths); /* of one store */
 
 #endif

@@ -1,0 +1,123 @@
+/* From a CALL to its procedure, its arguments and its table. */
+#include "private.h"
+#include "procedures.h"
+#include "roles/common/conf/catalogs.h"
+#include "roles/common/plan/table_formats.h"
+#include "roles/driver/query/query.h"
+
+static const struct procedure {
+    const char *name, *parameters, *columns;
+    struct sc_error *(*run)(struct sc_iceberg_invocation *c);
+} procedures[] = {
+#define SC_PROCEDURE(name, parameters, columns) \
+    {#name, "`table` STRING NOT NULL" parameters, columns, sc_iceberg_##name},
+#include "procedures.def"
+#undef SC_PROCEDURE
+};
+
+static uint32_t find_parameter(const struct sc_type *parameters, struct sc_str name) {
+    uint32_t i = 0;
+    while (i < parameters->n_fields && !sc_str_ieq(parameters->fields[i].name, name))
+        i++;
+    return i;
+}
+
+const struct sc_value *sc_iceberg_argument(const struct sc_iceberg_invocation *c, const char *name) {
+    static const struct sc_value absent = {true};
+    const uint32_t i = find_parameter(c->parameters, sc_str_c(name));
+    return i < c->parameters->n_fields ? &c->arguments[i] : &absent;
+}
+
+struct sc_error *sc_iceberg_add_row(struct sc_iceberg_invocation *c, const struct sc_value *values) {
+    struct sc_value *row = SC_NEW_N(c->t.a, struct sc_value, c->columns->n_fields);
+    SC_TRY_ALLOC(row);
+    SC_TRY_ALLOC(sc_vec_push(c->t.a, &c->rows, memcpy(row, values, c->columns->n_fields * sizeof *row)));
+    return NULL;
+}
+
+static struct sc_error *bind(struct sc_run *x, const struct sc_ast_procedure_call *call,
+                             struct sc_iceberg_invocation *c) {
+    const uint32_t n = c->parameters->n_fields;
+    sc_sql *given = SC_NEW_N(x->a, sc_sql, n);
+    const struct sc_schema *schema;
+    struct sc_value *values;
+    SC_TRY_ALLOC(given);
+    if (call->n_positional > n)
+        return SC_ERR(WRONG_NUM_ARGS, {"functionName", c->name}, {"expectedNum", SC_F("at most %u", n)},
+                      {"actualNum", SC_F("%u", call->n_args)});
+    for (uint32_t i = 0; i < call->n_args; i++) {
+        const bool is_named = i >= call->n_positional;
+        const struct sc_str name = is_named ? call->args[i]->name.parts[0] : SC_STR("");
+        const uint32_t at = is_named ? find_parameter(c->parameters, name) : i;
+        if (at == n)
+            return SC_ERR(UNKNOWN_PARAMETER, {"routineName", c->name}, {"argumentName", sc_arena_str(x->a, name).p},
+                          {"proposal", " that sparkc supports"});
+        if (given[at])
+            return SC_ERR(PARAMETER_TWICE, {"routineName", c->name}, {"parameterName", sc_arena_str(x->a, name).p});
+        SC_TRY_ALLOC(given[at] = sc_sql_cast(x->a, is_named ? call->args[i]->args[0] : call->args[i],
+                                             c->parameters->fields[at].type));
+    }
+    for (uint32_t i = 0; i < n; i++)
+        SC_TRY_ALLOC(given[i] = given[i] ? given[i] : sc_sql_null(x->a, c->parameters->fields[i].type));
+    SC_TRY(sc_run_values(x, given, n, &schema, &values));
+    c->arguments = values;
+    for (uint32_t i = 0; i < n; i++)
+        if (values[i].null && !c->parameters->fields[i].nullable)
+            return SC_ERR(PARAMETER_MISSING, {"routineName", c->name},
+                          {"parameterName", sc_arena_str(x->a, c->parameters->fields[i].name).p},
+                          {"index", SC_F("%u", i)});
+    return NULL;
+}
+
+/* The name is one of the procedure's catalog, and may begin with that. */
+static struct sc_error *find_table(struct sc_run *x, const struct sc_open_catalog *catalog, struct sc_str text,
+                                   const struct sc_table **ret) {
+    const struct sc_str own = catalog->name.n ? catalog->name : SC_STR(SC_CATALOG_NAME);
+    struct sc_name_parts whole = {&own, 1};
+    struct sc_namespace current;
+    struct sc_ast_name name;
+    SC_TRY(sc_parse_name(x->a, &x->s->conf, text, &name));
+    SC_TRY(sc_run_namespace(x, &(struct sc_ast_name){0}, &current));
+    const bool is_whole = name.n > 1 ? sc_str_ieq(name.parts[0], own) || sc_names_table_path(name.parts, name.n)
+                                     : sc_str_eq(current.catalog->name, catalog->name);
+    SC_TRY(sc_name_append(x->a, &whole, (struct sc_name_parts){name.parts, name.n}));
+    SC_TRY(sc_run_find(x, &(struct sc_ast_name){is_whole ? name.n : whole.n, .parts = is_whole ? name.parts : whole.v},
+                       ret));
+    if ((*ret)->is_view || sc_table_format_of(x->s, (*ret)->format) != &sc_provider_iceberg)
+        return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, *ret)}, {"operation", "Iceberg's procedures"});
+    return sc_run_require_whole(x, *ret, "CALL");
+}
+
+static struct sc_error *not_found(const struct sc_ast_procedure_call *call) {
+    static const char *const missing[] = {
+        "add_files", "compute_partition_stats", "compute_table_stats", "create_changelog_view",
+        "migrate",   "register_table",          "rewrite_table_path",  "snapshot"};
+    const struct sc_str name = call->name.parts[call->name.n - 1];
+    for (size_t i = 0; i < SC_COUNTOF(missing); i++)
+        if (sc_str_ieqc(name, missing[i]))
+            return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("Iceberg's procedure %s", missing[i])});
+    return sc_error_at(SC_ERR(ROUTINE_NOT_FOUND, {"routineName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(name))},
+                              {"searchPath", "[`system`]"}),
+                       call->name.at);
+}
+
+struct sc_error *sc_iceberg_call(struct sc_run *x, const struct sc_namespace *ns,
+                                 const struct sc_ast_procedure_call *call) {
+    const struct procedure *p = procedures, *end = procedures + SC_COUNTOF(procedures);
+    struct sc_table_change change = {SC_CHANGE_MAINTAIN};
+    while (p < end && !sc_str_ieqc(call->name.parts[call->name.n - 1], p->name))
+        p++;
+    if (p == end || ns->name.n != 1 || !sc_str_ieqc(ns->name.v[0], "system"))
+        return not_found(call);
+    struct sc_iceberg_invocation c = {.name = p->name};
+    SC_TRY(sc_parse_schema(x->a, NULL, sc_str_c(p->parameters), &c.parameters));
+    SC_TRY(sc_parse_schema(x->a, NULL, sc_str_c(p->columns), &c.columns));
+    SC_TRY(bind(x, call, &c));
+    SC_TRY(find_table(x, ns->catalog, c.arguments[0].s, &change.table));
+    sc_txn_unlock(&x->txn);
+    SC_TRY(sc_iceberg_begin(x, &change, &c.t));
+    SC_TRY(p->run(&c));
+    const struct sc_schema columns = {c.columns->n_fields, (struct sc_field *)(uintptr_t)c.columns->fields};
+    const struct sc_ast_rel body = {SC_R_LOCAL, .depth = 1, .local = {columns, c.rows.n, c.rows.v}};
+    return sc_run_query(x, &(struct sc_ast_query){.depth = 2, .body = &body});
+}

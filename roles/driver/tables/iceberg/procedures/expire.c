@@ -1,0 +1,150 @@
+/* expire_snapshots. Files are deleted only after the commit is certain, and only if the table as it is then does not
+ * reach them. https://iceberg.apache.org/spec/#snapshot-retention-policy */
+#include "base/calendar.h"
+#include "garbage.h"
+#include "roles/common/storage/path.h"
+#include "roles/driver/tables/snapshot/walk.h"
+
+#define SNAPSHOT_AGE_MS (5 * SC_DAY_US / 1000)
+
+struct policy {
+    int64_t now_ms, before_ms, n_kept;
+    struct sc_map kept, referenced; /* snapshots by ID; the latter are a ref's or its ancestors */
+};
+
+static struct sc_str key_of(const struct sc_iceberg_snapshot *s) {
+    return sc_map_key_u64((const uint64_t *)&s->id);
+}
+
+static int64_t time_before(int64_t now_ms, int64_t age_ms) {
+    return now_ms - SC_MAX(age_ms, 0);
+}
+
+static struct sc_error *keep_ref(struct sc_arena *a, const struct sc_iceberg_metadata *m,
+                                 const struct sc_json_tree *ref, struct policy *p) {
+    const bool is_tag = sc_str_ieqc(sc_json_get_text(ref, "type"), "tag");
+    const int64_t age_ms = sc_json_get_integer(ref, "max-snapshot-age-ms", -1);
+    const int64_t before_ms = age_ms < 0 ? p->before_ms : time_before(p->now_ms, age_ms);
+    int64_t n_left = SC_MAX(sc_json_get_integer(ref, "min-snapshots-to-keep", p->n_kept), 1);
+    bool is_kept = true;
+    for (const struct sc_iceberg_snapshot *s = sc_iceberg_head(m, ref->key); s;
+         s = is_tag ? NULL : sc_iceberg_parent(m, s)) {
+        is_kept &= n_left-- > 0 || s->time_ms >= before_ms;
+        if (!sc_map_put(a, &p->referenced, key_of(s), p) || (is_kept && !sc_map_put(a, &p->kept, key_of(s), p)))
+            return sc_error_no_memory();
+    }
+    return NULL;
+}
+
+static struct sc_error *apply_policy(struct sc_iceberg_invocation *c, struct policy *p) {
+    struct sc_iceberg_metadata *m = &c->t.table.metadata;
+    const int64_t usual_age_ms = sc_json_get_integer(m->properties, "history.expire.max-ref-age-ms", INT64_MAX);
+    SC_JSON_EACH(ref, m->document, "refs") {
+        const int64_t before_ms = time_before(p->now_ms, sc_json_get_integer(ref, "max-ref-age-ms", usual_age_ms));
+        if (sc_str_eqc(ref->key, SC_ICEBERG_MAIN) || sc_iceberg_head(m, ref->key)->time_ms >= before_ms) {
+            SC_TRY(keep_ref(c->t.a, m, ref, p));
+            continue;
+        }
+        sc_json_remove(sc_json_editable(sc_json_get(m->document, "refs")), ref->key);
+        c->t.is_void = false;
+    }
+    for (size_t i = 0; i < m->snapshots.n; i++) {
+        const struct sc_iceberg_snapshot *s = m->snapshots.v[i];
+        if (s->time_ms >= p->before_ms && !sc_map_get(&p->referenced, key_of(s)) &&
+            !sc_map_put(c->t.a, &p->kept, key_of(s), p))
+            return sc_error_no_memory();
+    }
+    return NULL;
+}
+
+static struct sc_error *drop_listed(struct sc_iceberg_invocation *c, struct policy *p) {
+    const struct sc_iceberg_metadata *m = &c->t.table.metadata;
+    const struct sc_value *ids = sc_iceberg_argument(c, "snapshot_ids");
+    for (uint32_t i = 0; !ids->null && i < ids->n_items; i++) {
+        const struct sc_iceberg_snapshot *s = ids->items[i].null ? NULL : sc_iceberg_snapshot_by_id(m, ids->items[i].i);
+        SC_JSON_EACH(ref, s ? m->document : NULL, "refs")
+            if (sc_iceberg_head(m, ref->key) == s)
+                return SC_ICEBERG_REFUSE(
+                    c, SC_F(SC_STR_FMT " still points to the snapshot %" PRId64, SC_STR_ARG(ref->key), s->id));
+        if (s)
+            sc_map_remove(&p->kept, key_of(s));
+    }
+    return NULL;
+}
+
+/* The snapshot log must have no gaps, or a time would select the wrong snapshot. Returns whether any item went. */
+static bool filter(struct sc_iceberg_metadata *m, const char *key, const struct policy *p, bool has_no_gaps) {
+    struct sc_json_tree *list = sc_json_editable(sc_json_get(m->document, key));
+    bool is_changed = false;
+    for (struct sc_json_tree **link = list ? &list->first : NULL; link && *link;) {
+        const uint64_t id = (uint64_t)sc_json_get_integer(*link, "snapshot-id", SC_ICEBERG_NONE);
+        struct sc_json_tree *next = (*link)->next;
+        const bool stays = sc_map_get(&p->kept, sc_map_key_u64(&id));
+        link = stays ? &(*link)->next : has_no_gaps ? &list->first : link;
+        *link = next;
+        is_changed |= !stays;
+    }
+    return is_changed;
+}
+
+static struct sc_error *expire(struct sc_iceberg_transaction *t) {
+    struct sc_iceberg_invocation *c = (struct sc_iceberg_invocation *)t;
+    struct sc_iceberg_metadata *m = &t->table.metadata;
+    const struct sc_value *older_than = sc_iceberg_argument(c, "older_than"),
+                          *n = sc_iceberg_argument(c, "retain_last");
+    const int64_t now_ms = sc_iceberg_now_ms(&t->table);
+    const int64_t age_ms = sc_json_get_integer(m->properties, "history.expire.max-snapshot-age-ms", SNAPSHOT_AGE_MS);
+    struct policy p = {now_ms, older_than->null ? time_before(now_ms, age_ms) : older_than->i / 1000,
+                       n->null ? sc_json_get_integer(m->properties, "history.expire.min-snapshots-to-keep", 1) : n->i};
+    SC_TRY(sc_iceberg_check_collectable(c));
+    if (p.n_kept < 1)
+        return SC_ICEBERG_REFUSE(c, "at least one snapshot must be retained");
+    t->is_void = true;
+    SC_TRY(apply_policy(c, &p));
+    SC_TRY(drop_listed(c, &p));
+    t->is_void &= !filter(m, "snapshots", &p, false);
+    filter(m, "snapshot-log", &p, true);
+    filter(m, "statistics", &p, false);
+    filter(m, "partition-statistics", &p, false);
+    return sc_iceberg_metadata_index(t->a, m);
+}
+
+/* Removing a path takes all below it, and the metadata may name a directory. */
+static struct sc_error *delete_files(const struct sc_iceberg_table *t, struct sc_texts paths) {
+    const struct sc_storage *s = t->version.storage;
+    struct sc_table_entries files = {0};
+    for (size_t i = 0; i < paths.n; i++) {
+        struct sc_listing found = {&(struct sc_file_info){paths.v[i]}, 1};
+        if (files.found.n && !sc_str_eq(sc_uri_root(paths.v[i]), sc_uri_root(files.found.v->path))) {
+            SC_TRY(sc_table_delete_entries(t->a, s, &files));
+            files.found.n = 0;
+        }
+        if (sc_storage_kind(s, paths.v[i]) != SC_STORAGE_OBJECTS)
+            SC_TRY(sc_list_if_exists(t->a, s, paths.v[i], &found.v, &found.n));
+        if (found.n == 1 && !found.v->is_dir && sc_str_eq(found.v->path, paths.v[i]))
+            SC_TRY_ALLOC(sc_vec_push(t->a, &files.found, *found.v));
+    }
+    return sc_table_delete_entries(t->a, s, &files);
+}
+
+struct sc_error *sc_iceberg_expire_snapshots(struct sc_iceberg_invocation *c) {
+    struct sc_value counts[SC_REACHED_KINDS] = {0};
+    struct sc_iceberg_reached reached = {0};
+    struct sc_iceberg_table before, now;
+    c->t.prepare = expire;
+    SC_TRY(sc_iceberg_end(&c->t, NULL));
+    if (c->t.is_void)
+        return sc_iceberg_add_row(c, counts);
+    before = c->t.table;
+    SC_TRY(
+        sc_iceberg_metadata_parse(before.a, before.metadata.path, before.name, before.version.json, &before.metadata));
+    SC_TRY(sc_iceberg_table_open(before.x, before.table, &now));
+    SC_TRY(sc_iceberg_reach(&now, &reached));
+    memset(reached.paths, 0, sizeof reached.paths);
+    SC_TRY(sc_iceberg_reach(&before, &reached));
+    for (size_t i = 0; i < SC_REACHED_KINDS; i++) {
+        counts[i].i = (int64_t)reached.paths[i].n;
+        SC_TRY(delete_files(&before, reached.paths[i]));
+    }
+    return sc_iceberg_add_row(c, counts);
+}

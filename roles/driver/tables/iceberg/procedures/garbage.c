@@ -1,0 +1,116 @@
+#include "garbage.h"
+
+#include "base/calendar.h"
+#include "roles/common/storage/path.h"
+#include "roles/driver/tables/snapshot/walk.h"
+
+#define ORPHAN_AGE_MS (3 * SC_DAY_US / 1000)
+#define ORPHAN_AGE_MIN_MS (SC_DAY_US / 1000)
+
+static struct sc_error *add(const struct sc_iceberg_table *t, struct sc_str written, int64_t kind,
+                            struct sc_iceberg_reached *to) {
+    struct sc_str path;
+    if (!written.n || sc_map_get(&to->names, sc_path_base(written)))
+        return NULL;
+    SC_TRY(sc_iceberg_resolve(t, t->a, written, &path));
+    return sc_map_put(t->a, &to->names, sc_path_base(written), to) && sc_vec_push(t->a, &to->paths[kind], path)
+               ? NULL
+               : sc_error_no_memory();
+}
+
+static struct sc_error *add_snapshot(const struct sc_iceberg_table *t, const struct sc_iceberg_snapshot *s,
+                                     struct sc_map *read, struct sc_iceberg_reached *to) {
+    struct sc_iceberg_manifests manifests;
+    SC_TRY(add(t, sc_json_get_text(s->json, "manifest-list"), SC_REACHED_LIST, to));
+    SC_TRY(sc_iceberg_manifests_of(t, s, &manifests));
+    for (size_t i = 0; i < manifests.n; i++) {
+        struct sc_iceberg_entries entries;
+        if (sc_map_get(read, manifests.v[i].path))
+            continue;
+        if (!sc_map_put(t->a, read, manifests.v[i].path, to))
+            return sc_error_no_memory();
+        SC_TRY(add(t, manifests.v[i].path, SC_REACHED_MANIFEST, to));
+        SC_TRY(sc_iceberg_entries_of(t, &manifests.v[i], &entries));
+        for (size_t k = 0; k < entries.n; k++)
+            if (entries.v[k]->status != SC_ICEBERG_DELETED)
+                SC_TRY(add(t, entries.v[k]->path, entries.v[k]->content, to));
+    }
+    return NULL;
+}
+
+struct sc_error *sc_iceberg_reach(const struct sc_iceberg_table *t, struct sc_iceberg_reached *to) {
+    struct sc_map read = {0};
+    for (size_t i = 0; i < t->metadata.snapshots.n; i++)
+        SC_TRY(add_snapshot(t, t->metadata.snapshots.v[i], &read, to));
+    SC_JSON_EACH(file, t->metadata.document, "statistics")
+        SC_TRY(add(t, sc_json_get_text(file, "statistics-path"), SC_REACHED_STATISTICS, to));
+    SC_JSON_EACH(file, t->metadata.document, "partition-statistics")
+        SC_TRY(add(t, sc_json_get_text(file, "statistics-path"), SC_REACHED_STATISTICS, to));
+    return NULL;
+}
+
+struct sc_error *sc_iceberg_check_collectable(const struct sc_iceberg_invocation *c) {
+    return sc_iceberg_is_on(&c->t.table.metadata, "gc.enabled", true)
+               ? NULL
+               : SC_ICEBERG_REFUSE(c, "its property gc.enabled is false, so other tables may use its files");
+}
+
+/* ---- orphans ---- */
+
+/* A directory that a property names may be shared with other tables, so it is searched only on request. */
+static struct sc_error *choose_directories(const struct sc_iceberg_invocation *c, struct sc_texts *ret) {
+    static const char *const kinds[] = {"data", "metadata"};
+    const struct sc_iceberg_table *t = &c->t.table;
+    const struct sc_value *location = sc_iceberg_argument(c, "location");
+    struct sc_str wanted = t->root;
+    if (!location->null)
+        SC_TRY(sc_iceberg_resolve(t, t->a, location->s, &wanted));
+    SC_TRY(sc_path_normalize(t->a, &wanted));
+    for (size_t i = 0; i < SC_COUNTOF(kinds); i++) {
+        struct sc_iceberg_path own;
+        SC_TRY(sc_iceberg_place(&c->t, kinds[i], SC_STR(""), &own));
+        const bool is_inside = !location->null && sc_path_is_within(wanted, own.resolved, NULL);
+        if (!sc_str_eq(own.resolved, t->root) && (is_inside || sc_path_is_within(own.resolved, wanted, NULL)) &&
+            (is_inside || sc_path_is_within(own.resolved, t->root, NULL)))
+            SC_TRY_ALLOC(sc_vec_push(t->a, ret, is_inside ? wanted : own.resolved));
+    }
+    return ret->n ? NULL : SC_ICEBERG_REFUSE(c, "the location is not in its directory for data or for metadata");
+}
+
+/* Old metadata files are for write.metadata.delete-after-commit.enabled: a writer may still look for its successor. */
+static bool is_orphan(const struct sc_iceberg_reached *reached, const struct sc_file_info *f, int64_t before_us) {
+    const struct sc_str name = sc_path_base(f->path);
+    return !f->is_dir && f->mtime_us < before_us && !sc_map_get(&reached->names, name) &&
+           !sc_str_eqc(name, "version-hint.text") &&
+           !memmem(name.p, name.n, ".metadata.json", strlen(".metadata.json"));
+}
+
+struct sc_error *sc_iceberg_remove_orphan_files(struct sc_iceberg_invocation *c) {
+    const struct sc_iceberg_table *t = &c->t.table;
+    const struct sc_value *older_than = sc_iceberg_argument(c, "older_than"),
+                          *dry_run = sc_iceberg_argument(c, "dry_run");
+    const int64_t now_ms = sc_iceberg_now_ms(t),
+                  before_us = older_than->null ? (now_ms - ORPHAN_AGE_MS) * 1000 : older_than->i;
+    const struct sc_table_walker walker = {t->a, t->version.storage, t->x->r->cancel};
+    struct sc_iceberg_reached reached = {0};
+    struct sc_table_entries orphans = {0}, all;
+    struct sc_texts directories = {0};
+    SC_TRY(sc_iceberg_check_collectable(c));
+    if (before_us / 1000 > now_ms - ORPHAN_AGE_MIN_MS)
+        return SC_ICEBERG_REFUSE(c,
+                                 "older_than must be at least 24 hours ago, since writers may yet commit newer files");
+    SC_TRY(choose_directories(c, &directories));
+    SC_TRY(sc_iceberg_reach(t, &reached));
+    for (size_t i = 0; i < directories.n; i++) {
+        SC_TRY(sc_table_walk(&walker, directories.v[i], &all));
+        for (size_t k = 0; k < all.found.n; k++) {
+            struct sc_value shown = {0};
+            if (!is_orphan(&reached, &all.found.v[k], before_us))
+                continue;
+            SC_TRY_ALLOC(sc_vec_push(t->a, &orphans.found, all.found.v[k]));
+            SC_TRY(sc_run_location(t->x, all.found.v[k].path, &shown.s));
+            SC_TRY(sc_iceberg_add_row(c, &shown));
+        }
+    }
+    return !dry_run->null && dry_run->i ? NULL : sc_table_delete_entries(t->a, walker.storage, &orphans);
+}

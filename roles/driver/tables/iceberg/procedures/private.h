@@ -1,0 +1,27 @@
+/* Private to the directory. */
+#ifndef SC_ICEBERG_PROCEDURES_PRIVATE_H
+#define SC_ICEBERG_PROCEDURES_PRIVATE_H
+
+#include "roles/driver/tables/iceberg/write/transaction.h"
+
+struct sc_iceberg_invocation {
+    struct sc_iceberg_transaction t; /* first, so that `prepare` finds the rest; the procedure ends it */
+    const char *name;
+    const struct sc_type *parameters; /* a struct, as the next */
+    const struct sc_type *columns;    /* of the result */
+    const struct sc_value *arguments;
+    SC_VEC(const struct sc_value *) rows;
+};
+
+/* Null if it was not given. */
+const struct sc_value *sc_iceberg_argument(const struct sc_iceberg_invocation *c, const char *name);
+/* Appends a copy of a value for each column. */
+struct sc_error *sc_iceberg_add_row(struct sc_iceberg_invocation *c, const struct sc_value *values);
+
+#define SC_ICEBERG_REFUSE(c, reason) SC_ICEBERG_ERR(&(c)->t.table, SC_F("call %s for", (c)->name), (reason))
+
+#define SC_PROCEDURE(name, parameters, columns) struct sc_error *sc_iceberg_##name(struct sc_iceberg_invocation *c);
+#include "procedures.def"
+#undef SC_PROCEDURE
+
+#endif

@@ -1,0 +1,118 @@
+#include "walk.h"
+
+#include "roles/common/storage/path.h"
+
+#include <sys/stat.h>
+
+#define LOG_NAME "_delta_log"
+
+static bool is_hidden(const struct sc_table_walker *w, struct sc_str name) {
+    return (!name.n || name.p[0] == '.' || name.p[0] == '_') && !(w->is_own && w->is_own(w->table, name));
+}
+
+/* ---- file systems ---- */
+
+/* A listing follows links. */
+static bool may_be_link(const struct sc_table_walker *w, struct sc_str path) {
+    struct stat st;
+    if (sc_storage_is_remote(w->storage, path))
+        return false;
+    const char *name = sc_arena_str(w->a, path).p;
+    return !name || lstat(name, &st) != 0 || S_ISLNK(st.st_mode);
+}
+
+static bool has_log(struct sc_listing entries) {
+    for (size_t i = 0; i < entries.n; i++)
+        if (sc_str_eqc(sc_path_base(entries.v[i].path), LOG_NAME))
+            return true;
+    return false;
+}
+
+static struct sc_error *walk_directories(const struct sc_table_walker *w, struct sc_str top,
+                                         struct sc_table_entries *to) {
+    SC_VEC(struct sc_file_info) queue = {0};
+    SC_TRY_ALLOC(sc_vec_push(w->a, &queue, ((struct sc_file_info){top})));
+    for (size_t at = 0; at < queue.n; at++) {
+        struct sc_listing all = {0};
+        SC_TRY(sc_cancel_check(w->cancel));
+        SC_TRY(sc_list_if_exists(w->a, w->storage, queue.v[at].path, &all.v, &all.n));
+        if (at && has_log(all))
+            continue;
+        if (at && !all.n)
+            SC_TRY_ALLOC(sc_vec_push(w->a, &to->found, queue.v[at]));
+        for (size_t i = 0; i < all.n; i++)
+            if (!is_hidden(w, sc_path_base(all.v[i].path)) && !may_be_link(w, all.v[i].path))
+                SC_TRY_ALLOC(all.v[i].is_dir ? sc_vec_push(w->a, &queue, all.v[i])
+                                             : sc_vec_push(w->a, &to->found, all.v[i]));
+    }
+    to->n_directories = queue.n;
+    return NULL;
+}
+
+/* ---- object stores, which list all levels at once ---- */
+
+static struct sc_error *find_other_tables(struct sc_arena *a, struct sc_str top, struct sc_listing all,
+                                          struct sc_map *to) {
+    for (size_t i = 0; i < all.n; i++)
+        for (struct sc_str path = all.v[i].path; path.n > top.n; path = sc_path_parent(path))
+            if (sc_str_eqc(sc_path_base(path), LOG_NAME) && !sc_map_put(a, to, sc_path_parent(path), to))
+                return sc_error_no_memory();
+    return NULL;
+}
+
+static struct sc_error *walk_objects(const struct sc_table_walker *w, struct sc_str top, struct sc_table_entries *to) {
+    const struct sc_storage *s = w->storage;
+    struct sc_map tables = {0}, directories = {0};
+    struct sc_listing all;
+    SC_TRY(s->remote->find(s->self, w->a, top, &(struct sc_find){.is_recursive = true}, &all));
+    SC_TRY(find_other_tables(w->a, top, all, &tables));
+    for (size_t i = 0; i < all.n; i++) {
+        bool is_own = !all.v[i].is_dir;
+        for (struct sc_str path = all.v[i].path; is_own && path.n > top.n; path = sc_path_parent(path))
+            is_own = !is_hidden(w, sc_path_base(path)) && !sc_map_get(&tables, path);
+        if (!is_own)
+            continue;
+        SC_TRY_ALLOC(sc_vec_push(w->a, &to->found, all.v[i]));
+        for (struct sc_str path = sc_path_parent(all.v[i].path); path.n > top.n; path = sc_path_parent(path))
+            if (!sc_map_put(w->a, &directories, path, to))
+                return sc_error_no_memory();
+    }
+    to->n_directories = (uint64_t)directories.n + 1;
+    return NULL;
+}
+
+struct sc_error *sc_table_walk(const struct sc_table_walker *w, struct sc_str directory, struct sc_table_entries *ret) {
+    *ret = (struct sc_table_entries){0};
+    return sc_storage_kind(w->storage, directory) == SC_STORAGE_OBJECTS ? walk_objects(w, directory, ret)
+                                                                        : walk_directories(w, directory, ret);
+}
+
+struct sc_error *sc_table_delete_files(const struct sc_storage *s, struct sc_texts paths) {
+    if (paths.n && sc_storage_kind(s, paths.v[0]) == SC_STORAGE_OBJECTS)
+        return s->remote->remove_files(s->self, paths.v, paths.n);
+    for (size_t i = 0; i < paths.n; i++)
+        SC_TRY(s->remove(s->self, paths.v[i]));
+    return NULL;
+}
+
+struct sc_error *sc_table_delete_entries(struct sc_arena *a, const struct sc_storage *s,
+                                         const struct sc_table_entries *entries) {
+    struct sc_texts files = {0};
+    for (size_t i = 0; i < entries->found.n; i++) {
+        const struct sc_str path = entries->found.v[i].path, parent = sc_path_parent(path), name = sc_path_base(path);
+        if (entries->found.v[i].is_dir) {
+            SC_TRY(s->remove_empty(s->self, path));
+            continue;
+        }
+        SC_TRY_ALLOC(sc_vec_push(a, &files, path));
+        if (sc_storage_is_remote(s, path))
+            continue;
+        const char *checksum =
+            sc_arena_printf(a, SC_STR_FMT "/." SC_STR_FMT ".crc", SC_STR_ARG(parent), SC_STR_ARG(name));
+        struct stat st;
+        SC_TRY_ALLOC(checksum);
+        if (lstat(checksum, &st) == 0 && S_ISREG(st.st_mode))
+            SC_TRY_ALLOC(sc_vec_push(a, &files, sc_str_c(checksum)));
+    }
+    return sc_table_delete_files(s, files);
+}

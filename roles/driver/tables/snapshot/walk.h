@@ -1,0 +1,28 @@
+/* Finding and deleting the files of a table's directory. Threading and memory are those of tables/provider.h. */
+#ifndef SC_SNAPSHOT_WALK_H
+#define SC_SNAPSHOT_WALK_H
+
+#include "select.h"
+
+struct sc_table_walker {
+    struct sc_arena *a;
+    const struct sc_storage *storage;
+    const struct sc_cancel *cancel;
+    /* For a name that begins with a dot or an underscore: is it the table's all the same? May be NULL. */
+    bool (*is_own)(const void *table, struct sc_str name);
+    const void *table;
+};
+
+struct sc_table_entries {
+    SC_VEC(struct sc_file_info) found; /* files, and the empty directories of a file system */
+    uint64_t n_directories;            /* that were searched */
+};
+
+/* What lies below a directory of the table, without hidden names, symbolic links and Delta tables. */
+struct sc_error *sc_table_walk(const struct sc_table_walker *w, struct sc_str directory, struct sc_table_entries *ret);
+/* With Hadoop's checksum files. */
+struct sc_error *sc_table_delete_entries(struct sc_arena *a, const struct sc_storage *s,
+                                         const struct sc_table_entries *entries);
+struct sc_error *sc_table_delete_files(const struct sc_storage *s, struct sc_texts paths); /* of one store */
+
+#endif
