@@ -16,6 +16,8 @@ struct collector {
     struct sc_option mapping;
     const struct sc_expr *filter;
     uint64_t rows, *bits;
+    sc_position_visitor *visit; /* in place of the filter and the bits; may be NULL */
+    void *arg;
 };
 
 void sc_position_deletes_encode(struct sc_buf *b, const struct sc_position_deletes *deletes) {
@@ -67,7 +69,7 @@ static struct sc_error *set_up(struct collector *c) {
     sc_file_entry_encode(&b, &(struct sc_file_entry){.span = 1});
     SC_TRY(sc_buf_finish(&b, &c->mem, &c->whole_file));
     SC_TRY(make_columns(c));
-    return make_filter(c);
+    return c->visit ? NULL : make_filter(c);
 }
 
 static struct sc_error *add_batch(struct collector *c, const struct sc_delete_file *file, const struct sc_batch *b) {
@@ -79,13 +81,16 @@ static struct sc_error *add_batch(struct collector *c, const struct sc_delete_fi
         const sc_i128 position = sc_int_at(sc_vec_values(positions), positions->phys, sc_vec_index(positions, row));
         if (position < 0)
             return invalid(c, file, "a position delete is negative");
-        if (position < c->rows)
+        const struct sc_strv *paths = sc_vec_values(&b->cols[PATH_COLUMN]);
+        if (c->visit)
+            SC_TRY(c->visit(c->arg, sc_strv_str(&paths[sc_vec_index(&b->cols[PATH_COLUMN], row)]), (int64_t)position));
+        else if (position < c->rows)
             c->bits[(uint64_t)position / 64] |= (uint64_t)1 << (uint64_t)position % 64;
     }
     return NULL;
 }
 
-static struct sc_error *add_file(struct collector *c, const struct sc_delete_file *file) {
+static struct sc_error *scan_file(struct collector *c, const struct sc_delete_file *file) {
     const struct sc_format *format = sc_format_find(file->format);
     if (!format || !(format->flags & SC_FORMAT_SELF_DESCRIBING))
         return invalid(c, file, "the position delete file is not Parquet, ORC or Avro");
@@ -94,7 +99,7 @@ static struct sc_error *add_file(struct collector *c, const struct sc_delete_fil
                                  .n_options = 1,
                                  .table = {N_COLUMNS, c->fields},
                                  .filters = &c->filter,
-                                 .n_filters = 1};
+                                 .n_filters = c->filter != NULL};
     struct sc_split split = {.len = format->flags & SC_FORMAT_COLUMNAR ? 1 : file->size,
                              .file_size = file->size,
                              .version = SC_VERSION_IMMUTABLE,
@@ -111,6 +116,15 @@ static struct sc_error *add_file(struct collector *c, const struct sc_delete_fil
     return e;
 }
 
+static struct sc_error *add_file(struct collector *c, const struct sc_delete_file *file) {
+    struct sc_error *e = scan_file(c, file);
+    if (e && e->cls == SC_E_PATH_NOT_FOUND)
+        return sc_error_because(invalid(c, file, "the position delete file does not exist"), e);
+    if (e && (e->cls == SC_E_IO || e->cls == SC_E_FILE_CORRUPT))
+        return sc_error_because(invalid(c, file, "the position delete file is unreadable"), e);
+    return e;
+}
+
 static struct sc_error *add_files(struct collector *c, struct sc_reader *r) {
     while (sc_get_left(r) || r->failed) {
         struct sc_delete_file file = {.path = sc_get_str(r)};
@@ -118,12 +132,7 @@ static struct sc_error *add_files(struct collector *c, struct sc_reader *r) {
         file.size = sc_get_varint(r);
         if (r->failed)
             return SC_ERR(INTERNAL_ERROR, {"message", "A split has invalid position deletes."});
-        struct sc_error *e = add_file(c, &file);
-        if (e && e->cls == SC_E_PATH_NOT_FOUND)
-            return sc_error_because(invalid(c, &file, "the position delete file does not exist"), e);
-        if (e && (e->cls == SC_E_IO || e->cls == SC_E_FILE_CORRUPT))
-            return sc_error_because(invalid(c, &file, "the position delete file is unreadable"), e);
-        SC_TRY(e);
+        SC_TRY(add_file(c, &file));
     }
     return NULL;
 }
@@ -138,6 +147,19 @@ struct sc_error *sc_position_deletes_read(const struct sc_reader_env *env, struc
     struct sc_error *e = set_up(&c);
     if (!e)
         e = add_files(&c, &r);
+    sc_arena_free(&c.mem);
+    return e;
+}
+
+struct sc_error *sc_position_deletes_each(const struct sc_reader_env *env, const struct sc_delete_file *file,
+                                          sc_position_visitor *visit, void *arg) {
+    struct collector c = {.env = {env->storage, env->files, env->cancel, .bytes_read = env->bytes_read},
+                          .data_path = SC_STR("some data files"),
+                          .visit = visit,
+                          .arg = arg};
+    struct sc_error *e = set_up(&c);
+    if (!e)
+        e = add_file(&c, file);
     sc_arena_free(&c.mem);
     return e;
 }
