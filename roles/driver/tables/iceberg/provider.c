@@ -1,6 +1,10 @@
 /* The provider's row, and the relation that a name or a path stands for. */
+#include "changes/changes.h"
 #include "define/define.h"
+#include "inspect/inspect.h"
+#include "read_options.h"
 #include "roles/common/formats/options/options.h"
+#include "stream/stream.h"
 #include "write/transaction.h"
 
 /* Each action on a DataFrame reads the snapshot that is the newest then. One that has a name asks by that. */
@@ -19,26 +23,41 @@ static struct sc_error *follow_latest(const struct sc_iceberg_table *t, struct s
     return NULL;
 }
 
+static struct sc_error *read_snapshot(const struct sc_iceberg_table *t, struct sc_relation **ret, bool *ret_is_fixed) {
+    struct sc_iceberg_point point;
+    SC_TRY(sc_iceberg_choose_point(t, &point));
+    SC_TRY(sc_iceberg_relation(t, (struct sc_iceberg_rows){point.schema, point.snapshot}, ret));
+    if ((*ret_is_fixed = point.is_fixed))
+        SC_TRY_ALLOC(((*ret)->name = sc_str_c(sc_arena_printf(t->a, "%s@%" PRId64, t->name, point.snapshot->id))).p);
+    return NULL;
+}
+
 static struct sc_error *open_table(struct sc_run *x, const struct sc_table *table, const struct sc_relation **ret) {
     struct sc_iceberg_table t;
-    struct sc_iceberg_point point;
     struct sc_relation *r;
+    bool is_fixed;
     SC_TRY(sc_iceberg_table_open(x, table, &t));
-    if (!sc_iceberg_selects_rows(t.version.selector) || sc_iceberg_option(&t, "start-snapshot-id").p)
-        return SC_ICEBERG_LACKS(&t, "metadata tables and incremental reads");
-    SC_TRY(sc_iceberg_choose_point(&t, &point));
-    SC_TRY(sc_iceberg_relation(&t, (struct sc_iceberg_rows){point.schema, point.snapshot}, &r));
+    const bool is_of_changes = sc_str_ieqc(t.version.selector, "changes");
+    if (!is_of_changes && !sc_iceberg_selects_rows(t.version.selector))
+        return sc_iceberg_metadata_table(&t, ret);
+    SC_TRY(sc_iceberg_check_read_options(&t, is_of_changes ? SC_ICEBERG_READ_CHANGES : SC_ICEBERG_READ_ROWS));
+    if (is_of_changes)
+        SC_TRY(sc_iceberg_read_changes(&t, &r, &is_fixed));
+    else if (sc_iceberg_option(&t, SC_ICEBERG_START_ID).p || sc_iceberg_option(&t, SC_ICEBERG_END_ID).p)
+        SC_TRY(sc_iceberg_read_appends(&t, &r, &is_fixed));
+    else
+        SC_TRY(read_snapshot(&t, &r, &is_fixed));
     *ret = r;
-    if (point.is_fixed)
-        SC_TRY_ALLOC((r->name = sc_str_c(sc_arena_printf(x->a, "%s@%" PRId64, t.name, point.snapshot->id))).p);
-    return point.is_fixed || table->name.n ? NULL : follow_latest(&t, r);
+    return is_fixed || table->name.n ? NULL : follow_latest(&t, r);
 }
 
 static struct sc_error *inspect(struct sc_run *x, const struct sc_table *t, enum sc_metadata_table what, uint64_t limit,
                                 struct sc_metadata_rows *ret) {
     (void)limit, (void)ret;
-    return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)},
-                  {"operation", what == SC_TABLE_HISTORY ? "DESCRIBE HISTORY" : "DESCRIBE DETAIL"});
+    return SC_ERR(TABLE_OPERATION, {"tableName", t->name.n ? sc_table_name(x->a, t) : sc_arena_str(x->a, t->path).p},
+                  {"operation", what == SC_TABLE_HISTORY
+                                    ? "DESCRIBE HISTORY; query its metadata tables history and snapshots instead"
+                                    : "DESCRIBE DETAIL; query its metadata tables files and partitions instead"});
 }
 
 const struct sc_provider sc_provider_iceberg = {
@@ -51,4 +70,8 @@ const struct sc_provider sc_provider_iceberg = {
     .row_operations = &sc_iceberg_row_operations,
     .estimate = sc_iceberg_estimate,
     .list_deferred = sc_iceberg_list,
+    .source = &sc_iceberg_stream_source,
+    .table_source = &sc_iceberg_stream_source,
+    .open_sink = sc_iceberg_open_sink,
+    .open_table_sink = sc_iceberg_open_sink,
 };
