@@ -228,3 +228,11 @@ def test_expired_snapshots_in_a_range(filled):
         t.read(start_snapshot_id=ids[0]).collect()
     with fails("may have expired"):
         t.read(".changes", start_timestamp=times[0]).collect()
+
+
+def test_more_rows_than_the_plan_of_one_stage_holds(t):
+    t.create("id BIGINT", "", MERGE_ON_READ)
+    t.sql("INSERT INTO $ SELECT * FROM range(0, 400000, 1, 1)", "DELETE FROM $ WHERE id % 4 > 0")
+    found = "SELECT count(*), sum(pos), max(file_path < delete_file_path) IS NOT NULL FROM $.position_deletes"
+    assert t.sql(found) == [(300000, sum(i for i in range(400000) if i % 4), True)]
+    assert t.read(".position_deletes").count() == 300000

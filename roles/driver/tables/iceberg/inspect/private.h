@@ -97,6 +97,12 @@ struct sc_error *sc_iceberg_add_row(struct sc_iceberg_inspection *in, const void
 const struct sc_value *sc_iceberg_partition_value(const struct sc_iceberg_metadata *m, const struct sc_iceberg_entry *e,
                                                   int32_t id);
 
+/* ---- plan.c ---- */
+
+/* A plan that has in's rows and the output of `node`, for which `used` has one child each. */
+struct sc_error *sc_iceberg_plan_rows(const struct sc_iceberg_inspection *in, const struct sc_iceberg_column *used,
+                                      const struct sc_logical *node, const struct sc_logical **ret);
+
 /* ---- manifests.c ---- */
 
 /* The value of SC_CELL_FIELD_SUMMARIES, whose type may lack fields. */

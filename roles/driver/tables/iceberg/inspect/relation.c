@@ -60,19 +60,8 @@ static struct sc_error *scan(struct sc_run *x, const struct sc_scan_request *req
     SC_TRY(sc_storage_with_options(x->a, x->reader.storage, v->options, v->n_options, x->r->cancel, &v->storage));
     SC_TRY(choose_columns(x->a, o, node, &used));
     SC_TRY(o->kind->rows(&in));
-    const uint64_t n = SC_MIN((uint64_t)in.rows.n, request->limit);
-    const struct sc_value **rows = SC_NEW_N(x->a, const struct sc_value *, n);
-    struct sc_logical *values = SC_NEW(x->a, struct sc_logical);
-    if (!rows || !(reply->plan = values))
-        return sc_error_no_memory();
-    *values = (struct sc_logical){SC_L_VALUES, node->n_out, node->out, .values = {rows, n}};
-    for (uint64_t i = 0; i < n; i++) {
-        struct sc_value row = {0};
-        SC_TRY(sc_cancel_check(x->r->cancel));
-        SC_TRY(sc_iceberg_column_value(&in.table, &used, in.rows.v[i], &row));
-        rows[i] = row.items;
-    }
-    return NULL;
+    in.rows.n = (size_t)SC_MIN((uint64_t)in.rows.n, request->limit);
+    return sc_iceberg_plan_rows(&in, &used, node, &reply->plan);
 }
 
 static const struct sc_provider provider = {.scan = scan};
