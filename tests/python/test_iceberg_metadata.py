@@ -236,3 +236,11 @@ def test_more_rows_than_the_plan_of_one_stage_holds(t):
     found = "SELECT count(*), sum(pos), max(file_path < delete_file_path) IS NOT NULL FROM $.position_deletes"
     assert t.sql(found) == [(300000, sum(i for i in range(400000) if i % 4), True)]
     assert t.read(".position_deletes").count() == 300000
+
+
+@pytest.mark.parametrize("name", ["refs", "changes"])
+def test_cannot_be_changed(filled, name):
+    for statement in "DELETE FROM $.{}", "INSERT INTO $.{0} SELECT * FROM $.{0}", "TRUNCATE TABLE $.{}":
+        with fails("not a branch|does not support"):
+            filled.sql(statement.format(name))
+    assert filled.read().count() == 4

@@ -23,7 +23,7 @@ struct sc_error *sc_iceberg_add_columns(struct sc_arena *a, struct sc_iceberg_co
 }
 
 struct sc_error *sc_iceberg_add_partition_column(const struct sc_iceberg_table *t, struct sc_iceberg_column *parent,
-                                                 size_t offset) {
+                                                 uint32_t offset) {
     struct sc_iceberg_partition_fields fields;
     const struct sc_type *type;
     SC_TRY(sc_iceberg_partition_type(t->a, &t->metadata, &fields, &type));

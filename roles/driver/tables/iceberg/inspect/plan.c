@@ -5,7 +5,7 @@
 
 #define CONSTANT_BYTES_MAX ((size_t)4 << 20)
 #define CONSTANT_ROWS_MAX ((size_t)4096) /* a plan limits rows without columns too */
-#define BATCH_ROWS 256u /* a row may have metrics of thousands of columns */
+#define BATCH_ROWS 256u                  /* a row may have metrics of thousands of columns */
 
 /* ---- constants ---- */
 

@@ -31,12 +31,12 @@ enum sc_iceberg_cell {
     SC_CELL_STRUCT,          /* its children have offsets in the same row */
 };
 
-#define SC_ROW_IS_ENTRY SIZE_MAX /* as an offset: the row begins with one */
+#define SC_ROW_IS_ENTRY UINT32_MAX /* as an offset: the row begins with one */
 
 struct sc_iceberg_column_spec { /* lists of them end with one without a name */
     const char *name;
     enum sc_iceberg_cell cell;
-    size_t offset;
+    uint32_t offset;
     bool is_required;
 };
 
@@ -83,7 +83,7 @@ struct sc_error *sc_iceberg_add_columns(struct sc_arena *a, struct sc_iceberg_co
                                         const struct sc_iceberg_column_spec *specs);
 /* `partition`, of the entry at this offset; nothing if the table has never been partitioned. */
 struct sc_error *sc_iceberg_add_partition_column(const struct sc_iceberg_table *t, struct sc_iceberg_column *parent,
-                                                 size_t offset);
+                                                 uint32_t offset);
 struct sc_error *sc_iceberg_finish_column(struct sc_arena *a, struct sc_iceberg_column *c);
 /* c with only the nested fields that `type` has. */
 struct sc_error *sc_iceberg_narrow_column(struct sc_arena *a, const struct sc_iceberg_column *c,

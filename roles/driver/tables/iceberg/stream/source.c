@@ -139,8 +139,8 @@ static struct sc_error *offer(struct sc_stream_source *source, struct sc_run *x,
     if (!pending.n)
         return NULL;
     SC_TRY(advance(s, &t, pending, &at));
-    SC_TRY(sc_iceberg_offset_text(&t, (struct sc_iceberg_offset){last->id, SC_ICEBERG_ALL_FILES, at.first_id},
-                                  &ret->latest));
+    SC_TRY(sc_iceberg_offset_text(
+        &t, (struct sc_iceberg_offset){pending.v[pending.n - 1]->id, SC_ICEBERG_ALL_FILES, at.first_id}, &ret->latest));
     return sc_iceberg_offset_text(&t, at, &ret->end);
 }
 
