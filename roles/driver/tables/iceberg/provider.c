@@ -11,9 +11,10 @@
 static struct sc_error *follow_latest(const struct sc_iceberg_table *t, struct sc_relation *r) {
     struct sc_fact_request *request = SC_NEW(t->a, struct sc_fact_request);
     struct sc_option *options = NULL;
-    SC_TRY_ALLOC(request);
-    *request =
-        (struct sc_fact_request){{{0}, sc_str_c(sc_provider_iceberg.name), sc_str_c(t->name)}, 2, .is_path = true};
+    const struct sc_str path = sc_arena_str(t->a, t->table->path.n ? t->table->path : sc_iceberg_option(t, "path"));
+    if (!request || !path.p)
+        return sc_error_no_memory();
+    *request = (struct sc_fact_request){{{0}, sc_str_c(sc_provider_iceberg.name), path}, 2, .is_path = true};
     for (const struct sc_option *o = t->table->options; o < t->table->options + t->table->n_options; o++)
         if (!sc_str_ieqc(o->key, "path"))
             SC_TRY(sc_options_append(t->a, &options, &request->n_options, sc_arena_str(t->a, o->key),
@@ -48,7 +49,7 @@ static struct sc_error *open_table(struct sc_run *x, const struct sc_table *tabl
     else
         SC_TRY(read_snapshot(&t, &r, &is_fixed));
     *ret = r;
-    return is_fixed || table->name.n ? NULL : follow_latest(&t, r);
+    return is_fixed || (table->name.n && !table->temporary) ? NULL : follow_latest(&t, r);
 }
 
 static struct sc_error *inspect(struct sc_run *x, const struct sc_table *t, enum sc_metadata_table what, uint64_t limit,

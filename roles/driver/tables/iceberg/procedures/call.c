@@ -28,7 +28,7 @@ const struct sc_value *sc_iceberg_argument(const struct sc_iceberg_invocation *c
     return i < c->parameters->n_fields ? &c->arguments[i] : &absent;
 }
 
-struct sc_error *sc_iceberg_add_row(struct sc_iceberg_invocation *c, const struct sc_value *values) {
+struct sc_error *sc_iceberg_add_result(struct sc_iceberg_invocation *c, const struct sc_value *values) {
     struct sc_value *row = SC_NEW_N(c->t.a, struct sc_value, c->columns->n_fields);
     SC_TRY_ALLOC(row);
     SC_TRY_ALLOC(sc_vec_push(c->t.a, &c->rows, memcpy(row, values, c->columns->n_fields * sizeof *row)));

@@ -134,7 +134,7 @@ struct sc_error *sc_iceberg_expire_snapshots(struct sc_iceberg_invocation *c) {
     c->t.prepare = expire;
     SC_TRY(sc_iceberg_end(&c->t, NULL));
     if (c->t.is_void)
-        return sc_iceberg_add_row(c, counts);
+        return sc_iceberg_add_result(c, counts);
     before = c->t.table;
     SC_TRY(
         sc_iceberg_metadata_parse(before.a, before.metadata.path, before.name, before.version.json, &before.metadata));
@@ -146,5 +146,5 @@ struct sc_error *sc_iceberg_expire_snapshots(struct sc_iceberg_invocation *c) {
         counts[i].i = (int64_t)reached.paths[i].n;
         SC_TRY(delete_files(&before, reached.paths[i]));
     }
-    return sc_iceberg_add_row(c, counts);
+    return sc_iceberg_add_result(c, counts);
 }

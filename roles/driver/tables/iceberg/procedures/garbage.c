@@ -109,7 +109,7 @@ struct sc_error *sc_iceberg_remove_orphan_files(struct sc_iceberg_invocation *c)
                 continue;
             SC_TRY_ALLOC(sc_vec_push(t->a, &orphans.found, all.found.v[k]));
             SC_TRY(sc_run_location(t->x, all.found.v[k].path, &shown.s));
-            SC_TRY(sc_iceberg_add_row(c, &shown));
+            SC_TRY(sc_iceberg_add_result(c, &shown));
         }
     }
     return !dry_run->null && dry_run->i ? NULL : sc_table_delete_entries(t->a, walker.storage, &orphans);

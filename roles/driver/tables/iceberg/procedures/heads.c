@@ -40,7 +40,7 @@ static struct sc_error *move(struct sc_iceberg_invocation *c, struct sc_str bran
                              const struct sc_iceberg_snapshot *to, const struct sc_value *row) {
     c->t.is_void = sc_iceberg_head(metadata_of(c), branch) == to;
     c->rows.n = 0;
-    SC_TRY(sc_iceberg_add_row(c, row));
+    SC_TRY(sc_iceberg_add_result(c, row));
     return sc_iceberg_set_head(c->t.a, &c->t.table.metadata, branch, to->id, sc_iceberg_commit_time_ms(&c->t));
 }
 
@@ -114,7 +114,7 @@ struct sc_error *sc_iceberg_ancestors_of(struct sc_iceberg_invocation *c) {
     if (!sc_iceberg_argument(c, "snapshot_id")->null)
         SC_TRY(find_given(c, &s));
     for (; s; s = sc_iceberg_parent(metadata_of(c), s))
-        SC_TRY(sc_iceberg_add_row(c, (struct sc_value[]){id_of(s), {.i = s->time_ms}}));
+        SC_TRY(sc_iceberg_add_result(c, (struct sc_value[]){id_of(s), {.i = s->time_ms}}));
     return NULL;
 }
 
@@ -178,7 +178,7 @@ static struct sc_error *pick(struct sc_iceberg_transaction *t) {
     if (!sc_str_eqc(picked->operation, "append"))
         return SC_ICEBERG_REFUSE(c, "the main branch has changed since, and the snapshot is not an append");
     SC_TRY(append_again(t, picked));
-    return sc_iceberg_add_row(c, (struct sc_value[]){id_of(picked), {.i = t->snapshot_id}});
+    return sc_iceberg_add_result(c, (struct sc_value[]){id_of(picked), {.i = t->snapshot_id}});
 }
 
 struct sc_error *sc_iceberg_cherrypick_snapshot(struct sc_iceberg_invocation *c) {

@@ -16,7 +16,7 @@ struct sc_iceberg_invocation {
 /* Null if it was not given. */
 const struct sc_value *sc_iceberg_argument(const struct sc_iceberg_invocation *c, const char *name);
 /* Appends a copy of a value for each column. */
-struct sc_error *sc_iceberg_add_row(struct sc_iceberg_invocation *c, const struct sc_value *values);
+struct sc_error *sc_iceberg_add_result(struct sc_iceberg_invocation *c, const struct sc_value *values);
 
 #define SC_ICEBERG_REFUSE(c, reason) SC_ICEBERG_ERR(&(c)->t.table, SC_F("call %s for", (c)->name), (reason))
 

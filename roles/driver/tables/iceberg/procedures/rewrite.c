@@ -242,11 +242,11 @@ struct sc_error *sc_iceberg_rewrite_data_files(struct sc_iceberg_invocation *c) 
     struct rewrite r;
     SC_TRY(begin(c, &r));
     SC_TRY(sc_iceberg_end(&c->t, rewrite_data(&r)));
-    return sc_iceberg_add_row(c, (struct sc_value[]){{.i = (int64_t)r.chosen.n},
-                                                     {.i = (int64_t)c->t.added.n},
-                                                     {.i = (int64_t)r.bytes},
-                                                     {.i = 0},
-                                                     {.i = total_of(&c->t, "removed-delete-files")}});
+    return sc_iceberg_add_result(c, (struct sc_value[]){{.i = (int64_t)r.chosen.n},
+                                                        {.i = (int64_t)c->t.added.n},
+                                                        {.i = (int64_t)r.bytes},
+                                                        {.i = 0},
+                                                        {.i = total_of(&c->t, "removed-delete-files")}});
 }
 
 /* ---- position deletes ---- */
@@ -296,10 +296,10 @@ struct sc_error *sc_iceberg_rewrite_position_delete_files(struct sc_iceberg_invo
     sc_buf_free(&puffin.content);
     sc_buf_free(&puffin.blobs);
     SC_TRY(sc_iceberg_end(&c->t, e));
-    return sc_iceberg_add_row(c, (struct sc_value[]){{.i = total_of(&c->t, "removed-delete-files")},
-                                                     {.i = (int64_t)c->t.added.n},
-                                                     {.i = total_of(&c->t, "removed-files-size")},
-                                                     {.i = total_of(&c->t, "added-files-size")}});
+    return sc_iceberg_add_result(c, (struct sc_value[]){{.i = total_of(&c->t, "removed-delete-files")},
+                                                        {.i = (int64_t)c->t.added.n},
+                                                        {.i = total_of(&c->t, "removed-files-size")},
+                                                        {.i = total_of(&c->t, "added-files-size")}});
 }
 
 /* ---- manifests ---- */
@@ -314,6 +314,6 @@ struct sc_error *sc_iceberg_rewrite_manifests(struct sc_iceberg_invocation *c) {
     SC_TRY(sc_iceberg_end(t, NULL));
     if (!t->is_void)
         SC_TRY(sc_iceberg_manifests_of(&t->table, sc_iceberg_branch_head(t), &after));
-    return sc_iceberg_add_row(c,
-                              (struct sc_value[]){{.i = t->is_void ? 0 : (int64_t)before.n}, {.i = (int64_t)after.n}});
+    return sc_iceberg_add_result(
+        c, (struct sc_value[]){{.i = t->is_void ? 0 : (int64_t)before.n}, {.i = (int64_t)after.n}});
 }
