@@ -1,6 +1,11 @@
 #include "ids.h"
 
+#include "roles/common/formats/options/options.h"
+#include "roles/common/formats/snapshot/data_file.h"
+#include "roles/common/formats/snapshot/entry.h"
+#include "roles/common/formats/snapshot/mapping.h"
 #include "roles/common/serde/forms.h"
+#include "roles/common/serde/json/tree.h"
 
 /* What the table calls column i of f; empty when its own name is another column's there. */
 static struct sc_str name_of(const struct sc_file_facts *first, const struct sc_file_facts *f, uint32_t i) {
@@ -21,10 +26,41 @@ static struct sc_error *check(const struct sc_relation *r, const struct sc_file_
     return reason ? SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Cannot read the file " SC_STR_FMT, SC_STR_ARG(path))}, {"reason", reason}) : NULL;
 }
 
-struct sc_error *sc_match_ids(struct sc_arena *a, const struct sc_file_info *files, struct sc_relation *r) {
-    const struct sc_file_facts *first = r->files;
-    while (first + 1 < r->files + r->n_files && !first->schema.n) first++; /* skipped as damaged */
-    if (!sc_option_is_on(r->options, r->n_options, SC_BY_IDS) || !first->ids) return NULL;
+/* *ret_depth becomes that of the deepest field with an ID. */
+static struct sc_error *map_declared(struct sc_arena *a, const struct sc_field *f, unsigned depth, struct sc_column_mapping *ret, unsigned *ret_depth) {
+    struct sc_json_tree metadata;
+    SC_TRY(sc_json_object_parse(a, f->metadata.n ? f->metadata : SC_STR("{}"), &metadata));
+    *ret = (struct sc_column_mapping){f->name, f->name, sc_json_get_integer(&metadata, SC_FIELD_ID_KEY, SC_NO_ID), f->type->n_fields};
+    *ret_depth = ret->id == SC_NO_ID ? *ret_depth : SC_MAX(*ret_depth, depth);
+    SC_TRY_ALLOC(ret->children = SC_NEW_N(a, struct sc_column_mapping, ret->n_children));
+    for (uint32_t i = 0; i < ret->n_children; i++) SC_TRY(map_declared(a, &f->type->fields[i], depth + 1, &ret->children[i], ret_depth));
+    return NULL;
+}
+
+/* The declared schema as if a file had it. Readers get the IDs of nested fields as a column mapping. */
+static struct sc_error *take_declared(struct sc_arena *a, struct sc_relation *r, struct sc_file_facts *ret) {
+    const struct sc_type row = {SC_T_STRUCT, .n_fields = r->schema.n, .fields = r->schema.fields};
+    struct sc_column_mapping mapping;
+    struct sc_buf b = {0};
+    struct sc_str encoded;
+    unsigned depth = 0;
+    SC_TRY(map_declared(a, &(struct sc_field){SC_STR(""), &row}, 0, &mapping, &depth));
+    *ret = (struct sc_file_facts){r->schema};
+    if (depth) SC_TRY_ALLOC(ret->ids = SC_NEW_N(a, int64_t, row.n_fields));
+    for (uint32_t i = 0; depth && i < row.n_fields; i++) ret->ids[i] = mapping.children[i].id;
+    if (depth < 2) return NULL;
+    sc_column_mapping_encode(&b, &mapping);
+    SC_TRY(sc_buf_finish(&b, a, &encoded));
+    return sc_options_append(a, &r->options, &r->n_options, SC_STR(SC_SNAPSHOT_OPTION), encoded);
+}
+
+struct sc_error *sc_match_ids(struct sc_arena *a, const struct sc_file_info *files, bool is_declared, struct sc_relation *r) {
+    struct sc_file_facts declared;
+    const struct sc_file_facts *first = is_declared ? &declared : r->files;
+    if (!sc_option_is_on(r->options, r->n_options, SC_BY_IDS)) return NULL;
+    if (is_declared) SC_TRY(take_declared(a, r, &declared));
+    while (!is_declared && first + 1 < r->files + r->n_files && !first->schema.n) first++; /* skipped as damaged */
+    if (!first->ids) return NULL;
     for (uint32_t i = 0; i < r->n_files; i++) {
         struct sc_file_facts *f = &r->files[i];
         SC_TRY(check(r, f, files[i].path));

@@ -110,7 +110,8 @@ static struct sc_error *set_columns(struct sc_run *x, const struct sc_type *sche
         for (uint32_t i = 0; i < t->n_columns; i++)
             if (same(t->columns[i].name, f->name))
                 return SC_ERR(COLUMN_EXISTS, {"columnName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(f->name))});
-        t->columns[t->n_columns] = (struct sc_table_column){f->name, f->type, true, f->comment};
+        t->columns[t->n_columns] =
+            (struct sc_table_column){f->name, f->type, true, f->comment, .metadata = f->metadata};
     }
     if (t->path.n)
         SC_TRY(sc_run_discover_partitioning(x, t));

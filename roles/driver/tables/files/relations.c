@@ -380,7 +380,7 @@ static struct sc_error *inspect(struct entry *x, const struct sc_scope *s, const
     if (f->flags & SC_FORMAT_POSITIONAL) SC_TRY(add_width(a, t, r));
     if (f->complete_options)
         SC_TRY(f->complete_options(a, &r->schema, t->n_columns != 0, &r->options, &r->n_options));
-    if (!t->n_columns && !wants_merge(s, t)) SC_TRY(sc_match_ids(a, x->files, r));
+    if (t->n_columns || !wants_merge(s, t)) SC_TRY(sc_match_ids(a, x->files, t->n_columns > 0, r));
     for (uint32_t i = 0; i < r->n_files; i++) SC_TRY(sc_folders_describe(a, s, folders, i, &r->files[i]));
     SC_TRY(sc_folders_add(a, t, folders, r));
     SC_TRY(add_comments(x, t));
