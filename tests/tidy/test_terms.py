@@ -26,6 +26,7 @@ AVOIDED = {
 # (file name, whole literal): identifiers, which are not prose.
 ALLOWED = {
     ("folders.c", "folders"),  # names an internal reader, not shown to users
+    ("hadoop.c", "write.folder-storage.path"),  # a property of Iceberg's
     ("call.c", "_$folder$"),  # the suffix of other programs' directory markers
 }
 

@@ -1,7 +1,10 @@
 #include "table_formats.h"
 
-static const char *const names[] = {
-#define SC_TABLE_FORMAT(id) #id,
+static const struct {
+    const char *name;
+    unsigned traits;
+} formats[] = {
+#define SC_TABLE_FORMAT(id, traits) {#id, traits},
 #define SC_PROVIDER(id)
 #define SC_PROVIDER_OPERATORS SC_PROVIDER
 #define SC_PROVIDER_MISSING(...)
@@ -9,14 +12,21 @@ static const char *const names[] = {
 };
 
 bool sc_is_table_format(struct sc_str format) {
-    for (size_t i = 0; i < SC_COUNTOF(names); i++)
-        if (sc_str_ieqc(format, names[i]))
+    for (size_t i = 0; i < SC_COUNTOF(formats); i++)
+        if (sc_str_ieqc(format, formats[i].name))
             return true;
     return false;
 }
 
+bool sc_table_format_has(struct sc_str format, enum sc_table_trait trait) {
+    for (size_t i = 0; i < SC_COUNTOF(formats); i++)
+        if (sc_str_ieqc(format, formats[i].name))
+            return formats[i].traits & trait;
+    return false;
+}
+
 struct sc_error *sc_table_path_name(struct sc_arena *a, struct sc_str path, struct sc_str ret[2]) {
-    ret[0] = sc_str_c(names[0]);
+    ret[0] = sc_str_c(formats[0].name);
     ret[1] = path;
     if (!sc_names_table_path(ret, 2))
         SC_TRY_ALLOC((ret[1] = sc_str_c(sc_arena_printf(a, "./" SC_STR_FMT, SC_STR_ARG(path)))).p);
@@ -45,5 +55,5 @@ bool sc_is_iceberg_selector(struct sc_str part) {
 }
 
 bool sc_path_is_table_name(struct sc_str format, struct sc_str path) {
-    return sc_is_iceberg(format) && path.n && !memchr(path.p, '/', path.n);
+    return sc_table_format_has(format, SC_TABLE_SELECTORS) && path.n && !memchr(path.p, '/', path.n);
 }

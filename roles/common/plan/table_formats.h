@@ -18,9 +18,15 @@
  * "snapshot_id_1", "changes". A path has it after a '#'. */
 #define SC_ICEBERG_SELECTOR "sparkc.iceberg.selector"
 
-static inline bool sc_is_iceberg(struct sc_str format) {
-    return sc_str_ieqc(format, SC_ICEBERG_FORMAT);
-}
+enum sc_table_trait {
+    SC_TABLE_SELECTORS = 1 << 0,      /* a name may end with a selector, and load() and save() take names too */
+    SC_TABLE_TRANSFORMS = 1 << 1,     /* its partitions are transforms of columns, such as buckets, and have no names */
+    SC_TABLE_FIXED_LOCATION = 1 << 2, /* its metadata has absolute paths */
+    SC_TABLE_SPARK_RULES = 1 << 3,    /* CREATE, REPLACE and PURGE are those of Spark's data sources V2, not Delta's */
+};
+
+/* False if it is not a table format. */
+bool sc_table_format_has(struct sc_str format, enum sc_table_trait trait);
 
 /* By its spelling; the provider checks what it means. */
 bool sc_is_iceberg_selector(struct sc_str part);

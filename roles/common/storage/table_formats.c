@@ -171,6 +171,6 @@ struct sc_error *sc_table_formats_warn_of_read(struct sc_arena *a, const struct 
                 " are read as plain Parquet, so rows that were removed from the table may appear. %s",
                 x.found == DELTA ? "Delta" : "Iceberg", SC_STR_ARG(x.root),
                 x.found == DELTA ? "Read that path with format(\"delta\")."
-                                 : "Iceberg is not supported yet: export the table with an engine that supports it.");
+                                 : "Read that path with format(\"iceberg\").");
     return NULL;
 }

@@ -381,7 +381,7 @@ struct sc_error *sc_catalog_fact(struct sc_catalog *c, const struct sc_scope *s,
     struct sc_error *e = s->find ? s->find(s->open_arg, &scope, name, &t) : sc_catalog_find(c, &scope, hold, name.v, name.n, &t);
     if (!e && t && t->catalog.n)
         sc_txn_read_end(s->txn);
-    if (!e && t && !t->temporary && (t->catalog.n || sc_is_iceberg(t->format)))
+    if (!e && t && !t->temporary && (t->catalog.n || sc_table_format_has(t->format, SC_TABLE_SELECTORS)))
         e = sc_table_name_parts(a, t, &ret->full_name);
     if (!e && t) {
         ret->of_session = !t->schema.n;

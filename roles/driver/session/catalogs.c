@@ -169,7 +169,7 @@ struct sc_error *sc_run_lookup(struct sc_run *x, const struct sc_scope *scope, c
     if (*ret || n < 2 || !sc_is_iceberg_selector(parts[n - 1]))
         return NULL;
     SC_TRY(find_whole(x, scope, parts, n - 1, &whole));
-    if (!whole || whole->temporary || !sc_is_iceberg(whole->format))
+    if (!whole || whole->temporary || !sc_table_format_has(whole->format, SC_TABLE_SELECTORS))
         return NULL;
     struct sc_table *t = SC_NEW(x->a, struct sc_table);
     SC_TRY_ALLOC(*ret = t);

@@ -75,7 +75,7 @@ struct sc_error *sc_run_adopt_table(struct sc_run *x, const struct sc_ast_create
         SC_TRY(sc_run_point_at(x, t, t->path));
     SC_TRY(sc_table_format_of(x->s, t->format)->describe(x, t, &existing));
     struct sc_error *e = check_declared(x, c, t, &existing);
-    if (e && !e->fixed && sc_is_iceberg(t->format)) {
+    if (e && !e->fixed && sc_table_format_has(t->format, SC_TABLE_SPARK_RULES)) {
         sc_error_free(e);
         return SC_ERR(ICEBERG_OPERATION, {"operation", "register"}, {"tableName", existing.path.p},
                       {"reason", "it exists, so leave out the columns, partitioning and properties"});

@@ -53,9 +53,10 @@ struct sc_error *sc_run_check_location(struct sc_run *x, const struct sc_table *
     SC_TRY(directory_of(x, &(struct sc_table){.external = true, .path = location}, &location));
     if (sc_str_eq(own, location))
         return NULL;
-    return sc_is_iceberg(t->format) ? SC_ERR(ICEBERG_OPERATION, {"operation", "write"}, {"tableName", own.p},
-                                             {"reason", "the statement gives it another location"})
-                                    : SC_ERR(DELTA_LOCATION_MISMATCH, {"path", own.p}, {"name", location.p});
+    return sc_table_format_has(t->format, SC_TABLE_SPARK_RULES)
+               ? SC_ERR(ICEBERG_OPERATION, {"operation", "write"}, {"tableName", own.p},
+                        {"reason", "the statement gives it another location"})
+               : SC_ERR(DELTA_LOCATION_MISMATCH, {"path", own.p}, {"name", location.p});
 }
 
 /* What the catalog keeps of t, without a location. */
@@ -76,9 +77,10 @@ static struct sc_error *check_empty(struct sc_run *x, const struct sc_table *t) 
     SC_TRY(sc_list_if_exists(x->a, storage, path, &all.v, &all.n));
     for (size_t i = 0; i < all.n; i++)
         if (!sc_directory_is_staging(&all.v[i]))
-            return sc_is_iceberg(t->format) ? SC_ERR(ICEBERG_OPERATION, {"operation", "create"}, {"tableName", path.p},
-                                                     {"reason", "its directory is not empty"})
-                                            : SC_ERR(DELTA_NON_EMPTY_LOCATION, {"path", path.p});
+            return sc_table_format_has(t->format, SC_TABLE_SPARK_RULES)
+                       ? SC_ERR(ICEBERG_OPERATION, {"operation", "create"}, {"tableName", path.p},
+                                {"reason", "its directory is not empty"})
+                       : SC_ERR(DELTA_NON_EMPTY_LOCATION, {"path", path.p});
     return NULL;
 }
 
@@ -136,7 +138,7 @@ static struct sc_error *check_clauses(struct sc_run *x, const struct sc_ast_crea
         beyond = "being replaced with a table of another format; drop or convert it first";
     if (beyond)
         return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", beyond});
-    if (c->n_bucket_columns && !sc_is_iceberg(t->format))
+    if (c->n_bucket_columns && !sc_table_format_has(t->format, SC_TABLE_TRANSFORMS))
         return SC_ERR(DELTA_BUCKETS, {"path", sc_table_name(x->a, t)});
     if (c->query && (c->n_columns || c->n_partition_columns))
         return SC_ERR(
@@ -153,7 +155,8 @@ static struct sc_error *define(struct sc_run *x, const struct sc_ast_create *c, 
                                        .query = c->query,
                                        .options = c->options,
                                        .n_options = c->n_options};
-    const bool keeps_definition = c->or_replace && !c->redefines && !sc_is_iceberg(t->format);
+    const bool keeps_definition =
+        c->or_replace && !c->redefines && !sc_table_format_has(t->format, SC_TABLE_SPARK_RULES);
     struct sc_table_change change = {c->clone           ? SC_CHANGE_CLONE
                                      : keeps_definition ? SC_CHANGE_SAVE
                                                         : SC_CHANGE_CREATE,
@@ -195,7 +198,8 @@ static struct sc_error *create_external(struct sc_run *x, const struct sc_ast_cr
         SC_TRY(check_empty(x, entry));
     if (exists && !is_named && !c->or_replace)
         return SC_ERR(TABLE_EXISTS, {"relationName", sc_table_name(x->a, t)});
-    if (!exists || c->query || c->clone || c->like.n || c->must_exist || (c->or_replace && sc_is_iceberg(t->format)))
+    if (!exists || c->query || c->clone || c->like.n || c->must_exist ||
+        (c->or_replace && sc_table_format_has(t->format, SC_TABLE_SPARK_RULES)))
         return define(x, c, entry, is_named);
     t->path = is_named ? t->path : t->name;
     SC_TRY(sc_run_adopt_table(x, c, t));
@@ -297,7 +301,7 @@ static struct sc_error *set_location(struct sc_run *x, const struct sc_table *t,
 struct sc_error *sc_run_alter_in_format(struct sc_run *x, const struct sc_ast_alter *s, const struct sc_table *t) {
     if (s->action == SC_ALTER_RECOVER)
         return sc_run_require_files(x, t, "Recovering partitions");
-    if (s->action == SC_ALTER_SET_LOCATION && !s->n_parts && !sc_is_iceberg(t->format) &&
+    if (s->action == SC_ALTER_SET_LOCATION && !s->n_parts && !sc_table_format_has(t->format, SC_TABLE_FIXED_LOCATION) &&
         !sc_names_table_path(s->name.parts, s->name.n))
         return set_location(x, t, s->text);
     return sc_run_change(x, (struct sc_table_change){SC_CHANGE_ALTER, t, .alter = s});

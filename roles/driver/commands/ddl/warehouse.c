@@ -105,7 +105,8 @@ static struct sc_error *drop_table(struct sc_run *x, const struct sc_namespace *
                                    bool purge) {
     struct sc_change change = {0};
     (void)ns;
-    if (purge && t->external && sc_is_iceberg(t->format)) /* Iceberg would remove its files */
+    if (purge && t->external &&
+        sc_table_format_has(t->format, SC_TABLE_SPARK_RULES)) /* Iceberg would remove its files */
         return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)},
                       {"operation", "PURGE, since it is external"});
     SC_TRY(add_dropped(x, t, &change));
@@ -138,7 +139,8 @@ static struct sc_error *rename_table(struct sc_run *x, const struct sc_namespace
     SC_TRY(sc_run_current(x, &t, &other));
     if (other)
         return SC_ERR(TABLE_EXISTS, {"relationName", sc_table_name(x->a, other)});
-    if (old->is_view || old->external || sc_is_iceberg(old->format)) /* Iceberg's metadata has absolute paths */
+    if (old->is_view || old->external ||
+        sc_table_format_has(old->format, SC_TABLE_FIXED_LOCATION)) /* Iceberg's metadata has absolute paths */
         return sc_txn_commit(&x->txn, &change);
     SC_TRY(sc_run_managed_path(x, old->schema, t.name, &t.path));
     SC_TRY(sc_run_vacate(x, t.path, &occupied));

@@ -205,7 +205,7 @@ struct sc_error *sc_run_truncate(struct sc_run *x, const struct sc_ast_statement
     SC_TRY(sc_run_require_values(s->truncate.partition, s->truncate.n_partition));
     if (!sc_run_is_named_table(x, &s->truncate.name) || s->truncate.name.n == 1) SC_TRY(sc_txn_lock(&x->txn));
     SC_TRY(writable(x, &s->truncate.name, "TRUNCATE TABLE", &t));
-    if (s->truncate.n_partition && sc_is_iceberg(t->format))
+    if (s->truncate.n_partition && sc_table_format_has(t->format, SC_TABLE_TRANSFORMS))
         return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "TRUNCATE of a partition; use DELETE"});
     if (sc_table_format_of(x->s, t->format))
         return s->truncate.n_partition ? SC_ERR(DELTA_TRUNCATE_PARTITION, {"path", sc_table_name(x->a, t)}) : sc_run_change(x, (struct sc_table_change){SC_CHANGE_TRUNCATE, t});

@@ -337,7 +337,7 @@ static struct sc_error *write_by_name(struct sc_run *x, const struct sc_save *ho
                                       const struct sc_table *t) {
     const struct sc_ast_insert rows = rows_of(how, c);
     const bool is_dynamic = how->method == SC_SAVE_WRITE_TO && rows.overwrite && !how->condition;
-    if (c->n_bucket_columns && !sc_is_iceberg(t->format))
+    if (c->n_bucket_columns && !sc_table_format_has(t->format, SC_TABLE_TRANSFORMS))
         return SC_ERR(DELTA_BUCKETS, {"path", sc_table_name(x->a, t)});
     SC_TRY(check_files(x, &(struct sc_ast_create){.format = c->format}, t));
     SC_TRY(sc_run_check_location(x, t, c->location));

@@ -524,7 +524,7 @@ static struct sc_error *create_columns(struct sc_run *x, struct sc_buf *b, const
         sc_run_put_name(b, v[i].name);
         if (!t->is_view) put(b, " ");
         if (!t->is_view) SC_TRY(put_type(x, b, v[i].type));
-        if (!v[i].nullable && sc_is_iceberg(t->format)) put(b, " NOT NULL");
+        if (!v[i].nullable && sc_table_format_has(t->format, SC_TABLE_SPARK_RULES)) put(b, " NOT NULL");
         if (v[i].default_sql.p) sc_put_fmt(b, " DEFAULT " SC_STR_FMT, SC_STR_ARG(v[i].default_sql));
         if (v[i].comment.n) put(b, " COMMENT ");
         if (v[i].comment.n) put_quoted(b, v[i].comment);

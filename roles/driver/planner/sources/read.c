@@ -185,7 +185,7 @@ static struct sc_error *read_path_as_name(struct sc_df_planner *p, const Connect
     struct sc_ast_rel table = {.kind = SC_R_TABLE};
     const char *usual = sc_conf_shown(sc_session_conf(p->session), SC_STR("spark.sql.sources.default"));
     *ret = NULL;
-    if (!sc_is_iceberg(sc_str_c(m->format && *m->format ? m->format : usual)))
+    if (!sc_table_format_has(sc_str_c(m->format && *m->format ? m->format : usual), SC_TABLE_SELECTORS))
         return NULL;
     SC_TRY(describe_files(p, m, &source));
     if (source.n_paths != 1 || !sc_path_is_table_name(source.format, source.paths[0]))

@@ -311,7 +311,7 @@ static void set_type(struct pruner *p, struct sc_logical *x, uint32_t i, const s
  * mismatch in one field shows elsewhere, or a variant that cannot be built loses the record. */
 static bool reads_parts(const struct sc_logical *scan, const struct sc_type *t) {
     const struct sc_relation *r = scan->relation.rel;
-    if (sc_is_iceberg(r->format)) return true; /* a metadata table */
+    if (sc_table_format_has(r->format, SC_TABLE_SELECTORS)) return true; /* a metadata table */
     if (!sc_format_has(r->format, SC_FORMAT_PARTIAL_RECORDS)) return sc_format_has(r->format, SC_FORMAT_COLUMNAR);
     const struct sc_option *mode = sc_option_find(r->options, r->n_options, "mode");
     const struct sc_option *partial = sc_option_find(r->options, r->n_options, SC_JSON_PARTIAL_RESULTS);

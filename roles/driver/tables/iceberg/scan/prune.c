@@ -121,14 +121,15 @@ static const struct sc_iceberg_field *field_of(const struct sc_iceberg_source *s
     return f && !f->children.n && f->type->id == column->type->id && f->type->id != SC_T_VARIANT ? f : NULL;
 }
 
-/* Writers disagree whether a field is null where its struct is. ORC's bounds of timestamps may lack microseconds. */
+/* Writers disagree whether a field is null where its struct is. Other formats than Parquet, such as ORC, may bound
+ * timestamps by milliseconds. */
 static struct sc_col_stats of_metrics(const struct sc_iceberg_entry *e, const struct sc_iceberg_field *f) {
     const int64_t nulls = f->parent->parent ? SC_ICEBERG_NONE : sc_iceberg_count_of(e->null_counts, f->id);
     struct sc_col_stats s = {.has_nulls = nulls >= 0, .nulls = nulls >= 0 ? (uint64_t)nulls : 0};
     s.has_minmax = !sc_iceberg_is_uuid(f) && decode_bounds(f->type, sc_iceberg_bound_of(e->lower_bounds, f->id),
                                                            sc_iceberg_bound_of(e->upper_bounds, f->id), &s);
     if (s.has_minmax && (f->type->id == SC_T_TIMESTAMP || f->type->id == SC_T_TIMESTAMP_NTZ) &&
-        sc_str_ieqc(e->format, "orc"))
+        !sc_format_has(e->format, SC_FORMAT_TABLE_DATA))
         s.has_minmax =
             !__builtin_sub_overflow(s.min.i, 1000, &s.min.i) && !__builtin_add_overflow(s.max.i, 1000, &s.max.i);
     return s;

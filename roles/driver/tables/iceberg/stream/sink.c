@@ -146,7 +146,7 @@ static struct sc_error *check_target(const struct sc_stream_spec *spec, const st
         SC_TRY(sc_iceberg_resolve(t, t->a, c->location, &location));
     if (!sc_str_eq(location, t->root))
         return SC_ICEBERG_ERR(t, "stream to", "the option path is not its location");
-    if (spec->format.n && !sc_is_iceberg(spec->format))
+    if (spec->format.n && !sc_str_ieqc(spec->format, sc_provider_iceberg.name))
         sc_warn(t->x->reader.warner, "The stream writes %s as the Iceberg table that it is, whatever its format says.",
                 t->name);
     SC_TRY(sc_iceberg_check_layout(t, c));

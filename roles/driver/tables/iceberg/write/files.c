@@ -1,12 +1,19 @@
 /* New data files. Tasks stage them as for a plain table; the metadata is the commit point, so they are moved without a
  * journal. */
+#include <math.h>
+
 #include "private.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/formats/snapshot/data_file.h"
-#include "roles/driver/compiler/optimizer/optimizer.h"
+#include "roles/common/value/text.h"
 #include "roles/driver/query/query.h"
 #include "roles/driver/tables/files/write.h"
+
+#define TARGET_BYTES ((int64_t)512 << 20)
+#define SAMPLE_ROWS 100000 /* in fewer, the footers of files outweigh their rows */
+#define ASSUMED_FIELD_BYTES 4
+#define BLOOM_FILTER "write.parquet.bloom-filter-enabled.column."
 
 struct job {
     struct sc_publisher publisher; /* first */
@@ -98,19 +105,19 @@ static struct sc_error *list_keys(struct job *job) {
     return NULL;
 }
 
-/* The writer's option, else the session's setting, else the table's property. */
-static struct sc_str setting_of(const struct sc_iceberg_transaction *t, const char *option, const char *property,
-                                const char *otherwise) {
+/* The writer's option, else the session's setting, of which there may be none, else the table's property. */
+static struct sc_str setting_of(const struct sc_iceberg_transaction *t, const char *option, const char *setting,
+                                const char *property, const char *otherwise) {
     struct sc_str value = sc_iceberg_write_option(t, option);
-    value = value.p ? value : sc_str_c(sc_conf_get(&t->table.x->s->conf, SC_F("spark.sql.iceberg.%s", option)));
+    value = value.p || !setting ? value : sc_str_c(sc_conf_get(&t->table.x->s->conf, setting));
     return value.p ? value : sc_iceberg_property(&t->table.metadata, property, otherwise);
 }
 
 static struct sc_error *distribute(struct job *job, const struct sc_logical **plan) {
     struct sc_iceberg_transaction *t = job->t;
     const bool is_sorted = job->keys.n > job->n_partition;
-    const struct sc_str mode =
-        setting_of(t, "distribution-mode", "write.distribution-mode", is_sorted ? "range" : "hash");
+    const struct sc_str mode = setting_of(t, "distribution-mode", "spark.sql.iceberg.distribution-mode",
+                                          "write.distribution-mode", is_sorted ? "range" : "hash");
     const bool is_defined = job->layout.distribution == SC_ICEBERG_AS_DEFINED;
     const bool is_range = sc_str_ieqc(mode, "range") || job->layout.distribution == SC_ICEBERG_RANGES;
     struct sc_ast_repartition *how = SC_NEW(t->a, struct sc_ast_repartition);
@@ -170,7 +177,8 @@ struct sc_error *sc_iceberg_parquet_options(const struct sc_iceberg_transaction 
                                             const struct sc_column_mapping *mapping, struct sc_option **options,
                                             uint32_t *n_options) {
     const struct sc_iceberg_metadata *m = &t->table.metadata;
-    const struct sc_str codec = setting_of(t, "compression-codec", "write.parquet.compression-codec", "gzip");
+    const struct sc_str codec = setting_of(t, "compression-codec", "spark.sql.iceberg.compression-codec",
+                                           "write.parquet.compression-codec", "gzip");
     const char *level = sc_str_ieqc(codec, "zstd") ? "parquet.compression.codec.zstd.level" : "zlib.compress.level";
     struct sc_buf b = {0};
     struct sc_str encoded;
@@ -181,7 +189,8 @@ struct sc_error *sc_iceberg_parquet_options(const struct sc_iceberg_transaction 
         {SC_STR("spark.sql.parquet.outputTimestampType"), SC_STR("TIMESTAMP_MICROS")},
         {SC_STR("spark.sql.parquet.datetimeRebaseModeInWrite"), SC_STR("CORRECTED")},
         {SC_STR("compression"), codec},
-        {sc_str_c(level), setting_of(t, "compression-level", "write.parquet.compression-level", NULL)},
+        {sc_str_c(level), setting_of(t, "compression-level", "spark.sql.iceberg.compression-level",
+                                     "write.parquet.compression-level", NULL)},
         {SC_STR("parquet.block.size"), sc_iceberg_property(m, "write.parquet.row-group-size-bytes", NULL)},
         {SC_STR("parquet.page.size"), sc_iceberg_property(m, "write.parquet.page-size-bytes", NULL)},
         {SC_STR("parquet.page.row.count.limit"), sc_iceberg_property(m, "write.parquet.page-row-limit", NULL)},
@@ -190,7 +199,32 @@ struct sc_error *sc_iceberg_parquet_options(const struct sc_iceberg_transaction 
     for (size_t i = 0; i < SC_COUNTOF(all); i++)
         if (all[i].value.n)
             SC_TRY(sc_options_append(t->a, options, n_options, all[i].key, all[i].value));
+    for (const struct sc_json_tree *p = m->properties->first; p; p = p->next) {
+        if (!sc_str_starts(p->key, SC_STR(BLOOM_FILTER)) || !p->text.p)
+            continue;
+        const char *key = sc_arena_printf(t->a, "parquet.bloom.filter.enabled#" SC_STR_FMT,
+                                          SC_STR_ARG(sc_str_sub(p->key, strlen(BLOOM_FILTER), p->key.n)));
+        SC_TRY_ALLOC(key);
+        SC_TRY(sc_options_append(t->a, options, n_options, sc_str_c(key), p->text));
+    }
     return NULL;
+}
+
+/* Tasks end a file by its rows, not its bytes. */
+static struct sc_error *limit_rows(const struct sc_iceberg_transaction *t, struct sc_output *to) {
+    const struct sc_json_tree *totals = t->base ? t->base->summary : NULL;
+    const int64_t rows = sc_json_get_integer(totals, "total-records", 0),
+                  bytes = sc_json_get_integer(totals, "total-files-size", 0);
+    const struct sc_str given = setting_of(t, "target-file-size-bytes", NULL, "write.target-file-size-bytes", NULL);
+    const double row_bytes = rows >= SAMPLE_ROWS && bytes > 0
+                                 ? (double)bytes / (double)rows
+                                 : (double)ASSUMED_FIELD_BYTES * t->table.metadata.schema->by_id.n;
+    int64_t target = TARGET_BYTES;
+    if (given.p && (!sc_parse_i64(given, false, &target) || target < 1))
+        return SC_ICEBERG_ERR(&t->table, "write to", "the target file size must be a positive integer");
+    const char *most = sc_arena_printf(t->a, "%.0f", fmin(fmax((double)target / row_bytes, 1), INT32_MAX));
+    SC_TRY_ALLOC(most);
+    return sc_options_append(t->a, &to->options, &to->n_options, SC_STR("maxRecordsPerFile"), sc_str_c(most));
 }
 
 static struct sc_error *add_entry(const struct job *job, const struct sc_commit_file *staged, struct sc_str name) {
@@ -241,13 +275,15 @@ static struct sc_error *make_output(struct job *job, uint32_t n_columns, struct 
     SC_TRY(map_columns(t, n_columns, &mapping));
     ret->n_partition = (uint32_t)job->n_partition;
     ret->publisher = &job->publisher;
+    if (t->change->kind != SC_CHANGE_MAINTAIN) /* compaction has cut its files already */
+        SC_TRY(limit_rows(t, ret));
     return sc_iceberg_parquet_options(t, &mapping, &ret->options, &ret->n_options);
 }
 
 struct sc_error *sc_iceberg_write_rows(struct sc_iceberg_transaction *t, const struct sc_logical *plan,
                                        struct sc_iceberg_layout layout) {
     const struct sc_iceberg_field *lacking = t->table.metadata.schema->unsupported;
-    const struct sc_str format = setting_of(t, "write-format", "write.format.default", "parquet");
+    const struct sc_str format = setting_of(t, "write-format", NULL, "write.format.default", "parquet");
     struct job job = {{publish}, t, layout};
     struct sc_output output;
     if (lacking)
@@ -256,6 +292,10 @@ struct sc_error *sc_iceberg_write_rows(struct sc_iceberg_transaction *t, const s
         sc_warn(t->table.x->reader.warner,
                 "The new files of %s are Parquet, not " SC_STR_FMT ": sparkc writes no other format to Iceberg tables.",
                 t->table.name, SC_STR_ARG(format));
+    if (sc_iceberg_is_on(&t->table.metadata, "write.object-storage.enabled", false))
+        sc_warn(t->table.x->reader.warner,
+                "The property write.object-storage.enabled of %s is ignored: the paths of new files have no hash.",
+                t->table.name);
     job.layout.spec = layout.spec ? layout.spec : t->table.metadata.spec;
     SC_TRY(list_keys(&job));
     SC_TRY(make_output(&job, plan->n_out, &output));

@@ -186,6 +186,7 @@ static struct sc_error *take_option(struct sc_iceberg_transaction *t, const stru
                                         "compression-level",
                                         "write-format",
                                         "output-spec-id",
+                                        "target-file-size-bytes",
                                         "fanout-enabled",
                                         "check-nullability",
                                         "check-ordering",
