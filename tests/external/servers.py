@@ -25,6 +25,7 @@ AZURE_ACCOUNT, AZURE_KEY = "test", "dGVzdGtleQ=="
 HADOOP_ARTIFACTS = [f"org.apache.hadoop:hadoop-client-{part}:3.5.0" for part in ("minicluster", "api", "runtime")]
 HADOOP_ARTIFACTS.append("org.slf4j:slf4j-reload4j:1.7.36")
 DELTA_ARTIFACT, DELTA_PYSPARK = "io.delta:delta-spark_2.13:4.4.1", "pyspark==4.2.0"
+ICEBERG_ARTIFACT, ICEBERG_PYSPARK = "org.apache.iceberg:iceberg-spark-runtime-4.1_2.13:1.12.0", "pyspark==4.1.1"
 
 
 def installed(program, *command, **env):
@@ -91,6 +92,15 @@ def other_pyspark(requirement):
 def delta_pyspark():
     """The release of Spark that Delta Lake is built for."""
     return other_pyspark(DELTA_PYSPARK)
+
+
+def iceberg_class_path():
+    return ":".join(map(str, sorted(jars("iceberg", [ICEBERG_ARTIFACT]).glob("iceberg-spark-runtime-*"))))
+
+
+def iceberg_pyspark():
+    """The release of Spark that Iceberg is built for."""
+    return other_pyspark(ICEBERG_PYSPARK)
 
 
 def image_wheels():

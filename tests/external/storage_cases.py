@@ -457,7 +457,8 @@ def run(store, cases):
     for case in cases:
         if sys.argv[1:] and case.__name__ not in sys.argv[1:]:
             continue
-        store.proxy.reset()
+        if store.proxy:
+            store.proxy.reset()
         try:
             case(store)
             print("ok", case.__name__, flush=True)
