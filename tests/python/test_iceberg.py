@@ -113,6 +113,11 @@ def test_skipped_manifests_and_files_are_not_opened(ice, tmp_path):
     assert ice("SELECT v FROM ice.db.t WHERE date(ts) >= DATE '1970-01-03' AND id = 7") == [207]
 
 
+def test_negative_decimals_in_the_summary_of_a_manifest(ice):
+    ice("CREATE TABLE ice.db.t USING iceberg PARTITIONED BY (m) AS SELECT -0.05 AS m")
+    assert ice("SELECT partition_summaries[0].lower_bound FROM ice.db.t.manifests") == ["-0.05"]
+
+
 def test_properties_shape_the_files(ice, tmp_path):
     ice("CREATE TABLE ice.db.t USING iceberg AS SELECT hash(id) AS h FROM range(0, 200000, 1, 1)")
     (size,) = ice("SELECT file_size_in_bytes FROM ice.db.t.files")

@@ -90,6 +90,7 @@ def test_eight_writers_lose_no_commit(tmp_path):
         (PLAIN, delete("id = 0"), delete("id = 1 AND p = 1"), "", "23"),
         (PLAIN, delete("id < 1"), append(6), "", "1236"),
         (PLAIN, delete("id % 6 = 0"), append(6), CONFLICT, "01236"),
+        (PLAIN, delete("p = 0"), f"ALTER TABLE {T} DROP PARTITION FIELD p; {append(6)}", CONFLICT, "01236"),
         (SNAPSHOT, delete("id % 6 = 0"), append(6), "", "1236"),
         (SNAPSHOT, delete("id = 0"), delete("id = 2"), CONFLICT, "013"),
         (MASKS, f"UPDATE {T} SET id = 5 WHERE id = 0", delete("id = 2"), CONFLICT, "013"),

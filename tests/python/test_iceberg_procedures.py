@@ -112,6 +112,14 @@ def test_expiry_keeps_what_refs_need(call, tmp_path):
     assert [sql(f"TABLE {T}{ref}") for ref in ("", ".tag_first", ".branch_side")] == [[7], [1], [4]]
 
 
+def test_expiry_tells_the_files_of_partitions_apart(call, tmp_path):
+    call.sql(f"CREATE TABLE {T} USING iceberg PARTITIONED BY (a, b) AS SELECT id, id AS a, 0 AS b FROM range(3)")
+    call.sql(f"DELETE FROM {T} WHERE a > 0")
+    assert call("expire_snapshots", FUTURE)[0][0] == 2
+    assert files_of(tmp_path) == set(call.sql(f"SELECT file_path FROM {T}.files"))
+    assert call.sql(IDS) == [0]
+
+
 def test_orphans_are_old_unreachable_files_of_the_table(call, tmp_path):
     append_each(call.sql, 1, 2)
     table, old = tmp_path / "db/t", (time.time() - 4 * 86400,) * 2

@@ -74,6 +74,10 @@ static bool put_readable(struct sc_buf *b, const struct sc_iceberg_partition_fie
         put_timestamp(b, v->i, f->type->id == SC_T_TIMESTAMP);
     } else if (f->type->id == SC_T_BINARY && !f->is_of_uuid) {
         sc_put_base64(b, v->s, true);
+    } else if (f->type->id == SC_T_DECIMAL) {
+        sc_put_bytes(
+            b, text,
+            sc_text_decimal_scientific(text, sc_phys_of(f->type) == SC_P_I128 ? v->i128 : v->i, f->type->scale));
     } else if (f->type->id == SC_T_FLOAT) {
         sc_put_bytes(b, text, sc_text_f32(text, (float)v->f));
     } else {

@@ -7,13 +7,21 @@
 #define ORPHAN_AGE_MS (3 * SC_DAY_US / 1000)
 #define ORPHAN_AGE_MIN_MS (SC_DAY_US / 1000)
 
+/* A path has several spellings, but they end alike: with the directories of the partition, and the file's name. */
+static struct sc_str key_of(struct sc_str path) {
+    struct sc_str above = sc_path_parent(path);
+    while (above.n && memchr(sc_path_base(above).p, '=', sc_path_base(above).n))
+        above = sc_path_parent(above);
+    return sc_str_sub(path, above.n + (above.n > 0), path.n);
+}
+
 static struct sc_error *add(const struct sc_iceberg_table *t, struct sc_str written, int64_t kind,
                             struct sc_iceberg_reached *to) {
     struct sc_str path;
-    if (!written.n || sc_map_get(&to->names, sc_path_base(written)))
+    if (!written.n || sc_map_get(&to->names, key_of(written)))
         return NULL;
     SC_TRY(sc_iceberg_resolve(t, t->a, written, &path));
-    return sc_map_put(t->a, &to->names, sc_path_base(written), to) && sc_vec_push(t->a, &to->paths[kind], path)
+    return sc_map_put(t->a, &to->names, key_of(written), to) && sc_vec_push(t->a, &to->paths[kind], path)
                ? NULL
                : sc_error_no_memory();
 }
@@ -80,7 +88,7 @@ static struct sc_error *choose_directories(const struct sc_iceberg_invocation *c
 /* Old metadata files are for write.metadata.delete-after-commit.enabled: a writer may still look for its successor. */
 static bool is_orphan(const struct sc_iceberg_reached *reached, const struct sc_file_info *f, int64_t before_us) {
     const struct sc_str name = sc_path_base(f->path);
-    return !f->is_dir && f->mtime_us < before_us && !sc_map_get(&reached->names, name) &&
+    return !f->is_dir && f->mtime_us < before_us && !sc_map_get(&reached->names, key_of(f->path)) &&
            !sc_str_eqc(name, "version-hint.text") &&
            !memmem(name.p, name.n, ".metadata.json", strlen(".metadata.json"));
 }

@@ -8,7 +8,7 @@
 enum { SC_REACHED_MANIFEST = 3, SC_REACHED_LIST, SC_REACHED_STATISTICS, SC_REACHED_KINDS };
 
 struct sc_iceberg_reached {                  /* zeroed: none */
-    struct sc_map names;                     /* of all files, without their directories: paths have several spellings */
+    struct sc_map names;                     /* of all files: the ends of their paths */
     struct sc_texts paths[SC_REACHED_KINDS]; /* resolved */
 };
 

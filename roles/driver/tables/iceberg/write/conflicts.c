@@ -45,10 +45,21 @@ static bool has_only_compactions(const struct sc_iceberg_transaction *t) {
     return s && t->base && s->id == t->base->id;
 }
 
+/* The statement's scans may take a column from the partitions, which the files of another spec do not have. */
+static bool has_new_spec(const struct sc_map *before, const struct sc_iceberg_task *task, int64_t *known_id) {
+    for (uint32_t i = 0; i < before->n && *known_id != task->spec->id; i++)
+        *known_id = ((const struct sc_iceberg_task *)before->entries[i].value)->spec->id;
+    return before->n && *known_id != task->spec->id;
+}
+
 static struct sc_error *check_reads(struct sc_iceberg_transaction *t, const struct sc_map *now) {
     struct sc_data_files changed = {0};
     struct sc_map before = {0};
+    int64_t spec_id = -1;
     SC_TRY(index_tasks(t, t->base, &before));
+    for (uint32_t i = 0; i < now->n; i++)
+        if (!sc_map_get(&before, now->entries[i].key) && has_new_spec(&before, now->entries[i].value, &spec_id))
+            return SC_ICEBERG_CONFLICT(t, "files with another partition spec were added");
     for (uint32_t i = 0; i < now->n; i++) {
         const struct sc_iceberg_task *task = now->entries[i].value, *old = sc_map_remove(&before, now->entries[i].key);
         if (!old || !has_same_deletes(t, old, task))
