@@ -1,6 +1,7 @@
 """Iceberg tables: Spark's recorded answers, and the tables of `pyiceberg`."""
 
 import json
+import random
 import sys
 import uuid
 from datetime import time
@@ -24,6 +25,19 @@ import iceberg_peer
 import iceberg_scenarios
 
 SCENARIOS = iceberg_scenarios.load()
+NUMERIC = ["$", "bucket(3, $)", "truncate(10, $)"]
+CALENDAR = ["$", "bucket(3, $)", "years($)", "months($)", "days($)"]
+DAYS = ["1968-12-31", "1969-12-31", "1970-01-01", "1970-02-01", "2018-11-04", "2024-02-29"]
+# For each column, its values and the transforms that it may have.
+DOMAINS = {
+    "i": (["-2147483648", "-11", "-1", "0", "9", "10", "2147483647"], NUMERIC),
+    "l": (["-9223372036854775808", "-1", "0", "2147483647", "2147483648", "9223372036854775807"], NUMERIC),
+    "m": (["-0.11", "-0.01", "0.00", "0.09", "0.10", "999.99"], NUMERIC),
+    "s": (["''", "'a'", "'ab'", "'abc'", "'b'", "'é漢'", "'\U0010ffffx'"], [*NUMERIC[:2], "truncate(1, $)"]),
+    "f": (["double('-inf')", "-0.0D", "0.0D", "1.5D", "double('nan')"], ["$"]),
+    "d": ([f"DATE '{day}'" for day in DAYS], CALENDAR),
+    "ts": ([f"TIMESTAMP '{d} {t}Z'" for d in DAYS for t in ("00:00:00", "23:59:59.999999")], [*CALENDAR, "hours($)"]),
+}
 
 
 @pytest.fixture
@@ -111,6 +125,59 @@ def test_skipped_manifests_and_files_are_not_opened(ice, tmp_path):
         table.io.delete(manifest.manifest_path)
     ice("REFRESH TABLE ice.db.t")
     assert ice("SELECT v FROM ice.db.t WHERE date(ts) >= DATE '1970-01-03' AND id = 7") == [207]
+
+
+def test_a_branch_of_an_empty_table(ice):
+    ice("CREATE TABLE ice.db.t (id INT) USING iceberg")
+    ice("ALTER TABLE ice.db.t CREATE BRANCH audit RETAIN 1 DAYS")
+    assert ice("SELECT max_reference_age_in_ms FROM ice.db.t.refs") == [86400000]
+    ice("INSERT INTO ice.db.t.branch_audit VALUES (1)")
+    assert ice("TABLE ice.db.t") == []
+    ice("CALL ice.system.fast_forward('db.t', 'main', 'audit')")
+    assert ice("TABLE ice.db.t") == [1]
+
+
+@pytest.mark.parametrize("metrics", ["none", "truncate(1)"])
+def test_skipping_loses_no_row(spark, ice, metrics):
+    """Each append has other transforms. Without metrics, only the partitions decide."""
+    rng, statements = random.Random(metrics), []
+    spark.conf.set("spark.sql.session.timeZone", "America/Sao_Paulo")
+    for first in range(0, 120, 10):
+        cells = [[str(n), *(rng.choice([*v, "NULL"]) for v, _ in DOMAINS.values())] for n in range(first, first + 10)]
+        statements.append("VALUES " + ", ".join(f"({', '.join(row)})" for row in cells))
+    columns = "id INT, i INT, l BIGINT, m DECIMAL(9, 2), s STRING, f DOUBLE, d DATE, ts TIMESTAMP"
+    ice(f"CREATE TABLE ice.db.t ({columns}) USING iceberg TBLPROPERTIES ('write.metadata.metrics.default'='{metrics}')")
+    for values in statements:
+        fields = [rng.choice(DOMAINS[name][1]).replace("$", name) for name in rng.sample(list(DOMAINS), 2)]
+        for statement in [f"ALTER TABLE ice.db.t ADD PARTITION FIELD {field}" for field in fields]:
+            ice(statement)
+        ice(f"INSERT INTO ice.db.t {values}")
+        for field in fields:
+            ice(f"ALTER TABLE ice.db.t DROP PARTITION FIELD {field}")
+
+    def condition(depth):
+        if depth:
+            return rng.choice(["({} AND {})", "({} OR {})", "NOT ({} OR {})"]).format(*map(condition, [depth - 1] * 2))
+        name = rng.choice(list(DOMAINS))
+        forms = [
+            "$ = {}",
+            "$ < {}",
+            "$ <= {}",
+            "$ > {}",
+            "$ >= {}",
+            "$ != {}",
+            "$ IN ({}, {})",
+            "$ IS NULL",
+            "$ <=> {}",
+        ]
+        forms += {"s": ["startswith($, {})"] * 3, "ts": ["date($) = date({})"] * 3}.get(name, [])
+        return rng.choice(forms).replace("$", name).format(*rng.sample(DOMAINS[name][0], 2))
+
+    conditions = [condition(n % 3) for n in range(240)]
+    verdicts = spark.sql(f"SELECT id, array({', '.join(conditions)}) FROM ice.db.t").collect()
+    for n, text in enumerate(conditions):
+        expected = sorted(key for key, holds in verdicts if holds[n])
+        assert sorted(ice(f"SELECT id FROM ice.db.t WHERE {text}")) == expected, text
 
 
 def test_negative_decimals_in_the_summary_of_a_manifest(ice):

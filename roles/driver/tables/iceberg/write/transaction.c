@@ -223,9 +223,27 @@ struct sc_error *sc_iceberg_end(struct sc_iceberg_transaction *t, struct sc_erro
 
 /* ---- the provider's method ---- */
 
+/* As in Iceberg's library, a branch of a table without a snapshot begins with an empty append. */
 static struct sc_error *alter(struct sc_iceberg_transaction *t) {
-    return t->table.version.selector.n ? SC_ICEBERG_ERR(&t->table, "alter", "its name has a branch")
-                                       : sc_iceberg_alter(&t->table, t->change->alter);
+    const struct sc_ast_alter *s = t->change->alter;
+    const struct sc_ast_reference *r = &s->reference;
+    const struct sc_iceberg_metadata *m = &t->table.metadata;
+    if (t->table.version.selector.n)
+        return SC_ICEBERG_ERR(&t->table, "alter", "its name has a branch");
+    if (s->action != SC_ALTER_PUT_REFERENCE || r->is_tag || !r->creates || r->has_snapshot || !r->name.n ||
+        sc_iceberg_ref(m, r->name) || sc_iceberg_ref(m, SC_STR(SC_ICEBERG_MAIN)))
+        return sc_iceberg_alter(&t->table, s);
+    struct sc_iceberg_transaction append = *t;
+    struct sc_ast_alter limits = *s;
+    append.change = &(struct sc_table_change){SC_CHANGE_MAINTAIN};
+    append.branch = r->name;
+    append.operation = SC_ICEBERG_APPEND;
+    struct sc_error *e = sc_iceberg_add_snapshot(&append, sc_iceberg_commit_time_ms(t));
+    t->table = append.table;
+    t->written = append.written;
+    limits.reference.replaces = limits.reference.has_snapshot = true;
+    limits.reference.snapshot_id = t->snapshot_id;
+    return e ? e : sc_iceberg_alter(&t->table, &limits);
 }
 
 static struct sc_error *plan_change(struct sc_iceberg_transaction *t) {
