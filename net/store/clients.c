@@ -200,8 +200,12 @@ static bool has_password(struct sc_str path) {
 
 struct sc_error *sc_store_call_begin(const struct sc_storage_view *v, const char *action, struct sc_str path,
                                      struct sc_remote_call *ret) {
+    return sc_store_call_begin_with(v, sc_backend_of(sc_scheme_of(path)), action, path, ret);
+}
+
+struct sc_error *sc_store_call_begin_with(const struct sc_storage_view *v, const struct sc_store_backend *backend,
+                                          const char *action, struct sc_str path, struct sc_remote_call *ret) {
     struct sc_str scheme = sc_scheme_of(path);
-    const struct sc_store_backend *backend = sc_backend_of(scheme);
     *ret = (struct sc_remote_call){
         .cancel = v->cancel, .action = action, .path = path, .key = sc_key_of(path), .hurry = v->hurry};
     if (!backend)

@@ -36,6 +36,10 @@ struct sc_stores {
     struct sc_store_lease *leases; /* those that this process renews */
 };
 
+/* ---- router.c ---- */
+
+const struct sc_storage_view *sc_view_of(const struct sc_storage *storage); /* NULL if it is another kind, or NULL */
+
 /* ---- clients.c ---- */
 
 struct sc_str sc_scheme_of(struct sc_str path);                     /* empty for a local path */
@@ -45,6 +49,9 @@ struct sc_str sc_key_of(struct sc_str path);
 /* Holds the path's client. Call sc_store_call_end even if it fails. */
 struct sc_error *sc_store_call_begin(const struct sc_storage_view *v, const char *action, struct sc_str path,
                                      struct sc_remote_call *ret);
+/* The same with a backend other than the scheme's, for a view whose identity no path shares. */
+struct sc_error *sc_store_call_begin_with(const struct sc_storage_view *v, const struct sc_store_backend *backend,
+                                          const char *action, struct sc_str path, struct sc_remote_call *ret);
 struct sc_error *sc_store_call_end(struct sc_stores *s, struct sc_remote_call *c, struct sc_error *e); /* returns e */
 void sc_clients_hold(struct sc_stores *s, struct sc_remote_client *client);
 void sc_clients_release(struct sc_stores *s, struct sc_remote_client *client);

@@ -405,7 +405,11 @@ const struct sc_storage *sc_stores_root(struct sc_stores *s) {
     return &s->root.storage;
 }
 
+const struct sc_storage_view *sc_view_of(const struct sc_storage *storage) {
+    return storage && storage->remote == storage_ops.remote ? storage->self : NULL;
+}
+
 struct sc_kafka_pool *sc_stores_kafka_pool(const struct sc_storage *storage) {
-    bool is_own = storage && storage->remote == storage_ops.remote;
-    return is_own ? ((const struct sc_storage_view *)storage->self)->stores->kafka : NULL;
+    const struct sc_storage_view *v = sc_view_of(storage);
+    return v ? v->stores->kafka : NULL;
 }

@@ -9,6 +9,9 @@
 /* A setting for `bind`: if true, the directories that are made on HDFS are for their owner alone. */
 #define SC_STORE_PRIVATE_DIRECTORIES "sparkc.hdfs.private"
 
+/* A setting for `bind`: an access token for Google Cloud Storage, which takes the place of all other credentials. */
+#define SC_STORE_GCS_TOKEN "fs.gs.sparkc.access.token"
+
 /* The only setting for `bind`, whatever its value, of a view for work that must be finished: `cancel` does not stop
  * its requests, but only their retries. */
 #define SC_STORE_FINISHES "sparkc.storage.finishes"

@@ -337,6 +337,8 @@ static void set_request(struct exchange *x) {
         SET(CURLOPT_UPLOAD, (long)(strcmp(r->method, "DELETE") != 0));
         SET(CURLOPT_INFILESIZE_LARGE, (curl_off_t)r->body.size);
     }
+    if (r->is_sent_once)
+        SET(CURLOPT_FRESH_CONNECT, 1L);
     SET(CURLOPT_FOLLOWLOCATION, (long)r->follows_redirects);
     SET(CURLOPT_MAXREDIRS, REDIRECTS_MAX);
     if (r->negotiates) {

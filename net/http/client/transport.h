@@ -6,7 +6,7 @@
 #include "libraries.h"
 #include "text.h"
 
-#define SC_REQUEST_HEADERS_MAX 16u
+#define SC_REQUEST_HEADERS_MAX 24u
 
 struct sc_header {
     const char *name; /* in lower case */
@@ -42,7 +42,8 @@ struct sc_remote_request {
     const int *into_fd;             /* written from its start */
     struct sc_stream_reader stream; /* counts if `read` is set; silence is still limited by the route */
     bool follows_redirects, negotiates, bypasses_proxy;
-    sc_ms timeout_ms; /* of connecting and of silence, if it is to be shorter than the route's */
+    bool is_sent_once; /* on a new connection, where libcurl never repeats it */
+    sc_ms timeout_ms;  /* of connecting and of silence, if it is to be shorter than the route's */
 };
 
 enum sc_transfer {

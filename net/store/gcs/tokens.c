@@ -4,6 +4,7 @@
 
 #include "base/json.h"
 #include "gcs.h"
+#include "net/store/store.h"
 #include "net/http/client/crypto.h"
 #include "net/store/protection.h"
 
@@ -208,6 +209,8 @@ struct sc_error *sc_google_find_credential(struct sc_remote_call *c, struct sc_c
     struct sc_str type = sc_str_c(auth_setting(c, "type"));
     const char *key_file = auth_setting(c, "service.account.json.keyfile");
     const char *key = auth_setting(c, "service.account.private.key");
+    if ((ret->token = sc_remote_setting(c->client, SC_STORE_GCS_TOKEN)))
+        return NULL;
     if (sc_str_ieqc(type, "UNAUTHENTICATED") || (!type.n && sc_setting_is_true(auth_setting(c, "null.enable"))))
         return NULL;
     if (!type.n)
