@@ -385,8 +385,10 @@ static struct sc_error *describe_schema(struct sc_run *x, const struct sc_ast_st
     if (!is_named || info.comment.n) SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Comment"), info.comment.p ? info.comment : SC_STR("")}));
     struct sc_str where;
     if (info.collation) SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Collation"), sc_str_c(sc_collation_name(x->a, info.collation))}));
-    SC_TRY(sc_run_location(x, info.location, &where));
-    SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Location"), where}));
+    if (!is_named || info.location.n) {
+        SC_TRY(sc_run_location(x, info.location, &where));
+        SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Location"), where}));
+    }
     if (!is_named) SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Owner"), x->s->env.user}));
     if (!s->describe.extended) return NULL;
     struct sc_buf b = {0};
