@@ -48,6 +48,16 @@ struct sc_error *sc_commit_begin(struct sc_arena *a, const struct sc_locker *l, 
     }
 }
 
+struct sc_error *sc_commit_forgo_leases(struct sc_commit *c) {
+    const struct sc_storage *s = c->locker.storage;
+    const struct sc_str owner = sc_path_join(c->a, c->folder, SC_STR(SC_STAGING_OWNER));
+    struct sc_sink *sink;
+    SC_TRY_ALLOC(owner.p);
+    SC_TRY(s->create(s->self, owner, &sink));
+    c->is_staged = true;
+    return s->commit(s->self, sink, c->durable);
+}
+
 struct sc_error *sc_commit_create_file(struct sc_commit *c, struct sc_commit_file *f, struct sc_str directory,
                                        const char *suffix, struct sc_sink **ret) {
     const struct sc_storage *s = c->locker.storage;

@@ -55,6 +55,9 @@ struct sc_commit {
 /* Call sc_commit_end even if this fails. */
 struct sc_error *sc_commit_begin(struct sc_arena *a, const struct sc_locker *l, struct sc_str path, enum sc_durable durable,
                                  enum sc_recovery recovery, struct sc_commit *ret);
+/* After sc_commit_begin was denied on an object store, for a write that needs neither sc_commit_lock nor a journal: it
+ * goes on without leases. Nobody can then tell whether its writer lives, and one who has leases would abort it. */
+struct sc_error *sc_commit_forgo_leases(struct sc_commit *c);
 /* For a file that the driver writes itself; `f` has its name, partition and order, and `directory` is where it will go. */
 struct sc_error *sc_commit_create_file(struct sc_commit *c, struct sc_commit_file *f, struct sc_str directory,
                                        const char *suffix, struct sc_sink **ret);

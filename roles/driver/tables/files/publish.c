@@ -425,6 +425,10 @@ struct sc_error *sc_run_write_begin(struct sc_run *x, const struct sc_output *o,
     if (is_in_catalog(o->table) && !o->creates)
         SC_TRY(sc_run_unchanged(x, o->table, &now));
     struct sc_error *e = sc_commit_begin(x->a, &x->txn.locker, o->path, o->durable, how, c);
+    if (e && e->cls == SC_E_STORAGE_DENIED && c->uploads && o->publisher && o->publisher->may_forgo_leases) {
+        sc_error_free(e);
+        e = sc_commit_forgo_leases(c);
+    }
     c->omits_success = sc_str_ieqc(marks_success, "false");
     if (o->replace != SC_REPLACE_REMOVALS)
         sc_txn_unlock(&x->txn);

@@ -248,7 +248,7 @@ struct sc_error *sc_iceberg_write_rows(struct sc_iceberg_transaction *t, const s
                                        struct sc_iceberg_layout layout) {
     const struct sc_iceberg_field *lacking = t->table.metadata.schema->unsupported;
     const struct sc_str format = setting_of(t, "write-format", "write.format.default", "parquet");
-    struct job job = {{publish}, t, layout};
+    struct job job = {{publish, .may_forgo_leases = true}, t, layout};
     struct sc_output output;
     if (lacking)
         return SC_ICEBERG_LACKS(&t->table, SC_F("the type %s of %s", lacking->type_name.p, lacking->name.p));
