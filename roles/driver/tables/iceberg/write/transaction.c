@@ -104,7 +104,7 @@ struct sc_error *sc_iceberg_begin(struct sc_run *x, const struct sc_table_change
 struct sc_error *sc_iceberg_redefine(struct sc_iceberg_transaction *t, const struct sc_type *query) {
     struct sc_iceberg_table *table = &t->table;
     struct sc_iceberg_metadata *m = &table->metadata;
-    struct sc_str draft;
+    struct sc_str draft = {0};
     if (table->version.selector.n)
         return SC_ICEBERG_ERR(table, "replace", "its name has a branch");
     m->name = table->name;
@@ -116,7 +116,8 @@ struct sc_error *sc_iceberg_redefine(struct sc_iceberg_transaction *t, const str
     SC_TRY(sc_iceberg_define(table, t->change->create, query));
     if (!t->is_new)
         return NULL;
-    SC_TRY(sc_iceberg_metadata_text(t->a, m, &draft));
+    if (query)
+        SC_TRY(sc_iceberg_metadata_text(t->a, m, &draft));
     SC_TRY(sc_iceberg_stage(table->x, table->table, t->change->create->location, draft, &table->version));
     SC_TRY(sc_json_put_text(t->a, m->document, "location", table->version.path));
     SC_TRY(sc_iceberg_metadata_index(t->a, m));
