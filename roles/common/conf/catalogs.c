@@ -54,11 +54,49 @@ struct sc_str sc_catalog_file_system_key(struct sc_str option) {
     return sc_str_starts(option, hadoop) && sc_is_file_system_key(rest) ? rest : SC_STR("");
 }
 
+static bool is_among(struct sc_str word, const char *const *words, size_t n) {
+    for (size_t i = 0; i < n; i++)
+        if (sc_str_eqc(word, words[i]))
+            return true;
+    return false;
+}
+
+static bool is_rest_option(struct sc_str option) {
+    static const char *const known[] = {"audience",
+                                        "credential",
+                                        "namespace-separator",
+                                        "oauth2-server-uri",
+                                        "prefix",
+                                        "resource",
+                                        "rest-page-size",
+                                        "rest.access-key-id",
+                                        "rest.auth.basic.password",
+                                        "rest.auth.basic.username",
+                                        "rest.auth.sigv4.delegate-auth-type",
+                                        "rest.auth.type",
+                                        "rest.secret-access-key",
+                                        "rest.session-token",
+                                        "rest.signing-name",
+                                        "rest.signing-region",
+                                        "rest.sigv4-enabled",
+                                        "scope",
+                                        "token"};
+    return sc_str_starts(option, SC_STR("header.")) || is_among(option, known, SC_COUNTOF(known));
+}
+
+/* The session's catalog stands in for a Hive metastore. */
+static bool is_implemented_kind(struct sc_str value, bool is_session) {
+    static const char *const classes[] = {"org.apache.iceberg.hadoop.HadoopCatalog",
+                                          "org.apache.iceberg.rest.RESTCatalog"};
+    if (is_session)
+        return sc_str_ieqc(value, "hive") || sc_str_eqc(value, "org.apache.iceberg.hive.HiveCatalog");
+    return sc_str_ieqc(value, "hadoop") || sc_str_ieqc(value, "rest") || is_among(value, classes, SC_COUNTOF(classes));
+}
+
 bool sc_is_known_catalog_setting(struct sc_str key, struct sc_str value) {
     /* Each statement asks the catalog, so there is no cache of tables to tune. */
-    static const char *const known[] = {
-        "cache-enabled", "cache.expiration-interval-ms", "catalog-impl", "default-namespace", "type", "uri",
-        "warehouse"};
+    static const char *const known[] = {"cache-enabled", "cache.expiration-interval-ms", "default-namespace", "uri",
+                                        "warehouse"};
     const struct sc_str rest = sc_str_sub(key, strlen(SC_CATALOG_PREFIX), key.n);
     if (!sc_str_starts(key, SC_STR(SC_CATALOG_PREFIX)) || !rest.n)
         return false;
@@ -75,8 +113,9 @@ bool sc_is_known_catalog_setting(struct sc_str key, struct sc_str value) {
         return sc_str_starts(value, SC_STR("org.apache.iceberg."));
     if (is_session && (sc_str_eqc(option, "warehouse") || sc_str_eqc(option, "default-namespace")))
         return false;
-    for (size_t i = 0; i < SC_COUNTOF(known); i++)
-        if (sc_str_eqc(option, known[i]))
-            return true;
-    return !is_session && sc_catalog_file_system_key(option).n > 0;
+    if (sc_str_eqc(option, "type") || sc_str_eqc(option, "catalog-impl"))
+        return is_implemented_kind(sc_str_trim(value), is_session);
+    if (is_among(option, known, SC_COUNTOF(known)))
+        return true;
+    return !is_session && (is_rest_option(option) || sc_catalog_file_system_key(option).n > 0);
 }

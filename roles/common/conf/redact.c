@@ -1,5 +1,7 @@
 #include "redact.h"
 
+#include "catalogs.h"
+
 #define URL_ENDS " \t\r\n'\"`"
 #define VALUE_ENDS URL_ENDS "&;,)]"
 #define ELLIPSIS "..."
@@ -23,8 +25,13 @@ static bool has_word(struct sc_str name, size_t n_words) {
     return false;
 }
 
+/* Any header of a REST catalog may be its proof of identity. */
+static bool is_catalog_header(struct sc_str name) {
+    return sc_str_starts(name, SC_STR(SC_CATALOG_PREFIX)) && memmem(name.p, name.n, ".header.", strlen(".header."));
+}
+
 bool sc_is_secret_name(struct sc_str name) {
-    return has_word(name, SC_COUNTOF(words));
+    return has_word(name, SC_COUNTOF(words)) || is_catalog_header(name);
 }
 
 bool sc_is_withheld_name(struct sc_str name) {

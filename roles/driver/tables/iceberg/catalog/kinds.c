@@ -12,7 +12,7 @@ static const struct row {
     const struct sc_iceberg_catalog_kind *kind; /* NULL: not implemented */
 } kinds[] = {
     {"hadoop", "org.apache.iceberg.hadoop.HadoopCatalog", &sc_iceberg_hadoop_catalog},
-    {"rest", "org.apache.iceberg.rest.RESTCatalog", NULL},
+    {"rest", "org.apache.iceberg.rest.RESTCatalog", &sc_iceberg_rest_catalog},
     {"hive", "org.apache.iceberg.hive.HiveCatalog", NULL},
     {"glue", "org.apache.iceberg.aws.glue.GlueCatalog", NULL},
     {"nessie", "org.apache.iceberg.nessie.NessieCatalog", NULL},
@@ -50,8 +50,7 @@ static struct sc_error *find_kind(const struct sc_open_catalog *catalog, struct 
     return NULL;
 }
 
-/* Without these, files would be written unencrypted or under another identity. */
-static struct sc_error *check_protection(const struct sc_open_catalog *catalog) {
+struct sc_error *sc_iceberg_check_protection(const struct sc_open_catalog *catalog) {
     static const char *const keys[] = {"s3.sse.type", "client.assume-role.arn", "encryption.kms-impl",
                                        "encryption.kms-type"};
     for (size_t i = 0; i < SC_COUNTOF(keys); i++) {
@@ -71,7 +70,7 @@ struct sc_error *sc_iceberg_catalog_open(struct sc_open_catalog *catalog) {
     catalog->kind = kind;
     catalog->ops = kind->ops;
     catalog->format = SC_STR(SC_ICEBERG_FORMAT);
-    return check_protection(catalog);
+    return sc_iceberg_check_protection(catalog);
 }
 
 struct sc_error *sc_iceberg_check_session_catalog(const struct sc_open_catalog *catalog) {
@@ -82,7 +81,7 @@ struct sc_error *sc_iceberg_check_session_catalog(const struct sc_open_catalog *
         return unsupported(catalog, "the type ", type);
     if (sc_iceberg_catalog_option(catalog, "uri").n)
         return unsupported(catalog, "a Hive metastore (the option uri)", SC_STR(""));
-    return check_protection(catalog);
+    return sc_iceberg_check_protection(catalog);
 }
 
 /* Iceberg's own options win over hadoop.*. */

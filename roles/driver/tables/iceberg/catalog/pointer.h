@@ -11,6 +11,7 @@ struct sc_iceberg_version {
     struct sc_str path;     /* of the metadata file; NUL-terminated */
     struct sc_str json;     /* its text, decompressed */
     struct sc_str selector; /* SC_ICEBERG_SELECTOR, or that of the path; may be empty */
+    struct sc_str staged;   /* of a table that does not exist yet: the catalog's own draft; may be empty */
     int64_t number;         /* the catalog's own */
     /* For the table's files: t's options, and the catalog's settings and vended credentials as file system keys. */
     struct sc_option *options;
@@ -23,7 +24,7 @@ struct sc_error *sc_iceberg_load(struct sc_run *x, const struct sc_table *t, str
 
 /* For a table that does not exist yet: `json` is empty, and `path` is the table's location. That is `wanted`
  * (LOCATION), unless it is empty or the catalog refuses it. `metadata` is a draft without a location, for catalogs that
- * need one. */
+ * need one. It is empty if no file is written before the swap, and then the catalog may choose another location. */
 struct sc_error *sc_iceberg_stage(struct sc_run *x, const struct sc_table *t, struct sc_str wanted,
                                   struct sc_str metadata, struct sc_iceberg_version *ret);
 

@@ -1,0 +1,176 @@
+/* The credentials that a server sends with a table become the keys of one bucket or container, which take precedence
+ * over those that the session has for it. */
+#include "net/store/store.h"
+#include "rest.h"
+#include "roles/common/formats/options/options.h"
+#include "roles/common/serde/forms.h"
+
+#define ACTION "use the credentials of"
+#define CREDENTIALS_MAX 100u
+#define AUTHORITY_BYTES_MAX 160u /* so that its keys fit SC_F */
+#define SETTINGS_PROVIDER "org.apache.hadoop.fs.s3a.SimpleAWSCredentialsProvider"
+
+struct vending {
+    struct sc_iceberg_rest *rest;
+    struct sc_iceberg_version *v;
+    const struct sc_json_tree *result;
+    uint32_t n_given;               /* of v's options, which come first */
+    const struct sc_json_tree *own; /* the properties of the prefix in hand; may be NULL */
+    bool is_needed;                 /* the table writes there */
+};
+
+/* ---- prefixes ---- */
+
+static bool is_s3(struct sc_str scheme) {
+    return sc_str_ieqc(scheme, "s3") || sc_str_ieqc(scheme, "s3a") || sc_str_ieqc(scheme, "s3n");
+}
+
+/* A prefix may be as short as "s3". */
+static bool covers(struct sc_str prefix, struct sc_str path) {
+    const char *p = memchr(prefix.p, ':', prefix.n), *q = memchr(path.p, ':', path.n);
+    const size_t n = p ? (size_t)(p - prefix.p) : prefix.n, m = q ? (size_t)(q - path.p) : 0;
+    if (is_s3(sc_str_sub(prefix, 0, n)) && is_s3(sc_str_sub(path, 0, m)))
+        return sc_str_starts(sc_str_sub(path, m, path.n), sc_str_sub(prefix, n, prefix.n));
+    return sc_str_starts(path, prefix);
+}
+
+static const struct sc_json_tree *longest_prefix(const struct sc_json_tree *result, struct sc_str path) {
+    const struct sc_json_tree *best = NULL;
+    SC_JSON_EACH(credential, result, "storage-credentials") {
+        const struct sc_str prefix = sc_json_get_text(credential, "prefix");
+        if (prefix.n > sc_json_get_text(best, "prefix").n && covers(prefix, path))
+            best = credential;
+    }
+    return sc_json_get(best, "config");
+}
+
+/* ---- keys ---- */
+
+/* The properties that have `key`, whose companions must come from the same place; NULL if none. */
+static const struct sc_json_tree *source_of(const struct vending *d, const char *key) {
+    const struct sc_json_tree *config = sc_json_get(d->result, "config");
+    return sc_json_get_text(d->own, key).n ? d->own : sc_json_get_text(config, key).n ? config : NULL;
+}
+
+/* An empty value hides the session's. */
+static struct sc_error *put(const struct vending *d, const char *key, struct sc_str value) {
+    struct sc_iceberg_version *v = d->v;
+    const struct sc_option *earlier = sc_option_find(v->options, v->n_options, key);
+    if (value.n && memmem(value.p, value.n, "${", 2))
+        return sc_iceberg_rest_failure(d->rest, ACTION, SC_F("the value for %s refers to a variable", key));
+    if (!earlier)
+        return sc_options_append(d->rest->x->a, &v->options, &v->n_options, sc_str_c(key),
+                                 value.n ? value : SC_STR(""));
+    if (earlier < v->options + d->n_given || !d->is_needed || sc_str_eq(earlier->value, value))
+        return NULL;
+    return sc_iceberg_rest_unsupported(d->rest, "different credentials for a table's data and metadata in one bucket");
+}
+
+static struct sc_error *vend_s3(const struct vending *d, const char *bucket) {
+    static const char *const keys[][2] = {{"s3.access-key-id", "access.key"},
+                                          {"s3.secret-access-key", "secret.key"},
+                                          {"s3.session-token", "session.token"}};
+    static const char *const places[][2] = {{"s3.endpoint", "endpoint"},
+                                            {"s3.path-style-access", "path.style.access"},
+                                            {"client.region", "endpoint.region"}};
+    const struct sc_json_tree *from = source_of(d, keys[0][0]);
+    if (!from && d->is_needed &&
+        sc_str_ieqc(sc_iceberg_catalog_option(&d->rest->catalog, "s3.remote-signing-enabled"), "true"))
+        return sc_iceberg_rest_unsupported(d->rest, "remote signing (s3.remote-signing-enabled)");
+    if (from && !sc_json_get_text(from, keys[1][0]).n)
+        return sc_iceberg_rest_failure(d->rest, ACTION, "it has sent s3.access-key-id without s3.secret-access-key");
+    for (size_t i = 0; from && i < SC_COUNTOF(keys); i++)
+        SC_TRY(put(d, SC_F("fs.s3a.bucket.%s.%s", bucket, keys[i][1]), sc_json_get_text(from, keys[i][0])));
+    if (from)
+        SC_TRY(put(d, SC_F("fs.s3a.bucket.%s.aws.credentials.provider", bucket), SC_STR(SETTINGS_PROVIDER)));
+    for (size_t i = 0; i < SC_COUNTOF(places); i++) {
+        const char *key = places[i][0];
+        if (!source_of(d, key) && !strcmp(key, "client.region")) /* as PyIceberg calls it */
+            key = "s3.region";
+        if ((from = source_of(d, key)))
+            SC_TRY(put(d, SC_F("fs.s3a.bucket.%s.%s", bucket, places[i][1]), sc_json_get_text(from, key)));
+    }
+    return NULL;
+}
+
+/* Servers name an account by its host, or by the first part of that. */
+static struct sc_error *vend_azure(const struct vending *d, const char *container, const char *host) {
+    const char *const keys[] = {SC_F("adls.sas-token.%s", host),
+                                SC_F("adls.sas-token.%.*s", (int)strcspn(host, "."), host), "adls.sas-token"};
+    for (size_t i = 0; i < SC_COUNTOF(keys); i++) {
+        const struct sc_json_tree *from = source_of(d, keys[i]);
+        if (!from)
+            continue;
+        SC_TRY(put(d, SC_F("fs.azure.sas.%s.%s", container, host), sc_json_get_text(from, keys[i])));
+        return put(d, SC_F("fs.azure.account.auth.type.%s", host), SC_STR("SAS"));
+    }
+    return NULL;
+}
+
+static struct sc_error *vend_gcs(const struct vending *d) {
+    static const char *const keys[][2] = {{"gcs.oauth2.token", SC_STORE_GCS_TOKEN},
+                                          {"gcs.service.host", "fs.gs.storage.root.url"}};
+    for (size_t i = 0; i < SC_COUNTOF(keys); i++)
+        if (source_of(d, keys[i][0]))
+            SC_TRY(put(d, keys[i][1], sc_json_get_text(source_of(d, keys[i][0]), keys[i][0])));
+    return NULL;
+}
+
+static struct sc_error *vend(struct vending *d, const char *path) {
+    SC_TRY_ALLOC(path);
+    const struct sc_uri uri = sc_uri_split(path);
+    if (!uri.scheme.n || !uri.host.n)
+        return NULL;
+    if (uri.authority.n > AUTHORITY_BYTES_MAX)
+        return sc_iceberg_rest_failure(d->rest, ACTION, "the name of a bucket is too long");
+    const char *host = SC_F(SC_STR_FMT, SC_STR_ARG(uri.host));
+    d->own = longest_prefix(d->result, sc_str_c(path));
+    if (is_s3(uri.scheme))
+        return vend_s3(d, host);
+    if (sc_str_ieqc(uri.scheme, "gs"))
+        return vend_gcs(d);
+    return uri.user.n ? vend_azure(d, SC_F(SC_STR_FMT, SC_STR_ARG(uri.user)), host) : NULL;
+}
+
+/* ---- the table ---- */
+
+static const char *directory_of(struct sc_arena *a, const struct sc_json_tree *metadata, const char *kind) {
+    const struct sc_str own = sc_json_get_text(sc_json_get(metadata, "properties"), SC_F("write.%s.path", kind));
+    struct sc_str base = own.n ? own : sc_json_get_text(metadata, "location");
+    while (sc_str_ends(base, SC_STR("/")))
+        base.n--;
+    return sc_arena_printf(a, "%.*s/%s%s", (int)base.n, base.n ? base.p : "", own.n ? "" : kind, own.n ? "" : "/");
+}
+
+static struct sc_error *check_planning(const struct sc_iceberg_rest *r) {
+    const struct sc_open_catalog *c = &r->catalog;
+    const bool is_required = sc_str_ieqc(sc_iceberg_catalog_option(c, "scan-planning-mode"), "server") ||
+                             sc_str_ieqc(sc_iceberg_catalog_option(c, "rest-scan-planning-enabled"), "true");
+    return is_required ? sc_iceberg_rest_unsupported(r, "server-side scan planning") : NULL;
+}
+
+struct sc_error *sc_iceberg_rest_table_storage(struct sc_iceberg_rest *r, const struct sc_table *t,
+                                               const struct sc_json_tree *result, struct sc_iceberg_version *v) {
+    const struct sc_json_tree *metadata = sc_json_get(result, "metadata");
+    struct vending d = {r, v, result, t->n_options, .is_needed = true};
+    struct sc_arena *a = r->x->a;
+    if (sc_json_count(sc_json_get_first(result, "storage-credentials")) > CREDENTIALS_MAX)
+        return sc_iceberg_rest_failure(r, ACTION, SC_F("it has sent more than %u for one table", CREDENTIALS_MAX));
+    SC_TRY(sc_iceberg_rest_merge(r, sc_json_get(result, "config"), true));
+    SC_TRY(sc_iceberg_check_protection(&r->catalog));
+    SC_TRY(check_planning(r));
+    v->options = t->options;
+    v->n_options = t->n_options;
+    SC_TRY(vend(&d, directory_of(a, metadata, "data")));
+    SC_TRY(vend(&d, directory_of(a, metadata, "metadata")));
+    d.is_needed = false; /* older files may lie in other buckets */
+    SC_JSON_EACH(credential, result, "storage-credentials") {
+        struct sc_iceberg_rest with_credential = *r;
+        const struct sc_str prefix = sc_json_get_text(credential, "prefix");
+        SC_TRY(sc_iceberg_rest_merge(&with_credential, sc_json_get(credential, "config"), true));
+        SC_TRY(sc_iceberg_check_protection(&with_credential.catalog));
+        if (prefix.n)
+            SC_TRY(vend(&d, sc_arena_str(a, prefix).p));
+    }
+    return sc_iceberg_catalog_storage(r->x, &r->catalog, v);
+}
