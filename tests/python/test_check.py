@@ -195,6 +195,19 @@ def test_strings_are_followed(sandbox):
     ]
 
 
+def test_kinds_of_catalogs(sandbox):
+    kinds = {
+        "a.type": "rest",
+        "b.type": "hadoop",
+        "spark_catalog.type": "hive",
+        "c.type": "glue",
+        "d.catalog-impl": "a.B",
+    }
+    lines = [f"spark.conf.set('spark.sql.catalog.{key}', '{kind}')\n" for key, kind in kinds.items()]
+    sandbox.write("a.py", "".join(["import pyspark\n", *lines]))
+    assert brief(check(sandbox)) == ["a.py 5 blocker catalog", "a.py 6 blocker catalog"]
+
+
 def test_sql_files(sandbox):
     sandbox.write("udfs.py", "spark.udf.register('Mine', f)\n")
     sandbox.write(

@@ -13,6 +13,7 @@ RUN_IT = "Run this part under `sparkc submit` or `pytest --sparkc`."
 OTHER_SOURCE = "Use a built-in format (docs/data-sources.md), or write a Python data source."
 NO_JAR = "Remove it if sparkc has the feature built in, as it has Kafka and S3; else port its code to Python or SQL."
 CATALOG_PREFIX = "spark.sql.catalog."
+CATALOG_KIND = re.compile(re.escape(CATALOG_PREFIX) + r"([^.]+)\.(type|catalog-impl)")
 ICEBERG_CATALOG = "org.apache.iceberg.spark.SparkCatalog"
 JAR_SETTINGS = ("spark.jars", "spark.jars.packages")
 
@@ -173,6 +174,9 @@ class Judge:
                 self._package(use, key, item)
         elif HOLE in value:
             self._relay(use, "setting", self._engine.ask("key", key))
+        elif (kind := CATALOG_KIND.fullmatch(key)) and self._engine.ask("setting", key, value):
+            message = f"The catalog `{kind[1]}` cannot be of the kind {value}."
+            self._add(use, "blocker", "catalog", message, "Use a kind of docs/iceberg-catalogs.md.")
         else:
             self._relay(use, "setting", self._engine.ask("setting", key, value), "Correct the value.")
 
