@@ -32,6 +32,7 @@ INSTALLERS = {
     "gcs": [servers.fake_gcs_program],
     "ha": [released_binary],
     "hdfs": [servers.hadoop_jars],
+    "iceberg": [servers.seaweedfs_program],
     "image": [servers.image_wheels],
     "jdbc": [databases.driver_jars],
     "kafka": [kafka_broker.broker_jars, lambda: kafka_broker.spark_connector(pyspark.__version__)],

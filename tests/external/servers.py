@@ -3,6 +3,7 @@
 import contextlib
 import fcntl
 import hashlib
+import json
 import os
 import shutil
 import socket
@@ -137,6 +138,28 @@ def minio(certificates="certs", host="127.0.0.1"):
     quiet = dict.fromkeys(("MINIO_UPDATE", "MINIO_BROWSER", "MINIO_CALLHOME_ENABLE"), "off")
     user = {"MINIO_ROOT_USER": S3_KEY, "MINIO_ROOT_PASSWORD": S3_SECRET, "MINIO_SITE_REGION": "us-east-1"}
     return running([*command, "--certs-dir", certificates, "data"], port, host, **quiet, **user)
+
+
+def seaweedfs_program():
+    install = ("micromamba", "create", "-y", "-p", SERVERS / "seaweedfs", "-c", "conda-forge", "seaweedfs=4.18")
+    return installed("seaweedfs/bin/weed", *install)
+
+
+@contextlib.contextmanager
+def seaweedfs():
+    """Yields the ports of its S3 and of its Iceberg REST catalog."""
+    flags = [f"{part}.port{kind}" for part in ("master", "volume", "filer", "s3") for kind in ("", ".grpc")]
+    ports = {flag: reserved_port() for flag in [*flags, "s3.port.iceberg"]}
+    user = {"name": "test", "credentials": [{"accessKey": S3_KEY, "secretKey": S3_SECRET}], "actions": ["Admin"]}
+    with tempfile.NamedTemporaryFile("w") as users:
+        json.dump({"identities": [user]}, users)
+        users.flush()
+        command = [seaweedfs_program(), "server", "-dir=.", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-s3"]
+        command += ["-master.telemetry=false", "-master.volumeSizeLimitMB=64", "-volume.max=100"]
+        command += [f"-s3.config={users.name}", *(f"-{flag}={port}" for flag, port in ports.items())]
+        with running(command, ports["s3.port.iceberg"]):
+            until("SeaweedFS to serve S3", lambda: listens(ports["s3.port"]), 0.1)
+            yield ports["s3.port"], ports["s3.port.iceberg"]
 
 
 def azurite_program():
