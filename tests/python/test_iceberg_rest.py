@@ -547,6 +547,17 @@ def test_vended_keys_do_not_take_the_sessions_token(spark, rest):
     assert {request.headers["X-Iceberg-Access-Delegation"] for request in rest.server.requests} == {None}
 
 
+def test_vended_keys_do_not_sign_requests_to_the_catalog(spark, rest):
+    s3, rest.clients["me"] = MockS3(), "s"
+    rest.authorize = lambda request: signature_scope(request, {"own": "s"})
+    spark.conf.set("fs.s3a.access.key", "own")
+    spark.conf.set("fs.s3a.secret.key", "s")
+    configure(spark, {"rest.auth.type": "sigv4", "rest.signing-region": "eu-west-1", "credential": "me:s"})
+    rest.warehouse, rest.with_table = "s3://bucket/w", {"config": s3_keys("vended") | {"s3.endpoint": s3.url}}
+    write_and_read(spark)
+    assert len(token_requests(rest.server)) == 1
+
+
 def test_a_bucket_that_takes_only_the_files_of_tables(spark, rest):
     s3, rest.warehouse = MockS3(), "s3://bucket/w"
     configure(spark, s3_keys("own") | {"s3.endpoint": s3.url})

@@ -1,5 +1,6 @@
 /* From a catalog's options to its address, headers and credentials. */
 #include "rest.h"
+#include "roles/common/conf/storage.h"
 
 #define HEADER_PREFIX "header."
 #define DEFAULT_SCOPE "catalog"
@@ -87,16 +88,27 @@ static struct sc_error *use_type(struct sc_iceberg_rest *r, struct sc_str type) 
                : sc_iceberg_rest_invalid_option(r, "rest.auth.basic.username and rest.auth.basic.password must be set");
 }
 
+/* With the user's settings alone. During a write the statement's storage has the table's vended keys, which must not
+ * sign requests to the catalog. */
+static struct sc_error *bind_storage(const struct sc_iceberg_rest *r, const struct sc_storage **ret) {
+    struct sc_run *x = r->x;
+    struct sc_iceberg_version files = {0};
+    const struct sc_storage *session;
+    SC_TRY(sc_iceberg_catalog_storage(x, &r->catalog, &files));
+    SC_TRY(sc_storage_with_conf(x->a, x->s->env.storage, &x->s->conf, x->r->cancel, &session));
+    return sc_storage_with_options(x->a, session, files.options, files.n_options, x->r->cancel, ret);
+}
+
 struct sc_error *sc_iceberg_rest_configure(struct sc_iceberg_rest *r) {
     struct sc_web_service *s = &r->service;
-    struct sc_iceberg_version files = {0};
     struct sc_str uri = sc_iceberg_catalog_option(&r->catalog, "uri");
     struct sc_str type = sc_iceberg_catalog_option(&r->catalog, "rest.auth.type");
     while (sc_str_ends(uri, SC_STR("/")))
         uri.n--;
-    SC_TRY(sc_iceberg_catalog_storage(r->x, &r->catalog, &files));
+    if (!s->storage)
+        SC_TRY(bind_storage(r, &s->storage));
     *s = (struct sc_web_service){
-        files.storage, r->x->r->cancel, .uri = sc_arena_str(r->x->a, uri).p, .uri_setting = "its option uri",
+        s->storage, r->x->r->cancel, .uri = sc_arena_str(r->x->a, uri).p, .uri_setting = "its option uri",
         .credential_settings = "its options token, credential, scope and oauth2-server-uri, and the user's rights"};
     SC_TRY_ALLOC(s->uri);
     SC_TRY(check_url(r, "uri", s->uri));

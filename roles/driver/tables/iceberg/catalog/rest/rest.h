@@ -41,7 +41,7 @@ bool sc_iceberg_rest_has_endpoint(const struct sc_iceberg_rest *r, const char *e
 
 /* ---- authentication.c ---- */
 
-/* Sets r->service by the options. */
+/* Sets r->service by the options. Its storage stays that of the first call. */
 struct sc_error *sc_iceberg_rest_configure(struct sc_iceberg_rest *r);
 
 /* ---- requests.c ---- */
