@@ -27,6 +27,7 @@ AVOIDED = {
 ALLOWED = {
     ("folders.c", "folders"),  # names an internal reader, not shown to users
     ("call.c", "_$folder$"),  # the suffix of other programs' directory markers
+    ("hadoop.c", "write.folder-storage.path"),  # a property of Iceberg tables
 }
 
 STRING = r'"((?:\\.|[^"\\\n])*)"'

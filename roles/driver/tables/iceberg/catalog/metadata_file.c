@@ -22,7 +22,7 @@ static struct sc_error *inflate_into(struct sc_unpack *u, struct sc_str path, st
         n_in = in.n;
         n_out = sizeof part;
         if (!sc_unpack_step(u, (const unsigned char *)in.p, &n_in, part, &n_out))
-            return invalid(path, "its compressed data is damaged");
+            return invalid(path, "its compressed data is corrupt");
         in = sc_str_sub(in, n_in, in.n);
         sc_put_bytes(out, part, n_out);
         if (out->failed)
