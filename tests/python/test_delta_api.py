@@ -143,3 +143,14 @@ def test_mocks_of_the_classic_classes_take_effect(sandbox):
         print(spy.call_count, table.toDF().count(), isinstance(table.optimize(), DeltaOptimizeBuilder))
     """
     assert output(sandbox.submit(SESSION, program)) == ["mocked", "1 2 True"]
+
+
+def test_merge_into_in_a_submitted_program(sandbox):
+    program = """
+        spark.sql("CREATE TABLE t USING delta AS SELECT id FROM range(3)")
+        merge = spark.range(2, 4).alias("s").mergeInto("t", F.expr("t.id = s.id"))
+        merge.whenMatched().delete().whenNotMatched().insertAll()
+        merge.whenNotMatchedBySource(F.expr("t.id = 0")).delete().merge()
+        print(sorted(row.id for row in spark.table("t").collect()))
+    """
+    assert output(sandbox.submit(SESSION, program)) == ["[1, 3]"]

@@ -68,7 +68,8 @@ class _Pair:
         for name in dir(classic):
             stock = inspect.getattr_static(classic, name)
             is_callable = inspect.isfunction(stock) or type(stock) in (property, functools.cached_property)
-            if is_callable and not self._is_shared(name):
+            is_nested_class = inspect.isclass(stock) and name in vars(classic)  # MergeIntoWriter.WhenMatched
+            if (is_callable or is_nested_class) and not self._is_shared(name):
                 replace(classic, name, self._forwarder(name, stock), listed_as="*")
         # Only a new base can give a class its own `__class__`, and Python allows none beside `object`.
         self.can_disguise = classic.__bases__ != (object,)
