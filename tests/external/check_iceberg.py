@@ -15,6 +15,7 @@ import servers  # isort: skip (it finds tests/support)
 import check_delta
 import iceberg_deletes
 import iceberg_model
+import iceberg_rest
 import iceberg_scenarios
 import real_spark
 import storage_cases as cases
@@ -137,6 +138,10 @@ def mixed_writers_lose_no_commit(spark):
     assert sparkc(query) == engine_of(spark)(query) == [f"{COMMITS} {COMMITS + 1}"] * WRITERS
 
 
+def rest_catalog(_):
+    iceberg_rest.checks()
+
+
 @in_spark
 def record(spark):
     iceberg_scenarios.store(play(spark))
@@ -152,7 +157,7 @@ def main(mode="", name="", *_):
     else:
         checks = [the_recorded_answers_are_sparks_and_we_read_its_tables, spark_reads_what_we_wrote]
         checks += [spark_takes_random_turns_with_us, equality_deletes_are_sparks, mixed_writers_lose_no_commit]
-        return cases.run(cases.Store("", {}, None), checks)
+        return cases.run(cases.Store("", {}, None), [*checks, rest_catalog])
     return 0
 
 

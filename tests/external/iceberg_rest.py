@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """sparkc and PyIceberg use the REST catalog of SeaweedFS, whose tables lie in its S3."""
 
 import subprocess
@@ -90,7 +89,3 @@ def checks():
         for case in (definitions, turns, writers):
             case(ours, theirs)
             print(f"ok REST catalog: {case.__name__}", flush=True)
-
-
-if __name__ == "__main__":
-    checks()

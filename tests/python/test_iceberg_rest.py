@@ -171,6 +171,16 @@ def test_configuration(spark, rest):
     assert {tuple(r.headers[name] for name in "abc") for r in rest.server.requests} == {("default", "own", "override")}
 
 
+def test_a_server_sets_properties_of_new_tables(spark, mock):
+    mock.config["defaults"] |= {"table-default.a": "server", "table-default.b": "server", "table-default.c": "server"}
+    mock.config["overrides"]["table-override.d"] = "server"
+    attach(spark, mock.url)
+    spark.conf.set("spark.sql.catalog.ice.table-default.b", "client")
+    spark.sql(f"CREATE TABLE {T} (id INT) USING iceberg TBLPROPERTIES (c = 'own', d = 'own')")
+    properties = dict(spark.sql(f"SHOW TBLPROPERTIES {T}").collect())
+    assert [properties[key] for key in "abcd"] == ["server", "client", "own", "server"]
+
+
 def test_an_analysis_loads_its_table_once(spark, rest, table):
     assert spark.read.table(T).schema.names == ["id"]
     assert [request.command for request in rest.server.requests] == ["HEAD", "GET"]

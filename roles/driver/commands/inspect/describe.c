@@ -412,6 +412,7 @@ struct sc_error *sc_run_describe(struct sc_run *x, const struct sc_ast_statement
     case SC_O_SCHEMA: return describe_schema(x, s);
     case SC_O_FUNCTION: return sc_run_describe_function(x, s);
     case SC_O_PROCEDURE:
+        if (sc_run_is_named_table(x, &s->describe.name)) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "DESCRIBE PROCEDURE in a named catalog"});
         if (s->describe.name.n > 1 && sc_str_ieqc(s->describe.name.parts[0], SC_CATALOG_NAME)) return SC_ERR(NO_PROCEDURES, {"plugin", SC_CATALOG_NAME});
         return sc_error_at(SC_ERR(ROUTINE_NOT_FOUND, {"routineName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(sc_ast_text(s, s->describe.name.at)))},
                                   {"searchPath", SC_F("[`%s`.`" SC_STR_FMT "`]", SC_CATALOG_NAME, SC_STR_ARG(x->scope.schema))}), s->describe.name.at);

@@ -229,7 +229,9 @@ struct sc_error *sc_run_show(struct sc_run *x, const struct sc_ast_statement *s)
         if (t->metric_text.n) return sc_error_at(SC_ERR(METRIC_VIEW_CREATE, {"tableName", sc_table_name(x->a, t)}), s->show.name.at);
         return sc_run_show_create(x, t);
     case SC_O_COLLATION: return show_collations(x, s);
-    case SC_O_PROCEDURE: return SC_ERR(NO_PROCEDURES, {"plugin", SC_CATALOG_NAME});
+    case SC_O_PROCEDURE:
+        if (sc_run_is_named_namespace(x, &s->show.schema)) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "SHOW PROCEDURES in a named catalog"});
+        return SC_ERR(NO_PROCEDURES, {"plugin", SC_CATALOG_NAME});
     case SC_O_CURRENT_SCHEMA: return show_current(x);
     default: return show_catalogs(x, s);
     }

@@ -211,11 +211,11 @@ static struct sc_error *check_purge(struct sc_run *x, const struct sc_namespace 
     const struct sc_str directory = v.path;
     struct sc_str value;
     SC_TRY(sc_iceberg_directory_load(x, &v));
-    SC_TRY(sc_iceberg_property(x->a, &v, "gc.enabled", &value));
+    SC_TRY(sc_iceberg_version_property(x->a, &v, "gc.enabled", &value));
     if (sc_str_ieqc(value, "false"))
         return refuse(ns, "PURGE of a table with gc.enabled=false, whose files may belong to others,");
     for (size_t i = 0; i < SC_COUNTOF(locations); i++) {
-        SC_TRY(sc_iceberg_property(x->a, &v, locations[i], &value));
+        SC_TRY(sc_iceberg_version_property(x->a, &v, locations[i], &value));
         if (sc_path_is_absolute(value))
             SC_TRY(sc_path_normalize(x->a, &value));
         if (value.n && !sc_path_is_within(value, directory, NULL))

@@ -99,15 +99,33 @@ struct sc_error *sc_iceberg_catalog_storage(struct sc_run *x, const struct sc_op
     return sc_storage_with_options(x->a, x->reader.storage, v->options, v->n_options, x->r->cancel, &v->storage);
 }
 
+static struct sc_error *named_catalog_properties(struct sc_run *x, const struct sc_table *t, struct sc_str prefix,
+                                                 struct sc_option **ret, uint32_t *ret_n) {
+    struct sc_namespace ns;
+    SC_TRY(sc_run_namespace_of(x, t, &ns));
+    const struct sc_iceberg_catalog_kind *kind = ns.catalog->kind;
+    struct sc_open_catalog catalog = *ns.catalog;
+    if (kind->configured)
+        SC_TRY(kind->configured(x, ns.catalog, &catalog));
+    for (uint32_t i = 0; i < catalog.n_options; i++) {
+        const struct sc_option *o = &catalog.options[i];
+        if (sc_str_starts(o->key, prefix))
+            SC_TRY(sc_options_append(x->a, ret, ret_n, sc_str_sub(o->key, prefix.n, o->key.n), o->value));
+    }
+    return NULL;
+}
+
 struct sc_error *sc_iceberg_catalog_properties(struct sc_run *x, const struct sc_table *t, bool overrides,
                                                struct sc_option **ret, uint32_t *ret_n) {
     const struct sc_str catalog = sc_table_catalog(t);
-    const char *prefix = sc_arena_printf(x->a, SC_CATALOG_PREFIX SC_STR_FMT ".%s", SC_STR_ARG(catalog),
-                                         overrides ? SC_TABLE_OVERRIDE_PREFIX : SC_TABLE_DEFAULT_PREFIX);
+    const char *kind = overrides ? SC_TABLE_OVERRIDE_PREFIX : SC_TABLE_DEFAULT_PREFIX;
+    const char *prefix = sc_arena_printf(x->a, SC_CATALOG_PREFIX SC_STR_FMT ".%s", SC_STR_ARG(catalog), kind);
     SC_TRY_ALLOC(prefix);
     *ret = NULL;
     *ret_n = 0;
     if (!t->catalog.n && (!t->name.n || sc_names_table_path((struct sc_str[]){t->schema, t->name}, 2)))
         return NULL;
-    return sc_conf_with_prefix(x->a, &x->s->conf, sc_str_c(prefix), ret, ret_n);
+    if (!t->catalog.n)
+        return sc_conf_with_prefix(x->a, &x->s->conf, sc_str_c(prefix), ret, ret_n);
+    return named_catalog_properties(x, t, sc_str_c(kind), ret, ret_n);
 }

@@ -15,6 +15,9 @@ struct sc_iceberg_catalog_kind {
                               struct sc_str wanted, struct sc_str metadata, struct sc_iceberg_version *v);
     struct sc_error *(*swap)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
                              const struct sc_iceberg_version *base, struct sc_str json, bool *ret_won);
+    /* Optional: the catalog with the options that its server adds or overrides. */
+    struct sc_error *(*configured)(struct sc_run *x, const struct sc_open_catalog *catalog,
+                                   struct sc_open_catalog *ret);
 };
 
 extern const struct sc_iceberg_catalog_kind sc_iceberg_hadoop_catalog, sc_iceberg_rest_catalog;

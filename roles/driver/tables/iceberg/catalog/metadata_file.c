@@ -96,8 +96,8 @@ static struct sc_str property(const json_t *metadata, const char *key) {
     return sc_log_string(json_object_get(json_object_get(metadata, "properties"), key));
 }
 
-struct sc_error *sc_iceberg_property(struct sc_arena *a, const struct sc_iceberg_version *v, const char *key,
-                                     struct sc_str *ret) {
+struct sc_error *sc_iceberg_version_property(struct sc_arena *a, const struct sc_iceberg_version *v, const char *key,
+                                             struct sc_str *ret) {
     json_t *metadata;
     SC_TRY(parse(v->path, v->json, &metadata));
     *ret = sc_arena_str(a, property(metadata, key));

@@ -10,8 +10,8 @@
 /* Sets v->json from v->path and v->storage, whatever the file's compression. PATH_NOT_FOUND. */
 struct sc_error *sc_iceberg_read_metadata(struct sc_run *x, struct sc_iceberg_version *v);
 /* A property of the table, in `a`; empty if it has none. */
-struct sc_error *sc_iceberg_property(struct sc_arena *a, const struct sc_iceberg_version *v, const char *key,
-                                     struct sc_str *ret);
+struct sc_error *sc_iceberg_version_property(struct sc_arena *a, const struct sc_iceberg_version *v, const char *key,
+                                             struct sc_str *ret);
 
 struct sc_iceberg_next_file {
     struct sc_str bytes;

@@ -175,6 +175,14 @@ static struct sc_error *load(struct sc_run *x, const struct sc_namespace *ns, co
     return sc_iceberg_rest_table_storage(&r, t, result, v);
 }
 
+static struct sc_error *configured(struct sc_run *x, const struct sc_open_catalog *catalog,
+                                   struct sc_open_catalog *ret) {
+    struct sc_iceberg_rest r;
+    SC_TRY(sc_iceberg_rest_open(x, catalog, &r));
+    *ret = r.catalog;
+    return NULL;
+}
+
 static const struct sc_catalog_ops ops = {
     .list_namespaces = sc_iceberg_rest_list_namespaces,
     .describe_namespace = sc_iceberg_rest_describe_namespace,
@@ -187,5 +195,5 @@ static const struct sc_catalog_ops ops = {
     .rename_table = rename_table,
 };
 
-const struct sc_iceberg_catalog_kind sc_iceberg_rest_catalog = {&ops, load, sc_iceberg_rest_stage,
-                                                                sc_iceberg_rest_swap};
+const struct sc_iceberg_catalog_kind sc_iceberg_rest_catalog = {&ops, load, sc_iceberg_rest_stage, sc_iceberg_rest_swap,
+                                                                configured};
