@@ -15,8 +15,8 @@ struct ctx {
 
 static void put_value(struct ctx *c, const struct sc_vec *v, uint32_t row);
 
-/* Copies `bytes` of at most 8. True if one of them needs an escape. */
-static inline bool copy_word(unsigned char *to, const char *from, size_t bytes) {
+/* Copies `bytes` of at most 8. Not 0 if one of them needs an escape. */
+static inline uint64_t copy_word(unsigned char *to, const char *from, size_t bytes) {
     const uint64_t ones = UINT64_C(0x0101010101010101);
     uint64_t word = ones * 'a';
     memcpy(&word, from, bytes);
