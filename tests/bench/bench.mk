@@ -80,7 +80,7 @@ $(foreach s,h2o clickbench sort csv json parquet shuffled events,$(eval $(call B
 $(eval $(call BENCH_SUITE,etl))
 $(BUILD)/bench-etl-$(SCALE)/ready: tests/bench/etl.py
 $(BUILD)/bench-events-$(SCALE)/ready: tests/bench/events.py
-$(BUILD)/bench-lakehouse-%/ready: tests/bench/lakehouse.py tests/support/delta_log.py $(BENCH_VENV)/ready $(BUILD)/tpch-%/ready FORCE
+$(BUILD)/bench-lakehouse-%/ready: tests/bench/lakehouse.py tests/bench/iceberg_tables.py tests/support/delta_log.py $(BENCH_VENV)/ready $(BUILD)/tpch-%/ready FORCE
 	$(call cached,$$(cat $(filter %.py,$^) tests/sql/tpch/q*.sql tests/bench/requirements.txt tests/requirements.txt | sha256sum),\
 	    $(BENCH_VENV)/bin/python $< "$$1" $(BUILD)/tpch-$*)
 
@@ -89,7 +89,7 @@ $(BUILD)/bench-orc-%/ready: tests/bench/bench_orc.py $(BENCH_VENV)/ready $(BUILD
 	    $(BENCH_VENV)/bin/python $< --write $(BIN) "$$1" $(BUILD)/tpch-$*)
 
 # The MERGE makes its own tables, and the others take long at a large scale.
-ifeq ($(SUITE) $(QUERIES),lakehouse merge)
+ifneq ($(filter lakehouse-merge lakehouse-iceberg_merge,$(SUITE)-$(QUERIES)),)
 BENCH_DATA := $(BUILD)/tpch-$(SCALE)/ready
 endif
 

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""TPC-H over Parquet, Delta, and Delta with deletion vectors; a selective query on many files; writing; MERGE.
+"""TPC-H over Parquet, Delta, Delta with deletion vectors, and Iceberg; a selective query on many files; writing; MERGE.
 
 usage: bench_lakehouse.py SPARKC DATA RUNS ENGINE,… [QUERY,…]
-ENGINE: sparkc polars sail, and spark for merge. QUERY: 1 to 22, planning, writing, merge.
-For merge alone, DATA may be the TPC-H files.
+ENGINE: sparkc polars sail, and spark for merges. QUERY: 1 to 22, planning, writing, merge, iceberg_merge.
+For a merge alone, DATA may be the TPC-H files.
 
 lakehouse.py makes DATA. Each variant has a process, and they take turns at every run of a query, because a machine's
 speed drifts. A failed query or a wrong answer is reported and has no time; if it is sparkc's, the exit status is 1.
@@ -21,11 +21,11 @@ import tempfile
 import time
 from pathlib import Path
 
-from delta_merging import merge_times
+import delta_merging
 from delta_writing import APPENDS, append_times, write_times
-from lakehouse import FILES, WANTED_ID, tpch
+from lakehouse import FILES, WANTED_ID, iceberg_tables, tpch
 
-VARIANTS = {"parquet": "parquet", "delta": "delta", "vectors": "delta"}  # and their formats
+VARIANTS = {"parquet": "parquet", "delta": "delta", "vectors": "delta", "iceberg": "iceberg"}  # and their formats
 failed_engines = set()
 
 
@@ -42,8 +42,11 @@ def polars():
             snapshots[path] = DeltaTable(path)
         return pl.scan_delta(snapshots[path])
 
+    def scan_iceberg(path):
+        return pl.scan_iceberg(iceberg_tables.iceberg_peer.load(path))
+
     def register(name, kind, path):
-        context.register(name, scan_delta(path) if kind == "delta" else pl.scan_parquet(path))
+        context.register(name, {"delta": scan_delta, "iceberg": scan_iceberg}.get(kind, pl.scan_parquet)(path))
 
     def write(kind, path, text):
         rows = context.execute(text)
@@ -74,12 +77,13 @@ def sail():
     return pyspark_engine(spark)
 
 
-def spark():
-    """The release that Delta Lake is built for, as `make interop ONLY=delta` installs it."""
+def spark(is_for_iceberg=False):
+    """The release that the table format is built for, as `make interop` installs it."""
     sys.path[:0] = [str(Path(__file__).parents[1] / name) for name in ("external", "support")]
+    import iceberg_scenarios
     import servers
 
-    sys.path.insert(0, str(servers.delta_pyspark()))
+    sys.path.insert(0, str(servers.iceberg_pyspark() if is_for_iceberg else servers.delta_pyspark()))
     os.environ["SPARK_HOME"] = f"{sys.path[0]}/pyspark"
     import real_spark
 
@@ -87,12 +91,15 @@ def spark():
         "spark.master": "local[*]",
         "spark.driver.memory": "8g",
         "spark.driver.extraJavaOptions": "",
-        "spark.driver.extraClassPath": servers.delta_class_path(),
+        "spark.driver.extraClassPath": servers.iceberg_class_path() if is_for_iceberg else servers.delta_class_path(),
         "spark.sql.shuffle.partitions": "8",
+    }
+    delta = {
         "spark.databricks.delta.snapshotPartitions": "2",
         "spark.sql.extensions": "io.delta.sql.DeltaSparkSessionExtension",
         "spark.sql.catalog.spark_catalog": "org.apache.spark.sql.delta.catalog.DeltaCatalog",
     }
+    settings |= iceberg_scenarios.settings("file:///") if is_for_iceberg else delta
     return pyspark_engine(real_spark.start(servers.BUILD / "bench-scratch", settings))
 
 
@@ -115,7 +122,7 @@ def serve(register, query, write):
             register(*view.groups())
         elif created := re.match(r"CREATE TABLE \w+ USING (\w+) LOCATION '(.*)' AS (.*)", text):
             write(*created.groups())
-        elif table := re.search(r"(?<!INTO )(delta)\.`(.*)`", text):
+        elif table := re.search(r"(?<!INTO )(delta|iceberg)\.`(.*)`", text):
             register("t", *table.groups())
             rows = query(text.replace(table[0], "t"))
         else:
@@ -209,12 +216,12 @@ def compare_tpch(engines, data, runs, queries):
     show("query", [*VARIANTS] * len(engines))
     for name, row in rows.items():
         show(name, row)
-    print("\nratio of the total to the engine's own over Parquet; sparkc's targets are 1.1 and 1.25\n")
-    show("", ["delta", "vectors", "queries"])
+    print("\nratio of the total to the engine's own over Parquet; sparkc's targets are 1.1, 1.25 and 1.1\n")
+    show("", ["delta", "vectors", "iceberg", "queries"])
     for engine in engines:
         if answered := [row for row in times[engine].values() if not math.isnan(sum(row))]:
-            parquet, delta, vectors = map(sum, zip(*answered, strict=True))
-            show(engine, [delta / parquet, vectors / parquet, len(answered)])
+            parquet, *others = map(sum, zip(*answered, strict=True))
+            show(engine, [*(total / parquet for total in others), len(answered)])
 
 
 def planning(engine, source):
@@ -226,13 +233,21 @@ def planning(engine, source):
         return *first, session.seconds("next", query, [(2, 14)]), session.peak_mb()
 
 
+def iceberg_planning(engine, table):
+    """Its paths are absolute, so it is not copied, and the second query has no commit before it."""
+    query = f"SELECT count(*), sum(quantity) FROM iceberg.`{table}` WHERE id = {WANTED_ID}"
+    with Session(engine, table.name) as session:
+        first = session.seconds("first", query, [(1, 7)]), session.peak_mb()
+        return *first, session.seconds("next", query, [(1, 7)]), session.peak_mb()
+
+
 def compare_planning(engines, data, runs):
     print(f"\none of {FILES:,} files, best of {len(runs)}: a process's first query, and the next after a commit")
     print("sparkc's targets for the first are 1 s and 200 MB\n")
     show("log", ["first s", "peak MB", "next s", "peak MB"])
-    for log in ("checkpoint", "commits"):
+    for log in ("checkpoint", "commits", "manifests"):
         for engine in engines:
-            results = [planning(engine, data / log) for _ in runs]
+            results = [(iceberg_planning if log == "manifests" else planning)(engine, data / log) for _ in runs]
             show(f"{log:<11}{engine}", [best(column) for column in zip(*results, strict=True)])
 
 
@@ -249,8 +264,9 @@ def compare_writing(engines, data, runs):
         show(f"{name} of ten", [early * 1000, late * 1000, late / early])
 
 
-def compare_merging(engines, data, runs):
-    print(f"\nMERGE of 1 % into lineitem, best of {len(runs)}; sparkc's targets are 10 for Spark and 2 for others\n")
+def compare_merging(name, merge_times, engines, data, runs):
+    print(f"\n{name}: MERGE of 1 % into lineitem, best of {len(runs)}")
+    print("sparkc's targets are 10 for Spark and 2 for others\n")
     show("", ["seconds", "ratio", "peak MB"])
     lineitem = data / ("parquet/lineitem" if (data / "parquet").exists() else "lineitem.parquet")
     for engine, variant, seconds, peak_mb in merge_times(Session, engines, lineitem, runs):
@@ -267,7 +283,9 @@ def main():
     data, runs, engines = Path(sys.argv[2]).resolve(), range(int(sys.argv[3])), sys.argv[4].split(",")
     names = " ".join(sys.argv[5:]).replace(",", " ").split()
     if not names or "merge" in names:
-        compare_merging(engines, data, runs)
+        compare_merging("Delta", delta_merging.merge_times, engines, data, runs)
+    if not names or "iceberg_merge" in names:
+        compare_merging("Iceberg", iceberg_tables.merge_times, [e for e in engines if e != "polars"], data, runs)
     engines = [engine for engine in engines if engine != "spark"]
     if queries := [n for n in tpch.QUERIES if not names or str(n) in names or f"q{n}" in names]:
         compare_tpch(engines, data, runs, queries)
@@ -282,7 +300,7 @@ if __name__ == "__main__":
     if len(sys.argv) > 2:
         sys.exit(main())
     try:
-        serve(*{"polars": polars, "sail": sail, "spark": spark}[sys.argv[1]]())
+        serve(*{"polars": polars, "sail": sail, "spark": spark, "spark_iceberg": lambda: spark(True)}[sys.argv[1]]())
     except BaseException as e:  # a panic of Rust is no Exception
         print(repr(e), flush=True)
     os._exit(0)  # servers in threads would keep it

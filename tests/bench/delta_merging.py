@@ -10,21 +10,27 @@ import tempfile
 
 SOURCE = """SELECT if(pmod(hash(l_partkey), 10) = 0, -l_orderkey, l_orderkey) l_orderkey,
     * EXCEPT (l_orderkey, l_comment), 'merged' l_comment FROM {} WHERE pmod(hash(l_orderkey, l_linenumber), 100) = 0"""
-MERGE = """MERGE INTO delta.`{}` t USING changes s ON t.l_orderkey = s.l_orderkey AND t.l_linenumber = s.l_linenumber
+MERGE = """MERGE INTO {} t USING changes s ON t.l_orderkey = s.l_orderkey AND t.l_linenumber = s.l_linenumber
     WHEN MATCHED THEN UPDATE SET * WHEN NOT MATCHED THEN INSERT *"""
 SUMMARY = "SELECT count(*), sum(hash(*)) FROM ({})"
 VARIANTS = {"copy": "", "vectors": "TBLPROPERTIES (delta.enableDeletionVectors = true)"}
 
 
+def prepare(judge, scratch, lineitem):
+    """The target's rows, the statement that defines the source, and the summary of the right result."""
+    rows, changes = f"parquet.`{lineitem}`", f"parquet.`{scratch}/changes`"
+    judge.start()
+    judge.ask(f"INSERT OVERWRITE DIRECTORY '{scratch}/changes' USING parquet {SOURCE.format(rows)}")
+    kept = f"SELECT t.* FROM {rows} t ANTI JOIN {changes} s ON t.l_orderkey = s.l_orderkey"
+    _, expected = judge.ask(SUMMARY.format(f"{kept} AND t.l_linenumber = s.l_linenumber UNION ALL TABLE {changes}"))
+    view = f"CREATE TEMPORARY VIEW changes USING parquet OPTIONS (path '{scratch}/changes')"
+    return rows, view, expected
+
+
 def merge_times(open_session, engines, lineitem, runs):
     """For each engine and variant, the seconds of each run and the peak memory. A wrong table has no time."""
     with tempfile.TemporaryDirectory() as scratch, open_session("sparkc", "preparing") as judge:
-        rows, changes = f"parquet.`{lineitem}`", f"parquet.`{scratch}/changes`"
-        judge.start()
-        judge.ask(f"INSERT OVERWRITE DIRECTORY '{scratch}/changes' USING parquet {SOURCE.format(rows)}")
-        kept = f"SELECT t.* FROM {rows} t ANTI JOIN {changes} s ON t.l_orderkey = s.l_orderkey"
-        _, expected = judge.ask(SUMMARY.format(f"{kept} AND t.l_linenumber = s.l_linenumber UNION ALL TABLE {changes}"))
-        view = f"CREATE TEMPORARY VIEW changes USING parquet OPTIONS (path '{scratch}/changes')"
+        rows, view, expected = prepare(judge, scratch, lineitem)
         for variant, clauses in VARIANTS.items():
             judge.ask(f"CREATE TABLE delta.`{scratch}/{variant}` USING delta {clauses} AS TABLE {rows}")
             for engine in engines:
@@ -34,7 +40,7 @@ def merge_times(open_session, engines, lineitem, runs):
                         table = shutil.copytree(
                             f"{scratch}/{variant}", f"{scratch}/{variant}-{engine}-{run}", copy_function=os.link
                         )
-                        took = session.seconds("merge", MERGE.format(table), None)
+                        took = session.seconds("merge", MERGE.format(f"delta.`{table}`"), None)
                         seconds.append(
                             took if judge.ask(SUMMARY.format(f"TABLE delta.`{table}`"))[1] == expected else math.nan
                         )

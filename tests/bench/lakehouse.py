@@ -15,6 +15,7 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 
 sys.path += [str(Path(__file__).resolve().parents[1] / name) for name in ("peers", "support")]
+import iceberg_tables
 import tpch
 from delta_log import LONG, TEXT, Table, statistics, write_actions
 
@@ -25,9 +26,9 @@ COLUMNS |= {"name": TEXT, "due": pa.date32(), "seen": pa.timestamp("us", "UTC"),
 
 
 def make_tpch(out, source):
-    """The three variants have hard links to the same data files."""
+    """All variants have the same data files."""
     db = tpch.duckdb_connection(source)
-    answers = dict.fromkeys(("parquet", "delta"), [tpch.duckdb_rows(db, n) for n in tpch.QUERIES])
+    answers = dict.fromkeys(("parquet", "delta", "iceberg"), [tpch.duckdb_rows(db, n) for n in tpch.QUERIES])
     for name in tpch.TABLES:
         file = source / f"{name}.parquet"
         data = pq.read_table(file)
@@ -42,6 +43,7 @@ def make_tpch(out, source):
         (out / "parquet" / name).mkdir(parents=True)
         for variant in ("parquet", "delta", "vectors"):
             os.link(file, out / variant / name / file.name)
+        iceberg_tables.adopt(out / "iceberg" / name, out / "parquet" / name / file.name)
         db.register(f"deleted_{name}", pa.table({"file_row_number": pa.array(deleted, LONG)}))
         db.execute(f"""CREATE OR REPLACE VIEW {name} AS SELECT * EXCLUDE (file_row_number)
             FROM read_parquet('{file}', file_row_number = true) ANTI JOIN deleted_{name} USING (file_row_number)""")
@@ -53,7 +55,7 @@ def row(key, rng, is_high):
     """Each value of a high row is above that of a low row of the same file."""
     seen = datetime.datetime(2020, 1, 1, tzinfo=datetime.UTC) + datetime.timedelta(seconds=key * 0.864)
     a, b, c, d = (rng.randrange(10**6) + is_high * 10**6 for _ in range(4))
-    values = key, a, 7 + is_high, decimal.Decimal(b) / 100, c / 7, f"customer-{d:09}", seen.date(), seen
+    values = key, a, 7 + is_high, decimal.Decimal(b).scaleb(-2), c / 7, f"customer-{d:09}", seen.date(), seen
     return dict(zip(COLUMNS, values, strict=False))
 
 
@@ -78,7 +80,10 @@ def make_many_files(path, checkpoint_version):
 
 
 if __name__ == "__main__":
-    out, source = map(Path, sys.argv[1:])
+    out, source = (Path(name).resolve() for name in sys.argv[1:])
     make_tpch(out, source)
     make_many_files(out / "checkpoint", FILES // FILES_PER_COMMIT - 6)
     make_many_files(out / "commits", None)
+    rng = random.Random(0)
+    bounds = [(row(n * IDS_PER_FILE, rng, False), row((n + 1) * IDS_PER_FILE - 1, rng, True)) for n in range(FILES)]
+    iceberg_tables.make_many_files(out / "manifests", COLUMNS, bounds, WANTED_ID)
