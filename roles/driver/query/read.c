@@ -99,12 +99,11 @@ struct sc_error *sc_session_list_files(struct sc_session *s, struct sc_arena *a,
         return NULL;
     SC_TRY(sc_run_begin(s, &statement, a, SC_STR(""), &x));
     struct sc_error *e = (*relation)->index ? sc_file_index_relation(&x, (*relation)->index, relation) : NULL;
+    if (!e && (*relation)->deferred)
+        e = (*relation)->provider->list_deferred(&x, &statement.hold, *relation, &listed);
     *hold = statement.hold;
-    if (e || !(*relation)->deferred)
-        return e;
-    SC_TRY((*relation)->provider->list_deferred(&x, hold, *relation, &listed));
-    *relation = listed ? listed : *relation;
-    return NULL;
+    *relation = !e && listed ? listed : *relation;
+    return e;
 }
 
 struct sc_error *sc_session_current_plan(struct sc_session *s, struct sc_arena *a, struct sc_hold *hold,

@@ -160,7 +160,7 @@ struct sc_error *sc_call_pick(struct sc_call *c, const struct sc_vec *v, const u
     SC_EACH(c, i) {
         if (rows[i] == SC_NO_ROW || sc_vec_is_null(v, rows[i]))
             sc_call_null(c, i);
-        else
+        else if (size)
             copy_value((char *)c->out + (size_t)i * size, from + (size_t)sc_vec_index(v, rows[i]) * size, size);
     }
     if (c->e->phys == SC_P_LIST) { /* views into the same items */

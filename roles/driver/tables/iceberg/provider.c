@@ -15,7 +15,7 @@ static struct sc_error *follow_latest(const struct sc_iceberg_table *t, struct s
     if (!request || !path.p)
         return sc_error_no_memory();
     *request = (struct sc_fact_request){{{0}, sc_str_c(sc_provider_iceberg.name), path}, 2, .is_path = true};
-    for (const struct sc_option *o = t->table->options; o < t->table->options + t->table->n_options; o++)
+    for (const struct sc_option *o = t->table->options; o && o < t->table->options + t->table->n_options; o++)
         if (!sc_str_ieqc(o->key, "path"))
             SC_TRY(sc_options_append(t->a, &options, &request->n_options, sc_arena_str(t->a, o->key),
                                      sc_arena_str(t->a, o->value)));

@@ -24,8 +24,8 @@ enum sc_manifest_kind {
 };
 
 struct sc_manifest_field { /* a list of them ends with one that has no name */
-    int32_t id;
     const char *name;
+    int32_t id;
     enum sc_manifest_kind kind;
     size_t offset;
     const char *presence; /* by format version from 1: 'r' required, 'o' optional, '-' absent */

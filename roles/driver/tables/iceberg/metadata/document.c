@@ -9,7 +9,8 @@ static struct sc_error *parse(struct sc_arena *a, struct sc_buf *json, struct sc
     return e || tree ? e : SC_ERR(INTERNAL_ERROR, {"message", "A part of a table's metadata is not valid JSON."});
 }
 
-struct sc_error *sc_json_put_value(struct sc_arena *a, struct sc_json_tree *object, struct sc_str key, struct sc_buf *json) {
+struct sc_error *sc_json_put_value(struct sc_arena *a, struct sc_json_tree *object, struct sc_str key,
+                                   struct sc_buf *json) {
     struct sc_json_tree *value, **link = &object->first;
     SC_TRY(parse(a, json, &value));
     SC_TRY_ALLOC((value->key = sc_arena_str(a, key)).p);

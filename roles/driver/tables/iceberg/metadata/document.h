@@ -7,7 +7,7 @@
 #include "roles/common/serde/json/tree.h"
 
 #define SC_JSON_EACH(node, object, key) \
-    for (const struct sc_json_tree *node = sc_json_get_first((object), (key)); node; node = node->next)
+    for (const struct sc_json_tree *(node) = sc_json_get_first((object), (key)); (node); (node) = (node)->next)
 
 /* For a node of a tree that the caller owns. */
 static inline struct sc_json_tree *sc_json_editable(const struct sc_json_tree *node) {
@@ -15,7 +15,8 @@ static inline struct sc_json_tree *sc_json_editable(const struct sc_json_tree *n
 }
 
 /* These add or replace a member. `json` is one value, and is freed. */
-struct sc_error *sc_json_put_value(struct sc_arena *a, struct sc_json_tree *object, struct sc_str key, struct sc_buf *json);
+struct sc_error *sc_json_put_value(struct sc_arena *a, struct sc_json_tree *object, struct sc_str key,
+                                   struct sc_buf *json);
 struct sc_error *sc_json_put_copy(struct sc_arena *a, struct sc_json_tree *object, const char *key,
                                   const struct sc_json_tree *value); /* NULL removes the member */
 struct sc_error *sc_json_put_int(struct sc_arena *a, struct sc_json_tree *object, const char *key, int64_t value);

@@ -62,7 +62,7 @@ static struct sc_error *index_partition_field(const struct sc_iceberg_metadata *
         f->transform.kind = f->transform.kind == SC_TRANSFORM_VOID ? SC_TRANSFORM_VOID : SC_TRANSFORM_UNKNOWN;
         f->type = sc_type_of(SC_T_STRING);
     }
-    f->is_of_uuid = f->transform.kind == SC_TRANSFORM_IDENTITY && sc_iceberg_is_uuid(f->source);
+    f->is_of_uuid = f->transform.kind == SC_TRANSFORM_IDENTITY && f->source && sc_iceberg_is_uuid(f->source);
     f->is_of_time = f->type->id == SC_T_TIME;
     if (f->is_of_uuid || f->is_of_time)
         f->type = sc_type_of(f->is_of_uuid ? SC_T_BINARY : SC_T_LONG);

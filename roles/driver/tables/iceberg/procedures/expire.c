@@ -62,12 +62,13 @@ static struct sc_error *drop_listed(struct sc_iceberg_invocation *c, struct poli
     const struct sc_value *ids = sc_iceberg_argument(c, "snapshot_ids");
     for (uint32_t i = 0; !ids->null && i < ids->n_items; i++) {
         const struct sc_iceberg_snapshot *s = ids->items[i].null ? NULL : sc_iceberg_snapshot_by_id(m, ids->items[i].i);
-        SC_JSON_EACH(ref, s ? m->document : NULL, "refs")
+        if (!s)
+            continue;
+        SC_JSON_EACH(ref, m->document, "refs")
             if (sc_iceberg_head(m, ref->key) == s)
                 return SC_ICEBERG_REFUSE(
                     c, SC_F(SC_STR_FMT " still points to the snapshot %" PRId64, SC_STR_ARG(ref->key), s->id));
-        if (s)
-            sc_map_remove(&p->kept, key_of(s));
+        sc_map_remove(&p->kept, key_of(s));
     }
     return NULL;
 }

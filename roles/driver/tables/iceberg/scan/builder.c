@@ -104,7 +104,9 @@ const struct sc_expr *sc_iceberg_scan_number(struct sc_iceberg_builder *b, size_
 const struct sc_expr *sc_iceberg_scan_position(struct sc_iceberg_builder *b) {
     const struct sc_type *type = sc_origin_type(b->opt->a, true);
     const struct sc_expr *origin = NULL;
-    for (size_t i = 0; type && i < b->out.n; i++)
+    if (!type)
+        return NULL;
+    for (size_t i = 0; i < b->out.n; i++)
         if (b->is_constant.v[b->columns.v[i]] && sc_type_eq(b->out.v[i].type, type))
             origin = sc_opt_attr(b->opt->a, &b->out.v[i]);
     origin = origin ? origin : scan_new(b, type, true, (struct sc_column_mapping){.id = SC_NO_ID});

@@ -147,7 +147,7 @@ static struct sc_error *make_source(const struct sc_iceberg_table *t, struct sc_
     SC_TRY(sc_json_tree_parse(t->a, names, &ret->names));
     if (!ret->names || ret->names->kind != JK_ARRAY)
         return SC_ERR(ICEBERG_METADATA, {"path", t->metadata.path}, {"reason", "its name mapping is not a JSON list"});
-    for (const struct sc_option *o = t->version.options; o < t->version.options + t->version.n_options; o++)
+    for (const struct sc_option *o = t->version.options; o && o < t->version.options + t->version.n_options; o++)
         if (sc_is_file_system_key(o->key))
             SC_TRY(sc_options_append(t->a, &ret->options, &ret->n_options, o->key, o->value));
     for (size_t i = 0; i < SC_COUNTOF(lenient); i++) /* Iceberg's own reader ignores no file either */

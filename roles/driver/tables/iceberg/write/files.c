@@ -268,7 +268,7 @@ static struct sc_error *make_output(struct job *job, uint32_t n_columns, struct 
     SC_TRY_ALLOC(directory);
     SC_TRY(sc_iceberg_place(t, "data", SC_STR(""), &data));
     *directory = (struct sc_table){.external = true, .format = SC_STR("parquet"), .path = data.resolved};
-    for (const struct sc_option *o = v->options; o < v->options + v->n_options; o++)
+    for (const struct sc_option *o = v->options; o && o < v->options + v->n_options; o++)
         if (sc_is_file_system_key(o->key))
             SC_TRY(sc_options_append(t->a, &directory->options, &directory->n_options, o->key, o->value));
     SC_TRY(sc_run_output(t->table.x, directory, ret));

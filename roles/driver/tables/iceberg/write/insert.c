@@ -132,7 +132,7 @@ static struct sc_error *make_target(struct sc_iceberg_transaction *t, struct sc_
     if (!columns || !fixed)
         return sc_error_no_memory();
     *ret = (struct sc_target){t->table.name, 0, columns};
-    for (const struct sc_ast_partition *p = s->partition; p < s->partition + s->n_partition; p++) {
+    for (const struct sc_ast_partition *p = s->partition; p && p < s->partition + s->n_partition; p++) {
         struct sc_iceberg_field *f = sc_iceberg_child(root, p->name);
         if (!f || !sc_iceberg_is_constant(spec, f) || sc_map_get(&is_fixed, f->name))
             return sc_error_at(SC_ERR(PARTITIONS_NOT_FOUND, {"partitionList", SC_F(SC_STR_FMT, SC_STR_ARG(p->name))},
