@@ -47,6 +47,8 @@ COUNTERPARTS = {
 }
 # Connect's `csv` calls `load` or `save` and the classic one does not, so a mock of those must not see the call.
 SELF_CALLING = ("DataFrameReader", "DataFrameWriter", "DataStreamReader", "DataStreamWriter")
+# Classes within MergeIntoWriter, which Connect's methods find through `self`.
+MERGE_CLAUSES = ("WhenMatched", "WhenNotMatched", "WhenNotMatchedBySource")
 
 
 def bound(member: Any, instance: Any, owner: type) -> Any:
@@ -68,8 +70,7 @@ class _Pair:
         for name in dir(classic):
             stock = inspect.getattr_static(classic, name)
             is_callable = inspect.isfunction(stock) or type(stock) in (property, functools.cached_property)
-            is_nested_class = inspect.isclass(stock) and name in vars(classic)  # MergeIntoWriter.WhenMatched
-            if (is_callable or is_nested_class) and not self._is_shared(name):
+            if (is_callable or name in MERGE_CLAUSES) and not self._is_shared(name):
                 replace(classic, name, self._forwarder(name, stock), listed_as="*")
         # Only a new base can give a class its own `__class__`, and Python allows none beside `object`.
         self.can_disguise = classic.__bases__ != (object,)
