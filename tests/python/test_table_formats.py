@@ -35,7 +35,7 @@ def read_warnings(store, path, source="parquet"):
 
 
 @every_store
-@pytest.mark.parametrize(("marker", "remedy"), [(LOG, 'format("delta")'), (METADATA, "not supported yet")])
+@pytest.mark.parametrize(("marker", "remedy"), [(LOG, 'format("delta")'), (METADATA, 'format("iceberg")')])
 def test_reading_warns(tmp_path, make, marker, remedy):
     store = table(make(tmp_path), marker)
     below = ["t/k=1", "t/k=*", "t/*/*.parquet"] if marker == LOG else ["t/data", "t/data/k=1/*"]
