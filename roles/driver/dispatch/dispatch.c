@@ -21,10 +21,12 @@ static void begin(struct sc_run *x) {
 static struct sc_error *call(struct sc_run *x, const struct sc_ast_statement *s) {
     const struct sc_str name = sc_ast_text(s, s->call.name.at);
     struct sc_namespace ns = {0};
-    if (s->call.name.n)
-        SC_TRY(sc_run_namespace_for(x, &s->call.name, &ns));
-    if (ns.catalog && ns.catalog->call)
+    struct sc_error *e = s->call.name.n ? sc_run_namespace_for(x, &s->call.name, &ns) : NULL;
+    if (e && e->cls != SC_E_ONE_PART_SCHEMA) /* which only says that there is no such catalog */
+        return e;
+    if (!e && ns.catalog && ns.catalog->call)
         return ns.catalog->call(x, &ns, &s->call);
+    sc_error_free(e);
     return sc_error_at(
         SC_ERR(ROUTINE_NOT_FOUND, {"routineName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(name))}, {"searchPath", "[]"}),
         s->call.name.at);
