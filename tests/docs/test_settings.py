@@ -8,9 +8,11 @@ from reference import ROOT, generate, report
 
 # These name keys only to validate a value, which does not make a setting act.
 VALIDATION = re.compile(r"^static [^\n]*\b(check_changeable|check_word|is_\w+_item)\(.*?^}", re.M | re.S)
-# Strings that look like keys: prefixes, a property of Avro schemas, and entries stored with the settings of a view.
+# Strings that look like keys: prefixes, a property of Avro schemas, entries stored with the settings of a view,
+# and entries in the summary of an Iceberg snapshot.
 NOT_SETTINGS = re.compile(
     r".*\.$|spark\.(sql\.hive\.convert|sql\.catalyst\.type|sparkc\.cached|sparkc\.collation|watermarkDelayMs)$"
+    r"|spark\.sql\.streaming\.(epochId|queryId)$"
 )
 # Properties of a job in an event log.
 JOB_PROPERTIES = {"spark.job.description", "spark.job.tags", "spark.jobGroup.id", "spark.sql.execution.id"}
