@@ -41,7 +41,7 @@ bool sc_an_asks_metadata_column(const struct sc_ast_expr *x) {
     return false;
 }
 
-/* A copy of r with more columns from ordinal `at` on; NULL when memory is exhausted. */
+/* A copy of r with more columns from ordinal `at` on; NULL if out of memory. */
 static struct sc_relation *insert_columns(struct sc_arena *a, const struct sc_relation *r, uint32_t at, struct sc_schema more, bool are_in_folders) {
     const size_t n = (size_t)r->schema.n + more.n;
     struct sc_relation *x = SC_NEW(a, struct sc_relation);

@@ -53,7 +53,7 @@ static struct sc_error *gather_properties(const struct sc_iceberg_table *t, cons
     return add_of_catalog(t, true, ret);
 }
 
-/* `otherwise` if none is given; 0 if it is no number. */
+/* `otherwise` if none is given; 0 if it is not a number. */
 static int64_t wanted_version(struct properties properties, int64_t otherwise) {
     int64_t version;
     for (size_t i = properties.n; i-- > 0;)

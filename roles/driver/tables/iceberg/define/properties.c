@@ -11,7 +11,7 @@
 #define PARQUET_CODECS "zstd, brotli, lz4, lz4_raw, gzip, snappy, uncompressed"
 
 static const struct {
-    const char *key, *choices; /* NULL: a whole number from `least` on */
+    const char *key, *choices; /* NULL: an integer from `least` on */
     int64_t least;
 } known[] = {
     {"commit.manifest-merge.enabled", BOOLEAN},

@@ -19,7 +19,7 @@ struct sc_iceberg_rest {
 
 struct sc_iceberg_rest_reply {
     struct sc_web_service_response response;
-    const struct sc_json_tree *json; /* of a success; NULL if that is no object */
+    const struct sc_json_tree *json; /* of a success; NULL if that is not an object */
 };
 
 static inline bool sc_iceberg_rest_is_ok(const struct sc_iceberg_rest_reply *reply) {
