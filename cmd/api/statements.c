@@ -76,7 +76,9 @@ int sc_client_fail(struct sc_client *c, struct sc_error *e) {
 
 struct sc_error *sc_client_progress(struct sc_client *c) {
     uint32_t failures;
-    bool useful = isatty(STDERR_FILENO) || !sc_engine_local_slots(sc_conf_str(&c->conf, SC_K_MASTER), &failures);
+    const char *master = sc_conf_str(&c->conf, SC_K_MASTER);
+    const bool is_standalone = sc_str_starts(sc_str_c(master), SC_STR("spark://")); /* its master reports what is lacking */
+    bool useful = isatty(STDERR_FILENO) || (!is_standalone && !sc_engine_local_slots(master, &failures));
     return useful && sc_conf_bool(&c->conf, SC_K_SHOW_PROGRESS) ? sc_progress_new(&c->bus, stderr, &c->progress) : NULL;
 }
 

@@ -94,6 +94,11 @@ static struct sc_error *configure(struct server *s, const struct options *o) {
         listen->certificate = sc_conf_str(conf, SC_K_CONNECT_CERTIFICATE);
         listen->key = sc_conf_str(conf, SC_K_CONNECT_PRIVATE_KEY);
     }
+    const char *version = sc_conf_str(conf, SC_K_CONNECT_TLS_VERSION);
+    listen->allows_tls_1_2 = !strcmp(version, "TLSv1.2");
+    if (!listen->allows_tls_1_2 && strcmp(version, "TLSv1.3") != 0)
+        return SC_ERR(CONFIG_INVALID, {"confValue", version}, {"confName", sc_conf_info(SC_K_CONNECT_TLS_VERSION)->key},
+                      {"source", "configuration"}, {"reason", "expected TLSv1.2 or TLSv1.3"});
     listen->trust_own_user = true;
     return check_exposure(listen, conf);
 }

@@ -71,6 +71,13 @@ static void describe(const char *id, const struct sc_driver_status *s, char ret[
             *p = ' ';
 }
 
+static void print_spark_line(struct deployment *d, const char *id, const struct sc_driver_status *s) {
+    const char *line = d->ops->spark_line ? d->ops->spark_line(&d->mem, id, s) : NULL;
+    fflush(stdout);
+    if (line)
+        fprintf(stderr, "%s\n", line);
+}
+
 static struct sc_error *read_status(struct deployment *d, const char *id, struct sc_driver_status *ret,
                                     char ret_line[LINE_CHARS]) {
     struct sc_arena scratch = {0};
@@ -106,6 +113,7 @@ static struct sc_error *wait_for_end(struct deployment *d, const char *id, int *
         if (!e && s.state >= SC_DRIVER_FINISHED) {
             const bool has_code = s.exit_code > 0 && s.exit_code <= UINT8_MAX;
             *ret_status = has_code ? s.exit_code : s.state != SC_DRIVER_FINISHED;
+            print_spark_line(d, id, &s);
             return NULL;
         }
         answered = e ? answered : now;
@@ -150,7 +158,7 @@ static struct sc_error *submit(struct deployment *d, struct sc_conf *conf, char 
                       {"reason", "expected true or false"});
     SC_TRY(d->ops->submit(&d->context, argv, &d->mem, &id));
     printf("%s\n", id);
-    fflush(stdout);
+    print_spark_line(d, id, NULL);
     return (waits ? sc_str_ieqc(word, "true") : d->ops->waits_by_default) ? wait_for_end(d, id, ret_status) : NULL;
 }
 
@@ -168,8 +176,10 @@ int sc_deploy_status(struct sc_conf *conf, const char *id) {
     struct sc_error *e = open_deployment(&d, conf);
     if (!e)
         e = read_status(&d, id, &status, line);
-    if (!e)
+    if (!e) {
         printf("%s\n", line);
+        print_spark_line(&d, id, &status);
+    }
     return close_deployment(&d, e, 0);
 }
 

@@ -41,6 +41,7 @@ static int run(const char *cmd, struct sc_conf *c, struct sc_master_run *o, cons
     o->pack = !sc_conf_bool(c, SC_K_DEPLOY_SPREAD_OUT);
     if (!o->key_file) o->key_file = sc_conf_str(c, SC_K_KEY_FILE);
     o->web = sc_conf_web(c);
+    o->can_kill = sc_conf_bool(c, SC_K_UI_KILL_ENABLED);
     o->serves_rest = sc_conf_bool(c, SC_K_MASTER_REST_ENABLED);
     o->rest_port = (uint16_t)sc_conf_int(c, SC_K_MASTER_REST_PORT);
     o->ready = ready, o->say = sc_cmd_say, o->arg = (void *)(uintptr_t)cmd;

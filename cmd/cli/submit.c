@@ -92,7 +92,7 @@ int sc_cmd_submit(int argc, char **argv) {
         {"--verbose", "-v", NULL, NULL, "ignored: there is no launcher to debug", &verbose},
         {"--remote", NULL, "URL", NULL, "Python only: use the Spark Connect server at sc://HOST:PORT", &remote},
         {"--status", NULL, "ID", NULL, "print the state of an application submitted in cluster deploy mode", &status_of},
-        {"--kill", NULL, "ID", NULL, "stop such an application", &kill},
+        {"--kill", NULL, "ID", NULL, "stop such an application, or any on a standalone cluster (app-…) or on YARN", &kill},
         SC_APP_OPTIONS(f),
     };
     struct sc_opt opts[SC_COUNTOF(own) + SC_IGNORED_ROWS];

@@ -138,6 +138,17 @@ void sc_grpc_call_start(struct sc_grpc_call *c) {
                             connection->server->options.handlers_max));
 }
 
+void sc_grpc_end(struct sc_grpc_call *c) {
+    struct sc_grpc_connection *connection = c->connection;
+    pthread_mutex_lock(&connection->lock);
+    if (!c->response.finished && !connection->terminating) {
+        sc_cancel_set(&c->cancel, SC_CANCEL_DEADLINE);
+        sc_grpc_response_finish(c);
+        sc_grpc_flush(connection);
+    }
+    pthread_mutex_unlock(&connection->lock);
+}
+
 const char *sc_grpc_method(const struct sc_grpc_call *c) {
     return c->method;
 }

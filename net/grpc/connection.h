@@ -133,6 +133,7 @@ struct sc_grpc_call {
     sc_ms deadline;
     sc_ms progress_at;
     bool accepted, started, running, closed;
+    bool is_open; /* SC_GRPC_OPEN */
     struct sc_grpc_request request;
     struct sc_grpc_response response;
 };

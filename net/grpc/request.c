@@ -7,6 +7,7 @@
 
 /* While more than this waits for the handler, the stream's window is not renewed. */
 #define QUEUED_MAX_BYTES ((size_t)4 << 20)
+#define OPEN_MESSAGE_MAX_BYTES ((size_t)1024)
 
 /* ---- headers ---- */
 
@@ -43,6 +44,7 @@ void sc_grpc_request_admit(struct sc_grpc_call *c) {
     struct sc_grpc_connection *connection = c->connection;
     const struct sc_grpc_server *s = connection->server;
     const struct sc_grpc_request *r = &c->request;
+    const enum sc_grpc_access access = s->options.access ? s->options.access(c->method) : SC_GRPC_RESTRICTED;
     if (connection->over_limit && s->n_connections <= s->options.connections_max)
         connection->over_limit = false;
     if (!r->is_post || !r->is_grpc) {
@@ -52,7 +54,10 @@ void sc_grpc_request_admit(struct sc_grpc_call *c) {
         sc_grpc_call_abort(c, SC_GRPC_RESOURCE_EXHAUSTED,
                            SC_F("The server has reached its limit of %" PRIu32 " connections. Try again later.",
                                 s->options.connections_max));
-    } else if (!r->has_token && !(s->options.trust_own_user && is_own_user(connection))) {
+    } else if (access == SC_GRPC_UNKNOWN) {
+        sc_grpc_call_abort(c, SC_GRPC_UNIMPLEMENTED, "The server has no such method.");
+    } else if (access == SC_GRPC_RESTRICTED && !r->has_token &&
+               !(s->options.trust_own_user && is_own_user(connection))) {
         sc_grpc_call_abort(c, SC_GRPC_UNAUTHENTICATED,
                            s->token ? "The authentication token is missing or wrong."
                                     : "The server has no authentication token, so it accepts only its own user on its "
@@ -63,7 +68,8 @@ void sc_grpc_request_admit(struct sc_grpc_call *c) {
         sc_grpc_call_abort(c, SC_GRPC_UNIMPLEMENTED, "The method name is too long.");
     } else {
         c->accepted = true;
-        connection->authenticated = true;
+        c->is_open = access == SC_GRPC_OPEN;
+        connection->authenticated |= !c->is_open;
     }
 }
 
@@ -101,10 +107,10 @@ static void begin_message(struct sc_grpc_call *c) {
                            "Compressed gRPC messages are not supported. Turn off compression in the client.");
         return;
     }
-    if (n > s->options.message_max_bytes) {
-        sc_grpc_call_abort(
-            c, SC_GRPC_RESOURCE_EXHAUSTED,
-            SC_F("The request message of %zu bytes exceeds the limit of %zu bytes.", n, s->options.message_max_bytes));
+    const size_t max_bytes = c->is_open ? OPEN_MESSAGE_MAX_BYTES : s->options.message_max_bytes;
+    if (n > max_bytes) {
+        sc_grpc_call_abort(c, SC_GRPC_RESOURCE_EXHAUSTED,
+                           SC_F("The request message of %zu bytes exceeds the limit of %zu bytes.", n, max_bytes));
         return;
     }
     r->partial = new_message(s, n);

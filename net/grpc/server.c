@@ -105,7 +105,7 @@ static struct sc_error *start(struct sc_grpc_server *s) {
         o->token = s->token;
     }
     if (o->certificate)
-        SC_TRY(sc_tls_identity_load(o->certificate, o->key, &s->identity));
+        SC_TRY(sc_tls_identity_load(o->certificate, o->key, o->allows_tls_1_2, &s->identity));
     SC_TRY(sc_grpc_pool_new(o->handlers_max, &s->pool));
     SC_TRY(sc_loop_new(&s->loop));
     s->accept_pause = sc_timer_new(s->loop, resume_accepting, s);

@@ -1,7 +1,7 @@
 /* A gRPC server over HTTP/2, in cleartext or under TLS with a certificate. It knows no service and no message format.
  *
  * Each call runs `handle` on a pooled thread with a large stack, and the functions on a call block that thread. Only
- * the handler's thread uses a call, except for its cancellation token. */
+ * the handler's thread uses a call, except for its cancellation token and sc_grpc_end. */
 #ifndef SC_GRPC_SERVER_H
 #define SC_GRPC_SERVER_H
 
@@ -12,6 +12,7 @@ enum sc_grpc_code {
     SC_GRPC_CANCELLED = 1,
     SC_GRPC_INVALID_ARGUMENT = 3,
     SC_GRPC_DEADLINE_EXCEEDED = 4,
+    SC_GRPC_NOT_FOUND = 5,
     SC_GRPC_RESOURCE_EXHAUSTED = 8,
     SC_GRPC_UNIMPLEMENTED = 12,
     SC_GRPC_INTERNAL = 13,
@@ -21,15 +22,23 @@ enum sc_grpc_code {
 
 struct sc_grpc_call;
 
+enum sc_grpc_access {
+    SC_GRPC_RESTRICTED,
+    SC_GRPC_OPEN,    /* to anybody, with requests of at most 1 KiB. Its handler must not wait */
+    SC_GRPC_UNKNOWN, /* gets UNIMPLEMENTED, also without the token: load balancers take that for health */
+};
+
 struct sc_grpc_options {
     const char *host;              /* NULL or "localhost": 127.0.0.1 and ::1 */
     uint16_t port;                 /* 0: any free one */
     const char *certificate, *key; /* PEM files; NULL: cleartext */
+    bool allows_tls_1_2;
     /* A call is accepted, before its body is read, if it has this bearer token (NULL: there is none), or if
      * trust_own_user is set and its peer is a process of our uid on the loopback interface. */
     const char *token;
     bool trust_own_user;
-    size_t message_max_bytes;  /* of a request; 0: 128 MiB */
+    enum sc_grpc_access (*access)(const char *method); /* NULL: all are restricted */
+    size_t message_max_bytes;                          /* of a request; 0: 128 MiB */
     sc_ms stall_ms;            /* how long a read or write of a call waits for the peer; 0: five minutes */
     size_t buffered_max_bytes; /* of the request messages of all calls; 0: 1 GiB, or two messages if that is more */
     uint32_t connections_max;  /* 0: 1,024 */
@@ -56,6 +65,9 @@ struct sc_error *sc_grpc_read(struct sc_grpc_call *c, struct sc_str *ret);
 struct sc_error *sc_grpc_write(struct sc_grpc_call *c, const struct sc_str *parts, size_t n_parts);
 /* The same, but a small message may wait for the next sc_grpc_write or the end of the call, to share its packet. */
 struct sc_error *sc_grpc_write_more(struct sc_grpc_call *c, const struct sc_str *parts, size_t n_parts);
+/* Ends the call with OK after what has been written, and cancels it for its handler. Any thread, while the handler
+ * runs and is not in a write. */
+void sc_grpc_end(struct sc_grpc_call *c);
 /* `details` is a serialized google.rpc.Status, or empty. Both are copied. Stock clients refuse trailers beyond 8 KiB,
  * counted after percent-encoding and base64; beyond 64 KiB the message is cut and the details are dropped. A call that
  * was cancelled keeps the status of its cancellation. */

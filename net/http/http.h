@@ -36,6 +36,7 @@ struct sc_http_request {
     const struct sc_http_argument *arguments;
     size_t n_arguments;
     sc_ms received_at; /* on the loop's clock */
+    bool is_anonymous; /* its route is both open and confidential, and it was let in only because of the first */
 };
 /* The first value, or NULL; borrowed. Header names match in any case. */
 const char *sc_http_header(const struct sc_http_request *r, const char *name);
@@ -54,6 +55,9 @@ struct sc_http_response {
     const char *location; /* with status 303: a constant path; NULL: "/" */
     bool is_postponed;    /* no answer yet: the route is asked again at the next sc_http_retry */
 };
+
+/* Sets the status and a line of text. Returns NULL, for a route to return. */
+struct sc_error *sc_http_refuse(struct sc_http_response *ret, unsigned status, const char *text);
 
 struct sc_http_route {
     const char *method, *path; /* a path that ends in * matches all that begins like it; the first match counts */

@@ -51,6 +51,7 @@ struct request { /* from its headers to the end of its answer */
     struct sc_buf body;
     struct deferred *finished; /* the answer, when a block thread has made it */
     sc_ms received_at;
+    bool is_anonymous;
     struct request *next;              /* these two: while it is postponed */
     struct MHD_Connection *connection;
 };
@@ -235,13 +236,19 @@ static enum MHD_Result answer(struct sc_http_server *s, struct MHD_Connection *c
     if (arguments.n > SC_HTTP_ARGUMENTS_MAX) return reply_text(c, 400, "The query has too many parameters.", NULL, NULL);
     struct sc_http_request r = {.method = q->route->method, .path = path, .rest = prefix ? path + prefix : "", .connection = c,
                                 .body = {(const char *)q->body.p, q->body.n}, .arguments = arguments.items, .n_arguments = arguments.n,
-                                .received_at = q->received_at};
+                                .received_at = q->received_at, .is_anonymous = q->is_anonymous};
     struct sc_http_response a = {.status = 200, .content_type = "text/plain; charset=utf-8"};
     struct sc_error *e = q->route->answer(q->arg, &r, &a);
     if (!e && a.is_postponed) return postpone(s, c, q, &a);
     if (!e && a.finish && defer(s, c, q, &a)) return MHD_YES;
     free(a.job);
     return conclude(c, &a, !e && a.finish ? sc_error_no_memory() : e);
+}
+
+struct sc_error *sc_http_refuse(struct sc_http_response *ret, unsigned status, const char *text) {
+    ret->status = status;
+    sc_put_fmt(&ret->body, "%s\n", text);
+    return NULL;
 }
 
 /* ---- asking ---- */
@@ -311,6 +318,8 @@ static enum MHD_Result begin(struct sc_http_server *s, struct MHD_Connection *c,
     struct request *q = calloc(1, sizeof *q);
     if (!q) return MHD_NO;
     *q = (struct request){.route = route, .arg = arg, .body.limit = route->body_max + 1, .received_at = sc_now(sc_loop_clock(s->loop))};
+    asked.open = false;
+    q->is_anonymous = route->open && route->confidential && gate_check(&s->gate, &asked, &why);
     *state = q;
     return MHD_YES;
 }

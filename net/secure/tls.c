@@ -263,13 +263,22 @@ static struct sc_error *use_certificate(SSL_CTX *c, const char *certificate_file
     return NULL;
 }
 
-struct sc_error *sc_tls_identity_load(const char *certificate_file, const char *key_file, struct sc_tls_identity **ret) {
+/* With the ciphers that HTTP/2 allows (RFC 9113, 9.2). */
+static struct sc_error *allow_version_1_2(SSL_CTX *context) {
+    lib.fn.SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
+    const bool is_set = lib.fn.SSL_CTX_ctrl(context, SSL_CTRL_SET_MIN_PROTO_VERSION, TLS1_2_VERSION, NULL) &&
+                        lib.fn.SSL_CTX_set_cipher_list(context, "ECDHE+AESGCM:ECDHE+CHACHA20");
+    return is_set ? NULL : SC_ERR(UNSUPPORTED_FEATURE, {"feature", "TLS 1.2 with this system's OpenSSL"});
+}
+
+struct sc_error *sc_tls_identity_load(const char *certificate_file, const char *key_file, bool allows_1_2, struct sc_tls_identity **ret) {
     SC_TRY(need_library());
     struct sc_tls_identity *identity = malloc(sizeof *identity);
     SC_TRY_ALLOC(identity);
     identity->context = new_context(&lib.fn, lib.fn.TLS_server_method());
     struct sc_error *e =
         identity->context ? use_certificate(identity->context, certificate_file, key_file) : sc_error_no_memory();
+    if (!e && allows_1_2) e = allow_version_1_2(identity->context);
     if (e)
         sc_tls_identity_free(identity);
     else
@@ -361,7 +370,7 @@ struct sc_error *sc_tls_write(struct sc_tls *t, const void *p, size_t n) {
     if (!sc_buf_reserve(&t->out, n + (n / SSL3_RT_MAX_PLAIN_LENGTH + 2) * 64)) return sc_error_no_memory();
     o->ERR_clear_error();
     t->records += 1 + (uint32_t)(n / SSL3_RT_MAX_PLAIN_LENGTH);
-    if (t->records > RECORDS_PER_KEY) {
+    if (t->records > RECORDS_PER_KEY && o->SSL_version(t->ssl) >= TLS1_3_VERSION) { /* 1.2 cannot update its keys */
         t->records = 0;
         if (o->SSL_key_update(t->ssl, SSL_KEY_UPDATE_NOT_REQUESTED) != 1) return failure(t);
     }

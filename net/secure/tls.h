@@ -21,7 +21,7 @@ struct sc_error *sc_tls_server(const struct sc_keyring *keys, sc_key_find find, 
 /* For clients outside the cluster: a server that proves itself with a certificate and offers HTTP/2 (ALPN h2). The files
  * are PEM, the key unencrypted. An identity may be shared between threads, and freed while its connections live. */
 struct sc_tls_identity;
-struct sc_error *sc_tls_identity_load(const char *certificate_file, const char *key_file, struct sc_tls_identity **ret);
+struct sc_error *sc_tls_identity_load(const char *certificate_file, const char *key_file, bool allows_1_2, struct sc_tls_identity **ret);
 void sc_tls_identity_free(struct sc_tls_identity *identity); /* NULL is fine */
 struct sc_error *sc_tls_accept(struct sc_tls_identity *identity, const char *peer, struct sc_tls **ret);
 

@@ -1,6 +1,6 @@
 /* One application's page: its executors, those that have ended too, with links to their logs. */
-#include "metrics/web/ui/page.h"
-#include "state.h"
+#include "kill.h"
+#include "metrics/web/ui/html.h"
 
 #define PAST_EXECUTORS_MAX 100
 
@@ -18,12 +18,9 @@ static const Sc__Address *log_server_of(const struct worker *w) {
 }
 
 static void put_links(struct sc_buf *b, const Sc__Address *server, const char *id, int64_t executor_id) {
-    static const char *const logs[] = {"stdout", "stderr"};
-    for (size_t i = 0; i < SC_COUNTOF(logs); i++) {
-        char buf[SC_LOG_URL_CHARS];
-        const char *url = server ? sc_log_url(server, id, executor_id, logs[i], buf) : NULL;
-        sc_page_link(b, url, "%s", url ? logs[i] : "");
-    }
+    char out[SC_LOG_URL_CHARS], err[SC_LOG_URL_CHARS];
+    sc_page_logs(b, server ? sc_log_url(server, id, executor_id, "stdout", out) : NULL,
+                 server ? sc_log_url(server, id, executor_id, "stderr", err) : NULL);
 }
 
 void put_log_links(struct sc_buf *b, const struct worker *w, const char *id, int64_t executor_id) {
@@ -65,8 +62,9 @@ void forget_executors(struct app *a) {
 
 static void put_running(struct sc_buf *b, const struct app *a) {
     char url[SC_WEB_URL_CHARS];
-    if (!sc_page_table(b, "Executors", app_executors(a), "No executors.",
-                       "#Executor|Logs||Worker|" SC_PAGE_USAGE_COLUMNS))
+    if (!sc_page_table(b, "Executors", app_executors(a),
+                       a->shortage[0] ? SC_F("Waiting for executors: %s.", a->shortage) : "No executors.",
+                       "#Executor|Logs|Worker|" SC_PAGE_USAGE_COLUMNS))
         return;
     for (const struct executor *e = a->executors; e; e = e->next) {
         if (!executor_active(e))
@@ -74,7 +72,7 @@ static void put_running(struct sc_buf *b, const struct app *a) {
         sc_page_row(b);
         sc_page_number(b, "%" PRIu32, e->id);
         put_log_links(b, e->worker, a->id, e->id);
-        sc_page_link(b, sc_web_url(&e->worker->web, "/", url), "%s", e->worker->id);
+        sc_page_name(b, sc_web_url(&e->worker->web, "/", url), e->worker->id);
         sc_page_usage(b, &e->usage, e->cores, e->memory);
     }
     sc_page_table_end(b);
@@ -84,7 +82,7 @@ static void put_past(struct sc_buf *b, const struct app *a) {
     size_t n = 0;
     for (const struct past_executor *x = a->past; x; x = x->next)
         n++;
-    if (!sc_page_table(b, "Removed executors", n, "None.", "#Executor|Logs||Host|State|Reason"))
+    if (!sc_page_table(b, "Removed executors", n, "None.", "#Executor|Logs|Host|State|Reason"))
         return;
     for (const struct past_executor *x = a->past; x; x = x->next) {
         const ProtobufCEnumValue *status =
@@ -101,10 +99,8 @@ static void put_past(struct sc_buf *b, const struct app *a) {
 }
 
 struct sc_error *sc_master_app_page(const struct sc_master *m, const char *app_id, struct sc_buf *b) {
-    const struct app *a = app_find(m->apps, app_id);
+    const struct app *a = app_find_any(m, app_id);
     char buf[SC_WEB_URL_CHARS];
-    if (!a)
-        a = app_find(m->completed, app_id);
     if (!a)
         return SC_ERR(PATH_NOT_FOUND, {"path", SC_F("/app/?appId=%.64s (the master does not know it)", app_id)});
     const char *ui = app_over(a) ? NULL : sc_web_url(&a->web, "/", buf);
@@ -115,13 +111,14 @@ struct sc_error *sc_master_app_page(const struct sc_master *m, const char *app_i
     sc_page_tile(b, "Release", -1, "%s", a->release);
     sc_page_tile(b, "Cores", -1, "%" PRIu32, app_cores(a));
     sc_page_tiles_end(b);
-    sc_put_fmt(b, "<p><a href=\"/\">Master</a>");
-    if (ui) {
-        sc_put_fmt(b, " · <a href=\"");
-        sc_page_text(b, sc_str_c(ui));
-        sc_put_fmt(b, "\">Application UI</a>");
+    sc_html(b, "<div class=\"links\"><a href=\"/\">Master</a>");
+    if (ui)
+        sc_html(b, "<a href=\"%s\">Application UI</a>", ui);
+    if (m->o.can_kill && !app_over(a)) {
+        sc_page_kill_script(b);
+        sc_page_kill_button(b, "app", a->id);
     }
-    sc_put_fmt(b, "</p>\n");
+    sc_html(b, "</div>\n");
     put_running(b, a);
     put_past(b, a);
     sc_page_end(b, false);

@@ -1,13 +1,15 @@
 /* Applications: registration, their executors, and their end. */
 #include <time.h>
 
-#include "state.h"
+#include "kill.h"
 
 static void tell_removed(struct sc_master *m, uint64_t driver, const char *app_id, struct sc_error *why) {
     struct sc_arena a = {0};
+    const struct app *app = app_find_any(m, app_id);
     Sc__ApplicationRemoved r = SC__APPLICATION_REMOVED__INIT;
     r.epoch = m->epoch;
     r.app_id = (char *)(uintptr_t)app_id;
+    r.is_killed = app && app->state == APP_KILLED;
     r.reason = sc_error_to_proto(&a, why);
     sc_outbox_send(&m->out, driver, SC_MSG_ApplicationRemoved, &r.base);
     sc_arena_free(&a);
@@ -191,6 +193,9 @@ static bool fill(struct sc_master *m, struct app *a, const Sc__RegisterApplicati
     n.cores_max = cores_max ? cores_max : UINT32_MAX;
     n.executors_max = r->executors_max || r->limits_executors ? r->executors_max : UINT32_MAX;
     snprintf(n.release, sizeof n.release, "%s", sc_release_of(r->release));
+    snprintf(n.driver_id, sizeof n.driver_id, "%s", r->driver_id);
+    n.takes_shortage = r->takes_shortage;
+    n.shortage[0] = 0;
     n.cores_each = r->per_executor->cores;
     n.memory_each = r->per_executor->memory;
     n.next_executor = SC_MAX(a->next_executor, r->next_executor_id);
@@ -244,6 +249,7 @@ static const char *refusal(struct sc_master *m, const Sc__RegisterApplication *r
     const struct app *a = r->app_id[0] ? app_find(m->apps, r->app_id) : NULL, *done = r->app_id[0] ? app_find(m->completed, r->app_id) : NULL;
     if (r->app_id[0] && !sc_app_id_ok(r->app_id)) return "invalid application ID";
     if (a && a->peer && r->driver && (a->driver.port != r->driver->port || strcmp(a->driver.host, r->driver->host) != 0)) return "the application ID is in use by another driver";
+    if (a ? a->state == APP_KILLED : done && done->state == APP_KILLED) return "the application was killed";
     if ((a && app_over(a)) || (!a && done && !done->deserted)) return "the application has already finished";
     if (!r->per_executor || r->per_executor->memory < 1u << 20 || r->per_executor->memory > INT64_MAX) return "executor memory must be at least 1m";
     if (!r->driver || !r->driver->host[0]) return "the driver address is missing";

@@ -99,6 +99,8 @@ void drivers_worker_replaced(struct sc_master *m, const struct worker *w);
 void driver_submit(struct sc_master *m, uint64_t peer, const Sc__SubmitDriver *request);
 void driver_request(struct sc_master *m, uint64_t peer, const Sc__DriverRequest *request);
 struct sc_error *driver_enqueue(struct sc_master *m, const Sc__SubmitDriver *request, struct driver **ret);
+/* Whether it was submitted to an earlier master, and workers may still be about to report it. */
+bool driver_may_be_recovered(const struct sc_master *m, const char *id);
 struct sc_error *driver_not_found(const struct sc_master *m, const char *id);
 /* The driver with, as its reason, where it runs, why it waits or why it has ended. */
 struct sc_submission driver_describe(const struct sc_master *m, const struct driver *d);

@@ -27,6 +27,7 @@ struct sc_master_options {
     uint32_t driver_lease_ms;  /* spark.worker.timeout: drivers.h; 0: 60 s */
     uint32_t max_drivers;      /* spark.deploy.maxDrivers: that run at once; 0: no bound */
     uint32_t retained_drivers; /* spark.deploy.retainedDrivers: completed ones; 0: 200 */
+    bool can_kill;             /* spark.ui.killEnabled: the pages have kill buttons */
     size_t bundles_max_bytes;  /* of all waiting and supervised drivers; 0: 200 MiB */
     /* The application's key (net/secure); called at its first registration. */
     void (*app_key)(void *arg, const char *app_id, uint64_t epoch, unsigned char ret[32]);
@@ -45,6 +46,9 @@ void sc_master_closed(struct sc_master *m, struct sc_when now, uint64_t peer);
 /* What gossip says of a worker, known by the instance in its registration and hello. */
 void sc_master_member(struct sc_master *m, struct sc_when now, const char *instance, enum sc_member_state state);
 void sc_master_tick(struct sc_master *m, struct sc_when now);
+/* kill.c: ends an application or a driver; one that has ended is left alone. `origin` completes "killed …".
+ * SUBMISSION_NOT_FOUND; PEER_REFUSED on a standby. */
+struct sc_error *sc_master_kill(struct sc_master *m, struct sc_when now, const char *id, const char *origin);
 /* When the next tick is due; SC_NEVER: none. */
 sc_ms sc_master_deadline(const struct sc_master *m);
 

@@ -24,8 +24,8 @@ static void put_workers(struct sc_buf *b, const struct sc_master *m) {
     if (!sc_page_table(b, "Workers", n, SC_F("No workers are registered. Start one with: sparkc worker %s", m->o.url), "Worker|Address|Release|State|Cores|Memory|#Pressure")) return;
     for (const struct worker *w = m->workers; w; w = w->next) {
         sc_page_row(b);
-        sc_page_link(b, worker_gone(w) ? NULL : sc_web_url(&w->web, "/", url), "%s", w->id);
-        sc_page_cell(b, "%s:%" PRIu32, w->rpc.host, w->rpc.port);
+        sc_page_name(b, worker_gone(w) ? NULL : sc_web_url(&w->web, "/", url), w->id);
+        sc_page_name(b, NULL, SC_F("%s:%" PRIu32, w->rpc.host, w->rpc.port));
         sc_page_cell(b, "%s", w->release);
         if (w->decommissioning && w->state == SC_MEMBER_ALIVE)
             sc_page_badge(b, SC_TONE_WARN, "DECOMMISSIONING");
@@ -39,7 +39,7 @@ static void put_workers(struct sc_buf *b, const struct sc_master *m) {
     sc_page_table_end(b);
 }
 
-static void put_app(struct sc_buf *b, const struct app *a, sc_us now) {
+static void put_app(struct sc_buf *b, const struct sc_master *m, const struct app *a) {
     static const struct {
         const char *name;
         enum sc_page_tone tone;
@@ -48,17 +48,18 @@ static void put_app(struct sc_buf *b, const struct app *a, sc_us now) {
     char url[300];
     sc_page_row(b);
     sc_page_link(b, SC_F("/app/?appId=%s", a->id), "%s", a->id);
-    sc_page_link(b, app_over(a) ? NULL : sc_web_url(&a->web, "/", url), "%s", a->name);
-    sc_page_cell(b, "%s", a->user);
+    sc_page_name(b, app_over(a) ? NULL : sc_web_url(&a->web, "/", url), a->name);
+    sc_page_name(b, NULL, a->user);
     sc_page_cell(b, "%s", a->release);
-    sc_page_badge(b, states[a->state].tone, states[a->state].name);
+    sc_page_state(b, states[a->state].tone, states[a->state].name, "app", m->o.can_kill && !app_over(a) ? a->id : NULL);
     sc_page_number(b, "%" PRIu32, app_executors(a));
     sc_page_number(b, "%" PRIu32, app_cores(a));
     sc_page_number(b, "%s", SC_BYTES_TEXT(a->memory_each));
-    sc_page_number(b, "%s", SC_TIME_TEXT(((app_over(a) ? a->ended : now) - a->started) / 1000));
+    sc_page_date(b, a->started);
+    sc_page_number(b, "%s", SC_TIME_TEXT(((app_over(a) ? a->ended : m->now.of_day) - a->started) / 1000));
 }
 
-#define APP_COLUMNS "Application|Name|User|Release|State|#Executors|#Cores|#Memory per executor|#Duration"
+#define APP_COLUMNS "Application|Name|User|Release|State|#Executors|#Cores|#Memory per executor|Submitted (UTC)|#Duration"
 
 /* Those that are over but still hold something stand in m->apps. */
 static void put_apps(struct sc_buf *b, const struct sc_master *m, bool over, const char *heading, const char *none) {
@@ -67,8 +68,8 @@ static void put_apps(struct sc_buf *b, const struct sc_master *m, bool over, con
     for (const struct app *a = over ? m->completed : NULL; a; a = a->next) n++;
     if (!sc_page_table(b, heading, n, none, APP_COLUMNS)) return;
     for (const struct app *a = m->apps; a; a = a->next)
-        if (app_over(a) == over) put_app(b, a, m->now.of_day);
-    for (const struct app *a = over ? m->completed : NULL; a; a = a->next) put_app(b, a, m->now.of_day);
+        if (app_over(a) == over) put_app(b, m, a);
+    for (const struct app *a = over ? m->completed : NULL; a; a = a->next) put_app(b, m, a);
     sc_page_table_end(b);
 }
 
@@ -79,15 +80,15 @@ static void put_executors(struct sc_buf *b, const struct sc_master *m) {
     size_t n = 0;
     for (const struct app *a = m->apps; a; a = a->next)
         for (const struct executor *e = a->executors; e; e = e->next) n += e->worker != NULL;
-    if (!sc_page_table(b, "Executors", n, "No executors.", "Application|#Executor|Logs||Worker|State|" SC_PAGE_USAGE_COLUMNS)) return;
+    if (!sc_page_table(b, "Executors", n, "No executors.", "Application|#Executor|Logs|Worker|State|" SC_PAGE_USAGE_COLUMNS)) return;
     for (const struct app *a = m->apps; a; a = a->next)
         for (const struct executor *e = a->executors; e; e = e->next) {
             if (!e->worker) continue;
             sc_page_row(b);
-            sc_page_cell(b, "%s", a->id);
+            sc_page_name(b, NULL, a->id);
             sc_page_number(b, "%" PRIu32, e->id);
             put_log_links(b, e->worker, a->id, e->id);
-            sc_page_cell(b, "%s:%" PRIu32, e->worker->rpc.host, e->worker->rpc.port);
+            sc_page_name(b, NULL, SC_F("%s:%" PRIu32, e->worker->rpc.host, e->worker->rpc.port));
             sc_page_badge(b, e->phase == EXECUTOR_RUNNING ? SC_TONE_GOOD : SC_TONE_WARN, phases[e->phase]);
             sc_page_usage(b, &e->usage, e->cores, e->memory);
         }
@@ -99,6 +100,7 @@ void sc_master_page(const struct sc_master *m, struct sc_when now, struct sc_buf
     struct sc_master at = *m; /* as it is now, though nothing has happened since */
     at.now = now;
     sc_page_begin(b, "master", m->o.url, m->standby ? SC_TONE_PLAIN : awaiting(m, NULL) ? SC_TONE_WARN : SC_TONE_GOOD, sc_master_status(m));
+    if (m->o.can_kill) sc_page_kill_script(b);
     put_tiles(b, &c);
     put_workers(b, &at);
     put_apps(b, &at, false, "Running applications", "No running applications.");

@@ -120,4 +120,5 @@ void schedule(struct sc_master *m) {
                 launch(m, a, offers[i].w, a->cores_each ? a->cores_each : offers[i].cores);
     }
     free(offers);
+    report_shortages(m);
 }

@@ -7,31 +7,40 @@
 
 #include "base/json.h"
 #include "base/spark_version.h"
-#include "drivers.h"
+#include "kill.h"
 #include "rest_request.h"
 
 #define PREFIX "/v1/submissions/"
 #define UNKNOWN_PROTOCOL_VERSION 468
+#define RECOVERY_WAIT_MS 10000
+#define RECOVERY_POLL_MS 100
 
 /* ---- responses ---- */
 
+/* One member a line, as Spark writes it: Airflow looks for the line that has driverState. */
+static void put_member(struct sc_http_response *ret, const char *name, const char *text) {
+    sc_put_fmt(&ret->body, "  \"%s\" : ", name);
+    sc_put_json(&ret->body, sc_str_c(text));
+    sc_put_fmt(&ret->body, ",\n");
+}
+
 static void begin_response(struct sc_http_response *ret, const char *action, const char *message) {
     ret->content_type = "application/json; charset=utf-8";
-    sc_put_fmt(&ret->body, "{ ");
-    sc_put_json_field(&ret->body, "action", action);
-    sc_put_json_field(&ret->body, "serverSparkVersion", SC_SPARK_VERSION);
-    sc_put_json_field(&ret->body, "message", message); /* Spark's client requires it */
+    sc_put_fmt(&ret->body, "{\n");
+    put_member(ret, "action", action);
+    put_member(ret, "serverSparkVersion", SC_SPARK_VERSION);
+    put_member(ret, "message", message); /* Spark's client requires it */
 }
 
 static void end_response(struct sc_http_response *ret, bool success) {
-    sc_put_fmt(&ret->body, "\"success\" : %s }\n", success ? "true" : "false");
+    sc_put_fmt(&ret->body, "  \"success\" : %s\n}\n", success ? "true" : "false");
 }
 
 static void respond(struct sc_http_response *ret, const char *action, const char *id, bool success,
                     const char *message) {
     begin_response(ret, action, message);
     if (id)
-        sc_put_json_field(&ret->body, "submissionId", id);
+        put_member(ret, "submissionId", id);
     end_response(ret, success);
 }
 
@@ -111,11 +120,11 @@ static void confirm(struct sc_rest *r, struct sc_http_response *ret, const char 
 
 /* ---- actions; `id` is NULL for those that take none ---- */
 
-static void create(struct sc_rest *r, struct sc_str body, const char *id, struct sc_http_response *ret) {
+static void create(struct sc_rest *r, const struct sc_http_request *q, const char *id, struct sc_http_response *ret) {
     struct sc_rest_request request = {0};
     struct sc_submission_message info;
     struct driver *d = NULL;
-    struct sc_error *e = sc_rest_request_parse(body, &request);
+    struct sc_error *e = sc_rest_request_parse(q->body, &request);
     Sc__SubmitDriver message = SC__SUBMIT_DRIVER__INIT;
     message.driver = sc_submission_to_proto(&request.driver, &info);
     message.bundle = (ProtobufCBinaryData){request.bundle.n, request.bundle.p};
@@ -126,9 +135,9 @@ static void create(struct sc_rest *r, struct sc_str body, const char *id, struct
     } else {
         sc_daemon_say(r->daemon, "driver submitted over REST as %s: %s", d->s.id, d->s.name);
         begin_response(ret, "CreateSubmissionResponse", SC_F("Driver successfully submitted as %s", d->s.id));
-        sc_put_json_field(&ret->body, "submissionId", d->s.id);
+        put_member(ret, "submissionId", d->s.id);
         if (request.unknown_fields.n)
-            sc_put_fmt(&ret->body, "\"unknownFields\" : [ %.*s ], ", (int)request.unknown_fields.n,
+            sc_put_fmt(&ret->body, "  \"unknownFields\" : [ %.*s ],\n", (int)request.unknown_fields.n,
                        (const char *)request.unknown_fields.p);
         end_response(ret, true);
         confirm(r, ret, "CreateSubmissionResponse", d->s.id, true);
@@ -136,41 +145,51 @@ static void create(struct sc_rest *r, struct sc_str body, const char *id, struct
     sc_rest_request_free(&request);
 }
 
-static void report_status(struct sc_rest *r, struct sc_str body, const char *id, struct sc_http_response *ret) {
+static void report_status(struct sc_rest *r, const struct sc_http_request *q, const char *id,
+                          struct sc_http_response *ret) {
     const struct driver *d = driver_find(r->master, id);
-    (void)body;
+    /* A client takes an unknown ID for the driver's end, so a new master first gives the workers time to report it. */
+    if (!d && driver_may_be_recovered(r->master, id) && r->master->now.ms - r->master->started_ms < RECOVERY_WAIT_MS) {
+        ret->is_postponed = true;
+        sc_timer_start(r->retry, RECOVERY_POLL_MS, 0);
+        return;
+    }
     if (!d) {
         refuse(ret, "SubmissionStatusResponse", id, driver_not_found(r->master, id));
         return;
     }
     const struct sc_submission s = driver_describe(r->master, d);
-    begin_response(ret, "SubmissionStatusResponse", s.reason);
-    sc_put_json_field(&ret->body, "submissionId", id);
-    sc_put_json_field(&ret->body, "driverState", sc_submission_state_name(s.state));
-    if (d->worker_id[0] && !driver_is_waiting(d))
-        sc_put_json_field(&ret->body, "workerId", d->worker_id);
-    if (d->worker)
-        sc_put_json_field(&ret->body, "workerHostPort", SC_F("%s:%" PRIu32, d->worker->rpc.host, d->worker->rpc.port));
+    begin_response(ret, "SubmissionStatusResponse",
+                   q->is_anonymous ? "The details require the token that `sparkc token --submit` prints." : s.reason);
+    put_member(ret, "submissionId", id);
+    put_member(ret, "driverState", sc_submission_state_name(s.state));
+    if (!q->is_anonymous && d->worker_id[0] && !driver_is_waiting(d))
+        put_member(ret, "workerId", d->worker_id);
+    if (!q->is_anonymous && d->worker)
+        put_member(ret, "workerHostPort", SC_F("%s:%" PRIu32, d->worker->rpc.host, d->worker->rpc.port));
     end_response(ret, true);
 }
 
-static void kill_one(struct sc_rest *r, struct sc_str body, const char *id, struct sc_http_response *ret) {
-    struct driver *d = driver_find(r->master, id);
-    (void)body;
-    if (!d) {
-        refuse(ret, "KillSubmissionResponse", id, driver_not_found(r->master, id));
-    } else if (sc_submission_is_over(&d->s)) {
-        respond(ret, "KillSubmissionResponse", id, false, SC_F("Driver %s has already finished", id));
+static void kill_one(struct sc_rest *r, const struct sc_http_request *q, const char *id, struct sc_http_response *ret) {
+    const struct driver *d = driver_find(r->master, id);
+    const struct app *a = app_find_any(r->master, id);
+    const bool has_ended = d ? sc_submission_is_over(&d->s) : a && app_over(a);
+    struct sc_error *e = sc_master_kill(r->master, r->master->now, id, "through the submission API");
+    (void)q;
+    if (e) {
+        refuse(ret, "KillSubmissionResponse", id, e);
+    } else if (has_ended) {
+        respond(ret, "KillSubmissionResponse", id, false,
+                SC_F("%s %s has already finished", d ? "Driver" : "Application", id));
     } else {
         sc_daemon_say(r->daemon, "killing %s on a REST request", id);
-        driver_kill(r->master, d);
         respond(ret, "KillSubmissionResponse", id, true, SC_F("Kill request for %s submitted", id));
         confirm(r, ret, "KillSubmissionResponse", id, false);
     }
 }
 
-static void kill_all(struct sc_rest *r, struct sc_str body, const char *id, struct sc_http_response *ret) {
-    (void)body;
+static void kill_all(struct sc_rest *r, const struct sc_http_request *q, const char *id, struct sc_http_response *ret) {
+    (void)q;
     sc_daemon_say(r->daemon, "killing all drivers on a REST request");
     for (struct driver *d = r->master->drivers; d; d = d->next)
         driver_kill(r->master, d);
@@ -178,17 +197,18 @@ static void kill_all(struct sc_rest *r, struct sc_str body, const char *id, stru
     confirm(r, ret, "KillAllSubmissionResponse", id, false);
 }
 
-static void clear(struct sc_rest *r, struct sc_str body, const char *id, struct sc_http_response *ret) {
-    (void)body;
+static void clear(struct sc_rest *r, const struct sc_http_request *q, const char *id, struct sc_http_response *ret) {
+    (void)q;
     drivers_clear_completed(r->master);
     apps_clear_completed(r->master);
     respond(ret, "ClearResponse", id, true, "");
 }
 
-static void report_readiness(struct sc_rest *r, struct sc_str body, const char *id, struct sc_http_response *ret) {
+static void report_readiness(struct sc_rest *r, const struct sc_http_request *q, const char *id,
+                             struct sc_http_response *ret) {
     const char *status = sc_master_status(r->master);
     const bool is_ready = !strcmp(status, "ALIVE");
-    (void)body;
+    (void)q;
     ret->status = is_ready ? 200 : 503;
     respond(ret, is_ready ? "ReadyzResponse" : "ErrorResponse", id, is_ready,
             is_ready ? "" : SC_F("The master is not ready: %s", status));
@@ -200,7 +220,7 @@ static const struct action {
     const char *method, *name;
     bool takes_id;
     const char *response; /* with which a standby refuses; NULL: it answers */
-    void (*run)(struct sc_rest *r, struct sc_str body, const char *id, struct sc_http_response *ret);
+    void (*run)(struct sc_rest *r, const struct sc_http_request *q, const char *id, struct sc_http_response *ret);
 } actions[] = {
     {"POST", "create", false, "CreateSubmissionResponse", create},
     {"GET", "status", true, "SubmissionStatusResponse", report_status},
@@ -241,7 +261,7 @@ static struct sc_error *answer(void *arg, const struct sc_http_request *q, struc
     if (action->response && !sc_master_is_leader(r->master))
         respond(ret, action->response, id, false, "Current state is not alive: STANDBY. Ask the leading master.");
     else
-        action->run(r, q->body, id, ret);
+        action->run(r, q, id, ret);
     r->tick(r->arg);
     return NULL;
 }
@@ -251,13 +271,18 @@ static struct sc_error *answer_version(void *arg, const struct sc_http_request *
     (void)q;
     ret->status = UNKNOWN_PROTOCOL_VERSION;
     begin_response(ret, "ErrorResponse", "Unknown protocol version. Send requests to " PREFIX ".");
-    sc_put_json_field(&ret->body, "highestProtocolVersion", "v1");
+    put_member(ret, "highestProtocolVersion", "v1");
     end_response(ret, false);
     return NULL;
 }
 
+static void retry_postponed(void *arg) {
+    sc_http_retry(((struct sc_rest *)arg)->site.server);
+}
+
 struct sc_error *sc_rest_listen(struct sc_rest *r, const struct sc_site *web, uint16_t port) {
     static const struct sc_http_route routes[] = {
+        {"GET", PREFIX "status/*", answer, .open = true, .confidential = true},
         {"GET", "/v1/*", answer, .confidential = true},
         {"POST", "/v1/*", answer, .body_max = SC_REST_REQUEST_MAX},
         {"GET", "/*", answer_version, .confidential = true},
@@ -269,8 +294,15 @@ struct sc_error *sc_rest_listen(struct sc_rest *r, const struct sc_site *web, ui
                                .option = "spark.master.rest.port",
                                .purpose = SC_HTTP_SUBMISSIONS,
                                .fixed_port = true};
+    SC_TRY_ALLOC(r->retry = sc_timer_new(r->daemon->loop, retry_postponed, r));
     SC_TRY(sc_site_prepare(&r->site));
     SC_TRY(sc_site_listen(&r->site, r->daemon->loop, r->daemon->keys, port));
     sc_daemon_say(r->daemon, "serving the submission API at %s", r->site.url);
     return sc_http_add(r->site.server, routes, SC_COUNTOF(routes), r);
+}
+
+void sc_rest_close(struct sc_rest *r) {
+    sc_site_close(&r->site);
+    sc_timer_free(r->retry);
+    r->retry = NULL;
 }

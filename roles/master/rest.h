@@ -1,7 +1,7 @@
 /* Spark's submission API: /v1/submissions on a port of its own, for the drivers of drivers.h.
  *
- * It runs code, so it takes a token of its own (SC_HTTP_SUBMISSIONS), which those who read pages do not have. On the
- * loop's thread. */
+ * It runs code, so it takes a token of its own (SC_HTTP_SUBMISSIONS), which those who read pages do not have. Only a
+ * driver's state is open, like the metrics: Airflow asks for it without credentials. On the loop's thread. */
 #ifndef SC_MASTER_REST_H
 #define SC_MASTER_REST_H
 
@@ -15,10 +15,12 @@ struct sc_rest {
     void (*tick)(void *arg); /* gives the master the time and sends its messages; before and after each request */
     void *arg;
 
-    struct sc_site site; /* the owner closes it */
+    struct sc_site site;
+    struct sc_timer *retry; /* of postponed requests */
 };
 
 /* Listens on the addresses of `web`, with its certificate. May block. */
 struct sc_error *sc_rest_listen(struct sc_rest *r, const struct sc_site *web, uint16_t port);
+void sc_rest_close(struct sc_rest *r); /* before the loop is freed; a zeroed one is fine */
 
 #endif

@@ -5,11 +5,14 @@
 #include "master.h"
 #include "members.h"
 #include "metrics/prometheus/prometheus.h"
+#include "metrics/web/ui/page.h"
 #include "net/daemon/daemon.h"
+#include "net/http/client/text.h"
 #include "net/rpc/rpc.h"
 #include "net/secure/driver_key.h"
 #include "rest.h"
 #include "roles/common/proto/master_url.h"
+#include "roles/common/proto/submission.h"
 
 /* Gossip tells sooner whether a worker is dead; this is for one that it does not know. */
 #define LINK_LOST_MS 20000
@@ -78,6 +81,8 @@ static void on_message(void *arg, uint64_t peer, uint32_t type, const ProtobufCM
         sc_daemon_say(&r->d, "registering application %s%s%s", a->name, a->app_id[0] ? " again as " : "", a->app_id);
     } else if (type == SC_MSG_SubmitDriver && ((const Sc__SubmitDriver *)msg)->driver) {
         sc_daemon_say(&r->d, "driver submitted: %s", ((const Sc__SubmitDriver *)msg)->driver->name);
+    } else if (type == SC_MSG_DriverRequest && ((const Sc__DriverRequest *)msg)->kill) {
+        sc_daemon_say(&r->d, "killing %.64s on a request of sparkc submit", ((const Sc__DriverRequest *)msg)->driver_id);
     }
     if (type == SC_MSG_ClusterQuery && ((const Sc__ClusterQuery *)msg)->members)
         sc_master_tell_members(r->node, sc_master_outbox(r->m), peer);
@@ -200,7 +205,35 @@ static struct sc_error *answer_targets(void *arg, const struct sc_http_request *
     sc_master_put_targets(r->m, r->node, r->web.tls, &ret->body);
     return NULL;
 }
+
+/* Spark's forms have the ID in the body. */
+static struct sc_error *answer_kill(void *arg, const struct sc_http_request *q, struct sc_http_response *ret) {
+    struct role *r = arg;
+    char id[SC_SUBMISSION_ID_CHARS];
+    struct sc_str named = sc_str_c(sc_http_query(q, "id")), body = q->body;
+    for (struct sc_str field; !named.n && sc_text_next(&body, '&', &field);)
+        if (sc_str_starts(field, SC_STR("id="))) named = sc_str_sub(field, 3, field.n);
+    snprintf(id, sizeof id, SC_STR_FMT, SC_STR_ARG(named));
+    if (!r->o.can_kill) return sc_http_refuse(ret, 403, "spark.ui.killEnabled is false.");
+    if (!(sc_str_starts(sc_str_c(q->path), SC_STR("/app")) ? sc_is_standalone_app_id : sc_submission_id_ok)(id))
+        return sc_http_refuse(ret, 400, "Expected /app/kill/?id=app-… or /driver/kill/?id=driver-….");
+    struct sc_error *e = sc_master_kill(r->m, now(r), id, "on the master's page");
+    if (e) {
+        char text[1024];
+        const unsigned status = e->cls == SC_E_SUBMISSION_NOT_FOUND ? 404 : 503;
+        sc_error_message(e, text, sizeof text);
+        sc_error_free(e);
+        return sc_http_refuse(ret, status, text);
+    }
+    sc_daemon_say(&r->d, "killing %s on a request to the status page", id);
+    sc_peers_flush(&r->peers);
+    ret->status = 303;
+    return NULL;
+}
+
 static const struct sc_http_route routes[] = {{"GET", "/", answer_page, false, 0}, {"GET", "/json", answer_json, false, 0}, {"GET", "/json/", answer_json, false, 0},
+                                              {"POST", "/app/kill*", answer_kill, .body_max = 1024}, {"POST", "/driver/kill*", answer_kill, .body_max = 1024},
+                                              {"GET", SC_PAGE_KILL_SCRIPT, sc_page_answer_kill_script},
                                               {"GET", "/app", answer_app}, {"GET", "/app/", answer_app}, {"GET", "/metrics/targets", answer_targets, .open = true}};
 
 static struct sc_error *serve(struct role *r) {
@@ -242,11 +275,11 @@ static struct sc_error *begin(struct role *r) {
     struct sc_master_options m = {.url = r->url, .master_id = r->d.instance, .is_elected = r->o.recovery_dir != NULL, .default_cores = r->o.default_cores, .pack = r->o.pack, .worker_lost_ms = LINK_LOST_MS,
                                   .driver_lease_ms = r->o.driver_lease_ms, .max_drivers = r->o.max_drivers, .retained_drivers = r->o.retained_drivers,
                                   .bundles_max_bytes = r->o.zookeeper_url ? ZOOKEEPER_BUNDLES_MAX_BYTES : 0,
-                                  .app_key = app_key, .arg = r};
+                                  .can_kill = r->o.can_kill, .app_key = app_key, .arg = r};
     SC_TRY(sc_master_new(&m, now(r), &r->m));
     SC_TRY_ALLOC(r->timer = sc_timer_new(r->d.loop, on_time, r));
     r->peers = (struct sc_peers){.message = on_message, .closed = on_closed, .settled = on_settled, .arg = r, .outbox = sc_master_outbox(r->m)};
-    r->web = (struct sc_site){.settings = r->o.web, .host = host, .public_host = public_host};
+    r->web = (struct sc_site){.settings = r->o.web, .host = host, .public_host = public_host, .forms = r->o.can_kill};
     SC_TRY(sc_daemon_web(&r->d, &r->web, r->o.web_port));
     r->flush = (struct sc_hook){.fn = on_flush, .arg = r};
     SC_TRY(join(r, public_host, port, r->web.port));
@@ -277,7 +310,7 @@ struct sc_error *sc_master_run(const struct sc_master_run *o) {
     if (!e) e = sc_election_runner_stop(r.election);
     r.election = NULL;
     sc_hook_remove(&r.flush);
-    sc_site_close(&r.rest.site);
+    sc_rest_close(&r.rest);
     sc_site_close(&r.web);
     sc_rpc_server_free(r.server);
     sc_peers_free(&r.peers);

@@ -19,6 +19,7 @@ struct sc_master_run {
     const char *zookeeper_url; /* recovery_dir is a znode of these servers; NULL: it is in the file system */
     uint32_t default_cores;   /* spark.deploy.defaultCores; 0: no bound */
     bool pack;                /* spark.deploy.spreadOut = false */
+    bool can_kill;            /* spark.ui.killEnabled */
     uint32_t driver_lease_ms, max_drivers, retained_drivers; /* master.h */
     void (*ready)(void *arg, const char *url, const char *web); /* it listens at url; its page is http://… */
     void (*say)(void *arg, const char *text);   /* what an operator wants to read; may be NULL */

@@ -9,7 +9,7 @@
 #include "roles/common/proto/web_url.h"
 #include "roles/common/shuffle/shuffle_files.h"
 
-enum { WORKERS_MAX = 10000, APPS_MAX = 10000, COMPLETED_MAX = 200, EXECUTOR_FAILURES_MAX = 10 };
+enum { WORKERS_MAX = 10000, APPS_MAX = 10000, COMPLETED_MAX = 200, EXECUTOR_FAILURES_MAX = 10, SHORTAGE_CHARS = 200 };
 
 enum executor_phase {
     EXECUTOR_STARTING,  /* launch sent */
@@ -69,6 +69,9 @@ struct app {
     sc_ms lost_since; /* of the driver's link */
     sc_us started, ended;
     char id[64];
+    char driver_id[64];            /* in cluster deploy mode; else empty */
+    char shortage[SHORTAGE_CHARS]; /* shortage.c; empty: it does not wait for resources */
+    bool takes_shortage;           /* its driver knows the message */
     const char *name, *user;
     char release[SC_RELEASE_CHARS];
     sc_ms refuse_at; /* releases.c; 0: it is not to be */
@@ -152,6 +155,9 @@ bool end_backoffs(struct app *a, sc_ms by);
 
 const char *app_state_name(const struct app *a); /* status.c */
 
+/* shortage.c: after placement, tells drivers why they get no executor */
+void report_shortages(struct sc_master *m);
+
 /* releases.c */
 bool worker_suits(const struct worker *w, const struct app *a);
 void releases_settle(struct sc_master *m); /* after every event */
@@ -160,7 +166,7 @@ void releases_settle(struct sc_master *m); /* after every event */
 /* Keeps where an executor that ends has its logs; best effort. */
 void remember_executor(struct app *a, const struct executor *e, Sc__ExecutorStatus status, const char *reason);
 void forget_executors(struct app *a);
-/* Two cells with links to stdout and stderr. `w` may be NULL; the other arguments are those of sc_log_url. */
+/* A cell with links to stdout and stderr. `w` may be NULL; the other arguments are those of sc_log_url. */
 void put_log_links(struct sc_buf *b, const struct worker *w, const char *id, int64_t executor_id);
 
 /* registry.c: workers */

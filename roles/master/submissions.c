@@ -1,4 +1,4 @@
-#include "drivers.h"
+#include "kill.h"
 
 #define MANAGER_NAME "The standalone master"
 #define REPORTS_DUE_MS 45000 /* workers need 30 s to notice a master that went silent */
@@ -139,15 +139,14 @@ void driver_submit(struct sc_master *m, uint64_t peer, const Sc__SubmitDriver *r
 
 /* ---- --status and --kill ---- */
 
-/* Whether it was submitted to an earlier master, and workers may still be about to report it. */
-static bool may_be_recovered(const struct sc_master *m, const char *id) {
+bool driver_may_be_recovered(const struct sc_master *m, const char *id) {
     char first[SC_SUBMISSION_ID_CHARS];
     format_id(m, "driver", m->started + 2000000, 0, first);
     return m->now.ms - m->started_ms < REPORTS_DUE_MS && sc_submission_id_ok(id) && strcmp(id, first) < 0;
 }
 
 struct sc_error *driver_not_found(const struct sc_master *m, const char *id) {
-    if (may_be_recovered(m, id))
+    if (driver_may_be_recovered(m, id))
         return SC_ERR(MANAGER, {"manager", MANAGER_NAME}, {"action", SC_F("find %s yet", id)},
                       {"reason", "it has just started, and workers may still report the driver; try again later"});
     return SC_ERR(SUBMISSION_NOT_FOUND, {"manager", MANAGER_NAME}, {"id", id},
@@ -155,9 +154,13 @@ struct sc_error *driver_not_found(const struct sc_master *m, const char *id) {
 }
 
 void driver_request(struct sc_master *m, uint64_t peer, const Sc__DriverRequest *request) {
+    if (sc_is_standalone_app_id(request->driver_id)) {
+        app_request(m, peer, request);
+        return;
+    }
     struct driver *d = driver_find(m, request->driver_id);
     if (!d) {
-        driver_refuse(m, peer, driver_not_found(m, request->driver_id), may_be_recovered(m, request->driver_id));
+        driver_refuse(m, peer, driver_not_found(m, request->driver_id), driver_may_be_recovered(m, request->driver_id));
         return;
     }
     if (!request->kill) {

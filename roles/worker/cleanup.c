@@ -15,13 +15,6 @@
 #define DEPTH_MAX 8u /* of what is examined for its age; the logs are at depth 2 */
 
 /* app-YYYYMMDDhhmmss-NNNN */
-static bool is_application_id(const char *name) {
-    static const char digits[] = "0123456789";
-    if (strncmp(name, "app-", 4) != 0 || strspn(name + 4, digits) != 14 || name[18] != '-')
-        return false;
-    return name[19] && !name[19 + strspn(name + 19, digits)];
-}
-
 static DIR *open_directory(int parent, const char *name) {
     int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     DIR *directory = fd < 0 ? NULL : fdopendir(fd);
@@ -83,7 +76,7 @@ static void sweep(void *arg) {
     int fd = dirfd(directory);
     for (const struct dirent *entry; !sc_cancelled(&c->cancel) && (entry = readdir(directory));) {
         const char *name = entry->d_name;
-        if (!is_application_id(name) && !sc_submission_id_ok(name))
+        if (!sc_is_standalone_app_id(name) && !sc_submission_id_ok(name))
             continue;
         if (is_running(c, fd, name) || is_in_use(fd, name, cutoff_ms, 0))
             continue;

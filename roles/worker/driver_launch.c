@@ -10,6 +10,7 @@ static struct sc_error *encode_start(const struct sc_driver_launch *l, const str
     const char *host = l->options->host ? l->options->host : "127.0.0.1";
     const char *const settings[][2] = {
         {"spark.master", l->options->masters},
+        {"spark.sparkc.driverId", order->app_id},
         {"spark.driver.bindAddress", host},
         {"spark.driver.host", l->options->public_host ? l->options->public_host : host},
     };

@@ -6,24 +6,23 @@
 #define FINAL_FIGURES_MS 120000 /* for which a finished executor keeps its series, so that a scrape sees their last values */
 
 static void put_logs(struct sc_buf *b, const char *id, int64_t executor_id) {
-    char url[SC_LOG_URL_CHARS];
-    sc_page_link(b, sc_log_url(NULL, id, executor_id, "stdout", url), "stdout");
-    sc_page_link(b, sc_log_url(NULL, id, executor_id, "stderr", url), "stderr");
+    char out[SC_LOG_URL_CHARS], err[SC_LOG_URL_CHARS];
+    sc_page_logs(b, sc_log_url(NULL, id, executor_id, "stdout", out), sc_log_url(NULL, id, executor_id, "stderr", err));
 }
 
 static void put_children(struct sc_buf *b, const char *heading, const char *none, const struct child *list, bool ended) {
     size_t n = 0;
     for (const struct child *c = list; c; c = c->next) n++;
     if (!sc_page_table(b, heading, n, none,
-                       ended ? "Application|#Executor|Logs||Name|User|#Cores|#CPU time|#Run queue|#Disk wait|Reason" : "Application|#Executor|Logs||Name|User|State|" SC_PAGE_USAGE_COLUMNS))
+                       ended ? "Application|#Executor|Logs|Name|User|#Cores|#CPU time|#Run queue|#Disk wait|Reason" : "Application|#Executor|Logs|Name|User|State|" SC_PAGE_USAGE_COLUMNS))
         return;
     for (const struct child *c = list; c; c = c->next) {
         sc_page_row(b);
-        sc_page_link(b, ended || !c->app_url[0] ? NULL : c->app_url, "%s", c->app_id);
+        sc_page_name(b, ended || !c->app_url[0] ? NULL : c->app_url, c->app_id);
         sc_page_number(b, "%" PRIu32, c->executor_id);
         put_logs(b, c->app_id, c->executor_id);
-        sc_page_cell(b, "%s", c->app_name);
-        sc_page_cell(b, "%s", c->user);
+        sc_page_name(b, NULL, c->app_name);
+        sc_page_name(b, NULL, c->user);
         if (ended) {
             sc_page_number(b, "%" PRIu32, c->cores);
             const uint64_t times_us[] = {c->usage.now.cpu_us, c->usage.now.waited_us, c->usage.now.off_cpu_us[SC_USAGE_DISK]};
@@ -41,14 +40,14 @@ static void put_children(struct sc_buf *b, const char *heading, const char *none
 static void put_drivers(struct sc_buf *b, const struct sc_worker *w) {
     size_t n = 0;
     for (const struct driver *d = w->drivers; d; d = d->next) n++;
-    if (!n || !sc_page_table(b, "Drivers", n, "", "Driver|#Attempt|Logs||Name|User|State|#Cores|#Memory|Reason")) return;
+    if (!n || !sc_page_table(b, "Drivers", n, "", "Driver|#Attempt|Logs|Name|User|State|#Cores|#Memory|Reason")) return;
     for (const struct driver *d = w->drivers; d; d = d->next) {
         sc_page_row(b);
         sc_page_cell(b, "%s", d->s.id);
         sc_page_number(b, "%" PRIu32, d->s.attempt);
         put_logs(b, d->s.id, SC_LOG_OF_DRIVER);
-        sc_page_cell(b, "%s", d->s.name);
-        sc_page_cell(b, "%s", d->s.user);
+        sc_page_name(b, NULL, d->s.name);
+        sc_page_name(b, NULL, d->s.user);
         sc_page_badge(b, d->child ? SC_TONE_GOOD : SC_TONE_PLAIN, sc_submission_state_name(d->s.state));
         sc_page_number(b, "%" PRIu32, d->s.cores);
         sc_page_number(b, "%s", SC_BYTES_TEXT(d->s.memory_bytes));

@@ -241,6 +241,72 @@ def mistakes_are_named_before_anything_is_created(api):
     assert not api.requests
 
 
+def forbidden(resource):
+    return 403, {"message": f'{resource} is forbidden: User "u" cannot create resource "{resource}" in API group ""'}
+
+
+def submit(api, conf=None):
+    conf = {K + "submission.waitAppCompletion": "false"} | (conf or {})
+    return api.start("submit", "--deploy-mode", "cluster", api.write("a.py", ""), conf=conf)
+
+
+def a_role_without_secrets_gets_config_maps(api):
+    api.answer = lambda request: forbidden("secrets") if request.target.startswith("secrets") else None
+    api.ends(submit(api), 0, "RBAC forbids Secrets in the namespace team", "pod name: a-py-")
+    stored = api.seen("POST", "configmaps")[-1]
+    assert "dryRun" not in stored.query and list(stored.body["binaryData"]) == ["executor-template.json", "bundle"]
+    assert {"name": stored.body["metadata"]["name"]} in [v.get("configMap") for v in api.pods[0]["spec"]["volumes"]]
+    api.ends(submit(api, {K + "authenticate.driver.oauthToken": "t"}), 1, "credentials require a Secret")
+    api.ends(submit(api, {"spark.sparkc.kubernetes.configMapFallback": "false"}), 1, "rbac.yaml")
+    api.requests.clear()
+    driver = api.driver()
+    instance = api.nth(1, "POST").body["metadata"]["labels"]["sparkc-instance"]
+    driver.kill()
+    api.nth(2, "DELETE", f"configmaps/sparkc-{instance}-executor")
+
+
+def a_templates_owners_are_kept(api):
+    owner = {"apiVersion": "v", "kind": "SparkApplication", "name": "a", "uid": "1", "controller": True}
+    template = {"metadata": {"ownerReferences": [owner]}, "spec": {"hostNetwork": True}}
+    path = api.write("owned.json", json.dumps(template))
+    api.ends(submit(api, {K + "driver.podTemplateFile": path}), 0)
+    api.driver({K + "executor.podTemplateFile": path})
+    driver, executor = (api.nth(n, "POST").body["metadata"]["ownerReferences"] for n in (1, 2))
+    assert driver == [owner] and [(o["kind"], o["controller"]) for o in executor[1:]] == [("Secret", False)]
+    template["metadata"]["uid"] = "of a running pod"
+    api.ends(submit(api, {K + "driver.podTemplateFile": api.write("copy.json", json.dumps(template))}), 0)
+    assert "ownerReferences" not in api.pods[-1]["metadata"]
+
+
+def a_busy_server_is_asked_again(api):
+    failures = [(429, {}), (503, {}), (409, {"reason": "Conflict"}), (503, {})]
+    api.answer = lambda request: failures.pop() if failures and request.target == "pods" else None
+    api.ends(submit(api), 0)
+    assert len(api.seen("POST")) == 5
+
+
+def containers_have_sparks_sizes(api):
+    conf = {"spark.executor.pyspark.memory": "1g", "spark.memory.offHeap.size": "100m"}
+    conf |= {"spark.executor.memoryOverhead": "10m", "spark.memory.offHeap.enabled": "true"}
+    api.driver(conf)
+    assert api.nth(1, "POST").body["spec"]["containers"][0]["resources"]["limits"]["memory"] == "1134Mi"
+    api.start("connect", "--port", "0", conf=conf)
+    assert api.nth(2, "POST").body["spec"]["containers"][0]["resources"]["limits"]["memory"] == "2158Mi"
+    assert "WARN" not in api.log.read_text()
+
+
+def only_the_default_seccomp_profile_yields_to_openshift(api):
+    refusal = 403, {"message": f"unable to validate: [{'provider x: Forbidden, ' * 99} seccomp may not be set]"}
+    api.answer = lambda request: refusal if "seccompProfile" in json.dumps(request.body) else None
+    api.ends(submit(api), 0)
+    assert [len(pod["spec"]["containers"]) for pod in api.pods] == [2, 2]
+    chosen = api.write("chosen.yaml", "spec: {securityContext: {seccompProfile: {type: RuntimeDefault}}}")
+    api.ends(submit(api, {K + "driver.podTemplateFile": chosen}), 1, "unable to validate")
+    api.requests.clear()
+    api.driver({"spark.executor.instances": 2})
+    assert ["seccomp" in json.dumps(api.nth(n, "POST").body) for n in (1, 2, 3)] == [True, False, False]
+
+
 def run(case):
     with tempfile.TemporaryDirectory() as directory:
         api = Api(directory)
@@ -268,6 +334,11 @@ def main():
         a_plugin_runs_again_when_its_token_is_rejected,
         credentials_go_only_to_their_own_cluster,
         mistakes_are_named_before_anything_is_created,
+        a_role_without_secrets_gets_config_maps,
+        a_templates_owners_are_kept,
+        a_busy_server_is_asked_again,
+        containers_have_sparks_sizes,
+        only_the_default_seccomp_profile_yields_to_openshift,
     )
     with ThreadPoolExecutor(len(cases)) as pool:
         results = list(pool.map(run, cases))

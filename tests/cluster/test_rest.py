@@ -2,13 +2,15 @@
 """Spark's submission API on the master, with curl. tests/external/check_submission.py uses Spark's own client."""
 
 import json
+import os
+import subprocess
 import sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 from deployment import Cluster, curl, page
-from harness import until
-from processes import run_tests
+from harness import WAIT_S, until
+from processes import Skip, run_tests
 
 REST = {"spark.master.rest.enabled": "true", "spark.master.rest.port": "0"}
 SMALL = {"spark.driver.memory": "256m", "spark.executor.memory": "256m", "spark.cores.max": 1}
@@ -99,11 +101,27 @@ def only_the_submission_token_may_submit(scratch):
     assert "submission API" not in scratch.daemon("master").log()
 
 
+def a_drivers_state_is_open_and_on_a_line_of_its_own(scratch):
+    """Airflow splits that line at " : ", and has no token."""
+    if os.geteuid():
+        raise Skip("only root can ask as another user")
+    for protected in False, True:
+        c = Cluster(scratch, workers=0, conf={**REST, "spark.sparkc.ui.protectMetrics": str(protected).lower()})
+        api = Api(c)
+        driver = api.create("/a.sql")["submissionId"]
+        command = ["curl", "-qs", "--noproxy", "*", f"{api.url}/v1/submissions/status/{driver}"]
+        text = subprocess.run(command, user=12345, capture_output=True, text=True, check=True, timeout=WAIT_S).stdout
+        assert ('  "driverState" : "SUBMITTED",' in text.splitlines()) != protected and "free core" not in text, text
+        assert "free core" in api.call(f"status/{driver}")["message"]
+        assert c.run("--status", driver).stderr == "driverState : SUBMITTED\n"
+
+
 if __name__ == "__main__":
     sys.exit(
         run_tests(
             drivers_are_created_watched_killed_and_cleared,
             bad_requests_get_typed_errors,
             only_the_submission_token_may_submit,
+            a_drivers_state_is_open_and_on_a_line_of_its_own,
         )
     )

@@ -12,7 +12,7 @@ VALIDATION = re.compile(r"^static [^\n]*\b(check_changeable|check_word|is_\w+_it
 # and entries in the summary of an Iceberg snapshot.
 NOT_SETTINGS = re.compile(
     r".*\.$|spark\.(sql\.hive\.convert|sql\.catalyst\.type|sparkc\.cached|sparkc\.collation|watermarkDelayMs)$"
-    r"|spark\.sql\.streaming\.(epochId|queryId)$"
+    r"|spark\.sql\.streaming\.(epochId|queryId)$|spark\.connect\.SparkConnectService$"
 )
 # Properties of a job in an event log.
 JOB_PROPERTIES = {"spark.job.description", "spark.job.tags", "spark.jobGroup.id", "spark.sql.execution.id"}

@@ -21,6 +21,8 @@ import servers
 
 # isort: split
 import node
+import spark_operator
+from airflow_task import Task
 from harness import WAIT_S, until
 from servers import BUILD, ROOT
 from space import IMAGE, PYTHON_IMAGE, K, Space
@@ -252,6 +254,59 @@ def quota(s):
     run = s.sql().says("exceeded quota: few")
     s.apply("ResourceQuota", "few", spec={"hard": {"pods": "1"}})  # one of two executors is enough
     run.ends(0, "1000")
+
+
+def airflow_task(s, mode, text, **arguments):
+    conf = {k: v for k, v in (s.conf | SMALL).items() if k != "spark.master"}
+    application = s.write(f"airflow{len(s.runs)}.sql", text)
+    arguments |= {"application": application, "deploy_mode": mode, "conf": conf}
+    s.runs.append(Task(s.directory, s.env, s.conf["spark.master"], {"namespace": s.name}, **arguments))
+    return s.runs[-1]
+
+
+@in_both_modes
+def airflow_submits_follows_and_kills(s, mode):
+    good, bad = (airflow_task(s, mode, text) for text in ("SELECT count(*) FROM range(9);", "SELECT * FROM nowhere;"))
+    good.ends("succeeded")
+    bad.ends("failed")
+    s.kubectl("delete", "pods", "--all")
+    task = airflow_task(s, mode, "SELECT sum(id % 7) FROM range(0, 1000000000000000, 1, 1);", num_executors=1)
+    task.until("an executor", s.executors)
+    task.kill()
+    until("all pods to go", lambda: not s.objects("pods", "spark-role"), 0.3)
+
+
+@case
+def airflow_follows_the_driver_pod(s):
+    task = airflow_task(s, "cluster", "SELECT count(*) FROM range(9);", track_driver_via_k8s_api=True)
+    assert "phase: Succeeded" in task.ends("succeeded")
+
+
+@case
+def the_spark_operator_runs_and_owns_applications(s):
+    manual = (ROOT / "docs/orchestrators.md").read_text()
+    manifest = re.search(r"```yaml\n(apiVersion: sparkoperator.*?)```", manual, re.S)[1]
+    manifest = manifest.replace("registry.example.com/sparkc-python:1", PYTHON_IMAGE).replace(
+        "spark-operator-spark", "job"
+    )
+
+    def apply(name, program, *arguments):
+        text = manifest.replace("name: nightly", f"name: {name}").replace("local:///opt/jobs/nightly.py", str(program))
+        s.kubectl("apply", "-f", "-", input=text + f"  arguments: {json.dumps(arguments)}\n")
+
+    with spark_operator.running(s) as operator:
+        apply("good", HERE / "kubernetes/job.py", s.gate.url, "count")
+        spark_operator.await_state(s, operator, "good", "COMPLETED")
+        output = s.kubectl("logs", "good-driver")
+        assert "count 1000" in output and output.count("WARN") == 1 and "in a ConfigMap" in output, output
+        apply("bad", s.write("bad.py", "raise SystemExit(3)"))
+        spark_operator.await_state(s, operator, "bad", "FAILED")
+        apply("long", HERE / "kubernetes/job.py", s.gate.url, "count", "pause")
+        spark_operator.await_state(s, operator, "long", "RUNNING")
+        operator.until("the pause", lambda: s.gate.callers("pause") and s.executors())
+        assert s.pod("long-driver")["metadata"]["ownerReferences"][0]["kind"] == "SparkApplication"
+    s.kubectl("delete", "sparkapplications", "--all")  # the operator is gone, so only the owners delete anything
+    until("all objects to go", lambda: not s.objects("pods,configmaps", "sparkc-instance"), 0.3)
 
 
 @case

@@ -21,6 +21,7 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 import servers
 import yarn_cluster
+from airflow_task import Task
 from harness import WAIT_S, environment, until
 from yarn_cluster import DATA_NODE, GLIBC, NODES, USER, rest
 
@@ -202,13 +203,38 @@ def answers(text):
 
 
 def sql_in_client_mode(c):
-    tagged = conf(yarn_tags="nightly, etl", yarn_priority=3, executor_memoryOverhead="256m")
+    tagged = conf(yarn_tags="nightly, etl", yarn_priority=3, executor_memoryOverhead="128m")
+    tagged += conf(memory_offHeap_enabled="true", memory_offHeap_size="128m", executor_pyspark_memory="1g")
     assert c.sql(COUNT, "--name", ODD, "--queue", "spare", *tagged).finish() == COUNTED
     application = c.expect_end("SUCCEEDED")
     shown = {key: application[key] for key in ("name", "user", "queue", "applicationType", "priority")}
     assert shown == {"name": ODD, "user": USER, "queue": "root.spare", "applicationType": "SPARK", "priority": 3}, shown
     assert {"nightly", "etl"} <= set(application["applicationTags"].split(","))
     assert re.search(rf"{application['id'][12:]}_01_000002 of capacity <memory:768,", c.cluster.log("a"))
+
+
+def airflow_task(c, mode, text, **arguments):
+    """Airflow kills with Hadoop's command `yarn`."""
+    java = f"java -XX:TieredStopAtLevel=1 -cp '{c.cluster.conf}:{c.cluster.jars}'"
+    c.file("yarn", f'#!/bin/sh\nexec {java} org.apache.hadoop.yarn.client.cli.ApplicationCLI "$@"\n')
+    (c.directory / "yarn").chmod(0o755)
+    env = c.env | {"PATH": f"{c.directory}:{c.env['PATH']}"}
+    extra = {"yarn_resourcemanager_webapp_address": "127.0.0.1:8088"}
+    arguments |= {"executor_memory": "512m", "driver_memory": "512m", "num_executors": 1, "deploy_mode": mode}
+    application = c.file(f"airflow-{len(c.submissions)}.sql", text)
+    c.submissions.append(Task(c.directory, env, "yarn", extra, application=application, **arguments))
+    return c.submissions[-1]
+
+
+def airflow_submits_follows_and_kills(c):
+    for mode, arguments in ("client", {}), ("cluster", {"durable": False}):
+        airflow_task(c, mode, COUNT, **arguments).ends("succeeded")
+        airflow_task(c, mode, "SELECT * FROM nowhere", **arguments).ends("failed")
+        task = airflow_task(c, mode, ENDLESS, **arguments)
+        task.until("an executor", executors)
+        task.kill()
+        c.expect_nothing_left()
+    airflow_task(c, "cluster", COUNT, yarn_track_via_rm_api=True).ends("succeeded")
 
 
 def python_in_client_mode(c):
@@ -590,6 +616,7 @@ CASES = [
     sessions_one_after_another,
     executor_lost_in_mid_query,
     executor_exceeds_its_memory,
+    airflow_submits_follows_and_kills,
     master_lost_in_client_mode,
     master_lost_in_cluster_mode,
     driver_killed,

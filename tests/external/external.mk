@@ -5,7 +5,7 @@ $(SPARK_VENV)/ready: tests/external/requirements.txt FORCE
 	$(venv)
 
 # These checks have an environment of their own.
-OWN_VENVS := dbt projects trainers
+OWN_VENVS := airflow dbt projects trainers
 $(OWN_VENVS:%=$(BUILD)/%-venv/ready): $(BUILD)/%-venv/ready: tests/external/%/requirements.txt FORCE
 	$(venv)
 
@@ -20,17 +20,18 @@ interop: export SC_TEST_FILES_MIB ?= 16384
 interop: DEPS += $(if $(shell command -v javac),,default-jdk-headless)
 interop: DEPS += $(if $(shell command -v mvn),,maven)
 interop: DEPS += $(if $(filter azure,$(INTEROP)),$(if $(shell command -v npm),,npm))
-interop: DEPS += $(if $(filter gcs,$(INTEROP)),$(if $(shell command -v go),,golang-go))
+interop: DEPS += $(if $(filter gcs kubernetes,$(INTEROP)),$(if $(shell command -v go),,golang-go))
 interop: DEPS += $(if $(filter hdfs,$(INTEROP)),krb5-kdc krb5-admin-server krb5-user) curl iproute2 openssl
 interop: DEPS += $(if $(filter ha,$(INTEROP)),zookeeper)
 interop: DEPS += $(if $(filter image,$(INTEROP)),skopeo)
 interop: DEPS += $(if $(filter jdbc,$(INTEROP)),postgresql mariadb-server libsqliteodbc odbc-postgresql)
 interop: DEPS += $(if $(filter kubernetes,$(INTEROP)),libseccomp2)
 interop: DEPS += $(if $(filter mesos,$(INTEROP)),libsvn1 libapr1 libsasl2-2)
+interop: DEPS += $(if $(filter proxy,$(INTEROP)),nginx)
 interop: DEPS += $(if $(filter ui,$(INTEROP)),chromium chromium-driver)
 interop: deps ## compare with a real Spark and JVM; ONLY=name runs tests/external/check_name.py
 	@$(MAKE) --no-print-directory all $(SPARK_VENV)/ready $(BUILD)/tests/unit/roles/common/value/test_regex \
-	    $(patsubst %,$(BUILD)/%-venv/ready,$(filter $(OWN_VENVS),$(INTEROP)))
+	    $(patsubst %,$(BUILD)/%-venv/ready,$(sort $(filter $(OWN_VENVS),$(INTEROP)) $(if $(filter kubernetes yarn,$(INTEROP)),airflow)))
 	$(if $(filter kubernetes image,$(INTEROP)),@$(MAKE) --no-print-directory image)
 	$(if $(filter wheel,$(INTEROP)),@$(MAKE) --no-print-directory portable-wheel)
 	$(RUN_TESTS) --command $(SPARK_VENV)/bin/python tests/external/install.py $(INTEROP)

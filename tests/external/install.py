@@ -13,7 +13,7 @@ import pyspark
 import servers
 import yarn_cluster
 from first_release import released_binary
-from kubernetes import node
+from kubernetes import node, spark_operator
 from mesos import cluster
 from processes import Skip
 from projects.suites import SUITES
@@ -36,7 +36,7 @@ INSTALLERS = {
     "image": [servers.image_wheels],
     "jdbc": [databases.driver_jars],
     "kafka": [kafka_broker.broker_jars, lambda: kafka_broker.spark_connector(pyspark.__version__)],
-    "kubernetes": [node.install],
+    "kubernetes": [node.install, spark_operator.install],
     "mesos": [cluster.install],
     "parquet": [lambda: servers.avro_jar(pyspark.__version__)],
     "projects": [servers.delta_class_path, *(suite.archive for suite in SUITES)],

@@ -12,7 +12,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     struct sc_str decoded = {0};
     const char *token = NULL;
     uint64_t number = 0;
-    (void)sc_text_time_us(input);
+    (void)sc_text_exact_time_us(input);
     (void)sc_text_number(input, &number);
     (void)sc_text_decode(&t, input, true);
     (void)sc_text_from_base64(&t, input, &decoded);

@@ -131,6 +131,11 @@ def test_gcs_bills_the_requester(tmp_path):
     assert projects(gcs(tmp_path), "AUTO") == projects(gcs(tmp_path), "CUSTOM", "a") == {None}
 
 
+def test_gcs_keeps_the_milliseconds_that_yarn_compares(tmp_path):
+    times = "SELECT DISTINCT unix_micros(modificationTime) % 1000000 FROM binaryFile.`@/out`"
+    assert gcs(tmp_path).sql(f"{overwrite('out')}; {times}") == ["125000"]
+
+
 def test_gzip_that_the_name_does_not_tell(tmp_path):
     store, packed = gcs(tmp_path), gzip.compress(b"1\n2\n")
     store.mock.objects.update({"x.csv": packed, "x.csv.gz": packed})

@@ -3,6 +3,7 @@
 import os
 import signal
 import socket
+import ssl
 import subprocess
 import uuid
 from pathlib import Path
@@ -165,6 +166,71 @@ def test_tls_carries_large_results_and_refuses_cleartext(tmp_path):
         with grpc.secure_channel(f"localhost:{port_of(server)}", credentials, options) as channel:
             answers = channel.unary_stream(EXECUTE)(query_request(MANY_ROWS), timeout=WAIT_S)
             assert sum(proto.ExecutePlanResponse.FromString(a).arrow_batch.row_count for a in answers) == 1000000
+
+
+@pytest.mark.parametrize("version", ["TLSv1.2", "TLSv1.3"])
+def test_tls_1_2_requires_the_setting(tmp_path, version):
+    certificate, key = make_certificate(tmp_path, "server")
+    client = ssl.create_default_context(cafile=certificate)
+    client.maximum_version = ssl.TLSVersion.TLSv1_2
+    client.set_alpn_protocols(["h2"])
+    options = ("--conf", f"spark.sparkc.connect.tls.minVersion={version}") if version == "TLSv1.2" else ()
+    with (
+        connect_server(*tls_options(certificate, key), *options) as server,
+        socket.create_connection(("localhost", port_of(server)), WAIT_S) as plain,
+    ):
+        if not options:
+            with pytest.raises((ssl.SSLError, ConnectionError)):
+                client.wrap_socket(plain, server_hostname="localhost")
+            return
+        with client.wrap_socket(plain, server_hostname="localhost") as secure:
+            assert secure.selected_alpn_protocol() == "h2" and secure.cipher()[0].startswith("ECDHE")
+            secure.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
+            assert secure.recv(9)[3] == 4  # SETTINGS
+    assert "TLSv1.2 or TLSv1.3" in failure_to_start(tmp_path, "--conf", "spark.sparkc.connect.tls.minVersion=1.1")
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can open a socket as another user")
+def test_health_requires_no_token(server):
+    with grpc.insecure_channel(f"127.0.0.1:{port_of(server)}", [("grpc.use_local_subchannel_pool", 1)]) as channel:
+
+        def check(request, method="/grpc.health.v1.Health/Check"):
+            return channel.unary_unary(method)(request, timeout=WAIT_S)
+
+        os.seteuid(12345)
+        try:
+            assert check(b"") == b"\x08\x01"
+        finally:
+            os.seteuid(0)
+        assert check(b"\x0a\x21spark.connect.SparkConnectService") == b"\x08\x01"
+        assert refusal(lambda: check(b"\x0a\x05other"))[0] == grpc.StatusCode.NOT_FOUND
+        assert refusal(lambda: check(bytes(2000)))[0] == grpc.StatusCode.RESOURCE_EXHAUSTED
+        assert refusal(lambda: check(b"", "/AWS.ALB/healthcheck"))[0] == grpc.StatusCode.UNIMPLEMENTED
+        assert refusal(lambda: ask_version(channel))[0] == grpc.StatusCode.UNAUTHENTICATED
+
+
+def test_a_silent_stream_is_ended_and_its_query_goes_on():
+    settings = ("spark.sparkc.connect.maxStreamSilence=1ms", "spark.sparkc.connect.reconnectTimeout=100ms")
+    with connect_server(*(f"--conf={s}" for s in settings)) as server, channel_to(server) as channel:
+        request = proto.ExecutePlanRequest.FromString(query_request(ENDLESS_WORK))
+        request.operation_id = str(uuid.uuid4())
+        request.request_options.add(reattach_options={"reattachable": True})
+        again = proto.ReattachExecuteRequest(session_id=request.session_id, operation_id=request.operation_id)
+        for method, message in (EXECUTE, request), *[(SERVICE + "ReattachExecute", again)] * 3:
+            answers = channel.unary_stream(method)(message.SerializeToString(), timeout=WAIT_S)
+            assert not any(proto.ExecutePlanResponse.FromString(a).HasField("result_complete") for a in answers)
+
+
+def test_no_row_is_lost_or_repeated_between_short_streams():
+    from pyspark.sql.connect.session import SparkSession
+
+    with connect_server("--conf", "spark.connect.execute.reattachable.senderMaxStreamDuration=1ms") as server:
+        spark = SparkSession.builder.remote(server.url).create()
+        spark.conf.set("spark.sql.execution.arrow.maxRecordsPerBatch", 5000)
+        assert spark.range(1000000).toArrow()["id"].to_pylist() == list(range(1000000))
+        with pytest.raises(Exception, match="DIVIDE_BY_ZERO"):
+            spark.sql("SELECT 1 / (id - 900000) FROM range(1000000)").toArrow()
+        spark.stop()
 
 
 def test_unusable_tls_files_are_named(tmp_path):

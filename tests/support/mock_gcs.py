@@ -73,7 +73,7 @@ class MockGcs:
 
     def describe(self, name):
         generation, seconds = self.stamps.get(name, (1, 1))
-        updated = time.strftime("%Y-%m-%dT%H:%M:%S.000Z", time.gmtime(seconds))
+        updated = time.strftime("%Y-%m-%dT%H:%M:%S.125Z", time.gmtime(seconds))
         return {"name": name, "size": str(len(self.objects[name])), "generation": str(generation), "updated": updated}
 
     def list(self, query):

@@ -1,5 +1,4 @@
 #include "view.h"
-#include "web_assets.h"
 
 static const struct page {
     const char *path; /* without its last slash */
@@ -61,12 +60,8 @@ void sc_ui_root(const char *path, char ret[SC_UI_ROOT_CHARS]) {
 
 struct sc_error *sc_ui_answer(const struct sc_ui_app *app, const char *path, const struct sc_http_request *request,
                               struct sc_http_response *ret) {
-    if (app->can_kill && !strcmp(path, "/static/kill.js")) {
-        ret->content_type = "text/javascript; charset=utf-8";
-        /* It sends the form key of net/http/http.h. Without that, the browser prompts for the token. */
-        sc_put_fmt(&ret->body, "%s", SC_ASSET_KILL_JS);
-        return NULL;
-    }
+    if (app->can_kill && !strcmp(path, SC_PAGE_KILL_SCRIPT))
+        return sc_page_answer_kill_script(NULL, request, ret);
     char root[SC_UI_ROOT_CHARS], base[SC_UI_ROOT_CHARS + SC_UI_BASE_CHARS];
     sc_ui_root(request->path, root);
     snprintf(base, sizeof base, "%s%s", root, app->base ? app->base : "");

@@ -1,6 +1,7 @@
 #include "metrics/web/ui/page.h"
 
 #include "base/json.h"
+#include "html.h"
 #include "web_assets.h"
 
 /* ---- text --------------------------------------------------------------------------------------------------------------- */
@@ -58,7 +59,8 @@ void sc_page_begin(struct sc_buf *b, const char *role, const char *name, enum sc
 void sc_page_begin_with(struct sc_buf *b, const char *role, const char *name, enum sc_page_tone tone, const char *status, bool reloads) {
     sc_put_fmt(b, "<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\"><meta name=\"viewport\" content=\"width=device-width\">"
                   "%s"
-                  "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'\"><title>sparkc ",
+                  "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'; "
+                  "script-src 'self'; form-action 'self'; base-uri 'none'\"><title>sparkc ",
                reloads ? "<meta http-equiv=\"refresh\" content=\"5\">" : "");
     put_text(b, sc_str_c(role));
     sc_put_fmt(b, ": ");
@@ -135,6 +137,13 @@ void sc_page_table_end(struct sc_buf *b) { sc_put_fmt(b, "</tr></table></div>\n"
     } while (0)
 
 void sc_page_cell(struct sc_buf *b, const char *fmt, ...) { PUT_CELL("<td>", "</td>"); }
+void sc_page_name(struct sc_buf *b, const char *href, const char *text) {
+    if (href)
+        sc_html(b, "<td class=\"b\"><a href=\"%s\">%s</a></td>", href, text);
+    else
+        sc_html(b, "<td class=\"b\">%s</td>", text);
+}
+void sc_page_date(struct sc_buf *b, sc_us time) { sc_html(b, "<td class=\"f\">%s</td>", SC_DATE_TEXT(time / 1000)); }
 void sc_page_long(struct sc_buf *b, const char *fmt, ...) { PUT_CELL("<td class=\"w\"><div>", "</div></td>"); }
 void sc_page_number(struct sc_buf *b, const char *fmt, ...) { PUT_CELL("<td class=\"n\">", "</td>"); }
 
@@ -144,10 +153,33 @@ void sc_page_bar(struct sc_buf *b, double part, const char *fmt, ...) {
     sc_put_fmt(b, "</td>");
 }
 
-void sc_page_badge(struct sc_buf *b, enum sc_page_tone tone, const char *text) {
+void sc_page_kill_script(struct sc_buf *b) { sc_put_fmt(b, "<script src=\"" SC_PAGE_KILL_SCRIPT "\"></script>"); }
+
+void sc_page_kill_button(struct sc_buf *b, const char *what, const char *id) {
+    sc_html(b, "<form method=\"post\" action=\"/%s/kill/?id=%s\" data-question=\"Kill %s?\"><button>Kill</button></form>", what, id, id);
+}
+
+struct sc_error *sc_page_answer_kill_script(void *arg, const struct sc_http_request *q, struct sc_http_response *ret) {
+    (void)arg, (void)q;
+    ret->content_type = "text/javascript; charset=utf-8";
+    sc_put_fmt(&ret->body, "%s", SC_ASSET_KILL_JS);
+    return NULL;
+}
+
+void sc_page_state(struct sc_buf *b, enum sc_page_tone tone, const char *text, const char *what, const char *id) {
     sc_put_fmt(b, "<td>");
     put_badge(b, tone, text);
+    if (id) sc_page_kill_button(b, what, id);
     sc_put_fmt(b, "</td>");
+}
+
+void sc_page_badge(struct sc_buf *b, enum sc_page_tone tone, const char *text) { sc_page_state(b, tone, text, NULL, NULL); }
+
+void sc_page_logs(struct sc_buf *b, const char *stdout_href, const char *stderr_href) {
+    if (stdout_href && stderr_href)
+        sc_html(b, "<td class=\"f\"><a href=\"%s\">stdout</a> <a href=\"%s\">stderr</a></td>", stdout_href, stderr_href);
+    else
+        sc_put_fmt(b, "<td></td>");
 }
 
 void sc_page_link(struct sc_buf *b, const char *href, const char *fmt, ...) {

@@ -161,6 +161,18 @@ int64_t sc_text_time_us(struct sc_str s) {
     return is_valid && (is_iso || month) ? (int64_t)timegm(&parts) * 1000000 : 0;
 }
 
+int64_t sc_text_exact_time_us(struct sc_str s) {
+    enum { POINT_AT = 19 };
+    int64_t us = sc_text_time_us(s);
+    const bool has_fraction = us && s.p[POINT_AT] == '.';
+    int64_t unit_us = 100000;
+    for (size_t i = POINT_AT + 1; has_fraction && i < s.n && unit_us >= 1000 && s.p[i] >= '0' && s.p[i] <= '9'; i++) {
+        us += (s.p[i] - '0') * unit_us;
+        unit_us /= 10;
+    }
+    return us;
+}
+
 int sc_text_read_file(struct sc_text *t, const char *path, struct sc_str *ret) {
     struct sc_buf content = {.limit = FILE_BYTES_MAX};
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);

@@ -39,7 +39,8 @@ bool sc_text_next(struct sc_str *rest, char separator, struct sc_str *ret);
 bool sc_text_is_one_of(struct sc_str word, const char *list); /* with spaces between its words */
 bool sc_text_number(struct sc_str s, uint64_t *ret);          /* only decimal digits */
 /* "2024-01-31T12:00:00.000Z" or "Wed, 31 Jan 2024 12:00:00 GMT", as microseconds since 1970; 0: it is neither. */
-int64_t sc_text_time_us(struct sc_str s);
+int64_t sc_text_time_us(struct sc_str s);       /* in whole seconds */
+int64_t sc_text_exact_time_us(struct sc_str s); /* with the milliseconds of the first form */
 
 /* A whole local file of at most 16 MiB. 0 or an errno. */
 int sc_text_read_file(struct sc_text *t, const char *path, struct sc_str *ret);

@@ -91,7 +91,8 @@ static const char *resource_of(struct sc_remote_call *c, const char *api, struct
 /* ---- reading ---- */
 
 static bool parse_object(const json_t *object, struct sc_file_info *ret) {
-    ret->mtime_us = sc_text_time_us(sc_str_c(json_string_value(json_object_get(object, "updated"))));
+    /* Hadoop's connector keeps the milliseconds, and YARN compares them with those of a staged file. */
+    ret->mtime_us = sc_text_exact_time_us(sc_str_c(json_string_value(json_object_get(object, "updated"))));
     ret->version = sc_version_of(sc_str_c(json_string_value(json_object_get(object, "generation"))));
     return sc_text_number(sc_str_c(json_string_value(json_object_get(object, "size"))), &ret->size);
 }

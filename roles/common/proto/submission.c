@@ -4,12 +4,23 @@
 
 #include "base/json.h"
 
-bool sc_submission_id_ok(const char *id) {
+static bool is_numbered_id(const char *id, const char *prefix) {
     static const char digits[] = "0123456789";
-    if (strncmp(id, "driver-", 7) != 0 || strspn(id + 7, digits) != 14 || id[21] != '-')
+    if (!sc_str_starts(sc_str_c(id), sc_str_c(prefix)))
         return false;
-    size_t n = strspn(id + 22, digits);
-    return n && n <= 10 && !id[22 + n];
+    id += strlen(prefix);
+    if (strspn(id, digits) != 14 || id[14] != '-')
+        return false;
+    size_t n = strspn(id + 15, digits);
+    return n && n <= 10 && !id[15 + n];
+}
+
+bool sc_submission_id_ok(const char *id) {
+    return is_numbered_id(id, "driver-");
+}
+
+bool sc_is_standalone_app_id(const char *id) {
+    return is_numbered_id(id, "app-");
 }
 
 const char *sc_submission_state_name(enum sc_submission_state state) {

@@ -39,6 +39,7 @@ static inline bool sc_submission_is_over(const struct sc_submission *s) {
 
 /* driver-YYYYMMDDhhmmss-NNNN, so it is safe as a directory's name. */
 bool sc_submission_id_ok(const char *id);
+bool sc_is_standalone_app_id(const char *id); /* app-YYYYMMDDhhmmss-NNNN */
 const char *sc_submission_state_name(enum sc_submission_state state);
 
 /* False: `info` is NULL or malformed. Long texts are truncated. */

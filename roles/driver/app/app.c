@@ -231,6 +231,12 @@ void sc_app_stop(struct sc_app *a, bool failed) {
 }
 
 const char *sc_app_id(const struct sc_app *a) { return a->app_id; }
+bool sc_app_is_removed(struct sc_app *a) {
+    pthread_mutex_lock(&a->lock);
+    const bool is_removed = a->removed != NULL;
+    pthread_mutex_unlock(&a->lock);
+    return is_removed;
+}
 struct sc_runner *sc_app_runner(struct sc_app *a) { return &a->runner; }
 
 /* ---- the sessions' side ------------------------------------------------------------------------------------------------- */
@@ -260,6 +266,9 @@ static struct sc_error *run_topology(struct sc_runner *r, const struct sc_conf *
         }
         if (a->execs_up) { /* those that were granted with the first are given a moment to come */
             if (!a->execs_expected || sc_now(clock) - a->first_up > 1000) break;
+        } else if (!a->had_master && a->key_refusals >= a->n_masters && a->master_error) { /* waiting will not help */
+            e = sc_error_copy(a->master_error);
+            break;
         } else if (!a->had_master && sc_app_is_standalone(a) && sc_now(clock) - start > patience) {
             e = sc_error_because(SC_ERR(UNREACHABLE, {"peer", a->o.master}, {"reason", SC_F("no master responded within %" PRId64 " s", patience / 1000)}), a->master_error);
             a->master_error = NULL;

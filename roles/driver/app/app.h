@@ -43,6 +43,7 @@ struct sc_app_options { /* borrowed until sc_app_stop has returned */
 };
 
 struct sc_error *sc_app_start(const struct sc_app_options *o, struct sc_app **ret);
+bool sc_app_is_removed(struct sc_app *a); /* the cluster has given it up, so every job fails */
 struct sc_runner *sc_app_runner(struct sc_app *a);
 /* The state as messages and pages tell it: "app-20260131120000-0001"; "local-…" in local mode. Any thread. */
 const char *sc_app_id(const struct sc_app *a);

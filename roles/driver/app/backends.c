@@ -20,6 +20,12 @@ static struct sc_error *invalid(const struct sc_app *a, enum sc_conf_key key, co
 }
 
 struct sc_error *sc_app_choose_backend(struct sc_app *a) {
+    const struct sc_str master = sc_str_c(a->o.master);
+    if (sc_conf_str(a->o.conf, SC_K_PYSPARK_MEMORY) && !sc_str_starts(master, SC_STR("k8s://")) &&
+        !sc_str_eqc(master, "yarn"))
+        sc_warn(a->o.warner,
+                "spark.executor.pyspark.memory is ignored: it enlarges containers on Kubernetes and YARN, and "
+                "the memory of Python workers is not limited.");
     if (!a->o.master)
         return NULL;
     const struct sc_manager_class *manager = sc_manager_find(a->o.master);
@@ -147,6 +153,7 @@ static struct sc_error *start_standalone(struct sc_app *a, const struct sc_alloc
     const char *user = getenv("USER");
     struct sc_standalone_options o = {.name = a->o.name,
                                       .user = user ? user : "root",
+                                      .driver_id = sc_conf_str(a->o.conf, SC_K_DRIVER_ID),
                                       .host = a->host,
                                       .port = a->port,
                                       .web_port = sc_app_web_port(a),

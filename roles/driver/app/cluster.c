@@ -63,6 +63,7 @@ static void master_failed(void *arg, struct sc_error *why) {
     pthread_mutex_lock(&a->lock);
     sc_error_free(a->master_error);
     a->master_error = why;
+    a->key_refusals = why->cls == SC_E_PEER_KEY ? a->key_refusals + 1 : 0;
     pthread_mutex_unlock(&a->lock);
     if (tries_next) sc_app_master_tick(a);
 }

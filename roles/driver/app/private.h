@@ -119,6 +119,7 @@ struct sc_app {
     sc_ms first_up; /* when there last was an executor after none */
     bool had_master;
     struct sc_error *master_error; /* why no master answers; NULL: one does, or none was tried */
+    uint32_t key_refusals;         /* the attempts in a row that failed for the cluster key */
     struct sc_error *removed;      /* the master has given us up: every later job fails with a copy of it */
 };
 

@@ -50,12 +50,6 @@ static struct sc_error *answer_api(void *arg, const struct sc_http_request *q, s
     return NULL;
 }
 
-static struct sc_error *refuse(struct sc_http_response *ret, unsigned status, const char *text) {
-    ret->status = status;
-    sc_put_fmt(&ret->body, "%s\n", text);
-    return NULL;
-}
-
 /* A stage is killed with its job, as in Spark. One that has ended meanwhile is left alone. */
 static struct sc_error *answer_kill(void *arg, const struct sc_http_request *q, struct sc_http_response *ret) {
     struct sc_app *a = arg;
@@ -63,10 +57,10 @@ static struct sc_error *answer_kill(void *arg, const struct sc_http_request *q, 
     bool is_stage = sc_str_starts(sc_str_c(q->path), SC_STR("/stages"));
     const char *what = is_stage ? "stage" : "job";
     uint64_t id;
-    if (!sc_conf_bool(a->o.conf, SC_K_UI_KILL_ENABLED)) return refuse(ret, 403, "spark.ui.killEnabled is false.");
-    if (!sc_http_number(sc_str_c(sc_http_query(q, "id")), &id)) return refuse(ret, 400, "The parameter id must be a number.");
+    if (!sc_conf_bool(a->o.conf, SC_K_UI_KILL_ENABLED)) return sc_http_refuse(ret, 403, "spark.ui.killEnabled is false.");
+    if (!sc_http_number(sc_str_c(sc_http_query(q, "id")), &id)) return sc_http_refuse(ret, 400, "The parameter id must be a number.");
     const struct sc_status_entry *target = sc_collection_find(is_stage ? &status->stages : &status->jobs, id);
-    if (!target) return refuse(ret, 404, SC_F("There is no %s %" PRIu64 ", or it is no longer retained.", what, id));
+    if (!target) return sc_http_refuse(ret, 404, SC_F("There is no %s %" PRIu64 ", or it is no longer retained.", what, id));
     const struct sc_status_job *job = is_stage ? sc_status_stage_job(status, (const void *)target) : (const void *)target;
     if (job && !target->is_finished && !a->ending) {
         struct sc_error *why = SC_ERR(CANCELLED, {"reason", SC_F("%s %" PRIu64 " was killed in the web UI", what, id)});
@@ -81,7 +75,7 @@ static struct sc_error *answer_kill(void *arg, const struct sc_http_request *q, 
 static struct sc_error *answer_kill_by_get(void *arg, const struct sc_http_request *q, struct sc_http_response *ret) {
     (void)arg;
     (void)q;
-    return refuse(ret, 405, "Killing requires POST.");
+    return sc_http_refuse(ret, 405, "Killing requires POST.");
 }
 
 /* The last one matches every path. */

@@ -87,3 +87,9 @@ uint64_t sc_executor_overhead_bytes(const struct sc_conf *conf, bool uses_python
                                        SC_K_EXECUTOR_MIN_OVERHEAD};
     return overhead_bytes(conf, keys, uses_python);
 }
+
+uint64_t sc_executor_extra_bytes(const struct sc_conf *conf, bool uses_python) {
+    const int64_t off_heap = sc_conf_bool(conf, SC_K_OFF_HEAP_ENABLED) ? sc_conf_int(conf, SC_K_OFF_HEAP_SIZE) : 0;
+    const bool has_python = uses_python && sc_conf_str(conf, SC_K_PYSPARK_MEMORY);
+    return (uint64_t)(off_heap >> 20 << 20) + (has_python ? (uint64_t)sc_conf_int(conf, SC_K_PYSPARK_MEMORY) : 0);
+}

@@ -90,6 +90,8 @@ struct sc_error *sc_executor_environment(struct sc_arena *a, const struct sc_con
  * Kubernetes, so other managers pass false. */
 uint64_t sc_driver_overhead_bytes(const struct sc_conf *conf, bool uses_python);
 uint64_t sc_executor_overhead_bytes(const struct sc_conf *conf, bool uses_python);
+/* What Spark adds to an executor's container beyond that: its off-heap memory, and that for a Python program. */
+uint64_t sc_executor_extra_bytes(const struct sc_conf *conf, bool uses_python);
 
 /* ---- cluster deploy mode ---- */
 
@@ -110,6 +112,9 @@ struct sc_driver_ops {
     struct sc_error *(*status)(const struct sc_manager_context *c, const char *id, struct sc_arena *a,
                                struct sc_driver_status *ret);
     struct sc_error *(*kill)(const struct sc_manager_context *c, const char *id);
+    /* The words that schedulers such as Airflow look for in the output of spark-submit: after the submission if `s` is
+     * NULL, else with a status. The function and its result may be NULL. */
+    const char *(*spark_line)(struct sc_arena *a, const char *id, const struct sc_driver_status *s);
     const char *wait_key; /* the boolean setting that makes `sparkc submit` wait for the end */
     bool waits_by_default;
 };

@@ -146,8 +146,8 @@ class Space:
         return {p["metadata"]["labels"]["spark-exec-id"]: p for p in running}
 
     def leftovers(self):
-        found = self.objects("pods,secrets", "sparkc-instance")
-        kept = [o for o in found if o["kind"] == "Secret" or o["metadata"]["labels"]["spark-role"] == "executor"]
+        found = self.objects("pods,secrets,configmaps", "sparkc-instance")
+        kept = [o for o in found if o["kind"] != "Pod" or o["metadata"]["labels"]["spark-role"] == "executor"]
         return [o["metadata"]["name"] for o in kept]
 
     def expect_nothing_left(self):

@@ -41,13 +41,11 @@ static void give_up(struct sc_k8s_executors *m, uint32_t id, struct sc_error *wh
 static struct sc_error *send_pod(struct sc_k8s_executors *m, uint32_t id, enum sc_k8s_failure *ret_failure) {
     struct sc_k8s_builder b = {.conf = m->context.conf};
     struct sc_k8s_response response = {0};
-    const struct sc_k8s_request request = {.resource = "pods",
-                                           .body = sc_k8s_executor_pod(m, &b, id),
-                                           .action = "create an executor pod",
-                                           .cancel = &m->aborting,
-                                           .is_sent_once = true};
+    struct sc_k8s_pod pod = sc_k8s_executor_pod(m, &b, id);
+    const struct sc_k8s_request request = {
+        .action = "create an executor pod", .cancel = &m->aborting, .is_sent_once = true};
     if (sc_k8s_is_ok(&b))
-        sc_k8s_check(&b, sc_k8s_create(&m->client, request, SC_K8S_INSTANCE_LABEL, &response));
+        sc_k8s_check(&b, sc_k8s_create_pod(&m->client, &pod, request, &m->omits_seccomp, &response));
     json_decref(response.body);
     *ret_failure = response.failure;
     return sc_k8s_finish(&b);

@@ -39,15 +39,33 @@ struct sc_error *sc_k8s_delete_executor_pods(struct sc_k8s_client *c, const stru
     return delete_all(c, &pods);
 }
 
-struct sc_error *sc_k8s_clean(struct sc_k8s_client *c, const struct sc_k8s_cleanup *what) {
-    const struct sc_k8s_request secrets = {"DELETE",
-                                           "secrets",
+static struct sc_error *delete_secrets(struct sc_k8s_client *c, const struct sc_k8s_cleanup *what,
+                                       const char *resource) {
+    const struct sc_k8s_request request = {"DELETE",
+                                           resource,
                                            what->secret,
                                            what->secret ? NULL : what->labels,
                                            .action = "delete the application's Secret",
                                            .is_sent_once = what->is_sent_once};
+    return delete_all(c, &request);
+}
+
+/* The submitter and the driver have accounts of their own, so one may have used a Secret and the other a ConfigMap. */
+static struct sc_error *delete_either_kind(struct sc_k8s_client *c, const struct sc_k8s_cleanup *what) {
+    struct sc_error *e = delete_secrets(c, what, "secrets");
+    const bool is_denied = e && e->cls == SC_E_MANAGER_DENIED;
+    if (!is_denied && !what->uses_config_map)
+        return e;
+    struct sc_error *other = delete_secrets(c, what, "configmaps");
+    const bool counts = other ? other->cls != SC_E_MANAGER_DENIED : is_denied;
+    sc_error_free(counts ? e : other);
+    return counts ? other : e;
+}
+
+struct sc_error *sc_k8s_clean(struct sc_k8s_client *c, const struct sc_k8s_cleanup *what) {
     struct sc_error *first = sc_k8s_delete_executor_pods(c, what);
-    struct sc_error *second = delete_all(c, &secrets);
+    struct sc_error *second = what->secret ? delete_secrets(c, what, what->uses_config_map ? "configmaps" : "secrets")
+                                           : delete_either_kind(c, what);
     if (!first)
         return second;
     sc_error_free(second);
@@ -64,7 +82,9 @@ struct sc_error *sc_k8s_clean_after(struct sc_k8s_client *c, const json_t *drive
     const char *id = sc_k8s_submitted_app_id(driver_pod);
     if (!id)
         return NULL;
+    const json_t *volume = sc_k8s_find(sc_k8s_at(driver_pod, "spec.volumes"), "name", SC_K8S_SECRET_VOLUME);
     const struct sc_k8s_cleanup what = {
+        .uses_config_map = sc_k8s_at(volume, "configMap") != NULL,
         .labels = SC_F(SC_K8S_APP_LABEL "=%s," SC_K8S_INSTANCE_LABEL, id),
         .keeps_pods = sc_k8s_equals(driver_pod, "metadata.annotations." SC_K8S_CLEANUP_ANNOTATION, "keep"),
     };

@@ -9,6 +9,7 @@ struct sc_k8s_cleanup {
     const char *secret; /* its only Secret; NULL: all that `labels` selects */
     bool keeps_pods;    /* those that have started */
     bool is_sent_once;
+    bool uses_config_map; /* names.h */
 };
 
 struct sc_error *sc_k8s_delete_executor_pods(struct sc_k8s_client *c, const struct sc_k8s_cleanup *what);

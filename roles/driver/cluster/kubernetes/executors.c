@@ -5,8 +5,8 @@
 #include "api/access.h"
 #include "base/condition.h"
 #include "net/loop/socket.h"
-#include "pod.h"
 #include "roles/common/proto/environment.h"
+#include "secrets.h"
 
 #define KEY_FILE "key"
 #define DRIVER_POD_KEY "spark.kubernetes.driver.pod.name"
@@ -55,12 +55,12 @@ static void set_grace_period(const struct sc_k8s_executors *m, struct sc_k8s_pod
         sc_k8s_put(p->b, p->spec, "terminationGracePeriodSeconds", json_integer((grace_ms + 999) / 1000));
 }
 
-json_t *sc_k8s_executor_pod(const struct sc_k8s_executors *m, struct sc_k8s_builder *b, uint32_t id) {
+struct sc_k8s_pod sc_k8s_executor_pod(const struct sc_k8s_executors *m, struct sc_k8s_builder *b, uint32_t id) {
     struct sc_k8s_pod p = {b,
                            &sc_k8s_executor_role,
                            &m->names,
                            sc_k8s_executor_pod_name(m, b, id),
-                           SC_F("%u", id),
+                           sc_text_printf(&b->text, "%u", id),
                            m->spec->cores,
                            m->spec->memory_bytes,
                            m->context.uses_python,
@@ -76,7 +76,7 @@ json_t *sc_k8s_executor_pod(const struct sc_k8s_executors *m, struct sc_k8s_buil
     set_account(m, &p);
     set_grace_period(m, &p);
     mark_as_owned(m, b, p.manifest);
-    return p.manifest;
+    return p;
 }
 
 /* ---- reports ---- */
@@ -181,8 +181,8 @@ static void clean_up(struct sc_k8s_executors *m) {
     bool is_clean = !e && !sc_cancelled(&m->aborting);
     if (e && m->has_allocator)
         sc_k8s_warn_error(m, e,
-                          SC_F("If objects remain, run: kubectl -n %s delete pods,secrets -l %s",
-                               m->client.namespace_name, what.labels));
+                          SC_F("If objects remain, run: kubectl -n %s delete pods,%s -l %s", m->client.namespace_name,
+                               sc_k8s_secret_resource(&m->names), what.labels));
     sc_k8s_watchdog_stop(&m->watchdog, is_clean || (e && e->cls == SC_E_MANAGER_DENIED));
     sc_error_free(e);
 }
@@ -285,7 +285,7 @@ static void register_application(struct sc_k8s_executors *m) {
     json_t *secret = sc_k8s_make_secret(b, &m->names, sc_k8s_executor_role.name);
     mark_as_owned(m, b, secret);
     sc_k8s_put_secret_file(b, secret, KEY_FILE, sc_str_c(sc_text_hex(&b->text, m->spec->key, SC_KEY_BYTES)));
-    const struct sc_k8s_request request = {.resource = "secrets",
+    const struct sc_k8s_request request = {.resource = sc_k8s_secret_resource(&m->names),
                                            .body = secret,
                                            .cancel = m->context.cancel,
                                            .action = "create the application's Secret"};
@@ -315,6 +315,8 @@ static struct sc_error *start(const struct sc_manager_context *c, const struct s
     if (sc_k8s_check(&m->held, check_driver_address(m)))
         find_driver_pod(m);
     (void)sc_k8s_executor_pod(m, &m->held, 1); /* to find errors in the settings now */
+    sc_k8s_choose_storage(&m->held, &m->client, c, "the executors' key is", &m->names);
+    m->cleanup.uses_config_map = m->names.uses_config_map;
     if (sc_k8s_is_ok(&m->held))
         start_watchdog(m);
     register_application(m);

@@ -9,7 +9,7 @@
 #define SC_KUBERNETES_EXECUTORS_H
 
 #include "cleanup.h"
-#include "names.h"
+#include "pod.h"
 #include "roles/driver/cluster/manager.h"
 #include "state.h"
 #include "watchdog.h"
@@ -56,6 +56,7 @@ struct sc_k8s_executors {
     struct sc_k8s_watchdog watchdog;
     pthread_t allocator, tracker;
     bool has_allocator, has_tracker;
+    bool omits_seccomp;                  /* pod.h; only the allocator uses it */
     struct sc_cancel stopping, aborting; /* the second interrupts the allocator's request */
 
     pthread_mutex_t lock;
@@ -69,7 +70,7 @@ extern const struct sc_executor_ops sc_k8s_executor_ops;
 
 struct sc_k8s_executor *sc_k8s_find_executor(const struct sc_k8s_executors *m, uint32_t id); /* under the lock */
 const char *sc_k8s_executor_pod_name(const struct sc_k8s_executors *m, struct sc_k8s_builder *b, uint32_t id);
-json_t *sc_k8s_executor_pod(const struct sc_k8s_executors *m, struct sc_k8s_builder *b, uint32_t id);
+struct sc_k8s_pod sc_k8s_executor_pod(const struct sc_k8s_executors *m, struct sc_k8s_builder *b, uint32_t id);
 
 /* Reports the executor's end, unless that was done, and has its pod deleted. */
 void sc_k8s_report_exit(struct sc_k8s_executors *m, uint32_t id, enum sc_executor_exit how, const char *reason);

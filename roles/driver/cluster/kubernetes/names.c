@@ -46,20 +46,30 @@ const char *sc_k8s_secret_name(struct sc_k8s_builder *b, const struct sc_k8s_nam
     return sc_text_printf(&b->text, "sparkc-%s-%s", names->instance, role);
 }
 
+const char *sc_k8s_secret_resource(const struct sc_k8s_names *names) {
+    return names->uses_config_map ? "configmaps" : "secrets";
+}
+
 json_t *sc_k8s_make_secret(struct sc_k8s_builder *b, const struct sc_k8s_names *names, const char *role) {
-    json_t *secret = json_pack("{ss ss sb s{ss s{ssssss}}}", "apiVersion", "v1", "kind", "Secret", "immutable", true,
-                               "metadata", "name", sc_k8s_secret_name(b, names, role), "labels", SC_K8S_APP_LABEL,
-                               names->app_id, SC_K8S_ROLE_LABEL, role, SC_K8S_INSTANCE_LABEL, names->instance);
+    json_t *secret = json_pack("{ss ss sb s{ss s{ssssss}}}", "apiVersion", "v1", "kind",
+                               names->uses_config_map ? "ConfigMap" : "Secret", "immutable", true, "metadata", "name",
+                               sc_k8s_secret_name(b, names, role), "labels", SC_K8S_APP_LABEL, names->app_id,
+                               SC_K8S_ROLE_LABEL, role, SC_K8S_INSTANCE_LABEL, names->instance);
     return sc_k8s_keep(b, secret);
 }
 
 void sc_k8s_put_secret_file(struct sc_k8s_builder *b, json_t *secret, const char *name, struct sc_str content) {
-    sc_k8s_put_string(b, sc_k8s_object(b, secret, "data"), name, sc_text_base64(&b->text, content.p, content.n));
+    const char *member = sc_k8s_equals(secret, "kind", "Secret") ? "data" : "binaryData";
+    sc_k8s_put_string(b, sc_k8s_object(b, secret, member), name, sc_text_base64(&b->text, content.p, content.n));
 }
 
 void sc_k8s_set_owner(struct sc_k8s_builder *b, json_t *object, const json_t *owner) {
-    json_t *reference = json_pack("[{ss ss ss ss sb}]", "apiVersion", "v1", "kind", sc_k8s_string_or(owner, "kind", ""),
+    json_t *owners = sc_k8s_array(b, sc_k8s_object(b, object, "metadata"), "ownerReferences");
+    bool has_controller = false; /* an object may have only one */
+    for (size_t i = 0; i < json_array_size(owners); i++)
+        has_controller |= json_is_true(sc_k8s_at(json_array_get(owners, i), "controller"));
+    json_t *reference = json_pack("{ss ss ss ss sb}", "apiVersion", "v1", "kind", sc_k8s_string_or(owner, "kind", ""),
                                   "name", sc_k8s_string_or(owner, "metadata.name", ""), "uid",
-                                  sc_k8s_string_or(owner, "metadata.uid", ""), "controller", true);
-    sc_k8s_put(b, sc_k8s_object(b, object, "metadata"), "ownerReferences", reference);
+                                  sc_k8s_string_or(owner, "metadata.uid", ""), "controller", !has_controller);
+    sc_k8s_append(b, owners, reference);
 }

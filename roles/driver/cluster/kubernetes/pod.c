@@ -36,11 +36,13 @@ static void set_labels(struct sc_k8s_pod *p, json_t *labels) {
     }
 }
 
-/* Of a template's metadata only labels and annotations count: it may have been copied from a running pod. */
+/* Of a template's metadata only labels, annotations and owners count. If it was copied from a running pod, its owners
+ * do not: they may be gone, and the garbage collector would then delete the new pod. */
 static void set_metadata(struct sc_k8s_pod *p, const json_t *template) {
     json_t *metadata = sc_k8s_object(p->b, p->manifest, "metadata");
-    const char *const copied[] = {"labels", "annotations"};
-    for (size_t i = 0; i < SC_COUNTOF(copied); i++) {
+    const char *const copied[] = {"labels", "annotations", "ownerReferences"};
+    const size_t n_copied = SC_COUNTOF(copied) - (sc_k8s_string(template, "metadata.uid") != NULL);
+    for (size_t i = 0; i < n_copied; i++) {
         const json_t *member = sc_k8s_at(sc_k8s_at(template, "metadata"), copied[i]);
         if (member)
             sc_k8s_put(p->b, metadata, copied[i], json_deep_copy(member));
@@ -93,7 +95,7 @@ static uint64_t overhead_bytes(struct sc_k8s_pod *p) {
         sc_k8s_check(p->b, sc_conf_set(&layer, sc_str_c(p->role->overhead_factor), sc_str_c(factor), OVERHEAD_KEY));
     uint64_t bytes = (p->executor_id ? sc_executor_overhead_bytes : sc_driver_overhead_bytes)(&layer, p->uses_python);
     sc_conf_free(&layer);
-    return bytes;
+    return bytes + (p->executor_id ? sc_executor_extra_bytes(p->b->conf, p->uses_python) : 0);
 }
 
 static const char *cores_setting(struct sc_k8s_builder *b, const char *key) {
@@ -117,16 +119,18 @@ static void set_resources(struct sc_k8s_pod *p) {
     sc_k8s_put_string(b, limits, "cpu", cores_setting(b, p->role->limit_cores));
 }
 
-void sc_k8s_restrict(struct sc_k8s_pod *p, json_t *container) {
+/* Fills in what the restricted Pod Security level requires, where the template has not chosen otherwise. */
+static void restrict_container(struct sc_k8s_pod *p) {
     struct sc_k8s_builder *b = p->b;
     const json_t *shared = sc_k8s_at(p->spec, "securityContext");
-    json_t *own = sc_k8s_object(b, container, "securityContext");
+    json_t *own = sc_k8s_object(b, p->container, "securityContext");
     const json_t *user = sc_k8s_at(sc_k8s_at(own, "runAsUser") ? own : shared, "runAsUser");
     if (!sc_k8s_at(shared, "runAsNonRoot") && (!user || json_integer_value(user)))
         sc_k8s_put_default(b, own, "runAsNonRoot", json_true());
     if (json_is_true(sc_k8s_at(own, "privileged")))
         return;
-    if (!sc_k8s_at(shared, "seccompProfile"))
+    p->has_default_seccomp = !sc_k8s_at(shared, "seccompProfile") && !sc_k8s_at(own, "seccompProfile");
+    if (p->has_default_seccomp)
         sc_k8s_put_default(b, own, "seccompProfile", json_pack("{ss}", "type", "RuntimeDefault"));
     sc_k8s_put_default(b, own, "allowPrivilegeEscalation", json_false());
     sc_k8s_put_default(b, own, "capabilities", json_pack("{s[s]}", "drop", "ALL"));
@@ -200,7 +204,7 @@ void sc_k8s_build_pod(struct sc_k8s_pod *p, const json_t *template) {
     set_placement(p);
     set_image(p);
     set_resources(p);
-    sc_k8s_restrict(p, p->container);
+    restrict_container(p);
     sc_k8s_add_volumes(p);
     sc_k8s_put_string(b, p->spec, "restartPolicy", "Never");
     /* A service named spark-master would set SPARK_MASTER_PORT to a URL. */
@@ -210,4 +214,32 @@ void sc_k8s_build_pod(struct sc_k8s_pod *p, const json_t *template) {
     sc_k8s_set_variable(p, SC_ENV_LOCAL_DIRS, p->local_dirs);
     put_variable(
         p, json_pack("{ss s{s{ss}}}", "name", SC_ENV_ADDRESS, "valueFrom", "fieldRef", "fieldPath", "status.podIP"));
+}
+
+/* Also from the containers that have a copy of its security context. */
+static void omit_seccomp(struct sc_k8s_pod *p) {
+    const json_t *containers = sc_k8s_at(p->spec, "containers");
+    json_t *own = sc_k8s_at(p->container, "securityContext");
+    for (size_t i = 0; i < json_array_size(containers); i++) {
+        json_t *other = sc_k8s_at(json_array_get(containers, i), "securityContext");
+        if (other != own && json_equal(other, own))
+            json_object_del(other, "seccompProfile");
+    }
+    json_object_del(own, "seccompProfile");
+    p->has_default_seccomp = false;
+}
+
+struct sc_error *sc_k8s_create_pod(struct sc_k8s_client *c, struct sc_k8s_pod *p, struct sc_k8s_request request,
+                                   bool *omits_seccomp, struct sc_k8s_response *ret) {
+    request.resource = "pods";
+    request.body = p->manifest;
+    for (;;) {
+        if (*omits_seccomp && p->has_default_seccomp)
+            omit_seccomp(p);
+        struct sc_error *e = sc_k8s_create(c, request, SC_K8S_INSTANCE_LABEL, ret);
+        if (!e || ret->failure != SC_K8S_SECCOMP || !p->has_default_seccomp)
+            return e;
+        sc_error_free(e);
+        *omits_seccomp = true;
+    }
 }

@@ -2,6 +2,7 @@
 #ifndef SC_KUBERNETES_POD_H
 #define SC_KUBERNETES_POD_H
 
+#include "api/client.h"
 #include "names.h"
 #include "roles.h"
 
@@ -20,7 +21,8 @@ struct sc_k8s_pod {
     const char *default_image; /* may be NULL */
     /* These live as long as the builder. */
     json_t *manifest, *spec, *container;
-    const char *local_dirs; /* comma-separated */
+    const char *local_dirs;   /* comma-separated */
+    bool has_default_seccomp; /* the template has chosen no profile */
 };
 
 /* `template` may be NULL. The caller then adds the arguments and its own variables. */
@@ -29,7 +31,10 @@ void sc_k8s_build_pod(struct sc_k8s_pod *p, const json_t *template);
 /* Both keep Kubernetes from expanding $(NAME) in the text. A variable replaces one of the same name. */
 void sc_k8s_set_variable(struct sc_k8s_pod *p, const char *name, const char *value);
 void sc_k8s_set_arguments(struct sc_k8s_builder *b, json_t *container, const char *const *arguments);
-/* Fills in what the restricted Pod Security level requires, where the template has not chosen otherwise. */
-void sc_k8s_restrict(struct sc_k8s_pod *p, json_t *container);
+
+/* As sc_k8s_create. If the cluster allows no seccomp profile, as OpenShift's anyuid does not, sparkc's default one is
+ * left out, and `*omits_seccomp` remembers that for the next pod. */
+struct sc_error *sc_k8s_create_pod(struct sc_k8s_client *c, struct sc_k8s_pod *p, struct sc_k8s_request request,
+                                   bool *omits_seccomp, struct sc_k8s_response *ret);
 
 #endif

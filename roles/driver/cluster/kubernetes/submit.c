@@ -5,6 +5,7 @@
 #include "api/client.h"
 #include "pod.h"
 #include "roles/common/bundle/bundle.h"
+#include "secrets.h"
 #include "upload.h"
 #include "watchdog.h"
 
@@ -65,6 +66,11 @@ static void pass_credentials(struct submission *s) {
         const char *local = sc_k8s_setting(b, key);
         const char *token = sc_k8s_setting(b, sc_k8s_credential_key(SC_K8S_FOR_DRIVER, SC_K8S_TOKEN));
         const char *path = sc_k8s_setting(b, sc_k8s_credential_key(SC_K8S_IN_DRIVER, i));
+        const bool is_secret = i == SC_K8S_TOKEN_FILE ? local || token : local && i == SC_K8S_KEY_FILE;
+        if (!path && is_secret && s->names.uses_config_map)
+            sc_k8s_check(b, SC_ERR(INVALID_ARGUMENT, {"what", "spark.kubernetes.authenticate.driver.*"},
+                                   {"reason", "credentials require a Secret, which RBAC forbids; give the driver a "
+                                              "service account instead"}));
         if (!path && local)
             path = add_file(s, files[i], sc_k8s_read_file(b, local, key));
         if (!path && token && i == SC_K8S_TOKEN_FILE)
@@ -201,11 +207,12 @@ static void add_watchdog(struct submission *s) {
 static void create_objects(struct submission *s) {
     struct sc_k8s_builder *b = &s->b;
     struct sc_k8s_response response;
-    struct sc_k8s_request request = {.resource = "pods", .body = s->pod.manifest, .action = "create the driver pod"};
-    if (!sc_k8s_check(b, sc_k8s_create(&s->client, request, SC_K8S_INSTANCE_LABEL, &response)))
+    struct sc_k8s_request request = {.action = "create the driver pod", .stops_retries = s->context->cancel};
+    bool omits_seccomp = false;
+    if (!sc_k8s_check(b, sc_k8s_create_pod(&s->client, &s->pod, request, &omits_seccomp, &response)))
         return;
     sc_k8s_set_owner(b, s->secret, sc_k8s_keep(b, response.body));
-    request = (struct sc_k8s_request){.resource = "secrets",
+    request = (struct sc_k8s_request){.resource = sc_k8s_secret_resource(&s->names),
                                       .body = s->secret,
                                       .cancel = s->context->cancel,
                                       .action = "create the application's Secret"};
@@ -221,6 +228,7 @@ struct sc_error *sc_k8s_submit(const struct sc_manager_context *c, char *const *
     struct submission s = {c, .b.conf = c->conf, .layer.below = c->conf};
     sc_k8s_client_init(&s.client, sc_k8s_access(&s.b, c->master, SC_K8S_SUBMITTER));
     s.names = sc_k8s_make_names(&s.b, c->app_name);
+    sc_k8s_choose_storage(&s.b, &s.client, c, "the application and its settings are", &s.names);
     s.secret = sc_k8s_make_secret(&s.b, &s.names, sc_k8s_driver_role.name);
     build_pod(&s);
     adapt_settings(&s);

@@ -11,8 +11,10 @@ static json_t *add_volume(struct sc_k8s_pod *p, const char *name, const char *ty
     return json_array_get(mounts, json_array_size(mounts) - 1);
 }
 
-static void add_secret(struct sc_k8s_pod *p, const char *volume, const char *secret, const char *path) {
-    json_t *mount = add_volume(p, volume, "secret", json_pack("{ss}", "secretName", secret), path);
+static void add_secret(struct sc_k8s_pod *p, const char *volume, const char *name, bool is_config_map,
+                       const char *path) {
+    json_t *source = json_pack("{ss}", is_config_map ? "name" : "secretName", name);
+    json_t *mount = add_volume(p, volume, is_config_map ? "configMap" : "secret", source, path);
     sc_k8s_put(p->b, mount, "readOnly", json_true());
 }
 
@@ -23,7 +25,7 @@ static void add_users_secrets(struct sc_k8s_pod *p) {
     json_t *settings = sc_k8s_prefixed(p->b, p->role->secrets);
     uint32_t n = 0;
     json_object_foreach(settings, name, path) {
-        add_secret(p, SC_F("spark-secret-%u", ++n), name, json_string_value(path));
+        add_secret(p, SC_F("spark-secret-%u", ++n), name, false, json_string_value(path));
     }
 }
 
@@ -155,7 +157,8 @@ static void add_local_dirs(struct sc_k8s_pod *p) {
 }
 
 void sc_k8s_add_volumes(struct sc_k8s_pod *p) {
-    add_secret(p, "sparkc-secret", sc_k8s_secret_name(p->b, p->names, p->role->name), SC_K8S_SECRET_DIRECTORY);
+    add_secret(p, SC_K8S_SECRET_VOLUME, sc_k8s_secret_name(p->b, p->names, p->role->name), p->names->uses_config_map,
+               SC_K8S_SECRET_DIRECTORY);
     add_users_secrets(p);
     add_users_volumes(p);
     add_local_dirs(p);

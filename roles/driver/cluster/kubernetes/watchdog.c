@@ -55,8 +55,9 @@ static int spawn(const char *binary, struct sc_str order, struct sc_k8s_watchdog
 struct sc_error *sc_k8s_watchdog_start(const char *binary, json_t *access, const struct sc_k8s_cleanup *what,
                                        struct sc_k8s_watchdog *ret) {
     struct sc_k8s_builder b = {0};
-    json_t *order = sc_k8s_keep(&b, json_pack("{sO ss ss sb}", "access", access, "labels", what->labels, "secret",
-                                              what->secret, "keepsPods", what->keeps_pods));
+    json_t *order =
+        sc_k8s_keep(&b, json_pack("{sO ss ss sb sb}", "access", access, "labels", what->labels, "secret", what->secret,
+                                  "keepsPods", what->keeps_pods, "usesConfigMap", what->uses_config_map));
     struct sc_str text = sc_k8s_serialize(&b.text, order);
     *ret = (struct sc_k8s_watchdog){0};
     int failure = sc_k8s_is_ok(&b) ? spawn(binary, text, ret) : 0;
@@ -116,7 +117,8 @@ struct sc_error *sc_k8s_watchdog_follow_parent(int fd) {
     json_t *order = json_loadb((const char *)text.p, text.n, 0, NULL);
     sc_buf_free(&text);
     const struct sc_k8s_cleanup what = {sc_k8s_string(order, "labels"), sc_k8s_string(order, "secret"),
-                                        json_is_true(sc_k8s_at(order, "keepsPods"))};
+                                        json_is_true(sc_k8s_at(order, "keepsPods")),
+                                        .uses_config_map = json_is_true(sc_k8s_at(order, "usesConfigMap"))};
     struct sc_error *e = NULL;
     if (what.labels && what.secret && sc_k8s_string(order, "access.server") && sc_k8s_string(order, "access.source")) {
         struct sc_k8s_client client;

@@ -4,6 +4,7 @@
 
 #define REGISTER_MS 60000 /* a granted executor that has not registered by then is forgotten */
 #define ALONE_MS 120000
+#define SHORTAGE_MS 3000 /* a shorter wait for resources is not worth a warning */
 
 struct standalone {
     struct sc_backend backend;
@@ -14,7 +15,10 @@ struct standalone {
     char master_id[128];
     bool is_registered; /* with this master */
     uint32_t told_total;
-    sc_ms company; /* when there was last a master or an executor */
+    bool is_removed;          /* the master has ended the application */
+    char shortage[256];       /* why the master grants no executor; empty: it does */
+    sc_ms report_shortage_at; /* 0: it has been, or there is none */
+    sc_ms company;            /* when there was last a master or an executor */
 };
 
 static struct standalone *standalone_of(struct sc_backend *b) {
@@ -107,8 +111,14 @@ void sc_standalone_master_up(struct sc_backend *b, struct sc_when now, uint64_t 
     sc_outbox_close(&r->out, s->master);
     s->master = peer;
     s->is_registered = false;
+    s->shortage[0] = 0;
+    s->report_shortage_at = 0;
+    if (s->is_removed) /* a new master does not know that, and would grant it executors */
+        return;
     m.name = (char *)(uintptr_t)s->o.name;
     m.user = (char *)(uintptr_t)s->o.user;
+    m.driver_id = (char *)(uintptr_t)(s->o.driver_id ? s->o.driver_id : "");
+    m.takes_shortage = true;
     m.release = (char *)SC_VERSION;
     m.app_id = r->app_id;
     m.next_executor_id = r->next_executor;
@@ -193,6 +203,24 @@ static void on_removed(struct standalone *s, const Sc__ExecutorRemoved *m) {
         sc_roster_forgive(r, x);
 }
 
+static void on_waiting(struct standalone *s, const Sc__ApplicationWaiting *m) {
+    if (!s->shortage[0] || !m->reason[0])
+        s->report_shortage_at = m->reason[0] ? s->roster->now.ms + SHORTAGE_MS : 0;
+    snprintf(s->shortage, sizeof s->shortage, "%s", m->reason);
+}
+
+/* An idle application would not notice before its next job. */
+static void on_application_removed(struct standalone *s, const Sc__ApplicationRemoved *m) {
+    struct sc_error *why = sc_error_from_proto(m->reason);
+    char text[1024];
+    s->is_removed = true;
+    s->report_shortage_at = 0;
+    sc_error_message(why, text, sizeof text);
+    if (m->is_killed)
+        sc_warn(s->roster->warner, "%s", text);
+    sc_roster_abort(s->roster, why);
+}
+
 static bool on_message(struct sc_backend *b, uint64_t peer, uint32_t type, const ProtobufCMessage *m) {
     struct standalone *s = standalone_of(b);
     if (type == SC_MSG_LeasePong) {
@@ -213,7 +241,10 @@ static bool on_message(struct sc_backend *b, uint64_t peer, uint32_t type, const
         on_member_change(s, (const Sc__MembershipChange *)m);
         return true;
     case SC_MSG_ApplicationRemoved:
-        sc_roster_abort(s->roster, sc_error_from_proto(((const Sc__ApplicationRemoved *)m)->reason));
+        on_application_removed(s, (const Sc__ApplicationRemoved *)m);
+        return true;
+    case SC_MSG_ApplicationWaiting:
+        on_waiting(s, (const Sc__ApplicationWaiting *)m);
         return true;
     default:
         return false;
@@ -263,6 +294,10 @@ static void tick(struct sc_backend *b) {
     struct standalone *s = standalone_of(b);
     struct sc_roster *r = s->roster;
     check_company(s);
+    if (s->report_shortage_at && r->now.ms >= s->report_shortage_at) {
+        s->report_shortage_at = 0;
+        sc_warn(r->warner, "Waiting for executors: %s.", s->shortage);
+    }
     sc_leases_tick(&s->leases);
     for (struct sc_roster_entry *x = r->first; x; x = x->next)
         if (x->phase == SC_EXECUTOR_GRANTED && r->now.ms - x->since >= REGISTER_MS)

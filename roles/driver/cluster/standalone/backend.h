@@ -9,7 +9,8 @@
 
 struct sc_standalone_options { /* strings are borrowed for the backend's life */
     const char *name, *user;
-    const char *host; /* where executors reach the driver */
+    const char *driver_id; /* in cluster deploy mode; else NULL */
+    const char *host;      /* where executors reach the driver */
     uint16_t port, web_port;
     bool web_tls;
     unsigned char app_key[32];          /* executors prove themselves with it */

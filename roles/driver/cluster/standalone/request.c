@@ -62,9 +62,19 @@ static void on_features(struct exchange *x, struct sc_link *l, const Sc__Cluster
         finish(x, SC_ERR(PEER_LOST, {"peer", x->peer}, {"reason", "the request cannot be sent"}), true);
 }
 
+static struct sc_error *read_application(struct exchange *x, const Sc__ApplicationStatus *status) {
+    if ((uint32_t)status->state > SC_SUBMISSION_KILLED)
+        return SC_ERR(PROTOCOL, {"peer", x->peer}, {"reason", "the answer has no valid state"});
+    *x->result = (struct sc_submission){.state = (enum sc_submission_state)status->state, .exit_code = -1};
+    snprintf(x->result->reason, sizeof x->result->reason, "%s", status->detail);
+    return NULL;
+}
+
 static void on_answer(struct exchange *x, const Sc__DriverAnswer *answer) {
     if (answer->error)
         finish(x, sc_error_from_proto(answer->error), answer->recovering);
+    else if (answer->application)
+        finish(x, read_application(x, answer->application), false);
     else if (!sc_submission_from_proto(answer->driver, x->result))
         finish(x, SC_ERR(PROTOCOL, {"peer", x->peer}, {"reason", "the answer has no valid driver"}), false);
     else

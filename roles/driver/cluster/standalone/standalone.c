@@ -37,9 +37,10 @@ static struct sc_error *submit_driver(const struct sc_manager_context *c, char *
 }
 
 static struct sc_error *ask(const struct sc_manager_context *c, const char *id, bool kill, struct sc_submission *ret) {
-    if (!sc_submission_id_ok(id))
+    if (!sc_submission_id_ok(id) && !sc_is_standalone_app_id(id))
         return SC_ERR(SUBMISSION_NOT_FOUND, {"manager", "The standalone master"}, {"id", SC_F("%s", id)},
-                      {"remedy", "give the ID that sparkc submit printed, such as driver-20250131120000-0007"});
+                      {"remedy", "give the ID that sparkc submit printed, such as driver-20250131120000-0007, or that "
+                                 "of an application, such as app-20250131120000-0007"});
     Sc__DriverRequest request = SC__DRIVER_REQUEST__INIT;
     request.driver_id = (char *)(uintptr_t)id;
     request.kill = kill;
@@ -69,10 +70,16 @@ static struct sc_error *kill_driver(const struct sc_manager_context *c, const ch
     return ask(c, id, true, &s);
 }
 
+static const char *spark_line(struct sc_arena *a, const char *id, const struct sc_driver_status *s) {
+    static const char *const names[] = {"SUBMITTED", "RUNNING", "FINISHED", "FAILED", "KILLED"};
+    return s && sc_submission_id_ok(id) ? sc_arena_printf(a, "driverState : %s", names[s->state]) : NULL;
+}
+
 static const struct sc_driver_ops driver_ops = {
     .submit = submit_driver,
     .status = driver_status,
     .kill = kill_driver,
+    .spark_line = spark_line,
     .wait_key = "spark.standalone.submit.waitAppCompletion",
     .waits_by_default = false,
 };

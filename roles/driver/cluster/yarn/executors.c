@@ -239,7 +239,7 @@ static void on_closed(struct sc_link *l, struct sc_error *why) {
 }
 
 static void attach(struct sc_manager *m) {
-    Yarn__Resource size = sc_yarn_executor_size(m->context->conf, m->spec->cores, m->spec->memory_bytes);
+    Yarn__Resource size = sc_yarn_executor_size(m->context, m->spec->cores, m->spec->memory_bytes);
     Sc__Yarn__Attach message = SC__YARN__ATTACH__INIT;
     message.size = &size;
     message.tracking_url = sc_hadoop_chars(m->spec->web_url ? m->spec->web_url : "");

@@ -224,8 +224,9 @@ static Yarn__Resource size_of(uint64_t memory_bytes, uint64_t overhead_bytes, in
     return size;
 }
 
-Yarn__Resource sc_yarn_executor_size(const struct sc_conf *conf, uint32_t cores, uint64_t memory_bytes) {
-    return size_of(memory_bytes, sc_executor_overhead_bytes(conf, false), cores);
+Yarn__Resource sc_yarn_executor_size(const struct sc_manager_context *c, uint32_t cores, uint64_t memory_bytes) {
+    const uint64_t extra_bytes = sc_executor_extra_bytes(c->conf, c->uses_python);
+    return size_of(memory_bytes, sc_executor_overhead_bytes(c->conf, false) + extra_bytes, cores);
 }
 
 static struct sc_error *read_master_size(const struct sc_conf *conf, bool has_driver, Yarn__Resource *ret) {

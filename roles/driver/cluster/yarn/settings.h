@@ -3,6 +3,7 @@
 #define SC_YARN_SETTINGS_H
 
 #include "resource_manager.h"
+#include "roles/driver/cluster/manager.h"
 
 struct sc_error *sc_yarn_invalid_setting(const char *key, struct sc_str value, const char *reason);
 /* NULL if it is unset or empty. */
@@ -17,6 +18,6 @@ struct sc_error *sc_yarn_read_master(const struct sc_conf *conf, bool has_driver
 struct sc_error *sc_yarn_read_submission(const struct sc_conf *conf, const char *name, bool has_driver,
                                          struct sc_arena *a, Yarn__Submission **ret);
 struct sc_error *sc_yarn_preserves_staging(const struct sc_conf *conf, bool *ret);
-Yarn__Resource sc_yarn_executor_size(const struct sc_conf *conf, uint32_t cores, uint64_t memory_bytes);
+Yarn__Resource sc_yarn_executor_size(const struct sc_manager_context *c, uint32_t cores, uint64_t memory_bytes);
 
 #endif

@@ -33,7 +33,7 @@ static struct sc_error *check_sizes(const struct submitter *s, const Yarn__Resou
     const struct sc_conf *conf = s->context->conf;
     uint32_t cores = s->spec ? s->spec->cores : (uint32_t)SC_MIN(sc_conf_int(conf, SC_K_EXECUTOR_CORES), INT32_MAX);
     uint64_t memory = s->spec ? s->spec->memory_bytes : (uint64_t)sc_conf_int(conf, SC_K_EXECUTOR_MEMORY);
-    const Yarn__Resource executor = sc_yarn_executor_size(conf, cores, memory);
+    const Yarn__Resource executor = sc_yarn_executor_size(s->context, cores, memory);
     SC_TRY(sc_yarn_check_size(s->spec ? SC_YARN_MASTER : SC_YARN_DRIVER, s->submission->resource, maximum));
     return sc_yarn_check_size(SC_YARN_EXECUTOR, &executor, maximum);
 }

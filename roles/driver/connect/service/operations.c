@@ -2,14 +2,17 @@
  *
  * The thread of the ExecutePlan call produces all responses, also after its stream has broken. They go through a queue
  * to whichever call is attached: normally that same one, which then writes each before it produces the next. Responses
- * stay in the queue until the client releases them or the retry buffer is full. Everything here is under the server's
- * mutex. */
+ * stay in the queue until the client releases them or the retry buffer is full.
+ *
+ * The server ends a stream that has lasted or been silent for long, and its client reattaches at once. If a proxy ended
+ * it instead, the client would count a failure and back off. Everything here is under the server's mutex. */
 #include "base/condition.h"
 #include "roles/common/proto/messages.h"
 #include "service.h"
 
 #define STATE(name) CONNECT__GET_STATUS_RESPONSE__OPERATION_STATUS__OPERATION_STATE__OPERATION_STATE_##name
 #define UNSENT_BYTES_MAX ((size_t)4 << 20)
+#define SILENCE_MIN_MS 500
 #define OPERATIONS_MAX 4096u /* of a session */
 #define INDEX_DIGITS 12u     /* the last group of a response's ID is its index */
 #define ARROW_BATCH_FIELD 2u /* of ExecutePlanResponse */
@@ -43,6 +46,10 @@ struct sc_operation {
 
     const struct sc_call_stream *reader; /* NULL: detached */
     sc_ms attached_ms;                   /* when it was last known to have a client */
+    sc_ms stream_began_ms, written_ms;   /* of the last stream */
+    sc_ms silence_max_ms;                /* 0: no limit */
+    uint32_t n_writing;                  /* calls that have released the mutex to write */
+    bool has_ended_stream;               /* the server has, rather than the client or a proxy */
     struct response *first, *last, *unsent;
     uint64_t n_responses;
     size_t queued_bytes, unsent_bytes, retry_bytes_max;
@@ -168,13 +175,40 @@ void sc_operations_release_all(struct sc_connect_session *s) {
     }
 }
 
+static void end_stream_if_due(struct sc_operation *op, sc_ms now) {
+    const struct sc_connect *c = op->session->server;
+    if (!op->reader || !op->reader->end || !op->reattachable || op->completed || op->n_writing ||
+        c->options.serves_one_program)
+        return;
+    const sc_ms duration_max_ms = sc_connect_setting(c, SC_K_CONNECT_STREAM_DURATION);
+    const bool is_old = duration_max_ms > 0 && now - op->stream_began_ms >= duration_max_ms;
+    const bool is_silent = op->silence_max_ms > 0 && now - op->written_ms >= op->silence_max_ms;
+    if ((!is_old && !is_silent) || sc_cancelled(op->reader->cancel))
+        return;
+    op->reader->end(op->reader->self);
+    op->reader = NULL;
+    op->attached_ms = now;
+    op->has_ended_stream = true;
+    pthread_cond_broadcast(&op->changed);
+}
+
+static void begin_stream(struct sc_operation *op, const struct sc_request *r) {
+    const sc_ms broke_after_ms = op->has_ended_stream ? 0 : op->attached_ms - op->written_ms;
+    if (broke_after_ms >= 2 * (sc_ms)SILENCE_MIN_MS) /* probably a proxy's idle timeout */
+        op->silence_max_ms = SC_MIN(op->silence_max_ms, broke_after_ms / 2);
+    op->reader = r->stream;
+    op->has_ended_stream = false;
+    op->attached_ms = op->stream_began_ms = op->written_ms = sc_connect_now(r->server);
+}
+
 /* A client that is waiting for its first rows reattaches at once if it is alive, so its query need not run on for long.
- * One that has rows may be busy with them. */
+ * One that has rows may be busy with them, and one whose stream the server has ended may not have noticed. */
 void sc_operations_expire(struct sc_connect_session *s, sc_ms now) {
     for (struct sc_operation *op = s->operations, *next; op; op = next) {
         next = op->next;
         sc_ms timeout = sc_connect_setting(s->server, SC_K_CONNECT_DETACHED_TIMEOUT);
-        if (!op->has_rows && !op->finished)
+        end_stream_if_due(op, now);
+        if (!op->has_rows && !op->finished && !op->has_ended_stream)
             timeout = SC_MIN(timeout, sc_connect_setting(s->server, SC_K_CONNECT_RECONNECT_TIMEOUT));
         if (op->reader && !sc_cancelled(op->reader->cancel)) {
             op->attached_ms = now;
@@ -204,10 +238,15 @@ static struct sc_error *write_unsent(struct sc_operation *op, const struct sc_re
         op->unsent = x->next;
         op->unsent_bytes -= response_bytes(x);
         pthread_cond_broadcast(&op->changed);
+        op->n_writing++;
         pthread_mutex_unlock(&r->server->mutex);
         e = r->stream->write(r->stream->self, parts, parts[1].n ? 2 : 1);
         pthread_mutex_lock(&r->server->mutex);
+        op->n_writing--;
         response_unref(x);
+        op->written_ms = sc_connect_now(r->server);
+        if (!e)
+            end_stream_if_due(op, op->written_ms);
     }
     if (e)
         detach(op, r);
@@ -251,8 +290,8 @@ static struct sc_error *configure(struct sc_operation *op, struct sc_request *r,
     op->cancel.parent = op->reattachable ? &r->server->shutdown : r->stream->cancel;
     op->retry_bytes_max = op->reattachable ? (size_t)sc_connect_setting(r->server, SC_K_CONNECT_RETRY_BUFFER) : 0;
     op->refs = 1;
-    op->reader = r->stream;
-    op->attached_ms = sc_connect_now(r->server);
+    op->silence_max_ms = sc_connect_setting(r->server, SC_K_CONNECT_STREAM_SILENCE);
+    begin_stream(op, r);
     return NULL;
 }
 
@@ -424,7 +463,7 @@ static struct sc_error *attach(struct sc_operation *op, struct sc_request *r, co
         drop_first(op);
     op->unsent = op->first;
     op->unsent_bytes = op->queued_bytes;
-    op->reader = r->stream;
+    begin_stream(op, r);
     op->refs++;
     pthread_cond_broadcast(&op->changed);
     return NULL;

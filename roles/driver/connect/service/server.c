@@ -5,7 +5,8 @@
 #include "base/condition.h"
 #include "service.h"
 
-#define SERVICE "/spark.connect.SparkConnectService/"
+#define SERVICE "/" SC_CONNECT_SERVICE "/"
+#define HEALTH_CHECK "/grpc.health.v1.Health/Check"
 #define WAIT_MS 50
 #define REAP_INTERVAL_MS 250
 
@@ -101,17 +102,26 @@ static struct sc_error *answer(struct sc_request *r, const struct method *method
     return method->handle(r, m);
 }
 
+static const struct method *find_method(const char *path) {
+    for (size_t i = 0; i < SC_COUNTOF(methods); i++)
+        if (!strcmp(methods[i].path, path))
+            return &methods[i];
+    return NULL;
+}
+
 void sc_connect_serve(struct sc_connect *c, const char *method, const struct sc_call_stream *stream) {
     struct sc_request r = {.server = c, .stream = stream, .cancel = stream->cancel};
-    size_t i = 0;
-    while (i < SC_COUNTOF(methods) && strcmp(methods[i].path, method) != 0)
-        i++;
-    if (i == SC_COUNTOF(methods)) {
+    const struct method *found = find_method(method);
+    if (!strcmp(method, HEALTH_CHECK)) {
+        sc_connect_check_health(c, stream);
+        return;
+    }
+    if (!found) {
         stream->set_status(stream->self, SC_GRPC_UNIMPLEMENTED, "This is not a method of Spark Connect 4.3.",
                            SC_STR(""));
         return;
     }
-    struct sc_error *e = answer(&r, &methods[i]);
+    struct sc_error *e = answer(&r, found);
     sc_request_unlock(&r);
     if (e)
         sc_request_fail(&r, e);
@@ -139,11 +149,21 @@ static void grpc_set_status(void *call, enum sc_grpc_code code, const char *mess
     sc_grpc_set_status(call, code, message, details);
 }
 
+static void grpc_end(void *call) {
+    sc_grpc_end(call);
+}
+
+static enum sc_grpc_access grpc_access(const char *method) {
+    if (sc_str_starts(sc_str_c(method), SC_STR(SERVICE)))
+        return SC_GRPC_RESTRICTED;
+    return strcmp(method, HEALTH_CHECK) ? SC_GRPC_UNKNOWN : SC_GRPC_OPEN;
+}
+
 static void grpc_handle(void *arg, struct sc_grpc_call *call) {
     struct sc_str method = sc_str_c(sc_grpc_method(call));
     bool streams = sc_str_ends(method, SC_STR("/ExecutePlan")) || sc_str_ends(method, SC_STR("/ReattachExecute"));
-    const struct sc_call_stream stream = {grpc_read, streams ? grpc_write : grpc_write_only, grpc_set_status,
-                                          sc_grpc_cancel(call), call};
+    const struct sc_call_stream stream = {
+        grpc_read, streams ? grpc_write : grpc_write_only, grpc_set_status, sc_grpc_cancel(call), call, grpc_end};
     sc_connect_serve(arg, method.p, &stream);
 }
 
@@ -185,6 +205,7 @@ struct sc_error *sc_connect_new(const struct sc_connect_options *o, struct sc_co
 static struct sc_error *listen_and_reap(struct sc_connect *c) {
     struct sc_grpc_options listen = c->options.listen;
     listen.handle = grpc_handle;
+    listen.access = grpc_access;
     listen.arg = c;
     listen.message_max_bytes = (size_t)sc_connect_setting(c, SC_K_CONNECT_MESSAGE_SIZE);
     listen.stall_ms = sc_connect_setting(c, SC_K_CONNECT_STALL_TIMEOUT);

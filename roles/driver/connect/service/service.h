@@ -123,7 +123,11 @@ struct sc_call_stream {
     void (*set_status)(void *self, enum sc_grpc_code code, const char *message, struct sc_str details);
     const struct sc_cancel *cancel;
     void *self;
+    void (*end)(void *self); /* as sc_grpc_end; may be NULL */
 };
+
+#define SC_CONNECT_SERVICE "spark.connect.SparkConnectService"
+void sc_connect_check_health(struct sc_connect *c, const struct sc_call_stream *stream);
 
 /* Where an error arose: the same condition is another exception in each. */
 enum sc_phase { SC_PHASE_ANALYSIS, SC_PHASE_PARSING, SC_PHASE_EXECUTION };

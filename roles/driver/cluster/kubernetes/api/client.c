@@ -5,8 +5,10 @@
 #include "plugin.h"
 #include "sleep.h"
 
-#define ATTEMPTS 3u
+#define ATTEMPTS 11u            /* as in client-go */
+#define UNREACHABLE_ATTEMPTS 5u /* fewer, since the URL may be wrong */
 #define RETRY_MS 250
+#define RETRY_MS_MAX 4000
 #define RETRY_AFTER_S_MAX 10u
 #define EXPIRY_MARGIN_US 10000000
 #define MESSAGE_BYTES_MAX 1200u
@@ -112,7 +114,7 @@ static void fail_forbidden(struct attempt *a, const char *message) {
     else if (strstr(message, "status unknown for quota")) /* a new quota, which its controller has yet to count */
         fail(a, SC_E_MANAGER, SC_K8S_TRANSIENT, "%s", message);
     else if (strstr(message, " cannot ") && strstr(message, " resource "))
-        fail(a, SC_E_MANAGER_DENIED, SC_K8S_PERMANENT,
+        fail(a, SC_E_MANAGER_DENIED, SC_K8S_RBAC,
              "RBAC: %s; grant it the role in packaging/kubernetes/rbac.yaml, and name a driver pod's account in "
              "spark.kubernetes.authenticate.driver.serviceAccountName",
              message);
@@ -138,6 +140,8 @@ static void fail_status(struct attempt *a, const json_t *body) {
              sc_k8s_string(a->client->access, "source"));
     else if (classify(a->http.status, body) == SC_K8S_EXISTS)
         fail(a, SC_E_MANAGER, SC_K8S_EXISTS, "%s; delete it, or choose another name", message);
+    else if (a->http.status == 403 && strstr(whole, "seccomp may not be set"))
+        fail(a, SC_E_MANAGER_DENIED, SC_K8S_SECCOMP, "%s", message);
     else if (a->http.status == 403)
         fail_forbidden(a, message);
     else
@@ -219,14 +223,18 @@ struct sc_error *sc_k8s_send(struct sc_k8s_client *c, const struct sc_k8s_reques
             retry_after_s = 0;
         struct sc_error *e = sc_k8s_finish(&a.b);
         bool renews = a.http.status == 401 && n == 1;
-        if (!e || (!renews && (ret->failure != SC_K8S_TRANSIENT || request->is_sent_once || n >= ATTEMPTS)))
+        const bool is_last = request->is_sent_once || n >= (a.http.status ? ATTEMPTS : UNREACHABLE_ATTEMPTS);
+        if (!e || (!renews && (ret->failure != SC_K8S_TRANSIENT || is_last)))
             return e;
-        sc_error_free(e);
+        const sc_ms asked_ms = (sc_ms)SC_MIN(retry_after_s, (uint64_t)RETRY_AFTER_S_MAX) * 1000;
+        const sc_ms backoff_ms = SC_MIN((sc_ms)RETRY_MS << (n - 1), (sc_ms)RETRY_MS_MAX);
         if (renews)
             forget_credential(c);
         else
-            sc_k8s_sleep(SC_MAX((sc_ms)RETRY_MS * n, (sc_ms)SC_MIN(retry_after_s, (uint64_t)RETRY_AFTER_S_MAX) * 1000),
-                         request->cancel);
+            sc_k8s_sleep(SC_MAX(backoff_ms, asked_ms), request->cancel ? request->cancel : request->stops_retries);
+        if (request->stops_retries && sc_cancelled(request->stops_retries))
+            return e;
+        sc_error_free(e);
     }
 }
 
@@ -260,7 +268,8 @@ struct sc_error *sc_k8s_create(struct sc_k8s_client *c, struct sc_k8s_request re
         ret->body = other.body;
         return NULL;
     }
-    if (lookup ? other.failure != SC_K8S_PERMANENT : sc_k8s_at(other.body, "metadata.deletionTimestamp") != NULL)
+    if (lookup ? other.failure != SC_K8S_PERMANENT && other.failure != SC_K8S_RBAC
+               : sc_k8s_at(other.body, "metadata.deletionTimestamp") != NULL)
         ret->failure = SC_K8S_TRANSIENT;
     sc_error_free(lookup);
     json_decref(other.body);

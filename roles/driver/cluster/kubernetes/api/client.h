@@ -23,7 +23,8 @@ struct sc_k8s_request {
     const json_t *body;          /* of PATCH: a merge patch */
     const char *action;          /* completes "Kubernetes cannot " */
     const struct sc_cancel *cancel;
-    bool is_sent_once; /* otherwise a transient failure is retried twice */
+    bool is_sent_once; /* otherwise a transient failure is retried for up to half a minute, or as Retry-After asks */
+    const struct sc_cancel *stops_retries; /* unlike `cancel`, it lets a request that is under way finish */
     struct sc_stream_reader stream;
     sc_ms silence_ms; /* 0: the request timeout */
 };
@@ -35,6 +36,8 @@ enum sc_k8s_failure {
     SC_K8S_EXISTS,
     SC_K8S_QUOTA,   /* it may succeed when others have ended */
     SC_K8S_EXPIRED, /* 410 Gone */
+    SC_K8S_RBAC,
+    SC_K8S_SECCOMP, /* OpenShift's security context constraint allows no profile */
 };
 
 struct sc_k8s_response {
