@@ -9,7 +9,7 @@ DEPS_BUILD := gcc make ccache pkg-config python3 python3-venv protobuf-c-compile
 DEPS_OPTIONAL := bpftool
 
 LIBS := -lnanomsg -lbpf -lsystemd -luv -lnghttp2 -lprotobuf-c -lmicrohttpd -lssl -lcrypto -lsodium -lsnappy -llz4 -lzstd \
-  -lbrotlidec -lxxhash -lpcre2-8 -ledit -ljansson -lz -ldl -lm
+  -lbrotlidec -lxxhash -lpcre2-8 -ledit -ljansson -lz -ldl -lrt -lm
 
 # The program contains the libraries that it needs at start, where their archives are installed, so that a copy of it
 # runs with glibc alone. Distributions' packages say STATIC=no, to get security updates without a new build.

@@ -61,6 +61,14 @@ static uint32_t count(const struct sc_conf *conf, enum sc_conf_key key) {
     return value < 0 ? 0 : (uint32_t)SC_MIN(value, (int64_t)UINT32_MAX);
 }
 
+static struct sc_error *read_retention(const struct sc_conf *conf, struct sc_history_retention *ret) {
+    if (!sc_conf_bool(conf, SC_K_HISTORY_CLEANER))
+        return NULL;
+    ret->age_max_ms = sc_conf_int(conf, SC_K_HISTORY_CLEANER_AGE);
+    ret->interval_ms = sc_conf_int(conf, SC_K_HISTORY_CLEANER_INTERVAL);
+    return sc_cmd_daemon_count(conf, sc_conf_info(SC_K_HISTORY_CLEANER_NUMBER)->key, &ret->logs_max);
+}
+
 static struct sc_error *open_history(struct server *s) {
     const struct sc_conf *conf = &s->conf;
     struct sc_history_options options = {
@@ -74,6 +82,7 @@ static struct sc_error *open_history(struct server *s) {
     SC_TRY(sc_cmd_daemon_count(conf, sc_conf_info(SC_K_HISTORY_RETAINED)->key, &options.retained_applications));
     SC_TRY(sc_cmd_daemon_duration(conf, sc_conf_info(SC_K_HISTORY_UPDATE_INTERVAL)->key, 1000, UPDATE_INTERVAL_MS_MIN,
                                   &options.update_interval_ms));
+    SC_TRY(read_retention(conf, &options.retention));
     SC_TRY(sc_stores_new(&(struct sc_stores_options){sc_storage_local(), "/tmp"}, &s->stores));
     SC_TRY(sc_storage_with_conf(&s->conf.mem, sc_stores_root(s->stores), conf, NULL, &options.storage));
     return sc_history_new(&options, &s->history);

@@ -4,11 +4,13 @@
 #include <stdlib.h>
 
 #include "metrics/events/task_metrics.h"
+#include "sampling.h"
 
 struct sc_usage_account {
     _Atomic uint32_t refs;
     const struct sc_shared_counters *shared;
     _Atomic uint64_t used[SC_ROLE_COUNT][SC_U_COUNT];
+    struct sc_sampling sampling;
 };
 
 struct sc_usage_account *sc_account_new(const struct sc_shared_counters *shared) {
@@ -17,6 +19,7 @@ struct sc_usage_account *sc_account_new(const struct sc_shared_counters *shared)
         return NULL;
     atomic_init(&a->refs, 1);
     a->shared = shared;
+    pthread_mutex_init(&a->sampling.lock, NULL);
     return a;
 }
 
@@ -27,8 +30,18 @@ struct sc_usage_account *sc_account_ref(struct sc_usage_account *a) {
 }
 
 void sc_account_unref(struct sc_usage_account *a) {
-    if (a && atomic_fetch_sub(&a->refs, 1) == 1)
-        free(a);
+    if (!a || atomic_fetch_sub(&a->refs, 1) != 1)
+        return;
+    pthread_mutex_destroy(&a->sampling.lock);
+    free(a);
+}
+
+bool sc_account_has_other_users(const struct sc_usage_account *a) {
+    return a && atomic_load(&a->refs) > 1;
+}
+
+struct sc_sampling *sc_account_sampling(struct sc_usage_account *a) {
+    return &a->sampling;
 }
 
 const struct sc_shared_counters *sc_account_shared(const struct sc_usage_account *a) {
@@ -98,6 +111,7 @@ static void read_times(const struct sc_usage_account *a, uint64_t *v) {
     v[SC_TM_DISK_WAIT_TIME] = used(a, SC_ROLE_COMPUTE, SC_U_DISK_WAIT_NS) + io.disk_ns + python.disk_ns;
     v[SC_TM_NETWORK_WAIT_TIME] = minus(network_ns, io.cpu_ns + io.run_queue_ns + io.disk_ns);
     v[SC_TM_PYTHON_WAIT_TIME] = minus(python_ns, python.run_queue_ns + python.disk_ns);
+    v[SC_TM_PYTHON_START_TIME] = SC_MIN(used(a, SC_ROLE_PYTHON_DAEMON, SC_U_CPU_NS), v[SC_TM_PYTHON_WAIT_TIME]);
 }
 
 void sc_account_read(const struct sc_usage_account *a, struct sc_task_metrics *metrics) {

@@ -3,9 +3,12 @@
 #ifndef SC_ACCOUNT_ACCOUNT_H
 #define SC_ACCOUNT_ACCOUNT_H
 
+#include <stdbool.h>
+
 #include "shared.h"
 
 struct sc_usage_account;
+struct sc_sampling;
 struct sc_task_metrics;
 
 enum sc_account_role {
@@ -20,6 +23,8 @@ enum sc_account_role {
 struct sc_usage_account *sc_account_new(const struct sc_shared_counters *shared);
 struct sc_usage_account *sc_account_ref(struct sc_usage_account *a);
 void sc_account_unref(struct sc_usage_account *a);
+bool sc_account_has_other_users(const struct sc_usage_account *a);   /* than the caller, who has one reference */
+struct sc_sampling *sc_account_sampling(struct sc_usage_account *a); /* `a` is not NULL */
 const struct sc_shared_counters *sc_account_shared(const struct sc_usage_account *a);
 
 /* Adds `after` minus `before`. */

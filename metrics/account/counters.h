@@ -34,14 +34,27 @@ struct sc_usage_counters {
 #define SC_THREAD_ROWS 1024u
 #define SC_THREAD_PROBES 8u
 
+#define SC_SAMPLE_PERIOD_NS 10000000
+#define SC_STACK_FRAMES 46u /* so that a row has 512 bytes */
+
+struct sc_stack_sample { /* a thread's latest (sampling.h) */
+    __u32 is_wanted;     /* written by the executor */
+    __u32 sequence;      /* grows by two with each sample, and is odd while one is written */
+    __u32 depth, unused;
+    __u64 frames[SC_STACK_FRAMES]; /* from the innermost */
+};
+
 struct sc_thread_row {
     __u64 tid;   /* in the thread's own PID namespace; 0: the row is free */
     __u64 cause; /* written by the thread: what a block would be for */
     struct sc_usage_counters counters;
+    struct sc_stack_sample stack;
 };
 
 /* A page that an executor shares with its worker. */
-#define SC_EXECUTOR_PAGE_MAGIC 0x31555053u /* "SPU1" */
+#define SC_EXECUTOR_PAGE_MAGIC 0x32555053u /* "SPU2" */
+
+#define SC_STACKS_BIT 31u /* of from_ebpf: the programs sample stacks */
 
 struct sc_executor_page {
     __u32 magic;

@@ -6,12 +6,14 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <sys/resource.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/str.h"
+#include "sampling.h"
 #include "wait.h"
 
 /* Each bounds both the cost of measuring and its error. */
@@ -39,6 +41,7 @@ struct thread {
     struct sc_usage_counters sample;   /* the last one */
     uint64_t sampled_ns, entered_ns, wait_began_ns;
     enum sc_wait_cause cause;
+    struct sc_sampled sampled;
 };
 
 static _Thread_local struct thread self;
@@ -53,8 +56,8 @@ static uint64_t minus(uint64_t a, uint64_t b) {
     return a > b ? a - b : 0;
 }
 
-static bool is_from_ebpf(const struct thread *t, enum sc_usage_counter counter) {
-    return t->row && t->shared->from_ebpf >> counter & 1;
+static bool is_from_ebpf(const struct thread *t, unsigned bit) {
+    return t->row && t->shared->from_ebpf >> bit & 1;
 }
 
 /* Opening the file costs more than a short-lived thread can have waited. */
@@ -104,22 +107,34 @@ static void take_sample(struct thread *t, uint64_t now_ns) {
     sc_shared_counters_read(t->shared, t->row, &t->sample);
 }
 
-static void bind_account(struct thread *t, struct sc_usage_account *a, enum sc_account_role role) {
+static void introduce(struct thread *t, const struct sc_usage_account *a) {
+    sigset_t timer_signal;
+    t->is_known = true;
+    t->shared = sc_account_shared(a);
+    t->sampled = (struct sc_sampled){.id = gettid(), .python = -1, .thread = pthread_self()};
+    t->row = sc_shared_counters_find(t->shared, t->sampled.id);
+    t->sampled.ebpf = is_from_ebpf(t, SC_STACKS_BIT) ? &t->row->stack : NULL;
+    sigemptyset(&timer_signal);
+    sigaddset(&timer_signal, SIGPROF);
+    if (!t->sampled.ebpf)
+        pthread_sigmask(SIG_UNBLOCK, &timer_signal, NULL);
+}
+
+static void bind_account(struct thread *t, struct sc_usage_account *a, enum sc_account_role role, const void *frame) {
     t->account = a;
     t->role = role;
     t->has_marked = false;
-    if (t->is_known)
-        return;
-    t->is_known = true;
-    t->shared = sc_account_shared(a);
-    t->row = t->shared && t->shared->rows ? sc_shared_counters_find(t->shared, gettid()) : NULL;
+    if (!t->is_known)
+        introduce(t, a);
+    t->sampled.stack_end = frame;
+    sc_sampling_add(sc_account_sampling(a), &t->sampled);
 }
 
 void sc_thread_enter(struct sc_usage_account *a, enum sc_account_role role) {
     struct thread *t = &self;
     if (!a)
         return;
-    bind_account(t, a, role);
+    bind_account(t, a, role, __builtin_frame_address(0));
     t->entered_ns = clock_ns(CLOCK_MONOTONIC);
     if (t->entered_ns - t->sampled_ns < SHORT_WORK_NS)
         return;
@@ -144,6 +159,7 @@ void sc_thread_leave(void) {
     struct thread *t = &self;
     if (!t->account)
         return;
+    sc_sampling_remove(sc_account_sampling(t->account), &t->sampled);
     const uint64_t now_ns = clock_ns(CLOCK_MONOTONIC);
     struct sc_usage_counters before = t->sample;
     if (now_ns - t->entered_ns < SHORT_WORK_NS && !t->has_marked) {
@@ -182,7 +198,7 @@ struct start {
 static void *run_thread(void *arg) {
     const struct start s = *(const struct start *)arg;
     free(arg);
-    bind_account(&self, s.account, s.role);
+    bind_account(&self, s.account, s.role, __builtin_frame_address(0));
     self.born_ns = self.entered_ns = self.clocks.at_ns = s.at_ns;
     void *result = s.run(s.arg);
     sc_thread_leave();

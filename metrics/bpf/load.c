@@ -16,7 +16,7 @@
 #include "metrics/bpf/tables.h"
 #include "sonames.h"
 
-enum group { SCHEDULER, DISK, TRAFFIC, RETRANSMITS, GROUPS };
+enum group { SCHEDULER, DISK, TRAFFIC, RETRANSMITS, STACKS, GROUPS };
 
 static const struct {
     const char *name;
@@ -49,7 +49,8 @@ uint32_t bpf_counters(uint32_t up) {
                       1u << SC_U_WRITTEN_BYTES | 1u << SC_U_MAJOR_FAULTS,
         [DISK] = 1u << SC_U_DISK_REQUESTS | 1u << SC_U_DISK_REQUEST_NS,
         [TRAFFIC] = 1u << SC_U_SENT_BYTES | 1u << SC_U_RECEIVED_BYTES,
-        [RETRANSMITS] = 1u << SC_U_RETRANSMITS};
+        [RETRANSMITS] = 1u << SC_U_RETRANSMITS,
+        [STACKS] = 1u << SC_STACKS_BIT};
     uint32_t bits = 0;
     for (enum group g = 0; g < GROUPS; g++)
         if (up & members(g)) bits |= counters[g];

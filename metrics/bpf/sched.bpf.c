@@ -127,6 +127,7 @@ static __always_inline void claim_row(struct sc_bpf_task *t, __u32 tid) {
         struct sc_thread_row *row = bpf_map_lookup_elem(table, &index);
         if (!row || __sync_val_compare_and_swap(&row->tid, 0, tid)) continue;
         row->cause = SC_WAIT_OTHER;
+        row->stack.is_wanted = 0;
         __builtin_memset(&row->counters, 0, sizeof row->counters);
         t->owner.row = index;
         t->owner.tid = tid;

@@ -13,6 +13,8 @@ enum {
     MAX_HOSTS = 16,     /* beyond that, the one that has waited least makes way */
     MIN_STAGE_MS = 100, /* the metrics of shorter stages are mostly noise */
     SKEW_FACTOR = 5,    /* the default of spark.sql.adaptive.skewJoin.skewedPartitionFactor */
+    MIN_SKEW_BYTES = 1 << 20,
+    MIN_PYTHON_MS = 1000, /* in less, a worker may only have imported the function's modules */
     MIN_SPILL_BYTES = 1 << 20,
     MIN_SMALL_FILES = 200,
     SMALL_FILE_BYTES = 256 << 10,
@@ -29,13 +31,15 @@ struct host {
     uint64_t thread_ns, wait_ns[WAIT_COUNT];
 };
 
+enum measure { BY_ROWS, BY_BYTES, MEASURE_COUNT };
+
 struct sc_diagnosis {
     struct sc_task_metrics total;
     uint64_t n_tasks, task_slots, slot_ms;
     struct {
-        uint64_t rows, ms;
+        uint64_t amount, ms;
         uint32_t partition;
-    } largest; /* the task that read most rows */
+    } largest[MEASURE_COUNT]; /* the task that read most */
     struct host hosts[MAX_HOSTS];
     uint32_t n_hosts;
 };
@@ -45,6 +49,7 @@ struct stage {
     const uint64_t *total;
     double ms;
     uint32_t slots;
+    const char *operators;
     struct sc_finding *finding;
 };
 
@@ -62,7 +67,9 @@ struct sc_diagnosis *sc_diagnosis_in(struct sc_arena *a) {
     return SC_NEW_N(a, struct sc_diagnosis, 1);
 }
 
-static uint64_t rows_read(const uint64_t *v) {
+static uint64_t amount_read(const uint64_t *v, enum measure measure) {
+    if (measure == BY_BYTES)
+        return v[SC_TM_INPUT_BYTES] + v[SC_TM_SHUFFLE_LOCAL_BYTES] + v[SC_TM_SHUFFLE_REMOTE_BYTES];
     return v[SC_TM_INPUT_ROWS] + v[SC_TM_SHUFFLE_READ_ROWS];
 }
 
@@ -98,10 +105,12 @@ void sc_diagnosis_add(struct sc_diagnosis *d, const struct sc_task_info *task, s
     d->n_tasks++;
     d->task_slots += SC_MAX(task->slots, 1u);
     d->slot_ms += ms * SC_MAX(task->slots, 1u);
-    if (rows_read(v) > d->largest.rows) {
-        d->largest.rows = rows_read(v);
-        d->largest.ms = ms;
-        d->largest.partition = task->partition;
+    for (enum measure by = 0; by < MEASURE_COUNT; by++) {
+        if (amount_read(v, by) <= d->largest[by].amount)
+            continue;
+        d->largest[by].amount = amount_read(v, by);
+        d->largest[by].ms = ms;
+        d->largest[by].partition = task->partition;
     }
     struct host *h = find_host(d, task->host ? task->host : "an unknown host");
     h->thread_ns += thread_ns(v);
@@ -122,23 +131,29 @@ static SC_PRINTF(2, 3) bool report(const struct stage *s, const char *format, ..
     return true;
 }
 
-static bool is_skewed(const struct stage *s) {
+static bool is_skewed_by(const struct stage *s, enum measure by) {
     const struct sc_diagnosis *d = s->d;
-    if (d->n_tasks < 2)
+    if (d->n_tasks < 2 || (by == BY_BYTES && d->largest[by].amount < MIN_SKEW_BYTES))
         return false;
-    const double rows = (double)d->largest.rows;
-    const double all_rows = (double)rows_read(s->total);
-    const double average_rows = SC_MAX((all_rows - rows) / (double)(d->n_tasks - 1), 1.0);
+    const double most = (double)d->largest[by].amount;
+    const double all = (double)amount_read(s->total, by);
+    const double average = SC_MAX((all - most) / (double)(d->n_tasks - 1), 1.0);
     const double balanced_ms = (double)d->slot_ms / (double)(s->slots ? s->slots : d->task_slots);
-    if (rows < SKEW_FACTOR * average_rows || (double)d->largest.ms - balanced_ms < MIN_DELAY_SHARE * s->ms)
+    if (most < SKEW_FACTOR * average || (double)d->largest[by].ms - balanced_ms < MIN_DELAY_SHARE * s->ms)
         return false;
     const bool is_shuffled = s->total[SC_TM_SHUFFLE_READ_ROWS] > s->total[SC_TM_INPUT_ROWS];
     return report(s,
-                  "Partition %" PRIu32 " has %.0f %% of the rows, %.0f times the average of the other tasks, and took "
+                  "Partition %" PRIu32 " has %.0f %% of the %s, %.0f times the average of the other tasks, and took "
                   "%s. %s",
-                  d->largest.partition, 100 * rows / all_rows, rows / average_rows, SC_TIME_TEXT((sc_ms)d->largest.ms),
+                  d->largest[by].partition, 100 * most / all, by == BY_ROWS ? "rows" : "bytes", most / average,
+                  SC_TIME_TEXT((sc_ms)d->largest[by].ms),
                   is_shuffled ? "Filter or salt its most frequent key, which is often NULL."
                               : "Split its input file, or repartition the rows after reading them.");
+}
+
+/* Rows mislead where they differ in size, as when each group of applyInPandas travels as one. */
+static bool is_skewed(const struct stage *s) {
+    return is_skewed_by(s, BY_ROWS) || is_skewed_by(s, BY_BYTES);
 }
 
 static bool has_spilled(const struct stage *s) {
@@ -189,6 +204,43 @@ static bool has_slow_disk(const struct stage *s) {
                        "Check what else uses that disk, or move the data or spark.local.dir to a faster one.");
 }
 
+/* Separated by commas; empty if the operators are not known. */
+static void list_functions(const char *operators, char *ret, size_t capacity) {
+    const struct sc_str prefix = SC_STR(SC_PYTHON_OPERATOR);
+    size_t n = 0;
+    ret[0] = 0;
+    for (const char *line = operators; line && *line && n < capacity; line += strspn(line, "\n")) {
+        const struct sc_str name = {line, strcspn(line, "\n")};
+        if (sc_str_starts(name, prefix))
+            n += (size_t)snprintf(ret + n, capacity - n, "%s" SC_STR_FMT, n ? ", " : "",
+                                  SC_STR_ARG(sc_str_sub(name, prefix.n, name.n)));
+        line += name.n;
+    }
+}
+
+/* Waits for a CPU are left out, so that a busy machine does not hide the function. */
+static bool has_slow_python(const struct stage *s) {
+    const uint64_t *v = s->total;
+    const uint64_t start_ns = SC_MIN(v[SC_TM_PYTHON_START_TIME], v[SC_TM_PYTHON_WAIT_TIME]);
+    const uint64_t ns = v[SC_TM_PYTHON_WAIT_TIME] - start_ns;
+    const double all_ns = (double)(thread_ns(v) - v[SC_TM_RUN_QUEUE_TIME] - start_ns);
+    char names[160];
+    if ((double)ns < SC_MAX((double)MIN_PYTHON_MS, MIN_DELAY_SHARE * s->ms) * NS_PER_MS ||
+        (double)ns < MIN_WAIT_SHARE * all_ns)
+        return false;
+    list_functions(s->operators, names, sizeof names);
+    const bool is_plural = strchr(names, ',') != NULL;
+    const bool computes = v[SC_TM_PYTHON_CPU_TIME] >= ns / 2;
+    return report(
+        s, "Tasks spent %.0f %% of their time (%s) in the Python function%s%s%s, which %s. %s",
+        100 * (double)ns / all_ns, NS_TEXT(ns), is_plural ? "s" : "", names[0] ? " " : "", names,
+        computes ? is_plural ? "compute" : "computes"
+                 : SC_F("mostly wait%s: Python computed for only %s", is_plural ? "" : "s",
+                        NS_TEXT(v[SC_TM_PYTHON_CPU_TIME])),
+        computes ? "Use built-in functions or a vectorized UDF; the flame graph of a running stage shows the line."
+                 : "Batch or overlap the calls to other services; the flame graph of a running stage shows the line.");
+}
+
 static bool has_few_partitions(const struct stage *s) {
     const struct sc_diagnosis *d = s->d;
     static const char remedy[] = "Repartition its input, or store it in more files or in a splittable format.";
@@ -206,7 +258,8 @@ static bool has_cpu_contention(const struct stage *s) {
     return report_wait(s, FOR_CPU, "a CPU", "Stop what else runs on that host, or offer fewer of its cores.");
 }
 
-void sc_diagnose(const struct sc_diagnosis *d, sc_ms stage_ms, uint32_t slots, struct sc_finding *ret) {
+void sc_diagnose(const struct sc_diagnosis *d, sc_ms stage_ms, uint32_t slots, const char *operators,
+                 struct sc_finding *ret) {
     static const struct {
         enum sc_cause cause;
         bool (*applies)(const struct stage *s);
@@ -216,10 +269,11 @@ void sc_diagnose(const struct sc_diagnosis *d, sc_ms stage_ms, uint32_t slots, s
         {SC_CAUSE_SMALL_FILES, has_small_files},
         {SC_CAUSE_SLOW_LINK, has_slow_link},
         {SC_CAUSE_SLOW_DISK, has_slow_disk},
+        {SC_CAUSE_PYTHON, has_slow_python},
         {SC_CAUSE_FEW_PARTITIONS, has_few_partitions},
         {SC_CAUSE_CPU_CONTENTION, has_cpu_contention},
     };
-    const struct stage s = {d, d->total.v, (double)stage_ms, slots, ret};
+    const struct stage s = {d, d->total.v, (double)stage_ms, slots, operators, ret};
     ret->cause = SC_CAUSE_NONE;
     ret->text[0] = '\0';
     if (stage_ms < MIN_STAGE_MS || !d->n_tasks)
@@ -262,6 +316,7 @@ const char *sc_cause_name(enum sc_cause cause) {
         [SC_CAUSE_SLOW_LINK] = "slow link",
         [SC_CAUSE_SMALL_FILES] = "small files",
         [SC_CAUSE_FEW_PARTITIONS] = "too few partitions",
+        [SC_CAUSE_PYTHON] = "slow Python function",
     };
     return names[cause];
 }

@@ -17,12 +17,14 @@ enum sc_cause {
     SC_CAUSE_SLOW_LINK,
     SC_CAUSE_SMALL_FILES,
     SC_CAUSE_FEW_PARTITIONS,
+    SC_CAUSE_PYTHON,
     SC_CAUSE_COUNT
 };
 
 struct sc_finding {
     enum sc_cause cause;
-    char text[512]; /* the cause and its remedy, in sentences; empty for SC_CAUSE_NONE. Contains host names. */
+    char text[512]; /* the cause and its remedy, in sentences; empty for SC_CAUSE_NONE. Contains names of hosts and
+                       functions. */
 };
 
 struct sc_diagnosis;
@@ -34,8 +36,10 @@ struct sc_diagnosis *sc_diagnosis_in(struct sc_arena *a); /* one that ends with 
 /* A task attempt that has succeeded. One without metrics is left out. */
 void sc_diagnosis_add(struct sc_diagnosis *d, const struct sc_task_info *task, sc_ms duration_ms);
 
-/* The first cause that applies, in the order of docs/troubleshooting.md. `slots`: of the application; 0: unknown. */
-void sc_diagnose(const struct sc_diagnosis *d, sc_ms stage_ms, uint32_t slots, struct sc_finding *ret);
+/* The first cause that applies, in the order of docs/troubleshooting.md. `slots`: of the application; 0: unknown.
+ * `operators`: their names in the stage's events, one on a line; may be NULL. */
+void sc_diagnose(const struct sc_diagnosis *d, sc_ms stage_ms, uint32_t slots, const char *operators,
+                 struct sc_finding *ret);
 
 /* Appends indented lines that say where the tasks' time went, and what the kernel counted. */
 void sc_diagnosis_put_times(const struct sc_diagnosis *d, struct sc_buf *b);

@@ -30,6 +30,8 @@ struct sc_executor_info {
     const char *stdout_url, *stderr_url;
 };
 
+#define SC_PYTHON_OPERATOR "Python " /* followed by the names of its functions */
+
 struct sc_stage_info {
     uint32_t stage, n_tasks; /* n_tasks 0: not known yet */
     const char *name;

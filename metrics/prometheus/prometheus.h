@@ -6,6 +6,10 @@
 #include "metrics/registry/registry.h"
 #include "net/http/http.h"
 
+#define SC_PROMETHEUS_TEXT "text/plain; version=0.0.4; charset=utf-8"
+
+void sc_prometheus_put_label_value(struct sc_buf *b, const char *text); /* escaped, without its quotes */
+
 /* Appends the samples as a page. b->failed tells when there was no room. */
 void sc_prometheus_write(struct sc_buf *b, const struct sc_snapshot *s, bool openmetrics);
 

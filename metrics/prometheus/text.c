@@ -19,6 +19,8 @@ static void put_text(struct sc_buf *b, struct sc_str s, bool quotes) {
     }
 }
 
+void sc_prometheus_put_label_value(struct sc_buf *b, const char *text) { put_text(b, sc_str_c(text), true); }
+
 /* The shortest decimal that reads back as v. */
 static void put_number(struct sc_buf *b, double v) {
     char text[40];
@@ -128,7 +130,7 @@ bool sc_prometheus_wants_openmetrics(const char *accept) {
 static struct sc_error *answer(void *arg, const struct sc_http_request *q, struct sc_http_response *ret) {
     struct sc_snapshot s = {0};
     bool openmetrics = sc_prometheus_wants_openmetrics(sc_http_header(q, "Accept"));
-    ret->content_type = openmetrics ? "application/openmetrics-text; version=1.0.0; charset=utf-8" : "text/plain; version=0.0.4; charset=utf-8";
+    ret->content_type = openmetrics ? "application/openmetrics-text; version=1.0.0; charset=utf-8" : SC_PROMETHEUS_TEXT;
     sc_registry_look(arg, &s);
     sc_prometheus_write(&ret->body, &s, openmetrics);
     sc_snapshot_free(&s);

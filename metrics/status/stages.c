@@ -12,7 +12,8 @@ struct sc_status_attempt *sc_status_find_attempt(const struct sc_status_stage *s
 void sc_status_finding(const struct sc_status_attempt *attempt, sc_ms now, struct sc_finding *ret) {
     *ret = attempt->finding ? *attempt->finding : (struct sc_finding){0};
     if (attempt->diagnosis && !attempt->finding)
-        sc_diagnose(attempt->diagnosis, sc_run_duration(&attempt->run, now), attempt->slots, ret);
+        sc_diagnose(attempt->diagnosis, sc_run_duration(&attempt->run, now), attempt->slots, attempt->stage->operators,
+                    ret);
 }
 
 static struct sc_status_attempt *new_attempt(struct sc_status *s, struct sc_status_stage *stage, uint32_t id) {

@@ -135,8 +135,8 @@ def fill_system(root: Path, files: list[Path]) -> None:
 
 
 def fill_sparkc(root: Path, binary: Path, library: Path, license_file: Path) -> None:
-    output("strip", "-o", place(root, "usr/bin/sparkc"), binary)
-    output("strip", "-o", place(root, "usr/lib/libsparkc.so.0"), library)
+    for path, source in ("usr/bin/sparkc", binary), ("usr/lib/libsparkc.so.0", library):
+        output("strip", "--strip-debug", "-o", place(root, path), source)  # flame graphs need the symbol table
     shutil.copy(license_file, place(root, "usr/share/doc/sparkc/copyright"))
     for name in ("spark-submit", "spark-sql", "pyspark"):
         place(root, f"usr/bin/{name}").symlink_to("sparkc")

@@ -7,6 +7,13 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} is down'
+      - alert: SparkcNoMaster # without one, service discovery may have no targets that could be down
+        expr: absent(sparkc_master_leader)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: No master answers
+          description: No application can start, and workers may not be monitored. Check the masters and the discovery URL.
       - alert: SparkcWorkerWithoutMaster
         expr: sparkc_worker_registered == 0
         for: 2m

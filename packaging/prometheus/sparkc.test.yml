@@ -86,3 +86,16 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, worker_id: a}
             exp_annotations: {summary: a is overloaded, description: New executors go to other workers while those have room.}
+  - interval: 1m # the only master comes late, and goes away
+    input_series:
+      - {series: 'sparkc_master_leader{instance="a"}', values: '_ _ _ 1 1 1 stale'}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: SparkcNoMaster
+        exp_alerts: &no_master
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: No master answers
+              description: No application can start, and workers may not be monitored. Check the masters and the discovery URL.
+      - {eval_time: 5m, alertname: SparkcNoMaster}
+      - {eval_time: 8m, alertname: SparkcNoMaster, exp_alerts: *no_master}

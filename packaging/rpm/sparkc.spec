@@ -1,5 +1,7 @@
 # rpmbuild -bb --define "_sourcedir $PWD" --define "version_ $(cat VERSION)" packaging/rpm/sparkc.spec, with the source as sparkc-VERSION.tar.gz
 %{!?version_: %global version_ 0.3.0}
+# Flame graphs need the symbol table.
+%global _find_debuginfo_opts -g
 # Not every distribution has ZooKeeper's C client; --with zookeeper adds that recovery mode.
 %bcond_with zookeeper
 
@@ -79,6 +81,7 @@ that embed sparkc and for applications run by "sparkc submit".
 %{_tmpfilesdir}/sparkc.conf
 %{_mandir}/man1/sparkc.1*
 %{_datadir}/doc/sparkc/docs
+%{_datadir}/sparkc
 %{_datadir}/bash-completion/completions/sparkc
 %{_datadir}/zsh/site-functions/_sparkc
 

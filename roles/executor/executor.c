@@ -157,6 +157,8 @@ static struct sc_error *fill_task(struct sc_executor *x, struct task *t, const S
     t->express = d->express;
     t->size_entries = d->size_entries;
     t->width = SC_MIN(SC_MAX(d->width, 1u), x->o.slots);
+    t->account = sc_account_new(x->o.shared_counters);
+    sc_executor_profile_task(x, t);
     name_status(t);
     if (d->first_stage > d->stage) return protocol("a task's stage arrived before its query");
     struct plan *p = find_plan(x, d);
@@ -279,6 +281,7 @@ static void driver_message(struct sc_link *l, uint32_t type, const void *msg, si
         case SC_MSG_CancelTasks: take_cancel(x, (Sc__CancelTasks *)m); break;
         case SC_MSG_BarrierReply: sc_executor_take_barrier_reply(x, (Sc__BarrierReply *)m); break;
         case SC_MSG_PeekResult: e = sc_executor_take_peek(x, (Sc__PeekResult *)m); break;
+        case SC_MSG_SampleStacks: sc_executor_take_sample_request(x, (Sc__SampleStacks *)m); break;
         case SC_MSG_JobEnded: take_job_end(x, (Sc__JobEnded *)m); break;
         case SC_MSG_DropShards: sc_shard_store_drop(x->shards, ((Sc__DropShards *)m)->stage); break;
         case SC_MSG_DropState: sc_state_registry_evict(x->states, sc_str_c(((Sc__DropState *)m)->run_id)); break;
@@ -420,6 +423,7 @@ static void free_tasks(struct task *t) {
 }
 
 void sc_executor_stop(struct sc_executor *x) {
+    sc_executor_drop_profiles(x);
     pthread_mutex_lock(&x->lock);
     x->stopping = true;
     sc_cancel_set(&x->transfers, SC_CANCEL_SHUTDOWN);

@@ -7,6 +7,7 @@
 #include "barrier.h"
 #include "base/vec.h"
 #include "executor.h"
+#include "metrics/account/account.h"
 #include "metrics/events/task_metrics.h"
 #include "net/loop/post.h"
 #include "roles/common/formats/format.h"
@@ -58,6 +59,7 @@ struct task {
     struct sc_barrier barrier;
     struct sc_result_writer *result; /* while the driver may peek at it; under x->lock */
     const struct sc_storage *storage; /* its plan's, with `cancel` */
+    struct sc_usage_account *account; /* NULL: there was no memory for it */
     struct sc_task_metrics metrics;   /* sent with the status */
     Sc__TaskStatus status;     /* what it reports; in mem */
 };
@@ -69,6 +71,7 @@ struct sc_executor {
     struct sc_state_registry *states;
     struct sc_python_pool *python;
     struct sc_artifact_store *artifacts;
+    struct profile *profile, *named_profiles; /* profile.c; loop thread */
     struct plan *plans;        /* loop thread */
     SC_VEC(struct sc_places *) places; /* loop thread; the newest of each stage */
     struct sc_arena mem;
@@ -101,6 +104,10 @@ void sc_executor_add_data_metrics(struct task *t, const struct sc_task_spec *spe
 /* peek.c */
 void sc_executor_allow_peek(struct task *t, struct sc_result_writer *w); /* NULL: no longer */
 struct sc_error *sc_executor_take_peek(struct sc_executor *x, const Sc__PeekResult *m);
+/* profile.c; on the loop's thread */
+void sc_executor_take_sample_request(struct sc_executor *x, const Sc__SampleStacks *m);
+void sc_executor_profile_task(struct sc_executor *x, struct task *t); /* if its stage is being sampled */
+void sc_executor_drop_profiles(struct sc_executor *x);
 /* barrier.c */
 void sc_executor_take_barrier_reply(struct sc_executor *x, const Sc__BarrierReply *m);
 /* transfer.c: requests about whole blocks, which run on block threads. */

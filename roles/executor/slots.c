@@ -23,6 +23,7 @@ void sc_executor_plan_unref(struct sc_executor *x, struct plan *p) {
 void sc_executor_task_free(struct task *t) {
     for (uint32_t i = 0; t->places && i < t->n_places; i++) sc_places_unref(t->places[i]);
     if (t->plan) sc_executor_plan_unref(t->x, t->plan);
+    sc_account_unref(t->account);
     sc_buf_free(&t->barrier.bytes);
     sc_arena_free(&t->mem);
     free(t);

@@ -225,12 +225,10 @@ void sc_executor_run_task(struct task *t) {
     const struct sc_clock *clock = sc_loop_clock(t->x->o.loop);
     sc_ms start = sc_now(clock);
     t->status.state = SC__TASK_STATE__TASK_FINISHED;
-    struct sc_usage_account *account = sc_account_new(t->x->o.shared_counters);
-    sc_thread_enter(account, SC_ROLE_COMPUTE);
+    sc_thread_enter(t->account, SC_ROLE_COMPUTE);
     struct sc_error *e = run(t);
     sc_thread_leave();
-    sc_account_read(account, &t->metrics);
-    sc_account_unref(account);
+    sc_account_read(t->account, &t->metrics);
     if (e) sc_executor_fail_task(t, e);
     t->status.metrics = t->metrics.v;
     t->status.n_metrics = SC_TM_COUNT;

@@ -4,7 +4,7 @@
 #include "election/runner.h"
 #include "master.h"
 #include "members.h"
-#include "metrics/prometheus/prometheus.h"
+#include "metrics/prometheus/spark.h"
 #include "metrics/web/ui/page.h"
 #include "net/daemon/daemon.h"
 #include "net/http/client/text.h"
@@ -206,6 +206,18 @@ static struct sc_error *answer_targets(void *arg, const struct sc_http_request *
     return NULL;
 }
 
+static struct sc_error *answer_spark_metrics(void *arg, const struct sc_http_request *q, struct sc_http_response *ret) {
+    const struct role *r = arg;
+    const struct sc_master_counts c = sc_master_count(r->m);
+    const struct sc_spark_gauge gauges[] = {{"master_workers", c.workers_alive + c.workers_suspect + c.workers_dead},
+                                            {"master_aliveWorkers", c.workers_alive},
+                                            {"master_apps", c.apps_running + c.apps_waiting},
+                                            {"master_waitingApps", c.apps_waiting}};
+    (void)q;
+    sc_prometheus_answer_as_spark(gauges, SC_COUNTOF(gauges), &r->metrics, ret);
+    return NULL;
+}
+
 /* Spark's forms have the ID in the body. */
 static struct sc_error *answer_kill(void *arg, const struct sc_http_request *q, struct sc_http_response *ret) {
     struct role *r = arg;
@@ -233,7 +245,7 @@ static struct sc_error *answer_kill(void *arg, const struct sc_http_request *q, 
 
 static const struct sc_http_route routes[] = {{"GET", "/", answer_page, false, 0}, {"GET", "/json", answer_json, false, 0}, {"GET", "/json/", answer_json, false, 0},
                                               {"POST", "/app/kill*", answer_kill, .body_max = 1024}, {"POST", "/driver/kill*", answer_kill, .body_max = 1024},
-                                              {"GET", SC_PAGE_KILL_SCRIPT, sc_page_answer_kill_script},
+                                              {"GET", SC_PAGE_KILL_SCRIPT, sc_page_answer_kill_script}, {"GET", "/metrics/master/prometheus*", answer_spark_metrics, .open = true},
                                               {"GET", "/app", answer_app}, {"GET", "/app/", answer_app}, {"GET", "/metrics/targets", answer_targets, .open = true}};
 
 static struct sc_error *serve(struct role *r) {

@@ -12,7 +12,7 @@
 #include "launcher.h"
 #include "logs.h"
 #include "metering.h"
-#include "metrics/prometheus/prometheus.h"
+#include "metrics/prometheus/spark.h"
 #include "net/daemon/daemon.h"
 #include "net/gossip/node.h"
 #include "net/rpc/rpc.h"
@@ -325,7 +325,20 @@ static struct sc_error *answer_page(void *arg, const struct sc_http_request *q, 
     sc_worker_page(r->w, master_url(r, url), &ret->body);
     return NULL;
 }
-static const struct sc_http_route routes[] = {{"GET", "/", answer_page, false, 0}, {"GET", "/json", answer_json, false, 0}, {"GET", "/json/", answer_json, false, 0}};
+static struct sc_error *answer_spark_metrics(void *arg, const struct sc_http_request *q, struct sc_http_response *ret) {
+    const struct role *r = arg;
+    const struct sc_worker_counts c = sc_worker_count(r->w);
+    const struct sc_spark_gauge gauges[] = {{"worker_executors", c.executors},
+                                            {"worker_coresUsed", c.cores_used},
+                                            {"worker_coresFree", c.cores - SC_MIN(c.cores, c.cores_used)},
+                                            {"worker_memUsed_MB", c.memory_used >> 20},
+                                            {"worker_memFree_MB", (c.memory - SC_MIN(c.memory, c.memory_used)) >> 20}};
+    (void)q;
+    sc_prometheus_answer_as_spark(gauges, SC_COUNTOF(gauges), &r->metrics, ret);
+    return NULL;
+}
+static const struct sc_http_route routes[] = {{"GET", "/metrics/prometheus*", answer_spark_metrics, .open = true},
+                                              {"GET", "/", answer_page, false, 0}, {"GET", "/json", answer_json, false, 0}, {"GET", "/json/", answer_json, false, 0}};
 
 static void collect_blocks(void *arg, struct sc_snapshot *s) {
     struct sc_block_figures f = sc_shuffle_service_figures(((struct role *)arg)->blocks);

@@ -34,6 +34,10 @@ $(BUILD)/bench_web_ui: $(BUILD)/obj/tests/bench/bench_web_ui.o $(BUILD)/obj/test
 bench-web-ui: $(BUILD)/bench_web_ui ## the CPU time of the web UI's events and pages, with 100,000 tasks
 	$(BUILD)/bench_web_ui
 
+.PHONY: bench-flame-graph
+bench-flame-graph: all $(BUILD)/connect-venv/ready ## the CPU time that a stage loses while it is sampled
+	$(BUILD)/connect-venv/bin/python tests/bench/bench_flame_graph.py $(BIN) 3
+
 .PHONY: bench-frozen
 bench-frozen: all ## the seconds that a frozen executor or worker costs a query
 	SC_BUILD=$(BUILD) python3 tests/bench/bench_frozen.py

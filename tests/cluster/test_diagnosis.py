@@ -63,6 +63,15 @@ def skew(scratch):
     expect(causes(scratch, query, *options), "skew", r"Partition 2 has 9\d % of the rows.*salt")
 
 
+def skew_in_bytes(scratch):
+    (scratch.directory / "ids").mkdir()
+    for f in range(8):
+        (scratch.directory / f"ids/{f}.txt").write_text(("x" * (2000 if f == 3 else 10) + "\n") * 2000)
+    query = f"SELECT max({HASH}) FROM (SELECT value AS id FROM text.`ids`)"
+    options = *on_two_workers(scratch), "--conf", "spark.sql.files.maxPartitionBytes=4m"
+    expect(causes(scratch, query, *options), "skew", r"Partition \d has 9\d % of the bytes")
+
+
 def spill(scratch):
     query = "SELECT sum(n * n) FROM (SELECT count(*) AS n FROM range(3000000) GROUP BY xxhash64(id))"
     options = "--master", "local[1]", "--driver-memory", "48m"
@@ -151,7 +160,7 @@ def main():
     os.environ["PATH"] += ":/usr/sbin:/sbin"
     if "--isolated" in sys.argv:
         return run_tests(shuffle_over_a_slow_link)
-    tests = skew, spill, small_files, too_few_partitions, cpu_contention, slow_disk
+    tests = skew, skew_in_bytes, spill, small_files, too_few_partitions, cpu_contention, slow_disk
     failed = run_tests(a_balanced_query_has_no_cause_of_its_own, *tests)
     isolate = ["unshare", "--user", "--map-root-user", "--net"]
     if subprocess.run([*isolate, "true"], check=False).returncode:

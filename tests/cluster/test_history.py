@@ -3,9 +3,11 @@
 
 import html
 import json
+import os
 import shutil
 import subprocess
 import sys
+import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -207,6 +209,52 @@ def attempts_are_told_apart_and_few_applications_are_kept(scratch):
     history.applications(150)
 
 
+def the_cleaner_deletes_old_logs_and_nothing_else(scratch):
+    logs = make_directory(scratch)
+
+    def age(path, days):
+        for part in (*path.rglob("*"), path):
+            os.utime(part, (time.time() - days * 86400,) * 2)
+
+    assert scratch.run("sql", *logging_to(logs), "-e", "SELECT 1").returncode == 0
+    (rolled,) = logs.iterdir()
+    age(rolled, 30)
+    for name, days in {"a": 8, "b.inprogress": 8, "c.inprogress": 4, "d": 3, "e": 2, "f": 1}.items():
+        write_log(logs / name, name[0])
+        age(logs / name, days)
+    (logs / "notes.txt").write_text("not a log\n")
+    (logs / "folder").mkdir()
+    write_log(logs / "folder/g", "g")
+    for name in "notes.txt", "folder":
+        age(logs / name, 30)
+
+    def left_by(count, *settings):
+        history = History(scratch, logs, *(f"--conf=spark.history.fs.cleaner.{setting}" for setting in settings))
+        history.applications(count)
+        assert (logs / "notes.txt").exists() and (logs / "folder/g").exists()
+        return sorted(path.name for path in logs.iterdir() if path.name not in ("notes.txt", "folder"))
+
+    assert len(left_by(7, "maxAge=1s")) == 7
+    assert left_by(4, "enabled=true") == ["c.inprogress", "d", "e", "f"]
+    assert left_by(2, "enabled=true", "maxNum=2") == ["c.inprogress", "f"]
+    done = scratch.run("history", "--dir", logs, "--port", 0, "--conf=spark.history.fs.cleaner.maxAge=0")
+    assert done.returncode and "maxAge" in done.stderr, done
+
+
+def the_cleaner_spares_a_directory_whose_last_file_is_recent(scratch):
+    logs = make_directory(scratch)
+    options = logging_to(logs, rolling_maxFileSize="2k")
+    assert scratch.run("sql", *options, "-e", f"{QUERY};" * 5).returncode == 0
+    (rolled,) = logs.iterdir()
+    last = max(rolled.glob("events_*"), key=lambda path: int(path.name.split("_")[1]))
+    write_log(logs / "old", "old")
+    for path in {logs / "old", rolled, *rolled.iterdir()} - {last}:
+        os.utime(path, (1000, 1000))
+    history = History(scratch, logs, "--conf=spark.history.fs.cleaner.enabled=true")
+    history.wait_for("deleted 1 old event log")
+    assert list(logs.iterdir()) == [rolled]
+
+
 def a_missing_directory_is_an_error_with_a_remedy(scratch):
     for arguments, key in (
         (("sql", *logging_to("absent"), "-e", "SELECT 1"), "spark.eventLog.dir"),
@@ -229,6 +277,8 @@ if __name__ == "__main__":
             the_stored_log_is_shown,
             truncated_and_foreign_files_are_explained,
             attempts_are_told_apart_and_few_applications_are_kept,
+            the_cleaner_deletes_old_logs_and_nothing_else,
+            the_cleaner_spares_a_directory_whose_last_file_is_recent,
             a_missing_directory_is_an_error_with_a_remedy,
         )
     )

@@ -26,6 +26,10 @@ def screenshots_are_made(scratch):
             for name, (path, last_element) in shots.items():
                 chromium.open(app.url + path)
                 chromium.screenshot(IMAGES / name, last_element)
+            with app.enriching() as stage:
+                for _ in range(2):  # the first samples are of imports
+                    chromium.open(f"{app.url}/stages/stage/flamegraph/?id={stage}&seconds=5")
+                chromium.screenshot(IMAGES / "flame-graph.png", ".links")
 
 
 if __name__ == "__main__":

@@ -1,12 +1,17 @@
 """An application on a cluster of two workers, with a Spark Connect session, whose web UI has something to show."""
 
+import contextlib
+import hashlib
 import json
 import subprocess
 import sys
+import time
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from pyspark.sql import SparkSession
+from pyspark.sql import functions as F
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 from deployment import Cluster
@@ -27,12 +32,15 @@ class Application:
             cluster.add_worker(cores=1)
         settings = {"spark.sql.shuffle.partitions": 16, "spark.sql.adaptive.coalescePartitions.enabled": "false"}
         settings["spark.sql.files.maxPartitionBytes"] = "1m"
+        settings["spark.pyspark.python"] = sys.executable
         options = [f"--conf={key}={value}" for key, value in {**settings, **(conf or {})}.items()]
         options += ["--master", cluster.url, "--name", name, "--executor-memory", "512m"]
         server = scratch.start("connect", "--port", "0", *options, stdout=subprocess.PIPE, text=True)
         self.spark = SparkSession.builder.remote(server.stdout.readline().strip()).create()
         self.url = self.spark.conf.get("spark.sparkc.app.uiUrl")
         self.login_link = scratch.run("token", self.url).stdout.strip()
+        self.master_page = cluster.master.web
+        self.master_login_link = scratch.run("token", self.master_page).stdout.strip()
         until("two executors", lambda: len(self.rest("/executors")) == 2)
         self.create_tables()
 
@@ -61,6 +69,32 @@ class Application:
         return until(
             "the query's end", lambda: (last := self.rest("/sql?length=1000")[-1])["status"] == "COMPLETED" and last
         )
+
+    @contextlib.contextmanager
+    def enriching(self):
+        """Yields the ID of a stage in which the engine and Python compute, and Python waits, until the block ends."""
+
+        def fingerprint(values):
+            return [hashlib.md5(value.encode()).hexdigest() for value in values]
+
+        def call_service():
+            time.sleep(0.01)
+
+        @F.pandas_udf("string")
+        def enrich(values):
+            call_service()
+            return type(values)(fingerprint(values))
+
+        def stages():
+            return [stage["stageId"] for stage in self.rest("/stages?status=active") if stage["numActiveTasks"]]
+
+        rows = self.spark.range(0, 10**12, 1, 2).selectExpr("sha2(repeat(CAST(id AS STRING), 50), 256) AS text")
+        with ThreadPoolExecutor() as pool:
+            pool.submit(rows.agg(F.max(enrich("text"))).collect)
+            try:
+                yield until("a running stage", stages)[0]
+            finally:
+                self.spark.interruptAll()
 
     def skewed_stage(self):
         ids = [id for job in self.run(SKEWED)["successJobIds"] for id in self.rest(f"/jobs/{job}")["stageIds"]]

@@ -96,7 +96,7 @@ def figures_of_an_executor_grow_with_its_work(c):
     until("eBPF, or the reason why not", lambda: any(samples(c.worker, "sparkc_ebpf_program_up").values())
           or "executor metrics from /proc" in (c.folder / "worker.log").read_text())
     up = samples(c.worker, "sparkc_ebpf_program_up")
-    assert len(up) == 10 and set(up.values()) <= {0, 1}, up
+    assert len(up) == 11 and set(up.values()) <= {0, 1}, up
     latencies = lambda: samples(c.worker, "sparkc_executor_run_queue_latency_seconds_count")
     if any(up.values()):
         until("a run queue latency", lambda: any(latencies().values()))
@@ -110,6 +110,15 @@ def the_driver_counts_jobs_and_tasks(c):
     until("another", lambda: samples(c.driver, "sparkc_driver_jobs_total")[ended] > before)
     assert samples(c.driver, "sparkc_driver_tasks_total")[ended] >= before
     assert samples(c.driver, "sparkc_driver_executors")[""] == 1
+
+
+def sparks_paths_have_its_names(c):
+    for port, path, line in ((c.master, "/metrics/master/prometheus/", 'metrics_master_aliveWorkers_Value{type="gauges"} 1'),
+                             (c.worker, "/metrics/prometheus", 'metrics_worker_coresUsed_Value{type="gauges"} 2'),
+                             (c.driver, "/metrics/prometheus/", "sparkc_driver_executors 1")):
+        assert line in get(port, path)[0].splitlines(), path
+    text = get(c.driver, "/metrics/executors/prometheus/")[0]
+    assert re.search(r'^metrics_executor_totalCores{application_id="(app-.*)", application_name="\1", executor_id="\d+"} 2$', text, re.M), text
 
 
 class Balance(html.parser.HTMLParser):
@@ -143,6 +152,8 @@ def pages_are_whole_and_escaped(c):
 def a_prometheus_server_scrapes_the_cluster(c):
     port = reserved_port()
     targets = "".join(f"\n  - job_name: {role}\n    static_configs: [{{targets: ['127.0.0.1:{p}']}}]" for role, p in c.pages().items())
+    for job, path, p in ("executors", "executors", c.driver), ("spark", "master", c.master):
+        targets += f"\n  - job_name: {job}\n    metrics_path: /metrics/{path}/prometheus/\n    static_configs: [{{targets: ['127.0.0.1:{p}']}}]"
     (c.folder / "prometheus.yml").write_text(f"global: {{scrape_interval: 1s, scrape_timeout: 1s}}\nscrape_configs:{targets}\n")
     c.start("prometheus", "prometheus", f"--config.file={c.folder}/prometheus.yml", f"--storage.tsdb.path={c.folder}/tsdb",
             f"--web.listen-address=127.0.0.1:{port}")
@@ -150,8 +161,8 @@ def a_prometheus_server_scrapes_the_cluster(c):
     def query(text):
         r = json.loads(get(port, "/api/v1/query?query=" + urllib.parse.quote(text))[0])
         return {x["metric"].get("job"): float(x["value"][1]) for x in r["data"]["result"]}
-    until("all targets are up", lambda: query("up") == {"master": 1, "worker": 1, "driver": 1})
-    until("the master's samples", lambda: query('sparkc_master_workers{state="alive"}') == {"master": 1})
+    until("all targets are up", lambda: query("up") == {"master": 1, "worker": 1, "driver": 1, "executors": 1, "spark": 1})
+    until("the master's samples", lambda: query('sparkc_master_workers{state="alive"}') == {"master": 1, "spark": 1})
     until("the worker's samples", lambda: query("sum by (job) (sparkc_executor_cpu_seconds_total)").get("worker", 0) > 0)
 
 
@@ -165,7 +176,7 @@ def main():
         try:
             c.begin()
             for test in (the_driver_counts_jobs_and_tasks, figures_of_an_executor_grow_with_its_work, promtool_accepts_every_page,
-                         pages_are_whole_and_escaped, a_prometheus_server_scrapes_the_cluster):
+                         pages_are_whole_and_escaped, sparks_paths_have_its_names, a_prometheus_server_scrapes_the_cluster):
                 name = test.__name__.replace("_", " ")
                 try:
                     test(c)

@@ -53,7 +53,7 @@ def test_progress_bar_and_ctrl_c_on_a_terminal(sandbox):
             os.close(side)
             expect(b">>> ")
             os.write(terminal, ENDLESS.encode() + b"\n")
-            expect(b"% Complete")
+            expect(b"Running for")
             p.send_signal(signal.SIGINT)
             expect(b">>> ")
             os.write(terminal, b"spark.range(6).count() * 1001\nexit()\n")

@@ -1,66 +1,18 @@
 """What tasks report of their time, as the REST API shows it: in local mode, and on two workers."""
 
-import json
 import os
 import subprocess
 import time
 import urllib.request
-from collections import Counter
 
 import pytest
-from pyspark.sql import SparkSession
+from observed import app as app
 from pyspark.sql import functions as F
-from server import connect_server
 from support.harness import WAIT_S, until
 from support.mock_server import MockServer
-from support.ports import reserved_port
 
 MS = 1_000_000
 MIB = 1 << 20
-
-
-class Application:
-    def __init__(self, server, port, is_local):
-        self.spark = SparkSession.builder.remote(server.url).create()
-        self.port = port
-        self.is_local = is_local
-
-    def get(self, path):
-        url = f"http://127.0.0.1:{self.port}/api/v1/applications{path}"
-        with urllib.request.urlopen(url, timeout=WAIT_S) as response:
-            return json.load(response)
-
-    def stages(self):
-        """None until the UI listens and has seen all stages end."""
-        try:
-            stages = self.get(f"/{self.get('')[0]['id']}/stages")
-        except (OSError, IndexError):
-            return None
-        if all(stage["status"] not in ("ACTIVE", "PENDING") for stage in stages):
-            return [{stage["stageId"]: stage for stage in stages}]
-        return None
-
-    def measure(self, df):
-        """The totals of the stages that computing `df` adds."""
-        before = until("the UI", self.stages)[0]
-        df.collect()
-        after = until("the query's stages", lambda: (found := self.stages()) and found != [before] and found)[0]
-        return sum((Counter(after[i]["sparkcMetrics"]) for i in after.keys() - before.keys()), Counter())
-
-
-@pytest.fixture(scope="module", params=["local", "cluster"])
-def app(request):
-    port = reserved_port()
-    cluster = request.getfixturevalue("cluster") if request.param == "cluster" else None
-    options = ["--conf", f"spark.ui.port={port}", "--conf", "spark.ui.enabled=true"]
-    options += ["--conf", "spark.shuffle.readHostLocalDisk=false", "--executor-memory", "512m"]
-    if cluster:
-        cluster.wait_for_workers(2)
-    master = cluster.url if cluster else "local[2]"
-    with connect_server("--master", master, *options, env=cluster and cluster.env) as server:
-        application = Application(server, port, not cluster)
-        yield application
-        application.spark.stop()
 
 
 def test_python_workers_count_for_their_task(app):
@@ -137,3 +89,38 @@ def test_ebpf_counts_what_a_python_worker_starts(app, request):
 
     totals = app.measure(app.spark.range(0, 1, 1, 1).select(download("id")))
     assert MIB <= totals["networkReceivedBytes"] <= MIB + 4096, totals
+
+
+def findings(app, df):
+    return {found["cause"]: found["text"] for stage in app.run(df) if (found := stage.get("sparkcFinding"))}
+
+
+def test_a_slow_function_is_named_with_what_it_does(app):
+    @F.udf("long")
+    def look_up(value):
+        time.sleep(0.25)
+        return value
+
+    @F.pandas_udf("long")
+    def score(values):
+        end = time.process_time() + 1.5
+        while time.process_time() < end:
+            pass
+        return values
+
+    found = findings(app, app.spark.range(8).repartition(8).select(look_up("id")))
+    assert "function look_up, which mostly waits" in found["slow Python function"], found
+    found = findings(app, app.spark.range(0, 1, 1, 1).select(score("id")))
+    assert "function score, which computes" in found["slow Python function"], found
+
+
+@pytest.mark.parametrize("app", ["cluster"], indirect=True)
+def test_a_large_group_is_skew(app):
+    def slow(group):
+        time.sleep(len(group) / 400_000)
+        return group.head(1)
+
+    until("two executors", lambda: "Exchange" in app.spark.range(3_000_000).agg(F.sum("id"))._explain_string())
+    rows = app.spark.range(0, 1_200_000, 1, 4).selectExpr("IF(id % 5 > 0, 0, id % 55) AS k", "md5(string(id)) AS v")
+    found = findings(app, rows.groupBy("k").applyInPandas(slow, "k long, v string"))
+    assert "skew" in found, found

@@ -79,9 +79,9 @@ def options_warn_without_showing_values(directory):
 
 def a_properties_file_warns_unless_an_option_restores_the_default(directory):
     path = Path(directory) / "job.conf"
-    path.write_text("spark.history.fs.cleaner.enabled true\nspark.sql.cbo.joinReorder.enabled true\n")
+    path.write_text("spark.history.ui.acls.enable true\nspark.sql.cbo.joinReorder.enabled true\n")
     lines = warnings(directory, "--properties-file", path, "--conf", "spark.sql.cbo.joinReorder.enabled=false")
-    assert keys_of(lines) == ["spark.history.fs.cleaner.enabled"], lines
+    assert keys_of(lines) == ["spark.history.ui.acls.enable"], lines
 
 
 def set_warns_once(directory):
@@ -98,6 +98,18 @@ def defaults_and_harmless_keys_stay_quiet(directory):
 def a_misspelling_names_the_intended_key(directory):
     lines = warnings(directory, script=";".join(f"SET {key}=false" for key in MISSPELLED))
     assert dict(re.search(r"setting (\S+) .* mean (\S+)\?", line).groups() for line in lines) == MISSPELLED, lines
+
+
+def a_warning_names_what_to_do_instead(directory):
+    settings = {"spark.ssl.enabled": "true", "spark.hadoop.hive.metastore.uris": "thrift://localhost:9083"}
+    text = "".join(warnings(directory, *as_options(settings)))
+    assert "spark.sparkc.ui.tls.certificateFile" in text and "Hive metastore is not supported" in text, text
+
+
+def a_library_warns_unless_it_is_built_in(directory):
+    (line,) = warnings(directory, "--jars", "/opt/hadoop-aws-3.4.1.jar,https://me:hunter2@example.com/mine.jar?sig=x")
+    assert "The library mine.jar of spark.jars (--jars) is ignored" in line, line
+    assert warnings(directory, "--packages", "org.apache.spark:spark-avro_2.13:4.0.0") == []
 
 
 def the_c_api_returns_the_warning(directory):
@@ -122,6 +134,8 @@ def main():
         set_warns_once,
         defaults_and_harmless_keys_stay_quiet,
         a_misspelling_names_the_intended_key,
+        a_warning_names_what_to_do_instead,
+        a_library_warns_unless_it_is_built_in,
         the_c_api_returns_the_warning,
     ):
         with tempfile.TemporaryDirectory() as directory:

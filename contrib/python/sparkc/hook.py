@@ -11,6 +11,7 @@ from importlib.machinery import ModuleSpec
 from types import ModuleType
 
 OLDEST, NEWEST = (3, 5), (4, 3)
+OLDEST_PYTHON = (3, 9)
 # What PySpark's Connect client imports: module, package.
 CONNECT_DEPENDENCIES = {
     "pandas": "pandas",
@@ -158,6 +159,12 @@ class _Finder:
         if spec is None or spec.origin is None:
             if name != "pyspark":
                 return None
+            if sys.version_info < OLDEST_PYTHON:
+                raise ModuleNotFoundError(
+                    f"No module named 'pyspark', and Python {sys.version.split()[0]} is too old for it. "
+                    "Set PYSPARK_PYTHON to Python 3.9 or later",
+                    name=name,
+                )
             raise ModuleNotFoundError(
                 f"No module named 'pyspark'. Run: {_pip('pyspark-client')}, "
                 "or set PYSPARK_PYTHON to a Python that has it",

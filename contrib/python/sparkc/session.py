@@ -9,6 +9,7 @@ import contextlib
 import functools
 import html
 import sys
+from types import FrameType
 from typing import Any
 
 import pyspark
@@ -115,7 +116,8 @@ class SparkSession(ConnectSession):  # type: ignore[misc]
 
     def _repr_html_(self) -> str:
         context = self.sparkContext
-        return f"<b>SparkSession</b> on sparkc: {html.escape(f'{context.appName}, {context.master}')}"
+        link = f' · <a href="{html.escape(url)}">Spark UI</a>' if (url := context.uiWebUrl) else ""
+        return f"<b>SparkSession</b> on sparkc: {html.escape(f'{context.appName}, {context.master}')}{link}"
 
 
 def _patch_create_table() -> None:
@@ -130,15 +132,22 @@ def _patch_create_table() -> None:
     replace(Catalog, "createTable", createTable)
 
 
+def _describe_line(frame: FrameType) -> str:
+    """PySpark takes the notebook's counter for the cell, but that belongs to the next one."""
+    shell = sys.modules["IPython"].get_ipython() if "ipykernel" in sys.modules and "IPython" in sys.modules else None
+    name_cell = getattr(getattr(shell, "compile", None), "format_code_name", None)
+    cell = name_cell(frame.f_code.co_filename) if name_cell else None  # ("Cell", "In[6]")
+    if cell:
+        return f"line {frame.f_lineno} in cell {cell[1].removeprefix('In').strip()}"
+    return f"{frame.f_code.co_filename}:{frame.f_lineno}"
+
+
 def _patch_call_sites() -> None:
     """Every Column operation records its caller, and PySpark tries to import IPython each time."""
-    capture = pyspark.errors.utils._capture_call_site
 
     def capture_call_site(*args: Any) -> str:
-        if "ipykernel" in sys.modules:
-            return str(capture(*args))
         _, frame = call_site.find()
-        return f"{frame.f_code.co_filename}:{frame.f_lineno}" if frame else ""
+        return _describe_line(frame) if frame else ""
 
     replace(pyspark.errors.utils, "_capture_call_site", capture_call_site)
 

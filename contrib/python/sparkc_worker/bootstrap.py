@@ -39,16 +39,17 @@ class _Importer:
 
 def _refuse(reason: bytes) -> None:
     """Answers each request for a worker, until the executor ends."""
-    descriptors = struct.Struct("ii")
+    descriptors = struct.Struct("iii")
     control = socket.socket(fileno=CONTROL_FD)
     while True:
         message, rights, _, _ = control.recvmsg(1, socket.CMSG_SPACE(descriptors.size))
         if not message:
             return
-        data, lifeline = descriptors.unpack(rights[0][2])
+        data, lifeline, samples = descriptors.unpack(rights[0][2])
         with socket.socket(fileno=data) as connection, contextlib.suppress(OSError):
             connection.sendall(struct.pack("<II", UNUSABLE, len(reason)) + reason)
         os.close(lifeline)
+        os.close(samples)
 
 
 def main(sources: dict[str, str]) -> None:

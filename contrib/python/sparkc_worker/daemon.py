@@ -1,7 +1,7 @@
 """The warm parent of workers. It runs no code of users, so all sessions share it.
 
-Each message on the control socket brings two descriptors: the socket of a new worker, and its lifeline. The daemon
-writes to the lifeline how the worker ended, and kills the worker's process group when the executor closes it.
+Each message on the control socket brings three descriptors: a new worker's socket, its lifeline and its sampler's socket.
+The daemon writes to the lifeline how the worker ended, and kills its process group when the executor closes it.
 """
 
 from __future__ import annotations
@@ -20,6 +20,7 @@ import traceback
 from collections.abc import Iterable
 from typing import NoReturn
 
+from . import sampler
 from .protocol import LENGTH, Channel, Kind
 
 CONTROL_FD = 3
@@ -85,7 +86,7 @@ class _Daemon:
         signal.set_wakeup_fd(self.wakeup, warn_on_full_buffer=False)
         signal.signal(signal.SIGCHLD, lambda *_: None)
 
-    def become_worker(self, parent: int, data: int, lifeline: int) -> NoReturn:
+    def become_worker(self, parent: int, data: int, lifeline: int, samples: int) -> NoReturn:
         status = 1
         try:
             os.setpgid(0, 0)
@@ -97,6 +98,7 @@ class _Daemon:
                 os.close(descriptor)
             os.set_inheritable(data, False)
             if os.getppid() == parent:
+                sampler.start(samples)
                 _run_jobs(Channel(socket.socket(fileno=data)))
                 status = 0
         except (EOFError, ConnectionError):  # the executor wants no more
@@ -106,7 +108,7 @@ class _Daemon:
         finally:
             os._exit(status)
 
-    def fork(self, data: int, lifeline: int) -> None:
+    def fork(self, data: int, lifeline: int, samples: int) -> None:
         parent = os.getpid()
         try:
             pid = os.fork()
@@ -116,11 +118,12 @@ class _Daemon:
             os.close(lifeline)
         else:
             if not pid:
-                self.become_worker(parent, data, lifeline)
+                self.become_worker(parent, data, lifeline, samples)
             with contextlib.suppress(OSError):  # the child does the same; one of us is first
                 os.setpgid(pid, pid)
             self.lifelines[pid] = lifeline
         os.close(data)
+        os.close(samples)
 
     def kill(self, pid: int) -> None:
         """Until it is reaped, no other process can have its ID."""
@@ -151,7 +154,7 @@ class _Daemon:
         if self.signalled in ready:
             self.reap()
         if CONTROL_FD in ready:
-            message, descriptors, _, _ = socket.recv_fds(self.control, 1, 2)
+            message, descriptors, _, _ = socket.recv_fds(self.control, 1, 3)
             if not message:
                 return False
             self.used_modules.preload()

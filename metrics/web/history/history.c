@@ -26,9 +26,11 @@ struct sc_history {
     uint64_t n_scans, n_failed_scans;
     struct sc_history_cache cache;
 
-    struct sc_history_scan scan; /* these three are a block thread's while it scans */
+    struct sc_history_scan scan; /* these and the rest are a block thread's while it scans */
     struct sc_history_catalog *next_catalog;
-    struct sc_error *scan_error;
+    struct sc_error *scan_error, *clean_error;
+    size_t n_deleted;
+    sc_ms cleans_at;
 };
 
 static void retry_requests(void *arg) {
@@ -42,6 +44,28 @@ static void retry_requests(void *arg) {
 static void run_scan(void *arg) {
     struct sc_history *h = arg;
     h->scan_error = sc_history_scan(&h->scan, &h->next_catalog);
+    const struct sc_history_retention *retention = &h->options.retention;
+    const sc_ms now = sc_now(sc_system_clock());
+    if (h->scan_error || h->next_catalog->is_partial || !retention->interval_ms || now < h->cleans_at)
+        return;
+    h->cleans_at = now + retention->interval_ms;
+    h->clean_error = sc_history_clean(&h->scan, h->next_catalog, retention, &h->n_deleted);
+}
+
+/* True: the catalog has logs that are gone. */
+static bool report_cleaning(struct sc_history *h) {
+    const size_t n = h->n_deleted;
+    char message[1024];
+    if (n && h->server)
+        sc_warn(h->options.warner, "deleted %zu old event log%s", n, n == 1 ? "" : "s");
+    if (h->clean_error && h->server) {
+        sc_error_message(h->clean_error, message, sizeof message);
+        sc_warn(h->options.warner, "cannot delete an old event log: %s", message);
+    }
+    sc_error_free(h->clean_error);
+    h->clean_error = NULL;
+    h->n_deleted = 0;
+    return n > 0;
 }
 
 static void note_failure(struct sc_history *h, struct sc_error *e) {
@@ -64,9 +88,10 @@ static void finish_scan(void *arg) {
         h->failure[0] = 0;
         h->n_scans++;
     }
+    const bool is_outdated = report_cleaning(h);
     if (!h->server)
         return;
-    bool must_continue = !h->failure[0] && h->catalog->is_partial;
+    bool must_continue = !h->failure[0] && (h->catalog->is_partial || is_outdated);
     h->scan.budget_ms = must_continue ? 2 * h->scan.budget_ms : FIRST_BUDGET_MS;
     sc_timer_start(h->scan_timer, must_continue ? 0 : h->options.update_interval_ms, 0);
     retry_requests(h);

@@ -6,6 +6,7 @@
 
 #include "base/storage.h"
 #include "base/warn.h"
+#include "cleaner.h"
 #include "metrics/status/status.h"
 #include "net/http/http.h"
 
@@ -14,6 +15,7 @@ struct sc_history_options { /* what it points to is borrowed */
     const struct sc_storage *storage;
     const char *directory;
     sc_ms update_interval_ms;
+    struct sc_history_retention retention;
     uint32_t retained_applications; /* at least 1 */
     struct sc_status_limits limits; /* of each */
     const struct sc_warner *warner; /* called on the loop's thread; may be NULL */

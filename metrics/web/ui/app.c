@@ -10,6 +10,7 @@ static const struct page {
     {"/jobs/job", SC_TAB_JOBS, sc_ui_job_page},
     {"/stages", SC_TAB_STAGES, sc_ui_stages_page},
     {"/stages/stage", SC_TAB_STAGES, sc_ui_stage_page},
+    {SC_UI_FLAME_GRAPH, SC_TAB_STAGES, sc_ui_flame_graph_page},
     {"/stages/pool", SC_TAB_JOBS, sc_ui_pool_page},
     {"/SQL", SC_TAB_SQL, sc_ui_executions_page},
     {"/SQL/execution", SC_TAB_SQL, sc_ui_execution_page},

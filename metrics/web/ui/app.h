@@ -2,8 +2,19 @@
 #ifndef SC_METRICS_UI_APP_H
 #define SC_METRICS_UI_APP_H
 
+#include "metrics/profile/stacks.h"
 #include "metrics/status/status.h"
 #include "net/http/http.h"
+
+#define SC_UI_FLAME_GRAPH "/stages/stage/flamegraph"
+
+struct sc_ui_profile { /* samples of a stage */
+    uint32_t stage;
+    uint32_t n_asked, n_answered; /* executors */
+    sc_ms duration_ms;
+    bool used_ebpf, used_timer;
+    struct sc_stacks stacks;
+};
 
 struct sc_ui_app {
     const struct sc_status *status;
@@ -12,7 +23,11 @@ struct sc_ui_app {
     bool is_live;     /* served by its driver: pages reload. Otherwise they link to the list of applications at "/". */
     bool can_kill;    /* running jobs and stages have a kill button, which posts to the driver */
     const char *notice; /* a sentence above every page, such as what its log lacks; may be NULL */
+    const struct sc_ui_profile *profiles;
+    uint32_t n_profiles;
 };
+
+const struct sc_ui_profile *sc_ui_find_profile(const struct sc_ui_app *app, uint64_t stage); /* NULL: none */
 
 #define SC_UI_ROOT_CHARS 32u
 #define SC_UI_BASE_CHARS 512u

@@ -190,9 +190,12 @@ void sc_ui_jobs_page(struct sc_ui_view *v) {
         sc_html(v->out, "<div class=\"table\"><p class=\"none\">%s</p></div>\n",
                 is_partial ? "No jobs are retained." : "No jobs yet.");
     }
+    sc_ui_event_timeline(v);
     sc_ui_job_table(v, "running", "Running jobs", &running);
     put_pools(v);
     sc_ui_job_table(v, "finished", is_partial ? "Latest finished jobs" : "Finished jobs", &finished);
+    if (sc_collection_size(jobs))
+        sc_ui_time_legend(v);
 }
 
 /* ---- one job ---- */

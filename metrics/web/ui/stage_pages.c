@@ -214,6 +214,7 @@ void sc_ui_stage_page(struct sc_ui_view *v) {
     sc_ui_finding(v, attempt, false);
     put_stage_tiles(v, attempt);
     sc_ui_time_split(v, &attempt->totals);
+    sc_ui_flame_graph(v, attempt->stage);
     sc_ui_timeline(v, attempt, &tasks);
     sc_ui_quantile_table(v, attempt);
     put_stage_graph(v, attempt->stage);

@@ -40,8 +40,9 @@ static void put_bar(struct sc_ui_view *v, const struct split *split, const char 
 
 static void put_kernel_counts(struct sc_ui_view *v, const struct sc_task_metrics *metrics) {
     static const enum sc_task_metric shown[] = {
-        SC_TM_PYTHON_CPU_TIME,    SC_TM_DISK_READ_BYTES,        SC_TM_DISK_WRITE_BYTES, SC_TM_DISK_REQUESTS,
-        SC_TM_NETWORK_SENT_BYTES, SC_TM_NETWORK_RECEIVED_BYTES, SC_TM_RETRANSMITS,      SC_TM_MAJOR_FAULTS};
+        SC_TM_PYTHON_CPU_TIME,        SC_TM_PYTHON_START_TIME, SC_TM_DISK_READ_BYTES,
+        SC_TM_DISK_WRITE_BYTES,       SC_TM_DISK_REQUESTS,     SC_TM_NETWORK_SENT_BYTES,
+        SC_TM_NETWORK_RECEIVED_BYTES, SC_TM_RETRANSMITS,       SC_TM_MAJOR_FAULTS};
     bool has_any = false;
     for (size_t i = 0; i < SC_COUNTOF(shown); i++)
         has_any |= metrics->v[shown[i]] != 0;
@@ -57,6 +58,13 @@ static void put_kernel_counts(struct sc_ui_view *v, const struct sc_task_metrics
             sc_ui_fact(v, "Mean disk latency", SC_AMOUNT_TEXT(SC_UNIT_NS, metrics->v[SC_TM_DISK_REQUEST_TIME] / value));
     }
     sc_html(v->out, "</div>");
+}
+
+void sc_ui_time_legend(struct sc_ui_view *v) {
+    sc_html(v->out, "<div class=\"legend\"><span class=\"soft\">Task time</span>");
+    for (size_t i = 0; i <= SC_TIME_PARTS; i++)
+        sc_html(v->out, "<span><i class=\"p%zu\"></i>%s</span>", i, part_name(i));
+    sc_html(v->out, "</div>\n");
 }
 
 void sc_ui_time_split(struct sc_ui_view *v, const struct sc_task_totals *totals) {

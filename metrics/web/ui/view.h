@@ -60,12 +60,15 @@ void sc_ui_stage_href(struct sc_ui_view *v, const struct sc_status_attempt *atte
 enum { SC_TIME_PARTS = 5 };
 extern const enum sc_task_metric sc_ui_time_parts[SC_TIME_PARTS]; /* the CSS class of part i is "pi" */
 void sc_ui_time_split(struct sc_ui_view *v, const struct sc_task_totals *totals);
+void sc_ui_time_legend(struct sc_ui_view *v); /* of those cells */
 void sc_ui_time_split_cell(struct sc_ui_view *v, const struct sc_task_totals *totals);
 
 /* Drawings. `stages`: rows of struct sc_status_stage, in ascending order of id. */
 void sc_ui_timeline(struct sc_ui_view *v, const struct sc_status_attempt *attempt, const struct sc_status_rows *tasks);
+void sc_ui_event_timeline(struct sc_ui_view *v); /* executors and jobs */
 void sc_ui_stage_graph(struct sc_ui_view *v, const struct sc_status_rows *stages,
                        const struct sc_status_stage *current);
+void sc_ui_flame_graph(struct sc_ui_view *v, const struct sc_status_stage *stage); /* and the links that take samples */
 void sc_ui_plan_graph(struct sc_ui_view *v, const struct sc_status_plan *plan);
 
 /* Parts that several pages show. The tables take their rows over. */
@@ -87,6 +90,7 @@ void sc_ui_job_page(struct sc_ui_view *v);
 void sc_ui_pool_page(struct sc_ui_view *v);
 void sc_ui_stages_page(struct sc_ui_view *v);
 void sc_ui_stage_page(struct sc_ui_view *v);
+void sc_ui_flame_graph_page(struct sc_ui_view *v);
 void sc_ui_executions_page(struct sc_ui_view *v);
 void sc_ui_execution_page(struct sc_ui_view *v);
 void sc_ui_storage_page(struct sc_ui_view *v);

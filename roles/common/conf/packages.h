@@ -9,5 +9,7 @@
 bool sc_conf_has_package(const struct sc_conf *c, const char *artifact);
 /* Does the setting name Delta Lake's extension, catalog or packages, Iceberg's extension or packages, or JDBC drivers, and nothing else? Spark needs those; sparkc does not. */
 bool sc_conf_only_enables_built_in(struct sc_str key, struct sc_str value);
+/* If `key` is spark.jars or spark.jars.packages: the name of its first library that sparkc has no counterpart of. Else empty. */
+struct sc_str sc_conf_missing_library(struct sc_str key, struct sc_str value);
 
 #endif

@@ -41,6 +41,8 @@ static void on_message(void *arg, uint64_t peer, uint32_t type, const ProtobufCM
         sc_app_serve_artifact(a, peer, (const Sc__FetchArtifact *)m);
     else if (type == SC_MSG_ResultBlocks && sc_core_is_executor(a->core, peer))
         sc_app_take_blocks(a, (const Sc__ResultBlocks *)m);
+    else if (type == SC_MSG_StackSamples && sc_core_is_executor(a->core, peer))
+        sc_app_take_samples(a, (const Sc__StackSamples *)m);
     else
         sc_core_message(a->core, now(a), peer, type, m);
     publish(a);

@@ -96,7 +96,7 @@ static bool on_executor_message(struct sc_roster *r, uint64_t peer, uint32_t typ
         if (x && r->decommission) sc_decommission_transferred(r->decommission, x, (const Sc__BlocksTransferred *)m);
         return true;
     default:
-        return type == SC_MSG_ExecutorHeartbeat;
+        return type == SC_MSG_ExecutorHeartbeat || type == SC_MSG_StackSamples;
     }
 }
 

@@ -192,6 +192,7 @@ void sc_app_take_blocks(struct sc_app *a, const Sc__ResultBlocks *m); /* on the 
 struct sc_error *sc_app_web_start(struct sc_app *a); /* before the core is made */
 uint16_t sc_app_web_port(const struct sc_app *a);    /* 0: it is not served yet, or not at all */
 struct sc_error *sc_app_web_url(struct sc_runner *r, const struct sc_cancel *cancel, const char **ret); /* of the runner */
+void sc_app_take_samples(struct sc_app *a, const Sc__StackSamples *m);
 void sc_app_web_stop(struct sc_app *a);              /* before the loop is freed */
 void sc_app_web_free(struct sc_app *a);              /* after the core was */
 

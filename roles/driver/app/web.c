@@ -5,16 +5,17 @@
  * and warns. */
 #include <limits.h>
 
-#include "metrics/prometheus/prometheus.h"
+#include "metrics/prometheus/spark.h"
 #include "metrics/web/rest/rest.h"
 #include "metrics/status/model.h"
 #include "metrics/web/ui/app.h"
 #include "net/http/site.h"
 #include "private.h"
+#include "profiles.h"
 #include "roles/common/conf/web.h"
 #include "streams.h"
 
-enum { LATER_MS = 1000, URL_PATIENCE_MS = 60000 };
+enum { LATER_MS = 1000, URL_PATIENCE_MS = 60000, SAMPLING_TICK_MS = 100, SAMPLING_S_MAX = 300 };
 
 struct web {
     struct sc_status *status;
@@ -22,7 +23,8 @@ struct web {
     struct sc_process process;
     struct sc_site site;
     struct sc_keyring *keys; /* without a standalone master: the cluster key, for the token, if the user has one */
-    struct sc_timer *timer;
+    struct sc_profiles profiles;
+    struct sc_timer *timer, *sampling_timer;
     struct sc_error *why; /* it cannot be served */
     bool is_starting;
     bool is_settled; /* it listens or has failed to; under the application's lock */
@@ -30,11 +32,66 @@ struct web {
 
 static sc_ms now_ms(const struct sc_app *a) { return sc_now(sc_loop_clock(a->loop)); }
 
-static struct sc_error *answer_page(void *arg, const struct sc_http_request *q, struct sc_http_response *ret) {
-    const struct sc_app *a = arg;
+static struct sc_ui_app ui_of(const struct sc_app *a) {
     const struct web *w = a->web;
-    const struct sc_ui_app ui = {.status = w->status, .base = "", .now = now_ms(a), .is_live = true, .can_kill = w->site.forms};
+    return (struct sc_ui_app){.status = w->status, .base = "", .now = now_ms(a), .is_live = true, .can_kill = w->site.forms,
+                              .profiles = w->profiles.kept, .n_profiles = w->profiles.n_kept};
+}
+
+static struct sc_error *answer_page(void *arg, const struct sc_http_request *q, struct sc_http_response *ret) {
+    const struct sc_ui_app ui = ui_of(arg);
     return sc_ui_answer(&ui, q->path, q, ret);
+}
+
+static bool is_stage_running(const struct web *w, uint64_t id) {
+    const struct sc_status_stage *stage = sc_collection_find(&w->status->stages, id);
+    return stage && !stage->entry.is_finished;
+}
+
+static void on_sampling_tick(void *arg) {
+    struct sc_app *a = arg;
+    struct web *w = a->web;
+    sc_profiles_tick(&w->profiles, a->core, now_ms(a), is_stage_running(w, w->profiles.current.stage));
+    sc_app_flush(a);
+    if (w->profiles.is_sampling) return;
+    sc_timer_stop(w->sampling_timer);
+    sc_http_retry(w->site.server);
+}
+
+void sc_app_take_samples(struct sc_app *a, const Sc__StackSamples *m) {
+    if (a->web) sc_profiles_take(&a->web->profiles, m);
+}
+
+/* A request with `seconds` waits for samples that end after it came. One stage is sampled at a time. */
+static struct sc_error *answer_flame_graph(void *arg, const struct sc_http_request *q, struct sc_http_response *ret) {
+    struct sc_app *a = arg;
+    struct web *w = a->web;
+    struct sc_profiles *p = &w->profiles;
+    const char *duration = sc_http_query(q, "seconds"), *format = sc_http_query(q, "format");
+    uint64_t id, seconds = 0;
+    if (!sc_http_number(sc_str_c(sc_http_query(q, "id")), &id)) return sc_http_refuse(ret, 400, "The parameter id must be a number.");
+    if (duration && (!sc_http_number(sc_str_c(duration), &seconds) || !seconds || seconds > SAMPLING_S_MAX))
+        return sc_http_refuse(ret, 400, SC_F("The parameter seconds must be from 1 to %d.", SAMPLING_S_MAX));
+    if (format && strcmp(format, "folded") != 0) return sc_http_refuse(ret, 400, "The only format is folded.");
+    const bool is_fresh = p->n_kept && p->kept[0].stage == id && p->ended_at > q->received_at;
+    if (seconds && !is_fresh && !a->ending && is_stage_running(w, id)) {
+        if (p->is_sampling && p->current.stage != id)
+            return sc_http_refuse(ret, 409, SC_F("Stage %" PRIu32 " is being sampled. Try again when that has ended.", p->current.stage));
+        if (!w->sampling_timer) SC_TRY_ALLOC(w->sampling_timer = sc_timer_new(a->loop, on_sampling_tick, a));
+        if (!p->is_sampling) {
+            sc_profiles_start(p, a->core, now_ms(a), (uint32_t)id, (sc_ms)seconds * 1000);
+            sc_timer_start(w->sampling_timer, SAMPLING_TICK_MS, SAMPLING_TICK_MS);
+            sc_app_flush(a);
+        }
+        ret->is_postponed = true;
+        return NULL;
+    }
+    const struct sc_ui_app ui = ui_of(a);
+    const struct sc_ui_profile *profile = sc_ui_find_profile(&ui, id);
+    if (!format) return answer_page(a, q, ret);
+    if (!profile) return sc_http_refuse(ret, 404, SC_F("There are no samples of stage %" PRIu64 ". Only a running stage can be sampled.", id));
+    sc_stacks_put_folded(&profile->stacks, SIZE_MAX, &ret->body);
+    return NULL;
 }
 
 static struct sc_error *answer_api(void *arg, const struct sc_http_request *q, struct sc_http_response *ret) {
@@ -78,8 +135,30 @@ static struct sc_error *answer_kill_by_get(void *arg, const struct sc_http_reque
     return sc_http_refuse(ret, 405, "Killing requires POST.");
 }
 
+static struct sc_error *answer_spark_metrics(void *arg, const struct sc_http_request *q, struct sc_http_response *ret) {
+    (void)q;
+    sc_prometheus_answer_as_spark(NULL, 0, &((const struct sc_app *)arg)->web->metrics, ret);
+    return NULL;
+}
+
+static bool is_set(const struct sc_conf *conf, enum sc_conf_key key) {
+    while (conf && !sc_map_get(&conf->values, sc_str_c(sc_conf_info(key)->key))) conf = conf->below;
+    return conf != NULL;
+}
+
+/* Anyone may read it, so the application's name is in it only if its user has asked for this path. */
+static struct sc_error *answer_executor_metrics(void *arg, const struct sc_http_request *q, struct sc_http_response *ret) {
+    const struct sc_app *a = arg;
+    (void)q;
+    if (!sc_conf_bool(a->o.conf, SC_K_UI_PROMETHEUS)) return sc_http_refuse(ret, 404, "spark.ui.prometheus.enabled is false.");
+    sc_prometheus_answer_executors(a->web->status, is_set(a->o.conf, SC_K_UI_PROMETHEUS), ret);
+    return NULL;
+}
+
 /* The last one matches every path. */
 static const struct sc_http_route routes[] = {
+    {"GET", "/metrics/prometheus*", answer_spark_metrics, .open = true},
+    {"GET", "/metrics/executors/prometheus*", answer_executor_metrics, .open = true},
     {"GET", "/api/v1/version", sc_rest_answer_version},
     {"GET", "/api/v1/applications", answer_api},
     {"GET", "/api/v1/applications/*", answer_api},
@@ -87,6 +166,7 @@ static const struct sc_http_route routes[] = {
     {"POST", "/stages/stage/kill*", answer_kill, .body_max = 1024},
     {"GET", "/jobs/job/kill*", answer_kill_by_get},
     {"GET", "/stages/stage/kill*", answer_kill_by_get},
+    {"GET", SC_UI_FLAME_GRAPH "*", answer_flame_graph, .confidential = true},
     {"GET", "/*", answer_page},
 };
 
@@ -186,14 +266,16 @@ void sc_app_web_stop(struct sc_app *a) {
     if (!a->web) return;
     sc_http_server_free(a->web->site.server); /* load() may still be running: the rest of the site stays */
     sc_timer_free(a->web->timer);
+    sc_timer_free(a->web->sampling_timer);
     a->web->site.server = NULL;
-    a->web->timer = NULL;
+    a->web->timer = a->web->sampling_timer = NULL;
 }
 
 void sc_app_web_free(struct sc_app *a) {
     if (!a->web) return;
     sc_site_close(&a->web->site);
     sc_keyring_unref(a->web->keys);
+    sc_profiles_free(&a->web->profiles);
     sc_status_free(a->web->status);
     sc_error_free(a->web->why);
     free(a->web);

@@ -13,12 +13,12 @@ static bool is_observed(const struct sc_sched *s) {
 /* ---- stages ---- */
 
 /* Fills `names` from its end, so that they lead from the inputs to the output. */
-static void list_operators(const struct sc_plan *p, const char **names, uint32_t *unused) {
+static void list_operators(struct sc_arena *a, const struct sc_plan *p, const char **names, uint32_t *unused) {
     if (!*unused)
         return;
-    names[--*unused] = sc_operator_name(p);
+    names[--*unused] = sc_operator_label(a, p);
     for (uint32_t i = p->n_children; i > 0 && *unused; i--)
-        list_operators(p->children[i - 1], names, unused);
+        list_operators(a, p->children[i - 1], names, unused);
 }
 
 /* What there is no memory for is left out. */
@@ -30,7 +30,7 @@ static struct sc_stage_info *describe_stage(struct job *j, struct stage *st) {
         return info;
     if (st->plan->output != SC_OUT_RESULT)
         names[--unused] = sc_stage_exchange_name(st->plan);
-    list_operators(st->plan->root, names, &unused);
+    list_operators(&j->mem, st->plan->root, names, &unused);
     const uint32_t n_operators = OPERATORS_MAX - unused;
     const uint32_t n_parents = SC_MIN(st->n_inputs, PARENTS_MAX);
     const char **operators = SC_NEW_N(&j->mem, const char *, n_operators);

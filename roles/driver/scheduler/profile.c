@@ -6,6 +6,21 @@
 
 #define SOURCE_BYTES_MAX 120
 
+const char *sc_operator_label(struct sc_arena *a, const struct sc_plan *p) {
+    const bool has_functions = p->op == SC_OP_PYTHON && p->python.name.n;
+    const char *names = has_functions ? sc_redact_copy(a, p->python.name, SOURCE_BYTES_MAX) : NULL;
+    const char *label = names ? sc_arena_printf(a, SC_PYTHON_OPERATOR "%s", names) : NULL;
+    return label ? label : sc_operator_name(p);
+}
+
+/* A node that stands in several places of its stage is passed over: it is an aggregate, and its inputs may be large. */
+static void put_python_labels(struct sc_arena *a, const struct sc_plan *p, struct sc_buf *b) {
+    for (uint32_t i = 0; i < p->n_children && !p->shared; i++)
+        put_python_labels(a, p->children[i], b);
+    if (p->op == SC_OP_PYTHON)
+        sc_put_fmt(b, "%s\n", sc_operator_label(a, p));
+}
+
 const char *sc_stage_name(struct sc_arena *a, const struct sc_plan *root) {
     const struct sc_plan *leaf = root;
     const struct sc_plan *last = NULL;
@@ -17,14 +32,18 @@ const char *sc_stage_name(struct sc_arena *a, const struct sc_plan *root) {
                            last ? " → " : "", last ? sc_operator_name(last) : "");
 }
 
-static void put_profile(struct sc_buf *b, uint32_t id, const char *name, const struct sc_stage_profile *p) {
+static void put_profile(struct sc_arena *a, struct sc_buf *b, const struct sc_stage *s,
+                        const struct sc_stage_profile *p) {
+    const char *name = sc_stage_name(a, s->root);
+    struct sc_buf operators = {0};
     struct sc_finding finding;
-    sc_put_fmt(b, "Stage %" PRIu32, id);
-    if (p->number != id)
+    put_python_labels(a, s->root, &operators);
+    sc_put_fmt(b, "Stage %" PRIu32, s->id);
+    if (p->number != s->id)
         sc_put_fmt(b, " (%" PRIu32 " in the web UI)", p->number);
     sc_put_fmt(b, ", %s: %s\n", name ? name : "", SC_TIME_TEXT(p->duration_ms));
     sc_diagnosis_put_times(p->tasks, b);
-    sc_diagnose(p->tasks, p->duration_ms, p->slots, &finding);
+    sc_diagnose(p->tasks, p->duration_ms, p->slots, sc_buf_to_arena(a, &operators), &finding);
     if (finding.cause != SC_CAUSE_NONE)
         sc_put_fmt(b, "  Likely cause: %s. %s\n", sc_cause_name(finding.cause), finding.text);
 }
@@ -42,7 +61,7 @@ const char *sc_append_profiles(struct sc_arena *a, const char *plan, const struc
             continue;
         if (b.n == plan_bytes)
             sc_put_c(&b, "\n== Stages ==\n");
-        put_profile(&b, s->id, sc_stage_name(a, s->root), p);
+        put_profile(a, &b, s, p);
     }
     return sc_buf_to_arena(a, &b);
 }

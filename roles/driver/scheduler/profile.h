@@ -12,6 +12,9 @@ struct sc_stage_profile {
     struct sc_diagnosis *tasks; /* NULL: there was no memory for it */
 };
 
+/* Its name, and those of its Python functions. In `a`, or a constant. */
+const char *sc_operator_label(struct sc_arena *a, const struct sc_plan *p);
+
 /* These return a text in `a`, or NULL without memory. */
 
 /* Its first input and its last operator that does more than pass rows on: "Scan orders → HashAggregate". */

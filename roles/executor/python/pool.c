@@ -174,25 +174,25 @@ static int find_daemon(struct sc_python_pool *pool, const char *interpreter, str
     return *ret ? start_daemon(*ret, interpreter, pool->variables) : EUSERS;
 }
 
-static int send_descriptors(int control, const int fds[2]) {
+static int send_descriptors(int control, const int fds[3]) {
     union {
         struct cmsghdr header;
-        char bytes[CMSG_SPACE(2 * sizeof(int))];
+        char bytes[CMSG_SPACE(3 * sizeof(int))];
     } rights = {.bytes = {0}};
     char byte = 0;
     const struct msghdr m = {
         .msg_iov = &(struct iovec){&byte, 1}, .msg_iovlen = 1, .msg_control = &rights, .msg_controllen = sizeof rights};
-    rights.header.cmsg_len = CMSG_LEN(2 * sizeof(int));
+    rights.header.cmsg_len = CMSG_LEN(3 * sizeof(int));
     rights.header.cmsg_level = SOL_SOCKET;
     rights.header.cmsg_type = SCM_RIGHTS;
-    memcpy(CMSG_DATA(&rights.header), fds, 2 * sizeof(int));
+    memcpy(CMSG_DATA(&rights.header), fds, 3 * sizeof(int));
     return sendmsg(control, &m, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? errno : 0;
 }
 
 static int fork_worker(struct sc_python_pool *pool, const char *interpreter, struct sc_python_worker *w) {
     const int buffer_bytes = SOCKET_BUFFER_BYTES;
     struct daemon *d;
-    int data[2], lifeline[2];
+    int data[2], lifeline[2] = {-1, -1}, samples[2] = {-1, -1};
     int e = find_daemon(pool, interpreter, &d);
     if (e || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, data))
         return e ? e : errno;
@@ -201,14 +201,15 @@ static int fork_worker(struct sc_python_pool *pool, const char *interpreter, str
     w->socket = data[0];
     w->usage.daemon = d->pid;
     sc_python_usage_requested(&w->usage);
-    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, lifeline)) {
-        e = errno;
-    } else {
-        w->lifeline = lifeline[0];
-        e = send_descriptors(d->control, (const int[]){data[1], lifeline[1]});
-        close(lifeline[1]);
-    }
-    close(data[1]);
+    const bool has_pairs = !socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, lifeline) &&
+                           !socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, samples);
+    const int theirs[] = {data[1], lifeline[1], samples[1]};
+    e = has_pairs ? send_descriptors(d->control, theirs) : errno;
+    w->lifeline = lifeline[0];
+    w->usage.sampled.python = samples[0];
+    for (size_t i = 0; i < SC_COUNTOF(theirs); i++)
+        if (theirs[i] >= 0)
+            close(theirs[i]);
     return e;
 }
 
@@ -257,7 +258,7 @@ struct sc_error *sc_python_acquire(struct sc_python_pool *pool, const char *inte
                                    struct sc_python_worker **ret) {
     struct lease *l = calloc(1, sizeof *l);
     SC_TRY_ALLOC(l);
-    l->worker = (struct sc_python_worker){.socket = -1, .lifeline = -1};
+    l->worker = (struct sc_python_worker){.socket = -1, .lifeline = -1, .usage.sampled.python = -1};
     if (asprintf(&l->key, SC_STR_FMT "\n%s", SC_STR_ARG(session), interpreter) < 0) {
         free(l);
         return sc_error_no_memory();
@@ -275,6 +276,7 @@ struct sc_error *sc_python_acquire(struct sc_python_pool *pool, const char *inte
         return SC_ERR(PYTHON_START, {"interpreter", interpreter}, {"host", pool->host}, {"reason", reason});
     }
     *ret = idle ? &idle->worker : &l->worker;
+    sc_python_usage_begin(&(*ret)->usage);
     return NULL;
 }
 

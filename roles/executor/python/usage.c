@@ -28,9 +28,22 @@ void sc_python_usage_started(struct sc_python_usage *u, int worker) {
     charge(u, u->daemon, SC_ROLE_PYTHON_DAEMON);
     u->worker = worker;
     u->charged = (struct sc_usage_counters){0};
+    if (u->account)
+        sc_sampling_identify(sc_account_sampling(u->account), &u->sampled, worker);
+}
+
+void sc_python_usage_begin(struct sc_python_usage *u) {
+    u->account = sc_account_ref(sc_thread_account());
+    u->sampled.id = u->worker;
+    if (u->account)
+        sc_sampling_add(sc_account_sampling(u->account), &u->sampled);
 }
 
 void sc_python_usage_charge(struct sc_python_usage *u) {
+    if (u->account)
+        sc_sampling_remove(sc_account_sampling(u->account), &u->sampled);
+    sc_account_unref(u->account);
+    u->account = NULL;
     if (u->worker)
         charge(u, u->worker, SC_ROLE_PYTHON);
 }

@@ -111,6 +111,8 @@ struct sc_error *sc_python_exchange(struct sc_python_worker *w, int wait_ms, str
 void sc_python_worker_close(struct sc_python_worker *w) {
     if (w->lifeline >= 0)
         close(w->lifeline);
+    if (w->usage.sampled.python >= 0)
+        close(w->usage.sampled.python);
     if (w->socket >= 0)
         close(w->socket);
     sc_buf_free(&w->out);

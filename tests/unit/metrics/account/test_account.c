@@ -18,12 +18,14 @@
 #include <cmocka.h>
 
 #include "metrics/account/process.h"
+#include "metrics/account/sampling.h"
 #include "metrics/account/thread.h"
 #include "metrics/account/wait.h"
 #include "metrics/bpf/load.h"
 #include "metrics/bpf/meter.h"
 #include "metrics/bpf/pressure.h"
 #include "metrics/events/task_metrics.h"
+#include "metrics/profile/symbols.h"
 #include "roles/common/proto/usage.h"
 #include "roles/executor/python/usage.h"
 #include "tests/support/process.h"
@@ -472,6 +474,63 @@ static struct sc_meter *new_meter(uint32_t programs) {
     return NULL;
 }
 
+/* ---- stacks ---- */
+
+static __attribute__((noinline)) void *be_sampled(void *arg) {
+    for (volatile uint32_t i = 0; i < 2000000; i++)
+        continue;
+    return arg;
+}
+
+static bool has_frame(const struct sc_buf *samples, const struct sc_symbols *symbols, const char *name) {
+    struct sc_sample_header header;
+    struct sc_buf names = {0};
+    for (struct sc_reader r = sc_reader(samples->p, samples->n); sc_get_left(&r);) {
+        uint64_t innermost = 0;
+        memcpy(&header, sc_get_bytes(&r, sizeof header), sizeof header);
+        memcpy(&innermost, sc_get_bytes(&r, header.bytes), SC_MIN(header.bytes, sizeof innermost));
+        out->expected |= 1u << header.kind;
+        sc_symbols_put(symbols, innermost, &names);
+    }
+    const bool is_found = names.n && memmem(names.p, names.n, name, strlen(name));
+    sc_buf_free(&names);
+    return is_found;
+}
+
+/* Threads come and go, and sampling starts and stops, while this one polls. */
+static void sample_short_threads(void) {
+    struct sc_sampling *sampling = sc_account_sampling(sc_thread_account());
+    struct sc_symbols *symbols = sc_symbols_load();
+    struct sc_buf samples = {0};
+    const uint64_t deadline_ns = clock_ns(CLOCK_MONOTONIC) + 60000 * MS;
+    for (uint32_t round = 0; round < 30 || !has_frame(&samples, symbols, "be_sampled (test_account.c)"); round++) {
+        pthread_t threads[2];
+        require(clock_ns(CLOCK_MONOTONIC) < deadline_ns);
+        for (size_t i = 0; i < SC_COUNTOF(threads); i++)
+            require(!sc_thread_start(&threads[i], SC_ROLE_COMPUTE, be_sampled, NULL));
+        sc_sampling_start(sampling);
+        for (size_t i = 0; i < SC_COUNTOF(threads); i++) {
+            sc_sampling_poll(sampling, true, &samples);
+            pthread_join(threads[i], NULL);
+        }
+        sc_sampling_poll(sampling, true, &samples);
+        if (round % 2)
+            sc_sampling_stop(sampling);
+    }
+    sc_sampling_stop(sampling);
+    samples.n = 0;
+    spin(30 * MS);
+    sc_sampling_poll(sampling, true, &samples);
+    require(!samples.n);
+    sc_buf_free(&samples);
+    sc_symbols_free(symbols);
+}
+
+static void stacks_are_sampled_only_on_request(void **state) {
+    measure(*state, sample_short_threads);
+    assert_true(out->expected & 1u << (out->from_ebpf >> SC_STACKS_BIT & 1 ? SC_SAMPLE_EBPF : SC_SAMPLE_TIMER));
+}
+
 #define TEST(name, meter) \
     { #name " (" #meter ")", name, NULL, NULL, meter }
 #define BOTH(name) TEST(name, fallback), TEST(name, ebpf)
@@ -488,6 +547,7 @@ int main(void) {
         BOTH(a_starved_python_worker_is_not_slow_python),
         BOTH(disk_bytes_requests_and_faults_are_counted),
         BOTH(traffic_and_retransmits_are_counted_once),
+        BOTH(stacks_are_sampled_only_on_request),
         TEST(disk_bytes_requests_and_faults_are_counted, scheduler_only),
         TEST(traffic_and_retransmits_are_counted_once, scheduler_only),
         TEST(a_table_is_one_executors_and_does_not_feed_its_totals, ebpf),
