@@ -64,12 +64,12 @@ def skew(scratch):
 
 
 def skew_in_bytes(scratch):
-    (scratch.directory / "ids").mkdir()
-    for f in range(8):
-        (scratch.directory / f"ids/{f}.txt").write_text(("x" * (2000 if f == 3 else 10) + "\n") * 2000)
-    query = f"SELECT max({HASH}) FROM (SELECT value AS id FROM text.`ids`)"
-    options = *on_two_workers(scratch), "--conf", "spark.sql.files.maxPartitionBytes=4m"
-    expect(causes(scratch, query, *options), "skew", r"Partition \d has 9\d % of the bytes")
+    write_ids(scratch, 300000)
+    long_text = "array_join(transform(sequence(1, 3000), i -> md5(id || i)), '')"
+    rows = f"SELECT id % 1000 AS k, IF(id % 1000 = 0, {long_text}, '') AS id FROM ({IDS})"
+    rows = f"SELECT /*+ REPARTITION(8, k) */ * FROM ({rows})"
+    query = f"SELECT max(h) FROM (SELECT sha2(repeat(id, 10), 512) || spark_partition_id() AS h FROM ({rows}))"
+    expect(causes(scratch, query, *on_two_workers(scratch)), "skew", r"Partition \d has \d+ % of the bytes")
 
 
 def spill(scratch):

@@ -144,7 +144,7 @@ def pages_are_whole_and_escaped(c):
         text, kind = get(port, "/")
         page = Balance(text)
         assert kind.startswith("text/html") and "<b>odd" in " ".join(page.text), role
-        text = text.replace('<script src="./static/kill.js"></script>', "")  # from the driver's binary
+        text = re.sub(r'<script src="\.?/static/kill.js"></script>', "", text)  # from the binary
         assert not re.search(r"<script|src=|url\(|@import", text), f"{role}: it needs other files"
     assert json.loads(get(c.master, "/json")[0])["activeapps"][0]["name"] == "<b>odd"
 

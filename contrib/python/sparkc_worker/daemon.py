@@ -1,6 +1,6 @@
 """The warm parent of workers. It runs no code of users, so all sessions share it.
 
-Each message on the control socket brings three descriptors: a new worker's socket, its lifeline and its sampler's socket.
+Each message on the control socket brings three descriptors: a new worker's socket, lifeline and socket for samples.
 The daemon writes to the lifeline how the worker ended, and kills its process group when the executor closes it.
 """
 

@@ -1,6 +1,6 @@
 """Answers the executor's requests for the stack of the worker's main thread (metrics/account/sampling.h).
 
-A thread does it, because a signal would interrupt the system calls of users' libraries. It sleeps until a request comes.
+A thread does it, because a signal would interrupt the system calls of users' libraries. It sleeps between requests.
 """
 
 from __future__ import annotations

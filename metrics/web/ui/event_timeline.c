@@ -44,7 +44,7 @@ static sc_ms end_of(const struct bar *bar, const struct axis *axis) {
 
 /* A bar takes the first lane that is free, or else that which is free soonest. */
 static void assign_lanes(struct band *b, const struct axis *axis) {
-    sc_ms free_at[LANES_MAX];
+    sc_ms free_at[LANES_MAX] = {0};
     for (struct bar *bar = b->bars; bar < b->bars + b->n; bar++) {
         uint32_t lane = 0;
         uint32_t soonest = 0;
