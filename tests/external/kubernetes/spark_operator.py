@@ -46,7 +46,7 @@ def add_account(s, name, rules):
 def running(s):
     """Applications name the service account `job`."""
     s.kubectl("apply", "--server-side", "-f", HOME)
-    s.kubectl("wait", "--for=condition=Established", "crd", "--all")
+    until("the new kind", lambda: "sparkapplications" in s.kubectl("api-resources", f"--api-group={GROUP}"), 0.3)
     add_account(s, "job", JOB_RULES)
     add_account(s, "controller", CONTROLLER_RULES)
     (s.directory / "bin").mkdir()
