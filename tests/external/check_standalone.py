@@ -202,7 +202,7 @@ def a_drivers_page_has_a_token_of_its_own(scratch):
 
     c = Cluster(scratch)
     c.wait_for_output(c.submit(c.blocking_script()), "9\n")
-    url = re.search(r'href="([^"]+)">app-', page(c.master, "/"))[1]
+    url = re.search(r'>app-[^<]*</a></td><td[^>]*><a href="([^"]+)"', page(c.master, "/"))[1]
     assert status(url, "--driver") == "200" and status(url) != "200"
     assert status(c.master.web) == "200" and status(c.master.web, "--driver") != "200"
 
