@@ -9,6 +9,7 @@
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -121,6 +122,16 @@ static void send_descriptors(int channel, struct sc_meter_descriptors d) {
     close(d.table);
 }
 
+/* GCC's AddressSanitizer leaves its allocator locked in a child if another thread is in it at the fork. */
+static void await_other_threads(void) {
+#ifdef __SANITIZE_ADDRESS__
+    const nlink_t links_of_one_thread = 3;
+    struct stat threads;
+    for (int ms = 0; ms < 60000 && !stat("/proc/self/task", &threads) && threads.st_nlink > links_of_one_thread; ms++)
+        usleep(1000);
+#endif
+}
+
 /* Fills *out, and returns the task's metrics. */
 static const uint64_t *measure(struct sc_meter *meter, void (*load)(void)) {
     struct sc_meter_descriptors d;
@@ -129,6 +140,7 @@ static const uint64_t *measure(struct sc_meter *meter, void (*load)(void)) {
     SKIP_IF(!meter, "eBPF programs cannot be loaded here");
     *out = (struct outcome){0};
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, channel), 0);
+    await_other_threads();
     const pid_t pid = checked_fork();
     if (!pid) {
         close(channel[0]);
