@@ -1,6 +1,6 @@
-/* Requests to a web service that is not a store, such as a catalog of tables. They share the stores' connections, trusted
- * authorities, timeouts and retries, and tokens are kept with them. Redirects are not followed, so credentials reach
- * only the hosts that are named here. Calls block, and may come from any thread but a loop's. */
+/* Requests to a web service that is not a store, such as a catalog of tables. They share the stores' connections,
+ * trusted authorities, timeouts and retries, and tokens are kept with them. Redirects are not followed, so credentials
+ * reach only the hosts that are named here. Calls block, and may come from any thread but a loop's. */
 #ifndef SC_STORE_WEB_SERVICE_H
 #define SC_STORE_WEB_SERVICE_H
 

@@ -4,7 +4,7 @@
 #include "election/runner.h"
 #include "master.h"
 #include "members.h"
-#include "metrics/prometheus/spark.h"
+#include "metrics/prometheus/servlets.h"
 #include "metrics/web/ui/page.h"
 #include "net/daemon/daemon.h"
 #include "net/http/client/text.h"

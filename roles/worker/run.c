@@ -12,7 +12,7 @@
 #include "launcher.h"
 #include "logs.h"
 #include "metering.h"
-#include "metrics/prometheus/spark.h"
+#include "metrics/prometheus/servlets.h"
 #include "net/daemon/daemon.h"
 #include "net/gossip/node.h"
 #include "net/rpc/rpc.h"

@@ -43,7 +43,7 @@ public class SubmissionClient {
         print(client.clear());
         print(client.readyz());
         CreateSubmissionRequest jar = client.constructSubmitRequest("/a.jar", "Main", new String[0], settings, map());
-        System.out.println(client.createSubmission(jar).message().strip()); // the body of the refusal
+        System.out.println(client.createSubmission(jar).message().replace('\n', ' ')); // the body of the refusal
         System.exit(0);
     }
 }

@@ -1,6 +1,5 @@
 #include "ignored.h"
 
-#include "base/uri.h"
 #include "catalogs.h"
 #include "packages.h"
 #include "storage.h"
@@ -165,7 +164,7 @@ static bool is_default(const struct sc_conf_info *info, struct sc_str value) {
 void sc_conf_warn_ignored(const struct sc_warner *w, struct sc_str key, struct sc_str value) {
     if (!w || sc_conf_only_enables_built_in(key, value) || sc_is_known_catalog_setting(key, value))
         return;
-    const struct sc_str library = sc_uri_without_query(sc_conf_missing_library(key, value));
+    const struct sc_str library = sc_conf_missing_library(key, value);
     if (library.n)
         sc_warn(w, "The library " SC_STR_FMT " of " SC_STR_FMT " (%s) is ignored: JVM classes cannot be loaded.",
                 SC_STR_ARG(library), SC_STR_ARG(key), sc_str_eqc(key, "spark.jars") ? "--jars" : "--packages");

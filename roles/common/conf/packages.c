@@ -1,5 +1,7 @@
 #include "packages.h"
 
+#include "base/uri.h"
+
 /* spark-avro_2.13:4.2.0, spark-avro-4.2.0.jar, spark-avro */
 static bool is_artifact(struct sc_str s, struct sc_str artifact) {
     return sc_str_starts(s, artifact) && (s.n == artifact.n || strchr("_-:.", s.p[artifact.n]));
@@ -88,7 +90,7 @@ static bool is_built_in_library(struct sc_str key, struct sc_str item) {
 
 struct sc_str sc_conf_missing_library(struct sc_str key, struct sc_str value) {
     while (value.n && (sc_str_eqc(key, "spark.jars") || sc_str_eqc(key, "spark.jars.packages"))) {
-        const struct sc_str item = next(&value);
+        const struct sc_str item = sc_uri_without_query(next(&value)); /* a query may hold a signature */
         if (item.n && !is_built_in_library(key, item))
             return behind(item, '/');
     }

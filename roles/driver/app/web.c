@@ -5,7 +5,7 @@
  * and warns. */
 #include <limits.h>
 
-#include "metrics/prometheus/spark.h"
+#include "metrics/prometheus/servlets.h"
 #include "metrics/web/rest/rest.h"
 #include "metrics/status/model.h"
 #include "metrics/web/ui/app.h"

@@ -26,7 +26,6 @@
 #include "metrics/bpf/meter.h"
 #include "metrics/bpf/pressure.h"
 #include "metrics/events/task_metrics.h"
-#include "metrics/profile/symbols.h"
 #include "roles/common/proto/usage.h"
 #include "roles/executor/python/usage.h"
 #include "tests/support/process.h"
@@ -494,28 +493,26 @@ static __attribute__((noinline)) void *be_sampled(void *arg) {
     return arg;
 }
 
-static bool has_frame(const struct sc_buf *samples, const struct sc_symbols *symbols, const char *name) {
+static bool has_sample_of_the_loop(const struct sc_buf *samples) {
+    const uint64_t function_bytes_max = 512;
     struct sc_sample_header header;
-    struct sc_buf names = {0};
+    bool is_found = false;
     for (struct sc_reader r = sc_reader(samples->p, samples->n); sc_get_left(&r);) {
         uint64_t innermost = 0;
         memcpy(&header, sc_get_bytes(&r, sizeof header), sizeof header);
         memcpy(&innermost, sc_get_bytes(&r, header.bytes), SC_MIN(header.bytes, sizeof innermost));
         out->expected |= 1u << header.kind;
-        sc_symbols_put(symbols, innermost, &names);
+        is_found |= innermost - (uintptr_t)be_sampled < function_bytes_max;
     }
-    const bool is_found = names.n && memmem(names.p, names.n, name, strlen(name));
-    sc_buf_free(&names);
     return is_found;
 }
 
 /* Threads come and go, and sampling starts and stops, while this one polls. */
 static void sample_short_threads(void) {
     struct sc_sampling *sampling = sc_account_sampling(sc_thread_account());
-    struct sc_symbols *symbols = sc_symbols_load();
     struct sc_buf samples = {0};
     const uint64_t deadline_ns = clock_ns(CLOCK_MONOTONIC) + 60000 * MS;
-    for (uint32_t round = 0; round < 30 || !has_frame(&samples, symbols, "be_sampled (test_account.c)"); round++) {
+    for (uint32_t round = 0; round < 30 || !has_sample_of_the_loop(&samples); round++) {
         pthread_t threads[2];
         require(clock_ns(CLOCK_MONOTONIC) < deadline_ns);
         for (size_t i = 0; i < SC_COUNTOF(threads); i++)
@@ -535,7 +532,6 @@ static void sample_short_threads(void) {
     sc_sampling_poll(sampling, true, &samples);
     require(!samples.n);
     sc_buf_free(&samples);
-    sc_symbols_free(symbols);
 }
 
 static void stacks_are_sampled_only_on_request(void **state) {

@@ -1,7 +1,7 @@
 /* The paths and names that Spark's Prometheus servlets have, so that existing scrape configurations and dashboards
  * go on working. On the server's thread. */
-#ifndef SC_PROMETHEUS_SPARK_H
-#define SC_PROMETHEUS_SPARK_H
+#ifndef SC_PROMETHEUS_SERVLETS_H
+#define SC_PROMETHEUS_SERVLETS_H
 
 #include "metrics/status/status.h"
 #include "prometheus.h"

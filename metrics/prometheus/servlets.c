@@ -1,4 +1,4 @@
-#include "spark.h"
+#include "servlets.h"
 
 #include <inttypes.h>
 
