@@ -48,6 +48,15 @@ static bool read_stat(int pid, uint64_t fields[STAT_FIELDS]) {
     return true;
 }
 
+char sc_process_state(int pid) {
+    char text[128];
+    read_text(SC_F("/proc/%d/task/%d/stat", pid, pid), text, sizeof text);
+    const char *name_end = strrchr(text, ')');
+    if (!name_end || !name_end[1])
+        return 0;
+    return name_end[2];
+}
+
 static uint64_t read_run_queue_ns(const char *schedstat) {
     char text[128];
     return read_text(schedstat, text, sizeof text) ? number_after(text, " ") : 0;

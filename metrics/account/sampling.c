@@ -1,10 +1,10 @@
 #include "sampling.h"
 
-#include <fcntl.h>
 #include <signal.h>
 #include <sys/socket.h>
 #include <ucontext.h>
-#include <unistd.h>
+
+#include "process.h"
 
 #define TAKEN_BYTES_MAX ((size_t)1 << 20)
 #define PYTHON_STACK_BYTES_MAX 8192u /* contrib/python/sparkc_worker/sampler.py */
@@ -116,15 +116,9 @@ static void read_python(struct sc_sampling *s, const struct sc_sampled *source) 
 
 /* The request is the state of the worker's main thread. The worker cannot see that: its sampler stops that thread. */
 static void ask_python(const struct sc_sampled *source) {
-    char text[128];
-    const int fd = open(SC_F("/proc/%d/task/%d/stat", source->id, source->id), O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return;
-    const ssize_t n = read(fd, text, sizeof text);
-    close(fd);
-    const char *name_end = n > 0 ? memrchr(text, ')', (size_t)n) : NULL;
-    if (name_end && name_end + 2 < text + n)
-        (void)send(source->python, name_end + 2, 1, MSG_DONTWAIT | MSG_NOSIGNAL);
+    const char state = sc_process_state(source->id);
+    if (state)
+        (void)send(source->python, &state, 1, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
 static void read_source(struct sc_sampling *s, struct sc_sampled *source) {

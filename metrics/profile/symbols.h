@@ -10,8 +10,8 @@ struct sc_symbols;
 struct sc_symbols *sc_symbols_load(void);
 void sc_symbols_free(struct sc_symbols *s); /* NULL is fine */
 
-/* Appends "name", "name (file.c)" for a static function, or "[library]". False, and nothing: it is no address of code.
- */
+/* Appends "name", "name (file.c)" for a static function, or "[library]". Returns false and appends nothing if it
+ * is not a valid code address. */
 bool sc_symbols_put(const struct sc_symbols *s, uintptr_t address, struct sc_buf *out);
 
 #endif

@@ -159,6 +159,8 @@ static const char *get(const struct sc_conf *c, struct sc_str key) {
     return NULL;
 }
 
+const char *sc_conf_explicit(const struct sc_conf *c, const char *key) { return get(c, sc_str_c(key)); }
+
 const char *sc_conf_get(const struct sc_conf *c, const char *key) {
     const char *v = get(c, sc_str_c(key));
     if (v) return v;

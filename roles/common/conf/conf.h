@@ -50,6 +50,8 @@ struct sc_error *sc_conf_set(struct sc_conf *c, struct sc_str key, struct sc_str
 void sc_conf_unset(struct sc_conf *c, struct sc_str key);
 /* NULL when neither a layer nor keys.def has a value. */
 const char *sc_conf_get(const struct sc_conf *c, const char *key);
+/* NULL unless a layer has it, whatever its default. */
+const char *sc_conf_explicit(const struct sc_conf *c, const char *key);
 /* What SET shows: the default of a key of sparks.def too, which code that asks by name takes as "nobody said anything". */
 const char *sc_conf_shown(const struct sc_conf *c, struct sc_str key);
 

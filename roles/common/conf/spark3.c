@@ -22,23 +22,15 @@ static const char *const renamed[] = {
     "spark.sql.parquet.int96RebaseModeInRead",    "spark.sql.parquet.int96RebaseModeInWrite",
 };
 
-/* NULL unless a layer has it. sc_conf_get would fall back to the registry's default. */
-static const char *explicit_value(const struct sc_conf *c, const char *key) {
-    const char *value = NULL;
-    for (; c && !value; c = c->below)
-        value = sc_map_get(&c->values, sc_str_c(key));
-    return value;
-}
-
 bool sc_conf_is_spark3(const struct sc_conf *c) {
-    const char *version = explicit_value(c, SC_SPARK_VERSION_KEY);
+    const char *version = sc_conf_explicit(c, SC_SPARK_VERSION_KEY);
     return version && !strncmp(version, "3.5", 3) && (!version[3] || version[3] == '.');
 }
 
 const char *sc_conf_spark_version(const struct sc_conf *c) {
     if (!sc_conf_is_spark3(c))
         return SC_SPARK_VERSION;
-    const char *version = explicit_value(c, SC_SPARK_VERSION_KEY);
+    const char *version = sc_conf_explicit(c, SC_SPARK_VERSION_KEY);
     return version[3] ? version : "3.5.0";
 }
 
@@ -53,13 +45,13 @@ struct sc_str sc_conf_current_key(const struct sc_conf *c, struct sc_str key) {
 }
 
 static struct sc_error *set_if_missing(struct sc_conf *c, const char *key, const char *value) {
-    if (!value || explicit_value(c, key))
+    if (!value || sc_conf_explicit(c, key))
         return NULL;
     return sc_conf_set(c, sc_str_c(key), sc_str_c(value), SC_SPARK_VERSION_KEY);
 }
 
 struct sc_error *sc_conf_apply_spark_version(struct sc_conf *c) {
-    const char *version = explicit_value(c, SC_SPARK_VERSION_KEY);
+    const char *version = sc_conf_explicit(c, SC_SPARK_VERSION_KEY);
     if (!version || !strcmp(version, "4"))
         return NULL;
     if (!sc_conf_is_spark3(c))
@@ -68,7 +60,7 @@ struct sc_error *sc_conf_apply_spark_version(struct sc_conf *c) {
     for (size_t i = 0; i < SC_COUNTOF(renamed); i++) {
         char older[128];
         snprintf(older, sizeof older, LEGACY_PREFIX "%s", renamed[i] + strlen(PREFIX));
-        SC_TRY(set_if_missing(c, renamed[i], explicit_value(c, older)));
+        SC_TRY(set_if_missing(c, renamed[i], sc_conf_explicit(c, older)));
         sc_conf_unset(c, sc_str_c(older));
     }
     for (size_t i = 0; i < SC_COUNTOF(defaults); i++)

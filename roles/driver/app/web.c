@@ -141,17 +141,12 @@ static struct sc_error *answer_spark_metrics(void *arg, const struct sc_http_req
     return NULL;
 }
 
-static bool is_set(const struct sc_conf *conf, enum sc_conf_key key) {
-    while (conf && !sc_map_get(&conf->values, sc_str_c(sc_conf_info(key)->key))) conf = conf->below;
-    return conf != NULL;
-}
-
 /* Anyone may read it, so the application's name is in it only if its user has asked for this path. */
 static struct sc_error *answer_executor_metrics(void *arg, const struct sc_http_request *q, struct sc_http_response *ret) {
     const struct sc_app *a = arg;
     (void)q;
     if (!sc_conf_bool(a->o.conf, SC_K_UI_PROMETHEUS)) return sc_http_refuse(ret, 404, "spark.ui.prometheus.enabled is false.");
-    sc_prometheus_answer_executors(a->web->status, is_set(a->o.conf, SC_K_UI_PROMETHEUS), ret);
+    sc_prometheus_answer_executors(a->web->status, sc_conf_explicit(a->o.conf, sc_conf_info(SC_K_UI_PROMETHEUS)->key) != NULL, ret);
     return NULL;
 }
 
