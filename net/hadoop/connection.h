@@ -1,20 +1,21 @@
 /* One connection to a server of Hadoop's RPC. Calls block; one thread at a time.
  *
  * A failure of the network is UNREACHABLE. An exception of the server is MANAGER or MANAGER_DENIED; see
- * sc_hadoop_threw. After any error the connection can only be closed. */
+ * sc_hadoop_threw. A failure to authenticate is MANAGER_DENIED. After any error the connection can only be closed. */
 #ifndef SC_HADOOP_CONNECTION_H
 #define SC_HADOOP_CONNECTION_H
 
 #include "base/cancel.h"
+#include "net/sasl/sasl.h"
 #include "wire.h"
-
-#define SC_HADOOP_KERBEROS "YARN with Kerberos (hadoop.security.authentication)"
 
 struct sc_hadoop_service {
     const char *name;           /* for messages: "the ResourceManager" */
     const char *protocol;       /* the name of its Java interface */
-    const Hadoop__Token *token; /* NULL: simple authentication, as `user` */
+    const Hadoop__Token *token; /* NULL: Kerberos, or without a principal, simple authentication as `user` */
     const char *user;
+    const char *principal; /* the server's, which may have _HOST */
+    unsigned protections;  /* of enum sc_sasl_protection, with a token or Kerberos; 0: SC_SASL_AUTH */
 };
 
 struct sc_hadoop_call {

@@ -15,9 +15,9 @@ PYTHON = f"python{sys.version_info.major}.{sys.version_info.minor}"
 LIBRARIES = Path("/usr/lib", sysconfig.get_config_var("MULTIARCH"))
 # Not all of /etc/ssl/certs: that also has the authorities which only this machine trusts.
 AUTHORITIES = Path("/usr/share/ca-certificates/mozilla")
-# What glibc and OpenSSL load by name, and what applications and manylinux wheels may expect of any system.
+# What glibc, OpenSSL and net/sasl load by name, and what applications and manylinux wheels may expect of any system.
 UNLISTED_LIBRARIES = "libgcc_s.so.1 libstdc++.so.6 libdl.so.2 libpthread.so.0 librt.so.1 libutil.so.1 libresolv.so.2"
-UNLISTED_LIBRARIES += " ossl-modules/legacy.so"
+UNLISTED_LIBRARIES += " ossl-modules/legacy.so sasl2/libdigestmd5.so"
 SYSTEM_DATA = "/usr/share/zoneinfo /usr/share/common-licenses /usr/lib/terminfo /usr/lib/locale/C.utf8"
 SYSTEM_DATA += " /usr/lib/os-release /etc/debian_version /etc/protocols /etc/services"
 SYSTEM_DATA += f" {LIBRARIES}/gconv"  # iconv's encodings

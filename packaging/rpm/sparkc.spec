@@ -15,11 +15,11 @@ Source0:        %{name}-%{version}.tar.gz
 BuildRequires:  gcc make pkgconf python3 protobuf-c-compiler clang bpftool systemd-rpm-macros
 BuildRequires:  nanomsg-devel libbpf-devel systemd-devel libuv-devel libnghttp2-devel protobuf-c-devel libmicrohttpd-devel openssl-devel
 BuildRequires:  libsodium-devel snappy-devel lz4-devel libzstd-devel brotli-devel zlib-devel xxhash-devel pcre2-devel libicu-devel libcurl-devel libxml2-devel bzip2-devel libyaml-devel
-BuildRequires:  libedit-devel libgsasl-devel jansson-devel lapack-devel librdkafka-devel openblas-devel xz-devel
+BuildRequires:  libedit-devel krb5-devel cyrus-sasl-devel cyrus-sasl-md5 jansson-devel lapack-devel librdkafka-devel openblas-devel xz-devel
 BuildRequires:  croaring-devel libpq-devel mariadb-connector-c-devel unixODBC-devel
 # Loaded on first use, so that nothing finds them by itself
 Requires:       openssl-libs libmicrohttpd libicu pcre2 libedit systemd-libs libbpf xz-libs croaring
-Requires:       bzip2-libs libbrotli lapack libcurl libgsasl librdkafka libxml2 libyaml nanomsg openblas
+Requires:       bzip2-libs libbrotli lapack libcurl krb5-libs cyrus-sasl-lib cyrus-sasl-md5 librdkafka libxml2 libyaml nanomsg openblas
 Requires:       libpq mariadb-connector-c unixODBC
 Requires:       tzdata /usr/bin/kill
 %if %{with zookeeper}

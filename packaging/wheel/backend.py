@@ -53,6 +53,7 @@ VERSION = (ROOT / "VERSION").read_text().strip()
 NAME = f"{PROJECT['name']}-{VERSION}"
 # Every system that a manylinux wheel installs on has these.
 SYSTEM_LIBRARY = re.compile(r"(ld-linux.*|lib(c|m|dl|rt|pthread|anl|resolv|util|gcc_s|stdc\+\+))\.so")
+SASL_PLUGIN, SASL_CIPHERS = "sasl2/libdigestmd5.so", "ossl-modules/legacy.so"
 # The last version of each of GCC's symbol families that manylinux_2_N guarantees, by N.
 GCC_VERSIONS = {
     17: {"GLIBCXX": (3, 4, 19), "CXXABI": (1, 3, 7), "GCC": (4, 8, 0)},
@@ -113,6 +114,16 @@ def needed_libraries(*objects: Path) -> dict[str, Path]:
         raise SystemExit(f"cannot bundle {', '.join(absent)}: not found")
     found = re.findall(r"^\s(\S+) => (/.*) \(0x", listing, re.MULTILINE)
     return {name: Path(path) for name, path in found if not SYSTEM_LIBRARY.match(os.path.basename(name))}
+
+
+def sasl_modules(libraries: dict[str, Path]) -> dict[str, Path]:
+    """With what they need. net/sasl loads them from these places beside Cyrus SASL."""
+    library = next(path for name, path in libraries.items() if name.startswith("libsasl2."))
+    plugin = library.parent / SASL_PLUGIN
+    if not plugin.exists():
+        raise SystemExit(f"cannot bundle {plugin}: install libsasl2-modules or cyrus-sasl-md5")
+    modules = {name: library.parent / name for name in (SASL_PLUGIN, SASL_CIPHERS) if (library.parent / name).exists()}
+    return modules | needed_libraries(*modules.values())
 
 
 def platform_tag(objects: list[Path]) -> str:
@@ -196,6 +207,7 @@ def contents(parts: Path, libraries: dict[str, Path], tag: str) -> Iterator[tupl
 
 def pack(parts: Path, output: Path, compression_level: int = 6) -> Path:
     libraries = needed_libraries(parts / "sparkc", parts / "lazy.so")
+    libraries |= sasl_modules(libraries)
     tag = "py3-none-" + platform_tag([parts / "sparkc", *libraries.values()])
     output.mkdir(parents=True, exist_ok=True)
     wheel, record = output / f"{NAME}-{tag}.whl", []

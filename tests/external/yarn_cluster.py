@@ -95,7 +95,8 @@ def hidden_from_nodes():
     needed = libraries_of(*tools, "/usr/bin/mount", java / "bin/java", java / "lib/server/libjvm.so")
     own = (lazy | libraries_of(servers.BUILD / "sparkc", *lazy)) - needed
     hidden = [path for path in own if not GLIBC.match(os.path.basename(path))]
-    return [*hidden, servers.BUILD / "sparkc", PACKAGES / "pyspark"]
+    plugins = {Path(p).with_name(name) for p in lazy if "/libsasl2." in p for name in ("sasl2", "ossl-modules")}
+    return [*hidden, *filter(Path.exists, plugins), servers.BUILD / "sparkc", PACKAGES / "pyspark"]
 
 
 def pack_python(path):

@@ -359,6 +359,7 @@ static struct sc_error *conclude(struct master *m) {
 struct sc_error *sc_yarn_master_run(int *ret_status) {
     struct master m = {0};
     (void)signal(SIGPIPE, SIG_IGN);
+    sc_sasl_use_own_modules();
     struct sc_error *e = set_up(&m);
     if (!e) {
         sc_loop_run(m.loop);

@@ -9,6 +9,7 @@
 #include <unistd.h>
 #include <xxhash.h>
 
+#include "net/sasl/sasl.h"
 #include "sonames.h"
 
 #define FILES_MAX 512u
@@ -120,6 +121,15 @@ static bool is_for_applications(const char *soname) {
     return true;
 }
 
+/* The master cannot register without the plug-in. Their own dependency, libcrypto, is among the other libraries. */
+static struct sc_error *add_sasl_modules(struct sc_yarn_runtime *r) {
+    const char *path = NULL;
+    SC_TRY(sc_sasl_module_path(&r->mem, SC_SASL_PLUGIN, &path));
+    SC_TRY(add_file(r, "lib/" SC_SASL_PLUGIN, path));
+    SC_TRY(sc_sasl_module_path(&r->mem, SC_SASL_CIPHERS, &path));
+    return access(path, F_OK) ? NULL : add_file(r, "lib/" SC_SASL_CIPHERS, path);
+}
+
 struct sc_error *sc_yarn_runtime_collect(const char *binary, struct sc_yarn_runtime *ret) {
     static const char *const lazy[] = {SC_SONAMES};
     XXH128_hash_t digest = {0};
@@ -128,6 +138,7 @@ struct sc_error *sc_yarn_runtime_collect(const char *binary, struct sc_yarn_runt
     for (size_t i = 0; i < SC_COUNTOF(lazy); i++)
         if (is_for_applications(lazy[i]))
             SC_TRY(add_library(ret, lazy[i]));
+    SC_TRY(add_sasl_modules(ret));
     for (size_t i = 0; i < ret->files.n; i++) {
         const struct sc_yarn_runtime_file *f = &ret->files.v[i];
         const XXH128_hash_t parts[] = {digest, XXH3_128bits(f->name, strlen(f->name)),

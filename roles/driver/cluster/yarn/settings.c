@@ -145,7 +145,7 @@ static struct sc_error *check_security(const struct sc_conf *conf) {
     const char *prefix = "spark.hadoop.";
     const char *protection = sc_yarn_setting(conf, SC_F("%shadoop.rpc.protection", prefix));
     if (sc_str_ieqc(sc_str_c(sc_conf_get(conf, SC_F("%shadoop.security.authentication", prefix))), "kerberos"))
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_HADOOP_KERBEROS});
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "YARN with Kerberos (hadoop.security.authentication)"});
     if (protection && !strcasestr(protection, "authentication"))
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "YARN with signed or encrypted RPC (hadoop.rpc.protection)"});
     return NULL;

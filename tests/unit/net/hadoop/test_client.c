@@ -187,7 +187,7 @@ static void a_server_must_prove_that_it_knows_the_token(void **state) {
         success.token = sc_hadoop_bytes(sc_str_c(proofs[i]));
         answer(&s, -33, &offer.base);
         answer(&s, -33, &success.base);
-        check_call(&s, 1, &token, i ? "could not parse" : "Error authenticating");
+        check_call(&s, 1, &token, "DIGEST-MD5 has failed");
     }
     answer(&s, -33, &success.base);
     check_call(&s, 1, &token, "does not offer authentication");
