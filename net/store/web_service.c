@@ -202,6 +202,7 @@ static void read_refusal(struct exchange *x, struct sc_str body) {
     json_t *root = sc_json_of(body);
     const json_t *error = json_is_object(json_object_get(root, "error")) ? json_object_get(root, "error") : root;
     const char *type = json_string_value(json_object_get(error, "type"));
+    type = type ? type : json_string_value(json_object_get(error, "error_code")); /* Unity Catalog's */
     const bool is_name = type && !type[strspn(type, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz")] &&
                          sc_str_ends(sc_str_c(type), SC_STR("Exception"));
     x->type = is_name ? sc_str_c(sc_text_printf(&x->call.text, "%.100s", type)) : without_secrets(x, type);

@@ -22,7 +22,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if self.command != "HEAD":
             self.wfile.write(body)
 
-    do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = respond
+    do_GET = do_HEAD = do_PUT = do_POST = do_PATCH = do_DELETE = respond
 
     def date_time_string(self, timestamp=None):
         return super().date_time_string(time.time() + self.server.clock_ahead_s)

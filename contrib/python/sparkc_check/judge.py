@@ -14,7 +14,7 @@ OTHER_SOURCE = "Use a built-in format (docs/data-sources.md), or write a Python 
 NO_JAR = "Remove it if sparkc has the feature built in, as it has Kafka and S3; else port its code to Python or SQL."
 CATALOG_PREFIX = "spark.sql.catalog."
 CATALOG_KIND = re.compile(re.escape(CATALOG_PREFIX) + r"([^.]+)\.(type|catalog-impl)")
-ICEBERG_CATALOG = "org.apache.iceberg.spark.SparkCatalog"
+CATALOG_CLASSES = ("org.apache.iceberg.spark.SparkCatalog", "io.unitycatalog.spark.UCSingleCatalog")
 JAR_SETTINGS = ("spark.jars", "spark.jars.packages")
 
 
@@ -125,7 +125,7 @@ class Judge:
 
     def catalog(self, use: Use, name: str) -> None:
         if HOLE not in name and name not in self._catalogs:
-            message = f"The checked files do not set `{name}` to be an Iceberg catalog."
+            message = f"The checked files do not set `{name}` to be an Iceberg catalog or a Unity Catalog."
             remedy = f"Set spark.sql.catalog.{name}, or name tables as schema.table or by their path."
             # In a named catalog, it may be the first part of a nested namespace.
             self._add(use, "unchecked" if self._catalogs else "blocker", "catalog", message, remedy)
@@ -165,7 +165,7 @@ class Judge:
     # ---- the rest ----
 
     def setting(self, use: Use, key: str, value: str) -> None:
-        if key.startswith(CATALOG_PREFIX) and value == ICEBERG_CATALOG:
+        if key.startswith(CATALOG_PREFIX) and value in CATALOG_CLASSES:
             self._catalogs.add(key[len(CATALOG_PREFIX) :])
         if HOLE in key:
             self._add(use, "unchecked", "setting", f"The name of the setting {key} is computed.")

@@ -84,6 +84,13 @@ static bool is_rest_option(struct sc_str option) {
     return sc_str_starts(option, SC_STR("header.")) || is_among(option, known, SC_COUNTOF(known));
 }
 
+static bool is_unity_option(struct sc_str option) {
+    static const char *const known[] = {"oauth.clientId", "oauth.clientSecret", "oauth.uri", "token"};
+    const struct sc_str auth = SC_STR("auth.");
+    const struct sc_str bare = sc_str_starts(option, auth) ? sc_str_sub(option, auth.n, option.n) : option;
+    return sc_str_eqc(option, "auth.type") || is_among(bare, known, SC_COUNTOF(known));
+}
+
 /* The session's catalog stands in for a Hive metastore. */
 static bool is_implemented_kind(struct sc_str value, bool is_session) {
     static const char *const classes[] = {"org.apache.iceberg.hadoop.HadoopCatalog",
@@ -105,7 +112,8 @@ bool sc_is_known_catalog_setting(struct sc_str key, struct sc_str value) {
     const struct sc_str option = sc_str_sub(rest, name.n + 1, rest.n);
     const bool is_session = sc_str_eqc(name, "spark_catalog");
     if (!dot)
-        return sc_str_eqc(value, is_session ? SC_ICEBERG_SESSION_CATALOG_CLASS : SC_ICEBERG_CATALOG_CLASS);
+        return sc_str_eqc(value, is_session ? SC_ICEBERG_SESSION_CATALOG_CLASS : SC_ICEBERG_CATALOG_CLASS) ||
+               (!is_session && sc_str_eqc(value, SC_UNITY_CATALOG_CLASS));
     if (sc_str_starts(option, SC_STR(SC_TABLE_DEFAULT_PREFIX)) ||
         sc_str_starts(option, SC_STR(SC_TABLE_OVERRIDE_PREFIX)))
         return true;
@@ -117,5 +125,5 @@ bool sc_is_known_catalog_setting(struct sc_str key, struct sc_str value) {
         return is_implemented_kind(sc_str_trim(value), is_session);
     if (is_among(option, known, SC_COUNTOF(known)))
         return true;
-    return !is_session && (is_rest_option(option) || sc_catalog_file_system_key(option).n > 0);
+    return !is_session && (is_rest_option(option) || is_unity_option(option) || sc_catalog_file_system_key(option).n > 0);
 }

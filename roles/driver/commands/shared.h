@@ -4,6 +4,7 @@
 
 #include "commands.h"
 #include "roles/driver/query/query.h"
+#include "roles/driver/session/loans.h"
 #include "roles/driver/tables/change.h"
 #include "roles/driver/tables/columns.h"
 #include "roles/driver/tables/files/write.h"
@@ -35,6 +36,21 @@ struct sc_error *sc_run_check_location(struct sc_run *x, const struct sc_table *
 struct sc_error *sc_run_require_files(struct sc_run *x, const struct sc_table *t, const char *command);
 /* Makes t external, with its path as an option. */
 struct sc_error *sc_run_point_at(struct sc_run *x, struct sc_table *t, struct sc_str path);
+
+/* Creates or adopts the table at t->path without an entry in any catalog, and describes it. */
+struct sc_error *sc_run_create_unregistered(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t, struct sc_table *ret);
+
+/* ---- ddl/external.c ---- */
+/* CREATE TABLE in a catalog that has a lender. */
+struct sc_error *sc_run_create_external(struct sc_run *x, const struct sc_ast_create *c, const struct sc_namespace *ns);
+/* An error if t is lent, and the change would have to be recorded in its catalog. */
+struct sc_error *sc_run_check_alterable(struct sc_run *x, const struct sc_ast_alter *s, const struct sc_table *t, const char *operation);
+
+/* ---- ddl/create.c ---- */
+/* Gives t, which has its name, the statement's format, path, options, properties and declared columns. */
+struct sc_error *sc_run_declare_table(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t);
+/* Completes the columns and partitioning of such a table of files. *ret_rows is its query, or NULL. */
+struct sc_error *sc_run_arrange_files(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t, const struct sc_logical **ret_rows);
 
 /* ---- ddl/adopt.c ---- */
 /* Makes t a name for the table that a table format has at t->path. What `c` declares must agree with that. */

@@ -2,15 +2,31 @@
 #include "catalogs.h"
 
 #include "roles/common/conf/catalogs.h"
+#include "roles/common/serde/forms.h"
 #include "roles/driver/commands/commands.h"
 #include "roles/driver/tables/iceberg/catalog/kinds.h"
 #include "roles/driver/tables/iceberg/procedures/procedures.h"
+#include "roles/driver/tables/unity/unity.h"
+
+/* The connector's manual sets its class for spark_catalog too, without options. That one stays the warehouse. */
+static struct sc_error *open_unity(struct sc_open_catalog *catalog) {
+    if (catalog->name.n)
+        sc_unity_catalog_open(catalog);
+    else if (sc_option_find(catalog->options, catalog->n_options, "uri"))
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "Unity Catalog as " SC_CATALOG_NAME "; set it under its name on "
+                                                       "the server, and make that spark.sql.defaultCatalog"});
+    else
+        catalog->ops = &sc_warehouse_ops;
+    return NULL;
+}
 
 /* Other classes than Iceberg's for spark_catalog only extend it, and get a warning when they are set. */
 struct sc_error *sc_run_open_catalog(struct sc_run *x, struct sc_str class_name, struct sc_open_catalog *catalog) {
     const bool is_iceberg = sc_str_eqc(class_name, SC_ICEBERG_CATALOG_CLASS);
     const struct sc_str name = catalog->name.n ? catalog->name : SC_STR(SC_CATALOG_NAME);
     (void)x;
+    if (sc_str_eqc(class_name, SC_UNITY_CATALOG_CLASS))
+        return open_unity(catalog);
     if (is_iceberg || sc_str_eqc(class_name, SC_ICEBERG_SESSION_CATALOG_CLASS))
         catalog->call = sc_iceberg_call;
     if (catalog->name.n && is_iceberg)
@@ -19,7 +35,7 @@ struct sc_error *sc_run_open_catalog(struct sc_run *x, struct sc_str class_name,
         return SC_ERR(UNSUPPORTED_FEATURE,
                       {"feature", SC_F("the class " SC_STR_FMT " for the catalog " SC_STR_FMT "; it can be %s",
                                        SC_STR_ARG(class_name), SC_STR_ARG(name),
-                                       is_iceberg ? SC_ICEBERG_SESSION_CATALOG_CLASS : SC_ICEBERG_CATALOG_CLASS)});
+                                       is_iceberg ? SC_ICEBERG_SESSION_CATALOG_CLASS : SC_ICEBERG_CATALOG_CLASS " or " SC_UNITY_CATALOG_CLASS)});
     catalog->ops = &sc_warehouse_ops;
     return sc_str_eqc(class_name, SC_ICEBERG_SESSION_CATALOG_CLASS) ? sc_iceberg_check_session_catalog(catalog) : NULL;
 }

@@ -10,6 +10,7 @@
 #include "run.h"
 
 struct sc_catalog_ops;
+struct sc_lender; /* loans.h */
 struct sc_namespace;
 
 struct sc_open_catalog {
@@ -21,6 +22,7 @@ struct sc_open_catalog {
     uint32_t n_options;
     /* Runs a CALL of a procedure in `ns`, and sets the statement's result. NULL: the catalog has none. */
     struct sc_error *(*call)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_ast_procedure_call *call);
+    const struct sc_lender *lender; /* NULL: its tables need no loans */
 };
 
 struct sc_namespace {
@@ -28,8 +30,8 @@ struct sc_namespace {
     struct sc_name_parts name;
 };
 
-/* Tables are created and changed through their formats (tables/change.h). Where a namespace must exist and does not,
- * the error is SCHEMA_NOT_FOUND. What a catalog cannot do is an error too, so none may be NULL. */
+/* Tables are created and changed through their formats (tables/change.h), or the lender. Where a namespace must exist
+ * and does not, the error is SCHEMA_NOT_FOUND. What a catalog cannot do is an error too, so none may be NULL. */
 struct sc_catalog_ops {
     /* The last parts of those directly below, sorted. */
     struct sc_error *(*list_namespaces)(struct sc_run *x, const struct sc_namespace *parent, struct sc_name_parts *ret);

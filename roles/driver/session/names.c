@@ -1,5 +1,5 @@
 #include "roles/common/plan/table_formats.h"
-#include "catalogs.h"
+#include "loans.h"
 #include "roles/common/value/string/regex.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/storage.h"
@@ -81,7 +81,7 @@ struct sc_error *sc_run_find(struct sc_run *x, const struct sc_ast_name *n, cons
     if (sc_names_table_path(n->parts, n->n))
         return table_at_path(x->a, n->parts[n->n - 2], n->parts[n->n - 1], ret);
     SC_TRY(sc_run_lookup(x, &x->scope, n->parts, n->n, ret));
-    return *ret ? NULL : sc_run_not_found(x, n);
+    return *ret ? sc_run_borrow(x, SC_ACCESS_READ, ret) : sc_run_not_found(x, n);
 }
 
 struct sc_error *sc_run_temporary_name(const char *kind, const struct sc_ast_name *n, struct sc_str *ret) {

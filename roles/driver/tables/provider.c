@@ -1,6 +1,8 @@
 /* Which provider a format has. */
 #include "provider.h"
 
+#include "roles/driver/session/loans.h"
+
 static const struct sc_provider *const providers[] = {
 #define SC_PROVIDER(id) &sc_provider_##id,
 #define SC_PROVIDER_OPERATORS SC_PROVIDER
@@ -69,5 +71,6 @@ const struct sc_provider *sc_table_format_of(const struct sc_session *s, struct 
 
 struct sc_error *sc_provider_open(void *run, const struct sc_table *t, const struct sc_relation **ret) {
     struct sc_run *x = run;
+    SC_TRY(sc_run_borrow(x, SC_ACCESS_READ, &t));
     return sc_provider_of(x->s, t->format, SC_USE_TABLE)->open(x, t, ret);
 }

@@ -45,6 +45,11 @@ static const struct known_option *find(struct sc_str name, unsigned formats) {
     return NULL;
 }
 
+bool sc_format_knows_option(struct sc_str format, struct sc_str name) {
+    const struct sc_format *f = sc_format_find(format);
+    return f && find(name, bit_of(f->name));
+}
+
 const char *sc_options_of_orc_library(size_t i) {
     for (size_t k = 0; k < SC_COUNTOF(known); k++)
         if (known[k].formats == ORC && !i--)

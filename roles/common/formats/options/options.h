@@ -11,6 +11,9 @@
 void sc_options_check_names(const struct sc_warner *warner, struct sc_str format, const struct sc_option *options,
                             uint32_t n);
 
+/* Is it an option of that format, whether or not it has an effect? */
+bool sc_format_knows_option(struct sc_str format, struct sc_str name);
+
 /* The options whose names begin with "orc.", from 0 on; NULL after the last. */
 const char *sc_options_of_orc_library(size_t i);
 

@@ -286,6 +286,7 @@ struct sc_error *sc_run_alter(struct sc_run *x, const struct sc_ast_statement *s
     SC_TRY(sc_run_find_locked(x, &s->name, &c.old));
     SC_TRY(check_kind(&c));
     SC_TRY(sc_run_require_whole(x, c.old, "ALTER TABLE"));
+    SC_TRY(sc_run_check_alterable(x, s, c.old, operation(s)));
     if (!c.old->temporary && sc_table_format_of(x->s, c.old->format) && (s->action != SC_ALTER_RENAME || sc_names_table_path(s->name.parts, s->name.n)))
         return sc_run_alter_in_format(x, s, c.old);
     c.t = sc_table_borrow(c.old);

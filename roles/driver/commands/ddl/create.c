@@ -278,6 +278,7 @@ static struct sc_error *create_like(struct sc_run *x, const struct sc_ast_create
     if (!t->n_options && !c->stored_as.n && !from->temporary && t->hive == from->hive) {
         t->options = from->options; /* delimiters, the header and the overwrite mode belong to the definition */
         t->n_options = from->n_options;
+        SC_TRY(sc_table_remove_loan(x->a, t));
     }
     SC_TRY(sc_run_locate(x, &t->path));
     return register_table(x, c, t);
@@ -330,6 +331,30 @@ static void imply_table_format(struct sc_run *x, const struct sc_ast_create *c, 
     if (like && !like->is_view) format = like->format;
     if (sc_names_table_path(c->name.parts, c->name.n)) format = t->schema;
     if (sc_table_format_of(x->s, format)) t->format = format;
+}
+
+struct sc_error *sc_run_declare_table(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
+    t->comment = c->comment;
+    t->format = c->format;
+    t->properties = (struct sc_option *)(uintptr_t)c->properties; /* not written */
+    t->n_properties = c->n_properties;
+    imply_table_format(x, c, t);
+    SC_TRY(check_beyond(x, c, t));
+    SC_TRY(split_options(x, c, t));
+    SC_TRY(typed_columns(x, c, t));
+    return sc_format_is_files(x, t->format) ? provider(x, c, t) : NULL;
+}
+
+struct sc_error *sc_run_arrange_files(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t,
+                                      const struct sc_logical **ret_rows) {
+    *ret_rows = NULL;
+    if (c->query)
+        SC_TRY(analyze_rows(x, c, t, ret_rows));
+    SC_TRY(sc_run_partition_by(x, c, t));
+    if (c->query)
+        return sc_run_arrange(x, t, *ret_rows, ret_rows);
+    SC_TRY(sc_run_check_types(x, t));
+    return t->n_partition ? NULL : sc_run_discover_partitioning(x, t);
 }
 
 static struct sc_error *create_table(struct sc_run *x, const struct sc_ast_create *c) {

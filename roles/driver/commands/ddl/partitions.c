@@ -1,4 +1,5 @@
 /* Partitions in statements: PARTITION (a = 1, b = 'x') and the folders that hold them. */
+#include "roles/common/conf/storage.h"
 #include "roles/common/expr/eval/program.h"
 #include "roles/common/storage/partition.h"
 #include "roles/common/storage/path.h"
@@ -99,10 +100,14 @@ struct sc_error *sc_run_check_partition_columns(struct sc_run *x, const struct s
 /* Where directories decide, an interrupted commit is completed before they are looked at. */
 static struct sc_error *all_partitions(struct sc_run *x, const struct sc_table *t, struct sc_partition **ret, uint32_t *ret_n) {
     struct sc_lock *lock = NULL;
+    struct sc_reader_env env = x->reader;
+    struct sc_locker locker = x->txn.locker;
+    SC_TRY(sc_storage_with_options(x->a, env.storage, t->options, t->n_options, x->r->cancel, &env.storage));
+    locker.storage = env.storage;
     if (!t->tracks_partitions)
-        SC_TRY(sc_directory_lock_to_read(&x->txn.locker, t->path, sc_table_recovery(t), &lock));
-    struct sc_error *e = sc_partitions_of(x->a, &x->reader, t, ret, ret_n);
-    x->reader.storage->unlock(x->reader.storage->self, lock);
+        SC_TRY(sc_directory_lock_to_read(&locker, t->path, sc_table_recovery(t), &lock));
+    struct sc_error *e = sc_partitions_of(x->a, &env, t, ret, ret_n);
+    env.storage->unlock(env.storage->self, lock);
     return e;
 }
 

@@ -13,6 +13,7 @@ struct sc_error *sc_run_change(struct sc_run *x, struct sc_table_change change) 
     change.is_of_dataframe = change.insert && change.insert->query->body->kind == SC_R_RESOLVED;
     const struct sc_provider *format = sc_table_format_of(x->s, change.table->format);
     sc_txn_unlock(&x->txn);
+    SC_TRY(sc_run_borrow(x, SC_ACCESS_WRITE, &change.table));
     return format ? format->change(x, &change)
                   : SC_ERR(DATA_SOURCE_NOT_FOUND, {"provider", SC_F(SC_STR_FMT, SC_STR_ARG(change.table->format))});
 }
@@ -47,9 +48,10 @@ struct sc_error *sc_run_check_location(struct sc_run *x, const struct sc_table *
     if (!location.n)
         return NULL;
     struct sc_table described;
-    if (t->catalog.n)
+    const bool lacks_path = t->catalog.n && !sc_table_is_lent(t);
+    if (lacks_path)
         SC_TRY(sc_table_format_of(x->s, t->format)->describe(x, t, &described));
-    SC_TRY(directory_of(x, t->catalog.n ? &described : t, &own));
+    SC_TRY(directory_of(x, lacks_path ? &described : t, &own));
     SC_TRY(directory_of(x, &(struct sc_table){.external = true, .path = location}, &location));
     if (sc_str_eq(own, location))
         return NULL;
@@ -237,12 +239,29 @@ struct sc_error *sc_run_create_in_format(struct sc_run *x, const struct sc_ast_c
         x, c, t, is_named && !t->external ? create_managed(x, c, &entry) : create_external(x, c, t, &entry, is_named));
 }
 
+struct sc_error *sc_run_create_unregistered(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t,
+                                            struct sc_table *ret) {
+    struct sc_table entry;
+    bool exists;
+    SC_TRY(check_clauses(x, c, NULL, t));
+    SC_TRY(make_entry(x, t, &entry));
+    SC_TRY(sc_run_location(x, t->path, &t->path));
+    SC_TRY(sc_run_point_at(x, &entry, t->path));
+    SC_TRY(is_table(x, &entry, &exists));
+    if (!exists && !(c->or_replace && c->query))
+        SC_TRY(check_empty(x, &entry));
+    SC_TRY(!exists || c->query || c->clone || c->like.n ? define(x, c, &entry, false) : sc_run_adopt_table(x, c, t));
+    return sc_table_format_of(x->s, t->format)->describe(x, &entry, ret);
+}
+
 struct sc_error *sc_run_create_named(struct sc_run *x, const struct sc_ast_create *c) {
     const struct sc_str name = c->name.parts[c->name.n - 1];
     const struct sc_str format = c->stored_as.n ? c->stored_as : c->format;
     const struct sc_table *t, *old;
     struct sc_namespace ns;
     SC_TRY(sc_run_namespace_for(x, &c->name, &ns));
+    if (ns.catalog->lender)
+        return sc_run_create_external(x, c, &ns);
     SC_TRY(sc_namespace_table(x, &ns, name, &t));
     if (format.n && !sc_str_ieq(format, t->format))
         return sc_error_at(SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)},
@@ -264,6 +283,7 @@ struct sc_error *sc_run_convert(struct sc_run *x, const struct sc_ast_create *c)
     SC_TRY(find_source(x, &c->name, &source));
     if (sc_str_ieq(source.format, c->format))
         return sc_table_format_of(x->s, c->format)->describe(x, &source, &entry);
+    SC_TRY(sc_run_refuse_lent(x, &source, "CONVERT"));
     if (source.temporary || !sc_format_has(source.format, SC_FORMAT_TABLE_DATA))
         return SC_ERR(DELTA_CONVERT_FORMAT,
                       {"name", SC_F(SC_STR_FMT, SC_STR_ARG(sc_str_sub(x->text, c->name.at.start, c->name.at.stop)))});

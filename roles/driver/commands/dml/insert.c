@@ -49,9 +49,9 @@ static struct sc_error *choose_partitions(struct sc_run *x, const struct sc_ast_
     return NULL;
 }
 
-/* A view over files is partitioned as its directories are now. */
+/* A view over files is partitioned as its directories are now. So is a lent table without partition columns. */
 static struct sc_error *as_written(struct sc_run *x, const struct sc_table **t) {
-    if (!(*t)->temporary)
+    if (!(*t)->temporary && !sc_table_is_lent(*t))
         return NULL;
     struct sc_table *copy = SC_NEW(x->a, struct sc_table);
     SC_TRY_ALLOC(copy);
@@ -151,6 +151,7 @@ static struct sc_error *insert(struct sc_run *x, const struct sc_ast_statement *
         return sc_error_at(SC_ERR(REPLACE_WHERE, {"tableName", sc_table_name(x->a, t)}), in->name.at);
     if (!sc_format_is_files(x, t->format))
         return insert_provided(x, s, sc_table_borrow(t));
+    SC_TRY(sc_run_borrow(x, SC_ACCESS_WRITE, &t));
     size_t reads = x->txn.reads.n;
     SC_TRY(as_written(x, &t));
     SC_TRY(sc_run_target(x, t, &to));

@@ -378,6 +378,7 @@ static struct sc_error *save_as_table(struct sc_run *x, const struct sc_datafram
     if (t && sc_table_selector(t).n)
         return write_by_name(x, how, c, t);
     SC_TRY(sc_run_namespace_for(x, &c->name, &ns));
+    parts[0] = sc_namespace_is_named(&ns) ? ns.catalog->name : parts[0];
     parts[1] = ns.name.n ? ns.name.v[0] : SC_STR("");
     parts[2] = c->name.parts[c->name.n - 1];
     if (mode == SC_SAVE_APPEND)

@@ -210,6 +210,7 @@ struct sc_error *sc_run_analyze_table(struct sc_run *x, const struct sc_ast_stat
         if (t->temporary && s->analyze.n_columns) return sc_error_at(SC_ERR(ANALYZE_TEMP_VIEW, {"viewName", sc_table_name(x->a, t)}), s->analyze.name.at);
         if (t->temporary) return sc_error_at(SC_ERR(PERMANENT_VIEW_WANTED, {"operation", "ANALYZE TABLE"}, {"viewName", sc_table_name(x->a, t)}), s->analyze.name.at);
         if (t->is_view) return sc_error_at(SC_ERR(ANALYZE_OF_VIEW), s->analyze.name.at);
+        SC_TRY(sc_run_refuse_lent(x, t, "ANALYZE TABLE"));
         SC_TRY(sc_run_require_files(x, t, "ANALYZE TABLE"));
         if (sc_table_is_provided(t))
             return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "ANALYZE TABLE"});

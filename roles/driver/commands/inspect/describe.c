@@ -597,7 +597,9 @@ static struct sc_error *create_text(struct sc_run *x, struct sc_buf *b, const st
 struct sc_error *sc_run_show_create(struct sc_run *x, const struct sc_table *t) {
     struct sc_buf b = {0};
     struct sc_str text;
-    struct sc_error *e = create_text(x, &b, t);
+    struct sc_table shown = sc_table_borrow(t);
+    SC_TRY(sc_table_remove_loan(x->a, &shown));
+    struct sc_error *e = create_text(x, &b, &shown);
     if (e) {
         sc_buf_free(&b);
         return e;

@@ -11,7 +11,7 @@
 #include "write.h"
 
 static bool is_in_catalog(const struct sc_table *t) {
-    return t->schema.n && !t->temporary;
+    return t->schema.n && !t->catalog.n && !t->temporary;
 }
 
 static struct sc_error *conflict(struct sc_run *x, const struct sc_table *t, const char *reason) {

@@ -33,6 +33,7 @@ struct sc_delta_stream {
     struct sc_arena mem;
     const struct sc_source_context *context;
     const struct sc_delta_input *in;
+    struct sc_table *table;    /* a reference: in->table, with credentials that are renewed */
     struct sc_regex *excluded; /* may be NULL */
     struct sc_str table_id;
     int64_t latest;                  /* version that the log is known to have */

@@ -4,6 +4,7 @@
 #include "roles/common/plan/table_formats.h"
 #include "roles/common/serde/forms.h"
 #include "roles/driver/session/dispatcher.h"
+#include "roles/driver/session/loans.h"
 #include "roles/driver/tables/delta/write/transaction.h"
 #include "roles/driver/tables/files/stream/overlap.h"
 #include "roles/driver/tables/options.h"
@@ -74,6 +75,7 @@ static struct sc_error *add_batch(struct sc_stream_sink *sink, struct sc_run *x,
     const struct sc_ast_query query = {.depth = 2, .body = &(struct sc_ast_rel){SC_R_PLAN, .plan = plan}};
     struct sc_delta_transaction t;
     struct sc_ast_create c;
+    SC_TRY(sc_run_renew(x, SC_ACCESS_WRITE, &s->table));
     SC_TRY(sc_sink_definition(x, s->spec, &c));
     SC_TRY(list_options(x->a, s, batch_id, &c));
     const struct sc_ast_insert rows = {.overwrite = s->spec->mode == SC_OUTPUT_COMPLETE,
@@ -118,7 +120,7 @@ static struct sc_error *find_or_create(struct sc_run *x, const struct sc_stream_
     struct sc_option *options = NULL;
     if (sc_names_table_path(c->name.parts, c->name.n))
         return sc_run_find(x, &c->name, ret);
-    SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, c->name.parts, c->name.n, ret));
+    SC_TRY(sc_run_lookup(x, &x->scope, c->name.parts, c->name.n, ret));
     if (*ret)
         return NULL;
     for (uint32_t i = 0; i < spec->n_options; i++)
@@ -142,6 +144,7 @@ static struct sc_error *locate(struct delta_sink *s, struct sc_run *x) {
     const struct sc_table *target = &t;
     if (c.name.n)
         SC_TRY(find_or_create(x, s->spec, &c, &target));
+    SC_TRY(sc_run_borrow(x, SC_ACCESS_WRITE, &target));
     SC_TRY(sc_delta_table_locate(x, target, &d));
     SC_TRY(sc_delta_table_locate(x, c.location.n ? &t : target, &given));
     if (!sc_str_eq(given.path, d.path))

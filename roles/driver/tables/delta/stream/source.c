@@ -1,6 +1,7 @@
 /* A trigger looks only at the end of the log and at the commits of its batch, however long the table's history is. */
 #include "base/uuid.h"
 #include "private.h"
+#include "roles/driver/session/loans.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/value/string/regex.h"
 #include "start.h"
@@ -9,6 +10,13 @@
 #define REMOTE_POLLING_MS 250     /* each look is a request, which may be billed */
 
 /* ---- the end of the log ---- */
+
+static struct sc_error *locate(struct sc_delta_stream *s, struct sc_run *x, struct sc_delta_table *ret) {
+    if (!s->table)
+        SC_TRY_ALLOC(s->table = sc_table_copy(&s->in->table));
+    SC_TRY(sc_run_renew(x, SC_ACCESS_READ, &s->table));
+    return sc_delta_table_locate(x, s->table, ret);
+}
 
 static struct sc_error *identify_table(struct sc_delta_stream *s, struct sc_delta_table *d) {
     const struct sc_delta_snapshot *now;
@@ -91,7 +99,7 @@ static struct sc_error *offer(struct sc_stream_source *source, struct sc_run *x,
     struct sc_delta_table d;
     (void)wait_ms;
     *ret = (struct sc_source_offer){0};
-    SC_TRY(sc_delta_table_locate(x, &s->in->table, &d));
+    SC_TRY(locate(s, x, &d));
     if (sc_storage_is_remote(d.log.env.storage, d.log.root) &&
         !sc_conf_get(&x->s->conf, "spark.sql.streaming.pollingDelay"))
         ret->retry_ms = REMOTE_POLLING_MS;
@@ -148,7 +156,7 @@ static struct sc_error *read_batch(struct sc_stream_source *source, struct sc_ru
     char id[SC_UUID_CHARS] = ""; /* so that no cache of the table or of another batch stands in for this one */
     SC_TRY_ALLOC(*ret = r);
     SC_TRY(sc_uuid_new(id));
-    SC_TRY(sc_delta_table_locate(x, &s->in->table, &d));
+    SC_TRY(locate(s, x, &d));
     if (end.p && !sc_str_eq(start, end))
         SC_TRY(collect_files(s, &d, start, end, &batch));
     struct sc_delta_snapshot *subset = SC_NEW(x->a, struct sc_delta_snapshot);
@@ -166,6 +174,7 @@ static struct sc_error *read_batch(struct sc_stream_source *source, struct sc_ru
 
 static void close_source(struct sc_stream_source *source) {
     struct sc_delta_stream *s = (struct sc_delta_stream *)source;
+    sc_shared_unref(s->table);
     sc_shared_unref(s->recent);
     sc_regex_close(s->excluded);
     sc_arena_free(&s->mem);
@@ -174,7 +183,7 @@ static void close_source(struct sc_stream_source *source) {
 
 static struct sc_error *prepare(struct sc_delta_stream *s, struct sc_run *x) {
     struct sc_delta_table d;
-    SC_TRY(sc_delta_table_locate(x, &s->in->table, &d));
+    SC_TRY(locate(s, x, &d));
     SC_TRY(identify_table(s, &d));
     s->opened = s->latest;
     s->listed_at = sc_now(x->s->env.clock);

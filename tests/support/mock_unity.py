@@ -1,0 +1,167 @@
+"""As much of Unity Catalog as sparkc uses, in memory. tests/external/check_unity.py checks it with the official client."""
+
+import json
+import re
+import threading
+import time
+import uuid
+from urllib.parse import parse_qsl, unquote, urlsplit
+from xml.sax.saxutils import unescape
+
+from mock_server import MockServer
+
+API = "/api/2.1/unity-catalog/"
+PAGE_SIZE = 2
+JSON = {"Content-Type": "application/json"}
+
+
+class Refusal(Exception):
+    def __init__(self, status, code, message):
+        self.response = status, json.dumps({"error_code": code, "message": message}), JSON
+
+
+def column(name, type_text, position, **more):
+    return {"name": name, "type_text": type_text, "position": position, "nullable": True} | more
+
+
+class MockUnity:
+    """`schemas` and `tables` are keyed by full name. `loans` maps each key that was lent to (url, operation, expiry)."""
+
+    def __init__(self, catalog="uc", token="bearer-hunter2"):
+        self.catalog, self.token = catalog, token
+        self.schemas, self.tables, self.loans = {}, {}, {}
+        self.lifetime_s = 3600
+        self.denied = set()  # operations
+        self.lock = threading.Lock()
+        self.server = MockServer(self.answer)
+        self.url = self.server.url
+
+    def add_schema(self, name, **more):
+        full_name = f"{self.catalog}.{name}"
+        self.schemas[full_name] = {"name": name, "catalog_name": self.catalog, "full_name": full_name} | more
+        return self.schemas[full_name]
+
+    def add_table(self, schema, name, **more):
+        names = {"name": name, "schema_name": schema, "catalog_name": self.catalog}
+        table = {"table_type": "EXTERNAL", "table_id": str(uuid.uuid4()), "properties": {}} | more | names
+        self.tables[f"{self.catalog}.{schema}.{name}"] = table
+        return table
+
+    def operations(self):
+        return [operation for _, operation, _ in self.loans.values()]
+
+    def answer(self, request):
+        url = urlsplit(request.path)
+        if url.path == "/oidc/token":
+            return 200, json.dumps({"access_token": self.token, "token_type": "Bearer", "expires_in": 3600}), JSON
+        if not url.path.startswith(API):
+            return 404, "no such page"
+        collection, _, name = url.path[len(API) :].partition("/")
+        try:
+            if request.headers["Authorization"] != f"Bearer {self.token}":
+                raise Refusal(401, "UNAUTHENTICATED", f"Invalid {request.headers['Authorization']}")
+            method = getattr(self, f"{request.command.lower()}_{collection.replace('-', '_')}")
+            with self.lock:
+                arguments = json.loads(request.body) if request.body else dict(parse_qsl(url.query))
+                return 200, json.dumps(method(unquote(name), arguments)), JSON
+        except Refusal as refusal:
+            return refusal.response
+
+    def find(self, objects, name):
+        self.get_catalogs(name.partition(".")[0], {})
+        if name not in objects:
+            raise Refusal(404, "NOT_FOUND", f"Not found: {name}")
+        return objects[name]
+
+    def page(self, member, objects, parent, query):
+        names = sorted(n for n in objects if n.startswith(f"{parent}.") and f"+/{n}" > query.get("page_token", ""))
+        token = f"+/{names[PAGE_SIZE - 1]}" if len(names) > PAGE_SIZE else None
+        return {member: [objects[name] for name in names[:PAGE_SIZE]], "next_page_token": token}
+
+    def get_catalogs(self, name, _):
+        if name != self.catalog:
+            raise Refusal(404, "NOT_FOUND", f"Catalog not found: {name}")
+        return {"name": name}
+
+    # ---- schemas ----
+
+    def get_schemas(self, name, query):
+        if name:
+            return self.find(self.schemas, name)
+        return self.page("schemas", self.schemas, self.get_catalogs(query["catalog_name"], {})["name"], query)
+
+    def post_schemas(self, _, body):
+        self.get_catalogs(body["catalog_name"], {})
+        if f"{self.catalog}.{body['name']}" in self.schemas:
+            raise Refusal(409, "ALREADY_EXISTS", "Schema already exists")
+        return self.add_schema(**body)
+
+    def patch_schemas(self, name, body):
+        self.find(self.schemas, name).update({key: value for key, value in body.items() if value != {}})
+        return self.schemas[name]
+
+    def delete_schemas(self, name, query):
+        self.find(self.schemas, name)
+        inside = [table for table in self.tables if table.startswith(f"{name}.")]
+        if inside and query.get("force") != "true":
+            raise Refusal(400, "FAILED_PRECONDITION", "Cannot delete schema with tables")
+        for table in inside:
+            del self.tables[table]
+        del self.schemas[name]
+        return {}
+
+    # ---- tables ----
+
+    def get_tables(self, name, query):
+        if name:
+            return self.find(self.tables, name)
+        schema = self.find(self.schemas, f"{query['catalog_name']}.{query['schema_name']}")
+        return self.page("tables", self.tables, schema["full_name"], query)
+
+    def post_tables(self, _, body):
+        schema = self.find(self.schemas, f"{body['catalog_name']}.{body['schema_name']}")
+        if f"{schema['full_name']}.{body['name']}" in self.tables:
+            raise Refusal(400, "TABLE_ALREADY_EXISTS", "Table already exists")
+        return self.add_table(schema["name"], **body)
+
+    def delete_tables(self, name, _):
+        self.find(self.tables, name)
+        del self.tables[name]
+        return {}
+
+    # ---- credentials ----
+
+    def lend(self, url, operation):
+        if operation in self.denied:
+            raise Refusal(403, "PERMISSION_DENIED", f"No privilege for {operation}")
+        key, expiry = f"hunter2key{uuid.uuid4().hex}", time.time() + self.lifetime_s
+        self.loans[key] = url, operation, expiry
+        aws = {"access_key_id": key, "secret_access_key": "hunter2secret", "session_token": f"session-{key}"}
+        by_scheme = {
+            "s3": {"aws_temp_credentials": aws},
+            "abfs": {"azure_user_delegation_sas": {"sas_token": f"sig={key}"}},
+            "gs": {"gcp_oauth_token": {"oauth_token": key}},
+        }
+        return by_scheme.get(urlsplit(url).scheme, {}) | {"expiration_time": int(expiry * 1000)}
+
+    def post_temporary_table_credentials(self, _, body):
+        for table in self.tables.values():
+            if table["table_id"] == body["table_id"]:
+                return self.lend(table["storage_location"], body["operation"])
+        raise Refusal(404, "NOT_FOUND", "Table not found")
+
+    def post_temporary_path_credentials(self, _, body):
+        return self.lend(body["url"], body["operation"])
+
+    def allows(self, request):
+        """Has this request to S3 a key that is lent for its objects and its method, and that has not expired?"""
+        key = re.search(r"Credential=(\w+)", request.headers["Authorization"] or "")
+        if not key or key[1] not in self.loans or request.headers["x-amz-security-token"] != f"session-{key[1]}":
+            return False
+        location, operation, expiry = self.loans[key[1]]
+        url, root = urlsplit(request.path), urlsplit(location).path.strip("/")
+        names = [unquote(url.path[1:].partition("/")[2]) or dict(parse_qsl(url.query)).get("prefix", "")]
+        if url.query.startswith("delete"):
+            names = [unescape(name) for name in re.findall("<Key>(.*?)</Key>", request.body.decode())]
+        is_inside = all(name == root or name.startswith(f"{root}/") for name in names)
+        return is_inside and time.time() < expiry and (operation != "READ" or request.command in ("GET", "HEAD"))
