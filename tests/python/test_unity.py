@@ -221,6 +221,8 @@ def test_delta(spark, uc):
     assert ids(spark) == []
     spark.sql(f"RESTORE {T} VERSION AS OF 0")
     assert ids(spark) == [0, 1, 2, 3] and uc.tables[T] == entry
+    uc.tables[T]["table_type"] = "MANAGED"
+    assert ids(spark, f"{T} VERSION AS OF 1") == [0, 1, 2, 3, 4]
     assert not any(b"hunter2" in data or b"fs.sparkc" in data for data in uc.s3.objects.values())
 
 
@@ -332,6 +334,29 @@ def test_the_catalog_has_the_columns_and_options(spark, uc):
     assert rows(spark, "SELECT value FROM uc.s.u") == [("line",), ("more",)]
 
 
+def test_types_survive_the_catalog(spark, uc):
+    columns = """c char(3), v varchar(2), u string COLLATE UTF8_LCASE, d decimal(9, 2), t timestamp, n timestamp_ntz,
+        s struct<`a b`: array<int>, `x:int,y`: int>, q struct<`x:int,y`: int>, m map<string, binary>, i interval day"""
+    spark.sql(f"CREATE TABLE {T} ({columns}) USING parquet {AT}")
+    spark.sql(f"CREATE TABLE twin ({columns}) USING parquet")
+    expected = rows(spark, "DESCRIBE twin")
+    spark.sql("DROP TABLE twin")
+    spark.conf.set("spark.sql.timestampType", "TIMESTAMP_NTZ")
+    assert rows(spark, f"DESCRIBE {T}") == expected
+    fails(spark, f"INSERT INTO {T} (v) VALUES ('long')", "EXCEED_LIMIT_LENGTH")
+
+
+@pytest.mark.parametrize("using", ["delta", "parquet"])
+def test_each_action_of_a_dataframe_has_new_keys(spark, uc, using):
+    create(spark, using)
+    frame = spark.table(T)
+    frame.createOrReplaceTempView("behind")
+    assert len(frame.collect()) == 4
+    spark.sql(f"INSERT INTO {T} VALUES (4, 0)")
+    uc.loans.clear()
+    assert len(frame.collect()) == 5 and ids(spark, "behind") == [0, 1, 2, 3, 4]
+
+
 @pytest.mark.parametrize("using", ["delta", "csv"])
 def test_save_as_table(spark, uc, using):
     def save(frame, mode):
@@ -374,6 +399,7 @@ def test_other_statements_change_nothing(spark, uc, using):
     statements = [f"ALTER TABLE {T} {change}" for change in changes]
     statements += [f"COMMENT ON TABLE {T} IS 'c'", f"ANALYZE TABLE {T} COMPUTE STATISTICS", f"MSCK REPAIR TABLE {T}"]
     statements += [f"CREATE OR REPLACE TABLE {T} USING {using} AS SELECT 1 i", f"LOAD DATA INPATH '/x' INTO TABLE {T}"]
+    statements += [f"DESCRIBE EXTENDED {T} PARTITION (p = 0)"]
     if using == "parquet":
         statements += [f"{verb} {T}" for verb in ("TRUNCATE TABLE", "OPTIMIZE", "DELETE FROM", "CONVERT TO DELTA")]
         statements += [f"ALTER TABLE {T} SET TBLPROPERTIES ('a' = 'b')"]
@@ -381,6 +407,7 @@ def test_other_statements_change_nothing(spark, uc, using):
         fails(spark, statement, "`uc`.`s`.`t`")
     for clause in ("USING xml", "USING iceberg", "USING jdbc", "STORED AS orc", "CLUSTERED BY (i) INTO 2 BUCKETS"):
         fails(spark, f"CREATE TABLE uc.s.u (i int) {clause} LOCATION 's3://bucket/w/u'", "`uc`.`s`.`u`")
+    fails(spark, f"CREATE TABLE uc.s.u SHALLOW CLONE {T} LOCATION 's3://bucket/w/u'", "CLONE")
     fails(spark, "CREATE VIEW uc.s.v AS SELECT 1", "catalog uc")
     assert (json.dumps(uc.tables), uc.s3.objects) == before
     assert values(spark, "SHOW SCHEMAS") == ["default"] and not values(spark, "SHOW TABLES")
@@ -462,18 +489,16 @@ def outlive_loans(unity):
     wait_until(lambda: time.time() > last)
 
 
-def test_streams_and_dataframes_of_delta_renew_their_keys(spark, uc, tmp_path):
+def test_streams_of_delta_renew_their_keys(spark, uc, tmp_path):
     uc.lifetime_s = 4
     create(spark)
-    frame = spark.table(T)
-    assert frame.count() == 4
     writer = spark.readStream.table(T).writeStream.format("delta").option("path", "s3://bucket/w/u")
     query = writer.toTable("uc.s.u", checkpointLocation=str(tmp_path))
     query.processAllAvailable()
     outlive_loans(uc)
     spark.sql(f"INSERT INTO {T} VALUES (4, 0)")
     query.processAllAvailable()
-    assert ids(spark, "uc.s.u") == [0, 1, 2, 3, 4] and frame.count() == 5
+    assert ids(spark, "uc.s.u") == [0, 1, 2, 3, 4]
     assert "hunter2" not in str(query.lastProgress)
     uc.tables[T]["row_filter"] = {"function_name": "f"}
     with raises("row filter"):

@@ -125,5 +125,6 @@ bool sc_is_known_catalog_setting(struct sc_str key, struct sc_str value) {
         return is_implemented_kind(sc_str_trim(value), is_session);
     if (is_among(option, known, SC_COUNTOF(known)))
         return true;
-    return !is_session && (is_rest_option(option) || is_unity_option(option) || sc_catalog_file_system_key(option).n > 0);
+    return !is_session &&
+           (is_rest_option(option) || is_unity_option(option) || sc_catalog_file_system_key(option).n > 0);
 }

@@ -35,7 +35,8 @@ struct sc_error *sc_run_open_catalog(struct sc_run *x, struct sc_str class_name,
         return SC_ERR(UNSUPPORTED_FEATURE,
                       {"feature", SC_F("the class " SC_STR_FMT " for the catalog " SC_STR_FMT "; it can be %s",
                                        SC_STR_ARG(class_name), SC_STR_ARG(name),
-                                       is_iceberg ? SC_ICEBERG_SESSION_CATALOG_CLASS : SC_ICEBERG_CATALOG_CLASS " or " SC_UNITY_CATALOG_CLASS)});
+                                       is_iceberg ? SC_ICEBERG_SESSION_CATALOG_CLASS
+                                                  : SC_ICEBERG_CATALOG_CLASS " or " SC_UNITY_CATALOG_CLASS)});
     catalog->ops = &sc_warehouse_ops;
     return sc_str_eqc(class_name, SC_ICEBERG_SESSION_CATALOG_CLASS) ? sc_iceberg_check_session_catalog(catalog) : NULL;
 }

@@ -18,13 +18,15 @@ static const char *unrecorded(struct sc_run *x, const struct sc_ast_create *c, c
             return "options of storage; its catalog lends the credentials, and the session has the other settings";
     if (c->stored_as.n)
         return "STORED AS; specify the format with USING";
+    if (c->clone)
+        return "CLONE, since a table's credentials do not reach the files of its source";
     if (sc_table_format_of(x->s, t->format))
         return NULL;
     for (uint32_t i = 0; i < t->n_columns; i++)
         if (t->columns[i].default_sql.p)
             return "DEFAULT values in this format";
-    return c->n_bucket_columns || c->n_cluster || c->collation || c->like.n || c->clone
-               ? "buckets, CLUSTER BY, DEFAULT COLLATION, LIKE and CLONE in this format"
+    return c->n_bucket_columns || c->n_cluster || c->collation || c->like.n
+               ? "buckets, CLUSTER BY, DEFAULT COLLATION and LIKE in this format"
                : NULL;
 }
 
@@ -102,8 +104,8 @@ static bool has_options_of(const struct sc_table *t, const struct sc_table *othe
 static bool has_same_columns(const struct sc_table *t, const struct sc_table *old) {
     bool is_same = t->n_columns == old->n_columns && t->n_partition == old->n_partition;
     for (uint32_t i = 0; is_same && i < t->n_columns; i++)
-        is_same = sc_str_eq(t->columns[i].name, old->columns[i].name) &&
-                  sc_type_eq(t->columns[i].type, old->columns[i].type);
+        is_same =
+            sc_str_eq(t->columns[i].name, old->columns[i].name) && sc_type_eq(t->columns[i].type, old->columns[i].type);
     return is_same;
 }
 
@@ -124,7 +126,7 @@ static struct sc_error *overwrite_files(struct sc_run *x, const struct sc_ast_cr
 
 static struct sc_error *overwrite(struct sc_run *x, const struct sc_ast_create *c, const struct sc_table *old,
                                   struct sc_table *t) {
-    if (c->redefines || c->clone)
+    if (c->redefines)
         return sc_run_refuse_lent(x, old, "REPLACE TABLE");
     if (sc_option_is_on(c->options, c->n_options, "overwriteSchema"))
         return sc_run_refuse_lent(x, old, "the option overwriteSchema");

@@ -250,7 +250,7 @@ struct sc_error *sc_run_create_unregistered(struct sc_run *x, const struct sc_as
     SC_TRY(is_table(x, &entry, &exists));
     if (!exists && !(c->or_replace && c->query))
         SC_TRY(check_empty(x, &entry));
-    SC_TRY(!exists || c->query || c->clone || c->like.n ? define(x, c, &entry, false) : sc_run_adopt_table(x, c, t));
+    SC_TRY(!exists || c->query || c->like.n ? define(x, c, &entry, false) : sc_run_adopt_table(x, c, t));
     return sc_table_format_of(x->s, t->format)->describe(x, &entry, ret);
 }
 

@@ -329,7 +329,7 @@ static struct sc_error *describe_table(struct sc_run *x, const struct sc_ast_sta
         return SC_ERR(PARTITION_OF_VIEW, {"statement", "DESC PARTITION"}, {"objectType", t->temporary ? "TEMPORARY VIEW" : "VIEW"},
                       {"objectName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(t->name))});
     struct sc_part *part = NULL;
-    if (s->describe.n_partition && t->n_partition_names) return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "DESC PARTITION"});
+    if (s->describe.n_partition && (t->n_partition_names || sc_table_is_lent(t))) return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "DESC PARTITION"});
     if (s->describe.n_partition && !t->n_partition) return SC_ERR(PARTITIONS_UNKNOWN, {"action", "DESC PARTITION"}, {"tableName", sc_table_name(x->a, t)});
     if (s->describe.as_json && t->catalog.n) return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "DESCRIBE AS JSON"});
     if (s->describe.as_json) {

@@ -57,7 +57,8 @@ static struct sc_error *schemas(struct sc_run *x, const struct sc_metadata_reque
 /* ---- tables ---- */
 
 static struct sc_error *table_row(struct sc_run *x, const struct sc_table *t) {
-    const struct sc_provider *format = t->catalog.n && !sc_table_is_lent(t) ? sc_table_format_of(x->s, t->format) : NULL;
+    const struct sc_provider *format =
+        t->catalog.n && !sc_table_is_lent(t) ? sc_table_format_of(x->s, t->format) : NULL;
     struct sc_table described = {.comment = t->comment};
     if (format)
         SC_TRY(format->describe(x, t, &described));

@@ -79,24 +79,25 @@ static struct sc_error *check_readable(struct sc_run *x, const struct sc_json_tr
     return NULL;
 }
 
-/* The JSON is a field in some catalogs, a type in others, and empty in a few. The text may be abbreviated. */
+/* Only the text has CHAR and VARCHAR, but it may be abbreviated or lack quotes. The JSON is a field in some catalogs, a
+ * type in others, and empty in a few. */
 static struct sc_error *read_type(struct sc_run *x, const struct sc_table *t, const struct sc_json_tree *column,
                                   const struct sc_type **ret) {
     const struct sc_str text = sc_json_get_text(column, "type_text");
     struct sc_str json = sc_json_get_text(column, "type_json");
     const struct sc_json_tree *tree = NULL;
+    struct sc_error *e = text.n ? sc_parse_schema(x->a, NULL, text, ret) : NULL;
+    if (e ? e->cls == SC_E_OUT_OF_MEMORY : text.n > 0)
+        return e;
+    sc_error_free(e);
     if (json.n)
         SC_TRY(sc_json_tree_parse(x->a, json, &tree));
     if (sc_json_get(tree, "name") && sc_json_get(tree, "type"))
         SC_TRY(sc_json_tree_text(x->a, sc_json_get(tree, "type"), &json));
     if ((*ret = tree ? sc_type_from_json(x->a, json) : NULL))
         return NULL;
-    struct sc_error *e = text.n ? sc_parse_schema(x->a, &x->s->conf, text, ret) : NULL;
-    if (e ? e->cls == SC_E_OUT_OF_MEMORY : text.n > 0)
-        return e;
-    sc_error_free(e);
-    return cannot(x, t,
-                  SC_F("the type %s of its column %s", shown(x->a, text), shown(x->a, sc_json_get_text(column, "name"))));
+    const char *name = shown(x->a, sc_json_get_text(column, "name"));
+    return cannot(x, t, SC_F("the type %s of its column %s", shown(x->a, text), name));
 }
 
 struct placed {
@@ -193,17 +194,28 @@ static const char *type_name(const struct sc_type *type) {
         enum sc_type_id id;
         const char *name;
     } names[] = {
-        {SC_T_VOID, "NULL"},           {SC_T_BOOLEAN, "BOOLEAN"},
-        {SC_T_BYTE, "BYTE"},           {SC_T_SHORT, "SHORT"},
-        {SC_T_INT, "INT"},             {SC_T_LONG, "LONG"},
-        {SC_T_FLOAT, "FLOAT"},         {SC_T_DOUBLE, "DOUBLE"},
-        {SC_T_DECIMAL, "DECIMAL"},     {SC_T_STRING, "STRING"},
-        {SC_T_CHAR, "CHAR"},           {SC_T_VARCHAR, "STRING"},
-        {SC_T_BINARY, "BINARY"},       {SC_T_DATE, "DATE"},
-        {SC_T_TIMESTAMP, "TIMESTAMP"}, {SC_T_TIMESTAMP_NTZ, "TIMESTAMP_NTZ"},
-        {SC_T_INTERVAL_YM, "INTERVAL"}, {SC_T_INTERVAL_DT, "INTERVAL"},
-        {SC_T_ARRAY, "ARRAY"},         {SC_T_MAP, "MAP"},
-        {SC_T_STRUCT, "STRUCT"},       {SC_T_VARIANT, "VARIANT"},
+        {SC_T_VOID, "NULL"},
+        {SC_T_BOOLEAN, "BOOLEAN"},
+        {SC_T_BYTE, "BYTE"},
+        {SC_T_SHORT, "SHORT"},
+        {SC_T_INT, "INT"},
+        {SC_T_LONG, "LONG"},
+        {SC_T_FLOAT, "FLOAT"},
+        {SC_T_DOUBLE, "DOUBLE"},
+        {SC_T_DECIMAL, "DECIMAL"},
+        {SC_T_STRING, "STRING"},
+        {SC_T_CHAR, "CHAR"},
+        {SC_T_VARCHAR, "STRING"},
+        {SC_T_BINARY, "BINARY"},
+        {SC_T_DATE, "DATE"},
+        {SC_T_TIMESTAMP, "TIMESTAMP"},
+        {SC_T_TIMESTAMP_NTZ, "TIMESTAMP_NTZ"},
+        {SC_T_INTERVAL_YM, "INTERVAL"},
+        {SC_T_INTERVAL_DT, "INTERVAL"},
+        {SC_T_ARRAY, "ARRAY"},
+        {SC_T_MAP, "MAP"},
+        {SC_T_STRUCT, "STRUCT"},
+        {SC_T_VARIANT, "VARIANT"},
     };
     for (size_t i = 0; i < SC_COUNTOF(names); i++)
         if (names[i].id == type->id)
@@ -238,7 +250,8 @@ static struct sc_error *write_column(struct sc_run *x, const struct sc_table *t,
     struct sc_str json;
     SC_TRY_ALLOC(text);
     if (!type_name(c->type))
-        return cannot(x, t, SC_F("the type %.100s of its column %s, which its catalog lacks", text, shown(x->a, c->name)));
+        return cannot(x, t,
+                      SC_F("the type %.100s of its column %s, which its catalog lacks", text, shown(x->a, c->name)));
     SC_TRY(field_json(x->a, c, &json));
     sc_json_open(out, NULL, '{');
     sc_json_str(out, "name", c->name);

@@ -36,7 +36,8 @@ struct sc_error *sc_unity_open(struct sc_run *x, const struct sc_open_catalog *c
 struct sc_error *sc_unity_send(const struct sc_unity *u, struct sc_web_service_request request, struct sc_buf *body,
                                struct sc_unity_reply *ret);
 /* The error for an outcome that the caller does not expect; NULL if it is done. */
-struct sc_error *sc_unity_require_done(const struct sc_unity *u, const char *action, const struct sc_unity_reply *reply);
+struct sc_error *sc_unity_require_done(const struct sc_unity *u, const char *action,
+                                       const struct sc_unity_reply *reply);
 /* All pages of "schemas" or of the "tables" of `ns`. SCHEMA_NOT_FOUND. */
 struct sc_error *sc_unity_list(const struct sc_unity *u, const char *collection, const struct sc_namespace *ns,
                                struct sc_unity_items *ret);

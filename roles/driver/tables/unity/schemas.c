@@ -124,8 +124,8 @@ struct sc_error *sc_unity_alter_schema(struct sc_run *x, const struct sc_namespa
 
 /* The server would remove the files of a managed table. */
 struct sc_error *sc_unity_drop_schema(struct sc_run *x, const struct sc_namespace *ns, bool cascade) {
-    const struct sc_web_service_request request = {"drop a schema of", "DELETE",
-                                                   .query = cascade ? "force=true" : NULL, .is_change = true};
+    const struct sc_web_service_request request = {"drop a schema of", "DELETE", .query = cascade ? "force=true" : NULL,
+                                                   .is_change = true};
     struct sc_unity_reply reply;
     struct sc_unity_items tables;
     struct sc_unity u;

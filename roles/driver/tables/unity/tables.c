@@ -102,9 +102,9 @@ static struct sc_error *lend_location(struct sc_run *x, const struct sc_namespac
     if (!sc_unity_is_name(t->name))
         return cannot(x, t, "a name with dots, slashes or spaces");
     if (!sc_unity_format_name(t->format))
-        return cannot(x, t,
-                      SC_F("the format " SC_STR_FMT "; use delta, parquet, csv, json, orc, avro or text",
-                           SC_STR_ARG(t->format)));
+        return cannot(
+            x, t,
+            SC_F("the format " SC_STR_FMT "; use delta, parquet, csv, json, orc, avro or text", SC_STR_ARG(t->format)));
     SC_TRY(sc_unity_describe_schema(x, ns, &schema));
     return sc_unity_path_credentials(&u, t->path, ret);
 }
@@ -117,9 +117,8 @@ static struct sc_error *register_table(struct sc_run *x, const struct sc_namespa
     struct sc_buf b = {0};
     struct sc_unity u;
     SC_TRY(sc_unity_open(x, ns->catalog, &u));
-    SC_TRY_ALLOC(request.action =
-                     sc_arena_printf(x->a, "register the table at " SC_STR_FMT ", whose files stay, in",
-                                     SC_STR_ARG(t->path)));
+    SC_TRY_ALLOC(request.action = sc_arena_printf(x->a, "register the table at " SC_STR_FMT ", whose files stay, in",
+                                                  SC_STR_ARG(t->path)));
     struct sc_error *e = sc_unity_write_table(x, ns, t, &b);
     if (e) {
         sc_buf_free(&b);
