@@ -1,4 +1,4 @@
-"""As much of Unity Catalog as sparkc uses, in memory. tests/external/check_unity.py checks it with the official client."""
+"""As much of Unity Catalog as sparkc uses, in memory. check_unity.py in tests/external has its client check it."""
 
 import json
 import re
@@ -25,7 +25,7 @@ def column(name, type_text, position, **more):
 
 
 class MockUnity:
-    """`schemas` and `tables` are keyed by full name. `loans` maps each key that was lent to (url, operation, expiry)."""
+    """`schemas` and `tables` are keyed by full name. `loans` maps each lent key to (url, operation, expiry)."""
 
     def __init__(self, catalog="uc", token="bearer-hunter2"):
         self.catalog, self.token = catalog, token
