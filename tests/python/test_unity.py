@@ -122,6 +122,8 @@ def test_schemas(spark, uc):
 def test_names_and_the_catalog_api(spark, uc):
     spark.conf.set("spark.sql.defaultCatalog", "uc")
     fails(spark, "SHOW TABLES", "USE")
+    spark.conf.set("spark.sql.catalog.uc.default-namespace", "s")
+    assert spark.catalog.currentDatabase() == "s"
     spark.sql("USE s")
     spark.sql(f"CREATE TABLE t (id long COMMENT 'key', p int) USING delta PARTITIONED BY (p) COMMENT 'mine' {AT}")
     uc.add_table("s", "a", table_type="MANAGED", data_source_format="DELTA")
@@ -164,6 +166,9 @@ def test_an_unusable_catalog_is_named(spark, uc, answer):
 def test_settings(spark, uc):
     spark.conf.set("spark.sql.catalog.uc.uri", f"{uc.url}/api/2.1/unity-catalog/")
     assert values(spark, "SHOW SCHEMAS IN uc") == ["s"]
+    spark.conf.set("spark.sql.catalog.uc.s3.endpoint", uc.s3.url)
+    fails(spark, "SHOW SCHEMAS IN uc", "s3.endpoint is only for Iceberg")
+    spark.conf.unset("spark.sql.catalog.uc.s3.endpoint")
     spark.conf.set("spark.sql.catalog.uc.token", "wrong-hunter2")
     fails(spark, "SHOW SCHEMAS IN uc", "HTTP 401", "its option token")
     oauth = {"type": "oauth", "oauth.uri": f"{uc.url}/oidc/token", "oauth.clientId": "me", "oauth.clientSecret": "s"}

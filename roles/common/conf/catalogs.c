@@ -84,11 +84,12 @@ static bool is_rest_option(struct sc_str option) {
     return sc_str_starts(option, SC_STR("header.")) || is_among(option, known, SC_COUNTOF(known));
 }
 
-static bool is_unity_option(struct sc_str option) {
+bool sc_is_unity_catalog_option(struct sc_str option) {
     static const char *const known[] = {"oauth.clientId", "oauth.clientSecret", "oauth.uri", "token"};
     const struct sc_str auth = SC_STR("auth.");
     const struct sc_str bare = sc_str_starts(option, auth) ? sc_str_sub(option, auth.n, option.n) : option;
-    return sc_str_eqc(option, "auth.type") || is_among(bare, known, SC_COUNTOF(known));
+    static const char *const plain[] = {"auth.type", "default-namespace", "uri", "warehouse"};
+    return is_among(option, plain, SC_COUNTOF(plain)) || is_among(bare, known, SC_COUNTOF(known));
 }
 
 /* The session's catalog stands in for a Hive metastore. */
@@ -126,5 +127,5 @@ bool sc_is_known_catalog_setting(struct sc_str key, struct sc_str value) {
     if (is_among(option, known, SC_COUNTOF(known)))
         return true;
     return !is_session &&
-           (is_rest_option(option) || is_unity_option(option) || sc_catalog_file_system_key(option).n > 0);
+           (is_rest_option(option) || sc_is_unity_catalog_option(option) || sc_catalog_file_system_key(option).n > 0);
 }

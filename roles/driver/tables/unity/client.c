@@ -3,6 +3,7 @@
 #include "base/uri.h"
 #include "net/http/client/text.h"
 #include "private.h"
+#include "roles/common/conf/catalogs.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/serde/forms.h"
 
@@ -87,11 +88,23 @@ static struct sc_error *authenticate(struct sc_unity *u) {
     return check_url(u, "auth.oauth.uri", url);
 }
 
+/* Those of Iceberg's catalogs get no warning when they are set, since the class may not be known by then. */
+static struct sc_error *check_options(const struct sc_unity *u) {
+    for (uint32_t i = 0; i < u->catalog->n_options; i++) {
+        const struct sc_option *o = &u->catalog->options[i];
+        const char *key = SC_F(SC_CATALOG_PREFIX "%s.%s", u->catalog->name.p, o->key.p);
+        if (!sc_is_unity_catalog_option(o->key) && sc_is_known_catalog_setting(sc_str_c(key), o->value))
+            return invalid_option(u, SC_F("its option %s is only for Iceberg's catalogs; remove it", o->key.p));
+    }
+    return NULL;
+}
+
 struct sc_error *sc_unity_open(struct sc_run *x, const struct sc_open_catalog *catalog, struct sc_unity *ret) {
     *ret = (struct sc_unity){x, catalog, {.cancel = x->r->cancel, .uri_setting = "its option uri"}};
     struct sc_web_service *s = &ret->service;
     const char *given = option(ret, "uri"), *warehouse = option(ret, "warehouse");
     SC_TRY(check_url(ret, "uri", given));
+    SC_TRY(check_options(ret));
     if (warehouse && !sc_str_ieqc(catalog->name, warehouse))
         return invalid_option(ret, "its option warehouse differs from its name, which must be that on the server");
     struct sc_str uri = sc_str_c(given);
