@@ -172,6 +172,8 @@ struct sc_error *sc_app_flags_conf(const struct sc_app_flags *f, struct sc_conf 
         {f->num_executors, "spark.executor.instances", "--num-executors"},
         {f->packages, "spark.jars.packages", "--packages"},
         {f->jars, "spark.jars", "--jars"},
+        {f->principal, "spark.kerberos.principal", "--principal"},
+        {f->keytab, "spark.kerberos.keytab", "--keytab"},
         {f->key_file, "spark.sparkc.keyFile", "--key-file"},
     };
     if (f->java_options) SC_TRY(java_options(c, f->java_options, "--driver-java-options", true));

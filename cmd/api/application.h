@@ -15,7 +15,7 @@ enum sc_ignored_option {
 
 struct sc_app_flags {
     const char *master, *deploy_mode, *name, *properties, *driver_memory, *executor_memory, *executor_cores, *total_cores, *num_executors, *key_file, *packages, *jars;
-    const char *java_options, *load_defaults, *ignored[SC_IGNORED_COUNT];
+    const char *java_options, *load_defaults, *principal, *keytab, *ignored[SC_IGNORED_COUNT];
     struct sc_opt_list conf;
     bool can_deploy;                 /* the command has cluster deploy mode */
     bool takes_files;                /* --py-files, --files and --archives act */
@@ -38,6 +38,8 @@ struct sc_app_flags {
     {"--executor-cores", NULL, "N", NULL, "cores per executor (default: all available on a worker, else 1)", &(f).executor_cores},                \
     {"--total-executor-cores", NULL, "N", NULL, "maximum total cores across all executors", &(f).total_cores},                         \
     {"--num-executors", NULL, "N", NULL, "number of executors", &(f).num_executors},                                 \
+    {"--principal", NULL, "NAME", NULL, "Kerberos principal to log in as", &(f).principal}, \
+    {"--keytab", NULL, "FILE", NULL, "file with the key of that principal", &(f).keytab}, \
     {"--key-file", NULL, "FILE", NULL, "cluster key file (see sparkc keygen)", &(f).key_file}
 
 /* Copies n options to `ret` and appends SC_IGNORED_ROWS more: those of ignored.def, with their title. */

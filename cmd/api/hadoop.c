@@ -1,6 +1,8 @@
 #include "hadoop.h"
 
+#include "net/sasl/kerberos.h"
 #include "net/store/store.h"
+#include "roles/common/conf/kerberos.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/storage/storage.h"
 
@@ -38,9 +40,18 @@ static struct sc_error *locate_warehouse(struct sc_stores *stores, struct sc_are
     return sc_storage_is_remote(storage, path) ? sc_conf_set(conf, key, path, "fs.defaultFS") : NULL;
 }
 
+/* In cluster mode, a keytab that is named by local: is on the driver's machine only. */
+static struct sc_error *log_in(const struct sc_conf *conf) {
+    struct sc_login login;
+    SC_TRY(sc_conf_login(conf, &login));
+    const bool is_elsewhere = login.is_installed && !strcmp(sc_conf_str(conf, SC_K_DEPLOY_MODE), "cluster");
+    return login.keytab && !is_elsewhere ? sc_kerberos_log_in(login.principal, login.keytab) : NULL;
+}
+
 struct sc_error *sc_hadoop_configure(struct sc_conf *conf) {
     struct sc_arena a = {0};
     struct sc_stores *stores;
+    SC_TRY(log_in(conf));
     SC_TRY(sc_stores_new(&(struct sc_stores_options){sc_storage_local(), ""}, &stores));
     struct sc_error *e = add_site_files(stores, &a, conf);
     if (!e)
@@ -73,6 +84,7 @@ struct sc_error *sc_remote_fetch(const struct sc_conf *conf, const char *path, s
     struct sc_str located = sc_str_c(path);
     const struct sc_storage *s = NULL;
     struct sc_stores *stores;
+    SC_TRY(log_in(conf));
     SC_TRY(sc_stores_new(&(struct sc_stores_options){sc_storage_local(), "/tmp"}, &stores));
     struct sc_error *e = add_site_files(stores, &own.mem, &own);
     if (!e)

@@ -1,4 +1,5 @@
-/* sparkc yarn-master and sparkc yarn-executor: started by YARN's NodeManagers only. */
+/* sparkc yarn-master, yarn-executor and yarn-tokens: they run in containers of YARN only. */
+#include "cmd/api/warnings.h"
 #include "cmd/cmd.h"
 #include "roles/driver/cluster/yarn/run.h"
 
@@ -16,4 +17,14 @@ int sc_cmd_yarn_master(int argc, char **argv) {
 
 int sc_cmd_yarn_executor(int argc, char **argv) {
     return argc == 1 ? sc_cmd_fail(sc_yarn_executor_run()) : refuse_arguments(argv[0]);
+}
+
+int sc_cmd_yarn_tokens(int argc, char **argv) {
+    struct sc_warnings *warnings = NULL;
+    if (argc != 1)
+        return refuse_arguments(argv[0]);
+    struct sc_error *e = sc_warnings_new(stderr, &warnings);
+    e = e ? e : sc_yarn_tokens_run(sc_warnings_sink(warnings));
+    sc_warnings_free(warnings);
+    return sc_cmd_fail(e);
 }

@@ -1,16 +1,22 @@
 #include "credentials.h"
 
+#include "net/http/client/text.h"
+
 #define MAGIC "HDTS"
 #define ENTRIES_MAX 65536u
 
 /* Hadoop's variable-length integer, where it is not negative: one byte, or one that counts the big-endian ones. */
-static size_t get_length(struct sc_reader *r) {
+static uint64_t get_number(struct sc_reader *r, int bytes_max) {
     int first = (int8_t)sc_get_u8(r);
-    size_t value = first >= 0 ? (size_t)first : 0;
-    r->failed |= first < 0 && (first > -113 || first < -116);
+    uint64_t value = first >= 0 ? (uint64_t)first : 0;
+    r->failed |= first < 0 && (first > -113 || first < -112 - bytes_max);
     for (int n = first < 0 ? -112 - first : 0; n > 0 && !r->failed; n--)
         value = value << 8 | sc_get_u8(r);
     return value;
+}
+
+static size_t get_length(struct sc_reader *r) {
+    return (size_t)get_number(r, 4);
 }
 
 static void put_length(struct sc_buf *b, size_t value) {
@@ -107,11 +113,67 @@ void sc_hadoop_put_token(struct sc_buf *b, const Hadoop__Token *token) {
     put_text(b, sc_str_c(token->service));
 }
 
-void sc_hadoop_put_secret_file(struct sc_buf *b, const char *alias, struct sc_str secret) {
+void sc_hadoop_put_credentials(struct sc_buf *b, Hadoop__Credential *const *tokens, size_t n, const char *alias,
+                               struct sc_str secret) {
     sc_put_bytes(b, MAGIC, strlen(MAGIC));
     sc_put_u8(b, 0);
-    put_length(b, 0);
+    put_length(b, n);
+    for (size_t i = 0; i < n; i++) {
+        b->failed |= !tokens[i]->token;
+        put_text(b, sc_str_c(tokens[i]->alias));
+        if (tokens[i]->token)
+            sc_hadoop_put_token(b, tokens[i]->token);
+    }
     put_length(b, 1);
     put_text(b, sc_str_c(alias));
     put_text(b, secret);
+}
+
+Hadoop__Token *sc_hadoop_parse_token(struct sc_arena *a, struct sc_str bytes) {
+    struct sc_reader r = sc_reader(bytes.p, bytes.n);
+    Hadoop__Token *token = get_token(a, &r);
+    return r.failed ? NULL : token;
+}
+
+/* The identifier: a version, the owner, the renewer and the real user, then the two dates. */
+bool sc_hadoop_token_dates(const Hadoop__Token *token, int64_t *ret_issued_ms, int64_t *ret_last_ms) {
+    struct sc_reader r = sc_reader(token->identifier.data, token->identifier.len);
+    const uint8_t version = sc_get_u8(&r);
+    for (int i = 0; i < 3; i++)
+        (void)sc_get_bytes(&r, get_length(&r));
+    *ret_issued_ms = (int64_t)get_number(&r, 8);
+    *ret_last_ms = (int64_t)get_number(&r, 8);
+    return !r.failed && !version && *ret_issued_ms >= 0 && *ret_last_ms >= 0;
+}
+
+Hadoop__Credential *sc_hadoop_credential(struct sc_arena *a, const char *alias, const Hadoop__Token *token) {
+    Hadoop__Credential *c = SC_NEW(a, Hadoop__Credential);
+    if (!c)
+        return NULL;
+    hadoop__credential__init(c);
+    c->alias = sc_arena_strdup(a, alias);
+    c->token = sc_hadoop_copy(a, &token->base);
+    return c->alias && c->token ? c : NULL;
+}
+
+struct sc_error *sc_hadoop_own_credentials(struct sc_arena *a, const Hadoop__Credentials **ret) {
+    const char *path = getenv(SC_HADOOP_CREDENTIALS_VARIABLE);
+    struct sc_text t = {0};
+    struct sc_str file;
+    *ret = NULL;
+    if (!path || !*path)
+        return NULL;
+    int failure = sc_text_read_file(&t, path, &file);
+    *ret = failure ? NULL : sc_hadoop_parse_credentials(a, file);
+    sc_arena_free(&t.mem);
+    return *ret ? NULL
+                : SC_ERR(IO, {"action", "read the credentials"}, {"path", path},
+                         {"reason", failure ? strerror(failure) : "the file is not valid"});
+}
+
+struct sc_error *sc_hadoop_own_token(struct sc_arena *a, const char *kind, const Hadoop__Token **ret) {
+    const Hadoop__Credentials *all = NULL;
+    struct sc_error *e = sc_hadoop_own_credentials(a, &all);
+    *ret = all ? sc_hadoop_token_of_kind(all, kind) : NULL;
+    return e;
 }

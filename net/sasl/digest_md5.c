@@ -102,7 +102,8 @@ static struct sc_error *initialize(const struct library *fn, struct sc_arena *a)
 /* ---- callbacks ---- */
 
 static int give_user(void *arg, int id, const char **ret, unsigned *ret_length) {
-    *ret = id == SASL_CB_AUTHNAME ? ((const struct sc_sasl *)arg)->options.user : ""; /* no other identity is asked for */
+    *ret =
+        id == SASL_CB_AUTHNAME ? ((const struct sc_sasl *)arg)->options.user : ""; /* no other identity is asked for */
     if (ret_length)
         *ret_length = (unsigned)strlen(*ret);
     return SASL_OK;

@@ -17,7 +17,8 @@ struct sc_error *sc_gss_load(struct sc_gss *ret) {
              : NULL;
 }
 
-/* 1.2.840.113554.1.2.2, the same with .1, and 1.2.840.113554.1.2.1.4. The library's own are data, which is not loaded. */
+/* 1.2.840.113554.1.2.2, the same with .1, and 1.2.840.113554.1.2.1.4. The library's own are data, which is not loaded.
+ */
 gss_OID sc_gss_oid(enum sc_gss_oid which) {
     static const gss_OID_desc oids[] = {[SC_GSS_KERBEROS] = {9, "\x2a\x86\x48\x86\xf7\x12\x01\x02\x02"},
                                         [SC_GSS_PRINCIPAL_NAME] = {10, "\x2a\x86\x48\x86\xf7\x12\x01\x02\x02\x01"},

@@ -37,7 +37,8 @@ static struct sc_error *login_failure(const char *principal, const char *keytab,
 }
 
 /* Tickets that the library itself has obtained from a keytab are marked for it to replace in time. */
-static struct sc_error *obtain_tickets(const char *principal, const char *keytab, const char *store, const char *cache) {
+static struct sc_error *obtain_tickets(const char *principal, const char *keytab, const char *store,
+                                       const char *cache) {
     gss_key_value_element_desc places[] = {{"client_keytab", store}, {"ccache", cache}};
     const gss_key_value_set_desc where = {SC_COUNTOF(places), places};
     gss_OID_set_desc mechanisms = {1, sc_gss_oid(SC_GSS_KERBEROS)};
@@ -54,7 +55,8 @@ static struct sc_error *obtain_tickets(const char *principal, const char *keytab
         major = g.gss_acquire_cred_from(&minor, name, GSS_C_INDEFINITE, &mechanisms, GSS_C_INITIATE, &where,
                                         &credential, NULL, &life_s);
     const char *remedy = "check with klist -k that the keytab has the current key of this principal, and krb5.conf";
-    struct sc_error *e = major ? login_failure(principal, keytab, sc_gss_reason(&g, major, minor, remedy, reason)) : NULL;
+    struct sc_error *e =
+        major ? login_failure(principal, keytab, sc_gss_reason(&g, major, minor, remedy, reason)) : NULL;
     (void)g.gss_release_cred(&minor, &credential);
     (void)g.gss_release_name(&minor, &name);
     return e;

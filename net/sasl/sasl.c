@@ -39,7 +39,8 @@ static const char *describe(struct sc_text *t, unsigned set) {
     const char *text = "";
     for (size_t i = 0; i < SC_COUNTOF(protections); i++)
         if (set & protections[i].bit)
-            text = sc_text_printf(t, "%s%s%s (%s)", text, *text ? " or " : "", protections[i].word, protections[i].name);
+            text =
+                sc_text_printf(t, "%s%s%s (%s)", text, *text ? " or " : "", protections[i].word, protections[i].name);
     return *text ? text : "an unknown one";
 }
 

@@ -63,6 +63,7 @@ static bool concerns_clients(struct sc_str key) {
                                            "google.cloud.auth.",
                                            "hadoop.security.authentication",
                                            "hadoop.security.credential.provider.path",
+                                           "hadoop.security.token.service.use_ip",
                                            "dfs.data.transfer.protection",
                                            "dfs.encrypt.data.transfer",
                                            "dfs.blocksize",
@@ -81,6 +82,7 @@ static bool concerns_clients(struct sc_str key) {
                                            "yarn.resourcemanager.ha.enabled",
                                            "yarn.resourcemanager.ha.rm-ids",
                                            "yarn.resourcemanager.hostname",
+                                           "yarn.resourcemanager.principal",
                                            "yarn.resourcemanager.scheduler.address"};
     for (size_t i = 0; i < SC_COUNTOF(prefixes); i++)
         if (sc_str_starts(key, sc_str_c(prefixes[i])))

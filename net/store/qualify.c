@@ -22,6 +22,13 @@ static bool has_file_scheme(struct sc_str path) {
     return path.n > 5 && sc_str_ieqc(sc_str_sub(path, 0, 5), "file:");
 }
 
+/* Without a ticket, a token may still serve; else the first request reports it. */
+static const char *home_user(const struct sc_storage_view *v, struct sc_text *t) {
+    const char *user = NULL;
+    sc_error_free(sc_hadoop_home_user(t, sc_view_setting(v, "hadoop.security.authentication"), &user));
+    return user ? user : sc_hadoop_user(t);
+}
+
 struct sc_error *sc_remote_qualify(void *self, struct sc_arena *a, struct sc_str *path) {
     struct sc_str fallback = sc_view_setting(self, "fs.defaultFS");
     struct sc_str scheme = sc_scheme_of(*path);
@@ -41,7 +48,7 @@ struct sc_error *sc_remote_qualify(void *self, struct sc_arena *a, struct sc_str
     for (size_t i = 0; i < b.n && b.p[i] != ':'; i++)
         b.p[i] = (unsigned char)sc_lower((char)b.p[i]);
     if (!scheme.n && rest.p[0] != '/')
-        sc_put_fmt(&b, "/user/%s", sc_hadoop_user(&text));
+        sc_put_fmt(&b, "/user/%s", home_user(self, &text));
     put_normalized(&b, root.n, rest);
     *path = b.failed || text.failed ? (struct sc_str){0} : sc_arena_str(a, (struct sc_str){(const char *)b.p, b.n});
     sc_buf_free(&b);

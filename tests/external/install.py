@@ -46,6 +46,7 @@ INSTALLERS = {
     "upgrade": [released_binary],
     "versions": [check_versions.install],
     "wheel": [check_wheel.auditwheel],
+    "kerberos": [yarn_cluster.class_path],
     "yarn": [yarn_cluster.class_path],
 }
 

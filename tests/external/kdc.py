@@ -15,6 +15,8 @@ dns_lookup_kdc = false
 dns_canonicalize_hostname = false
 rdns = false
 udp_preference_limit = 1
+[logging]
+kdc = FILE:{directory}/kdc.log
 [realms]
 {name} = {{
 kdc = 127.0.0.1:{port}
@@ -35,11 +37,18 @@ class Realm:
         self.env["KRB5CCNAME"] = str(directory / "tickets")
         self.run("/usr/sbin/kdb5_util", "create", "-s", "-P", "test")
         for principal in (user, f"{user}/localhost", "HTTP/127.0.0.1", "HTTP/localhost"):
-            self.run("/usr/sbin/kadmin.local", "addprinc", "-randkey", principal)
-            self.run("/usr/sbin/kadmin.local", "ktadd", "-k", self.keytab, principal)
+            self.add(principal, self.keytab)
 
     def run(self, *command):
         subprocess.run(command, env=os.environ | self.env, check=True, capture_output=True, timeout=servers.WAIT_S)
+
+    def add(self, principal, keytab, *options):
+        self.run("/usr/sbin/kadmin.local", "addprinc", "-randkey", *options, principal)
+        self.run("/usr/sbin/kadmin.local", "ktadd", "-k", keytab, principal)
+
+    def logins(self, principal):
+        log = self.conf.with_name("kdc.log").read_text()
+        return sum("ISSUE" in line and f" {principal}@{NAME} for krbtgt/" in line for line in log.splitlines())
 
     def kinit(self, principal):
         self.run("kinit", "-k", "-t", self.keytab, principal)

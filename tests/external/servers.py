@@ -206,9 +206,10 @@ def write_site(path, settings):
 
 
 @contextlib.contextmanager
-def hdfs(hosts, user, realm=None):
-    """Yields the NameNode's RPC and HTTP ports. A DataNode runs on each of `hosts`, which are loopback addresses."""
-    secure = realm.hadoop_settings() if realm else {}
+def hdfs(hosts, user, realm=None, more=None, tls=None):
+    """Yields the NameNode's RPC and HTTP ports. A DataNode runs on each of `hosts`, which are loopback addresses.
+    `more` are settings of all of them, and `tls` those of ssl-server.xml."""
+    secure = (realm.hadoop_settings() if realm else {}) | (more or {})
     rpc, http = reserved_port(), reserved_port()
     with tempfile.TemporaryDirectory() as root, contextlib.ExitStack() as stack:
 
@@ -217,6 +218,7 @@ def hdfs(hosts, user, realm=None):
             core = {"fs.defaultFS": f"hdfs://127.0.0.1:{rpc}", "hadoop.tmp.dir": directory, **secure}
             write_site(directory / "core-site.xml", core)
             write_site(directory / "hdfs-site.xml", {"dfs.replication": 1, **secure, **settings})
+            write_site(directory / "ssl-server.xml", tls or {})
             flags = ("-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", f"-Djava.io.tmpdir={directory}")
             flags += (f"-DHADOOP_USER_NAME={user}", *([f"-Djava.security.krb5.conf={realm.conf}"] if realm else []))
             return ["java", *flags, "-cp", f"{directory}:{hadoop_jars()}/*", f"org.apache.hadoop.hdfs.server.{main}"]

@@ -131,6 +131,8 @@ def rest(path, method="GET", body=None):
 
 
 class Cluster:
+    core_site, java_flags = {}, ()  # of the daemons
+
     def __init__(self, root):
         self.root = Path(root)
         self.conf = self.root / "conf"  # the clients' HADOOP_CONF_DIR
@@ -172,7 +174,7 @@ class Cluster:
 
     def start(self, name, main, settings, prefix=()):
         directory = self.root / name
-        servers.write_site(directory / "core-site.xml", {"hadoop.tmp.dir": directory})
+        servers.write_site(directory / "core-site.xml", {"hadoop.tmp.dir": directory} | self.core_site)
         servers.write_site(directory / "hdfs-site.xml", {"dfs.client.use.datanode.hostname": "true"})
         servers.write_site(directory / "yarn-site.xml", YARN_SITE | settings)
         queues = {f"yarn.scheduler.capacity.{key}": value for key, value in QUEUES.items()}
@@ -183,7 +185,7 @@ class Cluster:
             "log4j.appender.c.layout.ConversionPattern=%d{ABSOLUTE} %p %m%n\n"
         )
         java = ["java", "-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", f"-Djava.io.tmpdir={directory}"]
-        java += ["--add-opens", "java.base/java.lang=ALL-UNNAMED", "-cp", f"{directory}:{self.jars}"]
+        java += [*self.java_flags, "--add-opens", "java.base/java.lang=ALL-UNNAMED", "-cp", f"{directory}:{self.jars}"]
         env = {"PATH": "/usr/sbin:/usr/bin", "AWS_EC2_METADATA_DISABLED": "true", "NO_GCE_CHECK": "true"}
         with open(directory / "log", "a") as log:
             command = [*prefix, *java, f"org.apache.hadoop.yarn.server.{main}"]

@@ -10,12 +10,16 @@ static void check_credentials(struct sc_arena *a, struct sc_str input) {
     struct sc_buf file = {0};
     const Hadoop__Credentials *parsed = sc_hadoop_parse_credentials(a, input);
     const Hadoop__Token *token = parsed ? sc_hadoop_token_of_kind(parsed, "YARN_AM_RM_TOKEN") : NULL;
+    const Hadoop__Token *single = sc_hadoop_parse_token(a, input);
+    int64_t dates[2];
+    if (single)
+        (void)sc_hadoop_token_dates(single, &dates[0], &dates[1]);
     if (token)
         sc_hadoop_put_token(&file, token);
     if (parsed)
         (void)sc_hadoop_secret(parsed, "key");
     file.n = 0;
-    sc_hadoop_put_secret_file(&file, "key", input);
+    sc_hadoop_put_credentials(&file, NULL, 0, "key", input);
     parsed = sc_hadoop_parse_credentials(a, (struct sc_str){(const char *)file.p, file.n});
     if (!parsed || !sc_str_eq(sc_hadoop_secret(parsed, "key"), input))
         abort();

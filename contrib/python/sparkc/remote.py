@@ -13,6 +13,7 @@ from sparkc_shared.storage import LOCAL, OBJECTS, Reader, Storage
 from .binary import find_binary
 
 PREFIXES = ("spark.hadoop.", "spark.sparkc.storage.", "fs.", "dfs.", "google.cloud.auth.", "hadoop.security.")
+LOGIN = ("spark.kerberos.principal", "spark.kerberos.keytab", "spark.yarn.principal", "spark.yarn.keytab")
 REDACTED = "*********(redacted)"
 SCHEME = re.compile(r"(?!file:|local:)[a-zA-Z][\w+.-]*:/")
 
@@ -27,7 +28,7 @@ def application_settings() -> Mapping[str, str]:
 
 
 def storage_settings(settings: Mapping[str, str]) -> dict[str, str]:
-    return {key: str(value) for key, value in settings.items() if key.startswith(PREFIXES)}
+    return {key: str(value) for key, value in settings.items() if key.startswith(PREFIXES) or key in LOGIN}
 
 
 def _connect(settings: Mapping[str, str] | None = None) -> Storage:

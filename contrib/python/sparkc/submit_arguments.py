@@ -20,6 +20,8 @@ SETTINGS = {
     "--total-executor-cores": "spark.cores.max",
     "--num-executors": "spark.executor.instances",
     "--queue": "spark.yarn.queue",
+    "--principal": "spark.kerberos.principal",
+    "--keytab": "spark.kerberos.keytab",
     "--packages": "spark.jars.packages",
     "--jars": "spark.jars",
     "--files": "spark.files",

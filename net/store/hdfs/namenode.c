@@ -4,12 +4,15 @@
 #include "base/uri.h"
 #include "hdfs.h"
 #include "net/loop/loop.h"
+#include "net/sasl/kerberos.h"
 #include "net/store/protection.h"
+#include "tokens.h"
 #include "user.h"
 
 #define TOKEN_PREFIX "sparkc.hdfs.token."
 #define TOKEN_USE_US (INT64_C(6) * 3600 * 1000000) /* a job that begins with it has most of the default day left */
-#define DATANODE_ATTEMPTS 10u                      /* after failures that are not known to pass */
+#define TOKEN_FILE_USE_US INT64_C(2000000)
+#define DATANODE_ATTEMPTS 10u /* after failures that are not known to pass */
 
 /* ---- addresses ---- */
 
@@ -177,7 +180,8 @@ static struct sc_error *judge_exception(struct sc_remote_call *c, const struct s
     if (is(exception, "InvalidToken") || strstr(message, "InvalidToken")) {
         c->retry = SC_RETRY_CREDENTIAL;
         return sc_store_call_fail(c, SC_E_STORAGE_DENIED,
-                                  "the delegation token has expired or is not valid; run kinit on the driver");
+                                  "the delegation token has expired or is not valid; run kinit on the driver, "
+                                  "or give --principal and --keytab to an application that outlives its tokens");
     }
     if (r->status == 401)
         atomic_store(&((struct sc_hdfs *)c->client->state)->is_secured, true);
@@ -207,21 +211,43 @@ static struct sc_error *judge_negotiation(struct sc_remote_call *c, const struct
         return judge(c, o);
     return sc_store_call_fail(c, SC_E_STORAGE_DENIED,
                               "the cluster requires Kerberos, and no valid ticket was found; run kinit, "
-                              "or name a keytab in KRB5_CLIENT_KTNAME");
+                              "or give --principal and --keytab; for a driver on YARN, list the file system in "
+                              "spark.kerberos.access.hadoopFileSystems");
+}
+
+struct sc_error *sc_namenode_negotiate(struct sc_remote_call *c, const char *method, const char *query,
+                                       json_t **ret_body) {
+    static const struct sc_protocol protocol = {prepare_negotiation, judge_negotiation, fail_over};
+    struct sc_remote_operation o = {{method}, "", query, .expects = SC_DOCUMENT_JSON};
+    SC_TRY(sc_store_call_send(c, &protocol, &o));
+    *ret_body = o.json;
+    return NULL;
+}
+
+struct sc_error *sc_namenode_token(struct sc_remote_call *c, const char *renewer, const char **ret) {
+    const char *query = sc_text_printf(&c->text, "op=GETDELEGATIONTOKEN%s%s", renewer ? "&renewer=" : "",
+                                       renewer ? sc_text_encode(&c->text, sc_str_c(renewer)) : "");
+    json_t *body = NULL;
+    SC_TRY(sc_namenode_negotiate(c, "GET", query, &body));
+    *ret = sc_json_text(&c->text, json_object_get(body, "Token"), "urlString");
+    json_decref(body);
+    return *ret ? NULL
+                : sc_store_call_fail(c, SC_E_STORAGE_SETTING,
+                                     "the NameNode issued no delegation token; check hadoop.security.authentication");
 }
 
 static struct sc_error *negotiate(struct sc_remote_call *c, struct sc_credential *ret) {
-    static const struct sc_protocol protocol = {prepare_negotiation, judge_negotiation, fail_over};
-    struct sc_remote_operation o = {{"GET"}, "", "op=GETDELEGATIONTOKEN", .expects = SC_DOCUMENT_JSON};
-    SC_TRY(sc_store_call_send(c, &protocol, &o));
-    json_t *body = o.json;
-    ret->token = sc_json_text(&c->text, json_object_get(body, "Token"), "urlString");
     ret->expires_us = sc_when(sc_system_clock()).of_day + TOKEN_USE_US;
-    json_decref(body);
-    return ret->token ? NULL
-                      : sc_store_call_fail(c, SC_E_STORAGE_SETTING,
-                                           "the NameNode issued no delegation token; check "
-                                           "hadoop.security.authentication");
+    return sc_namenode_token(c, NULL, &ret->token);
+}
+
+/* A token of the application's own outlasts the one that the driver sends with a job, since its file is replaced. */
+static bool has_issued_token(struct sc_remote_call *c, const char *path, struct sc_credential *ret) {
+    struct sc_str file;
+    ret->token = sc_text_read_file(&c->text, path, &file) ? NULL : sc_hdfs_issued_token(c, file);
+    if (ret->token)
+        ret->expires_us = sc_when(sc_system_clock()).of_day + TOKEN_FILE_USE_US;
+    return ret->token != NULL;
 }
 
 static struct sc_error *from_token_file(struct sc_remote_call *c, const char *path, struct sc_credential *ret) {
@@ -237,7 +263,9 @@ static struct sc_error *from_token_file(struct sc_remote_call *c, const char *pa
 /* A delegation token, or else a user's name as the id. */
 static struct sc_error *find_credential(struct sc_remote_call *c, struct sc_credential *ret) {
     const struct sc_remote_client *client = c->client;
-    const char *file = sc_remote_variable(client, "HADOOP_TOKEN_FILE_LOCATION");
+    const char *file = sc_kerberos_is_logged_in() ? NULL : sc_remote_variable(client, "HADOOP_TOKEN_FILE_LOCATION");
+    if (file && has_issued_token(c, file, ret))
+        return NULL;
     ret->token = sc_remote_setting(client, SC_F(TOKEN_PREFIX "%s", client->authority));
     if (!ret->token && file)
         SC_TRY(from_token_file(c, file, ret));

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "net/hadoop/credentials.h"
+#include "net/sasl/kerberos.h"
 
 const char *sc_hadoop_user(struct sc_text *t) {
     const char *name = getenv("HADOOP_USER_NAME");
@@ -14,6 +15,20 @@ const char *sc_hadoop_user(struct sc_text *t) {
         name =
             !getpwuid_r(geteuid(), &entry, strings, sizeof strings, &found) && found ? entry.pw_name : getenv("USER");
     return sc_text_copy(t, sc_str_c(name ? name : "nobody"));
+}
+
+struct sc_error *sc_hadoop_home_user(struct sc_text *t, struct sc_str authentication, const char **ret) {
+    if (sc_str_ieqc(authentication, "kerberos") && !sc_str_c(getenv("HADOOP_USER_NAME")).n)
+        return sc_kerberos_user(&t->mem, ret);
+    *ret = sc_hadoop_user(t);
+    return NULL;
+}
+
+const char *sc_hadoop_token_text(struct sc_text *t, const Hadoop__Token *token) {
+    struct sc_buf b = {0};
+    sc_hadoop_put_token(&b, token);
+    struct sc_str bytes = sc_text_take(t, &b);
+    return sc_text_base64url(t, bytes.p, bytes.n);
 }
 
 /* A service is HOST:PORT, or ha-hdfs:NAME and its like. */
@@ -35,10 +50,7 @@ bool sc_hadoop_find_token(struct sc_text *t, struct sc_str file, const char *con
         struct sc_str kind = sc_str_c(token ? token->kind : NULL);
         if (!token || (!sc_str_eqc(kind, "HDFS_DELEGATION_TOKEN") && !sc_str_ends(kind, SC_STR("WEBHDFS delegation"))))
             continue;
-        struct sc_buf b = {0};
-        sc_hadoop_put_token(&b, token);
-        struct sc_str bytes = sc_text_take(t, &b);
-        only = sc_text_base64url(t, bytes.p, bytes.n);
+        only = sc_hadoop_token_text(t, token);
         n_of_hdfs++;
         for (size_t i = 0; i < n_hosts; i++)
             *ret = names_host(sc_str_c(token->service), hosts[i]) ? only : *ret;

@@ -22,7 +22,11 @@ enum record { SETTING, ARGUMENT, PLAIN_FILE, EXECUTABLE_FILE };
 static const struct {
     const char *key;
     bool is_archive; /* the alias after # names the directory that it is unpacked to, not the file */
-} file_lists[] = {{"spark.submit.pyFiles", false}, {"spark.files", false}, {"spark.archives", true}};
+} file_lists[] = {{"spark.submit.pyFiles", false},
+                  {"spark.files", false},
+                  {"spark.archives", true},
+                  {"spark.kerberos.keytab", false},
+                  {"spark.yarn.keytab", false}};
 
 static bool is_file_name(struct sc_str name) {
     return name.n && name.n <= NAME_MAX && !memchr(name.p, '/', name.n) && !memchr(name.p, 0, name.n) &&

@@ -14,6 +14,12 @@
 
 #define SC_APP_ID_CHARS 64 /* with the NUL; letters, digits, '-', '_' and '.' */
 
+/* A token of Hadoop's kind, for a driver in the cluster. */
+struct sc_driver_token {
+    const char *alias, *kind, *service;
+    struct sc_str identifier, password;
+};
+
 /* Borrowed for the call, or from `start` until `stop` has returned. */
 struct sc_manager_context {
     const struct sc_conf *conf;
@@ -24,6 +30,9 @@ struct sc_manager_context {
     const struct sc_cancel *cancel;   /* of the blocking calls, except `stop`; may be NULL */
     const char *binary;               /* the absolute path of this installation's sparkc; NULL: it was not found */
     bool uses_python;                 /* the driver is a Python program or a Connect server */
+    /* For sc_driver_ops.submit, on YARN only. The driver finds them with sc_hadoop_own_token; executors get none. */
+    const struct sc_driver_token *tokens;
+    size_t n_tokens;
 };
 
 /* ---- executors ---- */

@@ -2,10 +2,13 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/vec.h"
 #include "net/http/client/text.h"
+#include "roles/common/storage/storage.h"
 
 #define SECRET_ALIAS "sparkc.orders"
 #define LIBRARY_PATH "LD_LIBRARY_PATH"
@@ -36,7 +39,8 @@ bool sc_yarn_is_inert(struct sc_str text) {
 }
 
 struct sc_error *sc_yarn_launch_context(struct sc_arena *a, const Sc__Yarn__Orders *orders, const char *command,
-                                        const ProtobufCMessage *secret, Yarn__LaunchContext **ret) {
+                                        const ProtobufCMessage *secret, const Sc__Yarn__Tokens *tokens,
+                                        Yarn__LaunchContext **ret) {
     const char *home = orders->installation;
     const char *libraries = sc_arena_printf(a, "%s%s/lib", *home == '/' ? "" : "{{PWD}}/", home);
     struct sc_str packed = sc_hadoop_pack(a, secret);
@@ -53,7 +57,8 @@ struct sc_error *sc_yarn_launch_context(struct sc_arena *a, const Sc__Yarn__Orde
                                                home, command));
     SC_TRY_ALLOC(c->environment = SC_NEW(a, Yarn__Pair *));
     SC_TRY_ALLOC(*c->environment = sc_yarn_pair(a, SC_STR(LIBRARY_PATH), sc_str_c(libraries)));
-    sc_hadoop_put_secret_file(&file, SECRET_ALIAS, packed);
+    sc_hadoop_put_credentials(&file, tokens ? tokens->tokens : NULL, tokens ? tokens->n_tokens : 0, SECRET_ALIAS,
+                              packed);
     SC_TRY(copy_and_free(a, &file, &packed));
     c->credentials = sc_hadoop_bytes(packed);
     return NULL;
@@ -67,22 +72,72 @@ static struct sc_error *outside_container(const char *reason) {
 
 struct sc_error *sc_yarn_read_orders(struct sc_arena *a, const ProtobufCMessageDescriptor *type, void *ret,
                                      const Hadoop__Credentials **ret_all) {
-    const char *path = getenv("HADOOP_TOKEN_FILE_LOCATION");
-    struct sc_text t = {0};
-    struct sc_str file;
-    if (!path)
-        return outside_container("HADOOP_TOKEN_FILE_LOCATION is not set");
-    int failure = sc_text_read_file(&t, path, &file);
-    const Hadoop__Credentials *all = failure ? NULL : sc_hadoop_parse_credentials(a, file);
-    sc_arena_free(&t.mem);
+    const Hadoop__Credentials *all = NULL;
+    SC_TRY(sc_hadoop_own_credentials(a, &all));
     if (!all)
-        return SC_ERR(IO, {"action", "read the credentials"}, {"path", path},
-                      {"reason", failure ? strerror(failure) : "the file is not valid"});
+        return outside_container(SC_HADOOP_CREDENTIALS_VARIABLE " is not set");
     struct sc_str secret = sc_hadoop_secret(all, SECRET_ALIAS);
     if (ret_all)
         *ret_all = all;
     return secret.p ? sc_hadoop_unpack(a, type, secret, "the container's credentials", ret)
                     : outside_container("its credentials are not sparkc's");
+}
+
+static bool has_alias(const Sc__Yarn__Tokens *tokens, const char *alias) {
+    for (size_t i = 0; i < tokens->n_tokens; i++)
+        if (!strcmp(tokens->tokens[i]->alias, alias))
+            return true;
+    return false;
+}
+
+/* Readers see the old file or the new one. mkostemp leaves it to its owner alone. */
+static struct sc_error *replace_privately(struct sc_arena *a, const char *path, const struct sc_buf *content) {
+    char *temporary = sc_arena_printf(a, "%s.XXXXXX", path);
+    if (!temporary || content->failed)
+        return sc_error_no_memory();
+    const int fd = mkostemp(temporary, O_CLOEXEC);
+    const ssize_t n = fd < 0 ? -1 : write(fd, content->p, content->n);
+    int failure = n < 0 ? errno : (size_t)n < content->n ? ENOSPC : 0;
+    if (fd >= 0 && (close(fd) || (!failure && rename(temporary, path))))
+        failure = errno;
+    if (fd >= 0 && failure)
+        (void)unlink(temporary);
+    return failure ? SC_ERR(IO, {"action", "replace"}, {"path", path}, {"reason", strerror(failure)}) : NULL;
+}
+
+static struct sc_error *install_tokens(struct sc_arena *a, const Sc__Yarn__Tokens *fresh, struct sc_buf *file) {
+    SC_VEC(Hadoop__Credential *) tokens = {0};
+    const Hadoop__Credentials *old = NULL;
+    SC_TRY(sc_hadoop_own_credentials(a, &old));
+    if (!old)
+        return outside_container(SC_HADOOP_CREDENTIALS_VARIABLE " is not set");
+    for (size_t i = 0; i < fresh->n_tokens; i++)
+        SC_TRY_ALLOC(sc_vec_push(a, &tokens, fresh->tokens[i]));
+    for (size_t i = 0; i < old->n_tokens; i++)
+        if (!has_alias(fresh, old->tokens[i]->alias))
+            SC_TRY_ALLOC(sc_vec_push(a, &tokens, old->tokens[i]));
+    sc_hadoop_put_credentials(file, tokens.v, tokens.n, SECRET_ALIAS, sc_hadoop_secret(old, SECRET_ALIAS));
+    return replace_privately(a, getenv(SC_HADOOP_CREDENTIALS_VARIABLE), file);
+}
+
+struct sc_error *sc_yarn_install_tokens(const Sc__Yarn__Tokens *tokens) {
+    struct sc_arena a = {0};
+    struct sc_buf file = {0};
+    struct sc_error *e = install_tokens(&a, tokens, &file);
+    sc_buf_free(&file);
+    sc_arena_free(&a);
+    return e;
+}
+
+struct sc_error *sc_yarn_open_storage(struct sc_arena *a, Yarn__Pair *const *pairs, size_t n,
+                                      struct sc_stores **ret_stores, const struct sc_storage **ret) {
+    struct sc_setting *settings = SC_NEW_N(a, struct sc_setting, n);
+    SC_TRY_ALLOC(settings);
+    for (size_t i = 0; i < n; i++)
+        settings[i] = (struct sc_setting){sc_str_c(pairs[i]->key), sc_str_c(pairs[i]->value)};
+    SC_TRY(sc_stores_new(&(struct sc_stores_options){sc_storage_local(), "."}, ret_stores));
+    const struct sc_storage *root = sc_stores_root(*ret_stores);
+    return root->remote->bind(root->self, a, settings, n, NULL, ret);
 }
 
 /* The value of the variable that `text` begins with a reference to; NULL if there is none or it is not set. */

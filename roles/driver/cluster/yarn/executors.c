@@ -10,6 +10,7 @@
 #include "link.h"
 #include "net/http/client/text.h"
 #include "net/loop/socket.h"
+#include "renewer.h"
 #include "settings.h"
 #include "submission.h"
 
@@ -45,6 +46,7 @@ struct sc_manager {
     struct sc_rpc_options link_options;
     struct sc_link *link;
     struct executor *executors, **last; /* in the order of their launch; the master has all while there is a link */
+    struct sc_yarn_renewer renewer;
 
     /* The search for the master. During a poll the first four belong to a block thread. */
     struct sc_hadoop_client client;
@@ -238,12 +240,19 @@ static void on_closed(struct sc_link *l, struct sc_error *why) {
         search(m);
 }
 
+static void send_tokens(void *arg) {
+    struct sc_manager *m = arg;
+    if (m->renewer.tokens)
+        sc_yarn_send(m->link, SC__YARN__TYPE__TOKENS, &m->renewer.tokens->base);
+}
+
 static void attach(struct sc_manager *m) {
     Yarn__Resource size = sc_yarn_executor_size(m->context, m->spec->cores, m->spec->memory_bytes);
     Sc__Yarn__Attach message = SC__YARN__ATTACH__INIT;
     message.size = &size;
     message.tracking_url = sc_hadoop_chars(m->spec->web_url ? m->spec->web_url : "");
     sc_yarn_send(m->link, SC__YARN__TYPE__ATTACH, &message.base);
+    send_tokens(m);
     for (const struct executor *e = m->executors; e && !m->is_stopping; e = e->next)
         sc_yarn_send(m->link, SC__YARN__TYPE__LAUNCH, &e->launch.base);
     if (m->is_stopping)
@@ -370,6 +379,8 @@ static struct sc_error *set_up(struct sc_manager *m) {
     SC_TRY(sc_yarn_link_options(m->orders, m->loop, "driver", &m->keys, &m->link_options));
     SC_TRY_ALLOC(m->poll_timer = sc_timer_new(m->loop, poll_report, m));
     SC_TRY_ALLOC(m->stop_timer = sc_timer_new(m->loop, halt, m));
+    m->renewer = (struct sc_yarn_renewer){m->context, m->orders, &m->cancel, send_tokens, m};
+    SC_TRY(sc_yarn_renewer_start(&m->renewer, m->loop));
     search(m);
     return start_thread(m);
 }
@@ -380,6 +391,7 @@ static void destroy(struct sc_manager *m, const char *diagnostics) {
     sc_cancel_set(&m->cancel, SC_CANCEL_SHUTDOWN);
     sc_loop_free(m->loop);
     sc_hadoop_disconnect(&m->client);
+    sc_yarn_renewer_destroy(&m->renewer);
     if (m->is_submitted)
         sc_yarn_withdraw(m->context, m->orders, diagnostics ? diagnostics : "The driver has stopped.");
     while (m->executors)

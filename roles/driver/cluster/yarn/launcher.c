@@ -40,13 +40,13 @@ static void free_start(struct sc_yarn_start *s) {
 static void call_node_manager(void *arg) {
     static const char action[] = "start the container";
     struct sc_yarn_start *s = arg;
-    struct sc_hadoop_client client = {
-        .service = {"the NodeManager", SC_YARN_PROTOCOL("ContainerManagement"), s->node_token},
-        .addresses = &s->container->node,
-        .n_addresses = 1,
-        .retry_ms = RETRY_MS,
-        .remedy = "check that it runs, and that the nodes reach each other by name",
-        .cancel = s->launcher->cancel};
+    struct sc_hadoop_client client = {.service = {"the NodeManager", SC_YARN_PROTOCOL("ContainerManagement"),
+                                                  s->node_token, .protections = s->launcher->orders->protections},
+                                      .addresses = &s->container->node,
+                                      .n_addresses = 1,
+                                      .retry_ms = RETRY_MS,
+                                      .remedy = "check that it runs, and that the nodes reach each other by name",
+                                      .cancel = s->launcher->cancel};
     Yarn__ContainerStart start = YARN__CONTAINER_START__INIT;
     Yarn__StartRequest request = YARN__START_REQUEST__INIT;
     Yarn__StartResponse *response = NULL;
@@ -101,6 +101,17 @@ static struct sc_error *run_waiting(struct sc_yarn_launcher *l) {
     return NULL;
 }
 
+static struct sc_error *describe_start(struct sc_yarn_start *s, Sc__Yarn__ExecutorOrders own) {
+    const Sc__Yarn__Orders *o = s->launcher->orders;
+    if (o->token_file) {
+        own.tokens = o->tokens;
+        own.token_file = o->token_file;
+        own.storage_settings = o->storage_settings;
+        own.n_storage_settings = o->n_storage_settings;
+    }
+    return sc_yarn_launch_context(&s->mem, o, "yarn-executor", &own.base, o->tokens, &s->context);
+}
+
 struct sc_error *sc_yarn_launcher_start(struct sc_yarn_launcher *l, const Yarn__Container *container,
                                         const Sc__Yarn__ExecutorOrders *orders) {
     char name[SC_PEER_CHARS];
@@ -110,9 +121,7 @@ struct sc_error *sc_yarn_launcher_start(struct sc_yarn_launcher *l, const Yarn__
     s->launcher = l;
     s->node_token = sc_map_get(&l->tokens, sc_str_c(node_name(name, container->node)));
     s->container = sc_hadoop_copy(&s->mem, &container->base);
-    struct sc_error *e = s->container
-                             ? sc_yarn_launch_context(&s->mem, l->orders, "yarn-executor", &orders->base, &s->context)
-                             : sc_error_no_memory();
+    struct sc_error *e = s->container ? describe_start(s, *orders) : sc_error_no_memory();
     if (e) {
         free_start(s);
         return e;

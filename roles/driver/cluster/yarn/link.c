@@ -27,6 +27,7 @@ void *sc_yarn_receive(struct sc_arena *a, uint32_t type, const void *bytes, size
         [SC__YARN__TYPE__EXITED] = &sc__yarn__executor__descriptor,
         [SC__YARN__TYPE__PREEMPTING] = &sc__yarn__executor__descriptor,
         [SC__YARN__TYPE__REFUSED] = &sc__yarn__outcome__descriptor,
+        [SC__YARN__TYPE__TOKENS] = &sc__yarn__tokens__descriptor,
     };
     void *message = NULL;
     if (type < SC_COUNTOF(types) && types[type])

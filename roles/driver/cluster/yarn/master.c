@@ -11,8 +11,6 @@
 #include "heartbeat.h"
 #include "link.h"
 #include "net/http/client/text.h"
-#include "net/store/store.h"
-#include "roles/common/storage/storage.h"
 #include "run.h"
 
 #define PROBE_INTERVAL_MS 2000
@@ -22,6 +20,7 @@
 struct master {
     struct sc_arena mem;
     Sc__Yarn__Orders *orders;
+    struct sc_arena token_mem; /* of the tokens in the orders, once the driver has sent new ones */
     struct sc_loop *loop;
     struct sc_keyring *keys;
     struct sc_rpc_server *server;
@@ -161,6 +160,13 @@ static void detach(struct master *m, Yarn__FinalStatus status, const char *diagn
         fail(m, sc_yarn_allocator_clear(m->allocator));
 }
 
+/* For the containers to come, and for removing the staging directory. */
+static struct sc_error *adopt_tokens(struct master *m, const Sc__Yarn__Tokens *tokens) {
+    sc_arena_reset(&m->token_mem);
+    SC_TRY_ALLOC(m->orders->tokens = sc_hadoop_copy(&m->token_mem, &tokens->base));
+    return sc_yarn_install_tokens(tokens);
+}
+
 static void on_message(struct sc_link *l, uint32_t type, const void *bytes, size_t n) {
     struct master *m = l->user;
     struct sc_arena a = {0};
@@ -178,6 +184,8 @@ static void on_message(struct sc_link *l, uint32_t type, const void *bytes, size
         fail(m, sc_yarn_allocator_add(m->allocator, message));
     } else if (type == SC__YARN__TYPE__REMOVE) {
         fail(m, sc_yarn_allocator_remove(m->allocator, ((const Sc__Yarn__Executor *)message)->executor));
+    } else if (type == SC__YARN__TYPE__TOKENS) {
+        fail(m, adopt_tokens(m, message));
     } else if (type == SC__YARN__TYPE__FINISH) {
         const char *reason = ((const Sc__Yarn__Outcome *)message)->reason;
         detach(m, reason ? YARN__FINAL_STATUS__FAILED : YARN__FINAL_STATUS__SUCCEEDED, reason ? reason : "");
@@ -313,25 +321,21 @@ static struct sc_error *set_up(struct master *m) {
 
 static struct sc_error *remove_staging_directory(struct master *m) {
     const Sc__Yarn__Orders *o = m->orders;
-    struct sc_setting *settings = SC_NEW_N(&m->mem, struct sc_setting, o->n_storage_settings);
-    const struct sc_storage *storage;
-    struct sc_stores *stores;
-    SC_TRY_ALLOC(settings);
-    for (size_t i = 0; i < o->n_storage_settings; i++)
-        settings[i] =
-            (struct sc_setting){sc_str_c(o->storage_settings[i]->key), sc_str_c(o->storage_settings[i]->value)};
-    SC_TRY(sc_stores_new(&(struct sc_stores_options){sc_storage_local(), "."}, &stores));
-    storage = sc_stores_root(stores);
-    struct sc_error *e = storage->remote->bind(storage->self, &m->mem, settings, o->n_storage_settings, NULL, &storage);
+    const struct sc_storage *storage = NULL;
+    struct sc_stores *stores = NULL;
+    struct sc_error *e = sc_yarn_open_storage(&m->mem, o->storage_settings, o->n_storage_settings, &stores, &storage);
     e = e ? e : storage->remove(storage->self, sc_str_c(o->staging_directory));
     sc_stores_free(stores);
     return e;
 }
 
-/* As after `yarn application -kill`. Another attempt would need the staging directory. */
+/* As after `yarn application -kill`. Another attempt would need the staging directory. With Kerberos a master can
+ * neither ask nor act: it has no ticket, and YARN cancels the tokens of an application that has ended. */
 static bool has_application_ended(struct master *m) {
     struct sc_hadoop_client client = sc_yarn_client(m->orders, NULL, NULL);
     Yarn__Report *report = NULL;
+    if (m->orders->principal)
+        return false;
     client.retry_ms = 0;
     sc_error_free(sc_yarn_report(&client, m->orders->application, &m->mem, &report));
     sc_hadoop_disconnect(&client);
@@ -374,6 +378,7 @@ struct sc_error *sc_yarn_master_run(int *ret_status) {
     sc_yarn_allocator_free(m.allocator);
     sc_yarn_scheduler_destroy(&m.scheduler);
     sc_keyring_unref(m.keys);
+    sc_arena_free(&m.token_mem);
     sc_arena_free(&m.mem);
     *ret_status = m.exit_status;
     return m.failure ? sc_error_because(m.failure, e) : e;

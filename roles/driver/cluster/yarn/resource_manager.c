@@ -40,7 +40,8 @@ bool sc_yarn_parse_application(struct sc_str name, Yarn__ApplicationId *ret) {
 struct sc_hadoop_client sc_yarn_client(const Sc__Yarn__Orders *orders, const struct sc_cancel *cancel,
                                        const struct sc_warner *warner) {
     return (struct sc_hadoop_client){
-        .service = {"the ResourceManager", SC_YARN_PROTOCOL("ApplicationClient"), .user = orders->user},
+        .service = {"the ResourceManager", SC_YARN_PROTOCOL("ApplicationClient"), .user = orders->user,
+                    .principal = orders->principal, .protections = orders->protections},
         .addresses = orders->client_addresses,
         .n_addresses = orders->n_client_addresses,
         .retry_ms = orders->retry_ms,

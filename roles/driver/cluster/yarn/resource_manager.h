@@ -16,7 +16,8 @@ const char *sc_yarn_container_name(const Yarn__ContainerId *id, char buf[SC_YARN
 /* False: it is not of the form application_TIMESTAMP_NUMBER. */
 bool sc_yarn_parse_application(struct sc_str name, Yarn__ApplicationId *ret);
 
-/* Borrows the orders, of which it needs the user, the addresses and retry_ms. End it with sc_hadoop_disconnect. */
+/* Borrows the orders, of which it needs the user, the addresses, retry_ms and the security. End it with
+ * sc_hadoop_disconnect. */
 struct sc_hadoop_client sc_yarn_client(const Sc__Yarn__Orders *orders, const struct sc_cancel *cancel,
                                        const struct sc_warner *warner);
 

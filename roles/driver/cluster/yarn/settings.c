@@ -2,7 +2,10 @@
 
 #include "base/vec.h"
 #include "container.h"
+#include "net/sasl/kerberos.h"
 #include "net/store/hdfs/user.h"
+#include "roles/common/conf/kerberos.h"
+#include "roles/common/conf/storage.h"
 
 #define MIB ((int64_t)1 << 20)
 #define RM_PREFIX "spark.hadoop.yarn.resourcemanager."
@@ -141,13 +144,25 @@ static struct sc_error *read_resource_managers(const struct sc_conf *conf, struc
     return NULL;
 }
 
-static struct sc_error *check_security(const struct sc_conf *conf) {
-    const char *prefix = "spark.hadoop.";
-    const char *protection = sc_yarn_setting(conf, SC_F("%shadoop.rpc.protection", prefix));
-    if (sc_str_ieqc(sc_str_c(sc_conf_get(conf, SC_F("%shadoop.security.authentication", prefix))), "kerberos"))
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "YARN with Kerberos (hadoop.security.authentication)"});
-    if (protection && !strcasestr(protection, "authentication"))
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "YARN with signed or encrypted RPC (hadoop.rpc.protection)"});
+static struct sc_error *read_security(const struct sc_conf *conf, struct sc_text *t, Sc__Yarn__Orders *o) {
+    const char *key = SC_HADOOP_PREFIX "hadoop.rpc.protection";
+    const struct sc_str protection = sc_str_c(text_or(conf, key, "authentication"));
+    const struct sc_str method = sc_str_c(sc_conf_get(conf, SC_HADOOP_PREFIX "hadoop.security.authentication"));
+    struct sc_principal checked;
+    const char *user = NULL;
+    o->has_protections = true;
+    o->protections = sc_sasl_parse_protections(protection);
+    if (!o->protections)
+        return sc_yarn_invalid_setting(key, protection,
+                                       "expected authentication, integrity, privacy or a list of them");
+    if (sc_str_ieqc(method, "kerberos")) {
+        o->principal = text_or(conf, RM_PREFIX "principal", NULL);
+        if (!o->principal)
+            return SC_YARN_ERROR("be used with Kerberos", "yarn.resourcemanager.principal is not set in yarn-site.xml");
+        SC_TRY(sc_kerberos_service_principal(&t->mem, o->principal, "", RM_PREFIX "principal", &checked));
+    }
+    SC_TRY(sc_hadoop_home_user(t, method, &user));
+    o->user = sc_hadoop_chars(user);
     return NULL;
 }
 
@@ -156,8 +171,10 @@ struct sc_error *sc_yarn_read_cluster(const struct sc_conf *conf, struct sc_aren
     struct sc_text t = {0};
     SC_TRY_ALLOC(o);
     sc__yarn__orders__init(o);
-    o->user = sc_arena_strdup(a, sc_hadoop_user(&t));
+    struct sc_error *e = read_security(conf, &t, o);
+    o->user = e ? NULL : sc_arena_strdup(a, o->user);
     sc_arena_free(&t.mem);
+    SC_TRY(e);
     if (!o->user || t.failed)
         return sc_error_no_memory();
     o->retry_ms = 900000;
@@ -165,7 +182,6 @@ struct sc_error *sc_yarn_read_cluster(const struct sc_conf *conf, struct sc_aren
         o->retry_ms = MILLISECONDS_MAX;
     else
         SC_TRY(read_duration(conf, RM_PREFIX "connect.max-wait.ms", &o->retry_ms));
-    SC_TRY(check_security(conf));
     return read_resource_managers(conf, a, o);
 }
 
@@ -213,6 +229,29 @@ struct sc_error *sc_yarn_read_master(const struct sc_conf *conf, bool has_driver
 
 struct sc_error *sc_yarn_preserves_staging(const struct sc_conf *conf, bool *ret) {
     return read_boolean(conf, "spark.yarn.preserve.staging.files", ret);
+}
+
+struct sc_error *sc_yarn_read_renewal(const struct sc_conf *conf, struct sc_yarn_renewal_settings *ret) {
+    const char *ratio_key = "spark.security.credentials.renewalRatio";
+    const char *source_key = "spark.kerberos.renewal.credentials";
+    const char *ratio = text_or(conf, ratio_key, "0.75");
+    const struct sc_str source = sc_str_c(text_or(conf, source_key, "keytab"));
+    struct sc_login login;
+    char *end = NULL;
+    SC_TRY(sc_conf_login(conf, &login));
+    ret->file_systems = text_or(conf, "spark.kerberos.access.hadoopFileSystems",
+                                text_or(conf, "spark.yarn.access.hadoopFileSystems", ""));
+    ret->ratio = strtod(ratio, &end);
+    if (*end || !(ret->ratio > 0 && ret->ratio < 1))
+        return sc_yarn_invalid_setting(ratio_key, sc_str_c(ratio), "expected a number between 0 and 1");
+    ret->has_keytab = login.keytab != NULL;
+    ret->renews = ret->has_keytab || sc_str_eqc(source, "ccache");
+    if (!sc_str_eqc(source, "keytab") && !sc_str_eqc(source, "ccache"))
+        return sc_yarn_invalid_setting(source_key, source, "expected keytab or ccache");
+    if (ret->renews && !ret->has_keytab && !strcmp(sc_conf_str(conf, SC_K_DEPLOY_MODE), "cluster"))
+        return sc_yarn_invalid_setting(source_key, source,
+                                       "a driver in cluster mode has no ticket cache; give --keytab");
+    return NULL;
 }
 
 /* ---- containers ---- */

@@ -57,13 +57,14 @@ struct sc_error *sc_yarn_staging_locate(const struct sc_manager_context *c, cons
     const struct sc_setting privately = {SC_STR(SC_STORE_PRIVATE_DIRECTORIES), SC_STR("true")};
     char name[SC_APP_ID_CHARS];
     bool is_preserved = false;
-    *ret = (struct sc_yarn_staging){.arena = a, .context = c, .installation = SC_YARN_RUNTIME_NAME, .archives = ""};
+    *ret = (struct sc_yarn_staging){
+        .arena = a, .context = c, .cancel = cancel, .installation = SC_YARN_RUNTIME_NAME, .archives = ""};
     SC_TRY(sc_yarn_preserves_staging(c->conf, &is_preserved));
     SC_TRY(c->storage->remote->bind(c->storage->self, a, &privately, 1, cancel, &ret->storage));
     SC_TRY(locate_home(ret, user));
     SC_TRY_ALLOC(ret->application = sc_arena_strdup(a, sc_yarn_application_name(id, name)));
-    SC_TRY_ALLOC(ret->directory =
-                     sc_arena_printf(a, "%s/" STAGING "/%s%s", ret->home, name, is_preserved ? PRESERVED_SUFFIX : ""));
+    SC_TRY_ALLOC(ret->secrets = sc_arena_printf(a, "%s/" STAGING "/%s", ret->home, name));
+    SC_TRY_ALLOC(ret->directory = sc_arena_printf(a, "%s%s", ret->secrets, is_preserved ? PRESERVED_SUFFIX : ""));
     return NULL;
 }
 
@@ -109,7 +110,7 @@ static struct sc_error *add_resource(struct sc_yarn_staging *s, const char *name
     r->local.modified_ms = file->mtime_us / 1000;
     r->local.type = type;
     r->local.visibility =
-        sc_str_starts(file->path, sc_str_c(s->directory)) ? YARN__VISIBILITY__APPLICATION : YARN__VISIBILITY__USER;
+        sc_str_starts(file->path, sc_str_c(s->secrets)) ? YARN__VISIBILITY__APPLICATION : YARN__VISIBILITY__USER;
     SC_TRY_ALLOC(sc_vec_push(s->arena, &s->resources, &r->named));
     return fill_url(s->arena, file->path, &r->url);
 }
@@ -151,6 +152,22 @@ static struct sc_error *end_upload(struct sc_yarn_staging *s, struct sc_sink *si
         return s->storage->commit(s->storage->self, sink, SC_CONTENTS);
     s->storage->abort(s->storage->self, sink);
     return e;
+}
+
+struct sc_error *sc_yarn_write_secret(const struct sc_yarn_staging *s, const char *name, struct sc_str bytes,
+                                      const char **ret_path) {
+    const struct sc_setting umask = {SC_STR("fs.permissions.umask-mode"), SC_STR("077")};
+    struct sc_yarn_staging own = *s;
+    struct sc_sink *sink = NULL;
+    SC_TRY(s->storage->remote->bind(s->storage->self, s->arena, &umask, 1, s->cancel, &own.storage));
+    SC_TRY(begin_upload(&own, s->secrets, name, ret_path, &sink));
+    return end_upload(&own, sink, own.storage->write(own.storage->self, sink, bytes.p, bytes.n));
+}
+
+struct sc_error *sc_yarn_stage_secret(struct sc_yarn_staging *s, const char *name, struct sc_str bytes) {
+    const char *path = NULL;
+    SC_TRY(sc_yarn_write_secret(s, name, bytes, &path));
+    return add_path(s, name, path, YARN__RESOURCE_TYPE__FILE);
 }
 
 struct sc_error *sc_yarn_stage_bytes(struct sc_yarn_staging *s, const char *name, struct sc_str bytes) {
@@ -304,12 +321,12 @@ void sc_yarn_staging_remove(const struct sc_manager_context *c, const char *user
     struct sc_yarn_staging s;
     char text[SC_WARNING_MAX_BYTES / 2];
     struct sc_error *e = sc_yarn_staging_locate(c, NULL, user, id, &a, &s);
-    if (!e && !sc_str_ends(sc_str_c(s.directory), SC_STR(PRESERVED_SUFFIX))) {
+    if (!e) {
         struct sc_file_info *files;
         size_t n;
         /* Whoever cannot write there has nothing to remove. */
-        e = s.storage->list(s.storage->self, &a, sc_str_c(s.directory), &files, &n);
-        e = e ? sc_ignore_not_found(e) : s.storage->remove(s.storage->self, sc_str_c(s.directory));
+        e = s.storage->list(s.storage->self, &a, sc_str_c(s.secrets), &files, &n);
+        e = e ? sc_ignore_not_found(e) : s.storage->remove(s.storage->self, sc_str_c(s.secrets));
     }
     if (e) {
         sc_error_message(e, text, sizeof text);

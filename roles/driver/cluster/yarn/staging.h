@@ -13,8 +13,10 @@
 struct sc_yarn_staging {
     struct sc_arena *arena; /* borrowed; holds the rest */
     const struct sc_manager_context *context;
+    const struct sc_cancel *cancel;
     const struct sc_storage *storage;
     const char *home, *directory, *application;
+    const char *secrets; /* the directory that is always removed: `directory`, unless the settings preserve that */
     SC_VEC(Yarn__NamedResource *) resources;
     struct sc_map entries;    /* of the settings' lists, as they were written */
     const char *installation; /* as in the master's orders */
@@ -29,6 +31,11 @@ struct sc_error *sc_yarn_staging_locate(const struct sc_manager_context *c, cons
 struct sc_error *sc_yarn_stage_files(struct sc_yarn_staging *s);
 /* Adds one more, a file with these contents. */
 struct sc_error *sc_yarn_stage_bytes(struct sc_yarn_staging *s, const char *name, struct sc_str bytes);
+/* The same for a file in `secrets` that only the user can read. */
+struct sc_error *sc_yarn_stage_secret(struct sc_yarn_staging *s, const char *name, struct sc_str bytes);
+/* Writes or replaces such a file, which is no resource. */
+struct sc_error *sc_yarn_write_secret(const struct sc_yarn_staging *s, const char *name, struct sc_str bytes,
+                                      const char **ret_path);
 
 /* Removes the directory of an application that has ended, unless the settings preserve it. A failure is a warning. */
 void sc_yarn_staging_remove(const struct sc_manager_context *c, const char *user, const Yarn__ApplicationId *id);

@@ -4,9 +4,11 @@
 
 #include "base/remote.h"
 #include "container.h"
+#include "net/sasl/kerberos.h"
 #include "roles/common/bundle/bundle.h"
 #include "settings.h"
 #include "staging.h"
+#include "tokens.h"
 
 #define BUNDLE_BYTES_MAX ((size_t)512 << 20)
 #define WITHDRAW_RETRY_MS 5000
@@ -20,6 +22,7 @@ struct submitter {
     Yarn__Submission *submission;
     struct sc_hadoop_client client;
     struct sc_yarn_staging staging;
+    struct sc_yarn_renewal_settings renewal;
     bool is_sent;
 };
 
@@ -57,8 +60,10 @@ static struct sc_error *stage_bundle(struct submitter *s) {
         e = sc_conf_set(&layer, sc_str_c(overrides[i][0]), sc_str_c(overrides[i][1]), "YARN");
     if (!e)
         e = sc_bundle_pack(&layer, s->argv, BUNDLE_BYTES_MAX, "put large files on HDFS and give their URIs", &bundle);
+    const struct sc_str bytes = {(const char *)bundle.p, bundle.n};
     if (!e)
-        e = sc_yarn_stage_bytes(&s->staging, SC_YARN_BUNDLE_NAME, (struct sc_str){(const char *)bundle.p, bundle.n});
+        e = s->renewal.has_keytab ? sc_yarn_stage_secret(&s->staging, SC_YARN_BUNDLE_NAME, bytes)
+                                  : sc_yarn_stage_bytes(&s->staging, SC_YARN_BUNDLE_NAME, bytes);
     sc_buf_free(&bundle);
     sc_conf_free(&layer);
     return e;
@@ -70,9 +75,9 @@ static struct sc_error *order_cleanup(struct submitter *s) {
     struct sc_setting *settings = NULL;
     bool is_preserved = false;
     SC_TRY(sc_yarn_preserves_staging(s->context->conf, &is_preserved));
-    if (is_preserved)
+    if (is_preserved && !s->renewal.renews)
         return NULL;
-    o->staging_directory = sc_hadoop_chars(s->staging.directory);
+    o->staging_directory = sc_hadoop_chars(s->staging.secrets);
     SC_TRY(storage->remote->settings(storage->self, s->arena, true, &settings, &o->n_storage_settings));
     SC_TRY_ALLOC(o->storage_settings = SC_NEW_N(s->arena, Yarn__Pair *, o->n_storage_settings));
     for (size_t i = 0; i < o->n_storage_settings; i++)
@@ -94,17 +99,53 @@ static struct sc_error *order_link(struct submitter *s) {
     return NULL;
 }
 
+/* The ResourceManager renews them until their maximum lifetime, and cancels them when the application ends. */
+static struct sc_error *order_tokens(struct submitter *s) {
+    Sc__Yarn__Orders *o = s->orders;
+    struct sc_principal renewer;
+    if (!o->principal)
+        return NULL;
+    SC_TRY(sc_kerberos_service_principal(s->arena, o->principal, o->client_addresses[s->client.active]->host,
+                                         "yarn.resourcemanager.principal", &renewer));
+    SC_TRY(sc_yarn_obtain_tokens(&s->staging, renewer.name, &o->tokens));
+    if (o->tokens && s->renewal.renews)
+        SC_TRY_ALLOC(o->token_file = sc_arena_printf(s->arena, "%s/" SC_YARN_TOKENS_NAME, s->staging.secrets));
+    return NULL;
+}
+
+/* Those of every container, and the driver's. */
+static struct sc_error *list_master_tokens(const struct submitter *s, Sc__Yarn__Tokens *ret) {
+    const Sc__Yarn__Tokens *common = s->orders->tokens;
+    const size_t n_common = common ? common->n_tokens : 0;
+    SC_TRY_ALLOC(ret->tokens = SC_NEW_N(s->arena, Hadoop__Credential *, n_common + s->context->n_tokens));
+    for (size_t i = 0; i < n_common; i++)
+        ret->tokens[ret->n_tokens++] = common->tokens[i];
+    for (size_t i = 0; i < s->context->n_tokens; i++) {
+        const struct sc_driver_token *given = &s->context->tokens[i];
+        Hadoop__Token token = HADOOP__TOKEN__INIT;
+        token.identifier = sc_hadoop_bytes(given->identifier);
+        token.password = sc_hadoop_bytes(given->password);
+        token.kind = sc_hadoop_chars(given->kind);
+        token.service = sc_hadoop_chars(given->service);
+        SC_TRY_ALLOC(ret->tokens[ret->n_tokens++] = sc_hadoop_credential(s->arena, given->alias, &token));
+    }
+    return NULL;
+}
+
 static struct sc_error *stage_and_send(struct submitter *s) {
     Sc__Yarn__Orders *o = s->orders;
+    Sc__Yarn__Tokens tokens = SC__YARN__TOKENS__INIT;
     SC_TRY(sc_yarn_stage_files(&s->staging));
     o->n_resources = s->staging.resources.n; /* executors do not get the bundle */
     if (s->argv)
         SC_TRY(stage_bundle(s));
     o->resources = s->staging.resources.v;
     o->installation = sc_hadoop_chars(s->staging.installation);
+    SC_TRY(order_tokens(s));
+    SC_TRY(list_master_tokens(s, &tokens));
     SC_TRY(order_cleanup(s));
     SC_TRY(order_link(s));
-    SC_TRY(sc_yarn_launch_context(s->arena, o, "yarn-master", &o->base, &s->submission->master));
+    SC_TRY(sc_yarn_launch_context(s->arena, o, "yarn-master", &o->base, &tokens, &s->submission->master));
     s->submission->master->n_resources = s->staging.resources.n;
     s->submission->id = o->application;
     s->is_sent = true;
@@ -117,6 +158,7 @@ static struct sc_error *submit(struct submitter *s) {
     SC_TRY(sc_yarn_read_cluster(c->conf, s->arena, &s->orders));
     SC_TRY(sc_yarn_read_master(c->conf, !s->spec, s->arena, s->orders));
     SC_TRY(sc_yarn_read_submission(c->conf, c->app_name, !s->spec, s->arena, &s->submission));
+    SC_TRY(sc_yarn_read_renewal(c->conf, &s->renewal));
     s->client = sc_yarn_interactive_client(c, s->orders);
     SC_TRY(sc_yarn_new_application(&s->client, s->arena, &created));
     SC_TRY(check_sizes(s, created->maximum));

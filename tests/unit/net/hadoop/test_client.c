@@ -22,7 +22,7 @@ static void secrets_of_every_length_round_trip(void **state) {
     for (size_t i = 0; i < SC_COUNTOF(lengths); i++) {
         struct sc_arena a = {0};
         struct sc_buf file = {0};
-        sc_hadoop_put_secret_file(&file, "alias", (struct sc_str){secret, lengths[i]});
+        sc_hadoop_put_credentials(&file, NULL, 0, "alias", (struct sc_str){secret, lengths[i]});
         const Hadoop__Credentials *c = sc_hadoop_parse_credentials(&a, (struct sc_str){(char *)file.p, file.n});
         assert_non_null(c);
         assert_true(sc_str_eq(sc_hadoop_secret(c, "alias"), (struct sc_str){secret, lengths[i]}));
