@@ -4,6 +4,7 @@
 usage: check_kerberos.py [CASE...]
 """
 
+import base64
 import contextlib
 import os
 import re
@@ -14,12 +15,13 @@ import tempfile
 import traceback
 from pathlib import Path
 
+import kdc
 import kerberos_cluster
 import servers
 import yarn_cluster
 from harness import WAIT_S, environment, until
 from kerberos_cluster import BRIEF_USER
-from yarn_cluster import USER, rest
+from yarn_cluster import ADMINISTRATOR, USER, rest
 
 CLUSTER = ("--deploy-mode", "cluster")
 APPLICATION = re.compile(r"application_\d+_\d+")
@@ -135,6 +137,17 @@ def processes_of(command):
     return found
 
 
+def command_lines_and_environments():
+    for path in [*Path("/proc").glob("[0-9]*/cmdline"), *Path("/proc").glob("[0-9]*/environ")]:
+        with contextlib.suppress(OSError):
+            yield path.read_text(errors="replace")
+
+
+def start_of_tokens(user):
+    """As they stand in a URL: the owner follows three bytes."""
+    return base64.urlsafe_b64encode(f"{user}@{kdc.NAME}".encode()[:15]).decode()
+
+
 def ticket_cache_in_both_modes(c):
     c.kinit()
     c.round_trip()
@@ -175,6 +188,15 @@ def status_kill_and_the_staged_keytab(c):
     until("the keytab's removal", lambda: not copies[0].exists(), 0.1)
 
 
+def outlast_tokens(hdfs):
+    """Waits for the end of a token that is younger than all others, and is renewed as long as it can be."""
+    token = hdfs.ask("GET", "/", "GETDELEGATIONTOKEN")["Token"]["urlString"]
+    assert hdfs.accepts(token)
+    until("the token's end", lambda: "long" not in hdfs.ask("PUT", "/", f"RENEWDELEGATIONTOKEN&token={token}"), 0.5)
+    assert not hdfs.accepts(token)
+    return token
+
+
 def outlives_its_tokens(c, *mode):
     hdfs, realm = c.cluster.brief, c.cluster.realm
     options = (*mode, *c.login(BRIEF_USER), *conf("hadoop.fs.defaultFS", hdfs.url))
@@ -182,23 +204,21 @@ def outlives_its_tokens(c, *mode):
     job = c.start(*options, c.file("outliving.py", OUTLIVING), c.directory / "gate")
     c.await_file(job, "gate1.reached")
     logins = realm.logins(BRIEF_USER)
-    # It is younger than all that the job has begun with, and is renewed like the ResourceManager's.
-    token = hdfs.ask("GET", "/", "GETDELEGATIONTOKEN")["Token"]["urlString"]
-    assert hdfs.accepts(token)
-    until("the token's end", lambda: "long" not in hdfs.ask("PUT", "/", f"RENEWDELEGATIONTOKEN&token={token}"), 0.5)
-    assert not hdfs.accepts(token) and realm.logins(BRIEF_USER) > logins
+    token = outlast_tokens(hdfs)
+    assert realm.logins(BRIEF_USER) > logins
     c.file("gate1", "")
     c.await_file(job, "gate2.reached")
     (executor,) = processes_of("executor")
     os.kill(executor, signal.SIGKILL)
     until("its replacement", lambda: set(processes_of("executor")) - {executor}, 0.1)
-    exposed = "".join(Path(f"/proc/{pid}/environ").read_text() for pid in processes_of("executor") if pid != executor)
+    exposed = "".join(command_lines_and_environments())
     c.file("gate2", "")
     out, errors = job.communicate(timeout=WAIT_S)
     assert job.returncode == 0 and (c.cluster.output(out.strip()) if mode else out) == f"{SUM}1\n", (out, errors)
     logs = [path for path in (c.cluster.root / "logs").rglob("*") if path.is_file()]
     exposed += errors + "".join(path.read_text(errors="replace") for path in logs)
-    assert "delegation=" not in exposed and "no new delegation tokens" not in exposed
+    assert start_of_tokens(ADMINISTRATOR) in token and start_of_tokens(BRIEF_USER) not in exposed
+    assert "no new delegation tokens" not in exposed
 
 
 def outlives_its_tokens_in_client_mode(c):
@@ -207,6 +227,18 @@ def outlives_its_tokens_in_client_mode(c):
 
 def outlives_its_tokens_in_cluster_mode(c):
     outlives_its_tokens(c, *CLUSTER)
+
+
+def fails_when_its_only_tokens_expire(c):
+    hdfs = c.cluster.brief
+    c.kinit()
+    options = (*CLUSTER, *conf("hadoop.fs.defaultFS", hdfs.url))
+    job = c.start(*options, c.file("outliving.py", OUTLIVING), c.directory / "gate")
+    c.await_file(job, "gate1.reached")
+    outlast_tokens(hdfs)
+    c.file("gate1", "")
+    c.file("gate2", "")
+    c.finish(job, 1, "delegation token has expired", "--keytab")
 
 
 def errors_name_the_remedy(c):
@@ -242,6 +274,7 @@ CASES = [
     status_kill_and_the_staged_keytab,
     outlives_its_tokens_in_client_mode,
     outlives_its_tokens_in_cluster_mode,
+    fails_when_its_only_tokens_expire,
     errors_name_the_remedy,
     privacy,
 ]

@@ -52,6 +52,20 @@ static void tokens_are_read_in_both_formats(void **state) {
     sc_arena_free(&a);
 }
 
+static void delegation_tokens_have_dates(void **state) {
+    const struct sc_str identifier = SC_STR("\0\1o\1r\0\x8a\1\0\0\0\0\0\x8a\1\0\0\0\0\x09");
+    Hadoop__Token token = HADOOP__TOKEN__INIT;
+    int64_t issued_ms = 0;
+    int64_t last_ms = 0;
+    (void)state;
+    token.identifier = sc_hadoop_bytes(identifier);
+    assert_true(sc_hadoop_token_dates(&token, &issued_ms, &last_ms));
+    assert_int_equal(issued_ms, INT64_C(1) << 40);
+    assert_int_equal(last_ms - issued_ms, 9);
+    while (token.identifier.len--)
+        assert_false(sc_hadoop_token_dates(&token, &issued_ms, &last_ms));
+}
+
 /* Sends its script to one client, whatever that says, and waits for it to close. */
 struct server {
     struct sc_buf script;
@@ -197,6 +211,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(secrets_of_every_length_round_trip),
         cmocka_unit_test(tokens_are_read_in_both_formats),
+        cmocka_unit_test(delegation_tokens_have_dates),
         cmocka_unit_test(a_standby_is_passed_over),
         cmocka_unit_test(exceptions_become_errors),
         cmocka_unit_test(other_protocols_are_refused),
