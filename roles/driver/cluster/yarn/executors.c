@@ -10,7 +10,7 @@
 #include "link.h"
 #include "net/http/client/text.h"
 #include "net/loop/socket.h"
-#include "renewer.h"
+#include "roles/driver/cluster/yarn/tokens/renewer.h"
 #include "settings.h"
 #include "submission.h"
 

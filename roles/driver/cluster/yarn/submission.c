@@ -8,7 +8,7 @@
 #include "roles/common/bundle/bundle.h"
 #include "settings.h"
 #include "staging.h"
-#include "tokens.h"
+#include "roles/driver/cluster/yarn/tokens/tokens.h"
 
 #define BUNDLE_BYTES_MAX ((size_t)512 << 20)
 #define WITHDRAW_RETRY_MS 5000

@@ -4,7 +4,7 @@
 #define SC_YARN_RENEWER_H
 
 #include "net/loop/loop.h"
-#include "resource_manager.h"
+#include "roles/driver/cluster/yarn/resource_manager.h"
 
 /* The first five are borrowed, and the caller's to fill in. */
 struct sc_yarn_renewer {

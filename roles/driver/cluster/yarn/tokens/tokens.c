@@ -4,7 +4,7 @@
 #include "net/http/client/text.h"
 #include "net/loop/loop.h"
 #include "net/store/delegation.h"
-#include "settings.h"
+#include "roles/driver/cluster/yarn/settings.h"
 
 #define LIFE_MS_MAX (INT64_C(3650) * 24 * 3600 * 1000) /* can be added to the time */
 #define ATTEMPTS 20                                    /* between the time of renewal and the expiry */

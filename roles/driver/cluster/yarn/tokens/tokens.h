@@ -2,7 +2,7 @@
 #ifndef SC_YARN_TOKENS_H
 #define SC_YARN_TOKENS_H
 
-#include "staging.h"
+#include "roles/driver/cluster/yarn/staging.h"
 
 #define SC_YARN_TOKENS_NAME "__sparkc_tokens__" /* among the staged secrets */
 

@@ -2,9 +2,9 @@
  * container's credentials. Every process of the container reads those, so tasks that are running get them too. */
 #include <poll.h>
 
-#include "container.h"
+#include "roles/driver/cluster/yarn/container.h"
 #include "net/store/store.h"
-#include "run.h"
+#include "roles/driver/cluster/yarn/run.h"
 #include "tokens.h"
 
 #define FILE_BYTES_MAX ((uint64_t)1 << 20)
