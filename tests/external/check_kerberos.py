@@ -15,7 +15,6 @@ import tempfile
 import traceback
 from pathlib import Path
 
-import kdc
 import kerberos_cluster
 import servers
 import yarn_cluster
@@ -144,8 +143,8 @@ def command_lines_and_environments():
 
 
 def start_of_tokens(user):
-    """As they stand in a URL: the owner follows three bytes."""
-    return base64.urlsafe_b64encode(f"{user}@{kdc.NAME}".encode()[:15]).decode()
+    """As they stand in a URL: a length, which varies, the version 0, and the owner after its length."""
+    return base64.urlsafe_b64encode(bytes([0, 0, len(user)]) + user.encode()).decode()[2 : 4 + len(user) * 4 // 3]
 
 
 def ticket_cache_in_both_modes(c):
@@ -217,7 +216,8 @@ def outlives_its_tokens(c, *mode):
     assert job.returncode == 0 and (c.cluster.output(out.strip()) if mode else out) == f"{SUM}1\n", (out, errors)
     logs = [path for path in (c.cluster.root / "logs").rglob("*") if path.is_file()]
     exposed += errors + "".join(path.read_text(errors="replace") for path in logs)
-    assert start_of_tokens(ADMINISTRATOR) in token and start_of_tokens(BRIEF_USER) not in exposed
+    assert start_of_tokens(ADMINISTRATOR) in token, token
+    assert not (leaks := re.findall(f".{{0,200}}{start_of_tokens(BRIEF_USER)}", exposed)), leaks
     assert "no new delegation tokens" not in exposed
 
 
