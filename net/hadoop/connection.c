@@ -5,9 +5,7 @@
 #include <sodium.h>
 #include <unistd.h>
 
-#include "metrics/account/wait.h"
-#include "net/loop/loop.h"
-#include "net/loop/socket.h"
+#include "net/loop/blocking.h"
 #include "sasl.h"
 
 #define CONNECT_MS 10000
@@ -68,19 +66,9 @@ static struct sc_error *violation(const struct sc_hadoop_connection *c, const ch
 }
 
 static struct sc_error *transfer(struct sc_hadoop_connection *c, short direction, unsigned char *bytes, size_t n) {
-    while (n) {
-        ssize_t moved = direction == POLLOUT ? send(c->fd, bytes, n, MSG_NOSIGNAL) : recv(c->fd, bytes, n, 0);
-        int code = moved > 0 ? 0 : moved == 0 ? ECONNRESET : errno;
-        if (moved > 0)
-            sc_count_traffic(direction == POLLOUT ? (uint64_t)moved : 0, direction == POLLOUT ? 0 : (uint64_t)moved);
-        if (code == EAGAIN || code == EINTR)
-            code = sc_wait_fd(c->fd, direction, sc_system_clock(), c->wait.deadline, c->wait.cancel);
-        if (code)
-            return network_failure(c, code);
-        bytes += SC_MAX(moved, (ssize_t)0);
-        n -= (size_t)SC_MAX(moved, (ssize_t)0);
-    }
-    return NULL;
+    const int code = direction == POLLOUT ? sc_send_all(c->fd, bytes, n, c->wait.deadline, c->wait.cancel)
+                                          : sc_receive_all(c->fd, bytes, n, c->wait.deadline, c->wait.cancel);
+    return code ? network_failure(c, code) : NULL;
 }
 
 /* `second` may be NULL. */
@@ -258,16 +246,8 @@ static struct sc_error *shake_hands(struct sc_hadoop_connection *c, const char *
 
 static struct sc_error *open_socket(struct sc_hadoop_connection *c, const Hadoop__Address *address) {
     struct sc_addresses all;
-    int code = EHOSTUNREACH;
     SC_TRY(sc_resolve(address->host, (uint16_t)address->port, false, &all));
-    for (size_t i = 0; i < all.n && code; i++) {
-        sc_ms deadline = SC_MIN(c->wait.deadline, sc_now(sc_system_clock()) + CONNECT_MS);
-        if (c->fd >= 0)
-            close(c->fd);
-        c->fd = sc_connect_begin(&all.v[i]);
-        code = c->fd < 0 ? errno : sc_wait_fd(c->fd, POLLOUT, sc_system_clock(), deadline, c->wait.cancel);
-        code = code ? code : sc_connect_result(c->fd);
-    }
+    const int code = sc_connect_any(&all, CONNECT_MS, c->wait.deadline, c->wait.cancel, &c->fd);
     return code ? network_failure(c, code) : NULL;
 }
 
