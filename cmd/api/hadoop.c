@@ -1,19 +1,25 @@
 #include "hadoop.h"
 
+#include <limits.h>
+
+#include "cmd/cli/options.h"
+#include "metastore.h"
+#include "net/http/client/text.h"
 #include "net/sasl/kerberos.h"
 #include "net/store/store.h"
 #include "roles/common/conf/kerberos.h"
 #include "roles/common/conf/storage.h"
+#include "roles/common/storage/path.h"
 #include "roles/common/storage/storage.h"
 
 #define FETCH_BYTES_MAX ((uint64_t)256 << 20)
 
 static struct sc_error *add_directory(struct sc_stores *stores, struct sc_arena *a, const char *directory,
-                                      struct sc_conf *conf) {
+                                      const char *only, struct sc_conf *conf) {
     struct sc_setting *settings = NULL;
     size_t n = 0;
     if (directory && *directory)
-        SC_TRY(sc_stores_read_hadoop_conf(stores, a, directory, &settings, &n));
+        SC_TRY(sc_stores_read_hadoop_conf(stores, a, directory, only, &settings, &n));
     for (size_t i = 0; i < n; i++) {
         const char *key = sc_arena_printf(a, SC_HADOOP_PREFIX SC_STR_FMT, SC_STR_ARG(settings[i].key));
         SC_TRY_ALLOC(key);
@@ -23,9 +29,29 @@ static struct sc_error *add_directory(struct sc_stores *stores, struct sc_arena 
     return NULL;
 }
 
+/* In cluster mode, Spark's driver finds the files of --files on its class path. */
+static struct sc_error *add_sent_hive_site(struct sc_stores *stores, struct sc_arena *a, struct sc_conf *conf) {
+    struct sc_str files = sc_str_c(sc_conf_get(conf, "spark.files"));
+    if (strcmp(sc_conf_str(conf, SC_K_DEPLOY_MODE), "cluster") != 0)
+        return NULL;
+    for (struct sc_str file; sc_text_next(&files, ',', &file);) {
+        SC_TRY(sc_path_normalize(a, &file));
+        if (!sc_str_eqc(sc_path_base(file), SC_HIVE_SITE) || sc_uri_root(file).n)
+            continue;
+        const char *directory = sc_arena_printf(a, SC_STR_FMT ".", (int)(file.n - strlen(SC_HIVE_SITE)), file.p);
+        SC_TRY_ALLOC(directory);
+        SC_TRY(add_directory(stores, a, directory, SC_HIVE_SITE, conf));
+    }
+    return NULL;
+}
+
+/* The first value of a key counts. */
 static struct sc_error *add_site_files(struct sc_stores *stores, struct sc_arena *a, struct sc_conf *conf) {
-    SC_TRY(add_directory(stores, a, getenv("HADOOP_CONF_DIR"), conf));
-    return add_directory(stores, a, getenv("YARN_CONF_DIR"), conf);
+    char own[PATH_MAX];
+    SC_TRY(add_sent_hive_site(stores, a, conf));
+    SC_TRY(add_directory(stores, a, sc_cmd_conf_directory(own, sizeof own), SC_HIVE_SITE, conf));
+    SC_TRY(add_directory(stores, a, getenv("HADOOP_CONF_DIR"), NULL, conf));
+    return add_directory(stores, a, getenv("YARN_CONF_DIR"), NULL, conf);
 }
 
 /* The default one stays in the working directory, as in Spark. */
@@ -48,12 +74,14 @@ static struct sc_error *log_in(const struct sc_conf *conf) {
     return login.keytab && !is_elsewhere ? sc_kerberos_log_in(login.principal, login.keytab) : NULL;
 }
 
-struct sc_error *sc_hadoop_configure(struct sc_conf *conf) {
+struct sc_error *sc_hadoop_configure(struct sc_conf *conf, bool prefers_metastore) {
     struct sc_arena a = {0};
     struct sc_stores *stores;
     SC_TRY(log_in(conf));
     SC_TRY(sc_stores_new(&(struct sc_stores_options){sc_storage_local(), ""}, &stores));
     struct sc_error *e = add_site_files(stores, &a, conf);
+    if (!e)
+        e = sc_metastore_choose(conf, prefers_metastore);
     if (!e)
         e = locate_warehouse(stores, &a, conf);
     sc_stores_free(stores);

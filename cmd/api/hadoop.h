@@ -4,10 +4,10 @@
 
 #include "roles/common/conf/conf.h"
 
-/* Adds what HADOOP_CONF_DIR (or YARN_CONF_DIR) says of file systems as spark.hadoop.* settings, where none is set
+/* Adds what HADOOP_CONF_DIR (or YARN_CONF_DIR) and hive-site.xml say as spark.hadoop.* settings, where none is set
  * already, and resolves spark.sql.warehouse.dir against fs.defaultFS if it is set. With spark.kerberos.keytab, this and
- * sc_remote_fetch first log the process in (net/sasl/kerberos.h). */
-struct sc_error *sc_hadoop_configure(struct sc_conf *conf);
+ * sc_remote_fetch first log the process in (net/sasl/kerberos.h). `prefers_metastore` is as in metastore.h. */
+struct sc_error *sc_hadoop_configure(struct sc_conf *conf, bool prefers_metastore);
 
 bool sc_is_remote_path(const char *path);
 /* Appends a whole remote file of at most 256 MiB. */

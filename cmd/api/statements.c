@@ -14,15 +14,19 @@
 #include "roles/common/value/datetime/zone.h"
 #include "roles/common/formats/format.h"
 #include "hadoop.h"
+#include "metastore.h"
 #include "roles/common/conf/storage.h"
 #include "roles/driver/cluster/local_cluster.h"
 #include "roles/driver/dispatch/dispatch.h"
 
-/* Tables that outlive the application, as with Hive's metastore. */
+/* Tables that outlive the application: in a metastore, or else in the warehouse. */
 static struct sc_error *open_catalog(struct sc_client *c) {
     const struct sc_storage *storage;
     const char *kind = sc_conf_str(&c->conf, SC_K_CATALOG_IMPLEMENTATION);
+    bool has_metastore;
     if (strcmp(kind, "hive") != 0) return NULL;
+    SC_TRY(sc_metastore_attach(c->catalog, &c->conf, &has_metastore));
+    if (has_metastore) return NULL;
     const char *folder = sc_arena_printf(&c->conf.mem, "%s/_catalog", sc_conf_str(&c->conf, SC_K_WAREHOUSE_DIR));
     SC_TRY_ALLOC(folder);
     SC_TRY(sc_storage_with_conf(&c->conf.mem, sc_stores_root(sc_engine_stores(c->engine)), &c->conf, NULL, &storage));
@@ -34,7 +38,8 @@ struct sc_error *sc_client_start_engine(struct sc_client *c, const char *default
     SC_TRY(sc_warnings_new(c->keeps_warnings ? NULL : stderr, &c->warnings));
     SC_TRY(sc_conf_apply_spark_version(&c->conf));
     sc_conf_warn_all_ignored(sc_warnings_sink(c->warnings), &c->conf);
-    SC_TRY(sc_hadoop_configure(&c->conf));
+    if (!c->prefers_metastore) sc_metastore_warn_unused(sc_warnings_sink(c->warnings), &c->conf);
+    SC_TRY(sc_hadoop_configure(&c->conf, c->prefers_metastore));
     SC_TRY(sc_local_cluster_configure(&c->conf));
     const struct sc_engine_options options = {name ? name : default_name, &c->bus, sc_warnings_sink(c->warnings), sc_interrupt_token(), c->uses_python};
     SC_TRY(sc_engine_start(&c->conf, &options, &c->engine));

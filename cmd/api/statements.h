@@ -13,6 +13,7 @@ struct sc_client {
     struct sc_conf conf;     /* set before sc_client_start */
     struct sc_bus bus;       /* subscribe before sc_client_start */
     bool keeps_warnings;     /* set before sc_client_start: they wait for sc_warnings_next instead of going to stderr */
+    bool prefers_metastore;  /* set before sc_client_start: see metastore.h */
     bool uses_python;        /* set before sc_client_start: executors need room for Python workers */
     struct sc_warnings *warnings;
     struct sc_engine *engine;

@@ -3,6 +3,7 @@
 #include <poll.h>
 
 #include "cmd/api/hadoop.h"
+#include "cmd/api/metastore.h"
 #include "cmd/api/installation.h"
 #include "cmd/api/warnings.h"
 #include "cmd/cmd.h"
@@ -38,7 +39,7 @@ static struct sc_error *open_deployment(struct deployment *d, struct sc_conf *co
                       {"feature", SC_F("cluster deploy mode on %s (use --deploy-mode client)", manager->name)});
     d->ops = manager->drivers;
     SC_TRY(sc_warnings_new(stderr, &d->warnings));
-    SC_TRY(sc_hadoop_configure(conf));
+    SC_TRY(sc_hadoop_configure(conf, false));
     SC_TRY(sc_stores_new(&(struct sc_stores_options){sc_storage_local(), "/tmp"}, &d->stores));
     d->context = (struct sc_manager_context){.conf = conf,
                                              .master = master,
@@ -156,6 +157,7 @@ static struct sc_error *submit(struct deployment *d, struct sc_conf *conf, char 
     if (waits && !sc_str_ieqc(word, "true") && !sc_str_ieqc(word, "false"))
         return SC_ERR(CONFIG_INVALID, {"confValue", waits}, {"confName", d->ops->wait_key}, {"source", "configuration"},
                       {"reason", "expected true or false"});
+    SC_TRY(sc_metastore_delegate(&d->mem, &d->context));
     SC_TRY(d->ops->submit(&d->context, argv, &d->mem, &id));
     printf("%s\n", id);
     print_spark_line(d, id, NULL);

@@ -53,7 +53,7 @@ static struct sc_error *configure(struct server *s, const struct options *o) {
     SC_TRY(sc_cmd_conf(&s->conf, "--conf", &o->settings));
     SC_TRY(set(&s->conf, SC_K_HISTORY_LOG_DIRECTORY, o->directory, "--dir"));
     SC_TRY(set(&s->conf, SC_K_HISTORY_UI_PORT, o->port, "--port"));
-    return sc_hadoop_configure(&s->conf);
+    return sc_hadoop_configure(&s->conf, false);
 }
 
 static uint32_t count(const struct sc_conf *conf, enum sc_conf_key key) {

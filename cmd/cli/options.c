@@ -163,12 +163,15 @@ struct sc_error *sc_cmd_conf(struct sc_conf *c, const char *option, const struct
     return NULL;
 }
 
-struct sc_error *sc_cmd_defaults(struct sc_conf *c, const char *properties_file) {
-    char path[4096];
+const char *sc_cmd_conf_directory(char *buf, size_t cap) {
     const char *dir = getenv("SPARK_CONF_DIR"), *home = getenv("SPARK_HOME");
+    return dir ? dir : home ? sc_fmt_into(buf, cap, "%s/conf", home) : "/etc/sparkc";
+}
+
+struct sc_error *sc_cmd_defaults(struct sc_conf *c, const char *properties_file) {
+    char directory[4096], path[4096];
     if (properties_file) return load(c, properties_file, true);
-    if (!dir && !home) dir = "/etc/sparkc";
-    snprintf(path, sizeof path, "%s%s/spark-defaults.conf", dir ? dir : home, dir ? "" : "/conf");
+    snprintf(path, sizeof path, "%s/spark-defaults.conf", sc_cmd_conf_directory(directory, sizeof directory));
     return load(c, path, false);
 }
 

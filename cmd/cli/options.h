@@ -31,7 +31,9 @@ bool sc_cmd_port(const char *cmd, const char *name, const char *text, uint16_t *
 bool sc_cmd_count(const char *cmd, const char *name, const char *text, uint32_t *ret); /* 1 or more */
 bool sc_cmd_size(const char *cmd, const char *name, const char *text, uint64_t *ret);  /* "2g"; a bare number counts MiB */
 
-/* spark-defaults.conf: the file named, else the one in $SPARK_CONF_DIR or $SPARK_HOME/conf, if there is one. */
+/* $SPARK_CONF_DIR, $SPARK_HOME/conf or /etc/sparkc; it may lie in `buf`. */
+const char *sc_cmd_conf_directory(char *buf, size_t cap);
+/* spark-defaults.conf: the file named, else the one in that directory, if there is one. */
 struct sc_error *sc_cmd_defaults(struct sc_conf *c, const char *properties_file);
 /* Settings on the command line: KEY=VALUE each; `option` is for errors. */
 struct sc_error *sc_cmd_conf(struct sc_conf *c, const char *option, const struct sc_opt_list *settings);

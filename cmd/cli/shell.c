@@ -1,6 +1,20 @@
 /* sparkc shell: Python's REPL with a Spark session, as `pyspark` starts it. */
+#include "cmd/api/hadoop.h"
 #include "cmd/cmd.h"
 #include "cmd/python/launch.h"
+
+/* As in Spark's shell, a metastore is used without enableHiveSupport(). The engine reads the site files again. */
+static struct sc_error *prefer_metastore(struct sc_app_flags *f, struct sc_conf *conf) {
+    const char *key = sc_conf_info(SC_K_CATALOG_IMPLEMENTATION)->key;
+    struct sc_conf whole = {0};
+    struct sc_error *e = sc_app_flags_conf(f, &whole);
+    if (!e)
+        e = sc_hadoop_configure(&whole, true);
+    if (!e && sc_conf_explicit(&whole, key))
+        e = sc_conf_set(conf, sc_str_c(key), sc_str_c(sc_conf_explicit(&whole, key)), "the metastore");
+    sc_conf_free(&whole);
+    return e;
+}
 
 int sc_cmd_shell(int argc, char **argv) {
     struct sc_app_flags f = {.takes_files = true};
@@ -21,6 +35,8 @@ int sc_cmd_shell(int argc, char **argv) {
     l.ipython = ipython != NULL;
     struct sc_conf conf = {0};
     struct sc_error *e = sc_app_flags_conf(&f, &conf);
+    if (!e && !l.remote)
+        e = prefer_metastore(&f, &conf);
     status = sc_cmd_fail(e ? e : sc_python_exec(&conf, &l));
     sc_conf_free(&conf);
     return status;

@@ -3,6 +3,7 @@
 
 #include "cmd/api/application.h"
 #include "cmd/cmd.h"
+#include "roles/common/conf/catalogs.h"
 #include "cmd/shell/console.h"
 #include "cmd/shell/editor.h"
 #include "cmd/interrupt.h"
@@ -37,12 +38,24 @@ static struct sc_error *prepare(struct sc_client *c, const struct options *o, bo
 
 static bool reads_stdin(const struct options *o) { return !o->query && (!o->file || !strcmp(o->file, "-")); }
 
+/* The rest of --hiveconf is for the session, which starts when the metastore has been chosen. */
+static struct sc_error *take_metastore_settings(struct sc_client *c, const struct options *o) {
+    for (size_t i = 0; i < o->hive_conf.n; i++) {
+        const char *pair = o->hive_conf.v[i], *eq = strchr(pair, '=');
+        const struct sc_str key = {pair, eq ? (size_t)(eq - pair) : 0};
+        if (eq && sc_is_metastore_key(key)) SC_TRY(sc_conf_set(&c->conf, key, sc_str_c(eq + 1), "--hiveconf"));
+    }
+    return NULL;
+}
+
 static int run(struct sc_client *c, const struct options *o, struct sc_str text, bool interactive) {
     const struct sc_print to = {.rows = stdout, .notes = o->silent ? NULL : stderr, .echo = o->verbose ? stdout : NULL};
     bool quit = false;
     struct sc_error *e = o->silent ? NULL : sc_client_progress(c);
     sc_interrupt_begin();
     if (interactive) sc_editor_locale();
+    c->prefers_metastore = true;
+    if (!e) e = take_metastore_settings(c, o);
     if (!e) e = sc_client_start(c, "SparkSQL");
     if (!e) e = prepare(c, o, &quit);
     if (!e && !quit && interactive) return sc_console_run(c, &to);

@@ -59,7 +59,7 @@ static struct sc_error *configure(struct server *x) {
         return SC_ERR(PROTOCOL, {"peer", "Python"}, {"reason", "it has sent settings twice"});
     for (uint32_t i = 0; i + 1 < x->n_words; i += 2)
         SC_TRY(sc_conf_set(&x->conf, x->words[i], x->words[i + 1], "the application"));
-    SC_TRY(sc_hadoop_configure(&x->conf));
+    SC_TRY(sc_hadoop_configure(&x->conf, false));
     SC_TRY(sc_stores_new(&(struct sc_stores_options){sc_storage_local(), directory ? directory : "/tmp"}, &x->stores));
     return sc_storage_with_conf(&x->mem, sc_stores_root(x->stores), &x->conf, NULL, &x->storage);
 }

@@ -17,6 +17,7 @@ static int run_sql(const char *path, struct sc_conf *conf) {
     bool quit;
     const struct sc_print to = {.rows = stdout, .notes = stderr};
     *conf = (struct sc_conf){0};
+    c.prefers_metastore = true;
     struct sc_error *e = sc_is_remote_path(path) ? sc_remote_fetch(&c.conf, path, &text) : sc_cmd_read(path, (size_t)256 << 20, &text);
     if (!e) e = sc_client_progress(&c);
     if (!e) e = sc_client_start(&c, path);

@@ -1,5 +1,7 @@
 #include "credentials.h"
 
+#include <sodium.h>
+
 #include "net/http/client/text.h"
 
 #define MAGIC "HDTS"
@@ -133,6 +135,15 @@ Hadoop__Token *sc_hadoop_parse_token(struct sc_arena *a, struct sc_str bytes) {
     struct sc_reader r = sc_reader(bytes.p, bytes.n);
     Hadoop__Token *token = get_token(a, &r);
     return r.failed ? NULL : token;
+}
+
+Hadoop__Token *sc_hadoop_token_from_text(struct sc_arena *a, struct sc_str text) {
+    unsigned char *bytes = text.n ? sc_arena_alloc(a, text.n) : NULL;
+    size_t n = 0;
+    if (!bytes ||
+        sodium_base642bin(bytes, text.n, text.p, text.n, "=\r\n", &n, NULL, sodium_base64_VARIANT_URLSAFE_NO_PADDING))
+        return NULL;
+    return sc_hadoop_parse_token(a, (struct sc_str){(const char *)bytes, n});
 }
 
 /* The identifier: a version, the owner, the renewer and the real user, then the two dates. */

@@ -24,6 +24,8 @@ void sc_hadoop_put_credentials(struct sc_buf *b, Hadoop__Credential *const *toke
 
 /* The reverse of sc_hadoop_put_token, in `a`. NULL: it is not valid, or memory ran out. */
 Hadoop__Token *sc_hadoop_parse_token(struct sc_arena *a, struct sc_str bytes);
+/* The same from the text that stands in a URL. */
+Hadoop__Token *sc_hadoop_token_from_text(struct sc_arena *a, struct sc_str text);
 /* Of a delegation token, since 1970: when it was issued, and beyond when it cannot be renewed. False: it is none. */
 bool sc_hadoop_token_dates(const Hadoop__Token *token, int64_t *ret_issued_ms, int64_t *ret_last_ms);
 /* With copies of both, in `a`. NULL when memory runs out. */

@@ -59,41 +59,48 @@ static const char *value_of(const void *values, struct sc_str key) {
 
 /* The files also hold the daemons' settings, and their passwords. */
 static bool concerns_clients(struct sc_str key) {
-    static const char *const prefixes[] = {"fs.",
-                                           "google.cloud.auth.",
-                                           "hadoop.security.authentication",
-                                           "hadoop.security.credential.provider.path",
-                                           "hadoop.security.token.service.use_ip",
-                                           "dfs.data.transfer.protection",
-                                           "dfs.encrypt.data.transfer",
-                                           "dfs.blocksize",
-                                           "dfs.client.failover.max.attempts",
-                                           "dfs.client.failover.sleep.",
-                                           "dfs.http.client.failover.",
-                                           "dfs.ha.namenodes.",
-                                           "dfs.http.policy",
-                                           "dfs.namenode.http",
-                                           "dfs.namenode.rpc-address",
-                                           "dfs.replication",
-                                           "hadoop.rpc.protection",
-                                           "mapreduce.fileoutputcommitter.marksuccessfuljobs",
-                                           "yarn.resourcemanager.address",
-                                           "yarn.resourcemanager.connect.max-wait.ms",
-                                           "yarn.resourcemanager.ha.enabled",
-                                           "yarn.resourcemanager.ha.rm-ids",
-                                           "yarn.resourcemanager.hostname",
-                                           "yarn.resourcemanager.principal",
-                                           "yarn.resourcemanager.scheduler.address"};
+    static const char *const prefixes[] = {
+        "fs.",
+        "google.cloud.auth.",
+        "hadoop.security.authentication",
+        "hadoop.security.credential.provider.path",
+        "hadoop.security.token.service.use_ip",
+        "dfs.data.transfer.protection",
+        "dfs.encrypt.data.transfer",
+        "dfs.blocksize",
+        "dfs.client.failover.max.attempts",
+        "dfs.client.failover.sleep.",
+        "dfs.http.client.failover.",
+        "dfs.ha.namenodes.",
+        "dfs.http.policy",
+        "dfs.namenode.http",
+        "dfs.namenode.rpc-address",
+        "dfs.replication",
+        "hadoop.rpc.protection",
+        "mapreduce.fileoutputcommitter.marksuccessfuljobs",
+        "yarn.resourcemanager.address",
+        "yarn.resourcemanager.connect.max-wait.ms",
+        "yarn.resourcemanager.ha.enabled",
+        "yarn.resourcemanager.ha.rm-ids",
+        "yarn.resourcemanager.hostname",
+        "yarn.resourcemanager.principal",
+        "yarn.resourcemanager.scheduler.address",
+#define SC_METASTORE_KEY(key) key,
+#include "base/metastore_keys.def"
+#undef SC_METASTORE_KEY
+    };
     for (size_t i = 0; i < SC_COUNTOF(prefixes); i++)
         if (sc_str_starts(key, sc_str_c(prefixes[i])))
             return true;
     return false;
 }
 
-static struct sc_error *read_all(struct configuration *x, struct sc_arena *a, struct sc_setting **ret, size_t *ret_n) {
-    SC_TRY(read_file(x, "core-site.xml", 0, true));
-    SC_TRY(read_file(x, "hdfs-site.xml", 0, true));
-    SC_TRY(read_file(x, "yarn-site.xml", 0, true));
+static struct sc_error *read_all(struct configuration *x, const char *only, struct sc_arena *a, struct sc_setting **ret,
+                                 size_t *ret_n) {
+    static const char *const files[] = {"core-site.xml", "hdfs-site.xml", "yarn-site.xml", SC_HIVE_SITE};
+    for (size_t i = 0; i < SC_COUNTOF(files); i++)
+        if (!only || !strcmp(files[i], only))
+            SC_TRY(read_file(x, files[i], 0, true));
     SC_TRY_ALLOC(*ret = SC_NEW_N(a, struct sc_setting, x->values.n));
     for (uint32_t i = 0; i < x->values.n; i++) {
         const struct sc_map_entry *entry = &x->values.entries[i];
@@ -111,10 +118,10 @@ static struct sc_error *read_all(struct configuration *x, struct sc_arena *a, st
 }
 
 struct sc_error *sc_stores_read_hadoop_conf(struct sc_stores *s, struct sc_arena *a, const char *directory,
-                                            struct sc_setting **ret, size_t *ret_n) {
+                                            const char *only, struct sc_setting **ret, size_t *ret_n) {
     struct configuration x = {s, directory};
     *ret_n = 0;
-    struct sc_error *e = read_all(&x, a, ret, ret_n);
+    struct sc_error *e = read_all(&x, only, a, ret, ret_n);
     sc_arena_free(&x.text.mem);
     return e;
 }

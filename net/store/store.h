@@ -33,8 +33,11 @@ const struct sc_storage *sc_stores_root(struct sc_stores *s);
 /* The idle Kafka clients that are kept with the other connections of a storage; NULL if it is not one of these. */
 struct sc_kafka_pool *sc_stores_kafka_pool(const struct sc_storage *storage);
 
-/* What the *-site.xml files in `directory` say about file systems and ResourceManagers, variables expanded. In `a`. */
+#define SC_HIVE_SITE "hive-site.xml"
+
+/* What the *-site.xml files in `directory` say about file systems, ResourceManagers and metastores, variables expanded.
+ * In `a`. `only` names one of them, or is NULL. */
 struct sc_error *sc_stores_read_hadoop_conf(struct sc_stores *s, struct sc_arena *a, const char *directory,
-                                            struct sc_setting **ret, size_t *ret_n);
+                                            const char *only, struct sc_setting **ret, size_t *ret_n);
 
 #endif

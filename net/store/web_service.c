@@ -1,6 +1,7 @@
 #include "web_service.h"
 
 #include "base/map.h"
+#include "base/uri.h"
 #include "net/loop/loop.h"
 #include "private.h"
 #include "retry.h"
@@ -160,7 +161,7 @@ static struct sc_error *prepare(struct sc_remote_call *c, const struct sc_remote
     for (uint32_t i = 0; i < s->n_headers; i++)
         if (sc_str_eqc(s->headers[i].key, "authorization"))
             x->proof = authorization = s->headers[i].value.p;
-    sc_add_header(request, "content-type", r->json.n ? "application/json" : NULL);
+    sc_add_header(request, "content-type", !r->json.n ? NULL : r->content_type ? r->content_type : "application/json");
     sc_add_header(request, s->aws.service ? "original-authorization" : "authorization", authorization);
     add_own_headers(s, true, request);
     if (s->aws.service)
@@ -198,15 +199,26 @@ static struct sc_str without_secrets(struct exchange *x, const char *text) {
     return (struct sc_str){copy, n};
 }
 
+/* AWS has "__type", perhaps after a namespace, and Unity Catalog "error_code". */
+static const char *type_of(const json_t *error) {
+    static const char *const members[] = {"type", "error_code", "__type"};
+    for (size_t i = 0; i < SC_COUNTOF(members); i++) {
+        const char *type = json_string_value(json_object_get(error, members[i]));
+        if (type)
+            return strchr(type, '#') ? strchr(type, '#') + 1 : type;
+    }
+    return NULL;
+}
+
 static void read_refusal(struct exchange *x, struct sc_str body) {
     json_t *root = sc_json_of(body);
     const json_t *error = json_is_object(json_object_get(root, "error")) ? json_object_get(root, "error") : root;
-    const char *type = json_string_value(json_object_get(error, "type"));
-    type = type ? type : json_string_value(json_object_get(error, "error_code")); /* Unity Catalog's */
+    const char *type = type_of(error);
+    const json_t *message = json_object_get(error, json_object_get(error, "Message") ? "Message" : "message");
     const bool is_name = type && !type[strspn(type, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz")] &&
                          sc_str_ends(sc_str_c(type), SC_STR("Exception"));
     x->type = is_name ? sc_str_c(sc_text_printf(&x->call.text, "%.100s", type)) : without_secrets(x, type);
-    x->reason = without_secrets(x, json_string_value(json_object_get(error, "message")));
+    x->reason = without_secrets(x, json_string_value(message));
     json_decref(root);
 }
 
@@ -225,7 +237,7 @@ static struct sc_error *judge(struct sc_remote_call *c, const struct sc_remote_o
         c->retry = status == 401 || status == STATUS_EXPIRED ? SC_RETRY_CREDENTIAL : SC_RETRY_NEVER;
     if (status == 401 || status == 403 || status == STATUS_EXPIRED)
         return sc_store_call_fail(c, SC_E_STORAGE_DENIED, "%s; check %s", answer, x->service->credential_settings);
-    if (status == 429 || status == 503)
+    if (status == 429 || status == 503 || sc_str_eqc(x->type, "ThrottlingException"))
         c->retry = SC_RETRY_THROTTLED;
     else if (status == 408 || status == 502 || status == 504)
         c->retry = SC_RETRY_LATER;
@@ -262,6 +274,39 @@ static struct sc_error *exchange(struct sc_arena *a, struct exchange *x, struct 
     ret->type = sc_arena_str(a, x->type);
     ret->reason = sc_arena_str(a, x->reason);
     return ret->body.p && ret->type.p && ret->reason.p ? NULL : sc_error_no_memory();
+}
+
+/* S3's default region would silently be another catalog. */
+static struct sc_error *locate(struct sc_arena *a, struct sc_remote_call *c, struct sc_web_service *s,
+                               const char *region_setting) {
+    const char *region = s->aws.region, *uri = s->uri;
+    char variable[64];
+    region = region ? region : sc_remote_variable(c->client, "AWS_REGION");
+    region = region ? region : sc_remote_variable(c->client, "AWS_DEFAULT_REGION");
+    region = region ? region : sc_aws_profile_value(c, NULL, "region");
+    c->path = sc_str_c(s->name);
+    if (!region || !sc_s3_is_region(sc_str_c(region)))
+        return sc_store_call_fail(c, SC_E_STORAGE_SETTING, "it has no valid region; set %s or AWS_REGION",
+                                  region_setting);
+    (void)snprintf(variable, sizeof variable, "AWS_ENDPOINT_URL_%s", s->aws.service);
+    for (char *p = variable; *p; p++)
+        *p = sc_upper(*p);
+    uri = uri ? uri : sc_remote_variable(c->client, variable);
+    uri = uri ? uri : sc_remote_variable(c->client, "AWS_ENDPOINT_URL");
+    uri = uri ? uri : sc_text_printf(&c->text, "%s.%s.%s", s->aws.service, region, sc_s3_domain(region));
+    s->uri = sc_arena_printf(a, "%s%s", sc_uri_has_scheme(uri) ? "" : "https://", uri);
+    s->aws.region = sc_arena_strdup(a, region);
+    return s->uri && s->aws.region ? NULL : sc_error_no_memory();
+}
+
+struct sc_error *sc_web_service_locate_aws(struct sc_arena *a, struct sc_web_service *s, const char *region_setting) {
+    const struct sc_storage_view *view = sc_view_of(s->storage);
+    struct sc_remote_call call = {0};
+    if (!view)
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "web services in a session without remote storage"});
+    struct sc_storage_view own = *view;
+    struct sc_error *e = sc_store_call_begin(&own, "use", SC_STR(SIGNER_PATH), &call);
+    return sc_store_call_end(view->stores, &call, e ? e : locate(a, &call, s, region_setting));
 }
 
 struct sc_error *sc_web_service_send(struct sc_arena *a, const struct sc_web_service *s,

@@ -37,12 +37,13 @@ struct sc_web_service {
 struct sc_web_service_request {
     const char *action; /* "Cannot ACTION NAME: …" */
     const char *method;
-    const char *resource;    /* below the URI, from its slash; percent-encoded */
-    const char *query;       /* percent-encoded and sorted by name; may be NULL */
-    struct sc_str json;      /* the body; may be empty */
-    struct sc_setting extra; /* one more header, unless its name is empty */
-    bool is_change;          /* it is never sent again once the service may have acted on it */
-    bool is_brief;           /* it is retried for seconds at most */
+    const char *resource;     /* below the URI, from its slash; percent-encoded */
+    const char *query;        /* percent-encoded and sorted by name; may be NULL */
+    struct sc_str json;       /* the body; may be empty */
+    struct sc_setting extra;  /* one more header, unless its name is empty */
+    bool is_change;           /* it is never sent again once the service may have acted on it */
+    bool is_brief;            /* it is retried for seconds at most */
+    const char *content_type; /* of the body; NULL: application/json */
 };
 
 struct sc_web_service_response { /* its strings are NUL-terminated */
@@ -56,5 +57,8 @@ struct sc_web_service_response { /* its strings are NUL-terminated */
  * results are STORAGE_DENIED, STORAGE_FAILED or STORAGE_SETTING. *ret lies in `a`. */
 struct sc_error *sc_web_service_send(struct sc_arena *a, const struct sc_web_service *s,
                                      const struct sc_web_service_request *r, struct sc_web_service_response *ret);
+/* For one of AWS's own services: fills in, in `a`, its region and its URI unless it has them. They come from AWS's
+ * variables and profile. STORAGE_SETTING names `region_setting` if there is no region. */
+struct sc_error *sc_web_service_locate_aws(struct sc_arena *a, struct sc_web_service *s, const char *region_setting);
 
 #endif

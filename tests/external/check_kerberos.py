@@ -16,6 +16,7 @@ import traceback
 from pathlib import Path
 
 import kerberos_cluster
+import metastore_server
 import servers
 import yarn_cluster
 from harness import WAIT_S, environment, until
@@ -267,6 +268,16 @@ def privacy(c):
     c.round_trip(*protection("integrity,privacy"), *CLUSTER, *conf("executorEnv.LONG", "v" * 100_000))
 
 
+def a_driver_without_a_keytab_reaches_the_metastore(case):
+    job = case.file("job.sql", "SHOW DATABASES")
+    case.kinit()
+    with metastore_server.with_kerberos(case.cluster.realm, case.directory, "privacy,authentication") as settings:
+        servers.write_site(case.directory / "hive-site.xml", settings)
+        options = (*CLUSTER, "--files", "hive-site.xml")
+        assert case.run(*options, job) == case.run(*options, *protection("privacy"), job) == "default\n"
+        case.finish(case.start(*options, *conf("security.credentials.hive.enabled", "false"), job), 1)
+
+
 CASES = [
     ticket_cache_in_both_modes,
     keytab_leaves_the_ticket_cache_alone,
@@ -276,6 +287,7 @@ CASES = [
     outlives_its_tokens_in_cluster_mode,
     fails_when_its_only_tokens_expire,
     errors_name_the_remedy,
+    a_driver_without_a_keytab_reaches_the_metastore,
     privacy,
 ]
 

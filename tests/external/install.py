@@ -38,6 +38,7 @@ INSTALLERS = {
     "kafka": [kafka_broker.broker_jars, lambda: kafka_broker.spark_connector(pyspark.__version__)],
     "kubernetes": [node.install, spark_operator.install],
     "mesos": [cluster.install],
+    "metastore": [servers.delta_class_path, servers.delta_pyspark, servers.iceberg_class_path, servers.iceberg_pyspark],
     "parquet": [lambda: servers.avro_jar(pyspark.__version__)],
     "projects": [servers.delta_class_path, *(suite.archive for suite in SUITES)],
     "s3": [servers.minio_program],

@@ -200,7 +200,7 @@ def test_kinds_of_catalogs(sandbox):
         "a.type": "rest",
         "b.type": "hadoop",
         "spark_catalog.type": "hive",
-        "c.type": "glue",
+        "c.type": "nessie",
         "d.catalog-impl": "a.B",
     }
     lines = [f"spark.conf.set('spark.sql.catalog.{key}', '{kind}')\n" for key, kind in kinds.items()]

@@ -150,9 +150,9 @@ def tables_are_known_by_their_whole_names(directory):
 
 def other_catalogs_fail_by_name(directory):
     query = "SELECT * FROM ice.db.t"
-    for kind in "hive", "glue", "nessie", "jdbc", "novel":
+    for kind in "nessie", "jdbc", "novel":
         fails(directory, query, "UNSUPPORTED_FEATURE", f"type {kind}", settings={**HADOOP, f"{ICE}.type": kind})
-    fails(directory, query, "type hive", settings={ICE: CLASS})
+    fails(directory, query, "hive.metastore.uris", settings={ICE: CLASS})
     fails(directory, query, "org.example.Catalog", settings={ICE: "org.example.Catalog"})
     fails(directory, query, "warehouse", settings={ICE: CLASS, f"{ICE}.type": "hadoop"})
     fails(directory, query, "s3.sse.type", settings={**HADOOP, f"{ICE}.s3.sse.type": "kms"})

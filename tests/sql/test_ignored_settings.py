@@ -101,9 +101,9 @@ def a_misspelling_names_the_intended_key(directory):
 
 
 def a_warning_names_what_to_do_instead(directory):
-    settings = {"spark.ssl.enabled": "true", "spark.hadoop.hive.metastore.uris": "thrift://localhost:9083"}
+    settings = {"spark.ssl.enabled": "true", "spark.hadoop.hive.metastore.filter.hook": "a.B"}
     text = "".join(warnings(directory, *as_options(settings)))
-    assert "spark.sparkc.ui.tls.certificateFile" in text and "Hive metastore is not supported" in text, text
+    assert "spark.sparkc.ui.tls.certificateFile" in text and "docs/metastore.md" in text, text
 
 
 def a_library_warns_unless_it_is_built_in(directory):

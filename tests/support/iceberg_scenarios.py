@@ -19,10 +19,10 @@ def settings(warehouse):
     }
 
 
-def load():
+def load(path=FILE):
     """For each title, pairs of a statement and its answer."""
     scenarios = {}
-    for line in FILE.read_text().splitlines():
+    for line in path.read_text().splitlines():
         if line.startswith("# "):
             steps = scenarios[line[2:]] = []
         elif line.startswith(INDENT):
@@ -32,8 +32,8 @@ def load():
     return scenarios
 
 
-def store(scenarios):
-    with FILE.open("w") as file:
+def store(scenarios, path=FILE):
+    with path.open("w") as file:
         for title, steps in scenarios.items():
             print("#", title, file=file)
             for statement, answer in steps:

@@ -29,7 +29,7 @@ COMMON_ORDER = [
 ]
 # Likewise roles/driver. "tables/*" is each provider by itself.
 DRIVER_ORDER = [
-    ["commit", "compiler", "scheduler"],
+    ["commit", "compiler", "metastore", "scheduler"],
     ["catalog", "cluster"],
     ["app"],
     ["session"],

@@ -19,8 +19,9 @@ SOURCES = {
 HANDLES = {"file", "lock", "manager", "sink"}
 # Release 0.1.0 had two types of each name, and its files are not renamed.
 OLDER = {"block_reader", "call", "frame", "node", "opt", "process", "run", "storage", "stream", "verdict", "worker"}
-# The formats themselves, and the translation of Hive's SerDes to them.
+# The formats themselves, and the translation of Hive's SerDes and a metastore's entries to them.
 KNOW_FORMATS = ("roles/common/formats/", "roles/driver/tables/files/serde.c", "roles/driver/compiler/parser/serde.c")
+KNOW_FORMATS += ("roles/driver/tables/files/hive_avro.c", "roles/driver/catalog/external/")
 
 
 def repeated_tags(sources):

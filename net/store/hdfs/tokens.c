@@ -1,7 +1,5 @@
 #include "tokens.h"
 
-#include <sodium.h>
-
 #include "base/uri.h"
 #include "hdfs.h"
 #include "net/hadoop/credentials.h"
@@ -57,15 +55,6 @@ static struct sc_error *name_service(struct sc_remote_call *c, const char **ret)
     return NULL;
 }
 
-/* NULL: it is not valid, or memory ran out. */
-static Hadoop__Token *decode(struct sc_arena *a, const char *text) {
-    size_t n = strlen(text);
-    unsigned char *bytes = sc_arena_alloc(a, n);
-    if (!bytes || sodium_base642bin(bytes, n, text, n, "=\r\n", &n, NULL, sodium_base64_VARIANT_URLSAFE_NO_PADDING))
-        return NULL;
-    return sc_hadoop_parse_token(a, (struct sc_str){(const char *)bytes, n});
-}
-
 /* Only a renewal tells how long a token lasts without the next one. */
 static struct sc_error *ask_expiry(struct sc_remote_call *c, const char *text, int64_t *ret_ms) {
     const char *query =
@@ -84,7 +73,7 @@ struct sc_error *sc_hdfs_issue_token(struct sc_remote_call *c, const char *renew
     int64_t issued_ms = 0;
     int64_t expires_ms = 0;
     SC_TRY(sc_namenode_token(c, renewer, &text));
-    Hadoop__Token *token = decode(a, text);
+    Hadoop__Token *token = sc_hadoop_token_from_text(a, sc_str_c(text));
     if (!token || !sc_hadoop_token_dates(token, &issued_ms, &expires_ms))
         return sc_store_call_invalid_response(c);
     if (!renewer)

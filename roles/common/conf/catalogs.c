@@ -92,13 +92,33 @@ bool sc_is_unity_catalog_option(struct sc_str option) {
     return is_among(option, plain, SC_COUNTOF(plain)) || is_among(bare, known, SC_COUNTOF(known));
 }
 
-/* The session's catalog stands in for a Hive metastore. */
+bool sc_is_metastore_key(struct sc_str key) {
+    static const char *const known[] = {
+#define SC_METASTORE_KEY(name) name,
+#include "base/metastore_keys.def"
+#undef SC_METASTORE_KEY
+    };
+    const char *prefix = sc_str_starts(key, SC_STR(SC_HADOOP_PREFIX)) ? SC_HADOOP_PREFIX
+                         : sc_str_starts(key, SC_STR("spark."))       ? "spark."
+                                                                      : "";
+    return is_among(sc_str_sub(key, strlen(prefix), key.n), known, SC_COUNTOF(known));
+}
+
+static bool is_metastore_option(struct sc_str option) {
+    static const char *const known[] = {"glue.endpoint", "glue.id", "glue.skip-archive"};
+    const struct sc_str hadoop = SC_STR("hadoop.");
+    return is_among(option, known, SC_COUNTOF(known)) ||
+           (sc_str_starts(option, hadoop) && sc_is_metastore_key(sc_str_sub(option, hadoop.n, option.n)));
+}
+
 static bool is_implemented_kind(struct sc_str value, bool is_session) {
     static const char *const classes[] = {"org.apache.iceberg.hadoop.HadoopCatalog",
                                           "org.apache.iceberg.rest.RESTCatalog"};
-    if (is_session)
-        return sc_str_ieqc(value, "hive") || sc_str_eqc(value, "org.apache.iceberg.hive.HiveCatalog");
-    return sc_str_ieqc(value, "hadoop") || sc_str_ieqc(value, "rest") || is_among(value, classes, SC_COUNTOF(classes));
+    if (sc_str_ieqc(value, "hive") || sc_str_eqc(value, "org.apache.iceberg.hive.HiveCatalog") ||
+        sc_str_ieqc(value, "glue") || sc_str_eqc(value, "org.apache.iceberg.aws.glue.GlueCatalog"))
+        return true;
+    return !is_session && (sc_str_ieqc(value, "hadoop") || sc_str_ieqc(value, "rest") ||
+                           is_among(value, classes, SC_COUNTOF(classes)));
 }
 
 bool sc_is_known_catalog_setting(struct sc_str key, struct sc_str value) {
@@ -126,6 +146,6 @@ bool sc_is_known_catalog_setting(struct sc_str key, struct sc_str value) {
         return is_implemented_kind(sc_str_trim(value), is_session);
     if (is_among(option, known, SC_COUNTOF(known)))
         return true;
-    return !is_session &&
-           (is_rest_option(option) || sc_is_unity_catalog_option(option) || sc_catalog_file_system_key(option).n > 0);
+    return !is_session && (is_rest_option(option) || is_metastore_option(option) ||
+                           sc_is_unity_catalog_option(option) || sc_catalog_file_system_key(option).n > 0);
 }

@@ -162,7 +162,8 @@ static bool is_default(const struct sc_conf_info *info, struct sc_str value) {
 }
 
 void sc_conf_warn_ignored(const struct sc_warner *w, struct sc_str key, struct sc_str value) {
-    if (!w || sc_conf_only_enables_built_in(key, value) || sc_is_known_catalog_setting(key, value))
+    if (!w || sc_conf_only_enables_built_in(key, value) || sc_is_known_catalog_setting(key, value) ||
+        sc_is_metastore_key(key))
         return;
     const struct sc_str library = sc_conf_missing_library(key, value);
     if (library.n)

@@ -5,6 +5,7 @@
 
 #include "base/vec.h"
 #include "caches.h"
+#include "external/external.h"
 #include "roles/common/plan/table_formats.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/path.h"
@@ -237,6 +238,14 @@ struct sc_error *sc_catalog_tables(struct sc_catalog *c, struct sc_arena *a, str
     return e;
 }
 
+/* Without the lock. Global temporary views, which the caller has looked at, and information_schema are ours. */
+static struct sc_error *find_external(struct sc_external *x, struct sc_str path, struct sc_str name, struct sc_table **ret) {
+    for (struct sc_str schema; !*ret && sc_path_next(&path, &schema);)
+        if (!sc_str_ieqc(schema, SC_GLOBAL_TEMP) && !sc_str_ieqc(schema, SC_INFORMATION_SCHEMA) && !sc_is_marked(schema))
+            SC_TRY(sc_external_find(x, schema, name, ret));
+    return NULL;
+}
+
 struct sc_error *sc_catalog_find(struct sc_catalog *c, const struct sc_scope *s, struct sc_hold *hold, const struct sc_str *parts,
                                  uint32_t n, const struct sc_table **ret) {
     struct sc_error *e = NULL;
@@ -254,6 +263,11 @@ struct sc_error *sc_catalog_find(struct sc_catalog *c, const struct sc_scope *s,
     }
     if (t) e = sc_hold_add(hold, sc_shared_ref(t));
     pthread_mutex_unlock(&c->lock);
+    if (!t && ours && c->warehouse.metastore_conf) {
+        if (!s->external) return SC_ERR(INTERNAL_ERROR, {"message", "A table was looked up without the statement's metastore."});
+        SC_TRY(find_external(s->external, searched, name, &t));
+        if (t) e = sc_hold_add(hold, sc_shared_ref(t));
+    }
     if (!e) *ret = t;
     while (!t && ours && sc_path_next(&searched, &schema))
         SC_TRY(sc_warehouse_check_missing(&c->warehouse, schema, name));
@@ -267,7 +281,7 @@ struct sc_catalog_caches *sc_catalog_caches(struct sc_catalog *c) {
 
 /* ---- on disk ---- */
 
-bool sc_catalog_lasts(const struct sc_catalog *c) { return c->warehouse.store.folder != NULL; }
+bool sc_catalog_lasts(const struct sc_catalog *c) { return c->warehouse.store.folder || c->warehouse.metastore_conf; }
 
 struct sc_warehouse *sc_catalog_warehouse(struct sc_catalog *c) {
     return &c->warehouse;

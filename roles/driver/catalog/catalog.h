@@ -1,7 +1,7 @@
 /* The catalog: which tables and views there are, and what a query has to know of the files behind them.
  *
- * One catalog (spark_catalog) serves all sessions of a driver; it lives in memory, and on disk too after sc_catalog_open. The functions here
- * change only the memory: statements change the catalog through transaction.h. Temporary views belong to a session and are kept
+ * One catalog (spark_catalog) serves all sessions of a driver; it lives in memory, and on disk too after sc_catalog_open, or in a metastore
+ * (external/external.h). Only sc_catalog_find and sc_catalog_fact go beyond the memory: statements use transaction.h for the rest. Temporary views belong to a session and are kept
  * in a sc_table_set of its own. Names are told apart without regard to case and kept in lower case.
  *
  * Tables and relations are immutable and counted: what a statement was planned with stays until its sc_hold is released, whatever
@@ -65,7 +65,11 @@ struct sc_table_column {
 struct sc_partition {
     struct sc_str name;     /* "a=1/b=2", escaped as a directory is */
     struct sc_str location; /* of its files: absolute, or relative to the table's path; empty: the same as `name` */
+    bool has_other_format;  /* than its table, as only a metastore can say */
 };
+
+struct sc_external;
+struct sc_external_listing;
 
 /* A table over files, or a view. */
 struct sc_table {
@@ -97,6 +101,9 @@ struct sc_table {
     bool tracks_partitions;     /* it has exactly those below; else, as in release 0.1.0, the directories under `path` decide */
     uint32_t n_partitions;
     struct sc_partition *partitions; /* sorted by name */
+    bool in_metastore;          /* it is a table of external/external.h, which has the next two */
+    bool partitions_pending;    /* it tracks partitions, and none of them has been listed */
+    const struct sc_external_listing *listing; /* what `partitions` were when they were listed; no copy has it */
     bool hive;                  /* a Hive-format table, whose INSERT OVERWRITE keeps the partitions that it does not write */
     bool parts_counted;         /* CREATE TABLE … AS SELECT counted the files of its partitions */
     uint32_t n_part_facts;
@@ -198,6 +205,7 @@ struct sc_scope {
     const struct sc_conf *conf;
     const struct sc_reader_env *env; /* to look into files with */
     struct sc_txn *txn;              /* the statement's; NULL: files are listed without locks */
+    struct sc_external *external;    /* the statement's; NULL: the catalog has no metastore */
     /* Asks a table's provider for its relation, with `open_arg`; sc_catalog_fact's arena and hold own the answer. */
     struct sc_error *(*open)(void *arg, const struct sc_table *t, const struct sc_relation **ret);
     /* For sc_catalog_fact, also with `open_arg`: as sc_catalog_find, in all catalogs. NULL: there is only this one. */

@@ -1,5 +1,7 @@
 #include "information.h"
 
+#include "external/external.h"
+
 #include "functions.h"
 #include "roles/common/column/collation.h"
 
@@ -142,7 +144,8 @@ static struct sc_error *put_schema(struct rows *r, const struct view *v, const s
     struct sc_str *names = NULL;
     uint32_t n_tables = 0, n_routines = 0;
     if (v->of_schema) v->of_schema(r, s);
-    if (v->of_table) SC_TRY(sc_catalog_tables(r->catalog, &r->mem, r->hold, s->name, &t, &n_tables));
+    if (v->of_table && r->scope->external) SC_TRY(sc_external_tables(r->scope->external, s->name, &t, &n_tables));
+    else if (v->of_table) SC_TRY(sc_catalog_tables(r->catalog, &r->mem, r->hold, s->name, &t, &n_tables));
     for (uint32_t i = 0; i < n_tables; i++) SC_TRY(v->of_table(r, t[i]));
     if (v->of_routine) SC_TRY(sc_catalog_functions(r->catalog, &r->mem, s->name, &names, &n_routines));
     for (uint32_t i = 0; i < n_routines; i++) {
@@ -153,16 +156,25 @@ static struct sc_error *put_schema(struct rows *r, const struct view *v, const s
     return NULL;
 }
 
+static struct sc_error *put_schemas(struct rows *r, const struct view *v) {
+    struct sc_schema_info *schemas = NULL;
+    struct sc_name_parts names = {0};
+    SC_TRY(r->scope->external ? sc_external_schema_names(r->scope->external, &names) : sc_catalog_schemas(r->catalog, &r->mem, &schemas, &names.n));
+    for (uint32_t i = 0; i < names.n; i++) {
+        struct sc_schema_info fetched;
+        if (!schemas) SC_TRY(sc_external_schema(r->scope->external, names.v[i], &fetched));
+        SC_TRY(put_schema(r, v, schemas ? &schemas[i] : &fetched));
+    }
+    return NULL;
+}
+
 /* ---- Views ---- */
 
 /* A first row of nulls gives the columns their types, also when no other follows. */
 static struct sc_error *put_query(struct rows *r, const struct view *v, const struct sc_table *t) {
-    struct sc_schema_info *schemas = NULL;
-    uint32_t n = 0;
     for (uint32_t i = 0; i < t->n_columns; i++)
         sc_put_fmt(&r->sql, "%sNULL::%s", i ? ", " : "SELECT * FROM VALUES (", t->columns[i].type->id == SC_T_INT ? "INT" : "STRING");
-    if (r->catalog) SC_TRY(sc_catalog_schemas(r->catalog, &r->mem, &schemas, &n));
-    for (uint32_t i = 0; i < n; i++) SC_TRY(put_schema(r, v, &schemas[i]));
+    if (r->catalog) SC_TRY(put_schemas(r, v));
     for (uint32_t i = 0; i < t->n_columns; i++) sc_put_fmt(&r->sql, "%s%s", i ? ", " : ") AS t(", t->columns[i].name.p);
     sc_put_fmt(&r->sql, ") WHERE %s IS NOT NULL", t->columns[0].name.p);
     return r->sql.failed ? sc_error_no_memory() : NULL;

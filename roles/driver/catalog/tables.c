@@ -140,6 +140,7 @@ struct sc_table *sc_table_copy(const struct sc_table *from) {
     struct sc_table *t = SC_NEW(&a, struct sc_table);
     if (!t) return NULL;
     *t = *from;
+    t->listing = NULL;
     bool (*copy_name)(struct sc_arena *, struct sc_str *) = t->catalog.n ? copy_str : lower;
     if (!copy_name(&a, &t->schema) || !copy_name(&a, &t->name) || !copy_str(&a, &t->catalog) || !copy_str(&a, &t->comment) || !copy_str(&a, &t->format) || !copy_str(&a, &t->path) ||
         !copy_str(&a, &t->view_text) || !copy_str(&a, &t->view_schema) || !copy_str(&a, &t->view_settings) || !copy_str(&a, &t->metric_text) || !copy_options(&a, &t->options, t->n_options) ||

@@ -1,5 +1,6 @@
 #include "transaction.h"
 
+#include "external/external.h"
 #include "intent.h"
 #include "roles/common/storage/path.h"
 
@@ -89,7 +90,11 @@ static struct sc_error *acquire(struct sc_txn *t, enum sc_txn_hold how) {
 }
 
 struct sc_error *sc_txn_lock(struct sc_txn *t) {
-    return t->hold == SC_TXN_EXCLUSIVE ? NULL : acquire(t, SC_TXN_EXCLUSIVE);
+    if (t->hold == SC_TXN_EXCLUSIVE)
+        return NULL;
+    if (t->external)
+        sc_external_forget(t->external);
+    return acquire(t, SC_TXN_EXCLUSIVE);
 }
 
 struct sc_error *sc_txn_begin(struct sc_txn *t) {
@@ -105,6 +110,29 @@ struct sc_error *sc_txn_begin(struct sc_txn *t) {
 }
 
 /* ---- reading ---- */
+
+struct sc_error *sc_txn_schema(struct sc_txn *t, struct sc_str name, struct sc_schema_info *ret) {
+    return t->external ? sc_external_schema(t->external, name, ret) : sc_catalog_schema(t->catalog, t->a, name, ret);
+}
+
+struct sc_error *sc_txn_schema_names(struct sc_txn *t, struct sc_name_parts *ret) {
+    struct sc_schema_info *schemas;
+    if (t->external)
+        return sc_external_schema_names(t->external, ret);
+    SC_TRY(sc_catalog_schemas(t->catalog, t->a, &schemas, &ret->n));
+    struct sc_str *names = SC_NEW_N(t->a, struct sc_str, ret->n);
+    SC_TRY_ALLOC(ret->v = names);
+    for (uint32_t i = 0; i < ret->n; i++)
+        names[i] = schemas[i].name;
+    return NULL;
+}
+
+struct sc_error *sc_txn_tables(struct sc_txn *t, struct sc_hold *hold, struct sc_str schema,
+                               const struct sc_table ***ret, uint32_t *ret_n) {
+    const bool is_ours = sc_str_ieqc(schema, SC_GLOBAL_TEMP) || sc_str_ieqc(schema, SC_INFORMATION_SCHEMA);
+    return t->external && !is_ours ? sc_external_tables(t->external, schema, ret, ret_n)
+                                   : sc_catalog_tables(t->catalog, t->a, hold, schema, ret, ret_n);
+}
 
 struct sc_error *sc_txn_read_begin(struct sc_txn *t) {
     if (!t || t->hold != SC_TXN_FREE)
@@ -248,11 +276,38 @@ static struct sc_error *announce(struct sc_txn *t, struct sc_warehouse *w, const
 
 static void warn_of_secret(const struct sc_txn *t, const struct sc_entry *e) {
     const struct sc_str secret = sc_entry_secret(e);
-    if (secret.n && sc_catalog_lasts(t->catalog))
+    if (secret.n && t->external)
+        sc_warn(t->locker.warner,
+                "The metastore keeps " SC_STR_FMT " of the table " SC_STR_FMT " in clear text, for all who may see the "
+                "table. Prefer a setting of the application.",
+                SC_STR_ARG(secret), SC_STR_ARG(e->name));
+    else if (secret.n && sc_catalog_lasts(t->catalog))
         sc_warn(t->locker.warner,
                 "The catalog keeps " SC_STR_FMT " of the table " SC_STR_FMT " in clear text, so only its owner and "
                 "group may read that table's entry. Prefer a setting of the application.",
                 SC_STR_ARG(secret), SC_STR_ARG(e->name));
+}
+
+struct external_commit {
+    struct sc_external *external;
+    const struct sc_change *change;
+};
+
+static struct sc_error *commit_externally(void *arg) {
+    const struct external_commit *c = arg;
+    struct sc_error *e = sc_external_commit(c->external, c->change);
+    sc_external_forget(c->external);
+    return e;
+}
+
+/* With a metastore, everything but the removal of obsolete files is the deciding step. */
+static struct sc_error *carry_out(struct sc_txn *t, struct sc_warehouse *w, const struct sc_change *change) {
+    struct external_commit external = {t->external, change};
+    const struct sc_change steps = {.obsolete = {change->obsolete.v, change->obsolete.n},
+                                    .remove_if_empty = change->remove_if_empty,
+                                    .decide = commit_externally,
+                                    .decide_arg = &external};
+    return sc_intent_run(w, t->external ? &steps : change, &t->locker);
 }
 
 struct sc_error *sc_txn_commit(struct sc_txn *t, const struct sc_change *change) {
@@ -262,10 +317,10 @@ struct sc_error *sc_txn_commit(struct sc_txn *t, const struct sc_change *change)
     SC_TRY(sc_lock_check(t->locker.storage, t->lock));
     struct sc_error *e = announce(t, w, change);
     if (!e)
-        e = sc_intent_run(w, change, &t->locker);
+        e = carry_out(t, w, change);
     for (size_t i = 0; i < change->entries.n && !e; i++) {
         warn_of_secret(t, &change->entries.v[i]);
-        e = sc_catalog_set(t->catalog, &change->entries.v[i]);
+        e = t->external ? NULL : sc_catalog_set(t->catalog, &change->entries.v[i]);
     }
     if (e)
         sc_warehouse_invalidate(w);

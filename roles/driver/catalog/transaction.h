@@ -7,6 +7,7 @@
 #ifndef SC_CATALOG_TRANSACTION_H
 #define SC_CATALOG_TRANSACTION_H
 
+#include "base/map.h"
 #include "base/vec.h"
 #include "catalog.h"
 #include "roles/driver/commit/lock.h"
@@ -41,6 +42,11 @@ struct sc_change {
     struct sc_str evidence[2];
     const struct sc_table *written; /* whose rows change; may be NULL */
     bool only_appends;              /* to `written` */
+    /* What a metastore must be told beyond the entries. */
+    const struct sc_map *written_partitions; /* of `written`, by name; may be NULL */
+    const struct sc_table *renamed;          /* the first entry is this table under its new name; may be NULL */
+    struct sc_str renamed_partition;         /* the partition that is added was this one; may be empty */
+    bool creates_schema, cascades, purges;
 };
 
 struct sc_txn_read {
@@ -58,6 +64,7 @@ struct sc_txn {
     struct sc_catalog *catalog;
     struct sc_arena *a; /* the statement's */
     struct sc_locker locker;
+    struct sc_external *external; /* NULL: the catalog has no metastore */
     SC_VEC(struct sc_txn_read) reads;
     bool has_committed;
     /* Private. */
@@ -76,6 +83,12 @@ struct sc_error *sc_txn_begin(struct sc_txn *t);
 /* The exclusive lock, with the catalog up to date; does nothing if it is held. Waits up to the locker's timeout. */
 struct sc_error *sc_txn_lock(struct sc_txn *t);
 void sc_txn_unlock(struct sc_txn *t); /* fine when it is not held */
+
+/* As those of catalog.h, in the memory or in the metastore. */
+struct sc_error *sc_txn_schema(struct sc_txn *t, struct sc_str name, struct sc_schema_info *ret);
+struct sc_error *sc_txn_schema_names(struct sc_txn *t, struct sc_name_parts *ret);
+struct sc_error *sc_txn_tables(struct sc_txn *t, struct sc_hold *hold, struct sc_str schema,
+                               const struct sc_table ***ret, uint32_t *ret_n);
 
 /* Around looking a table up and listing its files. They do nothing while the exclusive lock is held, or if t is NULL;
  * ending twice is fine. */

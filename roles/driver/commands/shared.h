@@ -40,9 +40,9 @@ struct sc_error *sc_run_point_at(struct sc_run *x, struct sc_table *t, struct sc
 /* Creates or adopts the table at t->path without an entry in any catalog, and describes it. */
 struct sc_error *sc_run_create_unregistered(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t, struct sc_table *ret);
 
-/* ---- ddl/external.c ---- */
+/* ---- ddl/lent.c ---- */
 /* CREATE TABLE in a catalog that has a lender. */
-struct sc_error *sc_run_create_external(struct sc_run *x, const struct sc_ast_create *c, const struct sc_namespace *ns);
+struct sc_error *sc_run_create_lent(struct sc_run *x, const struct sc_ast_create *c, const struct sc_namespace *ns);
 /* An error if t is lent, and the change would have to be recorded in its catalog. */
 struct sc_error *sc_run_check_alterable(struct sc_run *x, const struct sc_ast_alter *s, const struct sc_table *t, const char *operation);
 
@@ -84,6 +84,7 @@ struct sc_part {           /* a partition that there is */
     struct sc_str folder;  /* its name: "a=1/b=2" */
     struct sc_str directory; /* of its files; absolute */
     struct sc_str *values; /* one a column; .p NULL: null */
+    struct sc_str statistics; /* as sc_table.part_facts has them; may be empty */
 };
 /* The partitions of a table that agree with PARTITION (…), sorted. A column that the table is not partitioned by is an error. */
 struct sc_error *sc_run_partitions(struct sc_run *x, const struct sc_table *t, const struct sc_ast_partition *v, uint32_t n, struct sc_part **ret, uint32_t *ret_n);
@@ -95,7 +96,6 @@ struct sc_error *sc_run_check_partition_columns(struct sc_run *x, const struct s
 struct sc_error *sc_run_alter_partitions(struct sc_run *x, const struct sc_ast_alter *s, const struct sc_table *t, const char *operation);
 /* What the catalog knows of one: its files, and what ANALYZE found, empty when it was not asked. */
 struct sc_error *sc_run_partition_parameters(struct sc_run *x, const struct sc_table *t, const struct sc_part *part, const struct sc_option **ret, uint32_t *ret_n);
-struct sc_str sc_run_partition_statistics(const struct sc_table *t, const struct sc_part *part);
 /* PARTITIONS_NOT_FOUND, PARTITIONS_ALREADY_EXIST with what was said. */
 struct sc_error *sc_run_partition_error(struct sc_run *x, enum sc_error_class cls, const struct sc_table *t, const struct sc_ast_partition *v, uint32_t n);
 

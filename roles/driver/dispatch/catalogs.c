@@ -24,7 +24,7 @@ static struct sc_error *open_unity(struct sc_open_catalog *catalog) {
 struct sc_error *sc_run_open_catalog(struct sc_run *x, struct sc_str class_name, struct sc_open_catalog *catalog) {
     const bool is_iceberg = sc_str_eqc(class_name, SC_ICEBERG_CATALOG_CLASS);
     const struct sc_str name = catalog->name.n ? catalog->name : SC_STR(SC_CATALOG_NAME);
-    (void)x;
+    catalog->purge = sc_iceberg_purge;
     if (sc_str_eqc(class_name, SC_UNITY_CATALOG_CLASS))
         return open_unity(catalog);
     if (is_iceberg || sc_str_eqc(class_name, SC_ICEBERG_SESSION_CATALOG_CLASS))
@@ -38,5 +38,6 @@ struct sc_error *sc_run_open_catalog(struct sc_run *x, struct sc_str class_name,
                                        is_iceberg ? SC_ICEBERG_SESSION_CATALOG_CLASS
                                                   : SC_ICEBERG_CATALOG_CLASS " or " SC_UNITY_CATALOG_CLASS)});
     catalog->ops = &sc_warehouse_ops;
-    return sc_str_eqc(class_name, SC_ICEBERG_SESSION_CATALOG_CLASS) ? sc_iceberg_check_session_catalog(catalog) : NULL;
+    return sc_str_eqc(class_name, SC_ICEBERG_SESSION_CATALOG_CLASS) ? sc_iceberg_check_session_catalog(x, catalog)
+                                                                    : NULL;
 }

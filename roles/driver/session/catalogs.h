@@ -22,6 +22,8 @@ struct sc_open_catalog {
     uint32_t n_options;
     /* Runs a CALL of a procedure in `ns`, and sets the statement's result. NULL: the catalog has none. */
     struct sc_error *(*call)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_ast_procedure_call *call);
+    /* Drops an Iceberg table of a metastore, and removes its files. */
+    struct sc_error *(*purge)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t);
     const struct sc_lender *lender; /* NULL: its tables need no loans */
 };
 

@@ -105,7 +105,7 @@ struct sc_error *sc_run_schema(struct sc_run *x, const struct sc_ast_name *n, st
     SC_TRY(check_catalog(x, n, 2));
     *ret = n->n ? n->parts[n->n - 1] : x->scope.schema;
     if (sc_str_ieqc(*ret, SC_GLOBAL_TEMP) || sc_str_ieqc(*ret, SC_INFORMATION_SCHEMA)) return NULL;
-    return sc_error_at(sc_catalog_schema(x->s->env.catalog, x->a, *ret, &info), n->at);
+    return sc_error_at(sc_txn_schema(&x->txn, *ret, &info), n->at);
 }
 
 struct sc_error *sc_run_absolute(struct sc_run *x, struct sc_str *path) {
@@ -195,7 +195,7 @@ struct sc_error *sc_run_store(struct sc_run *x, const struct sc_table *t, bool o
     if (t->temporary)
         return sc_catalog_put(x->s->env.catalog, t, or_replace, if_not_exists);
     SC_TRY(sc_run_current(x, t, &old));
-    SC_TRY(sc_catalog_schema(x->s->env.catalog, x->a, t->schema, &schema));
+    SC_TRY(sc_txn_schema(&x->txn, t->schema, &schema));
     if (old && !or_replace)
         return if_not_exists ? NULL : SC_ERR(TABLE_EXISTS, {"relationName", sc_table_name(x->a, old)});
     return sc_txn_put(&x->txn, sc_entry_of_table(t));

@@ -2,6 +2,7 @@
 
 #include "catalogs.h"
 #include "dispatcher.h"
+#include "roles/driver/catalog/external/external.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/conf/time_zone.h"
 
@@ -76,6 +77,8 @@ struct sc_error *sc_run_begin(struct sc_session *s, struct sc_result *r, struct 
     x->env.n_files = (uint32_t)s->resources.paths[SC_RESOURCE_FILE].n;
     SC_TRY(unbound);
     SC_TRY(sc_txn_begin(&x->txn));
+    SC_TRY(sc_external_begin(&x->txn, &r->hold));
+    x->scope.external = x->txn.external;
     SC_TRY(sc_run_path(x));
     x->env.params = s->next_params ? s->next_params : s->params;
     s->next_params = NULL;

@@ -1,6 +1,7 @@
 /* SET and RESET. */
 #include "run.h"
 #include "roles/driver/app/redaction.h"
+#include "roles/common/conf/catalogs.h"
 #include "roles/common/column/collation.h"
 #include "roles/common/conf/flag.h"
 #include "roles/common/conf/ignored.h"
@@ -192,6 +193,8 @@ static struct sc_error *put(struct sc_run *x, struct sc_str name, struct sc_str 
             return SC_ERR(CONFIG_ZONE, {"confValue", SC_F(SC_STR_FMT, SC_STR_ARG(value))}, {"confName", "spark.sql.session.timeZone"});
         }
         SC_TRY(e);
+        if (sc_is_metastore_key(key) && !sc_str_eq(value, sc_str_c(sc_conf_get(&x->s->conf, SC_F(SC_STR_FMT, SC_STR_ARG(key))))))
+            sc_warn(x->env.warner, "The setting " SC_STR_FMT " does not act on " SC_CATALOG_NAME " in a running application; give it at the start.", SC_STR_ARG(key));
         SC_TRY(sc_conf_set(&x->s->conf, key, value, "SET"));
         sc_conf_warn_ignored(x->env.warner, key, value);
     }

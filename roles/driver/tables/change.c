@@ -8,7 +8,7 @@ struct sc_error *sc_table_change_commit(struct sc_run *x, const struct sc_table_
     if (!change->enters_catalog)
         return commit(arg);
     SC_TRY(sc_run_current(x, change->table, &current));
-    SC_TRY(sc_catalog_schema(x->s->env.catalog, x->a, entry.schema, &schema));
+    SC_TRY(sc_txn_schema(&x->txn, entry.schema, &schema));
     if (current && change->kind != SC_CHANGE_CONVERT)
         return SC_ERR(TABLE_EXISTS, {"relationName", sc_table_name(x->a, current)});
     if (change->kind == SC_CHANGE_CONVERT && (!current || sc_txn_is_stale(&x->txn)))

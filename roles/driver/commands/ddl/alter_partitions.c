@@ -10,7 +10,7 @@ struct alter {
     struct sc_run *x;
     const struct sc_ast_alter *s;
     const char *operation;
-    const struct sc_table *old;
+    struct sc_table *old;
     struct sc_partition *had; /* sorted */
     uint32_t n_had;
     struct sc_map removed; /* names of those that go or change */
@@ -200,6 +200,7 @@ static struct sc_error *rename_partition(struct alter *c) {
         return sc_run_partition_error(c->x, SC_E_PARTITIONS_NOT_FOUND, c->old, spec[0].v, spec[0].n);
     if (other)
         return sc_run_partition_error(c->x, SC_E_PARTITIONS_EXIST, c->old, spec[1].v, spec[1].n);
+    c->change.renamed_partition = from->name;
     SC_TRY(remember(c, &c->removed, from->name));
     SC_TRY(directories_in_use(c, &in_use));
     c->move_from = sc_partition_directory(c->x->a, c->old, from);
@@ -297,7 +298,24 @@ static struct sc_error *commit(struct alter *c) {
     return NULL;
 }
 
+/* A metastore is asked for all partitions only where the others' directories matter. */
+static struct sc_error *list_pending(struct alter *c) {
+    const enum sc_ast_alter_action action = c->s->action;
+    bool needs_all = action != SC_ALTER_ADD_PARTITIONS && action != SC_ALTER_SET_LOCATION &&
+                     (action != SC_ALTER_DROP_PARTITIONS || !c->old->external);
+    for (uint32_t i = 0; i < c->s->n_parts; i++)
+        needs_all |= c->s->parts[i].n != c->old->n_partition;
+    if (needs_all || !c->old->partitions_pending)
+        return sc_external_list_partitions(c->x->txn.external, NULL, c->old);
+    struct sc_str *names = SC_NEW_N(c->x->a, struct sc_str, c->s->n_parts);
+    SC_TRY_ALLOC(names);
+    for (uint32_t i = 0; i < c->s->n_parts; i++)
+        SC_TRY(resolve(c, &c->s->parts[i], &names[i], &(const struct sc_partition *){NULL}));
+    return sc_external_list_named(c->x->txn.external, names, c->s->n_parts, c->old);
+}
+
 static struct sc_error *alter(struct alter *c) {
+    SC_TRY(list_pending(c));
     SC_TRY(sc_partitions_of(c->x->a, &c->x->reader, c->old, &c->had, &c->n_had));
     switch (c->s->action) {
     case SC_ALTER_ADD_PARTITIONS:
@@ -320,7 +338,8 @@ static struct sc_error *alter(struct alter *c) {
 
 struct sc_error *sc_run_alter_partitions(struct sc_run *x, const struct sc_ast_alter *s, const struct sc_table *t,
                                          const char *operation) {
-    struct alter c = {.x = x, .s = s, .operation = operation, .old = t};
+    struct sc_table old = sc_table_borrow(t);
+    struct alter c = {.x = x, .s = s, .operation = operation, .old = &old};
     struct sc_lock *lock;
     if (!t->n_partition && s->action == SC_ALTER_RECOVER)
         return SC_ERR(NOT_PARTITIONED, {"operation", operation}, {"tableIdentWithDB", sc_table_name(x->a, t)});

@@ -54,7 +54,7 @@ struct sc_error *sc_run_collate(struct sc_arena *a, uint16_t collation, const st
 
 static struct sc_error *default_collation(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
     struct sc_schema_info info;
-    SC_TRY(sc_catalog_schema(x->s->env.catalog, x->a, t->schema, &info));
+    SC_TRY(sc_txn_schema(&x->txn, t->schema, &info));
     t->collation = c->collation ? c->collation : info.collation;
     for (uint32_t i = 0; i < t->n_columns; i++) SC_TRY(sc_run_collate(x->a, t->collation, &t->columns[i].type));
     return NULL;
@@ -312,7 +312,7 @@ static struct sc_error *create_provided(struct sc_run *x, const struct sc_ast_cr
     struct sc_schema_info schema;
     if (old && !sc_table_is_provided(old)) /* nobody would remove its files */
         return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, old)}, {"operation", "being replaced with a table of this data source; drop it first"});
-    SC_TRY(sc_catalog_schema(x->s->env.catalog, x->a, t->schema, &schema));
+    SC_TRY(sc_txn_schema(&x->txn, t->schema, &schema));
     SC_TRY(check_defaults(t));
     SC_TRY(sc_run_define_provided(x, c, t));
     if (c->query) {

@@ -1,4 +1,5 @@
 /* Partitions in statements: PARTITION (a = 1, b = 'x') and the folders that hold them. */
+#include "base/buf_arena.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/expr/eval/program.h"
 #include "roles/common/storage/partition.h"
@@ -111,6 +112,20 @@ static struct sc_error *all_partitions(struct sc_run *x, const struct sc_table *
     return e;
 }
 
+/* A metastore is asked only for the leading columns that have values. */
+static struct sc_error *list_pending(struct sc_run *x, const bool *said, const struct sc_str *wanted, struct sc_table *t) {
+    struct sc_buf b = {0};
+    struct sc_str levels;
+    for (uint32_t c = 0; t->partitions_pending && c < t->n_partition && said[c]; c++) {
+        const struct sc_table_column *column = &t->columns[t->n_columns - t->n_partition + c];
+        if (column->type->id == SC_T_DECIMAL) break; /* it may have two spellings */
+        if (c) sc_put_u8(&b, '/');
+        sc_partition_put(&b, column->name, wanted[c]);
+    }
+    SC_TRY(sc_buf_finish(&b, x->a, &levels));
+    return sc_external_list_named(x->txn.external, &levels, 1, t);
+}
+
 struct sc_error *sc_run_partitions(struct sc_run *x, const struct sc_table *t, const struct sc_ast_partition *v, uint32_t n, struct sc_part **ret, uint32_t *ret_n) {
     bool said[SC_PARTITION_COLUMNS_MAX] = {0};
     struct sc_str wanted[SC_PARTITION_COLUMNS_MAX] = {0};
@@ -126,7 +141,12 @@ struct sc_error *sc_run_partitions(struct sc_run *x, const struct sc_table *t, c
         with_exponent[c] = wanted[c];
         SC_TRY(sc_partition_value_with_exponent(x->a, t, c, &with_exponent[c]));
     }
-    SC_TRY(all_partitions(x, t, &all, &n_all));
+    struct sc_table listed = sc_table_borrow(t);
+    struct sc_map statistics = {0};
+    SC_TRY(list_pending(x, said, wanted, &listed));
+    SC_TRY(all_partitions(x, &listed, &all, &n_all));
+    for (uint32_t i = 0; i < listed.n_part_facts; i++)
+        SC_TRY_ALLOC(sc_map_put(x->a, &statistics, listed.part_facts[i].key, &listed.part_facts[i].value) ? x : NULL);
     struct sc_arena scratch = {0};
     struct sc_error *e = NULL;
     for (uint32_t i = 0; i < n_all && !e; i++) {
@@ -139,6 +159,8 @@ struct sc_error *sc_run_partitions(struct sc_run *x, const struct sc_table *t, c
         if (!matches)
             continue;
         struct sc_part p = {all[i].name, sc_partition_directory(x->a, t, &all[i]), SC_NEW_N(x->a, struct sc_str, t->n_partition)};
+        const struct sc_str *facts = sc_map_get(&statistics, p.folder);
+        p.statistics = facts ? *facts : SC_STR("");
         bool added = p.directory.p && p.values && sc_vec_push(x->a, &found, p);
         e = added ? sc_partition_values(x->a, t, p.folder, p.values) : sc_error_no_memory();
     }

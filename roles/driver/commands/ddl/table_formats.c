@@ -233,8 +233,14 @@ struct sc_error *sc_run_create_in_format(struct sc_run *x, const struct sc_ast_c
     if (is_named && c->must_exist)
         return sc_run_not_found(x, &c->name);
     if (is_named)
-        SC_TRY(sc_catalog_schema(x->s->env.catalog, x->a, t->schema, &schema));
+        SC_TRY(sc_txn_schema(&x->txn, t->schema, &schema));
     SC_TRY(make_entry(x, t, &entry));
+    if (is_named && x->txn.external && sc_table_format_has(t->format, SC_TABLE_SPARK_RULES)) {
+        struct sc_ast_create located = *c; /* Iceberg makes the entry itself, with its first commit */
+        located.location = t->path;
+        entry.external = entry.in_metastore = true;
+        return after_race(x, c, t, define(x, &located, &entry, false));
+    }
     return after_race(
         x, c, t, is_named && !t->external ? create_managed(x, c, &entry) : create_external(x, c, t, &entry, is_named));
 }
@@ -261,7 +267,7 @@ struct sc_error *sc_run_create_named(struct sc_run *x, const struct sc_ast_creat
     struct sc_namespace ns;
     SC_TRY(sc_run_namespace_for(x, &c->name, &ns));
     if (ns.catalog->lender)
-        return sc_run_create_external(x, c, &ns);
+        return sc_run_create_lent(x, c, &ns);
     SC_TRY(sc_namespace_table(x, &ns, name, &t));
     if (format.n && !sc_str_ieq(format, t->format))
         return sc_error_at(SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)},

@@ -6,23 +6,21 @@
 
 /* ---- schemas ---- */
 
+/* It spells the name as the catalog does. */
+static struct sc_error *schema_error(struct sc_run *x, enum sc_error_class cls, const struct sc_namespace *ns,
+                                     const struct sc_schema_info *info) {
+    return sc_namespace_error(x, cls, &(struct sc_namespace){ns->catalog, {&info->name, 1}});
+}
+
 static struct sc_error *list_namespaces(struct sc_run *x, const struct sc_namespace *parent,
                                         struct sc_name_parts *ret) {
-    struct sc_schema_info *schemas;
     *ret = (struct sc_name_parts){0};
-    if (parent->name.n)
-        return NULL;
-    SC_TRY(sc_catalog_schemas(x->s->env.catalog, x->a, &schemas, &ret->n));
-    struct sc_str *names = SC_NEW_N(x->a, struct sc_str, ret->n);
-    SC_TRY_ALLOC(ret->v = names);
-    for (uint32_t i = 0; i < ret->n; i++)
-        names[i] = schemas[i].name;
-    return NULL;
+    return parent->name.n ? NULL : sc_txn_schema_names(&x->txn, ret);
 }
 
 static struct sc_error *describe_namespace(struct sc_run *x, const struct sc_namespace *ns,
                                            struct sc_schema_info *ret) {
-    SC_TRY(sc_catalog_schema(x->s->env.catalog, x->a, ns->name.v[0], ret));
+    SC_TRY(sc_txn_schema(&x->txn, ns->name.v[0], ret));
     return sc_run_schema_path(x, ret, &ret->location);
 }
 
@@ -32,20 +30,25 @@ static struct sc_error *create_namespace(struct sc_run *x, const struct sc_names
     struct sc_schema_info existing;
     info.name = ns->name.v[0];
     SC_TRY(sc_txn_lock(&x->txn));
-    struct sc_error *e = sc_catalog_schema(x->s->env.catalog, x->a, info.name, &existing);
+    struct sc_error *e = sc_txn_schema(&x->txn, info.name, &existing);
     if (!e)
-        return sc_catalog_create_schema(x->s->env.catalog, &info, false); /* the error for it */
+        return schema_error(x, SC_E_SCHEMA_EXISTS, ns, &existing);
     if (e->cls != SC_E_SCHEMA_NOT_FOUND)
         return e;
     sc_error_free(e);
-    return sc_txn_put(&x->txn, sc_entry_of_schema(&info));
+    if (x->txn.external) { /* others have another warehouse, and another working directory */
+        SC_TRY_ALLOC((info.name = sc_metastore_name(x->a, info.name)).p);
+        SC_TRY(sc_run_schema_path(x, &info, &info.location));
+    }
+    struct sc_entry entry = sc_entry_of_schema(&info);
+    return sc_txn_commit(&x->txn, &(struct sc_change){{&entry, 1}, .creates_schema = true});
 }
 
 static struct sc_error *alter_namespace(struct sc_run *x, const struct sc_namespace *ns,
                                         const struct sc_ast_alter *how) {
     struct sc_schema_info info;
     SC_TRY(sc_txn_lock(&x->txn));
-    SC_TRY(sc_catalog_schema(x->s->env.catalog, x->a, ns->name.v[0], &info));
+    SC_TRY(sc_txn_schema(&x->txn, ns->name.v[0], &info));
     SC_TRY(sc_run_alter_schema_info(x, how, &info));
     return sc_txn_put(&x->txn, sc_entry_of_schema(&info));
 }
@@ -55,26 +58,28 @@ static struct sc_error *add_dropped(struct sc_run *x, const struct sc_table *t, 
     if (t->is_view || t->external)
         return NULL;
     SC_TRY_ALLOC(sc_vec_push(x->a, &change->obsolete, t->path));
-    for (uint32_t i = 0; i < t->n_partitions; i++)
-        if (sc_path_is_absolute(t->partitions[i].location))
-            SC_TRY_ALLOC(sc_vec_push(x->a, &change->obsolete, t->partitions[i].location));
+    struct sc_table listed = sc_table_borrow(t);
+    SC_TRY(sc_external_list_partitions(x->txn.external, NULL, &listed));
+    for (uint32_t i = 0; i < listed.n_partitions; i++)
+        if (sc_path_is_absolute(listed.partitions[i].location))
+            SC_TRY_ALLOC(sc_vec_push(x->a, &change->obsolete, listed.partitions[i].location));
     return NULL;
 }
 
 static struct sc_error *drop_namespace(struct sc_run *x, const struct sc_namespace *ns, bool cascade) {
     struct sc_catalog *catalog = x->s->env.catalog;
     const struct sc_str name = ns->name.v[0];
-    struct sc_change change = {0};
+    struct sc_change change = {.cascades = cascade};
     struct sc_schema_info info;
     const struct sc_table **tables;
     struct sc_str *functions;
     uint32_t n_tables, n_functions;
     SC_TRY(sc_txn_lock(&x->txn));
-    SC_TRY(sc_catalog_schema(catalog, x->a, name, &info));
-    SC_TRY(sc_catalog_tables(catalog, x->a, &x->r->hold, name, &tables, &n_tables));
+    SC_TRY(sc_txn_schema(&x->txn, name, &info));
+    SC_TRY(sc_txn_tables(&x->txn, &x->r->hold, name, &tables, &n_tables));
     SC_TRY(sc_catalog_functions(catalog, x->a, name, &functions, &n_functions));
     if ((n_tables || n_functions) && !cascade)
-        return sc_catalog_drop_schema(catalog, name, false, false); /* the error for it */
+        return schema_error(x, SC_E_SCHEMA_NOT_EMPTY, ns, &info);
     for (uint32_t i = 0; i < n_tables; i++)
         SC_TRY(add_dropped(x, tables[i], &change));
     for (uint32_t i = 0; i < n_functions; i++)
@@ -82,8 +87,8 @@ static struct sc_error *drop_namespace(struct sc_run *x, const struct sc_namespa
             sc_vec_push(x->a, &change.entries, ((struct sc_entry){SC_ENTRY_FUNCTION, info.name, functions[i]})));
     SC_TRY_ALLOC(sc_vec_push(x->a, &change.entries, ((struct sc_entry){SC_ENTRY_SCHEMA, info.name, SC_STR("")})));
     /* What else is in the directory may be an external table's, or another catalog's. One that the user named stays
-     * anyway. */
-    if (!info.location.n)
+     * anyway, but a metastore does not tell which that is. */
+    if (!info.location.n || x->txn.external)
         SC_TRY(sc_run_schema_path(x, &info, &change.remove_if_empty));
     return sc_txn_commit(&x->txn, &change);
 }
@@ -92,7 +97,7 @@ static struct sc_error *drop_namespace(struct sc_run *x, const struct sc_namespa
 
 static struct sc_error *list_tables(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table ***ret,
                                     uint32_t *ret_n) {
-    return sc_catalog_tables(x->s->env.catalog, x->a, &x->r->hold, ns->name.v[0], ret, ret_n);
+    return sc_txn_tables(&x->txn, &x->r->hold, ns->name.v[0], ret, ret_n);
 }
 
 static struct sc_error *find_table(struct sc_run *x, const struct sc_namespace *ns, struct sc_str name,
@@ -103,8 +108,9 @@ static struct sc_error *find_table(struct sc_run *x, const struct sc_namespace *
 
 static struct sc_error *drop_table(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
                                    bool purge) {
-    struct sc_change change = {0};
-    (void)ns;
+    struct sc_change change = {.purges = purge};
+    if (purge && t->in_metastore && sc_table_format_has(t->format, SC_TABLE_SPARK_RULES))
+        return ns->catalog->purge(x, ns, t);
     if (purge && t->external &&
         sc_table_format_has(t->format, SC_TABLE_SPARK_RULES)) /* Iceberg would remove its files */
         return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)},
@@ -129,7 +135,7 @@ static struct sc_error *rename_table(struct sc_run *x, const struct sc_namespace
     struct sc_table t = sc_table_borrow(old);
     t.name = name->parts[name->n - 1];
     struct sc_entry entries[] = {sc_entry_of_table(&t), {SC_ENTRY_TABLE, old->schema, old->name}};
-    struct sc_change change = {.entries = {.v = entries, .n = SC_COUNTOF(entries)}};
+    struct sc_change change = {.entries = {.v = entries, .n = SC_COUNTOF(entries)}, .renamed = old};
     const struct sc_table *other;
     struct sc_lock *lock;
     bool occupied;
@@ -149,7 +155,7 @@ static struct sc_error *rename_table(struct sc_run *x, const struct sc_namespace
         return SC_ERR(WRITE_CONFLICT, {"table", sc_table_name(x->a, old)},
                       {"reason", "a table of the new name is being written"});
     }
-    change.decide = move_table;
+    change.decide = old->in_metastore ? NULL : move_table; /* a metastore does it */
     change.decide_arg = &(struct move){x, old->path, t.path};
     change.evidence[0] = t.path;
     SC_TRY(sc_directory_lock_to_write(&x->txn.locker, old->path, sc_table_recovery(old), &lock));

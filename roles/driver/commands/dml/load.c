@@ -74,7 +74,9 @@ static const char *suffix_of(struct sc_arena *a, struct sc_str source) {
 
 static struct sc_error *stage(struct load *l) {
     struct sc_arena *a = l->x->a;
-    const struct sc_table *t = l->output.table;
+    struct sc_table listed = sc_table_borrow(l->output.table);
+    const struct sc_table *t = &listed;
+    SC_TRY(sc_external_list_named(l->x->txn.external, &l->output.under, 1, &listed));
     const struct sc_partition *known = sc_partition_find(t->partitions, t->n_partitions, l->output.under);
     struct sc_str location = sc_partition_location(a, t->path, l->output.under);
     SC_TRY_ALLOC(location.p);

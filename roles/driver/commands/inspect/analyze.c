@@ -190,8 +190,13 @@ static struct sc_error *analyze_partitions(struct sc_run *x, const struct sc_ast
     for (uint32_t i = 0; i < n; i++) SC_TRY(analyze_partition(x, s, old, &found[i], &facts[i]));
     SC_TRY(sc_run_unchanged(x, old, &now));
     struct sc_table t = sc_table_borrow(now);
-    SC_TRY_ALLOC(t.part_facts = SC_NEW_N(x->a, struct sc_option, (size_t)now->n_part_facts + n));
-    if (now->n_part_facts) memcpy(t.part_facts, now->part_facts, now->n_part_facts * sizeof *t.part_facts);
+    struct sc_str *names = SC_NEW_N(x->a, struct sc_str, n);
+    SC_TRY_ALLOC(names);
+    for (uint32_t i = 0; i < n; i++) names[i] = found[i].folder;
+    SC_TRY(sc_external_list_named(x->txn.external, names, n, &t));
+    const struct sc_option *known = t.part_facts;
+    SC_TRY_ALLOC(t.part_facts = SC_NEW_N(x->a, struct sc_option, (size_t)t.n_part_facts + n));
+    if (t.n_part_facts) memcpy(t.part_facts, known, t.n_part_facts * sizeof *t.part_facts);
     for (uint32_t i = 0; i < n; i++) {
         uint32_t at = 0;
         while (at < t.n_part_facts && !sc_str_eq(t.part_facts[at].key, facts[i].key)) at++;
@@ -217,7 +222,7 @@ struct sc_error *sc_run_analyze_table(struct sc_run *x, const struct sc_ast_stat
         return s->analyze.n_partition ? analyze_partitions(x, s, t) : analyze(x, s, t);
     }
     SC_TRY(sc_run_schema(x, &s->analyze.schema, &schema));
-    SC_TRY(sc_catalog_tables(x->s->env.catalog, x->a, &x->r->hold, schema, &v, &n));
+    SC_TRY(sc_txn_tables(&x->txn, &x->r->hold, schema, &v, &n));
     for (uint32_t i = 0; i < n; i++)
         if (!v[i]->is_view && !sc_table_is_provided(v[i]) && !sc_table_format_of(x->s, v[i]->format)) SC_TRY(analyze(x, s, v[i]));
     return NULL;

@@ -202,12 +202,6 @@ struct sc_error *sc_run_partition_parameters(struct sc_run *x, const struct sc_t
     return v[0].value.p && v[1].value.p && v[2].value.p ? NULL : sc_error_no_memory();
 }
 
-struct sc_str sc_run_partition_statistics(const struct sc_table *t, const struct sc_part *part) {
-    for (uint32_t i = 0; i < t->n_part_facts; i++)
-        if (sc_str_eq(t->part_facts[i].key, part->folder)) return t->part_facts[i].value;
-    return SC_STR("");
-}
-
 static struct sc_error *partition_details(struct sc_run *x, const struct sc_table *t, const struct sc_part *part) {
     const struct sc_table_column *columns = t->columns + t->n_columns - t->n_partition;
     const char *values = "[";
@@ -231,7 +225,7 @@ static struct sc_error *partition_details(struct sc_run *x, const struct sc_tabl
     SC_TRY(options_detail(x, "Partition Parameters", parameters, n_parameters, false));
     SC_TRY(created(x, t));
     SC_TRY(detail(x, "Last Access", SC_STR("UNKNOWN")));
-    struct sc_str statistics = sc_run_partition_statistics(t, part);
+    struct sc_str statistics = part->statistics;
     if (statistics.n) SC_TRY(detail(x, "Partition Statistics", statistics));
     SC_TRY(detail(x, "", SC_STR("")));
     SC_TRY(detail(x, "# Storage Information", SC_STR("")));

@@ -201,7 +201,7 @@ static struct sc_error *put(struct sc_run *x, struct sc_buf *b, const struct sc_
     if (part) SC_TRY(partition(x, b, t, part));
     else if (!t->is_view) SC_TRY(place(x, b, t->path));
     if (!part) SC_TRY(options(x, b, "storage_properties", t->options, t->n_options, true));
-    made(b, t, part ? sc_run_partition_statistics(t, part) : SC_STR(""));
+    made(b, t, part ? part->statistics : SC_STR(""));
     if (part) buckets(b, t);
     if (t->comment.n) text(b, "comment", t->comment);
     if (t->collation) text(b, "collation", sc_str_c(sc_collation_name(x->a, t->collation)));

@@ -32,7 +32,7 @@ struct sc_error *sc_files_find_buckets(struct sc_run *x, struct sc_logical *node
     const struct sc_relation *r = node->relation.rel;
     const struct sc_table *t = r->table;
     uint32_t column = 0;
-    if (!t || t->external || !t->n_buckets || t->n_bucket_columns != 1 ||
+    if (!t || t->external || (t->hive && t->in_metastore) || !t->n_buckets || t->n_bucket_columns != 1 ||
         !sc_conf_flag(&x->s->conf, "spark.sql.sources.bucketing.enabled", true))
         return NULL;
     while (column < node->n_out &&

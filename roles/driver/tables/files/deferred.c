@@ -1,6 +1,7 @@
 #include "deferred.h"
 
 #include "base/map.h"
+#include "files.h"
 #include "folders.h"
 #include "layout.h"
 #include "partitions.h"
@@ -14,8 +15,9 @@
 #define FEW_FILES 64u      /* all their footers come in the time of two requests, and give exact statistics */
 #define FEW_PARTITIONS 16u /* likewise */
 #define SAMPLE_TRIES 3u
-#define MOST_OF_TABLE 4u   /* a scan that leaves out less than all but this part may list the whole table */
-#define BYTES_PER_ROW 100u /* where a format does not count its rows */
+#define MOST_OF_TABLE 4u /* a scan that leaves out less than all but this part may list the whole table */
+#define UNKNOWN_ROWS UINT64_C(1000000000) /* so many that nothing is broadcast for it */
+#define BYTES_PER_ROW 100u                /* where a format does not count its rows */
 
 struct sc_deferred {
     struct sc_shared shared;
@@ -35,6 +37,15 @@ static void release(struct sc_shared *shared) {
 
 static const struct sc_locker *locker_of(const struct sc_scope *s) {
     return s->txn ? &s->txn->locker : NULL;
+}
+
+static struct sc_error *partition_columns(struct sc_arena *a, const struct sc_table *t, struct sc_field **ret) {
+    SC_TRY_ALLOC(*ret = SC_NEW_N(a, struct sc_field, t->n_partition));
+    for (uint32_t c = 0; c < t->n_partition; c++) {
+        const struct sc_table_column *column = &t->columns[t->n_columns - t->n_partition + c];
+        (*ret)[c] = (struct sc_field){column->name, column->type, true};
+    }
+    return NULL;
 }
 
 /* ---- which tables ---- */
@@ -65,7 +76,7 @@ static bool can_defer(const struct sc_scope *s, const struct sc_table *t) {
     for (uint32_t i = 0; i < t->n_columns; i++)
         if (t->columns[i].type->id == SC_T_CHAR && (!t->n_partition || i >= t->n_columns - t->n_partition))
             return false;
-    return is_large(s, t) && sc_relation_follows_first_file(s, t);
+    return t->partitions_pending || (is_large(s, t) && sc_relation_follows_first_file(s, t));
 }
 
 /* ---- opening ---- */
@@ -178,6 +189,27 @@ static struct sc_error *open_table(struct opening *o, const struct sc_relation *
     return NULL;
 }
 
+/* Its scans note what they read, and `estimate` lists it before costs are compared. */
+static struct sc_error *open_pending(struct opening *o, const struct sc_relation **ret) {
+    struct sc_deferred *d = o->d;
+    const struct sc_table *t = o->table;
+    const struct sc_relation *empty;
+    o->folders = (struct sc_folders){t->n_partition};
+    SC_TRY(partition_columns(&d->shared.mem, t, &o->folders.fields));
+    SC_TRY(sc_txn_note_deferred_read(o->scope->txn, t, 0));
+    sc_txn_read_end(o->scope->txn);
+    SC_TRY(sc_relation_of_files(d->cache, o->scope, &d->hold, t, &o->sample, &o->folders, SC_FILES_SAMPLED, &empty));
+    d->relation = *empty;
+    SC_TRY_ALLOC(d->relation.table = d->table = sc_table_copy(t));
+    d->stamp = sc_external_commits(o->scope->external);
+    d->relation.provider = &sc_provider_pending_files;
+    d->relation.analyzed_rows = t->analyzed && t->n_rows ? t->n_rows : UNKNOWN_ROWS;
+    d->relation.deferred = d;
+    d->relation.deferred_hash = hash_directories(d);
+    *ret = &d->relation;
+    return NULL;
+}
+
 struct sc_error *sc_deferred_open(struct sc_relation_cache *c, const struct sc_scope *s, struct sc_hold *hold,
                                   const struct sc_table *t, const struct sc_relation **ret) {
     *ret = NULL;
@@ -193,7 +225,7 @@ struct sc_error *sc_deferred_open(struct sc_relation_cache *c, const struct sc_s
     SC_TRY_ALLOC(o.d);
     SC_TRY(sc_hold_add(hold, o.d));
     o.d->cache = c;
-    return open_table(&o, ret);
+    return t->partitions_pending ? open_pending(&o, ret) : open_table(&o, ret);
 }
 
 struct sc_error *sc_deferred_columns(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t,
@@ -215,30 +247,45 @@ struct scan {
     struct sc_table table;
     struct sc_listing files;
     struct sc_folders folders;
+    struct sc_field *columns; /* that a table which tracks its partitions is partitioned by */
 };
 
+static struct sc_error *wants_partition(void *arg, const struct sc_str *values, bool *ret) {
+    const struct scan *x = arg;
+    return x->filter->may_pass(x->filter, x->columns, values, x->table.n_partition, ret);
+}
+
+static struct sc_error *ask_metastore(struct scan *x) {
+    struct sc_metastore_filter filter = x->filter ? x->filter->conditions : (struct sc_metastore_filter){0};
+    filter.wants = x->filter ? wants_partition : NULL;
+    filter.arg = x;
+    SC_TRY(sc_external_list_partitions(x->scope.external, &filter, &x->table));
+    return filter.n || filter.is_partial ? NULL : sc_partitions_warn_unregistered(&x->mem, x->scope.env, &x->table);
+}
+
 static struct sc_error *list_tracked(struct scan *x) {
-    const struct sc_table *all = x->d->table;
-    struct sc_field *columns = SC_NEW_N(&x->mem, struct sc_field, all->n_partition);
+    const bool is_pending = x->table.partitions_pending;
+    SC_TRY(partition_columns(&x->mem, &x->table, &x->columns));
+    if (is_pending)
+        SC_TRY(ask_metastore(x));
+    const struct sc_table known = sc_table_borrow(&x->table), *all = &known;
     struct sc_str *values = SC_NEW_N(&x->mem, struct sc_str, all->n_partition);
     uint32_t n_files = 0;
     x->table.n_partitions = 0;
     x->table.partitions = SC_NEW_N(&x->mem, struct sc_partition, all->n_partitions);
-    if (!columns || !values || !x->table.partitions)
+    if (!values || !x->table.partitions)
         return sc_error_no_memory();
-    for (uint32_t c = 0; c < all->n_partition; c++) {
-        const struct sc_table_column *column = &all->columns[all->n_columns - all->n_partition + c];
-        columns[c] = (struct sc_field){column->name, column->type, true};
-    }
     for (uint32_t i = 0; i < all->n_partitions; i++) {
         bool passes = true;
         SC_TRY(sc_partition_values(&x->mem, all, all->partitions[i].name, values));
         if (x->filter)
-            SC_TRY(x->filter->may_pass(x->filter, columns, values, all->n_partition, &passes));
+            SC_TRY(wants_partition(x, values, &passes));
         if (passes)
             x->table.partitions[x->table.n_partitions++] = all->partitions[i];
     }
-    x->scope.reads_few_partitions = x->table.n_partitions < all->n_partitions / MOST_OF_TABLE;
+    x->scope.reads_few_partitions = is_pending
+                                        ? x->filter && (x->filter->conditions.n || x->filter->conditions.is_partial)
+                                        : x->table.n_partitions < all->n_partitions / MOST_OF_TABLE;
     if (x->table.n_partitions)
         SC_TRY(
             sc_folders_list(&x->mem, &x->scope, &x->table, locker_of(&x->scope), &x->files.v, &n_files, &x->folders));
@@ -284,6 +331,13 @@ static struct sc_error *list_directories(void *arg, uint64_t stamp) {
                                                             : sc_layout_conflict(&layout->columns, x->files.v->path);
 }
 
+static struct sc_error *note_scanned(struct scan *x, struct sc_hold *hold) {
+    struct sc_table *listed = sc_table_copy(&x->table);
+    SC_TRY_ALLOC(listed);
+    SC_TRY(sc_hold_add(hold, listed));
+    return sc_txn_note_read(x->scope.txn, listed, sc_files_hash(x->files.v, (uint32_t)x->files.n));
+}
+
 static struct sc_error *list_for_scan(struct scan *x, struct sc_hold *hold, const struct sc_relation **ret) {
     const struct sc_scope *own;
     x->scope.skips_probes = true;
@@ -292,6 +346,8 @@ static struct sc_error *list_for_scan(struct scan *x, struct sc_hold *hold, cons
     SC_TRY(x->table.tracks_partitions ? list_tracked(x)
                                       : sc_list_between_commits(&x->scope, locker_of(&x->scope), &x->table,
                                                                 x->table.path, list_directories, x));
+    if (x->d->table->partitions_pending && x->table.n_partitions)
+        SC_TRY(note_scanned(x, hold));
     if (!x->files.n)
         return NULL;
     return sc_relation_of_files(x->d->cache, &x->scope, hold, &x->table, &x->files, &x->folders, SC_FILES_PRUNED, ret);

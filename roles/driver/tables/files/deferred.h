@@ -1,11 +1,14 @@
 /* Large partitioned tables on remote storage, whose files are listed only when a scan has filters to prune them with.
  *
  * Opening one finds its partition columns and as many levels of directories as their types depend on, and takes the
- * schema and a size estimate from one partition. Its relation has no files, and so proves nothing to the optimizer. */
+ * schema and a size estimate from one partition. Its relation has no files, and so proves nothing to the optimizer.
+ *
+ * A partitioned table of a metastore is deferred wherever it lies, and opening it looks at no partition. */
 #ifndef SC_TABLES_FILES_DEFERRED_H
 #define SC_TABLES_FILES_DEFERRED_H
 
 #include "roles/driver/catalog/catalog.h"
+#include "roles/driver/metastore/filter.h"
 
 struct sc_deferred; /* an sc_relation's `deferred` */
 
@@ -13,6 +16,7 @@ struct sc_deferred; /* an sc_relation's `deferred` */
 struct sc_partition_filter {
     struct sc_error *(*may_pass)(const struct sc_partition_filter *f, const struct sc_field *columns,
                                  const struct sc_str *values, uint32_t n, bool *ret);
+    struct sc_metastore_filter conditions; /* what a metastore can be told of it; without `wants` */
 };
 
 /* The relation of the files that `deferred` has now in directories that pass `filter` (NULL: in all); it has the same

@@ -16,7 +16,7 @@ struct sc_error *sc_run_schema_path(struct sc_run *x, const struct sc_schema_inf
 struct sc_error *sc_run_managed_path(struct sc_run *x, struct sc_str schema, struct sc_str name, struct sc_str *ret) {
     struct sc_schema_info info;
     struct sc_str dir;
-    SC_TRY(sc_catalog_schema(x->s->env.catalog, x->a, schema, &info));
+    SC_TRY(sc_txn_schema(&x->txn, schema, &info));
     SC_TRY(sc_run_schema_path(x, &info, &dir));
     char *path = sc_arena_printf(x->a, SC_STR_FMT "/" SC_STR_FMT, SC_STR_ARG(dir), SC_STR_ARG(name));
     SC_TRY_ALLOC(path);

@@ -136,6 +136,27 @@ static struct sc_error *scan(struct sc_run *x, const struct sc_scan_request *req
     return sc_files_find_buckets(x, node);
 }
 
+/* Nothing is known of such a table before its partitions are listed. The scan then has no need to list them again. */
+static struct sc_error *estimate(struct sc_run *x, const struct sc_scan_request *request,
+                                 const struct sc_relation **ret) {
+    const struct sc_relation *pending = request->relation->relation.rel, *listed;
+    SC_TRY(sc_files_list_deferred(x, request, &listed));
+    if (listed) {
+        *ret = listed;
+        return NULL;
+    }
+    struct sc_relation *empty = SC_NEW(x->a, struct sc_relation);
+    SC_TRY_ALLOC(*ret = empty);
+    *empty = *pending;
+    empty->provider = &sc_provider_files;
+    empty->deferred = NULL;
+    empty->analyzed_rows = 0;
+    return NULL;
+}
+
+const struct sc_provider sc_provider_pending_files = {
+    .scan = scan, .estimate = estimate, .list = list, .list_deferred = list_deferred};
+
 const struct sc_provider sc_provider_files = {
     .has_format = has_format,
     .capabilities = SC_PROVIDER_DIRECTORY | SC_PROVIDER_RESERVED,

@@ -8,6 +8,9 @@
 extern const struct sc_source_kind sc_source_files, sc_source_table;
 sc_sink_open sc_sink_files, sc_sink_table;
 
+/* That of the relation of a table whose partitions are pending. It only reads. */
+extern const struct sc_provider sc_provider_pending_files;
+
 /* Its methods for writing, which are in write.c. */
 struct sc_error *sc_files_begin_write(struct sc_run *x, const struct sc_logical *plan, const struct sc_output *o,
                                       struct sc_table_write **ret);

@@ -260,6 +260,9 @@ struct sc_error *sc_folders_list(struct sc_arena *a, const struct sc_scope *s, c
     if (!t->path.n && t->n_columns) return NULL; /* CREATE TEMPORARY VIEW v (a int) USING parquet */
     SC_TRY(sc_sink_log_exists(a, s, t, &all.has_log));
     bool is_tracked = t->tracks_partitions && !all.has_log;
+    struct sc_table listed = sc_table_borrow(t);
+    if (is_tracked) SC_TRY(sc_external_list_partitions(s->external, NULL, &listed));
+    t = &listed;
     for (size_t i = 0; i <= t->n_more_paths; i++) {
         struct sc_str path = i ? t->more_paths[i - 1] : t->path;
         struct sc_lock *lock = NULL;

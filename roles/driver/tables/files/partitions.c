@@ -10,36 +10,6 @@
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/storage.h"
 
-static int by_name(const void *p, const void *q) {
-    return sc_str_cmp(((const struct sc_partition *)p)->name, ((const struct sc_partition *)q)->name);
-}
-
-static int by_name_and_location(const void *p, const void *q) {
-    int order = by_name(p, q);
-    return order ? order
-                 : sc_str_cmp(((const struct sc_partition *)p)->location, ((const struct sc_partition *)q)->location);
-}
-
-const struct sc_partition *sc_partition_find(const struct sc_partition *v, uint32_t n, struct sc_str name) {
-    return n ? bsearch(&(struct sc_partition){name}, v, n, sizeof *v, by_name) : NULL;
-}
-
-void sc_partitions_sort(struct sc_partition *v, uint32_t n) {
-    if (n)
-        qsort(v, n, sizeof *v, by_name_and_location);
-}
-
-struct sc_str sc_partition_directory(struct sc_arena *a, const struct sc_table *t, const struct sc_partition *p) {
-    return sc_path_join(a, t->path, p->location.n ? p->location : p->name);
-}
-
-struct sc_partition sc_partition_at(const struct sc_table *t, struct sc_str name, struct sc_str directory) {
-    struct sc_str rest;
-    if (sc_path_is_within(directory, t->path, &rest) && rest.n && !sc_path_is_absolute(rest))
-        directory = rest;
-    return (struct sc_partition){name, sc_str_eq(directory, name) ? SC_STR("") : directory};
-}
-
 struct sc_error *sc_partition_values(struct sc_arena *a, const struct sc_table *t, struct sc_str name,
                                      struct sc_str *ret) {
     for (uint32_t c = t->n_partition; c-- > 0; name = sc_path_parent(name)) {
@@ -80,6 +50,7 @@ struct sc_error *sc_partitions_list_files(struct sc_arena *a, const struct sc_re
     bool are_remote = t->n_partitions > 0;
     SC_TRY_ALLOC(directories);
     for (uint32_t i = 0; i < t->n_partitions; i++) {
+        SC_TRY(sc_partition_check_format(a, t, &t->partitions[i]));
         SC_TRY_ALLOC((directories[i] = sc_partition_directory(a, t, &t->partitions[i])).p);
         are_remote &= sc_storage_is_remote(env->storage, directories[i]);
     }
@@ -165,6 +136,8 @@ struct sc_error *sc_partitions_of(struct sc_arena *a, const struct sc_reader_env
                                   struct sc_partition **ret, uint32_t *ret_n) {
     *ret = t->partitions;
     *ret_n = t->n_partitions;
+    if (t->partitions_pending)
+        return SC_ERR(INTERNAL_ERROR, {"message", "The partitions of a table were used before they were listed."});
     return t->tracks_partitions ? NULL : sc_partitions_discover(a, env, t, ret, ret_n);
 }
 

@@ -3,18 +3,12 @@
 #define SC_TABLES_FILES_PARTITIONS_H
 
 #include "base/remote.h"
-#include "roles/driver/catalog/catalog.h"
+#include "roles/driver/catalog/external/external.h"
+#include "roles/driver/catalog/partitions.h"
 #include "roles/driver/commit/directory.h"
 
 #define SC_PARTITION_COLUMNS_MAX 64u
 
-/* By binary search; NULL if there is none. */
-const struct sc_partition *sc_partition_find(const struct sc_partition *v, uint32_t n, struct sc_str name);
-void sc_partitions_sort(struct sc_partition *v, uint32_t n);
-/* The absolute path of its files; .p NULL: out of memory. */
-struct sc_str sc_partition_directory(struct sc_arena *a, const struct sc_table *t, const struct sc_partition *p);
-/* What to store for a partition of this name in this absolute directory. */
-struct sc_partition sc_partition_at(const struct sc_table *t, struct sc_str name, struct sc_str directory);
 /* One value for each of t's partition columns; .p NULL is null. */
 struct sc_error *sc_partition_values(struct sc_arena *a, const struct sc_table *t, struct sc_str name,
                                      struct sc_str *ret);
@@ -29,7 +23,7 @@ struct sc_error *sc_partitions_list_files(struct sc_arena *a, const struct sc_re
  */
 struct sc_error *sc_partitions_discover(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_table *t,
                                         struct sc_partition **ret, uint32_t *ret_n);
-/* Those that the table tracks, or else those that are discovered. */
+/* Those that the table tracks, which must not be pending, or else those that are discovered. */
 struct sc_error *sc_partitions_of(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_table *t,
                                   struct sc_partition **ret, uint32_t *ret_n);
 /* Warns of a table that reads as empty only because no partition is registered. */

@@ -50,7 +50,7 @@ static struct sc_error *check_creatable(struct sc_run *x, const struct sc_output
     struct sc_str path = t->path;
     SC_TRY(sc_run_current(x, t, &other));
     *ret_exists = other != NULL;
-    SC_TRY(sc_catalog_schema(x->s->env.catalog, x->a, t->schema, &schema));
+    SC_TRY(sc_txn_schema(&x->txn, t->schema, &schema));
     if (!t->external)
         SC_TRY(sc_run_managed_path(x, t->schema, t->name, &path));
     return (other && !o->supersedes) || sc_str_eq(path, t->path)
@@ -133,12 +133,12 @@ static struct sc_error *check_own_reads(struct sc_run *x, const struct sc_output
         bool within = false;
         if (!r->table.is_view && r->table.path.n)
             SC_TRY(reads_within(x, &r->table, t->path, &within));
-        if (!within)
+        if (!within || (r->is_deferred && r->table.partitions_pending)) /* its scans are reads of their own */
             continue;
         bool is_target =
             is_in_catalog(t) && sc_str_ieq(r->table.schema, t->schema) && sc_str_ieq(r->table.name, t->name);
         struct sc_table now = r->table;
-        if (is_target) {
+        if (is_target && !t->in_metastore) {
             now.tracks_partitions = t->tracks_partitions;
             now.partitions = t->partitions;
             now.n_partitions = t->n_partitions;
@@ -289,6 +289,8 @@ static struct sc_error *note_written(struct plan *p, struct sc_str name, struct 
     const struct sc_partition *known = sc_partition_find(p->table.partitions, p->table.n_partitions, name);
     *ret_location = known ? location_of(known) : sc_partition_location(p->x->a, p->table.path, name);
     SC_TRY_ALLOC(ret_location->p);
+    if (known)
+        SC_TRY(sc_partition_check_format(p->x->a, &p->table, known));
     if (sc_map_get(&p->written, name))
         return NULL;
     SC_TRY_ALLOC(sc_map_put(p->x->a, &p->written, name, p) ? p : NULL);
@@ -347,8 +349,10 @@ static struct sc_error *supersede(struct plan *p) {
         SC_TRY(sc_run_check_empty(x, t));
     if (p->o->replace == SC_REPLACE_PARTITIONS)
         SC_TRY(sc_partitions_discover(x->a, &x->reader, t, &t->partitions, &t->n_partitions));
-    for (size_t i = 0; owns_files && i <= old->n_partitions; i++) {
-        struct sc_str path = i ? old->partitions[i - 1].location : old->path;
+    struct sc_table listed = owns_files ? sc_table_borrow(old) : (struct sc_table){0};
+    SC_TRY(sc_external_list_partitions(x->txn.external, NULL, &listed));
+    for (size_t i = 0; owns_files && i <= listed.n_partitions; i++) {
+        struct sc_str path = i ? listed.partitions[i - 1].location : old->path;
         if (sc_path_is_absolute(path) && !sc_path_is_within(t->path, path, NULL) &&
             !sc_path_is_within(path, t->path, NULL))
             SC_TRY_ALLOC(sc_vec_push(x->a, &p->change.obsolete, path));
@@ -397,11 +401,13 @@ static struct sc_error *check_nothing_is_replaced(struct sc_commit *c) {
 
 /* ---- committing ---- */
 
-/* A write without a journal can still be undone after it has been applied, so there the catalog waits for that. */
+/* A write without a journal can still be undone after it has been applied, so there the catalog waits for that. So does
+ * a metastore, where other engines take a new partition as the sign that its files are complete. */
 static struct sc_error *decide(void *arg) {
     struct plan *p = arg;
     SC_TRY(sc_commit_decide(p->c, p->change.entries.n > 0));
-    return p->c->durable == SC_VOLATILE ? sc_commit_apply(p->c) : NULL;
+    const bool waits = p->c->durable == SC_VOLATILE || (p->x->txn.external && is_in_catalog(&p->table));
+    return waits ? sc_commit_apply(p->c) : NULL;
 }
 
 static struct sc_error *partition_exists(struct sc_run *x, const struct sc_table *t, struct sc_str name, bool *ret) {
@@ -412,12 +418,46 @@ static struct sc_error *partition_exists(struct sc_run *x, const struct sc_table
     return NULL;
 }
 
+/* A metastore is asked only for the partitions that the write fills, replaces or empties. */
+static struct sc_error *list_affected(struct sc_run *x, const struct sc_output *o, const struct sc_commit *c,
+                                      const struct sc_table **t) {
+    struct sc_metastore_names names = {0};
+    if (!(*t)->partitions_pending)
+        return NULL;
+    struct sc_table *listed = SC_NEW(x->a, struct sc_table);
+    SC_TRY_ALLOC(listed);
+    *listed = sc_table_borrow(*t);
+    *t = listed;
+    if (o->replace == SC_REPLACE_ALL || o->replace == SC_REPLACE_REMOVALS || o->is_static || o->if_not_exists)
+        return sc_external_list_named(x->txn.external, &o->under, 1, listed);
+    for (size_t i = 0; i < c->files.n; i++)
+        SC_TRY_ALLOC(sc_vec_push(x->a, &names, c->files.v[i].partition));
+    return sc_external_list_named(x->txn.external, names.v, names.n, listed);
+}
+
+/* For the metastore's statistics: the partitions that TRUNCATE empties count as written. */
+static struct sc_error *note_emptied(struct plan *p) {
+    struct sc_map directories = {0};
+    for (size_t i = 0; i < p->c->removals.n; i++)
+        SC_TRY_ALLOC(sc_map_put(p->x->a, &directories, sc_path_parent(p->c->removals.v[i]), p) ? p : NULL);
+    for (uint32_t i = 0; i < p->table.n_partitions; i++) {
+        const struct sc_partition *partition = &p->table.partitions[i];
+        if (sc_map_get(&directories, sc_partition_directory(p->x->a, &p->table, partition)))
+            SC_TRY_ALLOC(sc_map_put(p->x->a, &p->written, partition->name, p) ? p : NULL);
+    }
+    return NULL;
+}
+
 struct sc_error *sc_run_write_begin(struct sc_run *x, const struct sc_output *o, struct sc_commit *c) {
     enum sc_recovery how = sc_table_recovery(o->table) == SC_RECOVER_ANYWHERE ? SC_RECOVER_ANYWHERE : SC_RECOVER_INSIDE;
     const struct sc_table *now;
     struct sc_str marks_success;
     *c = (struct sc_commit){.storage = x->reader.storage};
     SC_TRY(sc_storage_setting(x->a, x->reader.storage, SC_MARK_SUCCESS_KEY, &marks_success));
+    if (x->txn.external && is_in_catalog(o->table) && o->table->hive && o->table->n_buckets &&
+        o->replace != SC_REPLACE_REMOVALS)
+        return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, o->table)},
+                      {"operation", "writing Hive's buckets, which are hashed otherwise than sparkc's"});
     if (!o->publisher) /* a stream has checked when it started */
         SC_TRY(sc_table_formats_check_write(x->a, x->reader.storage, o->path));
     /* Under the catalog's lock: an interrupted change of the table is completed first, and a dropped table gets no new
@@ -442,6 +482,7 @@ struct sc_error *sc_run_write_commit(struct sc_run *x, const struct sc_output *o
     SC_TRY(check_target(x, o, &now));
     if (!now)
         return NULL;
+    SC_TRY(list_affected(x, o, c, &now));
     if (sc_table_recovery(now) == SC_RECOVER_ANYWHERE)
         c->recovery = SC_RECOVER_ANYWHERE;
     SC_TRY(sc_commit_lock(c));
@@ -464,6 +505,9 @@ struct sc_error *sc_run_write_commit(struct sc_run *x, const struct sc_output *o
     if (is_in_catalog(now) && sc_conf_bool(&x->s->conf, SC_K_VALIDATE_SOURCES))
         SC_TRY(sc_txn_validate(&x->txn, now, p.change.only_appends));
     SC_TRY(plan_changes(&p));
+    if (now->in_metastore && o->replace == SC_REPLACE_REMOVALS)
+        SC_TRY(note_emptied(&p));
+    p.change.written_partitions = &p.written;
     if (o->fails_if_replacing)
         SC_TRY(check_nothing_is_replaced(c));
     SC_TRY(sc_commit_plan(c, suffix));

@@ -143,7 +143,7 @@ struct sc_error *sc_table_file_options(struct sc_arena *a, const struct sc_conf 
     else if (is_orc)
         for (size_t i = 0; sc_options_of_orc_library(i); i++)
             pass_on(&m, sc_options_of_orc_library(i), sc_options_of_orc_library(i));
-    else if (is_avro && !t->n_columns)
+    else if (is_avro && (!t->n_columns || t->in_metastore))
         pass_on(&m, "avro.schema.literal", "avroSchema");
     else if (!is_avro && !is_json)
         add_text_properties(&m);

@@ -8,6 +8,7 @@
 #include "roles/common/storage/upload.h"
 #include "roles/common/formats/format.h"
 #include "roles/common/formats/options/options.h"
+#include "hive_avro.h"
 #include "serde.h"
 #include "files.h"
 
@@ -157,7 +158,9 @@ static struct sc_error *buckets_of(struct sc_run *x, const struct sc_logical *pl
 
 /* Tasks upload to the final names, so they must know of the partitions that are located elsewhere. */
 static struct sc_error *describe_uploads(struct sc_run *x, struct files_write *w) {
-    const struct sc_table *t = w->output.table;
+    struct sc_table listed = sc_table_borrow(w->output.table);
+    const struct sc_table *t = &listed;
+    SC_TRY(sc_external_list_named(x->txn.external, &w->output.under, 1, &listed));
     struct sc_option *options = SC_NEW_N(x->a, struct sc_option, (size_t)w->files.n_options + t->n_partitions);
     SC_TRY_ALLOC(options);
     for (uint32_t i = 0; i < w->files.n_options; i++)
@@ -237,6 +240,8 @@ struct sc_error *sc_files_begin_write(struct sc_run *x, const struct sc_logical 
     if (f && f->flags & SC_FORMAT_WHOLE_FILES) return SC_ERR(BINARY_FILES_WRITTEN, {0});
     if (!f || !f->create) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("writing files in the format " SC_STR_FMT, SC_STR_ARG(o->format))});
     SC_TRY(schema_of(x, plan, plan->n_out - o->n_partition, &w->schema));
+    if (x->txn.external)
+        SC_TRY(sc_hive_avro_prepare(x->a, &w->schema, &w->output));
     SC_TRY(f->suffix(x->a, &w->schema, o->options, o->n_options, &w->suffix));
     struct sc_error *e = sc_run_write_begin(x, o, &w->commit);
     if (!e)

@@ -10,6 +10,7 @@
 #include "roles/driver/tables/files/serde.h"
 #include "roles/driver/tables/options.h"
 #include "roles/driver/tables/provider.h"
+#include "roles/driver/tables/files/partitions.h"
 #include "source.h"
 
 #define OWNER "the file source"
@@ -223,12 +224,17 @@ static struct sc_error *describe_path(struct sc_run *x, struct sc_stream_input *
 
 /* ---- a table ---- */
 
-static struct sc_error *check_table(const struct sc_table *t) {
+static struct sc_error *check_table(struct sc_run *x, const struct sc_table *found) {
+    struct sc_table listed = sc_table_borrow(found);
+    const struct sc_table *t = &listed;
+    SC_TRY(sc_external_list_partitions(x->txn.external, NULL, &listed));
     if (!t->path.n)
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "streaming from a table that does not consist of files"});
-    for (uint32_t i = 0; i < t->n_partitions; i++)
+    for (uint32_t i = 0; i < t->n_partitions; i++) {
         if (t->partitions[i].location.n)
             return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "streaming from a table whose partitions were relocated"});
+        SC_TRY(sc_partition_check_format(x->a, t, &t->partitions[i]));
+    }
     return NULL;
 }
 
@@ -238,7 +244,7 @@ static struct sc_error *describe_table(struct sc_run *x, struct sc_stream_input 
     const struct sc_table_column *columns;
     const struct sc_table *found = input->table;
     SC_TRY_ALLOC(in);
-    SC_TRY(check_table(found));
+    SC_TRY(check_table(x, found));
     struct sc_table *t = &in->table;
     *t = (struct sc_table){.format = sc_format_short_name(found->format),
                            .path = found->path,

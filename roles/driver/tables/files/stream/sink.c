@@ -354,7 +354,7 @@ struct sc_error *sc_sink_table(struct sc_run *x, const struct sc_stream_spec *sp
     t.schema = SC_STR("");
     t.name = SC_STR("");
     t.external = true;
-    t.tracks_partitions = false;
+    t.tracks_partitions = t.partitions_pending = t.in_metastore = false;
     t.n_partitions = 0;
     SC_TRY(add_options(x->a, spec, &t));
     SC_TRY(sc_run_absolute(x, &t.path));

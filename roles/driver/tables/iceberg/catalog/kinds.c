@@ -4,6 +4,7 @@
 #include "roles/common/conf/storage.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/serde/forms.h"
+#include "roles/driver/catalog/external/external.h"
 
 #define DEFAULT_TYPE "hive" /* as in Iceberg */
 
@@ -13,8 +14,8 @@ static const struct row {
 } kinds[] = {
     {"hadoop", "org.apache.iceberg.hadoop.HadoopCatalog", &sc_iceberg_hadoop_catalog},
     {"rest", "org.apache.iceberg.rest.RESTCatalog", &sc_iceberg_rest_catalog},
-    {"hive", "org.apache.iceberg.hive.HiveCatalog", NULL},
-    {"glue", "org.apache.iceberg.aws.glue.GlueCatalog", NULL},
+    {"hive", "org.apache.iceberg.hive.HiveCatalog", &sc_iceberg_hive_catalog},
+    {"glue", "org.apache.iceberg.aws.glue.GlueCatalog", &sc_iceberg_glue_catalog},
     {"nessie", "org.apache.iceberg.nessie.NessieCatalog", NULL},
     {"jdbc", "org.apache.iceberg.jdbc.JdbcCatalog", NULL},
 };
@@ -73,14 +74,22 @@ struct sc_error *sc_iceberg_catalog_open(struct sc_open_catalog *catalog) {
     return sc_iceberg_check_protection(catalog);
 }
 
-struct sc_error *sc_iceberg_check_session_catalog(const struct sc_open_catalog *catalog) {
+struct sc_error *sc_iceberg_check_session_catalog(struct sc_run *x, const struct sc_open_catalog *catalog) {
     const struct sc_iceberg_catalog_kind *kind;
     struct sc_str type;
     SC_TRY(find_kind(catalog, &type, &kind));
-    if (!sc_str_eqc(type, DEFAULT_TYPE))
+    if (kind != &sc_iceberg_hive_catalog && kind != &sc_iceberg_glue_catalog)
         return unsupported(catalog, "the type ", type);
-    if (sc_iceberg_catalog_option(catalog, "uri").n)
-        return unsupported(catalog, "a Hive metastore (the option uri)", SC_STR(""));
+    const struct sc_str uri = sc_iceberg_catalog_option(catalog, "uri");
+    const struct sc_metastore *own = NULL;
+    if (x->txn.external)
+        SC_TRY(sc_external_metastore(x->txn.external, &own));
+    const bool is_glue = own && own->kind == SC_METASTORE_GLUE;
+    const char *uris = own && !is_glue ? sc_metastore_setting(own->env.conf, SC_METASTORE_URIS) : NULL;
+    if (kind == &sc_iceberg_glue_catalog ? !is_glue : uri.n && !sc_str_eq(uri, sc_str_trim(sc_str_c(uris))))
+        return SC_ERR(UNSUPPORTED_FEATURE,
+                      {"feature", "Iceberg tables of " SC_CATALOG_NAME " in another metastore than its other tables; "
+                                  "enable Hive support with that metastore, or give the Iceberg catalog a name"});
     return sc_iceberg_check_protection(catalog);
 }
 

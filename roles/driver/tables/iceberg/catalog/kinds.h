@@ -20,13 +20,14 @@ struct sc_iceberg_catalog_kind {
                                    struct sc_open_catalog *ret);
 };
 
-extern const struct sc_iceberg_catalog_kind sc_iceberg_hadoop_catalog, sc_iceberg_rest_catalog;
+extern const struct sc_iceberg_catalog_kind sc_iceberg_hadoop_catalog, sc_iceberg_rest_catalog, sc_iceberg_hive_catalog,
+    sc_iceberg_glue_catalog;
 
 /* Sets ops, kind and format by the options `type` and `catalog-impl`. UNSUPPORTED_FEATURE names a kind that is missing.
  */
 struct sc_error *sc_iceberg_catalog_open(struct sc_open_catalog *catalog);
 /* An error if SparkSessionCatalog is set to keep its Iceberg tables elsewhere than spark_catalog has the others. */
-struct sc_error *sc_iceberg_check_session_catalog(const struct sc_open_catalog *catalog);
+struct sc_error *sc_iceberg_check_session_catalog(struct sc_run *x, const struct sc_open_catalog *catalog);
 /* An error for options without which files would be written unencrypted or under another identity. */
 struct sc_error *sc_iceberg_check_protection(const struct sc_open_catalog *catalog);
 

@@ -56,6 +56,10 @@ static struct sc_error *stage_path(struct sc_run *x, const struct sc_table *t, s
 
 /* ---- any table ---- */
 
+static bool is_by_path(const struct sc_table *t) {
+    return !t->catalog.n && !t->in_metastore;
+}
+
 static struct sc_iceberg_version version_of(const struct sc_table *t) {
     return (struct sc_iceberg_version){
         .selector = sc_table_selector(t), .options = t->options, .n_options = t->n_options};
@@ -64,7 +68,7 @@ static struct sc_iceberg_version version_of(const struct sc_table *t) {
 static struct sc_error *open_catalog(struct sc_run *x, const struct sc_table *t, struct sc_namespace *ns,
                                      const struct sc_iceberg_catalog_kind **ret) {
     SC_TRY(sc_run_namespace_of(x, t, ns));
-    *ret = ns->catalog->kind;
+    *ret = t->in_metastore ? &sc_iceberg_hive_catalog : ns->catalog->kind; /* which then uses that of spark_catalog */
     return NULL;
 }
 
@@ -72,7 +76,7 @@ struct sc_error *sc_iceberg_load(struct sc_run *x, const struct sc_table *t, str
     const struct sc_iceberg_catalog_kind *kind;
     struct sc_namespace ns;
     *ret = version_of(t);
-    if (!t->catalog.n)
+    if (is_by_path(t))
         return load_path(x, t, ret);
     SC_TRY(open_catalog(x, t, &ns, &kind));
     SC_TRY(sc_iceberg_catalog_storage(x, ns.catalog, ret));
@@ -84,7 +88,7 @@ struct sc_error *sc_iceberg_stage(struct sc_run *x, const struct sc_table *t, st
     const struct sc_iceberg_catalog_kind *kind;
     struct sc_namespace ns;
     *ret = version_of(t);
-    if (!t->catalog.n)
+    if (is_by_path(t))
         return stage_path(x, t, ret);
     SC_TRY(open_catalog(x, t, &ns, &kind));
     SC_TRY(sc_iceberg_catalog_storage(x, ns.catalog, ret));
@@ -96,7 +100,7 @@ struct sc_error *sc_iceberg_swap(struct sc_run *x, const struct sc_table *t, con
     const struct sc_iceberg_catalog_kind *kind;
     struct sc_namespace ns;
     *ret_won = false;
-    if (!t->catalog.n)
+    if (is_by_path(t))
         return sc_iceberg_directory_swap(x, base, json, ret_won);
     SC_TRY(open_catalog(x, t, &ns, &kind));
     return kind->swap(x, &ns, t, base, json, ret_won);

@@ -110,24 +110,6 @@ static struct sc_error *expire(struct sc_iceberg_transaction *t) {
     return sc_iceberg_metadata_index(t->a, m);
 }
 
-/* Removing a path takes all below it, and the metadata may name a directory. */
-static struct sc_error *delete_files(const struct sc_iceberg_table *t, struct sc_texts paths) {
-    const struct sc_storage *s = t->version.storage;
-    struct sc_table_entries files = {0};
-    for (size_t i = 0; i < paths.n; i++) {
-        struct sc_listing found = {&(struct sc_file_info){paths.v[i]}, 1};
-        if (files.found.n && !sc_str_eq(sc_uri_root(paths.v[i]), sc_uri_root(files.found.v->path))) {
-            SC_TRY(sc_table_delete_entries(t->a, s, &files));
-            files.found.n = 0;
-        }
-        if (sc_storage_kind(s, paths.v[i]) != SC_STORAGE_OBJECTS)
-            SC_TRY(sc_list_if_exists(t->a, s, paths.v[i], &found.v, &found.n));
-        if (found.n == 1 && !found.v->is_dir && sc_str_eq(found.v->path, paths.v[i]))
-            SC_TRY_ALLOC(sc_vec_push(t->a, &files.found, *found.v));
-    }
-    return sc_table_delete_entries(t->a, s, &files);
-}
-
 struct sc_error *sc_iceberg_expire_snapshots(struct sc_iceberg_invocation *c) {
     struct sc_value counts[SC_REACHED_KINDS] = {0};
     struct sc_iceberg_reached reached = {0};
@@ -145,7 +127,7 @@ struct sc_error *sc_iceberg_expire_snapshots(struct sc_iceberg_invocation *c) {
     SC_TRY(sc_iceberg_reach(&before, &reached));
     for (size_t i = 0; i < SC_REACHED_KINDS; i++) {
         counts[i].i = (int64_t)reached.paths[i].n;
-        SC_TRY(delete_files(&before, reached.paths[i]));
+        SC_TRY(sc_iceberg_delete_files(&before, reached.paths[i]));
     }
     return sc_iceberg_add_result(c, counts);
 }

@@ -57,6 +57,24 @@ struct sc_error *sc_iceberg_reach(const struct sc_iceberg_table *t, struct sc_ic
     return NULL;
 }
 
+/* Removing a path takes all below it, and the metadata may name a directory. */
+struct sc_error *sc_iceberg_delete_files(const struct sc_iceberg_table *t, struct sc_texts paths) {
+    const struct sc_storage *s = t->version.storage;
+    struct sc_table_entries files = {0};
+    for (size_t i = 0; i < paths.n; i++) {
+        struct sc_listing found = {&(struct sc_file_info){paths.v[i]}, 1};
+        if (files.found.n && !sc_str_eq(sc_uri_root(paths.v[i]), sc_uri_root(files.found.v->path))) {
+            SC_TRY(sc_table_delete_entries(t->a, s, &files));
+            files.found.n = 0;
+        }
+        if (sc_storage_kind(s, paths.v[i]) != SC_STORAGE_OBJECTS)
+            SC_TRY(sc_list_if_exists(t->a, s, paths.v[i], &found.v, &found.n));
+        if (found.n == 1 && !found.v->is_dir && sc_str_eq(found.v->path, paths.v[i]))
+            SC_TRY_ALLOC(sc_vec_push(t->a, &files.found, *found.v));
+    }
+    return sc_table_delete_entries(t->a, s, &files);
+}
+
 struct sc_error *sc_iceberg_check_collectable(const struct sc_iceberg_invocation *c) {
     return sc_iceberg_is_on(&c->t.table.metadata, "gc.enabled", true)
                ? NULL

@@ -14,6 +14,8 @@ struct sc_iceberg_reached {                  /* zeroed: none */
 
 /* Adds the files of t's snapshots and statistics whose names are not there yet. */
 struct sc_error *sc_iceberg_reach(const struct sc_iceberg_table *t, struct sc_iceberg_reached *to);
+/* Those of these resolved paths that are files. */
+struct sc_error *sc_iceberg_delete_files(const struct sc_iceberg_table *t, struct sc_texts paths);
 /* An error if the property gc.enabled says that other tables may have these files too. */
 struct sc_error *sc_iceberg_check_collectable(const struct sc_iceberg_invocation *c);
 

@@ -141,8 +141,7 @@ static struct sc_error *overwrite(struct sc_run *x, const struct sc_ast_create *
 
 /* ---- statements ---- */
 
-struct sc_error *sc_run_create_external(struct sc_run *x, const struct sc_ast_create *c,
-                                        const struct sc_namespace *ns) {
+struct sc_error *sc_run_create_lent(struct sc_run *x, const struct sc_ast_create *c, const struct sc_namespace *ns) {
     const struct sc_str name = c->name.parts[c->name.n - 1];
     const struct sc_table *named, *old;
     SC_TRY(ns->catalog->ops->find_table(x, ns, name, &old));

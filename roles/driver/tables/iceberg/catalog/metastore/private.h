@@ -1,0 +1,32 @@
+/* Private to the directory. Threading and memory are those of tables/provider.h. */
+#ifndef SC_ICEBERG_METASTORE_PRIVATE_H
+#define SC_ICEBERG_METASTORE_PRIVATE_H
+
+#include "roles/driver/catalog/external/external.h"
+#include "roles/driver/tables/iceberg/catalog/kinds.h"
+
+/* A namespace as a database. */
+struct sc_iceberg_database {
+    const struct sc_metastore *metastore;
+    struct sc_str name; /* empty: no database can be that namespace */
+};
+
+struct sc_error *sc_iceberg_database_open(struct sc_run *x, const struct sc_namespace *ns,
+                                          struct sc_iceberg_database *ret);
+/* *ret is NULL if the name is not that of an Iceberg table. */
+struct sc_error *sc_iceberg_database_find(const struct sc_iceberg_database *d, struct sc_str name,
+                                          const struct sc_metastore_table **ret);
+/* The directory of its new tables, NUL-terminated; empty if nothing names one. SCHEMA_NOT_FOUND. */
+struct sc_error *sc_iceberg_database_directory(struct sc_run *x, const struct sc_namespace *ns,
+                                               const struct sc_iceberg_database *d, struct sc_str *ret);
+
+/* ---- pointer.c: for sc_iceberg_catalog_kind ---- */
+
+struct sc_error *sc_iceberg_metastore_load(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
+                                           struct sc_iceberg_version *v);
+struct sc_error *sc_iceberg_metastore_stage(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
+                                            struct sc_str wanted, struct sc_str metadata, struct sc_iceberg_version *v);
+struct sc_error *sc_iceberg_metastore_swap(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
+                                           const struct sc_iceberg_version *base, struct sc_str json, bool *ret_won);
+
+#endif
