@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Hive's own metastore, which sparkc shares with Spark. It takes the names of some of its checks.
 
-`check_metastore.py --record [GROUP…]` writes Spark's answers into tests/support/metastore_scenarios.txt.
+`check_metastore.py --record` writes Spark's answers into tests/support/metastore_scenarios.txt.
 """
 
 import contextlib
@@ -46,7 +46,11 @@ def both_engines(group, uri, warehouse):
     spark = real_spark.start(Path.cwd(), settings | tuned, hive=True)
     settings["spark.sql.catalogImplementation"] = "hive"
     with connect_server(*(word for key, value in settings.items() for word in ("--conf", f"{key}={value}"))) as server:
-        yield spark, ConnectSession(server.url)
+        ours = ConnectSession(server.url)
+        try:
+            yield spark, ours
+        finally:
+            ours.stop()  # or the client would try to reach the server for minutes
 
 
 def in_spark(store, function, group):
@@ -142,7 +146,7 @@ def kerberos(store):
         for each in ("privacy", "integrity", "authentication,integrity"):
             assert secured.sql("SELECT c1999 FROM t", {protection: each}, realm.env) == ["1999"]
         secured.refuses("TABLE t", "hadoop.rpc.protection", conf={protection: None}, env=realm.env)
-        secured.refuses("TABLE t", "METASTORE_UNAVAILABLE", "sasl", conf={"hive.metastore.sasl.enabled": None})
+        secured.refuses("TABLE t", "METASTORE_UNAVAILABLE", "sasl.enabled", conf={"hive.metastore.sasl.enabled": None})
 
 
 CASES = [tables_and_views, delta_tables, iceberg_tables, mixed_iceberg_writers_lose_no_commit]
@@ -159,7 +163,7 @@ def main(mode="", *arguments):
         store = cases.Store(cases.STATE.name, {URIS: f"thrift://127.0.0.1:{port}", WAREHOUSE: warehouse}, port)
         if mode != "--record":
             return cases.run(store, CASES)
-        for group in arguments or GROUPS:
+        for group in GROUPS:
             in_spark(store, record, group)
     return 0
 

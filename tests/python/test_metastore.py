@@ -3,8 +3,10 @@
 import contextlib
 import copy
 import json
+import signal
 import subprocess
 import sys
+import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -169,6 +171,23 @@ def test_streams(site):
             writer.toTable("u", checkpointLocation=str(site.directory / "checkpoint")).awaitTermination(WAIT_S)
             site.sql(more)
     assert site.sql("TABLE u") == site.sql("TABLE t") and len(site.sql("TABLE t")) == 7
+
+
+def test_a_stream_into_files_is_read_through_its_log(site):
+    site.sql(PARTITIONED)
+    with site.session() as spark:
+        writer = spark.readStream.table("t").writeStream.format("parquet").partitionBy("p").trigger(availableNow=True)
+        writer.toTable("u", checkpointLocation=str(site.directory / "checkpoint")).awaitTermination(WAIT_S)
+    assert site.sql("TABLE u") == site.sql("TABLE t") and site.sql("SELECT id FROM u WHERE p = '1'") == ["1", "4"]
+
+
+def test_sessions_share_connections(hms):
+    hms.sql(PARTITIONED)
+    with hms.session() as spark, ThreadPoolExecutor(4) as pool:
+        hms.mock.calls.clear()
+        counts = pool.map(lambda n: spark.table("t").where(f"p = '{n % 4}'").count(), range(40))
+        assert list(counts) == [2, 2, 2, 0] * 10
+    assert [method for method, _ in hms.mock.calls].count("set_ugi") <= 4
 
 
 def test_a_cluster_and_an_object_store(site, cluster):
@@ -351,6 +370,16 @@ def test_tables_and_views_of_hive_itself(hms):
     hms.fails("TABLE w", "RECURSIVE_VIEW")
 
 
+def test_descriptions_name_the_owner_and_the_creator(hms):
+    hms.sql(PARTITIONED)
+    hms.table()[3], hms.mock.databases["default"][6] = "ann", "bob"
+    hms.parameters()["spark.sql.create.version"] = "3.5.1"
+    lines = hms.sql("DESCRIBE EXTENDED t; DESCRIBE DATABASE default")
+    assert {"Owner ann", "Owner bob", "Created By Spark 3.5.1"} <= set(lines)
+    described = json.loads(*hms.sql("DESCRIBE EXTENDED t AS JSON"))
+    assert (described["owner"], described["created_by"]) == ("ann", "Spark 3.5.1")
+
+
 def test_what_a_metastore_cannot_keep_is_refused(site):
     site.fails("CREATE FUNCTION f() RETURN 1", "UNSUPPORTED_FEATURE", "TEMPORARY")
     site.fails("CREATE TABLE t (a INT) CLUSTERED BY (a) INTO 2 BUCKETS STORED AS PARQUET", "buckets")
@@ -382,6 +411,28 @@ def test_the_next_address_is_tried(hms):
 def test_a_malformed_reply_is_no_missing_table(hms, reply):
     hms.before("get_table_req", None, lambda *_: reply, 9)
     hms.fails("TABLE t", "METASTORE_UNAVAILABLE", hms.mock.uri)
+
+
+def test_a_server_that_hangs_up_at_once_may_need_kerberos(hms):
+    hms.before("set_ugi", None, lambda *_: hive.HANG_UP, 9)
+    hms.fails("TABLE t", "METASTORE_UNAVAILABLE", "hive.metastore.sasl.enabled")
+
+
+def test_a_killed_writer_leaves_its_partitions_to_a_repair(site):
+    site.sql(PARTITIONED)
+    command = [SPARKC, "sql", *options(site.settings), "-e", "INSERT INTO t VALUES (7, 'x'), (8, '0')"]
+    started = threading.Event()
+
+    def kill(*_):
+        assert started.wait(WAIT_S)
+        writer.kill()
+        return refusal(site)()
+
+    site.before("add_partitions_req", "BatchCreatePartition", kill)
+    with subprocess.Popen(command, cwd=site.directory, env=environment(site.directory)) as writer:
+        started.set()
+        assert writer.wait(WAIT_S) == -signal.SIGKILL
+    assert site.sql("MSCK REPAIR TABLE t SYNC PARTITIONS; SELECT id FROM t WHERE id > 6") == ["7", "8"]
 
 
 def test_a_silent_server_has_a_deadline(hms):

@@ -50,11 +50,13 @@ struct sc_metastore_storage {
 struct sc_metastore_database {
     struct sc_str name, description, location;
     struct sc_parameters parameters;
+    struct sc_str owner; /* it is only read */
     const void *origin;
 };
 
 struct sc_metastore_table {
     struct sc_str database, name, type;
+    struct sc_str owner; /* it is only read */
     int64_t created_s;
     struct sc_metastore_storage storage;
     struct sc_metastore_columns partition_keys; /* they cannot change */

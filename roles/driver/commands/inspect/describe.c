@@ -4,6 +4,7 @@
 #include "roles/common/conf/redact.h"
 #include "roles/common/plan/table_formats.h"
 #include "roles/common/storage/storage.h"
+#include "roles/driver/catalog/external/external.h"
 #include "roles/driver/commands/shared.h"
 #include "roles/common/column/collation.h"
 
@@ -160,9 +161,12 @@ static struct sc_error *details(struct sc_run *x, const struct sc_table *t) {
     SC_TRY(detail(x, "Catalog", SC_STR(SC_CATALOG_NAME)));
     SC_TRY(detail(x, "Database", t->schema));
     SC_TRY(detail(x, "Table", t->name));
+    struct sc_provenance provenance;
+    SC_TRY(sc_external_provenance(x->txn.external, t, &provenance));
+    if (provenance.owner.n) SC_TRY(detail(x, "Owner", provenance.owner));
     if (t->created_us) SC_TRY(created(x, t)); /* not of a table that is named by its path */
     SC_TRY(detail(x, "Last Access", SC_STR("UNKNOWN")));
-    SC_TRY(detail(x, "Created By", SC_STR("sparkc " SC_VERSION)));
+    SC_TRY(detail(x, "Created By", provenance.creator));
     SC_TRY(detail(x, "Type", sc_run_table_type(t)));
     if (t->resolved || (t->temporary && !t->is_view)) return detail(x, "View Schema Mode", sc_str_c(sc_run_view_mode(t))); /* a view without text: Spark tells no more */
     if (!t->is_view) SC_TRY(detail(x, "Provider", t->hive ? SC_STR("hive") : t->format));
@@ -223,7 +227,7 @@ static struct sc_error *partition_details(struct sc_run *x, const struct sc_tabl
     SC_TRY(options_detail(x, "Storage Properties", t->options, t->n_options, true));
     SC_TRY(sc_run_partition_parameters(x, t, part, &parameters, &n_parameters));
     SC_TRY(options_detail(x, "Partition Parameters", parameters, n_parameters, false));
-    SC_TRY(created(x, t));
+    if (!t->in_metastore) SC_TRY(created(x, t)); /* there a partition has a time of its own */
     SC_TRY(detail(x, "Last Access", SC_STR("UNKNOWN")));
     struct sc_str statistics = part->statistics;
     if (statistics.n) SC_TRY(detail(x, "Partition Statistics", statistics));
@@ -383,7 +387,9 @@ static struct sc_error *describe_schema(struct sc_run *x, const struct sc_ast_st
         SC_TRY(sc_run_location(x, info.location, &where));
         SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Location"), where}));
     }
-    if (!is_named) SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Owner"), x->s->env.user}));
+    struct sc_str owner = x->s->env.user;
+    if (!is_named && x->txn.external) SC_TRY(sc_external_schema_owner(x->txn.external, info.name, &owner));
+    if (!is_named) SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Owner"), owner}));
     if (!s->describe.extended) return NULL;
     struct sc_buf b = {0};
     struct sc_str text;

@@ -4,6 +4,7 @@
 #include "base/json.h"
 #include "roles/common/conf/redact.h"
 #include "roles/common/column/collation.h"
+#include "roles/driver/catalog/external/external.h"
 #include "roles/driver/commands/shared.h"
 
 /* ---- members ---- */
@@ -128,15 +129,16 @@ static void buckets(struct sc_buf *b, const struct sc_table *t) {
     list(b, "sort_columns", t->sort_columns, t->n_sort_columns);
 }
 
-static void made(struct sc_buf *b, const struct sc_table *t, struct sc_str statistics) {
+static void made(struct sc_buf *b, const struct sc_table *t, const struct sc_provenance *provenance, struct sc_str statistics) {
     char when[64];
     time_t s = (time_t)(t->created_us / 1000000);
     struct tm tm;
     if (!gmtime_r(&s, &tm) || !strftime(when, sizeof when, "%Y-%m-%dT%H:%M:%SZ", &tm)) when[0] = 0;
+    if (provenance->owner.n) text(b, "owner", provenance->owner);
     text(b, "created_time", sc_str_c(when));
     text(b, "last_access", SC_STR("UNKNOWN"));
     if (statistics.n) text(b, "partition_statistics", statistics);
-    text(b, "created_by", SC_STR("sparkc " SC_VERSION));
+    text(b, "created_by", provenance->creator);
     text(b, "type", sc_run_table_type(t));
     if (!t->is_view && t->format.n) text(b, "provider", t->hive ? SC_STR("hive") : t->format);
 }
@@ -201,7 +203,9 @@ static struct sc_error *put(struct sc_run *x, struct sc_buf *b, const struct sc_
     if (part) SC_TRY(partition(x, b, t, part));
     else if (!t->is_view) SC_TRY(place(x, b, t->path));
     if (!part) SC_TRY(options(x, b, "storage_properties", t->options, t->n_options, true));
-    made(b, t, part ? part->statistics : SC_STR(""));
+    struct sc_provenance provenance;
+    SC_TRY(sc_external_provenance(x->txn.external, t, &provenance));
+    made(b, t, &provenance, part ? part->statistics : SC_STR(""));
     if (part) buckets(b, t);
     if (t->comment.n) text(b, "comment", t->comment);
     if (t->collation) text(b, "collation", sc_str_c(sc_collation_name(x->a, t->collation)));

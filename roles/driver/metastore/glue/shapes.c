@@ -75,6 +75,7 @@ struct sc_error *sc_glue_read_table(struct sc_arena *a, const struct sc_json_tre
         .database = sc_json_get_text(json, "DatabaseName"),
         .name = sc_json_get_text(json, "Name"),
         .type = sc_json_get_text(json, "TableType"),
+        .owner = sc_json_get_text(json, "Owner"),
         .created_s = seconds_of(sc_json_get_text(json, "CreateTime")),
         .original_text = sc_json_get_text(json, "ViewOriginalText"),
         .expanded_text = sc_json_get_text(json, "ViewExpandedText"),

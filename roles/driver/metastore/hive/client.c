@@ -26,7 +26,13 @@ static struct sc_error *send_user(const struct sc_metastore *m, struct sc_thrift
                                   : sc_thrift_call(connection, m->env.a, "set_ugi",
                                                    (struct sc_str){(const char *)b.p, b.n}, new_wait(m), &reply);
     sc_buf_free(&b);
-    return e;
+    const char *reason = e && e->cls == SC_E_UNREACHABLE ? sc_error_param(e, SC_STR("reason")) : NULL;
+    if (!reason || strcmp(reason, strerror(ECONNRESET)) != 0)
+        return e;
+    sc_error_free(e);
+    return SC_ERR(
+        UNREACHABLE, {"peer", m->name},
+        {"reason", "it closes the connection at once; if it needs Kerberos, set hive.metastore.sasl.enabled"});
 }
 
 static struct sc_error *connect_to(const struct sc_metastore *m, const struct sc_hive_address *address,

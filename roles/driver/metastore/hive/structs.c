@@ -122,7 +122,7 @@ struct sc_error *sc_hive_read_database(struct sc_arena *a, struct sc_thrift_valu
                                        struct sc_metastore_database *ret) {
     const struct fields f = split(value);
     *ret = (struct sc_metastore_database){text_of(&f, DATABASE_NAME), text_of(&f, DATABASE_DESCRIPTION),
-                                          text_of(&f, DATABASE_LOCATION)};
+                                          text_of(&f, DATABASE_LOCATION), .owner = text_of(&f, DATABASE_OWNER)};
     SC_TRY(read_parameters(a, f.by_id[DATABASE_PARAMETERS], &ret->parameters));
     return keep(a, value, &ret->origin);
 }
@@ -133,6 +133,7 @@ struct sc_error *sc_hive_read_table(struct sc_arena *a, struct sc_thrift_value v
         .database = text_of(&f, TABLE_DATABASE),
         .name = text_of(&f, TABLE_NAME),
         .type = text_of(&f, TABLE_TYPE),
+        .owner = text_of(&f, TABLE_OWNER),
         .created_s = (int32_t)sc_thrift_integer(f.by_id[TABLE_CREATED]),
         .original_text = text_of(&f, TABLE_ORIGINAL_TEXT),
         .expanded_text = text_of(&f, TABLE_EXPANDED_TEXT),
