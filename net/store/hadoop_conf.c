@@ -18,7 +18,7 @@ struct configuration {
 
 static struct sc_error *invalid(const char *path, const char *reason) {
     return SC_ERR(STORAGE_SETTING, {"action", "read"}, {"path", path},
-                  {"reason", SC_F("%s; correct it, or unset HADOOP_CONF_DIR", reason)});
+                  {"reason", SC_F("%s; correct it, or remove it", reason)});
 }
 
 static struct sc_error *read_file(struct configuration *x, const char *name, int depth, bool may_be_missing);
