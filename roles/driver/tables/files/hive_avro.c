@@ -14,10 +14,7 @@ static void put_record(struct sc_buf *b, const struct sc_field *fields, uint32_t
     sc_put_fmt(b, "{\"type\":\"record\",\"fields\":[");
     for (uint32_t i = 0; i < n; i++) {
         sc_put_fmt(b, "%s{\"default\":null,\"name\":", i ? "," : "");
-        const size_t name = b->n;
         sc_json_put_string(b, fields[i].name);
-        for (size_t at = name; at < b->n; at++)
-            b->p[at] = (uint8_t)sc_lower((char)b->p[at]);
         sc_put_fmt(b, ",\"type\":");
         put_nullable(b, fields[i].type, n_records);
         sc_put_u8(b, '}');
