@@ -144,6 +144,13 @@ static inline struct sc_str sc_arena_str(struct sc_arena *a, struct sc_str s) {
     return (struct sc_str){p, p ? s.n : 0};
 }
 
+/* The same, with ASCII letters in lower case. */
+static inline struct sc_str sc_arena_lower(struct sc_arena *a, struct sc_str s) {
+    char *p = sc_arena_strndup(a, s.p, s.n);
+    for (size_t i = 0; p && i < s.n; i++) p[i] = sc_lower(p[i]);
+    return (struct sc_str){p, p ? s.n : 0};
+}
+
 static inline SC_PRINTF(2, 3) char *sc_arena_printf(struct sc_arena *a, const char *fmt, ...) {
     va_list ap;
     va_start(ap, fmt);

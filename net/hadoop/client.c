@@ -1,14 +1,12 @@
 #include "client.h"
 
-#include <poll.h>
-
+#include "net/loop/blocking.h"
 #include "net/loop/loop.h"
 
 #define ATTEMPT_MS_MIN 10000
 #define ATTEMPT_MS_MAX 60000 /* Hadoop's ipc.ping.interval */
 #define BACKOFF_MS_MIN 100
 #define BACKOFF_MS_MAX 2000
-#define PAUSE_STEP_MS 20
 
 void sc_hadoop_disconnect(struct sc_hadoop_client *c) {
     sc_hadoop_close(c->connection);
@@ -16,8 +14,7 @@ void sc_hadoop_disconnect(struct sc_hadoop_client *c) {
 }
 
 struct sc_error *sc_hadoop_pause(const struct sc_hadoop_client *c, sc_ms duration_ms) {
-    for (; duration_ms > 0 && !sc_cancelled(c->cancel); duration_ms -= PAUSE_STEP_MS)
-        (void)poll(NULL, 0, PAUSE_STEP_MS);
+    sc_sleep(duration_ms, c->cancel);
     return sc_cancel_check(c->cancel);
 }
 

@@ -63,3 +63,8 @@ int sc_receive_all(int fd, void *bytes, size_t n, sc_ms deadline, const struct s
     }
     return code;
 }
+
+bool sc_sleep(sc_ms duration_ms, const struct sc_cancel *cancel) {
+    (void)sc_wait_fd(-1, POLLIN, sc_system_clock(), sc_now(sc_system_clock()) + duration_ms, cancel);
+    return !sc_cancelled(cancel);
+}

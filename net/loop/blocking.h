@@ -1,5 +1,5 @@
 /* Waiting on the sockets of socket.h, for a thread that is not a loop's. Deadlines are of the system's clock, and
- * `cancel` may be NULL. Each function returns 0 or an errno; the end of the stream is ECONNRESET. */
+ * `cancel` may be NULL. An int is 0 or an errno; the end of the stream is ECONNRESET. */
 #ifndef SC_LOOP_BLOCKING_H
 #define SC_LOOP_BLOCKING_H
 
@@ -12,5 +12,8 @@ int sc_send_all(int fd, const void *bytes, size_t n, sc_ms deadline, const struc
 /* Receives between one and *n bytes, and sets *n. */
 int sc_receive_some(int fd, void *bytes, size_t *n, sc_ms deadline, const struct sc_cancel *cancel);
 int sc_receive_all(int fd, void *bytes, size_t n, sc_ms deadline, const struct sc_cancel *cancel);
+
+/* False if it was cancelled. */
+bool sc_sleep(sc_ms duration_ms, const struct sc_cancel *cancel);
 
 #endif

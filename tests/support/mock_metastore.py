@@ -12,7 +12,7 @@ from pathlib import Path
 from thrift_binary import EXCEPTION, I64, REPLY, STRUCT, List, Struct, message, read_message
 
 # The IDs of fields: of a table, of its storage, and of a partition.
-NAME, DATABASE, CREATED, STORAGE, KEYS, PARAMETERS, ORIGINAL_TEXT, EXPANDED_TEXT, TYPE = 1, 2, 4, 7, 8, 9, 10, 11, 12
+NAME, DATABASE, CREATED, STORAGE, KEYS, PARAMETERS, EXPANDED_TEXT, TYPE = 1, 2, 4, 7, 8, 9, 11, 12
 COLUMNS, LOCATION, INPUT_FORMAT, SERDE = 1, 2, 3, 7
 VALUES, PARTITION_STORAGE = 1, 6
 NULL = "__HIVE_DEFAULT_PARTITION__"

@@ -19,12 +19,6 @@ static uint32_t place(const struct sc_function_set *s, struct sc_str schema, str
     return lo;
 }
 
-static struct sc_str lower(struct sc_arena *a, struct sc_str s) {
-    char *p = sc_arena_strndup(a, s.p ? s.p : "", s.n);
-    for (size_t i = 0; p && i < s.n; i++) p[i] = sc_lower(p[i]);
-    return (struct sc_str){p, s.n};
-}
-
 static bool copy_columns(struct sc_arena *a, const struct sc_routine_column *from, uint32_t n, const struct sc_routine_column **ret) {
     struct sc_routine_column *v = SC_NEW_N(a, struct sc_routine_column, n);
     *ret = v;
@@ -48,8 +42,8 @@ static struct sc_function *copy(const struct sc_routine *r) {
     struct sc_arena *a = &f->shared.mem;
     atomic_init(&f->shared.refs, 1);
     f->routine = *r;
-    f->routine.schema = lower(a, r->schema);
-    f->routine.name = lower(a, r->name);
+    f->routine.schema = sc_arena_lower(a, r->schema);
+    f->routine.name = sc_arena_lower(a, r->name);
     f->routine.comment = sc_arena_str(a, r->comment);
     f->routine.body = sc_arena_str(a, r->body);
     f->routine.at_schema = sc_arena_str(a, r->at_schema);
@@ -95,7 +89,7 @@ struct sc_error *sc_function_set_put(struct sc_function_set *s, const struct sc_
 struct sc_function *sc_function_set_get(const struct sc_function_set *s, struct sc_str schema, struct sc_str name) {
     bool found;
     struct sc_arena a = {0};
-    struct sc_str in = lower(&a, schema), low = lower(&a, name);
+    struct sc_str in = sc_arena_lower(&a, schema), low = sc_arena_lower(&a, name);
     uint32_t at = in.p && low.p ? place(s, in, low, &found) : (found = false, 0);
     sc_arena_free(&a);
     return found ? s->v[at] : NULL;

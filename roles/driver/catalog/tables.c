@@ -127,10 +127,8 @@ static bool copy_partitions(struct sc_arena *a, struct sc_partition **v, uint32_
 }
 
 static bool lower(struct sc_arena *a, struct sc_str *s) {
-    char *p = sc_arena_strndup(a, s->p, s->n);
-    for (size_t i = 0; p && i < s->n; i++) p[i] = sc_lower(p[i]);
-    s->p = p;
-    return p != NULL;
+    *s = sc_arena_lower(a, *s);
+    return s->p != NULL;
 }
 
 static void release_table(struct sc_shared *s) { sc_shared_unref(((struct sc_table *)s)->resolved_owner); }

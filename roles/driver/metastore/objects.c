@@ -106,13 +106,6 @@ bool sc_metastore_is_iceberg(const struct sc_metastore_table *t) {
     return sc_str_ieqc(sc_parameters_get(&t->parameters, SC_METASTORE_TABLE_TYPE), "iceberg");
 }
 
-struct sc_str sc_metastore_name(struct sc_arena *a, struct sc_str name) {
-    char *lower = sc_arena_strndup(a, name.p, name.n);
-    for (size_t i = 0; lower && i < name.n; i++)
-        lower[i] = sc_lower(lower[i]);
-    return (struct sc_str){lower, lower ? name.n : 0};
-}
-
 bool sc_metastore_is_name(struct sc_str name) {
     for (size_t i = 0; i < name.n; i++)
         if ((unsigned char)name.p[i] < ' ' || name.p[i] == '/')

@@ -99,8 +99,6 @@ bool sc_parameters_equal(const struct sc_parameters *p, const struct sc_paramete
 bool sc_metastore_columns_equal(const struct sc_metastore_columns *p, const struct sc_metastore_columns *q);
 void sc_metastore_names_sort(struct sc_metastore_names *names);
 bool sc_metastore_is_iceberg(const struct sc_metastore_table *t);
-/* In `a`, as a metastore keeps names; .p NULL: out of memory. */
-struct sc_str sc_metastore_name(struct sc_arena *a, struct sc_str name);
 /* Could a database or a table have it? Others are not sent: Hive gives '@' a meaning, and Glue refuses them. */
 bool sc_metastore_is_name(struct sc_str name);
 /* A path as a location, in `a`: a local one gets the scheme file. .p NULL: out of memory. */

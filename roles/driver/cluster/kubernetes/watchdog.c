@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "api/access.h"
-#include "api/sleep.h"
+#include "net/loop/blocking.h"
 #include "api/watch.h"
 #include "cleanup.h"
 #include "net/daemon/child.h"
@@ -106,7 +106,7 @@ static struct sc_error *clean_twice(struct sc_k8s_client *c, const struct sc_k8s
         struct sc_error *e = what ? sc_k8s_clean(c, what) : sc_k8s_clean_after(c, driver_pod);
         if (e ? e->cls == SC_E_MANAGER_DENIED || sc_now(sc_system_clock()) > give_up : !is_first)
             return e;
-        sc_k8s_sleep(e ? RETRY_MS : SETTLE_MS, NULL);
+        sc_sleep(e ? RETRY_MS : SETTLE_MS, NULL);
         sc_error_free(e);
     }
 }

@@ -33,7 +33,7 @@ struct sc_error *sc_yarn_stage_files(struct sc_yarn_staging *s);
 struct sc_error *sc_yarn_stage_bytes(struct sc_yarn_staging *s, const char *name, struct sc_str bytes);
 /* The same for a file in `secrets` that only the user can read. */
 struct sc_error *sc_yarn_stage_secret(struct sc_yarn_staging *s, const char *name, struct sc_str bytes);
-/* Writes or replaces such a file, which is no resource. */
+/* Writes or replaces such a file, which is not a resource. */
 struct sc_error *sc_yarn_write_secret(const struct sc_yarn_staging *s, const char *name, struct sc_str bytes,
                                       const char **ret_path);
 

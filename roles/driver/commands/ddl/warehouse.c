@@ -37,7 +37,7 @@ static struct sc_error *create_namespace(struct sc_run *x, const struct sc_names
         return e;
     sc_error_free(e);
     if (x->txn.external) { /* others have another warehouse, and another working directory */
-        SC_TRY_ALLOC((info.name = sc_metastore_name(x->a, info.name)).p);
+        SC_TRY_ALLOC((info.name = sc_arena_lower(x->a, info.name)).p);
         SC_TRY(sc_run_schema_path(x, &info, &info.location));
     }
     struct sc_entry entry = sc_entry_of_schema(&info);

@@ -1,9 +1,6 @@
-#include <poll.h>
-
 #include "base/vec.h"
 #include "client.h"
-#include "net/loop/loop.h"
-#include "net/loop/socket.h"
+#include "net/loop/blocking.h"
 #include "shapes.h"
 
 #define PAGE_PARTITIONS 1000
@@ -93,8 +90,7 @@ static struct sc_error *send_batch(const struct sc_metastore *m, const struct sc
             return sc_glue_check(m, &(struct sc_glue_call){.action = call.action,
                                                            .thrown = sc_json_get_text(failure, "ErrorCode"),
                                                            .message = sc_json_get_text(failure, "ErrorMessage")});
-        (void)sc_wait_fd(-1, POLLIN, sc_system_clock(), sc_now(sc_system_clock()) + ((sc_ms)PAUSE_MS << attempt),
-                         m->env.cancel);
+        sc_sleep((sc_ms)PAUSE_MS << attempt, m->env.cancel);
     }
 }
 

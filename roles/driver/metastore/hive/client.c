@@ -1,10 +1,9 @@
 #include "client.h"
 
 #include <errno.h>
-#include <poll.h>
 
 #include "net/loop/loop.h"
-#include "net/loop/socket.h"
+#include "net/loop/blocking.h"
 
 enum { APPLICATION_MESSAGE = 1, APPLICATION_TYPE, TYPE_UNKNOWN_METHOD = 1 };
 
@@ -111,7 +110,7 @@ static struct sc_error *send_with_retries(const struct sc_metastore *m, struct s
         }
         if (!e || (*ret_is_sent && call->is_change) || round + 1 >= c->rounds || !may_mend(e))
             return e;
-        (void)sc_wait_fd(-1, POLLIN, sc_system_clock(), sc_now(sc_system_clock()) + c->pause_ms, m->env.cancel);
+        sc_sleep(c->pause_ms, m->env.cancel);
     }
 }
 

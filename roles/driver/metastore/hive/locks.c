@@ -1,9 +1,8 @@
-#include <poll.h>
 #include <unistd.h>
 
 #include "client.h"
 #include "net/loop/loop.h"
-#include "net/loop/socket.h"
+#include "net/loop/blocking.h"
 
 #define WAIT_MS 180000 /* as Iceberg's */
 #define PAUSE_MS_MAX 1000
@@ -45,7 +44,7 @@ static struct sc_error *await(const struct sc_metastore *m, int64_t lock, struct
         if (state != STATE_WAITING || sc_now(clock) > deadline)
             return sc_metastore_refused(m, call->action,
                                         SC_STR("another writer keeps the lock; see Hive's SHOW LOCKS"));
-        (void)sc_wait_fd(-1, POLLIN, clock, sc_now(clock) + pause_ms, m->env.cancel);
+        sc_sleep(pause_ms, m->env.cancel);
         *call = (struct sc_hive_call){"check_lock", call->action};
         SC_TRY(send_about(m, lock, call));
     }

@@ -3,7 +3,7 @@
 #include "builder.h"
 #include "net/loop/loop.h"
 #include "plugin.h"
-#include "sleep.h"
+#include "net/loop/blocking.h"
 
 #define ATTEMPTS 11u            /* as in client-go */
 #define UNREACHABLE_ATTEMPTS 5u /* fewer, since the URL may be wrong */
@@ -231,7 +231,7 @@ struct sc_error *sc_k8s_send(struct sc_k8s_client *c, const struct sc_k8s_reques
         if (renews)
             forget_credential(c);
         else
-            sc_k8s_sleep(SC_MAX(backoff_ms, asked_ms), request->cancel ? request->cancel : request->stops_retries);
+            sc_sleep(SC_MAX(backoff_ms, asked_ms), request->cancel ? request->cancel : request->stops_retries);
         if (request->stops_retries && sc_cancelled(request->stops_retries))
             return e;
         sc_error_free(e);

@@ -11,7 +11,7 @@
 #include "net/daemon/child.h"
 #include "net/loop/loop.h"
 #include "net/loop/socket.h"
-#include "sleep.h"
+#include "net/loop/blocking.h"
 
 #define TIMEOUT_MS 120000 /* a user may have to log in with a browser */
 #define OUTPUT_BYTES_MAX ((size_t)1 << 20)
@@ -93,7 +93,7 @@ static int await_exit(pid_t pid, sc_ms deadline, const struct sc_cancel *cancel,
     while (!waitpid(pid, ret_status, WNOHANG)) {
         if (sc_now(sc_system_clock()) > deadline)
             return ETIMEDOUT;
-        if (!sc_k8s_sleep(EXIT_POLL_MS, cancel))
+        if (!sc_sleep(EXIT_POLL_MS, cancel))
             return ECANCELED;
     }
     return 0;

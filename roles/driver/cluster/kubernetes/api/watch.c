@@ -1,7 +1,7 @@
 #include "watch.h"
 
 #include "net/loop/loop.h"
-#include "sleep.h"
+#include "net/loop/blocking.h"
 
 #define WATCH_S 60       /* the server ends a watch then, so that */
 #define SILENCE_MS 75000 /* a connection that was dropped without a word is noticed */
@@ -114,5 +114,5 @@ void sc_k8s_watch(struct sc_k8s_client *c, const struct sc_k8s_observer *observe
             sc_error_free(e);
         else if (e && !observer->failed(observer->arg, e, response.failure == SC_K8S_TRANSIENT))
             return;
-    } while (sc_k8s_sleep(pause_ms, cancel));
+    } while (sc_sleep(pause_ms, cancel));
 }

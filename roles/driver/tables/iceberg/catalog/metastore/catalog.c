@@ -27,7 +27,7 @@ static struct sc_error *open_named(struct sc_run *x, const struct sc_open_catalo
 struct sc_error *sc_iceberg_database_open(struct sc_run *x, const struct sc_namespace *ns,
                                           struct sc_iceberg_database *ret) {
     const bool is_database = ns->name.n == 1 && sc_metastore_is_name(ns->name.v[0]);
-    SC_TRY_ALLOC((ret->name = sc_metastore_name(x->a, is_database ? ns->name.v[0] : SC_STR(""))).p);
+    SC_TRY_ALLOC((ret->name = sc_arena_lower(x->a, is_database ? ns->name.v[0] : SC_STR(""))).p);
     return sc_namespace_is_named(ns) ? open_named(x, ns->catalog, &ret->metastore)
                                      : sc_external_metastore(x->txn.external, &ret->metastore);
 }
@@ -36,7 +36,7 @@ struct sc_error *sc_iceberg_database_find(const struct sc_iceberg_database *d, s
                                           const struct sc_metastore_table **ret) {
     const struct sc_metastore *m = d->metastore;
     *ret = NULL;
-    SC_TRY_ALLOC((name = sc_metastore_name(m->env.a, name)).p);
+    SC_TRY_ALLOC((name = sc_arena_lower(m->env.a, name)).p);
     if (d->name.n && sc_metastore_is_name(name))
         SC_TRY(m->ops->get_table(m, d->name, name, ret));
     if (*ret && !sc_metastore_is_iceberg(*ret))
@@ -220,7 +220,7 @@ static struct sc_error *rename_table(struct sc_run *x, const struct sc_namespace
     SC_TRY(fetch(x, to, &target, &(struct sc_metastore_database){0}));
     struct sc_metastore_table renamed = *stored;
     renamed.database = target.name;
-    SC_TRY_ALLOC((renamed.name = sc_metastore_name(x->a, name->parts[name->n - 1])).p);
+    SC_TRY_ALLOC((renamed.name = sc_arena_lower(x->a, name->parts[name->n - 1])).p);
     if (!sc_metastore_is_name(renamed.name))
         return sc_error_at(refuse(&d, "such a name"), name->at);
     return sc_error_at(d.metastore->ops->rename_table(d.metastore, stored, &renamed), name->at);

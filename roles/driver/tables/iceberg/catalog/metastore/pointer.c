@@ -65,7 +65,7 @@ struct sc_error *sc_iceberg_metastore_stage(struct sc_run *x, const struct sc_na
     if (wanted.n)
         SC_TRY(sc_run_locate(x, &wanted));
     else
-        SC_TRY_ALLOC((wanted = sc_path_join(x->a, directory, sc_metastore_name(x->a, t->name))).p);
+        SC_TRY_ALLOC((wanted = sc_path_join(x->a, directory, sc_arena_lower(x->a, t->name))).p);
     return sc_metastore_path(x->a, wanted, &v->path);
 }
 
@@ -119,7 +119,7 @@ static struct sc_error *columns_of(struct sc_arena *a, const struct sc_iceberg_m
     *ret = (struct sc_metastore_columns){0};
     for (uint32_t i = 0; m->schema && i < m->schema->columns.n; i++) {
         const struct sc_field *f = &m->schema->columns.fields[i];
-        struct sc_metastore_column c = {sc_metastore_name(a, f->name), .comment = f->comment};
+        struct sc_metastore_column c = {sc_arena_lower(a, f->name), .comment = f->comment};
         bool is_known;
         SC_TRY(sc_external_hive_type(a, f->type, &c.type, &is_known));
         if (!is_known)
@@ -152,7 +152,7 @@ static struct sc_error *describe(const struct swap *s, struct sc_metastore_table
 
 static struct sc_error *create_entry(const struct swap *s, bool *ret_won) {
     const struct sc_metastore *m = s->database.metastore;
-    struct sc_metastore_table t = {s->database.name, sc_metastore_name(s->x->a, s->table->name),
+    struct sc_metastore_table t = {s->database.name, sc_arena_lower(s->x->a, s->table->name),
                                    SC_STR(SC_METASTORE_EXTERNAL)};
     SC_TRY_ALLOC(t.name.p);
     if (m->kind == SC_METASTORE_HIVE) {
@@ -204,7 +204,7 @@ static bool takes_lock(const struct swap *s) {
 
 static struct sc_error *update_entry(const struct swap *s, bool *ret_won) {
     const struct sc_metastore *m = s->database.metastore;
-    const struct sc_str name = sc_metastore_name(s->x->a, s->table->name);
+    const struct sc_str name = sc_arena_lower(s->x->a, s->table->name);
     int64_t lock;
     SC_TRY_ALLOC(name.p);
     if (!takes_lock(s))
