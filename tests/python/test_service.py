@@ -429,6 +429,25 @@ def test_error_details(spark):
     assert "é" * 9000 in raised.value.getQueryContext()[0].fragment()
 
 
+def test_a_jvm_client_gets_only_conditions_that_it_can_format(client):
+    def details(sql, release):
+        client_type = f"_SPARK_CONNECT_SCALA spark/{release} scala/2.13.16 jvm/17.0.15 os/linux"
+        with pytest.raises(grpc.RpcError) as raised:
+            list(client.execute(sql, client_type=client_type)[1])
+        info = error_details_pb2.ErrorInfo()
+        rpc_status.from_call(raised.value).details[0].Unpack(info)
+        return info.metadata["errorClass"], json.loads(info.metadata["messageParameters"])
+
+    name, parameters = details("SELECT * FROM nope", "4.3.0")
+    assert (name, parameters["relationName"]) == ("TABLE_OR_VIEW_NOT_FOUND", "`nope`") and "searchPath" in parameters
+    for sql, release, start in (
+        ("SELECT * FROM nope", "5.0.0", "[TABLE_OR_VIEW_NOT_FOUND] "),
+        ("CREATE INDEX i ON t (a)", "4.3.0", "[UNSUPPORTED_FEATURE] "),
+    ):
+        name, parameters = details(sql, release)
+        assert name == "_LEGACY_ERROR_TEMP_3100" and parameters["message"].startswith(start)
+
+
 def test_errors_in_running_name_their_origin(spark):
     with pytest.raises(errors.ArithmeticException) as raised:
         spark.sql("  SELECT 1 + 2 / id FROM range(1)").collect()

@@ -1,5 +1,6 @@
 /* Errors as clients expect them: a gRPC status that names a Java exception, and the rest by FetchErrorDetails. */
 #include "base/json_writer.h"
+#include "jvm_clients.h"
 #include "service.h"
 
 #define STATUS_MESSAGE_BYTES 1024u /* clients refuse trailers above 8 KiB, and escaping can triple it */
@@ -117,29 +118,60 @@ char *sc_connect_error_text(struct sc_arena *a, const struct sc_error *e, const 
 
 /* ---- details ---- */
 
+typedef Connect__FetchErrorDetailsResponse__SparkThrowable throwable;
+typedef Connect__FetchErrorDetailsResponse__SparkThrowable__MessageParametersEntry parameter;
+
+/* `t` has room for it. */
+static struct sc_error *add_parameter(struct sc_arena *a, throwable *t, struct sc_str name, const char *value) {
+    parameter *p =
+        sc_wire_new(a, &connect__fetch_error_details_response__spark_throwable__message_parameters_entry__descriptor);
+    SC_TRY_ALLOC(p);
+    SC_TRY_ALLOC(p->key = sc_wire_text(a, name));
+    SC_TRY_ALLOC(p->value = sc_wire_shortened(a, sc_str_c(value), DETAIL_BYTES));
+    t->message_parameters[t->n_message_parameters++] = p;
+    return NULL;
+}
+
+static bool has_parameter(const throwable *t, struct sc_str name) {
+    for (size_t i = 0; i < t->n_message_parameters; i++)
+        if (sc_str_eqc(name, t->message_parameters[i]->key))
+            return true;
+    return false;
+}
+
+/* Spark's JVM client keeps the message of two exceptions. It writes that of the others from its own template, and
+ * fails if it lacks the template or a parameter of it. */
+static struct sc_error *fit_to_jvm_client(struct sc_request *r, error_message *m) {
+    throwable *t = m->spark_throwable;
+    if (!sc_is_jvm_client(r->client_type) || !sc_jvm_client_uses_template(m->error_type_hierarchy))
+        return NULL;
+    const char *names = sc_jvm_client_parameters(r->client_type, t->error_class);
+    if (!names) {
+        t->error_class = sc_wire_borrow(SC_JVM_ANY_CONDITION);
+        t->n_message_parameters = t->n_query_contexts = 0; /* the message has the context */
+        return add_parameter(&r->mem, t, SC_STR("message"), m->message);
+    }
+    for (const char *p = names; *(p += strspn(p, " ")); p += strcspn(p, " "))
+        if (!has_parameter(t, (struct sc_str){p, strcspn(p, " ")}))
+            SC_TRY(add_parameter(&r->mem, t, (struct sc_str){p, strcspn(p, " ")}, "..."));
+    return NULL;
+}
+
 static struct sc_error *describe_condition(struct sc_request *r, const struct sc_error *e, error_message *to) {
     struct sc_arena *a = &r->mem;
-    typedef Connect__FetchErrorDetailsResponse__SparkThrowable__MessageParametersEntry parameter;
-    Connect__FetchErrorDetailsResponse__SparkThrowable *t =
-        sc_wire_new(a, &connect__fetch_error_details_response__spark_throwable__descriptor);
+    throwable *t = sc_wire_new(a, &connect__fetch_error_details_response__spark_throwable__descriptor);
     SC_TRY_ALLOC(to->spark_throwable = t);
     t->error_class = sc_wire_borrow(sc_error_name(e));
     t->sql_state = sc_wire_borrow(sc_error_sqlstate(e));
-    SC_TRY_ALLOC(t->message_parameters = SC_NEW_N(a, parameter *, e->n_params));
-    for (uint32_t i = 0; i < e->n_params; i++) {
-        parameter *p = sc_wire_new(
-            a, &connect__fetch_error_details_response__spark_throwable__message_parameters_entry__descriptor);
-        SC_TRY_ALLOC(p);
-        SC_TRY_ALLOC(p->key = sc_wire_text(a, sc_str_c(e->params[i].name)));
-        SC_TRY_ALLOC(p->value = sc_wire_shortened(a, sc_str_c(e->params[i].value), DETAIL_BYTES));
-        t->message_parameters[t->n_message_parameters++] = p;
-    }
+    SC_TRY_ALLOC(t->message_parameters = SC_NEW_N(a, parameter *, e->n_params + SC_JVM_PARAMETERS_MAX));
+    for (uint32_t i = 0; i < e->n_params; i++)
+        SC_TRY(add_parameter(a, t, sc_str_c(e->params[i].name), e->params[i].value));
     SC_TRY_ALLOC(t->query_contexts = SC_NEW(a, Connect__FetchErrorDetailsResponse__QueryContext *));
     SC_TRY(sc_context_of(r, e, t->query_contexts));
     const char *summary = *t->query_contexts ? t->query_contexts[0]->summary : NULL;
     t->n_query_contexts = summary && strcmp(t->error_class, "INVALID_IDENTIFIER") != 0; /* Spark has it only as text */
     SC_TRY_ALLOC(to->message = sc_connect_error_text(a, e, summary));
-    return NULL;
+    return fit_to_jvm_client(r, to);
 }
 
 struct sc_error *sc_request_describe_error(struct sc_request *r, const struct sc_error *e, error_message ***ret,
@@ -213,7 +245,7 @@ static void put_classes(struct sc_buf *info, const error_message *m) {
     sc_buf_free(&json);
 }
 
-static void put_parameters(struct sc_buf *info, const Connect__FetchErrorDetailsResponse__SparkThrowable *t) {
+static void put_parameters(struct sc_buf *info, const throwable *t) {
     struct sc_buf json = {.limit = STATUS_PARAMETERS_BYTES};
     sc_json_open(&json, NULL, '{');
     for (size_t i = 0; i < t->n_message_parameters; i++)
