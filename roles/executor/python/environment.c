@@ -3,22 +3,17 @@
 #include "environment.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <poll.h>
-#include <signal.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "artifacts.h"
-#include "net/daemon/child.h"
-#include "net/loop/loop.h"
+#include "net/daemon/output.h"
 #include "roles/common/plan/plan.h"
 #include "roles/common/proto/artifacts.h"
 
 #define UNPACKER "python3"
 #define UNPACK_TIMEOUT_S 1800
-#define WAIT_MS 20 /* how soon a cancelled token is seen */
-#define OUTPUT_BYTES_MAX 1024u
+#define OUTPUT_BYTES_MAX ((size_t)1 << 20)
+#define SHOWN_BYTES_MAX 1024u /* its end */
 
 struct environment {
     struct sc_python_pool *pool;
@@ -55,54 +50,35 @@ static struct sc_str find_archive(struct sc_str record, struct sc_str name) {
     return SC_STR("");
 }
 
-/* Returns an errno value, or 0. */
-static int start_unpacker(const struct environment *env, int output, pid_t *ret) {
-    const char *const argv[] = {UNPACKER,
-                                "-I",
-                                "-c",
-                                sc_python_source("sparkc_shared/archives.py"),
-                                (const char *)env->copy.p,
-                                (const char *)env->directory.p,
-                                NULL};
-    const struct sc_child unpacker = {argv, .descriptors = SC_CHILD_MAP(SC_CHILD_INHERITED, SC_CHILD_INHERITED, output),
-                                      .signals = SC_CHILD_KEEP_SIGNALS};
-    return sc_child_spawn(&unpacker, ret);
-}
-
-/* Until the unpacker's end. `text` gets the last that it has said. */
-static struct sc_error *read_output(const struct environment *env, int output, char text[OUTPUT_BYTES_MAX]) {
-    const sc_ms deadline = sc_now(sc_system_clock()) + (sc_ms)UNPACK_TIMEOUT_S * 1000;
-    while (sc_now(sc_system_clock()) < deadline) {
-        SC_TRY(sc_cancel_check(env->cancel));
-        if (poll(&(struct pollfd){.fd = output, .events = POLLIN}, 1, WAIT_MS) <= 0)
-            continue;
-        const ssize_t n = read(output, text, OUTPUT_BYTES_MAX - 1);
-        if (n > 0)
-            text[n] = 0;
-        else if (!n || errno != EINTR)
-            return NULL;
-    }
-    return unusable(env, SC_F("its archive was not unpacked within %d s", UNPACK_TIMEOUT_S));
+static struct sc_error *unpack_failure(const struct environment *env, struct sc_command_end end, struct sc_str output) {
+    SC_TRY(sc_cancel_check(env->cancel));
+    if (!end.has_started)
+        return unusable(env, SC_F("unpacking its archive requires " UNPACKER ": %s", strerror(end.failure)));
+    if (end.failure == ETIMEDOUT)
+        return unusable(env, SC_F("its archive was not unpacked within %d s", UNPACK_TIMEOUT_S));
+    char text[SHOWN_BYTES_MAX] = UNPACKER " has failed to unpack its archive";
+    const size_t shown = SC_MIN(output.n, sizeof text - 1);
+    if (shown)
+        snprintf(text, sizeof text, "%.*s", (int)shown, output.p + output.n - shown);
+    return unusable(env, text);
 }
 
 static struct sc_error *unpack(const struct environment *env) {
-    char text[OUTPUT_BYTES_MAX] = UNPACKER " has failed to unpack its archive";
-    int output[2];
-    pid_t pid = 0;
-    if (pipe2(output, O_CLOEXEC))
-        return unusable(env, strerror(errno));
-    const int code = start_unpacker(env, output[1], &pid);
-    close(output[1]);
-    struct sc_error *e = code ? unusable(env, SC_F("unpacking its archive requires " UNPACKER ": %s", strerror(code)))
-                              : read_output(env, output[0], text);
-    close(output[0]);
-    if (code)
-        return e;
-    if (e)
-        kill(pid, SIGKILL);
-    while (waitpid(pid, NULL, 0) < 0 && errno == EINTR)
-        continue;
-    return e || !access((const char *)env->directory.p, F_OK) ? e : unusable(env, text);
+    const char *const words[] = {UNPACKER,
+                                 "-I",
+                                 "-c",
+                                 sc_python_source("sparkc_shared/archives.py"),
+                                 (const char *)env->copy.p,
+                                 (const char *)env->directory.p,
+                                 NULL};
+    struct sc_buf output = {.limit = OUTPUT_BYTES_MAX};
+    const struct sc_command_end end =
+        sc_command_run(&(struct sc_command){words, NULL, true, (sc_ms)UNPACK_TIMEOUT_S * 1000, env->cancel}, &output);
+    struct sc_error *e = end.failure || access((const char *)env->directory.p, F_OK)
+                             ? unpack_failure(env, end, (struct sc_str){(const char *)output.p, output.n})
+                             : NULL;
+    sc_buf_free(&output);
+    return e;
 }
 
 static struct sc_error *install(struct environment *env, struct sc_str digest) {

@@ -1,21 +1,13 @@
 #include "plugin.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <poll.h>
-#include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "builder.h"
-#include "net/daemon/child.h"
-#include "net/loop/loop.h"
-#include "net/loop/socket.h"
-#include "net/loop/blocking.h"
+#include "net/daemon/output.h"
 
 #define TIMEOUT_MS 120000 /* a user may have to log in with a browser */
 #define OUTPUT_BYTES_MAX ((size_t)1 << 20)
-#define EXIT_POLL_MS 5
 
 static void fail(struct sc_k8s_builder *b, const json_t *access, const char *problem) {
     const char *reason = sc_text_printf(&b->text, "the credential plugin %s of %s %s",
@@ -73,73 +65,23 @@ static const char **make_arguments(struct sc_k8s_builder *b, const json_t *acces
     return arguments;
 }
 
-/* 0 or an errno, like the next one. */
-static int read_output(int fd, sc_ms deadline, const struct sc_cancel *cancel, struct sc_buf *output) {
-    for (;;) {
-        char piece[4096];
-        int failure = sc_wait_fd(fd, POLLIN, sc_system_clock(), deadline, cancel);
-        if (failure)
-            return failure;
-        ssize_t n = read(fd, piece, sizeof piece);
-        if (!n || (n < 0 && errno != EINTR))
-            return n ? errno : 0;
-        sc_put_bytes(output, piece, n > 0 ? (size_t)n : 0);
-        if (output->failed)
-            return EFBIG;
-    }
-}
-
-static int await_exit(pid_t pid, sc_ms deadline, const struct sc_cancel *cancel, int *ret_status) {
-    while (!waitpid(pid, ret_status, WNOHANG)) {
-        if (sc_now(sc_system_clock()) > deadline)
-            return ETIMEDOUT;
-        if (!sc_sleep(EXIT_POLL_MS, cancel))
-            return ECANCELED;
-    }
-    return 0;
-}
-
-static struct sc_str collect(struct sc_k8s_builder *b, const json_t *access, pid_t pid, int fd,
-                             const struct sc_cancel *cancel) {
-    sc_ms deadline = sc_now(sc_system_clock()) + TIMEOUT_MS;
-    struct sc_buf output = {.limit = OUTPUT_BYTES_MAX};
-    int status = 0;
-    int failure = read_output(fd, deadline, cancel, &output);
-    if (!failure)
-        failure = await_exit(pid, deadline, cancel, &status);
-    if (failure)
-        sc_child_kill(pid);
-    sc_k8s_check(b, sc_cancel_check(cancel));
-    if (failure)
-        fail(b, access, SC_F("did not finish: %s", strerror(failure)));
-    else if (status)
-        fail(b, access, WIFEXITED(status) ? SC_F("exited with status %d", WEXITSTATUS(status)) : "was killed");
-    return sc_text_take(&b->text, &output);
-}
-
 static struct sc_str run(struct sc_k8s_builder *b, const json_t *access, const struct sc_cancel *cancel) {
-    const char **arguments = make_arguments(b, access);
-    const char **environment = make_environment(b, access);
-    struct sc_str output = SC_STR("");
-    int ends[2];
-    b->text.failed |= !arguments || !environment;
+    const struct sc_command command = {make_arguments(b, access), make_environment(b, access), .timeout_ms = TIMEOUT_MS,
+                                       .cancel = cancel};
+    struct sc_buf output = {.limit = OUTPUT_BYTES_MAX};
+    b->text.failed |= !command.arguments || !command.environment;
     if (!sc_k8s_is_ok(b))
-        return output;
-    if (pipe2(ends, O_CLOEXEC)) {
-        fail(b, access, SC_F("cannot be started: %s", strerror(errno)));
-        return output;
-    }
-    const struct sc_child process = {arguments, environment, SC_CHILD_MAP(SC_CHILD_NULL, ends[1])};
-    pid_t pid = 0;
-    int failure = sc_child_spawn(&process, &pid);
-    close(ends[1]);
+        return SC_STR("");
+    const struct sc_command_end end = sc_command_run(&command, &output);
     const char *hint = sc_k8s_string_or(access, "exec.installHint", "install it, or add it to PATH");
-    if (failure)
-        fail(b, access, sc_text_printf(&b->text, "cannot be started (%s); %s", strerror(failure), hint));
-    else
-        output = collect(b, access, pid, ends[0], cancel);
-    close(ends[0]);
-    return output;
+    sc_k8s_check(b, sc_cancel_check(cancel));
+    if (!end.has_started)
+        fail(b, access, sc_text_printf(&b->text, "cannot be started (%s); %s", strerror(end.failure), hint));
+    else if (end.failure)
+        fail(b, access, SC_F("did not finish: %s", strerror(end.failure)));
+    else if (end.status)
+        fail(b, access, WIFEXITED(end.status) ? SC_F("exited with status %d", WEXITSTATUS(end.status)) : "was killed");
+    return sc_text_take(&b->text, &output);
 }
 
 struct sc_error *sc_k8s_run_plugin(const json_t *access, const struct sc_cancel *cancel, json_t **ret) {
